@@ -14,13 +14,17 @@ DATA = $(call sources,sql/$(EXTENSION)--*.sql)
 # The client library, apart from programs, each of which links a library of its own,
 # and from the secure library.
 RC_SRCS = $(filter-out regionclient/tests/% regionclient/secure/% regionclient/cluster/quorum.c \
-		regionclient/link/ticket.c regionclient/wire/wire.pb-c.c, $(call sources,regionclient/*/*.c))
+		regionclient/link/ticket.c $(SINK_SRCS) regionclient/wire/wire.pb-c.c, $(call sources,regionclient/*/*.c))
 RC_OBJS = $(RC_SRCS:.c=.o) regionclient/wire/wire.pb-c.o
 FDW_OBJS = $(patsubst %.c,%.o,$(filter-out fdw/secure/%,$(call sources,fdw/*.c fdw/*/*.c)))
 OBJS = $(RC_OBJS) $(FDW_OBJS)
 
 QUORUM = regionclient/htable_quorum
 TICKET = regionclient/htable_ticket
+SINK = regionclient/htable_sink
+SINK_SRCS = regionclient/sink/sink.c regionclient/sink/sink_talk.c
+SINK_OBJS = $(SINK_SRCS:.c=.o) $(SECURE_RC_SRCS:.c=.o) $(addprefix regionclient/, \
+		base/bytes.o base/standalone.o wire/replication.o wire/sasl.o link/address.o link/transport.o)
 
 # The secure library: loaded by sessions that use Kerberos or TLS, and by no other.
 SECURE = htable_secure.so
@@ -37,7 +41,7 @@ UNIT_HELPERS = $(filter-out $(UNIT_SRCS) $(UNIT_PROGRAMS), \
 REGRESS = --schedule=$(srcdir)/sql/schedule
 REGRESS_OPTS = --inputdir=$(srcdir) --load-extension=htable_fdw $(EXTRA_REGRESS_OPTS)
 
-EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUORUM) $(TICKET) $(SECURE) build-unit build-fuzz \
+EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUORUM) $(TICKET) $(SINK) $(SECURE) build-unit build-fuzz \
 		.built-for $(foreach room,fdw fdw/* regionclient regionclient/*,$(wildcard $(room)/*.[od]))
 
 PG_CPPFLAGS = -I$(srcdir)
@@ -52,25 +56,25 @@ $(if $(PGXS),,$(error no PostgreSQL to build for: "$(PG_CONFIG)" does not run; n
 srcdir ?= .
 # No bitcode: it would need the clang of the server's build.
 override with_llvm = no
-all: $(QUORUM) $(TICKET) $(SECURE)
+all: $(QUORUM) $(TICKET) $(SINK) $(SECURE)
 include $(PGXS)
 
 # Header dependencies, written by the compiler beside each object.
 override CPPFLAGS += -MMD -MP
-DEPFILES = $(OBJS:.o=.d) $(SECURE_OBJS:.o=.d)
+DEPFILES = $(OBJS:.o=.d) $(SECURE_OBJS:.o=.d) $(SINK_SRCS:.c=.d)
 $(shell mkdir -p $(sort $(dir $(OBJS) $(SECURE_OBJS))))
 -include $(DEPFILES)
 
 regionclient/wire/wire.pb-c.c: regionclient/wire/wire.proto
 	protoc-c --proto_path=$(<D) --c_out=$(@D) $<
 regionclient/wire/wire.pb-c.h: regionclient/wire/wire.pb-c.c ;
-$(OBJS) $(SECURE_OBJS): | regionclient/wire/wire.pb-c.c
+$(OBJS) $(SECURE_OBJS) $(SINK_SRCS:.c=.o): | regionclient/wire/wire.pb-c.c
 
 fdw/htable_fdw.o: override CPPFLAGS += -DHTABLE_FDW_VERSION=\"$(HTABLE_VERSION)\"
 fdw/htable_fdw.o: $(EXTENSION).control
 
 # Objects made for one PostgreSQL are made again for another.
-$(OBJS) $(SECURE_OBJS): .built-for
+$(OBJS) $(SECURE_OBJS) $(SINK_SRCS:.c=.o): .built-for
 .built-for: FORCE
 	@for="$$($(PG_CONFIG) --version --configure)"; \
 	[ "$$(cat $@ 2>/dev/null)" = "$$for" ] || echo "$$for" >$@
@@ -91,17 +95,21 @@ $(QUORUM): regionclient/cluster/quorum.c
 $(TICKET): regionclient/link/ticket.c
 	$(CC) $(PROGRAM_FLAGS) -o $@ $< -lgssapi_krb5 -lkrb5
 
+# htable_sink likewise, because it listens to the network.
+$(SINK): $(SINK_OBJS)
+	$(CC) $(PROGRAM_FLAGS) -pthread -o $@ $^ $(SECURE_LIBS)
+
 $(SECURE): $(SECURE_OBJS)
 	$(CC) $(CFLAGS) $(SECURE_OBJS) $(LDFLAGS) $(LDFLAGS_SL) -shared -Wl,-z,defs -o $@ $(SECURE_LIBS)
 
 install: install-beside
-install-beside: $(QUORUM) $(TICKET) $(SECURE)
+install-beside: $(QUORUM) $(TICKET) $(SINK) $(SECURE)
 	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)'
 	$(INSTALL_PROGRAM) $(filter-out %.so,$^) '$(DESTDIR)$(pkglibdir)'
 	$(INSTALL_SHLIB) $(filter %.so,$^) '$(DESTDIR)$(pkglibdir)'
 uninstall: uninstall-beside
 uninstall-beside:
-	rm -f $(addprefix '$(DESTDIR)$(pkglibdir)'/,htable_quorum htable_ticket $(SECURE))
+	rm -f $(addprefix '$(DESTDIR)$(pkglibdir)'/,htable_quorum htable_ticket htable_sink $(SECURE))
 
 # Unit tests of regionclient: no server, no PostgreSQL.  Each prints TAP.
 UNIT_CFLAGS = -std=gnu11 -Wall -Wextra -Wshadow -g -I.

@@ -103,3 +103,24 @@ INSERT INTO visits VALUES ('p000008', 1);
 SELECT * FROM visits;
 ROLLBACK;
 SELECT * FROM visits;
+
+\echo '--- 13. A local table that follows HBase takes any index: who is called about "Putry Wirawn"?'
+SELECT htable_mirror('person', 'person_here');
+CREATE EXTENSION IF NOT EXISTS pg_trgm;
+CREATE INDEX ON person_here USING gist (nama gist_trgm_ops);
+SELECT id, nama FROM person_here ORDER BY nama <-> 'Putry Wirawn' LIMIT 3;
+EXPLAIN (COSTS OFF) SELECT id, nama FROM person_here ORDER BY nama <-> 'Putry Wirawn' LIMIT 3;
+
+\echo '--- 14. What is written to HBase arrives by itself'
+INSERT INTO person (id, nama) VALUES ('p900000', 'Putry Wirawan');
+DO $$ BEGIN
+    FOR tenths IN 1 .. 600 LOOP
+        IF EXISTS (SELECT FROM person_here WHERE id = 'p900000') THEN RETURN; END IF;
+        PERFORM pg_sleep(0.1);
+    END LOOP;
+    RAISE 'the row has not arrived';
+END $$;
+SELECT id, nama FROM person_here ORDER BY nama <-> 'Putry Wirawn' LIMIT 3;
+SELECT local_table, state, rows_waiting FROM htable_mirrors;
+SELECT htable_mirror_end('person_here');
+DELETE FROM person WHERE id = 'p900000';

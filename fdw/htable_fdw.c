@@ -6,6 +6,7 @@
 #include "fdw/compute/compute.h"
 #include "fdw/import/import.h"
 #include "fdw/join/join.h"
+#include "fdw/mirror/mirror.h"
 #include "fdw/write/direct.h"
 #include "scan_callbacks.h"
 
@@ -31,6 +32,7 @@ _PG_init(void)
 	htable_join_init();
 	htable_conflict_init();
 	htable_merge_init();
+	htable_mirror_init();
 	MarkGUCPrefixReserved("htable_fdw");
 	htable_session_init();
 }

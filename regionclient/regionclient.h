@@ -2,8 +2,8 @@
  * regionclient.h
  *		The public header of regionclient, a client for Apache HBase in C.  It
  *		takes in host.h (errors, the embedding program, the client), security.h (Kerberos,
- *		TLS), read.h (rows), write.h (mutations), manage.h (tables and servers) and
- *		encode.h (values).
+ *		TLS), read.h (rows), write.h (mutations), manage.h (tables and servers), peer.h
+ *		(replication) and encode.h (values).
  *
  * regionclient finds regions through ZooKeeper and hbase:meta, speaks HBase's
  * RPC (protobuf frames and KeyValue cell blocks) over TCP, and hands out rows
@@ -26,6 +26,7 @@
 
 #include "encode.h"
 #include "manage.h"
+#include "peer.h"
 #include "rowchange.h"
 #include "security.h"
 

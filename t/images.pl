@@ -70,7 +70,7 @@ SKIP:
 	my %source = map { $_ => 1 } @sources;
 
 	# What a build leaves behind, whether or not there was one.
-	my @built = (qw(fdw/scan/scan.o fdw/scan/scan.d regionclient/htable_quorum regionclient/htable_ticket
+	my @built = (qw(fdw/scan/scan.o fdw/scan/scan.d regionclient/htable_quorum regionclient/htable_ticket regionclient/htable_sink
 		regionclient/wire/wire.pb-c.c htable_fdw.so .built-for .sandbox/state), run(@git, '--others', '--ignored',
 		'--exclude-standard', 'fdw', 'regionclient'));
 	is_deeply([ grep { is_sent($_) } @built ], [], 'nothing that was built here is sent to the image');
@@ -96,7 +96,7 @@ SKIP:
 
 SKIP:
 {
-	my @files = map { "$root/$_" } qw(htable_fdw.so htable_secure.so regionclient/htable_quorum regionclient/htable_ticket);
+	my @files = map { "$root/$_" } qw(htable_fdw.so htable_secure.so regionclient/htable_quorum regionclient/htable_ticket regionclient/htable_sink);
 	my ($release) = $dockerfile =~ /^FROM postgres:\S+-(\w+)$/m;
 	skip("not on $release, or nothing is built", 1)
 		if !-e '/etc/os-release' || !grep { /^VERSION_CODENAME=$release$/ } run('cat', '/etc/os-release')

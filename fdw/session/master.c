@@ -9,9 +9,6 @@
 
 #include "miscadmin.h"
 
-/* One try to get an answer, which ends with RC_INTERRUPTED when the backend is wanted. */
-typedef rc_status (*question) (rc_admin *admin, rc_bytes name, void *answer, rc_error *err);
-
 static rc_status
 describe(rc_admin *admin, rc_bytes name, void *answer, rc_error *err)
 {
@@ -59,10 +56,9 @@ hides_cells(rc_admin *admin, rc_bytes name, void *answer, rc_error *err)
 	return rc_admin_hides_cells(admin, answer, err);
 }
 
-/* How the question ends: RC_OK, or what *err tells. */
-static rc_status
-ask(HtableConnection *connection, question q, const char *name, int timeout, void *answer,
-	rc_error *err)
+rc_status
+htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *name, int timeout, void *answer,
+				  rc_error *err)
 {
 	rc_bytes	bytes = {(const uint8_t *) name, name ? strlen(name) : 0};
 	rc_admin   *admin;
@@ -91,7 +87,7 @@ htable_master_try_describe(HtableConnection *connection, const char *table_name,
 {
 	rc_table_desc *desc = NULL;
 
-	return ask(connection, describe, table_name, timeout, &desc, err) == RC_OK ? desc : NULL;
+	return htable_master_ask(connection, describe, table_name, timeout, &desc, err) == RC_OK ? desc : NULL;
 }
 
 rc_table_desc *
@@ -100,7 +96,7 @@ htable_master_try_families(HtableConnection *connection, const char *table_name,
 {
 	rc_table_desc *desc = NULL;
 
-	return ask(connection, describe_families, table_name, timeout, &desc, err) == RC_OK ? desc : NULL;
+	return htable_master_ask(connection, describe_families, table_name, timeout, &desc, err) == RC_OK ? desc : NULL;
 }
 
 rc_table_desc *
@@ -120,7 +116,7 @@ list_tables(HtableConnection *connection, const char *name_space, rc_error *err)
 {
 	rc_table_list *tables = NULL;
 
-	if (ask(connection, list, name_space, 0, &tables, err) != RC_OK &&
+	if (htable_master_ask(connection, list, name_space, 0, &tables, err) != RC_OK &&
 		err->status != RC_NAMESPACE_MISSING)
 		htable_host_raise(err, htable_session_server_name(connection), name_space);
 	return tables;
@@ -148,7 +144,7 @@ htable_master_tables_if_any(HtableConnection *connection, const char *name_space
 bool
 htable_master_hides_cells(HtableConnection *connection, int timeout, bool *hides, rc_error *err)
 {
-	return ask(connection, hides_cells, NULL, timeout, hides, err) == RC_OK;
+	return htable_master_ask(connection, hides_cells, NULL, timeout, hides, err) == RC_OK;
 }
 
 bool
@@ -157,7 +153,7 @@ htable_master_may(HtableConnection *connection, const char *table_name, bool wri
 {
 	RightsQuestion q = {write, columns, ncolumns, allowed};
 
-	return ask(connection, may, table_name, 0, &q, err) == RC_OK;
+	return htable_master_ask(connection, may, table_name, 0, &q, err) == RC_OK;
 }
 
 rc_server_list *
@@ -166,7 +162,7 @@ htable_master_servers(HtableConnection *connection)
 	rc_server_list *list = NULL;
 	rc_error	err;
 
-	if (ask(connection, servers, NULL, 0, &list, &err) != RC_OK)
+	if (htable_master_ask(connection, servers, NULL, 0, &list, &err) != RC_OK)
 		htable_host_raise(&err, htable_session_server_name(connection), "");
 	return list;
 }

@@ -185,22 +185,24 @@ remember_origin(HtableConnection *connection)
 
 /* A failed make leaves no context behind: it is a child of the caller's until it is whole. */
 static HtableConnection *
-connection_make(Oid serverid, Oid userid)
+connection_make(Oid serverid, Oid userid, HtableServerOptions *options)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw connection",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableConnection *connection = palloc0(sizeof(HtableConnection));
-	HtableServerOptions *options;
 	rc_config	config = {0};
 	rc_security security;
 	rc_error	err;
 
 	connection->serverid = serverid;
 	connection->userid = userid;
-	remember_origin(connection);
-	options = htable_server_options(serverid, userid);
-	connection->valid = true;
+	if (options == NULL)
+	{
+		remember_origin(connection);
+		options = htable_server_options(serverid, userid);
+		connection->valid = true;
+	}
 	connection->context = context;
 	connection->options = options;
 	connection->host = htable_host_make(context, serverid, options);
@@ -268,7 +270,16 @@ htable_session_acquire(Oid serverid, Oid userid)
 	if (connection == NULL && !SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(serverid)))
 		connection = find_connection(serverid, userid, false);
 	if (connection == NULL)
-		connection = connection_make(serverid, userid);
+		connection = connection_make(serverid, userid, NULL);
+	connection->references++;
+	return connection;
+}
+
+HtableConnection *
+htable_session_acquire_alone(HtableServerOptions *options)
+{
+	HtableConnection *connection = connection_make(InvalidOid, GetUserId(), options);
+
 	connection->references++;
 	return connection;
 }

@@ -91,6 +91,9 @@ typedef struct HtableConnection HtableConnection;
  */
 extern HtableConnection *htable_session_acquire(Oid serverid, Oid userid);
 
+/* One of no foreign server, until it is released; the options must live as long. */
+extern HtableConnection *htable_session_acquire_alone(HtableServerOptions *options);
+
 /* Would that work?  Not for a role without a mapping, or a server without servers. */
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
 extern void htable_session_release(HtableConnection *connection);
@@ -156,6 +159,13 @@ extern void htable_endpoint_learn(HtableConnection *connection, const char *tabl
 extern void htable_endpoint_forget(HtableConnection *connection, const char *table_name, HtableEndpointKind kind);
 
 /* ---- master.c: questions to the active master ---- */
+
+/* One try to get an answer, which ends with RC_INTERRUPTED when the backend is wanted. */
+typedef rc_status (*HtableQuestion) (rc_admin *admin, rc_bytes name, void *answer, rc_error *err);
+
+/* How the question ends: RC_OK, or what *err tells.  timeout: ms, 0: the operation's. */
+extern rc_status htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *name, int timeout,
+								   void *answer, rc_error *err);
 
 /*
  * What HBase says of a table ("table" or "namespace:table", UTF-8); NULL and

@@ -115,6 +115,7 @@ extern void htable_sizes_add(HtableConnection *connection, const char *table_nam
 /* ---- unplanned.c: scans without a plan, of every column ---- */
 
 extern HtableScan *htable_unplanned_make(HtableMapping *mapping);
+extern HtableScan *htable_unplanned_make_of(HtableMapping *mapping, List *attnos);	/* decodes just these */
 
 /* What is read of each row: all that the foreign table has.  The scan has its connection. */
 extern void htable_unplanned_read(const HtableScan *scan, rc_read *read);

@@ -1,14 +1,13 @@
 /*
  * unplanned.c
- *		Scans without a plan: every column of a foreign table, for ANALYZE and
- *		checks, which read rows in ways of their own.
+ *		Scans without a plan: every column of a foreign table, for ANALYZE, checks
+ *		and mirrors, which read rows in ways of their own.
  */
 #include "statistics.h"
 
 HtableScan *
 htable_unplanned_make(HtableMapping *mapping)
 {
-	HtableScan *scan = palloc0(sizeof(HtableScan));
 	List	   *attnos = NIL;
 
 	for (int i = 0; i < mapping->natts; i++)
@@ -16,6 +15,14 @@ htable_unplanned_make(HtableMapping *mapping)
 		if (mapping->columns[i] != NULL)
 			attnos = lappend_int(attnos, i + 1);
 	}
+	return htable_unplanned_make_of(mapping, attnos);
+}
+
+HtableScan *
+htable_unplanned_make_of(HtableMapping *mapping, List *attnos)
+{
+	HtableScan *scan = palloc0(sizeof(HtableScan));
+
 	scan->mapping = mapping;
 	scan->as_of = htable_asof_declared(mapping);
 	htable_scan_choose_columns(scan, attnos);

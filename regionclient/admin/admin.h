@@ -7,6 +7,7 @@
 
 #include "regionclient/link/link.h"
 #include "regionclient/cluster/locate.h"
+#include "regionclient/cluster/quorum_run.h"
 #include "regionclient/base/retry.h"
 
 #define RC_MASTER_SERVICE	"MasterService"
@@ -21,6 +22,7 @@ typedef enum admin_phase
 	ADMIN_SERVERS,
 	ADMIN_RIGHTS,
 	ADMIN_REGION,
+	ADMIN_PEERS,
 
 	/* a request that starts a procedure, and the wait for its end */
 	ADMIN_CHANGE,
@@ -46,6 +48,7 @@ struct rc_admin
 	rc_server_name server;
 	rc_call    *call;			/* the question in flight, or its answer */
 	bool		enabled;		/* the answer to ADMIN_STATE */
+	rc_quorum  *quorum;			/* announces a peer; NULL: nothing does */
 
 	/* of what starts procedures */
 	rc_stage	stage;

@@ -249,8 +249,8 @@ static const char *const inherited[] = {"LD_LIBRARY_PATH=", "KRB5_CONFIG="};
 
 #define NINHERITED	(sizeof(inherited) / sizeof(inherited[0]))
 
-static int
-spawn(rc_helper *helper, const rc_helper_run *run, int input, int output)
+int
+rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid)
 {
 	char		values[NINHERITED][2100];
 	char	   *envp[2 + NINHERITED] = {"LC_ALL=C"};
@@ -281,12 +281,12 @@ spawn(rc_helper *helper, const rc_helper_run *run, int input, int output)
 		if (error == 0)
 			error = set_attributes(&attributes);
 		if (error == 0)
-			error = posix_spawn(&helper->pid, run->program, &actions, &attributes, run->argv, envp);
+			error = posix_spawn(pid, run->program, &actions, &attributes, run->argv, envp);
 		posix_spawnattr_destroy(&attributes);
 	}
 	posix_spawn_file_actions_destroy(&actions);
 	if (error != 0)
-		helper->pid = 0;
+		*pid = 0;
 	return error;
 }
 
@@ -364,7 +364,7 @@ start(rc_helper *helper, const rc_helper_run *run, int output)
 
 	if (input == -2)
 		return errno;
-	error = spawn(helper, run, input, output);
+	error = rc_helper_spawn(run, input, output, &helper->pid);
 	if (input >= 0)
 		close(input);
 	return error;

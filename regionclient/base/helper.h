@@ -71,6 +71,9 @@ extern void rc_helper_stop(rc_helper *helper);
 extern void rc_helper_tick(rc_helper *helper, int64_t now);
 extern int64_t rc_helper_next_tick(const rc_helper *helper);
 
+/* Just starts a program, with these two descriptors and no others; an errno, or 0. */
+extern int	rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid);
+
 /* Decodes hexadecimal digits in place; the number of bytes, or -1. */
 extern ssize_t rc_helper_unhex(char *text);
 

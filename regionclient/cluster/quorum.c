@@ -2,7 +2,10 @@
  * quorum.c
  *		The program htable_quorum: reads HBase's znodes once, prints them, ends.
  *
- *		htable_quorum QUORUM ZNODE_PARENT TIMEOUT_MS
+ *		htable_quorum QUORUM ZNODE_PARENT TIMEOUT_MS [SERVER]
+ *
+ * With SERVER it writes the znodes of a peer cluster that has this one region server,
+ * or deletes them if SERVER is empty.
  *
  * Prints "<znode> <hex>" lines, or "error <kind> <text>", and "end".  Kinds:
  * unreachable (no member of the quorum answers), nohbase (no such znodes),
@@ -267,6 +270,75 @@ read_znodes(question *q, zhandle_t *zh, const char *quorum, const char *parent)
 	}
 }
 
+/* ----- the znodes of a peer; only the alarm bounds these waits ----- */
+
+#define PATH_SIZE		2048
+
+/*
+ * Region servers keep from a peer what has come from a cluster of its id.  Nothing comes
+ * from ours, so one id serves all.
+ */
+#define PEER_CLUSTER_ID	"68746162-6c65-4664-b700-000000000001"
+
+/* Makes parent/name and all above it, unless they are there. */
+static int
+make_znode(zhandle_t *zh, const char *parent, const char *name, const char *data)
+{
+	char		path[PATH_SIZE];
+	int			len = snprintf(path, sizeof(path), "%s/%s", parent, name);
+	int			rc = len < PATH_SIZE ? ZOK : ZBADARGUMENTS;
+
+	for (int end = 1; end <= len && (rc == ZOK || rc == ZNODEEXISTS); end++)
+	{
+		if (end < len && path[end] != '/')
+			continue;
+		path[end] = '\0';
+		/* creating wants a right also where the znode is there */
+		rc = zoo_exists(zh, path, 0, NULL);
+		if (rc == ZNONODE)
+			rc = zoo_create(zh, path, data, end == len ? (int) strlen(data) : 0, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0);
+		path[end] = '/';
+	}
+	return rc == ZNODEEXISTS ? ZOK : rc;
+}
+
+static int
+delete_children(zhandle_t *zh, const char *parent, const char *but)
+{
+	struct String_vector children = {0, NULL};
+	char		path[2 * PATH_SIZE];
+	int			rc = zoo_get_children(zh, parent, 0, &children);
+
+	for (int i = 0; i < children.count && (rc == ZOK || rc == ZNONODE); i++)
+	{
+		snprintf(path, sizeof(path), "%s/%s", parent, children.data[i]);
+		if (strcmp(children.data[i], but) != 0)
+			rc = zoo_delete(zh, path, -1);
+	}
+	return rc == ZNONODE ? ZOK : rc;
+}
+
+static void
+write_znodes(question *q, const char *parent, const char *server)
+{
+	bool		there = server[0] != '\0';
+	char		servers[PATH_SIZE];
+	int			rc;
+
+	snprintf(servers, sizeof(servers), "%s/rs", parent);
+	rc = delete_children(q->zh, servers, server);
+	if (rc == ZOK)
+		rc = there ? make_znode(q->zh, parent, "hbaseid", PEER_CLUSTER_ID) : delete_children(q->zh, parent, "");
+	if (rc == ZOK)
+		rc = there ? make_znode(q->zh, servers, server, "") : zoo_delete(q->zh, parent, -1);
+	say_goodbye(q);
+	if (rc == ZOK || (rc == ZNONODE && !there))
+		printf("end\n");
+	else
+		fail(rc == ZCONNECTIONLOSS ? "unreachable" : "failed", "could not write the znodes under \"%s\": %s", parent, zerror(rc));
+	fflush(stdout);
+}
+
 /* Bounds what the library may do to the machine, and how long. */
 static void
 set_limits(long timeout)
@@ -297,12 +369,12 @@ int
 main(int argc, char **argv)
 {
 	static question q;
-	long		timeout = argc == 4 ? strtol(argv[3], NULL, 10) : 0;
+	long		timeout = argc == 4 || argc == 5 ? strtol(argv[3], NULL, 10) : 0;
 	zhandle_t  *zh;
 
 	if (timeout <= 0 || timeout > INT32_MAX)
 	{
-		fprintf(stderr, "usage: htable_quorum QUORUM ZNODE_PARENT TIMEOUT_MS\n");
+		fprintf(stderr, "usage: htable_quorum QUORUM ZNODE_PARENT TIMEOUT_MS [SERVER]\n");
 		return 2;
 	}
 	set_limits(timeout);
@@ -325,6 +397,9 @@ main(int argc, char **argv)
 		_exit(0);
 	}
 	q.zh = zh;
-	read_znodes(&q, zh, argv[1], argv[2]);
+	if (argc == 5)
+		write_znodes(&q, argv[2], argv[4]);
+	else
+		read_znodes(&q, zh, argv[1], argv[2]);
 	_exit(0);
 }

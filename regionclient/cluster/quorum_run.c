@@ -198,10 +198,16 @@ rc_quorum_parse_output(char *output, rc_cluster *cluster, rc_error *err)
 rc_status
 rc_quorum_begin(rc_quorum *quorum, rc_error *err)
 {
+	return rc_quorum_announce(quorum, quorum->helper.client->config.znode_parent, NULL, err);
+}
+
+/* Without a server the program reads. */
+rc_status
+rc_quorum_announce(rc_quorum *quorum, const char *parent, const char *server, rc_error *err)
+{
 	const rc_config *config = &quorum->helper.client->config;
 	char		timeout[16];
-	char	   *argv[] = {"htable_quorum", (char *) config->quorum, (char *) config->znode_parent,
-		timeout, NULL};
+	char	   *argv[] = {"htable_quorum", (char *) config->quorum, (char *) parent, timeout, (char *) server, NULL};
 	rc_helper_run run = {
 		.program = config->quorum_program,
 		.argv = argv,
@@ -219,6 +225,11 @@ rc_quorum_poll(rc_quorum *quorum, rc_cluster *cluster, rc_error *err)
 	char	   *output;
 	rc_status	status = rc_helper_poll(&quorum->helper, RC_WAIT_QUORUM, &output, err);
 
+	if (status == RC_OK && cluster == NULL)
+	{
+		output[strcspn(output, "\n")] = '\0';
+		return strncmp(output, "error ", 6) == 0 ? parse_failure(output + 6, err) : RC_OK;
+	}
 	if (status == RC_OK)
 		return rc_quorum_parse_output(output, cluster, err);
 	if (status == RC_RPC_TIMEOUT)

@@ -17,7 +17,10 @@ extern void rc_quorum_destroy(rc_quorum *quorum);
 /* Starts the program; none must be running. */
 extern rc_status rc_quorum_begin(rc_quorum *quorum, rc_error *err);
 
-/* RC_OK: what it found; RC_AGAIN: wait; else why it found nothing. */
+/* The same, to write the znodes of a cluster with this one region server; "": to delete them. */
+extern rc_status rc_quorum_announce(rc_quorum *quorum, const char *parent, const char *server, rc_error *err);
+
+/* RC_OK: what it found (NULL where it writes); RC_AGAIN: wait; else why it found nothing. */
 extern rc_status rc_quorum_poll(rc_quorum *quorum, rc_cluster *cluster, rc_error *err);
 
 /* Nobody waits any more: ends the program if it runs. */

@@ -33,7 +33,7 @@ typedef struct rc_secure_library
 
 	/*
 	 * Transports on top of `below`, which they then own.  host: the name that the
-	 * server's certificate must have.  On failure `below` is as it was.
+	 * server's certificate must have; NULL: this is the server.  On failure `below` is as it was.
 	 */
 	rc_status	(*tls_begin) (rc_tls *tls, rc_transport *below, const char *host,
 							  rc_transport **transport, rc_error *err);

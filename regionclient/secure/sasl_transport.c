@@ -487,24 +487,49 @@ name_server(sasl *s, const char *principal, rc_error *err)
 	return major == GSS_S_COMPLETE ? RC_OK : rc_gss_error(err, RC_NO_TICKET, "invalid principal", major, minor);
 }
 
+static sasl *
+sasl_make(const rc_host *host, size_t max_unit)
+{
+	sasl	   *s = host->alloc(host->ctx, sizeof(sasl));
+
+	if (s == NULL)
+		return NULL;
+	memset(s, 0, sizeof(*s));
+	s->transport.ops = &sasl_ops;
+	s->host = host;
+	s->max_received = max_unit;
+	rc_buf_init(&s->out, host);
+	rc_buf_init(&s->in, host);
+	return s;
+}
+
+rc_transport *
+rc_sasl_adopt(const rc_host *host, rc_transport *below, gss_ctx_id_t context, rc_protection protection, size_t max_unit)
+{
+	sasl	   *s = sasl_make(host, max_unit);
+
+	if (s == NULL)
+		return NULL;
+	s->below = below;
+	s->context = context;
+	s->phase = SASL_UP;
+	s->protection = protection;
+	s->max_plain = MAX_SENT_UNIT / 2;
+	return &s->transport;
+}
+
 rc_status
 rc_sasl_begin(const rc_host *host, rc_transport *below, const rc_sasl_login *login,
 			  rc_transport **transport, rc_error *err)
 {
-	sasl	   *s = host->alloc(host->ctx, sizeof(sasl));
+	sasl	   *s = sasl_make(host, login->max_unit);
 	rc_status	status;
 
 	if (s == NULL)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-	memset(s, 0, sizeof(*s));
-	s->transport.ops = &sasl_ops;
-	s->host = host;
 	s->credential = login->credential;
 	s->credential->references++;
 	s->least = login->protection;
-	s->max_received = login->max_unit;
-	rc_buf_init(&s->out, host);
-	rc_buf_init(&s->in, host);
 	rc_buf_put(&s->out, RC_SASL_PREAMBLE, RC_SASL_PREAMBLE_LEN);
 	status = name_server(s, login->principal, err);
 	if (status == RC_OK)

@@ -35,6 +35,31 @@ extern rc_status rc_gss_error(rc_error *err, rc_status status, const char *what,
 extern rc_status rc_sasl_begin(const rc_host *host, rc_transport *below, const rc_sasl_login *login,
 							   rc_transport **transport, rc_error *err);
 
+/* The same after a login that is over; it owns the context.  NULL: out of memory. */
+extern rc_transport *rc_sasl_adopt(const rc_host *host, rc_transport *below, gss_ctx_id_t context,
+								   rc_protection protection, size_t max_unit);
+
+/* ----- sasl_accept.c: a server's side of a login ----- */
+
+typedef struct rc_acceptor
+{
+	gss_cred_id_t cred;
+	gss_ctx_id_t context;
+	rc_protection protection;	/* the least that is accepted; at the end the client's choice */
+	int			tokens;			/* taken so far */
+} rc_acceptor;
+
+/* Reads the principal's key.  It is to be ended whatever is returned. */
+extern rc_status rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error *err);
+
+/* Takes a token of the client.  RC_AGAIN: send `out`, and bring the next.  RC_OK: it has logged in. */
+extern rc_status rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *err);
+
+/* After the login: puts its transport on top of *transport. */
+extern rc_status rc_acceptor_protect(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
+									 rc_transport **transport, rc_error *err);
+extern void rc_acceptor_end(rc_acceptor *acceptor);
+
 /* ----- tls_context.c, tls_transport.c ----- */
 
 extern rc_status rc_tls_open(const rc_host *host, const rc_security *security, rc_tls **tls, rc_error *err);

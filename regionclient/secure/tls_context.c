@@ -139,7 +139,7 @@ rc_tls_context(rc_tls *tls, rc_error *err)
 	ERR_clear_error();
 	if (!files_changed(tls) && tls->context != NULL)
 		return tls->context;
-	context = SSL_CTX_new(TLS_client_method());
+	context = SSL_CTX_new(TLS_method());
 	if (context == NULL)
 	{
 		rc_tls_error(err, RC_NO_MEMORY, "could not begin with TLS");

@@ -121,13 +121,13 @@ failure(tls_link *t, int result, rc_error *err)
 	if (ERR_GET_REASON(first) == SSL_R_WRONG_VERSION_NUMBER && !t->up)
 	{
 		ERR_clear_error();
-		return rc_error_set(err, RC_NO_TLS, "the server does not speak TLS");
+		return rc_error_set(err, RC_NO_TLS, "the %s does not speak TLS", SSL_is_server(t->ssl) ? "client" : "server");
 	}
 	if (t->ended)
 	{
 		ERR_clear_error();
-		return rc_error_set(err, t->up ? RC_DISCONNECTED : RC_NO_TLS, "server closed the connection%s",
-							t->up ? "" : " when TLS began");
+		return rc_error_set(err, t->up ? RC_DISCONNECTED : RC_NO_TLS, "%s closed the connection%s",
+							SSL_is_server(t->ssl) ? "client" : "server", t->up ? "" : " when TLS began");
 	}
 	return rc_tls_error(err, RC_NO_TLS, "TLS failed");
 }
@@ -143,7 +143,7 @@ tls_step(rc_transport *transport, rc_error *err)
 	if (t->up)
 		return RC_OK;
 	ERR_clear_error();
-	result = SSL_connect(t->ssl);
+	result = SSL_do_handshake(t->ssl);
 	if (result != 1)
 		return failure(t, result, err);
 	t->up = true;
@@ -232,12 +232,19 @@ static const rc_transport_ops tls_ops = {
 	.free = tls_free,
 };
 
-/* The certificate must be for this name or address. */
+/* The certificate must be for this name or address.  NULL: we are the server, and want none. */
 static bool
 expect(SSL *ssl, const char *host)
 {
 	struct in6_addr ignored;
 
+	if (host == NULL)
+	{
+		SSL_set_accept_state(ssl);
+		SSL_set_verify(ssl, SSL_VERIFY_NONE, NULL);
+		return true;
+	}
+	SSL_set_connect_state(ssl);
 	if (inet_pton(AF_INET, host, &ignored) == 1 || inet_pton(AF_INET6, host, &ignored) == 1)
 		return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1;
 	SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);

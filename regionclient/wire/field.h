@@ -71,19 +71,39 @@ rc_field_is(rc_reader *r, const rc_field *f, uint32_t type)
 	return f->type == type;
 }
 
-/* The last field of type bytes with this number, empty when there is none; false: malformed. */
+/* The last field with this number, empty or 0 when there is none; false: malformed. */
 static inline bool
-rc_field_find_bytes(rc_bytes message, uint32_t number, rc_bytes *bytes)
+rc_field_find(rc_bytes message, uint32_t number, uint32_t type, rc_field *found)
 {
 	rc_reader	r;
 	rc_field	f;
 
-	*bytes = rc_bytes_of(NULL, 0);
+	*found = (rc_field) {.value = 0};
 	rc_reader_init(&r, message);
 	while (rc_field_next(&r, &f))
-		if (f.number == number && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			*bytes = f.bytes;
+		if (f.number == number && rc_field_is(&r, &f, type))
+			*found = f;
 	return !r.failed;
+}
+
+static inline bool
+rc_field_find_bytes(rc_bytes message, uint32_t number, rc_bytes *bytes)
+{
+	rc_field	f;
+	bool		good = rc_field_find(message, number, RC_FIELD_BYTES, &f);
+
+	*bytes = f.bytes;
+	return good;
+}
+
+static inline bool
+rc_field_find_varint(rc_bytes message, uint32_t number, uint64_t *value)
+{
+	rc_field	f;
+	bool		good = rc_field_find(message, number, RC_FIELD_VARINT, &f);
+
+	*value = f.value;
+	return good;
 }
 
 /* Fields of a message that is written by hand, in the order of their numbers. */

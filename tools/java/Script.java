@@ -40,6 +40,10 @@ import org.apache.hadoop.hbase.util.Bytes;
  * dump-raw  TABLE                                  with delete markers, and what they hide
  * regions   TABLE                                  start key, end key, server
  * count     TABLE
+ * snapshot  TABLE NAME                             in place of one of that name
+ * restore   TABLE NAME                             of a disabled table
+ * drop-snapshot NAME                               nothing when it does not exist
+ * peer      list | remove ID | disable ID | enable ID | add ID ZNODE TABLE   one that is added is disabled
  * sleep     MILLISECONDS
  * znode     PATH DATA                              of ZooKeeper; made or overwritten
  * drop-znode PATH                                  with all below it
@@ -57,6 +61,7 @@ final class Script implements Closeable {
     private static final int TABLES = 8;
 
     private final Connection connection;
+    private final PrintStream out;
     private final Writer writer;
     private final Tables tables;
     private final Together together = new Together(TABLES);
@@ -87,6 +92,7 @@ final class Script implements Closeable {
     }
 
     Script(PrintStream out) throws IOException {
+        this.out = out;
         connection = HTool.connect();
         writer = new Writer(connection);
         tables = new Tables(connection.getAdmin(), connection);
@@ -162,6 +168,10 @@ final class Script implements Closeable {
             case "dump-raw": reader.dump(table(word), true); break;
             case "regions": reader.regions(table(word)); break;
             case "count": reader.count(table(word)); break;
+            case "snapshot": tables.snapshot(table(word), word[2]); break;
+            case "restore": connection.getAdmin().restoreSnapshot(word[2], false); break;
+            case "drop-snapshot": tables.dropSnapshot(word[1]); break;
+            case "peer": Peers.command(connection.getAdmin(), word, out); break;
             case "sleep": Thread.sleep(Long.parseLong(word[1])); break;
             case "znode": znodes.write(word[1], Escapes.bytes(word[2])); break;
             case "drop-znode": znodes.drop(word[1]); break;

@@ -20,7 +20,7 @@ bench_settings() {
     HTABLE_SANDBOX=${HTABLE_SANDBOX%-bench*}$suffix
     export HTABLE_SANDBOX HTABLE_PHOENIX
     export HTABLE_HOST=localhost HTABLE_HEAP=${HTABLE_HEAP:-$BENCH_HEAP}
-    export HTABLE_LEASE=${HTABLE_LEASE:-60000} HTABLE_MSLAB=true HTABLE_JVM=${HTABLE_JVM:-}
+    export HTABLE_LEASE=${HTABLE_LEASE:-60000} HTABLE_MSLAB=true HTABLE_LOG_PAUSE=1000 HTABLE_JVM=${HTABLE_JVM:-}
 }
 
 bench_main() {
@@ -47,6 +47,7 @@ bench_main() {
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
     if [ "${1:-}" = --tpch ]; then bench_tpch "${@:2}"; fi
+    if [ "${1:-}" = --mirror ]; then exec "$ROOT/bench/mirror" "${@:2}"; fi
     exec "$ROOT/bench/run" "$@"
 }
 

@@ -33,7 +33,12 @@ demo_name() {
     esac
 }
 
-demo_up() { bring_up rebuild; }
+# Only a library that is built can be preloaded.
+demo_up() {
+    bring_up rebuild
+    with_lock postgres_mirrors postgres
+    with_lock postgres_start
+}
 
 demo_load() { htool people "$ROOT/examples/data" "$DEMO_TABLE"; }
 

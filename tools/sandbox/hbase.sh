@@ -50,7 +50,7 @@ hbase_start_begin() {
     choose_port master_port "${HTABLE_MASTER_PORT:-}" 16100
     choose_rs_port
     # Short leases, so that the tests see some run out; HTABLE_HOST is its name.
-    HTABLE_LEASE=${HTABLE_LEASE:-8000} HTABLE_MSLAB=${HTABLE_MSLAB:-false} \
+    HTABLE_LEASE=${HTABLE_LEASE:-8000} HTABLE_MSLAB=${HTABLE_MSLAB:-false} HTABLE_LOG_PAUSE=${HTABLE_LOG_PAUSE:-100} \
         hbase_conf_write "$HBASE_CONF_DIR" "$HBASE_HOME_DIR/data" \
         "$(state_get zk_port)" "$(state_get master_port)" "$(state_get rs_port)" \
         "${HTABLE_HOST:-$(hbase_host)}"

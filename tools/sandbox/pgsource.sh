@@ -114,7 +114,8 @@ pgsource_build() {
         make -s -j2 &&
         make -s -j2 -C contrib/dblink &&
         make -s DESTDIR="$dir/new" install &&
-        make -s -C contrib/dblink DESTDIR="$dir/new" install
+        make -s -C contrib/dblink DESTDIR="$dir/new" install &&
+        make -s -j2 -C contrib/pg_trgm DESTDIR="$dir/new" install
     ) >>"$log" 2>&1 9>&-; then
         die "PostgreSQL $version was not built ($(grep -m 1 -iE 'error' "$log")); log: $log"
     fi

@@ -73,7 +73,23 @@ log_timezone = 'UTC'
 log_line_prefix = '%m [%p] %q%a '
 shared_preload_libraries = '${POSTGRES_PRELOAD:-}'
 CONF
+    if [ -n "$(state_get mirrors)" ]; then
+        choose_port mirror_port '' 17020
+        cat >>"$conf" <<CONF
+shared_preload_libraries = 'htable_fdw'
+htable_fdw.mirror_database = '$(state_get mirrors)'
+htable_fdw.mirror_address = '127.0.0.1:$(state_get mirror_port)'
+CONF
+    fi
     chmod 644 "$conf"
+}
+
+# postgres_mirrors DATABASE: which may have mirrors from the next start on.  Tests want none,
+# since they look at sessions that load the library.
+postgres_mirrors() {
+    if [ "$(state_get mirrors)$1" = '' ]; then return; fi
+    postgres_stop
+    state_set mirrors "$1"
 }
 
 postgres_start() {

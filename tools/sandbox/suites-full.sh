@@ -13,12 +13,13 @@ suites_open_full() {
 }
 
 # The ledger has been kept on the secured cluster, beside other tests.
-suite_full_names() { (cd "$ROOT/t/full" && printf 'full/%s\n' *.pl | sed 's/\.pl$//; /\(phoenix\|rights\|kerberos\|ledger\)$/d'); }
+suite_full_names() { (cd "$ROOT/t/full" && printf 'full/%s\n' *.pl | sed 's/\.pl$//; /\(phoenix\|rights\|kerberos\|ledger\|mirror_chaos\)$/d'); }
 
 suite_elsewhere() {
     suite_phoenix
     suite_rights
     suite_kerberos
+    suite_mirror_chaos
     suite_steps pipeline
     suite_steps package
 }
@@ -27,7 +28,7 @@ suites_full_named() {
     local name cluster=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/postgres_files) "suite_${name#full/}" ;;
+            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files) "suite_${name#full/}" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -120,6 +121,7 @@ suite_steps() {
 }
 
 # suite_own NAME SETTING...: t/full/NAME.pl in a sandbox of its own, with these settings.
+# OWN_PART=cluster: on its cluster.
 suite_own() (
     name=$1
     log=$(test_log "full/$1")
@@ -127,8 +129,8 @@ suite_own() (
     unset HTABLE_PG_PORT HTABLE_ZK_PORT HTABLE_MASTER_PORT HTABLE_RS_PORT HTABLE_HBASE_VERSION HTABLE_HTOOL_PORT
     for setting in "$@"; do export "${setting?}"; done
     own() { HTABLE_SANDBOX=$SANDBOX-$name "$ROOT/sandbox" "$@"; }
-    if own up rebuild >"$log" 2>&1; then
-        eval "$(own env)"
+    if own ${OWN_PART:+"$OWN_PART"} up rebuild >"$log" 2>&1; then
+        eval "$(own ${OWN_PART:+"$OWN_PART"} env)"
         test_run "full/$name"
     else
         test_left "full/$name" 0 1 0
@@ -141,6 +143,8 @@ suite_own() (
 suite_phoenix() {
     suite_own phoenix HTABLE_PHOENIX=1 HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec
 }
+
+suite_mirror_chaos() { OWN_PART=cluster suite_own mirror_chaos HTABLE_PHOENIX=1; }
 
 # HBases that check rights without Kerberos, or have Kerberos and check none.
 suite_rights() { suite_own rights HTABLE_RIGHTS=on; }

@@ -24,7 +24,7 @@ suites_secured() {
         suite_regress_secured authentication on "$(schedule_of | sed -E 's/ (join|past)\b//g')"
     fi
     suite_make build-unit/secure_check
-    tests_queue 1 secure/lies secure/rights secure/security
+    tests_queue 1 secure/lies secure/rights secure/security secure/mirror
     if [ "$SUITES_FULL" = yes ]; then suite_cluster full/ledger; fi
 }
 

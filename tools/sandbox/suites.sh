@@ -38,6 +38,7 @@ suites_main() {
     trap 'exit 130' INT TERM
     mkdir -p "$LOGS"
     tests_begin
+    postgres_mirrors ''
     if [ ${#names[@]} != 0 ]; then
         [ "$SUITES_FULL" = no ] || die "--full runs all tests, not those that are named"
         . "$ROOT/tools/sandbox/suites-named.sh"

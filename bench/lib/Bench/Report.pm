@@ -33,6 +33,16 @@ sub versions
 	return %version;
 }
 
+# A file of results, which is printed, too.
+sub write_page
+{
+	my ($path, @lines) = @_;
+	open my $file, '>', $path or die "$path: $!\n";
+	print $file map { "$_\n" } @lines;
+	close $file or die "$path: $!\n";
+	print map { "$_\n" } @lines;
+}
+
 sub milliseconds { return sprintf($_[0] < 10 ? '%.3f' : $_[0] < 100 ? '%.1f' : '%.0f', $_[0]) }
 
 sub time_of

@@ -1,0 +1,67 @@
+/*
+ * mirror_drop.c
+ *		What DROP says where there are mirrors.
+ *
+ * The follower ends a mirror whose foreign table is gone.  Its local table looks the same
+ * afterwards, so whoever drops is told.  Without its database the follower could not remove
+ * the peer, so DROP DATABASE is refused, as it is for a subscription.
+ */
+#include "mirror.h"
+
+#include "catalog/objectaccess.h"
+#include "catalog/pg_database.h"
+#include "commands/dbcommands.h"
+
+/* For a peer that is being removed DROP DATABASE waits as long as for sessions: so many times 100 ms. */
+#define DROP_LOOKS		50
+
+static object_access_hook_type next_hook;
+
+static void
+warn_of_mirrors(Oid foreign)
+{
+	List	   *mirrors = htable_mirror_whole();
+	ListCell   *lc;
+
+	foreach(lc, mirrors)
+	{
+		const HtableMirror *mirror = lfirst(lc);
+
+		if (mirror->foreign == foreign)
+			ereport(WARNING,
+					(errmsg("mirror \"%s\" ends with foreign table \"%s\"", get_rel_name(mirror->local), get_rel_name(foreign)),
+					 errdetail("The table keeps its rows, and gets no more changes.")));
+	}
+}
+
+static void
+refuse_with_peer(void)
+{
+	for (int i = 0; i < DROP_LOOKS && htable_record_exists(); i++)
+		htable_worker_wait(100, -1);
+	if (htable_record_exists())
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("database \"%s\" has a peer in HBase", htable_mirror_database),
+				 errhint("End its mirrors with htable_mirror_end(), or drop the extension htable_fdw.")));
+}
+
+static void
+watch(ObjectAccessType access, Oid class, Oid object, int part, void *arg)
+{
+	if (next_hook != NULL)
+		next_hook(access, class, object, part, arg);
+	if (access != OAT_DROP || part != 0)
+		return;
+	if (class == DatabaseRelationId && object == get_database_oid(htable_mirror_database, true))
+		refuse_with_peer();
+	if (class == RelationRelationId && get_rel_relkind(object) == RELKIND_FOREIGN_TABLE && htable_worker_runs(HTABLE_FOLLOWER))
+		warn_of_mirrors(object);
+}
+
+void
+htable_mirror_watch_drops(void)
+{
+	next_hook = object_access_hook;
+	object_access_hook = watch;
+}

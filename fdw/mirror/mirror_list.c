@@ -1,0 +1,270 @@
+/*
+ * mirror_list.c
+ *		The table htable_mirror_list, which has a row for each mirror, and the locks of those
+ *		who work on mirrors.
+ *
+ * The table is treated as PostgreSQL treats its catalogues: no rights are needed, no trigger
+ * fires, and readers see what is committed whatever their isolation level.
+ */
+#include "mirror.h"
+
+#include "access/genam.h"
+#include "access/heapam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/indexing.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_extension.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+#include "storage/lock.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/datum.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/pg_lsn.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#define LIST_TABLE		"htable_mirror_list"
+
+/* A class of advisory locks beside those of rows (fdw/pending/rowset.h) and of shared memory. */
+#define LOCK_CLASS		7
+
+enum
+{
+	LIST_LOCAL, LIST_FOREIGN, LIST_CREATOR, LIST_FORCED, LIST_PEER, LIST_TABLE_NAME, LIST_FOLLOWED, LIST_APPLIED,
+	LIST_SOURCE, LIST_BASIS, LIST_COMPARING, LIST_CHANGED_AT, LIST_COMPARED_AT, LIST_HEALED, LIST_WARNING, LIST_ERROR,
+	LIST_COLUMNS
+};
+
+bool
+htable_mirror_lock(HtableMirrorLock what, uint32 which, bool wait)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, what, which, LOCK_CLASS);
+	if (LockAcquire(&tag, ExclusiveLock, false, !wait) == LOCKACQUIRE_NOT_AVAIL)
+		return false;
+	AcceptInvalidationMessages();
+	return true;
+}
+
+/* ---- tables of the extension ---- */
+
+Relation
+htable_mirror_open_table(const char *name, LOCKMODE mode)
+{
+	Oid			extension = get_extension_oid("htable_fdw", true);
+	Relation	extensions = table_open(ExtensionRelationId, AccessShareLock);
+	HeapTuple	row = get_catalog_object_by_oid(extensions, Anum_pg_extension_oid, extension);
+	Oid			relid = row != NULL ? get_relname_relid(name, ((Form_pg_extension) GETSTRUCT(row))->extnamespace) : InvalidOid;
+
+	table_close(extensions, AccessShareLock);
+	/* with an older version anybody may have made a table of this name */
+	if (!OidIsValid(relid) || getExtensionOfObject(RelationRelationId, relid) != extension)
+		return NULL;
+	return try_table_open(relid, mode);
+}
+
+Oid
+htable_mirror_owner(Oid table)
+{
+	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(table));
+}
+
+Oid
+htable_mirror_primary_key(Relation table)
+{
+	list_free(RelationGetIndexList(table));
+	return table->rd_pkindex;
+}
+
+/* ---- reading ---- */
+
+static Bitmapset *
+set_of(Datum array)
+{
+	ArrayIterator members = array_create_iterator(DatumGetArrayTypeP(array), 0, NULL);
+	Bitmapset  *set = NULL;
+	Datum		member;
+	bool		isnull;
+
+	while (array_iterate(members, &member, &isnull))
+		set = bms_add_member(set, DatumGetInt16(member));
+	return set;
+}
+
+static HtableMirror *
+mirror_of(HeapTuple row, TupleDesc desc)
+{
+	HtableMirror *mirror = palloc(sizeof(HtableMirror));
+	Datum	   *values = palloc(sizeof(Datum) * desc->natts);
+	bool	   *nulls = palloc(sizeof(bool) * desc->natts);
+
+	heap_deform_tuple(row, desc, values, nulls);
+	*mirror = (HtableMirror) {
+		.place = row->t_self,
+		.local = DatumGetObjectId(values[LIST_LOCAL]),
+		.foreign = DatumGetObjectId(values[LIST_FOREIGN]),
+		.creator = DatumGetObjectId(values[LIST_CREATOR]),
+		.forced = DatumGetBool(values[LIST_FORCED]),
+		.peer = TextDatumGetCString(values[LIST_PEER]),
+		.table_name = TextDatumGetCString(values[LIST_TABLE_NAME]),
+		.followed = set_of(values[LIST_FOLLOWED]),
+		.applied = DatumGetLSN(values[LIST_APPLIED]),
+		.source = DatumGetUInt64(values[LIST_SOURCE]),
+		.basis = DatumGetUInt64(values[LIST_BASIS]),
+		.comparing = DatumGetBool(values[LIST_COMPARING]),
+		.changed_at = DatumGetTimestampTz(values[LIST_CHANGED_AT]),
+		.compared_at = DatumGetTimestampTz(values[LIST_COMPARED_AT]),
+		.healed = DatumGetInt64(values[LIST_HEALED]),
+		.warning = nulls[LIST_WARNING] ? NULL : TextDatumGetCString(values[LIST_WARNING]),
+		.error = nulls[LIST_ERROR] ? NULL : TextDatumGetCString(values[LIST_ERROR])
+	};
+	return mirror;
+}
+
+/* InvalidOid: all, in the order of their tables. */
+static List *
+read_list(Oid local)
+{
+	Relation	table = htable_mirror_open_table(LIST_TABLE, AccessShareLock);
+	List	   *mirrors = NIL;
+	Snapshot	snapshot;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	row;
+	Oid			index;
+
+	if (table == NULL)
+		return NIL;
+	index = htable_mirror_primary_key(table);	/* DROP EXTENSION may have taken it already */
+	snapshot = RegisterSnapshot(GetLatestSnapshot());
+	ScanKeyInit(&key, LIST_LOCAL + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(local));
+	scan = systable_beginscan(table, index, OidIsValid(index), snapshot, OidIsValid(local) ? 1 : 0, &key);
+	while ((row = systable_getnext(scan)) != NULL)
+		mirrors = lappend(mirrors, mirror_of(row, RelationGetDescr(table)));
+	systable_endscan(scan);
+	UnregisterSnapshot(snapshot);
+	table_close(table, NoLock);
+	return mirrors;
+}
+
+List *
+htable_mirror_all(void)
+{
+	return read_list(InvalidOid);
+}
+
+HtableMirror *
+htable_mirror_find(Oid local)
+{
+	List	   *found = OidIsValid(local) ? read_list(local) : NIL;
+
+	return found != NIL ? linitial(found) : NULL;
+}
+
+bool
+htable_mirror_is_whole(const HtableMirror *mirror)
+{
+	return get_rel_relkind(mirror->local) != '\0' && get_rel_relkind(mirror->foreign) == RELKIND_FOREIGN_TABLE;
+}
+
+List *
+htable_mirror_whole(void)
+{
+	List	   *mirrors = htable_mirror_all();
+	ListCell   *lc;
+
+	foreach(lc, mirrors)
+		if (!htable_mirror_is_whole(lfirst(lc)))
+			mirrors = foreach_delete_current(mirrors, lc);
+	return mirrors;
+}
+
+/* ---- writing ---- */
+
+void
+htable_mirror_compared(HtableMirror *mirror, uint64 basis)
+{
+	mirror->basis = basis;
+	mirror->comparing = false;
+	mirror->compared_at = GetCurrentTimestamp();
+	mirror->error = NULL;
+}
+
+static Datum
+array_of(const Bitmapset *set)
+{
+	ArrayBuildState *array = initArrayResult(INT2OID, CurrentMemoryContext, false);
+
+	for (int member = bms_next_member(set, -1); member >= 0; member = bms_next_member(set, member))
+		accumArrayResult(array, Int16GetDatum((int16) member), false, INT2OID, CurrentMemoryContext);
+	return makeArrayResult(array, CurrentMemoryContext);
+}
+
+static HeapTuple
+row_of(const HtableMirror *mirror, TupleDesc desc)
+{
+	bool		nulls[LIST_COLUMNS] = {[LIST_WARNING] = mirror->warning == NULL,[LIST_ERROR] = mirror->error == NULL};
+	Datum		values[LIST_COLUMNS] = {
+		[LIST_LOCAL] = ObjectIdGetDatum(mirror->local),
+		[LIST_FOREIGN] = ObjectIdGetDatum(mirror->foreign),
+		[LIST_CREATOR] = ObjectIdGetDatum(mirror->creator),
+		[LIST_FORCED] = BoolGetDatum(mirror->forced),
+		[LIST_PEER] = CStringGetTextDatum(mirror->peer),
+		[LIST_TABLE_NAME] = CStringGetTextDatum(mirror->table_name),
+		[LIST_FOLLOWED] = array_of(mirror->followed),
+		[LIST_APPLIED] = LSNGetDatum(mirror->applied),
+		[LIST_SOURCE] = UInt64GetDatum(mirror->source),
+		[LIST_BASIS] = UInt64GetDatum(mirror->basis),
+		[LIST_COMPARING] = BoolGetDatum(mirror->comparing),
+		[LIST_CHANGED_AT] = TimestampTzGetDatum(mirror->changed_at),
+		[LIST_COMPARED_AT] = TimestampTzGetDatum(mirror->compared_at),
+		[LIST_HEALED] = Int64GetDatum(mirror->healed),
+		[LIST_WARNING] = CStringGetTextDatum(mirror->warning != NULL ? mirror->warning : ""),
+		[LIST_ERROR] = CStringGetTextDatum(mirror->error != NULL ? mirror->error : "")
+	};
+
+	if (desc->natts != LIST_COLUMNS)
+		elog(ERROR, "table \"%s\" has been altered", LIST_TABLE);
+	return heap_form_tuple(desc, values, nulls);
+}
+
+static Relation
+open_list(void)
+{
+	Relation	table = htable_mirror_open_table(LIST_TABLE, RowExclusiveLock);
+
+	if (table == NULL)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("table \"%s\" of extension \"htable_fdw\" is missing", LIST_TABLE)));
+	return table;
+}
+
+void
+htable_mirror_store(const HtableMirror *mirror)
+{
+	Relation	table = open_list();
+	HtableMirror *before = htable_mirror_find(mirror->local);
+	HeapTuple	row = row_of(mirror, RelationGetDescr(table));
+
+	if (before == NULL)
+		CatalogTupleInsert(table, row);
+	else if (!datumIsEqual(PointerGetDatum(row_of(before, RelationGetDescr(table))->t_data), PointerGetDatum(row->t_data), false, -1))
+		CatalogTupleUpdate(table, &before->place, row);
+	table_close(table, NoLock);
+	CommandCounterIncrement();
+}
+
+void
+htable_mirror_delete(HtableMirror *mirror)
+{
+	Relation	table = open_list();
+
+	CatalogTupleDelete(table, &mirror->place);
+	table_close(table, NoLock);
+	CommandCounterIncrement();
+}

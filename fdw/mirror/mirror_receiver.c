@@ -1,0 +1,173 @@
+/*
+ * mirror_receiver.c
+ *		The worker that runs htable_sink, and commits the keys that it gets.
+ *
+ * It never asks HBase and touches no table of users, so region servers get their answers
+ * whatever holds up a mirror.  It runs as long as a peer is recorded.
+ */
+#include "mirror.h"
+
+#include <signal.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "storage/ipc.h"
+
+/* ms between two looks at the record and the settings, and before a sink is started again. */
+#define LOOK_PAUSE		1000
+
+static pid_t sink = 0;			/* 0: none runs */
+static int	line = -1;
+static char *started_with = NULL;
+
+PGDLLEXPORT void htable_receiver_main(Datum arg);
+
+/* ---- the program ---- */
+
+static void
+stop_sink(int code, Datum arg)
+{
+	htable_worker_listens(false);
+	if (sink == 0)
+		return;
+	kill(sink, SIGKILL);
+	waitpid(sink, NULL, 0);
+	close(line);
+	pfree(started_with);
+	sink = 0;
+	line = -1;
+}
+
+static const char *
+or_empty(const char *text)
+{
+	return text != NULL ? text : "";
+}
+
+/* Starts it, unless it runs as it should. */
+static void
+keep_sink(void *arg)
+{
+	const HtablePeerRecord *record = htable_record_read();
+	rc_sink_config config;
+	const char *wanted;
+	rc_error	err;
+
+	if (record == NULL)
+		return;
+	config = htable_mirror_sink(&record->options);
+	wanted = psprintf("%s %u %s %s %d %s %s", config.listen.host, config.listen.port, or_empty(config.principal),
+					  or_empty(config.keytab), (int) config.protection, or_empty(config.tls_cert), or_empty(config.tls_key));
+	if (sink != 0 && strcmp(wanted, started_with) == 0)
+		return;
+	stop_sink(0, 0);
+	if (rc_sink_start(&config, &sink, &line, &err) != RC_OK)
+		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg_internal("%s", err.message)));
+	started_with = MemoryContextStrdup(TopMemoryContext, wanted);
+}
+
+/* ---- its messages ---- */
+
+/* False: the sink has ended. */
+static bool
+receive(uint8_t *to, size_t len)
+{
+	for (size_t at = 0; at < len;)
+	{
+		ssize_t		n = recv(line, to + at, len - at, MSG_DONTWAIT);
+
+		if (n > 0)
+			at += n;
+		else if (n < 0 && (errno == EAGAIN || errno == EINTR))
+			htable_worker_wait(LOOK_PAUSE, line);
+		else
+			return false;
+	}
+	return true;
+}
+
+static void
+store(void *changes)
+{
+	htable_queue_add(*(rc_bytes *) changes);
+}
+
+static bool
+take_changes(rc_bytes changes)
+{
+	const char *error = htable_worker_attempt(store, &changes);
+	uint8_t		kept = error == NULL;
+
+	htable_trouble_set(HTABLE_TROUBLE_QUEUE, kept ? NULL : psprintf("HBase must keep its changes: %s", error));
+	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
+	htable_worker_wake(HTABLE_FOLLOWER);
+	return send(line, &kept, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
+}
+
+/* False: the sink has ended.  *listens: it has said so. */
+static bool
+take_message(bool *listens)
+{
+	uint8_t		head[RC_SINK_HEAD];
+	uint8_t    *body;
+	uint32		len;
+
+	if (!receive(head, sizeof(head)))
+		return false;
+	memcpy(&len, head + 1, sizeof(len));
+	body = palloc((Size) len + 1);
+	body[len] = '\0';
+	if (!receive(body, len))
+		return false;
+	if (head[0] == RC_SINK_CHANGES)
+		return take_changes((rc_bytes) {body, len});
+	if (head[0] == RC_SINK_TROUBLE)
+		htable_trouble_set(*listens ? HTABLE_TROUBLE_CALLER : HTABLE_TROUBLE_SINK, htable_host_text((const char *) body));
+	else
+	{
+		*listens = true;
+		htable_worker_listens(true);
+		htable_trouble_set(HTABLE_TROUBLE_SINK, NULL);
+	}
+	return true;
+}
+
+void
+htable_receiver_main(Datum arg)
+{
+	TimestampTz looked = 0;
+	bool		listens = false;
+
+	htable_worker_begin(HTABLE_RECEIVER);
+	before_shmem_exit(stop_sink, 0);
+
+	/*
+	 * HBase forgets what it gets an answer for.  A standby is not waited for, which may be
+	 * away: after its promotion all rows are compared.
+	 */
+	SetConfigOption("synchronous_commit", "local", PGC_SUSET, PGC_S_OVERRIDE);
+	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
+	htable_trouble_set(HTABLE_TROUBLE_QUEUE, NULL);
+	while (htable_record_exists())
+	{
+		MemoryContextReset(CurrentMemoryContext);
+		if (TimestampDifferenceExceeds(looked, GetCurrentTimestamp(), LOOK_PAUSE))
+		{
+			pid_t		before = sink;
+			const char *error = htable_worker_attempt(keep_sink, NULL);
+
+			listens = listens && sink == before;
+			if (error != NULL || listens)
+				htable_trouble_set(HTABLE_TROUBLE_SINK, error);
+			looked = GetCurrentTimestamp();
+		}
+		if (htable_worker_wait(LOOK_PAUSE, line) && !take_message(&listens))
+		{
+			if (listens || htable_trouble_get(HTABLE_TROUBLE_SINK) == NULL)
+				htable_trouble_set(HTABLE_TROUBLE_SINK, "htable_sink has ended, and is started again");
+			stop_sink(0, 0);
+			listens = false;
+		}
+	}
+}

@@ -1,0 +1,181 @@
+/*
+ * mirror_record.c
+ *		A file in the data directory that says which peer this server has in HBase, and how
+ *		to get there.
+ *
+ * A peer that is forgotten fills HBase's disks.  It must be removed just when the catalogues
+ * know nothing of it: after DROP SERVER, DROP EXTENSION, or a first copy that was rolled back
+ * or has crashed.  So the file is on disk before the peer is added, and stays until it is
+ * gone.  It has the form of postgresql.conf, and holds paths of keys, but no keys.
+ */
+#include "mirror.h"
+
+#include <unistd.h>
+
+#include "storage/fd.h"
+
+#define NEW_FILE	HTABLE_PEER_FILE ".tmp"
+
+typedef enum FieldKind
+{
+	FIELD_TEXT,
+	FIELD_INT,					/* or an enum */
+	FIELD_BOOL,
+	FIELD_SIZE
+} FieldKind;
+
+#define OPTION(name, kind)	{#name, offsetof(HtablePeerRecord, options.name), kind}
+
+static const struct
+{
+	const char *name;
+	size_t		offset;
+	FieldKind	kind;
+}			fields[] = {
+	{"peer", offsetof(HtablePeerRecord, id), FIELD_TEXT},
+	OPTION(server_name, FIELD_TEXT),
+	OPTION(quorum, FIELD_TEXT),
+	OPTION(znode_parent, FIELD_TEXT),
+	OPTION(hosts, FIELD_TEXT),
+	OPTION(user, FIELD_TEXT),
+	OPTION(auth, FIELD_INT),
+	OPTION(keytab, FIELD_TEXT),
+	OPTION(principal, FIELD_TEXT),
+	OPTION(service_principal, FIELD_TEXT),
+	OPTION(master_principal, FIELD_TEXT),
+	OPTION(protection, FIELD_INT),
+	OPTION(tls, FIELD_BOOL),
+	OPTION(tls_ca, FIELD_TEXT),
+	OPTION(tls_cert, FIELD_TEXT),
+	OPTION(tls_key, FIELD_TEXT),
+	OPTION(connect_timeout, FIELD_INT),
+	OPTION(rpc_timeout, FIELD_INT),
+	OPTION(operation_timeout, FIELD_INT),
+	OPTION(max_response_size, FIELD_SIZE),
+	OPTION(fetch_bytes, FIELD_SIZE)
+};
+
+bool
+htable_record_exists(void)
+{
+	return access(HTABLE_PEER_FILE, F_OK) == 0 || errno != ENOENT;
+}
+
+void
+htable_record_warn(void)
+{
+	if (htable_record_exists())
+		ereport(WARNING,
+				(errmsg("HBase may keep its logs for mirrors that this server does not run"),
+				 errdetail("The file \"%s\" names their peer.", HTABLE_PEER_FILE),
+				 errhint("Check the setting \"htable_fdw.mirror_database\". On a copy of another server delete the file.")));
+}
+
+/* ---- reading ---- */
+
+static void
+set_field(void *field, FieldKind kind, char *value)
+{
+	if (kind == FIELD_TEXT)
+		*(char **) field = value;
+	else if (kind == FIELD_INT)
+		*(int *) field = (int) strtol(value, NULL, 10);
+	else if (kind == FIELD_BOOL)
+		*(bool *) field = value[0] == '1';
+	else
+		*(Size *) field = strtoull(value, NULL, 10);
+}
+
+static bool
+is_complete(const HtablePeerRecord *record)
+{
+	const HtableServerOptions *o = &record->options;
+
+	return record->id != NULL && o->server_name != NULL && o->quorum != NULL && o->znode_parent != NULL &&
+		o->protection <= RC_PROTECTION_PRIVACY && o->fetch_bytes > 0 &&
+		(o->auth == HTABLE_AUTH_KERBEROS ? o->keytab != NULL && o->principal != NULL && o->service_principal != NULL : o->user != NULL);
+}
+
+HtablePeerRecord *
+htable_record_read(void)
+{
+	HtablePeerRecord *record = palloc0(sizeof(HtablePeerRecord));
+	FILE	   *file = AllocateFile(HTABLE_PEER_FILE, "r");
+	ConfigVariable *first = NULL;
+	ConfigVariable *last = NULL;
+
+	if (file == NULL && errno == ENOENT)
+		return NULL;
+	if (file == NULL)
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not open file \"%s\": %m", HTABLE_PEER_FILE)));
+	ParseConfigFp(file, HTABLE_PEER_FILE, 0, ERROR, &first, &last);
+	FreeFile(file);
+	for (const ConfigVariable *line = first; line != NULL; line = line->next)
+		for (size_t i = 0; i < lengthof(fields); i++)
+			if (strcmp(line->name, fields[i].name) == 0)
+				set_field((char *) record + fields[i].offset, fields[i].kind, line->value);
+	if (!is_complete(record))
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("file \"%s\" is incomplete", HTABLE_PEER_FILE),
+				 errhint("Delete it. If the database has no mirrors, remove its peer in HBase's shell.")));
+	return record;
+}
+
+/* ---- writing ---- */
+
+/* NULL: it is not given. */
+static const char *
+show_field(const void *field, FieldKind kind)
+{
+	if (kind == FIELD_TEXT)
+		return *(char *const *) field;
+	if (kind == FIELD_SIZE)
+		return psprintf("%zu", *(const Size *) field);
+	return psprintf("%d", kind == FIELD_INT ? *(const int *) field : *(const bool *) field);
+}
+
+static char *
+show_record(const HtablePeerRecord *record)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	appendStringInfoString(&out, "# The peer of HBase's replication for this server's mirrors.  htable_fdw writes this file.\n");
+	for (size_t i = 0; i < lengthof(fields); i++)
+	{
+		const char *value = show_field((const char *) record + fields[i].offset, fields[i].kind);
+
+		if (value == NULL)
+			continue;
+		appendStringInfo(&out, "%s = '", fields[i].name);
+		for (; *value != '\0'; value++)
+			if (strchr("'\\\n\r", *value) != NULL)
+				appendStringInfo(&out, "\\%03o", (unsigned) *value);
+			else
+				appendStringInfoChar(&out, *value);
+		appendStringInfoString(&out, "'\n");
+	}
+	return out.data;
+}
+
+void
+htable_record_write(const HtablePeerRecord *record)
+{
+	const HtablePeerRecord *before = htable_record_read();
+	const char *text = show_record(record);
+	FILE	   *file;
+
+	if (before != NULL && strcmp(show_record(before), text) == 0)
+		return;
+	file = AllocateFile(NEW_FILE, "w");
+	if (file == NULL || fputs(text, file) == EOF || FreeFile(file) != 0)
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", NEW_FILE)));
+	durable_rename(NEW_FILE, HTABLE_PEER_FILE, ERROR);
+}
+
+void
+htable_record_delete(void)
+{
+	durable_unlink(HTABLE_PEER_FILE, ERROR);
+}

@@ -1,0 +1,138 @@
+/*
+ * mirror_settings.c
+ *		The settings of mirrors, and what the sink is started with.
+ *
+ * They are settings and no options of a server since they speak of this machine: a standby
+ * has another address, key and certificate.  They exist only where the library is
+ * preloaded, so that sessions which load it themselves do not pay for them.
+ */
+#include "mirror.h"
+
+#include "commands/dbcommands.h"
+#include "miscadmin.h"
+
+char	   *htable_mirror_database = NULL;
+int			htable_mirror_compare_interval = SECS_PER_DAY;
+int			htable_mirror_warn_after = SECS_PER_MINUTE;
+
+static char *address;
+static char *listen_address;
+static char *principal;
+static char *keytab;
+static char *tls_cert;
+static char *tls_key;
+
+/* "host:port".  HBase's names of servers have no room for the colons of IPv6. */
+static bool
+parse_address(const char *text, rc_server_name *name)
+{
+	size_t		len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
+	char	   *end;
+	long		port;
+
+	if (len == 0 || len >= sizeof(name->host) || text[len] != ':')
+		return false;
+	port = strtol(text + len + 1, &end, 10);
+	strlcpy(name->host, text, len + 1);
+	name->port = (uint16) port;
+	return *end == '\0' && port > 0 && port <= PG_UINT16_MAX;
+}
+
+static bool
+check_address(char **value, void **extra, GucSource source)
+{
+	rc_server_name ignored;
+
+	if (**value == '\0' || parse_address(*value, &ignored))
+		return true;
+	GUC_check_errdetail("An address is a host name or IPv4 address, a colon and a port.");
+	return false;
+}
+
+static void
+define_text(const char *name, const char *description, char **variable, GucStringCheckHook check)
+{
+	DefineCustomStringVariable(name, description, NULL, variable, "", PGC_SIGHUP, GUC_SUPERUSER_ONLY, check, NULL, NULL);
+}
+
+void
+htable_mirror_init(void)
+{
+	if (!process_shared_preload_libraries_in_progress)
+		return;
+	DefineCustomStringVariable("htable_fdw.mirror_database", "The database that may have mirrors.", NULL,
+							   &htable_mirror_database, "", PGC_POSTMASTER, GUC_IS_NAME, NULL, NULL, NULL);
+	define_text("htable_fdw.mirror_address", "Where region servers reach this machine, as host:port.", &address, check_address);
+	define_text("htable_fdw.mirror_listen", "Where it listens for them, if that differs.", &listen_address, check_address);
+	define_text("htable_fdw.mirror_principal", "The principal to which region servers log in.", &principal, NULL);
+	define_text("htable_fdw.mirror_keytab", "The file that has its key.", &keytab, NULL);
+	define_text("htable_fdw.mirror_tls_cert", "The certificate that region servers are shown.", &tls_cert, NULL);
+	define_text("htable_fdw.mirror_tls_key", "The file that has its key.", &tls_key, NULL);
+	DefineCustomIntVariable("htable_fdw.mirror_compare_interval", "Time after which all rows of a mirror are compared.", "0 is never.",
+							&htable_mirror_compare_interval, SECS_PER_DAY, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
+	DefineCustomIntVariable("htable_fdw.mirror_warn_after", "Warns of changes that wait this long, here or in HBase.", NULL,
+							&htable_mirror_warn_after, SECS_PER_MINUTE, 1, INT_MAX / 1000, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
+	if (htable_mirror_database[0] != '\0' && !IsBinaryUpgrade)
+	{
+		htable_worker_preload();
+		htable_mirror_watch_drops();
+	}
+	else
+		htable_record_warn();
+}
+
+bool
+htable_mirror_is_served(void)
+{
+	return htable_mirror_database != NULL && !IsBinaryUpgrade && get_database_oid(htable_mirror_database, true) == MyDatabaseId;
+}
+
+static void
+refuse_without(const char *setting, const char *reason)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("mirrors need the setting \"%s\"", setting),
+			 errdetail_internal("%s", reason)));
+}
+
+rc_server_name
+htable_mirror_address(void)
+{
+	rc_server_name name = {.port = 0};
+
+	if (!parse_address(address, &name) || strcmp(name.host, "0.0.0.0") == 0)
+		refuse_without("htable_fdw.mirror_address", "It says at which host and port region servers reach this machine.");
+	return name;
+}
+
+static const char *
+either(const char *setting, const char *option)
+{
+	return setting[0] != '\0' ? pstrdup(setting) : option;
+}
+
+rc_sink_config
+htable_mirror_sink(const HtableServerOptions *options)
+{
+	rc_sink_config config = {.program = htable_beside("htable_sink"),.protection = options->protection};
+
+	if (!parse_address(listen_address, &config.listen))
+		config.listen = htable_mirror_address();
+	if (options->auth == HTABLE_AUTH_KERBEROS)
+	{
+		config.principal = either(principal, options->principal);
+		config.keytab = either(keytab, options->keytab);
+		if (strchr(config.principal, '/') == NULL || strchr(config.principal, '@') == NULL)
+			refuse_without("htable_fdw.mirror_principal", "Region servers log in only to a principal of the form service/host@REALM.");
+	}
+	if (options->tls)
+	{
+		config.tls_cert = either(tls_cert, options->tls_cert);
+		config.tls_key = either(tls_key, options->tls_key);
+		if (config.tls_cert == NULL || config.tls_key == NULL)
+			refuse_without(config.tls_cert == NULL ? "htable_fdw.mirror_tls_cert" : "htable_fdw.mirror_tls_key",
+						   "The foreign server wants TLS, for which this machine shows region servers a certificate.");
+	}
+	return config;
+}

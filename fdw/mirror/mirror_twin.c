@@ -1,0 +1,362 @@
+/*
+ * mirror_twin.c
+ *		How a local table fits a foreign one.
+ *
+ * Columns of the same name follow.  Others of the local table are its own, unless they have
+ * followed before: those would grow stale unseen.  Its triggers, defaults and indexes run
+ * code of its owner, so all is done under that role, as REFRESH MATERIALIZED VIEW does.
+ */
+#include "mirror.h"
+
+#include <sys/stat.h>
+
+#include "access/genam.h"
+#include "access/relation.h"
+#include "access/xlog.h"
+#include "catalog/catalog.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_inherits.h"
+#include "commands/defrem.h"
+#include "common/hashfn.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/ruleutils.h"
+
+/* ---- the foreign table ---- */
+
+static const char *
+why_not(const HtableMapping *mapping)
+{
+	if (mapping->options->shape != HTABLE_SHAPE_ROW)
+		return "Only in shape \"row\" does a row key name one row.";
+	if (mapping->as_of_option >= 0)
+		return "Its option \"as_of\" shows the past.";
+	if (mapping->nkeys == 0)
+		return "It has no column for the row key.";
+	if (strncmp(mapping->table_name, "hbase:", strlen("hbase:")) == 0)
+		return "HBase does not replicate its own tables.";
+	if (get_rel_persistence(mapping->relid) == RELPERSISTENCE_TEMP)
+		return "It is temporary.";
+	if (find_inheritance_children(mapping->relid, NoLock) != NIL)
+		return "Other tables inherit from it.";
+	return NULL;
+}
+
+HtableMapping *
+htable_twin_mapping(Oid foreign)
+{
+	Relation	relation = try_relation_open(foreign, AccessShareLock);
+	HtableMapping *mapping;
+	const char *reason;
+
+	if (relation == NULL)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", foreign)));
+	if (!htable_has_relation(foreign))
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is not a foreign table of htable_fdw", RelationGetRelationName(relation))));
+	if (pg_class_aclcheck(foreign, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, RelationGetRelationName(relation));
+	relation_close(relation, NoLock);
+	mapping = htable_mapping_make(foreign);
+	reason = why_not(mapping);
+	if (reason != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot mirror foreign table \"%s\"", mapping->relname),
+				 errdetail_internal("%s", reason)));
+	return mapping;
+}
+
+/* ---- a new local table ---- */
+
+static void
+run_ddl(const char *sql)
+{
+	SPI_connect();
+	if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
+		elog(ERROR, "could not run \"%s\"", sql);
+	SPI_finish();
+}
+
+static char *
+key_names(const HtableMapping *mapping)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	for (int i = 0; i < mapping->nkeys; i++)
+		appendStringInfo(&out, "%s%s", i > 0 ? ", " : "", quote_identifier(mapping->keys[i].column->name));
+	return out.data;
+}
+
+/* Without NOT NULL and checks: HBase does not keep them, and one row would stop the mirror. */
+Oid
+htable_twin_create(const HtableMapping *mapping, const RangeVar *name)
+{
+	Oid			schema = RangeVarGetCreationNamespace(name);
+	const char *separator = "(";
+	StringInfoData sql;
+
+	initStringInfo(&sql);
+	appendStringInfo(&sql, "CREATE TABLE %s ", quote_qualified_identifier(get_namespace_name(schema), name->relname));
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL)
+			continue;
+		appendStringInfo(&sql, "%s%s %s", separator, quote_identifier(column->name), format_type_with_typemod(column->typid, column->typmod));
+		if (OidIsValid(column->collation))
+			appendStringInfo(&sql, " COLLATE %s", generate_collation_name(column->collation));
+		separator = ", ";
+	}
+	appendStringInfoChar(&sql, ')');
+	run_ddl(sql.data);
+	return get_relname_relid(name->relname, schema);
+}
+
+void
+htable_twin_add_key(const HtableMapping *mapping, Oid local)
+{
+	run_ddl(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)",
+					 quote_qualified_identifier(get_namespace_name(get_rel_namespace(local)), get_rel_name(local)), key_names(mapping)));
+}
+
+/* ---- both ---- */
+
+/* With its partitions. */
+static List *
+parts_of(Relation local)
+{
+	Oid			relid = RelationGetRelid(local);
+
+	return local->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? find_all_inheritors(relid, AccessShareLock, NULL) : list_make1_oid(relid);
+}
+
+static void
+check_local(Relation local)
+{
+	List	   *parts = parts_of(local);
+	ListCell   *lc;
+
+	foreach(lc, parts)
+	{
+		Oid			relid = lfirst_oid(lc);
+		char		kind = get_rel_relkind(relid);
+		bool		is_table = (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE) && !IsCatalogRelationOid(relid);
+
+		if (!is_table || get_rel_persistence(relid) != RELPERSISTENCE_PERMANENT)
+			ereport(ERROR,
+					(errcode(is_table ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WRONG_OBJECT_TYPE),
+					 errmsg("\"%s\" cannot be a mirror", get_rel_name(relid)),
+					 is_table ? errdetail("A temporary or unlogged table loses its rows, and HBase sends no change twice.")
+					 : errdetail("It is not a local table of users.")));
+	}
+}
+
+static void
+refuse_key(const HtableTwin *twin)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+			 errmsg("primary key of mirror \"%s\" must be (%s)", RelationGetRelationName(twin->local), key_names(twin->mapping)),
+			 errdetail("That is the row key of foreign table \"%s\".", twin->mapping->relname)));
+}
+
+/* The local column that follows it; NULL: none does. */
+static Form_pg_attribute
+find_follower(const HtableTwin *twin, const HtableColumn *column)
+{
+	AttrNumber	attnum = get_attnum(RelationGetRelid(twin->local), column->name);
+	Form_pg_attribute local = attnum > 0 ? TupleDescAttr(RelationGetDescr(twin->local), attnum - 1) : NULL;
+
+	if (local == NULL || local->attgenerated != '\0')
+		return NULL;
+	if (local->atttypid != column->typid || (local->atttypmod != column->typmod && local->atttypmod >= 0))
+		ereport(ERROR,
+				(errcode(ERRCODE_DATATYPE_MISMATCH),
+				 errmsg("column \"%s\" of mirror \"%s\" has type %s", column->name, RelationGetRelationName(twin->local),
+						format_type_with_typemod(local->atttypid, local->atttypmod)),
+				 errdetail("In foreign table \"%s\" it has type %s.", twin->mapping->relname,
+						   format_type_with_typemod(column->typid, column->typmod))));
+	return local;
+}
+
+/* Of the first of these local columns. */
+static TupleDesc
+describe_columns(const HtableTwin *twin, List *attnos, int n)
+{
+	TupleDesc	desc = CreateTemplateTupleDesc(n);
+
+	for (int i = 0; i < n; i++)
+		TupleDescCopyEntry(desc, (AttrNumber) (i + 1), RelationGetDescr(twin->local), (AttrNumber) list_nth_int(attnos, i));
+	compat_finish_tuple_desc(desc);
+	return desc;
+}
+
+/* The local columns that follow. */
+static Bitmapset *
+pair_columns(HtableTwin *twin)
+{
+	const HtableMapping *mapping = twin->mapping;
+	Bitmapset  *followed = NULL;
+	List	   *attnos = NIL;
+	int			nkeys = 0;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+		Form_pg_attribute local = column != NULL ? find_follower(twin, column) : NULL;
+		int			place;
+
+		if (local == NULL)
+			continue;
+		place = column->kind == HTABLE_COLUMN_KEY ? nkeys++ : list_length(attnos);
+		twin->attnos = list_insert_nth_int(twin->attnos, place, column->attnum);
+		attnos = list_insert_nth_int(attnos, place, local->attnum);
+		followed = bms_add_member(followed, local->attnum);
+	}
+	if (nkeys != mapping->nkeys)
+		refuse_key(twin);
+	twin->columns = describe_columns(twin, attnos, list_length(attnos));
+	twin->keys = describe_columns(twin, attnos, nkeys);
+	return followed;
+}
+
+static void
+check_none_left(const HtableTwin *twin, const Bitmapset *left)
+{
+	TupleDesc	desc = RelationGetDescr(twin->local);
+
+	for (int i = 0; i < desc->natts; i++)
+		if (bms_is_member(i + 1, left) && !TupleDescAttr(desc, i)->attisdropped)
+			ereport(ERROR,
+					(errcode(ERRCODE_UNDEFINED_COLUMN),
+					 errmsg("foreign table \"%s\" has no column \"%s\"", twin->mapping->relname, NameStr(TupleDescAttr(desc, i)->attname)),
+					 errhint("Drop or rename it in mirror \"%s\", too.", RelationGetRelationName(twin->local))));
+}
+
+static void
+set_meanwhile(const char *name, const char *value)
+{
+	set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+}
+
+HtableTwin *
+htable_twin_open(HtableMirror *mirror)
+{
+	HtableTwin *twin = palloc0(sizeof(HtableTwin));
+	Bitmapset  *followed;
+
+	twin->local = relation_open(mirror->local, RowExclusiveLock);
+	check_local(twin->local);
+	GetUserIdAndSecContext(&twin->user, &twin->security);
+	SetUserIdAndSecContext(twin->local->rd_rel->relowner, twin->security | SECURITY_RESTRICTED_OPERATION);
+	twin->settings = NewGUCNestLevel();
+	set_meanwhile("htable_fdw.as_of", "");
+	set_meanwhile("row_security", "off");	/* an error in place of fewer rows */
+	set_meanwhile("jit", "off");
+
+	twin->mapping = htable_twin_mapping(mirror->foreign);
+	twin->foreign = relation_open(mirror->foreign, NoLock);
+	followed = pair_columns(twin);
+	check_none_left(twin, bms_difference(mirror->followed, followed));
+	mirror->followed = followed;
+	mirror->table_name = twin->mapping->table_name;
+	return twin;
+}
+
+void
+htable_twin_close(HtableTwin *twin)
+{
+	AtEOXact_GUC(false, twin->settings);
+	SetUserIdAndSecContext(twin->user, twin->security);
+	relation_close(twin->foreign, NoLock);
+	relation_close(twin->local, NoLock);
+}
+
+char *
+htable_twin_same_key(const HtableTwin *twin)
+{
+	Oid			key = htable_mirror_primary_key(twin->local);
+	StringInfoData out;
+	Relation	index;
+
+	if (!OidIsValid(key))
+		refuse_key(twin);
+	index = index_open(key, AccessShareLock);
+	if (IndexRelationGetNumberOfKeyAttributes(index) != twin->keys->natts || index->rd_index->indisexclusion)
+		refuse_key(twin);
+	initStringInfo(&out);
+	for (int i = 0; i < twin->keys->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(twin->local), index->rd_index->indkey.values[i] - 1);
+		const char *name = quote_identifier(NameStr(column->attname));
+		Oid			equals = get_opfamily_member(index->rd_opfamily[i], index->rd_opcintype[i], index->rd_opcintype[i], BTEqualStrategyNumber);
+
+		if (SPI_fnumber(twin->keys, NameStr(column->attname)) <= 0)
+			refuse_key(twin);
+		appendStringInfoString(&out, i > 0 ? " AND " : "");
+		generate_operator_clause(&out, psprintf("l.%s", name), column->atttypid, equals, psprintf("h.%s", name), column->atttypid);
+	}
+	index_close(index, NoLock);
+	return out.data;
+}
+
+/* ---- what makes rows differ unseen ---- */
+
+static void
+append_options(StringInfo out, List *options)
+{
+	ListCell   *lc;
+
+	foreach(lc, options)
+		appendStringInfo(out, " %s=%s", lfirst_node(DefElem, lc)->defname, defGetString(lfirst_node(DefElem, lc)));
+}
+
+static void
+append_declaration(StringInfo out, const HtableTwin *twin)
+{
+	const HtableMapping *mapping = twin->mapping;
+	ListCell   *lc;
+
+	append_options(out, GetForeignTable(mapping->relid)->options);
+	appendStringInfo(out, " %s %d %u", mapping->table_name, (int) mapping->options->encoding, twin->local->rd_rel->relowner);
+	for (int i = 0; i < mapping->nfamilies; i++)
+		appendBinaryStringInfo(out, (const char *) mapping->families[i].data, (int) mapping->families[i].len);
+	foreach(lc, twin->attnos)
+	{
+		const HtableColumn *column = mapping->columns[lfirst_int(lc) - 1];
+
+		appendStringInfo(out, " %s %u %d %d", column->name, column->typid, column->typmod,
+						 get_attnum(RelationGetRelid(twin->local), column->name));
+		append_options(out, GetForeignColumnOptions(mapping->relid, column->attnum));
+	}
+}
+
+uint64
+htable_twin_basis(const HtableTwin *twin, uint64 source)
+{
+	List	   *parts = parts_of(twin->local);
+	StringInfoData out;
+	struct stat file;
+	ListCell   *lc;
+
+	/* a promoted standby or a restored backup may lack keys that HBase is done with */
+	initStringInfo(&out);
+	appendStringInfo(&out, "%u " UINT64_FORMAT, GetWALInsertionTimeLine(), stat("PG_VERSION", &file) == 0 ? (uint64) file.st_ino : 0);
+	append_declaration(&out, twin);
+	/* TRUNCATE gives a table another file */
+	foreach(lc, parts)
+	{
+		Relation	part = relation_open(lfirst_oid(lc), NoLock);
+
+		appendStringInfo(&out, " %u", part->rd_rel->relfilenode);
+		relation_close(part, NoLock);
+	}
+	return hash_bytes_extended((const unsigned char *) out.data, out.len, source);
+}

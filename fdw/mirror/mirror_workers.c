@@ -1,0 +1,337 @@
+/*
+ * mirror_workers.c
+ *		What the two workers have in common: their start, transactions and waits, and the
+ *		memory in which sessions see how they are.
+ *
+ * The follower is started with the server, and again when it has failed.  It starts the
+ * receiver.  Both end where there is no mirror, and a session starts them for the first.
+ */
+#include "mirror.h"
+
+#include "access/heapam.h"
+#include "access/xact.h"
+#include "catalog/pg_database.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "postmaster/bgworker.h"
+#include "postmaster/interrupt.h"
+#include "storage/ipc.h"
+#include "storage/shmem.h"
+#include "storage/spin.h"
+#include "tcop/tcopprot.h"
+#include "utils/snapmgr.h"
+
+#define TROUBLE_SIZE	1024
+
+/* Seconds until the postmaster starts a worker again that has failed. */
+#define RESTART			1
+
+/* ms that a session gives the sink to listen, and between its looks. */
+#define SINK_PATIENCE	30000
+#define SINK_LOOK		10
+
+/* ms between two lines of the log about one kind of trouble. */
+#define LOG_PAUSE		60000
+
+typedef struct Board
+{
+	slock_t		lock;
+	Latch	   *workers[HTABLE_WORKERS];	/* NULL: it does not run */
+	bool		listens;
+	char		troubles[HTABLE_TROUBLES][TROUBLE_SIZE];
+} Board;
+
+static Board *board = NULL;
+static shmem_request_hook_type next_request;
+static shmem_startup_hook_type next_startup;
+
+/* ---- shared memory ---- */
+
+static void
+request_board(void)
+{
+	if (next_request != NULL)
+		next_request();
+	RequestAddinShmemSpace(sizeof(Board));
+}
+
+static void
+make_board(void)
+{
+	bool		found;
+
+	if (next_startup != NULL)
+		next_startup();
+	board = ShmemInitStruct("htable_fdw mirrors", sizeof(Board), &found);
+	if (found)
+		return;
+	memset(board, 0, sizeof(Board));
+	SpinLockInit(&board->lock);
+}
+
+static Board
+read_board(void)
+{
+	Board		copy = {.listens = false};
+
+	if (board == NULL)
+		return copy;
+	SpinLockAcquire(&board->lock);
+	memcpy(&copy, board, sizeof(Board));
+	SpinLockRelease(&board->lock);
+	return copy;
+}
+
+void
+htable_trouble_set(HtableTrouble trouble, const char *text)
+{
+	static TimestampTz logged[HTABLE_TROUBLES];
+	int			len = text != NULL ? pg_mbcliplen(text, (int) strlen(text), TROUBLE_SIZE - 1) : 0;
+
+	SpinLockAcquire(&board->lock);
+	strlcpy(board->troubles[trouble], text != NULL ? text : "", len + 1);
+	SpinLockRelease(&board->lock);
+	if (text == NULL)
+		logged[trouble] = 0;
+	else if (TimestampDifferenceExceeds(logged[trouble], GetCurrentTimestamp(), LOG_PAUSE))
+	{
+		logged[trouble] = GetCurrentTimestamp();
+		ereport(WARNING, (errmsg("mirrors of htable_fdw: %s", text)));
+	}
+}
+
+char *
+htable_trouble_get(HtableTrouble trouble)
+{
+	Board		now = read_board();
+
+	return now.troubles[trouble][0] != '\0' ? pstrdup(now.troubles[trouble]) : NULL;
+}
+
+/* ---- starting ---- */
+
+static BackgroundWorker
+describe(const char *name, int restart)
+{
+	BackgroundWorker description = {
+		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+		.bgw_start_time = BgWorkerStart_RecoveryFinished,
+		.bgw_restart_time = restart,
+		.bgw_library_name = "htable_fdw"
+	};
+
+	snprintf(description.bgw_name, BGW_MAXLEN, "htable_fdw %s", name);
+	snprintf(description.bgw_type, BGW_MAXLEN, "htable_fdw %s", name);
+	snprintf(description.bgw_function_name, BGW_MAXLEN, "htable_%s_main", name);
+	return description;
+}
+
+PGDLLEXPORT void htable_starter_main(Datum arg);
+
+/* Without a database there are no indexes to ask. */
+static bool
+database_exists(const char *name)
+{
+	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
+	TableScanDesc scan = table_beginscan_catalog(databases, 0, NULL);
+	HeapTuple	row;
+	bool		found = false;
+
+	while (!found && (row = heap_getnext(scan, ForwardScanDirection)) != NULL)
+		found = strcmp(NameStr(((Form_pg_database) GETSTRUCT(row))->datname), name) == 0;
+	table_endscan(scan);
+	table_close(databases, AccessShareLock);
+	return found;
+}
+
+/* Runs once, when the server takes writes.  A follower would fail again and again for a database that is not there yet. */
+void
+htable_starter_main(Datum arg)
+{
+	BackgroundWorkerUnblockSignals();
+	BackgroundWorkerInitializeConnection(NULL, NULL, 0);
+	StartTransactionCommand();
+	if (database_exists(htable_mirror_database))
+		htable_worker_start(HTABLE_FOLLOWER);
+	else
+		htable_record_warn();
+	CommitTransactionCommand();
+}
+
+void
+htable_worker_preload(void)
+{
+	BackgroundWorker starter = describe("starter", RESTART);
+
+	next_request = shmem_request_hook;
+	shmem_request_hook = request_board;
+	next_startup = shmem_startup_hook;
+	shmem_startup_hook = make_board;
+	RegisterBackgroundWorker(&starter);
+}
+
+bool
+htable_worker_runs(HtableWorker worker)
+{
+	return read_board().workers[worker] != NULL;
+}
+
+bool
+htable_worker_wake(HtableWorker worker)
+{
+	Latch	   *latch = read_board().workers[worker];
+
+	if (latch != NULL)
+		SetLatch(latch);
+	return latch != NULL;
+}
+
+void
+htable_worker_start(HtableWorker worker)
+{
+	BackgroundWorker description = worker == HTABLE_FOLLOWER ? describe("follower", RESTART) : describe("receiver", BGW_NEVER_RESTART);
+
+	if (!htable_worker_wake(worker) && !RegisterDynamicBackgroundWorker(&description, NULL))
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("could not start background worker \"%s\"", description.bgw_name),
+				 errhint("Mirrors need two of \"max_worker_processes\".")));
+}
+
+void
+htable_worker_listens(bool listens)
+{
+	SpinLockAcquire(&board->lock);
+	board->listens = listens;
+	SpinLockRelease(&board->lock);
+}
+
+void
+htable_worker_await_sink(void)
+{
+	const char *trouble = NULL;
+
+	htable_trouble_set(HTABLE_TROUBLE_SINK, NULL);
+	for (int waited = 0; waited < SINK_PATIENCE && trouble == NULL; waited += SINK_LOOK)
+	{
+		/* again and again: the one that ran may have been about to end */
+		if (waited % 1000 == 0)
+			htable_worker_start(HTABLE_RECEIVER);
+		if (read_board().listens)
+			return;
+		htable_worker_wait(SINK_LOOK, -1);
+		trouble = htable_trouble_get(HTABLE_TROUBLE_SINK);
+	}
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("could not listen for the changes of HBase"),
+			 errdetail_internal("%s", trouble != NULL ? trouble : "The receiver does not start.")));
+}
+
+/* ---- in a worker ---- */
+
+static void
+leave_board(int code, Datum worker)
+{
+	SpinLockAcquire(&board->lock);
+	board->workers[DatumGetInt32(worker)] = NULL;
+	SpinLockRelease(&board->lock);
+}
+
+void
+htable_worker_begin(HtableWorker worker)
+{
+	/* whatever the server or the database says for sessions */
+	static const char *const settings[][2] = {
+		{"default_transaction_isolation", "read committed"},
+		{"default_transaction_read_only", "off"},
+		{"transaction_timeout", "0"},
+		/* less than deadlock_timeout: a worker gives way before a user's transaction fails */
+		{"lock_timeout", "500ms"}
+	};
+	bool		first;
+
+	pqsignal(SIGHUP, SignalHandlerForConfigReload);
+	pqsignal(SIGTERM, die);
+	BackgroundWorkerUnblockSignals();
+	BackgroundWorkerInitializeConnection(htable_mirror_database, NULL, 0);
+	SpinLockAcquire(&board->lock);
+	first = board->workers[worker] == NULL;
+	if (first)
+		board->workers[worker] = MyLatch;
+	SpinLockRelease(&board->lock);
+	if (!first)
+		proc_exit(0);
+	before_shmem_exit(leave_board, Int32GetDatum(worker));
+	for (size_t i = 0; i < lengthof(settings); i++)
+		if (GetConfigOption(settings[i][0], true, false) != NULL)
+			SetConfigOption(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_OVERRIDE);
+	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "htable_fdw worker", ALLOCSET_DEFAULT_SIZES));
+}
+
+bool
+htable_worker_wait(long timeout, int fd)
+{
+	int			wanted = WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH | (fd >= 0 ? WL_SOCKET_READABLE : 0);
+	int			events = WaitLatchOrSocket(MyLatch, wanted, fd, timeout, compat_wait_event("HtableMirror"));
+
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+	if (ConfigReloadPending && !IsTransactionState())
+	{
+		ConfigReloadPending = false;
+		ProcessConfigFile(PGC_SIGHUP);
+	}
+	return (events & WL_SOCKET_READABLE) != 0;
+}
+
+/* In one line, with the SQLSTATE in front. */
+static char *
+show_error(const ErrorData *error)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	appendStringInfo(&out, "%s: %s", unpack_sql_state(error->sqlerrcode), error->message);
+	if (error->context != NULL && strstr(error->context, "SQL statement") != error->context)
+		appendStringInfo(&out, " (%.*s)", (int) strcspn(error->context, "\n"), error->context);
+	if (error->detail != NULL)
+		appendStringInfo(&out, ". %s", error->detail);
+	if (error->hint != NULL)
+		appendStringInfo(&out, "%s %s", out.data[out.len - 1] == '.' ? "" : ".", error->hint);
+	return out.data;
+}
+
+char *
+htable_worker_attempt(void (*work) (void *arg), void *arg)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	char	   *volatile error = NULL;
+
+	SetCurrentStatementStartTimestamp();
+	pgstat_report_activity(STATE_RUNNING, NULL);
+	PG_TRY();
+	{
+		StartTransactionCommand();
+		PushActiveSnapshot(GetTransactionSnapshot());
+		work(arg);
+		PopActiveSnapshot();
+		CommitTransactionCommand();
+	}
+	PG_CATCH();
+	{
+		HOLD_INTERRUPTS();
+		MemoryContextSwitchTo(caller);
+		error = show_error(CopyErrorData());
+		FlushErrorState();
+		AbortOutOfAnyTransaction();
+		RESUME_INTERRUPTS();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	/* autovacuum goes by these counts */
+	pgstat_report_stat(false);
+	pgstat_report_activity(STATE_IDLE, NULL);
+	return error;
+}

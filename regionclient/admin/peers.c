@@ -1,0 +1,398 @@
+/*
+ * peers.c
+ *		Peers of HBase's replication: listing them, and keeping one for a sink.
+ *
+ * To HBase a peer is another cluster.  Of that it reads only an id and the names of the
+ * region servers, from znodes.  Ours are in the cluster's own ZooKeeper, and name the sink.
+ * The sink's address and the marks of feeds are notes in the peer's `data`.
+ * Upstream: ReplicationPeerManager, ReplicationPeerConfig, HBaseReplicationEndpoint.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin.h"
+#include "regionclient/cluster/client.h"
+#include "regionclient/wire/field.h"
+#include "regionclient/wire/replication.h"
+#include "regionclient/wire/tablename.h"
+
+#define ZNODES			"/htable_fdw/"
+
+/* ReplicationPeer, TableCF; pairs have fields 1 and 2 */
+#define PEER_CLUSTER	1
+#define PEER_DATA		3
+#define PEER_SETTING	4
+#define PEER_TABLE		5
+#define PEER_ALL		8
+#define TABLE_NAME		1
+#define TABLE_FAMILY	2
+
+/* ClusterStatus.proto, Option */
+#define LIVE_SERVERS	2
+
+/* Bytes of a note's name or value: a table with a family, or an address. */
+#define NOTE_SIZE		1024
+#define SINK_NOTE		"sink"
+
+typedef Htable__Wire__ReplicationPeer peer_config;
+typedef Htable__Wire__ReplicationPeerDescription peer_desc;
+
+struct rc_peers
+{
+	rc_client  *client;
+	Htable__Wire__ListReplicationPeersResponse *list;
+	rc_buf		cluster;		/* how the cluster key of a sink begins */
+};
+
+/* ----- what the peer of a sink is made of ----- */
+
+typedef struct setting
+{
+	const char *name;
+	const char *value;			/* NULL: as the cluster has it */
+} setting;
+
+/* They replace those of hbase-site.xml on the way to the sink.  False: there are fewer. */
+static bool
+nth_setting(const rc_peer *peer, size_t n, setting *found)
+{
+	const setting all[] = {
+		{"hbase.client.registry.impl", "org.apache.hadoop.hbase.client.ZKConnectionRegistry"},
+		{"hbase.replication.rpc.codec", RC_REPLICATION_CODEC},
+		{"hbase.client.rpc.compressor", ""},
+		{"hbase.rpc.crypto.encryption.aes.enabled", "false"},
+		/* the sink holds a call of each region server in memory */
+		{"hbase.ipc.max.request.size", "8388608"},
+		{"hbase.replication.source.maxthreads", "1"},
+		/* else a sink that comes back waits five minutes for the next try */
+		{"replication.source.sleepforretries", "1000"},
+		{"replication.source.maxretriesmultiplier", "3"},
+		{"hbase.client.netty.tls.enabled", peer->tls ? "true" : "false"},
+		{"hbase.security.authentication", peer->principal != NULL ? "kerberos" : "simple"},
+		/* HBase 2.6 would ask which of the two it is */
+		{"hbase.regionserver.kerberos.principal", peer->principal},
+		{"hbase.master.kerberos.principal", peer->principal},
+	};
+
+	if (n >= sizeof(all) / sizeof(all[0]))
+		return false;
+	*found = all[n];
+	return true;
+}
+
+/* "host:port,host:port:/htable_fdw/": each host has its port, or HBase gives it the last one's. */
+static void
+put_cluster(rc_buf *out, const char *quorum)
+{
+	bool		has_port = false;
+
+	for (const char *p = quorum != NULL ? quorum : "";; p++)
+	{
+		if ((*p == ',' || *p == '\0') && !has_port)
+			rc_buf_put(out, ":2181", strlen(":2181"));
+		if (*p == '\0')
+			break;
+		has_port = *p == ':' || (has_port && *p != ',' && *p != ']');
+		if (*p != ' ')
+			rc_buf_put_u8(out, (uint8_t) *p);
+	}
+	rc_buf_put(out, ":" ZNODES, strlen(":" ZNODES));
+}
+
+static const char *
+name_feed(const rc_feed *feed, char *out)
+{
+	snprintf(out, NOTE_SIZE, "%s %.*s", feed->table, (int) feed->family.len, (const char *) feed->family.data);
+	return out;
+}
+
+/* As HBase names a region server: with the time of its start. */
+static const char *
+name_sink(const rc_peer *peer, char *out)
+{
+	snprintf(out, NOTE_SIZE, "%s,%u,1", peer->sink.host, peer->sink.port);
+	return out;
+}
+
+static void
+put_pair(rc_buf *out, uint32_t number, const char *name, const char *value)
+{
+	size_t		begin = rc_field_begin(out, number);
+
+	rc_field_put_bytes(out, 1, rc_bytes_cstr(name));
+	rc_field_put_bytes(out, 2, rc_bytes_cstr(value));
+	rc_field_end(out, begin);
+}
+
+static void
+put_tables(rc_buf *out, const rc_peer *peer)
+{
+	for (size_t i = 0; i < peer->nfeeds;)
+	{
+		const char *table = peer->feeds[i].table;
+		size_t		whole = rc_field_begin(out, PEER_TABLE);
+		size_t		part = rc_field_begin(out, TABLE_NAME);
+		Htable__Wire__TableName name;
+
+		rc_table_name_set(&name, rc_bytes_cstr(table));
+		rc_frame_put_message(out, &name.base);
+		rc_field_end(out, part);
+		for (; i < peer->nfeeds && strcmp(peer->feeds[i].table, table) == 0; i++)
+			rc_field_put_bytes(out, TABLE_FAMILY, peer->feeds[i].family);
+		rc_field_end(out, whole);
+	}
+}
+
+static void
+put_config(rc_buf *out, const char *quorum, const rc_peer *peer)
+{
+	size_t		begin = rc_field_begin(out, PEER_CLUSTER);
+	char		name[NOTE_SIZE];
+	char		value[NOTE_SIZE];
+	setting		s;
+
+	put_cluster(out, quorum);
+	rc_buf_put(out, peer->id, strlen(peer->id));
+	rc_field_end(out, begin);
+	put_pair(out, PEER_DATA, SINK_NOTE, name_sink(peer, value));
+	for (size_t i = 0; i < peer->nfeeds; i++)
+	{
+		snprintf(value, sizeof(value), "%" PRIu64, peer->feeds[i].mark);
+		put_pair(out, PEER_DATA, name_feed(&peer->feeds[i], name), value);
+	}
+	for (size_t i = 0; nth_setting(peer, i, &s); i++)
+		if (s.value != NULL)
+			put_pair(out, PEER_SETTING, s.name, s.value);
+	put_tables(out, peer);
+	rc_field_put_varint(out, PEER_ALL, false);
+}
+
+/* ----- the list ----- */
+
+static rc_status
+take_list(rc_admin *admin, rc_peers *peers, rc_error *err)
+{
+	ProtobufCAllocator allocator = rc_protobuf_allocator(&admin->client->host);
+	rc_bytes	message = admin->call->response.message;
+
+	if (peers == NULL)
+		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	peers->client = admin->client;
+	rc_buf_init(&peers->cluster, &admin->client->host);
+	put_cluster(&peers->cluster, admin->client->config.quorum);
+	if (peers->cluster.failed)
+		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	peers->list = htable__wire__list_replication_peers_response__unpack(&allocator, message.len, message.data);
+	return peers->list != NULL ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer about peers");
+}
+
+rc_status
+rc_admin_list_peers(rc_admin *admin, rc_peers **peers, rc_error *err)
+{
+	Htable__Wire__ListReplicationPeersRequest request = HTABLE__WIRE__LIST_REPLICATION_PEERS_REQUEST__INIT;
+	rc_question q = {"ListReplicationPeers", &request.base};
+	rc_peers   *new;
+	rc_status	status;
+
+	*peers = NULL;
+	rc_admin_begin(admin, ADMIN_PEERS);
+	status = rc_admin_ask(admin, &q, err);
+	if (status != RC_OK)
+		return rc_admin_unanswered(admin, status);
+	new = rc_client_alloc(admin->client, sizeof(rc_peers));
+	status = take_list(admin, new, err);
+	if (status == RC_OK)
+		*peers = new;
+	else
+		rc_peers_free(new);
+	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
+}
+
+void
+rc_peers_free(rc_peers *peers)
+{
+	ProtobufCAllocator allocator;
+
+	if (peers == NULL)
+		return;
+	allocator = rc_protobuf_allocator(&peers->client->host);
+	htable__wire__list_replication_peers_response__free_unpacked(peers->list, &allocator);
+	rc_buf_free(&peers->cluster);
+	rc_client_free(peers->client, peers);
+}
+
+static const peer_desc *
+find_peer(const rc_peers *peers, const char *id)
+{
+	for (size_t i = 0; i < peers->list->n_peer_desc; i++)
+		if (strcmp(peers->list->peer_desc[i]->id, id) == 0)
+			return peers->list->peer_desc[i];
+	return NULL;
+}
+
+/* "" where there is none. */
+static const char *
+find_value(Htable__Wire__NameStringPair *const *pairs, size_t n, const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(pairs[i]->name, name) == 0)
+			return pairs[i]->value;
+	return "";
+}
+
+static bool
+is_among(ProtobufCBinaryData name, const ProtobufCBinaryData *names, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (rc_bytes_equal(rc_bytes_of(name.data, name.len), rc_bytes_of(names[i].data, names[i].len)))
+			return true;
+	return false;
+}
+
+static bool
+is_listed(const Htable__Wire__TableName *name, rc_bytes family, Htable__Wire__TableCF *const *tables, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (is_among(name->namespace_, &tables[i]->table_name->namespace_, 1) &&
+			is_among(name->qualifier, &tables[i]->table_name->qualifier, 1))
+			return tables[i]->n_families == 0 || is_among(rc_binary_data(family), tables[i]->families, tables[i]->n_families);
+	return false;
+}
+
+static bool
+takes(const peer_config *config, const rc_feed *feed)
+{
+	Htable__Wire__TableName name;
+
+	rc_table_name_set(&name, rc_bytes_cstr(feed->table));
+	if (config->replicate_all)
+		return !is_among(name.namespace_, config->exclude_namespaces, config->n_exclude_namespaces) &&
+			!is_listed(&name, feed->family, config->exclude_table_cfs, config->n_exclude_table_cfs);
+	return is_among(name.namespace_, config->namespaces, config->n_namespaces) ||
+		is_listed(&name, feed->family, config->table_cfs, config->n_table_cfs);
+}
+
+rc_peer_view
+rc_peers_view(const rc_peers *peers, const rc_peer *peer)
+{
+	const peer_desc *desc = find_peer(peers, peer->id);
+	rc_peer_view view = {.exists = desc != NULL};
+	const peer_config *config;
+	setting		s;
+
+	if (desc == NULL)
+		return view;
+	config = desc->config;
+	view.enabled = !desc->state->disabled;
+	view.fits = config->clusterkey != NULL &&
+		strncmp(config->clusterkey, (const char *) peers->cluster.data, peers->cluster.len) == 0;
+	for (size_t i = 0; nth_setting(peer, i, &s); i++)
+		if (s.value != NULL && strcmp(find_value(config->configuration, config->n_configuration, s.name), s.value) != 0)
+			view.fits = false;
+	for (size_t i = 0; i < config->n_table_cfs; i++)
+		view.nfeeds += config->table_cfs[i]->n_families;
+	return view;
+}
+
+uint64_t
+rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed)
+{
+	const peer_desc *desc = find_peer(peers, peer->id);
+	char		note[NOTE_SIZE];
+
+	if (desc == NULL || !takes(desc->config, feed) ||
+		strcmp(find_value(desc->config->data, desc->config->n_data, SINK_NOTE), name_sink(peer, note)) != 0)
+		return 0;
+	return strtoull(find_value(desc->config->data, desc->config->n_data, name_feed(feed, note)), NULL, 10);
+}
+
+const char *
+rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed)
+{
+	for (size_t i = 0; i < peers->list->n_peer_desc; i++)
+	{
+		const peer_desc *desc = peers->list->peer_desc[i];
+
+		if (takes(desc->config, feed) && (desc->config->clusterkey == NULL || strstr(desc->config->clusterkey, ":" ZNODES) == NULL))
+			return desc->id;
+	}
+	return NULL;
+}
+
+/* ----- orders ----- */
+
+rc_status
+rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
+{
+	static const char *const methods[] = {"AddReplicationPeer", "UpdateReplicationPeerConfig", "RemoveReplicationPeer"};
+	Htable__Wire__PeerRequest request = HTABLE__WIRE__PEER_REQUEST__INIT;
+	Htable__Wire__ReplicationState enabled = HTABLE__WIRE__REPLICATION_STATE__INIT;
+	rc_question q = {methods[change], &request.base};
+
+	rc_admin_begin(admin, ADMIN_CHANGE);
+	rc_buf_reset(&admin->built);
+	request.peer_id = (char *) peer->id;
+	request.has_peer_config = change != RC_PEER_REMOVE;
+	if (request.has_peer_config)
+		put_config(&admin->built, admin->client->config.quorum, peer);
+	if (admin->built.failed)
+		return rc_admin_unanswered(admin, rc_error_set(err, RC_NO_MEMORY, "out of memory"));
+	request.peer_config = rc_binary_data(rc_bytes_of(admin->built.data, admin->built.len));
+	request.peer_state = change == RC_PEER_ADD ? &enabled : NULL;
+	return rc_admin_run(admin, &q, err);
+}
+
+static void
+end_announcement(rc_admin *admin)
+{
+	rc_quorum_destroy(admin->quorum);
+	admin->quorum = NULL;
+	admin->abandon = NULL;
+}
+
+rc_status
+rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_error *err)
+{
+	char		parent[NOTE_SIZE];
+	char		sink[NOTE_SIZE];
+	rc_status	status = RC_OK;
+
+	if (admin->client->config.quorum == NULL)
+		return rc_error_set(err, RC_INVALID, "a peer needs ZooKeeper");
+	if (admin->quorum == NULL)
+	{
+		admin->quorum = rc_quorum_create(admin->client, err);
+		if (admin->quorum == NULL)
+			return err->status;
+		admin->abandon = end_announcement;
+		snprintf(parent, sizeof(parent), ZNODES "%s", peer->id);
+		status = rc_quorum_announce(admin->quorum, parent, there ? name_sink(peer, sink) : "", err);
+	}
+	while (status == RC_OK && (status = rc_quorum_poll(admin->quorum, NULL, err)) == RC_AGAIN)
+	{
+		status = rc_client_wait(admin->client, err);
+		rc_quorum_tick(admin->quorum, rc_client_now(admin->client));
+	}
+	if (status != RC_INTERRUPTED)
+		end_announcement(admin);
+	return status;
+}
+
+rc_status
+rc_admin_peer_backlog(rc_admin *admin, const char *id, rc_backlog *backlog, rc_error *err)
+{
+	Htable__Wire__GetClusterStatusRequest request = HTABLE__WIRE__GET_CLUSTER_STATUS_REQUEST__INIT;
+	uint32_t	option = LIVE_SERVERS;
+	rc_question q = {"GetClusterStatus", &request.base};
+	rc_status	status;
+
+	request.n_options = 1;
+	request.options = &option;
+	rc_admin_begin(admin, ADMIN_SERVERS);
+	status = rc_admin_ask(admin, &q, err);
+	if (status != RC_OK)
+		return rc_admin_unanswered(admin, status);
+	status = rc_replication_backlog(admin->call->response.message, id, backlog, err);
+	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
+}

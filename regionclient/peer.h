@@ -1,0 +1,149 @@
+/*
+ * peer.h
+ *		Learning which rows change, as a peer of HBase's replication.  Public; comes with
+ *		regionclient.h, which says the rules.
+ *
+ * The host starts the program htable_sink, announces its address in ZooKeeper, and adds
+ * a peer that points there.  Region servers then send their logs to the program, which
+ * hands on the row keys.
+ */
+#ifndef REGIONCLIENT_PEER_H
+#define REGIONCLIENT_PEER_H
+
+#include <sys/types.h>
+
+#include "manage.h"
+#include "security.h"
+
+/* ----- peers ----- */
+
+/* A column family whose changes a peer gets. */
+typedef struct rc_feed
+{
+	const char *table;			/* "table" or "namespace:table" */
+	rc_bytes	family;
+	uint64_t	mark;			/* the host's own, not 0; HBase keeps it with the peer */
+} rc_feed;
+
+typedef struct rc_peer
+{
+	const char *id;				/* letters, digits and '_' */
+	rc_server_name sink;		/* as region servers reach it */
+	const char *principal;		/* of the sink; NULL: they do not log in */
+	bool		tls;
+	const rc_feed *feeds;		/* those of a table side by side */
+	size_t		nfeeds;
+} rc_peer;
+
+/* All peers of the cluster; the caller's until rc_peers_free, while the client lives. */
+typedef struct rc_peers rc_peers;
+
+/* RC_ACCESS_DENIED: HBase's ACLs want ADMIN, for all that concerns peers. */
+extern rc_status rc_admin_list_peers(rc_admin *admin, rc_peers **peers, rc_error *err);
+extern void rc_peers_free(rc_peers *peers); /* NULL is allowed */
+
+/* How the cluster has a peer. */
+typedef struct rc_peer_view
+{
+	bool		exists;
+	bool		enabled;
+	bool		fits;			/* it has this quorum and security, which no update changes */
+	size_t		nfeeds;
+} rc_peer_view;
+
+extern rc_peer_view rc_peers_view(const rc_peers *peers, const rc_peer *peer);
+
+/* The mark with which the peer has a feed; 0: it lacks the feed, or sends it to another sink. */
+extern uint64_t rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed);
+
+/* The id of a peer that is no sink, and would get the feed; NULL: there is none. */
+extern const char *rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed);
+
+typedef enum rc_peer_change
+{
+	RC_PEER_ADD,
+	RC_PEER_UPDATE,
+	RC_PEER_REMOVE				/* needs only its id */
+} rc_peer_change;
+
+/* Returns when all region servers know of it.  A peer must be announced as long as it exists. */
+extern rc_status rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err);
+
+/* Writes the znodes by which region servers find the sink, or deletes them. */
+extern rc_status rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_error *err);
+
+/* What region servers keep for a peer, as they told the master some seconds ago. */
+typedef struct rc_backlog
+{
+	uint64_t	age;			/* ms, of the oldest change that one of them tries to send */
+	uint64_t	logs;			/* the most log files that one has still to send */
+} rc_backlog;
+
+extern rc_status rc_admin_peer_backlog(rc_admin *admin, const char *id, rc_backlog *backlog, rc_error *err);
+
+/* ----- the sink ----- */
+
+typedef struct rc_sink_config
+{
+	const char *program;		/* absolute path of htable_sink */
+	rc_server_name listen;
+	const char *principal;		/* NULL: nobody logs in */
+	const char *keytab;
+	rc_protection protection;	/* the least that is accepted */
+	const char *tls_cert;		/* NULL: no TLS */
+	const char *tls_key;
+} rc_sink_config;
+
+/*
+ * Starts the program, which ends with its parent.  Over the socket *line it sends messages:
+ * a byte of rc_sink_says, a length of 4 bytes in this machine's order, and so many bytes.
+ */
+extern rc_status rc_sink_start(const rc_sink_config *config, pid_t *pid, int *line, rc_error *err);
+
+#define RC_SINK_HEAD	5
+
+typedef enum rc_sink_says
+{
+	RC_SINK_LISTENS = 'L',
+	RC_SINK_TROUBLE = 'T',		/* text: why it cannot listen, or has turned somebody away */
+	RC_SINK_CHANGES = 'C'		/* for rc_changes_next; wants a byte back: 1 kept, 0 not */
+} rc_sink_says;
+
+/* The host answers in so many seconds, or the program ends: HBase must never wait in vain. */
+#define RC_SINK_PATIENCE	20
+
+/* The most rows, and about the most bytes of their keys, in one rc_changes. */
+#define RC_CHANGES_ROWS		10000
+#define RC_CHANGES_BYTES	((size_t) 1024 * 1024)
+
+/* Rows of one region that have changed. */
+typedef struct rc_changes
+{
+	rc_bytes	table;			/* "table" or "namespace:table" */
+	rc_bytes	region;			/* its encoded name */
+	uint64_t	sequence;		/* of the last of these entries in the region's log */
+	uint64_t	written;		/* the first of them, ms since 1970 */
+	uint32_t	nkeys;
+	rc_bytes	keys;			/* for rc_changes_key; a key may come more than once */
+} rc_changes;
+
+/* Both take from the head of *rest, and give views; false: nothing whole is left. */
+extern bool rc_changes_next(rc_bytes *rest, rc_changes *changes);
+extern bool rc_changes_key(rc_bytes *rest, rc_bytes *key);
+
+/*
+ * HBase writes its log first, and shows the rows a moment later.  This asks regions
+ * whether reads see changes already.  The changes must live as long as the question.
+ */
+typedef struct rc_readpoints rc_readpoints;
+
+extern rc_status rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n,
+									rc_readpoints **points, rc_error *err);
+
+/* *seen: so many first changes.  After an error other than RC_INTERRUPTED only closing may follow. */
+extern rc_status rc_readpoints_run(rc_readpoints *points, size_t *seen, rc_error *err);
+
+/* Frees it without waiting.  NULL is allowed. */
+extern void rc_readpoints_close(rc_readpoints *points);
+
+#endif							/* REGIONCLIENT_PEER_H */

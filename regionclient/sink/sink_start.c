@@ -1,0 +1,50 @@
+/*
+ * sink_start.c
+ *		Starts htable_sink, with a socket to the caller as its input and output.
+ */
+#include "sink.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "regionclient/base/helper.h"
+
+static char *
+argument(const char *value)
+{
+	return (char *) (value != NULL ? value : "");
+}
+
+rc_status
+rc_sink_start(const rc_sink_config *config, pid_t *pid, int *line, rc_error *err)
+{
+	char		port[8];
+	char	   *argv[RC_SINK_ARGUMENTS + 1] = {
+		"htable_sink",
+		[RC_SINK_HOST] = argument(config->listen.host),
+		[RC_SINK_PORT] = port,
+		[RC_SINK_PRINCIPAL] = argument(config->principal),
+		[RC_SINK_KEYTAB] = argument(config->keytab),
+		[RC_SINK_PROTECTION] = argument(rc_protection_name(config->protection)),
+		[RC_SINK_CERT] = argument(config->tls_cert),
+		[RC_SINK_KEY] = argument(config->tls_key)
+	};
+	rc_helper_run run = {.program = config->program,.argv = argv};
+	int			ends[2];
+	int			error;
+
+	snprintf(port, sizeof(port), "%u", config->listen.port);
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return rc_error_set(err, RC_NO_DESCRIPTORS, "could not create a socket: %s", strerror(errno));
+	error = rc_helper_spawn(&run, ends[1], ends[1], pid);
+	close(ends[1]);
+	if (error != 0)
+	{
+		close(ends[0]);
+		return rc_error_set(err, RC_HELPER_FAILED, "could not start \"%s\": %s", config->program, strerror(error));
+	}
+	*line = ends[0];
+	return RC_OK;
+}

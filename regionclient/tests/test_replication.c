@@ -1,0 +1,193 @@
+/*
+ * test_replication.c
+ *		Calls of replication give every changed key or are refused, and no row is read before
+ *		its region shows the change.
+ */
+#include "golden.h"
+#include "scan_check.h"
+
+#include "regionclient/wire/field.h"
+#include "regionclient/wire/replication.h"
+
+static rc_buf request;
+static rc_buf cells;
+static rc_error err;
+static char shown[512];
+
+/* "table region sequence count: first keys; …", or the name of the failure. */
+static const char *
+changes_of(rc_bytes frame)
+{
+	rc_bytes	exact = golden_exact(frame);
+	FILE	   *text = fmemopen(shown, sizeof(shown), "w");
+	rc_changes	c;
+	rc_bytes	key;
+	rc_buf		out;
+	uint32_t	id;
+	rc_status	status;
+
+	shown[0] = '\0';
+	rc_buf_init(&out, &test_host);
+	status = rc_replication_call(exact, &id, &out, &err);
+	for (rc_bytes rest = rc_bytes_of(out.data, out.len); status == RC_OK && rc_changes_next(&rest, &c); fputs(";", text))
+	{
+		fprintf(text, "%.*s %.*s %d %u:", (int) c.table.len, c.table.data, (int) c.region.len, c.region.data, (int) c.sequence, c.nkeys);
+		for (int i = 0; i < 3 && rc_changes_key(&c.keys, &key); i++)
+			fprintf(text, " %.*s", (int) key.len, key.data);
+	}
+	fclose(text);
+	rc_buf_free(&out);
+	golden_free(exact);
+	return status == RC_OK ? shown : rc_status_name(status);
+}
+
+/* It says that it has so many cells, and has one. */
+static void
+add_entry(const char *region, uint64_t sequence, const char *row, const char *family, uint64_t ncells)
+{
+	size_t		entry = rc_field_begin(&request, 1);
+	size_t		key = rc_field_begin(&request, 1);
+
+	rc_field_put_bytes(&request, 1, rc_bytes_cstr(region));
+	rc_field_put_bytes(&request, 2, rc_bytes_cstr("t"));
+	rc_field_put_varint(&request, 3, sequence);
+	rc_field_end(&request, key);
+	rc_field_put_varint(&request, 3, ncells);
+	rc_field_end(&request, entry);
+	fake_put_cell(&cells, row, family, "q", "v", 1);
+}
+
+/* A call of the entries so far. */
+static bool
+call_gives(const char *method, const char *wanted)
+{
+	rc_buf		frame;
+	size_t		meta;
+	bool		same;
+
+	fake_buf(&frame);
+	rc_field_put_bytes(&frame, 3, rc_bytes_cstr(method));
+	meta = rc_field_begin(&frame, 5);
+	rc_field_put_varint(&frame, 1, cells.len);
+	rc_field_end(&frame, meta);
+	rc_field_end(&frame, 0);
+	fake_put_delimited(&frame, &request);
+	rc_buf_put(&frame, cells.data, cells.len);
+	same = strcmp(changes_of(rc_bytes_of(frame.data, frame.len)), wanted) == 0;
+	rc_buf_free(&frame);
+	rc_buf_free(&request);
+	rc_buf_free(&cells);
+	return same;
+}
+
+static void
+test_captured(void)
+{
+	rc_bytes	call = golden_line("replication", '=', 1);
+	bool		refused = true;
+	long		n = 0;
+
+	ok(rc_replication_greeting(golden_line("replication", '=', 0), &err) == RC_OK, "a region server's greeting is taken");
+	ok(rc_replication_greeting(rc_bytes_cstr("\x12\x0d" "ClientService"), &err) == RC_PROTOCOL, "a client's is not");
+	ok(strstr(changes_of(call), " 2: r1 r2;") != NULL, "a region server's call gives each of its rows once");
+	for (size_t len = 0; len < call.len; len++)
+		refused &= strcmp(changes_of(rc_bytes_of(call.data, len)), "RC_PROTOCOL") == 0;
+	ok(refused, "a call that is cut anywhere is refused");
+	do
+		test_host_fail(n++);
+	while (strcmp(changes_of(call), "RC_NO_MEMORY") == 0);
+	ok(n > 1 && strstr(shown, " 2: r1 r2;") != NULL && test_host_live == 0, "without memory a call is refused, not shortened");
+	test_host_fail(-1);
+}
+
+static void
+test_entries(void)
+{
+	static const uint64_t lies[] = {0, 2, UINT64_MAX};
+	const char *method = "ReplicateWALEntry";
+
+	add_entry("B", 9, "x", "f", 1);
+	add_entry("A", 3, "y", "f", 1);
+	add_entry("B", 7, "x", "g", 1);
+	ok(call_gives(method, "t A 3 1: y;t B 9 2: x x;"), "entries are gathered by region, with their highest number");
+	add_entry("A", 3, "y", "METAFAMILY", 1);
+	ok(call_gives(method, ""), "markers change no row");
+	for (int i = 0; i <= RC_CHANGES_ROWS; i++)
+		add_entry("A", 1, "k", "f", 1);
+	ok(call_gives(method, "t A 1 10000: k k k;t A 1 1: k;"), "many rows come in parts");
+	for (int i = 0; i < 3; i++)
+	{
+		add_entry("A", 1, "k", "f", lies[i]);
+		ok(call_gives(method, "RC_PROTOCOL"), "an entry that lies about its cells is refused (%d)", i);
+	}
+	add_entry("A", 1, "k", "f", 1);
+	ok(call_gives("StopServer", "RC_PROTOCOL"), "no other method is confirmed");
+}
+
+/* Regions show the changes up to server->step; the first that is asked is not there. */
+static bool
+tell_point(fake_server *server, fake_request *asked)
+{
+	uint8_t		message[] = {11 << 3, (uint8_t) server->step};
+
+	if (asked->scan == NULL || asked->kind == FAKE_META_SCAN)
+		return false;
+	if (server->count[asked->kind] == 1)
+		fake_fail(asked, "org.apache.hadoop.hbase.NotServingRegionException", "gone");
+	else
+		fake_reply_bytes(asked, rc_bytes_of(message, sizeof(message)));
+	return true;
+}
+
+static rc_changes
+change_of(const fake_region *region, const char *key, uint64_t sequence)
+{
+	return (rc_changes) {rc_bytes_cstr("t"), rc_bytes_of(region->name, strlen(region->name) - 1), sequence, 0, 1, rc_bytes_cstr(key)};
+}
+
+static int
+readable(fake_server *server, const rc_changes *changes, int point)
+{
+	rc_client  *client = check_open(server);
+	rc_readpoints *points;
+	size_t		seen = 0;
+	rc_status	status = rc_readpoints_open(client, changes, 3, &points, &err);
+
+	server->step = point;
+	while (points != NULL && (status = rc_readpoints_run(points, &seen, &err)) == RC_INTERRUPTED)
+		;
+	rc_client_close(client);
+	return status == RC_OK ? (int) seen : -1;
+}
+
+static void
+test_read_points(void)
+{
+	static fake_server server;
+	rc_changes	changes[3];
+
+	fake_start(&server, 100, 2);
+	server.hook = tell_point;
+	server.interrupt_every = 2;
+	changes[0] = change_of(&server.regions[1], "\5r0070", 5);
+	changes[1] = change_of(&server.regions[0], "\5r0010", 8);
+	changes[2] = change_of(&server.regions[1], "\5r0080", 6);
+	ok(readable(&server, changes, 4) == 0, "nothing is read while regions lag behind their logs");
+	ok(readable(&server, changes, 7) == 1, "changes are read up to the first that is not shown");
+	ok(readable(&server, changes, 8) == 3, "... and all once it is");
+	changes[1].region = rc_bytes_cstr("parent");
+	ok(readable(&server, changes, 7) == 3, "the successor of a region shows all its changes");
+	fake_stop(&server);
+}
+
+int
+main(int argc, char **argv)
+{
+	golden_init(argc, argv);
+	fake_buf(&request);
+	fake_buf(&cells);
+	test_captured();
+	test_entries();
+	test_read_points();
+	return tap_done();
+}

@@ -1,0 +1,347 @@
+/*
+ * replication.c
+ *		Calls by which region servers send their logs -> the keys of changed rows.
+ *
+ * Entries of a log are small, and those of many regions alternate.  They are sorted by
+ * region here, so that a call gives few rc_changes.  Values are never copied.
+ * Upstream: ReplicationProtobufUtil, ServerRpcConnection; RPC, Admin, WAL and
+ * ClusterStatus.proto.
+ */
+#include "replication.h"
+
+#include <stdlib.h>
+
+#include "cells.h"
+#include "field.h"
+
+/* ConnectionHeader */
+#define GREETING_SERVICE	2
+#define GREETING_CODEC		3
+#define GREETING_COMPRESSOR 4
+
+/* RequestHeader, CellBlockMeta, ResponseHeader, ExceptionResponse */
+#define CALL_ID				1
+#define CALL_METHOD			3
+#define CALL_CELLS			5
+#define CELLS_LENGTH		1
+#define ANSWER_EXCEPTION	2
+#define EXCEPTION_CLASS		1
+#define EXCEPTION_TEXT		2
+
+/* ReplicateWALEntryRequest, WALEntry, WALKey */
+#define REQUEST_ENTRY		1
+#define ENTRY_KEY			1
+#define ENTRY_OWN_CELLS		2
+#define ENTRY_CELL_COUNT	3
+#define KEY_REGION			1
+#define KEY_TABLE			2
+#define KEY_SEQUENCE		3
+#define KEY_WRITTEN			4
+
+/* GetClusterStatusResponse, ClusterStatus, LiveServerInfo, ServerLoad, ReplicationLoadSource */
+#define RESPONSE_STATUS		1
+#define STATUS_LIVE			2
+#define LIVE_LOAD			2
+#define LOAD_SOURCE			10
+#define SOURCE_PEER			1
+#define SOURCE_LOGS			3
+#define SOURCE_LAG			5
+
+/* WALEdit.METAFAMILY: marks of flushes and the like, which change no row. */
+#define MARKER_FAMILY		"METAFAMILY"
+
+/* Namespace and table are names of folders, of 255 bytes at most. */
+#define MAX_NAME			511
+
+typedef struct entry
+{
+	rc_changes	about;			/* without keys */
+	rc_bytes	cells;
+} entry;
+
+static rc_status
+malformed(rc_error *err)
+{
+	return rc_error_set(err, RC_PROTOCOL, "malformed call of replication");
+}
+
+rc_status
+rc_replication_greeting(rc_bytes header, rc_error *err)
+{
+	rc_bytes	service;
+	rc_bytes	codec;
+	rc_bytes	compressor;
+
+	if (!rc_field_find_bytes(header, GREETING_SERVICE, &service) || !rc_field_find_bytes(header, GREETING_CODEC, &codec) ||
+		!rc_field_find_bytes(header, GREETING_COMPRESSOR, &compressor))
+		return malformed(err);
+	if (!rc_bytes_equal(service, rc_bytes_cstr("AdminService")))
+		return rc_error_set(err, RC_PROTOCOL, "only replication is served here");
+	/* tags lie behind a cell, where nobody looks */
+	if (compressor.len > 0 || (!rc_bytes_equal(codec, rc_bytes_cstr(RC_REPLICATION_CODEC)) &&
+							   !rc_bytes_equal(codec, rc_bytes_cstr(RC_REPLICATION_CODEC "WithTags"))))
+		return rc_error_set(err, RC_PROTOCOL, "cells must come by KeyValueCodec, without compression");
+	return RC_OK;
+}
+
+/* ----- entries ----- */
+
+static bool
+is_name(rc_bytes name)
+{
+	return name.len > 0 && name.len <= MAX_NAME && memchr(name.data, '\0', name.len) == NULL;
+}
+
+/* Takes its cells from the head of *block. */
+static bool
+read_entry(rc_bytes message, rc_bytes *block, entry *e)
+{
+	rc_bytes	key;
+	rc_bytes	own;
+	rc_cell		cell;
+	uint64_t	ncells;
+
+	*e = (entry) {.cells = *block};
+	if (!rc_field_find_bytes(message, ENTRY_KEY, &key) || !rc_field_find_varint(message, ENTRY_CELL_COUNT, &ncells) ||
+		!rc_field_find_bytes(message, ENTRY_OWN_CELLS, &own) || own.len > 0 ||
+		!rc_field_find_bytes(key, KEY_REGION, &e->about.region) || !rc_field_find_bytes(key, KEY_TABLE, &e->about.table) ||
+		!rc_field_find_varint(key, KEY_SEQUENCE, &e->about.sequence) || !rc_field_find_varint(key, KEY_WRITTEN, &e->about.written))
+		return false;
+	for (; ncells > 0; ncells--)
+		if (!rc_cell_read(block, &cell))
+			return false;
+	e->cells.len -= block->len;
+	return is_name(e->about.table) && is_name(e->about.region);
+}
+
+static bool
+read_entries(rc_bytes request, rc_bytes block, rc_buf *entries)
+{
+	rc_reader	r;
+	rc_field	f;
+	entry		e;
+
+	rc_reader_init(&r, request);
+	while (rc_field_next(&r, &f))
+	{
+		if (f.number != REQUEST_ENTRY)
+			continue;
+		if (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !read_entry(f.bytes, &block, &e))
+			return false;
+		if (e.cells.len > 0)
+			rc_buf_put(entries, &e, sizeof(e));
+	}
+	return !r.failed && block.len == 0;
+}
+
+static int
+compare_regions(const void *a, const void *b)
+{
+	const rc_changes *x = &((const entry *) a)->about;
+	const rc_changes *y = &((const entry *) b)->about;
+	int			cmp = rc_bytes_compare(x->region, y->region);
+
+	return cmp != 0 ? cmp : rc_bytes_compare(x->table, y->table);
+}
+
+/* ----- changes ----- */
+
+static void
+put_delimited(rc_buf *out, rc_bytes bytes)
+{
+	rc_buf_put_varint(out, bytes.len);
+	rc_buf_put(out, bytes.data, bytes.len);
+}
+
+/* Writes what was gathered, if anything, and begins anew. */
+static void
+put_changes(rc_buf *out, rc_changes *changes, rc_buf *keys)
+{
+	if (changes->nkeys == 0)
+		return;
+	put_delimited(out, changes->table);
+	put_delimited(out, changes->region);
+	rc_buf_put_u64(out, changes->sequence);
+	rc_buf_put_u64(out, changes->written);
+	rc_buf_put_u32(out, changes->nkeys);
+	put_delimited(out, rc_bytes_of(keys->data, keys->len));
+	out->failed |= keys->failed;
+	changes->nkeys = 0;
+	rc_buf_reset(keys);
+}
+
+bool
+rc_changes_next(rc_bytes *rest, rc_changes *changes)
+{
+	rc_reader	r;
+
+	rc_reader_init(&r, *rest);
+	changes->table = rc_reader_delimited(&r);
+	changes->region = rc_reader_delimited(&r);
+	changes->sequence = rc_reader_u64(&r);
+	changes->written = rc_reader_u64(&r);
+	changes->nkeys = rc_reader_u32(&r);
+	changes->keys = rc_reader_delimited(&r);
+	if (!r.failed)
+		*rest = rc_bytes_of(r.at, rc_reader_left(&r));
+	return !r.failed;
+}
+
+bool
+rc_changes_key(rc_bytes *rest, rc_bytes *key)
+{
+	rc_reader	r;
+
+	rc_reader_init(&r, *rest);
+	*key = rc_reader_delimited(&r);
+	if (!r.failed)
+		*rest = rc_bytes_of(r.at, rc_reader_left(&r));
+	return !r.failed;
+}
+
+static void
+gather(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
+{
+	rc_bytes	cells = e->cells;
+	rc_bytes	last = {NULL, 0};
+	rc_cell		cell;
+
+	while (rc_cell_read(&cells, &cell))
+	{
+		if (rc_bytes_equal(cell.row, last) || rc_bytes_equal(cell.family, rc_bytes_cstr(MARKER_FAMILY)))
+			continue;
+		last = cell.row;
+		if (changes->nkeys == 0)
+			*changes = e->about;
+		if (changes->sequence < e->about.sequence)
+			changes->sequence = e->about.sequence;
+		if (changes->written > e->about.written)
+			changes->written = e->about.written;
+		put_delimited(keys, cell.row);
+		if (++changes->nkeys == RC_CHANGES_ROWS || keys->len >= RC_CHANGES_BYTES)
+			put_changes(out, changes, keys);
+	}
+}
+
+static void
+put_entries(entry *entries, size_t n, rc_buf *out)
+{
+	rc_changes	changes = {.nkeys = 0};
+	rc_buf		keys;
+
+	rc_buf_init(&keys, out->host);
+	qsort(entries, n, sizeof(entry), compare_regions);
+	for (size_t i = 0; i < n; i++)
+	{
+		gather(&entries[i], &changes, &keys, out);
+		if (i + 1 == n || compare_regions(&entries[i], &entries[i + 1]) != 0)
+			put_changes(out, &changes, &keys);
+	}
+	rc_buf_free(&keys);
+}
+
+/* ----- calls ----- */
+
+rc_status
+rc_replication_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error *err)
+{
+	rc_reader	r;
+	rc_bytes	header;
+	rc_bytes	request;
+	rc_bytes	method;
+	rc_bytes	meta;
+	rc_buf		entries;
+	uint64_t	id;
+	uint64_t	length;
+	bool		good;
+
+	rc_reader_init(&r, frame);
+	header = rc_reader_delimited(&r);
+	request = rc_reader_delimited(&r);
+	if (r.failed || !rc_field_find_varint(header, CALL_ID, &id) || !rc_field_find_bytes(header, CALL_METHOD, &method) ||
+		!rc_field_find_bytes(header, CALL_CELLS, &meta) || !rc_field_find_varint(meta, CELLS_LENGTH, &length) ||
+		length != rc_reader_left(&r))
+		return malformed(err);
+	if (!rc_bytes_equal(method, rc_bytes_cstr("ReplicateWALEntry")))
+		return rc_error_set(err, RC_PROTOCOL, "only replication is served here");
+	*call_id = (uint32_t) id;
+	rc_buf_init(&entries, changes->host);
+	good = read_entries(request, rc_reader_bytes(&r, length), &entries);
+	changes->failed |= entries.failed;
+	if (good && !entries.failed && entries.len > 0)
+		put_entries((entry *) entries.data, entries.len / sizeof(entry), changes);
+	rc_buf_free(&entries);
+	if (!good)
+		return malformed(err);
+	return changes->failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
+}
+
+void
+rc_replication_answer(rc_buf *out, uint32_t call_id, const char *refusal)
+{
+	size_t		start = out->len;
+
+	rc_buf_put_u32(out, 0);
+	rc_field_put_varint(out, CALL_ID, call_id);
+	if (refusal != NULL)
+	{
+		size_t		exception = rc_field_begin(out, ANSWER_EXCEPTION);
+
+		rc_field_put_bytes(out, EXCEPTION_CLASS, rc_bytes_cstr("java.io.IOException"));
+		rc_field_put_bytes(out, EXCEPTION_TEXT, rc_bytes_cstr(refusal));
+		rc_field_end(out, exception);
+	}
+	rc_field_end(out, start + 4);
+	if (refusal == NULL)
+		rc_buf_put_u8(out, 0);	/* the message is empty */
+	if (!out->failed)
+		rc_store_u32(out->data + start, (uint32_t) (out->len - start - 4));
+}
+
+/* ----- what region servers keep ----- */
+
+static bool
+add_backlog(rc_bytes server, const char *id, rc_backlog *backlog)
+{
+	rc_reader	r;
+	rc_field	f;
+	rc_bytes	load;
+
+	if (!rc_field_find_bytes(server, LIVE_LOAD, &load))
+		return false;
+	rc_reader_init(&r, load);
+	while (rc_field_next(&r, &f))
+	{
+		rc_bytes	peer;
+		rc_backlog	own;
+
+		if (f.number != LOAD_SOURCE)
+			continue;
+		if (!rc_field_find_bytes(f.bytes, SOURCE_PEER, &peer) || !rc_field_find_varint(f.bytes, SOURCE_LOGS, &own.logs) ||
+			!rc_field_find_varint(f.bytes, SOURCE_LAG, &own.age))
+			return false;
+		if (!rc_bytes_equal(peer, rc_bytes_cstr(id)))
+			continue;
+		/* both are signed in Java, and below zero at times */
+		if (own.age > backlog->age && own.age <= INT64_MAX)
+			backlog->age = own.age;
+		if (own.logs > backlog->logs && own.logs <= INT32_MAX)
+			backlog->logs = own.logs;
+	}
+	return !r.failed;
+}
+
+rc_status
+rc_replication_backlog(rc_bytes message, const char *id, rc_backlog *backlog, rc_error *err)
+{
+	rc_reader	r;
+	rc_field	f;
+	rc_bytes	status;
+	bool		good = rc_field_find_bytes(message, RESPONSE_STATUS, &status);
+
+	*backlog = (rc_backlog) {0, 0};
+	rc_reader_init(&r, status);
+	while (good && rc_field_next(&r, &f))
+		good = f.number != STATUS_LIVE || add_backlog(f.bytes, id, backlog);
+	return good && !r.failed ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer of the master");
+}

@@ -1,0 +1,57 @@
+# mirror_away.pl - a PostgreSQL that was away under load catches up, and another peer goes on
+# meanwhile.
+#
+#	MIRROR_AWAY		for how many seconds (60).  In an hour the logs outgrow the 256 MB that
+#					the peers of a region server share.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableMirror qw(eventually);
+use HTableTest qw(now_ms);
+use List::Util qw(max);
+use Test::More;
+
+use constant { ROWS => 100, KEYS => 200_000, MOST_DELAY => 30_000 };
+
+my $seconds = $ENV{MIRROR_AWAY} // 60;
+my $t = HTableTest->begin('mirror_away', bare => 1);
+my $table = $t->table('rows');
+$t->htool("create\t$table\ta\t3\t6");
+$t->htool_end;
+my ($away, $stays) = map { HTableMirror->new($_) } qw(away stays);
+for my $pg ($away, $stays)
+{
+	$t->make_server($pg->db, 'hbase');
+	$pg->run("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int, s text) SERVER hbase"
+		. " OPTIONS (table_name '$table', family 'a', insert_mode 'upsert')", "SELECT htable_mirror('f', 'l')");
+}
+my $compared = $away->mirror('l', 'last_comparison');
+$away->stop;
+
+# Each second: rows of 1 kB, and the number of the round, which tells how far the other peer is.
+my @written = (now_ms());
+my $delay = 0;
+while (now_ms() < $written[0] + $seconds * 1000)
+{
+	my $round = @written;
+	$stays->run(sprintf("INSERT INTO f SELECT (random() * %d)::int, $round, repeat(md5(i::text), 32) FROM generate_series(1, %d) AS i", KEYS, ROWS),
+		"DELETE FROM f WHERE k = '" . int(rand KEYS) . "'", "INSERT INTO f VALUES ('round', $round)");
+	push @written, now_ms();
+	sleep 1;
+	$delay = max($delay, now_ms() - $written[ $stays->value("SELECT n FROM l WHERE k = 'round'") // 0 ]);
+}
+note(sprintf '%d rows were written in %d s; the other peer was at most %.1f s behind', $#written * ROWS, $seconds, $delay / 1000);
+cmp_ok($delay, '<', MOST_DELAY, 'the other peer goes on');
+
+my $back = now_ms();
+$away->start;
+ok(eventually(sub { sleep 2; $away->differences('f', 'l', 'k, n, hashtext(s)') == 0 }, 600), 'nothing is missing after the return');
+note(sprintf 'equal after %.0f s', (now_ms() - $back) / 1000);
+is($away->mirror('l', 'last_comparison'), $compared, '... without a comparison');
+ok($stays->follows('f', 'l', 'k, n, hashtext(s)'), '... nor in the other peer');
+
+$_->finish for $away, $stays, $t;
+done_testing();

@@ -1,0 +1,123 @@
+# mirror_chaos.pl - a mirror misses no change of HBase's client, Phoenix and SQL, while its
+# processes and region servers are killed, and regions split and move.
+#
+# Keys are drawn from a window that moves on, so no later change hides one that was lost.
+#
+#	MIRROR_CHANGES		how many (1000000)
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableCluster;
+use HTableMirror qw(eventually);
+use HTablePhoenix;
+use HTableTest qw(put now_ms);
+use List::Util qw(shuffle);
+use Test::More;
+use Time::HiRes ();
+
+use constant { ROUNDS => 24, MOST_DELAY => 10 };
+
+my $wanted = $ENV{MIRROR_CHANGES} // 1_000_000;
+my $share = int($wanted / ROUNDS / 3) + 1;		# of a writer in a round; the window is as wide
+srand($ENV{HTABLE_TEST_SEED} // 1);
+
+my $cluster = HTableCluster->new;
+my $t = HTableTest->begin('mirror_chaos');
+my $pg = HTableMirror->new('chaos');
+my $phoenix = HTablePhoenix->new;
+my $db = $t->connect;
+my $table = 'TAP_MIRROR_CHAOS';
+
+sub key_of { return sprintf 'k%07d', $_[0] }
+
+$phoenix->run($_) for "DROP TABLE IF EXISTS $table", "DROP TABLE IF EXISTS ${table}_NUMBERS",
+	"CREATE TABLE $table (k VARCHAR PRIMARY KEY, a.x VARCHAR, b.y VARCHAR) COLUMN_ENCODED_BYTES = 0, VERSIONS = 3"
+	. ' SPLIT ON (' . join(', ', map { "'" . key_of($_ * $share) . "'" } 1 .. ROUNDS) . ')',
+	"CREATE TABLE ${table}_NUMBERS (i INTEGER PRIMARY KEY) COLUMN_ENCODED_BYTES = 0";
+$t->htool(map { put("${table}_NUMBERS", pack('N', 0x8000_0000 + $_), '0', '_0', 'x') } 1 .. $share);
+$t->make_server($pg->db, 'hbase');
+$_->do("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'A:X'), y text OPTIONS (column 'B:Y'))"
+	. " SERVER hbase OPTIONS (table_name '$table', insert_mode 'upsert')") for $db, $pg->db;
+$pg->run("SELECT htable_mirror('f', 'l')");
+my $compared = $pg->mirror('l', 'last_comparison');
+
+# ---- writers: each makes its share of changes from a key on ----
+
+# HTool gives up sooner than a region comes back.
+sub htool
+{
+	my @lines = @_;
+	return eventually(sub { eval { $t->htool(@lines); 1 } }, 300) || die $@;
+}
+
+sub java_change
+{
+	my ($key) = @_;
+	my $dice = rand;
+	return "delete\t$table\t$key\t-\t-\t-" if $dice < 0.1;
+	return "delete\t$table\t$key\tB\tY\t-" if $dice < 0.2;
+	return "delete-version\t$table\t$key\tA\tX\t-" if $dice < 0.3;
+	return put($table, $key, 'A', 'X', "past $dice", 1 + int rand 1000) if $dice < 0.4;
+	return put($table, $key, $dice < 0.7 ? qw(A X) : qw(B Y), "java $dice");
+}
+
+sub some_keys { return sprintf "k BETWEEN '%s' AND '%s'", key_of($_[0]), key_of($_[0] + 100) }
+
+my @writers = (
+	sub { my ($from) = @_; htool(map { java_change(key_of($from + $_)) } shuffle(1 .. $share)) },
+	sub {
+		my ($from) = @_;
+		$phoenix->run("UPSERT INTO $table (k, x) SELECT 'k' || LPAD(TO_CHAR($from + CAST(RAND() * $share AS INTEGER), '#'), 7, '0'),"
+			. " 'phoenix ' || TO_CHAR(i) FROM ${table}_NUMBERS");
+		$phoenix->run("DELETE FROM $table WHERE " . some_keys($from + int rand $share));
+	},
+	sub {
+		my ($from) = @_;
+		for my $sql ("INSERT INTO f SELECT 'k' || lpad(($from + random() * $share)::int::text, 7, '0'), 'sql ' || i, nullif(i % 3, 0) FROM generate_series(1, $share) AS i",
+			"UPDATE f SET y = 'updated' WHERE " . some_keys($from + int rand $share), 'DELETE FROM f WHERE ' . some_keys($from + int rand $share))
+		{
+			eventually(sub { eval { $db->do($sql) } }, 300) or die $@;
+		}
+	});
+
+# ---- faults: each strikes while the changes of the writer before are on their way ----
+
+my %faults = (
+	(map { my $part = $_; $part => sub { $pg->crash($part) } } qw(sink receiver follower postmaster)),
+	split => sub { htool("split\t$table\t$_[0]") },
+	move => sub { htool("move\t$table\t$_[0]") },
+	server => sub {
+		$cluster->revive;
+		my ($port) = map { my ($start, $end, $server) = split /\t/; $start le $_[0] && $_[0] lt $end ? $server =~ /,(\d+),/ : () } $t->htool("regions\t$table");
+		$cluster->kill_part($cluster->part_at($port));
+		$cluster->start_part_begin($cluster->part_at($port));
+	});
+my @plan = map { shuffle(sort keys %faults) } 1 .. 3;
+
+for my $round (0 .. ROUNDS - 1)
+{
+	my ($first, @others) = shuffle(@writers);
+	my $fault = shift @plan;
+	note("round $round: ", $fault // 'no fault');
+	$first->($round * $share);
+	$faults{$fault}->(key_of(int(($round + 0.5) * $share))) if $fault;
+	$_->($round * $share) for @others;
+	$fault ? $cluster->revive_begin : $cluster->revive;
+}
+
+my $last = Time::HiRes::time();
+Time::HiRes::sleep(MOST_DELAY);
+$pg->run('CREATE TABLE then_seen AS TABLE l');
+is($pg->differences('f', 'then_seen'), 0, 'both EXCEPTs are empty ' . MOST_DELAY . ' s after the last change');
+ok($pg->follows('f', 'l'), '... and stay so');
+note(sprintf '%d changes; the last arrived after %.1f s', $share * 3 * ROUNDS, $pg->mirror('l', 'extract(epoch FROM last_change)') - $last);
+is($pg->mirror('l', 'last_comparison') . $pg->mirror('l', 'state'), "${compared}following", '... without a comparison');
+is($pg->value("SELECT string_agg(DISTINCT split_part(x, ' ', 1), ' ') FROM l"), 'java past phoenix sql', 'the mirror has rows of every writer');
+
+$pg->finish;
+$phoenix->run("DROP TABLE $_") for $table, "${table}_NUMBERS";
+$t->finish;
+done_testing();

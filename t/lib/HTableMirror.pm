@@ -1,0 +1,249 @@
+# HTableMirror - a PostgreSQL of a test's own that can have mirrors, and may be killed.
+#
+#	$pg = HTableMirror->new($database, %settings)	started, with the extension
+#	$pg->run(@sql), value($sql), refusal($sql)		in a session that outlives restarts
+#	$pg->mirror($local, $column)					of htable_mirrors
+#	$pg->differences($foreign, $local)				rows of both EXCEPTs
+#	$pg->follows($foreign, $local)					waits until there are none
+#	$pg->pid_of($part)								postmaster, follower, receiver or sink
+#
+# At its end it takes its peer out of HBase.
+package HTableMirror;
+
+use strict;
+use warnings;
+
+use DBI;
+use Exporter 'import';
+use File::Temp;
+use IO::Socket::INET;
+use POSIX ();
+use Time::HiRes ();
+
+our @EXPORT_OK = qw(eventually free_port);
+
+# Seconds; other tests keep the machine busy.
+use constant PATIENCE => 90;
+
+my @all;
+
+# What the code gives once that is true, or when it is too late.
+sub eventually
+{
+	my ($code, $seconds) = @_;
+	my $end = time + ($seconds // PATIENCE);
+	my $result;
+	Time::HiRes::sleep(0.1) until ($result = $code->()) || time > $end;
+	return $result;
+}
+
+# Below those that the kernel gives to connections, so that it stays free over a restart.
+sub free_port
+{
+	CORE::state $port = 26_000 + $$ % 600 * 10;
+	1 until IO::Socket::INET->new(Listen => 1, LocalAddr => '127.0.0.1', LocalPort => ++$port);
+	return $port;
+}
+
+# Runs a program of PostgreSQL as its user; whether it succeeded.
+sub _program
+{
+	my ($self, @words) = @_;
+	unshift @words, 'setpriv', "--reuid=$ENV{PG_OS_USER}", '--regid=' . (getpwnam $ENV{PG_OS_USER})[3], '--init-groups' if $> == 0;
+	return system('sh', '-c', 'cd "$0" && exec "$@" >>programs.log 2>&1 </dev/null', $self->{home}, @words) == 0;
+}
+
+sub _make
+{
+	my ($class, $database) = @_;
+	my $home = File::Temp->newdir('htable_mirror.XXXXXX', TMPDIR => 1);
+	chown((getpwnam $ENV{PG_OS_USER})[ 2, 3 ], "$home") if $> == 0;
+	push @all, bless { home => $home, database => $database, pid => $$, port => free_port() }, $class;
+	return $all[-1];
+}
+
+sub _configure
+{
+	my ($self, %settings) = @_;
+	%settings = (listen_addresses => '', port => 5432, unix_socket_directories => $self->{home}, fsync => 'off',
+		shared_preload_libraries => 'htable_fdw', 'htable_fdw.mirror_database' => $self->{database},
+		'htable_fdw.mirror_address' => "127.0.0.1:$self->{port}", %settings);
+	open my $file, '>>', "$self->{home}/data/postgresql.conf" or die "postgresql.conf: $!\n";
+	print {$file} map { "$_ = '$settings{$_}'\n" } sort keys %settings;
+	close $file or die "postgresql.conf: $!\n";
+	return;
+}
+
+sub new
+{
+	my ($class, $database, %settings) = @_;
+	my $self = $class->_make($database);
+	$self->_program(qw(initdb -D data -U postgres --auth=trust --locale=C.UTF-8 --no-sync)) or die "initdb failed\n";
+	$self->_configure(%settings);
+	$self->start;
+	$self->session('postgres')->do("CREATE DATABASE $database");
+	$self->run('CREATE EXTENSION htable_fdw');
+	return $self;
+}
+
+# With an address of its own.  It has the log up to this moment, and gets no more.
+sub standby
+{
+	my ($self) = @_;
+	my $other = ref($self)->_make($self->{database});
+	$other->_program(qw(pg_basebackup -D data --no-sync --checkpoint=fast -p 5432 -h), $self->{home})
+		&& $other->_program(qw(touch data/standby.signal)) or die "no standby was made\n";
+	$other->_configure;
+	$other->start;
+	return $other;
+}
+
+# After a kill the processes of the last one take a moment to end.
+sub start
+{
+	my ($self) = @_;
+	eventually(sub { $self->_program(qw(pg_ctl -D data -l log -w start)) }) or die "PostgreSQL does not start:\n", $self->logged;
+	return;
+}
+
+sub stop
+{
+	my ($self, $mode) = @_;
+	return $self->_program(qw(pg_ctl -D data -w stop -m), $mode // 'fast');
+}
+
+sub _contents
+{
+	my ($path) = @_;
+	open my $file, '<', $path or return '';
+	local $/;
+	return scalar readline $file;
+}
+
+sub logged { return _contents("$_[0]{home}/log") }
+sub has_peer { return -e "$_[0]{home}/data/htable_fdw.peer" }
+sub listens { return defined IO::Socket::INET->new(PeerAddr => '127.0.0.1', PeerPort => $_[0]{port}) }
+
+sub pid_of
+{
+	my ($self, $part) = @_;
+	return _contents("$self->{home}/data/postmaster.pid") =~ /^(\d+)/ ? $1 : 0 if $part eq 'postmaster';
+	return $self->value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'htable_fdw $part'") // 0 if $part ne 'sink';
+	my $receiver = $self->pid_of('receiver') or return 0;
+	return (map { _contents($_) =~ /^(\d+) \(htable_sink\) [^Z] $receiver / } glob '/proc/[0-9]*/stat')[0] // 0;
+}
+
+# kill -9, and what an operator would do then.
+sub crash
+{
+	my ($self, $part) = @_;
+	my $pid = eventually(sub { $self->pid_of($part) }) or die "no $part runs\n";
+	my $session = $self->db;
+	kill KILL => $pid;
+	eventually(sub { $part eq 'sink' ? !kill(0 => $pid) : !$session->ping });
+	$self->start if $part eq 'postmaster';
+	return;
+}
+
+# ---- SQL ----
+
+sub session
+{
+	my ($self, $database) = @_;
+	$database //= $self->{database};
+	my $db = eventually(sub {
+		DBI->connect("dbi:Pg:dbname=$database;host=$self->{home};port=5432", 'postgres', '',
+			{ PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0, pg_placeholder_dollaronly => 1 });
+	}) or die "no session: $DBI::errstr\n";
+	$db->{RaiseError} = 1;
+	return $db;
+}
+
+sub db
+{
+	my ($self) = @_;
+	$self->{db} = $self->session unless $self->{db} && $self->{db}->ping;
+	return $self->{db};
+}
+
+sub run
+{
+	my ($self, @statements) = @_;
+	$self->db->do($_) for @statements;
+	return;
+}
+
+sub value { return scalar $_[0]->db->selectrow_array($_[1]) }
+
+# SQLSTATE and text of its error.
+sub refusal
+{
+	my ($self, $sql) = @_;
+	my $db = $self->db;
+	return eval { $db->do($sql); 1 } ? 'no error' : $db->state . ' ' . $db->errstr;
+}
+
+# A setting of htable_fdw; undef: as it was at the start.
+sub set
+{
+	my ($self, $name, $value) = @_;
+	my $before = $self->value('SELECT pg_conf_load_time()');
+	$self->run("ALTER SYSTEM SET htable_fdw.$name = " . (defined $value ? "'$value'" : 'DEFAULT'), 'SELECT pg_reload_conf()');
+	return eventually(sub { $self->value('SELECT pg_conf_load_time()') ne $before });
+}
+
+sub mirror { return $_[0]->value("SELECT $_[2] FROM htable_mirrors WHERE local_table = '$_[1]'::regclass") // '' }
+
+# The column as soon as it matches.
+sub awaited
+{
+	my ($self, $local, $column, $pattern) = @_;
+	my $seen;
+	eventually(sub { ($seen = $self->mirror($local, $column)) =~ $pattern });
+	return $seen;
+}
+
+sub differences
+{
+	my ($self, $foreign, $local, $columns) = @_;
+	$columns //= '*';
+	return $self->value("WITH theirs AS (SELECT $columns FROM $foreign), ours AS (SELECT $columns FROM $local)"
+		. ' SELECT count(*) FROM ((TABLE theirs EXCEPT ALL TABLE ours) UNION ALL (TABLE ours EXCEPT ALL TABLE theirs)) AS d');
+}
+
+sub follows
+{
+	my ($self, @tables) = @_;
+	return 1 if eventually(sub { $self->differences(@tables) == 0 });
+	warn '# ', $self->mirror($tables[1], 'htable_mirrors::text'), "\n";
+	return 0;
+}
+
+sub finish
+{
+	my ($self) = @_;
+	return if $self->{pid} != $$ || $self->{finished}++;
+	if ($self->has_peer)
+	{
+		$self->stop;
+		$self->start;
+		eventually(sub { !$self->has_peer }) if $self->refusal('DROP EXTENSION IF EXISTS htable_fdw CASCADE') eq 'no error';
+	}
+	return $self->stop('immediate');
+}
+
+END
+{
+	my $code = $?;
+	for my $pg (grep { $_->{pid} == $$ } @all)
+	{
+		warn substr($pg->logged, -4000) =~ s/^/# /gmr if $code != 0;
+		$pg->finish;
+	}
+	$? = $code;
+}
+
+# So that no server is left behind.
+@SIG{qw(INT TERM)} = (sub { exit 1 }) x 2;
+
+1;
