@@ -49,6 +49,18 @@ my ($clock, @old) = (1000);
 my %new_of = (versions => sub { return (pick(qw(a b c)), ++$clock) }, cells => sub { return (pick(qw(a b c)), ++$clock, pick('p', 's')) });
 my %values_of = (versions => sub { return pick("'x'", "'y'", 'NULL') . ', ' . int rand 4 }, cells => sub { return pick("'x'", "'y'") });
 
+# Not those that have lost a cell for good, when a row with NULL replaced them.
+my %had_cell;
+
+sub old_rows
+{
+	my ($name) = @_;
+	return @{ $db->selectall_arrayref('SELECT k, at, n FROM l_cells') } if $name eq 'cells';
+	my $rows = $db->selectall_arrayref('SELECT k, at, p IS NOT NULL FROM l_versions');
+	$had_cell{ $_->[1] } ||= $_->[2] for @$rows;
+	return map { [ @$_[ 0, 1 ] ] } grep { $_->[2] || !$had_cell{ $_->[1] } } @$rows;
+}
+
 sub row_of
 {
 	my ($name) = @_;
@@ -105,7 +117,7 @@ sub compare
 		if (rand() < 0.08)
 		{
 			$db->do($_) for pick('COMMIT', 'COMMIT', 'ROLLBACK'), 'BEGIN';
-			@old = @{ $db->selectall_arrayref('SELECT k, at' . ($name eq 'cells' ? ', n' : '') . " FROM l_$name") };
+			@old = old_rows($name);
 			$wrong += differing($other, $name) > 0;
 		}
 		$db->do('SAVEPOINT one') if rand() < 0.1;
