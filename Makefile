@@ -38,7 +38,8 @@ UNIT_HELPERS = $(filter-out $(UNIT_SRCS) $(UNIT_PROGRAMS), \
 		$(sort $(wildcard regionclient/tests/*.c)))
 
 # All of them, some at a time; some by their names: make installcheck REGRESS="scan filters".
-REGRESS = --schedule=$(srcdir)/sql/schedule
+# Without an HBase, as for packagers, those that need none.
+REGRESS = $(if $(HTABLE_QUORUM),--schedule=$(srcdir)/sql/schedule,options snapshot)
 REGRESS_OPTS = --inputdir=$(srcdir) --load-extension=htable_fdw $(EXTRA_REGRESS_OPTS)
 
 EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUORUM) $(TICKET) $(SINK) $(SECURE) build-unit build-fuzz \
@@ -48,7 +49,8 @@ PG_CPPFLAGS = -I$(srcdir)
 # The language is the compiler's own: PostgreSQL's headers were configured for it.
 PG_CFLAGS = -Wextra -Wno-unused-parameter -Wno-sign-compare \
 		-Wno-missing-field-initializers -fvisibility=hidden
-SHLIB_LINK = -lprotobuf-c
+RC_LIBS = -lprotobuf-c -llz4 -lmd -lsnappy -lz -lzstd
+SHLIB_LINK = $(RC_LIBS)
 
 PG_CONFIG ?= pg_config
 PGXS := $(shell $(PG_CONFIG) --pgxs)
@@ -126,7 +128,7 @@ build-unit/asan/%.o: regionclient/%.c $(UNIT_HEADERS) | regionclient/wire/wire.p
 	$(CC) $(UNIT_CFLAGS) $(ASAN_CFLAGS) -c -o $@ $<
 
 UNIT_LIB = $(patsubst regionclient/%.c,%.o,$(RC_SRCS) $(SECURE_RC_SRCS) $(UNIT_HELPERS)) wire/wire.pb-c.o
-UNIT_LIBS = -lprotobuf-c $(SECURE_LIBS)
+UNIT_LIBS = $(RC_LIBS) $(SECURE_LIBS)
 build-unit/test_%: build-unit/tests/test_%.o $(addprefix build-unit/,$(UNIT_LIB))
 	$(CC) $(UNIT_CFLAGS) -o $@ $^ $(UNIT_LIBS)
 # With sanitizers all is in one library, since linking it into each program takes long.
@@ -162,7 +164,7 @@ build-fuzz/%.o: regionclient/%.c $(FUZZ_HEADERS) | regionclient/wire/wire.pb-c.c
 	@mkdir -p $(@D)
 	$(FUZZ_CC) $(UNIT_CFLAGS) $(FUZZ_CFLAGS) -c -o $@ $<
 build-fuzz/fuzz_%: build-fuzz/tests/fuzz/fuzz_%.o $(addprefix build-fuzz/,$(FUZZ_LIB))
-	$(FUZZ_CC) $(FUZZ_CFLAGS) -fsanitize=fuzzer -o $@ $^ -lprotobuf-c
+	$(FUZZ_CC) $(FUZZ_CFLAGS) -fsanitize=fuzzer -o $@ $^ $(RC_LIBS)
 
 fuzz: $(addprefix build-fuzz/,$(FUZZ_NAMES))
 

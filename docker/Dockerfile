@@ -13,6 +13,7 @@ RUN apt-get update \
  && apt-get install -y --no-install-recommends build-essential \
       postgresql-server-dev-${PG_MAJOR} libzookeeper-mt-dev libkrb5-dev libssl-dev \
       libicu-dev libprotobuf-c-dev protobuf-c-compiler \
+      liblz4-dev libmd-dev libsnappy-dev libzstd-dev zlib1g-dev \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY Makefile htable_fdw.control ./
@@ -45,6 +46,6 @@ CMD ["sh", "-c", "tools/sandbox/hbase-conf.sh /data/conf /data/hbase && exec too
 FROM postgres:${PG_MAJOR}-bookworm
 RUN apt-get update \
  && apt-get install -y --no-install-recommends libprotobuf-c1 libzookeeper-mt2 \
-      libgssapi-krb5-2 libkrb5-3 libssl3 \
+      libgssapi-krb5-2 libkrb5-3 libssl3 liblz4-1 libmd0 libsnappy1v5 libzstd1 zlib1g \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=build /out /

@@ -48,6 +48,12 @@ typedef enum rc_status
 	RC_NO_HBASE,				/* ZooKeeper answers but holds no HBase under znode_parent */
 	RC_BAD_REGION_INFO,			/* a znode or a row of hbase:meta does not parse */
 	RC_HELPER_FAILED,			/* htable_quorum could not be started or died */
+	RC_FILE_MISSING,			/* of a snapshot, as the next five; the message names it */
+	RC_FILE_FORBIDDEN,
+	RC_FILE_UNREADABLE,
+	RC_FILE_DAMAGED,
+	RC_FILE_TOO_LARGE,			/* a block or row of it is above max_response_size */
+	RC_UNSUPPORTED,				/* only HBase reads it */
 
 	RC_TABLE_MISSING,
 	RC_NAMESPACE_MISSING,
@@ -57,6 +63,8 @@ typedef enum rc_status
 	RC_TABLE_EXISTS,
 	RC_TABLE_ENABLED,			/* what was asked for is for disabled tables */
 	RC_FAMILY_EXISTS,
+	RC_SNAPSHOT_MISSING,
+	RC_SNAPSHOT_EXISTS,
 	RC_BOUNDARY,				/* a region begins at the split key already */
 	RC_BAD_SCHEMA,				/* the master does not take the definition of a table */
 	RC_NOT_POSSIBLE,			/* ... or cannot do now what was asked for */
@@ -268,8 +276,8 @@ extern const rc_host rc_host_standalone;
 
 /*
  * A client: the connections to one cluster as one HBase user, and the cache of
- * its region locations.  Opening makes no I/O.  Closing frees everything that
- * was opened from it, without waiting.
+ * its region locations.  Opening makes no I/O, but reads the manifest of a
+ * snapshot.  Closing frees everything that was opened from it, without waiting.
  */
 typedef struct rc_client rc_client;
 
@@ -291,6 +299,7 @@ typedef struct rc_config
 	size_t		max_response_size;	/* bytes of one answer, and of one row */
 	size_t		fetch_bytes;	/* bytes wanted in one answer of a scan */
 	const struct rc_security *security; /* Kerberos and TLS (security.h); NULL: neither */
+	const struct rc_storage *storage;	/* files (snapshot.h) in place of servers; then only max_response_size counts */
 } rc_config;
 
 extern rc_status rc_client_open(const rc_host *host, const rc_config *config,

@@ -259,6 +259,14 @@ extern rc_status rc_admin_split_region(rc_admin *admin, rc_bytes table, rc_bytes
 									   rc_stage *stage, rc_error *err);
 
 /*
+ * Flushes a table and takes a snapshot of it, which the master deletes after ttl seconds (0:
+ * as its configuration says); and deletes one.  RC_SNAPSHOT_EXISTS, RC_SNAPSHOT_MISSING;
+ * RC_ACCESS_DENIED: HBase's ACLs want ADMIN.
+ */
+extern rc_status rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_t ttl, rc_error *err);
+extern rc_status rc_admin_drop_snapshot(rc_admin *admin, const char *name, rc_error *err);
+
+/*
  * Which tables are enabled: all of them, in no order, but for hbase:meta, which
  * always is.  Needs no permission on them.
  */

@@ -117,6 +117,7 @@ typedef struct rc_read
 	void	   *more_ctx;
 	bool		reversed;		/* ranges, and rows in them, from last to first */
 	uint64_t	limit;			/* rows to deliver in all, 0 = no limit */
+	uint64_t	most_cells;		/* of files, for samples: it ends after so many, seen or not; 0 = no limit */
 
 	/*
 	 * What the filter lets pass besides what is wanted: rows for which this is
@@ -165,6 +166,8 @@ typedef struct rc_scanner_stats
 	uint64_t	retries;		/* calls that had to be made again */
 	uint64_t	timeouts;		/* ... because no answer came in rpc_timeout */
 	uint64_t	filtered_ranges;	/* ranges asked for by filters (see filter_ranges) */
+	uint64_t	files;			/* of a snapshot; cells and bytes are then those read from them */
+	uint64_t	blocks;
 } rc_scanner_stats;
 
 /* Makes the scanner; no I/O. */

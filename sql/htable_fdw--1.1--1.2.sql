@@ -79,3 +79,21 @@ GRANT SELECT ON htable_mirrors TO PUBLIC;
 
 COMMENT ON FUNCTION htable_mirrors() IS 'local tables that follow foreign ones';
 COMMENT ON VIEW htable_mirrors IS 'local tables that follow foreign ones: state, rows waiting, delay, warning, last error';
+
+-- Snapshots.
+
+CREATE FUNCTION htable_snapshot(foreign_table regclass, name text, ttl interval DEFAULT NULL)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE;
+
+CREATE FUNCTION htable_drop_snapshot(server_name text, name text)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+
+REVOKE ALL ON FUNCTION htable_snapshot(regclass, text, interval), htable_drop_snapshot(text, text) FROM PUBLIC;
+
+COMMENT ON FUNCTION htable_snapshot(regclass, text, interval) IS
+  'HBase takes a snapshot of the table that a foreign table shows, and deletes it after ttl';
+COMMENT ON FUNCTION htable_drop_snapshot(text, text) IS 'HBase deletes a snapshot';

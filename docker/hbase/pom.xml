@@ -6,8 +6,6 @@
   -Dhbase.version=…            another HBase (2.6.4-hadoop3 unless told)
   -Dhbase.endpoint.version=…   hbase-endpoint and hbase-mapreduce, where the
                                release itself did not publish them
-  -Pcodecs                     compression of store files by Snappy and ZStandard,
-                               which not every release has published
   -Pphoenix                    Apache Phoenix as well, for comparisons
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
@@ -65,6 +63,18 @@
       <version>1.1.1</version>
     </dependency>
     <dependency>
+      <!-- ZSTD without Hadoop's native library; not every release has published it -->
+      <groupId>org.apache.hbase</groupId>
+      <artifactId>hbase-compression-zstd</artifactId>
+      <version>2.6.4-hadoop3</version>
+    </dependency>
+    <dependency>
+      <!-- for Hadoop's codec -->
+      <groupId>org.lz4</groupId>
+      <artifactId>lz4-java</artifactId>
+      <version>1.8.0</version>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-reload4j</artifactId>
       <version>1.7.36</version>
@@ -84,21 +94,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <id>codecs</id>
-      <dependencies>
-        <dependency>
-          <groupId>org.apache.hbase</groupId>
-          <artifactId>hbase-compression-snappy</artifactId>
-          <version>${hbase.version}</version>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.hbase</groupId>
-          <artifactId>hbase-compression-zstd</artifactId>
-          <version>${hbase.version}</version>
-        </dependency>
-      </dependencies>
-    </profile>
     <profile>
       <id>phoenix</id>
       <dependencies>

@@ -28,4 +28,7 @@ extern void htable_ddl_check_writable(const char *function);
 /* The connection of a server that may be written to.  Errors: 42704, 42501, 55000. */
 extern HtableConnection *htable_ddl_acquire(const char *server_name);
 
+/* The declaration of a foreign table that is an argument; locks it.  Errors: 42P01, 42809, 42501 without SELECT. */
+extern HtableMapping *htable_ddl_readable(Oid foreign);
+
 #endif							/* HTABLE_DDL_H */

@@ -507,7 +507,7 @@ shape_option(HtableShape shape)
 
 char *
 htable_declare_table(const HtableDeclaration *declaration, const char *name,
-					 const char *table_name, const char *server_name)
+					 const char *table_name, const char *snapshot, const char *server_name)
 {
 	HtableShape shape = declaration->shape;
 	bool		by_name = shape != HTABLE_SHAPE_CELLS && declaration->families == NIL;
@@ -526,6 +526,8 @@ htable_declare_table(const HtableDeclaration *declaration, const char *name,
 		append_maps(&sql, declaration);
 	appendStringInfo(&sql, "\n) SERVER %s OPTIONS (table_name %s", quote_identifier(server_name),
 					 quote_literal_cstr(table_name));
+	if (snapshot != NULL)
+		appendStringInfo(&sql, ", snapshot %s", quote_literal_cstr(snapshot));
 	if (by_name && declaration->common != NULL)
 		appendStringInfo(&sql, ", family %s", quote_literal_cstr(to_server(declaration->common->family)));
 	/* who writes a row without it would write one that others do not see */

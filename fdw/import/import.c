@@ -1,7 +1,7 @@
 /*
  * import.c
  *		IMPORT FOREIGN SCHEMA: the tables of an HBase namespace, or of a schema of
- *		Apache Phoenix's.
+ *		Apache Phoenix's, or the table of a snapshot.
  *
  * Where Phoenix keeps a catalogue, that says what its tables are; all others are
  * sampled.  PostgreSQL runs nothing but the CREATE FOREIGN TABLE commands that
@@ -134,7 +134,7 @@ import_sampled(HtableImport *import, const char *table_name)
 		report_left_out(declaration, table_name);
 	}
 	htable_import_add(import, name,
-					  htable_declare_table(declaration, name, table_name,
+					  htable_declare_table(declaration, name, table_name, import->snapshot,
 										   htable_session_server_name(import->connection)));
 }
 
@@ -318,6 +318,41 @@ import_others(HtableImport *import, const Remote *remote)
 	report_other_schemas(schemas, elsewhere);
 }
 
+/* ---- snapshots ---- */
+
+static HtableConnection *
+open_snapshot(HtableImport *import, Oid serverid)
+{
+	htable_option_check_reads_files("snapshot");
+	if (import->options->source == HTABLE_IMPORT_PHOENIX)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("a snapshot has no catalogue of Apache Phoenix"),
+				 errhint("Import the table from its cluster, and declare the same columns for the snapshot.")));
+	import->snapshot = import->stmt->remote_schema;
+	return htable_session_acquire_snapshot(serverid, import->snapshot);
+}
+
+static void
+import_snapshot(HtableImport *import)
+{
+	rc_bytes	table = rc_snapshot_about(htable_session_snapshot(import->connection))->table;
+
+	import_sampled(import, htable_host_text(pnstrdup((const char *) table.data, table.len)));
+}
+
+/* ---- the callback ---- */
+
+static void
+import_schema(HtableImport *import)
+{
+	Remote		remote = {0};
+
+	find_remote(import, &remote);
+	htable_import_phoenix(import, remote.catalogue, remote.phoenix);
+	import_others(import, &remote);
+}
+
 List *
 htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 {
@@ -326,14 +361,13 @@ htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 	import->stmt = stmt;
 	import->context = CurrentMemoryContext;
 	import->options = htable_import_options(stmt->options);
-	import->connection = htable_session_acquire(serverid, GetUserId());
+	import->connection = htable_server_has_storage(serverid) ? open_snapshot(import, serverid) : htable_session_acquire(serverid, GetUserId());
 	PG_TRY();
 	{
-		Remote		remote = {0};
-
-		find_remote(import, &remote);
-		htable_import_phoenix(import, remote.catalogue, remote.phoenix);
-		import_others(import, &remote);
+		if (import->snapshot != NULL)
+			import_snapshot(import);
+		else
+			import_schema(import);
 	}
 	PG_FINALLY();
 	{

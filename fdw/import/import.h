@@ -14,6 +14,7 @@ typedef struct HtableImport
 	ImportForeignSchemaStmt *stmt;
 	HtableImportOptions *options;
 	HtableConnection *connection;
+	const char *snapshot;		/* NULL: the remote schema is none */
 	MemoryContext context;		/* of the result */
 	List	   *commands;
 	List	   *names;			/* of the foreign tables so far */

@@ -109,9 +109,9 @@ extern void htable_declare_maps(HtableDeclaration *declaration, const rc_table_d
 extern char *htable_declare_key(const HtableDeclaration *declaration);
 extern char *htable_declare_column(const HtableDeclaration *declaration, int i);
 
-/* The whole CREATE FOREIGN TABLE command. */
+/* The whole CREATE FOREIGN TABLE command.  snapshot may be NULL. */
 extern char *htable_declare_table(const HtableDeclaration *declaration, const char *name,
-								  const char *table_name, const char *server_name);
+								  const char *table_name, const char *snapshot, const char *server_name);
 
 /* Bytes as options write them that take escapes, and a qualifier as the option `column` does. */
 extern char *htable_declare_bytes(rc_bytes bytes);

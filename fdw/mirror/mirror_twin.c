@@ -34,6 +34,8 @@ why_not(const HtableMapping *mapping)
 		return "Only in shape \"row\" does a row key name one row.";
 	if (mapping->as_of_option >= 0)
 		return "Its option \"as_of\" shows the past.";
+	if (mapping->options->snapshot != NULL)
+		return "It shows a snapshot, which never changes.";
 	if (mapping->nkeys == 0)
 		return "It has no column for the row key.";
 	if (strncmp(mapping->table_name, "hbase:", strlen("hbase:")) == 0)
@@ -48,21 +50,9 @@ why_not(const HtableMapping *mapping)
 HtableMapping *
 htable_twin_mapping(Oid foreign)
 {
-	Relation	relation = try_relation_open(foreign, AccessShareLock);
-	HtableMapping *mapping;
-	const char *reason;
+	HtableMapping *mapping = htable_ddl_readable(foreign);
+	const char *reason = why_not(mapping);
 
-	if (relation == NULL)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", foreign)));
-	if (!htable_has_relation(foreign))
-		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is not a foreign table of htable_fdw", RelationGetRelationName(relation))));
-	if (pg_class_aclcheck(foreign, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, RelationGetRelationName(relation));
-	relation_close(relation, NoLock);
-	mapping = htable_mapping_make(foreign);
-	reason = why_not(mapping);
 	if (reason != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

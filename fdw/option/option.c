@@ -15,10 +15,8 @@
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
-#include "miscadmin.h"
 #include "postmaster/bgworker_internals.h"
 #include "utils/builtins.h"
-#include "utils/lsyscache.h"
 
 /* A response must hold at least one block of the usual size. */
 #define MIN_RESPONSE	(64 * 1024)
@@ -184,11 +182,14 @@ static const struct config_enum_entry bad_key_choices[] = {
 /* Grouped by context, in the order of the reference page.  What tables inherit stands there a second time. */
 static const HtableOption rows[] = {
 	{ForeignServerRelationId, "quorum", HTABLE_OPTION_STRING, NULL, IN_SERVER(quorum),
-		"the ZooKeeper servers of the cluster, host[:port],...; needed, unless bootstrap is given; port 2181 unless given",
+		"the ZooKeeper servers of the cluster, host[:port],...; needed, unless bootstrap or storage is given; port 2181 unless given",
 	.check = htable_check_servers},
 	{ForeignServerRelationId, "bootstrap", HTABLE_OPTION_STRING, NULL, IN_SERVER(bootstrap),
 		"in place of quorum: masters and region servers of the cluster, host[:port],...; port 16000 unless given",
 	.check = htable_check_servers},
+	{ForeignServerRelationId, "storage", HTABLE_OPTION_STRING, NULL, IN_SERVER(storage),
+		"in place of a cluster: the folder with HBase's snapshots, file:///path; needs the role pg_read_server_files",
+	.check = htable_check_storage, .names_files = true},
 	{ForeignServerRelationId, "znode_parent", HTABLE_OPTION_STRING, "/hbase", IN_SERVER(znode_parent),
 		"with quorum: the znode under which HBase keeps its state",
 	.check = htable_check_znode_parent},
@@ -287,6 +288,9 @@ static const HtableOption rows[] = {
 	{ForeignTableRelationId, "table_name", HTABLE_OPTION_STRING, NULL, IN_TABLE(table_name),
 		"the HBase table, as namespace:table outside the default namespace; without it the name of the foreign table",
 	.check = htable_check_table_name},
+	{ForeignTableRelationId, "snapshot", HTABLE_OPTION_STRING, NULL, IN_TABLE(snapshot),
+		"with storage: the snapshot whose files are read; needs the role pg_read_server_files",
+	.check = htable_check_snapshot, .names_files = true},
 	{ForeignTableRelationId, "family", HTABLE_OPTION_STRING, NULL, IN_TABLE(family),
 		"the column family of columns that name none",
 	.check = htable_check_family},
@@ -637,125 +641,4 @@ htable_option_resolve(Oid context, List *given, void *result)
 		else if (option->default_value != NULL && option->context == context)
 			store_default(option, &defaults[i], field);
 	}
-}
-
-/* ---- resolved options ---- */
-
-/* Is it the principal, or what HBase calls it: the part before "/" and "@"? */
-static bool
-is_name_of(const char *user, const char *principal)
-{
-	return strcmp(user, principal) == 0 ||
-		(strlen(user) == strcspn(principal, "/@") && strncmp(user, principal, strlen(user)) == 0);
-}
-
-/*
- * Who logs in by Kerberos.  A login of the role's own goes only where a superuser
- * says: the owner of a server could else lead it to a place from which requests
- * are sent on in the role's name.
- */
-static void
-resolve_login(const ForeignServer *server, const UserMapping *mapping, const HtableServerOptions *options)
-{
-	if (htable_option_given(mapping->options, "principal") && !superuser_arg(server->owner))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("foreign server \"%s\" may not be logged in to by a user mapping's principal", server->servername),
-				 errdetail("Its owner is no superuser, and could lead the login elsewhere."),
-				 errhint("Use ALTER SERVER %s OWNER TO a superuser.", quote_identifier(server->servername))));
-	if (options->keytab == NULL || options->principal == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
-				 errmsg("foreign server \"%s\" has no \"principal\" to log in by Kerberos", server->servername),
-				 errhint("A superuser must set the options \"keytab\" and \"principal\" of the server, or of the role's user mapping.")));
-}
-
-HtableServerOptions *
-htable_server_options(Oid serverid, Oid userid)
-{
-	ForeignServer *server = GetForeignServer(serverid);
-	UserMapping *mapping = GetUserMapping(userid, serverid);
-	HtableServerOptions *options = palloc0(sizeof(HtableServerOptions));
-
-	options->server_name = server->servername;
-	htable_option_resolve(ForeignServerRelationId, server->options, options);
-	htable_option_resolve(UserMappingRelationId, mapping->options, options);
-	if (options->quorum == NULL && options->bootstrap == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
-				 errmsg("foreign server \"%s\" has neither option \"quorum\" nor \"bootstrap\"", server->servername),
-				 errdetail("One of them must name the servers through which HBase is found."),
-				 errhint("Use ALTER SERVER %s OPTIONS (ADD quorum 'host[:port],...').",
-						 quote_identifier(server->servername))));
-	/* only the default can be greater: see check_together */
-	options->fetch_bytes = Min(options->fetch_bytes, options->max_response_size);
-	if (options->auth == HTABLE_AUTH_KERBEROS)
-		resolve_login(server, mapping, options);
-	else if (htable_option_given(mapping->options, "principal"))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("\"principal\" of the user mapping needs \"auth\" of foreign server \"%s\" to be \"kerberos\"",
-						server->servername)));
-	if (options->user == NULL && !htable_option_given(mapping->options, "principal"))
-		options->user = GetUserNameFromId(userid, false);
-	else if (options->auth == HTABLE_AUTH_KERBEROS && options->user != NULL &&
-			 is_name_of(options->user, options->principal))
-		options->user = NULL;	/* HBase takes it for another */
-	return options;
-}
-
-/* As HBase has it: without the namespace "default". */
-static const char *
-bare_table_name(const char *name)
-{
-	static const char prefix[] = "default:";
-
-	return strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : name;
-}
-
-const char *
-htable_option_table_name(const char *value)
-{
-	check_string(htable_option_find(ForeignTableRelationId, "table_name"), value);
-	return bare_table_name(value);
-}
-
-const char *
-htable_option_refuses_column(const char *value)
-{
-	const char *ignored;
-
-	return htable_check_column(value, &ignored);
-}
-
-HtableTableOptions *
-htable_table_options(Oid relid)
-{
-	ForeignTable *table = GetForeignTable(relid);
-	ForeignServer *server = GetForeignServer(table->serverid);
-	HtableServerOptions server_options = {0};
-	HtableTableOptions *options = palloc0(sizeof(HtableTableOptions));
-
-	htable_option_resolve(ForeignServerRelationId, server->options, &server_options);
-	*options = server_options.tables;
-	options->max_versions = RC_ALL_VERSIONS;
-	options->parallel_workers = -1;
-	htable_option_resolve(ForeignTableRelationId, table->options, options);
-	if (options->table_name == NULL)
-		htable_option_parse(htable_option_find(ForeignTableRelationId, "table_name"), get_rel_name(relid),
-							&options->table_name);
-	options->table_name = bare_table_name(options->table_name);
-	return options;
-}
-
-HtableColumnOptions *
-htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *table)
-{
-	HtableColumnOptions *options = palloc0(sizeof(HtableColumnOptions));
-
-	options->encoding = table->encoding;
-	options->map_encoding = table->map_encoding;
-	options->on_bad_value = table->on_bad_value;
-	htable_option_resolve(AttributeRelationId, GetForeignColumnOptions(relid, attnum), options);
-	return options;
 }

@@ -11,7 +11,7 @@
 
 #include "fdw/base/base.h"
 
-/* ---- option.c: resolved options ---- */
+/* ---- option_resolved.c ---- */
 
 typedef enum HtableShape
 {
@@ -113,6 +113,7 @@ typedef struct HtableTableOptions
 {
 	const char *table_name;	/* without the namespace "default" */
 	char	   *family;			/* NULL: none */
+	char	   *snapshot;		/* NULL: region servers are asked */
 	HtableShape shape;
 	int			max_versions;
 	char	   *as_of;			/* NULL: none */
@@ -151,6 +152,7 @@ typedef struct HtableServerOptions
 	char	   *server_name;
 	char	   *quorum;			/* NULL: bootstrap is given */
 	char	   *bootstrap;		/* NULL: quorum is given */
+	char	   *storage;		/* in place of both: "file:///folder" */
 	char	   *znode_parent;
 	char	   *hosts;			/* NULL: none */
 	char	   *user;			/* HBase user of the mapping, or the role's name; NULL: who logs in */
@@ -175,6 +177,15 @@ typedef struct HtableServerOptions
 
 /* Errors: 42704-class when there is no user mapping (core's own). */
 extern HtableServerOptions *htable_server_options(Oid serverid, Oid userid);
+
+#define HTABLE_STORAGE_SCHEME	"file://"
+
+/* The same for reading files, which needs no user mapping.  Errors: HV00J without "storage". */
+extern HtableServerOptions *htable_storage_options(Oid serverid);
+extern bool htable_server_has_storage(Oid serverid);
+
+/* Errors: 42501 unless the current role may say which files are read. */
+extern void htable_option_check_reads_files(const char *option);
 
 /* Options of one column, resolved with the table's. */
 typedef struct HtableColumnOptions
@@ -236,6 +247,9 @@ extern HtableImportOptions *htable_import_options(List *given);
 
 /* The name of an HBase table in its one form, the same as in HtableTableOptions.  Errors: 22023. */
 extern const char *htable_option_table_name(const char *value);
+
+/* The name of a snapshot, in UTF-8.  Errors: 22023. */
+extern const char *htable_option_snapshot(const char *value);
 
 /* Why the option `column` cannot be this, or NULL. */
 extern const char *htable_option_refuses_column(const char *value);

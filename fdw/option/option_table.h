@@ -45,6 +45,7 @@ typedef struct HtableOption
 	const struct config_enum_entry *choices;	/* of a choice */
 	HtableOptionCheck check;	/* of a string */
 	const char *superusers;		/* why only they may set it; NULL: anybody may */
+	bool		names_files;	/* only who may read the server's files may set it */
 	bool		inherited;		/* of a server: tables have it, too, and take the server's value unless they are given one */
 } HtableOption;
 
@@ -64,6 +65,8 @@ extern const char *htable_check_znode_parent(const char *value, const char **mus
 extern const char *htable_check_hosts(const char *value, const char **must);
 extern const char *htable_check_user(const char *value, const char **must);
 extern const char *htable_check_path(const char *value, const char **must);
+extern const char *htable_check_storage(const char *value, const char **must);
+extern const char *htable_check_snapshot(const char *value, const char **must);
 extern const char *htable_check_principal(const char *value, const char **must);
 extern const char *htable_check_service(const char *value, const char **must);
 extern const char *htable_check_reason(const char *value, const char **must);

@@ -6,6 +6,7 @@
 
 #include "access/reloptions.h"
 #include "catalog/pg_attribute.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_user_mapping.h"
@@ -116,6 +117,34 @@ needless_option(List *given, const HtableServerOptions *server)
 	return NULL;
 }
 
+/* An option that means nothing where files are read, or NULL. */
+static const char *
+needless_for_files(List *given)
+{
+	static const char *const of_servers[] = {
+		"quorum", "bootstrap", "znode_parent", "hosts", "auth", "tls", "connect_timeout", "rpc_timeout", "operation_timeout",
+		"fetch_bytes", "scan_window", "scan_concurrency", "keep_connections", "cache_blocks", "partial_reads", "async_capable",
+		"updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode", "unique_check", "durability", "batch_size"
+	};
+
+	for (int i = 0; i < lengthof(of_servers); i++)
+	{
+		if (htable_option_given(given, of_servers[i]))
+			return of_servers[i];
+	}
+	return NULL;
+}
+
+void
+htable_option_check_reads_files(const char *option)
+{
+	if (!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to set the option \"%s\"", option),
+				 errdetail("Files are read without HBase's permissions. Only roles with privileges of \"pg_read_server_files\" may name them.")));
+}
+
 /* Options that hold alone but not together.  Errors: 22023. */
 static void
 check_together(Oid context, List *given)
@@ -132,7 +161,9 @@ check_together(Oid context, List *given)
 	if (context == ForeignTableRelationId)
 		htable_option_resolve(context, given, &table);
 
-	if (htable_option_given(given, "fetch_bytes") && server.fetch_bytes > server.max_response_size)
+	if ((server.storage != NULL || table.snapshot != NULL) && needless_for_files(given) != NULL)
+		reason = psprintf("\"%s\" has no meaning with \"%s\"", needless_for_files(given), server.storage != NULL ? "storage" : "snapshot");
+	else if (htable_option_given(given, "fetch_bytes") && server.fetch_bytes > server.max_response_size)
 		reason = "\"fetch_bytes\" must not be greater than \"max_response_size\"";
 	else if (htable_option_given(given, "bootstrap") && htable_option_given(given, "quorum"))
 	{
@@ -216,6 +247,8 @@ htable_fdw_validator(PG_FUNCTION_ARGS)
 					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					 errmsg("only superuser can set the option \"%s\"", option->name),
 					 errdetail_internal("%s", option->superusers)));
+		if (option->names_files)
+			htable_option_check_reads_files(option->name);
 		htable_option_parse(option, defGetString(def), &ignored);
 	}
 	check_together(context, given);

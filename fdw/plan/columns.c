@@ -248,6 +248,22 @@ first_cell_rule(const HtableRelInfo *info)
 		: HTABLE_MARKER_FIRST_CELL;
 }
 
+/* A family's files have all its columns: naming some pays only where other families stay closed. */
+static HtableMarkerRule
+rule_for_files(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted, AttrNumber *marker_attno)
+{
+	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
+
+	if (mapping->nfamilies <= 1)
+		return HTABLE_MARKER_FAMILIES;
+	if (clause_needs_cell(mapping, rel->relid, clauses, wanted))
+		return HTABLE_MARKER_CLAUSE;
+	if (query_needs_cells(root, rel, mapping))
+		return HTABLE_MARKER_AGGREGATE;
+	*marker_attno = not_null_column(mapping, wanted);
+	return mapping->has_marker || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
+}
+
 /*
  * A row exists when it has any cell in the declared families, whatever columns
  * the query wants, and HBase returns no row that has none of the columns asked
@@ -294,6 +310,8 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 			unwanted_bytes += htable_cost_cell_bytes(mapping, column);
 		}
 	}
+	if (mapping->options->snapshot != NULL)
+		return rule_for_files(root, rel, clauses, wanted, marker_attno);
 	if (nwanted == 0 && mapping->nfamilies <= 1 && !mapping->has_marker)
 		return first_cell_rule(info);
 

@@ -221,6 +221,8 @@ htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel)
 static double
 first_part(PlannerInfo *root, const HtableRelInfo *info, double sent, double processes)
 {
+	if (info->mapping->options->snapshot != NULL)
+		return 0;
 	if (!htable_takes_whole(root))
 		return processes > 1 ? Min(FIRST_ROWS * processes / sent, 1) : 0;
 	return Min(Max(info->mapping->options->scan_window, FIRST_BYTES) / (sent * info->row.bytes), 1);
@@ -273,7 +275,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	read = list_length(narrowed.sent) > list_length(narrowed.read) ? rows_of(root, rel, narrowed.read, narrowed.keys) : sent;
 	there = read * info->row.read + sent * info->row.send / 2;
 	/* who sets parallel_workers knows that they help */
-	there /= rel->rel_parallel_workers > 0 ? processes : htable_cost_servers_gain(processes);
+	there /= rel->rel_parallel_workers > 0 || info->mapping->options->snapshot != NULL ? processes : htable_cost_servers_gain(processes);
 	here = sent * (info->row.send / 2 + cpu_tuple_cost + quals.per_tuple) + *rows * rel->reltarget->cost.per_tuple;
 	*total = *startup + there + here / processes;
 	*rows = clamp_row_est(*rows / processes);

@@ -83,7 +83,7 @@ order_surcharge(RelOptInfo *rel, double rows, Cost total)
 {
 	HtableRelInfo *info = rel->fdw_private;
 
-	if (rows * rel->reltarget->width > info->mapping->options->scan_window)
+	if (info->mapping->options->snapshot == NULL && rows * rel->reltarget->width > info->mapping->options->scan_window)
 		return total * KEY_ORDER_SURCHARGE;
 	/* of keys that are listed the order is known */
 	return info->mapping->options->salt_buckets > 1 && !info->by_keys ? total * MERGE_SURCHARGE : 0;
@@ -136,6 +136,9 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 static void
 add_unparameterised_paths(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed)
 {
+	/* the cells of a block can only be read forward */
+	if (reversed && ((HtableRelInfo *) rel->fdw_private)->mapping->options->snapshot != NULL)
+		return;
 	add_scan_path(root, rel, pathkeys, reversed, rel->lateral_relids, NULL);
 	add_shared_path(root, rel, pathkeys, reversed);
 }

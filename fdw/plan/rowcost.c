@@ -23,6 +23,9 @@
 #define CELL_SEND_COST		0.002
 #define BYTE_SEND_COST		0.0001
 
+/* Reading a cell from a file, in place of all that. */
+#define CELL_FILE_COST		0.004
+
 /* Cells of a map, of which nothing is known. */
 #define MAP_CELLS			10
 
@@ -167,6 +170,11 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs)
 	}
 	info->row.read = ROW_READ_COST + CELL_READ_COST * stored + CELL_TEST_COST * seen * info->tests;
 	info->row.send = CELL_SEND_COST * seen + BYTE_SEND_COST * info->row.bytes;
+	if (info->mapping->options->snapshot != NULL)
+	{
+		info->row.read = CELL_FILE_COST * stored;
+		info->row.send = 0;
+	}
 	if (info->tests > 0 && info->analyzed && !info->by_keys && info->mapping->options->shape == HTABLE_SHAPE_ROW &&
 		htable_takes_whole(root))
 		choose_unsent(root, rel, exprs, CELL_TEST_COST * seen);

@@ -25,8 +25,8 @@ takes_every_row(const rc_read *read, const HtableTest *test)
 	return test == NULL && read->time_from == 0 && read->time_to == PG_INT64_MAX;
 }
 
-static void
-read_families(rc_read *read, const HtableMapping *mapping)
+void
+htable_columnset_families(rc_read *read, const HtableMapping *mapping)
 {
 	rc_column  *columns = palloc0(sizeof(rc_column) * (mapping->nfamilies + 1));
 	bool		has_marker = mapping->nfamilies == 0 || mapping->row_ttl == 0;
@@ -97,7 +97,7 @@ read_listed(rc_read *read, const HtableMapping *mapping, HtableMarkerRule rule,
 	if (rule == HTABLE_MARKER_COLUMN && marker_attno == 0)
 		columns[n++] = column_of(mapping->marker_family, mapping->marker_qualifier);
 	if (n == 0)
-		read_families(read, mapping);	/* no cell declared: any cell counts */
+		htable_columnset_families(read, mapping);	/* no cell declared: any cell counts */
 	else
 	{
 		read->columns = columns;
@@ -239,7 +239,7 @@ htable_columnset_wants_values(const HtableMapping *mapping, Bitmapset *attnos)
 			bms_is_member(i + 1, attnos))
 			return true;
 	}
-	return !htable_enable_projection;
+	return !htable_enable_projection || mapping->options->snapshot != NULL;
 }
 
 bool
@@ -342,7 +342,7 @@ htable_columnset_fill(rc_read *read, const HtableMapping *mapping, HtableMarkerR
 		case HTABLE_MARKER_FIRST_CELL:
 		case HTABLE_MARKER_FIRST_KEY:
 		case HTABLE_MARKER_FILTER:
-			read_families(read, mapping);
+			htable_columnset_families(read, mapping);
 			break;
 		case HTABLE_MARKER_CELLS:
 			Assert(false);		/* htable_columnset_fill_cells */
@@ -351,7 +351,8 @@ htable_columnset_fill(rc_read *read, const HtableMapping *mapping, HtableMarkerR
 	/* the first cells of rows serve for estimates only */
 	if (mapping->row_ttl > 0 && rule != HTABLE_MARKER_FIRST_CELL)
 		read->max_versions = RC_ALL_VERSIONS;
-	read_filtered(read, mapping, rule, attnos, test, host);
+	if (mapping->options->snapshot == NULL)
+		read_filtered(read, mapping, rule, attnos, test, host);
 	htable_columnset_accept(read, mapping, test);
 	/* a column that every row has, or any cell, of which the first will do */
 	read->dense = takes_every_row(read, test) &&

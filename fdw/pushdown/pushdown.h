@@ -239,6 +239,9 @@ extern HtableTest *htable_filterplan_merge(HtableTest *test);
 
 /* ---- columnset.c: the columns and the filter of a read ---- */
 
+/* Asks for all cells of the declared families. */
+extern void htable_columnset_families(rc_read *read, const HtableMapping *mapping);
+
 /* How a scan sees every row although it wants few columns (docs/architecture.md). */
 typedef enum HtableMarkerRule
 {

@@ -37,6 +37,7 @@ struct HtableShared
 	bool		found_by_time;
 	bool		has_cluster;
 	rc_cluster	cluster;
+	int64		snapshot_taken; /* 0: region servers are asked */
 
 	pg_atomic_uint32 claimed;	/* pieces so far */
 

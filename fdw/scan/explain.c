@@ -325,6 +325,19 @@ explain_time(const HtableScan *scan, ExplainState *es)
 		ExplainPropertyText("Row Search", "found by time range, then read by key", es);
 }
 
+static void
+explain_snapshot(const HtableScan *scan, ExplainState *es)
+{
+	HtableConnection *connection = scan->fetch.connection != NULL ? scan->fetch.connection : htable_session_acquire_for(scan->mapping, InvalidOid);
+	int64		taken = rc_snapshot_about(htable_session_snapshot(connection))->taken;
+
+	if (scan->fetch.connection == NULL)
+		htable_session_release(connection);
+	ExplainPropertyText("HBase Snapshot",
+						psprintf("%s, taken %s", scan->mapping->options->snapshot,
+								 DatumGetCString(DirectFunctionCall1(timestamptz_out, htable_instant_show(TIMESTAMPTZOID, taken)))), es);
+}
+
 /* Only a scan that has run knows how it is connected. */
 static void
 explain_security(const HtableScan *scan, ExplainState *es)
@@ -366,6 +379,7 @@ explain_analyze(ForeignScanState *node, ExplainState *es)
 	const HtableScan *scan = node->fdw_state;
 	HtableCounters counters = htable_counters_get(node);
 	rc_scanner_stats stats = counters.stats;
+	bool		of_files = scan->mapping->options->snapshot != NULL;
 
 	if (counters.kept_rows > 0)
 		ExplainPropertyUInteger("Kept Rows", NULL, counters.kept_rows, es);
@@ -374,10 +388,17 @@ explain_analyze(ForeignScanState *node, ExplainState *es)
 	if (stats.filtered_ranges > 0)
 		ExplainPropertyUInteger("HBase Filtered Ranges", NULL, stats.filtered_ranges, es);
 	ExplainPropertyUInteger("HBase Regions", NULL, stats.regions, es);
-	ExplainPropertyUInteger("HBase RPCs", NULL, stats.rpcs, es);
+	if (of_files)
+	{
+		ExplainPropertyUInteger("HBase Files", NULL, stats.files, es);
+		ExplainPropertyUInteger("HBase Blocks", NULL, stats.blocks, es);
+	}
+	else
+		ExplainPropertyUInteger("HBase RPCs", NULL, stats.rpcs, es);
 	ExplainPropertyUInteger("HBase Rows", NULL, stats.rows, es);
 	ExplainPropertyUInteger("HBase Bytes", NULL, stats.bytes, es);
-	ExplainPropertyUInteger("HBase Retries", NULL, stats.retries, es);
+	if (!of_files)
+		ExplainPropertyUInteger("HBase Retries", NULL, stats.retries, es);
 }
 
 void
@@ -390,11 +411,15 @@ void
 htableExplainForeignScan(ForeignScanState *node, ExplainState *es)
 {
 	List	   *ancestors = scan_ancestors(node, es);
+	const HtableScan *scan = node->fdw_state;
+	bool		of_files = scan->mapping->options->snapshot != NULL;
 
+	if (of_files)
+		explain_snapshot(scan, es);
 	explain_pushed(node, ancestors, es);
 	explain_mob(node, es);
 	if (es->verbose)
 		explain_verbose(node, ancestors, es);
-	if (es->analyze && es->verbose)
+	if (es->analyze && (es->verbose || of_files))
 		explain_analyze(node, es);
 }

@@ -29,6 +29,8 @@ htable_stats_add(rc_scanner_stats *total, const rc_scanner_stats *stats)
 	total->retries += stats->retries;
 	total->timeouts += stats->timeouts;
 	total->filtered_ranges += stats->filtered_ranges;
+	total->files += stats->files;
+	total->blocks += stats->blocks;
 }
 
 static void
@@ -195,6 +197,8 @@ htable_fetch_key_filter(HtableConnection *connection)
 	const rc_host *hooks = htable_host_hooks(htable_session_host(connection));
 	rc_filter  *both[2];
 
+	if (htable_session_snapshot(connection) != NULL)
+		return (rc_bytes) {NULL, 0};
 	both[0] = rc_filter_first_key_only(hooks);
 	both[1] = rc_filter_key_only(hooks);
 	return htable_host_filter_encode(rc_filter_list(hooks, true, both, 2),

@@ -122,6 +122,14 @@ share_list(ForeignScanState *node, const HtableRangeSet *set)
 		scan->claims->own_list = list;
 }
 
+static int64
+snapshot_taken(const HtableScan *scan)
+{
+	const rc_snapshot *snapshot = htable_session_snapshot(scan->fetch.connection);
+
+	return snapshot != NULL ? rc_snapshot_about(snapshot)->taken : 0;
+}
+
 /* What the leader decides for this (re)scan. */
 static void
 begin_scan(ForeignScanState *node)
@@ -147,6 +155,7 @@ begin_scan(ForeignScanState *node)
 	share_list(node, set);
 	shared->has_cluster = htable_host_get_cluster(htable_session_host(scan->fetch.connection),
 												  &shared->cluster);
+	shared->snapshot_taken = snapshot_taken(scan);
 	pg_atomic_write_u32(&shared->claimed, 0);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
@@ -230,6 +239,10 @@ htableInitializeWorkerForeignScan(ForeignScanState *node, shm_toc *toc, void *co
 				 errmsg("parallel workers cannot read foreign table \"%s\" while changes of it wait for COMMIT",
 						scan->mapping->relname),
 				 errhint("Leave max_parallel_workers at 0 until the transaction ends.")));
+	if (((HtableShared *) coordinate)->snapshot_taken != snapshot_taken(scan))
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("HBase snapshot \"%s\" was replaced while it was read", scan->mapping->options->snapshot)));
 	scan->shared = coordinate;
 	if (DsaPointerIsValid(scan->shared->pieces))
 		list = dsa_get_address(node->ss.ps.state->es_query_dsa, scan->shared->pieces);

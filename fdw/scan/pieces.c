@@ -197,6 +197,20 @@ typical_ends(Cutter *cutter, const Piece *piece, rc_bytes *lower, rc_bytes *uppe
 	return found;
 }
 
+/* Files need no guess: their indexes tell. */
+static void
+cut_by_index(Cutter *cutter, Piece *piece, int n)
+{
+	HtableSurvey survey = htable_survey(cutter->connection, cutter->mapping, &piece->range, 1, n);
+
+	for (int i = 1; i < survey.nkeys - 1; i++)
+	{
+		if (htable_bytes_compare(survey.keys[i], piece->range.lower) > 0 &&
+			(!piece->range.has_upper || htable_bytes_compare(survey.keys[i], piece->range.upper) < 0))
+			cut_off(cutter, piece, survey.keys[i], false);
+	}
+}
+
 static void
 cut_between(Cutter *cutter, Piece *piece, int n)
 {
@@ -205,7 +219,9 @@ cut_between(Cutter *cutter, Piece *piece, int n)
 	rc_bytes   *cuts = palloc(sizeof(rc_bytes) * n);
 	int			ncuts;
 
-	if (!htable_range_is_point(&piece->range) && typical_ends(cutter, piece, &lower, &upper))
+	if (!htable_range_is_point(&piece->range) && htable_session_snapshot(cutter->connection) != NULL)
+		cut_by_index(cutter, piece, n);
+	else if (!htable_range_is_point(&piece->range) && typical_ends(cutter, piece, &lower, &upper))
 	{
 		ncuts = htable_keycut(lower, upper, n, cuts);
 		for (int i = 0; i < ncuts; i++)

@@ -22,6 +22,12 @@ htable_rely_begin(ForeignScanState *node, HtableScan *scan)
 	bool		locked = boolVal(htable_scan_private(scan, HTABLE_PRIVATE_LOCKED));
 	bool		waits = htable_writes_by_commit(scan->mapping) && scan->mapping->options->shape == HTABLE_SHAPE_ROW;
 
+	if (locked && scan->mapping->options->snapshot != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot lock rows of foreign table \"%s\"", scan->mapping->relname),
+				 errdetail("It shows a snapshot."),
+				 errhint("Name the tables to lock, as in FOR UPDATE OF local_table.")));
 	if (locked && !waits)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

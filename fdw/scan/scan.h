@@ -116,7 +116,7 @@ typedef struct HtableFetch
 /* The ranges in the form that a read takes, in the current memory context. */
 extern rc_range *htable_fetch_ranges(const HtableRangeSet *set);
 
-/* A filter that lets one cell of each row pass, without its value. */
+/* A filter that lets one cell of each row pass, without its value; none for files. */
 extern rc_bytes htable_fetch_key_filter(HtableConnection *connection);
 
 /* A filter that lets every cell pass, without its value. */
@@ -160,6 +160,19 @@ extern void htable_rows_get(const HtableGet *get, rc_scanner_stats *total);
 /* ---- keycut.c: keys that cut a range into parts of about the same size ---- */
 
 extern int	htable_keycut(rc_bytes lower, rc_bytes upper, int n, rc_bytes *cuts);
+
+/* ---- survey.c: how much a snapshot has of a range, and where ---- */
+
+typedef struct HtableSurvey
+{
+	rc_weight	weight;
+	HtableBytes *keys;			/* ascending, with as many cells between them; some may be equal, or the range's ends */
+	int			nkeys;			/* the parts that were wanted and one more, which is the last row; 0: there are no cells */
+} HtableSurvey;
+
+/* Looks into so many regions at most, and takes the others to be like them.  Errors: those of files. */
+extern HtableSurvey htable_survey(HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range,
+								  int most_regions, int parts);
 
 /* ---- pieces.c: ranges cut into pieces that several processes can share ---- */
 

@@ -213,8 +213,7 @@ htableBeginForeignScan(ForeignScanState *node, int eflags)
 		MemoryContextCallback *callback = palloc0(sizeof(MemoryContextCallback));
 
 		scan->fetch.table_name = scan->mapping->table_name;
-		scan->fetch.connection = htable_session_acquire(scan->mapping->serverid,
-														compat_scan_user(node));
+		scan->fetch.connection = htable_session_acquire_for(scan->mapping, compat_scan_user(node));
 		scan->userid = compat_scan_user(node);
 		callback->func = release_scan;
 		callback->arg = scan;

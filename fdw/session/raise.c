@@ -51,7 +51,18 @@ sqlstate_of(rc_status status)
 			return ERRCODE_PROTOCOL_VIOLATION;
 		case RC_TOO_LARGE:
 		case RC_REQUEST_TOO_LARGE:
+		case RC_FILE_TOO_LARGE:
 			return ERRCODE_PROGRAM_LIMIT_EXCEEDED;
+		case RC_FILE_MISSING:
+			return ERRCODE_UNDEFINED_FILE;
+		case RC_FILE_UNREADABLE:
+			return ERRCODE_IO_ERROR;
+		case RC_FILE_DAMAGED:
+			return ERRCODE_DATA_CORRUPTED;
+		case RC_UNSUPPORTED:
+			return ERRCODE_FEATURE_NOT_SUPPORTED;
+		case RC_SNAPSHOT_MISSING:
+			return ERRCODE_UNDEFINED_OBJECT;
 		case RC_BAD_REGION_INFO:
 			return ERRCODE_FDW_INCONSISTENT_DESCRIPTOR_INFORMATION;
 		case RC_HELPER_FAILED:
@@ -74,11 +85,13 @@ sqlstate_of(rc_status status)
 		case RC_FAMILY_EXISTS:
 			return ERRCODE_DUPLICATE_COLUMN;
 		case RC_BOUNDARY:
+		case RC_SNAPSHOT_EXISTS:
 			return ERRCODE_DUPLICATE_OBJECT;
 		case RC_BAD_SCHEMA:
 			return ERRCODE_INVALID_PARAMETER_VALUE;
 		case RC_ACCESS_DENIED:
 		case RC_NOT_IMPERSONATED:
+		case RC_FILE_FORBIDDEN:
 			return ERRCODE_INSUFFICIENT_PRIVILEGE;
 		case RC_QUOTA:
 		case RC_THROTTLED:
@@ -140,12 +153,25 @@ htable_host_subject(const char *name)
 	return psprintf("table \"%s\"", name);
 }
 
+/* The client's words for these name the file, and are the message. */
+static bool
+is_about_files(rc_status status)
+{
+	return status >= RC_FILE_MISSING && status <= RC_UNSUPPORTED;
+}
+
 /* The primary message, in PostgreSQL's style; the reason goes to the DETAIL. */
 static char *
 message_of(const rc_error *err, const char *server, const char *table)
 {
+	if (is_about_files(err->status))
+		return htable_host_text(err->message);
 	switch (err->status)
 	{
+		case RC_SNAPSHOT_MISSING:
+			return psprintf("HBase snapshot \"%s\" does not exist", table);
+		case RC_SNAPSHOT_EXISTS:
+			return psprintf("HBase snapshot \"%s\" already exists", table);
 		case RC_CONNECT_FAILED:
 		case RC_NO_ZOOKEEPER:
 		case RC_NO_REGISTRY:
@@ -228,6 +254,7 @@ hint_of(rc_status status)
 	switch (status)
 	{
 		case RC_TOO_LARGE:
+		case RC_FILE_TOO_LARGE:
 			return "Raise the server option \"max_response_size\".";
 		case RC_NO_HBASE:
 			return "Check the server option \"znode_parent\", and that HBase is running.";
@@ -300,7 +327,7 @@ htable_host_raise(const rc_error *err, const char *server_name, const char *tabl
 	bool		repeats = (err->java_class[0] == '\0' || err->status == RC_NAMESPACE_MISSING ||
 						   err->status == RC_NAMESPACE_EXISTS ||
 						   err->status == RC_TABLE_EXISTS) && says_all(err->status);
-	bool		mute = err->status == RC_NO_MEMORY || repeats || missing_family(err) != NULL;
+	bool		mute = err->status == RC_NO_MEMORY || repeats || missing_family(err) != NULL || is_about_files(err->status);
 
 	initStringInfo(&detail);
 	if (err->server[0] != '\0')

@@ -94,7 +94,17 @@ extern HtableConnection *htable_session_acquire(Oid serverid, Oid userid);
 /* One of no foreign server, until it is released; the options must live as long. */
 extern HtableConnection *htable_session_acquire_alone(HtableServerOptions *options);
 
-/* Would that work?  Not for a role without a mapping, or a server without servers. */
+/*
+ * One that reads the files of a snapshot, as regionclient/snapshot.h says.  It is not kept:
+ * the next statement may find another snapshot of this name.  Errors: HV00J, 42704, those of files.
+ */
+extern HtableConnection *htable_session_acquire_snapshot(Oid serverid, const char *name);
+extern rc_snapshot *htable_session_snapshot(const HtableConnection *connection);	/* NULL: it speaks to servers */
+
+/* The one of the two kinds that reads a foreign table. */
+extern HtableConnection *htable_session_acquire_for(const HtableMapping *mapping, Oid userid);
+
+/* Would htable_session_acquire work?  Not for a role without a mapping, or a server without servers. */
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
 extern void htable_session_release(HtableConnection *connection);
 

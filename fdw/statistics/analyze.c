@@ -139,6 +139,14 @@ count_row(Sample *sample, const rc_row *row, int sql_rows)
 
 /* ---- the whole table ---- */
 
+static void
+begin_taking_any(Sample *sample)
+{
+	sample->places = palloc(sizeof(double) * Max(sample->target, 1));
+	sample->skip = -1;
+	reservoir_init_selection_state(&sample->reservoir, sample->target);
+}
+
 /* Any of all rows with the same chance, as PostgreSQL samples its own. */
 static void
 take_any(Sample *sample, int i)
@@ -235,9 +243,7 @@ read_whole(Sample *sample)
 	double		rows = FIRST_ROWS;
 	rc_range	range;
 
-	sample->places = palloc(sizeof(double) * Max(sample->target, 1));
-	sample->skip = -1;
-	reservoir_init_selection_state(&sample->reservoir, sample->target);
+	begin_taking_any(sample);
 	initStringInfo(&sample->last_key);
 	if (!htable_probe_range(sample->scan->mapping, &all, &range))
 		return true;
@@ -399,6 +405,26 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 		thin_out(sample);
 }
 
+/* ---- snapshots ---- */
+
+static int
+take_file_row(void *sample, const rc_row *row)
+{
+	int			sql_rows = decode_row(sample, row, take_any);
+
+	compat_analyze_delay_point();
+	count_row(sample, row, sql_rows);
+	return sql_rows;
+}
+
+static void
+sample_files(Sample *sample, double *total)
+{
+	begin_taking_any(sample);
+	*total = htable_files_sample(sample->scan, sample->scan->mapping->options->analyze_size, take_file_row, sample, &sample->stats);
+	sort_rows(sample);
+}
+
 /* ---- the callbacks ---- */
 
 static void
@@ -464,14 +490,16 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 
 	init_sample(&sample, relation, rows, target);
 	scan = sample.scan;
-	scan->fetch.connection = htable_session_acquire(scan->mapping->serverid,
-													relation->rd_rel->relowner);
+	scan->fetch.connection = htable_session_acquire_for(scan->mapping, relation->rd_rel->relowner);
 	PG_TRY();
 	{
 		htable_unplanned_read(scan, &sample.read);
 		htable_rights_check(scan->fetch.connection, scan->mapping, false);
 		htable_past_check(scan->fetch.connection, scan->mapping, &scan->as_of);
-		sample_table(&sample, total);
+		if (scan->mapping->options->snapshot != NULL)
+			sample_files(&sample, total);
+		else
+			sample_table(&sample, total);
 	}
 	PG_FINALLY();
 	{
@@ -492,10 +520,8 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 bool
 htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, BlockNumber *pages)
 {
-	ForeignTable *table = GetForeignTable(RelationGetRelid(relation));
-	HtableTableOptions *options = htable_table_options(RelationGetRelid(relation));
-	HtableConnection *connection = htable_session_acquire(table->serverid,
-														  relation->rd_rel->relowner);
+	const HtableMapping *mapping = htable_mapping_make(RelationGetRelid(relation));
+	HtableConnection *connection = htable_session_acquire_for(mapping, relation->rd_rel->relowner);
 	double		bytes = 0;
 
 	PG_TRY();
@@ -503,9 +529,12 @@ htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, Blo
 		double		least;
 		double		most;
 		int			n;
-		HtableRegion *regions = htable_probe_regions_or_all(connection, options->table_name, &n);
+		HtableRegion *regions = htable_probe_regions_or_all(connection, mapping->table_name, &n);
 
-		sum_bytes(regions, n, &least, &bytes, &most);
+		if (mapping->options->snapshot != NULL)
+			bytes = htable_files_bytes(connection, mapping);
+		else
+			sum_bytes(regions, n, &least, &bytes, &most);
 	}
 	PG_FINALLY();
 	{

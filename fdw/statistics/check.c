@@ -208,7 +208,7 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 	check->context = CurrentMemoryContext;
 	check->row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw checked row",
 											   ALLOCSET_DEFAULT_SIZES);
-	check->scan->fetch.connection = htable_session_acquire(mapping->serverid, GetUserId());
+	check->scan->fetch.connection = htable_session_acquire_for(mapping, GetUserId());
 	PG_TRY();
 	{
 		read_rows(check);

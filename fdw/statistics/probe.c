@@ -90,6 +90,8 @@ htable_probe_regions(HtableConnection *connection, const char *table_name, int *
 	size_t		nsizes;
 	rc_status	status;
 
+	if (htable_session_snapshot(connection) != NULL)
+		return htable_files_regions(connection, n);
 	if (rc_sizing_open(htable_session_client(connection), name_bytes(table_name), &sizing,
 					   err) != RC_OK)
 		return NULL;
@@ -137,9 +139,14 @@ htable_probe_rows(HtableConnection *connection, const rc_read *read, HtableProbe
 {
 	volatile bool cancelled = true;
 	rc_probes  *probes;
-	rc_status	status = rc_probes_open(htable_session_client(connection), read, IN_FLIGHT,
-										&probes, err);
+	rc_status	status;
 
+	if (htable_session_snapshot(connection) != NULL)
+	{
+		htable_files_rows(connection, read, take, arg, stats);
+		return RC_OK;
+	}
+	status = rc_probes_open(htable_session_client(connection), read, IN_FLIGHT, &probes, err);
 	if (status != RC_OK)
 		return status;
 	PG_TRY();

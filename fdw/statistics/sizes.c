@@ -298,6 +298,8 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 	HtableTableSize *volatile size = NULL;
 	HtableConnection *connection;
 
+	if (mapping->options->snapshot != NULL)
+		return htable_files_size(mapping);
 	if (!htable_session_can_connect(mapping->serverid, userid))
 		return NULL;
 	connection = htable_session_acquire(mapping->serverid, userid);

@@ -124,6 +124,24 @@ extern void htable_unplanned_read(const HtableScan *scan, rc_read *read);
 extern void htable_unplanned_load(HtableScan *scan, const rc_row *row);
 extern bool htable_unplanned_next(HtableScan *scan, TupleTableSlot *slot, int i);
 
+/* ---- filestats.c: the same of snapshots, whose errors are raised ---- */
+
+/* As htable_probe_regions, without sizes; as htable_probe_rows. */
+extern HtableRegion *htable_files_regions(HtableConnection *connection, int *n);
+extern void htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
+							  rc_scanner_stats *stats);
+
+/* As htable_sizes_get, in the current memory context; and the bytes of a foreign table. */
+extern HtableTableSize *htable_files_size(const HtableMapping *mapping);
+extern double htable_files_bytes(HtableConnection *connection, const HtableMapping *mapping);
+
+/*
+ * Gives rows of about so many bytes to `take`, which says how many rows of SQL each has: all, or
+ * blocks at equal distances.  How many rows of SQL the foreign table has.
+ */
+extern double htable_files_sample(const HtableScan *scan, double budget, int (*take) (void *arg, const rc_row *row), void *arg,
+								  rc_scanner_stats *stats);
+
 /* ---- analyze.c ---- */
 
 extern bool htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire,

@@ -102,6 +102,10 @@ extern rc_status rc_admin_ask_descriptor(rc_admin *admin, rc_bytes table, rc_err
 /* The next request is a new one to the master: another nonce, and the clock starts anew. */
 extern void rc_admin_go_on(rc_admin *admin, admin_phase phase);
 
+/* rc_admin_ask after pauses that grow, for whether something has ended. */
+extern void rc_admin_begin_polls(rc_admin *admin);
+extern rc_status rc_admin_poll(rc_admin *admin, const rc_question *q, rc_error *err);
+
 /* A request was answered with the number of its procedure, which is then waited for. */
 extern rc_status rc_admin_started(rc_admin *admin, rc_status status, admin_phase phase,
 								  rc_error *err);

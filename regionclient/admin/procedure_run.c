@@ -28,14 +28,38 @@ rc_admin_go_on(rc_admin *admin, admin_phase phase)
 	rc_retry_progress(&admin->retry);
 }
 
+void
+rc_admin_begin_polls(rc_admin *admin)
+{
+	admin->pause = FIRST_PAUSE;
+	admin->ask_at = rc_client_now(admin->client) + admin->pause;
+}
+
+rc_status
+rc_admin_poll(rc_admin *admin, const rc_question *q, rc_error *err)
+{
+	rc_status	status = RC_OK;
+
+	while (status == RC_OK && admin->call == NULL && rc_client_now(admin->client) < admin->ask_at)
+	{
+		rc_client_want(admin->client, admin->ask_at, RC_WAIT_MASTER);
+		status = rc_client_wait(admin->client, err);
+	}
+	if (status == RC_OK && (status = rc_admin_ask(admin, q, err)) == RC_OK)
+	{
+		admin->pause = admin->pause * 2 < MOST_PAUSE ? admin->pause * 2 : MOST_PAUSE;
+		admin->ask_at = rc_client_now(admin->client) + admin->pause;
+	}
+	return status;
+}
+
 rc_status
 rc_admin_started(rc_admin *admin, rc_status status, admin_phase phase, rc_error *err)
 {
 	if (status != RC_OK)
 		return status;
 	status = rc_procedure_parse_started(admin->call->response.message, &admin->procedure, err);
-	admin->pause = FIRST_PAUSE;
-	admin->ask_at = rc_client_now(admin->client) + admin->pause;
+	rc_admin_begin_polls(admin);
 	return rc_admin_answered(admin, status, phase, err);
 }
 
@@ -46,7 +70,7 @@ ask_procedure(rc_admin *admin, rc_error *err)
 	rc_question q = {"getProcedureResult", &request.base};
 
 	request.proc_id = admin->procedure;
-	return rc_admin_ask(admin, &q, err);
+	return rc_admin_poll(admin, &q, err);
 }
 
 rc_status
@@ -58,13 +82,6 @@ rc_admin_procedure_end(rc_admin *admin, rc_error *err)
 
 	while (!ended)
 	{
-		while (admin->call == NULL && rc_client_now(admin->client) < admin->ask_at)
-		{
-			rc_client_want(admin->client, admin->ask_at, RC_WAIT_MASTER);
-			status = rc_client_wait(admin->client, err);
-			if (status != RC_OK)
-				return status;
-		}
 		status = ask_procedure(admin, err);
 		if (status != RC_OK)
 			return status;
@@ -72,8 +89,6 @@ rc_admin_procedure_end(rc_admin *admin, rc_error *err)
 		status = rc_admin_answered(admin, status, phase, err);
 		if (status != RC_OK)
 			return status;
-		admin->pause = admin->pause * 2 < MOST_PAUSE ? admin->pause * 2 : MOST_PAUSE;
-		admin->ask_at = rc_client_now(admin->client) + admin->pause;
 	}
 	return RC_OK;
 }

@@ -86,6 +86,7 @@ struct rc_client
 	rc_trouble *troubles;
 	struct rc_regions *regions;
 	struct rc_registry *registry;
+	rc_snapshot *snapshot;		/* in place of all these; NULL: servers are asked */
 	rc_child   *children;
 	rc_chunk	spares[RC_SPARE_CHUNKS];
 	bool		cluster_seen;	/* hbase:meta or the master has answered once */

@@ -19,6 +19,7 @@
 #include "regionclient/link/login.h"
 #include "locate.h"
 #include "registry.h"
+#include "regionclient/store/store.h"
 #include "regionclient/wire/tablename.h"
 
 #define DEFAULT_ZNODE_PARENT	"/hbase"
@@ -389,6 +390,19 @@ open_parts(rc_client *client, const rc_config *config, rc_error *err)
 	return client->registry == NULL ? err->status : open_epoll(client, err);
 }
 
+static rc_status
+open_snapshot(rc_client *client, const rc_config *config, rc_error *err)
+{
+	client->snapshot = rc_snapshot_create(&client->host, config->storage, config->max_response_size);
+	return client->snapshot != NULL ? rc_snapshot_load(client->snapshot, err) : rc_store_no_memory(err);
+}
+
+rc_snapshot *
+rc_client_snapshot(const rc_client *client)
+{
+	return client->snapshot;
+}
+
 static void
 each_host(rc_client *client, void (*visit) (rc_client *client, const char *host, const char *service))
 {
@@ -418,7 +432,7 @@ rc_client_open(const rc_host *host, const rc_config *config,
 	new->random = ((uint64_t) getpid() << 32) ^ (uint64_t) (uintptr_t) new ^
 		(uint64_t) new->active_at ^ UINT64_C(0x9E3779B97F4A7C15);
 	new->random |= 1;
-	status = open_parts(new, config, err);
+	status = config->storage != NULL ? open_snapshot(new, config, err) : open_parts(new, config, err);
 	if (status != RC_OK)
 	{
 		rc_client_close(new);
@@ -446,6 +460,7 @@ rc_client_close(rc_client *client)
 	/* calls that end with it have not failed */
 	client->host.call_over = NULL;
 	rc_link_free_all(client);
+	rc_snapshot_free(client->snapshot);
 	rc_login_destroy(client);
 	rc_registry_destroy(client->registry);
 	rc_regions_destroy(client->regions);

@@ -93,26 +93,37 @@ find(rc_regionwalk *walk, rc_region **region, rc_error *err)
 rc_status
 rc_regionwalk_next(rc_regionwalk *walk, const rc_bytes **start, rc_error *err)
 {
-	rc_region  *region;
-	rc_status	status;
+	const rc_snapshot *snapshot = walk->client->snapshot;
+	rc_bytes	end;
 
 	*start = NULL;
 	if (walk->ended)
 		return RC_OK;
-	status = find(walk, &region, err);
-	if (status != RC_OK)
-		return status;
-	rc_retry_progress(&walk->retry);
-	rc_region_unref(walk->region);
-	walk->region = region;
-	walk->ended = region->end.len == 0;
+	if (snapshot != NULL)
+	{
+		const rc_range *range = rc_snapshot_region(snapshot, rc_snapshot_find(snapshot, rc_bytes_of(walk->cursor.data, walk->cursor.len)));
+
+		*start = &range->start;
+		end = range->stop;
+	}
+	else
+	{
+		rc_region  *region;
+		rc_status	status = find(walk, &region, err);
+
+		if (status != RC_OK)
+			return status;
+		rc_retry_progress(&walk->retry);
+		rc_region_unref(walk->region);
+		walk->region = region;
+		*start = &region->start;
+		end = region->end;
+	}
+	walk->ended = end.len == 0;
 	walk->sought = false;
 	rc_buf_reset(&walk->cursor);
-	rc_buf_put(&walk->cursor, region->end.data, region->end.len);
-	if (walk->cursor.failed)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-	*start = &region->start;
-	return RC_OK;
+	rc_buf_put(&walk->cursor, end.data, end.len);
+	return walk->cursor.failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
 }
 
 rc_status

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "regionclient/store/store.h"
 #include "regionclient/wire/frame.h"
 #include "regionclient/wire/tablename.h"
 
@@ -329,6 +330,8 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 		status = no_memory(err);
 	if (status == RC_OK)
 		status = copy_filter(spec, read->filter, err);
+	if (status == RC_OK && client->snapshot != NULL)
+		status = rc_selection_make(client->snapshot, read, &spec->selection, err);
 	if (status != RC_OK)
 		rc_readspec_free(spec);
 	return status;
@@ -342,6 +345,8 @@ rc_readspec_free(rc_readspec *spec)
 	if (spec->filter != NULL)
 		htable__wire__filter__free_unpacked(spec->filter, &allocator);
 	spec->filter = NULL;
+	rc_client_free(spec->client, spec->selection);
+	spec->selection = NULL;
 	while (spec->memory != NULL)
 	{
 		rc_memory  *m = spec->memory;

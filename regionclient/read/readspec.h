@@ -52,6 +52,7 @@ typedef struct rc_readspec
 	size_t		nattributes;
 
 	struct rc_memory *memory;	/* all of the above */
+	struct rc_selection *selection; /* of a snapshot; NULL: servers are asked */
 } rc_readspec;
 
 extern rc_status rc_readspec_init(rc_readspec *spec, rc_client *client,

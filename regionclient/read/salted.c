@@ -352,7 +352,7 @@ go_on(rc_salted *salted, rc_error *err)
 		heap_replace(salted, b);
 	else
 		heap_take(salted);
-	if (status == RC_AGAIN)
+	if (status == RC_AGAIN || status == RC_INTERRUPTED)
 		salted->awaited[salted->nawaited++] = b;
 	return status;
 }

@@ -162,7 +162,7 @@ rc_scanner_close(rc_scanner *scanner, bool cancelled)
 {
 	if (scanner == NULL)
 		return;
-	if (cancelled)
+	if (cancelled && scanner->client->snapshot == NULL)
 		rc_registry_stop(scanner->client->registry);
 	scanner->cancelled = cancelled;
 	scanner_free(&scanner->child);

@@ -1,7 +1,8 @@
 /*
  * series.c
  *		Reads ranges of keys one after the other: lists of keys, and of many
- *		ranges, go to keylist.c, other ranges to overlap.c.
+ *		ranges, go to keylist.c, other ranges to overlap.c.  All of a snapshot
+ *		go to store/storescan.c.
  *
  * Ranges may also come one by one from the host while the read runs (more_ranges
  * in rc_read).  That is how several processes share one scan.
@@ -11,6 +12,7 @@
 #include "keylist.h"
 #include "overlap.h"
 #include "regionclient/base/retry.h"
+#include "regionclient/store/store.h"
 
 struct rc_series
 {
@@ -24,6 +26,7 @@ struct rc_series
 	rc_range	point;			/* of gets, when it came from more_ranges */
 	rc_overlap *scans;			/* the part in progress: one of the two, or none */
 	rc_getrun  *gets;
+	rc_storescan *files;		/* in place of both */
 	rc_retry	retry;
 };
 
@@ -129,9 +132,39 @@ has_all(const rc_series *series)
 	return series->spec->limit > 0 && series->given >= series->spec->limit;
 }
 
+static rc_status
+step_in_files(rc_series *series, const rc_row **row, rc_error *err)
+{
+	while (!has_all(series))
+	{
+		rc_status	status = rc_storescan_next(series->files, row, err);
+
+		if (status != RC_OK)
+			return status;
+		if (*row == NULL)
+		{
+			const rc_range *next = next_range(series);
+
+			if (next == NULL)
+				break;
+			rc_storescan_begin(series->files, next);
+			begun(series);
+		}
+		else if (rc_readspec_accepts(series->spec, *row))
+		{
+			series->given++;
+			return RC_OK;
+		}
+	}
+	*row = NULL;
+	return RC_OK;
+}
+
 rc_status
 rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err)
 {
+	if (series->files != NULL)
+		return step_in_files(series, row, err);
 	if (fresh)
 		rc_retry_restart(&series->retry);
 	for (;;)
@@ -167,7 +200,10 @@ rc_series_create(const rc_readspec *spec, rc_scanner_stats *stats)
 	series->spec = spec;
 	series->stats = stats;
 	rc_retry_init(&series->retry, spec->client);
-	return series;
+	if (spec->selection == NULL || (series->files = rc_storescan_create(spec->selection, stats)) != NULL)
+		return series;
+	rc_client_free(spec->client, series);
+	return NULL;
 }
 
 void
@@ -176,5 +212,6 @@ rc_series_close(rc_series *series, bool cancelled)
 	if (series == NULL)
 		return;
 	part_close(series, cancelled);
+	rc_storescan_close(series->files);
 	rc_client_free(series->spec->client, series);
 }

@@ -16,8 +16,8 @@ typedef struct rc_series rc_series;
 extern rc_series *rc_series_create(const rc_readspec *spec, rc_scanner_stats *stats);
 
 /*
- * RC_OK with the next row, or NULL at the end; RC_AGAIN; or the error.  The
- * row stays valid until the next step.  fresh: a new public call, whose clock
+ * RC_OK with the next row, or NULL at the end; RC_AGAIN, of files RC_INTERRUPTED; or the
+ * error.  The row stays valid until the next step.  fresh: a new public call, whose clock
  * begins when something has to be sent or waited for.
  */
 extern rc_status rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err);

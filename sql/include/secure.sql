@@ -18,6 +18,7 @@ BEGIN
       FROM pg_event_trigger_ddl_commands() AS c
       JOIN pg_foreign_server AS s ON c.classid = 'pg_foreign_server'::regclass AND s.oid = c.objid
       JOIN pg_foreign_data_wrapper AS w ON w.oid = s.srvfdw AND w.fdwname = 'htable_fdw'
+     WHERE NOT EXISTS (SELECT FROM pg_options_to_table(s.srvoptions) WHERE option_name = 'storage')
   LOOP
     EXECUTE format('ALTER SERVER %I OPTIONS (%s)', name, public.secure_options());
   END LOOP;

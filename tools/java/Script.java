@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.apache.hadoop.hbase.TableName;
 import org.apache.hadoop.hbase.client.Connection;
 import org.apache.hadoop.hbase.util.Bytes;
@@ -26,7 +27,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * unload    TABLE CLASS
  * put       TABLE ROW FAMILY QUALIFIER TS|- VALUE
  * delete    TABLE ROW FAMILY|- QUALIFIER|- TS|-    row, family or all versions of a column
- * delete-version TABLE ROW FAMILY QUALIFIER TS|-   exactly one version ("-": the newest)
+ * delete-version TABLE ROW FAMILY QUALIFIER|- TS|-   exactly one version of a column (TS "-": the newest) or family
  * fill      TABLE FAMILY TS FROM BEHIND KEY COLUMN...   a row for each number n, see fill()
  * flush     TABLE
  * compact   TABLE                                  major, and waits
@@ -41,7 +42,10 @@ import org.apache.hadoop.hbase.util.Bytes;
  * regions   TABLE                                  start key, end key, server
  * count     TABLE
  * snapshot  TABLE NAME                             in place of one of that name
- * restore   TABLE NAME                             of a disabled table
+ * restore   TABLE NAME                             of a disabled table; one that is not there becomes a clone
+ * export    NAME FOLDER                            by ExportSnapshot
+ * compactions TABLE on|off
+ * bulk      TABLE FAMILY [ROW QUALIFIER TS VALUE TAG]...   loads a file; a tag is its type and bytes, or empty
  * drop-snapshot NAME                               nothing when it does not exist
  * peer      list | remove ID | disable ID | enable ID | add ID ZNODE TABLE   one that is added is disabled
  * sleep     MILLISECONDS
@@ -64,6 +68,7 @@ final class Script implements Closeable {
     private final PrintStream out;
     private final Writer writer;
     private final Tables tables;
+    private final Snapshots snapshots;
     private final Together together = new Together(TABLES);
     private final Reader reader;
     private final Znodes znodes = new Znodes();
@@ -96,6 +101,7 @@ final class Script implements Closeable {
         connection = HTool.connect();
         writer = new Writer(connection);
         tables = new Tables(connection.getAdmin(), connection);
+        snapshots = new Snapshots(connection.getAdmin());
         reader = new Reader(connection, out);
     }
 
@@ -141,7 +147,7 @@ final class Script implements Closeable {
                 return;
             case "delete-version":
                 writer.deleteVersion(table(word), Escapes.bytes(word[2]), Escapes.bytes(word[3]),
-                    Escapes.bytes(word[4]), Escapes.timestamp(word[5]));
+                    Escapes.bytesOrNone(word[4]), Escapes.timestamp(word[5]));
                 return;
             case "fill":
                 fill(word);
@@ -168,9 +174,12 @@ final class Script implements Closeable {
             case "dump-raw": reader.dump(table(word), true); break;
             case "regions": reader.regions(table(word)); break;
             case "count": reader.count(table(word)); break;
-            case "snapshot": tables.snapshot(table(word), word[2]); break;
-            case "restore": connection.getAdmin().restoreSnapshot(word[2], false); break;
-            case "drop-snapshot": tables.dropSnapshot(word[1]); break;
+            case "snapshot": snapshots.take(table(word), word[2]); break;
+            case "restore": snapshots.restore(table(word), word[2]); break;
+            case "export": snapshots.export(word[1], word[2]); break;
+            case "drop-snapshot": snapshots.drop(word[1]); break;
+            case "compactions": snapshots.compactions(table(word), word[2].equals("on")); break;
+            case "bulk": snapshots.bulk(table(word), Escapes.bytes(word[2]), Arrays.copyOfRange(word, 3, word.length)); break;
             case "peer": Peers.command(connection.getAdmin(), word, out); break;
             case "sleep": Thread.sleep(Long.parseLong(word[1])); break;
             case "znode": znodes.write(word[1], Escapes.bytes(word[2])); break;

@@ -2,7 +2,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.apache.hadoop.hbase.HConstants;
 import org.apache.hadoop.hbase.HRegionLocation;
 import org.apache.hadoop.hbase.NamespaceDescriptor;
@@ -115,15 +114,6 @@ final class Tables {
 
     void flush(TableName name) throws IOException {
         admin.flush(name);
-    }
-
-    void snapshot(TableName name, String snapshot) throws IOException {
-        dropSnapshot(snapshot);
-        admin.snapshot(snapshot, name);
-    }
-
-    void dropSnapshot(String snapshot) throws IOException {
-        admin.deleteSnapshots(Pattern.compile(Pattern.quote(snapshot)));
     }
 
     void compact(TableName name) throws Exception {

@@ -74,7 +74,9 @@ final class Writer implements Closeable {
     void deleteVersion(TableName table, byte[] row, byte[] family, byte[] qualifier, long ts)
             throws IOException {
         Delete delete = new Delete(row);
-        if (ts == HConstants.LATEST_TIMESTAMP) {
+        if (qualifier == null) {
+            delete.addFamilyVersion(family, ts);
+        } else if (ts == HConstants.LATEST_TIMESTAMP) {
             delete.addColumn(family, qualifier);
         } else {
             delete.addColumn(family, qualifier, ts);

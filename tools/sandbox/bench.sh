@@ -47,7 +47,7 @@ bench_main() {
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
     if [ "${1:-}" = --tpch ]; then bench_tpch "${@:2}"; fi
-    if [ "${1:-}" = --mirror ]; then exec "$ROOT/bench/mirror" "${@:2}"; fi
+    case ${1:-} in --mirror | --snapshot) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
 }
 

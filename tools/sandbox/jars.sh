@@ -19,13 +19,7 @@ endpoint_version() {
     esac
 }
 
-# Maven profiles: the codecs of 2.5 are not published for Hadoop 3, nor are those
-# of every early release of 3.0.
 jars_profiles() {
-    case $(hbase_version) in
-        2.5.*|3.0.0-alpha-4) ;;
-        *) echo -Pcodecs ;;
-    esac
     if [ -n "${HTABLE_PHOENIX:-}" ]; then echo -Pphoenix; fi
 }
 

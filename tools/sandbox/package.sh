@@ -9,7 +9,7 @@
 
 PACKAGE_NEED_MB=9000
 PACKAGE_STEPS=(package_hbase package_base package_build package_lint package_parts package_deb
-    package_tools package_clone package_pgxn)
+    package_tools package_clone package_pgxn package_tour)
 
 package_main() {
     local passed=0 failed=0 begin step code
@@ -54,6 +54,7 @@ package_name() {
         package_tools) echo "the packages that README names are installed" ;;
         package_clone) echo "a clone, built with no others, answers it too" ;;
         package_pgxn)  echo "so does the PGXN archive, installed by pgxn" ;;
+        package_tour)  echo "./sandbox tour needs no Java" ;;
     esac
 }
 
@@ -182,6 +183,12 @@ package_pgxn() {
     as_root cp "$PACKAGE_DIR"/dist/htable_fdw-*.zip "$PACKAGE_DIR/pgxn/"
     package_in pgxn sh -ec 'pgxn install --yes /htable_fdw-*.zip'
     package_query pgxn
+}
+
+package_tour() {
+    package_system tour tools
+    package_clone_into tour
+    package_in tour bash -ec 'cd /src; time ./sandbox tour >answer; ./sandbox down; grep "Putri Wirawan" answer; ! command -v java'
 }
 
 # package_query SYSTEM: README's first session gives there what README shows.

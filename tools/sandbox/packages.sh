@@ -11,20 +11,30 @@ packages_missing() {
     command -v pkg-config >/dev/null || echo pkg-config
     command -v protoc-c >/dev/null || echo protobuf-c-compiler
     command -v perl >/dev/null || echo perl
-    command -v prove >/dev/null || echo perl
-    command -v javac >/dev/null || echo default-jdk-headless
-    command -v mvn >/dev/null || echo maven
     has_header zookeeper/zookeeper.h || echo libzookeeper-mt-dev
     has_header protobuf-c/protobuf-c.h || echo libprotobuf-c-dev
     # PostgreSQL's own pg_locale.h wants it, and not every release brings it along.
     has_header unicode/ucol.h || echo libicu-dev
     has_header krb5.h && has_header gssapi/gssapi_ext.h || echo libkrb5-dev
     has_header openssl/ssl.h || echo libssl-dev
+    has_header lz4.h || echo liblz4-dev
+    has_header md5.h || echo libmd-dev
+    has_header snappy-c.h || echo libsnappy-dev
+    has_header zstd.h || echo libzstd-dev
+    has_header zlib.h || echo zlib1g-dev
     if [ -n "${HTABLE_SECURE:-}" ]; then secure_packages_missing; fi
-    perl -MDBD::Pg -e 1 2>/dev/null || echo libdbd-pg-perl
+    if [ -z "${PACKAGES_TO_BUILD:-}" ]; then packages_missing_to_test; fi
     packages_missing_postgres
     # What a command needs that most people never run.
     if [ -n "${PACKAGES_ALSO:-}" ]; then "$PACKAGES_ALSO"; fi
+}
+
+# For HBase and the tests.
+packages_missing_to_test() {
+    command -v prove >/dev/null || echo perl
+    command -v javac >/dev/null || echo default-jdk-headless
+    command -v mvn >/dev/null || echo maven
+    perl -MDBD::Pg -e 1 2>/dev/null || echo libdbd-pg-perl
 }
 
 has_header() {

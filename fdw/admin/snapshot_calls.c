@@ -1,0 +1,100 @@
+/*
+ * snapshot_calls.c
+ *		Functions that have HBase take a snapshot, and delete one.  ROLLBACK undoes neither.
+ */
+#include "ddl.h"
+
+#include <math.h>
+
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
+PG_FUNCTION_INFO_V1(htable_snapshot);
+PG_FUNCTION_INFO_V1(htable_drop_snapshot);
+
+typedef struct Order
+{
+	const char *given;			/* the snapshot's name */
+	const char *name;			/* ... in UTF-8 */
+	int64		ttl;
+} Order;
+
+static rc_status
+send_order(rc_admin *admin, rc_bytes table, void *arg, rc_error *err)
+{
+	const Order *order = arg;
+
+	return table.len > 0 ? rc_admin_take_snapshot(admin, table, order->name, order->ttl, err) : rc_admin_drop_snapshot(admin, order->name, err);
+}
+
+static void
+raise_failure(rc_error *err, const char *server_name, const char *table_name, const Order *order)
+{
+	bool		of_snapshot = err->status == RC_SNAPSHOT_EXISTS || err->status == RC_SNAPSHOT_MISSING;
+
+	if (err->status == RC_ACCESS_DENIED)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied by HBase for snapshot \"%s\"", order->given),
+				 errdetail_internal("%s", htable_host_text(err->message))));
+	htable_host_raise(err, server_name, of_snapshot || table_name == NULL ? order->given : table_name);
+}
+
+/* Without a table the snapshot is deleted. */
+static void
+give_order(const char *server_name, const char *table_name, const char *snapshot, int64 ttl)
+{
+	Order		order = {snapshot, htable_option_snapshot(snapshot), ttl};
+	HtableConnection *connection = htable_ddl_acquire(server_name);
+	rc_error	err;
+
+	PG_TRY();
+	{
+		/* a missing table is no error of its own to the master */
+		if (table_name != NULL)
+			rc_table_desc_free(htable_master_describe_if_allowed(connection, table_name));
+		htable_session_has_written();
+		if (htable_master_ask(connection, send_order, table_name, 0, &order, &err) != RC_OK)
+			raise_failure(&err, server_name, table_name, &order);
+	}
+	PG_FINALLY();
+	{
+		htable_session_release(connection);
+	}
+	PG_END_TRY();
+}
+
+static int64
+seconds_of(Datum interval)
+{
+	double		seconds = DatumGetFloat8(DirectFunctionCall2(interval_part, CStringGetTextDatum("epoch"), interval));
+
+	if (seconds <= 0 || isinf(seconds))
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must be greater than 0, and finite", "ttl")));
+	return (int64) ceil(seconds);
+}
+
+/* htable_snapshot(foreign_table, name, ttl) */
+Datum
+htable_snapshot(PG_FUNCTION_ARGS)
+{
+	const HtableMapping *mapping;
+
+	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", PG_ARGISNULL(0) ? "foreign_table" : "name")));
+	htable_ddl_check_writable("htable_snapshot()");
+	mapping = htable_ddl_readable(PG_GETARG_OID(0));
+	htable_pending_refuse(mapping->serverid, mapping->table_name, "take a snapshot of");
+	give_order(GetForeignServer(mapping->serverid)->servername, mapping->table_name, text_to_cstring(PG_GETARG_TEXT_PP(1)),
+			   PG_ARGISNULL(2) ? 0 : seconds_of(PG_GETARG_DATUM(2)));
+	PG_RETURN_VOID();
+}
+
+/* htable_drop_snapshot(server_name, name): by a server, since the table may be gone. */
+Datum
+htable_drop_snapshot(PG_FUNCTION_ARGS)
+{
+	htable_ddl_check_writable("htable_drop_snapshot()");
+	give_order(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
+	PG_RETURN_VOID();
+}

@@ -1,0 +1,187 @@
+/*
+ * option_resolved.c
+ *		The options of a server, table or column, with what they inherit and imply.
+ */
+#include "option_table.h"
+
+#include "catalog/pg_attribute.h"
+#include "catalog/pg_foreign_server.h"
+#include "catalog/pg_foreign_table.h"
+#include "catalog/pg_user_mapping.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/* Is it the principal, or what HBase calls it: the part before "/" and "@"? */
+static bool
+is_name_of(const char *user, const char *principal)
+{
+	return strcmp(user, principal) == 0 ||
+		(strlen(user) == strcspn(principal, "/@") && strncmp(user, principal, strlen(user)) == 0);
+}
+
+/*
+ * Who logs in by Kerberos.  A login of the role's own goes only where a superuser
+ * says: the owner of a server could else lead it to a place from which requests
+ * are sent on in the role's name.
+ */
+static void
+resolve_login(const ForeignServer *server, const UserMapping *mapping, const HtableServerOptions *options)
+{
+	if (htable_option_given(mapping->options, "principal") && !superuser_arg(server->owner))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("foreign server \"%s\" may not be logged in to by a user mapping's principal", server->servername),
+				 errdetail("Its owner is no superuser, and could lead the login elsewhere."),
+				 errhint("Use ALTER SERVER %s OWNER TO a superuser.", quote_identifier(server->servername))));
+	if (options->keytab == NULL || options->principal == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
+				 errmsg("foreign server \"%s\" has no \"principal\" to log in by Kerberos", server->servername),
+				 errhint("A superuser must set the options \"keytab\" and \"principal\" of the server, or of the role's user mapping.")));
+}
+
+static HtableServerOptions *
+options_of(const ForeignServer *server)
+{
+	HtableServerOptions *options = palloc0(sizeof(HtableServerOptions));
+
+	options->server_name = server->servername;
+	htable_option_resolve(ForeignServerRelationId, server->options, options);
+	return options;
+}
+
+bool
+htable_server_has_storage(Oid serverid)
+{
+	return htable_option_given(GetForeignServer(serverid)->options, "storage") != NULL;
+}
+
+HtableServerOptions *
+htable_storage_options(Oid serverid)
+{
+	HtableServerOptions *options = options_of(GetForeignServer(serverid));
+
+	if (options->storage == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
+				 errmsg("foreign server \"%s\" has no option \"storage\"", options->server_name),
+				 errdetail("A snapshot is read from its files, not by region servers."),
+				 errhint("Declare the table on a server with OPTIONS (storage 'file:///path').")));
+	return options;
+}
+
+HtableServerOptions *
+htable_server_options(Oid serverid, Oid userid)
+{
+	ForeignServer *server = GetForeignServer(serverid);
+	HtableServerOptions *options = options_of(server);
+	UserMapping *mapping;
+
+	if (options->storage != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("foreign server \"%s\" only reads snapshots", server->servername),
+				 errdetail("It has the option \"storage\" in place of a cluster."),
+				 errhint("Its foreign tables need the option \"snapshot\".")));
+	mapping = GetUserMapping(userid, serverid);
+	htable_option_resolve(UserMappingRelationId, mapping->options, options);
+	if (options->quorum == NULL && options->bootstrap == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
+				 errmsg("foreign server \"%s\" has neither option \"quorum\" nor \"bootstrap\"", server->servername),
+				 errdetail("One of them must name the servers through which HBase is found."),
+				 errhint("Use ALTER SERVER %s OPTIONS (ADD quorum 'host[:port],...').",
+						 quote_identifier(server->servername))));
+	/* only the default can be greater: see check_together */
+	options->fetch_bytes = Min(options->fetch_bytes, options->max_response_size);
+	if (options->auth == HTABLE_AUTH_KERBEROS)
+		resolve_login(server, mapping, options);
+	else if (htable_option_given(mapping->options, "principal"))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"principal\" of the user mapping needs \"auth\" of foreign server \"%s\" to be \"kerberos\"",
+						server->servername)));
+	if (options->user == NULL && !htable_option_given(mapping->options, "principal"))
+		options->user = GetUserNameFromId(userid, false);
+	else if (options->auth == HTABLE_AUTH_KERBEROS && options->user != NULL &&
+			 is_name_of(options->user, options->principal))
+		options->user = NULL;	/* HBase takes it for another */
+	return options;
+}
+
+/* As HBase has it: without the namespace "default". */
+static const char *
+bare_table_name(const char *name)
+{
+	static const char prefix[] = "default:";
+
+	return strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : name;
+}
+
+/* The value, if the option of tables may have it. */
+static char *
+checked(const char *option, const char *value)
+{
+	char	   *copy;
+
+	htable_option_parse(htable_option_find(ForeignTableRelationId, option), value, &copy);
+	return copy;
+}
+
+const char *
+htable_option_table_name(const char *value)
+{
+	return bare_table_name(checked("table_name", value));
+}
+
+const char *
+htable_option_snapshot(const char *value)
+{
+	return pg_server_to_any(checked("snapshot", value), (int) strlen(value), PG_UTF8);
+}
+
+const char *
+htable_option_refuses_column(const char *value)
+{
+	const char *ignored;
+
+	return htable_check_column(value, &ignored);
+}
+
+HtableTableOptions *
+htable_table_options(Oid relid)
+{
+	ForeignTable *table = GetForeignTable(relid);
+	ForeignServer *server = GetForeignServer(table->serverid);
+	HtableServerOptions server_options = {0};
+	HtableTableOptions *options = palloc0(sizeof(HtableTableOptions));
+
+	htable_option_resolve(ForeignServerRelationId, server->options, &server_options);
+	*options = server_options.tables;
+	options->max_versions = RC_ALL_VERSIONS;
+	options->parallel_workers = -1;
+	htable_option_resolve(ForeignTableRelationId, table->options, options);
+	if (options->table_name == NULL)
+		options->table_name = checked("table_name", get_rel_name(relid));
+	options->table_name = bare_table_name(options->table_name);
+	if (options->snapshot != NULL)
+	{
+		options->updatable = options->async_capable = false;
+		options->read_only_reason = "It shows a snapshot.";
+	}
+	return options;
+}
+
+HtableColumnOptions *
+htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *table)
+{
+	HtableColumnOptions *options = palloc0(sizeof(HtableColumnOptions));
+
+	options->encoding = table->encoding;
+	options->map_encoding = table->map_encoding;
+	options->on_bad_value = table->on_bad_value;
+	htable_option_resolve(AttributeRelationId, GetForeignColumnOptions(relid, attnum), options);
+	return options;
+}

@@ -1,0 +1,68 @@
+/*
+ * snapshots.c
+ *		Has the master take a snapshot, or delete one.
+ *
+ * From HBase 2.6 on it takes one by a procedure.  Before, it is asked by the snapshot's name
+ * whether it is done.
+ * Upstream: MasterRpcServices.snapshot, SnapshotManager.
+ */
+#include "admin.h"
+#include "regionclient/wire/field.h"
+#include "regionclient/wire/tablename.h"
+
+/* SnapshotResponse, IsSnapshotDoneResponse */
+#define ANSWER_PROCEDURE	2
+#define ANSWER_DONE			1
+
+/* A number of the answer, after which the end is waited for. */
+static rc_status
+take_number(rc_admin *admin, uint32_t field, uint64_t *number, rc_error *err)
+{
+	bool		good = rc_field_find_varint(admin->call->response.message, field, number);
+
+	return rc_admin_answered(admin, good ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer of the master"), ADMIN_CHANGING, err);
+}
+
+rc_status
+rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_t ttl, rc_error *err)
+{
+	Htable__Wire__SnapshotDescription snapshot = HTABLE__WIRE__SNAPSHOT_DESCRIPTION__INIT;
+	Htable__Wire__SnapshotRequest request = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
+	rc_question take = {"Snapshot", &request.base};
+	rc_question is_done = {"IsSnapshotDone", &request.base};
+	rc_status	status = RC_OK;
+
+	admin->nonce += admin->phase == ADMIN_IDLE;
+	rc_admin_begin(admin, ADMIN_CHANGE);
+	snapshot.name = (char *) name;
+	snapshot.has_table = snapshot.has_ttl = request.has_nonce_group = request.has_nonce = true;
+	snapshot.table = rc_binary_data(table);
+	snapshot.ttl = ttl;
+	request.snapshot = &snapshot;
+	request.nonce_group = admin->nonce_group;
+	request.nonce = admin->nonce;
+	if (admin->phase == ADMIN_CHANGE && (status = rc_admin_ask(admin, &take, err)) == RC_OK)
+	{
+		status = take_number(admin, ANSWER_PROCEDURE, &admin->procedure, err);
+		rc_admin_begin_polls(admin);
+	}
+	request.has_nonce_group = request.has_nonce = false;
+	if (status == RC_OK && admin->procedure != 0)
+		return rc_admin_unanswered(admin, rc_admin_procedure_end(admin, err));
+	for (uint64_t done = 0; status == RC_OK && done == 0 && (status = rc_admin_poll(admin, &is_done, err)) == RC_OK;)
+		status = take_number(admin, ANSWER_DONE, &done, err);
+	return rc_admin_unanswered(admin, status);
+}
+
+rc_status
+rc_admin_drop_snapshot(rc_admin *admin, const char *name, rc_error *err)
+{
+	Htable__Wire__SnapshotDescription snapshot = HTABLE__WIRE__SNAPSHOT_DESCRIPTION__INIT;
+	Htable__Wire__SnapshotRequest request = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
+	rc_question q = {"DeleteSnapshot", &request.base};
+
+	snapshot.name = (char *) name;
+	request.snapshot = &snapshot;
+	rc_admin_begin(admin, ADMIN_CHANGE);
+	return rc_admin_unanswered(admin, rc_admin_ask(admin, &q, err));
+}

@@ -1,0 +1,260 @@
+/*
+ * cursor.c
+ *		The rows of one store file, one after the other.
+ *
+ * A cell: key length 4, value length 4, key, value, [length 2 and tags], [sequence number].
+ * Cells are views into their blocks.  A row may lie in several, which are held until the next.
+ * Upstream: HFileReaderImpl.HFileScannerImpl, TagType, ScanQueryMatcher.isCellTTLExpired.
+ */
+#include "store.h"
+
+#include <inttypes.h>
+
+#include "regionclient/wire/cells.h"
+
+enum
+{
+	TAG_ACL = 1, TAG_LABELS = 2, TAG_LABEL_FORMAT = 4, TAG_MOB = 5, TAG_LABEL_TEXT = 7, TAG_TTL = 8
+};
+
+static rc_status
+malformed(const rc_hfile *file, rc_error *err)
+{
+	return rc_disk_damaged(err, file->path, "the block at %" PRIu64 " has a cell that is malformed or out of place", file->block.offset);
+}
+
+/* ----- blocks ----- */
+
+void
+rc_cursor_release(rc_hfile *file)
+{
+	for (size_t i = 0; i < RC_COUNT(file->held, rc_buf); i++)
+	{
+		rc_buf_free(&file->spare);
+		file->spare = RC_ITEMS(file->held, rc_buf)[i];
+	}
+	rc_buf_reset(&file->held);
+}
+
+/* The first data block from an offset on; file->rest is empty where there is none. */
+static rc_status
+enter_block(rc_hfile *file, uint64_t offset, rc_error *err)
+{
+	for (file->rest.len = 0; file->rest.len == 0 && offset < file->data_end; offset = file->block.end)
+	{
+		if ((file->block.end == 0 || file->block.offset != offset) && rc_hfile_read(file, offset, NULL, &file->block, err) != RC_OK)
+			return err->status;
+		file->rest = file->block.data;
+	}
+	return RC_OK;
+}
+
+/* *held: bytes of the blocks that the row fills. */
+static rc_status
+next_block(rc_hfile *file, size_t *held, rc_error *err)
+{
+	uint64_t	offset = file->block.end;
+
+	if (offset >= file->data_end)
+		return RC_OK;
+	*held += file->held.len > 0 ? file->block.data.len : 0;
+	if (*held > file->snapshot->limit)
+		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", file->path);
+	rc_buf_put(&file->held, &file->block.memory, sizeof(rc_buf));
+	if (file->held.failed)
+		return rc_store_no_memory(err);
+	file->block = (rc_block) {.memory = file->spare};
+	rc_buf_init(&file->spare, file->snapshot->host);
+	return enter_block(file, offset, err);
+}
+
+/* ----- cells ----- */
+
+/* The row of the first cell. */
+static inline bool
+peek(rc_bytes rest, rc_bytes *row)
+{
+	if (rest.len < RC_CELL_HEAD + KEY_FIXED)
+		return false;
+	*row = rc_bytes_of(rest.data + RC_CELL_HEAD + 2, rc_load_u16(rest.data + RC_CELL_HEAD));
+	return row->len - 1 < MAX_ROW && row->len <= rest.len - RC_CELL_HEAD - KEY_FIXED;
+}
+
+/* Up to the end of the value, after peek; how many bytes that are.  0: malformed. */
+static inline size_t
+read_cell(rc_bytes rest, rc_bytes row, rc_bytes family, rc_cell *cell)
+{
+	uint64_t	key_len = rc_load_u32(rest.data);
+	uint64_t	size = RC_CELL_HEAD + key_len + rc_load_u32(rest.data + 4);
+	const uint8_t *names = row.data + row.len + 1;
+	const uint8_t *value;
+
+	if (size > rest.len || key_len < KEY_FIXED + row.len + family.len || !rc_bytes_equal(rc_bytes_of(names, names[-1]), family))
+		return 0;
+	value = rest.data + RC_CELL_HEAD + key_len;
+	cell->row = row;
+	cell->family = rc_bytes_of(names, family.len);
+	cell->qualifier = rc_bytes_of(names + family.len, key_len - KEY_FIXED - row.len - family.len);
+	cell->value = rc_bytes_of(value, size - RC_CELL_HEAD - key_len);
+	cell->timestamp = rc_load_u64(value - 9);
+	cell->type = value[-1];
+	return rc_cell_type_fits(cell->type, true) ? size : 0;
+}
+
+static rc_status
+heed_tags(const rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
+{
+	bool		has_ttl = false;
+	rc_reader	r;
+
+	for (rc_reader_init(&r, tags); rc_reader_left(&r) > 0;)
+	{
+		rc_bytes	tag = rc_reader_bytes(&r, rc_reader_u16(&r));
+		uint8_t		type = tag.len > 0 ? tag.data[0] : 0;
+
+		if (tag.len == 0 || (type == TAG_TTL && tag.len != 1 + 8))
+			return malformed(file, err);
+		if (type == TAG_MOB)
+			return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" points to MOB files, which only HBase reads", file->path);
+		if (type == TAG_ACL || type == TAG_LABELS || type == TAG_LABEL_FORMAT || type == TAG_LABEL_TEXT)
+			return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has cells with %s, which only HBase checks", file->path,
+								type == TAG_ACL ? "permissions" : "visibility labels");
+		if (type == TAG_TTL && !has_ttl)
+			*expired = (int64_t) (cell->timestamp + rc_load_u64(tag.data + 1)) < file->snapshot->storage.now;
+		has_ttl |= type == TAG_TTL;
+	}
+	return RC_OK;
+}
+
+/* The length of a cell's tags, and these, at the head of file->rest. */
+static rc_status
+take_tags(rc_hfile *file, const rc_cell *cell, bool *expired, rc_error *err)
+{
+	rc_bytes	rest = file->rest;
+	size_t		size = 2 + (rest.len >= 2 ? rc_load_u16(rest.data) : 0);
+
+	if (size > rest.len)
+		return malformed(file, err);
+	file->rest = rc_bytes_of(rest.data + size, rest.len - size);
+	return size > 2 ? heed_tags(file, rc_bytes_of(rest.data + 2, size - 2), cell, expired, err) : RC_OK;
+}
+
+/* Bytes of the number that rc_reader_vlong would read; most rows never need its value. */
+static inline size_t
+vlong_size(rc_bytes rest)
+{
+	int			first = rest.len > 0 ? (int8_t) rest.data[0] : 0;
+
+	return first >= -112 ? 1 : (size_t) ((first < -120 ? -119 : -111) - first);
+}
+
+uint64_t
+rc_cursor_sequence(const rc_hfile *file, const rc_cell *cell)
+{
+	const uint8_t *at = cell->value.data + cell->value.len;
+	rc_reader	r;
+
+	if (file->loaded_in_bulk || !file->form.sequence)
+		return file->loaded_in_bulk ? file->sequence : 0;
+	at += file->form.tags ? 2 + rc_load_u16(at) : 0;
+	rc_reader_init(&r, rc_bytes_of(at, vlong_size(rc_bytes_of(at, 1))));
+	return (uint64_t) rc_reader_vlong(&r);
+}
+
+/* Most qualifiers differ in their first byte. */
+static inline bool
+is_before(rc_bytes a, rc_bytes b)
+{
+	return (a.len > 0 && b.len > 0 && a.data[0] < b.data[0]) || rc_bytes_compare(a, b) < 0;
+}
+
+/* ----- rows ----- */
+
+static inline rc_status
+take_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
+{
+	rc_buf	   *cells = &file->cells;
+	rc_cell    *cell;
+	bool		expired = false;
+	size_t		size;
+
+	if (cells->cap - cells->len < sizeof(rc_cell) && rc_buf_reserve(cells, sizeof(rc_cell)) == NULL)
+		return rc_store_no_memory(err);
+	cell = (rc_cell *) (cells->data + cells->len);
+	size = read_cell(file->rest, row, family, cell);
+	if (size == 0)
+		return malformed(file, err);
+	file->rest = rc_bytes_of(file->rest.data + size, file->rest.len - size);
+	if (file->form.tags && take_tags(file, cell, &expired, err) != RC_OK)
+		return err->status;
+	size = file->form.sequence ? vlong_size(file->rest) : 0;
+	if (size > file->rest.len)
+		return malformed(file, err);
+	file->rest = rc_bytes_of(file->rest.data + size, file->rest.len - size);
+	if (cells->len > 0 && !is_before(cell[-1].qualifier, cell->qualifier))
+	{
+		if (!rc_bytes_equal(cell[-1].qualifier, cell->qualifier) || (int64_t) cell[-1].timestamp < (int64_t) cell->timestamp)
+			return malformed(file, err);
+		file->simple = false;
+	}
+	file->simple &= cell->type == RC_CELL_PUT;
+	cells->len += expired ? 0 : sizeof(rc_cell);
+	return RC_OK;
+}
+
+rc_status
+rc_cursor_take(rc_hfile *file, rc_error *err)
+{
+	rc_bytes	family = file->listed->family->name;
+	rc_bytes	key = file->key;
+	rc_bytes	row = key;
+	size_t		held = 0;
+
+	if (file->held.len > 0)
+		rc_cursor_release(file);
+	file->cells.len = file->key.len = file->passed = 0;
+	file->simple = true;
+	do
+	{
+		file->passed++;
+		if (take_cell(file, row, family, err) != RC_OK || (file->rest.len == 0 && next_block(file, &held, err) != RC_OK))
+			return err->status;
+		if (file->rest.len == 0)
+			return rc_bytes_equal(key, file->last_row) ? RC_OK : rc_disk_damaged(err, file->path, "it lacks its last row");
+		if (!peek(file->rest, &row))
+			return malformed(file, err);
+	} while (rc_bytes_equal(row, key));
+	file->key = row;
+	return rc_bytes_compare(key, row) < 0 ? RC_OK : malformed(file, err);
+}
+
+static bool
+is_short_of(const rc_hfile *file, rc_bytes key, bool inclusive)
+{
+	return file->key.len > 0 && rc_bytes_compare(file->key, key) < (inclusive ? 0 : 1);
+}
+
+rc_status
+rc_cursor_seek(rc_hfile *file, rc_bytes key, bool inclusive, bool onward, rc_error *err)
+{
+	rc_index_entry entry;
+	rc_status	status;
+
+	if (onward && !is_short_of(file, key, inclusive))
+		return RC_OK;
+	if (file->last_row.len == 0 || rc_bytes_compare(file->last_row, key) < 0)
+	{
+		file->key.len = 0;
+		return RC_OK;
+	}
+	status = rc_index_find(file, key, &entry, err);
+	if (status == RC_OK && !(onward && entry.offset <= file->block.offset))
+	{
+		status = enter_block(file, entry.offset, err);
+		if (status == RC_OK && !peek(file->rest, &file->key))
+			status = malformed(file, err);
+	}
+	while (status == RC_OK && is_short_of(file, key, inclusive))
+		status = rc_cursor_take(file, err);
+	return status;
+}

@@ -1,0 +1,90 @@
+/*
+ * inflate.c
+ *		Compressed blocks -> their bytes.
+ *
+ * Upstream: Compression.Algorithm, Hadoop's BlockCompressorStream.
+ */
+#include "store.h"
+
+#include <lz4.h>
+#include <snappy-c.h>
+#include <zlib.h>
+#include <zstd.h>
+
+enum
+{
+	CODEC_GZ = 1, CODEC_SNAPPY = 3, CODEC_LZ4 = 4, CODEC_ZSTD = 6
+};
+
+/* How a frame begins.  As the length of a stream's part it would be 683 MB. */
+#define ZSTD_FRAME		0x28B52FFD
+
+/* Added to zlib's bits of the window. */
+#define GZIP_HEADER		16
+
+const char *
+rc_inflate_lacks(uint64_t codec)
+{
+	static const char *const names[] = {[0] = "LZO",[5] = "BZIP2",[7] = "LZMA",[8] = "BROTLI"};
+
+	return codec < sizeof(names) / sizeof(names[0]) ? names[codec] : "an unknown codec";
+}
+
+static bool
+gunzip(rc_bytes in, uint8_t *out, size_t len)
+{
+	z_stream	z = {.next_in = (Bytef *) in.data,.avail_in = (uInt) in.len,.next_out = out,.avail_out = (uInt) len};
+	bool		whole = inflateInit2(&z, MAX_WBITS + GZIP_HEADER) == Z_OK && inflate(&z, Z_FINISH) == Z_STREAM_END && z.avail_out == 0;
+
+	inflateEnd(&z);
+	return whole;
+}
+
+/* How many bytes it gives; more than there is room for: it is malformed. */
+static size_t
+inflate_chunk(uint64_t codec, rc_bytes in, uint8_t *out, size_t room)
+{
+	if (codec == CODEC_ZSTD)
+		return ZSTD_decompress(out, room, in.data, in.len);
+	if (codec == CODEC_LZ4)
+		return (size_t) LZ4_decompress_safe((const char *) in.data, (char *) out, (int) in.len, (int) room);
+	return snappy_uncompress((const char *) in.data, in.len, (char *) out, &room) == SNAPPY_OK ? room : SIZE_MAX;
+}
+
+/* Parts, each with its plain length and chunks that have theirs in front. */
+static bool
+inflate_stream(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
+{
+	rc_reader	r;
+
+	rc_reader_init(&r, in);
+	for (size_t at = 0; at < len;)
+	{
+		size_t		part = rc_reader_u32(&r);
+
+		if (r.failed || part > len - at)
+			return false;
+		while (part > 0)
+		{
+			rc_bytes	chunk = rc_reader_bytes(&r, rc_reader_u32(&r));
+			size_t		n = r.failed ? SIZE_MAX : inflate_chunk(codec, chunk, out + at, part);
+
+			if (n > part)
+				return false;
+			at += n;
+			part -= n;
+		}
+	}
+	return true;
+}
+
+bool
+rc_inflate(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
+{
+	if (codec == CODEC_GZ)
+		return gunzip(in, out, len);
+	/* Hadoop's codec writes a frame, HBase's own a stream */
+	if (codec == CODEC_ZSTD && in.len >= 4 && rc_load_u32(in.data) == ZSTD_FRAME)
+		return inflate_chunk(codec, in, out, len) == len;
+	return inflate_stream(codec, in, out, len);
+}

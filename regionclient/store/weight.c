@@ -1,0 +1,108 @@
+/*
+ * weight.c
+ *		How much the files of a region hold of a range, and where: by their counts and indexes.
+ *
+ * The cells of a file are taken to be spread evenly over its bytes.
+ */
+#include "store.h"
+
+#include <math.h>
+
+/* The blocks of a file that a range touches. */
+typedef struct extent
+{
+	uint64_t	from;
+	double		bytes;
+	double		cells;
+} extent;
+
+static rc_status
+find_extent(rc_hfile *file, const rc_range *range, extent *found, rc_error *err)
+{
+	rc_index_entry first;
+	rc_index_entry last;
+
+	*found = (extent) {.cells = 0};
+	if (file->last_row.len == 0 || rc_bytes_compare(file->last_row, range->start) < 0)
+		return RC_OK;
+	if (rc_index_find(file, range->start, &first, err) != RC_OK ||
+		(range->stop.len > 0 ? rc_index_find(file, range->stop, &last, err) : rc_index_at(file, file->data_end, &last, err)) != RC_OK)
+		return err->status;
+	found->from = first.offset;
+	found->bytes = (double) last.offset + last.size - (double) first.offset;
+	found->cells = found->bytes > 0 ? (double) file->ncells * found->bytes / (double) file->data_end : 0;
+	return RC_OK;
+}
+
+/* Notes the key in the snapshot unless that has a greater one. */
+static void
+note_place(rc_buf *place, rc_bytes key)
+{
+	if (rc_bytes_compare(key, rc_buf_bytes(place)) <= 0)
+		return;
+	place->len = 0;
+	rc_buf_put(place, key.data, key.len);
+}
+
+/* Adds up the files until it comes to a cell, whose place is noted then. */
+static rc_status
+walk(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum, rc_error *err)
+{
+	for (rc_hfile *file = files; file != NULL; file = file->next)
+	{
+		rc_index_entry entry;
+		extent		e;
+		double		part;
+
+		if (find_extent(file, range, &e, err) != RC_OK)
+			return err->status;
+		if (cell < sum->cells + e.cells)
+		{
+			part = (cell - sum->cells) / e.cells;
+			if (rc_index_at(file, e.from + (uint64_t) (part * e.bytes), &entry, err) != RC_OK)
+				return err->status;
+			file->snapshot->place.len = 0;
+			note_place(&file->snapshot->place, entry.row);
+			break;
+		}
+		note_place(&file->snapshot->place, file->last_row);
+		sum->cells += e.cells;
+		sum->bytes += e.cells * file->cell_bytes;
+	}
+	return RC_OK;
+}
+
+static rc_status
+survey(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, rc_error *err)
+{
+	rc_scanner_stats ignored = {0};
+	rc_selection *selection;
+	rc_hfile   *files = NULL;
+	rc_status	status = rc_selection_make(snapshot, read, &selection, err);
+
+	*sum = (rc_weight) {0, 0};
+	rc_buf_reset(&snapshot->place);
+	if (status == RC_OK)
+		status = rc_selection_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored, &files, err);
+	if (status == RC_OK)
+		status = walk(files, read->ranges, cell, sum, err);
+	rc_selection_give_back(&files);
+	snapshot->host->free(snapshot->host->ctx, selection);
+	return status == RC_OK && snapshot->place.failed ? rc_store_no_memory(err) : status;
+}
+
+rc_status
+rc_snapshot_weigh(rc_snapshot *snapshot, const rc_read *read, rc_weight *weight, rc_error *err)
+{
+	return survey(snapshot, read, INFINITY, weight, err);
+}
+
+rc_status
+rc_snapshot_place(rc_snapshot *snapshot, const rc_read *read, double cell, rc_bytes *key, rc_error *err)
+{
+	rc_weight	ignored;
+	rc_status	status = survey(snapshot, read, cell, &ignored, err);
+
+	*key = rc_buf_bytes(&snapshot->place);
+	return status;
+}

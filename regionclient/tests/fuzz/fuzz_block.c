@@ -1,0 +1,34 @@
+/*
+ * fuzz_block.c
+ *		A block of a store file, behind its codec or the form of its cells, and its plain length.
+ */
+#include "fuzz.h"
+
+#include "regionclient/store/store.h"
+
+#define LIMIT	(1 << 16)
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	rc_buf		cells = {.host = &rc_host_standalone};
+	rc_bytes	block;
+	uint8_t    *plain;
+	rc_status	status;
+	rc_error	err;
+
+	if (size < 3)
+		return 0;
+	block = rc_bytes_of(data + 3, size - 3);
+	plain = malloc(rc_load_u16(data + 1));
+	if (rc_inflate_lacks(data[0]) == NULL && data[0] != RC_CODEC_NONE)
+		rc_inflate(data[0], block, plain, rc_load_u16(data + 1));
+	free(plain);
+	status = rc_block_decode(block, (rc_cell_form) {.tags = data[0] & 1,.sequence = data[0] & 2}, LIMIT, &cells, &err);
+	if (status == RC_OK)
+		must(cells.len <= LIMIT);
+	else
+		fuzz_check_error(&err, status);
+	rc_buf_free(&cells);
+	return 0;
+}

@@ -1,0 +1,218 @@
+/*
+ * test_store.c
+ *		Damaged files of a snapshot give an error that names them, or the same cells; never others.
+ *
+ * It works on a copy of the snapshot "kinds", which HBase has written.
+ */
+#include "golden.h"
+#include "tap.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <unistd.h>
+#include <zlib.h>
+#include <zstd.h>
+
+#include "regionclient/store/store.h"
+
+#define FIXTURES		"sql/fixtures/snapshots"
+#define TRAILER_SIZE	4096
+
+static char root[] = "/tmp/test_store_XXXXXX";
+static rc_error err;
+static int	descriptors;		/* that the host still allows */
+static uLong right;
+
+/* In the extension PostgreSQL's does this. */
+static uint32_t
+crc32c(const void *data, size_t len)
+{
+	static uint32_t table[256];
+	uint32_t	sum = UINT32_MAX;
+
+	for (uint32_t i = 0; table[255] == 0; i++)
+	{
+		table[i] = i;
+		for (int bit = 0; bit < 8; bit++)
+			table[i] = table[i] >> 1 ^ (table[i] & 1 ? 0x82F63B78 : 0);
+	}
+	for (size_t i = 0; i < len; i++)
+		sum = sum >> 8 ^ table[(sum ^ ((const uint8_t *) data)[i]) & 0xFF];
+	return ~sum;
+}
+
+static bool
+acquire(void *ctx)
+{
+	(void) ctx;
+	return descriptors > 0 && descriptors-- > 0;
+}
+
+static void
+release(void *ctx)
+{
+	(void) ctx;
+	descriptors++;
+}
+
+/* A key ends where the value begins. */
+static uLong
+add_cells(uLong sum, const rc_row *row)
+{
+	for (const rc_cell *c = row->cells; c < row->cells + row->ncells; c++)
+		sum = crc32(sum, c->row.data, (uInt) (c->value.data + c->value.len - c->row.data));
+	return sum;
+}
+
+/* A checksum of all cells, or 0 with err.  Raw: damage to a family's settings cannot be noticed. */
+static uLong
+scan_all(void)
+{
+	static const rc_range all = {.start_inclusive = true};
+	rc_storage	storage = {.root = root,.snapshot = "kinds",.crc32c = crc32c};
+	rc_config	config = {.storage = &storage,.max_response_size = 1 << 20};
+	rc_read		read = {.table = rc_bytes_cstr("kinds"),.time_to = INT64_MAX,.max_versions = RC_ALL_VERSIONS,.raw = true,.ranges = &all,.nranges = 1};
+	rc_client  *client = NULL;
+	rc_scanner *scanner;
+	const rc_row *row;
+	uLong		sum = 1;
+	rc_status	status = rc_client_open(&test_host, &config, &client, &err);
+
+	if (status == RC_OK && (status = rc_scanner_open(client, &read, &scanner, &err)) == RC_OK)
+		while ((status = rc_scanner_next(scanner, &row, &err)) == RC_INTERRUPTED || (status == RC_OK && row != NULL))
+			sum = status == RC_OK ? add_cells(sum, row) : sum;
+	rc_client_close(client);
+	return status == RC_OK ? sum : 0;
+}
+
+static void
+put_file(const char *path, const rc_buf *bytes, size_t len)
+{
+	int			fd = open(path, O_WRONLY);
+
+	if (write(fd, bytes->data, len) != (ssize_t) len || ftruncate(fd, (off_t) len) != 0 || close(fd) != 0)
+		bail_out("cannot write %s", path);
+}
+
+static rc_buf
+get_file(const char *path)
+{
+	rc_buf		bytes = {.host = &rc_host_standalone};
+
+	if (rc_disk_read_all(path, SIZE_MAX, &bytes, &err) != RC_OK)
+		bail_out("%s", err.message);
+	return bytes;
+}
+
+/* named: what an error must have in its message. */
+static void
+test_damage(const char *path, const char *named, int rounds)
+{
+	rc_buf		bytes = get_file(path);
+	int			wrong = 0;
+	int			noticed = 0;
+
+	for (int i = 0; i < rounds; i++)
+	{
+		size_t		at = (size_t) random() % bytes.len;
+		uint8_t		bit = i % 8 > 0 ? (uint8_t) (1 << random() % 8) : 0;
+		uLong		sum;
+
+		/* of a store file's trailer only the head says something */
+		if (named[0] != '\0' && at >= bytes.len - TRAILER_SIZE)
+			at = bytes.len - TRAILER_SIZE + at % 100;
+		bytes.data[at] ^= bit;
+		put_file(path, &bytes, bit != 0 ? bytes.len : at);
+		bytes.data[at] ^= bit;
+		sum = scan_all();
+		noticed += sum == 0;
+		if (sum == 0 ? strstr(err.message, named) != NULL : sum == right)
+			continue;
+		printf("# byte %zu, bit %d: %s\n", at, bit, sum == 0 ? err.message : "other cells");
+		wrong++;
+	}
+	put_file(path, &bytes, bytes.len);
+	rc_buf_free(&bytes);
+	ok(wrong == 0 && noticed > 0, "%s: %d of %d wrong bits and cuts are errors, the rest is harmless", strrchr(path, '/') + 1, noticed, rounds);
+}
+
+/* more: a field for the trailer's message, of which the last with a number counts. */
+static void
+test_refusal(const char *path, rc_bytes more, uint8_t version, const char *reason)
+{
+	rc_buf		before = get_file(path);
+	rc_buf		bytes = get_file(path);
+	uint8_t    *length = bytes.data + bytes.len - TRAILER_SIZE + strlen("TRABLK\"$");
+
+	memcpy(length + 1 + *length, more.data, more.len);
+	*length += more.len;
+	bytes.data[bytes.len - 1] = version;
+	put_file(path, &bytes, bytes.len);
+	ok(scan_all() == 0 && err.status == RC_UNSUPPORTED && strstr(err.message, reason) != NULL, "a file is refused with the reason: %s", reason);
+	put_file(path, &before, before.len);
+	rc_buf_free(&before);
+	rc_buf_free(&bytes);
+}
+
+static void
+test_scarcity(void)
+{
+	long		n = 0;
+	uLong		sum;
+
+	right = scan_all();
+	descriptors = 4;
+	ok(right > 1 && scan_all() == right, "files give the same whether they may stay open or not");
+	do
+		test_host_fail(n++);
+	while ((sum = scan_all()) == 0 && err.status == RC_NO_MEMORY);
+	test_host_fail(-1);
+	ok(n > 1 && sum == right, "without memory a scan fails, at each of %ld places", n - 1);
+}
+
+static void
+test_frame(void)
+{
+	uint8_t		frame[64];
+	uint8_t		plain[6];
+	rc_bytes	in = rc_bytes_of(frame, ZSTD_compress(frame, sizeof(frame), "cells", 5, 1));
+
+	ok(rc_inflate(6, in, plain, 5) && memcmp(plain, "cells", 5) == 0, "ZSTD is read as Hadoop's native codec writes it");
+	ok(!rc_inflate(6, in, plain, 4) && !rc_inflate(6, in, plain, 6), "... only with the length that the block names");
+}
+
+/* Valid until the next call. */
+static const char *
+with_root(const char *before, const char *behind)
+{
+	static char text[200];
+
+	snprintf(text, sizeof(text), "%s%s%s", before, root, behind);
+	return text;
+}
+
+int
+main(void)
+{
+	glob_t		files;
+
+	test_host.now = rc_host_standalone.now;
+	test_host.fd_acquire = acquire;
+	test_host.fd_release = release;
+	if (mkdtemp(root) == NULL || system(with_root("cp -r " FIXTURES "/. ", "")) != 0 ||
+		glob(with_root("", "/archive/data/*/[ak]*/*/*/*"), 0, NULL, &files) != 0)
+		bail_out("cannot copy " FIXTURES);
+	test_scarcity();
+	test_frame();
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		test_damage(files.gl_pathv[i], files.gl_pathv[i], tap_rounds(200));
+	test_damage(with_root("", "/.hbase-snapshot/kinds/data.manifest"), "", tap_rounds(3000));
+	test_damage(with_root("", "/.hbase-snapshot/kinds/.snapshotinfo"), "", tap_rounds(200));
+	test_refusal(files.gl_pathv[0], golden_hex("60 00"), 3, "LZO");
+	test_refusal(files.gl_pathv[0], golden_hex("60 05"), 3, "BZIP2");
+	test_refusal(files.gl_pathv[0], golden_hex("6a 01 2a"), 3, "encrypted");
+	test_refusal(files.gl_pathv[0], golden_hex(""), 2, "version 2");
+	ok(test_host_live == 0 && descriptors == 4, "no error leaves memory or descriptors behind");
+	globfree(&files);
+	return system(with_root("rm -r ", "")) == 0 ? tap_done() : 1;
+}

@@ -1,0 +1,67 @@
+# HTableStore - lines for HTool that give store files of all kinds, with random cells.
+#
+# Few qualifiers and timestamps, so that cells meet markers and each other.  No qualifier is
+# empty: there HBase's own scan overlooks markers.
+package HTableStore;
+
+use strict;
+use warnings;
+
+use Exporter 'import';
+
+our @EXPORT_OK = qw(family row_key changes bulk_load @ENCODINGS @COMPRESSIONS @QUALIFIERS @TIMES);
+
+our @ENCODINGS = qw(NONE PREFIX DIFF FAST_DIFF ROW_INDEX_V1);
+# No codec for ZSTD is published that fits HBase 3's alpha.
+our @COMPRESSIONS = (qw(NONE GZ SNAPPY LZ4), $ENV{HBASE_JARS} =~ /-alpha-/ ? 'NONE' : 'ZSTD');
+our @QUALIFIERS = qw(p q qq);
+
+# The first half has expired where a family has a TTL, the second is in the year 2200.
+our @TIMES = (1, 2, 300, 70_000, map { 7_258_118_400_000 + $_ } 0, 1, 256, 100_000);
+
+my @KEEPING = ('VERSIONS=3', 'VERSIONS=1', 'VERSIONS=4,KEEP_DELETED_CELLS=TRUE', 'VERSIONS=9,TTL=1000', 'VERSIONS=3,TTL=1000,MIN_VERSIONS=1',
+	'VERSIONS=9');
+
+sub _pick { return $_[ rand @_ ] }
+
+# The n-th of 25; the first five have each encoding and compression.  Small blocks give rows that
+# lie in several, and indexes of many levels.
+sub family
+{
+	my ($n) = @_;
+	return join ',', sprintf('f%02d', $n), "DATA_BLOCK_ENCODING=$ENCODINGS[$n % 5]", 'COMPRESSION=' . $COMPRESSIONS[ ($n + $n / 5) % 5 ],
+		$KEEPING[ $n % @KEEPING ], qw(COMPRESS_TAGS=false BLOCKSIZE=1024), $n % 2 ? () : qw(hfile.index.block.max.size=80 hfile.index.block.min.entries=2);
+}
+
+# Of several lengths; some begin with others.
+sub row_key { return 'r' . int rand $_[0] }
+
+sub _value { return rand() < 0.3 ? _pick('', 'same') : 'v' . int(rand 1e6) x (rand() < 0.01 ? 60 : 1) }
+
+sub _change
+{
+	my ($table, $row, $family) = @_;
+	my ($dice, $qualifier, $time) = (rand, _pick(@QUALIFIERS), _pick(@TIMES));
+	return "delete\t$table\t$row\t$family\t-\t$time" if $dice < 0.02;
+	return "delete\t$table\t$row\t$family\t$qualifier\t$time" if $dice < 0.06;
+	return "delete-version\t$table\t$row\t$family\t-\t$time" if $dice < 0.1;
+	return "delete-version\t$table\t$row\t$family\t$qualifier\t$time" if $dice < 0.15;
+	return "put\t$table\t$row\t$family\t$qualifier\t$time\t" . _value();
+}
+
+sub changes
+{
+	my ($table, $rows, $families, $n) = @_;
+	return map { _change($table, row_key($rows), sprintf 'f%02d', rand $families) } 1 .. $n;
+}
+
+# Some of its cells live for a second, by a tag.
+sub bulk_load
+{
+	my ($table, $rows, $family, $n) = @_;
+	my %keys = map { join("\t", row_key($rows), _pick(@QUALIFIERS), _pick(@TIMES)) => 1 } 1 .. $n;
+	return join "\t", 'bulk', $table, sprintf('f%02d', $family),
+		map { ($_, _value(), rand() < 0.3 ? '\x08' . '\x00' x 6 . '\x03\xE8' : '') } sort keys %keys;
+}
+
+1;

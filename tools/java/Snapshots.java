@@ -1,0 +1,103 @@
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hbase.ArrayBackedTag;
+import org.apache.hadoop.hbase.CellComparator;
+import org.apache.hadoop.hbase.KeyValue;
+import org.apache.hadoop.hbase.TableName;
+import org.apache.hadoop.hbase.Tag;
+import org.apache.hadoop.hbase.client.Admin;
+import org.apache.hadoop.hbase.client.ColumnFamilyDescriptor;
+import org.apache.hadoop.hbase.client.TableDescriptorBuilder;
+import org.apache.hadoop.hbase.io.hfile.HFile;
+import org.apache.hadoop.hbase.io.hfile.HFileContextBuilder;
+import org.apache.hadoop.hbase.snapshot.ExportSnapshot;
+import org.apache.hadoop.hbase.tool.BulkLoadHFiles;
+import org.apache.hadoop.hbase.util.ChecksumType;
+import org.apache.hadoop.util.ToolRunner;
+
+/** Snapshots, and what decides which files they have: commands of {@link Script}. */
+final class Snapshots {
+    private static final int TINY_BLOCK = 80;
+
+    private final Admin admin;
+
+    Snapshots(Admin admin) {
+        this.admin = admin;
+    }
+
+    void take(TableName table, String name) throws IOException {
+        drop(name);
+        admin.snapshot(name, table);
+    }
+
+    void drop(String name) throws IOException {
+        admin.deleteSnapshots(Pattern.compile(Pattern.quote(name)));
+    }
+
+    /** A table that is not there becomes a clone. */
+    void restore(TableName table, String name) throws IOException {
+        if (admin.tableExists(table)) {
+            admin.restoreSnapshot(name, false);
+        } else {
+            admin.cloneSnapshot(name, table);
+        }
+    }
+
+    void export(String name, String folder) throws Exception {
+        String[] args = {"--snapshot", name, "--copy-to", "file://" + folder, "--no-checksum-verify", "--mappers", "1"};
+        if (ToolRunner.run(new Configuration(admin.getConfiguration()), new ExportSnapshot(), args) != 0) {
+            throw new IOException("snapshot " + name + " was not exported");
+        }
+    }
+
+    void compactions(TableName table, boolean on) throws IOException {
+        admin.modifyTable(TableDescriptorBuilder.newBuilder(admin.getDescriptor(table)).setCompactionEnabled(on).build());
+    }
+
+    /**
+     * words: row, qualifier, timestamp, value and tag of each cell.  The file has the checksums that
+     * servers do not use, and smaller blocks than they allow.
+     */
+    void bulk(TableName table, byte[] family, String[] words) throws IOException {
+        Configuration conf = new Configuration(admin.getConfiguration());
+        conf.setInt("hfile.index.block.max.size", TINY_BLOCK);
+        conf.setInt("hfile.index.block.min.entries", 2);
+        ColumnFamilyDescriptor as = admin.getDescriptor(table).getColumnFamily(family);
+        FileSystem files = FileSystem.getLocal(conf);
+        Path folder = new Path(Files.createTempDirectory("bulk").toUri());
+        try {
+            try (HFile.Writer out = HFile.getWriterFactoryNoCache(conf)
+                    .withPath(files, new Path(folder, as.getNameAsString() + "/cells"))
+                    .withFileContext(new HFileContextBuilder().withCompression(as.getCompressionType())
+                        .withDataBlockEncoding(as.getDataBlockEncoding()).withBlockSize(TINY_BLOCK)
+                        .withIncludesTags(true).withCompressTags(as.isCompressTags())
+                        .withChecksumType(ChecksumType.CRC32).build()).create()) {
+                for (KeyValue cell : cells(family, words)) {
+                    out.append(cell);
+                }
+            }
+            BulkLoadHFiles.create(conf).bulkLoad(table, folder);
+        } finally {
+            files.delete(folder, true);
+        }
+    }
+
+    private static List<KeyValue> cells(byte[] family, String[] words) {
+        List<KeyValue> cells = new ArrayList<>();
+        for (int i = 0; i < words.length; i += 5) {
+            byte[] tag = Escapes.bytes(words[i + 4]);
+            cells.add(new KeyValue(Escapes.bytes(words[i]), family, Escapes.bytes(words[i + 1]),
+                Long.parseLong(words[i + 2]), Escapes.bytes(words[i + 3]),
+                tag.length == 0 ? new Tag[0] : new Tag[] {new ArrayBackedTag(tag[0], Arrays.copyOfRange(tag, 1, tag.length))}));
+        }
+        cells.sort(CellComparator.getInstance());
+        return cells;
+    }
+}
