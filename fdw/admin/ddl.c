@@ -219,12 +219,6 @@ bytea_bytes(Datum value)
 	return (rc_bytes) {(const uint8_t *) VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes)};
 }
 
-static int
-compare_keys(const void *a, const void *b)
-{
-	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
-}
-
 static void
 check_split_key(rc_bytes key)
 {
@@ -253,7 +247,7 @@ read_split_keys(ArrayType *array, NewTable *new)
 		new->split_keys[i] = bytea_bytes(values[i]);
 		check_split_key(new->split_keys[i]);
 	}
-	qsort(new->split_keys, new->nsplit_keys, sizeof(rc_bytes), compare_keys);
+	qsort(new->split_keys, new->nsplit_keys, sizeof(rc_bytes), htable_bytes_order);
 	for (int i = 1; i < new->nsplit_keys; i++)
 	{
 		if (rc_bytes_equal(new->split_keys[i - 1], new->split_keys[i]))

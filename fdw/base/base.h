@@ -37,6 +37,13 @@ htable_bytes_compare(rc_bytes a, rc_bytes b)
 	return a.len < b.len ? -1 : (a.len > b.len ? 1 : 0);
 }
 
+/* The same for qsort and bsearch, of rc_bytes or what begins with them. */
+static inline int
+htable_bytes_order(const void *a, const void *b)
+{
+	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
+}
+
 /* The order of a row's cells: by family, then by qualifier. */
 static inline int
 htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, rc_bytes other_qualifier)

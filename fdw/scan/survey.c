@@ -16,12 +16,6 @@ typedef struct Share
 	rc_weight	weight;
 } Share;
 
-static int
-compare_keys(const void *a, const void *b)
-{
-	return htable_bytes_compare(*(const HtableBytes *) a, *(const HtableBytes *) b);
-}
-
 static HtableBytes
 within(const rc_range *range, HtableBytes key)
 {
@@ -94,7 +88,7 @@ htable_survey(HtableConnection *connection, const HtableMapping *mapping, const 
 		check(rc_snapshot_place(snapshot, &read, cell - before, &key, &err), &err, connection, mapping);
 		survey.keys[survey.nkeys] = htable_bytes_copy(within(&share->range, key));
 	}
-	qsort(survey.keys, survey.nkeys, sizeof(HtableBytes), compare_keys);
+	qsort(survey.keys, survey.nkeys, sizeof(HtableBytes), htable_bytes_order);
 	survey.weight.cells *= (double) all / (double) n;
 	survey.weight.bytes *= (double) all / (double) n;
 	return survey;

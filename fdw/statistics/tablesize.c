@@ -177,12 +177,6 @@ add_landmark(HtableTableSize *size, HtableBytes key, double rows)
 	size->landmarks[size->nlandmarks++] = (HtableLandmark) {key, rows};
 }
 
-static int
-compare_keys(const void *a, const void *b)
-{
-	return htable_bytes_compare(*(const HtableBytes *) a, *(const HtableBytes *) b);
-}
-
 /* Every so many of the counted keys is a landmark, and the last. */
 static void
 landmarks_of_keys(Asking *asking)
@@ -192,7 +186,7 @@ landmarks_of_keys(Asking *asking)
 
 	/* buckets came one after the other */
 	if (asking->mapping->options->salt_buckets > 0)
-		qsort(asking->keys, asking->nkeys, sizeof(HtableBytes), compare_keys);
+		qsort(asking->keys, asking->nkeys, sizeof(HtableBytes), htable_bytes_order);
 	size->landmarks = palloc(sizeof(HtableLandmark) *
 							 (asking->nkeys / step + asking->nregions + 3));
 	for (int i = 0; i < asking->nkeys; i += step)
@@ -440,7 +434,7 @@ htable_tablesize_of_keys(HtableBytes *keys, int n, double rows)
 	size->sql_rows = 1;
 	size->space = palloc0(sizeof(HtableKeySpace));
 	size->landmarks = palloc(sizeof(HtableLandmark) * n);
-	qsort(keys, n, sizeof(HtableBytes), compare_keys);
+	qsort(keys, n, sizeof(HtableBytes), htable_bytes_order);
 	for (int i = 0; i < n; i++)
 	{
 		add_landmark(size, keys[i], rows * i / (n - 1));

@@ -377,12 +377,6 @@ make_columns(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc 
 	}
 }
 
-static int
-compare_bytes(const void *a, const void *b)
-{
-	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
-}
-
 static void
 collect_families(HtableMapping *mapping, const HtableTableOptions *table)
 {
@@ -400,11 +394,11 @@ collect_families(HtableMapping *mapping, const HtableTableOptions *table)
 	if (found == 0 && table->family != NULL)
 		families[found++] = utf8_name(table->family, strlen(table->family));
 
-	qsort(families, found, sizeof(rc_bytes), compare_bytes);
+	qsort(families, found, sizeof(rc_bytes), htable_bytes_order);
 	mapping->families = families;
 	for (int i = 0; i < found; i++)
 	{
-		if (i == 0 || compare_bytes(&families[i], &families[mapping->nfamilies - 1]) != 0)
+		if (i == 0 || htable_bytes_order(&families[i], &families[mapping->nfamilies - 1]) != 0)
 			families[mapping->nfamilies++] = families[i];
 	}
 }

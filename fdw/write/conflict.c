@@ -183,13 +183,6 @@ htable_conflict_refuse_second(HtableModify *modify, rc_bytes key)
 				 errhint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")));
 }
 
-/* Of keys, and of rows, which begin with theirs. */
-static int
-compare_keys(const void *a, const void *b)
-{
-	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
-}
-
 /* The rows of these keys, which are sorted and made unique here, as they are; locked. */
 static rc_row *
 read_rows(HtableModify *modify, rc_bytes *keys, int *n)
@@ -198,7 +191,7 @@ read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 	HtableConnection *connection = htable_sender_connection(modify->sender);
 	int			kept = 0;
 
-	qsort(keys, *n, sizeof(rc_bytes), compare_keys);
+	qsort(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	for (int i = 0; i < *n; i++)
 	{
 		if (kept == 0 || !rc_bytes_equal(keys[kept - 1], keys[i]))
@@ -234,7 +227,7 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
 	HtableConflict *conflict = modify->insert->conflict;
 	ErrorContextCallback callback = {error_context_stack, htable_scan_decode_context, conflict->scan};
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, proposed);
-	rc_row	   *row = bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), compare_keys);
+	rc_row	   *row = bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order);
 	int			one = 1;
 
 	htable_conflict_refuse_second(modify, key);

@@ -29,7 +29,8 @@ check(const rc_snapshot *snapshot)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	rc_snapshot *snapshot = rc_snapshot_create(&rc_host_standalone, &(rc_storage) {.root = "",.snapshot = "s"}, 1 << 20);
+	rc_storage	storage = {.root = "",.snapshot = "s"};
+	rc_snapshot *snapshot = rc_snapshot_create(&rc_host_standalone, &storage, 1 << 20);
 	rc_bytes	piece;
 	rc_status	status;
 	rc_error	err;
