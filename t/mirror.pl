@@ -82,9 +82,9 @@ ok($pg->follows('f', 'l'), 'changes arrive from a region that was opened again')
 $pg->run('CREATE TABLE seen (k text)',
 	q{CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
 	  $$BEGIN INSERT INTO public.seen VALUES (NEW.k); PERFORM pg_notify('changed', NEW.k); RETURN NULL; END$$},
-	'CREATE TRIGGER note AFTER UPDATE ON l FOR EACH ROW EXECUTE FUNCTION note()', 'LISTEN changed',
+	'CREATE CONSTRAINT TRIGGER note AFTER UPDATE ON l INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()', 'LISTEN changed',
 	"UPDATE f SET s = 'first' WHERE k = 'k100'", "UPDATE f SET s = 'second' WHERE k = 'k101'");
-is((eventually(sub { $pg->db->pg_notifies }) // [])->[2], 'k101', 'a trigger of the mirror notifies sessions');
+is((eventually(sub { $pg->db->pg_notifies }) // [])->[2], 'k101', 'a trigger of the mirror notifies sessions, also a deferred one');
 is($pg->value("SELECT string_agg(k, ' ') FROM seen"), 'k101', '... and fires only for rows that differ');
 $pg->run('DROP TRIGGER note ON l');
 is($pg->mirror('l', 'last_comparison'), $compared, 'all that took no comparison');

@@ -8,6 +8,7 @@
  */
 #include "mirror.h"
 
+#include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 #include "miscadmin.h"
 

@@ -11,6 +11,7 @@
 #include "access/heapam.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
+#include "commands/trigger.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -315,6 +316,8 @@ htable_worker_attempt(void (*work) (void *arg), void *arg)
 	{
 		StartTransactionCommand();
 		PushActiveSnapshot(GetTransactionSnapshot());
+		/* at COMMIT a deferred trigger would run with our rights, which PostgreSQL refuses */
+		AfterTriggerSetState(&(ConstraintsSetStmt) {.type = T_ConstraintsSetStmt,.constraints = NIL,.deferred = false});
 		work(arg);
 		PopActiveSnapshot();
 		CommitTransactionCommand();

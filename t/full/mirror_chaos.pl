@@ -2,6 +2,8 @@
 # processes and region servers are killed, and regions split and move.
 #
 # Keys are drawn from a window that moves on, so no later change hides one that was lost.
+# The table keeps versions and markers: a compaction that drops them changes rows without a word
+# in the log, as when a cell of the past was written under a marker.
 #
 #	MIRROR_CHANGES		how many (1000000)
 use strict;
@@ -34,7 +36,7 @@ my $table = 'TAP_MIRROR_CHAOS';
 sub key_of { return sprintf 'k%07d', $_[0] }
 
 $phoenix->run($_) for "DROP TABLE IF EXISTS $table", "DROP TABLE IF EXISTS ${table}_NUMBERS",
-	"CREATE TABLE $table (k VARCHAR PRIMARY KEY, a.x VARCHAR, b.y VARCHAR) COLUMN_ENCODED_BYTES = 0, VERSIONS = 3"
+	"CREATE TABLE $table (k VARCHAR PRIMARY KEY, a.x VARCHAR, b.y VARCHAR) COLUMN_ENCODED_BYTES = 0, VERSIONS = 100, KEEP_DELETED_CELLS = true"
 	. ' SPLIT ON (' . join(', ', map { "'" . key_of($_ * $share) . "'" } 1 .. ROUNDS) . ')',
 	"CREATE TABLE ${table}_NUMBERS (i INTEGER PRIMARY KEY) COLUMN_ENCODED_BYTES = 0";
 $t->htool(map { put("${table}_NUMBERS", pack('N', 0x8000_0000 + $_), '0', '_0', 'x') } 1 .. $share);

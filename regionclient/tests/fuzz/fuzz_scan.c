@@ -9,7 +9,7 @@
 #include "regionclient/wire/rowreader.h"
 
 /* Small, so that rows above it are found soon. */
-#define MAX_ROW		2048
+#define ROW_LIMIT	2048
 
 static void
 check_row(const rc_row *row)
@@ -79,7 +79,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	rc_reader_init(&in, rc_bytes_of(data, size));
 	rc_scan_answer_init(&answer, &test_host);
-	rc_rowreader_init(&reader, &test_host, MAX_ROW);
+	rc_rowreader_init(&reader, &test_host, ROW_LIMIT);
 	while (status == RC_OK && rc_reader_left(&in) > 0)
 	{
 		rc_bytes	message = fuzz_piece(&in);
