@@ -108,6 +108,8 @@ $db->do(<<"SQL");
 CREATE FOREIGN TABLE of_phoenix (k int OPTIONS (column ':key'), n int8 OPTIONS (column 'cf:1', element '1', phoenix_type 'UNSIGNED_LONG'))
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', encoding 'phoenix', salt_buckets '4')
 SQL
+$db->do("CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file:///no/folder')");
+$db->do("CREATE FOREIGN TABLE of_monday (name text) SERVER files OPTIONS (family 'cf', snapshot 'monday')");
 $db->do("COMMENT ON FOREIGN TABLE history IS 'all of it'");
 $db->do('CREATE VIEW names AS SELECT DISTINCT name FROM history');
 $db->do('CREATE TABLE parted (id text COLLATE "C", name text, at int8) PARTITION BY RANGE (id)');
