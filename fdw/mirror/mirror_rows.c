@@ -114,7 +114,7 @@ close_fetch(void *fetch)
 
 /* It ends with the current memory context. */
 static Reader
-reader_open(const HtableTwin *twin, const HtableRangeSet *ranges, uint64 limit)
+reader_open(const HtableTwin *twin, const HtableRangeSet *ranges, uint64 limit, bool any_order)
 {
 	HtableMapping *mapping = twin->mapping;
 	HtableScan *scan = htable_unplanned_make_of(mapping, twin->attnos);
@@ -123,6 +123,7 @@ reader_open(const HtableTwin *twin, const HtableRangeSet *ranges, uint64 limit)
 		.nranges = ranges->nranges,
 		.limit = limit,
 		.whole = true,
+		.any_order = any_order,
 		.filter_ranges = htable_enable_range_filter,
 		.scan_window = mapping->options->scan_window,
 		.scan_concurrency = mapping->options->scan_concurrency
@@ -319,7 +320,7 @@ int64
 htable_twin_refresh(const HtableTwin *twin, const rc_changes *changes, int n, HtableComparison *comparison)
 {
 	HtableRangeSet keys = changed_keys(twin->mapping->key_prefix, changes, n);
-	Reader		reader = reader_open(twin, &keys, 0);
+	Reader		reader = reader_open(twin, &keys, 0, false);
 	Tuplestorestate *there = tuplestore_begin_heap(false, false, work_mem);
 	Tuplestorestate *gone = tuplestore_begin_heap(false, false, work_mem);
 	const rc_row *row = reader_next(&reader);
@@ -391,7 +392,7 @@ htable_twin_copy(const HtableTwin *twin)
 		slots[i] = MakeSingleTupleTableSlot(desc, table_slot_callbacks(twin->local));
 	for (int i = 0; i < twin->columns->natts; i++)
 		places[i] = SPI_fnumber(desc, NameStr(TupleDescAttr(twin->columns, i)->attname)) - 1;
-	reader = reader_open(twin, all_keys(twin->mapping), 0);
+	reader = reader_open(twin, all_keys(twin->mapping), 0, true);
 	bulk = GetBulkInsertState();
 	for (int n; (n = fill_slots(&reader, slots, places)) > 0; rows += n)
 	{
@@ -439,7 +440,7 @@ bool
 htable_comparison_step(HtableComparison *comparison, const HtableTwin *twin, int64 *healed)
 {
 	HtableRangeSet *rest = htable_ranges_compare(HTABLE_GT, (rc_bytes) {(const uint8_t *) comparison->after.data, comparison->after.len});
-	Reader		reader = reader_open(twin, htable_ranges_keys(htable_ranges_intersect(all_keys(twin->mapping), rest)), STEP_ROWS);
+	Reader		reader = reader_open(twin, htable_ranges_keys(htable_ranges_intersect(all_keys(twin->mapping), rest)), STEP_ROWS, false);
 	Tuplestorestate *rows = tuplestore_begin_heap(false, false, work_mem);
 	int			n = 0;
 
