@@ -5,11 +5,7 @@
  * This is all that htable_secure has of PostgreSQL.  fdw/session/secure.c loads it when a
  * server's options want it: other sessions have neither OpenSSL nor Kerberos from us.
  */
-#include "postgres.h"
-
-#include "fmgr.h"
-
-#include "regionclient/regionclient.h"
+#include "fdw/base/base.h"
 
 PG_MODULE_MAGIC;
 
