@@ -12,8 +12,8 @@ use Exporter 'import';
 our @EXPORT_OK = qw(family row_key changes bulk_load @ENCODINGS @COMPRESSIONS @QUALIFIERS @TIMES);
 
 our @ENCODINGS = qw(NONE PREFIX DIFF FAST_DIFF ROW_INDEX_V1);
-# No codec for ZSTD is published that fits HBase 3's alpha.
-our @COMPRESSIONS = (qw(NONE GZ SNAPPY LZ4), $ENV{HBASE_JARS} =~ /-alpha-/ ? 'NONE' : 'ZSTD');
+# The jars of HBase 3's alpha write the others only with Hadoop's native library.
+our @COMPRESSIONS = $ENV{HBASE_JARS} =~ /-alpha-/ ? qw(NONE GZ NONE GZ NONE) : qw(NONE GZ SNAPPY LZ4 ZSTD);
 our @QUALIFIERS = qw(p q qq);
 
 # The first half has expired where a family has a TTL, the second is in the year 2200.

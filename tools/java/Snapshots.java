@@ -17,9 +17,9 @@ import org.apache.hadoop.hbase.client.ColumnFamilyDescriptor;
 import org.apache.hadoop.hbase.client.TableDescriptorBuilder;
 import org.apache.hadoop.hbase.io.hfile.HFile;
 import org.apache.hadoop.hbase.io.hfile.HFileContextBuilder;
-import org.apache.hadoop.hbase.snapshot.ExportSnapshot;
 import org.apache.hadoop.hbase.tool.BulkLoadHFiles;
 import org.apache.hadoop.hbase.util.ChecksumType;
+import org.apache.hadoop.util.Tool;
 import org.apache.hadoop.util.ToolRunner;
 
 /** Snapshots, and what decides which files they have: commands of {@link Script}. */
@@ -52,7 +52,9 @@ final class Snapshots {
 
     void export(String name, String folder) throws Exception {
         String[] args = {"--snapshot", name, "--copy-to", "file://" + folder, "--no-checksum-verify", "--mappers", "1"};
-        if (ToolRunner.run(new Configuration(admin.getConfiguration()), new ExportSnapshot(), args) != 0) {
+        // by its name, since the jars of HBase 3 come without it
+        Tool export = (Tool) Class.forName("org.apache.hadoop.hbase.snapshot.ExportSnapshot").getConstructor().newInstance();
+        if (ToolRunner.run(new Configuration(admin.getConfiguration()), export, args) != 0) {
             throw new IOException("snapshot " + name + " was not exported");
         }
     }
