@@ -114,14 +114,19 @@ compat_repalloc_no_oom(MemoryContext context, void *ptr, Size size)
 	(void) context;
 	return repalloc_extended(ptr, size, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
 #else
-	Size		old = GetMemoryChunkSpace(ptr);
+	/* the chunk's space counts its header, which is aset.c's AllocChunkData */
+#ifdef MEMORY_CONTEXT_CHECKING
+	Size		header = MAXALIGN(2 * sizeof(Size) + sizeof(void *));
+#else
+	Size		header = MAXALIGN(sizeof(Size) + sizeof(void *));
+#endif
+	Size		old = GetMemoryChunkSpace(ptr) - header;
 	void	   *bigger;
 
-	/* the chunk's space counts its header: never copy more than was asked for */
 	bigger = MemoryContextAllocExtended(context, size, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
 	if (bigger == NULL)
 		return NULL;
-	memcpy(bigger, ptr, Min(old - MAXIMUM_ALIGNOF, size));
+	memcpy(bigger, ptr, Min(old, size));
 	pfree(ptr);
 	return bigger;
 #endif
