@@ -193,6 +193,8 @@ add_model('parts_literal', @composite, key_prefix => 'u#', splits => [ "u#+\x80\
 add_model('parts_float', @composite, exact_key => 0, unique_key => 0, splits => [ "\x80" ],
 	keys => [ part('a', 'float8'), part('b', 'text', encoding => 'ordered', nullable => 1),
 		part('c', 'numeric', encoding => 'ordered_desc', nullable => 1) ]);
+add_model('parts_ordered_float', @composite, exact_key => 0, unique_key => 0, splits => [ "1\x80" ],
+	keys => [ part('a', 'float8', encoding => 'ordered'), part('b', 'float8', encoding => 'ordered_desc'), part('c', 'int4') ]);
 add_model('parts_ordered', @composite, splits => [ "+\x80" ],
 	keys => [ part('a', 'int4', encoding => 'ordered', nullable => 1), part('b', 'text', encoding => 'ordered_desc'),
 		part('c', 'int2', encoding => 'binary') ]);

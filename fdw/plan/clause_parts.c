@@ -78,9 +78,8 @@ shape_of_compare(const HtableKeyPart *part, HtableCompare compare)
 			shape.ranges = INFINITY;
 		return shape;
 	}
-	/* several byte strings of a moment are a range */
-	shape.fixed = codec->key_order != HTABLE_KEY_ORDERED_INTEGER || codec->canonical;
-	shape.surely_fixed = shape.fixed && codec->key_order != HTABLE_KEY_FLOAT;
+	shape.surely_fixed = htable_keypart_equality_fixes(part);
+	shape.fixed = shape.surely_fixed || codec->key_order == HTABLE_KEY_FLOAT;
 	shape.single = codec->canonical;
 	return shape;
 }

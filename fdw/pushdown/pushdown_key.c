@@ -26,13 +26,30 @@ typedef struct Scope
 
 /* ---- one part ---- */
 
+/* The two zeros of a float are neighbours.  As a range they would end the chain. */
+static HtableRangeSet *
+both_ends(const HtableRange *range)
+{
+	return htable_ranges_union(list_make2(htable_ranges_point(range->lower), htable_ranges_point(range->upper)));
+}
+
 static HtableRangeSet *
 compare_ranges(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type)
 {
+	HtableKeyOrder order = part->column->codec->key_order;
+	HtableRangeSet *set;
+
 	value = htable_pushdown_own(part->column, &op, value, type);
-	if (part->column->codec->key_order == HTABLE_KEY_BYTES)
-		return htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value));
-	return htable_pushdown_compare(part->column, op, value, type);
+	if (order == HTABLE_KEY_BYTES)
+		set = htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value));
+	else
+		set = htable_pushdown_compare(part->column, op, value, type);
+	if (op != HTABLE_EQ || htable_ranges_are_points(set) || !htable_keypart_equality_fixes(part))
+		return set;
+	/* the plan relies on single strings: rows would come that conditions on later parts leave out */
+	if (order != HTABLE_KEY_ORDERED_FLOAT)
+		elog(ERROR, "equality leaves a range of key column \"%s\"", part->column->name);
+	return both_ends(&set->ranges[0]);
 }
 
 static HtableRangeSet *

@@ -183,3 +183,12 @@ htable_keypart_left_over(rc_bytes rest, HtableBadValue *bad)
 							"the row key goes on behind its last part: \"%s\"",
 							htable_show_bytes((const char *) rest.data, rest.len));
 }
+
+bool
+htable_keypart_equality_fixes(const HtableKeyPart *part)
+{
+	const HtableCodec *codec = part->column->codec;
+
+	/* the NaNs of IEEE 754 are ranges, and so are the byte strings of a moment that shows less than it has */
+	return codec->key_order != HTABLE_KEY_FLOAT && (codec->key_order != HTABLE_KEY_ORDERED_INTEGER || codec->canonical);
+}

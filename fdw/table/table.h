@@ -182,6 +182,12 @@ extern bool htable_keypart_take(const HtableKeyPart *part, rc_bytes *rest, rc_by
 /* Reports the bytes that are left over behind the last part (22P03). */
 extern bool htable_keypart_left_over(rc_bytes rest, HtableBadValue *bad);
 
+/*
+ * Does "=" leave single strings of the part, whatever the value is?  Then conditions on the next
+ * part become ranges, and are not checked again.
+ */
+extern bool htable_keypart_equality_fixes(const HtableKeyPart *part);
+
 /* ---- keypart_phoenix.c: the same of Phoenix's keys, and making them ---- */
 
 /* All parts have encoding "phoenix", or none.  22023. */

@@ -84,7 +84,9 @@ list_keys(ForeignScanState *node, HtableDirect *direct)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("too many row keys for foreign table \"%s\"",
-						direct->modify->mapping->relname)));
+						direct->modify->mapping->relname),
+				 errdetail("The keys cannot be listed: they are too many, or a NaN has too many forms."),
+				 errhint("With \"htable_fdw.enable_increment\" and \"htable_fdw.enable_overwrite\" off, a scan finds the rows.")));
 	direct->nkeys = ranges->nranges;
 	direct->keys = MemoryContextAllocExtended(CurrentMemoryContext,
 											  sizeof(HtableDirectKey) * Max(ranges->nranges, 1),

@@ -153,6 +153,18 @@ takes_value(const HtableColumn *column)
 	return column->kind == HTABLE_COLUMN_CELL && column->element == 0;
 }
 
+/* A value that is known only when the statement runs may be one of many keys. */
+static bool
+has_single_keys(const HtableMapping *mapping)
+{
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		if (!htable_keypart_equality_fixes(&mapping->keys[i]))
+			return false;
+	}
+	return true;
+}
+
 /* The scan's own target list is of the row before; nobody looks at what would be assigned. */
 static void
 forget_assignment(ForeignScan *scan)
@@ -191,7 +203,7 @@ htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti, int subp
 	if (htable_enable_increment && list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS) == NULL)
 		expr = htable_increment_amount(root, column, (Node *) assigned->expr, rti, &sign);
 	if (expr == NULL && htable_enable_overwrite && takes_value(column) && tests_equality(scan, mapping) &&
-		!needs_row((Node *) assigned->expr, NULL))
+		has_single_keys(mapping) && !needs_row((Node *) assigned->expr, NULL))
 		expr = assigned->expr;
 	if (expr == NULL)
 		return false;
