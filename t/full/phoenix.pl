@@ -19,9 +19,9 @@ use constant WRITTEN => 25;				# a table, through the foreign one
 use constant QUERIES => 40;				# a table
 use constant TTL => 30;					# s
 
-my $seed = $ENV{HTABLE_SEED} // time;
+my $seed = $ENV{HTABLE_TEST_SEED} // 1_798_224_370;
 srand $seed;
-diag("HTABLE_SEED=$seed");
+diag("HTABLE_TEST_SEED=$seed");
 
 # Parts of the key are [name, type, 'DESC' or '']; columns [name, type, family].
 my @all_types = map { my $name = $_; $name =~ s/\W+/_/g; [ "C_$name", $_, '' ] } HTablePhoenix::types();

@@ -5,7 +5,7 @@
 # them against ours.  Needs no server.
 #
 #	PHOENIX_VALUES	how many of each type and order (20000)
-#	PHOENIX_SEED	of the random values
+#	PHOENIX_SEED	of the random values; else HTABLE_TEST_SEED
 use strict;
 use warnings;
 
@@ -13,7 +13,7 @@ use FindBin;
 use Test::More;
 
 my $count = $ENV{PHOENIX_VALUES} // 20_000;
-my $seed = $ENV{PHOENIX_SEED} // time;
+my $seed = $ENV{PHOENIX_SEED} // $ENV{HTABLE_TEST_SEED} // 20_261_220;
 my $root = "$FindBin::RealBin/../..";
 note("seed $seed");
 

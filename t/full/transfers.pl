@@ -9,7 +9,7 @@
 # none of the scans that a fifth session makes meanwhile.
 #
 #	TRANSFERS_EVENTS	how many events (6), and a third as many in one region
-#	TRANSFERS_SEED		of the random choices
+#	TRANSFERS_SEED		of the random choices; else HTABLE_TEST_SEED
 use strict;
 use warnings;
 
@@ -29,7 +29,7 @@ use constant SESSIONS => 4;
 use constant BALANCE => 1000;
 
 my $events = $ENV{TRANSFERS_EVENTS} // 6;
-my $seed = $ENV{TRANSFERS_SEED} // 20_261_220;
+my $seed = $ENV{TRANSFERS_SEED} // $ENV{HTABLE_TEST_SEED} // 20_261_220;
 srand $seed;
 note("seed $seed");
 
