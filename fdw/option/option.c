@@ -321,7 +321,7 @@ static const HtableOption rows[] = {
 		"how long a row lives after its row_marker was written last, as Apache Phoenix counts it; without it rows go cell by cell, by HBase's TTL",
 	.min = 1, .max = PG_INT32_MAX},
 	{ForeignTableRelationId, "cache_blocks", HTABLE_OPTION_BOOLEAN, "off", IN_TABLE(cache_blocks),
-	"let scans fill the region servers' block cache"},
+	"let long scans fill the region servers' block cache, as short reads do"},
 	{ForeignTableRelationId, "map_encoding", HTABLE_OPTION_CHOICE, "text", IN_TABLE(map_encoding),
 		"what the values of maps are: the text of cells, or their bytes in hexadecimal",
 	.choices = map_encoding_choices},

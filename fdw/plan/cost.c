@@ -100,6 +100,22 @@ narrow(const RelOptInfo *rel)
 	return narrow_by(&info->restrictions, rel->baserestrictinfo, info->unsent);
 }
 
+/* These together with the clauses of a join, if the path has any. */
+static Narrowed
+narrow_path(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	HtableClauseContext cx = {root, rel, info->mapping, NIL};
+	HtableClauses result;
+	List	   *rinfos;
+
+	if (param_info == NULL)
+		return narrow(rel);
+	rinfos = list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo);
+	result = htable_clauses_classify(&cx, rinfos);
+	return narrow_by(&result, rinfos, info->unsent);
+}
+
 /* The most rows of SQL that so many keys have, about; 0: not known. */
 static double
 rows_of_keys(const HtableRelInfo *info, double keys)
@@ -211,6 +227,14 @@ htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel)
 	return rows_of(root, rel, narrowed.sent, narrowed.keys);
 }
 
+double
+htable_cost_rows_read(PlannerInfo *root, const Path *path)
+{
+	Narrowed	narrowed = narrow_path(root, path->parent, path->param_info);
+
+	return rows_of(root, path->parent, narrowed.read, narrowed.keys);
+}
+
 /* ---- costs ---- */
 
 /*
@@ -245,7 +269,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 {
 	HtableRelInfo *info = rel->fdw_private;
 	List	   *rinfos = rel->baserestrictinfo;
-	Narrowed	narrowed = narrow(rel);
+	Narrowed	narrowed = narrow_path(root, rel, param_info);
 	double		sent;
 	double		read;
 	Cost		there;
@@ -255,12 +279,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	*rows = rel->rows;
 	if (param_info != NULL)
 	{
-		HtableClauseContext cx = {root, rel, info->mapping, NIL};
-		HtableClauses result;
-
 		rinfos = list_concat_copy(param_info->ppi_clauses, rinfos);
-		result = htable_clauses_classify(&cx, rinfos);
-		narrowed = narrow_by(&result, rinfos, info->unsent);
 		*rows = param_info->ppi_rows;
 	}
 	if (rows_of_keys(info, narrowed.keys) > 0)

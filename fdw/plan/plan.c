@@ -493,6 +493,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && path->path.pathkeys != NIL);
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
+	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.points || htable_cost_rows_read(root, &path->path) <= HTABLE_SHORT_READ);
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)

@@ -24,7 +24,7 @@ fill_read(const HtableGet *get, rc_read *read)
 	read->max_versions = Max(get->max_versions, 1);
 	read->raw = get->raw;
 	read->references = get->references;
-	read->cache_blocks = get->cache_blocks;
+	read->cache_blocks = get->cache_blocks || get->nkeys <= HTABLE_SHORT_READ;
 	read->scan_window = get->options->scan_window;
 	read->scan_concurrency = Max(get->options->scan_concurrency, 1);
 	read->whole = true;

@@ -67,6 +67,7 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_MERGED,		/* Boolean: the buckets of salted keys are merged */
 	HTABLE_PRIVATE_TARGET,		/* List of htable_target_plan: its rows are changed, or NIL */
 	HTABLE_PRIVATE_POINTS,		/* Boolean: conditions fix the row keys */
+	HTABLE_PRIVATE_SHORT,		/* Boolean: its ranges seem to hold no more than HTABLE_SHORT_READ rows */
 	HTABLE_PRIVATE_DIRECT,		/* HtableDirectPlan: rows are changed instead of read, or NIL */
 	HTABLE_PRIVATE_LOCKED,		/* Boolean: FOR UPDATE, SHARE and so on */
 	HTABLE_PRIVATE_SIEVE,		/* List: HtableMarkerRule and columns of a first read, or NIL */
@@ -134,6 +135,12 @@ extern void htable_stats_add(rc_scanner_stats *total, const rc_scanner_stats *st
 
 /* ---- rowget.c: rows by their keys ---- */
 
+/*
+ * A read of so many rows is short.  It leaves its blocks in the region servers' cache, as those
+ * of HBase's own client do: else each one gets them from HDFS.  Long ones would push them out.
+ */
+#define HTABLE_SHORT_READ	1000
+
 typedef struct HtableGet
 {
 	HtableConnection *connection;
@@ -146,7 +153,7 @@ typedef struct HtableGet
 	int			max_versions;	/* 0: 1 */
 	bool		no_values;
 	bool		references;		/* as in rc_read */
-	bool		cache_blocks;
+	bool		cache_blocks;	/* also where the keys are many */
 	const HtableTableOptions *options;	/* how much is read at a time */
 
 	/* Takes each row that is there, with the place of its key. */

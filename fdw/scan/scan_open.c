@@ -289,6 +289,17 @@ htable_scan_describe(ForeignScanState *node, rc_read *read, HtableRangeSet **ran
 	return !read->raw && (found.test == NULL || htable_filterplan_is_exact(found.test));
 }
 
+/* Are the rows few, together with those of the (re)scans before? */
+static bool
+is_short(const HtableScan *scan, const ReadValues *found, const rc_read *read)
+{
+	if (scan->fetch.total.rows + read->nranges > HTABLE_SHORT_READ)
+		return false;
+	/* a filter may pass over any number */
+	return boolVal(htable_scan_private(scan, HTABLE_PRIVATE_SHORT)) ||
+		(found->limit > 0 && found->limit <= HTABLE_SHORT_READ && found->test == NULL);
+}
+
 /* Opens what is fetched from; the ranges are this scan's own, or claimed. */
 static void
 open_fetch(HtableScan *scan, const ReadValues *found, bool by_time)
@@ -308,6 +319,7 @@ open_fetch(HtableScan *scan, const ReadValues *found, bool by_time)
 		htable_parallel_fill(scan, &read);
 	else
 		fill_ranges(scan, scan->ranges, &read);
+	read.cache_blocks = read.cache_blocks || is_short(scan, found, &read);
 	if (scan->locks)
 		htable_rely_lock(scan, &read);
 	if (unlikely(scan->overlay != NULL))

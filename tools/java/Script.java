@@ -30,6 +30,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * delete-version TABLE ROW FAMILY QUALIFIER|- TS|-   exactly one version of a column (TS "-": the newest) or family
  * fill      TABLE FAMILY TS FROM BEHIND KEY COLUMN...   a row for each number n, see fill()
  * flush     TABLE
+ * uncache   TABLE                                  takes its blocks out of the block cache, and tells how many
  * compact   TABLE                                  major, and waits
  * split     TABLE KEY                              waits until both daughters are online
  * merge     TABLE KEY                              the region of KEY with the one after it
@@ -159,6 +160,7 @@ final class Script implements Closeable {
             case "namespace": tables.namespace(word[1]); break;
             case "load": tables.load(table(word), word[2], true); break;
             case "unload": tables.load(table(word), word[2], false); break;
+            case "uncache": out.println(tables.uncache(table(word))); break;
             case "compact": tables.compact(table(word)); break;
             case "split": tables.split(table(word), Escapes.bytes(word[2])); break;
             case "merge": tables.merge(table(word), Escapes.bytes(word[2])); break;

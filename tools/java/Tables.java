@@ -116,6 +116,10 @@ final class Tables {
         admin.flush(name);
     }
 
+    long uncache(TableName name) throws IOException {
+        return admin.clearBlockCache(name).getEvictedBlocks();
+    }
+
     void compact(TableName name) throws Exception {
         long before = admin.getLastMajorCompactionTimestamp(name);
         admin.majorCompact(name);
