@@ -342,3 +342,11 @@ htable_mapping_make(Oid relid)
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, callback);
 	return copy_mapping(kept->mapping);
 }
+
+char *
+htable_mapping_kept_table(Oid relid)
+{
+	const KeptEntry *entry = kept_tables != NULL ? hash_search(kept_tables, &relid, HASH_FIND, NULL) : NULL;
+
+	return entry != NULL ? pstrdup(entry->kept->mapping->table_name) : NULL;
+}

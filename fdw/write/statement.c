@@ -82,6 +82,20 @@ find_sentinel(const HtableMapping *mapping)
 
 /* ---- begin and end ---- */
 
+/* NULL: it is no foreign table of ours. */
+static String *
+table_of(const RangeTblEntry *rte)
+{
+	char	   *name;
+
+	if (rte->rtekind != RTE_RELATION || rte->relkind != RELKIND_FOREIGN_TABLE)
+		return NULL;
+	name = htable_mapping_kept_table(rte->relid);
+	if (name == NULL && htable_is_ours(GetFdwRoutineByRelId(rte->relid)))
+		name = (char *) htable_table_options(rte->relid)->table_name;
+	return name != NULL ? makeString(name) : NULL;
+}
+
 /* The HBase tables of the statement, NIL for COPY: a String for each place in the range table, or NULL. */
 static List *
 tables_of(EState *estate)
@@ -92,14 +106,7 @@ tables_of(EState *estate)
 	if (estate->es_plannedstmt == NULL)
 		return NIL;
 	foreach(lc, estate->es_range_table)
-	{
-		RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
-		bool		ours = rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE &&
-			htable_is_ours(GetFdwRoutineByRelId(rte->relid));
-
-		tables = lappend(tables, !ours ? NULL :
-						 makeString((char *) htable_table_options(rte->relid)->table_name));
-	}
+		tables = lappend(tables, table_of(lfirst_node(RangeTblEntry, lc)));
 	return tables;
 }
 
