@@ -44,7 +44,7 @@ htable_fdw_handler(PG_FUNCTION_ARGS)
 
 	routine->GetForeignRelSize = htableGetForeignRelSize;
 	routine->GetForeignPaths = htableGetForeignPaths;
-	routine->GetForeignUpperPaths = htableGetForeignUpperPaths;
+	routine->GetForeignUpperPaths = htableAnyUpperPaths;
 	routine->GetForeignPlan = htablePlanAny;
 	routine->BeginForeignScan = htableBeginAny;
 	routine->IterateForeignScan = htableIterateAny;

@@ -14,6 +14,15 @@ computes(const ForeignScanState *node)
 	return ((const ForeignScan *) node->ss.ps.plan)->scan.scanrelid == 0;
 }
 
+void
+htableAnyUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
+{
+	if (stage == UPPERREL_GROUP_AGG)
+		htable_compute_paths(root, input, output);
+	else if (stage == UPPERREL_FINAL)
+		htable_price_pages(root, output);
+}
+
 ForeignScan *
 htablePlanAny(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
 			  Plan *outer_plan)

@@ -8,6 +8,7 @@
 
 #include "fdw/base/base.h"
 
+extern void htableAnyUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra);
 extern ForeignScan *htablePlanAny(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist,
 								  List *clauses, Plan *outer_plan);
 extern void htableBeginAny(ForeignScanState *node, int eflags);

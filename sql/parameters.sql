@@ -86,6 +86,16 @@ EXECUTE bad (0);
 EXECUTE bad (-1);
 EXECUTE bad (5);
 
+-- pages keep their plan; where a filter decides how much is read, each is planned for its values
+RESET plan_cache_mode;
+PREPARE page (text, int) AS SELECT id FROM f WHERE id > $1 ORDER BY id LIMIT $2;
+PREPARE page_behind (text, int) AS SELECT upper(id) FROM f WHERE id < $1 ORDER BY id DESC LIMIT 5 OFFSET $2;
+PREPARE page_filtered (text, int) AS SELECT id FROM f WHERE id > $1 AND i4 <> 7 ORDER BY id LIMIT $2;
+SELECT name, sum(fact(format('EXECUTE %s (%L, 2)', name, 'r100'), 'HBase Rows')) AS sent
+FROM pg_prepared_statements, generate_series(1, 8) WHERE name LIKE 'page%' GROUP BY name ORDER BY name;
+SELECT name, generic_plans > 0 AS kept FROM pg_prepared_statements WHERE name LIKE 'page%' ORDER BY name;
+SET plan_cache_mode = force_generic_plan;
+
 -- numbers; a bigint that is compared as a double is one of several
 SELECT (run(t, format('SELECT id FROM @ WHERE %s %s $1', c, o), '7', '0', 'NULL', '7')).*
 FROM unnest('{smallint,bigint,numeric,float4,float8}'::text[]) AS t, unnest('{i4,i8}'::text[]) AS c, unnest('{=,<}'::text[]) AS o ORDER BY c, o, t;

@@ -25,8 +25,7 @@ typedef enum HtableComputeKind
 
 /* ---- compute_plan.c ---- */
 
-extern void htableGetForeignUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output,
-									   void *extra);
+extern void htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
 
 /* The plan of such a path.  Its private list has for each aggregate an IntList: kind, column. */
 extern ForeignScan *htable_compute_plan(const ForeignPath *path, List *tlist, Plan *by_rows);

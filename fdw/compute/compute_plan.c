@@ -201,7 +201,7 @@ is_plain(const PlannerInfo *root, const RelOptInfo *input)
 }
 
 void
-htableGetForeignUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
+htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
 	const HtableRelInfo *info = input->fdw_private;
 	Path	   *by_rows;
@@ -211,7 +211,7 @@ htableGetForeignUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInf
 	Cost		total;
 
 	/* a table from which others inherit has none: its rows are those of all */
-	if (stage != UPPERREL_GROUP_AGG || !htable_enable_aggregate || info == NULL || !is_plain(root, input) ||
+	if (!htable_enable_aggregate || info == NULL || !is_plain(root, input) ||
 		info->mapping->options->shape != HTABLE_SHAPE_ROW || info->mapping->row_ttl > 0 ||
 		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR)
 		return;

@@ -298,6 +298,54 @@ limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local
 		pathkeys_contained_in(root->sort_pathkeys, path->path.pathkeys);
 }
 
+static bool
+is_unknown(PlannerInfo *root, Node *count)
+{
+	return count != NULL && !IsA(estimate_expression_value(root, count), Const);
+}
+
+/* Does HBase read just the rows of the LIMIT for this path? */
+static bool
+reads_page(PlannerInfo *root, const LimitPath *limit)
+{
+	Path	   *path = limit->subpath;
+	const HtableClause *clauses;
+
+	if (IsA(path, ProjectionPath))
+		path = ((ProjectionPath *) path)->subpath;
+	if (!IsA(path, ForeignPath) || !limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
+		return false;
+	clauses = ((HtableRelInfo *) path->parent->fdw_private)->restrictions.clauses;
+	for (int i = 0; i < list_length(path->parent->baserestrictinfo); i++)
+	{
+		if (clauses[i].state != HTABLE_CLAUSE_EXACT || clauses[i].target != HTABLE_TARGET_KEY)
+			return false;
+	}
+	return true;
+}
+
+/*
+ * PostgreSQL takes a LIMIT or OFFSET that it does not know for a tenth of the rows.  Beside that
+ * the plans for given values look cheap, so it would plan each page anew, which takes the session
+ * as long as reading it.  Those plans are this very one, so it gets the price of the least of them.
+ */
+void
+htable_price_pages(PlannerInfo *root, RelOptInfo *final)
+{
+	ListCell   *lc;
+
+	if (root->parent_root != NULL)
+		return;
+	foreach(lc, final->pathlist)
+	{
+		LimitPath  *limit = lfirst(lc);
+
+		if (IsA(limit, LimitPath) && (is_unknown(root, limit->limitCount) || is_unknown(root, limit->limitOffset)) &&
+			reads_page(root, limit))
+			limit->path.total_cost = limit->path.startup_cost = limit->subpath->startup_cost;
+	}
+}
+
 bool
 htable_takes_whole(PlannerInfo *root)
 {

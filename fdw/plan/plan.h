@@ -256,6 +256,9 @@ extern void htable_merge_init(void);
 
 /* ---- plan.c: paths, the plan's private list ---- */
 
+/* Of the last paths of a query: lets a prepared statement keep its plan whatever its LIMIT is. */
+extern void htable_price_pages(PlannerInfo *root, RelOptInfo *final);
+
 /* Are all rows wanted, as far as is known?  Cursors and LIMIT begin with a few. */
 extern bool htable_takes_whole(PlannerInfo *root);
 extern void htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid);
