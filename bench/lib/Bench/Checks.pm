@@ -59,7 +59,7 @@ sub first_query
 		push @warm, median(@again);
 	}
 	return { value => median(@first) - median(@warm), unit => 'ms above a warm one',
-		$place eq 'near' ? (limit => 10) : (),
+		$place eq 'near' ? (limit => 6) : (),
 		detail => { first_ms => spread(@first), warm_ms => spread(@warm) } };
 }
 

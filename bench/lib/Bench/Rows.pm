@@ -53,7 +53,7 @@ sub comparisons
 			sides => [ fdw => { pgbench => point_script($rows), transactions => $points },
 				java => "1 get $points", phoenix => "1 get $points" ],
 			check => \&check_points,
-			limits => $near ? { java => 1.1, phoenix => 0.2 } : {} },
+			limits => $near ? { java => 1.05, phoenix => 0.25 } : {} },
 		{ name => 'id = ANY of 5 000 keys', per => 1,
 			sides => [ fdw => { sql => "$ALL t WHERE id = ANY (\$1)", bind => [$keys] },
 				java => '1 keys ' . KEYS, phoenix => '1 keys ' . KEYS ],
