@@ -95,6 +95,20 @@ SELECT name, sum(fact(format('EXECUTE %s (%L, 2)', name, 'r100'), 'HBase Rows'))
 FROM pg_prepared_statements, generate_series(1, 8) WHERE name LIKE 'page%' GROUP BY name ORDER BY name;
 SELECT name, generic_plans > 0 AS kept FROM pg_prepared_statements WHERE name LIKE 'page%' ORDER BY name;
 SET plan_cache_mode = force_generic_plan;
+-- what is no page: a count of the region servers, a join, tables with heirs, a union
+CREATE TABLE heir () INHERITS (f);
+CREATE FOREIGN TABLE fsized (id text OPTIONS (column ':key')) SERVER parameters_hbase
+  OPTIONS (table_name 'regress_parameters', family 'cf', use_remote_estimate 'on');
+UPDATE pg_class SET reltuples = 100000 WHERE oid = 'fsized'::regclass;
+PREPARE counted (int) AS SELECT count(*) FROM fsized LIMIT $1;
+PREPARE joined (int) AS SELECT a.id FROM ONLY f AS a JOIN ONLY f AS b USING (id) ORDER BY id LIMIT $1;
+PREPARE inherited (int) AS SELECT id FROM f ORDER BY id LIMIT $1;
+PREPARE united (int) AS SELECT id FROM ONLY f UNION ALL SELECT id FROM ONLY f ORDER BY id LIMIT $1;
+EXECUTE counted (1);
+EXECUTE joined (1);
+EXECUTE inherited (1);
+EXECUTE united (1);
+DROP TABLE heir;
 
 -- numbers; a bigint that is compared as a double is one of several
 SELECT (run(t, format('SELECT id FROM @ WHERE %s %s $1', c, o), '7', '0', 'NULL', '7')).*

@@ -313,7 +313,9 @@ reads_page(PlannerInfo *root, const LimitPath *limit)
 
 	if (IsA(path, ProjectionPath))
 		path = ((ProjectionPath *) path)->subpath;
-	if (!IsA(path, ForeignPath) || !limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
+	/* the path of aggregates is a foreign one, too */
+	if (!IsA(path, ForeignPath) || path->parent->reloptkind != RELOPT_BASEREL ||
+		!limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
 		return false;
 	clauses = ((HtableRelInfo *) path->parent->fdw_private)->restrictions.clauses;
 	for (int i = 0; i < list_length(path->parent->baserestrictinfo); i++)
