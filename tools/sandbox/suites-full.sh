@@ -10,6 +10,7 @@ suites_open_full() {
     # shellcheck disable=SC2046
     suite_cluster $(suite_full_names)
     lanes_wait
+    suite_mirror_chaos      # alone: it wants the last change within 10 s
 }
 
 # The ledger has been kept on the secured cluster, beside other tests.
@@ -19,7 +20,6 @@ suite_elsewhere() {
     suite_phoenix
     suite_rights
     suite_kerberos
-    suite_mirror_chaos
     suite_steps pipeline
     suite_steps package
 }
