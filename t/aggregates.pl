@@ -100,6 +100,11 @@ for my $condition (q{t = 'é7'}, 'n > 100', 'i = 3 AND n < 0')
 	ok(wait_for(30, sub { explain_text($db, "SELECT count(*) FROM amounts WHERE $condition", 'ANALYZE') =~ /Computed by: HBase/ }), "... WHERE $condition, too");
 }
 
+# the price of a page is for scans only
+$db->do($_) for 'SET plan_cache_mode = force_generic_plan', 'PREPARE counted (int) AS SELECT count(*) FROM amounts LIMIT $1';
+like(explain_text($db, 'EXECUTE counted (1)', 'ANALYZE'), qr/Limit.*Computed by: HBase/s, '... and below a LIMIT that is a parameter');
+$db->do('RESET plan_cache_mode');
+
 # ---- regions split and move ----
 
 my @events = (map({ "split\t$table\tr$_" } '0250', '1500', '2500', '0750'), map { "move\t$table\tr$_" } '0100', '0600', '1600', '2600');

@@ -100,19 +100,14 @@ narrow(const RelOptInfo *rel)
 	return narrow_by(&info->restrictions, rel->baserestrictinfo, info->unsent);
 }
 
-/* These together with the clauses of a join, if the path has any. */
+/* A list of these together with the clauses of a join. */
 static Narrowed
-narrow_path(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info)
+narrow_joined(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	HtableClauseContext cx = {root, rel, info->mapping, NIL};
-	HtableClauses result;
-	List	   *rinfos;
+	HtableClauses result = htable_clauses_classify(&cx, rinfos);
 
-	if (param_info == NULL)
-		return narrow(rel);
-	rinfos = list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo);
-	result = htable_clauses_classify(&cx, rinfos);
 	return narrow_by(&result, rinfos, info->unsent);
 }
 
@@ -228,11 +223,11 @@ htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel)
 }
 
 double
-htable_cost_rows_read(PlannerInfo *root, const Path *path)
+htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos)
 {
-	Narrowed	narrowed = narrow_path(root, path->parent, path->param_info);
+	Narrowed	narrowed = narrow_by(classified, rinfos, NIL);
 
-	return rows_of(root, path->parent, narrowed.read, narrowed.keys);
+	return rows_of(root, rel, narrowed.read, narrowed.keys);
 }
 
 /* ---- costs ---- */
@@ -268,20 +263,15 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 			 double *rows, Cost *startup, Cost *total)
 {
 	HtableRelInfo *info = rel->fdw_private;
-	List	   *rinfos = rel->baserestrictinfo;
-	Narrowed	narrowed = narrow_path(root, rel, param_info);
+	List	   *rinfos = param_info != NULL ? list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo) : rel->baserestrictinfo;
+	Narrowed	narrowed = param_info != NULL ? narrow_joined(root, rel, rinfos) : narrow(rel);
 	double		sent;
 	double		read;
 	Cost		there;
 	Cost		here;
 	QualCost	quals;
 
-	*rows = rel->rows;
-	if (param_info != NULL)
-	{
-		rinfos = list_concat_copy(param_info->ppi_clauses, rinfos);
-		*rows = param_info->ppi_rows;
-	}
+	*rows = param_info != NULL ? param_info->ppi_rows : rel->rows;
 	if (rows_of_keys(info, narrowed.keys) > 0)
 		*rows = Min(*rows, rows_of_keys(info, narrowed.keys));
 	*rows = clamp_row_est(*rows);

@@ -283,10 +283,10 @@ limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local
 	HtableRelInfo *info = rel->fdw_private;
 	Query	   *query = root->parse;
 
-	return htable_enable_limit &&
+	/* first: the path of aggregates is a foreign one, too, and has no such info */
+	return rel->reloptkind == RELOPT_BASEREL && htable_enable_limit && local == NIL &&
 		info->mapping->options->shape != HTABLE_SHAPE_VERSIONS &&
 		info->mapping->options->on_bad_key == HTABLE_ON_BAD_ERROR &&
-		rel->reloptkind == RELOPT_BASEREL && local == NIL &&
 		query->commandType == CMD_SELECT && query->limitCount != NULL &&
 		query->limitOption == LIMIT_OPTION_COUNT &&
 		limit_is_plain(query->limitCount) && limit_is_plain(query->limitOffset) &&
@@ -313,9 +313,7 @@ reads_page(PlannerInfo *root, const LimitPath *limit)
 
 	if (IsA(path, ProjectionPath))
 		path = ((ProjectionPath *) path)->subpath;
-	/* the path of aggregates is a foreign one, too */
-	if (!IsA(path, ForeignPath) || path->parent->reloptkind != RELOPT_BASEREL ||
-		!limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
+	if (!IsA(path, ForeignPath) || !limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
 		return false;
 	clauses = ((HtableRelInfo *) path->parent->fdw_private)->restrictions.clauses;
 	for (int i = 0; i < list_length(path->parent->baserestrictinfo); i++)
@@ -392,6 +390,7 @@ typedef struct Division
 	List	   *pushed_reasons;
 	List	   *local_reasons;
 	bool		points;			/* they fix the row keys */
+	bool		is_short;		/* ... or leave few rows to be read */
 } Division;
 
 /*
@@ -437,6 +436,7 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 
 	memset(division, 0, sizeof(*division));
 	division->points = result.keys > 0;
+	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, &result, rinfos) <= HTABLE_SHORT_READ;
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
 		RestrictInfo *rinfo = list_nth_node(RestrictInfo, rinfos, i);
@@ -543,7 +543,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && path->path.pathkeys != NIL);
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
-	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.points || htable_cost_rows_read(root, &path->path) <= HTABLE_SHORT_READ);
+	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)

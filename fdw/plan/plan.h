@@ -130,8 +130,8 @@ extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *
 /* Rows that HBase sends by the restrictions of the relation. */
 extern double htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel);
 
-/* Rows in the ranges of a path: region servers read them all. */
-extern double htable_cost_rows_read(PlannerInfo *root, const Path *path);
+/* Rows in the ranges that these clauses leave: region servers read them all. */
+extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos);
 
 /* Of a path that is for one row of a join: what it costs when it reads for so many, as many at a time as that. */
 extern Cost htable_cost_lookup(const Path *path, double rows, double at_a_time);
