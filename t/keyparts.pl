@@ -6,7 +6,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 
-use HTableTest;
+use HTableTest qw(explain_text);
+use HTableTwins qw(outcome);
 use Test::More;
 
 my @reals = qw(-Infinity -1.5 -0 0 1.5 Infinity NaN);
@@ -107,10 +108,22 @@ foreach my $encoding (qw(binary ordered phoenix))
 		'INSERT INTO far SELECT * FROM near';
 	foreach my $value (qw(0 NaN))
 	{
-		my ($far, $near) = answers("UPDATE {T} SET n = 2 WHERE a = '$value' RETURNING a, n");
+		my ($far, $near) = answers("UPDATE {T} SET n = 2 WHERE a = '$value' RETURNING a::text, n");
 		is($far, $near, "an UPDATE finds the key $value in encoding $encoding");
 	}
+	my $direct = explain_text($db, 'UPDATE far SET n = 2 WHERE a = 1.5') =~ /Foreign Update/ ? 'without' : 'by';
+	is($direct, $encoding eq 'binary' ? 'by' : 'without', "... $direct a scan");
 }
+
+# A counter has no scan to go back to: sessions would disturb each other.
+$db->do("CREATE FOREIGN TABLE counters (a float8 OPTIONS (column ':key', encoding 'binary'), n bigint OPTIONS (encoding 'binary'))"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'f', key_prefix 'counters#', write_mode 'through')");
+$db->do(q{INSERT INTO counters VALUES ('0', 1), ('-0', 2), ('NaN', 3)});
+my $add = q{UPDATE counters SET n = n + 10 WHERE a = '%s' RETURNING a::text, n};
+is(outcome($db, sprintf $add, 0), '-0,12; 0,11', 'the counters of both zeros are added to');
+is(outcome($db, sprintf $add, 'NaN'), 'SQLSTATE 54000', 'that of a NaN is refused');
+$db->do('SET htable_fdw.enable_increment = off');
+is(outcome($db, sprintf $add, 'NaN'), 'NaN,13', '... and found by a scan');
 
 $db->disconnect;
 $t->finish;
