@@ -217,8 +217,9 @@ settle(Regions *r, int from, int n, const rc_error *why)
 /*
  * Writes the rows of one region from this one on; how many they are.  0: the endpoint is
  * gone.  A row alone is atomic as it is: the sender takes those of all regions at a time.
+ * Inside its caller's PG_TRY gcc would take its variables for clobbered.
  */
-static int
+static pg_noinline int
 write_region(Regions *r, int from)
 {
 	for (int tries = 1;; tries++)
