@@ -300,6 +300,10 @@ sub statement
 	return "UPDATE TABLE SET " . assignments($model) . " WHERE k IN (SELECT k FROM TABLE AS other WHERE k > $key)" . returning();
 }
 
+# Chance may bring no statement that a constraint refuses: these follow the random ones.
+$watched->{last} = [ "DELETE FROM TABLE WHERE k = 'a'", map({ "INSERT INTO TABLE (k, c2) VALUES ('a', $_)" } 5000000, 1, 2),
+	map { "UPDATE TABLE SET $_ WHERE k = 'a'" } 'c2 = 5000000', 'c2 = 4999999, c3 = 5000000' ];
+
 # What becomes of a statement: its count and rows, or its SQLSTATE.
 sub run
 {
@@ -399,7 +403,8 @@ sub compare
 	# with little memory most changes are on disk
 	$db->do('SET htable_fdw.pending_memory = ' . pick("'64MB'", "'16kB'")) if $inside;
 	end_transaction('ROLLBACK') if $inside;
-	for my $number (1 .. $statements / 4)
+	my @given = ((undef) x ($statements / 4), @{ $model->{last} // [] });
+	for my $number (1 .. @given)
 	{
 		disturb($model, $number / $moves) if $moves && $number % $moves == 0;
 		if ($inside)
@@ -411,7 +416,7 @@ sub compare
 			}
 			step($name);
 		}
-		my $sql = statement($model);
+		my $sql = $given[ $number - 1 ] // statement($model);
 		my ($local, $foreign) = map { $inside ? run_inside($sql, $_) : run($sql, $_) } "l_$name", "f_$name";
 		$foreign =~ s/\bf_$name\b/l_$name/g;
 		my $differing = $db->selectrow_array("WITH f AS MATERIALIZED (TABLE f_$name)"
@@ -431,7 +436,7 @@ sub compare
 		last if $model->{duplicates};
 	}
 	$db->do('COMMIT') if $inside;
-	is($bad, 0, "$name, $mode: foreign and local table are the same after each of " . int($statements / 4) . ' statements');
+	is($bad, 0, "$name, $mode: foreign and local table are the same after each of " . @given . ' statements');
 }
 
 for my $model (grep { $_->{name} =~ /$wanted/ } $text, $binary, $phoenix, $one_cell, $salted, $families, $mob, $loose, $watched)
@@ -442,7 +447,7 @@ my $seen = "SELECT what, before, after, count(*) FROM seen WHERE who = \$1 GROUP
 is_deeply($db->selectall_arrayref($seen, undef, 'f_'), $db->selectall_arrayref($seen, undef, 'l_'),
 	'row triggers have seen the same rows');
 cmp_ok($changed, '>', $statements / 4, 'many statements changed rows');
-ok($failing{$_}, "some statements failed with $_") for $statements < 400 || $wanted ne '.' ? () : qw(23505 23514);
+ok($failing{$_}, "some statements failed with $_") for $watched->{name} =~ /$wanted/ ? qw(23505 23514) : ();
 
 # ---- sessions that add to the same numbers ----
 
