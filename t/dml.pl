@@ -390,7 +390,7 @@ sub read_cursors
 }
 
 my $wanted = $ENV{HTABLE_TEST_MODELS} // '.';
-my %failing;
+my (%failing, %failing_by_chance);
 my $changed = 0;
 
 sub compare
@@ -416,13 +416,15 @@ sub compare
 			}
 			step($name);
 		}
-		my $sql = $given[ $number - 1 ] // statement($model);
+		my $is_random = !defined $given[ $number - 1 ];
+		my $sql = $is_random ? statement($model) : $given[ $number - 1 ];
 		my ($local, $foreign) = map { $inside ? run_inside($sql, $_) : run($sql, $_) } "l_$name", "f_$name";
 		$foreign =~ s/\bf_$name\b/l_$name/g;
 		my $differing = $db->selectrow_array("WITH f AS MATERIALIZED (TABLE f_$name)"
 			. " SELECT count(*) FROM ((TABLE f EXCEPT ALL TABLE l_$name) UNION ALL (TABLE l_$name EXCEPT ALL TABLE f)) AS d");
 		$failing{$1}++ if $local =~ /^error (\w+)/;
-		$changed++ if $local =~ /^count [1-9]/;
+		$failing_by_chance{$1}++ if $is_random && $local =~ /^error (\w+)/;
+		$changed++ if $is_random && $local =~ /^count [1-9]/;
 		next if $local eq $foreign and $differing == 0;
 		if ($bad++ < 5)
 		{
@@ -448,6 +450,7 @@ is_deeply($db->selectall_arrayref($seen, undef, 'f_'), $db->selectall_arrayref($
 	'row triggers have seen the same rows');
 cmp_ok($changed, '>', $statements / 4, 'many statements changed rows');
 ok($failing{$_}, "some statements failed with $_") for $watched->{name} =~ /$wanted/ ? qw(23505 23514) : ();
+ok($failing_by_chance{23505}, 'some random statements failed with 23505') if $statements >= 400 && $wanted eq '.';
 
 # ---- sessions that add to the same numbers ----
 
