@@ -4,6 +4,7 @@
 # Keys are drawn from a window that moves on, so no later change hides one that was lost.
 # The table keeps versions and markers: a compaction that drops them changes rows without a word
 # in the log, as when a cell of the past was written under a marker.
+# The delay needs a cluster whose replication sleeps briefly, as docs/mirror.md advises.
 #
 #	MIRROR_CHANGES		how many (1000000)
 use strict;
@@ -116,8 +117,25 @@ $pg->run('CREATE TABLE then_seen AS TABLE l');
 is($pg->differences('f', 'then_seen'), 0, 'both EXCEPTs are empty ' . MOST_DELAY . ' s after the last change');
 ok($pg->follows('f', 'l'), '... and stay so');
 note(sprintf '%d changes; the last arrived after %.1f s', $share * 3 * ROUNDS, $pg->mirror('l', 'extract(epoch FROM last_change)') - $last);
-is($pg->mirror('l', 'last_comparison') . $pg->mirror('l', 'state'), "${compared}following", '... without a comparison');
 is($pg->value("SELECT string_agg(DISTINCT split_part(x, ' ', 1), ' ') FROM l"), 'java past phoenix sql', 'the mirror has rows of every writer');
+
+# ---- a server dies before it has sent a change: above that is a matter of luck ----
+
+my $key = key_of(0);
+my $unsent = "WHERE k = '$key' AND x = 'unsent'";
+$pg->stop;
+htool(put($table, $key, 'A', 'X', 'unsent'));
+$faults{server}->($key);
+$pg->start;
+eventually(sub { eval { $db->selectrow_array("SELECT true FROM f $unsent") } }, 300) or die "the region is not back: $@";
+my $back = now_ms();
+ok(eventually(sub { $pg->value("SELECT true FROM l $unsent") }), 'a change arrives that only the log of a dead server has');
+my $waited = (now_ms() - $back) / 1000;
+cmp_ok($waited, '<', MOST_DELAY, '... within ' . MOST_DELAY . ' s after its region is back');
+note(sprintf 'it arrived after %.1f s', $waited);
+$cluster->revive;
+
+is($pg->mirror('l', 'last_comparison') . $pg->mirror('l', 'state'), "${compared}following", 'all that took no comparison');
 
 $pg->finish;
 $phoenix->run("DROP TABLE $_") for $table, "${table}_NUMBERS";

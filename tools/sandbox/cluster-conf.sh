@@ -56,7 +56,7 @@ cluster_conf_write() {
         words+=(-e "s|@${name^^}_PORT@|$(cluster_port "$name")|g")
     done
     if [ -n "${HTABLE_PHOENIX:-}" ]; then wal=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec; fi
-    words+=(-e "s|@WAL_CODEC@|$wal|g" -e "s|@HOST@|$(hbase_host)|g")
+    words+=(-e "s|@WAL_CODEC@|$wal|g" -e "s|@HOST@|$(hbase_host)|g" -e "s|@LOG_PAUSE@|${HTABLE_LOG_PAUSE:-1000}|g")
     words+=(-e "s|@DATA@|$CLUSTER_HOME/data|g" -e "s|@MASTER_PORT@|$master|g" -e "s|@RS_PORT@|$rs|g")
     mkdir -p "$conf" "$CLUSTER_HOME/data"
     for file in core-site hdfs-site hbase-site; do

@@ -144,7 +144,8 @@ suite_phoenix() {
     suite_own phoenix HTABLE_PHOENIX=1 HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec
 }
 
-suite_mirror_chaos() { OWN_PART=cluster suite_own mirror_chaos HTABLE_PHOENIX=1; }
+# With HBase's own pause, a server that was quiet for a minute sleeps longer than the test waits.
+suite_mirror_chaos() { OWN_PART=cluster suite_own mirror_chaos HTABLE_PHOENIX=1 HTABLE_LOG_PAUSE=100; }
 
 # HBases that check rights without Kerberos, or have Kerberos and check none.
 suite_rights() { suite_own rights HTABLE_RIGHTS=on; }
