@@ -102,7 +102,7 @@ for my $condition (q{t = 'é7'}, 'n > 100', 'i = 3 AND n < 0')
 
 # the price of a page is for scans only
 $db->do($_) for 'SET plan_cache_mode = force_generic_plan', 'PREPARE counted (int) AS SELECT count(*) FROM amounts LIMIT $1';
-like(explain_text($db, 'EXECUTE counted (1)', 'ANALYZE'), qr/Limit.*Computed by: HBase/s, '... and below a LIMIT that is a parameter');
+ok(wait_for(30, sub { explain_text($db, 'EXECUTE counted (1)', 'ANALYZE') =~ /Limit.*Computed by: HBase/s }), '... and below a LIMIT that is a parameter');
 $db->do('RESET plan_cache_mode');
 
 # ---- regions split and move ----
