@@ -49,11 +49,17 @@ my $compared = $pg->mirror('l', 'last_comparison');
 
 # ---- writers: each makes its share of changes from a key on ----
 
-# HTool gives up sooner than a region comes back.
+# Runs the code until it gives true: clients give up sooner than a region comes back.
+sub insist
+{
+	my ($code) = @_;
+	return eventually(sub { eval { $code->() } }, 300) || die "no success in 300 s: $@";
+}
+
 sub htool
 {
 	my @lines = @_;
-	return eventually(sub { eval { $t->htool(@lines); 1 } }, 300) || die $@;
+	return insist(sub { $t->htool(@lines); 1 });
 }
 
 sub java_change
@@ -82,7 +88,7 @@ my @writers = (
 		for my $sql ("INSERT INTO f SELECT 'k' || lpad(($from + random() * $share)::int::text, 7, '0'), 'sql ' || i, nullif(i % 3, 0) FROM generate_series(1, $share) AS i",
 			"UPDATE f SET y = 'updated' WHERE " . some_keys($from + int rand $share), 'DELETE FROM f WHERE ' . some_keys($from + int rand $share))
 		{
-			eventually(sub { eval { $db->do($sql) } }, 300) or die $@;
+			insist(sub { $db->do($sql) });
 		}
 	});
 
@@ -127,7 +133,7 @@ $pg->stop;
 htool(put($table, $key, 'A', 'X', 'unsent'));
 $faults{server}->($key);
 $pg->start;
-eventually(sub { eval { $db->selectrow_array("SELECT true FROM f $unsent") } }, 300) or die "the region is not back: $@";
+insist(sub { $db->selectrow_array("SELECT true FROM f $unsent") });
 my $back = now_ms();
 ok(eventually(sub { $pg->value("SELECT true FROM l $unsent") }), 'a change arrives that only the log of a dead server has');
 my $waited = (now_ms() - $back) / 1000;
