@@ -15,6 +15,7 @@
 #include "commands/trigger.h"
 #include "commands/vacuum.h"
 #include "executor/executor.h"
+#include "lib/dshash.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/pathnodes.h"
@@ -533,6 +534,22 @@ compat_lwlock_attach(LWLock *lock, const char *name)
 #if PG_VERSION_NUM < 190000
 	LWLockRegisterTranche(lock->tranche, name);
 #endif
+}
+
+/* 17: a shared hash table needs a function that copies its keys. */
+static inline dshash_parameters
+compat_dshash_parameters(size_t key_size, size_t entry_size, int tranche)
+{
+	return (dshash_parameters) {
+		.key_size = key_size,
+		.entry_size = entry_size,
+		.compare_function = dshash_memcmp,
+		.hash_function = dshash_memhash,
+#if PG_VERSION_NUM >= 170000
+		.copy_function = dshash_memcpy,
+#endif
+		.tranche_id = tranche
+	};
 }
 
 /* The next Datum of a sort without NULLs, as a copy.  16: it need not be one. */

@@ -20,6 +20,12 @@ bool		htable_enable_any_order = true;
 bool		htable_enable_range_filter = true;
 bool		htable_enable_increment = true;
 bool		htable_enable_overwrite = true;
+bool		htable_enable_blind_upsert = true;
+bool		htable_enable_merge_as_upsert = true;
+bool		htable_enable_deferred_unique_check = true;
+bool		htable_enable_insert_buffer = true;
+bool		htable_enable_early_lock = true;
+bool		htable_enable_single_row_commit = true;
 bool		htable_enable_lookup_join = true;
 bool		htable_enable_aggregate = true;
 bool		htable_enable_keep_rows = true;
@@ -118,6 +124,24 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_overwrite",
 				  "Sets columns to given values without reading the rows whose keys an UPDATE fixes.",
 				  &htable_enable_overwrite);
+	define_switch("htable_fdw.enable_blind_upsert",
+				  "Writes the rows of an upsert that overwrites them without reading them first.",
+				  &htable_enable_blind_upsert);
+	define_switch("htable_fdw.enable_merge_as_upsert",
+				  "Runs a MERGE as the INSERT ... ON CONFLICT that is equal to it.",
+				  &htable_enable_merge_as_upsert);
+	define_switch("htable_fdw.enable_deferred_unique_check",
+				  "Leaves the lookup of inserted keys to COMMIT where the outcome is the same.",
+				  &htable_enable_deferred_unique_check);
+	define_switch("htable_fdw.enable_insert_buffer",
+				  "Collects inserted rows into batches where no trigger can miss them.",
+				  &htable_enable_insert_buffer);
+	define_switch("htable_fdw.enable_early_lock",
+				  "Locks the keys that SELECT ... FOR UPDATE names before their rows are read.",
+				  &htable_enable_early_lock);
+	define_switch("htable_fdw.enable_single_row_commit",
+				  "Commits a change of one row without reading the row again.",
+				  &htable_enable_single_row_commit);
 	define_switch("htable_fdw.enable_lookup_join",
 				  "Reads the rows for many rows of a join at a time.", &htable_enable_lookup_join);
 	define_switch("htable_fdw.enable_aggregate",
