@@ -327,6 +327,15 @@ extern rc_filter *rc_filter_of_one_time(const rc_host *host, rc_bytes family, rc
 /* Of each column the newest version that is read, without so many columns that come to it first. */
 extern rc_filter *rc_filter_columns_after(const rc_host *host, int32_t before);
 
+/* Cells that have one of these timestamps. */
+extern rc_filter *rc_filter_timestamps(const rc_host *host, const int64_t *times, size_t n);
+
+/*
+ * Rows in which every cell passes the test, of which it takes ownership as a list does.  It sees
+ * older versions too, unless rc_filter_columns_after follows it in a list.
+ */
+extern rc_filter *rc_filter_every_cell(const rc_host *host, rc_filter *test);
+
 /* Takes ownership of the children (freed also when NULL is returned); a NULL child gives NULL. */
 extern rc_filter *rc_filter_list(const rc_host *host, bool must_pass_all,
 								 rc_filter **children, size_t nchildren);

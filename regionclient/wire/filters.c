@@ -47,6 +47,8 @@ typedef enum filter_kind
 	COLUMN_EXISTS,
 	ONE_TIME,
 	NTH_COLUMN,
+	TIMESTAMPS,
+	SKIP,
 	LIST
 } filter_kind;
 
@@ -64,6 +66,8 @@ static const char *const java_classes[] = {
 	[COLUMN_EXISTS] = JAVA_FILTER("SingleColumnValueFilter"),
 	[ONE_TIME] = JAVA_FILTER("DependentColumnFilter"),
 	[NTH_COLUMN] = JAVA_FILTER("ColumnPaginationFilter"),
+	[TIMESTAMPS] = JAVA_FILTER("TimestampsFilter"),
+	[SKIP] = JAVA_FILTER("SkipFilter"),
 	[LIST] = JAVA_FILTER("FilterList"),
 };
 
@@ -72,13 +76,14 @@ struct rc_filter
 	const rc_host *host;
 	filter_kind kind;
 	rc_compare	op;				/* FAMILY, QUALIFIER, CELL, COLUMN_* */
-	rc_bytes	operand;		/* FAMILY, QUALIFIER, CELL, COLUMN_VALUE, COLUMN_PREFIX, *_PATTERN; our copy */
+	rc_bytes	operand;		/* FAMILY, QUALIFIER, CELL, COLUMN_VALUE, COLUMN_PREFIX, *_PATTERN;
+								 * TIMESTAMPS: their varints; our copy */
 	rc_bytes	family;			/* CELL, COLUMN_*, ONE_TIME; our copy */
 	rc_bytes	qualifier;		/* likewise */
 	bool		filter_if_missing;	/* COLUMN_* */
 	int32_t		before;			/* NTH_COLUMN */
 	bool		must_pass_all;	/* LIST */
-	rc_filter **children;		/* LIST; NULL when there are none */
+	rc_filter **children;		/* LIST, SKIP; NULL when there are none */
 	size_t		nchildren;
 };
 
@@ -263,11 +268,10 @@ adopt(rc_filter *list, rc_filter **children, size_t nchildren)
 	return true;
 }
 
-rc_filter *
-rc_filter_list(const rc_host *host, bool must_pass_all,
-			   rc_filter **children, size_t nchildren)
+static rc_filter *
+parent_new(const rc_host *host, filter_kind kind, bool must_pass_all, rc_filter **children, size_t nchildren)
 {
-	rc_filter  *list = filter_new(host, LIST);
+	rc_filter  *list = filter_new(host, kind);
 
 	if (list != NULL)
 	{
@@ -279,6 +283,34 @@ rc_filter_list(const rc_host *host, bool must_pass_all,
 	for (size_t i = 0; i < nchildren; i++)
 		rc_filter_free(children[i]);
 	return NULL;
+}
+
+rc_filter *
+rc_filter_list(const rc_host *host, bool must_pass_all,
+			   rc_filter **children, size_t nchildren)
+{
+	return parent_new(host, LIST, must_pass_all, children, nchildren);
+}
+
+rc_filter *
+rc_filter_every_cell(const rc_host *host, rc_filter *test)
+{
+	return parent_new(host, SKIP, true, &test, 1);
+}
+
+rc_filter *
+rc_filter_timestamps(const rc_host *host, const int64_t *times, size_t n)
+{
+	rc_filter  *filter = NULL;
+	rc_buf		packed;
+
+	rc_buf_init(&packed, host);
+	for (size_t i = 0; i < n; i++)
+		rc_buf_put_varint(&packed, (uint64_t) times[i]);
+	if (!packed.failed)
+		filter = compare_new(host, TIMESTAMPS, RC_EQUAL, rc_bytes_of(packed.data, packed.len));
+	rc_buf_free(&packed);
+	return filter;
 }
 
 void
@@ -443,6 +475,22 @@ put_list(const rc_filter *list, rc_buf *body, int depth)
 	return status;
 }
 
+/* Writes the message SkipFilter, whose only field is the filter that it wraps. */
+static rc_status
+put_skip(const rc_filter *skip, rc_buf *body, int depth)
+{
+	rc_status	status;
+	rc_buf		child;
+
+	rc_buf_init(&child, skip->host);
+	status = put_filter(skip->children[0], &child, depth + 1);
+	rc_buf_put_varint(body, 1 << 3 | 2);	/* SkipFilter.filter, delimited */
+	rc_buf_put_varint(body, child.len);
+	rc_buf_put(body, child.data, child.len);
+	rc_buf_free(&child);
+	return status;
+}
+
 /* Appends the envelope of a filter. */
 static rc_status
 put_filter(const rc_filter *filter, rc_buf *out, int depth)
@@ -483,6 +531,14 @@ put_filter(const rc_filter *filter, rc_buf *out, int depth)
 			rc_buf_put_varint(&body, (uint64_t) (INT32_MAX - filter->before));
 			rc_buf_put_varint(&body, 2 << 3);
 			rc_buf_put_varint(&body, (uint64_t) filter->before);
+			break;
+		case TIMESTAMPS:
+			rc_buf_put_varint(&body, 1 << 3 | 2);	/* TimestampsFilter.timestamps, packed */
+			rc_buf_put_varint(&body, filter->operand.len);
+			rc_buf_put(&body, filter->operand.data, filter->operand.len);
+			break;
+		case SKIP:
+			status = put_skip(filter, &body, depth);
 			break;
 		case LIST:
 			status = put_list(filter, &body, depth);
