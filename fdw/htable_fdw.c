@@ -26,6 +26,8 @@ _PG_init(void)
 	htable_settings_init();
 	htable_asof_init();
 	htable_pending_init();
+	htable_rowlock_init();
+	htable_rely_init();
 	htable_write_mode_init();
 	htable_workers_init();
 	htable_commit_init();

@@ -41,6 +41,22 @@ typedef struct rc_net_compared
 	int64_t		since;			/* cells from before, ms, count for none; 0: all count */
 } rc_net_compared;
 
+typedef struct rc_net_name
+{
+	rc_bytes	family;
+	rc_bytes	qualifier;
+} rc_net_name;
+
+/* A part of the row that was read completely.  HBase must have no other columns in it than the known ones. */
+typedef struct rc_net_scope
+{
+	rc_bytes	family;			/* empty: all families */
+	rc_bytes	prefix;			/* of the qualifiers */
+	const rc_net_name *known;	/* by family and qualifier */
+	size_t		nknown;
+	int64_t		since;			/* as in rc_net_compared */
+} rc_net_scope;
+
 /* What one version of a column has after the change. */
 typedef struct rc_net_version
 {
@@ -64,16 +80,20 @@ typedef struct rc_netrow
 	/* conditions */
 	rc_net_families absent;		/* HBase must have no cell in them */
 	bool		unchecked;		/* ... which nobody has looked at yet */
-	bool		must_exist;		/* ... but one in these: */
-	rc_net_families exists;
+	const rc_net_families *exists;	/* HBase must have a cell in each of these sets */
+	size_t		nexists;
 	const rc_net_compared *compared;	/* by family and qualifier */
 	size_t		ncompared;
+	const rc_net_scope *scopes;
+	size_t		nscopes;
+	bool		contradicted;	/* two changes relied on different values of a column */
+	bool		exact;			/* the change must prevail over concurrent ones, even without a condition */
 } rc_netrow;
 
 /*
  * One more change of a row: after = before, then change.  before: NULL: there is
  * none.  What the conditions of the change look at is no longer looked at where the
- * row has it from an earlier change.
+ * row has it from an earlier change.  No condition of `before` is given up.
  */
 extern bool rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
 						  rc_netrow *after);
@@ -100,6 +120,11 @@ extern bool rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_r
 extern bool rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 									const rc_net_families *families, size_t most, int64_t time_from,
 									int64_t time_to, rc_row *shown);
+
+/* Has the change a condition?  Those of versions are not counted. */
+extern bool rc_netrow_has_conditions(const rc_netrow *net);
+
+extern bool rc_netrow_has_family(const rc_net_families *families, rc_bytes family);
 
 /* Do the conditions hold for what HBase has (NULL: nothing)?  Those of versions are not looked at. */
 extern bool rc_netrow_holds(const rc_netrow *net, const rc_row *stored);

@@ -1,4 +1,4 @@
-# rowsets.pl - COMMITs of many rows hold up those who touch the same rows, and nobody else;
+# rowsets.pl - transactions of many rows hold up those who touch the same rows, and nobody else;
 # nothing is lost, and deadlocks, time-outs and cancels end a wait.
 use strict;
 use warnings;
@@ -23,6 +23,9 @@ $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 $db->do(qq{CREATE FOREIGN TABLE acc (id text OPTIONS (column ':key') COLLATE "C", t text, n bigint OPTIONS (encoding 'binary'))
 	SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
 
+$db->do(qq{CREATE FOREIGN TABLE loaded (id text OPTIONS (column ':key') COLLATE "C", t text, n bigint OPTIONS (encoding 'binary'))
+	SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', insert_mode 'upsert')});
+
 # Rows r000 to r399; nobody is in a transaction.
 sub begin_anew
 {
@@ -42,20 +45,29 @@ sub waits
 	return wait_for(10, sub { $db->selectrow_array("SELECT 1 FROM pg_stat_activity WHERE pid = $handle->{pg_pid} AND wait_event_type = 'Lock'") });
 }
 
-# Begins to write the rows of a range by one COMMIT, in which it must wait.
+# Begins to change the rows of a range, the last of which another session has locked.
+sub update_many
+{
+	my ($handle, $from, $to) = @_;
+	$handle->do('BEGIN');
+	begin_query($handle, "UPDATE acc SET t = t || 'B' WHERE id BETWEEN 'r$from' AND 'r$to'");
+	return waits($handle);
+}
+
+# Begins a COMMIT of rows that their statement has not locked, one of which another session has.
 sub commit_many
 {
 	my ($handle, $from, $to) = @_;
-	$handle->do($_) for 'BEGIN', "UPDATE acc SET t = t || 'B' WHERE id BETWEEN 'r$from' AND 'r$to'";
+	$handle->do($_) for 'BEGIN', "INSERT INTO loaded (id, t) SELECT 'r' || lpad(i::text, 3, '0'), 'B' FROM generate_series($from, $to) AS i";
 	begin_query($handle, 'COMMIT');
 	return waits($handle);
 }
 
-# ---- who waits for a COMMIT of many rows, and who does not ----
+# ---- who waits for a transaction of many rows, and who does not ----
 
 begin_anew();
-$keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r000' FOR UPDATE";
-ok(commit_many($big, '000', '099'), 'a COMMIT of 100 rows waits for the session that has locked one of them');
+$keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r099' FOR UPDATE";
+ok(update_many($big, '000', '099'), 'an UPDATE of 100 rows waits for the session that has locked one of them');
 cmp_ok($db->selectrow_array("SELECT count(*) FROM pg_locks WHERE pid = $big->{pg_pid} AND locktype = 'advisory'"), '<', 10,
 	'... and takes few places in the lock table');
 $other->do("SET lock_timeout = '1s'");
@@ -63,36 +75,37 @@ is(state_of($other, $_), '', "... meanwhile another session may: $_")
 	for "UPDATE acc SET t = 's' WHERE id = 'r100'", "INSERT INTO acc VALUES ('s', 's', 0)", "DELETE FROM acc WHERE id = 's'",
 	"UPDATE acc SET t = 's' WHERE id BETWEEN 'r101' AND 'r199'";
 is(state_of($other, "UPDATE acc SET t = 's' WHERE $_"), '55P03', "... and waits, until lock_timeout, WHERE $_")
-	for "id = 'r050'", "id BETWEEN 'r099' AND 'r199'";
+	for "id = 'r050'", "id BETWEEN 'r098' AND 'r199'";
 is(state_of($other, "SELECT FROM acc WHERE id = 'r050' FOR SHARE NOWAIT"), '55P03', '... NOWAIT fails');
 is($other->selectrow_array("SELECT string_agg(id, ',') FROM (SELECT id FROM acc WHERE id IN ('r050', 'r100') AND t <> 'x' FOR UPDATE SKIP LOCKED) s"),
 	'r100', '... SKIP LOCKED goes on to the next');
 $other->do('RESET lock_timeout');
 begin_query($other, "UPDATE acc SET t = t || 's' WHERE id = 'r050'");
-ok(waits($other), 'who waits for it');
-is(state_of($keeper, "UPDATE acc SET t = t || 'k' WHERE id IN ('r000', 'r001')"), '', '... is not the one that it waits for');
-is(state_of($keeper, 'COMMIT'), '', '... whose COMMIT ends all waits');
-is(end_query($_), '40001', 'the rows that it has changed are not overwritten') for $big;
+ok(waits($other), 'a third session waits for the second');
+is(state_of($keeper, "UPDATE acc SET t = t || 'k' WHERE id IN ('r099', 'r200')"), '', '... while the first changes its row');
+is(state_of($keeper, 'COMMIT'), '', '... and commits');
+is(end_query($big), '', '... so that the second goes on');
+is(state_of($big, 'COMMIT'), '40001', 'the rows that the first has changed are not overwritten');
 is(end_query($other), '', '... and the last one goes on');
-is(values_of("'r000', 'r001', 'r050'"), 'k,k,s', '... each has what it wrote');
+is(values_of("'r050', 'r099', 'r200'"), 's,k,k', '... each has what it wrote');
 
 begin_anew();
-$keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r000' FOR UPDATE";
-commit_many($big, '000', '099');
+$keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r099' FOR UPDATE";
+update_many($big, '000', '099');
 begin_query($other, "UPDATE acc SET t = t || 's' WHERE id = 'r050'");
 waits($other);
 $keeper->do('ROLLBACK');
-is(end_query($_), '', 'after ROLLBACK all go on') for $big, $other;
+is(end_query($big) . state_of($big, 'COMMIT') . end_query($other), '', 'after ROLLBACK all go on');
 is(values_of("'r000', 'r050', 'r100'"), 'B,Bs,', '... one after the other');
 
-# ---- two of many rows ----
+# ---- rows that only COMMIT locks ----
 
 begin_anew();
-$keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r000' FOR UPDATE";
-commit_many($big, '000', '099');
-$other->do($_) for 'BEGIN', "UPDATE acc SET n = 1 WHERE id BETWEEN 'r099' AND 'r199'";
+$keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r099' FOR UPDATE";
+ok(commit_many($big, 0, 99), 'a COMMIT of upserts waits for the session that has locked one of its rows');
+$other->do($_) for 'BEGIN', "INSERT INTO loaded (id, n) SELECT 'r' || lpad(i::text, 3, '0'), 1 FROM generate_series(99, 199) AS i";
 begin_query($other, 'COMMIT');
-ok(waits($other), 'two COMMITs of many rows that meet in one wait for each other');
+ok(waits($other), '... as does a second one that has this row');
 is(state_of($db, "UPDATE acc SET t = 'd' WHERE id BETWEEN 'r200' AND 'r299'"), '', '... and a third that meets none of them does not');
 $keeper->do('COMMIT');
 is(end_query($_), '', '... they go on') for $big, $other;
@@ -102,16 +115,16 @@ is($db->selectrow_array("SELECT t || n FROM acc WHERE id = 'r099'"), 'B1', '... 
 
 begin_anew();
 $keeper->do($_) for 'BEGIN', "UPDATE acc SET t = 'k' WHERE id = 'r000'";
-$big->do($_) for 'BEGIN', "UPDATE acc SET t = 'b' WHERE id = 'r300'", "UPDATE acc SET t = 'b' WHERE id BETWEEN 'r000' AND 'r099'";
-begin_query($big, 'COMMIT');
-waits($big);
+$big->do($_) for 'BEGIN', "UPDATE acc SET t = 'b' WHERE id = 'r300'";
+commit_many($big, 0, 99);
 my $state = state_of($keeper, "UPDATE acc SET t = 'k' WHERE id = 'r300'");
 $keeper->do($state eq '' ? 'COMMIT' : 'ROLLBACK');
 is(join(',', sort $state, end_query($big)), ',40P01', 'a deadlock ends one of the two');
 
 begin_anew();
 $keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r000' FOR UPDATE";
-commit_many($big, '000', '099');
+$big->do($_) for 'BEGIN', "UPDATE acc SET t = 'b' WHERE id = 'r050'";
+commit_many($big, 0, 99);
 begin_query($other, "UPDATE acc SET t = 's' WHERE id = 'r050'");
 waits($other);
 $big->pg_cancel;
@@ -121,7 +134,7 @@ is($big->selectrow_array("SELECT count(*) FROM acc WHERE t <> ''"), 1, '... has 
 
 begin_anew();
 $keeper->do($_) for 'BEGIN', 'SAVEPOINT s', "UPDATE acc SET t = 'k' WHERE id = 'r000'";
-commit_many($big, '000', '099');
+commit_many($big, 0, 99);
 $keeper->do('ROLLBACK TO s');
 is(end_query($big), '', 'ROLLBACK TO lets go of rows that were locked since the savepoint');
 

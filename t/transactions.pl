@@ -142,8 +142,8 @@ is($kept, 100, 'a row that is deleted and inserted is there');
 # ---- others ----
 
 begin_anew('BEGIN', "INSERT INTO acc VALUES ('d', 'x', 1), ('e', 'x', 1)");
-$other->do("INSERT INTO acc VALUES ('d', 'x', 2)");
-is(state_of($db, 'COMMIT'), '40001', 'a key that somebody has inserted meanwhile ends the transaction');
+$t->htool(put($table, 'd', 'cf', '_', 'x'), put($table, 'd', 'cf', 'n', "\0\0\0\0\0\0\0\2"));
+is(state_of($db, 'COMMIT'), '40001', 'a key that another program has inserted meanwhile ends the transaction');
 is(rows($other), 'a1,b2,c3,d2', '... and nothing of it is written');
 
 begin_anew('BEGIN', "UPDATE acc SET n = n * 2 WHERE id = 'a'");

@@ -79,6 +79,9 @@ extern char *htable_beside(const char *name);
 extern const char *htable_instant_parse(const char *text, int64 *ms);
 extern int64 htable_instant_floor(TimestampTz moment);
 
+/* Stores the distinct timestamps of the cells, ascending, in `times`, which has room for n; returns how many. */
+extern size_t htable_distinct_times(const rc_cell *cells, size_t n, int64 *times);
+
 /* By this machine's clock. */
 extern int64 htable_instant_now(void);
 extern TimestampTz htable_instant_timestamp(int64 ms);

@@ -5,6 +5,7 @@
  */
 #include "base.h"
 
+#include "lib/qunique.h"
 #include "catalog/pg_type.h"
 #include "utils/date.h"
 #include "utils/datetime.h"
@@ -93,4 +94,27 @@ htable_instant_show(Oid type, int64 ms)
 	if (type == INT8OID)
 		return Int64GetDatum(ms);
 	return TimestampTzGetDatum(htable_instant_timestamp(ms));
+}
+
+static int
+compare_times(const void *a, const void *b)
+{
+	int64		x = *(const int64 *) a;
+	int64		y = *(const int64 *) b;
+
+	return (x > y) - (x < y);
+}
+
+size_t
+htable_distinct_times(const rc_cell *cells, size_t n, int64 *times)
+{
+	size_t		found = 0;
+
+	for (size_t i = 0; i < n; i++)
+	{
+		if (i == 0 || cells[i].timestamp != cells[i - 1].timestamp)
+			times[found++] = (int64) cells[i].timestamp;
+	}
+	qsort(times, found, sizeof(int64), compare_times);
+	return qunique(times, found, sizeof(int64), compare_times);
 }

@@ -27,7 +27,7 @@
 #include "storage/lock.h"
 #include "utils/resowner.h"
 
-/* Who makes memory: a class of advisory locks beside those of rows (fdw/pending/rowset.h). */
+/* Who makes memory: a class of advisory locks beside those of rows (fdw/pending/locktable.c). */
 #define LOCK_SEGMENT	6
 
 typedef struct Place

@@ -17,8 +17,8 @@
 
 /*
  * So many rows are written as a whole: all are looked at before the first is sent, and
- * are locked.  More are looked at, and then sent, batch by batch, and not locked, since
- * a load would hold up everybody.
+ * are locked.  More are looked at, and then looked at again and sent, batch by batch; they
+ * are locked only up to the limit of a transaction.
  */
 #define MANY_ROWS		10000
 
@@ -36,6 +36,7 @@ typedef struct Part
 	bool		atomic;			/* rows of a region are written together */
 	HtableCommitRow *rows;		/* of the batch, by their keys */
 	int			nrows;
+	int			nrefused;		/* rows whose condition did not hold */
 	int			nlost;			/* rows whose answer was lost */
 	rc_error	error;			/* ... and how */
 } Part;
@@ -50,18 +51,14 @@ typedef struct Commit
 	rc_bytes	from;
 	int64		nrows;			/* of all batches so far */
 	int64		written;		/* of those before this one */
-	List	   *settled;		/* by batch: do its rows need no second look? */
-	int			batch;			/* its number */
 	int64		count[HTABLE_ROW_OUTCOMES]; /* of the batch, when it has failed */
 } Commit;
 
 /* ---- what is written ---- */
 
 static bool row_refused(void *ctx, uint64 number, rc_bytes key);
-static void raise_conflict(void *ctx, uint64 number, rc_bytes key);
 static bool row_lost(void *ctx, uint64 number, const rc_error *error);
 static void row_applied(void *ctx, uint64 number, const rc_result *result);
-static void reconsider(void *ctx, const uint64 *numbers, int n, rc_condition *again);
 
 static Part *
 find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
@@ -85,10 +82,8 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 	part->listener = (HtableListener) {
 		.ctx = part,
 		.refused = row_refused,
-		.raise = raise_conflict,
 		.lost = row_lost,
-		.applied = row_applied,
-		.reconsider = reconsider
+		.applied = row_applied
 	};
 	part->sender = htable_sender_begin(commit->context, htable_pending_server(pending), writer->userid,
 									   htable_pending_table(pending), writer->durability);
@@ -97,16 +92,17 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 	return part;
 }
 
-/* Rows that are as before are left out, unless the transaction relies on them. */
 static void
 take_row(Commit *commit, const HtablePendingSeen *seen)
 {
-	Part	   *part;
+	Part	   *part = find_part(commit, commit->pending, seen->writer);
 
-	if (!rc_netrow_writes(&seen->net) && (seen->net.absent.all || seen->net.absent.n > 0))
-		return;
-	part = find_part(commit, commit->pending, seen->writer);
-	part->rows[part->nrows++] = (HtableCommitRow) {.key = seen->key,.relid = seen->writer->relid,.net = seen->net};
+	part->rows[part->nrows++] = (HtableCommitRow) {
+		.key = seen->key,
+		.relid = seen->writer->relid,
+		.net = seen->net,
+		.newest_marker = -1
+	};
 }
 
 static void
@@ -115,7 +111,6 @@ begin_batches(Commit *commit)
 	commit->pending = htable_pending_next(NULL);
 	commit->from = (rc_bytes) {(const uint8_t *) "", 0};
 	commit->nrows = commit->written = 0;
-	commit->batch = -1;
 }
 
 /* The next rows, in batch_context; false: there are no more. */
@@ -152,33 +147,65 @@ next_batch(Commit *commit)
 		}
 	}
 	commit->from = from;
-	commit->batch++;
 	foreach(lc, commit->parts)
 		commit->nrows += ((Part *) lfirst(lc))->nrows;
 	return true;
 }
 
+/* ---- locks ---- */
+
+typedef struct RowLock
+{
+	HtableRowId row;
+	int			modes;
+} RowLock;
+
+static int
+compare_locks(const void *a, const void *b)
+{
+	HtableRowId x = ((const RowLock *) a)->row;
+	HtableRowId y = ((const RowLock *) b)->row;
+
+	return (x > y) - (x < y);
+}
+
+/* These are the weakest modes that a statement takes for such a change. */
+static int
+modes_of(const rc_netrow *net)
+{
+	bool		inserts = (net->absent.all || net->absent.n > 0) && net->nexists == 0;
+
+	if (inserts)
+		return HTABLE_LOCKS_OF_INSERT;
+	if (!rc_netrow_writes(net))
+		return net->ncompared > 0 ? HTABLE_LOCK_SHARE : HTABLE_LOCK_KEY_SHARE;
+	return net->emptied.all || net->emptied.n > 0 ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
+}
+
 /*
- * COMMITs that write the same rows wait for each other.  Rows that are only relied on are
- * shared, as those of FOR SHARE are: else two that rely on one would each wait for the other.
+ * To check and then write is not enough, for a COMMIT that is refused in its second row has
+ * written its first.  Statements have locked most rows already.  The others are locked in an
+ * order that all COMMITs have.
  */
 static void
-lock_batch(const Commit *commit)
+lock_batch(const Commit *commit, bool at_once)
 {
-	HtableRowLock *locks = palloc_extended(sizeof(HtableRowLock) * Max(commit->nrows, 1), MCXT_ALLOC_HUGE);
+	RowLock    *locks = palloc_extended(sizeof(RowLock) * commit->most, MCXT_ALLOC_HUGE);
 	int			n = 0;
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
 	{
 		const Part *part = lfirst(lc);
-		uint32		table = htable_rowlock_table(htable_sender_connection(part->sender), htable_pending_table(part->pending));
+		HtableConnection *connection = htable_sender_connection(part->sender);
 
 		for (int i = 0; i < part->nrows; i++)
-			locks[n++] = htable_rowlock_make(table, part->rows[i].key,
-											 rc_netrow_writes(&part->rows[i].net) ? ExclusiveLock : ShareLock);
+			locks[n++] = (RowLock) {htable_rowlock_id(connection, htable_pending_table(part->pending), part->rows[i].key),
+			modes_of(&part->rows[i].net)};
 	}
-	htable_rowlock_commit(locks, n);
+	qsort(locks, n, sizeof(RowLock), compare_locks);
+	for (int i = 0; i < n; i++)
+		(at_once ? htable_rowlock_for_commit : htable_rowlock_acquire) (locks[i].row, locks[i].modes);
 }
 
 /* ---- outcomes ---- */
@@ -197,7 +224,8 @@ row_refused(void *ctx, uint64 number, rc_bytes key)
 		return true;
 	}
 	row->outcome = HTABLE_ROW_REFUSED;
-	return false;
+	part->nrefused++;
+	return true;
 }
 
 static void
@@ -217,37 +245,7 @@ row_lost(void *ctx, uint64 number, const rc_error *error)
 	return true;
 }
 
-static void
-raise_conflict(void *ctx, uint64 number, rc_bytes key)
-{
-	const Part *part = ctx;
-
-	htable_commit_conflict(htable_pending_table(part->pending), &part->rows[number]);
-}
-
-static void
-reconsider(void *ctx, const uint64 *numbers, int n, rc_condition *again)
-{
-	Part	   *part = ctx;
-
-	htable_commit_reconsider(htable_sender_connection(part->sender), htable_pending_table(part->pending), part->rows,
-							 numbers, n, again);
-}
-
 /* ---- sending ---- */
-
-rc_action
-htable_commit_action(const HtableCommitRow *row)
-{
-	rc_mutation *mutations;
-	rc_action	action = {.row = row->key,.condition = row->condition,.want_result = true};
-
-	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, row->stored.ncells > 0 ? &row->stored : NULL,
-										   row->newest_marker, htable_instant_now(), false, &mutations,
-										   &action.nmutations, &action.resend));
-	action.mutations = mutations;
-	return action;
-}
 
 static void
 send_row(Part *part, int i)
@@ -286,10 +284,10 @@ settle(Part *part)
 			HtableCommitRow *row = &part->rows[i];
 
 			/* by a change of somebody else, before this one was written or after it: nobody knows */
-			if (row->outcome == HTABLE_ROW_REFUSED_AGAIN)
+			if (row->outcome == HTABLE_ROW_REFUSED_AGAIN || row->overtaken)
 			{
 				htable_sender_halt(part->sender);
-				raise_conflict(part, i, row->key);
+				htable_commit_conflict(htable_pending_table(part->pending), row);
 			}
 			if (row->outcome != HTABLE_ROW_UNKNOWN)
 				continue;
@@ -320,6 +318,9 @@ count_outcomes(Commit *commit)
 		{
 			/* where nothing is on its way those without an outcome have failed for good */
 			if (part->rows[i].outcome == HTABLE_ROW_SENT && stats.in_flight == 0)
+				part->rows[i].outcome = HTABLE_ROW_NOT_SENT;
+			/* A row that was only locked does not make the transaction partly written. */
+			if (part->rows[i].outcome == HTABLE_ROW_WRITTEN && !rc_netrow_writes(&part->rows[i].net))
 				part->rows[i].outcome = HTABLE_ROW_NOT_SENT;
 			commit->count[part->rows[i].outcome]++;
 		}
@@ -365,12 +366,9 @@ raise_partly_written(const Commit *commit)
 
 /* ---- all of it ---- */
 
-/* True: the rows need no second look (htable_commit_needs_no_look). */
-static bool
-check_batch(const Commit *commit)
+static void
+check_batch(const Commit *commit, bool only_conditions)
 {
-	bool		settled = true;
-	int64		now = htable_instant_now();
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
@@ -378,29 +376,27 @@ check_batch(const Commit *commit)
 		const Part *part = lfirst(lc);
 
 		htable_commit_check(htable_sender_connection(part->sender), htable_pending_table(part->pending), part->rows,
-							part->nrows);
-		for (int i = 0; i < part->nrows && settled; i++)
-			settled = htable_commit_needs_no_look(&part->rows[i], now);
+							part->nrows, only_conditions);
 	}
-	return settled;
 }
 
-/* Once more, before they are sent, unless the conditions of the writes are enough. */
+/* Looks at the rows that HBase has refused.  If their conditions hold after all, they are sent again. */
 static void
-check_batch_again(const Commit *commit)
+send_refused(Part *part, int tries)
 {
-	ListCell   *lc;
+	const char *table_name = htable_pending_table(part->pending);
 
-	if (!list_nth_int(commit->settled, commit->batch))
+	htable_commit_recheck(htable_sender_connection(part->sender), table_name, part->rows, part->nrows,
+						  tries + 1 == HTABLE_COMMIT_TRIES);
+	part->nrefused = 0;
+	for (int i = 0; i < part->nrows; i++)
 	{
-		check_batch(commit);
-		return;
-	}
-	foreach(lc, commit->parts)
-	{
-		const Part *part = lfirst(lc);
-
-		htable_commit_condition(htable_sender_connection(part->sender), part->rows, part->nrows);
+		if (part->rows[i].outcome != HTABLE_ROW_REFUSED)
+			continue;
+		if (tries == HTABLE_COMMIT_TRIES)
+			htable_commit_conflict(table_name, &part->rows[i]);
+		part->rows[i].outcome = HTABLE_ROW_SENT;
+		send_row(part, i);
 	}
 }
 
@@ -417,8 +413,14 @@ send_part(Part *part)
 		if (part->rows[i].outcome == HTABLE_ROW_SENT)
 			send_row(part, i);
 	}
-	htable_sender_flush(part->sender);
-	settle(part);
+	for (int tries = 1;; tries++)
+	{
+		htable_sender_flush(part->sender);
+		settle(part);
+		if (part->nrefused == 0)
+			break;
+		send_refused(part, tries);
+	}
 }
 
 static void
@@ -474,7 +476,7 @@ send_all(Commit *commit, bool at_once)
 		while (!at_once && next_batch(commit))
 		{
 			let_cancel_in(commit);
-			check_batch_again(commit);
+			check_batch(commit, false);
 			choose_ways(commit);
 			send_batch(commit);
 		}
@@ -497,18 +499,11 @@ check_all(Commit *commit, bool at_once)
 	begin_batches(commit);
 	while (next_batch(commit))
 	{
-		bool		settled;
-		MemoryContext caller;
-
-		if (at_once)
-			lock_batch(commit);
-		settled = check_batch(commit);
+		lock_batch(commit, at_once);
+		check_batch(commit, !at_once);
 		choose_ways(commit);
 		if (at_once)
 			return;
-		caller = MemoryContextSwitchTo(commit->context);
-		commit->settled = lappend_int(commit->settled, settled);
-		MemoryContextSwitchTo(caller);
 		CHECK_FOR_INTERRUPTS();
 	}
 	begin_batches(commit);

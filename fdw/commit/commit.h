@@ -34,11 +34,19 @@ extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, r
 /* A column that is compared: its bytes, or none. */
 typedef rc_net_compared HtableCompared;
 
-/* A filter that rows pass which have a cell in these families, none: in any; in the current memory context. */
-extern rc_bytes htable_condition_row(HtableHost *host, const rc_bytes *families, int nfamilies);
+/* These functions make filters and conditions in the current memory context. */
+
+/* Joins one or more rc_filter. */
+extern rc_filter *htable_filter_list(bool must_pass_all, const List *filters);
+
+/* That the row has a cell in these families. */
+extern rc_condition htable_condition_row(const rc_net_families *families);
 
 /* That these columns, one at least, are so; uses them up. */
-extern rc_condition htable_condition_columns_are(HtableHost *host, HtableCompared *columns, int n);
+extern rc_condition htable_condition_columns_are(HtableCompared *columns, int n);
+
+/* That the conditions of a change hold, and if it is guarded, its guard.  stored: what was read of the row. */
+extern rc_condition htable_condition_of_change(const rc_netrow *net, const rc_row *stored, bool guarded);
 
 /* Cells that are not of the row do not count for the condition. */
 static inline void
@@ -49,6 +57,23 @@ htable_condition_limit(rc_condition *condition, int64 since)
 	condition->time_from = since;
 	condition->time_to = PG_INT64_MAX;
 }
+
+/* ---- guard.c: that the cells which a change removes or overwrites keep their timestamps ---- */
+
+/* A guard names at most this many columns of a family, since HBase tests each cell against each name. */
+#define HTABLE_GUARDED_COLUMNS	64
+
+typedef struct HtableGuard
+{
+	List	   *filters;		/* rc_filter that drop the whole row or nothing */
+	List	   *present;		/* rc_bytes: the families in which they demand a cell */
+} HtableGuard;
+
+/*
+ * stored must have every timestamp of the families that the change empties or has scopes in,
+ * and the cells that it overwrites.  Cells before `since` do not count.
+ */
+extern HtableGuard htable_guard_make(const rc_netrow *net, const rc_row *stored, int64 since);
 
 /* ---- cell_history.c: versions and delete markers of a row, by column and time ---- */
 

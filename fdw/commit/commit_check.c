@@ -3,7 +3,7 @@
  *		Is everything that a transaction relied on still so?
  *
  * Rows are read raw: that shows delete markers, too, which decide on the times of
- * what is put.  Upserts rely on nothing, and are not looked at.
+ * what is put.  So upserts are looked at as well, though they rely on nothing.
  */
 #include "commit_parts.h"
 
@@ -12,17 +12,21 @@
 /* Rows that are read together. */
 #define BATCH_ROWS		1000
 
-/* ms after which what HBase has lies below whatever is put, though clocks differ. */
-#define OLD				2000
-
 void
 htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
 			 errmsg("duplicate row key in foreign table \"%s\"", mapping->relname),
-			 errdetail("Key %s already exists.", htable_key_show(mapping, key)),
+			 htable_may_read_key(mapping) ? errdetail("Key %s already exists.", htable_key_show(mapping, key)) : 0,
 			 errtable(rel)));
+}
+
+static const char *
+show_key(const HtableCommitRow *row)
+{
+	return htable_may_read_key_of(row->relid) ? htable_show_bytes((const char *) row->key.data, row->key.len) :
+		HTABLE_KEY_WITHHELD;
 }
 
 /* As INSERT says it, unless the foreign table is gone. */
@@ -36,24 +40,22 @@ raise_duplicate(const char *table_name, const HtableCommitRow *row)
 	ereport(ERROR,
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
 			 errmsg("duplicate row key in HBase table \"%s\"", table_name),
-			 errdetail("Key \"%s\" already exists.", htable_show_bytes((const char *) row->key.data, row->key.len))));
+			 errdetail("Key \"%s\" already exists.", show_key(row))));
 }
 
 void
 htable_commit_conflict(const char *table_name, const HtableCommitRow *row)
 {
-	rc_bytes	key = row->key;
-
 	if (row->net.unchecked)
 		raise_duplicate(table_name, row);
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("could not commit changes of HBase table \"%s\" due to concurrent update", table_name),
-			 errdetail("The row with key \"%s\" was changed after the transaction had read or written it.",
-					   htable_show_bytes((const char *) key.data, key.len)),
+			 errdetail("The row with key \"%s\" was changed after the transaction had read or written it.", show_key(row)),
 			 errhint("The transaction may succeed if it is run again.")));
 }
 
+/* Has the change a condition, or does it remove cells? */
 static bool
 relies_on_row(const rc_netrow *net)
 {
@@ -62,8 +64,7 @@ relies_on_row(const rc_netrow *net)
 		if (net->cells[i].value.data == NULL)
 			return true;
 	}
-	return net->must_exist || net->ncompared > 0 || net->absent.all || net->absent.n > 0 || net->emptied.all ||
-		net->emptied.n > 0;
+	return rc_netrow_has_conditions(net) || net->emptied.all || net->emptied.n > 0;
 }
 
 /* ---- reading ---- */
@@ -76,41 +77,44 @@ typedef enum Reading
 	READ_REFERENCES				/* what filters see of long values */
 } Reading;
 
-static bool
-have_versions(const HtableCommitRow *rows, const int *places, int n)
-{
-	for (int i = 0; i < n; i++)
-	{
-		if (rows[places[i]].net.nversions > 0)
-			return true;
-	}
-	return false;
-}
-
-/* Rows at these places, by ascending keys. */
+/* Reads the rows at these places, by ascending keys.  Rows that only put cells are written even if HBase denies that. */
 static void
-read_rows(HtableConnection *connection, const char *table_name, const HtableCommitRow *rows, const int *places,
+read_rows(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, const int *places,
 		  int n, Reading reading, void (*take) (void *ctx, int place, const rc_row *row), void *ctx)
 {
 	rc_scanner_stats ignored = {0};
-	rc_bytes   *keys = palloc(sizeof(rc_bytes) * Max(n, 1));
+	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(n, 1), MCXT_ALLOC_HUGE);
+	bool		denied = false;
 	HtableGet	get = {
 		.connection = connection,
 		.table_name = table_name,
 		.keys = keys,
 		.nkeys = n,
 		.raw = reading == READ_RAW,
-		.max_versions = reading == READ_SHOWN && have_versions(rows, places, n) ? RC_ALL_VERSIONS : 1,
+		.no_values = reading == READ_RAW,
 		.references = reading == READ_REFERENCES,
 		.cache_blocks = true,
+		.denied = reading == READ_RAW ? &denied : NULL,
 		.options = &htable_session_options(connection)->tables,
 		.take = take,
 		.ctx = ctx
 	};
 
 	for (int i = 0; i < n; i++)
+	{
+		const rc_netrow *net = &rows[places[i]].net;
+
 		keys[i] = rows[places[i]].key;
+		if (reading == READ_SHOWN && net->nversions > 0)
+			get.max_versions = RC_ALL_VERSIONS;
+		for (size_t j = 0; j < net->ncompared; j++)
+			get.no_values = get.no_values && net->compared[j].value.data == NULL;
+		if (relies_on_row(net))
+			get.denied = NULL;
+	}
 	htable_rows_get(&get, &ignored);
+	for (int i = 0; i < n && denied; i++)
+		rows[places[i]].unreadable = true;
 }
 
 /* ---- what HBase has ---- */
@@ -174,37 +178,30 @@ look_at(HtableConnection *connection, const char *table_name, HtableCommitRow *r
 {
 	Look		look = {rows, places, palloc(sizeof(int) * Max(n, 1))};
 
+	for (int i = 0; i < n; i++)
+	{
+		rows[places[i]].stored.ncells = 0;
+		rows[places[i]].newest_marker = -1;
+		rows[places[i]].may_be_stale = false;
+	}
 	read_rows(connection, table_name, rows, places, n, READ_RAW, take_raw, &look);
 	for (int i = 0; i < look.nunclear; i++)
 		rows[look.unclear[i]].stored.ncells = 0;
 	read_rows(connection, table_name, rows, look.unclear, look.nunclear, READ_SHOWN, take_shown, &look);
 }
 
-/* ---- conditions, for HBase to test again ---- */
+/* ---- checking ---- */
 
-static rc_condition
-condition_of(HtableHost *host, const rc_netrow *net)
+/* An upsert with a timestamp of its own writes a version, which need not be the newest. */
+static bool
+may_stay_hidden(const rc_netrow *net)
 {
-	HtableCompared *columns = palloc(sizeof(HtableCompared) * Max(net->ncompared, 1));
-	const HtableCompared *first = net->compared;
-	rc_condition condition = {.kind = RC_CONDITION_NONE};
-	bool		some = net->must_exist;
-
-	memcpy(columns, net->compared, sizeof(HtableCompared) * net->ncompared);
-	for (size_t i = 0; i < net->ncompared; i++)
-		some = some || net->compared[i].value.data != NULL;
-	if (net->ncompared == 0 && net->must_exist)
+	for (size_t i = 0; i < net->ncells; i++)
 	{
-		condition.kind = RC_CONDITION_FILTER;
-		condition.filter = htable_condition_row(host, net->exists.names, net->exists.all ? 0 : (int) net->exists.n);
+		if (net->cells[i].timestamp >= 0)
+			return !relies_on_row(net) && !net->exact;
 	}
-	else if (net->ncompared > 0 && !some)
-		condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = first->family,.qualifier = first->qualifier};
-	else if (net->ncompared > 0)
-		condition = htable_condition_columns_are(host, columns, (int) net->ncompared);
-	if (net->ncompared > 0)
-		htable_condition_limit(&condition, first->since);
-	return condition;
+	return false;
 }
 
 /* Is the row as the transaction relies on it, and will what it writes be seen? */
@@ -216,67 +213,32 @@ check_row(const char *table_name, const HtableCommitRow *row)
 
 	if (!rc_netrow_holds(&row->net, stored))
 		htable_commit_conflict(table_name, row);
-	if (rc_netrow_is_hidden(&row->net, stored, row->newest_marker, &by))
+	if (!may_stay_hidden(&row->net) && rc_netrow_is_hidden(&row->net, stored, row->newest_marker, &by))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at", table_name),
 				 errdetail("The row with key \"%s\" has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
-						   htable_show_bytes((const char *) row->key.data, row->key.len), by)));
-}
-
-bool
-htable_commit_needs_no_look(const HtableCommitRow *row, int64 now)
-{
-	const rc_netrow *net = &row->net;
-	int64		newest = row->newest_marker;
-
-	for (size_t i = 0; i < row->stored.ncells; i++)
-		newest = Max(newest, (int64) row->stored.cells[i].timestamp);
-	if (newest < 0 || net->nversions > 0)
-		return net->nversions == 0;
-	for (size_t i = 0; i < net->ncells; i++)
-	{
-		if (net->cells[i].value.data == NULL || net->cells[i].timestamp >= 0)
-			return false;
-	}
-	return !net->emptied.all && net->emptied.n == 0 && newest < now - OLD;
+						   show_key(row), by)));
 }
 
 void
-htable_commit_condition(HtableConnection *connection, HtableCommitRow *rows, int n)
+htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
+					bool only_conditions)
 {
-	for (int i = 0; i < n; i++)
-	{
-		rows[i].newest_marker = -1;
-		if (relies_on_row(&rows[i].net))
-			rows[i].condition = condition_of(htable_session_host(connection), &rows[i].net);
-	}
-}
-
-void
-htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n)
-{
-	HtableHost *host = htable_session_host(connection);
 	int		   *places = palloc(sizeof(int) * BATCH_ROWS);
 	int			nplaces = 0;
 
 	for (int i = 0; i < n; i++)
 	{
-		rows[i].newest_marker = -1;
-		if (relies_on_row(&rows[i].net) && htable_commit_has_seen(&rows[i].stored, &rows[i].newest_marker))
-			rows[i].condition = condition_of(host, &rows[i].net);
-		else if (relies_on_row(&rows[i].net))
+		const rc_netrow *net = &rows[i].net;
+
+		if ((relies_on_row(net) || (net->ncells > 0 && !only_conditions)) && !htable_commit_take_seen(&rows[i]))
 			places[nplaces++] = i;
 		if (nplaces < BATCH_ROWS && i + 1 < n)
 			continue;
 		look_at(connection, table_name, rows, places, nplaces);
 		for (int j = 0; j < nplaces; j++)
-		{
-			HtableCommitRow *row = &rows[places[j]];
-
-			check_row(table_name, row);
-			row->condition = condition_of(host, &row->net);
-		}
+			check_row(table_name, &rows[places[j]]);
 		nplaces = 0;
 	}
 	htable_commit_check_versions(connection, table_name, rows, n);
@@ -293,6 +255,38 @@ take_written(void *ctx, int place, const rc_row *row)
 	look->came[place] = true;
 	if (rc_netrow_is_done(&written->net, row))
 		written->outcome = HTABLE_ROW_WRITTEN;
+}
+
+/* A row that was absent and has a new delete marker may have been written and deleted since. */
+static void
+take_markers(void *ctx, int place, const rc_row *raw)
+{
+	Look	   *look = ctx;
+	HtableCommitRow *row = &look->rows[look->places[place]];
+
+	for (size_t i = 0; i < raw->ncells; i++)
+	{
+		if (raw->cells[i].type != RC_CELL_PUT && (int64) raw->cells[i].timestamp > row->newest_marker)
+			row->overtaken = true;
+	}
+}
+
+/* The condition of such a row holds again, so it would be written twice. */
+static void
+find_overtaken(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int *places, int n)
+{
+	Look		look = {.rows = rows,.places = places};
+	int			kept = 0;
+
+	for (int i = 0; i < n; i++)
+	{
+		const HtableCommitRow *row = &rows[places[i]];
+
+		if (row->outcome != HTABLE_ROW_WRITTEN && row->stored.ncells == 0 && row->net.nexists == 0 &&
+			htable_commit_is_exact(&row->net))
+			places[kept++] = places[i];
+	}
+	read_rows(connection, table_name, rows, places, kept, READ_RAW, take_markers, &look);
 }
 
 void
@@ -313,92 +307,90 @@ htable_commit_find_written(HtableConnection *connection, const char *table_name,
 	{
 		if (!look.came[i] && rc_netrow_is_done(&rows[places[i]].net, NULL))
 			rows[places[i]].outcome = HTABLE_ROW_WRITTEN;
+		rows[places[i]].may_be_stale = true;
 	}
+	find_overtaken(connection, table_name, rows, places, nplaces);
 }
 
-/* ---- refusals that were wrong ---- */
+/* ---- rows that were refused ---- */
 
-/*
- * Of long values in MOB families filters see only what stands for them.  Where the
- * row itself is as it should be, that is compared.
- */
-typedef struct Again
-{
-	HtableCommitRow *rows;
-	const int  *places;
-	HtableCompared **references;	/* by place among those; NULL: the row is not there */
-	bool	   *holds;
-} Again;
-
+/* Of long values in MOB families filters see only what stands for them. */
 static void
 take_references(void *ctx, int place, const rc_row *row)
 {
-	Again	   *again = ctx;
-	const rc_netrow *net = &again->rows[again->places[place]].net;
-	HtableCompared *columns = palloc(sizeof(HtableCompared) * Max(net->ncompared, 1));
+	Look	   *look = ctx;
+	HtableCommitRow *refused = &look->rows[look->places[place]];
+	const rc_netrow *net = &refused->net;
+	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * net->ncompared, MCXT_ALLOC_HUGE);
+	size_t		at = 0;
 
 	for (size_t i = 0; i < net->ncompared; i++)
 	{
+		int			cmp = 1;
+
 		columns[i] = net->compared[i];
-		columns[i].value = (rc_bytes) {NULL, 0};
-		for (size_t j = 0; j < row->ncells; j++)
-		{
-			if (rc_bytes_equal(row->cells[j].qualifier, columns[i].qualifier) &&
-				rc_bytes_equal(row->cells[j].family, columns[i].family) &&
-				(int64) row->cells[j].timestamp >= columns[i].since)
-				columns[i].value = htable_bytes_copy(row->cells[j].value);
-		}
+		while (at < row->ncells &&
+			   (cmp = htable_name_compare(row->cells[at].family, row->cells[at].qualifier, columns[i].family, columns[i].qualifier)) < 0)
+			at++;
+		if (cmp == 0 && columns[i].value.data != NULL)
+			columns[i].value = htable_bytes_copy(row->cells[at].value);
 	}
-	again->references[place] = columns;
+	refused->references = columns;
 }
 
+/* The references are read before the values are checked, so that they are not those of newer values. */
 static void
-take_whole(void *ctx, int place, const rc_row *row)
+find_references(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, const int *places, int n)
 {
-	Again	   *again = ctx;
+	int		   *comparing = palloc_extended(sizeof(int) * Max(n, 1), MCXT_ALLOC_HUGE);
+	Look		look = {.rows = rows,.places = comparing};
+	int			kept = 0;
 
-	again->holds[place] = rc_netrow_holds(&again->rows[again->places[place]].net, row);
-}
-
-static int
-compare_places(const void *a, const void *b)
-{
-	return *(const int *) a - *(const int *) b;
+	for (int i = 0; i < n; i++)
+	{
+		if (rows[places[i]].net.ncompared > 0 && rows[places[i]].stored.ncells > 0)
+			comparing[kept++] = places[i];
+	}
+	read_rows(connection, table_name, rows, comparing, kept, READ_REFERENCES, take_references, &look);
 }
 
 static bool
-differs(const HtableCompared *a, const HtableCompared *b, size_t n)
+have_same_times(const HtableCommitRow *a, const HtableCommitRow *b)
 {
-	for (size_t i = 0; i < n; i++)
+	if (a->newest_marker != b->newest_marker || a->stored.ncells != b->stored.ncells)
+		return false;
+	for (size_t i = 0; i < a->stored.ncells; i++)
 	{
-		if (!rc_bytes_equal(a[i].value, b[i].value))
-			return true;
+		if (a->stored.cells[i].timestamp != b->stored.cells[i].timestamp)
+			return false;
 	}
-	return false;
+	return true;
 }
 
 void
-htable_commit_reconsider(HtableConnection *connection, const char *table_name, HtableCommitRow *rows,
-						 const uint64 *numbers, int n, rc_condition *conditions)
+htable_commit_recheck(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n, bool is_last)
 {
-	HtableHost *host = htable_session_host(connection);
-	int		   *places = palloc(sizeof(int) * n);
-	Again		again = {rows, places, palloc0(sizeof(HtableCompared *) * n), palloc0(sizeof(bool) * n)};
+	int		   *places = palloc_extended(sizeof(int) * n, MCXT_ALLOC_HUGE);
+	HtableCommitRow *before = palloc_extended(sizeof(HtableCommitRow) * n, MCXT_ALLOC_HUGE);
+	int			nplaces = 0;
 
-	for (int i = 0; i < n; i++)
-		places[i] = (int) numbers[i];
-	qsort(places, n, sizeof(int), compare_places);
-	read_rows(connection, table_name, rows, places, n, READ_REFERENCES, take_references, &again);
-	read_rows(connection, table_name, rows, places, n, READ_SHOWN, take_whole, &again);
 	for (int i = 0; i < n; i++)
 	{
-		int			place = (int) numbers[i];
-		int			at = (int) ((int *) bsearch(&place, places, n, sizeof(int), compare_places) - places);
-		const rc_netrow *net = &rows[place].net;
+		if (rows[i].outcome != HTABLE_ROW_REFUSED)
+			continue;
+		before[nplaces] = rows[i];
+		places[nplaces++] = i;
+	}
+	find_references(connection, table_name, rows, places, nplaces);
+	look_at(connection, table_name, rows, places, nplaces);
+	for (int i = 0; i < nplaces; i++)
+	{
+		HtableCommitRow *row = &rows[places[i]];
 
-		/* HBase compares a single column itself, not by a filter */
-		if (net->ncompared > 1 && again.holds[at] && again.references[at] != NULL &&
-			differs(again.references[at], net->compared, net->ncompared))
-			conditions[i] = htable_condition_columns_are(host, again.references[at], (int) net->ncompared);
+		check_row(table_name, row);
+		htable_commit_check_versions(connection, table_name, row, 1);
+		/* Only cells that the user cannot see make a guard refuse an unchanged row so often. */
+		if (is_last && !relies_on_row(&row->net) && have_same_times(&before[i], row))
+			row->unreadable = true;
 	}
 }

@@ -3,8 +3,8 @@
  *		What COMMIT's files share: commit.c (the order of things), commit_hold.c (time and
  *		interrupts meanwhile), commit_check.c (whether what the transaction relied on is
  *		still so), commit_versions.c (the same of single versions), commit_seen.c (what is
- *		known without a look), commit_region.c (rows that are written together),
- *		commit_report.c (what became of each row).
+ *		known without a look), commit_action.c (what is sent for a row), commit_region.c
+ *		(rows that are written together), commit_report.c (what became of each row).
  */
 #ifndef HTABLE_COMMIT_PARTS_H
 #define HTABLE_COMMIT_PARTS_H
@@ -29,16 +29,32 @@ typedef enum HtableRowOutcome
 typedef struct HtableCommitRow
 {
 	rc_bytes	key;
-	Oid			relid;			/* the foreign table by which it was changed last */
+	Oid			relid;			/* the foreign table by which it was changed or locked last */
 	rc_netrow	net;
 	rc_row		stored;			/* what HBase has of it; without cells: nothing, or it was not looked at */
 	int64		newest_marker;	/* -1: none is known */
-	rc_condition condition;
+	bool		may_be_stale;	/* `stored` is older than the lookup of COMMIT would be */
+	bool		unreadable;		/* the HBase user may write it, but cannot see all of it */
+	bool		overtaken;		/* its answer was lost, and somebody has deleted it since it was looked at */
+	const HtableCompared *references;	/* what filters see of net.compared; NULL: the values themselves */
+	rc_condition of_versions;	/* the condition of net.versions */
 	HtableRowOutcome outcome;
 } HtableCommitRow;
 
+/* A row that holds when it is looked at, yet is refused each time, is sent this often. */
+#define HTABLE_COMMIT_TRIES	20
+
+/* ---- commit_action.c ---- */
+
 /* What makes the row, in the current memory context.  Without mutations: nothing is to be done. */
 extern rc_action htable_commit_action(const HtableCommitRow *row);
+
+/* Must the write fail, or be made again, if somebody writes between the lookup and it? */
+static inline bool
+htable_commit_is_exact(const rc_netrow *net)
+{
+	return net->exact || rc_netrow_has_conditions(net);
+}
 
 /* ---- commit_hold.c ---- */
 
@@ -56,8 +72,8 @@ extern void htable_commit_release(bool committed);
 
 /* ---- commit_seen.c ---- */
 
-/* Is the only row that is written known from its statement?  Then what HBase has of it. */
-extern bool htable_commit_has_seen(rc_row *stored, int64 *newest_marker);
+/* May the row be written by what its statement has read?  Then that is filled in. */
+extern bool htable_commit_take_seen(HtableCommitRow *row);
 extern void htable_commit_unsee(void);
 
 /* In the current memory context. */
@@ -68,23 +84,25 @@ extern rc_cell *htable_cells_copy(const rc_cell *cells, size_t n);
 /* 40001; 23505 of a row that nobody has looked for before. */
 extern void htable_commit_conflict(const char *table_name, const HtableCommitRow *row) pg_attribute_noreturn();
 
-/* Fills in what HBase has of the rows, and their conditions.  Errors: 40001 when those do not hold. */
-extern void htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n);
-
-/* Of a row that was looked at: would the same be sent if nothing were known of what HBase has? */
-extern bool htable_commit_needs_no_look(const HtableCommitRow *row, int64 now);
-
-/* The conditions of such rows. */
-extern void htable_commit_condition(HtableConnection *connection, HtableCommitRow *rows, int n);
+/*
+ * Fills in what HBase has of the rows; with only_conditions, of those that can fail.  Errors:
+ * 40001 when their conditions do not hold, 55000 when a given timestamp is hidden.
+ */
+extern void htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
+								bool only_conditions);
 
 /* The same of changes of single versions (commit_versions.c). */
 extern void htable_commit_check_versions(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n);
 
-/* HtableListener.reconsider, of rows by their places. */
-extern void htable_commit_reconsider(HtableConnection *connection, const char *table_name, HtableCommitRow *rows,
-									 const uint64 *numbers, int n, rc_condition *conditions);
+/*
+ * The same for those rows whose outcome is HTABLE_ROW_REFUSED.  If nothing is raised, a guard
+ * has refused them, or HBase has compared the reference to a MOB value; they can be sent again.
+ * is_last: that will be the last try.
+ */
+extern void htable_commit_recheck(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
+								  bool is_last);
 
-/* Rows whose answer was lost, and that are as the transaction wants them, are written. */
+/* Rows whose answer was lost, and that are as the transaction wants them, are written.  Sets `overtaken`. */
 extern void htable_commit_find_written(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n);
 
 /* ---- commit_region.c ---- */

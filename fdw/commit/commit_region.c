@@ -14,9 +14,6 @@
 #define FIRST_PAUSE		10
 #define LAST_PAUSE		2000
 
-/* Conditions that do not hold, though the rows are as they should be, are made anew so often. */
-#define MOST_TRIES		20
-
 typedef struct Regions
 {
 	HtableSender *sender;
@@ -170,23 +167,13 @@ static void
 reconsider(Regions *r, int from, int n, int tries)
 {
 	HtableCommitRow *rows = r->rows + from;
-	uint64	   *numbers = palloc(sizeof(uint64) * n);
-	rc_condition *again = palloc0(sizeof(rc_condition) * n);
 
 	for (int i = 0; i < n; i++)
-	{
-		rows[i].stored.ncells = 0;
-		numbers[i] = i;
-	}
-	htable_commit_check(r->connection, r->table_name, rows, n);
-	if (tries == MOST_TRIES)
+		rows[i].outcome = HTABLE_ROW_REFUSED;
+	htable_commit_recheck(r->connection, r->table_name, rows, n, tries + 1 == HTABLE_COMMIT_TRIES);
+	if (tries >= HTABLE_COMMIT_TRIES)
 		htable_commit_conflict(r->table_name, &rows[0]);
-	htable_commit_reconsider(r->connection, r->table_name, rows, numbers, n, again);
-	for (int i = 0; i < n; i++)
-	{
-		if (again[i].kind != RC_CONDITION_NONE)
-			rows[i].condition = again[i];
-	}
+	mark(r, from, 0);
 	make_actions(r, from, n);
 }
 
@@ -208,6 +195,12 @@ settle(Regions *r, int from, int n, const rc_error *why)
 	r->pause = Min(r->pause * 2, LAST_PAUSE);
 	if (are_written(r, from, n))
 		return true;
+	for (int i = from; i < from + n; i++)
+	{
+		if (r->rows[i].overtaken)
+			raise_failure(r, why);
+	}
+	make_actions(r, from, n);
 	if (htable_session_now(r->connection) > r->since + htable_session_options(r->connection)->operation_timeout)
 		raise_failure(r, why);
 	htable_sender_heed_interrupts(r->connection, r->since);

@@ -20,6 +20,7 @@ typedef struct ReportedRow
 	struct ReportedRow *next;
 	const char *server;
 	const char *table;
+	Oid			relid;			/* the privileges on this foreign table decide who sees the key */
 	HtableRowOutcome outcome;
 	int			key_len;
 	char		key[FLEXIBLE_ARRAY_MEMBER];
@@ -80,6 +81,7 @@ htable_commit_remember(const char *server, const char *table, const HtableCommit
 		row->next = NULL;
 		row->server = names;
 		row->table = table_name;
+		row->relid = rows[i].relid;
 		row->outcome = rows[i].outcome;
 		row->key_len = (int) rows[i].key.len;
 		memcpy(row->key, rows[i].key.data, rows[i].key.len);
@@ -89,11 +91,13 @@ htable_commit_remember(const char *server, const char *table, const HtableCommit
 	}
 }
 
-/* htable_last_commit(): foreign server, HBase table, row key, and written, not written or unknown. */
+/* htable_last_commit(): foreign server, HBase table, row key or NULL, and written, not written or unknown. */
 Datum
 htable_last_commit(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
+	Oid			relid = InvalidOid;
+	bool		shows_key = false;
 
 	InitMaterializedSRF(fcinfo, 0);
 	/* row keys are for those who wrote them, though a pool serves many roles by one session */
@@ -106,6 +110,10 @@ htable_last_commit(PG_FUNCTION_ARGS)
 		PointerGetDatum(key), CStringGetTextDatum(word_of(row->outcome))};
 		bool		nulls[4] = {false};
 
+		if (row->relid != relid)
+			shows_key = htable_may_read_key_of(row->relid);
+		relid = row->relid;
+		nulls[2] = !shows_key;
 		SET_VARSIZE(key, VARHDRSZ + row->key_len);
 		memcpy(VARDATA(key), row->key, row->key_len);
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);

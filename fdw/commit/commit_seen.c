@@ -4,14 +4,15 @@
  *
  * Most transactions are one UPDATE or DELETE of one row.  COMMIT need not look at it
  * again: what was read says which markers and times to write, and the condition of the
- * write, whether somebody has changed the row meanwhile.  Of several rows it must look,
- * or one would be written before the next is found to be changed.
+ * write and its guard, whether somebody has changed the row meanwhile.  If they refuse it,
+ * COMMIT looks after all.  Of several rows it must look, or one would be written before the
+ * next is found to be changed.
  */
 #include "commit_parts.h"
 
 #include "utils/memutils.h"
 
-/* Afterwards somebody may have written the same values at a later time (ms). */
+/* No guard sees a new delete marker on a column without a cell, so what was read is used only this long (ms). */
 #define FRESH_MS	1000
 
 /* Of this transaction; NULL: nothing. */
@@ -35,15 +36,53 @@ htable_commit_saw(const rc_cell *cells, int n, int64 newest_marker)
 	MemoryContextSwitchTo(caller);
 }
 
-bool
-htable_commit_has_seen(rc_row *stored, int64 *newest_marker)
+/* Only the removal of columns that have no cell sends nothing. */
+static bool
+sends_something(const HtableCommitRow *row)
 {
-	if (seen == NULL || htable_pending_changes() != 1 ||
-		TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS))
+	for (size_t i = 0; i < row->net.ncells; i++)
+	{
+		const rc_net_cell *cell = &row->net.cells[i];
+
+		if (cell->value.data != NULL)
+			return true;
+		for (size_t j = 0; j < row->stored.ncells; j++)
+		{
+			if (htable_name_compare(cell->family, cell->qualifier, row->stored.cells[j].family, row->stored.cells[j].qualifier) == 0)
+				return true;
+		}
+	}
+	return row->net.ncells == 0;
+}
+
+/*
+ * Is it a change for which the guard proves what a lookup would?  It must be the only one, send
+ * something to carry the guard, and need no other cells than those that statements keep.
+ */
+static bool
+needs_no_lookup(const HtableCommitRow *row)
+{
+	const rc_netrow *net = &row->net;
+
+	return htable_enable_single_row_commit && htable_pending_changes() == 1 &&
+		!TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS) &&
+		rc_netrow_has_conditions(net) && !net->unchecked && net->nscopes == 0 && net->nversions == 0 &&
+		net->ncells <= HTABLE_GUARDED_COLUMNS && sends_something(row);
+}
+
+bool
+htable_commit_take_seen(HtableCommitRow *row)
+{
+	HtableCommitRow as_seen = *row;
+
+	if (seen == NULL)
 		return false;
-	stored->cells = seen;
-	stored->ncells = nseen;
-	*newest_marker = seen_marker;
+	as_seen.stored = (rc_row) {row->key, seen, nseen};
+	as_seen.newest_marker = seen_marker;
+	as_seen.may_be_stale = true;
+	if (!needs_no_lookup(&as_seen))
+		return false;
+	*row = as_seen;
 	return true;
 }
 

@@ -115,7 +115,7 @@ look_at(HtableConnection *connection, Look *look, int n)
 
 /* Of the newest time that has something to compare. */
 static rc_condition
-condition_of(HtableHost *host, const rc_netrow *net)
+condition_of(const rc_netrow *net)
 {
 	HtableCompared *columns = palloc(sizeof(HtableCompared) * Max(net->nversions, 1));
 	rc_condition condition = {.kind = RC_CONDITION_NONE};
@@ -142,7 +142,7 @@ condition_of(HtableHost *host, const rc_netrow *net)
 	if (!some)
 		condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = columns[0].family,.qualifier = columns[0].qualifier};
 	else
-		condition = htable_condition_columns_are(host, columns, n);
+		condition = htable_condition_columns_are(columns, n);
 	condition.time_from = time;
 	condition.time_to = time + 1;
 	return condition;
@@ -165,8 +165,7 @@ htable_commit_check_versions(HtableConnection *connection, const char *table_nam
 		{
 			HtableCommitRow *row = &rows[look.places[j]];
 
-			if (row->condition.kind == RC_CONDITION_NONE)
-				row->condition = condition_of(htable_session_host(connection), &row->net);
+			row->of_versions = condition_of(&row->net);
 		}
 		nplaces = 0;
 	}

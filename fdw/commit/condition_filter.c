@@ -15,22 +15,46 @@
 /* From so many cells on they are looked for in a tree, whose tests do not all see each cell of the row. */
 #define MANY_CELLS	16
 
+/* Filters are made in the current memory context, and go with it. */
+static const rc_host *const host = &htable_arena;
+
+rc_filter *
+htable_filter_list(bool must_pass_all, const List *filters)
+{
+	rc_filter **array = palloc_extended(sizeof(rc_filter *) * list_length(filters), MCXT_ALLOC_HUGE);
+	const ListCell *lc;
+
+	foreach(lc, filters)
+		array[foreach_current_index(lc)] = lfirst(lc);
+	return list_length(filters) == 1 ? array[0] : rc_filter_list(host, must_pass_all, array, list_length(filters));
+}
+
+static rc_condition
+all_must_pass(const List *filters)
+{
+	rc_condition condition = {.kind = RC_CONDITION_FILTER};
+
+	htable_arena_check(rc_filter_encode(htable_filter_list(true, filters), &condition.filter) == RC_OK);
+	return condition;
+}
+
 /* ---- rows that are there ---- */
 
-rc_bytes
-htable_condition_row(HtableHost *host, const rc_bytes *families, int nfamilies)
+/* Appends a filter that drops the cells of all other families. */
+static List *
+add_families(List *filters, const rc_net_families *families)
 {
-	const rc_host *hooks = htable_host_hooks(host);
-	rc_filter **arms = palloc(sizeof(rc_filter *) * Max(nfamilies, 1));
-	rc_filter  *both[2];
+	List	   *arms = NIL;
 
-	if (nfamilies == 0)
-		return htable_host_filter_encode(rc_filter_first_key_only(hooks), host);
-	for (int i = 0; i < nfamilies; i++)
-		arms[i] = rc_filter_family(hooks, RC_EQUAL, families[i]);
-	both[0] = rc_filter_list(hooks, false, arms, nfamilies);
-	both[1] = rc_filter_first_key_only(hooks);
-	return htable_host_filter_encode(rc_filter_list(hooks, true, both, 2), host);
+	for (size_t i = 0; i < families->n && !families->all; i++)
+		arms = lappend(arms, rc_filter_family(host, RC_EQUAL, families->names[i]));
+	return arms != NIL ? lappend(filters, htable_filter_list(false, arms)) : filters;
+}
+
+rc_condition
+htable_condition_row(const rc_net_families *families)
+{
+	return all_must_pass(lappend(add_families(NIL, families), rc_filter_first_key_only(host)));
 }
 
 /* ---- columns that are as they were ---- */
@@ -68,44 +92,168 @@ take_cells(HtableCompared *found, int *n, int *ncells)
 	return cells;
 }
 
-/* From the first filter made to the last freed nothing may raise: they are not in palloc's memory. */
-static rc_bytes
-filter_of(HtableHost *host, HtableCompared *found, int n)
+/* Appends filters that compare the columns.  Only the last one may drop cells. */
+static List *
+add_columns(List *filters, HtableCompared *found, int n)
 {
-	const rc_host *hooks = htable_host_hooks(host);
-	rc_filter **arms = palloc(sizeof(rc_filter *) * n);
 	rc_cell    *cells = NULL;
 	int			ncells = 0;
 
 	if (n >= MANY_CELLS)
 		cells = take_cells(found, &n, &ncells);
 	for (int i = 0; i < n; i++)
-	{
-		if (found[i].value.data != NULL)
-			arms[i] = rc_filter_column_value(hooks, found[i].family, found[i].qualifier, RC_EQUAL,
-											 found[i].value, true);
-		else
-			arms[i] = rc_filter_column_exists(hooks, found[i].family, found[i].qualifier, false);
-	}
-	if (ncells > 0)
-		arms[n++] = rc_filter_has_cells(hooks, cells, ncells);
-	return htable_host_filter_encode(n == 1 ? arms[0] : rc_filter_list(hooks, true, arms, n), host);
+		filters = lappend(filters, found[i].value.data != NULL ?
+						  rc_filter_column_value(host, found[i].family, found[i].qualifier, RC_EQUAL, found[i].value, true) :
+						  rc_filter_column_exists(host, found[i].family, found[i].qualifier, false));
+	return ncells > 0 ? lappend(filters, rc_filter_has_cells(host, cells, ncells)) : filters;
 }
 
 rc_condition
-htable_condition_columns_are(HtableHost *host, HtableCompared *columns, int n)
+htable_condition_columns_are(HtableCompared *columns, int n)
 {
-	rc_condition condition = {.kind = RC_CONDITION_FILTER};
+	if (n > 1 || columns[0].value.len == 0)
+		return all_must_pass(add_columns(NIL, columns, n));
+	return (rc_condition) {
+		.kind = RC_CONDITION_COMPARE,
+		.op = RC_EQUAL,
+		.family = columns[0].family,
+		.qualifier = columns[0].qualifier,
+		.value = columns[0].value
+	};
+}
 
-	if (n == 1 && columns[0].value.len > 0)
+/* ---- all conditions of a change ---- */
+
+static bool
+is_written(const rc_netrow *net, const HtableCompared *column)
+{
+	rc_net_cell cell = {column->family, column->qualifier};
+
+	return net->ncells > 0 && bsearch(&cell, net->cells, net->ncells, sizeof(rc_net_cell), htable_net_compare) != NULL;
+}
+
+/*
+ * Copies the columns that the filter compares, and returns their number.  A guard says of the
+ * written ones already that they have no cell.  HBase takes one time range, in which a column
+ * with a later `since` might have a cell that does not count.
+ */
+static int
+choose_columns(const rc_netrow *net, int64 since, bool guarded, HtableCompared *columns)
+{
+	int			n = 0;
+
+	for (size_t i = 0; i < net->ncompared; i++)
 	{
-		condition.kind = RC_CONDITION_COMPARE;
-		condition.op = RC_EQUAL;
-		condition.family = columns[0].family;
-		condition.qualifier = columns[0].qualifier;
-		condition.value = columns[0].value;
+		const HtableCompared *column = &net->compared[i];
+
+		if (column->value.data != NULL || (column->since == since && !(guarded && is_written(net, column))))
+			columns[n++] = *column;
+	}
+	return n;
+}
+
+/* Do the compared values, or the guard, say that the row has a cell in these families? */
+static bool
+is_implied(const rc_net_families *families, const rc_netrow *net, const HtableGuard *guard)
+{
+	const ListCell *lc;
+
+	for (size_t i = 0; i < net->ncompared; i++)
+	{
+		if (net->compared[i].value.data != NULL && rc_netrow_has_family(families, net->compared[i].family))
+			return true;
+	}
+	foreach(lc, guard->present)
+	{
+		if (rc_netrow_has_family(families, *(const rc_bytes *) lfirst(lc)))
+			return true;
+	}
+	return false;
+}
+
+static const rc_cell *
+find_witness(const rc_net_families *families, const rc_row *stored, int64 since)
+{
+	for (size_t i = 0; i < stored->ncells; i++)
+	{
+		const rc_cell *cell = &stored->cells[i];
+
+		if (cell->type == RC_CELL_PUT && (int64) cell->timestamp >= since && rc_netrow_has_family(families, cell->family))
+			return cell;
+	}
+	return NULL;
+}
+
+/* A row without a cell passes no filter, so only one of its columns can be tested. */
+static rc_condition
+condition_of_absent(const rc_netrow *net, bool guarded)
+{
+	rc_condition condition = {.kind = RC_CONDITION_ABSENT};
+
+	if (net->ncompared > 0)
+	{
+		condition.family = net->compared[0].family;
+		condition.qualifier = net->compared[0].qualifier;
+		htable_condition_limit(&condition, net->compared[0].since);
+	}
+	else if (guarded && net->ncells > 0)
+	{
+		condition.family = net->cells[0].family;
+		condition.qualifier = net->cells[0].qualifier;
 	}
 	else
-		condition.filter = filter_of(host, columns, n);
+		condition.kind = RC_CONDITION_NONE;
+	return condition;
+}
+
+/*
+ * That the row has a cell in a set of families is proven by a column that was read there.  If a
+ * statement has kept none, the filter drops the other families instead.
+ */
+static rc_condition
+condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, int64 since)
+{
+	HtableGuard guard = guarded ? htable_guard_make(net, stored, since) : (HtableGuard) {NIL, NIL};
+	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * Max(net->ncompared, 1), MCXT_ALLOC_HUGE);
+	int			n = choose_columns(net, since, guarded, columns);
+	const rc_net_families *unproven = NULL;
+	List	   *filters = guard.filters;
+
+	if (filters == NIL && n == 0 && net->nexists == 1)
+		return htable_condition_row(net->exists);
+	for (size_t i = 0; i < net->nexists; i++)
+	{
+		const rc_cell *witness = find_witness(&net->exists[i], stored, since);
+
+		if (is_implied(&net->exists[i], net, &guard))
+			continue;
+		if (witness != NULL)
+			filters = lappend(filters, rc_filter_column_exists(host, witness->family, witness->qualifier, true));
+		else
+			unproven = &net->exists[i];
+	}
+	if (filters == NIL && unproven == NULL && n > 0)
+		return htable_condition_columns_are(columns, n);
+	filters = lappend(add_columns(filters, columns, n), rc_filter_columns_after(host, 0));
+	return all_must_pass(unproven != NULL ? add_families(filters, unproven) : filters);
+}
+
+rc_condition
+htable_condition_of_change(const rc_netrow *net, const rc_row *stored, bool guarded)
+{
+	static const rc_net_families any = {.all = true};
+	int64		since = net->ncompared > 0 ? PG_INT64_MAX : 0;
+	bool		present = net->nexists > 0;
+	rc_condition condition;
+
+	for (size_t i = 0; i < net->ncompared; i++)
+	{
+		since = Min(since, net->compared[i].since);
+		present = present || net->compared[i].value.data != NULL;
+	}
+	if (!present && !(guarded && find_witness(&any, stored, since) != NULL))
+		return condition_of_absent(net, guarded);
+	condition = condition_of_present(net, stored, guarded, since);
+	htable_condition_limit(&condition, since);
 	return condition;
 }

@@ -30,7 +30,7 @@
 
 #define LIST_TABLE		"htable_mirror_list"
 
-/* A class of advisory locks beside those of rows (fdw/pending/rowset.h) and of shared memory. */
+/* A class of advisory locks beside those of rows (fdw/pending/locktable.c) and of shared memory. */
 #define LOCK_CLASS		7
 
 enum

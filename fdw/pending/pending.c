@@ -280,7 +280,7 @@ htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double 
 	if (i >= list_length(pending->writings))
 		return false;
 	writing = list_nth(pending->writings, i);
-	*relid = writing->writer.relid;
+	*relid = writing->writer.only_locks ? InvalidOid : writing->writer.relid;
 	*rows = writing->rows;
 	return true;
 }
@@ -296,7 +296,7 @@ keep_writing(HtablePending *pending, const HtableWriter *writer)
 	{
 		writing = lfirst(lc);
 		if (writing->writer.userid == writer->userid && writing->writer.relid == writer->relid &&
-			writing->writer.durability == writer->durability)
+			writing->writer.durability == writer->durability && writing->writer.only_locks == writer->only_locks)
 			return writing;
 	}
 	caller = MemoryContextSwitchTo(xact.context);

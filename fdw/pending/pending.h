@@ -11,8 +11,6 @@
 
 #include "fdw/pushdown/pushdown.h"
 
-#include "storage/lockdefs.h"
-
 /* ---- arena.c: memory for regionclient's functions without I/O ---- */
 
 /* Allocates in the current memory context, which frees all of it; errors are raised. */
@@ -31,6 +29,23 @@ htable_compared_compare(const void *a, const void *b)
 	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
 }
 
+/* For qsort and bsearch, of rc_net_cell: by their names. */
+static inline int
+htable_net_compare(const void *a, const void *b)
+{
+	const rc_net_cell *x = a;
+	const rc_net_cell *y = b;
+
+	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
+}
+
+/* The families that a foreign table declares. */
+static inline rc_net_families
+htable_declared_families(const HtableMapping *mapping)
+{
+	return (rc_net_families) {mapping->nfamilies == 0, mapping->families, mapping->nfamilies};
+}
+
 /* ---- workers.c ---- */
 
 extern void htable_workers_init(void);
@@ -42,35 +57,53 @@ extern void htable_write_mode_init(void);
 /* Do changes of the table wait for COMMIT, by its option, or by the setting in place of it? */
 extern bool htable_writes_by_commit(const HtableMapping *mapping);
 
-/* ---- rowlock.c: locks of rows, until the transaction ends (rowset.c: many as one) ---- */
+/* ---- rowlock.c: locks of rows ---- */
 
-/* Before a statement reads the rows of these keys.  False: they are many, and none is locked. */
-extern bool htable_rowlock_statement(HtableConnection *connection, const char *table_name, const rc_bytes *keys, int n,
-									 LOCKMODE mode);
+/* The hash of cluster, HBase table and row key. */
+typedef uint64 HtableRowId;
+
+/* The first four are PostgreSQL's row lock modes. */
+typedef enum HtableRowLockMode
+{
+	HTABLE_LOCK_KEY_SHARE = 1,
+	HTABLE_LOCK_SHARE = 2,
+	HTABLE_LOCK_NO_KEY_UPDATE = 4,
+	HTABLE_LOCK_UPDATE = 8,
+
+	/* Conflicts only with itself: an INSERT waits for those who change a row, not for those who lock it. */
+	HTABLE_LOCK_WRITE = 16
+} HtableRowLockMode;
+
+/* These are the modes of the three kinds of changes.  A new row key counts as a DELETE. */
+#define HTABLE_LOCKS_OF_INSERT	HTABLE_LOCK_WRITE
+#define HTABLE_LOCKS_OF_UPDATE	(HTABLE_LOCK_WRITE | HTABLE_LOCK_NO_KEY_UPDATE)
+#define HTABLE_LOCKS_OF_DELETE	(HTABLE_LOCK_WRITE | HTABLE_LOCK_UPDATE)
+
+extern void htable_rowlock_init(void);
+extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key);
 
 /*
- * A row that a statement has read.  Of very many some are not locked, and COMMIT alone
- * looks at them.  no_wait: false when another session has it; errors: 54000 for too many.
+ * Locks a row until the (sub)transaction ends.  A transaction that has reached its limit of
+ * locks still waits for the row, but does not lock it.  Errors: 40P01, 55P03, 57014.
  */
-extern bool htable_rowlock_row(HtableConnection *connection, const char *table_name, rc_bytes key, LOCKMODE mode,
-							   bool no_wait);
+extern void htable_rowlock_acquire(HtableRowId row, int modes);
 
-/* A lock of a row, which numbers stand for. */
-typedef struct HtableRowLock
-{
-	uint32		table;
-	uint32		row;
-	LOCKMODE	mode;
-} HtableRowLock;
+/* Raises 54000 if the limit would keep this row from being locked. */
+extern void htable_rowlock_check_limit(HtableRowId row, int modes);
 
-extern uint32 htable_rowlock_table(HtableConnection *connection, const char *table_name);
-extern HtableRowLock htable_rowlock_make(uint32 table, rc_bytes key, LOCKMODE mode);
+/* Locks a row whatever the limit is.  The caller bounds the number of rows. */
+extern void htable_rowlock_for_commit(HtableRowId row, int modes);
 
-/* By table and row: for qsort. */
-extern int	htable_rowlock_compare(const void *a, const void *b);
+/*
+ * Locks a row until the owner, which may be any address, ends its reservation in the same
+ * subtransaction.  The limit applies as above.  False: no_wait is set, and another session
+ * has the row.
+ */
+extern bool htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wait);
+extern void htable_rowlock_end_reservation(const void *owner);
 
-/* Before a COMMIT looks at its rows: all at once, which are sorted here.  Once in a transaction. */
-extern void htable_rowlock_commit(HtableRowLock *locks, int n);
+/* Has this transaction locked or reserved the row in these modes? */
+extern bool htable_rowlock_is_held(HtableRowId row, int modes);
 
 /* ---- pending.c ---- */
 
@@ -78,8 +111,9 @@ extern void htable_rowlock_commit(HtableRowLock *locks, int n);
 typedef struct HtableWriter
 {
 	Oid			userid;
-	Oid			relid;			/* InvalidOid: it is relied on, and not changed */
+	Oid			relid;
 	rc_durability durability;
+	bool		only_locks;		/* the row is relied on, and not changed */
 } HtableWriter;
 
 /* The changes of one HBase table. */
@@ -131,6 +165,9 @@ extern bool htable_pending_has(const HtablePending *pending, rc_bytes key, Comma
  * set off has changed the row.
  */
 extern bool htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid);
+
+/* Has this command, or a later one, changed the row? */
+extern bool htable_pending_changed_since(const HtablePending *pending, rc_bytes key, CommandId command);
 
 /* A changed row. */
 typedef struct HtablePendingSeen

@@ -120,30 +120,40 @@ htable_pending_has(const HtablePending *pending, rc_bytes key, CommandId before)
 	return false;
 }
 
-/* Takes in one change of a row, from the newest on: false: those before it do not matter. */
-static bool
-take_change(bool *did, CommandId made, const HtableWriter *writer, const char *table_name, CommandId command, Oid relid)
+/* The changes of a row by a command and by later ones. */
+typedef struct Recent
 {
-	if (made > command && OidIsValid(writer->relid))
-		ereport(ERROR,
-				(errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
-				 errmsg("row of HBase table \"%s\" was already modified by an operation triggered by the current command",
-						table_name),
-				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")));
-	*did = *did || (made == command && writer->relid == relid);
-	return made >= command;
+	CommandId	command;
+	Oid			relid;
+	bool		by_command;		/* the command has changed it, */
+	bool		by_relation;	/* ... by way of that foreign table */
+	bool		by_later;		/* a later command has changed it */
+} Recent;
+
+/*
+ * Takes in one change of a row, from the newest on; false: those before it do not matter.  A
+ * cursor locks rows under the number of the command that opened it, so locks are in no order.
+ */
+static bool
+take_change(Recent *recent, CommandId made, const HtableWriter *writer)
+{
+	if (writer->only_locks)
+		return true;
+	recent->by_later = recent->by_later || made > recent->command;
+	recent->by_command = recent->by_command || made == recent->command;
+	recent->by_relation = recent->by_relation || (made == recent->command && writer->relid == recent->relid);
+	return made >= recent->command;
 }
 
-bool
-htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
+static Recent
+find_recent(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
 {
 	const HtablePendingRow *row = htable_pending_row(pending, key);
 	const HtableVersion *version = row != NULL ? row->newest : NULL;
-	bool		did = false;
+	Recent		recent = {command, relid};
 	ListCell   *lc;
 
-	while (version != NULL &&
-		   take_change(&did, version->command, &version->writing->writer, pending->table_name, command, relid))
+	while (version != NULL && take_change(&recent, version->command, &version->writing->writer))
 		version = version->older;
 	foreach(lc, pending->runs)
 	{
@@ -155,12 +165,33 @@ htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command
 		for (Size at = 0; at < record.data.len; at += sizeof(head) + head.len)
 		{
 			memcpy(&head, record.data.data + at, sizeof(head));
-			if (!htable_pending_aborted(head.command) &&
-				!take_change(&did, head.command, writer_at(pending, head.writing), pending->table_name, command, relid))
+			if (!htable_pending_aborted(head.command) && !take_change(&recent, head.command, writer_at(pending, head.writing)))
 				break;
 		}
 	}
-	return did;
+	return recent;
+}
+
+bool
+htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
+{
+	Recent		recent = find_recent(pending, key, command, relid);
+
+	if (recent.by_later)
+		ereport(ERROR,
+				(errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
+				 errmsg("row of HBase table \"%s\" was already modified by an operation triggered by the current command",
+						pending->table_name),
+				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")));
+	return recent.by_relation;
+}
+
+bool
+htable_pending_changed_since(const HtablePending *pending, rc_bytes key, CommandId command)
+{
+	Recent		recent = find_recent(pending, key, command, InvalidOid);
+
+	return recent.by_command || recent.by_later;
 }
 
 bool

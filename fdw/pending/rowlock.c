@@ -1,194 +1,326 @@
 /*
  * rowlock.c
- *		Locks of HBase's rows among the sessions of this PostgreSQL server.
+ *		Locks of HBase's rows among the sessions of this PostgreSQL server: how long they
+ *		last, and how many a transaction may have.
  *
- * They are PostgreSQL's advisory locks, in classes that its SQL functions do not use,
- * and end with the transaction.  Programs outside know nothing of them: against those
- * conditions help.
+ * The locks of one subtransaction are a group, which has one gate (locktable.c).  So a
+ * transaction takes one entry of PostgreSQL's lock table for each level of savepoints,
+ * however many rows it locks.  Programs outside of this server know nothing of the locks;
+ * the conditions of the writes protect against those.
  *
- * A statement that finds its rows by their keys locks them before it reads, so that
- * the next one waits and reads what this one has left.  SELECT ... FOR UPDATE locks the
- * others, too, one by one as they come out.  A COMMIT locks what it writes: to check and
- * then write is not enough, for one that is refused in its second row has written its
- * first.  The lock table is small: a statement locks few rows, and the many of a COMMIT
- * have one lock for all (rowset.c).
+ * A reservation is a group that ends with its statement.  A statement reserves the keys
+ * that it is going to read, so that it reads what the previous holder has left, and then
+ * locks those rows that it changes or returns.
  */
-#include "rowset.h"
+#include "locktable.h"
 
 #include "access/xact.h"
 #include "common/hashfn.h"
+#include "lib/ilist.h"
+#include "storage/ipc.h"
+#include "storage/lock.h"
 
-/* Rows that are locked one by one: of all statements of a transaction, and of a COMMIT. */
-#define FEW_ROWS		16
+/* A transaction may lock this many rows, which take about 1 MB of shared memory. */
+#define MOST_ROWS		10000
 
-/* Rows that come out of SELECT ... FOR UPDATE, by what the lock table has for a transaction. */
-#define MOST_ROWS		(max_locks_per_xact * 4)
+/* "max_locks_per_transaction" raises the limit by this many rows for each lock. */
+#define ROWS_PER_LOCK	4
 
-/* Of this transaction. */
-static int	locked = 0;
-static TimestampTz locked_since = 0;
+typedef struct LockGroup
+{
+	dlist_node	node;
+	const void *owner;			/* of a reservation; NULL: the locks are the subtransaction's */
+	int			level;			/* of the subtransaction that holds the gate */
+	HtableGate	gate;
+	HtableRowId *rows;			/* those that have an entry for the gate */
+	int			nrows;
+	int			max_rows;
+} LockGroup;
 
-uint32
-htable_rowlock_table(HtableConnection *connection, const char *table_name)
+static struct
+{
+	dlist_head	held;			/* LockGroup */
+	dlist_head	released;		/* groups whose entries are yet to be removed from the table */
+	bool		cleans_at_exit;
+}			groups = {DLIST_STATIC_INIT(groups.held), DLIST_STATIC_INIT(groups.released)};
+
+/* ---- groups ---- */
+
+/* Raises nothing.  The caller, or the end of the (sub)transaction, releases the gate. */
+static void
+mark_released(LockGroup *group)
+{
+	dlist_delete(&group->node);
+	dlist_push_tail(&groups.released, &group->node);
+}
+
+static void
+remove_released(void)
+{
+	while (!dlist_is_empty(&groups.released))
+	{
+		LockGroup  *group = dlist_head_element(LockGroup, node, &groups.released);
+
+		for (; group->nrows > 0; group->nrows--)
+			htable_locktable_remove(group->rows[group->nrows - 1], group->gate);
+		dlist_delete(&group->node);
+		if (group->rows != NULL)
+			pfree(group->rows);
+		pfree(group);
+	}
+}
+
+static void
+release_group(LockGroup *group)
+{
+	htable_locktable_close_gate(group->gate);
+	mark_released(group);
+	remove_released();
+}
+
+/* Marks the groups of this subtransaction level and of deeper ones.  Raises nothing. */
+static void
+release_from(int level)
+{
+	dlist_mutable_iter iter;
+
+	dlist_foreach_modify(iter, &groups.held)
+	{
+		LockGroup  *group = dlist_container(LockGroup, node, iter.cur);
+
+		if (group->level >= level)
+			mark_released(group);
+	}
+}
+
+static void
+clean_at_exit(int code, Datum arg)
+{
+	LWLockReleaseAll();
+	release_from(0);
+	remove_released();
+}
+
+/* Afterwards all entries of this session in the table are held.  False: there is no table. */
+static bool
+prepare_table(void)
+{
+	if (!htable_locktable_attach())
+		return false;
+	if (!groups.cleans_at_exit)
+		before_shmem_exit(clean_at_exit, 0);
+	groups.cleans_at_exit = true;
+	remove_released();
+	return true;
+}
+
+static LockGroup *
+find_group(const void *owner, int level)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &groups.held)
+	{
+		LockGroup  *group = dlist_container(LockGroup, node, iter.cur);
+
+		if (group->owner == owner && group->level == level)
+			return group;
+	}
+	return NULL;
+}
+
+static LockGroup *
+get_group(const void *owner)
+{
+	int			level = GetCurrentTransactionNestLevel();
+	LockGroup  *group = find_group(owner, level);
+	HtableGate	gate;
+
+	if (group != NULL)
+		return group;
+	gate = htable_locktable_open_gate();
+	group = MemoryContextAllocZero(TopMemoryContext, sizeof(LockGroup));
+	group->owner = owner;
+	group->level = level;
+	group->gate = gate;
+	dlist_push_head(&groups.held, &group->node);
+	return group;
+}
+
+/* Called before an entry is made, so that none is made that the group does not know. */
+static void
+make_room(LockGroup *group)
+{
+	int			more = Max(2 * group->max_rows, 16);
+
+	if (group->nrows < group->max_rows)
+		return;
+	group->rows = group->rows == NULL ? MemoryContextAlloc(TopMemoryContext, sizeof(HtableRowId) * more) :
+		repalloc_huge(group->rows, sizeof(HtableRowId) * more);
+	group->max_rows = more;
+}
+
+/* ---- locking ---- */
+
+HtableRowId
+htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key)
 {
 	const HtableServerOptions *options = htable_session_options(connection);
 	const char *cluster = options->quorum != NULL ? options->quorum : options->bootstrap;
+	uint64		hash = hash_bytes_extended((const unsigned char *) cluster, (int) strlen(cluster), 0);
 
-	return hash_combine(hash_bytes((const unsigned char *) cluster, (int) strlen(cluster)),
-						hash_bytes((const unsigned char *) table_name, (int) strlen(table_name)));
+	hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), hash);
+	return hash_bytes_extended(key.data, (int) key.len, hash);
 }
 
-HtableRowLock
-htable_rowlock_make(uint32 table, rc_bytes key, LOCKMODE mode)
+static int64
+row_limit(void)
 {
-	return (HtableRowLock) {table, hash_bytes(key.data, (int) key.len), mode};
+	return Max(MOST_ROWS, (int64) max_locks_per_xact * ROWS_PER_LOCK);
 }
 
-int
-htable_rowlock_compare(const void *a, const void *b)
+static int64
+count_locked(void)
 {
-	const HtableRowLock *x = a;
-	const HtableRowLock *y = b;
+	int64		n = 0;
+	dlist_iter	iter;
 
-	if (x->table != y->table)
-		return x->table < y->table ? -1 : 1;
-	return x->row < y->row ? -1 : x->row > y->row;
-}
-
-/*
- * In an order that all have, so that two who lock the same rows do not wait for each
- * other; each once, by the mode that keeps out more, which is the larger one of those used.
- * How many are left.
- */
-static int
-sort_locks(HtableRowLock *locks, int n)
-{
-	int			kept = 0;
-
-	qsort(locks, n, sizeof(HtableRowLock), htable_rowlock_compare);
-	for (int i = 0; i < n; i++)
+	dlist_foreach(iter, &groups.held)
 	{
-		if (kept > 0 && htable_rowlock_compare(&locks[kept - 1], &locks[i]) == 0)
-			locks[kept - 1].mode = Max(locks[kept - 1].mode, locks[i].mode);
-		else
-			locks[kept++] = locks[i];
+		const LockGroup *group = dlist_container(LockGroup, node, iter.cur);
+
+		n += group->owner == NULL ? group->nrows : 0;
 	}
-	return kept;
+	return n;
 }
 
-/* Those that this transaction has not had in their mode are `new`.  False: there is one that others have. */
+/* Without a group the request waits as usual, but leaves no lock. */
 static bool
-lock_each(const HtableRowLock *locks, int n, bool no_wait, bool *new)
+acquire(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 {
-	for (int i = 0; i < n; i++)
-	{
-		LOCKTAG		tag = htable_lock_tag(locks[i].table, locks[i].row, HTABLE_LOCK_ROW);
-		LockAcquireResult result = LockAcquire(&tag, locks[i].mode, false, no_wait);
+	HtableLockRequest request = {row, modes,.no_wait = no_wait};
+	HtableLockResult result;
 
-		if (result == LOCKACQUIRE_NOT_AVAIL)
-			return false;
-		new[i] = result == LOCKACQUIRE_OK;
-	}
-	return true;
-}
-
-static void
-unlock_each(const HtableRowLock *locks, int n)
-{
-	for (int i = 0; i < n; i++)
-	{
-		LOCKTAG		tag = htable_lock_tag(locks[i].table, locks[i].row, HTABLE_LOCK_ROW);
-
-		(void) LockRelease(&tag, locks[i].mode, false);
-	}
-}
-
-/*
- * Few rows, sorted; with no_wait one.  Where a COMMIT of many has one of them in its set,
- * these are one, too, until they are locked, and so have their turn.  False: others have
- * one.  new_rows: how many this transaction has not had.
- */
-static bool
-lock_few(const HtableRowLock *locks, int n, bool no_wait, int *new_rows)
-{
-	bool		new[FEW_ROWS];
-
-	*new_rows = 0;
-	if (!lock_each(locks, n, no_wait, new))
-		return false;
-	if (htable_rowset_meets(locks, new, n))
-	{
-		dsm_segment *set;
-
-		unlock_each(locks, n);
-		if (no_wait)
-			return false;
-		set = htable_rowset_claim(locks, n);
-		(void) lock_each(locks, n, false, new);
-		htable_rowset_withdraw(set);
-	}
-	for (int i = 0; i < n; i++)
-		*new_rows += new[i];
-	return true;
-}
-
-static void
-count_anew(void)
-{
-	if (locked_since != GetCurrentTransactionStartTimestamp())
-		locked = 0;
-	locked_since = GetCurrentTransactionStartTimestamp();
-}
-
-bool
-htable_rowlock_statement(HtableConnection *connection, const char *table_name, const rc_bytes *keys, int n, LOCKMODE mode)
-{
-	HtableRowLock locks[FEW_ROWS];
-	uint32		table = htable_rowlock_table(connection, table_name);
-	int			new_rows;
-
-	count_anew();
-	if (n > FEW_ROWS - locked)
-		return false;
-	locked += n;
-	for (int i = 0; i < n; i++)
-		locks[i] = htable_rowlock_make(table, keys[i], mode);
-	return lock_few(locks, sort_locks(locks, n), false, &new_rows);
-}
-
-bool
-htable_rowlock_row(HtableConnection *connection, const char *table_name, rc_bytes key, LOCKMODE mode, bool no_wait)
-{
-	HtableRowLock row = htable_rowlock_make(htable_rowlock_table(connection, table_name), key, mode);
-	int			new_rows;
-	bool		got;
-
-	count_anew();
-	if (locked >= MOST_ROWS && !no_wait)
-		return true;
-	if (locked >= MOST_ROWS)
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("cannot lock more than %d rows of HBase tables without waiting", MOST_ROWS),
-				 errhint("Lock fewer rows in a transaction, or increase \"max_locks_per_transaction\".")));
-	got = lock_few(&row, 1, no_wait, &new_rows);
-	locked += new_rows;
-	return got;
+	if (group == NULL)
+		return htable_locktable_acquire(&request) != HTABLE_LOCK_NOT_AVAILABLE;
+	make_room(group);
+	request.gate = group->gate;
+	request.reserves = group->owner != NULL;
+	result = htable_locktable_acquire(&request);
+	if (result == HTABLE_LOCK_ADDED)
+		group->rows[group->nrows++] = row;
+	return result != HTABLE_LOCK_NOT_AVAILABLE;
 }
 
 void
-htable_rowlock_commit(HtableRowLock *locks, int n)
+htable_rowlock_acquire(HtableRowId row, int modes)
 {
-	int			new_rows;
-	dsm_segment *set;
+	if (prepare_table())
+		(void) acquire(count_locked() < row_limit() ? get_group(NULL) : NULL, row, modes, false);
+}
 
-	n = sort_locks(locks, n);
-	if (n <= FEW_ROWS)
-	{
-		(void) lock_few(locks, n, false, &new_rows);
+void
+htable_rowlock_check_limit(HtableRowId row, int modes)
+{
+	bool		has_table = prepare_table();
+
+	if (!has_table || (count_locked() >= row_limit() && !htable_locktable_holds(row, modes)))
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting",
+						has_table ? row_limit() : 0),
+				 errhint("Lock fewer rows in a transaction.")));
+}
+
+void
+htable_rowlock_for_commit(HtableRowId row, int modes)
+{
+	if (prepare_table())
+		(void) acquire(get_group(NULL), row, modes, false);
+}
+
+bool
+htable_rowlock_is_held(HtableRowId row, int modes)
+{
+	return prepare_table() && htable_locktable_holds(row, modes);
+}
+
+bool
+htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wait)
+{
+	LockGroup  *group;
+
+	if (!prepare_table())
+		return true;
+	group = get_group(owner);
+	return acquire(group->nrows < row_limit() ? group : NULL, row, modes, no_wait);
+}
+
+void
+htable_rowlock_end_reservation(const void *owner)
+{
+	LockGroup  *group;
+
+	if (likely(dlist_is_empty(&groups.held)) || owner == NULL)
 		return;
+	group = find_group(owner, GetCurrentTransactionNestLevel());
+	if (group != NULL)
+		release_group(group);
+}
+
+/* ---- ends of transactions ---- */
+
+/* The parent takes over the locks of a subtransaction that commits, so that gates do not pile up. */
+static void
+pass_to_parent(int level)
+{
+	LockGroup  *child = find_group(NULL, level);
+	LockGroup  *parent = find_group(NULL, level - 1);
+
+	if (child == NULL || parent == NULL)
+		return;
+	for (; child->nrows > 0; child->nrows--)
+	{
+		HtableRowId row = child->rows[child->nrows - 1];
+
+		make_room(parent);
+		if (htable_locktable_pass(row, child->gate, parent->gate))
+			parent->rows[parent->nrows++] = row;
 	}
-	set = htable_rowset_claim(locks, n);
-	htable_rowset_await_rows(locks, n);
-	htable_rowset_keep(set);
+	release_group(child);
+}
+
+/* Only the first event may raise an error. */
+static void
+end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+{
+	int			level = GetCurrentTransactionNestLevel();
+	dlist_iter	iter;
+
+	if (event == SUBXACT_EVENT_PRE_COMMIT_SUB)
+		pass_to_parent(level);
+	if (event == SUBXACT_EVENT_ABORT_SUB)
+		release_from(level);
+	if (event != SUBXACT_EVENT_COMMIT_SUB)
+		return;
+	dlist_foreach(iter, &groups.held)
+	{
+		LockGroup  *group = dlist_container(LockGroup, node, iter.cur);
+
+		group->level = Min(group->level, level - 1);
+	}
+}
+
+static void
+end_of_transaction(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+		release_from(0);
+}
+
+void
+htable_rowlock_init(void)
+{
+	RegisterSubXactCallback(end_of_subtransaction, NULL);
+	RegisterXactCallback(end_of_transaction, NULL);
 }

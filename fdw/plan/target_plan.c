@@ -129,10 +129,14 @@ read_by_constraints(Relation rel, Bitmapset *written, Bitmapset *attnos)
 	for (int i = 0; i < constr->num_check; i++)
 		attnos = read_along(stringToNode(constr->check[i].ccbin), written,
 							RelationGetRelid(rel), desc->natts, attnos);
-	for (int i = 0; constr->has_generated_stored && i < constr->num_defval; i++)
+	for (int i = 0; i < constr->num_defval; i++)
 	{
-		if (TupleDescAttr(desc, constr->defval[i].adnum - 1)->attgenerated != '\0')
-			attnos = read_along(stringToNode(constr->defval[i].adbin), written,
+		Form_pg_attribute att = TupleDescAttr(desc, constr->defval[i].adnum - 1);
+		bool		is_checked = compat_attribute_is_virtual(att) && bms_is_member(att->attnum, attnos);
+
+		/* A virtual column matters only to its NOT NULL, and to a CHECK, which reads all that it is made of. */
+		if (att->attgenerated != '\0' && (!compat_attribute_is_virtual(att) || att->attnotnull || is_checked))
+			attnos = read_along(stringToNode(constr->defval[i].adbin), is_checked ? bms_add_range(NULL, 1, desc->natts) : written,
 								RelationGetRelid(rel), desc->natts, attnos);
 	}
 	return attnos;

@@ -165,6 +165,11 @@ step(HtableFetch *fetch, rc_scanner *scanner)
 				return NULL;
 			scanner = fetch->scanner;
 		}
+		else if (status == RC_ACCESS_DENIED && fetch->may_be_denied)
+		{
+			fetch->denied = true;
+			return NULL;
+		}
 		else if (status != RC_INTERRUPTED)
 			raise_error(fetch, &err);
 		CHECK_FOR_INTERRUPTS();

@@ -98,7 +98,7 @@ compare_asked(const void *a, const void *b)
 	return htable_bytes_compare(((const AskedRow *) a)->key, ((const AskedRow *) b)->key);
 }
 
-/* Without single versions a net change needs no more than the shape shows. */
+/* Without single versions a net change needs no more than the shape shows.  The option row_ttl needs those of the marker. */
 static int
 versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
 {
@@ -107,14 +107,16 @@ versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
 		if (nets[i] != NULL && nets[i]->nversions > 0)
 			return RC_ALL_VERSIONS;
 	}
-	return mapping->max_versions;
+	return mapping->row_ttl > 0 ? RC_ALL_VERSIONS : mapping->max_versions;
 }
 
 static void
 show(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored, const rc_net_families *families,
 	 int64 time_from, rc_row *shown)
 {
-	if (mapping->options->shape == HTABLE_SHAPE_ROW)
+	if (mapping->row_ttl > 0)
+		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0, PG_INT64_MAX, shown));
+	else if (mapping->options->shape == HTABLE_SHAPE_ROW)
 		htable_arena_check(rc_netrow_show(&htable_arena, net, stored, families, shown));
 	else
 		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, (size_t) mapping->max_versions,
@@ -126,7 +128,7 @@ static rc_row *
 read_changed(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
 			 rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total)
 {
-	rc_net_families families = {mapping->nfamilies == 0, mapping->families, mapping->nfamilies};
+	rc_net_families families = htable_declared_families(mapping);
 	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
 	AskedRow   *asked = palloc(sizeof(AskedRow) * Max(n, 1));
 	rc_bytes   *asked_keys = palloc(sizeof(rc_bytes) * Max(n, 1));
@@ -159,8 +161,10 @@ read_changed(HtableConnection *connection, const HtableMapping *mapping, const r
 
 		if (nets[i] != NULL)
 			show(mapping, nets[i], stored.ncells > 0 ? &stored : NULL, &families, time_from, &rows[i]);
-		if (rows[i].ncells > 0 && mapping->row_ttl > 0 &&
-			htable_row_has_ended(mapping, &rows[i], htable_row_now(PG_INT64_MAX)))
+		if (mapping->row_ttl == 0)
+			continue;
+		htable_row_keep_marker_versions(mapping, &rows[i]);
+		if (htable_row_has_ended(mapping, &rows[i], htable_row_now(PG_INT64_MAX)))
 			rows[i].ncells = 0;
 	}
 	return rows;

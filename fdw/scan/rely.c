@@ -3,17 +3,66 @@
  *		Rows that must stay as they are read: those that a statement changes, or that
  *		SELECT ... FOR UPDATE, SHARE and so on return.
  *
- * Where rows are found by their keys they are locked before they are read: other
- * sessions of this server that want them wait.  Of others PostgreSQL knows which come
- * out, and asks for these once more: they are locked then, and read again.  What was
- * read is besides a condition of COMMIT, which programs outside meet, too.  So what an
- * application reads, computes and saves is exact.
+ * Rows that are found by their keys are reserved before they are read, until the statement
+ * ends.  PostgreSQL knows which rows come out, and asks for these once more: they are locked
+ * then, and read again unless they were reserved.  What was read is
+ * besides a condition of COMMIT, which programs outside meet, too.  So what an application
+ * reads, computes and saves is exact.
  */
 #include "target.h"
 
 #include "access/xact.h"
 #include "executor/executor.h"
 #include "utils/memutils.h"
+
+static ExecutorRun_hook_type other_hook = NULL;
+
+/* ---- reservations ---- */
+
+/*
+ * The address that owns the reservation of FOR UPDATE and the like.  That of UPDATE and
+ * DELETE belongs to the EState.
+ */
+static const void *
+marks_owner(const EState *estate)
+{
+	return estate->es_rowmarks;
+}
+
+void
+htable_rely_end(const EState *estate)
+{
+	htable_rowlock_end_reservation(marks_owner(estate));
+	htable_rowlock_end_reservation(estate);
+}
+
+/* A cursor keeps only the rows that it has returned.  A WITH that changes rows is finished later. */
+static void
+run_executor(COMPAT_EXECUTOR_RUN_PARAMS)
+{
+	(other_hook != NULL ? other_hook : standard_ExecutorRun) (COMPAT_EXECUTOR_RUN_ARGS);
+	if (!queryDesc->plannedstmt->hasModifyingCTE)
+		htable_rely_end(queryDesc->estate);
+}
+
+void
+htable_rely_init(void)
+{
+	other_hook = ExecutorRun_hook;
+	ExecutorRun_hook = run_executor;
+}
+
+/*
+ * May FOR UPDATE and the like reserve rows in order to read them only once?  Statements with
+ * NOWAIT or SKIP LOCKED do not, or workers that share a queue would skip each other's candidates.
+ * The timestamp of a row is that of all its cells, which the first read does not keep.
+ */
+static bool
+locks_early(const HtableScan *scan)
+{
+	return htable_enable_early_lock && scan->mark != NULL && scan->mark->waitPolicy == LockWaitBlock &&
+		scan->mapping->timestamp == NULL;
+}
 
 void
 htable_rely_begin(ForeignScanState *node, HtableScan *scan)
@@ -39,32 +88,42 @@ htable_rely_begin(ForeignScanState *node, HtableScan *scan)
 		scan->mark = ExecFindRowMark(estate, ((ForeignScan *) node->ss.ps.plan)->scan.scanrelid, true);
 	if (scan->mark != NULL)
 		scan->mark->ermExtra = scan;
-	scan->locks = waits && (locked ? scan->mark != NULL && scan->mark->waitPolicy == LockWaitBlock
-							: htable_scan_private(scan, HTABLE_PRIVATE_TARGET) != NULL);
+	scan->locks = waits && (locked ? locks_early(scan) : htable_scan_private(scan, HTABLE_PRIVATE_TARGET) != NULL);
 	scan->all_locked = scan->locks;
 }
 
-/* What keeps the same sessions away as with local rows. */
-static LOCKMODE
+static int
 lock_mode(const HtableScan *scan)
 {
-	switch (scan->mark == NULL ? ROW_MARK_EXCLUSIVE : scan->mark->markType)
+	if (scan->mark == NULL)
+		return scan->target->operation == CMD_DELETE ? HTABLE_LOCK_UPDATE : HTABLE_LOCK_NO_KEY_UPDATE;
+	switch (scan->mark->markType)
 	{
 		case ROW_MARK_KEYSHARE:
-			return RowShareLock;
+			return HTABLE_LOCK_KEY_SHARE;
 		case ROW_MARK_SHARE:
-			return ShareLock;
+			return HTABLE_LOCK_SHARE;
 		case ROW_MARK_NOKEYEXCLUSIVE:
-			return ShareRowExclusiveLock;
+			return HTABLE_LOCK_NO_KEY_UPDATE;
 		default:
-			return ExclusiveLock;
+			return HTABLE_LOCK_UPDATE;
 	}
 }
 
-static bool
-lock_keys(const HtableScan *scan, const rc_read *read)
+static HtableRowId
+row_id(const HtableScan *scan, rc_bytes key)
 {
-	rc_bytes   *keys;
+	return htable_rowlock_id(scan->fetch.connection, scan->mapping->table_name, key);
+}
+
+/*
+ * UPDATE and DELETE wait here, since they do not read a row again.  FOR UPDATE and the like
+ * wait only for rows that come out.
+ */
+static bool
+reserve_keys(const HtableScan *scan, const rc_read *read)
+{
+	const void *owner = scan->mark != NULL ? marks_owner(scan->estate) : scan->estate;
 
 	for (size_t i = 0; i < read->nranges; i++)
 	{
@@ -73,17 +132,18 @@ lock_keys(const HtableScan *scan, const rc_read *read)
 		if (!range->start_inclusive || !range->stop_inclusive || !rc_bytes_equal(range->start, range->stop))
 			return false;
 	}
-	keys = palloc_extended(sizeof(rc_bytes) * Max(read->nranges, 1), MCXT_ALLOC_HUGE);
 	for (size_t i = 0; i < read->nranges; i++)
-		keys[i] = read->ranges[i].start;
-	return htable_rowlock_statement(scan->fetch.connection, scan->mapping->table_name, keys, (int) read->nranges,
-									lock_mode(scan));
+	{
+		if (!htable_rowlock_reserve(owner, row_id(scan, read->ranges[i].start), lock_mode(scan), scan->mark != NULL))
+			return false;
+	}
+	return true;
 }
 
 void
 htable_rely_lock(HtableScan *scan, const rc_read *read)
 {
-	scan->all_locked = lock_keys(scan, read) && scan->all_locked;
+	scan->all_locked = reserve_keys(scan, read) && scan->all_locked;
 }
 
 /* ---- what is relied on ---- */
@@ -148,17 +208,37 @@ are_same(const rc_net_compared *a, size_t na, const rc_net_compared *b, size_t n
 	return true;
 }
 
+rc_net_scope
+htable_rely_on_map(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since)
+{
+	rc_net_name *known = palloc_extended(sizeof(rc_net_name) * Max(ncells, 1), MCXT_ALLOC_HUGE);
+	rc_net_scope scope = {map->family, map->qualifier, known, 0, since};
+
+	for (int i = 0; i < ncells; i++)
+	{
+		if (rc_bytes_equal(cells[i].family, map->family) && htable_map_has(map, cells[i].qualifier))
+			known[scope.nknown++] = (rc_net_name) {cells[i].family, cells[i].qualifier};
+	}
+	return scope;
+}
+
 /* KEY SHARE keeps the row, and not what it has. */
 static void
-rely_on(const HtableScan *scan, rc_bytes key, const rc_net_compared *columns, size_t n)
+rely_on(const HtableScan *scan, const rc_row *row, int64 since, const rc_net_compared *columns, size_t n)
 {
 	const HtableMapping *mapping = scan->mapping;
-	HtableWriter writer = {scan->userid, InvalidOid, mapping->options->durability};
-	rc_netrow	change = {.compared = columns,.must_exist = true,
-	.exists = {mapping->nfamilies == 0, mapping->families, mapping->nfamilies}};
+	HtableWriter writer = {scan->userid, mapping->relid, mapping->options->durability,.only_locks = true};
+	rc_net_families families = htable_declared_families(mapping);
+	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(scan->nmaps, 1));
+	rc_netrow	change = {.exists = &families,.nexists = 1,.compared = columns,.scopes = scopes};
 
-	change.ncompared = scan->mark->markType == ROW_MARK_KEYSHARE ? 0 : n;
-	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_pending_command(scan->estate), key,
+	if (scan->mark->markType != ROW_MARK_KEYSHARE)
+	{
+		change.ncompared = n;
+		for (int i = 0; i < scan->nmaps; i++)
+			scopes[change.nscopes++] = htable_rely_on_map(scan->maps[i].column, row->cells, (int) row->ncells, since);
+	}
+	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_pending_command(scan->estate), row->key,
 					   &change, 0);
 }
 
@@ -182,14 +262,20 @@ htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength)
 	}
 }
 
-/* False: somebody has it, and the statement is to go on without it. */
+/*
+ * Reserves a row that is to be read again, and may turn out to be gone.  False: somebody has it,
+ * and the statement is to go on without it.
+ */
 static bool
-lock_row(const HtableScan *scan, rc_bytes key)
+reserve_row(const HtableScan *scan, HtableRowId row)
 {
 	LockWaitPolicy policy = scan->mark->waitPolicy;
 
-	if (htable_rowlock_row(scan->fetch.connection, scan->mapping->table_name, key, lock_mode(scan),
-						   policy != LockWaitBlock))
+	/* The statement must not wait while it holds rows that it may never return. */
+	htable_rowlock_end_reservation(marks_owner(scan->estate));
+	if (policy != LockWaitBlock)
+		htable_rowlock_check_limit(row, lock_mode(scan));
+	if (htable_rowlock_reserve(marks_owner(scan->estate), row, lock_mode(scan), policy != LockWaitBlock))
 		return true;
 	if (policy == LockWaitError)
 		ereport(ERROR,
@@ -219,15 +305,12 @@ show_row(HtableScan *scan, const rc_row *row, TupleTableSlot *slot)
 	int64		bad_values = scan->bad_values;
 	int64		bad_keys = scan->bad_keys;
 	bool		in_row = scan->in_row;
-	ErrorContextCallback callback = {error_context_stack, htable_scan_decode_context, scan};
 
 	scan->row = row;
 	scan->target = NULL;
 	scan->in_row = true;
-	error_context_stack = &callback;
-	if (htable_shape_row_store(scan, values))
+	if (htable_scan_decode(scan, htable_shape_row_store, values))
 		ExecCopySlot(slot, ExecStoreVirtualTuple(values));
-	error_context_stack = callback.previous;
 	ExecDropSingleTupleTableSlot(values);
 	slot->tts_tableOid = scan->mapping->relid;
 	scan->row = current;
@@ -237,34 +320,47 @@ show_row(HtableScan *scan, const rc_row *row, TupleTableSlot *slot)
 	scan->bad_keys = bad_keys;
 }
 
+/* PostgreSQL passes over a row that its own transaction has changed since the statement began. */
+static bool
+is_self_modified(const HtableScan *scan, rc_bytes key)
+{
+	const HtablePending *pending = htable_pending_find(scan->mapping->serverid, scan->mapping->table_name);
+
+	return pending != NULL && htable_pending_changed_since(pending, key, scan->estate->es_snapshot->curcid);
+}
+
 /* Locks the row, and shows it as it is now; an empty slot: it is to be left out. */
 static void
 refetch(HtableScan *scan, const HtableStoredRow *stored, TupleTableSlot *slot, bool *updated)
 {
+	HtableRowId id = row_id(scan, stored->key);
 	rc_row		before = {.key = stored->key,.cells = stored->cells,.ncells = (size_t) stored->nputs};
 	const rc_row *row = &before;
+	int64		since = stored->since;
+	bool		reserved = scan->all_locked && htable_rowlock_is_held(id, lock_mode(scan));
 	rc_net_compared *columns;
-	size_t		n = columns_of(scan, row, stored->since, &columns);
+	size_t		n = columns_of(scan, row, since, &columns);
 
-	/* locked before it was read: nothing has happened since; the time of a row is that of all of its cells */
-	if (!scan->all_locked || scan->mapping->timestamp != NULL)
+	if (is_self_modified(scan, stored->key) || (!reserved && !reserve_row(scan, id)))
+		return;
+	if (!reserved)
 	{
 		rc_net_compared *old = columns;
 		size_t		nold = n;
 
-		if (!lock_row(scan, stored->key))
-			return;
 		row = read_again(scan, stored->key);
-		n = columns_of(scan, row, scan->live_since, &columns);
+		since = scan->live_since;
+		n = columns_of(scan, row, since, &columns);
 		*updated = row->ncells == 0 || !are_same(old, nold, columns, n);
-		if (*updated && IsolationUsesXactSnapshot())
+		if (*updated && IsolationUsesXactSnapshot() && (row->ncells == 0 || scan->mark->markType != ROW_MARK_KEYSHARE))
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					 errmsg("could not serialize access due to concurrent update")));
 		if (row->ncells == 0)
 			return;
 	}
-	rely_on(scan, stored->key, columns, n);
+	htable_rowlock_acquire(id, lock_mode(scan));
+	rely_on(scan, row, since, columns, n);
 	show_row(scan, row, slot);
 }
 

@@ -60,6 +60,7 @@ htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 		return;
 	fetch.connection = get->connection;
 	fetch.table_name = get->table_name;
+	fetch.may_be_denied = get->denied != NULL;
 	fill_read(get, &read);
 	PG_TRY();
 	{
@@ -71,5 +72,7 @@ htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 		htable_fetch_close(&fetch, true);
 	}
 	PG_END_TRY();
+	if (fetch.denied)
+		*get->denied = true;
 	htable_stats_add(total, &fetch.total);
 }

@@ -26,7 +26,7 @@ typedef struct HtableStoredRow
 	rc_bytes	key;
 	int64		others;			/* newest time of cells that the statement does not write; -1: none */
 	int64		since;			/* older cells are not of this row; 0: there are none */
-	rc_cell    *cells;			/* what is kept; type RC_CELL_DELETE_FAMILY: the newest time of a family */
+	rc_cell    *cells;			/* what is kept; type RC_CELL_DELETE_FAMILY: a time of cells in a family */
 	int			ncells;
 	int			nputs;			/* cells of HBase's, which come first and in its order */
 } HtableStoredRow;

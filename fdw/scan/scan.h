@@ -83,6 +83,8 @@ typedef struct HtableFetch
 	HtableConnection *connection;	/* set by the owner, as is the next */
 	const char *table_name;
 	bool		no_wait;		/* ... and "nothing yet" is an answer */
+	bool		may_be_denied;	/* ... and a lack of privileges in HBase ends the rows without an error, */
+	bool		denied;			/* ... which has happened */
 	bool		open;			/* rows can be asked for */
 	rc_scanner *scanner;		/* of the rows that are handed out */
 	rc_scanner_stats total;		/* of scanners that have ended */
@@ -154,6 +156,7 @@ typedef struct HtableGet
 	bool		no_values;
 	bool		references;		/* as in rc_read */
 	bool		cache_blocks;	/* also where the keys are many */
+	bool	   *denied;			/* is set if the HBase user may not read; NULL: that is an error */
 	const HtableTableOptions *options;	/* how much is read at a time */
 
 	/* Takes each row that is there, with the place of its key. */
@@ -273,6 +276,8 @@ typedef struct HtableScan
 	void	   *note_arg;
 	bool		in_row;			/* errors from now on are about the current row */
 	const HtableColumn *decoding;	/* ... and this column */
+	Bitmapset  *unreadable;		/* errors must not show the values of these columns, */
+	bool		withholds_key;	/* ... or the row key */
 
 	bool		full_scan_warned;
 	bool		watches_mob;	/* it relies on what mobwatch.c asked for */
@@ -301,7 +306,7 @@ typedef struct HtableScan
 	TimestampTz waits_since;	/* ... for the next row of HBase; 0: not noted */
 	Oid			userid;			/* who reads */
 	ExecRowMark *mark;			/* of FOR UPDATE, SHARE and so on; NULL: there is none */
-	bool		locks;			/* rows found by their keys are locked before they are read */
+	bool		locks;			/* rows found by their keys are reserved before they are read */
 	bool		all_locked;		/* ... and so were all */
 
 	int			async_fd;		/* what an Append waits for, -1: none yet */
@@ -380,11 +385,19 @@ extern bool htable_overlay_passes(HtableScan *scan, TupleTableSlot *slot);
 
 /* ---- rely.c: rows that must stay as they are read until COMMIT ---- */
 
+extern void htable_rely_init(void);
+
 /* For a scan that begins.  Errors: 0A000 where nothing looks at them then. */
 extern void htable_rely_begin(ForeignScanState *node, HtableScan *scan);
 
-/* Locks the rows of a read that are given by their keys. */
+/* Reserves the rows of a read that are given by their keys. */
 extern void htable_rely_lock(HtableScan *scan, const rc_read *read);
+
+/* Releases the rows that a statement has reserved, but has neither changed nor returned. */
+extern void htable_rely_end(const EState *estate);
+
+/* That a map has no members besides these cells of a row, which must live as long as the result. */
+extern rc_net_scope htable_rely_on_map(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since);
 
 extern RowMarkType htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength);
 extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum place, TupleTableSlot *slot, bool *updated);
@@ -461,6 +474,9 @@ htable_has_relation(Oid relid)
 /* For analyze.c too: the columns to decode; CONTEXT of errors; WARNINGs of what was let pass. */
 extern void htable_scan_choose_columns(HtableScan *scan, List *attnos);
 extern void htable_scan_decode_context(void *arg);
+
+/* Calls a function that decodes rows.  Its errors get that CONTEXT, and show nothing that the role may not read. */
+extern bool htable_scan_decode(HtableScan *scan, bool (*decode) (HtableScan *, TupleTableSlot *), TupleTableSlot *slot);
 extern void htable_scan_report_bad(HtableScan *scan);
 
 /* ---- shape_row.c, shape_versions.c, shape_cells.c: cells -> slots ---- */

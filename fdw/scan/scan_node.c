@@ -161,6 +161,8 @@ htable_scan_choose_columns(HtableScan *scan, List *attnos)
 		qsort(scan->wanted, scan->nwanted, sizeof(HtableWanted), compare_wanted);
 
 	choose_parts(scan);
+	scan->unreadable = htable_unreadable_columns(mapping);
+	scan->withholds_key = scan->unreadable != NULL && !htable_may_read_key(mapping);
 }
 
 void
@@ -255,7 +257,8 @@ htable_scan_decode_context(void *arg)
 
 	if (!scan->in_row)
 		return;
-	bytes = scan->row->key;
+	bytes = !scan->withholds_key ? scan->row->key :
+		(rc_bytes) {(const uint8_t *) HTABLE_KEY_WITHHELD, strlen(HTABLE_KEY_WITHHELD)};
 	initStringInfo(&key);
 	for (size_t i = 0; i < Min(bytes.len, 100); i++)
 	{
@@ -271,6 +274,61 @@ htable_scan_decode_context(void *arg)
 				   scan->decoding->name, scan->mapping->relname, key.data);
 	else
 		errcontext("foreign table \"%s\", row key \"%s\"", scan->mapping->relname, key.data);
+}
+
+/* Raises the current error again without its text, if that may quote a value that the role must not see. */
+static void
+withhold_value(const HtableScan *scan)
+{
+	const HtableColumn *column = scan->decoding;
+	ErrorData  *error;
+	int			category;
+
+	if (!scan->in_row ||
+		(column == NULL || column->kind == HTABLE_COLUMN_KEY ? !scan->withholds_key :
+		 !bms_is_member(column->attnum, scan->unreadable)))
+		return;
+	error = CopyErrorData();
+	category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
+	if (category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_INSUFFICIENT_RESOURCES)
+		return;
+	FlushErrorState();
+	ereport(ERROR,
+			(errcode(error->sqlerrcode),
+			 errmsg("a value in foreign table \"%s\" does not decode", scan->mapping->relname),
+			 errhint("A role that may select the column gets the value and the reason.")));
+}
+
+static pg_noinline bool
+decode_unreadable(HtableScan *scan, bool (*decode) (HtableScan *, TupleTableSlot *), TupleTableSlot *slot)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	volatile bool found = false;
+
+	PG_TRY();
+	{
+		found = decode(scan, slot);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		withhold_value(scan);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	return found;
+}
+
+bool
+htable_scan_decode(HtableScan *scan, bool (*decode) (HtableScan *, TupleTableSlot *), TupleTableSlot *slot)
+{
+	ErrorContextCallback callback = {error_context_stack, htable_scan_decode_context, scan};
+	bool		found;
+
+	error_context_stack = &callback;
+	found = likely(scan->unreadable == NULL) ? decode(scan, slot) : decode_unreadable(scan, decode, slot);
+	error_context_stack = callback.previous;
+	return found;
 }
 
 /* With option row_ttl, what is left of a row that came; else the row itself. */
@@ -353,7 +411,6 @@ htable_scan_read(ForeignScanState *node)
 {
 	HtableScan *scan = node->fdw_state;
 	TupleTableSlot *slot = node->ss.ss_ScanTupleSlot;
-	ErrorContextCallback callback;
 	bool		found;
 
 	ExecClearTuple(slot);
@@ -362,14 +419,9 @@ htable_scan_read(ForeignScanState *node)
 	if (!scan->fetch.open)
 		return slot;
 
-	callback.callback = htable_scan_decode_context;
-	callback.arg = scan;
-	callback.previous = error_context_stack;
-	error_context_stack = &callback;
 	if (unlikely(scan->spool != NULL) && scan->fetch.next_kept == NULL && scan->waits_since == 0)
 		scan->waits_since = GetCurrentTimestamp();
-	found = next_slot(scan, slot);
-	error_context_stack = callback.previous;
+	found = htable_scan_decode(scan, next_slot, slot);
 
 	if (!found && scan->fetch.awaited != NULL)
 		return slot;
@@ -438,6 +490,8 @@ htableEndForeignScan(ForeignScanState *node)
 	htable_scan_report_bad(scan);
 	if (node->ss.ps.instrument != NULL)
 		htable_counters_end(node);
+	if (scan->locks || scan->mark != NULL)
+		htable_rely_end(scan->estate);
 	htable_spool_drop(scan->spool);
 	htable_rowstore_end(scan->store);
 	htable_session_release(scan->fetch.connection);

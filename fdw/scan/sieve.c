@@ -45,7 +45,6 @@ passes(void *ctx, const rc_row *row)
 	TupleTableSlot *slot = ExecClearTuple(sieve->econtext->ecxt_scantuple);
 	const HtableScan *scan = sieve->node->fdw_state;
 	MemoryContext caller;
-	ErrorContextCallback callback = {error_context_stack, htable_scan_decode_context, &sieve->decoder};
 
 	CHECK_FOR_INTERRUPTS();
 	if (scan->overlay != NULL && htable_overlay_hides(scan->overlay, row->key))
@@ -53,9 +52,7 @@ passes(void *ctx, const rc_row *row)
 	caller = MemoryContextSwitchTo(sieve->econtext->ecxt_per_tuple_memory);
 	sieve->decoder.row = row;
 	sieve->decoder.in_row = true;
-	error_context_stack = &callback;
-	htable_shape_row_store(&sieve->decoder, slot);
-	error_context_stack = callback.previous;
+	htable_scan_decode(&sieve->decoder, htable_shape_row_store, slot);
 	MemoryContextSwitchTo(caller);
 	ExecStoreVirtualTuple(slot);
 	if (ExecQualAndReset(sieve->node->ss.ps.qual, sieve->econtext))

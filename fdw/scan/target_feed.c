@@ -61,22 +61,25 @@ value_of(const rc_cell *cell)
 	return cell->value.data != NULL ? cell->value : (rc_bytes) {&nothing, 0};
 }
 
-/* A DELETE's: the newest timestamp of each family. */
+/* A DELETE keeps the distinct timestamps of each family, in ascending order. */
 static void
 add_families(const HtableScan *scan)
 {
 	const rc_row *row = scan->row;
-	uint64		newest = 0;
+	int64	   *times = palloc_extended(sizeof(int64) * row->ncells, MCXT_ALLOC_HUGE);
 
-	for (size_t i = 0; i < row->ncells; i++)
+	for (size_t i = 0, end; i < row->ncells; i = end)
 	{
-		newest = Max(newest, row->cells[i].timestamp);
-		if (i + 1 < row->ncells && rc_bytes_equal(row->cells[i].family, row->cells[i + 1].family))
-			continue;
-		htable_rowstore_add(scan->store, row->cells[i].family, no_bytes, newest,
-							RC_CELL_DELETE_FAMILY, no_bytes);
-		newest = 0;
+		size_t		n;
+
+		for (end = i; end < row->ncells && rc_bytes_equal(row->cells[end].family, row->cells[i].family); end++)
+			;
+		n = htable_distinct_times(&row->cells[i], end - i, times);
+		for (size_t j = 0; j < n; j++)
+			htable_rowstore_add(scan->store, row->cells[i].family, no_bytes, (uint64) times[j],
+								RC_CELL_DELETE_FAMILY, no_bytes);
 	}
+	pfree(times);
 }
 
 void

@@ -65,3 +65,21 @@ htable_row_since(const HtableMapping *mapping, const rc_row *row)
 		since = reached;
 	}
 }
+
+void
+htable_row_keep_marker_versions(const HtableMapping *mapping, rc_row *row)
+{
+	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * Max(row->ncells, 1), MCXT_ALLOC_HUGE);
+	size_t		n = 0;
+
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		const rc_cell *cell = &row->cells[i];
+
+		if (i == 0 || htable_name_compare(cell->family, cell->qualifier, cell[-1].family, cell[-1].qualifier) != 0 ||
+			htable_name_compare(cell->family, cell->qualifier, mapping->marker_family, mapping->marker_qualifier) == 0)
+			cells[n++] = *cell;
+	}
+	row->cells = cells;
+	row->ncells = n;
+}

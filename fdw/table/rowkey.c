@@ -162,6 +162,8 @@ htable_key_show(const HtableMapping *mapping, rc_bytes key)
 	HtableBadValue bad;
 	rc_bytes	rest = key;
 
+	if (!htable_may_read_key(mapping))
+		return pstrdup(HTABLE_KEY_WITHHELD);
 	initStringInfo(&names);
 	initStringInfo(&values);
 	rest.data += mapping->key_prefix.len + (mapping->options->salt_buckets > 0);

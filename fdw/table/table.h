@@ -160,13 +160,26 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 		memcmp(qualifier.data, map->qualifier.data, map->qualifier.len) == 0;
 }
 
+/* ---- privilege.c: what messages may show the current role ---- */
+
+/* Stands in a message for a key that the role may not read. */
+#define HTABLE_KEY_WITHHELD	"<insufficient privilege>"
+
+/* Returns the attribute numbers of the columns that the role may not read. */
+extern Bitmapset *htable_unreadable_columns(const HtableMapping *mapping);
+
+extern bool htable_may_read_key(const HtableMapping *mapping);
+
+/* The same for a foreign table that may have been dropped; then only superusers may. */
+extern bool htable_may_read_key_of(Oid relid);
+
 /* ---- rowkey.c: values of the key columns <-> row keys ---- */
 
 /* Appends a row key; values and nulls by attnum - 1. */
 extern void htable_encode_key(const HtableMapping *mapping, const Datum *values,
 							  const bool *nulls, StringInfo out);
 
-/* "(id, d)=(7, x)" for messages: the key as the table's columns show it. */
+/* "(id, d)=(7, x)" for messages: the key as the table's columns show it, or HTABLE_KEY_WITHHELD. */
 extern char *htable_key_show(const HtableMapping *mapping, rc_bytes key);
 
 /* ---- keypart.c: where the parts of a row key end ---- */
@@ -275,6 +288,9 @@ extern void htable_map_restore(HtableMapping *mapping, List *members);
 /* The time by which rows are old or not, ms, for a read of cells before time_to. */
 extern int64 htable_row_now(int64 time_to);
 extern bool htable_row_has_ended(const HtableMapping *mapping, const rc_row *row, int64 now);
+
+/* Of a row with all its versions leaves what a scan reads: the newest ones, and all of the marker. */
+extern void htable_row_keep_marker_versions(const HtableMapping *mapping, rc_row *row);
 
 /* Cells from before are of an earlier row of this key; 0: there are none. */
 extern int64 htable_row_since(const HtableMapping *mapping, const rc_row *row);

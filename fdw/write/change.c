@@ -23,11 +23,9 @@ row_refused(void *ctx, uint64 number, rc_bytes key)
 	return false;
 }
 
-static void
-raise_refused(void *ctx, uint64 number, rc_bytes key)
+void
+htable_change_raise_conflict(const HtableModify *modify, rc_bytes key)
 {
-	const HtableModify *modify = ctx;
-
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 modify->operation == CMD_DELETE
@@ -39,6 +37,12 @@ raise_refused(void *ctx, uint64 number, rc_bytes key)
 					   htable_key_show(modify->mapping, key)),
 			 errhint("The statement may succeed if it is run again."),
 			 errtable(modify->relinfo->ri_RelationDesc)));
+}
+
+static void
+raise_refused(void *ctx, uint64 number, rc_bytes key)
+{
+	htable_change_raise_conflict(ctx, key);
 }
 
 /*
@@ -171,26 +175,12 @@ is_joined(Plan *plan)
 	return false;
 }
 
-/* Must triggers see each row in HBase before the next one comes? */
-static bool
-awaits_rows(const HtableModify *modify)
+static rc_condition
+exists_condition(const HtableModify *modify)
 {
-	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
+	rc_net_families families = htable_declared_families(modify->mapping);
 
-	if (triggers == NULL)
-		return false;
-	return modify->operation == CMD_UPDATE
-		? triggers->trig_update_before_row || triggers->trig_update_after_row ||
-		triggers->trig_update_after_statement
-		: triggers->trig_delete_before_row || triggers->trig_delete_after_row ||
-		triggers->trig_delete_after_statement;
-}
-
-static rc_bytes
-exists_filter(const HtableModify *modify)
-{
-	return htable_condition_row(htable_session_host(htable_sender_connection(modify->sender)),
-								modify->mapping->families, modify->mapping->nfamilies);
+	return htable_condition_row(&families);
 }
 
 void
@@ -204,7 +194,7 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 	change->place_attno = ExecFindJunkAttributeInTlist(below->targetlist, "ctid");
 	change->row_attno = ExecFindJunkAttributeInTlist(below->targetlist, "wholerow");
 	change->joined = before != NULL ? before->change->joined : is_joined(below);
-	change->awaits = awaits_rows(modify);
+	change->awaits = modify->has_triggers;
 	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.reconsider = htable_reconsider};
 	change->shows_time = modify->operation == CMD_UPDATE && modify->mapping->timestamp != NULL &&
 		htable_returns_column(returning, modify->mapping->timestamp->attnum);
@@ -216,7 +206,7 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 		return;
 	change->store = htable_rowstore_find(modify->estate->es_query_cxt,
 										 modify->relinfo->ri_RangeTableIndex, false);
-	change->exists = exists_filter(modify);
+	change->exists = exists_condition(modify);
 	if (modify->holds)
 		hold_begin(modify);
 }
@@ -233,7 +223,7 @@ htable_change_begin_found(HtableModify *modify, List *planned)
 	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.reconsider = htable_reconsider};
 	htable_update_begin(modify);
 	if (modify->sender != NULL)
-		change->exists = exists_filter(modify);
+		change->exists = exists_condition(modify);
 	change->store = htable_rowstore_find(modify->estate->es_query_cxt, modify->relinfo->ri_RangeTableIndex, true);
 }
 
@@ -249,7 +239,7 @@ htable_change_end(HtableModify *modify)
 
 /* ---- rows ---- */
 
-/* Where the row is in the store; false: the command has changed it, and does not again. */
+/* Locks the row and tells where it is in the store; false: the command has changed it, and does not again. */
 static bool
 find_place(HtableModify *modify, TupleTableSlot *plan_slot, ItemPointerData *place)
 {
@@ -273,6 +263,8 @@ find_place(HtableModify *modify, TupleTableSlot *plan_slot, ItemPointerData *pla
 		rc_bytes	key = htable_rowstore_get(change->store, place).key;
 
 		before = !htable_move_came(modify, key) && htable_wait_did(modify, key);
+		if (!before && modify->mapping->options->shape == HTABLE_SHAPE_ROW)
+			htable_wait_lock(modify, key, modify->operation == CMD_DELETE ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE);
 	}
 	MemoryContextSwitchTo(caller);
 	return !before;

@@ -33,7 +33,7 @@ struct HtableChange
 	bool		joined;			/* a row may come several times */
 	bool		awaits;			/* each row has its outcome before the next one comes */
 	HtableListener listener;
-	rc_bytes	exists;			/* a filter that rows with a declared cell pass */
+	rc_condition exists;		/* that the row has a cell in the declared families */
 	int64		conflicts;
 
 	/* UPDATE */
@@ -65,7 +65,16 @@ struct HtableChange
 	TupleTableSlot *held_place;
 };
 
+static inline bool
+htable_deletes_rows(const HtableModify *modify)
+{
+	return modify->operation == CMD_DELETE && modify->mapping->options->shape == HTABLE_SHAPE_ROW;
+}
+
 /* ---- change.c ---- */
+
+/* Raises 40001 for a row that somebody has changed since the statement read it. */
+extern void htable_change_raise_conflict(const HtableModify *modify, rc_bytes key) pg_attribute_noreturn();
 
 /* An UPDATE of rows that no plan hands over, but the statement itself finds. */
 extern void htable_change_begin_found(HtableModify *modify, List *planned);
@@ -94,9 +103,9 @@ extern rc_condition htable_condition_make(const HtableModify *modify, const Htab
 extern int	htable_condition_columns(const HtableModify *modify, const HtableStoredRow *row,
 									 HtableCompared **columns);
 
-/* That these are so, as htable_condition_make says it; uses the columns up. */
-extern rc_condition htable_condition_of(const HtableModify *modify, HtableCompared *columns,
-										int n, int64 time);
+/* That these columns of the row are so, as htable_condition_make says it; uses the columns up. */
+extern rc_condition htable_condition_of(const HtableModify *modify, const HtableStoredRow *row,
+										HtableCompared *columns, int n, int64 time);
 
 /* ---- delete.c and reconsider.c: parts of a row that go together ---- */
 

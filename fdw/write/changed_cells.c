@@ -7,15 +7,6 @@
  */
 #include "change_common.h"
 
-int
-htable_net_compare(const void *a, const void *b)
-{
-	const rc_net_cell *x = a;
-	const rc_net_cell *y = b;
-
-	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
-}
-
 void
 htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *there, int nthere, rc_netrow *change)
 {

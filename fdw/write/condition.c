@@ -59,16 +59,26 @@ htable_condition_columns(const HtableModify *modify, const HtableStoredRow *row,
 	return collect(target, row, *columns);
 }
 
-rc_condition
-htable_condition_of(const HtableModify *modify, HtableCompared *columns, int n, int64 time)
+/* A DELETE of a whole row also needs the timestamps unchanged, which its markers carry. */
+static rc_condition
+condition_of_delete(const HtableModify *modify, const HtableStoredRow *row, HtableCompared *columns, int n)
 {
-	rc_condition condition = {.kind = RC_CONDITION_FILTER};
+	rc_net_families families = htable_declared_families(modify->mapping);
+	rc_netrow	net = {.emptied = families,.exists = &families,.nexists = 1,.compared = columns,.ncompared = n};
+	rc_row		times = {row->key, row->cells + row->nputs, row->ncells - row->nputs};
 
-	if (n == 0)
-		condition.filter = modify->change->exists;
+	return htable_condition_of_change(&net, &times, true);
+}
+
+rc_condition
+htable_condition_of(const HtableModify *modify, const HtableStoredRow *row, HtableCompared *columns, int n, int64 time)
+{
+	rc_condition condition;
+
+	if (htable_deletes_rows(modify))
+		condition = condition_of_delete(modify, row, columns, n);
 	else
-		condition = htable_condition_columns_are(htable_session_host(htable_sender_connection(modify->sender)),
-												 columns, n);
+		condition = n == 0 ? modify->change->exists : htable_condition_columns_are(columns, n);
 	if (time >= 0)
 	{
 		condition.time_from = time;
@@ -83,7 +93,7 @@ htable_condition_make(const HtableModify *modify, const HtableStoredRow *row, in
 	HtableCompared *columns;
 	int			n = htable_condition_columns(modify, row, &columns);
 
-	return htable_condition_of(modify, columns, n, time);
+	return htable_condition_of(modify, row, columns, n, time);
 }
 
 /* ---- changes under their conditions ---- */

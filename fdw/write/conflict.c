@@ -9,7 +9,7 @@
  * are looked up together.
  *
  * Where SET takes all that is inserted, and nothing depends on what was there, the row is
- * written without a look, as with insert_mode "upsert".
+ * written without a look (blind_upsert.c).
  */
 #include "change_common.h"
 
@@ -25,6 +25,7 @@ struct HtableConflict
 	HtableModify update;		/* the relation as an UPDATE sees it */
 	HtableScan *scan;			/* shows rows that are there, and keeps what their change needs */
 	TupleTableSlot *existing;
+	int			lock_modes;
 	bool		batches;		/* nothing that is called may change a row before it comes */
 	bool		tells_of_inserts;	/* there are AFTER INSERT triggers for rows */
 	bool		merges;			/* a MERGE, which proposes nothing for rows that are there */
@@ -35,6 +36,36 @@ struct HtableConflict
 	int			nrows;
 };
 
+bool
+htable_conflict_is_merge(const ModifyTableState *state)
+{
+	return state->canSetTag && state->ps.state->es_plannedstmt->commandType == CMD_MERGE;
+}
+
+Bitmapset *
+htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan)
+{
+	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
+	Bitmapset  *offsets = NULL;
+	ListCell   *lc;
+
+	foreach(lc, plan->onConflictCols)
+		offsets = bms_add_member(offsets, lfirst_int(lc) - FirstLowInvalidHeapAttributeNumber);
+	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
+}
+
+/* As in ExecUpdateLockMode, it counts that a key column is named, whatever it is set to. */
+int
+htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set)
+{
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		if (bms_is_member(mapping->keys[i].column->attnum, set))
+			return HTABLE_LOCKS_OF_DELETE;
+	}
+	return HTABLE_LOCKS_OF_UPDATE;
+}
+
 /* What the statement itself reads and writes of rows that are there. */
 static List *
 target_of(const HtableModify *modify, const ModifyTable *plan)
@@ -44,87 +75,25 @@ target_of(const HtableModify *modify, const ModifyTable *plan)
 	Oid			top_relid = exec_rt_fetch(top, modify->estate)->relid;
 	Bitmapset  *offsets = NULL;
 	Bitmapset  *read;
-	Bitmapset  *set = NULL;
-	ListCell   *lc;
 
 	pull_varattnos((Node *) plan->onConflictSet, top, &offsets);
 	pull_varattnos(plan->onConflictWhere, top, &offsets);
 	pull_varattnos((Node *) plan->returningLists, top, &offsets);
 	pull_varattnos((Node *) plan->withCheckOptionLists, top, &offsets);
 	read = htable_target_translate(offsets, top_relid, mapping->relid, mapping->natts, NULL);
-	foreach(lc, plan->onConflictCols)
-		set = bms_add_member(set, lfirst_int(lc) - FirstLowInvalidHeapAttributeNumber);
-	set = htable_target_translate(set, top_relid, mapping->relid, mapping->natts, NULL);
-	return htable_target_list(modify->relinfo->ri_RelationDesc, mapping, read, set);
-}
-
-/* ---- what needs no look ---- */
-
-/* Does SET give each column what is to be inserted there?  The columns. */
-static bool
-takes_proposed(const ModifyTable *plan, Bitmapset **set)
-{
-	ListCell   *lc;
-	ListCell   *lc2;
-
-	forboth(lc, plan->onConflictSet, lc2, plan->onConflictCols)
-	{
-		const Expr *expr = lfirst_node(TargetEntry, lc)->expr;
-
-		if (!IsA(expr, Var) || ((const Var *) expr)->varno != INNER_VAR || ((const Var *) expr)->varattno != lfirst_int(lc2))
-			return false;
-		*set = bms_add_member(*set, lfirst_int(lc2) - FirstLowInvalidHeapAttributeNumber);
-	}
-	return true;
-}
-
-/* Has the row something besides what is named, which is there, or comes only with a new row? */
-static bool
-has_others(const HtableModify *modify, Bitmapset *named, Bitmapset *set, List *returning)
-{
-	const HtableMapping *mapping = modify->mapping;
-	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
-
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		const HtableColumn *column = mapping->columns[i];
-		bool		is_named = bms_is_member(i + 1, named);
-
-		if (column == NULL || column->kind == HTABLE_COLUMN_KEY)
-			continue;
-		if (column->kind != HTABLE_COLUMN_CELL || column->element > 0 || is_named != bms_is_member(i + 1, set))
-			return true;
-		if (!is_named && (TupleDescAttr(desc, i)->atthasdef || htable_returns_column(returning, i + 1)))
-			return true;
-	}
-	return false;
-}
-
-bool
-htable_conflict_is_plain(const HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning)
-{
-	const HtableMapping *mapping = modify->mapping;
-	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
-	const TupleConstr *constr = RelationGetDescr(modify->relinfo->ri_RelationDesc)->constr;
-	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
-	Bitmapset  *set = NULL;
-
-	return mapping->row_ttl == 0 && plan->onConflictWhere == NULL &&
-		plan->withCheckOptionLists == NIL && (constr == NULL || (constr->num_check == 0 && !constr->has_generated_stored)) &&
-		(triggers == NULL || !(triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
-							   triggers->trig_update_before_row || triggers->trig_update_after_row)) &&
-		takes_proposed(plan, &set) &&
-		!has_others(modify, named, htable_target_translate(set, top, mapping->relid, mapping->natts, NULL), returning);
+	return htable_target_list(modify->relinfo->ri_RelationDesc, mapping, read, htable_conflict_set_columns(modify, plan));
 }
 
 /* ---- begin ---- */
 
+/* May rows be looked up together?  Only if nothing that runs between two of them can write. */
 static bool
 is_steady(const HtableModify *modify, const ModifyTable *plan)
 {
 	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
 
-	return !contain_volatile_functions((Node *) plan->onConflictSet) && !contain_volatile_functions(plan->onConflictWhere) &&
+	return htable_enable_insert_buffer && !contain_volatile_functions((Node *) plan->onConflictSet) &&
+		!contain_volatile_functions(plan->onConflictWhere) &&
 		(triggers == NULL || !(triggers->trig_insert_after_row || triggers->trig_update_before_row || triggers->trig_update_after_row));
 }
 
@@ -149,7 +118,9 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state)
 				 errhint("Set the option \"write_mode\" to \"transaction\".")));
 	conflict->state = state;
 	conflict->batches = is_steady(modify, (ModifyTable *) state->ps.plan);
-	conflict->merges = state->canSetTag && modify->estate->es_plannedstmt->commandType == CMD_MERGE;
+	conflict->merges = htable_conflict_is_merge(state);
+	conflict->lock_modes = htable_conflict_lock_modes(modify->mapping,
+													  htable_conflict_set_columns(modify, (ModifyTable *) state->ps.plan));
 	conflict->tells_of_inserts = triggers != NULL && triggers->trig_insert_after_row;
 	*update = *modify;
 	update->operation = CMD_UPDATE;
@@ -199,7 +170,8 @@ read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 	}
 	*n = kept;
 	htable_rights_check(connection, mapping, true);
-	htable_rowlock_statement(connection, mapping->table_name, keys, kept, ExclusiveLock);
+	for (int i = 0; i < kept; i++)
+		htable_wait_lock(modify, keys[i], modify->insert->conflict->lock_modes);
 	return htable_rows_seen(connection, mapping, htable_pending_find(mapping->serverid, mapping->table_name),
 							HTABLE_NEWEST, keys, kept, &modify->probed);
 }
@@ -225,23 +197,22 @@ static bool
 find_existing(HtableModify *modify, TupleTableSlot *proposed)
 {
 	HtableConflict *conflict = modify->insert->conflict;
-	ErrorContextCallback callback = {error_context_stack, htable_scan_decode_context, conflict->scan};
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, proposed);
 	rc_row	   *row = bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order);
 	int			one = 1;
 
-	htable_conflict_refuse_second(modify, key);
-	if (row == NULL)
+	if (row == NULL || htable_wait_did(modify, key))
 		row = read_rows(modify, &key, &one);
+	/* An upsert may insert a row that another part of the statement has deleted; a MERGE still matches it. */
+	if (row->ncells > 0 || conflict->merges)
+		htable_conflict_refuse_second(modify, key);
 	if (row->ncells == 0)
 		return false;
 	conflict->scan->row = htable_row_live(conflict->scan, row);
 	conflict->scan->in_row = true;
-	error_context_stack = &callback;
 	ExecClearTuple(conflict->existing);
-	if (!htable_shape_row_store(conflict->scan, conflict->existing))
+	if (!htable_scan_decode(conflict->scan, htable_shape_row_store, conflict->existing))
 		elog(ERROR, "a row key was encoded that does not decode");
-	error_context_stack = callback.previous;
 	ExecStoreVirtualTuple(conflict->existing);
 	conflict->existing->tts_tableOid = modify->mapping->relid;
 	return true;
@@ -265,6 +236,8 @@ change_existing(HtableConflict *conflict, TupleTableSlot *slot)
 	if (triggers != NULL && triggers->trig_update_before_row &&
 		!compat_before_update(update->estate, &conflict->state->mt_epqstate, relinfo, old, slot))
 		return NULL;
+	/* A function in SET or WHERE, or a trigger, may have changed the row since it was read. */
+	htable_conflict_refuse_second(update, htable_rowstore_get(update->change->store, &place).key);
 	if (constr != NULL && constr->has_generated_stored)
 		ExecComputeStoredGenerated(relinfo, update->estate, slot, CMD_UPDATE);
 	slot = htable_change_found(update, slot, &place, conflict->existing);

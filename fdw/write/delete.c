@@ -21,7 +21,9 @@ htable_delete_send(HtableModify *modify, const HtableStoredRow *row)
 
 	for (int i = 0; i < row->ncells; i++)
 	{
-		if (row->cells[i].type != RC_CELL_DELETE_FAMILY)
+		/* The last timestamp of a family is its newest. */
+		if (row->cells[i].type != RC_CELL_DELETE_FAMILY ||
+			(i + 1 < row->ncells && rc_bytes_equal(row->cells[i + 1].family, row->cells[i].family)))
 			continue;
 		markers[mutation.ncells].family = row->cells[i].family;
 		markers[mutation.ncells].timestamp = row->cells[i].timestamp;

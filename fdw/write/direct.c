@@ -102,10 +102,23 @@ htable_direct_lock(const HtableDirect *direct)
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * direct->nkeys, MCXT_ALLOC_HUGE);
 
 	for (int i = 0; i < direct->nkeys; i++)
+	{
 		keys[i] = direct->keys[i].key;
-	htable_rowlock_statement(htable_sender_connection(modify->sender), modify->mapping->table_name, keys, direct->nkeys,
-							 ExclusiveLock);
+		(void) htable_rowlock_reserve(direct, htable_wait_row_id(modify, keys[i]), HTABLE_LOCK_NO_KEY_UPDATE, false);
+	}
 	return keys;
+}
+
+/* Of the rows that were reserved only the changed ones stay locked. */
+static void
+keep_locks(const HtableDirect *direct)
+{
+	for (int i = 0; i < direct->nkeys; i++)
+	{
+		if (direct->keys[i].state == HTABLE_KEY_DONE)
+			htable_wait_lock(direct->modify, direct->keys[i].key, HTABLE_LOCKS_OF_UPDATE);
+	}
+	htable_rowlock_end_reservation(direct);
 }
 
 void
@@ -169,6 +182,8 @@ htableIterateDirectModify(ForeignScanState *node)
 		direct->done = true;
 		if (direct->nkeys > 0)
 			direct->way->run(direct);
+		if (direct->modify->waits)
+			keep_locks(direct);
 		MemoryContextSwitchTo(caller);
 		if (returning == NULL)
 			count_rows(node, direct);

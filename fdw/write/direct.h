@@ -94,7 +94,7 @@ extern TupleTableSlot *htableIterateDirectModify(ForeignScanState *node);
 extern void htableEndDirectModify(ForeignScanState *node);
 extern void htableExplainDirectModify(ForeignScanState *node, ExplainState *es);
 
-/* Locks the rows until the transaction ends; gives back their keys, in the current memory context. */
+/* Reserves the rows until they have been changed; gives back their keys, in the current memory context. */
 extern rc_bytes *htable_direct_lock(const HtableDirect *direct);
 
 /* 23502 where the column of a row that is there must not become NULL. */

@@ -38,17 +38,15 @@ find_scan(PlannerInfo *root, ModifyTable *plan, Index rti)
 	return scan;
 }
 
-/* Is there something of PostgreSQL's that must see the row? */
+/* Can a new value of one column be checked without the rest of the row? */
 static bool
-has_constraints(Oid relid)
+has_plain_rows(const HtableMapping *mapping)
 {
-	Relation	rel = table_open(relid, NoLock);
-	TupleConstr *constr = RelationGetDescr(rel)->constr;
-	bool		found = rel->rd_rel->relispartition ||
-		(constr != NULL && (constr->num_check > 0 || constr->has_generated_stored));
+	Relation	rel = table_open(mapping->relid, NoLock);
+	bool		plain = !rel->rd_rel->relispartition && htable_columns_are_independent(rel);
 
 	table_close(rel, NoLock);
-	return found;
+	return plain && mapping->options->shape == HTABLE_SHAPE_ROW && mapping->row_ttl == 0;
 }
 
 /* The only column that is set, with what it is set to. */
@@ -109,8 +107,44 @@ may_matter(Oid function, void *context)
 	}
 }
 
+/* These nodes compute a value from their arguments alone, by the functions that they name. */
+static bool
+is_plain_node(const Node *node)
+{
+	switch (nodeTag(node))
+	{
+		case T_Param:
+			return ((const Param *) node)->paramkind == PARAM_EXTERN;
+		case T_Const:
+		case T_List:
+		case T_FuncExpr:
+		case T_OpExpr:
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+		case T_ScalarArrayOpExpr:
+		case T_BoolExpr:
+		case T_RelabelType:
+		case T_CoerceViaIO:
+		case T_ArrayCoerceExpr:
+		case T_CaseExpr:
+		case T_CaseTestExpr:
+		case T_ArrayExpr:
+		case T_RowExpr:
+		case T_CoalesceExpr:
+		case T_MinMaxExpr:
+		case T_SQLValueFunction:
+		case T_NullTest:
+		case T_BooleanTest:
+		case T_FieldSelect:
+		case T_SubscriptingRef:
+			return true;
+		default:
+			return false;
+	}
+}
+
 /*
- * Does the expression read a row, or does it matter whether it is evaluated at all?
+ * May the expression read a row, or may it matter whether it is evaluated at all?
  * What is immutable PostgreSQL evaluates while it plans, whether or not there is a row.
  */
 static bool
@@ -118,12 +152,8 @@ needs_row(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
-	if (IsA(node, Var) || IsA(node, PlaceHolderVar) || IsA(node, SubPlan) || IsA(node, AlternativeSubPlan) ||
-		IsA(node, CoerceToDomain) || IsA(node, NextValueExpr) ||
-		(IsA(node, Param) && ((Param *) node)->paramkind != PARAM_EXTERN) ||
-		check_functions_in_node(node, may_matter, context))
-		return true;
-	return expression_tree_walker(node, needs_row, context);
+	return !is_plain_node(node) || check_functions_in_node(node, may_matter, context) ||
+		expression_tree_walker(node, needs_row, context);
 }
 
 /* Do other conditions than those on keys compare cells for equality only?  HBase tests that again when it writes. */
@@ -196,9 +226,7 @@ htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti, int subp
 	mapping = htable_mapping_make(planner_rt_fetch(rti, root)->relid);
 	htable_modify_check(mapping, CMD_UPDATE);
 	column = mapping->columns[linitial_int(root->update_colnos) - 1];
-	if (mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0 || column == NULL ||
-		has_constraints(mapping->relid) ||
-		!returns_known(plan, rti, mapping, column->attnum))
+	if (column == NULL || !has_plain_rows(mapping) || !returns_known(plan, rti, mapping, column->attnum))
 		return false;
 	if (htable_enable_increment && list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS) == NULL)
 		expr = htable_increment_amount(root, column, (Node *) assigned->expr, rti, &sign);

@@ -84,39 +84,64 @@ refuse_unknown(const HtableModify *modify)
 			 errdetail("Such a statement writes at its end.")));
 }
 
-void
-htable_insert_begin(HtableModify *modify, const ModifyTable *plan, List *returning)
+/*
+ * May rows be collected into batches, the last of which is sent when the statement ends?  Only
+ * if nobody needs the outcome of a row, or the row itself, before that.
+ */
+static bool
+buffers_rows(const HtableModify *modify, OnConflictAction on_conflict)
 {
+	const HtableInsert *insert = modify->insert;
+	const PlannedStmt *statement = modify->estate->es_plannedstmt;
+
+	return htable_enable_insert_buffer && (on_conflict == ONCONFLICT_NONE || insert->once) && !insert->stamps &&
+		!modify->has_triggers && !(modify->waits && statement != NULL && statement->hasModifyingCTE);
+}
+
+/*
+ * May the lookup of the keys be left to COMMIT?  The statement must need nothing from it: not
+ * which rows to skip, no timestamp to show, and not what is left of a row that has ended.  Then
+ * the table may ask for it, DO UPDATE has looked already, or an error of the statement would end
+ * the transaction as that of COMMIT does.
+ */
+static bool
+defers_unique_check(const HtableModify *modify, OnConflictAction on_conflict)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	if (!modify->waits || on_conflict == ONCONFLICT_NOTHING || modify->insert->stamps || mapping->row_ttl > 0)
+		return false;
+	return mapping->options->unique_check == HTABLE_UNIQUE_COMMIT ||
+		(htable_enable_deferred_unique_check && (on_conflict == ONCONFLICT_UPDATE || htable_wait_fails_with_all()));
+}
+
+void
+htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *returning)
+{
+	const ModifyTable *plan = (const ModifyTable *) state->ps.plan;
 	OnConflictAction on_conflict = plan != NULL ? plan->onConflictAction : ONCONFLICT_NONE;
 	const HtableMapping *mapping = modify->mapping;
-	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
 	HtableInsert *insert = palloc0(sizeof(HtableInsert));
 	Bitmapset  *named = named_columns(modify);
 
+	modify->insert = insert;
 	insert->skips = on_conflict == ONCONFLICT_NOTHING;
-	insert->once = on_conflict == ONCONFLICT_UPDATE && htable_conflict_is_plain(modify, plan, named, returning);
+	insert->once = on_conflict == ONCONFLICT_UPDATE && htable_upsert_is_blind(modify, state, returning, &named);
+	insert->lock_modes = insert->once ? htable_conflict_lock_modes(mapping, named) : 0;
 	insert->upsert = insert->once ||
 		(mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT && on_conflict == ONCONFLICT_NONE);
 	insert->stamps = mapping->timestamp != NULL &&
 		htable_returns_column(returning, mapping->timestamp->attnum);
-	/* other parts of the statement must see its rows */
-	insert->awaits = (on_conflict != ONCONFLICT_NONE && !insert->once) || insert->stamps ||
-		(modify->waits && modify->estate->es_plannedstmt != NULL && modify->estate->es_plannedstmt->hasModifyingCTE) ||
-		(triggers != NULL &&
-		 (triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
-		  triggers->trig_insert_after_statement));
+	insert->awaits = !buffers_rows(modify, on_conflict);
 	if (insert->upsert)
 	{
 		check_upsert_returning(modify, named, returning);
 		htable_singlecell_check_upsert(mapping, named);
 	}
-	/* what is left of a row that has ended must be known */
-	insert->looks_later = modify->waits && !insert->skips && !insert->stamps && mapping->row_ttl == 0 &&
-		(mapping->options->unique_check == HTABLE_UNIQUE_COMMIT || on_conflict != ONCONFLICT_NONE || htable_wait_fails_with_all());
+	insert->looks_later = defers_unique_check(modify, on_conflict);
 	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? named : NULL, true);
 	insert->listener = htable_insert_listener(modify);
 	htable_rows_init(&insert->rows);
-	modify->insert = insert;
 	if (modify->holds)
 		refuse_unknown(modify);
 	if (modify->holds && modify->sender != NULL)
@@ -194,6 +219,48 @@ find_conflicts(HtableModify *modify, const int *order, int n, HtableKnown *known
 }
 
 /*
+ * DO NOTHING reserves keys, since it must not keep the rows that it skips.  It waits for a key
+ * only while it has none of those reserved, so this returns how many it has got.
+ */
+static int
+reserve_some(HtableModify *modify, const int *order, int n)
+{
+	int			got = 0;
+
+	while (got < n && htable_rowlock_reserve(modify->insert, htable_wait_row_id(modify, modify->insert->rows.rows[order[got]].key),
+											 HTABLE_LOCKS_OF_INSERT, got > 0))
+		got++;
+	return got;
+}
+
+/* Mode transaction: waits for those who are changing these keys, and looks them up then. */
+static void
+insert_locked(HtableModify *modify, const int *order, int n, HtableKnown *known)
+{
+	HtableInsert *insert = modify->insert;
+
+	for (int i = 0; i < n && !insert->skips; i++)
+		htable_wait_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
+	while (n > 0)
+	{
+		int			some = insert->skips ? reserve_some(modify, order, n) : n;
+
+		find_conflicts(modify, order, some, known);
+		for (int i = 0; i < some; i++)
+		{
+			if (insert->lost[order[i]])
+				continue;
+			if (insert->skips)
+				htable_wait_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
+			modify->route->insert(modify, order[i], &known[order[i]]);
+		}
+		htable_rowlock_end_reservation(insert);
+		order += some;
+		n -= some;
+	}
+}
+
+/*
  * Mode insert: looks the batch up, then sends it.  Nothing is sent of a batch
  * that ends the statement.
  */
@@ -203,6 +270,11 @@ insert_batch(HtableModify *modify, const int *order, int n, HtableKnown *known)
 	HtableInsert *insert = modify->insert;
 
 	htable_rights_check(htable_sender_connection(modify->sender), modify->mapping, true);
+	if (modify->waits)
+	{
+		insert_locked(modify, order, n, known);
+		return;
+	}
 	/* without a condition, only what is written by then is found */
 	if (!modify->sentinel.exists)
 		htable_sender_flush(modify->sender);

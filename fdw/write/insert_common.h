@@ -22,6 +22,7 @@ struct HtableInsert
 	bool		stamps;			/* RETURNING shows the timestamp */
 	HtableConflict *conflict;	/* ON CONFLICT DO UPDATE; NULL: there is none, or it needs no look */
 	bool		once;			/* ... then: a key may come once */
+	int			lock_modes;		/* ... and its row is locked so */
 	bool		looks_later;	/* COMMIT finds out which rows are there */
 	HtableEncoder *encoder;
 	HtableListener listener;
@@ -91,10 +92,25 @@ struct HtableRoute
 	void		(*delete_parts) (HtableModify *modify, const HtableStoredRow *all, bool timed);
 };
 
+/* ---- blind_upsert.c ---- */
+
+/*
+ * Does ON CONFLICT DO UPDATE leave the same row as insert_mode "upsert", whatever was there?  Then
+ * *written is set to the attribute numbers of the columns that it overwrites.
+ */
+extern bool htable_upsert_is_blind(const HtableModify *modify, const ModifyTableState *state, List *returning,
+								   Bitmapset **written);
+
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
-/* Is it as good as mode upsert, whatever is there?  named: the columns that the statement names. */
-extern bool htable_conflict_is_plain(const HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning);
+/* Was the statement a MERGE before it was planned? */
+extern bool htable_conflict_is_merge(const ModifyTableState *state);
+
+/* Returns the attribute numbers of the relation's columns that SET names. */
+extern Bitmapset *htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan);
+
+/* Returns the lock modes of a DO UPDATE that sets these columns. */
+extern int	htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set);
 
 /* May core hand over rows together?  And then looks them up together. */
 extern bool htable_conflict_batches(const HtableConflict *conflict);
@@ -134,9 +150,6 @@ extern void htable_insert_refuse_hidden(const HtableModify *modify, int place, i
  */
 extern void htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *there, int nthere,
 							rc_netrow *change);
-
-/* Of rc_net_cell, by family and qualifier. */
-extern int	htable_net_compare(const void *a, const void *b);
 
 /* Gives a time to the cells that have none, above what is there (as rc_netrow_mutations has it); the newest. */
 extern int64 htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker);

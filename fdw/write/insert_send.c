@@ -25,7 +25,7 @@ raise_refused(void *ctx, uint64 number, rc_bytes key)
 {
 	HtableModify *modify = ctx;
 
-	if (modify->insert->skips)
+	if (modify->insert->skips || modify->insert->conflict != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not insert into foreign table \"%s\" due to concurrent inserts",

@@ -165,6 +165,7 @@ typedef struct HtableModify
 	const HtableFamilies *families; /* expiry.c's; NULL: not asked for, or not told */
 	double		added;			/* rows that the table has more, or less, when it ends */
 	List	   *tables;			/* of the statement: statement.c's */
+	bool		has_triggers;	/* a trigger may read the table before the statement ends */
 	bool		holds;			/* the statement reads the table: nothing is sent before its end */
 	const HtableRoute *route;	/* of changes to HBase */
 	bool		waits;			/* ... where they wait for COMMIT, */
@@ -189,6 +190,11 @@ extern HtableModify *htable_modify_begin(EState *estate, ResultRelInfo *relinfo,
 										 CmdType operation, bool explain_only,
 										 const HtableModify *before);
 
+/* ---- triggers.c ---- */
+
+/* May a trigger of any table that the statement writes to run between its first row and its end? */
+extern bool htable_statement_has_triggers(EState *estate);
+
 /* ---- route.c: the way of changes to HBase ---- */
 
 /* Chooses it for a statement that begins.  55006 if changes of the table wait, and those of the statement do not. */
@@ -201,6 +207,11 @@ extern const char *htable_route_shown(const HtableModify *modify);
 
 /* Is it all the same to the client whether the statement fails or COMMIT, since all is undone and nothing follows? */
 extern bool htable_wait_fails_with_all(void);
+
+extern HtableRowId htable_wait_row_id(const HtableModify *modify, rc_bytes key);
+
+/* Locks a row that the statement changes; modes: of HtableRowLockMode. */
+extern void htable_wait_lock(const HtableModify *modify, rc_bytes key, int modes);
 
 /* Adds a change of a row, by which the table has so many rows more. */
 extern void htable_wait_add(const HtableModify *modify, rc_bytes key, const rc_netrow *change, int rows);
@@ -234,6 +245,9 @@ extern void htable_modify_refuse_empty(const HtableMapping *mapping);
 
 /* What core leaves to foreign-data wrappers: NOT NULL, CHECK, the partition's bounds, views. */
 extern void htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot);
+
+/* Is every constraint a NOT NULL of a stored column, and no stored column computed from others? */
+extern bool htable_columns_are_independent(Relation rel);
 
 /* Does RETURNING show the column, or the row as a whole? */
 extern bool htable_returns_column(List *returning, AttrNumber attnum);
@@ -272,8 +286,8 @@ extern void htableExecForeignTruncate(List *rels, DropBehavior behavior, bool re
 
 /* ---- insert.c: INSERT and COPY ---- */
 
-/* plan: of the statement, NULL for COPY. */
-extern void htable_insert_begin(HtableModify *modify, const ModifyTable *plan, List *returning);
+/* The state has no plan for COPY. */
+extern void htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *returning);
 extern void htable_insert_end(HtableModify *modify);
 extern TupleTableSlot *htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo,
 											   TupleTableSlot *slot, TupleTableSlot *plan_slot);

@@ -3,6 +3,8 @@
  *		UPDATE of the row key, in a transaction: the row with all of its cells, declared or
  *		not, is written under its new key and deleted where it was.
  *
+ * The copy relies on every cell of the row, and on there being no other.
+ *
  * A key may be another row's that moves away later in the statement, as with SET k = k + 1.
  * So who is still there is asked when the statement ends.
  */
@@ -31,16 +33,102 @@ typedef struct MovedKey
 
 static const rc_net_families all_families = {.all = true};
 
-/* The row with all that HBase has of it, whichever families the foreign table declares. */
-static rc_row *
-whole_row(HtableModify *modify, rc_bytes key, CommandId before)
+/* A row with the cells of all families, whichever the foreign table declares. */
+typedef struct WholeRow
+{
+	rc_row		stored;			/* what HBase has */
+	rc_row		alive;			/* what a command sees, without the cells that row_ttl hides */
+} WholeRow;
+
+/* Removes the cells of the declared families that are an earlier row's, or all of them if the row has ended. */
+static void
+drop_dead_cells(const HtableMapping *mapping, const rc_netrow *net, WholeRow *row)
+{
+	rc_net_families declared = htable_declared_families(mapping);
+	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * (row->alive.ncells + 1), MCXT_ALLOC_HUGE);
+	rc_row		shown = {row->alive.key};
+	size_t		n = 0;
+	bool		ended;
+	int64		since;
+
+	htable_arena_check(rc_netrow_show_versions(&htable_arena, net, &row->stored, &declared, SIZE_MAX, 0, PG_INT64_MAX, &shown));
+	htable_row_keep_marker_versions(mapping, &shown);
+	ended = htable_row_has_ended(mapping, &shown, htable_row_now(PG_INT64_MAX));
+	since = htable_row_since(mapping, &shown);
+	for (size_t i = 0; i < row->alive.ncells; i++)
+	{
+		const rc_cell *cell = &row->alive.cells[i];
+
+		if (!rc_netrow_has_family(&declared, cell->family) || (!ended && (int64) cell->timestamp >= since))
+			cells[n++] = *cell;
+	}
+	row->alive.cells = cells;
+	row->alive.ncells = n;
+}
+
+static WholeRow
+read_whole(HtableModify *modify, rc_bytes key, CommandId before)
 {
 	HtableMapping whole = *modify->mapping;
+	const HtablePending *pending = htable_pending_find(whole.serverid, whole.table_name);
+	rc_netrow	net = {.ncells = 0};
+	WholeRow	row = {.alive = {key}};
 
 	whole.families = NULL;
 	whole.nfamilies = 0;
-	return htable_rows_seen(htable_sender_connection(modify->sender), &whole,
-							htable_pending_find(whole.serverid, whole.table_name), before, &key, 1, &modify->probed);
+	whole.row_ttl = 0;
+	if (pending != NULL)
+		(void) htable_pending_get(pending, key, before, &net);
+	if (net.nversions > 0 || modify->mapping->row_ttl > 0)
+		whole.max_versions = RC_ALL_VERSIONS;
+	row.stored = *htable_rows_seen(htable_sender_connection(modify->sender), &whole, NULL, before, &key, 1, &modify->probed);
+	htable_arena_check(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0, PG_INT64_MAX, &row.alive));
+	if (modify->mapping->row_ttl > 0)
+		drop_dead_cells(modify->mapping, &net, &row);
+	return row;
+}
+
+/* The change empties the row, if HBase still has just these cells of it. */
+static void
+rely_on_whole(const HtableModify *modify, const rc_row *stored, rc_netrow *change)
+{
+	rc_net_compared *compared = palloc_extended(sizeof(rc_net_compared) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
+	rc_net_name *known = palloc_extended(sizeof(rc_net_name) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
+	rc_net_scope *scope = palloc0(sizeof(rc_net_scope));
+	size_t		n = 0;
+
+	for (size_t i = 0; i < stored->ncells; i++)
+	{
+		const rc_cell *cell = &stored->cells[i];
+
+		if (n > 0 && htable_name_compare(cell->family, cell->qualifier, known[n - 1].family, known[n - 1].qualifier) == 0)
+			continue;
+		known[n] = (rc_net_name) {cell->family, cell->qualifier};
+		compared[n++] = (rc_net_compared) {cell->family, cell->qualifier, cell->value};
+	}
+	scope->known = known;
+	scope->nknown = n;
+	/* Of a row without cells HBase can test only one column. */
+	if (n == 0 && modify->sentinel.exists)
+		compared[n++] = (rc_net_compared) {modify->sentinel.family, modify->sentinel.qualifier};
+	change->emptied = all_families;
+	change->compared = compared;
+	change->ncompared = n;
+	change->scopes = scope;
+	change->nscopes = 1;
+}
+
+/* Is the row that is copied still the one that the statement has read? */
+static bool
+is_as_read(const HtableModify *modify, const HtableStoredRow *stored, const rc_row *alive)
+{
+	rc_net_families families = htable_declared_families(modify->mapping);
+	rc_netrow	read = {.exists = &families,.nexists = 1};
+	HtableCompared *columns;
+
+	read.ncompared = htable_condition_columns(modify, stored, &columns);
+	read.compared = columns;
+	return rc_netrow_holds(&read, alive);
 }
 
 /* The cells that the row has after the change: those that it had, but for what the statement writes. */
@@ -68,26 +156,6 @@ carry_cells(const HtableEncoder *encoder, HtableRow *row, const rc_row *old, rc_
 	qsort(cells, n, sizeof(rc_net_cell), htable_net_compare);
 	change->cells = cells;
 	change->ncells = n;
-}
-
-/* The row that is at the new key goes, if it is as it is seen now; or none may come. */
-static void
-take_place(const rc_row *there, rc_netrow *change)
-{
-	rc_net_compared *compared = palloc0_array(rc_net_compared, there->ncells + 1);
-
-	change->emptied = all_families;
-	if (there->ncells == 0)
-	{
-		change->absent = all_families;
-		return;
-	}
-	for (size_t i = 0; i < there->ncells; i++)
-		compared[i] = (rc_net_compared) {there->cells[i].family, there->cells[i].qualifier, there->cells[i].value};
-	change->must_exist = true;
-	change->exists = all_families;
-	change->compared = compared;
-	change->ncompared = there->ncells;
 }
 
 /* A row has moved there before; NULL: none has. */
@@ -132,26 +200,34 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, slot);
 	MovedKey   *left;
 	rc_netrow	change = {.ncells = 0};
-	rc_netrow	gone = {.emptied = all_families};
+	rc_netrow	gone = {.ncells = 0};
 	HtableRows	rows;
-	rc_row	   *there;
+	WholeRow	old;
+	WholeRow	there;
 
 	htable_rights_check(connection, modify->mapping, true);
 	htable_rows_init(&rows);
 	htable_encode_changes(encoder, slot, &stored, &rows);
 	htable_rows_fix(&rows);
-	carry_cells(encoder, &rows.rows[0], whole_row(modify, stored.key, modify->command), &change);
+	htable_wait_lock(modify, stored.key, HTABLE_LOCKS_OF_DELETE);
+	old = read_whole(modify, stored.key, modify->command);
+	if (!is_as_read(modify, &stored, &old.alive))
+		htable_change_raise_conflict(modify, stored.key);
+	carry_cells(encoder, &rows.rows[0], &old.alive, &change);
 	if (change.ncells == 0)
 		htable_modify_refuse_empty(modify->mapping);
-	htable_rowlock_row(connection, modify->mapping->table_name, key, ExclusiveLock, false);
-	there = whole_row(modify, key, HTABLE_NEWEST);
-	take_place(there, &change);
-	remember(modify, key, there->ncells > 0);
+	htable_wait_lock(modify, key, HTABLE_LOCKS_OF_DELETE);
+	there = read_whole(modify, key, HTABLE_NEWEST);
+	rely_on_whole(modify, &there.stored, &change);
+	remember(modify, key, there.alive.ncells > 0);
 	htable_wait_add(modify, key, &change, 0);
 	/* where another row has come meanwhile, this one is gone already; remember() moves entries */
 	left = find_moved(modify->change, stored.key);
 	if (left == NULL)
-		htable_wait_update(modify, &stored, &gone, -1);
+	{
+		rely_on_whole(modify, &old.stored, &gone);
+		htable_wait_add(modify, stored.key, &gone, 0);
+	}
 	else
 		left->taken = false;
 	MemoryContextSwitchTo(caller);

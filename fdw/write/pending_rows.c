@@ -8,6 +8,7 @@
 #include "change_common.h"
 
 #include "access/xact.h"
+#include "lib/qunique.h"
 
 /* From 18 on a pipeline becomes a block of its own with its second statement, which fails as a whole all the same. */
 bool
@@ -19,6 +20,20 @@ htable_wait_fails_with_all(void)
 	if (!IsTransactionBlock())
 		began_alone = began;
 	return began_alone == began && GetCurrentTransactionNestLevel() == 1;
+}
+
+/* ---- locks ---- */
+
+HtableRowId
+htable_wait_row_id(const HtableModify *modify, rc_bytes key)
+{
+	return htable_rowlock_id(htable_sender_connection(modify->sender), modify->mapping->table_name, key);
+}
+
+void
+htable_wait_lock(const HtableModify *modify, rc_bytes key, int modes)
+{
+	htable_rowlock_acquire(htable_wait_row_id(modify, key), modes);
 }
 
 /* ---- changes ---- */
@@ -42,12 +57,6 @@ htable_wait_did(HtableModify *modify, rc_bytes key)
 		mapping->options->shape == HTABLE_SHAPE_ROW;
 }
 
-static rc_net_families
-declared_families(const HtableMapping *mapping)
-{
-	return (rc_net_families) {mapping->nfamilies == 0, mapping->families, mapping->nfamilies};
-}
-
 /* known: of htable_insert_probe, or NULL; seen: the row, where it replaces maps of it. */
 static void
 keep_insert(HtableModify *modify, int place, const HtableKnown *known, const rc_row *seen)
@@ -55,11 +64,14 @@ keep_insert(HtableModify *modify, int place, const HtableKnown *known, const rc_
 	const HtableMapping *mapping = modify->mapping;
 	HtableInsert *insert = modify->insert;
 	HtableRow  *row = &insert->rows.rows[place];
-	rc_netrow	change = {.ncells = 0};
+	rc_netrow	change = {.exact = insert->once || (insert->stamps && row->timestamp < 0)};
 	rc_net_compared sentinel = {modify->sentinel.family, modify->sentinel.qualifier};
 
 	if (insert->once)
+	{
+		htable_wait_lock(modify, row->key, insert->lock_modes);
 		htable_conflict_refuse_second(modify, row->key);
+	}
 	/* else COMMIT gives the time */
 	if (insert->stamps)
 		htable_insert_stamp(modify, row, known);
@@ -68,9 +80,9 @@ keep_insert(HtableModify *modify, int place, const HtableKnown *known, const rc_
 	{
 		/* what is left of a row that has ended goes */
 		if (known != NULL && known->ndeletes > 0)
-			change.emptied = declared_families(mapping);
+			change.emptied = htable_declared_families(mapping);
 		else
-			change.absent = declared_families(mapping);
+			change.absent = htable_declared_families(mapping);
 		/* an upsert that is run again finds the row that has come */
 		change.unchecked = insert->looks_later && insert->conflict == NULL;
 		if (mapping->row_ttl > 0)
@@ -158,24 +170,81 @@ htable_wait_upserts(HtableModify *modify, const int *order, int n, HtableKnown *
 	seen = htable_rows_seen(htable_sender_connection(modify->sender), mapping,
 							htable_pending_find(mapping->serverid, mapping->table_name), HTABLE_NEWEST, keys, nkeys,
 							&modify->probed);
+	/* The time that RETURNING shows must lie above all that the row has. */
+	if (modify->insert->stamps)
+		htable_insert_probe(modify, &modify->insert->rows, order, n, NULL, known);
 	for (int i = 0, j = 0; i < n; i++)
-		keep_insert(modify, order[i], NULL, rows[order[i]].replaced != 0 ? &seen[j++] : NULL);
+	{
+		HtableKnown above = {.newest_marker = modify->insert->stamps ? known[order[i]].newest : -1};
+
+		keep_insert(modify, order[i], &above, rows[order[i]].replaced != 0 ? &seen[j++] : NULL);
+	}
 	return false;
+}
+
+/* ---- rows that were read ---- */
+
+static bool
+is_member(const HtableTargetCell *map, const rc_net_cell *cell)
+{
+	return rc_bytes_equal(map->family, cell->family) && htable_map_has(map->column, cell->qualifier);
+}
+
+/* Appends the members that the change adds to a map which the statement has read: they were absent. */
+static int
+add_new_members(const HtableTargetRel *target, const HtableStoredRow *stored, const rc_netrow *change,
+				HtableCompared *columns, int n)
+{
+	for (size_t i = 0; i < change->ncells; i++)
+	{
+		const rc_net_cell *cell = &change->cells[i];
+		bool		was_read = false;
+
+		for (int j = 0; j < target->nmaps && !was_read; j++)
+			was_read = target->maps[j].compared && is_member(&target->maps[j], cell);
+		if (was_read && htable_rowstore_cell(stored, cell->family, cell->qualifier) == NULL)
+			columns[n++] = (HtableCompared) {cell->family, cell->qualifier};
+	}
+	return n;
+}
+
+/*
+ * A member that somebody adds to a map meanwhile would be deleted unseen by a DELETE that has
+ * read the map, and would survive an UPDATE that replaces the map without reading it.
+ */
+static void
+take_scopes(const HtableTargetRel *target, const HtableStoredRow *stored, rc_netrow *change)
+{
+	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(target->nmaps, 1));
+
+	change->scopes = scopes;
+	for (int i = 0; i < target->nmaps; i++)
+	{
+		if (target->maps[i].compared == (target->operation == CMD_DELETE))
+			scopes[change->nscopes++] = htable_rely_on_map(target->maps[i].column, stored->cells, stored->nputs, stored->since);
+	}
 }
 
 /* That the row is as it was read. */
 static void
 take_conditions(const HtableModify *modify, const HtableStoredRow *stored, rc_netrow *change)
 {
+	const HtableTargetRel *target = modify->change->target;
+	rc_net_families *families = palloc(sizeof(rc_net_families));
 	HtableCompared *columns;
+	int			n = htable_condition_columns(modify, stored, &columns);
 
-	change->ncompared = htable_condition_columns(modify, stored, &columns);
-	for (size_t i = 0; i < change->ncompared; i++)
+	columns = repalloc_huge(columns, sizeof(HtableCompared) * (n + change->ncells + 1));
+	n = add_new_members(target, stored, change, columns, n);
+	for (int i = 0; i < n; i++)
 		columns[i].since = stored->since;
-	qsort(columns, change->ncompared, sizeof(HtableCompared), htable_compared_compare);
+	qsort(columns, n, sizeof(HtableCompared), htable_compared_compare);
 	change->compared = columns;
-	change->must_exist = true;
-	change->exists = declared_families(modify->mapping);
+	change->ncompared = qunique(columns, n, sizeof(HtableCompared), htable_compared_compare);
+	*families = htable_declared_families(modify->mapping);
+	change->exists = families;
+	change->nexists = 1;
+	take_scopes(target, stored, change);
 }
 
 void
@@ -190,18 +259,20 @@ htable_wait_update(HtableModify *modify, const HtableStoredRow *stored, rc_netro
 void
 htable_wait_delete(HtableModify *modify, const HtableStoredRow *stored)
 {
-	rc_netrow	net = {.emptied = declared_families(modify->mapping)};
+	rc_netrow	net = {.emptied = htable_declared_families(modify->mapping)};
 
 	take_conditions(modify, stored, &net);
 	htable_wait_add(modify, stored->key, &net, -1);
-	htable_commit_saw(stored->cells + stored->nputs, stored->ncells - stored->nputs, -1);
+	/* The statement has not kept the timestamps of an earlier row's cells. */
+	if (stored->since == 0)
+		htable_commit_saw(stored->cells + stored->nputs, stored->ncells - stored->nputs, -1);
 }
 
 void
 htable_wait_column(const HtableModify *modify, rc_bytes key, const rc_net_cell *cell, const rc_net_compared *seen)
 {
-	rc_netrow	change = {.cells = cell,.ncells = 1,.compared = seen,.ncompared = 1,.must_exist = true};
+	rc_net_families families = htable_declared_families(modify->mapping);
+	rc_netrow	change = {.cells = cell,.ncells = 1,.exists = &families,.nexists = 1,.compared = seen,.ncompared = 1};
 
-	change.exists = declared_families(modify->mapping);
 	htable_wait_add(modify, key, &change, 0);
 }

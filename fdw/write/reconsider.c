@@ -23,6 +23,7 @@ typedef struct Seen
 typedef struct Reconsidered
 {
 	int			place;			/* among the refusals */
+	HtableStoredRow row;
 	rc_bytes	key;
 	int64		time;			/* as in htable_condition_make */
 	int64		since;			/* as in HtableStoredRow */
@@ -52,7 +53,7 @@ static Reconsidered
 recall(const HtableModify *modify, uint64 number, int place)
 {
 	HtableStoredRow row = row_of(modify->change, number);
-	Reconsidered r = {.place = place, .key = row.key, .time = -1, .since = row.since};
+	Reconsidered r = {.place = place, .row = row, .key = row.key, .time = -1, .since = row.since};
 
 	r.n = htable_condition_columns(modify, &row, &r.columns);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row.ncells > 0)
@@ -200,7 +201,7 @@ condition_of(const HtableModify *modify, const Reconsidered *r)
 	}
 	if (!stand_ins)
 		return (rc_condition) {.kind = RC_CONDITION_NONE};
-	condition = htable_condition_of(modify, columns, r->n, r->time);
+	condition = htable_condition_of(modify, &r->row, columns, r->n, r->time);
 	htable_condition_limit(&condition, r->since);
 	return condition;
 }
@@ -217,8 +218,8 @@ htable_reconsider(void *ctx, const uint64 *numbers, int n, rc_condition *again)
 	{
 		Reconsidered r = recall(modify, numbers[i], i);
 
-		/* HBase compares a single column itself, not by a filter */
-		if (r.n > 1)
+		/* HBase compares a single column itself, unless a guard makes a filter of it */
+		if (r.n > (htable_deletes_rows(modify) ? 0 : 1))
 			rows[nrows++] = r;
 	}
 	qsort(rows, nrows, sizeof(Reconsidered), compare_keys);

@@ -149,6 +149,21 @@ htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot)
 		ExecWithCheckOptions(WCO_VIEW_CHECK, relinfo, slot, estate);
 }
 
+bool
+htable_columns_are_independent(Relation rel)
+{
+	TupleDesc	desc = RelationGetDescr(rel);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+
+		if (!att->attisdropped && att->attgenerated != '\0' && !(compat_attribute_is_virtual(att) && !att->attnotnull))
+			return false;
+	}
+	return desc->constr == NULL || desc->constr->num_check == 0;
+}
+
 /* Does RETURNING show the column, or the row as a whole? */
 bool
 htable_returns_column(List *returning, AttrNumber attnum)

@@ -151,6 +151,7 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->sentinel = find_sentinel(modify->mapping);
 	modify->policy = operation == CMD_INSERT ? WCO_RLS_INSERT_CHECK : WCO_RLS_UPDATE_CHECK;
 	modify->tables = before != NULL ? before->tables : tables_of(estate);
+	modify->has_triggers = before != NULL ? before->has_triggers : htable_statement_has_triggers(estate);
 	htable_route_begin(modify, explain_only);
 	modify->holds = !modify->waits && reads_table(modify);
 	modify->temp = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw rows to write",
@@ -163,6 +164,22 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	return modify;
 }
 
+/* Returns a foreign partition of ours that rows of the statement have been routed to, or NULL. */
+static const HtableModify *
+routed_before(const EState *estate)
+{
+	ListCell   *lc;
+
+	foreach(lc, estate->es_tuple_routing_result_relations)
+	{
+		const ResultRelInfo *relinfo = lfirst(lc);
+
+		if (relinfo->ri_FdwRoutine != NULL && htable_is_ours(relinfo->ri_FdwRoutine) && relinfo->ri_FdwState != NULL)
+			return relinfo->ri_FdwState;
+	}
+	return NULL;
+}
+
 static void
 begin_insert(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *returning,
 			 bool explain_only)
@@ -170,12 +187,12 @@ begin_insert(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *returning,
 	ModifyTable *plan = (ModifyTable *) mtstate->ps.plan;
 	EState	   *estate = mtstate->ps.state;
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	HtableModify *modify = htable_modify_begin(estate, relinfo, CMD_INSERT, explain_only, NULL);
+	HtableModify *modify = htable_modify_begin(estate, relinfo, CMD_INSERT, explain_only, routed_before(estate));
 
 	/* rows that an UPDATE moves here */
 	if (mtstate->operation == CMD_UPDATE)
 		modify->policy = WCO_RLS_UPDATE_CHECK;
-	htable_insert_begin(modify, plan, returning);
+	htable_insert_begin(modify, mtstate, returning);
 	if (plan != NULL && plan->onConflictAction == ONCONFLICT_UPDATE && !modify->insert->once)
 		htable_conflict_begin(modify, mtstate);
 	MemoryContextSwitchTo(caller);

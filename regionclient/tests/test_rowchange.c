@@ -159,10 +159,12 @@ random_transactions(void)
 static rc_netrow
 set(rc_net_cell *cell, rc_net_compared *compared, const char *from, const char *to)
 {
+	static const rc_net_families any = {.all = true};
+
 	*cell = (rc_net_cell) {bytes("a"), bytes("p"), bytes(to), -1, 5, 0};
 	*compared = (rc_net_compared) {bytes("a"), bytes("p"), from != NULL ? bytes(from) : (rc_bytes) {NULL, 0}, 0};
 	return (rc_netrow) {.cells = cell,.ncells = 1,.compared = compared,.ncompared = 1,
-		.must_exist = true,.exists = {.all = true}};
+		.exists = &any,.nexists = 1};
 }
 
 static void
@@ -179,7 +181,7 @@ conditions(void)
 	rc_netrow	to_2 = set(&first, &was_1, "1", "2");
 	rc_netrow	to_3 = set(&second, &was_2, "2", "3");
 	rc_netrow	insert = {.cells = &first,.ncells = 1,.absent = in_a};
-	rc_netrow	delete = {.emptied = in_a,.must_exist = true,.exists = in_a};
+	rc_netrow	delete = {.emptied = in_a,.exists = &in_a,.nexists = 1};
 	rc_netrow	net;
 	rc_netrow	more;
 

@@ -7,7 +7,8 @@
  * nothing; a DELETE and an INSERT replace the row.
  *
  * All lists are in HBase's order of families and qualifiers, each column once.
- * Single versions of columns are in rowchange_versions.c.
+ * Conditions are in rowchange_conditions.c, single versions of columns in
+ * rowchange_versions.c.
  */
 #include "rowchange_parts.h"
 
@@ -18,14 +19,10 @@
 
 /* ----- families ----- */
 
-/* Has an earlier change written or removed columns of the family? */
-static bool
-has_cells(const rc_netrow *net, rc_bytes family)
+bool
+rc_netrow_has_family(const rc_net_families *families, rc_bytes family)
 {
-	for (size_t i = 0; i < net->ncells; i++)
-		if (rc_bytes_equal(net->cells[i].family, family))
-			return true;
-	return false;
+	return net_has_family(families, family);
 }
 
 bool
@@ -36,25 +33,6 @@ rc_netrow_covers(const rc_netrow *net, const rc_net_families *families)
 	for (size_t i = 0; i < families->n; i++)
 		if (!net_is_covered(net, families->names[i]))
 			return false;
-	return true;
-}
-
-/* Adds the families in which a change has found nothing, unless earlier changes had removed it. */
-static bool
-join_absent(const rc_host *host, const rc_netrow *before, const rc_net_families *found, rc_net_families *to)
-{
-	rc_bytes   *names = net_take(host, before->absent.n + found->n, sizeof(rc_bytes));
-
-	if (names == NULL)
-		return false;
-	to->all = before->absent.all || (found->all && !before->emptied.all && before->ncells == 0);
-	to->names = names;
-	to->n = 0;
-	for (size_t i = 0; i < before->absent.n; i++)
-		names[to->n++] = before->absent.names[i];
-	for (size_t i = 0; i < found->n; i++)
-		if (!net_is_covered(before, found->names[i]) && !has_cells(before, found->names[i]))
-			names[to->n++] = found->names[i];
 	return true;
 }
 
@@ -152,49 +130,6 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 	return true;
 }
 
-/* The conditions of before stay; those of the change count where HBase's cells do. */
-static bool
-join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
-{
-	rc_net_compared *compared = net_take(host, before->ncompared + change->ncompared, sizeof(rc_net_compared));
-	size_t		i = 0;
-	size_t		j = 0;
-
-	if (compared == NULL)
-		return false;
-	after->compared = compared;
-	after->ncompared = 0;
-	while (i < before->ncompared || j < change->ncompared)
-	{
-		const rc_net_compared *old = &before->compared[i];
-		const rc_net_compared *new = &change->compared[j];
-		int			cmp = i == before->ncompared ? 1 : j == change->ncompared ? -1 :
-			net_compare(old->family, old->qualifier, new->family, new->qualifier);
-
-		i += cmp <= 0;
-		j += cmp >= 0;
-		if (cmp <= 0)
-			compared[after->ncompared++] = *old;
-		else if (!net_is_covered(before, new->family) && rc_net_find_cell(before, new->family, new->qualifier) == NULL &&
-				 !rc_net_versions_of_column(before, new->family, new->qualifier))
-			compared[after->ncompared++] = *new;
-	}
-	return true;
-}
-
-/* Is it known that the row is there, or was, when the change comes? */
-static bool
-knows_row(const rc_netrow *before)
-{
-	for (size_t i = 0; i < before->ncells; i++)
-		if (before->cells[i].value.data != NULL)
-			return true;
-	for (size_t i = 0; i < before->nversions; i++)
-		if (before->versions[i].value.data != NULL)
-			return true;
-	return before->must_exist || before->absent.all || before->absent.n > 0;
-}
-
 /*
  * The change found families without a cell because versions in them had been removed
  * before: HBase still has those.
@@ -229,18 +164,9 @@ rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 		change = &emptying;
 	}
 	memset(after, 0, sizeof(*after));
-	after->unchecked = before->unchecked || change->unchecked;
-	after->must_exist = before->must_exist;
-	after->exists = before->exists;
-	if (change->must_exist && !knows_row(before))
-	{
-		after->must_exist = true;
-		after->exists = change->exists;
-	}
-	return join_absent(host, before, &change->absent, &after->absent) &&
+	return rc_net_conditions_join(host, before, change, after) &&
 		join_emptied(host, &before->emptied, &change->emptied, after, &after->emptied) &&
-		join_cells(host, before, change, after) && rc_net_versions_join(host, before, change, after) &&
-		join_compared(host, before, change, after);
+		join_cells(host, before, change, after) && rc_net_versions_join(host, before, change, after);
 }
 
 bool
@@ -250,180 +176,6 @@ rc_netrow_writes(const rc_netrow *net)
 		if (net->cells[i].value.data != NULL || !net_has_family(&net->absent, net->cells[i].family))
 			return true;
 	return net->emptied.n > 0 || (net->emptied.all && !net->absent.all) || rc_net_versions_write(net);
-}
-
-/* ----- as bytes ----- */
-
-#define NO_VALUE	UINT32_MAX
-
-static void
-put_bytes(rc_buf *out, rc_bytes bytes)
-{
-	rc_buf_put_u32(out, (uint32_t) bytes.len);
-	rc_buf_put(out, bytes.data, bytes.len);
-}
-
-static void
-put_families(rc_buf *out, const rc_net_families *families)
-{
-	rc_buf_put_u8(out, families->all);
-	rc_buf_put_u32(out, (uint32_t) families->n);
-	for (size_t i = 0; i < families->n; i++)
-		put_bytes(out, families->names[i]);
-}
-
-/* A column's name in one piece, then what it has. */
-static void
-put_column(rc_buf *out, rc_bytes family, rc_bytes qualifier, rc_bytes value)
-{
-	rc_buf_put_u32(out, (uint32_t) family.len);
-	rc_buf_put_u32(out, (uint32_t) qualifier.len);
-	rc_buf_put_u32(out, value.data == NULL ? NO_VALUE : (uint32_t) value.len);
-	rc_buf_put(out, family.data, family.len);
-	rc_buf_put(out, qualifier.data, qualifier.len);
-	rc_buf_put(out, value.data, value.len);
-}
-
-bool
-rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
-{
-	rc_buf		out;
-
-	rc_buf_init(&out, host);
-	put_families(&out, &net->emptied);
-	put_families(&out, &net->absent);
-	put_families(&out, &net->exists);
-	rc_buf_put_u8(&out, net->must_exist);
-	rc_buf_put_u8(&out, net->unchecked);
-	rc_buf_put_u32(&out, (uint32_t) net->ncells);
-	for (size_t i = 0; i < net->ncells; i++)
-	{
-		const rc_net_cell *cell = &net->cells[i];
-
-		put_column(&out, cell->family, cell->qualifier, cell->value);
-		rc_buf_put_u64(&out, (uint64_t) cell->timestamp);
-		rc_buf_put_u64(&out, (uint64_t) cell->shown);
-		rc_buf_put_u64(&out, (uint64_t) cell->ttl);
-	}
-	rc_buf_put_u32(&out, (uint32_t) net->nversions);
-	for (size_t i = 0; i < net->nversions; i++)
-	{
-		const rc_net_version *version = &net->versions[i];
-
-		put_column(&out, version->family, version->qualifier, version->value);
-		rc_buf_put_u64(&out, (uint64_t) version->timestamp);
-		rc_buf_put_u64(&out, (uint64_t) version->ttl);
-		rc_buf_put_u8(&out, version->compared);
-		rc_buf_put_u32(&out, version->seen.data == NULL ? NO_VALUE : (uint32_t) version->seen.len);
-		rc_buf_put(&out, version->seen.data, version->seen.len);
-	}
-	rc_buf_put_u32(&out, (uint32_t) net->ncompared);
-	for (size_t i = 0; i < net->ncompared; i++)
-	{
-		put_column(&out, net->compared[i].family, net->compared[i].qualifier, net->compared[i].value);
-		rc_buf_put_u64(&out, (uint64_t) net->compared[i].since);
-	}
-	*packed = rc_bytes_of(out.data, out.len);
-	return !out.failed;
-}
-
-/* How many things of at least so many bytes follow; 0 also where there cannot be so many. */
-static size_t
-take_count(rc_reader *in, size_t size)
-{
-	size_t		n = rc_reader_u32(in);
-
-	if (n > rc_reader_left(in) / size)
-		in->failed = true;
-	return in->failed ? 0 : n;
-}
-
-static bool
-take_families(const rc_host *host, rc_reader *in, rc_net_families *families)
-{
-	rc_bytes   *names;
-
-	families->all = rc_reader_u8(in) != 0;
-	families->n = take_count(in, 4);
-	families->names = names = net_take(host, families->n, sizeof(rc_bytes));
-	if (names == NULL)
-		return false;
-	for (size_t i = 0; i < families->n; i++)
-		names[i] = rc_reader_bytes(in, rc_reader_u32(in));
-	return true;
-}
-
-static rc_bytes
-take_value(rc_reader *in, uint32_t len)
-{
-	return len == NO_VALUE ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
-}
-
-static void
-take_column(rc_reader *in, rc_bytes *family, rc_bytes *qualifier, rc_bytes *value)
-{
-	size_t		family_len = rc_reader_u32(in);
-	size_t		qualifier_len = rc_reader_u32(in);
-	uint32_t	value_len = rc_reader_u32(in);
-
-	*family = rc_reader_bytes(in, family_len);
-	*qualifier = rc_reader_bytes(in, qualifier_len);
-	*value = take_value(in, value_len);
-}
-
-static bool
-take_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
-{
-	rc_net_version *versions;
-
-	net->nversions = take_count(in, 33);
-	if (net->nversions == 0)
-		return true;
-	net->versions = versions = net_take(host, net->nversions, sizeof(rc_net_version));
-	for (size_t i = 0; i < net->nversions && versions != NULL; i++)
-	{
-		take_column(in, &versions[i].family, &versions[i].qualifier, &versions[i].value);
-		versions[i].timestamp = (int64_t) rc_reader_u64(in);
-		versions[i].ttl = (int64_t) rc_reader_u64(in);
-		versions[i].compared = rc_reader_u8(in) != 0;
-		versions[i].seen = take_value(in, rc_reader_u32(in));
-	}
-	return versions != NULL;
-}
-
-bool
-rc_netrow_unpack(const rc_host *host, rc_bytes packed, rc_netrow *net)
-{
-	rc_reader	in;
-	rc_net_cell *cells;
-	rc_net_compared *compared;
-
-	memset(net, 0, sizeof(*net));
-	rc_reader_init(&in, packed);
-	if (!take_families(host, &in, &net->emptied) || !take_families(host, &in, &net->absent) ||
-		!take_families(host, &in, &net->exists))
-		return false;
-	net->must_exist = rc_reader_u8(&in) != 0;
-	net->unchecked = rc_reader_u8(&in) != 0;
-	net->ncells = take_count(&in, 36);
-	net->cells = cells = net_take(host, net->ncells, sizeof(rc_net_cell));
-	for (size_t i = 0; i < net->ncells && cells != NULL; i++)
-	{
-		take_column(&in, &cells[i].family, &cells[i].qualifier, &cells[i].value);
-		cells[i].timestamp = (int64_t) rc_reader_u64(&in);
-		cells[i].shown = (int64_t) rc_reader_u64(&in);
-		cells[i].ttl = (int64_t) rc_reader_u64(&in);
-	}
-	if (!take_versions(host, &in, net))
-		return false;
-	net->ncompared = take_count(&in, 20);
-	net->compared = compared = net_take(host, net->ncompared, sizeof(rc_net_compared));
-	for (size_t i = 0; i < net->ncompared && compared != NULL; i++)
-	{
-		take_column(&in, &compared[i].family, &compared[i].qualifier, &compared[i].value);
-		compared[i].since = (int64_t) rc_reader_u64(&in);
-	}
-	return cells != NULL && compared != NULL && !in.failed;
 }
 
 /* ----- reading ----- */
@@ -473,9 +225,8 @@ rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 	return true;
 }
 
-/* The column's newest version. */
-static const rc_cell *
-find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier)
+const rc_cell *
+rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier)
 {
 	size_t		low = 0;
 	size_t		high = stored != NULL ? stored->ncells : 0;
@@ -496,38 +247,11 @@ find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier)
 }
 
 bool
-rc_netrow_holds(const rc_netrow *net, const rc_row *stored)
-{
-	bool		exists = false;
-
-	for (size_t i = 0; stored != NULL && i < stored->ncells; i++)
-	{
-		if (net_has_family(&net->absent, stored->cells[i].family))
-			return false;
-		exists = exists || net_has_family(&net->exists, stored->cells[i].family);
-	}
-	if (net->must_exist && !exists)
-		return false;
-	for (size_t i = 0; i < net->ncompared; i++)
-	{
-		const rc_net_compared *c = &net->compared[i];
-		const rc_cell *cell = find_stored(stored, c->family, c->qualifier);
-
-		if (cell != NULL && (int64_t) cell->timestamp < c->since)
-			cell = NULL;
-		if ((cell == NULL) != (c->value.data == NULL) ||
-			(cell != NULL && !rc_bytes_equal(cell->value, c->value)))
-			return false;
-	}
-	return true;
-}
-
-bool
 rc_netrow_is_done(const rc_netrow *net, const rc_row *stored)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
-		const rc_cell *cell = find_stored(stored, net->cells[i].family, net->cells[i].qualifier);
+		const rc_cell *cell = rc_net_find_stored(stored, net->cells[i].family, net->cells[i].qualifier);
 
 		/* one of its versions may be newer */
 		if (rc_net_versions_of_column(net, net->cells[i].family, net->cells[i].qualifier))
@@ -634,7 +358,7 @@ static int64_t
 covered_time(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored, int64_t newest_marker,
 			 const rc_cell *markers, size_t nmarkers)
 {
-	const rc_cell *old = find_stored(stored, cell->family, cell->qualifier);
+	const rc_cell *old = rc_net_find_stored(stored, cell->family, cell->qualifier);
 	int64_t		time = old != NULL ? (int64_t) old->timestamp : newest_marker;
 	int64_t		version = rc_net_versions_below(net, cell);
 
@@ -674,7 +398,7 @@ rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_m
 			gone = family_time(stored, cell->family);
 		if (cell->value.data == NULL || rc_net_versions_above(net, cell))
 			continue;
-		old = emptied ? NULL : find_stored(stored, cell->family, cell->qualifier);
+		old = emptied ? NULL : rc_net_find_stored(stored, cell->family, cell->qualifier);
 		*by = old != NULL ? (int64_t) old->timestamp : newest_marker;
 		if (emptied && gone > *by)
 			*by = gone;

@@ -1,7 +1,8 @@
 /*
  * rowchange_parts.h
- *		What the files of net changes share: rowchange.c (rows by their columns) and
- *		rowchange_versions.c (single versions of columns).
+ *		What the files of net changes share: rowchange.c (rows by their columns),
+ *		rowchange_conditions.c (what they rely on), rowchange_versions.c (single versions of
+ *		columns) and rowchange_pack.c (their bytes).
  */
 #ifndef RC_ROWCHANGE_PARTS_H
 #define RC_ROWCHANGE_PARTS_H
@@ -50,8 +51,17 @@ net_time_of(const rc_net_cell *cell)
 
 extern const rc_net_cell *rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
 
+/* Returns the newest version of the column, or NULL.  stored may be NULL. */
+extern const rc_cell *rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier);
+
 /* Puts of cells, one for each ttl; how many.  Moves both arrays. */
 extern size_t rc_net_group_puts(rc_cell *puts, int64_t *ttls, size_t n, rc_mutation *mutations);
+
+/* ----- rowchange_conditions.c ----- */
+
+/* Sets the conditions of `after`, which must be zeroed, to those of both changes; false: no memory. */
+extern bool rc_net_conditions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
+								   rc_netrow *after);
 
 /* ----- rowchange_versions.c ----- */
 

@@ -1,0 +1,205 @@
+/*
+ * guard.c
+ *		Filters that make HBase refuse a change unless the cells that it removes or overwrites
+ *		still have the timestamps that were read.
+ *
+ * A delete marker carries the timestamp of what it deletes, and a put may carry one that was
+ * chosen to lie above the cell that it overwrites.  A cell that somebody writes between the read
+ * and the write would survive the marker, or hide the put.  The guard is tested under the row's
+ * lock in the region server, so it also holds against programs outside of PostgreSQL.
+ */
+#include "commit.h"
+
+static const rc_host *const host = &htable_arena;
+
+/* The cells of one family: what HBase had, and what the change writes. */
+typedef struct Family
+{
+	rc_bytes	name;
+	const rc_cell *stored;
+	size_t		nstored;
+	const rc_net_cell *written;
+	size_t		nwritten;
+} Family;
+
+/* Each cell must be in another family, or pass one of the tests. */
+static rc_filter *
+every_cell_of(rc_bytes family, List *tests)
+{
+	tests = lappend(tests, rc_filter_family(host, RC_NOT_EQUAL, family));
+	return rc_filter_every_cell(host, htable_filter_list(false, tests));
+}
+
+/* ---- whole families ---- */
+
+static rc_filter *
+guard_family(const Family *family)
+{
+	int64	   *times = palloc_extended(sizeof(int64) * Max(family->nstored, 1), MCXT_ALLOC_HUGE);
+	size_t		n = htable_distinct_times(family->stored, family->nstored, times);
+
+	return every_cell_of(family->name, n > 0 ? list_make1(rc_filter_timestamps(host, times, n)) : NIL);
+}
+
+/* A new column may get the timestamp of an old one, since checkAndMutate copies timestamps of the future. */
+static rc_filter *
+forbid_new_columns(const Family *family)
+{
+	List	   *known = NIL;
+
+	for (size_t i = 0; i < family->nstored; i++)
+		known = lappend(known, rc_filter_qualifier(host, RC_EQUAL, family->stored[i].qualifier));
+	return every_cell_of(family->name, known);
+}
+
+static rc_filter *
+forbid_new_families(const List *names)
+{
+	List	   *known = NIL;
+	const ListCell *lc;
+
+	foreach(lc, names)
+		known = lappend(known, rc_filter_family(host, RC_EQUAL, *(const rc_bytes *) lfirst(lc)));
+	return rc_filter_every_cell(host, htable_filter_list(false, known));
+}
+
+/* ---- single columns ---- */
+
+/* Returns the timestamp of each written column, or -1 where it has no cell that counts. */
+static int64 *
+find_times(const Family *family, int64 since)
+{
+	int64	   *times = palloc(sizeof(int64) * family->nwritten);
+	size_t		at = 0;
+
+	for (size_t i = 0; i < family->nwritten; i++)
+	{
+		rc_bytes	qualifier = family->written[i].qualifier;
+
+		while (at < family->nstored && htable_bytes_compare(family->stored[at].qualifier, qualifier) < 0)
+			at++;
+		times[i] = at < family->nstored && rc_bytes_equal(family->stored[at].qualifier, qualifier) &&
+			(int64) family->stored[at].timestamp >= since ? (int64) family->stored[at].timestamp : -1;
+	}
+	return times;
+}
+
+/*
+ * Columns with the same timestamp share a filter.  One of them must still be there, or a delete
+ * marker might hide the put.
+ */
+static void
+guard_columns(HtableGuard *guard, const Family *family, int64 since)
+{
+	int64	   *times = find_times(family, since);
+	bool	   *done = palloc0(sizeof(bool) * family->nwritten);
+
+	for (size_t i = 0; i < family->nwritten; i++)
+	{
+		List	   *others = NIL;
+		List	   *tests;
+
+		for (size_t j = i; j < family->nwritten; j++)
+		{
+			if (done[j] || times[j] != times[i])
+				continue;
+			done[j] = true;
+			others = lappend(others, rc_filter_qualifier(host, RC_NOT_EQUAL, family->written[j].qualifier));
+		}
+		if (others == NIL)
+			continue;
+		tests = list_make1(htable_filter_list(true, others));
+		if (times[i] >= 0)
+		{
+			tests = lappend(tests, rc_filter_timestamps(host, &times[i], 1));
+			guard->filters = lappend(guard->filters,
+									 rc_filter_column_exists(host, family->name, family->written[i].qualifier, true));
+			guard->present = lappend(guard->present, (void *) &family->written[i].family);
+		}
+		guard->filters = lappend(guard->filters, every_cell_of(family->name, tests));
+	}
+}
+
+/* ---- a change ---- */
+
+static List *
+add_name(List *names, const rc_bytes *name)
+{
+	const ListCell *lc;
+
+	foreach(lc, names)
+	{
+		if (rc_bytes_equal(*(const rc_bytes *) lfirst(lc), *name))
+			return names;
+	}
+	return name->len > 0 ? lappend(names, (void *) name) : names;
+}
+
+static List *
+list_families(const rc_netrow *net, const rc_row *stored)
+{
+	List	   *names = NIL;
+
+	for (size_t i = 0; i < stored->ncells; i++)
+		names = add_name(names, &stored->cells[i].family);
+	for (size_t i = 0; i < net->ncells; i++)
+		names = add_name(names, &net->cells[i].family);
+	for (size_t i = 0; i < net->emptied.n; i++)
+		names = add_name(names, &net->emptied.names[i]);
+	for (size_t i = 0; i < net->nscopes; i++)
+		names = add_name(names, &net->scopes[i].family);
+	return names;
+}
+
+static Family
+find_family(const rc_netrow *net, const rc_row *stored, rc_bytes name)
+{
+	Family		family = {name};
+
+	for (size_t i = 0; i < stored->ncells; i++)
+	{
+		if (rc_bytes_equal(stored->cells[i].family, name) && family.nstored++ == 0)
+			family.stored = &stored->cells[i];
+	}
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		if (rc_bytes_equal(net->cells[i].family, name) && family.nwritten++ == 0)
+			family.written = &net->cells[i];
+	}
+	return family;
+}
+
+static bool
+has_scope_in(const rc_netrow *net, rc_bytes family)
+{
+	for (size_t i = 0; i < net->nscopes; i++)
+	{
+		if (net->scopes[i].family.len == 0 || rc_bytes_equal(net->scopes[i].family, family))
+			return true;
+	}
+	return false;
+}
+
+HtableGuard
+htable_guard_make(const rc_netrow *net, const rc_row *stored, int64 since)
+{
+	HtableGuard guard = {NIL, NIL};
+	List	   *names = list_families(net, stored);
+	const ListCell *lc;
+
+	foreach(lc, names)
+	{
+		Family		family = find_family(net, stored, *(const rc_bytes *) lfirst(lc));
+		bool		in_scope = has_scope_in(net, family.name);
+
+		if (in_scope || rc_netrow_has_family(&net->emptied, family.name) || family.nwritten > HTABLE_GUARDED_COLUMNS)
+			guard.filters = lappend(guard.filters, guard_family(&family));
+		else if (family.nwritten > 0)
+			guard_columns(&guard, &family, since);
+		if (in_scope && family.nstored > 0 && family.nstored <= HTABLE_GUARDED_COLUMNS)
+			guard.filters = lappend(guard.filters, forbid_new_columns(&family));
+	}
+	if (net->emptied.all && names != NIL)
+		guard.filters = lappend(guard.filters, forbid_new_families(names));
+	return guard;
+}

@@ -1,0 +1,82 @@
+/*
+ * privilege.c
+ *		May messages and reports show the current role a row key or a value?
+ *
+ * A statement reads and writes more of a row than its role may select, as when it goes through
+ * a view or has UPDATE on one column.  The rule is that of BuildIndexValueDescription: the role
+ * needs SELECT on the table or on each of the columns, and no row security may apply to it.
+ * A partition may also be read by the privileges on one of its ancestors.
+ */
+#include "table.h"
+
+#include "catalog/partition.h"
+#include "utils/lsyscache.h"
+#include "utils/rls.h"
+#include "utils/syscache.h"
+
+/* name NULL: asks for the privilege on the whole table. */
+static bool
+may_select(Oid relid, const char *name)
+{
+	if (check_enable_rls(relid, InvalidOid, true) == RLS_ENABLED)
+		return false;
+	return pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) == ACLCHECK_OK ||
+		(name != NULL && pg_attribute_aclcheck(relid, get_attnum(relid, name), GetUserId(), ACL_SELECT) == ACLCHECK_OK);
+}
+
+static bool
+may_read(Oid relid, const char *name)
+{
+	ListCell   *lc;
+
+	if (may_select(relid, name))
+		return true;
+	foreach(lc, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL)
+	{
+		if (may_select(lfirst_oid(lc), name))
+			return true;
+	}
+	return false;
+}
+
+Bitmapset *
+htable_unreadable_columns(const HtableMapping *mapping)
+{
+	Bitmapset  *attnos = NULL;
+
+	if (likely(may_read(mapping->relid, NULL)))
+		return NULL;
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && !may_read(mapping->relid, mapping->columns[i]->name))
+			attnos = bms_add_member(attnos, i + 1);
+	}
+	return attnos;
+}
+
+/* Without key columns the row key is for those who may read the whole table. */
+bool
+htable_may_read_key(const HtableMapping *mapping)
+{
+	if (likely(may_read(mapping->relid, NULL)))
+		return true;
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		if (!may_read(mapping->relid, mapping->keys[i].column->name))
+			return false;
+	}
+	return mapping->nkeys > 0;
+}
+
+bool
+htable_may_read_key_of(Oid relid)
+{
+	const HtableMapping *mapping;
+
+	if (!SearchSysCacheExists1(RELOID, ObjectIdGetDatum(relid)))
+		return superuser();
+	if (may_read(relid, NULL))
+		return true;
+	mapping = get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_try(relid) : NULL;
+	return mapping != NULL && htable_may_read_key(mapping);
+}

@@ -1,0 +1,138 @@
+/*
+ * blind_upsert.c
+ *		Which forms of ON CONFLICT DO UPDATE can be written without reading the row?
+ *
+ * A blind upsert puts the cells of the proposed row, and removes those that SET makes NULL.  That
+ * equals the INSERT if the row is absent.  It equals the UPDATE only if SET takes every column from
+ * EXCLUDED in which the proposed row can have a value, and if nothing looks at the old row or at
+ * the columns that it keeps.  All other forms take the way of conflict.c.
+ */
+#include "insert_common.h"
+
+#include "access/sysattr.h"
+#include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
+#include "utils/lsyscache.h"
+#include "utils/partcache.h"
+
+/* Is each assignment "c = EXCLUDED.c"? */
+static bool
+sets_proposed(const ModifyTable *plan)
+{
+	ListCell   *lc;
+	ListCell   *lc2;
+
+	forboth(lc, plan->onConflictSet, lc2, plan->onConflictCols)
+	{
+		const Var  *var = (const Var *) lfirst_node(TargetEntry, lc)->expr;
+
+		if (!IsA(var, Var) || var->varno != INNER_VAR || var->varattno != lfirst_int(lc2))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Is the column NULL in every proposed row?  The plan has the defaults of the table, a domain, the
+ * parent, a view and an identity filled in.
+ */
+static bool
+proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableColumn *column)
+{
+	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
+	const TargetEntry *entry = get_tle_by_resno(outerPlan(plan)->targetlist, get_attnum(top, column->name));
+	const Expr *expr = entry != NULL ? entry->expr : NULL;
+
+	while (expr != NULL && (IsA(expr, CoerceToDomain) || IsA(expr, RelabelType)))
+		expr = IsA(expr, RelabelType) ? ((const RelabelType *) expr)->arg : ((const CoerceToDomain *) expr)->arg;
+	return expr != NULL && IsA(expr, Const) && ((const Const *) expr)->constisnull;
+}
+
+/* A MERGE does not check the row that it would have inserted where it updates one. */
+static bool
+is_left_alone(const HtableModify *modify, const ModifyTableState *state, List *returning, const HtableColumn *column)
+{
+	return proposes_null(modify, (const ModifyTable *) state->ps.plan, column) &&
+		!htable_returns_column(returning, column->attnum) &&
+		!(htable_conflict_is_merge(state) &&
+		  TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), column->attnum - 1)->attnotnull);
+}
+
+/* Is each column a part of the key, or a cell of its own that is either set or left alone? */
+static bool
+has_plain_columns(const HtableModify *modify, const ModifyTableState *state, List *returning, const Bitmapset *set)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || column->kind == HTABLE_COLUMN_KEY)
+			continue;
+		if (column->kind != HTABLE_COLUMN_CELL || column->element > 0 ||
+			!(bms_is_member(i + 1, set) || is_left_alone(modify, state, returning, column)))
+			return false;
+	}
+	return true;
+}
+
+/* Does the updated row fit the partition if the proposed one does?  The bounds must not mix old values with new ones. */
+static bool
+keeps_partition(const HtableModify *modify, const Bitmapset *set)
+{
+	const HtableMapping *mapping = modify->mapping;
+	Bitmapset  *offsets = NULL;
+	Bitmapset  *bounded;
+
+	pull_varattnos((Node *) RelationGetPartitionQual(modify->relinfo->ri_RelationDesc), 1, &offsets);
+	bounded = htable_target_translate(offsets, mapping->relid, mapping->relid, mapping->natts, NULL);
+	for (int i = 0; i < mapping->nkeys; i++)
+		bounded = bms_del_member(bounded, mapping->keys[i].column->attnum);
+	return bms_is_subset(bounded, set) || !bms_overlap(bounded, set);
+}
+
+/* A row of NULLs is refused unless the old row has other cells, which only a lookup can tell. */
+static bool
+always_has_cell(const HtableModify *modify, const Bitmapset *set)
+{
+	int			member = -1;
+
+	while ((member = bms_next_member(set, member)) >= 0)
+	{
+		const HtableColumn *column = modify->mapping->columns[member - 1];
+
+		if (column != NULL && htable_column_is_everywhere(column))
+			return true;
+	}
+	return modify->mapping->has_marker;
+}
+
+static bool
+has_row_triggers(const TriggerDesc *triggers)
+{
+	return triggers != NULL && (triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
+								triggers->trig_update_before_row || triggers->trig_update_after_row);
+}
+
+/*
+ * Mode "through" has no other way, so it also takes two forms whose only difference is an error:
+ * a row of NULLs, and a row that another part of the statement changes.
+ */
+bool
+htable_upsert_is_blind(const HtableModify *modify, const ModifyTableState *state, List *returning, Bitmapset **written)
+{
+	const ModifyTable *plan = (const ModifyTable *) state->ps.plan;
+	Bitmapset  *set = htable_conflict_set_columns(modify, plan);
+
+	if (htable_enable_blind_upsert && modify->mapping->row_ttl == 0 &&
+		plan->onConflictWhere == NULL && plan->withCheckOptionLists == NIL && sets_proposed(plan) &&
+		htable_columns_are_independent(modify->relinfo->ri_RelationDesc) && !has_row_triggers(modify->relinfo->ri_TrigDesc) &&
+		has_plain_columns(modify, state, returning, set) && keeps_partition(modify, set) &&
+		(!modify->waits || (always_has_cell(modify, set) && !modify->estate->es_plannedstmt->hasModifyingCTE)))
+	{
+		*written = set;
+		return true;
+	}
+	return false;
+}

@@ -1,0 +1,96 @@
+/*
+ * triggers.c
+ *		May a trigger read a foreign table while a statement is still writing to it?
+ *
+ * PostgreSQL fires AFTER triggers before it tells a foreign-data wrapper that the statement has
+ * ended.  Rows that wait for a batch or for their outcome until then would be missed, not only
+ * by the table's own triggers, but also by those of its parent, of other partitions, and of
+ * tables that another part of the statement writes to.
+ */
+#include "modify.h"
+
+#include "access/htup_details.h"
+#include "access/relation.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_trigger.h"
+#include "utils/syscache.h"
+
+#define ALL_EVENTS	(TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
+
+/* An UPDATE of a partitioned table may move rows, which deletes and inserts them. */
+static int
+events_of(const PlannedStmt *statement, bool is_partitioned)
+{
+	const ModifyTable *plan;
+
+	if (statement == NULL)
+		return TRIGGER_TYPE_INSERT;
+	if (statement->hasModifyingCTE || !IsA(statement->planTree, ModifyTable))
+		return ALL_EVENTS;
+	plan = (const ModifyTable *) statement->planTree;
+	if (plan->operation == CMD_INSERT)
+		return TRIGGER_TYPE_INSERT | (plan->onConflictAction == ONCONFLICT_UPDATE ? TRIGGER_TYPE_UPDATE : 0);
+	if (plan->operation == CMD_DELETE)
+		return TRIGGER_TYPE_DELETE;
+	return plan->operation == CMD_UPDATE && !is_partitioned ? TRIGGER_TYPE_UPDATE : ALL_EVENTS;
+}
+
+static bool
+may_have_triggers(Oid relid)
+{
+	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
+	bool		found;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	found = ((Form_pg_class) GETSTRUCT(tuple))->relhastriggers;
+	ReleaseSysCache(tuple);
+	return found;
+}
+
+/* Two kinds are harmless: those before the statement, and those that check the foreign key of a new row. */
+static bool
+has_trigger(Oid relid, int events)
+{
+	Relation	rel = may_have_triggers(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
+	bool		found = false;
+
+	if (rel == NULL)
+		return false;
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers && !found; i++)
+	{
+		const Trigger *trigger = &rel->trigdesc->triggers[i];
+
+		found = (trigger->tgtype & events) != 0 &&
+			(TRIGGER_FOR_ROW(trigger->tgtype) || !TRIGGER_FOR_BEFORE(trigger->tgtype)) &&
+			RI_FKey_trigger_type(trigger->tgfoid) != RI_TRIGGER_FK;
+	}
+	relation_close(rel, AccessShareLock);
+	return found;
+}
+
+bool
+htable_statement_has_triggers(EState *estate)
+{
+	ListCell   *lc;
+
+	foreach(lc, estate->es_range_table)
+	{
+		const RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
+		bool		is_partitioned = rte->relkind == RELKIND_PARTITIONED_TABLE;
+		int			events;
+		ListCell   *lc2;
+
+		if (rte->rtekind != RTE_RELATION || rte->rellockmode != RowExclusiveLock)
+			continue;
+		events = events_of(estate->es_plannedstmt, is_partitioned);
+		/* The range table does not list the partitions that rows are routed to. */
+		foreach(lc2, is_partitioned && (events & TRIGGER_TYPE_INSERT) ? find_all_inheritors(rte->relid, NoLock, NULL) :
+				list_make1_oid(rte->relid))
+		{
+			if (has_trigger(lfirst_oid(lc2), events))
+				return true;
+		}
+	}
+	return false;
+}

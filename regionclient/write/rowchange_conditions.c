@@ -1,0 +1,312 @@
+/*
+ * rowchange_conditions.c
+ *		What a transaction relies on in one row, and whether HBase still has it.
+ *
+ * Conditions only accumulate.  A later change adds its own, except for those on what the
+ * transaction itself has written, and never replaces an earlier one.  Two conditions that
+ * cannot both hold mean that somebody changed the row between two reads.
+ */
+#include "rowchange_parts.h"
+
+/* ----- families without a cell ----- */
+
+/* Has an earlier change written or removed columns of the family? */
+static bool
+has_cells(const rc_netrow *net, rc_bytes family)
+{
+	for (size_t i = 0; i < net->ncells; i++)
+		if (rc_bytes_equal(net->cells[i].family, family))
+			return true;
+	return false;
+}
+
+/* Adds the families in which a change has found nothing, unless earlier changes had removed it. */
+static bool
+join_absent(const rc_host *host, const rc_netrow *before, const rc_net_families *found, rc_net_families *to)
+{
+	rc_bytes   *names = net_take(host, before->absent.n + found->n, sizeof(rc_bytes));
+
+	if (names == NULL)
+		return false;
+	to->all = before->absent.all || (found->all && !before->emptied.all && before->ncells == 0);
+	to->names = names;
+	to->n = 0;
+	for (size_t i = 0; i < before->absent.n; i++)
+		names[to->n++] = before->absent.names[i];
+	for (size_t i = 0; i < found->n; i++)
+		if (!net_is_covered(before, found->names[i]) && !has_cells(before, found->names[i]))
+			names[to->n++] = found->names[i];
+	return true;
+}
+
+/* ----- families with a cell ----- */
+
+/* Does the transaction itself put a cell into one of the families? */
+static bool
+puts_into(const rc_netrow *net, const rc_net_families *families)
+{
+	for (size_t i = 0; i < net->ncells; i++)
+		if (net->cells[i].value.data != NULL && net_has_family(families, net->cells[i].family))
+			return true;
+	for (size_t i = 0; i < net->nversions; i++)
+		if (net->versions[i].value.data != NULL && net_has_family(families, net->versions[i].family))
+			return true;
+	return false;
+}
+
+static bool
+is_subset(const rc_net_families *some, const rc_net_families *of)
+{
+	for (size_t i = 0; i < some->n && !some->all; i++)
+		if (!net_has_family(of, some->names[i]))
+			return false;
+	return of->all || !some->all;
+}
+
+static bool
+is_implied(const rc_net_families *set, const rc_net_families *sets, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (is_subset(&sets[i], set))
+			return true;
+	return false;
+}
+
+/* A family that the transaction has emptied cannot be the one in which a change found the row. */
+static bool
+join_exists(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+{
+	rc_net_families *sets = net_take(host, before->nexists + change->nexists, sizeof(rc_net_families));
+
+	if (sets == NULL)
+		return false;
+	after->exists = sets;
+	for (size_t i = 0; i < before->nexists; i++)
+		sets[after->nexists++] = before->exists[i];
+	for (size_t i = 0; i < change->nexists; i++)
+	{
+		const rc_net_families *found = &change->exists[i];
+		rc_bytes   *names = net_take(host, found->n, sizeof(rc_bytes));
+		rc_net_families set = {found->all, names, 0};
+
+		if (names == NULL)
+			return false;
+		for (size_t j = 0; j < found->n; j++)
+			if (!net_is_covered(before, found->names[j]))
+				names[set.n++] = found->names[j];
+		if (!rc_netrow_covers(before, found) && !puts_into(before, found) && !is_implied(&set, sets, after->nexists))
+			sets[after->nexists++] = set;
+	}
+	return true;
+}
+
+/* ----- values of columns ----- */
+
+/* Did a change that read this column read HBase's cell, and not one of the transaction's own? */
+static bool
+is_of_hbase(const rc_netrow *before, const rc_net_compared *column)
+{
+	return !net_is_covered(before, column->family) &&
+		rc_net_find_cell(before, column->family, column->qualifier) == NULL &&
+		!rc_net_versions_of_column(before, column->family, column->qualifier);
+}
+
+/*
+ * Makes one condition of two on the same column; false: they contradict each other.  A cell
+ * may be there for one reader and too old for another.
+ */
+static bool
+combine(rc_net_compared *old, const rc_net_compared *new)
+{
+	bool		had = old->value.data != NULL;
+	bool		has = new->value.data != NULL;
+
+	if (had && has)
+	{
+		old->since = old->since > new->since ? old->since : new->since;
+		return rc_bytes_equal(old->value, new->value);
+	}
+	if (had)
+		return new->since > old->since;
+	if (has && old->since <= new->since)
+		return false;
+	if (has || new->since < old->since)
+		*old = *new;
+	return true;
+}
+
+static bool
+join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+{
+	rc_net_compared *compared = net_take(host, before->ncompared + change->ncompared, sizeof(rc_net_compared));
+	size_t		i = 0;
+	size_t		j = 0;
+
+	if (compared == NULL)
+		return false;
+	after->compared = compared;
+	while (i < before->ncompared || j < change->ncompared)
+	{
+		const rc_net_compared *old = &before->compared[i];
+		const rc_net_compared *new = &change->compared[j];
+		int			cmp = i == before->ncompared ? 1 : j == change->ncompared ? -1 :
+			net_compare(old->family, old->qualifier, new->family, new->qualifier);
+
+		i += cmp <= 0;
+		j += cmp >= 0;
+		if (cmp <= 0)
+			compared[after->ncompared++] = *old;
+		if (cmp < 0 || !is_of_hbase(before, new))
+			continue;
+		if (cmp > 0)
+			compared[after->ncompared++] = *new;
+		else if (!combine(&compared[after->ncompared - 1], new))
+			after->contradicted = true;
+	}
+	return true;
+}
+
+/* ----- parts that were read completely ----- */
+
+static bool
+is_in_scope(const rc_net_scope *scope, rc_bytes family, rc_bytes qualifier)
+{
+	return (scope->family.len == 0 || rc_bytes_equal(scope->family, family)) && qualifier.len >= scope->prefix.len &&
+		rc_bytes_equal(rc_bytes_of(qualifier.data, scope->prefix.len), scope->prefix);
+}
+
+static bool
+has_scope(const rc_netrow *net, const rc_net_scope *scope)
+{
+	for (size_t i = 0; i < net->nscopes; i++)
+		if (rc_bytes_equal(net->scopes[i].family, scope->family) && rc_bytes_equal(net->scopes[i].prefix, scope->prefix))
+			return true;
+	return false;
+}
+
+/* A reader does not see what HBase has in the columns that the transaction has written, so these count as known. */
+static bool
+add_own_columns(const rc_host *host, const rc_netrow *before, rc_net_scope *scope)
+{
+	rc_net_name *known = net_take(host, scope->nknown + before->ncells, sizeof(rc_net_name));
+	size_t		n = 0;
+	size_t		i = 0;
+	size_t		j = 0;
+
+	if (known == NULL)
+		return false;
+	while (i < scope->nknown || j < before->ncells)
+	{
+		const rc_net_name *read = &scope->known[i];
+		const rc_net_cell *own = &before->cells[j];
+		int			cmp = i == scope->nknown ? 1 : j == before->ncells ? -1 :
+			net_compare(read->family, read->qualifier, own->family, own->qualifier);
+
+		i += cmp <= 0;
+		j += cmp >= 0;
+		known[n++] = cmp <= 0 ? *read : (rc_net_name) {own->family, own->qualifier};
+	}
+	scope->known = known;
+	scope->nknown = n;
+	return true;
+}
+
+/* A scope of all families must list what HBase has, also in those that the transaction has emptied. */
+static bool
+join_scopes(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+{
+	rc_net_scope *scopes = net_take(host, before->nscopes + change->nscopes, sizeof(rc_net_scope));
+
+	if (scopes == NULL)
+		return false;
+	after->scopes = scopes;
+	for (size_t i = 0; i < before->nscopes; i++)
+		scopes[after->nscopes++] = before->scopes[i];
+	for (size_t i = 0; i < change->nscopes; i++)
+	{
+		rc_net_scope scope = change->scopes[i];
+
+		if (has_scope(after, &scope) || (scope.family.len > 0 && net_is_covered(before, scope.family)))
+			continue;
+		if (!add_own_columns(host, before, &scope))
+			return false;
+		scopes[after->nscopes++] = scope;
+	}
+	return true;
+}
+
+bool
+rc_net_conditions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+{
+	after->unchecked = before->unchecked || change->unchecked;
+	after->contradicted = before->contradicted || change->contradicted;
+	after->exact = before->exact || change->exact;
+	return join_absent(host, before, &change->absent, &after->absent) && join_exists(host, before, change, after) &&
+		join_compared(host, before, change, after) && join_scopes(host, before, change, after);
+}
+
+/* ----- testing them ----- */
+
+bool
+rc_netrow_has_conditions(const rc_netrow *net)
+{
+	return net->absent.all || net->absent.n > 0 || net->nexists > 0 || net->ncompared > 0 || net->nscopes > 0 ||
+		net->contradicted;
+}
+
+static bool
+has_cell_in(const rc_row *stored, const rc_net_families *families)
+{
+	for (size_t i = 0; stored != NULL && i < stored->ncells; i++)
+		if (net_has_family(families, stored->cells[i].family))
+			return true;
+	return false;
+}
+
+static bool
+has_value(const rc_row *stored, const rc_net_compared *column)
+{
+	const rc_cell *cell = rc_net_find_stored(stored, column->family, column->qualifier);
+
+	if (cell == NULL || (int64_t) cell->timestamp < column->since)
+		return column->value.data == NULL;
+	return column->value.data != NULL && rc_bytes_equal(cell->value, column->value);
+}
+
+static bool
+has_only_known(const rc_row *stored, const rc_net_scope *scope)
+{
+	size_t		at = 0;
+
+	for (size_t i = 0; stored != NULL && i < stored->ncells; i++)
+	{
+		const rc_cell *cell = &stored->cells[i];
+		int			cmp = 1;
+
+		if (!is_in_scope(scope, cell->family, cell->qualifier) || (int64_t) cell->timestamp < scope->since)
+			continue;
+		while (at < scope->nknown &&
+			   (cmp = net_compare(scope->known[at].family, scope->known[at].qualifier, cell->family, cell->qualifier)) < 0)
+			at++;
+		if (cmp != 0)
+			return false;
+	}
+	return true;
+}
+
+bool
+rc_netrow_holds(const rc_netrow *net, const rc_row *stored)
+{
+	if (net->contradicted || has_cell_in(stored, &net->absent))
+		return false;
+	for (size_t i = 0; i < net->nexists; i++)
+		if (!has_cell_in(stored, &net->exists[i]))
+			return false;
+	for (size_t i = 0; i < net->ncompared; i++)
+		if (!has_value(stored, &net->compared[i]))
+			return false;
+	for (size_t i = 0; i < net->nscopes; i++)
+		if (!has_only_known(stored, &net->scopes[i]))
+			return false;
+	return true;
+}

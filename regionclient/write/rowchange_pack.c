@@ -1,0 +1,243 @@
+/*
+ * rowchange_pack.c
+ *		Net changes as bytes, for memory and temporary files.
+ *
+ * The bytes never outlive their transaction, so the format has no version.
+ */
+#include "rowchange_parts.h"
+
+#include <string.h>
+
+#define NO_VALUE	UINT32_MAX
+
+/* These bits hold the flags of a change. */
+#define UNCHECKED		1
+#define CONTRADICTED	2
+#define EXACT			4
+
+static void
+put_bytes(rc_buf *out, rc_bytes bytes)
+{
+	rc_buf_put_u32(out, (uint32_t) bytes.len);
+	rc_buf_put(out, bytes.data, bytes.len);
+}
+
+static void
+put_families(rc_buf *out, const rc_net_families *families)
+{
+	rc_buf_put_u8(out, families->all);
+	rc_buf_put_u32(out, (uint32_t) families->n);
+	for (size_t i = 0; i < families->n; i++)
+		put_bytes(out, families->names[i]);
+}
+
+/* A column's name in one piece, then what it has. */
+static void
+put_column(rc_buf *out, rc_bytes family, rc_bytes qualifier, rc_bytes value)
+{
+	rc_buf_put_u32(out, (uint32_t) family.len);
+	rc_buf_put_u32(out, (uint32_t) qualifier.len);
+	rc_buf_put_u32(out, value.data == NULL ? NO_VALUE : (uint32_t) value.len);
+	rc_buf_put(out, family.data, family.len);
+	rc_buf_put(out, qualifier.data, qualifier.len);
+	rc_buf_put(out, value.data, value.len);
+}
+
+static void
+put_conditions(rc_buf *out, const rc_netrow *net)
+{
+	put_families(out, &net->absent);
+	rc_buf_put_u8(out, (net->unchecked ? UNCHECKED : 0) | (net->contradicted ? CONTRADICTED : 0) | (net->exact ? EXACT : 0));
+	rc_buf_put_u32(out, (uint32_t) net->nexists);
+	for (size_t i = 0; i < net->nexists; i++)
+		put_families(out, &net->exists[i]);
+	rc_buf_put_u32(out, (uint32_t) net->ncompared);
+	for (size_t i = 0; i < net->ncompared; i++)
+	{
+		put_column(out, net->compared[i].family, net->compared[i].qualifier, net->compared[i].value);
+		rc_buf_put_u64(out, (uint64_t) net->compared[i].since);
+	}
+	rc_buf_put_u32(out, (uint32_t) net->nscopes);
+	for (size_t i = 0; i < net->nscopes; i++)
+	{
+		const rc_net_scope *scope = &net->scopes[i];
+
+		put_bytes(out, scope->family);
+		put_bytes(out, scope->prefix);
+		rc_buf_put_u64(out, (uint64_t) scope->since);
+		rc_buf_put_u32(out, (uint32_t) scope->nknown);
+		for (size_t j = 0; j < scope->nknown; j++)
+		{
+			put_bytes(out, scope->known[j].family);
+			put_bytes(out, scope->known[j].qualifier);
+		}
+	}
+}
+
+bool
+rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
+{
+	rc_buf		out;
+
+	rc_buf_init(&out, host);
+	put_families(&out, &net->emptied);
+	rc_buf_put_u32(&out, (uint32_t) net->ncells);
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		const rc_net_cell *cell = &net->cells[i];
+
+		put_column(&out, cell->family, cell->qualifier, cell->value);
+		rc_buf_put_u64(&out, (uint64_t) cell->timestamp);
+		rc_buf_put_u64(&out, (uint64_t) cell->shown);
+		rc_buf_put_u64(&out, (uint64_t) cell->ttl);
+	}
+	rc_buf_put_u32(&out, (uint32_t) net->nversions);
+	for (size_t i = 0; i < net->nversions; i++)
+	{
+		const rc_net_version *version = &net->versions[i];
+
+		put_column(&out, version->family, version->qualifier, version->value);
+		rc_buf_put_u64(&out, (uint64_t) version->timestamp);
+		rc_buf_put_u64(&out, (uint64_t) version->ttl);
+		rc_buf_put_u8(&out, version->compared);
+		rc_buf_put_u32(&out, version->seen.data == NULL ? NO_VALUE : (uint32_t) version->seen.len);
+		rc_buf_put(&out, version->seen.data, version->seen.len);
+	}
+	put_conditions(&out, net);
+	*packed = rc_bytes_of(out.data, out.len);
+	return !out.failed;
+}
+
+/* How many things of at least so many bytes follow; 0 also where there cannot be so many. */
+static size_t
+take_count(rc_reader *in, size_t size)
+{
+	size_t		n = rc_reader_u32(in);
+
+	if (n > rc_reader_left(in) / size)
+		in->failed = true;
+	return in->failed ? 0 : n;
+}
+
+static bool
+take_families(const rc_host *host, rc_reader *in, rc_net_families *families)
+{
+	rc_bytes   *names;
+
+	families->all = rc_reader_u8(in) != 0;
+	families->n = take_count(in, 4);
+	families->names = names = net_take(host, families->n, sizeof(rc_bytes));
+	if (names == NULL)
+		return false;
+	for (size_t i = 0; i < families->n; i++)
+		names[i] = rc_reader_bytes(in, rc_reader_u32(in));
+	return true;
+}
+
+static rc_bytes
+take_value(rc_reader *in, uint32_t len)
+{
+	return len == NO_VALUE ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
+}
+
+static void
+take_column(rc_reader *in, rc_bytes *family, rc_bytes *qualifier, rc_bytes *value)
+{
+	size_t		family_len = rc_reader_u32(in);
+	size_t		qualifier_len = rc_reader_u32(in);
+	uint32_t	value_len = rc_reader_u32(in);
+
+	*family = rc_reader_bytes(in, family_len);
+	*qualifier = rc_reader_bytes(in, qualifier_len);
+	*value = take_value(in, value_len);
+}
+
+static bool
+take_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
+{
+	rc_net_version *versions;
+
+	net->nversions = take_count(in, 33);
+	if (net->nversions == 0)
+		return true;
+	net->versions = versions = net_take(host, net->nversions, sizeof(rc_net_version));
+	for (size_t i = 0; i < net->nversions && versions != NULL; i++)
+	{
+		take_column(in, &versions[i].family, &versions[i].qualifier, &versions[i].value);
+		versions[i].timestamp = (int64_t) rc_reader_u64(in);
+		versions[i].ttl = (int64_t) rc_reader_u64(in);
+		versions[i].compared = rc_reader_u8(in) != 0;
+		versions[i].seen = take_value(in, rc_reader_u32(in));
+	}
+	return versions != NULL;
+}
+
+static bool
+take_scope(const rc_host *host, rc_reader *in, rc_net_scope *scope)
+{
+	rc_net_name *known;
+
+	scope->family = rc_reader_bytes(in, rc_reader_u32(in));
+	scope->prefix = rc_reader_bytes(in, rc_reader_u32(in));
+	scope->since = (int64_t) rc_reader_u64(in);
+	scope->nknown = take_count(in, 8);
+	scope->known = known = net_take(host, scope->nknown, sizeof(rc_net_name));
+	for (size_t i = 0; i < scope->nknown && known != NULL; i++)
+	{
+		known[i].family = rc_reader_bytes(in, rc_reader_u32(in));
+		known[i].qualifier = rc_reader_bytes(in, rc_reader_u32(in));
+	}
+	return known != NULL;
+}
+
+static bool
+take_conditions(const rc_host *host, rc_reader *in, rc_netrow *net)
+{
+	bool		good = take_families(host, in, &net->absent);
+	uint8_t		flags = rc_reader_u8(in);
+	rc_net_families *exists;
+	rc_net_compared *compared;
+	rc_net_scope *scopes;
+
+	net->unchecked = (flags & UNCHECKED) != 0;
+	net->contradicted = (flags & CONTRADICTED) != 0;
+	net->exact = (flags & EXACT) != 0;
+	net->nexists = take_count(in, 5);
+	net->exists = exists = net_take(host, net->nexists, sizeof(rc_net_families));
+	for (size_t i = 0; i < net->nexists && exists != NULL && good; i++)
+		good = take_families(host, in, &exists[i]);
+	net->ncompared = take_count(in, 20);
+	net->compared = compared = net_take(host, net->ncompared, sizeof(rc_net_compared));
+	for (size_t i = 0; i < net->ncompared && compared != NULL; i++)
+	{
+		take_column(in, &compared[i].family, &compared[i].qualifier, &compared[i].value);
+		compared[i].since = (int64_t) rc_reader_u64(in);
+	}
+	net->nscopes = take_count(in, 20);
+	net->scopes = scopes = net_take(host, net->nscopes, sizeof(rc_net_scope));
+	for (size_t i = 0; i < net->nscopes && scopes != NULL && good; i++)
+		good = take_scope(host, in, &scopes[i]);
+	return good && exists != NULL && compared != NULL && scopes != NULL;
+}
+
+bool
+rc_netrow_unpack(const rc_host *host, rc_bytes packed, rc_netrow *net)
+{
+	rc_reader	in;
+	rc_net_cell *cells;
+
+	memset(net, 0, sizeof(*net));
+	rc_reader_init(&in, packed);
+	if (!take_families(host, &in, &net->emptied))
+		return false;
+	net->ncells = take_count(&in, 36);
+	net->cells = cells = net_take(host, net->ncells, sizeof(rc_net_cell));
+	for (size_t i = 0; i < net->ncells && cells != NULL; i++)
+	{
+		take_column(&in, &cells[i].family, &cells[i].qualifier, &cells[i].value);
+		cells[i].timestamp = (int64_t) rc_reader_u64(&in);
+		cells[i].shown = (int64_t) rc_reader_u64(&in);
+		cells[i].ttl = (int64_t) rc_reader_u64(&in);
+	}
+	return cells != NULL && take_versions(host, &in, net) && take_conditions(host, &in, net) && !in.failed;
+}
