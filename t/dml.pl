@@ -25,6 +25,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 
+use HTableSwitches qw(set_switches shuffle_switches);
 use HTableTest qw(put how_many);
 use HTableValues qw(rnd pick chance);
 use POSIX ();
@@ -416,6 +417,7 @@ sub compare
 			}
 			step($name);
 		}
+		my $switches = shuffle_switches($db);
 		my $is_random = !defined $given[ $number - 1 ];
 		my $sql = $is_random ? statement($model) : $given[ $number - 1 ];
 		my ($local, $foreign) = map { $inside ? run_inside($sql, $_) : run($sql, $_) } "l_$name", "f_$name";
@@ -429,7 +431,7 @@ sub compare
 		if ($bad++ < 5)
 		{
 			fail("$name, $mode, statement $number");
-			diag("$sql\nlocal: $local\nforeign: $foreign\nrows that differ: $differing");
+			diag("$switches\n$sql\nlocal: $local\nforeign: $foreign\nrows that differ: $differing");
 		}
 		# both begin again from the same rows
 		end_transaction('ROLLBACK') if $inside;
@@ -438,6 +440,7 @@ sub compare
 		last if $model->{duplicates};
 	}
 	$db->do('COMMIT') if $inside;
+	set_switches($db, 'on');
 	is($bad, 0, "$name, $mode: foreign and local table are the same after each of " . @given . ' statements');
 }
 

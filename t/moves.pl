@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 
+use HTableSwitches qw(shuffle_switches);
 use HTableTest qw(how_many);
 use HTableTwins qw(make_twins drop_twins outcome look);
 use HTableValues qw(pick chance rnd);
@@ -78,7 +79,7 @@ sub both
 while (($count{statements} // 0) < $statements && $wrong < 50)
 {
 	my $in_block = chance(0.5);
-	@log = ();
+	@log = (shuffle_switches($db{far}));
 	both('BEGIN') if $in_block;
 	for (1 .. $in_block ? 1 + rnd(4) : 1)
 	{

@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 
+use HTableSwitches qw(shuffle_switches);
 use HTableTest qw(how_many);
 use HTableTwins qw(make_twins drop_twins outcome look);
 use HTableValues qw(pick chance rnd);
@@ -125,7 +126,7 @@ sub both
 while (($count{statements} // 0) < $statements && $wrong < 50)
 {
 	my $in_block = chance(0.4);
-	@log = ();
+	@log = (shuffle_switches($db{far}));
 	both($_) for chance(0.3) ? 'SET ROLE tap_upserts' : (), $in_block ? 'BEGIN' : ();
 	for (1 .. $in_block ? 1 + rnd(4) : 1)
 	{

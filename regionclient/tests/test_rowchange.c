@@ -205,6 +205,60 @@ conditions(void)
 	arena_reset();
 }
 
+static rc_netrow
+sum_of(const rc_netrow *first, const rc_netrow *second)
+{
+	rc_netrow	one;
+	rc_netrow	both;
+	rc_bytes	packed;
+
+	if (!rc_netrow_add(&arena, NULL, first, &one) || !rc_netrow_add(&arena, &one, second, &both) ||
+		!rc_netrow_pack(&arena, &both, &packed) || !rc_netrow_unpack(&arena, packed, &both))
+		bail_out("no memory");
+	return both;
+}
+
+static void
+conditions_only_grow(void)
+{
+	rc_cell		cells[] = {
+		{.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3},
+		{.family = bytes("b"),.qualifier = bytes("q"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3}
+	};
+	rc_row		only_a = {bytes("k"), cells, 1};
+	rc_row		both = {bytes("k"), cells, 2};
+	rc_net_families in_a = {false, &cells[0].family, 1};
+	rc_net_families in_b = {false, &cells[1].family, 1};
+	rc_net_compared is_1 = {bytes("a"), bytes("p"), bytes("1"), 0};
+	rc_net_compared other = {bytes("a"), bytes("p"), bytes("2"), 0};
+	rc_net_name known = {bytes("a"), bytes("p")};
+	rc_net_scope whole = {.known = &known,.nknown = 1};
+	rc_net_cell own = {bytes("b"), bytes("q"), bytes("2"), -1, 5, 0};
+	rc_netrow	reads_1 = {.compared = &is_1,.ncompared = 1};
+	rc_netrow	reads_other = {.compared = &other,.ncompared = 1};
+	rc_netrow	copies = {.scopes = &whole,.nscopes = 1};
+	rc_netrow	net = sum_of(&reads_1, &reads_1);
+
+	ok(rc_netrow_holds(&net, &only_a), "two conditions that agree hold");
+	net = sum_of(&reads_1, &reads_other);
+	ok(!rc_netrow_holds(&net, &only_a), "two values of one column are a conflict, even where the first is there");
+	other.value = (rc_bytes) {NULL, 0};
+	net = sum_of(&reads_1, &reads_other);
+	ok(!rc_netrow_holds(&net, &only_a), "... as are a value and none");
+	other.since = 4;
+	net = sum_of(&reads_other, &reads_1);
+	ok(rc_netrow_holds(&net, &only_a), "... unless the cell was too old for one of the readers");
+
+	net = sum_of(&(rc_netrow) {.exists = &in_a,.nexists = 1}, &(rc_netrow) {.exists = &in_b,.nexists = 1});
+	ok(rc_netrow_holds(&net, &both) && !rc_netrow_holds(&net, &only_a), "the row must be there in each set of families");
+
+	net = sum_of(&reads_1, &copies);
+	ok(rc_netrow_holds(&net, &only_a) && !rc_netrow_holds(&net, &both), "a row that was read completely must have no new column");
+	net = sum_of(&(rc_netrow) {.cells = &own,.ncells = 1}, &copies);
+	ok(rc_netrow_holds(&net, &both), "... except one that the transaction had overwritten before");
+	arena_reset();
+}
+
 /* A time that is given must not be before what the row has, nor that of what goes. */
 static void
 given_times(void)
@@ -231,6 +285,7 @@ main(void)
 {
 	srand(11);
 	conditions();
+	conditions_only_grow();
 	given_times();
 	random_transactions();
 	return tap_done();
