@@ -92,22 +92,6 @@ keeps_partition(const HtableModify *modify, const Bitmapset *set)
 	return bms_is_subset(bounded, set) || !bms_overlap(bounded, set);
 }
 
-/* A row of NULLs is refused unless the old row has other cells, which only a lookup can tell. */
-static bool
-always_has_cell(const HtableModify *modify, const Bitmapset *set)
-{
-	int			member = -1;
-
-	while ((member = bms_next_member(set, member)) >= 0)
-	{
-		const HtableColumn *column = modify->mapping->columns[member - 1];
-
-		if (column != NULL && htable_column_is_everywhere(column))
-			return true;
-	}
-	return modify->mapping->has_marker;
-}
-
 static bool
 has_row_triggers(const TriggerDesc *triggers)
 {
@@ -116,8 +100,8 @@ has_row_triggers(const TriggerDesc *triggers)
 }
 
 /*
- * Mode "through" has no other way, so it also takes two forms whose only difference is an error:
- * a row of NULLs, and a row that another part of the statement changes.
+ * Whether another part of the statement has deleted or updated a row decides if it may be upserted.
+ * Mode "through" writes such parts at the statement's end, and has no other way.
  */
 bool
 htable_upsert_is_blind(const HtableModify *modify, const ModifyTableState *state, List *returning, Bitmapset **written)
@@ -129,7 +113,7 @@ htable_upsert_is_blind(const HtableModify *modify, const ModifyTableState *state
 		plan->onConflictWhere == NULL && plan->withCheckOptionLists == NIL && sets_proposed(plan) &&
 		htable_columns_are_independent(modify->relinfo->ri_RelationDesc) && !has_row_triggers(modify->relinfo->ri_TrigDesc) &&
 		has_plain_columns(modify, state, returning, set) && keeps_partition(modify, set) &&
-		(!modify->waits || (always_has_cell(modify, set) && !modify->estate->es_plannedstmt->hasModifyingCTE)))
+		!(modify->waits && modify->estate->es_plannedstmt->hasModifyingCTE))
 	{
 		*written = set;
 		return true;

@@ -65,10 +65,11 @@ struct HtableChange
 	TupleTableSlot *held_place;
 };
 
+/* A DELETE of whole rows has a guard, unless its own statement may write new cells into them first. */
 static inline bool
-htable_deletes_rows(const HtableModify *modify)
+htable_delete_is_guarded(const HtableModify *modify)
 {
-	return modify->operation == CMD_DELETE && modify->mapping->options->shape == HTABLE_SHAPE_ROW;
+	return modify->operation == CMD_DELETE && modify->mapping->options->shape == HTABLE_SHAPE_ROW && !modify->writes_twice;
 }
 
 /* ---- change.c ---- */

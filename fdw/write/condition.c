@@ -75,7 +75,7 @@ htable_condition_of(const HtableModify *modify, const HtableStoredRow *row, Htab
 {
 	rc_condition condition;
 
-	if (htable_deletes_rows(modify))
+	if (htable_delete_is_guarded(modify))
 		condition = condition_of_delete(modify, row, columns, n);
 	else
 		condition = n == 0 ? modify->change->exists : htable_condition_columns_are(columns, n);

@@ -290,7 +290,7 @@ insert_batch(HtableModify *modify, const int *order, int n, HtableKnown *known)
 static bool
 removes_cells(const HtableRow *row)
 {
-	return row->nnulls > 0 || row->replaced != 0;
+	return row->nnulls > 0 || row->replaced != 0 || row->ncells == 0;
 }
 
 /*
@@ -403,7 +403,8 @@ check_cells(HtableModify *modify, const HtableRow *row, const TupleTableSlot *sl
 	const rc_cell *cells = &modify->insert->rows.cells[row->first_cell];
 	size_t		len = 0;
 
-	if (row->ncells == 0)
+	/* DO UPDATE may leave other cells, which htable_wait_upserts looks for. */
+	if (row->ncells == 0 && !(modify->insert->once && modify->waits))
 		htable_modify_refuse_empty(modify->mapping);
 	if (column == NULL || column->codec->never_empty)
 		return;

@@ -167,6 +167,7 @@ typedef struct HtableModify
 	List	   *tables;			/* of the statement: statement.c's */
 	bool		has_triggers;	/* a trigger may read the table before the statement ends */
 	bool		holds;			/* the statement reads the table: nothing is sent before its end */
+	bool		writes_twice;	/* ... and another part of it writes to the table, too */
 	const HtableRoute *route;	/* of changes to HBase */
 	bool		waits;			/* ... where they wait for COMMIT, */
 	CommandId	command;		/* ... as those of this command */

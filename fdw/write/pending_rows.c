@@ -57,7 +57,25 @@ htable_wait_did(HtableModify *modify, rc_bytes key)
 		mapping->options->shape == HTABLE_SHAPE_ROW;
 }
 
-/* known: of htable_insert_probe, or NULL; seen: the row, where it replaces maps of it. */
+/* Only the row itself tells which members of a map go, and whether a row of NULLs leaves a cell. */
+static bool
+needs_row(const HtableRow *row)
+{
+	return row->replaced != 0 || row->ncells == 0;
+}
+
+static bool
+keeps_cell(const HtableEncoder *encoder, HtableRow *row, const rc_row *seen)
+{
+	for (size_t i = 0; i < seen->ncells; i++)
+	{
+		if (!htable_encoder_removes(encoder, row, &seen->cells[i]))
+			return true;
+	}
+	return false;
+}
+
+/* known: of htable_insert_probe, or NULL; seen: the row, where an upsert needs it. */
 static void
 keep_insert(HtableModify *modify, int place, const HtableKnown *known, const rc_row *seen)
 {
@@ -72,6 +90,8 @@ keep_insert(HtableModify *modify, int place, const HtableKnown *known, const rc_
 		htable_wait_lock(modify, row->key, insert->lock_modes);
 		htable_conflict_refuse_second(modify, row->key);
 	}
+	if (row->ncells == 0 && !keeps_cell(insert->encoder, row, seen))
+		htable_modify_refuse_empty(mapping);
 	/* else COMMIT gives the time */
 	if (insert->stamps)
 		htable_insert_stamp(modify, row, known);
@@ -161,10 +181,11 @@ htable_wait_upserts(HtableModify *modify, const int *order, int n, HtableKnown *
 	int			nkeys = 0;
 	rc_row	   *seen;
 
-	/* only of maps it is not known which cells go */
 	for (int i = 0; i < n; i++)
 	{
-		if (rows[order[i]].replaced != 0)
+		if (modify->insert->once)
+			htable_wait_lock(modify, rows[order[i]].key, modify->insert->lock_modes);
+		if (needs_row(&rows[order[i]]))
 			keys[nkeys++] = rows[order[i]].key;
 	}
 	seen = htable_rows_seen(htable_sender_connection(modify->sender), mapping,
@@ -177,7 +198,7 @@ htable_wait_upserts(HtableModify *modify, const int *order, int n, HtableKnown *
 	{
 		HtableKnown above = {.newest_marker = modify->insert->stamps ? known[order[i]].newest : -1};
 
-		keep_insert(modify, order[i], &above, rows[order[i]].replaced != 0 ? &seen[j++] : NULL);
+		keep_insert(modify, order[i], &above, needs_row(&rows[order[i]]) ? &seen[j++] : NULL);
 	}
 	return false;
 }

@@ -219,7 +219,7 @@ htable_reconsider(void *ctx, const uint64 *numbers, int n, rc_condition *again)
 		Reconsidered r = recall(modify, numbers[i], i);
 
 		/* HBase compares a single column itself, unless a guard makes a filter of it */
-		if (r.n > (htable_deletes_rows(modify) ? 0 : 1))
+		if (r.n > (htable_delete_is_guarded(modify) ? 0 : 1))
 			rows[nrows++] = r;
 	}
 	qsort(rows, nrows, sizeof(Reconsidered), compare_keys);

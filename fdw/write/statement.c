@@ -110,9 +110,12 @@ tables_of(EState *estate)
 	return tables;
 }
 
-/* Does the statement read the HBase table besides, by this foreign table or another, or write it elsewhere? */
+/*
+ * Does the statement use the HBase table besides, by this foreign table or another?  The mode
+ * is the weakest lock that counts: RowExclusiveLock asks whether it writes there.
+ */
 static bool
-reads_table(const HtableModify *modify)
+uses_table(const HtableModify *modify, LOCKMODE mode)
 {
 	Index		rti = 0;
 	ListCell   *lc;
@@ -120,6 +123,7 @@ reads_table(const HtableModify *modify)
 	foreach(lc, modify->tables)
 	{
 		if (++rti != modify->relinfo->ri_RangeTableIndex && lfirst(lc) != NULL &&
+			exec_rt_fetch(rti, modify->estate)->rellockmode >= mode &&
 			strcmp(strVal(lfirst(lc)), modify->mapping->table_name) == 0)
 			return true;
 	}
@@ -153,7 +157,8 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->tables = before != NULL ? before->tables : tables_of(estate);
 	modify->has_triggers = before != NULL ? before->has_triggers : htable_statement_has_triggers(estate);
 	htable_route_begin(modify, explain_only);
-	modify->holds = !modify->waits && reads_table(modify);
+	modify->holds = !modify->waits && uses_table(modify, NoLock);
+	modify->writes_twice = modify->holds && estate->es_plannedstmt->hasModifyingCTE && uses_table(modify, RowExclusiveLock);
 	modify->temp = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw rows to write",
 										 ALLOCSET_DEFAULT_SIZES);
 	if (!explain_only)
