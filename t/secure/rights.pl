@@ -13,10 +13,11 @@ my $t = HTableTest->begin('rights');
 my $db = $t->connect;
 $db->do('SET client_min_messages = error');
 my $table = $t->table('people');
-# alice may read and write family a, and only write b; clara may read all
+# alice may read and write family a, and only write b; clara may read all; dora may only write
 $t->htool("create\t$table\ta;b", "grant\talice\t$table\ta\t-\tRW", "grant\talice\t$table\tb\t-\tW", "grant\tclara\t$table\t-\t-\tR",
+	"grant\tdora\t$table\t-\t-\tW",
 	map { put($table, $_, 'b', 'y', 'old') } qw(k1 k2 k3));
-my %users = (tap_rights_alice => 'alice', tap_rights_clara => 'clara', tap_rights_admin => 'admin');
+my %users = (tap_rights_alice => 'alice', tap_rights_clara => 'clara', tap_rights_dora => 'dora', tap_rights_admin => 'admin');
 for my $role (sort keys %users)
 {
 	$db->do("DROP ROLE IF EXISTS $role");
@@ -61,6 +62,9 @@ for my $mode (qw(through transaction))
 $db->do("ALTER FOREIGN TABLE both_families OPTIONS (ADD insert_mode 'upsert', ADD partial_reads 'allow')");
 is(as('alice', "INSERT INTO both_families (k, y) VALUES ('k1', 'new')"), '', 'who overwrites without a look may');
 is(as('alice', "INSERT INTO both_families (k, x, y) VALUES ('k1', NULL, 'new')"), '42501', '... but not remove what he cannot see');
+is(as('dora', "INSERT INTO both_families VALUES ('k2', 'dora', 'dora')"), '', 'who may read nothing overwrites, too');
+is(as('dora', "INSERT INTO both_families (k, y) VALUES ('k3', 'dora') ON CONFLICT (k) DO UPDATE SET y = EXCLUDED.y"), '', '... also by ON CONFLICT');
+is(rows('SELECT * FROM both_families ORDER BY k'), 'k1,,new; k2,dora,dora; k3,,dora', '... and the rows are written');
 
 # ---- rows that two change in one transaction ----
 

@@ -1,0 +1,101 @@
+# timestamps.pl - a committed write is visible afterwards, whatever statement made it and however late
+# the cells and delete markers of its row are, and a statement of one row takes few calls.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+
+use HTableSwitches qw(set_switches);
+use HTableTest qw(put);
+use HTableTwins qw(outcome);
+use Test::More;
+
+my $t = HTableTest->begin('timestamps');
+my $db = $t->connect;
+my $table = $t->table('rows');
+$t->htool("create\t$table\tcf");
+my $columns = q{k text OPTIONS (column ':key') COLLATE "C" NOT NULL, v text, n bigint OPTIONS (encoding 'binary')};
+my $options = "table_name '$table', family 'cf', row_marker 'cf:_'";
+$db->do($_) for "LOAD 'htable_fdw'", "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
+	"CREATE FOREIGN TABLE t ($columns) SERVER hbase OPTIONS ($options)",
+	"CREATE FOREIGN TABLE late ($columns) SERVER hbase OPTIONS ($options, unique_check 'commit')",
+	"CREATE FOREIGN TABLE loaded ($columns) SERVER hbase OPTIONS ($options, insert_mode 'upsert')",
+	"CREATE FOREIGN TABLE timed ($columns, at bigint OPTIONS (column ':timestamp')) SERVER hbase OPTIONS ($options, insert_mode 'upsert')",
+	'CREATE TABLE parent (k text COLLATE "C" NOT NULL, v text, n bigint) PARTITION BY RANGE (k)',
+	"CREATE FOREIGN TABLE part ($columns) SERVER hbase OPTIONS ($options)", 'ALTER TABLE parent ATTACH PARTITION part DEFAULT';
+
+my $values = "VALUES ('\@', 'new', 2)";
+my @upserts = ("INSERT INTO t $values ON CONFLICT (k) DO UPDATE SET v = EXCLUDED.v, n = EXCLUDED.n",
+	"INSERT INTO t $values ON CONFLICT (k) DO UPDATE SET v = 'new', n = t.n + 1",
+	"INSERT INTO loaded $values", "INSERT INTO timed (k, v, n) $values RETURNING at",
+	"MERGE INTO parent AS p USING ($values) AS s (k, v, n) ON p.k = s.k WHEN MATCHED THEN UPDATE SET v = s.v, n = s.n"
+	. ' WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.v, s.n)');
+my $moved = "INSERT INTO t VALUES ('\@-', 'new', 2); COMMIT; BEGIN; UPDATE t SET k = '\@' WHERE k = '\@-'";
+
+# The statements for a row that is there, and for one that has been deleted, with the row that they leave.
+my %forms = (
+	cell => [ (map { [ $_, 'new,2' ] } @upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'", "DELETE FROM t WHERE k = '\@'; INSERT INTO t $values",
+			"DELETE FROM t WHERE k = '\@'; $moved"),
+		[ "UPDATE t SET v = 'new' WHERE k = '\@'", 'new,1' ], [ "UPDATE t SET n = n + 1 WHERE k = '\@'", 'old,2' ],
+		[ "UPDATE t SET v = NULL WHERE k = '\@'", 'NULL,1' ], [ "DELETE FROM t WHERE k = '\@'", '' ] ],
+	marker => [ map { [ $_, 'new,2' ] } @upserts, "INSERT INTO t $values", "INSERT INTO late $values", "INSERT INTO t $values ON CONFLICT DO NOTHING", $moved ]);
+
+my $case = 0;
+for my $switches (qw(on off))
+{
+	set_switches($db, $switches);
+	for my $kind (sort keys %forms)
+	{
+		for my $form (@{ $forms{$kind} })
+		{
+			my ($sql, $expected) = @$form;
+			my @left;
+			for my $ahead (1, 600)
+			{
+				my ($key, $time) = ('k' . ++$case, (time + 1 + $ahead) * 1000);
+				$t->htool($kind eq 'marker' ? "delete\t$table\t$key\t-\t-\t$time"
+					: map { put($table, $key, 'cf', @$_, $time) } [ '_', 'x' ], [ 'v', 'old' ], [ 'n', pack 'q>', 1 ]);
+				$db->do(($sql =~ /;/ || $ahead > 1 ? "BEGIN; $sql; COMMIT" : $sql) =~ s/@/$key/gr);
+				push @left, outcome($db, "SELECT v, n FROM t WHERE k = '$key'");
+			}
+			is("@left", "$expected $expected", "shortcuts $switches, over a $kind of the future: $sql");
+		}
+	}
+}
+set_switches($db, 'on');
+
+$db->do("INSERT INTO timed VALUES ('given', 'later', 1, 2000)");
+is(outcome($db, "INSERT INTO timed VALUES ('given', 'earlier', 1, 1000)") . ' ' . outcome($db, "SELECT v FROM t WHERE k = 'given'"), '1 later',
+	'an upsert with a timestamp of its own keeps it');
+
+# ---- calls ----
+
+sub calls
+{
+	my ($sql) = @_;
+	my $count = sub { $db->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()') };
+	my $before = $count->();
+	$db->do($sql =~ s/@/counted/gr);
+	return $count->() - $before;
+}
+
+for my $try ([ "INSERT INTO t $values", 2, 3 ], [ "SELECT FROM t WHERE k = '\@'", 1, 1 ], [ "SELECT FROM t WHERE k = '\@' FOR UPDATE", 2, 3 ],
+	[ "UPDATE t SET v = 'x' WHERE k = '\@'", 2, 3 ], [ "UPDATE t SET v = v || 'x', n = 7 WHERE k = '\@'", 2, 3 ],
+	[ "UPDATE t SET n = n + 1 WHERE k = '\@'", 2, 3 ], [ $upserts[0], 2, 3 ], [ $upserts[1], 2, 3 ], [ "DELETE FROM t WHERE k = '\@'", 2, 3 ])
+{
+	my ($sql, @expected) = @$try;
+	my @made;
+	for my $switches (qw(on off))
+	{
+		$db->do("DELETE FROM t WHERE k = 'counted'");
+		$db->do("INSERT INTO t VALUES ('counted', 'old', 1)") if $sql ne "INSERT INTO t $values";
+		set_switches($db, $switches);
+		push @made, calls($sql);
+	}
+	is("@made", "@expected", "calls with and without shortcuts: $sql");
+}
+
+$db->disconnect;
+$t->finish;
+done_testing();
