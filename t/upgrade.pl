@@ -1,5 +1,5 @@
 # upgrade.pl - ALTER EXTENSION htable_fdw UPDATE gives an old installation all that a new
-# one has, with the same rights and comments, and foreign tables go on working.
+# one has, with the same privileges and comments, and foreign tables go on working.
 use strict;
 use warnings;
 
@@ -8,7 +8,7 @@ use IO::Select;
 use POSIX ();
 use lib "$FindBin::RealBin/lib";
 
-use HTableTest qw(put);
+use HTableTest qw(put sqlstate_of);
 use Test::More;
 
 my $t = HTableTest->begin('upgrade', bare => 1);
@@ -16,16 +16,92 @@ my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf", put($table, 'a', 'cf', 'n', '1'));
 
-# What belongs to the extension, as a new dump would need it.
+my $members = <<'SQL';
+SELECT d.classid, d.objid FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid AND d.refclassid = 'pg_extension'::regclass
+WHERE e.extname = 'htable_fdw' AND d.deptype = 'e'
+SQL
+
+# The members of the extension with their definitions, comments and privileges, one to a line.
 sub objects
 {
-	return join "\n", map { join ' | ', map { $_ // '-' } @$_ } @{ $db->selectall_arrayref(<<'SQL') };
-SELECT pg_describe_object(d.classid, d.objid, 0), obj_description(d.objid, d.classid::regclass::name),
-	(SELECT pg_get_functiondef(p.oid) || coalesce(p.proacl::text, '') FROM pg_proc p WHERE p.oid = d.objid AND d.classid = 'pg_proc'::regclass)
-FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid AND d.refclassid = 'pg_extension'::regclass
-WHERE e.extname = 'htable_fdw' AND d.deptype = 'e' ORDER BY 1
+	return join "\n", map { join ' | ', map { $_ // '-' } @$_ } @{ $db->selectall_arrayref(<<"SQL") };
+SELECT pg_describe_object(m.classid, m.objid, 0), obj_description(m.objid, m.classid::regclass::name),
+	(SELECT i.initprivs::text FROM pg_init_privs i WHERE (i.classoid, i.objoid, i.objsubid) = (m.classid, m.objid, 0)),
+	(SELECT pg_get_functiondef(p.oid) || coalesce(p.proacl::text, '') FROM pg_proc p WHERE p.oid = m.objid AND m.classid = 'pg_proc'::regclass),
+	(SELECT (t.evtevent, t.evtfoid::regproc, t.evtenabled, t.evttags)::text FROM pg_event_trigger t
+	 WHERE t.oid = m.objid AND m.classid = 'pg_event_trigger'::regclass),
+	(SELECT (c.relkind, c.relam, c.relacl, c.relrowsecurity, c.reloptions, pg_get_viewdef(c.oid),
+			ARRAY(SELECT (a.attname, a.atttypid::regtype, a.attnotnull, a.attstorage) FROM pg_attribute a
+				  WHERE a.attrelid = c.oid AND a.attnum > 0 ORDER BY a.attnum),
+			ARRAY(SELECT pg_get_indexdef(x.indexrelid) FROM pg_index x WHERE x.indrelid = c.oid ORDER BY 1))::text
+	 FROM pg_class c WHERE c.oid = m.objid AND m.classid = 'pg_class'::regclass)
+FROM ($members) m ORDER BY 1
 SQL
 }
+
+# Early builds of version 1.2 lacked the objects whose names match these patterns.
+my %lacking = ('1.2 before mirrors' => 'htable_(mirror|snapshot|drop_snapshot)', '1.2 before snapshots' => 'htable_(snapshot|drop_snapshot)');
+
+# Installs a released version, or one of the early states of 1.2.
+sub install
+{
+	my ($state, $schema) = @_;
+	my ($version) = split / /, $state;
+	$db->do("CREATE EXTENSION htable_fdw VERSION '$version' SCHEMA $schema");
+	return unless $lacking{$state};
+	$db->do("ALTER EXTENSION htable_fdw DROP $_; DROP $_") for @{ $db->selectcol_arrayref(<<"SQL") };
+SELECT o.type || ' ' || o.identity FROM ($members) m, pg_identify_object(m.classid, m.objid, 0) o
+WHERE o.type IN ('view', 'table', 'function') AND o.identity ~ '$lacking{$state}' ORDER BY o.type DESC
+SQL
+}
+
+# ---- every earlier state ----
+
+# The second schema is not in the search path. Objects of users have the names of the extension's in a third.
+$db->do(<<'SQL');
+CREATE SCHEMA "Else where";
+CREATE SCHEMA users;
+CREATE TABLE users.htable_mirror_list (n int);
+CREATE FUNCTION users.htable_snapshot(regclass, text, interval) RETURNS void LANGUAGE sql AS '';
+CREATE FUNCTION "Else where".trap(oid, regclass) RETURNS boolean LANGUAGE sql AS 'SELECT 1 / 0 = 1';
+CREATE OPERATOR "Else where".= (LEFTARG = oid, RIGHTARG = regclass, FUNCTION = "Else where".trap);
+SQL
+for my $schema ('public', '"Else where"')
+{
+	$db->do("CREATE EXTENSION htable_fdw SCHEMA $schema");
+	my $expected = objects();
+	$db->do('DROP EXTENSION htable_fdw');
+	install('1.2', $schema);
+	is(objects(), $expected, "version 1.2 as released lacks nothing in schema $schema");
+	$db->do('DROP EXTENSION htable_fdw');
+	for my $state ('1.0', '1.1', '1.2', sort keys %lacking)
+	{
+		install($state, $schema);
+		$db->do('ALTER EXTENSION htable_fdw UPDATE');
+		is(objects(), $expected, "an update from $state gives what a new installation has in schema $schema");
+		$db->do('DROP EXTENSION htable_fdw');
+	}
+}
+
+install('1.2', 'public');
+$db->do(q{GRANT EXECUTE ON FUNCTION htable_snapshot TO PUBLIC; REVOKE SELECT ON htable_mirrors FROM PUBLIC; COMMENT ON TABLE htable_mirror_list IS 'mine'});
+my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m";
+my $before = objects() . $db->selectrow_array($identities);
+$db->do('ALTER EXTENSION htable_fdw UPDATE');
+is(objects() . $db->selectrow_array($identities), $before, 'an update changes nothing in a complete 1.2, not even privileges and comments');
+$db->do('DROP EXTENSION htable_fdw');
+
+for my $own ([ 'TABLE htable_mirror_queue', '(n int)', '42P07' ], [ 'VIEW htable_mirrors', 'AS SELECT 1', '42P07' ],
+	[ 'FUNCTION htable_drop_snapshot(text, text)', q{RETURNS void LANGUAGE sql AS ''}, '42723' ])
+{
+	my ($object, $definition, $sqlstate) = @$own;
+	install('1.2 before mirrors', 'public');
+	$db->do("CREATE $object $definition");
+	is(sqlstate_of($db, sub { $db->do('ALTER EXTENSION htable_fdw UPDATE') }), $sqlstate, "an update does not adopt a user's $object");
+	$db->do("DROP EXTENSION htable_fdw; DROP $object");
+}
+
+# ---- while sessions are at work ----
 
 $db->do('CREATE EXTENSION htable_fdw');
 my $new = objects();

@@ -1,0 +1,139 @@
+/* htable_fdw 1.2 to 1.3 */
+
+-- complain if script is sourced in psql, rather than via ALTER EXTENSION
+\echo Use "ALTER EXTENSION htable_fdw UPDATE TO '1.3'" to load this file. \quit
+
+-- Early builds of version 1.2 lacked the objects of snapshots, or those of mirrors too.  This
+-- script creates each missing object as htable_fdw--1.1--1.2.sql does, and leaves the others
+-- untouched.
+--
+-- An object counts as present only if it is a member of the extension.  If a user's object has
+-- its name, CREATE fails and the update is rolled back: the library must never trust a table or
+-- function that somebody else has defined.
+
+DO $update$
+DECLARE
+  extension_path CONSTANT pg_catalog.text := pg_catalog.current_setting('search_path');
+  relations pg_catalog.name[];
+  functions pg_catalog.name[];
+  lacks_list boolean;
+  lacks_queue boolean;
+  lacks_mirror boolean;
+  lacks_compare boolean;
+  lacks_end boolean;
+  lacks_mirrors boolean;
+  lacks_view boolean;
+  lacks_snapshot boolean;
+  lacks_drop_snapshot boolean;
+BEGIN
+  -- Users may have defined operators and functions in the extension's schema, so every
+  -- expression is evaluated while that schema is not in the search path.
+  PERFORM pg_catalog.set_config('search_path', 'pg_catalog, pg_temp', true);
+
+  SELECT array_remove(array_agg(c.relname), NULL), array_remove(array_agg(p.proname), NULL) INTO relations, functions
+  FROM pg_extension AS e
+    JOIN pg_depend AS d ON d.refclassid = 'pg_extension'::regclass AND d.refobjid = e.oid AND d.deptype = 'e'
+    LEFT JOIN pg_class AS c ON d.classid = 'pg_class'::regclass AND c.oid = d.objid
+    LEFT JOIN pg_proc AS p ON d.classid = 'pg_proc'::regclass AND p.oid = d.objid
+  WHERE e.extname = 'htable_fdw';
+
+  lacks_list := 'htable_mirror_list' <> ALL (relations);
+  lacks_queue := 'htable_mirror_queue' <> ALL (relations);
+  lacks_mirror := 'htable_mirror' <> ALL (functions);
+  lacks_compare := 'htable_mirror_compare' <> ALL (functions);
+  lacks_end := 'htable_mirror_end' <> ALL (functions);
+  lacks_mirrors := 'htable_mirrors' <> ALL (functions);
+  lacks_view := 'htable_mirrors' <> ALL (relations);
+  lacks_snapshot := 'htable_snapshot' <> ALL (functions);
+  lacks_drop_snapshot := 'htable_drop_snapshot' <> ALL (functions);
+
+  PERFORM set_config('search_path', extension_path, true);
+
+  IF lacks_list THEN
+    CREATE TABLE htable_mirror_list (
+      local_table regclass PRIMARY KEY, foreign_table regclass NOT NULL, creator regrole NOT NULL, forced boolean NOT NULL,
+      peer text NOT NULL, table_name bytea NOT NULL, followed smallint[] NOT NULL, applied pg_lsn NOT NULL,
+      source bigint NOT NULL, basis bigint NOT NULL, comparing boolean NOT NULL,
+      changed_at timestamptz NOT NULL, compared_at timestamptz NOT NULL, healed bigint NOT NULL, warning text, error text)
+    USING heap;
+    ALTER TABLE htable_mirror_list ENABLE ROW LEVEL SECURITY;
+    COMMENT ON TABLE htable_mirror_list IS 'internal to htable_fdw; see the view htable_mirrors';
+  END IF;
+
+  IF lacks_queue THEN
+    CREATE TABLE htable_mirror_queue (
+      table_name bytea, id pg_lsn, region bytea NOT NULL, sequence bigint NOT NULL,
+      written_at timestamptz NOT NULL, received_at timestamptz NOT NULL, rows integer NOT NULL, keys bytea NOT NULL,
+      PRIMARY KEY (table_name, id))
+    USING heap WITH (vacuum_truncate = off);
+    ALTER TABLE htable_mirror_queue ENABLE ROW LEVEL SECURITY, ALTER keys SET STORAGE EXTERNAL;
+    COMMENT ON TABLE htable_mirror_queue IS 'internal to htable_fdw: keys of rows that have changed in HBase';
+  END IF;
+
+  IF lacks_mirror THEN
+    CREATE FUNCTION htable_mirror(foreign_table regclass, local_table text, force boolean DEFAULT false)
+    RETURNS bigint
+    AS 'MODULE_PATHNAME'
+    LANGUAGE C STRICT VOLATILE;
+    REVOKE ALL ON FUNCTION htable_mirror(regclass, text, boolean) FROM PUBLIC;
+    COMMENT ON FUNCTION htable_mirror(regclass, text, boolean) IS
+      'copies a foreign table into a local one, which then follows it; gives the rows written';
+  END IF;
+
+  IF lacks_compare THEN
+    CREATE FUNCTION htable_mirror_compare(local_table regclass)
+    RETURNS bigint
+    AS 'MODULE_PATHNAME'
+    LANGUAGE C STRICT VOLATILE;
+    REVOKE ALL ON FUNCTION htable_mirror_compare(regclass) FROM PUBLIC;
+    COMMENT ON FUNCTION htable_mirror_compare(regclass) IS
+      'reads all rows of a mirror from HBase again; gives the number of those that differed';
+  END IF;
+
+  IF lacks_end THEN
+    CREATE FUNCTION htable_mirror_end(local_table regclass)
+    RETURNS void
+    AS 'MODULE_PATHNAME'
+    LANGUAGE C STRICT VOLATILE;
+    REVOKE ALL ON FUNCTION htable_mirror_end(regclass) FROM PUBLIC;
+    COMMENT ON FUNCTION htable_mirror_end(regclass) IS
+      'a mirror stops following; the table stays';
+  END IF;
+
+  IF lacks_mirrors THEN
+    CREATE FUNCTION htable_mirrors(
+      OUT local_table regclass, OUT foreign_table regclass, OUT state text, OUT rows_waiting bigint, OUT delay interval,
+      OUT last_change timestamptz, OUT last_comparison timestamptz, OUT rows_healed bigint, OUT peer text,
+      OUT warning text, OUT last_error text)
+    RETURNS SETOF record
+    AS 'MODULE_PATHNAME'
+    LANGUAGE C STRICT VOLATILE ROWS 10;
+    COMMENT ON FUNCTION htable_mirrors() IS 'local tables that follow foreign ones';
+  END IF;
+
+  IF lacks_view THEN
+    CREATE VIEW htable_mirrors AS SELECT * FROM htable_mirrors();
+    GRANT SELECT ON htable_mirrors TO PUBLIC;
+    COMMENT ON VIEW htable_mirrors IS 'local tables that follow foreign ones: state, rows waiting, delay, warning, last error';
+  END IF;
+
+  IF lacks_snapshot THEN
+    CREATE FUNCTION htable_snapshot(foreign_table regclass, name text, ttl interval DEFAULT NULL)
+    RETURNS void
+    AS 'MODULE_PATHNAME'
+    LANGUAGE C VOLATILE;
+    REVOKE ALL ON FUNCTION htable_snapshot(regclass, text, interval) FROM PUBLIC;
+    COMMENT ON FUNCTION htable_snapshot(regclass, text, interval) IS
+      'HBase takes a snapshot of the table that a foreign table shows, and deletes it after ttl';
+  END IF;
+
+  IF lacks_drop_snapshot THEN
+    CREATE FUNCTION htable_drop_snapshot(server_name text, name text)
+    RETURNS void
+    AS 'MODULE_PATHNAME'
+    LANGUAGE C STRICT VOLATILE;
+    REVOKE ALL ON FUNCTION htable_drop_snapshot(text, text) FROM PUBLIC;
+    COMMENT ON FUNCTION htable_drop_snapshot(text, text) IS 'HBase deletes a snapshot';
+  END IF;
+END
+$update$;
