@@ -23,14 +23,28 @@ static set_join_pathlist_hook_type other_hook = NULL;
 
 /* ---- the inner side ---- */
 
+static bool
+is_our_scan(const Path *path)
+{
+	return IsA(path, ForeignPath) && path->parent->fdwroutine != NULL && htable_is_ours(path->parent->fdwroutine);
+}
+
+/* All joins of the session come here, so those of other tables are turned away in constant time. */
+static bool
+may_be_inner(const Path *path)
+{
+	const List *scans = IsA(path, AppendPath) ? ((const AppendPath *) path)->subpaths : NIL;
+
+	return is_our_scan(scans != NIL ? linitial(scans) : path) && !bms_is_empty(PATH_REQ_OUTER(path));
+}
+
 /* The scan that reads for many, NULL: it cannot. */
 static Path *
 inner_scan(const Path *path, HtableLookupPlan *lookup)
 {
 	const HtableRelInfo *info;
 
-	if (!IsA(path, ForeignPath) || path->param_info == NULL || path->parent->fdwroutine == NULL ||
-		!htable_is_ours(path->parent->fdwroutine))
+	if (!is_our_scan(path) || path->param_info == NULL)
 		return NULL;
 	/* the moment of which a row is read may differ from one to the next */
 	info = path->parent->fdw_private;
@@ -181,7 +195,7 @@ add_lookup_joins(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptIn
 	/* new paths may replace some of those */
 	foreach(lc, inner->pathlist)
 	{
-		if (!bms_is_empty(PATH_REQ_OUTER((Path *) lfirst(lc))))
+		if (may_be_inner(lfirst(lc)))
 			inners = lappend(inners, lfirst(lc));
 	}
 	foreach(lc, inners)
