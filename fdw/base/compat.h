@@ -647,7 +647,7 @@ compat_before_update(EState *estate, EPQState *epqstate, ResultRelInfo *relinfo,
 #endif
 }
 
-/* 18: RETURNING knows the row as it was, too.  A walker of expressions. */
+/* 18: RETURNING knows the row as it was, too.  This walker also enters sub-selects. */
 static inline bool
 compat_returns_old(Node *node, void *context)
 {
@@ -658,6 +658,8 @@ compat_returns_old(Node *node, void *context)
 		return ((Var *) node)->varreturningtype == VAR_RETURNING_OLD;
 	if (IsA(node, ReturningExpr) && ((ReturningExpr *) node)->retold)
 		return true;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, compat_returns_old, context, 0);
 	return expression_tree_walker(node, compat_returns_old, context);
 #else
 	return false;
@@ -674,7 +676,7 @@ compat_returns_old(Node *node, void *context)
 #define COMPAT_PLANNER_ARGUMENTS query, text, options, params
 #endif
 
-/* 17: what MERGE joins by has a place of its own, beside the condition of a view; NULL where there is one. */
+/* 17: the join condition of MERGE has a field of its own.  Returns NULL if the target is a view with WHERE. */
 static inline Node *
 compat_merge_condition(const Query *query)
 {
@@ -696,13 +698,15 @@ compat_action_matched(const MergeAction *action)
 #endif
 }
 
-/* 17: RETURNING of MERGE may tell what was done.  A walker of expressions. */
+/* 17: RETURNING of MERGE may tell what was done.  This walker also enters sub-selects. */
 static inline bool
 compat_names_action(Node *node, void *context)
 {
 #if PG_VERSION_NUM >= 170000
 	if (node == NULL)
 		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, compat_names_action, context, 0);
 	return IsA(node, MergeSupportFunc) || expression_tree_walker(node, compat_names_action, context);
 #else
 	return false;

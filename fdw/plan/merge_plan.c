@@ -1,193 +1,241 @@
 /*
  * merge_plan.c
- *		MERGE INTO foreign tables: what says the same as INSERT … ON CONFLICT (key) DO UPDATE
- *		becomes that.
+ *		Runs MERGE into foreign tables as INSERT … ON CONFLICT (key) DO UPDATE, in the forms
+ *		for which the two are equal.
  *
  * Core merges nothing into foreign tables.  Its parser refuses them by name, but takes a
- * partitioned table, and from PostgreSQL 17 on a view.  What the UPDATE takes from the source
- * is found among the values to be inserted, which are what EXCLUDED has.
+ * partitioned table, and from PostgreSQL 17 on a view.  form_obstacle() is the allow-list;
+ * every other MERGE is refused, since there is no other way to run it.  A MERGE inside WITH
+ * is not rewritten, and core refuses it.
  */
-#include "plan.h"
+#include "merge.h"
 
+#include "access/stratnum.h"
 #include "access/table.h"
+#include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_opfamily.h"
 #include "nodes/makefuncs.h"
-#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
 #include "parser/analyze.h"
-#include "parser/parse_coerce.h"
 #include "parser/parsetree.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/typcache.h"
 
 static planner_hook_type other_hook = NULL;
 
-typedef struct Proposed
-{
-	const Query *query;
-	List	   *inserted;		/* TargetEntry */
-	Index		excluded;		/* the place of EXCLUDED in the range table */
-	bool		lost;			/* a value of the source is not inserted */
-} Proposed;
+/* ---- the join ---- */
 
-/* ---- what the UPDATE takes from the source ---- */
-
-/* The column that has what the expression says, but for the name of its type; NULL: none. */
+/* Strips the casts that leave a value as it is. */
 static Node *
-find_inserted(const Proposed *proposed, Node *node)
+without_labels(Node *node)
 {
-	ListCell   *lc;
+	while (IsA(node, RelabelType) || IsA(node, CoerceToDomain))
+		node = (Node *) (IsA(node, RelabelType) ? ((RelabelType *) node)->arg : ((CoerceToDomain *) node)->arg);
+	return node;
+}
 
-	foreach(lc, proposed->inserted)
+/* Returns the column of the target that the operand is, if the operator is the equality of its type; else NULL. */
+static Var *
+compared_column(const HtableMerge *merge, const OpExpr *op, Node *operand)
+{
+	Node	   *node = without_labels(operand);
+	bool		as_text = IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_TEXT_BPCHAR;
+	Var		   *column = (Var *) (as_text ? without_labels(linitial(((FuncExpr *) node)->args)) : node);
+	Oid			family;
+	Oid			left;
+	Oid			right;
+
+	if (!IsA(column, Var) || column->varno != merge->query->resultRelation || column->varattno <= 0)
+		return NULL;
+	/* Values of char(n) are equal exactly if they are so as text. */
+	family = lookup_type_cache(as_text ? TEXTOID : getBaseType(column->vartype), TYPECACHE_BTREE_OPFAMILY)->btree_opf;
+	if (get_op_opfamily_strategy(op->opno, family) != BTEqualStrategyNumber ||
+		(OidIsValid(op->inputcollid) && !get_collation_isdeterministic(op->inputcollid)))
+		return NULL;
+	/* Across types equality may not be transitive, as with timestamps in an hour that comes twice. */
+	op_input_types(op->opno, &left, &right);
+	return left == right || family == INTEGER_BTREE_FAM_OID ? column : NULL;
+}
+
+/* Replaces the columns of the target by the values that are inserted there.  This is a mutator. */
+static Node *
+with_inserted(Node *node, void *context)
+{
+	const HtableMerge *merge = context;
+
+	if (node != NULL && IsA(node, Var) && ((Var *) node)->varno == merge->query->resultRelation)
+		return (Node *) copyObject(get_tle_by_resno(merge->insert->targetList, ((Var *) node)->varattno)->expr);
+	return expression_tree_mutator(node, with_inserted, context);
+}
+
+/*
+ * An upsert looks for the key that it inserts, a MERGE for the source's value.  They differ if
+ * the assignment rounds or trims the value, or if it is a NULL that a key may have.  Only the
+ * data can tell, so merge_source.c tests each row.
+ */
+static void
+add_mismatch(HtableMerge *merge, const OpExpr *op, int target_side, BoolTestType type)
+{
+	BooleanTest *test = makeNode(BooleanTest);
+	OpExpr	   *copy = (OpExpr *) copyObjectImpl(op);
+	ListCell   *operand = list_nth_cell(copy->args, target_side);
+
+	lfirst(operand) = with_inserted(lfirst(operand), merge);
+	test->arg = (Expr *) copy;
+	test->booltesttype = type;
+	test->location = -1;
+	merge->mismatches = lappend(merge->mismatches, test);
+}
+
+/* If the condition is "column = what is inserted there", returns the name of the column; else NULL. */
+static String *
+joined_column(HtableMerge *merge, Node *condition)
+{
+	OpExpr	   *op = (OpExpr *) condition;
+
+	if (!IsA(op, OpExpr) || list_length(op->args) != 2 || contain_volatile_functions(condition))
+		return NULL;
+	for (int side = 0; side < 2; side++)
 	{
-		const TargetEntry *entry = lfirst_node(TargetEntry, lc);
-		Node	   *expr = (Node *) entry->expr;
-		bool		is_renamed = IsA(expr, RelabelType) && equal(((RelabelType *) expr)->arg, node);
-		Var		   *var;
+		const Var  *column = compared_column(merge, op, list_nth(op->args, side));
+		Node	   *source = list_nth(op->args, 1 - side);
+		const TargetEntry *entry = column != NULL ? get_tle_by_resno(merge->insert->targetList, column->varattno) : NULL;
+		String	   *name;
 
-		if (!is_renamed && !equal(expr, node))
+		if (entry == NULL || !equal(strip_implicit_coercions((Node *) entry->expr), strip_implicit_coercions(source)))
 			continue;
-		var = makeVar(proposed->excluded, entry->resno, exprType(expr), exprTypmod(expr), exprCollation(expr), 0);
-		return !is_renamed ? (Node *) var :
-			(Node *) makeRelabelType((Expr *) var, exprType(node), exprTypmod(node), exprCollation(node), COERCE_IMPLICIT_CAST);
+		name = makeString(get_attname(merge->target->relid, column->varattno, false));
+		if (list_member(merge->key->nullable, name))
+			add_mismatch(merge, op, side, IS_NOT_TRUE);
+		else if (!equal(without_labels((Node *) entry->expr), without_labels(source)) || getBaseType(column->vartype) == BPCHAROID)
+			add_mismatch(merge, op, side, IS_FALSE);
+		merge->computed = bms_add_member(merge->computed, column->varattno);
+		return name;
 	}
 	return NULL;
 }
 
-static Node *
-by_proposed(Node *node, void *context)
-{
-	Proposed   *proposed = context;
-	Index		target = proposed->query->resultRelation;
-	Node	   *found;
-
-	if (node == NULL || IsA(node, Const) || IsA(node, Param))
-		return copyObject(node);
-	if (IsA(node, Query))
-	{
-		/* of what is around it, a sub-select may read the row that is there */
-		Bitmapset  *read = pull_varnos_of_level(NULL, node, 1);
-
-		proposed->lost = proposed->lost || !bms_is_subset(read, bms_make_singleton((int) target));
-		return copyObject(node);
-	}
-	if (IsA(node, Var) && ((Var *) node)->varno == (int) target)
-		return copyObject(node);
-	found = find_inserted(proposed, node);
-	if (found != NULL)
-		return found;
-	if (IsA(node, Var))
-		proposed->lost = true;
-	return expression_tree_mutator(node, by_proposed, context);
-}
-
-static List *
-set_by_proposed(const List *set, Proposed *proposed)
-{
-	List	   *list = NIL;
-	const ListCell *lc;
-
-	foreach(lc, set)
-	{
-		TargetEntry *entry = flatCopyTargetEntry(lfirst_node(TargetEntry, lc));
-
-		entry->expr = (Expr *) by_proposed((Node *) entry->expr, proposed);
-		list = lappend(list, entry);
-	}
-	return list;
-}
-
-/* ---- the join ---- */
-
-/* If the condition is column = what is inserted there: the column. */
-static AttrNumber
-joined_column(const Query *query, Node *condition, const List *inserted)
-{
-	const OpExpr *op = (const OpExpr *) condition;
-
-	if (!IsA(condition, OpExpr) || list_length(op->args) != 2 || get_mergejoin_opfamilies(op->opno) == NIL)
-		return InvalidAttrNumber;
-	for (int side = 0; side < 2; side++)
-	{
-		const Var  *column = (const Var *) strip_implicit_coercions(list_nth(op->args, side));
-		Node	   *other = strip_implicit_coercions(list_nth(op->args, 1 - side));
-		const TargetEntry *entry;
-
-		if (!IsA(column, Var) || column->varno != query->resultRelation || column->varlevelsup > 0)
-			continue;
-		entry = get_tle_by_resno((List *) inserted, column->varattno);
-		if (entry != NULL && equal(strip_implicit_coercions((Node *) entry->expr), other) &&
-			IsBinaryCoercible(exprType(other), column->vartype))
-			return column->varattno;
-	}
-	return InvalidAttrNumber;
-}
-
 static bool
-joins_by_key(const Query *query, Oid relid, const List *key, const List *inserted)
+joins_by_key(HtableMerge *merge)
 {
-	List	   *conditions = make_ands_implicit((Expr *) compat_merge_condition(query));
-	Bitmapset  *joined = NULL;
+	List	   *names = NIL;
 	const ListCell *lc;
 
-	foreach(lc, conditions)
+	foreach(lc, make_ands_implicit((Expr *) compat_merge_condition(merge->query)))
 	{
-		AttrNumber	column = joined_column(query, lfirst(lc), inserted);
+		String	   *name = joined_column(merge, lfirst(lc));
 
-		if (column <= 0)
+		if (name == NULL)
 			return false;
-		joined = bms_add_member(joined, column);
+		names = lappend(names, name);
 	}
-	foreach(lc, key)
-		joined = bms_del_member(joined, get_attnum(relid, strVal(lfirst(lc))));
-	return list_length(conditions) == list_length(key) && bms_is_empty(joined);
+	return htable_unique_key_is(merge->key, names);
 }
 
-/* ---- the statement ---- */
+/* ---- the allowed form ---- */
 
-/* They would change what is inserted, and so EXCLUDED, but not the source. */
+/* Are the actions one INSERT of all rows that are not matched, and one UPDATE of matched rows? */
 static bool
-has_insert_triggers(Oid relid)
+find_actions(HtableMerge *merge)
 {
 	const ListCell *lc;
 
-	foreach(lc, find_all_inheritors(relid, NoLock, NULL))
+	foreach(lc, merge->query->mergeActionList)
 	{
-		Relation	rel = table_open(lfirst_oid(lc), AccessShareLock);
-		bool		found = rel->trigdesc != NULL && rel->trigdesc->trig_insert_before_row;
+		const MergeAction *action = lfirst_node(MergeAction, lc);
 
-		table_close(rel, AccessShareLock);
-		if (found)
+		if (action->commandType == CMD_INSERT && action->qual == NULL)
+			merge->insert = action;
+		else if (action->commandType == CMD_UPDATE && compat_action_matched(action))
+			merge->update = action;
+	}
+	return list_length(merge->query->mergeActionList) == 2 && merge->insert != NULL && merge->update != NULL;
+}
+
+/* An INSERT goes to all partitions even with ONLY, and never to the children of plain inheritance. */
+static bool
+reads_where_it_inserts(const RangeTblEntry *target)
+{
+	if (target->relkind == RELKIND_PARTITIONED_TABLE)
+		return target->inh;
+	return !target->inh || find_inheritance_children(target->relid, NoLock) == NIL;
+}
+
+/*
+ * An upsert meets the rows that WITH has written so far, and a MERGE does not.  A part of WITH
+ * whose result nobody reads runs after the main statement.
+ */
+static bool
+with_writes_target_first(const HtableMerge *merge)
+{
+	const ListCell *lc;
+
+	foreach(lc, merge->query->cteList)
+	{
+		const CommonTableExpr *cte = lfirst_node(CommonTableExpr, lc);
+		const Query *part = castNode(Query, cte->ctequery);
+		Oid			written;
+
+		if (part->commandType == CMD_SELECT || cte->cterefcount == 0)
+			continue;
+		written = rt_fetch(part->resultRelation, part->rtable)->relid;
+		if (list_member_oid(merge->key->relids, written) ||
+			list_member_oid(get_partition_ancestors(merge->target->relid), written))
 			return true;
 	}
 	return false;
 }
 
-/* One INSERT for all new rows, and one UPDATE; false: there are others. */
-static bool
-find_actions(const Query *query, const MergeAction **insert, const MergeAction **update)
+/*
+ * Returns NULL if the MERGE has the one form that is equal to an upsert, and has then filled in
+ * *merge.  Otherwise returns a sentence that says what is different.
+ */
+static const char *
+form_obstacle(HtableMerge *merge)
 {
-	const ListCell *lc;
+	const Query *query = merge->query;
+	const TargetEntry *unsafe;
 
-	*insert = *update = NULL;
-	foreach(lc, query->mergeActionList)
-	{
-		const MergeAction *action = lfirst_node(MergeAction, lc);
-
-		if (action->commandType == CMD_INSERT && action->qual == NULL)
-			*insert = action;
-		else if (action->commandType == CMD_UPDATE && compat_action_matched(action))
-			*update = action;
-	}
-	return list_length(query->mergeActionList) == 2 && *insert != NULL && *update != NULL;
+	if (!htable_enable_merge_as_upsert)
+		return "The setting \"htable_fdw.enable_merge_as_upsert\" is off.";
+	if (merge->key->obstacle != NULL)
+		return merge->key->obstacle;
+	if (!reads_where_it_inserts(merge->target))
+		return "The target has inheritance children, or is a partitioned table with ONLY.";
+	if (!find_actions(merge))
+		return "It has other actions than one UPDATE, and one INSERT without a condition.";
+	if (query->withCheckOptions != NIL || merge->target->securityQuals != NIL || compat_merge_condition(query) == NULL)
+		return "The target has row security, or is a view with WHERE.";
+	if (!joins_by_key(merge))
+		return "It does not join by the row key, and only by it, with what it inserts there.";
+	if (merge->key->has_insert_triggers)
+		return "Triggers may change what it inserts.";
+	if (with_writes_target_first(merge))
+		return "It reads the result of a WITH query that writes to its target.";
+	if (!htable_merge_translate_update(merge))
+		return "The UPDATE takes something from the source that is not inserted.";
+	if ((unsafe = htable_merge_unsafe_value(merge)) != NULL)
+		return psprintf("The value that it inserts into column \"%s\" would be computed for matched rows, too, and may fail or have side effects. "
+						"If that is acceptable, compute it in the source.", get_attname(merge->target->relid, unsafe->resno, false));
+	/* RETURNING of an INSERT knows the source and the new row, and nothing else. */
+	if (compat_names_action((Node *) query->returningList, NULL))
+		return "It returns merge_action().";
+	if (compat_returns_old((Node *) query->returningList, NULL))
+		return "It returns old values, and PostgreSQL takes only the new row from foreign tables.";
+	return NULL;
 }
 
+/* ---- the rewrite ---- */
+
 static void
-add_excluded(Query *query, Oid relid, OnConflictExpr *conflict)
+add_excluded(Query *query, OnConflictExpr *conflict)
 {
 	RangeTblEntry *excluded = copyObject(rt_fetch(query->resultRelation, query->rtable));
-	Relation	rel = table_open(relid, NoLock);
+	Relation	rel = table_open(excluded->relid, NoLock);
 
 	compat_need_no_rights(excluded);
 	excluded->relkind = RELKIND_COMPOSITE_TYPE;
@@ -199,72 +247,65 @@ add_excluded(Query *query, Oid relid, OnConflictExpr *conflict)
 	table_close(rel, NoLock);
 }
 
-/* Why it does not say the same as an INSERT; NULL: it is one now. */
-static const char *
-make_insert(Query *query, Oid relid, const List *key)
+static void
+become_insert(const HtableMerge *merge)
 {
-	RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
+	Query	   *query = merge->query;
 	OnConflictExpr *conflict = makeNode(OnConflictExpr);
-	Proposed	proposed = {query, NIL, list_length(query->rtable) + 1, false};
-	const MergeAction *insert;
-	const MergeAction *update;
 
-	if (!find_actions(query, &insert, &update))
-		return "It has other actions than one UPDATE, and one INSERT without a condition.";
-	if (query->withCheckOptions != NIL || target->securityQuals != NIL)
-		return "The target has row security, or a view checks its rows.";
-	if (!joins_by_key(query, relid, key, insert->targetList))
-		return "It does not join by the row key, and only by it, with what it inserts there.";
-	if (has_insert_triggers(relid))
-		return "Triggers may change what it inserts.";
-	proposed.inserted = insert->targetList;
 	conflict->action = ONCONFLICT_UPDATE;
-	conflict->onConflictSet = set_by_proposed(update->targetList, &proposed);
-	conflict->onConflictWhere = by_proposed(update->qual, &proposed);
-	if (proposed.lost)
-		return "The UPDATE takes something from the source that is not inserted.";
-	if (compat_names_action((Node *) query->returningList, NULL))
-		return "It returns merge_action().";
-	add_excluded(query, relid, conflict);
+	conflict->onConflictSet = merge->set;
+	conflict->onConflictWhere = merge->where;
+	add_excluded(query, conflict);
 	compat_forget_merge(query);
 	query->commandType = CMD_INSERT;
-	query->targetList = insert->targetList;
-	query->override = insert->override;
+	query->targetList = merge->insert->targetList;
+	if (merge->mismatches != NIL)
+		query->targetList = lappend(query->targetList,
+									makeTargetEntry(list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) : linitial(merge->mismatches),
+													list_length(query->targetList) + 1, pstrdup(HTABLE_MERGE_MISMATCH), true));
+	query->override = merge->insert->override;
 	query->onConflict = conflict;
-	target->inh = false;
-	return NULL;
+	merge->target->inh = false;
 }
 
+/* Returns false, and leaves the MERGE to core, unless all rows of its target are in foreign tables of htable_fdw. */
 static bool
-become_insert(Query *query)
+rewrite(Query *query, HtableMerge *merge)
 {
-	Oid			relid = rt_fetch(query->resultRelation, query->rtable)->relid;
-	List	   *key = OidIsValid(relid) ? htable_conflict_key(relid) : NIL;
-	const char *reason;
+	RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
+	const HtableUniqueKey *key = htable_unique_key(target->relid);
+	const char *obstacle;
 
-	/* not ours, or with local partitions, which may be all that it meets */
-	if (key == NIL)
+	if (key == NULL)
 		return false;
-	reason = make_insert(query, relid, key);
-	if (reason != NULL)
+	*merge = (HtableMerge) {.query = query,.target = target,.key = key,.excluded = list_length(query->rtable) + 1};
+	obstacle = form_obstacle(merge);
+	if (obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(relid)),
-				 errdetail_internal("%s", reason),
-				 errhint("Write INSERT … ON CONFLICT (%s) DO UPDATE, or an UPDATE and an INSERT.",
-						 htable_conflict_show_key(key))));
+				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(target->relid)),
+				 errdetail_internal("%s", obstacle),
+				 key->obstacle != NULL ? errhint("Write an UPDATE and an INSERT.") :
+				 errhint("Write INSERT … ON CONFLICT (%s) DO UPDATE, or an UPDATE and an INSERT.", htable_unique_key_show(key))));
+	htable_conflict_refuse_transition_tables(target->relid);
+	become_insert(merge);
 	return true;
 }
 
 static PlannedStmt *
 plan_merge(COMPAT_PLANNER_PARAMETERS)
 {
-	bool		merges = unlikely(query->commandType == CMD_MERGE) && become_insert(query);
-	PlannedStmt *planned = (other_hook != NULL ? other_hook : standard_planner) (COMPAT_PLANNER_ARGUMENTS);
+	HtableMerge merge;
+	PlannedStmt *planned;
 
-	/* the command tag says it */
-	if (merges)
-		planned->commandType = CMD_MERGE;
+	if (likely(query->commandType != CMD_MERGE) || !rewrite(query, &merge))
+		return (other_hook != NULL ? other_hook : standard_planner) (COMPAT_PLANNER_ARGUMENTS);
+	planned = (other_hook != NULL ? other_hook : standard_planner) (COMPAT_PLANNER_ARGUMENTS);
+	/* The command tag comes from this field, and the executor words its errors by it. */
+	planned->commandType = CMD_MERGE;
+	planned->relationOids = list_concat(planned->relationOids, merge.key->relids);
+	htable_merge_source_add(planned, merge.target->relid);
 	return planned;
 }
 
@@ -273,4 +314,5 @@ htable_merge_init(void)
 {
 	other_hook = planner_hook;
 	planner_hook = plan_merge;
+	htable_merge_source_init();
 }

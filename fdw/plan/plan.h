@@ -237,18 +237,35 @@ extern bool htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptIn
 /* For the scan's private list: lets the outer side show the right sides that differ from row to row. */
 extern List *htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs);
 
+/* ---- unique_key.c: is the row key unique, as a primary key would be? ---- */
+
+typedef struct HtableUniqueKey
+{
+	List	   *names;			/* of the key's columns, as String nodes */
+	List	   *nullable;		/* those of the names whose NULL is a valid part of a key */
+	const char *obstacle;		/* why equal keys may be in several rows, as a sentence; NULL if they cannot */
+	bool		has_insert_triggers;	/* one of the foreign tables has a BEFORE INSERT row trigger */
+	List	   *relids;			/* the relation and all its partitions; a plan must depend on them */
+} HtableUniqueKey;
+
+/*
+ * Returns NULL unless the relation is a foreign table of htable_fdw in shape "row", or all
+ * its partitions are, with the same columns as their row key.
+ */
+extern HtableUniqueKey *htable_unique_key(Oid relid);
+
+/* Are these the names of the key's columns, in any order? */
+extern bool htable_unique_key_is(const HtableUniqueKey *key, const List *names);
+
+/* The columns as ON CONFLICT names them. */
+extern const char *htable_unique_key_show(const HtableUniqueKey *key);
+
 /* ---- conflict_plan.c: ON CONFLICT (key) ---- */
 
 extern void htable_conflict_init(void);
 
-/*
- * The names of the columns of the row key, if no two rows of the relation can have the same:
- * it is a foreign table of ours, or all of its partitions are.  NIL: it is not.
- */
-extern List *htable_conflict_key(Oid relid);
-
-/* As ON CONFLICT names it. */
-extern const char *htable_conflict_show_key(const List *key);
+/* Raises 0A000 if a trigger on the locked relation wants a transition table of inserted or updated rows. */
+extern void htable_conflict_refuse_transition_tables(Oid relid);
 
 /* ---- merge_plan.c: MERGE ---- */
 

@@ -1,0 +1,45 @@
+/*
+ * merge.h
+ *		The parts of the rewrite of MERGE to INSERT … ON CONFLICT (key) DO UPDATE.
+ *
+ * Read merge_plan.c first: it decides which statements are rewritten.
+ */
+#ifndef HTABLE_MERGE_H
+#define HTABLE_MERGE_H
+
+#include "plan.h"
+
+/* A MERGE, and the pieces of the upsert that replaces it. */
+typedef struct HtableMerge
+{
+	Query	   *query;
+	RangeTblEntry *target;
+	const HtableUniqueKey *key;
+	const MergeAction *insert;
+	const MergeAction *update;
+	Index		excluded;		/* the place that EXCLUDED will have in the range table */
+	Bitmapset  *computed;		/* columns whose inserted value a local MERGE computes for matched rows, too */
+	List	   *mismatches;		/* conditions that are true if a source row does not join with the key it inserts */
+	List	   *set;			/* the UPDATE's targets and condition, in terms of EXCLUDED */
+	Node	   *where;
+} HtableMerge;
+
+/* ---- merge_values.c: the expressions of the actions ---- */
+
+/* Fills in set and where.  Returns false if the UPDATE reads a value of the source that is not inserted. */
+extern bool htable_merge_translate_update(HtableMerge *merge);
+
+/* After that: an inserted value that must not be computed for matched rows, or NULL. */
+extern const TargetEntry *htable_merge_unsafe_value(const HtableMerge *merge);
+
+/* ---- merge_source.c: the plan node between the source and the INSERT ---- */
+
+/* The name of the junk column that is true if one of HtableMerge.mismatches is. */
+#define HTABLE_MERGE_MISMATCH	"htable_key_mismatch"
+
+extern void htable_merge_source_init(void);
+
+/* Puts the node into the finished plan of the upsert, if its source has junk columns. */
+extern void htable_merge_source_add(PlannedStmt *planned, Oid relid);
+
+#endif							/* HTABLE_MERGE_H */

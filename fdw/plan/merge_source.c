@@ -1,0 +1,156 @@
+/*
+ * merge_source.c
+ *		The plan node between the source of a MERGE and the INSERT that replaces it.
+ *
+ * The node is needed if the source delivers junk columns: columns for RETURNING, or the test
+ * of the key that merge_plan.c adds.  Core drops junk columns of an INSERT by evaluating the
+ * target list of the plan below once more, against that plan's own output
+ * (ExecInitInsertProjection).  This is right only if each entry refers to its own position,
+ * as the entries of this node do.
+ */
+#include "merge.h"
+
+#include "nodes/extensible.h"
+#include "nodes/makefuncs.h"
+#include "utils/lsyscache.h"
+
+#define NODE_NAME	"HBase Merge Source"
+
+typedef struct SourceState
+{
+	CustomScanState css;
+	Oid			relid;			/* the target, for messages */
+	AttrNumber	mismatch;		/* the junk column HTABLE_MERGE_MISMATCH, or InvalidAttrNumber */
+} SourceState;
+
+/* ---- running ---- */
+
+static void
+begin_source(CustomScanState *node, EState *estate, int eflags)
+{
+	SourceState *state = (SourceState *) node;
+	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
+
+	outerPlanState(node) = ExecInitNode(outerPlan(plan), estate, eflags);
+	state->relid = linitial_oid(plan->custom_private);
+	state->mismatch = ExecFindJunkAttributeInTlist(plan->scan.plan.targetlist, HTABLE_MERGE_MISMATCH);
+}
+
+static void
+check_key(const SourceState *state, TupleTableSlot *row)
+{
+	bool		is_null;
+
+	if (AttributeNumberIsValid(state->mismatch) && DatumGetBool(ExecGetJunkAttribute(row, state->mismatch, &is_null)))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(state->relid)),
+				 errdetail("The key of a source row is NULL, or is rounded or trimmed when it is inserted."),
+				 errhint("Cast the key to the type of its column in the source, and insert rows with a NULL in the key by INSERT.")));
+}
+
+static TupleTableSlot *
+next_row(CustomScanState *node)
+{
+	ExprContext *econtext = node->ss.ps.ps_ExprContext;
+	TupleTableSlot *row = ExecProcNode(outerPlanState(node));
+
+	if (TupIsNull(row))
+		return NULL;
+	check_key((SourceState *) node, row);
+	ResetExprContext(econtext);
+	econtext->ecxt_outertuple = row;
+	return ExecProject(node->ss.ps.ps_ProjInfo);
+}
+
+static void
+end_source(CustomScanState *node)
+{
+	ExecEndNode(outerPlanState(node));
+}
+
+static void
+rescan_source(CustomScanState *node)
+{
+	ExecReScan(outerPlanState(node));
+}
+
+static const CustomExecMethods exec_methods = {
+	.CustomName = NODE_NAME,
+	.BeginCustomScan = begin_source,
+	.ExecCustomScan = next_row,
+	.EndCustomScan = end_source,
+	.ReScanCustomScan = rescan_source
+};
+
+static Node *
+create_state(CustomScan *plan)
+{
+	SourceState *state = palloc0(sizeof(SourceState));
+
+	NodeSetTag(state, T_CustomScanState);
+	state->css.methods = &exec_methods;
+	return (Node *) state;
+}
+
+/* ---- planning ---- */
+
+static const CustomScanMethods plan_methods = {
+	.CustomName = NODE_NAME,
+	.CreateCustomScanState = create_state
+};
+
+/* Constants stay, because core demands a constant NULL for dropped and generated columns. */
+static List *
+pass_through(const List *targets)
+{
+	List	   *result = NIL;
+	const ListCell *lc;
+
+	foreach(lc, targets)
+	{
+		TargetEntry *entry = flatCopyTargetEntry(lfirst_node(TargetEntry, lc));
+
+		if (!IsA(entry->expr, Const))
+			entry->expr = (Expr *) makeVarFromTargetEntry(OUTER_VAR, entry);
+		result = lappend(result, entry);
+	}
+	return result;
+}
+
+void
+htable_merge_source_add(PlannedStmt *planned, Oid relid)
+{
+	Plan	   *source;
+	CustomScan *scan;
+	Plan	   *plan;
+
+	if (!IsA(planned->planTree, ModifyTable))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(relid)),
+				 errdetail("Another extension has replaced its plan.")));
+	source = outerPlan(planned->planTree);
+	if (!llast_node(TargetEntry, source->targetlist)->resjunk)
+		return;
+	scan = makeNode(CustomScan);
+	scan->methods = &plan_methods;
+	scan->custom_private = list_make1_oid(relid);
+	plan = &scan->scan.plan;
+	plan->targetlist = pass_through(source->targetlist);
+	plan->startup_cost = source->startup_cost;
+	plan->total_cost = source->total_cost;
+	plan->plan_rows = source->plan_rows;
+	plan->plan_width = source->plan_width;
+	plan->plan_node_id = source->plan_node_id;
+	plan->extParam = bms_copy(source->extParam);
+	plan->allParam = bms_copy(source->allParam);
+	outerPlan(plan) = source;
+	outerPlan(planned->planTree) = plan;
+}
+
+void
+htable_merge_source_init(void)
+{
+	RegisterCustomScanMethods(&plan_methods);
+}

@@ -1,0 +1,288 @@
+/*
+ * merge_values.c
+ *		The expressions of a MERGE that runs as an upsert.
+ *
+ * An upsert differs from a MERGE in two ways.  Its UPDATE sees the source only through
+ * EXCLUDED, so each source value must be found among the inserted ones.  And it computes
+ * the inserted values for all rows, also for those that turn out to be matched.  So each
+ * inserted value must be one that the UPDATE computes anyway, or be harmless.
+ *
+ * Harmless expressions have no effect but drawing a number from a sequence, and fail only if
+ * a value does not fit its type.  These two exceptions are documented in docs/loads.md:
+ * without them no table with a varchar(n) or an identity column could be merged into.
+ */
+#include "merge.h"
+
+#include "access/transam.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_proc.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_coerce.h"
+#include "parser/parsetree.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+/* Built-in operators that are defined for all operands. */
+static const char *const harmless_operators[] = {
+	"=", "<>", "<", "<=", ">", ">=", "+", "-", "*", "||", "->", "->>", "#>", "#>>", "@>", "<@", "&&", NULL
+};
+
+/* Likewise functions: those of PostgreSQL, and of its extensions uuid-ossp and pgcrypto. */
+static const char *const harmless_functions[] = {
+	"abs", "ceil", "ceiling", "floor", "round", "sign", "trunc",
+	"btrim", "char_length", "concat", "concat_ws", "initcap", "left", "length", "lower", "lpad", "ltrim", "md5",
+	"octet_length", "replace", "reverse", "right", "rpad", "rtrim", "sha256", "translate", "upper",
+	"cardinality", "json_build_array", "jsonb_build_array", "to_json", "to_jsonb",
+	"clock_timestamp", "gen_random_uuid", "nextval", "random", "uuid_generate_v1", "uuid_generate_v1mc",
+	"uuid_generate_v4", "uuidv4", "uuidv7", NULL
+};
+
+/* ---- harmless expressions ---- */
+
+static bool
+is_listed(const char *name, const char *const *list)
+{
+	while (*list != NULL && strcmp(*list, name) != 0)
+		list++;
+	return *list != NULL;
+}
+
+/* Only superusers create functions in C, so their names can be trusted.  A leakproof function raises no error. */
+static bool
+function_is_harmless(Oid function)
+{
+	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	Form_pg_proc proc;
+	bool		harmless;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", function);
+	proc = (Form_pg_proc) GETSTRUCT(tuple);
+	harmless = (proc->proleakproof && proc->provolatile != PROVOLATILE_VOLATILE) ||
+		((function < FirstNormalObjectId || proc->prolang == ClanguageId) && is_listed(NameStr(proc->proname), harmless_functions));
+	ReleaseSysCache(tuple);
+	return harmless;
+}
+
+static bool
+is_nonzero_constant(Node *node)
+{
+	const Const *value = (const Const *) eval_const_expressions(NULL, node);
+	Oid			output;
+	bool		is_varlena;
+
+	if (!IsA(value, Const) || value->constisnull || TypeCategory(value->consttype) != TYPCATEGORY_NUMERIC)
+		return false;
+	getTypeOutputInfo(value->consttype, &output, &is_varlena);
+	return strtod(OidOutputFunctionCall(output, value->constvalue), NULL) != 0;
+}
+
+static bool
+operator_is_harmless(Oid operator, List *args)
+{
+	const char *name = get_opname(operator);
+
+	if (operator >= FirstNormalObjectId)
+		return function_is_harmless(get_opcode(operator));
+	if (strcmp(name, "/") == 0 || strcmp(name, "%") == 0)
+		return is_nonzero_constant(llast(args));
+	return is_listed(name, harmless_operators) || function_is_harmless(get_opcode(operator));
+}
+
+/* Casts to a string, and among numbers or among times, parse nothing. */
+static bool
+cast_is_harmless(Oid from, Oid to)
+{
+	return TypeCategory(to) == TYPCATEGORY_STRING || TypeCategory(to) == TypeCategory(from);
+}
+
+/* The allow-list.  It judges the node itself, without its arguments. */
+static bool
+node_is_harmless(Node *node)
+{
+	switch (nodeTag(node))
+	{
+		case T_List:
+		case T_Var:
+		case T_NextValueExpr:
+		case T_NamedArgExpr:
+		case T_RelabelType:
+		case T_CollateExpr:
+		case T_CoerceToDomain:
+		case T_BoolExpr:
+		case T_BooleanTest:
+		case T_NullTest:
+		case T_CaseExpr:
+		case T_CoalesceExpr:
+		case T_MinMaxExpr:
+		case T_RowExpr:
+		case T_FieldSelect:
+		case T_FieldStore:
+		case T_SubscriptingRef:
+			return true;
+		case T_ArrayExpr:
+			return !((ArrayExpr *) node)->multidims;
+		case T_ArrayCoerceExpr:
+			return cast_is_harmless(get_base_element_type(exprType((Node *) ((ArrayCoerceExpr *) node)->arg)),
+									get_base_element_type(exprType(node)));
+		case T_CoerceViaIO:
+			return TypeCategory(exprType(node)) == TYPCATEGORY_STRING;
+		case T_OpExpr:
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+			return operator_is_harmless(((OpExpr *) node)->opno, ((OpExpr *) node)->args);
+		case T_ScalarArrayOpExpr:
+			return operator_is_harmless(((ScalarArrayOpExpr *) node)->opno, ((ScalarArrayOpExpr *) node)->args);
+		case T_FuncExpr:
+			{
+				const FuncExpr *call = (const FuncExpr *) node;
+				bool		is_cast = call->funcformat == COERCE_IMPLICIT_CAST || call->funcformat == COERCE_EXPLICIT_CAST;
+
+				return function_is_harmless(call->funcid) ||
+					(is_cast && call->funcid < FirstNormalObjectId &&
+					 cast_is_harmless(exprType(linitial(call->args)), call->funcresulttype));
+			}
+		default:
+			return false;
+	}
+}
+
+/*
+ * An expression that is the same for all rows is harmless, too: PostgreSQL itself may compute
+ * it before it is needed.  This is a walker.
+ */
+static bool
+may_do_harm(Node *node, void *context)
+{
+	if (node == NULL || (!contain_vars_of_level(node, 0) && !contain_volatile_functions(node)))
+		return false;
+	return !node_is_harmless(node) || expression_tree_walker(node, may_do_harm, context);
+}
+
+const TargetEntry *
+htable_merge_unsafe_value(const HtableMerge *merge)
+{
+	const ListCell *lc;
+
+	foreach(lc, merge->insert->targetList)
+	{
+		const TargetEntry *entry = lfirst_node(TargetEntry, lc);
+
+		if (!bms_is_member(entry->resno, merge->computed) && may_do_harm((Node *) entry->expr, NULL))
+			return entry;
+	}
+	return NULL;
+}
+
+/* ---- the UPDATE in terms of EXCLUDED ---- */
+
+typedef struct Translation
+{
+	HtableMerge *merge;
+	bool		always;			/* the current expression is computed for every matched row */
+	bool		lost;			/* a value of the source is not inserted */
+} Translation;
+
+static Node *
+excluded_column(Translation *translation, const TargetEntry *inserted)
+{
+	HtableMerge *merge = translation->merge;
+	const Node *expr = (const Node *) inserted->expr;
+
+	if (translation->always)
+		merge->computed = bms_add_member(merge->computed, inserted->resno);
+	return (Node *) makeVar(merge->excluded, inserted->resno, exprType(expr), exprTypmod(expr), exprCollation(expr), 0);
+}
+
+/* Returns the column of EXCLUDED that has the value of the expression, or NULL. */
+static Node *
+find_inserted(Translation *translation, Node *node)
+{
+	Node	   *found = NULL;
+	const ListCell *lc;
+
+	foreach(lc, translation->merge->insert->targetList)
+	{
+		const TargetEntry *entry = lfirst_node(TargetEntry, lc);
+		Node	   *column = NULL;
+
+		/* Each call of a volatile function has a value of its own. */
+		if (contain_volatile_functions((Node *) entry->expr))
+			continue;
+		if (equal(entry->expr, node))
+			column = excluded_column(translation, entry);
+		else if (IsA(entry->expr, RelabelType) && equal(((RelabelType *) entry->expr)->arg, node))
+			column = (Node *) makeRelabelType((Expr *) excluded_column(translation, entry), exprType(node), exprTypmod(node),
+											  exprCollation(node), COERCE_IMPLICIT_CAST);
+		if (found == NULL)
+			found = column;
+	}
+	return found;
+}
+
+static bool
+computes_all_arguments(const Node *node)
+{
+	return IsA(node, List) || IsA(node, FuncExpr) || IsA(node, OpExpr) || IsA(node, RelabelType) ||
+		IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain) || IsA(node, NullTest);
+}
+
+/* This is a mutator. */
+static Node *
+translate(Node *node, void *context)
+{
+	Translation *translation = context;
+	int			target = translation->merge->query->resultRelation;
+	bool		always = translation->always;
+	Node	   *result;
+
+	if (node == NULL || IsA(node, Const) || IsA(node, Param) || (IsA(node, Var) && ((Var *) node)->varno == target))
+		return copyObject(node);
+	if (IsA(node, Query))
+	{
+		/* Of the outer query, a sub-select may read only the matched row. */
+		if (!bms_is_subset(pull_varnos_of_level(NULL, node, 1), bms_make_singleton(target)))
+			translation->lost = true;
+		return copyObject(node);
+	}
+	result = find_inserted(translation, node);
+	if (result != NULL)
+		return result;
+	if (IsA(node, Var))
+		translation->lost = true;
+	translation->always = always && computes_all_arguments(node);
+	result = expression_tree_mutator(node, translate, context);
+	translation->always = always;
+	return result;
+}
+
+/*
+ * A column that both actions give the same expression takes it from EXCLUDED, even if it is
+ * volatile: a row takes only one of the actions, so the value is still used once.
+ */
+static TargetEntry *
+translate_target(Translation *translation, TargetEntry *target)
+{
+	const TargetEntry *inserted = get_tle_by_resno(translation->merge->insert->targetList, target->resno);
+	TargetEntry *result = flatCopyTargetEntry(target);
+
+	if (!target->resjunk && inserted != NULL && equal(inserted->expr, target->expr))
+		result->expr = (Expr *) excluded_column(translation, inserted);
+	else
+		result->expr = (Expr *) translate((Node *) target->expr, translation);
+	return result;
+}
+
+bool
+htable_merge_translate_update(HtableMerge *merge)
+{
+	Translation translation = {.merge = merge,.always = true};
+	const ListCell *lc;
+
+	merge->where = translate(merge->update->qual, &translation);
+	translation.always = merge->update->qual == NULL;
+	foreach(lc, merge->update->targetList)
+		merge->set = lappend(merge->set, translate_target(&translation, lfirst_node(TargetEntry, lc)));
+	return !translation.lost;
+}

@@ -1,0 +1,272 @@
+/*
+ * unique_key.c
+ *		Decides whether the row key of a relation is unique, as a primary key would be.
+ *
+ * HBase stores each string of bytes once in each table.  That makes the row key unique under
+ * SQL's equality only if equal keys are written as equal bytes, and are routed to the same
+ * partition.  ON CONFLICT and MERGE rely on both, since they look for a row only under the
+ * bytes of the proposed key, and only in the partition of the proposed row.
+ *
+ * Every upsert and MERGE of the session is checked here, so the search for partitions stops
+ * at the first one that is not a foreign table of htable_fdw.
+ */
+#include "plan.h"
+
+#include "access/genam.h"
+#include "access/nbtree.h"
+#include "access/relation.h"
+#include "access/table.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_type.h"
+#include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/partcache.h"
+#include "utils/rel.h"
+#include "utils/typcache.h"
+
+/* The relations of a partition hierarchy, as lists of OIDs. */
+typedef struct Hierarchy
+{
+	List	   *leaves;
+	List	   *parents;
+	List	   *routers;		/* the parents that have more than one partition */
+} Hierarchy;
+
+/* ---- equal values ---- */
+
+static bool has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
+
+static bool
+fields_have_one_form(Oid type, HtableEncoding encoding)
+{
+	TupleDesc	desc = lookup_rowtype_tupdesc(type, -1);
+	bool		result = true;
+
+	for (int i = 0; i < desc->natts && result; i++)
+	{
+		Form_pg_attribute field = TupleDescAttr(desc, i);
+
+		result = field->attisdropped || has_one_form(field->atttypid, field->atttypmod, field->attcollation, encoding);
+	}
+	ReleaseTupleDesc(desc);
+	return result;
+}
+
+/* A range may compare its bounds by another operator class than the default one. */
+static bool
+bounds_have_one_form(Oid type, HtableEncoding encoding)
+{
+	const TypeCacheEntry *range = lookup_type_cache(type, TYPECACHE_RANGE_INFO);
+	Oid			subtype = range->rngelemtype->type_id;
+
+	return range->rng_cmp_proc_finfo.fn_oid == lookup_type_cache(subtype, TYPECACHE_CMP_PROC)->cmp_proc &&
+		has_one_form(subtype, -1, range->rng_collation, encoding);
+}
+
+/* The type's B-tree operator class says whether equal values are identical.  A type without "=" has no equal values. */
+static bool
+equal_is_identical(Oid type, Oid collation)
+{
+	const TypeCacheEntry *entry = lookup_type_cache(type, TYPECACHE_EQ_OPR | TYPECACHE_BTREE_OPFAMILY);
+	Oid			function;
+
+	if (!OidIsValid(entry->btree_opf))
+		return !OidIsValid(entry->eq_opr);
+	function = get_opfamily_proc(entry->btree_opf, entry->btree_opintype, entry->btree_opintype, BTEQUALIMAGE_PROC);
+	return OidIsValid(function) &&
+		DatumGetBool(OidFunctionCall1Coll(function, collation, ObjectIdGetDatum(entry->btree_opintype)));
+}
+
+/*
+ * Are equal values of the type always written as equal bytes?  With HTABLE_ENCODING_TEXT,
+ * which drops nothing, this also tells whether they are identical.
+ */
+static bool
+has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
+{
+	check_stack_depth();
+	type = getBaseTypeAndTypmod(type, &typmod);
+	if (OidIsValid(get_element_type(type)))
+		return has_one_form(get_element_type(type), typmod, collation, encoding);
+	if (type_is_multirange(type))
+		return bounds_have_one_form(get_multirange_range(type), encoding);
+	if (type_is_range(type))
+		return bounds_have_one_form(type, encoding);
+	if (type_is_rowtype(type))
+		return fields_have_one_form(type, encoding);
+	switch (type)
+	{
+		case NUMERICOID:
+			/* Trailing zeros are fixed by the scale, or left out by the encoding. */
+			return typmod >= 0 || encoding == HTABLE_ENCODING_ORDERED || encoding == HTABLE_ENCODING_PHOENIX;
+		case BPCHAROID:
+			/* Trailing spaces are fixed by the length. */
+			return typmod >= 0 && equal_is_identical(TEXTOID, collation);
+		case INTERVALOID:
+			/* Catalogs made before PostgreSQL 15.5 and 16.1 overlook that 24 hours equal a day. */
+			return false;
+		default:
+			return equal_is_identical(type, collation);
+	}
+}
+
+/* ---- partitions ---- */
+
+/* Collects the hierarchy.  Returns false, early, if a leaf is not a foreign table of htable_fdw. */
+static bool
+collect(Oid relid, Hierarchy *hierarchy)
+{
+	Relation	catalog;
+	SysScanDesc scan;
+	ScanKeyData parent;
+	HeapTuple	tuple;
+	int			partitions = 0;
+	bool		all_ours = true;
+
+	check_stack_depth();
+	if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
+	{
+		hierarchy->leaves = lappend_oid(hierarchy->leaves, relid);
+		return htable_has_relation(relid);
+	}
+	catalog = table_open(InheritsRelationId, AccessShareLock);
+	ScanKeyInit(&parent, Anum_pg_inherits_inhparent, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, InheritsParentIndexId, true, NULL, 1, &parent);
+	while (all_ours && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_inherits link = (Form_pg_inherits) GETSTRUCT(tuple);
+
+		if (link->inhdetachpending)
+			continue;
+		partitions++;
+		all_ours = collect(link->inhrelid, hierarchy);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	hierarchy->parents = lappend_oid(hierarchy->parents, relid);
+	if (partitions > 1)
+		hierarchy->routers = lappend_oid(hierarchy->routers, relid);
+	return all_ours;
+}
+
+/* Says why rows with equal keys may go to different partitions of this table; NULL if they cannot. */
+static const char *
+routing_obstacle(Relation parent, const List *names)
+{
+	PartitionKey key = RelationGetPartitionKey(parent);
+	Bitmapset  *in_expressions = NULL;
+	Bitmapset  *used;
+	int			offset = -1;
+
+	pull_varattnos((Node *) key->partexprs, 1, &in_expressions);
+	used = bms_copy(in_expressions);
+	for (int i = 0; i < key->partnatts; i++)
+	{
+		if (key->partattrs[i] != InvalidAttrNumber)
+			used = bms_add_member(used, key->partattrs[i] - FirstLowInvalidHeapAttributeNumber);
+	}
+	while ((offset = bms_next_member(used, offset)) >= 0)
+	{
+		AttrNumber	attnum = offset + FirstLowInvalidHeapAttributeNumber;
+		Form_pg_attribute column = attnum > 0 ? TupleDescAttr(RelationGetDescr(parent), attnum - 1) : NULL;
+
+		if (column == NULL || !list_member(names, makeString(NameStr(column->attname))))
+			return psprintf("Table \"%s\" is partitioned by a column that is not in the row key, so a key may be in several partitions.",
+							RelationGetRelationName(parent));
+		if (bms_is_member(offset, in_expressions) &&
+			!has_one_form(column->atttypid, column->atttypmod, column->attcollation, HTABLE_ENCODING_TEXT))
+			return psprintf("Table \"%s\" is partitioned by an expression that may differ for equal values of column \"%s\".",
+							RelationGetRelationName(parent), NameStr(column->attname));
+	}
+	return NULL;
+}
+
+/* ---- the key ---- */
+
+bool
+htable_unique_key_is(const HtableUniqueKey *key, const List *names)
+{
+	return list_difference(key->names, names) == NIL && list_difference(names, key->names) == NIL;
+}
+
+/* Adds what one foreign table declares.  Returns false if it has no row key, or another one than those before. */
+static bool
+add_leaf(HtableUniqueKey *key, Relation leaf)
+{
+	const HtableMapping *mapping = htable_mapping_make(RelationGetRelid(leaf));
+	List	   *names = NIL;
+
+	if (mapping->options->shape != HTABLE_SHAPE_ROW || mapping->nkeys == 0)
+		return false;
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		const HtableColumn *column = mapping->keys[i].column;
+		String	   *name = makeString(pstrdup(column->name));
+
+		names = lappend(names, name);
+		if (mapping->keys[i].nullable)
+			key->nullable = list_append_unique(key->nullable, name);
+		if (key->obstacle == NULL && !has_one_form(column->typid, column->typmod, column->collation, column->codec->encoding))
+			key->obstacle = psprintf("Equal values of column \"%s\" of type %s may be different row keys in foreign table \"%s\".",
+									 column->name, format_type_with_typemod(column->typid, column->typmod), mapping->relname);
+	}
+	if (leaf->trigdesc != NULL && leaf->trigdesc->trig_insert_before_row)
+		key->has_insert_triggers = true;
+	if (key->names == NIL)
+		key->names = names;
+	return htable_unique_key_is(key, names);
+}
+
+/*
+ * Each partition is locked only while it is read, so that an upsert of one row does not fill
+ * the lock table.  Later changes invalidate the plan, which depends on key->relids.
+ */
+HtableUniqueKey *
+htable_unique_key(Oid relid)
+{
+	Hierarchy	hierarchy = {0};
+	HtableUniqueKey *key;
+	bool		same_key = true;
+	ListCell   *lc;
+
+	if (!collect(relid, &hierarchy))
+		return NULL;
+	key = palloc0(sizeof(HtableUniqueKey));
+	key->relids = list_concat_copy(hierarchy.parents, hierarchy.leaves);
+	foreach(lc, hierarchy.leaves)
+	{
+		Relation	leaf = try_relation_open(lfirst_oid(lc), AccessShareLock);
+
+		if (leaf == NULL)
+			continue;
+		same_key = same_key && add_leaf(key, leaf);
+		relation_close(leaf, AccessShareLock);
+	}
+	if (!same_key || key->names == NIL)
+		return NULL;
+	foreach(lc, hierarchy.routers)
+	{
+		Relation	parent = try_relation_open(lfirst_oid(lc), AccessShareLock);
+
+		if (parent == NULL)
+			continue;
+		if (key->obstacle == NULL)
+			key->obstacle = routing_obstacle(parent, key->names);
+		relation_close(parent, AccessShareLock);
+	}
+	return key;
+}
+
+const char *
+htable_unique_key_show(const HtableUniqueKey *key)
+{
+	StringInfoData text;
+	const ListCell *lc;
+
+	initStringInfo(&text);
+	foreach(lc, key->names)
+		appendStringInfo(&text, "%s%s", text.len > 0 ? ", " : "", quote_identifier(strVal(lfirst(lc))));
+	return text.data;
+}
