@@ -22,6 +22,7 @@ import org.apache.hadoop.hbase.client.ConnectionFactory;
  * HTool bench-file FILE ROWS            the rows of a benchmark table as text
  * HTool phoenix [NAME=VALUE...]         SQL to Apache Phoenix, statements on standard input
  * HTool faults TABLE                    change regions and look at the cluster, commands on standard input
+ * HTool rows                            read and change single rows, commands on standard input
  * HTool watch TABLE STEP PAUSE_MS       read without a break and log the times
  * HTool exceptions                      the classes of exceptions that HBase calls final
  * </pre>
@@ -52,7 +53,7 @@ public final class HTool {
     public static void main(String[] args) {
         System.setProperty("log4j.configuration", "htool-log4j.properties");
         if (args.length == 0) {
-            System.err.println("usage: HTool run|serve|people|avro|bench-load|bench-warm|bench-java|bench-phoenix|bench-write|bench-file|phoenix|faults|watch|exceptions ...");
+            System.err.println("usage: HTool run|serve|people|avro|bench-load|bench-warm|bench-java|bench-phoenix|bench-write|bench-file|phoenix|faults|rows|watch|exceptions ...");
             System.exit(2);
         }
         String[] rest = Arrays.copyOfRange(args, 1, args.length);
@@ -70,6 +71,7 @@ public final class HTool {
                 case "bench-file": BenchWrite.file(rest); break;
                 case "phoenix": PhoenixSql.main(rest); break;
                 case "faults": Faults.main(rest); break;
+                case "rows": Rows.main(); break;
                 case "watch": Watch.main(rest); break;
                 case "exceptions": Exceptions.main(rest); break;
                 default: throw new IllegalArgumentException("unknown command: " + args[0]);

@@ -82,10 +82,11 @@ suites_up() {
     eval "$(show_env)"
 }
 
-# t/landing.pl loads the example's files.
+# t/landing.pl loads the example's files, and t/history.pl skews a clock.
 suites_packages_missing() {
     command -v curl >/dev/null || echo curl
     command -v avrocat >/dev/null || echo avro-bin
+    compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || echo libfaketime
     "$ROOT/tools/lint" packages
 }
 

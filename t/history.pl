@@ -1,0 +1,241 @@
+# history.pl - concurrent transactions lose no committed change, show no aborted one, and leave no
+# half row and no duplicate key, also with skewed clocks and lost answers.
+#
+# Eight SQL sessions and HBase's Java client work on a few rows with every form of statement.  They
+# do so in rounds, each on keys of its own, and HTableHistory checks what they have recorded.
+# PostgreSQL's clock is ahead of the region server's, equal to it, and behind it, by up to a second.
+# Every other round uses a table with MultiRowMutationEndpoint.
+#
+#	HTABLE_TEST_TRANSACTIONS	how many transactions the SQL sessions run at least
+#	HTABLE_TEST_SEED			chooses the statements; their timing differs from run to run
+#	HTABLE_TEST_FORMS			a pattern for the forms that run, such as 'locked_|insert'
+#	HTABLE_TEST_SKEWS			by how many ms PostgreSQL's clock is ahead, such as '300,-1000'
+#	HTABLE_TEST_LOSS			the share of writing calls that are cut; 0 loses nothing
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+
+use File::Temp;
+use HTableAnomalies qw(test_checker);
+use HTableClients qw(run_sql run_java java_forms);
+use HTableHistory qw(anomalies);
+use HTableLossy;
+use HTableSkewed;
+use HTableStatements qw(sql_forms);
+use HTableTest qw(how_many);
+use IO::Select;
+use IPC::Open2 ();
+use List::Util qw(any min sum0);
+use POSIX ();
+use Storable ();
+use Test::More;
+
+use constant {
+	ENDPOINT => 'org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint',
+	SESSIONS => 8,
+	KEYS => 6,
+	LONGEST_ROUND => 60,    # Transactions of a session; the delete markers of a key add up.
+	SPARE_ROUNDS => 60,     # So many more rounds may run until everything has happened.
+	ENOUGH => 3,            # So many times everything must have happened.
+	SHOWN => 3,             # So many anomalies of each kind are explained.
+};
+
+plan skip_all => 'the proxy cannot tell the calls of a secured HBase apart' if $ENV{HTABLE_KEYTABS};
+
+my @KINDS = ('lost change', 'aborted change seen', 'half row', 'duplicate key', 'half transaction');
+
+my $transactions = how_many('HTABLE_TEST_TRANSACTIONS', 1200, 20_000);
+my $seed = $ENV{HTABLE_TEST_SEED} // 1;
+my $loss = $ENV{HTABLE_TEST_LOSS} // 0.05;
+my $pattern = $ENV{HTABLE_TEST_FORMS} || '.';
+my ($sql_forms, $java_forms) = map { [ grep { /$pattern/ } @$_ ] } [ sql_forms() ], [ java_forms() ];
+BAIL_OUT("no form of SQL statement matches $pattern") if !@$sql_forms;
+
+# A full second is the limit of what htable_fdw allows for, and smaller skews take other paths in it.
+my @skews = split /,/, $ENV{HTABLE_TEST_SKEWS} // '1000,300,0,-300,-1000';
+
+# ---- the servers and the Java client ----
+
+# A signal must not leave the server and its directory behind.
+local @SIG{qw(INT TERM)} = (sub { exit 1 }) x 2;
+
+my $t = HTableTest->begin('history', bare => 1);
+my $proxy = HTableLossy->new($seed, $loss);
+my $java = IPC::Open2::open2(my $from_java, my $to_java, 'java', '-Xmx256m', split(' ', $ENV{JAVA_OPTS} // ''),
+	'-cp', $ENV{HBASE_CLASSPATH}, 'HTool', 'rows');
+my %tables = map { $_ => $t->table($_) } qw(plain atomic);
+$t->htool_send((map { "create\t$_\tcf" } values %tables), "load\t$tables{atomic}\t" . ENDPOINT);
+my $pg = HTableSkewed->new(deadlock_timeout => '20ms', statement_timeout => '120s', session_preload_libraries => 'htable_fdw',
+	log_min_messages => 'fatal', log_min_error_statement => 'fatal');
+test_checker();
+$t->htool_wait;
+
+sub ask_java
+{
+	my ($table, $command, @arguments) = @_;
+	print {$to_java} join("\t", $command, $tables{$table}, @arguments), "\n";
+	my $answer = readline($from_java) // die "the Java client has ended\n";
+	chomp $answer;
+	return $answer;
+}
+
+# MERGE takes no foreign table, so each HBase table is also the only partition of a parent.
+sub declare_tables
+{
+	my ($db) = @_;
+	$db->do('CREATE EXTENSION htable_fdw');
+	$t->make_server($db, 'hbase', write_mode => 'transaction', hosts => $proxy->hosts);
+	for my $name (sort keys %tables)
+	{
+		my $columns = q{(k text OPTIONS (column ':key') COLLATE "C", id text, g text, a text, b text, c text, n bigint OPTIONS (encoding 'binary'))};
+		$db->do("CREATE FOREIGN TABLE $_ $columns SERVER hbase OPTIONS (table_name '$tables{$name}', family 'cf', row_marker 'cf:_')")
+			for $name, "${name}_part";
+		$db->do("CREATE TABLE ${name}_parent (LIKE $name) PARTITION BY RANGE (k)");
+		$db->do("ALTER TABLE ${name}_parent ATTACH PARTITION ${name}_part FOR VALUES FROM (MINVALUE) TO (MAXVALUE)");
+	}
+	$db->do(q{CREATE FUNCTION tell(anyelement) RETURNS void LANGUAGE plpgsql AS 'BEGIN RAISE NOTICE ''%'', $1; END'});
+	return;
+}
+
+# The region server stamps a cell between two readings of PostgreSQL's clock.
+sub check_skew
+{
+	my ($db, $skew) = @_;
+	my $now = 'SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)';
+	ask_java(plain => get => 'clock');
+	my ($before, $server, $after) = ($db->selectrow_array($now), ask_java(plain => clock => 'clock'), $db->selectrow_array($now));
+	my ($least, $most) = ($before - $server, $after - $server);
+	return ok($least <= $skew + 1 && $skew - 1 <= $most, "PostgreSQL's clock is $skew ms ahead (measured: $least to $most)");
+}
+
+# ---- a round ----
+
+# Runs code in a process of its own, and returns a function that waits for what it has returned.
+sub in_background
+{
+	my ($seed_of_client, $code) = @_;
+	my $file = File::Temp->new;
+	my $pid = fork // die "fork: $!\n";
+	if (!$pid)
+	{
+		local @SIG{qw(INT TERM)} = ('DEFAULT') x 2;
+		srand $seed_of_client;
+		eval { Storable::store([ $code->() ], "$file") } or print {*STDERR} "# $@";
+		POSIX::_exit($@ ? 1 : 0);
+	}
+	return sub {
+		waitpid $pid, 0;
+		die "a client has failed; PostgreSQL's log:\n", $pg->logged if $?;
+		return @{ Storable::retrieve("$file") };
+	};
+}
+
+# Returns the history of a round.  It ends with a read of all rows, when nobody writes any more.
+sub run_round
+{
+	my ($round, $table, $count, $skew) = @_;
+	my @keys = map { sprintf '%04d%s', $round, chr(ord('a') + $_) } 0 .. KEYS - 1;
+	my $maker = sub { HTableStatements->new(table => $table, keys => \@keys, number => $_[0], name => $round . chr(ord('A') + $_[0])) };
+	my $seed_of = sub { ($seed * 7919 + $round * 10 + $_[0]) % 2**31 };
+
+	# The sessions hold this pipe open, and the Java client works until they have all ended.
+	pipe my $ended, my $running or die "pipe: $!\n";
+	my @clients = map {
+		my $number = $_;
+		in_background($seed_of->($number), sub { run_sql($pg->session, $maker->($number), $sql_forms, $count) });
+	} 0 .. SESSIONS - 1;
+	close $running;
+	push @clients, in_background($seed_of->(9), sub {
+		run_java(sub { ask_java($table, @_) }, $maker->(9), $java_forms, $skew, sub { !IO::Select->new($ended)->can_read(0) });
+	});
+	my @history = map { $_->() } @clients;
+	return @history, map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1);
+}
+
+# ---- what has happened ----
+
+my (%outcomes, %happened, %anomalies, %unexpected);
+
+sub count
+{
+	my ($transaction) = @_;
+	my ($outcome, $error, $statements) = @$transaction{qw(outcome error statements)};
+	my $is_sql = $transaction->{who} ne 'Java';
+	if ($is_sql ? !$transaction->{is_extra} : $statements->[0]{steps})
+	{
+		$outcomes{ $is_sql ? 'SQL' : 'Java' }{ $outcome . ($error ? " $error" : '') }++;
+		$happened{ $error // 'ROLLBACK' }++ if $is_sql && $outcome ne 'committed';
+	}
+	for my $statement (@$statements)
+	{
+		$unexpected{ $statement->{error} } //= "$statement->{text}\n$statement->{message}"
+			if $statement->{error} && $statement->{error} !~ /^(?:40001|40003|40P01|23505)$/;
+		next if $outcome ne 'committed' || !$statement->{form};
+		my $did = $statement->{form} =~ /^read_/ ? any { $_->{row} } @{ $statement->{reads} // [] }
+			: any { $_->{do} ne 'lock' } @{ $statement->{steps} // [] };
+		$happened{ $statement->{undone} ? 'ROLLBACK TO' : $statement->{form} }++ if $did;
+	}
+	return;
+}
+
+# A run that is restricted to some forms need not have conflicts.
+my @expected = (@$sql_forms, @$java_forms, $loss ? ('lost request', 'lost answer') : (),
+	$ENV{HTABLE_TEST_FORMS} ? () : ('40001', '23505', 'ROLLBACK', 'ROLLBACK TO'));
+
+sub too_rare { return grep { ($happened{$_} // 0) < ENOUGH } @expected }
+
+sub listed
+{
+	my ($counts) = @_;
+	return join ', ', map { "$_: $counts->{$_}" } sort keys %$counts;
+}
+
+# ---- the run ----
+
+my $rounds_per_skew = POSIX::ceil($transactions / (@skews * SESSIONS * LONGEST_ROUND));
+my $round_length = POSIX::ceil($transactions / (@skews * $rounds_per_skew * SESSIONS));
+my $round = 0;
+
+sub check_round
+{
+	my ($skew) = @_;
+	my $table = ++$round % 2 ? 'plain' : 'atomic';
+	my @history = run_round($round, $table, $round_length, $skew);
+	count($_) for @history;
+	@happened{ 'lost request', 'lost answer' } = $proxy->lost;
+	push @{ $anomalies{ $_->{kind} } }, "Round $round, table $table, skew $skew ms: $_->{text}" for anomalies(\@history, atomic => $table eq 'atomic');
+	return;
+}
+
+for my $skew (@skews)
+{
+	$pg->start($skew);
+	declare_tables($pg->session) if !$round;
+	check_skew($pg->session, $skew);
+	check_round($skew) for 1 .. $rounds_per_skew;
+}
+for (1 .. SPARE_ROUNDS)
+{
+	check_round($skews[-1]) if too_rare();
+}
+$pg->stop;
+close $to_java;
+waitpid $java, 0;
+$proxy->finish;
+
+note "seed $seed, $round rounds";
+note sum0(values %{ $outcomes{$_} }), " $_ transactions: ", listed($outcomes{$_}) for sort keys %outcomes;
+note 'how often each form took effect, and each failure happened: ', listed(\%happened);
+
+for my $kind (@KINDS)
+{
+	my @found = @{ $anomalies{$kind} // [] };
+	is(scalar @found, 0, "no $kind") or diag join "\n", @found[ 0 .. min($#found, SHOWN - 1) ];
+}
+is(join("\n", values %unexpected), '', 'statements fail only by conflicts, deadlocks, duplicate keys and unknown outcomes');
+is(join(', ', too_rare()), '', 'each form has committed, and there were conflicts, rollbacks, lost requests and lost answers');
+
+$t->finish;
+done_testing;

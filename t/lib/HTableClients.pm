@@ -1,0 +1,300 @@
+# HTableClients - clients that run random transactions and record them for HTableHistory.
+#
+#	run_sql($db, $maker, \@forms, $count)				so many transactions of an SQL session
+#	run_java($ask, $maker, \@forms, $skew, $goes_on)	operations of the Java client (tools/java/Rows.java)
+#
+# Both return their transactions.  $maker is an HTableStatements.  Statements also have their
+# "form", and statements and transactions that failed their SQLSTATE as "error".
+package HTableClients;
+
+use strict;
+use warnings;
+
+use Exporter 'import';
+use HTableHistory qw(@COLUMNS);
+use HTableStatements qw(pick weighted);
+use HTableTest qw(escape now_ms);
+use Time::HiRes ();
+
+our @EXPORT_OK = qw(run_sql run_java java_forms);
+
+my @SWITCHES = qw(increment overwrite blind_upsert deferred_unique_check insert_buffer early_lock single_row_commit);
+
+# Pauses let other clients change a row between a statement and its COMMIT.
+use constant LONGEST_PAUSE_MS => 12;
+
+sub _pause { return Time::HiRes::sleep(rand() * LONGEST_PAUSE_MS / 1000) }
+
+# ---- SQL: single statements ----
+
+# Runs SQL, and returns its record with the number of rows, the rows returned and the last notice.
+sub _execute
+{
+	my ($self, $sql) = @_;
+	my (%result, %record);
+	local $SIG{__WARN__} = sub { $result{notice} = $_[0] };
+	my $handle = $self->{db}->prepare($sql);
+	%record = (text => $sql, from => now_ms());
+	$result{count} = $handle->execute;
+	$record{to} = now_ms();
+	if (!defined $result{count})
+	{
+		@record{qw(error message)} = ($handle->state, $handle->errstr);
+		$record{text} .= " -- $record{error}";
+	}
+	elsif ($handle->{NUM_OF_FIELDS})
+	{
+		$result{rows} = $handle->fetchall_arrayref({});
+	}
+	return (\%record, \%result);
+}
+
+sub _must
+{
+	my ($self, $sql) = @_;
+	my ($record, $result) = $self->_execute($sql);
+	die "$sql: $record->{message}\n" if $record->{error};
+	return ($record, $result);
+}
+
+# Returns the keys that a statement has found or changed, each with the other columns returned.
+sub _found
+{
+	my ($statement, $result) = @_;
+
+	# Older versions of DBD::Pg do not count the rows of a MERGE, which always changes one here.
+	return $result->{count} > 0 || $statement->{form} eq 'merge' ? ($statement->{key} => {}) : () if !$result->{rows};
+	my %found = map { delete $_->{k} => $_ } @{ $result->{rows} };
+	die "a key came twice from $statement->{sql}\n" if keys %found != @{ $result->{rows} };
+	return %found;
+}
+
+# Records what a statement that succeeded has read and changed.
+sub _interpret
+{
+	my ($self, $statement, $record, %found) = @_;
+	my @missed = grep { !$found{$_} } $statement->{key} // @{ $self->{maker}{keys} };
+	$record->{reads} = [ $statement->{reads} ? (map { +{ key => $_, row => $found{$_} } } sort keys %found) : (),
+		$statement->{missed} ? (map { $statement->{missed}->($_) } @missed) : () ];
+	$record->{steps} = [ map { $statement->{steps}->($_, $found{$_}) } sort keys %found ] if $statement->{steps};
+	$self->{maker}->learn($_) for @{ $record->{reads} };
+	return;
+}
+
+# Runs a statement of the transaction, and returns its record and result.
+sub _run
+{
+	my ($self, $statement, $suffix) = @_;
+	my ($record, $result) = $self->_execute($statement->{sql} . ($suffix // ''));
+	@$record{qw(form values)} = @$statement{qw(form values)};
+	push @{ $self->{transaction}{statements} }, $record;
+	$record->{failed} = 1 if $record->{error} && $record->{error} ne '40003';
+	$record->{reads} = [ { key => $statement->{key}, exists => 1 } ] if $statement->{duplicate} && ($record->{error} // '') eq '23505';
+	$self->_interpret($statement, $record, _found($statement, $result)) if !$record->{error};
+	return ($record, $result);
+}
+
+# Sets the outcome of the transaction by the record of its COMMIT.
+sub _ended
+{
+	my ($self, $commit) = @_;
+	my $transaction = $self->{transaction};
+	@$transaction{qw(from to error message)} = @$commit{qw(from to error message)};
+	$transaction->{outcome} = !$commit->{error} ? 'committed' : $commit->{error} eq '40003' ? 'unknown' : 'aborted';
+	return if $transaction->{outcome} ne 'unknown';
+	my $rows = $self->{db}->selectall_arrayref('SELECT * FROM htable_last_commit()') // die $self->{db}->errstr;
+	$transaction->{rows} = { map { @$_[ 2, 3 ] } @$rows };
+	return;
+}
+
+# ---- SQL: transactions ----
+
+# The rows of RETURNING are lost if COMMIT fails.  So a key change tells its row by a notice, and
+# of other statements htable_last_commit() tells the keys.
+sub _without_begin
+{
+	my ($self, $statement) = @_;
+	my $moves = $statement->{target};
+	my ($record, $result) = $self->_run($statement, $moves ? " RETURNING '$statement->{key}' AS k, tell(t)" : '');
+	$self->_ended($record);
+	my $rows = $self->{transaction}{rows};
+	if ($moves && ($rows || $record->{steps} && @{ $record->{steps} }))
+	{
+		my %row;
+		(undef, @row{@COLUMNS}) = map { length ? $_ : undef } split /,/, ($result->{notice} =~ /\((.*)\)/)[0], -1;
+		$record->{steps} = [ $statement->{steps}->($statement->{key}, \%row) ];
+	}
+	elsif ($rows)
+	{
+		$record->{steps} = [ map { $statement->{steps}->($_, {}) } sort keys %$rows ];
+		$_->{unsure} = $statement->{locks_more} for @{ $record->{steps} };
+	}
+	return;
+}
+
+# Runs a statement in a transaction block, with those that belong to it; returns whether all succeeded.
+sub _in_block
+{
+	my ($self, $statement) = @_;
+	my ($record, $result) = $self->_run($statement);
+	return 0 if $record->{error};
+	return 1 if $result->{count} == 0;
+	if ($statement->{target})
+	{
+		# A plain SELECT shows what was moved without making the transaction rely on it.
+		$record->{steps} = [];
+		my ($read, $moved) = $self->_run($self->{maker}->read_key($statement->{target}));
+		return 0 if $read->{error};
+		my $row = $moved->{rows}[0] // die "the row is gone after $statement->{sql}\n";
+		$record->{steps} = [ $statement->{steps}->($statement->{key}, $row) ];
+	}
+	elsif ($statement->{form} eq 'for_update')
+	{
+		_pause();
+		my ($update) = $self->_run($self->{maker}->write_back($statement->{key}, $result->{rows}[0]));
+		return !$update->{error};
+	}
+	return 1;
+}
+
+sub _under_savepoint
+{
+	my ($self, $statement) = @_;
+	my $statements = $self->{transaction}{statements};
+	push @$statements, ($self->_must('SAVEPOINT s'))[0];
+	my $first = @$statements;
+	my $keeps = $self->_in_block($statement) && rand() < 0.5;
+	my ($end) = $self->_must($keeps ? 'RELEASE s' : 'ROLLBACK TO s');
+	$_->{undone} = $end->{to} for $keeps ? () : @$statements[ $first .. $#$statements ];
+	push @$statements, $end;
+	return 1;
+}
+
+sub _with_begin
+{
+	my ($self, $form, $forms) = @_;
+	push @{ $self->{transaction}{statements} }, ($self->_must('BEGIN'))[0];
+	my $good = 1;
+	for my $next ($form, map { pick(@$forms) } 1 .. pick(0, 0, 0, 1, 1, 2, 3))
+	{
+		my $statement = $self->{maker}->statement($next);
+		$good = rand() < 0.15 ? $self->_under_savepoint($statement) : $self->_in_block($statement) or last;
+		_pause() if rand() < 0.6;
+	}
+	my $commits = $good && rand() < 0.9;
+	my $error = $good ? undef : $self->{transaction}{statements}[-1]{error};
+	my ($end) = $commits ? $self->_execute('COMMIT') : $self->_must('ROLLBACK');
+	push @{ $self->{transaction}{statements} }, $end;
+	$self->_ended($end);
+	@{ $self->{transaction} }{qw(outcome error)} = ('aborted', $error) if !$commits;
+	return;
+}
+
+# Turns each switch on or off, and returns a note for the transactions that follow.
+sub _switch
+{
+	my ($self) = @_;
+	my $share_off = pick(0, 0.25, 0.5);
+	my %off = map { $_ => rand() < $share_off } @SWITCHES;
+	$self->_must(join '; ', map { "SET htable_fdw.enable_$_ = " . ($off{$_} ? 'off' : 'on') } @SWITCHES);
+	return join ', ', map { "$_ off" } grep { $off{$_} } @SWITCHES;
+}
+
+sub run_sql
+{
+	my ($db, $maker, $forms, $count) = @_;
+	my $self = bless { db => $db, maker => $maker }, __PACKAGE__;
+	local @$db{qw(RaiseError PrintWarn)} = (0, 1);
+	my @forms = weighted(@$forms);
+	my (@transactions, $note);
+	my $begin = sub { push @transactions, $self->{transaction} = { who => "session $maker->{name}", note => $note, statements => [] } };
+	for my $number (0 .. $count - 1)
+	{
+		$note = $self->_switch if $number % 5 == 0;
+		my $form = pick(@forms);
+
+		# These forms seldom find their row unless the session has just seen it.
+		if ($form =~ /^move_|^delete_predicate/ || rand() < 0.1)
+		{
+			$begin->();
+			$self->{transaction}{is_extra} = 1;
+			$self->_without_begin($maker->read_all);
+		}
+		$begin->();
+		if ($form eq 'for_update' || rand() < 0.55) { $self->_with_begin($form, \@forms) }
+		else                                        { $self->_without_begin($maker->statement($form)) }
+	}
+	return @transactions;
+}
+
+# ---- the Java client ----
+
+sub java_forms { return qw(java_update java_delete java_insert) }
+
+# Column n is in the encoding "binary", and all others are text.
+sub _to_java { return escape($_[0] eq 'n' ? pack 'q>', $_[1] : $_[1]) }
+
+sub _from_java
+{
+	my ($answer) = @_;
+	my %cells = map { s/\\x(..)/chr hex $1/ger } split /\t/, $answer, -1;
+	$cells{n} = unpack 'q>', $cells{n} if defined $cells{n};
+	return %cells ? { map { $_ => $cells{$_} } @COLUMNS } : undef;
+}
+
+# Returns a command that changes the row as it was read, and its step.  A column without a cell
+# is left alone, since a delete marker in the future may hide what the region server stamps.
+sub _java_change
+{
+	my ($maker, $form, $row, $skew) = @_;
+	if ($form eq 'java_insert')
+	{
+		# The client takes the time from the region server's clock, or from PostgreSQL's.
+		my $new = { %{ $maker->row }, c => undef };
+		my @cells = map { $_ => _to_java($_, $new->{$_}) } grep { $_ ne 'c' } @COLUMNS;
+		return ([ 'insert', pick(0, $skew), @cells, _ => 'x' ], do => 'insert', row => $new);
+	}
+	return ([ 'delete', id => $row->{id} ], do => 'delete', needs => { id => $row->{id} }) if $form eq 'java_delete';
+	my $column = pick(grep { defined $row->{$_} } qw(g a b c n)) // return;
+	my $old = $row->{$column};
+	my $new = $column eq 'n' ? $old + $maker->amount : $maker->value($column);
+	return ([ 'swap', $column, map { _to_java($column, $_) } $old, $new ], do => 'update', needs => { $column => $old }, set => { $column => $new });
+}
+
+# Sends one command, and returns the answer and a transaction of this one statement.
+sub _java_call
+{
+	my ($ask, $key, $command, @arguments) = @_;
+	my $from = now_ms();
+	my $answer = $ask->($command, $key, @arguments);
+	my %times = (from => $from, to => now_ms());
+	return ($answer, { who => 'Java', outcome => 'committed', %times, statements => [ { %times, text => "$command $key @arguments" } ] });
+}
+
+sub run_java
+{
+	my ($ask, $maker, $forms, $skew, $goes_on) = @_;
+	my %allowed = map { $_ => 1 } @$forms;
+	my @transactions;
+	while ($goes_on->())
+	{
+		_pause();
+		my $key = pick(@{ $maker->{keys} });
+		my ($answer, $get) = _java_call($ask, $key, 'get');
+		my $row = _from_java($answer);
+		$get->{statements}[0]{reads} = [ { key => $key, row => $row } ];
+		push @transactions, $get;
+
+		my $form = !$row ? 'java_insert' : rand() < 0.12 && $row->{id} ? 'java_delete' : 'java_update';
+		next if !$allowed{$form} || rand() < ($row ? 0.4 : 0.8);
+		my ($command, %step) = _java_change($maker, $form, $row, $skew) or next;
+		($answer, my $change) = _java_call($ask, $key, @$command);
+		@{ $change->{statements}[0] }{qw(form values steps)} = ($form, $maker->take_values, [ { %step, key => $key } ]);
+		$change->{outcome} = { written => 'committed', refused => 'aborted', unknown => 'unknown' }->{$answer} // die "Java says: $answer\n";
+		$change->{rows} = { $key => 'unknown' } if $answer eq 'unknown';
+		push @transactions, $change;
+	}
+	return @transactions;
+}
+
+1;

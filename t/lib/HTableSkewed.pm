@@ -1,0 +1,98 @@
+# HTableSkewed - a PostgreSQL of a test's own whose wall clock is ahead of the machine's, or behind it.
+#
+#	$pg = HTableSkewed->new(%settings)	made in a temporary directory, and not yet started
+#	$pg->start($ms)						starts or restarts it with its clock so far ahead
+#	$pg->session						a DBI handle, by a Unix socket
+#
+# libfaketime shifts the wall clock and leaves the monotonic clock alone.  The server and its
+# directory go away with the object.
+package HTableSkewed;
+
+use strict;
+use warnings;
+
+use DBI;
+use File::Temp;
+use HTableTest qw(wait_for);
+use POSIX ();
+
+# Seconds to wait for the server; other tests keep the machine busy.
+use constant PATIENCE => 90;
+
+sub _library
+{
+	my ($library) = grep { -e } map { glob "$_/faketime/libfaketime.so.1" } qw(/usr/lib/* /usr/lib /usr/lib64 /usr/local/lib);
+	return $library // die "libfaketime is not installed: apt install libfaketime\n";
+}
+
+# Starts a program as PostgreSQL's user, and returns its pid.
+sub _spawn
+{
+	my ($self, @words) = @_;
+	unshift @words, 'setpriv', "--reuid=$ENV{PG_OS_USER}", '--regid=' . (getpwnam $ENV{PG_OS_USER})[3], '--init-groups' if $> == 0;
+	my $pid = fork // die "fork: $!\n";
+	return $pid if $pid;
+	exec('sh', '-c', 'cd "$0" && exec "$@" >>log 2>&1 </dev/null', "$self->{home}", @words) or POSIX::_exit(1);
+}
+
+sub new
+{
+	my ($class, %settings) = @_;
+	my $home = File::Temp->newdir('htable_skewed.XXXXXX', TMPDIR => 1);
+	chown((getpwnam $ENV{PG_OS_USER})[ 2, 3 ], "$home") if $> == 0;
+	%settings = (listen_addresses => '', port => 5432, unix_socket_directories => "$home", fsync => 'off', %settings);
+	my $self = bless { home => $home, owner => $$, settings => \%settings }, $class;
+	waitpid $self->_spawn(qw(initdb -D data -U postgres --auth=trust --locale=C.UTF-8 --no-sync)), 0;
+	die "initdb failed:\n", $self->logged if $?;
+	unlink "$home/log";
+	return $self;
+}
+
+sub start
+{
+	my ($self, $ms) = @_;
+	$self->stop;
+	my @clock = $ms
+		? ('LD_PRELOAD=' . _library(), sprintf('FAKETIME=%+.3f', $ms / 1000), qw(FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1))
+		: ();
+	my $settings = $self->{settings};
+	$self->{pid} = $self->_spawn('env', @clock, qw(postgres -D data), map { "--$_=$settings->{$_}" } sort keys %$settings);
+	wait_for(PATIENCE, sub { eval { $self->session } }) or die "PostgreSQL does not start:\n", $self->logged;
+	return;
+}
+
+sub stop
+{
+	my ($self) = @_;
+	my $pid = delete $self->{pid} or return;
+	kill INT => $pid;
+	return if wait_for(PATIENCE, sub { waitpid $pid, POSIX::WNOHANG() });
+	kill QUIT => $pid;
+	waitpid $pid, 0;
+	return;
+}
+
+sub session
+{
+	my ($self) = @_;
+	return DBI->connect("dbi:Pg:dbname=postgres;host=$self->{home};port=5432", 'postgres', '',
+		{ RaiseError => 1, PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0 });
+}
+
+sub logged
+{
+	my ($self) = @_;
+	open my $file, '<', "$self->{home}/log" or return '';
+	local $/;
+	return scalar readline $file;
+}
+
+sub DESTROY
+{
+	my ($self) = @_;
+	local ($@, $!, $?);
+	$self->stop if $self->{owner} == $$;
+	return;
+}
+
+1;
