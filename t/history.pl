@@ -204,7 +204,12 @@ sub check_round
 	my $table = ++$round % 2 ? 'plain' : 'atomic';
 	my @history = run_round($round, $table, $round_length, $skew);
 	count($_) for @history;
-	@happened{ 'lost request', 'lost answer' } = $proxy->lost;
+	for my $cut ($proxy->lost)
+	{
+		my ($what, $time) = @$cut;
+		$happened{"lost $what"}++;
+		$_->{cut} = 1 for grep { $_->{who} ne 'Java' && $_->{from} <= $time && $time <= $_->{to} } @history;
+	}
 	push @{ $anomalies{ $_->{kind} } }, "Round $round, table $table, skew $skew ms: $_->{text}" for anomalies(\@history, atomic => $table eq 'atomic');
 	return;
 }

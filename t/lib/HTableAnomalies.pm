@@ -50,6 +50,7 @@ sub _undone
 	return $transaction;
 }
 
+sub _cut { return { %{ $_[0] }, cut => 1 } }
 sub _set { return { do => 'update', set => {@_} } }
 sub _add { return { do => 'update', add => { n => $_[0] } } }
 sub _insert { return { do => 'insert', row => _row($_[0]) } }
@@ -77,6 +78,9 @@ sub _cases
 		[ $lost, 'an UPDATE of a row that has left the predicate', _commit(10, 11, _set(g => 'y')), _commit(12, 13, { %$new, group => 'x' }) ],
 		[ $lost, 'an INSERT under a delete marker', _commit(10, 11, $delete), _commit(12, 13, _insert(2)), _read(14, 15, undef) ],
 		[ $lost, 'a row that survives its DELETE', _commit(10, 11, $delete), _read(12, 13, _row(1)) ],
+		[ $lost, 'two DELETEs of one row', _commit(10, 20, $delete), _commit(11, 12, $delete) ],
+		[ '', 'two DELETEs of one row, one of which has lost a call', _cut(_commit(10, 20, $delete)), _commit(11, 12, $delete) ],
+		[ $lost, 'a key change that has lost a call and undoes a DELETE', _cut(_commit(10, 20, _move('l'))), _commit(8, 9, $delete) ],
 		[ $lost, 'a key change that drops an UPDATE', _block(20, 21, _commit(10, 11, _move('l'))), _commit(12, 13, $new) ],
 		[ '', 'a change seen by its transaction', _block(20, 21, _commit(10, 11, $new), _read(12, 13, $changed)) ],
 		[ $lost, 'a change that its transaction misses', _block(20, 21, _commit(10, 11, $new), _read(12, 13, _row(1))) ],

@@ -234,10 +234,12 @@ sub java_forms { return qw(java_update java_delete java_insert) }
 # Column n is in the encoding "binary", and all others are text.
 sub _to_java { return escape($_[0] eq 'n' ? pack 'q>', $_[1] : $_[1]) }
 
+sub _unescape { return $_[0] =~ s/\\x(..)/chr hex $1/ger }
+
 sub _from_java
 {
 	my ($answer) = @_;
-	my %cells = map { s/\\x(..)/chr hex $1/ger } split /\t/, $answer, -1;
+	my %cells = map { _unescape($_) } split /\t/, $answer, -1;
 	$cells{n} = unpack 'q>', $cells{n} if defined $cells{n};
 	return %cells ? { map { $_ => $cells{$_} } @COLUMNS } : undef;
 }
@@ -257,7 +259,9 @@ sub _java_change
 	return ([ 'delete', id => $row->{id} ], do => 'delete', needs => { id => $row->{id} }) if $form eq 'java_delete';
 	my $column = pick(grep { defined $row->{$_} } qw(g a b c n)) // return;
 	my $old = $row->{$column};
-	my $new = $column eq 'n' ? $old + $maker->amount : $maker->value($column);
+
+	# No sum of these amounts equals that of a session, which could take it for its own lost write.
+	my $new = $column eq 'n' ? $old + $maker->amount * 1_000_000 : $maker->value($column);
 	return ([ 'swap', $column, map { _to_java($column, $_) } $old, $new ], do => 'update', needs => { $column => $old }, set => { $column => $new });
 }
 
@@ -268,7 +272,8 @@ sub _java_call
 	my $from = now_ms();
 	my $answer = $ask->($command, $key, @arguments);
 	my %times = (from => $from, to => now_ms());
-	return ($answer, { who => 'Java', outcome => 'committed', %times, statements => [ { %times, text => "$command $key @arguments" } ] });
+	my $text = join ' ', $command, $key, map { /^\0/ ? unpack('q>', $_) : $_ } map { _unescape($_) } @arguments;
+	return ($answer, { who => 'Java', outcome => 'committed', %times, statements => [ { %times, text => $text } ] });
 }
 
 sub run_java

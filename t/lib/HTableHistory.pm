@@ -14,6 +14,7 @@
 #	outcome		committed, aborted or unknown
 #	rows		if it is unknown, what became of each key: written, not written or unknown
 #	from, to	when its COMMIT, or its only statement, was sent and answered (ms)
+#	cut			true if a call to HBase was lost between these times
 #	statements	each with text, from, to, and optionally:
 #		values		the unique values that it tried to write
 #		failed		true if it ended with an error and did nothing
@@ -85,6 +86,20 @@ sub _after
 	}
 	return ($row);
 }
+
+# A COMMIT that has lost a call reads the row, and takes it as written if it is as it should be.
+# What it wrote is unique, unless it only removed the row or cells: somebody else may have done
+# just that.  No change is lost by it, except in a key change, whose copy would undo a DELETE.
+sub _is_needless
+{
+	my ($row, $change) = @_;
+	my @steps = @{ $change->{steps} };
+	return 0 if !$change->{transaction}{cut} || any { $_->{moved} } @steps;
+	return !$row if $steps[-1]{do} eq 'delete';
+	return $row && $change->{writes} && !any { $_->{row} || $_->{chain} || $_->{add} || !_is_null($row, $_->{set} // {}) } @steps;
+}
+
+sub _is_null { return _has($_[0], $_[1]) && !any { defined } values %{ $_[1] } }
 
 sub _can_read
 {
@@ -190,7 +205,8 @@ sub _states_after
 		next if $done & $ending->{bit} || $tried{ _name({ row => $row, done => $done }) }++;
 		for my $change (grep { !($done & $_->{bit}) } @changes)
 		{
-			push @states, map { +{ row => $_, done => $done | $change->{bit} } } _after($row, $change->{steps});
+			push @states, map { +{ row => $_, done => $done | $change->{bit} } } _after($row, $change->{steps}),
+				_is_needless($row, $change) ? $row : ();
 		}
 	}
 	return values %after;
@@ -306,7 +322,8 @@ sub _anomaly
 			@{ $transaction->{statements} };
 		push @lines, "  $transaction->{who}" . ($transaction->{note} ? " ($transaction->{note})" : ''),
 			(map { $line->($_, $_->{text}, _show_seen($_, $key), $_->{undone} ? '[rolled back]' : ()) } @statements);
-		push @lines, $line->($transaction, $transaction->{outcome}, $transaction->{rows} ? '- this row: ' . _fate($transaction, $key) : ())
+		push @lines, $line->($transaction, $transaction->{outcome}, $transaction->{rows} ? '- this row: ' . _fate($transaction, $key) : (),
+			$transaction->{cut} ? '[a call was lost meanwhile]' : ())
 			if any { _steps_on($_, $key) || $_->{failed} } @statements;
 	}
 	return { kind => $kind, key => $key, text => join "\n", @lines, '' };

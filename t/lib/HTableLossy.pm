@@ -2,7 +2,7 @@
 #
 #	$proxy = HTableLossy->new($seed, $loss)	$loss is the share of writing calls that are cut
 #	$proxy->hosts							the value of the server option "hosts" that leads through it
-#	$proxy->lost							how many writing requests, and how many of their answers, it has lost
+#	$proxy->lost							the writing calls cut since it was last asked: [request or answer, now_ms]
 #	$proxy->finish							ends it
 #
 # It listens at the ports of the sandbox's HBase, on another loopback address.  It also delays some
@@ -55,6 +55,7 @@ sub new
 
 	local @SIG{qw(INT TERM)} = ('DEFAULT') x 2;
 	close $control;
+	$inner->autoflush(1);
 	srand $seed;
 	eval { $self->_serve($inner, @listeners); 1 } or warn $@;
 	POSIX::_exit(0);
@@ -66,7 +67,7 @@ sub lost
 {
 	my ($self) = @_;
 	syswrite $self->{control}, '?';
-	return split ' ', readline($self->{control}) // die "the proxy has ended\n";
+	return map { [ split /@/ ] } split ' ', readline($self->{control}) // die "the proxy has ended\n";
 }
 
 sub finish
@@ -79,13 +80,13 @@ sub finish
 
 # ---- the proxy's process ----
 
-# Serves until the test closes its end of $control, on which each byte asks for the counts.
+# Serves until the test closes its end of $control, on which each byte asks what was lost.
 sub _serve
 {
 	my ($self, $control, @listeners) = @_;
 	my $select = $self->{select} = IO::Select->new($control, @listeners);
 	my %listens = map { $_ => 1 } @listeners;
-	@$self{qw(links lost)} = ({}, { request => 0, answer => 0 });
+	@$self{qw(links lost)} = ({}, []);
 	while (1)
 	{
 		my @delayed = grep { $_->{due} } values %{ $self->{links} };
@@ -94,7 +95,7 @@ sub _serve
 		{
 			if    ($listens{$socket})             { $self->_accept($socket) }
 			elsif ($socket != $control)           { $self->_receive($socket) }
-			elsif (sysread $control, my $byte, 1) { syswrite $control, "@{ $self->{lost} }{qw(request answer)}\n" }
+			elsif (sysread $control, my $byte, 1) { print {$control} join(' ', splice @{ $self->{lost} }), "\n" }
 			else                                  { return }
 		}
 		$self->_pass_requests($_) for grep { $_->{due} && $_->{due} <= now_ms() } @delayed;
@@ -164,7 +165,7 @@ sub _pass_requests
 			if (rand() < $self->{loss} / ($writes ? 1 : READS_PER_WRITE))
 			{
 				$link->{cut} = rand() < 0.5 ? 'request' : 'answer';
-				$self->{lost}{ $link->{cut} }++ if $writes;
+				push @{ $self->{lost} }, "$link->{cut}\@" . now_ms() if $writes;
 				last if $link->{cut} eq 'request';
 			}
 			$link->{unanswered}++;
