@@ -116,19 +116,20 @@ sub check_skew
 sub in_background
 {
 	my ($seed_of_client, $code) = @_;
-	my $file = File::Temp->new;
+	my $file = File::Temp::tempfile();
 	my $pid = fork // die "fork: $!\n";
 	if (!$pid)
 	{
 		local @SIG{qw(INT TERM)} = ('DEFAULT') x 2;
 		srand $seed_of_client;
-		eval { Storable::store([ $code->() ], "$file") } or print {*STDERR} "# $@";
+		eval { Storable::store_fd([ $code->() ], $file) && close $file } or print {*STDERR} "# $@";
 		POSIX::_exit($@ ? 1 : 0);
 	}
 	return sub {
 		waitpid $pid, 0;
 		die "a client has failed; PostgreSQL's log:\n", $pg->logged if $?;
-		return @{ Storable::retrieve("$file") };
+		seek $file, 0, 0;
+		return @{ Storable::fd_retrieve($file) };
 	};
 }
 

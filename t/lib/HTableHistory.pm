@@ -247,6 +247,12 @@ sub _seen
 	return grep { defined } map { @$_{qw(needs shows)} } @{ $operation->{steps} };
 }
 
+sub _wrote_nothing
+{
+	my ($transaction) = @_;
+	return $transaction->{outcome} ne 'committed' && !any { $_ ne 'not written' } values %{ $transaction->{rows} // {} };
+}
+
 # Returns the transactions that tried and failed to write a value that the operation saw.
 sub _aborted_writers
 {
@@ -256,9 +262,8 @@ sub _aborted_writers
 	{
 		my ($transaction, $statement) = @{ $writers->{$value} // next };
 		my $is_own = $transaction == $operation->{transaction};
-		my $lost = $transaction->{outcome} eq 'aborted' || $transaction->{outcome} eq 'unknown' && !any { $_ ne 'not written' } values %{ $transaction->{rows} };
-		push @aborted, $transaction
-			if $statement->{failed} || ($is_own ? $statement->{undone} && $statement->{undone} <= $operation->{from} : $statement->{undone} || $lost);
+		my $is_undone = $statement->{undone} && (!$is_own || $statement->{undone} <= $operation->{from});
+		push @aborted, $transaction if $statement->{failed} || $is_undone || !$is_own && _wrote_nothing($transaction);
 	}
 	return @aborted;
 }
