@@ -65,6 +65,13 @@ for my $switches (qw(on off))
 }
 set_switches($db, 'on');
 
+# The first marker makes PostgreSQL choose the timestamp, and the second one would hide it.
+$t->htool("delete\t$table\ttwice\t-\t-\t" . (time + 100) * 1000);
+$db->do($_) for 'BEGIN', "INSERT INTO t VALUES ('twice', 'new', 2)";
+$t->htool("delete\t$table\ttwice\t-\t-\t" . (time + 200) * 1000);
+$db->do('COMMIT');
+is(outcome($db, "SELECT v FROM t WHERE k = 'twice'"), 'new', 'a delete marker that comes between INSERT and COMMIT does not hide the row');
+
 $db->do("INSERT INTO timed VALUES ('given', 'later', 1, 2000)");
 is(outcome($db, "INSERT INTO timed VALUES ('given', 'earlier', 1, 1000)") . ' ' . outcome($db, "SELECT v FROM t WHERE k = 'given'"), '1 later',
 	'an upsert with a timestamp of its own keeps it');
@@ -76,7 +83,7 @@ sub calls
 	my ($sql) = @_;
 	my $count = sub { $db->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()') };
 	my $before = $count->();
-	$db->do($sql =~ s/@/counted/gr);
+	$db->do($sql =~ s/@/k$case/gr);
 	return $count->() - $before;
 }
 
@@ -88,8 +95,8 @@ for my $try ([ "INSERT INTO t $values", 2, 3 ], [ "SELECT FROM t WHERE k = '\@'"
 	my @made;
 	for my $switches (qw(on off))
 	{
-		$db->do("DELETE FROM t WHERE k = 'counted'");
-		$db->do("INSERT INTO t VALUES ('counted', 'old', 1)") if $sql ne "INSERT INTO t $values";
+		$case++;
+		$db->do("INSERT INTO t VALUES ('k$case', 'old', 1)") if $sql ne "INSERT INTO t $values";
 		set_switches($db, $switches);
 		push @made, calls($sql);
 	}

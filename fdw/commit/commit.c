@@ -278,7 +278,7 @@ settle(Part *part)
 		part->nlost = 0;
 		htable_host_pause(htable_session_host(connection), htable_session_now(connection) + pause);
 		pause = Min(pause * 2, LAST_PAUSE);
-		htable_commit_find_written(connection, htable_pending_table(part->pending), part->rows, part->nrows);
+		htable_commit_find_written(connection, htable_pending_table(part->pending), part->rows, part->nrows, false);
 		for (int i = 0; i < part->nrows; i++)
 		{
 			HtableCommitRow *row = &part->rows[i];

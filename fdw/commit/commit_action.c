@@ -62,6 +62,7 @@ htable_commit_action(const HtableCommitRow *row)
 										   row->newest_marker, htable_instant_now(), false, &mutations,
 										   &action.nmutations, &action.resend));
 	action.mutations = mutations;
+	action.resend = action.resend && !htable_commit_makes_row(row);
 	action.condition = htable_condition_of_change(&net, &row->stored, needs_guard(row, &action));
 	/* HBase compares a single column by its value, and only filters see references. */
 	if (row->references != NULL && action.condition.kind == RC_CONDITION_FILTER)

@@ -257,21 +257,53 @@ take_written(void *ctx, int place, const rc_row *row)
 		written->outcome = HTABLE_ROW_WRITTEN;
 }
 
-/* A row that was absent and has a new delete marker may have been written and deleted since. */
+/* Returns the delete markers of columns and families that COMMIT has sent for the row, or NULL. */
+static const rc_mutation *
+markers_sent(const HtableCommitRow *row)
+{
+	rc_action	action = htable_commit_action(row);
+
+	return action.nmutations > 0 && action.mutations[0].kind == RC_DELETE && action.mutations[0].cells[0].type != RC_CELL_DELETE ?
+		&action.mutations[0] : NULL;
+}
+
+static bool
+has_marker(const rc_row *raw, const rc_cell *marker)
+{
+	for (size_t i = 0; i < raw->ncells; i++)
+	{
+		const rc_cell *cell = &raw->cells[i];
+
+		if (cell->type == marker->type && cell->timestamp == marker->timestamp &&
+			rc_bytes_equal(cell->family, marker->family) && rc_bytes_equal(cell->qualifier, marker->qualifier))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A new delete marker that is not COMMIT's own means that somebody else has been at work: a row
+ * that is gone may have been deleted by them, and one that is still absent may have been written.
+ */
 static void
 take_markers(void *ctx, int place, const rc_row *raw)
 {
 	Look	   *look = ctx;
 	HtableCommitRow *row = &look->rows[look->places[place]];
+	const rc_mutation *own = markers_sent(row);
 
+	if (own != NULL && has_marker(raw, &own->cells[0]))
+		return;
 	for (size_t i = 0; i < raw->ncells; i++)
 	{
-		if (raw->cells[i].type != RC_CELL_PUT && (int64) raw->cells[i].timestamp > row->newest_marker)
+		if (raw->cells[i].type != RC_CELL_PUT && (own != NULL || (int64) raw->cells[i].timestamp > row->newest_marker))
+		{
 			row->overtaken = true;
+			row->outcome = HTABLE_ROW_UNKNOWN;
+		}
 	}
 }
 
-/* The condition of such a row holds again, so it would be written twice. */
 static void
 find_overtaken(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int *places, int n)
 {
@@ -282,15 +314,51 @@ find_overtaken(HtableConnection *connection, const char *table_name, HtableCommi
 	{
 		const HtableCommitRow *row = &rows[places[i]];
 
-		if (row->outcome != HTABLE_ROW_WRITTEN && row->stored.ncells == 0 && row->net.nexists == 0 &&
-			htable_commit_is_exact(&row->net))
+		if (row->outcome != HTABLE_ROW_WRITTEN ? htable_commit_makes_row(row) :
+			htable_commit_is_exact(&row->net) && markers_sent(row) != NULL)
 			places[kept++] = places[i];
 	}
 	read_rows(connection, table_name, rows, places, kept, READ_RAW, take_markers, &look);
 }
 
+static bool
+puts_cells(const rc_netrow *net)
+{
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		if (net->cells[i].value.data != NULL)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A row that has got another key is gone, too, if another client has deleted it with the same
+ * markers; its copy would then undo that DELETE.  Only cells that were put with it prove otherwise.
+ */
+static void
+doubt_moved_rows(HtableCommitRow *rows, const int *places, int n, bool together)
+{
+	for (int i = 0; i < n && together; i++)
+	{
+		if (rows[places[i]].outcome == HTABLE_ROW_WRITTEN && puts_cells(&rows[places[i]].net))
+			return;
+	}
+	for (int i = 0; i < n; i++)
+	{
+		HtableCommitRow *row = &rows[places[i]];
+
+		if (row->outcome == HTABLE_ROW_WRITTEN && row->net.emptied.all && row->stored.ncells > 0 && !puts_cells(&row->net))
+		{
+			row->outcome = HTABLE_ROW_UNKNOWN;
+			row->overtaken = true;
+		}
+	}
+}
+
 void
-htable_commit_find_written(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n)
+htable_commit_find_written(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
+						   bool together)
 {
 	int		   *places = palloc_extended(sizeof(int) * Max(n, 1), MCXT_ALLOC_HUGE);
 	Look		look = {.rows = rows,.places = places};
@@ -309,6 +377,7 @@ htable_commit_find_written(HtableConnection *connection, const char *table_name,
 			rows[places[i]].outcome = HTABLE_ROW_WRITTEN;
 		rows[places[i]].may_be_stale = true;
 	}
+	doubt_moved_rows(rows, places, nplaces, together);
 	find_overtaken(connection, table_name, rows, places, nplaces);
 }
 

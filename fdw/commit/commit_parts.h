@@ -35,7 +35,7 @@ typedef struct HtableCommitRow
 	int64		newest_marker;	/* -1: none is known */
 	bool		may_be_stale;	/* `stored` is older than the lookup of COMMIT would be */
 	bool		unreadable;		/* the HBase user may write it, but cannot see all of it */
-	bool		overtaken;		/* its answer was lost, and somebody has deleted it since it was looked at */
+	bool		overtaken;		/* its answer was lost, and somebody else may have deleted it */
 	const HtableCompared *references;	/* what filters see of net.compared; NULL: the values themselves */
 	rc_condition of_versions;	/* the condition of net.versions */
 	HtableRowOutcome outcome;
@@ -54,6 +54,16 @@ static inline bool
 htable_commit_is_exact(const rc_netrow *net)
 {
 	return net->exact || rc_netrow_has_conditions(net);
+}
+
+/*
+ * Was the row absent when it was looked at?  Its condition holds again once somebody has deleted
+ * it, so only a lookup can tell whether it may be sent again.
+ */
+static inline bool
+htable_commit_makes_row(const HtableCommitRow *row)
+{
+	return row->stored.ncells == 0 && row->net.nexists == 0 && htable_commit_is_exact(&row->net);
 }
 
 /* ---- commit_hold.c ---- */
@@ -102,8 +112,12 @@ extern void htable_commit_check_versions(HtableConnection *connection, const cha
 extern void htable_commit_recheck(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
 								  bool is_last);
 
-/* Rows whose answer was lost, and that are as the transaction wants them, are written.  Sets `overtaken`. */
-extern void htable_commit_find_written(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n);
+/*
+ * Rows whose answer was lost, and that are as the transaction wants them, are written.  Sets
+ * `overtaken`.  together: they were sent to be written all or none.
+ */
+extern void htable_commit_find_written(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
+									   bool together);
 
 /* ---- commit_region.c ---- */
 

@@ -111,7 +111,7 @@ are_written(Regions *r, int from, int n)
 	bool		all = true;
 
 	mark(r, from, n);
-	htable_commit_find_written(r->connection, r->table_name, r->rows + from, n);
+	htable_commit_find_written(r->connection, r->table_name, r->rows + from, n, true);
 	for (int i = from; i < from + n; i++)
 		all = all && r->rows[i].outcome == HTABLE_ROW_WRITTEN;
 	mark(r, from, n);

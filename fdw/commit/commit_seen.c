@@ -55,6 +55,14 @@ sends_something(const HtableCommitRow *row)
 	return row->net.ncells == 0;
 }
 
+/* A new row that is stamped here could be hidden by a newer delete marker, which no condition sees. */
+static bool
+may_be_hidden(const HtableCommitRow *row)
+{
+	return htable_commit_makes_row(row) && row->newest_marker >= 0 &&
+		htable_commit_action(row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
+}
+
 /*
  * Is it a change for which the guard proves what a lookup would?  It must be the only one, send
  * something to carry the guard, and need no other cells than those that statements keep.
@@ -67,7 +75,7 @@ needs_no_lookup(const HtableCommitRow *row)
 	return htable_enable_single_row_commit && htable_pending_changes() == 1 &&
 		!TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS) &&
 		rc_netrow_has_conditions(net) && !net->unchecked && net->nscopes == 0 && net->nversions == 0 &&
-		net->ncells <= HTABLE_GUARDED_COLUMNS && sends_something(row);
+		net->ncells <= HTABLE_GUARDED_COLUMNS && sends_something(row) && !may_be_hidden(row);
 }
 
 bool

@@ -290,7 +290,8 @@ sub run_java
 		$get->{statements}[0]{reads} = [ { key => $key, row => $row } ];
 		push @transactions, $get;
 
-		my $form = !$row ? 'java_insert' : rand() < 0.12 && $row->{id} ? 'java_delete' : 'java_update';
+		# No condition sees a row that comes and goes between COMMIT's lookup and its write, so Java deletes no row of its own.
+		my $form = !$row ? 'java_insert' : rand() < 0.2 && ($row->{id} // 'J') !~ /J/ ? 'java_delete' : 'java_update';
 		next if !$allowed{$form} || rand() < ($row ? 0.4 : 0.8);
 		my ($command, %step) = _java_change($maker, $form, $row, $skew) or next;
 		($answer, my $change) = _java_call($ask, $key, @$command);
