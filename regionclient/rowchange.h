@@ -138,7 +138,8 @@ extern bool rc_netrow_writes(const rc_netrow *net);
 /*
  * The newest version of each column that is not deleted, of a row that was read
  * raw; *newest_marker: of its delete markers, -1: none.  *unclear: a marker hides
- * single versions, so that what is below them is not known.
+ * single versions, so that what is below them is not known, or one of a family may be
+ * missing behind a cell without a qualifier; *newest_marker allows for that one.
  */
 extern bool rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible,
 							  int64_t *newest_marker, bool *unclear);

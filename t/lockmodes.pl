@@ -104,6 +104,19 @@ is(join(' ', map { outcome($_, 'UPDATE two SET n = n + 1 WHERE id = 1'), outcome
 	'two that hold KEY SHARE both update the row and commit');
 is(outcome($first, 'SELECT n FROM two'), 5, '... and both additions count');
 
+$first->do($_) for 'BEGIN', 'SELECT FROM two WHERE id = 1 FOR KEY SHARE';
+is(after('UPDATE two SET n = n + 1 WHERE id = 1; COMMIT', 'UPDATE two SET id = 2 WHERE id = 1'), 1, 'a key change lets the holder of KEY SHARE update the row');
+is(outcome($first, 'SELECT id, n FROM two'), '2,6', '... and moves it with that change');
+
+$first->do($_) for 'BEGIN', 'DECLARE c CURSOR FOR SELECT n FROM one WHERE id IN (1, 2) ORDER BY id FOR UPDATE', 'FETCH c';
+$second->do('UPDATE one SET n = 9 WHERE id = 2');
+$first->do('SELECT FROM one WHERE id = 2 FOR UPDATE');
+is(outcome($first, 'FETCH c') . ' ' . outcome($first, 'COMMIT'), '9 0', 'a cursor reads a row again that was free between two FETCHes');
+$first->do('UPDATE one SET n = 2 WHERE id = 2');
+
+$first->do($_) for 'BEGIN', "INSERT INTO one VALUES (1, 1, 'x') ON CONFLICT (id) DO UPDATE SET n = 0 WHERE false";
+is(outcome($first, "PREPARE TRANSACTION 'p'"), 'SQLSTATE 0A000', 'a transaction that holds a row cannot be prepared');
+
 # ---- only rows that are changed or returned stay locked ----
 
 for my $switches (qw(on off))

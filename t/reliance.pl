@@ -148,6 +148,12 @@ for my $switches (qw(on off))
 	new_case();
 	$check->(commit_after([ qq{UPDATE mapped SET m = '{"r": "r"}' WHERE k = '\@a'} ], cell('a', 'attr:q', 'q')),
 		'40001: a.p=p a.q=q a.n=1 a.name', 'a map that is replaced keeps none');
+	for my $statement ("SELECT FROM mapped WHERE k = '\@a' FOR UPDATE", "UPDATE mapped SET m = '{}' WHERE k = '\@a'")
+	{
+		new_case();
+		$check->(commit_after([ "DELETE FROM cells WHERE k = '\@a' AND q = 'p'", $statement ]), 'ok: a.n=1 a.name',
+			"a member that the transaction has deleted as a cell is no conflict: $statement");
+	}
 	my @extend = (qq{UPDATE mapped SET m = m || '{"r": "r"}' WHERE k = '\@a'});
 	new_case();
 	$check->(commit_after(\@extend, cell('a', 'attr:q', 'q')), 'ok: a.p=p a.q=q a.r=r a.n=1 a.name', 'two add different members');

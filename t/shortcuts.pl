@@ -92,6 +92,10 @@ alike('an upsert of NULLs keeps a row without a marker that has another cell', '
 	'INSERT INTO plain (id, v) VALUES (1, NULL) ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v', 'TABLE plain');
 is(outcome($db{far}, "INSERT INTO plain VALUES ($_, NULL, NULL) ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v, other = EXCLUDED.other"),
 	'SQLSTATE 23502', "... and is refused where row $_ would have none") for 1, 2;
+twin('marked', 'v text, other text');
+$db{far}->do("ALTER FOREIGN TABLE marked OPTIONS (SET row_marker 'cf:other')");
+alike('an upsert need not name a column that is the row marker', 'DELETE FROM marked', "INSERT INTO marked VALUES (1, 'old', '7')",
+	"INSERT INTO marked (id, v) VALUES (1, 'new') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v", 'TABLE marked');
 my $blind = "INSERT INTO plain (id, v) VALUES (1, 'new') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v";
 like(explain_text($db{far}, $blind), qr/Insert Mode: upsert/, 'an upsert that overwrites reads no row');
 set_switches($db{far}, 'off');
@@ -113,6 +117,7 @@ for my $set ('n = 0', 'n = EXCLUDED.n, s = EXCLUDED.s')
 	alike('... but not updated and upserted', @rows,
 		"WITH new AS (UPDATE one SET n = 9 WHERE id < 3 RETURNING *) INSERT INTO one TABLE new ON CONFLICT (id) DO UPDATE SET $set", 'TABLE one');
 }
+alike('a key comes once, even if SET changes nothing', @rows, "INSERT INTO one VALUES (1, 1, 'x'), (1, 2, 'y') ON CONFLICT (id) DO UPDATE SET id = one.id");
 alike('a cursor FOR UPDATE passes over rows that its transaction has changed since', @rows, 'BEGIN',
 	'DECLARE c CURSOR FOR SELECT id FROM one ORDER BY id FOR UPDATE', 'FETCH c', 'DELETE FROM one WHERE id = 2', 'UPDATE one SET n = 0 WHERE id = 3',
 	'SELECT id FROM one WHERE id = 4 FOR SHARE', 'FETCH ALL c', 'COMMIT');

@@ -65,6 +65,34 @@ for my $switches (qw(on off))
 }
 set_switches($db, 'on');
 
+# The marker of a family sorts among the versions of the column without a qualifier.
+for my $time (5000, (time + 600) * 1000)
+{
+	for my $sql (@upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'", "UPDATE t SET v = coalesce(v, 'new') WHERE k = '\@'",
+		"UPDATE t SET v = 'new' WHERE k = '\@'")
+	{
+		my $key = 'k' . ++$case;
+		$t->htool(put($table, $key, 'cf', 'v', 'old', 1000), "delete\t$table\t$key\tcf\t-\t$time",
+			map { put($table, $key, 'cf', @$_) } [ '', 'x', $time + 1 ], [ '', 'y', $time + 2 ], [ '_', 'x', $time + 2 ]);
+		$db->do($sql =~ s/@/$key/gr);
+		is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new', "over a family's marker at $time, behind a cell without a qualifier: $sql");
+	}
+}
+
+for my $sql (@upserts, "UPDATE t SET v = 'new' WHERE k = '\@'", "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'",
+	"BEGIN; DELETE FROM t WHERE k = '\@'; INSERT INTO t $values; COMMIT")
+{
+	my ($key, $time) = ('k' . ++$case, (time + 600) * 1000);
+	$t->htool((map { put($table, $key, 'cf', $_, 'x', $time) } qw(_ v)), "delete-version\t$table\t$key\tcf\tv\t" . ($time + 1));
+	$db->do($sql =~ s/@/$key/gr);
+	is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new', "over the marker of the next version: $sql");
+}
+
+$t->htool(map { put($table, 'wide', 'cf', "column number $_", 'x') } 1 .. 5000);
+$db->do("ALTER SERVER hbase OPTIONS (ADD max_response_size '64kB')");
+is(outcome($db, s/@/wide/r), 1, "COMMIT reads only the columns that it writes: $_") for @upserts[ 0, 2 ];
+$db->do('ALTER SERVER hbase OPTIONS (DROP max_response_size)');
+
 # The first marker makes PostgreSQL choose the timestamp, and the second one would hide it.
 $t->htool("delete\t$table\ttwice\t-\t-\t" . (time + 100) * 1000);
 $db->do($_) for 'BEGIN', "INSERT INTO t VALUES ('twice', 'new', 2)";

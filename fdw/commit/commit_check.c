@@ -77,6 +77,58 @@ typedef enum Reading
 	READ_REFERENCES				/* what filters see of long values */
 } Reading;
 
+/* Names of families or of qualifiers, each once.  If there are more than fit, all are meant. */
+typedef struct Names
+{
+	rc_bytes	names[HTABLE_GUARDED_COLUMNS];
+	int			n;
+	bool		all;
+} Names;
+
+static void
+add_name(Names *set, rc_bytes name)
+{
+	for (int i = 0; i < set->n && !set->all; i++)
+	{
+		if (rc_bytes_equal(set->names[i], name))
+			return;
+	}
+	set->all = set->all || set->n == lengthof(set->names);
+	if (!set->all)
+		set->names[set->n++] = name;
+}
+
+static void
+add_families(Names *set, const rc_net_families *families)
+{
+	set->all = set->all || families->all;
+	for (size_t i = 0; i < families->n; i++)
+		add_name(set, families->names[i]);
+}
+
+/* Adds the part of the row that a change concerns.  The rest may be large, or hidden from the user. */
+static void
+add_concerned(const rc_netrow *net, Names *families, Names *qualifiers)
+{
+	qualifiers->all = qualifiers->all || rc_netrow_has_conditions(net) || net->emptied.all || net->emptied.n > 0 ||
+		net->nversions > 0;
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		add_name(families, net->cells[i].family);
+		add_name(qualifiers, net->cells[i].qualifier);
+	}
+	for (size_t i = 0; i < net->nversions; i++)
+		add_name(families, net->versions[i].family);
+	for (size_t i = 0; i < net->ncompared; i++)
+		add_name(families, net->compared[i].family);
+	for (size_t i = 0; i < net->nexists; i++)
+		add_families(families, &net->exists[i]);
+	for (size_t i = 0; i < net->nscopes; i++)
+		add_families(families, &(rc_net_families) {net->scopes[i].family.len == 0, &net->scopes[i].family, 1});
+	add_families(families, &net->absent);
+	add_families(families, &net->emptied);
+}
+
 /* Reads the rows at these places, by ascending keys.  Rows that only put cells are written even if HBase denies that. */
 static void
 read_rows(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, const int *places,
@@ -85,6 +137,8 @@ read_rows(HtableConnection *connection, const char *table_name, HtableCommitRow 
 	rc_scanner_stats ignored = {0};
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(n, 1), MCXT_ALLOC_HUGE);
 	bool		denied = false;
+	Names		families = {.n = 0};
+	Names		qualifiers = {.n = 0};
 	HtableGet	get = {
 		.connection = connection,
 		.table_name = table_name,
@@ -111,7 +165,13 @@ read_rows(HtableConnection *connection, const char *table_name, HtableCommitRow 
 			get.no_values = get.no_values && net->compared[j].value.data == NULL;
 		if (relies_on_row(net))
 			get.denied = NULL;
+		add_concerned(net, &families, &qualifiers);
 	}
+	qsort(families.names, families.n, sizeof(rc_bytes), htable_bytes_order);
+	get.families = families.names;
+	get.nfamilies = families.all ? 0 : families.n;
+	get.qualifiers = qualifiers.names;
+	get.nqualifiers = qualifiers.all ? 0 : qualifiers.n;
 	htable_rows_get(&get, &ignored);
 	for (int i = 0; i < n && denied; i++)
 		rows[places[i]].unreadable = true;

@@ -55,10 +55,20 @@ sends_something(const HtableCommitRow *row)
 	return row->net.ncells == 0;
 }
 
-/* A new row that is stamped here could be hidden by a newer delete marker, which no condition sees. */
+/*
+ * No condition sees delete markers.  A new row that is stamped here could be hidden by a newer one.
+ * A put above a cell of the future could meet the marker of a single version, of which a scan knows nothing.
+ */
 static bool
 may_be_hidden(const HtableCommitRow *row)
 {
+	int64		now = htable_instant_now();
+
+	for (size_t i = 0; i < row->stored.ncells && row->net.ncells > 0; i++)
+	{
+		if ((int64) row->stored.cells[i].timestamp > now)
+			return true;
+	}
 	return htable_commit_makes_row(row) && row->newest_marker >= 0 &&
 		htable_commit_action(row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
 }

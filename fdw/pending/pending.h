@@ -102,6 +102,9 @@ extern void htable_rowlock_for_commit(HtableRowId row, int modes);
 extern bool htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wait);
 extern void htable_rowlock_end_reservation(const void *owner);
 
+/* Returns a number that no other reservation has, or 0 if the owner has none. */
+extern uint64 htable_rowlock_reservation(const void *owner);
+
 /* Has this transaction locked or reserved the row in these modes? */
 extern bool htable_rowlock_is_held(HtableRowId row, int modes);
 

@@ -268,6 +268,14 @@ htable_rowlock_end_reservation(const void *owner)
 		release_group(group);
 }
 
+uint64
+htable_rowlock_reservation(const void *owner)
+{
+	const LockGroup *group = find_group(owner, GetCurrentTransactionNestLevel());
+
+	return group != NULL ? group->gate : 0;
+}
+
 /* ---- ends of transactions ---- */
 
 /* The parent takes over the locks of a subtransaction that commits, so that gates do not pile up. */
@@ -311,10 +319,25 @@ end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId 
 	}
 }
 
+/* A prepared transaction would keep its gate, but not the entries, which belong to the session. */
+static void
+refuse_prepare(void)
+{
+	if (count_locked() > 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has locked rows of HBase tables")));
+	while (!dlist_is_empty(&groups.held))
+		release_group(dlist_head_element(LockGroup, node, &groups.held));
+}
+
 static void
 end_of_transaction(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+	/* A transaction with changes is refused for those. */
+	if (event == XACT_EVENT_PRE_PREPARE && htable_pending_next(NULL) == NULL)
+		refuse_prepare();
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
 		release_from(0);
 }
 

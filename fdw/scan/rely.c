@@ -144,6 +144,16 @@ void
 htable_rely_lock(HtableScan *scan, const rc_read *read)
 {
 	scan->all_locked = reserve_keys(scan, read) && scan->all_locked;
+	if (scan->mark != NULL && scan->reservation == 0)
+		scan->reservation = htable_rowlock_reservation(marks_owner(scan->estate));
+}
+
+/* Has the row been reserved ever since it was read? */
+static bool
+is_reserved(const HtableScan *scan, HtableRowId row)
+{
+	return scan->all_locked && scan->reservation != 0 &&
+		scan->reservation == htable_rowlock_reservation(marks_owner(scan->estate)) && htable_rowlock_is_held(row, lock_mode(scan));
 }
 
 /* ---- what is relied on ---- */
@@ -337,7 +347,7 @@ refetch(HtableScan *scan, const HtableStoredRow *stored, TupleTableSlot *slot, b
 	rc_row		before = {.key = stored->key,.cells = stored->cells,.ncells = (size_t) stored->nputs};
 	const rc_row *row = &before;
 	int64		since = stored->since;
-	bool		reserved = scan->all_locked && htable_rowlock_is_held(id, lock_mode(scan));
+	bool		reserved = is_reserved(scan, id);
 	rc_net_compared *columns;
 	size_t		n = columns_of(scan, row, since, &columns);
 

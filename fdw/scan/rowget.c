@@ -4,6 +4,24 @@
  */
 #include "scan.h"
 
+/* A raw read cannot name columns, so a filter chooses them.  The markers of a family have no qualifier. */
+static rc_bytes
+filter_columns(const HtableGet *get)
+{
+	const rc_host *host = &htable_arena;
+	rc_filter **arms = palloc(sizeof(rc_filter *) * (get->nqualifiers + 1));
+	rc_filter  *both[2];
+	rc_bytes	encoded;
+
+	for (int i = 0; i < get->nqualifiers; i++)
+		arms[i] = rc_filter_qualifier(host, RC_EQUAL, get->qualifiers[i]);
+	arms[get->nqualifiers] = rc_filter_qualifier(host, RC_EQUAL, (rc_bytes) {NULL, 0});
+	both[0] = rc_filter_list(host, false, arms, get->nqualifiers + 1);
+	both[1] = rc_filter_key_only(host);
+	htable_arena_check(rc_filter_encode(rc_filter_list(host, true, both, 2), &encoded) == RC_OK);
+	return encoded;
+}
+
 static void
 fill_read(const HtableGet *get, rc_read *read)
 {
@@ -31,7 +49,7 @@ fill_read(const HtableGet *get, rc_read *read)
 	read->ranges = ranges;
 	read->nranges = get->nkeys;
 	if (get->no_values)
-		read->filter = htable_fetch_no_values_filter(get->connection);
+		read->filter = get->nqualifiers > 0 ? filter_columns(get) : htable_fetch_no_values_filter(get->connection);
 }
 
 /* Rows come in the order of keys; one that does not come is missing. */

@@ -149,6 +149,8 @@ typedef struct HtableGet
 	const char *table_name;
 	const rc_bytes *families;	/* none: all */
 	int			nfamilies;
+	const rc_bytes *qualifiers; /* with no_values only these columns, and the markers of families; none: all */
+	int			nqualifiers;
 	const rc_bytes *keys;		/* ascending, each once */
 	int			nkeys;
 	bool		raw;			/* with delete markers, and what they hide */
@@ -307,7 +309,8 @@ typedef struct HtableScan
 	Oid			userid;			/* who reads */
 	ExecRowMark *mark;			/* of FOR UPDATE, SHARE and so on; NULL: there is none */
 	bool		locks;			/* rows found by their keys are reserved before they are read */
-	bool		all_locked;		/* ... and so were all */
+	bool		all_locked;		/* ... and so were all, */
+	uint64		reservation;	/* ... the first of them by this reservation */
 
 	int			async_fd;		/* what an Append waits for, -1: none yet */
 	AsyncRequest *async_running[HTABLE_ASYNC_SCANS];	/* of the first scan below an Append: those that run */

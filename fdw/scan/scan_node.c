@@ -490,7 +490,7 @@ htableEndForeignScan(ForeignScanState *node)
 	htable_scan_report_bad(scan);
 	if (node->ss.ps.instrument != NULL)
 		htable_counters_end(node);
-	if (scan->locks || scan->mark != NULL)
+	if (scan->target != NULL)
 		htable_rely_end(scan->estate);
 	htable_spool_drop(scan->spool);
 	htable_rowstore_end(scan->store);

@@ -48,12 +48,12 @@ proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableC
 	return expr != NULL && IsA(expr, Const) && ((const Const *) expr)->constisnull;
 }
 
-/* A MERGE does not check the row that it would have inserted where it updates one. */
+/* A row marker must be written.  A MERGE does not check the row that it would have inserted where it updates one. */
 static bool
 is_left_alone(const HtableModify *modify, const ModifyTableState *state, List *returning, const HtableColumn *column)
 {
 	return proposes_null(modify, (const ModifyTable *) state->ps.plan, column) &&
-		!htable_returns_column(returning, column->attnum) &&
+		!htable_returns_column(returning, column->attnum) && !(modify->mapping->has_marker && column == modify->sentinel.column) &&
 		!(htable_conflict_is_merge(state) &&
 		  TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), column->attnum - 1)->attnotnull);
 }

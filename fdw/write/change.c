@@ -239,7 +239,27 @@ htable_change_end(HtableModify *modify)
 
 /* ---- rows ---- */
 
-/* Locks the row and tells where it is in the store; false: the command has changed it, and does not again. */
+/*
+ * A statement that names its keys has reserved them for an ordinary UPDATE.  It must not keep that
+ * while it waits for a stronger lock, since a holder of KEY SHARE may want to update the row.
+ */
+static void
+lock_row(const HtableModify *modify, const ItemPointerData *place, bool leaves_key)
+{
+	MemoryContext caller;
+	HtableRowId row;
+
+	if (!modify->waits || modify->mapping->options->shape != HTABLE_SHAPE_ROW)
+		return;
+	caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
+	row = htable_wait_row_id(modify, htable_rowstore_get(modify->change->store, place).key);
+	MemoryContextSwitchTo(caller);
+	if (leaves_key && modify->operation == CMD_UPDATE && !htable_rowlock_reserve(modify->estate, row, HTABLE_LOCK_UPDATE, true))
+		htable_rely_end(modify->estate);
+	htable_rowlock_acquire(row, leaves_key ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE);
+}
+
+/* Where the row is in the store; false: the command has changed it, and does not again. */
 static bool
 find_place(HtableModify *modify, TupleTableSlot *plan_slot, ItemPointerData *place)
 {
@@ -263,8 +283,6 @@ find_place(HtableModify *modify, TupleTableSlot *plan_slot, ItemPointerData *pla
 		rc_bytes	key = htable_rowstore_get(change->store, place).key;
 
 		before = !htable_move_came(modify, key) && htable_wait_did(modify, key);
-		if (!before && modify->mapping->options->shape == HTABLE_SHAPE_ROW)
-			htable_wait_lock(modify, key, modify->operation == CMD_DELETE ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE);
 	}
 	MemoryContextSwitchTo(caller);
 	return !before;
@@ -307,6 +325,7 @@ htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointe
 	check_partition(modify, slot);
 	htable_modify_check_row(modify, slot);
 	attnos = htable_update_columns(modify, slot, old);
+	lock_row(modify, place, htable_update_moves(modify, attnos));
 	if (!htable_update_writes(modify, attnos))
 		return slot;
 	if (modify->change->held != NULL)
@@ -358,6 +377,7 @@ htableExecForeignDelete(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 
 	if (!find_place(modify, plan_slot, &place))
 		return NULL;
+	lock_row(modify, &place, true);
 	if (modify->change->held != NULL)
 		hold(modify, NULL, &place, NULL);
 	else

@@ -130,6 +130,9 @@ extern void htable_update_begin(HtableModify *modify);
 extern Bitmapset *htable_update_columns(HtableModify *modify, TupleTableSlot *slot,
 										TupleTableSlot *plan_slot);
 
+/* Do these columns give the row another key? */
+extern bool htable_update_moves(const HtableModify *modify, Bitmapset *attnos);
+
 /* Is there something to write in these columns, or to refuse? */
 extern bool htable_update_writes(const HtableModify *modify, Bitmapset *attnos);
 

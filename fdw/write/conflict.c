@@ -227,6 +227,7 @@ change_existing(HtableConflict *conflict, TupleTableSlot *slot)
 	const TriggerDesc *triggers = relinfo->ri_TrigDesc;
 	TupleConstr *constr = RelationGetDescr(relinfo->ri_RelationDesc)->constr;
 	ItemPointerData place = conflict->existing->tts_tid;
+	rc_bytes	key = htable_rowstore_get(update->change->store, &place).key;
 	HeapTuple	old = NULL;
 
 	ExecMaterializeSlot(slot);
@@ -237,10 +238,12 @@ change_existing(HtableConflict *conflict, TupleTableSlot *slot)
 		!compat_before_update(update->estate, &conflict->state->mt_epqstate, relinfo, old, slot))
 		return NULL;
 	/* A function in SET or WHERE, or a trigger, may have changed the row since it was read. */
-	htable_conflict_refuse_second(update, htable_rowstore_get(update->change->store, &place).key);
+	htable_conflict_refuse_second(update, key);
 	if (constr != NULL && constr->has_generated_stored)
 		ExecComputeStoredGenerated(relinfo, update->estate, slot, CMD_UPDATE);
 	slot = htable_change_found(update, slot, &place, conflict->existing);
+	if (!htable_wait_did(update, key))
+		htable_wait_touch(update, key);
 	if (triggers != NULL && triggers->trig_update_after_row)
 		ExecARUpdateTriggers(update->estate, relinfo, NULL, NULL, NULL, old, slot, NIL, NULL, false);
 	/* core has those of an INSERT called for each row that it is given */

@@ -82,44 +82,15 @@ is_new_column(const rc_row *row, size_t i)
 		!rc_bytes_equal(row->cells[i].family, row->cells[i - 1].family);
 }
 
-/*
- * Is a cell of the row to be seen?  Entries are in HBase's order, so a family's
- * own markers come before all of its columns, in one without a name.
- */
+/* Is a cell of the row surely to be seen? */
 static bool
-has_visible_cell(const rc_row *row, bool *unclear)
+has_visible_cell(const rc_row *raw, bool *unclear)
 {
-	int64		family_deleted = -1;
-	int64		column_deleted = -1;
+	rc_row		visible;
+	int64		ignored;
 
-	*unclear = false;
-	for (size_t i = 0; i < row->ncells; i++)
-	{
-		const rc_cell *cell = &row->cells[i];
-
-		if (i == 0 || !rc_bytes_equal(cell->family, row->cells[i - 1].family))
-			family_deleted = -1;
-		if (is_new_column(row, i))
-			column_deleted = -1;
-		switch (cell->type)
-		{
-			case RC_CELL_DELETE_FAMILY:
-				family_deleted = Max(family_deleted, (int64) cell->timestamp);
-				break;
-			case RC_CELL_DELETE_COLUMN:
-				column_deleted = Max(column_deleted, (int64) cell->timestamp);
-				break;
-			case RC_CELL_PUT:
-				if ((int64) cell->timestamp > family_deleted &&
-					(int64) cell->timestamp > column_deleted && !*unclear)
-					return true;
-				break;
-			default:
-				*unclear = true;
-				break;
-		}
-	}
-	return false;
+	htable_arena_check(rc_netrow_visible(&htable_arena, raw, &visible, &ignored, unclear));
+	return visible.ncells > 0 && !*unclear;
 }
 
 static void

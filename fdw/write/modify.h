@@ -223,6 +223,9 @@ extern void htable_wait_add(const HtableModify *modify, rc_bytes key, const rc_n
  */
 extern bool htable_wait_did(HtableModify *modify, rc_bytes key);
 
+/* Notes that the command has updated a row in no column, so that it does not meet the row again. */
+extern void htable_wait_touch(const HtableModify *modify, rc_bytes key);
+
 /* Writes one column of a row, or removes it, if it is as it was seen. */
 extern void htable_wait_column(const HtableModify *modify, rc_bytes key, const rc_net_cell *cell,
 							   const rc_net_compared *seen);

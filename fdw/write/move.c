@@ -209,7 +209,6 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	htable_rows_init(&rows);
 	htable_encode_changes(encoder, slot, &stored, &rows);
 	htable_rows_fix(&rows);
-	htable_wait_lock(modify, stored.key, HTABLE_LOCKS_OF_DELETE);
 	old = read_whole(modify, stored.key, modify->command);
 	if (!is_as_read(modify, &stored, &old.alive))
 		htable_change_raise_conflict(modify, stored.key);

@@ -290,6 +290,15 @@ htable_wait_delete(HtableModify *modify, const HtableStoredRow *stored)
 }
 
 void
+htable_wait_touch(const HtableModify *modify, rc_bytes key)
+{
+	rc_net_families families = htable_declared_families(modify->mapping);
+	rc_netrow	change = {.exists = &families,.nexists = 1};
+
+	htable_wait_add(modify, key, &change, 0);
+}
+
+void
 htable_wait_column(const HtableModify *modify, rc_bytes key, const rc_net_cell *cell, const rc_net_compared *seen)
 {
 	rc_net_families families = htable_declared_families(modify->mapping);

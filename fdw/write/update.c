@@ -250,6 +250,12 @@ htable_update_columns(HtableModify *modify, TupleTableSlot *slot, TupleTableSlot
 }
 
 bool
+htable_update_moves(const HtableModify *modify, Bitmapset *attnos)
+{
+	return find_kind(modify->mapping, attnos, HTABLE_COLUMN_KEY, HTABLE_COLUMN_KEY) != NULL;
+}
+
+bool
 htable_update_writes(const HtableModify *modify, Bitmapset *attnos)
 {
 	return find_kind(modify->mapping, attnos, HTABLE_COLUMN_CELL, HTABLE_COLUMN_MAP) != NULL ||
@@ -488,7 +494,7 @@ htable_update_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerD
 	MemoryContext caller;
 	int			n = change->rows.nrows;
 
-	if (find_kind(modify->mapping, attnos, HTABLE_COLUMN_KEY, HTABLE_COLUMN_KEY) != NULL)
+	if (htable_update_moves(modify, attnos))
 	{
 		htable_move_row(modify, slot, place, encoder_of(modify, attnos));
 		return;

@@ -284,6 +284,7 @@ rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64
 	rc_cell    *cells = net_take(host, raw->ncells, sizeof(rc_cell));
 	int64_t		family_deleted = -1;
 	int64_t		column_deleted = -1;
+	int64_t		unseen = -1;	/* a marker of the family may be missing below this time */
 	bool		found = false;	/* the newest version of the column */
 
 	if (cells == NULL)
@@ -300,7 +301,13 @@ rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64
 
 		/* a family's own markers come before all of its columns, in one without a name */
 		if (i == 0 || !rc_bytes_equal(cell->family, raw->cells[i - 1].family))
+		{
 			family_deleted = -1;
+			/* A read of one version ends that column at its first entry, and with it the family's markers. */
+			unseen = cell->qualifier.len == 0 && cell->type != RC_CELL_DELETE_FAMILY ? time : -1;
+			if (unseen - 1 > *newest_marker)
+				*newest_marker = unseen - 1;
+		}
 		if (i == 0 || !same_column(cell, &raw->cells[i - 1]))
 		{
 			column_deleted = -1;
@@ -318,6 +325,7 @@ rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64
 		{
 			cells[visible->ncells++] = *cell;
 			found = true;
+			*unclear = *unclear || time < unseen;
 		}
 	}
 	return true;
@@ -356,7 +364,7 @@ make_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
 /* The newest time that a cell put into the column must be above; -1: none. */
 static int64_t
 covered_time(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored, int64_t newest_marker,
-			 const rc_cell *markers, size_t nmarkers)
+			 const rc_cell *markers, size_t nmarkers, int64_t now)
 {
 	const rc_cell *old = rc_net_find_stored(stored, cell->family, cell->qualifier);
 	int64_t		time = old != NULL ? (int64_t) old->timestamp : newest_marker;
@@ -368,7 +376,8 @@ covered_time(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored
 		if (markers[i].type == RC_CELL_DELETE_FAMILY && (int64_t) markers[i].timestamp > time &&
 			rc_bytes_equal(markers[i].family, cell->family))
 			time = (int64_t) markers[i].timestamp;
-	return time;
+	/* The next millisecond of the future may have been used before, and have the marker of a single version. */
+	return time >= now && newest_marker > time ? newest_marker : time;
 }
 
 /* The newest time of a family's cells; -1: there are none. */
@@ -482,7 +491,7 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 		puts[nputs] = shown_cell(cell, rc_bytes_of(NULL, 0));
 		if (cell->timestamp < 0 && !rc_net_versions_above(net, cell))
 			puts[nputs].timestamp = (uint64_t) RC_TIMESTAMP_LATEST;
-		covered[nputs] = covered_time(net, cell, stored, newest_marker, markers, nmarkers);
+		covered[nputs] = covered_time(net, cell, stored, newest_marker, markers, nmarkers, now);
 		ttls[nputs++] = cell->ttl;
 	}
 	if (nputs > 0 && !stamp(puts, covered, nputs, now, gives_times))

@@ -8,6 +8,8 @@
  */
 #include "rowchange_parts.h"
 
+#include <stdlib.h>
+
 /* ----- families without a cell ----- */
 
 /* Has an earlier change written or removed columns of the family? */
@@ -184,28 +186,32 @@ has_scope(const rc_netrow *net, const rc_net_scope *scope)
 	return false;
 }
 
+static int
+compare_names(const void *a, const void *b)
+{
+	const rc_net_name *x = a;
+	const rc_net_name *y = b;
+
+	return net_compare(x->family, x->qualifier, y->family, y->qualifier);
+}
+
 /* A reader does not see what HBase has in the columns that the transaction has written, so these count as known. */
 static bool
 add_own_columns(const rc_host *host, const rc_netrow *before, rc_net_scope *scope)
 {
-	rc_net_name *known = net_take(host, scope->nknown + before->ncells, sizeof(rc_net_name));
+	rc_net_name *known = net_take(host, scope->nknown + before->ncells + before->nversions, sizeof(rc_net_name));
 	size_t		n = 0;
-	size_t		i = 0;
-	size_t		j = 0;
 
 	if (known == NULL)
 		return false;
-	while (i < scope->nknown || j < before->ncells)
-	{
-		const rc_net_name *read = &scope->known[i];
-		const rc_net_cell *own = &before->cells[j];
-		int			cmp = i == scope->nknown ? 1 : j == before->ncells ? -1 :
-			net_compare(read->family, read->qualifier, own->family, own->qualifier);
-
-		i += cmp <= 0;
-		j += cmp >= 0;
-		known[n++] = cmp <= 0 ? *read : (rc_net_name) {own->family, own->qualifier};
-	}
+	for (size_t i = 0; i < scope->nknown; i++)
+		known[n++] = scope->known[i];
+	for (size_t i = 0; i < before->ncells; i++)
+		known[n++] = (rc_net_name) {before->cells[i].family, before->cells[i].qualifier};
+	for (size_t i = 0; i < before->nversions; i++)
+		known[n++] = (rc_net_name) {before->versions[i].family, before->versions[i].qualifier};
+	if (n > scope->nknown)
+		qsort(known, n, sizeof(rc_net_name), compare_names);
 	scope->known = known;
 	scope->nknown = n;
 	return true;
