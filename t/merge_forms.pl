@@ -109,16 +109,33 @@ same('a function in the source runs once for each row', table(show => $with_log)
 
 # ---- values that only new rows need ----
 
-my $for_matched = 'would be computed for matched rows';
-for my $value ('100 / s.n', 's.note::int', 'logged(s.n)', 'ln(s.n)', '(SELECT k FROM source WHERE k > s.n * 100)', '(ARRAY[s.note]::int[])[1]')
+# The first source row is matched, and no value can be computed for it.
+my $bad_match = q{(VALUES (1, 0, 'x', '5'::jsonb, '{{1},{2}}'::int[]), (15, 4, '7', '{"x": 1}', '{1}')) AS s (k, n, note, j, a)};
+for my $value ('100 / s.n', 's.note::int', 'logged(s.n)', 'ln(s.n)', '(ARRAY[s.note]::int[])[1]', q{length((s.j - 'x')::text)}, '(s.a || 1)[2]',
+	'(SELECT max(k) FROM source WHERE k > s.n) / s.n', 'CASE s.n WHEN 9 THEN 0 ELSE logged(s.k) / (s).n END')
 {
-	refused("the inserted value $value", table(), merge(insert => "(k, n) VALUES (s.k, $value)"), $for_matched);
+	same("$value is not computed for matched rows", table(show => $with_log),
+		merge(using => $bad_match, set => 'n = t.n + 1', insert => "(k, n) VALUES (s.k, $value)"));
 }
-refused('a default with side effects', table(columns => 'k int NOT NULL, n int, v int DEFAULT logged(1)'), merge(), $for_matched);
-refused('a value that the UPDATE computes only under a condition', table(),
-	merge(when => 'AND t.n < 0', set => 'n = 100 / s.n', insert => '(k, n) VALUES (s.k, 100 / s.n)'), $for_matched);
-refused('... or in a CASE', table(),
-	merge(set => 'n = CASE WHEN t.n < 0 THEN 100 / s.n END', insert => '(k, n) VALUES (s.k, 100 / s.n)'), $for_matched);
+same('... but fails for a new row', table(), merge(using => '(VALUES (15, 0)) AS s (k, n)', set => 'n = 1', insert => '(k, n) VALUES (s.k, 1 / s.n)'), '22012');
+same('... and may take a parameter', table(), 'DO $$ DECLARE x int = 8; BEGIN '
+	  . merge(using => $bad_match, set => 'n = 1', insert => '(k, n) VALUES (s.k, x / s.n)') . '; END $$');
+same('a default with side effects runs for new rows only', table(columns => 'k int NOT NULL, n int, v int DEFAULT logged(1)', show => $with_log), merge());
+same('generated columns and constraints see such a value',
+	table(columns => 'k int NOT NULL, n int, v text DEFAULT logged(1), g text GENERATED ALWAYS AS (v || n) STORED CHECK (g IS NOT NULL)'), merge());
+same('such a value finds its column in a partition with another order', table(layout =>
+		'CREATE TABLE below (v text, x int, n int, k int NOT NULL) PARTITION BY RANGE (k); ALTER TABLE below DROP x; LEAF(leaf, below, DEFAULT);'
+	  . ' ALTER TABLE t ATTACH PARTITION below DEFAULT'), merge(insert => '(k, n, v) VALUES (s.k, s.note::int, logged(s.n))'));
+for my $when ('AND t.n < 0', 'AND t.n >= 0')
+{
+	same("a value that both actions have is computed for the rows that take one: $when", table(show => $with_log),
+		merge(when => $when, set => 'n = logged(s.n)', insert => '(k, n) VALUES (s.k, logged(s.n))'));
+}
+same('a value that the UPDATE computes in a CASE', table(),
+	merge(set => 'n = CASE WHEN t.n > 0 THEN 100 / (s.n + 1) END', insert => '(k, n) VALUES (s.k, 100 / (s.n + 1))'));
+refused('a sub-select with side effects in an inserted value', table(), merge(set => 'n = 1', insert => '(k, n) VALUES (s.k, (SELECT logged(s.n)))'), 'sub-select');
+refused('a value with side effects that chooses the partition', { columns => 'k int NOT NULL, n int', by => 'RANGE (n)', no_index => 1 },
+	merge(set => 'k = t.k', insert => '(k, n) VALUES (s.k, logged(s.n))'), 'chooses the partition');
 same('a value that may fail, if the UPDATE computes it too', table(),
 	merge(set => 'n = t.n + 100 / (s.n + 1)', insert => '(k, n) VALUES (s.k, 100 / (s.n + 1))'));
 for my $value ('s.n * 2 + 1', 's.n / 2.0', q{upper(s.note) || '!'}, q{CASE s.n WHEN 4 THEN 'four' ELSE coalesce(s.note, '') END},
@@ -163,6 +180,9 @@ SKIP:
 	}
 	same('RETURNING * with dropped and generated columns',
 		table(columns => 'x int, k int NOT NULL, n int, g int GENERATED ALWAYS AS (n * 2) STORED', setup => 'ALTER TABLE t DROP x'), merge() . ' RETURNING *');
+	same('RETURNING * with a value that only new rows get', table(), merge(insert => '(k, n) VALUES (s.k, s.note::int + s.n)') . ' RETURNING *');
+	same('... through a view of one foreign table', table(setup => 'CREATE VIEW v AS SELECT n, k FROM low'),
+		merge(into => 'v AS t', using => '(VALUES (1), (3)) AS s (k)', insert => '(k, n) VALUES (s.k, logged(7))') . ' RETURNING *');
 	refused("RETURNING $_", table(), merge() . " RETURNING $_", 'merge_action') for 'merge_action()', '(SELECT merge_action())',
 		'(SELECT a FROM (SELECT merge_action() AS a) AS below)';
 	refused('a MERGE inside WITH', table(), 'WITH m AS (' . merge() . ' RETURNING t.k) SELECT * FROM m', 'cannot execute MERGE');

@@ -56,7 +56,8 @@ for ([ 'int', 'text', '7', '007' ], [ 'bigint', 'json', '7' ], [ 'boolean', 'bin
 	[ 'numeric(10,2)', 'text', '1.5', '1.500' ], [ 'numeric(10,2)', 'binary', '1.5', '1.500' ], [ 'price', 'text', '1.5', '1.500' ],
 	[ 'numeric(10,2)', 'ordered', '1.5', '1.500' ], [ 'numeric', 'ordered', '1.5', '1.500' ], [ 'numeric', 'phoenix', '1.5', '1.500' ],
 	[ 'int[]', 'text', '{1,2}', '{01, 2}' ], [ 'numeric(5,1)[]', 'text', '{1}', '{1.0}' ], [ 'price[]', 'text', '{1}', '{1.0}' ],
-	[ 'int4range', 'text', '[1,2]', '[1,3)' ], [ 'int4multirange', 'text', '{[1,2],[3,4]}', '{[1,5)}' ], [ 'fixed_pair', 'text', '(1,2)', '(1,2.0)' ])
+	[ 'int4range', 'text', '[1,2]', '[1,3)' ], [ 'int4multirange', 'text', '{[1,2],[3,4]}', '{[1,5)}' ], [ 'fixed_pair', 'text', '(1,2)', '(1,2.0)' ],
+	map { ([ 'float8', $_, '1.5' ], [ 'float8', $_, '0' ], [ 'real', $_, '0' ], [ 'real', $_, 'NaN' ]) } qw(text binary ordered phoenix))
 {
 	my ($table, %sql) = typed(@$_);
 	for my $form (sort keys %sql)
@@ -64,8 +65,8 @@ for ([ 'int', 'text', '7', '007' ], [ 'bigint', 'json', '7' ], [ 'boolean', 'bin
 		same("$form finds an equal $_->[0] in encoding $_->[1]", $table, $sql{$form});
 	}
 }
-for ((map { [ 'numeric', $_, '1.5' ] } qw(text binary hive json)), (map { [ 'float8', $_, '0' ] } qw(text binary ordered phoenix)),
-	[ 'real', 'binary', 'NaN' ], [ 'amount', 'text', '1.5' ], [ 'interval', 'text', '1 day' ], [ 'jsonb', 'text', '1.0' ], [ 'jsonb', 'json', '1.0' ],
+for ((map { [ 'numeric', $_, '1.5' ] } qw(text binary hive json)),
+	[ 'amount', 'text', '1.5' ], [ 'interval', 'text', '1 day' ], [ 'jsonb', 'text', '1.0' ], [ 'jsonb', 'json', '1.0' ],
 	[ 'bpchar', 'text', 'a' ], ($has_citext ? [ 'citext', 'text', 'a' ] : ()), [ 'text COLLATE any_case', 'text', 'a' ], [ 'char(3) COLLATE any_case', 'text', 'a' ],
 	[ 'numeric[]', 'text', '{1}' ], [ 'text[] COLLATE any_case', 'text', '{a}' ], [ 'numrange', 'text', '[1,2]' ], [ 'nummultirange', 'text', '{[1,2]}' ],
 	[ 'any_case_range', 'text', '[a,b]' ], [ 'loose_pair', 'text', '(1,0)' ], [ 'named_pair', 'text', '(1,a)' ])
@@ -76,6 +77,18 @@ for ((map { [ 'numeric', $_, '1.5' ] } qw(text binary hive json)), (map { [ 'flo
 		refused("$form by a key of $_->[0] in encoding $_->[1]", $table, $sql{$form}, 'Equal values of column "k"');
 	}
 }
+
+for ((map { ([ 'float8', $_, '-0', '0' ], [ 'real', $_, '0', '-0' ]) } qw(text binary ordered phoenix)))
+{
+	my ($table, %sql) = typed(@$_);
+	for my $form (sort keys %sql)
+	{
+		refused("$form of $_->[3] over $_->[2] as $_->[0] in encoding $_->[1]", $table, $sql{$form}, 'negative zero');
+	}
+}
+refused('a negative zero in one of two parts of a key',
+	{ columns => 'k float8 NOT NULL, l real NOT NULL, n int', key => 'k, l', encoding => 'binary', setup => q{INSERT INTO t VALUES (0, '-0', 1)} },
+	'INSERT INTO t VALUES (0, 0, 2) ON CONFLICT (k, l) DO UPDATE SET n = EXCLUDED.n', 'negative zero');
 
 # ---- partitions ----
 

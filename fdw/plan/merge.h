@@ -18,7 +18,10 @@ typedef struct HtableMerge
 	const MergeAction *insert;
 	const MergeAction *update;
 	Index		excluded;		/* the place that EXCLUDED will have in the range table */
-	Bitmapset  *computed;		/* columns whose inserted value a local MERGE computes for matched rows, too */
+	Bitmapset  *needed;			/* columns whose inserted value is needed before the action is known */
+	Bitmapset  *assigned;		/* columns whose inserted value every UPDATE uses, too */
+	List	   *deferred;		/* for each deferred value: the column's name, the expression, and whether it is assigned */
+	List	   *inputs;			/* what these expressions read, as OUTER_VAR, numbered from 1 */
 	List	   *mismatches;		/* conditions that are true if a source row does not join with the key it inserts */
 	List	   *set;			/* the UPDATE's targets and condition, in terms of EXCLUDED */
 	Node	   *where;
@@ -29,17 +32,20 @@ typedef struct HtableMerge
 /* Fills in set and where.  Returns false if the UPDATE reads a value of the source that is not inserted. */
 extern bool htable_merge_translate_update(HtableMerge *merge);
 
-/* After that: an inserted value that must not be computed for matched rows, or NULL. */
-extern const TargetEntry *htable_merge_unsafe_value(const HtableMerge *merge);
+/* After that: takes the values out of the INSERT that must not be computed for all rows.  Returns NULL, or why it cannot. */
+extern const char *htable_merge_defer_values(HtableMerge *merge);
 
 /* ---- merge_source.c: the plan node between the source and the INSERT ---- */
 
 /* The name of the junk column that is true if one of HtableMerge.mismatches is. */
 #define HTABLE_MERGE_MISMATCH	"htable_key_mismatch"
 
+/* The name of the junk columns that hold HtableMerge.inputs. */
+#define HTABLE_MERGE_INPUT		"htable_input"
+
 extern void htable_merge_source_init(void);
 
-/* Puts the node into the finished plan of the upsert, if its source has junk columns. */
-extern void htable_merge_source_add(PlannedStmt *planned, Oid relid);
+/* Puts the node into the finished plan of the upsert, if it has junk columns or deferred values. */
+extern void htable_merge_source_add(PlannedStmt *planned, const HtableMerge *merge);
 
 #endif							/* HTABLE_MERGE_H */

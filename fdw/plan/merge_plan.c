@@ -113,7 +113,7 @@ joined_column(HtableMerge *merge, Node *condition)
 			add_mismatch(merge, op, side, IS_NOT_TRUE);
 		else if (!equal(without_labels((Node *) entry->expr), without_labels(source)) || getBaseType(column->vartype) == BPCHAROID)
 			add_mismatch(merge, op, side, IS_FALSE);
-		merge->computed = bms_add_member(merge->computed, column->varattno);
+		merge->needed = bms_add_member(merge->needed, column->varattno);
 		return name;
 	}
 	return NULL;
@@ -198,7 +198,6 @@ static const char *
 form_obstacle(HtableMerge *merge)
 {
 	const Query *query = merge->query;
-	const TargetEntry *unsafe;
 
 	if (!htable_enable_merge_as_upsert)
 		return "The setting \"htable_fdw.enable_merge_as_upsert\" is off.";
@@ -218,15 +217,12 @@ form_obstacle(HtableMerge *merge)
 		return "It reads the result of a WITH query that writes to its target.";
 	if (!htable_merge_translate_update(merge))
 		return "The UPDATE takes something from the source that is not inserted.";
-	if ((unsafe = htable_merge_unsafe_value(merge)) != NULL)
-		return psprintf("The value that it inserts into column \"%s\" would be computed for matched rows, too, and may fail or have side effects. "
-						"If that is acceptable, compute it in the source.", get_attname(merge->target->relid, unsafe->resno, false));
 	/* RETURNING of an INSERT knows the source and the new row, and nothing else. */
 	if (compat_names_action((Node *) query->returningList, NULL))
 		return "It returns merge_action().";
 	if (compat_returns_old((Node *) query->returningList, NULL))
 		return "It returns old values, and PostgreSQL takes only the new row from foreign tables.";
-	return NULL;
+	return htable_merge_defer_values(merge);
 }
 
 /* ---- the rewrite ---- */
@@ -248,10 +244,17 @@ add_excluded(Query *query, OnConflictExpr *conflict)
 }
 
 static void
+add_junk(Query *query, Expr *expr, const char *name)
+{
+	query->targetList = lappend(query->targetList, makeTargetEntry(expr, list_length(query->targetList) + 1, pstrdup(name), true));
+}
+
+static void
 become_insert(const HtableMerge *merge)
 {
 	Query	   *query = merge->query;
 	OnConflictExpr *conflict = makeNode(OnConflictExpr);
+	const ListCell *lc;
 
 	conflict->action = ONCONFLICT_UPDATE;
 	conflict->onConflictSet = merge->set;
@@ -261,9 +264,10 @@ become_insert(const HtableMerge *merge)
 	query->commandType = CMD_INSERT;
 	query->targetList = merge->insert->targetList;
 	if (merge->mismatches != NIL)
-		query->targetList = lappend(query->targetList,
-									makeTargetEntry(list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) : linitial(merge->mismatches),
-													list_length(query->targetList) + 1, pstrdup(HTABLE_MERGE_MISMATCH), true));
+		add_junk(query, list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) : linitial(merge->mismatches),
+				 HTABLE_MERGE_MISMATCH);
+	foreach(lc, merge->inputs)
+		add_junk(query, lfirst(lc), HTABLE_MERGE_INPUT);
 	query->override = merge->insert->override;
 	query->onConflict = conflict;
 	merge->target->inh = false;
@@ -305,7 +309,7 @@ plan_merge(COMPAT_PLANNER_PARAMETERS)
 	/* The command tag comes from this field, and the executor words its errors by it. */
 	planned->commandType = CMD_MERGE;
 	planned->relationOids = list_concat(planned->relationOids, merge.key->relids);
-	htable_merge_source_add(planned, merge.target->relid);
+	htable_merge_source_add(planned, &merge);
 	return planned;
 }
 

@@ -7,11 +7,15 @@
  * target list of the plan below once more, against that plan's own output
  * (ExecInitInsertProjection).  This is right only if each entry refers to its own position,
  * as the entries of this node do.
+ *
+ * It also computes the deferred values of merge_values.c, when the upsert asks for them.
  */
 #include "merge.h"
 
+#include "access/htup_details.h"
 #include "nodes/extensible.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
 
 #define NODE_NAME	"HBase Merge Source"
@@ -21,6 +25,8 @@ typedef struct SourceState
 	CustomScanState css;
 	Oid			relid;			/* the target, for messages */
 	AttrNumber	mismatch;		/* the junk column HTABLE_MERGE_MISMATCH, or InvalidAttrNumber */
+	List	   *deferred;		/* as in HtableMerge */
+	List	   *values;			/* the ExprStates of their expressions */
 } SourceState;
 
 /* ---- running ---- */
@@ -30,10 +36,14 @@ begin_source(CustomScanState *node, EState *estate, int eflags)
 {
 	SourceState *state = (SourceState *) node;
 	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
+	const ListCell *lc;
 
 	outerPlanState(node) = ExecInitNode(outerPlan(plan), estate, eflags);
-	state->relid = linitial_oid(plan->custom_private);
+	state->relid = linitial_oid(linitial(plan->custom_private));
 	state->mismatch = ExecFindJunkAttributeInTlist(plan->scan.plan.targetlist, HTABLE_MERGE_MISMATCH);
+	state->deferred = lsecond(plan->custom_private);
+	foreach(lc, state->deferred)
+		state->values = lappend(state->values, ExecInitExpr(lsecond(lfirst(lc)), &node->ss.ps));
 }
 
 static void
@@ -93,6 +103,33 @@ create_state(CustomScan *plan)
 	return (Node *) state;
 }
 
+void
+htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts)
+{
+	const SourceState *state = (const SourceState *) outerPlanState(upsert);
+	TupleDesc	desc = proposed->tts_tupleDescriptor;
+	Oid			relid = proposed->tts_tableOid;
+	Datum	   *values = palloc(sizeof(Datum) * desc->natts);
+	bool	   *nulls = palloc(sizeof(bool) * desc->natts);
+	const ListCell *lc;
+	const ListCell *lc2;
+
+	slot_getallattrs(proposed);
+	memcpy(values, proposed->tts_values, sizeof(Datum) * desc->natts);
+	memcpy(nulls, proposed->tts_isnull, sizeof(bool) * desc->natts);
+	forboth(lc, state->deferred, lc2, state->values)
+	{
+		/* The columns of a partition may have another order. */
+		int			place = get_attnum(relid, strVal(linitial(lfirst(lc)))) - 1;
+
+		if (inserts || boolVal(lthird(lfirst(lc))))
+			values[place] = ExecEvalExpr(lfirst(lc2), state->css.ss.ps.ps_ExprContext, &nulls[place]);
+	}
+	ExecForceStoreHeapTuple(heap_form_tuple(desc, values, nulls), proposed, false);
+	ExecMaterializeSlot(proposed);
+	proposed->tts_tableOid = relid;
+}
+
 /* ---- planning ---- */
 
 static const CustomScanMethods plan_methods = {
@@ -118,9 +155,45 @@ pass_through(const List *targets)
 	return result;
 }
 
-void
-htable_merge_source_add(PlannedStmt *planned, Oid relid)
+/* Adds the number of the columns before the first input to each Var.  This is a walker. */
+static bool
+place_inputs(Node *node, void *context)
 {
+	if (node != NULL && IsA(node, Var))
+		((Var *) node)->varattno += *(AttrNumber *) context;
+	return expression_tree_walker(node, place_inputs, context);
+}
+
+static void
+plan_deferred(PlannedStmt *planned, List *deferred, List *targets)
+{
+	AttrNumber	before = ExecFindJunkAttributeInTlist(targets, HTABLE_MERGE_INPUT) - 1;
+	const ListCell *lc;
+
+	foreach(lc, deferred)
+	{
+		List	   *relations;
+		List	   *items;
+
+		place_inputs(lsecond(lfirst(lc)), &before);
+		lsecond(lfirst(lc)) = expression_planner_with_deps(lsecond(lfirst(lc)), &relations, &items);
+		planned->relationOids = list_concat(planned->relationOids, relations);
+		planned->invalItems = list_concat(planned->invalItems, items);
+	}
+}
+
+bool
+htable_merge_defers(const ModifyTable *upsert)
+{
+	const CustomScan *scan = (const CustomScan *) outerPlan(upsert);
+
+	return IsA(scan, CustomScan) && scan->methods == &plan_methods && lsecond(scan->custom_private) != NIL;
+}
+
+void
+htable_merge_source_add(PlannedStmt *planned, const HtableMerge *merge)
+{
+	Oid			relid = merge->target->relid;
 	Plan	   *source;
 	CustomScan *scan;
 	Plan	   *plan;
@@ -131,11 +204,12 @@ htable_merge_source_add(PlannedStmt *planned, Oid relid)
 				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(relid)),
 				 errdetail("Another extension has replaced its plan.")));
 	source = outerPlan(planned->planTree);
-	if (!llast_node(TargetEntry, source->targetlist)->resjunk)
+	if (!llast_node(TargetEntry, source->targetlist)->resjunk && merge->deferred == NIL)
 		return;
+	plan_deferred(planned, merge->deferred, source->targetlist);
 	scan = makeNode(CustomScan);
 	scan->methods = &plan_methods;
-	scan->custom_private = list_make1_oid(relid);
+	scan->custom_private = list_make2(list_make1_oid(relid), merge->deferred);
 	plan = &scan->scan.plan;
 	plan->targetlist = pass_through(source->targetlist);
 	plan->startup_cost = source->startup_cost;

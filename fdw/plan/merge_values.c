@@ -4,12 +4,14 @@
  *
  * An upsert differs from a MERGE in two ways.  Its UPDATE sees the source only through
  * EXCLUDED, so each source value must be found among the inserted ones.  And it computes
- * the inserted values for all rows, also for those that turn out to be matched.  So each
- * inserted value must be one that the UPDATE computes anyway, or be harmless.
+ * the inserted values for all rows, also for those that turn out to be matched.  So an
+ * inserted value stays in the upsert only if the UPDATE needs it, or if it is harmless.  Any
+ * other value is deferred: merge_source.c computes it when the row is known to be new, which
+ * takes a lookup for each row.
  *
  * Harmless expressions have no effect but drawing a number from a sequence, and fail only if
  * a value does not fit its type.  These two exceptions are documented in docs/loads.md:
- * without them no table with a varchar(n) or an identity column could be merged into.
+ * without them no table with a varchar(n) or an identity column could be merged in batches.
  */
 #include "merge.h"
 
@@ -25,7 +27,7 @@
 
 /* Built-in operators that are defined for all operands. */
 static const char *const harmless_operators[] = {
-	"=", "<>", "<", "<=", ">", ">=", "+", "-", "*", "||", "->", "->>", "#>", "#>>", "@>", "<@", "&&", NULL
+	"=", "<>", "<", "<=", ">", ">=", "->", "->>", "#>", "#>>", "@>", "<@", "&&", NULL
 };
 
 /* Likewise functions: those of PostgreSQL, and of its extensions uuid-ossp and pgcrypto. */
@@ -82,11 +84,16 @@ static bool
 operator_is_harmless(Oid operator, List *args)
 {
 	const char *name = get_opname(operator);
+	TYPCATEGORY result = TypeCategory(get_op_rettype(operator));
 
 	if (operator >= FirstNormalObjectId)
 		return function_is_harmless(get_opcode(operator));
 	if (strcmp(name, "/") == 0 || strcmp(name, "%") == 0)
 		return is_nonzero_constant(llast(args));
+	if (strcmp(name, "+") == 0 || strcmp(name, "-") == 0 || strcmp(name, "*") == 0)
+		return result == TYPCATEGORY_NUMERIC || result == TYPCATEGORY_DATETIME || result == TYPCATEGORY_TIMESPAN;
+	if (strcmp(name, "||") == 0)
+		return result == TYPCATEGORY_STRING;
 	return is_listed(name, harmless_operators) || function_is_harmless(get_opcode(operator));
 }
 
@@ -160,17 +167,44 @@ may_do_harm(Node *node, void *context)
 	return !node_is_harmless(node) || expression_tree_walker(node, may_do_harm, context);
 }
 
-const TargetEntry *
-htable_merge_unsafe_value(const HtableMerge *merge)
+/* ---- deferred values ---- */
+
+/* Makes an input of each part that only the planner can resolve.  This is a mutator. */
+static Node *
+take_inputs(Node *node, void *context)
+{
+	HtableMerge *merge = context;
+
+	if (node == NULL)
+		return NULL;
+	if (!IsA(node, Var) && !IsA(node, Param) && !IsA(node, SubLink))
+		return expression_tree_mutator(node, take_inputs, context);
+	merge->inputs = lappend(merge->inputs, node);
+	return (Node *) makeVar(OUTER_VAR, list_length(merge->inputs), exprType(node), exprTypmod(node), exprCollation(node), 0);
+}
+
+const char *
+htable_merge_defer_values(HtableMerge *merge)
 {
 	const ListCell *lc;
 
 	foreach(lc, merge->insert->targetList)
 	{
-		const TargetEntry *entry = lfirst_node(TargetEntry, lc);
+		TargetEntry *entry = lfirst_node(TargetEntry, lc);
+		Node	   *value = (Node *) entry->expr;
+		char	   *name;
 
-		if (!bms_is_member(entry->resno, merge->computed) && may_do_harm((Node *) entry->expr, NULL))
-			return entry;
+		if (bms_is_member(entry->resno, merge->needed) || !may_do_harm(value, NULL))
+			continue;
+		name = get_attname(merge->target->relid, entry->resno, false);
+		merge->deferred = lappend(merge->deferred,
+								  list_make3(makeString(name), take_inputs(value, merge),
+											 makeBoolean(bms_is_member(entry->resno, merge->assigned))));
+		entry->expr = (Expr *) makeNullConst(exprType(value), exprTypmod(value), exprCollation(value));
+		if (list_member(merge->key->routing_names, makeString(name)))
+			return psprintf("Column \"%s\" chooses the partition, and its inserted value may fail or have side effects for matched rows.", name);
+		if (contain_volatile_functions((Node *) merge->inputs))
+			return psprintf("The value inserted into column \"%s\" has a sub-select with a volatile function, which would run for matched rows, too.", name);
 	}
 	return NULL;
 }
@@ -180,7 +214,7 @@ htable_merge_unsafe_value(const HtableMerge *merge)
 typedef struct Translation
 {
 	HtableMerge *merge;
-	bool		always;			/* the current expression is computed for every matched row */
+	bool		assigns;		/* the current expression is computed for every row that is updated, and for no other */
 	bool		lost;			/* a value of the source is not inserted */
 } Translation;
 
@@ -190,8 +224,10 @@ excluded_column(Translation *translation, const TargetEntry *inserted)
 	HtableMerge *merge = translation->merge;
 	const Node *expr = (const Node *) inserted->expr;
 
-	if (translation->always)
-		merge->computed = bms_add_member(merge->computed, inserted->resno);
+	if (translation->assigns)
+		merge->assigned = bms_add_member(merge->assigned, inserted->resno);
+	else
+		merge->needed = bms_add_member(merge->needed, inserted->resno);
 	return (Node *) makeVar(merge->excluded, inserted->resno, exprType(expr), exprTypmod(expr), exprCollation(expr), 0);
 }
 
@@ -234,7 +270,7 @@ translate(Node *node, void *context)
 {
 	Translation *translation = context;
 	int			target = translation->merge->query->resultRelation;
-	bool		always = translation->always;
+	bool		assigns = translation->assigns;
 	Node	   *result;
 
 	if (node == NULL || IsA(node, Const) || IsA(node, Param) || (IsA(node, Var) && ((Var *) node)->varno == target))
@@ -251,9 +287,9 @@ translate(Node *node, void *context)
 		return result;
 	if (IsA(node, Var))
 		translation->lost = true;
-	translation->always = always && computes_all_arguments(node);
+	translation->assigns = assigns && computes_all_arguments(node);
 	result = expression_tree_mutator(node, translate, context);
-	translation->always = always;
+	translation->assigns = assigns;
 	return result;
 }
 
@@ -277,12 +313,14 @@ translate_target(Translation *translation, TargetEntry *target)
 bool
 htable_merge_translate_update(HtableMerge *merge)
 {
-	Translation translation = {.merge = merge,.always = true};
+	Translation translation = {.merge = merge};
 	const ListCell *lc;
 
 	merge->where = translate(merge->update->qual, &translation);
-	translation.always = merge->update->qual == NULL;
+	translation.assigns = true;
 	foreach(lc, merge->update->targetList)
 		merge->set = lappend(merge->set, translate_target(&translation, lfirst_node(TargetEntry, lc)));
+	if (merge->where == NULL)
+		merge->needed = bms_add_members(merge->needed, merge->assigned);
 	return !translation.lost;
 }

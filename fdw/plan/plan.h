@@ -243,6 +243,7 @@ typedef struct HtableUniqueKey
 {
 	List	   *names;			/* of the key's columns, as String nodes */
 	List	   *nullable;		/* those of the names whose NULL is a valid part of a key */
+	List	   *routing_names;	/* of the columns in any partition key */
 	const char *obstacle;		/* why equal keys may be in several rows, as a sentence; NULL if they cannot */
 	bool		has_insert_triggers;	/* one of the foreign tables has a BEFORE INSERT row trigger */
 	List	   *relids;			/* the relation and all its partitions; a plan must depend on them */
@@ -259,6 +260,14 @@ extern bool htable_unique_key_is(const HtableUniqueKey *key, const List *names);
 
 /* The columns as ON CONFLICT names them. */
 extern const char *htable_unique_key_show(const HtableUniqueKey *key);
+
+/* ---- merge_source.c: the values of a MERGE that are computed only for the action that needs them ---- */
+
+/* Does the upsert stand for a MERGE with such values?  They are NULL in the rows that it proposes. */
+extern bool htable_merge_defers(const ModifyTable *upsert);
+
+/* Fills them in for the source's current row: all if the row is inserted, else those that the UPDATE uses. */
+extern void htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts);
 
 /* ---- conflict_plan.c: ON CONFLICT (key) ---- */
 

@@ -151,36 +151,40 @@ collect(Oid relid, Hierarchy *hierarchy)
 	return all_ours;
 }
 
-/* Says why rows with equal keys may go to different partitions of this table; NULL if they cannot. */
-static const char *
-routing_obstacle(Relation parent, const List *names)
+/* Adds the partition key of this table.  With several partitions, rows with equal keys must all go to the same one. */
+static void
+add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 {
-	PartitionKey key = RelationGetPartitionKey(parent);
+	PartitionKey by = RelationGetPartitionKey(parent);
 	Bitmapset  *in_expressions = NULL;
 	Bitmapset  *used;
 	int			offset = -1;
 
-	pull_varattnos((Node *) key->partexprs, 1, &in_expressions);
+	pull_varattnos((Node *) by->partexprs, 1, &in_expressions);
 	used = bms_copy(in_expressions);
-	for (int i = 0; i < key->partnatts; i++)
+	for (int i = 0; i < by->partnatts; i++)
 	{
-		if (key->partattrs[i] != InvalidAttrNumber)
-			used = bms_add_member(used, key->partattrs[i] - FirstLowInvalidHeapAttributeNumber);
+		if (by->partattrs[i] != InvalidAttrNumber)
+			used = bms_add_member(used, by->partattrs[i] - FirstLowInvalidHeapAttributeNumber);
 	}
 	while ((offset = bms_next_member(used, offset)) >= 0)
 	{
 		AttrNumber	attnum = offset + FirstLowInvalidHeapAttributeNumber;
 		Form_pg_attribute column = attnum > 0 ? TupleDescAttr(RelationGetDescr(parent), attnum - 1) : NULL;
+		String	   *name = column != NULL ? makeString(pstrdup(NameStr(column->attname))) : NULL;
 
-		if (column == NULL || !list_member(names, makeString(NameStr(column->attname))))
-			return psprintf("Table \"%s\" is partitioned by a column that is not in the row key, so a key may be in several partitions.",
-							RelationGetRelationName(parent));
-		if (bms_is_member(offset, in_expressions) &&
-			!has_one_form(column->atttypid, column->atttypmod, column->attcollation, HTABLE_ENCODING_TEXT))
-			return psprintf("Table \"%s\" is partitioned by an expression that may differ for equal values of column \"%s\".",
-							RelationGetRelationName(parent), NameStr(column->attname));
+		if (name != NULL)
+			key->routing_names = list_append_unique(key->routing_names, name);
+		if (!routes || key->obstacle != NULL)
+			continue;
+		if (name == NULL || !list_member(key->names, name))
+			key->obstacle = psprintf("Table \"%s\" is partitioned by a column that is not in the row key, so a key may be in several partitions.",
+									 RelationGetRelationName(parent));
+		else if (bms_is_member(offset, in_expressions) &&
+				 !has_one_form(column->atttypid, column->atttypmod, column->attcollation, HTABLE_ENCODING_TEXT))
+			key->obstacle = psprintf("Table \"%s\" is partitioned by an expression that may differ for equal values of column \"%s\".",
+									 RelationGetRelationName(parent), strVal(name));
 	}
-	return NULL;
 }
 
 /* ---- the key ---- */
@@ -208,7 +212,9 @@ add_leaf(HtableUniqueKey *key, Relation leaf)
 		names = lappend(names, name);
 		if (mapping->keys[i].nullable)
 			key->nullable = list_append_unique(key->nullable, name);
-		if (key->obstacle == NULL && !has_one_form(column->typid, column->typmod, column->collation, column->codec->encoding))
+		/* Of floating-point numbers only zero and NaN have several forms; write/float_key.c tests the values. */
+		if (key->obstacle == NULL && getBaseType(column->typid) != FLOAT4OID && getBaseType(column->typid) != FLOAT8OID &&
+			!has_one_form(column->typid, column->typmod, column->collation, column->codec->encoding))
 			key->obstacle = psprintf("Equal values of column \"%s\" of type %s may be different row keys in foreign table \"%s\".",
 									 column->name, format_type_with_typemod(column->typid, column->typmod), mapping->relname);
 	}
@@ -246,14 +252,13 @@ htable_unique_key(Oid relid)
 	}
 	if (!same_key || key->names == NIL)
 		return NULL;
-	foreach(lc, hierarchy.routers)
+	foreach(lc, hierarchy.parents)
 	{
 		Relation	parent = try_relation_open(lfirst_oid(lc), AccessShareLock);
 
 		if (parent == NULL)
 			continue;
-		if (key->obstacle == NULL)
-			key->obstacle = routing_obstacle(parent, key->names);
+		add_parent(key, parent, list_member_oid(hierarchy.routers, lfirst_oid(lc)));
 		relation_close(parent, AccessShareLock);
 	}
 	return key;

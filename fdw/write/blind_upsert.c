@@ -110,7 +110,7 @@ htable_upsert_is_blind(const HtableModify *modify, const ModifyTableState *state
 	Bitmapset  *set = htable_conflict_set_columns(modify, plan);
 
 	if (htable_enable_blind_upsert && modify->mapping->row_ttl == 0 &&
-		plan->onConflictWhere == NULL && plan->withCheckOptionLists == NIL && sets_proposed(plan) &&
+		plan->onConflictWhere == NULL && plan->withCheckOptionLists == NIL && sets_proposed(plan) && !htable_merge_defers(plan) &&
 		htable_columns_are_independent(modify->relinfo->ri_RelationDesc) && !has_row_triggers(modify->relinfo->ri_TrigDesc) &&
 		has_plain_columns(modify, state, returning, set) && keeps_partition(modify, set) &&
 		!(modify->waits && modify->estate->es_plannedstmt->hasModifyingCTE))

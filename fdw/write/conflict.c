@@ -29,6 +29,7 @@ struct HtableConflict
 	bool		batches;		/* nothing that is called may change a row before it comes */
 	bool		tells_of_inserts;	/* there are AFTER INSERT triggers for rows */
 	bool		merges;			/* a MERGE, which proposes nothing for rows that are there */
+	bool		defers;			/* ... and computes some values only for the action that is taken */
 
 	/* of the rows that core has handed over together */
 	MemoryContext context;
@@ -117,7 +118,8 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state)
 				 errdetail("It writes while the statement runs."),
 				 errhint("Set the option \"write_mode\" to \"transaction\".")));
 	conflict->state = state;
-	conflict->batches = is_steady(modify, (ModifyTable *) state->ps.plan);
+	conflict->defers = htable_merge_defers((ModifyTable *) state->ps.plan);
+	conflict->batches = !conflict->defers && is_steady(modify, (ModifyTable *) state->ps.plan);
 	conflict->merges = htable_conflict_is_merge(state);
 	conflict->lock_modes = htable_conflict_lock_modes(modify->mapping,
 													  htable_conflict_set_columns(modify, (ModifyTable *) state->ps.plan));
@@ -252,6 +254,20 @@ change_existing(HtableConflict *conflict, TupleTableSlot *slot)
 	return slot;
 }
 
+static void
+compute_deferred(HtableModify *modify, TupleTableSlot *proposed, bool inserts)
+{
+	const HtableConflict *conflict = modify->insert->conflict;
+	const TupleConstr *constr = RelationGetDescr(modify->relinfo->ri_RelationDesc)->constr;
+
+	if (!conflict->defers)
+		return;
+	proposed->tts_tableOid = modify->mapping->relid;
+	htable_merge_compute(conflict->state, proposed, inserts);
+	if (inserts && constr != NULL && constr->has_generated_stored)
+		ExecComputeStoredGenerated(modify->relinfo, modify->estate, proposed, CMD_INSERT);
+}
+
 bool
 htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTableSlot **changed)
 {
@@ -268,7 +284,10 @@ htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTabl
 		htable_modify_check_row(modify, proposed);
 	found = find_existing(modify, proposed);
 	if (conflict->merges && !found)
+	{
+		compute_deferred(modify, proposed, true);
 		htable_modify_check_row(modify, proposed);
+	}
 	*changed = NULL;
 	if (found)
 	{
@@ -279,7 +298,10 @@ htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTabl
 		if (relinfo->ri_WithCheckOptions != NIL)
 			ExecWithCheckOptions(WCO_RLS_CONFLICT_CHECK, relinfo, conflict->existing, modify->estate);
 		if (ExecQual(action->oc_WhereClause, econtext))
+		{
+			compute_deferred(modify, proposed, false);
 			*changed = change_existing(conflict, ExecProject(action->oc_ProjInfo));
+		}
 		else
 			InstrCountFiltered1(&conflict->state->ps, 1);
 	}

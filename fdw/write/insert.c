@@ -139,6 +139,8 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 		htable_singlecell_check_upsert(mapping, named);
 	}
 	insert->looks_later = defers_unique_check(modify, on_conflict);
+	if (on_conflict != ONCONFLICT_NONE)
+		insert->float_keys = htable_float_key_columns(mapping);
 	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? named : NULL, true);
 	insert->listener = htable_insert_listener(modify);
 	htable_rows_init(&insert->rows);
@@ -600,6 +602,8 @@ htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 	bool		lost;
 	TupleTableSlot *changed;
 
+	if (insert->float_keys != NIL)
+		htable_float_key_check(modify, slot);
 	if (insert->conflict != NULL && htable_conflict_update(modify, slot, &changed))
 		return changed;
 	if (likely(!insert->awaits && insert->held == NULL))
@@ -650,6 +654,8 @@ htableExecForeignBatchInsert(EState *estate, ResultRelInfo *relinfo, TupleTableS
 	HtableModify *modify = relinfo->ri_FdwState;
 	int			kept = 0;
 
+	for (int i = 0; i < *nslots && modify->insert->float_keys != NIL; i++)
+		htable_float_key_check(modify, slots[i]);
 	if (modify->insert->conflict != NULL)
 	{
 		*nslots = upsert_rows(modify, slots, *nslots);

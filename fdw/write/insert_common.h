@@ -24,6 +24,7 @@ struct HtableInsert
 	bool		once;			/* ... then: a key may come once */
 	int			lock_modes;		/* ... and its row is locked so */
 	bool		looks_later;	/* COMMIT finds out which rows are there */
+	List	   *float_keys;		/* with ON CONFLICT: the floating-point columns of the key */
 	HtableEncoder *encoder;
 	HtableListener listener;
 	HtableRows	rows;			/* the batch under way */
@@ -35,6 +36,13 @@ struct HtableInsert
 	bool		releasing;		/* the end has come */
 	int64		conflicts;
 };
+
+/* ---- float_key.c: ON CONFLICT by keys with floating-point parts ---- */
+
+extern List *htable_float_key_columns(const HtableMapping *mapping);
+
+/* Raises an error if an equal key could be another row key in HBase. */
+extern void htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed);
 
 /* ---- insert_probe.c: what HBase has of rows that are to be inserted ---- */
 

@@ -1,0 +1,114 @@
+/*
+ * float_key.c
+ *		Keeps ON CONFLICT and MERGE from doubling a row key with a floating-point part.
+ *
+ * Equal floating-point numbers have equal bytes, except 0 and -0, and the NaNs.  A proposed key
+ * must have the usual form of these, and no row may have the same key with a -0 in it.
+ */
+#include "insert_common.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "utils/float.h"
+#include "utils/lsyscache.h"
+
+List *
+htable_float_key_columns(const HtableMapping *mapping)
+{
+	List	   *columns = NIL;
+
+	for (int i = 0; i < mapping->nkeys && mapping->options->shape == HTABLE_SHAPE_ROW; i++)
+	{
+		Oid			type = getBaseType(mapping->keys[i].column->typid);
+
+		if (type == FLOAT4OID || type == FLOAT8OID)
+			columns = lappend(columns, mapping->keys[i].column);
+	}
+	return columns;
+}
+
+static bool
+is_real(const HtableColumn *column)
+{
+	return getBaseType(column->typid) == FLOAT4OID;
+}
+
+static Datum
+datum_of(const HtableColumn *column, double value)
+{
+	return is_real(column) ? Float4GetDatum((float4) value) : Float8GetDatum(value);
+}
+
+/* The column is set to the value in a virtual slot. */
+static rc_bytes
+key_with(const HtableModify *modify, TupleTableSlot *row, const HtableColumn *column, double value)
+{
+	row->tts_values[column->attnum - 1] = datum_of(column, value);
+	return htable_encode_slot_key(modify->mapping, row);
+}
+
+static void
+refuse(const HtableModify *modify, const char *detail)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot look for a conflicting row of foreign table \"%s\"", modify->mapping->relname),
+			 errdetail_internal("%s", detail),
+			 errhint("Write zero and NaN without a sign in row keys.")));
+}
+
+/* Tries both signs for each of the zeros; the key with all of them positive is the row's own. */
+static void
+refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *zeros)
+{
+	const HtableMapping *mapping = modify->mapping;
+	HtableConnection *connection = htable_sender_connection(modify->sender);
+	const HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
+
+	for (uint64 signs = 1; signs < (UINT64CONST(1) << Min(list_length(zeros), 63)); signs++)
+	{
+		rc_bytes	twin = own;
+		const ListCell *lc;
+
+		CHECK_FOR_INTERRUPTS();
+		foreach(lc, zeros)
+			twin = key_with(modify, row, lfirst(lc), (signs >> foreach_current_index(lc)) & 1 ? -0.0 : 0.0);
+		if (!rc_bytes_equal(twin, own) &&
+			htable_rows_seen(connection, mapping, pending, HTABLE_NEWEST, &twin, 1, &modify->probed)->ncells > 0)
+			refuse(modify, "A row has an equal key with a negative zero, which is another row key in HBase.");
+	}
+}
+
+void
+htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed)
+{
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
+	rc_bytes	own = htable_encode_slot_key(modify->mapping, proposed);
+	TupleTableSlot *row = MakeSingleTupleTableSlot(proposed->tts_tupleDescriptor, &TTSOpsVirtual);
+	List	   *zeros = NIL;
+	const ListCell *lc;
+
+	ExecCopySlot(row, proposed);
+	foreach(lc, modify->insert->float_keys)
+	{
+		HtableColumn *column = lfirst(lc);
+		Datum		datum = row->tts_values[column->attnum - 1];
+		double		value;
+
+		if (row->tts_isnull[column->attnum - 1])
+			continue;
+		value = is_real(column) ? DatumGetFloat4(datum) : DatumGetFloat8(datum);
+		if (value != 0 && !isnan(value))
+			continue;
+		if (!rc_bytes_equal(own, key_with(modify, row, column, value == 0 ? 0.0 : get_float8_nan())))
+			refuse(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, which equals a value with another row key.",
+									column->name));
+		if (value == 0)
+			zeros = lappend(zeros, column);
+	}
+	refuse_twins(modify, row, own, zeros);
+	ExecDropSingleTupleTableSlot(row);
+	MemoryContextSwitchTo(caller);
+}
