@@ -124,23 +124,30 @@ pgsource_build() {
     say "built PostgreSQL $version ($((SECONDS - begin))s)"
 }
 
-# pgsource_regress MAJOR: the folder of PostgreSQL's regression files, where its server can
-# read them too.
-pgsource_regress() {
-    local major=$1 kept=$CACHE/regress-pg-$1 work dir
+# pgsource_tests MAJOR NAME: the directory src/test/NAME of PostgreSQL's source, in the cache.
+pgsource_tests() {
+    local major=$1 name=$2 kept=$CACHE/$2-pg-$1 work
     if [ ! -d "$kept" ]; then
         mkdir -p "$CACHE"
-        work=$(mktemp -d "$CACHE/build-regress.XXXXXX")
+        work=$(mktemp -d "$CACHE/build-$name.XXXXXX")
         (
             trap 'rm -rf "$work"' EXIT
             PGSOURCE_SUITES="$(. /etc/os-release && echo "$VERSION_CODENAME") $PGSOURCE_SUITES"
             pgsource_fetch "$major" "$work"
-            mkdir "$work/regress"
-            tar -xf "$(compgen -G "$work/postgresql-*.orig.tar.*")" -C "$work/regress" \
-                --strip-components=4 --wildcards '*/src/test/regress/*'
-            mv -T "$work/regress" "$kept"
+            mkdir "$work/$name"
+            tar -xf "$(compgen -G "$work/postgresql-*.orig.tar.*")" -C "$work/$name" \
+                --strip-components=4 --wildcards "*/src/test/$name/*" &&
+            mv -T "$work/$name" "$kept"
         ) || return
     fi
+    echo "$kept"
+}
+
+# pgsource_regress MAJOR: the folder of PostgreSQL's regression files, where its server can
+# read them too.
+pgsource_regress() {
+    local kept dir
+    kept=$(pgsource_tests "$1" regress) || return
     dir=$(pg_home)/regress-files
     rm -rf "$dir"
     cp -r "$kept" "$dir"

@@ -1,12 +1,13 @@
 # suites-full.sh - what `sandbox test --full` adds: applications of Python; PostgreSQL's
-# regression files; t/full/*.pl on the cluster, and with Apache Phoenix; `sandbox pipeline`
-# and `sandbox package`.
+# regression files and isolation specs; t/full/*.pl on the cluster, and with Apache Phoenix;
+# `sandbox pipeline` and `sandbox package`.
 
 # After all else.  Two lanes: what Phoenix is part of, and packages, need no cluster of ours.
 suites_open_full() {
     lane elsewhere suite_elsewhere
     suite_python orm sqlalchemy_story django_story
     suite_postgres_files
+    suite_isolation
     # shellcheck disable=SC2046
     suite_cluster $(suite_full_names)
     lanes_wait
@@ -28,7 +29,7 @@ suites_full_named() {
     local name cluster=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files) "suite_${name#full/}" ;;
+            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation) "suite_${name#full/}" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -77,6 +78,20 @@ suite_postgres_files() {
         PG_ABS_SRCDIR=$source tests_queue 1 full/postgres_files
     else
         test_left full/postgres_files 0 1 $((SECONDS - begin))
+    fi
+}
+
+# PostgreSQL's isolation specs, likewise.  Debian's packages and `make install` both put
+# isolationtester beside PGXS.
+suite_isolation() {
+    local begin=$SECONDS major source
+    PACKAGES_ALSO=postgres_files_packages_missing packages_ensure
+    major=$(psql -XAtc "SELECT current_setting('server_version_num')::int / 10000" postgres)
+    if source=$(pgsource_tests "$major" isolation); then
+        PG_ABS_SRCDIR=$source ISOLATIONTESTER=$(dirname "$("$PG_CONFIG" --pgxs)")/../test/isolation/isolationtester \
+            tests_queue 1 full/isolation
+    else
+        test_left full/isolation 0 1 $((SECONDS - begin))
     fi
 }
 

@@ -1,0 +1,160 @@
+"""isolation.py - PostgreSQL's isolation specs give their expected output on foreign tables, except as listed.
+
+The specs on upserts, MERGE, row locks and EvalPlanQual run under isolationtester, with foreign
+tables in mode "transaction".  isolation_specs/differences.txt explains each permutation that
+differs.  The test fails on a difference that is not listed, and on a listed one that does not
+occur.  It needs a sandbox, PG_ABS_SRCDIR (the directory src/test/isolation of PostgreSQL's source)
+and ISOLATIONTESTER.  Names of specs as arguments are run in place of all.  It prints TAP.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from isolation_specs import outputs, specs
+from regress.answers import Session
+
+DATABASE = "tap_isolation"
+HBASE_PREFIX = "tap_isolation_"
+HBASE_TABLES = 4  # Foreign tables take them in turn, each with a key_prefix of its own.
+
+# isolationtester cancels a step that has waited this many seconds.  None of the steps should.
+STEP_SECONDS = 60
+
+# The list is written for these versions.  With others, a permutation is not compared if its entry names a version.
+LISTED_MAJORS = (15, 18)
+NOT_COMPARED = ["not compared"]
+
+HERE = Path(__file__).parent
+source = Path(os.environ.get("PG_ABS_SRCDIR", "."))
+
+# The lines that describe each permutation that differs, by spec and permutation.
+Differences = dict[str, dict[str, list[str]]]
+
+
+def read_list(major: int) -> Differences:
+    """The listed differences that apply to this version of PostgreSQL."""
+    listed: Differences = {}
+    lines: list[str] = []
+    after_heading = False
+    for line in (HERE / "isolation_specs" / "differences.txt").read_text(encoding="utf-8").splitlines():
+        if not line or line.startswith("#"):
+            continue
+        if line.startswith(" "):
+            lines.append(line.strip())
+            after_heading = False
+            continue
+        heading = re.fullmatch(r"([\w-]+): ([\w ]+?|\*)(?: \[(\d+)\])?", line)
+        if heading is None:
+            raise SystemExit(f"differences.txt has a malformed line: {line}")
+        spec, permutation, only_in = heading.groups()
+        if not after_heading:
+            lines = []
+        after_heading = True
+        if only_in is None or int(only_in) == major:
+            listed.setdefault(spec, {})[permutation] = lines
+        elif major not in LISTED_MAJORS:
+            listed.setdefault(spec, {})[permutation] = NOT_COMPARED
+    return listed
+
+
+def make_database(admin: Session) -> Session:
+    """In this database every new table becomes a foreign one."""
+    admin.ask(f"DROP DATABASE IF EXISTS {DATABASE} WITH (FORCE)")
+    admin.ask(f"CREATE DATABASE {DATABASE} TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'")
+    settings = {
+        "session_preload_libraries": "htable_fdw", "lc_messages": "C", "datestyle": "Postgres, MDY",
+        "timezone": "America/Los_Angeles", "reg.hbase": HBASE_PREFIX, "reg.pool": str(HBASE_TABLES),
+        "reg.run": f"{time.time():.3f}",
+        "enable_async_append": "off",  # Rows of several tables are then locked in a fixed order.
+        "lock_timeout": f"{STEP_SECONDS}s",  # A teardown that is blocked fails, too.
+    }
+    for name, value in settings.items():
+        admin.ask(f"ALTER DATABASE {DATABASE} SET {name} = '{value}'")
+    session = Session(DATABASE)
+    session.ask(
+        f"""CREATE SCHEMA htable; CREATE EXTENSION htable_fdw SCHEMA htable;
+            CREATE SERVER reg_hbase FOREIGN DATA WRAPPER htable_fdw
+                OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', write_mode 'transaction');
+            CREATE USER MAPPING FOR PUBLIC SERVER reg_hbase"""
+    )
+    session.ask((HERE / "regress" / "sides.sql").read_text(encoding="utf-8").replace("{side}", "f"))
+    drop_hbase_tables(session)
+    for number in range(HBASE_TABLES):
+        session.ask(f"""SELECT htable.htable_create_table('reg_hbase', '{HBASE_PREFIX}{number}', '"f"')""")
+    return session
+
+
+def drop_hbase_tables(session: Session) -> None:
+    """Also those that an interrupted run has left."""
+    session.ask(
+        f"""SELECT htable.htable_drop_table('reg_hbase', table_name, disable => true)
+            FROM htable.htable_list_tables('reg_hbase', 'default') WHERE starts_with(table_name, '{HBASE_PREFIX}')"""
+    )
+
+
+def run_spec(session: Session, name: str, spec: str) -> str:
+    """The output of isolationtester."""
+    session.ask("DROP SCHEMA public CASCADE; CREATE SCHEMA public; DELETE FROM reg.keys")
+    for table, columns in specs.KEYS.get(name, {}).items():
+        session.ask(f"INSERT INTO reg.keys VALUES ('{table}', '{{{columns}}}')")
+    return subprocess.run(
+        [os.environ["ISOLATIONTESTER"], f"dbname={DATABASE}"],
+        input=specs.adapted(name, spec), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
+        env={**os.environ, "PGISOLATIONTIMEOUT": str(STEP_SECONDS), "PG_TEST_TIMEOUT_DEFAULT": str(STEP_SECONDS // 2),
+             "PGAPPNAME": f"isolation/{name}"},
+    ).stdout
+
+
+def check_spec(session: Session, name: str, listed: dict[str, list[str]]) -> tuple[str, list[str]]:
+    """A summary, and the lines that say what is wrong."""
+    spec = (source / "specs" / f"{name}.spec").read_text(encoding="utf-8")
+    sql = outputs.step_texts(spec)
+    output = run_spec(session, name, spec)
+    actual = outputs.read(output, sql)
+    expected = outputs.read((source / "expected" / f"{name}.out").read_text(encoding="utf-8"), sql)
+    if "stays local" in output or list(actual) != list(expected):
+        return "it did not run on foreign tables", output.splitlines()[-10:]
+    found = {steps: lines for steps in expected if (lines := outputs.differences(expected[steps], actual[steps]))}
+    if "*" in listed:
+        listed = dict.fromkeys(expected, listed.pop("*")) | listed
+    wrong = []
+    for steps in {**found, **listed}:
+        if listed.get(steps) == NOT_COMPARED:
+            continue
+        if steps not in found:
+            wrong.append(f"listed, but does not occur: {name}: {steps}")
+        elif found[steps] != listed.get(steps):
+            wrong += ["listed otherwise:" if steps in listed else "not listed:", f"{name}: {steps}"]
+            wrong += [f"    {line}" for line in found[steps]]
+    return f"{len(expected) - len(found)} of {len(expected)} permutations are as expected", wrong
+
+
+def main() -> int:
+    """The number of specs that failed."""
+    admin = Session("postgres")
+    listed = read_list(admin.connection.server_version // 10000)
+    present = {path.stem for pattern in specs.PATTERNS for path in (source / "specs").glob(f"{pattern}.spec")}
+    names = sys.argv[1:] or sorted((present - specs.LEFT_OUT.keys()) | listed.keys())
+    if not names:
+        raise SystemExit(f"{source} has no isolation specs")
+    session = make_database(admin)
+    failed = 0
+    for number, name in enumerate(names, 1):
+        summary, wrong = check_spec(session, name, listed.get(name, {}))
+        failed += bool(wrong)
+        print(f"{'not ok' if wrong else 'ok'} {number} - {name}: {summary}", *wrong, sep="\n# ", flush=True)
+    drop_hbase_tables(session)
+    session.close()
+    admin.ask(f"DROP DATABASE {DATABASE} WITH (FORCE)")
+    print(f"1..{len(names)}")
+    return failed
+
+
+if __name__ == "__main__":
+    sys.exit(main() > 0)
