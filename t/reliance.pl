@@ -96,6 +96,12 @@ for my $switches (qw(on off))
 			"delete\t$table\t" . prefix() . "a\tattr\t-\t-"),
 		'40001: a.n=1 a.name', 'a row must still be there for each foreign table that has changed it');
 
+	for my $update ("UPDATE t SET k = k WHERE name = '\@'", "UPDATE t SET k = k WHERE k = '\@a'", "UPDATE mapped SET m = m WHERE k = '\@a'")
+	{
+		new_case();
+		$check->(commit_after([$update], "delete\t$table\t" . prefix() . "a\t-\t-\t-"), '40001: ', "$update changes nothing, but relies on the row");
+	}
+
 	# ---- a new row key ----
 
 	for my $where ("k = '\@a'", "name = '\@'")

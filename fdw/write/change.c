@@ -327,7 +327,11 @@ htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointe
 	attnos = htable_update_columns(modify, slot, old);
 	lock_row(modify, place, htable_update_moves(modify, attnos));
 	if (!htable_update_writes(modify, attnos))
+	{
+		if (modify->waits && modify->mapping->options->shape == HTABLE_SHAPE_ROW)
+			htable_wait_touch(modify, place);
 		return slot;
+	}
 	if (modify->change->held != NULL)
 		hold(modify, slot, place, attnos);
 	else

@@ -244,8 +244,6 @@ change_existing(HtableConflict *conflict, TupleTableSlot *slot)
 	if (constr != NULL && constr->has_generated_stored)
 		ExecComputeStoredGenerated(relinfo, update->estate, slot, CMD_UPDATE);
 	slot = htable_change_found(update, slot, &place, conflict->existing);
-	if (!htable_wait_did(update, key))
-		htable_wait_touch(update, key);
 	if (triggers != NULL && triggers->trig_update_after_row)
 		ExecARUpdateTriggers(update->estate, relinfo, NULL, NULL, NULL, old, slot, NIL, NULL, false);
 	/* core has those of an INSERT called for each row that it is given */

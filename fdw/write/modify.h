@@ -223,8 +223,8 @@ extern void htable_wait_add(const HtableModify *modify, rc_bytes key, const rc_n
  */
 extern bool htable_wait_did(HtableModify *modify, rc_bytes key);
 
-/* Notes that the command has updated a row in no column, so that it does not meet the row again. */
-extern void htable_wait_touch(const HtableModify *modify, rc_bytes key);
+/* Notes that the command has updated a row in no column, so that it does not meet the row again.  COMMIT checks what it has read. */
+extern void htable_wait_touch(const HtableModify *modify, const ItemPointerData *place);
 
 /* Writes one column of a row, or removes it, if it is as it was seen. */
 extern void htable_wait_column(const HtableModify *modify, rc_bytes key, const rc_net_cell *cell,

@@ -290,12 +290,15 @@ htable_wait_delete(HtableModify *modify, const HtableStoredRow *stored)
 }
 
 void
-htable_wait_touch(const HtableModify *modify, rc_bytes key)
+htable_wait_touch(const HtableModify *modify, const ItemPointerData *place)
 {
-	rc_net_families families = htable_declared_families(modify->mapping);
-	rc_netrow	change = {.exists = &families,.nexists = 1};
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
+	HtableStoredRow stored = htable_rowstore_get(modify->change->store, place);
+	rc_netrow	change = {.ncells = 0};
 
-	htable_wait_add(modify, key, &change, 0);
+	take_conditions(modify, &stored, &change);
+	htable_wait_add(modify, stored.key, &change, 0);
+	MemoryContextSwitchTo(caller);
 }
 
 void
