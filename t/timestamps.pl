@@ -88,6 +88,14 @@ for my $sql (@upserts, "UPDATE t SET v = 'new' WHERE k = '\@'", "UPDATE t SET v 
 	is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new', "over the marker of the next version: $sql");
 }
 
+$t->htool(put($table, 'nameless', 'cf', '', 'x', 9000), put($table, 'nameless', 'cf', '_', 'x', 1000));
+is(outcome($db, "UPDATE timed SET v = 'new', at = 5000 WHERE k = 'nameless'") . outcome($db, "SELECT v FROM t WHERE k = 'nameless'"), '1new',
+	'a cell without a qualifier is not taken for a delete marker');
+
+$t->htool((map { put($table, 'last', 'cf', $_, 'x', (time + 600) * 1000) } qw(_ v)), "delete\t$table\tlast\tcf\tother\t9223372036854775806");
+$db->do("UPDATE t SET v = 'new' WHERE k = 'last'");
+is(outcome($db, "SELECT v FROM t WHERE k = 'last'"), 'new', 'over a cell of the future, beside a marker with the last timestamp');
+
 $t->htool(map { put($table, 'wide', 'cf', "column number $_", 'x') } 1 .. 5000);
 $db->do("ALTER SERVER hbase OPTIONS (ADD max_response_size '64kB')");
 is(outcome($db, s/@/wide/r), 1, "COMMIT reads only the columns that it writes: $_") for @upserts[ 0, 2 ];

@@ -73,6 +73,7 @@ relies_on_row(const rc_netrow *net)
 typedef enum Reading
 {
 	READ_RAW,
+	READ_MARKERS,				/* raw, with all versions and without values */
 	READ_SHOWN,
 	READ_REFERENCES				/* what filters see of long values */
 } Reading;
@@ -144,8 +145,8 @@ read_rows(HtableConnection *connection, const char *table_name, HtableCommitRow 
 		.table_name = table_name,
 		.keys = keys,
 		.nkeys = n,
-		.raw = reading == READ_RAW,
-		.no_values = reading == READ_RAW,
+		.raw = reading == READ_RAW || reading == READ_MARKERS,
+		.no_values = reading == READ_RAW || reading == READ_MARKERS,
 		.references = reading == READ_REFERENCES,
 		.cache_blocks = true,
 		.denied = reading == READ_RAW ? &denied : NULL,
@@ -159,9 +160,9 @@ read_rows(HtableConnection *connection, const char *table_name, HtableCommitRow 
 		const rc_netrow *net = &rows[places[i]].net;
 
 		keys[i] = rows[places[i]].key;
-		if (reading == READ_SHOWN && net->nversions > 0)
+		if (reading == READ_MARKERS || (reading == READ_SHOWN && net->nversions > 0))
 			get.max_versions = RC_ALL_VERSIONS;
-		for (size_t j = 0; j < net->ncompared; j++)
+		for (size_t j = 0; j < net->ncompared && reading == READ_RAW; j++)
 			get.no_values = get.no_values && net->compared[j].value.data == NULL;
 		if (relies_on_row(net))
 			get.denied = NULL;
@@ -185,6 +186,8 @@ typedef struct Look
 	const int  *places;			/* of the rows that are read */
 	int		   *unclear;		/* likewise, of those to be read once more */
 	int			nunclear;
+	int		   *assumed;		/* likewise, of those whose newest marker must be looked for */
+	int			nassumed;
 	bool	   *came;			/* by place among those: HBase has the row */
 } Look;
 
@@ -211,6 +214,39 @@ keep_cells(rc_row *row, const rc_row *from)
 	row->ncells = from->ncells;
 }
 
+static int64
+newest_marker_of(const rc_row *raw)
+{
+	int64		newest = -1;
+
+	for (size_t i = 0; i < raw->ncells; i++)
+	{
+		if (raw->cells[i].type != RC_CELL_PUT)
+			newest = Max(newest, (int64) raw->cells[i].timestamp);
+	}
+	return newest;
+}
+
+/* A marker that is only assumed does no harm, unless it hides a given timestamp or lies in the future. */
+static bool
+needs_true_marker(const HtableCommitRow *row)
+{
+	for (size_t i = 0; i < row->net.ncells; i++)
+	{
+		if (row->net.cells[i].timestamp >= 0 && row->net.cells[i].timestamp <= row->newest_marker)
+			return true;
+	}
+	return row->newest_marker > htable_instant_now();
+}
+
+static void
+take_true_marker(void *ctx, int place, const rc_row *raw)
+{
+	Look	   *look = ctx;
+
+	look->rows[look->assumed[place]].newest_marker = newest_marker_of(raw);
+}
+
 static void
 take_raw(void *ctx, int place, const rc_row *raw)
 {
@@ -223,6 +259,8 @@ take_raw(void *ctx, int place, const rc_row *raw)
 	keep_cells(&row->stored, &visible);
 	if (unclear)
 		look->unclear[look->nunclear++] = look->places[place];
+	if (row->newest_marker > newest_marker_of(raw) && needs_true_marker(row))
+		look->assumed[look->nassumed++] = look->places[place];
 }
 
 static void
@@ -236,7 +274,7 @@ take_shown(void *ctx, int place, const rc_row *shown)
 static void
 look_at(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, const int *places, int n)
 {
-	Look		look = {rows, places, palloc(sizeof(int) * Max(n, 1))};
+	Look		look = {rows, places, palloc(sizeof(int) * Max(n, 1)),.assumed = palloc(sizeof(int) * Max(n, 1))};
 
 	for (int i = 0; i < n; i++)
 	{
@@ -245,6 +283,7 @@ look_at(HtableConnection *connection, const char *table_name, HtableCommitRow *r
 		rows[places[i]].may_be_stale = false;
 	}
 	read_rows(connection, table_name, rows, places, n, READ_RAW, take_raw, &look);
+	read_rows(connection, table_name, rows, look.assumed, look.nassumed, READ_MARKERS, take_true_marker, &look);
 	for (int i = 0; i < look.nunclear; i++)
 		rows[look.unclear[i]].stored.ncells = 0;
 	read_rows(connection, table_name, rows, look.unclear, look.nunclear, READ_SHOWN, take_shown, &look);

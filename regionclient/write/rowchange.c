@@ -377,7 +377,7 @@ covered_time(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored
 			rc_bytes_equal(markers[i].family, cell->family))
 			time = (int64_t) markers[i].timestamp;
 	/* The next millisecond of the future may have been used before, and have the marker of a single version. */
-	return time >= now && newest_marker > time ? newest_marker : time;
+	return time >= now && newest_marker > time && newest_marker < INT64_MAX - 1 ? newest_marker : time;
 }
 
 /* The newest time of a family's cells; -1: there are none. */
