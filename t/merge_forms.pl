@@ -121,8 +121,20 @@ same('... but fails for a new row', table(), merge(using => '(VALUES (15, 0)) AS
 same('... and may take a parameter', table(), 'DO $$ DECLARE x int = 8; BEGIN '
 	  . merge(using => $bad_match, set => 'n = 1', insert => '(k, n) VALUES (s.k, x / s.n)') . '; END $$');
 same('a default with side effects runs for new rows only', table(columns => 'k int NOT NULL, n int, v int DEFAULT logged(1)', show => $with_log), merge());
-same('generated columns and constraints see such a value',
-	table(columns => 'k int NOT NULL, n int, v text DEFAULT logged(1), g text GENERATED ALWAYS AS (v || n) STORED CHECK (g IS NOT NULL)'), merge());
+same('constraints see such a value', table(columns => 'k int NOT NULL, n int, v text DEFAULT logged(1) NOT NULL CHECK (v IS NOT NULL)'), merge());
+my $generated = table(columns => 'k int NOT NULL, n int, g int GENERATED ALWAYS AS (100 / coalesce(n, 0)) STORED');
+my $parsed = merge(using => q{(VALUES (1, '5'), (3, '50')) AS s (k, note)}, insert => '(k, n) VALUES (s.k, s.note::int)');
+same('a generated column sees a parsed value', $generated, $parsed);
+refused('... and cannot wait for one with side effects', $generated, merge(insert => '(k, n) VALUES (s.k, logged(1))'), 'generated column');
+for ([ 'FOR VALUES FROM (0) TO (100)', 'DEFAULT' ], [ 'DEFAULT', 'FOR VALUES FROM (50) TO (100)', '23514' ])
+{
+	my ($below, $beside, $sqlstate) = @$_;
+	same("the bounds of a target that is a partition $below see it, too", { columns => 'k int NOT NULL, n int', by => 'RANGE (n)', no_index => 1,
+			layout => "CREATE TABLE below PARTITION OF t $below PARTITION BY RANGE (k); LEAF(leaf, below, DEFAULT); LEAF(beside, t, $beside)" },
+		$parsed =~ s/INTO t/INTO below AS t/r, $sqlstate);
+}
+same("the sub-select of $_ runs only where it is needed", table(), merge(insert => "(k, n) VALUES (s.k, $_)"))
+  for 'CASE WHEN s.n <> 0 THEN (SELECT 100 / s.n) END', 'coalesce(s.n, (SELECT k FROM source WHERE k > s.n))';
 same('such a value finds its column in a partition with another order', table(layout =>
 		'CREATE TABLE below (v text, x int, n int, k int NOT NULL) PARTITION BY RANGE (k); ALTER TABLE below DROP x; LEAF(leaf, below, DEFAULT);'
 	  . ' ALTER TABLE t ATTACH PARTITION below DEFAULT'), merge(insert => '(k, n, v) VALUES (s.k, s.note::int, logged(s.n))'));
@@ -135,7 +147,7 @@ same('a value that the UPDATE computes in a CASE', table(),
 	merge(set => 'n = CASE WHEN t.n > 0 THEN 100 / (s.n + 1) END', insert => '(k, n) VALUES (s.k, 100 / (s.n + 1))'));
 refused('a sub-select with side effects in an inserted value', table(), merge(set => 'n = 1', insert => '(k, n) VALUES (s.k, (SELECT logged(s.n)))'), 'sub-select');
 refused('a value with side effects that chooses the partition', { columns => 'k int NOT NULL, n int', by => 'RANGE (n)', no_index => 1 },
-	merge(set => 'k = t.k', insert => '(k, n) VALUES (s.k, logged(s.n))'), 'chooses the partition');
+	merge(set => 'k = t.k', insert => '(k, n) VALUES (s.k, logged(s.n))'), 'partition key');
 same('a value that may fail, if the UPDATE computes it too', table(),
 	merge(set => 'n = t.n + 100 / (s.n + 1)', insert => '(k, n) VALUES (s.k, 100 / (s.n + 1))'));
 for my $value ('s.n * 2 + 1', 's.n / 2.0', q{upper(s.note) || '!'}, q{CASE s.n WHEN 4 THEN 'four' ELSE coalesce(s.note, '') END},

@@ -86,6 +86,8 @@ for ((map { ([ 'float8', $_, '-0', '0' ], [ 'real', $_, '0', '-0' ]) } qw(text b
 		refused("$form of $_->[3] over $_->[2] as $_->[0] in encoding $_->[1]", $table, $sql{$form}, 'negative zero');
 	}
 }
+refused("a negative NaN as $_", { columns => "k $_ NOT NULL, n int", encoding => 'binary', setup => "INSERT INTO t VALUES (-'NaN'::$_, 1)" },
+	q{INSERT INTO t VALUES ('NaN', 2) ON CONFLICT (k) DO UPDATE SET n = 2}, 'negative zero or NaN') for qw(real float8);
 refused('a negative zero in one of two parts of a key',
 	{ columns => 'k float8 NOT NULL, l real NOT NULL, n int', key => 'k, l', encoding => 'binary', setup => q{INSERT INTO t VALUES (0, '-0', 1)} },
 	'INSERT INTO t VALUES (0, 0, 2) ON CONFLICT (k, l) DO UPDATE SET n = EXCLUDED.n', 'negative zero');

@@ -169,6 +169,24 @@ may_do_harm(Node *node, void *context)
 
 /* ---- deferred values ---- */
 
+static bool
+computes_all_arguments(const Node *node)
+{
+	return IsA(node, List) || IsA(node, FuncExpr) || IsA(node, OpExpr) || IsA(node, RelabelType) ||
+		IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain) || IsA(node, NullTest);
+}
+
+/* As an input, a sub-select runs for every row.  Is there one that must not?  This is a walker. */
+static bool
+has_guarded_subselect(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, SubLink))
+		return contain_volatile_functions(node);
+	return computes_all_arguments(node) ? expression_tree_walker(node, has_guarded_subselect, context) : contain_subplans(node);
+}
+
 /* Makes an input of each part that only the planner can resolve.  This is a mutator. */
 static Node *
 take_inputs(Node *node, void *context)
@@ -197,14 +215,18 @@ htable_merge_defer_values(HtableMerge *merge)
 		if (bms_is_member(entry->resno, merge->needed) || !may_do_harm(value, NULL))
 			continue;
 		name = get_attname(merge->target->relid, entry->resno, false);
+		if (list_member(merge->key->early_names, makeString(name)) || has_guarded_subselect(value, NULL))
+		{
+			/* It cannot wait.  Without side effects it can at worst fail the statement. */
+			if (!contain_volatile_functions(value))
+				continue;
+			return psprintf("The volatile value that it inserts into column \"%s\" would be computed for matched rows, too, "
+							"because it has a sub-select, or a partition key or generated column uses it.", name);
+		}
 		merge->deferred = lappend(merge->deferred,
 								  list_make3(makeString(name), take_inputs(value, merge),
 											 makeBoolean(bms_is_member(entry->resno, merge->assigned))));
 		entry->expr = (Expr *) makeNullConst(exprType(value), exprTypmod(value), exprCollation(value));
-		if (list_member(merge->key->routing_names, makeString(name)))
-			return psprintf("Column \"%s\" chooses the partition, and its inserted value may fail or have side effects for matched rows.", name);
-		if (contain_volatile_functions((Node *) merge->inputs))
-			return psprintf("The value inserted into column \"%s\" has a sub-select with a volatile function, which would run for matched rows, too.", name);
 	}
 	return NULL;
 }
@@ -255,13 +277,6 @@ find_inserted(Translation *translation, Node *node)
 			found = column;
 	}
 	return found;
-}
-
-static bool
-computes_all_arguments(const Node *node)
-{
-	return IsA(node, List) || IsA(node, FuncExpr) || IsA(node, OpExpr) || IsA(node, RelabelType) ||
-		IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain) || IsA(node, NullTest);
 }
 
 /* This is a mutator. */

@@ -243,7 +243,7 @@ typedef struct HtableUniqueKey
 {
 	List	   *names;			/* of the key's columns, as String nodes */
 	List	   *nullable;		/* those of the names whose NULL is a valid part of a key */
-	List	   *routing_names;	/* of the columns in any partition key */
+	List	   *early_names;	/* of the columns that core reads before it inserts: for partitions and generated columns */
 	const char *obstacle;		/* why equal keys may be in several rows, as a sentence; NULL if they cannot */
 	bool		has_insert_triggers;	/* one of the foreign tables has a BEFORE INSERT row trigger */
 	List	   *relids;			/* the relation and all its partitions; a plan must depend on them */

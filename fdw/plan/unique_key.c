@@ -19,6 +19,7 @@
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "optimizer/optimizer.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -174,7 +175,7 @@ add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 		String	   *name = column != NULL ? makeString(pstrdup(NameStr(column->attname))) : NULL;
 
 		if (name != NULL)
-			key->routing_names = list_append_unique(key->routing_names, name);
+			key->early_names = list_append_unique(key->early_names, name);
 		if (!routes || key->obstacle != NULL)
 			continue;
 		if (name == NULL || !list_member(key->names, name))
@@ -193,6 +194,34 @@ bool
 htable_unique_key_is(const HtableUniqueKey *key, const List *names)
 {
 	return list_difference(key->names, names) == NIL && list_difference(names, key->names) == NIL;
+}
+
+static void
+add_early_names(HtableUniqueKey *key, Relation rel, Node *expression)
+{
+	Bitmapset  *offsets = NULL;
+	int			offset = -1;
+
+	pull_varattnos(expression, 1, &offsets);
+	while ((offset = bms_next_member(offsets, offset)) >= 0)
+	{
+		AttrNumber	attnum = offset + FirstLowInvalidHeapAttributeNumber;
+
+		if (attnum > 0)
+			key->early_names = list_append_unique(key->early_names, makeString(get_attname(RelationGetRelid(rel), attnum, false)));
+	}
+}
+
+static void
+add_generated(HtableUniqueKey *key, Relation leaf)
+{
+	TupleDesc	desc = RelationGetDescr(leaf);
+
+	for (int i = 0; desc->constr != NULL && desc->constr->has_generated_stored && i < desc->natts; i++)
+	{
+		if (TupleDescAttr(desc, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
+			add_early_names(key, leaf, build_column_default(leaf, i + 1));
+	}
 }
 
 /* Adds what one foreign table declares.  Returns false if it has no row key, or another one than those before. */
@@ -218,6 +247,7 @@ add_leaf(HtableUniqueKey *key, Relation leaf)
 			key->obstacle = psprintf("Equal values of column \"%s\" of type %s may be different row keys in foreign table \"%s\".",
 									 column->name, format_type_with_typemod(column->typid, column->typmod), mapping->relname);
 	}
+	add_generated(key, leaf);
 	if (leaf->trigdesc != NULL && leaf->trigdesc->trig_insert_before_row)
 		key->has_insert_triggers = true;
 	if (key->names == NIL)
@@ -258,6 +288,9 @@ htable_unique_key(Oid relid)
 
 		if (parent == NULL)
 			continue;
+		/* The target's own bounds are tested before a row is routed. */
+		if (lfirst_oid(lc) == relid)
+			add_early_names(key, parent, (Node *) RelationGetPartitionQual(parent));
 		add_parent(key, parent, list_member_oid(hierarchy.routers, lfirst_oid(lc)));
 		relation_close(parent, AccessShareLock);
 	}

@@ -256,14 +256,11 @@ static void
 compute_deferred(HtableModify *modify, TupleTableSlot *proposed, bool inserts)
 {
 	const HtableConflict *conflict = modify->insert->conflict;
-	const TupleConstr *constr = RelationGetDescr(modify->relinfo->ri_RelationDesc)->constr;
 
 	if (!conflict->defers)
 		return;
 	proposed->tts_tableOid = modify->mapping->relid;
 	htable_merge_compute(conflict->state, proposed, inserts);
-	if (inserts && constr != NULL && constr->has_generated_stored)
-		ExecComputeStoredGenerated(modify->relinfo, modify->estate, proposed, CMD_INSERT);
 }
 
 bool

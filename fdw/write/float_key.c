@@ -3,7 +3,8 @@
  *		Keeps ON CONFLICT and MERGE from doubling a row key with a floating-point part.
  *
  * Equal floating-point numbers have equal bytes, except 0 and -0, and the NaNs.  A proposed key
- * must have the usual form of these, and no row may have the same key with a -0 in it.
+ * must have the usual form of these, and no row may have the same key with the other sign.
+ * PostgreSQL itself makes no other NaNs than these two.
  */
 #include "insert_common.h"
 
@@ -35,6 +36,14 @@ is_real(const HtableColumn *column)
 	return getBaseType(column->typid) == FLOAT4OID;
 }
 
+static double
+value_of(const TupleTableSlot *row, const HtableColumn *column)
+{
+	Datum		datum = row->tts_values[column->attnum - 1];
+
+	return is_real(column) ? DatumGetFloat4(datum) : DatumGetFloat8(datum);
+}
+
 static Datum
 datum_of(const HtableColumn *column, double value)
 {
@@ -59,25 +68,25 @@ refuse(const HtableModify *modify, const char *detail)
 			 errhint("Write zero and NaN without a sign in row keys.")));
 }
 
-/* Tries both signs for each of the zeros; the key with all of them positive is the row's own. */
+/* Tries both signs for each zero and NaN; the key with all of them positive is the row's own. */
 static void
-refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *zeros)
+refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *signed_parts)
 {
 	const HtableMapping *mapping = modify->mapping;
 	HtableConnection *connection = htable_sender_connection(modify->sender);
 	const HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
 
-	for (uint64 signs = 1; signs < (UINT64CONST(1) << Min(list_length(zeros), 63)); signs++)
+	for (uint64 signs = 1; signs < (UINT64CONST(1) << Min(list_length(signed_parts), 63)); signs++)
 	{
 		rc_bytes	twin = own;
 		const ListCell *lc;
 
 		CHECK_FOR_INTERRUPTS();
-		foreach(lc, zeros)
-			twin = key_with(modify, row, lfirst(lc), (signs >> foreach_current_index(lc)) & 1 ? -0.0 : 0.0);
+		foreach(lc, signed_parts)
+			twin = key_with(modify, row, lfirst(lc), copysign(value_of(row, lfirst(lc)), (signs >> foreach_current_index(lc)) & 1 ? -1 : 1));
 		if (!rc_bytes_equal(twin, own) &&
 			htable_rows_seen(connection, mapping, pending, HTABLE_NEWEST, &twin, 1, &modify->probed)->ncells > 0)
-			refuse(modify, "A row has an equal key with a negative zero, which is another row key in HBase.");
+			refuse(modify, "A row has an equal key with a negative zero or NaN, which is another row key in HBase.");
 	}
 }
 
@@ -87,28 +96,26 @@ htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed)
 	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
 	rc_bytes	own = htable_encode_slot_key(modify->mapping, proposed);
 	TupleTableSlot *row = MakeSingleTupleTableSlot(proposed->tts_tupleDescriptor, &TTSOpsVirtual);
-	List	   *zeros = NIL;
+	List	   *signed_parts = NIL;
 	const ListCell *lc;
 
 	ExecCopySlot(row, proposed);
 	foreach(lc, modify->insert->float_keys)
 	{
 		HtableColumn *column = lfirst(lc);
-		Datum		datum = row->tts_values[column->attnum - 1];
 		double		value;
 
 		if (row->tts_isnull[column->attnum - 1])
 			continue;
-		value = is_real(column) ? DatumGetFloat4(datum) : DatumGetFloat8(datum);
+		value = value_of(row, column);
 		if (value != 0 && !isnan(value))
 			continue;
 		if (!rc_bytes_equal(own, key_with(modify, row, column, value == 0 ? 0.0 : get_float8_nan())))
 			refuse(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, which equals a value with another row key.",
 									column->name));
-		if (value == 0)
-			zeros = lappend(zeros, column);
+		signed_parts = lappend(signed_parts, column);
 	}
-	refuse_twins(modify, row, own, zeros);
+	refuse_twins(modify, row, own, signed_parts);
 	ExecDropSingleTupleTableSlot(row);
 	MemoryContextSwitchTo(caller);
 }
