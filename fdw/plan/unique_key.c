@@ -19,6 +19,7 @@
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "optimizer/optimizer.h"
+#include "partitioning/partdesc.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -114,6 +115,18 @@ has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
 }
 
 /* ---- partitions ---- */
+
+/* The caller has locked the target.  Its list of partitions is used only if the session has it in its cache. */
+static bool
+begins_with_local_partition(Oid relid)
+{
+	Relation	target = table_open(relid, NoLock);
+	const PartitionDescData *partitions = target->rd_partdesc;
+	Oid			first = partitions != NULL && partitions->nparts > 0 && !partitions->detached_exist ? partitions->oids[0] : InvalidOid;
+
+	table_close(target, NoLock);
+	return OidIsValid(first) && get_rel_relkind(first) == RELKIND_RELATION;
+}
 
 /* Collects the hierarchy.  Returns false, early, if a leaf is not a foreign table of htable_fdw. */
 static bool
@@ -267,7 +280,7 @@ htable_unique_key(Oid relid)
 	bool		same_key = true;
 	ListCell   *lc;
 
-	if (!collect(relid, &hierarchy))
+	if (begins_with_local_partition(relid) || !collect(relid, &hierarchy))
 		return NULL;
 	key = palloc0(sizeof(HtableUniqueKey));
 	key->relids = list_concat_copy(hierarchy.parents, hierarchy.leaves);
