@@ -223,10 +223,11 @@ condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, i
 		return htable_condition_row(net->exists);
 	for (size_t i = 0; i < net->nexists; i++)
 	{
-		const rc_cell *witness = find_witness(&net->exists[i], stored, since);
+		const rc_cell *witness;
 
 		if (is_implied(&net->exists[i], net, &guard))
 			continue;
+		witness = find_witness(&net->exists[i], stored, since);
 		if (witness != NULL)
 			filters = lappend(filters, rc_filter_column_exists(host, witness->family, witness->qualifier, true));
 		else

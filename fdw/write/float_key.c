@@ -90,16 +90,14 @@ refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *sign
 	}
 }
 
-void
-htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed)
+/* Returns the columns of the key that are zero or NaN. */
+static List *
+find_signed_parts(const HtableModify *modify, TupleTableSlot *row)
 {
-	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
-	rc_bytes	own = htable_encode_slot_key(modify->mapping, proposed);
-	TupleTableSlot *row = MakeSingleTupleTableSlot(proposed->tts_tupleDescriptor, &TTSOpsVirtual);
-	List	   *signed_parts = NIL;
+	List	   *parts = NIL;
 	const ListCell *lc;
 
-	ExecCopySlot(row, proposed);
+	slot_getallattrs(row);
 	foreach(lc, modify->insert->float_keys)
 	{
 		HtableColumn *column = lfirst(lc);
@@ -108,14 +106,39 @@ htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed)
 		if (row->tts_isnull[column->attnum - 1])
 			continue;
 		value = value_of(row, column);
-		if (value != 0 && !isnan(value))
-			continue;
-		if (!rc_bytes_equal(own, key_with(modify, row, column, value == 0 ? 0.0 : get_float8_nan())))
+		if (value == 0 || isnan(value))
+			parts = lappend(parts, column);
+	}
+	return parts;
+}
+
+static void
+check_signed_parts(HtableModify *modify, TupleTableSlot *proposed, List *signed_parts)
+{
+	rc_bytes	own = htable_encode_slot_key(modify->mapping, proposed);
+	TupleTableSlot *row = MakeSingleTupleTableSlot(proposed->tts_tupleDescriptor, &TTSOpsVirtual);
+	const ListCell *lc;
+
+	ExecCopySlot(row, proposed);
+	foreach(lc, signed_parts)
+	{
+		const HtableColumn *column = lfirst(lc);
+
+		if (!rc_bytes_equal(own, key_with(modify, row, column, value_of(row, column) == 0 ? 0.0 : get_float8_nan())))
 			refuse(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, which equals a value with another row key.",
 									column->name));
-		signed_parts = lappend(signed_parts, column);
 	}
 	refuse_twins(modify, row, own, signed_parts);
 	ExecDropSingleTupleTableSlot(row);
+}
+
+void
+htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed)
+{
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
+	List	   *signed_parts = find_signed_parts(modify, proposed);
+
+	if (signed_parts != NIL)
+		check_signed_parts(modify, proposed, signed_parts);
 	MemoryContextSwitchTo(caller);
 }
