@@ -124,7 +124,20 @@ extern bool rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, c
 /* Has the change a condition?  Those of versions are not counted. */
 extern bool rc_netrow_has_conditions(const rc_netrow *net);
 
-extern bool rc_netrow_has_family(const rc_net_families *families, rc_bytes family);
+static inline bool
+rc_netrow_has_family(const rc_net_families *families, rc_bytes family)
+{
+	for (size_t i = 0; i < families->n && !families->all; i++)
+		if (rc_bytes_equal(families->names[i], family))
+			return true;
+	return families->all;
+}
+
+static inline bool
+rc_netrow_has_any_family(const rc_net_families *families)
+{
+	return families->all || families->n > 0;
+}
 
 /* Do the conditions hold for what HBase has (NULL: nothing)?  Those of versions are not looked at. */
 extern bool rc_netrow_holds(const rc_netrow *net, const rc_row *stored);

@@ -173,13 +173,13 @@ compare_locks(const void *a, const void *b)
 static int
 modes_of(const rc_netrow *net)
 {
-	bool		inserts = (net->absent.all || net->absent.n > 0) && net->nexists == 0;
+	bool		inserts = rc_netrow_has_any_family(&net->absent) && net->nexists == 0;
 
 	if (inserts)
 		return HTABLE_LOCKS_OF_INSERT;
 	if (!rc_netrow_writes(net))
 		return net->ncompared > 0 ? HTABLE_LOCK_SHARE : HTABLE_LOCK_KEY_SHARE;
-	return net->emptied.all || net->emptied.n > 0 ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
+	return rc_netrow_has_any_family(&net->emptied) ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
 }
 
 /*

@@ -27,7 +27,7 @@ depends_on_timestamps(const rc_netrow *net, const rc_action *action)
 		if (action->mutations[i].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST)
 			return true;
 	}
-	return net->emptied.all || net->emptied.n > 0;
+	return rc_netrow_has_any_family(&net->emptied);
 }
 
 static bool
@@ -57,18 +57,20 @@ htable_commit_action(const HtableCommitRow *row)
 	rc_netrow	net = row->net;
 	rc_mutation *mutations;
 	rc_action	action = {.row = row->key,.want_result = true};
+	bool		guarded;
 
 	htable_arena_check(rc_netrow_mutations(&htable_arena, &net, row->stored.ncells > 0 ? &row->stored : NULL,
 										   row->newest_marker, htable_instant_now(), false, &mutations,
 										   &action.nmutations, &action.resend));
 	action.mutations = mutations;
 	action.resend = action.resend && !htable_commit_makes_row(row);
-	action.condition = htable_condition_of_change(&net, &row->stored, needs_guard(row, &action));
+	guarded = needs_guard(row, &action);
+	action.condition = htable_condition_of_change(&net, &row->stored, guarded);
 	/* HBase compares a single column by its value, and only filters see references. */
 	if (row->references != NULL && action.condition.kind == RC_CONDITION_FILTER)
 	{
 		net.compared = row->references;
-		action.condition = htable_condition_of_change(&net, &row->stored, needs_guard(row, &action));
+		action.condition = htable_condition_of_change(&net, &row->stored, guarded);
 	}
 	if (action.condition.kind == RC_CONDITION_NONE)
 		action.condition = row->of_versions;

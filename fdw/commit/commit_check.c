@@ -64,7 +64,7 @@ relies_on_row(const rc_netrow *net)
 		if (net->cells[i].value.data == NULL)
 			return true;
 	}
-	return rc_netrow_has_conditions(net) || net->emptied.all || net->emptied.n > 0;
+	return rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied);
 }
 
 /* ---- reading ---- */
@@ -111,7 +111,7 @@ add_families(Names *set, const rc_net_families *families)
 static void
 add_concerned(const rc_netrow *net, Names *families, Names *qualifiers)
 {
-	qualifiers->all = qualifiers->all || rc_netrow_has_conditions(net) || net->emptied.all || net->emptied.n > 0 ||
+	qualifiers->all = qualifiers->all || rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied) ||
 		net->nversions > 0;
 	for (size_t i = 0; i < net->ncells; i++)
 	{

@@ -29,9 +29,8 @@ static planner_hook_type other_hook = NULL;
 
 /* ---- the join ---- */
 
-/* Strips the casts that leave a value as it is. */
-static Node *
-without_labels(Node *node)
+Node *
+htable_without_labels(Node *node)
 {
 	while (IsA(node, RelabelType) || IsA(node, CoerceToDomain))
 		node = (Node *) (IsA(node, RelabelType) ? ((RelabelType *) node)->arg : ((CoerceToDomain *) node)->arg);
@@ -42,9 +41,9 @@ without_labels(Node *node)
 static Var *
 compared_column(const HtableMerge *merge, const OpExpr *op, Node *operand)
 {
-	Node	   *node = without_labels(operand);
+	Node	   *node = htable_without_labels(operand);
 	bool		as_text = IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_TEXT_BPCHAR;
-	Var		   *column = (Var *) (as_text ? without_labels(linitial(((FuncExpr *) node)->args)) : node);
+	Var		   *column = (Var *) (as_text ? htable_without_labels(linitial(((FuncExpr *) node)->args)) : node);
 	Oid			family;
 	Oid			left;
 	Oid			right;
@@ -111,7 +110,7 @@ joined_column(HtableMerge *merge, Node *condition)
 		name = makeString(get_attname(merge->target->relid, column->varattno, false));
 		if (list_member(merge->key->nullable, name))
 			add_mismatch(merge, op, side, IS_NOT_TRUE);
-		else if (!equal(without_labels((Node *) entry->expr), without_labels(source)) || getBaseType(column->vartype) == BPCHAROID)
+		else if (!equal(htable_without_labels((Node *) entry->expr), htable_without_labels(source)) || getBaseType(column->vartype) == BPCHAROID)
 			add_mismatch(merge, op, side, IS_FALSE);
 		merge->needed = bms_add_member(merge->needed, column->varattno);
 		return name;

@@ -278,6 +278,9 @@ extern void htable_conflict_refuse_transition_tables(Oid relid);
 
 /* ---- merge_plan.c: MERGE ---- */
 
+/* Strips the casts that leave a value as it is. */
+extern Node *htable_without_labels(Node *node);
+
 extern void htable_merge_init(void);
 
 /* ---- plan.c: paths, the plan's private list ---- */

@@ -41,10 +41,8 @@ proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableC
 {
 	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
 	const TargetEntry *entry = get_tle_by_resno(outerPlan(plan)->targetlist, get_attnum(top, column->name));
-	const Expr *expr = entry != NULL ? entry->expr : NULL;
+	const Node *expr = entry != NULL ? htable_without_labels((Node *) entry->expr) : NULL;
 
-	while (expr != NULL && (IsA(expr, CoerceToDomain) || IsA(expr, RelabelType)))
-		expr = IsA(expr, RelabelType) ? ((const RelabelType *) expr)->arg : ((const CoerceToDomain *) expr)->arg;
 	return expr != NULL && IsA(expr, Const) && ((const Const *) expr)->constisnull;
 }
 

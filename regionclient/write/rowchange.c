@@ -20,12 +20,6 @@
 /* ----- families ----- */
 
 bool
-rc_netrow_has_family(const rc_net_families *families, rc_bytes family)
-{
-	return net_has_family(families, family);
-}
-
-bool
 rc_netrow_covers(const rc_netrow *net, const rc_net_families *families)
 {
 	if (families->all)
@@ -51,7 +45,7 @@ join_emptied(const rc_host *host, const rc_net_families *a, const rc_net_familie
 	for (size_t i = 0; i < a->n; i++)
 		names[to->n++] = a->names[i];
 	for (size_t i = 0; i < b->n; i++)
-		if (!net_has_family(to, b->names[i]) && !net_is_covered(net, b->names[i]))
+		if (!rc_netrow_has_family(to, b->names[i]) && !net_is_covered(net, b->names[i]))
 			names[to->n++] = b->names[i];
 	return true;
 }
@@ -119,7 +113,7 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		j += cmp >= 0;
 		if (cmp >= 0)
 			cells[after->ncells++] = *new;
-		else if (!net_has_family(&change->emptied, old->family) && !rc_net_versions_take(change, old))
+		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_take(change, old))
 		{
 			cells[after->ncells] = *old;
 			if (time > old->shown && !rc_net_versions_above(before, old))
@@ -173,7 +167,7 @@ bool
 rc_netrow_writes(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
-		if (net->cells[i].value.data != NULL || !net_has_family(&net->absent, net->cells[i].family))
+		if (net->cells[i].value.data != NULL || !rc_netrow_has_family(&net->absent, net->cells[i].family))
 			return true;
 	return net->emptied.n > 0 || (net->emptied.all && !net->absent.all) || rc_net_versions_write(net);
 }
@@ -217,9 +211,9 @@ rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 
 		i += cmp <= 0;
 		j += cmp >= 0;
-		if (cmp >= 0 && new->value.data != NULL && net_has_family(families, new->family))
+		if (cmp >= 0 && new->value.data != NULL && rc_netrow_has_family(families, new->family))
 			cells[shown->ncells++] = shown_cell(new, shown->key);
-		else if (cmp < 0 && !net_is_covered(net, old->family) && net_has_family(families, old->family))
+		else if (cmp < 0 && !net_is_covered(net, old->family) && rc_netrow_has_family(families, old->family))
 			cells[shown->ncells++] = *old;
 	}
 	return true;
@@ -264,7 +258,7 @@ rc_netrow_is_done(const rc_netrow *net, const rc_row *stored)
 	{
 		const rc_cell *cell = &stored->cells[i];
 
-		if (net_has_family(&net->emptied, cell->family) && rc_net_find_cell(net, cell->family, cell->qualifier) == NULL &&
+		if (rc_netrow_has_family(&net->emptied, cell->family) && rc_net_find_cell(net, cell->family, cell->qualifier) == NULL &&
 			!rc_net_versions_of_column(net, cell->family, cell->qualifier))
 			return false;
 	}
@@ -344,7 +338,7 @@ make_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
 		const rc_cell *cell = &stored->cells[i];
 		const rc_net_cell *new;
 
-		if (net_has_family(&net->emptied, cell->family))
+		if (rc_netrow_has_family(&net->emptied, cell->family))
 		{
 			if (n == 0 || markers[n - 1].type != RC_CELL_DELETE_FAMILY ||
 				!rc_bytes_equal(markers[n - 1].family, cell->family))
@@ -401,7 +395,7 @@ rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_m
 	{
 		const rc_net_cell *cell = &net->cells[i];
 		const rc_cell *old;
-		bool		emptied = net_has_family(&net->emptied, cell->family);
+		bool		emptied = rc_netrow_has_family(&net->emptied, cell->family);
 
 		if (emptied && (i == 0 || !rc_bytes_equal(cell->family, net->cells[i - 1].family)))
 			gone = family_time(stored, cell->family);

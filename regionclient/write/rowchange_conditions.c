@@ -48,10 +48,10 @@ static bool
 puts_into(const rc_netrow *net, const rc_net_families *families)
 {
 	for (size_t i = 0; i < net->ncells; i++)
-		if (net->cells[i].value.data != NULL && net_has_family(families, net->cells[i].family))
+		if (net->cells[i].value.data != NULL && rc_netrow_has_family(families, net->cells[i].family))
 			return true;
 	for (size_t i = 0; i < net->nversions; i++)
-		if (net->versions[i].value.data != NULL && net_has_family(families, net->versions[i].family))
+		if (net->versions[i].value.data != NULL && rc_netrow_has_family(families, net->versions[i].family))
 			return true;
 	return false;
 }
@@ -60,7 +60,7 @@ static bool
 is_subset(const rc_net_families *some, const rc_net_families *of)
 {
 	for (size_t i = 0; i < some->n && !some->all; i++)
-		if (!net_has_family(of, some->names[i]))
+		if (!rc_netrow_has_family(of, some->names[i]))
 			return false;
 	return of->all || !some->all;
 }
@@ -256,7 +256,7 @@ rc_net_conditions_join(const rc_host *host, const rc_netrow *before, const rc_ne
 bool
 rc_netrow_has_conditions(const rc_netrow *net)
 {
-	return net->absent.all || net->absent.n > 0 || net->nexists > 0 || net->ncompared > 0 || net->nscopes > 0 ||
+	return rc_netrow_has_any_family(&net->absent) || net->nexists > 0 || net->ncompared > 0 || net->nscopes > 0 ||
 		net->contradicted;
 }
 
@@ -264,7 +264,7 @@ static bool
 has_cell_in(const rc_row *stored, const rc_net_families *families)
 {
 	for (size_t i = 0; stored != NULL && i < stored->ncells; i++)
-		if (net_has_family(families, stored->cells[i].family))
+		if (rc_netrow_has_family(families, stored->cells[i].family))
 			return true;
 	return false;
 }

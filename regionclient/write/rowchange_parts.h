@@ -24,20 +24,11 @@ net_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, rc_bytes
 	return cmp != 0 ? cmp : rc_bytes_compare(qualifier, other_qualifier);
 }
 
-static inline bool
-net_has_family(const rc_net_families *families, rc_bytes family)
-{
-	for (size_t i = 0; i < families->n && !families->all; i++)
-		if (rc_bytes_equal(families->names[i], family))
-			return true;
-	return families->all;
-}
-
 /* Is the family's content known whatever HBase has? */
 static inline bool
 net_is_covered(const rc_netrow *net, rc_bytes family)
 {
-	return net_has_family(&net->emptied, family) || net_has_family(&net->absent, family);
+	return rc_netrow_has_family(&net->emptied, family) || rc_netrow_has_family(&net->absent, family);
 }
 
 /* The time that readers see of a cell that waits. */

@@ -99,7 +99,7 @@ is_overtaken(const rc_netrow *change, const rc_net_version *version)
 {
 	const rc_net_cell *cell = rc_net_find_cell(change, version->family, version->qualifier);
 
-	return net_has_family(&change->emptied, version->family) ||
+	return rc_netrow_has_family(&change->emptied, version->family) ||
 		(cell != NULL && (cell->value.data == NULL || net_time_of(cell) == version->timestamp));
 }
 
@@ -209,20 +209,20 @@ rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row 
 	if (cells == NULL)
 		return false;
 	for (size_t i = 0; i < nstored; i++)
-		if (net_has_family(families, stored->cells[i].family) && !is_replaced(net, &stored->cells[i], most))
+		if (rc_netrow_has_family(families, stored->cells[i].family) && !is_replaced(net, &stored->cells[i], most))
 			cells[n++] = stored->cells[i];
 	for (size_t i = 0; i < net->ncells; i++)
 	{
 		const rc_net_cell *cell = &net->cells[i];
 
-		if (cell->value.data != NULL && net_has_family(families, cell->family))
+		if (cell->value.data != NULL && rc_netrow_has_family(families, cell->family))
 			cells[n++] = (rc_cell) {shown->key, cell->family, cell->qualifier, cell->value, (uint64_t) net_time_of(cell), RC_CELL_PUT};
 	}
 	for (size_t i = 0; i < net->nversions; i++)
 	{
 		const rc_net_version *version = &net->versions[i];
 
-		if (version->value.data != NULL && net_has_family(families, version->family))
+		if (version->value.data != NULL && rc_netrow_has_family(families, version->family))
 			cells[n++] = (rc_cell) {shown->key, version->family, version->qualifier, version->value, (uint64_t) version->timestamp, RC_CELL_PUT};
 	}
 	if (n > 1)
