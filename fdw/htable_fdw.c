@@ -51,6 +51,7 @@ htable_fdw_handler(PG_FUNCTION_ARGS)
 	routine->BeginForeignScan = htableBeginAny;
 	routine->IterateForeignScan = htableIterateAny;
 	routine->ReScanForeignScan = htableReScanAny;
+	routine->RecheckForeignScan = htableRecheckAny;
 	routine->EndForeignScan = htableEndAny;
 	routine->ExplainForeignScan = htableExplainAny;
 	routine->IsForeignScanParallelSafe = htableIsForeignScanParallelSafe;

@@ -55,6 +55,16 @@ htableReScanAny(ForeignScanState *node)
 		htableReScanForeignScan(node);
 }
 
+/*
+ * PostgreSQL's minor releases before November 2025 take each scan without a relation for a join in
+ * EvalPlanQual, also in a sub-select.  They call this function for its rows.
+ */
+bool
+htableRecheckAny(ForeignScanState *node, TupleTableSlot *slot)
+{
+	return !computes(node) || !TTS_EMPTY(htable_compute_next(node));
+}
+
 void
 htableEndAny(ForeignScanState *node)
 {

@@ -14,6 +14,7 @@ extern ForeignScan *htablePlanAny(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 extern void htableBeginAny(ForeignScanState *node, int eflags);
 extern TupleTableSlot *htableIterateAny(ForeignScanState *node);
 extern void htableReScanAny(ForeignScanState *node);
+extern bool htableRecheckAny(ForeignScanState *node, TupleTableSlot *slot);
 extern void htableEndAny(ForeignScanState *node);
 extern void htableShutdownAny(ForeignScanState *node);
 extern void htableExplainAny(ForeignScanState *node, ExplainState *es);

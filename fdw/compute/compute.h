@@ -27,10 +27,21 @@ typedef enum HtableComputeKind
 
 extern void htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
 
-/* The plan of such a path.  Its private list has for each aggregate an IntList: kind, column. */
+/* The plan of such a path.  Its private list has an IntList of kind and column for each entry of fdw_scan_tlist. */
 extern ForeignScan *htable_compute_plan(const ForeignPath *path, List *tlist, Plan *by_rows);
 
+/* ---- pattern.c: regular expressions for bytes that decode ---- */
+
+/*
+ * Returns a group that matches only bytes that the column's codec decodes, or NULL if its type has
+ * no pattern.  `guard` is a lookahead that must hold before each character of a string, or "".
+ */
+extern char *htable_pattern_of_value(const HtableColumn *column, const char *guard);
+
 /* ---- proof.c: are there cells that do not decode? ---- */
+
+/* The endpoint sums only numbers of less than this magnitude: the sum of 2^31 of them fits into its eight bytes. */
+#define HTABLE_SUMMAND_LIMIT	(INT64CONST(1) << 32)
 
 /* Can HBase find out, for this column? */
 extern bool htable_proof_is_possible(const HtableColumn *column);
@@ -38,8 +49,14 @@ extern bool htable_proof_is_possible(const HtableColumn *column);
 /* A filter for the rows whose cell is bad, or, for sums, so great that they may overflow. */
 extern rc_bytes htable_proof_of_cell(const HtableColumn *column, bool sum, HtableHost *host);
 
-/* The same for row keys; false: HBase cannot find out. */
-extern bool htable_proof_of_key(const HtableMapping *mapping, HtableHost *host, rc_bytes *filter);
+/* A filter for the rows whose cell is not NULL; it is empty if only a missing cell is NULL. */
+extern rc_bytes htable_proof_not_null(const HtableColumn *column, HtableHost *host);
+
+/* The pattern of row keys that are well-formed and in which these parts decode; NULL if there is none. */
+extern char *htable_proof_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts);
+
+/* A filter for the rows whose keys do not match that pattern. */
+extern rc_bytes htable_proof_of_key(const char *pattern, HtableHost *host);
 
 /* ---- compute_endpoint.c ---- */
 

@@ -6,15 +6,21 @@
  * it may be gone when the plan runs, and not all can be known before: so the plan that
  * reads the rows is below.  Both give the aggregates one by one; what the query
  * makes of them is computed above.
+ *
+ * PostgreSQL replaces the target of a path in place, so the order of the aggregates is fixed
+ * once, in the target of the path below.  The private list and fdw_scan_tlist follow it.
  */
 #include "compute.h"
 
+#include "catalog/pg_statistic.h"
 #include "catalog/pg_type.h"
-#include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
+#include "optimizer/tlist.h"
 #include "port/pg_bitutils.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 /* ---- aggregates ---- */
 
@@ -28,6 +34,35 @@ argument_of(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 	if (arg == NULL || !IsA(arg, Var) || var->varno != (int) relid || var->varlevelsup > 0 || var->varattno <= 0)
 		return NULL;
 	return mapping->columns[var->varattno - 1];
+}
+
+/* Has ANALYZE seen a number in the column that is too great for the endpoint's sums? */
+static bool
+has_large_numbers(const HtableMapping *mapping, const HtableColumn *column)
+{
+	static const int kinds[] = {STATISTIC_KIND_HISTOGRAM, STATISTIC_KIND_MCV};
+	HeapTuple	statistics = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(mapping->relid),
+											 Int16GetDatum(column->attnum), BoolGetDatum(false));
+	bool		found = false;
+
+	if (!HeapTupleIsValid(statistics))
+		return false;
+	for (int i = 0; i < lengthof(kinds); i++)
+	{
+		AttStatsSlot slot;
+
+		if (!get_attstatsslot(&slot, statistics, kinds[i], InvalidOid, ATTSTATSSLOT_VALUES))
+			continue;
+		for (int j = 0; j < slot.nvalues && slot.valuetype == INT8OID; j++)
+		{
+			int64		value = DatumGetInt64(slot.values[j]);
+
+			found = found || value >= HTABLE_SUMMAND_LIMIT || value < -HTABLE_SUMMAND_LIMIT;
+		}
+		free_attstatsslot(&slot);
+	}
+	ReleaseSysCache(statistics);
+	return found;
 }
 
 /* Is it one that HBase computes, and which? */
@@ -60,19 +95,24 @@ match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
 			return true;
 		case F_SUM_INT8:
 			*kind = HTABLE_COMPUTE_SUM;
-			return true;
+			return !has_large_numbers(mapping, column);
 		case F_AVG_INT8:
 			*kind = HTABLE_COMPUTE_AVG;
-			return true;
+			return !has_large_numbers(mapping, column);
 		default:
 			return false;
 	}
 }
 
-static List *
-aggregates_of(List *exprs)
+/* A target that has each aggregate of the query once. */
+static PathTarget *
+aggregates_of(PlannerInfo *root)
 {
-	return pull_var_clause((Node *) exprs, PVC_INCLUDE_AGGREGATES | PVC_RECURSE_PLACEHOLDERS);
+	PathTarget *target = create_empty_pathtarget();
+
+	add_new_columns_to_pathtarget(target, pull_var_clause((Node *) root->upper_targets[UPPERREL_GROUP_AGG]->exprs,
+														  PVC_INCLUDE_AGGREGATES | PVC_RECURSE_PLACEHOLDERS));
+	return set_pathtarget_cost_width(root, target);
 }
 
 /* What HBase is asked for, for an aggregate; a set of 1 << rc_aggregate_kind. */
@@ -98,14 +138,14 @@ passes_of(HtableComputeKind kind)
 
 /* For the plan: of each aggregate kind and column; *passes: how often HBase goes over the rows.  NIL: it cannot. */
 static List *
-match_all(List *exprs, Index relid, const HtableMapping *mapping, int *passes)
+match_all(List *aggregates, Index relid, const HtableMapping *mapping, int *passes)
 {
 	int		   *asked = palloc0(sizeof(int) * (mapping->natts + 1));
 	List	   *matched = NIL;
 	ListCell   *lc;
 
 	*passes = 0;
-	foreach(lc, aggregates_of(exprs))
+	foreach(lc, aggregates)
 	{
 		Node	   *node = lfirst(lc);
 		HtableComputeKind kind;
@@ -152,9 +192,9 @@ are_exact(const RelOptInfo *rel, List *matched)
 	return result->keys == 0;
 }
 
-/* Columns that conditions on cells look at: that they decode needs a proof each. */
-static int
-count_tested(const RelOptInfo *rel)
+/* The columns that conditions on cells look at, as pull_varattnos gives them.  Each needs a proof that it decodes. */
+static Bitmapset *
+tested_columns(const RelOptInfo *rel)
 {
 	const HtableClauses *result = &((const HtableRelInfo *) rel->fdw_private)->restrictions;
 	Bitmapset  *tested = NULL;
@@ -164,7 +204,31 @@ count_tested(const RelOptInfo *rel)
 		if (result->clauses[i].target == HTABLE_TARGET_CELLS)
 			pull_varattnos((Node *) list_nth_node(RestrictInfo, rel->baserestrictinfo, i)->clause, rel->relid, &tested);
 	}
-	return bms_num_members(tested);
+	return tested;
+}
+
+/* Can HBase prove that all that the conditions look at decodes?  Otherwise the rows would be read in any case. */
+static bool
+are_provable(const RelOptInfo *rel, const Bitmapset *tested)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	List	   *key_conds = NIL;
+	Bitmapset  *parts;
+
+	for (int member = bms_next_member(tested, -1); member >= 0; member = bms_next_member(tested, member))
+	{
+		int			attnum = member + FirstLowInvalidHeapAttributeNumber;
+
+		if (attnum <= 0 || !htable_proof_is_possible(info->mapping->columns[attnum - 1]))
+			return false;
+	}
+	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
+	{
+		if (info->restrictions.clauses[i].target == HTABLE_TARGET_KEY)
+			key_conds = lappend(key_conds, info->restrictions.clauses[i].cond);
+	}
+	parts = htable_scan_checked_parts(info->mapping, key_conds);
+	return bms_is_empty(parts) || htable_proof_key_pattern(info->mapping, parts) != NULL;
 }
 
 /* ---- the path ---- */
@@ -205,7 +269,9 @@ htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
 	const HtableRelInfo *info = input->fdw_private;
 	Path	   *by_rows;
+	ForeignPath *path;
 	List	   *matched;
+	Bitmapset  *tested;
 	int			passes;
 	Cost		startup;
 	Cost		total;
@@ -216,32 +282,26 @@ htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR)
 		return;
 	by_rows = cheapest_by_rows(output);
-	matched = match_all(root->upper_targets[UPPERREL_GROUP_AGG]->exprs, input->relid, info->mapping, &passes);
-	if (by_rows == NULL || matched == NIL || !are_exact(input, matched))
+	if (by_rows == NULL)
 		return;
-	htable_cost_compute(root, input, passes + count_tested(input), &startup, &total);
+	by_rows->pathtarget = aggregates_of(root);
+	matched = match_all(by_rows->pathtarget->exprs, input->relid, info->mapping, &passes);
+	tested = tested_columns(input);
+	if (matched == NIL || !are_exact(input, matched) || !are_provable(input, tested))
+		return;
+	htable_cost_compute(root, input, passes + bms_num_members(tested), &startup, &total);
 	if (total >= by_rows->total_cost || !htable_endpoint_is_there(info->mapping, input->userid))
 		return;
-	add_path(output, (Path *) compat_create_foreign_upper_path(root, output, root->upper_targets[UPPERREL_GROUP_AGG], 1,
-															   startup, total, by_rows, matched));
+	path = compat_create_foreign_upper_path(root, output, root->upper_targets[UPPERREL_GROUP_AGG], 1, startup, total, by_rows, matched);
+	/* The path below may have a Gather of its own, or must warn only once. */
+	path->path.parallel_safe = path->path.parallel_safe && by_rows->parallel_safe;
+	add_path(output, (Path *) path);
 }
 
 /* ---- the plan ---- */
 
-static List *
-one_by_one(List *tlist)
-{
-	List	   *entries = NIL;
-	ListCell   *lc;
-
-	foreach(lc, aggregates_of(tlist))
-		entries = lappend(entries, makeTargetEntry(copyObject(lfirst(lc)), list_length(entries) + 1, NULL, false));
-	return entries;
-}
-
 ForeignScan *
 htable_compute_plan(const ForeignPath *path, List *tlist, Plan *by_rows)
 {
-	by_rows->targetlist = one_by_one(by_rows->targetlist);
-	return make_foreignscan(tlist, NIL, 0, NIL, path->fdw_private, one_by_one(tlist), NIL, by_rows);
+	return make_foreignscan(tlist, NIL, 0, NIL, path->fdw_private, copyObject(by_rows->targetlist), NIL, by_rows);
 }

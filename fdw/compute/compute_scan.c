@@ -51,6 +51,7 @@ typedef struct Compute
 
 	/* while it runs */
 	rc_read		read;
+	const char *key_pattern;	/* of the row keys that decode; NULL if the scan decodes no key */
 	rc_aggregate *running;
 	List	   *known;			/* Numbers that HBase has given */
 } Compute;
@@ -134,11 +135,12 @@ run(Compute *compute, const HtableColumn *column, const rc_bytes *filter, rc_agg
 	return false;
 }
 
-/* The same without another filter; asks once.  NULL: HBase does not compute it. */
+/* The same for all values that are not NULL; asks once.  NULL: HBase does not compute it. */
 static const Numbers *
 ask(Compute *compute, const HtableColumn *column, rc_aggregate_kind kind)
 {
 	Numbers    *numbers;
+	rc_bytes	not_null;
 	ListCell   *lc;
 
 	foreach(lc, compute->known)
@@ -148,7 +150,9 @@ ask(Compute *compute, const HtableColumn *column, rc_aggregate_kind kind)
 			return numbers;
 	}
 	numbers = palloc(sizeof(Numbers));
-	if (!run(compute, column, NULL, kind, numbers))
+	if (column != NULL)
+		not_null = htable_proof_not_null(column, htable_session_host(scan_of(compute)->fetch.connection));
+	if (!run(compute, column, column != NULL ? &not_null : NULL, kind, numbers))
 		return NULL;
 	numbers->kind = kind;
 	numbers->column = column;
@@ -187,26 +191,44 @@ is_summed(List *matched, int attnum)
 	return false;
 }
 
+/* Is there a proof for all that the scan decodes?  The planner expects it, but only the scan knows. */
+static bool
+prepare_proofs(Compute *compute)
+{
+	const HtableScan *scan = scan_of(compute);
+	Bitmapset  *parts = NULL;
+
+	if (scan->nmaps > 0 || scan->want_timestamp || scan->want_as_of)
+		return false;
+	for (int i = 0; i < scan->nwanted; i++)
+	{
+		if (!htable_proof_is_possible(scan->wanted[i].column))
+			return false;
+	}
+	for (int i = 0; i < scan->mapping->nkeys; i++)
+	{
+		if (scan->want_part[i])
+			parts = bms_add_member(parts, i);
+	}
+	compute->key_pattern = scan->want_key ? htable_proof_key_pattern(scan->mapping, parts) : NULL;
+	return !scan->want_key || compute->key_pattern != NULL;
+}
+
 /* Would the scan decode all that it looks at? */
 static bool
 would_decode(Compute *compute, List *matched)
 {
 	const HtableScan *scan = scan_of(compute);
 	HtableHost *host = htable_session_host(scan->fetch.connection);
-	rc_bytes	filter;
 
-	if (scan->nmaps > 0 || scan->want_timestamp || scan->want_as_of)
-		return false;
 	for (int i = 0; i < scan->nwanted; i++)
 	{
 		const HtableColumn *column = scan->wanted[i].column;
 
-		if (!htable_proof_is_possible(column) ||
-			!has_none(compute, column, htable_proof_of_cell(column, is_summed(matched, column->attnum), host)))
+		if (!has_none(compute, column, htable_proof_of_cell(column, is_summed(matched, column->attnum), host)))
 			return false;
 	}
-	return !scan->want_key ||
-		(htable_proof_of_key(scan->mapping, host, &filter) && has_none(compute, NULL, filter));
+	return compute->key_pattern == NULL || has_none(compute, NULL, htable_proof_of_key(compute->key_pattern, host));
 }
 
 /* ---- aggregates ---- */
@@ -284,7 +306,7 @@ begin_compute(Compute *compute)
 	bool		there;
 
 	compute->known = NIL;
-	if (htable_rights_exist(connection, PATIENCE) ||
+	if (!prepare_proofs(compute) || htable_rights_exist(connection, PATIENCE) ||
 		(htable_endpoint_is_known(connection, scan->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &there) &&
 		 !there) ||
 		!htable_scan_describe(compute->reader, &compute->read, &ranges) || ranges->nranges > MOST_RANGES)
@@ -343,6 +365,20 @@ find_reader(const ForeignScanState *node)
 	return (ForeignScanState *) state;
 }
 
+/*
+ * PostgreSQL rescans a node whose parameters have changed only when it asks it for a row.  The
+ * expressions of the scan below are evaluated without that, and sub-selects in them must know.
+ */
+static void
+rescan_changed(const ForeignScanState *node)
+{
+	for (PlanState *state = outerPlanState(node); state != NULL; state = outerPlanState(state))
+	{
+		if (state->chgParam != NULL)
+			ExecReScan(state);
+	}
+}
+
 void
 htable_compute_begin(ForeignScanState *node)
 {
@@ -364,10 +400,13 @@ htable_compute_next(ForeignScanState *node)
 	if (compute->done)
 		return slot;
 	compute->done = true;
+	caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
+	rescan_changed(node);
+	MemoryContextSwitchTo(caller);
 	if (compute_all(node, compute, slot))
 		return ExecStoreVirtualTuple(slot);
 	compute->by_rows = true;
-	caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
+	MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
 	row = ExecProcNode(outerPlanState(node));
 	MemoryContextSwitchTo(caller);
 	return TupIsNull(row) ? slot : ExecCopySlot(slot, row);

@@ -8,80 +8,136 @@
  */
 #include "compute.h"
 
-#include "catalog/pg_type.h"
-#include "mb/pg_wchar.h"
+/* Eight bytes from -HTABLE_SUMMAND_LIMIT on and below HTABLE_SUMMAND_LIMIT. */
+#define SMALL_NUMBER	"(?:\\x00{4}|\\xFF{4}).{4}"
 
-/* Eight bytes below 2^32 and from -2^32 on: of 2^31 of them the sum fits into eight bytes. */
-#define SMALL_NUMBER	"^(?:\\x00{4}|\\xFF{4}).{4}\\z"
-
-/* A byte that UTF-8 has not there, or that PostgreSQL has in no text. */
-#define BAD_UTF8 \
-	"[\\x00\\xC0\\xC1\\xF5-\\xFF]" \
-	"|[\\xC2-\\xDF](?![\\x80-\\xBF])|[\\xE0-\\xEF](?![\\x80-\\xBF]{2})|[\\xF0-\\xF4](?![\\x80-\\xBF]{3})" \
-	"|\\xE0[\\x80-\\x9F]|\\xED[\\xA0-\\xBF]|\\xF0[\\x80-\\x8F]|\\xF4[\\x90-\\xBF]" \
-	"|(?<![\\xC2-\\xF4]|[\\xE0-\\xF4][\\x80-\\xBF]|[\\xF0-\\xF4][\\x80-\\xBF]{2})[\\x80-\\xBF]"
-
-static bool
-is_integer(const HtableCodec *codec)
-{
-	return codec->encoding == HTABLE_ENCODING_BINARY && codec->key_order == HTABLE_KEY_SIGNED &&
-		(codec->typid == INT2OID || codec->typid == INT4OID || codec->typid == INT8OID);
-}
-
-static bool
-is_text(const HtableCodec *codec)
-{
-	return (codec->encoding == HTABLE_ENCODING_TEXT || codec->encoding == HTABLE_ENCODING_BINARY) &&
-		codec->typid == TEXTOID && GetDatabaseEncoding() == PG_UTF8;
-}
-
-static bool
-is_provable(const HtableCodec *codec)
-{
-	return codec->null_form.data == NULL && (is_integer(codec) || is_text(codec));
-}
+/* ---- cells ---- */
 
 bool
 htable_proof_is_possible(const HtableColumn *column)
 {
 	return column->kind == HTABLE_COLUMN_CELL && column->element == 0 && column->missing.data == NULL && column->qualifier.len > 0 &&
-		is_provable(column->codec);
+		htable_pattern_of_value(column, "") != NULL;
 }
 
-/* The pattern of good values, or of a fault in them. */
-static const char *
-pattern_of(const HtableCodec *codec, bool *of_fault)
+static rc_bytes
+filter_of_cell(const HtableColumn *column, const char *pattern, bool matches, HtableHost *host)
 {
-	*of_fault = is_text(codec);
-	return *of_fault ? BAD_UTF8 : psprintf("^.{%d}\\z", codec->width);
+	return htable_host_filter_encode(rc_filter_column_pattern(htable_host_hooks(host), column->family, column->qualifier,
+															  pattern, matches), host);
 }
 
 rc_bytes
 htable_proof_of_cell(const HtableColumn *column, bool sum, HtableHost *host)
 {
-	bool		of_fault;
-	const char *pattern = pattern_of(column->codec, &of_fault);
+	const char *value = sum ? SMALL_NUMBER : htable_pattern_of_value(column, "");
 
-	return htable_host_filter_encode(rc_filter_column_pattern(htable_host_hooks(host), column->family, column->qualifier,
-															  sum ? SMALL_NUMBER : pattern, !sum && of_fault), host);
+	return filter_of_cell(column, psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""), false, host);
 }
 
-bool
-htable_proof_of_key(const HtableMapping *mapping, HtableHost *host, rc_bytes *filter)
+rc_bytes
+htable_proof_not_null(const HtableColumn *column, HtableHost *host)
+{
+	return htable_codec_empty_is_null(column->codec) ? filter_of_cell(column, "^.", true, host) : (rc_bytes) {NULL, 0};
+}
+
+/* ---- row keys ---- */
+
+static char *
+literal(rc_bytes bytes)
+{
+	StringInfo	out = makeStringInfo();
+
+	for (size_t i = 0; i < bytes.len; i++)
+		appendStringInfo(out, "\\x%02X", bytes.data[i]);
+	return out->data;
+}
+
+/* The bytes of a part of varying length, at none of which `end` begins.  NULL: there is no pattern. */
+static char *
+varying_part(const HtableKeyPart *part, bool decoded, const char *end)
+{
+	const char *guard = end != NULL ? psprintf("(?!%s)", end) : "";
+
+	return decoded ? htable_pattern_of_value(part->column, guard) : psprintf("(?:%s.)*+", guard);
+}
+
+/* This follows htable_phoenix_take_part. */
+static char *
+phoenix_part(const HtableKeyPart *part, bool decoded)
+{
+	const char *null = part->last ? "\\z" : "\\z|\\x00";
+	const char *end;
+	const char *value;
+
+	if (part->column->codec->descending)
+		end = part->last ? "\\xFF\\z" : "\\xFF";
+	else
+		end = null;
+	value = varying_part(part, decoded, end);
+	if (value == NULL)
+		return NULL;
+	return psprintf("(?>(?!%s|%s)%s(?:%s)%s)", null, end, value, end, part->nullable || !decoded ? psprintf("|%s", null) : "");
+}
+
+/* The bytes of a part without its terminator, as htable_keypart_take finds them.  NULL: there is no pattern. */
+static char *
+pattern_of_part(const HtableKeyPart *part, bool decoded)
+{
+	const HtableCodec *codec = part->column->codec;
+	char	   *value;
+
+	switch (part->end)
+	{
+		case HTABLE_PART_WIDTH:
+		case HTABLE_PART_PADDED:
+			if (!decoded)
+				return psprintf(".{%d}", part->length);
+			return codec->width == part->length ? htable_pattern_of_value(part->column, "") : NULL;
+		case HTABLE_PART_REST:
+			value = varying_part(part, decoded, NULL);
+			return value != NULL && htable_codec_empty_is_null(codec) ? psprintf("(?!\\z)%s", value) : value;
+		case HTABLE_PART_TERMINATED:
+			/* Only a terminator that begins with an ASCII byte cannot begin inside a character. */
+			if (codec->width > 0 || codec->null_form.data != NULL || IS_HIGHBIT_SET(part->terminator.data[0]))
+				return NULL;
+			return varying_part(part, decoded, literal(part->terminator));
+		case HTABLE_PART_PHOENIX:
+			return phoenix_part(part, decoded);
+		case HTABLE_PART_ORDERED:
+			break;
+	}
+	return NULL;
+}
+
+char *
+htable_proof_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts)
+{
+	StringInfo	out = makeStringInfo();
+
+	/* No pattern can tell whether a salt is that of its key. */
+	if (mapping->options->salt_buckets > 0)
+		return NULL;
+	appendStringInfo(out, "^%s", literal(mapping->key_prefix));
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		const char *part = pattern_of_part(&mapping->keys[i], bms_is_member(i, decoded_parts));
+
+		if (part == NULL)
+			return NULL;
+		appendStringInfo(out, "%s%s", part, literal(mapping->keys[i].terminator));
+	}
+	appendStringInfoString(out, "\\z");
+	return out->data;
+}
+
+rc_bytes
+htable_proof_of_key(const char *pattern, HtableHost *host)
 {
 	const rc_host *hooks = htable_host_hooks(host);
 	rc_filter  *both[2];
-	const char *pattern;
-	bool		of_fault;
 
-	if (mapping->nkeys != 1 || mapping->options->salt_buckets > 0 || mapping->key_prefix.len > 0 ||
-		(mapping->keys[0].end != HTABLE_PART_REST && mapping->keys[0].end != HTABLE_PART_WIDTH) ||
-		mapping->keys[0].terminator.len > 0 ||
-		!is_provable(mapping->keys[0].column->codec))
-		return false;
-	pattern = pattern_of(mapping->keys[0].column->codec, &of_fault);
-	both[0] = rc_filter_key_pattern(hooks, pattern, of_fault);
+	both[0] = rc_filter_key_pattern(hooks, pattern, false);
 	both[1] = rc_filter_first_key_only(hooks);
-	*filter = htable_host_filter_encode(rc_filter_list(hooks, true, both, 2), host);
-	return true;
+	return htable_host_filter_encode(rc_filter_list(hooks, true, both, 2), host);
 }

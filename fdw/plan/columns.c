@@ -12,6 +12,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/prep.h"
 #include "optimizer/restrictinfo.h"
+#include "utils/lsyscache.h"
 
 /*
  * Unwanted bytes of a row from which it is cheaper to let the server pick the
@@ -190,6 +191,19 @@ clause_needs_cell(const HtableMapping *mapping, Index relid, List *clauses, Bitm
 	return false;
 }
 
+/* Strips the implicit casts that give NULL for NULL. */
+static Node *
+without_strict_casts(Node *node)
+{
+	const FuncExpr *cast = (FuncExpr *) node;
+
+	if (IsA(node, RelabelType))
+		return without_strict_casts((Node *) ((RelabelType *) node)->arg);
+	if (IsA(node, FuncExpr) && cast->funcformat == COERCE_IMPLICIT_CAST && func_strict(cast->funcid))
+		return without_strict_casts(linitial(cast->args));
+	return node;
+}
+
 /* Does the aggregate pass over rows in which a cell is missing? */
 static bool
 aggregate_needs_cell(const Aggref *aggref, Index relid, const HtableMapping *mapping)
@@ -198,22 +212,19 @@ aggregate_needs_cell(const Aggref *aggref, Index relid, const HtableMapping *map
 		"variance", "var_pop", "var_samp", "bool_and", "bool_or", "every", "bit_and", "bit_or"};
 	const char *name = aggref->aggfnoid < FirstNormalObjectId ? get_func_name(aggref->aggfnoid) : NULL;
 	bool		passes = false;
-	ListCell   *lc;
+	const Var  *arg;
+	const HtableColumn *column;
 
 	for (int i = 0; i < lengthof(passing) && name != NULL; i++)
 		passes = passes || strcmp(name, passing[i]) == 0;
-	if (!passes)
+	/* Each of these has one argument at most.  Further entries are those of ORDER BY. */
+	if (!passes || aggref->aggstar || contain_volatile_functions((Node *) aggref))
 		return false;
-	foreach(lc, aggref->args)
-	{
-		Node	   *arg = strip_implicit_coercions((Node *) lfirst_node(TargetEntry, lc)->expr);
-		const HtableColumn *column = IsA(arg, Var) && ((Var *) arg)->varno == (int) relid && ((Var *) arg)->varattno > 0
-			? mapping->columns[((Var *) arg)->varattno - 1] : NULL;
-
-		if (column != NULL && column->kind == HTABLE_COLUMN_CELL && column->missing.data == NULL)
-			return true;
-	}
-	return false;
+	arg = (Var *) without_strict_casts((Node *) linitial_node(TargetEntry, aggref->args)->expr);
+	if (!IsA(arg, Var) || arg->varno != (int) relid || arg->varattno <= 0)
+		return false;
+	column = mapping->columns[arg->varattno - 1];
+	return column != NULL && column->kind == HTABLE_COLUMN_CELL && column->missing.data == NULL;
 }
 
 /* Is the query nothing but such aggregates, so that rows without any wanted cell do not count? */

@@ -474,6 +474,9 @@ htable_has_relation(Oid relid)
 	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && htable_is_ours(GetFdwRoutineByRelId(relid));
 }
 
+/* The parts of the row key that a scan with these conditions decodes even if the query does not show them. */
+extern Bitmapset *htable_scan_checked_parts(const HtableMapping *mapping, List *key_conds);
+
 /* For analyze.c too: the columns to decode; CONTEXT of errors; WARNINGs of what was let pass. */
 extern void htable_scan_choose_columns(HtableScan *scan, List *attnos);
 extern void htable_scan_decode_context(void *arg);

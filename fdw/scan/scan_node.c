@@ -82,21 +82,27 @@ compare_wanted(const void *a, const void *b)
 }
 
 /*
- * The parts of the key to decode.  No condition holds for one that does not
- * decode, so these must be looked at; and a bad key is left out whether or not
- * the query looks at it.
+ * No condition holds for a part that does not decode, so these must be looked
+ * at; and a bad key is left out whether or not the query looks at it.
  */
+Bitmapset *
+htable_scan_checked_parts(const HtableMapping *mapping, List *key_conds)
+{
+	if (mapping->options->on_bad_key == HTABLE_ON_BAD_SKIP)
+		return bms_add_range(NULL, 0, mapping->nkeys - 1);
+	return htable_pushdown_parts(key_conds);
+}
+
+/* The parts of the key to decode. */
 static void
 choose_parts(HtableScan *scan)
 {
-	Bitmapset  *conds = NULL;
+	Bitmapset  *checked = htable_scan_checked_parts(scan->mapping, scan->private == NIL ? NIL :
+													(List *) htable_scan_private(scan, HTABLE_PRIVATE_KEY_CONDS));
 
-	if (scan->private != NIL)
-		conds = htable_pushdown_parts((List *) htable_scan_private(scan, HTABLE_PRIVATE_KEY_CONDS));
 	for (int i = 0; i < scan->mapping->nkeys; i++)
 	{
-		if (bms_is_member(i, conds) || scan->mapping->options->on_bad_key == HTABLE_ON_BAD_SKIP)
-			scan->want_part[i] = true;
+		scan->want_part[i] = scan->want_part[i] || bms_is_member(i, checked);
 		scan->want_key = scan->want_key || scan->want_part[i];
 	}
 }

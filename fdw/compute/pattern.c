@@ -1,0 +1,351 @@
+/*
+ * pattern.c
+ *		Regular expressions for the bytes that a codec decodes without an error.
+ *
+ * A pattern must match no bytes that the codec refuses.  It may leave out rare valid forms:
+ * the rows of a table that has them are read.  Types that are not listed here have no pattern.
+ *
+ * Region servers run the patterns with java.util.regex, one character for each byte.  Java
+ * recurses for each repetition of a group unless the quantifier is possessive, so every
+ * repeated group has such a quantifier.
+ */
+#include "compute.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
+#include "utils/date.h"
+
+#define MS_PER_DAY			((int64) SECS_PER_DAY * 1000)
+#define FIRST_MS			(MIN_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
+#define LAST_MS_OF_DATE		((int64) (DATE_END_JULIAN - UNIX_EPOCH_JDATE) * MS_PER_DAY - 1)
+
+/* A timestamp with this many digits, or more, can show every millisecond. */
+#define MS_DIGITS			3
+
+/* A DECIMAL of Phoenix is a header and pairs of digits; see regionclient/encode/encode_phoenix.c. */
+#define DECIMAL_ZERO		0x80
+#define DECIMAL_END			0x66
+#define DECIMAL_BIAS		0xC0
+#define DECIMAL_MAX_EXPONENT	62
+#define DECIMAL_MAX_PAIRS	20
+
+typedef struct Pattern
+{
+	StringInfo	out;
+	uint8		flip;			/* 0xFF in descending order, which complements all bytes */
+} Pattern;
+
+/* ---- bytes ---- */
+
+static void
+put_text(Pattern *pattern, const char *text)
+{
+	appendStringInfoString(pattern->out, text);
+}
+
+/* One byte between two others, which are given as in ascending order. */
+static void
+put_class(Pattern *pattern, int one_end, int other_end)
+{
+	int			a = one_end ^ pattern->flip;
+	int			b = other_end ^ pattern->flip;
+
+	if (a == b)
+		appendStringInfo(pattern->out, "\\x%02X", a);
+	else
+		appendStringInfo(pattern->out, "[\\x%02X-\\x%02X]", Min(a, b), Max(a, b));
+}
+
+/* A lookahead for bytes that lie between `bound` and the string that repeats `end`. */
+static void
+put_bound(Pattern *pattern, const uint8_t *bound, int width, int end)
+{
+	put_text(pattern, "(?=");
+	for (int i = 0; i < width; i++)
+	{
+		put_text(pattern, "(?:");
+		if (bound[i] != end)
+		{
+			put_class(pattern, end > bound[i] ? bound[i] + 1 : bound[i] - 1, end);
+			put_text(pattern, "|");
+		}
+		put_class(pattern, bound[i], bound[i]);
+	}
+	for (int i = 0; i <= width; i++)
+		put_text(pattern, ")");
+}
+
+/* The strings of a fixed width from one to another. */
+static void
+put_range(Pattern *pattern, const uint8_t *least, const uint8_t *greatest, int width)
+{
+	put_bound(pattern, least, width, 0xFF);
+	put_bound(pattern, greatest, width, 0x00);
+	appendStringInfo(pattern->out, ".{%d}", width);
+}
+
+/* ---- strings ---- */
+
+/* Well-formed UTF-8 of several bytes, as in table 3-7 of the Unicode Standard. */
+static const struct
+{
+	uint8		first[2];
+	uint8		second[2];
+	int			more;
+}			sequences[] = {
+	{{0xC2, 0xDF}, {0x80, 0xBF}, 0},
+	{{0xE0, 0xE0}, {0xA0, 0xBF}, 1},
+	{{0xE1, 0xEC}, {0x80, 0xBF}, 1},
+	{{0xED, 0xED}, {0x80, 0x9F}, 1},
+	{{0xEE, 0xEF}, {0x80, 0xBF}, 1},
+	{{0xF0, 0xF0}, {0x90, 0xBF}, 2},
+	{{0xF1, 0xF3}, {0x80, 0xBF}, 2},
+	{{0xF4, 0xF4}, {0x80, 0x8F}, 2}
+};
+
+static bool
+put_string(Pattern *pattern, int32 typmod, const char *guard)
+{
+	bool		limited = typmod >= (int32) VARHDRSZ;
+
+	if (GetDatabaseEncoding() != PG_UTF8)
+		return false;
+	appendStringInfo(pattern->out, "(?:%s(?:", guard);
+	put_class(pattern, 0x01, 0x7F);
+	if (!limited && guard[0] == '\0')
+		put_text(pattern, "++");
+	for (int i = 0; i < lengthof(sequences); i++)
+	{
+		put_text(pattern, "|");
+		put_class(pattern, sequences[i].first[0], sequences[i].first[1]);
+		put_class(pattern, sequences[i].second[0], sequences[i].second[1]);
+		for (int j = 0; j < sequences[i].more; j++)
+			put_class(pattern, 0x80, 0xBF);
+	}
+	put_text(pattern, limited ? psprintf(")){0,%d}+", typmod - VARHDRSZ) : "))*+");
+	return true;
+}
+
+/* ---- encoding "binary" ---- */
+
+static bool
+shows_milliseconds(const HtableCodec *codec)
+{
+	return codec->typmod < 0 || codec->typmod >= MS_DIGITS;
+}
+
+static void
+put_binary_range(Pattern *pattern, int64 least, int64 greatest)
+{
+	uint8_t		ends[2][sizeof(int64)];
+
+	rc_binary_put_int64(ends[0], least);
+	rc_binary_put_int64(ends[1], greatest);
+	put_range(pattern, ends[0], ends[1], sizeof(int64));
+}
+
+static bool
+put_binary(Pattern *pattern, const HtableCodec *codec)
+{
+	switch (codec->typid)
+	{
+		case BOOLOID:
+		case INT2OID:
+		case INT4OID:
+		case INT8OID:
+		case FLOAT4OID:
+		case FLOAT8OID:
+		case UUIDOID:
+			appendStringInfo(pattern->out, ".{%d}", codec->width);
+			return true;
+		case TIMESTAMPOID:
+		case TIMESTAMPTZOID:
+			put_binary_range(pattern, 0, HTABLE_FIRST_INFINITE_MS - 1);
+			put_text(pattern, "|");
+			put_binary_range(pattern, FIRST_MS, -1);
+			return shows_milliseconds(codec);
+		default:
+			return false;
+	}
+}
+
+/* ---- encoding "phoenix" ---- */
+
+/* Integers of the codec's type; an unsigned type begins with zero instead of `least`. */
+static void
+put_integers(Pattern *pattern, const HtableCodec *codec, int64 least, int64 greatest)
+{
+	uint8_t		ends[2][sizeof(int64)];
+
+	if (!rc_phoenix_put_integer(codec->phoenix_type, ends[0], least))
+		rc_phoenix_put_integer(codec->phoenix_type, ends[0], 0);
+	rc_phoenix_put_integer(codec->phoenix_type, ends[1], greatest);
+	put_range(pattern, ends[0], ends[1], codec->width);
+}
+
+static void
+put_all_integers(Pattern *pattern, const HtableCodec *codec)
+{
+	int64		greatest = PG_INT64_MAX >> (BITS_PER_BYTE * (sizeof(int64) - codec->width));
+
+	put_integers(pattern, codec, -greatest - 1, greatest);
+}
+
+static void
+put_floats(Pattern *pattern, const HtableCodec *codec)
+{
+	uint8_t		ends[2][sizeof(double)];
+
+	if (!rc_phoenix_put_real(codec->phoenix_type, ends[0], -INFINITY))
+		rc_phoenix_put_real(codec->phoenix_type, ends[0], 0);
+	rc_phoenix_put_real(codec->phoenix_type, ends[1], INFINITY);
+	put_range(pattern, ends[0], ends[1], codec->width);
+	put_text(pattern, "|");
+	rc_phoenix_put_real(codec->phoenix_type, ends[0], NAN);
+	for (int i = 0; i < codec->width; i++)
+		put_class(pattern, ends[0][i], ends[0][i]);
+}
+
+/* Milliseconds, and in a TIMESTAMP the nanoseconds below them. */
+static bool
+put_timestamps(Pattern *pattern, const HtableCodec *codec)
+{
+	uint8_t		ends[2][sizeof(int64) + sizeof(int32)];
+
+	if (codec->width == sizeof(int64))
+	{
+		put_integers(pattern, codec, FIRST_MS, HTABLE_FIRST_INFINITE_MS - 1);
+		return shows_milliseconds(codec);
+	}
+	if (!rc_phoenix_put_timestamp(codec->phoenix_type, ends[0], FIRST_MS, 0))
+		rc_phoenix_put_timestamp(codec->phoenix_type, ends[0], 0, 0);
+	rc_phoenix_put_timestamp(codec->phoenix_type, ends[1], HTABLE_FIRST_INFINITE_MS - 1, codec->typmod == MS_DIGITS ? 0 : 999999);
+	put_range(pattern, ends[0], ends[1], sizeof(int64));
+	put_range(pattern, ends[0] + sizeof(int64), ends[1] + sizeof(int64), sizeof(int32));
+	return codec->typmod < 0 || codec->typmod == MS_DIGITS || codec->typmod == MAX_TIMESTAMP_PRECISION;
+}
+
+static void
+put_pairs(Pattern *pattern, bool negative, int least, int greatest)
+{
+	put_class(pattern, negative ? 101 - least : least + 1, negative ? 101 - greatest : greatest + 1);
+}
+
+/*
+ * Decimals of one sign with exponents in a range and at most so many digits.  The first pair is
+ * not above `first_pair`.  If the number of digits is odd, the last pair may have one digit only.
+ */
+static void
+put_decimal_form(Pattern *pattern, bool negative, int least_exponent, int greatest_exponent, int first_pair, int digits)
+{
+	int			mask = negative ? 0xFF : 0x00;
+
+	/* The longest negative numbers have another form, which is left out. */
+	digits = Min(digits, 2 * (DECIMAL_MAX_PAIRS - negative));
+	put_text(pattern, "|");
+	put_class(pattern, (DECIMAL_BIAS + least_exponent) ^ mask, (DECIMAL_BIAS + greatest_exponent) ^ mask);
+	put_text(pattern, "(?=");
+	put_pairs(pattern, negative, 1, first_pair);
+	put_text(pattern, ")");
+	put_pairs(pattern, negative, 0, 99);
+	appendStringInfo(pattern->out, "{0,%d}+", digits / 2);
+	for (int pair = 10; pair < 100 && digits % 2 == 1; pair += 10)
+	{
+		put_text(pattern, pair == 10 ? "(?:" : "|");
+		put_pairs(pattern, negative, pair, pair);
+		put_text(pattern, pair == 90 ? ")?+" : "");
+	}
+	put_text(pattern, "(?<=");
+	put_pairs(pattern, negative, 1, 99);
+	put_text(pattern, ")(?!");
+	put_pairs(pattern, negative, 0, 99);
+	put_text(pattern, ")");
+	if (negative)
+		put_class(pattern, DECIMAL_END, DECIMAL_END);
+}
+
+/* The exponent of a decimal is the number of its pairs before the point. */
+static bool
+put_decimals(Pattern *pattern, int32 typmod)
+{
+	/* These are the fields of numeric_typmod_precision and numeric_typmod_scale. */
+	int			scale = (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
+	int			whole_digits = (((typmod - VARHDRSZ) >> 16) & 0xffff) - scale;
+
+	put_class(pattern, DECIMAL_ZERO, DECIMAL_ZERO);
+	for (int negative = 0; negative < 2; negative++)
+	{
+		if (typmod < 0)
+			put_decimal_form(pattern, negative, -DECIMAL_MAX_EXPONENT, DECIMAL_MAX_EXPONENT, 99, INT_MAX);
+		for (int exponent = -DECIMAL_MAX_EXPONENT; typmod >= 0 && exponent <= DECIMAL_MAX_EXPONENT; exponent++)
+		{
+			if (2 * exponent + scale > 0 && 2 * exponent - 1 <= whole_digits)
+				put_decimal_form(pattern, negative, exponent, exponent, 2 * exponent > whole_digits ? 9 : 99, 2 * exponent + scale);
+		}
+	}
+	return typmod < 0 || scale >= 0;
+}
+
+static bool
+put_phoenix(Pattern *pattern, const HtableColumn *column)
+{
+	const HtableCodec *codec = column->codec;
+
+	switch (codec->typid)
+	{
+		case INT2OID:
+		case INT4OID:
+		case INT8OID:
+			put_all_integers(pattern, codec);
+			return true;
+		case TIMEOID:
+			put_all_integers(pattern, codec);
+			return shows_milliseconds(codec);
+		case DATEOID:
+			put_integers(pattern, codec, FIRST_MS, LAST_MS_OF_DATE);
+			return true;
+		case TIMESTAMPOID:
+		case TIMESTAMPTZOID:
+			return put_timestamps(pattern, codec);
+		case FLOAT4OID:
+		case FLOAT8OID:
+			put_floats(pattern, codec);
+			return true;
+		case NUMERICOID:
+			return put_decimals(pattern, codec->typmod);
+		case BOOLOID:
+			put_class(pattern, 0x00, 0x01);
+			return true;
+		case BPCHAROID:
+			put_class(pattern, column->kind == HTABLE_COLUMN_KEY ? ' ' : 0x01, 0x7F);
+			appendStringInfo(pattern->out, "{%d}", codec->width);
+			return true;
+		default:
+			return false;
+	}
+}
+
+/* ---- values ---- */
+
+char *
+htable_pattern_of_value(const HtableColumn *column, const char *guard)
+{
+	const HtableCodec *codec = column->codec;
+	Pattern		pattern = {makeStringInfo(), codec->descending ? 0xFF : 0x00};
+	bool		known = true;
+
+	if (codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_BINARY &&
+		codec->encoding != HTABLE_ENCODING_PHOENIX)
+		return NULL;
+	if (codec->typid == TEXTOID || codec->typid == VARCHAROID)
+		known = put_string(&pattern, codec->typmod, guard);
+	else if (codec->typid == BYTEAOID)
+		put_text(&pattern, codec->width > 0 ? psprintf(".{%d}", codec->width) : psprintf("(?:%s.)*+", guard));
+	else if (codec->encoding == HTABLE_ENCODING_PHOENIX)
+		known = put_phoenix(&pattern, column);
+	else
+		known = codec->encoding == HTABLE_ENCODING_BINARY && put_binary(&pattern, codec);
+	return known ? psprintf("(?:%s)", pattern.out->data) : NULL;
+}
