@@ -113,6 +113,9 @@ extern bool htable_enable_lookup_join;
 extern bool htable_enable_aggregate;
 extern bool htable_enable_keep_rows;
 
+/* The most kB of rows that a process keeps for scans that run again; -1 means no limit. */
+extern int	htable_keep_rows_limit;
+
 /* ... and settings of a superuser */
 extern bool htable_track_calls;
 extern int	htable_log_min_duration;	/* ms, -1: none */

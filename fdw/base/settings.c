@@ -8,6 +8,9 @@
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
 
+/* 10 GB in kB: a disk that serves PostgreSQL has that much room, and sorting it takes minutes. */
+#define DEFAULT_KEEP_ROWS_LIMIT	(10 * 1024 * 1024)
+
 bool		htable_enable_key_range = true;
 bool		htable_enable_time_range = true;
 bool		htable_enable_value_filter = true;
@@ -29,6 +32,7 @@ bool		htable_enable_single_row_commit = true;
 bool		htable_enable_lookup_join = true;
 bool		htable_enable_aggregate = true;
 bool		htable_enable_keep_rows = true;
+int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT;
 bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
 
@@ -149,6 +153,9 @@ htable_settings_init(void)
 				  &htable_enable_aggregate);
 	define_switch("htable_fdw.enable_keep_rows",
 				  "Keeps the rows of a scan that runs again and again.", &htable_enable_keep_rows);
+	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the rows that a process keeps for scans that run again.",
+							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT, -1, INT_MAX, PGC_USERSET,
+							GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.track_calls", "Counts what sessions do with each region server.",
 							 "The view htable_stat_servers shows it.", &htable_track_calls, true, PGC_SUSET, 0,
 							 NULL, NULL, NULL);

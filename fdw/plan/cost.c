@@ -16,6 +16,7 @@
 #include <math.h>
 
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
@@ -49,6 +50,11 @@
 
 /* A region server finds a key in about 10 us. */
 #define KEY_COST			1.0
+
+/* Keeping a row for later runs of a scan: it is hashed, sorted and stored, with a head of so many bytes. */
+#define KEEP_ROW_COST		0.03
+#define KEEP_BYTE_COST		0.0002
+#define KEPT_HEAD_BYTES		24
 
 /* A scan that the option full_scan would end with an error: any other plan is better. */
 #define REFUSED_COST		1.0e10
@@ -309,6 +315,54 @@ Cost
 htable_cost_lookup(const Path *path, double rows, double at_a_time)
 {
 	return path->startup_cost * ceil(rows / at_a_time) + (path->total_cost - path->startup_cost + KEY_COST) * rows;
+}
+
+/* Does the expression use a value that may differ from one run of the scan to the next? */
+static bool
+varies_by_run(Node *node, Index *relid)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Param))
+		return ((Param *) node)->paramkind == PARAM_EXEC;
+	if (IsA(node, Var))
+		return ((Var *) node)->varno != (int) *relid;
+	return expression_tree_walker(node, varies_by_run, relid);
+}
+
+static Node *
+make_float(double value)
+{
+	return (Node *) makeFloat(psprintf("%.17g", value));
+}
+
+List *
+htable_cost_keep(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	Narrowed	narrowed = narrow_by(classified, rinfos, info->unsent);
+	List	   *steady = NIL;
+	double		sent = rows_of(root, rel, narrowed.sent, narrowed.keys);
+	double		kept = sent;
+	double		read = sent;
+	double		bytes = KEPT_HEAD_BYTES + htable_rowcost_used_bytes(root, rel);
+	Cost		reading;
+	ListCell   *lc;
+
+	foreach(lc, narrowed.sent)
+	{
+		if (list_member_ptr(narrowed.read, lfirst(lc)) || !varies_by_run((Node *) lfirst_node(RestrictInfo, lc)->clause, &rel->relid))
+			steady = lappend(steady, lfirst(lc));
+	}
+	if (list_length(steady) < list_length(narrowed.sent))
+		kept = rows_of(root, rel, steady, narrowed.keys);
+	if (list_length(narrowed.read) < list_length(narrowed.sent))
+		read = rows_of(root, rel, narrowed.read, narrowed.keys);
+	reading = ROUND_TRIP_COST + read * info->row.read;
+	/* These are in the order of HtableKeepPrivate. */
+	return list_make3(make_float(reading + sent * info->row.send),
+					  make_float(reading + kept * (info->row.send + KEEP_ROW_COST + KEEP_BYTE_COST * bytes)),
+					  make_float(kept * bytes));
 }
 
 void

@@ -66,6 +66,13 @@ by_any_process(PlannerInfo *root, RelOptInfo *rel)
 		!htable_mapping_lets_bad_pass(mapping);
 }
 
+/* Does the statement read one relation only, so that nothing runs its scan again? */
+static bool
+is_alone(PlannerInfo *root)
+{
+	return root->query_level == 1 && bms_membership(root->all_baserels) != BMS_MULTIPLE;
+}
+
 /*
  * Might each worker run all of a large scan, beside one that they share?  PostgreSQL counts it once, as they
  * do it at the same time.  But they all ask the same region servers.
@@ -73,8 +80,7 @@ by_any_process(PlannerInfo *root, RelOptInfo *rel)
 static bool
 repeats_much(PlannerInfo *root, RelOptInfo *rel)
 {
-	return rel->consider_parallel && (root->query_level > 1 || bms_membership(root->all_baserels) == BMS_MULTIPLE) &&
-		htable_cost_is_large(root, rel);
+	return rel->consider_parallel && !is_alone(root) && htable_cost_is_large(root, rel);
 }
 
 /* What rows in the order of their keys cost besides what fetching them does. */
@@ -391,6 +397,7 @@ typedef struct Division
 	List	   *local_reasons;
 	bool		points;			/* they fix the row keys */
 	bool		is_short;		/* ... or leave few rows to be read */
+	List	   *keep;			/* HTABLE_PRIVATE_KEEP */
 } Division;
 
 /*
@@ -437,6 +444,8 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 	memset(division, 0, sizeof(*division));
 	division->points = result.keys > 0;
 	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, &result, rinfos) <= HTABLE_SHORT_READ;
+	if (!division->points && !is_alone(cx->root))
+		division->keep = htable_cost_keep(cx->root, cx->rel, &result, rinfos);
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
 		RestrictInfo *rinfo = list_nth_node(RestrictInfo, rinfos, i);
@@ -544,6 +553,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
+	items[HTABLE_PRIVATE_KEEP] = division.keep;
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)

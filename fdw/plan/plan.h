@@ -136,6 +136,9 @@ extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const Ht
 /* Of a path that is for one row of a join: what it costs when it reads for so many, as many at a time as that. */
 extern Cost htable_cost_lookup(const Path *path, double rows, double at_a_time);
 
+/* Returns HTABLE_PRIVATE_KEEP for the scan by these clauses. */
+extern List *htable_cost_keep(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos);
+
 /* That HBase computes aggregates of the rows that the restrictions leave, in so many passes. */
 extern void htable_cost_compute(PlannerInfo *root, RelOptInfo *rel, int passes, Cost *startup, Cost *total);
 
@@ -163,6 +166,9 @@ extern double htable_cost_first_cell_bytes(const HtableRelInfo *info);
 
 /* Fills its part of HtableRelInfo.  exprs: the right sides of the restrictions. */
 extern void htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs);
+
+/* Bytes of the cells of one row that the query uses. */
+extern double htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel);
 
 /* ---- columns.c: which columns a scan decodes, and how it sees every row ---- */
 

@@ -98,6 +98,16 @@ sends_all(PlannerInfo *root, RelOptInfo *rel, Bitmapset **wanted)
 	return rule == HTABLE_MARKER_FAMILIES || rule == HTABLE_MARKER_DECLARED || bms_is_member(rel->relid, root->all_result_relids);
 }
 
+double
+htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel)
+{
+	Bitmapset  *wanted = htable_columns_wanted(root, rel, extract_actual_clauses(rel->baserestrictinfo, false));
+	double		bytes;
+
+	count_cells(((HtableRelInfo *) rel->fdw_private)->mapping, wanted, false, &bytes);
+	return bytes;
+}
+
 /* ---- conditions that are not worth it ---- */
 
 /* Rows that HBase sends without the conditions that stay here; with `read`, without all on cells. */

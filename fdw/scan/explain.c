@@ -7,7 +7,7 @@
  * what becomes of it and why.  ANALYZE: ranges, regions, RPCs, rows, bytes,
  * retries.
  */
-#include "scan.h"
+#include "spool.h"
 
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
@@ -383,6 +383,8 @@ explain_analyze(ForeignScanState *node, ExplainState *es)
 
 	if (counters.kept_rows > 0)
 		ExplainPropertyUInteger("Kept Rows", NULL, counters.kept_rows, es);
+	if (htable_spool_was_too_large(scan->spool))
+		ExplainPropertyBool("Too Large to Keep", true, es);
 	if (scan->nranges >= 0)
 		ExplainPropertyInteger("HBase Ranges", NULL, scan->nranges, es);
 	if (stats.filtered_ranges > 0)

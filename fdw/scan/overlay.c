@@ -42,6 +42,7 @@ struct HtableOverlay
 	bool		any_order;
 	bool		reversed;
 	bool		past;			/* HBase's rows as they are: the past, and raw cells, have no changes that wait */
+	bool		kept;			/* the fetch gives rows that have been through the overlay before */
 	int64		time_from;		/* shapes versions and cells: of the cells that are read */
 
 	/* changed rows that have been read */
@@ -329,7 +330,7 @@ htable_overlay_open(HtableScan *scan, rc_read *read)
 
 	overlay->past = scan->as_of.time_to != PG_INT64_MAX || read->raw;
 	overlay->time_from = read->time_from;
-	overlay->is_changed = false;
+	overlay->is_changed = overlay->kept = false;
 	if (overlay->past)
 		return;
 	MemoryContextReset(overlay->context);
@@ -357,6 +358,14 @@ htable_overlay_open(HtableScan *scan, rc_read *read)
 	/* those that HBase sends in vain */
 	if (read->limit > 0)
 		read->limit += (uint64) htable_pending_count(overlay->pending);
+}
+
+/* Any kept row may be a changed one, so the conditions are tested on all of them. */
+void
+htable_overlay_open_kept(HtableOverlay *overlay)
+{
+	overlay->kept = true;
+	overlay->is_changed = !overlay->past;
 }
 
 /* ---- some of them at a time ---- */
@@ -553,7 +562,7 @@ htable_overlay_next(HtableScan *scan)
 	const rc_row *changed;
 	int			cmp;
 
-	if (overlay->past)
+	if (overlay->past || overlay->kept)
 		return htable_fetch_next(&scan->fetch);
 	stored = next_stored(scan);
 	if (stored == NULL && !overlay->ended)

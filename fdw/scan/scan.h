@@ -70,11 +70,20 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_SHORT,		/* Boolean: its ranges seem to hold no more than HTABLE_SHORT_READ rows */
 	HTABLE_PRIVATE_DIRECT,		/* HtableDirectPlan: rows are changed instead of read, or NIL */
 	HTABLE_PRIVATE_LOCKED,		/* Boolean: FOR UPDATE, SHARE and so on */
+	HTABLE_PRIVATE_KEEP,		/* List of Floats by HtableKeepPrivate; NIL where the rows are few or the scan runs once */
 	HTABLE_PRIVATE_SIEVE,		/* List: HtableMarkerRule and columns of a first read, or NIL */
 	HTABLE_PRIVATE_LOOKUP		/* List of HtableLookupPrivate, or NIL */
 } HtablePrivate;
 
 #define HTABLE_PRIVATES		(HTABLE_PRIVATE_LOOKUP + 1)
+
+/* What the planner expects of keeping the rows of a scan that runs again (spool.c). */
+typedef enum HtableKeepPrivate
+{
+	HTABLE_KEEP_RUN_COST,		/* of fetching the rows of one run */
+	HTABLE_KEEP_COPY_COST,		/* of fetching and storing the rows of all runs */
+	HTABLE_KEEP_BYTES			/* of these rows as they are stored */
+} HtableKeepPrivate;
 
 /* ---- fetch.c: the rows of a read ---- */
 
@@ -377,11 +386,20 @@ extern List *htable_overlay_columns(const HtableOverlay *overlay, List *attnos);
 /* Before the scanner is opened: finds the changed rows in its ranges, and leaves room for them in its limit. */
 extern void htable_overlay_open(HtableScan *scan, rc_read *read);
 
+/* Instead of that: the fetch gives kept rows, which have their changes already. */
+extern void htable_overlay_open_kept(HtableOverlay *overlay);
+
 /* Has the row changed, so that HBase's does not count? */
 extern bool htable_overlay_hides(const HtableOverlay *overlay, rc_bytes key);
 
 /* As htable_fetch_next, with the changes. */
 extern const rc_row *htable_overlay_next(HtableScan *scan);
+
+static inline const rc_row *
+htable_scan_next_row(HtableScan *scan)
+{
+	return likely(scan->overlay == NULL) ? htable_fetch_next(&scan->fetch) : htable_overlay_next(scan);
+}
 
 /* Does the current row, which is in the slot, pass the conditions that HBase would have tested? */
 extern bool htable_overlay_passes(HtableScan *scan, TupleTableSlot *slot);

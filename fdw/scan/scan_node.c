@@ -394,8 +394,7 @@ next_slot(HtableScan *scan, TupleTableSlot *slot)
 			}
 		}
 		scan->in_row = false;
-		scan->row = htable_row_live(scan, likely(scan->overlay == NULL) ? htable_fetch_next(&scan->fetch) :
-									htable_overlay_next(scan));
+		scan->row = htable_row_live(scan, htable_scan_next_row(scan));
 		if (scan->row == NULL)
 			return false;
 		if (scan->mapping->options->shape == HTABLE_SHAPE_VERSIONS)

@@ -355,13 +355,13 @@ open_fetch(HtableScan *scan, const ReadValues *found, bool by_time)
 	read.cache_blocks = read.cache_blocks || is_short(scan, found, &read);
 	if (scan->locks)
 		htable_rely_lock(scan, &read);
-	if (unlikely(scan->overlay != NULL))
-		htable_overlay_open(scan, &read);
 	if (htable_spool_has_rows(scan->spool))
 	{
 		htable_spool_open(scan->spool, &read);
 		return;
 	}
+	if (unlikely(scan->overlay != NULL))
+		htable_overlay_open(scan, &read);
 	if (scan->sieve != NULL)
 		htable_sieve_open(scan->sieve, &read, found->sent);
 	else

@@ -12,8 +12,9 @@
  * decoded.  So the plan stays as it is: what is exact in it, the order of rows, and that a bad
  * value is no error in a row that does not pass.
  *
- * When one scan has come to its end, reading all costs about as much as the next scan.  Scans
- * that end early, as below a LIMIT, may cost next to nothing.  For them all rows are read only
+ * The rows are read when the runs that remain are expected to cost more than that.  The plan
+ * may tell how many remain (reruns.c); otherwise as many are expected as have run.  Runs that
+ * end early, as below a LIMIT, may cost next to nothing.  For them all rows are read only
  * after they have taken the time for it, and for no longer than that.
  */
 #include "spool.h"
@@ -26,6 +27,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
@@ -52,15 +54,24 @@ struct HtableSpool
 	Bitmapset  *fixed;			/* parameters on which keys and times depend */
 	Bitmapset  *changing;		/* others that have changed */
 	bool		never;			/* rows cannot be kept */
-	bool		ended;			/* a scan of these keys came to its end */
-	double		spent;			/* us that scans of them have taken */
+	bool		too_large;		/* they would exceed a limit of size */
+	double		planned_runs;	/* of the same keys; 0 until it is needed */
+	double		runs;			/* that scans of these keys have had */
+	double		complete_runs;	/* those of them that came to the end */
+	double		spent;			/* us that they have taken */
 	double		expected;		/* us for all rows */
+	bool		by_time;		/* the rows are read because of that time, and for no longer */
 
 	MemoryContext context;		/* of all that follows; NULL: no rows are kept */
 	HtableRowIndex *index;
+	uint64		bytes;			/* of the rows in it */
+	MemoryContextCallback on_delete;
 	List	   *keys;			/* SpoolKey * */
 	rc_read		read;			/* of this (re)scan: which rows it accepts */
 };
+
+/* Bytes of the rows that all scans of this process keep. */
+static uint64 all_bytes = 0;
 
 /* ---- what changes ---- */
 
@@ -68,6 +79,17 @@ static const ForeignScan *
 plan_of(const HtableSpool *spool)
 {
 	return (const ForeignScan *) spool->node->ss.ps.plan;
+}
+
+/* Without estimates the rows are few, and keeping them costs as much as one run. */
+static double
+estimate(const HtableSpool *spool, HtableKeepPrivate what)
+{
+	List	   *estimates = (List *) htable_scan_private(spool->scan, HTABLE_PRIVATE_KEEP);
+
+	if (estimates == NIL)
+		return what == HTABLE_KEEP_BYTES ? 0 : plan_of(spool)->scan.plan.total_cost;
+	return floatVal(list_nth(estimates, what));
 }
 
 /* Adds the parameters of the executor.  True: there is a sub-select, which may give anything. */
@@ -118,7 +140,7 @@ make_spool(ForeignScanState *node)
 
 	spool->node = node;
 	spool->scan = scan;
-	spool->expected = node->ss.ps.plan->total_cost * HTABLE_COST_US;
+	spool->expected = estimate(spool, HTABLE_KEEP_COPY_COST) * HTABLE_COST_US;
 	/* in shape cells such conditions choose cells, not rows */
 	if (scan->mapping->options->shape == HTABLE_SHAPE_ROW)
 		tested = htable_filterplan_places((List *) htable_scan_private(scan, HTABLE_PRIVATE_CELL_CONDS));
@@ -147,15 +169,28 @@ note_changes(HtableSpool *spool, const Bitmapset *changed)
 	if (bms_overlap(changed, spool->fixed))
 	{
 		htable_spool_drop(spool);
-		spool->ended = false;
-		spool->spent = 0;
+		spool->runs = spool->complete_runs = spool->spent = 0;
 		return;
 	}
-	spool->ended = spool->ended || spool->scan->ended;
+	spool->runs += spool->scan->begun;
+	spool->complete_runs += spool->scan->ended;
 	if (bms_is_subset(changed, spool->changing))
 		return;
 	htable_spool_drop(spool);
 	spool->changing = bms_add_members(spool->changing, changed);
+}
+
+/*
+ * Rows that are changed or locked are read as they are then.  EvalPlanQual changes parameters
+ * without telling the rescan.
+ */
+static bool
+may_keep_rows(const ForeignScanState *node)
+{
+	const HtableScan *scan = node->fdw_state;
+
+	return htable_enable_keep_rows && scan->target == NULL && scan->direct == NULL && scan->lookup == NULL &&
+		!node->ss.ps.plan->parallel_aware && node->ss.ps.state->es_epq_active == NULL;
 }
 
 void
@@ -164,9 +199,7 @@ htable_spool_rescan(ForeignScanState *node)
 	HtableScan *scan = node->fdw_state;
 	MemoryContext caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
 
-	/* rows that are changed or locked are read as they are then */
-	if (scan->spool == NULL && htable_enable_keep_rows && scan->begun && scan->target == NULL && scan->direct == NULL &&
-		scan->lookup == NULL && !node->ss.ps.plan->parallel_aware)
+	if (scan->spool == NULL && scan->begun && may_keep_rows(node))
 		scan->spool = make_spool(node);
 	if (scan->spool != NULL)
 		note_changes(scan->spool, node->ss.ps.chgParam);
@@ -179,11 +212,49 @@ htable_spool_spent(HtableSpool *spool, int64 us)
 	spool->spent += us;
 }
 
-bool
-htable_spool_is_due(const HtableSpool *spool)
+/* ---- when rows are kept ---- */
+
+/* Would so many more bytes of kept rows exceed a limit? */
+static bool
+exceeds_limit(double bytes)
 {
-	return spool != NULL && spool->context == NULL && !spool->never &&
-		(spool->ended || spool->spent > PATIENCE * spool->expected);
+	double		kb = (all_bytes + bytes) / 1024;
+
+	return (htable_keep_rows_limit >= 0 && kb > htable_keep_rows_limit) ||
+		(temp_file_limit >= 0 && kb > FILES_SHARE * Max(temp_file_limit, work_mem));
+}
+
+/* Are the runs that remain, with this one, expected to cost more than reading the rows for all? */
+static bool
+copy_is_cheaper(HtableSpool *spool)
+{
+	double		remaining;
+
+	if (spool->complete_runs == 0)
+		return false;
+	if (spool->planned_runs == 0)
+		spool->planned_runs = htable_reruns_planned(spool->node, spool->fixed);
+	remaining = spool->runs < spool->planned_runs ? spool->planned_runs - spool->runs : spool->runs;
+	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_KEEP_RUN_COST) >
+		estimate(spool, HTABLE_KEEP_COPY_COST);
+}
+
+bool
+htable_spool_is_due(HtableSpool *spool)
+{
+	if (spool == NULL || spool->context != NULL || spool->never || spool->too_large)
+		return false;
+	spool->by_time = !copy_is_cheaper(spool);
+	if (spool->by_time && (spool->complete_runs == spool->runs || spool->spent <= PATIENCE * spool->expected))
+		return false;
+	spool->too_large = exceeds_limit(estimate(spool, HTABLE_KEEP_BYTES));
+	return !spool->too_large;
+}
+
+bool
+htable_spool_was_too_large(const HtableSpool *spool)
+{
+	return spool != NULL && spool->too_large;
 }
 
 bool
@@ -213,6 +284,18 @@ column_of(const HtableMapping *mapping, Node *side)
 	return column;
 }
 
+/*
+ * Do values that are equal under the collation get the same hash?  Under a nondeterministic one
+ * only those of text and char(n) do.  Fields of records have collations of their own.
+ */
+static bool
+hashes_as_compared(RegProcedure hash, Oid collation)
+{
+	if (OidIsValid(collation) && !get_collation_isdeterministic(collation))
+		return hash == F_HASHTEXT || hash == F_HASHBPCHAR;
+	return hash != F_HASH_RECORD;
+}
+
 /* Of a clause with the column on this side; NULL: it is no such clause. */
 static SpoolKey *
 key_of(const HtableSpool *spool, const OpExpr *op, int side)
@@ -228,7 +311,8 @@ key_of(const HtableSpool *spool, const OpExpr *op, int side)
 	other = list_nth(op->args, 1 - side);
 	if (column == NULL || contain_var_clause(other) || contain_subplans(other) || contain_volatile_functions(other) ||
 		!changes(spool, other) || !op_strict(op->opno) || !op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
-		!get_op_hash_functions(op->opno, &hashes[0], &hashes[1]))
+		!get_op_hash_functions(op->opno, &hashes[0], &hashes[1]) ||
+		!hashes_as_compared(hashes[0], op->inputcollid) || !hashes_as_compared(hashes[1], op->inputcollid))
 		return NULL;
 	key = palloc(sizeof(SpoolKey));
 	key->index = column->attnum - 1;
@@ -345,7 +429,7 @@ take_rows(HtableSpool *spool)
 	const rc_row *row;
 
 	MemoryContextSwitchTo(of_row);
-	while ((row = htable_fetch_next(&scan->fetch)) != NULL)
+	while ((row = htable_scan_next_row(scan)) != NULL)
 	{
 		uint32		hash;
 
@@ -353,18 +437,30 @@ take_rows(HtableSpool *spool)
 		if (hash_row(spool, decoder, slot, row, &hash))
 		{
 			rc_row		used = used_cells(scan, row);
-			double		kb = htable_rowindex_add(spool->index, hash, &used) / 1024.0;
+			uint64		bytes = htable_rowindex_add(spool->index, hash, &used);
 
 			nrows++;
-			spool->never = temp_file_limit >= 0 && kb > FILES_SHARE * Max(temp_file_limit, work_mem);
+			all_bytes += bytes - spool->bytes;
+			spool->bytes = bytes;
+			spool->too_large = exceeds_limit(0);
 		}
-		if (spool->never || (!spool->ended && GetCurrentTimestamp() > until))
+		if (spool->too_large || (spool->by_time && GetCurrentTimestamp() > until))
 			return false;
 		MemoryContextReset(of_row);
 	}
 	htable_rowindex_finish(spool->index);
 	scan->kept_rows += nrows;
 	return true;
+}
+
+/* This runs also when an error ends the query. */
+static void
+release_bytes(void *arg)
+{
+	HtableSpool *spool = arg;
+
+	all_bytes -= spool->bytes;
+	spool->bytes = 0;
 }
 
 void
@@ -377,6 +473,8 @@ htable_spool_fill(HtableSpool *spool)
 
 	spool->context = AllocSetContextCreate(spool->node->ss.ps.state->es_query_cxt, "htable_fdw kept rows",
 										   ALLOCSET_DEFAULT_SIZES);
+	spool->on_delete = (MemoryContextCallback) {.func = release_bytes,.arg = spool};
+	MemoryContextRegisterResetCallback(spool->context, &spool->on_delete);
 	caller = MemoryContextSwitchTo(spool->context);
 	spool->index = htable_rowindex_make();
 	spool->keys = find_keys(spool);
@@ -426,5 +524,7 @@ htable_spool_open(HtableSpool *spool, const rc_read *read)
 	}
 	spool->read = *read;
 	htable_rowindex_find(spool->index, hash);
+	if (spool->scan->overlay != NULL)
+		htable_overlay_open_kept(spool->scan->overlay);
 	htable_fetch_open_kept(&spool->scan->fetch, next_row, spool);
 }

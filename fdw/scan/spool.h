@@ -15,8 +15,11 @@ extern void htable_spool_rescan(ForeignScanState *node);
 extern void htable_spool_spent(HtableSpool *spool, int64 us);
 
 /* Should this (re)scan read the rows for all?  Are they there?  NULL is allowed. */
-extern bool htable_spool_is_due(const HtableSpool *spool);
+extern bool htable_spool_is_due(HtableSpool *spool);
 extern bool htable_spool_has_rows(const HtableSpool *spool);
+
+/* Has a limit of size prevented rows from being kept?  NULL is allowed. */
+extern bool htable_spool_was_too_large(const HtableSpool *spool);
 
 /* Of conditions on cells, those that are the same in each (re)scan. */
 extern List *htable_spool_steady(const HtableSpool *spool, List *conds);
@@ -29,5 +32,10 @@ extern void htable_spool_open(HtableSpool *spool, const rc_read *read);
 
 /* Forgets the rows, and gives back their files.  NULL is allowed. */
 extern void htable_spool_drop(HtableSpool *spool);
+
+/* ---- reruns.c ---- */
+
+/* How often the plan expects to run the scan while these parameters stay the same; at least 1. */
+extern double htable_reruns_planned(const ForeignScanState *node, const Bitmapset *fixed);
 
 #endif							/* HTABLE_SPOOL_H */
