@@ -317,6 +317,7 @@ typedef struct HtableScan
 	TimestampTz waits_since;	/* ... for the next row of HBase; 0: not noted */
 	Oid			userid;			/* who reads */
 	ExecRowMark *mark;			/* of FOR UPDATE, SHARE and so on; NULL: there is none */
+	ExecAuxRowMark *copy_mark;	/* of the row that EvalPlanQual checks again; NULL if the scan reads HBase */
 	bool		locks;			/* rows found by their keys are reserved before they are read */
 	bool		all_locked;		/* ... and so were all, */
 	uint64		reservation;	/* ... the first of them by this reservation */
@@ -422,6 +423,12 @@ extern rc_net_scope htable_rely_on_map(const HtableColumn *map, const rc_cell *c
 
 extern RowMarkType htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength);
 extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum place, TupleTableSlot *slot, bool *updated);
+
+/* ---- recheck.c: the copy of a row that EvalPlanQual checks again ---- */
+
+/* For a scan that begins.  Returns its row mark if it is to give such a copy instead of reading, or NULL. */
+extern ExecAuxRowMark *htable_recheck_take_mark(ForeignScanState *node);
+extern TupleTableSlot *htable_recheck_next(ForeignScanState *node, const ExecAuxRowMark *mark);
 
 /* ---- past.c: whether HBase still knows a past that is asked for ---- */
 

@@ -207,6 +207,7 @@ htableBeginForeignScan(ForeignScanState *node, int eflags)
 		scan->lookup = htable_lookup_make(node, (List *) htable_scan_private(scan, HTABLE_PRIVATE_LOOKUP));
 
 	htable_rely_begin(node, scan);
+	scan->copy_mark = htable_recheck_take_mark(node);
 	if (htable_scan_private(scan, HTABLE_PRIVATE_TARGET) != NULL)
 	{
 		scan->target = htable_target_make(scan->mapping,
@@ -453,6 +454,8 @@ htableIterateForeignScan(ForeignScanState *node)
 {
 	HtableScan *scan = node->fdw_state;
 
+	if (unlikely(scan->copy_mark != NULL))
+		return htable_recheck_next(node, scan->copy_mark);
 	return scan->lookup != NULL && htable_lookup_ready(node) ? htable_lookup_next(node) : htable_scan_read(node);
 }
 

@@ -1,0 +1,85 @@
+/*
+ * recheck.c
+ *		The row of a foreign table in an EvalPlanQual recheck.
+ *
+ * A statement that changes or locks rows of another table carries a copy of our row along
+ * (ROW_MARK_COPY).  The copy has the row type of the table that the statement names, but
+ * EvalPlanQualFetchRowMark reads it with the descriptor of the partition or child, whose columns
+ * may be others or in another order.  So the scan takes the row mark away from PostgreSQL, which
+ * then asks the scan for its rows as usual, and matches the columns of the copy by name.
+ */
+#include "scan.h"
+
+#include "access/htup_details.h"
+#include "executor/executor.h"
+#include "utils/typcache.h"
+
+ExecAuxRowMark *
+htable_recheck_take_mark(ForeignScanState *node)
+{
+	EPQState   *recheck = node->ss.ps.state->es_epq_active;
+	Index		place = ((Scan *) node->ss.ps.plan)->scanrelid - 1;
+	ExecAuxRowMark *mark;
+
+	/* The row marks are set up after the sub-selects, whose scans have none. */
+	if (recheck == NULL || recheck->relsubs_rowmark == NULL)
+		return NULL;
+	mark = recheck->relsubs_rowmark[place];
+	if (mark == NULL || mark->rowmark->markType != ROW_MARK_COPY)
+		return NULL;
+	recheck->relsubs_rowmark[place] = NULL;
+	return mark;
+}
+
+/* Returns NULL if the row is another partition's, or an outer join has found none. */
+static HeapTupleHeader
+copied_row(const ExecAuxRowMark *mark, TupleTableSlot *original)
+{
+	bool		isnull;
+	Datum		value;
+
+	if (mark->rowmark->rti != mark->rowmark->prti)
+	{
+		value = ExecGetJunkAttribute(original, mark->toidAttNo, &isnull);
+		if (isnull || DatumGetObjectId(value) != mark->rowmark->relid)
+			return NULL;
+	}
+	value = ExecGetJunkAttribute(original, mark->wholeAttNo, &isnull);
+	return isnull ? NULL : DatumGetHeapTupleHeader(value);
+}
+
+/* Columns that only the child has stay NULL; the statement cannot name them. */
+static void
+store_by_name(HeapTupleHeader row, Oid relid, TupleTableSlot *slot)
+{
+	TupleDesc	desc = lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(row), HeapTupleHeaderGetTypMod(row));
+	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(row),.t_data = row};
+
+	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		AttrNumber	attnum = att->attisdropped ? InvalidAttrNumber : get_attnum(relid, NameStr(att->attname));
+
+		if (attnum > 0)
+			slot->tts_values[attnum - 1] = heap_getattr(&tuple, i + 1, desc, &slot->tts_isnull[attnum - 1]);
+	}
+	ReleaseTupleDesc(desc);
+	ExecStoreVirtualTuple(slot);
+}
+
+TupleTableSlot *
+htable_recheck_next(ForeignScanState *node, const ExecAuxRowMark *mark)
+{
+	EPQState   *recheck = node->ss.ps.state->es_epq_active;
+	ExprContext *econtext = node->ss.ps.ps_ExprContext;
+	TupleTableSlot *slot = ExecClearTuple(node->ss.ss_ScanTupleSlot);
+	HeapTupleHeader row = copied_row(mark, recheck->origslot);
+
+	recheck->relsubs_done[mark->rowmark->rti - 1] = true;
+	if (row == NULL)
+		return slot;
+	store_by_name(row, RelationGetRelid(node->ss.ss_currentRelation), slot);
+	econtext->ecxt_scantuple = slot;
+	return ExecQual(node->fdw_recheck_quals, econtext) ? slot : ExecClearTuple(slot);
+}
