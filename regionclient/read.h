@@ -133,6 +133,7 @@ typedef struct rc_read
 	 * turn or are on their way; 0: one region after the other.
 	 */
 	size_t		scan_window;
+	size_t		fetch_bytes;	/* wanted in one answer if it is less than the client's setting; 0: that setting */
 	int			scan_concurrency;
 	bool		whole;			/* all rows will be taken: no need to begin with a few */
 

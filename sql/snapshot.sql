@@ -67,6 +67,7 @@ CREATE TABLE newcomer PARTITION OF everybody FOR VALUES FROM ('q') TO (MAXVALUE)
 ALTER TABLE everybody ATTACH PARTITION person FOR VALUES FROM (MINVALUE) TO ('q');
 INSERT INTO everybody VALUES ('q1', 'new');
 SELECT count(*) FROM everybody;
+SELECT p FROM plan('SELECT id FROM everybody ORDER BY id LIMIT 10') AS p WHERE p ~ 'Append|Foreign|Rows';
 SELECT failure($$INSERT INTO everybody VALUES ('p1', 'new')$$);
 ROLLBACK;
 

@@ -260,6 +260,24 @@ compat_create_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel, PathTarget 
 #endif
 }
 
+/* 18: the members for partitions and arms of UNION ALL are kept apart from the others */
+static inline List *
+compat_eclass_members(EquivalenceClass *ec, const RelOptInfo *rel)
+{
+#if PG_VERSION_NUM >= 180000
+	EquivalenceMemberIterator iterator;
+	EquivalenceMember *member;
+	List	   *members = NIL;
+
+	setup_eclass_member_iterator(&iterator, ec, rel->relids);
+	while ((member = eclass_member_iterator_next(&iterator)) != NULL)
+		members = lappend(members, member);
+	return members;
+#else
+	return ec->ec_members;
+#endif
+}
+
 /* 18: paths count what is disabled below them, before it was in their costs */
 static inline void
 compat_copy_disabled(Path *path, const Path *below)
@@ -349,12 +367,12 @@ compat_disable_transaction_timeout(void)
 
 /* 16: nullable_relids went away */
 static inline List *
-compat_build_expression_pathkey(PlannerInfo *root, Expr *expr, Oid opno, Relids rel)
+compat_build_expression_pathkey(PlannerInfo *root, Expr *expr, Oid opno, Relids rel, bool create)
 {
 #if PG_VERSION_NUM >= 160000
-	return build_expression_pathkey(root, expr, opno, rel, false);
+	return build_expression_pathkey(root, expr, opno, rel, create);
 #else
-	return build_expression_pathkey(root, expr, NULL, opno, rel, false);
+	return build_expression_pathkey(root, expr, NULL, opno, rel, create);
 #endif
 }
 

@@ -49,14 +49,14 @@ htable_order_pathkey_is_column(PathKey *pathkey, RelOptInfo *rel, const HtableCo
 		return false;
 	if (ec->ec_has_volatile || (is_text && !compat_collate_is_c(ec->ec_collation)))
 		return false;
-	foreach(lc, ec->ec_members)
+	foreach(lc, compat_eclass_members(ec, rel))
 	{
 		EquivalenceMember *em = lfirst(lc);
 		Node	   *expr = (Node *) em->em_expr;
 
 		while (IsA(expr, RelabelType))
 			expr = (Node *) ((RelabelType *) expr)->arg;
-		if (!em->em_is_const && !em->em_is_child && IsA(expr, Var) &&
+		if (!em->em_is_const && IsA(expr, Var) &&
 			bms_equal(em->em_relids, rel->relids) &&
 			((Var *) expr)->varno == (int) rel->relid &&
 			((Var *) expr)->varattno == column->attnum)
@@ -73,11 +73,11 @@ pathkey_is_local(PathKey *pathkey, RelOptInfo *rel)
 
 	if (pathkey->pk_eclass->ec_has_volatile)
 		return false;
-	foreach(lc, pathkey->pk_eclass->ec_members)
+	foreach(lc, compat_eclass_members(pathkey->pk_eclass, rel))
 	{
 		EquivalenceMember *em = lfirst(lc);
 
-		if (!em->em_is_const && !em->em_is_child && bms_equal(em->em_relids, rel->relids))
+		if (!em->em_is_const && bms_equal(em->em_relids, rel->relids))
 			return true;
 	}
 	return false;
@@ -237,18 +237,22 @@ htable_order_of_query(PlannerInfo *root, RelOptInfo *rel, HtableMapping *mapping
 	return list_copy_head(wanted, n);
 }
 
+/* Do the part's bytes sort as ORDER BY sorts its column by default, in one direction or the other? */
+static bool
+part_has_default_order(const HtableKeyPart *part, const TypeCacheEntry *entry)
+{
+	return part_gives_order(part) && !part->nullable &&
+		(!type_is_collatable(entry->type_id) || compat_collate_is_c(part->column->collation));
+}
+
 /* The type's own ascending order, with nulls last, as a merge join wants it. */
 static bool
 part_merges(const HtableKeyPart *part, const TypeCacheEntry *entry)
 {
 	const HtableColumn *column = part->column;
 
-	if (!part_gives_order(part) || part->nullable)
-		return false;
-	if (type_is_collatable(entry->type_id) && !compat_collate_is_c(column->collation))
-		return false;
 	/* the planner compares others through a cast */
-	return getBaseType(column->typid) == column->typid && column->typid != VARCHAROID;
+	return part_has_default_order(part, entry) && getBaseType(column->typid) == column->typid && column->typid != VARCHAROID;
 }
 
 List *
@@ -270,7 +274,7 @@ htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *
 		if (!part_merges(part, entry) || (i > 0 && column->codec->descending != *reversed))
 			break;
 		one = compat_build_expression_pathkey(root, column_var(rel, column), entry->lt_opr,
-											  rel->relids);
+											  rel->relids, false);
 		if (one == NIL)
 			break;
 		*reversed = column->codec->descending;
@@ -281,4 +285,27 @@ htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *
 			break;
 	}
 	return truncate_useless_pathkeys(root, rel, order);
+}
+
+List *
+htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, const bool *single, bool reversed)
+{
+	List	   *order = NIL;
+
+	for (int i = 0; i < mapping->nkeys && is_ordered(mapping); i++)
+	{
+		const HtableKeyPart *part = &mapping->keys[i];
+		const HtableColumn *column = part->column;
+		TypeCacheEntry *entry = lookup_type_cache(getBaseType(column->typid), TYPECACHE_LT_OPR | TYPECACHE_GT_OPR);
+		Oid			sortop = column->codec->descending == reversed ? entry->lt_opr : entry->gt_opr;
+
+		if (single[i])
+			continue;
+		if (!part_has_default_order(part, entry))
+			break;
+		order = list_concat_unique_ptr(order, compat_build_expression_pathkey(root, column_var(rel, column), sortop, rel->relids, true));
+		if (!column->codec->canonical)
+			break;
+	}
+	return order;
 }

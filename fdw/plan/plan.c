@@ -38,13 +38,30 @@
 
 /* ---- paths ---- */
 
-/* Is the relation one of an Append's, or all of a subquery that may be one? */
+/* Is the relation all of a subquery that may be an arm of UNION ALL? */
+static bool
+may_be_arm(PlannerInfo *root, RelOptInfo *rel)
+{
+	return root->parent_root != NULL && root->parent_root->append_rel_list != NIL && bms_equal(root->all_baserels, rel->relids);
+}
+
 static bool
 below_append(PlannerInfo *root, RelOptInfo *rel)
 {
-	return rel->reloptkind == RELOPT_OTHER_MEMBER_REL ||
-		(root->parent_root != NULL && root->parent_root->append_rel_list != NIL &&
-		 bms_equal(root->all_baserels, rel->relids));
+	return rel->reloptkind == RELOPT_OTHER_MEMBER_REL || may_be_arm(root, rel);
+}
+
+/*
+ * May the query above merge the rows of such an arm with others, and stop after a few?  PostgreSQL
+ * plans an arm that has a WHERE clause by itself, and tells it neither the order nor the LIMIT.
+ */
+static bool
+may_be_merged_for_page(PlannerInfo *root, RelOptInfo *rel)
+{
+	const Query *query = root->parse;
+
+	return may_be_arm(root, rel) && root->parent_root->sort_pathkeys != NIL && root->parent_root->limit_tuples >= 0 &&
+		!query->hasAggs && !query->hasWindowFuncs && query->groupClause == NIL && query->distinctClause == NIL;
 }
 
 /*
@@ -262,6 +279,12 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	order = htable_order_of_query(root, rel, info->mapping, info->restrictions.single, &reversed);
 	if (order != NIL)
 		add_unparameterised_paths(root, rel, order, reversed);
+	for (int backward = 0; backward < 2 && root->query_pathkeys == NIL && may_be_merged_for_page(root, rel); backward++)
+	{
+		order = htable_order_of_keys(root, rel, info->mapping, info->restrictions.single, backward);
+		if (order != NIL)
+			add_unparameterised_paths(root, rel, order, backward);
+	}
 	add_parameterised_paths(root, rel);
 }
 
@@ -281,7 +304,8 @@ limit_is_plain(Node *expr)
 /*
  * May the query's LIMIT go to the region servers?  Only when each row of HBase
  * is at least one row before the LIMIT: nothing left to filter, join, group or
- * sort here.
+ * sort here.  A partition or an arm of UNION ALL has to give no more rows than its
+ * parent does.
  */
 static bool
 limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local)
@@ -290,13 +314,13 @@ limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local
 	Query	   *query = root->parse;
 
 	/* first: the path of aggregates is a foreign one, too, and has no such info */
-	return rel->reloptkind == RELOPT_BASEREL && htable_enable_limit && local == NIL &&
+	return IS_SIMPLE_REL(rel) && htable_enable_limit && local == NIL &&
 		info->mapping->options->shape != HTABLE_SHAPE_VERSIONS &&
 		info->mapping->options->on_bad_key == HTABLE_ON_BAD_ERROR &&
 		query->commandType == CMD_SELECT && query->limitCount != NULL &&
 		query->limitOption == LIMIT_OPTION_COUNT &&
 		limit_is_plain(query->limitCount) && limit_is_plain(query->limitOffset) &&
-		bms_equal(root->all_baserels, rel->relids) &&
+		bms_equal(root->all_baserels, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids) &&
 		!query->hasAggs && !query->hasWindowFuncs && !query->hasTargetSRFs &&
 		query->groupClause == NIL && query->groupingSets == NIL &&
 		query->distinctClause == NIL && query->setOperations == NULL &&
@@ -490,7 +514,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	HtableRelInfo *info = rel->fdw_private;
 	HtableClauseContext cx = {root, rel, info->mapping, NIL};
 	HtableLookupPlan *lookup = htable_lookup_of_path(path);
-	bool		whole = lookup != NULL || htable_takes_whole(root);
+	bool		whole = lookup != NULL ||
+		(htable_takes_whole(root) && !(path->path.pathkeys != NIL && may_be_merged_for_page(root, rel)));
 	bool		locked = htable_target_is_locked(root, rel->relid);
 	Division	division;
 	List	   *deciding;
@@ -550,6 +575,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole);
 	items[HTABLE_PRIVATE_ANY_ORDER] = makeBoolean(whole && htable_enable_any_order && path->path.pathkeys == NIL);
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && path->path.pathkeys != NIL);
+	items[HTABLE_PRIVATE_SIBLINGS] = makeInteger(path->path.pathkeys != NIL && IS_OTHER_REL(rel) ? list_length(root->append_rel_list) : 0);
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);

@@ -83,6 +83,10 @@ extern bool htable_order_pathkey_is_column(PathKey *pathkey, RelOptInfo *rel,
 extern List *htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel,
 									const HtableMapping *mapping, bool *reversed);
 
+/* The order that a scan in one direction has, whether or not the query asks for it. */
+extern List *htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, const bool *single,
+								  bool reversed);
+
 /* ---- selectivity.c: which part of a table's rows clauses let through ---- */
 
 extern double htable_selectivity(PlannerInfo *root, RelOptInfo *rel, List *rinfos);

@@ -110,6 +110,19 @@ guard_full_scan(HtableScan *scan, const HtableRangeSet *ranges, int64 limit, boo
 					   mapping->keys[0].column->name, mapping->relname)));
 }
 
+/* The scans that a Merge Append keeps open take as much memory together as those of an asynchronous Append. */
+static void
+share_memory(const HtableScan *scan, rc_read *read)
+{
+	int			siblings = intVal(htable_scan_private(scan, HTABLE_PRIVATE_SIBLINGS));
+
+	if (siblings <= HTABLE_ASYNC_SCANS)
+		return;
+	read->scan_window = read->scan_window * HTABLE_ASYNC_SCANS / siblings;
+	read->fetch_bytes = Max((size_t) htable_session_options(scan->fetch.connection)->fetch_bytes * HTABLE_ASYNC_SCANS / siblings,
+							LEAST_SHARED_ANSWER);
+}
+
 /*
  * Everything of the read but its ranges and limit; `test`: what rows must pass.
  * True: it names families that the table may lack (shape cells).
@@ -128,6 +141,7 @@ fill_read(HtableScan *scan, const HtableTest *test, rc_read *read)
 	read->raw = mapping->options->raw;
 	read->cache_blocks = mapping->options->cache_blocks;
 	read->scan_window = htable_enable_overlap ? mapping->options->scan_window : 0;
+	share_memory(scan, read);
 	read->scan_concurrency = mapping->options->scan_concurrency;
 	read->whole = boolVal(htable_scan_private(scan, HTABLE_PRIVATE_WHOLE));
 	read->any_order = boolVal(htable_scan_private(scan, HTABLE_PRIVATE_ANY_ORDER));

@@ -312,6 +312,8 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	spec->is_raw = read->raw;
 	spec->filter_ranges = read->filter_ranges;
 	spec->fetch_bytes = client->config.fetch_bytes;
+	if (read->fetch_bytes > 0 && read->fetch_bytes < spec->fetch_bytes)
+		spec->fetch_bytes = read->fetch_bytes;
 	spec->salt_buckets = read->salt_buckets;
 	spec->as_listed = read->as_listed;
 	spec->accept = read->accept;
