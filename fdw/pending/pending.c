@@ -285,6 +285,36 @@ htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double 
 	return true;
 }
 
+double
+htable_pending_rows(const HtablePending *pending, Oid relid, bool since_analyze)
+{
+	double		rows = 0;
+	ListCell   *lc;
+
+	foreach(lc, pending->writings)
+	{
+		const HtableWriting *writing = lfirst(lc);
+
+		if (writing->writer.relid == relid)
+			rows += writing->rows - (since_analyze ? writing->analyzed_rows : 0);
+	}
+	return rows;
+}
+
+void
+htable_pending_note_analyzed(HtablePending *pending, Oid relid)
+{
+	ListCell   *lc;
+
+	foreach(lc, pending->writings)
+	{
+		HtableWriting *writing = lfirst(lc);
+
+		if (writing->writer.relid == relid)
+			writing->analyzed_rows = writing->rows;
+	}
+}
+
 static HtableWriting *
 keep_writing(HtablePending *pending, const HtableWriter *writer)
 {

@@ -151,6 +151,10 @@ extern int64 htable_pending_changes(void);
 /* Foreign tables by which the changes were made, one by one, and how many rows more each has; false: no more. */
 extern bool htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double *rows);
 
+/* The sum of these rows for one foreign table; with `since_analyze`, without those that ANALYZE has counted. */
+extern double htable_pending_rows(const HtablePending *pending, Oid relid, bool since_analyze);
+extern void htable_pending_note_analyzed(HtablePending *pending, Oid relid);
+
 /* ---- pending_read.c ---- */
 
 /* For readers that see the changes of commands before this one. */

@@ -57,6 +57,7 @@ typedef struct HtableWriting
 	HtableWriter writer;
 	int			place;			/* among the table's */
 	double		rows;			/* that its foreign table has more */
+	double		analyzed_rows;	/* the same when ANALYZE last ran on that table */
 } HtableWriting;
 
 struct HtablePending

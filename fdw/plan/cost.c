@@ -171,23 +171,6 @@ show_unique_key(RelOptInfo *rel, const HtableMapping *mapping)
 	rel->indexlist = list_make1(index);
 }
 
-/* Rows that the transaction has inserted, less those that it has deleted. */
-static double
-rows_that_wait(const HtableMapping *mapping)
-{
-	const HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
-	double		sum = 0;
-	double		rows;
-	Oid			relid;
-
-	for (int i = 0; pending != NULL && htable_pending_relation(pending, i, &relid, &rows); i++)
-	{
-		if (relid == mapping->relid)
-			sum += rows;
-	}
-	return sum;
-}
-
 void
 htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
@@ -214,7 +197,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 									  OidIsValid(rel->userid) ? rel->userid : GetUserId());
 	if (!info->analyzed)
 		rel->tuples = info->size != NULL ? info->size->keys * info->size->sql_rows : DEFAULT_ROWS;
-	rel->tuples = Max(rel->tuples + rows_that_wait(info->mapping), 0);
+	rel->tuples = Max(rel->tuples + htable_changed_rows(info->mapping), 0);
 	rel->rows = rows_of(root, rel, rel->baserestrictinfo, keys);
 	info->has_rows = true;
 	htable_rowcost_find(root, rel, cx.exprs);

@@ -96,9 +96,6 @@ extern double htable_selectivity_of_core(PlannerInfo *root, RelOptInfo *rel, Lis
 
 /* ---- cost.c: sizes of relations, rows and costs of their scans ---- */
 
-/* HBase's own bytes around each cell's value: lengths, family, qualifier, timestamp. */
-#define HTABLE_CELL_OVERHEAD_BYTES 40
-
 /* Of one row of a scan. */
 typedef struct HtableRowCost
 {

@@ -7,8 +7,10 @@
  * taken from each: rows next to each other are alike, and would make a column
  * seem to have fewer values than it has.  What is read is bounded in bytes.
  *
- * Rows are decoded as scans do it, with the same errors.
+ * Rows are decoded as scans do it, with the same errors.  Rows that the transaction has
+ * changed are left out of that sample.  They get one of their own, and the two are merged.
  */
+#include "sampled.h"
 #include "spread.h"
 
 #include <math.h>
@@ -49,12 +51,13 @@ typedef struct Sample
 	Relation	relation;
 	HtableScan *scan;			/* decodes rows */
 	TupleTableSlot *slot;
-	HeapTuple  *rows;
+	HtableSampledRow *rows;
 	int			target;
 	rc_read		read;
 	rc_scanner_stats stats;
 	Size		budget;			/* bytes */
 	MemoryContext row_context;	/* of the values of one row */
+	const HtablePending *hidden;	/* rows that these changes concern are left out; NULL if there are none */
 
 	/* what there is */
 	int			n;
@@ -65,7 +68,6 @@ typedef struct Sample
 	/* reading the whole: which of all rows were taken */
 	ReservoirStateData reservoir;
 	double		skip;
-	double	   *places;
 	double		step_end;		/* rows of HBase after which more are asked for */
 	StringInfoData last_key;
 
@@ -90,10 +92,13 @@ typedef void (*TakeSlot) (Sample *sample, int i);
 static int
 decode_row(Sample *sample, const rc_row *row, TakeSlot take)
 {
-	MemoryContext caller = MemoryContextSwitchTo(sample->row_context);
+	MemoryContext caller;
 	ErrorContextCallback callback;
 	int			n = 0;
 
+	if (sample->hidden != NULL && htable_pending_has(sample->hidden, row->key, HTABLE_NEWEST))
+		return 0;
+	caller = MemoryContextSwitchTo(sample->row_context);
 	callback.callback = htable_scan_decode_context;
 	callback.arg = sample->scan;
 	callback.previous = error_context_stack;
@@ -112,21 +117,16 @@ decode_row(Sample *sample, const rc_row *row, TakeSlot take)
 	return n;
 }
 
-static HeapTuple
-form_tuple(Sample *sample)
-{
-	return heap_form_tuple(RelationGetDescr(sample->relation), sample->slot->tts_values,
-						   sample->slot->tts_isnull);
-}
-
 static void
 keep(Sample *sample, int place)
 {
 	if (place < sample->n)
-		heap_freetuple(sample->rows[place]);
+		htable_sampled_free(&sample->rows[place]);
 	else
 		sample->n++;
-	sample->rows[place] = form_tuple(sample);
+	sample->rows[place].tuple = heap_form_tuple(RelationGetDescr(sample->relation), sample->slot->tts_values,
+												sample->slot->tts_isnull);
+	sample->rows[place].key = htable_bytes_copy(sample->scan->row->key);
 }
 
 static void
@@ -142,7 +142,6 @@ count_row(Sample *sample, const rc_row *row, int sql_rows)
 static void
 begin_taking_any(Sample *sample)
 {
-	sample->places = palloc(sizeof(double) * Max(sample->target, 1));
 	sample->skip = -1;
 	reservoir_init_selection_state(&sample->reservoir, sample->target);
 }
@@ -155,20 +154,13 @@ take_any(Sample *sample, int i)
 
 	if (sample->n < sample->target)
 	{
-		sample->places[sample->n] = at;
 		keep(sample, sample->n);
 		return;
 	}
 	if (sample->skip < 0)
 		sample->skip = reservoir_get_next_S(&sample->reservoir, at, sample->target);
 	if (sample->skip <= 0)
-	{
-		int			place = (int) (sample->target *
-								   sampler_random_fract(&sample->reservoir.randstate));
-
-		sample->places[place] = at;
-		keep(sample, place);
-	}
+		keep(sample, (int) (sample->target * sampler_random_fract(&sample->reservoir.randstate)));
 	sample->skip -= 1;
 }
 
@@ -185,35 +177,6 @@ take_whole_row(void *arg, size_t range, const rc_row *row)
 		appendBinaryStringInfo(&sample->last_key, (const char *) row->key.data, (int) row->key.len);
 	}
 	return sample->bytes <= sample->budget;
-}
-
-typedef struct Placed
-{
-	HeapTuple	row;
-	double		place;
-} Placed;
-
-static int
-compare_placed(const void *a, const void *b)
-{
-	double		x = ((const Placed *) a)->place;
-	double		y = ((const Placed *) b)->place;
-
-	return x < y ? -1 : x > y;
-}
-
-/* In the order of keys, by which correlation is told. */
-static void
-sort_rows(Sample *sample)
-{
-	Placed	   *placed = palloc(sizeof(Placed) * Max(sample->n, 1));
-
-	for (int i = 0; i < sample->n; i++)
-		placed[i] = (Placed) {sample->rows[i], sample->places[i]};
-	qsort(placed, sample->n, sizeof(Placed), compare_placed);
-	for (int i = 0; i < sample->n; i++)
-		sample->rows[i] = placed[i].row;
-	pfree(placed);
 }
 
 static void
@@ -254,15 +217,12 @@ read_whole(Sample *sample)
 		read_ranges(sample, &range, 1, take_whole_row);
 		rows = (sample->budget - sample->bytes) / (sample->bytes / Max(sample->keys, 1));
 		if (sample->bytes <= sample->budget && sample->keys < sample->step_end)
-		{
-			sort_rows(sample);
 			return true;
-		}
 		range.start = (HtableBytes) {(uint8_t *) sample->last_key.data, sample->last_key.len};
 		range.start_inclusive = false;
 	}
 	for (int i = 0; i < sample->n; i++)
-		heap_freetuple(sample->rows[i]);
+		htable_sampled_free(&sample->rows[i]);
 	sample->n = 0;
 	sample->keys = sample->sql_rows = sample->bytes = 0;
 	return false;
@@ -332,7 +292,7 @@ take_place(void *arg, size_t range, const rc_row *row)
 		if (sample->crowded || sample->row_of_range - 1 != sample->wanted_row)
 			return true;
 		while (sample->n > sample->first)
-			heap_freetuple(sample->rows[--sample->n]);
+			htable_sampled_free(&sample->rows[--sample->n]);
 	}
 	sql_rows = decode_row(sample, row, take_one);
 	count_row(sample, row, sql_rows);
@@ -355,7 +315,7 @@ thin_out(Sample *sample)
 		if (random_fraction() * most < sample->siblings[i])
 			sample->rows[n++] = sample->rows[i];
 		else
-			heap_freetuple(sample->rows[i]);
+			htable_sampled_free(&sample->rows[i]);
 	}
 	sample->n = n;
 }
@@ -422,7 +382,33 @@ sample_files(Sample *sample, double *total)
 {
 	begin_taking_any(sample);
 	*total = htable_files_sample(sample->scan, sample->scan->mapping->options->analyze_size, take_file_row, sample, &sample->stats);
-	sort_rows(sample);
+}
+
+/* ---- rows that the transaction has changed ---- */
+
+static void
+take_changed_row(void *sample, const rc_row *row)
+{
+	compat_analyze_delay_point();
+	count_row(sample, row, decode_row(sample, row, take_any));
+}
+
+/* Adds a sample of these rows to that of the others, and their number to *total. */
+static void
+add_changed_rows(Sample *sample, HtablePending *pending, double *total)
+{
+	Sample		changed = *sample;
+	double		each;
+
+	changed.hidden = NULL;
+	changed.rows = palloc_extended(sizeof(HtableSampledRow) * sample->target, MCXT_ALLOC_HUGE);
+	changed.n = 0;
+	changed.sql_rows = 0;
+	begin_taking_any(&changed);
+	each = htable_changed_sample(sample->scan, pending, sample->target, take_changed_row, &changed, &sample->stats);
+	sample->n = htable_sampled_merge(sample->rows, sample->n, *total, changed.rows, changed.n, changed.sql_rows * each, sample->target);
+	*total += changed.sql_rows * each;
+	htable_pending_note_analyzed(pending, sample->scan->mapping->relid);
 }
 
 /* ---- the callbacks ---- */
@@ -471,10 +457,10 @@ sample_table(Sample *sample, double *total)
 }
 
 static void
-init_sample(Sample *sample, Relation relation, HeapTuple *rows, int target)
+init_sample(Sample *sample, Relation relation, int target)
 {
 	sample->relation = relation;
-	sample->rows = rows;
+	sample->rows = palloc_extended(sizeof(HtableSampledRow) * target, MCXT_ALLOC_HUGE);
 	sample->target = target;
 	sample->scan = htable_unplanned_make(htable_mapping_make(RelationGetRelid(relation)));
 	sample->slot = MakeSingleTupleTableSlot(RelationGetDescr(relation), &TTSOpsVirtual);
@@ -487,9 +473,11 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 {
 	Sample		sample = {0};
 	HtableScan *scan;
+	HtablePending *pending;
 
-	init_sample(&sample, relation, rows, target);
+	init_sample(&sample, relation, target);
 	scan = sample.scan;
+	sample.hidden = pending = htable_changed_find(scan->mapping);
 	scan->fetch.connection = htable_session_acquire_for(scan->mapping, relation->rd_rel->relowner);
 	PG_TRY();
 	{
@@ -500,12 +488,15 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 			sample_files(&sample, total);
 		else
 			sample_table(&sample, total);
+		if (pending != NULL)
+			add_changed_rows(&sample, pending, total);
 	}
 	PG_FINALLY();
 	{
 		htable_session_release(scan->fetch.connection);
 	}
 	PG_END_TRY();
+	htable_sampled_finish(sample.rows, sample.n, rows);
 	*dead = 0;
 	ExecDropSingleTupleTableSlot(sample.slot);
 	htable_scan_report_bad(scan);
@@ -541,6 +532,7 @@ htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, Blo
 		htable_session_release(connection);
 	}
 	PG_END_TRY();
+	bytes += htable_changed_bytes(mapping);
 	*acquire = acquire_rows;
 	/* not 0, which would leave a partition out of the sample of its parent */
 	*pages = (BlockNumber) Min(Max(bytes / BLCKSZ, 1), MaxBlockNumber);

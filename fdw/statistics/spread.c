@@ -22,8 +22,7 @@
  * is deleted, outdated or encoded.  Only where a random key is much farther from
  * the next row than rows are from each other, keys come in clumps, and bytes are
  * counted instead; likewise where there would be many times the rows that the files have
- * room for, as of k1 to k20000, whose neighbours may be k10 and k100.  These weights choose
- * places; the rows found there count the same.
+ * room for.  These weights choose places; the rows found there count the same.
  */
 #include "spread.h"
 
@@ -159,6 +158,19 @@ place_of(HtableSpread *spread, const HtableSpan *span, HtableBytes key)
 	return htable_keyspace_part(spread->space, keys_of(spread, span), key);
 }
 
+/* The first key behind those that begin as this one; false: it ends in FF. */
+static bool
+behind_head(HtableBytes key, size_t len, HtableBytes *behind)
+{
+	HtableBytes copy = htable_bytes_copy((HtableBytes) {key.data, len});
+
+	if (copy.data[len - 1] == 0xFF)
+		return false;
+	((uint8_t *) copy.data)[len - 1]++;
+	*behind = copy;
+	return true;
+}
+
 /* Where the rows of a segment end. */
 static HtableBytes
 end_of(const HtableSpread *spread, int i)
@@ -168,6 +180,18 @@ end_of(const HtableSpread *spread, int i)
 	if (i + 1 < spread->nsegments && spread->segments[i + 1].span == segment->span)
 		return spread->segments[i + 1].lower;
 	return spread->spans[segment->span].last;
+}
+
+/*
+ * The distance of a key from the next one of its length.  Keys that differ only in trailing zeros,
+ * as k1, k10 and k100 do, have one place in the span, but are not closer to each other than that.
+ */
+static double
+step_behind(HtableSpread *spread, const HtableSpan *span, HtableBytes key)
+{
+	HtableBytes behind;
+
+	return behind_head(key, key.len, &behind) ? place_of(spread, span, behind) - place_of(spread, span, key) : 0;
 }
 
 /* How far the rows of a cluster are from each other, on average; 0: there is one row only. */
@@ -180,6 +204,8 @@ distance_in(HtableSpread *spread, const HtableSegment *segment)
 	if (segment->n < 2)
 		return 0;
 	length = place_of(spread, span, segment->last) - place_of(spread, span, segment->first);
+	if (length < LEAST_LENGTH)
+		length = step_behind(spread, span, segment->last);
 	return Max(length, LEAST_LENGTH) / (segment->n - 1);
 }
 
@@ -331,19 +357,6 @@ same_head(HtableBytes a, HtableBytes b)
 	while (i < n && a.data[i] == b.data[i])
 		i++;
 	return i;
-}
-
-/* The first key behind those that begin as this one; false: it ends in FF. */
-static bool
-behind_head(HtableBytes key, size_t len, HtableBytes *behind)
-{
-	HtableBytes copy = htable_bytes_copy((HtableBytes) {key.data, len});
-
-	if (copy.data[len - 1] == 0xFF)
-		return false;
-	((uint8_t *) copy.data)[len - 1]++;
-	*behind = copy;
-	return true;
 }
 
 /* Adds the ends of what begins like the rows of a segment; so many places there are then. */
@@ -567,6 +580,8 @@ htable_spread_look(HtableSpread *spread, const HtableMapping *mapping,
 		weigh(spread, true);
 		look_around(spread, places / ROUNDS);
 	}
+	/* The rows are counted with the segments of the last round before the count is judged. */
+	weigh(spread, false);
 	/* crowded rows say nothing about those that were not seen */
 	spread->crowded = spread->crowded || are_too_many(spread, regions, nregions);
 	weigh(spread, spread->crowded);

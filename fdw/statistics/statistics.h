@@ -12,6 +12,9 @@
 #include "fdw/pushdown/keyspace.h"
 #include "fdw/scan/scan.h"
 
+/* HBase's own bytes around each cell's value: lengths, family, qualifier, timestamp. */
+#define HTABLE_CELL_OVERHEAD_BYTES 40
+
 /* ---- probe.c: sizes of regions, and a few rows of many ranges ---- */
 
 /* A region, its size told by its server or guessed from the other regions. */
@@ -141,6 +144,24 @@ extern double htable_files_bytes(HtableConnection *connection, const HtableMappi
  */
 extern double htable_files_sample(const HtableScan *scan, double budget, int (*take) (void *arg, const rc_row *row), void *arg,
 								  rc_scanner_stats *stats);
+
+/* ---- changed.c: what the transaction's own changes mean for statistics ---- */
+
+/* The changes that a scan of the foreign table would see; NULL if there are none. */
+extern HtablePending *htable_changed_find(const HtableMapping *mapping);
+
+/*
+ * Gives about `wanted` random rows of those that were changed to `take`, as the transaction sees
+ * them; all if they are fewer.  Returns the number of changed rows for which each one stands.
+ */
+extern double htable_changed_sample(const HtableScan *scan, HtablePending *pending, int wanted,
+									void (*take) (void *arg, const rc_row *row), void *arg, rc_scanner_stats *stats);
+
+/* The bytes that the inserted rows will take in HBase, about. */
+extern double htable_changed_bytes(const HtableMapping *mapping);
+
+/* Rows that the transaction has inserted, less those that it has deleted and those that ANALYZE has counted. */
+extern double htable_changed_rows(const HtableMapping *mapping);
 
 /* ---- analyze.c ---- */
 

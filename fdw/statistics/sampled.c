@@ -1,0 +1,65 @@
+/*
+ * sampled.c
+ *		The rows of a sample of ANALYZE, with their row keys.
+ */
+#include "sampled.h"
+
+#include <math.h>
+
+#include "access/htup_details.h"
+#include "common/pg_prng.h"
+
+void
+htable_sampled_free(HtableSampledRow *row)
+{
+	heap_freetuple(row->tuple);
+	pfree((void *) row->key.data);
+}
+
+/* Moves so many of the rows, each with the same chance, to `kept`, which may be `rows`. */
+static void
+choose(HtableSampledRow *rows, int n, int wanted, HtableSampledRow *kept)
+{
+	for (int i = 0; i < n; i++)
+	{
+		if (pg_prng_double(&pg_global_prng_state) * (n - i) < wanted)
+		{
+			*kept++ = rows[i];
+			wanted--;
+		}
+		else
+			htable_sampled_free(&rows[i]);
+	}
+}
+
+int
+htable_sampled_merge(HtableSampledRow *rows, int n, double total, HtableSampledRow *others, int nothers,
+					 double other_total, int target)
+{
+	/* Both parts get the sampling rate of the one that has the lower. */
+	double		rate = Min(target / Max(total + other_total, 1), 1);
+	int			wanted;
+	int			others_wanted;
+
+	if (n > 0)
+		rate = Min(rate, n / Max(total, 1));
+	if (nothers > 0)
+		rate = Min(rate, nothers / Max(other_total, 1));
+	wanted = (int) Min(rint(rate * total), n);
+	others_wanted = (int) Min(rint(rate * other_total), Min(nothers, target - wanted));
+	choose(rows, n, wanted, rows);
+	choose(others, nothers, others_wanted, rows + wanted);
+	return wanted + others_wanted;
+}
+
+void
+htable_sampled_finish(HtableSampledRow *rows, int n, HeapTuple *tuples)
+{
+	qsort(rows, n, sizeof(HtableSampledRow), htable_bytes_order);
+	for (int i = 0; i < n; i++)
+	{
+		tuples[i] = rows[i].tuple;
+		pfree((void *) rows[i].key.data);
+	}
+	pfree(rows);
+}
