@@ -92,6 +92,15 @@ for (1 .. 100)
 }
 is($left, $alone->{connections}, '... until it ends');
 
+# ---- probes ----
+
+$db->do($_) for 'SELECT htable_stat_reset()', 'BEGIN', "SET LOCAL htable_fdw.write_mode = 'transaction'",
+	"INSERT INTO rows VALUES ('3a', 1), ('3b', 2)", 'COMMIT',
+	"CREATE FOREIGN TABLE cells (f text OPTIONS (column ':family')) SERVER hbase OPTIONS (table_name '$table', shape 'cells')",
+	"SELECT * FROM cells WHERE f = 'absent'";
+is(counted($db)->{errors}, 0, 'asking for an endpoint or a column family that is not there is no error');
+is(counted($db)->{last_error}, undef, '... and leaves no message');
+
 # ---- trouble ----
 
 my $liar = HTableLiar->new($t);

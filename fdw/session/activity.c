@@ -278,6 +278,37 @@ log_call(const rc_call_report *report)
 					   report->error != NULL ? report->error->message : "")));
 }
 
+/* The caller has another way if HBase denies the read that is under way. */
+static bool expects_denial = false;
+
+void
+htable_activity_expect_denial(bool expects)
+{
+	expects_denial = expects;
+}
+
+/*
+ * Is the exception the answer to a probe?  Statements ask whether an endpoint, a table or a
+ * column family exists, and for descriptors and sizes that the user may not be allowed to see.
+ * They go on whatever the answer is, and it says nothing of the server's health.
+ */
+static bool
+answers_probe(const rc_call_report *report)
+{
+	switch (report->error->status)
+	{
+		case RC_NO_SUCH_SERVICE:
+		case RC_TABLE_MISSING:
+		case RC_NAMESPACE_MISSING:
+		case RC_FAMILY_MISSING:
+			return true;
+		case RC_ACCESS_DENIED:
+			return expects_denial || report->kind == RC_WAIT_SIZES || strcmp(report->method, "GetTableDescriptors") == 0;
+		default:
+			return false;
+	}
+}
+
 void
 htable_activity_call(Oid serverid, const rc_call_report *report)
 {
@@ -290,7 +321,7 @@ htable_activity_call(Oid serverid, const rc_call_report *report)
 		add(of, BYTES_SENT, report->sent);
 		add(of, BYTES_RECEIVED, report->received);
 		add(of, wait_counter(report->kind), report->waited);
-		if (report->error != NULL)
+		if (report->error != NULL && !answers_probe(report))
 		{
 			add(of, report->again ? RETRIES : ERRORS, 1);
 			keep_error(of->counted, report->error);
