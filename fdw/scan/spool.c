@@ -224,7 +224,7 @@ exceeds_limit(double bytes)
 		(temp_file_limit >= 0 && kb > FILES_SHARE * Max(temp_file_limit, work_mem));
 }
 
-/* Are the runs that remain, with this one, expected to cost more than reading the rows for all? */
+/* Are the runs that remain, with this one, expected to cost as much as reading the rows for all? */
 static bool
 copy_is_cheaper(HtableSpool *spool)
 {
@@ -235,7 +235,7 @@ copy_is_cheaper(HtableSpool *spool)
 	if (spool->planned_runs == 0)
 		spool->planned_runs = htable_reruns_planned(spool->node, spool->fixed);
 	remaining = spool->runs < spool->planned_runs ? spool->planned_runs - spool->runs : spool->runs;
-	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_KEEP_RUN_COST) >
+	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_KEEP_RUN_COST) >=
 		estimate(spool, HTABLE_KEEP_COPY_COST);
 }
 
