@@ -63,7 +63,7 @@ sub agrees
 
 # ---- given queries ----
 
-set_costs(100, 1000, 'on');
+set_costs(1000, 1_000_000, 'on');
 ok(wait_for(30, sub { explain_text($db, 'SELECT count(*) FROM f_phoenix WHERE k > 100', 'ANALYZE') =~ /Computed by: HBase/ }),
 	'HBase counts the rows of a range of keys in encoding phoenix');
 
@@ -73,20 +73,21 @@ my @given = (
 	[ '... of an aggregate that is there twice', "SELECT 'all' AS part, count(t), costly(count(t)), volatile(sum(n)) FROM @ ORDER BY part" ],
 	[ 'ORDER BY inside an aggregate', 'SELECT sum(k ORDER BY i), count(1 ORDER BY i), max(k ORDER BY i) FROM @' ],
 	[ 'a hashed sub-select in the condition', "SELECT x, (SELECT count(*) FROM @ WHERE k > $subselect) FROM few AS o" ],
-	[ '... which PostgreSQL checks again', "SELECT x, (SELECT sum(k) FROM @ WHERE k < ($subselect)::float8 OR k = 1 AND i + 1 = 2) FROM few AS o" ],
+	[ '... which PostgreSQL checks again', "SELECT x, (SELECT sum(k) FROM @ WHERE t LIKE 'w%' || ($subselect) % 9) FROM few AS o" ],
 	[ 'a long value and then none', "SELECT length(w), (SELECT count(*) FROM @ WHERE t = w) FROM (VALUES (repeat('x', 20000)), (NULL), ('w3')) AS o (w)" ]);
 for my $case (@given)
 {
 	ok(agrees($case->[1], "f_$_"), "$case->[0], in encoding $_") for @foreign;
 }
-$db->do($_) for "SET htable_fdw.write_mode = 'transaction'", 'BEGIN', map { "UPDATE $_ SET i = 9 WHERE k % 10 = 0" } 'l', 'f_binary';
-ok(agrees($given[3][1], 'f_binary'), 'a hashed sub-select in a condition that is tested on changed rows');
+$db->do($_) for "SET htable_fdw.write_mode = 'transaction'", 'BEGIN', map { "UPDATE $_ SET i = 9 WHERE k % 10 = 1" } 'l', 'f_binary';
+ok(agrees($given[3][1] =~ s/k >/k </r, 'f_binary'), 'a hashed sub-select in a condition that is tested on changed rows');
 $db->do($_) for 'ROLLBACK', 'RESET htable_fdw.write_mode';
+my $joined = 'SELECT count(*) FROM many JOIN (SELECT sum(m) AS s FROM @) AS q ON s = x % 2 + (30000::bigint << 33)';
 for my $leader (qw(on off))
 {
-	set_costs(100, 0, $leader);
-	ok(agrees('SELECT count(*) FROM many JOIN (SELECT sum(m) AS s FROM @) AS q ON s % 7 + x > 0 AND s = 30000::bigint << 33', 'f_binary'),
-		"a sum that is joined to a parallel scan, leader $leader");
+	set_costs(1, 0, $leader);
+	like(explain_text($db, $joined =~ s/@/f_binary/r), qr/HBase Aggregates.*Gather/s, 'a sum in HBase has a parallel plan below it');
+	ok(agrees($joined, 'f_binary'), "... and is whole beside another parallel scan, leader $leader");
 }
 
 # ---- random queries ----
@@ -134,6 +135,7 @@ my @places = (
 	sub { 'SELECT a1, part FROM (' . aggregation(0) . ') AS q' },
 	sub { 'SELECT count(*), min(q::text), max(q::text) FROM many JOIN (' . aggregation(0) . ") AS q ON length(q::text) + x > 20" },
 	sub { 'SELECT count(*) FROM many LEFT JOIN (SELECT ' . aggregate() . ' AS a FROM @ WHERE ' . condition(0) . ') AS q ON x % 7 = abs(a::numeric % 7) WHERE a IS NULL' },
+	sub { 'SELECT count(*) FROM many JOIN (SELECT ' . pick('sum(m)', 'avg(m)', aggregate()) . ' AS a FROM @ WHERE ' . condition(0) . ') AS q ON x % 97 = round(abs(a::numeric)) % 97' },
 	sub { 'SELECT count(*) FROM many WHERE x > (SELECT ' . aggregate() . '::numeric % 2000 FROM @ WHERE ' . condition(0) . ')' },
 	sub { 'SELECT x, (SELECT ' . aggregate() . ' FROM @ WHERE ' . condition(1) . ') FROM few AS o' },
 	sub { 'SELECT x, q.* FROM few AS o, LATERAL (' . aggregation(1) . ') AS q' },
@@ -145,7 +147,7 @@ my ($wrong, $planned, $beside_gather) = (0, 0, 0);
 for (1 .. $rounds)
 {
 	my ($query, $foreign) = (pick(@places)->(), 'f_' . pick(@foreign));
-	set_costs(pick(100, 100, 0.01), pick(0, 1000, 1_000_000), pick('on', 'off'));
+	set_costs(pick(100, 1, 0.01), pick(0, 0, 1000, 1_000_000), pick('on', 'off'));
 	my $plan = eval { explain_text($db, $query =~ s/@/$foreign/gr) } // '';
 	$planned++ if $plan =~ /HBase Aggregates/;
 	$beside_gather++ if $plan =~ /HBase Aggregates/ && $plan =~ /Gather/;
