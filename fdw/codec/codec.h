@@ -112,8 +112,9 @@ htable_codec_empty_is_null(const HtableCodec *codec)
 /* ---- codec_phoenix.c: what push-down must know of Phoenix's numbers and moments ---- */
 
 /*
- * They are compared as integers: numbers, days, or moments as so many
- * microseconds; between these two.
+ * They are compared as integers between two limits: numbers, days since 1970, or moments in
+ * units of so many microseconds.  Milliseconds count from 1970.  Microseconds count from 2000,
+ * as in PostgreSQL: counted from 1970, its last 30 years would not fit into an int64.
  */
 extern int64 htable_phoenix_unit(const HtableCodec *codec);
 extern void htable_phoenix_limits(const HtableCodec *codec, int64 *least, int64 *greatest);

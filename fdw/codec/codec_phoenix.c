@@ -297,15 +297,15 @@ moment_datum(HtableCodec *codec, int64 ms, int32 nanos, Datum *value, HtableBadV
 	return true;
 }
 
-/* Microseconds since 1970 of a timestamp that is to be written. */
-static int64
-micros_of(HtableCodec *codec, Datum value)
+/* Returns a timestamp that is to be written, which must be finite. */
+static Timestamp
+finite_timestamp(HtableCodec *codec, Datum value)
 {
 	Timestamp	timestamp = DatumGetTimestamp(value);
 
 	if (TIMESTAMP_NOT_FINITE(timestamp))
 		refuse_range(codec);
-	return timestamp + HTABLE_EPOCH_SHIFT_MS * 1000;
+	return timestamp;
 }
 
 static void
@@ -323,6 +323,19 @@ floor_div(int64 a, int64 b)
 	return a / b - (a % b < 0 ? 1 : 0);
 }
 
+static int64
+floor_mod(int64 a, int64 b)
+{
+	return a % b + (a % b < 0 ? b : 0);
+}
+
+/* Returns the nanoseconds of a timestamp within its millisecond. */
+static int32
+nanos_of(Timestamp timestamp)
+{
+	return (int32) floor_mod(timestamp, 1000) * 1000;
+}
+
 static bool
 decode_millis(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
@@ -336,11 +349,11 @@ decode_millis(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 static void
 encode_millis(HtableCodec *codec, Datum value, StringInfo out)
 {
-	int64		us = micros_of(codec, value);
+	Timestamp	timestamp = finite_timestamp(codec, value);
 
-	if (us % 1000 != 0)
+	if (nanos_of(timestamp) != 0)
 		refuse_micros(codec);
-	append_integer(codec, us / 1000, out);
+	append_integer(codec, htable_instant_floor(timestamp), out);
 }
 
 /*
@@ -367,11 +380,10 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 static void
 encode_timestamp(HtableCodec *codec, Datum value, StringInfo out)
 {
-	int64		us = micros_of(codec, value);
-	int64		ms = floor_div(us, 1000);
+	Timestamp	timestamp = finite_timestamp(codec, value);
 	uint8_t		buf[TIMESTAMP_WIDTH];
 
-	if (!rc_phoenix_put_timestamp(codec->phoenix_type, buf, ms, (int32) (us - ms * 1000) * 1000))
+	if (!rc_phoenix_put_timestamp(codec->phoenix_type, buf, htable_instant_floor(timestamp), nanos_of(timestamp)))
 		refuse_range(codec);
 	appendBinaryStringInfo(out, (char *) buf, sizeof(buf));
 }
@@ -413,7 +425,7 @@ decode_time(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 
 	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, view(data, len), &ms)))
 		return bad_phoenix(codec, data, len, bad);
-	time = (ms - floor_div(ms, MS_PER_DAY) * MS_PER_DAY) * 1000;
+	time = floor_mod(ms, MS_PER_DAY) * 1000;
 	if (step > 0 && time % step != 0)
 		return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
 								"the time has more digits than the column's type");
@@ -541,33 +553,34 @@ htable_phoenix_limits(const HtableCodec *codec, int64 *least, int64 *greatest)
 	*greatest = codec->width >= 8 ? PG_INT64_MAX : ((int64) 1 << (codec->width * 8 - 1)) - 1;
 	if (is_day(codec))
 		*greatest /= MS_PER_DAY;
-	*least = has_negatives ? -*greatest - 1 : 0;
+	if (has_negatives)
+		*least = -*greatest - 1;
+	else
+		*least = codec->width == TIMESTAMP_WIDTH ? -HTABLE_EPOCH_SHIFT_MS * 1000 : 0;
 }
 
-/* At the limits moments stand for all that are beyond, which are bad values. */
+/* Returns the first or the last millisecond of a day, or the end of int64 that it lies beyond. */
 static int64
-millis_bound(const HtableCodec *codec, int64 number, int64 ms, bool last)
+day_bound(int64 day, bool last)
 {
-	int64		least;
-	int64		greatest;
+	int64		ms;
 
-	htable_phoenix_limits(codec, &least, &greatest);
-	if (last && number == greatest)
-		return PG_INT64_MAX;
-	return !last && number == least && least < 0 ? PG_INT64_MIN : ms;
+	if (pg_mul_s64_overflow(day, MS_PER_DAY, &ms) || pg_add_s64_overflow(ms, last ? MS_PER_DAY - 1 : 0, &ms))
+		return day < 0 ? PG_INT64_MIN : PG_INT64_MAX;
+	return ms;
 }
 
 /*
+ * The ends of int64 stand for all TIMESTAMPs beyond them, which are bad values.
  * A TIMESTAMP in a cell may have the old form, which repeats the milliseconds:
  * there the bounds are those of the whole millisecond.
  */
 static void
-put_timestamp_bound(const HtableCodec *codec, int64 us, bool last, uint8_t *out)
+put_timestamp_bound(const HtableCodec *codec, Timestamp timestamp, bool last, uint8_t *out)
 {
-	int64		ms = floor_div(us, 1000);
-	int32		nanos = (int32) (us - ms * 1000) * 1000;
+	int64		ms = TIMESTAMP_NOT_FINITE(timestamp) ? timestamp : htable_instant_floor(timestamp);
+	int32		nanos = nanos_of(timestamp);
 
-	ms = millis_bound(codec, us, ms, last);
 	if (codec->rough)
 		nanos = 0;
 	else if (last && !codec->canonical)
@@ -582,12 +595,8 @@ htable_phoenix_put_bound(const HtableCodec *codec, int64 number, bool last, uint
 {
 	if (codec->width == TIMESTAMP_WIDTH)
 		put_timestamp_bound(codec, number, last, out);
-	else if (is_day(codec))
-		rc_phoenix_put_integer(codec->phoenix_type, out,
-							   millis_bound(codec, number,
-											number * MS_PER_DAY + (last ? MS_PER_DAY - 1 : 0), last));
 	else
-		rc_phoenix_put_integer(codec->phoenix_type, out, number);
+		rc_phoenix_put_integer(codec->phoenix_type, out, is_day(codec) ? day_bound(number, last) : number);
 }
 
 /* ---- the kinds ---- */

@@ -106,7 +106,10 @@ numeric_bound(Datum value)
 	return b;
 }
 
-/* Microseconds of PostgreSQL in units since 1970 of so many microseconds. */
+/*
+ * Converts a timestamp to units of so many microseconds.  Single microseconds stay as they are
+ * (see htable_phoenix_unit).  Larger units count from 1970, and are too few to overflow.
+ */
 static IntegerBound
 timestamp_bound(int64 us, int64 unit)
 {
@@ -116,6 +119,8 @@ timestamp_bound(int64 us, int64 unit)
 		b.beyond = -1;
 	else if (TIMESTAMP_IS_NOEND(us))
 		b.beyond = 1;
+	else if (unit == 1)
+		b.floor = us;
 	else
 	{
 		b.floor = us / unit - (us % unit < 0 ? 1 : 0) + HTABLE_EPOCH_SHIFT_MS * 1000 / unit;
