@@ -52,6 +52,12 @@ integer_bound(int64 value)
 	return b;
 }
 
+static double
+float_of(Datum value, Oid type)
+{
+	return type == FLOAT4OID ? (double) DatumGetFloat4(value) : DatumGetFloat8(value);
+}
+
 static IntegerBound
 float_bound(double value)
 {
@@ -155,15 +161,15 @@ date_bound(DateADT date)
 }
 
 /*
- * Bigints are compared with a double as doubles, and not each of them is one: where a
- * comparison may hold beyond the value, the next double there.
+ * PostgreSQL compares a bigint with a real or a double after rounding it to a double.  Where the
+ * comparison may then hold for integers beyond the value, returns the next double on that side.
  */
 static double
-rounded_bound(double value, HtableCompare op)
+rounded_bound(double value, Oid column_type, HtableCompare op)
 {
 	const double all = INT64CONST(1) << 53; /* below it each integer is a double */
 
-	if (!(fabs(value) >= all))
+	if (column_type != INT8OID || !(fabs(value) >= all))
 		return value;
 	return nextafter(value, op == HTABLE_LT || op == HTABLE_LE ? INFINITY : -INFINITY);
 }
@@ -217,9 +223,8 @@ bound_of(Datum value, Oid type, Oid column_type, int64 unit, HtableCompare op)
 		case INT8OID:
 			return integer_bound(DatumGetInt64(value));
 		case FLOAT4OID:
-			return float_bound(DatumGetFloat4(value));
 		case FLOAT8OID:
-			return float_bound(column_type == INT8OID ? rounded_bound(DatumGetFloat8(value), op) : DatumGetFloat8(value));
+			return float_bound(rounded_bound(float_of(value, type), column_type, op));
 		case NUMERICOID:
 			return numeric_bound(value);
 		case TIMESTAMPTZOID:
@@ -466,12 +471,6 @@ ordered_blob_ranges(const HtableColumn *key, HtableCompare op, Datum value)
 	copy[len + 1] = 0;
 	copied = htable_ranges_point(ordered_bytes(key, copy, len + (descending ? 2 : 1)));
 	return htable_ranges_union(list_make2(packed, copied));
-}
-
-static double
-float_of(Datum value, Oid type)
-{
-	return type == FLOAT4OID ? (double) DatumGetFloat4(value) : DatumGetFloat8(value);
 }
 
 /* The numeric beyond which none is rounded to the double. */
