@@ -18,6 +18,7 @@
 #include <math.h>
 
 #include "catalog/pg_type.h"
+#include "common/int.h"
 #include "common/shortest_dec.h"
 #include "mb/pg_wchar.h"
 #include "utils/array.h"
@@ -188,6 +189,7 @@ zoned_bound(TimestampTz moment, HtableCompare op)
 	bool		latest = op == HTABLE_LT || op == HTABLE_LE;
 	long		displaced = latest ? LONG_MIN : LONG_MAX;
 	int			changes;
+	Timestamp	shown;
 
 	if (TIMESTAMP_NOT_FINITE(moment))
 		return moment;
@@ -202,7 +204,11 @@ zoned_bound(TimestampTz moment, HtableCompare op)
 		displaced = latest ? Max(displaced, now) : Min(displaced, now);
 		since = change;
 	} while (changes > 0 && since <= at + near);
-	return moment + displaced * USECS_PER_SEC;
+	if (pg_add_s64_overflow(moment, displaced * USECS_PER_SEC, &shown))
+		shown = PG_INT64_MAX;
+
+	/* A date beyond the last timestamp is after every finite moment, whatever the zone is. */
+	return latest ? shown : Min(shown, END_TIMESTAMP - 1);
 }
 
 /*
