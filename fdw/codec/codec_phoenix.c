@@ -181,16 +181,21 @@ encode_bool(HtableCodec *codec, Datum value, StringInfo out)
 
 /* ---- decimals ---- */
 
-/* Digits behind the point beyond those of numeric(p,s) would be rounded away. */
+/* Would numeric(p,s) keep all digits?  With a negative scale it rounds before the point. */
 static bool
 fits_scale(HtableCodecState *state, const char *text)
 {
 	const char *point = strchr(text, '.');
-	int32		typmod = state->base_typmod;
+	int			len = (int) strlen(text);
+	int			scale;
 
+	if (state->base_typmod < (int32) VARHDRSZ || strcmp(text, "0") == 0)
+		return true;
 	/* as numeric_typmod_scale: 11 bits, signed */
-	return point == NULL || typmod < (int32) VARHDRSZ ||
-		(int) strlen(point + 1) <= ((((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024);
+	scale = (((state->base_typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
+	if (point != NULL)
+		return (int) strlen(point + 1) <= scale;
+	return scale >= 0 || (len > -scale && (int) strspn(text + len + scale, "0") == -scale);
 }
 
 static bool
@@ -245,8 +250,8 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 }
 
 /*
- * Any number parts those of Phoenix.  Beyond its range that is a byte before or
- * behind all of one sign, or beside zero (80).
+ * Any number parts those of Phoenix.  One beyond its range becomes bytes before or behind all
+ * of one sign, or beside zero (80).  The greatest numbers begin with FF, but no digit is FF.
  */
 static void
 bound_numeric(HtableCodec *codec, Datum value, StringInfo out)
@@ -259,10 +264,12 @@ bound_numeric(HtableCodec *codec, Datum value, StringInfo out)
 
 	if (!infinite && decimal_bytes(text, 0, &bytes) == RC_OK)
 		appendBinaryStringInfo(out, (const char *) bytes.data, bytes.len);
-	else if (infinite || text[negative ? 1 : 0] != '0')
-		appendStringInfoChar(out, negative ? '\x00' : '\xFF');
-	else
+	else if (text[negative ? 1 : 0] == '0')
 		appendStringInfoChar(out, negative ? '\x7F' : '\x81');
+	else if (negative)
+		appendStringInfoChar(out, '\x00');
+	else
+		appendStringInfoString(out, "\xFF\xFF");
 }
 
 /* ---- moments ---- */
