@@ -579,8 +579,8 @@ day_bound(int64 day, bool last)
 
 /*
  * The ends of int64 stand for all TIMESTAMPs beyond them, which are bad values.
- * A TIMESTAMP in a cell may have the old form, which repeats the milliseconds:
- * there the bounds are those of the whole millisecond.
+ * A TIMESTAMP in a cell may have the old form, whose nanoseconds overrule the milliseconds:
+ * there the bounds are those of the whole second.
  */
 static void
 put_timestamp_bound(const HtableCodec *codec, Timestamp timestamp, bool last, uint8_t *out)
@@ -588,6 +588,8 @@ put_timestamp_bound(const HtableCodec *codec, Timestamp timestamp, bool last, ui
 	int64		ms = TIMESTAMP_NOT_FINITE(timestamp) ? timestamp : htable_instant_floor(timestamp);
 	int32		nanos = nanos_of(timestamp);
 
+	if (codec->rough && !TIMESTAMP_NOT_FINITE(timestamp))
+		ms += (last ? 999 : 0) - floor_mod(ms, 1000);
 	if (codec->rough)
 		nanos = 0;
 	else if (last && !codec->canonical)

@@ -60,7 +60,8 @@ equals_only_values(const HtableColumn *column)
 		case HTABLE_KEY_SIGNED:
 			return true;
 		case HTABLE_KEY_BYTES:
-			return column->typmod < 0;	/* no length that the value exceeds */
+			/* A value may exceed a length, and a bound with a form of its own may be no value. */
+			return column->typmod < 0 && column->codec->encode_bound == column->codec->encode;
 		default:
 			return false;		/* NaN and true have many forms */
 	}
