@@ -217,6 +217,16 @@ htable_timestamp_from_ms(HtableCodec *codec, int64 ms, Datum *value, HtableBadVa
 	return true;
 }
 
+void
+htable_timestamp_check(Timestamp finite)
+{
+	if (!IS_VALID_TIMESTAMP(finite))
+		ereport(ERROR,
+				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+				 errmsg("timestamp out of range"),
+				 errdetail("Rounding has taken it beyond the last timestamp, so it could not be read back.")));
+}
+
 int64
 htable_timestamp_to_ms(HtableCodec *codec, Datum value)
 {
@@ -227,13 +237,14 @@ htable_timestamp_to_ms(HtableCodec *codec, Datum value)
 				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
 				 errmsg("an infinite timestamp has no form in encoding \"%s\"",
 						htable_encoding_name(codec->encoding))));
+	htable_timestamp_check(timestamp);
 	if (timestamp % 1000 != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
 				 errmsg("encoding \"%s\" stores timestamps in milliseconds",
 						htable_encoding_name(codec->encoding)),
 				 errhint("Round the value, or declare the column with a precision of 3.")));
-	return timestamp / 1000 + HTABLE_EPOCH_SHIFT_MS;
+	return htable_instant_floor(timestamp);
 }
 
 /* ---- memory of regionclient's encoders ---- */

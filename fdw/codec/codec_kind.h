@@ -87,6 +87,9 @@ extern bool htable_timestamp_from_ms(HtableCodec *codec, int64 ms, Datum *value,
 									 HtableBadValue *bad);
 extern int64 htable_timestamp_to_ms(HtableCodec *codec, Datum value);
 
+/* Raises 22008 for a timestamp that PostgreSQL has rounded, by a precision, beyond its own range. */
+extern void htable_timestamp_check(Timestamp finite);
+
 /* The base type's decoder, then the domain's constraints (23514, 23502). */
 extern bool htable_decode_domain(HtableCodec *codec, const char *data, Size len,
 								 Datum *value, HtableBadValue *bad);

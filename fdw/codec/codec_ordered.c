@@ -187,6 +187,11 @@ append_numeric(Datum value, size_t max_digits, StringInfo out)
 
 	status = rc_ordered_numeric_from_text(&htable_codec_host, text, max_digits, &bytes);
 	htable_codec_check_memory(status);
+	if (status == RC_TOO_LARGE)
+		ereport(ERROR,
+				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				 errmsg("value overflows numeric format"),
+				 errdetail("Encoding \"ordered\" rounds it to %d digits.", RC_ORDERED_DIGITS)));
 	if (status != RC_OK)
 		elog(ERROR, "numeric value is no decimal number: %s", text);
 	appendBinaryStringInfo(out, (const char *) bytes.data, bytes.len);

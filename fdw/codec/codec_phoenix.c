@@ -312,6 +312,7 @@ finite_timestamp(HtableCodec *codec, Datum value)
 
 	if (TIMESTAMP_NOT_FINITE(timestamp))
 		refuse_range(codec);
+	htable_timestamp_check(timestamp);
 	return timestamp;
 }
 
@@ -445,6 +446,11 @@ encode_time(HtableCodec *codec, Datum value, StringInfo out)
 {
 	TimeADT		time = DatumGetTimeADT(value);
 
+	if (time == USECS_PER_DAY)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+				 errmsg("type %s of Phoenix has no time 24:00:00", type_name(codec)),
+				 errdetail("It would be read as 00:00:00.")));
 	if (time % 1000 != 0)
 		refuse_micros(codec);
 	append_integer(codec, time / 1000, out);

@@ -21,6 +21,9 @@
 /* A number of this many bytes is copied to the stack. */
 #define NUMBER_BUFFER	128
 
+/* PostgreSQL can round a timestamp to END_TIMESTAMP and show it so, but does not read this back. */
+#define END_OF_TIMESTAMPS	"294277-01-01 00:00:00"
+
 static bool
 bad_syntax(HtableBadValue *bad, const char *type, const char *data, Size len)
 {
@@ -392,8 +395,13 @@ decode_char(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 void
 htable_encode_other(HtableCodec *codec, Datum value, StringInfo out)
 {
-	char	   *string = htable_output((HtableCodecState *) codec, value);
+	HtableCodecState *state = (HtableCodecState *) codec;
+	char	   *string = htable_output(state, value);
+	Datum		ignored;
 
+	/* Reading raises the error if a timestamp in the value has been rounded out of range. */
+	if (state->reads_clock && strstr(string, END_OF_TIMESTAMPS) != NULL)
+		htable_input(state, pstrdup(string), &ignored, NULL);
 	appendStringInfoString(out, pg_server_to_any(string, strlen(string), PG_UTF8));
 }
 

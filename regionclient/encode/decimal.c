@@ -154,8 +154,12 @@ rc_decimal_parse(const rc_host *host, const char *text, size_t max_digits, rc_de
 		return RC_NO_MEMORY;
 	status = parse_text(text, d);
 	if (status == RC_OK)
+	{
 		round_digits(d, max_digits);
-	else
+		if (d->point > MAX_WHOLE_DIGITS)
+			status = RC_TOO_LARGE;
+	}
+	if (status != RC_OK)
 	{
 		host->free(host->ctx, d->digits);
 		d->digits = NULL;
