@@ -117,7 +117,7 @@ key_of_value(HtableMapping *mapping, Datum value, HtableBytes *key)
 	List	   *equal = list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ),
 								   makeInteger(0));
 	bool		null = false;
-	Oid			type = mapping->keys[0].column->typid;
+	Oid			type = getBaseType(mapping->keys[0].column->typid);
 	HtableValues values = {1, &value, &null, &type};
 	HtableRangeSet *ranges = try_ranges(list_make1(list_make3(makeInteger(HTABLE_COND_PART),
 															  makeInteger(0), equal)),
