@@ -13,6 +13,7 @@
 #include "modify.h"
 
 #include "catalog/pg_type.h"
+#include "common/int.h"
 #include "utils/builtins.h"
 
 /* As HtableRow.replaced has bits. */
@@ -599,6 +600,7 @@ take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
 {
 	Datum		value = slot->tts_values[column->attnum - 1];
 	int64		ms;
+	int64		end;
 
 	if (slot->tts_isnull[column->attnum - 1])
 		return;
@@ -613,16 +615,20 @@ take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("months and years of column \"%s\" have no fixed length", column->name),
 					 errhint("Write days or hours.")));
-		if (interval->time / 1000 > PG_INT64_MAX / 2 || interval->time / 1000 < 0)
-			ms = 0;
-		else
-			ms = (int64) interval->day * SECS_PER_DAY * 1000 + interval->time / 1000;
+		/* In milliseconds both terms are below 2^58. */
+		ms = (int64) interval->day * SECS_PER_DAY * 1000 + interval->time / 1000;
 	}
 	if (ms <= 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("column \"%s\" must be at least one millisecond", column->name)));
-	row->ttl = ms;
+
+	/*
+	 * HBase adds the TTL to the cell's time, and takes the cell as expired if the sum overflows
+	 * (ScanQueryMatcher.isCellTTLExpired).  A cell that outlives all times needs no TTL.
+	 */
+	if (!pg_add_s64_overflow(row->timestamp >= 0 ? row->timestamp : HTABLE_FIRST_INFINITE_MS, ms, &end))
+		row->ttl = ms;
 }
 
 /* A moment in ms since 1970.  Errors: 22008 for what HBase's timestamps cannot be. */
