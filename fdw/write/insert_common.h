@@ -150,6 +150,9 @@ extern void htable_insert_stamp(const HtableModify *modify, HtableRow *row, cons
 extern void htable_insert_conflict(HtableModify *modify, int place);
 extern void htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker);
 
+/* Raises 55000 if the time that was chosen for the row is the one that HBase takes for "now". */
+extern void htable_insert_check_time(const HtableModify *modify, const HtableRow *row);
+
 /* ---- changed_cells.c: what a row changes ---- */
 
 /*

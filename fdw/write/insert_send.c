@@ -68,6 +68,19 @@ htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker)
 					   htable_key_show(modify->mapping, modify->insert->rows.rows[place].key), marker)));
 }
 
+void
+htable_insert_check_time(const HtableModify *modify, const HtableRow *row)
+{
+	if (row->timestamp != RC_TIMESTAMP_LATEST)
+		return;
+	htable_sender_halt(modify->sender);
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("no later timestamp is left for a row of foreign table \"%s\"", modify->mapping->relname),
+			 errdetail("Key %s has a cell or delete marker with the last timestamp there is.",
+					   htable_key_show(modify->mapping, row->key))));
+}
+
 /* ---- sending ---- */
 
 /* Sends a row: what goes, then what comes, with the timestamp that the row has, or the server's. */
@@ -98,6 +111,7 @@ htable_insert_stamp(const HtableModify *modify, HtableRow *row, const HtableKnow
 		row->timestamp = Max(htable_instant_now(), known->newest_marker + 1);
 	else if (row->timestamp < 0 && modify->insert->stamps)
 		row->timestamp = htable_instant_now();
+	htable_insert_check_time(modify, row);
 }
 
 void

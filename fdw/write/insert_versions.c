@@ -172,7 +172,10 @@ decide(HtableModify *modify, Whole *whole, int place, int64 common, Decision *de
 	HtableRow  *row = &insert->rows.rows[place];
 
 	if (row->timestamp < 0)
+	{
 		row->timestamp = choose_time(modify, whole->history, row, common);
+		htable_insert_check_time(modify, row);
+	}
 	else if (!insert->upsert && is_there(modify, whole->history, row))
 	{
 		htable_insert_conflict(modify, place);
