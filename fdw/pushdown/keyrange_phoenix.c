@@ -9,6 +9,7 @@
  * and with them separators 00: such a key lies just before all others that
  * begin with it, so a bound before "head S" is one before the shortest key that
  * means the same.  A bound behind S stays, since no key that is cut lies there.
+ * An empty rest of the key, in another encoding, is left out as a NULL is.
  */
 #include "pushdown.h"
 
@@ -74,7 +75,7 @@ has_separator(const HtableKeyPart *part, HtableBytes b)
 size_t
 htable_phoenix_cut(const HtableKeyPart *part, size_t cut, HtableBytes string, HtableBytes head)
 {
-	if (is_null_string(part, string))
+	if (string.len == 0 || is_null_string(part, string))
 		return cut;
 	return head.len - (has_separator(part, string) ? 1 : 0);
 }

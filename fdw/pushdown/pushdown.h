@@ -88,7 +88,7 @@ extern HtableRangeSet *htable_phoenix_null(const HtableKeyPart *part, bool is_nu
 
 /*
  * The length of a key that ends with this string, of which all parts behind are
- * NULL; `cut`: the same without the string.
+ * empty; `cut`: the same without the string.  The part may be of any encoding.
  */
 extern size_t htable_phoenix_cut(const HtableKeyPart *part, size_t cut, HtableBytes string,
 								 HtableBytes head);

@@ -172,7 +172,7 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 typedef struct Head
 {
 	HtableBytes bytes;
-	size_t		cut;			/* Phoenix's keys are so long where all parts behind it are NULL */
+	size_t		cut;			/* the key's length if all parts behind it are empty */
 } Head;
 
 /* Heads of keys, each with every string of the set and what follows the part. */
@@ -189,21 +189,21 @@ lengthen(const HtableKeyPart *part, const Head *heads, int *nheads, const Htable
 		{
 			HtableBytes string = set->ranges[i].lower;
 			HtableBytes head = htable_bytes_join(heads[h].bytes, string);
-			size_t		cut = htable_phoenix_cut(part, heads[h].cut, string, head);
 
 			if (behind.len > 0)
 				head = htable_bytes_join(head, behind);
-			longer[n++] = (Head) {head, part->end == HTABLE_PART_PHOENIX ? cut : head.len};
+			longer[n++] = (Head) {head, htable_phoenix_cut(part, heads[h].cut, string, head)};
 		}
 	}
 	*nheads = n;
 	return longer;
 }
 
-/* The keys that are the heads, or begin with them. */
+/* The keys that are the heads, or begin with them.  The heads end with `part`, or with none. */
 static HtableRangeSet *
-unite_heads(const Head *heads, int nheads, bool whole, bool cuts)
+unite_heads(const HtableKeyPart *part, const Head *heads, int nheads)
 {
+	bool		whole = part != NULL && part->last;
 	List	   *sets = NIL;
 
 	for (int h = 0; h < nheads; h++)
@@ -212,9 +212,13 @@ unite_heads(const Head *heads, int nheads, bool whole, bool cuts)
 		HtableRangeSet *set = whole ? htable_ranges_point(shortest)
 			: htable_ranges_prefix(heads[h].bytes);
 
-		if (!whole && cuts)
+		if (!whole && part != NULL && part->cuts)
 			set->ranges[0].lower = shortest;
 		sets = lappend(sets, set);
+
+		/* Other programs may keep the separators of Phoenix before an empty rest of the key. */
+		if (whole && part->end == HTABLE_PART_REST && shortest.len < heads[h].bytes.len)
+			sets = lappend(sets, htable_ranges_point(heads[h].bytes));
 	}
 	return htable_ranges_union(sets);
 }
@@ -224,10 +228,11 @@ static HtableRangeSet *
 behind_heads(const HtableKeyPart *part, const Head *heads, int nheads, const HtableRangeSet *set,
 			 bool open)
 {
+	bool		may_be_cut = part->end == HTABLE_PART_PHOENIX || part->may_be_empty;
 	List	   *sets = NIL;
 
 	for (int h = 0; h < nheads; h++)
-		sets = lappend(sets, part->end == HTABLE_PART_PHOENIX
+		sets = lappend(sets, may_be_cut
 					   ? htable_phoenix_behind(part, heads[h].bytes, heads[h].cut, set)
 					   : htable_ranges_behind(heads[h].bytes, set, open));
 	return htable_ranges_union(sets);
@@ -245,7 +250,6 @@ chain(const HtableMapping *mapping, HtableRangeSet **sets)
 	for (i = 0; i < mapping->nkeys && sets[i] != NULL; i++)
 	{
 		const HtableKeyPart *part = &mapping->keys[i];
-		bool		last = i == mapping->nkeys - 1;
 		HtableBytes behind = {NULL, 0};
 
 		/* a terminated part's strings hold their terminator */
@@ -256,11 +260,10 @@ chain(const HtableMapping *mapping, HtableRangeSet **sets)
 		if (nheads > 1 && (double) nheads * sets[i]->nranges > HTABLE_KEY_RANGES_MAX)
 			break;
 		if (!htable_ranges_are_points(sets[i]))
-			return behind_heads(part, heads, nheads, sets[i], !last || behind.len > 0);
+			return behind_heads(part, heads, nheads, sets[i], !part->last || behind.len > 0);
 		heads = lengthen(part, heads, &nheads, sets[i], behind);
 	}
-	return unite_heads(heads, nheads, i == mapping->nkeys && i > 0,
-					   i > 0 && mapping->keys[i - 1].cuts);
+	return unite_heads(i > 0 ? &mapping->keys[i - 1] : NULL, heads, nheads);
 }
 
 static HtableRangeSet *eval_all(const Scope *scope, HtableRangeSet **around, List *conds);

@@ -9,6 +9,9 @@
  * that ends early, goes on behind the last part or lacks a terminator is a bad
  * key: nothing is filled in.
  *
+ * How a part ends (HtablePartEnd) follows from its own column and its place, never from the
+ * encodings of other parts.  Writing and reading both go by it alone, so encodings can be mixed.
+ *
  * A key that does not fit is bad whichever columns a query wants.  That keeps "="
  * exact: a value that holds the terminator of its part is in no key.
  */
@@ -70,9 +73,10 @@ htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 	bool		ends = last && options->terminator == NULL;
 	bool		alone = ends && mapping->nkeys == 1;
 
-	if (htable_mapping_has_phoenix_key(mapping) || codec->encoding == HTABLE_ENCODING_PHOENIX)
+	part->last = last;
+	if (codec->encoding == HTABLE_ENCODING_PHOENIX)
 	{
-		htable_phoenix_init_part(part, mapping, options, last);
+		htable_phoenix_init_part(part, mapping, options);
 		return;
 	}
 	if (options->length > 0 && (ordered || (codec->width > 0 && options->length != codec->width)))
@@ -98,8 +102,89 @@ htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 
 	/* the row key itself is never NULL, a part of it may be */
 	part->nullable = ordered && mapping->nkeys > 1 && !column->not_null;
+	part->may_be_empty = part->end == HTABLE_PART_REST && !codec->never_empty;
 	part->keeps_order = part->end != HTABLE_PART_TERMINATED ||
 		(part->terminator.data[0] == 0 && (is_string(column) || part->terminator.len == 1));
+}
+
+/* ---- making a key ---- */
+
+void
+htable_keypart_refuse_early_end(const HtableKeyPart *part)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("value of key column \"%s\" holds the bytes that end it", part->column->name)));
+}
+
+/* Does the value end where its terminator begins, and not before? */
+static void
+check_terminated(const HtableKeyPart *part, StringInfo out, int begin)
+{
+	int			len = out->len - begin;
+
+	appendBinaryStringInfo(out, (const char *) part->terminator.data, part->terminator.len);
+	if (memmem(out->data + begin, out->len - begin, part->terminator.data,
+			   part->terminator.len) != out->data + begin + len)
+		htable_keypart_refuse_early_end(part);
+	out->len = begin + len;
+}
+
+static void
+fill_width(const HtableKeyPart *part, StringInfo out, int begin)
+{
+	int			len = out->len - begin;
+
+	if (len == part->length)
+		return;
+	if (len > part->length)
+		ereport(ERROR,
+				(errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
+				 errmsg("value of %d bytes is too long for key column \"%s\" of %d bytes",
+						len, part->column->name, part->length)));
+	if (part->end == HTABLE_PART_WIDTH)
+		ereport(ERROR,
+				(errcode(ERRCODE_STRING_DATA_LENGTH_MISMATCH),
+				 errmsg("value of %d bytes is too short for key column \"%s\" of %d bytes",
+						len, part->column->name, part->length)));
+	enlargeStringInfo(out, part->length - len);
+	memset(out->data + out->len, 0, part->length - len);
+	out->len += part->length - len;
+}
+
+bool
+htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, StringInfo out, int *kept)
+{
+	HtableCodec *codec = part->column->codec;
+	int			begin = out->len;
+
+	if (!isnull)
+		codec->encode(codec, value, out);
+	else if (part->nullable)
+		appendBinaryStringInfo(out, (const char *) codec->null_form.data, codec->null_form.len);
+	if (!part->nullable && (isnull || (out->len == begin && htable_codec_empty_is_null(codec))))
+		return false;
+	switch (part->end)
+	{
+		case HTABLE_PART_REST:
+		case HTABLE_PART_ORDERED:
+			break;
+		case HTABLE_PART_WIDTH:
+		case HTABLE_PART_PADDED:
+			fill_width(part, out, begin);
+			break;
+		case HTABLE_PART_TERMINATED:
+			check_terminated(part, out, begin);
+			break;
+		case HTABLE_PART_PHOENIX:
+			htable_phoenix_end_part(part, out, begin, kept);
+			return true;
+	}
+	if (part->terminator.len > 0)
+		appendBinaryStringInfo(out, (const char *) part->terminator.data, part->terminator.len);
+	if (out->len > begin)
+		*kept = out->len;
+	return true;
 }
 
 /* ---- taking a key apart ---- */

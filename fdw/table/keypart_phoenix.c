@@ -1,13 +1,16 @@
 /*
  * keypart_phoenix.c
- *		Row keys as Apache Phoenix makes them: where a part of varying length
- *		ends, and which parts are NULL.
+ *		Parts of row keys as Apache Phoenix makes them: where a part of varying
+ *		length ends, and which parts are NULL.
  *
  * Such a part is followed by a separator, 00, or FF where its column is DESC,
  * unless it is the last one; in the last one only FF follows.  NULL is no bytes
  * and the separator 00, in either order.  NULLs at the end of the key are left
  * out, with their separators and with the 00 behind what is before them.
  * Parts of a fixed width are never NULL.
+ *
+ * The same holds beside parts of other encodings, which keep their own ends.  If the last of
+ * them is the rest of the key and is empty, separators before it are left out as before a NULL.
  */
 #include "table.h"
 
@@ -42,24 +45,21 @@ is_array(const HtableKeyPart *part)
 
 void
 htable_phoenix_init_part(HtableKeyPart *part, const HtableMapping *mapping,
-						 const HtableColumnOptions *options, bool last)
+						 const HtableColumnOptions *options)
 {
 	const HtableCodec *codec = part->column->codec;
 
-	if (codec->encoding != HTABLE_ENCODING_PHOENIX)
-		refuse_part(part, mapping, "Either all parts have encoding \"phoenix\", or none.");
 	if (options->terminator != NULL)
 		refuse_part(part, mapping, "Phoenix knows no \"terminator\" but its own.");
 	if (options->length > 0 && codec->width != options->length)
 		refuse_part(part, mapping, "Its type has no \"length\".");
-	if (is_array(part) && !last)
+	if (is_array(part) && !part->last)
 		refuse_part(part, mapping, "An array must be the last part.");
 	if (!is_array(part) && codec->phoenix_type == RC_PHOENIX_VARBINARY &&
-		(!last || codec->descending))
+		(!part->last || codec->descending))
 		refuse_part(part, mapping, "A VARBINARY must be the last part, in ascending order.");
 
 	part->length = codec->width;
-	part->last = last;
 	part->keeps_order = !codec->rough;
 	if (codec->width > 0)
 		part->end = HTABLE_PART_WIDTH;
@@ -68,6 +68,7 @@ htable_phoenix_init_part(HtableKeyPart *part, const HtableMapping *mapping,
 	else
 		part->end = HTABLE_PART_PHOENIX;
 	part->nullable = codec->width == 0 && mapping->nkeys > 1 && !part->column->not_null;
+	part->may_be_empty = part->nullable;
 }
 
 /* ---- taking a key apart ---- */
@@ -102,42 +103,22 @@ htable_phoenix_take_part(const HtableKeyPart *part, rc_bytes rest, size_t *len, 
 
 /* ---- making one ---- */
 
-/* What stands before its own separator, and is not taken for a NULL? */
-static void
-check_bytes(const HtableKeyPart *part, StringInfo out, int begin)
-{
-	int			len = out->len - begin;
-
-	if (part->last)
-		return;
-	if (memchr(out->data + begin, separator_of(part), len) != NULL || out->data[begin] == SEPARATOR)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("value of key column \"%s\" holds the bytes that end it",
-						part->column->name)));
-}
-
-bool
+void
 htable_phoenix_end_part(const HtableKeyPart *part, StringInfo out, int begin, int *kept)
 {
 	bool		descending = part->column->codec->descending;
+	bool		isnull = out->len == begin;
 
-	if (part->end == HTABLE_PART_WIDTH || part->end == HTABLE_PART_REST)
+	if (!isnull)
 	{
-		*kept = out->len;
-		return out->len > begin;
-	}
-	if (out->len > begin)
-	{
-		check_bytes(part, out, begin);
+		/* The value must neither hold its own separator nor begin as a NULL does. */
+		if (!part->last &&
+			(memchr(out->data + begin, separator_of(part), out->len - begin) != NULL || out->data[begin] == SEPARATOR))
+			htable_keypart_refuse_early_end(part);
 		if (descending)
 			appendStringInfoChar(out, (char) SEPARATOR_DESC);
 		*kept = out->len;
-		if (!descending && !part->last)
-			appendStringInfoChar(out, SEPARATOR);
-		return true;
 	}
-	if (!part->last)
+	if (!part->last && (isnull || !descending))
 		appendStringInfoChar(out, SEPARATOR);
-	return part->nullable;
 }

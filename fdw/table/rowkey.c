@@ -21,107 +21,29 @@ refuse_null_key(const HtableMapping *mapping, const HtableColumn *column)
 			 errdetail("HBase has no rows without a row key.")));
 }
 
-/* Does the value end where its terminator begins, and not before? */
-static void
-check_terminated(const HtableKeyPart *part, StringInfo out, int begin)
-{
-	int			len = out->len - begin;
-
-	appendBinaryStringInfo(out, (const char *) part->terminator.data, part->terminator.len);
-	if (memmem(out->data + begin, out->len - begin, part->terminator.data,
-			   part->terminator.len) != out->data + begin + len)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("value of key column \"%s\" holds the bytes that end it",
-						part->column->name)));
-	out->len = begin + len;
-}
-
-static void
-check_width(const HtableKeyPart *part, StringInfo out, int begin)
-{
-	int			len = out->len - begin;
-
-	if (len == part->length)
-		return;
-	if (len > part->length)
-		ereport(ERROR,
-				(errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
-				 errmsg("value of %d bytes is too long for key column \"%s\" of %d bytes",
-						len, part->column->name, part->length)));
-	if (part->end == HTABLE_PART_WIDTH)
-		ereport(ERROR,
-				(errcode(ERRCODE_STRING_DATA_LENGTH_MISMATCH),
-				 errmsg("value of %d bytes is too short for key column \"%s\" of %d bytes",
-						len, part->column->name, part->length)));
-	enlargeStringInfo(out, part->length - len);
-	memset(out->data + out->len, 0, part->length - len);
-	out->len += part->length - len;
-}
-
-static void
-encode_part(const HtableMapping *mapping, const HtableKeyPart *part, Datum value, bool isnull,
-			StringInfo out)
-{
-	HtableCodec *codec = part->column->codec;
-	int			begin = out->len;
-
-	if (!isnull)
-		codec->encode(codec, value, out);
-	else if (part->nullable)
-		appendBinaryStringInfo(out, (const char *) codec->null_form.data, codec->null_form.len);
-	else
-		refuse_null_key(mapping, part->column);
-	if (part->end == HTABLE_PART_WIDTH || part->end == HTABLE_PART_PADDED)
-		check_width(part, out, begin);
-	else if (part->end == HTABLE_PART_TERMINATED)
-		check_terminated(part, out, begin);
-	if (part->terminator.len > 0)
-		appendBinaryStringInfo(out, (const char *) part->terminator.data, part->terminator.len);
-}
-
-/* A key of Phoenix ends behind its last part that is not NULL. */
-static void
-encode_phoenix_key(const HtableMapping *mapping, const Datum *values, const bool *nulls,
-				   StringInfo out)
-{
-	int			kept = out->len;
-
-	for (int i = 0; i < mapping->nkeys; i++)
-	{
-		const HtableKeyPart *part = &mapping->keys[i];
-		HtableColumn *column = part->column;
-		int			begin = out->len;
-
-		if (!nulls[column->attnum - 1])
-			column->codec->encode(column->codec, values[column->attnum - 1], out);
-		if (!htable_phoenix_end_part(part, out, begin, &kept))
-			refuse_null_key(mapping, column);
-	}
-	out->len = kept;
-	out->data[kept] = '\0';
-}
-
 void
 htable_encode_key(const HtableMapping *mapping, const Datum *values, const bool *nulls,
 				  StringInfo out)
 {
 	int			begin = out->len;
 	int			salt = mapping->options->salt_buckets > 0 ? 1 : 0;
+	int			kept;
 
 	if (mapping->key_prefix.len > 0)
 		appendBinaryStringInfo(out, (const char *) mapping->key_prefix.data,
 							   mapping->key_prefix.len);
 	if (salt > 0)
 		appendStringInfoChar(out, '\0');
-	if (htable_mapping_has_phoenix_key(mapping))
-		encode_phoenix_key(mapping, values, nulls, out);
-	for (int i = 0; i < mapping->nkeys && !htable_mapping_has_phoenix_key(mapping); i++)
+	kept = out->len;
+	for (int i = 0; i < mapping->nkeys; i++)
 	{
-		int			place = mapping->keys[i].column->attnum - 1;
+		const HtableColumn *column = mapping->keys[i].column;
 
-		encode_part(mapping, &mapping->keys[i], values[place], nulls[place], out);
+		if (!htable_keypart_put(&mapping->keys[i], values[column->attnum - 1], nulls[column->attnum - 1], out, &kept))
+			refuse_null_key(mapping, column);
 	}
+	out->len = kept;
+	out->data[kept] = '\0';
 	if (out->len == begin + salt || out->len - begin > MAX_KEY)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),

@@ -77,10 +77,9 @@ typedef struct HtableKeyPart
 	rc_bytes	terminator;		/* len 0: none */
 	bool		nullable;		/* it may hold the null of OrderedBytes, or of Phoenix */
 	bool		keeps_order;	/* the terminator's bytes sort below all others */
-
-	/* encoding "phoenix" */
 	bool		last;
-	bool		cuts;			/* keys may end here: all parts behind it may be NULL */
+	bool		may_be_empty;	/* it may add no bytes: a NULL of Phoenix, or an empty rest of the key */
+	bool		cuts;			/* keys may end here: all parts behind it may be empty */
 } HtableKeyPart;
 
 typedef struct HtableMapping
@@ -189,6 +188,14 @@ extern void htable_keypart_init(HtableKeyPart *part, const HtableMapping *mappin
 								const HtableColumnOptions *options, bool last);
 
 /*
+ * Appends the part with what ends it.  *kept becomes the length that the key has if only empty
+ * parts follow.  Returns false for a NULL that the part cannot hold.  Errors: 22001, 22023, 22026
+ * for a value that would not be read back, and those of the codec.
+ */
+extern bool htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, StringInfo out,
+							   int *kept);
+
+/*
  * Takes the part from the head of *rest, its terminator too: *value is what
  * the codec decodes.  False (and *bad), or an error: it is not there (22P03).
  */
@@ -204,30 +211,24 @@ extern bool htable_keypart_left_over(rc_bytes rest, HtableBadValue *bad);
  */
 extern bool htable_keypart_equality_fixes(const HtableKeyPart *part);
 
-/* ---- keypart_phoenix.c: the same of Phoenix's keys, and making them ---- */
+/* Raises 22023 for a value that would end its part too early. */
+extern void htable_keypart_refuse_early_end(const HtableKeyPart *part) pg_attribute_noreturn();
 
-/* All parts have encoding "phoenix", or none.  22023. */
+/* ---- keypart_phoenix.c: the same of parts in encoding "phoenix" ---- */
+
+/* Completes a part of which `last` is set.  22023. */
 extern void htable_phoenix_init_part(HtableKeyPart *part, const HtableMapping *mapping,
-									 const HtableColumnOptions *options, bool last);
+									 const HtableColumnOptions *options);
 
 /* The bytes of the part at the head of `rest`, and the same with its separator (22P03). */
 extern bool htable_phoenix_take_part(const HtableKeyPart *part, rc_bytes rest, size_t *len,
 									 size_t *end, HtableBadValue *bad);
 
 /*
- * Ends a part whose bytes are in `out` from `begin` on, none for NULL; *kept:
- * the key's length as long as only NULLs follow.  False: it must not be NULL.
+ * Appends the separator of a part whose bytes, none for NULL, are in `out` from `begin` on.
+ * *kept is as in htable_keypart_put.  22023.
  */
-extern bool htable_phoenix_end_part(const HtableKeyPart *part, StringInfo out, int begin,
-									int *kept);
-
-/* Is it the key of a table of Phoenix? */
-static inline bool
-htable_mapping_has_phoenix_key(const HtableMapping *mapping)
-{
-	return mapping->nkeys > 0 &&
-		mapping->keys[0].column->codec->encoding == HTABLE_ENCODING_PHOENIX;
-}
+extern void htable_phoenix_end_part(const HtableKeyPart *part, StringInfo out, int begin, int *kept);
 
 /* ---- rowkey.c: row keys with a salt byte in front ---- */
 
