@@ -98,7 +98,7 @@ complete_keys(HtableMapping *mapping, const HtableTableOptions *table)
 	}
 	for (int i = mapping->nkeys - 1; i >= 0; i--)
 		mapping->keys[i].cuts = i == mapping->nkeys - 1 ||
-			(mapping->keys[i + 1].cuts && mapping->keys[i + 1].nullable);
+			(mapping->keys[i + 1].cuts && mapping->keys[i + 1].may_be_empty);
 }
 
 /* The one column that shows a moment of this kind, in *place. */
