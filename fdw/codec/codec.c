@@ -10,6 +10,7 @@
 
 #include "access/transam.h"
 #include "catalog/pg_type.h"
+#include "common/string.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -354,6 +355,31 @@ htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *value, HtableBad
 								"the row key is the null of encoding \"%s\"",
 								htable_encoding_name(codec->encoding));
 	return codec->decode(codec, (const char *) in.data, in.len, value, bad);
+}
+
+/* Some server encodings, as EUC_JP, have several codes for one character of Unicode. */
+static void
+check_characters(HtableCodec *codec, Datum value)
+{
+	char	   *string = htable_output((HtableCodecState *) codec, value);
+	char	   *utf8;
+
+	if (pg_is_ascii(string))
+		return;
+	utf8 = pg_server_to_any(string, strlen(string), PG_UTF8);
+	if (strcmp(pg_any_to_server(utf8, strlen(utf8), PG_UTF8), string) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNTRANSLATABLE_CHARACTER),
+				 errmsg("a character in a row key has no form of its own in encoding \"UTF8\""),
+				 errdetail("It would be read back as another character of encoding \"%s\".", GetDatabaseEncodingName())));
+}
+
+void
+htable_codec_encode_key(HtableCodec *codec, Datum value, StringInfo out)
+{
+	if (unlikely(GetDatabaseEncoding() != PG_UTF8) && pg_database_encoding_max_length() > 1)
+		check_characters(codec, value);
+	codec->encode(codec, value, out);
 }
 
 HtableCodec *

@@ -94,6 +94,9 @@ extern HtableCodec *htable_codec_copy(const HtableCodec *codec);
 extern bool htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *value,
 									HtableBadValue *bad);
 
+/* Encodes a part of a row key.  Errors: those of `encode`, and 22P05 for a character that would come back as another. */
+extern void htable_codec_encode_key(HtableCodec *codec, Datum value, StringInfo out);
+
 /* Are these the bytes that stand for NULL? */
 static inline bool
 htable_codec_is_null(const HtableCodec *codec, rc_bytes in)

@@ -199,11 +199,25 @@ append_numeric(Datum value, size_t max_digits, StringInfo out)
 	pfree(text);
 }
 
-/* Rounded to as many digits as OrderedBytes keeps. */
+/* A cell is rounded to as many digits as OrderedBytes keeps.  A key is not: it would be another key. */
 static void
 encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 {
+	int			begin = out->len;
+	StringInfoData exact;
+
 	append_numeric(value, RC_ORDERED_DIGITS, out);
+	if (!((HtableCodecState *) codec)->in_key)
+		return;
+	initStringInfo(&exact);
+	append_numeric(value, 0, &exact);
+	if (!rc_bytes_equal(view(exact.data, exact.len), view(out->data + begin, out->len - begin)))
+		ereport(ERROR,
+				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				 errmsg("numeric value in a row key has more than the %d digits of encoding \"ordered\"",
+						RC_ORDERED_DIGITS),
+				 errdetail("Rounding would give it the row key of another value.")));
+	pfree(exact.data);
 }
 
 /* All digits: between two numbers that are written, none is another's bound. */

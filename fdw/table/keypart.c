@@ -159,7 +159,7 @@ htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, StringIn
 	int			begin = out->len;
 
 	if (!isnull)
-		codec->encode(codec, value, out);
+		htable_codec_encode_key(codec, value, out);
 	else if (part->nullable)
 		appendBinaryStringInfo(out, (const char *) codec->null_form.data, codec->null_form.len);
 	if (!part->nullable && (isnull || (out->len == begin && htable_codec_empty_is_null(codec))))
