@@ -24,6 +24,7 @@
 #include "optimizer/cost.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/paths.h"
+#include "rewrite/rewriteHandler.h"
 #include "storage/buffile.h"
 #include "storage/latch.h"
 #include "storage/lwlock.h"
@@ -765,6 +766,28 @@ compat_adds_column(const AlterTableCmd *command)
 	return command->subtype == AT_AddColumn;
 #else
 	return command->subtype == AT_AddColumn || command->subtype == AT_AddColumnRecurse;
+#endif
+}
+
+/* 17: the expression of a generated column can be changed. */
+static inline bool
+compat_sets_expression(const AlterTableCmd *command)
+{
+#if PG_VERSION_NUM >= 170000
+	return command->subtype == AT_SetExpression;
+#else
+	return false;
+#endif
+}
+
+/* 18: virtual generated columns in an expression must be replaced by their definitions. */
+static inline Node *
+compat_expand_virtual_columns(Node *expression, Relation rel)
+{
+#if PG_VERSION_NUM >= 180000
+	return expand_generated_columns_in_expr(expression, rel, 1);
+#else
+	return expression;
 #endif
 }
 

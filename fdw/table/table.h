@@ -132,6 +132,16 @@ extern char *htable_mapping_kept_table(Oid relid);
 /* As htable_mapping_make; NULL: the declaration makes no sense, which is for who uses the table to be told. */
 extern HtableMapping *htable_mapping_try(Oid relid);
 
+typedef struct HtableColumnType
+{
+	Oid			typid;			/* InvalidOid leaves the column out. */
+	int32		typmod;
+	bool		not_null;
+} HtableColumnType;
+
+/* As htable_mapping_try, but the columns have these types, indexed by attnum - 1. */
+extern HtableMapping *htable_mapping_try_as(Oid relid, const HtableColumnType *types);
+
 /* Does the table read the family? */
 extern bool htable_mapping_reads_family(const HtableMapping *mapping, rc_bytes family);
 
