@@ -113,6 +113,8 @@ typedef struct HtableTableOptions
 {
 	const char *table_name;	/* without the namespace "default" */
 	char	   *family;			/* NULL: none */
+	char	   *extra_families; /* a list; NULL: none */
+	char	   *former_columns; /* a list; NULL: none */
 	char	   *snapshot;		/* NULL: region servers are asked */
 	HtableShape shape;
 	int			max_versions;
@@ -261,7 +263,10 @@ extern HtableColumnOptions *htable_column_options(Oid relid, AttrNumber attnum,
 /* The bytes that an option writes with escapes (\xNN, \\), in UTF-8. */
 extern rc_bytes htable_option_bytes(const char *value);
 
-/* The other way round; text: the bytes as text of the database, NULL where they are none. */
+/* Returns the comma-separated entries of an option as strings that keep their escapes.  The value may be NULL. */
+extern List *htable_option_entries(const char *value);
+
+/* The reverse of htable_option_bytes; text: the bytes as text of the database, NULL where they are none. */
 extern char *htable_option_escape(rc_bytes bytes, const char *text);
 
 /* ---- option_check.c: strings of a certain form ---- */

@@ -305,6 +305,50 @@ htable_check_family(const char *value, const char **must)
 	return check_family_name(value, strlen(value));
 }
 
+List *
+htable_option_entries(const char *value)
+{
+	char	   *next = value != NULL ? pstrdup(value) : NULL;
+	List	   *entries = NIL;
+
+	while (next != NULL)
+		entries = lappend(entries, strsep(&next, ","));
+	return entries;
+}
+
+/* Returns why an entry of a list is malformed, or NULL. */
+static const char *
+check_entries(const char *value, bool of_families)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_option_entries(value))
+	{
+		rc_bytes	entry;
+		const char *reason = unescape(lfirst(lc), &entry);
+
+		if (reason == NULL && of_families)
+			reason = check_family_name((const char *) entry.data, entry.len);
+		if (reason != NULL || entry.len == 0)
+			return reason != NULL ? reason : "An entry is empty.";
+	}
+	return NULL;
+}
+
+const char *
+htable_check_entries(const char *value, const char **must)
+{
+	*must = "a list of cells and names separated by commas";
+	return check_entries(value, false);
+}
+
+const char *
+htable_check_families(const char *value, const char **must)
+{
+	*must = "a list of column families separated by commas";
+	return check_entries(value, true);
+}
+
 const char *
 htable_check_row_marker(const char *value, const char **must)
 {

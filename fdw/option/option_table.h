@@ -70,6 +70,8 @@ extern const char *htable_check_snapshot(const char *value, const char **must);
 extern const char *htable_check_principal(const char *value, const char **must);
 extern const char *htable_check_service(const char *value, const char **must);
 extern const char *htable_check_reason(const char *value, const char **must);
+extern const char *htable_check_families(const char *value, const char **must);
+extern const char *htable_check_entries(const char *value, const char **must);
 extern const char *htable_check_row_marker(const char *value, const char **must);
 extern const char *htable_check_as_of(const char *value, const char **must);
 extern const char *htable_check_column(const char *value, const char **must);

@@ -189,6 +189,8 @@ check_together(Oid context, List *given)
 	}
 	else if (htable_option_given(given, "row_marker") && table.shape == HTABLE_SHAPE_CELLS)
 		reason = "\"row_marker\" has no meaning with \"shape\" \"cells\"";
+	else if (table.extra_families != NULL && table.shape == HTABLE_SHAPE_CELLS)
+		reason = "\"extra_families\" has no meaning with \"shape\" \"cells\"";
 	else if (htable_option_given(given, "row_ttl") && table.shape != HTABLE_SHAPE_ROW)
 		reason = "\"row_ttl\" needs \"shape\" to be \"row\"";
 	else if (htable_option_given(given, "row_ttl") && table.row_marker == NULL)

@@ -4,8 +4,9 @@
  *		or the timestamp, and in which families.
  *
  * Names go to HBase as UTF-8, whatever the database encoding is.  A declared
- * family is one that some column reads; the table's option `family` counts
- * only where a column uses it, or where no column reads a cell at all.
+ * family is one that some column reads, or that the option `extra_families`
+ * names; the table's option `family` counts only where a column uses it, or
+ * where no other family is declared.
  * Virtual generated columns are computed by PostgreSQL: like dropped columns
  * they have no entry.
  */
@@ -299,18 +300,17 @@ set_missing(HtableMapping *mapping, HtableColumn *column, const HtableColumnOpti
 }
 
 static HtableColumn *
-make_column(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc desc, int i)
+make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_attribute att, HtableColumnType type)
 {
-	Form_pg_attribute att = TupleDescAttr(desc, i);
 	HtableColumnOptions *options = htable_column_options(mapping->relid, att->attnum, table);
 	HtableColumn *column = palloc0(sizeof(HtableColumn));
 
 	column->attnum = att->attnum;
 	column->name = pstrdup(NameStr(att->attname));
-	column->typid = att->atttypid;
-	column->typmod = att->atttypmod;
+	column->typid = type.typid;
+	column->typmod = type.typmod;
 	column->collation = att->attcollation;
-	column->not_null = compat_attribute_not_null(desc, i);
+	column->not_null = type.not_null;
 	column->on_bad = options->on_bad_value;
 
 	if (options->column != NULL && strcmp(options->column, ":timestamp") == 0)
@@ -364,15 +364,18 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc d
 }
 
 static void
-make_columns(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc desc)
+make_columns(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc desc, const HtableColumnType *types)
 {
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
+		HtableColumnType type = {att->atttypid, att->atttypmod, compat_attribute_not_null(desc, i)};
 
-		if (att->attisdropped || compat_attribute_is_virtual(att))
+		if (types != NULL)
+			type = types[i];
+		if (att->attisdropped || compat_attribute_is_virtual(att) || !OidIsValid(type.typid))
 			continue;
-		mapping->columns[i] = make_column(mapping, table, desc, i);
+		mapping->columns[i] = make_column(mapping, table, att, type);
 		mapping->columns[i]->may_be_dead = mapping->row_ttl > 0;
 	}
 }
@@ -380,9 +383,13 @@ make_columns(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc 
 static void
 collect_families(HtableMapping *mapping, const HtableTableOptions *table)
 {
-	rc_bytes   *families = palloc((mapping->natts + 1) * sizeof(rc_bytes));
+	List	   *extra = htable_option_entries(table->extra_families);
+	rc_bytes   *families = palloc((mapping->natts + list_length(extra) + 1) * sizeof(rc_bytes));
 	int			found = 0;
+	ListCell   *lc;
 
+	foreach(lc, extra)
+		families[found++] = htable_option_bytes(lfirst(lc));
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
@@ -403,8 +410,9 @@ collect_families(HtableMapping *mapping, const HtableTableOptions *table)
 	}
 }
 
-HtableMapping *
-htable_mapping_read(Oid relid)
+/* Reads the declaration.  The types replace those of the catalog, unless they are NULL. */
+static HtableMapping *
+read_mapping(Oid relid, const HtableColumnType *types)
 {
 	HtableMapping *mapping = palloc0(sizeof(HtableMapping));
 	HtableTableOptions *table = htable_table_options(relid);
@@ -433,7 +441,7 @@ htable_mapping_read(Oid relid)
 	/* an error may be caught, by who only asks what can be done with the table */
 	PG_TRY();
 	{
-		make_columns(mapping, table, desc);
+		make_columns(mapping, table, desc, types);
 	}
 	PG_FINALLY();
 	{
@@ -446,14 +454,26 @@ htable_mapping_read(Oid relid)
 }
 
 HtableMapping *
+htable_mapping_read(Oid relid)
+{
+	return read_mapping(relid, NULL);
+}
+
+HtableMapping *
 htable_mapping_try(Oid relid)
+{
+	return htable_mapping_try_as(relid, NULL);
+}
+
+HtableMapping *
+htable_mapping_try_as(Oid relid, const HtableColumnType *types)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	HtableMapping *volatile mapping = NULL;
 
 	PG_TRY();
 	{
-		mapping = htable_mapping_make(relid);
+		mapping = types == NULL ? htable_mapping_make(relid) : read_mapping(relid, types);
 	}
 	PG_CATCH();
 	{
