@@ -56,7 +56,10 @@ CREATE TABLE parted (k text COLLATE "C", a text, n int) PARTITION BY RANGE (k);
 CREATE TABLE part_m PARTITION OF parted FOR VALUES FROM ('m') TO ('q');
 CREATE FOREIGN TABLE part_q (n int, a text, k text OPTIONS (column ':key') COLLATE "C")
   SERVER cpy_hbase OPTIONS (table_name 'regress_copy', family 'cf', row_marker 'cf:_', batch_size '100');
+-- the HBase table has other rows too, so the bound is declared and not verified
+ALTER FOREIGN TABLE part_q ADD CONSTRAINT bound CHECK (k IS NOT NULL AND k >= 'q' AND k < 'r');
 ALTER TABLE parted ATTACH PARTITION part_q FOR VALUES FROM ('q') TO ('r');
+ALTER FOREIGN TABLE part_q DROP CONSTRAINT bound;
 COPY parted FROM PROGRAM 'for i in $(seq 1 500); do printf "%s%s\tx\t%s\n" $([ $((i % 2)) = 0 ] && echo m || echo q) $i $i; done';
 SELECT tableoid::regclass, count(*) FROM parted WHERE k LIKE 'm%' OR k LIKE 'q%' GROUP BY 1 ORDER BY 1;
 COPY part_q FROM STDIN;

@@ -25,7 +25,7 @@ $db->do($_) for 'SET client_min_messages = error', 'CREATE DOMAIN small AS int',
 	'CREATE TYPE pair AS (x int)', 'CREATE DOMAIN pairs AS pair[]',
 	q{CREATE TABLE everything (id text COLLATE "C", v text) PARTITION BY LIST (id)},
 	qq{CREATE FOREIGN TABLE part (id text OPTIONS (column ':key') COLLATE "C", v text) SERVER hbase OPTIONS (table_name '$table', family 'a')},
-	q{ALTER TABLE everything ATTACH PARTITION part FOR VALUES IN ('k')},
+	q{ALTER TABLE everything ATTACH PARTITION part FOR VALUES IN ('k', 'l')},
 	'DROP ROLE IF EXISTS tap_declared_other', 'CREATE ROLE tap_declared_other',
 	q{CREATE USER MAPPING FOR tap_declared_other SERVER hbase OPTIONS (user 'somebody')};
 
