@@ -137,3 +137,28 @@ BEGIN
   END IF;
 END
 $update$;
+
+-- Migrations must keep the data under session_replication_role = replica, too.  A trigger that
+-- an administrator has disabled stays disabled.
+
+CREATE EVENT TRIGGER htable_keep_dropped_cells ON sql_drop
+  EXECUTE FUNCTION htable_keep_cells();
+
+DO $update$
+BEGIN
+  IF EXISTS (SELECT FROM pg_catalog.pg_event_trigger
+             WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D') THEN
+    ALTER EVENT TRIGGER htable_keep_dropped_cells DISABLE;
+  ELSE
+    ALTER EVENT TRIGGER htable_keep_cells ENABLE ALWAYS;
+    ALTER EVENT TRIGGER htable_keep_dropped_cells ENABLE ALWAYS;
+  END IF;
+END
+$update$;
+
+COMMENT ON FUNCTION htable_keep_cells() IS
+  'after ALTER TABLE, and after DROP with CASCADE: foreign tables show their rows as local tables would';
+COMMENT ON EVENT TRIGGER htable_keep_cells IS
+  'ALTER TABLE keeps and verifies the data of foreign tables of htable_fdw';
+COMMENT ON EVENT TRIGGER htable_keep_dropped_cells IS
+  'foreign tables of htable_fdw remember the cells of columns that CASCADE drops';

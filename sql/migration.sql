@@ -1,5 +1,6 @@
 --
 -- Migrations, as they are written for local tables: columns that are renamed or added.
+-- migration_cells.sql and migration_rows.sql have the other sub-commands.
 --
 \getenv quorum HTABLE_QUORUM
 CREATE SCHEMA migration;
@@ -43,8 +44,15 @@ ROLLBACK;
 ALTER TABLE t ALTER COLUMN x SET DEFAULT 9;
 INSERT INTO t VALUES (6, 'f');
 SELECT id, x FROM t WHERE id IN (1, 6) ORDER BY id;
--- NULL would be the absent cell
+-- NULL would be the absent cell, so ALTER TABLE allows it only when every row has the cell
 ALTER TABLE t ALTER COLUMN x DROP NOT NULL;
+BEGIN;
+UPDATE t SET x = x;
+ALTER TABLE t ALTER COLUMN x DROP NOT NULL;
+UPDATE t SET x = NULL WHERE id = 1;
+SELECT id, x FROM t ORDER BY id;
+ROLLBACK;
+ALTER FOREIGN TABLE t ALTER COLUMN x DROP NOT NULL;
 UPDATE t SET x = NULL WHERE id = 1;
 INSERT INTO t VALUES (7, 'g', NULL);
 -- the way out that the hint names
@@ -53,11 +61,31 @@ ALTER FOREIGN TABLE t ALTER COLUMN x OPTIONS (DROP missing);
 UPDATE t SET x = NULL WHERE id = 1;
 SELECT id, x FROM t ORDER BY id;
 
--- what is not done for the rows that are there is said
+-- ALTER TABLE refuses a default that the existing rows would not get
 ALTER TABLE t ADD COLUMN note text DEFAULT 'none';
 ALTER TABLE t ADD COLUMN token uuid DEFAULT gen_random_uuid();
-ALTER TABLE t ADD COLUMN other uuid DEFAULT gen_random_uuid() NOT NULL;
-ALTER TABLE t DROP COLUMN other;
+ALTER TABLE t ADD COLUMN number serial;
+ALTER TABLE t ADD COLUMN number int GENERATED ALWAYS AS IDENTITY;
+ALTER TABLE t ADD COLUMN twice int GENERATED ALWAYS AS (id * 2) STORED;
+-- the way that the hint names for a generated column
+BEGIN;
+ALTER FOREIGN TABLE t ADD COLUMN twice int GENERATED ALWAYS AS (x * 2) STORED;
+ALTER FOREIGN TABLE t ADD COLUMN next int GENERATED ALWAYS AS (id + 1) STORED;
+UPDATE t SET x = x, id = id;
+SELECT id, twice, next FROM t WHERE id < 3 ORDER BY id;
+ROLLBACK;
+-- an empty table takes every default
+BEGIN;
+DELETE FROM t;
+ALTER TABLE t ADD COLUMN note text DEFAULT 'none', ADD COLUMN number serial, ADD COLUMN twice int GENERATED ALWAYS AS (id * 2) STORED;
+INSERT INTO t (id) VALUES (8);
+SELECT * FROM t;
+ROLLBACK;
+-- ALTER FOREIGN TABLE reports the difference
+ALTER FOREIGN TABLE t ADD COLUMN note text DEFAULT 'none';
+ALTER FOREIGN TABLE t ADD COLUMN token uuid DEFAULT gen_random_uuid();
+ALTER FOREIGN TABLE t ADD COLUMN other uuid DEFAULT gen_random_uuid() NOT NULL;
+ALTER FOREIGN TABLE t DROP COLUMN other;
 -- IF NOT EXISTS changes nothing; options say that there are such cells
 ALTER TABLE t ADD COLUMN IF NOT EXISTS v text DEFAULT 'x' NOT NULL;
 ALTER FOREIGN TABLE t ADD COLUMN w text OPTIONS (column 'cf:v') DEFAULT 'x' NOT NULL;

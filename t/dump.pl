@@ -117,6 +117,16 @@ $db->do("CREATE FOREIGN TABLE part (id text OPTIONS (column ':key') COLLATE \"C\
 	. " SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf', shape 'versions')");
 $db->do("ALTER TABLE parted ATTACH PARTITION part FOR VALUES FROM ('a') TO ('z')");
 
+# The restore attaches a partition that has neither a cluster nor a user mapping.  Here its CHECK implies the bound.
+$db->do('CREATE SERVER gone FOREIGN DATA WRAPPER htable_fdw');
+$db->do(<<"SQL");
+CREATE FOREIGN TABLE unreachable (id text COLLATE "C" NOT NULL CONSTRAINT last CHECK (id >= 'z'), name text, at int8) SERVER gone OPTIONS (family 'cf');
+ALTER TABLE parted ATTACH PARTITION unreachable FOR VALUES FROM ('z') TO (MAXVALUE);
+ALTER TABLE unreachable DROP CONSTRAINT last;
+CREATE FOREIGN TABLE migrated (id text OPTIONS (column ':key'), name text) SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf');
+ALTER TABLE migrated DROP name;
+SQL
+
 # Each option of the reference is in the dump, so none can be forgotten here.
 my $dump = dump_of('tap_dump');
 {
@@ -145,7 +155,10 @@ my $dump = dump_of('tap_dump');
 	is_deeply($restored->selectall_arrayref('SELECT * FROM history ORDER BY at DESC'), [ [ 'p1', 'Ada L.', 2000 ], [ 'p1', 'Ada', 1000 ] ],
 		'restored tables read the same rows');
 	is_deeply($restored->selectall_arrayref('SELECT * FROM history ORDER BY at DESC'),
-		$restored->selectall_arrayref('SELECT id, name, at FROM parted ORDER BY at DESC'), 'as a partition too');
+		$restored->selectall_arrayref(q{SELECT id, name, at FROM parted WHERE id < 'z' ORDER BY at DESC}), 'as a partition too');
+	$restored->do('ALTER TABLE migrated ADD name text');
+	is_deeply($restored->selectall_arrayref('SELECT * FROM migrated ORDER BY id'), [ [ 'p1', undef ], [ 'p2', undef ] ],
+		'a column that was dropped before the dump does not come back');
 	$restored->disconnect;
 }
 

@@ -21,10 +21,14 @@ SELECT d.classid, d.objid FROM pg_depend d JOIN pg_extension e ON e.oid = d.refo
 WHERE e.extname = 'htable_fdw' AND d.deptype = 'e'
 SQL
 
+# Version 1.3 changes the event triggers of migrations and their function, and nothing else of a complete 1.2.
+my $changed_in_1_3 = qr/htable_keep_/;
+
 # The members of the extension with their definitions, comments and privileges, one to a line.
 sub objects
 {
-	return join "\n", map { join ' | ', map { $_ // '-' } @$_ } @{ $db->selectall_arrayref(<<"SQL") };
+	my ($except) = @_;
+	return join "\n", map { join ' | ', map { $_ // '-' } @$_ } grep { !$except || $_->[0] !~ $except } @{ $db->selectall_arrayref(<<"SQL") };
 SELECT pg_describe_object(m.classid, m.objid, 0), obj_description(m.objid, m.classid::regclass::name),
 	(SELECT i.initprivs::text FROM pg_init_privs i WHERE (i.classoid, i.objoid, i.objsubid) = (m.classid, m.objid, 0)),
 	(SELECT pg_get_functiondef(p.oid) || coalesce(p.proacl::text, '') FROM pg_proc p WHERE p.oid = m.objid AND m.classid = 'pg_proc'::regclass),
@@ -69,10 +73,10 @@ SQL
 for my $schema ('public', '"Else where"')
 {
 	$db->do("CREATE EXTENSION htable_fdw SCHEMA $schema");
-	my $expected = objects();
+	my ($expected, $unchanged) = (objects(), objects($changed_in_1_3));
 	$db->do('DROP EXTENSION htable_fdw');
 	install('1.2', $schema);
-	is(objects(), $expected, "version 1.2 as released lacks nothing in schema $schema");
+	is(objects($changed_in_1_3), $unchanged, "version 1.2 as released lacks nothing else in schema $schema");
 	$db->do('DROP EXTENSION htable_fdw');
 	for my $state ('1.0', '1.1', '1.2', sort keys %lacking)
 	{
@@ -85,11 +89,22 @@ for my $schema ('public', '"Else where"')
 
 install('1.2', 'public');
 $db->do(q{GRANT EXECUTE ON FUNCTION htable_snapshot TO PUBLIC; REVOKE SELECT ON htable_mirrors FROM PUBLIC; COMMENT ON TABLE htable_mirror_list IS 'mine'});
-my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m";
-my $before = objects() . $db->selectrow_array($identities);
+my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m WHERE pg_describe_object(classid, objid, 0) !~ 'htable_keep_dropped_cells'";
+my $before = objects($changed_in_1_3) . $db->selectrow_array($identities);
 $db->do('ALTER EXTENSION htable_fdw UPDATE');
-is(objects() . $db->selectrow_array($identities), $before, 'an update changes nothing in a complete 1.2, not even privileges and comments');
+is(objects($changed_in_1_3) . $db->selectrow_array($identities), $before, 'an update changes nothing else in a complete 1.2, not even privileges and comments');
+my $triggers = q{SELECT string_agg(evtenabled::text, '') FROM pg_event_trigger};
+is($db->selectrow_array($triggers), 'AA', 'the event triggers fire on replicas too');
 $db->do('DROP EXTENSION htable_fdw');
+
+install('1.2', 'public');
+$t->make_server($db, 'hbase');
+$db->do("CREATE FOREIGN TABLE old (k text OPTIONS (column ':key'), n text) SERVER hbase OPTIONS (table_name '$table', family 'cf')");
+$db->do('ALTER TABLE old RENAME n TO m; ALTER TABLE old ADD n text');
+is_deeply([ $db->selectrow_array('SELECT m, n FROM old') ], [ 1, undef ], 'this library migrates tables before the update, too');
+$db->do('ALTER EVENT TRIGGER htable_keep_cells DISABLE; ALTER EXTENSION htable_fdw UPDATE');
+is($db->selectrow_array($triggers), 'DD', 'an update does not enable disabled event triggers');
+$db->do('SET client_min_messages = warning; DROP EXTENSION htable_fdw CASCADE');
 
 for my $own ([ 'TABLE htable_mirror_queue', '(n int)', '42P07' ], [ 'VIEW htable_mirrors', 'AS SELECT 1', '42P07' ],
 	[ 'FUNCTION htable_drop_snapshot(text, text)', q{RETURNS void LANGUAGE sql AS ''}, '42723' ])

@@ -1,0 +1,147 @@
+/*
+ * migrate.h
+ *		ALTER TABLE gives a foreign table the result that a local table would have, or fails.
+ *
+ * PostgreSQL changes only the catalog for a foreign table: it neither rewrites nor verifies
+ * rows.  An event trigger therefore compares each affected table with its state before the
+ * statement.  It adds options so that the same cells keep their meaning, reads the rows that
+ * PostgreSQL would have verified, and refuses what would need a rewrite.  It never writes to
+ * HBase, so ROLLBACK undoes a migration in every write mode.
+ *
+ * Read migrate.c first.
+ */
+#ifndef HTABLE_MIGRATE_H
+#define HTABLE_MIGRATE_H
+
+#include "fdw/statistics/statistics.h"
+
+#include "nodes/parsenodes.h"
+
+/* A column that the statement has dropped. */
+typedef struct HtableDroppedColumn
+{
+	char	   *name;
+	List	   *options;
+	bool		is_virtual;
+} HtableDroppedColumn;
+
+/* One foreign table after a statement, and what it was before. */
+typedef struct HtableMigration
+{
+	Relation	rel;
+	bool		redeclares;		/* The statement is ALTER FOREIGN TABLE. */
+	Bitmapset  *redeclared;		/* The statement sets the options of these columns. */
+
+	HtableColumnType *before;	/* Indexed by attnum - 1; added and dropped columns have no type. */
+	List	   *dropped;		/* HtableDroppedColumn */
+	List	   *valid_checks;	/* The OIDs of the CHECK constraints that were valid before. */
+} HtableMigration;
+
+/* Is the column only a new declaration of the same bytes, which is taken on trust? */
+static inline bool
+htable_migration_trusts(const HtableMigration *migration, AttrNumber attnum)
+{
+	return migration->redeclares || bms_is_member(attnum, migration->redeclared);
+}
+
+static inline Form_pg_attribute
+htable_migration_attribute(const HtableMigration *migration, AttrNumber attnum)
+{
+	return TupleDescAttr(RelationGetDescr(migration->rel), attnum - 1);
+}
+
+/* ---- migrate_catalog.c ---- */
+
+/* Opens the table and reads what it was before the command with this ID. */
+extern HtableMigration *htable_migration_begin(Oid relid, CommandId start);
+extern void htable_migration_end(HtableMigration *migration);
+
+/* Calls `visit` for each pg_constraint row of the table.  A NULL snapshot shows the present. */
+extern void htable_migration_constraints(HtableMigration *migration, Snapshot snapshot,
+										 void (*visit) (HtableMigration *, HeapTuple, void *), void *arg);
+
+/* Returns the value of an option in a list, or NULL. */
+extern const char *htable_migrate_value(List *options, const char *name);
+
+/* These get and set an option of a column, or of the table if attnum is 0.  NULL means no option. */
+extern const char *htable_migrate_option(Oid relid, AttrNumber attnum, const char *name);
+extern void htable_migrate_set_option(Oid relid, AttrNumber attnum, const char *name, const char *value);
+
+/* ---- migrate_rows.c ---- */
+
+/* A search through all rows of a foreign table. */
+typedef struct HtableRowSearch
+{
+	HtableMapping *mapping;
+	HtableMapping *earlier;		/* If it is not NULL, each row is also decoded with it. */
+	List	   *attnos;			/* Only these columns are decoded. */
+
+	/* A slot is NULL if its mapping skips the row.  Without this function every row matches. */
+	bool		(*matches) (void *arg, TupleTableSlot *slot, TupleTableSlot *earlier);
+	void	   *arg;
+} HtableRowSearch;
+
+/* Does a row match?  Raises the errors of a scan. */
+extern bool htable_migrate_find_row(Relation rel, const HtableRowSearch *search);
+
+/* Returns the new declaration without its new NOT NULL constraints.  Raises an error if it is invalid. */
+extern HtableMapping *htable_migration_mapping(const HtableMigration *migration);
+
+extern bool htable_migration_has_rows(const HtableMigration *migration);
+
+/* Does some row lack the column's cell? */
+extern bool htable_migration_lacks_cell(const HtableMigration *migration, AttrNumber attnum);
+
+/* Does some row have the column's cell? */
+extern bool htable_migration_has_cell(const HtableMigration *migration, AttrNumber attnum);
+
+/* Returns the connection with which a migration reads the table, or NULL if no user mapping allows one. */
+extern HtableConnection *htable_migrate_try_connect(Relation rel);
+
+/* ---- migrate_cells.c ---- */
+
+extern void htable_migrate_renamed_table(Oid relid, const char *old_name);
+extern void htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name);
+
+/* Records the cells of the dropped columns.  Errors: 0A000. */
+extern void htable_migrate_dropped_columns(HtableMigration *migration);
+
+/* Chooses the cell and the encoding of an added column.  Errors: 0A000. */
+extern void htable_migrate_place_column(HtableMigration *migration, AttrNumber attnum);
+
+/* Refuses an added column whose cell may hold the values of an unrecorded dropped column (55000). */
+extern void htable_migrate_check_unused(HtableMigration *migration, AttrNumber attnum);
+
+/* ---- migrate_values.c ---- */
+
+/* Gives the existing rows the default of an added column.  Errors: 0A000, and those of the default. */
+extern void htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
+
+/* Handles SET EXPRESSION.  Errors: 0A000. */
+extern void htable_migrate_expression(HtableMigration *migration, AttrNumber attnum);
+
+/* Removes the option `missing` from columns that have become nullable.  Errors: 55000. */
+extern void htable_migrate_nullable_columns(HtableMigration *migration);
+
+/* Sets the option `missing` to a value.  Returns false if the encoding stores the value as NULL. */
+extern bool htable_migrate_set_missing(Oid relid, const HtableColumn *column, Datum value);
+
+/* ---- migrate_types.c ---- */
+
+/* Verifies that the stored bytes of these columns mean the cast values.  Errors: 0A000, 42804, those of the casts. */
+extern void htable_migrate_types(HtableMigration *migration, List *attnos);
+
+/* ---- migrate_constraints.c ---- */
+
+/* Verifies the NOT NULL and CHECK constraints that have become valid.  Errors: 23502, 23514. */
+extern void htable_migrate_constraints(HtableMigration *migration);
+
+/* Verifies the bounds of an attached partition and of the default partition.  Errors: 23514. */
+extern void htable_migrate_partition(Oid parent, Oid attached);
+
+/* ---- migrate.c ---- */
+
+/* Returns the OIDs of our foreign tables among a relation and its descendants. */
+extern List *htable_migrate_tables_below(Oid relid);
+
+#endif							/* HTABLE_MIGRATE_H */

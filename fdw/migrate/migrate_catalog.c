@@ -1,0 +1,190 @@
+/*
+ * migrate_catalog.c
+ *		Reads what a foreign table was before a statement, and changes its options.
+ *
+ * The earlier state is still in the catalog: a snapshot with the command ID of the
+ * statement's start sees the row versions that the statement has replaced.  The snapshot is
+ * otherwise the latest, so it includes what others committed while the statement waited for
+ * its locks.
+ *
+ * Options are written to the catalog directly.  ALTER FOREIGN TABLE would need the owner's
+ * privileges, which DROP with CASCADE does not have, and its validator would demand the
+ * privilege to set every other option of the table.
+ */
+#include "migrate.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/reloptions.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_foreign_table.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+/* The contype of a NOT NULL constraint; the catalog has them since PostgreSQL 18. */
+#define NOT_NULL_CONSTRAINT 'n'
+
+/* ---- the earlier state ---- */
+
+/* Visits the rows of a catalog whose column, the first of the index, is the table's OID. */
+static void
+scan_catalog(HtableMigration *migration, Oid catalog, Oid index, AttrNumber column, Snapshot snapshot,
+			 void (*visit) (HtableMigration *, HeapTuple, void *), void *arg)
+{
+	Relation	rel = table_open(catalog, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(RelationGetRelid(migration->rel)));
+	scan = systable_beginscan(rel, index, true, snapshot, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+		visit(migration, tuple, arg);
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+}
+
+void
+htable_migration_constraints(HtableMigration *migration, Snapshot snapshot,
+							 void (*visit) (HtableMigration *, HeapTuple, void *), void *arg)
+{
+	scan_catalog(migration, ConstraintRelationId, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid,
+				 snapshot, visit, arg);
+}
+
+static void
+note_attribute(HtableMigration *migration, HeapTuple tuple, void *unused)
+{
+	Form_pg_attribute att = (Form_pg_attribute) GETSTRUCT(tuple);
+	HtableDroppedColumn *dropped;
+	Datum		options;
+	bool		is_null;
+
+	if (att->attnum <= 0 || att->attisdropped)
+		return;
+	if (!htable_migration_attribute(migration, att->attnum)->attisdropped)
+	{
+		migration->before[att->attnum - 1] = (HtableColumnType) {att->atttypid, att->atttypmod, att->attnotnull};
+		return;
+	}
+	options = SysCacheGetAttr(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions, &is_null);
+	dropped = palloc(sizeof(HtableDroppedColumn));
+	dropped->name = pstrdup(NameStr(att->attname));
+	dropped->options = is_null ? NIL : untransformRelOptions(options);
+	dropped->is_virtual = compat_attribute_is_virtual(att);
+	migration->dropped = lappend(migration->dropped, dropped);
+}
+
+static void
+note_constraint(HtableMigration *migration, HeapTuple tuple, void *unused)
+{
+	Form_pg_constraint constraint = (Form_pg_constraint) GETSTRUCT(tuple);
+
+	if (constraint->contype == CONSTRAINT_CHECK && constraint->convalidated)
+		migration->valid_checks = lappend_oid(migration->valid_checks, constraint->oid);
+	else if (constraint->contype == NOT_NULL_CONSTRAINT && !constraint->convalidated)
+	{
+		bool		is_null;
+		ArrayType  *columns = DatumGetArrayTypeP(SysCacheGetAttr(CONSTROID, tuple, Anum_pg_constraint_conkey, &is_null));
+
+		migration->before[*(const int16 *) ARR_DATA_PTR(columns) - 1].not_null = false;
+	}
+}
+
+HtableMigration *
+htable_migration_begin(Oid relid, CommandId start)
+{
+	HtableMigration *migration = palloc0(sizeof(HtableMigration));
+	Snapshot	before;
+
+	migration->rel = table_open(relid, AccessShareLock);
+	migration->before = palloc0(sizeof(HtableColumnType) * Max(RelationGetNumberOfAttributes(migration->rel), 1));
+	PushCopiedSnapshot(GetLatestSnapshot());
+	before = GetActiveSnapshot();
+	before->curcid = start;
+	scan_catalog(migration, AttributeRelationId, AttributeRelidNumIndexId, Anum_pg_attribute_attrelid,
+				 before, note_attribute, NULL);
+	htable_migration_constraints(migration, before, note_constraint, NULL);
+	PopActiveSnapshot();
+	return migration;
+}
+
+void
+htable_migration_end(HtableMigration *migration)
+{
+	table_close(migration->rel, NoLock);
+}
+
+/* ---- options ---- */
+
+static List *
+options_of(Oid relid, AttrNumber attnum)
+{
+	return attnum == 0 ? GetForeignTable(relid)->options : GetForeignColumnOptions(relid, attnum);
+}
+
+const char *
+htable_migrate_value(List *options, const char *name)
+{
+	DefElem    *option = htable_option_given(options, name);
+
+	return option != NULL ? defGetString(option) : NULL;
+}
+
+const char *
+htable_migrate_option(Oid relid, AttrNumber attnum, const char *name)
+{
+	return htable_migrate_value(options_of(relid, attnum), name);
+}
+
+static ArrayBuildState *
+append_option(ArrayBuildState *array, const char *name, const char *value)
+{
+	return accumArrayResult(array, CStringGetTextDatum(psprintf("%s=%s", name, value)), false, TEXTOID, CurrentMemoryContext);
+}
+
+/* Returns the options with one of them replaced, as the catalog stores them, or NULL if none is left. */
+static ArrayBuildState *
+replace_option(List *options, const char *name, const char *value)
+{
+	ArrayBuildState *array = NULL;
+	ListCell   *lc;
+
+	foreach(lc, options)
+	{
+		DefElem    *option = lfirst_node(DefElem, lc);
+
+		if (strcmp(option->defname, name) != 0)
+			array = append_option(array, option->defname, defGetString(option));
+	}
+	return value != NULL ? append_option(array, name, value) : array;
+}
+
+void
+htable_migrate_set_option(Oid relid, AttrNumber attnum, const char *name, const char *value)
+{
+	ArrayBuildState *array = replace_option(options_of(relid, attnum), name, value);
+	Relation	catalog = table_open(attnum == 0 ? ForeignTableRelationId : AttributeRelationId, RowExclusiveLock);
+	int			column = attnum == 0 ? Anum_pg_foreign_table_ftoptions : Anum_pg_attribute_attfdwoptions;
+	HeapTuple	tuple = attnum == 0 ? SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)) :
+		SearchSysCacheCopyAttNum(relid, attnum);
+	bool		is_null = array == NULL;
+	Datum		options = is_null ? (Datum) 0 : makeArrayResult(array, CurrentMemoryContext);
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for attribute %d of foreign table %u", attnum, relid);
+	tuple = heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &column, &options, &is_null);
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	CacheInvalidateRelcacheByRelid(relid);
+	CommandCounterIncrement();
+}

@@ -1,0 +1,356 @@
+/*
+ * migrate_rows.c
+ *		Reads all rows of a foreign table for a migration.
+ *
+ * The scan has no plan, because the planner trusts the constraints that are to be verified.
+ * It sees the rows that a query of this transaction would see, including the changes that
+ * wait for COMMIT.  The setting htable_fdw.as_of and the option full_scan apply to queries
+ * only.  An HBase table that does not exist yet has no rows.
+ */
+#include "migrate.h"
+
+#include "catalog/pg_type.h"
+#include "utils/syscache.h"
+
+/* Rows with uncommitted changes are fetched in batches of this size, as in scans. */
+#define CHANGED_BATCH	512
+
+typedef struct Reader
+{
+	Relation	rel;
+	const HtableRowSearch *search;
+	HtableScan *scan;
+	TupleTableSlot *slot;
+	HtableScan *earlier_scan;	/* It is NULL unless the search has an earlier mapping. */
+	TupleTableSlot *earlier_slot;
+	HtablePending *pending;		/* It is NULL if no changes wait. */
+	MemoryContext row_context;
+} Reader;
+
+/* ---- the connection ---- */
+
+static bool
+has_user_mapping(Oid userid, Oid serverid)
+{
+	return SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(userid), ObjectIdGetDatum(serverid)) ||
+		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(serverid));
+}
+
+/* An administrator without a user mapping borrows that of the table's owner, as ANALYZE does. */
+static Oid
+reading_user(Relation rel, Oid serverid)
+{
+	Oid			owner = rel->rd_rel->relowner;
+
+	return !has_user_mapping(GetUserId(), serverid) && has_user_mapping(owner, serverid) ? owner : GetUserId();
+}
+
+HtableConnection *
+htable_migrate_try_connect(Relation rel)
+{
+	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(rel));
+	Oid			userid = reading_user(rel, serverid);
+
+	if (!has_user_mapping(userid, serverid) || htable_server_has_storage(serverid))
+		return NULL;
+	return htable_session_acquire(serverid, userid);
+}
+
+/* ---- one row ---- */
+
+static bool
+decode_next(HtableScan *scan, TupleTableSlot *slot)
+{
+	return htable_unplanned_next(scan, slot, 0);
+}
+
+/* Returns the slot with the next SQL row of the HBase row, or NULL. */
+static TupleTableSlot *
+next_slot(const Reader *reader, HtableScan *scan, TupleTableSlot *slot)
+{
+	if (scan == NULL || !htable_scan_decode(scan, decode_next, slot))
+		return NULL;
+	if (TTS_EMPTY(slot))
+		ExecStoreVirtualTuple(slot);
+	slot->tts_tableOid = RelationGetRelid(reader->rel);
+	return slot;
+}
+
+static bool
+row_matches(const Reader *reader, const rc_row *row)
+{
+	const HtableRowSearch *search = reader->search;
+	MemoryContext caller = MemoryContextSwitchTo(reader->row_context);
+	bool		found = false;
+
+	CHECK_FOR_INTERRUPTS();
+	htable_unplanned_load(reader->scan, row);
+	if (reader->earlier_scan != NULL)
+		htable_unplanned_load(reader->earlier_scan, row);
+	do
+	{
+		TupleTableSlot *slot = next_slot(reader, reader->scan, reader->slot);
+		TupleTableSlot *earlier = next_slot(reader, reader->earlier_scan, reader->earlier_slot);
+
+		if (slot == NULL && earlier == NULL)
+			break;
+		found = search->matches == NULL || search->matches(search->arg, slot, earlier);
+	} while (!found && search->mapping->options->shape != HTABLE_SHAPE_ROW);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(reader->row_context);
+	return found;
+}
+
+/* ---- all rows ---- */
+
+/* Returns the first row, or NULL if there is none or the HBase table does not exist. */
+static const rc_row *
+first_row(HtableFetch *fetch, const rc_read *read)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	const rc_row *volatile row = NULL;
+
+	PG_TRY();
+	{
+		htable_fetch_open(fetch, read, false);
+		row = htable_fetch_next(fetch);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		if (geterrcode() != ERRCODE_FDW_TABLE_NOT_FOUND)
+			PG_RE_THROW();
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	return row;
+}
+
+/* Is it enough to read the wanted cells, and the first cell as proof that the row exists? */
+static bool
+needs_few_cells(const HtableScan *scan)
+{
+	const HtableMapping *mapping = scan->mapping;
+
+	return mapping->options->shape == HTABLE_SHAPE_ROW && mapping->options->snapshot == NULL &&
+		mapping->row_ttl == 0 && scan->nmaps == 0 && !scan->want_timestamp;
+}
+
+static bool
+find_stored_row(const Reader *reader)
+{
+	HtableScan *scan = reader->scan;
+	const HtableMapping *mapping = scan->mapping;
+	const HtableRangeSet *ranges = htable_ranges_prefix(mapping->key_prefix);
+	rc_read		read = {
+		.ranges = htable_fetch_ranges(ranges),
+		.nranges = ranges->nranges,
+		.any_order = true,
+		.scan_window = mapping->options->scan_window,
+		.scan_concurrency = mapping->options->scan_concurrency
+	};
+
+	htable_rights_check(scan->fetch.connection, mapping, false);
+	htable_unplanned_read(scan, &read);
+	if (needs_few_cells(scan))
+		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FILTER, scan->attnos, 0, NULL,
+							  htable_session_host(scan->fetch.connection));
+	for (const rc_row *row = first_row(&scan->fetch, &read); row != NULL; row = htable_fetch_next(&scan->fetch))
+	{
+		bool		is_changed = reader->pending != NULL && htable_pending_has(reader->pending, row->key, HTABLE_NEWEST);
+
+		if (!is_changed && row_matches(reader, row))
+			return true;
+	}
+	return false;
+}
+
+/* Tests the next batch of changed rows behind *last, and advances it.  At the end its data is NULL. */
+static bool
+find_in_batch(const Reader *reader, rc_bytes *last, bool inclusive)
+{
+	HtableScan *scan = reader->scan;
+	rc_bytes	prefix = scan->mapping->key_prefix;
+	HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * CHANGED_BATCH);
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * CHANGED_BATCH);
+	int			nseen = htable_pending_walk(reader->pending, *last, inclusive, HTABLE_NEWEST, CHANGED_BATCH, seen);
+	int			n = 0;
+	const rc_row *rows;
+
+	for (; n < nseen && seen[n].key.len >= prefix.len && memcmp(seen[n].key.data, prefix.data, prefix.len) == 0; n++)
+		keys[n] = seen[n].key;
+	*last = n > 0 ? keys[n - 1] : (rc_bytes) {NULL, 0};
+	rows = htable_rows_seen(scan->fetch.connection, scan->mapping, reader->pending, HTABLE_NEWEST, keys, n, &scan->fetch.total);
+	for (int i = 0; i < n; i++)
+	{
+		if (rows[i].ncells > 0 && row_matches(reader, &rows[i]))
+			return true;
+	}
+	return false;
+}
+
+static bool
+find_changed_row(const Reader *reader)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	MemoryContext batch = AllocSetContextCreate(caller, "htable_fdw verified changes", ALLOCSET_DEFAULT_SIZES);
+	rc_bytes	last = reader->scan->mapping->key_prefix;
+	bool		found = false;
+
+	for (bool first = true; !found && last.data != NULL; first = false)
+	{
+		MemoryContextSwitchTo(batch);
+		found = find_in_batch(reader, &last, first);
+		MemoryContextSwitchTo(caller);
+		if (last.data != NULL)
+			last = htable_bytes_copy(last);
+		MemoryContextReset(batch);
+	}
+	return found;
+}
+
+/* Unlike htable_unplanned_make_of, this ignores the setting htable_fdw.as_of. */
+static HtableScan *
+make_scan(HtableMapping *mapping, List *attnos)
+{
+	HtableScan *scan = palloc0(sizeof(HtableScan));
+
+	scan->mapping = mapping;
+	scan->as_of.time_to = PG_INT64_MAX;
+	if (mapping->as_of_option >= 0)
+		scan->as_of = htable_asof_declared(mapping);
+	else if (mapping->as_of != NULL)
+		scan->as_of.shown = htable_instant_show(mapping->as_of->typid, PG_INT64_MAX);
+	scan->fetch.table_name = mapping->table_name;
+	htable_scan_choose_columns(scan, attnos);
+	return scan;
+}
+
+static void
+search_context(void *relname)
+{
+	errcontext("verifying the rows of foreign table \"%s\"", (const char *) relname);
+}
+
+static bool
+run_search(Reader *reader)
+{
+	const HtableMapping *mapping = reader->search->mapping;
+	HtableFetch *fetch = &reader->scan->fetch;
+	volatile bool found = false;
+
+	fetch->connection = htable_session_acquire_for(mapping, reading_user(reader->rel, mapping->serverid));
+	PG_TRY();
+	{
+		found = find_stored_row(reader) || (reader->pending != NULL && find_changed_row(reader));
+	}
+	PG_FINALLY();
+	{
+		htable_fetch_close(fetch, true);
+		htable_session_release(fetch->connection);
+	}
+	PG_END_TRY();
+	return found;
+}
+
+bool
+htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
+{
+	HtableMapping *mapping = search->mapping;
+	ErrorContextCallback callback = {error_context_stack, search_context, mapping->relname};
+	MemoryContext caller = CurrentMemoryContext;
+	MemoryContext context = AllocSetContextCreate(caller, "htable_fdw verification", ALLOCSET_DEFAULT_SIZES);
+	Reader		reader = {.rel = rel,.search = search};
+	bool		found;
+
+	MemoryContextSwitchTo(context);
+	reader.row_context = AllocSetContextCreate(context, "htable_fdw verified row", ALLOCSET_DEFAULT_SIZES);
+	reader.scan = make_scan(mapping, search->attnos);
+	reader.earlier_scan = search->earlier != NULL ? make_scan(search->earlier, search->attnos) : NULL;
+	reader.slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
+	reader.earlier_slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
+	if (mapping->as_of_option < 0 && !mapping->options->raw)
+		reader.pending = htable_pending_find(mapping->serverid, mapping->table_name);
+	error_context_stack = &callback;
+	found = run_search(&reader);
+	error_context_stack = callback.previous;
+	ExecDropSingleTupleTableSlot(reader.slot);
+	ExecDropSingleTupleTableSlot(reader.earlier_slot);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return found;
+}
+
+/* ---- common searches ---- */
+
+static HtableColumnType *
+new_types(const HtableMigration *migration)
+{
+	int			natts = RelationGetNumberOfAttributes(migration->rel);
+	HtableColumnType *types = palloc(sizeof(HtableColumnType) * Max(natts, 1));
+
+	for (int i = 0; i < natts; i++)
+	{
+		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
+
+		types[i] = (HtableColumnType) {att->atttypid, att->atttypmod, att->attnotnull && migration->before[i].not_null};
+	}
+	return types;
+}
+
+HtableMapping *
+htable_migration_mapping(const HtableMigration *migration)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+	HtableMapping *mapping = htable_mapping_try_as(relid, new_types(migration));
+
+	return mapping != NULL ? mapping : htable_mapping_read(relid);
+}
+
+bool
+htable_migration_has_rows(const HtableMigration *migration)
+{
+	HtableRowSearch search = {.mapping = htable_migration_mapping(migration)};
+
+	return htable_migrate_find_row(migration->rel, &search);
+}
+
+typedef struct CellSearch
+{
+	AttrNumber	attnum;
+	bool		present;
+} CellSearch;
+
+static bool
+cell_matches(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
+{
+	const CellSearch *wanted = arg;
+
+	return slot->tts_isnull[wanted->attnum - 1] != wanted->present;
+}
+
+/* The cell is read as raw bytes, so that it counts whether or not it decodes. */
+static bool
+find_cell(const HtableMigration *migration, AttrNumber attnum, bool present)
+{
+	HtableColumnOptions raw = {.encoding = HTABLE_ENCODING_BINARY};
+	CellSearch	wanted = {attnum, present};
+	HtableRowSearch search = {htable_migration_mapping(migration), NULL, list_make1_int(attnum), cell_matches, &wanted};
+	HtableColumn *column = search.mapping->columns[attnum - 1];
+
+	column->codec = htable_codec_make(&raw, BYTEAOID, -1, column->name);
+	column->missing.data = NULL;
+	return htable_migrate_find_row(migration->rel, &search);
+}
+
+bool
+htable_migration_lacks_cell(const HtableMigration *migration, AttrNumber attnum)
+{
+	return find_cell(migration, attnum, false);
+}
+
+bool
+htable_migration_has_cell(const HtableMigration *migration, AttrNumber attnum)
+{
+	return find_cell(migration, attnum, true);
+}

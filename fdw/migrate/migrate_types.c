@@ -1,0 +1,273 @@
+/*
+ * migrate_types.c
+ *		ALTER COLUMN TYPE: accepted if the stored bytes mean the same, refused otherwise.
+ *
+ * A local table would cast each value.  The cells are not rewritten, so reading them as the
+ * new type must give exactly the cast of what they gave as the old type.  A few changes are
+ * known to do so for all values.  For any other change every row is decoded with both types
+ * and compared, which needs no knowledge of the encodings.  A row key must also be written
+ * as before, or a later INSERT could store an equal key a second time.
+ *
+ * PostgreSQL itself refuses USING if a foreign table is affected.
+ */
+#include "migrate.h"
+
+#include "catalog/pg_type.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_collate.h"
+#include "utils/builtins.h"
+#include "utils/datum.h"
+#include "utils/lsyscache.h"
+
+#define REDECLARE_HINT	"To read the same bytes as the new type, use ALTER FOREIGN TABLE."
+
+typedef struct Change
+{
+	const HtableColumn *before;
+	const HtableColumn *after;
+	ExprState  *cast;			/* It takes the old value as the operand of a CASE would. */
+} Change;
+
+typedef struct Comparison
+{
+	const HtableMigration *migration;
+	HtableMapping *before;
+	HtableMapping *after;
+	List	   *changes;
+	const Change *key_change;	/* One of the changes of key columns, or NULL. */
+	ExprContext *econtext;
+	const Change *failed;
+} Comparison;
+
+static void
+refuse(const Comparison *comparison, const Change *change)
+{
+	const HtableColumn *column = change->after;
+
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"", column->name, comparison->after->relname),
+			 errdetail("The stored bytes of some %s value do not mean the same as type %s.",
+					   format_type_with_typemod(change->before->typid, change->before->typmod),
+					   format_type_with_typemod(column->typid, column->typmod)),
+			 errhint("%s " REDECLARE_HINT, column->kind == HTABLE_COLUMN_KEY ?
+					 "Copy the rows into a new table with INSERT ... SELECT." :
+					 "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one.")));
+}
+
+/* ---- changes that need no scan ---- */
+
+static bool
+is_string(Oid typid)
+{
+	return typid == TEXTOID || typid == VARCHAROID;
+}
+
+static bool
+is_integer(Oid typid)
+{
+	return typid == INT2OID || typid == INT4OID || typid == INT8OID;
+}
+
+/* Does every value of the old type keep its bytes and fit the new type? */
+static bool
+keeps_all_values(const HtableColumn *before, const HtableColumn *after)
+{
+	int32		typmod = before->typmod;
+	Oid			typid = getBaseTypeAndTypmod(before->typid, &typmod);
+	HtableEncoding encoding;
+
+	if ((before->typid == after->typid && before->typmod == after->typmod) || (typid == after->typid && typmod == after->typmod))
+		return true;
+	if (is_string(typid) && is_string(after->typid))
+		return after->typmod < 0 || (typmod >= 0 && after->typmod >= typmod);
+	if (after->codec == NULL || !is_integer(typid) || !is_integer(after->typid) || get_typlen(after->typid) < get_typlen(typid))
+		return false;
+	encoding = after->codec->encoding;
+	return encoding == HTABLE_ENCODING_TEXT || encoding == HTABLE_ENCODING_HIVE || encoding == HTABLE_ENCODING_JSON;
+}
+
+/* ---- casts ---- */
+
+/* Returns the assignment cast that a local table would apply.  Errors: 42804. */
+static Expr *
+make_cast(const HtableColumn *before, const HtableColumn *after)
+{
+	CaseTestExpr *operand = makeNode(CaseTestExpr);
+	Node	   *cast;
+
+	operand->typeId = before->typid;
+	operand->typeMod = before->typmod;
+	operand->collation = get_typcollation(before->typid);
+	cast = coerce_to_target_type(NULL, (Node *) operand, before->typid, after->typid, after->typmod,
+								 COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
+	if (cast == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATATYPE_MISMATCH),
+				 errmsg("column \"%s\" cannot be cast automatically to type %s", after->name, format_type_be(after->typid)),
+				 errhint("Add a column of the new type, and fill it with UPDATE. " REDECLARE_HINT)));
+	assign_expr_collations(NULL, cast);
+	return (Expr *) cast;
+}
+
+/* Casts a value in place. */
+static void
+apply_cast(const Comparison *comparison, const Change *change, Datum *value, bool *is_null)
+{
+	comparison->econtext->caseValue_datum = *value;
+	comparison->econtext->caseValue_isNull = *is_null;
+	*value = ExecEvalExprSwitchContext(change->cast, comparison->econtext, is_null);
+}
+
+/* ---- the option `missing` ---- */
+
+/* Encodes the option for the new type, or removes it if every row has the cell. */
+static void
+convert_missing(const Comparison *comparison, const Change *change)
+{
+	Oid			relid = comparison->after->relid;
+	AttrNumber	attnum = change->after->attnum;
+	HtableColumn *before = comparison->before->columns[attnum - 1];
+	bool		is_null = htable_codec_is_null(before->codec, before->missing);
+	Datum		value = (Datum) 0;
+
+	if (!htable_migration_lacks_cell(comparison->migration, attnum))
+	{
+		htable_migrate_set_option(relid, attnum, "missing", NULL);
+		before->missing.data = comparison->after->columns[attnum - 1]->missing.data = NULL;
+		return;
+	}
+	if (is_null)
+		return;
+	before->codec->decode(before->codec, (const char *) before->missing.data, before->missing.len, &value, NULL);
+	apply_cast(comparison, change, &value, &is_null);
+	if (is_null || !htable_migrate_set_missing(relid, change->after, value))
+		refuse(comparison, change);
+	comparison->after->columns[attnum - 1]->missing = htable_option_bytes(htable_migrate_option(relid, attnum, "missing"));
+}
+
+/* ---- rows ---- */
+
+static bool
+value_differs(const Comparison *comparison, const Change *change, TupleTableSlot *slot, TupleTableSlot *earlier)
+{
+	int			i = change->after->attnum - 1;
+	Form_pg_attribute att = htable_migration_attribute(comparison->migration, i + 1);
+	Datum		value = earlier->tts_values[i];
+	bool		is_null = earlier->tts_isnull[i];
+
+	/* The cast runs first, so that its error is the one that a local table gives. */
+	apply_cast(comparison, change, &value, &is_null);
+	if (slot == NULL || is_null != slot->tts_isnull[i])
+		return true;
+	return !is_null && !datum_image_eq(value, slot->tts_values[i], att->attbyval, att->attlen);
+}
+
+static rc_bytes
+written_key(const HtableMapping *mapping, const TupleTableSlot *slot)
+{
+	StringInfoData key;
+
+	initStringInfo(&key);
+	htable_encode_key(mapping, slot->tts_values, slot->tts_isnull, &key);
+	return (rc_bytes) {(const uint8_t *) key.data, key.len};
+}
+
+static bool
+row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
+{
+	Comparison *comparison = arg;
+	ListCell   *lc;
+
+	ResetExprContext(comparison->econtext);
+	foreach(lc, earlier != NULL ? comparison->changes : NIL)
+	{
+		if (value_differs(comparison, lfirst(lc), slot, earlier) && comparison->failed == NULL && slot != NULL)
+			comparison->failed = lfirst(lc);
+	}
+	if (comparison->failed == NULL && comparison->key_change != NULL &&
+		(slot == NULL || earlier == NULL ||
+		 !rc_bytes_equal(written_key(comparison->before, earlier), written_key(comparison->after, slot))))
+		comparison->failed = comparison->key_change;
+	return comparison->failed != NULL;
+}
+
+/* Bytes that do not decode become NULL or a skipped row, which the comparison notices. */
+static void
+compare_rows(Comparison *comparison)
+{
+	HtableRowSearch search = {comparison->after, comparison->before, NIL, row_differs, comparison};
+	ListCell   *lc;
+
+	foreach(lc, comparison->changes)
+	{
+		const Change *change = lfirst(lc);
+		int			i = change->after->attnum - 1;
+
+		if (change->after->missing.data != NULL)
+			convert_missing(comparison, change);
+		if (change->after->kind == HTABLE_COLUMN_KEY)
+			comparison->key_change = change;
+		comparison->before->columns[i]->on_bad = comparison->after->columns[i]->on_bad = HTABLE_ON_BAD_NULL;
+		search.attnos = lappend_int(search.attnos, i + 1);
+	}
+
+	/* With this option a scan decodes all parts of the key. */
+	if (comparison->key_change != NULL)
+		comparison->before->options->on_bad_key = comparison->after->options->on_bad_key = HTABLE_ON_BAD_SKIP;
+	if (htable_migrate_find_row(comparison->migration->rel, &search))
+		refuse(comparison, comparison->failed);
+}
+
+/* Returns the present declaration with the earlier types of these columns, or NULL if that is invalid. */
+static HtableMapping *
+earlier_mapping(const HtableMigration *migration, const HtableMapping *after, List *attnos)
+{
+	HtableColumnType *types = palloc0(sizeof(HtableColumnType) * after->natts);
+
+	for (int i = 0; i < after->natts; i++)
+	{
+		const HtableColumn *column = after->columns[i];
+
+		if (list_member_int(attnos, i + 1))
+			types[i] = migration->before[i];
+		else if (column != NULL)
+			types[i] = (HtableColumnType) {column->typid, column->typmod, column->not_null};
+	}
+	return htable_mapping_try_as(after->relid, types);
+}
+
+void
+htable_migrate_types(HtableMigration *migration, List *attnos)
+{
+	Comparison	comparison = {.migration = migration};
+	EState	   *estate;
+	ListCell   *lc;
+
+	if (attnos == NIL)
+		return;
+	comparison.after = htable_migration_mapping(migration);
+	comparison.before = earlier_mapping(migration, comparison.after, attnos);
+
+	/* The table could not be read with the earlier types, so it had no values to keep. */
+	if (comparison.before == NULL)
+		return;
+	estate = CreateExecutorState();
+	comparison.econtext = GetPerTupleExprContext(estate);
+	foreach(lc, attnos)
+	{
+		Change	   *change = palloc(sizeof(Change));
+
+		change->before = comparison.before->columns[lfirst_int(lc) - 1];
+		change->after = comparison.after->columns[lfirst_int(lc) - 1];
+
+		/* A virtual generated column has no bytes. */
+		if (change->after == NULL || keeps_all_values(change->before, change->after))
+			continue;
+		change->cast = ExecPrepareExpr(make_cast(change->before, change->after), estate);
+		comparison.changes = lappend(comparison.changes, change);
+	}
+	if (comparison.changes != NIL)
+		compare_rows(&comparison);
+	FreeExecutorState(estate);
+}

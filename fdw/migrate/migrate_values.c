@@ -1,0 +1,217 @@
+/*
+ * migrate_values.c
+ *		The values that existing rows have in added and generated columns.
+ *
+ * PostgreSQL would store a default in the rows of a local table.  Here the option `missing`
+ * stands for it in rows that lack the cell.  That works only for one value in a NOT NULL
+ * column, because NULL is an absent cell too.  Any other default is accepted only while the
+ * table has no rows.  ALTER FOREIGN TABLE accepts it always, and reports the difference.
+ */
+#include "migrate.h"
+
+#include "fdw/import/sample.h"
+
+#include "catalog/heap.h"
+#include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_coerce.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/* Why existing rows cannot have the value that a local table would give them. */
+typedef enum Obstacle
+{
+	OBSTACLE_PER_ROW,
+	OBSTACLE_GENERATED,
+	OBSTACLE_NULLABLE,
+	OBSTACLE_SHAPE
+} Obstacle;
+
+static const struct
+{
+	const char *detail;
+	const char *hint;
+}			obstacles[] = {
+	[OBSTACLE_PER_ROW] = {
+		"Its default is computed for each row, and ALTER TABLE does not write to HBase.",
+		"Add the column without a default, fill it with UPDATE, and then set NOT NULL and the default or identity."
+	},
+	[OBSTACLE_GENERATED] = {
+		"It is a stored generated column, and ALTER TABLE does not write to HBase.",
+		"Use ALTER FOREIGN TABLE, and then UPDATE a column that the expression uses, as in SET a = a. Detach a partition for this."
+	},
+	[OBSTACLE_NULLABLE] = {
+		"The column may be NULL, so an absent cell cannot stand for its default.",
+		"Add the column NOT NULL. Or add it without a default, set the default, and fill it with UPDATE."
+	},
+	[OBSTACLE_SHAPE] = {
+		"Only a table of shape \"row\" can show a default for an absent cell.",
+		"Add the column without a default, and then set the default."
+	}
+};
+
+static void
+refuse_with_rows(const HtableMigration *migration, AttrNumber attnum, Obstacle obstacle)
+{
+	if (htable_migration_has_rows(migration))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot fill column \"%s\" in the existing rows of foreign table \"%s\"",
+						NameStr(htable_migration_attribute(migration, attnum)->attname), RelationGetRelationName(migration->rel)),
+				 errdetail_internal("%s", obstacles[obstacle].detail),
+				 errhint("%s", obstacles[obstacle].hint)));
+}
+
+/* Handles a default that the existing rows do not get. */
+static void
+cannot_fill(const HtableMigration *migration, AttrNumber attnum, Obstacle obstacle)
+{
+	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
+	const char *relname = RelationGetRelationName(migration->rel);
+
+	if (!migration->redeclares)
+		refuse_with_rows(migration, attnum, obstacle);
+	else if (obstacle == OBSTACLE_NULLABLE)
+		ereport(NOTICE,
+				(errmsg("existing rows of foreign table \"%s\" are NULL in column \"%s\"", relname, NameStr(att->attname)),
+				 errhint("UPDATE can write the default. A column that is added NOT NULL has it there.")));
+	else if (obstacle != OBSTACLE_SHAPE)
+		ereport(att->attnotnull ? WARNING : NOTICE,
+				(errmsg("existing rows of foreign table \"%s\" have no value in column \"%s\"", relname, NameStr(att->attname)),
+				 errdetail("Its default is computed for each row."),
+				 att->attnotnull ?
+				 errhint("Queries may pass over these rows. Drop NOT NULL, UPDATE the rows, and set NOT NULL again.") :
+				 errhint("UPDATE can give them one.")));
+}
+
+bool
+htable_migrate_set_missing(Oid relid, const HtableColumn *column, Datum value)
+{
+	StringInfoData buffer;
+	rc_bytes	bytes;
+
+	initStringInfo(&buffer);
+	column->codec->encode(column->codec, value, &buffer);
+	bytes = (rc_bytes) {(const uint8_t *) buffer.data, buffer.len};
+	if (htable_codec_is_null(column->codec, bytes))
+		return false;
+	htable_migrate_set_option(relid, column->attnum, "missing", htable_declare_bytes(bytes));
+	return true;
+}
+
+/* ---- ADD COLUMN ---- */
+
+/*
+ * Returns the default of the ADD COLUMN sub-command, or NULL if there is none.  The catalog
+ * does not have it if a later sub-command has set another.  A domain must accept the NULL
+ * that stands for no default, if `checks_null` is set.
+ */
+static Node *
+initial_default(Form_pg_attribute att, const ColumnDef *definition, bool checks_null)
+{
+	Node	   *value;
+
+	if (definition->raw_default != NULL)
+		return cookDefault(make_parsestate(NULL), copyObject(definition->raw_default), att->atttypid, att->atttypmod,
+						   NameStr(att->attname), '\0');
+	value = get_typdefault(att->atttypid);
+	if (value == NULL && checks_null && get_typtype(att->atttypid) == TYPTYPE_DOMAIN)
+		value = (Node *) makeNullConst(getBaseType(att->atttypid), -1, InvalidOid);
+	if (value == NULL)
+		return NULL;
+	return coerce_to_target_type(NULL, value, exprType(value), att->atttypid, att->atttypmod,
+								 COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
+}
+
+static void
+give_value(HtableMigration *migration, AttrNumber attnum, Datum value)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+	const HtableMapping *mapping = migration->redeclares ? htable_mapping_try(relid) : htable_mapping_make(relid);
+
+	if (mapping == NULL)
+		return;
+	if (mapping->options->shape != HTABLE_SHAPE_ROW)
+		cannot_fill(migration, attnum, OBSTACLE_SHAPE);
+	else if (!mapping->columns[attnum - 1]->not_null)
+		cannot_fill(migration, attnum, OBSTACLE_NULLABLE);
+	else if (!htable_migrate_set_missing(relid, mapping->columns[attnum - 1], value) && !migration->redeclares)
+	{
+		/* Encoding "phoenix" stores an empty string as NULL.  Encoding "text" keeps it, and has the same bytes otherwise. */
+		htable_migrate_set_option(relid, attnum, "encoding", "text");
+		htable_migrate_set_missing(relid, htable_mapping_make(relid)->columns[attnum - 1], value);
+	}
+}
+
+void
+htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
+{
+	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
+	Node	   *expression;
+	EState	   *estate;
+	Datum		value;
+	bool		is_null;
+
+	if (compat_attribute_is_virtual(att))
+		return;
+	if (definition->generated != '\0' || definition->identity != '\0')
+	{
+		cannot_fill(migration, attnum, definition->generated != '\0' ? OBSTACLE_GENERATED : OBSTACLE_PER_ROW);
+		return;
+	}
+	expression = initial_default(att, definition, !migration->redeclares);
+	if (expression == NULL)
+		return;
+	expression = (Node *) expression_planner((Expr *) expression);
+	if (contain_volatile_functions(expression))
+	{
+		cannot_fill(migration, attnum, OBSTACLE_PER_ROW);
+		return;
+	}
+
+	/* The constraints of a domain are checked for each row, so an empty table passes them. */
+	if (!migration->redeclares && IsA(expression, CoerceToDomain) && !htable_migration_has_rows(migration))
+		return;
+	estate = CreateExecutorState();
+	value = ExecEvalExprSwitchContext(ExecPrepareExpr((Expr *) expression, estate), GetPerTupleExprContext(estate), &is_null);
+	if (!is_null)
+		give_value(migration, attnum, value);
+	FreeExecutorState(estate);
+}
+
+/* ---- SET EXPRESSION, DROP NOT NULL ---- */
+
+void
+htable_migrate_expression(HtableMigration *migration, AttrNumber attnum)
+{
+	/* A virtual column has new values at once, so its NOT NULL constraint is verified again. */
+	if (compat_attribute_is_virtual(htable_migration_attribute(migration, attnum)))
+		migration->before[attnum - 1].not_null = false;
+	else
+		refuse_with_rows(migration, attnum, OBSTACLE_GENERATED);
+}
+
+void
+htable_migrate_nullable_columns(HtableMigration *migration)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+
+	for (int attnum = 1; attnum <= RelationGetNumberOfAttributes(migration->rel); attnum++)
+	{
+		Form_pg_attribute att = htable_migration_attribute(migration, attnum);
+		const char *name = NameStr(att->attname);
+
+		if (!migration->before[attnum - 1].not_null || att->attnotnull || compat_attribute_is_virtual(att) ||
+			htable_migration_trusts(migration, attnum) || htable_migrate_option(relid, attnum, "missing") == NULL)
+			continue;
+		if (htable_migration_lacks_cell(migration, attnum))
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("cannot allow NULL in column \"%s\" of foreign table \"%s\"", name, RelationGetRelationName(migration->rel)),
+					 errdetail("Some rows lack its cell and show the value of its option \"missing\"."),
+					 errhint("First write the cell into all rows: UPDATE %s SET %s = %s.",
+							 quote_identifier(RelationGetRelationName(migration->rel)), quote_identifier(name), quote_identifier(name))));
+		htable_migrate_set_option(relid, attnum, "missing", NULL);
+	}
+}
