@@ -177,7 +177,9 @@ sub migrate
 	my ($change, $leaf) = @_;
 	my $sql = "ALTER TABLE t $change";
 	my ($far, $message) = attempt('far', $sql);
-	if ($message !~ /cannot alter type of column \S+ twice/ && $far =~ /^SQLSTATE (0A000|55000|HV004)/)
+
+	# PostgreSQL uses these SQLSTATEs too, but then the local table must give the same error.
+	if ($message =~ /^ERROR:.*(?:foreign table|encoding)/ && $far =~ /^SQLSTATE (0A000|55000|HV004)/)
 	{
 		push @log, "$sql -> refused, $far";
 		$count{"refused $1"}++;
