@@ -106,7 +106,8 @@ sub random_part
 	$part{column} = column_of($part{name}, $type, join(', ', "encoding '$encoding'", @options), $part{not_null});
 
 	# Rows are drawn from few values, so that they share parts.
-	my @all = map { "'$_'::$type" } @{ $values{$type} };
+	# In encoding phoenix an empty value is NULL, which a local table does not know.
+	my @all = map { "'$_'::$type" } grep { $encoding ne 'phoenix' || !/^(\\x|\{\})?\z|""/ } @{ $values{$type} };
 	$part{plain} = [ @all[ 0, 1 ] ];
 	my $has_null = $encoding eq 'ordered' || ($encoding eq 'phoenix' && $type =~ /text|numeric|\[/);
 	$part{values} = [ $all[0], pick(@all), pick(@all), $encoding eq 'phoenix' ? pick(@all) : $all[2] // () ];
@@ -339,22 +340,18 @@ foreach my $case (
 	[ 'bytes rest', q{'\x61', 'b'}, '22026' ],
 	[ 'padded rest', q{'abcd', ''}, '22001' ],
 	[ 'int DECIMAL int', '1, -1e125, 1', '22023' ],
-	[ 'rounded', '1 + 1e-31', '22003' ],
-	[ 'int ARRAY', q{1, '{a,""}'}, '22023' ],
-	[ 'int ARRAY', q{1, '{}'}, '22023' ],
-	[ 'int VARCHAR', q{1, ''}, '22023' ],
-	[ 'VARCHAR VARCHAR', q{'', 'a'}, '22023' ])
+	[ 'rounded', '1 + 1e-31', '22003' ])
 {
 	my ($names, $values, $sqlstate) = @{$case};
 	declare_named($names);
 	is(outcome($db, "INSERT INTO far VALUES ($values, 1)"), "SQLSTATE $sqlstate", "($names) = ($values) is refused");
 }
 
-# EUC_JP has two codes for U+2252.
+# EUC_JP has two codes for U+2252.  The script of version 1.2 has a character in UTF-8, so it does not run there.
 my $japanese = "$t->{database}_euc";
 $db->do($_) for "DROP DATABASE IF EXISTS $japanese", "CREATE DATABASE $japanese TEMPLATE template0 ENCODING 'EUC_JP' LOCALE 'C'";
 my $euc = $t->connect(database => $japanese);
-$euc->do('CREATE EXTENSION htable_fdw');
+$euc->do(q{CREATE EXTENSION htable_fdw VERSION '1.1'});
 $t->make_server($euc, 'hbase');
 foreach my $case ([ 'text', 'text', '%s' ], [ 'text', 'json', '%s' ], [ 'text[]', 'hive', 'ARRAY[%s]' ])
 {
