@@ -68,12 +68,14 @@ ok(wait_for(30, sub { explain_text($db, 'SELECT count(*) FROM f_phoenix WHERE k 
 	'HBase counts the rows of a range of keys in encoding phoenix');
 
 my $subselect = "CASE WHEN 2 IN (SELECT y.x FROM few AS y WHERE y.x < o.x) THEN 250 ELSE 10 END";
+my $unhashed = $subselect =~ s/2 IN/1 < ANY/r;
 my @given = (
 	[ 'a function that is put off behind ORDER BY', "SELECT 'all' AS part, costly(count(t)), count(*) FROM @ ORDER BY part LIMIT 10" ],
 	[ '... of an aggregate that is there twice', "SELECT 'all' AS part, count(t), costly(count(t)), volatile(sum(n)) FROM @ ORDER BY part" ],
 	[ 'ORDER BY inside an aggregate', 'SELECT sum(k ORDER BY i), count(1 ORDER BY i), max(k ORDER BY i) FROM @' ],
 	[ 'a hashed sub-select in the condition', "SELECT x, (SELECT count(*) FROM @ WHERE k > $subselect) FROM few AS o" ],
 	[ '... which PostgreSQL checks again', "SELECT x, (SELECT sum(k) FROM @ WHERE t LIKE 'w%' || ($subselect) % 9) FROM few AS o" ],
+	[ 'a sub-select whose rows are materialized', "SELECT x, (SELECT count(*) FROM @ WHERE k > $unhashed) FROM few AS o" ],
 	[ 'a long value and then none', "SELECT length(w), (SELECT count(*) FROM @ WHERE t = w) FROM (VALUES (repeat('x', 20000)), (NULL), ('w3')) AS o (w)" ]);
 for my $case (@given)
 {
@@ -83,6 +85,8 @@ $db->do($_) for "SET htable_fdw.write_mode = 'transaction'", 'BEGIN', map { "UPD
 ok(agrees($given[3][1] =~ s/k >/k </r, 'f_binary'), 'a hashed sub-select in a condition that is tested on changed rows');
 $db->do($_) for 'ROLLBACK', 'RESET htable_fdw.write_mode';
 my $joined = 'SELECT count(*) FROM many JOIN (SELECT sum(m) AS s FROM @) AS q ON s = x % 2 + (30000::bigint << 33)';
+like(explain_text($db, 'SELECT (SELECT sum(n) FROM f_binary WHERE k > CASE WHEN o.x IN (SELECT x FROM few) THEN 1 END) FROM few AS o'),
+	qr/hashed SubPlan.*key range, exact/, 'a hashed sub-select that does not change is pushed down');
 for my $leader (qw(on off))
 {
 	set_costs(1, 0, $leader);
@@ -118,7 +122,7 @@ sub condition
 {
 	my ($outer) = @_;
 	return pick('true', 'k > 100', 'k BETWEEN 20 AND 220', 'k < 0', 'i = 3', "t > 'w15'", 'n + 1 > 0') unless $outer;
-	return pick('k > o.x * 50', 'k > nullif(o.x, 2) * 50', "k > $subselect", "k < ($subselect)::float8", 'i = o.x', "t = 'w' || nullif(o.x, 3)",
+	return pick('k > o.x * 50', 'k > nullif(o.x, 2) * 50', "k > $subselect", "k > $unhashed", "k < ($subselect)::float8", 'i = o.x', "t = 'w' || nullif(o.x, 3)",
 		'k > (SELECT sum(x) * 20 FROM few WHERE x <= o.x)', 'i = o.x AND k > o.x * 20', 'o.x > 2');
 }
 

@@ -164,6 +164,38 @@ htable_operand_match(HtableClauseContext *cx, Node *node)
 	return operand;
 }
 
+/* May a planned query use a value of a query further out?  Only tables and expressions without parameters do not. */
+static bool
+may_use_outer_value(Node *node, void *unused)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, RangeTblEntry))
+	{
+		RTEKind		kind = ((RangeTblEntry *) node)->rtekind;
+
+		return kind != RTE_RELATION && kind != RTE_JOIN && kind != RTE_RESULT;
+	}
+	if (IsA(node, Param))
+		return ((Param *) node)->paramkind == PARAM_EXEC;
+	return IsA(node, SubPlan) || expression_tree_walker(node, may_use_outer_value, unused);
+}
+
+bool
+htable_has_changing_hash(Node *node, PlannerInfo *root)
+{
+	if (node == NULL || root->query_level == 1)
+		return false;
+	if (IsA(node, SubPlan) && ((SubPlan *) node)->useHashTable)
+	{
+		const PlannerInfo *subroot = list_nth(root->glob->subroots, ((SubPlan *) node)->plan_id - 1);
+
+		if (query_tree_walker(subroot->parse, may_use_outer_value, NULL, QTW_EXAMINE_RTES_BEFORE | QTW_IGNORE_JOINALIASES))
+			return true;
+	}
+	return expression_tree_walker(node, htable_has_changing_hash, root);
+}
+
 const char *
 htable_operand_right_refusal(HtableClauseContext *cx, Node *expr)
 {
@@ -172,6 +204,8 @@ htable_operand_right_refusal(HtableClauseContext *cx, Node *expr)
 			: "both sides are columns of this table";
 	if (contain_volatile_functions(expr))
 		return "the other side is volatile";
+	if (htable_has_changing_hash(expr, cx->root))
+		return "the other side has a hashed sub-select that uses an outer query";
 	return NULL;
 }
 

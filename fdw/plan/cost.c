@@ -21,6 +21,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
 #include "optimizer/prep.h"
+#include "optimizer/restrictinfo.h"
 #include "utils/lsyscache.h"
 
 /* Rows of a table of which nothing is known: enough to prefer key ranges, not absurd for joins. */
@@ -190,6 +191,8 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	info->restrictions = htable_clauses_classify(&cx, rel->baserestrictinfo);
 	keys = info->restrictions.keys;
 	info->by_keys = keys > 0;
+	info->has_changing_hash = root->query_level > 1 &&
+		htable_has_changing_hash((Node *) extract_actual_clauses(rel->baserestrictinfo, false), root);
 	info->analyzed = rel->tuples >= 0;
 	/* single keys are few rows, whatever the size */
 	if (!info->analyzed && info->mapping->options->use_remote_estimate && keys == 0)

@@ -274,6 +274,10 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	List	   *order = htable_order_for_joins(root, rel, info->mapping, &reversed);
 
 	add_unparameterised_paths(root, rel, NIL, false);
+	add_parameterised_paths(root, rel);
+	/* A Merge Append would run the scans of such partitions beside each other. */
+	if (IS_OTHER_REL(rel) && info->has_changing_hash)
+		return;
 	if (order != NIL)
 		add_unparameterised_paths(root, rel, order, reversed);
 	order = htable_order_of_query(root, rel, info->mapping, info->restrictions.single, &reversed);
@@ -285,7 +289,6 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 		if (order != NIL)
 			add_unparameterised_paths(root, rel, order, backward);
 	}
-	add_parameterised_paths(root, rel);
 }
 
 /* ---- the plan ---- */
@@ -593,5 +596,5 @@ htableIsForeignPathAsyncCapable(ForeignPath *path)
 {
 	HtableRelInfo *info = path->path.parent->fdw_private;
 
-	return info->mapping->options->async_capable && htable_lookup_of_path(path) == NULL;
+	return info->mapping->options->async_capable && htable_lookup_of_path(path) == NULL && !info->has_changing_hash;
 }

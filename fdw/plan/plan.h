@@ -52,6 +52,15 @@ typedef struct HtableClauseContext
 	int			depth;			/* of the AND and OR around */
 } HtableClauseContext;
 
+/* ---- clause_operand.c ---- */
+
+/*
+ * Has the expression a hashed sub-select that may change from one run of the scan to the next?
+ * All copies of the expression share its plan, and PostgreSQL 18.6 rebuilds only the hash table of
+ * the copy that runs first.  So the scan must not have a second copy, or run beside its siblings.
+ */
+extern bool htable_has_changing_hash(Node *node, PlannerInfo *root);
+
 /* ---- clause_parts.c: clauses that must all hold, with those on the parts of the key ---- */
 
 typedef struct HtableClauses
@@ -112,6 +121,7 @@ typedef struct HtableRelInfo
 	HtableClauses restrictions; /* what becomes of baserestrictinfo */
 	bool		by_keys;		/* they fix the row keys */
 	bool		has_rows;		/* rel->rows is what they leave */
+	bool		has_changing_hash;	/* htable_has_changing_hash holds for one of them */
 	bool		analyzed;		/* PostgreSQL has statistics */
 	struct HtableTableSize *size;	/* what is known of keys (statistics.h), or NULL */
 	bool		looked_up;		/* ... where analyzed: it was looked for */

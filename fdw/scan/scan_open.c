@@ -13,39 +13,10 @@
 /* Answers of scans that share their memory have at least so many bytes: one block of HBase's files. */
 #define LEAST_SHARED_ANSWER	(64 * 1024)
 
-/*
- * A hashed sub-select builds its table anew if the parameters of its plan have changed, and
- * running the plan clears that mark.  But a condition is in the plan twice, as a right side and as
- * a clause to check, with one plan and two tables.  So the mark is put back for the other table.
- */
-static Datum
-evaluate_expr(ForeignScanState *node, ExprState *expr, bool *isnull)
-{
-	List	   *changed = NIL;
-	Datum		value;
-	ListCell   *lc;
-	ListCell   *lc2;
-
-	foreach(lc, node->ss.ps.subPlan)
-	{
-		const SubPlanState *sub = lfirst(lc);
-
-		changed = lappend(changed, sub->subplan->useHashTable ? bms_copy(sub->planstate->chgParam) : NULL);
-	}
-	value = ExecEvalExpr(expr, node->ss.ps.ps_ExprContext, isnull);
-	forboth(lc, node->ss.ps.subPlan, lc2, changed)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
-
-		UpdateChangedParamSet(((SubPlanState *) lfirst(lc))->planstate, lfirst(lc2));
-		MemoryContextSwitchTo(caller);
-	}
-	return value;
-}
-
 static HtableValues
 evaluate_exprs(ForeignScanState *node, HtableScan *scan)
 {
+	ExprContext *econtext = node->ss.ps.ps_ExprContext;
 	HtableValues values;
 	ListCell   *lc;
 	int			i = 0;
@@ -56,7 +27,7 @@ evaluate_exprs(ForeignScanState *node, HtableScan *scan)
 	values.types = scan->expr_types;
 	foreach(lc, scan->exprs)
 	{
-		values.values[i] = evaluate_expr(node, lfirst(lc), &values.nulls[i]);
+		values.values[i] = ExecEvalExpr((ExprState *) lfirst(lc), econtext, &values.nulls[i]);
 		i++;
 	}
 	return values;
