@@ -21,13 +21,13 @@
 #include "rowindex.h"
 #include "shape_row.h"
 
+#include "catalog/pg_type.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
-#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
@@ -285,15 +285,22 @@ column_of(const HtableMapping *mapping, Node *side)
 }
 
 /*
- * Do values that are equal under the collation get the same hash?  Under a nondeterministic one
- * only those of text and char(n) do.  Fields of records have collations of their own.
+ * Do values of the type that are equal under the collation get the same hash?  Under a
+ * nondeterministic one only text and char(n) do.  Fields of records have collations of their own.
  */
 static bool
-hashes_as_compared(RegProcedure hash, Oid collation)
+hashes_as_compared(Oid type, Oid collation)
 {
+	type = getBaseType(type);
+	if (OidIsValid(get_element_type(type)))
+		return hashes_as_compared(get_element_type(type), collation);
+	if (type_is_multirange(type))
+		return hashes_as_compared(get_multirange_range(type), collation);
+	if (type_is_range(type))
+		return hashes_as_compared(get_range_subtype(type), get_range_collation(type));
 	if (OidIsValid(collation) && !get_collation_isdeterministic(collation))
-		return hash == F_HASHTEXT || hash == F_HASHBPCHAR;
-	return hash != F_HASH_RECORD;
+		return type == TEXTOID || type == VARCHAROID || type == BPCHAROID;
+	return !type_is_rowtype(type);
 }
 
 /* Of a clause with the column on this side; NULL: it is no such clause. */
@@ -312,7 +319,8 @@ key_of(const HtableSpool *spool, const OpExpr *op, int side)
 	if (column == NULL || contain_var_clause(other) || contain_subplans(other) || contain_volatile_functions(other) ||
 		!changes(spool, other) || !op_strict(op->opno) || !op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
 		!get_op_hash_functions(op->opno, &hashes[0], &hashes[1]) ||
-		!hashes_as_compared(hashes[0], op->inputcollid) || !hashes_as_compared(hashes[1], op->inputcollid))
+		!hashes_as_compared(exprType(linitial(op->args)), op->inputcollid) ||
+		!hashes_as_compared(exprType(lsecond(op->args)), op->inputcollid))
 		return NULL;
 	key = palloc(sizeof(SpoolKey));
 	key->index = column->attnum - 1;
