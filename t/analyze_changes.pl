@@ -63,6 +63,11 @@ near(analyzed('parent'), 10_000, 1.01, 'the parent counts the rows of a partitio
 near(estimate('unloaded WHERE k < 7500'), 2500, 1.2, '... which come from all over it');
 $db->do('ROLLBACK');
 
+$db->do($_) for 'CREATE TABLE ancestor (k int NOT NULL, v int, body text)', 'ALTER TABLE earlier INHERIT ancestor', 'ANALYZE earlier',
+	'BEGIN', 'INSERT INTO earlier SELECT generate_series(1001, 2000)', 'ANALYZE ancestor';
+is(estimate('earlier'), 1300, 'the rows of a child still count after ANALYZE of the table from which it inherits');
+$db->do('ROLLBACK');
+
 # ---- a table that is sampled ----
 
 foreign('numbered', 'numbered', q{k text OPTIONS (column ':key') COLLATE "C"}, "analyze_size '4MB'");

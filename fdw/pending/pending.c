@@ -286,7 +286,7 @@ htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double 
 }
 
 double
-htable_pending_rows(const HtablePending *pending, Oid relid, bool since_analyze)
+htable_pending_rows(const HtablePending *pending, Oid relid, float4 reltuples)
 {
 	double		rows = 0;
 	ListCell   *lc;
@@ -296,13 +296,13 @@ htable_pending_rows(const HtablePending *pending, Oid relid, bool since_analyze)
 		const HtableWriting *writing = lfirst(lc);
 
 		if (writing->writer.relid == relid)
-			rows += writing->rows - (since_analyze ? writing->analyzed_rows : 0);
+			rows += writing->rows - (writing->analyzed_total == reltuples ? writing->analyzed_rows : 0);
 	}
 	return rows;
 }
 
 void
-htable_pending_note_analyzed(HtablePending *pending, Oid relid)
+htable_pending_note_analyzed(HtablePending *pending, Oid relid, float4 total)
 {
 	ListCell   *lc;
 
@@ -310,8 +310,10 @@ htable_pending_note_analyzed(HtablePending *pending, Oid relid)
 	{
 		HtableWriting *writing = lfirst(lc);
 
-		if (writing->writer.relid == relid)
-			writing->analyzed_rows = writing->rows;
+		if (writing->writer.relid != relid)
+			continue;
+		writing->analyzed_rows = writing->rows;
+		writing->analyzed_total = total;
 	}
 }
 

@@ -151,9 +151,12 @@ extern int64 htable_pending_changes(void);
 /* Foreign tables by which the changes were made, one by one, and how many rows more each has; false: no more. */
 extern bool htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double *rows);
 
-/* The sum of these rows for one foreign table; with `since_analyze`, without those that ANALYZE has counted. */
-extern double htable_pending_rows(const HtablePending *pending, Oid relid, bool since_analyze);
-extern void htable_pending_note_analyzed(HtablePending *pending, Oid relid);
+/*
+ * The sum of these rows for one foreign table, without those that its reltuples include.  ANALYZE
+ * notes the total that it finds, but stores it only if it runs on this table and not on a parent.
+ */
+extern double htable_pending_rows(const HtablePending *pending, Oid relid, float4 reltuples);
+extern void htable_pending_note_analyzed(HtablePending *pending, Oid relid, float4 total);
 
 /* ---- pending_read.c ---- */
 

@@ -58,6 +58,7 @@ typedef struct HtableWriting
 	int			place;			/* among the table's */
 	double		rows;			/* that its foreign table has more */
 	double		analyzed_rows;	/* the same when ANALYZE last ran on that table */
+	float4		analyzed_total; /* all rows that it found then */
 } HtableWriting;
 
 struct HtablePending

@@ -200,7 +200,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 									  OidIsValid(rel->userid) ? rel->userid : GetUserId());
 	if (!info->analyzed)
 		rel->tuples = info->size != NULL ? info->size->keys * info->size->sql_rows : DEFAULT_ROWS;
-	rel->tuples = Max(rel->tuples + htable_changed_rows(info->mapping), 0);
+	rel->tuples = Max(rel->tuples + htable_changed_rows(info->mapping, info->analyzed ? rel->tuples : -1), 0);
 	rel->rows = rows_of(root, rel, rel->baserestrictinfo, keys);
 	info->has_rows = true;
 	htable_rowcost_find(root, rel, cx.exprs);

@@ -408,7 +408,7 @@ add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 	each = htable_changed_sample(sample->scan, pending, sample->target, take_changed_row, &changed, &sample->stats);
 	sample->n = htable_sampled_merge(sample->rows, sample->n, *total, changed.rows, changed.n, changed.sql_rows * each, sample->target);
 	*total += changed.sql_rows * each;
-	htable_pending_note_analyzed(pending, sample->scan->mapping->relid);
+	htable_pending_note_analyzed(pending, sample->scan->mapping->relid, (float4) *total);
 }
 
 /* ---- the callbacks ---- */

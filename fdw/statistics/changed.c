@@ -101,18 +101,18 @@ htable_changed_sample(const HtableScan *scan, HtablePending *pending, int wanted
 /* ---- numbers of rows ---- */
 
 double
-htable_changed_rows(const HtableMapping *mapping)
+htable_changed_rows(const HtableMapping *mapping, double reltuples)
 {
 	const HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
 
-	return pending != NULL ? htable_pending_rows(pending, mapping->relid, true) : 0;
+	return pending != NULL ? htable_pending_rows(pending, mapping->relid, (float4) reltuples) : 0;
 }
 
 double
 htable_changed_bytes(const HtableMapping *mapping)
 {
 	const HtablePending *pending = htable_changed_find(mapping);
-	double		rows = pending != NULL ? htable_pending_rows(pending, mapping->relid, false) : 0;
+	double		rows = pending != NULL ? htable_pending_rows(pending, mapping->relid, -1) : 0;
 
 	return rows > 0 ? rows * (get_relation_data_width(mapping->relid, NULL) + mapping->natts * HTABLE_CELL_OVERHEAD_BYTES) : 0;
 }

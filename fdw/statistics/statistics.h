@@ -160,8 +160,8 @@ extern double htable_changed_sample(const HtableScan *scan, HtablePending *pendi
 /* The bytes that the inserted rows will take in HBase, about. */
 extern double htable_changed_bytes(const HtableMapping *mapping);
 
-/* Rows that the transaction has inserted, less those that it has deleted and those that ANALYZE has counted. */
-extern double htable_changed_rows(const HtableMapping *mapping);
+/* Rows that the transaction has inserted, less those that it has deleted and those that reltuples includes. */
+extern double htable_changed_rows(const HtableMapping *mapping, double reltuples);
 
 /* ---- analyze.c ---- */
 
