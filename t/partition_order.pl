@@ -101,7 +101,12 @@ my $merged = 'SELECT sum(length(body)) FROM (SELECT * FROM wide ORDER BY k OFFSE
 like(explain_text($fresh, $merged), qr/Merge Append/, 'many scans are merged');
 my $before = memory_kb($fresh->{pg_pid}, 'VmHWM');
 is($fresh->selectrow_array($merged), $partitions * 300 * 10_000, '... with all their rows');
-cmp_ok(memory_kb($fresh->{pg_pid}, 'VmHWM') - $before, '<', $partitions * 1024, '... and share their memory');
+cmp_ok(memory_kb($fresh->{pg_pid}, 'VmHWM') - $before, '<', $partitions * 1536, '... and share their memory');
+
+sub calls_of { return max(explain_values(explain_text($fresh, $_[0], 'ANALYZE, VERBOSE'), 'HBase RPCs')) }
+my $in_turn = join ' UNION ALL ', map { "(SELECT * FROM wide$_ ORDER BY k)" } 1 .. $partitions;
+$fresh->do('SET enable_async_append = off');
+is(calls_of($in_turn), calls_of('SELECT * FROM wide1 ORDER BY k'), 'scans that run in turn get whole answers');
 
 $_->disconnect for $db, $fresh;
 $t->finish;

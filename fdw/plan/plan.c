@@ -578,7 +578,6 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole);
 	items[HTABLE_PRIVATE_ANY_ORDER] = makeBoolean(whole && htable_enable_any_order && path->path.pathkeys == NIL);
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && path->path.pathkeys != NIL);
-	items[HTABLE_PRIVATE_SIBLINGS] = makeInteger(path->path.pathkeys != NIL && IS_OTHER_REL(rel) ? list_length(root->append_rel_list) : 0);
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);

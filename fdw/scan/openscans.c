@@ -26,6 +26,17 @@ htable_openscans_remove(HtableScan *scan)
 	scan->listed = false;
 }
 
+int
+htable_openscans_count(const EState *estate)
+{
+	dlist_iter	iter;
+	int			n = 0;
+
+	dlist_foreach(iter, &open_scans)
+		n += dlist_container(HtableScan, open_scans, iter.cur)->estate == estate;
+	return n;
+}
+
 /*
  * Would the scan read the key in a region that it opens from here on?  One that
  * gives rows in any order may have given this row, unless the row is new.

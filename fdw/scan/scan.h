@@ -65,7 +65,6 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_WHOLE,		/* Boolean: the query takes all rows */
 	HTABLE_PRIVATE_ANY_ORDER,	/* Boolean: ... in any order */
 	HTABLE_PRIVATE_MERGED,		/* Boolean: the buckets of salted keys are merged */
-	HTABLE_PRIVATE_SIBLINGS,	/* Integer: a Merge Append may keep so many scans open at a time; 0: there is none */
 	HTABLE_PRIVATE_TARGET,		/* List of htable_target_plan: its rows are changed, or NIL */
 	HTABLE_PRIVATE_POINTS,		/* Boolean: conditions fix the row keys */
 	HTABLE_PRIVATE_SHORT,		/* Boolean: its ranges seem to hold no more than HTABLE_SHORT_READ rows */
@@ -440,6 +439,9 @@ extern void htable_past_check(HtableConnection *connection, const HtableMapping 
 
 extern void htable_openscans_add(HtableScan *scan);
 extern void htable_openscans_remove(HtableScan *scan);
+
+/* The number of scans that a statement has open. */
+extern int	htable_openscans_count(const EState *estate);
 
 /*
  * The foreign table that another statement is reading, which may still come to

@@ -81,17 +81,19 @@ guard_full_scan(HtableScan *scan, const HtableRangeSet *ranges, int64 limit, boo
 					   mapping->keys[0].column->name, mapping->relname)));
 }
 
-/* The scans that a Merge Append keeps open take as much memory together as those of an asynchronous Append. */
+/*
+ * A Merge Append keeps the scans of all partitions open.  So each scan beyond those of an asynchronous
+ * Append gets a smaller share, and all of them together take about as much memory again.
+ */
 static void
 share_memory(const HtableScan *scan, rc_read *read)
 {
-	int			siblings = intVal(htable_scan_private(scan, HTABLE_PRIVATE_SIBLINGS));
+	double		ratio = (double) HTABLE_ASYNC_SCANS / (htable_openscans_count(scan->estate) + 1);
 
-	if (siblings <= HTABLE_ASYNC_SCANS)
+	if (ratio >= 1)
 		return;
-	read->scan_window = read->scan_window * HTABLE_ASYNC_SCANS / siblings;
-	read->fetch_bytes = Max((size_t) htable_session_options(scan->fetch.connection)->fetch_bytes * HTABLE_ASYNC_SCANS / siblings,
-							LEAST_SHARED_ANSWER);
+	read->scan_window = (size_t) (read->scan_window * ratio * ratio);
+	read->fetch_bytes = (size_t) Max(htable_session_options(scan->fetch.connection)->fetch_bytes * ratio * ratio, LEAST_SHARED_ANSWER);
 }
 
 /*
