@@ -39,7 +39,8 @@ $db->do($_) for "CREATE TABLE ranges ($plain) PARTITION BY RANGE (k)", "CREATE T
 		"INSERT INTO c$_ (k, s, v) SELECT * FROM l WHERE v % 2 = $_") } 0, 1),
 	'INSERT INTO ranges TABLE l', 'INSERT INTO hashes TABLE l',
 	'CREATE VIEW arms AS SELECT k, s, v FROM h0 UNION ALL SELECT k, s, v FROM h1',
-	'CREATE VIEW filtered_arms AS SELECT k, s, v FROM h0 WHERE k >= 0 UNION ALL SELECT k, s, v FROM h1 WHERE v >= 0';
+	'CREATE VIEW filtered_arms AS SELECT k, s, v FROM h0 WHERE k >= 0 UNION ALL SELECT k, s, v FROM h1 WHERE v >= 0',
+	'CREATE VIEW parted_arms AS (SELECT * FROM ranges WHERE k < 700 ORDER BY k, s) UNION ALL (SELECT * FROM hashes WHERE k >= 700 ORDER BY k, s)';
 
 sub rows_of { return join ';', map { "@$_" } @{ $db->selectall_arrayref($_[0]) } }
 
@@ -74,6 +75,11 @@ compare('before ANALYZE', 1);
 $db->do('ANALYZE ranges, hashes, parent, c0, c1');
 compare('after ANALYZE', 1);
 is(join(' ', explain_values(explain_text($db, 'SELECT * FROM hashes ORDER BY k LIMIT 10'), 'HBase Limit')), "'10'::bigint '10'::bigint", 'each partition gets the LIMIT');
+for my $page ('filtered_arms ORDER BY k, s LIMIT (SELECT 10)', 'hashes ORDER BY k, s LIMIT (SELECT 10)', 'parted_arms ORDER BY k, s LIMIT 10')
+{
+	cmp_ok(max(explain_values(explain_text($db, "SELECT * FROM $page", 'ANALYZE, VERBOSE'), 'HBase Bytes')), '<', 40_000, "$page receives a page");
+	is(rows_of("SELECT * FROM $page"), rows_of('SELECT * FROM l ORDER BY k, s LIMIT 10'), '... with the right rows');
+}
 for my $switch (qw(key_order limit))
 {
 	$db->do("SET htable_fdw.enable_$switch = off");

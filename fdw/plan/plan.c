@@ -38,11 +38,26 @@
 
 /* ---- paths ---- */
 
+/* Does the query read only this relation, or the one of which it is a partition or an arm? */
+static bool
+is_all_of_query(PlannerInfo *root, RelOptInfo *rel)
+{
+	return bms_equal(root->all_baserels, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids);
+}
+
 /* Is the relation all of a subquery that may be an arm of UNION ALL? */
 static bool
 may_be_arm(PlannerInfo *root, RelOptInfo *rel)
 {
-	return root->parent_root != NULL && root->parent_root->append_rel_list != NIL && bms_equal(root->all_baserels, rel->relids);
+	return root->parent_root != NULL && root->parent_root->append_rel_list != NIL && is_all_of_query(root, rel);
+}
+
+/* Does the query hand on its rows one by one, without groups, windows or DISTINCT? */
+static bool
+passes_rows_on(const Query *query)
+{
+	return !query->hasAggs && !query->hasWindowFuncs && query->groupClause == NIL && query->groupingSets == NIL &&
+		query->distinctClause == NIL;
 }
 
 static bool
@@ -58,10 +73,10 @@ below_append(PlannerInfo *root, RelOptInfo *rel)
 static bool
 may_be_merged_for_page(PlannerInfo *root, RelOptInfo *rel)
 {
-	const Query *query = root->parse;
+	const PlannerInfo *above = root->parent_root;
 
-	return may_be_arm(root, rel) && root->parent_root->sort_pathkeys != NIL && root->parent_root->limit_tuples >= 0 &&
-		!query->hasAggs && !query->hasWindowFuncs && query->groupClause == NIL && query->distinctClause == NIL;
+	return may_be_arm(root, rel) && passes_rows_on(root->parse) &&
+		above->sort_pathkeys != NIL && above->parse->limitCount != NULL && passes_rows_on(above->parse);
 }
 
 /*
@@ -283,7 +298,10 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	order = htable_order_of_query(root, rel, info->mapping, info->restrictions.single, &reversed);
 	if (order != NIL)
 		add_unparameterised_paths(root, rel, order, reversed);
-	for (int backward = 0; backward < 2 && root->query_pathkeys == NIL && may_be_merged_for_page(root, rel); backward++)
+	/* An order that nobody has asked for can be described only for a relation that the query names. */
+	if (root->query_pathkeys != NIL || IS_OTHER_REL(rel) || !may_be_merged_for_page(root, rel))
+		return;
+	for (int backward = 0; backward < 2; backward++)
 	{
 		order = htable_order_of_keys(root, rel, info->mapping, info->restrictions.single, backward);
 		if (order != NIL)
@@ -323,10 +341,7 @@ limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local
 		query->commandType == CMD_SELECT && query->limitCount != NULL &&
 		query->limitOption == LIMIT_OPTION_COUNT &&
 		limit_is_plain(query->limitCount) && limit_is_plain(query->limitOffset) &&
-		bms_equal(root->all_baserels, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids) &&
-		!query->hasAggs && !query->hasWindowFuncs && !query->hasTargetSRFs &&
-		query->groupClause == NIL && query->groupingSets == NIL &&
-		query->distinctClause == NIL && query->setOperations == NULL &&
+		is_all_of_query(root, rel) && passes_rows_on(query) && !query->hasTargetSRFs && query->setOperations == NULL &&
 		!root->hasHavingQual && root->rowMarks == NIL &&
 		pathkeys_contained_in(root->sort_pathkeys, path->path.pathkeys);
 }
