@@ -100,6 +100,9 @@ $db->do($_) for 'SELECT htable_stat_reset()', 'BEGIN', "SET LOCAL htable_fdw.wri
 	"SELECT * FROM cells WHERE f = 'absent'";
 is(counted($db)->{errors}, 0, 'asking for an endpoint or a column family that is not there is no error');
 is(counted($db)->{last_error}, undef, '... and leaves no message');
+$db->do("CREATE FOREIGN TABLE misdeclared (v text) SERVER hbase OPTIONS (table_name '$table', family 'absent', use_remote_estimate 'off')");
+isnt(sqlstate_of($db, sub { $db->do('SELECT * FROM misdeclared') }), '', 'a declared family that is not there fails the query');
+is(counted($db)->{errors}, 1, '... and is an error');
 
 # ---- trouble ----
 

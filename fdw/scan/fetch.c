@@ -104,6 +104,21 @@ read_otherwise(HtableFetch *fetch)
 		open_scanner(fetch, read, &fetch->scanner);
 }
 
+/* One call of the client, which tells the statistics of a failure that this fetch has foreseen. */
+static inline rc_status
+ask_scanner(const HtableFetch *fetch, rc_scanner *scanner, bool no_wait, const rc_row **row, rc_error *err)
+{
+	bool		probes = unlikely(fetch->otherwise != NULL || fetch->may_be_denied);
+	rc_status	status;
+
+	if (probes)
+		htable_activity_expect(fetch->may_be_denied ? RC_ACCESS_DENIED : RC_FAMILY_MISSING);
+	status = no_wait ? rc_scanner_poll(scanner, row, err) : rc_scanner_next(scanner, row, err);
+	if (probes)
+		htable_activity_expect(RC_OK);
+	return status;
+}
+
 /*
  * Lets what is awaited go on while somebody else's rows are taken: receives, and
  * asks for more.  What comes of it is for the next call for a row.
@@ -113,8 +128,7 @@ htable_fetch_peek(HtableFetch *fetch)
 {
 	if (fetch->awaited == NULL || fetch->peeked)
 		return;
-	fetch->peeked_status = rc_scanner_poll(fetch->awaited, &fetch->peeked_row,
-										   &fetch->peeked_error);
+	fetch->peeked_status = ask_scanner(fetch, fetch->awaited, true, &fetch->peeked_row, &fetch->peeked_error);
 	fetch->peeked = fetch->peeked_status != RC_AGAIN;
 }
 
@@ -130,8 +144,7 @@ next_row(HtableFetch *fetch, rc_scanner *scanner, const rc_row **row, rc_error *
 			*err = fetch->peeked_error;
 		return fetch->peeked_status;
 	}
-	return fetch->no_wait ? rc_scanner_poll(scanner, row, err) :
-		rc_scanner_next(scanner, row, err);
+	return ask_scanner(fetch, scanner, fetch->no_wait, row, err);
 }
 
 /* The next row of a scanner; NULL at the end, and when there is nothing yet. */

@@ -82,14 +82,12 @@ htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 	fill_read(get, &read);
 	PG_TRY();
 	{
-		htable_activity_expect_denial(fetch.may_be_denied);
 		htable_fetch_open(&fetch, &read, false);
 		take_rows(get, &fetch);
 	}
 	PG_FINALLY();
 	{
 		htable_fetch_close(&fetch, true);
-		htable_activity_expect_denial(false);
 	}
 	PG_END_TRY();
 	if (fetch.denied)

@@ -278,35 +278,26 @@ log_call(const rc_call_report *report)
 					   report->error != NULL ? report->error->message : "")));
 }
 
-/* The caller has another way if HBase denies the read that is under way. */
-static bool expects_denial = false;
+/* The failure for which the read that is under way has another way; RC_OK if there is none. */
+static rc_status expected_failure = RC_OK;
 
 void
-htable_activity_expect_denial(bool expects)
+htable_activity_expect(rc_status failure)
 {
-	expects_denial = expects;
+	expected_failure = failure;
 }
 
 /*
- * Is the exception the answer to a probe?  Statements ask whether an endpoint, a table or a
- * column family exists, and for descriptors and sizes that the user may not be allowed to see.
- * They go on whatever the answer is, and it says nothing of the server's health.
+ * Is the exception the answer to a probe, which says nothing of the server's health?  Every user
+ * of an endpoint can do without it, and scans can do without descriptors and sizes.
  */
 static bool
 answers_probe(const rc_call_report *report)
 {
-	switch (report->error->status)
-	{
-		case RC_NO_SUCH_SERVICE:
-		case RC_TABLE_MISSING:
-		case RC_NAMESPACE_MISSING:
-		case RC_FAMILY_MISSING:
-			return true;
-		case RC_ACCESS_DENIED:
-			return expects_denial || report->kind == RC_WAIT_SIZES || strcmp(report->method, "GetTableDescriptors") == 0;
-		default:
-			return false;
-	}
+	rc_status	status = report->error->status;
+
+	return status == expected_failure || status == RC_NO_SUCH_SERVICE ||
+		(status == RC_ACCESS_DENIED && (report->kind == RC_WAIT_SIZES || strcmp(report->method, "GetTableDescriptors") == 0));
 }
 
 void

@@ -37,8 +37,8 @@ extern void htable_activity_attach(void);
 extern void htable_activity_call(Oid serverid, const rc_call_report *report);
 extern void htable_activity_link(Oid serverid, const rc_server_name *server, bool up, int64 waited);
 
-/* While this is set, a read that HBase denies is a probe and is not counted as an error. */
-extern void htable_activity_expect_denial(bool expects);
+/* Calls that fail with this status are probes and not errors, until RC_OK is given. */
+extern void htable_activity_expect(rc_status failure);
 
 /* ---- host.c: hooks for regionclient ---- */
 
