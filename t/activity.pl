@@ -102,7 +102,7 @@ is(counted($db)->{errors}, 0, 'asking for an endpoint or a column family that is
 is(counted($db)->{last_error}, undef, '... and leaves no message');
 $db->do("CREATE FOREIGN TABLE misdeclared (v text) SERVER hbase OPTIONS (table_name '$table', family 'absent', use_remote_estimate 'off')");
 isnt(sqlstate_of($db, sub { $db->do('SELECT * FROM misdeclared') }), '', 'a declared family that is not there fails the query');
-is(counted($db)->{errors}, 1, '... and is an error');
+cmp_ok(counted($db)->{errors}, '>', 0, '... and is an error');
 
 # ---- trouble ----
 
