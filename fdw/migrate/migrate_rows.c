@@ -12,9 +12,6 @@
 #include "catalog/pg_type.h"
 #include "utils/syscache.h"
 
-/* Rows with uncommitted changes are fetched in batches of this size, as in scans. */
-#define CHANGED_BATCH	512
-
 typedef struct Reader
 {
 	Relation	rel;
@@ -25,6 +22,7 @@ typedef struct Reader
 	TupleTableSlot *earlier_slot;
 	HtablePending *pending;		/* It is NULL if no changes wait. */
 	MemoryContext row_context;
+	bool		found_changed;	/* A row with such changes matches. */
 } Reader;
 
 /* ---- the connection ---- */
@@ -165,48 +163,20 @@ find_stored_row(const Reader *reader)
 	return false;
 }
 
-/* Tests the next batch of changed rows behind *last, and advances it.  At the end its data is NULL. */
 static bool
-find_in_batch(const Reader *reader, rc_bytes *last, bool inclusive)
+take_changed_row(void *arg, const rc_row *row)
 {
-	HtableScan *scan = reader->scan;
-	rc_bytes	prefix = scan->mapping->key_prefix;
-	HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * CHANGED_BATCH);
-	rc_bytes   *keys = palloc(sizeof(rc_bytes) * CHANGED_BATCH);
-	int			nseen = htable_pending_walk(reader->pending, *last, inclusive, HTABLE_NEWEST, CHANGED_BATCH, seen);
-	int			n = 0;
-	const rc_row *rows;
+	Reader	   *reader = arg;
 
-	for (; n < nseen && seen[n].key.len >= prefix.len && memcmp(seen[n].key.data, prefix.data, prefix.len) == 0; n++)
-		keys[n] = seen[n].key;
-	*last = n > 0 ? keys[n - 1] : (rc_bytes) {NULL, 0};
-	rows = htable_rows_seen(scan->fetch.connection, scan->mapping, reader->pending, HTABLE_NEWEST, keys, n, &scan->fetch.total);
-	for (int i = 0; i < n; i++)
-	{
-		if (rows[i].ncells > 0 && row_matches(reader, &rows[i]))
-			return true;
-	}
-	return false;
+	reader->found_changed = row_matches(reader, row);
+	return !reader->found_changed;
 }
 
 static bool
-find_changed_row(const Reader *reader)
+find_changed_row(Reader *reader)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	MemoryContext batch = AllocSetContextCreate(caller, "htable_fdw verified changes", ALLOCSET_DEFAULT_SIZES);
-	rc_bytes	last = reader->scan->mapping->key_prefix;
-	bool		found = false;
-
-	for (bool first = true; !found && last.data != NULL; first = false)
-	{
-		MemoryContextSwitchTo(batch);
-		found = find_in_batch(reader, &last, first);
-		MemoryContextSwitchTo(caller);
-		if (last.data != NULL)
-			last = htable_bytes_copy(last);
-		MemoryContextReset(batch);
-	}
-	return found;
+	htable_changed_walk(reader->scan, reader->pending, 1, take_changed_row, reader, &reader->scan->fetch.total);
+	return reader->found_changed;
 }
 
 /* Unlike htable_unplanned_make_of, this ignores the setting htable_fdw.as_of. */

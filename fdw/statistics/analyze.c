@@ -386,11 +386,12 @@ sample_files(Sample *sample, double *total)
 
 /* ---- rows that the transaction has changed ---- */
 
-static void
+static bool
 take_changed_row(void *sample, const rc_row *row)
 {
 	compat_analyze_delay_point();
 	count_row(sample, row, decode_row(sample, row, take_any));
+	return true;
 }
 
 /* Adds a sample of these rows to that of the others, and their number to *total. */
@@ -398,16 +399,19 @@ static void
 add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 {
 	Sample		changed = *sample;
-	double		each;
+	double		keys = htable_changed_count(sample->scan->mapping, pending);
+	double		chosen;
+	double		rows;
 
 	changed.hidden = NULL;
 	changed.rows = palloc_extended(sizeof(HtableSampledRow) * sample->target, MCXT_ALLOC_HUGE);
 	changed.n = 0;
 	changed.sql_rows = 0;
 	begin_taking_any(&changed);
-	each = htable_changed_sample(sample->scan, pending, sample->target, take_changed_row, &changed, &sample->stats);
-	sample->n = htable_sampled_merge(sample->rows, sample->n, *total, changed.rows, changed.n, changed.sql_rows * each, sample->target);
-	*total += changed.sql_rows * each;
+	chosen = htable_changed_walk(sample->scan, pending, sample->target / Max(keys, 1), take_changed_row, &changed, &sample->stats);
+	rows = changed.sql_rows * keys / Max(chosen, 1);
+	sample->n = htable_sampled_merge(sample->rows, sample->n, *total, changed.rows, changed.n, rows, sample->target);
+	*total += rows;
 	htable_pending_note_analyzed(pending, sample->scan->mapping->relid, (float4) *total);
 }
 

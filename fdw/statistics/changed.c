@@ -12,7 +12,7 @@
 #include "optimizer/plancat.h"
 #include "utils/memutils.h"
 
-/* Changed rows that are looked at a time. */
+/* Changed rows are fetched in batches of this size, as in scans. */
 #define BATCH		512
 
 HtablePending *
@@ -23,7 +23,7 @@ htable_changed_find(const HtableMapping *mapping)
 	return htable_pending_find(mapping->serverid, mapping->table_name);
 }
 
-/* ---- the sample ---- */
+/* ---- the changed rows ---- */
 
 /*
  * Finds the next keys of the foreign table behind `last`, which becomes the last of them.
@@ -39,6 +39,7 @@ next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last,
 	int			found = htable_pending_walk(pending, first && prefix.len > 0 ? prefix : from, first, HTABLE_NEWEST, BATCH, seen);
 	int			n = 0;
 
+	CHECK_FOR_INTERRUPTS();
 	for (; n < found && (prefix.len == 0 || (seen[n].key.len >= prefix.len && memcmp(seen[n].key.data, prefix.data, prefix.len) == 0)); n++)
 		keys[n] = htable_bytes_copy(seen[n].key);
 	resetStringInfo(last);
@@ -48,37 +49,22 @@ next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last,
 }
 
 double
-htable_changed_sample(const HtableScan *scan, HtablePending *pending, int wanted,
-					  void (*take) (void *arg, const rc_row *row), void *arg, rc_scanner_stats *stats)
+htable_changed_walk(const HtableScan *scan, HtablePending *pending, double chance, HtableChangedRow take, void *arg,
+					rc_scanner_stats *stats)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw sampled changes", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed rows", ALLOCSET_DEFAULT_SIZES);
 	StringInfo	last = makeStringInfo();
-	double		met = 0;
 	double		chosen = 0;
-	double		chance;
-	int			n;
+	bool		goes_on = true;
 
-	/* The changes may be those of other foreign tables on the same HBase table, so the keys are counted first. */
-	do
-	{
-		MemoryContext caller = MemoryContextSwitchTo(context);
-
-		CHECK_FOR_INTERRUPTS();
-		n = next_keys(scan->mapping, pending, last, palloc_array(rc_bytes, BATCH));
-		met += n;
-		MemoryContextSwitchTo(caller);
-		MemoryContextReset(context);
-	} while (n > 0);
-	chance = wanted / Max(met, 1);
-	do
+	while (goes_on)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(context);
 		rc_bytes   *keys = palloc_array(rc_bytes, BATCH);
-		const rc_row *rows;
+		int			n = next_keys(scan->mapping, pending, last, keys);
 		int			nchosen = 0;
+		const rc_row *rows;
 
-		CHECK_FOR_INTERRUPTS();
-		n = next_keys(scan->mapping, pending, last, keys);
 		for (int i = 0; i < n; i++)
 		{
 			if (pg_prng_double(&pg_global_prng_state) < chance)
@@ -86,16 +72,33 @@ htable_changed_sample(const HtableScan *scan, HtablePending *pending, int wanted
 		}
 		rows = htable_rows_seen(scan->fetch.connection, scan->mapping, pending, HTABLE_NEWEST, keys, nchosen, stats);
 		MemoryContextSwitchTo(caller);
-		for (int i = 0; i < nchosen; i++)
-		{
-			if (rows[i].ncells > 0)
-				take(arg, &rows[i]);
-		}
+		goes_on = n > 0;
+		for (int i = 0; i < nchosen && goes_on; i++)
+			goes_on = rows[i].ncells == 0 || take(arg, &rows[i]);
 		chosen += nchosen;
 		MemoryContextReset(context);
-	} while (n > 0);
+	}
 	MemoryContextDelete(context);
-	return met / Max(chosen, 1);
+	return chosen;
+}
+
+double
+htable_changed_count(const HtableMapping *mapping, HtablePending *pending)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed keys", ALLOCSET_DEFAULT_SIZES);
+	StringInfo	last = makeStringInfo();
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	double		count = 0;
+	int			n;
+
+	while ((n = next_keys(mapping, pending, last, palloc_array(rc_bytes, BATCH))) > 0)
+	{
+		count += n;
+		MemoryContextReset(context);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return count;
 }
 
 /* ---- numbers of rows ---- */

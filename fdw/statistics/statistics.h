@@ -150,12 +150,18 @@ extern double htable_files_sample(const HtableScan *scan, double budget, int (*t
 /* The changes that a scan of the foreign table would see; NULL if there are none. */
 extern HtablePending *htable_changed_find(const HtableMapping *mapping);
 
+/* Takes a row.  It returns false if no more are wanted. */
+typedef bool (*HtableChangedRow) (void *arg, const rc_row *row);
+
 /*
- * Gives about `wanted` random rows of those that were changed to `take`, as the transaction sees
- * them; all if they are fewer.  Returns the number of changed rows for which each one stands.
+ * Chooses each changed row of the scan's foreign table with a chance, and gives it to `take` as the
+ * transaction sees it, unless it is deleted.  Returns the number of rows that were chosen.
  */
-extern double htable_changed_sample(const HtableScan *scan, HtablePending *pending, int wanted,
-									void (*take) (void *arg, const rc_row *row), void *arg, rc_scanner_stats *stats);
+extern double htable_changed_walk(const HtableScan *scan, HtablePending *pending, double chance, HtableChangedRow take,
+								  void *arg, rc_scanner_stats *stats);
+
+/* The number of changed rows of the foreign table, among those of its HBase table. */
+extern double htable_changed_count(const HtableMapping *mapping, HtablePending *pending);
 
 /* The bytes that the inserted rows will take in HBase, about. */
 extern double htable_changed_bytes(const HtableMapping *mapping);
