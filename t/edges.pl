@@ -238,9 +238,10 @@ is(outcome($db, q{SELECT k FROM far WHERE at = '1970-01-01 00:00:00.5'}), '1; 2'
 
 declare(q{k numeric OPTIONS (column ':key', encoding 'ordered'), c numeric OPTIONS (encoding 'ordered')});
 is(outcome($db, 'INSERT INTO far VALUES (1, repeat(\'9\', 131072)::numeric)'), 'SQLSTATE 22003', 'a number that would be rounded out of range is refused');
-$db->do('INSERT INTO far VALUES (1e131071, 1e-16383), (-1e-16383, -1e131071), (1, 1 + 1e-31)');
-is(outcome($db, 'SELECT count(*) FROM far WHERE (k, c) IN ((1e131071, 1e-16383), (-1e-16383, -1e131071), (1, 1))'), 3,
-	'the ends of numeric are stored, and a cell is rounded to 31 digits');
+$db->do('INSERT INTO far VALUES (1e131071, 1e-16383), (-1e-16383, -1e131071), (1, 1 + 1e-30)');
+is(outcome($db, 'INSERT INTO far VALUES (2, 1 + 1e-31)'), 'SQLSTATE 22003', '... and so is any cell of more than 31 digits');
+is(outcome($db, 'SELECT count(*) FROM far WHERE (k, c) IN ((1e131071, 1e-16383), (-1e-16383, -1e131071), (1, 1 + 1e-30))'), 3,
+	'the ends of numeric are stored');
 
 # ---- the times of cells ----
 
@@ -288,6 +289,16 @@ foreach my $case ([ 'int8', 9223372036854775807 ], [ 'int8', 9223372036854775806
 	is(outcome($db, "INSERT INTO far VALUES (1, 1, '$ttl', " . ($time // 'NULL') . ')') . q{ } . outcome($db, 'SELECT n FROM far'), '1 1',
 		"a row with the TTL $ttl is there" . ($time ? ' at the last time' : q{}));
 }
+
+declare("k int OPTIONS (column ':key'), n int, ttl interval OPTIONS (column ':ttl'), at int8 OPTIONS (column ':timestamp')");
+$db->do($_) for 'INSERT INTO far VALUES (1, 1, NULL, 9223372036854775807 - 1798000000000)', "UPDATE far SET n = n + 1, ttl = '36500 days'";
+is(outcome($db, 'SELECT n FROM far'), 2, 'an UPDATE with a TTL is there, also above a cell with a reversed timestamp');
+
+$db->do('CREATE TYPE note AS (words text, at timestamp)');
+declare("k int OPTIONS (column ':key', encoding 'binary'), v note OPTIONS (encoding 'text'), raw text OPTIONS (column 'v', encoding 'text')");
+$db->do("INSERT INTO far (k, raw) VALUES (1, ROW('call me now', '2020-01-01')::note), (2, '(later,now)')");
+is(outcome($db, 'SELECT (v).words FROM far WHERE k = 1'), 'call me now', 'a text field of a composite value may hold the word "now"');
+is(outcome($db, 'SELECT v FROM far WHERE k = 2'), 'SQLSTATE 22007', '... and a timestamp may not');
 
 # ---- counters ----
 

@@ -481,18 +481,11 @@ htable_input(HtableCodecState *state, char *string, Datum *value, HtableBadValue
 {
 	Settings	saved;
 	volatile bool good = false;
+	const char *word;
 
 	if (!state->reads_settings)
 		return input_plain(state, string, value, bad);
-	if (state->reads_clock)
-	{
-		const char *word = clock_word(string);
-
-		if (word != NULL)
-			return htable_bad_value(bad, ERRCODE_INVALID_DATETIME_FORMAT,
-									"invalid value for type %s: \"%s\" depends on the time of reading",
-									format_type_be(state->base_type), word);
-	}
+	word = state->reads_clock ? clock_word(string) : NULL;
 	settings_fix(&saved);
 	PG_TRY();
 	{
@@ -504,6 +497,11 @@ htable_input(HtableCodecState *state, char *string, Datum *value, HtableBadValue
 		settings_set(&saved);
 	}
 	PG_END_TRY();
+	/* The word may be in a text field of a composite value.  In a date or time it is not in the value's own text form. */
+	if (good && word != NULL && strcmp(htable_output(state, *value), string) != 0)
+		return htable_bad_value(bad, ERRCODE_INVALID_DATETIME_FORMAT,
+								"invalid value for type %s: \"%s\" depends on the time of reading",
+								format_type_be(state->base_type), word);
 	return good;
 }
 

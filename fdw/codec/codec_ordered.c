@@ -179,6 +179,15 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 }
 
 static void
+refuse_digits(void)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+			 errmsg("numeric value has more than the %d digits of encoding \"ordered\"", RC_ORDERED_DIGITS),
+			 errhint("Round the value.")));
+}
+
+static void
 append_numeric(Datum value, size_t max_digits, StringInfo out)
 {
 	char	   *text = DatumGetCString(DirectFunctionCall1(numeric_out, value));
@@ -188,10 +197,7 @@ append_numeric(Datum value, size_t max_digits, StringInfo out)
 	status = rc_ordered_numeric_from_text(&htable_codec_host, text, max_digits, &bytes);
 	htable_codec_check_memory(status);
 	if (status == RC_TOO_LARGE)
-		ereport(ERROR,
-				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-				 errmsg("value overflows numeric format"),
-				 errdetail("Encoding \"ordered\" rounds it to %d digits.", RC_ORDERED_DIGITS)));
+		refuse_digits();
 	if (status != RC_OK)
 		elog(ERROR, "numeric value is no decimal number: %s", text);
 	appendBinaryStringInfo(out, (const char *) bytes.data, bytes.len);
@@ -199,7 +205,7 @@ append_numeric(Datum value, size_t max_digits, StringInfo out)
 	pfree(text);
 }
 
-/* A cell is rounded to as many digits as OrderedBytes keeps.  A key is not: it would be another key. */
+/* A value that OrderedBytes would round is refused: it would be read back as another, or have another's key. */
 static void
 encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 {
@@ -207,16 +213,10 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 	StringInfoData exact;
 
 	append_numeric(value, RC_ORDERED_DIGITS, out);
-	if (!((HtableCodecState *) codec)->in_key)
-		return;
 	initStringInfo(&exact);
 	append_numeric(value, 0, &exact);
 	if (!rc_bytes_equal(view(exact.data, exact.len), view(out->data + begin, out->len - begin)))
-		ereport(ERROR,
-				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-				 errmsg("numeric value in a row key has more than the %d digits of encoding \"ordered\"",
-						RC_ORDERED_DIGITS),
-				 errdetail("Rounding would give it the row key of another value.")));
+		refuse_digits();
 	pfree(exact.data);
 }
 

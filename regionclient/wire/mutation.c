@@ -230,6 +230,25 @@ put_attribute(rc_buf *out, const char *name, const void *value, size_t len)
 	rc_field_end(out, begin);
 }
 
+/*
+ * HBase takes a cell for expired if its time and its TTL overflow together
+ * (ScanQueryMatcher.isCellTTLExpired), so the TTL ends with the last time.
+ */
+static int64_t
+bounded_ttl(const rc_mutation *mutation)
+{
+	int64_t		ttl = mutation->ttl;
+
+	for (size_t i = 0; i < mutation->ncells; i++)
+	{
+		uint64_t	time = mutation->cells[i].timestamp;
+
+		if (time < (uint64_t) RC_TIMESTAMP_LATEST && ttl > RC_TIMESTAMP_LATEST - (int64_t) time)
+			ttl = RC_TIMESTAMP_LATEST - (int64_t) time;
+	}
+	return ttl;
+}
+
 static void
 put_attributes(rc_buf *out, const rc_mutation *mutation, bool want_result)
 {
@@ -238,7 +257,7 @@ put_attributes(rc_buf *out, const rc_mutation *mutation, bool want_result)
 
 	if (mutation->ttl > 0)
 	{
-		rc_store_u64(ttl, (uint64_t) mutation->ttl);
+		rc_store_u64(ttl, (uint64_t) bounded_ttl(mutation));
 		put_attribute(out, ATTRIBUTE_TTL, ttl, sizeof(ttl));
 	}
 	if (mutation->kind == RC_INCREMENT && !want_result)
