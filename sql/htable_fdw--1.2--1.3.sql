@@ -138,16 +138,23 @@ BEGIN
 END
 $update$;
 
--- Migrations must keep the data under session_replication_role = replica, too.  A trigger that
--- an administrator has disabled stays disabled.
+-- Migrations must keep the data under session_replication_role = replica, too, and whichever
+-- command alters a foreign table.  A trigger that an administrator has disabled stays disabled.
 
 CREATE EVENT TRIGGER htable_keep_dropped_cells ON sql_drop
   EXECUTE FUNCTION htable_keep_cells();
 
 DO $update$
+DECLARE
+  is_disabled CONSTANT boolean := EXISTS (SELECT FROM pg_catalog.pg_event_trigger
+    WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D');
 BEGIN
-  IF EXISTS (SELECT FROM pg_catalog.pg_event_trigger
-             WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D') THEN
+  DROP EVENT TRIGGER htable_keep_cells;
+  CREATE EVENT TRIGGER htable_keep_cells ON ddl_command_end
+    WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER TYPE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW', 'ALTER INDEX')
+    EXECUTE FUNCTION htable_keep_cells();
+  IF is_disabled THEN
+    ALTER EVENT TRIGGER htable_keep_cells DISABLE;
     ALTER EVENT TRIGGER htable_keep_dropped_cells DISABLE;
   ELSE
     ALTER EVENT TRIGGER htable_keep_cells ENABLE ALWAYS;

@@ -120,6 +120,62 @@ ALTER TABLE "not for HBase" SET SCHEMA public;
 SELECT * FROM public."not for HBase";
 ROLLBACK;
 
+-- a declaration that shows another column's cell says so, and a generated column never does
+CALL declare_table('G', 'qty int, total int, s text');
+INSERT INTO "G" VALUES (1, 2, 777, 'kept');
+ALTER TABLE "G" RENAME total TO old_total;
+ALTER FOREIGN TABLE "G" ADD total int GENERATED ALWAYS AS (qty * 10) STORED;
+UPDATE "G" SET qty = qty;
+ALTER TABLE "G" RENAME s TO old_s;
+ALTER TABLE "G" ADD s text OPTIONS (encoding 'text');
+SELECT * FROM "G";
+ALTER TABLE "G" ADD n int OPTIONS (column 'n2') NOT NULL DEFAULT 1;
+
+-- a new column adds no rows, by its family or by its versions
+CALL declare_table('O', 'v text');
+CALL declare_table('Other', 'w text OPTIONS (column ''b:w'')');
+CALL declare_table('Old', 'w text', ', family ''cf'', shape ''versions''');
+INSERT INTO "Other" VALUES (3, 'mine');
+BEGIN;
+ALTER TABLE "Other" ADD x int;
+ROLLBACK;
+INSERT INTO "O" VALUES (1, 'a');
+ALTER TABLE "Other" ADD x int;
+ALTER TABLE "Old" ADD v text;
+ALTER TABLE "Old" ADD unused text;
+
+-- a type change keeps the option `missing`, the bad values, and the key unique
+CREATE FOREIGN TABLE typed (id int OPTIONS (column ':key') NOT NULL, v text) SERVER migration_cells_hbase
+  OPTIONS (table_name 'regress_migration_cells', key_prefix 'T', family 'cf', on_bad_value 'null');
+ALTER TABLE typed ADD s varchar(10) NOT NULL DEFAULT 'new';
+INSERT INTO typed VALUES (1, 'too long', 'a');
+ALTER TABLE typed ALTER s TYPE varchar(5);
+SELECT options_of('typed');
+ALTER TABLE typed ALTER s TYPE varchar(2);
+SELECT options_of('typed');
+ALTER FOREIGN TABLE typed ALTER v TYPE varchar(3);
+ALTER TABLE typed ALTER v TYPE text;
+ALTER TABLE typed ALTER id TYPE numeric;
+
+-- other commands that PostgreSQL lets alter a foreign table
+CREATE TYPE shape AS (id int, v text, n bigint);
+CREATE TABLE shaped OF shape PARTITION BY RANGE (id);
+CALL declare_table('S', 'v text, n bigint');
+ALTER TABLE shaped ATTACH PARTITION "S" DEFAULT;
+INSERT INTO shaped VALUES (1, 'x', 1000);
+ALTER TYPE shape RENAME ATTRIBUTE v TO w CASCADE;
+ALTER TYPE shape ALTER ATTRIBUTE n TYPE float8 CASCADE;
+ALTER TYPE shape DROP ATTRIBUTE n CASCADE;
+ALTER TYPE shape ADD ATTRIBUTE v text CASCADE, ADD ATTRIBUTE n bigint CASCADE;
+SELECT * FROM shaped;
+SELECT options_of('"S"');
+ALTER VIEW "O" RENAME v TO w;
+SELECT * FROM "O";
+BEGIN;
+ALTER INDEX regress_migration_cells RENAME TO renamed;
+SELECT * FROM renamed;
+ROLLBACK;
+
 -- tables of a wrapper without a handler are not touched
 BEGIN;
 CREATE FOREIGN DATA WRAPPER migration_cells_dummy;

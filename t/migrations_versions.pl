@@ -48,6 +48,12 @@ for my $case (
 	$db->do('ROLLBACK');
 }
 
+if ($db->{pg_server_version} >= 180_000)
+{
+	$db->do('CREATE TABLE parent (id int NOT NULL, n int, CONSTRAINT k NOT NULL n NO INHERIT); ALTER TABLE t INHERIT parent');
+	is(outcome($db, 'ALTER TABLE ONLY parent ALTER CONSTRAINT k INHERIT'), 'SQLSTATE 23502', 'a constraint that children inherit in spite of ONLY is verified');
+}
+
 $db->disconnect;
 $t->finish;
 done_testing();

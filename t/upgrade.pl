@@ -89,7 +89,7 @@ for my $schema ('public', '"Else where"')
 
 install('1.2', 'public');
 $db->do(q{GRANT EXECUTE ON FUNCTION htable_snapshot TO PUBLIC; REVOKE SELECT ON htable_mirrors FROM PUBLIC; COMMENT ON TABLE htable_mirror_list IS 'mine'});
-my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m WHERE pg_describe_object(classid, objid, 0) !~ 'htable_keep_dropped_cells'";
+my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m WHERE pg_describe_object(classid, objid, 0) !~ '^event trigger'";
 my $before = objects($changed_in_1_3) . $db->selectrow_array($identities);
 $db->do('ALTER EXTENSION htable_fdw UPDATE');
 is(objects($changed_in_1_3) . $db->selectrow_array($identities), $before, 'an update changes nothing else in a complete 1.2, not even privileges and comments');

@@ -48,7 +48,7 @@ htable_migrate_tables_below(Oid relid)
 	return found;
 }
 
-/* Runs a query on one of PostgreSQL's functions for event triggers; the rows are in SPI_tuptable. */
+/* Runs a query on the catalog or on a function for event triggers; the rows are in SPI_tuptable. */
 static void
 ask_postgres(const char *query)
 {
@@ -62,6 +62,24 @@ answer(uint64 row, int column)
 	bool		is_null;
 
 	return SPI_getbinval(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, column, &is_null);
+}
+
+/* Adds the foreign partitions of typed tables if the relation is their composite type. */
+static List *
+tables_affected_by(Oid relid)
+{
+	List	   *found = htable_migrate_tables_below(relid);
+	List	   *typed = NIL;
+	ListCell   *lc;
+
+	if (get_rel_relkind(relid) != RELKIND_COMPOSITE_TYPE)
+		return found;
+	ask_postgres(psprintf("SELECT oid FROM pg_catalog.pg_class WHERE reloftype OPERATOR(pg_catalog.=) %u::pg_catalog.oid", get_rel_type_id(relid)));
+	for (uint64 i = 0; i < SPI_processed; i++)
+		typed = lappend_oid(typed, DatumGetObjectId(answer(i, 1)));
+	foreach(lc, typed)
+		found = list_concat_unique_oid(found, htable_migrate_tables_below(lfirst_oid(lc)));
+	return found;
 }
 
 /* Returns what the statement has done, as a list of CollectedCommand. */
@@ -83,7 +101,7 @@ rename_column(const RenameStmt *stmt, Oid renamed)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_migrate_tables_below(renamed))
+	foreach(lc, tables_affected_by(renamed))
 	{
 		Oid			relid = lfirst_oid(lc);
 		AttrNumber	attnum = get_attnum(relid, stmt->newname);
@@ -104,9 +122,10 @@ after_rename(const RenameStmt *stmt)
 		const CollectedCommand *command = lfirst(lc);
 		Oid			renamed = command->type == SCT_Simple ? command->d.simple.address.objectId : InvalidOid;
 
-		if (stmt->renameType == OBJECT_COLUMN && OidIsValid(renamed))
+		/* PostgreSQL lets ALTER VIEW rename a column, and ALTER INDEX a table. */
+		if ((stmt->renameType == OBJECT_COLUMN || stmt->renameType == OBJECT_ATTRIBUTE) && OidIsValid(renamed))
 			rename_column(stmt, renamed);
-		else if (stmt->renameType == OBJECT_TABLE && is_our_table(renamed))
+		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX) && is_our_table(renamed))
 			htable_migrate_renamed_table(renamed, stmt->relation->relname);
 	}
 }
@@ -177,6 +196,7 @@ typedef struct Alteration
 	CommandId	start;
 	Oid			relid;			/* The statement names this table. */
 	Oid			attached;		/* The partition of ATTACH PARTITION, or InvalidOid. */
+	bool		recurses;		/* The descendants of the table may be affected. */
 	List	   *added;			/* The ColumnDefs of new columns, after parse analysis. */
 } Alteration;
 
@@ -199,6 +219,9 @@ note_subcommands(Alteration *alteration, const CollectedCommand *command)
 			alteration->added = lappend(alteration->added, subcommand->def);
 		else if (subcommand->subtype == AT_AttachPartition)
 			alteration->attached = RangeVarGetRelid(castNode(PartitionCmd, subcommand->def)->name, NoLock, false);
+
+		/* ALTER CONSTRAINT ... INHERIT reaches the children in spite of ONLY. */
+		alteration->recurses = alteration->recurses || subcommand->subtype == AT_AlterConstraint;
 	}
 }
 
@@ -250,10 +273,13 @@ place_added_columns(HtableMigration *migration, const Alteration *alteration)
 	{
 		AttrNumber	attnum = added_column(migration, lfirst(lc));
 
-		if (attnum == 0 || htable_migration_trusts(migration, attnum))
-			continue;
-		htable_migrate_place_column(migration, attnum);
-		any = true;
+		if (attnum > 0 && htable_migration_trusts(migration, attnum))
+			htable_migrate_declared_column(migration, attnum);
+		else if (attnum > 0)
+		{
+			htable_migrate_place_column(migration, attnum);
+			any = true;
+		}
 	}
 	return any;
 }
@@ -267,10 +293,18 @@ fill_added_columns(HtableMigration *migration, const Alteration *alteration)
 	{
 		AttrNumber	attnum = added_column(migration, lfirst(lc));
 
-		if (attnum == 0 || bms_is_member(attnum, migration->redeclared))
+		if (attnum == 0)
 			continue;
+		if (bms_is_member(attnum, migration->redeclared))
+		{
+			htable_migrate_declared_default(migration, attnum, lfirst(lc));
+			continue;
+		}
 		if (!migration->redeclares)
+		{
 			htable_migrate_check_unused(migration, attnum);
+			htable_migrate_check_same_rows(migration, attnum);
+		}
 		htable_migrate_default(migration, attnum, lfirst(lc));
 	}
 }
@@ -323,7 +357,7 @@ migrate_table(Oid relid, const Alteration *alteration)
 static void
 after_alter(const AlterTableStmt *stmt, CommandId start)
 {
-	Alteration	alteration = {.stmt = stmt,.start = start};
+	Alteration	alteration = {.stmt = stmt,.start = start,.recurses = stmt->relation->inh || stmt->objtype == OBJECT_TYPE};
 	ListCell   *lc;
 
 	foreach(lc, collected_commands())
@@ -335,9 +369,9 @@ after_alter(const AlterTableStmt *stmt, CommandId start)
 	}
 	if (OidIsValid(alteration.attached))
 		htable_migrate_partition(alteration.relid, alteration.attached);
-	else if (OidIsValid(alteration.relid) && stmt->relation->inh)
+	else if (OidIsValid(alteration.relid) && alteration.recurses)
 	{
-		foreach(lc, htable_migrate_tables_below(alteration.relid))
+		foreach(lc, tables_affected_by(alteration.relid))
 			migrate_table(lfirst_oid(lc), &alteration);
 	}
 	else if (is_our_table(alteration.relid))
@@ -385,9 +419,11 @@ may_matter(const EventTriggerData *event, bool is_drop)
 	if (is_drop && IsA(event->parsetree, DropStmt))
 		return ((const DropStmt *) event->parsetree)->behavior == DROP_CASCADE;
 	if (is_drop)
-		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE;
+		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE && event->tag != CMDTAG_ALTER_TYPE;
 	if (!IsA(event->parsetree, AlterTableStmt))
 		return IsA(event->parsetree, RenameStmt);
+	if (event->tag == CMDTAG_ALTER_INDEX)
+		return false;
 	foreach(lc, ((const AlterTableStmt *) event->parsetree)->cmds)
 	{
 		if (!is_harmless(lfirst(lc)))

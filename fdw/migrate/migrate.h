@@ -109,6 +109,12 @@ extern void htable_migrate_dropped_columns(HtableMigration *migration);
 /* Chooses the cell and the encoding of an added column.  Errors: 0A000. */
 extern void htable_migrate_place_column(HtableMigration *migration, AttrNumber attnum);
 
+/* Handles an added column that is taken on trust, if by its name it shows the cell of another column. */
+extern void htable_migrate_declared_column(HtableMigration *migration, AttrNumber attnum);
+
+/* Refuses an added column that would give the table more rows (0A000). */
+extern void htable_migrate_check_same_rows(HtableMigration *migration, AttrNumber attnum);
+
 /* Refuses an added column whose cell may hold the values of an unrecorded dropped column (55000). */
 extern void htable_migrate_check_unused(HtableMigration *migration, AttrNumber attnum);
 
@@ -116,6 +122,9 @@ extern void htable_migrate_check_unused(HtableMigration *migration, AttrNumber a
 
 /* Gives the existing rows the default of an added column.  Errors: 0A000, and those of the default. */
 extern void htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
+
+/* Warns if the rows that lack the cell of a column with options of its own do not get its default. */
+extern void htable_migrate_declared_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
 
 /* Handles SET EXPRESSION.  Errors: 0A000. */
 extern void htable_migrate_expression(HtableMigration *migration, AttrNumber attnum);

@@ -372,6 +372,62 @@ htable_migrate_place_column(HtableMigration *migration, AttrNumber attnum)
 	choose_encoding(migration, attnum);
 }
 
+/* A stored generated column is written without being named, so it never gets another column's cell. */
+void
+htable_migrate_declared_column(HtableMigration *migration, AttrNumber attnum)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
+	const char *name = pstrdup(NameStr(att->attname));
+	Place		cell = parse_place(shown_by(relid, name, NIL));
+	bool		is_shared = false;
+	ListCell   *lc;
+
+	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL)
+		return;
+	foreach(lc, places_in_use(migration, attnum))
+		is_shared = is_shared || (!parse_place(lfirst(lc)).is_map && covers(parse_place(lfirst(lc)), cell));
+	if (is_shared && att->attgenerated != '\0')
+		htable_migrate_set_option(relid, attnum, "column", unused_qualifier(name));
+	else if (is_shared)
+		ereport(WARNING,
+				(errmsg("column \"%s\" of foreign table \"%s\" shows the same cell as another column", name, RelationGetRelationName(migration->rel)),
+				 errdetail("A write to one of them changes both."),
+				 errhint("Name a cell with the option \"column\", or add the column with ALTER TABLE and without options.")));
+}
+
+/* Are there rows in the column's family, if the table did not declare it before? */
+static bool
+family_adds_rows(const HtableMigration *migration, HtableMapping *mapping, HtableColumn *column)
+{
+	const HtableMapping *before = htable_mapping_try_as(mapping->relid, migration->before);
+	HtableRowSearch search = {.mapping = mapping};
+
+	if (before == NULL || htable_mapping_reads_family(before, column->family))
+		return false;
+	mapping->families = &column->family;
+	mapping->nfamilies = 1;
+	return htable_migrate_find_row(migration->rel, &search);
+}
+
+void
+htable_migrate_check_same_rows(HtableMigration *migration, AttrNumber attnum)
+{
+	HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
+	HtableColumn *column = mapping != NULL ? mapping->columns[attnum - 1] : NULL;
+	bool		of_versions = mapping != NULL && mapping->options->shape == HTABLE_SHAPE_VERSIONS;
+
+	if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
+		(of_versions ? htable_migration_has_cell(migration, attnum) : family_adds_rows(migration, mapping, column)))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("column \"%s\" may add rows to foreign table \"%s\"", column->name, mapping->relname),
+				 of_versions ? errdetail("HBase has versions of its cell, and each timestamp is a row.") :
+				 errdetail("Its column family \"%s\" has rows, and no other column uses it.",
+						   htable_show_bytes((const char *) column->family.data, column->family.len)),
+				 errhint("Name a cell with OPTIONS (column 'family:qualifier'), or use ALTER FOREIGN TABLE to show these cells.")));
+}
+
 static bool
 has_unrecorded_drops(const HtableMigration *migration)
 {

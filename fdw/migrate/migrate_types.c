@@ -12,12 +12,16 @@
  */
 #include "migrate.h"
 
+#include "fdw/plan/plan.h"
+
+#include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "parser/parse_coerce.h"
 #include "parser/parse_collate.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
+#include "utils/resowner.h"
 
 #define REDECLARE_HINT	"To read the same bytes as the new type, use ALTER FOREIGN TABLE."
 
@@ -71,13 +75,18 @@ is_integer(Oid typid)
 
 /* Does every value of the old type keep its bytes and fit the new type? */
 static bool
-keeps_all_values(const HtableColumn *before, const HtableColumn *after)
+keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const HtableColumn *after)
 {
 	int32		typmod = before->typmod;
 	Oid			typid = getBaseTypeAndTypmod(before->typid, &typmod);
 	HtableEncoding encoding;
 
-	if ((before->typid == after->typid && before->typmod == after->typmod) || (typid == after->typid && typmod == after->typmod))
+	if (before->typid == after->typid && before->typmod == after->typmod)
+		return true;
+	/* A wider type may show values that were bad, and so NULL or skipped. */
+	if (after->kind == HTABLE_COLUMN_KEY ? mapping->options->on_bad_key != HTABLE_ON_BAD_ERROR : after->on_bad != HTABLE_ON_BAD_ERROR)
+		return false;
+	if (typid == after->typid && typmod == after->typmod)
 		return true;
 	if (is_string(typid) && is_string(after->typid))
 		return after->typmod < 0 || (typmod >= 0 && after->typmod >= typmod);
@@ -85,6 +94,24 @@ keeps_all_values(const HtableColumn *before, const HtableColumn *after)
 		return false;
 	encoding = after->codec->encoding;
 	return encoding == HTABLE_ENCODING_TEXT || encoding == HTABLE_ENCODING_HIVE || encoding == HTABLE_ENCODING_JSON;
+}
+
+/* Refuses a key column whose equal values could become different row keys.  The earlier collation is taken to be deterministic. */
+static void
+check_key_stays_unique(const Comparison *comparison, const Change *change)
+{
+	const HtableColumn *before = change->before;
+	const HtableColumn *after = change->after;
+
+	if (after->kind == HTABLE_COLUMN_KEY &&
+		htable_has_one_form(before->typid, before->typmod, get_typcollation(before->typid), before->codec->encoding) &&
+		!htable_has_one_form(after->typid, after->typmod, after->collation, after->codec->encoding))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"", after->name, comparison->after->relname),
+				 errdetail("Equal values of type %s may be different row keys, so the key would no longer be unique.",
+						   format_type_with_typemod(after->typid, after->typmod)),
+				 errhint(REDECLARE_HINT)));
 }
 
 /* ---- casts ---- */
@@ -121,29 +148,75 @@ apply_cast(const Comparison *comparison, const Change *change, Datum *value, boo
 
 /* ---- the option `missing` ---- */
 
-/* Encodes the option for the new type, or removes it if every row has the cell. */
-static void
+/* Encodes the option for the new type.  Returns false if that stores the value as NULL. */
+static bool
 convert_missing(const Comparison *comparison, const Change *change)
+{
+	const HtableColumn *before = change->before;
+	bool		is_null = false;
+	Datum		value = (Datum) 0;
+
+	if (htable_codec_is_null(before->codec, before->missing))
+		return true;
+	before->codec->decode(before->codec, (const char *) before->missing.data, before->missing.len, &value, NULL);
+	apply_cast(comparison, change, &value, &is_null);
+	return !is_null && htable_migrate_set_missing(comparison->after->relid, change->after, value);
+}
+
+/* The same, but returns false also if the new type does not accept the value. */
+static bool
+try_convert_missing(const Comparison *comparison, const Change *change)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	volatile bool converted = false;
+
+	BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(caller);
+	PG_TRY();
+	{
+		converted = convert_missing(comparison, change);
+		ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+		int			category;
+
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		FlushErrorState();
+		RollbackAndReleaseCurrentSubTransaction();
+		category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
+		CurrentResourceOwner = owner;
+		if (category != ERRCODE_DATA_EXCEPTION && category != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
+			ReThrowError(error);
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	CurrentResourceOwner = owner;
+	return converted;
+}
+
+/*
+ * The option stays, since other writers and reads of the past may need it.  It is removed only if
+ * the new type does not accept its value and every row has the cell.
+ */
+static void
+change_missing(const Comparison *comparison, const Change *change)
 {
 	Oid			relid = comparison->after->relid;
 	AttrNumber	attnum = change->after->attnum;
-	HtableColumn *before = comparison->before->columns[attnum - 1];
-	bool		is_null = htable_codec_is_null(before->codec, before->missing);
-	Datum		value = (Datum) 0;
 
-	if (!htable_migration_lacks_cell(comparison->migration, attnum))
+	if (try_convert_missing(comparison, change))
+		comparison->after->columns[attnum - 1]->missing = htable_option_bytes(htable_migrate_option(relid, attnum, "missing"));
+	else if (!htable_migration_lacks_cell(comparison->migration, attnum))
 	{
 		htable_migrate_set_option(relid, attnum, "missing", NULL);
-		before->missing.data = comparison->after->columns[attnum - 1]->missing.data = NULL;
-		return;
+		comparison->before->columns[attnum - 1]->missing.data = comparison->after->columns[attnum - 1]->missing.data = NULL;
 	}
-	if (is_null)
-		return;
-	before->codec->decode(before->codec, (const char *) before->missing.data, before->missing.len, &value, NULL);
-	apply_cast(comparison, change, &value, &is_null);
-	if (is_null || !htable_migrate_set_missing(relid, change->after, value))
+	else if (!convert_missing(comparison, change))
 		refuse(comparison, change);
-	comparison->after->columns[attnum - 1]->missing = htable_option_bytes(htable_migrate_option(relid, attnum, "missing"));
 }
 
 /* ---- rows ---- */
@@ -205,7 +278,7 @@ compare_rows(Comparison *comparison)
 		int			i = change->after->attnum - 1;
 
 		if (change->after->missing.data != NULL)
-			convert_missing(comparison, change);
+			change_missing(comparison, change);
 		if (change->after->kind == HTABLE_COLUMN_KEY)
 			comparison->key_change = change;
 		comparison->before->columns[i]->on_bad = comparison->after->columns[i]->on_bad = HTABLE_ON_BAD_NULL;
@@ -262,10 +335,14 @@ htable_migrate_types(HtableMigration *migration, List *attnos)
 		change->after = comparison.after->columns[lfirst_int(lc) - 1];
 
 		/* A virtual generated column has no bytes. */
-		if (change->after == NULL || keeps_all_values(change->before, change->after))
+		if (change->after == NULL)
 			continue;
-		change->cast = ExecPrepareExpr(make_cast(change->before, change->after), estate);
-		comparison.changes = lappend(comparison.changes, change);
+		if (!keeps_all_values(comparison.after, change->before, change->after))
+		{
+			change->cast = ExecPrepareExpr(make_cast(change->before, change->after), estate);
+			comparison.changes = lappend(comparison.changes, change);
+		}
+		check_key_stays_unique(&comparison, change);
 	}
 	if (comparison.changes != NIL)
 		compare_rows(&comparison);

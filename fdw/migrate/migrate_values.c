@@ -180,6 +180,20 @@ htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const Colu
 	FreeExecutorState(estate);
 }
 
+void
+htable_migrate_declared_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
+{
+	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
+
+	if (!migration->redeclares && att->attnotnull && definition->raw_default != NULL && !compat_attribute_is_virtual(att) &&
+		htable_migrate_option(att->attrelid, attnum, "missing") == NULL)
+		ereport(WARNING,
+				(errmsg("existing rows of foreign table \"%s\" do not get the default of column \"%s\"",
+						RelationGetRelationName(migration->rel), NameStr(att->attname)),
+				 errdetail("A column with options declares cells that HBase has. Queries may leave out rows that lack a NOT NULL cell."),
+				 errhint("Add the column without options, and set them in a second statement.")));
+}
+
 /* ---- SET EXPRESSION, DROP NOT NULL ---- */
 
 void
