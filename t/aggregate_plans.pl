@@ -85,7 +85,7 @@ $db->do($_) for "SET htable_fdw.write_mode = 'transaction'", 'BEGIN', map { "UPD
 ok(agrees($given[3][1] =~ s/k >/k </r, 'f_binary'), 'a hashed sub-select in a condition that is tested on changed rows');
 $db->do($_) for 'ROLLBACK', 'RESET htable_fdw.write_mode';
 my $joined = 'SELECT count(*) FROM many JOIN (SELECT sum(m) AS s FROM @) AS q ON s = x % 2 + (30000::bigint << 33)';
-like(explain_text($db, 'SELECT (SELECT sum(n) FROM f_binary WHERE k > CASE WHEN o.x IN (SELECT x FROM few) THEN 1 END) FROM few AS o'),
+like(explain_text($db, 'SELECT (SELECT sum(n) FROM f_binary WHERE k > CASE WHEN o.x IN (SELECT x FROM (TABLE few) AS pulled_up) THEN 1 END) FROM few AS o'),
 	qr/hashed SubPlan.*key range, exact/, 'a hashed sub-select that does not change is pushed down');
 for my $leader (qw(on off))
 {

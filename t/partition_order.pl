@@ -54,6 +54,7 @@ my @pages = (
 my @others = ('SELECT * FROM @ ORDER BY k, s DESC LIMIT 10', 'SELECT * FROM @ ORDER BY v, k, s LIMIT 10', 'SELECT DISTINCT k FROM @ ORDER BY k LIMIT 10',
 	'SELECT k, count(*) FROM @ GROUP BY k ORDER BY k LIMIT 10', 'SELECT k FROM @ ORDER BY k FETCH FIRST 1 ROW WITH TIES', 'SELECT min(k), max(k) FROM @',
 	'SELECT * FROM @ ORDER BY k DESC, s DESC', 'SELECT k, s FROM @ JOIN (VALUES (700), (900)) AS o (k) USING (k) ORDER BY k, s LIMIT 5',
+	'SELECT x, (SELECT count(b OR NULL) FROM (SELECT v IN (SELECT generate_series(0, x)) AS b FROM @ OFFSET 0) AS q) FROM generate_series(1, 4) AS x',
 	map { "SELECT x, (SELECT count(*) FROM (SELECT k FROM @ WHERE v > CASE WHEN 0 IN (SELECT y % 2 FROM generate_series(x, x) AS y) THEN 1 ELSE 5 END $_) AS q)"
 		. ' FROM generate_series(1, 3) AS x' } '', 'ORDER BY k LIMIT 9999');
 

@@ -172,9 +172,11 @@ may_use_outer_value(Node *node, void *unused)
 		return false;
 	if (IsA(node, RangeTblEntry))
 	{
-		RTEKind		kind = ((RangeTblEntry *) node)->rtekind;
+		const RangeTblEntry *entry = (RangeTblEntry *) node;
+		bool		is_pulled_up = entry->rtekind == RTE_SUBQUERY && entry->subquery == NULL;
 
-		return kind != RTE_RELATION && kind != RTE_JOIN && kind != RTE_RESULT;
+		return !(entry->rtekind == RTE_RELATION || entry->rtekind == RTE_JOIN || entry->rtekind == RTE_RESULT ||
+				 entry->rtekind == RTE_FUNCTION || entry->rtekind == RTE_VALUES || is_pulled_up);
 	}
 	if (IsA(node, Param))
 		return ((Param *) node)->paramkind == PARAM_EXEC;

@@ -192,7 +192,8 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	keys = info->restrictions.keys;
 	info->by_keys = keys > 0;
 	info->has_changing_hash = root->query_level > 1 &&
-		htable_has_changing_hash((Node *) extract_actual_clauses(rel->baserestrictinfo, false), root);
+		htable_has_changing_hash((Node *) list_make3(extract_actual_clauses(rel->baserestrictinfo, false), root->parse->jointree,
+													 root->processed_tlist), root);
 	info->analyzed = rel->tuples >= 0;
 	/* single keys are few rows, whatever the size */
 	if (!info->analyzed && info->mapping->options->use_remote_estimate && keys == 0)

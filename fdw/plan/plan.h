@@ -121,7 +121,7 @@ typedef struct HtableRelInfo
 	HtableClauses restrictions; /* what becomes of baserestrictinfo */
 	bool		by_keys;		/* they fix the row keys */
 	bool		has_rows;		/* rel->rows is what they leave */
-	bool		has_changing_hash;	/* htable_has_changing_hash holds for one of them */
+	bool		has_changing_hash;	/* htable_has_changing_hash holds for an expression that the scan may get */
 	bool		analyzed;		/* PostgreSQL has statistics */
 	struct HtableTableSize *size;	/* what is known of keys (statistics.h), or NULL */
 	bool		looked_up;		/* ... where analyzed: it was looked for */
