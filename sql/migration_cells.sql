@@ -120,7 +120,7 @@ ALTER TABLE "not for HBase" SET SCHEMA public;
 SELECT * FROM public."not for HBase";
 ROLLBACK;
 
--- a declaration that shows another column's cell says so, and a generated column never does
+-- a declaration that shows another column's cell says so, and a generated column does so only in a map
 CALL declare_table('G', 'qty int, total int, s text');
 INSERT INTO "G" VALUES (1, 2, 777, 'kept');
 ALTER TABLE "G" RENAME total TO old_total;
@@ -130,6 +130,8 @@ ALTER TABLE "G" RENAME s TO old_s;
 ALTER TABLE "G" ADD s text OPTIONS (encoding 'text');
 SELECT * FROM "G";
 ALTER TABLE "G" ADD n int OPTIONS (column 'n2') NOT NULL DEFAULT 1;
+CALL declare_table('M', 'qty int, rest jsonb OPTIONS (column ''cf:t*'')');
+ALTER FOREIGN TABLE "M" ADD total int GENERATED ALWAYS AS (qty * 10) STORED;
 
 -- a new column adds no rows, by its family or by its versions
 CALL declare_table('O', 'v text');
@@ -155,6 +157,7 @@ ALTER TABLE typed ALTER s TYPE varchar(2);
 SELECT options_of('typed');
 ALTER FOREIGN TABLE typed ALTER v TYPE varchar(3);
 ALTER TABLE typed ALTER v TYPE text;
+ALTER TABLE typed ALTER id TYPE float8;
 ALTER TABLE typed ALTER id TYPE numeric;
 
 -- other commands that PostgreSQL lets alter a foreign table

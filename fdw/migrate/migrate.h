@@ -33,6 +33,7 @@ typedef struct HtableMigration
 	Bitmapset  *redeclared;		/* The statement sets the options of these columns. */
 
 	HtableColumnType *before;	/* Indexed by attnum - 1; added and dropped columns have no type. */
+	Oid		   *collations;		/* The earlier collations, likewise. */
 	List	   *dropped;		/* HtableDroppedColumn */
 	List	   *valid_checks;	/* The OIDs of the CHECK constraints that were valid before. */
 } HtableMigration;

@@ -74,6 +74,7 @@ note_attribute(HtableMigration *migration, HeapTuple tuple, void *unused)
 	if (!htable_migration_attribute(migration, att->attnum)->attisdropped)
 	{
 		migration->before[att->attnum - 1] = (HtableColumnType) {att->atttypid, att->atttypmod, att->attnotnull};
+		migration->collations[att->attnum - 1] = att->attcollation;
 		return;
 	}
 	options = SysCacheGetAttr(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions, &is_null);
@@ -108,6 +109,7 @@ htable_migration_begin(Oid relid, CommandId start)
 
 	migration->rel = table_open(relid, AccessShareLock);
 	migration->before = palloc0(sizeof(HtableColumnType) * Max(RelationGetNumberOfAttributes(migration->rel), 1));
+	migration->collations = palloc0(sizeof(Oid) * Max(RelationGetNumberOfAttributes(migration->rel), 1));
 	PushCopiedSnapshot(GetLatestSnapshot());
 	before = GetActiveSnapshot();
 	before->curcid = start;

@@ -372,7 +372,7 @@ htable_migrate_place_column(HtableMigration *migration, AttrNumber attnum)
 	choose_encoding(migration, attnum);
 }
 
-/* A stored generated column is written without being named, so it never gets another column's cell. */
+/* A stored generated column is written without being named, so it gets a cell of its own unless a map has them all. */
 void
 htable_migrate_declared_column(HtableMigration *migration, AttrNumber attnum)
 {
@@ -380,15 +380,15 @@ htable_migrate_declared_column(HtableMigration *migration, AttrNumber attnum)
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *name = pstrdup(NameStr(att->attname));
 	Place		cell = parse_place(shown_by(relid, name, NIL));
-	bool		is_shared = false;
-	ListCell   *lc;
+	List	   *places = places_in_use(migration, attnum);
+	bool		is_shared = any_covers(relid, places, cell);
+	const char *own;
 
 	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL)
 		return;
-	foreach(lc, places_in_use(migration, attnum))
-		is_shared = is_shared || (!parse_place(lfirst(lc)).is_map && covers(parse_place(lfirst(lc)), cell));
-	if (is_shared && att->attgenerated != '\0')
-		htable_migrate_set_option(relid, attnum, "column", unused_qualifier(name));
+	own = unused_qualifier(name);
+	if (is_shared && att->attgenerated != '\0' && !any_covers(relid, places, parse_place(with_family(relid, own))))
+		htable_migrate_set_option(relid, attnum, "column", own);
 	else if (is_shared)
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" shows the same cell as another column", name, RelationGetRelationName(migration->rel)),

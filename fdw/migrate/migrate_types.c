@@ -96,7 +96,7 @@ keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const
 	return encoding == HTABLE_ENCODING_TEXT || encoding == HTABLE_ENCODING_HIVE || encoding == HTABLE_ENCODING_JSON;
 }
 
-/* Refuses a key column whose equal values could become different row keys.  The earlier collation is taken to be deterministic. */
+/* Refuses a key column whose equal values could become different row keys. */
 static void
 check_key_stays_unique(const Comparison *comparison, const Change *change)
 {
@@ -104,8 +104,8 @@ check_key_stays_unique(const Comparison *comparison, const Change *change)
 	const HtableColumn *after = change->after;
 
 	if (after->kind == HTABLE_COLUMN_KEY &&
-		htable_has_one_form(before->typid, before->typmod, get_typcollation(before->typid), before->codec->encoding) &&
-		!htable_has_one_form(after->typid, after->typmod, after->collation, after->codec->encoding))
+		htable_type_gives_unique_keys(before->typid, before->typmod, comparison->migration->collations[before->attnum - 1], before->codec->encoding) &&
+		!htable_type_gives_unique_keys(after->typid, after->typmod, after->collation, after->codec->encoding))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"", after->name, comparison->after->relname),

@@ -185,13 +185,14 @@ htable_migrate_declared_default(HtableMigration *migration, AttrNumber attnum, c
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
-	if (!migration->redeclares && att->attnotnull && definition->raw_default != NULL && !compat_attribute_is_virtual(att) &&
+	if (!migration->redeclares && att->attnotnull && !compat_attribute_is_virtual(att) &&
+		(definition->raw_default != NULL || get_typdefault(att->atttypid) != NULL) &&
 		htable_migrate_option(att->attrelid, attnum, "missing") == NULL)
 		ereport(WARNING,
 				(errmsg("existing rows of foreign table \"%s\" do not get the default of column \"%s\"",
 						RelationGetRelationName(migration->rel), NameStr(att->attname)),
 				 errdetail("A column with options declares cells that HBase has. Queries may leave out rows that lack a NOT NULL cell."),
-				 errhint("Add the column without options, and set them in a second statement.")));
+				 errhint("Write the default with UPDATE, or give its bytes as the option \"missing\".")));
 }
 
 /* ---- SET EXPRESSION, DROP NOT NULL ---- */

@@ -272,11 +272,8 @@ typedef struct HtableUniqueKey
  */
 extern HtableUniqueKey *htable_unique_key(Oid relid);
 
-/*
- * Are equal values of the type always written as equal bytes?  With HTABLE_ENCODING_TEXT,
- * which drops nothing, this also tells whether they are identical.
- */
-extern bool htable_has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
+/* Do equal values of a key column of this type get the same row key? */
+extern bool htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
 
 /* Are these the names of the key's columns, in any order? */
 extern bool htable_unique_key_is(const HtableUniqueKey *key, const List *names);

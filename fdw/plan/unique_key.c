@@ -38,6 +38,8 @@ typedef struct Hierarchy
 
 /* ---- equal values ---- */
 
+static bool has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
+
 static bool
 fields_have_one_form(Oid type, HtableEncoding encoding)
 {
@@ -48,7 +50,7 @@ fields_have_one_form(Oid type, HtableEncoding encoding)
 	{
 		Form_pg_attribute field = TupleDescAttr(desc, i);
 
-		result = field->attisdropped || htable_has_one_form(field->atttypid, field->atttypmod, field->attcollation, encoding);
+		result = field->attisdropped || has_one_form(field->atttypid, field->atttypmod, field->attcollation, encoding);
 	}
 	ReleaseTupleDesc(desc);
 	return result;
@@ -62,7 +64,7 @@ bounds_have_one_form(Oid type, HtableEncoding encoding)
 	Oid			subtype = range->rngelemtype->type_id;
 
 	return range->rng_cmp_proc_finfo.fn_oid == lookup_type_cache(subtype, TYPECACHE_CMP_PROC)->cmp_proc &&
-		htable_has_one_form(subtype, -1, range->rng_collation, encoding);
+		has_one_form(subtype, -1, range->rng_collation, encoding);
 }
 
 /* The type's B-tree operator class says whether equal values are identical.  A type without "=" has no equal values. */
@@ -79,13 +81,17 @@ equal_is_identical(Oid type, Oid collation)
 		DatumGetBool(OidFunctionCall1Coll(function, collation, ObjectIdGetDatum(entry->btree_opintype)));
 }
 
-bool
-htable_has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
+/*
+ * Are equal values of the type always written as equal bytes?  With HTABLE_ENCODING_TEXT,
+ * which drops nothing, this also tells whether they are identical.
+ */
+static bool
+has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
 {
 	check_stack_depth();
 	type = getBaseTypeAndTypmod(type, &typmod);
 	if (OidIsValid(get_element_type(type)))
-		return htable_has_one_form(get_element_type(type), typmod, collation, encoding);
+		return has_one_form(get_element_type(type), typmod, collation, encoding);
 	if (type_is_multirange(type))
 		return bounds_have_one_form(get_multirange_range(type), encoding);
 	if (type_is_range(type))
@@ -106,6 +112,13 @@ htable_has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encodi
 		default:
 			return equal_is_identical(type, collation);
 	}
+}
+
+/* Of floating-point numbers only zero and NaN have several forms; write/float_key.c tests the values. */
+bool
+htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
+{
+	return getBaseType(type) == FLOAT4OID || getBaseType(type) == FLOAT8OID || has_one_form(type, typmod, collation, encoding);
 }
 
 /* ---- partitions ---- */
@@ -189,7 +202,7 @@ add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 			key->obstacle = psprintf("Table \"%s\" is partitioned by a column that is not in the row key, so a key may be in several partitions.",
 									 RelationGetRelationName(parent));
 		else if (bms_is_member(offset, in_expressions) &&
-				 !htable_has_one_form(column->atttypid, column->atttypmod, column->attcollation, HTABLE_ENCODING_TEXT))
+				 !has_one_form(column->atttypid, column->atttypmod, column->attcollation, HTABLE_ENCODING_TEXT))
 			key->obstacle = psprintf("Table \"%s\" is partitioned by an expression that may differ for equal values of column \"%s\".",
 									 RelationGetRelationName(parent), strVal(name));
 	}
@@ -248,9 +261,8 @@ add_leaf(HtableUniqueKey *key, Relation leaf)
 		names = lappend(names, name);
 		if (mapping->keys[i].nullable)
 			key->nullable = list_append_unique(key->nullable, name);
-		/* Of floating-point numbers only zero and NaN have several forms; write/float_key.c tests the values. */
-		if (key->obstacle == NULL && getBaseType(column->typid) != FLOAT4OID && getBaseType(column->typid) != FLOAT8OID &&
-			!htable_has_one_form(column->typid, column->typmod, column->collation, column->codec->encoding))
+		if (key->obstacle == NULL &&
+			!htable_type_gives_unique_keys(column->typid, column->typmod, column->collation, column->codec->encoding))
 			key->obstacle = psprintf("Equal values of column \"%s\" of type %s may be different row keys in foreign table \"%s\".",
 									 column->name, format_type_with_typemod(column->typid, column->typmod), mapping->relname);
 	}
