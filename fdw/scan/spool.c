@@ -34,6 +34,9 @@
 /* Scans that end early take so many times as long as all rows are thought to, before these are read. */
 #define PATIENCE		3
 
+/* Costs within this factor count as equal, as in the planner's add_path. */
+#define COST_FUZZ		1.01
+
 /* The part of temp_file_limit that rows may have: they are in files twice while they are sorted. */
 #define FILES_SHARE		0.25
 
@@ -235,7 +238,7 @@ copy_is_cheaper(HtableSpool *spool)
 	if (spool->planned_runs == 0)
 		spool->planned_runs = htable_reruns_planned(spool->node, spool->fixed);
 	remaining = spool->runs < spool->planned_runs ? spool->planned_runs - spool->runs : spool->runs;
-	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_KEEP_RUN_COST) >=
+	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_KEEP_RUN_COST) * COST_FUZZ >
 		estimate(spool, HTABLE_KEEP_COPY_COST);
 }
 
