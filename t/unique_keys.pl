@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/lib";
 use HTableMerge qw(begin_merging make_table same refused);
 use HTableTest;
 use HTableTwins qw(outcome);
+use List::Util qw(min);
 use Test::More;
 
 my $t = HTableTest->begin('unique_keys');
@@ -199,8 +200,10 @@ my %local = statements(1);
 for my $form (sort keys %local)
 {
 	my $sql = $local{$form} =~ s/INTO t/INTO many AS t/r;
-	catalog_rows($sql, 0);
-	cmp_ok(catalog_rows($sql, 1) - catalog_rows($sql, 0), '<', 20, "planning $form reads no more than the first of 300 local partitions");
+
+	# The DDL of other tests can reset a session's caches, which adds rows to one count.
+	my ($plain, $loaded) = map { my $load = $_; min(map { catalog_rows($sql, $load) } 1 .. 3) } 0, 1;
+	cmp_ok($loaded - $plain, '<', 20, "planning $form reads no more than the first of 300 local partitions");
 }
 
 $db->disconnect;
