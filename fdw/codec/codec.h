@@ -114,6 +114,21 @@ htable_codec_empty_is_null(const HtableCodec *codec)
 
 /* ---- codec_phoenix.c: what push-down must know of Phoenix's numbers and moments ---- */
 
+#define MS_PER_DAY		((int64) SECS_PER_DAY * 1000)
+
+/* These two read the typmod of numeric(p,s), as PostgreSQL's numeric.c does.  The scale has 11 bits and a sign. */
+static inline int
+htable_numeric_precision(int32 typmod)
+{
+	return ((typmod - VARHDRSZ) >> 16) & 0xffff;
+}
+
+static inline int
+htable_numeric_scale(int32 typmod)
+{
+	return (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
+}
+
 /*
  * They are compared as integers between two limits: numbers, days since 1970, or moments in
  * units of so many microseconds.  Milliseconds count from 1970.  Microseconds count from 2000,

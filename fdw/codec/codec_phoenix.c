@@ -22,7 +22,6 @@
 #include "utils/lsyscache.h"
 #include "utils/numeric.h"
 
-#define MS_PER_DAY		((int64) SECS_PER_DAY * 1000)
 #define DAYS_SHIFT		(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
 
 /* A TIMESTAMP of Phoenix: milliseconds, and nanoseconds below them. */
@@ -191,8 +190,7 @@ fits_scale(HtableCodecState *state, const char *text)
 
 	if (state->base_typmod < (int32) VARHDRSZ || strcmp(text, "0") == 0)
 		return true;
-	/* as numeric_typmod_scale: 11 bits, signed */
-	scale = (((state->base_typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
+	scale = htable_numeric_scale(state->base_typmod);
 	if (point != NULL)
 		return (int) strlen(point + 1) <= scale;
 	return scale >= 0 || (len > -scale && (int) strspn(text + len + scale, "0") == -scale);

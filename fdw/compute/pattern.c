@@ -17,7 +17,6 @@
 #include "mb/pg_wchar.h"
 #include "utils/date.h"
 
-#define MS_PER_DAY			((int64) SECS_PER_DAY * 1000)
 #define FIRST_MS			(MIN_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
 #define LAST_MS_OF_DATE		((int64) (DATE_END_JULIAN - UNIX_EPOCH_JDATE) * MS_PER_DAY - 1)
 
@@ -270,9 +269,8 @@ put_decimal_form(Pattern *pattern, bool negative, int least_exponent, int greate
 static bool
 put_decimals(Pattern *pattern, int32 typmod)
 {
-	/* These are the fields of numeric_typmod_precision and numeric_typmod_scale. */
-	int			scale = (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
-	int			whole_digits = (((typmod - VARHDRSZ) >> 16) & 0xffff) - scale;
+	int			scale = htable_numeric_scale(typmod);
+	int			whole_digits = htable_numeric_precision(typmod) - scale;
 
 	put_class(pattern, DECIMAL_ZERO, DECIMAL_ZERO);
 	for (int negative = 0; negative < 2; negative++)

@@ -10,7 +10,6 @@
 #include "migrate.h"
 
 #include "catalog/pg_type.h"
-#include "utils/syscache.h"
 
 typedef struct Reader
 {
@@ -27,20 +26,13 @@ typedef struct Reader
 
 /* ---- the connection ---- */
 
-static bool
-has_user_mapping(Oid userid, Oid serverid)
-{
-	return SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(userid), ObjectIdGetDatum(serverid)) ||
-		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(serverid));
-}
-
 /* An administrator without a user mapping borrows that of the table's owner, as ANALYZE does. */
 static Oid
 reading_user(Relation rel, Oid serverid)
 {
 	Oid			owner = rel->rd_rel->relowner;
 
-	return !has_user_mapping(GetUserId(), serverid) && has_user_mapping(owner, serverid) ? owner : GetUserId();
+	return !htable_has_user_mapping(serverid, GetUserId()) && htable_has_user_mapping(serverid, owner) ? owner : GetUserId();
 }
 
 HtableConnection *
@@ -49,7 +41,7 @@ htable_migrate_try_connect(Relation rel)
 	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(rel));
 	Oid			userid = reading_user(rel, serverid);
 
-	if (!has_user_mapping(userid, serverid) || htable_server_has_storage(serverid))
+	if (!htable_has_user_mapping(serverid, userid) || htable_server_has_storage(serverid))
 		return NULL;
 	return htable_session_acquire(serverid, userid);
 }

@@ -266,16 +266,20 @@ connection_make(Oid serverid, Oid userid, HtableServerOptions *options, const ch
 }
 
 bool
+htable_has_user_mapping(Oid serverid, Oid userid)
+{
+	return SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(userid), ObjectIdGetDatum(serverid)) ||
+		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(serverid));
+}
+
+bool
 htable_session_can_connect(Oid serverid, Oid userid)
 {
 	List	   *options = GetForeignServer(serverid)->options;
 
 	return (htable_option_given(options, "quorum") != NULL ||
 			htable_option_given(options, "bootstrap") != NULL) &&
-		(SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(userid),
-							   ObjectIdGetDatum(serverid)) ||
-		 SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid),
-							   ObjectIdGetDatum(serverid)));
+		htable_has_user_mapping(serverid, userid);
 }
 
 static HtableConnection *

@@ -107,6 +107,9 @@ extern rc_snapshot *htable_session_snapshot(const HtableConnection *connection);
 /* The one of the two kinds that reads a foreign table. */
 extern HtableConnection *htable_session_acquire_for(const HtableMapping *mapping, Oid userid);
 
+/* Is there a user mapping for the role or for PUBLIC? */
+extern bool htable_has_user_mapping(Oid serverid, Oid userid);
+
 /* Would htable_session_acquire work?  Not for a role without a mapping, or a server without servers. */
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
 extern void htable_session_release(HtableConnection *connection);

@@ -616,7 +616,7 @@ take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
 					 errmsg("months and years of column \"%s\" have no fixed length", column->name),
 					 errhint("Write days or hours.")));
 		/* In milliseconds both terms are below 2^58. */
-		ms = (int64) interval->day * SECS_PER_DAY * 1000 + interval->time / 1000;
+		ms = interval->day * MS_PER_DAY + interval->time / 1000;
 	}
 	if (ms <= 0)
 		ereport(ERROR,
