@@ -45,6 +45,7 @@ hbase_host() { if secure; then echo localhost; else echo 127.0.0.1; fi; }
 
 # Starts and does not wait, so that PostgreSQL can start meanwhile.
 hbase_start_begin() {
+    local java8='' classes=$JAVA_CLASSES main=()
     if hbase_alive; then return; fi
     choose_port zk_port "${HTABLE_ZK_PORT:-}" 21810
     choose_port master_port "${HTABLE_MASTER_PORT:-}" 16100
@@ -58,10 +59,14 @@ hbase_start_begin() {
     echo '*.source.source.start_mbeans=false' >"$HBASE_CONF_DIR/hadoop-metrics2.properties"
     secure_configure "$HBASE_CONF_DIR"
     hbase_local_files "$HBASE_HOME_DIR/local"
+    if old_sandbox; then
+        old_properties | secure_add "$HBASE_CONF_DIR/hbase-site.xml"
+        java8=$(state_get java8) classes=$OLD_CLASSES main=(OneJvm)
+    fi
     if [ -f "$HBASE_LOG" ]; then mv "$HBASE_LOG" "$HBASE_LOG.old"; fi
-    HTABLE_JVM="${HTABLE_JVM-$HBASE_JVM} $(secure_java)" HTABLE_JAVA_MORE="$HBASE_HOME_DIR/local:$JAVA_CLASSES" \
-        setsid bash "$ROOT/tools/sandbox/hbase-run.sh" \
-        "$(state_get jars)" "$HBASE_CONF_DIR" "$HBASE_PID_FILE" \
+    HTABLE_JVM="${HTABLE_JVM-$HBASE_JVM} $(secure_java)" HTABLE_JAVA_MORE="$HBASE_HOME_DIR/local:$classes" \
+        HTABLE_JAVA8=$java8 setsid bash "$ROOT/tools/sandbox/hbase-run.sh" \
+        "$(state_get jars)" "$HBASE_CONF_DIR" "$HBASE_PID_FILE" "${main[@]}" \
         >"$HBASE_LOG" 2>&1 </dev/null 9>&- &
     HBASE_STARTED=$SECONDS
 }
@@ -111,6 +116,9 @@ hbase_stop() {
     rm -f "$HBASE_PID_FILE"
 }
 
+# Prints the release that this sandbox was set up with, such as 2.6.4.
+hbase_release() { state_get hbase_version | sed 's/-hadoop3$//'; }
+
 # NAME=value lines for `sandbox env`.
 hbase_env() {
     echo "HTABLE_QUORUM=127.0.0.1:$(state_get zk_port)"
@@ -119,4 +127,5 @@ hbase_env() {
     echo "HBASE_CONF=$HBASE_CONF_DIR"
     echo "HBASE_JARS=$(state_get jars)"
     echo "HBASE_PID=$(hbase_pid)"
+    echo "HTABLE_HBASE_RELEASE=$(hbase_release)"
 }

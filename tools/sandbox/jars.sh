@@ -6,13 +6,25 @@
 # A set is complete or absent: it is collected aside and renamed into place.
 
 JARS_POM=${ROOT:-$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)}/docker/hbase/pom.xml
+JARS_OLD_POM=${JARS_POM%.xml}-old.xml
 JARS_NEED_MB=1500
+JARS_DEFAULT_VERSION=2.6.4-hadoop3
 
-hbase_version() { echo "${HTABLE_HBASE_VERSION:-2.6.4-hadoop3}"; }
+hbase_version() { echo "${HTABLE_HBASE_VERSION:-$JARS_DEFAULT_VERSION}"; }
 
-# hbase-endpoint of 2.6.4 is not published everywhere; its neighbour fits.
+# hbase_is_old VERSION: succeeds for a release before 2.5 (see hbase-old.sh).
+hbase_is_old() { [[ $1 == 1.* || $1 == 2.[0-4].* ]]; }
+
+jars_pom() {
+    if hbase_is_old "$(hbase_version)"; then echo "$JARS_OLD_POM"; else echo "$JARS_POM"; fi
+}
+
+# hbase-endpoint of some releases is not published everywhere; that of a neighbour fits.
 endpoint_version() {
     case $(hbase_version) in
+        2.0.[2-4]) echo 2.0.1 ;;
+        2.2.7) echo 2.2.6 ;;
+        2.3.[2-7]) echo 2.3.1 ;;
         2.6.4-hadoop3) echo 2.6.1-hadoop3 ;;
         3.0.0-alpha-4) echo 3.0.0-alpha-3 ;;
         *) hbase_version ;;
@@ -21,15 +33,19 @@ endpoint_version() {
 
 jars_profiles() {
     if [ -n "${HTABLE_PHOENIX:-}" ]; then echo -Pphoenix; fi
+    case $(hbase_version) in 2.[0-4].*) echo -Pendpoint ;; esac
 }
 
 jars_dir() {
     printf '%s/jars-%s%s-%s\n' "$CACHE" "$(hbase_version)" \
-        "${HTABLE_PHOENIX:+-phoenix}" "$(cksum <"$JARS_POM" | cut -d' ' -f1)"
+        "${HTABLE_PHOENIX:+-phoenix}" "$(cksum <"$(jars_pom)" | cut -d' ' -f1)"
 }
 
 jars_provide() {
     local dir
+    if [ -n "${HTABLE_PHOENIX:-}" ] && hbase_is_old "$(hbase_version)"; then
+        die "the sandbox has no Phoenix for HBase $(hbase_version)"
+    fi
     dir=$(jars_dir)
     if [ ! -d "$dir" ]; then
         need_space "$CACHE" "$JARS_NEED_MB"
@@ -43,7 +59,14 @@ jars_ensure() {
     jars_provide
     state_set jars "$(jars_dir)"
     state_set hbase_version "$(hbase_version)"
+    if hbase_is_old "$(hbase_version)"; then
+        HTABLE_HBASE_VERSION=$JARS_DEFAULT_VERSION jars_provide
+        state_set client_jars "$(HTABLE_HBASE_VERSION=$JARS_DEFAULT_VERSION jars_dir)"
+    fi
 }
+
+# Prints the directory of HTool's jars, which are the server's unless that is an old release.
+jars_of_client() { if old_sandbox; then state_get client_jars; else state_get jars; fi; }
 
 # For a program that needs other jars than this sandbox, as those of Phoenix.
 jars_show() {
@@ -58,7 +81,7 @@ jars_fetch() {
     new=$(mktemp -d "$dir.XXXXXX")
     say "fetching the jars of HBase $(hbase_version) (about 170 MB) into $dir"
     # shellcheck disable=SC2046
-    mvn -B -f "$JARS_POM" $(jars_profiles) \
+    mvn -B -f "$(jars_pom)" $(jars_profiles) \
         "-Dhbase.version=$(hbase_version)" \
         "-Dhbase.endpoint.version=$(endpoint_version)" \
         dependency:copy-dependencies -DincludeScope=runtime \

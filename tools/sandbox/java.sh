@@ -7,25 +7,25 @@ JAVA_OPENS='--add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/ja
 java_classpath() {
     local conf=${1:-$HBASE_CONF_DIR}
     if secure; then conf=$(secure_client_conf "$conf"); fi
-    echo "$JAVA_CLASSES:$conf:$(state_get jars)/*"
+    echo "$JAVA_CLASSES:$conf:$(jars_of_client)/*"
 }
 
 # Compiled aside and renamed, and only when a source or the jars changed.
 java_build() {
     local stamp new=$JAVA_CLASSES.new
-    stamp="$(state_get jars) $(cat "$ROOT"/tools/java/* | cksum)"
+    stamp="$(jars_of_client) $(cat "$ROOT"/tools/java/*.* | cksum)"
     if [ "$(cat "$JAVA_CLASSES/stamp" 2>/dev/null)" = "$stamp" ]; then return; fi
     rm -rf "$new"
     if [ "$(cat "${HTABLE_CLASSES:-$JAVA_CLASSES}/stamp" 2>/dev/null)" = "$stamp" ]; then
         cp -r "$HTABLE_CLASSES" "$new"      # of the sandbox whose tests began this one
     else
         mkdir -p "$new"
-        javac -nowarn -Xlint:-options --release 11 -d "$new" -cp "$(state_get jars)/*" \
+        javac -nowarn -Xlint:-options --release 11 -d "$new" -cp "$(jars_of_client)/*" \
             "$ROOT"/tools/java/*.java >"$LOGS/javac.log" 2>&1 9>&- ||
             die "javac failed ($(grep -m 1 error "$LOGS/javac.log")); log: $LOGS/javac.log"
         cp "$ROOT"/tools/java/*.properties "$new/"
         # shellcheck disable=SC2086
-        java $JVM_LIGHT -cp "$new:$(state_get jars)/*" Defaults "$new" >>"$LOGS/javac.log" 2>&1 9>&- ||
+        java $JVM_LIGHT -cp "$new:$(jars_of_client)/*" Defaults "$new" >>"$LOGS/javac.log" 2>&1 9>&- ||
             die "the default settings cannot be written; log: $LOGS/javac.log"
         echo "$stamp" >"$new/stamp"
     fi

@@ -226,7 +226,7 @@ secure_configure() {
     secure_client_properties "$home" | secure_add "$client/hbase-site.xml"
 }
 
-secure_has_tls() { case $(hbase_version) in 2.5.*) return 1 ;; esac; }
+secure_has_tls() { ! old_sandbox && [[ $(hbase_version) != 2.5.* ]]; }
 
 # Options of every JVM.
 secure_java() { if secure; then echo "-Djava.security.krb5.conf=$(secure_conf)"; fi; }

@@ -49,12 +49,12 @@ versions_pg() {
 
 pg_config_major() { "$1" --version 2>/dev/null | sed 's/^PostgreSQL \([0-9]*\).*/\1/'; }
 
-# HBase 2 is published for two generations of Hadoop; only one runs on Java 17.
+# Since 2.5, HBase 2 is published for two generations of Hadoop; only one runs on Java 17.
 versions_hbase() {
     case $1 in
-        2.*-*|[!2]*) export HTABLE_HBASE_VERSION=$1 ;;
-        2.*)         export HTABLE_HBASE_VERSION=$1-hadoop3 ;;
-        *)           die "--hbase wants a version, such as 2.5.12" ;;
+        2.[0-4].*|2.*-*|[!2]*) export HTABLE_HBASE_VERSION=$1 ;;
+        2.*) export HTABLE_HBASE_VERSION=$1-hadoop3 ;;
+        *)   die "--hbase wants a version, such as 2.5.12" ;;
     esac
 }
 
