@@ -43,7 +43,8 @@ import org.apache.hadoop.hbase.util.Bytes;
  * </pre>
  *
  * Rows may have cells and delete markers with timestamps in the future.  No command leaves half
- * a row because of them, or says "written" of a change that they hide.
+ * a row because of them, or says "written" of a change that they hide.  For that, "delete" needs a
+ * filter in its condition; an HBase before 2.3 answers it with an error and writes nothing.
  */
 final class Rows {
     private static final byte[] FAMILY = Bytes.toBytes("cf");

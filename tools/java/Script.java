@@ -168,7 +168,8 @@ final class Script implements Closeable {
                 tables.move(table(word), Escapes.bytes(word[2]), word.length > 3 ? word[3] : null);
                 break;
             case "grant":
-                tables.grant(word[1], TableName.valueOf(word[2]), Escapes.bytesOrNone(word[3]), Escapes.bytesOrNone(word[4]), word[5]);
+                Grants.grant(connection.getAdmin(), word[1], TableName.valueOf(word[2]),
+                    Escapes.bytesOrNone(word[3]), Escapes.bytesOrNone(word[4]), word[5]);
                 break;
             case "disable": tables.disable(table(word)); break;
             case "enable": tables.enable(table(word)); break;

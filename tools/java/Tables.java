@@ -16,8 +16,6 @@ import org.apache.hadoop.hbase.client.Connection;
 import org.apache.hadoop.hbase.client.RegionInfo;
 import org.apache.hadoop.hbase.client.RegionLocator;
 import org.apache.hadoop.hbase.client.TableDescriptorBuilder;
-import org.apache.hadoop.hbase.security.access.Permission;
-import org.apache.hadoop.hbase.security.access.UserPermission;
 import org.apache.hadoop.hbase.util.Bytes;
 
 /** Tables and regions: every call returns when the change can be seen by clients. */
@@ -45,13 +43,6 @@ final class Tables {
             }
             Thread.sleep(POLL_MS);
         }
-    }
-
-    /** rights: letters of Permission.Action; they replace what the user had there. */
-    void grant(String user, TableName name, byte[] family, byte[] qualifier, String rights) throws IOException {
-        Permission permission = Permission.newBuilder(name).withFamily(family).withQualifier(qualifier)
-            .withActionCodes(Bytes.toBytes(rights)).build();
-        admin.grant(new UserPermission(user, permission), false);
     }
 
     void namespace(String name) throws IOException {
