@@ -166,6 +166,7 @@ cluster_initialized() {
 }
 
 cluster_up() {
+    ! hbase_is_old "$(hbase_version)" || die "the cluster needs HBase 2.5 or later, not $(hbase_version)"
     if [ "$(state_get built)" = yes ] && postgres_running && cluster_running; then
         say "already up ($(cluster_summary))"
         return
@@ -281,6 +282,7 @@ cluster_env() {
     echo "HBASE_CLASSPATH=$(java_classpath "$CLUSTER_CONF_DIR")"
     echo "HTABLE_CLASSES=$JAVA_CLASSES"
     echo "JAVA_OPTS=$JAVA_OPENS $(secure_java)"
+    echo "HTABLE_HBASE_RELEASE=$(hbase_release)"
     echo "HTABLE_CLUSTER=$ROOT/sandbox"
     secure_env
 }
