@@ -51,8 +51,7 @@ public final class OneJvm {
         while (masterThread.isAlive() && !master.isActiveMaster()) {
             Thread.sleep(POLL_MS);
         }
-        Thread serverThread = start("regionserver",
-            HRegionServer.constructRegionServer(HRegionServer.class, new Configuration(conf)));
+        Thread serverThread = start("regionserver", new HRegionServer(new Configuration(conf)));
         while (masterThread.isAlive() && serverThread.isAlive()) {
             masterThread.join(TICK_MS);
         }
