@@ -1,4 +1,5 @@
 import java.io.File;
+import java.lang.reflect.Method;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.apache.hadoop.conf.Configuration;
@@ -6,6 +7,7 @@ import org.apache.hadoop.hbase.HBaseConfiguration;
 import org.apache.hadoop.hbase.HConstants;
 import org.apache.hadoop.hbase.master.HMaster;
 import org.apache.hadoop.hbase.regionserver.HRegionServer;
+import org.apache.hadoop.hbase.util.VersionInfo;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
@@ -46,7 +48,7 @@ public final class OneJvm {
         conf.setInt(HConstants.ZK_SESSION_TIMEOUT, SESSION_MS);
         startZooKeeper(conf);
 
-        HMaster master = HMaster.constructMaster(HMaster.class, new Configuration(conf));
+        HMaster master = newMaster(new Configuration(conf));
         Thread masterThread = start("master", master);
         while (masterThread.isAlive() && !master.isActiveMaster()) {
             Thread.sleep(POLL_MS);
@@ -55,6 +57,17 @@ public final class OneJvm {
         while (masterThread.isAlive() && serverThread.isAlive()) {
             masterThread.join(TICK_MS);
         }
+    }
+
+    /** The constructor of HBase 1 also takes a CoordinatedStateManager, whose factory HBase 2 lacks. */
+    private static HMaster newMaster(Configuration conf) throws ReflectiveOperationException {
+        if (!VersionInfo.getVersion().startsWith("1.")) {
+            return HMaster.class.getConstructor(Configuration.class).newInstance(conf);
+        }
+        Method factory = Class.forName("org.apache.hadoop.hbase.CoordinatedStateManagerFactory")
+            .getMethod("getCoordinatedStateManager", Configuration.class);
+        return HMaster.class.getConstructor(Configuration.class, factory.getReturnType())
+            .newInstance(conf, factory.invoke(null, conf));
     }
 
     private static void startZooKeeper(Configuration conf) throws Exception {
