@@ -1,7 +1,9 @@
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.apache.hadoop.hbase.ClusterMetrics;
 import org.apache.hadoop.hbase.HConstants;
 import org.apache.hadoop.hbase.HRegionLocation;
 import org.apache.hadoop.hbase.NamespaceDescriptor;
@@ -186,7 +188,9 @@ final class Tables {
 
     /** A live server as named, or any but the region's; null when there is none. */
     private ServerName otherServer(HRegionLocation from, String server) throws IOException {
-        for (ServerName each : admin.getRegionServers()) {
+        // Admin.getRegionServers() of this client fails on the answer of HBase 2.1.
+        ClusterMetrics metrics = admin.getClusterMetrics(EnumSet.of(ClusterMetrics.Option.LIVE_SERVERS));
+        for (ServerName each : metrics.getLiveServerMetrics().keySet()) {
             if (server == null ? !each.equals(from.getServerName())
                     : each.toString().startsWith(server)) {
                 return each;
