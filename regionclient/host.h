@@ -54,6 +54,8 @@ typedef enum rc_status
 	RC_FILE_DAMAGED,
 	RC_FILE_TOO_LARGE,			/* a block or row of it is above max_response_size */
 	RC_UNSUPPORTED,				/* only HBase reads it */
+	RC_TOO_OLD,					/* The server lacks a capability; the message names the release. */
+	RC_CONDITION_IGNORED,		/* The server has answered a write without a word of its condition. */
 
 	RC_TABLE_MISSING,
 	RC_NAMESPACE_MISSING,
@@ -91,6 +93,7 @@ typedef enum rc_status
 	RC_SERVER_TIMEOUT,			/* the server saw our deadline pass */
 	RC_SERVER_IO,				/* java.io.IOException and the like: a few tries */
 	RC_NO_SUCH_SERVICE,			/* UnknownProtocolException */
+	RC_UNREADABLE_CALL,			/* The server does not know the method, or cannot parse the request. */
 	RC_CONNECTION_REFUSED_BY_SERVER,	/* FatalConnectionException and its kin */
 	RC_SERVER_FINAL,			/* any other exception that says do not retry */
 	RC_SERVER_UNKNOWN			/* any other exception */

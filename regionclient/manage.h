@@ -12,6 +12,7 @@
 #ifndef REGIONCLIENT_MANAGE_H
 #define REGIONCLIENT_MANAGE_H
 
+#include "capability.h"
 #include "read.h"
 
 /*
@@ -100,6 +101,9 @@ extern rc_status rc_admin_describe_families(rc_admin *admin, rc_bytes table,
 extern rc_status rc_admin_list_tables(rc_admin *admin, rc_bytes name_space,
 									  rc_table_list **list, rc_error *err);
 
+/* Finds out whether the master has a capability that its version tells. */
+extern rc_status rc_admin_can(rc_admin *admin, rc_capability capability, bool *present, rc_error *err);
+
 /* Has the cluster permissions or labels, so that somebody may not see all cells?  Everybody may ask. */
 extern rc_status rc_admin_hides_cells(rc_admin *admin, bool *hides, rc_error *err);
 
@@ -140,8 +144,8 @@ extern void rc_regionwalk_close(rc_regionwalk *walk);
 /*
  * How large the regions of a table are.  Region servers tell it without reading
  * anything: in whole MB, what is in files as if it were not compressed, and
- * what is in memory still.  Of a region that has little of either the server
- * says 1 (or 0, older ones), and 0 where there is nothing.
+ * what is in memory still.  A region that has little of either counts as 1,
+ * and one that has nothing as 0.
  */
 typedef struct rc_region_size
 {
@@ -261,7 +265,7 @@ extern rc_status rc_admin_split_region(rc_admin *admin, rc_bytes table, rc_bytes
 /*
  * Flushes a table and takes a snapshot of it, which the master deletes after ttl seconds (0:
  * as its configuration says); and deletes one.  RC_SNAPSHOT_EXISTS, RC_SNAPSHOT_MISSING;
- * RC_ACCESS_DENIED: HBase's ACLs want ADMIN.
+ * RC_ACCESS_DENIED: HBase's ACLs want ADMIN; RC_TOO_OLD: a ttl needs RC_CAN_SNAPSHOT_TTL.
  */
 extern rc_status rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_t ttl, rc_error *err);
 extern rc_status rc_admin_drop_snapshot(rc_admin *admin, const char *name, rc_error *err);
@@ -314,11 +318,13 @@ typedef struct rc_server_view
 	uint64_t	max_heap_mb;
 } rc_server_view;
 
+#define RC_VERSION_SIZE	64
+
 typedef struct rc_server_list
 {
 	const rc_server_view *servers;
 	size_t		n;
-	char		version[64];	/* of HBase, "" when it is not told */
+	char		version[RC_VERSION_SIZE];	/* of HBase, "" when it is not told */
 } rc_server_list;
 
 /* The caller's until rc_server_list_free, also after the client is closed. */

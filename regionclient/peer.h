@@ -66,7 +66,10 @@ typedef enum rc_peer_change
 	RC_PEER_REMOVE				/* needs only its id */
 } rc_peer_change;
 
-/* Returns when all region servers know of it.  A peer must be announced as long as it exists. */
+/*
+ * Returns when all region servers know of it, and before HBase 2.4.13 after a pause.
+ * A peer must be announced as long as it exists.
+ */
 extern rc_status rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err);
 
 /* Writes the znodes by which region servers find the sink, or deletes them. */

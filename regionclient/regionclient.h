@@ -3,7 +3,7 @@
  *		The public header of regionclient, a client for Apache HBase in C.  It
  *		takes in host.h (errors, the embedding program, the client), security.h (Kerberos,
  *		TLS), read.h (rows), write.h (mutations), manage.h (tables and servers), peer.h
- *		(replication), snapshot.h (files) and encode.h (values).
+ *		(replication), capability.h (older releases), snapshot.h (files) and encode.h (values).
  *
  * regionclient finds regions through ZooKeeper and hbase:meta, speaks HBase's
  * RPC (protobuf frames and KeyValue cell blocks) over TCP, and hands out rows
@@ -24,6 +24,7 @@
 #ifndef REGIONCLIENT_H
 #define REGIONCLIENT_H
 
+#include "capability.h"
 #include "encode.h"
 #include "manage.h"
 #include "peer.h"

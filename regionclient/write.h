@@ -7,6 +7,7 @@
 #ifndef REGIONCLIENT_WRITE_H
 #define REGIONCLIENT_WRITE_H
 
+#include "capability.h"
 #include "read.h"
 
 /* Timestamp of a cell to be written: the server's clock, in ms, when it is applied. */
@@ -41,6 +42,7 @@ typedef enum rc_condition_kind
 	RC_CONDITION_NONE,
 	RC_CONDITION_ABSENT,		/* the column has no cell, or its newest one is empty */
 	RC_CONDITION_PRESENT,		/* the column's newest cell has a value that is not empty */
+	RC_CONDITION_EMPTY,			/* The column has a cell, and its newest one is empty. */
 	RC_CONDITION_COMPARE,		/* "newest cell op value"; a missing cell passes no op */
 	RC_CONDITION_FILTER			/* the row has a cell and passes the filter */
 } rc_condition_kind;
@@ -48,11 +50,12 @@ typedef enum rc_condition_kind
 /*
  * What must hold of the row, at the moment it is changed and under its lock.
  * HBase does not tell an empty value from none, so `value` must not be empty.
+ * A server that cannot test it is never sent the action: that fails with RC_TOO_OLD.
  */
 typedef struct rc_condition
 {
 	rc_condition_kind kind;
-	rc_bytes	family;			/* ABSENT, PRESENT, COMPARE */
+	rc_bytes	family;			/* all kinds but FILTER */
 	rc_bytes	qualifier;
 	rc_compare	op;				/* COMPARE */
 	rc_bytes	value;
@@ -79,7 +82,8 @@ typedef struct rc_action
 	 * cut or a call got no answer.  A condition is tested again, too, and says
 	 * nothing when it is false then: RC_UNKNOWN.  An Increment alone in its
 	 * action is sent again whatever this says, as long as its region was not
-	 * opened anew: the server knows it by its nonce.
+	 * opened anew: the server knows it by its nonce.  Under a condition that
+	 * needs RC_CAN_ATOMIC_NONCES.
 	 */
 	bool		resend;
 
@@ -113,6 +117,7 @@ typedef struct rc_result
 	const rc_cell *cells;		/* what an Increment made of its cells, when RC_APPLIED */
 	size_t		ncells;
 	int			tries;			/* how often rc_writer_again has added it before */
+	bool		too_old;		/* At this or an earlier try a server of HBase 2 lacked what it needed. */
 } rc_result;
 
 typedef enum rc_durability		/* values as on the wire */
@@ -196,7 +201,7 @@ extern const rc_result *rc_writer_next(rc_writer *writer);
  * writer, and counts as never added.  Of those that wait the first is added
  * anew under another condition by again, with statuses as of rc_writer_add; or
  * refuse gives its refusal after all, as rc_writer_next did.  Other actions on
- * its row do not wait for it.
+ * its row do not wait for it.  A failure with `too_old` may be kept likewise.
  */
 extern void rc_writer_keep(rc_writer *writer);
 extern rc_status rc_writer_again(rc_writer *writer, const rc_condition *condition, rc_error *err);
@@ -235,7 +240,7 @@ extern rc_status rc_multirow_open(rc_client *client, rc_bytes table, rc_durabili
 								  rc_multirow **multirow, rc_error *err);
 
 /*
- * Does the region of the key have the endpoint, one that heeds conditions?
+ * Does the region of the key have the endpoint?
  * RC_INTERRUPTED: call again with the same.
  */
 extern rc_status rc_multirow_ask(rc_multirow *multirow, rc_bytes key, bool *there, rc_error *err);
@@ -246,6 +251,7 @@ extern rc_status rc_multirow_ask(rc_multirow *multirow, rc_bytes key, bool *ther
  * a condition only.  RC_OK: *outcome is that of the first *taken of them, which
  * is RC_APPLIED or RC_REFUSED, or RC_FAILED or RC_UNKNOWN, of which err says why; or
  * RC_NOT_SENT: they are fewer than `least`, so that a writer may be the better way.
+ * The error RC_TOO_OLD means that the endpoint of their server would ignore conditions.
  * RC_INTERRUPTED: call again with the same; *taken: so many are on their way.  Other
  * statuses: nothing was sent.
  */

@@ -6,6 +6,9 @@
  * whoever ZooKeeper names as the master then.  Describing a table takes two
  * questions, of which the first (the state) wants no permission and tells best
  * that there is no such table.
+ *
+ * A connection asks for the master's version once: before the first change, before a
+ * question with a field that older releases ignore, or after an unknown method.
  * Upstream: RawAsyncHBaseAdmin, AsyncMasterRequestRpcRetryingCaller, MasterProtos.
  */
 #include "admin.h"
@@ -20,6 +23,9 @@
 #include "regionclient/wire/serverlist.h"
 #include "regionclient/base/status.h"
 #include "regionclient/wire/tablename.h"
+
+/* ClusterStatus.proto, Option */
+#define HBASE_VERSION	0
 
 /* ----- one question ----- */
 
@@ -45,27 +51,88 @@ failed(rc_admin *admin, const rc_error *why, rc_error *err)
 {
 	rc_error	copy = *why;
 
-	admin->unheard |= admin->call != NULL && !rc_status_lookup(copy.status)->untouched;
+	admin->unheard |= admin->call != NULL && !admin->asks_version && !rc_status_lookup(copy.status)->untouched;
 	drop_call(admin);
 	if (casts_doubt(admin, &copy))
 		rc_registry_forget_master(admin->client->registry, &admin->server);
 	return rc_retry_cluster_failed(&admin->retry, &copy, err);
 }
 
+/* A master that refuses to tell its version counts as one of release 2.0. */
+static void
+record_version(rc_link *link, rc_call *call)
+{
+	char		version[RC_VERSION_SIZE] = "";
+
+	if (call->status == RC_OK)
+		rc_server_version_parse(call->response.message, version);
+	else if (call->error.java_class[0] != '\0' && rc_status_lookup(call->status)->action == RC_SURFACE)
+		call->status = RC_OK;
+	if (call->status == RC_OK)
+		rc_capabilities_set_version(rc_link_capabilities(link), version);
+}
+
+static void
+record_method(rc_link *link, rc_call *call)
+{
+	if (call->status != RC_UNREADABLE_CALL)
+		return;
+	rc_capabilities_set(rc_link_capabilities(link), call->probe, false);
+	call->status = rc_capability_error(call->probe, &call->server, &call->error);
+}
+
+static rc_status
+send_call(rc_admin *admin, rc_link *link, const char *method, const ProtobufCMessage *param, rc_error *err)
+{
+	rc_request	request = {.method = method,.kind = RC_WAIT_MASTER,.param = param};
+
+	return rc_link_send(link, &request, rc_retry_call_expires(&admin->retry), &admin->call, err);
+}
+
+static rc_status
+ask_version(rc_admin *admin, rc_link *link, rc_error *err)
+{
+	Htable__Wire__GetClusterStatusRequest request = HTABLE__WIRE__GET_CLUSTER_STATUS_REQUEST__INIT;
+	uint32_t	option = HBASE_VERSION;
+	rc_status	status;
+
+	request.n_options = 1;
+	request.options = &option;
+	status = send_call(admin, link, "GetClusterStatus", &request.base, err);
+	if (status == RC_OK)
+		admin->call->on_done = record_version;
+	return status;
+}
+
 static rc_status
 send_question(rc_admin *admin, const rc_question *q, rc_error *err)
 {
-	rc_request	request = {0};
+	bool		checks = q->checks_version || admin->wants_version || admin->phase >= ADMIN_CHANGE;
+	bool		older;
 	rc_link    *link;
 	rc_status	status;
 
 	status = rc_link_get(admin->client, admin->server.host, admin->server.port, RC_MASTER_SERVICE, &link, err);
 	if (status != RC_OK)
 		return status;
-	request.method = q->method;
-	request.kind = RC_WAIT_MASTER;
-	request.param = q->param;
-	return rc_link_send(link, &request, rc_retry_call_expires(&admin->retry), &admin->call, err);
+	admin->can = *rc_link_capabilities(link);
+	admin->asks_version = checks && !rc_capabilities_know(&admin->can, RC_CAN_HBASE_2);
+	if (admin->asks_version)
+		return ask_version(admin, link, err);
+	if (checks && rc_capabilities_lack(&admin->can, RC_CAN_HBASE_2))
+		return rc_capability_error(RC_CAN_HBASE_2, &admin->server, err);
+	if (q->method == NULL)
+		return RC_OK;
+	if (q->needs != RC_CAN_HBASE_2 && rc_capabilities_lack(&admin->can, q->needs))
+		return rc_capability_error(q->needs, &admin->server, err);
+	older = q->older != NULL && rc_capabilities_lack(&admin->can, q->wants);
+	status = send_call(admin, link, q->method, older ? q->older : q->param, err);
+	if (status == RC_OK && q->may_be_unknown)
+	{
+		admin->call->probe = q->needs;
+		admin->call->on_done = record_method;
+	}
+	return status;
 }
 
 /* Finds the master and asks it.  RC_OK: the question is on its way. */
@@ -100,7 +167,7 @@ step(rc_admin *admin, const rc_question *q, bool *wait, rc_error *err)
 	if (admin->call == NULL)
 	{
 		status = step_ask(admin, q, wait, err);
-		if (status != RC_OK)
+		if (status != RC_OK || admin->call == NULL)
 			return status;
 	}
 	if (!admin->call->done)
@@ -108,6 +175,12 @@ step(rc_admin *admin, const rc_question *q, bool *wait, rc_error *err)
 		rc_client_want(admin->client, rc_retry_deadline(&admin->retry),
 					   rc_call_wait_kind(admin->call));
 		*wait = true;
+		return RC_AGAIN;
+	}
+	if (admin->asks_version ? admin->call->status == RC_OK : admin->call->status == RC_UNREADABLE_CALL && !admin->wants_version)
+	{
+		admin->wants_version = true;
+		drop_call(admin);
 		return RC_AGAIN;
 	}
 	if (admin->call->status != RC_OK)
@@ -168,11 +241,23 @@ rc_admin_unanswered(rc_admin *admin, rc_status status)
 /* ----- the operations ----- */
 
 rc_status
+rc_admin_can(rc_admin *admin, rc_capability capability, bool *present, rc_error *err)
+{
+	rc_question	q = {.checks_version = true};
+	rc_status	status;
+
+	rc_admin_begin(admin, ADMIN_SERVERS);
+	status = rc_admin_ask(admin, &q, err);
+	*present = rc_capabilities_have(&admin->can, capability);
+	return rc_admin_unanswered(admin, status);
+}
+
+rc_status
 rc_admin_ask_state(rc_admin *admin, rc_bytes table, admin_phase phase, rc_error *err)
 {
 	Htable__Wire__GetTableStateRequest request = HTABLE__WIRE__GET_TABLE_STATE_REQUEST__INIT;
 	Htable__Wire__TableName name;
-	rc_question	q = {"GetTableState", &request.base};
+	rc_question	q = {.method = "GetTableState",.param = &request.base};
 	rc_status	status;
 
 	rc_table_name_set(&name, table);
@@ -190,7 +275,7 @@ rc_admin_ask_descriptor(rc_admin *admin, rc_bytes table, rc_error *err)
 	Htable__Wire__GetTableDescriptorsRequest request = HTABLE__WIRE__GET_TABLE_DESCRIPTORS_REQUEST__INIT;
 	Htable__Wire__TableName name;
 	Htable__Wire__TableName *names[] = {&name};
-	rc_question	q = {"GetTableDescriptors", &request.base};
+	rc_question	q = {.method = "GetTableDescriptors",.param = &request.base};
 
 	rc_table_name_set(&name, table);
 	request.n_table_names = 1;
@@ -236,7 +321,7 @@ rc_status
 rc_admin_list_tables(rc_admin *admin, rc_bytes name_space, rc_table_list **list, rc_error *err)
 {
 	Htable__Wire__GetTableNamesRequest request = HTABLE__WIRE__GET_TABLE_NAMES_REQUEST__INIT;
-	rc_question	q = {"GetTableNames", &request.base};
+	rc_question	q = {.method = "GetTableNames",.param = &request.base};
 	char		text[256];
 	rc_status	status;
 
@@ -266,8 +351,8 @@ rc_admin_list_servers(rc_admin *admin, rc_server_list **list, rc_error *err)
 {
 	Htable__Wire__GetClusterStatusRequest request = HTABLE__WIRE__GET_CLUSTER_STATUS_REQUEST__INIT;
 	/* Option: HBASE_VERSION, LIVE_SERVERS, DEAD_SERVERS, MASTER, BACKUP_MASTERS */
-	uint32_t	options[] = {0, 2, 3, 4, 5};
-	rc_question	q = {"GetClusterStatus", &request.base};
+	uint32_t	options[] = {HBASE_VERSION, 2, 3, 4, 5};
+	rc_question	q = {.method = "GetClusterStatus",.param = &request.base};
 	rc_status	status;
 
 	*list = NULL;

@@ -21,12 +21,16 @@ typedef enum admin_phase
 	ADMIN_NAMES,
 	ADMIN_SERVERS,
 	ADMIN_RIGHTS,
+	ADMIN_REGION_RIGHTS,
 	ADMIN_REGION,
 	ADMIN_PEERS,
+
+	/* The phases from here on change the cluster, and are refused to HBase 1.x. */
 
 	/* a request that starts a procedure, and the wait for its end */
 	ADMIN_CHANGE,
 	ADMIN_CHANGING,
+	ADMIN_PEER_STARTING,		/* The change has ended, and region servers get time to start the peer. */
 
 	/* the same where a table is disabled first */
 	ADMIN_REMOVE_STATE,
@@ -47,6 +51,11 @@ struct rc_admin
 	unsigned	registry_run;
 	rc_server_name server;
 	rc_call    *call;			/* the question in flight, or its answer */
+	bool		asks_version;	/* That call asks for the master's version, which the question needs. */
+	bool		wants_version;	/* The master did not know the question, so it may be of HBase 1.x. */
+	rc_capabilities can;		/* This was known of the master when the question was sent. */
+	size_t		columns_checked;	/* Before HBase 2.2 permissions are asked for in this many columns so far. */
+	bool		by_column;		/* Not all of them have the permission, so each is asked for alone. */
 	bool		enabled;		/* the answer to ADMIN_STATE */
 	rc_quorum  *quorum;			/* announces a peer; NULL: nothing does */
 
@@ -71,8 +80,19 @@ struct rc_admin
 /* A question: what is sent, and how the answer is taken. */
 typedef struct rc_question
 {
-	const char *method;
+	const char *method;			/* NULL means that only the version is wanted. */
 	const ProtobufCMessage *param;
+
+	/*
+	 * A master that is known to lack `needs` is not asked, and RC_TOO_OLD results.  One that lacks
+	 * `wants` gets the parameter `older`.  Both are RC_CAN_HBASE_2 unless they are set.
+	 */
+	rc_capability needs;
+	rc_capability wants;
+	const ProtobufCMessage *older;
+	bool		checks_version; /* The master's version is asked for first. */
+	bool		may_be_unknown; /* A master that does not know the method is remembered to lack `needs`. */
+	bool		has_no_procedure_in_2_0;	/* It starts one only with RC_CAN_PEER_PROCEDURES. */
 } rc_question;
 
 /* Asks until there is an answer, in admin->call, or a final error, or RC_INTERRUPTED. */
@@ -101,6 +121,9 @@ extern rc_status rc_admin_ask_descriptor(rc_admin *admin, rc_bytes table, rc_err
 
 /* The next request is a new one to the master: another nonce, and the clock starts anew. */
 extern void rc_admin_go_on(rc_admin *admin, admin_phase phase);
+
+/* Waits until admin->ask_at. */
+extern rc_status rc_admin_keep_pause(rc_admin *admin, rc_error *err);
 
 /* rc_admin_ask after pauses that grow, for whether something has ended. */
 extern void rc_admin_begin_polls(rc_admin *admin);

@@ -71,7 +71,7 @@ rc_admin_create_namespace(rc_admin *admin, rc_bytes name, rc_stage *stage, rc_er
 {
 	Htable__Wire__CreateNamespaceRequest request = HTABLE__WIRE__CREATE_NAMESPACE_REQUEST__INIT;
 	Htable__Wire__NamespaceDescriptor descriptor = HTABLE__WIRE__NAMESPACE_DESCRIPTOR__INIT;
-	rc_question q = {"CreateNamespace", &request.base};
+	rc_question q = {.method = "CreateNamespace",.param = &request.base};
 
 	begin(admin, ADMIN_CHANGE);
 	descriptor.name = rc_binary_data(name);
@@ -86,7 +86,7 @@ rc_status
 rc_admin_drop_namespace(rc_admin *admin, rc_bytes name, rc_stage *stage, rc_error *err)
 {
 	Htable__Wire__DeleteNamespaceRequest request = HTABLE__WIRE__DELETE_NAMESPACE_REQUEST__INIT;
-	rc_question q = {"DeleteNamespace", &request.base};
+	rc_question q = {.method = "DeleteNamespace",.param = &request.base};
 
 	begin(admin, ADMIN_CHANGE);
 	request.name = rc_binary_data(name);
@@ -104,7 +104,7 @@ rc_admin_create_table(rc_admin *admin, rc_bytes table, const rc_family_spec *fam
 					  rc_stage *stage, rc_error *err)
 {
 	Htable__Wire__CreateTableRequest request = HTABLE__WIRE__CREATE_TABLE_REQUEST__INIT;
-	rc_question q = {"CreateTable", &request.base};
+	rc_question q = {.method = "CreateTable",.param = &request.base};
 	rc_status	status;
 
 	begin(admin, ADMIN_CHANGE);
@@ -170,7 +170,7 @@ ask_family(rc_admin *admin, rc_bytes table, rc_family_change change, rc_error *e
 {
 	Htable__Wire__FamilyRequest request = HTABLE__WIRE__FAMILY_REQUEST__INIT;
 	Htable__Wire__TableName name;
-	rc_question q = {family_methods[change], &request.base};
+	rc_question q = {.method = family_methods[change],.param = &request.base};
 
 	rc_table_name_set(&name, table);
 	request.table_name = &name;
@@ -255,7 +255,7 @@ ask_split(rc_admin *admin, rc_bytes table, rc_bytes key, rc_error *err)
 	Htable__Wire__SplitTableRegionRequest request = HTABLE__WIRE__SPLIT_TABLE_REGION_REQUEST__INIT;
 	Htable__Wire__RegionInfo region = HTABLE__WIRE__REGION_INFO__INIT;
 	Htable__Wire__TableName name;
-	rc_question q = {"SplitRegion", &request.base};
+	rc_question q = {.method = "SplitRegion",.param = &request.base};
 
 	if (!region_id(admin->region->name, &region.region_id))
 		return rc_admin_unanswered(admin, rc_error_set(err, RC_BAD_REGION_INFO,

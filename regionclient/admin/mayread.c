@@ -3,12 +3,16 @@
  *		Asking the master what the user may read, or write.
  *
  * A scan says nothing of cells that HBase's ACLs hide: it is just shorter.
- * Upstream: AccessController.hasPermission, MasterRpcServices.hasUserPermissions and
+ * A master before HBase 2.2 does not tell: there a region of the table is asked, whose
+ * AccessController refuses the call if one of the permissions is missing.
+ * Upstream: AccessController.checkPermissions, MasterRpcServices.hasUserPermissions and
  * getSecurityCapabilities.
  */
 #include "admin.h"
 
 #include "regionclient/cluster/client.h"
+#include "regionclient/wire/endpoint.h"
+#include "regionclient/wire/field.h"
 #include "regionclient/wire/tablename.h"
 #include "regionclient/wire/wire.pb-c.h"
 
@@ -16,6 +20,9 @@
 #define AUTHORIZATION		2
 #define CELL_AUTHORIZATION	3
 #define CELL_VISIBILITY		4
+
+/* AccessControl.proto, CheckPermissionsRequest */
+#define CHECK_PERMISSION	1
 
 /* What is asked of one column. */
 typedef struct right
@@ -86,7 +93,7 @@ rc_status
 rc_admin_hides_cells(rc_admin *admin, bool *hides, rc_error *err)
 {
 	Htable__Wire__SecurityCapabilitiesRequest request = HTABLE__WIRE__SECURITY_CAPABILITIES_REQUEST__INIT;
-	rc_question	q = {"getSecurityCapabilities", &request.base};
+	rc_question	q = {.method = "getSecurityCapabilities",.param = &request.base};
 	rc_status	status;
 
 	rc_admin_begin(admin, ADMIN_RIGHTS);
@@ -97,6 +104,121 @@ rc_admin_hides_cells(rc_admin *admin, bool *hides, rc_error *err)
 	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
 }
 
+/* ----- before HBase 2.2 ----- */
+
+static rc_status
+send_check(rc_admin *admin, const right *rights, size_t n, rc_error *err)
+{
+	const rc_region *region = admin->region;
+	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_GET,.region = region->name};
+	rc_buf	   *out = &admin->built;
+	rc_endpoint_call call;
+	rc_link    *link;
+	rc_status	status;
+
+	rc_buf_reset(out);
+	call = rc_endpoint_begin(out, region->name, region->start, "AccessControlService", "CheckPermissions");
+	for (size_t i = 0; i < n; i++)
+	{
+		size_t		begin = rc_field_begin(out, CHECK_PERMISSION);
+
+		rc_frame_put_message(out, &rights[i].permission.base);
+		rc_field_end(out, begin);
+	}
+	rc_endpoint_end(out, &call);
+	if (out->failed)
+		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	request.packed = rc_bytes_of(out->data, out->len);
+	status = rc_link_get(admin->client, region->server.host, region->server.port, "ClientService", &link, err);
+	return status == RC_OK ? rc_link_send(link, &request, rc_retry_call_expires(&admin->retry), &admin->call, err) : status;
+}
+
+/* Finds out whether the user has all of these permissions.  RC_AGAIN means that it must wait. */
+static rc_status
+step_check(rc_admin *admin, rc_bytes table, const right *rights, size_t n, bool *allowed, rc_error *err)
+{
+	rc_status	status;
+
+	do
+	{
+		rc_error	why;
+
+		if (admin->call == NULL)
+		{
+			rc_region_unref(admin->region);
+			status = rc_locate_step(&admin->locate, table, rc_bytes_of(NULL, 0), RC_LOCATE_AT, &admin->retry, &admin->region, err);
+			if (status != RC_OK)
+				return status;
+			(void) send_check(admin, rights, n, &why);
+		}
+		if (admin->call != NULL && !admin->call->done)
+		{
+			rc_client_want(admin->client, rc_retry_deadline(&admin->retry), rc_call_wait_kind(admin->call));
+			return RC_AGAIN;
+		}
+		if (admin->call != NULL)
+		{
+			why = admin->call->error;
+			why.status = admin->call->status;
+			rc_call_free(admin->call);
+			admin->call = NULL;
+		}
+		*allowed = why.status == RC_OK;
+		if (why.status == RC_OK || why.status == RC_ACCESS_DENIED)
+			return RC_OK;
+		rc_locate_learn(admin->region, &why, &admin->retry);
+		status = rc_retry_failed(&admin->retry, &why, err);
+	} while (status == RC_AGAIN);
+	return status;
+}
+
+/* Asks for all columns together, and for each alone only if that is refused. */
+static rc_status
+check_at_region(rc_admin *admin, rc_bytes table, const right *rights, size_t n, bool *may, rc_error *err)
+{
+	while (admin->columns_checked < n)
+	{
+		size_t		some = admin->by_column ? 1 : n;
+		bool		allowed = false;
+		rc_status	status = step_check(admin, table, rights + admin->columns_checked, some, &allowed, err);
+
+		if (status == RC_AGAIN && (status = rc_client_wait(admin->client, err)) == RC_OK)
+			continue;
+		if (status != RC_OK)
+			return status;
+		rc_retry_progress(&admin->retry);
+		if (!allowed && some > 1)
+			admin->by_column = true;
+		else
+			for (size_t i = 0; i < some; i++)
+				may[admin->columns_checked++] = allowed;
+	}
+	return RC_OK;
+}
+
+/* ----- all releases ----- */
+
+static rc_status
+ask_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__HasUserPermissionsRequest *request,
+				const right *rights, bool *may, rc_error *err)
+{
+	rc_question	q = {.method = "HasUserPermissions",.param = &request->base,.needs = RC_CAN_TELL_PERMISSIONS,.may_be_unknown = true};
+	rc_status	status;
+
+	if (admin->phase == ADMIN_RIGHTS)
+	{
+		status = rc_admin_ask(admin, &q, err);
+		if (status == RC_OK)
+			return rc_admin_answered(admin, take(admin, may, request->n_permission, err), ADMIN_IDLE, err);
+		if (status != RC_TOO_OLD)
+			return status;
+		admin->phase = ADMIN_REGION_RIGHTS;
+		admin->columns_checked = 0;
+		admin->by_column = false;
+	}
+	return check_at_region(admin, rc_table_name_bare(table), rights, request->n_permission, may, err);
+}
+
 rc_status
 rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *columns, size_t ncolumns,
 			 bool *may, rc_error *err)
@@ -104,7 +226,6 @@ rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *colum
 	rc_client  *client = admin->client;
 	Htable__Wire__HasUserPermissionsRequest request = HTABLE__WIRE__HAS_USER_PERMISSIONS_REQUEST__INIT;
 	Htable__Wire__TableName name;
-	rc_question	q = {"HasUserPermissions", &request.base};
 	right	   *rights = rc_client_alloc(client, (ncolumns + 1) * sizeof(right));
 	Htable__Wire__Permission **permissions = rc_client_alloc(client, (ncolumns + 1) * sizeof(*permissions));
 	rc_status	status;
@@ -122,12 +243,9 @@ rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *colum
 		}
 		request.n_permission = ncolumns;
 		request.permission = permissions;
-		status = rc_admin_ask(admin, &q, err);
+		status = ask_permissions(admin, table, &request, rights, may, err);
 	}
 	rc_client_free(client, rights);
 	rc_client_free(client, permissions);
-	if (status != RC_OK)
-		return rc_admin_unanswered(admin, status);
-	status = take(admin, may, ncolumns, err);
-	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
+	return rc_admin_unanswered(admin, status);
 }

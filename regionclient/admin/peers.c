@@ -31,9 +31,23 @@
 /* ClusterStatus.proto, Option */
 #define LIVE_SERVERS	2
 
+/*
+ * Nothing tells when region servers have started a peer that was added or updated, so older
+ * releases get this long (ms).  Those of HBase 2.0 hear of it by ZooKeeper only after the master
+ * has answered.  Those of 2.4.0 to 2.4.12 abort if the next change interrupts the start
+ * (ReplicationSource.initialize).
+ */
+#define START_PAUSE		2000
+
 /* Bytes of a note's name or value: a table with a family, or an address. */
 #define NOTE_SIZE		1024
 #define SINK_NOTE		"sink"
+
+/*
+ * HBase finds a peer by ZooKeeper without this setting (HBaseConfiguration.createClusterConf).
+ * Peers that release 1.2 has added have it, and name a class that HBase before 2.3 lacks.
+ */
+#define REGISTRY_SETTING	"hbase.client.registry.impl"
 
 typedef Htable__Wire__ReplicationPeer peer_config;
 typedef Htable__Wire__ReplicationPeerDescription peer_desc;
@@ -42,6 +56,7 @@ struct rc_peers
 {
 	rc_client  *client;
 	Htable__Wire__ListReplicationPeersResponse *list;
+	bool		has_registry_class;
 	rc_buf		cluster;		/* how the cluster key of a sink begins */
 };
 
@@ -58,7 +73,6 @@ static bool
 nth_setting(const rc_peer *peer, size_t n, setting *found)
 {
 	const setting all[] = {
-		{"hbase.client.registry.impl", "org.apache.hadoop.hbase.client.ZKConnectionRegistry"},
 		{"hbase.replication.rpc.codec", RC_REPLICATION_CODEC},
 		{"hbase.client.rpc.compressor", ""},
 		{"hbase.rpc.crypto.encryption.aes.enabled", "false"},
@@ -179,6 +193,7 @@ take_list(rc_admin *admin, rc_peers *peers, rc_error *err)
 	if (peers == NULL)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
 	peers->client = admin->client;
+	peers->has_registry_class = rc_capabilities_have(&admin->can, RC_CAN_REGISTRY_CLASS);
 	rc_buf_init(&peers->cluster, &admin->client->host);
 	put_cluster(&peers->cluster, admin->client->config.quorum);
 	if (peers->cluster.failed)
@@ -191,7 +206,7 @@ rc_status
 rc_admin_list_peers(rc_admin *admin, rc_peers **peers, rc_error *err)
 {
 	Htable__Wire__ListReplicationPeersRequest request = HTABLE__WIRE__LIST_REPLICATION_PEERS_REQUEST__INIT;
-	rc_question q = {"ListReplicationPeers", &request.base};
+	rc_question q = {.method = "ListReplicationPeers",.param = &request.base,.checks_version = true};
 	rc_peers   *new;
 	rc_status	status;
 
@@ -290,6 +305,8 @@ rc_peers_view(const rc_peers *peers, const rc_peer *peer)
 	for (size_t i = 0; nth_setting(peer, i, &s); i++)
 		if (s.value != NULL && strcmp(find_value(config->configuration, config->n_configuration, s.name), s.value) != 0)
 			view.fits = false;
+	if (!peers->has_registry_class && find_value(config->configuration, config->n_configuration, REGISTRY_SETTING)[0] != '\0')
+		view.fits = false;
 	for (size_t i = 0; i < config->n_table_cfs; i++)
 		view.nfeeds += config->table_cfs[i]->n_families;
 	return view;
@@ -322,13 +339,13 @@ rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed)
 
 /* ----- orders ----- */
 
-rc_status
-rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
+static rc_status
+order_change(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
 {
 	static const char *const methods[] = {"AddReplicationPeer", "UpdateReplicationPeerConfig", "RemoveReplicationPeer"};
 	Htable__Wire__PeerRequest request = HTABLE__WIRE__PEER_REQUEST__INIT;
 	Htable__Wire__ReplicationState enabled = HTABLE__WIRE__REPLICATION_STATE__INIT;
-	rc_question q = {methods[change], &request.base};
+	rc_question q = {.method = methods[change],.param = &request.base,.has_no_procedure_in_2_0 = true};
 
 	rc_admin_begin(admin, ADMIN_CHANGE);
 	rc_buf_reset(&admin->built);
@@ -341,6 +358,21 @@ rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer
 	request.peer_config = rc_binary_data(rc_bytes_of(admin->built.data, admin->built.len));
 	request.peer_state = change == RC_PEER_ADD ? &enabled : NULL;
 	return rc_admin_run(admin, &q, err);
+}
+
+rc_status
+rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
+{
+	if (admin->phase != ADMIN_PEER_STARTING)
+	{
+		rc_status	status = order_change(admin, change, peer, err);
+
+		if (status != RC_OK || change == RC_PEER_REMOVE || rc_capabilities_have(&admin->can, RC_CAN_STOP_STARTING_PEERS))
+			return status;
+		admin->phase = ADMIN_PEER_STARTING;
+		admin->ask_at = rc_client_now(admin->client) + START_PAUSE;
+	}
+	return rc_admin_unanswered(admin, rc_admin_keep_pause(admin, err));
 }
 
 static void
@@ -384,7 +416,7 @@ rc_admin_peer_backlog(rc_admin *admin, const char *id, rc_backlog *backlog, rc_e
 {
 	Htable__Wire__GetClusterStatusRequest request = HTABLE__WIRE__GET_CLUSTER_STATUS_REQUEST__INIT;
 	uint32_t	option = LIVE_SERVERS;
-	rc_question q = {"GetClusterStatus", &request.base};
+	rc_question q = {.method = "GetClusterStatus",.param = &request.base};
 	rc_status	status;
 
 	request.n_options = 1;

@@ -36,7 +36,7 @@ rc_admin_begin_polls(rc_admin *admin)
 }
 
 rc_status
-rc_admin_poll(rc_admin *admin, const rc_question *q, rc_error *err)
+rc_admin_keep_pause(rc_admin *admin, rc_error *err)
 {
 	rc_status	status = RC_OK;
 
@@ -45,6 +45,14 @@ rc_admin_poll(rc_admin *admin, const rc_question *q, rc_error *err)
 		rc_client_want(admin->client, admin->ask_at, RC_WAIT_MASTER);
 		status = rc_client_wait(admin->client, err);
 	}
+	return status;
+}
+
+rc_status
+rc_admin_poll(rc_admin *admin, const rc_question *q, rc_error *err)
+{
+	rc_status	status = rc_admin_keep_pause(admin, err);
+
 	if (status == RC_OK && (status = rc_admin_ask(admin, q, err)) == RC_OK)
 	{
 		admin->pause = admin->pause * 2 < MOST_PAUSE ? admin->pause * 2 : MOST_PAUSE;
@@ -67,7 +75,7 @@ static rc_status
 ask_procedure(rc_admin *admin, rc_error *err)
 {
 	Htable__Wire__GetProcedureResultRequest request = HTABLE__WIRE__GET_PROCEDURE_RESULT_REQUEST__INIT;
-	rc_question q = {"getProcedureResult", &request.base};
+	rc_question q = {.method = "getProcedureResult",.param = &request.base};
 
 	request.proc_id = admin->procedure;
 	return rc_admin_poll(admin, &q, err);
@@ -106,7 +114,7 @@ stage_of_request(const rc_admin *admin, rc_status status, const rc_error *err)
 	if (status == RC_OK)
 		return RC_STAGE_ASKED;
 	if (status == RC_INTERRUPTED)
-		return admin->call != NULL || admin->unheard ? RC_STAGE_ASKED : RC_STAGE_UNTOUCHED;
+		return (admin->call != NULL && !admin->asks_version) || admin->unheard ? RC_STAGE_ASKED : RC_STAGE_UNTOUCHED;
 	return admin->unheard && !rc_admin_refused(err) ? RC_STAGE_ASKED : RC_STAGE_UNTOUCHED;
 }
 
@@ -128,6 +136,12 @@ rc_admin_run(rc_admin *admin, const rc_question *q, rc_error *err)
 	{
 		status = rc_admin_ask(admin, q, err);
 		admin->stage = stage_of_request(admin, status, err);
+		if (status == RC_OK && q->has_no_procedure_in_2_0 && rc_capabilities_lack(&admin->can, RC_CAN_PEER_PROCEDURES) &&
+			admin->call->response.message.len == 0)
+		{
+			admin->stage = RC_STAGE_DONE;
+			return rc_admin_unanswered(admin, RC_OK);
+		}
 		status = rc_admin_started(admin, status, ADMIN_CHANGING, err);
 	}
 	if (status == RC_OK)

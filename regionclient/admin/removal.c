@@ -32,7 +32,7 @@ ask_table(rc_admin *admin, const char *method, rc_error *err)
 {
 	Htable__Wire__TableRequest request = HTABLE__WIRE__TABLE_REQUEST__INIT;
 	Htable__Wire__TableName name;
-	rc_question q = {method, &request.base};
+	rc_question q = {.method = method,.param = &request.base};
 
 	rc_table_name_set(&name, admin->table);
 	request.table_name = &name;
@@ -47,7 +47,7 @@ ask_empty(rc_admin *admin, bool preserve_splits, rc_error *err)
 {
 	Htable__Wire__TruncateTableRequest request = HTABLE__WIRE__TRUNCATE_TABLE_REQUEST__INIT;
 	Htable__Wire__TableName name;
-	rc_question q = {"truncateTable", &request.base};
+	rc_question q = {.method = "truncateTable",.param = &request.base};
 
 	rc_table_name_set(&name, admin->table);
 	request.table_name = &name;
@@ -250,7 +250,7 @@ static void
 abandon(rc_admin *admin)
 {
 	if (admin->phase == ADMIN_DISABLE || admin->phase == ADMIN_DISABLING || admin->phase == ADMIN_ENABLE ||
-		(admin->phase == ADMIN_REMOVE && admin->enabled && admin->call == NULL))
+		(admin->phase == ADMIN_REMOVE && admin->enabled && (admin->call == NULL || admin->asks_version)))
 		enable_unheard(admin);
 }
 

@@ -48,6 +48,12 @@ take_load(void *ctx, size_t place, const rc_region_load *load)
 	size->known = true;
 	size->stored_mb = load->stored_mb;
 	size->memory_mb = load->memory_mb;
+	/* HBase before 2.4.10 rounds down to 0, where later releases say 1. */
+	if (load->stored_mb == 0 && load->memory_mb == 0)
+	{
+		size->stored_mb = load->files > 0;
+		size->memory_mb = load->files == 0 && load->writes > 0;
+	}
 }
 
 rc_status

@@ -3,7 +3,8 @@
  *		Has the master take a snapshot, or delete one.
  *
  * From HBase 2.6 on it takes one by a procedure.  Before, it is asked by the snapshot's name
- * whether it is done.
+ * whether it is done.  Releases before 2.3 ignore the field of the ttl, but for 2.2.7, which
+ * takes it for the greatest size of a region's files.
  * Upstream: MasterRpcServices.snapshot, SnapshotManager.
  */
 #include "admin.h"
@@ -28,25 +29,28 @@ rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_
 {
 	Htable__Wire__SnapshotDescription snapshot = HTABLE__WIRE__SNAPSHOT_DESCRIPTION__INIT;
 	Htable__Wire__SnapshotRequest request = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
-	rc_question take = {"Snapshot", &request.base};
-	rc_question is_done = {"IsSnapshotDone", &request.base};
+	Htable__Wire__SnapshotRequest with_nonce = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
+	rc_question take = {.method = "Snapshot",.param = &with_nonce.base,.checks_version = true,.wants = RC_CAN_SNAPSHOT_NONCES,.older = &request.base};
+	rc_question is_done = {.method = "IsSnapshotDone",.param = &request.base};
 	rc_status	status = RC_OK;
 
 	admin->nonce += admin->phase == ADMIN_IDLE;
 	rc_admin_begin(admin, ADMIN_CHANGE);
 	snapshot.name = (char *) name;
-	snapshot.has_table = snapshot.has_ttl = request.has_nonce_group = request.has_nonce = true;
+	snapshot.has_table = with_nonce.has_nonce_group = with_nonce.has_nonce = true;
 	snapshot.table = rc_binary_data(table);
+	snapshot.has_ttl = ttl != 0;
 	snapshot.ttl = ttl;
-	request.snapshot = &snapshot;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	request.snapshot = with_nonce.snapshot = &snapshot;
+	with_nonce.nonce_group = admin->nonce_group;
+	with_nonce.nonce = admin->nonce;
+	take.needs = snapshot.has_ttl ? RC_CAN_SNAPSHOT_TTL : RC_CAN_HBASE_2;
 	if (admin->phase == ADMIN_CHANGE && (status = rc_admin_ask(admin, &take, err)) == RC_OK)
 	{
 		status = take_number(admin, ANSWER_PROCEDURE, &admin->procedure, err);
 		rc_admin_begin_polls(admin);
 	}
-	request.has_nonce_group = request.has_nonce = false;
+	snapshot.has_ttl = false;
 	if (status == RC_OK && admin->procedure != 0)
 		return rc_admin_unanswered(admin, rc_admin_procedure_end(admin, err));
 	for (uint64_t done = 0; status == RC_OK && done == 0 && (status = rc_admin_poll(admin, &is_done, err)) == RC_OK;)
@@ -59,7 +63,7 @@ rc_admin_drop_snapshot(rc_admin *admin, const char *name, rc_error *err)
 {
 	Htable__Wire__SnapshotDescription snapshot = HTABLE__WIRE__SNAPSHOT_DESCRIPTION__INIT;
 	Htable__Wire__SnapshotRequest request = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
-	rc_question q = {"DeleteSnapshot", &request.base};
+	rc_question q = {.method = "DeleteSnapshot",.param = &request.base};
 
 	snapshot.name = (char *) name;
 	request.snapshot = &snapshot;

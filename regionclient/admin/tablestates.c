@@ -59,6 +59,8 @@ rc_tablestates_next(rc_tablestates *states, const rc_table_state **state, rc_err
 	rc_status	status = rc_scanner_next(states->scanner, &row, err);
 
 	*state = NULL;
+	if (status == RC_FAMILY_MISSING)
+		return rc_capability_error(RC_CAN_HBASE_2, NULL, err);
 	if (status != RC_OK || row == NULL)
 		return status;
 	if (!rc_meta_state_parse(row->cells[0].value, &number))

@@ -316,3 +316,14 @@ rc_error_set(rc_error *err, rc_status status, const char *message,...)
 	rc_text_copy(err->message, sizeof(err->message), rc_bytes_cstr(text));
 	return status;
 }
+
+bool
+rc_bytes_contain(rc_bytes text, const char *part)
+{
+	size_t		len = strlen(part);
+
+	for (size_t i = 0; i + len <= text.len; i++)
+		if (memcmp(text.data + i, part, len) == 0)
+			return true;
+	return false;
+}

@@ -133,6 +133,7 @@ rc_bytes_compare(rc_bytes a, rc_bytes b)
 	return cmp != 0 ? cmp : (a.len > b.len) - (a.len < b.len);
 }
 
+extern bool rc_bytes_contain(rc_bytes text, const char *part);
 extern bool rc_bytes_copy(const rc_host *host, rc_bytes in, rc_bytes *out); /* false: no memory */
 
 /*

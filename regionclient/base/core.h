@@ -90,6 +90,7 @@ struct rc_client
 	rc_child   *children;
 	rc_chunk	spares[RC_SPARE_CHUNKS];
 	bool		cluster_seen;	/* hbase:meta or the master has answered once */
+	bool		meta_has_states;	/* hbase:meta has the family "table", so the cluster is not of HBase 1.x. */
 	size_t		most_gets;		/* of one Multi, as a server has refused more; 0: none has */
 	rc_client_stats stats;
 };

@@ -57,6 +57,8 @@ static const rc_status_info infos[] = {
 	ROW(RC_FILE_DAMAGED, RC_SURFACE, false, true),
 	ROW(RC_FILE_TOO_LARGE, RC_SURFACE, false, true),
 	ROW(RC_UNSUPPORTED, RC_SURFACE, false, true),
+	ROW(RC_TOO_OLD, RC_SURFACE, false, true),
+	ROW(RC_CONDITION_IGNORED, RC_SURFACE, false, false),
 
 	ROW(RC_TABLE_MISSING, RC_SURFACE, false, true),
 	ROW(RC_NAMESPACE_MISSING, RC_SURFACE, false, true),
@@ -95,6 +97,7 @@ static const rc_status_info infos[] = {
 	ROW(RC_SERVER_TIMEOUT, RC_RELOCATE, false, false),
 	ROW(RC_SERVER_IO, RC_FEW_TRIES, false, false),
 	ROW(RC_NO_SUCH_SERVICE, RC_SURFACE, false, true),
+	ROW(RC_UNREADABLE_CALL, RC_SURFACE, false, true),
 	ROW(RC_CONNECTION_REFUSED_BY_SERVER, RC_SURFACE, false, true),
 	ROW(RC_SERVER_FINAL, RC_SURFACE, false, true),
 	ROW(RC_SERVER_UNKNOWN, RC_RELOCATE, false, false),	/* as Java's client */
@@ -136,6 +139,7 @@ static const struct
 	{"ServerNotRunningYetException", RC_SERVER_STARTING},
 	{"PleaseHoldException", RC_MASTER_UNAVAILABLE},
 	{"MasterStoppedException", RC_MASTER_UNAVAILABLE},
+	{"HMaster$MasterStoppedException", RC_MASTER_UNAVAILABLE},	/* before HBase 2.3 */
 	{"MasterNotRunningException", RC_MASTER_UNAVAILABLE},
 	{"NotAllMetaRegionsOnlineException", RC_MASTER_UNAVAILABLE},
 	{"RegionTooBusyException", RC_REGION_BUSY},
@@ -154,6 +158,7 @@ static const struct
 	{"LeaseException", RC_SCANNER_LEASE},
 	{"TimeoutIOException", RC_SERVER_TIMEOUT},
 	{"TableNotFoundException", RC_TABLE_MISSING},
+	{"TableStateManager$TableStateNotFoundException", RC_TABLE_MISSING},	/* HBase 2.0 to 2.2 */
 	{"NamespaceNotFoundException", RC_NAMESPACE_MISSING},
 	{"NamespaceExistException", RC_NAMESPACE_EXISTS},
 	{"TableNotEnabledException", RC_TABLE_DISABLED},
@@ -212,17 +217,6 @@ static const struct
 };
 
 static bool
-contains(rc_bytes text, const char *part)
-{
-	size_t		len = strlen(part);
-
-	for (size_t i = 0; i + len <= text.len; i++)
-		if (memcmp(text.data + i, part, len) == 0)
-			return true;
-	return false;
-}
-
-static bool
 starts_with(rc_bytes text, const char *head)
 {
 	return text.len >= strlen(head) && memcmp(text.data, head, strlen(head)) == 0;
@@ -243,14 +237,17 @@ rc_status_from_java(rc_bytes java_class, rc_bytes message, bool do_not_retry)
 	rc_bytes	name = simple_name(java_class);
 	/* Java's own classes may share a simple name with HBase's: java.nio.file.AccessDeniedException */
 	bool		foreign = starts_with(java_class, "java.") ||
-		starts_with(java_class, "javax.") || contains(java_class, ".protobuf.");
+		starts_with(java_class, "javax.") || rc_bytes_contain(java_class, ".protobuf.");
 
 	/* the write-ahead log rolls or its server is aborting: AbstractFSWAL */
 	if (rc_bytes_equal(java_class, rc_bytes_cstr("java.io.IOException")) &&
-		contains(message, "Cannot append; log is closed"))
+		rc_bytes_contain(message, "Cannot append; log is closed"))
 		return RC_NOT_SERVING;
+	/* ServerRpcConnection.processRequest answers so before it runs anything. */
+	if (rc_bytes_contain(message, " is unable to read call parameter from client "))
+		return RC_UNREADABLE_CALL;
 	/* RSRpcServices.rejectLargeRows: hbase.rpc.rows.size.threshold.reject */
-	if (contains(message, "Rejecting large batch operation"))
+	if (rc_bytes_contain(message, "Rejecting large batch operation"))
 		return RC_REQUEST_TOO_LARGE;
 	/* HRegion.getRowLockInternal, of either class: nothing was done yet */
 	if (starts_with(message, "Timed out waiting for lock for row"))
@@ -261,8 +258,8 @@ rc_status_from_java(rc_bytes java_class, rc_bytes message, bool do_not_retry)
 		if (starts_with(message, "Authentication is required"))
 			return RC_KERBEROS_WANTED;
 		/* hadoop.proxyuser: of whom, and from where */
-		if (contains(message, "is not allowed to impersonate") ||
-			contains(message, "Unauthorized connection for super-user"))
+		if (rc_bytes_contain(message, "is not allowed to impersonate") ||
+			rc_bytes_contain(message, "Unauthorized connection for super-user"))
 			return RC_NOT_IMPERSONATED;
 	}
 	if (!foreign)

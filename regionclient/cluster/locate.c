@@ -10,7 +10,8 @@
  * Invariants: a region is handed out, or cached, only when it is open, has a
  * server, and (AT, BEFORE) lies where the key says: regions scanned one after
  * the other are contiguous because of that.  A region that is not open makes
- * us look at the table's state before any pause.
+ * us look at the table's state before any pause.  So do rows without a state, as
+ * HBase 1.x writes them: its hbase:meta has no family for the states of tables.
  * Upstream: AsyncNonMetaRegionLocator, ClientMetaTableAccessor, CatalogFamilyFormat.
  */
 #include "locate.h"
@@ -268,6 +269,13 @@ rc_locate_learn(const rc_region *region, const rc_error *why, rc_retry *retry)
 static rc_status
 meta_failed(const look *k, const rc_error *why, rc_error *err)
 {
+	rc_error	too_old;
+
+	if (why->status == RC_FAMILY_MISSING && k->l->phase == RC_LOCATE_STATE)
+	{
+		rc_capability_error(RC_CAN_HBASE_2, &k->l->server, &too_old);
+		why = &too_old;
+	}
 	if (casts_doubt(k->l->client, why, k->retry))
 		rc_registry_forget_meta(k->l->client->registry, &k->l->server);
 	return attempt_failed(k, why, true, err);
@@ -450,6 +458,20 @@ take_run(const look *k, rc_bytes block, rc_error *err)
 	return RC_AGAIN;
 }
 
+/* HBase 2 tells the read point of each scanner, and the state of each region. */
+static bool
+may_be_hbase_1(const look *k, rc_bytes block)
+{
+	const rc_scan_answer *answer = &k->l->answer;
+	rc_meta_row row;
+	rc_error	ignored;
+
+	if (k->l->client->meta_has_states || answer->nresults == 0)
+		return false;
+	return !answer->has_read_point ||
+		(rc_meta_row_parse(k->table, &block, answer->cells[0], &row, &ignored) == RC_OK && row.state.len == 0);
+}
+
 static rc_status
 take_scan(const look *k, rc_call *call, rc_error *err)
 {
@@ -459,6 +481,12 @@ take_scan(const look *k, rc_call *call, rc_error *err)
 								  call->response.cells.len, err);
 	if (status != RC_OK)
 		return status;
+	if (may_be_hbase_1(k, call->response.cells))
+	{
+		k->l->check_state = true;
+		k->l->phase = RC_LOCATE_META;
+		return RC_AGAIN;
+	}
 	if (k->l->mode == RC_LOCATE_RUN)
 		return take_run(k, call->response.cells, err);
 	return take_point(k, call->response.cells, err);
@@ -471,6 +499,7 @@ take_state(const look *k, rc_call *call, rc_error *err)
 	rc_cell		cell;
 	uint64_t	state;
 
+	k->l->client->meta_has_states = true;
 	if (block.len == 0)
 		return rc_error_set(err, RC_TABLE_MISSING, "table \"%.*s\" does not exist",
 							(int) k->table.len, (const char *) k->table.data);

@@ -320,6 +320,12 @@ rc_link_get(rc_client *client, const char *host, uint16_t port,
 	return RC_OK;
 }
 
+rc_capabilities *
+rc_link_capabilities(rc_link *link)
+{
+	return &link->capabilities;
+}
+
 /* Connects, unless that has begun. */
 static void
 link_begin(rc_link *link)

@@ -9,6 +9,7 @@
 #ifndef RC_LINK_H
 #define RC_LINK_H
 
+#include "regionclient/base/capabilities.h"
 #include "regionclient/base/core.h"
 #include "regionclient/wire/frame.h"
 
@@ -37,6 +38,13 @@ struct rc_call
 	/* on abandoned calls: what to do with an answer, e.g. close the scanner it opened */
 	void		(*orphan) (rc_link *link, rc_call *call);
 
+	/*
+	 * A call that asks what the server can do has this function, which records the answer on the
+	 * connection.  It is called for any end of the call, and may change its status.
+	 */
+	void		(*on_done) (rc_link *link, rc_call *call);
+	rc_capability probe;		/* This tells on_done what was asked. */
+
 	/* when done */
 	rc_status	status;			/* RC_OK, else error says why */
 	bool		undelivered;	/* the connection ended before all of the request was sent */
@@ -63,6 +71,9 @@ extern void rc_link_prepare(rc_client *client, const char *host, uint16_t port, 
 
 /* The same, but NULL when there is none yet. */
 extern rc_link *rc_link_find(rc_client *client, const char *host, uint16_t port, const char *service);
+
+/* Returns what is known of the server at the other end.  A new connection knows nothing. */
+extern rc_capabilities *rc_link_capabilities(rc_link *link);
 
 /*
  * Sends a request (call_id and timeout are filled in here).  The call is given

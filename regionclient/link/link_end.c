@@ -42,6 +42,8 @@ rc_link_finish_call(rc_link *link, rc_call *call, rc_status status)
 	call->status = status;
 	call->waited = link->up_at == 0 ? 0 : rc_client_now(link->client) - begin;
 	link->client->stirred = true;
+	if (call->on_done != NULL)
+		call->on_done(link, call);
 	if (!call->abandoned)
 		return;
 	if (call->orphan != NULL && status == RC_OK)

@@ -37,6 +37,7 @@ struct rc_link
 	const char *service;
 	char		name[280];		/* host:port, for errors */
 	link_state	state;
+	rc_capabilities capabilities;
 
 	rc_addresses addresses;
 	int			address_at;		/* the one being tried */

@@ -17,6 +17,12 @@ rows_of(const fake_request *request)
 	return fake_field(fake_field(request->param, 2, NULL), 4, NULL);
 }
 
+bool
+fake_endpoint_writes(const fake_request *request)
+{
+	return fake_field(rows_of(request), 1, NULL).len > 0;
+}
+
 static void
 apply(rc_bytes mutation)
 {
@@ -41,9 +47,10 @@ apply(rc_bytes mutation)
 }
 
 void
-fake_answer_endpoint(const fake_request *request, rc_buf *message)
+fake_answer_endpoint(const fake_server *server, const fake_request *request, rc_buf *message)
 {
 	rc_bytes	rows = rows_of(request);
+	bool		tests = !fake_is_before(server, 2, 4, 4);
 	bool		held = true;
 	rc_buf		answer;
 	rc_buf		pair;
@@ -52,16 +59,20 @@ fake_answer_endpoint(const fake_request *request, rc_buf *message)
 
 	rc_reader_init(&r, rows);
 	while (rc_field_next(&r, &f))
-		if (f.number == 5)
-			held = held && fake_condition_holds(f.bytes);
+		if (f.number == 5 && tests)
+			held = held && fake_condition_holds(server, f.bytes);
 	rc_reader_init(&r, rows);
 	while (held && rc_field_next(&r, &f))
 		if (f.number == 1)
+		{
 			apply(f.bytes);
+			fake_written.unconditional += !tests;
+		}
 	fake_buf(&answer);
 	fake_buf(&pair);
 	/* who asks whether the endpoint is there has a condition that never holds */
-	fake_put_number(&answer, 1, held && fake_field(rows, 1, NULL).len > 0);
+	if (tests && (fake_written.fault != FAULT_NO_PROCESSED || fake_field(rows, 1, NULL).len == 0))
+		fake_put_number(&answer, 1, held && fake_field(rows, 1, NULL).len > 0);
 	fake_put_message(&pair, 2, &answer);
 	fake_put_message(message, 2, &pair);
 	rc_buf_free(&answer);
@@ -79,12 +90,12 @@ fake_serve_endpoint(fake_server *server, fake_request *request)
 		fake_fail(request, "org.apache.hadoop.hbase.NotServingRegionException", "not here");
 	else if (!server->endpoint)
 		fake_fail(request, "org.apache.hadoop.hbase.exceptions.UnknownProtocolException", "no such service");
-	else if (fake_field(rows_of(request), 1, NULL).len > 0)
+	else if (fake_endpoint_writes(request))
 		fake_serve_write(server, request);
 	else
 	{
 		fake_buf(&message);
-		fake_answer_endpoint(request, &message);
+		fake_answer_endpoint(server, request, &message);
 		fake_reply_bytes(request, rc_bytes_of(message.data, message.len));
 		rc_buf_free(&message);
 	}

@@ -110,27 +110,32 @@ fake_bootstrap(fake_server *server, const char *servers)
 	server->config.bootstrap = server->bootstrap;
 }
 
-void
-fake_refuse(fake_server *server, bool refuse)
+/* Returns a socket that listens on loopback, at *port or, if that is 0, at a free one. */
+int
+fake_listen(int *port)
 {
 	struct sockaddr_in sa = {0};
 	socklen_t	len = sizeof(sa);
 	int			on = 1;
+	int			listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-	if (server->listener >= 0)
-		close(server->listener);
-	server->listener = -1;
-	if (refuse)
-		return;
-	server->listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	setsockopt(server->listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+	setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	sa.sin_family = AF_INET;
 	sa.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	sa.sin_port = htons((uint16_t) server->port);
-	if (bind(server->listener, (struct sockaddr *) &sa, sizeof(sa)) < 0 || listen(server->listener, FAKE_MAX_CONNS) < 0)
+	sa.sin_port = htons((uint16_t) *port);
+	if (bind(listener, (struct sockaddr *) &sa, sizeof(sa)) < 0 || listen(listener, FAKE_MAX_CONNS) < 0)
 		fake_die("bind");
-	getsockname(server->listener, (struct sockaddr *) &sa, &len);
-	server->port = ntohs(sa.sin_port);
+	getsockname(listener, (struct sockaddr *) &sa, &len);
+	*port = ntohs(sa.sin_port);
+	return listener;
+}
+
+void
+fake_refuse(fake_server *server, bool refuse)
+{
+	if (server->listener >= 0)
+		close(server->listener);
+	server->listener = refuse ? -1 : fake_listen(&server->port);
 }
 
 void

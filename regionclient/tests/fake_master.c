@@ -8,6 +8,7 @@
  * with none.  Requests for changes are answered, and kept for the test to look
  * at, but only the table's state changes.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "fake_server.h"
@@ -102,12 +103,17 @@ serve_procedure(fake_server *server, fake_request *request, rc_buf *message)
 	else if (strcmp(request->method, "DeleteTable") == 0)
 		server->table_state = -1;
 	else if (strcmp(request->method, "AddColumn") != 0 && strcmp(request->method, "ModifyColumn") != 0 &&
-			 strcmp(request->method, "DeleteColumn") != 0 && strcmp(request->method, "SplitRegion") != 0)
+			 strcmp(request->method, "DeleteColumn") != 0 && strcmp(request->method, "SplitRegion") != 0 &&
+			 strcmp(request->method, "Snapshot") != 0 && strcmp(request->method, "AddReplicationPeer") != 0)
 		fake_die(request->method);
 	server->change_len = request->param.len < sizeof(server->change) ? request->param.len : 0;
 	memcpy(server->change, request->param.data, server->change_len);
 	server->procedure_asked = 0;
-	fake_put_number(message, 1, 77);
+	if (strcmp(request->method, "AddReplicationPeer") != 0 || !fake_is_before(server, 2, 1, 0))
+		fake_put_number(message, 1, 77);
+	/* The answer to Snapshot has a time-out first, and since 2.6 a procedure. */
+	if (strcmp(request->method, "Snapshot") == 0 && !fake_is_before(server, 2, 6, 0))
+		fake_put_number(message, 2, 77);
 }
 
 static void put_server(fake_server *server, rc_buf *out, uint32_t number);
@@ -119,11 +125,13 @@ put_status(fake_server *server, rc_buf *out)
 	rc_buf		status;
 	rc_buf		live;
 	rc_buf		load;
+	char		version[40];
 
+	snprintf(version, sizeof(version), "%d.%d.%d", server->release / 10000, server->release / 100 % 100, server->release % 100);
 	fake_buf(&status);
 	fake_buf(&live);
 	fake_buf(&load);
-	put_text(&load, 1, "2.6.4");
+	put_text(&load, 1, version);
 	fake_put_message(&status, 1, &load);
 	rc_buf_reset(&load);
 	for (uint32_t i = 1; i <= 4; i++)
@@ -157,7 +165,9 @@ fake_serve_master(fake_server *server, fake_request *request)
 	{
 		if (server->table_state < 0)
 		{
-			fake_fail(request, "org.apache.hadoop.hbase.TableNotFoundException", "t");
+			fake_fail(request, fake_is_before(server, 2, 3, 0) ?
+					  "org.apache.hadoop.hbase.master.TableStateManager$TableStateNotFoundException" :
+					  "org.apache.hadoop.hbase.TableNotFoundException", "t");
 			return;
 		}
 		fake_put_number(&state, 1, (uint64_t) server->table_state);
@@ -172,6 +182,8 @@ fake_serve_master(fake_server *server, fake_request *request)
 		put_table_name(&message, 1);
 	else if (strcmp(request->method, "GetClusterStatus") == 0)
 		put_status(server, &message);
+	else if (strcmp(request->method, "IsSnapshotDone") == 0)
+		fake_put_number(&message, 1, true);
 	else
 		serve_procedure(server, request, &message);
 	fake_reply(request, &message, &cells);
@@ -269,6 +281,7 @@ fake_serve_chore(fake_server *server, fake_request *request)
 void
 fake_serve_sizes(fake_server *server, fake_request *request)
 {
+	bool		rounds_down = fake_is_before(server, 2, 4, 10);
 	rc_buf		message;
 	rc_buf		load;
 	rc_buf		name;
@@ -287,9 +300,10 @@ fake_serve_sizes(fake_server *server, fake_request *request)
 		put_text(&name, 2, server->regions[i].name);
 		fake_put_message(&load, 1, &name);
 		fake_put_number(&load, 3, 2);
-		fake_put_number(&load, 4, (uint64_t) (10 * (i + 1)));
-		fake_put_number(&load, 5, (uint64_t) (5 * (i + 1)));
-		fake_put_number(&load, 6, 1);
+		/* Older releases get regions of less than 1 MB, which they round down. */
+		fake_put_number(&load, 4, rounds_down ? 0 : (uint64_t) (10 * (i + 1)));
+		fake_put_number(&load, 5, rounds_down ? 0 : (uint64_t) (5 * (i + 1)));
+		fake_put_number(&load, 6, !rounds_down);
 		fake_put_number(&load, 8, 3000000000);
 		fake_put_number(&load, 9, 4);
 		fake_put_message(&message, 1, &load);

@@ -27,13 +27,15 @@ put_region_row(fake_server *server, rc_buf *cells, const fake_region *r)
 	fake_put_number(&info, 5, r->split);
 	fake_put_number(&info, 6, r->split);
 	fake_put_cell(cells, r->name, "info", "regioninfo", info.data, info.len);
-	snprintf(address, sizeof(address), "127.0.0.1:%d", server->port);
+	snprintf(address, sizeof(address), "127.0.0.1:%d", r->second ? server->second_port : server->port);
 	rc_store_u64(seqnum, (uint64_t) server->generation + 1);
 	fake_put_cell(cells, r->name, "info", "seqnumDuringOpen", seqnum, 8);
 	fake_put_cell(cells, r->name, "info", "server", address, strlen(address));
-	fake_put_cell(cells, r->name, "info", "state", r->state, strlen(r->state));
 	rc_buf_free(&info);
 	rc_buf_free(&table);
+	if (fake_is_before(server, 2, 0, 0))
+		return 3;
+	fake_put_cell(cells, r->name, "info", "state", r->state, strlen(r->state));
 	return 4;
 }
 
@@ -77,6 +79,17 @@ wants_states(const Htable__Wire__Scan *scan)
 		memcmp(scan->column[0]->family.data, "table", 5) == 0;
 }
 
+/* HBase 1.x keeps the states of tables in ZooKeeper.  True means that the request has failed for that. */
+static bool
+lacks_states(const fake_server *server, fake_request *request)
+{
+	if (!fake_is_before(server, 2, 0, 0))
+		return false;
+	fake_fail(request, "org.apache.hadoop.hbase.regionserver.NoSuchColumnFamilyException",
+			  "Column family table does not exist in region hbase:meta,,1.1588230740");
+	return true;
+}
+
 static void
 serve_states(fake_server *server, fake_request *request)
 {
@@ -110,7 +123,8 @@ fake_serve_meta_scan(fake_server *server, fake_request *request)
 
 	if (wants_states(scan))
 	{
-		serve_states(server, request);
+		if (!lacks_states(server, request))
+			serve_states(server, request);
 		return;
 	}
 	fake_buf(&message);
@@ -128,6 +142,8 @@ fake_serve_meta_scan(fake_server *server, fake_request *request)
 	fake_put_number(&message, 2, 1);
 	fake_put_number(&message, 3, 1);
 	fake_put_number(&message, 8, n == wanted);
+	if (!fake_is_before(server, 1, 4, 0))
+		fake_put_number(&message, 11, 1);
 	fake_reply(request, &message, &cells);
 	rc_buf_free(&message);
 	rc_buf_free(&cells);
@@ -140,6 +156,8 @@ fake_serve_meta_state(fake_server *server, fake_request *request)
 	rc_buf		message;
 	rc_buf		cells;
 
+	if (lacks_states(server, request))
+		return;
 	fake_buf(&message);
 	fake_buf(&cells);
 	if (server->table_state >= 0)

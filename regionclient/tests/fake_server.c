@@ -158,7 +158,8 @@ int
 fake_region_find(const fake_server *server, const ProtobufCBinaryData *name)
 {
 	for (int i = 0; i < server->nregions; i++)
-		if (!server->regions[i].split && strlen(server->regions[i].name) == name->len &&
+		if (!server->regions[i].split && server->regions[i].second == server->serving_second &&
+			strlen(server->regions[i].name) == name->len &&
 			memcmp(server->regions[i].name, name->data, name->len) == 0)
 			return i;
 	return -1;
@@ -568,9 +569,11 @@ fake_serve(fake_server *server, fake_request *request)
 		[FAKE_CHORE] = fake_serve_chore,
 		[FAKE_WRITE] = fake_serve_write,
 		[FAKE_ENDPOINT] = fake_serve_endpoint,
+		[FAKE_PROBE] = fake_serve_probe,
 	};
 
-	serve[request->kind] (server, request);
+	if (!fake_refuses_call(server, request) && !fake_serve_permissions(server, request))
+		serve[request->kind] (server, request);
 }
 
 void
@@ -590,7 +593,9 @@ is_meta(const Htable__Wire__RegionSpecifier *region)
 static void
 set_kind(fake_request *request, const char *method, rc_bytes param)
 {
-	if (strcmp(method, "Multi") == 0 && fake_is_write(param))
+	if (strcmp(method, "Multi") == 0 && fake_is_probe(param))
+		request->kind = FAKE_PROBE;
+	else if (strcmp(method, "Multi") == 0 && fake_is_write(param))
 		request->kind = FAKE_WRITE;
 	else if (strcmp(method, "Multi") == 0)
 	{
@@ -644,6 +649,7 @@ handle(fake_server *server, fake_conn *conn, rc_bytes frame)
 	request.cells = rc_reader_bytes(&r, rc_reader_left(&r));
 	set_kind(&request, header->method_name, part);
 	server->count[request.kind]++;
+	server->serving_second = conn->second;
 	if (server->hook == NULL || !server->hook(server, &request))
 		fake_serve(server, &request);
 	htable__wire__request_header__free_unpacked(header, NULL);
@@ -705,10 +711,10 @@ conn_read(fake_server *server, fake_conn *conn)
 }
 
 static bool
-accept_one(fake_server *server)
+accept_one(fake_server *server, int listener)
 {
 	int			on = 1;
-	int			fd = server->listener < 0 ? -1 : accept4(server->listener, NULL, NULL, SOCK_CLOEXEC);
+	int			fd = listener < 0 ? -1 : accept4(listener, NULL, NULL, SOCK_CLOEXEC);
 
 	if (fd < 0)
 		return false;
@@ -718,6 +724,7 @@ accept_one(fake_server *server)
 		if (server->conns[i].fd < 0)
 		{
 			server->conns[i].fd = fd;
+			server->conns[i].second = listener == server->second_listener;
 			fake_buf(&server->conns[i].in);
 			return true;
 		}
@@ -728,7 +735,7 @@ accept_one(fake_server *server)
 bool
 fake_serve_all(fake_server *server)
 {
-	bool		any = accept_one(server);
+	bool		any = accept_one(server, server->listener) || accept_one(server, server->second_listener);
 
 	for (int i = 0; i < FAKE_MAX_CONNS; i++)
 		if (server->conns[i].fd >= 0 && conn_read(server, &server->conns[i]))
@@ -742,7 +749,8 @@ void
 fake_start(fake_server *server, int nrows, int nregions)
 {
 	memset(server, 0, sizeof(*server));
-	server->listener = -1;
+	server->listener = server->second_listener = -1;
+	server->release = FAKE_RELEASE(2, 6, 4);
 	for (int i = 0; i < FAKE_MAX_CONNS; i++)
 		server->conns[i].fd = -1;
 	server->nrows = nrows;
@@ -762,5 +770,7 @@ fake_stop(fake_server *server)
 		conn_close(&server->conns[i]);
 	fake_lose_scanner(server, 0);
 	fake_refuse(server, true);
+	if (server->second_listener >= 0)
+		close(server->second_listener);
 	unlink(server->program);
 }

@@ -13,6 +13,9 @@
  * n-th with 10 n MB in files and 1 MB in memory;
  * hbase:meta and htable_quorum's answer, which say that all of it is here; and
  * the master.  A test's hook sees every request first.
+ *
+ * It answers as HBase 2.6 does, or as an older release.  Regions may also be on a second
+ * server, which has a port and a release of its own (fake_release.c).
  */
 #ifndef FAKE_SERVER_H
 #define FAKE_SERVER_H
@@ -41,8 +44,12 @@ typedef enum fake_kind
 	FAKE_CHORE,					/* a flush or compaction of a region, or how that goes */
 	FAKE_WRITE,					/* a Multi of mutations: fake_write.h */
 	FAKE_ENDPOINT,				/* rows of a region that are written together: fake_endpoint.c */
+	FAKE_PROBE,					/* This is a Multi that writes no cell and asks what the server can do. */
 	FAKE_KINDS
 } fake_kind;
+
+/* A release of HBase as a number: 2.4.9 is FAKE_RELEASE(2, 4, 9). */
+#define FAKE_RELEASE(major, minor, patch)	((major) * 10000 + (minor) * 100 + (patch))
 
 typedef struct fake_region
 {
@@ -52,6 +59,7 @@ typedef struct fake_region
 	const char *state;			/* in hbase:meta; "OPEN" */
 	bool		split;			/* a parent that is no longer served */
 	bool		hidden;			/* no row in hbase:meta */
+	bool		second;			/* The second server has it. */
 	int			chores;			/* times it was asked to flush or compact */
 } fake_region;
 
@@ -77,6 +85,7 @@ typedef struct fake_conn
 	int			fd;
 	rc_buf		in;
 	bool		greeted;		/* preamble and header have come */
+	bool		second;			/* It leads to the second server. */
 } fake_conn;
 
 typedef struct fake_request
@@ -97,6 +106,12 @@ typedef struct fake_server
 {
 	int			listener;
 	int			port;
+	int			release;		/* This is the release of the first server and of the master. */
+	int			second_listener;	/* It is -1 while there is no second server. */
+	int			second_port;
+	int			second_release;
+	bool		serving_second; /* The request at hand came to the second server. */
+	const char *denied_family;	/* The user has no permission for it; NULL means all permissions. */
 	bool		refuse;			/* not listening: connects are refused */
 	int			nrows;
 	bool		stored;			/* of the rows those are there that are in the store (fake_write.h) */
@@ -159,6 +174,15 @@ extern void fake_write_program(fake_server *server);
 /* The client is to ask these servers ("%d" is this one's port, any number of times) instead of ZooKeeper. */
 extern void fake_bootstrap(fake_server *server, const char *servers);
 
+/* Starts the second server, which has no regions yet.  If it runs, it is restarted with that release. */
+extern void fake_start_second(fake_server *server, int release);
+
+/* Restarts the first server and the master with another release. */
+extern void fake_set_release(fake_server *server, int release);
+
+/* Moves a region to the first or the second server. */
+extern void fake_move_region(fake_server *server, int region, bool second);
+
 /* What a hook may do. */
 extern void fake_serve(fake_server *server, fake_request *request); /* as without hook */
 extern void fake_answer(fake_server *server, fake_request *request, rc_buf *frame); /* the same, not sent */
@@ -182,6 +206,12 @@ extern void fake_serve_chore(fake_server *server, fake_request *request);
 extern int	fake_region_find(const fake_server *server, const ProtobufCBinaryData *name);	/* -1: not served */
 extern void fake_serve_endpoint(fake_server *server, fake_request *request);
 extern void fake_serve_sizes(fake_server *server, fake_request *request);
+extern bool fake_is_before(const fake_server *server, int major, int minor, int patch);	/* of the server that is asked */
+extern bool fake_refuses_call(fake_server *server, fake_request *request);	/* True means that it has answered. */
+extern bool fake_is_probe(rc_bytes param);
+extern void fake_serve_probe(fake_server *server, fake_request *request);
+extern bool fake_serve_permissions(fake_server *server, fake_request *request);	/* True means that it has answered. */
+extern int	fake_listen(int *port);
 extern void fake_die(const char *what);
 extern bool fake_serve_all(fake_server *server);	/* true: there was something to do */
 extern void fake_host(fake_server *server);

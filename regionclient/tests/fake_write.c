@@ -4,7 +4,8 @@
  *
  * As on a region server: plain actions are answered by their indexes, atomic
  * and conditional ones by one result with `processed`, whose cells are in the
- * message; conditions test "constant op cell".
+ * message; conditions test "constant op cell".  Releases before 2.4 test only the
+ * condition of the whole Multi, and take an Increment in an atomic action for a Put.
  */
 #include "fake_write.h"
 
@@ -114,10 +115,7 @@ read_mutation(rc_bytes action)
 static int
 region_of(const fake_server *server, rc_bytes name)
 {
-	for (int i = 0; i < server->nregions; i++)
-		if (!server->regions[i].split && rc_bytes_equal(rc_bytes_cstr(server->regions[i].name), name))
-			return i;
-	return -1;
+	return fake_region_find(server, &(ProtobufCBinaryData) {name.len, (uint8_t *) name.data});
 }
 
 /* ----- conditions ----- */
@@ -143,7 +141,7 @@ passes(int cmp, uint64_t op)
 }
 
 bool
-fake_condition_holds(rc_bytes condition)
+fake_condition_holds(const fake_server *server, rc_bytes condition)
 {
 	rc_bytes	value = fake_field(fake_field(fake_field(fake_field(condition, 5, NULL), 2, NULL), 1, NULL), 1, NULL);
 	uint64_t	op = 0;
@@ -154,13 +152,16 @@ fake_condition_holds(rc_bytes condition)
 
 	name_of(row, fake_field(condition, 1, NULL));
 	if (fake_field(condition, 7, NULL).len > 0)
+	{
+		fake_written.filters++;
 		return fake_store_has(row);
+	}
 	column_of(column, fake_field(condition, 2, NULL), fake_field(condition, 3, NULL));
 	fake_field(condition, 4, &op);
 	c = fake_store_cell(row, column);
 	empty = !c->present || c->len == 0;
 	if (value.len == 0)
-		return op == 3 ? !empty : empty;
+		return op == 3 && !fake_is_before(server, 2, 4, 10) ? !empty : empty;
 	return c->present && passes(rc_bytes_compare(value, rc_bytes_of(c->value, c->len)), op);
 }
 
@@ -377,6 +378,7 @@ answer_plain(const region_action *ra, rc_bytes *in, uint64_t group, bool first, 
 		bool		skipped = failed && (fake_written.fault != FAULT_PARTS_EXCEPTION || i >= ra->n / 2);
 		uint64_t	n = apply(&m, in, group, skipped, cells);
 
+		fake_written.unconditional += !skipped;
 		if (failed)
 			put_failure(out, m.index);
 		else if (first && i == ra->n - 1 && n == 0)
@@ -410,9 +412,12 @@ put_atomic_lie(rc_buf *out)
 	return true;
 }
 
+/* `whole` takes MultiResponse.processed, which stands for the RegionAction's own before HBase 2.4. */
 static void
-answer_atomic(const region_action *ra, rc_bytes *in, uint64_t group, bool first, rc_buf *out)
+answer_atomic(const fake_server *server, const region_action *ra, rc_bytes *in, uint64_t group, bool first, rc_buf *out,
+			  rc_buf *whole)
 {
+	bool		old = fake_is_before(server, 2, 4, 0);
 	bool		holds;
 	uint64_t	n = 0;
 	rc_buf		cells;
@@ -423,19 +428,24 @@ answer_atomic(const region_action *ra, rc_bytes *in, uint64_t group, bool first,
 		fake_put_exception(out, 2, fake_written.java_class, fake_written.text);
 		return;
 	}
-	holds = ra->condition.len == 0 || fake_condition_holds(ra->condition);
+	holds = ra->condition.len == 0 || fake_condition_holds(server, ra->condition);
+	fake_written.unconditional += ra->condition.len == 0;
 	fake_buf(&cells);
 	for (size_t i = 0; i < ra->n; i++)
 	{
 		mutation	m = read_mutation(ra->actions[i]);
 
+		if (old && m.type == 1)
+			m.type = 2;
+		if (fake_is_before(server, 2, 4, 4))
+			m.nonce = 0;
 		n += apply(&m, in, group, !holds, &cells);
 	}
 	if (!first || !put_atomic_lie(out))
 	{
 		put_cells_in_message(out, rc_bytes_of(cells.data, n > 0 ? cells.len : 0));
 		if (fake_written.fault != FAULT_NO_PROCESSED)
-			fake_put_number(out, 3, holds);
+			fake_put_number(old ? whole : out, old ? 2 : 3, holds);
 	}
 	rc_buf_free(&cells);
 }
@@ -508,6 +518,8 @@ answer(fake_server *server, fake_request *request, rc_buf *message, rc_buf *cell
 		if (f.number != 1)
 			continue;
 		read_region_action(f.bytes, &ra);
+		if (fake_is_before(server, 2, 4, 0))
+			ra.condition = ra.atomic ? fake_field(request->param, 3, NULL) : rc_bytes_of(NULL, 0);
 		look(&ra, &actions);
 		fake_buf(&result);
 		n++;
@@ -518,7 +530,7 @@ answer(fake_server *server, fake_request *request, rc_buf *message, rc_buf *cell
 		if (result.len > 0)
 			skip_cells(&ra, &in);
 		else if (ra.atomic || ra.condition.len > 0)
-			answer_atomic(&ra, &in, group, n == 1, &result);
+			answer_atomic(server, &ra, &in, group, n == 1, &result, message);
 		else
 			answer_plain(&ra, &in, group, n == 1, &result, cells);
 		if (n < regions || fake_written.fault != FAULT_NO_REGION)
@@ -616,7 +628,7 @@ fake_serve_write(fake_server *server, fake_request *request)
 		fake_buf(&message);
 		fake_buf(&cells);
 		if (request->kind == FAKE_ENDPOINT)
-			fake_answer_endpoint(request, &message);
+			fake_answer_endpoint(server, request, &message);
 		else
 			answer(server, request, &message, &cells);
 		reply(server, request, &message, &cells);

@@ -66,6 +66,8 @@ typedef struct fake_store
 	size_t		most;
 	bool		loads;			/* tell of half full memory */
 	int			delivered;		/* Multis that came whole */
+	int			unconditional;	/* So many actions were applied without a condition that was tested. */
+	int			filters;		/* So many conditions that were tested were filters. */
 	size_t		most_actions;	/* the most in one of them */
 	bool		row_twice;		/* a row was in one Multi twice */
 	uint64_t	nonces[4096];	/* of the Increments applied */
@@ -97,10 +99,13 @@ extern int	fake_store_read(const char *row, Htable__Wire__Column *const *columns
 /* For fake_endpoint.c: the last field of that number; a Put's cell, or a Delete's marker; a Condition. */
 extern rc_bytes fake_field(rc_bytes message, uint32_t number, uint64_t *value);
 extern void fake_write_cell(const char *row, uint64_t type, const rc_cell *cell);
-extern bool fake_condition_holds(rc_bytes condition);
+extern bool fake_condition_holds(const fake_server *server, rc_bytes condition);
 
 /* ... and what that has: rows that are written together. */
-extern void fake_answer_endpoint(const fake_request *request, rc_buf *message);
+extern void fake_answer_endpoint(const fake_server *server, const fake_request *request, rc_buf *message);
+
+/* Has a call of the endpoint mutations? */
+extern bool fake_endpoint_writes(const fake_request *request);
 
 /* A fault by its name; FAULT_NONE: there is none of that name. */
 extern fake_fault fake_fault_find(const char *name);

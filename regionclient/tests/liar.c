@@ -22,7 +22,7 @@
  *		lie NAME KIND TIMES [ARGUMENT]
  *								answers so many requests of a kind so (-1: all);
  *								kinds: open next close get multi meta state
- *								master registry sizes chore endpoint, scan (open and next), any
+ *								master registry sizes chore endpoint probe, scan (open and next), any
  *		hide N					region N is not in hbase:meta
  *		overlap N				region N - 1 ends where region N does
  *		misplace N				region N begins where the one before it does, but not in its name
@@ -30,6 +30,14 @@
  *		procedures N STATE		procedures of the master run for so many questions; the table's
  *								state, as in TableState, -1: there is none
  *		state					the table's state
+ *		release NUMBER			restarts as this release of HBase, such as 20207 for 2.2.7
+ *		second NUMBER			starts a second region server of this release
+ *		place N SERVER [WRITES [PUT]]
+ *								moves region N to server 1 or 2, at once or just before the request
+ *								that follows so many more that write; with PUT, another program
+ *								then sets f:q of that row to "other"
+ *		put KEY COLUMN [VALUE]	another program writes this cell
+ *		unconditional			how many actions were applied without a condition, and how many filters were tested
  *		asked					how many requests of each kind since the last table
  *
  * It ends with its standard input.
@@ -57,6 +65,7 @@ static const char *const kinds[FAKE_KINDS] = {
 	[FAKE_WRITE] = "write",
 	[FAKE_ENDPOINT] = "endpoint",
 	[FAKE_REGISTRY] = "registry",
+	[FAKE_PROBE] = "probe",
 };
 
 static liar l;
@@ -64,6 +73,15 @@ static bool mute;
 static char java_class[128];
 static char text[128];
 static int	cuts;
+
+/* This move of a region waits for requests that write. */
+static struct
+{
+	int			region;
+	int			server;			/* It is 0 while no move waits. */
+	int			writes;
+	char		key[16];		/* Another program then writes this row, unless it is empty. */
+}			planned;
 
 static bool
 set_table(const char *arguments)
@@ -76,6 +94,7 @@ set_table(const char *arguments)
 	fake_write_reset();
 	l.server.stored = false;
 	l.server.cut_request = 0;
+	planned.server = 0;
 	l.lie = NULL;
 	l.told = 0;
 	mute = false;
@@ -124,6 +143,52 @@ move_regions(const char *arguments)
 	if (regions < 1 || regions > FAKE_MAX_REGIONS)
 		return false;
 	fake_set_regions(&l.server, regions, l.server.generation + 1);
+	return true;
+}
+
+static void
+move_as_planned(void)
+{
+	fake_move_region(&l.server, planned.region, planned.server == 2);
+	if (planned.key[0] != '\0')
+		fake_store_put(planned.key, "f:q", "other", 5);
+	planned.server = 0;
+}
+
+static bool
+plan_move(const char *arguments)
+{
+	int			given;
+
+	planned.key[0] = '\0';
+	given = sscanf(arguments, "%d %d %d %15s", &planned.region, &planned.server, &planned.writes, planned.key);
+	if (given < 2 || planned.region < 0 || planned.region >= l.server.nregions)
+		return false;
+	if (given == 2)
+		move_as_planned();
+	return true;
+}
+
+static bool
+hook(fake_server *server, fake_request *request)
+{
+	bool		writes = request->kind == FAKE_WRITE || (request->kind == FAKE_ENDPOINT && fake_endpoint_writes(request));
+
+	if (writes && planned.server != 0 && planned.writes-- == 0)
+		move_as_planned();
+	return lie_hook(server, request);
+}
+
+static bool
+put_cell(const char *arguments)
+{
+	char		key[16];
+	char		column[16];
+	char		value[32] = "";
+
+	if (sscanf(arguments, "%15s %15s %31s", key, column, value) < 2)
+		return false;
+	fake_store_put(key, column, value, strlen(value));
 	return true;
 }
 
@@ -273,6 +338,19 @@ obey(char *line)
 		done = overlap(arguments, true);
 	else if (strcmp(line, "endpoint") == 0)
 		l.server.endpoint = true;
+	else if (strcmp(line, "release") == 0)
+		fake_set_release(&l.server, atoi(arguments));
+	else if (strcmp(line, "second") == 0)
+		fake_start_second(&l.server, atoi(arguments));
+	else if (strcmp(line, "place") == 0)
+		done = plan_move(arguments);
+	else if (strcmp(line, "put") == 0)
+		done = put_cell(arguments);
+	else if (strcmp(line, "unconditional") == 0)
+	{
+		printf("%d %d\n", fake_written.unconditional, fake_written.filters);
+		return;
+	}
 	else if (strcmp(line, "mute") == 0)
 		mute = true;
 	else if (strcmp(line, "procedures") == 0)
@@ -301,8 +379,8 @@ obey(char *line)
 static bool
 work(void)
 {
-	struct pollfd fds[FAKE_MAX_CONNS + 2] = {{0, POLLIN, 0}, {l.server.listener, POLLIN, 0}};
-	nfds_t		n = mute ? 1 : 2;
+	struct pollfd fds[FAKE_MAX_CONNS + 3] = {{0, POLLIN, 0}, {l.server.listener, POLLIN, 0}, {l.server.second_listener, POLLIN, 0}};
+	nfds_t		n = mute ? 1 : 3;
 	char		line[512];
 
 	for (int i = 0; i < FAKE_MAX_CONNS && !mute; i++)
@@ -327,7 +405,7 @@ int
 main(void)
 {
 	fake_start(&l.server, 10, 1);
-	l.server.hook = lie_hook;
+	l.server.hook = hook;
 	/* commands are read one by one, with poll in between */
 	setvbuf(stdin, NULL, _IONBF, 0);
 	printf("%d\n", l.server.port);

@@ -509,7 +509,7 @@ test_exceptions(void)
 	ok(r.call_id == 17 && !r.do_not_retry && r.message.len == 0 && r.cells.len == 0,
 	   "an exception comes with its call and nothing else");
 
-	ok(exception("exception: unknown method", &r, &err) == RC_SERVER_FINAL && r.do_not_retry &&
+	ok(exception("exception: unknown method", &r, &err) == RC_UNREADABLE_CALL && r.do_not_retry &&
 	   strstr(err.message, "is unable to read call parameter") != NULL,
 	   "an exception without its class in the text keeps the text");
 

@@ -73,8 +73,8 @@ watch(fake_server *s, fake_request *request)
 {
 	static const char *const methods[] = {"GetTableState", "DisableTable", "DeleteTable", "EnableTable",
 		"getProcedureResult", "CreateTable", "GetTableDescriptors", "AddColumn", "ModifyColumn",
-	"DeleteColumn", "SplitRegion"};
-	static const char letters[] = "SDXEPCGAMRT";
+	"DeleteColumn", "SplitRegion", "GetClusterStatus"};
+	static const char letters[] = "SDXEPCGAMRTV";
 	size_t		n = strlen(asked);
 	char		letter = '?';
 	rc_buf		frame;
@@ -209,7 +209,7 @@ creation(void)
 
 	begin(1);
 	server.procedure_runs = 3;
-	ok(came_to(create(), RC_OK, RC_STAGE_DONE, "CPPPP"), "a table is made, and waited for");
+	ok(came_to(create(), RC_OK, RC_STAGE_DONE, "VCPPPP"), "a table is made, and waited for");
 	change.len = server.change_len;
 	ok(is(bytes_in(change, 2, 0), "b") && is(bytes_in(change, 2, 1), "c"), "... with its split keys");
 	interrupts = 0;
@@ -217,10 +217,10 @@ creation(void)
 	ok(came_to(create(), RC_OK, RC_STAGE_DONE, "CPPPP") && interrupts > 2, "interrupts repeat nothing");
 	server.interrupt_every = 0;
 	failing = 'c';
-	ok(came_to(create(), RC_OK, RC_STAGE_DONE, "CCPPPP") && nonces[0] == nonces[1],
+	ok(came_to(create(), RC_OK, RC_STAGE_DONE, "CVCPPPP") && nonces[0] == nonces[2],
 	   "a request whose answer is lost is sent again with its nonce");
 	failing = 'p';
-	ok(came_to(create(), RC_OK, RC_STAGE_DONE, "CPPPP"), "a master that goes away meanwhile is asked again");
+	ok(came_to(create(), RC_OK, RC_STAGE_DONE, "CPVPPP"), "a master that goes away meanwhile is asked again");
 	failing = 'C';
 	java_class = HBASE "TableExistsException";
 	ok(came_to(create(), RC_TABLE_EXISTS, RC_STAGE_UNTOUCHED, "C"), "a table that is there is left alone");
@@ -256,7 +256,7 @@ static void
 deletion(void)
 {
 	begin(1);
-	ok(came_to(drop(false), RC_TABLE_ENABLED, RC_STAGE_UNTOUCHED, "S"), "an enabled table is not deleted just so");
+	ok(came_to(drop(false), RC_TABLE_ENABLED, RC_STAGE_UNTOUCHED, "VS"), "an enabled table is not deleted just so");
 	failing = 'X';
 	ok(came_to(drop(true), RC_SERVER_FINAL, RC_STAGE_UNTOUCHED, "SDPXEP") && server.table_state == 0,
 	   "one that was disabled for it is enabled again when it cannot be deleted");
@@ -318,7 +318,7 @@ families(void)
 
 	begin(1);
 	server.interrupt_every = 2;
-	ok(came_to(change_family(RC_FAMILY_ADD, "h"), RC_OK, RC_STAGE_DONE, "GAP"), "a family is added");
+	ok(came_to(change_family(RC_FAMILY_ADD, "h"), RC_OK, RC_STAGE_DONE, "GVAP"), "a family is added");
 	ok(came_to(change_family(RC_FAMILY_ADD, "f"), RC_FAMILY_EXISTS, RC_STAGE_UNTOUCHED, "G"), "... unless it is there");
 	ok(came_to(change_family(RC_FAMILY_ALTER, "f"), RC_OK, RC_STAGE_DONE, "GMP"), "a family is altered");
 	change = bytes_in(rc_bytes_of(server.change, server.change_len), 2, 0);
@@ -352,7 +352,7 @@ splitting(void)
 
 	begin(2);
 	server.interrupt_every = 2;
-	ok(came_to(split("r0070"), RC_OK, RC_STAGE_DONE, "TP"), "a region is split");
+	ok(came_to(split("r0070"), RC_OK, RC_STAGE_DONE, "VTP"), "a region is split");
 	change = rc_bytes_of(server.change, server.change_len);
 	region = bytes_in(change, 1, 0);
 	ok(is(bytes_in(change, 2, 0), "r0070") && is(bytes_in(region, 3, 0), server.regions[1].start) &&

@@ -95,7 +95,7 @@ writes_all_or_none(void)
 {
 	begin(1);
 	ok(writes(0, ROWS, RC_APPLIED) && there() == ROWS, "all rows of a region are written");
-	ok(server.count[FAKE_ENDPOINT] == 1, "... by one call");
+	ok(server.count[FAKE_ENDPOINT] == 2, "... by one call, after the connection has asked whether conditions are tested");
 	end();
 	begin(1);
 	fake_store_put("r0050", "f:q", "old", 3);
@@ -115,7 +115,7 @@ goes_by_regions(void)
 		n += writes(i, 2, RC_APPLIED) && there() == i + 2;
 	ok(n == 4, "a call has the rows of one region");
 	least = 3;
-	ok(writes(0, 2, RC_NOT_SENT) && server.count[FAKE_ENDPOINT] == 4, "... unless these are too few");
+	ok(writes(0, 2, RC_NOT_SENT) && server.count[FAKE_ENDPOINT] == 1 + 4, "... unless these are too few");
 	least = 1;
 	end();
 	begin(1);
@@ -147,7 +147,7 @@ loses_answers(void)
 	begin(1);
 	server.interrupt_every = 2;
 	interrupts = 0;
-	ok(writes(0, ROWS, RC_APPLIED) && interrupts > 0 && server.count[FAKE_ENDPOINT] == 1, "waits can be interrupted");
+	ok(writes(0, ROWS, RC_APPLIED) && interrupts > 0 && server.count[FAKE_ENDPOINT] == 1 + 1, "waits can be interrupted");
 	end();
 }
 
@@ -162,6 +162,7 @@ message(void)
 	rc_action	action = {.row = rc_bytes_cstr("r"),.mutations = mutations,.nmutations = 2,
 		.condition = {.kind = RC_CONDITION_FILTER,.filter = rc_bytes_cstr("F")}};
 	rc_buf		out;
+	bool		tested;
 	bool		held;
 
 	rc_buf_init(&out, &test_host);
@@ -176,9 +177,9 @@ message(void)
 		"0a14 0a0172 1002 1a0b 0a0166 1206 0a0171 120176 3001"
 		"2a06 0a0172 3a0146")), "rows are sent with their cells in the message");
 	rc_buf_free(&out);
-	ok(rc_mutate_rows_answer(golden_hex("1204 1202 0800"), &held) && !held, "an answer says that a condition did not hold");
-	ok(rc_mutate_rows_answer(golden_hex("1202 0a00"), &held) && held, "... or nothing, where conditions are not known");
-	ok(!rc_mutate_rows_answer(golden_hex("1204 1202 08"), &held), "... or is malformed");
+	ok(rc_mutate_rows_answer(golden_hex("1204 1202 0800"), &tested, &held) && tested && !held, "an answer says that a condition did not hold");
+	ok(rc_mutate_rows_answer(golden_hex("1202 0a00"), &tested, &held) && !tested, "... or nothing, where conditions are not known");
+	ok(!rc_mutate_rows_answer(golden_hex("1204 1202 08"), &tested, &held), "... or is malformed");
 }
 
 int

@@ -179,7 +179,8 @@ conditions(void)
 	rc_buf_reset(&out);
 	action.condition.kind = RC_CONDITION_PRESENT;
 	rc_action_put_condition(&out, &action);
-	ok(out.data[10] == 3, "present is not equal to nothing");
+	ok(out.data[10] == RC_LESS_OR_EQUAL && out.data[out.len - 2] == 1 && out.data[out.len - 1] == 0,
+	   "present is \"a zero byte <= cell\", which no release takes for absent");
 	rc_buf_reset(&out);
 	action.condition = (rc_condition) {.kind = RC_CONDITION_FILTER, .filter = rc_bytes_cstr("FILTER"),
 		.time_from = 1, .time_to = 300};

@@ -334,6 +334,8 @@ lie(const char *name, fake_fault which, int applied, int unknown)
 	one			o;
 
 	begin(2);
+	/* The connection learns that plain and conditional actions may share a Multi. */
+	write_add(&w, writer, one_absent(&o, "a", "warm"));
 	warm();
 	fault(which, 1);
 	for (int i = 0; i < 5; i++)
@@ -345,7 +347,8 @@ lie(const char *name, fake_fault which, int applied, int unknown)
 	}
 	write_add(&w, writer, one_absent(&o, "r0150", "v"));
 	write_flush(&w, writer);
-	ok(outcomes(applied, 0, 0, unknown) && w.status == RC_PROTOCOL && count_rows(5, &most) == 5,
+	ok(outcomes(applied, 0, 0, unknown) && w.status == (which == FAULT_NO_PROCESSED ? RC_CONDITION_IGNORED : RC_PROTOCOL) &&
+	   count_rows(5, &most) == 5,
 	   "%s: what is not told is unknown (%s)", name, shown());
 	memset(&w, 0, sizeof(w));
 	put_rows(20, false);

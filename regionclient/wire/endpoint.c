@@ -24,12 +24,12 @@
 
 /* MutateRowsRequest */
 #define ROWS_MUTATION		1
-#define ROWS_CONDITION		5
+#define ROWS_CONDITION		5	/* since HBase 2.4.4 */
 
 /* CoprocessorServiceResponse, NameBytesPair, MutateRowsResponse */
 #define RESPONSE_VALUE		2
 #define PAIR_VALUE			2
-#define ROWS_PROCESSED		1
+#define ROWS_PROCESSED		1	/* since HBase 2.4.4 */
 
 static void
 put_rows(rc_buf *out, const rc_action *actions, size_t n, rc_durability durability)
@@ -90,18 +90,13 @@ rc_endpoint_answer(rc_bytes message, rc_bytes *answer)
 }
 
 bool
-rc_mutate_rows_answer(rc_bytes message, bool *held)
+rc_mutate_rows_answer(rc_bytes message, bool *tested, bool *held)
 {
 	rc_bytes	answer;
-	rc_reader	r;
-	rc_field	f;
+	rc_field	f = {.number = 0};
+	bool		good = rc_endpoint_answer(message, &answer) && rc_field_find(answer, ROWS_PROCESSED, RC_FIELD_VARINT, &f);
 
-	*held = true;
-	if (!rc_endpoint_answer(message, &answer))
-		return false;
-	rc_reader_init(&r, answer);
-	while (rc_field_next(&r, &f))
-		if (f.number == ROWS_PROCESSED && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			*held = f.value != 0;
-	return !r.failed;
+	*tested = f.number != 0;
+	*held = f.value != 0;
+	return good;
 }

@@ -34,9 +34,9 @@ extern void rc_mutate_rows_put(rc_buf *out, rc_bytes region, const rc_action *ac
 							   rc_durability durability);
 
 /*
- * Its answer: did the conditions hold?  Servers that do not know conditions do not
- * say so, and have changed the rows.  False: it is malformed.
+ * Reads its answer, and returns false if that is malformed.  *tested is false if the server does
+ * not know conditions, and has changed the rows regardless.
  */
-extern bool rc_mutate_rows_answer(rc_bytes message, bool *held);
+extern bool rc_mutate_rows_answer(rc_bytes message, bool *tested, bool *held);
 
 #endif							/* RC_ENDPOINT_H */

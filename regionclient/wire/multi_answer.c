@@ -165,6 +165,16 @@ rc_multi_answer_next(rc_multi_answer *answer)
 }
 
 bool
+rc_multi_answer_processed(rc_bytes message, bool *processed)
+{
+	rc_field	f;
+	bool		found = rc_field_find(message, 2, RC_FIELD_VARINT, &f) && f.number != 0;
+
+	*processed = f.value != 0;
+	return found;
+}
+
+bool
 rc_multi_answer_good(const rc_multi_answer *answer)
 {
 	return !answer->regions.failed;

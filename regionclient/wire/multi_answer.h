@@ -65,6 +65,9 @@ typedef struct rc_multi_loads
 extern void rc_multi_loads_begin(rc_multi_loads *loads, rc_bytes message);
 extern bool rc_multi_loads_next(rc_multi_loads *loads, rc_bytes *region, rc_region_pressure *pressure);
 
+/* Returns whether there is a MultiResponse.processed, by which HBase before 2.4 says that the condition held. */
+extern bool rc_multi_answer_processed(rc_bytes message, bool *processed);
+
 /* After the end: was the message well-formed? */
 extern bool rc_multi_answer_good(const rc_multi_answer *answer);
 

@@ -50,7 +50,6 @@
 #define CONDITION_COMPARE_TYPE	4
 #define CONDITION_COMPARATOR	5
 #define CONDITION_TIME_RANGE	6
-#define CONDITION_FILTER		7
 
 /* RegionAction, Action, MultiRequest, RegionSpecifier, NameBytesPair, TimeRange */
 #define MULTI_REGION_ACTION		1
@@ -58,7 +57,7 @@
 #define REGION_ACTION_REGION	1
 #define REGION_ACTION_ATOMIC	2
 #define REGION_ACTION_ACTION	3
-#define REGION_ACTION_CONDITION	4
+#define REGION_ACTION_CONDITION	4	/* since HBase 2.4 */
 #define ACTION_INDEX			1
 #define ACTION_MUTATION			2
 #define SPECIFIER_TYPE			1
@@ -317,7 +316,7 @@ put_column(rc_buf *out, rc_mutation_kind kind, const rc_cell *cell)
 	rc_field_put_bytes(out, COLUMN_FAMILY, cell->family);
 	value = rc_field_begin(out, COLUMN_VALUE);
 	rc_field_put_bytes(out, VALUE_QUALIFIER, cell->qualifier);
-	if (kind == RC_PUT)
+	if (kind != RC_DELETE)
 		rc_field_put_bytes(out, VALUE_VALUE, cell->value);
 	if (cell->timestamp != (uint64_t) RC_TIMESTAMP_LATEST)
 		rc_field_put_varint(out, VALUE_TIMESTAMP, cell->timestamp);
@@ -327,23 +326,29 @@ put_column(rc_buf *out, rc_mutation_kind kind, const rc_cell *cell)
 	rc_field_end(out, column);
 }
 
+static void
+put_whole(rc_buf *out, uint32_t number, const rc_action *action, const rc_mutation *m, rc_durability durability,
+		  uint64_t nonce)
+{
+	size_t		begin = rc_field_begin(out, number);
+
+	rc_field_put_bytes(out, MUTATION_ROW, action->row);
+	rc_field_put_varint(out, MUTATION_TYPE, wire_type(m->kind));
+	for (size_t j = 0; j < m->ncells; j++)
+		put_column(out, m->kind, &m->cells[j]);
+	put_attributes(out, m, action->want_result);
+	if (durability != RC_DURABILITY_USE_DEFAULT)
+		rc_field_put_varint(out, MUTATION_DURABILITY, durability);
+	if (nonce != 0)
+		rc_field_put_varint(out, MUTATION_NONCE, nonce);
+	rc_field_end(out, begin);
+}
+
 void
 rc_action_put_whole(rc_buf *out, uint32_t number, const rc_action *action, rc_durability durability)
 {
 	for (size_t i = 0; i < action->nmutations; i++)
-	{
-		const rc_mutation *m = &action->mutations[i];
-		size_t		begin = rc_field_begin(out, number);
-
-		rc_field_put_bytes(out, MUTATION_ROW, action->row);
-		rc_field_put_varint(out, MUTATION_TYPE, wire_type(m->kind));
-		for (size_t j = 0; j < m->ncells; j++)
-			put_column(out, m->kind, &m->cells[j]);
-		put_attributes(out, m, true);
-		if (durability != RC_DURABILITY_USE_DEFAULT)
-			rc_field_put_varint(out, MUTATION_DURABILITY, durability);
-		rc_field_end(out, begin);
-	}
+		put_whole(out, number, action, &action->mutations[i], durability, 0);
 }
 
 /* ----- conditions ----- */
@@ -384,17 +389,30 @@ put_comparator(rc_buf *out, rc_bytes value)
 	rc_field_end(out, comparator);
 }
 
+/*
+ * Before HBase 2.4.10 a comparison with no value means "absent", whatever its operator is.  So
+ * "has a value" is sent as "is not less than the least value".
+ */
 static void
 put_column_condition(rc_buf *out, const rc_condition *c)
 {
-	static const rc_bytes nothing = {NULL, 0};
-	rc_compare	op = c->kind == RC_CONDITION_COMPARE ? reversed(c->op) :
-		c->kind == RC_CONDITION_ABSENT ? RC_EQUAL : RC_NOT_EQUAL;
+	rc_compare	op = c->op;
+	rc_bytes	value = c->value;
 
+	if (c->kind == RC_CONDITION_ABSENT)
+	{
+		op = RC_EQUAL;
+		value = rc_bytes_of(NULL, 0);
+	}
+	else if (c->kind == RC_CONDITION_PRESENT || c->kind == RC_CONDITION_EMPTY)
+	{
+		op = c->kind == RC_CONDITION_PRESENT ? RC_GREATER_OR_EQUAL : RC_LESS;
+		value = rc_bytes_of("\0", 1);
+	}
 	rc_field_put_bytes(out, CONDITION_FAMILY, c->family);
 	rc_field_put_bytes(out, CONDITION_QUALIFIER, c->qualifier);
-	rc_field_put_varint(out, CONDITION_COMPARE_TYPE, op);
-	put_comparator(out, c->kind == RC_CONDITION_COMPARE ? c->value : nothing);
+	rc_field_put_varint(out, CONDITION_COMPARE_TYPE, reversed(op));
+	put_comparator(out, value);
 }
 
 void
@@ -416,7 +434,7 @@ rc_action_put_condition(rc_buf *out, const rc_action *action)
 		rc_field_end(out, range);
 	}
 	if (c->kind == RC_CONDITION_FILTER)
-		rc_field_put_bytes(out, CONDITION_FILTER, c->filter);
+		rc_field_put_bytes(out, RC_CONDITION_FILTER_FIELD, c->filter);
 }
 
 /* ----- requests ----- */
@@ -452,6 +470,16 @@ rc_region_action_put(rc_buf *out, rc_bytes mutations, uint32_t *index)
 		rc_buf_put(out, from, (size_t) (r.at - from));
 		rc_field_end(out, action);
 	}
+}
+
+void
+rc_region_action_put_whole(rc_buf *out, const rc_action *action, uint64_t nonce)
+{
+	size_t		begin = rc_field_begin(out, REGION_ACTION_ACTION);
+
+	rc_field_put_varint(out, ACTION_INDEX, 0);
+	put_whole(out, ACTION_MUTATION, action, action->mutations, RC_DURABILITY_USE_DEFAULT, nonce);
+	rc_field_end(out, begin);
 }
 
 void

@@ -11,6 +11,12 @@
 /* Bytes of each cell of an Increment's answer (KeyValues of other lengths are refused). */
 #define RC_AMOUNT	8
 
+/* Condition.filter is known since HBase 2.3.  Before, the four fields of a column are required. */
+#define RC_CONDITION_FILTER_FIELD	7
+
+/* MultiRequest.condition is the only place of a condition before HBase 2.4.  It holds for one RegionAction. */
+#define RC_MULTI_CONDITION			3
+
 /* RC_OK, or why HBase would not take it: RC_INVALID, RC_TOO_LARGE. */
 extern rc_status rc_action_check(const rc_action *action, size_t max_cell_size, rc_error *err);
 
@@ -44,6 +50,9 @@ extern void rc_action_put_condition(rc_buf *out, const rc_action *action);
 extern size_t rc_region_action_begin(rc_buf *out, rc_bytes region, bool atomic);
 extern void rc_region_action_put(rc_buf *out, rc_bytes mutations, uint32_t *index);
 extern void rc_region_action_end(rc_buf *out, size_t begin, rc_bytes condition);
+
+/* In place of rc_region_action_put, appends the only mutation of an action with its cells in the message. */
+extern void rc_region_action_put_whole(rc_buf *out, const rc_action *action, uint64_t nonce);
 
 /* The end of a MultiRequest. */
 extern void rc_multi_request_end(rc_buf *out, uint64_t nonce_group);

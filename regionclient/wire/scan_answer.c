@@ -20,6 +20,7 @@
 #define PARTIAL_FLAG_PER_RESULT	7
 #define MORE_RESULTS_IN_REGION	8
 #define HEARTBEAT_MESSAGE		9
+#define MVCC_READ_POINT			11
 #define CURSOR					12
 
 /* The smallest cell: lengths, and a key with a row of one byte. */
@@ -132,6 +133,7 @@ repeated(rc_scan_answer *answer, const rc_field *f, flags *fl, size_t *left)
 static void
 single(rc_scan_answer *answer, rc_reader *r, const rc_field *f)
 {
+	answer->has_read_point |= f->number == MVCC_READ_POINT;
 	if (f->number == CURSOR)
 	{
 		if (rc_field_is(r, f, RC_FIELD_BYTES))
@@ -177,7 +179,7 @@ rc_scan_answer_parse(rc_scan_answer *answer, rc_bytes message, size_t cells_len,
 	answer->has_scanner_id = false;
 	answer->more_results = true;
 	answer->more_in_region = true;
-	answer->heartbeat = false;
+	answer->heartbeat = answer->has_read_point = false;
 	answer->cursor = rc_bytes_of(NULL, 0);
 	rc_reader_init(&r, message);
 	while (status == RC_OK && rc_field_next(&r, &f))

@@ -19,6 +19,7 @@ typedef struct rc_scan_answer
 	bool		more_results;	/* false: the whole scan is over */
 	bool		more_in_region; /* false: this region is done */
 	bool		heartbeat;
+	bool		has_read_point; /* HBase tells it since 1.4, when a scanner is opened. */
 	rc_bytes	cursor;			/* row the scan stands at, or empty */
 } rc_scan_answer;
 

@@ -100,7 +100,7 @@ parse_live(rc_bytes message, rc_server_view *server)
 
 /* HBaseVersionFileContent */
 static bool
-parse_version(rc_bytes message, rc_server_list *list)
+parse_version(rc_bytes message, char version[RC_VERSION_SIZE])
 {
 	rc_reader	r;
 	rc_field	f;
@@ -108,7 +108,7 @@ parse_version(rc_bytes message, rc_server_list *list)
 	rc_reader_init(&r, message);
 	while (rc_field_next(&r, &f))
 		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			rc_text_copy(list->version, sizeof(list->version), f.bytes);
+			rc_text_copy(version, RC_VERSION_SIZE, f.bytes);
 	return !r.failed;
 }
 
@@ -162,7 +162,7 @@ fill_servers(rc_bytes status, rc_server_list *list, rc_server_view *server)
 	{
 		if (f.number == STATUS_VERSION)
 		{
-			if (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !parse_version(f.bytes, list))
+			if (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !parse_version(f.bytes, list->version))
 				return false;
 		}
 		else if (role_of(f.number, &role))
@@ -192,6 +192,17 @@ find_status(rc_bytes message, rc_bytes *status)
 			found = true;
 		}
 	return !r.failed && found;
+}
+
+void
+rc_server_version_parse(rc_bytes message, char version[RC_VERSION_SIZE])
+{
+	rc_bytes	status;
+	rc_bytes	content;
+
+	if (!find_status(message, &status) || !rc_field_find_bytes(status, STATUS_VERSION, &content) ||
+		!parse_version(content, version))
+		version[0] = '\0';
 }
 
 rc_status

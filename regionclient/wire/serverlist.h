@@ -13,4 +13,7 @@
 extern rc_status rc_server_list_parse(const rc_host *host, size_t limit, rc_bytes message,
 									  rc_server_list **list, rc_error *err);
 
+/* Reads only the master's version from such an answer.  `version` is left empty if it is not told. */
+extern void rc_server_version_parse(rc_bytes message, char version[RC_VERSION_SIZE]);
+
 #endif							/* RC_SERVERLIST_H */

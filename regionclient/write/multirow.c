@@ -6,8 +6,8 @@
  * may have been split.  Failures that leave no doubt are tried again here.  Whether a
  * call without an answer was applied is the caller's to find out.
  *
- * Endpoints of old servers ignore conditions, and write regardless.  So they are asked
- * for the result of a condition that never holds, with nothing to be written.
+ * Endpoints of old servers ignore conditions, and write regardless.  So each connection
+ * first asks for the result of a condition that never holds, with nothing to be written.
  * Upstream: MultiRowMutationEndpoint, RSRpcServices.execService.
  */
 #include "regionclient/cluster/client.h"
@@ -35,7 +35,8 @@ struct rc_multirow
 	rc_call    *call;
 	size_t		n;				/* actions of the call */
 	size_t		least;			/* ... if there are so many */
-	bool		asks;			/* ... whose conditions are all that matters */
+	bool		asks;			/* The caller only wants to know whether the endpoint is there. */
+	bool		probes;			/* The call is that question, which may also precede a write. */
 	rc_buf		message;
 };
 
@@ -131,22 +132,57 @@ needs_call(const rc_multirow *m, const rc_action *actions)
 	return m->asks || (m->n >= m->least && changes_any(actions, m->n));
 }
 
+/* Appends the question whether the endpoint tests conditions.  No cell is of a family without a name. */
+static void
+put_question(rc_multirow *m, rc_bytes row)
+{
+	rc_filter  *filter = rc_filter_family(&m->client->host, RC_EQUAL, rc_bytes_of(NULL, 0));
+	rc_action	question = {.row = row,.condition = {.kind = RC_CONDITION_FILTER}};
+
+	if (filter != NULL && rc_filter_encode(filter, &question.condition.filter) == RC_OK)
+		rc_mutate_rows_put(&m->message, m->region->name, &question, 1, m->durability);
+	else
+		m->message.failed = true;
+	rc_filter_free(filter);
+	rc_client_free(m->client, (void *) question.condition.filter.data);
+}
+
+/* Anything but a refusal of that condition means that conditions are not tested. */
+static void
+record_answer(rc_link *link, rc_call *call)
+{
+	bool		tested;
+	bool		held;
+
+	if (call->status == RC_OK)
+		rc_capabilities_set(rc_link_capabilities(link), RC_CAN_ENDPOINT_CONDITIONS,
+							rc_mutate_rows_answer(call->response.message, &tested, &held) && tested && !held);
+}
+
 static rc_status
 send_call(rc_multirow *m, const rc_action *actions, rc_error *err)
 {
 	const rc_server_name *server = &m->region->server;
 	rc_request	request = {.method = "ExecService",.once = true,.kind = RC_WAIT_WRITE,.region = m->region->name};
 	rc_link    *link;
-	rc_status	status;
+	rc_status	status = rc_link_get(m->client, server->host, server->port, SERVICE, &link, err);
 
+	if (status != RC_OK)
+		return status;
+	if (!m->asks && rc_capabilities_lack(rc_link_capabilities(link), RC_CAN_ENDPOINT_CONDITIONS))
+		return rc_capability_error(RC_CAN_ENDPOINT_CONDITIONS, server, err);
+	m->probes = m->asks || !rc_capabilities_know(rc_link_capabilities(link), RC_CAN_ENDPOINT_CONDITIONS);
 	rc_buf_reset(&m->message);
-	rc_mutate_rows_put(&m->message, m->region->name, actions, m->n, m->durability);
+	if (m->probes)
+		put_question(m, actions[0].row);
+	else
+		rc_mutate_rows_put(&m->message, m->region->name, actions, m->n, m->durability);
 	if (m->message.failed)
 		return no_memory(err);
 	request.packed = rc_bytes_of(m->message.data, m->message.len);
-	status = rc_link_get(m->client, server->host, server->port, SERVICE, &link, err);
-	if (status == RC_OK)
-		status = rc_link_send(link, &request, rc_retry_call_expires(&m->retry), &m->call, err);
+	status = rc_link_send(link, &request, rc_retry_call_expires(&m->retry), &m->call, err);
+	if (status == RC_OK && m->probes)
+		m->call->on_done = record_answer;
 	return status;
 }
 
@@ -209,10 +245,16 @@ step(rc_multirow *m, const rc_action *actions, size_t n, bool *lost, rc_error *e
 			rc_client_want(m->client, rc_retry_deadline(&m->retry), rc_call_wait_kind(m->call));
 			return RC_AGAIN;
 		}
+		if (m->call->status == RC_OK && m->probes && !m->asks)
+		{
+			end_call(m, NULL);
+			status = RC_AGAIN;
+			continue;
+		}
 		if (m->call->status == RC_OK)
 			return RC_OK;
 		why = m->call->error;
-		*lost = !m->asks && !m->call->undelivered && !rc_status_lookup(why.status)->untouched;
+		*lost = !m->probes && !m->call->undelivered && !rc_status_lookup(why.status)->untouched;
 		end_call(m, &why);
 		if (*lost)
 			*err = why;
@@ -225,12 +267,18 @@ static rc_status
 take_answer(rc_multirow *m, bool *held, rc_error *err)
 {
 	const rc_server_name server = m->region->server;
-	bool		good = rc_mutate_rows_answer(m->call->response.message, held);
+	bool		tested;
+	bool		good = rc_mutate_rows_answer(m->call->response.message, &tested, held);
 
 	end_call(m, NULL);
-	if (good)
+	if (good && tested)
 		return RC_OK;
-	rc_error_set(err, RC_PROTOCOL, "malformed answer about rows that are written together");
+	if (good && m->asks)
+		return rc_capability_error(RC_CAN_ENDPOINT_CONDITIONS, &server, err);
+	if (good)
+		rc_error_set(err, RC_CONDITION_IGNORED, "answer about rows that are written together does not say whether their conditions held");
+	else
+		rc_error_set(err, RC_PROTOCOL, "malformed answer about rows that are written together");
 	rc_link_blame(m->client, server.host, server.port, err);
 	return err->status;
 }
@@ -266,35 +314,19 @@ run(rc_multirow *m, const rc_action *actions, size_t n, bool *lost, bool *held, 
 
 /* ----- what is asked, what is written ----- */
 
-/* No cell is of a family without a name. */
-static rc_status
-never_holds(rc_client *client, rc_condition *condition, rc_error *err)
-{
-	rc_filter  *filter = rc_filter_family(&client->host, RC_EQUAL, rc_bytes_of(NULL, 0));
-	rc_status	status = filter != NULL ? rc_filter_encode(filter, &condition->filter) : RC_NO_MEMORY;
-
-	condition->kind = RC_CONDITION_FILTER;
-	rc_filter_free(filter);
-	return status == RC_OK ? RC_OK : no_memory(err);
-}
-
 rc_status
 rc_multirow_ask(rc_multirow *multirow, rc_bytes key, bool *there, rc_error *err)
 {
-	rc_client  *client = multirow->client;
 	rc_action	question = {.row = key};
 	bool		lost;
 	bool		held;
-	rc_status	status = never_holds(client, &question.condition, err);
+	rc_status	status;
 
-	*there = false;
-	if (status != RC_OK)
-		return status;
 	multirow->asks = true;
 	status = run(multirow, &question, 1, &lost, &held, err);
-	rc_client_free(client, (void *) question.condition.filter.data);
-	*there = status == RC_OK && !held;
-	return status == RC_NO_SUCH_SERVICE ? RC_OK : status;
+	/* The table has the endpoint, and the servers of its other regions may be newer. */
+	*there = status == RC_TOO_OLD || (status == RC_OK && !held);
+	return status == RC_NO_SUCH_SERVICE || status == RC_TOO_OLD ? RC_OK : status;
 }
 
 rc_status
@@ -316,7 +348,7 @@ rc_multirow_write(rc_multirow *multirow, const rc_action *actions, size_t n, siz
 	multirow->asks = false;
 	multirow->least = least;
 	status = run(multirow, actions, n, &lost, &held, err);
-	*taken = status != RC_INTERRUPTED || multirow->call != NULL ? multirow->n : 0;
+	*taken = status != RC_INTERRUPTED || (multirow->call != NULL && !multirow->probes) ? multirow->n : 0;
 	if (status == RC_INTERRUPTED)
 		return status;
 	if (status != RC_OK)

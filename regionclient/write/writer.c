@@ -78,6 +78,7 @@ advance(rc_writer *writer, bool push)
 {
 	do
 	{
+		rc_write_take_probes(writer);
 		rc_write_take_answers(writer);
 		rc_write_wake(writer);
 		rc_write_locate(writer);
@@ -93,8 +94,13 @@ want(rc_writer *writer)
 
 	for (write_target *target = writer->targets; target != NULL; target = target->next)
 	{
-		if (target->n == 0 || target->calls >= target->most_calls)
+		if (target->n == 0 || write_free_calls(target) <= 0)
 			continue;
+		if (target->awaits_probe)
+		{
+			rc_client_want(client, INT64_MAX, target->probe != NULL ? rc_call_wait_kind(target->probe) : RC_WAIT_WRITE);
+			continue;
+		}
 		if (target->wake > now)
 			rc_client_want(client, target->wake, RC_WAIT_BACKOFF);
 		for (write_lane *lane = target->ready; lane != NULL && target->wake <= now; lane = lane->next_ready)
@@ -209,6 +215,9 @@ pack(rc_writer *writer, const rc_action *action, const action_sizes *sizes)
 	new->group = action->group;
 	new->nrows = action->rows > 0 ? action->rows : 1;
 	new->conditional = action->condition.kind != RC_CONDITION_NONE;
+	new->filtered = action->condition.kind == RC_CONDITION_FILTER;
+	for (size_t i = 0; i < action->nmutations; i++)
+		new->increments |= action->mutations[i].kind == RC_INCREMENT;
 	new->resend = action->resend;
 	new->nonce = has_nonce(action);
 	new->want_result = action->want_result;
@@ -336,6 +345,7 @@ give(rc_writer *writer, write_action *action)
 		return NULL;
 	memset(result, 0, sizeof(*result));
 	result->tries = action->tries;
+	result->too_old = action->too_old;
 	result->tag = action->tag;
 	result->row = action->row;
 	result->outcome = action->outcome;
@@ -357,11 +367,17 @@ rc_writer_next(rc_writer *writer)
 
 /* ----- refusals that are taken back ----- */
 
+static uint64_t *
+count_of(rc_writer *writer, const write_action *action)
+{
+	return action->outcome == RC_FAILED ? &writer->stats.failed : &writer->stats.refused;
+}
+
 void
 rc_writer_keep(rc_writer *writer)
 {
 	writer->stats.added -= writer->given->nrows;
-	writer->stats.refused -= writer->given->nrows;
+	*count_of(writer, writer->given) -= writer->given->nrows;
 	write_list_put(&writer->kept, writer->given);
 	writer->given = NULL;
 }
@@ -370,7 +386,7 @@ const rc_result *
 rc_writer_refuse(rc_writer *writer)
 {
 	writer->stats.added += writer->kept.first->nrows;
-	writer->stats.refused += writer->kept.first->nrows;
+	*count_of(writer, writer->kept.first) += writer->kept.first->nrows;
 	return give(writer, write_list_take(&writer->kept));
 }
 
@@ -399,6 +415,8 @@ pack_again(rc_writer *writer, const write_action *old)
 	new->group = old->group;
 	new->nrows = old->nrows;
 	new->conditional = true;
+	new->increments = old->increments;
+	new->too_old = old->too_old;
 	new->resend = old->resend;
 	new->nonce = old->nonce;
 	new->want_result = old->want_result;
@@ -434,6 +452,7 @@ rc_writer_again(rc_writer *writer, const rc_condition *condition, rc_error *err)
 	new = writer->scratch.failed ? NULL : pack_again(writer, old);
 	if (new == NULL)
 		return no_memory(err);
+	new->filtered = condition->kind == RC_CONDITION_FILTER;
 	status = enter_row(writer, new, err);
 	if (status != RC_OK)
 		return status;

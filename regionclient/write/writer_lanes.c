@@ -103,7 +103,7 @@ lane_put(rc_writer *writer, write_lane *lane, write_action *action)
 		*target->ready_end = lane;
 		target->ready_end = &lane->next_ready;
 	}
-	writer->due |= target->calls < target->most_calls && rc_write_is_full(writer, target);
+	writer->due |= write_free_calls(target) > 0 && rc_write_is_full(writer, target);
 }
 
 write_action *
@@ -394,6 +394,8 @@ rc_write_lanes_free(rc_writer *writer)
 		write_target *target = writer->targets;
 
 		writer->targets = target->next;
+		rc_call_abandon(target->probe, NULL);
+		rc_region_unref(target->probed);
 		rc_client_free(writer->client, target);
 	}
 }

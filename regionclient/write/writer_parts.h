@@ -6,9 +6,9 @@
  * (rows).  If an earlier action of that row has no outcome yet, it is held
  * behind that; else it is placed (lanes): into the lane of its region, or
  * among those whose region is to be located.  Each server is a target, whose
- * lanes are emptied into batches, one Multi each (batch).  An answer, or the
- * lack of one, gives each action its outcome or sends it to rest until it is
- * tried again (outcome).
+ * lanes are emptied into batches, one Multi each (batch), in a form that the
+ * server understands (form).  An answer, or the lack of one (answer), gives each
+ * action its outcome or sends it to rest until it is tried again (outcome).
  *
  * Invariants:
  *	- An action without an outcome is in just one place: held, a list (of a
@@ -66,6 +66,7 @@ typedef enum write_said
 	SAID_APPLIED,
 	SAID_REFUSED,
 	SAID_FAILED,				/* said_why */
+	SAID_UNTESTED,				/* It has results, but nothing is said of its condition. */
 	SAID_NONSENSE				/* twice, or what cannot be */
 } write_said;
 
@@ -89,6 +90,9 @@ struct write_action
 	bool		said_of_region;	/* ... and of all that its region was sent */
 	bool		entered;		/* in the table of rows */
 	bool		conditional;
+	bool		filtered;		/* Its condition is a filter. */
+	bool		increments;		/* One of its mutations is an Increment. */
+	bool		too_old;		/* as in rc_result */
 	bool		resend;			/* as in rc_action */
 	bool		nonce;			/* the server knows it again */
 	bool		want_result;
@@ -130,8 +134,12 @@ struct write_target
 	size_t		bytes;
 	size_t		atomic;			/* actions that are RegionActions of their own */
 	int			calls;			/* in flight */
+	int			single_calls;	/* These are in flight besides, each with one conditional action. */
 	int			most_calls;		/* shrinks when the server has too much to do */
 	int64_t		wake;
+	bool		awaits_probe;	/* Nothing can be sent before a probe of the connection has ended. */
+	rc_call    *probe;			/* This writer has sent that probe; else NULL. */
+	rc_region  *probed;			/* It went to this region. */
 };
 
 /* Members of a batch that are one RegionAction. */
@@ -150,6 +158,7 @@ typedef struct write_batch
 	write_target *target;
 	rc_call    *call;			/* NULL: send_error says why */
 	rc_error	send_error;
+	bool		single;			/* It has one action, whose condition is that of the whole Multi. */
 	size_t		cap;
 	size_t		n;
 	size_t		bytes;
@@ -222,6 +231,16 @@ static inline bool
 write_is_atomic(const write_action *action)
 {
 	return action->conditional || action->nmutations > 1;
+}
+
+/* So many Multis of a single action may be in flight in place of one batch. */
+#define WRITE_SINGLE_CALLS		8
+
+/* Returns how many more batches the server may be sent now, which may be negative. */
+static inline int
+write_free_calls(const write_target *target)
+{
+	return target->most_calls - target->calls - target->single_calls / WRITE_SINGLE_CALLS;
 }
 
 /* What it adds to a request, about. */
@@ -321,9 +340,42 @@ extern void rc_write_lanes_free(rc_writer *writer);
 /* Sends what is due; all that may be sent when `push`.  True: something was. */
 extern bool rc_write_send(rc_writer *writer, bool push);
 
+/* Fails the actions that have waited for a probe which has failed. */
+extern void rc_write_probe_failed(rc_writer *writer, write_target *target, const rc_region *region,
+								  const rc_error *why);
+
+/* When a call sent now is given up. */
+extern int64_t rc_write_call_expires(const rc_client *client);
+extern void rc_write_batch_recycle(rc_writer *writer, write_batch *batch);
+extern void rc_write_batches_free(rc_writer *writer, bool cancelled);
+
+/* ----- forms: writer_form.c ----- */
+
+typedef enum write_form
+{
+	FORM_BATCH,					/* The action may share a Multi with others. */
+	FORM_SINGLE,				/* It needs a Multi of its own, which carries its condition. */
+	FORM_UNKNOWN,				/* The server must be probed first. */
+	FORM_NONE					/* The server cannot apply it as it is meant. */
+} write_form;
+
+/* Returns how an action can be sent to a server.  *needed is what is unknown or absent. */
+extern write_form rc_write_form(const rc_capabilities *can, const write_action *action, rc_capability *needed);
+
+/* Has the server probed for the first action of the lane.  False means that the target must wait now. */
+extern bool rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capability needed);
+
+/* Takes in the probes that have ended. */
+extern void rc_write_take_probes(rc_writer *writer);
+
+/* Ends an action of FORM_NONE without sending it. */
+extern void rc_write_too_old(rc_writer *writer, const write_target *target, write_action *action,
+							 rc_capability needed);
+
+/* ----- answers: writer_answer.c ----- */
+
 /* Takes in the answers that have come.  True: there were some. */
 extern bool rc_write_take_answers(rc_writer *writer);
-extern void rc_write_batches_free(rc_writer *writer, bool cancelled);
 
 /* ----- outcomes: writer_outcome.c ----- */
 

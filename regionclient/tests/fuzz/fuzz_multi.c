@@ -5,6 +5,7 @@
  */
 #include "fuzz.h"
 
+#include "regionclient/wire/detection.h"
 #include "regionclient/wire/endpoint.h"
 #include "regionclient/wire/multi_answer.h"
 #include "regionclient/wire/procedure_answer.h"
@@ -33,6 +34,25 @@ look_at_loads(rc_bytes message)
 	while (rc_multi_loads_next(&loads, &region, &pressure))
 		must(++n <= message.len && pressure.memstore <= 100 && pressure.heap <= 100 &&
 			 pressure.compaction <= 100);
+}
+
+/* An answer to a probe either adds to what is known, or is an error. */
+static void
+look_as_probe(rc_bytes message)
+{
+	static const rc_capability probes[] = {RC_CAN_BATCH_CONDITIONS, RC_CAN_FILTER_CONDITIONS, RC_CAN_ATOMIC_NONCES};
+	rc_response response = {.message = message};
+
+	for (size_t i = 0; i < sizeof(probes) / sizeof(probes[0]); i++)
+	{
+		rc_capabilities can = {.known = 0};
+		rc_error	err;
+		rc_status	status = rc_detection_read(&can, probes[i], &response, &err);
+
+		must((status == RC_OK) == rc_capabilities_know(&can, probes[i]));
+		if (status != RC_OK)
+			fuzz_check_error(&err, status);
+	}
 }
 
 int
@@ -64,6 +84,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_procedure_parse_started(message, &ncells, &err);
 	rc_procedure_parse_result(message, &ended, &err);
 	rc_get_answer_parse(message, &ncells);
-	rc_mutate_rows_answer(message, &held);
+	rc_mutate_rows_answer(message, &ended, &held);
+	look_as_probe(message);
 	return 0;
 }

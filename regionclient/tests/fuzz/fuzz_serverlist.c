@@ -4,6 +4,7 @@
  */
 #include "fuzz.h"
 
+#include "regionclient/base/capabilities.h"
 #include "regionclient/wire/serverlist.h"
 
 #define LIMIT	((size_t) 1024 * 1024)
@@ -13,6 +14,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	rc_bytes	message = golden_exact(rc_bytes_of(data, size));
 	rc_server_list *list;
+	rc_capabilities can = {.known = 0};
+	char		version[RC_VERSION_SIZE];
 	rc_error	err;
 	rc_status	status = rc_server_list_parse(&rc_host_standalone, LIMIT, message, &list, &err);
 
@@ -27,6 +30,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(server->regions <= size);
 	}
 	rc_server_list_free(list);
+	rc_server_version_parse(message, version);
+	rc_capabilities_set_version(&can, version);
+	must(rc_capabilities_know(&can, RC_CAN_HBASE_2));
 	golden_free(message);
 	return 0;
 }

@@ -1,0 +1,197 @@
+/*
+ * detection.c
+ *		Probes for the capabilities of a region server as messages, and what their answers mean.
+ *
+ * A region server tells its version to no client, and vendors carry features back into older
+ * releases.  So each probe is a Multi that old and new servers answer differently.  No probe
+ * writes a cell, and none makes a server of release 2.0 or later write to its log file.
+ * Upstream: RSRpcServices.multi of releases 1.4, 2.2, 2.3 and 2.4.
+ */
+#include "detection.h"
+
+#include <string.h>
+
+#include "field.h"
+#include "multi_answer.h"
+#include "mutation.h"
+
+/* The nonce group is new for each probe, so any nonce but 0 will do. */
+#define NONCE	1
+
+rc_capability
+rc_detection_next(const rc_capabilities *can, rc_capability wanted)
+{
+	return rc_capabilities_know(can, RC_CAN_BATCH_CONDITIONS) ? wanted : RC_CAN_BATCH_CONDITIONS;
+}
+
+/* ----- requests ----- */
+
+/* An atomic RegionAction without actions is answered by `processed`, whose place changed in 2.4. */
+static void
+put_empty_action(rc_buf *out, rc_bytes region)
+{
+	rc_region_action_end(out, rc_region_action_begin(out, region, true), rc_bytes_of(NULL, 0));
+}
+
+/*
+ * The condition has both a column, in a family without a name, and a filter that cannot be
+ * deserialized.  The exception says which of the two the server has looked at.
+ */
+static void
+put_broken_condition(rc_buf *out, rc_bytes region, rc_bytes row)
+{
+	static const char filter_class[] = "org.apache.hadoop.hbase.filter.KeyOnlyFilter";
+	rc_mutation nothing = {.kind = RC_PUT};
+	rc_action	action = {.row = row,.mutations = &nothing,.nmutations = 1,.condition = {.kind = RC_CONDITION_ABSENT}};
+	size_t		begin = rc_region_action_begin(out, region, true);
+	size_t		filter;
+
+	rc_region_action_put_whole(out, &action, 0);
+	rc_region_action_end(out, begin, rc_bytes_of(NULL, 0));
+	begin = rc_field_begin(out, RC_MULTI_CONDITION);
+	rc_action_put_condition(out, &action);
+	filter = rc_field_begin(out, RC_CONDITION_FILTER_FIELD);
+	rc_field_put_bytes(out, 1, rc_bytes_cstr(filter_class));
+	rc_field_end(out, filter);
+	rc_field_end(out, begin);
+}
+
+/*
+ * The first Increment has no cells, and only uses up the nonce.  The second has an amount of
+ * one byte: the server fails it, unless it skips it because it knows the nonce.
+ */
+static void
+put_repeated_nonce(rc_buf *out, rc_bytes region, const rc_cell *counter, uint64_t nonce_group)
+{
+	rc_cell		cell = {.family = counter->family,.qualifier = counter->qualifier,.value = rc_bytes_of("\0", 1),
+	.timestamp = RC_TIMESTAMP_LATEST};
+	rc_mutation increment = {.kind = RC_INCREMENT,.cells = &cell};
+	rc_action	action = {.row = counter->row,.mutations = &increment,.nmutations = 1};
+
+	for (increment.ncells = 0; increment.ncells <= 1; increment.ncells++)
+	{
+		size_t		begin = rc_region_action_begin(out, region, true);
+
+		rc_region_action_put_whole(out, &action, NONCE);
+		rc_region_action_end(out, begin, rc_bytes_of(NULL, 0));
+	}
+	rc_multi_request_end(out, nonce_group);
+}
+
+void
+rc_detection_put(rc_buf *out, rc_capability probe, rc_bytes region, const rc_cell *cell, uint64_t nonce_group)
+{
+	if (probe == RC_CAN_BATCH_CONDITIONS)
+		put_empty_action(out, region);
+	else if (probe == RC_CAN_FILTER_CONDITIONS)
+		put_broken_condition(out, region, cell->row);
+	else
+		put_repeated_nonce(out, region, cell, nonce_group);
+}
+
+/* ----- answers ----- */
+
+/* This is what the answer says of all its RegionActions together. */
+typedef struct summary
+{
+	size_t		nregions;
+	bool		region_processed;	/* The last RegionActionResult has `processed`. */
+	bool		multi_processed;	/* The MultiResponse has it. */
+	rc_error	error;			/* This is the first exception, or has the status RC_OK. */
+} summary;
+
+static bool
+summarize(rc_bytes message, summary *s)
+{
+	rc_multi_answer answer;
+	bool		ignored;
+
+	memset(s, 0, sizeof(*s));
+	rc_multi_answer_begin(&answer, message);
+	while (rc_multi_answer_next_region(&answer))
+	{
+		s->nregions++;
+		s->region_processed = answer.has_processed;
+		while (rc_multi_answer_next_in_region(&answer))
+			if (answer.item.failed && s->error.status == RC_OK)
+				s->error = answer.item.error;
+	}
+	s->multi_processed = rc_multi_answer_processed(message, &ignored);
+	return rc_multi_answer_good(&answer) && s->nregions > 0;
+}
+
+/* Records the absence of all capabilities of region servers from `first` on. */
+static void
+set_absent_from(rc_capabilities *can, rc_capability first)
+{
+	for (int capability = first; capability <= RC_CAN_ENDPOINT_CONDITIONS; capability++)
+		rc_capabilities_set(can, (rc_capability) capability, false);
+}
+
+static bool
+read_empty_action(rc_capabilities *can, const summary *s)
+{
+	if (s->error.status != RC_OK || (!s->region_processed && !s->multi_processed))
+		return false;
+	rc_capabilities_set(can, RC_CAN_HBASE_2, true);
+	if (s->region_processed)
+	{
+		rc_capabilities_set(can, RC_CAN_FILTER_CONDITIONS, true);
+		rc_capabilities_set(can, RC_CAN_BATCH_CONDITIONS, true);
+	}
+	else
+		set_absent_from(can, RC_CAN_BATCH_CONDITIONS);
+	return true;
+}
+
+/* ProtobufUtil.toFilter calls the filter's parser by reflection. */
+static bool
+read_broken_condition(rc_capabilities *can, const summary *s)
+{
+	bool		parsed = s->error.status == RC_SERVER_FINAL && strstr(s->error.message, "InvocationTargetException") != NULL;
+
+	if (!parsed && s->error.status != RC_FAMILY_MISSING && s->error.status != RC_OK)
+		return false;
+	rc_capabilities_set(can, RC_CAN_FILTER_CONDITIONS, parsed);
+	return true;
+}
+
+/* A user with permissions for single families may not send an Increment without cells. */
+static bool
+read_repeated_nonce(rc_capabilities *can, const summary *s)
+{
+	if (s->error.status != RC_OK && s->error.status != RC_SERVER_FINAL && s->error.status != RC_ACCESS_DENIED)
+		return false;
+	rc_capabilities_set(can, RC_CAN_ATOMIC_NONCES, s->error.status == RC_OK && s->nregions == 2 && s->region_processed);
+	return true;
+}
+
+/* HBase 1.x fails on an atomic RegionAction without actions. */
+static rc_status
+read_exception(rc_capabilities *can, rc_capability probe, const rc_response *response, rc_error *err)
+{
+	if (rc_frame_exception(response, err) != RC_SERVER_IO || probe != RC_CAN_BATCH_CONDITIONS ||
+		!rc_bytes_contain(response->exception_text, "NullPointerException"))
+		return err->status;
+	set_absent_from(can, RC_CAN_HBASE_2);
+	return RC_OK;
+}
+
+rc_status
+rc_detection_read(rc_capabilities *can, rc_capability probe, const rc_response *response, rc_error *err)
+{
+	summary		s;
+
+	if (response->failed)
+		return read_exception(can, probe, response, err);
+	if (summarize(response->message, &s))
+	{
+		if (probe == RC_CAN_BATCH_CONDITIONS ? read_empty_action(can, &s) :
+			probe == RC_CAN_FILTER_CONDITIONS ? read_broken_condition(can, &s) : read_repeated_nonce(can, &s))
+			return RC_OK;
+		*err = s.error;
+		if (err->status != RC_OK)
+			return err->status;
+	}
+	return rc_error_set(err, RC_PROTOCOL, "malformed response to Multi");
+}

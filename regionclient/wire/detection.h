@@ -1,0 +1,32 @@
+/*
+ * detection.h
+ *		Probes for the capabilities of a region server as messages, and what their answers mean.  Pure.
+ */
+#ifndef RC_DETECTION_H
+#define RC_DETECTION_H
+
+#include "regionclient/base/capabilities.h"
+#include "frame.h"
+
+/*
+ * Returns the capability whose probe comes next on the way to `wanted`.  The other probes are safe
+ * only after that of RC_CAN_BATCH_CONDITIONS has told how the server reads a Multi.
+ */
+extern rc_capability rc_detection_next(const rc_capabilities *can, rc_capability wanted);
+
+/*
+ * Appends the MultiRequest that probes for RC_CAN_BATCH_CONDITIONS, RC_CAN_FILTER_CONDITIONS or
+ * RC_CAN_ATOMIC_NONCES.  The cell's row lies in the region.  The last probe also needs the column
+ * of a counter in the cell, and a nonce group that nobody else uses.
+ */
+extern void rc_detection_put(rc_buf *out, rc_capability probe, rc_bytes region, const rc_cell *cell,
+							 uint64_t nonce_group);
+
+/*
+ * Records what the response to that probe tells, which may be an exception.  Any other status
+ * than RC_OK means that it tells nothing, for example because the region has moved.
+ */
+extern rc_status rc_detection_read(rc_capabilities *can, rc_capability probe, const rc_response *response,
+								   rc_error *err);
+
+#endif							/* RC_DETECTION_H */

@@ -1,0 +1,96 @@
+/*
+ * writer_form.c
+ *		Decides in which form an action is sent to a server, and probes the server for that.
+ *
+ * HBase before 2.4 ignores the condition of a RegionAction, and takes an Increment in an atomic
+ * one for a Put or a Delete.  It has one condition for the whole Multi instead, which may be a
+ * filter from 2.3 on.  The form is chosen anew for each try, since a region may have moved to a
+ * server of another release.
+ */
+#include "writer_parts.h"
+
+#include "regionclient/cluster/detect.h"
+#include "regionclient/wire/cells.h"
+
+static write_form
+form_if(const rc_capabilities *can, rc_capability capability, write_form form, rc_capability *needed)
+{
+	*needed = capability;
+	if (!rc_capabilities_know(can, capability))
+		return FORM_UNKNOWN;
+	return rc_capabilities_have(can, capability) ? form : FORM_NONE;
+}
+
+write_form
+rc_write_form(const rc_capabilities *can, const write_action *action, rc_capability *needed)
+{
+	if (!action->conditional && !(action->increments && write_is_atomic(action)))
+		return FORM_BATCH;
+	if (rc_capabilities_lack(can, RC_CAN_HBASE_2))
+		return form_if(can, RC_CAN_HBASE_2, FORM_NONE, needed);
+	if (rc_capabilities_lack(can, RC_CAN_BATCH_CONDITIONS) && !action->increments)
+		return action->filtered ? form_if(can, RC_CAN_FILTER_CONDITIONS, FORM_SINGLE, needed) : FORM_SINGLE;
+	/* Only its nonce keeps an Increment that may have been applied from being applied again. */
+	if (rc_capabilities_have(can, RC_CAN_BATCH_CONDITIONS) && action->doubtful && action->nonce && !action->resend)
+		return form_if(can, RC_CAN_ATOMIC_NONCES, FORM_BATCH, needed);
+	return form_if(can, RC_CAN_BATCH_CONDITIONS, FORM_BATCH, needed);
+}
+
+bool
+rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capability needed)
+{
+	write_target *target = lane->target;
+	rc_bytes	cells = lane->list.first->cells;
+	rc_cell		first;
+	rc_error	why;
+
+	(void) rc_cell_read(&cells, &first);
+	if (rc_detect_send(link, needed, lane->region, &first, rc_write_call_expires(writer->client), &target->probe,
+					   &why) != RC_OK)
+	{
+		rc_write_probe_failed(writer, target, lane->region, &why);
+		return true;
+	}
+	target->awaits_probe = true;
+	if (target->probe != NULL)
+		target->probed = rc_region_ref(lane->region);
+	return target->probe != NULL && target->probe->done;
+}
+
+void
+rc_write_take_probes(rc_writer *writer)
+{
+	for (write_target *target = writer->targets; target != NULL; target = target->next)
+	{
+		rc_call    *probe = target->probe;
+
+		if (probe == NULL || !probe->done)
+			continue;
+		if (probe->status != RC_OK)
+		{
+			rc_link_blame(writer->client, target->server.host, target->server.port, &probe->error);
+			rc_write_probe_failed(writer, target, target->probed, &probe->error);
+		}
+		rc_call_free(probe);
+		rc_region_unref(target->probed);
+		target->probe = NULL;
+		target->probed = NULL;
+	}
+}
+
+void
+rc_write_too_old(rc_writer *writer, const write_target *target, write_action *action, rc_capability needed)
+{
+	write_failures failures = {0};
+	rc_error	err;
+
+	if (action->doubtful)
+	{
+		rc_write_finish(writer, action, RC_UNKNOWN, action->why);
+		return;
+	}
+	rc_capability_error(needed, &target->server, &err);
+	action->too_old = needed != RC_CAN_HBASE_2;
+	rc_write_finish(writer, action, RC_FAILED, rc_write_error(writer, &err, &failures));
+	rc_write_failures_end(writer, &failures);
+}
