@@ -59,6 +59,7 @@ typedef struct Commit
 static bool row_refused(void *ctx, uint64 number, rc_bytes key);
 static bool row_lost(void *ctx, uint64 number, const rc_error *error);
 static void row_applied(void *ctx, uint64 number, const rc_result *result);
+static void row_too_old(void *ctx, uint64 number);
 
 static Part *
 find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
@@ -83,7 +84,8 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 		.ctx = part,
 		.refused = row_refused,
 		.lost = row_lost,
-		.applied = row_applied
+		.applied = row_applied,
+		.too_old = row_too_old
 	};
 	part->sender = htable_sender_begin(commit->context, htable_pending_server(pending), writer->userid,
 									   htable_pending_table(pending), writer->durability);
@@ -234,6 +236,14 @@ row_applied(void *ctx, uint64 number, const rc_result *result)
 	((Part *) ctx)->rows[number].outcome = HTABLE_ROW_WRITTEN;
 }
 
+/* The row is looked at again like one that was refused, and is then sent with a test of one cell. */
+static void
+row_too_old(void *ctx, uint64 number)
+{
+	((Part *) ctx)->rows[number].one_cell = true;
+}
+
+/* A row that was written without its condition would look as it should, so no lookup can settle that. */
 static bool
 row_lost(void *ctx, uint64 number, const rc_error *error)
 {
@@ -242,7 +252,7 @@ row_lost(void *ctx, uint64 number, const rc_error *error)
 	part->rows[number].outcome = HTABLE_ROW_UNKNOWN;
 	part->nlost++;
 	part->error = *error;
-	return true;
+	return error->status != RC_CONDITION_IGNORED;
 }
 
 /* ---- sending ---- */

@@ -26,6 +26,9 @@ extern void htable_commit_saw(const rc_cell *cells, int n, int64 newest_marker);
 
 /* ---- commit_check.c ---- */
 
+/* Copies cells with their bytes into the current memory context. */
+extern rc_cell *htable_cells_copy(const rc_cell *cells, size_t n);
+
 /* 23505 */
 extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key) pg_attribute_noreturn();
 
@@ -45,6 +48,12 @@ extern rc_condition htable_condition_row(const rc_net_families *families);
 /* That these columns, one at least, are so; uses them up. */
 extern rc_condition htable_condition_columns_are(HtableCompared *columns, int n);
 
+/* Does the change put or remove the cell of this column? */
+extern bool htable_change_writes(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+
+/* Do the conditions of a change demand that the row is there? */
+extern bool htable_condition_needs_row(const rc_netrow *net);
+
 /* That the conditions of a change hold, and if it is guarded, its guard.  stored: what was read of the row. */
 extern rc_condition htable_condition_of_change(const rc_netrow *net, const rc_row *stored, bool guarded);
 
@@ -57,6 +66,23 @@ htable_condition_limit(rc_condition *condition, int64 since)
 	condition->time_from = since;
 	condition->time_to = PG_INT64_MAX;
 }
+
+/* ---- condition_cell.c: conditions for region servers before HBase 2.3, which test one cell ---- */
+
+typedef struct HtableCellCheck
+{
+	rc_condition condition;
+	const char *gap;			/* This sentence says what one cell cannot prove; NULL means that it is exact. */
+} HtableCellCheck;
+
+/*
+ * Chooses the cell that proves most of the conditions of a change to a row that is there.  If the
+ * change compares no column, `stored` must have the row's cells with their values.
+ */
+extern HtableCellCheck htable_cell_check_choose(const rc_netrow *net, const rc_row *stored);
+
+/* Raises 0A000 for a gap that is not NULL, unless the option weak_write_check allows it. */
+extern void htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap);
 
 /* ---- guard.c: that the cells which a change removes or overwrites keep their timestamps ---- */
 

@@ -51,6 +51,24 @@ needs_guard(const HtableCommitRow *row, const rc_action *action)
 	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) || has_many_absent_columns(net);
 }
 
+/* A region server that tests one cell gets no guard, but for that of a row without cells. */
+static HtableCellCheck
+check_by_one_cell(const HtableCommitRow *row, bool guarded)
+{
+	HtableCellCheck check = {.gap = NULL};
+
+	if (htable_condition_needs_row(&row->net))
+		return htable_cell_check_choose(&row->net, &row->stored);
+	check.condition = htable_condition_of_change(&row->net, &row->stored, guarded && row->stored.ncells == 0);
+	return check.condition.kind != RC_CONDITION_NONE ? check : row->of_versions;
+}
+
+const char *
+htable_commit_gap(const HtableCommitRow *row)
+{
+	return row->one_cell && htable_commit_action(row).nmutations > 0 ? check_by_one_cell(row, false).gap : NULL;
+}
+
 rc_action
 htable_commit_action(const HtableCommitRow *row)
 {
@@ -65,6 +83,11 @@ htable_commit_action(const HtableCommitRow *row)
 	action.mutations = mutations;
 	action.resend = action.resend && !htable_commit_makes_row(row);
 	guarded = needs_guard(row, &action);
+	if (row->one_cell)
+	{
+		action.condition = check_by_one_cell(row, guarded).condition;
+		return action;
+	}
 	action.condition = htable_condition_of_change(&net, &row->stored, guarded);
 	/* HBase compares a single column by its value, and only filters see references. */
 	if (row->references != NULL && action.condition.kind == RC_CONDITION_FILTER)
@@ -73,6 +96,6 @@ htable_commit_action(const HtableCommitRow *row)
 		action.condition = htable_condition_of_change(&net, &row->stored, guarded);
 	}
 	if (action.condition.kind == RC_CONDITION_NONE)
-		action.condition = row->of_versions;
+		action.condition = row->of_versions.condition;
 	return action;
 }

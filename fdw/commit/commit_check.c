@@ -164,6 +164,8 @@ read_rows(HtableConnection *connection, const char *table_name, HtableCommitRow 
 			get.max_versions = RC_ALL_VERSIONS;
 		for (size_t j = 0; j < net->ncompared && reading == READ_RAW; j++)
 			get.no_values = get.no_values && net->compared[j].value.data == NULL;
+		if (reading == READ_RAW && rows[places[i]].one_cell && net->nexists > 0)
+			get.no_values = false;
 		if (relies_on_row(net))
 			get.denied = NULL;
 		add_concerned(net, &families, &qualifiers);
@@ -320,6 +322,41 @@ check_row(const char *table_name, const HtableCommitRow *row)
 						   show_key(row), by)));
 }
 
+static bool
+compares_versions(const rc_netrow *net)
+{
+	for (size_t i = 0; i < net->nversions; i++)
+	{
+		if (net->versions[i].compared && net->versions[i].seen.data != NULL)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Marks the rows that might need a filter which their region servers cannot test.  Other rows
+ * have an exact form everywhere, and get it if the writer finds their server too old.
+ */
+static void
+find_old_servers(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n)
+{
+	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(n, 1), MCXT_ALLOC_HUGE);
+	int		   *places = palloc_extended(sizeof(int) * Max(n, 1), MCXT_ALLOC_HUGE);
+	const bool *filters;
+	int			nkeys = 0;
+
+	for (int i = 0; i < n; i++)
+	{
+		if (!rc_netrow_writes(&rows[i].net) || !(htable_condition_needs_row(&rows[i].net) || compares_versions(&rows[i].net)))
+			continue;
+		places[nkeys] = i;
+		keys[nkeys++] = rows[i].key;
+	}
+	filters = htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS, keys, nkeys);
+	for (int i = 0; i < nkeys; i++)
+		rows[places[i]].one_cell = !filters[i];
+}
+
 void
 htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
 					bool only_conditions)
@@ -327,6 +364,7 @@ htable_commit_check(HtableConnection *connection, const char *table_name, Htable
 	int		   *places = palloc(sizeof(int) * BATCH_ROWS);
 	int			nplaces = 0;
 
+	find_old_servers(connection, table_name, rows, n);
 	for (int i = 0; i < n; i++)
 	{
 		const rc_netrow *net = &rows[i].net;
@@ -341,6 +379,8 @@ htable_commit_check(HtableConnection *connection, const char *table_name, Htable
 		nplaces = 0;
 	}
 	htable_commit_check_versions(connection, table_name, rows, n);
+	for (int i = 0; i < n; i++)
+		htable_cell_check_allow(connection, table_name, htable_commit_gap(&rows[i]));
 }
 
 /* ---- answers that were lost ---- */
@@ -516,7 +556,7 @@ find_references(HtableConnection *connection, const char *table_name, HtableComm
 
 	for (int i = 0; i < n; i++)
 	{
-		if (rows[places[i]].net.ncompared > 0 && rows[places[i]].stored.ncells > 0)
+		if (rows[places[i]].net.ncompared > 0 && rows[places[i]].stored.ncells > 0 && !rows[places[i]].one_cell)
 			comparing[kept++] = places[i];
 	}
 	read_rows(connection, table_name, rows, comparing, kept, READ_REFERENCES, take_references, &look);
@@ -557,6 +597,7 @@ htable_commit_recheck(HtableConnection *connection, const char *table_name, Htab
 
 		check_row(table_name, row);
 		htable_commit_check_versions(connection, table_name, row, 1);
+		htable_cell_check_allow(connection, table_name, htable_commit_gap(row));
 		/* Only cells that the user cannot see make a guard refuse an unchanged row so often. */
 		if (is_last && !relies_on_row(&row->net) && have_same_times(&before[i], row))
 			row->unreadable = true;

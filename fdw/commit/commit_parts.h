@@ -36,8 +36,9 @@ typedef struct HtableCommitRow
 	bool		may_be_stale;	/* `stored` is older than the lookup of COMMIT would be */
 	bool		unreadable;		/* the HBase user may write it, but cannot see all of it */
 	bool		overtaken;		/* its answer was lost, and somebody else may have deleted it */
+	bool		one_cell;		/* Its region server tests no filter, so `stored` is read with its values. */
 	const HtableCompared *references;	/* what filters see of net.compared; NULL: the values themselves */
-	rc_condition of_versions;	/* the condition of net.versions */
+	HtableCellCheck of_versions;	/* the condition of net.versions */
 	HtableRowOutcome outcome;
 } HtableCommitRow;
 
@@ -48,6 +49,9 @@ typedef struct HtableCommitRow
 
 /* What makes the row, in the current memory context.  Without mutations: nothing is to be done. */
 extern rc_action htable_commit_action(const HtableCommitRow *row);
+
+/* Returns what the condition of that action cannot prove, as HtableCellCheck.gap. */
+extern const char *htable_commit_gap(const HtableCommitRow *row);
 
 /* Must the write fail, or be made again, if somebody writes between the lookup and it? */
 static inline bool
@@ -86,9 +90,6 @@ extern void htable_commit_release(bool committed);
 extern bool htable_commit_take_seen(HtableCommitRow *row);
 extern void htable_commit_unsee(void);
 
-/* In the current memory context. */
-extern rc_cell *htable_cells_copy(const rc_cell *cells, size_t n);
-
 /* ---- commit_check.c ---- */
 
 /* 40001; 23505 of a row that nobody has looked for before. */
@@ -96,7 +97,8 @@ extern void htable_commit_conflict(const char *table_name, const HtableCommitRow
 
 /*
  * Fills in what HBase has of the rows; with only_conditions, of those that can fail.  Errors:
- * 40001 when their conditions do not hold, 55000 when a given timestamp is hidden.
+ * 40001 when their conditions do not hold, 55000 when a given timestamp is hidden, 0A000 when
+ * their region servers are too old to test them.
  */
 extern void htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
 								bool only_conditions);
@@ -129,7 +131,8 @@ extern bool htable_commit_is_atomic(HtableConnection *connection, const char *ta
 
 /*
  * Writes them so, region after region.  Rows that keep the outcome HTABLE_ROW_SENT are left
- * to the sender: they are alone in their regions, or HBase has lost the way meanwhile.
+ * to the sender: they are alone in their regions, their server is too old, or HBase has lost
+ * the way meanwhile.
  * Errors: of conflicts, and of HBase; then the outcomes tell what became of the rows.
  */
 extern void htable_commit_regions(HtableSender *sender, const char *table_name, rc_durability durability,

@@ -191,6 +191,8 @@ settle(Regions *r, int from, int n, const rc_error *why)
 	r->doubtful = Max(r->doubtful, from + n);
 	r->lost = *why;
 	mark(r, from, 0);
+	if (why->status == RC_CONDITION_IGNORED)
+		raise_failure(r, why);
 	htable_host_pause(htable_session_host(r->connection), now + r->pause);
 	r->pause = Min(r->pause * 2, LAST_PAUSE);
 	if (are_written(r, from, n))
@@ -210,6 +212,7 @@ settle(Regions *r, int from, int n, const rc_error *why)
 /*
  * Writes the rows of one region from this one on; how many they are.  0: the endpoint is
  * gone.  A row alone is atomic as it is: the sender takes those of all regions at a time.
+ * It also takes the rows of a server whose endpoint would ignore their conditions.
  * Inside its caller's PG_TRY gcc would take its variables for clobbered.
  */
 static pg_noinline int
@@ -222,7 +225,7 @@ write_region(Regions *r, int from)
 		bool		doubtful = from < r->doubtful;
 		rc_outcome	outcome = call(r, from, doubtful ? 1 : 2, &n, &err);
 
-		if (outcome == RC_NOT_SENT)
+		if (outcome == RC_NOT_SENT || (outcome == RC_FAILED && err.status == RC_TOO_OLD && !doubtful))
 			return n;
 		if (outcome == RC_APPLIED || (outcome == RC_UNKNOWN && settle(r, from, n, &err)) ||
 			(outcome == RC_REFUSED && doubtful && are_written(r, from, n)))

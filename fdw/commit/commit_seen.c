@@ -82,7 +82,7 @@ needs_no_lookup(const HtableCommitRow *row)
 {
 	const rc_netrow *net = &row->net;
 
-	return htable_enable_single_row_commit && htable_pending_changes() == 1 &&
+	return htable_enable_single_row_commit && htable_pending_changes() == 1 && !row->one_cell &&
 		!TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS) &&
 		rc_netrow_has_conditions(net) && !net->unchecked && net->nscopes == 0 && net->nversions == 0 &&
 		net->ncells <= HTABLE_GUARDED_COLUMNS && sends_something(row) && !may_be_hidden(row);

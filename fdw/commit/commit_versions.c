@@ -114,11 +114,12 @@ look_at(HtableConnection *connection, Look *look, int n)
 }
 
 /* Of the newest time that has something to compare. */
-static rc_condition
-condition_of(const rc_netrow *net)
+static HtableCellCheck
+condition_of(const HtableCommitRow *row)
 {
+	const rc_netrow *net = &row->net;
 	HtableCompared *columns = palloc(sizeof(HtableCompared) * Max(net->nversions, 1));
-	rc_condition condition = {.kind = RC_CONDITION_NONE};
+	HtableCellCheck check = {.condition.kind = RC_CONDITION_NONE};
 	int64		time = -1;
 	bool		some = false;
 	int			n = 0;
@@ -138,14 +139,16 @@ condition_of(const rc_netrow *net)
 		columns[n++] = (HtableCompared) {version->family, version->qualifier, version->seen, 0};
 	}
 	if (n == 0)
-		return condition;
+		return check;
 	if (!some)
-		condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = columns[0].family,.qualifier = columns[0].qualifier};
+		check.condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = columns[0].family,.qualifier = columns[0].qualifier};
+	else if (row->one_cell)
+		check = htable_cell_check_choose(&(rc_netrow) {.compared = columns,.ncompared = n}, NULL);
 	else
-		condition = htable_condition_columns_are(columns, n);
-	condition.time_from = time;
-	condition.time_to = time + 1;
-	return condition;
+		check.condition = htable_condition_columns_are(columns, n);
+	check.condition.time_from = time;
+	check.condition.time_to = time + 1;
+	return check;
 }
 
 void
@@ -165,7 +168,7 @@ htable_commit_check_versions(HtableConnection *connection, const char *table_nam
 		{
 			HtableCommitRow *row = &rows[look.places[j]];
 
-			row->of_versions = condition_of(&row->net);
+			row->of_versions = condition_of(row);
 		}
 		nplaces = 0;
 	}

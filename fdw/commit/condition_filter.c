@@ -2,8 +2,8 @@
  * condition_filter.c
  *		Conditions of a write, as HBase tests them under the row's lock.
  *
- * HBase's plain condition takes one column, and does not tell an empty value from
- * none; everything else is a filter, which a row without a cell does not pass.
+ * HBase's plain condition takes one column, and takes an empty cell for an absent one;
+ * everything else is a filter, which a row without a cell does not pass.
  *
  * The filters of a list each see every cell of the row, so for a map of n members
  * a list takes n * n tests under the row's lock.  From MANY_CELLS on cells are
@@ -111,10 +111,10 @@ add_columns(List *filters, HtableCompared *found, int n)
 rc_condition
 htable_condition_columns_are(HtableCompared *columns, int n)
 {
-	if (n > 1 || columns[0].value.len == 0)
+	if (n > 1 || columns[0].value.data == NULL)
 		return all_must_pass(add_columns(NIL, columns, n));
 	return (rc_condition) {
-		.kind = RC_CONDITION_COMPARE,
+		.kind = columns[0].value.len > 0 ? RC_CONDITION_COMPARE : RC_CONDITION_EMPTY,
 		.op = RC_EQUAL,
 		.family = columns[0].family,
 		.qualifier = columns[0].qualifier,
@@ -124,10 +124,10 @@ htable_condition_columns_are(HtableCompared *columns, int n)
 
 /* ---- all conditions of a change ---- */
 
-static bool
-is_written(const rc_netrow *net, const HtableCompared *column)
+bool
+htable_change_writes(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 {
-	rc_net_cell cell = {column->family, column->qualifier};
+	rc_net_cell cell = {family, qualifier};
 
 	return net->ncells > 0 && bsearch(&cell, net->cells, net->ncells, sizeof(rc_net_cell), htable_net_compare) != NULL;
 }
@@ -146,7 +146,7 @@ choose_columns(const rc_netrow *net, int64 since, bool guarded, HtableCompared *
 	{
 		const HtableCompared *column = &net->compared[i];
 
-		if (column->value.data != NULL || (column->since == since && !(guarded && is_written(net, column))))
+		if (column->value.data != NULL || (column->since == since && !(guarded && htable_change_writes(net, column->family, column->qualifier))))
 			columns[n++] = *column;
 	}
 	return n;
@@ -239,20 +239,27 @@ condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, i
 	return all_must_pass(unproven != NULL ? add_families(filters, unproven) : filters);
 }
 
+bool
+htable_condition_needs_row(const rc_netrow *net)
+{
+	for (size_t i = 0; i < net->ncompared; i++)
+	{
+		if (net->compared[i].value.data != NULL)
+			return true;
+	}
+	return net->nexists > 0;
+}
+
 rc_condition
 htable_condition_of_change(const rc_netrow *net, const rc_row *stored, bool guarded)
 {
 	static const rc_net_families any = {.all = true};
 	int64		since = net->ncompared > 0 ? PG_INT64_MAX : 0;
-	bool		present = net->nexists > 0;
 	rc_condition condition;
 
 	for (size_t i = 0; i < net->ncompared; i++)
-	{
 		since = Min(since, net->compared[i].since);
-		present = present || net->compared[i].value.data != NULL;
-	}
-	if (!present && !(guarded && find_witness(&any, stored, since) != NULL))
+	if (!htable_condition_needs_row(net) && !(guarded && find_witness(&any, stored, since) != NULL))
 		return condition_of_absent(net, guarded);
 	condition = condition_of_present(net, stored, guarded, since);
 	htable_condition_limit(&condition, since);

@@ -34,13 +34,6 @@
 /* An action whose condition must hold at last after so many changes of it. */
 #define MOST_TRIES		20
 
-/* An action that the writer keeps, since its condition may have been the wrong one. */
-typedef struct Refusal
-{
-	const HtableListener *listener;
-	uint64		number;
-} Refusal;
-
 struct HtableSender
 {
 	HtableSender *next;			/* of this backend */
@@ -59,7 +52,7 @@ struct HtableSender
 	bool		has_others;		/* its owner has written actions itself */
 	int64		settled_at;		/* when all markers are older than what follows, by the host's clock */
 
-	Refusal    *refusals;		/* in the order in which the writer keeps them */
+	HtableRefusal *refusals;		/* in the order in which the writer keeps them */
 	int			nrefusals;
 	int			max_refusals;
 	bool		halted;			/* nothing is sent any more */
@@ -236,22 +229,22 @@ fail(HtableSender *sender, const rc_error *err)
 
 /* Has the writer keep the action, of which more is to be found out. */
 static void
-keep_refusal(HtableSender *sender, const HtableListener *listener, uint64 number)
+keep_refusal(HtableSender *sender, const HtableListener *listener, const rc_result *result)
 {
 	if (sender->nrefusals == sender->max_refusals)
 	{
 		int			max = Max(2 * sender->max_refusals, 64);
-		Refusal    *more = MemoryContextAllocHuge(sender->owner, max * sizeof(Refusal));
+		HtableRefusal *more = MemoryContextAllocHuge(sender->owner, max * sizeof(HtableRefusal));
 
 		if (sender->nrefusals > 0)
 		{
-			memcpy(more, sender->refusals, sender->nrefusals * sizeof(Refusal));
+			memcpy(more, sender->refusals, sender->nrefusals * sizeof(HtableRefusal));
 			pfree(sender->refusals);
 		}
 		sender->refusals = more;
 		sender->max_refusals = max;
 	}
-	sender->refusals[sender->nrefusals++] = (Refusal) {listener, number};
+	sender->refusals[sender->nrefusals++] = (HtableRefusal) {listener, result->tag & (MAX_NUMBER - 1), result->too_old};
 	rc_writer_keep(sender->writer);
 }
 
@@ -274,6 +267,28 @@ take_refusal(HtableSender *sender, const HtableListener *listener, const rc_resu
 	sender->refused_row = (rc_bytes) {copy, result->row.len};
 }
 
+static void
+keep_or_take_refusal(HtableSender *sender, const HtableListener *listener, const rc_result *result)
+{
+	if (listener->reconsider != NULL && !sender->halted && !sender->failed && result->tries < MOST_TRIES)
+		keep_refusal(sender, listener, result);
+	else
+		take_refusal(sender, listener, result);
+}
+
+static void
+take_failure(HtableSender *sender, const HtableListener *listener, const rc_result *result)
+{
+	if (!result->too_old || result->error->status != RC_TOO_OLD || (listener->too_old == NULL && listener->reconsider == NULL))
+	{
+		fail(sender, result->error);
+		return;
+	}
+	if (listener->too_old != NULL)
+		listener->too_old(listener->ctx, result->tag & (MAX_NUMBER - 1));
+	keep_or_take_refusal(sender, listener, result);
+}
+
 /* Takes the results that are there. */
 static void
 take_results(HtableSender *sender)
@@ -292,18 +307,14 @@ take_results(HtableSender *sender)
 					listener->applied(listener->ctx, result->tag & (MAX_NUMBER - 1), result);
 				break;
 			case RC_REFUSED:
-				if (listener->reconsider != NULL && !sender->halted && !sender->failed &&
-					result->tries < MOST_TRIES)
-					keep_refusal(sender, listener, result->tag & (MAX_NUMBER - 1));
-				else
-					take_refusal(sender, listener, result);
+				keep_or_take_refusal(sender, listener, result);
 				break;
 			case RC_UNKNOWN:
 				if (listener->lost == NULL || !listener->lost(listener->ctx, result->tag & (MAX_NUMBER - 1), result->error))
 					fail(sender, result->error);
 				break;
 			case RC_FAILED:
-				fail(sender, result->error);
+				take_failure(sender, listener, result);
 				break;
 			case RC_NOT_SENT:
 				break;
@@ -313,7 +324,7 @@ take_results(HtableSender *sender)
 
 /* Sends the first of the actions that are kept again, or lets its refusal count. */
 static bool
-settle_refusal(HtableSender *sender, const Refusal *refusal, const rc_condition *again)
+settle_refusal(HtableSender *sender, const HtableRefusal *refusal, const rc_condition *again)
 {
 	rc_error	err;
 	rc_status	status;
@@ -338,19 +349,18 @@ reconsider_some(HtableSender *sender)
 {
 	const HtableListener *listener = sender->refusals[0].listener;
 	int			n = 0;
-	uint64	   *numbers = palloc_extended(sizeof(uint64) * sender->nrefusals, MCXT_ALLOC_HUGE);
 	rc_condition *again = palloc_extended(sizeof(rc_condition) * sender->nrefusals,
 										  MCXT_ALLOC_HUGE | MCXT_ALLOC_ZERO);
 	bool		sent = false;
 
-	for (; n < sender->nrefusals && sender->refusals[n].listener == listener; n++)
-		numbers[n] = sender->refusals[n].number;
+	while (n < sender->nrefusals && sender->refusals[n].listener == listener)
+		n++;
 	if (!sender->failed)
-		listener->reconsider(listener->ctx, numbers, n, again);
+		listener->reconsider(listener->ctx, sender->refusals, n, again);
 	for (int i = 0; i < n; i++)
 		sent = settle_refusal(sender, &sender->refusals[i], &again[i]) || sent;
 	sender->nrefusals -= n;
-	memmove(sender->refusals, sender->refusals + n, sender->nrefusals * sizeof(Refusal));
+	memmove(sender->refusals, sender->refusals + n, sender->nrefusals * sizeof(HtableRefusal));
 	return sent;
 }
 

@@ -15,6 +15,14 @@
  */
 typedef struct HtableSender HtableSender;
 
+/* This is an action that the writer keeps, since its condition may have been the wrong one. */
+typedef struct HtableRefusal
+{
+	const struct HtableListener *listener;
+	uint64		number;
+	bool		too_old;		/* Its server cannot test a filter. */
+} HtableRefusal;
+
 /*
  * Who makes actions, and hears of those whose results are not just that they
  * were applied.  `number` is what the action was sent with.
@@ -45,7 +53,14 @@ typedef struct HtableListener
 	 * under which the actions are sent again; kind RC_CONDITION_NONE: the refusal
 	 * was right, and `refused` hears of it.  May wait, and raise.  NULL: all were.
 	 */
-	void		(*reconsider) (void *ctx, const uint64 *numbers, int n, rc_condition *again);
+	void		(*reconsider) (void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
+
+	/*
+	 * The action was not sent, since its server is too old for it.  This is told before the
+	 * action counts as refused, so that its maker can choose an older form.  It may not raise.
+	 * Without this function and without `reconsider` the statement fails with 0A000.
+	 */
+	void		(*too_old) (void *ctx, uint64 number);
 } HtableListener;
 
 /*

@@ -271,6 +271,8 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "write_mode", HTABLE_OPTION_CHOICE, "through", INHERITED(write_mode),
 		"when changes are written: transaction: by COMMIT, and ROLLBACK forgets them; through: while the statement runs, for good, which is quicker for large loads",
 	.choices = write_mode_choices},
+	{ForeignServerRelationId, "weak_write_check", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(weak_write_check),
+	"on region servers before HBase 2.3, allow an UPDATE or DELETE that compares several cells or a NULL: the row is read again, and HBase then tests one cell only. What another program writes to the other cells in between can be overwritten or deleted without an error, and a row that it deletes can come back in part"},
 	{ForeignServerRelationId, "batch_size", HTABLE_OPTION_INTEGER, "1000", INHERITED(batch_size),
 		"rows that INSERT and COPY look for and write together",
 	.min = 1, .max = MAX_BATCH},

@@ -174,6 +174,7 @@ typedef struct HtableServerOptions
 	Size		max_response_size;	/* bytes */
 	Size		fetch_bytes;	/* bytes */
 	bool		keep_connections;
+	bool		weak_write_check;
 	HtableTableOptions tables;	/* the options that tables inherit; the other fields are empty */
 } HtableServerOptions;
 

@@ -124,7 +124,8 @@ needless_for_files(List *given)
 	static const char *const of_servers[] = {
 		"quorum", "bootstrap", "znode_parent", "hosts", "auth", "tls", "connect_timeout", "rpc_timeout", "operation_timeout",
 		"fetch_bytes", "scan_window", "scan_concurrency", "keep_connections", "cache_blocks", "partial_reads", "async_capable",
-		"updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode", "unique_check", "durability", "batch_size"
+		"updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode", "unique_check", "durability", "batch_size",
+		"weak_write_check"
 	};
 
 	for (int i = 0; i < lengthof(of_servers); i++)

@@ -300,6 +300,15 @@ accept_row(void *ctx, const rc_row *row)
 	const Acceptance *a = ctx;
 	int64		since = 0;
 
+	if (a->mapping->options->shape == HTABLE_SHAPE_CELLS)
+	{
+		for (size_t i = 0; i < row->ncells; i++)
+		{
+			if (htable_filterplan_keeps_cell(a->test, &row->cells[i]))
+				return true;
+		}
+		return false;
+	}
 	if (a->mapping->row_ttl > 0)
 	{
 		if (htable_row_has_ended(a->mapping, row, a->now))

@@ -18,9 +18,9 @@ find_cell(const HtableColumn *column, const rc_row *row, int64 since)
 }
 
 static bool
-compare_cell(const HtableTest *test, const rc_cell *cell)
+compare_bytes(const HtableTest *test, rc_bytes bytes)
 {
-	int			cmp = htable_bytes_compare(cell->value, test->value);
+	int			cmp = htable_bytes_compare(bytes, test->value);
 
 	switch (test->op)
 	{
@@ -49,7 +49,7 @@ htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since
 	{
 		case TEST_COMPARE:
 			cell = find_cell(test->column, row, since);
-			return cell != NULL && compare_cell(test, cell);
+			return cell != NULL && compare_bytes(test, cell->value);
 		case TEST_EXISTS:
 		case TEST_MISSING:
 			return (find_cell(test->column, row, since) != NULL) == (test->kind == TEST_EXISTS);
@@ -68,6 +68,25 @@ htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since
 			break;
 	}
 	return true;
+}
+
+static bool
+passes_names(const HtableTest *test, const rc_cell *cell)
+{
+	if (test->kind == TEST_COMPARE)
+		return compare_bytes(test, test->column->kind == HTABLE_COLUMN_FAMILY ? cell->family : cell->qualifier);
+	for (int i = 0; i < test->nmembers; i++)
+	{
+		if (passes_names(test->members[i], cell) == (test->kind == TEST_ONE))
+			return test->kind == TEST_ONE;
+	}
+	return test->kind != TEST_ONE;
+}
+
+bool
+htable_filterplan_keeps_cell(const HtableTest *test, const rc_cell *cell)
+{
+	return cell->qualifier.len > 0 || test == NULL || passes_names(test, cell);
 }
 
 bool

@@ -219,6 +219,12 @@ extern rc_filter *htable_filterplan_build(const HtableTest *test, const rc_host 
  */
 extern bool htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since);
 
+/*
+ * Does a cell that HBase has sent in shape cells really pass the test, which may be NULL?  The
+ * QualifierFilter of HBase 2.0.0 to 2.0.2 and 2.1.0 passes every cell whose qualifier is empty.
+ */
+extern bool htable_filterplan_keeps_cell(const HtableTest *test, const rc_cell *cell);
+
 /* ... or does no stand-in pass it? */
 extern bool htable_filterplan_is_exact(const HtableTest *test);
 

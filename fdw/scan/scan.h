@@ -276,6 +276,7 @@ typedef struct HtableScan
 
 	/* shape cells */
 	size_t		next_cell;		/* of the current row */
+	const HtableTest *cell_test;	/* The cells of this (re)scan must pass it; NULL means that all do. */
 	Datum		type_words[5];	/* texts of ':type', made when first met; 0: not yet */
 
 	/* bad cells and keys let pass by on_bad_value and on_bad_key */

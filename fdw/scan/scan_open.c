@@ -333,6 +333,13 @@ open_fetch(HtableScan *scan, const ReadValues *found, bool by_time)
 	named = fill_read(scan, found->sent, &read);
 	if (found->sent != found->test && scan->mapping->options->shape == HTABLE_SHAPE_ROW)
 		htable_columnset_accept(&read, scan->mapping, found->test);
+	if (scan->mapping->options->shape == HTABLE_SHAPE_CELLS)
+	{
+		scan->cell_test = found->test;
+		/* A row whose cells are all left out must not count for the limit. */
+		if (found->limit > 0)
+			htable_columnset_accept(&read, scan->mapping, found->test);
+	}
 	read.limit = (uint64) found->limit;
 	read.whole = read.whole || found->to_keep;
 	if (scan->shared != NULL)

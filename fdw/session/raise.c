@@ -48,6 +48,7 @@ sqlstate_of(rc_status status)
 		case RC_RPC_TIMEOUT:
 			return ERRCODE_CONNECTION_FAILURE;
 		case RC_PROTOCOL:
+		case RC_CONDITION_IGNORED:
 			return ERRCODE_PROTOCOL_VIOLATION;
 		case RC_TOO_LARGE:
 		case RC_REQUEST_TOO_LARGE:
@@ -60,6 +61,7 @@ sqlstate_of(rc_status status)
 		case RC_FILE_DAMAGED:
 			return ERRCODE_DATA_CORRUPTED;
 		case RC_UNSUPPORTED:
+		case RC_TOO_OLD:
 			return ERRCODE_FEATURE_NOT_SUPPORTED;
 		case RC_SNAPSHOT_MISSING:
 			return ERRCODE_UNDEFINED_OBJECT;
@@ -200,6 +202,7 @@ message_of(const rc_error *err, const char *server, const char *table)
 			return psprintf("HBase operation timed out after " INT64_FORMAT " ms",
 							(int64) err->elapsed);
 		case RC_PROTOCOL:
+		case RC_CONDITION_IGNORED:
 			return psprintf("protocol violation by HBase server \"%s\"", server);
 		case RC_TOO_LARGE:
 			return psprintf("answer of HBase server \"%s\" is too large", server);
@@ -319,6 +322,18 @@ says_all(rc_status status)
 	}
 }
 
+/* The client's message names the release that is needed. */
+static void
+raise_too_old(const rc_error *err, const char *server_name)
+{
+	ereport(ERROR,
+			(errcode(sqlstate_of(err->status)),
+			 errmsg_internal("%s", err->message),
+			 err->server[0] != '\0' ?
+			 errdetail("Foreign server \"%s\" leads to %s, which runs an older release.", server_name, htable_host_text(err->server)) :
+			 errdetail("Foreign server \"%s\" leads to a cluster that runs an older release.", server_name)));
+}
+
 void
 htable_host_raise(const rc_error *err, const char *server_name, const char *table_name)
 {
@@ -329,6 +344,8 @@ htable_host_raise(const rc_error *err, const char *server_name, const char *tabl
 						   err->status == RC_TABLE_EXISTS) && says_all(err->status);
 	bool		mute = err->status == RC_NO_MEMORY || repeats || missing_family(err) != NULL || is_about_files(err->status);
 
+	if (err->status == RC_TOO_OLD)
+		raise_too_old(err, server_name);
 	initStringInfo(&detail);
 	if (err->server[0] != '\0')
 		appendStringInfo(&detail, "%s: ", err->server);

@@ -174,6 +174,18 @@ extern void htable_endpoint_learn(HtableConnection *connection, const char *tabl
 								  bool there);
 extern void htable_endpoint_forget(HtableConnection *connection, const char *table_name, HtableEndpointKind kind);
 
+/* ---- releases.c: what the servers of older HBase releases lack ---- */
+
+/*
+ * Returns an array that tells for each row key whether its region server has the capability.  It
+ * takes no call where the connections know.  Errors: those of HBase, 0A000 for HBase 1.x.
+ */
+extern bool *htable_servers_can(HtableConnection *connection, const char *table_name, rc_capability capability,
+								const rc_bytes *keys, int n);
+
+/* Tells in NOTICEs what the master lacks, and the region servers of these keys. */
+extern void htable_releases_report(HtableConnection *connection, const char *table_name, const rc_bytes *keys, int n);
+
 /* ---- master.c: questions to the active master ---- */
 
 /* One try to get an answer, which ends with RC_INTERRUPTED when the backend is wanted. */

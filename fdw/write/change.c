@@ -118,6 +118,20 @@ hold(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place,
 		tuplestore_puttupleslot(change->held, slot);
 }
 
+/* Returns whether the row is to be held.  A statement begins to hold if its region server is old. */
+static bool
+must_hold(HtableModify *modify, const ItemPointerData *place)
+{
+	if (htable_one_cell_admit(modify, place) && modify->change->held == NULL)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
+
+		hold_begin(modify);
+		MemoryContextSwitchTo(caller);
+	}
+	return modify->change->held != NULL;
+}
+
 /* Does what was held, once. */
 static void
 release(HtableModify *modify)
@@ -332,7 +346,7 @@ htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointe
 			htable_wait_touch(modify, place);
 		return slot;
 	}
-	if (modify->change->held != NULL)
+	if (must_hold(modify, place))
 		hold(modify, slot, place, attnos);
 	else
 		htable_update_row(modify, slot, place, attnos);
@@ -382,7 +396,7 @@ htableExecForeignDelete(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 	if (!find_place(modify, plan_slot, &place))
 		return NULL;
 	lock_row(modify, &place, true);
-	if (modify->change->held != NULL)
+	if (must_hold(modify, &place))
 		hold(modify, NULL, &place, NULL);
 	else
 		htable_delete_row(modify, &place);

@@ -2,7 +2,7 @@
  * change_common.h
  *		What the files of UPDATE and DELETE share: change.c (rows as they come, or held
  *		until the statement ends), condition.c (what must still be as it was read), reconsider.c (whether a refusal was right),
- *		update.c, delete.c.
+ *		one_cell.c (region servers that test one cell), update.c, delete.c.
  */
 #ifndef HTABLE_CHANGE_H
 #define HTABLE_CHANGE_H
@@ -24,6 +24,14 @@ typedef struct HtableJoinedParts
 	uint64		places[FLEXIBLE_ARRAY_MEMBER];
 } HtableJoinedParts;
 
+/* This is what a statement in mode "through" knows of the region server of its first row. */
+typedef enum HtableOneCell
+{
+	HTABLE_ONE_CELL_UNDECIDED,
+	HTABLE_ONE_CELL_NO,			/* It tests filters, or the statement needs none that one cell cannot replace. */
+	HTABLE_ONE_CELL_YES
+} HtableOneCell;
+
 struct HtableChange
 {
 	HtableTargetRel *target;
@@ -35,6 +43,7 @@ struct HtableChange
 	HtableListener listener;
 	rc_condition exists;		/* that the row has a cell in the declared families */
 	int64		conflicts;
+	HtableOneCell one_cell;
 
 	/* UPDATE */
 	Bitmapset  *set;			/* columns that the statement writes */
@@ -113,10 +122,28 @@ extern rc_condition htable_condition_of(const HtableModify *modify, const Htable
 /* The cells of parts, as one row. */
 extern HtableStoredRow htable_join_parts(const HtableStoredRow *parts, int n);
 
+/* Are values compared in a DELETE of parts?  Then the parts' times must be told apart. */
+extern bool htable_delete_compares(const HtableTargetRel *target);
+
+/* ---- one_cell.c: mode "through" on region servers before HBase 2.3 ---- */
+
+/*
+ * Raises 0A000 for a row whose server cannot test what the statement has read of it.  Returns
+ * true if later rows may be refused so, and none may therefore be sent before the statement ends.
+ */
+extern bool htable_one_cell_admit(HtableModify *modify, const ItemPointerData *place);
+
+/*
+ * Returns the test of one cell for a row that was read again as `now`, or a condition of kind
+ * RC_CONDITION_NONE if it has changed.  `columns` are those that are compared.  Errors: 0A000.
+ */
+extern rc_condition htable_one_cell_condition(const HtableModify *modify, const HtableStoredRow *row,
+											  const HtableCompared *columns, int n, const rc_row *now);
+
 /* ---- reconsider.c ---- */
 
 /* HtableListener.reconsider of UPDATE and DELETE: actions are numbered by the places of their rows. */
-extern void htable_reconsider(void *ctx, const uint64 *numbers, int n, rc_condition *again);
+extern void htable_reconsider(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
 
 /* ---- update.c ---- */
 

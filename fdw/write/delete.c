@@ -35,9 +35,8 @@ htable_delete_send(HtableModify *modify, const HtableStoredRow *row)
 
 /* ---- parts of rows ---- */
 
-/* Are values compared?  Then the parts' times must be told apart. */
-static bool
-compares(const HtableTargetRel *target)
+bool
+htable_delete_compares(const HtableTargetRel *target)
 {
 	bool		found = target->values;
 
@@ -55,10 +54,13 @@ goes_along(const HtableChange *change, const HtableStoredRow *part)
 
 	if (change->nparts == 0)
 		return true;
+	/* A server that tests one cell could not compare the values of several. */
+	if (change->one_cell == HTABLE_ONE_CELL_YES && change->target->values)
+		return false;
 	last = &change->parts[change->nparts - 1];
 	return change->part_cells < HTABLE_WHOLE_CELLS && change->part_bytes < HTABLE_WHOLE_BYTES &&
 		rc_bytes_equal(last->key, part->key) &&
-		(!compares(change->target) || last->cells[0].timestamp == part->cells[0].timestamp);
+		(!htable_delete_compares(change->target) || last->cells[0].timestamp == part->cells[0].timestamp);
 }
 
 HtableStoredRow
@@ -133,7 +135,7 @@ htable_delete_flush(HtableModify *modify)
 		return;
 	caller = MemoryContextSwitchTo(modify->temp);
 	all = htable_join_parts(change->parts, change->nparts);
-	modify->route->delete_parts(modify, &all, compares(change->target));
+	modify->route->delete_parts(modify, &all, htable_delete_compares(change->target));
 	change->nparts = change->part_cells = 0;
 	change->part_bytes = 0;
 	MemoryContextSwitchTo(caller);

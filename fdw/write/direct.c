@@ -18,6 +18,12 @@ key_refused(void *ctx, uint64 number, rc_bytes row)
 	return true;
 }
 
+static void
+key_too_old(void *ctx, uint64 number)
+{
+	((HtableDirect *) ctx)->keys[number].too_old = true;
+}
+
 void
 htableBeginDirectModify(ForeignScanState *node, int eflags)
 {
@@ -39,7 +45,7 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	direct->slot = node->ss.ss_ScanTupleSlot;
 	direct->sign = intVal(list_nth(planned, HTABLE_DIRECT_SIGN));
 	direct->sets_tag = boolVal(list_nth(planned, HTABLE_DIRECT_SET_TAG));
-	direct->listener = (HtableListener) {.ctx = direct,.refused = key_refused,.applied = direct->way->applied};
+	direct->listener = (HtableListener) {.ctx = direct,.refused = key_refused,.applied = direct->way->applied,.too_old = key_too_old};
 	direct->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw keys of rows to change",
 											ALLOCSET_DEFAULT_SIZES);
 }

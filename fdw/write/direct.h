@@ -49,6 +49,8 @@ typedef struct HtableDirectKey
 	int64		number;			/* the sum */
 	uint8_t		seen[8];		/* the cell when it was looked at */
 	bool		was_seen;
+	bool		too_old;		/* Its server takes no condition with an Increment, so the sum is put. */
+	uint8_t		sum[8];			/* These are the bytes of that Put. */
 } HtableDirectKey;
 
 /* A way to change rows. */

@@ -7,6 +7,9 @@
  * have no value, which stays NULL; or too large a one, which is an error.  Else
  * it has come to have one by now, or HBase did not see the value, which a MOB
  * family may keep elsewhere; then the Increment is sent if that is still so.
+ *
+ * A server before HBase 2.4 would ignore the condition, so its rows count as refused.  They
+ * get a Put of the sum, under the condition that the value is still the one that was seen.
  */
 #include "direct.h"
 
@@ -43,8 +46,10 @@ key_applied(void *ctx, uint64 number, const rc_result *result)
 	HtableDirectKey *key = &direct->keys[number];
 
 	key->state = HTABLE_KEY_DONE;
-	key->isnull = result->ncells != 1 ||
-		!read_number(direct->column->codec, result->cells[0].value, &key->number);
+	if (key->too_old)
+		key->isnull = !read_number(direct->column->codec, (rc_bytes) {key->sum, 8}, &key->number);
+	else
+		key->isnull = result->ncells != 1 || !read_number(direct->column->codec, result->cells[0].value, &key->number);
 }
 
 /* ---- the condition ---- */
@@ -178,6 +183,16 @@ evaluate_amount(HtableIncrement *increment)
 
 /* ---- sending ---- */
 
+/* Adds to the bytes as an Increment would, which is right in both encodings. */
+static rc_bytes
+add_to_seen(HtableDirectKey *key, int64 amount)
+{
+	int64		bits = 0;
+
+	(void) rc_binary_get_int64((rc_bytes) {key->seen, 8}, &bits);
+	return bytes_of((int64) ((uint64) bits + (uint64) amount), key->sum);
+}
+
 static void
 send_increment(HtableIncrement *increment, int i)
 {
@@ -204,6 +219,11 @@ send_increment(HtableIncrement *increment, int i)
 			.qualifier = cell.qualifier,
 			.value = {increment->direct.keys[i].seen, 8}
 		};
+	if (increment->direct.keys[i].too_old)
+	{
+		mutation.kind = RC_PUT;
+		cell.value = add_to_seen(&increment->direct.keys[i], increment->amount);
+	}
 	increment->direct.keys[i].state = HTABLE_KEY_SENT;
 	htable_sender_send(increment->direct.modify->sender, &increment->direct.listener, i, &action);
 }

@@ -9,6 +9,8 @@
  * are as the statement has read them the change is sent again, comparing what
  * filters see.  A stand-in names a file that is never changed, so as long as it
  * is there the value is.
+ *
+ * A row whose region server tests no filter is read again, too, for one_cell.c.
  */
 #include "change_common.h"
 
@@ -30,7 +32,15 @@ typedef struct Reconsidered
 	HtableCompared *columns;	/* as they were read at first */
 	Seen	   *seen;
 	int			n;
+	rc_row		now;			/* This is what READ_FAMILIES has found, without cells before `since`. */
 } Reconsidered;
+
+typedef enum Reading
+{
+	READ_REFERENCES,			/* The compared columns are read as filters see them. */
+	READ_VALUES,				/* The compared columns are read with their values. */
+	READ_FAMILIES				/* All cells of the declared families are read. */
+} Reading;
 
 /* ---- what was compared ---- */
 
@@ -56,7 +66,7 @@ recall(const HtableModify *modify, uint64 number, int place)
 	Reconsidered r = {.place = place, .row = row, .key = row.key, .time = -1, .since = row.since};
 
 	r.n = htable_condition_columns(modify, &row, &r.columns);
-	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row.ncells > 0)
+	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row.ncells > 0 && htable_delete_compares(modify->change->target))
 		r.time = (int64) row.cells[0].timestamp;
 	r.seen = palloc(sizeof(Seen) * Max(r.n, 1));
 	for (int i = 0; i < r.n; i++)
@@ -77,10 +87,10 @@ compare_keys(const void *a, const void *b)
 
 /* The columns of all rows; whole families where those differ from row to row. */
 static void
-fill_columns(const HtableModify *modify, const Reconsidered *rows, int nrows, rc_read *read)
+fill_columns(const HtableModify *modify, const Reconsidered *rows, int nrows, Reading reading, rc_read *read)
 {
 	const HtableMapping *mapping = modify->mapping;
-	bool		listed = nrows == 1 || modify->change->target->nmaps == 0;
+	bool		listed = reading != READ_FAMILIES && (nrows == 1 || modify->change->target->nmaps == 0);
 	int			n = listed ? rows[0].n : mapping->nfamilies;
 	rc_column  *columns = palloc0(sizeof(rc_column) * Max(n, 1));
 
@@ -137,9 +147,22 @@ take_row(Reconsidered *r, const rc_row *row, bool references)
 	}
 }
 
+static void
+keep_row(Reconsidered *r, const rc_row *row)
+{
+	rc_cell    *cells = htable_cells_copy(row->cells, row->ncells);
+
+	r->now.cells = cells;
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		if ((int64) cells[i].timestamp >= r->since)
+			cells[r->now.ncells++] = cells[i];
+	}
+}
+
 /* Reads the rows, which are in the order of their keys and have one time. */
 static void
-look(HtableModify *modify, Reconsidered *rows, int n, bool references)
+look(HtableModify *modify, Reconsidered *rows, int n, Reading reading)
 {
 	const HtableMapping *mapping = modify->mapping;
 	HtableFetch fetch = {0};
@@ -150,7 +173,7 @@ look(HtableModify *modify, Reconsidered *rows, int n, bool references)
 
 	for (int i = 0; i < n; i++)
 		ranges[i] = (rc_range) {rows[i].key, rows[i].key, true, true};
-	fill_columns(modify, rows, n, &read);
+	fill_columns(modify, rows, n, reading, &read);
 	read.table = (rc_bytes) {(const uint8_t *) mapping->table_name, strlen(mapping->table_name)};
 	read.ranges = ranges;
 	read.nranges = n;
@@ -160,7 +183,7 @@ look(HtableModify *modify, Reconsidered *rows, int n, bool references)
 	read.scan_window = mapping->options->scan_window;
 	read.scan_concurrency = mapping->options->scan_concurrency;
 	read.whole = true;
-	read.references = references;
+	read.references = reading == READ_REFERENCES;
 	fetch.connection = htable_sender_connection(modify->sender);
 	fetch.table_name = mapping->table_name;
 	PG_TRY();
@@ -170,8 +193,10 @@ look(HtableModify *modify, Reconsidered *rows, int n, bool references)
 		{
 			while (at < n && !rc_bytes_equal(rows[at].key, row->key))
 				at++;
-			if (at < n)
-				take_row(&rows[at], row, references);
+			if (at < n && reading == READ_FAMILIES)
+				keep_row(&rows[at], row);
+			else if (at < n)
+				take_row(&rows[at], row, reading == READ_REFERENCES);
 		}
 	}
 	PG_FINALLY();
@@ -206,30 +231,53 @@ condition_of(const HtableModify *modify, const Reconsidered *r)
 	return condition;
 }
 
-void
-htable_reconsider(void *ctx, const uint64 *numbers, int n, rc_condition *again)
+static rc_condition
+condition_of_one_cell(const HtableModify *modify, const Reconsidered *r)
 {
-	HtableModify *modify = ctx;
+	rc_condition condition = htable_one_cell_condition(modify, &r->row, r->columns, r->n, &r->now);
+
+	if (r->time >= 0)
+	{
+		condition.time_from = r->time;
+		condition.time_to = r->time + 1;
+	}
+	htable_condition_limit(&condition, r->since);
+	return condition;
+}
+
+/* Reconsiders the refusals of region servers that test no filter, or those of the others. */
+static void
+reconsider_kind(HtableModify *modify, const HtableRefusal *refusals, int n, bool too_old, rc_condition *again)
+{
 	Reconsidered *rows = palloc_extended(sizeof(Reconsidered) * n, MCXT_ALLOC_HUGE);
 	int			nrows = 0;
 	int			together;
 
 	for (int i = 0; i < n; i++)
 	{
-		Reconsidered r = recall(modify, numbers[i], i);
-
+		if (refusals[i].too_old != too_old)
+			continue;
+		rows[nrows] = recall(modify, refusals[i].number, i);
 		/* HBase compares a single column itself, unless a guard makes a filter of it */
-		if (r.n > (htable_delete_is_guarded(modify) ? 0 : 1))
-			rows[nrows++] = r;
+		if (too_old || rows[nrows].n > (htable_delete_is_guarded(modify) ? 0 : 1))
+			nrows++;
 	}
 	qsort(rows, nrows, sizeof(Reconsidered), compare_keys);
 	/* in the other shapes each part of a row has a time of its own */
 	together = modify->mapping->options->shape == HTABLE_SHAPE_ROW ? nrows : 1;
 	for (int i = 0; i < nrows; i += together)
 	{
-		look(modify, &rows[i], together, true);
-		look(modify, &rows[i], together, false);
+		if (!too_old)
+			look(modify, &rows[i], together, READ_REFERENCES);
+		look(modify, &rows[i], together, too_old ? READ_FAMILIES : READ_VALUES);
 	}
 	for (int i = 0; i < nrows; i++)
-		again[rows[i].place] = condition_of(modify, &rows[i]);
+		again[rows[i].place] = too_old ? condition_of_one_cell(modify, &rows[i]) : condition_of(modify, &rows[i]);
+}
+
+void
+htable_reconsider(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again)
+{
+	reconsider_kind(ctx, refusals, n, false, again);
+	reconsider_kind(ctx, refusals, n, true, again);
 }

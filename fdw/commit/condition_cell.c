@@ -1,0 +1,119 @@
+/*
+ * condition_cell.c
+ *		Conditions of writes for region servers before HBase 2.3, which test one cell and no filter.
+ *
+ * One compared cell is tested exactly, and so is that the row is still there: any cell that
+ * was read proves it.  If somebody deletes just that cell, the write is refused, and the caller
+ * looks for another.  Anything more has no exact form.  With the option weak_write_check the
+ * caller's lookup stands for it, and the cell that is tested is one whose update would be lost.
+ */
+#include "commit.h"
+
+/* Returns in how many of the sets of families, in which the row must have a cell, this family is. */
+static size_t
+count_proven(const rc_netrow *net, rc_bytes family)
+{
+	size_t		n = 0;
+
+	for (size_t i = 0; i < net->nexists; i++)
+		n += rc_netrow_has_family(&net->exists[i], family);
+	return n;
+}
+
+/* A column that is read and written comes first, then one whose cell also proves that the row is there. */
+static int
+rank_column(const rc_netrow *net, const HtableCompared *column)
+{
+	return 2 * htable_change_writes(net, column->family, column->qualifier) + (column->value.data != NULL);
+}
+
+static rc_condition
+test_column(const rc_netrow *net)
+{
+	HtableCompared best = net->compared[0];
+	rc_condition condition;
+
+	for (size_t i = 1; i < net->ncompared; i++)
+	{
+		if (rank_column(net, &net->compared[i]) > rank_column(net, &best))
+			best = net->compared[i];
+	}
+	if (best.value.data != NULL)
+		condition = htable_condition_columns_are(&best, 1);
+	else
+		condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = best.family,.qualifier = best.qualifier};
+	htable_condition_limit(&condition, best.since);
+	return condition;
+}
+
+/*
+ * HBase gives a Put no earlier timestamp than the cell that it tests.  That is right for a cell
+ * which is overwritten, but the timestamp of another one might lie in the future.
+ */
+static bool
+is_better_witness(const rc_netrow *net, const rc_cell *cell, const rc_cell *than)
+{
+	bool		written = htable_change_writes(net, cell->family, cell->qualifier);
+
+	if (count_proven(net, cell->family) != count_proven(net, than->family))
+		return count_proven(net, cell->family) > count_proven(net, than->family);
+	if (written != htable_change_writes(net, than->family, than->qualifier))
+		return written;
+	return cell->timestamp < than->timestamp;
+}
+
+static rc_condition
+test_witness(const rc_netrow *net, const rc_row *stored)
+{
+	const rc_cell *best = NULL;
+
+	for (size_t i = 0; i < stored->ncells; i++)
+	{
+		if (best == NULL || is_better_witness(net, &stored->cells[i], best))
+			best = &stored->cells[i];
+	}
+	if (best == NULL)
+		elog(ERROR, "a row that is to be changed has no cell");
+	return (rc_condition) {
+		.kind = best->value.len > 0 ? RC_CONDITION_PRESENT : RC_CONDITION_EMPTY,
+		.family = best->family,
+		.qualifier = best->qualifier
+	};
+}
+
+static const char *
+find_gap(const rc_netrow *net, const rc_condition *condition)
+{
+	if (net->nscopes > 0)
+		return "The change relies on all members of a map, or on all cells of a row whose key changes.";
+	if (net->ncompared > 1)
+		return psprintf("The change relies on %zu cells of a row.", net->ncompared);
+	if (condition->kind == RC_CONDITION_ABSENT)
+		return "The change relies on a row that is there and a column that is NULL.";
+	if (count_proven(net, condition->family) < net->nexists)
+		return "The change relies on a row in several column families.";
+	return NULL;
+}
+
+HtableCellCheck
+htable_cell_check_choose(const rc_netrow *net, const rc_row *stored)
+{
+	HtableCellCheck check;
+
+	check.condition = net->ncompared > 0 ? test_column(net) : test_witness(net, stored);
+	check.gap = find_gap(net, &check.condition);
+	return check;
+}
+
+void
+htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap)
+{
+	if (gap == NULL || htable_session_options(connection)->weak_write_check)
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("this change of HBase table \"%s\" requires HBase %s or later", table_name,
+					rc_capability_release(RC_CAN_FILTER_CONDITIONS)),
+			 errdetail("%s Its region server tests only one cell when it writes.", gap),
+			 errhint("The server option \"weak_write_check\" allows it, at the risk of overwriting concurrent changes by other programs.")));
+}

@@ -1,0 +1,84 @@
+/*
+ * releases.c
+ *		Finds out what the servers of older HBase releases lack, and tells the user.
+ *
+ * The connections of regionclient remember the answers, so nothing is kept here.
+ */
+#include "session.h"
+
+#include "miscadmin.h"
+
+bool *
+htable_servers_can(HtableConnection *connection, const char *table_name, rc_capability capability, const rc_bytes *keys,
+				   int n)
+{
+	rc_bytes	table = {(const uint8_t *) table_name, strlen(table_name)};
+	bool	   *present = palloc_extended(sizeof(bool) * Max(n, 1), MCXT_ALLOC_HUGE);
+	rc_capability_query *query;
+	rc_error	err;
+
+	if (n == 0)
+		return present;
+	htable_session_set_deadline(connection);
+	if (rc_capability_query_open(htable_session_client(connection), table, capability, keys, present, n, &query, &err) != RC_OK)
+		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+	PG_TRY();
+	{
+		rc_status	status;
+
+		while ((status = rc_capability_query_run(query, &err)) == RC_INTERRUPTED)
+			CHECK_FOR_INTERRUPTS();
+		if (status != RC_OK)
+			htable_host_raise(&err, htable_session_server_name(connection), table_name);
+	}
+	PG_FINALLY();
+	{
+		rc_capability_query_close(query);
+	}
+	PG_END_TRY();
+	return present;
+}
+
+/* ---- the report ---- */
+
+static void
+report_regions(HtableConnection *connection, const char *table_name, rc_capability capability, const rc_bytes *keys,
+			   int n, const char *effect)
+{
+	const bool *present = htable_servers_can(connection, table_name, capability, keys, n);
+	int			lacking = 0;
+
+	for (int i = 0; i < n; i++)
+		lacking += !present[i];
+	if (lacking > 0)
+		ereport(NOTICE,
+				(errmsg("HBase table \"%s\" has regions on servers before HBase %s (%d of %d)", table_name,
+						rc_capability_release(capability), lacking, n),
+				 errdetail_internal("%s", effect)));
+}
+
+static rc_status
+ask_snapshot_ttl(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
+{
+	return rc_admin_can(admin, RC_CAN_SNAPSHOT_TTL, present, err);
+}
+
+void
+htable_releases_report(HtableConnection *connection, const char *table_name, const rc_bytes *keys, int n)
+{
+	bool		present;
+	rc_error	ignored;
+
+	report_regions(connection, table_name, RC_CAN_FILTER_CONDITIONS, keys, n,
+				   htable_session_options(connection)->weak_write_check ?
+				   "They test one cell for each write. By the option \"weak_write_check\", an UPDATE or DELETE that compares several cells or a NULL can overwrite concurrent changes." :
+				   "They test one cell for each write. An UPDATE or DELETE that compares several cells or a NULL is refused, unless the server option \"weak_write_check\" is on.");
+	report_regions(connection, table_name, RC_CAN_BATCH_CONDITIONS, keys, n,
+				   "Each row with a condition takes a call of its own, counters are read before they are written, and COMMIT cannot write the rows of a region atomically.");
+	/* Tables are read and written without the master, so the check does not wait long for it. */
+	if (htable_master_ask(connection, ask_snapshot_ttl, NULL, htable_session_connect_timeout(connection), &present,
+						  &ignored) == RC_OK && !present)
+		ereport(NOTICE,
+				(errmsg("the master is of a release before HBase %s", rc_capability_release(RC_CAN_SNAPSHOT_TTL)),
+				 errdetail("A snapshot with a ttl is refused.")));
+}
