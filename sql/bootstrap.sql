@@ -5,6 +5,9 @@
 \getenv quorum HTABLE_QUORUM
 \getenv master HTABLE_MASTER_ADDRESS
 \getenv regionserver HTABLE_RS_ADDRESS
+\getenv release HTABLE_HBASE_RELEASE
+-- Region servers answer from HBase 2.5 on, so the master stands in for them before.
+SELECT CASE WHEN :'release' ~ '^2\.[0-4]\.' THEN :'master' ELSE :'regionserver' END AS regionserver \gset
 \getenv srcdir PG_ABS_SRCDIR
 CREATE SCHEMA bootstrap;
 SET search_path = bootstrap, public;

@@ -23,7 +23,7 @@ use Test::More;
 use Time::HiRes ();
 
 our @EXPORT_OK = qw(
-	escape put quote_copy sqlstate_of now_ms wait_for how_many
+	escape put quote_copy sqlstate_of now_ms wait_for how_many release_is_before
 	explain_text explain_values memory_kb descriptors child_processes
 );
 
@@ -64,11 +64,13 @@ sub begin
 	return $self;
 }
 
-# A foreign server for the sandbox's HBase, with a mapping for the current user.
+# A foreign server for the sandbox's HBase, with a mapping for the current user.  Before HBase 2.3
+# it allows changes that compare several cells, unless the test says otherwise.
 sub make_server
 {
 	my ($self, $db, $name, %options) = @_;
 	$options{quorum} //= _need('HTABLE_QUORUM') unless $options{bootstrap};
+	$options{weak_write_check} //= 'on' if release_is_before('2.3');
 	%options = (auth => 'kerberos', keytab => "$ENV{HTABLE_KEYTABS}/pgsvc.keytab", principal => 'pgsvc', %options)
 		if $ENV{HTABLE_KEYTABS};
 	my $list = join ', ', map { "$_ " . $db->quote($options{$_}) } sort keys %options;
@@ -124,6 +126,14 @@ sub how_many
 {
 	my ($name, $few, $all) = @_;
 	return $ENV{$name} // ($ENV{HTABLE_TEST_ALL} ? $all : $few);
+}
+
+# Is the HBase under test older than a release such as '2.3' or '2.4.10'?
+sub release_is_before
+{
+	my ($release) = @_;
+	my @numbers = map { sprintf '%03d%03d%03d', /^(\d+)\.(\d+)/, /^\d+\.\d+\.(\d+)/ ? $1 : 0 } _need('HTABLE_HBASE_RELEASE'), $release;
+	return $numbers[0] < $numbers[1];
 }
 
 # ---- HTool ----

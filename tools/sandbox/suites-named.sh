@@ -56,6 +56,6 @@ suite_sql_named() {
         . "$ROOT/tools/sandbox/suites-secure.sh"
         suite_regress_secured privacy off "$(schedule_of "$@")"
     else
-        suite_regress sql "$(schedule_of "$@")"
+        suite_regress_open "$(schedule_of "$@")"
     fi
 }

@@ -31,17 +31,9 @@ suites_secured() {
 # suite_regress_secured PROTECTION TLS SCHEDULE: the tests make foreign servers as for an
 # open HBase; an event trigger of their database adds what this one wants.
 suite_regress_secured() {
-    local database=contrib_regression name=sql log
+    local name=sql
     if [ "$2" = on ]; then name=sql-tls; fi
-    log=$(test_log "$name")
     export HTABLE_TEST_PROTECTION=$1 HTABLE_TEST_TLS=$2
-    if ! {
-        psql -Xq -v ON_ERROR_STOP=1 -d template1 -f "$ROOT/sql/include/secure.sql" &&
-            psql -Xq -v ON_ERROR_STOP=1 -c "DROP DATABASE IF EXISTS $database" -c "CREATE DATABASE $database" &&
-            psql -Xq -v ON_ERROR_STOP=1 -d "$database" -c 'CREATE EXTENSION htable_fdw'
-    } >"$log" 2>&1; then
-        test_left "$name" 0 1 0
-        return
-    fi
-    suite_regress "$name" "$3" --use-existing
+    suite_regress_prepared "$name" "$3" -v "more=$(if release_is_before 2.3; then echo ", $WEAK_CHECK"; fi)" \
+        -f "$ROOT/sql/include/secure.sql"
 }

@@ -8,6 +8,7 @@
 # Progress goes to standard error; the last line of standard output is the sum.
 
 LANES=()
+WEAK_CHECK="ADD weak_write_check 'on'"
 
 suites_usage() {
     cat <<'HELP'
@@ -149,7 +150,7 @@ scripts_queue() {
 
 suite_sql() {
     suite_fixtures
-    suite_regress sql "$(schedule_of)"
+    suite_regress_open "$(schedule_of)"
 }
 
 # gives_way NICE COMMAND...: to what comes to an end later.
@@ -217,12 +218,52 @@ schedule_of() {
     }' "$ROOT/sql/schedule"
 }
 
+# schedule_without_skipped SCHEDULE: leaves out the tests that this release of HBase cannot run.
+schedule_without_skipped() {
+    local names name line
+    while read -r _ names; do
+        line=
+        for name in $names; do
+            test_is_skipped "sql/$name" || line+=" $name"
+        done
+        if [ -n "$line" ]; then echo "test:$line"; fi
+    done <<<"$1"
+}
+
+# suite_regress_open SCHEDULE: before HBase 2.3 the tests' foreign servers allow changes that
+# compare several cells.
+suite_regress_open() {
+    if release_is_before 2.3; then
+        suite_regress_prepared sql "$1" -v "options=$WEAK_CHECK" -f "$ROOT/sql/include/server_options.sql"
+    else
+        suite_regress sql "$1"
+    fi
+}
+
+# suite_regress_prepared NAME SCHEDULE ARGUMENT...: in a database made from template1, which psql
+# prepares with these arguments.
+suite_regress_prepared() {
+    local database=contrib_regression name=$1 schedule=$2
+    shift 2
+    if ! {
+        psql -Xq -v ON_ERROR_STOP=1 -d template1 "$@" &&
+            psql -Xq -v ON_ERROR_STOP=1 -c "DROP DATABASE IF EXISTS $database" -c "CREATE DATABASE $database" &&
+            psql -Xq -v ON_ERROR_STOP=1 -d "$database" -c 'CREATE EXTENSION htable_fdw'
+    } >"$(test_log "$name")" 2>&1; then
+        test_left "$name" 0 1 0
+        return
+    fi
+    suite_regress "$name" "$schedule" --use-existing
+}
+
 # suite_regress NAME SCHEDULE [OPTION...]: SQL tests, with more options of pg_regress.  It
 # refuses root, and must be able to write: it runs as PostgreSQL's user, with its
 # output in a directory of that user's.
 suite_regress() {
     local name=$1 schedule=$2 log out tree code=0 begin=$SECONDS
     shift 2
+    schedule=$(schedule_without_skipped "$schedule")
+    [ -n "$schedule" ] || return 0
     log=$(test_log "$name")
     out=$(pg_home)/regress-${name//\//-}
     rm -rf "$out"

@@ -31,6 +31,23 @@ test_file() {
 
 test_log() { echo "$LOGS/test-${1//\//-}.log"; }
 
+# release_is_before RELEASE: is the HBase under test older?
+release_is_before() {
+    [ -n "${HTABLE_HBASE_RELEASE:-}" ] && ! printf '%s\n' "$1" "$HTABLE_HBASE_RELEASE" | sort -VC
+}
+
+# test_is_skipped NAME: tells why, if t/older-releases lists it for the HBase under test.
+test_is_skipped() {
+    local name release refusal
+    while read -r name release refusal; do
+        if [ "$name" = "$1" ] && release_is_before "$release"; then
+            say "  $name: skipped before HBase $release: $refusal"
+            return 0
+        fi
+    done <"$ROOT/t/older-releases"
+    return 1
+}
+
 # test_left NAME PASSED FAILED SECONDS
 test_left() {
     printf '%s\t%s\t%s\t%s\n' "$4" "$2" "$3" "$1" >>"$LOGS/times"
@@ -54,6 +71,7 @@ tap_failed() { grep -E '^not ok [0-9]+' "$1" | grep -cv '# TODO' || true; }
 # check counts as a failure itself.
 test_run() {
     local name=$1 log code=0 begin=$SECONDS failed
+    if test_is_skipped "$name"; then return; fi
     log=$(test_log "$name")
     (cd "$ROOT" && test_program "$name") >"$log" 2>&1 </dev/null || code=$?
     failed=$(tap_failed "$log")
