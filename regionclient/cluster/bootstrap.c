@@ -238,6 +238,10 @@ next_server(rc_bootstrap *bootstrap, rc_error *err)
 		return RC_AGAIN;
 	}
 	*err = *last;
+	/* A server that lacks the service closes the connection without a word. */
+	if (last->status == RC_CONNECTION_REFUSED_BY_SERVER)
+		snprintf(err->message, sizeof(err->message),
+				 "%.300s, as masters before HBase 2.3 and region servers before 2.5 do when asked for the registry", last->message);
 	if (is_passing(last->status))
 	{
 		err->status = RC_NO_REGISTRY;
