@@ -5,9 +5,6 @@
 \getenv quorum HTABLE_QUORUM
 \getenv master HTABLE_MASTER_ADDRESS
 \getenv regionserver HTABLE_RS_ADDRESS
-\getenv release HTABLE_HBASE_RELEASE
--- Region servers answer from HBase 2.5 on, so the master stands in for them before.
-SELECT CASE WHEN :'release' ~ '^2\.[0-4]\.' THEN :'master' ELSE :'regionserver' END AS regionserver \gset
 \getenv srcdir PG_ABS_SRCDIR
 CREATE SCHEMA bootstrap;
 SET search_path = bootstrap, public;
@@ -15,6 +12,8 @@ SET search_path = bootstrap, public;
 \i :srcdir/sql/include/common.sql
 \set ECHO all
 
+-- Region servers answer from HBase 2.5 on, so the master stands in for them before.
+SELECT CASE WHEN :'before_2_5' THEN :'master' ELSE :'regionserver' END AS regionserver \gset
 SELECT '127.0.0.1:1,' || :'master' AS second, '127.0.0.1:1,[::1]:2,localhost:3' AS nobody,
        :'master' || ',' || :'regionserver' AS two, '127.0.0.1:' || current_setting('port') AS postgres,
        :'quorum' || ',' || :'master' AS zookeeper \gset

@@ -129,8 +129,9 @@ SELECT count(*) FROM by_default.regress_scan;
 IMPORT FOREIGN SCHEMA hbase LIMIT TO (meta) FROM SERVER import_hbase INTO by_default;
 SELECT count(*) > 10 FROM by_default.meta;
 
--- without ZooKeeper
-CREATE SERVER import_bootstrap FOREIGN DATA WRAPPER htable_fdw OPTIONS (bootstrap :'master');
+-- without ZooKeeper, which is the only way before HBase 2.3
+SELECT CASE WHEN :'before_2_3' THEN format('quorum %L', :'quorum') ELSE format('bootstrap %L', :'master') END AS way \gset
+CREATE SERVER import_bootstrap FOREIGN DATA WRAPPER htable_fdw OPTIONS (:way);
 CREATE USER MAPPING FOR CURRENT_USER SERVER import_bootstrap;
 IMPORT FOREIGN SCHEMA regress_import LIMIT TO (spread) FROM SERVER import_bootstrap INTO by_default;
 SELECT count(*) FROM by_default.spread;

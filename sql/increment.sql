@@ -42,7 +42,8 @@ SELECT outcome('UPDATE t SET n = n - (-9223372036854775808) WHERE k = ''a''');
 UPDATE t SET n = n + (-9223372036854775808) WHERE k = 'minus' RETURNING n;
 SELECT k, n FROM t WHERE k IN ('high', 'low', 'minus');
 -- bytes of another length are no number
-SELECT left(outcome('UPDATE t SET n = n + 1 WHERE k = ''short'''), 5);
+-- (before HBase 2.4 the value is read first, and is a bad value as in a query)
+SELECT left(outcome('UPDATE t SET n = n + 1 WHERE k = ''short'''), 5) = CASE WHEN :'before_2_4' THEN '22P03' ELSE 'HV000' END AS refused;
 
 -- generic plans, with an amount that is NULL too
 SET plan_cache_mode = force_generic_plan;

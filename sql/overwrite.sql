@@ -29,20 +29,21 @@ RESET htable_fdw.write_mode;
 
 -- calls, and what becomes of the rows: there; missing; without the column; with an empty one
 INSERT INTO marked VALUES ('a', 'one', 1, 'old'), ('h', 'one', 1, 'old'), ('null', NULL, 1, 'old'), ('empty', '', 1, 'old');
-CREATE FUNCTION calls(query text) RETURNS bigint LANGUAGE sql AS $$ SELECT fact(query, 'HBase RPCs') $$;
+-- The second argument says how many calls more it takes before HBase 2.3, where no filter can be a condition.
+CREATE FUNCTION calls(query text, more int = 0) RETURNS bigint RETURN fact(query, 'HBase RPCs') - more * :'before_2_3'::boolean::int;
 SELECT calls('UPDATE plain SET s = ''two'' WHERE k = ''a''') AS there,
-       calls('UPDATE marked SET s = ''two'' WHERE k = ''h''') AS marked,
+       calls('UPDATE marked SET s = ''two'' WHERE k = ''h''', 2) AS marked,
        calls('UPDATE plain SET s = ''two'' WHERE k = ''nobody''') AS missing,
        calls('UPDATE marked SET s = ''two'' WHERE k = ''null''') AS no_cell,
-       calls('UPDATE plain SET s = ''two'' WHERE k = ''empty''') AS empty;
+       calls('UPDATE plain SET s = ''two'' WHERE k = ''empty''', 1) AS empty;
 SELECT * FROM marked;
 SELECT outcome('UPDATE marked SET s = ''three'' WHERE k IN (''a'', ''h'', ''nobody'', ''null'')');
 UPDATE marked SET s = 'four' WHERE k IN ('nobody', 'a', 'z') RETURNING k, s, s || '!' AS more;
 SELECT * FROM marked;
 SELECT count(*) FROM cells WHERE k = 'nobody';
 -- what else must be so of the row HBase tests when it writes
-SELECT calls('UPDATE plain SET s = ''five'' WHERE k = ''a'' AND n = 1') AS holds, calls('UPDATE marked SET s = ''six'' WHERE k = ''a'' AND s = ''five'' AND o = ''old''') AS two_hold,
-       calls('UPDATE marked SET s = ''seven'' WHERE k = ''a'' AND n = 7') AS fails;
+SELECT calls('UPDATE plain SET s = ''five'' WHERE k = ''a'' AND n = 1', 1) AS holds, calls('UPDATE marked SET s = ''six'' WHERE k = ''a'' AND s = ''five'' AND o = ''old''', 2) AS two_hold,
+       calls('UPDATE marked SET s = ''seven'' WHERE k = ''a'' AND n = 7', -1) AS fails;
 SELECT outcome('UPDATE marked SET s = ''eight'' WHERE k IN (''a'', ''h'') AND s = ''three'''), outcome('UPDATE marked SET s = ''nine'' WHERE k = ''h'' AND s = NULL');
 SELECT outcome('UPDATE marked SET s = NULL WHERE k = ''null'' AND s = ''three'''), outcome('UPDATE marked SET s = ''ten'' WHERE k = ''null'' AND n = 1');
 SELECT k, s FROM marked;
@@ -55,7 +56,7 @@ UPDATE marked SET s = 'new' WHERE k IN ('future', 'gone', 'lost');
 SELECT k, s, o FROM marked WHERE k IN ('future', 'gone', 'lost');
 SELECT k, q, ts >= 4102444800000 AS future FROM cells WHERE k IN ('future', 'gone', 'lost') AND f = 'cf' AND q <> 'n' ORDER BY k, q, ts;
 UPDATE marked SET n = 1 WHERE k = 'future';
-SELECT calls('UPDATE marked SET s = ''newer'' WHERE k = ''future'''), calls('UPDATE plain SET s = ''newest'' WHERE k = ''gone''');
+SELECT calls('UPDATE marked SET s = ''newer'' WHERE k = ''future''', 2), calls('UPDATE plain SET s = ''newest'' WHERE k = ''gone''');
 SELECT k, s FROM marked WHERE k IN ('future', 'gone');
 
 -- NULL is no cell, and may be what a parameter has

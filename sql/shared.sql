@@ -3,6 +3,10 @@
 --
 \getenv quorum HTABLE_QUORUM
 \getenv master HTABLE_MASTER_ADDRESS
+\getenv srcdir PG_ABS_SRCDIR
+\set ECHO none
+\i :srcdir/sql/include/release.sql
+\set ECHO all
 CREATE SCHEMA shared;
 SET search_path = shared, public;
 -- host maps that no other test has: an entry belongs to all of the options
@@ -10,7 +14,9 @@ SELECT format('one-%s=127.0.0.1', txid_current()) AS one, format('two-%s=127.0.0
 CREATE SERVER shared_one FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', hosts :'one');
 CREATE SERVER shared_same FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', hosts :'one');
 CREATE SERVER shared_other FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', hosts :'two');
-CREATE SERVER shared_bootstrap FOREIGN DATA WRAPPER htable_fdw OPTIONS (bootstrap :'master', hosts :'one');
+-- Before HBase 2.3 the only other way to the cluster is another list of ZooKeeper's servers.
+SELECT CASE WHEN :'before_2_3' THEN format('quorum ''%s,%1$s''', :'quorum') ELSE format('bootstrap %L', :'master') END AS way \gset
+CREATE SERVER shared_bootstrap FOREIGN DATA WRAPPER htable_fdw OPTIONS (:way, hosts :'one');
 DO $$
 DECLARE
   server text;

@@ -41,10 +41,12 @@ CREATE FOREIGN TABLE vu (
 ) SERVER wide_hbase OPTIONS (table_name 'regress_wide', family 'cf', shape 'versions', insert_mode 'upsert');
 
 -- cells and versions of a row take few calls, in each mode, and all are there
+-- (before HBase 2.4 each condition takes a call of its own)
+SELECT CASE WHEN :'before_2_4' THEN 2040 ELSE 40 END AS few \gset
 SELECT calls('INSERT INTO cu (k, q, v) SELECT ''upserted'', ''q'' || i, i FROM generate_series(1, 2000) AS i') < 5 AS few;
-SELECT calls('INSERT INTO c (k, f, q, v) SELECT ''inserted'', ''cf'', ''q'' || i, i FROM generate_series(1, 2000) AS i') < 40 AS few;
+SELECT calls('INSERT INTO c (k, f, q, v) SELECT ''inserted'', ''cf'', ''q'' || i, i FROM generate_series(1, 2000) AS i') < :few AS few;
 SELECT calls('INSERT INTO vu (k, t, s) SELECT ''v upserted'', i, i FROM generate_series(1, 2000) AS i') < 5 AS few;
-SELECT calls('INSERT INTO v (k, t, s) SELECT ''v inserted'', i, i FROM generate_series(1, 2000) AS i') < 40 AS few;
+SELECT calls('INSERT INTO v (k, t, s) SELECT ''v inserted'', i, i FROM generate_series(1, 2000) AS i') < :few AS few;
 SELECT k, count(*), count(DISTINCT v) FROM c WHERE q <> '_' GROUP BY k ORDER BY k;
 -- one change has one time
 SELECT k, count(DISTINCT t) FROM c WHERE k = 'upserted' GROUP BY k;
@@ -63,8 +65,8 @@ SELECT count(*) FROM c WHERE k = 'short';
 
 -- DELETE of cells: all of a row together, also where values are read
 SELECT calls('DELETE FROM c WHERE k = ''upserted''') < 5 AS few;
-SELECT calls('DELETE FROM c WHERE k = ''inserted'' AND v <> ''7''') < 40 AS few;
-SELECT calls('DELETE FROM vu WHERE k = ''v upserted'' AND s <> ''7''') < 40 AS few;
+SELECT calls('DELETE FROM c WHERE k = ''inserted'' AND v <> ''7''') < :few AS few;
+SELECT calls('DELETE FROM vu WHERE k = ''v upserted'' AND s <> ''7''') < :few AS few;
 SELECT k, q, v FROM c WHERE k IN ('upserted', 'inserted', 'v upserted');
 
 -- a wide map: an UPDATE that reads a member compares that

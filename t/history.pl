@@ -4,7 +4,8 @@
 # Eight SQL sessions and HBase's Java client work on a few rows with every form of statement.  They
 # do so in rounds, each on keys of its own, and HTableHistory checks what they have recorded.
 # PostgreSQL's clock is ahead of the region server's, equal to it, and behind it, by up to a second.
-# Every other round uses a table with MultiRowMutationEndpoint.
+# Every other round uses a table with MultiRowMutationEndpoint.  Before HBase 2.3 those rounds have
+# weak_write_check and no Java client, and in the others a change may be refused (0A000).
 #
 #	HTABLE_TEST_TRANSACTIONS	how many transactions the SQL sessions run at least
 #	HTABLE_TEST_SEED			chooses the statements; their timing differs from run to run
@@ -24,7 +25,7 @@ use HTableHistory qw(anomalies);
 use HTableLossy;
 use HTableSkewed;
 use HTableStatements qw(sql_forms);
-use HTableTest qw(how_many);
+use HTableTest qw(how_many release_is_before);
 use IO::Select;
 use IPC::Open2 ();
 use List::Util qw(any min sum0);
@@ -49,6 +50,7 @@ my @KINDS = ('lost change', 'aborted change seen', 'half row', 'duplicate key', 
 my $transactions = how_many('HTABLE_TEST_TRANSACTIONS', 1000, 20_000);
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $loss = $ENV{HTABLE_TEST_LOSS} // 0.05;
+my $tests_one_cell = release_is_before('2.3');
 my $pattern = $ENV{HTABLE_TEST_FORMS} || '.';
 my ($sql_forms, $java_forms) = map { [ grep { /$pattern/ } @$_ ] } [ sql_forms() ], [ java_forms() ];
 BAIL_OUT("no form of SQL statement matches $pattern") if !@$sql_forms;
@@ -139,6 +141,8 @@ sub run_round
 	my ($round, $table, $count, $skew) = @_;
 	my @keys = map { sprintf '%04d%s', $round, chr(ord('a') + $_) } 0 .. KEYS - 1;
 	my $maker = sub { HTableStatements->new(table => $table, keys => \@keys, number => $_[0], name => $round . chr(ord('A') + $_[0])) };
+	my $is_weak = $tests_one_cell && $table eq 'atomic';
+	$pg->session->do(sprintf q{ALTER SERVER hbase OPTIONS (SET weak_write_check '%s')}, $is_weak ? 'on' : 'off') if $tests_one_cell;
 	my $seed_of = sub { ($seed * 7919 + $round * 10 + $_[0]) % 2**31 };
 
 	# The sessions hold this pipe open, and the Java client works until they have all ended.
@@ -150,7 +154,7 @@ sub run_round
 	close $running;
 	push @clients, in_background($seed_of->(9), sub {
 		run_java(sub { ask_java($table, @_) }, $maker->(9), $java_forms, $skew, sub { !IO::Select->new($ended)->can_read(0) });
-	});
+	}) if !$is_weak;
 	my @history = map { $_->() } @clients;
 	return @history, map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1);
 }
@@ -172,7 +176,8 @@ sub count
 	for my $statement (@$statements)
 	{
 		$unexpected{ $statement->{error} } //= "$statement->{text}\n$statement->{message}"
-			if $statement->{error} && $statement->{error} !~ /^(?:40001|40003|40P01|23505)$/;
+			if $statement->{error} && $statement->{error} !~ /^(?:40001|40003|40P01|23505)$/
+			&& !($tests_one_cell && $statement->{message} =~ /requires HBase 2\.3/);
 		next if $outcome ne 'committed' || !$statement->{form};
 		my $did = $statement->{form} =~ /^read_/ ? any { $_->{row} } @{ $statement->{reads} // [] }
 			: any { $_->{do} ne 'lock' } @{ $statement->{steps} // [] };
@@ -211,7 +216,8 @@ sub check_round
 		$happened{"lost $what"}++;
 		$_->{cut} = 1 for grep { $_->{who} ne 'Java' && $_->{from} <= $time && $time <= $_->{to} } @history;
 	}
-	push @{ $anomalies{ $_->{kind} } }, "Round $round, table $table, skew $skew ms: $_->{text}" for anomalies(\@history, atomic => $table eq 'atomic');
+	push @{ $anomalies{ $_->{kind} } }, "Round $round, table $table, skew $skew ms: $_->{text}"
+		for anomalies(\@history, atomic => $table eq 'atomic' && !release_is_before('2.4.4'));
 	return;
 }
 

@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 
 use HTableSwitches qw(set_switches);
-use HTableTest qw(put);
+use HTableTest qw(put release_is_before);
 use HTableTwins qw(outcome);
 use Test::More;
 
@@ -123,9 +123,12 @@ sub calls
 	return $count->() - $before;
 }
 
+# Before HBase 2.3 COMMIT always looks up a row that it changes.  The first change has the connection find that out.
+my $change = release_is_before('2.3') ? 3 : 2;
+$db->do($_) for "INSERT INTO t VALUES ('warm', 'old', 1)", "DELETE FROM t WHERE k = 'warm'";
 for my $try ([ "INSERT INTO t $values", 2, 3 ], [ "SELECT FROM t WHERE k = '\@'", 1, 1 ], [ "SELECT FROM t WHERE k = '\@' FOR UPDATE", 2, 3 ],
-	[ "UPDATE t SET v = 'x' WHERE k = '\@'", 2, 3 ], [ "UPDATE t SET v = v || 'x', n = 7 WHERE k = '\@'", 2, 3 ],
-	[ "UPDATE t SET n = n + 1 WHERE k = '\@'", 2, 3 ], [ $upserts[0], 2, 3 ], [ $upserts[1], 2, 3 ], [ "DELETE FROM t WHERE k = '\@'", 2, 3 ])
+	map { [ $_, $change, 3 ] } "UPDATE t SET v = 'x' WHERE k = '\@'", "UPDATE t SET v = v || 'x', n = 7 WHERE k = '\@'",
+	"UPDATE t SET n = n + 1 WHERE k = '\@'", @upserts[ 0, 1 ], "DELETE FROM t WHERE k = '\@'")
 {
 	my ($sql, @expected) = @$try;
 	my @made;

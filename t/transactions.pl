@@ -8,7 +8,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 
-use HTableTest qw(put sqlstate_of explain_text wait_for how_many);
+use HTableTest qw(put sqlstate_of explain_text wait_for how_many release_is_before);
 use File::Temp;
 use POSIX ();
 use Test::More;
@@ -315,11 +315,14 @@ sub calls
 	return $count->() - $before;
 }
 
+# Before HBase 2.3 COMMIT always looks up a row that it changes, and before 2.4 each condition takes a call.
+my $lookup = release_is_before('2.3') ? 1 : 0;
+my $per_row = release_is_before('2.4') ? 1 : 0;
 begin_anew();
-my %single = (INSERT => [ 2, "INSERT INTO acc VALUES ('d', 'x', 1)" ], UPDATE => [ 2, "UPDATE acc SET t = 'y' WHERE id = 'a'" ],
-	DELETE => [ 2, "DELETE FROM acc WHERE id = 'b'" ],
+my %single = (INSERT => [ 2, "INSERT INTO acc VALUES ('d', 'x', 1)" ], UPDATE => [ 2 + $lookup, "UPDATE acc SET t = 'y' WHERE id = 'a'" ],
+	DELETE => [ 2 + $lookup, "DELETE FROM acc WHERE id = 'b'" ],
 	# whether the row is there must be known before COMMIT
-	counter => [ 2, "UPDATE acc SET n = n + 1 WHERE id = 'a'" ]);
+	counter => [ 2 + $lookup, "UPDATE acc SET n = n + 1 WHERE id = 'a'" ]);
 for my $of (sort keys %single)
 {
 	my ($most, $sql) = @{ $single{$of} };
@@ -328,8 +331,8 @@ for my $of (sort keys %single)
 cmp_ok(calls(sub { $db->do('INSERT INTO acc VALUES ($1, $2, $3)', undef, 'e', 'x', 1) }), '<=', 2, '... nor does an INSERT with parameters');
 begin_anew("INSERT INTO acc (id, n) VALUES ('null', 4)");
 for my $case ([ 2, 'an INSERT', "INSERT INTO acc VALUES ('f', 'x', 1)" ],
-	[ 2, 'an UPDATE by key', "UPDATE acc SET t = 'z' WHERE id = 'a'" ],
-	[ 2, '... of a column without a value', "UPDATE acc SET t = 'z' WHERE id = 'null'" ],
+	[ 2 + $lookup, 'an UPDATE by key', "UPDATE acc SET t = 'z' WHERE id = 'a'" ],
+	[ 2 + $lookup, '... of a column without a value', "UPDATE acc SET t = 'z' WHERE id = 'null'" ],
 	[ 3, '... and another of the same row', "UPDATE acc SET t = 'z' WHERE id = 'a'", "UPDATE acc SET n = 5 WHERE id = 'a'" ],
 	[ 3, '... and SELECT ... FOR UPDATE before it', "SELECT 1 FROM acc WHERE id = 'a' FOR UPDATE", "UPDATE acc SET t = 'z' WHERE id = 'a'" ])
 {
@@ -338,14 +341,14 @@ for my $case ([ 2, 'an INSERT', "INSERT INTO acc VALUES ('f', 'x', 1)" ],
 }
 begin_anew();
 my $made = calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO acc VALUES ('i$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
-cmp_ok($made, '<=', 1030, "1000 INSERTs in a transaction take $made calls");
+cmp_ok($made, '<=', 1030 + 1000 * $per_row, "1000 INSERTs in a transaction take $made calls");
 declare('upserted', $columns, row_marker => 'cf:_', insert_mode => 'upsert');
 $made = calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO upserted VALUES ('u$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
 cmp_ok($made, '<=', 20, "1000 upserts take $made");
 declare('late', $columns, row_marker => 'cf:_', unique_check => 'commit');
 begin_anew();
 $made = calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO late VALUES ('l$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
-cmp_ok($made, '<=', 20, "1000 INSERTs that leave the look to COMMIT take $made");
+cmp_ok($made, '<=', 20 + 1000 * $per_row, "1000 INSERTs that leave the look to COMMIT take $made");
 begin_anew();
 {
 	my $script = File::Temp->new(SUFFIX => '.sql');
@@ -357,7 +360,7 @@ begin_anew();
 	is($?, 0, '500 INSERTs in a pipeline') or diag($said);
 	is($db->selectrow_array("SELECT count(*) FROM acc WHERE id LIKE 'p%'"), 500, '... are written');
 	$made = $count->() - $before;
-	cmp_ok($made, '<=', 20, "... by $made calls");
+	cmp_ok($made, '<=', 20 + 500 * $per_row, "... by $made calls");
 }
 begin_anew('BEGIN', "INSERT INTO late VALUES ('e', 'x', 0), ('a', 'x', 0)");
 is(state_of($db, 'COMMIT'), '23505', '... which finds a key that is there');

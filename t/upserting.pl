@@ -40,12 +40,12 @@ sub fresh
 	return $state;
 }
 
-# What htable_check_table says besides its rows.
+# What htable_check_table says besides its rows, and besides what older releases of HBase lack.
 sub told
 {
 	my $new = $t->connect;
 	my $said = '';
-	local $SIG{__WARN__} = sub { $said .= join '', @_ };
+	local $SIG{__WARN__} = sub { $said .= join '', grep { !/before HBase/ } @_ };
 	$new->{PrintWarn} = 1;
 	$new->do(q{SELECT htable_check_table('counter')});
 	$new->disconnect;

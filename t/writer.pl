@@ -10,7 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 
-use HTableTest qw(how_many);
+use HTableTest qw(how_many release_is_before);
 use IPC::Open3 ();
 use Test::More;
 
@@ -96,10 +96,18 @@ for my $op ('<', '<=', '=', '!=', '>=', '>')
 		[ map { $_ ? 'c applied' : 'c refused' } @{ $holds{$op} } ], "the cell holds 5: $op 4, 5, 6");
 	is_deeply([ put("c if cell f:none $op 5 result put f:r=x") ], ['c refused'], '... and no cell is no answer');
 }
-is_deeply([ put('c if row result put f:r=x', 'none if row result put f:r=x') ], [ 'c applied', 'none refused' ],
-	'a row that exists, by a filter');
-is_deeply([ put('c if row result delete column=f:q put f:u=1@77 increment g:n=3', 'none if row delete family=f put f:r=x') ],
-	[ 'c applied g:n=3', 'none refused' ], 'several mutations under a condition');
+SKIP:
+{
+	skip 'RC_TOO_OLD: a write that tests several cells requires HBase 2.3', 1 if release_is_before('2.3');
+	is_deeply([ put('c if row result put f:r=x', 'none if row result put f:r=x') ], [ 'c applied', 'none refused' ],
+		'a row that exists, by a filter');
+}
+SKIP:
+{
+	skip 'RC_TOO_OLD: an Increment with a condition requires HBase 2.4', 1 if release_is_before('2.4');
+	is_deeply([ put('c if row result delete column=f:q put f:u=1@77 increment g:n=3', 'none if row delete family=f put f:r=x') ],
+		[ 'c applied g:n=3', 'none refused' ], 'several mutations under a condition');
+}
 is_deeply([ put('e put f:q=', 'e if present f:q result put f:r=x', 'e if absent f:q result put f:r=x') ],
 	[ 'e refused', 'e applied' ], 'an empty value counts as absent');
 

@@ -3,6 +3,7 @@ SET datestyle = ISO;
 SET timezone = 'UTC';
 SET extra_float_digits = 1;
 SET jit = off;
+\ir release.sql
 
 -- The plan of a query as JSON; `options` as for EXPLAIN.
 CREATE FUNCTION plan_of(query text, options text) RETURNS jsonb LANGUAGE plpgsql AS $$
@@ -117,6 +118,9 @@ BEGIN
   result := regexp_replace(result, '\d+ ms', 'N ms', 'g');
   -- the words differ between versions of PostgreSQL
   result := regexp_replace(result, 'user mapping not found for .*', 'user mapping not found');
+  -- A master before HBase 2.3 has other words for a missing table.
+  result := regexp_replace(result, '(\S+) \(\S+TableStateNotFoundException\)',
+                           'No state found for \1 (org.apache.hadoop.hbase.TableNotFoundException)');
   result := regexp_replace(result, 'response of \d+ bytes', 'response of N bytes', 'g');
   result := regexp_replace(result, '(127\.0\.0\.1|localhost):\d+', 'ADDRESS', 'g');
   IF clock_timestamp() - begun > '20 s' THEN result := result || E'\n  after more than 20 s'; END IF;

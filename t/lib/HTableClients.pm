@@ -13,7 +13,7 @@ use warnings;
 use Exporter 'import';
 use HTableHistory qw(@COLUMNS);
 use HTableStatements qw(pick weighted);
-use HTableTest qw(escape now_ms);
+use HTableTest qw(escape now_ms release_is_before);
 use Time::HiRes ();
 
 our @EXPORT_OK = qw(run_sql run_java java_forms);
@@ -229,7 +229,8 @@ sub run_sql
 
 # ---- the Java client ----
 
-sub java_forms { return qw(java_update java_delete java_insert) }
+# The condition of Java's delete is a filter, which HBase takes from 2.3 on.
+sub java_forms { return qw(java_update java_insert), release_is_before('2.3') ? () : 'java_delete' }
 
 # Column n is in the encoding "binary", and all others are text.
 sub _to_java { return escape($_[0] eq 'n' ? pack 'q>', $_[1] : $_[1]) }
