@@ -77,6 +77,24 @@ send_request(rc_admin *admin, rc_bytes name, void *request, rc_error *err)
 								&t->peer, err);
 }
 
+/* Masters before HBase 2.5 have no exception of their own for a peer that is not there. */
+static bool
+is_unknown_peer(const Tending *t, const rc_error *refusal)
+{
+	Tending		look = {.connection = t->connection,.peer = {.id = t->peer.id}};
+	Request		request = {&look, ORDER_LIST};
+	rc_error	ignored;
+	bool		exists;
+
+	if (strstr(refusal->java_class, "ReplicationPeerNotFoundException") != NULL)
+		return true;
+	if (refusal->status != RC_SERVER_FINAL || htable_master_ask(t->connection, send_request, NULL, 0, &request, &ignored) != RC_OK)
+		return false;
+	exists = rc_peers_view(look.peers, &look.peer).exists;
+	rc_peers_free(look.peers);
+	return !exists;
+}
+
 static bool
 try_order(Tending *t, Order order, rc_error *err)
 {
@@ -84,7 +102,7 @@ try_order(Tending *t, Order order, rc_error *err)
 	bool		hurries = t->added == NULL && (order == ORDER_LIST || order == ORDER_BACKLOG);
 
 	return htable_master_ask(t->connection, send_request, NULL, hurries ? MASTER_PATIENCE : 0, &request, err) == RC_OK ||
-		(order == ORDER_REMOVE && strstr(err->java_class, "ReplicationPeerNotFoundException") != NULL);
+		(order == ORDER_REMOVE && is_unknown_peer(t, err));
 }
 
 static void
