@@ -48,8 +48,11 @@ extern rc_condition htable_condition_row(const rc_net_families *families);
 /* That these columns, one at least, are so; uses them up. */
 extern rc_condition htable_condition_columns_are(HtableCompared *columns, int n);
 
-/* Does the change put or remove the cell of this column? */
-extern bool htable_change_writes(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+/* Returns what the change puts into this column or removes from it, or NULL. */
+extern const rc_net_cell *htable_change_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+
+/* Does the change name the column of this cell, and leave another value there or none? */
+extern bool htable_change_alters(const rc_netrow *net, const rc_cell *cell);
 
 /* Do the conditions of a change demand that the row is there? */
 extern bool htable_condition_needs_row(const rc_netrow *net);
@@ -83,6 +86,14 @@ extern HtableCellCheck htable_cell_check_choose(const rc_netrow *net, const rc_r
 
 /* Raises 0A000 for a gap that is not NULL, unless the option weak_write_check allows it. */
 extern void htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap);
+
+/* ---- server_time.c: what those region servers get in place of a guard ---- */
+
+/*
+ * Adds to the action of a change the mutations that cover cells which are written after `stored`
+ * was read.  The change must have no versions.  The action's condition may get stricter.
+ */
+extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored);
 
 /* ---- guard.c: that the cells which a change removes or overwrites keep their timestamps ---- */
 

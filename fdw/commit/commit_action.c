@@ -86,6 +86,8 @@ htable_commit_action(const HtableCommitRow *row)
 	if (row->one_cell)
 	{
 		action.condition = check_by_one_cell(row, guarded).condition;
+		if (guarded && htable_condition_needs_row(&net) && net.nversions == 0)
+			htable_action_repeat_at_server_time(&action, &net, &row->stored);
 		return action;
 	}
 	action.condition = htable_condition_of_change(&net, &row->stored, guarded);

@@ -24,7 +24,7 @@ count_proven(const rc_netrow *net, rc_bytes family)
 static int
 rank_column(const rc_netrow *net, const HtableCompared *column)
 {
-	return 2 * htable_change_writes(net, column->family, column->qualifier) + (column->value.data != NULL);
+	return 2 * (htable_change_cell(net, column->family, column->qualifier) != NULL) + (column->value.data != NULL);
 }
 
 static rc_condition
@@ -48,17 +48,22 @@ test_column(const rc_netrow *net)
 
 /*
  * HBase gives a Put no earlier timestamp than the cell that it tests.  That is right for a cell
- * which is overwritten, but the timestamp of another one might lie in the future.
+ * which is overwritten, but the timestamp of another one might lie in the future.  One whose
+ * value changes is the best, since server_time.c can compare it.
  */
+static int
+rank_witness(const rc_netrow *net, const rc_cell *cell)
+{
+	return (htable_change_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell);
+}
+
 static bool
 is_better_witness(const rc_netrow *net, const rc_cell *cell, const rc_cell *than)
 {
-	bool		written = htable_change_writes(net, cell->family, cell->qualifier);
-
 	if (count_proven(net, cell->family) != count_proven(net, than->family))
 		return count_proven(net, cell->family) > count_proven(net, than->family);
-	if (written != htable_change_writes(net, than->family, than->qualifier))
-		return written;
+	if (rank_witness(net, cell) != rank_witness(net, than))
+		return rank_witness(net, cell) > rank_witness(net, than);
 	return cell->timestamp < than->timestamp;
 }
 

@@ -127,6 +127,9 @@ extern bool htable_delete_compares(const HtableTargetRel *target);
 
 /* ---- one_cell.c: mode "through" on region servers before HBase 2.3 ---- */
 
+/* Does the region server of this row take a filter as a condition? */
+extern bool htable_one_cell_tests_filters(const HtableModify *modify, rc_bytes key);
+
 /*
  * Raises 0A000 for a row whose server cannot test what the statement has read of it.  Returns
  * true if later rows may be refused so, and none may therefore be sent before the statement ends.

@@ -29,6 +29,8 @@ htable_delete_send(HtableModify *modify, const HtableStoredRow *row)
 		markers[mutation.ncells].timestamp = row->cells[i].timestamp;
 		markers[mutation.ncells++].type = RC_CELL_DELETE_FAMILY;
 	}
+	if (htable_delete_is_guarded(modify) && !htable_one_cell_tests_filters(modify, row->key))
+		htable_action_repeat_at_server_time(&action, &(rc_netrow) {.ncells = 0}, &(rc_row) {.key = row->key});
 	htable_change_send(modify, row, -1, &action);
 	modify->added--;
 }

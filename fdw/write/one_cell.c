@@ -33,8 +33,8 @@ may_have_gap(const HtableTargetRel *target)
 	return false;
 }
 
-static bool
-tests_filters(const HtableModify *modify, rc_bytes key)
+bool
+htable_one_cell_tests_filters(const HtableModify *modify, rc_bytes key)
 {
 	return htable_servers_can(htable_sender_connection(modify->sender), modify->mapping->table_name,
 							  RC_CAN_FILTER_CONDITIONS, &key, 1)[0];
@@ -58,7 +58,7 @@ check_row(const HtableModify *modify, const HtableStoredRow *row)
 	gap = net.ncompared > 0 ? htable_cell_check_choose(&net, NULL).gap : NULL;
 	if (gap == NULL && !can_hold(modify->change))
 		gap = "The statement writes row by row, and may come to rely on a NULL or on several cells.";
-	if (gap != NULL && !tests_filters(modify, row->key))
+	if (gap != NULL && !htable_one_cell_tests_filters(modify, row->key))
 		htable_cell_check_allow(htable_sender_connection(modify->sender), modify->mapping->table_name, gap);
 }
 
@@ -76,7 +76,7 @@ htable_one_cell_admit(HtableModify *modify, const ItemPointerData *place)
 	caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
 	row = htable_rowstore_get(change->store, place);
 	if (change->one_cell == HTABLE_ONE_CELL_UNDECIDED)
-		change->one_cell = (at_risk || change->target->values) && !tests_filters(modify, row.key) ?
+		change->one_cell = (at_risk || change->target->values) && !htable_one_cell_tests_filters(modify, row.key) ?
 			HTABLE_ONE_CELL_YES : HTABLE_ONE_CELL_NO;
 	at_risk = at_risk && change->one_cell == HTABLE_ONE_CELL_YES;
 	if (at_risk)

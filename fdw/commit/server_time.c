@@ -1,0 +1,167 @@
+/*
+ * server_time.c
+ *		Replaces the guard (guard.c) on region servers before HBase 2.3, which cannot test one.
+ *
+ * Another program may write a cell between the lookup of a row and its change.  That cell would
+ * outlast a delete marker, or hide a put, whose timestamp was chosen by the lookup.  So such
+ * markers and puts are sent twice in one atomic action.  The chosen timestamp lies above what was
+ * read, and the region server's own time lies above what it has stamped since.
+ *
+ * A second put is a second version in a family that keeps several.  It is therefore left out if
+ * the condition can compare the only cell whose value changes.
+ */
+#include "commit.h"
+
+static bool
+is_same_column(const rc_cell *cell, rc_bytes family, rc_bytes qualifier)
+{
+	return rc_bytes_equal(cell->qualifier, qualifier) && rc_bytes_equal(cell->family, family);
+}
+
+static int
+compare_columns(const void *a, const void *b)
+{
+	const rc_cell *x = a;
+	const rc_cell *y = b;
+
+	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
+}
+
+static const rc_cell *
+find_stored(const rc_row *stored, const rc_cell *cell)
+{
+	return stored->ncells > 0 ? bsearch(cell, stored->cells, stored->ncells, sizeof(rc_cell), compare_columns) : NULL;
+}
+
+/* Does HBase refuse the action if this cell has got another value? */
+static bool
+is_compared(const rc_condition *condition, const rc_cell *cell)
+{
+	return condition->kind != RC_CONDITION_NONE && condition->kind != RC_CONDITION_PRESENT &&
+		condition->kind != RC_CONDITION_FILTER && is_same_column(cell, condition->family, condition->qualifier);
+}
+
+/* A cell that is only to prove that the row is there may as well be compared, if it is overwritten. */
+static void
+compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *stored)
+{
+	const rc_cell *witness;
+
+	if (condition->kind != RC_CONDITION_PRESENT)
+		return;
+	witness = find_stored(stored, &(rc_cell) {.family = condition->family,.qualifier = condition->qualifier});
+	if (!htable_change_alters(net, witness))
+		return;
+	condition->kind = RC_CONDITION_COMPARE;
+	condition->op = RC_EQUAL;
+	condition->value = witness->value;
+}
+
+/* ---- puts ---- */
+
+/* Did COMMIT choose the timestamp of this put, and neither the user nor the region server? */
+static bool
+has_chosen_time(const rc_netrow *net, const rc_cell *put)
+{
+	const rc_net_cell *cell = htable_change_cell(net, put->family, put->qualifier);
+
+	return cell != NULL && cell->timestamp < 0 && put->timestamp != (uint64) RC_TIMESTAMP_LATEST;
+}
+
+static bool
+may_be_hidden(const rc_action *action, const rc_netrow *net, const rc_row *stored)
+{
+	for (size_t i = 0; i < action->nmutations; i++)
+	{
+		for (size_t j = 0; j < action->mutations[i].ncells && action->mutations[i].kind == RC_PUT; j++)
+		{
+			const rc_cell *put = &action->mutations[i].cells[j];
+			const rc_cell *old = find_stored(stored, put);
+
+			if (has_chosen_time(net, put) && !is_compared(&action->condition, put) && (old == NULL || htable_change_alters(net, old)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static rc_mutation
+repeat_puts(const rc_mutation *puts, const rc_netrow *net)
+{
+	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * puts->ncells, MCXT_ALLOC_HUGE);
+	rc_mutation again = {RC_PUT, cells, 0, puts->ttl};
+
+	for (size_t i = 0; i < puts->ncells; i++)
+	{
+		if (!has_chosen_time(net, &puts->cells[i]))
+			continue;
+		cells[again.ncells] = puts->cells[i];
+		cells[again.ncells++].timestamp = RC_TIMESTAMP_LATEST;
+	}
+	return again;
+}
+
+/* ---- delete markers ---- */
+
+static bool
+puts_into(const rc_netrow *net, rc_bytes family)
+{
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		if (net->cells[i].value.data != NULL && rc_bytes_equal(net->cells[i].family, family))
+			return true;
+	}
+	return false;
+}
+
+/* The marker of a family would hide the action's own puts, so then each other column gets one. */
+static rc_mutation
+repeat_markers(const rc_mutation *markers, const rc_condition *condition, const rc_netrow *net, const rc_row *stored)
+{
+	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * (markers->ncells + stored->ncells), MCXT_ALLOC_HUGE);
+	rc_mutation again = {RC_DELETE, cells, 0, 0};
+
+	for (size_t i = 0; i < markers->ncells; i++)
+	{
+		const rc_cell *marker = &markers->cells[i];
+
+		if (marker->type == RC_CELL_DELETE_FAMILY ? !puts_into(net, marker->family) : !is_compared(condition, marker))
+			cells[again.ncells++] = *marker;
+		else if (marker->type == RC_CELL_DELETE_FAMILY)
+		{
+			for (size_t j = 0; j < stored->ncells; j++)
+			{
+				const rc_cell *old = &stored->cells[j];
+				const rc_net_cell *new = htable_change_cell(net, old->family, old->qualifier);
+
+				if (rc_bytes_equal(old->family, marker->family) && (new == NULL || new->value.data == NULL))
+					cells[again.ncells++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.type = RC_CELL_DELETE_COLUMN};
+			}
+		}
+	}
+	for (size_t i = 0; i < again.ncells; i++)
+		cells[i].timestamp = RC_TIMESTAMP_LATEST;
+	return again;
+}
+
+void
+htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored)
+{
+	rc_mutation *all = palloc(sizeof(rc_mutation) * 2 * action->nmutations);
+	size_t		n = action->nmutations;
+	bool		repeats_puts;
+
+	compare_witness(&action->condition, net, stored);
+	repeats_puts = may_be_hidden(action, net, stored);
+	memcpy(all, action->mutations, sizeof(rc_mutation) * n);
+	for (size_t i = 0; i < action->nmutations; i++)
+	{
+		if (all[i].kind == RC_PUT && !repeats_puts)
+			continue;
+		all[n] = all[i].kind == RC_PUT ? repeat_puts(&all[i], net) : repeat_markers(&all[i], &action->condition, net, stored);
+		n += all[n].ncells > 0;
+	}
+	action->resend = action->resend && n == action->nmutations;
+	action->mutations = all;
+	action->nmutations = n;
+}
