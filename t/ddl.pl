@@ -100,6 +100,8 @@ check_change(what => 'a table is being made', sql => $create, before => MISSING,
 	warning => qr/HBase table "t" is not as it was.*asked to create it/s);
 check_change(what => 'the master does not answer', sql => $create, before => MISSING, asked => 1, silent => 'master',
 	warning => qr/asked to create it/);
+check_change(what => 'the master does not tell its version', sql => $create, before => MISSING, after => MISSING, asked => 1,
+	kind => 'version', silent => 'version');
 check_change(what => 'nobody says where the master is', sql => $create =~ s/liar/unheard/r, before => MISSING, after => MISSING, asked => 1,
 	kind => 'registry', silent => 'registry');
 check_change(what => 'a table is being disabled to be deleted', sql => q{htable_drop_table('liar', 't', true)}, asked => 3,

@@ -10,7 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 
 use HTableStore qw(family row_key changes bulk_load @QUALIFIERS @TIMES);
-use HTableTest qw(how_many sqlstate_of explain_text descriptors);
+use HTableTest qw(how_many sqlstate_of explain_text descriptors release_is_before);
 use Test::More;
 
 my $changes = how_many('SNAPSHOT_CHANGES', 3000, 40_000);
@@ -42,7 +42,7 @@ sub take
 	my ($of) = @_;
 	$t->htool("drop-snapshot\t$name");
 	declare($of, $key, "shape 'row'");
-	$db->do("SELECT htable_snapshot('live', '$name', '1 hour')");
+	$db->do("SELECT htable_snapshot('live', '$name', " . (release_is_before('2.3') ? 'NULL' : "'1 hour'") . ')');
 	return system('sh', '-c', 'cd "$0/hbase/data/root" && cp -ru --parents .hbase-snapshot/$2 data/default/$2* archive/data/default/$2* "$1" 2>/dev/null;'
 		. ' chmod -R a+rX "$1"', $ENV{HTABLE_SANDBOX}, $storage, $name);
 }
@@ -139,7 +139,14 @@ cmp_ok(descriptors($pid) // 0, '<=', $open // 0, '... and leaves none open');
 
 sub state_of { my ($sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) }
 
-like(do { local (@ARGV, $/) = "$storage/.hbase-snapshot/$name/.snapshotinfo"; <> }, qr/\x40\x90\x1c/, 'HBase has the ttl in seconds');
+if (release_is_before('2.3'))
+{
+	is(state_of("SELECT htable_snapshot('live', 'x', '1 hour')"), '0A000', 'a ttl is refused before HBase 2.3');
+}
+else
+{
+	like(do { local (@ARGV, $/) = "$storage/.hbase-snapshot/$name/.snapshotinfo"; <> }, qr/\x40\x90\x1c/, 'HBase has the ttl in seconds');
+}
 is(state_of("SELECT htable_snapshot('live', '$name')"), '42710', 'a snapshot is not replaced');
 is(state_of("SELECT htable_snapshot('live', 'a/b')"), '22023', 'its name is checked');
 is(state_of("SELECT htable_snapshot('live', 'x', '0')"), '22023', '... and its ttl');

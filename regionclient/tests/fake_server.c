@@ -570,6 +570,7 @@ fake_serve(fake_server *server, fake_request *request)
 		[FAKE_WRITE] = fake_serve_write,
 		[FAKE_ENDPOINT] = fake_serve_endpoint,
 		[FAKE_PROBE] = fake_serve_probe,
+		[FAKE_VERSION] = fake_serve_master,
 	};
 
 	if (!fake_refuses_call(server, request) && !fake_serve_permissions(server, request))
@@ -617,6 +618,8 @@ set_kind(fake_request *request, const char *method, rc_bytes param)
 	else if (strcmp(method, "FlushRegion") == 0 || strcmp(method, "CompactRegion") == 0 ||
 			 strcmp(method, "GetRegionInfo") == 0)
 		request->kind = FAKE_CHORE;
+	else if (strcmp(method, "GetClusterStatus") == 0 && param.len == 2 && param.data[1] == 0)
+		request->kind = FAKE_VERSION;
 	else if (strcmp(method, "Scan") != 0)
 		request->kind = FAKE_MASTER;
 	else

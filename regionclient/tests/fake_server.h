@@ -45,6 +45,7 @@ typedef enum fake_kind
 	FAKE_WRITE,					/* a Multi of mutations: fake_write.h */
 	FAKE_ENDPOINT,				/* rows of a region that are written together: fake_endpoint.c */
 	FAKE_PROBE,					/* This is a Multi that writes no cell and asks what the server can do. */
+	FAKE_VERSION,				/* This call asks the master for nothing but its version. */
 	FAKE_KINDS
 } fake_kind;
 

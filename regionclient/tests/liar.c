@@ -22,7 +22,7 @@
  *		lie NAME KIND TIMES [ARGUMENT]
  *								answers so many requests of a kind so (-1: all);
  *								kinds: open next close get multi meta state
- *								master registry sizes chore endpoint probe, scan (open and next), any
+ *								master registry sizes chore endpoint probe version, scan (open and next), any
  *		hide N					region N is not in hbase:meta
  *		overlap N				region N - 1 ends where region N does
  *		misplace N				region N begins where the one before it does, but not in its name
@@ -66,6 +66,7 @@ static const char *const kinds[FAKE_KINDS] = {
 	[FAKE_ENDPOINT] = "endpoint",
 	[FAKE_REGISTRY] = "registry",
 	[FAKE_PROBE] = "probe",
+	[FAKE_VERSION] = "version",
 };
 
 static liar l;

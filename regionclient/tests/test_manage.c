@@ -79,7 +79,7 @@ watch(fake_server *s, fake_request *request)
 	char		letter = '?';
 	rc_buf		frame;
 
-	if (request->kind != FAKE_MASTER)
+	if (request->kind != FAKE_MASTER && request->kind != FAKE_VERSION)
 		return false;
 	for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++)
 		if (strcmp(request->method, methods[i]) == 0)
