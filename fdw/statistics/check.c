@@ -145,9 +145,12 @@ check_row(void *arg, size_t range, const rc_row *row)
 
 /* The keys of the foreign table in regions at equal distances, or in all of them. */
 static rc_range *
-choose_ranges(const Check *check, const HtableRegion *regions, int nregions, int *n)
+choose_ranges(const Check *check, int *n)
 {
 	const HtableMapping *mapping = check->scan->mapping;
+	int			nregions;
+	HtableRegion *regions = htable_probe_regions_or_all(check->scan->fetch.connection,
+														mapping->table_name, &nregions);
 	int			wanted = check->sample_rows == 0 ? nregions :
 		Min(Min(nregions, CHECK_REGIONS), check->sample_rows);
 	rc_range   *ranges = palloc(sizeof(rc_range) * Max(wanted, 1));
@@ -161,17 +164,6 @@ choose_ranges(const Check *check, const HtableRegion *regions, int nregions, int
 	return ranges;
 }
 
-/* The first region has no start key, and the least row key stands for it. */
-static void
-report_releases(const Check *check, const HtableRegion *regions, int nregions)
-{
-	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(nregions, 1), MCXT_ALLOC_HUGE);
-
-	for (int i = 0; i < nregions; i++)
-		keys[i] = regions[i].start.len > 0 ? regions[i].start : (rc_bytes) {(const uint8_t *) "", 1};
-	htable_releases_report(check->scan->fetch.connection, check->scan->mapping->table_name, keys, nregions);
-}
-
 static void
 read_rows(Check *check)
 {
@@ -179,17 +171,12 @@ read_rows(Check *check)
 	rc_scanner_stats stats = {0};
 	rc_read		read = {0};
 	rc_error	err;
-	HtableRegion *regions;
-	int			nregions;
 	int			n;
 
 	htable_rights_check(connection, check->scan->mapping, false);
 	htable_past_check(connection, check->scan->mapping, &check->scan->as_of);
 	htable_unplanned_read(check->scan, &read);
-	regions = htable_probe_regions_or_all(connection, check->scan->mapping->table_name, &nregions);
-	if (htable_session_snapshot(connection) == NULL)
-		report_releases(check, regions, nregions);
-	read.ranges = choose_ranges(check, regions, nregions, &n);
+	read.ranges = choose_ranges(check, &n);
 	read.nranges = n;
 	if (n == 0)
 		return;

@@ -59,6 +59,8 @@ typedef struct sasl
 	size_t		in_at;
 	bool		dry;			/* the transport below had no more */
 	rc_bytes	plain;			/* unwrapped in `in`, not handed out yet */
+	bool		had_part;		/* A unit has held something else than one whole frame. */
+	bool		had_disorder;	/* A unit has come out of order. */
 } sasl;
 
 /* ----- bytes below ----- */
@@ -337,7 +339,21 @@ sasl_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 	return RC_OK;
 }
 
-/* Unwraps a unit where it lies. */
+static bool
+is_whole_frame(rc_bytes plain)
+{
+	size_t		len = 0;
+
+	for (size_t i = 0; i < 4 && i < plain.len; i++)
+		len = len << 8 | plain.data[i];
+	return plain.len >= 4 && len == plain.len - 4;
+}
+
+/*
+ * Unwraps a unit where it lies.  Before HBase 2.5 each handler thread wraps its own response, so
+ * units overtake each other (ServerCall.setResponse).  That is harmless as long as every unit is one
+ * whole frame: a frame names its call, and no call takes a second response.
+ */
 static rc_status
 unwrap(sasl *s, rc_bytes unit, rc_error *err)
 {
@@ -346,15 +362,21 @@ unwrap(sasl *s, rc_bytes unit, rc_error *err)
 		{.type = GSS_IOV_BUFFER_TYPE_DATA}
 	};
 	int			encrypted = 0;
+	rc_bytes	plain;
 	OM_uint32	minor;
 	OM_uint32	major = gss_unwrap_iov(&minor, s->context, &encrypted, NULL, iov, 2);
 
 	/* a gap or a repeated unit is no error to GSSAPI, only a remark */
-	if (major != GSS_S_COMPLETE)
+	if (GSS_ERROR(major) || (major & GSS_S_DUPLICATE_TOKEN) != 0)
 		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", major, minor);
+	plain = rc_bytes_of(iov[1].buffer.value, iov[1].buffer.length);
+	s->had_part = s->had_part || !is_whole_frame(plain);
+	s->had_disorder = s->had_disorder || major != GSS_S_COMPLETE;
+	if (s->had_part && s->had_disorder)
+		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", GSS_S_UNSEQ_TOKEN, 0);
 	if (s->protection == RC_PROTECTION_PRIVACY && !encrypted)
 		return rc_error_set(err, RC_PROTOCOL, "a unit is not encrypted");
-	s->plain = rc_bytes_of(iov[1].buffer.value, iov[1].buffer.length);
+	s->plain = plain;
 	return RC_OK;
 }
 

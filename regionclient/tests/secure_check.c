@@ -293,6 +293,19 @@ units(rc_protection protection)
 	gss_release_buffer(&minor, &two);
 
 	open_up(&p, protection);
+	wrap(&p, "\0\0\0\1x", 5, encrypt, &one);
+	wrap(&p, "\0\0\0\1y", 5, encrypt, &two);
+	say_unit(&p, two.value, two.length);
+	say_unit(&p, one.value, one.length);
+	ok(receive(&p, to, 100, &got) == RC_OK && to[4] == 'y' && receive(&p, to, 100, &got) == RC_OK && to[4] == 'x',
+	   "%s: whole frames may overtake each other", name);
+	say_unit(&p, one.value, one.length);
+	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "... but not come twice: %s", p.err.message);
+	close_pair(&p);
+	gss_release_buffer(&minor, &one);
+	gss_release_buffer(&minor, &two);
+
+	open_up(&p, protection);
 	wrap(&p, "one", 3, encrypt, &one);
 	((char *) one.value)[one.length / 2] ^= 1;
 	say_unit(&p, one.value, one.length);
