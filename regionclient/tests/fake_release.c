@@ -129,7 +129,9 @@ answer_probe(const fake_server *server, const fake_request *request, rc_buf *mes
 	uint64_t	nonce_group = 0;
 
 	fake_field(request->param, 2, &nonce_group);
-	if (has_condition && fake_is_before(server, 2, 3, 0))
+	if (has_condition && fake_is_before(server, 2, 3, 0) && server->read_only)
+		put_region_exception(message, JAVA("DoNotRetryIOException"), "region is read only");
+	else if (has_condition && fake_is_before(server, 2, 3, 0))
 		put_region_exception(message, JAVA("regionserver.NoSuchColumnFamilyException"), "Column family  does not exist");
 	else if (has_condition)
 		put_region_exception(message, JAVA("DoNotRetryIOException"), "java.lang.reflect.InvocationTargetException");

@@ -111,6 +111,7 @@ typedef struct fake_server
 	int			second_listener;	/* It is -1 while there is no second server. */
 	int			second_port;
 	int			second_release;
+	bool		read_only;		/* The table is read-only, which an old server tells a probe. */
 	bool		serving_second; /* The request at hand came to the second server. */
 	const char *denied_family;	/* The user has no permission for it; NULL means all permissions. */
 	bool		refuse;			/* not listening: connects are refused */

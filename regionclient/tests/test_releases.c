@@ -246,6 +246,10 @@ queries(void)
 	insert_rows(200);
 	ok(server.count[FAKE_PROBE] == probes, "... and neither the next query nor a writer probes again");
 	end();
+	begin_release(HBASE_2_2, 2);
+	server.read_only = true;
+	ok(query(RC_CAN_FILTER_CONDITIONS, present) == RC_OK && !present[0], "a read-only table does not fail the probe");
+	end();
 }
 
 static void

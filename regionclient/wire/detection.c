@@ -14,6 +14,7 @@
 #include "field.h"
 #include "multi_answer.h"
 #include "mutation.h"
+#include "regionclient/base/status.h"
 
 /* The nonce group is new for each probe, so any nonce but 0 will do. */
 #define NONCE	1
@@ -144,13 +145,16 @@ read_empty_action(rc_capabilities *can, const summary *s)
 	return true;
 }
 
-/* ProtobufUtil.toFilter calls the filter's parser by reflection. */
+/*
+ * ProtobufUtil.toFilter calls the filter's parser by reflection.  That comes first, so any other
+ * final exception is an old server's, for example that of a read-only table or a space quota.
+ */
 static bool
 read_broken_condition(rc_capabilities *can, const summary *s)
 {
 	bool		parsed = s->error.status == RC_SERVER_FINAL && strstr(s->error.message, "InvocationTargetException") != NULL;
 
-	if (!parsed && s->error.status != RC_FAMILY_MISSING && s->error.status != RC_OK)
+	if (!parsed && s->error.status != RC_OK && rc_status_lookup(s->error.status)->action != RC_SURFACE)
 		return false;
 	rc_capabilities_set(can, RC_CAN_FILTER_CONDITIONS, parsed);
 	return true;
