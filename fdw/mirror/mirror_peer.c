@@ -77,22 +77,44 @@ send_request(rc_admin *admin, rc_bytes name, void *request, rc_error *err)
 								&t->peer, err);
 }
 
-/* Masters before HBase 2.5 have no exception of their own for a peer that is not there. */
 static bool
-is_unknown_peer(const Tending *t, const rc_error *refusal)
+is_known_absent(const Tending *t)
 {
 	Tending		look = {.connection = t->connection,.peer = {.id = t->peer.id}};
 	Request		request = {&look, ORDER_LIST};
 	rc_error	ignored;
 	bool		exists;
 
-	if (strstr(refusal->java_class, "ReplicationPeerNotFoundException") != NULL)
-		return true;
-	if (refusal->status != RC_SERVER_FINAL || htable_master_ask(t->connection, send_request, NULL, 0, &request, &ignored) != RC_OK)
+	if (htable_master_ask(t->connection, send_request, NULL, 0, &request, &ignored) != RC_OK)
 		return false;
 	exists = rc_peers_view(look.peers, &look.peer).exists;
 	rc_peers_free(look.peers);
 	return !exists;
+}
+
+static rc_status
+ask_procedures(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
+{
+	return rc_admin_can(admin, RC_CAN_PEER_PROCEDURES, present, err);
+}
+
+/*
+ * A peer that is not there counts as removed.  Masters before HBase 2.5 have no exception of their
+ * own for that, and the one of 2.0 would be tried again until the timeout.
+ */
+static bool
+remove_peer(Tending *t, rc_error *err)
+{
+	Request		request = {t, ORDER_REMOVE};
+	bool		has_procedures;
+
+	if (htable_master_ask(t->connection, ask_procedures, NULL, 0, &has_procedures, err) != RC_OK)
+		return false;
+	if (!has_procedures && is_known_absent(t))
+		return true;
+	return htable_master_ask(t->connection, send_request, NULL, 0, &request, err) == RC_OK ||
+		strstr(err->java_class, "ReplicationPeerNotFoundException") != NULL ||
+		(err->status == RC_SERVER_FINAL && is_known_absent(t));
 }
 
 static bool
@@ -101,8 +123,9 @@ try_order(Tending *t, Order order, rc_error *err)
 	Request		request = {t, order};
 	bool		hurries = t->added == NULL && (order == ORDER_LIST || order == ORDER_BACKLOG);
 
-	return htable_master_ask(t->connection, send_request, NULL, hurries ? MASTER_PATIENCE : 0, &request, err) == RC_OK ||
-		(order == ORDER_REMOVE && is_unknown_peer(t, err));
+	if (order == ORDER_REMOVE)
+		return remove_peer(t, err);
+	return htable_master_ask(t->connection, send_request, NULL, hurries ? MASTER_PATIENCE : 0, &request, err) == RC_OK;
 }
 
 static void
