@@ -46,8 +46,16 @@ SELECT array_agg(c) AS conditions FROM unnest(ARRAY['f = ''cf''', 'f = ''nope'''
   '(f = ''cf'' AND q = ''n'') OR (f = ''attr'' AND q > ''n'') OR f = ''zz''', 'f = ''cf'' OR q = ''w''', 'f = ''cf'' OR k = ''z''', '(f <> ''cf'' OR q <> ''n'') AND k < ''c''',
   'k = ''a'' AND f = ''cf''', 'k IN (''a'', ''n'') AND f = ''cf'' AND q = ''n''', 'k > ''a'' AND q = ''v''', 'v = ''\x31''', 'v IS NULL',
   't >= 2000', 't = 2000', 't < 2000', 't > 2000 AND f = ''cf''', 'f = ''cf'' AND q = ''n'' AND t BETWEEN 1500 AND 2500', 't IN (1000, 2000)']) AS c \gset
-SELECT * FROM probe('c', 'l', :'conditions');
-SELECT * FROM probe('r', 'rl', :'conditions');
+-- (before HBase 2.3 it sends more: cells without a qualifier, and all cells of a raw read)
+CREATE TABLE probed AS SELECT * FROM probe('c', 'l', :'conditions');
+SELECT condition, rows, same, ranges, pushed FROM probed;
+SELECT :'before_2_3' OR string_agg(coalesce(sent::text, ''), ' ') =
+  '3 0 0  5 4 3 0 3 4 3 3 2 0 5 0 2 1 5 5 5 1 4 3 0 4 2 1 5 5 5 1 1 0 5 5 5 0 2 2 3 2 3 0 0 5 4 5 2 1 2 2 5 5 5 5 5 1 1 5' AS sent FROM probed;
+TRUNCATE probed;
+INSERT INTO probed SELECT * FROM probe('r', 'rl', :'conditions');
+SELECT condition, rows, same, ranges, pushed FROM probed;
+SELECT :'before_2_3' OR string_agg(coalesce(sent::text, ''), ' ') =
+  '4 0 0  5 4 4 0 4 4 4 4 2 0 5 0 2 3 5 5 5 3 4 4 0 4 2 3 5 5 5 1 1 0 5 5 5 0 2 4 3 2 4 0 0 5 5 5 2 1 2 3 5 5 5 5 5 4 2 5' AS sent FROM probed;
 SELECT * FROM probe('r', 'rl', ARRAY['type = ''Put''', 'type LIKE ''Delete%'' AND f = ''cf''']);
 -- a list that is too long is checked here
 SELECT clauses($$SELECT * FROM c WHERE q = ANY ((SELECT array_agg(i::text) FROM generate_series(1, 40) i)::text[])$$), clauses('SELECT * FROM c WHERE q IN (''n'', ''1'', ' || string_agg(quote_literal(i), ', ') || ')') FROM generate_series(2, 33) AS i;

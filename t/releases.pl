@@ -149,7 +149,7 @@ restart('2.6.4');
 is(lacks(), '', 'htable_check_table finds nothing missing on 2.6');
 restart('2.2.7', '2.3.6');
 $liar->order('place', 1, 2);
-is(lacks(), 'servers HBase 2.3 (3 of 4); servers HBase 2.4 (4 of 4); master HBase 2.3', '... and tells what older servers lack');
+is(lacks(), 'servers HBase 2.3 (3 of 4 checked); servers HBase 2.4 (4 of 4 checked); master HBase 2.3', '... and tells what older servers lack');
 
 # ---- a region moves between 2.2 and 2.6 during COMMIT ----
 

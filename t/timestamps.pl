@@ -88,6 +88,12 @@ for my $sql (@upserts, "UPDATE t SET v = 'new' WHERE k = '\@'", "UPDATE t SET v 
 	is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new', "over the marker of the next version: $sql");
 }
 
+# Before HBase 2.2 a filter would end the column after as many versions as the family keeps.
+$db->do(q{CREATE FOREIGN TABLE raw_cells (k text OPTIONS (column ':key') COLLATE "C", q text OPTIONS (column ':qualifier') COLLATE "C")}
+	. " SERVER hbase OPTIONS (table_name '$table', shape 'cells', raw 'true')");
+$t->htool((map { put($table, 'surplus', 'cf', 'v', 'x', $_) } 1 .. 12), put($table, 'surplus', 'cf', 'w', 'x', 1));
+is(outcome($db, "SELECT count(*) FROM raw_cells WHERE k = 'surplus' AND q = 'v'"), 12, 'a raw read with a predicate has all versions');
+
 $t->htool(put($table, 'nameless', 'cf', '', 'x', 9000), put($table, 'nameless', 'cf', '_', 'x', 1000));
 is(outcome($db, "UPDATE timed SET v = 'new', at = 5000 WHERE k = 'nameless'") . outcome($db, "SELECT v FROM t WHERE k = 'nameless'"), '1new',
 	'a cell without a qualifier is not taken for a delete marker');

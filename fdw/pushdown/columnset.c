@@ -304,7 +304,7 @@ accept_row(void *ctx, const rc_row *row)
 	{
 		for (size_t i = 0; i < row->ncells; i++)
 		{
-			if (htable_filterplan_keeps_cell(a->test, &row->cells[i]))
+			if (htable_filterplan_keeps_cell(a->test, a->mapping, &row->cells[i]))
 				return true;
 		}
 		return false;

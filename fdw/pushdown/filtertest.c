@@ -84,9 +84,9 @@ passes_names(const HtableTest *test, const rc_cell *cell)
 }
 
 bool
-htable_filterplan_keeps_cell(const HtableTest *test, const rc_cell *cell)
+htable_filterplan_keeps_cell(const HtableTest *test, const HtableMapping *mapping, const rc_cell *cell)
 {
-	return cell->qualifier.len > 0 || test == NULL || passes_names(test, cell);
+	return (cell->qualifier.len > 0 && !mapping->options->raw) || test == NULL || passes_names(test, cell);
 }
 
 bool

@@ -221,9 +221,10 @@ extern bool htable_filterplan_accepts(const HtableTest *test, const rc_row *row,
 
 /*
  * Does a cell that HBase has sent in shape cells really pass the test, which may be NULL?  The
- * QualifierFilter of HBase 2.0.0 to 2.0.2 and 2.1.0 passes every cell whose qualifier is empty.
+ * QualifierFilter of HBase 2.0.0 to 2.0.2 and 2.1.0 passes every cell whose qualifier is empty, and
+ * a raw read may have gone without its filter (htable_releases_fit_read).
  */
-extern bool htable_filterplan_keeps_cell(const HtableTest *test, const rc_cell *cell);
+extern bool htable_filterplan_keeps_cell(const HtableTest *test, const HtableMapping *mapping, const rc_cell *cell);
 
 /* ... or does no stand-in pass it? */
 extern bool htable_filterplan_is_exact(const HtableTest *test);

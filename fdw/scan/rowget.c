@@ -50,6 +50,7 @@ fill_read(const HtableGet *get, rc_read *read)
 	read->nranges = get->nkeys;
 	if (get->no_values)
 		read->filter = get->nqualifiers > 0 ? filter_columns(get) : htable_fetch_no_values_filter(get->connection);
+	htable_releases_fit_read(get->connection, get->table_name, read);
 }
 
 /* Rows come in the order of keys; one that does not come is missing. */

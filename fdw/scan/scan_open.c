@@ -152,8 +152,11 @@ read_without_names(HtableScan *scan, const HtableTest *test, const rc_read *name
 		read->more_ranges = NULL;
 	}
 	else
+	{
 		htable_columnset_fill_cells(read, scan->mapping, scan->attnos, test, false,
 									htable_session_host(scan->fetch.connection));
+		htable_releases_fit_read(scan->fetch.connection, scan->mapping->table_name, read);
+	}
 	return read;
 }
 
@@ -346,6 +349,7 @@ open_fetch(HtableScan *scan, const ReadValues *found, bool by_time)
 		htable_parallel_fill(scan, &read);
 	else
 		fill_ranges(scan, scan->ranges, &read);
+	htable_releases_fit_read(scan->fetch.connection, scan->mapping->table_name, &read);
 	read.cache_blocks = read.cache_blocks || is_short(scan, found, &read);
 	if (scan->locks)
 		htable_rely_lock(scan, &read);

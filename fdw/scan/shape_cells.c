@@ -110,7 +110,7 @@ htable_shape_cells_store(HtableScan *scan, TupleTableSlot *slot)
 	const rc_cell *cell;
 
 	while (scan->next_cell < scan->row->ncells &&
-		   !htable_filterplan_keeps_cell(scan->cell_test, &scan->row->cells[scan->next_cell]))
+		   !htable_filterplan_keeps_cell(scan->cell_test, scan->mapping, &scan->row->cells[scan->next_cell]))
 		scan->next_cell++;
 	if (scan->next_cell >= scan->row->ncells)
 		return false;

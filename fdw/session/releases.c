@@ -39,6 +39,40 @@ htable_servers_can(HtableConnection *connection, const char *table_name, rc_capa
 	return present;
 }
 
+/* A range without a lower bound begins with the least row key. */
+static rc_bytes *
+first_keys(const rc_range *ranges, size_t n)
+{
+	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(n, 1), MCXT_ALLOC_HUGE);
+
+	for (size_t i = 0; i < Max(n, 1); i++)
+		keys[i] = i < n && ranges[i].start.len > 0 ? ranges[i].start : (rc_bytes) {(const uint8_t *) "", 1};
+	return keys;
+}
+
+/*
+ * With a filter, HBase 2.0, 2.1 and early 2.2 end each column of a raw read after as many versions
+ * as the family keeps (ScanQueryMatcher.getTrackers).  No probe tells those releases from the later 2.2.
+ */
+void
+htable_releases_fit_read(HtableConnection *connection, const char *table_name, rc_read *read)
+{
+	int			n = Max((int) read->nranges, 1);
+	const bool *present;
+
+	if (!read->raw || read->max_versions == 1 || htable_session_snapshot(connection) != NULL ||
+		(read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)))
+		return;
+	present = htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS, first_keys(read->ranges, read->nranges), n);
+	for (int i = 0; i < n; i++)
+	{
+		if (present[i])
+			continue;
+		read->filter = (rc_bytes) {NULL, 0};
+		read->filter_ranges = false;
+	}
+}
+
 /* ---- the report ---- */
 
 static void
@@ -52,7 +86,7 @@ report_regions(HtableConnection *connection, const char *table_name, rc_capabili
 		lacking += !present[i];
 	if (lacking > 0)
 		ereport(NOTICE,
-				(errmsg("HBase table \"%s\" has regions on servers before HBase %s (%d of %d)", table_name,
+				(errmsg("HBase table \"%s\" has regions on servers before HBase %s (%d of %d checked)", table_name,
 						rc_capability_release(capability), lacking, n),
 				 errdetail_internal("%s", effect)));
 }
@@ -64,8 +98,9 @@ ask_snapshot_ttl(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
 }
 
 void
-htable_releases_report(HtableConnection *connection, const char *table_name, const rc_bytes *keys, int n)
+htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n)
 {
+	const rc_bytes *keys = first_keys(ranges, n);
 	bool		present;
 	rc_error	ignored;
 

@@ -183,8 +183,14 @@ extern void htable_endpoint_forget(HtableConnection *connection, const char *tab
 extern bool *htable_servers_can(HtableConnection *connection, const char *table_name, rc_capability capability,
 								const rc_bytes *keys, int n);
 
-/* Tells in NOTICEs what the master lacks, and the region servers of these keys. */
-extern void htable_releases_report(HtableConnection *connection, const char *table_name, const rc_bytes *keys, int n);
+/*
+ * Takes the filters out of a raw read of several versions, if they would hide versions on the servers
+ * where its ranges begin.  The caller must then test the cells itself.
+ */
+extern void htable_releases_fit_read(HtableConnection *connection, const char *table_name, rc_read *read);
+
+/* Tells in NOTICEs what the master lacks, and the region servers where these ranges begin. */
+extern void htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n);
 
 /* ---- master.c: questions to the active master ---- */
 

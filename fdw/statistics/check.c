@@ -180,6 +180,8 @@ read_rows(Check *check)
 	read.nranges = n;
 	if (n == 0)
 		return;
+	if (htable_session_snapshot(connection) == NULL)
+		htable_releases_report(connection, check->scan->mapping->table_name, read.ranges, n);
 	read.limit = (check->sample_rows + n - 1) / n;
 	if (htable_probe_rows(connection, &read, check_row, check, &stats, &err) != RC_OK)
 		htable_host_raise(&err, htable_session_server_name(connection),
