@@ -40,7 +40,8 @@ SELECT * FROM t;
 SELECT shown('DELETE FROM t WHERE k = ''z''', 'HBase Columns');
 SELECT shown('DELETE FROM t WHERE s = ''z''', 'Compared Columns');
 EXPLAIN (VERBOSE, COSTS OFF) DELETE FROM t WHERE s = 'z' AND k > 'a';
-SELECT fact('DELETE FROM t WHERE k = ''z''', 'HBase Mutations');
+-- (before HBase 2.3 a second mutation has the markers at the server's time)
+SELECT fact('DELETE FROM t WHERE k = ''z''', 'HBase Mutations') - :'before_2_3'::boolean::int AS fact;
 SELECT count(*) FROM t;
 
 -- a row that somebody changes after it was read

@@ -90,6 +90,12 @@ SELECT s, u, (SELECT count(*) FROM jsonb_object_keys(m)) AS members, m->>'zzz' A
 UPDATE t SET m = (SELECT jsonb_object_agg('p' || i, 'y') FROM generate_series(400, 600) AS i) WHERE k = 'w';
 SELECT count(*), min(key), max(key), min(value) FROM t, jsonb_each_text(m) WHERE k = 'w';
 
+-- cells of a row that do not come one after the other are no conflict for each other
+INSERT INTO cu (k, q, v) SELECT 'apart' || r, 'q' || i, 'x' FROM generate_series(1, 3) AS r, generate_series(1, 100) AS i;
+SET enable_hashjoin = off;
+SET enable_nestloop = off;
+SELECT outcome($$DELETE FROM c USING generate_series(1, 100) AS i WHERE k LIKE 'apart%' AND q = 'q' || i$$);
+
 \set ECHO none
 SET client_min_messages = error;
 SELECT htable_drop_table('wide_hbase', 'regress_wide', disable => true) \g /dev/null

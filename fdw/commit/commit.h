@@ -26,9 +26,6 @@ extern void htable_commit_saw(const rc_cell *cells, int n, int64 newest_marker);
 
 /* ---- commit_check.c ---- */
 
-/* Copies cells with their bytes into the current memory context. */
-extern rc_cell *htable_cells_copy(const rc_cell *cells, size_t n);
-
 /* 23505 */
 extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key) pg_attribute_noreturn();
 
@@ -83,6 +80,15 @@ typedef struct HtableCellCheck
  * change compares no column, `stored` must have the row's cells with their values.
  */
 extern HtableCellCheck htable_cell_check_choose(const rc_netrow *net, const rc_row *stored);
+
+/*
+ * Copies the cells of a row for that choice.  A long value that is not among the compared ones is
+ * left out, so that memory does not grow with what a change does not concern.
+ */
+extern rc_cell *htable_cell_check_copy(const rc_row *row, const HtableCompared *compared, size_t ncompared);
+
+/* Is this the value of a cell whose own was left out?  It is not empty. */
+extern bool htable_cell_is_left_out(const rc_cell *cell);
 
 /* Raises 0A000 for a gap that is not NULL, unless the option weak_write_check allows it. */
 extern void htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap);

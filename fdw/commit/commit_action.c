@@ -86,7 +86,7 @@ htable_commit_action(const HtableCommitRow *row)
 	if (row->one_cell)
 	{
 		action.condition = check_by_one_cell(row, guarded).condition;
-		if (guarded && htable_condition_needs_row(&net) && net.nversions == 0)
+		if (guarded && row->stored.ncells > 0 && net.nversions == 0)
 			htable_action_repeat_at_server_time(&action, &net, &row->stored);
 		return action;
 	}

@@ -210,10 +210,11 @@ htable_cells_copy(const rc_cell *from, size_t n)
 
 /* The cells of a row that is gone with the next one. */
 static void
-keep_cells(rc_row *row, const rc_row *from)
+keep_cells(HtableCommitRow *row, const rc_row *from)
 {
-	row->cells = htable_cells_copy(from->cells, from->ncells);
-	row->ncells = from->ncells;
+	row->stored.cells = row->one_cell ? htable_cell_check_copy(from, row->net.compared, row->net.ncompared) :
+		htable_cells_copy(from->cells, from->ncells);
+	row->stored.ncells = from->ncells;
 }
 
 static int64
@@ -258,7 +259,7 @@ take_raw(void *ctx, int place, const rc_row *raw)
 	bool		unclear;
 
 	htable_arena_check(rc_netrow_visible(&htable_arena, raw, &visible, &row->newest_marker, &unclear));
-	keep_cells(&row->stored, &visible);
+	keep_cells(row, &visible);
 	if (unclear)
 		look->unclear[look->nunclear++] = look->places[place];
 	if (row->newest_marker > newest_marker_of(raw) && needs_true_marker(row))
@@ -270,7 +271,7 @@ take_shown(void *ctx, int place, const rc_row *shown)
 {
 	Look	   *look = ctx;
 
-	keep_cells(&look->rows[look->unclear[place]].stored, shown);
+	keep_cells(&look->rows[look->unclear[place]], shown);
 }
 
 static void

@@ -92,6 +92,9 @@ extern void htable_commit_unsee(void);
 
 /* ---- commit_check.c ---- */
 
+/* Copies cells with their bytes into the current memory context. */
+extern rc_cell *htable_cells_copy(const rc_cell *cells, size_t n);
+
 /* 40001; 23505 of a row that nobody has looked for before. */
 extern void htable_commit_conflict(const char *table_name, const HtableCommitRow *row) pg_attribute_noreturn();
 

@@ -137,7 +137,7 @@ htable_change_alters(const rc_netrow *net, const rc_cell *cell)
 {
 	const rc_net_cell *new = htable_change_cell(net, cell->family, cell->qualifier);
 
-	return new != NULL && (new->value.data == NULL || !rc_bytes_equal(new->value, cell->value));
+	return new != NULL && (new->value.data == NULL || htable_cell_is_left_out(cell) || !rc_bytes_equal(new->value, cell->value));
 }
 
 /*

@@ -50,7 +50,7 @@ compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *sto
 	if (condition->kind != RC_CONDITION_PRESENT)
 		return;
 	witness = find_stored(stored, &(rc_cell) {.family = condition->family,.qualifier = condition->qualifier});
-	if (!htable_change_alters(net, witness))
+	if (!htable_change_alters(net, witness) || htable_cell_is_left_out(witness))
 		return;
 	condition->kind = RC_CONDITION_COMPARE;
 	condition->op = RC_EQUAL;

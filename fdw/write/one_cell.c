@@ -99,18 +99,26 @@ was_read(const HtableStoredRow *row, const rc_cell *cell)
 	return false;
 }
 
-/* The columns that an UPDATE writes are the best ones to test. */
+/*
+ * The columns that the change writes or removes are the best ones to test.  Another change of the
+ * same statement may remove any other cell of the row.
+ */
 static void
-list_written(const HtableTargetRel *target, rc_netrow *net)
+list_written(const HtableModify *modify, const HtableStoredRow *row, rc_netrow *net)
 {
-	rc_net_cell *cells = palloc0(sizeof(rc_net_cell) * Max(target->ncells, 1));
+	const HtableTargetRel *target = modify->change->target;
+	bool		removes_parts = modify->mapping->options->shape != HTABLE_SHAPE_ROW;
+	rc_net_cell *cells = palloc0(sizeof(rc_net_cell) * Max(removes_parts ? row->ncells : target->ncells, 1));
 
 	net->cells = cells;
-	for (int i = 0; i < target->ncells; i++)
+	for (int i = 0; i < target->ncells && !removes_parts; i++)
 	{
 		if (target->cells[i].written)
 			cells[net->ncells++] = (rc_net_cell) {target->cells[i].family, target->cells[i].qualifier};
 	}
+	for (int i = 0; i < row->ncells && removes_parts; i++)
+		cells[net->ncells++] = (rc_net_cell) {row->cells[i].family, row->cells[i].qualifier};
+	qsort(cells, net->ncells, sizeof(rc_net_cell), htable_net_compare);
 }
 
 rc_condition
@@ -129,7 +137,7 @@ htable_one_cell_condition(const HtableModify *modify, const HtableStoredRow *row
 		if (!was_read(row, &now->cells[i]))
 			return changed;
 	}
-	list_written(modify->change->target, &net);
+	list_written(modify, row, &net);
 	check = htable_cell_check_choose(&net, now);
 	htable_cell_check_allow(htable_sender_connection(modify->sender), modify->mapping->table_name, check.gap);
 	return check.condition;

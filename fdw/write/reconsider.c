@@ -150,7 +150,7 @@ take_row(Reconsidered *r, const rc_row *row, bool references)
 static void
 keep_row(Reconsidered *r, const rc_row *row)
 {
-	rc_cell    *cells = htable_cells_copy(row->cells, row->ncells);
+	rc_cell    *cells = htable_cell_check_copy(row, r->columns, r->n);
 
 	r->now.cells = cells;
 	for (size_t i = 0; i < row->ncells; i++)
