@@ -6,7 +6,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 
 use HTableMirror qw(eventually);
-use HTableTest qw(put sqlstate_of);
+use HTableTest qw(put sqlstate_of release_is_before);
 use Test::More;
 
 my $t = HTableTest->begin('mirror');
@@ -151,8 +151,13 @@ ok($pg->follows('f', 'l'), 'a truncated mirror is filled again');
 $t->htool("snapshot\t$table\t$table");
 $pg->run('TRUNCATE f');
 ok(eventually(sub { $pg->value('SELECT count(*) FROM l') == 0 }), 'TRUNCATE in HBase empties it');
-$t->htool("disable\t$table", "restore\t$table\t$table", "enable\t$table", "drop-snapshot\t$table");
-ok($pg->follows('f', 'l') && $pg->value('SELECT count(*) FROM l') > 200, 'a restored snapshot arrives');
+SKIP:
+{
+	skip 'HBase 2.0 opens the regions again that a restore has removed', 1 if release_is_before('2.1');
+	$t->htool("disable\t$table", "restore\t$table\t$table", "enable\t$table");
+	ok($pg->follows('f', 'l') && $pg->value('SELECT count(*) FROM l') > 200, 'a restored snapshot arrives');
+}
+$t->htool("drop-snapshot\t$table");
 $pg->run("DELETE FROM l WHERE k = 'k1'");
 $pg->set(mirror_compare_interval => 1);
 ok($pg->follows('f', 'l'), 'comparisons come by themselves');

@@ -673,6 +673,8 @@ LIE(meta_endless)
 	size_t		first = 0;
 	size_t		last;
 
+	if (parts->request->scan == NULL)
+		return;
 	if (parts->request->kind == FAKE_OPEN)	/* the regions are empty */
 	{
 		message.n = 0;

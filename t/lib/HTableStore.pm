@@ -12,7 +12,8 @@ use HTableTest ();
 
 our @EXPORT_OK = qw(family row_key changes bulk_load @ENCODINGS @COMPRESSIONS @QUALIFIERS @TIMES);
 
-our @ENCODINGS = qw(NONE PREFIX DIFF FAST_DIFF ROW_INDEX_V1);
+# HBase 2.0 fails to read its own files of ROW_INDEX_V1 after a split.
+our @ENCODINGS = (qw(NONE PREFIX DIFF FAST_DIFF), HTableTest::release_is_before('2.1') ? 'NONE' : 'ROW_INDEX_V1');
 # The jars of HBase 3's alpha, and those before 2.5, write the others only with Hadoop's native library.
 our @COMPRESSIONS = $ENV{HBASE_JARS} =~ /-alpha-/ || HTableTest::release_is_before('2.5') ? qw(NONE GZ NONE GZ NONE) : qw(NONE GZ SNAPPY LZ4 ZSTD);
 our @QUALIFIERS = qw(p q qq);
