@@ -59,6 +59,7 @@ typedef struct sasl
 	size_t		in_at;
 	bool		dry;			/* the transport below had no more */
 	rc_bytes	plain;			/* unwrapped in `in`, not handed out yet */
+	uint64_t	next_number;	/* This follows the highest sequence number so far; 0 means unknown. */
 	bool		had_part;		/* A unit has held something else than one whole frame. */
 	bool		had_disorder;	/* A unit has come out of order. */
 } sasl;
@@ -349,6 +350,46 @@ is_whole_frame(rc_bytes plain)
 	return plain.len >= 4 && len == plain.len - 4;
 }
 
+/* Returns the sequence number of a Wrap token (RFC 4121, section 4.2.6.2), or 0 for the older formats. */
+static uint64_t
+number_of(rc_bytes unit)
+{
+	uint64_t	number = 0;
+
+	for (size_t i = 8; i < 16 && unit.len >= 16 && unit.data[0] == 0x05 && unit.data[1] == 0x04; i++)
+		number = number << 8 | unit.data[i];
+	return number;
+}
+
+static OM_uint32
+unwrap_in_place(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint32 *minor)
+{
+	gss_iov_buffer_desc iov[2] = {
+		{.type = GSS_IOV_BUFFER_TYPE_STREAM,.buffer = {unit.len, (void *) unit.data}},
+		{.type = GSS_IOV_BUFFER_TYPE_DATA}
+	};
+	OM_uint32	major = gss_unwrap_iov(minor, s->context, encrypted, NULL, iov, 2);
+
+	*plain = rc_bytes_of(iov[1].buffer.value, iov[1].buffer.length);
+	return major;
+}
+
+/* Only this call gives the contents of a unit that is out of order.  They are shorter than the unit. */
+static OM_uint32
+unwrap_by_copy(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint32 *minor)
+{
+	gss_buffer_desc wrapped = {unit.len, (void *) unit.data};
+	gss_buffer_desc copy = GSS_C_EMPTY_BUFFER;
+	OM_uint32	major = gss_unwrap(minor, s->context, &wrapped, &copy, encrypted, NULL);
+	OM_uint32	ignored;
+
+	*plain = rc_bytes_of(unit.data, GSS_ERROR(major) ? 0 : copy.length);
+	if (plain->len > 0)
+		memcpy(wrapped.value, copy.value, plain->len);
+	gss_release_buffer(&ignored, &copy);
+	return major;
+}
+
 /*
  * Unwraps a unit where it lies.  Before HBase 2.5 each handler thread wraps its own response, so
  * units overtake each other (ServerCall.setResponse).  That is harmless as long as every unit is one
@@ -357,19 +398,18 @@ is_whole_frame(rc_bytes plain)
 static rc_status
 unwrap(sasl *s, rc_bytes unit, rc_error *err)
 {
-	gss_iov_buffer_desc iov[2] = {
-		{.type = GSS_IOV_BUFFER_TYPE_STREAM,.buffer = {unit.len, (void *) unit.data}},
-		{.type = GSS_IOV_BUFFER_TYPE_DATA}
-	};
+	uint64_t	number = number_of(unit);
 	int			encrypted = 0;
 	rc_bytes	plain;
 	OM_uint32	minor;
-	OM_uint32	major = gss_unwrap_iov(&minor, s->context, &encrypted, NULL, iov, 2);
+	OM_uint32	major = number != 0 && number == s->next_number ? unwrap_in_place(s, unit, &plain, &encrypted, &minor) :
+		unwrap_by_copy(s, unit, &plain, &encrypted, &minor);
 
 	/* a gap or a repeated unit is no error to GSSAPI, only a remark */
 	if (GSS_ERROR(major) || (major & GSS_S_DUPLICATE_TOKEN) != 0)
 		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", major, minor);
-	plain = rc_bytes_of(iov[1].buffer.value, iov[1].buffer.length);
+	if (number >= s->next_number)
+		s->next_number = number + 1;
 	s->had_part = s->had_part || !is_whole_frame(plain);
 	s->had_disorder = s->had_disorder || major != GSS_S_COMPLETE;
 	if (s->had_part && s->had_disorder)
