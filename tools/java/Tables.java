@@ -210,6 +210,12 @@ final class Tables {
         }
     }
 
+    void roll() throws IOException {
+        for (ServerName server : admin.getRegionServers()) {
+            admin.rollWALWriter(server);
+        }
+    }
+
     void disable(TableName name) throws IOException {
         if (admin.isTableEnabled(name)) {
             admin.disableTable(name);
