@@ -73,8 +73,9 @@ public final class OneJvm {
     private static void startZooKeeper(Configuration conf) throws Exception {
         File data = new File(conf.get(HConstants.ZOOKEEPER_DATA_DIR));
         int port = Integer.parseInt(conf.get(HConstants.ZOOKEEPER_CLIENT_PORT));
-        // The transaction log grows by this many kilobytes, instead of 64 MB.
-        System.setProperty("zookeeper.preAllocSize", "100");
+        // The transaction log grows by this many kilobytes, instead of 64 MB.  ZooKeeper 3.4.10
+        // damages its log with an entry that is larger than that.
+        System.setProperty("zookeeper.preAllocSize", "4096");
         ServerCnxnFactory
             .createFactory(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), UNLIMITED_CONNECTIONS)
             .startup(new ZooKeeperServer(data, data, TICK_MS));
