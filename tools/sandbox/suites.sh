@@ -137,15 +137,24 @@ suites_open() {
     scripts_queue 3
     scripts_queue 1
     lanes_wait
+    # shellcheck disable=SC2046
+    if [ -n "$(scripts_late)" ]; then tests_queue 1 $(scripts_late); fi
     scripts_queue 1-alone
     htool_serve_end
     if [ "$SUITES_FULL" = yes ]; then suites_open_full; fi
 }
 
+# scripts_late: those that wait for all others.  HBase 2.0 replicates nothing for minutes while
+# other tests keep its WAL busy.
+scripts_late() {
+    if release_is_before 2.1; then echo mirror mirror_peer; fi
+}
+
 # scripts_queue GROUP: those of t/schedule, as many at a time as the group's name begins with.
 scripts_queue() {
     # shellcheck disable=SC2046
-    tests_queue "${1%%-*}" $(awk -v group="$1" '/^[0-9]/ { mine = $1 == group; next } mine && /^[a-z]/ { print $1 }' "$ROOT/t/schedule")
+    tests_queue "${1%%-*}" $(awk -v group="$1" -v late=" $(scripts_late) " '/^[0-9]/ { mine = $1 == group; next }
+        mine && /^[a-z]/ && !index(late, " " $1 " ") { print $1 }' "$ROOT/t/schedule")
 }
 
 suite_sql() {
