@@ -12,8 +12,7 @@ use Test::More;
 my $t = HTableTest->begin('mirror');
 my $pg = HTableMirror->new('follows');
 my $table = $t->table('rows');
-# A new peer reads the current WAL from its beginning, which takes HBase 2.0 minutes after other tests.
-$t->htool('roll', "create\t$table\ta,VERSIONS=3;b\tk5");
+$t->htool("create\t$table\ta,VERSIONS=3;b\tk5");
 $t->make_server($pg->db, $_) for qw(hbase another);
 
 my $key = q{k text OPTIONS (column ':key')};

@@ -15,7 +15,7 @@ my $pg = HTableMirror->new('peers');
 my $table = $t->table('rows');
 my $mirror = "SELECT htable_mirror('f', 'l')";
 my $changes = 0;
-$t->htool('roll', "create\t$table\ta");
+$t->htool("create\t$table\ta");
 
 sub declare
 {

@@ -46,7 +46,6 @@ import org.apache.hadoop.hbase.util.Bytes;
  * restore   TABLE NAME                             of a disabled table; one that is not there becomes a clone
  * export    NAME FOLDER                            by ExportSnapshot
  * compactions TABLE on|off
- * roll                                           every region server begins a new WAL file
  * bulk      TABLE FAMILY [ROW QUALIFIER TS VALUE TAG]...   loads a file; a tag is its type and bytes, or empty
  * drop-snapshot NAME                               nothing when it does not exist
  * peer      list | remove ID | disable ID | enable ID | add ID ZNODE TABLE   one that is added is disabled
@@ -185,7 +184,6 @@ final class Script implements Closeable {
             case "compactions": snapshots.compactions(table(word), word[2].equals("on")); break;
             case "bulk": snapshots.bulk(table(word), Escapes.bytes(word[2]), Arrays.copyOfRange(word, 3, word.length)); break;
             case "peer": Peers.command(connection.getAdmin(), word, out); break;
-            case "roll": tables.roll(); break;
             case "sleep": Thread.sleep(Long.parseLong(word[1])); break;
             case "znode": znodes.write(word[1], Escapes.bytes(word[2])); break;
             case "drop-znode": znodes.drop(word[1]); break;

@@ -210,12 +210,6 @@ final class Tables {
         }
     }
 
-    void roll() throws IOException {
-        for (ServerName server : admin.getRegionServers()) {
-            admin.rollWALWriter(server);
-        }
-    }
-
     void disable(TableName name) throws IOException {
         if (admin.isTableEnabled(name)) {
             admin.disableTable(name);
