@@ -16,5 +16,7 @@ BEGIN
     EXECUTE format('ALTER SERVER %I OPTIONS (%s)', name, public.added_options());
   END LOOP;
 END $$;
+-- A sandbox that an older checkout has set up has the trigger under this name.
+DROP EVENT TRIGGER IF EXISTS secure_server;
 DROP EVENT TRIGGER IF EXISTS add_options;
 CREATE EVENT TRIGGER add_options ON ddl_command_end WHEN TAG IN ('CREATE SERVER') EXECUTE FUNCTION add_options();
