@@ -343,22 +343,14 @@ sasl_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 static bool
 is_whole_frame(rc_bytes plain)
 {
-	size_t		len = 0;
-
-	for (size_t i = 0; i < 4 && i < plain.len; i++)
-		len = len << 8 | plain.data[i];
-	return plain.len >= 4 && len == plain.len - 4;
+	return plain.len >= 4 && rc_load_u32(plain.data) == plain.len - 4;
 }
 
 /* Returns the sequence number of a Wrap token (RFC 4121, section 4.2.6.2), or 0 for the older formats. */
 static uint64_t
 number_of(rc_bytes unit)
 {
-	uint64_t	number = 0;
-
-	for (size_t i = 8; i < 16 && unit.len >= 16 && unit.data[0] == 0x05 && unit.data[1] == 0x04; i++)
-		number = number << 8 | unit.data[i];
-	return number;
+	return unit.len >= 16 && rc_load_u16(unit.data) == 0x0504 ? rc_load_u64(unit.data + 8) : 0;
 }
 
 static OM_uint32
