@@ -145,6 +145,12 @@ extern bool rc_netrow_holds(const rc_netrow *net, const rc_row *stored);
 /* Does HBase's row (NULL: nothing) have all that the change makes of it?  With its versions, if the change has some. */
 extern bool rc_netrow_is_done(const rc_netrow *net, const rc_row *stored);
 
+/* Returns what the change puts into this column or removes from it, or NULL. */
+extern const rc_net_cell *rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+
+/* Returns the newest version of the column, or NULL.  stored may be NULL. */
+extern const rc_cell *rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier);
+
 /* Is there anything to be written? */
 extern bool rc_netrow_writes(const rc_netrow *net);
 

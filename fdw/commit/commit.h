@@ -45,9 +45,6 @@ extern rc_condition htable_condition_row(const rc_net_families *families);
 /* That these columns, one at least, are so; uses them up. */
 extern rc_condition htable_condition_columns_are(HtableCompared *columns, int n);
 
-/* Returns what the change puts into this column or removes from it, or NULL. */
-extern const rc_net_cell *htable_change_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
-
 /* Does the change name the column of this cell, and leave another value there or none? */
 extern bool htable_change_alters(const rc_netrow *net, const rc_cell *cell);
 

@@ -64,7 +64,7 @@ count_proven(const rc_netrow *net, rc_bytes family)
 static int
 rank_column(const rc_netrow *net, const HtableCompared *column)
 {
-	return 2 * (htable_change_cell(net, column->family, column->qualifier) != NULL) + (column->value.data != NULL);
+	return 2 * (rc_net_find_cell(net, column->family, column->qualifier) != NULL) + (column->value.data != NULL);
 }
 
 static rc_condition
@@ -94,7 +94,7 @@ test_column(const rc_netrow *net)
 static int
 rank_witness(const rc_netrow *net, const rc_cell *cell)
 {
-	return (htable_change_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell);
+	return (rc_net_find_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell);
 }
 
 static bool

@@ -124,18 +124,10 @@ htable_condition_columns_are(HtableCompared *columns, int n)
 
 /* ---- all conditions of a change ---- */
 
-const rc_net_cell *
-htable_change_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
-{
-	rc_net_cell cell = {family, qualifier};
-
-	return net->ncells > 0 ? bsearch(&cell, net->cells, net->ncells, sizeof(rc_net_cell), htable_net_compare) : NULL;
-}
-
 bool
 htable_change_alters(const rc_netrow *net, const rc_cell *cell)
 {
-	const rc_net_cell *new = htable_change_cell(net, cell->family, cell->qualifier);
+	const rc_net_cell *new = rc_net_find_cell(net, cell->family, cell->qualifier);
 
 	return new != NULL && (new->value.data == NULL || htable_cell_is_left_out(cell) || !rc_bytes_equal(new->value, cell->value));
 }
@@ -154,7 +146,7 @@ choose_columns(const rc_netrow *net, int64 since, bool guarded, HtableCompared *
 	{
 		const HtableCompared *column = &net->compared[i];
 
-		if (column->value.data != NULL || (column->since == since && !(guarded && htable_change_cell(net, column->family, column->qualifier) != NULL)))
+		if (column->value.data != NULL || (column->since == since && !(guarded && rc_net_find_cell(net, column->family, column->qualifier) != NULL)))
 			columns[n++] = *column;
 	}
 	return n;

@@ -18,21 +18,6 @@ is_same_column(const rc_cell *cell, rc_bytes family, rc_bytes qualifier)
 	return rc_bytes_equal(cell->qualifier, qualifier) && rc_bytes_equal(cell->family, family);
 }
 
-static int
-compare_columns(const void *a, const void *b)
-{
-	const rc_cell *x = a;
-	const rc_cell *y = b;
-
-	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
-}
-
-static const rc_cell *
-find_stored(const rc_row *stored, const rc_cell *cell)
-{
-	return stored->ncells > 0 ? bsearch(cell, stored->cells, stored->ncells, sizeof(rc_cell), compare_columns) : NULL;
-}
-
 /* Does HBase refuse the action if this cell has got another value? */
 static bool
 is_compared(const rc_condition *condition, const rc_cell *cell)
@@ -49,7 +34,7 @@ compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *sto
 
 	if (condition->kind != RC_CONDITION_PRESENT)
 		return;
-	witness = find_stored(stored, &(rc_cell) {.family = condition->family,.qualifier = condition->qualifier});
+	witness = rc_net_find_stored(stored, condition->family, condition->qualifier);
 	if (!htable_change_alters(net, witness) || htable_cell_is_left_out(witness))
 		return;
 	condition->kind = RC_CONDITION_COMPARE;
@@ -63,7 +48,7 @@ compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *sto
 static bool
 has_chosen_time(const rc_netrow *net, const rc_cell *put)
 {
-	const rc_net_cell *cell = htable_change_cell(net, put->family, put->qualifier);
+	const rc_net_cell *cell = rc_net_find_cell(net, put->family, put->qualifier);
 
 	return cell != NULL && cell->timestamp < 0 && put->timestamp != (uint64) RC_TIMESTAMP_LATEST;
 }
@@ -76,7 +61,7 @@ may_be_hidden(const rc_action *action, const rc_netrow *net, const rc_row *store
 		for (size_t j = 0; j < action->mutations[i].ncells && action->mutations[i].kind == RC_PUT; j++)
 		{
 			const rc_cell *put = &action->mutations[i].cells[j];
-			const rc_cell *old = find_stored(stored, put);
+			const rc_cell *old = rc_net_find_stored(stored, put->family, put->qualifier);
 
 			if (has_chosen_time(net, put) && !is_compared(&action->condition, put) && (old == NULL || htable_change_alters(net, old)))
 				return true;
@@ -132,7 +117,7 @@ repeat_markers(const rc_mutation *markers, const rc_condition *condition, const 
 			for (size_t j = 0; j < stored->ncells; j++)
 			{
 				const rc_cell *old = &stored->cells[j];
-				const rc_net_cell *new = htable_change_cell(net, old->family, old->qualifier);
+				const rc_net_cell *new = rc_net_find_cell(net, old->family, old->qualifier);
 
 				if (rc_bytes_equal(old->family, marker->family) && (new == NULL || new->value.data == NULL))
 					cells[again.ncells++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.type = RC_CELL_DELETE_COLUMN};

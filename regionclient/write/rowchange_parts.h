@@ -40,11 +40,6 @@ net_time_of(const rc_net_cell *cell)
 
 /* ----- rowchange.c ----- */
 
-extern const rc_net_cell *rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
-
-/* Returns the newest version of the column, or NULL.  stored may be NULL. */
-extern const rc_cell *rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier);
-
 /* Puts of cells, one for each ttl; how many.  Moves both arrays. */
 extern size_t rc_net_group_puts(rc_cell *puts, int64_t *ttls, size_t n, rc_mutation *mutations);
 
