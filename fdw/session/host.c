@@ -142,7 +142,9 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 			FreeWaitEventSet(host->set);
 		host->set = compat_create_wait_event_set(3);
 		AddWaitEventToSet(host->set, WL_LATCH_SET, PGINVALID_SOCKET, MyLatch, NULL);
-		AddWaitEventToSet(host->set, WL_EXIT_ON_PM_DEATH, PGINVALID_SOCKET, NULL, NULL);
+		/* A backend in single-user mode has no postmaster. */
+		if (IsUnderPostmaster)
+			AddWaitEventToSet(host->set, WL_EXIT_ON_PM_DEATH, PGINVALID_SOCKET, NULL, NULL);
 		AddWaitEventToSet(host->set, WL_SOCKET_READABLE, fd, NULL, NULL);
 		host->set_fd = fd;
 	}
