@@ -15,7 +15,7 @@ bench_settings() {
     if [ -n "${HTABLE_SECURE:-}" ]; then HTABLE_PHOENIX=''; fi
     for argument in "$@"; do
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
-        if [ "$argument" = --no-phoenix ]; then HTABLE_PHOENIX='' suffix=-bench-plain; fi
+        case $argument in --no-phoenix | --instructions) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
     HTABLE_SANDBOX=${HTABLE_SANDBOX%-bench*}$suffix
     export HTABLE_SANDBOX HTABLE_PHOENIX
@@ -47,7 +47,7 @@ bench_main() {
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
     if [ "${1:-}" = --tpch ]; then bench_tpch "${@:2}"; fi
-    case ${1:-} in --mirror | --snapshot) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
+    case ${1:-} in --mirror | --snapshot | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
 }
 
