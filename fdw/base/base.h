@@ -64,7 +64,7 @@ htable_bytes_copy(rc_bytes bytes)
 	return (rc_bytes) {copy, bytes.len};
 }
 
-/* ---- beside.c ---- */
+/* ---- install_path.c ---- */
 
 /* The path of a program or library that is installed beside this one, in current memory. */
 extern char *htable_beside(const char *name);

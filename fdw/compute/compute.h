@@ -4,7 +4,7 @@
  *
  * compute_plan.c offers them where a query without groups wants nothing but numbers that
  * HBase's endpoint AggregateService gives as PostgreSQL would.  compute_scan.c asks for
- * them, and for a proof (proof.c) that every cell counted is one that decodes.  Where the
+ * them, and for a proof (validation.c) that every cell counted is one that decodes.  Where the
  * endpoint is not there, or the proof fails, it runs the plan that reads the rows.
  */
 #ifndef HTABLE_COMPUTE_H
@@ -38,7 +38,7 @@ extern ForeignScan *htable_compute_plan(const ForeignPath *path, List *tlist, Pl
  */
 extern char *htable_pattern_of_value(const HtableColumn *column, const char *guard);
 
-/* ---- proof.c: are there cells that do not decode? ---- */
+/* ---- validation.c: are there cells that do not decode? ---- */
 
 /* The endpoint sums only numbers of less than this magnitude: the sum of 2^31 of them fits into its eight bytes. */
 #define HTABLE_SUMMAND_LIMIT	(INT64CONST(1) << 32)

@@ -14,7 +14,7 @@
 #include "access/table.h"
 #include "executor/spi.h"
 
-/* ---- mirror_twin.c: how a local table fits a foreign one ---- */
+/* ---- mirror_relation.c: how a local table fits a foreign one ---- */
 
 typedef struct HtableTwin
 {

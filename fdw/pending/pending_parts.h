@@ -86,7 +86,7 @@ typedef struct HtableFrozenVersion
 	uint32		len;			/* of the packed net change, which follows */
 } HtableFrozenVersion;
 
-/* Before this role changes the row: 42501 if somebody else has, whose HBase user may not (mixed.c). */
+/* Before this role changes the row: 42501 if somebody else has, whose HBase user may not (writer_privileges.c). */
 extern void htable_mixed_check(HtablePending *pending, rc_bytes key, Oid userid);
 
 /* Was the command's subtransaction rolled back?  Versions in runs stay there. */

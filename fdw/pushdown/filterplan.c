@@ -26,7 +26,7 @@
  * with its value.  Whether a family is one may change at any time, and is not
  * shown to everybody.  So each comparison lets stand-ins pass, which begin as few
  * other cells do, and the rows that come are tested here as well.  Only a scan that
- * makes sure of its families (mobwatch.c) leaves that out.
+ * makes sure of its families (mob_check.c) leaves that out.
  *
  * First a tree of tests is made in palloc's memory, where errors may be
  * raised; then the client's filters are made of it, where none may.

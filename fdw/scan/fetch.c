@@ -7,7 +7,7 @@
  * the keys of rows that have a cell from t on, for which region servers skip
  * the files that are older, and these rows are then read whole, some at a time.
  * A row that changes in between is the newer row; the condition is checked
- * again on what came.  Rows that a statement changes may be found so, too (sieve.c).
+ * again on what came.  Rows that a statement changes may be found so, too (two_step.c).
  */
 #include "scan.h"
 

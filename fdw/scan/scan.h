@@ -34,7 +34,7 @@ typedef struct HtableLookup HtableLookup;
 /* spool.h's: the rows that a scan keeps for its rescans */
 typedef struct HtableSpool HtableSpool;
 
-/* sieve.c's */
+/* two_step.c's */
 typedef struct HtableSieve HtableSieve;
 
 /* direct.h's: an UPDATE whose rows HBase changes instead of sending them */
@@ -182,7 +182,7 @@ extern void htable_rows_get(const HtableGet *get, rc_scanner_stats *total);
 
 extern int	htable_keycut(rc_bytes lower, rc_bytes upper, int n, rc_bytes *cuts);
 
-/* ---- survey.c: how much a snapshot has of a range, and where ---- */
+/* ---- snapshot_index.c: how much a snapshot has of a range, and where ---- */
 
 typedef struct HtableSurvey
 {
@@ -292,9 +292,9 @@ typedef struct HtableScan
 	bool		withholds_key;	/* ... or the row key */
 
 	bool		full_scan_warned;
-	bool		watches_mob;	/* it relies on what mobwatch.c asked for */
+	bool		watches_mob;	/* it relies on what mob_check.c asked for */
 
-	/* openscans.c */
+	/* open_scans.c */
 	const EState *estate;		/* of the statement */
 	dlist_node	open_scans;
 	bool		listed;
@@ -362,7 +362,7 @@ extern bool htable_scan_describe(ForeignScanState *node, rc_read *read, HtableRa
 /* test: what rows must pass besides, NULL: nothing. */
 extern HtableRangeSet *htable_scan_decide(ForeignScanState *node, bool *found_by_time, const HtableTest **test);
 
-/* ---- sieve.c: an UPDATE or DELETE finds its rows by few cells ---- */
+/* ---- two_step.c: an UPDATE or DELETE finds its rows by few cells ---- */
 
 extern HtableSieve *htable_sieve_make(ForeignScanState *node, List *planned);
 
@@ -406,7 +406,7 @@ htable_scan_next_row(HtableScan *scan)
 /* Does the current row, which is in the slot, pass the conditions that HBase would have tested? */
 extern bool htable_overlay_passes(HtableScan *scan, TupleTableSlot *slot);
 
-/* ---- rely.c: rows that must stay as they are read until COMMIT ---- */
+/* ---- row_marks.c: rows that must stay as they are read until COMMIT ---- */
 
 extern void htable_rely_init(void);
 
@@ -436,7 +436,7 @@ extern TupleTableSlot *htable_recheck_next(ForeignScanState *node, const ExecAux
 extern void htable_past_check(HtableConnection *connection, const HtableMapping *mapping,
 							  const HtableAsOf *as_of);
 
-/* ---- openscans.c: what other statements insert while a scan is open ---- */
+/* ---- open_scans.c: what other statements insert while a scan is open ---- */
 
 extern void htable_openscans_add(HtableScan *scan);
 extern void htable_openscans_remove(HtableScan *scan);
@@ -452,7 +452,7 @@ extern int	htable_openscans_count(const EState *estate);
 extern const char *htable_openscans_meet(const EState *writes, const HtableMapping *mapping,
 										 rc_bytes key, bool is_new);
 
-/* ---- mobwatch.c: whether filters see all values ---- */
+/* ---- mob_check.c: whether filters see all values ---- */
 
 /* Before a (re)scan that may cost so much: marks the columns of which it is sure. */
 extern void htable_mobwatch_begin(HtableScan *scan, Cost cost);

@@ -62,7 +62,7 @@ extern void htable_spread_look(HtableSpread *spread, const HtableMapping *mappin
 							   const HtableRegion *regions, int nregions, int most);
 extern rc_range *htable_spread_ranges(HtableSpread *spread, int wanted, int *n);
 
-/* ---- nearby.c ---- */
+/* ---- composite_sample.c ---- */
 
 /* For ranges of htable_spread_ranges: single keys near their beginnings, in order and no more of them. */
 extern rc_range *htable_nearby_keys(const HtableSpread *spread, rc_range *ranges, int *n);

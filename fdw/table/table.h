@@ -4,7 +4,7 @@
  *
  * In comes the table's oid; out comes a HtableMapping, which everybody behind reads:
  * which cell a column is, with what codec, and of which parts the row key is made.
- * Read mapping.c first, then kept.c and rowkey.c.
+ * Read mapping.c first, then mapping_cache.c and rowkey.c.
  */
 #ifndef HTABLE_TABLE_H
 #define HTABLE_TABLE_H
@@ -121,7 +121,7 @@ extern HtableMapping *htable_mapping_read(Oid relid);
 
 /*
  * The declaration of a foreign table as the catalogues have it, in the current memory
- * context (kept.c).  The caller may change its structs, but not what strings and lists
+ * context (mapping_cache.c).  The caller may change its structs, but not what strings and lists
  * in them hold.  Errors: those of htable_mapping_read.
  */
 extern HtableMapping *htable_mapping_make(Oid relid);

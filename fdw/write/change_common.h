@@ -1,7 +1,7 @@
 /*
  * change_common.h
  *		What the files of UPDATE and DELETE share: change.c (rows as they come, or held
- *		until the statement ends), condition.c (what must still be as it was read), reconsider.c (whether a refusal was right),
+ *		until the statement ends), condition.c (what must still be as it was read), refusal_recheck.c (whether a refusal was right),
  *		one_cell.c (region servers that test one cell), update.c, delete.c.
  */
 #ifndef HTABLE_CHANGE_H
@@ -117,7 +117,7 @@ extern int	htable_condition_columns(const HtableModify *modify, const HtableStor
 extern rc_condition htable_condition_of(const HtableModify *modify, const HtableStoredRow *row,
 										HtableCompared *columns, int n, int64 time);
 
-/* ---- delete.c and reconsider.c: parts of a row that go together ---- */
+/* ---- delete.c and refusal_recheck.c: parts of a row that go together ---- */
 
 /* The cells of parts, as one row. */
 extern HtableStoredRow htable_join_parts(const HtableStoredRow *parts, int n);
@@ -143,7 +143,7 @@ extern bool htable_one_cell_admit(HtableModify *modify, const ItemPointerData *p
 extern rc_condition htable_one_cell_condition(const HtableModify *modify, const HtableStoredRow *row,
 											  const HtableCompared *columns, int n, const rc_row *now);
 
-/* ---- reconsider.c ---- */
+/* ---- refusal_recheck.c ---- */
 
 /* HtableListener.reconsider of UPDATE and DELETE: actions are numbered by the places of their rows. */
 extern void htable_reconsider(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);

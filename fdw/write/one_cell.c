@@ -3,7 +3,7 @@
  *		UPDATE and DELETE in mode "through" on region servers before HBase 2.3, which test one cell.
  *
  * The writer hands back each change whose condition is a filter.  Its row is read again
- * (reconsider.c), tested here as the filter would have, and sent under a test of one cell.
+ * (refusal_recheck.c), tested here as the filter would have, and sent under a test of one cell.
  *
  * Whether one cell is enough may depend on the row, for example on a NULL.  A statement of
  * that kind holds its changes until it ends, so that it is refused before it has written any.

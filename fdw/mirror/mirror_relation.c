@@ -1,5 +1,5 @@
 /*
- * mirror_twin.c
+ * mirror_relation.c
  *		How a local table fits a foreign one.
  *
  * Columns of the same name follow.  Others of the local table are its own, unless they have

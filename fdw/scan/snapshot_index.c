@@ -1,5 +1,5 @@
 /*
- * survey.c
+ * snapshot_index.c
  *		How much a snapshot has of a range, and keys that cut it into equal parts.
  *
  * Its files tell both by their counts and indexes, so no row is read.

@@ -1,5 +1,5 @@
 /*
- * kept.c
+ * mapping_cache.c
  *		Declarations of foreign tables, kept in the backend from one query to the next.
  *
  * A declaration is made of many entries of the catalogues, and a query needs it

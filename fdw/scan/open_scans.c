@@ -1,5 +1,5 @@
 /*
- * openscans.c
+ * open_scans.c
  *		Scans that are open in this session, and whether one of them may still
  *		come to a row that another statement inserts meanwhile.
  *

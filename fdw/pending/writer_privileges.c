@@ -1,5 +1,5 @@
 /*
- * mixed.c
+ * writer_privileges.c
  *		Rows that several users of HBase change in one transaction, as by a view or a
  *		SECURITY DEFINER function.
  *

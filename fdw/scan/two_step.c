@@ -1,5 +1,5 @@
 /*
- * sieve.c
+ * two_step.c
  *		An UPDATE or DELETE of few among many rows finds them as a SELECT would.
  *
  * Rows that are changed must be read whole: the times of all their cells count.  Where

@@ -1,5 +1,5 @@
 /*
- * beside.c
+ * install_path.c
  *		Where the library's own programs and libraries are: beside it, in whichever of
  *		PostgreSQL's folders for libraries that is.
  */

@@ -1,5 +1,5 @@
 /*
- * reconsider.c
+ * refusal_recheck.c
  *		Rows whose change was refused: has somebody changed them since they were
  *		read, or did HBase compare something else?
  *

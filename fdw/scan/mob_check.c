@@ -1,5 +1,5 @@
 /*
- * mobwatch.c
+ * mob_check.c
  *		Long scans ask whether filters see all values of the columns they compare.
  *
  * Filters that let the stand-ins of MOB families pass (filterplan.c) cost region

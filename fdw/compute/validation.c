@@ -1,5 +1,5 @@
 /*
- * proof.c
+ * validation.c
  *		Filters for cells and keys that do not decode.
  *
  * HBase's endpoint passes over cells that it cannot read, or counts them.  A scan of ours

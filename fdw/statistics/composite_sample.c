@@ -1,5 +1,5 @@
 /*
- * nearby.c
+ * composite_sample.c
  *		From a random place to a random row, where keys have several parts.
  *
  * A random key mostly lies between two values of the first part, and the row behind it is the

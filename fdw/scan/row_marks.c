@@ -1,5 +1,5 @@
 /*
- * rely.c
+ * row_marks.c
  *		Rows that must stay as they are read: those that a statement changes, or that
  *		SELECT ... FOR UPDATE, SHARE and so on return.
  *
