@@ -15,7 +15,7 @@ computes(const ForeignScanState *node)
 }
 
 void
-htableAnyUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
+htable_dispatch_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
 {
 	if (stage == UPPERREL_GROUP_AGG)
 		htable_compute_paths(root, input, output);
@@ -24,15 +24,15 @@ htableAnyUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *inpu
 }
 
 ForeignScan *
-htablePlanAny(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
-			  Plan *outer_plan)
+htable_dispatch_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
+					 Plan *outer_plan)
 {
 	return OidIsValid(relid) ? htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan) :
 		htable_compute_plan(path, tlist, outer_plan);
 }
 
 void
-htableBeginAny(ForeignScanState *node, int eflags)
+htable_dispatch_begin(ForeignScanState *node, int eflags)
 {
 	if (computes(node))
 		htable_compute_begin(node);
@@ -41,13 +41,13 @@ htableBeginAny(ForeignScanState *node, int eflags)
 }
 
 TupleTableSlot *
-htableIterateAny(ForeignScanState *node)
+htable_dispatch_iterate(ForeignScanState *node)
 {
 	return computes(node) ? htable_compute_next(node) : htableIterateForeignScan(node);
 }
 
 void
-htableReScanAny(ForeignScanState *node)
+htable_dispatch_rescan(ForeignScanState *node)
 {
 	if (computes(node))
 		htable_compute_rescan(node);
@@ -60,27 +60,27 @@ htableReScanAny(ForeignScanState *node)
  * EvalPlanQual, also in a sub-select.  They call this function for its rows.
  */
 bool
-htableRecheckAny(ForeignScanState *node, TupleTableSlot *slot)
+htable_dispatch_recheck(ForeignScanState *node, TupleTableSlot *slot)
 {
 	return !computes(node) || !TTS_EMPTY(htable_compute_next(node));
 }
 
 void
-htableEndAny(ForeignScanState *node)
+htable_dispatch_end(ForeignScanState *node)
 {
 	if (!computes(node))
 		htableEndForeignScan(node);
 }
 
 void
-htableShutdownAny(ForeignScanState *node)
+htable_dispatch_shutdown(ForeignScanState *node)
 {
 	if (!computes(node))
 		htableShutdownForeignScan(node);
 }
 
 void
-htableExplainAny(ForeignScanState *node, ExplainState *es)
+htable_dispatch_explain(ForeignScanState *node, ExplainState *es)
 {
 	if (computes(node))
 		htable_compute_explain(node, es);
@@ -89,7 +89,7 @@ htableExplainAny(ForeignScanState *node, ExplainState *es)
 }
 
 bool
-htableIsAnyAsyncCapable(ForeignPath *path)
+htable_dispatch_is_async_capable(ForeignPath *path)
 {
 	return path->path.parent->reloptkind != RELOPT_UPPER_REL && htableIsForeignPathAsyncCapable(path);
 }

@@ -8,16 +8,16 @@
 
 #include "fdw/base/base.h"
 
-extern void htableAnyUpperPaths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra);
-extern ForeignScan *htablePlanAny(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist,
-								  List *clauses, Plan *outer_plan);
-extern void htableBeginAny(ForeignScanState *node, int eflags);
-extern TupleTableSlot *htableIterateAny(ForeignScanState *node);
-extern void htableReScanAny(ForeignScanState *node);
-extern bool htableRecheckAny(ForeignScanState *node, TupleTableSlot *slot);
-extern void htableEndAny(ForeignScanState *node);
-extern void htableShutdownAny(ForeignScanState *node);
-extern void htableExplainAny(ForeignScanState *node, ExplainState *es);
-extern bool htableIsAnyAsyncCapable(ForeignPath *path);
+extern void htable_dispatch_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra);
+extern ForeignScan *htable_dispatch_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist,
+										 List *clauses, Plan *outer_plan);
+extern void htable_dispatch_begin(ForeignScanState *node, int eflags);
+extern TupleTableSlot *htable_dispatch_iterate(ForeignScanState *node);
+extern void htable_dispatch_rescan(ForeignScanState *node);
+extern bool htable_dispatch_recheck(ForeignScanState *node, TupleTableSlot *slot);
+extern void htable_dispatch_end(ForeignScanState *node);
+extern void htable_dispatch_shutdown(ForeignScanState *node);
+extern void htable_dispatch_explain(ForeignScanState *node, ExplainState *es);
+extern bool htable_dispatch_is_async_capable(ForeignPath *path);
 
 #endif							/* HTABLE_SCAN_CALLBACKS_H */

@@ -67,7 +67,7 @@ htable_bytes_copy(rc_bytes bytes)
 /* ---- install_path.c ---- */
 
 /* The path of a program or library that is installed beside this one, in current memory. */
-extern char *htable_beside(const char *name);
+extern char *htable_install_path(const char *name);
 
 /* ---- instant.c: moments, in ms since 1970 ---- */
 

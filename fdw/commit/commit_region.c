@@ -164,7 +164,7 @@ call(Regions *r, int from, int least, int *n, rc_error *err)
  * Else it was the wrong one, and is made anew.
  */
 static void
-reconsider(Regions *r, int from, int n, int tries)
+recheck_rows(Regions *r, int from, int n, int tries)
 {
 	HtableCommitRow *rows = r->rows + from;
 
@@ -236,7 +236,7 @@ write_region(Regions *r, int from)
 		if (outcome == RC_REFUSED && doubtful)
 			raise_failure(r, &r->lost);
 		if (outcome == RC_REFUSED)
-			reconsider(r, from, n, tries);
+			recheck_rows(r, from, n, tries);
 		if (outcome == RC_FAILED && (doubtful || err.status != RC_NO_SUCH_SERVICE))
 			raise_failure(r, &err);
 		if (outcome == RC_FAILED)

@@ -275,7 +275,7 @@ take_refusal(HtableSender *sender, const HtableListener *listener, const rc_resu
 static void
 keep_or_take_refusal(HtableSender *sender, const HtableListener *listener, const rc_result *result)
 {
-	if (listener->reconsider != NULL && !sender->halted && !sender->failed && result->tries < MOST_TRIES)
+	if (listener->recheck != NULL && !sender->halted && !sender->failed && result->tries < MOST_TRIES)
 		keep_refusal(sender, listener, result);
 	else
 		take_refusal(sender, listener, result);
@@ -284,7 +284,7 @@ keep_or_take_refusal(HtableSender *sender, const HtableListener *listener, const
 static void
 take_failure(HtableSender *sender, const HtableListener *listener, const rc_result *result)
 {
-	if (!result->too_old || result->error->status != RC_TOO_OLD || (listener->too_old == NULL && listener->reconsider == NULL))
+	if (!result->too_old || result->error->status != RC_TOO_OLD || (listener->too_old == NULL && listener->recheck == NULL))
 	{
 		fail(sender, result->error);
 		return;
@@ -352,7 +352,7 @@ settle_refusal(HtableSender *sender, const HtableRefusal *refusal, const rc_cond
 
 /* Asks the listener of the first refusals about them; true: some actions are sent again. */
 static bool
-reconsider_some(HtableSender *sender)
+recheck_some(HtableSender *sender)
 {
 	const HtableListener *listener = sender->refusals[0].listener;
 	int			n = 0;
@@ -363,7 +363,7 @@ reconsider_some(HtableSender *sender)
 	while (n < sender->nrefusals && sender->refusals[n].listener == listener)
 		n++;
 	if (!sender->failed)
-		listener->reconsider(listener->ctx, sender->refusals, n, again);
+		listener->recheck(listener->ctx, sender->refusals, n, again);
 	for (int i = 0; i < n; i++)
 		sent = settle_refusal(sender, &sender->refusals[i], &again[i]) || sent;
 	sender->nrefusals -= n;
@@ -372,7 +372,7 @@ reconsider_some(HtableSender *sender)
 }
 
 static bool
-reconsider(HtableSender *sender)
+recheck_refusals(HtableSender *sender)
 {
 	MemoryContext temp;
 	MemoryContext caller;
@@ -384,7 +384,7 @@ reconsider(HtableSender *sender)
 								 ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(temp);
 	while (sender->nrefusals > 0)
-		sent = reconsider_some(sender) || sent;
+		sent = recheck_some(sender) || sent;
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(temp);
 	return sent;
@@ -420,7 +420,7 @@ await_all(HtableSender *sender)
 		take_results(sender);
 		if (status != RC_OK)
 			fail(sender, &err);
-	} while (reconsider(sender));
+	} while (recheck_refusals(sender));
 }
 
 /* An action's outcome is not known: what is known of all. */
@@ -575,7 +575,7 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 		fail(sender, &err);
 	}
 	take_results(sender);
-	reconsider(sender);
+	recheck_refusals(sender);
 	if (unlikely(sender->failed))
 		raise_failure(sender);
 	if (sender->observed != NULL)

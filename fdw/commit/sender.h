@@ -53,12 +53,12 @@ typedef struct HtableListener
 	 * under which the actions are sent again; kind RC_CONDITION_NONE: the refusal
 	 * was right, and `refused` hears of it.  May wait, and raise.  NULL: all were.
 	 */
-	void		(*reconsider) (void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
+	void		(*recheck) (void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
 
 	/*
 	 * The action was not sent, since its server is too old for it.  This is told before the
 	 * action counts as refused, so that its maker can choose an older form.  It may not raise.
-	 * Without this function and without `reconsider` the statement fails with 0A000.
+	 * Without this function and without `recheck` the statement fails with 0A000.
 	 */
 	void		(*too_old) (void *ctx, uint64 number);
 } HtableListener;

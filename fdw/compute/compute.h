@@ -44,19 +44,19 @@ extern char *htable_pattern_of_value(const HtableColumn *column, const char *gua
 #define HTABLE_SUMMAND_LIMIT	(INT64CONST(1) << 32)
 
 /* Can HBase find out, for this column? */
-extern bool htable_proof_is_possible(const HtableColumn *column);
+extern bool htable_validation_is_possible(const HtableColumn *column);
 
 /* A filter for the rows whose cell is bad, or, for sums, so great that they may overflow. */
-extern rc_bytes htable_proof_of_cell(const HtableColumn *column, bool sum, HtableHost *host);
+extern rc_bytes htable_validation_cell_filter(const HtableColumn *column, bool sum, HtableHost *host);
 
 /* A filter for the rows whose cell is not NULL; it is empty if only a missing cell is NULL. */
-extern rc_bytes htable_proof_not_null(const HtableColumn *column, HtableHost *host);
+extern rc_bytes htable_not_null_filter(const HtableColumn *column, HtableHost *host);
 
 /* The pattern of row keys that are well-formed and in which these parts decode; NULL if there is none. */
-extern char *htable_proof_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts);
+extern char *htable_validation_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts);
 
 /* A filter for the rows whose keys do not match that pattern. */
-extern rc_bytes htable_proof_of_key(const char *pattern, HtableHost *host);
+extern rc_bytes htable_validation_key_filter(const char *pattern, HtableHost *host);
 
 /* ---- compute_endpoint.c ---- */
 

@@ -77,7 +77,7 @@ match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
 	*kind = HTABLE_COMPUTE_ROWS;
 	if (aggref->aggfnoid == F_COUNT_)
 		return true;
-	if (column == NULL || !htable_proof_is_possible(column))
+	if (column == NULL || !htable_validation_is_possible(column))
 		return false;
 	*attnum = column->attnum;
 	*kind = HTABLE_COMPUTE_CELLS;
@@ -158,7 +158,7 @@ match_all(List *aggregates, Index relid, const HtableMapping *mapping, int *pass
 	}
 	for (int i = 0; i <= mapping->natts; i++)
 	{
-		/* what is about cells needs a proof, too */
+		/* The cells that conditions test must be validated, too. */
 		if (asked[i] != 0)
 			*passes += pg_popcount32((uint32) asked[i]) + (i > 0);
 	}
@@ -192,7 +192,7 @@ are_exact(const RelOptInfo *rel, List *matched)
 	return result->keys == 0;
 }
 
-/* The columns that conditions on cells look at, as pull_varattnos gives them.  Each needs a proof that it decodes. */
+/* The columns that conditions on cells look at, as pull_varattnos gives them.  HBase must validate each of them. */
 static Bitmapset *
 tested_columns(const RelOptInfo *rel)
 {
@@ -219,7 +219,7 @@ are_provable(const RelOptInfo *rel, const Bitmapset *tested)
 	{
 		int			attnum = member + FirstLowInvalidHeapAttributeNumber;
 
-		if (attnum <= 0 || !htable_proof_is_possible(info->mapping->columns[attnum - 1]))
+		if (attnum <= 0 || !htable_validation_is_possible(info->mapping->columns[attnum - 1]))
 			return false;
 	}
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
@@ -228,7 +228,7 @@ are_provable(const RelOptInfo *rel, const Bitmapset *tested)
 			key_conds = lappend(key_conds, info->restrictions.clauses[i].cond);
 	}
 	parts = htable_scan_checked_parts(info->mapping, key_conds);
-	return bms_is_empty(parts) || htable_proof_key_pattern(info->mapping, parts) != NULL;
+	return bms_is_empty(parts) || htable_validation_key_pattern(info->mapping, parts) != NULL;
 }
 
 /* ---- the path ---- */

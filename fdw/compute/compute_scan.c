@@ -2,7 +2,7 @@
  * compute_scan.c
  *		Runs plans in which HBase computes aggregates.
  *
- * What HBase is asked for is what the scan below would read.  The proofs come last: a
+ * What HBase is asked for is what the scan below would read.  Validation comes last: a
  * cell that is bad when the numbers are computed is so when it is looked for.
  *
  * Where HBase may hide cells from somebody the rows are read: the endpoint heeds no
@@ -151,7 +151,7 @@ ask(Compute *compute, const HtableColumn *column, rc_aggregate_kind kind)
 	}
 	numbers = palloc(sizeof(Numbers));
 	if (column != NULL)
-		not_null = htable_proof_not_null(column, htable_session_host(scan_of(compute)->fetch.connection));
+		not_null = htable_not_null_filter(column, htable_session_host(scan_of(compute)->fetch.connection));
 	if (!run(compute, column, column != NULL ? &not_null : NULL, kind, numbers))
 		return NULL;
 	numbers->kind = kind;
@@ -166,7 +166,7 @@ count_of(const Numbers *numbers)
 	return (numbers->high << 32) + numbers->low;
 }
 
-/* ---- proofs ---- */
+/* ---- validation ---- */
 
 static bool
 has_none(Compute *compute, const HtableColumn *column, rc_bytes filter)
@@ -191,9 +191,9 @@ is_summed(List *matched, int attnum)
 	return false;
 }
 
-/* Is there a proof for all that the scan decodes?  The planner expects it, but only the scan knows. */
+/* Can HBase validate all that the scan decodes?  The planner expects it, but only the scan knows. */
 static bool
-prepare_proofs(Compute *compute)
+prepare_validation(Compute *compute)
 {
 	const HtableScan *scan = scan_of(compute);
 	Bitmapset  *parts = NULL;
@@ -202,7 +202,7 @@ prepare_proofs(Compute *compute)
 		return false;
 	for (int i = 0; i < scan->nwanted; i++)
 	{
-		if (!htable_proof_is_possible(scan->wanted[i].column))
+		if (!htable_validation_is_possible(scan->wanted[i].column))
 			return false;
 	}
 	for (int i = 0; i < scan->mapping->nkeys; i++)
@@ -210,7 +210,7 @@ prepare_proofs(Compute *compute)
 		if (scan->want_part[i])
 			parts = bms_add_member(parts, i);
 	}
-	compute->key_pattern = scan->want_key ? htable_proof_key_pattern(scan->mapping, parts) : NULL;
+	compute->key_pattern = scan->want_key ? htable_validation_key_pattern(scan->mapping, parts) : NULL;
 	return !scan->want_key || compute->key_pattern != NULL;
 }
 
@@ -225,10 +225,10 @@ would_decode(Compute *compute, List *matched)
 	{
 		const HtableColumn *column = scan->wanted[i].column;
 
-		if (!has_none(compute, column, htable_proof_of_cell(column, is_summed(matched, column->attnum), host)))
+		if (!has_none(compute, column, htable_validation_cell_filter(column, is_summed(matched, column->attnum), host)))
 			return false;
 	}
-	return compute->key_pattern == NULL || has_none(compute, NULL, htable_proof_of_key(compute->key_pattern, host));
+	return compute->key_pattern == NULL || has_none(compute, NULL, htable_validation_key_filter(compute->key_pattern, host));
 }
 
 /* ---- aggregates ---- */
@@ -306,7 +306,7 @@ begin_compute(Compute *compute)
 	bool		there;
 
 	compute->known = NIL;
-	if (!prepare_proofs(compute) || htable_rights_exist(connection, PATIENCE) ||
+	if (!prepare_validation(compute) || htable_rights_exist(connection, PATIENCE) ||
 		(htable_endpoint_is_known(connection, scan->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &there) &&
 		 !there) ||
 		!htable_scan_describe(compute->reader, &compute->read, &ranges) || ranges->nranges > MOST_RANGES)

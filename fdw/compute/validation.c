@@ -14,7 +14,7 @@
 /* ---- cells ---- */
 
 bool
-htable_proof_is_possible(const HtableColumn *column)
+htable_validation_is_possible(const HtableColumn *column)
 {
 	return column->kind == HTABLE_COLUMN_CELL && column->element == 0 && column->missing.data == NULL && column->qualifier.len > 0 &&
 		htable_pattern_of_value(column, "") != NULL;
@@ -28,7 +28,7 @@ filter_of_cell(const HtableColumn *column, const char *pattern, bool matches, Ht
 }
 
 rc_bytes
-htable_proof_of_cell(const HtableColumn *column, bool sum, HtableHost *host)
+htable_validation_cell_filter(const HtableColumn *column, bool sum, HtableHost *host)
 {
 	const char *value = sum ? SMALL_NUMBER : htable_pattern_of_value(column, "");
 
@@ -36,7 +36,7 @@ htable_proof_of_cell(const HtableColumn *column, bool sum, HtableHost *host)
 }
 
 rc_bytes
-htable_proof_not_null(const HtableColumn *column, HtableHost *host)
+htable_not_null_filter(const HtableColumn *column, HtableHost *host)
 {
 	return htable_codec_empty_is_null(column->codec) ? filter_of_cell(column, "^.", true, host) : (rc_bytes) {NULL, 0};
 }
@@ -111,7 +111,7 @@ pattern_of_part(const HtableKeyPart *part, bool decoded)
 }
 
 char *
-htable_proof_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts)
+htable_validation_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts)
 {
 	StringInfo	out = makeStringInfo();
 
@@ -132,7 +132,7 @@ htable_proof_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_
 }
 
 rc_bytes
-htable_proof_of_key(const char *pattern, HtableHost *host)
+htable_validation_key_filter(const char *pattern, HtableHost *host)
 {
 	const rc_host *hooks = htable_host_hooks(host);
 	rc_filter  *both[2];

@@ -220,7 +220,7 @@ typedef struct HtableMirror
 	Bitmapset  *followed;		/* columns of the local table */
 	XLogRecPtr	applied;		/* the last entry of the queue */
 	uint64		source;			/* another one after each gap in what HBase sends */
-	uint64		basis;			/* htable_twin_basis when the last comparison of all rows began */
+	uint64		basis;			/* htable_mirror_rel_basis when the last comparison of all rows began */
 	bool		comparing;
 	TimestampTz changed_at;		/* 0: never */
 	TimestampTz compared_at;
@@ -230,7 +230,7 @@ typedef struct HtableMirror
 
 	/* Version 1.2 of the extension has no columns for these, which are then NULL and 0. */
 	const char *search_path;
-	uint64		spellings_of;	/* htable_mirror_spellings is complete for this htable_twin_declaration. */
+	uint64		spellings_of;	/* htable_mirror_spellings is complete for this htable_mirror_rel_declaration. */
 } HtableMirror;
 
 typedef enum HtableMirrorLock

@@ -79,24 +79,24 @@ after_rest(const Turn *turn, int64 least_ms)
 /* ---- the jobs ---- */
 
 static void
-postpone(const HtableTwin *twin, const List *entries)
+postpone(const HtableMirrorRel *mrel, const List *entries)
 {
 	ListCell   *lc;
 
 	foreach(lc, entries)
-		htable_own_add(twin->mirror->local, HTABLE_LIST_POSTPONED, lfirst(lc));
+		htable_own_add(mrel->mirror->local, HTABLE_LIST_POSTPONED, lfirst(lc));
 }
 
 static void
-apply_queue(Turn *turn, HtableTwin *twin)
+apply_queue(Turn *turn, HtableMirrorRel *mrel)
 {
-	HtableMirror *mirror = twin->mirror;
+	HtableMirror *mirror = mrel->mirror;
 	List	   *entries = htable_queue_read(mirror);
 	bool		was_silent = false;
 
 	if (entries != NIL)
 	{
-		postpone(twin, htable_mirror_take_entries(twin, entries, &was_silent));
+		postpone(mrel, htable_mirror_take_entries(mrel, entries, &was_silent));
 		mirror->applied = ((HtableEntry *) llast(entries))->id;
 	}
 	turn->has_more = entries != NIL;
@@ -115,7 +115,7 @@ apply_queue(Turn *turn, HtableTwin *twin)
 
 /* Entries that are left stay where they are, unless others wait behind them. */
 static void
-apply_postponed(Turn *turn, HtableTwin *twin)
+apply_postponed(Turn *turn, HtableMirrorRel *mrel)
 {
 	HtableWaiting all = htable_own_count(turn->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX);
 	List	   *entries = htable_own_read(turn->local, HTABLE_LIST_POSTPONED);
@@ -126,22 +126,22 @@ apply_postponed(Turn *turn, HtableTwin *twin)
 	if (all.rows > htable_mirror_queue_limit)
 	{
 		htable_own_clear(turn->local, HTABLE_LIST_POSTPONED);
-		htable_comparison_request(twin->mirror, NULL);
+		htable_comparison_request(mrel->mirror, NULL);
 		return;
 	}
 	if (entries == NIL)
 		return;
-	left = htable_mirror_take_entries(twin, entries, &turn->was_silent);
+	left = htable_mirror_take_entries(mrel, entries, &turn->was_silent);
 	htable_own_delete(has_others ? entries : list_difference_ptr(entries, left));
 	if (has_others)
-		postpone(twin, left);
+		postpone(mrel, left);
 	if (left != NIL)
 		turn->again_at = in_ms(Max(Min((GetCurrentTimestamp() - all.received) / US_PER_MS, LAST_READ_PAUSE), FIRST_READ_PAUSE));
 }
 
 /* A round goes through all rows whose failure may pass by itself. */
 static void
-retry_failures(Turn *turn, HtableTwin *twin)
+retry_failures(Turn *turn, HtableMirrorRel *mrel)
 {
 	HtableProgress *progress = &turn->progress;
 	List	   *failures = htable_failures_read(turn->local, progress->retry_cursor, HTABLE_RETRY_ROWS, true);
@@ -156,21 +156,21 @@ retry_failures(Turn *turn, HtableTwin *twin)
 		progress->retry_rest = Max(progress->retry_rest, after_rest(turn, FIRST_RETRY_PAUSE));
 		return;
 	}
-	twin->is_isolated = ((HtableFailure *) linitial(failures))->retry == HTABLE_RETRY_ALONE;
-	turn->was_silent = !htable_failures_retry(twin, failures);
-	progress->retry_failed += twin->failed;
+	mrel->is_isolated = ((HtableFailure *) linitial(failures))->retry == HTABLE_RETRY_ALONE;
+	turn->was_silent = !htable_failures_retry(mrel, failures);
+	progress->retry_failed += mrel->failed;
 	turn->retry_cursor = ((HtableFailure *) llast(failures))->hash;
-	if (!twin->is_isolated && twin->changed == 0)
+	if (!mrel->is_isolated && mrel->changed == 0)
 		turn->again_at = progress->retry_rest = after_rest(turn, 0);
 }
 
 static void
-compare_some(Turn *turn, HtableTwin *twin)
+compare_some(Turn *turn, HtableMirrorRel *mrel)
 {
-	int			rows = htable_comparison_step(twin);
+	int			rows = htable_comparison_step(mrel);
 
 	turn->was_silent = rows < 0;
-	turn->has_work[HTABLE_JOB_COMPARE] = twin->mirror->comparing;
+	turn->has_work[HTABLE_JOB_COMPARE] = mrel->mirror->comparing;
 	if (rows > 0 && htable_mirror_compare_rate > 0)
 		turn->again_at = turn->began + rows * USECS_PER_SEC / htable_mirror_compare_rate;
 }
@@ -203,47 +203,47 @@ other_job_fails(const Turn *turn)
 
 /* What has changed may have freed a value for which a row waits. */
 static void
-hasten_retry(Turn *turn, const HtableTwin *twin)
+hasten_retry(Turn *turn, const HtableMirrorRel *mrel)
 {
 	HtableProgress *progress = &turn->progress;
 
-	if (twin->has_conflicts)
+	if (mrel->has_conflicts)
 		progress->retry_pause = 0;
-	turn->has_work[HTABLE_JOB_RETRY] |= twin->has_conflicts;
+	turn->has_work[HTABLE_JOB_RETRY] |= mrel->has_conflicts;
 	/* Many rows fail together when a large change is under way, whose rest is worth waiting for. */
-	if (turn->job != HTABLE_JOB_RETRY && twin->has_conflicts && twin->failed > FEW_FAILURES)
+	if (turn->job != HTABLE_JOB_RETRY && mrel->has_conflicts && mrel->failed > FEW_FAILURES)
 		progress->not_before[HTABLE_JOB_RETRY] = in_ms(IDLE_PAUSE);
 	else if (turn->job != HTABLE_JOB_RETRY && progress->failures[HTABLE_JOB_RETRY] == 0 && progress->timeouts[HTABLE_JOB_RETRY] == 0 &&
-		(twin->has_conflicts || (twin->changed > 0 && progress->retry_failed <= FEW_FAILURES)))
+		(mrel->has_conflicts || (mrel->changed > 0 && progress->retry_failed <= FEW_FAILURES)))
 		progress->not_before[HTABLE_JOB_RETRY] = Min(progress->not_before[HTABLE_JOB_RETRY], progress->retry_rest);
 }
 
 static void
 run_job(void *arg)
 {
-	static void (*const jobs[HTABLE_JOBS]) (Turn *, HtableTwin *) = {apply_queue, apply_postponed, retry_failures, compare_some};
+	static void (*const jobs[HTABLE_JOBS]) (Turn *, HtableMirrorRel *) = {apply_queue, apply_postponed, retry_failures, compare_some};
 	Turn	   *turn = arg;
 	HtableMirror *mirror = take_mirror(turn);
 	const char *stored_table;
-	HtableTwin *twin;
+	HtableMirrorRel *mrel;
 
 	if (mirror == NULL)
 		return;
 	stored_table = mirror->table_name;
-	twin = htable_twin_open(mirror);
+	mrel = htable_mirror_rel_open(mirror);
 	htable_schedule_set_table(stored_table, mirror->table_name);
-	twin->patience = FIRST_PATIENCE + Min(turn->progress.timeouts[turn->job], MOST_PATIENCE / MORE_PATIENCE) * MORE_PATIENCE;
-	twin->commit_error = turn->commit_error;
-	htable_comparison_check_due(twin);
-	jobs[turn->job] (turn, twin);
-	hasten_retry(turn, twin);
-	if (twin->changed > 0 && turn->job != HTABLE_JOB_COMPARE)
+	mrel->patience = FIRST_PATIENCE + Min(turn->progress.timeouts[turn->job], MOST_PATIENCE / MORE_PATIENCE) * MORE_PATIENCE;
+	mrel->commit_error = turn->commit_error;
+	htable_comparison_check_due(mrel);
+	jobs[turn->job] (turn, mrel);
+	hasten_retry(turn, mrel);
+	if (mrel->changed > 0 && turn->job != HTABLE_JOB_COMPARE)
 		mirror->changed_at = GetCurrentTimestamp();
 	if (!other_job_fails(turn))
 		mirror->error = NULL;
 	htable_mirror_store(mirror);
-	htable_twin_close_as_owner(twin);
-	turn->is_committing = twin->written > 0;
+	htable_mirror_rel_close_as_owner(mrel);
+	turn->is_committing = mrel->written > 0;
 }
 
 static void

@@ -73,10 +73,10 @@ get_own(Oid local)
 static int64
 compare_all(HtableMirror *mirror, bool is_first)
 {
-	HtableTwin *twin = htable_twin_open(mirror);
+	HtableMirrorRel *mrel = htable_mirror_rel_open(mirror);
 
-	htable_comparison_run(twin, is_first);
-	htable_twin_close(twin);
+	htable_comparison_run(mrel, is_first);
+	htable_mirror_rel_close(mrel);
 	htable_failures_warn(mirror->local);
 	return mirror->healed;
 }
@@ -112,23 +112,23 @@ check_server(const HtableMapping *mapping, List *others)
 	htable_session_release(htable_ddl_acquire(GetForeignServer(mapping->serverid)->servername));
 }
 
-/* This runs before HBase is changed.  The twin that it returns is closed. */
-static HtableTwin *
+/* This runs before HBase is changed.  The relations that it returns are closed. */
+static HtableMirrorRel *
 check_fit(HtableMirror *mirror, bool is_new)
 {
 	HtableMirror *ended;
-	HtableTwin *twin;
+	HtableMirrorRel *mrel;
 
 	if (find_own(mirror->local) != NULL)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("\"%s\" is a mirror already", get_rel_name(mirror->local))));
 	/* The table may have been the mirror of a foreign table that was dropped a moment ago. */
 	if ((ended = htable_mirror_find(mirror->local)) != NULL)
 		htable_mirror_delete(ended);
-	twin = htable_twin_open(mirror);
+	mrel = htable_mirror_rel_open(mirror);
 	if (!is_new)
-		htable_twin_same_key(twin);
-	htable_twin_close(twin);
-	return twin;
+		htable_mirror_rel_same_key(mrel);
+	htable_mirror_rel_close(mrel);
+	return mrel;
 }
 
 typedef struct FirstCopy
@@ -143,19 +143,19 @@ copy_into_new(void *arg)
 {
 	FirstCopy  *copy = arg;
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw first copy", ALLOCSET_DEFAULT_SIZES));
-	HtableTwin *twin = htable_twin_open(&copy->mirror);
+	HtableMirrorRel *mrel = htable_mirror_rel_open(&copy->mirror);
 
-	copy->rows = htable_twin_copy(twin);
-	htable_comparison_note_complete(twin);
-	htable_twin_close(twin);
-	htable_twin_add_key(twin->mapping, copy->mirror.local);
+	copy->rows = htable_mirror_rel_copy(mrel);
+	htable_comparison_note_complete(mrel);
+	htable_mirror_rel_close(mrel);
+	htable_mirror_rel_add_key(mrel->mapping, copy->mirror.local);
 	leave_context(caller);
 	return true;
 }
 
 /* After the error of a row the copy is made again in the slower way that sets such rows aside. */
 static int64
-fill_new(HtableTwin *closed)
+fill_new(HtableMirrorRel *closed)
 {
 	HtableMirror *mirror = closed->mirror;
 	FirstCopy	copy = {*mirror};
@@ -165,7 +165,7 @@ fill_new(HtableTwin *closed)
 	if (error != NULL && htable_error_is_duplicate(error))
 		ReThrowError(error);
 	if (error != NULL)
-		htable_twin_add_key(closed->mapping, mirror->local);
+		htable_mirror_rel_add_key(closed->mapping, mirror->local);
 	if (error != NULL || copy.rows < 0)
 		return compare_all(mirror, true);
 	copy.mirror.table_name = mirror->table_name;
@@ -181,14 +181,14 @@ htable_mirror(PG_FUNCTION_ARGS)
 	MemoryContext caller = enter_context();
 	RangeVar   *name = makeRangeVarFromNameList(textToQualifiedNameList(PG_GETARG_TEXT_PP(1)));
 	HtableMirror mirror = {.foreign = PG_GETARG_OID(0),.creator = GetUserId(),.forced = PG_GETARG_BOOL(2),.search_path = pstrdup(namespace_search_path)};
-	HtableTwin *twin;
+	HtableMirrorRel *mrel;
 	const HtableMapping *mapping;
 	List	   *others;
 	bool		is_new;
 	int64		rows;
 
 	htable_ddl_check_writable("htable_mirror()");
-	mapping = htable_twin_mapping(mirror.foreign);
+	mapping = htable_mirror_rel_mapping(mirror.foreign);
 	check_served();
 	htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);
 	others = htable_mirror_whole();
@@ -197,8 +197,8 @@ htable_mirror(PG_FUNCTION_ARGS)
 	mirror.local = RangeVarGetRelidExtended(name, RowExclusiveLock, RVR_MISSING_OK, RangeVarCallbackOwnsRelation, NULL);
 	is_new = !OidIsValid(mirror.local);
 	if (is_new)
-		mirror.local = htable_twin_create(mapping, name);
-	twin = check_fit(&mirror, is_new);
+		mirror.local = htable_mirror_rel_create(mapping, name);
+	mrel = check_fit(&mirror, is_new);
 
 	htable_session_has_written();
 	htable_queue_hold(mirror.table_name);
@@ -206,7 +206,7 @@ htable_mirror(PG_FUNCTION_ARGS)
 	if (!htable_schedule_add(mirror.local, mirror.table_name, true))
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("there are too many mirrors")));
 	htable_peer_extend(others, &mirror);
-	rows = is_new ? fill_new(twin) : compare_all(&mirror, true);
+	rows = is_new ? fill_new(mrel) : compare_all(&mirror, true);
 	htable_mirror_store(&mirror);
 	leave_context(caller);
 	PG_RETURN_INT64(rows);
@@ -236,15 +236,15 @@ htable_mirror_retry(PG_FUNCTION_ARGS)
 {
 	MemoryContext caller = enter_context();
 	HtableMirror *mirror;
-	HtableTwin *twin;
+	HtableMirrorRel *mrel;
 
 	htable_ddl_check_writable("htable_mirror_retry()");
 	mirror = get_own(PG_GETARG_OID(0));
-	twin = htable_twin_open(mirror);
-	htable_comparison_retry_all(twin);
-	if (twin->changed > 0)
+	mrel = htable_mirror_rel_open(mirror);
+	htable_comparison_retry_all(mrel);
+	if (mrel->changed > 0)
 		mirror->changed_at = GetCurrentTimestamp();
-	htable_twin_close(twin);
+	htable_mirror_rel_close(mrel);
 	htable_mirror_store(mirror);
 	leave_context(caller);
 	PG_RETURN_INT64(htable_failures_count(PG_GETARG_OID(0)));

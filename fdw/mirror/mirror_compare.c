@@ -179,10 +179,10 @@ htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges)
 }
 
 void
-htable_comparison_check_due(const HtableTwin *twin)
+htable_comparison_check_due(const HtableMirrorRel *mrel)
 {
-	HtableMirror *mirror = twin->mirror;
-	uint64		basis = htable_twin_basis(twin, mirror->source);
+	HtableMirror *mirror = mrel->mirror;
+	uint64		basis = htable_mirror_rel_basis(mrel, mirror->source);
 	bool		is_time = htable_mirror_compare_interval > 0 &&
 		GetCurrentTimestamp() > mirror->compared_at + htable_mirror_compare_interval * USECS_PER_SEC;
 	List	   *comparisons;
@@ -222,19 +222,19 @@ enter(Comparison *comparison, Phase phase)
 
 /* Returns false for a region that is silent, and raises other failures. */
 static bool
-has_answered(const HtableTwin *twin, const HtableRowBatch *batch)
+has_answered(const HtableMirrorRel *mrel, const HtableRowBatch *batch)
 {
 	if (batch->failure != NULL && batch->failure->status != RC_OPERATION_TIMEOUT)
-		htable_mirror_raise(twin, batch->failure);
+		htable_mirror_raise(mrel, batch->failure);
 	return batch->failure == NULL;
 }
 
 /* ---- the rows of HBase ---- */
 
 static HtableRangeSet *
-ranges_of(const HtableTwin *twin, const Comparison *comparison)
+ranges_of(const HtableMirrorRel *mrel, const Comparison *comparison)
 {
-	return comparison->ranges != NULL ? htable_ranges_intersect(htable_twin_all_keys(twin), comparison->ranges) : htable_twin_all_keys(twin);
+	return comparison->ranges != NULL ? htable_ranges_intersect(htable_mirror_rel_all_keys(mrel), comparison->ranges) : htable_mirror_rel_all_keys(mrel);
 }
 
 /*
@@ -242,33 +242,33 @@ ranges_of(const HtableTwin *twin, const Comparison *comparison)
  * htable_mirror_refresh finds the row among the next ones and sets it aside.
  */
 static HtableRowBatch
-refresh_by_keys(HtableTwin *twin, const HtableRangeSet *rest, int limit, bool *answered)
+refresh_by_keys(HtableMirrorRel *mrel, const HtableRangeSet *rest, int limit, bool *answered)
 {
-	HtableRowBatch batch = htable_mirror_read(twin, rest, limit, HTABLE_READ_EXISTENCE);
+	HtableRowBatch batch = htable_mirror_read(mrel, rest, limit, HTABLE_READ_EXISTENCE);
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(batch.rows));
 	ListCell   *lc;
 
 	foreach(lc, batch.rows)
 		keys[foreach_current_index(lc)] = ((HtableMirrorRow *) lfirst(lc))->key;
-	*answered = has_answered(twin, &batch);
-	if (htable_mirror_refresh(twin, keys, list_length(batch.rows)) == NIL)
+	*answered = has_answered(mrel, &batch);
+	if (htable_mirror_refresh(mrel, keys, list_length(batch.rows)) == NIL)
 		return batch;
 	*answered = false;
 	return (HtableRowBatch) {.is_complete = false};
 }
 
 static int
-step_hbase(HtableTwin *twin, Comparison *comparison, int limit)
+step_hbase(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
-	const HtableRangeSet *rest = htable_ranges_after(ranges_of(twin, comparison), comparison->position);
-	HtableRowBatch batch = htable_mirror_read(twin, rest, limit, HTABLE_READ_ROWS);
+	const HtableRangeSet *rest = htable_ranges_after(ranges_of(mrel, comparison), comparison->position);
+	HtableRowBatch batch = htable_mirror_read(mrel, rest, limit, HTABLE_READ_ROWS);
 	bool		answered = batch.failure == NULL;
 	ListCell   *lc;
 
 	if (answered || batch.failure->status == RC_OPERATION_TIMEOUT)
-		htable_mirror_apply(twin, batch.rows);
+		htable_mirror_apply(mrel, batch.rows);
 	else
-		batch = refresh_by_keys(twin, rest, limit, &answered);
+		batch = refresh_by_keys(mrel, rest, limit, &answered);
 	comparison->hbase_rows += list_length(batch.rows);
 	foreach(lc, batch.rows)
 	{
@@ -279,7 +279,7 @@ step_hbase(HtableTwin *twin, Comparison *comparison, int limit)
 	if (batch.rows != NIL)
 		comparison->position = ((HtableMirrorRow *) llast(batch.rows))->key;
 	if (batch.is_complete && comparison->ranges == NULL)
-		twin->mirror->spellings_of = htable_twin_declaration(twin);
+		mrel->mirror->spellings_of = htable_mirror_rel_declaration(mrel);
 	if (batch.is_complete)
 		enter(comparison, PHASE_LOCAL);
 	return answered ? list_length(batch.rows) : -1;
@@ -289,9 +289,9 @@ step_hbase(HtableTwin *twin, Comparison *comparison, int limit)
 
 /* Returns the keys that equal `after` in their first `level` columns and are greater in the next; NULL stands for the start. */
 static HtableQueryResult
-query_keys(const HtableTwin *twin, HeapTuple after, int level, int limit)
+query_keys(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
 {
-	const HtableKeyColumn *key = htable_twin_key(twin);
+	const HtableKeyColumn *key = htable_mirror_rel_key(mrel);
 	MemoryContext caller = CurrentMemoryContext;
 	int			nparameters = after != NULL ? level + 1 : 0;
 	Datum		values[INDEX_MAX_KEYS];
@@ -300,17 +300,17 @@ query_keys(const HtableTwin *twin, HeapTuple after, int level, int limit)
 	bool		isnull;
 
 	initStringInfo(&sql);
-	appendStringInfo(&sql, "SELECT %s FROM %s", htable_mirror_column_list(twin, "l.", bms_add_range(NULL, 0, twin->keys->natts - 1)),
-					 htable_twin_target(twin));
+	appendStringInfo(&sql, "SELECT %s FROM %s", htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
+					 htable_mirror_rel_target(mrel));
 	for (int i = 0; i < nparameters; i++)
 	{
-		values[i] = heap_getattr(after, key[i].place + 1, twin->keys, &isnull);
+		values[i] = heap_getattr(after, key[i].place + 1, mrel->keys, &isnull);
 		types[i] = key[i].type;
 		appendStringInfoString(&sql, i > 0 ? " AND " : " WHERE ");
 		generate_operator_clause(&sql, psprintf("l.%s", key[i].name), key[i].type, i < level ? key[i].equals : key[i].greater,
 								 psprintf("$%d", i + 1), key[i].type);
 	}
-	for (int i = 0; i < twin->keys->natts; i++)
+	for (int i = 0; i < mrel->keys->natts; i++)
 		appendStringInfo(&sql, "%s l.%s", i > 0 ? "," : " ORDER BY", key[i].name);
 	appendStringInfo(&sql, " LIMIT %d", limit);
 	SPI_connect();
@@ -321,14 +321,14 @@ query_keys(const HtableTwin *twin, HeapTuple after, int level, int limit)
 
 /* A row comparison would need all its operators in one schema, so the columns are passed from the last to the first. */
 static int
-next_local_keys(const HtableTwin *twin, rc_bytes position, int limit, HeapTuple *tuples)
+next_local_keys(const HtableMirrorRel *mrel, rc_bytes position, int limit, HeapTuple *tuples)
 {
 	HeapTupleData after = {.t_len = (uint32) position.len,.t_data = (HeapTupleHeader) position.data};
 	int			n = 0;
 
-	for (int level = position.len > 0 ? twin->keys->natts - 1 : 0; level >= 0 && n < limit; level--)
+	for (int level = position.len > 0 ? mrel->keys->natts - 1 : 0; level >= 0 && n < limit; level--)
 	{
-		HtableQueryResult some = query_keys(twin, position.len > 0 ? &after : NULL, level, limit - n);
+		HtableQueryResult some = query_keys(mrel, position.len > 0 ? &after : NULL, level, limit - n);
 
 		memcpy(tuples + n, some.tuples, sizeof(HeapTuple) * some.n);
 		n += some.n;
@@ -356,12 +356,12 @@ has_key(const HtableRangeSet *ranges, rc_bytes key)
 
 /* Returns as gone the local rows that have a row key in the ranges, each under one such key. */
 static List *
-rows_in_ranges(const HtableTwin *twin, const HtableRangeSet *ranges, HeapTuple *tuples, int n)
+rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTuple *tuples, int n)
 {
-	const rc_bytes *encoded = htable_mirror_encode_keys(twin, tuples, n);
-	bool		has_spellings = !htable_spellings_are_impossible(twin);
+	const rc_bytes *encoded = htable_mirror_encode_keys(mrel, tuples, n);
+	bool		has_spellings = !htable_spellings_are_impossible(mrel);
 	Relation	table = has_spellings ? htable_spellings_open() : NULL;
-	List	  **spellings = table != NULL ? htable_spellings_find(twin, tuples, n) : NULL;
+	List	  **spellings = table != NULL ? htable_spellings_find(mrel, tuples, n) : NULL;
 	List	   *rows = NIL;
 
 	/* Without their table any row may have a spelling in the ranges. */
@@ -392,7 +392,7 @@ rows_in_ranges(const HtableTwin *twin, const HtableRangeSet *ranges, HeapTuple *
  * than Gets.  Returns false if a region is silent, and leaves in *rows those that HBase lacks.
  */
 static bool
-keep_missing(const HtableTwin *twin, List **rows)
+keep_missing(const HtableMirrorRel *mrel, List **rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(*rows));
 	List	   *missing = NIL;
@@ -411,12 +411,12 @@ keep_missing(const HtableTwin *twin, List **rows)
 	if (!ascend)
 		n = htable_mirror_sort_keys(keys, n);
 	else if (n > 1)
-		scanned = htable_mirror_read(twin, htable_ranges_between(&keys[0], true, &keys[n - 1], true), 2 * n, HTABLE_READ_EXISTENCE);
-	if (!has_answered(twin, &scanned))
+		scanned = htable_mirror_read(mrel, htable_ranges_between(&keys[0], true, &keys[n - 1], true), 2 * n, HTABLE_READ_EXISTENCE);
+	if (!has_answered(mrel, &scanned))
 		return false;
 	while (covered < n && htable_batch_covers(&scanned, keys[covered]))
 		covered++;
-	fetched = htable_mirror_get(twin, keys + covered, n - covered, HTABLE_READ_EXISTENCE);
+	fetched = htable_mirror_get(mrel, keys + covered, n - covered, HTABLE_READ_EXISTENCE);
 	foreach(lc, *rows)
 	{
 		rc_bytes	key = ((HtableMirrorRow *) lfirst(lc))->key;
@@ -425,18 +425,18 @@ keep_missing(const HtableTwin *twin, List **rows)
 			missing = lappend(missing, lfirst(lc));
 	}
 	*rows = missing;
-	return has_answered(twin, &fetched);
+	return has_answered(mrel, &fetched);
 }
 
 static int
-step_local(HtableTwin *twin, Comparison *comparison, int limit)
+step_local(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
 	HeapTuple  *tuples = palloc(sizeof(HeapTuple) * limit);
-	int			n = next_local_keys(twin, comparison->position, limit, tuples);
-	List	   *rows = rows_in_ranges(twin, comparison->ranges, tuples, n);
+	int			n = next_local_keys(mrel, comparison->position, limit, tuples);
+	List	   *rows = rows_in_ranges(mrel, comparison->ranges, tuples, n);
 	int			cost = list_length(rows) + (n - list_length(rows)) / LOCAL_ROWS;
 
-	if (!keep_missing(twin, &rows) || htable_mirror_apply(twin, rows) != NIL)
+	if (!keep_missing(mrel, &rows) || htable_mirror_apply(mrel, rows) != NIL)
 		return -1;
 	if (n < limit)
 		enter(comparison, PHASE_FAILURES);
@@ -448,13 +448,13 @@ step_local(HtableTwin *twin, Comparison *comparison, int limit)
 /* ---- the rows that are set aside ---- */
 
 static int
-step_failures(HtableTwin *twin, Comparison *comparison, int step_limit)
+step_failures(HtableMirrorRel *mrel, Comparison *comparison, int step_limit)
 {
-	int			limit = twin->patience == 0 ? HTABLE_RETRY_ROWS : step_limit;
+	int			limit = mrel->patience == 0 ? HTABLE_RETRY_ROWS : step_limit;
 	uint64		after = comparison->position.len > 0 ? *(const uint64 *) comparison->position.data : 0;
-	List	   *failures = htable_failures_read(twin->mirror->local, after, limit, false);
+	List	   *failures = htable_failures_read(mrel->mirror->local, after, limit, false);
 
-	if (!htable_failures_retry(twin, failures))
+	if (!htable_failures_retry(mrel, failures))
 		return -1;
 	if (list_length(failures) < limit)
 		enter(comparison, PHASE_DONE);
@@ -466,22 +466,22 @@ step_failures(HtableTwin *twin, Comparison *comparison, int step_limit)
 /* ---- steps ---- */
 
 static int
-step(HtableTwin *twin, Comparison *comparison, int limit)
+step(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
-	int64		before = twin->changed;
+	int64		before = mrel->changed;
 	int			rows;
 
 	if (comparison->phase == PHASE_WAITING)
 	{
 		enter(comparison, PHASE_HBASE);
-		if (comparison->ranges == NULL && twin->mirror->spellings_of != htable_twin_declaration(twin))
+		if (comparison->ranges == NULL && mrel->mirror->spellings_of != htable_mirror_rel_declaration(mrel))
 		{
-			htable_spellings_clear(twin->mirror->local);
-			twin->mirror->spellings_of = 0;
+			htable_spellings_clear(mrel->mirror->local);
+			mrel->mirror->spellings_of = 0;
 		}
 	}
-	rows = (comparison->phase == PHASE_HBASE ? step_hbase : comparison->phase == PHASE_LOCAL ? step_local : step_failures) (twin, comparison, limit);
-	comparison->healed += twin->changed - before;
+	rows = (comparison->phase == PHASE_HBASE ? step_hbase : comparison->phase == PHASE_LOCAL ? step_local : step_failures) (mrel, comparison, limit);
+	comparison->healed += mrel->changed - before;
 	return rows;
 }
 
@@ -500,9 +500,9 @@ report_end(HtableMirror *mirror, const Comparison *comparison)
 }
 
 int
-htable_comparison_step(HtableTwin *twin)
+htable_comparison_step(HtableMirrorRel *mrel)
 {
-	List	   *comparisons = load(twin->mirror->local);
+	List	   *comparisons = load(mrel->mirror->local);
 	int			limit = htable_mirror_compare_rate > 0 ? Max(Min(htable_mirror_compare_rate / STEPS_A_SECOND, WORKER_STEP), 1) : WORKER_STEP;
 	ListCell   *lc;
 
@@ -513,11 +513,11 @@ htable_comparison_step(HtableTwin *twin)
 
 		if (comparison->phase == PHASE_WAITING && find(comparisons, comparison->ranges == NULL, false) != NULL)
 			continue;
-		rows = step(twin, comparison, limit);
-		store(twin->mirror->local, comparison);
+		rows = step(mrel, comparison, limit);
+		store(mrel->mirror->local, comparison);
 		if (comparison->phase == PHASE_DONE)
-			report_end(twin->mirror, comparison);
-		twin->mirror->comparing = comparison->phase != PHASE_DONE || list_length(comparisons) > 1;
+			report_end(mrel->mirror, comparison);
+		mrel->mirror->comparing = comparison->phase != PHASE_DONE || list_length(comparisons) > 1;
 		return rows;
 	}
 	return 0;
@@ -526,22 +526,22 @@ htable_comparison_step(HtableTwin *twin)
 /* ---- in a session ---- */
 
 void
-htable_comparison_note_complete(const HtableTwin *twin)
+htable_comparison_note_complete(const HtableMirrorRel *mrel)
 {
-	HtableMirror *mirror = twin->mirror;
+	HtableMirror *mirror = mrel->mirror;
 
 	htable_own_clear(mirror->local, HTABLE_LIST_COMPARISONS);
-	mirror->basis = htable_twin_basis(twin, mirror->source);
-	mirror->spellings_of = htable_twin_declaration(twin);
+	mirror->basis = htable_mirror_rel_basis(mrel, mirror->source);
+	mirror->spellings_of = htable_mirror_rel_declaration(mrel);
 	mirror->comparing = false;
 	mirror->compared_at = GetCurrentTimestamp();
 	mirror->error = NULL;
 }
 
 static void
-raise_first_failure(const HtableTwin *twin)
+raise_first_failure(const HtableMirrorRel *mrel)
 {
-	List	   *failures = htable_failures_read(twin->mirror->local, 0, 1, false);
+	List	   *failures = htable_failures_read(mrel->mirror->local, 0, 1, false);
 
 	if (failures != NIL)
 		htable_failure_raise(linitial(failures));
@@ -549,9 +549,9 @@ raise_first_failure(const HtableTwin *twin)
 
 /* A trigger may keep a row from being written, or write others. */
 static bool
-has_triggers_of_users(const HtableTwin *twin)
+has_triggers_of_users(const HtableMirrorRel *mrel)
 {
-	List	   *parts = htable_twin_parts(twin);
+	List	   *parts = htable_mirror_rel_parts(mrel);
 	bool		found = false;
 	ListCell   *lc;
 
@@ -571,23 +571,23 @@ has_triggers_of_users(const HtableTwin *twin)
  * the table.  If it has no more than these, the pass over its keys would delete nothing.
  */
 static bool
-has_no_other_rows(const HtableTwin *twin, const Comparison *comparison)
+has_no_other_rows(const HtableMirrorRel *mrel, const Comparison *comparison)
 {
 	bool		isnull;
 	int64		n;
 
-	if (!htable_enable_mirror_row_count || !htable_key_has_one_image(twin) || has_triggers_of_users(twin))
+	if (!htable_enable_mirror_row_count || !htable_key_has_one_image(mrel) || has_triggers_of_users(mrel))
 		return false;
 	SPI_connect();
-	if (SPI_execute(psprintf("SELECT pg_catalog.count(*) FROM %s", htable_twin_target(twin)), false, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not count the rows of mirror \"%s\"", RelationGetRelationName(twin->local));
+	if (SPI_execute(psprintf("SELECT pg_catalog.count(*) FROM %s", htable_mirror_rel_target(mrel)), false, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not count the rows of mirror \"%s\"", RelationGetRelationName(mrel->local));
 	n = DatumGetInt64(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
 	SPI_finish();
 	return n == comparison->distinct_rows;
 }
 
 static void
-run_to_end(HtableTwin *twin, Comparison *comparison, bool is_first)
+run_to_end(HtableMirrorRel *mrel, Comparison *comparison, bool is_first)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch = AllocSetContextCreate(caller, "htable_fdw comparison", ALLOCSET_DEFAULT_SIZES);
@@ -595,11 +595,11 @@ run_to_end(HtableTwin *twin, Comparison *comparison, bool is_first)
 	while (comparison->phase != PHASE_DONE)
 	{
 		MemoryContextSwitchTo(scratch);
-		step(twin, comparison, SESSION_STEP);
-		if (comparison->phase == PHASE_LOCAL && comparison->position.len == 0 && has_no_other_rows(twin, comparison))
+		step(mrel, comparison, SESSION_STEP);
+		if (comparison->phase == PHASE_LOCAL && comparison->position.len == 0 && has_no_other_rows(mrel, comparison))
 			enter(comparison, PHASE_FAILURES);
-		if (is_first && twin->failed - twin->conflicts > MOST_FAILURES)
-			raise_first_failure(twin);
+		if (is_first && mrel->failed - mrel->conflicts > MOST_FAILURES)
+			raise_first_failure(mrel);
 		MemoryContextSwitchTo(caller);
 		if (comparison->position.len > 0)
 			comparison->position = htable_bytes_copy(comparison->position);
@@ -609,20 +609,20 @@ run_to_end(HtableTwin *twin, Comparison *comparison, bool is_first)
 }
 
 void
-htable_comparison_run(HtableTwin *twin, bool is_first)
+htable_comparison_run(HtableMirrorRel *mrel, bool is_first)
 {
 	Comparison	comparison = {.phase = PHASE_WAITING};
 
-	run_to_end(twin, &comparison, is_first);
+	run_to_end(mrel, &comparison, is_first);
 	if (is_first && comparison.hbase_rows <= MOST_FAILURES &&
-		list_length(htable_failures_read(twin->mirror->local, 0, MOST_FAILURES, false)) >= comparison.hbase_rows)
-		raise_first_failure(twin);
-	twin->mirror->healed = comparison.healed;
-	htable_comparison_note_complete(twin);
+		list_length(htable_failures_read(mrel->mirror->local, 0, MOST_FAILURES, false)) >= comparison.hbase_rows)
+		raise_first_failure(mrel);
+	mrel->mirror->healed = comparison.healed;
+	htable_comparison_note_complete(mrel);
 }
 
 void
-htable_comparison_retry_all(HtableTwin *twin)
+htable_comparison_retry_all(HtableMirrorRel *mrel)
 {
-	run_to_end(twin, &(Comparison) {.phase = PHASE_FAILURES}, false);
+	run_to_end(mrel, &(Comparison) {.phase = PHASE_FAILURES}, false);
 }

@@ -18,16 +18,16 @@ typedef struct Copy
 	Relation	spellings;		/* NULL means that none are noted. */
 	MemoryContext rows;			/* This has the values of the slots. */
 	TupleTableSlot **slots;
-	int		   *places;			/* These say where twin->columns are in the slots. */
+	int		   *places;			/* These say where mrel->columns are in the slots. */
 } Copy;
 
 static bool
-is_bare(const HtableTwin *twin)
+is_bare(const HtableMirrorRel *mrel)
 {
-	Relation	local = twin->local;
+	Relation	local = mrel->local;
 
 	return !local->rd_rel->relhasindex && local->trigdesc == NULL && RelationGetDescr(local)->constr == NULL &&
-		RelationGetNumberOfAttributes(local) == twin->columns->natts;
+		RelationGetNumberOfAttributes(local) == mrel->columns->natts;
 }
 
 /* Fills the slots with the next rows, and returns their number. */
@@ -43,8 +43,8 @@ fill_slots(const Copy *copy)
 		if (!htable_reader_decode(reader, row))
 			continue;
 		if (copy->spellings != NULL && htable_reader_is_spelling(reader, row->key))
-			htable_spellings_add_new(reader->twin, copy->spellings, reader, row->key);
-		for (int i = 0; i < reader->twin->columns->natts; i++)
+			htable_spellings_add_new(reader->mrel, copy->spellings, reader, row->key);
+		for (int i = 0; i < reader->mrel->columns->natts; i++)
 		{
 			copy->slots[n]->tts_values[copy->places[i]] = reader->values[i];
 			copy->slots[n]->tts_isnull[copy->places[i]] = reader->nulls[i];
@@ -55,47 +55,47 @@ fill_slots(const Copy *copy)
 }
 
 static Copy
-begin_copy(const HtableTwin *twin)
+begin_copy(const HtableMirrorRel *mrel)
 {
-	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(twin->local));
+	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(mrel->local));
 	Copy		copy = {
-		.reader = htable_reader_open(twin, htable_twin_all_keys(twin), 0, HTABLE_READ_ROWS, true),
-		.spellings = htable_spellings_are_impossible(twin) ? NULL : htable_spellings_open(),
+		.reader = htable_reader_open(mrel, htable_mirror_rel_all_keys(mrel), 0, HTABLE_READ_ROWS, true),
+		.spellings = htable_spellings_are_impossible(mrel) ? NULL : htable_spellings_open(),
 		.rows = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirrored rows", ALLOCSET_DEFAULT_SIZES),
 		.slots = palloc(sizeof(TupleTableSlot *) * COPY_ROWS),
-		.places = palloc(sizeof(int) * twin->columns->natts)
+		.places = palloc(sizeof(int) * mrel->columns->natts)
 	};
 
 	for (int i = 0; i < COPY_ROWS; i++)
-		copy.slots[i] = MakeSingleTupleTableSlot(desc, table_slot_callbacks(twin->local));
-	for (int i = 0; i < twin->columns->natts; i++)
-		copy.places[i] = SPI_fnumber(desc, NameStr(TupleDescAttr(twin->columns, i)->attname)) - 1;
+		copy.slots[i] = MakeSingleTupleTableSlot(desc, table_slot_callbacks(mrel->local));
+	for (int i = 0; i < mrel->columns->natts; i++)
+		copy.places[i] = SPI_fnumber(desc, NameStr(TupleDescAttr(mrel->columns, i)->attname)) - 1;
 	return copy;
 }
 
 int64
-htable_twin_copy(const HtableTwin *twin)
+htable_mirror_rel_copy(const HtableMirrorRel *mrel)
 {
 	BulkInsertState bulk;
 	MemoryContext caller;
 	Copy		copy;
 	int64		rows = 0;
 
-	if (!is_bare(twin))
+	if (!is_bare(mrel))
 		return -1;
-	copy = begin_copy(twin);
+	copy = begin_copy(mrel);
 	bulk = GetBulkInsertState();
 	caller = MemoryContextSwitchTo(copy.rows);
 	for (int n; (n = fill_slots(&copy)) > 0; rows += n)
 	{
-		table_multi_insert(twin->local, copy.slots, n, GetCurrentCommandId(true), TABLE_INSERT_SKIP_FSM, bulk);
+		table_multi_insert(mrel->local, copy.slots, n, GetCurrentCommandId(true), TABLE_INSERT_SKIP_FSM, bulk);
 		for (int i = 0; i < n; i++)
 			ExecClearTuple(copy.slots[i]);
 		MemoryContextReset(copy.rows);
 	}
 	MemoryContextSwitchTo(caller);
 	FreeBulkInsertState(bulk);
-	table_finish_bulk_insert(twin->local, TABLE_INSERT_SKIP_FSM);
+	table_finish_bulk_insert(mrel->local, TABLE_INSERT_SKIP_FSM);
 	if (copy.spellings != NULL)
 		table_close(copy.spellings, NoLock);
 	return rows;

@@ -43,10 +43,10 @@ open_failures(LOCKMODE mode)
 /* ---- writing ---- */
 
 static HtableRetry
-retry_for(const HtableTwin *twin, const ErrorData *error)
+retry_for(const HtableMirrorRel *mrel, const ErrorData *error)
 {
-	if (error == twin->commit_error)
-		return twin->is_isolated ? HTABLE_RETRY_ON_CHANGE : HTABLE_RETRY_ALONE;
+	if (error == mrel->commit_error)
+		return mrel->is_isolated ? HTABLE_RETRY_ON_CHANGE : HTABLE_RETRY_ALONE;
 	return htable_error_may_pass(error) ? HTABLE_RETRY_SOON : HTABLE_RETRY_ON_CHANGE;
 }
 
@@ -67,12 +67,12 @@ drop_unless_same(Relation table, Oid local, uint64 hash, const char *error, Htab
 }
 
 static void
-set_aside(HtableTwin *twin, Relation table, const HtableMirrorRow *row)
+set_aside(HtableMirrorRel *mrel, Relation table, const HtableMirrorRow *row)
 {
 	char	   *error = htable_mirror_show_error(row->error);
-	HtableRetry retry = retry_for(twin, row->error);
+	HtableRetry retry = retry_for(mrel, row->error);
 	Datum		values[FAILURE_COLUMNS] = {
-		[FAILURE_LOCAL] = ObjectIdGetDatum(twin->mirror->local),
+		[FAILURE_LOCAL] = ObjectIdGetDatum(mrel->mirror->local),
 		[FAILURE_HASH] = UInt64GetDatum(htable_keyed_hash(row->key)),
 		[FAILURE_KEY] = htable_mirror_datum_of(row->key),
 		[FAILURE_ERROR] = CStringGetTextDatum(error),
@@ -80,16 +80,16 @@ set_aside(HtableTwin *twin, Relation table, const HtableMirrorRow *row)
 		[FAILURE_RETRY] = CharGetDatum((char) retry)
 	};
 
-	twin->failed++;
-	twin->conflicts += htable_error_is_conflict(row->error);
-	if (drop_unless_same(table, twin->mirror->local, htable_keyed_hash(row->key), error, retry))
+	mrel->failed++;
+	mrel->conflicts += htable_error_is_conflict(row->error);
+	if (drop_unless_same(table, mrel->mirror->local, htable_keyed_hash(row->key), error, retry))
 		return;
 	htable_keyed_insert(table, values);
 	CommandCounterIncrement();
-	twin->has_conflicts |= retry != HTABLE_RETRY_ON_CHANGE;
+	mrel->has_conflicts |= retry != HTABLE_RETRY_ON_CHANGE;
 	/* Conflicts mostly pass within a moment, and a session tells the number of its rows at its end. */
-	if (twin->patience > 0 && twin->failed == 1 && retry == HTABLE_RETRY_ON_CHANGE)
-		ereport(WARNING, (errmsg("mirror \"%s\" has set aside a row: %s", RelationGetRelationName(twin->local), error)));
+	if (mrel->patience > 0 && mrel->failed == 1 && retry == HTABLE_RETRY_ON_CHANGE)
+		ereport(WARNING, (errmsg("mirror \"%s\" has set aside a row: %s", RelationGetRelationName(mrel->local), error)));
 }
 
 static void
@@ -102,10 +102,10 @@ refuse_without_table(const ErrorData *error)
 }
 
 void
-htable_failures_update(HtableTwin *twin, const List *rows)
+htable_failures_update(HtableMirrorRel *mrel, const List *rows)
 {
 	Relation	table = open_failures(RowExclusiveLock);
-	bool		has_any = table != NULL && htable_keyed_has_any(table, twin->mirror->local);
+	bool		has_any = table != NULL && htable_keyed_has_any(table, mrel->mirror->local);
 	ListCell   *lc;
 
 	foreach(lc, rows)
@@ -118,9 +118,9 @@ htable_failures_update(HtableTwin *twin, const List *rows)
 		if (row->error != NULL && row->key.len == 0)
 			ReThrowError(unconstify(ErrorData *, row->error));
 		if (row->error != NULL)
-			set_aside(twin, table, row);
+			set_aside(mrel, table, row);
 		else if (has_any)
-			drop_unless_same(table, twin->mirror->local, htable_keyed_hash(row->key), NULL, HTABLE_RETRY_ON_CHANGE);
+			drop_unless_same(table, mrel->mirror->local, htable_keyed_hash(row->key), NULL, HTABLE_RETRY_ON_CHANGE);
 	}
 	if (table != NULL)
 		table_close(table, NoLock);
@@ -208,9 +208,9 @@ htable_failure_raise(const HtableFailure *failure)
 
 /* A key that a changed key_prefix has put outside the foreign table concerns the mirror no longer. */
 bool
-htable_failures_retry(HtableTwin *twin, const List *failures)
+htable_failures_retry(HtableMirrorRel *mrel, const List *failures)
 {
-	rc_bytes	prefix = twin->mapping->key_prefix;
+	rc_bytes	prefix = mrel->mapping->key_prefix;
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(failures));
 	List	   *unread;
 	int			n = 0;
@@ -223,11 +223,11 @@ htable_failures_retry(HtableTwin *twin, const List *failures)
 		if (rc_bytes_equal((rc_bytes) {row.key.data, Min(row.key.len, prefix.len)}, prefix))
 			keys[n++] = row.key;
 		else
-			htable_failures_update(twin, list_make1(&row));
+			htable_failures_update(mrel, list_make1(&row));
 	}
-	twin->is_retrying = true;
-	unread = htable_mirror_refresh(twin, keys, htable_mirror_sort_keys(keys, n));
-	twin->is_retrying = false;
+	mrel->is_retrying = true;
+	unread = htable_mirror_refresh(mrel, keys, htable_mirror_sort_keys(keys, n));
+	mrel->is_retrying = false;
 	return unread == NIL;
 }
 

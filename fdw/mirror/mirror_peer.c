@@ -235,7 +235,7 @@ read_mapping(const HtableMirror *mirror)
 	if (!ConditionalLockRelationOid(mirror->foreign, AccessShareLock))
 		return NULL;
 	mapping = htable_mirror_is_whole(mirror) ? htable_mapping_try(mirror->foreign) : NULL;
-	if (mapping != NULL && (htable_twin_why_not(mapping) != NULL || !htable_mirror_may_follow(mirror, mapping->table_name)))
+	if (mapping != NULL && (htable_mirror_rel_why_not(mapping) != NULL || !htable_mirror_may_follow(mirror, mapping->table_name)))
 		mapping = NULL;
 	UnlockRelationOid(mirror->foreign, AccessShareLock);
 	return mapping;
@@ -343,7 +343,7 @@ connect_as_any(Tending *t, const HtableMirror *mirror, List *roles)
 }
 
 static void
-survey(Tending *t, List *mirrors)
+inspect_peer(Tending *t, List *mirrors)
 {
 	ListCell   *lc;
 
@@ -537,7 +537,7 @@ htable_peer_extend(List *mirrors, HtableMirror *added)
 	Tending		t = {.added = added};
 
 	connect_as_any(&t, added, list_make1_oid(added->creator));
-	survey(&t, lappend(list_copy(mirrors), added));
+	inspect_peer(&t, lappend(list_copy(mirrors), added));
 	if (why_idle(&t) != NULL)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg_internal("%s", why_idle(&t))));
 	mend(&t);
@@ -552,7 +552,7 @@ htable_peer_tend(List *mirrors, bool repairs, Oid *role)
 
 	connect_as_any(&t, linitial(mirrors), roles_of(mirrors));
 	*role = t.role;
-	survey(&t, mirrors);
+	inspect_peer(&t, mirrors);
 	htable_trouble_set(HTABLE_TROUBLE_DISABLED, why_idle(&t));
 	if (repairs)
 		mend(&t);

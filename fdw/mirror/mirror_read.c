@@ -20,9 +20,9 @@
 /* ---- one row after the other ---- */
 
 HtableRangeSet *
-htable_twin_all_keys(const HtableTwin *twin)
+htable_mirror_rel_all_keys(const HtableMirrorRel *mrel)
 {
-	return htable_ranges_keys(htable_ranges_prefix(twin->mapping->key_prefix));
+	return htable_ranges_keys(htable_ranges_prefix(mrel->mapping->key_prefix));
 }
 
 HtableRangeSet *
@@ -32,9 +32,9 @@ htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key)
 }
 
 void
-htable_mirror_raise(const HtableTwin *twin, const rc_error *failure)
+htable_mirror_raise(const HtableMirrorRel *mrel, const rc_error *failure)
 {
-	htable_host_raise(failure, GetForeignServer(twin->mapping->serverid)->servername, twin->mapping->table_name);
+	htable_host_raise(failure, GetForeignServer(mrel->mapping->serverid)->servername, mrel->mapping->table_name);
 }
 
 static void
@@ -54,24 +54,24 @@ close_reader(HtableReader *reader)
 }
 
 static HtableReader *
-make_reader(const HtableTwin *twin, HtableMapping *mapping, HtableReadDepth depth)
+make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth depth)
 {
 	HtableReader *reader = palloc0(sizeof(HtableReader));
 
-	reader->twin = twin;
-	reader->attnos = depth == HTABLE_READ_ROWS ? twin->attnos : list_truncate(list_copy(twin->attnos), twin->keys->natts);
+	reader->mrel = mrel;
+	reader->attnos = depth == HTABLE_READ_ROWS ? mrel->attnos : list_truncate(list_copy(mrel->attnos), mrel->keys->natts);
 	reader->scan = htable_unplanned_make_of(mapping, reader->attnos);
-	reader->slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(twin->foreign)), &TTSOpsVirtual);
-	reader->values = palloc(sizeof(Datum) * twin->columns->natts);
-	reader->nulls = palloc(sizeof(bool) * twin->columns->natts);
+	reader->slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(mrel->foreign)), &TTSOpsVirtual);
+	reader->values = palloc(sizeof(Datum) * mrel->columns->natts);
+	reader->nulls = palloc(sizeof(bool) * mrel->columns->natts);
 	return reader;
 }
 
 HtableReader *
-htable_reader_open(const HtableTwin *twin, const HtableRangeSet *ranges, uint64 limit, HtableReadDepth depth, bool any_order)
+htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit, HtableReadDepth depth, bool any_order)
 {
-	const HtableMapping *mapping = twin->mapping;
-	HtableReader *reader = make_reader(twin, twin->mapping, depth);
+	const HtableMapping *mapping = mrel->mapping;
+	HtableReader *reader = make_reader(mrel, mrel->mapping, depth);
 	HtableConnection *connection = htable_mirror_hold(htable_session_acquire(mapping->serverid, GetUserId()));
 	rc_read		read = {
 		.ranges = htable_fetch_ranges(ranges),
@@ -82,7 +82,7 @@ htable_reader_open(const HtableTwin *twin, const HtableRangeSet *ranges, uint64 
 		.filter_ranges = htable_enable_range_filter,
 		.scan_window = mapping->options->scan_window,
 		.scan_concurrency = mapping->options->scan_concurrency,
-		.patience = twin->patience * READ_PATIENCE
+		.patience = mrel->patience * READ_PATIENCE
 	};
 	rc_error	err;
 
@@ -94,7 +94,7 @@ htable_reader_open(const HtableTwin *twin, const HtableRangeSet *ranges, uint64 
 	if (depth != HTABLE_READ_ROWS && mapping->row_ttl == 0)
 		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FIRST_KEY, reader->scan->attnos, 0, NULL, htable_session_host(connection));
 	if (ranges->nranges > 0 && rc_scanner_open(htable_session_client(connection), &read, &reader->scanner, &err) != RC_OK)
-		htable_mirror_raise(twin, &err);
+		htable_mirror_raise(mrel, &err);
 	return reader;
 }
 
@@ -116,8 +116,8 @@ htable_reader_next(HtableReader *reader)
 	while (reader->scanner != NULL && (status = rc_scanner_next(reader->scanner, &row, &reader->failure)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	reader->failure.status = status;
-	if (status != RC_OK && (reader->twin->patience == 0 || !may_concern_a_part(status)))
-		htable_mirror_raise(reader->twin, &reader->failure);
+	if (status != RC_OK && (reader->mrel->patience == 0 || !may_concern_a_part(status)))
+		htable_mirror_raise(reader->mrel, &reader->failure);
 	if (status == RC_OK && row != NULL)
 		return row;
 	close_reader(reader);
@@ -155,7 +155,7 @@ encode_slot(const HtableReader *reader)
 	StringInfoData key;
 
 	initStringInfo(&key);
-	htable_encode_key(reader->twin->mapping, reader->slot->tts_values, reader->slot->tts_isnull, &key);
+	htable_encode_key(reader->mrel->mapping, reader->slot->tts_values, reader->slot->tts_isnull, &key);
 	return (rc_bytes) {(const uint8_t *) key.data, key.len};
 }
 
@@ -228,7 +228,7 @@ static bool
 read_rows(void *arg)
 {
 	Pass	   *pass = arg;
-	const HtableTwin *twin = pass->reader->twin;
+	const HtableMirrorRel *mrel = pass->reader->mrel;
 
 	while (pass->bytes < BATCH_BYTES)
 	{
@@ -244,7 +244,7 @@ read_rows(void *arg)
 		begin_row(pass);
 		if (pass->depth == HTABLE_READ_EXISTENCE || !htable_reader_decode(pass->reader, row))
 			continue;
-		pass->current->tuple = form_tuple(pass, pass->depth == HTABLE_READ_ROWS ? twin->columns : twin->keys);
+		pass->current->tuple = form_tuple(pass, pass->depth == HTABLE_READ_ROWS ? mrel->columns : mrel->keys);
 		pass->bytes += pass->current->tuple->t_len;
 		/* The first assignment stands if the columns cannot be encoded at all. */
 		pass->current->is_spelling = pass->checks_spelling;
@@ -254,14 +254,14 @@ read_rows(void *arg)
 }
 
 HtableRowBatch
-htable_mirror_read(const HtableTwin *twin, const HtableRangeSet *ranges, int limit, HtableReadDepth depth)
+htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit, HtableReadDepth depth)
 {
 	Pass		pass = begin_pass();
 	ErrorData  *error;
 
-	pass.reader = htable_reader_open(twin, ranges, limit, depth, false);
+	pass.reader = htable_reader_open(mrel, ranges, limit, depth, false);
 	pass.depth = depth;
-	pass.checks_spelling = !htable_spellings_are_impossible(twin);
+	pass.checks_spelling = !htable_spellings_are_impossible(mrel);
 	MemoryContextSwitchTo(pass.results);
 	while ((error = htable_mirror_try(read_rows, &pass)) != NULL)
 	{
@@ -283,9 +283,9 @@ htable_mirror_read(const HtableTwin *twin, const HtableRangeSet *ranges, int lim
 
 /* Runs a conversion that goes on behind each key for which it fails. */
 static void
-convert_all(Pass *pass, const HtableTwin *twin, HtableMapping *mapping, bool (*convert) (void *pass))
+convert_all(Pass *pass, const HtableMirrorRel *mrel, HtableMapping *mapping, bool (*convert) (void *pass))
 {
-	pass->reader = make_reader(twin, mapping, HTABLE_READ_KEYS);
+	pass->reader = make_reader(mrel, mapping, HTABLE_READ_KEYS);
 	while (pass->next < pass->n)
 		htable_mirror_try(convert, pass);
 	end_pass(pass);
@@ -302,7 +302,7 @@ decode_keys(void *arg)
 
 		begin_row(pass);
 		if (htable_reader_decode(pass->reader, &(rc_row) {.key = row->key}))
-			row->tuple = form_tuple(pass, pass->reader->twin->keys);
+			row->tuple = form_tuple(pass, pass->reader->mrel->keys);
 	}
 	return true;
 }
@@ -312,14 +312,14 @@ decode_keys(void *arg)
  * checked, since a row may be older than their constraints.
  */
 void
-htable_mirror_decode_keys(const HtableTwin *twin, const List *rows)
+htable_mirror_decode_keys(const HtableMirrorRel *mrel, const List *rows)
 {
 	Pass		pass = begin_pass();
-	HtableMapping *unchecked = htable_mapping_without_domains(twin->foreign);
+	HtableMapping *unchecked = htable_mapping_without_domains(mrel->foreign);
 
 	pass.rows = rows;
 	pass.n = list_length(rows);
-	convert_all(&pass, twin, unchecked != NULL ? unchecked : twin->mapping, decode_keys);
+	convert_all(&pass, mrel, unchecked != NULL ? unchecked : mrel->mapping, decode_keys);
 }
 
 static bool
@@ -335,7 +335,7 @@ encode_keys(void *arg)
 		rc_bytes	key;
 
 		begin_row(pass);
-		heap_deform_tuple(pass->tuples[i], reader->twin->keys, reader->values, reader->nulls);
+		heap_deform_tuple(pass->tuples[i], reader->mrel->keys, reader->values, reader->nulls);
 		foreach(lc, reader->attnos)
 		{
 			reader->slot->tts_values[lfirst_int(lc) - 1] = reader->values[foreach_current_index(lc)];
@@ -349,7 +349,7 @@ encode_keys(void *arg)
 }
 
 rc_bytes *
-htable_mirror_encode_keys(const HtableTwin *twin, HeapTuple *tuples, int n)
+htable_mirror_encode_keys(const HtableMirrorRel *mrel, HeapTuple *tuples, int n)
 {
 	rc_bytes   *keys = palloc0(sizeof(rc_bytes) * n);
 	Pass		pass = begin_pass();
@@ -357,7 +357,7 @@ htable_mirror_encode_keys(const HtableTwin *twin, HeapTuple *tuples, int n)
 	pass.tuples = tuples;
 	pass.keys = keys;
 	pass.n = n;
-	convert_all(&pass, twin, twin->mapping, encode_keys);
+	convert_all(&pass, mrel, mrel->mapping, encode_keys);
 	return keys;
 }
 
@@ -369,13 +369,13 @@ htable_mirror_sort_keys(rc_bytes *keys, int n)
 }
 
 HtableRowBatch
-htable_mirror_get(const HtableTwin *twin, const rc_bytes *keys, int n, HtableReadDepth depth)
+htable_mirror_get(const HtableMirrorRel *mrel, const rc_bytes *keys, int n, HtableReadDepth depth)
 {
 	HtableRangeSet points = {n, palloc(sizeof(HtableRange) * n)};
 
 	for (int i = 0; i < n; i++)
 		points.ranges[i] = (HtableRange) {keys[i], keys[i], true, true, true};
-	return htable_mirror_read(twin, &points, 0, depth);
+	return htable_mirror_read(mrel, &points, 0, depth);
 }
 
 HtableMirrorRow *

@@ -30,7 +30,7 @@
 /* ---- the foreign table ---- */
 
 const char *
-htable_twin_why_not(const HtableMapping *mapping)
+htable_mirror_rel_why_not(const HtableMapping *mapping)
 {
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		return "Only in shape \"row\" does a row key name one row.";
@@ -50,10 +50,10 @@ htable_twin_why_not(const HtableMapping *mapping)
 }
 
 HtableMapping *
-htable_twin_mapping(Oid foreign)
+htable_mirror_rel_mapping(Oid foreign)
 {
 	HtableMapping *mapping = htable_ddl_readable(foreign);
-	const char *reason = htable_twin_why_not(mapping);
+	const char *reason = htable_mirror_rel_why_not(mapping);
 
 	if (reason != NULL)
 		ereport(ERROR,
@@ -87,7 +87,7 @@ key_names(const HtableMapping *mapping)
 
 /* Without NOT NULL and checks: HBase does not keep them, and one row would stop the mirror. */
 Oid
-htable_twin_create(const HtableMapping *mapping, const RangeVar *name)
+htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name)
 {
 	Oid			schema = RangeVarGetCreationNamespace(name);
 	const char *separator = "(";
@@ -112,7 +112,7 @@ htable_twin_create(const HtableMapping *mapping, const RangeVar *name)
 }
 
 void
-htable_twin_add_key(const HtableMapping *mapping, Oid local)
+htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local)
 {
 	run_ddl(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)",
 					 quote_qualified_identifier(get_namespace_name(get_rel_namespace(local)), get_rel_name(local)), key_names(mapping)));
@@ -130,9 +130,9 @@ parts_of(Relation local)
 }
 
 List *
-htable_twin_parts(const HtableTwin *twin)
+htable_mirror_rel_parts(const HtableMirrorRel *mrel)
 {
-	return parts_of(twin->local);
+	return parts_of(mrel->local);
 }
 
 static void
@@ -157,50 +157,50 @@ check_local(Relation local)
 }
 
 static void
-refuse_key(const HtableTwin *twin)
+refuse_key(const HtableMirrorRel *mrel)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
-			 errmsg("primary key of mirror \"%s\" must be (%s)", RelationGetRelationName(twin->local), key_names(twin->mapping)),
-			 errdetail("That is the row key of foreign table \"%s\".", twin->mapping->relname)));
+			 errmsg("primary key of mirror \"%s\" must be (%s)", RelationGetRelationName(mrel->local), key_names(mrel->mapping)),
+			 errdetail("That is the row key of foreign table \"%s\".", mrel->mapping->relname)));
 }
 
 /* The local column that follows it; NULL: none does. */
 static Form_pg_attribute
-find_follower(const HtableTwin *twin, const HtableColumn *column)
+find_follower(const HtableMirrorRel *mrel, const HtableColumn *column)
 {
-	AttrNumber	attnum = get_attnum(RelationGetRelid(twin->local), column->name);
-	Form_pg_attribute local = attnum > 0 ? TupleDescAttr(RelationGetDescr(twin->local), attnum - 1) : NULL;
+	AttrNumber	attnum = get_attnum(RelationGetRelid(mrel->local), column->name);
+	Form_pg_attribute local = attnum > 0 ? TupleDescAttr(RelationGetDescr(mrel->local), attnum - 1) : NULL;
 
 	if (local == NULL || local->attgenerated != '\0')
 		return NULL;
 	if (local->atttypid != column->typid || (local->atttypmod != column->typmod && local->atttypmod >= 0))
 		ereport(ERROR,
 				(errcode(ERRCODE_DATATYPE_MISMATCH),
-				 errmsg("column \"%s\" of mirror \"%s\" has type %s", column->name, RelationGetRelationName(twin->local),
+				 errmsg("column \"%s\" of mirror \"%s\" has type %s", column->name, RelationGetRelationName(mrel->local),
 						format_type_with_typemod(local->atttypid, local->atttypmod)),
-				 errdetail("In foreign table \"%s\" it has type %s.", twin->mapping->relname,
+				 errdetail("In foreign table \"%s\" it has type %s.", mrel->mapping->relname,
 						   format_type_with_typemod(column->typid, column->typmod))));
 	return local;
 }
 
 /* Of the first of these local columns. */
 static TupleDesc
-describe_columns(const HtableTwin *twin, List *attnos, int n)
+describe_columns(const HtableMirrorRel *mrel, List *attnos, int n)
 {
 	TupleDesc	desc = CreateTemplateTupleDesc(n);
 
 	for (int i = 0; i < n; i++)
-		TupleDescCopyEntry(desc, (AttrNumber) (i + 1), RelationGetDescr(twin->local), (AttrNumber) list_nth_int(attnos, i));
+		TupleDescCopyEntry(desc, (AttrNumber) (i + 1), RelationGetDescr(mrel->local), (AttrNumber) list_nth_int(attnos, i));
 	compat_finish_tuple_desc(desc);
 	return desc;
 }
 
 /* The local columns that follow. */
 static Bitmapset *
-pair_columns(HtableTwin *twin)
+pair_columns(HtableMirrorRel *mrel)
 {
-	const HtableMapping *mapping = twin->mapping;
+	const HtableMapping *mapping = mrel->mapping;
 	Bitmapset  *followed = NULL;
 	List	   *attnos = NIL;
 	int			nkeys = 0;
@@ -208,34 +208,34 @@ pair_columns(HtableTwin *twin)
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
-		Form_pg_attribute local = column != NULL ? find_follower(twin, column) : NULL;
+		Form_pg_attribute local = column != NULL ? find_follower(mrel, column) : NULL;
 		int			place;
 
 		if (local == NULL)
 			continue;
 		place = column->kind == HTABLE_COLUMN_KEY ? nkeys++ : list_length(attnos);
-		twin->attnos = list_insert_nth_int(twin->attnos, place, column->attnum);
+		mrel->attnos = list_insert_nth_int(mrel->attnos, place, column->attnum);
 		attnos = list_insert_nth_int(attnos, place, local->attnum);
 		followed = bms_add_member(followed, local->attnum);
 	}
 	if (nkeys != mapping->nkeys)
-		refuse_key(twin);
-	twin->columns = describe_columns(twin, attnos, list_length(attnos));
-	twin->keys = describe_columns(twin, attnos, nkeys);
+		refuse_key(mrel);
+	mrel->columns = describe_columns(mrel, attnos, list_length(attnos));
+	mrel->keys = describe_columns(mrel, attnos, nkeys);
 	return followed;
 }
 
 static void
-check_none_left(const HtableTwin *twin, const Bitmapset *left)
+check_none_left(const HtableMirrorRel *mrel, const Bitmapset *left)
 {
-	TupleDesc	desc = RelationGetDescr(twin->local);
+	TupleDesc	desc = RelationGetDescr(mrel->local);
 
 	for (int i = 0; i < desc->natts; i++)
 		if (bms_is_member(i + 1, left) && !TupleDescAttr(desc, i)->attisdropped)
 			ereport(ERROR,
 					(errcode(ERRCODE_UNDEFINED_COLUMN),
-					 errmsg("foreign table \"%s\" has no column \"%s\"", twin->mapping->relname, NameStr(TupleDescAttr(desc, i)->attname)),
-					 errhint("Drop or rename it in mirror \"%s\", too.", RelationGetRelationName(twin->local))));
+					 errmsg("foreign table \"%s\" has no column \"%s\"", mrel->mapping->relname, NameStr(TupleDescAttr(desc, i)->attname)),
+					 errhint("Drop or rename it in mirror \"%s\", too.", RelationGetRelationName(mrel->local))));
 }
 
 static void
@@ -244,18 +244,18 @@ set_meanwhile(const char *name, const char *value)
 	set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 }
 
-HtableTwin *
-htable_twin_open(HtableMirror *mirror)
+HtableMirrorRel *
+htable_mirror_rel_open(HtableMirror *mirror)
 {
-	HtableTwin *twin = palloc0(sizeof(HtableTwin));
+	HtableMirrorRel *mrel = palloc0(sizeof(HtableMirrorRel));
 	Bitmapset  *followed;
 
-	twin->mirror = mirror;
-	twin->local = relation_open(mirror->local, RowExclusiveLock);
-	check_local(twin->local);
-	GetUserIdAndSecContext(&twin->user, &twin->security);
-	SetUserIdAndSecContext(twin->local->rd_rel->relowner, twin->security | SECURITY_RESTRICTED_OPERATION);
-	twin->settings = NewGUCNestLevel();
+	mrel->mirror = mirror;
+	mrel->local = relation_open(mirror->local, RowExclusiveLock);
+	check_local(mrel->local);
+	GetUserIdAndSecContext(&mrel->user, &mrel->security);
+	SetUserIdAndSecContext(mrel->local->rd_rel->relowner, mrel->security | SECURITY_RESTRICTED_OPERATION);
+	mrel->settings = NewGUCNestLevel();
 	set_meanwhile("search_path", mirror->search_path != NULL ? mirror->search_path : DEFAULT_SEARCH_PATH);
 	set_meanwhile("htable_fdw.as_of", "");
 	set_meanwhile("row_security", "off");	/* an error in place of fewer rows */
@@ -263,82 +263,82 @@ htable_twin_open(HtableMirror *mirror)
 	/* What a trigger writes to HBase must be rolled back with a statement that fails and is divided. */
 	set_meanwhile("htable_fdw.write_mode", "transaction");
 
-	twin->mapping = htable_twin_mapping(mirror->foreign);
-	if (!htable_mirror_may_follow(mirror, twin->mapping->table_name))
+	mrel->mapping = htable_mirror_rel_mapping(mirror->foreign);
+	if (!htable_mirror_may_follow(mirror, mrel->mapping->table_name))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("foreign table \"%s\" names another HBase table than mirror \"%s\" was made for",
-						twin->mapping->relname, RelationGetRelationName(twin->local)),
+						mrel->mapping->relname, RelationGetRelationName(mrel->local)),
 				 errhint("Set its option \"table_name\" back, or end the mirror and call htable_mirror() again.")));
-	twin->foreign = relation_open(mirror->foreign, NoLock);
-	followed = pair_columns(twin);
-	check_none_left(twin, bms_difference(mirror->followed, followed));
+	mrel->foreign = relation_open(mirror->foreign, NoLock);
+	followed = pair_columns(mrel);
+	check_none_left(mrel, bms_difference(mirror->followed, followed));
 	mirror->followed = followed;
-	mirror->table_name = twin->mapping->table_name;
-	return twin;
+	mirror->table_name = mrel->mapping->table_name;
+	return mrel;
 }
 
 void
-htable_twin_close_as_owner(HtableTwin *twin)
+htable_mirror_rel_close_as_owner(HtableMirrorRel *mrel)
 {
-	relation_close(twin->foreign, NoLock);
-	relation_close(twin->local, NoLock);
+	relation_close(mrel->foreign, NoLock);
+	relation_close(mrel->local, NoLock);
 }
 
 void
-htable_twin_close(HtableTwin *twin)
+htable_mirror_rel_close(HtableMirrorRel *mrel)
 {
-	AtEOXact_GUC(false, twin->settings);
-	SetUserIdAndSecContext(twin->user, twin->security);
-	htable_twin_close_as_owner(twin);
+	AtEOXact_GUC(false, mrel->settings);
+	SetUserIdAndSecContext(mrel->user, mrel->security);
+	htable_mirror_rel_close_as_owner(mrel);
 }
 
 char *
-htable_twin_target(const HtableTwin *twin)
+htable_mirror_rel_target(const HtableMirrorRel *mrel)
 {
-	return psprintf("%s%s AS l", twin->local->rd_rel->relkind == RELKIND_RELATION ? "ONLY " : "",
-					quote_qualified_identifier(get_namespace_name(RelationGetNamespace(twin->local)), RelationGetRelationName(twin->local)));
+	return psprintf("%s%s AS l", mrel->local->rd_rel->relkind == RELKIND_RELATION ? "ONLY " : "",
+					quote_qualified_identifier(get_namespace_name(RelationGetNamespace(mrel->local)), RelationGetRelationName(mrel->local)));
 }
 
 HtableKeyColumn *
-htable_twin_key(const HtableTwin *twin)
+htable_mirror_rel_key(const HtableMirrorRel *mrel)
 {
-	Oid			key = htable_mirror_primary_key(twin->local);
-	HtableKeyColumn *columns = palloc(sizeof(HtableKeyColumn) * twin->keys->natts);
+	Oid			key = htable_mirror_primary_key(mrel->local);
+	HtableKeyColumn *columns = palloc(sizeof(HtableKeyColumn) * mrel->keys->natts);
 	Relation	index;
 
 	if (!OidIsValid(key))
-		refuse_key(twin);
+		refuse_key(mrel);
 	index = index_open(key, AccessShareLock);
-	if (IndexRelationGetNumberOfKeyAttributes(index) != twin->keys->natts || index->rd_index->indisexclusion)
-		refuse_key(twin);
-	for (int i = 0; i < twin->keys->natts; i++)
+	if (IndexRelationGetNumberOfKeyAttributes(index) != mrel->keys->natts || index->rd_index->indisexclusion)
+		refuse_key(mrel);
+	for (int i = 0; i < mrel->keys->natts; i++)
 	{
-		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(twin->local), index->rd_index->indkey.values[i] - 1);
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(mrel->local), index->rd_index->indkey.values[i] - 1);
 		Oid			type = index->rd_opcintype[i];
 
 		columns[i] = (HtableKeyColumn) {
 			.name = quote_identifier(pstrdup(NameStr(column->attname))),
-			.place = SPI_fnumber(twin->keys, NameStr(column->attname)) - 1,
+			.place = SPI_fnumber(mrel->keys, NameStr(column->attname)) - 1,
 			.type = column->atttypid,
 			.equals = get_opfamily_member(index->rd_opfamily[i], type, type, BTEqualStrategyNumber),
 			.greater = get_opfamily_member(index->rd_opfamily[i], type, type, BTGreaterStrategyNumber)
 		};
 		if (columns[i].place < 0)
-			refuse_key(twin);
+			refuse_key(mrel);
 	}
 	index_close(index, NoLock);
 	return columns;
 }
 
 char *
-htable_twin_same_key(const HtableTwin *twin)
+htable_mirror_rel_same_key(const HtableMirrorRel *mrel)
 {
-	const HtableKeyColumn *key = htable_twin_key(twin);
+	const HtableKeyColumn *key = htable_mirror_rel_key(mrel);
 	StringInfoData out;
 
 	initStringInfo(&out);
-	for (int i = 0; i < twin->keys->natts; i++)
+	for (int i = 0; i < mrel->keys->natts; i++)
 	{
 		appendStringInfoString(&out, i > 0 ? " AND " : "");
 		generate_operator_clause(&out, psprintf("l.%s", key[i].name), key[i].type, key[i].equals, psprintf("h.%s", key[i].name), key[i].type);
@@ -358,40 +358,40 @@ append_options(StringInfo out, List *options)
 }
 
 static void
-append_declaration(StringInfo out, const HtableTwin *twin)
+append_declaration(StringInfo out, const HtableMirrorRel *mrel)
 {
-	const HtableMapping *mapping = twin->mapping;
+	const HtableMapping *mapping = mrel->mapping;
 	ListCell   *lc;
 
 	append_options(out, GetForeignTable(mapping->relid)->options);
-	appendStringInfo(out, " %s %d %u", mapping->table_name, (int) mapping->options->encoding, twin->local->rd_rel->relowner);
+	appendStringInfo(out, " %s %d %u", mapping->table_name, (int) mapping->options->encoding, mrel->local->rd_rel->relowner);
 	for (int i = 0; i < mapping->nfamilies; i++)
 		appendBinaryStringInfo(out, (const char *) mapping->families[i].data, (int) mapping->families[i].len);
-	foreach(lc, twin->attnos)
+	foreach(lc, mrel->attnos)
 	{
 		const HtableColumn *column = mapping->columns[lfirst_int(lc) - 1];
 
 		appendStringInfo(out, " %s %u %d %d", column->name, column->typid, column->typmod,
-						 get_attnum(RelationGetRelid(twin->local), column->name));
+						 get_attnum(RelationGetRelid(mrel->local), column->name));
 		append_options(out, GetForeignColumnOptions(mapping->relid, column->attnum));
 	}
 }
 
 uint64
-htable_twin_declaration(const HtableTwin *twin)
+htable_mirror_rel_declaration(const HtableMirrorRel *mrel)
 {
 	StringInfoData out;
 
 	initStringInfo(&out);
-	append_declaration(&out, twin);
+	append_declaration(&out, mrel);
 	return htable_keyed_hash((rc_bytes) {(const uint8_t *) out.data, out.len});
 }
 
 /* The way in which it is computed must stay, or every mirror is compared after an upgrade. */
 uint64
-htable_twin_basis(const HtableTwin *twin, uint64 source)
+htable_mirror_rel_basis(const HtableMirrorRel *mrel, uint64 source)
 {
-	List	   *parts = parts_of(twin->local);
+	List	   *parts = parts_of(mrel->local);
 	StringInfoData out;
 	struct stat file;
 	ListCell   *lc;
@@ -399,7 +399,7 @@ htable_twin_basis(const HtableTwin *twin, uint64 source)
 	/* a promoted standby or a restored backup may lack keys that HBase is done with */
 	initStringInfo(&out);
 	appendStringInfo(&out, "%u " UINT64_FORMAT, GetWALInsertionTimeLine(), stat("PG_VERSION", &file) == 0 ? (uint64) file.st_ino : 0);
-	append_declaration(&out, twin);
+	append_declaration(&out, mrel);
 	/* TRUNCATE gives a table another file */
 	foreach(lc, parts)
 	{

@@ -30,13 +30,13 @@ typedef struct Doubt
 
 /* The keys are made of the local row, since that of HBase may be equal to it in other bytes, as 1.00 to 1.0. */
 static List *
-find_doubts(const HtableTwin *twin, const List *gone)
+find_doubts(const HtableMirrorRel *mrel, const List *gone)
 {
-	HtableQueryResult stored = htable_mirror_query(htable_mirror_column_list(twin, "l.", bms_add_range(NULL, 0, twin->keys->natts - 1)),
-												   psprintf("h JOIN %s ON %s", htable_twin_target(twin), htable_twin_same_key(twin)),
-												   gone, twin->keys);
-	rc_bytes   *encoded = htable_mirror_encode_keys(twin, stored.tuples, stored.n);
-	List	  **spellings = htable_spellings_find(twin, stored.tuples, stored.n);
+	HtableQueryResult stored = htable_mirror_query(htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
+												   psprintf("h JOIN %s ON %s", htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel)),
+												   gone, mrel->keys);
+	rc_bytes   *encoded = htable_mirror_encode_keys(mrel, stored.tuples, stored.n);
+	List	  **spellings = htable_spellings_find(mrel, stored.tuples, stored.n);
 	List	   *doubts = NIL;
 
 	for (int i = 0; i < stored.n; i++)
@@ -55,7 +55,7 @@ find_doubts(const HtableTwin *twin, const List *gone)
 }
 
 static HtableRowBatch
-read_doubts(const HtableTwin *twin, const List *doubts)
+read_doubts(const HtableMirrorRel *mrel, const List *doubts)
 {
 	rc_bytes   *keys;
 	int			n = 0;
@@ -69,12 +69,12 @@ read_doubts(const HtableTwin *twin, const List *doubts)
 	foreach(lc, doubts)
 		foreach(key, ((Doubt *) lfirst(lc))->keys)
 			keys[n++] = *(rc_bytes *) lfirst(key);
-	return htable_mirror_get(twin, keys, htable_mirror_sort_keys(keys, n), HTABLE_READ_ROWS);
+	return htable_mirror_get(mrel, keys, htable_mirror_sort_keys(keys, n), HTABLE_READ_ROWS);
 }
 
 /* Calls the delete off if another key has the row, or may have it.  Returns false in the latter case. */
 static bool
-settle_doubt(const HtableTwin *twin, const Doubt *doubt, const HtableRowBatch *batch)
+settle_doubt(const HtableMirrorRel *mrel, const Doubt *doubt, const HtableRowBatch *batch)
 {
 	bool		exists = false;
 	bool		is_known = true;
@@ -87,7 +87,7 @@ settle_doubt(const HtableTwin *twin, const Doubt *doubt, const HtableRowBatch *b
 		if (htable_batch_find(batch, key) != NULL)
 			exists = true;
 		else if (htable_batch_covers(batch, key))
-			htable_spellings_forget(twin, doubt->stored, key);
+			htable_spellings_forget(mrel, doubt->stored, key);
 		else
 			is_known = false;
 	}
@@ -98,7 +98,7 @@ settle_doubt(const HtableTwin *twin, const Doubt *doubt, const HtableRowBatch *b
 
 /* Returns the rows with those that other keys have in their place, and adds to *unsettled the rows for which that is not known. */
 static List *
-check_other_keys(const HtableTwin *twin, List *rows, List **unsettled)
+check_other_keys(const HtableMirrorRel *mrel, List *rows, List **unsettled)
 {
 	List	   *gone = NIL;
 	List	   *doubts;
@@ -108,15 +108,15 @@ check_other_keys(const HtableTwin *twin, List *rows, List **unsettled)
 	foreach(lc, rows)
 		if (!((HtableMirrorRow *) lfirst(lc))->exists && ((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
 			gone = lappend(gone, lfirst(lc));
-	doubts = gone != NIL ? find_doubts(twin, gone) : NIL;
-	htable_spellings_update(twin, rows);
+	doubts = gone != NIL ? find_doubts(mrel, gone) : NIL;
+	htable_spellings_update(mrel, rows);
 	if (doubts == NIL)
 		return rows;
-	others = read_doubts(twin, doubts);
+	others = read_doubts(mrel, doubts);
 	foreach(lc, doubts)
-		if (!settle_doubt(twin, lfirst(lc), &others))
+		if (!settle_doubt(mrel, lfirst(lc), &others))
 			*unsettled = lappend(*unsettled, ((Doubt *) lfirst(lc))->gone);
-	htable_spellings_update(twin, others.rows);
+	htable_spellings_update(mrel, others.rows);
 	/* The later read of a key replaces the earlier one. */
 	foreach(lc, rows)
 		if (htable_batch_find(&others, ((HtableMirrorRow *) lfirst(lc))->key) != NULL)
@@ -125,38 +125,38 @@ check_other_keys(const HtableTwin *twin, List *rows, List **unsettled)
 }
 
 List *
-htable_mirror_apply(HtableTwin *twin, List *rows)
+htable_mirror_apply(HtableMirrorRel *mrel, List *rows)
 {
 	List	   *unsettled = NIL;
 	ListCell   *lc;
 
 	if (rows == NIL)
 		return NIL;
-	if (!htable_spellings_are_impossible(twin))
-		rows = check_other_keys(twin, list_copy(rows), &unsettled);
-	twin->written += list_length(rows);
-	if (twin->commit_error == NULL)
-		twin->changed += htable_mirror_write(twin, rows);
+	if (!htable_spellings_are_impossible(mrel))
+		rows = check_other_keys(mrel, list_copy(rows), &unsettled);
+	mrel->written += list_length(rows);
+	if (mrel->commit_error == NULL)
+		mrel->changed += htable_mirror_write(mrel, rows);
 	else
 		foreach(lc, rows)
 			if (((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
-				((HtableMirrorRow *) lfirst(lc))->error = twin->commit_error;
-	htable_failures_update(twin, list_difference_ptr(rows, unsettled));
+				((HtableMirrorRow *) lfirst(lc))->error = mrel->commit_error;
+	htable_failures_update(mrel, list_difference_ptr(rows, unsettled));
 	return unsettled;
 }
 
 /* ---- keys ---- */
 
 static HtableRegions
-list_regions(const HtableTwin *twin, int patience)
+list_regions(const HtableMirrorRel *mrel, int patience)
 {
-	return htable_regions_list(htable_mirror_hold(htable_session_acquire(twin->mapping->serverid, GetUserId())),
-							   twin->mapping->table_name, patience);
+	return htable_regions_list(htable_mirror_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId())),
+							   mrel->mapping->table_name, patience);
 }
 
 /* Applies the first keys, as far as the batch tells of them, and returns their number. */
 static int
-apply_batch(HtableTwin *twin, const rc_bytes *keys, int n, const HtableRowBatch *batch, List **unsettled)
+apply_batch(HtableMirrorRel *mrel, const rc_bytes *keys, int n, const HtableRowBatch *batch, List **unsettled)
 {
 	List	   *rows = NIL;
 	List	   *gone = NIL;
@@ -178,21 +178,21 @@ apply_batch(HtableTwin *twin, const rc_bytes *keys, int n, const HtableRowBatch 
 		rows = lappend(rows, row);
 	}
 	if (gone != NIL)
-		htable_mirror_decode_keys(twin, gone);
-	*unsettled = htable_mirror_apply(twin, rows);
+		htable_mirror_decode_keys(mrel, gone);
+	*unsettled = htable_mirror_apply(mrel, rows);
 	return i;
 }
 
 /* HBase refuses to read this one row, as when it is too large. */
 static void
-set_aside_unreadable(HtableTwin *twin, rc_bytes key, const rc_error *failure)
+set_aside_unreadable(HtableMirrorRel *mrel, rc_bytes key, const rc_error *failure)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	HtableMirrorRow *row = palloc0(sizeof(HtableMirrorRow));
 
 	PG_TRY();
 	{
-		htable_mirror_raise(twin, failure);
+		htable_mirror_raise(mrel, failure);
 	}
 	PG_CATCH();
 	{
@@ -201,14 +201,14 @@ set_aside_unreadable(HtableTwin *twin, rc_bytes key, const rc_error *failure)
 		FlushErrorState();
 	}
 	PG_END_TRY();
-	htable_mirror_apply(twin, list_make1(row));
+	htable_mirror_apply(mrel, list_make1(row));
 }
 
 /* Moves the keys of regions that do not answer to *unread, and returns how many are left. */
 static int
-drop_silent_keys(const HtableTwin *twin, rc_bytes *keys, int n, List **unread)
+drop_silent_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
 {
-	HtableRegions regions = list_regions(twin, twin->patience);
+	HtableRegions regions = list_regions(mrel, mrel->patience);
 	int			left = 0;
 
 	for (int i = 0; i < n; i++)
@@ -224,7 +224,7 @@ drop_silent_keys(const HtableTwin *twin, rc_bytes *keys, int n, List **unread)
 }
 
 List *
-htable_mirror_refresh(HtableTwin *twin, rc_bytes *keys, int n)
+htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 {
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirror batch", ALLOCSET_DEFAULT_SIZES);
 	List	   *unread = NIL;
@@ -235,14 +235,14 @@ htable_mirror_refresh(HtableTwin *twin, rc_bytes *keys, int n)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scratch);
 		int			asked = Min(most, n);
-		HtableRowBatch batch = htable_mirror_get(twin, keys, asked, HTABLE_READ_ROWS);
+		HtableRowBatch batch = htable_mirror_get(mrel, keys, asked, HTABLE_READ_ROWS);
 		bool		timed_out = batch.failure != NULL && batch.failure->status == RC_OPERATION_TIMEOUT;
 		List	   *unsettled;
-		int			done = apply_batch(twin, keys, asked, &batch, &unsettled);
+		int			done = apply_batch(mrel, keys, asked, &batch, &unsettled);
 		ListCell   *lc;
 
 		if (batch.failure != NULL && !timed_out && asked - done == 1)
-			set_aside_unreadable(twin, keys[done++], batch.failure);
+			set_aside_unreadable(mrel, keys[done++], batch.failure);
 		most = batch.failure != NULL && !timed_out ? Max((asked - done) / 2, 1) : Min(most * 2, n);
 		keys += done;
 		n -= done;
@@ -250,7 +250,7 @@ htable_mirror_refresh(HtableTwin *twin, rc_bytes *keys, int n)
 		foreach(lc, unsettled)
 			unread = lappend(unread, boxed(((HtableMirrorRow *) lfirst(lc))->key));
 		if (timed_out && timeouts++ == 0)
-			n = drop_silent_keys(twin, keys, n, &unread);
+			n = drop_silent_keys(mrel, keys, n, &unread);
 	}
 	for (int i = 0; i < n; i++)
 		unread = lappend(unread, &keys[i]);
@@ -267,9 +267,9 @@ close_points(void *points)
 }
 
 static rc_visibility *
-ask_regions(const HtableTwin *twin, const List *entries)
+ask_regions(const HtableMirrorRel *mrel, const List *entries)
 {
-	HtableConnection *connection = htable_mirror_hold(htable_session_acquire(twin->mapping->serverid, GetUserId()));
+	HtableConnection *connection = htable_mirror_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId()));
 	rc_changes *changes = palloc(sizeof(rc_changes) * list_length(entries));
 	rc_visibility *verdicts = palloc(sizeof(rc_visibility) * list_length(entries));
 	rc_readpoints *points;
@@ -280,15 +280,15 @@ ask_regions(const HtableTwin *twin, const List *entries)
 	foreach(lc, entries)
 	{
 		changes[foreach_current_index(lc)] = ((HtableEntry *) lfirst(lc))->changes;
-		changes[foreach_current_index(lc)].table = htable_text_bytes(twin->mapping->table_name);
+		changes[foreach_current_index(lc)].table = htable_text_bytes(mrel->mapping->table_name);
 	}
 	htable_session_set_deadline(connection);
-	status = rc_readpoints_open(htable_session_client(connection), changes, list_length(entries), twin->patience, verdicts, &points, &err);
+	status = rc_readpoints_open(htable_session_client(connection), changes, list_length(entries), mrel->patience, verdicts, &points, &err);
 	htable_mirror_at_reset(close_points, points);
 	while (points != NULL && (status = rc_readpoints_run(points, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK)
-		htable_mirror_raise(twin, &err);
+		htable_mirror_raise(mrel, &err);
 	return verdicts;
 }
 
@@ -318,7 +318,7 @@ changed_keys(rc_bytes prefix, const List *entries, int *n)
 }
 
 static void
-request_comparisons(const HtableTwin *twin, const List *entries)
+request_comparisons(const HtableMirrorRel *mrel, const List *entries)
 {
 	HtableRegions regions = {.n = -1};
 	List	   *ranges = NIL;
@@ -333,15 +333,15 @@ request_comparisons(const HtableTwin *twin, const List *entries)
 			continue;
 		if (!rc_changes_key(&changes.keys, &key))
 		{
-			htable_comparison_request(twin->mirror, NULL);
+			htable_comparison_request(mrel->mirror, NULL);
 			return;
 		}
 		if (regions.n < 0)
-			regions = list_regions(twin, 1);
+			regions = list_regions(mrel, 1);
 		ranges = lappend(ranges, htable_regions_range(&regions, changes.region, key));
 	}
 	if (ranges != NIL)
-		htable_comparison_request(twin->mirror, htable_ranges_union(ranges));
+		htable_comparison_request(mrel->mirror, htable_ranges_union(ranges));
 }
 
 static int
@@ -352,9 +352,9 @@ compare_boxed(const ListCell *a, const ListCell *b)
 
 /* Each region gets an entry of its own, so that the next try need only ask whether it answers.  `model` has the times. */
 static void
-postpone_keys(const HtableTwin *twin, List *keys, HtableEntry model)
+postpone_keys(const HtableMirrorRel *mrel, List *keys, HtableEntry model)
 {
-	HtableRegions regions = list_regions(twin, 1);
+	HtableRegions regions = list_regions(mrel, 1);
 
 	list_sort(keys, compare_boxed);
 	for (int i = 0; i < list_length(keys);)
@@ -368,14 +368,14 @@ postpone_keys(const HtableTwin *twin, List *keys, HtableEntry model)
 			htable_changes_add_key(&bytes, *(rc_bytes *) list_nth(keys, i));
 		model.changes.region = region != NULL ? htable_region_encoded_name(region->name) : (rc_bytes) {NULL, 0};
 		model.changes.keys = (rc_bytes) {(const uint8_t *) bytes.data, bytes.len};
-		htable_own_add(twin->mirror->local, HTABLE_LIST_POSTPONED, &model);
+		htable_own_add(mrel->mirror->local, HTABLE_LIST_POSTPONED, &model);
 	}
 }
 
 List *
-htable_mirror_take_entries(HtableTwin *twin, const List *entries, bool *was_silent)
+htable_mirror_take_entries(HtableMirrorRel *mrel, const List *entries, bool *was_silent)
 {
-	const rc_visibility *verdicts = ask_regions(twin, entries);
+	const rc_visibility *verdicts = ask_regions(mrel, entries);
 	HtableEntry oldest = {.received = DT_NOEND,.changes.written = PG_UINT64_MAX};
 	List	   *taken = NIL;
 	List	   *left = NIL;
@@ -402,11 +402,11 @@ htable_mirror_take_entries(HtableTwin *twin, const List *entries, bool *was_sile
 		oldest.received = Min(oldest.received, entry->received);
 		oldest.changes.written = Min(oldest.changes.written, entry->changes.written);
 	}
-	request_comparisons(twin, taken);
-	keys = changed_keys(twin->mapping->key_prefix, taken, &n);
-	unread = htable_mirror_refresh(twin, keys, n);
+	request_comparisons(mrel, taken);
+	keys = changed_keys(mrel->mapping->key_prefix, taken, &n);
+	unread = htable_mirror_refresh(mrel, keys, n);
 	if (unread != NIL)
-		postpone_keys(twin, unread, oldest);
+		postpone_keys(mrel, unread, oldest);
 	*was_silent |= unread != NIL;
 	return left;
 }

@@ -16,7 +16,7 @@
 
 /* ---- mirror_relation.c: how a local table fits a foreign one ---- */
 
-typedef struct HtableTwin
+typedef struct HtableMirrorRel
 {
 	HtableMirror *mirror;
 	Relation	foreign;
@@ -44,55 +44,55 @@ typedef struct HtableTwin
 	Oid			user;
 	int			security;
 	int			settings;
-} HtableTwin;
+} HtableMirrorRel;
 
 /* Says why a foreign table cannot be mirrored; NULL means that it can. */
-extern const char *htable_twin_why_not(const HtableMapping *mapping);
+extern const char *htable_mirror_rel_why_not(const HtableMapping *mapping);
 
 /* The declaration of a foreign table that can be mirrored.  Errors: 42809, 42501, 0A000. */
-extern HtableMapping *htable_twin_mapping(Oid foreign);
+extern HtableMapping *htable_mirror_rel_mapping(Oid foreign);
 
 /* A table with its columns, and later its key. */
-extern Oid	htable_twin_create(const HtableMapping *mapping, const RangeVar *name);
-extern void htable_twin_add_key(const HtableMapping *mapping, Oid local);
+extern Oid	htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name);
+extern void htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local);
 
 /*
  * From here on all runs as the local table's owner, with the mirror's search_path.  Notes the mirror's
- * table_name and followed.  Errors: 42809, 42804, 42703, 42501, and those of htable_twin_mapping.
+ * table_name and followed.  Errors: 42809, 42804, 42703, 42501, and those of htable_mirror_rel_mapping.
  */
-extern HtableTwin *htable_twin_open(HtableMirror *mirror);
+extern HtableMirrorRel *htable_mirror_rel_open(HtableMirror *mirror);
 
 /* A session gets its role and settings back.  A worker keeps the owner's through COMMIT. */
-extern void htable_twin_close(HtableTwin *twin);
-extern void htable_twin_close_as_owner(HtableTwin *twin);
+extern void htable_mirror_rel_close(HtableMirrorRel *mrel);
+extern void htable_mirror_rel_close_as_owner(HtableMirrorRel *mrel);
 
 /* Returns the oids of the local table and its partitions. */
-extern List *htable_twin_parts(const HtableTwin *twin);
+extern List *htable_mirror_rel_parts(const HtableMirrorRel *mrel);
 
 /* Returns "ONLY schema.table AS l". */
-extern char *htable_twin_target(const HtableTwin *twin);
+extern char *htable_mirror_rel_target(const HtableMirrorRel *mrel);
 
 /* This is a column of the local table's primary key. */
 typedef struct HtableKeyColumn
 {
 	const char *name;			/* It is quoted. */
-	int			place;			/* This is its index in twin->keys. */
+	int			place;			/* This is its index in mrel->keys. */
 	Oid			type;
 	Oid			equals;
 	Oid			greater;
 } HtableKeyColumn;
 
 /* Returns them in the order of the index.  Errors: 42P16 where the row key is not the primary key. */
-extern HtableKeyColumn *htable_twin_key(const HtableTwin *twin);
+extern HtableKeyColumn *htable_mirror_rel_key(const HtableMirrorRel *mrel);
 
 /* "l.key = h.key AND …".  Errors: 42P16. */
-extern char *htable_twin_same_key(const HtableTwin *twin);
+extern char *htable_mirror_rel_same_key(const HtableMirrorRel *mrel);
 
 /* Returns a number that changes with the way in which rows are decoded. */
-extern uint64 htable_twin_declaration(const HtableTwin *twin);
+extern uint64 htable_mirror_rel_declaration(const HtableMirrorRel *mrel);
 
 /* A number that changes with all after which rows may differ, although no log tells. */
-extern uint64 htable_twin_basis(const HtableTwin *twin, uint64 source);
+extern uint64 htable_mirror_rel_basis(const HtableMirrorRel *mrel, uint64 source);
 
 /* ---- mirror_read.c: rows of HBase, decoded ---- */
 
@@ -100,27 +100,27 @@ typedef struct HtableMirrorRow
 {
 	rc_bytes	key;			/* This is the row key as HBase has it. */
 	bool		exists;
-	HeapTuple	tuple;			/* It has twin->columns, or twin->keys if the row is gone.  NULL leaves the table alone. */
+	HeapTuple	tuple;			/* It has mrel->columns, or mrel->keys if the row is gone.  NULL leaves the table alone. */
 	bool		is_spelling;	/* Encoding its key columns does not give `key` again. */
 	const ErrorData *error;		/* The row is to be set aside. */
 } HtableMirrorRow;
 
 typedef struct HtableReader
 {
-	const HtableTwin *twin;
+	const HtableMirrorRel *mrel;
 	HtableScan *scan;
 	rc_scanner *scanner;		/* NULL means that it has ended. */
 	rc_error	failure;		/* A worker's read has ended with this; the status is RC_OK otherwise. */
-	List	   *attnos;			/* These first ones of twin->attnos are decoded. */
+	List	   *attnos;			/* These first ones of mrel->attnos are decoded. */
 	TupleTableSlot *slot;
-	Datum	   *values;			/* These are of the current row, as twin->columns. */
+	Datum	   *values;			/* These are of the current row, as mrel->columns. */
 	bool	   *nulls;
 } HtableReader;
 
 typedef enum HtableReadDepth
 {
 	HTABLE_READ_EXISTENCE,		/* Rows get no tuple. */
-	HTABLE_READ_KEYS,			/* Their tuples have twin->keys. */
+	HTABLE_READ_KEYS,			/* Their tuples have mrel->keys. */
 	HTABLE_READ_ROWS
 } HtableReadDepth;
 
@@ -132,13 +132,13 @@ typedef struct HtableRowBatch
 } HtableRowBatch;
 
 /* Returns the row keys that the foreign table shows. */
-extern HtableRangeSet *htable_twin_all_keys(const HtableTwin *twin);
+extern HtableRangeSet *htable_mirror_rel_all_keys(const HtableMirrorRel *mrel);
 
 /* Returns the row keys of the ranges that are greater than a key, which may be empty. */
 extern HtableRangeSet *htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key);
 
 /* A reader ends with the current memory context. */
-extern HtableReader *htable_reader_open(const HtableTwin *twin, const HtableRangeSet *ranges, uint64 limit,
+extern HtableReader *htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit,
 										HtableReadDepth depth, bool any_order);
 extern const rc_row *htable_reader_next(HtableReader *reader);
 
@@ -149,20 +149,20 @@ extern bool htable_reader_decode(HtableReader *reader, const rc_row *row);
 extern bool htable_reader_is_spelling(const HtableReader *reader, rc_bytes key);
 
 /* Reads up to so many rows (0: any number), and no more than fit into memory.  A row that does not decode has an error. */
-extern HtableRowBatch htable_mirror_read(const HtableTwin *twin, const HtableRangeSet *ranges, int limit, HtableReadDepth depth);
-extern void htable_mirror_raise(const HtableTwin *twin, const rc_error *failure) pg_attribute_noreturn();
+extern HtableRowBatch htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit, HtableReadDepth depth);
+extern void htable_mirror_raise(const HtableMirrorRel *mrel, const rc_error *failure) pg_attribute_noreturn();
 
 /* Gives rows that are gone the tuple of their key, unless that does not decode. */
-extern void htable_mirror_decode_keys(const HtableTwin *twin, const List *rows);
+extern void htable_mirror_decode_keys(const HtableMirrorRel *mrel, const List *rows);
 
-/* Returns the row key of each tuple of twin->keys; it is empty where the columns cannot be encoded. */
-extern rc_bytes *htable_mirror_encode_keys(const HtableTwin *twin, HeapTuple *tuples, int n);
+/* Returns the row key of each tuple of mrel->keys; it is empty where the columns cannot be encoded. */
+extern rc_bytes *htable_mirror_encode_keys(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
 
 /* Sorts keys, and leaves each once; returns how many are left. */
 extern int	htable_mirror_sort_keys(rc_bytes *keys, int n);
 
 /* Reads the rows of keys that are sorted. */
-extern HtableRowBatch htable_mirror_get(const HtableTwin *twin, const rc_bytes *keys, int n, HtableReadDepth depth);
+extern HtableRowBatch htable_mirror_get(const HtableMirrorRel *mrel, const rc_bytes *keys, int n, HtableReadDepth depth);
 
 /* A key that the batch covers, and for which it has no row (NULL), does not exist. */
 extern HtableMirrorRow *htable_batch_find(const HtableRowBatch *batch, rc_bytes key);
@@ -182,9 +182,9 @@ extern bool htable_error_is_duplicate(const ErrorData *error);
  */
 extern ErrorData *htable_mirror_try(bool (*work) (void *arg), void *arg);
 
-/* These return "prefix a, prefix b" and the test that "l" and "h" differ, for some indexes of twin->columns. */
-extern char *htable_mirror_column_list(const HtableTwin *twin, const char *prefix, const Bitmapset *columns);
-extern char *htable_mirror_differs(const HtableTwin *twin, const Bitmapset *columns);
+/* These return "prefix a, prefix b" and the test that "l" and "h" differ, for some indexes of mrel->columns. */
+extern char *htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const Bitmapset *columns);
+extern char *htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns);
 
 /* Runs a statement to which the rows' tuples are the table "h"; returns the number of rows that it has changed. */
 extern int64 htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc);
@@ -206,7 +206,7 @@ extern HtableQueryResult htable_mirror_take_result(MemoryContext context);
 /* ---- mirror_write.c: rows -> the local table ---- */
 
 /* Writes the rows that have a tuple, and gives those that fail an error.  Returns how many differed. */
-extern int64 htable_mirror_write(const HtableTwin *twin, const List *rows);
+extern int64 htable_mirror_write(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_swap.c: unique values that rows have exchanged ---- */
 
@@ -220,10 +220,10 @@ typedef enum HtableSwapWay
 } HtableSwapWay;
 
 /* Makes these rows give up their unique values.  Returns false if this way does not fit the table. */
-extern bool htable_swap_vacate(const HtableTwin *twin, const List *rows, HtableSwapWay way);
+extern bool htable_swap_vacate(const HtableMirrorRel *mrel, const List *rows, HtableSwapWay way);
 
 /* Returns the rows that take a unique value from another of the returned rows, as far as the values' bytes tell. */
-extern List *htable_swap_closed_rows(const HtableTwin *twin, const List *rows);
+extern List *htable_swap_closed_rows(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_rows.c ---- */
 
@@ -231,16 +231,16 @@ extern List *htable_swap_closed_rows(const HtableTwin *twin, const List *rows);
  * Brings the local table up to date with these rows, and sets aside those that fail.  Returns the
  * HtableMirrorRow that are gone, but could not be deleted since a region does not answer.
  */
-extern List *htable_mirror_apply(HtableTwin *twin, List *rows);
+extern List *htable_mirror_apply(HtableMirrorRel *mrel, List *rows);
 
 /* Reads the rows of sorted keys again, which it uses up, and applies them.  Returns the keys (rc_bytes) that could not be read. */
-extern List *htable_mirror_refresh(HtableTwin *twin, rc_bytes *keys, int n);
+extern List *htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n);
 
 /*
  * Applies these HtableEntry, and returns those that cannot be read yet.  Keys of the others that turn
  * out unreadable are postponed.  Sets *was_silent if a region has not answered.
  */
-extern List *htable_mirror_take_entries(HtableTwin *twin, const List *entries, bool *was_silent);
+extern List *htable_mirror_take_entries(HtableMirrorRel *mrel, const List *entries, bool *was_silent);
 
 /* ---- mirror_keyed.c: tables of the extension whose primary key is a mirror and hashes ---- */
 
@@ -293,7 +293,7 @@ typedef struct HtableFailure
 } HtableFailure;
 
 /* Sets aside the rows that have an error, and forgets earlier errors of the others.  Before version 1.3 it raises the error. */
-extern void htable_failures_update(HtableTwin *twin, const List *rows);
+extern void htable_failures_update(HtableMirrorRel *mrel, const List *rows);
 
 /*
  * Returns up to so many HtableFailure behind a hash.  With `automatic` they are only those that are
@@ -308,32 +308,32 @@ extern int64 htable_failures_count(Oid local);
 extern void htable_failures_warn(Oid local);
 
 /* Reads these HtableFailure again.  Returns false if a region was silent. */
-extern bool htable_failures_retry(HtableTwin *twin, const List *failures);
+extern bool htable_failures_retry(HtableMirrorRel *mrel, const List *failures);
 
 /* ---- mirror_spellings.c: row keys that are not the encoding of their value, as "007" for 7 ---- */
 
 /* Tells whether equal values of the key have equal bytes in PostgreSQL. */
-extern bool htable_key_has_one_image(const HtableTwin *twin);
+extern bool htable_key_has_one_image(const HtableMirrorRel *mrel);
 
 /* Tells whether no two row keys decode to equal values. */
-extern bool htable_spellings_are_impossible(const HtableTwin *twin);
+extern bool htable_spellings_are_impossible(const HtableMirrorRel *mrel);
 
 /* Remembers the spellings among rows that exist, before they are written, and forgets those of rows that are gone. */
-extern void htable_spellings_update(const HtableTwin *twin, const List *rows);
-extern void htable_spellings_forget(const HtableTwin *twin, HeapTuple tuple, rc_bytes key);
+extern void htable_spellings_update(const HtableMirrorRel *mrel, const List *rows);
+extern void htable_spellings_forget(const HtableMirrorRel *mrel, HeapTuple tuple, rc_bytes key);
 
 /* Returns NULL before version 1.3.  A first copy adds the reader's current row to it, which it cannot have yet. */
 extern Relation htable_spellings_open(void);
-extern void htable_spellings_add_new(const HtableTwin *twin, Relation table, const HtableReader *reader, rc_bytes key);
+extern void htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table, const HtableReader *reader, rc_bytes key);
 
-/* Returns for each tuple of twin->keys, as the local table stores it, a list of its spellings (rc_bytes). */
-extern List **htable_spellings_find(const HtableTwin *twin, HeapTuple *tuples, int n);
+/* Returns for each tuple of mrel->keys, as the local table stores it, a list of its spellings (rc_bytes). */
+extern List **htable_spellings_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
 extern void htable_spellings_clear(Oid local);
 
 /* ---- mirror_copy.c ---- */
 
-/* Fills a table of htable_twin_create.  -1: an event trigger has made more of it, and it stays empty. */
-extern int64 htable_twin_copy(const HtableTwin *twin);
+/* Fills a table of htable_mirror_rel_create.  -1: an event trigger has made more of it, and it stays empty. */
+extern int64 htable_mirror_rel_copy(const HtableMirrorRel *mrel);
 
 /* ---- mirror_compare.c ---- */
 
@@ -341,21 +341,21 @@ extern int64 htable_twin_copy(const HtableTwin *twin);
 extern void htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges);
 
 /* Requests the comparison that a changed basis or the interval calls for. */
-extern void htable_comparison_check_due(const HtableTwin *twin);
+extern void htable_comparison_check_due(const HtableMirrorRel *mrel);
 
 /* Makes one step of a requested comparison.  Returns the rows that it has looked at; -1 means that a region is silent. */
-extern int	htable_comparison_step(HtableTwin *twin);
+extern int	htable_comparison_step(HtableMirrorRel *mrel);
 
 /* Tells whether a comparison of all rows is closing a gap. */
 extern bool htable_comparison_closes_gap(Oid local);
 
 /* Compares all rows in this transaction.  With `is_first` it fails when it has set aside too many rows. */
-extern void htable_comparison_run(HtableTwin *twin, bool is_first);
+extern void htable_comparison_run(HtableMirrorRel *mrel, bool is_first);
 
 /* Notes that all rows have just been read. */
-extern void htable_comparison_note_complete(const HtableTwin *twin);
+extern void htable_comparison_note_complete(const HtableMirrorRel *mrel);
 
 /* Reads all rows that are set aside again, in this transaction. */
-extern void htable_comparison_retry_all(HtableTwin *twin);
+extern void htable_comparison_retry_all(HtableMirrorRel *mrel);
 
 #endif							/* HTABLE_MIRROR_ROWS_H */

@@ -138,7 +138,7 @@ either(const char *setting, const char *option)
 rc_sink_config
 htable_mirror_sink(const HtableServerOptions *options)
 {
-	rc_sink_config config = {.program = htable_beside("htable_sink"),.protection = options->protection};
+	rc_sink_config config = {.program = htable_install_path("htable_sink"),.protection = options->protection};
 
 	config.address = htable_mirror_address();
 	if (!parse_address(listen_address, &config.listen))

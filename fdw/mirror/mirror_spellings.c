@@ -38,15 +38,15 @@ htable_spellings_clear(Oid local)
 /* ---- keys that have only one ---- */
 
 bool
-htable_key_has_one_image(const HtableTwin *twin)
+htable_key_has_one_image(const HtableMirrorRel *mrel)
 {
 	static const Oid types[] = {
 		BOOLOID, BYTEAOID, DATEOID, INT2OID, INT4OID, INT8OID, TEXTOID, TIMEOID, TIMESTAMPOID, TIMESTAMPTZOID, UUIDOID, VARCHAROID
 	};
 
-	for (int i = 0; i < twin->keys->natts; i++)
+	for (int i = 0; i < mrel->keys->natts; i++)
 	{
-		Form_pg_attribute column = TupleDescAttr(twin->keys, i);
+		Form_pg_attribute column = TupleDescAttr(mrel->keys, i);
 		Oid			type = getBaseType(column->atttypid);
 		bool		is_listed = false;
 
@@ -59,31 +59,31 @@ htable_key_has_one_image(const HtableTwin *twin)
 }
 
 bool
-htable_spellings_are_impossible(const HtableTwin *twin)
+htable_spellings_are_impossible(const HtableMirrorRel *mrel)
 {
-	for (int i = 0; i < twin->mapping->nkeys; i++)
+	for (int i = 0; i < mrel->mapping->nkeys; i++)
 	{
-		const HtableKeyPart *part = &twin->mapping->keys[i];
+		const HtableKeyPart *part = &mrel->mapping->keys[i];
 
 		if (!part->column->codec->canonical || part->column->codec->rough ||
 			!(part->end == HTABLE_PART_REST || part->end == HTABLE_PART_WIDTH || (part->end == HTABLE_PART_TERMINATED && !part->last && !part->cuts)))
 			return false;
 	}
-	return htable_enable_mirror_direct_delete && htable_key_has_one_image(twin);
+	return htable_enable_mirror_direct_delete && htable_key_has_one_image(mrel);
 }
 
 /* ---- single entries ---- */
 
 static uint64
-hash_values(const HtableTwin *twin, const Datum *values, const bool *nulls)
+hash_values(const HtableMirrorRel *mrel, const Datum *values, const bool *nulls)
 {
 	StringInfoData image;
 	uint64		hash;
 
 	initStringInfo(&image);
-	for (int i = 0; i < twin->keys->natts; i++)
+	for (int i = 0; i < mrel->keys->natts; i++)
 	{
-		Form_pg_attribute column = TupleDescAttr(twin->keys, i);
+		Form_pg_attribute column = TupleDescAttr(mrel->keys, i);
 		Datum		value = 0;
 		rc_bytes	bytes = {(const uint8_t *) &value, nulls[i] ? 0 : column->attlen};
 
@@ -101,13 +101,13 @@ hash_values(const HtableTwin *twin, const Datum *values, const bool *nulls)
 }
 
 static uint64
-hash_tuple(const HtableTwin *twin, HeapTuple tuple)
+hash_tuple(const HtableMirrorRel *mrel, HeapTuple tuple)
 {
 	Datum		values[INDEX_MAX_KEYS];
 	bool		nulls[INDEX_MAX_KEYS];
 
-	heap_deform_tuple(tuple, twin->keys, values, nulls);
-	return hash_values(twin, values, nulls);
+	heap_deform_tuple(tuple, mrel->keys, values, nulls);
+	return hash_values(mrel, values, nulls);
 }
 
 /* Sees to it that the table has the entry, or lacks it. */
@@ -129,20 +129,20 @@ set_entry(Relation table, Oid local, uint64 hash, rc_bytes key, bool wanted)
 }
 
 void
-htable_spellings_add_new(const HtableTwin *twin, Relation table, const HtableReader *reader, rc_bytes key)
+htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table, const HtableReader *reader, rc_bytes key)
 {
-	htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(twin->mirror->local), UInt64GetDatum(hash_values(twin, reader->values, reader->nulls)),
+	htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(mrel->mirror->local), UInt64GetDatum(hash_values(mrel, reader->values, reader->nulls)),
 						UInt64GetDatum(htable_keyed_hash(key)), htable_mirror_datum_of(key)});
 }
 
 void
-htable_spellings_forget(const HtableTwin *twin, HeapTuple tuple, rc_bytes key)
+htable_spellings_forget(const HtableMirrorRel *mrel, HeapTuple tuple, rc_bytes key)
 {
 	Relation	table = htable_spellings_open();
 
 	if (table == NULL)
 		return;
-	set_entry(table, twin->mirror->local, hash_tuple(twin, tuple), key, false);
+	set_entry(table, mrel->mirror->local, hash_tuple(mrel, tuple), key, false);
 	table_close(table, NoLock);
 }
 
@@ -160,7 +160,7 @@ add_copy(List *keys, rc_bytes key)
 /* This is a search for the spellings of some values. */
 typedef struct Search
 {
-	const HtableTwin *twin;
+	const HtableMirrorRel *mrel;
 	Relation	table;			/* Version 1.2 of the extension has none. */
 	int			n;
 	uint64	   *hashes;
@@ -170,12 +170,12 @@ typedef struct Search
 static void
 take_spelling(const Search *search, HeapTuple value, const HtableMirrorRow *row, MemoryContext results)
 {
-	uint64		hash = hash_tuple(search->twin, value);
+	uint64		hash = hash_tuple(search->mrel, value);
 	MemoryContext caller;
 
 	if (search->table != NULL)
 	{
-		set_entry(search->table, search->twin->mirror->local, hash, row->key, true);
+		set_entry(search->table, search->mrel->mirror->local, hash, row->key, true);
 		return;
 	}
 	caller = MemoryContextSwitchTo(results);
@@ -187,13 +187,13 @@ take_spelling(const Search *search, HeapTuple value, const HtableMirrorRow *row,
 
 /* Finds the keys in `others`, a table with the alias l, that are equal to those of the rows in other bytes, as 1.0 to 1.00. */
 static HtableQueryResult
-query_other_images(const HtableTwin *twin, const List *rows, const char *others)
+query_other_images(const HtableMirrorRel *mrel, const List *rows, const char *others)
 {
-	const Bitmapset *key = bms_add_range(NULL, 0, twin->keys->natts - 1);
+	const Bitmapset *key = bms_add_range(NULL, 0, mrel->keys->natts - 1);
 
-	return htable_mirror_query(htable_mirror_column_list(twin, "l.", key),
-							   psprintf("h JOIN %s ON %s WHERE %s", others, htable_twin_same_key(twin), htable_mirror_differs(twin, key)),
-							   rows, twin->keys);
+	return htable_mirror_query(htable_mirror_column_list(mrel, "l.", key),
+							   psprintf("h JOIN %s ON %s WHERE %s", others, htable_mirror_rel_same_key(mrel), htable_mirror_differs(mrel, key)),
+							   rows, mrel->keys);
 }
 
 static void
@@ -205,7 +205,7 @@ take_other_images(const Search *search, List *rows, MemoryContext results)
 	foreach(lc, rows)
 		if (((HtableMirrorRow *) lfirst(lc))->tuple == NULL)
 			rows = foreach_delete_current(rows, lc);
-	local = query_other_images(search->twin, rows, htable_twin_target(search->twin));
+	local = query_other_images(search->mrel, rows, htable_mirror_rel_target(search->mrel));
 	for (int i = 0; i < local.n; i++)
 		take_spelling(search, local.tuples[i], htable_result_row(&local, i, rows), results);
 }
@@ -214,7 +214,7 @@ take_other_images(const Search *search, List *rows, MemoryContext results)
 static void
 read_all_keys(const Search *search)
 {
-	const HtableTwin *twin = search->twin;
+	const HtableMirrorRel *mrel = search->mrel;
 	MemoryContext results = CurrentMemoryContext;
 	HtableRowBatch batch = {.is_complete = false};
 	StringInfoData after;
@@ -224,10 +224,10 @@ read_all_keys(const Search *search)
 	MemoryContextSwitchTo(AllocSetContextCreate(results, "htable_fdw row keys", ALLOCSET_DEFAULT_SIZES));
 	for (; !batch.is_complete; MemoryContextReset(CurrentMemoryContext))
 	{
-		batch = htable_mirror_read(twin, htable_ranges_after(htable_twin_all_keys(twin), (rc_bytes) {(const uint8_t *) after.data, after.len}),
+		batch = htable_mirror_read(mrel, htable_ranges_after(htable_mirror_rel_all_keys(mrel), (rc_bytes) {(const uint8_t *) after.data, after.len}),
 								   LEARN_ROWS, HTABLE_READ_KEYS);
 		if (batch.failure != NULL)
-			htable_mirror_raise(twin, batch.failure);
+			htable_mirror_raise(mrel, batch.failure);
 		foreach(lc, batch.rows)
 		{
 			const HtableMirrorRow *row = lfirst(lc);
@@ -237,7 +237,7 @@ read_all_keys(const Search *search)
 			resetStringInfo(&after);
 			appendBinaryStringInfo(&after, (const char *) row->key.data, (int) row->key.len);
 		}
-		if (!htable_key_has_one_image(twin))
+		if (!htable_key_has_one_image(mrel))
 			take_other_images(search, batch.rows, results);
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(results));
@@ -246,7 +246,7 @@ read_all_keys(const Search *search)
 static void
 look_up(const Search *search)
 {
-	Oid			local = search->twin->mirror->local;
+	Oid			local = search->mrel->mirror->local;
 
 	if (!htable_keyed_has_any(search->table, local))
 		return;
@@ -261,21 +261,21 @@ look_up(const Search *search)
 }
 
 List **
-htable_spellings_find(const HtableTwin *twin, HeapTuple *tuples, int n)
+htable_spellings_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n)
 {
-	Search		search = {twin, NULL, n, palloc(sizeof(uint64) * n), palloc0(sizeof(List *) * n)};
-	uint64		declaration = htable_twin_declaration(twin);
+	Search		search = {mrel, NULL, n, palloc(sizeof(uint64) * n), palloc0(sizeof(List *) * n)};
+	uint64		declaration = htable_mirror_rel_declaration(mrel);
 
 	if (n == 0)
 		return search.found;
 	for (int i = 0; i < n; i++)
-		search.hashes[i] = hash_tuple(twin, tuples[i]);
+		search.hashes[i] = hash_tuple(mrel, tuples[i]);
 	search.table = htable_spellings_open();
-	if (search.table == NULL || twin->mirror->spellings_of != declaration)
+	if (search.table == NULL || mrel->mirror->spellings_of != declaration)
 	{
-		htable_spellings_clear(twin->mirror->local);
+		htable_spellings_clear(mrel->mirror->local);
 		read_all_keys(&search);
-		twin->mirror->spellings_of = declaration;
+		mrel->mirror->spellings_of = declaration;
 	}
 	if (search.table != NULL)
 	{
@@ -289,26 +289,26 @@ htable_spellings_find(const HtableTwin *twin, HeapTuple *tuples, int n)
 
 /* A row whose key is equal in other bytes takes the place of the local one, and inherits its row keys, which HBase may have still. */
 static void
-inherit_spellings(const HtableTwin *twin, Relation table, const List *rows, const char *others)
+inherit_spellings(const HtableMirrorRel *mrel, Relation table, const List *rows, const char *others)
 {
-	HtableQueryResult replaced = query_other_images(twin, rows, others);
-	rc_bytes   *encoded = htable_mirror_encode_keys(twin, replaced.tuples, replaced.n);
-	List	  **spellings = htable_spellings_find(twin, replaced.tuples, replaced.n);
+	HtableQueryResult replaced = query_other_images(mrel, rows, others);
+	rc_bytes   *encoded = htable_mirror_encode_keys(mrel, replaced.tuples, replaced.n);
+	List	  **spellings = htable_spellings_find(mrel, replaced.tuples, replaced.n);
 
 	for (int i = 0; i < replaced.n; i++)
 	{
-		uint64		hash = hash_tuple(twin, htable_result_row(&replaced, i, rows)->tuple);
+		uint64		hash = hash_tuple(mrel, htable_result_row(&replaced, i, rows)->tuple);
 		List	   *keys = encoded[i].len > 0 ? lappend(spellings[i], &encoded[i]) : spellings[i];
 		ListCell   *lc;
 
 		foreach(lc, keys)
-			set_entry(table, twin->mirror->local, hash, *(rc_bytes *) lfirst(lc), true);
+			set_entry(table, mrel->mirror->local, hash, *(rc_bytes *) lfirst(lc), true);
 	}
 }
 
 /* A row with a cell that does not decode has no tuple, but HBase has its key. */
 static void
-note_undecoded(const HtableTwin *twin, Relation table, const List *rows)
+note_undecoded(const HtableMirrorRel *mrel, Relation table, const List *rows)
 {
 	List	   *undecoded = NIL;
 	ListCell   *lc;
@@ -321,18 +321,18 @@ note_undecoded(const HtableTwin *twin, Relation table, const List *rows)
 			undecoded = lappend(undecoded, memcpy(palloc(sizeof(*row)), row, sizeof(*row)));
 	}
 	if (undecoded != NIL)
-		htable_mirror_decode_keys(twin, undecoded);
+		htable_mirror_decode_keys(mrel, undecoded);
 	foreach(lc, undecoded)
 	{
 		const HtableMirrorRow *row = lfirst(lc);
 
 		if (row->tuple != NULL)
-			set_entry(table, twin->mirror->local, hash_tuple(twin, row->tuple), row->key, true);
+			set_entry(table, mrel->mirror->local, hash_tuple(mrel, row->tuple), row->key, true);
 	}
 }
 
 void
-htable_spellings_update(const HtableTwin *twin, const List *rows)
+htable_spellings_update(const HtableMirrorRel *mrel, const List *rows)
 {
 	Relation	table = htable_spellings_open();
 	List	   *there = NIL;
@@ -341,21 +341,21 @@ htable_spellings_update(const HtableTwin *twin, const List *rows)
 
 	if (table == NULL)
 		return;
-	note_undecoded(twin, table, rows);
-	has_any = htable_keyed_has_any(table, twin->mirror->local);
+	note_undecoded(mrel, table, rows);
+	has_any = htable_keyed_has_any(table, mrel->mirror->local);
 	foreach(lc, rows)
 	{
 		HtableMirrorRow *row = lfirst(lc);
 
 		if (row->tuple != NULL && (row->exists ? row->is_spelling : has_any))
-			set_entry(table, twin->mirror->local, hash_tuple(twin, row->tuple), row->key, row->exists);
+			set_entry(table, mrel->mirror->local, hash_tuple(mrel, row->tuple), row->key, row->exists);
 		if (row->tuple != NULL && row->exists)
 			there = lappend(there, row);
 	}
-	if (there != NIL && !htable_key_has_one_image(twin))
+	if (there != NIL && !htable_key_has_one_image(mrel))
 	{
-		inherit_spellings(twin, table, there, htable_twin_target(twin));
-		inherit_spellings(twin, table, there, "h AS l");
+		inherit_spellings(mrel, table, there, htable_mirror_rel_target(mrel));
+		inherit_spellings(mrel, table, there, "h AS l");
 	}
 	table_close(table, NoLock);
 }

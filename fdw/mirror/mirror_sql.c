@@ -96,22 +96,22 @@ htable_mirror_try(bool (*work) (void *arg), void *arg)
 /* ---- statements ---- */
 
 char *
-htable_mirror_column_list(const HtableTwin *twin, const char *prefix, const Bitmapset *columns)
+htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const Bitmapset *columns)
 {
 	StringInfoData out;
 
 	initStringInfo(&out);
 	for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
-		appendStringInfo(&out, "%s%s%s", out.len > 0 ? ", " : "", prefix, quote_identifier(NameStr(TupleDescAttr(twin->columns, i)->attname)));
+		appendStringInfo(&out, "%s%s%s", out.len > 0 ? ", " : "", prefix, quote_identifier(NameStr(TupleDescAttr(mrel->columns, i)->attname)));
 	return out.data;
 }
 
 /* Values are compared by their bytes: some types have no "=", and 1.0 is not 1.00. */
 char *
-htable_mirror_differs(const HtableTwin *twin, const Bitmapset *columns)
+htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns)
 {
 	return psprintf("pg_catalog.record_image_ne(ROW(%s), ROW(%s))",
-					htable_mirror_column_list(twin, "l.", columns), htable_mirror_column_list(twin, "h.", columns));
+					htable_mirror_column_list(mrel, "l.", columns), htable_mirror_column_list(mrel, "h.", columns));
 }
 
 /* Connects to SPI, and runs a statement to which the tuples are the table "h". */

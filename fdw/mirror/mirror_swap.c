@@ -16,7 +16,7 @@
 #include "utils/datum.h"
 #include "utils/hsearch.h"
 
-/* This is what the table and its partitions allow.  The sets have indexes of twin->columns. */
+/* This is what the table and its partitions allow.  The sets have indexes of mrel->columns. */
 typedef struct Rules
 {
 	Bitmapset  *unique;			/* Unique indexes and exclusion constraints depend on these, besides the key. */
@@ -68,7 +68,7 @@ add_triggers(Relation part, Rules *rules)
 }
 
 static void
-add_rules(const HtableTwin *twin, Relation part, Rules *rules)
+add_rules(const HtableMirrorRel *mrel, Relation part, Rules *rules)
 {
 	TupleDesc	desc = RelationGetDescr(part);
 	const Bitmapset *unique = unique_attributes(part, rules);
@@ -77,10 +77,10 @@ add_rules(const HtableTwin *twin, Relation part, Rules *rules)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(desc, i);
-		int			place = column->attisdropped ? -1 : SPI_fnumber(twin->columns, NameStr(column->attname)) - 1;
+		int			place = column->attisdropped ? -1 : SPI_fnumber(mrel->columns, NameStr(column->attname)) - 1;
 
 		rules->keeps_rows |= place < 0 && !column->attisdropped && column->attgenerated == '\0';
-		if (place >= twin->keys->natts && bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, unique))
+		if (place >= mrel->keys->natts && bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, unique))
 			rules->unique = bms_add_member(rules->unique, place);
 		if (place >= 0 && column->attnotnull)
 			rules->not_null = bms_add_member(rules->not_null, place);
@@ -88,9 +88,9 @@ add_rules(const HtableTwin *twin, Relation part, Rules *rules)
 }
 
 static Rules
-rules_of(const HtableTwin *twin)
+rules_of(const HtableMirrorRel *mrel)
 {
-	List	   *parts = htable_twin_parts(twin);
+	List	   *parts = htable_mirror_rel_parts(mrel);
 	Rules		rules = {.unique = NULL};
 	ListCell   *lc;
 
@@ -98,7 +98,7 @@ rules_of(const HtableTwin *twin)
 	{
 		Relation	part = relation_open(lfirst_oid(lc), NoLock);
 
-		add_rules(twin, part, &rules);
+		add_rules(mrel, part, &rules);
 		relation_close(part, NoLock);
 	}
 	return rules;
@@ -108,43 +108,43 @@ rules_of(const HtableTwin *twin)
 
 /* Sets columns to the new values or to NULL, in the rows where one of them is about to change. */
 static void
-set_columns(const HtableTwin *twin, const List *rows, const Bitmapset *columns, const char *values)
+set_columns(const HtableMirrorRel *mrel, const List *rows, const Bitmapset *columns, const char *values)
 {
-	htable_mirror_execute(psprintf("UPDATE %s SET (%s) = ROW(%s) FROM h WHERE %s AND %s", htable_twin_target(twin),
-								   htable_mirror_column_list(twin, "", columns), values, htable_twin_same_key(twin),
-								   htable_mirror_differs(twin, columns)), rows, twin->columns);
+	htable_mirror_execute(psprintf("UPDATE %s SET (%s) = ROW(%s) FROM h WHERE %s AND %s", htable_mirror_rel_target(mrel),
+								   htable_mirror_column_list(mrel, "", columns), values, htable_mirror_rel_same_key(mrel),
+								   htable_mirror_differs(mrel, columns)), rows, mrel->columns);
 }
 
 /* Returns those of the columns that differ in some row, so that no trigger hears of the others. */
 static Bitmapset *
-changing_columns(const HtableTwin *twin, const List *rows, const Bitmapset *columns)
+changing_columns(const HtableMirrorRel *mrel, const List *rows, const Bitmapset *columns)
 {
 	Bitmapset  *changing = NULL;
 
 	for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
-		if (htable_mirror_query("true", psprintf("h JOIN %s ON %s WHERE %s LIMIT 1", htable_twin_target(twin), htable_twin_same_key(twin),
-												 htable_mirror_differs(twin, bms_make_singleton(i))), rows, twin->columns).n > 0)
+		if (htable_mirror_query("true", psprintf("h JOIN %s ON %s WHERE %s LIMIT 1", htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel),
+												 htable_mirror_differs(mrel, bms_make_singleton(i))), rows, mrel->columns).n > 0)
 			changing = bms_add_member(changing, i);
 	return changing;
 }
 
 bool
-htable_swap_vacate(const HtableTwin *twin, const List *rows, HtableSwapWay way)
+htable_swap_vacate(const HtableMirrorRel *mrel, const List *rows, HtableSwapWay way)
 {
-	Rules		rules = rules_of(twin);
+	Rules		rules = rules_of(mrel);
 	const Bitmapset *columns = NULL;
 
-	if (way == HTABLE_SWAP_AT_ONCE && rules.is_deferrable && (columns = changing_columns(twin, rows, rules.unique)) != NULL)
-		set_columns(twin, rows, columns, htable_mirror_column_list(twin, "h.", columns));
+	if (way == HTABLE_SWAP_AT_ONCE && rules.is_deferrable && (columns = changing_columns(mrel, rows, rules.unique)) != NULL)
+		set_columns(mrel, rows, columns, htable_mirror_column_list(mrel, "h.", columns));
 	if (way == HTABLE_SWAP_BY_NULLS && !rules.has_references)
 	{
 		columns = bms_difference(rules.unique, rules.not_null);
 		for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
-			set_columns(twin, rows, bms_make_singleton(i), "NULL");
+			set_columns(mrel, rows, bms_make_singleton(i), "NULL");
 	}
 	if (way != HTABLE_SWAP_BY_DELETING || rules.keeps_rows)
 		return !bms_is_empty(columns);
-	htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s", htable_twin_target(twin), htable_twin_same_key(twin)), rows, twin->columns);
+	htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s", htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel)), rows, mrel->columns);
 	return true;
 }
 
@@ -181,14 +181,14 @@ find_value(HTAB *values, int column, TupleDesc desc, HeapTuple tuple, int attno)
 }
 
 static void
-link_values(const HtableTwin *twin, HTAB *values, const Bitmapset *columns, Mover *mover, HeapTuple old, TupleDesc desc)
+link_values(const HtableMirrorRel *mrel, HTAB *values, const Bitmapset *columns, Mover *mover, HeapTuple old, TupleDesc desc)
 {
 	int			attno = 0;
 
 	for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
 	{
 		Value	   *given = find_value(values, i, desc, old, ++attno);
-		Value	   *taken = find_value(values, i, twin->columns, mover->row->tuple, i + 1);
+		Value	   *taken = find_value(values, i, mrel->columns, mover->row->tuple, i + 1);
 
 		if (given == taken)
 			continue;
@@ -232,9 +232,9 @@ spread_stuck(HTAB *values, Mover *movers, int n)
 }
 
 List *
-htable_swap_closed_rows(const HtableTwin *twin, const List *rows)
+htable_swap_closed_rows(const HtableMirrorRel *mrel, const List *rows)
 {
-	const Bitmapset *columns = rules_of(twin).unique;
+	const Bitmapset *columns = rules_of(mrel).unique;
 	HASHCTL		table = {.keysize = sizeof(uint64),.entrysize = sizeof(Value),.hcxt = CurrentMemoryContext};
 	List	   *closed = NIL;
 	HtableQueryResult old;
@@ -243,14 +243,14 @@ htable_swap_closed_rows(const HtableTwin *twin, const List *rows)
 
 	if (columns == NULL)
 		return NIL;
-	old = htable_mirror_query(htable_mirror_column_list(twin, "l.", columns),
-							  psprintf("h JOIN %s ON %s", htable_twin_target(twin), htable_twin_same_key(twin)), rows, twin->keys);
+	old = htable_mirror_query(htable_mirror_column_list(mrel, "l.", columns),
+							  psprintf("h JOIN %s ON %s", htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel)), rows, mrel->keys);
 	values = hash_create("htable_fdw unique values", Max(old.n, 1), &table, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	movers = palloc0(sizeof(Mover) * old.n);
 	for (int i = 0; i < old.n; i++)
 	{
 		movers[i].row = htable_result_row(&old, i, rows);
-		link_values(twin, values, columns, &movers[i], old.tuples[i], old.desc);
+		link_values(mrel, values, columns, &movers[i], old.tuples[i], old.desc);
 	}
 	spread_stuck(values, movers, old.n);
 	for (int i = 0; i < old.n; i++)

@@ -28,10 +28,10 @@
 
 typedef struct Writer
 {
-	const HtableTwin *twin;
+	const HtableMirrorRel *mrel;
 	const char *target;
 	const char *same_key;
-	Bitmapset  *all;			/* These sets have indexes of twin->columns. */
+	Bitmapset  *all;			/* These sets have indexes of mrel->columns. */
 	Bitmapset  *watched;		/* These columns are set only where they change; NULL means that no trigger asks. */
 } Writer;
 
@@ -53,7 +53,7 @@ add_watched(const Writer *writer, Bitmapset *watched, Relation part, const Trigg
 	for (int i = 0; i < trigger->tgnattr; i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(part), trigger->tgattr[i] - 1);
-		int			attno = SPI_fnumber(writer->twin->columns, NameStr(column->attname));
+		int			attno = SPI_fnumber(writer->mrel->columns, NameStr(column->attname));
 
 		/* A generated column counts as updated with any column that it is made of. */
 		if (column->attgenerated != '\0')
@@ -68,7 +68,7 @@ add_watched(const Writer *writer, Bitmapset *watched, Relation part, const Trigg
 static Bitmapset *
 find_watched(const Writer *writer)
 {
-	List	   *parts = htable_twin_parts(writer->twin);
+	List	   *parts = htable_mirror_rel_parts(writer->mrel);
 	Bitmapset  *watched = NULL;
 	ListCell   *lc;
 
@@ -89,18 +89,18 @@ find_watched(const Writer *writer)
 static int64
 merge_rows(const Writer *writer, const List *rows, const Bitmapset *set, bool inserts)
 {
-	const HtableTwin *twin = writer->twin;
+	const HtableMirrorRel *mrel = writer->mrel;
 	StringInfoData sql;
 
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "MERGE INTO %s USING h ON %s", writer->target, writer->same_key);
 	if (set != NULL)
-		appendStringInfo(&sql, " WHEN MATCHED AND %s THEN UPDATE SET (%s) = ROW(%s)", htable_mirror_differs(twin, writer->all),
-						 htable_mirror_column_list(twin, "", set), htable_mirror_column_list(twin, "h.", set));
+		appendStringInfo(&sql, " WHEN MATCHED AND %s THEN UPDATE SET (%s) = ROW(%s)", htable_mirror_differs(mrel, writer->all),
+						 htable_mirror_column_list(mrel, "", set), htable_mirror_column_list(mrel, "h.", set));
 	if (inserts)
 		appendStringInfo(&sql, " WHEN NOT MATCHED THEN INSERT (%s) VALUES (%s)",
-						 htable_mirror_column_list(twin, "", writer->all), htable_mirror_column_list(twin, "h.", writer->all));
-	return htable_mirror_execute(sql.data, rows, twin->columns);
+						 htable_mirror_column_list(mrel, "", writer->all), htable_mirror_column_list(mrel, "h.", writer->all));
+	return htable_mirror_execute(sql.data, rows, mrel->columns);
 }
 
 /* These rows need the same statement. */
@@ -119,10 +119,10 @@ query_changes(const Writer *writer, const List *rows)
 	initStringInfo(&flags);
 	appendStringInfoString(&flags, "ARRAY[l.tableoid IS NULL");
 	for (int i = bms_next_member(writer->watched, -1); i >= 0; i = bms_next_member(writer->watched, i))
-		appendStringInfo(&flags, ", %s", htable_mirror_differs(writer->twin, bms_make_singleton(i)));
+		appendStringInfo(&flags, ", %s", htable_mirror_differs(writer->mrel, bms_make_singleton(i)));
 	appendStringInfoChar(&flags, ']');
 	return htable_mirror_query(flags.data, psprintf("h LEFT JOIN %s ON %s WHERE l.tableoid IS NULL OR %s", writer->target, writer->same_key,
-													htable_mirror_differs(writer->twin, writer->all)), rows, writer->twin->columns);
+													htable_mirror_differs(writer->mrel, writer->all)), rows, writer->mrel->columns);
 }
 
 static Bitmapset *
@@ -187,7 +187,7 @@ write_attempt(void *arg)
 
 	if (!((HtableMirrorRow *) linitial(attempt->rows))->exists)
 		attempt->changed = htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s", writer->target, writer->same_key),
-												 attempt->rows, writer->twin->keys);
+												 attempt->rows, writer->mrel->keys);
 	else if (writer->watched != NULL)
 		attempt->changed = merge_by_changed_columns(writer, attempt->rows);
 	else
@@ -277,7 +277,7 @@ exchange_attempt(void *arg)
 {
 	Attempt    *attempt = arg;
 
-	attempt->fits = htable_swap_vacate(attempt->writer->twin, attempt->rows, attempt->way);
+	attempt->fits = htable_swap_vacate(attempt->writer->mrel, attempt->rows, attempt->way);
 	if (!attempt->fits)
 		return false;
 	write_round(attempt->writer, attempt->rows);
@@ -309,7 +309,7 @@ exchange_values(const Writer *writer, const List *rows, HtableSwapWay way)
 		if (htable_mirror_try(exchange_attempt, &attempt) != NULL)
 		{
 			/* One statement does not tell which row has failed it. */
-			written = way == HTABLE_SWAP_AT_ONCE ? htable_swap_closed_rows(writer->twin, attempt.rows) : NIL;
+			written = way == HTABLE_SWAP_AT_ONCE ? htable_swap_closed_rows(writer->mrel, attempt.rows) : NIL;
 			if (list_length(written) == list_length(attempt.rows))
 				break;
 		}
@@ -318,7 +318,7 @@ exchange_values(const Writer *writer, const List *rows, HtableSwapWay way)
 		if (list_length(written) < list_length(attempt.rows))
 		{
 			/* A chain of rows behind one that is stuck would lose only one in each try. */
-			attempt.rows = tries == 1 && written != NIL ? htable_swap_closed_rows(writer->twin, written) : written;
+			attempt.rows = tries == 1 && written != NIL ? htable_swap_closed_rows(writer->mrel, written) : written;
 			continue;
 		}
 		foreach(lc, written)
@@ -333,7 +333,7 @@ whole_exchange_attempt(void *arg)
 {
 	Attempt    *attempt = arg;
 
-	attempt->fits = htable_swap_vacate(attempt->writer->twin, attempt->rows, attempt->way);
+	attempt->fits = htable_swap_vacate(attempt->writer->mrel, attempt->rows, attempt->way);
 	return attempt->fits && write_attempt(attempt);
 }
 
@@ -359,14 +359,14 @@ exchange_all(const Writer *writer, List *rows)
 }
 
 int64
-htable_mirror_write(const HtableTwin *twin, const List *rows)
+htable_mirror_write(const HtableMirrorRel *mrel, const List *rows)
 {
-	Writer		writer = {twin, htable_twin_target(twin), htable_twin_same_key(twin), bms_add_range(NULL, 0, twin->columns->natts - 1)};
+	Writer		writer = {mrel, htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel), bms_add_range(NULL, 0, mrel->columns->natts - 1)};
 	List	   *left = rows_with(rows, NULL);
 	int64		changed = 0;
 
 	writer.watched = find_watched(&writer);
-	if (twin->is_retrying && list_length(left) >= MANY_ROWS && (changed = exchange_all(&writer, left)) > 0)
+	if (mrel->is_retrying && list_length(left) >= MANY_ROWS && (changed = exchange_all(&writer, left)) > 0)
 		return changed;
 	for (int round = 0; left != NIL && round <= MOST_ROUNDS; round++)
 	{

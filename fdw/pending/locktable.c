@@ -239,17 +239,17 @@ unlink_holder(dsa_pointer *link)
 }
 
 /* What the holders of a row mean for a request. */
-typedef struct Survey
+typedef struct Holding
 {
 	HtableGate	blocker;		/* of another session, in a conflicting mode; 0: there is none */
 	int			held;			/* the modes that this session has */
 	int			lasting;		/* those of them that last as long as the request's would */
-} Survey;
+} Holding;
 
-static Survey
-survey_holders(const LockedRow *entry, const HtableLockRequest *request)
+static Holding
+examine_holders(const LockedRow *entry, const HtableLockRequest *request)
 {
-	Survey		found = {0};
+	Holding		found = {0};
 
 	for (dsa_pointer at = entry->holders; DsaPointerIsValid(at); at = holder_at(at)->next)
 	{
@@ -286,7 +286,7 @@ add_holder(LockedRow *entry, const HtableLockRequest *request)
 
 /* Grants the request unless another session has an entry that conflicts with it. */
 static HtableLockResult
-try_to_grant(const HtableLockRequest *request, Survey *survey)
+try_to_grant(const HtableLockRequest *request, Holding *holding)
 {
 	HtableLockResult result = HTABLE_LOCK_GRANTED;
 	bool		found = true;
@@ -297,10 +297,10 @@ try_to_grant(const HtableLockRequest *request, Survey *survey)
 		return result;
 	if (!found)
 		entry->holders = InvalidDsaPointer;
-	*survey = survey_holders(entry, request);
-	if (survey->blocker != 0)
+	*holding = examine_holders(entry, request);
+	if (holding->blocker != 0)
 		result = HTABLE_LOCK_NOT_AVAILABLE;
-	else if (request->gate != 0 && !covers(survey->lasting, request->modes))
+	else if (request->gate != 0 && !covers(holding->lasting, request->modes))
 		result = add_holder(entry, request);
 	dshash_release_lock(table.rows, entry);
 	return result;
@@ -317,18 +317,18 @@ htable_locktable_acquire(const HtableLockRequest *request)
 	LOCKMODE	mode = queue_mode(request->modes);
 	bool		queued = false;
 	HtableLockResult result;
-	Survey		survey;
+	Holding		holding;
 
-	while ((result = try_to_grant(request, &survey)) == HTABLE_LOCK_NOT_AVAILABLE)
+	while ((result = try_to_grant(request, &holding)) == HTABLE_LOCK_NOT_AVAILABLE)
 	{
-		if (await_gate(survey.blocker, true))
-			htable_locktable_remove(request->row, survey.blocker);
+		if (await_gate(holding.blocker, true))
+			htable_locktable_remove(request->row, holding.blocker);
 		else if (request->no_wait)
 			break;
-		else if (!queued && survey.held == 0 && mode != NoLock)
+		else if (!queued && holding.held == 0 && mode != NoLock)
 			queued = LockAcquire(&queue, mode, false, false) != LOCKACQUIRE_NOT_AVAIL;
 		else
-			(void) await_gate(survey.blocker, false);
+			(void) await_gate(holding.blocker, false);
 	}
 	if (queued)
 		(void) LockRelease(&queue, mode, false);
@@ -344,7 +344,7 @@ htable_locktable_holds(HtableRowId row, int modes)
 
 	if (entry == NULL)
 		return false;
-	held = survey_holders(entry, &request).held;
+	held = examine_holders(entry, &request).held;
 	dshash_release_lock(table.rows, entry);
 	return covers(held, modes);
 }

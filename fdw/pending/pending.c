@@ -400,7 +400,7 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 	if (MemoryContextMemAllocated(xact.rows_context, true) > (Size) pending_memory * 1024)
 		freeze();
 	if (has_others(pending, writer->userid))
-		htable_mixed_check(pending, key, writer->userid);
+		htable_pending_check_writers(pending, key, writer->userid);
 	row = htable_pending_row(pending, key);
 	if (row != NULL && row->newest != NULL)
 		htable_arena_check(rc_netrow_unpack(&htable_arena, (rc_bytes) {(const uint8_t *) (row->newest + 1), row->newest->len}, &before));

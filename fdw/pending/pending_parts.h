@@ -87,7 +87,7 @@ typedef struct HtableFrozenVersion
 } HtableFrozenVersion;
 
 /* Before this role changes the row: 42501 if somebody else has, whose HBase user may not (writer_privileges.c). */
-extern void htable_mixed_check(HtablePending *pending, rc_bytes key, Oid userid);
+extern void htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid);
 
 /* Was the command's subtransaction rolled back?  Versions in runs stay there. */
 extern bool htable_pending_aborted(CommandId command);

@@ -90,7 +90,7 @@ check_role(const HtablePending *pending, Oid role, Oid userid, const rc_column *
 }
 
 void
-htable_mixed_check(HtablePending *pending, rc_bytes key, Oid userid)
+htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid)
 {
 	const HtablePendingRow *row = htable_pending_row(pending, key);
 	rc_column  *columns = NULL;

@@ -30,8 +30,8 @@
  * An UPDATE or DELETE finds its rows by a first read if they are at most this part of at least
  * so many.  A wrong guess costs little: changing a row takes ten times as long as reading it again.
  */
-#define SIEVE_PART			0.5
-#define SIEVE_ROWS			1000
+#define PREFILTER_PART		0.5
+#define PREFILTER_ROWS		1000
 
 #define WHOLE_ROW			(0 - FirstLowInvalidHeapAttributeNumber)
 
@@ -356,7 +356,7 @@ runs_subselect(Node *node, void *unused)
 
 /* As htable_columns_rule, but rows are changed also if they lack a NOT NULL column or their marker. */
 static HtableMarkerRule
-sieve_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted)
+prefilter_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	AttrNumber	ignored;
@@ -373,7 +373,7 @@ sieve_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *w
 }
 
 List *
-htable_columns_sieve(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding)
+htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding)
 {
 	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	Bitmapset  *offsets = NULL;
@@ -386,10 +386,10 @@ htable_columns_sieve(PlannerInfo *root, RelOptInfo *rel, List *local, List *deci
 		contain_volatile_functions((Node *) local) || runs_subselect((Node *) local, NULL))
 		return NIL;
 	sent = htable_cost_rows_sent(root, rel);
-	if (sent < SIEVE_ROWS || rel->rows > ceil(SIEVE_PART * sent))
+	if (sent < PREFILTER_ROWS || rel->rows > ceil(PREFILTER_PART * sent))
 		return NIL;
 	pull_varattnos((Node *) deciding, rel->relid, &offsets);
 	wanted = columns_of(mapping, offsets);
-	rule = sieve_rule(root, rel, deciding, wanted);
+	rule = prefilter_rule(root, rel, deciding, wanted);
 	return rule == HTABLE_MARKER_FAMILIES ? NIL : list_make2(makeInteger(rule), htable_columns_list(wanted));
 }

@@ -86,7 +86,7 @@ may_be_merged_for_page(PlannerInfo *root, RelOptInfo *rel)
  * scans that are safe in workers.
  */
 static bool
-by_any_process(PlannerInfo *root, RelOptInfo *rel)
+scan_is_parallel_safe(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	bool		past = mapping->as_of != NULL || htable_asof_declared(mapping).given;
@@ -142,7 +142,7 @@ add_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys,
 										  required_outer);
 	path->fdw_private = list_make1(makeBoolean(reversed));
-	if (!by_any_process(root, rel) || (param_info == NULL && repeats_much(root, rel)))
+	if (!scan_is_parallel_safe(root, rel) || (param_info == NULL && repeats_much(root, rel)))
 		path->path.parallel_safe = false;
 	add_path(rel, (Path *) path);
 }
@@ -572,7 +572,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 		rule = htable_target_wants_times_only(target, wanted, info->mapping)
 			? HTABLE_MARKER_TIMES : HTABLE_MARKER_FAMILIES;
 		if (!division.points && path->path.param_info == NULL && division.conds[HTABLE_TARGET_TIME] == NIL)
-			items[HTABLE_PRIVATE_SIEVE] = htable_columns_sieve(root, rel, division.local, deciding);
+			items[HTABLE_PRIVATE_PREFILTER] = htable_columns_prefilter(root, rel, division.local, deciding);
 	}
 
 	items[HTABLE_PRIVATE_KEY_CONDS] = division.conds[HTABLE_TARGET_KEY];

@@ -193,8 +193,8 @@ extern List *htable_columns_shown(const Path *path, List *tlist);
 extern HtableMarkerRule htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted,
 											AttrNumber *marker_attno);
 
-/* HTABLE_PRIVATE_SIEVE, of the clauses that are checked here, and these with those on cells. */
-extern List *htable_columns_sieve(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding);
+/* HTABLE_PRIVATE_PREFILTER, of the clauses that are checked here, and these with those on cells. */
+extern List *htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding);
 
 /* ---- syscolumns.c: system columns, of which rows have none but tableoid ---- */
 

@@ -360,7 +360,7 @@ explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 	explain_security(scan, es);
 	explain_columns(scan, es);
 	explain_time(scan, es);
-	if (htable_scan_private(scan, HTABLE_PRIVATE_SIEVE) != NULL)
+	if (htable_scan_private(scan, HTABLE_PRIVATE_PREFILTER) != NULL)
 		ExplainPropertyText("Row Search", "found by the columns of the conditions, then read by key", es);
 	ExplainPropertyText("HBase Direction",
 						boolVal(htable_scan_private(scan, HTABLE_PRIVATE_REVERSED))

@@ -12,14 +12,14 @@
 static dlist_head open_scans = DLIST_STATIC_INIT(open_scans);
 
 void
-htable_openscans_add(HtableScan *scan)
+htable_open_scans_add(HtableScan *scan)
 {
 	dlist_push_head(&open_scans, &scan->open_scans);
 	scan->listed = true;
 }
 
 void
-htable_openscans_remove(HtableScan *scan)
+htable_open_scans_remove(HtableScan *scan)
 {
 	if (scan->listed)
 		dlist_delete(&scan->open_scans);
@@ -27,7 +27,7 @@ htable_openscans_remove(HtableScan *scan)
 }
 
 int
-htable_openscans_count(const EState *estate)
+htable_open_scans_count(const EState *estate)
 {
 	dlist_iter	iter;
 	int			n = 0;
@@ -68,8 +68,8 @@ lies_ahead(const HtableScan *scan, rc_bytes key, bool is_new)
 }
 
 const char *
-htable_openscans_meet(const EState *writes, const HtableMapping *mapping, rc_bytes key,
-					  bool is_new)
+htable_open_scans_meet(const EState *writes, const HtableMapping *mapping, rc_bytes key,
+					   bool is_new)
 {
 	dlist_iter	iter;
 

@@ -30,7 +30,7 @@ marks_owner(const EState *estate)
 }
 
 void
-htable_rely_end(const EState *estate)
+htable_row_marks_release(const EState *estate)
 {
 	htable_rowlock_end_reservation(marks_owner(estate));
 	htable_rowlock_end_reservation(estate);
@@ -42,11 +42,11 @@ run_executor(COMPAT_EXECUTOR_RUN_PARAMS)
 {
 	(other_hook != NULL ? other_hook : standard_ExecutorRun) (COMPAT_EXECUTOR_RUN_ARGS);
 	if (!queryDesc->plannedstmt->hasModifyingCTE)
-		htable_rely_end(queryDesc->estate);
+		htable_row_marks_release(queryDesc->estate);
 }
 
 void
-htable_rely_init(void)
+htable_row_marks_init(void)
 {
 	other_hook = ExecutorRun_hook;
 	ExecutorRun_hook = run_executor;
@@ -219,7 +219,7 @@ are_same(const rc_net_compared *a, size_t na, const rc_net_compared *b, size_t n
 }
 
 rc_net_scope
-htable_rely_on_map(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since)
+htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since)
 {
 	rc_net_name *known = palloc_extended(sizeof(rc_net_name) * Max(ncells, 1), MCXT_ALLOC_HUGE);
 	rc_net_scope scope = {map->family, map->qualifier, known, 0, since};
@@ -246,7 +246,7 @@ rely_on(const HtableScan *scan, const rc_row *row, int64 since, const rc_net_com
 	{
 		change.ncompared = n;
 		for (int i = 0; i < scan->nmaps; i++)
-			scopes[change.nscopes++] = htable_rely_on_map(scan->maps[i].column, row->cells, (int) row->ncells, since);
+			scopes[change.nscopes++] = htable_map_scope(scan->maps[i].column, row->cells, (int) row->ncells, since);
 	}
 	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_pending_command(scan->estate), row->key,
 					   &change, 0);

@@ -71,7 +71,7 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_DIRECT,		/* HtableDirectPlan: rows are changed instead of read, or NIL */
 	HTABLE_PRIVATE_LOCKED,		/* Boolean: FOR UPDATE, SHARE and so on */
 	HTABLE_PRIVATE_KEEP,		/* List of Floats by HtableKeepPrivate; NIL where the rows are few or the scan runs once */
-	HTABLE_PRIVATE_SIEVE,		/* List: HtableMarkerRule and columns of a first read, or NIL */
+	HTABLE_PRIVATE_PREFILTER,		/* List: HtableMarkerRule and columns of a first read, or NIL */
 	HTABLE_PRIVATE_LOOKUP		/* List of HtableLookupPrivate, or NIL */
 } HtablePrivate;
 
@@ -408,7 +408,7 @@ extern bool htable_overlay_passes(HtableScan *scan, TupleTableSlot *slot);
 
 /* ---- row_marks.c: rows that must stay as they are read until COMMIT ---- */
 
-extern void htable_rely_init(void);
+extern void htable_row_marks_init(void);
 
 /* For a scan that begins.  Errors: 0A000 where nothing looks at them then. */
 extern void htable_rely_begin(ForeignScanState *node, HtableScan *scan);
@@ -417,10 +417,10 @@ extern void htable_rely_begin(ForeignScanState *node, HtableScan *scan);
 extern void htable_rely_lock(HtableScan *scan, const rc_read *read);
 
 /* Releases the rows that a statement has reserved, but has neither changed nor returned. */
-extern void htable_rely_end(const EState *estate);
+extern void htable_row_marks_release(const EState *estate);
 
 /* That a map has no members besides these cells of a row, which must live as long as the result. */
-extern rc_net_scope htable_rely_on_map(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since);
+extern rc_net_scope htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since);
 
 extern RowMarkType htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength);
 extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum place, TupleTableSlot *slot, bool *updated);
@@ -438,19 +438,19 @@ extern void htable_past_check(HtableConnection *connection, const HtableMapping 
 
 /* ---- open_scans.c: what other statements insert while a scan is open ---- */
 
-extern void htable_openscans_add(HtableScan *scan);
-extern void htable_openscans_remove(HtableScan *scan);
+extern void htable_open_scans_add(HtableScan *scan);
+extern void htable_open_scans_remove(HtableScan *scan);
 
 /* The number of scans that a statement has open. */
-extern int	htable_openscans_count(const EState *estate);
+extern int	htable_open_scans_count(const EState *estate);
 
 /*
  * The foreign table that another statement is reading, which may still come to
  * this row, or NULL.  Said once for each scan.  Only a row that is_new cannot have
  * been read before.  Uses up the current memory context.
  */
-extern const char *htable_openscans_meet(const EState *writes, const HtableMapping *mapping,
-										 rc_bytes key, bool is_new);
+extern const char *htable_open_scans_meet(const EState *writes, const HtableMapping *mapping,
+										  rc_bytes key, bool is_new);
 
 /* ---- mob_check.c: whether filters see all values ---- */
 

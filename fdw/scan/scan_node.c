@@ -40,7 +40,7 @@ leave_append(HtableScan *scan)
 static void
 end_fetch(HtableScan *scan, bool cancelled)
 {
-	htable_openscans_remove(scan);
+	htable_open_scans_remove(scan);
 	leave_append(scan);
 	htable_fetch_close(&scan->fetch, cancelled);
 	scan->row = NULL;
@@ -214,8 +214,8 @@ htableBeginForeignScan(ForeignScanState *node, int eflags)
 										  (List *) htable_scan_private(scan, HTABLE_PRIVATE_TARGET));
 		scan->store = htable_rowstore_find(estate->es_query_cxt, plan->scan.scanrelid, true);
 	}
-	if (htable_scan_private(scan, HTABLE_PRIVATE_SIEVE) != NULL)
-		scan->sieve = htable_sieve_make(node, (List *) htable_scan_private(scan, HTABLE_PRIVATE_SIEVE));
+	if (htable_scan_private(scan, HTABLE_PRIVATE_PREFILTER) != NULL)
+		scan->sieve = htable_sieve_make(node, (List *) htable_scan_private(scan, HTABLE_PRIVATE_PREFILTER));
 	scan->range_context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw key ranges",
 												ALLOCSET_DEFAULT_SIZES);
 	{
@@ -499,7 +499,7 @@ htableEndForeignScan(ForeignScanState *node)
 	if (node->ss.ps.instrument != NULL)
 		htable_counters_end(node);
 	if (scan->target != NULL)
-		htable_rely_end(scan->estate);
+		htable_row_marks_release(scan->estate);
 	htable_spool_drop(scan->spool);
 	htable_rowstore_end(scan->store);
 	htable_session_release(scan->fetch.connection);

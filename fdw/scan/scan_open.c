@@ -88,7 +88,7 @@ guard_full_scan(HtableScan *scan, const HtableRangeSet *ranges, int64 limit, boo
 static void
 share_memory(const HtableScan *scan, rc_read *read)
 {
-	double		ratio = (double) HTABLE_ASYNC_SCANS / (htable_openscans_count(scan->estate) + 1);
+	double		ratio = (double) HTABLE_ASYNC_SCANS / (htable_open_scans_count(scan->estate) + 1);
 
 	if (ratio >= 1)
 		return;
@@ -412,7 +412,7 @@ htable_scan_open(ForeignScanState *node)
 				keep_rows(scan, &found);
 			open_fetch(scan, &found, found_by_time(scan, scan->ranges));
 			if (!htable_spool_has_rows(scan->spool))
-				htable_openscans_add(scan);
+				htable_open_scans_add(scan);
 		}
 	}
 	MemoryContextSwitchTo(caller);

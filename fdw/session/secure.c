@@ -17,7 +17,7 @@ load_library(void)
 	{
 		const struct rc_secure_library *(*get) (void) =
 			(const struct rc_secure_library *(*) (void))
-			load_external_function(htable_beside("htable_secure"), "htable_secure", true, NULL);
+			load_external_function(htable_install_path("htable_secure"), "htable_secure", true, NULL);
 
 		library = get();
 	}
@@ -38,7 +38,7 @@ htable_secure_config(const HtableServerOptions *options, rc_security *security)
 		.principal = options->principal,
 		.service_principal = options->service_principal,
 		.master_principal = options->master_principal,
-		.ticket_program = htable_beside("htable_ticket"),
+		.ticket_program = htable_install_path("htable_ticket"),
 		.protection = options->protection,
 		.tls = options->tls,
 		.tls_ca = options->tls_ca,

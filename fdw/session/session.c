@@ -618,7 +618,7 @@ end_of_transaction(XactEvent event, void *arg)
 void
 htable_session_init(void)
 {
-	quorum_program = MemoryContextStrdup(TopMemoryContext, htable_beside("htable_quorum"));
+	quorum_program = MemoryContextStrdup(TopMemoryContext, htable_install_path("htable_quorum"));
 	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, invalidate_servers, (Datum) 0);
 	CacheRegisterSyscacheCallback(USERMAPPINGOID, invalidate_servers, (Datum) 0);
 	CacheRegisterSyscacheCallback(AUTHOID, invalidate_servers, (Datum) 0);

@@ -353,12 +353,12 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	sample->crowded = spread.crowded;
 	sample->more = sample->target / (2 * Max(*keys, sample->target));
 	sample->siblings = palloc(sizeof(int) * (sample->target + 1));
-	place_bytes = sample->rows_each * row_bytes + ANSWER_BYTES + (by_keys ? htable_nearby_bytes(&spread) + ANSWER_BYTES : 0);
+	place_bytes = sample->rows_each * row_bytes + ANSWER_BYTES + (by_keys ? htable_composite_sample_bytes(&spread) + ANSWER_BYTES : 0);
 	/* with some room for both ends of the table, and second rows of SQL */
 	places = affordable(TAKE_SHARE * sample->budget, place_bytes, TAKE_PLACES);
 	ranges = htable_spread_ranges(&spread, (int) Max(Min(places, sample->target * 0.95 - 2), 1), &n);
 	if (by_keys)
-		ranges = htable_nearby_keys(&spread, ranges, &n);
+		ranges = htable_composite_sample_keys(&spread, ranges, &n);
 	sample->read.limit = sample->rows_each;
 	read_ranges(sample, ranges, n, take_place);
 	if (scan->mapping->options->shape != HTABLE_SHAPE_ROW)

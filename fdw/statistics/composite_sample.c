@@ -17,7 +17,7 @@
 /* Of a cell without its value, besides the key. */
 #define CELL_BYTES		32
 
-typedef struct Nearby
+typedef struct KeyChoice
 {
 	size_t		behind;			/* the range of these keys, plus one */
 	int			places;			/* that lead to them: ranges without rows lie in the same gap */
@@ -25,49 +25,49 @@ typedef struct Nearby
 	int			nkeys;
 	rc_range   *chosen;
 	int			nchosen;
-} Nearby;
+} KeyChoice;
 
 /* A key for each place, in order, each as likely as the others. */
 static void
-choose(Nearby *nearby)
+choose(KeyChoice *choice)
 {
-	for (int i = 0; i < nearby->nkeys; i++)
+	for (int i = 0; i < choice->nkeys; i++)
 	{
-		if (pg_prng_double(&pg_global_prng_state) * (nearby->nkeys - i) < nearby->places)
+		if (pg_prng_double(&pg_global_prng_state) * (choice->nkeys - i) < choice->places)
 		{
-			nearby->chosen[nearby->nchosen++] = (rc_range) {nearby->keys[i], nearby->keys[i], true, true};
-			nearby->places--;
+			choice->chosen[choice->nchosen++] = (rc_range) {choice->keys[i], choice->keys[i], true, true};
+			choice->places--;
 		}
 	}
-	nearby->nkeys = 0;
+	choice->nkeys = 0;
 }
 
 static bool
 take_key(void *arg, size_t range, const rc_row *row)
 {
-	Nearby	   *nearby = arg;
+	KeyChoice  *choice = arg;
 
-	if (range >= nearby->behind)
+	if (range >= choice->behind)
 	{
-		choose(nearby);
-		nearby->places = (int) (range + 1 - nearby->behind);
-		nearby->behind = range + 1;
+		choose(choice);
+		choice->places = (int) (range + 1 - choice->behind);
+		choice->behind = range + 1;
 	}
-	if (nearby->nkeys < KEYS)
-		nearby->keys[nearby->nkeys++] = htable_bytes_copy(row->key);
+	if (choice->nkeys < KEYS)
+		choice->keys[choice->nkeys++] = htable_bytes_copy(row->key);
 	return true;
 }
 
 double
-htable_nearby_bytes(const HtableSpread *spread)
+htable_composite_sample_bytes(const HtableSpread *spread)
 {
 	return KEYS * (CELL_BYTES + (spread->nsegments > 0 ? spread->segments[0].first.len : 0));
 }
 
 rc_range *
-htable_nearby_keys(const HtableSpread *spread, rc_range *ranges, int *n)
+htable_composite_sample_keys(const HtableSpread *spread, rc_range *ranges, int *n)
 {
-	Nearby		nearby = {.chosen = palloc_array(rc_range, *n)};
+	KeyChoice	choice = {.chosen = palloc_array(rc_range, *n)};
 	rc_read		read = *spread->read;
 	rc_error	err;
 
@@ -76,9 +76,9 @@ htable_nearby_keys(const HtableSpread *spread, rc_range *ranges, int *n)
 	read.limit = KEYS;
 	read.filter = htable_fetch_key_filter(spread->connection);
 	read.accept = NULL;
-	if (*n > 0 && htable_probe_rows(spread->connection, &read, take_key, &nearby, spread->stats, &err) != RC_OK)
+	if (*n > 0 && htable_probe_rows(spread->connection, &read, take_key, &choice, spread->stats, &err) != RC_OK)
 		htable_host_raise(&err, htable_session_server_name(spread->connection), spread->table_name);
-	choose(&nearby);
-	*n = nearby.nchosen;
-	return nearby.chosen;
+	choose(&choice);
+	*n = choice.nchosen;
+	return choice.chosen;
 }

@@ -65,9 +65,9 @@ extern rc_range *htable_spread_ranges(HtableSpread *spread, int wanted, int *n);
 /* ---- composite_sample.c ---- */
 
 /* For ranges of htable_spread_ranges: single keys near their beginnings, in order and no more of them. */
-extern rc_range *htable_nearby_keys(const HtableSpread *spread, rc_range *ranges, int *n);
+extern rc_range *htable_composite_sample_keys(const HtableSpread *spread, rc_range *ranges, int *n);
 
 /* What that reads for each. */
-extern double htable_nearby_bytes(const HtableSpread *spread);
+extern double htable_composite_sample_bytes(const HtableSpread *spread);
 
 #endif							/* HTABLE_SPREAD_H */

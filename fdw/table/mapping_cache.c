@@ -1,12 +1,12 @@
 /*
  * mapping_cache.c
- *		Declarations of foreign tables, kept in the backend from one query to the next.
+ *		Declarations of foreign tables, cached in the backend from one query to the next.
  *
  * A declaration is made of many entries of the catalogues, and a query needs it
  * twice: for its plan, and when its scan begins.  Who asks for it gets structs of
  * his own, in which he notes what his query does with the columns, and codecs of his
  * own, which remember things while they run.  The strings and lists in them are
- * those of the kept declaration: it stays until the last memory context with a copy
+ * those of the cached declaration: it stays until the last memory context with a copy
  * is reset.  So a running scan goes on with what it began with.
  *
  * Rules kept here:
@@ -16,7 +16,7 @@
  *	  They raise nothing and take no memory.
  *	- No role and no setting goes into a declaration.  Functions of users' types are
  *	  looked up for each copy.
- *	- A declaration that makes no sense is an error each time, and is not kept.
+ *	- A declaration that makes no sense is an error each time, and is not cached.
  */
 #include "table.h"
 
@@ -32,7 +32,7 @@
 #include "utils/typcache.h"
 
 /*
- * Bytes of all kept declarations, beyond which those go that were not used for the
+ * Bytes of all cached declarations, beyond which those go that were not used for the
  * longest time.  A table of five columns takes 16 kB.
  */
 #define MOST_BYTES	(16 * 1024 * 1024)
@@ -40,36 +40,36 @@
 /* Something may change each time that a declaration is made; then it serves one query. */
 #define MOST_TRIES	5
 
-typedef struct Kept
+typedef struct CacheEntry
 {
 	Oid			relid;
 	HtableMapping *mapping;		/* nobody changes it */
 	MemoryContext context;		/* of this struct, too */
 	Size		bytes;
 	int			references;		/* memory contexts that have a copy */
-	bool		valid;			/* it is in `kept` and the lists */
+	bool		valid;			/* it is in `cache` and the lists */
 	uint32		table;			/* hash values of its entries in the catalogues */
 	uint32		server;
 	List	   *types;			/* likewise, as Oids: types of users that its columns are made of */
 	List	   *rows;			/* relations whose rows are such a type */
 	dlist_node	use;			/* in by_use */
 	dlist_node	typed;			/* in with_types, if it has such types */
-} Kept;
+} CacheEntry;
 
-typedef struct KeptEntry
+typedef struct HashEntry
 {
 	Oid			relid;
-	Kept	   *kept;
-} KeptEntry;
+	CacheEntry *cached;
+} HashEntry;
 
-/* NULL: nothing was kept yet. */
-static HTAB *kept_tables = NULL;
+/* NULL: nothing was cached yet. */
+static HTAB *cache = NULL;
 
 /* The last used one first. */
 static dlist_head by_use = DLIST_STATIC_INIT(by_use);
 
 static dlist_head with_types = DLIST_STATIC_INIT(with_types);
-static Size kept_bytes = 0;
+static Size cache_bytes = 0;
 
 /* Callbacks that have come. */
 static uint64 changes = 0;
@@ -78,41 +78,41 @@ static uint64 changes = 0;
 
 /* Nobody gets it any more. */
 static void
-forget(Kept *kept)
+forget(CacheEntry *cached)
 {
-	hash_search(kept_tables, &kept->relid, HASH_REMOVE, NULL);
-	dlist_delete(&kept->use);
-	if (kept->types != NIL)
-		dlist_delete(&kept->typed);
-	kept_bytes -= kept->bytes;
-	kept->valid = false;
-	if (kept->references == 0)
-		MemoryContextDelete(kept->context);
+	hash_search(cache, &cached->relid, HASH_REMOVE, NULL);
+	dlist_delete(&cached->use);
+	if (cached->types != NIL)
+		dlist_delete(&cached->typed);
+	cache_bytes -= cached->bytes;
+	cached->valid = false;
+	if (cached->references == 0)
+		MemoryContextDelete(cached->context);
 }
 
 static void
 forget_all(void)
 {
 	while (!dlist_is_empty(&by_use))
-		forget(dlist_head_element(Kept, use, &by_use));
+		forget(dlist_head_element(CacheEntry, use, &by_use));
 }
 
 /* A copy is gone. */
 static void
 release(void *arg)
 {
-	Kept	   *kept = arg;
+	CacheEntry *cached = arg;
 
-	kept->references--;
-	if (kept->references == 0 && !kept->valid)
-		MemoryContextDelete(kept->context);
+	cached->references--;
+	if (cached->references == 0 && !cached->valid)
+		MemoryContextDelete(cached->context);
 }
 
 static void
 relation_changed(Datum arg, Oid relid)
 {
 	dlist_mutable_iter iter;
-	KeptEntry  *entry;
+	HashEntry  *entry;
 
 	changes++;
 	if (!OidIsValid(relid))
@@ -120,15 +120,15 @@ relation_changed(Datum arg, Oid relid)
 		forget_all();
 		return;
 	}
-	entry = hash_search(kept_tables, &relid, HASH_FIND, NULL);
+	entry = hash_search(cache, &relid, HASH_FIND, NULL);
 	if (entry != NULL)
-		forget(entry->kept);
+		forget(entry->cached);
 	dlist_foreach_modify(iter, &with_types)
 	{
-		Kept	   *kept = dlist_container(Kept, typed, iter.cur);
+		CacheEntry *cached = dlist_container(CacheEntry, typed, iter.cur);
 
-		if (list_member_oid(kept->rows, relid))
-			forget(kept);
+		if (list_member_oid(cached->rows, relid))
+			forget(cached);
 	}
 }
 
@@ -140,10 +140,10 @@ type_changed(Datum arg, int cacheid, uint32 hashvalue)
 	changes++;
 	dlist_foreach_modify(iter, &with_types)
 	{
-		Kept	   *kept = dlist_container(Kept, typed, iter.cur);
+		CacheEntry *cached = dlist_container(CacheEntry, typed, iter.cur);
 
-		if (hashvalue == 0 || list_member_oid(kept->types, hashvalue))
-			forget(kept);
+		if (hashvalue == 0 || list_member_oid(cached->types, hashvalue))
+			forget(cached);
 	}
 }
 
@@ -156,46 +156,46 @@ options_changed(Datum arg, int cacheid, uint32 hashvalue)
 	changes++;
 	dlist_foreach_modify(iter, &by_use)
 	{
-		Kept	   *kept = dlist_container(Kept, use, iter.cur);
+		CacheEntry *cached = dlist_container(CacheEntry, use, iter.cur);
 
-		if (hashvalue == 0 || hashvalue == (cacheid == FOREIGNSERVEROID ? kept->server : kept->table))
-			forget(kept);
+		if (hashvalue == 0 || hashvalue == (cacheid == FOREIGNSERVEROID ? cached->server : cached->table))
+			forget(cached);
 	}
 }
 
 /* ---- making one ---- */
 
 static void
-begin_keeping(void)
+init_cache(void)
 {
-	HASHCTL		control = {.keysize = sizeof(Oid),.entrysize = sizeof(KeptEntry),.hcxt = TopMemoryContext};
+	HASHCTL		control = {.keysize = sizeof(Oid),.entrysize = sizeof(HashEntry),.hcxt = TopMemoryContext};
 
-	kept_tables = hash_create("htable_fdw declarations", 128, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	cache = hash_create("htable_fdw declarations", 128, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	CacheRegisterRelcacheCallback(relation_changed, (Datum) 0);
 	CacheRegisterSyscacheCallback(TYPEOID, type_changed, (Datum) 0);
 	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, options_changed, (Datum) 0);
 	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, options_changed, (Datum) 0);
 }
 
-static void note_type(Kept *kept, Oid typid);
+static void note_type(CacheEntry *cached, Oid typid);
 
 static void
-note_row(Kept *kept, Oid typid)
+note_row(CacheEntry *cached, Oid typid)
 {
 	TupleDesc	desc = lookup_rowtype_tupdesc(typid, -1);
 
-	kept->rows = lappend_oid(kept->rows, get_typ_typrelid(typid));
+	cached->rows = lappend_oid(cached->rows, get_typ_typrelid(typid));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped)
-			note_type(kept, TupleDescAttr(desc, i)->atttypid);
+			note_type(cached, TupleDescAttr(desc, i)->atttypid);
 	}
 	ReleaseTupleDesc(desc);
 }
 
 /* Notes a type, and those that it is made of.  PostgreSQL's own do not change. */
 static void
-note_type(Kept *kept, Oid typid)
+note_type(CacheEntry *cached, Oid typid)
 {
 	HeapTuple	tuple;
 	Form_pg_type type;
@@ -211,77 +211,77 @@ note_type(Kept *kept, Oid typid)
 	base = type->typtype == TYPTYPE_DOMAIN ? type->typbasetype
 		: type->typtype == TYPTYPE_RANGE ? get_range_subtype(typid)
 		: type->typtype == TYPTYPE_MULTIRANGE ? get_multirange_range(typid) : get_element_type(typid);
-	kept->types = lappend_oid(kept->types, GetSysCacheHashValue1(TYPEOID, ObjectIdGetDatum(typid)));
+	cached->types = lappend_oid(cached->types, GetSysCacheHashValue1(TYPEOID, ObjectIdGetDatum(typid)));
 	if (type->typtype == TYPTYPE_COMPOSITE)
-		note_row(kept, typid);
+		note_row(cached, typid);
 	ReleaseSysCache(tuple);
 	if (OidIsValid(base))
-		note_type(kept, base);
+		note_type(cached, base);
 }
 
 /* In a memory context below the caller's, which so takes it along if this fails. */
-static Kept *
-kept_make(Oid relid)
+static CacheEntry *
+make_entry(Oid relid)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = GenerationContextCreate(caller, "htable_fdw declaration", ALLOCSET_SMALL_SIZES);
-	Kept	   *kept;
+	CacheEntry *cached;
 
 	MemoryContextSwitchTo(context);
-	kept = palloc0(sizeof(Kept));
-	kept->relid = relid;
-	kept->context = context;
-	kept->mapping = htable_mapping_read(relid);
-	kept->table = GetSysCacheHashValue1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
-	kept->server = GetSysCacheHashValue1(FOREIGNSERVEROID, ObjectIdGetDatum(kept->mapping->serverid));
-	for (int i = 0; i < kept->mapping->natts; i++)
+	cached = palloc0(sizeof(CacheEntry));
+	cached->relid = relid;
+	cached->context = context;
+	cached->mapping = htable_mapping_read(relid);
+	cached->table = GetSysCacheHashValue1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
+	cached->server = GetSysCacheHashValue1(FOREIGNSERVEROID, ObjectIdGetDatum(cached->mapping->serverid));
+	for (int i = 0; i < cached->mapping->natts; i++)
 	{
-		if (kept->mapping->columns[i] != NULL)
-			note_type(kept, kept->mapping->columns[i]->typid);
+		if (cached->mapping->columns[i] != NULL)
+			note_type(cached, cached->mapping->columns[i]->typid);
 	}
-	MemoryContextSetIdentifier(context, kept->mapping->relname);
+	MemoryContextSetIdentifier(context, cached->mapping->relname);
 	MemoryContextSwitchTo(caller);
-	return kept;
+	return cached;
 }
 
 static void
-keep(Kept *kept)
+add_to_cache(CacheEntry *cached)
 {
-	KeptEntry  *entry = hash_search(kept_tables, &kept->relid, HASH_ENTER, NULL);
+	HashEntry  *entry = hash_search(cache, &cached->relid, HASH_ENTER, NULL);
 
-	entry->kept = kept;
-	kept->valid = true;
-	dlist_push_head(&by_use, &kept->use);
-	if (kept->types != NIL)
-		dlist_push_head(&with_types, &kept->typed);
-	kept->bytes = MemoryContextMemAllocated(kept->context, false);
-	kept_bytes += kept->bytes;
-	while (kept_bytes > MOST_BYTES && dlist_tail_element(Kept, use, &by_use) != kept)
-		forget(dlist_tail_element(Kept, use, &by_use));
+	entry->cached = cached;
+	cached->valid = true;
+	dlist_push_head(&by_use, &cached->use);
+	if (cached->types != NIL)
+		dlist_push_head(&with_types, &cached->typed);
+	cached->bytes = MemoryContextMemAllocated(cached->context, false);
+	cache_bytes += cached->bytes;
+	while (cache_bytes > MOST_BYTES && dlist_tail_element(CacheEntry, use, &by_use) != cached)
+		forget(dlist_tail_element(CacheEntry, use, &by_use));
 }
 
 /* What has changed while it was made may be in it by half: then it is made again. */
-static Kept *
-kept_make_current(Oid relid)
+static CacheEntry *
+make_current_entry(Oid relid)
 {
 	uint64		before = changes;
-	Kept	   *kept = kept_make(relid);
+	CacheEntry *cached = make_entry(relid);
 
 	for (int tries = 1; changes != before && tries < MOST_TRIES; tries++)
 	{
-		MemoryContextDelete(kept->context);
+		MemoryContextDelete(cached->context);
 		before = changes;
-		kept = kept_make(relid);
+		cached = make_entry(relid);
 	}
 	if (changes == before)
-		keep(kept);
-	MemoryContextSetParent(kept->context, TopMemoryContext);
-	return kept;
+		add_to_cache(cached);
+	MemoryContextSetParent(cached->context, TopMemoryContext);
+	return cached;
 }
 
 /* ---- copies ---- */
 
-/* The column of the copy that stands where this one does in the kept declaration. */
+/* The column of the copy that stands where this one does in the cached declaration. */
 static HtableColumn *
 copied(const HtableMapping *copy, const HtableColumn *column)
 {
@@ -327,26 +327,26 @@ HtableMapping *
 htable_mapping_make(Oid relid)
 {
 	MemoryContextCallback *callback = palloc0(sizeof(MemoryContextCallback));
-	KeptEntry  *entry;
-	Kept	   *kept;
+	HashEntry  *entry;
+	CacheEntry *cached;
 
-	if (kept_tables == NULL)
-		begin_keeping();
-	entry = hash_search(kept_tables, &relid, HASH_FIND, NULL);
-	kept = entry != NULL ? entry->kept : kept_make_current(relid);
-	if (kept->valid)
-		dlist_move_head(&by_use, &kept->use);
-	kept->references++;
+	if (cache == NULL)
+		init_cache();
+	entry = hash_search(cache, &relid, HASH_FIND, NULL);
+	cached = entry != NULL ? entry->cached : make_current_entry(relid);
+	if (cached->valid)
+		dlist_move_head(&by_use, &cached->use);
+	cached->references++;
 	callback->func = release;
-	callback->arg = kept;
+	callback->arg = cached;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, callback);
-	return copy_mapping(kept->mapping);
+	return copy_mapping(cached->mapping);
 }
 
 char *
-htable_mapping_kept_table(Oid relid)
+htable_mapping_cached_table(Oid relid)
 {
-	const KeptEntry *entry = kept_tables != NULL ? hash_search(kept_tables, &relid, HASH_FIND, NULL) : NULL;
+	const HashEntry *entry = cache != NULL ? hash_search(cache, &relid, HASH_FIND, NULL) : NULL;
 
-	return entry != NULL ? pstrdup(entry->kept->mapping->table_name) : NULL;
+	return entry != NULL ? pstrdup(entry->cached->mapping->table_name) : NULL;
 }

@@ -127,7 +127,7 @@ extern HtableMapping *htable_mapping_read(Oid relid);
 extern HtableMapping *htable_mapping_make(Oid relid);
 
 /* Its HBase table, in the current memory context, if the declaration is kept; else NULL. */
-extern char *htable_mapping_kept_table(Oid relid);
+extern char *htable_mapping_cached_table(Oid relid);
 
 /* As htable_mapping_make; NULL: the declaration makes no sense, which is for who uses the table to be told. */
 extern HtableMapping *htable_mapping_try(Oid relid);

@@ -209,7 +209,7 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 	change->row_attno = ExecFindJunkAttributeInTlist(below->targetlist, "wholerow");
 	change->joined = before != NULL ? before->change->joined : is_joined(below);
 	change->awaits = modify->has_triggers;
-	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.reconsider = htable_reconsider};
+	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.recheck = htable_recheck_refusals};
 	change->shows_time = modify->operation == CMD_UPDATE && modify->mapping->timestamp != NULL &&
 		htable_returns_column(returning, modify->mapping->timestamp->attnum);
 	change->stamps = !modify->waits || change->shows_time;
@@ -234,7 +234,7 @@ htable_change_begin_found(HtableModify *modify, List *planned)
 	modify->insert = NULL;
 	change->target = htable_target_make(modify->mapping, planned);
 	change->awaits = true;
-	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.reconsider = htable_reconsider};
+	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.recheck = htable_recheck_refusals};
 	htable_update_begin(modify);
 	if (modify->sender != NULL)
 		change->exists = exists_condition(modify);
@@ -269,7 +269,7 @@ lock_row(const HtableModify *modify, const ItemPointerData *place, bool leaves_k
 	row = htable_wait_row_id(modify, htable_rowstore_get(modify->change->store, place).key);
 	MemoryContextSwitchTo(caller);
 	if (leaves_key && modify->operation == CMD_UPDATE && !htable_rowlock_reserve(modify->estate, row, HTABLE_LOCK_UPDATE, true))
-		htable_rely_end(modify->estate);
+		htable_row_marks_release(modify->estate);
 	htable_rowlock_acquire(row, leaves_key ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE);
 }
 

@@ -145,8 +145,8 @@ extern rc_condition htable_one_cell_condition(const HtableModify *modify, const 
 
 /* ---- refusal_recheck.c ---- */
 
-/* HtableListener.reconsider of UPDATE and DELETE: actions are numbered by the places of their rows. */
-extern void htable_reconsider(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
+/* HtableListener.recheck of UPDATE and DELETE: actions are numbered by the places of their rows. */
+extern void htable_recheck_refusals(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
 
 /* ---- update.c ---- */
 

@@ -429,8 +429,8 @@ warn_of_open_scan(const HtableModify *modify, const HtableRow *row)
 	const StringInfoData *bytes = &modify->insert->rows.bytes;
 	rc_bytes	key = {(const uint8_t *) bytes->data + (uintptr_t) row->key.data, row->key.len};
 
-	const char *relname = htable_openscans_meet(modify->estate, modify->mapping, key,
-												!modify->insert->upsert);
+	const char *relname = htable_open_scans_meet(modify->estate, modify->mapping, key,
+												 !modify->insert->upsert);
 
 	if (relname != NULL)
 		ereport(WARNING,

@@ -242,7 +242,7 @@ take_scopes(const HtableTargetRel *target, const HtableStoredRow *stored, rc_net
 	for (int i = 0; i < target->nmaps; i++)
 	{
 		if (target->maps[i].compared == (target->operation == CMD_DELETE))
-			scopes[change->nscopes++] = htable_rely_on_map(target->maps[i].column, stored->cells, stored->nputs, stored->since);
+			scopes[change->nscopes++] = htable_map_scope(target->maps[i].column, stored->cells, stored->nputs, stored->since);
 	}
 }
 

@@ -22,7 +22,7 @@ typedef struct Seen
 	bool		same;			/* the cell itself is as the statement has read it */
 } Seen;
 
-typedef struct Reconsidered
+typedef struct RefusedRow
 {
 	int			place;			/* among the refusals */
 	HtableStoredRow row;
@@ -33,7 +33,7 @@ typedef struct Reconsidered
 	Seen	   *seen;
 	int			n;
 	rc_row		now;			/* This is what READ_FAMILIES has found, without cells before `since`. */
-} Reconsidered;
+} RefusedRow;
 
 typedef enum Reading
 {
@@ -59,11 +59,11 @@ row_of(const HtableChange *change, uint64 number)
 	return htable_join_parts(parts, joined->n);
 }
 
-static Reconsidered
+static RefusedRow
 recall(const HtableModify *modify, uint64 number, int place)
 {
 	HtableStoredRow row = row_of(modify->change, number);
-	Reconsidered r = {.place = place, .row = row, .key = row.key, .time = -1, .since = row.since};
+	RefusedRow r = {.place = place, .row = row, .key = row.key, .time = -1, .since = row.since};
 
 	r.n = htable_condition_columns(modify, &row, &r.columns);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row.ncells > 0 && htable_delete_compares(modify->change->target))
@@ -80,14 +80,14 @@ recall(const HtableModify *modify, uint64 number, int place)
 static int
 compare_keys(const void *a, const void *b)
 {
-	return htable_bytes_compare(((const Reconsidered *) a)->key, ((const Reconsidered *) b)->key);
+	return htable_bytes_compare(((const RefusedRow *) a)->key, ((const RefusedRow *) b)->key);
 }
 
 /* ---- reading ---- */
 
 /* The columns of all rows; whole families where those differ from row to row. */
 static void
-fill_columns(const HtableModify *modify, const Reconsidered *rows, int nrows, Reading reading, rc_read *read)
+fill_columns(const HtableModify *modify, const RefusedRow *rows, int nrows, Reading reading, rc_read *read)
 {
 	const HtableMapping *mapping = modify->mapping;
 	bool		listed = reading != READ_FAMILIES && (nrows == 1 || modify->change->target->nmaps == 0);
@@ -124,7 +124,7 @@ find_cell(const rc_row *row, const HtableCompared *column, size_t *guess)
 }
 
 static void
-take_row(Reconsidered *r, const rc_row *row, bool references)
+take_row(RefusedRow *r, const rc_row *row, bool references)
 {
 	size_t		guess = 0;
 
@@ -148,7 +148,7 @@ take_row(Reconsidered *r, const rc_row *row, bool references)
 }
 
 static void
-keep_row(Reconsidered *r, const rc_row *row)
+keep_row(RefusedRow *r, const rc_row *row)
 {
 	rc_cell    *cells = htable_cell_check_copy(row, r->columns, r->n);
 
@@ -162,7 +162,7 @@ keep_row(Reconsidered *r, const rc_row *row)
 
 /* Reads the rows, which are in the order of their keys and have one time. */
 static void
-look(HtableModify *modify, Reconsidered *rows, int n, Reading reading)
+look(HtableModify *modify, RefusedRow *rows, int n, Reading reading)
 {
 	const HtableMapping *mapping = modify->mapping;
 	HtableFetch fetch = {0};
@@ -211,7 +211,7 @@ look(HtableModify *modify, Reconsidered *rows, int n, Reading reading)
 
 /* The condition that was meant, unless it was refused rightly. */
 static rc_condition
-condition_of(const HtableModify *modify, const Reconsidered *r)
+condition_of(const HtableModify *modify, const RefusedRow *r)
 {
 	HtableCompared *columns = palloc(sizeof(HtableCompared) * Max(r->n, 1));
 	bool		stand_ins = false;
@@ -232,7 +232,7 @@ condition_of(const HtableModify *modify, const Reconsidered *r)
 }
 
 static rc_condition
-condition_of_one_cell(const HtableModify *modify, const Reconsidered *r)
+condition_of_one_cell(const HtableModify *modify, const RefusedRow *r)
 {
 	rc_condition condition = htable_one_cell_condition(modify, &r->row, r->columns, r->n, &r->now);
 
@@ -245,11 +245,11 @@ condition_of_one_cell(const HtableModify *modify, const Reconsidered *r)
 	return condition;
 }
 
-/* Reconsiders the refusals of region servers that test no filter, or those of the others. */
+/* Rechecks the refusals of region servers that test no filter, or those of the others. */
 static void
-reconsider_kind(HtableModify *modify, const HtableRefusal *refusals, int n, bool too_old, rc_condition *again)
+recheck_kind(HtableModify *modify, const HtableRefusal *refusals, int n, bool too_old, rc_condition *again)
 {
-	Reconsidered *rows = palloc_extended(sizeof(Reconsidered) * n, MCXT_ALLOC_HUGE);
+	RefusedRow *rows = palloc_extended(sizeof(RefusedRow) * n, MCXT_ALLOC_HUGE);
 	int			nrows = 0;
 	int			together;
 
@@ -262,7 +262,7 @@ reconsider_kind(HtableModify *modify, const HtableRefusal *refusals, int n, bool
 		if (too_old || rows[nrows].n > (htable_delete_is_guarded(modify) ? 0 : 1))
 			nrows++;
 	}
-	qsort(rows, nrows, sizeof(Reconsidered), compare_keys);
+	qsort(rows, nrows, sizeof(RefusedRow), compare_keys);
 	/* in the other shapes each part of a row has a time of its own */
 	together = modify->mapping->options->shape == HTABLE_SHAPE_ROW ? nrows : 1;
 	for (int i = 0; i < nrows; i += together)
@@ -276,8 +276,8 @@ reconsider_kind(HtableModify *modify, const HtableRefusal *refusals, int n, bool
 }
 
 void
-htable_reconsider(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again)
+htable_recheck_refusals(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again)
 {
-	reconsider_kind(ctx, refusals, n, false, again);
-	reconsider_kind(ctx, refusals, n, true, again);
+	recheck_kind(ctx, refusals, n, false, again);
+	recheck_kind(ctx, refusals, n, true, again);
 }
