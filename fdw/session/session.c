@@ -16,7 +16,6 @@
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_server.h"
-#include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -38,6 +37,7 @@ typedef struct RowVersion
 {
 	TransactionId xmin;
 	ItemPointerData place;
+	bool		uncommitted;	/* A connection that is made of such a row serves only its transaction. */
 } RowVersion;
 
 /* The rows that a connection is made of. */
@@ -46,7 +46,7 @@ typedef struct Origin
 	RowVersion	server;
 	RowVersion	mapping;
 	RowVersion	role;
-	RowVersion	owner;
+	RowVersion	owner;			/* The privileges of the server's owner decide what a mapping may do. */
 } Origin;
 
 struct HtableConnection
@@ -54,12 +54,8 @@ struct HtableConnection
 	HtableConnection *next;
 	Oid			serverid;
 	Oid			userid;			/* role whose mapping is used */
-	uint32		server_hash;	/* syscache hash values, for invalidation */
-	uint32		mapping_hash;	/* 0: of PUBLIC, in whose place the role may get its own */
-	uint32		role_hash;
-	uint32		owner_hash;		/* of the server: what it may do decides what a mapping may */
 	Origin		origin;
-	uint64		resets;			/* of the caches, after which the origin was the same */
+	uint64		invalidations;	/* The origin was unchanged after so many. */
 	bool		valid;			/* may be handed to new scans */
 	int			references;
 	MemoryContext context;		/* holds everything below and the struct itself */
@@ -74,7 +70,7 @@ struct HtableConnection
 };
 
 static HtableConnection *connections = NULL;
-static uint64 resets = 0;
+static uint64 invalidations = 0;	/* of servers, user mappings and roles */
 static char *quorum_program;
 static bool ends_with_session = false;	/* end_of_session is registered */
 
@@ -126,6 +122,7 @@ take_version(HeapTuple cached, RowVersion *version)
 		return false;
 	version->xmin = HeapTupleHeaderGetRawXmin(cached->t_data);
 	version->place = cached->t_self;
+	version->uncommitted = TransactionIdIsCurrentTransactionId(version->xmin);
 	ReleaseSysCache(cached);
 	return true;
 }
@@ -146,42 +143,24 @@ read_origin(const HtableConnection *connection, Origin *origin)
 }
 
 /*
- * A backend that falls behind with the changes of others, in whichever database, is told
- * that anything may have changed.  Its connections stay if their own rows have not.
+ * After any invalidation message for these catalogues, the connections compare the rows that they are
+ * made of.  So they stay open for changes of other objects, and for a reset of all caches.
  */
 static void
-settle_doubts(void)
+revalidate_connections(void)
 {
 	for (HtableConnection *connection = connections; connection != NULL; connection = connection->next)
 	{
 		Origin		origin;
-		uint64		seen = resets;
+		uint64		seen = invalidations;
 
-		if (connection->resets == seen)
+		if (connection->invalidations == seen || !connection->valid)
 			continue;
 		read_origin(connection, &origin);
-		connection->resets = seen;
+		connection->invalidations = seen;
 		if (memcmp(&origin, &connection->origin, sizeof(Origin)) != 0)
 			connection->valid = false;
 	}
-}
-
-/* What the connection hangs on, so that it is not closed for what others change. */
-static void
-remember_origin(HtableConnection *connection)
-{
-	Oid			serverid = connection->serverid;
-	Oid			userid = connection->userid;
-	Oid			mapping = GetSysCacheOid2(USERMAPPINGUSERSERVER, Anum_pg_user_mapping_oid,
-										  ObjectIdGetDatum(userid), ObjectIdGetDatum(serverid));
-
-	connection->resets = resets;
-	read_origin(connection, &connection->origin);
-	connection->server_hash = GetSysCacheHashValue1(FOREIGNSERVEROID, ObjectIdGetDatum(serverid));
-	connection->role_hash = GetSysCacheHashValue1(AUTHOID, ObjectIdGetDatum(userid));
-	connection->owner_hash = GetSysCacheHashValue1(AUTHOID, ObjectIdGetDatum(GetForeignServer(serverid)->owner));
-	if (OidIsValid(mapping))
-		connection->mapping_hash = GetSysCacheHashValue1(USERMAPPINGOID, ObjectIdGetDatum(mapping));
 }
 
 static uint32_t
@@ -229,7 +208,8 @@ connection_make(Oid serverid, Oid userid, HtableServerOptions *options, const ch
 	}
 	else if (options == NULL)
 	{
-		remember_origin(connection);
+		connection->invalidations = invalidations;
+		read_origin(connection, &connection->origin);
 		options = htable_server_options(serverid, userid);
 		connection->valid = true;
 	}
@@ -298,7 +278,7 @@ htable_session_acquire(Oid serverid, Oid userid)
 {
 	HtableConnection *connection;
 
-	settle_doubts();
+	revalidate_connections();
 	connection = find_connection(serverid, userid, true);
 	/* the transaction that has dropped the server may have changes for it */
 	if (connection == NULL && !SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(serverid)))
@@ -509,31 +489,10 @@ htable_session_hurry(HtableConnection *connection, int timeout)
 
 /* ---- invalidation, ends of transactions and of the session ---- */
 
-static bool
-hangs_on(const HtableConnection *connection, int cacheid, uint32 hashvalue)
-{
-	switch (cacheid)
-	{
-		case FOREIGNSERVEROID:
-			return connection->server_hash == hashvalue;
-		case USERMAPPINGOID:
-			return connection->mapping_hash == hashvalue || connection->mapping_hash == 0;
-		default:
-			return connection->role_hash == hashvalue || connection->owner_hash == hashvalue;
-	}
-}
-
 static void
 invalidate_servers(Datum arg, int cacheid, uint32 hashvalue)
 {
-	if (hashvalue == 0)
-	{
-		resets++;
-		return;
-	}
-	for (HtableConnection *connection = connections; connection != NULL; connection = connection->next)
-		if (hangs_on(connection, cacheid, hashvalue))
-			connection->valid = false;
+	invalidations++;
 }
 
 /* What a foreign table shows may be another part of HBase's. */
@@ -580,7 +539,7 @@ refuse_prepare(void)
 				 errdetail("ROLLBACK PREPARED could not undo it.")));
 }
 
-/* Closes what no scan holds and the session does not keep.  But for the refusal it raises nothing. */
+/* Closes what no scan holds and the session does not keep.  It raises nothing once the outcome is decided. */
 static void
 end_of_transaction(XactEvent event, void *arg)
 {
@@ -588,6 +547,8 @@ end_of_transaction(XactEvent event, void *arg)
 
 	if (event == XACT_EVENT_PRE_PREPARE)
 		refuse_prepare();
+	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
+		revalidate_connections();
 	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT &&
 		event != XACT_EVENT_PREPARE)
 		return;
@@ -647,7 +608,7 @@ htable_get_connections(PG_FUNCTION_ARGS)
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 
 	InitMaterializedSRF(fcinfo, 0);
-	settle_doubts();
+	revalidate_connections();
 	for (HtableConnection *connection = connections; connection != NULL;
 		 connection = connection->next)
 	{
