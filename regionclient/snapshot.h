@@ -3,8 +3,9 @@
  *		Reading a snapshot from its files, without any server.  Public; comes with
  *		regionclient.h, which says the rules.
  *
- * A client with rc_config.storage has one table, that of the snapshot.  Scanners and walks
- * over regions work on it, and what is declared here; nothing else may be opened from it.
+ * A client with rc_config.storage has one table, that of the snapshot.  Scanners, walks over
+ * regions, rc_admin_describe_table, rc_admin_describe_families and what is declared here work on it;
+ * nothing else may be used.
  * Its reads take no filter and are not reversed.  It never waits: RC_INTERRUPTED comes every
  * few blocks instead.
  */

@@ -64,6 +64,13 @@ htable_bytes_copy(rc_bytes bytes)
 	return (rc_bytes) {copy, bytes.len};
 }
 
+/* Returns a view of the text, without its terminator. */
+static inline rc_bytes
+htable_text_bytes(const char *text)
+{
+	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
+}
+
 /* ---- install_path.c ---- */
 
 /* The path of a program or library that is installed beside this one, in current memory. */

@@ -54,7 +54,7 @@ htable_endpoint_is_there(const HtableMapping *mapping, Oid user)
 	bool volatile there = false;
 
 	user = OidIsValid(user) ? user : GetUserId();
-	if (mapping->options->snapshot != NULL || !mapping->options->use_remote_estimate || !htable_session_can_connect(mapping->serverid, user))
+	if (!mapping->options->can->aggregates || !mapping->options->use_remote_estimate || !htable_session_can_connect(mapping->serverid, user))
 		return false;
 	connection = htable_session_acquire(mapping->serverid, user);
 	PG_TRY();

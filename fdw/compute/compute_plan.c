@@ -227,7 +227,7 @@ are_provable(const RelOptInfo *rel, const Bitmapset *tested)
 		if (info->restrictions.clauses[i].target == HTABLE_TARGET_KEY)
 			key_conds = lappend(key_conds, info->restrictions.clauses[i].cond);
 	}
-	parts = htable_scan_checked_parts(info->mapping, key_conds);
+	parts = htable_decoder_checked_parts(info->mapping, key_conds);
 	return bms_is_empty(parts) || htable_validation_key_pattern(info->mapping, parts) != NULL;
 }
 

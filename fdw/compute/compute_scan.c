@@ -13,6 +13,7 @@
 
 #include "executor/executor.h"
 #include "utils/builtins.h"
+#include "utils/float.h"
 #include "utils/fmgrprotos.h"
 #include "utils/numeric.h"
 
@@ -44,13 +45,14 @@ typedef struct Numbers
 
 typedef struct Compute
 {
-	ForeignScanState *reader;	/* the scan below */
+	HtableScanDesc *desc;		/* of the scan below */
 	bool		by_rows;		/* that one runs */
 	bool		done;
 	rc_scanner_stats stats;
 
 	/* while it runs */
 	rc_read		read;
+	bool		checks_mob;		/* Its filter relies on mob_check.c. */
 	const char *key_pattern;	/* of the row keys that decode; NULL if the scan decodes no key */
 	rc_aggregate *running;
 	List	   *known;			/* Numbers that HBase has given */
@@ -72,12 +74,6 @@ take(void *ctx, int64_t value)
 	numbers->parts++;
 }
 
-static const HtableScan *
-scan_of(const Compute *compute)
-{
-	return compute->reader->fdw_state;
-}
-
 /*
  * Of the rows, or of their cells in one column, that pass a filter; NULL: that of the scan.
  * False: HBase does not compute it.  What fails without a word of a server's is an error;
@@ -86,8 +82,8 @@ scan_of(const Compute *compute)
 static bool
 run(Compute *compute, const HtableColumn *column, const rc_bytes *filter, rc_aggregate_kind kind, Numbers *numbers)
 {
-	HtableConnection *connection = scan_of(compute)->fetch.connection;
-	const char *table_name = scan_of(compute)->mapping->table_name;
+	HtableConnection *connection = compute->desc->connection;
+	const char *table_name = compute->desc->mapping->table_name;
 	rc_read		read = compute->read;
 	rc_column	wanted;
 	rc_status	status;
@@ -151,7 +147,7 @@ ask(Compute *compute, const HtableColumn *column, rc_aggregate_kind kind)
 	}
 	numbers = palloc(sizeof(Numbers));
 	if (column != NULL)
-		not_null = htable_not_null_filter(column, htable_session_host(scan_of(compute)->fetch.connection));
+		not_null = htable_not_null_filter(column, htable_session_host(compute->desc->connection));
 	if (!run(compute, column, column != NULL ? &not_null : NULL, kind, numbers))
 		return NULL;
 	numbers->kind = kind;
@@ -195,35 +191,35 @@ is_summed(List *matched, int attnum)
 static bool
 prepare_validation(Compute *compute)
 {
-	const HtableScan *scan = scan_of(compute);
+	const HtableDecoder *decoder = compute->desc->decoder;
 	Bitmapset  *parts = NULL;
 
-	if (scan->nmaps > 0 || scan->want_timestamp || scan->want_as_of)
+	if (decoder->nmaps > 0 || decoder->want_timestamp || decoder->want_as_of)
 		return false;
-	for (int i = 0; i < scan->nwanted; i++)
+	for (int i = 0; i < decoder->nwanted; i++)
 	{
-		if (!htable_validation_is_possible(scan->wanted[i].column))
+		if (!htable_validation_is_possible(decoder->wanted[i].column))
 			return false;
 	}
-	for (int i = 0; i < scan->mapping->nkeys; i++)
+	for (int i = 0; i < decoder->mapping->nkeys; i++)
 	{
-		if (scan->want_part[i])
+		if (decoder->want_part[i])
 			parts = bms_add_member(parts, i);
 	}
-	compute->key_pattern = scan->want_key ? htable_validation_key_pattern(scan->mapping, parts) : NULL;
-	return !scan->want_key || compute->key_pattern != NULL;
+	compute->key_pattern = decoder->want_key ? htable_validation_key_pattern(decoder->mapping, parts) : NULL;
+	return !decoder->want_key || compute->key_pattern != NULL;
 }
 
 /* Would the scan decode all that it looks at? */
 static bool
 would_decode(Compute *compute, List *matched)
 {
-	const HtableScan *scan = scan_of(compute);
-	HtableHost *host = htable_session_host(scan->fetch.connection);
+	const HtableDecoder *decoder = compute->desc->decoder;
+	HtableHost *host = htable_session_host(compute->desc->connection);
 
-	for (int i = 0; i < scan->nwanted; i++)
+	for (int i = 0; i < decoder->nwanted; i++)
 	{
-		const HtableColumn *column = scan->wanted[i].column;
+		const HtableColumn *column = decoder->wanted[i].column;
 
 		if (!has_none(compute, column, htable_validation_cell_filter(column, is_summed(matched, column->attnum), host)))
 			return false;
@@ -294,22 +290,45 @@ compute_one(Compute *compute, HtableComputeKind kind, const HtableColumn *column
 	return true;
 }
 
+/* Finds what the scan below would read.  It returns NULL if that does more with the rows than to take those that HBase sends. */
+static HtableRangeSet *
+describe_read(Compute *compute)
+{
+	HtableScanDesc *desc = compute->desc;
+	HtableRequest request = {0};
+
+	if (desc->mapping->options->shape != HTABLE_SHAPE_ROW || desc->mapping->row_ttl > 0 || desc->pending != NULL ||
+		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) != NULL || htable_plan_item(desc, HTABLE_PRIVATE_TARGET) != NULL)
+		return NULL;
+	compute->checks_mob = htable_mob_check_begin(desc, get_float8_infinity());
+	htable_request_resolve(desc, &request);
+	if (request.time_from > 0 || request.limit != 0)
+		return NULL;
+	request.sent_conds = request.conds;
+	htable_request_fill_read(desc, &request, false);
+	compute->read = request.read;
+	compute->read.accept = NULL;
+	if (request.read.raw || (request.test != NULL && !htable_filterplan_is_exact(request.test)))
+		return NULL;
+	return request.is_empty ? htable_ranges_none() : htable_salt_ranges(desc->mapping, request.ranges);
+}
+
 /* What the scan below would read, in parts that servers get done in time; false: it is to read. */
 static bool
 begin_compute(Compute *compute)
 {
-	const HtableScan *scan = scan_of(compute);
-	HtableConnection *connection = scan->fetch.connection;
-	double		rows = compute->reader->ss.ps.plan->plan_rows;
+	const HtableScanDesc *desc = compute->desc;
+	HtableConnection *connection = desc->connection;
+	double		rows = desc->node->ss.ps.plan->plan_rows;
 	double		calls;
 	HtableRangeSet *ranges;
 	bool		there;
 
 	compute->known = NIL;
 	if (!prepare_validation(compute) || htable_rights_exist(connection, PATIENCE) ||
-		(htable_endpoint_is_known(connection, scan->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &there) &&
+		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &there) &&
 		 !there) ||
-		!htable_scan_describe(compute->reader, &compute->read, &ranges) || ranges->nranges > MOST_RANGES)
+		(ranges = describe_read(compute)) == NULL || ranges->nranges > MOST_RANGES)
 		return false;
 	/* the endpoint would not see a column without a name */
 	for (size_t i = 0; i < compute->read.ncolumns; i++)
@@ -317,10 +336,10 @@ begin_compute(Compute *compute)
 		if (compute->read.columns[i].qualifier.len == 0 && !compute->read.columns[i].any_qualifier)
 			return false;
 	}
-	calls = htable_sizes_of_region(connection, scan->mapping->table_name) /
+	calls = htable_sizes_of_region(connection, desc->mapping->table_name) /
 		(BYTES_OF_CALL * htable_session_options(connection)->rpc_timeout);
 	if (ranges->nranges > 0)
-		ranges = htable_pieces_make(connection, scan->mapping, ranges, (int) Min(rows / ROWS_OF_CALL, 10000) + 1,
+		ranges = htable_pieces_make(connection, desc->mapping, ranges, (int) Min(rows / ROWS_OF_CALL, 10000) + 1,
 									(int) Min(calls, 1000) + 1);
 	compute->read.ranges = htable_fetch_ranges(ranges);
 	compute->read.nranges = ranges->nranges;
@@ -331,7 +350,7 @@ static bool
 compute_all(ForeignScanState *node, Compute *compute, TupleTableSlot *slot)
 {
 	List	   *matched = ((ForeignScan *) node->ss.ps.plan)->fdw_private;
-	const HtableMapping *mapping = scan_of(compute)->mapping;
+	const HtableMapping *mapping = compute->desc->mapping;
 	int			i = 0;
 	ListCell   *lc;
 
@@ -346,10 +365,7 @@ compute_all(ForeignScanState *node, Compute *compute, TupleTableSlot *slot)
 			return false;
 		i++;
 	}
-	if (!would_decode(compute, matched))
-		return false;
-	htable_mobwatch_end(compute->reader->fdw_state);
-	return true;
+	return would_decode(compute, matched);
 }
 
 /* ---- the foreign scan ---- */
@@ -385,7 +401,7 @@ htable_compute_begin(ForeignScanState *node)
 	Compute    *compute = palloc0(sizeof(Compute));
 
 	node->fdw_state = compute;
-	compute->reader = find_reader(node);
+	compute->desc = &((HtableScan *) find_reader(node)->fdw_state)->desc;
 }
 
 TupleTableSlot *
@@ -403,9 +419,12 @@ htable_compute_next(ForeignScanState *node)
 	caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
 	rescan_changed(node);
 	MemoryContextSwitchTo(caller);
-	if (compute_all(node, compute, slot))
+	compute->checks_mob = false;
+	compute->by_rows = !compute_all(node, compute, slot);
+	if (compute->checks_mob)
+		htable_mob_check_end(compute->desc);
+	if (!compute->by_rows)
 		return ExecStoreVirtualTuple(slot);
-	compute->by_rows = true;
 	MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
 	row = ExecProcNode(outerPlanState(node));
 	MemoryContextSwitchTo(caller);
@@ -424,7 +443,7 @@ void
 htable_compute_explain(const ForeignScanState *node, ExplainState *es)
 {
 	const Compute *compute = node->fdw_state;
-	const HtableMapping *mapping = scan_of(compute)->mapping;
+	const HtableMapping *mapping = compute->desc->mapping;
 	List	   *shown = NIL;
 	ListCell   *lc;
 

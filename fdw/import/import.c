@@ -330,13 +330,13 @@ open_snapshot(HtableImport *import, Oid serverid)
 				 errmsg("a snapshot has no catalogue of Apache Phoenix"),
 				 errhint("Import the table from its cluster, and declare the same columns for the snapshot.")));
 	import->snapshot = import->stmt->remote_schema;
-	return htable_session_acquire_snapshot(serverid, import->snapshot);
+	return htable_snapshot_connect(serverid, import->snapshot);
 }
 
 static void
 import_snapshot(HtableImport *import)
 {
-	rc_bytes	table = rc_snapshot_about(htable_session_snapshot(import->connection))->table;
+	rc_bytes	table = rc_snapshot_about(rc_client_snapshot(htable_session_client(import->connection)))->table;
 
 	import_sampled(import, htable_host_text(pnstrdup((const char *) table.data, table.len)));
 }

@@ -15,9 +15,10 @@ typedef struct Reader
 {
 	Relation	rel;
 	const HtableRowSearch *search;
-	HtableScan *scan;
+	HtableFetch fetch;
+	HtableDecoder *decoder;
 	TupleTableSlot *slot;
-	HtableScan *earlier_scan;	/* It is NULL unless the search has an earlier mapping. */
+	HtableDecoder *earlier_decoder;	/* It is NULL unless the search has an earlier mapping. */
 	TupleTableSlot *earlier_slot;
 	HtablePending *pending;		/* It is NULL if no changes wait. */
 	MemoryContext row_context;
@@ -41,27 +42,17 @@ htable_migrate_try_connect(Relation rel)
 	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(rel));
 	Oid			userid = reading_user(rel, serverid);
 
-	if (!htable_has_user_mapping(serverid, userid) || htable_server_has_storage(serverid))
-		return NULL;
-	return htable_session_acquire(serverid, userid);
+	return htable_session_can_connect(serverid, userid) ? htable_session_acquire(serverid, userid) : NULL;
 }
 
 /* ---- one row ---- */
 
-static bool
-decode_next(HtableScan *scan, TupleTableSlot *slot)
-{
-	return htable_unplanned_next(scan, slot, 0);
-}
-
 /* Returns the slot with the next SQL row of the HBase row, or NULL. */
 static TupleTableSlot *
-next_slot(const Reader *reader, HtableScan *scan, TupleTableSlot *slot)
+next_slot(const Reader *reader, HtableDecoder *decoder, TupleTableSlot *slot)
 {
-	if (scan == NULL || !htable_scan_decode(scan, decode_next, slot))
+	if (decoder == NULL || !htable_decoder_next(decoder, slot))
 		return NULL;
-	if (TTS_EMPTY(slot))
-		ExecStoreVirtualTuple(slot);
 	slot->tts_tableOid = RelationGetRelid(reader->rel);
 	return slot;
 }
@@ -74,18 +65,18 @@ row_matches(const Reader *reader, const rc_row *row)
 	bool		found = false;
 
 	CHECK_FOR_INTERRUPTS();
-	htable_unplanned_load(reader->scan, row);
-	if (reader->earlier_scan != NULL)
-		htable_unplanned_load(reader->earlier_scan, row);
+	htable_decoder_load(reader->decoder, row);
+	if (reader->earlier_decoder != NULL)
+		htable_decoder_load(reader->earlier_decoder, row);
 	do
 	{
-		TupleTableSlot *slot = next_slot(reader, reader->scan, reader->slot);
-		TupleTableSlot *earlier = next_slot(reader, reader->earlier_scan, reader->earlier_slot);
+		TupleTableSlot *slot = next_slot(reader, reader->decoder, reader->slot);
+		TupleTableSlot *earlier = next_slot(reader, reader->earlier_decoder, reader->earlier_slot);
 
 		if (slot == NULL && earlier == NULL)
 			break;
 		found = search->matches == NULL || search->matches(search->arg, slot, earlier);
-	} while (!found && search->mapping->options->shape != HTABLE_SHAPE_ROW);
+	} while (!found);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(reader->row_context);
 	return found;
@@ -102,7 +93,7 @@ first_row(HtableFetch *fetch, const rc_read *read)
 
 	PG_TRY();
 	{
-		htable_fetch_open(fetch, read, false);
+		htable_fetch_open(fetch, read);
 		row = htable_fetch_next(fetch);
 	}
 	PG_CATCH();
@@ -118,19 +109,19 @@ first_row(HtableFetch *fetch, const rc_read *read)
 
 /* Is it enough to read the wanted cells, and the first cell as proof that the row exists? */
 static bool
-needs_few_cells(const HtableScan *scan)
+needs_few_cells(const HtableDecoder *decoder)
 {
-	const HtableMapping *mapping = scan->mapping;
+	const HtableMapping *mapping = decoder->mapping;
 
-	return mapping->options->shape == HTABLE_SHAPE_ROW && mapping->options->snapshot == NULL &&
-		mapping->row_ttl == 0 && scan->nmaps == 0 && !scan->want_timestamp;
+	return mapping->options->shape == HTABLE_SHAPE_ROW && mapping->options->can->filters &&
+		mapping->row_ttl == 0 && decoder->nmaps == 0 && !decoder->want_timestamp;
 }
 
 static bool
-find_stored_row(const Reader *reader)
+find_stored_row(Reader *reader)
 {
-	HtableScan *scan = reader->scan;
-	const HtableMapping *mapping = scan->mapping;
+	HtableDecoder *decoder = reader->decoder;
+	const HtableMapping *mapping = decoder->mapping;
 	const HtableRangeSet *ranges = htable_ranges_prefix(mapping->key_prefix);
 	rc_read		read = {
 		.ranges = htable_fetch_ranges(ranges),
@@ -140,12 +131,12 @@ find_stored_row(const Reader *reader)
 		.scan_concurrency = mapping->options->scan_concurrency
 	};
 
-	htable_rights_check(scan->fetch.connection, mapping, false);
-	htable_unplanned_read(scan, &read);
-	if (needs_few_cells(scan))
-		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FILTER, scan->attnos, 0, NULL,
-							  htable_session_host(scan->fetch.connection));
-	for (const rc_row *row = first_row(&scan->fetch, &read); row != NULL; row = htable_fetch_next(&scan->fetch))
+	htable_rights_check(reader->fetch.connection, mapping, false);
+	htable_unplanned_read(reader->fetch.connection, decoder, &read);
+	if (needs_few_cells(decoder))
+		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FILTER, decoder->attnos, 0, NULL,
+							  htable_session_host(reader->fetch.connection));
+	for (const rc_row *row = first_row(&reader->fetch, &read); row != NULL; row = htable_fetch_next(&reader->fetch))
 	{
 		bool		is_changed = reader->pending != NULL && htable_pending_has(reader->pending, row->key, HTABLE_NEWEST);
 
@@ -167,25 +158,22 @@ take_changed_row(void *arg, const rc_row *row)
 static bool
 find_changed_row(Reader *reader)
 {
-	htable_changed_walk(reader->scan, reader->pending, 1, take_changed_row, reader, &reader->scan->fetch.total);
+	htable_changed_walk(reader->fetch.connection, reader->decoder->mapping, reader->pending, 1, take_changed_row, reader, reader->fetch.total);
 	return reader->found_changed;
 }
 
 /* Unlike htable_unplanned_make_of, this ignores the setting htable_fdw.as_of. */
-static HtableScan *
-make_scan(HtableMapping *mapping, List *attnos)
+static HtableDecoder *
+make_decoder(HtableMapping *mapping, List *attnos)
 {
-	HtableScan *scan = palloc0(sizeof(HtableScan));
+	HtableDecoder *decoder = htable_decoder_make(mapping, attnos, NIL);
 
-	scan->mapping = mapping;
-	scan->as_of.time_to = PG_INT64_MAX;
+	decoder->as_of.time_to = PG_INT64_MAX;
 	if (mapping->as_of_option >= 0)
-		scan->as_of = htable_asof_declared(mapping);
+		decoder->as_of = htable_asof_declared(mapping);
 	else if (mapping->as_of != NULL)
-		scan->as_of.shown = htable_instant_show(mapping->as_of->typid, PG_INT64_MAX);
-	scan->fetch.table_name = mapping->table_name;
-	htable_scan_choose_columns(scan, attnos);
-	return scan;
+		decoder->as_of.shown = htable_instant_show(mapping->as_of->typid, PG_INT64_MAX);
+	return decoder;
 }
 
 static void
@@ -198,10 +186,10 @@ static bool
 run_search(Reader *reader)
 {
 	const HtableMapping *mapping = reader->search->mapping;
-	HtableFetch *fetch = &reader->scan->fetch;
+	HtableFetch *fetch = &reader->fetch;
 	volatile bool found = false;
 
-	fetch->connection = htable_session_acquire_for(mapping, reading_user(reader->rel, mapping->serverid));
+	fetch->connection = htable_source_methods(mapping)->connect(mapping, reading_user(reader->rel, mapping->serverid));
 	PG_TRY();
 	{
 		found = find_stored_row(reader) || (reader->pending != NULL && find_changed_row(reader));
@@ -222,13 +210,14 @@ htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
 	ErrorContextCallback callback = {error_context_stack, search_context, mapping->relname};
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(caller, "htable_fdw verification", ALLOCSET_DEFAULT_SIZES);
-	Reader		reader = {.rel = rel,.search = search};
+	rc_scanner_stats ignored = {0};
+	Reader		reader = {.rel = rel,.search = search,.fetch = {.table_name = mapping->table_name,.total = &ignored}};
 	bool		found;
 
 	MemoryContextSwitchTo(context);
 	reader.row_context = AllocSetContextCreate(context, "htable_fdw verified row", ALLOCSET_DEFAULT_SIZES);
-	reader.scan = make_scan(mapping, search->attnos);
-	reader.earlier_scan = search->earlier != NULL ? make_scan(search->earlier, search->attnos) : NULL;
+	reader.decoder = make_decoder(mapping, search->attnos);
+	reader.earlier_decoder = search->earlier != NULL ? make_decoder(search->earlier, search->attnos) : NULL;
 	reader.slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	reader.earlier_slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	if (mapping->as_of_option < 0 && !mapping->options->raw)

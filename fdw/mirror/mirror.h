@@ -17,13 +17,6 @@
 
 #include "access/xlogdefs.h"
 
-/* Returns a view of the text, without its terminator. */
-static inline rc_bytes
-htable_text_bytes(const char *text)
-{
-	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
-}
-
 /* ---- mirror_settings.c ---- */
 
 /* No more apply workers than this can be configured. */

@@ -570,7 +570,7 @@ htable_peer_remove(void)
 
 	if (record == NULL)
 		return NULL;
-	t.connection = htable_mirror_hold(htable_session_acquire_alone(&record->options));
+	t.connection = htable_mirror_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options, (rc_config) {0}, ""));
 	t.peer.id = record->id;
 
 	/*

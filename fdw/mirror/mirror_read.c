@@ -50,7 +50,7 @@ close_reader(HtableReader *reader)
 	if (reader->scanner != NULL)
 		rc_scanner_close(reader->scanner, false);
 	reader->scanner = NULL;
-	htable_scan_report_bad(reader->scan);
+	htable_decoder_report(reader->decoder);
 }
 
 static HtableReader *
@@ -60,7 +60,7 @@ make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth
 
 	reader->mrel = mrel;
 	reader->attnos = depth == HTABLE_READ_ROWS ? mrel->attnos : list_truncate(list_copy(mrel->attnos), mrel->keys->natts);
-	reader->scan = htable_unplanned_make_of(mapping, reader->attnos);
+	reader->decoder = htable_unplanned_make_of(mapping, reader->attnos);
 	reader->slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(mrel->foreign)), &TTSOpsVirtual);
 	reader->values = palloc(sizeof(Datum) * mrel->columns->natts);
 	reader->nulls = palloc(sizeof(bool) * mrel->columns->natts);
@@ -86,13 +86,13 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	};
 	rc_error	err;
 
-	reader->scan->fetch.connection = connection;
+	reader->connection = connection;
 	htable_mirror_at_reset(abandon_reader, reader);
 	htable_rights_check(connection, mapping, false);
-	htable_unplanned_read(reader->scan, &read);
+	htable_unplanned_read(connection, reader->decoder, &read);
 	/* With row_ttl the marker's versions decide whether a row exists. */
 	if (depth != HTABLE_READ_ROWS && mapping->row_ttl == 0)
-		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FIRST_KEY, reader->scan->attnos, 0, NULL, htable_session_host(connection));
+		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FIRST_KEY, reader->decoder->attnos, 0, NULL, htable_session_host(connection));
 	if (ranges->nranges > 0 && rc_scanner_open(htable_session_client(connection), &read, &reader->scanner, &err) != RC_OK)
 		htable_mirror_raise(mrel, &err);
 	return reader;
@@ -112,7 +112,7 @@ htable_reader_next(HtableReader *reader)
 	rc_status	status = RC_OK;
 
 	CHECK_FOR_INTERRUPTS();
-	htable_session_set_deadline(reader->scan->fetch.connection);
+	htable_session_set_deadline(reader->connection);
 	while (reader->scanner != NULL && (status = rc_scanner_next(reader->scanner, &row, &reader->failure)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	reader->failure.status = status;
@@ -128,19 +128,9 @@ htable_reader_next(HtableReader *reader)
 bool
 htable_reader_decode(HtableReader *reader, const rc_row *row)
 {
-	HtableScan *scan = reader->scan;
-	ErrorContextCallback context = {error_context_stack, htable_scan_decode_context, scan};
+	bool		good = row->ncells > 0 ? htable_decode_row(reader->decoder, row, reader->slot) : htable_decode_key(reader->decoder, row->key, reader->slot);
 	ListCell   *lc;
-	bool		good;
 
-	error_context_stack = &context;
-	scan->row = row->ncells > 0 ? htable_row_live(scan, row) : row;
-	scan->in_row = true;
-	scan->decoding = NULL;
-	if (row->ncells == 0)
-		memset(reader->slot->tts_isnull, true, sizeof(bool) * reader->slot->tts_tupleDescriptor->natts);
-	good = row->ncells > 0 ? htable_shape_row_store(scan, reader->slot) : htable_shape_decode_key(scan, reader->slot);
-	error_context_stack = context.previous;
 	foreach(lc, reader->attnos)
 	{
 		reader->values[foreach_current_index(lc)] = reader->slot->tts_values[lfirst_int(lc) - 1];

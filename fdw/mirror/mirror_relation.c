@@ -36,8 +36,8 @@ htable_mirror_rel_why_not(const HtableMapping *mapping)
 		return "Only in shape \"row\" does a row key name one row.";
 	if (mapping->as_of_option >= 0)
 		return "Its option \"as_of\" shows the past.";
-	if (mapping->options->snapshot != NULL)
-		return "It shows a snapshot, which never changes.";
+	if (mapping->options->can->why_no_mirror != NULL)
+		return mapping->options->can->why_no_mirror;
 	if (mapping->nkeys == 0)
 		return "It has no column for the row key.";
 	if (strncmp(mapping->table_name, "hbase:", strlen("hbase:")) == 0)

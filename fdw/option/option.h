@@ -11,6 +11,39 @@
 
 #include "fdw/base/base.h"
 
+/* ---- capabilities.c: what a source of rows can do ---- */
+
+typedef enum HtableSourceKind
+{
+	HTABLE_SOURCE_SERVERS,
+	HTABLE_SOURCE_SNAPSHOT
+} HtableSourceKind;
+
+/* The planner, statistics and EXPLAIN ask this, and never which kind of source it is. */
+typedef struct HtableCapabilities
+{
+	HtableSourceKind kind;		/* It chooses the HtableSourceMethods. */
+	bool		filters;		/* It tests cells, and leaves out cells or their values. */
+	bool		reverse;		/* It reads in descending key order, too. */
+	bool		limits;			/* It stops after a number of rows. */
+	bool		aggregates;		/* It may compute aggregates. */
+	bool		has_servers;	/* Servers that all processes share read several regions at a time, and can be awaited. */
+	bool		has_index;		/* It tells the size of a key range without reading rows. */
+	bool		shows_counters; /* EXPLAIN ANALYZE shows them without VERBOSE. */
+	bool		writes;			/* Its rows can be changed and locked. */
+	const char *why_read_only;	/* This sentence says why not. */
+	const char *why_no_mirror;	/* It is NULL if a mirror can follow the rows. */
+
+	Cost		call_cost;		/* A lookup costs one call, and key_cost for each key. */
+	Cost		key_cost;
+	Cost		row_read_cost;	/* The source finds a row, and walks over its cells. */
+	Cost		cell_read_cost;
+	Cost		cell_send_cost; /* The wanted cells are sent and received. */
+	Cost		byte_send_cost;
+} HtableCapabilities;
+
+extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capabilities;
+
 /* ---- option_resolved.c ---- */
 
 typedef enum HtableShape
@@ -146,6 +179,7 @@ typedef struct HtableTableOptions
 	HtableUniqueCheck unique_check;
 	rc_durability durability;
 	int			batch_size;		/* rows */
+	const HtableCapabilities *can;	/* The options above choose the source. */
 } HtableTableOptions;
 
 /* Server and user mapping options, resolved with their defaults; palloc'd strings. */
@@ -269,6 +303,9 @@ extern List *htable_option_entries(const char *value);
 
 /* The reverse of htable_option_bytes; text: the bytes as text of the database, NULL where they are none. */
 extern char *htable_option_escape(rc_bytes bytes, const char *text);
+
+/* Appends "family:qualifier" with escapes to a comma-separated list. */
+extern void htable_append_column(StringInfo out, rc_bytes family, rc_bytes qualifier);
 
 /* ---- option_check.c: strings of a certain form ---- */
 

@@ -458,3 +458,9 @@ htable_option_escape(rc_bytes bytes, const char *text)
 	}
 	return buf.data;
 }
+
+void
+htable_append_column(StringInfo out, rc_bytes family, rc_bytes qualifier)
+{
+	appendStringInfo(out, "%s%s:%s", out->len > 0 ? ", " : "", htable_option_escape(family, NULL), htable_option_escape(qualifier, NULL));
+}

@@ -166,10 +166,12 @@ htable_table_options(Oid relid)
 	if (options->table_name == NULL)
 		options->table_name = checked("table_name", get_rel_name(relid));
 	options->table_name = bare_table_name(options->table_name);
-	if (options->snapshot != NULL)
+	options->can = options->snapshot != NULL ? &htable_snapshot_capabilities : &htable_server_capabilities;
+	options->async_capable = options->async_capable && options->can->has_servers;
+	if (!options->can->writes)
 	{
-		options->updatable = options->async_capable = false;
-		options->read_only_reason = "It shows a snapshot.";
+		options->updatable = false;
+		options->read_only_reason = unconstify(char *, options->can->why_read_only);
 	}
 	return options;
 }

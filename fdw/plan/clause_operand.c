@@ -66,7 +66,7 @@ htable_clause_column_refusal(HtableClauseContext *cx, const HtableColumn *column
 {
 	if (cx->as_cells != htable_clause_is_tested(column))
 		return htable_clause_not_ours;
-	if (cx->as_cells && cx->mapping->options->snapshot != NULL)
+	if (cx->as_cells && !cx->mapping->options->can->filters)
 		return "files have no filters";
 	switch (column->kind)
 	{

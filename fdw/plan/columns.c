@@ -261,7 +261,7 @@ first_cell_rule(const HtableRelInfo *info)
 
 /* A family's files have all its columns: naming some pays only where other families stay closed. */
 static HtableMarkerRule
-rule_for_files(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted, AttrNumber *marker_attno)
+rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted, AttrNumber *marker_attno)
 {
 	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
 
@@ -321,8 +321,8 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 			unwanted_bytes += htable_cost_cell_bytes(mapping, column);
 		}
 	}
-	if (mapping->options->snapshot != NULL)
-		return rule_for_files(root, rel, clauses, wanted, marker_attno);
+	if (!mapping->options->can->filters)
+		return rule_without_filters(root, rel, clauses, wanted, marker_attno);
 	if (nwanted == 0 && mapping->nfamilies <= 1 && !mapping->has_marker)
 		return first_cell_rule(info);
 

@@ -11,7 +11,6 @@
  * round trip and is the same in every session.
  */
 #include "plan.h"
-#include "fdw/scan/target.h"
 
 #include <math.h>
 
@@ -31,9 +30,8 @@
 #define DEFAULT_VERSIONS	3.0
 #define DEFAULT_CELLS		10.0
 
-/* One round trip, in units of seq_page_cost (HTABLE_COST_US).  Rows have their prices in rowcost.c. */
-#define ROUND_TRIP_COST		15.0
-#define BUCKET_COST			5.0	/* another bucket of salted keys, asked beside the first */
+/* Another bucket of salted keys is asked beside the first.  Calls and rows have their prices in capabilities.c. */
+#define BUCKET_COST			5.0
 
 /*
  * What HBase's endpoint does with a row.  Counting it takes the server no longer than
@@ -48,9 +46,6 @@
 
 /* Rows of it, if perhaps not all are wanted (regionscan.c). */
 #define FIRST_ROWS			100
-
-/* A region server finds a key in about 10 us. */
-#define KEY_COST			1.0
 
 /* Keeping a row for later runs of a scan: it is hashed, sorted and stored, with a head of so many bytes. */
 #define KEEP_ROW_COST		0.03
@@ -233,7 +228,7 @@ htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *c
 static double
 first_part(PlannerInfo *root, const HtableRelInfo *info, double sent, double processes)
 {
-	if (info->mapping->options->snapshot != NULL)
+	if (!info->mapping->options->can->has_servers)
 		return 0;
 	if (!htable_takes_whole(root))
 		return processes > 1 ? Min(FIRST_ROWS * processes / sent, 1) : 0;
@@ -271,13 +266,13 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	sent = rows_of(root, rel, narrowed.sent, narrowed.keys);
 
 	cost_qual_eval(&quals, rinfos, root);
-	*startup = ROUND_TRIP_COST + quals.startup + rel->reltarget->cost.startup;
+	*startup = info->mapping->options->can->call_cost + quals.startup + rel->reltarget->cost.startup;
 	if (info->mapping->options->salt_buckets > 0 && narrowed.keys == 0)
 		*startup += BUCKET_COST * (info->mapping->options->salt_buckets - 1);
 	read = list_length(narrowed.sent) > list_length(narrowed.read) ? rows_of(root, rel, narrowed.read, narrowed.keys) : sent;
 	there = read * info->row.read + sent * info->row.send / 2;
 	/* who sets parallel_workers knows that they help */
-	there /= rel->rel_parallel_workers > 0 || info->mapping->options->snapshot != NULL ? processes : htable_cost_servers_gain(processes);
+	there /= rel->rel_parallel_workers > 0 || !info->mapping->options->can->has_servers ? processes : htable_cost_servers_gain(processes);
 	here = sent * (info->row.send / 2 + cpu_tuple_cost + quals.per_tuple) + *rows * rel->reltarget->cost.per_tuple;
 	*total = *startup + there + here / processes;
 	*rows = clamp_row_est(*rows / processes);
@@ -301,7 +296,9 @@ htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 Cost
 htable_cost_lookup(const Path *path, double rows, double at_a_time)
 {
-	return path->startup_cost * ceil(rows / at_a_time) + (path->total_cost - path->startup_cost + KEY_COST) * rows;
+	const HtableCapabilities *can = ((HtableRelInfo *) path->parent->fdw_private)->mapping->options->can;
+
+	return path->startup_cost * ceil(rows / at_a_time) + (path->total_cost - path->startup_cost + can->key_cost) * rows;
 }
 
 /* Does the expression use a value that may differ from one run of the scan to the next? */
@@ -324,7 +321,7 @@ make_float(double value)
 }
 
 List *
-htable_cost_keep(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos)
+htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	Narrowed	narrowed = narrow_by(classified, rinfos, info->unsent);
@@ -345,8 +342,8 @@ htable_cost_keep(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classi
 		kept = rows_of(root, rel, steady, narrowed.keys);
 	if (list_length(narrowed.read) < list_length(narrowed.sent))
 		read = rows_of(root, rel, narrowed.read, narrowed.keys);
-	reading = ROUND_TRIP_COST + read * info->row.read;
-	/* These are in the order of HtableKeepPrivate. */
+	reading = info->mapping->options->can->call_cost + read * info->row.read;
+	/* These are in the order of HtableSpoolEstimate. */
 	return list_make3(make_float(reading + sent * info->row.send),
 					  make_float(reading + kept * (info->row.send + KEEP_ROW_COST + KEEP_BYTE_COST * bytes)),
 					  make_float(kept * bytes));
@@ -360,7 +357,7 @@ htable_cost_compute(PlannerInfo *root, RelOptInfo *rel, int passes, Cost *startu
 	double		rows = rows_of(root, rel, narrowed.read, narrowed.keys);
 
 	/* regions are looked up first */
-	*startup = ROUND_TRIP_COST * (passes + 1) + rows * (passes == 1 ? COUNT_COST : (info->row.read + COLUMN_COST) * passes);
+	*startup = info->mapping->options->can->call_cost * (passes + 1) + rows * (passes == 1 ? COUNT_COST : (info->row.read + COLUMN_COST) * passes);
 	*total = *startup + cpu_tuple_cost;
 }
 

@@ -16,7 +16,6 @@
  * row.
  */
 #include "plan.h"
-#include "fdw/scan/target.h"
 
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
@@ -121,7 +120,7 @@ order_surcharge(RelOptInfo *rel, double rows, Cost total)
 {
 	HtableRelInfo *info = rel->fdw_private;
 
-	if (info->mapping->options->snapshot == NULL && rows * rel->reltarget->width > info->mapping->options->scan_window)
+	if (info->mapping->options->can->has_servers && rows * rel->reltarget->width > info->mapping->options->scan_window)
 		return total * KEY_ORDER_SURCHARGE;
 	/* of keys that are listed the order is known */
 	return info->mapping->options->salt_buckets > 1 && !info->by_keys ? total * MERGE_SURCHARGE : 0;
@@ -174,8 +173,7 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 static void
 add_unparameterised_paths(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed)
 {
-	/* the cells of a block can only be read forward */
-	if (reversed && ((HtableRelInfo *) rel->fdw_private)->mapping->options->snapshot != NULL)
+	if (reversed && !((HtableRelInfo *) rel->fdw_private)->mapping->options->can->reverse)
 		return;
 	add_scan_path(root, rel, pathkeys, reversed, rel->lateral_relids, NULL);
 	add_shared_path(root, rel, pathkeys, reversed);
@@ -335,7 +333,7 @@ limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local
 	Query	   *query = root->parse;
 
 	/* first: the path of aggregates is a foreign one, too, and has no such info */
-	return IS_SIMPLE_REL(rel) && htable_enable_limit && local == NIL &&
+	return IS_SIMPLE_REL(rel) && htable_enable_limit && local == NIL && info->mapping->options->can->limits &&
 		info->mapping->options->shape != HTABLE_SHAPE_VERSIONS &&
 		info->mapping->options->on_bad_key == HTABLE_ON_BAD_ERROR &&
 		query->commandType == CMD_SELECT && query->limitCount != NULL &&
@@ -439,7 +437,7 @@ typedef struct Division
 	List	   *local_reasons;
 	bool		points;			/* they fix the row keys */
 	bool		is_short;		/* ... or leave few rows to be read */
-	List	   *keep;			/* HTABLE_PRIVATE_KEEP */
+	List	   *spool;			/* HTABLE_PRIVATE_SPOOL */
 } Division;
 
 /*
@@ -487,7 +485,7 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 	division->points = result.keys > 0;
 	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, &result, rinfos) <= HTABLE_SHORT_READ;
 	if (!division->points && !is_alone(cx->root))
-		division->keep = htable_cost_keep(cx->root, cx->rel, &result, rinfos);
+		division->spool = htable_cost_spool(cx->root, cx->rel, &result, rinfos);
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
 		RestrictInfo *rinfo = list_nth_node(RestrictInfo, rinfos, i);
@@ -596,7 +594,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
-	items[HTABLE_PRIVATE_KEEP] = division.keep;
+	items[HTABLE_PRIVATE_SPOOL] = division.spool;
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)

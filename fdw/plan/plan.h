@@ -147,8 +147,8 @@ extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const Ht
 /* Of a path that is for one row of a join: what it costs when it reads for so many, as many at a time as that. */
 extern Cost htable_cost_lookup(const Path *path, double rows, double at_a_time);
 
-/* Returns HTABLE_PRIVATE_KEEP for the scan by these clauses. */
-extern List *htable_cost_keep(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos);
+/* Returns HTABLE_PRIVATE_SPOOL for the scan by these clauses. */
+extern List *htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos);
 
 /* That HBase computes aggregates of the rows that the restrictions leave, in so many passes. */
 extern void htable_cost_compute(PlannerInfo *root, RelOptInfo *rel, int passes, Cost *startup, Cost *total);

@@ -4,27 +4,15 @@
  *
  * A region server walks over the cells of each row in the ranges, and shows those that are
  * asked for to each comparison of the filter.  It sends these cells of the rows that pass.
- * Prices are in units of seq_page_cost (HTABLE_COST_US); their ratios are those of scans of
- * TPC-H's tables in the block cache.
+ * The source has its prices in capabilities.c.
  */
 #include "plan.h"
 
 #include "optimizer/restrictinfo.h"
 
-/* Finding a row, and walking over a cell of it. */
-#define ROW_READ_COST		0.01
-#define CELL_READ_COST		0.007
-
 /* One comparison sees one cell.  In an OR it counts as several: HBase remembers a cell for each arm. */
 #define CELL_TEST_COST		0.0005
 #define TESTS_OF_ARM		4
-
-/* Sending and receiving. */
-#define CELL_SEND_COST		0.002
-#define BYTE_SEND_COST		0.0001
-
-/* Reading a cell from a file, in place of all that. */
-#define CELL_FILE_COST		0.004
 
 /* Cells of a map, of which nothing is known. */
 #define MAP_CELLS			10
@@ -160,6 +148,7 @@ void
 htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs)
 {
 	HtableRelInfo *info = rel->fdw_private;
+	const HtableCapabilities *can = info->mapping->options->can;
 	Bitmapset  *wanted;
 	double		stored = 1;
 	double		seen = 1;
@@ -178,13 +167,8 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs)
 		stored = count_cells(info->mapping, NULL, true, &info->row.stored_bytes);
 		seen = count_cells(info->mapping, wanted, all, &info->row.bytes);
 	}
-	info->row.read = ROW_READ_COST + CELL_READ_COST * stored + CELL_TEST_COST * seen * info->tests;
-	info->row.send = CELL_SEND_COST * seen + BYTE_SEND_COST * info->row.bytes;
-	if (info->mapping->options->snapshot != NULL)
-	{
-		info->row.read = CELL_FILE_COST * stored;
-		info->row.send = 0;
-	}
+	info->row.read = can->row_read_cost + can->cell_read_cost * stored + CELL_TEST_COST * seen * info->tests;
+	info->row.send = can->cell_send_cost * seen + can->byte_send_cost * info->row.bytes;
 	if (info->tests > 0 && info->analyzed && !info->by_keys && info->mapping->options->shape == HTABLE_SHAPE_ROW &&
 		htable_takes_whole(root))
 		choose_unsent(root, rel, exprs, CELL_TEST_COST * seen);

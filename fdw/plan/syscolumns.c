@@ -9,7 +9,6 @@
  * with, is let pass: there are programs that ask for it with every table.
  */
 #include "plan.h"
-#include "fdw/scan/target.h"
 
 #include "access/sysattr.h"
 #include "catalog/heap.h"

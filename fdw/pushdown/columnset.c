@@ -239,7 +239,7 @@ htable_columnset_wants_values(const HtableMapping *mapping, Bitmapset *attnos)
 			bms_is_member(i + 1, attnos))
 			return true;
 	}
-	return !htable_enable_projection || mapping->options->snapshot != NULL;
+	return !htable_enable_projection || !mapping->options->can->filters;
 }
 
 bool
@@ -360,7 +360,7 @@ htable_columnset_fill(rc_read *read, const HtableMapping *mapping, HtableMarkerR
 	/* the first cells of rows serve for estimates only */
 	if (mapping->row_ttl > 0 && rule != HTABLE_MARKER_FIRST_CELL)
 		read->max_versions = RC_ALL_VERSIONS;
-	if (mapping->options->snapshot == NULL)
+	if (mapping->options->can->filters)
 		read_filtered(read, mapping, rule, attnos, test, host);
 	htable_columnset_accept(read, mapping, test);
 	/* a column that every row has, or any cell, of which the first will do */

@@ -32,6 +32,13 @@
 /* Rows of some scans after which the others are looked at. */
 #define ROWS_IN_A_ROW	64
 
+typedef struct HtableAsync
+{
+	int			fd;				/* The Append waits for this descriptor; it is -1 until then. */
+	AsyncRequest *running[HTABLE_ASYNC_SCANS];	/* The first scan below an Append lists those that run. */
+	AsyncRequest **place;		/* This is the scan's entry in that list, or NULL. */
+} HtableAsync;
+
 static HtableScan *
 scan_of(const AsyncRequest *areq)
 {
@@ -41,8 +48,33 @@ scan_of(const AsyncRequest *areq)
 static bool
 is_ours(const AsyncRequest *areq)
 {
-	return castNode(ForeignScanState, areq->requestee)->fdwroutine->ForeignAsyncRequest ==
-		htableForeignAsyncRequest;
+	return htable_is_ours(castNode(ForeignScanState, areq->requestee)->fdwroutine);
+}
+
+static HtableAsync *
+async_of(const AsyncRequest *areq)
+{
+	HtableScan *scan = scan_of(areq);
+
+	if (scan->async == NULL)
+	{
+		scan->async = MemoryContextAllocZero(GetMemoryChunkContext(scan), sizeof(HtableAsync));
+		scan->async->fd = -1;
+	}
+	return scan->async;
+}
+
+void
+htable_async_leave(HtableAsync *async)
+{
+	if (async->place != NULL)
+		*async->place = NULL;
+	async->place = NULL;
+	if (async->fd < 0)
+		return;
+	close(async->fd);
+	ReleaseExternalFD();
+	async->fd = -1;
 }
 
 /* The scans of ours below the same Append that run are noted in the first one; NULL: a free place. */
@@ -55,7 +87,7 @@ running_of(const AsyncRequest *areq)
 	do
 		i = bms_next_member(append->as_asyncplans, i);
 	while (!is_ours(append->as_asyncrequests[i]));
-	return scan_of(append->as_asyncrequests[i])->async_running;
+	return async_of(append->as_asyncrequests[i])->running;
 }
 
 /* A free place, NULL: no other scan may begin. */
@@ -88,8 +120,10 @@ look_after_others(const AsyncRequest *areq)
 	running = running_of(areq);
 	for (int i = 0; i < HTABLE_ASYNC_SCANS; i++)
 	{
-		if (running[i] != NULL)
-			htable_fetch_peek(&scan_of(running[i])->fetch);
+		HtableSource *awaited = running[i] != NULL ? scan_of(running[i])->row.awaited : NULL;
+
+		if (awaited != NULL)
+			awaited->ops->prefetch(awaited);
 	}
 }
 
@@ -98,15 +132,15 @@ static void
 produce(AsyncRequest *areq)
 {
 	HtableScan *scan = scan_of(areq);
+	HtableAsync *async = async_of(areq);
 	TupleTableSlot *slot;
 
-	scan->fetch.no_wait = true;
+	scan->row.no_wait = true;
 	slot = areq->requestee->ExecProcNodeReal(areq->requestee);
-	scan->fetch.no_wait = false;
-	if (scan->fetch.open && scan->async_place == NULL &&
-		(scan->async_place = free_place(areq)) != NULL)
-		*scan->async_place = areq;
-	if (TupIsNull(slot) && scan->fetch.awaited != NULL)
+	scan->row.no_wait = false;
+	if (scan->state == HTABLE_RUN_OPEN && async->place == NULL && (async->place = free_place(areq)) != NULL)
+		*async->place = areq;
+	if (TupIsNull(slot) && scan->row.awaited != NULL)
 		ExecAsyncRequestPending(areq);
 	else
 		ExecAsyncRequestDone(areq, slot);
@@ -138,13 +172,13 @@ begin_others(const AsyncRequest *areq)
 	AppendState *append = castNode(AppendState, areq->requestor);
 	int			i = -1;
 
-	if (scan_of(areq)->fetch.open || append->ps.chgParam != NULL)
+	if (scan_of(areq)->state == HTABLE_RUN_OPEN || append->ps.chgParam != NULL)
 		return;
 	while ((i = bms_next_member(append->as_valid_asyncplans, i)) >= 0)
 	{
 		AsyncRequest *other = append->as_asyncrequests[i];
 
-		if (!other->callback_pending || !is_ours(other) || scan_of(other)->begun)
+		if (!other->callback_pending || !is_ours(other) || scan_of(other)->state != HTABLE_RUN_NEW)
 			continue;
 		if (free_place(areq) == NULL)
 			return;
@@ -155,7 +189,7 @@ begin_others(const AsyncRequest *areq)
 void
 htableForeignAsyncRequest(AsyncRequest *areq)
 {
-	if (!scan_of(areq)->begun && free_place(areq) == NULL)
+	if (scan_of(areq)->state == HTABLE_RUN_NEW && free_place(areq) == NULL)
 		ExecAsyncRequestPending(areq);
 	else
 	{
@@ -169,20 +203,16 @@ htableForeignAsyncRequest(AsyncRequest *areq)
 static int
 watch(HtableScan *scan)
 {
-	int			fd;
-	rc_error	err;
+	int			fd = scan->row.awaited->ops->watch(scan->row.awaited);
 
-	if (rc_scanner_watch(scan->fetch.awaited, &fd, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(scan->fetch.connection),
-						  scan->mapping->table_name);
-	if (scan->async_fd >= 0)
-		return scan->async_fd;
+	if (scan->async->fd >= 0)
+		return scan->async->fd;
 	if (!AcquireExternalFD())
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
-				 errmsg("out of file descriptors for foreign table \"%s\"", scan->mapping->relname)));
-	scan->async_fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-	if (scan->async_fd < 0)
+				 errmsg("out of file descriptors for foreign table \"%s\"", scan->desc.mapping->relname)));
+	scan->async->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	if (scan->async->fd < 0)
 	{
 		int			error = errno;
 
@@ -191,9 +221,9 @@ watch(HtableScan *scan)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
 				 errmsg("could not duplicate a file descriptor for foreign table \"%s\": %m",
-						scan->mapping->relname)));
+						scan->desc.mapping->relname)));
 	}
-	return scan->async_fd;
+	return scan->async->fd;
 }
 
 /* Will a scan that has not begun get its turn by waiting?  Not when no other is waited for. */
@@ -219,7 +249,7 @@ htableForeignAsyncConfigureWait(AsyncRequest *areq)
 	AppendState *append = castNode(AppendState, areq->requestor);
 
 	/* what was peeked at has arrived since, so the descriptor is readable at once */
-	if (scan->begun)
+	if (scan->state != HTABLE_RUN_NEW)
 		AddWaitEventToSet(append->as_eventset, WL_SOCKET_READABLE, watch(scan), NULL, areq);
 	else if (!may_wait(areq))
 	{

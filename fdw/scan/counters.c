@@ -76,7 +76,7 @@ static void
 add(HtableCounters *sum, const HtableCounters *more)
 {
 	htable_stats_add(&sum->stats, &more->stats);
-	sum->kept_rows += more->kept_rows;
+	sum->spooled_rows += more->spooled_rows;
 }
 
 static void
@@ -90,7 +90,7 @@ take_from_workers(ForeignScanState *node)
 	entry = entry_of(table, node, MyProcPid, false);
 	if (entry != NULL)
 	{
-		add(&((HtableScan *) node->fdw_state)->of_workers, &entry->sum);
+		add(&((HtableScan *) node->fdw_state)->desc.counters, &entry->sum);
 		entry->leader = 0;
 	}
 	LWLockRelease(&table->lock);
@@ -100,11 +100,11 @@ HtableCounters
 htable_counters_get(ForeignScanState *node)
 {
 	const HtableScan *scan = node->fdw_state;
-	HtableCounters sum = {.kept_rows = scan->kept_rows};
+	HtableCounters sum;
 
 	take_from_workers(node);
-	htable_fetch_get_stats(&scan->fetch, &sum.stats);
-	add(&sum, &scan->of_workers);
+	sum = scan->desc.counters;
+	htable_source_each(scan->pipeline, count, &sum.stats);
 	return sum;
 }
 

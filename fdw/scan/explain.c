@@ -7,16 +7,13 @@
  * what becomes of it and why.  ANALYZE: ranges, regions, RPCs, rows, bytes,
  * retries.
  */
-#include "spool.h"
+#include "scan.h"
 
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/clauses.h"
 #include "utils/builtins.h"
 #include "utils/ruleutils.h"
-
-/* ms for which EXPLAIN asks the master of a table's families, once. */
-#define FAMILIES_PATIENCE	1000
 
 /* Does the plan tree below `plan` hold `wanted`?  Collects the way to it, innermost first. */
 static bool
@@ -75,43 +72,33 @@ clause_text(ForeignScanState *node, ExplainState *es, List *ancestors, Node *cla
 	return deparse_expression(clause, context, list_length(es->rtable) > 1 || es->verbose, false);
 }
 
-/* "cf:umur", as the options write it. */
-void
-htable_explain_column(StringInfo out, rc_bytes family, rc_bytes qualifier)
-{
-	if (out->len > 0)
-		appendStringInfoString(out, ", ");
-	appendStringInfo(out, "%s:%s", htable_option_escape(family, NULL),
-					 htable_option_escape(qualifier, NULL));
-}
-
 /* The columns asked for one by one. */
 static char *
 listed_columns(const HtableScan *scan, HtableMarkerRule rule, AttrNumber marker_attno)
 {
 	StringInfoData out;
-	HtableMapping *mapping = scan->mapping;
+	HtableMapping *mapping = scan->desc.mapping;
 	bool		has_marker = false;
 
 	initStringInfo(&out);
-	for (int i = 0; i < scan->nwanted; i++)
+	for (int i = 0; i < scan->desc.decoder->nwanted; i++)
 	{
-		HtableColumn *column = scan->wanted[i].column;
+		HtableColumn *column = scan->desc.decoder->wanted[i].column;
 
-		htable_explain_column(&out, column->family, column->qualifier);
+		htable_append_column(&out, column->family, column->qualifier);
 		has_marker = has_marker || column->attnum == marker_attno;
 	}
-	for (int i = 0; i < scan->nmaps; i++)
+	for (int i = 0; i < scan->desc.decoder->nmaps; i++)
 	{
-		const HtableColumn *map = scan->maps[i].column;
+		const HtableColumn *map = scan->desc.decoder->maps[i].column;
 
 		for (int j = 0; j < map->nkeys; j++)
-			htable_explain_column(&out, map->family, map->keys[j]);
+			htable_append_column(&out, map->family, map->keys[j]);
 	}
 	if (rule == HTABLE_MARKER_COLUMN && marker_attno == 0)
-		htable_explain_column(&out, mapping->marker_family, mapping->marker_qualifier);
+		htable_append_column(&out, mapping->marker_family, mapping->marker_qualifier);
 	else if (rule == HTABLE_MARKER_COLUMN && !has_marker)
-		htable_explain_column(&out, mapping->columns[marker_attno - 1]->family,
+		htable_append_column(&out, mapping->columns[marker_attno - 1]->family,
 					  mapping->columns[marker_attno - 1]->qualifier);
 	return out.data;
 }
@@ -126,15 +113,15 @@ all_families(const HtableMapping *mapping)
 		return pstrdup("all families");
 	initStringInfo(&out);
 	for (int i = 0; i < mapping->nfamilies; i++)
-		htable_explain_column(&out, mapping->families[i], none);
+		htable_append_column(&out, mapping->families[i], none);
 	return out.data;
 }
 
 static void
 explain_columns(const HtableScan *scan, ExplainState *es)
 {
-	HtableMarkerRule rule = intVal(htable_scan_private(scan, HTABLE_PRIVATE_MARKER));
-	AttrNumber	marker_attno = intVal(htable_scan_private(scan, HTABLE_PRIVATE_MARKER_ATTNO));
+	HtableMarkerRule rule = intVal(htable_plan_item(&scan->desc, HTABLE_PRIVATE_MARKER));
+	AttrNumber	marker_attno = intVal(htable_plan_item(&scan->desc, HTABLE_PRIVATE_MARKER_ATTNO));
 	const char *rows = "whole families";
 	const char *chosen = "";
 	bool		listed = false;
@@ -169,19 +156,19 @@ explain_columns(const HtableScan *scan, ExplainState *es)
 			break;
 		case HTABLE_MARKER_DECLARED:
 			rows = "declared columns";
-			listed = scan->nwanted > 0;
+			listed = scan->desc.decoder->nwanted > 0;
 			break;
 		case HTABLE_MARKER_CELLS:
-			rows = scan->mapping->options->raw ? "each cell and delete marker" : "each cell";
-			if (htable_scan_private(scan, HTABLE_PRIVATE_CELL_CONDS) != NULL)
+			rows = scan->desc.mapping->options->raw ? "each cell and delete marker" : "each cell";
+			if (htable_plan_item(&scan->desc, HTABLE_PRIVATE_CELL_CONDS) != NULL)
 				chosen = ", by condition";
 			break;
 	}
 	ExplainPropertyText("HBase Columns", listed
 						? listed_columns(scan, rule, marker_attno)
-						: psprintf("%s%s", all_families(scan->mapping), chosen), es);
+						: psprintf("%s%s", all_families(scan->desc.mapping), chosen), es);
 	ExplainPropertyText("Row Existence", rows, es);
-	if (rule == HTABLE_MARKER_CELLS && !htable_columnset_wants_values(scan->mapping, scan->attnos))
+	if (rule == HTABLE_MARKER_CELLS && !htable_columnset_wants_values(scan->desc.mapping, scan->desc.decoder->attnos))
 		ExplainPropertyText("HBase Values", "left out", es);
 }
 
@@ -207,57 +194,6 @@ explain_pushed(ForeignScanState *node, List *ancestors, ExplainState *es)
 	}
 }
 
-/* The families of the table, unless HBase does not tell in a second. */
-static const HtableFamilies *
-learn_families(ForeignScanState *node)
-{
-	const HtableScan *scan = node->fdw_state;
-	Oid			user = compat_scan_user(node);
-	const HtableFamilies *volatile families = NULL;
-	HtableConnection *connection;
-	rc_error	err;
-
-	if (!htable_session_can_connect(scan->mapping->serverid, user))
-		return NULL;
-	connection = htable_session_acquire(scan->mapping->serverid, user);
-	PG_TRY();
-	{
-		families = htable_families_learn(connection, scan->mapping->table_name, FAMILIES_PATIENCE, &err);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
-	return families;
-}
-
-/* The columns of which HBase tests short values only: it has the long ones of MOB families elsewhere. */
-static void
-explain_mob(ForeignScanState *node, ExplainState *es)
-{
-	const HtableScan *scan = node->fdw_state;
-	List	   *conds = (List *) htable_scan_private(scan, HTABLE_PRIVATE_CELL_CONDS);
-	const HtableFamilies *families;
-	StringInfoData out;
-	ListCell   *lc;
-
-	if (conds == NIL || scan->mapping->options->shape != HTABLE_SHAPE_ROW)
-		return;
-	families = learn_families(node);
-	if (families == NULL)
-		return;
-	initStringInfo(&out);
-	foreach(lc, htable_filterplan_mob_columns(conds, scan->mapping, families, NIL))
-	{
-		const HtableColumn *column = lfirst(lc);
-
-		htable_explain_column(&out, column->family, column->qualifier);
-	}
-	if (out.len > 0)
-		ExplainPropertyText("MOB Recheck", out.data, es);
-}
-
 /* Of each clause what becomes of it: a line each in text, else a list. */
 static void
 explain_clauses(ForeignScanState *node, List *ancestors, ExplainState *es)
@@ -265,8 +201,8 @@ explain_clauses(ForeignScanState *node, List *ancestors, ExplainState *es)
 	HtableScan *scan = node->fdw_state;
 	ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
 	List	   *clauses = list_concat_copy(plan->fdw_recheck_quals, plan->scan.plan.qual);
-	List	   *reasons = list_concat_copy((List *) htable_scan_private(scan, HTABLE_PRIVATE_PUSHED_REASONS),
-										   (List *) htable_scan_private(scan, HTABLE_PRIVATE_LOCAL_REASONS));
+	List	   *reasons = list_concat_copy(htable_plan_item(&scan->desc, HTABLE_PRIVATE_PUSHED_REASONS),
+										   htable_plan_item(&scan->desc, HTABLE_PRIVATE_LOCAL_REASONS));
 	List	   *lines = NIL;
 	ListCell   *clause;
 	ListCell   *reason;
@@ -290,7 +226,7 @@ explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
 {
 	HtableScan *scan = node->fdw_state;
 	List	   *exprs = ((ForeignScan *) node->ss.ps.plan)->fdw_exprs;
-	List	   *places = (List *) htable_scan_private(scan, HTABLE_PRIVATE_LIMIT);
+	List	   *places = htable_plan_item(&scan->desc, HTABLE_PRIVATE_LIMIT);
 	StringInfoData out;
 
 	if (places == NIL)
@@ -309,45 +245,16 @@ explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
 	ExplainPropertyText("HBase Limit", out.data, es);
 }
 
-/* How rows are met by the time of their cells. */
 static void
-explain_time(const HtableScan *scan, ExplainState *es)
+explain_as_of(const HtableScan *scan, ExplainState *es)
 {
-	HtableAsOf	as_of = htable_asof_declared(scan->mapping);
+	HtableAsOf	as_of = htable_asof_declared(scan->desc.mapping);
 
-	if (htable_scan_private(scan, HTABLE_PRIVATE_AS_OF_CONDS) == NULL && as_of.given)
+	if (htable_plan_item(&scan->desc, HTABLE_PRIVATE_AS_OF_CONDS) == NULL && as_of.given)
 		ExplainPropertyText("HBase As Of",
 							DatumGetCString(DirectFunctionCall1(timestamptz_out,
 																htable_instant_show(TIMESTAMPTZOID, as_of.time_to - 1))),
 							es);
-	if (htable_scan_private(scan, HTABLE_PRIVATE_TIME_CONDS) != NULL &&
-		scan->mapping->options->shape == HTABLE_SHAPE_ROW)
-		ExplainPropertyText("Row Search", "found by time range, then read by key", es);
-}
-
-static void
-explain_snapshot(const HtableScan *scan, ExplainState *es)
-{
-	HtableConnection *connection = scan->fetch.connection != NULL ? scan->fetch.connection : htable_session_acquire_for(scan->mapping, InvalidOid);
-	int64		taken = rc_snapshot_about(htable_session_snapshot(connection))->taken;
-
-	if (scan->fetch.connection == NULL)
-		htable_session_release(connection);
-	ExplainPropertyText("HBase Snapshot",
-						psprintf("%s, taken %s", scan->mapping->options->snapshot,
-								 DatumGetCString(DirectFunctionCall1(timestamptz_out, htable_instant_show(TIMESTAMPTZOID, taken)))), es);
-}
-
-/* Only a scan that has run knows how it is connected. */
-static void
-explain_security(const HtableScan *scan, ExplainState *es)
-{
-	HtableConnection *connection = scan->fetch.connection;
-	char	   *security = connection == NULL ? NULL :
-		htable_secure_show(htable_session_options(connection), htable_session_client(connection));
-
-	if (security != NULL)
-		ExplainPropertyText("HBase Security", security, es);
 }
 
 static void
@@ -355,20 +262,18 @@ explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 {
 	HtableScan *scan = node->fdw_state;
 
-
-	ExplainPropertyText("HBase Table", scan->mapping->table_name, es);
-	explain_security(scan, es);
+	ExplainPropertyText("HBase Table", scan->desc.mapping->table_name, es);
+	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_CONNECTION, NULL, es);
 	explain_columns(scan, es);
-	explain_time(scan, es);
-	if (htable_scan_private(scan, HTABLE_PRIVATE_PREFILTER) != NULL)
-		ExplainPropertyText("Row Search", "found by the columns of the conditions, then read by key", es);
+	explain_as_of(scan, es);
+	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_SEARCH, NULL, es);
 	ExplainPropertyText("HBase Direction",
-						boolVal(htable_scan_private(scan, HTABLE_PRIVATE_REVERSED))
+						htable_plan_flag(&scan->desc, HTABLE_PRIVATE_REVERSED)
 						? "reversed" : "forward", es);
-	if (scan->mapping->options->salt_buckets > 0)
+	if (scan->desc.mapping->options->salt_buckets > 0)
 		ExplainPropertyText("HBase Salt Buckets",
-							psprintf(boolVal(htable_scan_private(scan, HTABLE_PRIVATE_MERGED))
-									 ? "%d, merged by key" : "%d", scan->mapping->options->salt_buckets), es);
+							psprintf(htable_plan_flag(&scan->desc, HTABLE_PRIVATE_MERGED)
+									 ? "%d, merged by key" : "%d", scan->desc.mapping->options->salt_buckets), es);
 	explain_limit(node, ancestors, es);
 	explain_clauses(node, ancestors, es);
 }
@@ -378,29 +283,11 @@ explain_analyze(ForeignScanState *node, ExplainState *es)
 {
 	const HtableScan *scan = node->fdw_state;
 	HtableCounters counters = htable_counters_get(node);
-	rc_scanner_stats stats = counters.stats;
-	bool		of_files = scan->mapping->options->snapshot != NULL;
 
-	if (counters.kept_rows > 0)
-		ExplainPropertyUInteger("Kept Rows", NULL, counters.kept_rows, es);
-	if (htable_spool_was_too_large(scan->spool))
-		ExplainPropertyBool("Too Large to Keep", true, es);
+	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_REUSE, &counters, es);
 	if (scan->nranges >= 0)
 		ExplainPropertyInteger("HBase Ranges", NULL, scan->nranges, es);
-	if (stats.filtered_ranges > 0)
-		ExplainPropertyUInteger("HBase Filtered Ranges", NULL, stats.filtered_ranges, es);
-	ExplainPropertyUInteger("HBase Regions", NULL, stats.regions, es);
-	if (of_files)
-	{
-		ExplainPropertyUInteger("HBase Files", NULL, stats.files, es);
-		ExplainPropertyUInteger("HBase Blocks", NULL, stats.blocks, es);
-	}
-	else
-		ExplainPropertyUInteger("HBase RPCs", NULL, stats.rpcs, es);
-	ExplainPropertyUInteger("HBase Rows", NULL, stats.rows, es);
-	ExplainPropertyUInteger("HBase Bytes", NULL, stats.bytes, es);
-	if (!of_files)
-		ExplainPropertyUInteger("HBase Retries", NULL, stats.retries, es);
+	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_COUNTERS, &counters, es);
 }
 
 void
@@ -414,14 +301,12 @@ htableExplainForeignScan(ForeignScanState *node, ExplainState *es)
 {
 	List	   *ancestors = scan_ancestors(node, es);
 	const HtableScan *scan = node->fdw_state;
-	bool		of_files = scan->mapping->options->snapshot != NULL;
 
-	if (of_files)
-		explain_snapshot(scan, es);
+	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_ORIGIN, NULL, es);
 	explain_pushed(node, ancestors, es);
-	explain_mob(node, es);
+	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_QUALS, NULL, es);
 	if (es->verbose)
 		explain_verbose(node, ancestors, es);
-	if (es->analyze && (es->verbose || of_files))
+	if (es->analyze && (es->verbose || scan->desc.mapping->options->can->shows_counters))
 		explain_analyze(node, es);
 }

@@ -9,7 +9,7 @@
  *
  * A keyspace (keyspace.h) learns from many keys; of two it knows too little.
  */
-#include "scan.h"
+#include "source.h"
 
 /* What keys are made of, the narrowest first. */
 typedef struct Digits

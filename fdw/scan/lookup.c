@@ -1,6 +1,6 @@
 /*
  * lookup.c
- *		The rows for many outer rows of a join, read at once.
+ *		The stage that reads the rows for many outer rows of a join at once.
  *
  * Of each outer row the conditions make ranges of keys, as they do when the scan reads
  * for it alone.  What the union of these ranges has is decoded and kept, sorted by
@@ -21,17 +21,18 @@
 #define ROWS_BETWEEN_LOOKS	64
 
 /* A row that was read; its values are those of the wanted columns. */
-typedef struct KeptRow
+typedef struct BatchRow
 {
 	rc_bytes	key;			/* without the salt */
 	int			place;			/* among those that came: one row of HBase may make several */
 	ItemPointerData tid;		/* of rows that the statement changes */
 	Datum	   *values;
 	bool	   *nulls;
-} KeptRow;
+} BatchRow;
 
-struct HtableLookup
+typedef struct Lookup
 {
+	HtableSource source;
 	HtableAhead *ahead;
 	int			first;
 	List	   *places;
@@ -44,49 +45,41 @@ struct HtableLookup
 	int			from;
 	int			to;
 	int			most;			/* of them to take at a time */
-	bool		reading;		/* for all of them */
 	HtableRangeSet **ranges;	/* by outer row */
 
 	MemoryContext context;		/* all that is kept */
 	MemoryContext row_context;	/* a row that is being read */
-	KeptRow    *rows;
+	BatchRow   *rows;
 	int			nrows;
 	int			max_rows;
 
 	/* where the current outer row is */
+	const HtableRangeSet *current;	/* These are its ranges, or NULL if the input reads for it alone. */
 	int			range;
 	int			next;			/* -1: to be found */
-};
+} Lookup;
 
-HtableLookup *
-htable_lookup_make(ForeignScanState *node, List *planned)
+static void
+lookup_begin(HtableSource *source)
 {
-	HtableScan *scan = node->fdw_state;
-	EState	   *estate = node->ss.ps.state;
-	HtableLookup *lookup = palloc0(sizeof(HtableLookup));
+	Lookup	   *lookup = (Lookup *) source;
+	const HtableScanDesc *desc = source->desc;
+	EState	   *estate = desc->node->ss.ps.state;
+	List	   *planned = htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP);
 	int			param = intVal(list_nth(planned, HTABLE_LOOKUP_PARAM));
 	int			member = -1;
 
 	lookup->ahead = (HtableAhead *) DatumGetPointer(estate->es_param_exec_vals[param].value);
-	lookup->ahead->scans = lappend(lookup->ahead->scans, node);
+	lookup->ahead->scans = lappend(lookup->ahead->scans, desc->node);
 	lookup->first = intVal(list_nth(planned, HTABLE_LOOKUP_FIRST));
 	lookup->places = (List *) list_nth(planned, HTABLE_LOOKUP_PLACES);
-	lookup->columns = palloc(sizeof(int) * Max(scan->mapping->natts, 1));
-	while ((member = bms_next_member(scan->attnos, member)) >= 0)
+	lookup->columns = palloc(sizeof(int) * Max(desc->mapping->natts, 1));
+	while ((member = bms_next_member(desc->decoder->attnos, member)) >= 0)
 		lookup->columns[lookup->ncolumns++] = member - 1;
 	lookup->most = INT_MAX;
 	lookup->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw looked up rows", ALLOCSET_DEFAULT_SIZES);
 	lookup->row_context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw looked up row",
 												ALLOCSET_DEFAULT_SIZES);
-	htable_lookup_rescan(lookup);
-	return lookup;
-}
-
-void
-htable_lookup_rescan(HtableLookup *lookup)
-{
-	lookup->range = 0;
-	lookup->next = -1;
 }
 
 /* ---- reading for many ---- */
@@ -124,18 +117,16 @@ keep_ranges(const HtableRangeSet *set)
 	return copy;
 }
 
-HtableRangeSet *
-htable_lookup_ranges(HtableScan *scan, const HtableValues *values)
+/* Returns the union of the ranges of the outer rows that are read for.  It overwrites their values. */
+static HtableRangeSet *
+batch_ranges(Lookup *lookup, const HtableValues *values)
 {
-	HtableLookup *lookup = scan->lookup;
+	const HtableScanDesc *desc = lookup->source.desc;
 	const HtableAhead *ahead = lookup->ahead;
-	List	   *conds = (List *) htable_scan_private(scan, HTABLE_PRIVATE_KEY_CONDS);
-	MemoryContext caller;
+	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
+	MemoryContext caller = MemoryContextSwitchTo(lookup->context);
 	List	   *sets = NIL;
 
-	if (!lookup->reading)
-		return NULL;
-	caller = MemoryContextSwitchTo(lookup->context);
 	lookup->ranges = palloc(sizeof(HtableRangeSet *) * (lookup->to - lookup->from));
 	for (int row = lookup->from; row < lookup->to; row++)
 	{
@@ -149,7 +140,7 @@ htable_lookup_ranges(HtableScan *scan, const HtableValues *values)
 			values->nulls[lfirst_int(lc)] = ahead->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
-		set = htable_pushdown_ranges(conds, scan->mapping, values);
+		set = htable_pushdown_ranges(conds, desc->mapping, values);
 		MemoryContextSwitchTo(lookup->context);
 		lookup->ranges[row - lookup->from] = keep_ranges(set);
 		MemoryContextReset(lookup->row_context);
@@ -162,20 +153,18 @@ htable_lookup_ranges(HtableScan *scan, const HtableValues *values)
 
 /* Copies the row that is in the slot, in one piece too. */
 static void
-keep_row(HtableLookup *lookup, const HtableScan *scan, const TupleTableSlot *slot)
+keep_row(Lookup *lookup, rc_bytes key, const TupleTableSlot *slot)
 {
 	TupleDesc	desc = slot->tts_tupleDescriptor;
-	int			salt = scan->mapping->options->salt_buckets > 0 ? 1 : 0;
-	rc_bytes	key = {scan->row->key.data + salt, scan->row->key.len - salt};
 	Size		size = (sizeof(Datum) + sizeof(bool)) * lookup->ncolumns + key.len;
-	KeptRow    *row;
+	BatchRow   *row;
 	char	   *to;
 
 	if (lookup->nrows == lookup->max_rows)
 	{
 		lookup->max_rows = lookup->max_rows * 2 + 64;
-		lookup->rows = lookup->rows == NULL ? palloc(sizeof(KeptRow) * lookup->max_rows) :
-			repalloc_huge(lookup->rows, sizeof(KeptRow) * lookup->max_rows);
+		lookup->rows = lookup->rows == NULL ? palloc(sizeof(BatchRow) * lookup->max_rows) :
+			repalloc_huge(lookup->rows, sizeof(BatchRow) * lookup->max_rows);
 	}
 	for (int i = 0; i < lookup->ncolumns; i++)
 	{
@@ -215,15 +204,15 @@ keep_row(HtableLookup *lookup, const HtableScan *scan, const TupleTableSlot *slo
 static int
 compare_rows(const void *a, const void *b)
 {
-	const KeptRow *x = a;
-	const KeptRow *y = b;
+	const BatchRow *x = a;
+	const BatchRow *y = b;
 	int			cmp = htable_bytes_compare(x->key, y->key);
 
 	return cmp != 0 ? cmp : x->place - y->place;
 }
 
 static bool
-is_too_much(const HtableLookup *lookup)
+is_too_much(const Lookup *lookup)
 {
 	return lookup->nrows % ROWS_BETWEEN_LOOKS == 0 && lookup->to - lookup->from > 1 &&
 		MemoryContextMemAllocated(lookup->context, true) > get_hash_memory_limit();
@@ -231,10 +220,11 @@ is_too_much(const HtableLookup *lookup)
 
 /* Reads for so many outer rows from the current one on; false: there is too much of it. */
 static bool
-read_for(ForeignScanState *node, int n)
+read_for(Lookup *lookup, int n)
 {
-	HtableScan *scan = node->fdw_state;
-	HtableLookup *lookup = scan->lookup;
+	HtableScanDesc *desc = lookup->source.desc;
+	HtableRequest request = {.values = htable_request_values(desc)};
+	HtableSourceRow row = {0};
 	bool		fits = true;
 
 	MemoryContextReset(lookup->context);
@@ -243,23 +233,20 @@ read_for(ForeignScanState *node, int n)
 	lookup->batch = lookup->ahead->batch;
 	lookup->from = lookup->ahead->current;
 	lookup->to = lookup->from + n;
-	lookup->reading = true;
-	while (fits)
+	request.ranges = batch_ranges(lookup, &request.values);
+	for (bool more = htable_source_open(lookup->source.input, &request); more && fits;)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(lookup->row_context);
-		TupleTableSlot *slot = htable_scan_read(node);
 
+		more = htable_source_next(lookup->source.input, &row);
 		MemoryContextSwitchTo(lookup->context);
-		if (!TupIsNull(slot))
-			keep_row(lookup, scan, slot);
+		if (more)
+			keep_row(lookup, htable_salt_skip(desc->mapping, row.cells->key), desc->node->ss.ss_ScanTupleSlot);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(lookup->row_context);
-		if (TupIsNull(slot))
-			break;
-		fits = !is_too_much(lookup);
+		fits = !more || !is_too_much(lookup);
 	}
-	lookup->reading = false;
-	htable_scan_reset(scan);
+	htable_source_each(lookup->source.input, close, HTABLE_CLOSE_RUN);
 	if (!fits)
 	{
 		lookup->to = lookup->from;
@@ -268,25 +255,21 @@ read_for(ForeignScanState *node, int n)
 	lookup->ahead->keys += n;
 	lookup->ahead->reads++;
 	if (lookup->nrows > 1)
-		qsort(lookup->rows, lookup->nrows, sizeof(KeptRow), compare_rows);
+		qsort(lookup->rows, lookup->nrows, sizeof(BatchRow), compare_rows);
 	return true;
 }
 
-bool
-htable_lookup_ready(ForeignScanState *node)
+/* Are the rows of the current outer row here, perhaps because they are read now? */
+static bool
+has_rows(Lookup *lookup)
 {
-	HtableScan *scan = node->fdw_state;
-	HtableLookup *lookup = scan->lookup;
 	HtableAhead *ahead = lookup->ahead;
-	int			n;
 
-	if (lookup->reading || scan->begun)
-		return false;
 	if (lookup->batch == ahead->batch && ahead->current >= lookup->from && ahead->current < lookup->to)
 		return true;
-	for (n = Min(ahead->nrows - ahead->current, lookup->most); n > 1; n /= 4)
+	for (int n = Min(ahead->nrows - ahead->current, lookup->most); n > 1; n /= 4)
 	{
-		if (read_for(node, n))
+		if (read_for(lookup, n))
 		{
 			lookup->most = n > INT_MAX / 2 ? INT_MAX : Max(lookup->most, n * 2);
 			return true;
@@ -301,6 +284,17 @@ htable_lookup_ready(ForeignScanState *node)
 }
 
 /* ---- rows of one outer row ---- */
+
+static bool
+lookup_open(HtableSource *source, HtableRequest *request)
+{
+	Lookup	   *lookup = (Lookup *) source;
+
+	lookup->current = has_rows(lookup) ? lookup->ranges[lookup->ahead->current - lookup->from] : NULL;
+	lookup->range = 0;
+	lookup->next = -1;
+	return lookup->current != NULL || htable_source_open(source->input, request);
+}
 
 static bool
 is_before(rc_bytes key, const HtableRange *range)
@@ -319,7 +313,7 @@ is_behind(rc_bytes key, const HtableRange *range)
 }
 
 static int
-first_of(const HtableLookup *lookup, const HtableRange *range)
+first_of(const Lookup *lookup, const HtableRange *range)
 {
 	int			low = 0;
 	int			high = lookup->nrows;
@@ -336,9 +330,10 @@ first_of(const HtableLookup *lookup, const HtableRange *range)
 	return low;
 }
 
-static TupleTableSlot *
-show_row(const HtableLookup *lookup, const KeptRow *row, TupleTableSlot *slot)
+static void
+show_row(const Lookup *lookup, const BatchRow *row, TupleTableSlot *slot)
 {
+	ExecClearTuple(slot);
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
 	for (int i = 0; i < lookup->ncolumns; i++)
 	{
@@ -347,17 +342,16 @@ show_row(const HtableLookup *lookup, const KeptRow *row, TupleTableSlot *slot)
 	}
 	ExecStoreVirtualTuple(slot);
 	slot->tts_tid = row->tid;
-	return slot;
 }
 
-TupleTableSlot *
-htable_lookup_next(ForeignScanState *node)
+static bool
+lookup_next(HtableSource *source, HtableSourceRow *row)
 {
-	HtableLookup *lookup = ((HtableScan *) node->fdw_state)->lookup;
-	TupleTableSlot *slot = node->ss.ss_ScanTupleSlot;
-	const HtableRangeSet *ranges = lookup->ranges[lookup->ahead->current - lookup->from];
+	Lookup	   *lookup = (Lookup *) source;
+	const HtableRangeSet *ranges = lookup->current;
 
-	ExecClearTuple(slot);
+	if (ranges == NULL)
+		return htable_source_next(source->input, row);
 	for (; lookup->range < ranges->nranges; lookup->range++, lookup->next = -1)
 	{
 		const HtableRange *range = &ranges->ranges[lookup->range];
@@ -365,7 +359,12 @@ htable_lookup_next(ForeignScanState *node)
 		if (lookup->next < 0)
 			lookup->next = first_of(lookup, range);
 		if (lookup->next < lookup->nrows && !is_behind(lookup->rows[lookup->next].key, range))
-			return show_row(lookup, &lookup->rows[lookup->next++], slot);
+		{
+			show_row(lookup, &lookup->rows[lookup->next++], source->desc->node->ss.ss_ScanTupleSlot);
+			return true;
+		}
 	}
-	return slot;
+	return false;
 }
+
+const HtableSourceOps htable_lookup_stage = {sizeof(Lookup),.begin = lookup_begin,.open = lookup_open,.next = lookup_next};

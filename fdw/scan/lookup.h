@@ -1,6 +1,6 @@
 /*
  * lookup.h
- *		Look-up joins: one read for the rows of many outer rows.
+ *		The two sides of a lookup join meet here.
  *
  * A nested loop gives the scan one outer row after the other.  A node on its outer
  * side (fdw/join) has read more of them, and shows here what the scan's conditions
@@ -10,44 +10,30 @@
 #ifndef HTABLE_LOOKUP_H
 #define HTABLE_LOOKUP_H
 
-#include "scan.h"
+#include "source.h"
 
-/* The outer rows that have been read; a parameter of the executor points to it. */
+/* A parameter of the executor points to this batch of outer rows. */
 typedef struct HtableAhead
 {
-	uint64		batch;			/* counts them; 0: none yet */
-	int			nrows;			/* of the batch */
-	int			current;		/* the one that the join is at */
-	int			nvalues;		/* of each row */
-	Datum	   *values;			/* row by row */
+	uint64		batch;			/* This counts the batches; it is 0 before the first. */
+	int			nrows;
+	int			current;		/* The join is at this row. */
+	int			nvalues;		/* Each row has so many values. */
+	Datum	   *values;			/* They are stored row by row. */
 	bool	   *nulls;
 
-	/* for EXPLAIN */
-	List	   *scans;			/* ForeignScanState of each scan that looks here */
-	int64		keys;			/* outer rows that were looked up */
-	int64		reads;			/* ... so many times, some at a time */
+	/* EXPLAIN needs these. */
+	List	   *scans;			/* This has the ForeignScanState of each scan that looks here. */
+	int64		keys;			/* So many outer rows were looked up. */
+	int64		reads;			/* That took so many reads. */
 } HtableAhead;
 
-/* What the plan of such a scan says; NIL: it is another. */
+/* These are the items of HTABLE_PRIVATE_LOOKUP. */
 typedef enum HtableLookupPrivate
 {
-	HTABLE_LOOKUP_PARAM,		/* Integer: the parameter */
-	HTABLE_LOOKUP_FIRST,		/* Integer: where the scan's values begin in a row's */
-	HTABLE_LOOKUP_PLACES		/* IntList: which of fdw_exprs they are */
+	HTABLE_LOOKUP_PARAM,		/* An Integer has the parameter. */
+	HTABLE_LOOKUP_FIRST,		/* An Integer says where the scan's values begin among a row's. */
+	HTABLE_LOOKUP_PLACES		/* An IntList says which of fdw_exprs they are. */
 } HtableLookupPrivate;
-
-extern HtableLookup *htable_lookup_make(ForeignScanState *node, List *planned);
-
-/* The rows of the current outer row are here, perhaps because they are read now; false: the scan reads them alone. */
-extern bool htable_lookup_ready(ForeignScanState *node);
-
-/* The next of them in the node's slot, which is empty behind the last. */
-extern TupleTableSlot *htable_lookup_next(ForeignScanState *node);
-
-/* From the first on again. */
-extern void htable_lookup_rescan(HtableLookup *lookup);
-
-/* The keys of all outer rows for which the scan reads; NULL: it reads for one. */
-extern HtableRangeSet *htable_lookup_ranges(HtableScan *scan, const HtableValues *values);
 
 #endif							/* HTABLE_LOOKUP_H */

@@ -10,7 +10,8 @@
  *
  * Scans that write go without: they cannot be run again as if nothing had been.
  */
-#include "scan.h"
+#include "source.h"
+#include "target.h"
 
 /*
  * Of a scan that is worth two questions, of some 0.3 ms each: it tests 5 000 rows
@@ -29,46 +30,38 @@ family_of(const HtableFamilies *families, const HtableColumn *column)
 	return htable_families_find(families, column->family);
 }
 
-void
-htable_mobwatch_begin(HtableScan *scan, Cost cost)
+bool
+htable_mob_check_begin(const HtableScanDesc *desc, Cost cost)
 {
-	HtableMapping *mapping = scan->mapping;
-	bool		whole = boolVal(htable_scan_private(scan, HTABLE_PRIVATE_WHOLE));
+	HtableMapping *mapping = desc->mapping;
+	const HtableTargetRel *target = desc->decoder->target;
 	const HtableFamilies *families;
+	bool		marked = false;
 	rc_error	err;
 
-	if (cost < LEAST_COST || !whole || (scan->target != NULL && scan->mark == NULL) ||
-		mapping->options->shape == HTABLE_SHAPE_CELLS ||
-		htable_scan_private(scan, HTABLE_PRIVATE_CELL_CONDS) == NULL)
-		return;
-	families = htable_families_now(scan->fetch.connection, mapping->table_name, PATIENCE, &err);
-	if (families == NULL)
-		return;
-	for (int i = 0; i < mapping->natts + mapping->nmembers; i++)
+	if (cost < LEAST_COST || !htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE) || (target != NULL && target->operation != CMD_SELECT) ||
+		mapping->options->shape == HTABLE_SHAPE_CELLS || htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS) == NULL)
+		return false;
+	families = htable_families_now(desc->connection, mapping->table_name, PATIENCE, &err);
+	for (int i = 0; families != NULL && i < mapping->natts + mapping->nmembers; i++)
 	{
 		const HtableFamily *family = family_of(families, mapping->columns[i]);
 
-		if (family == NULL || family->is_mob)
-			continue;
-		mapping->columns[i]->never_mob = true;
-		scan->watches_mob = true;
+		if (family != NULL && !family->is_mob)
+			marked = mapping->columns[i]->never_mob = true;
 	}
+	return marked;
 }
 
 void
-htable_mobwatch_end(HtableScan *scan)
+htable_mob_check_end(const HtableScanDesc *desc)
 {
-	HtableMapping *mapping = scan->mapping;
-	const HtableFamilies *families;
+	HtableMapping *mapping = desc->mapping;
 	rc_error	err;
+	const HtableFamilies *families = htable_families_now(desc->connection, mapping->table_name, 0, &err);
 
-	if (!scan->watches_mob)
-		return;
-	scan->watches_mob = false;
-	families = htable_families_now(scan->fetch.connection, mapping->table_name, 0, &err);
 	if (families == NULL)
-		htable_host_raise(&err, htable_session_server_name(scan->fetch.connection),
-						  mapping->table_name);
+		htable_host_raise(&err, htable_session_server_name(desc->connection), mapping->table_name);
 	for (int i = 0; i < mapping->natts + mapping->nmembers; i++)
 	{
 		const HtableFamily *family = family_of(families, mapping->columns[i]);

@@ -1,31 +1,27 @@
 /*
  * overlay.c
- *		Changes that wait for COMMIT, in the rows of a scan.
+ *		The stage that puts the changes that wait for COMMIT into the rows of a scan.
  *
  * HBase's stream runs as planned, with its filter, and loses the rows that the
  * transaction has changed.  Those are read whole by their keys, some at a time, and
  * come with their changes where they belong in the order of keys.  HBase has not
- * tested what they have by now, so the plan's conditions are tested here.
+ * tested what they have by now, so the pushed-down quals are checked on them.
  *
  * A row that the transaction has inserted, or replaced, is not read at all.
  */
-#include "scan.h"
+#include "source.h"
 
-#include "access/sysattr.h"
-#include "catalog/pg_class.h"
-#include "executor/executor.h"
-#include "optimizer/optimizer.h"
 #include "utils/memutils.h"
 
 /* Changed rows that are read at a time: few at first, since a LIMIT may need no more. */
 #define FIRST_BATCH		16
 #define LAST_BATCH		512
 
-struct HtableOverlay
+typedef struct Overlay
 {
+	HtableSource source;
 	HtablePending *pending;
 	CommandId	before;			/* the scan sees changes of commands before this one */
-	ForeignScanState *node;
 
 	/* of a (re)scan */
 	MemoryContext context;
@@ -42,7 +38,6 @@ struct HtableOverlay
 	bool		any_order;
 	bool		reversed;
 	bool		past;			/* HBase's rows as they are: the past, and raw cells, have no changes that wait */
-	bool		kept;			/* the fetch gives rows that have been through the overlay before */
 	int64		time_from;		/* shapes versions and cells: of the cells that are read */
 
 	/* changed rows that have been read */
@@ -54,180 +49,18 @@ struct HtableOverlay
 
 	const rc_row *stored;		/* HBase's next row; NULL: not asked for, or there is none */
 	bool		ended;
-	bool		is_changed;		/* the current row */
-};
-
-/* ---- rows with their changes ---- */
-
-/* A row that is read. */
-typedef struct AskedRow
-{
-	rc_bytes	key;
-	rc_row	   *row;
-} AskedRow;
-
-/* A copy whose cells' names lie side by side, as those of rows that are read. */
-static void
-copy_row(void *ctx, int place, const rc_row *row)
-{
-	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * row->ncells, MCXT_ALLOC_HUGE);
-	rc_row	   *copy = ((AskedRow *) ctx)[place].row;
-
-	for (size_t i = 0; i < row->ncells; i++)
-	{
-		const rc_cell *cell = &row->cells[i];
-		size_t		names = cell->family.len + cell->qualifier.len;
-		uint8_t    *bytes = palloc_extended(names + cell->value.len + 1, MCXT_ALLOC_HUGE);
-
-		memcpy(bytes, cell->family.data, cell->family.len);
-		if (cell->qualifier.len > 0)
-			memcpy(bytes + cell->family.len, cell->qualifier.data, cell->qualifier.len);
-		if (cell->value.len > 0)
-			memcpy(bytes + names, cell->value.data, cell->value.len);
-		cells[i] = *cell;
-		cells[i].family.data = bytes;
-		cells[i].qualifier.data = bytes + cell->family.len;
-		cells[i].value.data = bytes + names;
-	}
-	copy->cells = cells;
-	copy->ncells = row->ncells;
-}
-
-static int
-compare_asked(const void *a, const void *b)
-{
-	return htable_bytes_compare(((const AskedRow *) a)->key, ((const AskedRow *) b)->key);
-}
-
-/* Without single versions a net change needs no more than the shape shows.  The option row_ttl needs those of the marker. */
-static int
-versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
-{
-	for (int i = 0; i < n; i++)
-	{
-		if (nets[i] != NULL && nets[i]->nversions > 0)
-			return RC_ALL_VERSIONS;
-	}
-	return mapping->row_ttl > 0 ? RC_ALL_VERSIONS : mapping->max_versions;
-}
+} Overlay;
 
 static void
-show(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored, const rc_net_families *families,
-	 int64 time_from, rc_row *shown)
+overlay_begin(HtableSource *source)
 {
-	if (mapping->row_ttl > 0)
-		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0, PG_INT64_MAX, shown));
-	else if (mapping->options->shape == HTABLE_SHAPE_ROW)
-		htable_arena_check(rc_netrow_show(&htable_arena, net, stored, families, shown));
-	else
-		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, (size_t) mapping->max_versions,
-												   time_from, PG_INT64_MAX, shown));
-}
+	Overlay    *overlay = (Overlay *) source;
 
-/* What HBase has of rows, but for those whose changes say all, with their changes (NULL: none). */
-static rc_row *
-read_changed(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
-			 rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total)
-{
-	rc_net_families families = htable_declared_families(mapping);
-	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
-	AskedRow   *asked = palloc(sizeof(AskedRow) * Max(n, 1));
-	rc_bytes   *asked_keys = palloc(sizeof(rc_bytes) * Max(n, 1));
-	HtableGet	get = {
-		.connection = connection,
-		.table_name = mapping->table_name,
-		.families = mapping->families,
-		.nfamilies = mapping->nfamilies,
-		.keys = asked_keys,
-		.max_versions = versions_needed(mapping, nets, n),
-		.cache_blocks = mapping->options->cache_blocks,
-		.options = mapping->options,
-		.take = copy_row,
-		.ctx = asked
-	};
-
-	for (int i = 0; i < n; i++)
-	{
-		rows[i].key = keys[i];
-		if (nets[i] == NULL || !rc_netrow_covers(nets[i], &families))
-			asked[get.nkeys++] = (AskedRow) {keys[i], &rows[i]};
-	}
-	qsort(asked, get.nkeys, sizeof(AskedRow), compare_asked);
-	for (int i = 0; i < get.nkeys; i++)
-		asked_keys[i] = asked[i].key;
-	htable_rows_get(&get, total);
-	for (int i = 0; i < n; i++)
-	{
-		rc_row		stored = rows[i];
-
-		if (nets[i] != NULL)
-			show(mapping, nets[i], stored.ncells > 0 ? &stored : NULL, &families, time_from, &rows[i]);
-		if (mapping->row_ttl == 0)
-			continue;
-		htable_row_keep_marker_versions(mapping, &rows[i]);
-		if (htable_row_has_ended(mapping, &rows[i], htable_row_now(PG_INT64_MAX)))
-			rows[i].ncells = 0;
-	}
-	return rows;
-}
-
-rc_row *
-htable_rows_seen(HtableConnection *connection, const HtableMapping *mapping, const HtablePending *pending,
-				 CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total)
-{
-	rc_netrow **nets = palloc0(sizeof(rc_netrow *) * Max(n, 1));
-
-	for (int i = 0; i < n && pending != NULL; i++)
-	{
-		rc_netrow  *net = palloc(sizeof(rc_netrow));
-
-		if (htable_pending_get(pending, keys[i], before, net))
-			nets[i] = net;
-	}
-	return read_changed(connection, mapping, keys, nets, n, 0, total);
-}
-
-/* ---- begin ---- */
-
-HtableOverlay *
-htable_overlay_make(ForeignScanState *node, const HtableMapping *mapping)
-{
-	EState	   *estate = node->ss.ps.state;
-	HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
-	HtableOverlay *overlay;
-
-	if (likely(pending == NULL) || estate->es_snapshot == NULL)
-		return NULL;
-	overlay = palloc0(sizeof(HtableOverlay));
-	overlay->pending = pending;
-	overlay->before = estate->es_snapshot->curcid;
-	overlay->node = node;
-	overlay->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw changed rows", ALLOCSET_DEFAULT_SIZES);
-	overlay->batch_context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw changed rows that are read",
+	overlay->pending = source->desc->pending;
+	overlay->before = source->desc->command;
+	overlay->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed rows", ALLOCSET_DEFAULT_SIZES);
+	overlay->batch_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed rows that are read",
 												   ALLOCSET_DEFAULT_SIZES);
-	return overlay;
-}
-
-List *
-htable_overlay_columns(const HtableOverlay *overlay, List *attnos)
-{
-	const ForeignScan *plan = (const ForeignScan *) overlay->node->ss.ps.plan;
-	Relation	rel = overlay->node->ss.ss_currentRelation;
-	Bitmapset  *offsets = NULL;
-	int			member = -1;
-
-	attnos = list_copy(attnos);
-	pull_varattnos((Node *) plan->fdw_recheck_quals, plan->scan.scanrelid, &offsets);
-	while ((member = bms_next_member(offsets, member)) >= 0)
-	{
-		int			attno = member + FirstLowInvalidHeapAttributeNumber;
-
-		if (attno > 0)
-			attnos = list_append_unique_int(attnos, attno);
-		for (int i = 1; attno == 0 && i <= RelationGetNumberOfAttributes(rel); i++)
-			attnos = list_append_unique_int(attnos, i);
-	}
-	return attnos;
 }
 
 /* ---- the changed rows of a (re)scan ---- */
@@ -255,7 +88,7 @@ is_above_start(const rc_range *range, rc_bytes key)
 }
 
 static rc_bytes
-ordered_part(const HtableOverlay *overlay, rc_bytes key)
+ordered_part(const Overlay *overlay, rc_bytes key)
 {
 	size_t		salt = Min((size_t) overlay->salt, key.len);
 
@@ -270,7 +103,7 @@ compare_keys(const void *a, const void *b, void *arg)
 
 /* Begins with a range of the read, of which there may be none. */
 static void
-begin_range(HtableOverlay *overlay, int range)
+begin_range(Overlay *overlay, int range)
 {
 	overlay->range = range;
 	overlay->to = (rc_bytes) {(const uint8_t *) "", 0};
@@ -282,7 +115,7 @@ begin_range(HtableOverlay *overlay, int range)
 
 /* Buckets are merged: finds the keys whose part behind the salt is in a range. */
 static void
-find_behind_salt(HtableOverlay *overlay)
+find_behind_salt(Overlay *overlay)
 {
 	HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * LAST_BATCH);
 	rc_bytes	from = {(const uint8_t *) "", 0};
@@ -322,17 +155,17 @@ find_behind_salt(HtableOverlay *overlay)
 	}
 }
 
-void
-htable_overlay_open(HtableScan *scan, rc_read *read)
+static bool
+overlay_open(HtableSource *source, HtableRequest *request)
 {
-	HtableOverlay *overlay = scan->overlay;
+	Overlay    *overlay = (Overlay *) source;
+	rc_read    *read = &request->read;
 	MemoryContext caller;
 
-	overlay->past = scan->as_of.time_to != PG_INT64_MAX || read->raw;
+	overlay->past = read->time_to != PG_INT64_MAX || read->raw;
 	overlay->time_from = read->time_from;
-	overlay->is_changed = overlay->kept = false;
 	if (overlay->past)
-		return;
+		return htable_source_open(source->input, request);
 	MemoryContextReset(overlay->context);
 	/* rows of HBase are looked up among the changes, which is quick in their order */
 	read->any_order = read->any_order && htable_pending_count(overlay->pending) < LAST_BATCH;
@@ -340,7 +173,7 @@ htable_overlay_open(HtableScan *scan, rc_read *read)
 	overlay->nranges = (int) read->nranges;
 	overlay->keys = NULL;
 	overlay->nkeys = overlay->next_key = 0;
-	overlay->salt = read->salt_buckets > 0 || (read->as_listed && scan->mapping->options->salt_buckets > 0) ? 1 : 0;
+	overlay->salt = read->salt_buckets > 0 || (read->as_listed && source->desc->mapping->options->salt_buckets > 0) ? 1 : 0;
 	overlay->any_order = read->any_order;
 	overlay->reversed = read->reversed;
 	overlay->batch = NULL;
@@ -358,14 +191,7 @@ htable_overlay_open(HtableScan *scan, rc_read *read)
 	/* those that HBase sends in vain */
 	if (read->limit > 0)
 		read->limit += (uint64) htable_pending_count(overlay->pending);
-}
-
-/* Any kept row may be a changed one, so the conditions are tested on all of them. */
-void
-htable_overlay_open_kept(HtableOverlay *overlay)
-{
-	overlay->kept = true;
-	overlay->is_changed = !overlay->past;
+	return htable_source_open(source->input, request);
 }
 
 /* ---- some of them at a time ---- */
@@ -391,7 +217,7 @@ room_for(Gathered *gathered, int more)
 }
 
 static void
-gather_key(const HtableOverlay *overlay, rc_bytes key, Gathered *gathered)
+gather_key(const Overlay *overlay, rc_bytes key, Gathered *gathered)
 {
 	HtablePendingSeen *seen = room_for(gathered, 1);
 
@@ -402,7 +228,7 @@ gather_key(const HtableOverlay *overlay, rc_bytes key, Gathered *gathered)
 
 /* Goes on in a range; false: it has no more. */
 static bool
-gather_forward(HtableOverlay *overlay, const rc_range *range, Gathered *gathered)
+gather_forward(Overlay *overlay, const rc_range *range, Gathered *gathered)
 {
 	int			most = overlay->wanted - gathered->n;
 	HtablePendingSeen *seen = room_for(gathered, most);
@@ -424,7 +250,7 @@ gather_forward(HtableOverlay *overlay, const rc_range *range, Gathered *gathered
 
 /* Likewise from its end: all rows from a bound on, which is the next end. */
 static bool
-gather_backward(HtableOverlay *overlay, const rc_range *range, Gathered *gathered)
+gather_backward(Overlay *overlay, const rc_range *range, Gathered *gathered)
 {
 	rc_bytes	end = overlay->to.len > 0 ? overlay->to : range->stop;
 	MemoryContext caller = MemoryContextSwitchTo(overlay->context);
@@ -464,7 +290,7 @@ gather_backward(HtableOverlay *overlay, const rc_range *range, Gathered *gathere
 }
 
 static void
-gather(HtableOverlay *overlay, Gathered *gathered)
+gather(Overlay *overlay, Gathered *gathered)
 {
 	while (overlay->next_key < overlay->nkeys && gathered->n < overlay->wanted)
 		gather_key(overlay, overlay->keys[overlay->next_key++], gathered);
@@ -484,9 +310,9 @@ gather(HtableOverlay *overlay, Gathered *gathered)
 
 /* Reads the next changed rows; false: there are no more. */
 static bool
-read_batch(HtableScan *scan)
+read_batch(Overlay *overlay)
 {
-	HtableOverlay *overlay = scan->overlay;
+	HtableScanDesc *desc = overlay->source.desc;
 	Gathered	gathered = {NULL};
 	MemoryContext caller;
 	rc_bytes   *keys;
@@ -502,8 +328,8 @@ read_batch(HtableScan *scan)
 		keys[i] = gathered.seen[i].key;
 		nets[i] = &gathered.seen[i].net;
 	}
-	overlay->batch = read_changed(scan->fetch.connection, scan->mapping, keys, nets, gathered.n, overlay->time_from,
-								  &scan->fetch.total);
+	overlay->batch = htable_rows_changed(desc->connection, desc->mapping, keys, nets, gathered.n, overlay->time_from,
+										 &desc->counters.stats);
 	overlay->nbatch = gathered.n;
 	overlay->next = 0;
 	overlay->wanted = Min(overlay->wanted * 4, LAST_BATCH);
@@ -513,89 +339,48 @@ read_batch(HtableScan *scan)
 
 /* The next changed row that is there, which stays the next until it is taken. */
 static const rc_row *
-next_changed(HtableScan *scan)
+next_changed(Overlay *overlay)
 {
-	HtableOverlay *overlay = scan->overlay;
-
 	for (;;)
 	{
 		while (overlay->next < overlay->nbatch && overlay->batch[overlay->next].ncells == 0)
 			overlay->next++;
 		if (overlay->next < overlay->nbatch)
 			return &overlay->batch[overlay->next];
-		if (!read_batch(scan))
+		if (!read_batch(overlay))
 			return NULL;
 	}
 }
 
-bool
-htable_overlay_hides(const HtableOverlay *overlay, rc_bytes key)
+static bool
+overlay_next(HtableSource *source, HtableSourceRow *row)
 {
-	return htable_pending_has(overlay->pending, key, overlay->before);
-}
-
-/* HBase's next row that has not changed; NULL also as long as it is awaited. */
-static const rc_row *
-next_stored(HtableScan *scan)
-{
-	HtableOverlay *overlay = scan->overlay;
-
-	while (overlay->stored == NULL && !overlay->ended)
-	{
-		const rc_row *row = htable_fetch_next(&scan->fetch);
-
-		if (row == NULL && scan->fetch.awaited != NULL)
-			return NULL;
-		if (row == NULL)
-			overlay->ended = true;
-		else if (!htable_overlay_hides(overlay, row->key))
-			overlay->stored = row;
-	}
-	return overlay->stored;
-}
-
-const rc_row *
-htable_overlay_next(HtableScan *scan)
-{
-	HtableOverlay *overlay = scan->overlay;
-	const rc_row *stored;
+	Overlay    *overlay = (Overlay *) source;
 	const rc_row *changed;
 	int			cmp;
 
-	if (overlay->past || overlay->kept)
-		return htable_fetch_next(&scan->fetch);
-	stored = next_stored(scan);
-	if (stored == NULL && !overlay->ended)
-		return NULL;
-	changed = stored != NULL && overlay->any_order ? NULL : next_changed(scan);
-	cmp = changed == NULL ? -1 : stored == NULL ? 1 : compare_keys(&stored->key, &changed->key, overlay);
-	if (overlay->reversed && stored != NULL && changed != NULL)
-		cmp = -cmp;
-	overlay->is_changed = cmp > 0;
-	if (overlay->is_changed)
+	if (overlay->past)
+		return htable_source_next(source->input, row);
+	while (overlay->stored == NULL && !overlay->ended)
 	{
-		overlay->next++;
-		return changed;
+		if (!htable_source_next(source->input, row))
+			overlay->ended = row->awaited == NULL;
+		else if (!htable_pending_has(overlay->pending, row->cells->key, overlay->before))
+			overlay->stored = row->cells;
+		if (row->awaited != NULL)
+			return false;
 	}
-	overlay->stored = NULL;
-	return stored;
+	changed = overlay->stored != NULL && overlay->any_order ? NULL : next_changed(overlay);
+	cmp = changed == NULL ? -1 : overlay->stored == NULL ? 1 : compare_keys(&overlay->stored->key, &changed->key, overlay);
+	if (overlay->reversed && overlay->stored != NULL && changed != NULL)
+		cmp = -cmp;
+	row->recheck = cmp > 0;
+	row->cells = row->recheck ? changed : overlay->stored;
+	if (row->recheck)
+		overlay->next++;
+	else
+		overlay->stored = NULL;
+	return row->cells != NULL;
 }
 
-bool
-htable_overlay_passes(HtableScan *scan, TupleTableSlot *slot)
-{
-	ForeignScanState *node = scan->overlay->node;
-	ExprContext *econtext = node->ss.ps.ps_ExprContext;
-	ItemPointerData tid = slot->tts_tid;
-	bool		passes;
-
-	if (!scan->overlay->is_changed || node->fdw_recheck_quals == NULL)
-		return true;
-	ExecStoreVirtualTuple(slot);
-	econtext->ecxt_scantuple = slot;
-	passes = ExecQual(node->fdw_recheck_quals, econtext);
-	/* its values stay, for who stores it for good */
-	ExecClearTuple(slot);
-	slot->tts_tid = tid;
-	return passes;
-}
+const HtableSourceOps htable_overlay_stage = {sizeof(Overlay),.begin = overlay_begin,.open = overlay_open,.next = overlay_next};

@@ -16,42 +16,144 @@
  * shared memory and the leader reports them once.  A scan that is not shared and
  * may have to warn is run by one process (plan.c).
  */
-#include "claims.h"
+#include "scan.h"
 
 #include "miscadmin.h"
+#include "port/atomics.h"
+#include "storage/spin.h"
+#include "utils/dsa.h"
 
 /* Pieces for each process: the last ones to end are small parts of the work. */
 #define PIECES_PER_PROCESS	4
 
-/* ---- claims ---- */
-
-static void
-free_claims(HtableScan *scan)
+/* A piece; its keys lie behind all pieces, at these offsets. */
+typedef struct SharedPiece
 {
-	if (scan->claims != NULL)
-	{
-		if (scan->claims->own_list != NULL)
-			pfree(scan->claims->own_list);
-		pfree(scan->claims->mine);
-		pfree(scan->claims);
-	}
-	scan->claims = NULL;
+	uint32		lower_len;
+	uint32		upper_len;
+	Size		lower;
+	Size		upper;
+	bool		lower_inclusive;
+	bool		has_upper;
+	bool		upper_inclusive;
+} SharedPiece;
+
+/* What the processes of a scan share. */
+typedef struct HtableShared
+{
+	int			processes;		/* planned, the leader included */
+	bool		refused;		/* changes wait that workers do not know of */
+
+	/* of this (re)scan, by the leader before any process runs */
+	dsa_pointer pieces;			/* array of SharedPiece; none: InvalidDsaPointer */
+	uint32		npieces;
+	int			nranges;		/* that the pieces were cut from */
+	bool		found_by_time;
+	bool		has_cluster;
+	rc_cluster	cluster;
+	int64		identity;		/* The source must have the same in all processes. */
+
+	pg_atomic_uint32 claimed;	/* pieces so far */
+
+	/* of processes that have ended */
+	slock_t		mutex;
+	bool		collected;		/* the leader has taken the sums and will not look again */
+	int64		bad_values;
+	int64		bad_keys;
+} HtableShared;
+
+/* Each process has this state. */
+typedef struct HtableParallel
+{
+	HtableRangeFeed feed;
+	HtableShared *shared;
+	SharedPiece *pieces;
+	bool		owns_pieces;	/* Without workers there may be no shared memory for them. */
+	bool		reversed;
+	uint32	   *mine;			/* This process has claimed these pieces. */
+	uint32		nmine;
+	uint32		given;			/* The current scanner has got so many of them. */
+} HtableParallel;
+
+/* ---- the pieces of this process ---- */
+
+static bool
+claim(HtableParallel *parallel)
+{
+	HtableShared *shared = parallel->shared;
+	uint32		next;
+
+	/* the counter does not run on without end */
+	if (pg_atomic_read_u32(&shared->claimed) >= shared->npieces)
+		return false;
+	next = pg_atomic_fetch_add_u32(&shared->claimed, 1);
+	if (next >= shared->npieces)
+		return false;
+	parallel->mine[parallel->nmine++] = parallel->reversed ? shared->npieces - 1 - next : next;
+	return true;
+}
+
+static rc_bytes
+key_at(const HtableParallel *parallel, Size offset, uint32 len)
+{
+	return (rc_bytes) {(const uint8_t *) parallel->pieces + offset, len};
+}
+
+static bool
+next_piece(void *ctx, rc_range *range)
+{
+	HtableParallel *parallel = ctx;
+	const SharedPiece *piece;
+
+	if (parallel->given == parallel->nmine && !claim(parallel))
+		return false;
+	piece = &parallel->pieces[parallel->mine[parallel->given++]];
+	range->start = key_at(parallel, piece->lower, piece->lower_len);
+	range->start_inclusive = piece->lower_inclusive;
+	range->stop = key_at(parallel, piece->upper, piece->upper_len);
+	range->stop_inclusive = piece->has_upper && piece->upper_inclusive;
+	return true;
 }
 
 static void
-make_claims(ForeignScanState *node, const SharedPiece *pieces)
+rewind_pieces(void *feed)
 {
-	HtableScan *scan = node->fdw_state;
-	MemoryContext context = node->ss.ps.state->es_query_cxt;
-	HtableClaims *claims = MemoryContextAllocZero(context, sizeof(HtableClaims));
+	((HtableParallel *) feed)->given = 0;
+}
 
-	free_claims(scan);
-	claims->shared = scan->shared;
-	claims->pieces = pieces;
-	claims->reversed = boolVal(htable_scan_private(scan, HTABLE_PRIVATE_REVERSED));
-	claims->mine = MemoryContextAllocHuge(context,
-										  sizeof(uint32) * Max((Size) scan->shared->npieces, 1));
-	scan->claims = claims;
+HtableRangeFeed *
+htable_parallel_feed(HtableParallel *parallel)
+{
+	return &parallel->feed;
+}
+
+static void
+leave_pieces(HtableScan *scan)
+{
+	if (scan->parallel == NULL)
+		return;
+	if (scan->parallel->owns_pieces)
+		pfree(scan->parallel->pieces);
+	pfree(scan->parallel);
+	scan->parallel = NULL;
+}
+
+static void
+join_pieces(HtableScan *scan, HtableShared *shared, SharedPiece *pieces)
+{
+	HtableParallel *parallel = MemoryContextAllocHuge(GetMemoryChunkContext(scan),
+													  sizeof(HtableParallel) + sizeof(uint32) * (Size) shared->npieces);
+
+	*parallel = (HtableParallel) {
+		.feed = {next_piece, rewind_pieces, shared->processes, shared->nranges, shared->found_by_time},
+		.shared = shared,
+		.pieces = pieces,
+		.owns_pieces = pieces != NULL && !DsaPointerIsValid(shared->pieces),
+		.reversed = htable_plan_flag(&scan->desc, HTABLE_PRIVATE_REVERSED),
+		.mine = (uint32 *) (parallel + 1)
+	};
+	leave_pieces(scan);
+	scan->parallel = parallel;
 }
 
 /* ---- the list ---- */
@@ -99,63 +201,59 @@ write_list(SharedPiece *list, const HtableRangeSet *set)
 }
 
 /* Lists the pieces where all processes see them; without workers there may be no such place. */
-static void
-share_list(ForeignScanState *node, const HtableRangeSet *set)
+static SharedPiece *
+share_list(const EState *estate, HtableShared *shared, const HtableRangeSet *set)
 {
-	HtableScan *scan = node->fdw_state;
-	dsa_area   *area = node->ss.ps.state->es_query_dsa;
-	Size		size = size_of_list(set);
-	SharedPiece *list = NULL;
+	SharedPiece *list;
 
-	scan->shared->npieces = set->nranges;
-	if (set->nranges > 0 && area != NULL)
+	shared->npieces = set->nranges;
+	if (set->nranges == 0)
+		return NULL;
+	if (estate->es_query_dsa != NULL)
 	{
-		scan->shared->pieces = dsa_allocate_extended(area, size, DSA_ALLOC_HUGE);
-		list = dsa_get_address(area, scan->shared->pieces);
+		shared->pieces = dsa_allocate_extended(estate->es_query_dsa, size_of_list(set), DSA_ALLOC_HUGE);
+		list = dsa_get_address(estate->es_query_dsa, shared->pieces);
 	}
-	else if (set->nranges > 0)
-		list = MemoryContextAllocHuge(node->ss.ps.state->es_query_cxt, size);
-	if (list != NULL)
-		write_list(list, set);
-	make_claims(node, list);
-	if (!DsaPointerIsValid(scan->shared->pieces))
-		scan->claims->own_list = list;
+	else
+		list = MemoryContextAllocHuge(estate->es_query_cxt, size_of_list(set));
+	write_list(list, set);
+	return list;
 }
 
 static int64
-snapshot_taken(const HtableScan *scan)
+identify(const HtableScanDesc *desc, int64 expected)
 {
-	const rc_snapshot *snapshot = htable_session_snapshot(scan->fetch.connection);
+	const HtableSourceMethods *methods = htable_source_methods(desc->mapping);
 
-	return snapshot != NULL ? rc_snapshot_about(snapshot)->taken : 0;
+	return methods->identify != NULL ? methods->identify(desc, expected) : 0;
 }
 
 /* What the leader decides for this (re)scan. */
 static void
-begin_scan(ForeignScanState *node)
+begin_scan(HtableScan *scan, HtableShared *shared)
 {
-	HtableScan *scan = node->fdw_state;
-	HtableShared *shared = scan->shared;
+	HtableScanDesc *desc = &scan->desc;
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw pieces",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	const HtableTest *ignored;
-	HtableRangeSet *set = htable_scan_decide(node, &shared->found_by_time, &ignored);
-	bool		merged = boolVal(htable_scan_private(scan, HTABLE_PRIVATE_MERGED));
+	bool		merged = htable_plan_flag(desc, HTABLE_PRIVATE_MERGED);
+	HtableRequest request = {0};
+	HtableRangeSet *set;
 
-	shared->nranges = merged ? htable_salt_count(scan->mapping, set) : set->nranges;
+	htable_request_resolve(desc, &request);
+	set = htable_request_row_keys(desc, &request);
+	shared->found_by_time = request.by_time;
+	shared->nranges = merged ? htable_salt_count(desc->mapping, set) : set->nranges;
 	/* where buckets are merged a piece is the same part of each, and one shows where to cut */
 	if (merged)
 		set = htable_salt_first_bucket(set);
 	if (set->nranges > 0)
-		set = htable_pieces_make(scan->fetch.connection, scan->mapping, set,
-								 shared->processes * PIECES_PER_PROCESS, 1);
+		set = htable_pieces_make(desc->connection, desc->mapping, set, shared->processes * PIECES_PER_PROCESS, 1);
 	if (merged)
 		set = htable_salt_strip(set);
-	share_list(node, set);
-	shared->has_cluster = htable_host_get_cluster(htable_session_host(scan->fetch.connection),
-												  &shared->cluster);
-	shared->snapshot_taken = snapshot_taken(scan);
+	join_pieces(scan, shared, share_list(desc->node->ss.ps.state, shared, set));
+	shared->has_cluster = htable_host_get_cluster(htable_session_host(desc->connection), &shared->cluster);
+	shared->identity = identify(desc, 0);
 	pg_atomic_write_u32(&shared->claimed, 0);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
@@ -163,21 +261,42 @@ begin_scan(ForeignScanState *node)
 
 /* ---- sums ---- */
 
+void
+htable_parallel_count_bad(HtableScan *scan)
+{
+	HtableShared *shared = scan->parallel->shared;
+	bool		counted;
+
+	SpinLockAcquire(&shared->mutex);
+	counted = !shared->collected;
+	if (counted)
+	{
+		shared->bad_values += scan->desc.decoder->bad_values;
+		shared->bad_keys += scan->desc.decoder->bad_keys;
+	}
+	SpinLockRelease(&shared->mutex);
+	/* else nobody would tell */
+	if (!counted)
+		return;
+	scan->desc.decoder->bad_values = 0;
+	scan->desc.decoder->bad_keys = 0;
+}
+
 /* The leader takes, and reports, the bad cells and keys that were counted; `last`: for the last time. */
 static void
 collect(HtableScan *scan, bool last)
 {
-	HtableShared *shared = scan->shared;
+	HtableShared *shared = scan->parallel->shared;
 
 	SpinLockAcquire(&shared->mutex);
-	scan->bad_values += shared->bad_values;
-	scan->bad_keys += shared->bad_keys;
+	scan->desc.decoder->bad_values += shared->bad_values;
+	scan->desc.decoder->bad_keys += shared->bad_keys;
 	shared->bad_values = 0;
 	shared->bad_keys = 0;
 	if (last)
 		shared->collected = true;
 	SpinLockRelease(&shared->mutex);
-	htable_scan_report_bad(scan);
+	htable_decoder_report(scan->desc.decoder);
 }
 
 /* ---- callbacks ---- */
@@ -206,49 +325,42 @@ htableInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *pcxt, vo
 	pg_atomic_init_u32(&shared->claimed, 0);
 	SpinLockInit(&shared->mutex);
 	/* the leader alone knows the changes that wait, and reads alone */
-	shared->refused = scan->overlay != NULL;
-	if (shared->refused)
-		return;
-	scan->shared = shared;
-	begin_scan(node);
+	shared->refused = scan->desc.pending != NULL;
+	if (!shared->refused)
+		begin_scan(scan, shared);
 }
 
 void
 htableReInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *pcxt, void *coordinate)
 {
 	HtableScan *scan = node->fdw_state;
+	HtableShared *shared = coordinate;
 
-	if (scan->shared == NULL)
+	if (scan->parallel == NULL)
 		return;
 	collect(scan, false);
-	if (DsaPointerIsValid(scan->shared->pieces))
-		dsa_free(node->ss.ps.state->es_query_dsa, scan->shared->pieces);
-	scan->shared->pieces = InvalidDsaPointer;
-	begin_scan(node);
+	if (DsaPointerIsValid(shared->pieces))
+		dsa_free(node->ss.ps.state->es_query_dsa, shared->pieces);
+	shared->pieces = InvalidDsaPointer;
+	begin_scan(scan, shared);
 }
 
 void
 htableInitializeWorkerForeignScan(ForeignScanState *node, shm_toc *toc, void *coordinate)
 {
 	HtableScan *scan = node->fdw_state;
-	const SharedPiece *list = NULL;
+	HtableShared *shared = coordinate;
 
-	if (((HtableShared *) coordinate)->refused)
+	if (shared->refused)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("parallel workers cannot read foreign table \"%s\" while changes of it wait for COMMIT",
-						scan->mapping->relname),
+						scan->desc.mapping->relname),
 				 errhint("Leave max_parallel_workers at 0 until the transaction ends.")));
-	if (((HtableShared *) coordinate)->snapshot_taken != snapshot_taken(scan))
-		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("HBase snapshot \"%s\" was replaced while it was read", scan->mapping->options->snapshot)));
-	scan->shared = coordinate;
-	if (DsaPointerIsValid(scan->shared->pieces))
-		list = dsa_get_address(node->ss.ps.state->es_query_dsa, scan->shared->pieces);
-	make_claims(node, list);
-	if (scan->shared->has_cluster)
-		htable_host_set_cluster(htable_session_host(scan->fetch.connection), &scan->shared->cluster);
+	identify(&scan->desc, shared->identity);
+	join_pieces(scan, shared, shared->npieces > 0 ? dsa_get_address(node->ss.ps.state->es_query_dsa, shared->pieces) : NULL);
+	if (shared->has_cluster)
+		htable_host_set_cluster(htable_session_host(scan->desc.connection), &shared->cluster);
 }
 
 /* No more rows are wanted before a rescan, which shares anew. */
@@ -257,15 +369,12 @@ htableShutdownForeignScan(ForeignScanState *node)
 {
 	HtableScan *scan = node->fdw_state;
 
-	if (scan->shared == NULL)
+	if (scan->parallel == NULL)
 		return;
-	htable_fetch_close(&scan->fetch, false);
-	scan->row = NULL;
-	scan->begun = true;
-	scan->nranges = scan->shared->nranges;
+	htable_scan_close(scan, HTABLE_CLOSE_RUN);
+	scan->nranges = scan->parallel->feed.nranges;
 	htable_parallel_count_bad(scan);
 	if (!IsParallelWorker())
 		collect(scan, true);
-	scan->shared = NULL;
-	free_claims(scan);
+	leave_pieces(scan);
 }

@@ -7,7 +7,7 @@
  * a moment is exact only where none of that is limited.  Option past_reads says
  * what a read of an uncertain past gets.
  */
-#include "scan.h"
+#include "source.h"
 
 #include "access/xact.h"
 #include "utils/memutils.h"

@@ -9,7 +9,7 @@
  * guess costs balance, never rows: the pieces are the ranges, whatever happens to
  * regions and rows.
  */
-#include "scan.h"
+#include "source.h"
 
 #include "miscadmin.h"
 
@@ -37,15 +37,6 @@ typedef struct Cutter
 	rc_regionwalk *walk;
 	rc_scanner *scanner;
 } Cutter;
-
-static rc_bytes
-copy_bytes(rc_bytes bytes)
-{
-	uint8_t    *copy = palloc(Max(bytes.len, 1));
-
-	memcpy(copy, bytes.data, bytes.len);
-	return (rc_bytes) {copy, bytes.len};
-}
 
 static void
 add_piece(Cutter *cutter, const Piece *piece)
@@ -81,14 +72,6 @@ raise_error(const Cutter *cutter, const rc_error *err)
 {
 	htable_host_raise(err, htable_session_server_name(cutter->connection),
 					  cutter->mapping->table_name);
-}
-
-static rc_bytes
-table_of(const Cutter *cutter)
-{
-	const char *name = cutter->mapping->table_name;
-
-	return (rc_bytes) {(const uint8_t *) name, strlen(name)};
 }
 
 /* ---- at regions ---- */
@@ -133,7 +116,7 @@ cut_at_regions(Cutter *cutter, const HtableRange *range)
 		rest.upper_typical = cmp == 0;
 		if (cmp >= 0)
 			break;
-		cut_off(cutter, &rest, copy_bytes(*start), true);
+		cut_off(cutter, &rest, htable_bytes_copy(*start), true);
 	}
 	add_piece(cutter, &rest);
 }
@@ -156,7 +139,7 @@ probe(Cutter *cutter, const HtableRange *range, bool last, bool *found)
 	for (int i = 0; i < mapping->nfamilies; i++)
 		columns[i] = (rc_column) {mapping->families[i], {NULL, 0}, true};
 	cutter->probes++;
-	read.table = table_of(cutter);
+	read.table = htable_text_bytes(mapping->table_name);
 	read.columns = columns;
 	read.ncolumns = mapping->nfamilies;
 	read.filter = cutter->key_filter;
@@ -174,7 +157,7 @@ probe(Cutter *cutter, const HtableRange *range, bool last, bool *found)
 		raise_error(cutter, &err);
 	*found = status == RC_OK && row != NULL;
 	if (*found)
-		key = copy_bytes(row->key);
+		key = htable_bytes_copy(row->key);
 	rc_scanner_close(cutter->scanner, false);
 	cutter->scanner = NULL;
 	return key;
@@ -197,17 +180,17 @@ typical_ends(Cutter *cutter, const Piece *piece, rc_bytes *lower, rc_bytes *uppe
 	return found;
 }
 
-/* Files need no guess: their indexes tell. */
+/* A source with an index needs no guess. */
 static void
 cut_by_index(Cutter *cutter, Piece *piece, int n)
 {
-	HtableSurvey survey = htable_survey(cutter->connection, cutter->mapping, &piece->range, 1, n);
+	HtableRangeEstimate index = htable_source_methods(cutter->mapping)->estimate(cutter->connection, cutter->mapping, &piece->range, 1, n);
 
-	for (int i = 1; i < survey.nkeys - 1; i++)
+	for (int i = 1; i < index.nkeys - 1; i++)
 	{
-		if (htable_bytes_compare(survey.keys[i], piece->range.lower) > 0 &&
-			(!piece->range.has_upper || htable_bytes_compare(survey.keys[i], piece->range.upper) < 0))
-			cut_off(cutter, piece, survey.keys[i], false);
+		if (htable_bytes_compare(index.keys[i], piece->range.lower) > 0 &&
+			(!piece->range.has_upper || htable_bytes_compare(index.keys[i], piece->range.upper) < 0))
+			cut_off(cutter, piece, index.keys[i], false);
 	}
 }
 
@@ -219,7 +202,7 @@ cut_between(Cutter *cutter, Piece *piece, int n)
 	rc_bytes   *cuts = palloc(sizeof(rc_bytes) * n);
 	int			ncuts;
 
-	if (!htable_range_is_point(&piece->range) && htable_session_snapshot(cutter->connection) != NULL)
+	if (!htable_range_is_point(&piece->range) && cutter->mapping->options->can->has_index)
 		cut_by_index(cutter, piece, n);
 	else if (!htable_range_is_point(&piece->range) && typical_ends(cutter, piece, &lower, &upper))
 	{
@@ -269,7 +252,7 @@ htable_pieces_make(HtableConnection *connection, const HtableMapping *mapping,
 	{
 		rc_error	err;
 
-		if (rc_regionwalk_open(htable_session_client(connection), table_of(cutter),
+		if (rc_regionwalk_open(htable_session_client(connection), htable_text_bytes(mapping->table_name),
 							   &cutter->walk, &err) != RC_OK)
 			raise_error(cutter, &err);
 		for (int i = 0; i < ranges->nranges; i++)

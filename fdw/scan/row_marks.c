@@ -1,6 +1,6 @@
 /*
  * row_marks.c
- *		Rows that must stay as they are read: those that a statement changes, or that
+ *		The stage for rows that must stay as they are read: those that a statement changes, or that
  *		SELECT ... FOR UPDATE, SHARE and so on return.
  *
  * Rows that are found by their keys are reserved before they are read, until the statement
@@ -9,11 +9,25 @@
  * besides a condition of COMMIT, which programs outside meet, too.  So what an application
  * reads, computes and saves is exact.
  */
+#include "row_marks.h"
 #include "target.h"
 
 #include "access/xact.h"
 #include "executor/executor.h"
 #include "utils/memutils.h"
+
+typedef struct RowMarks
+{
+	HtableSource source;
+	const HtableMapping *mapping;
+	const EState *estate;
+	Oid			userid;
+	ExecRowMark *mark;			/* It is NULL for UPDATE and DELETE. */
+	HtableDecoder *decoder;		/* It decodes the locked rows, and leaves the scan's own where it is. */
+	bool		reserves;		/* Rows that are found by their keys are reserved before they are read. */
+	bool		all_reserved;	/* All rows so far were. */
+	uint64		reservation;	/* The first of them belongs to this reservation. */
+} RowMarks;
 
 static ExecutorRun_hook_type other_hook = NULL;
 
@@ -58,46 +72,53 @@ htable_row_marks_init(void)
  * The timestamp of a row is that of all its cells, which the first read does not keep.
  */
 static bool
-locks_early(const HtableScan *scan)
+locks_early(const RowMarks *marks)
 {
-	return htable_enable_early_lock && scan->mark != NULL && scan->mark->waitPolicy == LockWaitBlock &&
-		scan->mapping->timestamp == NULL;
+	return htable_enable_early_lock && marks->mark != NULL && marks->mark->waitPolicy == LockWaitBlock &&
+		marks->mapping->timestamp == NULL;
 }
 
-void
-htable_rely_begin(ForeignScanState *node, HtableScan *scan)
+static void
+row_marks_begin(HtableSource *source)
 {
-	EState	   *estate = node->ss.ps.state;
-	bool		locked = boolVal(htable_scan_private(scan, HTABLE_PRIVATE_LOCKED));
-	bool		waits = htable_writes_by_commit(scan->mapping) && scan->mapping->options->shape == HTABLE_SHAPE_ROW;
+	RowMarks   *marks = (RowMarks *) source;
+	const HtableScanDesc *desc = source->desc;
+	EState	   *estate = desc->node->ss.ps.state;
+	bool		locked = htable_plan_flag(desc, HTABLE_PRIVATE_LOCKED);
+	bool		waits = htable_writes_by_commit(desc->mapping) && desc->mapping->options->shape == HTABLE_SHAPE_ROW;
 
-	if (locked && scan->mapping->options->snapshot != NULL)
+	marks->mapping = desc->mapping;
+	marks->estate = estate;
+	marks->userid = compat_scan_user(desc->node);
+	if (locked && !desc->mapping->options->can->writes)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot lock rows of foreign table \"%s\"", scan->mapping->relname),
-				 errdetail("It shows a snapshot."),
+				 errmsg("cannot lock rows of foreign table \"%s\"", marks->mapping->relname),
+				 errdetail_internal("%s", desc->mapping->options->can->why_read_only),
 				 errhint("Name the tables to lock, as in FOR UPDATE OF local_table.")));
 	if (locked && !waits)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot lock rows of foreign table \"%s\"", scan->mapping->relname),
+				 errmsg("cannot lock rows of foreign table \"%s\"", marks->mapping->relname),
 				 errdetail("HBase has no row locks that last longer than one call."),
 				 errhint("Set the option \"write_mode\" to \"transaction\", or name the tables to lock, as in FOR UPDATE OF local_table.")));
 	/* what EvalPlanQual runs beside it has the same marks */
 	if (locked && estate->es_epq_active == NULL)
-		scan->mark = ExecFindRowMark(estate, ((ForeignScan *) node->ss.ps.plan)->scan.scanrelid, true);
-	if (scan->mark != NULL)
-		scan->mark->ermExtra = scan;
-	scan->locks = waits && (locked ? locks_early(scan) : htable_scan_private(scan, HTABLE_PRIVATE_TARGET) != NULL);
-	scan->all_locked = scan->locks;
+		marks->mark = ExecFindRowMark(estate, ((ForeignScan *) desc->node->ss.ps.plan)->scan.scanrelid, true);
+	if (marks->mark != NULL)
+	{
+		marks->mark->ermExtra = marks;
+		marks->decoder = htable_decoder_make(desc->mapping, htable_plan_item(desc, HTABLE_PRIVATE_ATTNOS), NIL);
+	}
+	marks->reserves = marks->all_reserved = waits && (!locked || locks_early(marks));
 }
 
 static int
-lock_mode(const HtableScan *scan)
+lock_mode(const RowMarks *marks)
 {
-	if (scan->mark == NULL)
-		return scan->target->operation == CMD_DELETE ? HTABLE_LOCK_UPDATE : HTABLE_LOCK_NO_KEY_UPDATE;
-	switch (scan->mark->markType)
+	if (marks->mark == NULL)
+		return marks->source.desc->decoder->target->operation == CMD_DELETE ? HTABLE_LOCK_UPDATE : HTABLE_LOCK_NO_KEY_UPDATE;
+	switch (marks->mark->markType)
 	{
 		case ROW_MARK_KEYSHARE:
 			return HTABLE_LOCK_KEY_SHARE;
@@ -111,9 +132,9 @@ lock_mode(const HtableScan *scan)
 }
 
 static HtableRowId
-row_id(const HtableScan *scan, rc_bytes key)
+row_id(const RowMarks *marks, rc_bytes key)
 {
-	return htable_rowlock_id(scan->fetch.connection, scan->mapping->table_name, key);
+	return htable_rowlock_id(marks->source.desc->connection, marks->mapping->table_name, key);
 }
 
 /*
@@ -121,9 +142,9 @@ row_id(const HtableScan *scan, rc_bytes key)
  * wait only for rows that come out.
  */
 static bool
-reserve_keys(const HtableScan *scan, const rc_read *read)
+reserve_keys(const RowMarks *marks, const rc_read *read)
 {
-	const void *owner = scan->mark != NULL ? marks_owner(scan->estate) : scan->estate;
+	const void *owner = marks->mark != NULL ? marks_owner(marks->estate) : marks->estate;
 
 	for (size_t i = 0; i < read->nranges; i++)
 	{
@@ -134,49 +155,64 @@ reserve_keys(const HtableScan *scan, const rc_read *read)
 	}
 	for (size_t i = 0; i < read->nranges; i++)
 	{
-		if (!htable_rowlock_reserve(owner, row_id(scan, read->ranges[i].start), lock_mode(scan), scan->mark != NULL))
+		if (!htable_rowlock_reserve(owner, row_id(marks, read->ranges[i].start), lock_mode(marks), marks->mark != NULL))
 			return false;
 	}
 	return true;
 }
 
-void
-htable_rely_lock(HtableScan *scan, const rc_read *read)
+static bool
+row_marks_open(HtableSource *source, HtableRequest *request)
 {
-	scan->all_locked = reserve_keys(scan, read) && scan->all_locked;
-	if (scan->mark != NULL && scan->reservation == 0)
-		scan->reservation = htable_rowlock_reservation(marks_owner(scan->estate));
+	RowMarks   *marks = (RowMarks *) source;
+
+	if (marks->decoder != NULL)
+		marks->decoder->as_of = request->as_of;
+	if (marks->reserves)
+		marks->all_reserved = reserve_keys(marks, &request->read) && marks->all_reserved;
+	if (marks->reserves && marks->mark != NULL && marks->reservation == 0)
+		marks->reservation = htable_rowlock_reservation(marks_owner(marks->estate));
+	return htable_source_open(source->input, request);
 }
+
+static void
+row_marks_close(HtableSource *source, HtableClose how)
+{
+	if (how == HTABLE_CLOSE_SCAN)
+		htable_row_marks_release(((RowMarks *) source)->estate);
+}
+
+const HtableSourceOps htable_row_mark_stage = {sizeof(RowMarks),.begin = row_marks_begin,.open = row_marks_open,.close = row_marks_close};
 
 /* Has the row been reserved ever since it was read? */
 static bool
-is_reserved(const HtableScan *scan, HtableRowId row)
+is_reserved(const RowMarks *marks, HtableRowId row)
 {
-	return scan->all_locked && scan->reservation != 0 &&
-		scan->reservation == htable_rowlock_reservation(marks_owner(scan->estate)) && htable_rowlock_is_held(row, lock_mode(scan));
+	return marks->all_reserved && marks->reservation != 0 &&
+		marks->reservation == htable_rowlock_reservation(marks_owner(marks->estate)) && htable_rowlock_is_held(row, lock_mode(marks));
 }
 
-/* ---- what is relied on ---- */
+/* ---- the conditions of COMMIT ---- */
 
 /* The declared columns and the members of maps, each once, as the row has them; how many. */
 static size_t
-columns_of(const HtableScan *scan, const rc_row *row, int64 since, rc_net_compared **found)
+columns_of(const RowMarks *marks, const rc_row *row, int64 since, rc_net_compared **found)
 {
-	rc_net_compared *columns = palloc0(sizeof(rc_net_compared) * (scan->nwanted + row->ncells + 1));
+	rc_net_compared *columns = palloc0(sizeof(rc_net_compared) * (marks->decoder->nwanted + row->ncells + 1));
 	size_t		n = 0;
 	size_t		kept = 0;
 
-	for (int i = 0; i < scan->nwanted; i++)
+	for (int i = 0; i < marks->decoder->nwanted; i++)
 	{
-		const HtableColumn *column = scan->wanted[i].column;
+		const HtableColumn *column = marks->decoder->wanted[i].column;
 
 		columns[n++] = (rc_net_compared) {column->family, column->qualifier};
 	}
 	for (size_t i = 0; i < row->ncells; i++)
 	{
-		for (int j = 0; j < scan->nmaps; j++)
+		for (int j = 0; j < marks->decoder->nmaps; j++)
 		{
-			const HtableColumn *map = scan->maps[j].column;
+			const HtableColumn *map = marks->decoder->maps[j].column;
 
 			if (rc_bytes_equal(map->family, row->cells[i].family) && htable_map_has(map, row->cells[i].qualifier))
 			{
@@ -234,21 +270,21 @@ htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int6
 
 /* KEY SHARE keeps the row, and not what it has. */
 static void
-rely_on(const HtableScan *scan, const rc_row *row, int64 since, const rc_net_compared *columns, size_t n)
+add_conditions(const RowMarks *marks, const rc_row *row, int64 since, const rc_net_compared *columns, size_t n)
 {
-	const HtableMapping *mapping = scan->mapping;
-	HtableWriter writer = {scan->userid, mapping->relid, mapping->options->durability,.only_locks = true};
+	const HtableMapping *mapping = marks->mapping;
+	HtableWriter writer = {marks->userid, mapping->relid, mapping->options->durability,.only_locks = true};
 	rc_net_families families = htable_declared_families(mapping);
-	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(scan->nmaps, 1));
+	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(marks->decoder->nmaps, 1));
 	rc_netrow	change = {.exists = &families,.nexists = 1,.compared = columns,.scopes = scopes};
 
-	if (scan->mark->markType != ROW_MARK_KEYSHARE)
+	if (marks->mark->markType != ROW_MARK_KEYSHARE)
 	{
 		change.ncompared = n;
-		for (int i = 0; i < scan->nmaps; i++)
-			scopes[change.nscopes++] = htable_map_scope(scan->maps[i].column, row->cells, (int) row->ncells, since);
+		for (int i = 0; i < marks->decoder->nmaps; i++)
+			scopes[change.nscopes++] = htable_map_scope(marks->decoder->maps[i].column, row->cells, (int) row->ncells, since);
 	}
-	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_pending_command(scan->estate), row->key,
+	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_pending_command(marks->estate), row->key,
 					   &change, 0);
 }
 
@@ -277,113 +313,102 @@ htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength)
  * and the statement is to go on without it.
  */
 static bool
-reserve_row(const HtableScan *scan, HtableRowId row)
+reserve_row(const RowMarks *marks, HtableRowId row)
 {
-	LockWaitPolicy policy = scan->mark->waitPolicy;
+	LockWaitPolicy policy = marks->mark->waitPolicy;
 
 	/* The statement must not wait while it holds rows that it may never return. */
-	htable_rowlock_end_reservation(marks_owner(scan->estate));
+	htable_rowlock_end_reservation(marks_owner(marks->estate));
 	if (policy != LockWaitBlock)
-		htable_rowlock_check_limit(row, lock_mode(scan));
-	if (htable_rowlock_reserve(marks_owner(scan->estate), row, lock_mode(scan), policy != LockWaitBlock))
+		htable_rowlock_check_limit(row, lock_mode(marks));
+	if (htable_rowlock_reserve(marks_owner(marks->estate), row, lock_mode(marks), policy != LockWaitBlock))
 		return true;
 	if (policy == LockWaitError)
 		ereport(ERROR,
 				(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-				 errmsg("could not obtain lock on row in relation \"%s\"", scan->mapping->relname)));
+				 errmsg("could not obtain lock on row in relation \"%s\"", marks->mapping->relname)));
 	return false;
 }
 
-/* The row as it is now; without cells: it is gone. */
-static const rc_row *
-read_again(HtableScan *scan, rc_bytes key)
+/* Makes the row, as it is now, the decoder's current one.  Without cells it is gone. */
+static void
+read_again(RowMarks *marks, rc_bytes key)
 {
-	const HtableMapping *mapping = scan->mapping;
+	HtableScanDesc *desc = marks->source.desc;
 
-	return htable_row_live(scan, htable_rows_seen(scan->fetch.connection, mapping,
-												  htable_pending_find(mapping->serverid, mapping->table_name),
-												  scan->estate->es_snapshot->curcid, &key, 1, &scan->fetch.total));
+	htable_decoder_load(marks->decoder, htable_rows_seen(desc->connection, desc->mapping,
+														 htable_pending_find(desc->mapping->serverid, desc->mapping->table_name),
+														 marks->estate->es_snapshot->curcid, &key, 1, &desc->counters.stats));
 }
 
-/* By the scan's own columns, which are all; it goes on where it was. */
 static void
-show_row(HtableScan *scan, const rc_row *row, TupleTableSlot *slot)
+show_row(RowMarks *marks, TupleTableSlot *slot)
 {
 	TupleTableSlot *values = MakeSingleTupleTableSlot(slot->tts_tupleDescriptor, &TTSOpsVirtual);
-	const rc_row *current = scan->row;
-	HtableTargetRel *target = scan->target;
-	int64		bad_values = scan->bad_values;
-	int64		bad_keys = scan->bad_keys;
-	bool		in_row = scan->in_row;
 
-	scan->row = row;
-	scan->target = NULL;
-	scan->in_row = true;
-	if (htable_scan_decode(scan, htable_shape_row_store, values))
-		ExecCopySlot(slot, ExecStoreVirtualTuple(values));
+	if (htable_decoder_next(marks->decoder, values))
+		ExecCopySlot(slot, values);
 	ExecDropSingleTupleTableSlot(values);
-	slot->tts_tableOid = scan->mapping->relid;
-	scan->row = current;
-	scan->target = target;
-	scan->in_row = in_row;
-	scan->bad_values = bad_values;
-	scan->bad_keys = bad_keys;
+	slot->tts_tableOid = marks->mapping->relid;
 }
 
 /* PostgreSQL passes over a row that its own transaction has changed since the statement began. */
 static bool
-is_self_modified(const HtableScan *scan, rc_bytes key)
+is_self_modified(const RowMarks *marks, rc_bytes key)
 {
-	const HtablePending *pending = htable_pending_find(scan->mapping->serverid, scan->mapping->table_name);
+	const HtablePending *pending = htable_pending_find(marks->mapping->serverid, marks->mapping->table_name);
 
-	return pending != NULL && htable_pending_changed_since(pending, key, scan->estate->es_snapshot->curcid);
+	return pending != NULL && htable_pending_changed_since(pending, key, marks->estate->es_snapshot->curcid);
 }
 
 /* Locks the row, and shows it as it is now; an empty slot: it is to be left out. */
 static void
-refetch(HtableScan *scan, const HtableStoredRow *stored, TupleTableSlot *slot, bool *updated)
+refetch(RowMarks *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bool *updated)
 {
-	HtableRowId id = row_id(scan, stored->key);
+	HtableRowId id = row_id(marks, stored->key);
 	rc_row		before = {.key = stored->key,.cells = stored->cells,.ncells = (size_t) stored->nputs};
 	const rc_row *row = &before;
 	int64		since = stored->since;
-	bool		reserved = is_reserved(scan, id);
+	bool		reserved = is_reserved(marks, id);
 	rc_net_compared *columns;
-	size_t		n = columns_of(scan, row, since, &columns);
+	size_t		n = columns_of(marks, row, since, &columns);
 
-	if (is_self_modified(scan, stored->key) || (!reserved && !reserve_row(scan, id)))
+	if (is_self_modified(marks, stored->key) || (!reserved && !reserve_row(marks, id)))
 		return;
-	if (!reserved)
+	if (reserved)
+		htable_decoder_load_live(marks->decoder, row);
+	else
 	{
 		rc_net_compared *old = columns;
 		size_t		nold = n;
 
-		row = read_again(scan, stored->key);
-		since = scan->live_since;
-		n = columns_of(scan, row, since, &columns);
+		read_again(marks, stored->key);
+		row = marks->decoder->row;
+		since = marks->decoder->live_since;
+		n = columns_of(marks, row, since, &columns);
 		*updated = row->ncells == 0 || !are_same(old, nold, columns, n);
-		if (*updated && IsolationUsesXactSnapshot() && (row->ncells == 0 || scan->mark->markType != ROW_MARK_KEYSHARE))
+		if (*updated && IsolationUsesXactSnapshot() && (row->ncells == 0 || marks->mark->markType != ROW_MARK_KEYSHARE))
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					 errmsg("could not serialize access due to concurrent update")));
 		if (row->ncells == 0)
 			return;
 	}
-	htable_rowlock_acquire(id, lock_mode(scan));
-	rely_on(scan, row, since, columns, n);
-	show_row(scan, row, slot);
+	htable_rowlock_acquire(id, lock_mode(marks));
+	add_conditions(marks, row, since, columns, n);
+	show_row(marks, slot);
 }
 
 void
 htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum place, TupleTableSlot *slot, bool *updated)
 {
-	HtableScan *scan = erm->ermExtra;
+	RowMarks   *marks = erm->ermExtra;
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw locked row", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableStoredRow stored = htable_rowstore_get(scan->store, (ItemPointer) DatumGetPointer(place));
+	HtableStoredRow stored = htable_rowstore_get(marks->source.desc->decoder->store, (ItemPointer) DatumGetPointer(place));
 
 	ExecClearTuple(slot);
-	refetch(scan, &stored, slot, updated);
+	refetch(marks, &stored, slot, updated);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 }

@@ -1,8 +1,8 @@
 /*
  * rowget.c
- *		Rows by their keys, as HBase has them.
+ *		Reads rows by their keys, as HBase has them or with the changes of the transaction.
  */
-#include "scan.h"
+#include "source.h"
 
 /* A raw read cannot name columns, so a filter chooses them.  The markers of a family have no qualifier. */
 static rc_bytes
@@ -35,7 +35,7 @@ fill_read(const HtableGet *get, rc_read *read)
 	}
 	for (int i = 0; i < get->nkeys; i++)
 		ranges[i] = (rc_range) {get->keys[i], get->keys[i], true, true};
-	read->table = (rc_bytes) {(const uint8_t *) get->table_name, strlen(get->table_name)};
+	read->table = htable_text_bytes(get->table_name);
 	read->columns = columns;
 	read->ncolumns = get->nfamilies;
 	read->time_to = INT64_MAX;
@@ -72,18 +72,15 @@ take_rows(const HtableGet *get, HtableFetch *fetch)
 void
 htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 {
-	HtableFetch fetch = {0};
+	HtableFetch fetch = {get->connection, get->table_name, total, get->denied};
 	rc_read		read = {0};
 
 	if (get->nkeys == 0)
 		return;
-	fetch.connection = get->connection;
-	fetch.table_name = get->table_name;
-	fetch.may_be_denied = get->denied != NULL;
 	fill_read(get, &read);
 	PG_TRY();
 	{
-		htable_fetch_open(&fetch, &read, false);
+		htable_fetch_open(&fetch, &read);
 		take_rows(get, &fetch);
 	}
 	PG_FINALLY();
@@ -91,7 +88,128 @@ htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 		htable_fetch_close(&fetch, true);
 	}
 	PG_END_TRY();
-	if (fetch.denied)
-		*get->denied = true;
-	htable_stats_add(total, &fetch.total);
+}
+
+/* ---- rows with their changes ---- */
+
+/* A row that is read. */
+typedef struct AskedRow
+{
+	rc_bytes	key;
+	rc_row	   *row;
+} AskedRow;
+
+/* A copy whose cells' names lie side by side, as those of rows that are read. */
+static void
+copy_row(void *ctx, int place, const rc_row *row)
+{
+	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * row->ncells, MCXT_ALLOC_HUGE);
+	rc_row	   *copy = ((AskedRow *) ctx)[place].row;
+
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		const rc_cell *cell = &row->cells[i];
+		size_t		names = cell->family.len + cell->qualifier.len;
+		uint8_t    *bytes = palloc_extended(names + cell->value.len + 1, MCXT_ALLOC_HUGE);
+
+		memcpy(bytes, cell->family.data, cell->family.len);
+		if (cell->qualifier.len > 0)
+			memcpy(bytes + cell->family.len, cell->qualifier.data, cell->qualifier.len);
+		if (cell->value.len > 0)
+			memcpy(bytes + names, cell->value.data, cell->value.len);
+		cells[i] = *cell;
+		cells[i].family.data = bytes;
+		cells[i].qualifier.data = bytes + cell->family.len;
+		cells[i].value.data = bytes + names;
+	}
+	copy->cells = cells;
+	copy->ncells = row->ncells;
+}
+
+/* Without single versions a net change needs no more than the shape shows.  The option row_ttl needs those of the marker. */
+static int
+versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
+{
+	for (int i = 0; i < n; i++)
+	{
+		if (nets[i] != NULL && nets[i]->nversions > 0)
+			return RC_ALL_VERSIONS;
+	}
+	return mapping->row_ttl > 0 ? RC_ALL_VERSIONS : mapping->max_versions;
+}
+
+static void
+show(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored, const rc_net_families *families,
+	 int64 time_from, rc_row *shown)
+{
+	if (mapping->row_ttl > 0)
+		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0, PG_INT64_MAX, shown));
+	else if (mapping->options->shape == HTABLE_SHAPE_ROW)
+		htable_arena_check(rc_netrow_show(&htable_arena, net, stored, families, shown));
+	else
+		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, (size_t) mapping->max_versions,
+												   time_from, PG_INT64_MAX, shown));
+}
+
+/* A row whose change says all is not read. */
+rc_row *
+htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
+					rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total)
+{
+	rc_net_families families = htable_declared_families(mapping);
+	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
+	AskedRow   *asked = palloc(sizeof(AskedRow) * Max(n, 1));
+	rc_bytes   *asked_keys = palloc(sizeof(rc_bytes) * Max(n, 1));
+	HtableGet	get = {
+		.connection = connection,
+		.table_name = mapping->table_name,
+		.families = mapping->families,
+		.nfamilies = mapping->nfamilies,
+		.keys = asked_keys,
+		.max_versions = versions_needed(mapping, nets, n),
+		.cache_blocks = mapping->options->cache_blocks,
+		.options = mapping->options,
+		.take = copy_row,
+		.ctx = asked
+	};
+
+	for (int i = 0; i < n; i++)
+	{
+		rows[i].key = keys[i];
+		if (nets[i] == NULL || !rc_netrow_covers(nets[i], &families))
+			asked[get.nkeys++] = (AskedRow) {keys[i], &rows[i]};
+	}
+	qsort(asked, get.nkeys, sizeof(AskedRow), htable_bytes_order);
+	for (int i = 0; i < get.nkeys; i++)
+		asked_keys[i] = asked[i].key;
+	htable_rows_get(&get, total);
+	for (int i = 0; i < n; i++)
+	{
+		rc_row		stored = rows[i];
+
+		if (nets[i] != NULL)
+			show(mapping, nets[i], stored.ncells > 0 ? &stored : NULL, &families, time_from, &rows[i]);
+		if (mapping->row_ttl == 0)
+			continue;
+		htable_row_keep_marker_versions(mapping, &rows[i]);
+		if (htable_row_has_ended(mapping, &rows[i], htable_row_now(PG_INT64_MAX)))
+			rows[i].ncells = 0;
+	}
+	return rows;
+}
+
+rc_row *
+htable_rows_seen(HtableConnection *connection, const HtableMapping *mapping, const HtablePending *pending,
+				 CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total)
+{
+	rc_netrow **nets = palloc0(sizeof(rc_netrow *) * Max(n, 1));
+
+	for (int i = 0; i < n && pending != NULL; i++)
+	{
+		rc_netrow  *net = palloc(sizeof(rc_netrow));
+
+		if (htable_pending_get(pending, keys[i], before, net))
+			nets[i] = net;
+	}
+	return htable_rows_changed(connection, mapping, keys, nets, n, 0, total);
 }

@@ -5,7 +5,7 @@
 #ifndef HTABLE_ROWSTORE_H
 #define HTABLE_ROWSTORE_H
 
-#include "scan.h"
+#include "decoder.h"
 
 #include "storage/itemptr.h"
 

@@ -12,12 +12,6 @@
 
 #include "utils/builtins.h"
 
-void
-htable_shape_cells_load(HtableScan *scan)
-{
-	scan->next_cell = 0;
-}
-
 /* What HBase calls a type of cell (KeyValue.Type), and its place here. */
 static const char *
 type_name(uint8_t type, int *place)
@@ -48,50 +42,50 @@ type_name(uint8_t type, int *place)
 
 /* The type as text, made once in a scan. */
 static Datum
-type_datum(HtableScan *scan, uint8_t type)
+type_datum(HtableDecoder *decoder, uint8_t type)
 {
 	int			place;
 	const char *name = type_name(type, &place);
 
-	if (scan->type_words[place] == (Datum) 0)
+	if (decoder->type_words[place] == (Datum) 0)
 	{
-		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(scan));
+		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(decoder));
 
-		scan->type_words[place] = CStringGetTextDatum(name);
+		decoder->type_words[place] = CStringGetTextDatum(name);
 		MemoryContextSwitchTo(caller);
 	}
-	return scan->type_words[place];
+	return decoder->type_words[place];
 }
 
 /* A part of the cell that goes through a codec. */
 static void
-store_bytes(HtableScan *scan, const HtableWanted *wanted, rc_bytes bytes, TupleTableSlot *slot)
+store_bytes(HtableDecoder *decoder, const HtableWanted *wanted, rc_bytes bytes, TupleTableSlot *slot)
 {
 	rc_cell		cell = {.value = bytes};
 
-	htable_shape_decode_cell(scan, wanted, &cell, slot);
+	htable_shape_decode_cell(decoder, wanted, &cell, slot);
 }
 
 /* What one SQL column shows of the cell. */
 static void
-store_part(HtableScan *scan, const HtableWanted *wanted, const rc_cell *cell,
+store_part(HtableDecoder *decoder, const HtableWanted *wanted, const rc_cell *cell,
 		   TupleTableSlot *slot)
 {
 	switch (wanted->column->kind)
 	{
 		case HTABLE_COLUMN_FAMILY:
-			store_bytes(scan, wanted, cell->family, slot);
+			store_bytes(decoder, wanted, cell->family, slot);
 			break;
 		case HTABLE_COLUMN_QUALIFIER:
-			store_bytes(scan, wanted, cell->qualifier, slot);
+			store_bytes(decoder, wanted, cell->qualifier, slot);
 			break;
 		case HTABLE_COLUMN_VALUE:
 			/* a delete marker has none */
 			if (cell->type == RC_CELL_PUT)
-				htable_shape_decode_cell(scan, wanted, cell, slot);
+				htable_shape_decode_cell(decoder, wanted, cell, slot);
 			break;
 		case HTABLE_COLUMN_TYPE:
-			slot->tts_values[wanted->index] = type_datum(scan, cell->type);
+			slot->tts_values[wanted->index] = type_datum(decoder, cell->type);
 			slot->tts_isnull[wanted->index] = false;
 			break;
 		case HTABLE_COLUMN_TIMESTAMP:
@@ -105,35 +99,35 @@ store_part(HtableScan *scan, const HtableWanted *wanted, const rc_cell *cell,
 }
 
 bool
-htable_shape_cells_store(HtableScan *scan, TupleTableSlot *slot)
+htable_shape_cells_store(HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	const rc_cell *cell;
 
-	while (scan->next_cell < scan->row->ncells &&
-		   !htable_filterplan_keeps_cell(scan->cell_test, scan->mapping, &scan->row->cells[scan->next_cell]))
-		scan->next_cell++;
-	if (scan->next_cell >= scan->row->ncells)
+	while (decoder->next_cell < decoder->row->ncells &&
+		   !htable_filterplan_keeps_cell(decoder->cell_test, decoder->mapping, &decoder->row->cells[decoder->next_cell]))
+		decoder->next_cell++;
+	if (decoder->next_cell >= decoder->row->ncells)
 		return false;
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
-	if (!htable_shape_decode_key(scan, slot))
+	if (!htable_shape_decode_key(decoder, slot))
 	{
-		scan->next_cell = scan->row->ncells;
+		decoder->next_cell = decoder->row->ncells;
 		return false;
 	}
-	cell = &scan->row->cells[scan->next_cell++];
-	if (scan->want_timestamp)
+	cell = &decoder->row->cells[decoder->next_cell++];
+	if (decoder->want_timestamp)
 	{
-		int			i = scan->mapping->timestamp->attnum - 1;
+		int			i = decoder->mapping->timestamp->attnum - 1;
 
-		slot->tts_values[i] = htable_instant_show(scan->mapping->timestamp->typid,
+		slot->tts_values[i] = htable_instant_show(decoder->mapping->timestamp->typid,
 												  (int64) cell->timestamp);
 		slot->tts_isnull[i] = false;
 	}
-	htable_shape_store_as_of(scan, slot);
-	htable_feed_begin(scan);
-	htable_feed_cell(scan, cell);
-	htable_feed_finish(scan, slot);
-	for (int i = 0; i < scan->nwanted; i++)
-		store_part(scan, &scan->wanted[i], cell, slot);
+	htable_shape_store_as_of(decoder, slot);
+	htable_feed_begin(decoder);
+	htable_feed_cell(decoder, cell);
+	htable_feed_finish(decoder, slot);
+	for (int i = 0; i < decoder->nwanted; i++)
+		store_part(decoder, &decoder->wanted[i], cell, slot);
 	return true;
 }

@@ -2,7 +2,7 @@
  * shape_row.c
  *		Shape "row": one slot per HBase row, and what both shapes share.
  *
- * Cells arrive sorted by family and qualifier, as scan->wanted is, so the
+ * Cells arrive sorted by family and qualifier, as decoder->wanted is, so the
  * column of a cell is nearly always the one after the last.  Datums are made
  * in the executor's per-tuple context, which is current here.
  *
@@ -14,15 +14,15 @@
 
 /* htable_shape_find where the guess was wrong. */
 int
-htable_shape_search(const HtableScan *scan, const rc_cell *cell)
+htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell)
 {
 	int			low = 0;
-	int			high = scan->nwanted - 1;
+	int			high = decoder->nwanted - 1;
 
 	while (low <= high)
 	{
 		int			middle = (low + high) / 2;
-		const HtableColumn *column = scan->wanted[middle].column;
+		const HtableColumn *column = decoder->wanted[middle].column;
 		int			cmp = htable_bytes_compare(cell->family, column->family);
 
 		if (cmp == 0)
@@ -30,7 +30,7 @@ htable_shape_search(const HtableScan *scan, const rc_cell *cell)
 		if (cmp == 0)
 		{
 			/* two SQL columns may show one cell: the first of them */
-			while (middle > 0 && htable_cell_is(cell, &scan->wanted[middle - 1]))
+			while (middle > 0 && htable_cell_is(cell, &decoder->wanted[middle - 1]))
 				middle--;
 			return middle;
 		}
@@ -44,47 +44,47 @@ htable_shape_search(const HtableScan *scan, const rc_cell *cell)
 
 /* A value that does not decode is NULL in this column. */
 static pg_noinline bool
-decode_or_null(HtableScan *scan, HtableColumn *column, rc_bytes value, Datum *datum)
+decode_or_null(HtableDecoder *decoder, HtableColumn *column, rc_bytes value, Datum *datum)
 {
 	HtableBadValue bad;
 
 	if (column->codec->decode(column->codec, (const char *) value.data, value.len, datum, &bad))
 		return true;
-	scan->bad_values++;
-	if (scan->note_bad != NULL)
-		scan->note_bad(scan->note_arg, column, &bad);
+	decoder->bad_values++;
+	if (decoder->note_bad != NULL)
+		decoder->note_bad(decoder->note_arg, column, &bad);
 	return false;
 }
 
 /* The part that the column is of a cell in which Phoenix keeps several; false: NULL. */
 static bool
-take_element(HtableScan *scan, const HtableColumn *column, rc_bytes *value)
+take_element(HtableDecoder *decoder, const HtableColumn *column, rc_bytes *value)
 {
 	bool		present;
 
 	/* the other columns of the family look into the same cell */
-	if (scan->opened != value->data)
+	if (decoder->opened != value->data)
 	{
-		scan->opened = NULL;
-		if (!rc_phoenix_row_open(&scan->open_cell, *value))
+		decoder->opened = NULL;
+		if (!rc_phoenix_row_open(&decoder->open_cell, *value))
 		{
 			if (column->on_bad == HTABLE_ON_BAD_NULL)
 			{
-				scan->bad_values++;
+				decoder->bad_values++;
 				return false;
 			}
 			htable_bad_value(NULL, ERRCODE_INVALID_BINARY_REPRESENTATION,
 							 "the cell is none in which Phoenix keeps several columns: \"%s\"",
 							 htable_show_bytes((const char *) value->data, value->len));
 		}
-		scan->opened = value->data;
+		decoder->opened = value->data;
 	}
-	*value = rc_phoenix_row_get(&scan->open_cell, column->element, &present);
+	*value = rc_phoenix_row_get(&decoder->open_cell, column->element, &present);
 	return present && value->len > 0;
 }
 
 void
-htable_shape_decode_cell(HtableScan *scan, const HtableWanted *wanted, const rc_cell *cell,
+htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted *wanted, const rc_cell *cell,
 						 TupleTableSlot *slot)
 {
 	HtableColumn *column = wanted->column;
@@ -99,29 +99,29 @@ htable_shape_decode_cell(HtableScan *scan, const HtableWanted *wanted, const rc_
 		slot->tts_isnull[i] = true;
 		return;
 	}
-	scan->decoding = column;
-	if (unlikely(column->element > 0) && !take_element(scan, column, &value))
+	decoder->decoding = column;
+	if (unlikely(column->element > 0) && !take_element(decoder, column, &value))
 	{
-		scan->decoding = NULL;
+		decoder->decoding = NULL;
 		return;
 	}
 	if (unlikely(column->on_bad == HTABLE_ON_BAD_NULL))
-		slot->tts_isnull[i] = !decode_or_null(scan, column, value, &slot->tts_values[i]);
+		slot->tts_isnull[i] = !decode_or_null(decoder, column, value, &slot->tts_values[i]);
 	else
 		slot->tts_isnull[i] = !codec->decode(codec, (const char *) value.data, value.len,
 											 &slot->tts_values[i], NULL);
-	scan->decoding = NULL;
+	decoder->decoding = NULL;
 }
 
 /* Decodes the part at the head of *rest if it is wanted; false: it does not decode. */
 static inline bool
-decode_part(HtableScan *scan, int i, rc_bytes *rest, TupleTableSlot *slot, HtableBadValue *bad)
+decode_part(HtableDecoder *decoder, int i, rc_bytes *rest, TupleTableSlot *slot, HtableBadValue *bad)
 {
-	const HtableKeyPart *part = &scan->mapping->keys[i];
+	const HtableKeyPart *part = &decoder->mapping->keys[i];
 	HtableColumn *column = part->column;
 	rc_bytes	bytes;
 
-	scan->decoding = column;
+	decoder->decoding = column;
 	if (likely(part->end == HTABLE_PART_REST))
 	{
 		bytes = *rest;
@@ -129,7 +129,7 @@ decode_part(HtableScan *scan, int i, rc_bytes *rest, TupleTableSlot *slot, Htabl
 	}
 	else if (unlikely(!htable_keypart_take(part, rest, &bytes, bad)))
 		return false;
-	if (!scan->want_part[i] || (part->nullable && htable_codec_is_null(column->codec, bytes)))
+	if (!decoder->want_part[i] || (part->nullable && htable_codec_is_null(column->codec, bytes)))
 		return true;
 	if (unlikely(!htable_codec_decode_key(column->codec, bytes,
 										  &slot->tts_values[column->attnum - 1], bad)))
@@ -140,16 +140,16 @@ decode_part(HtableScan *scan, int i, rc_bytes *rest, TupleTableSlot *slot, Htabl
 
 /* False: the key does not decode and the row is to be left out. */
 bool
-htable_shape_decode_key(HtableScan *scan, TupleTableSlot *slot)
+htable_shape_decode_key(HtableDecoder *decoder, TupleTableSlot *slot)
 {
-	const HtableMapping *mapping = scan->mapping;
+	const HtableMapping *mapping = decoder->mapping;
 	HtableBadValue buffer;
 	HtableBadValue *bad = mapping->options->on_bad_key == HTABLE_ON_BAD_SKIP ? &buffer : NULL;
-	rc_bytes	rest = scan->row->key;
+	rc_bytes	rest = decoder->row->key;
 	size_t		prefix = Min(mapping->key_prefix.len, rest.len);
 	bool		good = true;
 
-	if (!scan->want_key)
+	if (!decoder->want_key)
 		return true;
 	/* no key without the prefix is asked for */
 	rest.data += prefix;
@@ -157,29 +157,29 @@ htable_shape_decode_key(HtableScan *scan, TupleTableSlot *slot)
 	if (mapping->options->salt_buckets > 0)
 		good = htable_salt_take(mapping, &rest, bad);
 	for (int i = 0; i < mapping->nkeys && good; i++)
-		good = decode_part(scan, i, &rest, slot, bad);
+		good = decode_part(decoder, i, &rest, slot, bad);
 	if (good && unlikely(rest.len > 0))
 		good = htable_keypart_left_over(rest, bad);
 	if (!good)
 	{
-		scan->bad_keys++;
-		if (scan->note_bad != NULL)
-			scan->note_bad(scan->note_arg, scan->decoding, bad);
+		decoder->bad_keys++;
+		if (decoder->note_bad != NULL)
+			decoder->note_bad(decoder->note_arg, decoder->decoding, bad);
 	}
-	scan->decoding = NULL;
+	decoder->decoding = NULL;
 	return good;
 }
 
 /* The moment as of which rows are read, when the query asks for it. */
 void
-htable_shape_store_as_of(const HtableScan *scan, TupleTableSlot *slot)
+htable_shape_store_as_of(const HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	int			i;
 
-	if (likely(!scan->want_as_of))
+	if (likely(!decoder->want_as_of))
 		return;
-	i = scan->mapping->as_of->attnum - 1;
-	slot->tts_values[i] = scan->as_of.shown;
+	i = decoder->mapping->as_of->attnum - 1;
+	slot->tts_values[i] = decoder->as_of.shown;
 	slot->tts_isnull[i] = false;
 }
 
@@ -194,71 +194,70 @@ newest_timestamp(const rc_row *row)
 }
 
 static void
-decode_map(HtableScan *scan, const HtableWanted *map, TupleTableSlot *slot)
+decode_map(HtableDecoder *decoder, const HtableWanted *map, TupleTableSlot *slot)
 {
-	int64		bad = scan->bad_values;
+	int64		bad = decoder->bad_values;
 
-	scan->decoding = map->column;
-	slot->tts_isnull[map->index] = !htable_map_decode(map->column, scan->row,
+	decoder->decoding = map->column;
+	slot->tts_isnull[map->index] = !htable_map_decode(map->column, decoder->row,
 													  &slot->tts_values[map->index],
-													  &scan->bad_values);
-	if (scan->note_bad != NULL && scan->bad_values > bad)
-		scan->note_bad(scan->note_arg, map->column, NULL);
-	scan->decoding = NULL;
+													  &decoder->bad_values);
+	if (decoder->note_bad != NULL && decoder->bad_values > bad)
+		decoder->note_bad(decoder->note_arg, map->column, NULL);
+	decoder->decoding = NULL;
 }
 
 /* What rows show that lack a cell of option `missing`; the cells that are there come after it. */
 static void
-decode_missing(HtableScan *scan, TupleTableSlot *slot)
+decode_missing(HtableDecoder *decoder, TupleTableSlot *slot)
 {
-	for (int i = 0; i < scan->nwanted; i++)
+	for (int i = 0; i < decoder->nwanted; i++)
 	{
-		rc_cell		cell = {.value = scan->wanted[i].column->missing};
+		rc_cell		cell = {.value = decoder->wanted[i].column->missing};
 
 		if (cell.value.data != NULL)
-			htable_shape_decode_cell(scan, &scan->wanted[i], &cell, slot);
+			htable_shape_decode_cell(decoder, &decoder->wanted[i], &cell, slot);
 	}
 }
 
 bool
-htable_shape_row_store(HtableScan *scan, TupleTableSlot *slot)
+htable_shape_row_store(HtableDecoder *decoder, TupleTableSlot *slot)
 {
-	const rc_row *row = scan->row;
+	const rc_row *row = decoder->row;
 	int			guess = 0;
 
-	scan->opened = NULL;
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
-	if (!htable_shape_decode_key(scan, slot))
+	if (!htable_shape_decode_key(decoder, slot))
 		return false;
-	if (scan->want_timestamp)
+	if (decoder->want_timestamp)
 	{
-		int			i = scan->mapping->timestamp->attnum - 1;
+		int			i = decoder->mapping->timestamp->attnum - 1;
 
-		slot->tts_values[i] = htable_instant_show(scan->mapping->timestamp->typid,
+		slot->tts_values[i] = htable_instant_show(decoder->mapping->timestamp->typid,
 												  newest_timestamp(row));
 		slot->tts_isnull[i] = false;
 	}
-	htable_shape_store_as_of(scan, slot);
-	for (int i = 0; i < scan->nmaps; i++)
-		decode_map(scan, &scan->maps[i], slot);
-	if (unlikely(scan->target != NULL))
-		htable_feed_row(scan, slot);
-	if (scan->nwanted == 0)
+	htable_shape_store_as_of(decoder, slot);
+	for (int i = 0; i < decoder->nmaps; i++)
+		decode_map(decoder, &decoder->maps[i], slot);
+	if (unlikely(decoder->target != NULL))
+		htable_feed_row(decoder, slot);
+	if (decoder->nwanted == 0)
 		return true;
-	if (unlikely(scan->mapping->has_missing))
-		decode_missing(scan, slot);
+	if (unlikely(decoder->mapping->has_missing))
+		decode_missing(decoder, slot);
 	for (size_t c = 0; c < row->ncells; c++)
 	{
 		const rc_cell *cell = &row->cells[c];
-		int			place = htable_shape_find(scan, cell, guess);
+		int			place = htable_shape_find(decoder, cell, guess);
 
 		if (place < 0)
 			continue;
 		do
 		{
-			htable_shape_decode_cell(scan, &scan->wanted[place], cell, slot);
+			htable_shape_decode_cell(decoder, &decoder->wanted[place], cell, slot);
 			place++;
-		} while (unlikely(place < scan->nwanted && htable_cell_is(cell, &scan->wanted[place])));
+		} while (unlikely(place < decoder->nwanted && htable_cell_is(cell, &decoder->wanted[place])));
 		guess = place;
 	}
 	return true;

@@ -1,16 +1,23 @@
 /*
  * shape_row.h
- *		What the shapes share that make rows of SQL of a row of HBase: shape_row.c,
- *		shape_versions.c and shape_cells.c.
+ *		The three shapes, which make SQL rows of the decoder's current row, and what they share.
  */
 #ifndef HTABLE_SHAPE_ROW_H
 #define HTABLE_SHAPE_ROW_H
 
-#include "scan.h"
+#include "decoder.h"
 
-extern void htable_shape_decode_cell(HtableScan *scan, const HtableWanted *wanted,
+/* These fill the slot's values.  They return false if there is no further SQL row, or if on_bad_key leaves it out. */
+extern bool htable_shape_row_store(HtableDecoder *decoder, TupleTableSlot *slot);
+extern bool htable_shape_versions_store(HtableDecoder *decoder, TupleTableSlot *slot);
+extern bool htable_shape_cells_store(HtableDecoder *decoder, TupleTableSlot *slot);
+extern bool htable_shape_decode_key(HtableDecoder *decoder, TupleTableSlot *slot);
+
+extern void htable_shape_versions_load(HtableDecoder *decoder);
+extern void htable_shape_store_as_of(const HtableDecoder *decoder, TupleTableSlot *slot);
+extern void htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted *wanted,
 									 const rc_cell *cell, TupleTableSlot *slot);
-extern int	htable_shape_search(const HtableScan *scan, const rc_cell *cell);
+extern int	htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell);
 
 static inline bool
 htable_cell_is(const rc_cell *cell, const HtableWanted *wanted)
@@ -20,17 +27,13 @@ htable_cell_is(const rc_cell *cell, const HtableWanted *wanted)
 	return cell->family.len == wanted->family_len && rc_bytes_equal(name, wanted->name);
 }
 
-/*
- * The first place in scan->wanted whose column the cell belongs to, or -1.
- * `guess` is where it probably is.
- */
+/* Returns the first place in decoder->wanted whose column has the cell, or -1.  It tries `guess` first. */
 static inline int
-htable_shape_find(const HtableScan *scan, const rc_cell *cell, int guess)
+htable_shape_find(const HtableDecoder *decoder, const rc_cell *cell, int guess)
 {
-	if (likely(guess < scan->nwanted && htable_cell_is(cell, &scan->wanted[guess])))
+	if (likely(guess < decoder->nwanted && htable_cell_is(cell, &decoder->wanted[guess])))
 		return guess;
-	return htable_shape_search(scan, cell);
+	return htable_shape_search(decoder, cell);
 }
-extern void htable_shape_store_as_of(const HtableScan *scan, TupleTableSlot *slot);
 
 #endif							/* HTABLE_SHAPE_ROW_H */

@@ -15,7 +15,7 @@
 typedef struct HtableVersion
 {
 	int64		timestamp;
-	int			place;			/* in scan->wanted, or -1: no column is declared */
+	int			place;			/* in decoder->wanted, or -1: no column is declared */
 	int			cell;			/* in the row */
 } HtableVersion;
 
@@ -31,39 +31,38 @@ compare_versions(const void *a, const void *b)
 }
 
 static void
-reserve_versions(HtableScan *scan, size_t n)
+reserve_versions(HtableDecoder *decoder, size_t n)
 {
-	MemoryContext context = GetMemoryChunkContext(scan);
+	MemoryContext context = GetMemoryChunkContext(decoder);
 
-	if (n <= (size_t) scan->max_versions)
+	if (n <= (size_t) decoder->max_versions)
 		return;
-	if (scan->versions != NULL)
-		pfree(scan->versions);
-	scan->max_versions = (int) Max(n, 64);
-	scan->versions = MemoryContextAllocHuge(context,
-											sizeof(HtableVersion) * (Size) scan->max_versions);
+	if (decoder->versions != NULL)
+		pfree(decoder->versions);
+	decoder->max_versions = (int) Max(n, 64);
+	decoder->versions = MemoryContextAllocHuge(context,
+											   sizeof(HtableVersion) * (Size) decoder->max_versions);
 }
 
 void
-htable_shape_versions_load(HtableScan *scan)
+htable_shape_versions_load(HtableDecoder *decoder)
 {
-	const rc_row *row = scan->row;
+	const rc_row *row = decoder->row;
 	int			place = 0;
 
-	reserve_versions(scan, row->ncells);
-	scan->opened = NULL;
-	scan->nversions = 0;
-	scan->next_version = 0;
+	reserve_versions(decoder, row->ncells);
+	decoder->nversions = 0;
+	decoder->next_version = 0;
 	for (size_t c = 0; c < row->ncells; c++)
 	{
-		HtableVersion *version = &scan->versions[scan->nversions];
+		HtableVersion *version = &decoder->versions[decoder->nversions];
 		const rc_cell *cell = &row->cells[c];
 		int			found = -1;
 
-		if (scan->nwanted > 0)
+		if (decoder->nwanted > 0)
 		{
 			/* versions of one column follow one another; else it is the next column */
-			found = htable_shape_find(scan, cell, place);
+			found = htable_shape_find(decoder, cell, place);
 			if (found < 0)
 				continue;
 			place = found;
@@ -71,60 +70,60 @@ htable_shape_versions_load(HtableScan *scan)
 		version->timestamp = (int64) cell->timestamp;
 		version->place = found;
 		version->cell = (int) c;
-		scan->nversions++;
+		decoder->nversions++;
 	}
-	if (scan->nversions > 1)
-		qsort(scan->versions, scan->nversions, sizeof(HtableVersion), compare_versions);
+	if (decoder->nversions > 1)
+		qsort(decoder->versions, decoder->nversions, sizeof(HtableVersion), compare_versions);
 }
 
 /* All SQL columns that show this cell. */
 static void
-store_cell(HtableScan *scan, const HtableVersion *version, TupleTableSlot *slot)
+store_cell(HtableDecoder *decoder, const HtableVersion *version, TupleTableSlot *slot)
 {
-	const rc_cell *cell = &scan->row->cells[version->cell];
+	const rc_cell *cell = &decoder->row->cells[version->cell];
 	int			place = version->place;
 
 	if (place < 0)
 		return;
 	do
 	{
-		htable_shape_decode_cell(scan, &scan->wanted[place], cell, slot);
+		htable_shape_decode_cell(decoder, &decoder->wanted[place], cell, slot);
 		place++;
-	} while (place < scan->nwanted &&
-			 htable_shape_find(scan, cell, place) == place);
+	} while (place < decoder->nwanted &&
+			 htable_shape_find(decoder, cell, place) == place);
 }
 
 bool
-htable_shape_versions_store(HtableScan *scan, TupleTableSlot *slot)
+htable_shape_versions_store(HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	int64		timestamp;
 
-	if (scan->next_version >= scan->nversions)
+	if (decoder->next_version >= decoder->nversions)
 		return false;
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
-	if (!htable_shape_decode_key(scan, slot))
+	if (!htable_shape_decode_key(decoder, slot))
 	{
-		scan->next_version = scan->nversions;
+		decoder->next_version = decoder->nversions;
 		return false;
 	}
-	timestamp = scan->versions[scan->next_version].timestamp;
-	if (scan->want_timestamp)
+	timestamp = decoder->versions[decoder->next_version].timestamp;
+	if (decoder->want_timestamp)
 	{
-		int			i = scan->mapping->timestamp->attnum - 1;
+		int			i = decoder->mapping->timestamp->attnum - 1;
 
-		slot->tts_values[i] = htable_instant_show(scan->mapping->timestamp->typid, timestamp);
+		slot->tts_values[i] = htable_instant_show(decoder->mapping->timestamp->typid, timestamp);
 		slot->tts_isnull[i] = false;
 	}
-	htable_shape_store_as_of(scan, slot);
-	htable_feed_begin(scan);
-	while (scan->next_version < scan->nversions &&
-		   scan->versions[scan->next_version].timestamp == timestamp)
+	htable_shape_store_as_of(decoder, slot);
+	htable_feed_begin(decoder);
+	while (decoder->next_version < decoder->nversions &&
+		   decoder->versions[decoder->next_version].timestamp == timestamp)
 	{
-		const HtableVersion *version = &scan->versions[scan->next_version++];
+		const HtableVersion *version = &decoder->versions[decoder->next_version++];
 
-		htable_feed_cell(scan, &scan->row->cells[version->cell]);
-		store_cell(scan, version, slot);
+		htable_feed_cell(decoder, &decoder->row->cells[version->cell]);
+		store_cell(decoder, version, slot);
 	}
-	htable_feed_finish(scan, slot);
+	htable_feed_finish(decoder, slot);
 	return true;
 }

@@ -1,7 +1,7 @@
 /*
  * spool.c
- *		Scans that run again and again over the same keys read HBase once more, and keep
- *		the rows.
+ *		The stage by which a scan that runs again and again over the same keys reads HBase once more,
+ *		and keeps the rows.
  *
  * A sub-select with `cell = outer.x` would have the region servers read the table for each
  * outer row.  PostgreSQL tells a rescan which parameters have changed.  If the keys and times
@@ -29,6 +29,7 @@
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
 /* Scans that end early take so many times as long as all rows are thought to, before these are read. */
@@ -50,10 +51,10 @@ typedef struct SpoolKey
 	Oid			collation;
 } SpoolKey;
 
-struct HtableSpool
+typedef struct Spool
 {
-	ForeignScanState *node;
-	HtableScan *scan;
+	HtableSource source;
+	bool		has_rerun;		/* Until a rescan follows a run, the stage only passes rows on. */
 	Bitmapset  *fixed;			/* parameters on which keys and times depend */
 	Bitmapset  *changing;		/* others that have changed */
 	bool		never;			/* rows cannot be kept */
@@ -70,8 +71,14 @@ struct HtableSpool
 	uint64		bytes;			/* of the rows in it */
 	MemoryContextCallback on_delete;
 	List	   *keys;			/* SpoolKey * */
-	rc_read		read;			/* of this (re)scan: which rows it accepts */
-};
+	bool		recheck;		/* Some of the rows need HtableSourceRow.recheck, so all get it. */
+
+	/* These belong to a run. */
+	bool		opened;
+	bool		ended;
+	TimestampTz waits_since;	/* The input was asked for its next row at this time, or it is 0. */
+	rc_read		read;			/* Only its `accept` counts. */
+} Spool;
 
 /* Bytes of the rows that all scans of this process keep. */
 static uint64 all_bytes = 0;
@@ -79,19 +86,19 @@ static uint64 all_bytes = 0;
 /* ---- what changes ---- */
 
 static const ForeignScan *
-plan_of(const HtableSpool *spool)
+plan_of(const Spool *spool)
 {
-	return (const ForeignScan *) spool->node->ss.ps.plan;
+	return (const ForeignScan *) spool->source.desc->node->ss.ps.plan;
 }
 
 /* Without estimates the rows are few, and keeping them costs as much as one run. */
 static double
-estimate(const HtableSpool *spool, HtableKeepPrivate what)
+estimate(const Spool *spool, HtableSpoolEstimate what)
 {
-	List	   *estimates = (List *) htable_scan_private(spool->scan, HTABLE_PRIVATE_KEEP);
+	List	   *estimates = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_SPOOL);
 
 	if (estimates == NIL)
-		return what == HTABLE_KEEP_BYTES ? 0 : plan_of(spool)->scan.plan.total_cost;
+		return what == HTABLE_SPOOL_BYTES ? 0 : plan_of(spool)->scan.plan.total_cost;
 	return floatVal(list_nth(estimates, what));
 }
 
@@ -107,15 +114,16 @@ find_params(Node *node, Bitmapset **params)
 }
 
 static bool
-changes(const HtableSpool *spool, Node *expr)
+changes(const Spool *spool, Node *expr)
 {
 	Bitmapset  *params = NULL;
 
 	return find_params(expr, &params) || bms_overlap(params, spool->changing);
 }
 
-List *
-htable_spool_steady(const HtableSpool *spool, List *conds)
+/* Returns those of the conditions on cells that are the same in each run. */
+static List *
+steady_conds(const Spool *spool, List *conds)
 {
 	List	   *steady = NIL;
 	ListCell   *lc;
@@ -133,33 +141,29 @@ htable_spool_steady(const HtableSpool *spool, List *conds)
 	return steady;
 }
 
-static HtableSpool *
-make_spool(ForeignScanState *node)
+static void
+find_fixed_params(Spool *spool)
 {
-	HtableSpool *spool = palloc0(sizeof(HtableSpool));
-	HtableScan *scan = node->fdw_state;
-	List	   *limit = (List *) htable_scan_private(scan, HTABLE_PRIVATE_LIMIT);
+	const HtableScanDesc *desc = spool->source.desc;
+	List	   *limit = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
 	Bitmapset  *tested = NULL;
 
-	spool->node = node;
-	spool->scan = scan;
-	spool->expected = estimate(spool, HTABLE_KEEP_COPY_COST) * HTABLE_COST_US;
+	spool->expected = estimate(spool, HTABLE_SPOOL_COPY_COST) * HTABLE_COST_US;
 	/* in shape cells such conditions choose cells, not rows */
-	if (scan->mapping->options->shape == HTABLE_SHAPE_ROW)
-		tested = htable_filterplan_places((List *) htable_scan_private(scan, HTABLE_PRIVATE_CELL_CONDS));
+	if (desc->mapping->options->shape == HTABLE_SHAPE_ROW)
+		tested = htable_filterplan_places(htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS));
 	for (int i = 0; i < list_length(plan_of(spool)->fdw_exprs); i++)
 	{
 		if (!bms_is_member(i, tested) && !list_member_int(limit, i) &&
 			find_params(list_nth(plan_of(spool)->fdw_exprs, i), &spool->fixed))
 			spool->never = true;
 	}
-	return spool;
 }
 
-void
-htable_spool_drop(HtableSpool *spool)
+static void
+drop_rows(Spool *spool)
 {
-	if (spool == NULL || spool->context == NULL)
+	if (spool->context == NULL)
 		return;
 	htable_rowindex_end(spool->index);
 	MemoryContextDelete(spool->context);
@@ -167,52 +171,36 @@ htable_spool_drop(HtableSpool *spool)
 }
 
 static void
-note_changes(HtableSpool *spool, const Bitmapset *changed)
+note_changes(Spool *spool, const Bitmapset *changed)
 {
 	if (bms_overlap(changed, spool->fixed))
 	{
-		htable_spool_drop(spool);
+		drop_rows(spool);
 		spool->runs = spool->complete_runs = spool->spent = 0;
 		return;
 	}
-	spool->runs += spool->scan->begun;
-	spool->complete_runs += spool->scan->ended;
+	spool->runs += spool->opened;
+	spool->complete_runs += spool->ended;
 	if (bms_is_subset(changed, spool->changing))
 		return;
-	htable_spool_drop(spool);
+	drop_rows(spool);
 	spool->changing = bms_add_members(spool->changing, changed);
 }
 
-/*
- * Rows that are changed or locked are read as they are then.  EvalPlanQual changes parameters
- * without telling the rescan.
- */
-static bool
-may_keep_rows(const ForeignScanState *node)
+static void
+spool_rescan(HtableSource *source, const Bitmapset *changed)
 {
-	const HtableScan *scan = node->fdw_state;
+	Spool	   *spool = (Spool *) source;
+	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(spool));
 
-	return htable_enable_keep_rows && scan->target == NULL && scan->direct == NULL && scan->lookup == NULL &&
-		!node->ss.ps.plan->parallel_aware && node->ss.ps.state->es_epq_active == NULL;
-}
-
-void
-htable_spool_rescan(ForeignScanState *node)
-{
-	HtableScan *scan = node->fdw_state;
-	MemoryContext caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
-
-	if (scan->spool == NULL && scan->begun && may_keep_rows(node))
-		scan->spool = make_spool(node);
-	if (scan->spool != NULL)
-		note_changes(scan->spool, node->ss.ps.chgParam);
+	if (spool->opened && !spool->has_rerun)
+		find_fixed_params(spool);
+	spool->has_rerun = spool->has_rerun || spool->opened;
+	if (spool->has_rerun)
+		note_changes(spool, changed);
+	spool->opened = spool->ended = false;
+	spool->waits_since = 0;
 	MemoryContextSwitchTo(caller);
-}
-
-void
-htable_spool_spent(HtableSpool *spool, int64 us)
-{
-	spool->spent += us;
 }
 
 /* ---- when rows are kept ---- */
@@ -229,41 +217,30 @@ exceeds_limit(double bytes)
 
 /* Are the runs that remain, with this one, expected to cost as much as reading the rows for all? */
 static bool
-copy_is_cheaper(HtableSpool *spool)
+copy_is_cheaper(Spool *spool)
 {
 	double		remaining;
 
 	if (spool->complete_runs == 0)
 		return false;
 	if (spool->planned_runs == 0)
-		spool->planned_runs = htable_reruns_planned(spool->node, spool->fixed);
+		spool->planned_runs = htable_reruns_planned(spool->source.desc->node, spool->fixed);
 	remaining = spool->runs < spool->planned_runs ? spool->planned_runs - spool->runs : spool->runs;
-	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_KEEP_RUN_COST) * COST_FUZZ >
-		estimate(spool, HTABLE_KEEP_COPY_COST);
+	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_SPOOL_RUN_COST) * COST_FUZZ >
+		estimate(spool, HTABLE_SPOOL_COPY_COST);
 }
 
-bool
-htable_spool_is_due(HtableSpool *spool)
+/* Should this run read the rows for all? */
+static bool
+is_due(Spool *spool)
 {
-	if (spool == NULL || spool->context != NULL || spool->never || spool->too_large)
+	if (!spool->has_rerun || spool->context != NULL || spool->never || spool->too_large)
 		return false;
 	spool->by_time = !copy_is_cheaper(spool);
 	if (spool->by_time && (spool->complete_runs == spool->runs || spool->spent <= PATIENCE * spool->expected))
 		return false;
-	spool->too_large = exceeds_limit(estimate(spool, HTABLE_KEEP_BYTES));
+	spool->too_large = exceeds_limit(estimate(spool, HTABLE_SPOOL_BYTES));
 	return !spool->too_large;
-}
-
-bool
-htable_spool_was_too_large(const HtableSpool *spool)
-{
-	return spool != NULL && spool->too_large;
-}
-
-bool
-htable_spool_has_rows(const HtableSpool *spool)
-{
-	return spool != NULL && spool->context != NULL;
 }
 
 /* ---- the columns by which rows are kept ---- */
@@ -308,7 +285,7 @@ hashes_as_compared(Oid type, Oid collation)
 
 /* Of a clause with the column on this side; NULL: it is no such clause. */
 static SpoolKey *
-key_of(const HtableSpool *spool, const OpExpr *op, int side)
+key_of(const Spool *spool, const OpExpr *op, int side)
 {
 	const HtableColumn *column;
 	Node	   *other;
@@ -317,7 +294,7 @@ key_of(const HtableSpool *spool, const OpExpr *op, int side)
 
 	if (!IsA(op, OpExpr) || list_length(op->args) != 2)
 		return NULL;
-	column = column_of(spool->scan->mapping, list_nth(op->args, side));
+	column = column_of(spool->source.desc->mapping, list_nth(op->args, side));
 	other = list_nth(op->args, 1 - side);
 	if (column == NULL || contain_var_clause(other) || contain_subplans(other) || contain_volatile_functions(other) ||
 		!changes(spool, other) || !op_strict(op->opno) || !op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
@@ -328,7 +305,7 @@ key_of(const HtableSpool *spool, const OpExpr *op, int side)
 	key = palloc(sizeof(SpoolKey));
 	key->index = column->attnum - 1;
 	/* with a parent JIT would compile it anew whenever rows are read */
-	key->other = ExecInitExprWithParams((Expr *) other, spool->node->ss.ps.state->es_param_list_info);
+	key->other = ExecInitExprWithParams((Expr *) other, spool->source.desc->node->ss.ps.state->es_param_list_info);
 	key->collation = op->inputcollid;
 	fmgr_info(hashes[side], &key->hash_column);
 	fmgr_info(hashes[1 - side], &key->hash_other);
@@ -336,12 +313,12 @@ key_of(const HtableSpool *spool, const OpExpr *op, int side)
 }
 
 static List *
-find_keys(const HtableSpool *spool)
+find_keys(const Spool *spool)
 {
 	List	   *keys = NIL;
 	ListCell   *lc;
 
-	if (spool->scan->mapping->options->shape != HTABLE_SHAPE_ROW)
+	if (spool->source.desc->mapping->options->shape != HTABLE_SHAPE_ROW)
 		return NIL;
 	foreach(lc, list_concat_copy(plan_of(spool)->fdw_recheck_quals, plan_of(spool)->scan.plan.qual))
 	{
@@ -356,24 +333,24 @@ find_keys(const HtableSpool *spool)
 	return keys;
 }
 
-/* A scan that decodes just these columns, and counts what is bad. */
-static HtableScan *
-make_decoder(const HtableSpool *spool)
+/* Returns a decoder of just these columns, which counts what is bad. */
+static HtableDecoder *
+make_decoder(const Spool *spool)
 {
-	HtableScan *decoder = palloc0(sizeof(HtableScan));
+	HtableMapping *mapping = htable_mapping_make(spool->source.desc->mapping->relid);
+	HtableDecoder *decoder;
 	List	   *attnos = NIL;
 	ListCell   *lc;
 
-	decoder->mapping = htable_mapping_make(spool->scan->mapping->relid);
 	foreach(lc, spool->keys)
 	{
-		HtableColumn *column = decoder->mapping->columns[((SpoolKey *) lfirst(lc))->index];
+		HtableColumn *column = mapping->columns[((SpoolKey *) lfirst(lc))->index];
 
 		column->on_bad = HTABLE_ON_BAD_NULL;
 		attnos = lappend_int(attnos, column->attnum);
 	}
-	htable_scan_choose_columns(decoder, attnos);
-	decoder->mapping->options->on_bad_key = HTABLE_ON_BAD_SKIP;
+	decoder = htable_decoder_make(mapping, attnos, NIL);
+	mapping->options->on_bad_key = HTABLE_ON_BAD_SKIP;
 	return decoder;
 }
 
@@ -386,14 +363,13 @@ add_hash(uint32 hash, FmgrInfo *function, Oid collation, Datum value)
 
 /* False: the row equals nothing.  What becomes of a bad value is for each (re)scan to say. */
 static bool
-hash_row(const HtableSpool *spool, HtableScan *decoder, TupleTableSlot *slot, const rc_row *row, uint32 *hash)
+hash_row(const Spool *spool, HtableDecoder *decoder, TupleTableSlot *slot, const rc_row *row, uint32 *hash)
 {
 	ListCell   *lc;
 
 	*hash = HTABLE_HASH_ANY;
-	decoder->row = htable_row_live(decoder, row);
 	decoder->bad_values = 0;
-	if (spool->keys == NIL || !htable_shape_row_store(decoder, slot) || decoder->bad_values > 0)
+	if (spool->keys == NIL || !htable_decode_row(decoder, row, slot) || decoder->bad_values > 0)
 		return true;
 	foreach(lc, spool->keys)
 	{
@@ -410,18 +386,18 @@ hash_row(const HtableSpool *spool, HtableScan *decoder, TupleTableSlot *slot, co
 
 /* The row without cells that only came along, in the current memory context. */
 static rc_row
-used_cells(const HtableScan *scan, const rc_row *row)
+used_cells(const HtableDecoder *decoder, const rc_row *row)
 {
 	rc_cell    *cells;
 	size_t		n = 0;
 
-	if (scan->mapping->options->shape != HTABLE_SHAPE_ROW || scan->nmaps > 0 || scan->want_timestamp ||
-		scan->mapping->row_ttl > 0)
+	if (decoder->mapping->options->shape != HTABLE_SHAPE_ROW || decoder->nmaps > 0 || decoder->want_timestamp ||
+		decoder->mapping->row_ttl > 0)
 		return *row;
-	cells = palloc_array(rc_cell, scan->nwanted);
-	for (size_t i = 0; i < row->ncells && n < (size_t) scan->nwanted; i++)
+	cells = palloc_array(rc_cell, decoder->nwanted);
+	for (size_t i = 0; i < row->ncells && n < (size_t) decoder->nwanted; i++)
 	{
-		if (htable_shape_find(scan, &row->cells[i], (int) n) >= 0)
+		if (htable_shape_find(decoder, &row->cells[i], (int) n) >= 0)
 			cells[n++] = row->cells[i];
 	}
 	return (rc_row) {row->key, cells, n};
@@ -429,28 +405,29 @@ used_cells(const HtableScan *scan, const rc_row *row)
 
 /* False: they are too many.  It ends in a child of the current memory context. */
 static bool
-take_rows(HtableSpool *spool)
+take_rows(Spool *spool)
 {
-	HtableScan *scan = spool->scan;
-	HtableScan *decoder = make_decoder(spool);
-	TupleTableSlot *slot = spool->node->ss.ss_ScanTupleSlot;
+	HtableScanDesc *desc = spool->source.desc;
+	HtableDecoder *decoder = make_decoder(spool);
+	TupleTableSlot *slot = spool->source.desc->node->ss.ss_ScanTupleSlot;
 	MemoryContext of_row = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw row to keep", ALLOCSET_DEFAULT_SIZES);
 	TimestampTz until = GetCurrentTimestamp() + (int64) spool->spent;
 	uint64		nrows = 0;
-	const rc_row *row;
+	HtableSourceRow row = {0};
 
 	MemoryContextSwitchTo(of_row);
-	while ((row = htable_scan_next_row(scan)) != NULL)
+	while (htable_source_next(spool->source.input, &row))
 	{
 		uint32		hash;
 
 		CHECK_FOR_INTERRUPTS();
-		if (hash_row(spool, decoder, slot, row, &hash))
+		if (hash_row(spool, decoder, slot, row.cells, &hash))
 		{
-			rc_row		used = used_cells(scan, row);
+			rc_row		used = used_cells(desc->decoder, row.cells);
 			uint64		bytes = htable_rowindex_add(spool->index, hash, &used);
 
 			nrows++;
+			spool->recheck = spool->recheck || row.recheck;
 			all_bytes += bytes - spool->bytes;
 			spool->bytes = bytes;
 			spool->too_large = exceeds_limit(0);
@@ -460,7 +437,7 @@ take_rows(HtableSpool *spool)
 		MemoryContextReset(of_row);
 	}
 	htable_rowindex_finish(spool->index);
-	scan->kept_rows += nrows;
+	desc->counters.spooled_rows += nrows;
 	return true;
 }
 
@@ -468,63 +445,63 @@ take_rows(HtableSpool *spool)
 static void
 release_bytes(void *arg)
 {
-	HtableSpool *spool = arg;
+	Spool	   *spool = arg;
 
 	all_bytes -= spool->bytes;
 	spool->bytes = 0;
 }
 
-void
-htable_spool_fill(HtableSpool *spool)
+/* Reads for this run and all that follow, without the conditions that change.  It may give up. */
+static void
+fill(Spool *spool, HtableRequest request)
 {
-	HtableFetch *fetch = &spool->scan->fetch;
-	bool		no_wait = fetch->no_wait;
 	MemoryContext caller;
 	bool		all;
 
-	spool->context = AllocSetContextCreate(spool->node->ss.ps.state->es_query_cxt, "htable_fdw kept rows",
+	request.limit = 0;
+	request.takes_all = true;
+	request.conds = steady_conds(spool, request.conds);
+	request.sent_conds = steady_conds(spool, request.sent_conds);
+	request.test = htable_filterplan_make(request.conds, spool->source.desc->mapping, &request.values, &request.is_empty);
+	if (!htable_source_open(spool->source.input, &request))
+		return;
+	spool->context = AllocSetContextCreate(spool->source.desc->node->ss.ps.state->es_query_cxt, "htable_fdw kept rows",
 										   ALLOCSET_DEFAULT_SIZES);
 	spool->on_delete = (MemoryContextCallback) {.func = release_bytes,.arg = spool};
 	MemoryContextRegisterResetCallback(spool->context, &spool->on_delete);
 	caller = MemoryContextSwitchTo(spool->context);
 	spool->index = htable_rowindex_make();
 	spool->keys = find_keys(spool);
-	fetch->no_wait = false;
+	spool->recheck = false;
 	all = take_rows(spool);
-	fetch->no_wait = no_wait;
 	MemoryContextSwitchTo(caller);
-	htable_fetch_close(fetch, false);
+	htable_source_each(spool->source.input, close, HTABLE_CLOSE_RUN);
 	if (all)
 		return;
 	spool->expected = spool->spent;
-	htable_spool_drop(spool);
+	drop_rows(spool);
 }
 
 /* ---- the rows of one (re)scan ---- */
 
-static const rc_row *
-next_row(void *ctx)
+static bool
+spool_open(HtableSource *source, HtableRequest *request)
 {
-	HtableSpool *spool = ctx;
-	const rc_row *row;
-
-	do
-		row = htable_rowindex_next(spool->index);
-	while (row != NULL && spool->read.accept != NULL && !spool->read.accept(spool->read.accept_ctx, row));
-	return row;
-}
-
-void
-htable_spool_open(HtableSpool *spool, const rc_read *read)
-{
+	Spool	   *spool = (Spool *) source;
 	uint32		hash = HTABLE_HASH_ANY;
 	ListCell   *lc;
 
+	spool->opened = true;
+	/* A read of just the first rows is no full scan, and must not become one. */
+	if (!request->is_empty && is_due(spool) && (request->limit == 0 || request->test != NULL))
+		fill(spool, *request);
+	if (request->is_empty || spool->context == NULL)
+		return htable_source_open(source->input, request);
 	foreach(lc, spool->keys)
 	{
 		SpoolKey   *key = lfirst(lc);
 		bool		isnull;
-		Datum		value = ExecEvalExpr(key->other, spool->node->ss.ps.ps_ExprContext, &isnull);
+		Datum		value = ExecEvalExpr(key->other, spool->source.desc->node->ss.ps.ps_ExprContext, &isnull);
 
 		if (isnull)
 		{
@@ -533,9 +510,55 @@ htable_spool_open(HtableSpool *spool, const rc_read *read)
 		}
 		hash = add_hash(hash, &key->hash_other, key->collation, value);
 	}
-	spool->read = *read;
+	spool->read = (rc_read) {.time_to = request->as_of.time_to};
+	htable_columnset_accept(&spool->read, source->desc->mapping, request->test);
 	htable_rowindex_find(spool->index, hash);
-	if (spool->scan->overlay != NULL)
-		htable_overlay_open_kept(spool->scan->overlay);
-	htable_fetch_open_kept(&spool->scan->fetch, next_row, spool);
+	return true;
 }
+
+static bool
+spool_next(HtableSource *source, HtableSourceRow *row)
+{
+	Spool	   *spool = (Spool *) source;
+	bool		found;
+
+	if (spool->context != NULL)
+	{
+		do
+			row->cells = htable_rowindex_next(spool->index);
+		while (row->cells != NULL && spool->read.accept != NULL && !spool->read.accept(spool->read.accept_ctx, row->cells));
+		row->recheck = spool->recheck;
+		spool->ended = row->cells == NULL;
+		return !spool->ended;
+	}
+	if (unlikely(spool->has_rerun) && spool->waits_since == 0)
+		spool->waits_since = GetCurrentTimestamp();
+	found = htable_source_next(source->input, row);
+	if (unlikely(spool->has_rerun) && row->awaited == NULL)
+	{
+		spool->spent += GetCurrentTimestamp() - spool->waits_since;
+		spool->waits_since = 0;
+	}
+	spool->ended = !found && row->awaited == NULL;
+	return found;
+}
+
+static void
+spool_close(HtableSource *source, HtableClose how)
+{
+	if (how == HTABLE_CLOSE_SCAN)
+		drop_rows((Spool *) source);
+}
+
+static void
+spool_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+{
+	if (part == HTABLE_EXPLAIN_REUSE && counters->spooled_rows > 0)
+		ExplainPropertyUInteger("Kept Rows", NULL, counters->spooled_rows, es);
+	if (part == HTABLE_EXPLAIN_REUSE && ((Spool *) source)->too_large)
+		ExplainPropertyBool("Too Large to Keep", true, es);
+}
+
+const HtableSourceOps htable_spool_stage = {
+	sizeof(Spool),.open = spool_open,.next = spool_next,.close = spool_close,.rescan = spool_rescan,.explain = spool_explain
+};

@@ -6,7 +6,6 @@
 #ifndef HTABLE_TARGET_H
 #define HTABLE_TARGET_H
 
-#include "scan.h"
 #include "rowstore.h"
 
 /* ---- target.c: what an UPDATE or DELETE needs of its rows ---- */
@@ -21,7 +20,7 @@ typedef struct HtableTargetCell
 	bool		written;		/* its timestamp decides on the new one's */
 } HtableTargetCell;
 
-struct HtableTargetRel
+typedef struct HtableTargetRel
 {
 	CmdType		operation;
 	Bitmapset  *compared;		/* attribute numbers */
@@ -31,7 +30,7 @@ struct HtableTargetRel
 	HtableTargetCell *maps;
 	int			nmaps;
 	bool		values;			/* shape cells: the values are compared */
-};
+} HtableTargetRel;
 
 /* From the plan (htable_target_plan), in the current memory context. */
 extern HtableTargetRel *htable_target_make(const HtableMapping *mapping, List *planned);
@@ -39,9 +38,9 @@ extern HtableTargetRel *htable_target_make(const HtableMapping *mapping, List *p
 /* ---- target_feed.c: rows of the scan into the store ---- */
 
 /* The current row in shape row; what a slot shows of it in the others. */
-extern void htable_feed_row(const HtableScan *scan, TupleTableSlot *slot);
-extern void htable_feed_begin(const HtableScan *scan);
-extern void htable_feed_cell(const HtableScan *scan, const rc_cell *cell);
-extern void htable_feed_finish(const HtableScan *scan, TupleTableSlot *slot);
+extern void htable_feed_row(const HtableDecoder *decoder, TupleTableSlot *slot);
+extern void htable_feed_begin(const HtableDecoder *decoder);
+extern void htable_feed_cell(const HtableDecoder *decoder, const rc_cell *cell);
+extern void htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot);
 
 #endif							/* HTABLE_TARGET_H */

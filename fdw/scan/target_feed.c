@@ -63,9 +63,9 @@ value_of(const rc_cell *cell)
 
 /* A DELETE keeps the distinct timestamps of each family, in ascending order. */
 static void
-add_families(const HtableScan *scan)
+add_families(const HtableDecoder *decoder)
 {
-	const rc_row *row = scan->row;
+	const rc_row *row = decoder->row;
 	int64	   *times = palloc_extended(sizeof(int64) * row->ncells, MCXT_ALLOC_HUGE);
 
 	for (size_t i = 0, end; i < row->ncells; i = end)
@@ -76,21 +76,21 @@ add_families(const HtableScan *scan)
 			;
 		n = htable_distinct_times(&row->cells[i], end - i, times);
 		for (size_t j = 0; j < n; j++)
-			htable_rowstore_add(scan->store, row->cells[i].family, no_bytes, (uint64) times[j],
+			htable_rowstore_add(decoder->store, row->cells[i].family, no_bytes, (uint64) times[j],
 								RC_CELL_DELETE_FAMILY, no_bytes);
 	}
 	pfree(times);
 }
 
 void
-htable_feed_row(const HtableScan *scan, TupleTableSlot *slot)
+htable_feed_row(const HtableDecoder *decoder, TupleTableSlot *slot)
 {
-	const rc_row *row = scan->row;
-	const HtableTargetRel *target = scan->target;
+	const rc_row *row = decoder->row;
+	const HtableTargetRel *target = decoder->target;
 	int64		others = -1;
 	int			guess = 0;
 
-	htable_rowstore_begin(scan->store, row->key);
+	htable_rowstore_begin(decoder->store, row->key);
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
@@ -101,38 +101,38 @@ htable_feed_row(const HtableScan *scan, TupleTableSlot *slot)
 		if (!written)
 			others = Max(others, (int64) cell->timestamp);
 		if (compared || written)
-			htable_rowstore_add(scan->store, cell->family, cell->qualifier, cell->timestamp,
+			htable_rowstore_add(decoder->store, cell->family, cell->qualifier, cell->timestamp,
 								RC_CELL_PUT, compared ? value_of(cell) : no_bytes);
 	}
 	if (target->operation == CMD_DELETE)
-		add_families(scan);
-	slot->tts_tid = htable_rowstore_finish(scan->store, others, scan->live_since);
+		add_families(decoder);
+	slot->tts_tid = htable_rowstore_finish(decoder->store, others, decoder->live_since);
 }
 
 void
-htable_feed_begin(const HtableScan *scan)
+htable_feed_begin(const HtableDecoder *decoder)
 {
-	if (scan->target != NULL)
-		htable_rowstore_begin(scan->store, scan->row->key);
+	if (decoder->target != NULL)
+		htable_rowstore_begin(decoder->store, decoder->row->key);
 }
 
 void
-htable_feed_cell(const HtableScan *scan, const rc_cell *cell)
+htable_feed_cell(const HtableDecoder *decoder, const rc_cell *cell)
 {
 	bool		compared;
 	bool		written;
 	int			guess = 0;
 
-	if (likely(scan->target == NULL))
+	if (likely(decoder->target == NULL))
 		return;
-	find_uses(scan->target, cell, &guess, &compared, &written);
-	htable_rowstore_add(scan->store, cell->family, cell->qualifier, cell->timestamp, RC_CELL_PUT,
-						compared || scan->target->values ? value_of(cell) : no_bytes);
+	find_uses(decoder->target, cell, &guess, &compared, &written);
+	htable_rowstore_add(decoder->store, cell->family, cell->qualifier, cell->timestamp, RC_CELL_PUT,
+						compared || decoder->target->values ? value_of(cell) : no_bytes);
 }
 
 void
-htable_feed_finish(const HtableScan *scan, TupleTableSlot *slot)
+htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot)
 {
-	if (scan->target != NULL)
-		slot->tts_tid = htable_rowstore_finish(scan->store, -1, 0);
+	if (decoder->target != NULL)
+		slot->tts_tid = htable_rowstore_finish(decoder->store, -1, 0);
 }

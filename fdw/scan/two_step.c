@@ -1,76 +1,201 @@
 /*
  * two_step.c
- *		An UPDATE or DELETE of few among many rows finds them as a SELECT would.
+ *		The stage that finds the keys of rows by a cheap read, and then reads these rows whole.
  *
- * Rows that are changed must be read whole: the times of all their cells count.  Where
- * PostgreSQL has to check conditions, a first read brings only the cells for these.  The rows
- * that pass are then read by their keys (fetch.c), and checked again as they are then.
+ * In shape row, a condition "timestamp >= t" is about the newest cell of a row, but a time range would
+ * leave out the row's older cells.  So the first read brings the keys of rows that have a cell from t
+ * on, for which region servers skip the files that are older.
+ *
+ * An UPDATE or DELETE must read its rows whole, since the times of all their cells count.  Where
+ * PostgreSQL has to check quals, the first read brings only the cells for these.
+ *
+ * A row that changes between the two reads is the newer row, and the node checks its quals again.
  */
-#include "scan.h"
+#include "source.h"
 
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "utils/memutils.h"
 
-struct HtableSieve
+/* So many rows are read whole at a time.  The first batches are small, since a LIMIT may need no more. */
+#define FIRST_BATCH		32
+#define LAST_BATCH		1024
+
+typedef struct TwoStep
 {
-	ForeignScanState *node;
-	HtableScan	decoder;		/* of the columns of the conditions */
-	HtableMarkerRule rule;
-	ExprContext *econtext;		/* with a slot of its own */
-};
+	HtableSource source;		/* Its input runs the first read. */
+	HtableSource *second;		/* This source of the same kind runs the second. */
 
-HtableSieve *
-htable_sieve_make(ForeignScanState *node, List *planned)
+	/* These prefilter the rows of the first read by the node's quals; otherwise they are NULL. */
+	HtableDecoder *decoder;
+	ExprContext *econtext;
+
+	/* These belong to a run. */
+	bool		is_used;		/* Otherwise the input's rows are passed on. */
+	bool		second_is_open;
+	HtableRequest whole;		/* This is the second read. */
+	rc_range   *keys;
+	MemoryContext keys_context;
+	int			batch;			/* So many keys are found before their rows are read. */
+	int			nfound;
+} TwoStep;
+
+static void
+two_step_begin(HtableSource *source)
 {
-	HtableScan *scan = node->fdw_state;
-	EState	   *estate = node->ss.ps.state;
-	HtableSieve *sieve = palloc0(sizeof(HtableSieve));
+	TwoStep    *step = (TwoStep *) source;
+	HtableScanDesc *desc = source->desc;
+	EState	   *estate = desc->node->ss.ps.state;
+	List	   *prefilter = htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER);
 
-	sieve->node = node;
-	sieve->rule = intVal(linitial(planned));
-	sieve->decoder.mapping = scan->mapping;
-	sieve->decoder.private = scan->private;
-	htable_scan_choose_columns(&sieve->decoder, lsecond(planned));
-	sieve->econtext = CreateExprContext(estate);
-	sieve->econtext->ecxt_scantuple = ExecInitExtraTupleSlot(estate, node->ss.ss_ScanTupleSlot->tts_tupleDescriptor,
-															 &TTSOpsVirtual);
-	sieve->econtext->ecxt_scantuple->tts_tableOid = scan->mapping->relid;
-	return sieve;
+	step->second = htable_source_make(source->input->ops, desc, NULL);
+	if (prefilter == NIL)
+		return;
+	step->decoder = htable_decoder_make(desc->mapping, lsecond(prefilter), htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS));
+	step->econtext = CreateExprContext(estate);
+	step->econtext->ecxt_scantuple = ExecInitExtraTupleSlot(estate, desc->node->ss.ss_ScanTupleSlot->tts_tupleDescriptor,
+															&TTSOpsVirtual);
+	step->econtext->ecxt_scantuple->tts_tableOid = desc->mapping->relid;
+}
+
+/* Narrows the read to the cells that the first step needs. */
+static void
+narrow_read(TwoStep *step, HtableRequest *request)
+{
+	const HtableScanDesc *desc = step->source.desc;
+	rc_read    *read = &request->read;
+
+	read->filter = (rc_bytes) {NULL, 0};
+	if (step->decoder != NULL)
+	{
+		step->decoder->as_of = request->as_of;
+		htable_columnset_fill(read, desc->mapping, intVal(linitial((List *) htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER))),
+							  step->decoder->attnos, 0, request->sent, htable_session_host(desc->connection));
+		read->accept_ctx = step->whole.read.accept_ctx;
+		return;
+	}
+	if (desc->mapping->options->can->filters)
+		read->filter = htable_fetch_key_filter(desc->connection);
+	read->accept = NULL;
+	read->max_versions = 1;
+	read->limit = 0;
 }
 
 static bool
-passes(void *ctx, const rc_row *row)
+two_step_open(HtableSource *source, HtableRequest *request)
 {
-	HtableSieve *sieve = ctx;
-	TupleTableSlot *slot = ExecClearTuple(sieve->econtext->ecxt_scantuple);
-	const HtableScan *scan = sieve->node->fdw_state;
+	TwoStep    *step = (TwoStep *) source;
+	rc_read    *whole = &step->whole.read;
+
+	step->is_used = step->decoder != NULL || request->by_time;
+	if (!step->is_used)
+		return htable_source_open(source->input, request);
+	*whole = request->read;
+	whole->time_from = 0;
+	whole->more_ranges = NULL;
+	/* The keys are found in the order of what is behind their salt. */
+	whole->as_listed = whole->salt_buckets > 0;
+	whole->salt_buckets = 0;
+	step->second_is_open = false;
+	step->batch = FIRST_BATCH;
+	step->nfound = 0;
+	step->keys = palloc(sizeof(rc_range) * LAST_BATCH);
+	step->keys_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw found keys", ALLOCSET_DEFAULT_SIZES);
+	narrow_read(step, request);
+	return htable_source_open(source->input, request);
+}
+
+static bool
+passes_quals(TwoStep *step, const rc_row *row)
+{
+	const HtableScanDesc *desc = step->source.desc;
 	MemoryContext caller;
 
 	CHECK_FOR_INTERRUPTS();
-	if (scan->overlay != NULL && htable_overlay_hides(scan->overlay, row->key))
+	/* The quals must not see the old values of a row that the transaction has changed. */
+	if (desc->pending != NULL && htable_pending_has(desc->pending, row->key, desc->command))
 		return false;
-	caller = MemoryContextSwitchTo(sieve->econtext->ecxt_per_tuple_memory);
-	sieve->decoder.row = row;
-	sieve->decoder.in_row = true;
-	htable_scan_decode(&sieve->decoder, htable_shape_row_store, slot);
+	caller = MemoryContextSwitchTo(step->econtext->ecxt_per_tuple_memory);
+	htable_decode_row(step->decoder, row, step->econtext->ecxt_scantuple);
 	MemoryContextSwitchTo(caller);
-	ExecStoreVirtualTuple(slot);
-	if (ExecQualAndReset(sieve->node->ss.ps.qual, sieve->econtext))
+	if (ExecQualAndReset(desc->node->ss.ps.qual, step->econtext))
 		return true;
-	InstrCountFiltered1(sieve->node, 1);
+	InstrCountFiltered1(desc->node, 1);
 	return false;
 }
 
-void
-htable_sieve_open(HtableSieve *sieve, const rc_read *read, const HtableTest *test)
+/* Opens the second read for the next keys.  It returns false if there are none, or none yet. */
+static bool
+open_batch(TwoStep *step, HtableSourceRow *row)
 {
-	HtableScan *scan = sieve->node->fdw_state;
-	rc_read		first = *read;
+	rc_read    *whole = &step->whole.read;
+	int			n = step->nfound;
 
-	sieve->decoder.as_of = scan->as_of;
-	first.filter = (rc_bytes) {NULL, 0};
-	htable_columnset_fill(&first, scan->mapping, sieve->rule, sieve->decoder.attnos, 0, test,
-						  htable_session_host(scan->fetch.connection));
-	first.accept_ctx = read->accept_ctx;
-	htable_fetch_open_sieved(&scan->fetch, read, &first, passes, sieve);
+	if (n == 0)
+		MemoryContextReset(step->keys_context);
+	while (n < step->batch && htable_source_next(step->source.input, row))
+	{
+		MemoryContext caller;
+		rc_bytes	key;
+
+		if (step->decoder != NULL && !passes_quals(step, row->cells))
+			continue;
+		caller = MemoryContextSwitchTo(step->keys_context);
+		key = htable_bytes_copy(row->cells->key);
+		MemoryContextSwitchTo(caller);
+		/* A read takes its keys in ascending order, also if it is reversed. */
+		step->keys[whole->reversed ? LAST_BATCH - ++n : n++] = (rc_range) {key, key, true, true};
+	}
+	step->nfound = row->awaited != NULL ? n : 0;
+	if (n == 0 || row->awaited != NULL)
+		return false;
+	/* The first read may have gone from one region to another and back. */
+	if (whole->any_order)
+		qsort(step->keys, n, sizeof(rc_range), htable_bytes_order);
+	whole->ranges = whole->reversed ? &step->keys[LAST_BATCH - n] : step->keys;
+	whole->nranges = n;
+	step->batch = Min(step->batch * 4, LAST_BATCH);
+	return htable_source_open(step->second, &step->whole);
 }
+
+static bool
+two_step_next(HtableSource *source, HtableSourceRow *row)
+{
+	TwoStep    *step = (TwoStep *) source;
+
+	if (!step->is_used)
+		return htable_source_next(source->input, row);
+	while (step->second_is_open || (step->second_is_open = open_batch(step, row)))
+	{
+		if (htable_source_next(step->second, row) || row->awaited != NULL)
+			return row->awaited == NULL;
+		htable_source_each(step->second, close, HTABLE_CLOSE_RUN);
+		step->second_is_open = false;
+	}
+	return false;
+}
+
+static void
+two_step_close(HtableSource *source, HtableClose how)
+{
+	htable_source_each(((TwoStep *) source)->second, close, how);
+}
+
+static void
+two_step_count(HtableSource *source, rc_scanner_stats *stats)
+{
+	htable_source_each(((TwoStep *) source)->second, count, stats);
+}
+
+static void
+two_step_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+{
+	if (part == HTABLE_EXPLAIN_SEARCH)
+		ExplainPropertyText("Row Search", ((TwoStep *) source)->decoder != NULL ?
+							"found by the columns of the conditions, then read by key" : "found by time range, then read by key", es);
+}
+
+const HtableSourceOps htable_two_step_stage = {
+	sizeof(TwoStep),.begin = two_step_begin,.open = two_step_open,.next = two_step_next,.close = two_step_close,
+	.count = two_step_count,.explain = two_step_explain
+};

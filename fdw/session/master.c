@@ -81,15 +81,12 @@ htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *na
 	return status;
 }
 
-/* A snapshot has its own. */
 static rc_table_desc *
 ask_descriptor(HtableConnection *connection, HtableQuestion q, const char *table_name, int timeout, rc_error *err)
 {
-	const rc_snapshot *snapshot = htable_session_snapshot(connection);
 	rc_table_desc *desc = NULL;
-	rc_status	status = snapshot != NULL ? rc_snapshot_describe(snapshot, &desc, err) : htable_master_ask(connection, q, table_name, timeout, &desc, err);
 
-	return status == RC_OK ? desc : NULL;
+	return htable_master_ask(connection, q, table_name, timeout, &desc, err) == RC_OK ? desc : NULL;
 }
 
 rc_table_desc *

@@ -60,8 +60,7 @@ htable_releases_fit_read(HtableConnection *connection, const char *table_name, r
 	int			n = Max((int) read->nranges, 1);
 	const bool *present;
 
-	if (!read->raw || read->max_versions == 1 || htable_session_snapshot(connection) != NULL ||
-		(read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)))
+	if (!read->raw || read->max_versions == 1 || (read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)))
 		return;
 	present = htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS, first_keys(read->ranges, read->nranges), n);
 	for (int i = 0; i < n; i++)

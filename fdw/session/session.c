@@ -19,7 +19,6 @@
 #include "commands/defrem.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "port/pg_crc32c.h"
 #include "storage/ipc.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -52,7 +51,7 @@ typedef struct Origin
 struct HtableConnection
 {
 	HtableConnection *next;
-	Oid			serverid;
+	Oid			serverid;		/* It is invalid unless the session keeps the connection. */
 	Oid			userid;			/* role whose mapping is used */
 	Origin		origin;
 	uint64		invalidations;	/* The origin was unchanged after so many. */
@@ -163,60 +162,28 @@ revalidate_connections(void)
 	}
 }
 
-static uint32_t
-checksum(const void *data, size_t len)
-{
-	pg_crc32c	crc;
-
-	INIT_CRC32C(crc);
-	COMP_CRC32C(crc, data, len);
-	FIN_CRC32C(crc);
-	return crc;
-}
-
-/* Cells expire at the same moment for all scans and workers of a statement. */
-static rc_storage *
-storage_of(const HtableServerOptions *options, const char *snapshot)
-{
-	rc_storage *storage = palloc(sizeof(rc_storage));
-
-	storage->root = options->storage + strlen(HTABLE_STORAGE_SCHEME);
-	storage->snapshot = htable_option_snapshot(snapshot);
-	storage->now = htable_instant_floor(GetCurrentStatementStartTimestamp());
-	storage->crc32c = checksum;
-	return storage;
-}
-
-/* A failed make leaves no context behind: it is a child of the caller's until it is whole. */
-static HtableConnection *
-connection_make(Oid serverid, Oid userid, HtableServerOptions *options, const char *snapshot)
+HtableConnection *
+htable_session_begin(Oid userid)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw connection",
 												  ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableConnection *connection = palloc0(sizeof(HtableConnection));
-	rc_config	config = {0};
+	HtableConnection *connection = MemoryContextAllocZero(context, sizeof(HtableConnection));
+
+	connection->userid = userid;
+	connection->context = context;
+	MemoryContextSwitchTo(context);
+	return connection;
+}
+
+/* A failed open leaves no context behind: it is a child of the caller's until it is whole. */
+HtableConnection *
+htable_session_open(HtableConnection *connection, HtableServerOptions *options, rc_config config, const char *subject)
+{
 	rc_security security;
 	rc_error	err;
 
-	connection->serverid = snapshot == NULL ? serverid : InvalidOid;
-	connection->userid = userid;
-	if (snapshot != NULL)
-	{
-		options = htable_storage_options(serverid);
-		config.storage = storage_of(options, snapshot);
-	}
-	else if (options == NULL)
-	{
-		connection->invalidations = invalidations;
-		read_origin(connection, &connection->origin);
-		options = htable_server_options(serverid, userid);
-		connection->valid = true;
-	}
-	connection->context = context;
 	connection->options = options;
-	connection->host = htable_host_make(context, serverid, options);
-
+	connection->host = htable_host_make(connection->context, connection->serverid, options);
 	config.quorum = options->quorum;
 	config.bootstrap = options->bootstrap;
 	config.znode_parent = options->znode_parent;
@@ -232,14 +199,15 @@ connection_make(Oid serverid, Oid userid, HtableServerOptions *options, const ch
 		config.security = &security;
 	if (rc_client_open(htable_host_hooks(connection->host), &config,
 					   &connection->client, &err) != RC_OK)
-		htable_host_raise(&err, options->server_name, snapshot != NULL ? snapshot : "");
+		htable_host_raise(&err, options->server_name, subject);
 
 	/* not sooner: what the postmaster registers, backends do not have */
 	if (!ends_with_session)
 		on_proc_exit(end_of_session, (Datum) 0);
 	ends_with_session = true;
-	MemoryContextSetParent(context, TopMemoryContext);
-	MemoryContextSwitchTo(caller);
+	MemoryContextSwitchTo(MemoryContextGetParent(connection->context));
+	MemoryContextSetParent(connection->context, TopMemoryContext);
+	connection->references = 1;
 	connection->next = connections;
 	connections = connection;
 	return connection;
@@ -283,55 +251,17 @@ htable_session_acquire(Oid serverid, Oid userid)
 	/* the transaction that has dropped the server may have changes for it */
 	if (connection == NULL && !SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(serverid)))
 		connection = find_connection(serverid, userid, false);
-	if (connection == NULL)
-		connection = connection_make(serverid, userid, NULL, NULL);
-	connection->references++;
-	return connection;
-}
-
-HtableConnection *
-htable_session_acquire_alone(HtableServerOptions *options)
-{
-	HtableConnection *connection = connection_make(InvalidOid, GetUserId(), options, NULL);
-
-	connection->references++;
-	return connection;
-}
-
-HtableConnection *
-htable_session_acquire_snapshot(Oid serverid, const char *name)
-{
-	HtableConnection *connection = connection_make(serverid, GetUserId(), NULL, name);
-
-	connection->references++;
-	return connection;
-}
-
-rc_snapshot *
-htable_session_snapshot(const HtableConnection *connection)
-{
-	return rc_client_snapshot(connection->client);
-}
-
-HtableConnection *
-htable_session_acquire_for(const HtableMapping *mapping, Oid userid)
-{
-	HtableConnection *connection;
-	rc_bytes	table;
-	char	   *other;
-
-	if (mapping->options->snapshot == NULL)
-		return htable_session_acquire(mapping->serverid, userid);
-	connection = htable_session_acquire_snapshot(mapping->serverid, mapping->options->snapshot);
-	table = rc_snapshot_about(htable_session_snapshot(connection))->table;
-	if (rc_bytes_equal(table, (rc_bytes) {(const uint8_t *) mapping->table_name, strlen(mapping->table_name)}))
+	if (connection != NULL)
+	{
+		connection->references++;
 		return connection;
-	other = htable_show_bytes((const char *) table.data, table.len);
-	htable_session_release(connection);
-	ereport(ERROR,
-			(errcode(ERRCODE_FDW_TABLE_NOT_FOUND),
-			 errmsg("snapshot \"%s\" is of HBase table \"%s\", not \"%s\"", mapping->options->snapshot, other, mapping->options->table_name),
-			 errhint("Set the option \"table_name\" of foreign table \"%s\".", mapping->relname)));
+	}
+	connection = htable_session_begin(userid);
+	connection->serverid = serverid;
+	connection->valid = true;
+	connection->invalidations = invalidations;
+	read_origin(connection, &connection->origin);
+	return htable_session_open(connection, htable_server_options(serverid, userid), (rc_config) {0}, "");
 }
 
 /* May run in an abort: raises nothing. */
@@ -618,7 +548,7 @@ htable_get_connections(PG_FUNCTION_ARGS)
 		const char *cluster;
 
 		/* a pool serves many roles by one session */
-		if (!htable_session_may_see(connection->userid) || htable_session_snapshot(connection) != NULL)
+		if (!htable_session_may_see(connection->userid) || !OidIsValid(connection->serverid))
 			continue;
 		rc_client_get_stats(connection->client, &stats);
 		cluster = rc_client_cluster_id(connection->client);

@@ -94,18 +94,13 @@ typedef struct HtableConnection HtableConnection;
  */
 extern HtableConnection *htable_session_acquire(Oid serverid, Oid userid);
 
-/* One of no foreign server, until it is released; the options must live as long. */
-extern HtableConnection *htable_session_acquire_alone(HtableServerOptions *options);
-
 /*
- * One that reads the files of a snapshot, as regionclient/snapshot.h says.  It is not kept:
- * the next statement may find another snapshot of this name.  Errors: HV00J, 42704, those of files.
+ * These make a connection that the session does not keep, and that ends when it is released.  Between the two
+ * calls the current memory context is the connection's.  The options complete `config`, and errors name the subject.
  */
-extern HtableConnection *htable_session_acquire_snapshot(Oid serverid, const char *name);
-extern rc_snapshot *htable_session_snapshot(const HtableConnection *connection);	/* NULL: it speaks to servers */
-
-/* The one of the two kinds that reads a foreign table. */
-extern HtableConnection *htable_session_acquire_for(const HtableMapping *mapping, Oid userid);
+extern HtableConnection *htable_session_begin(Oid userid);
+extern HtableConnection *htable_session_open(HtableConnection *connection, HtableServerOptions *options, rc_config config,
+											 const char *subject);
 
 /* Is there a user mapping for the role or for PUBLIC? */
 extern bool htable_has_user_mapping(Oid serverid, Oid userid);

@@ -49,7 +49,8 @@ typedef struct Sample
 {
 	/* what is wanted */
 	Relation	relation;
-	HtableScan *scan;			/* decodes rows */
+	HtableConnection *connection;
+	HtableDecoder *decoder;
 	TupleTableSlot *slot;
 	HtableSampledRow *rows;
 	int			target;
@@ -93,25 +94,18 @@ static int
 decode_row(Sample *sample, const rc_row *row, TakeSlot take)
 {
 	MemoryContext caller;
-	ErrorContextCallback callback;
 	int			n = 0;
 
 	if (sample->hidden != NULL && htable_pending_has(sample->hidden, row->key, HTABLE_NEWEST))
 		return 0;
 	caller = MemoryContextSwitchTo(sample->row_context);
-	callback.callback = htable_scan_decode_context;
-	callback.arg = sample->scan;
-	callback.previous = error_context_stack;
-	error_context_stack = &callback;
-	htable_unplanned_load(sample->scan, row);
-	while (htable_unplanned_next(sample->scan, sample->slot, n))
+	htable_decoder_load(sample->decoder, row);
+	while (htable_decoder_next(sample->decoder, sample->slot))
 	{
 		MemoryContextSwitchTo(caller);
 		take(sample, n++);
 		MemoryContextSwitchTo(sample->row_context);
 	}
-	sample->scan->in_row = false;
-	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(sample->row_context);
 	return n;
@@ -126,7 +120,7 @@ keep(Sample *sample, int place)
 		sample->n++;
 	sample->rows[place].tuple = heap_form_tuple(RelationGetDescr(sample->relation), sample->slot->tts_values,
 												sample->slot->tts_isnull);
-	sample->rows[place].key = htable_bytes_copy(sample->scan->row->key);
+	sample->rows[place].key = htable_bytes_copy(sample->decoder->row->key);
 }
 
 static void
@@ -182,7 +176,7 @@ take_whole_row(void *arg, size_t range, const rc_row *row)
 static void
 read_ranges(Sample *sample, rc_range *ranges, int n, HtableProbeRow take)
 {
-	HtableConnection *connection = sample->scan->fetch.connection;
+	HtableConnection *connection = sample->connection;
 	rc_error	err;
 
 	if (n == 0)
@@ -191,7 +185,7 @@ read_ranges(Sample *sample, rc_range *ranges, int n, HtableProbeRow take)
 	sample->read.nranges = n;
 	if (htable_probe_rows(connection, &sample->read, take, sample, &sample->stats, &err) != RC_OK)
 		htable_host_raise(&err, htable_session_server_name(connection),
-						  sample->scan->mapping->table_name);
+						  sample->decoder->mapping->table_name);
 }
 
 /*
@@ -208,7 +202,7 @@ read_whole(Sample *sample)
 
 	begin_taking_any(sample);
 	initStringInfo(&sample->last_key);
-	if (!htable_probe_range(sample->scan->mapping, &all, &range))
+	if (!htable_probe_range(sample->decoder->mapping, &all, &range))
 		return true;
 	while (rows >= 1)
 	{
@@ -331,21 +325,21 @@ affordable(double budget, double bytes_each, int most)
 static void
 read_places(Sample *sample, const HtableRegion *regions, int nregions, double bytes, double *keys)
 {
-	HtableScan *scan = sample->scan;
+	HtableDecoder *decoder = sample->decoder;
 	HtableSpread spread = {0};
-	bool		by_keys = scan->mapping->nkeys > 1 && scan->mapping->row_ttl == 0;
+	bool		by_keys = decoder->mapping->nkeys > 1 && decoder->mapping->row_ttl == 0;
 	double		row_bytes;
 	double		place_bytes;
 	rc_range   *ranges;
 	int			places;
 	int			n;
 
-	spread.connection = scan->fetch.connection;
-	spread.table_name = scan->mapping->table_name;
+	spread.connection = sample->connection;
+	spread.table_name = decoder->mapping->table_name;
 	spread.read = &sample->read;
 	spread.stats = &sample->stats;
 	spread.budget = LOOK_SHARE * sample->budget;
-	htable_spread_look(&spread, scan->mapping, regions, nregions, LOOK_PLACES);
+	htable_spread_look(&spread, decoder->mapping, regions, nregions, LOOK_PLACES);
 	row_bytes = spread.sampled_bytes / Max(spread.sampled_rows, 1);
 	*keys = spread.crowded && row_bytes > 0 && bytes > 0 ? bytes / row_bytes : spread.rows;
 
@@ -361,11 +355,11 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 		ranges = htable_composite_sample_keys(&spread, ranges, &n);
 	sample->read.limit = sample->rows_each;
 	read_ranges(sample, ranges, n, take_place);
-	if (scan->mapping->options->shape != HTABLE_SHAPE_ROW)
+	if (decoder->mapping->options->shape != HTABLE_SHAPE_ROW)
 		thin_out(sample);
 }
 
-/* ---- snapshots ---- */
+/* ---- sources with an index ---- */
 
 static int
 take_file_row(void *sample, const rc_row *row)
@@ -381,7 +375,7 @@ static void
 sample_files(Sample *sample, double *total)
 {
 	begin_taking_any(sample);
-	*total = htable_files_sample(sample->scan, sample->scan->mapping->options->analyze_size, take_file_row, sample, &sample->stats);
+	*total = htable_files_sample(sample->connection, sample->decoder, sample->decoder->mapping->options->analyze_size, take_file_row, sample, &sample->stats);
 }
 
 /* ---- rows that the transaction has changed ---- */
@@ -399,7 +393,7 @@ static void
 add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 {
 	Sample		changed = *sample;
-	double		keys = htable_changed_count(sample->scan->mapping, pending);
+	double		keys = htable_changed_count(sample->decoder->mapping, pending);
 	double		chosen;
 	double		rows;
 
@@ -408,11 +402,11 @@ add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 	changed.n = 0;
 	changed.sql_rows = 0;
 	begin_taking_any(&changed);
-	chosen = htable_changed_walk(sample->scan, pending, sample->target / Max(keys, 1), take_changed_row, &changed, &sample->stats);
+	chosen = htable_changed_walk(sample->connection, sample->decoder->mapping, pending, sample->target / Max(keys, 1), take_changed_row, &changed, &sample->stats);
 	rows = changed.sql_rows * keys / Max(chosen, 1);
 	sample->n = htable_sampled_merge(sample->rows, sample->n, *total, changed.rows, changed.n, rows, sample->target);
 	*total += rows;
-	htable_pending_note_analyzed(pending, sample->scan->mapping->relid, (float4) *total);
+	htable_pending_note_analyzed(pending, sample->decoder->mapping->relid, (float4) *total);
 }
 
 /* ---- the callbacks ---- */
@@ -433,14 +427,14 @@ sum_bytes(const HtableRegion *regions, int n, double *least, double *bytes, doub
 static void
 sample_table(Sample *sample, double *total)
 {
-	HtableMapping *mapping = sample->scan->mapping;
+	HtableMapping *mapping = sample->decoder->mapping;
 	double		limit = mapping->options->analyze_size;
 	double		least;
 	double		bytes;
 	double		most;
 	double		keys;
 	int			nregions;
-	HtableRegion *regions = htable_probe_regions_or_all(sample->scan->fetch.connection, mapping->table_name, &nregions);
+	HtableRegion *regions = htable_probe_regions_or_all(sample->connection, mapping->table_name, &nregions);
 
 	sum_bytes(regions, nregions, &least, &bytes, &most);
 	if (most > limit || most == 0)
@@ -466,7 +460,7 @@ init_sample(Sample *sample, Relation relation, int target)
 	sample->relation = relation;
 	sample->rows = palloc_extended(sizeof(HtableSampledRow) * target, MCXT_ALLOC_HUGE);
 	sample->target = target;
-	sample->scan = htable_unplanned_make(htable_mapping_make(RelationGetRelid(relation)));
+	sample->decoder = htable_unplanned_make(htable_mapping_make(RelationGetRelid(relation)));
 	sample->slot = MakeSingleTupleTableSlot(RelationGetDescr(relation), &TTSOpsVirtual);
 	sample->row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw sampled row",
 												ALLOCSET_DEFAULT_SIZES);
@@ -476,19 +470,19 @@ static int
 acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double *total, double *dead)
 {
 	Sample		sample = {0};
-	HtableScan *scan;
+	HtableDecoder *decoder;
 	HtablePending *pending;
 
 	init_sample(&sample, relation, target);
-	scan = sample.scan;
-	sample.hidden = pending = htable_changed_find(scan->mapping);
-	scan->fetch.connection = htable_session_acquire_for(scan->mapping, relation->rd_rel->relowner);
+	decoder = sample.decoder;
+	sample.hidden = pending = htable_changed_find(decoder->mapping);
+	sample.connection = htable_source_methods(decoder->mapping)->connect(decoder->mapping, relation->rd_rel->relowner);
 	PG_TRY();
 	{
-		htable_unplanned_read(scan, &sample.read);
-		htable_rights_check(scan->fetch.connection, scan->mapping, false);
-		htable_past_check(scan->fetch.connection, scan->mapping, &scan->as_of);
-		if (scan->mapping->options->snapshot != NULL)
+		htable_unplanned_read(sample.connection, decoder, &sample.read);
+		htable_rights_check(sample.connection, decoder->mapping, false);
+		htable_past_check(sample.connection, decoder->mapping, &decoder->as_of);
+		if (decoder->mapping->options->can->has_index)
 			sample_files(&sample, total);
 		else
 			sample_table(&sample, total);
@@ -497,17 +491,17 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 	}
 	PG_FINALLY();
 	{
-		htable_session_release(scan->fetch.connection);
+		htable_session_release(sample.connection);
 	}
 	PG_END_TRY();
 	htable_sampled_finish(sample.rows, sample.n, rows);
 	*dead = 0;
 	ExecDropSingleTupleTableSlot(sample.slot);
-	htable_scan_report_bad(scan);
+	htable_decoder_report(decoder);
 	ereport(elevel,
 			(errmsg("\"%s\": read %.0f bytes of HBase table \"%s\" in %.0f calls; %d rows in sample, %.0f estimated total rows",
 					RelationGetRelationName(relation), (double) sample.stats.bytes,
-					scan->mapping->table_name, (double) sample.stats.rpcs, sample.n, *total)));
+					decoder->mapping->table_name, (double) sample.stats.rpcs, sample.n, *total)));
 	return sample.n;
 }
 
@@ -516,7 +510,7 @@ bool
 htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, BlockNumber *pages)
 {
 	const HtableMapping *mapping = htable_mapping_make(RelationGetRelid(relation));
-	HtableConnection *connection = htable_session_acquire_for(mapping, relation->rd_rel->relowner);
+	HtableConnection *connection = htable_source_methods(mapping)->connect(mapping, relation->rd_rel->relowner);
 	double		bytes = 0;
 
 	PG_TRY();
@@ -524,12 +518,15 @@ htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, Blo
 		double		least;
 		double		most;
 		int			n;
-		HtableRegion *regions = htable_probe_regions_or_all(connection, mapping->table_name, &n);
+		HtableRegion *regions;
 
-		if (mapping->options->snapshot != NULL)
+		if (mapping->options->can->has_index)
 			bytes = htable_files_bytes(connection, mapping);
 		else
+		{
+			regions = htable_probe_regions_or_all(connection, mapping->table_name, &n);
 			sum_bytes(regions, n, &least, &bytes, &most);
+		}
 	}
 	PG_FINALLY();
 	{

@@ -18,7 +18,7 @@
 HtablePending *
 htable_changed_find(const HtableMapping *mapping)
 {
-	if (mapping->options->snapshot != NULL || mapping->options->raw || htable_asof_declared(mapping).time_to != PG_INT64_MAX)
+	if (!mapping->options->can->writes || mapping->options->raw || htable_asof_declared(mapping).time_to != PG_INT64_MAX)
 		return NULL;
 	return htable_pending_find(mapping->serverid, mapping->table_name);
 }
@@ -49,8 +49,8 @@ next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last,
 }
 
 double
-htable_changed_walk(const HtableScan *scan, HtablePending *pending, double chance, HtableChangedRow take, void *arg,
-					rc_scanner_stats *stats)
+htable_changed_walk(HtableConnection *connection, const HtableMapping *mapping, HtablePending *pending, double chance,
+					HtableChangedRow take, void *arg, rc_scanner_stats *stats)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed rows", ALLOCSET_DEFAULT_SIZES);
 	StringInfo	last = makeStringInfo();
@@ -61,7 +61,7 @@ htable_changed_walk(const HtableScan *scan, HtablePending *pending, double chanc
 	{
 		MemoryContext caller = MemoryContextSwitchTo(context);
 		rc_bytes   *keys = palloc_array(rc_bytes, BATCH);
-		int			n = next_keys(scan->mapping, pending, last, keys);
+		int			n = next_keys(mapping, pending, last, keys);
 		int			nchosen = 0;
 		const rc_row *rows;
 
@@ -70,7 +70,7 @@ htable_changed_walk(const HtableScan *scan, HtablePending *pending, double chanc
 			if (pg_prng_double(&pg_global_prng_state) < chance)
 				keys[nchosen++] = keys[i];
 		}
-		rows = htable_rows_seen(scan->fetch.connection, scan->mapping, pending, HTABLE_NEWEST, keys, nchosen, stats);
+		rows = htable_rows_seen(connection, mapping, pending, HTABLE_NEWEST, keys, nchosen, stats);
 		MemoryContextSwitchTo(caller);
 		goes_on = n > 0;
 		for (int i = 0; i < nchosen && goes_on; i++)

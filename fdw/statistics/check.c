@@ -41,7 +41,8 @@ typedef struct CheckedColumn
 
 typedef struct Check
 {
-	HtableScan *scan;
+	HtableConnection *connection;
+	HtableDecoder *decoder;
 	TupleTableSlot *slot;
 	CheckedColumn *columns;		/* [attnum - 1] */
 	int			sample_rows;	/* 0: all */
@@ -52,14 +53,14 @@ typedef struct Check
 
 /* ---- rows ---- */
 
-/* The scan's: something does not decode. */
+/* The decoder's: something does not decode. */
 static void
 note_bad(void *arg, const HtableColumn *column, const HtableBadValue *bad)
 {
 	Check	   *check = arg;
 	CheckedColumn *checked = &check->columns[column->attnum - 1];
 	MemoryContext caller;
-	rc_bytes	key = check->scan->row->key;
+	rc_bytes	key = check->decoder->row->key;
 	bytea	   *copy;
 
 	checked->bad_here = true;
@@ -91,37 +92,31 @@ count(CheckedColumn *checked, bool absent)
 static bool
 check_slots(Check *check, const rc_row *row, bool with_key)
 {
-	HtableScan *scan = check->scan;
-	int64		bad_keys = scan->bad_keys;
+	HtableDecoder *decoder = check->decoder;
+	int64		bad_keys = decoder->bad_keys;
 
-	scan->want_key = with_key;
-	htable_unplanned_load(scan, row);
-	for (int n = 0; htable_unplanned_next(scan, check->slot, n); n++)
+	decoder->want_key = with_key;
+	htable_decoder_load(decoder, row);
+	while (htable_decoder_next(decoder, check->slot))
 	{
-		for (int i = 0; i < scan->mapping->natts; i++)
+		for (int i = 0; i < decoder->mapping->natts; i++)
 		{
-			const HtableColumn *column = scan->mapping->columns[i];
+			const HtableColumn *column = decoder->mapping->columns[i];
 
 			if (column != NULL && (with_key || column->kind != HTABLE_COLUMN_KEY))
 				count(&check->columns[i], check->slot->tts_isnull[i]);
 		}
 	}
-	scan->in_row = false;
-	return scan->bad_keys == bad_keys;
+	return decoder->bad_keys == bad_keys;
 }
 
 static bool
 check_row(void *arg, size_t range, const rc_row *row)
 {
 	Check	   *check = arg;
-	HtableMapping *mapping = check->scan->mapping;
+	HtableMapping *mapping = check->decoder->mapping;
 	MemoryContext caller = MemoryContextSwitchTo(check->row_context);
-	ErrorContextCallback callback;
 
-	callback.callback = htable_scan_decode_context;
-	callback.arg = check->scan;
-	callback.previous = error_context_stack;
-	error_context_stack = &callback;
 	if (!check_slots(check, row, true))
 	{
 		/* the part that is at fault; the others are not known */
@@ -134,7 +129,6 @@ check_row(void *arg, size_t range, const rc_row *row)
 		}
 		check_slots(check, row, false);
 	}
-	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(check->row_context);
 	check->bytes += htable_probe_bytes(row);
@@ -147,45 +141,40 @@ check_row(void *arg, size_t range, const rc_row *row)
 static rc_range *
 choose_ranges(const Check *check, int *n)
 {
-	const HtableMapping *mapping = check->scan->mapping;
-	int			nregions;
-	HtableRegion *regions = htable_probe_regions_or_all(check->scan->fetch.connection,
-														mapping->table_name, &nregions);
-	int			wanted = check->sample_rows == 0 ? nregions :
-		Min(Min(nregions, CHECK_REGIONS), check->sample_rows);
-	rc_range   *ranges = palloc(sizeof(rc_range) * Max(wanted, 1));
+	const HtableMapping *mapping = check->decoder->mapping;
+	HtableRangeSet *regions = htable_pieces_make(check->connection, mapping, htable_ranges_prefix(mapping->key_prefix), 0, 1);
+	rc_range   *ranges = htable_fetch_ranges(regions);
 
-	*n = 0;
-	for (int i = 0; i < wanted; i++)
-	{
-		if (htable_probe_range(mapping, &regions[(int64) i * nregions / wanted], &ranges[*n]))
-			(*n)++;
-	}
+	*n = check->sample_rows == 0 ? regions->nranges : Min(Min(regions->nranges, CHECK_REGIONS), check->sample_rows);
+	for (int i = 0; i < *n; i++)
+		ranges[i] = ranges[(int64) i * regions->nranges / *n];
 	return ranges;
 }
 
 static void
 read_rows(Check *check)
 {
-	HtableConnection *connection = check->scan->fetch.connection;
+	HtableConnection *connection = check->connection;
 	rc_scanner_stats stats = {0};
 	rc_read		read = {0};
 	rc_error	err;
 	int			n;
 
-	htable_rights_check(connection, check->scan->mapping, false);
-	htable_past_check(connection, check->scan->mapping, &check->scan->as_of);
-	htable_unplanned_read(check->scan, &read);
+	htable_rights_check(connection, check->decoder->mapping, false);
+	htable_past_check(connection, check->decoder->mapping, &check->decoder->as_of);
+	htable_unplanned_read(connection, check->decoder, &read);
 	read.ranges = choose_ranges(check, &n);
 	read.nranges = n;
-	if (n == 0)
-		return;
-	if (htable_session_snapshot(connection) == NULL)
-		htable_releases_report(connection, check->scan->mapping->table_name, read.ranges, n);
 	read.limit = (check->sample_rows + n - 1) / n;
+	if (!check->decoder->mapping->options->can->has_servers)
+	{
+		htable_files_rows(connection, &read, check_row, check, &stats);
+		return;
+	}
+	htable_releases_report(connection, check->decoder->mapping->table_name, read.ranges, n);
 	if (htable_probe_rows(connection, &read, check_row, check, &stats, &err) != RC_OK)
 		htable_host_raise(&err, htable_session_server_name(connection),
-						  check->scan->mapping->table_name);
+						  check->decoder->mapping->table_name);
 }
 
 static void
@@ -201,23 +190,23 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 		if (mapping->columns[i] != NULL)
 			mapping->columns[i]->on_bad = HTABLE_ON_BAD_NULL;
 	}
-	check->scan = htable_unplanned_make(mapping);
-	check->scan->note_bad = note_bad;
-	check->scan->note_arg = check;
+	check->decoder = htable_unplanned_make(mapping);
+	check->decoder->note_bad = note_bad;
+	check->decoder->note_arg = check;
 	check->slot = MakeSingleTupleTableSlot(RelationGetDescr(relation), &TTSOpsVirtual);
 	check->columns = palloc0(sizeof(CheckedColumn) * Max(mapping->natts, 1));
 	check->sample_rows = sample_rows;
 	check->context = CurrentMemoryContext;
 	check->row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw checked row",
 											   ALLOCSET_DEFAULT_SIZES);
-	check->scan->fetch.connection = htable_session_acquire_for(mapping, GetUserId());
+	check->connection = htable_source_methods(mapping)->connect(mapping, GetUserId());
 	PG_TRY();
 	{
 		read_rows(check);
 	}
 	PG_FINALLY();
 	{
-		htable_session_release(check->scan->fetch.connection);
+		htable_session_release(check->connection);
 	}
 	PG_END_TRY();
 	ExecDropSingleTupleTableSlot(check->slot);

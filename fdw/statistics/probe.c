@@ -18,12 +18,6 @@
 /* Per cell of a file besides family, qualifier and value: lengths, timestamp, type, MVCC. */
 #define CELL_BYTES	21
 
-static rc_bytes
-name_bytes(const char *table_name)
-{
-	return (rc_bytes) {(const uint8_t *) table_name, strlen(table_name)};
-}
-
 /* ---- sizes ---- */
 
 /*
@@ -90,9 +84,7 @@ htable_probe_regions(HtableConnection *connection, const char *table_name, int *
 	size_t		nsizes;
 	rc_status	status;
 
-	if (htable_session_snapshot(connection) != NULL)
-		return htable_files_regions(connection, n);
-	if (rc_sizing_open(htable_session_client(connection), name_bytes(table_name), &sizing,
+	if (rc_sizing_open(htable_session_client(connection), htable_text_bytes(table_name), &sizing,
 					   err) != RC_OK)
 		return NULL;
 	PG_TRY();
@@ -141,11 +133,6 @@ htable_probe_rows(HtableConnection *connection, const rc_read *read, HtableProbe
 	rc_probes  *probes;
 	rc_status	status;
 
-	if (htable_session_snapshot(connection) != NULL)
-	{
-		htable_files_rows(connection, read, take, arg, stats);
-		return RC_OK;
-	}
 	status = rc_probes_open(htable_session_client(connection), read, IN_FLIGHT, &probes, err);
 	if (status != RC_OK)
 		return status;

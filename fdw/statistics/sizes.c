@@ -298,7 +298,7 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 	HtableTableSize *volatile size = NULL;
 	HtableConnection *connection;
 
-	if (mapping->options->snapshot != NULL)
+	if (mapping->options->can->has_index)
 		return htable_files_size(mapping);
 	if (!htable_session_can_connect(mapping->serverid, userid))
 		return NULL;

@@ -117,20 +117,15 @@ extern void htable_sizes_add(HtableConnection *connection, const char *table_nam
 
 /* ---- unplanned.c: scans without a plan, of every column ---- */
 
-extern HtableScan *htable_unplanned_make(HtableMapping *mapping);
-extern HtableScan *htable_unplanned_make_of(HtableMapping *mapping, List *attnos);	/* decodes just these */
+extern HtableDecoder *htable_unplanned_make(HtableMapping *mapping);
+extern HtableDecoder *htable_unplanned_make_of(HtableMapping *mapping, List *attnos);	/* decodes just these */
 
-/* What is read of each row: all that the foreign table has.  The scan has its connection. */
-extern void htable_unplanned_read(const HtableScan *scan, rc_read *read);
-
-/* Takes in a new current row; then its rows of SQL, by their number, until false. */
-extern void htable_unplanned_load(HtableScan *scan, const rc_row *row);
-extern bool htable_unplanned_next(HtableScan *scan, TupleTableSlot *slot, int i);
+/* Fills in a read of all that the foreign table has of each row. */
+extern void htable_unplanned_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
 
 /* ---- filestats.c: the same of snapshots, whose errors are raised ---- */
 
 /* As htable_probe_regions, without sizes; as htable_probe_rows. */
-extern HtableRegion *htable_files_regions(HtableConnection *connection, int *n);
 extern void htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
 							  rc_scanner_stats *stats);
 
@@ -142,8 +137,8 @@ extern double htable_files_bytes(HtableConnection *connection, const HtableMappi
  * Gives rows of about so many bytes to `take`, which says how many rows of SQL each has: all, or
  * blocks at equal distances.  How many rows of SQL the foreign table has.
  */
-extern double htable_files_sample(const HtableScan *scan, double budget, int (*take) (void *arg, const rc_row *row), void *arg,
-								  rc_scanner_stats *stats);
+extern double htable_files_sample(HtableConnection *connection, const HtableDecoder *decoder, double budget,
+								  int (*take) (void *arg, const rc_row *row), void *arg, rc_scanner_stats *stats);
 
 /* ---- changed.c: what the transaction's own changes mean for statistics ---- */
 
@@ -157,8 +152,8 @@ typedef bool (*HtableChangedRow) (void *arg, const rc_row *row);
  * Chooses each changed row of the scan's foreign table with a chance, and gives it to `take` as the
  * transaction sees it, unless it is deleted.  Returns the number of rows that were chosen.
  */
-extern double htable_changed_walk(const HtableScan *scan, HtablePending *pending, double chance, HtableChangedRow take,
-								  void *arg, rc_scanner_stats *stats);
+extern double htable_changed_walk(HtableConnection *connection, const HtableMapping *mapping, HtablePending *pending,
+								  double chance, HtableChangedRow take, void *arg, rc_scanner_stats *stats);
 
 /* The number of changed rows of the foreign table, among those of its HBase table. */
 extern double htable_changed_count(const HtableMapping *mapping, HtablePending *pending);

@@ -8,6 +8,7 @@
 #define HTABLE_CHANGE_H
 
 #include "insert_common.h"
+#include "fdw/scan/row_marks.h"
 #include "fdw/scan/target.h"
 
 /* An encoder of some columns. */

@@ -23,7 +23,7 @@ struct HtableConflict
 {
 	ModifyTableState *state;
 	HtableModify update;		/* the relation as an UPDATE sees it */
-	HtableScan *scan;			/* shows rows that are there, and keeps what their change needs */
+	HtableDecoder *decoder;		/* shows rows that are there, and keeps what their change needs */
 	TupleTableSlot *existing;
 	int			lock_modes;
 	bool		batches;		/* nothing that is called may change a row before it comes */
@@ -132,10 +132,9 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state)
 	modify->insert->conflict = conflict;
 	if (modify->sender == NULL)
 		return;
-	conflict->scan = htable_unplanned_make(modify->mapping);
-	conflict->scan->fetch.connection = htable_sender_connection(modify->sender);
-	conflict->scan->target = update->change->target;
-	conflict->scan->store = update->change->store;
+	conflict->decoder = htable_unplanned_make(modify->mapping);
+	conflict->decoder->target = update->change->target;
+	conflict->decoder->store = update->change->store;
 	conflict->context = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows that conflict", ALLOCSET_DEFAULT_SIZES);
 	conflict->existing = ExecInitExtraTupleSlot(modify->estate, RelationGetDescr(modify->relinfo->ri_RelationDesc), &TTSOpsVirtual);
 }
@@ -210,12 +209,8 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
 		htable_conflict_refuse_second(modify, key);
 	if (row->ncells == 0)
 		return false;
-	conflict->scan->row = htable_row_live(conflict->scan, row);
-	conflict->scan->in_row = true;
-	ExecClearTuple(conflict->existing);
-	if (!htable_scan_decode(conflict->scan, htable_shape_row_store, conflict->existing))
+	if (!htable_decode_row(conflict->decoder, row, conflict->existing))
 		elog(ERROR, "a row key was encoded that does not decode");
-	ExecStoreVirtualTuple(conflict->existing);
 	conflict->existing->tts_tableOid = modify->mapping->relid;
 	return true;
 }

@@ -34,13 +34,13 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 
 	htableBeginForeignScan(node, eflags);
 	scan = node->fdw_state;
-	planned = (List *) htable_scan_private(scan, HTABLE_PRIVATE_DIRECT);
+	planned = htable_plan_item(&scan->desc, HTABLE_PRIVATE_DIRECT);
 	direct = intVal(list_nth(planned, HTABLE_DIRECT_SIGN)) == 0 ? htable_overwrite_make() : htable_increment_make();
 	scan->direct = direct;
 	direct->modify = htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE,
 										 (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0, NULL);
-	direct->column = scan->mapping->columns[intVal(list_nth(planned, HTABLE_DIRECT_ATTNO)) - 1];
-	direct->expr = list_nth(scan->exprs, intVal(list_nth(planned, HTABLE_DIRECT_PLACE)));
+	direct->column = scan->desc.mapping->columns[intVal(list_nth(planned, HTABLE_DIRECT_ATTNO)) - 1];
+	direct->expr = list_nth(scan->desc.exprs, intVal(list_nth(planned, HTABLE_DIRECT_PLACE)));
 	direct->econtext = node->ss.ps.ps_ExprContext;
 	direct->slot = node->ss.ss_ScanTupleSlot;
 	direct->sign = intVal(list_nth(planned, HTABLE_DIRECT_SIGN));
@@ -69,9 +69,9 @@ find_tested(HtableScan *scan, HtableDirect *direct)
 {
 	ListCell   *lc;
 
-	foreach(lc, (List *) htable_scan_private(scan, HTABLE_PRIVATE_CELL_CONDS))
+	foreach(lc, htable_plan_item(&scan->desc, HTABLE_PRIVATE_CELL_CONDS))
 	{
-		HtableColumn *column = scan->mapping->columns[intVal(lsecond((List *) lfirst(lc))) - 1];
+		HtableColumn *column = scan->desc.mapping->columns[intVal(lsecond((List *) lfirst(lc))) - 1];
 
 		column->never_mob = true;
 		direct->tested = bms_add_member(direct->tested, column->attnum);
@@ -81,11 +81,14 @@ find_tested(HtableScan *scan, HtableDirect *direct)
 static void
 list_keys(ForeignScanState *node, HtableDirect *direct)
 {
-	bool		by_time;
+	HtableScan *scan = node->fdw_state;
+	HtableRequest request = {0};
 	HtableRangeSet *ranges;
 
-	find_tested(node->fdw_state, direct);
-	ranges = htable_scan_decide(node, &by_time, &direct->test);
+	find_tested(scan, direct);
+	htable_request_resolve(&scan->desc, &request);
+	direct->test = request.test;
+	ranges = htable_request_row_keys(&scan->desc, &request);
 	if (!htable_ranges_are_points(ranges))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
@@ -147,14 +150,11 @@ static void
 store_row(HtableScan *scan, const HtableDirectKey *key, TupleTableSlot *slot)
 {
 	int			place = scan->direct->column->attnum - 1;
-	rc_row		row = {.key = key->key};
 
-	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
-	scan->row = &row;
-	htable_shape_decode_key(scan, slot);
-	scan->row = NULL;
+	htable_decode_key(scan->desc.decoder, key->key, slot);
 	slot->tts_values[place] = scan->direct->way->value(scan->direct, key, &slot->tts_isnull[place]);
-	ExecStoreVirtualTuple(slot);
+	if (TTS_EMPTY(slot))
+		ExecStoreVirtualTuple(slot);
 }
 
 static void
@@ -221,10 +221,10 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 
 	htable_explain_pushed(node, es);
 	if (es->verbose)
-		ExplainPropertyText("HBase Table", scan->mapping->table_name, es);
+		ExplainPropertyText("HBase Table", scan->desc.mapping->table_name, es);
 	ExplainPropertyText("Write Mode", htable_route_shown(direct->modify), es);
 	initStringInfo(&column);
-	htable_explain_column(&column, direct->column->family, direct->column->qualifier);
+	htable_append_column(&column, direct->column->family, direct->column->qualifier);
 	ExplainPropertyText("HBase Mutation", direct->way->mutation(direct, column.data), es);
 	if (!es->analyze || !es->verbose || direct->modify->sender == NULL)
 		return;

@@ -53,6 +53,8 @@ typedef struct HtableDirectKey
 	uint8_t		sum[8];			/* These are the bytes of that Put. */
 } HtableDirectKey;
 
+typedef struct HtableDirect HtableDirect;
+
 /* A way to change rows. */
 typedef struct HtableDirectWay
 {

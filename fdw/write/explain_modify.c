@@ -11,7 +11,7 @@ sentinel_name(const HtableSentinel *sentinel)
 	StringInfoData out;
 
 	initStringInfo(&out);
-	htable_explain_column(&out, sentinel->family, sentinel->qualifier);
+	htable_append_column(&out, sentinel->family, sentinel->qualifier);
 	return out.data;
 }
 
@@ -62,14 +62,14 @@ compared_columns(const HtableTargetRel *target)
 	for (int i = 0; i < target->ncells; i++)
 	{
 		if (target->cells[i].compared)
-			htable_explain_column(&out, target->cells[i].family, target->cells[i].qualifier);
+			htable_append_column(&out, target->cells[i].family, target->cells[i].qualifier);
 	}
 	for (int i = 0; i < target->nmaps; i++)
 	{
 		const HtableColumn *map = target->maps[i].column;
 
 		if (target->maps[i].compared)
-			htable_explain_column(&out, map->family, map->qualifier.len > 0 ? map->qualifier : none);
+			htable_append_column(&out, map->family, map->qualifier.len > 0 ? map->qualifier : none);
 	}
 	if (target->values)
 		appendStringInfo(&out, "%sthe value", out.len > 0 ? ", " : "");

@@ -376,17 +376,16 @@ take_rows(HtableIncrement *increment, HtableFetch *fetch)
 static bool
 look_at_refused(HtableIncrement *increment)
 {
-	HtableFetch fetch = {0};
+	HtableModify *modify = increment->direct.modify;
+	HtableFetch fetch = {htable_sender_connection(modify->sender), modify->mapping->table_name, &modify->probed};
 	rc_read		read = {0};
 
 	fill_read(increment, &read);
 	if (read.nranges == 0)
 		return false;
-	fetch.connection = htable_sender_connection(increment->direct.modify->sender);
-	fetch.table_name = increment->direct.modify->mapping->table_name;
 	PG_TRY();
 	{
-		htable_fetch_open(&fetch, &read, false);
+		htable_fetch_open(&fetch, &read);
 		take_rows(increment, &fetch);
 	}
 	PG_FINALLY();
@@ -394,7 +393,6 @@ look_at_refused(HtableIncrement *increment)
 		htable_fetch_close(&fetch, true);
 	}
 	PG_END_TRY();
-	htable_stats_add(&increment->direct.modify->probed, &fetch.total);
 	return true;
 }
 

@@ -139,7 +139,7 @@ take_shown(Look *look, int place, const rc_row *row)
 {
 	const HtableDirect *direct = look->direct;
 	const HtableChange *change = direct->modify->change;
-	const HtableScan shown = {.row = row,.target = change->target,.store = change->store};
+	const HtableDecoder shown = {.row = row,.target = change->target,.store = change->store};
 
 	if (row->ncells == 0 || (direct->test != NULL && !htable_filterplan_accepts(direct->test, row, 0)))
 		return;

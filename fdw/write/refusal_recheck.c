@@ -165,7 +165,7 @@ static void
 look(HtableModify *modify, RefusedRow *rows, int n, Reading reading)
 {
 	const HtableMapping *mapping = modify->mapping;
-	HtableFetch fetch = {0};
+	HtableFetch fetch = {htable_sender_connection(modify->sender), mapping->table_name, &modify->probed};
 	rc_read		read = {0};
 	rc_range   *ranges = palloc(sizeof(rc_range) * n);
 	const rc_row *row;
@@ -184,11 +184,9 @@ look(HtableModify *modify, RefusedRow *rows, int n, Reading reading)
 	read.scan_concurrency = mapping->options->scan_concurrency;
 	read.whole = true;
 	read.references = reading == READ_REFERENCES;
-	fetch.connection = htable_sender_connection(modify->sender);
-	fetch.table_name = mapping->table_name;
 	PG_TRY();
 	{
-		htable_fetch_open(&fetch, &read, false);
+		htable_fetch_open(&fetch, &read);
 		while ((row = htable_fetch_next(&fetch)) != NULL)
 		{
 			while (at < n && !rc_bytes_equal(rows[at].key, row->key))
@@ -204,7 +202,6 @@ look(HtableModify *modify, RefusedRow *rows, int n, Reading reading)
 		htable_fetch_close(&fetch, true);
 	}
 	PG_END_TRY();
-	htable_stats_add(&modify->probed, &fetch.total);
 }
 
 /* ---- the verdict ---- */

@@ -13,7 +13,7 @@
 static void
 check_truncatable(Relation rel, const HtableTableOptions *options)
 {
-	if (!options->truncatable && options->snapshot == NULL)
+	if (!options->truncatable && options->can->writes)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("foreign table \"%s\" does not allow truncates",

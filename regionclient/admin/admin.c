@@ -303,6 +303,8 @@ rc_admin_describe_table(rc_admin *admin, rc_bytes table, rc_table_desc **desc, r
 	rc_status	status = RC_OK;
 
 	*desc = NULL;
+	if (admin->client->snapshot != NULL)
+		return rc_snapshot_describe(admin->client->snapshot, desc, err);
 	rc_admin_begin(admin, ADMIN_STATE);
 	if (admin->phase == ADMIN_STATE)
 		status = rc_admin_ask_state(admin, table, ADMIN_DESCRIPTOR, err);
@@ -313,6 +315,8 @@ rc_status
 rc_admin_describe_families(rc_admin *admin, rc_bytes table, rc_table_desc **desc, rc_error *err)
 {
 	*desc = NULL;
+	if (admin->client->snapshot != NULL)
+		return rc_snapshot_describe(admin->client->snapshot, desc, err);
 	rc_admin_begin(admin, ADMIN_DESCRIPTOR);
 	return read_descriptor(admin, table, desc, err);
 }

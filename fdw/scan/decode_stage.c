@@ -1,0 +1,53 @@
+/*
+ * decode_stage.c
+ *		The stage that resolves a run's request, and decodes the rows of its input into the node's slot.
+ */
+#include "source.h"
+
+#include "executor/executor.h"
+
+typedef struct DecodeStage
+{
+	HtableSource source;
+	bool		reports;		/* In a parallel scan, the leader warns of the bad values of all processes. */
+} DecodeStage;
+
+static bool
+decode_open(HtableSource *source, HtableRequest *request)
+{
+	HtableDecoder *decoder = source->desc->decoder;
+
+	htable_request_resolve(source->desc, request);
+	((DecodeStage *) source)->reports = request->feed == NULL;
+	decoder->as_of = request->as_of;
+	decoder->cell_test = request->test;
+	decoder->has_more = false;
+	return htable_source_open(source->input, request);
+}
+
+static bool
+passes_pushed_quals(ForeignScanState *node)
+{
+	node->ss.ps.ps_ExprContext->ecxt_scantuple = node->ss.ss_ScanTupleSlot;
+	return ExecQual(node->fdw_recheck_quals, node->ss.ps.ps_ExprContext);
+}
+
+static bool
+decode_next(HtableSource *source, HtableSourceRow *row)
+{
+	HtableDecoder *decoder = source->desc->decoder;
+	ForeignScanState *node = source->desc->node;
+
+	while (decoder->has_more || htable_source_next(source->input, row))
+	{
+		if (!decoder->has_more)
+			htable_decoder_load(decoder, row->cells);
+		if (htable_decoder_next(decoder, node->ss.ss_ScanTupleSlot) && (likely(!row->recheck) || passes_pushed_quals(node)))
+			return true;
+	}
+	if (row->awaited == NULL && ((DecodeStage *) source)->reports)
+		htable_decoder_report(decoder);
+	return false;
+}
+
+const HtableSourceOps htable_decode_stage = {sizeof(DecodeStage),.open = decode_open,.next = decode_next};

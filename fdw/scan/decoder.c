@@ -1,0 +1,280 @@
+/*
+ * decoder.c
+ *		Chooses the columns to decode, hands each row to its shape, and says where a value was bad.
+ */
+#include "shape_row.h"
+
+#include "executor/tuptable.h"
+
+/* ---- columns ---- */
+
+static int
+compare_wanted(const void *a, const void *b)
+{
+	const HtableColumn *x = ((const HtableWanted *) a)->column;
+	const HtableColumn *y = ((const HtableWanted *) b)->column;
+	int			cmp = htable_bytes_compare(x->family, y->family);
+
+	if (cmp == 0)
+		cmp = htable_bytes_compare(x->qualifier, y->qualifier);
+	return cmp;
+}
+
+/*
+ * No condition holds for a part that does not decode, so these must be looked
+ * at; and a bad key is left out whether or not the query looks at it.
+ */
+Bitmapset *
+htable_decoder_checked_parts(const HtableMapping *mapping, List *key_conds)
+{
+	if (mapping->options->on_bad_key == HTABLE_ON_BAD_SKIP)
+		return bms_add_range(NULL, 0, mapping->nkeys - 1);
+	return htable_pushdown_parts(key_conds);
+}
+
+static void
+want_cell(HtableDecoder *decoder, HtableColumn *column, int index)
+{
+	HtableWanted *wanted = &decoder->wanted[decoder->nwanted++];
+	size_t		family = column->family.len;
+	size_t		qualifier = column->qualifier.len;
+	uint8_t    *name = palloc(Max(family + qualifier, 1));
+
+	if (family > 0)
+		memcpy(name, column->family.data, family);
+	if (qualifier > 0)
+		memcpy(name + family, column->qualifier.data, qualifier);
+	wanted->column = column;
+	wanted->index = index;
+	wanted->name = (rc_bytes) {name, family + qualifier};
+	wanted->family_len = family;
+}
+
+/*
+ * The cells to decode.  Shape versions looks for every declared cell, since a
+ * timestamp counts whichever of them has it; those the query does not want are
+ * found but not decoded (index -1).
+ */
+HtableDecoder *
+htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
+{
+	HtableDecoder *decoder = palloc0(sizeof(HtableDecoder));
+	Bitmapset  *checked = htable_decoder_checked_parts(mapping, key_conds);
+
+	decoder->mapping = mapping;
+	decoder->wanted = palloc(sizeof(HtableWanted) * Max(mapping->natts, 1));
+	decoder->maps = palloc(sizeof(HtableWanted) * Max(mapping->natts, 1));
+	decoder->want_part = palloc0(sizeof(bool) * Max(mapping->nkeys, 1));
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		HtableColumn *column = mapping->columns[i];
+		bool		wanted = list_member_int(attnos, i + 1);
+
+		if (column == NULL)
+			continue;
+		if (wanted)
+			decoder->attnos = bms_add_member(decoder->attnos, i + 1);
+		if (column->kind == HTABLE_COLUMN_KEY)
+		{
+			decoder->want_part[column->part] = wanted || bms_is_member(column->part, checked);
+			decoder->want_key = decoder->want_key || decoder->want_part[column->part];
+		}
+		else if (column->kind == HTABLE_COLUMN_TIMESTAMP)
+			decoder->want_timestamp = decoder->want_timestamp || wanted;
+		else if (column->kind == HTABLE_COLUMN_AS_OF)
+			decoder->want_as_of = decoder->want_as_of || wanted;
+		else if (column->kind == HTABLE_COLUMN_TTL)
+			continue;
+		else if (column->kind == HTABLE_COLUMN_MAP)
+		{
+			if (wanted)
+				decoder->maps[decoder->nmaps++] = (HtableWanted) {.column = column, .index = i};
+		}
+		else if (wanted || mapping->options->shape == HTABLE_SHAPE_VERSIONS)
+			want_cell(decoder, column, wanted ? i : -1);
+	}
+	if (mapping->options->shape != HTABLE_SHAPE_CELLS)
+		qsort(decoder->wanted, decoder->nwanted, sizeof(HtableWanted), compare_wanted);
+	decoder->unreadable = htable_unreadable_columns(mapping);
+	decoder->withholds_key = decoder->unreadable != NULL && !htable_may_read_key(mapping);
+	return decoder;
+}
+
+/* ---- rows ---- */
+
+void
+htable_decoder_report(HtableDecoder *decoder)
+{
+	if (decoder->bad_values > 0)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg_plural("%lld cell of foreign table \"%s\" did not decode and was read as NULL",
+							   "%lld cells of foreign table \"%s\" did not decode and were read as NULL",
+							   decoder->bad_values, (long long) decoder->bad_values,
+							   decoder->mapping->relname)));
+	if (decoder->bad_keys > 0)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg_plural("%lld row of foreign table \"%s\" was left out because its key did not decode",
+							   "%lld rows of foreign table \"%s\" were left out because their keys did not decode",
+							   decoder->bad_keys, (long long) decoder->bad_keys,
+							   decoder->mapping->relname)));
+	decoder->bad_values = 0;
+	decoder->bad_keys = 0;
+}
+
+/* Adds the CONTEXT to errors that are raised while a row is decoded. */
+static void
+decode_context(void *arg)
+{
+	HtableDecoder *decoder = arg;
+	StringInfoData key;
+	rc_bytes	bytes = !decoder->withholds_key ? decoder->row->key :
+		(rc_bytes) {(const uint8_t *) HTABLE_KEY_WITHHELD, strlen(HTABLE_KEY_WITHHELD)};
+
+	initStringInfo(&key);
+	for (size_t i = 0; i < Min(bytes.len, 100); i++)
+	{
+		if (bytes.data[i] >= 0x20 && bytes.data[i] < 0x7F && bytes.data[i] != '\\')
+			appendStringInfoChar(&key, (char) bytes.data[i]);
+		else
+			appendStringInfo(&key, "\\x%02X", bytes.data[i]);
+	}
+	if (bytes.len > 100)
+		appendStringInfoString(&key, "...");
+	if (decoder->decoding != NULL)
+		errcontext("column \"%s\" of foreign table \"%s\", row key \"%s\"",
+				   decoder->decoding->name, decoder->mapping->relname, key.data);
+	else
+		errcontext("foreign table \"%s\", row key \"%s\"", decoder->mapping->relname, key.data);
+}
+
+/* Raises the current error again without its text, if that may quote a value that the role must not see. */
+static void
+withhold_value(const HtableDecoder *decoder)
+{
+	const HtableColumn *column = decoder->decoding;
+	ErrorData  *error;
+	int			category;
+
+	if (column == NULL || column->kind == HTABLE_COLUMN_KEY ? !decoder->withholds_key :
+		!bms_is_member(column->attnum, decoder->unreadable))
+		return;
+	error = CopyErrorData();
+	category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
+	if (category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_INSUFFICIENT_RESOURCES)
+		return;
+	FlushErrorState();
+	ereport(ERROR,
+			(errcode(error->sqlerrcode),
+			 errmsg("a value in foreign table \"%s\" does not decode", decoder->mapping->relname),
+			 errhint("A role that may select the column gets the value and the reason.")));
+}
+
+static inline bool
+decode(HtableDecoder *decoder, TupleTableSlot *slot)
+{
+	if (unlikely(decoder->row == &decoder->key_only))
+	{
+		memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
+		return htable_shape_decode_key(decoder, slot);
+	}
+	if (decoder->mapping->options->shape == HTABLE_SHAPE_ROW)
+		return htable_shape_row_store(decoder, slot);
+	decoder->has_more = decoder->mapping->options->shape == HTABLE_SHAPE_VERSIONS ?
+		htable_shape_versions_store(decoder, slot) : htable_shape_cells_store(decoder, slot);
+	return decoder->has_more;
+}
+
+static pg_noinline bool
+decode_unreadable(HtableDecoder *decoder, TupleTableSlot *slot)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	volatile bool found = false;
+
+	PG_TRY();
+	{
+		found = decode(decoder, slot);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		withhold_value(decoder);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	return found;
+}
+
+bool
+htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
+{
+	ErrorContextCallback callback = {error_context_stack, decode_context, decoder};
+	bool		found;
+
+	if (!decoder->has_more)
+		return false;
+	decoder->has_more = false;
+	ExecClearTuple(slot);
+	error_context_stack = &callback;
+	found = likely(decoder->unreadable == NULL) ? decode(decoder, slot) : decode_unreadable(decoder, slot);
+	error_context_stack = callback.previous;
+	if (found)
+		ExecStoreVirtualTuple(slot);
+	return found;
+}
+
+/* Returns the row without the cells of earlier rows that have expired by the option row_ttl. */
+static pg_noinline const rc_row *
+live_row(HtableDecoder *decoder, const rc_row *row)
+{
+	rc_row	   *live = &decoder->live;
+
+	if (row->ncells > decoder->max_live_cells)
+	{
+		decoder->max_live_cells = row->ncells * 2;
+		decoder->live_cells = MemoryContextAllocHuge(GetMemoryChunkContext(decoder),
+													 sizeof(rc_cell) * decoder->max_live_cells);
+	}
+	*live = *row;
+	live->cells = decoder->live_cells;
+	live->ncells = 0;
+	decoder->live_since = htable_row_since(decoder->mapping, row);
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		const rc_cell *cell = &row->cells[i];
+		const rc_cell *last = live->ncells > 0 ? &decoder->live_cells[live->ncells - 1] : NULL;
+
+		/* of overwritten versions only those of the marker have come */
+		if ((int64) cell->timestamp >= decoder->live_since &&
+			(last == NULL || !rc_bytes_equal(cell->qualifier, last->qualifier) ||
+			 !rc_bytes_equal(cell->family, last->family)))
+			decoder->live_cells[live->ncells++] = *cell;
+	}
+	return live;
+}
+
+void
+htable_decoder_load(HtableDecoder *decoder, const rc_row *row)
+{
+	htable_decoder_load_live(decoder, likely(decoder->mapping->row_ttl == 0) || row->ncells == 0 ? row : live_row(decoder, row));
+}
+
+void
+htable_decoder_load_live(HtableDecoder *decoder, const rc_row *row)
+{
+	decoder->row = row;
+	decoder->has_more = true;
+	decoder->decoding = NULL;
+	decoder->opened = NULL;
+	decoder->next_cell = 0;
+	if (decoder->mapping->options->shape == HTABLE_SHAPE_VERSIONS)
+		htable_shape_versions_load(decoder);
+}
+
+bool
+htable_decode_key(HtableDecoder *decoder, rc_bytes key, TupleTableSlot *slot)
+{
+	decoder->key_only.key = key;
+	return htable_decode_row(decoder, &decoder->key_only, slot);
+}

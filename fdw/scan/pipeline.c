@@ -1,0 +1,49 @@
+/*
+ * pipeline.c
+ *		Builds the pipeline of a scan from its plan.  Nothing else knows all stages, or their order.
+ */
+#include "scan.h"
+
+/* Rows that are changed or locked must be read as they are then.  EvalPlanQual changes parameters without a word. */
+static bool
+may_spool(const HtableScanDesc *desc)
+{
+	return htable_enable_keep_rows && htable_plan_item(desc, HTABLE_PRIVATE_TARGET) == NULL &&
+		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL &&
+		!desc->node->ss.ps.plan->parallel_aware && desc->node->ss.ps.state->es_epq_active == NULL;
+}
+
+static bool
+may_take_two_steps(const HtableScanDesc *desc)
+{
+	return htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER) != NULL ||
+		(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS) != NULL && desc->mapping->options->shape == HTABLE_SHAPE_ROW);
+}
+
+HtableSource *
+htable_pipeline_build(HtableScanDesc *desc, bool runs)
+{
+	HtableSource *top = htable_source_make(&htable_source_methods(desc->mapping)->scan, desc, NULL);
+
+	/* These stages get a request with its read. */
+	if (may_take_two_steps(desc))
+		top = htable_source_make(&htable_two_step_stage, desc, top);
+	if (!runs)
+		return top;
+	if (desc->pending != NULL)
+		top = htable_source_make(&htable_overlay_stage, desc, top);
+	if (htable_plan_item(desc, HTABLE_PRIVATE_TARGET) != NULL)
+		top = htable_source_make(&htable_row_mark_stage, desc, top);
+	top = htable_source_make(&htable_open_scan_stage, desc, top);
+
+	/* These get a resolved request. */
+	top = htable_source_make(&htable_read_stage, desc, top);
+	if (may_spool(desc))
+		top = htable_source_make(&htable_spool_stage, desc, top);
+
+	/* These get a request that is not resolved, and give their rows in the node's slot. */
+	top = htable_source_make(&htable_decode_stage, desc, top);
+	if (htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) != NULL)
+		top = htable_source_make(&htable_lookup_stage, desc, top);
+	return top;
+}

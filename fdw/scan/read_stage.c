@@ -1,0 +1,75 @@
+/*
+ * read_stage.c
+ *		The stage that turns a resolved request into a read of the client.
+ */
+#include "source.h"
+
+typedef struct ReadStage
+{
+	HtableSource source;
+	bool		checks_mob;		/* The filter of this run relies on mob_check.c. */
+} ReadStage;
+
+/* Where salted keys are wanted in order, their buckets are merged; of single keys the order is known. */
+static void
+fill_ranges(const HtableScanDesc *desc, HtableRequest *request)
+{
+	const HtableRangeSet *set = request->ranges;
+	rc_read    *read = &request->read;
+	bool		merged = htable_plan_flag(desc, HTABLE_PRIVATE_MERGED);
+
+	read->as_listed = merged && set != NULL && htable_ranges_are_points(set);
+	if (merged && !read->as_listed)
+		read->salt_buckets = desc->mapping->options->salt_buckets;
+	if (request->feed != NULL)
+	{
+		read->more_ranges = request->feed->next;
+		read->more_ctx = request->feed;
+		/* Other processes cannot take the ranges that this one has in flight. */
+		read->scan_concurrency = Max(read->scan_concurrency / request->feed->processes, 1);
+		return;
+	}
+	set = read->as_listed ? htable_salt_points(desc->mapping, set) : htable_request_row_keys(desc, request);
+	read->ranges = htable_fetch_ranges(set);
+	read->nranges = set->nranges;
+}
+
+/* Are the rows few, together with those of the runs before? */
+static bool
+is_short(const HtableScanDesc *desc, const HtableRequest *request)
+{
+	if (desc->counters.stats.rows + request->read.nranges > HTABLE_SHORT_READ)
+		return false;
+	/* A filter may pass over any number of rows. */
+	return htable_plan_flag(desc, HTABLE_PRIVATE_SHORT) ||
+		(request->limit > 0 && request->limit <= HTABLE_SHORT_READ && request->test == NULL);
+}
+
+static bool
+read_open(HtableSource *source, HtableRequest *request)
+{
+	ReadStage  *stage = (ReadStage *) source;
+	const HtableScanDesc *desc = source->desc;
+
+	if (request->is_empty)
+		return false;
+	stage->checks_mob = htable_mob_check_begin(desc, desc->node->ss.ps.plan->total_cost);
+	htable_request_fill_read(desc, request, stage->checks_mob);
+	fill_ranges(desc, request);
+	htable_releases_fit_read(desc->connection, desc->mapping->table_name, &request->read);
+	request->read.cache_blocks = request->read.cache_blocks || is_short(desc, request);
+	return htable_source_open(source->input, request);
+}
+
+static void
+read_close(HtableSource *source, HtableClose how)
+{
+	ReadStage  *stage = (ReadStage *) source;
+
+	if (!stage->checks_mob || how == HTABLE_CLOSE_ABORT)
+		return;
+	stage->checks_mob = false;
+	htable_mob_check_end(source->desc);
+}
+
+const HtableSourceOps htable_read_stage = {sizeof(ReadStage),.open = read_open,.close = read_close};

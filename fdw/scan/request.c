@@ -1,0 +1,198 @@
+/*
+ * request.c
+ *		Works out what one run of a scan asks for: the plan's conditions, with the values that their
+ *		right sides have this time.
+ */
+#include "source.h"
+#include "target.h"
+
+#include "executor/executor.h"
+
+HtableValues
+htable_request_values(const HtableScanDesc *desc)
+{
+	ExprContext *econtext = desc->node->ss.ps.ps_ExprContext;
+	HtableValues values;
+	ListCell   *lc;
+	int			i = 0;
+
+	values.n = list_length(desc->exprs);
+	values.values = palloc(sizeof(Datum) * Max(values.n, 1));
+	values.nulls = palloc(sizeof(bool) * Max(values.n, 1));
+	values.types = desc->expr_types;
+	foreach(lc, desc->exprs)
+	{
+		values.values[i] = ExecEvalExpr((ExprState *) lfirst(lc), econtext, &values.nulls[i]);
+		i++;
+	}
+	return values;
+}
+
+/* Returns LIMIT + OFFSET in rows, 0 if there is no limit, or -1 if no row is wanted. */
+static int64
+limit_of(const HtableScanDesc *desc, const HtableValues *values)
+{
+	List	   *places = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
+	int64		sum = 0;
+
+	if (places == NIL)
+		return 0;
+	for (int i = 0; i < 2; i++)
+	{
+		int			place = list_nth_int(places, i);
+		int64		value;
+
+		if (place < 0 || (i == 1 && values->nulls[place]))
+			continue;
+		if (values->nulls[place])
+			return 0;
+		value = DatumGetInt64(values->values[place]);
+		if (value < 0 || sum > PG_INT64_MAX - value)
+			return 0;			/* the Limit node raises its error, or never ends */
+		if (i == 0 && value == 0)
+			return -1;
+		sum += value;
+	}
+	return sum;
+}
+
+/* A limit ends a scan early unless a filter leaves rows out. */
+static void
+guard_full_scan(HtableScanDesc *desc, const HtableRequest *request)
+{
+	HtableMapping *mapping = desc->mapping;
+	bool		refuse = mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR;
+
+	if (mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW || (request->limit > 0 && request->test == NULL) ||
+		desc->full_scan_warned || !htable_pushdown_is_all(request->ranges, mapping))
+		return;
+	desc->full_scan_warned = true;
+	ereport(refuse ? ERROR : WARNING,
+			(errcode(refuse ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
+			 errmsg(refuse ? "full scan of HBase table \"%s\" is not allowed"
+					: "full scan of HBase table \"%s\"", mapping->table_name),
+			 mapping->nkeys == 0 ? 0
+			 : errhint("Restrict key column \"%s\" of foreign table \"%s\", or change the option \"full_scan\".",
+					   mapping->keys[0].column->name, mapping->relname)));
+}
+
+/* Raises or warns if the read is not allowed, or may give less than it seems to. */
+static void
+check_read(HtableScanDesc *desc, const HtableRequest *request)
+{
+	const HtableMapping *mapping = desc->mapping;
+	const HtableTargetRel *target = desc->decoder->target;
+	bool		past = request->as_of.time_to != PG_INT64_MAX;
+
+	if (past && mapping->options->raw)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("foreign table \"%s\" cannot be read as of a moment", mapping->relname),
+				 errdetail("Its option \"raw\" asks for delete markers, over which HBase takes no time range.")));
+	if (past && (target != NULL || htable_plan_item(desc, HTABLE_PRIVATE_DIRECT) != NULL))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg(target != NULL && target->operation == CMD_SELECT ? "rows of the past of foreign table \"%s\" cannot be locked"
+						: "rows of the past of foreign table \"%s\" cannot be changed", mapping->relname),
+				 errdetail("The statement reads the table as of a moment.")));
+	htable_rights_check(desc->connection, mapping, false);
+	htable_past_check(desc->connection, mapping, &request->as_of);
+	guard_full_scan(desc, request);
+}
+
+/* In a parallel scan, the leader has resolved the ranges and checked the read for all processes. */
+static void
+resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
+{
+	const HtableMapping *mapping = desc->mapping;
+
+	if (request->feed != NULL)
+	{
+		request->nranges = request->feed->nranges;
+		request->by_time = request->feed->by_time;
+		return;
+	}
+	if (request->ranges == NULL)
+		request->ranges = htable_pushdown_ranges(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS), mapping, &request->values);
+	request->is_empty = request->is_empty || request->ranges->nranges == 0;
+	request->nranges = request->is_empty ? request->ranges->nranges : htable_salt_count(mapping, request->ranges);
+	/* Single keys need not be found by time, since the node tests their rows. */
+	request->by_time = mapping->options->shape == HTABLE_SHAPE_ROW && request->time_from > 0 &&
+		!htable_ranges_are_points(request->ranges);
+	if (!request->is_empty)
+		check_read(desc, request);
+}
+
+void
+htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
+{
+	const HtableMapping *mapping = desc->mapping;
+	const HtableValues *values = &request->values;
+	const List *unsent = htable_plan_item(desc, HTABLE_PRIVATE_UNSENT);
+
+	if (request->values.values == NULL)
+		request->values = htable_request_values(desc);
+	request->limit = limit_of(desc, values);
+	request->conds = request->sent_conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
+	if (unsent != NIL)
+		request->sent_conds = list_copy_head(request->conds, list_length(request->conds) - linitial_int(unsent));
+	request->test = htable_filterplan_make(request->conds, mapping, values, &request->is_empty);
+	request->is_empty = request->is_empty || request->limit < 0 ||
+		!htable_pushdown_times(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS), mapping->timestamp, values, &request->time_from) ||
+		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), mapping, values, &request->as_of) ||
+		request->time_from >= request->as_of.time_to;
+	resolve_ranges(desc, request);
+}
+
+HtableRangeSet *
+htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request)
+{
+	if (request->is_empty)
+		return htable_ranges_none();
+	return htable_plan_flag(desc, HTABLE_PRIVATE_MERGED) ? request->ranges : htable_salt_ranges(desc->mapping, request->ranges);
+}
+
+static void
+fill_columns(const HtableScanDesc *desc, HtableRequest *request)
+{
+	const HtableMapping *mapping = desc->mapping;
+	HtableHost *host = htable_session_host(desc->connection);
+	/* The quals are tested on changed rows, which needs columns that the plan does not read. */
+	HtableMarkerRule rule = desc->pending != NULL ? HTABLE_MARKER_FAMILIES : intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
+	bool		by_cells = mapping->options->shape == HTABLE_SHAPE_CELLS;
+
+	if (by_cells)
+		request->names_families = htable_columnset_fill_cells(&request->read, mapping, desc->decoder->attnos, request->sent, true, host);
+	else
+		htable_columnset_fill(&request->read, mapping, rule, desc->decoder->attnos,
+							  intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER_ATTNO)), request->sent, host);
+	/* In shape cells, a row whose cells are all left out must not count for the limit. */
+	if (by_cells ? request->limit > 0 : list_length(request->sent_conds) < list_length(request->conds))
+		htable_columnset_accept(&request->read, mapping, request->test);
+}
+
+void
+htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, bool checks_mob)
+{
+	const HtableTableOptions *options = desc->mapping->options;
+	rc_read    *read = &request->read;
+	bool		is_empty;
+
+	request->sent = !checks_mob && list_length(request->sent_conds) == list_length(request->conds) ? request->test :
+		htable_filterplan_make(request->sent_conds, desc->mapping, &request->values, &is_empty);
+	read->table = htable_text_bytes(desc->mapping->table_name);
+	/* A time range over cells would leave out older ones of the same row. */
+	read->time_from = options->shape != HTABLE_SHAPE_ROW || request->by_time ? request->time_from : 0;
+	read->time_to = request->as_of.time_to;
+	read->max_versions = desc->mapping->max_versions;
+	read->raw = options->raw;
+	read->cache_blocks = options->cache_blocks;
+	read->scan_window = htable_enable_overlap ? options->scan_window : 0;
+	read->scan_concurrency = options->scan_concurrency;
+	read->whole = request->takes_all || htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE);
+	read->any_order = htable_plan_flag(desc, HTABLE_PRIVATE_ANY_ORDER);
+	read->reversed = htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED);
+	read->filter_ranges = htable_enable_range_filter && options->can->filters;
+	read->limit = (uint64) request->limit;
+	fill_columns(desc, request);
+}

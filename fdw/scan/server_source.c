@@ -1,0 +1,107 @@
+/*
+ * server_source.c
+ *		The source that reads a table from its region servers.
+ */
+#include "source.h"
+
+/* EXPLAIN waits so many ms for the master to describe a table's families. */
+#define FAMILIES_PATIENCE	1000
+
+static HtableConnection *
+server_connect(const HtableMapping *mapping, Oid userid)
+{
+	return htable_session_acquire(mapping->serverid, userid);
+}
+
+static int
+server_watch(HtableSource *source)
+{
+	const HtableFetch *fetch = &((HtableFetchSource *) source)->fetch;
+	int			fd;
+	rc_error	err;
+
+	if (rc_scanner_watch(fetch->scanner, &fd, &err) != RC_OK)
+		htable_host_raise(&err, htable_session_server_name(fetch->connection), fetch->table_name);
+	return fd;
+}
+
+/* Returns the families of the table, or NULL if HBase does not tell in time. */
+static const HtableFamilies *
+learn_families(const HtableScanDesc *desc)
+{
+	Oid			user = compat_scan_user(desc->node);
+	const HtableFamilies *volatile families = NULL;
+	HtableConnection *connection;
+	rc_error	err;
+
+	if (!htable_session_can_connect(desc->mapping->serverid, user))
+		return NULL;
+	connection = htable_session_acquire(desc->mapping->serverid, user);
+	PG_TRY();
+	{
+		families = htable_families_learn(connection, desc->mapping->table_name, FAMILIES_PATIENCE, &err);
+	}
+	PG_FINALLY();
+	{
+		htable_session_release(connection);
+	}
+	PG_END_TRY();
+	return families;
+}
+
+/* Shows the columns of MOB families, of which filters test only the short values. */
+static void
+explain_mob(const HtableScanDesc *desc, ExplainState *es)
+{
+	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
+	const HtableFamilies *families;
+	StringInfoData out;
+	ListCell   *lc;
+
+	if (conds == NIL || desc->mapping->options->shape != HTABLE_SHAPE_ROW)
+		return;
+	families = learn_families(desc);
+	if (families == NULL)
+		return;
+	initStringInfo(&out);
+	foreach(lc, htable_filterplan_mob_columns(conds, desc->mapping, families, NIL))
+	{
+		const HtableColumn *column = lfirst(lc);
+
+		htable_append_column(&out, column->family, column->qualifier);
+	}
+	if (out.len > 0)
+		ExplainPropertyText("MOB Recheck", out.data, es);
+}
+
+static void
+server_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+{
+	HtableConnection *connection = source->desc->connection;
+	char	   *security;
+
+	if (part == HTABLE_EXPLAIN_QUALS)
+		explain_mob(source->desc, es);
+	/* Only a scan that has run knows how it is connected. */
+	if (part == HTABLE_EXPLAIN_CONNECTION && connection != NULL &&
+		(security = htable_secure_show(htable_session_options(connection), htable_session_client(connection))) != NULL)
+		ExplainPropertyText("HBase Security", security, es);
+	if (part != HTABLE_EXPLAIN_COUNTERS)
+		return;
+	if (counters->stats.filtered_ranges > 0)
+		ExplainPropertyUInteger("HBase Filtered Ranges", NULL, counters->stats.filtered_ranges, es);
+	ExplainPropertyUInteger("HBase Regions", NULL, counters->stats.regions, es);
+	ExplainPropertyUInteger("HBase RPCs", NULL, counters->stats.rpcs, es);
+	ExplainPropertyUInteger("HBase Rows", NULL, counters->stats.rows, es);
+	ExplainPropertyUInteger("HBase Bytes", NULL, counters->stats.bytes, es);
+	ExplainPropertyUInteger("HBase Retries", NULL, counters->stats.retries, es);
+}
+
+const HtableSourceMethods htable_server_source = {
+	.scan = {
+		sizeof(HtableFetchSource),.open = htable_fetch_source_open,.next = htable_fetch_source_next,
+		.close = htable_fetch_source_close,.count = htable_fetch_source_count,.explain = server_explain,
+		.prefetch = htable_fetch_source_prefetch,.watch = server_watch
+	},
+	.connect = server_connect
+};

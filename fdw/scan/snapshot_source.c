@@ -1,0 +1,199 @@
+/*
+ * snapshot_source.c
+ *		The source that reads the files of a snapshot.
+ *
+ * The counts and indexes of the files tell how much a key range has, and where, so no row is read for that.
+ */
+#include "source.h"
+
+#include "access/xact.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "port/pg_crc32c.h"
+#include "utils/builtins.h"
+#include "utils/float.h"
+
+/* ---- the connection ---- */
+
+static rc_snapshot *
+snapshot_of(HtableConnection *connection)
+{
+	return rc_client_snapshot(htable_session_client(connection));
+}
+
+static uint32_t
+checksum(const void *data, size_t len)
+{
+	pg_crc32c	crc;
+
+	INIT_CRC32C(crc);
+	COMP_CRC32C(crc, data, len);
+	FIN_CRC32C(crc);
+	return crc;
+}
+
+HtableConnection *
+htable_snapshot_connect(Oid serverid, const char *name)
+{
+	HtableConnection *connection = htable_session_begin(GetUserId());
+	HtableServerOptions *options = htable_storage_options(serverid);
+	rc_storage *storage = palloc(sizeof(rc_storage));
+
+	storage->root = options->storage + strlen(HTABLE_STORAGE_SCHEME);
+	storage->snapshot = htable_option_snapshot(name);
+	/* Cells expire at the same moment for all scans and workers of a statement. */
+	storage->now = htable_instant_floor(GetCurrentStatementStartTimestamp());
+	storage->crc32c = checksum;
+	return htable_session_open(connection, options, (rc_config) {.storage = storage}, name);
+}
+
+static HtableConnection *
+snapshot_connect(const HtableMapping *mapping, Oid userid)
+{
+	HtableConnection *connection = htable_snapshot_connect(mapping->serverid, mapping->options->snapshot);
+	rc_bytes	table = rc_snapshot_about(snapshot_of(connection))->table;
+	char	   *other;
+
+	if (rc_bytes_equal(table, htable_text_bytes(mapping->table_name)))
+		return connection;
+	other = htable_show_bytes((const char *) table.data, table.len);
+	htable_session_release(connection);
+	ereport(ERROR,
+			(errcode(ERRCODE_FDW_TABLE_NOT_FOUND),
+			 errmsg("snapshot \"%s\" is of HBase table \"%s\", not \"%s\"", mapping->options->snapshot, other, mapping->options->table_name),
+			 errhint("Set the option \"table_name\" of foreign table \"%s\".", mapping->relname)));
+}
+
+/* Returns the time at which the snapshot was taken. */
+static int64
+snapshot_identify(const HtableScanDesc *desc, int64 expected)
+{
+	HtableConnection *connection = desc->connection != NULL ? desc->connection : snapshot_connect(desc->mapping, InvalidOid);
+	int64		taken = rc_snapshot_about(snapshot_of(connection))->taken;
+
+	if (desc->connection == NULL)
+		htable_session_release(connection);
+	if (expected != 0 && taken != expected)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("HBase snapshot \"%s\" was replaced while it was read", desc->mapping->options->snapshot)));
+	return taken;
+}
+
+/* ---- the indexes ---- */
+
+/* A region has this part of the range. */
+typedef struct Share
+{
+	rc_range	range;
+	rc_weight	weight;
+} Share;
+
+static HtableBytes
+within(const rc_range *range, HtableBytes key)
+{
+	if (htable_bytes_compare(key, range->start) < 0)
+		return range->start;
+	return range->stop.len > 0 && htable_bytes_compare(key, range->stop) > 0 ? range->stop : key;
+}
+
+static void
+check(rc_status status, const rc_error *err, HtableConnection *connection, const HtableMapping *mapping)
+{
+	CHECK_FOR_INTERRUPTS();
+	if (status != RC_OK)
+		htable_host_raise(err, htable_session_server_name(connection), mapping->table_name);
+}
+
+/* Chooses regions at equal distances, with the first and the last.  *all is the number of those that have a share. */
+static Share *
+choose_shares(const rc_snapshot *snapshot, const HtableRange *range, int most, size_t *n, size_t *all)
+{
+	size_t		first = rc_snapshot_find(snapshot, range->lower);
+	size_t		last = range->has_upper ? rc_snapshot_find(snapshot, range->upper) : rc_snapshot_about(snapshot)->nregions - 1;
+	Share	   *shares;
+
+	if (last > first && range->has_upper && rc_bytes_equal(rc_snapshot_region(snapshot, last)->start, range->upper))
+		last--;
+	*all = last - first + 1;
+	*n = Min(*all, (size_t) most);
+	shares = palloc(sizeof(Share) * *n);
+	for (size_t i = 0; i < *n; i++)
+	{
+		rc_range	region = *rc_snapshot_region(snapshot, first + (last - first) * i / Max(*n - 1, 1));
+
+		shares[i].range = (rc_range) {within(&region, range->lower), range->has_upper ? within(&region, range->upper) : region.stop, true, false};
+	}
+	return shares;
+}
+
+static HtableRangeEstimate
+snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range, int most_regions, int parts)
+{
+	rc_snapshot *snapshot = snapshot_of(connection);
+	HtableRangeEstimate estimate = {.keys = palloc(sizeof(HtableBytes) * (parts + 1))};
+	rc_read		read = {.time_to = PG_INT64_MAX,.raw = mapping->options->raw,.nranges = 1};
+	size_t		n;
+	size_t		all;
+	Share	   *share = choose_shares(snapshot, range, most_regions, &n, &all);
+	const Share *last = NULL;	/* This is the last one with cells. */
+	double		before = 0;
+	rc_error	err;
+
+	htable_columnset_families(&read, mapping);
+	for (size_t i = 0; i < n; i++)
+	{
+		read.ranges = &share[i].range;
+		check(rc_snapshot_weigh(snapshot, &read, &share[i].weight, &err), &err, connection, mapping);
+		estimate.weight.cells += share[i].weight.cells;
+		estimate.weight.bytes += share[i].weight.bytes;
+		if (share[i].weight.cells > 0)
+			last = &share[i];
+	}
+	for (; last != NULL && parts > 0 && estimate.nkeys <= parts; estimate.nkeys++)
+	{
+		double		cell = estimate.nkeys < parts ? estimate.weight.cells * estimate.nkeys / parts : get_float8_infinity();
+		rc_bytes	key;
+
+		for (; share < last && cell >= before + share->weight.cells; share++)
+			before += share->weight.cells;
+		read.ranges = &share->range;
+		check(rc_snapshot_place(snapshot, &read, cell - before, &key, &err), &err, connection, mapping);
+		estimate.keys[estimate.nkeys] = htable_bytes_copy(within(&share->range, key));
+	}
+	qsort(estimate.keys, estimate.nkeys, sizeof(HtableBytes), htable_bytes_order);
+	estimate.weight.cells *= (double) all / (double) n;
+	estimate.weight.bytes *= (double) all / (double) n;
+	return estimate;
+}
+
+/* ---- scans ---- */
+
+static void
+snapshot_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+{
+	if (part == HTABLE_EXPLAIN_ORIGIN)
+	{
+		Datum		taken = htable_instant_show(TIMESTAMPTZOID, snapshot_identify(source->desc, 0));
+
+		ExplainPropertyText("HBase Snapshot", psprintf("%s, taken %s", source->desc->mapping->options->snapshot,
+													   DatumGetCString(DirectFunctionCall1(timestamptz_out, taken))), es);
+	}
+	if (part != HTABLE_EXPLAIN_COUNTERS)
+		return;
+	ExplainPropertyUInteger("HBase Regions", NULL, counters->stats.regions, es);
+	ExplainPropertyUInteger("HBase Files", NULL, counters->stats.files, es);
+	ExplainPropertyUInteger("HBase Blocks", NULL, counters->stats.blocks, es);
+	ExplainPropertyUInteger("HBase Rows", NULL, counters->stats.rows, es);
+	ExplainPropertyUInteger("HBase Bytes", NULL, counters->stats.bytes, es);
+}
+
+const HtableSourceMethods htable_snapshot_source = {
+	.scan = {
+		sizeof(HtableFetchSource),.open = htable_fetch_source_open,.next = htable_fetch_source_next,
+		.close = htable_fetch_source_close,.count = htable_fetch_source_count,.explain = snapshot_explain
+	},
+	.connect = snapshot_connect,
+	.identify = snapshot_identify,
+	.estimate = snapshot_estimate
+};
