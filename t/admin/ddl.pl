@@ -8,7 +8,7 @@ use warnings;
 
 use DBD::Pg qw(:async);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableLiar;
 use HTableTest qw(now_ms wait_for);

@@ -1,6 +1,6 @@
 """django_story.py - Django uses foreign tables as it uses local ones.
 
-The pages, forms, admin and transactions of the application in t/shop are used
+The pages, forms, admin and transactions of the application in t/clients/shop are used
 with both.  Needs a sandbox; prints TAP.
 """
 

@@ -11,7 +11,7 @@ use strict;
 use warnings;
 
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableEdges qw(layouts values_of comparands foreign_bytes);
 use HTableTest qw(how_many);

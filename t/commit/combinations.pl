@@ -13,7 +13,7 @@ use warnings;
 
 use DBD::Pg qw(:async);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many wait_for sqlstate_of);
 use HTableTwins qw(make_twins drop_twins outcome look);

@@ -16,7 +16,7 @@ use strict;
 use warnings;
 
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use File::Temp;
 use HTableAnomalies qw(test_checker);

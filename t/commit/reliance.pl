@@ -5,7 +5,7 @@ use warnings;
 
 use DBD::Pg qw(:async);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(set_switches);
 use HTableTest qw(put wait_for sqlstate_of);

@@ -6,7 +6,7 @@ use warnings;
 
 use DBD::Pg qw(:async);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put sqlstate_of explain_text wait_for how_many release_is_before);
 use File::Temp;

@@ -7,7 +7,7 @@ use strict;
 use warnings;
 
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(explain_text how_many wait_for);
 use HTableTwins qw(outcome);

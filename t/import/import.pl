@@ -4,7 +4,7 @@ use strict;
 use warnings;
 
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
 use Test::More;
@@ -41,7 +41,7 @@ cmp_ok($more_rpcs - $rpcs, '<=', TABLES * 2 * 3 + 2, 'by at most two calls for e
 
 # ---- the other name of the catalogue ----
 
-open my $fixture, '<', "$FindBin::RealBin/../sql/fixtures/import_phoenix.cells" or die "import_phoenix.cells: $!";
+open my $fixture, '<', "$FindBin::RealBin/../../sql/fixtures/import_phoenix.cells" or die "import_phoenix.cells: $!";
 my @catalogue = grep { /^\w+\tSYSTEM\.CATALOG\t/ } <$fixture>;
 chomp @catalogue;
 close $fixture;

@@ -41,7 +41,7 @@ sub varint
 sub new
 {
 	my ($class, $t) = @_;
-	my $root = "$FindBin::RealBin/..";
+	my $root = "$FindBin::RealBin/../..";
 	my $program = "$root/build-unit/liar";
 	system('make', '-s', '-C', $root, 'build-unit/liar', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 		or die "liar was not built\n";

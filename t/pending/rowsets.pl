@@ -5,7 +5,7 @@ use warnings;
 
 use DBD::Pg qw(:async);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableLiar;
 use HTableTest qw(sqlstate_of wait_for how_many);

@@ -10,7 +10,7 @@ use IO::Uncompress::Unzip qw($UnzipError);
 use JSON::PP;
 use Test::More;
 
-my $root = abs_path("$FindBin::RealBin/..");
+my $root = abs_path("$FindBin::RealBin/../..");
 plan(skip_all => 'not a checkout') if !-e "$root/.git";
 
 my $clone = tempdir(CLEANUP => 1);

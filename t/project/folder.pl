@@ -5,7 +5,7 @@ use warnings;
 
 use File::Temp qw(tempdir);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put sqlstate_of);
 use Test::More;

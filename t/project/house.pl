@@ -7,7 +7,7 @@ use File::Temp qw(tempdir);
 use FindBin;
 use Test::More;
 
-my $root = abs_path("$FindBin::RealBin/..");
+my $root = abs_path("$FindBin::RealBin/../..");
 my $copy = tempdir(CLEANUP => 1);
 
 # What the check says of a copy of the sources.

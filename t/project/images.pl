@@ -8,7 +8,7 @@ use File::Temp qw(tempdir);
 use FindBin;
 use Test::More;
 
-my $root = abs_path("$FindBin::RealBin/..");
+my $root = abs_path("$FindBin::RealBin/../..");
 
 sub text_of
 {

@@ -11,7 +11,7 @@ use utf8;
 use Encode qw(encode);
 use File::Temp;
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 use JSON::PP;
 use POSIX qw(strftime);
 use Time::Local qw(timegm);
@@ -23,7 +23,7 @@ use Test::More;
 use constant BOM => "\x{FEFF}";
 use constant CARDS => 200;			# of each city, for each load
 
-my $example = "$FindBin::RealBin/../examples/pipeline";
+my $example = "$FindBin::RealBin/../../examples/pipeline";
 my $t = HTableTest->begin('landing', bare => 1);
 my $dir = File::Temp->newdir;
 chmod 0755, $dir or die "$dir: $!\n";			# the server's own user reads it

@@ -85,7 +85,7 @@ sub faults_of
 	return @faults;
 }
 
-chdir "$FindBin::RealBin/.." or die "chdir: $!";
+chdir "$FindBin::RealBin/../.." or die "chdir: $!";
 my @pages = glob('*.md */*.md */*/*.md');
 my @faults = map { faults_of($_) } @pages;
 is(join("\n", @faults), '', 'each link of ' . @pages . ' pages leads to what is there');

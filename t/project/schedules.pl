@@ -1,12 +1,12 @@
-# schedules.pl - every test has its place in t/schedule or sql/schedule, and SQL tests that
-# run side by side share nothing.
+# schedules.pl - every test has a name of its own and its place in t/schedule or sql/schedule,
+# and SQL tests that run side by side share nothing.
 use strict;
 use warnings;
 
 use FindBin;
 use Test::More;
 
-my $root = "$FindBin::RealBin/..";
+my $root = "$FindBin::RealBin/../..";
 
 sub lines_of
 {
@@ -36,12 +36,20 @@ sub shared_names
 	return keys %names;
 }
 
+is(join(' ', map { s{.*/}{}r } glob "$root/t/*.p[lym]"), '', 'no script lies directly in t/');
+
+# The scripts of t/full and t/secure have their directory in their names, and no schedule.
+my @files = grep { !m{^t/(?:full|secure|lib)/} } map { substr $_, length "$root/" } glob "$root/t/*/*.p[ly]";
+my %files_of = (lint => ['tools/lint']);
+push @{ $files_of{ s{.*/|[.]\w+$}{}gr } }, $_ foreach @files;
+is(join("\n", map { "@{$_}" } grep { @{$_} > 1 } @files_of{ sort keys %files_of }), '', 'no two scripts have the same name');
+
 my @scripts = map { /^([a-z]\w*)/ } lines_of('t/schedule');
-is(join(' ', sort @scripts), join(' ', names_of('t/*.pl', '.pl')), 'each script is in t/schedule, once');
+is(join(' ', sort @scripts), join(' ', sort map { m{([^/]+)[.]pl$} } @files), 'each script is in t/schedule, once');
 
 my ($last_group) = join("\n", lines_of('t/schedule')) =~ /^1-alone (.*)/ms;
 my %alone = map { $_ => 1 } $last_group =~ /^([a-z]\w*)/mg;
-my @stopping = grep { join("\n", lines_of("t/$_.pl")) =~ /\bkill\W+STOP\b/ } @scripts;
+my @stopping = grep { join("\n", map { lines_of($_) } @{ $files_of{$_} // [] }) =~ /\bkill\W+STOP\b/ } @scripts;
 is(join(' ', grep { !$alone{$_} } @stopping), '', 'scripts that stop HBase run alone');
 
 my @groups = map { [ split ' ' ] } map { /^test:\s*(.*)/ } lines_of('sql/schedule');

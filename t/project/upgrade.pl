@@ -6,7 +6,7 @@ use warnings;
 use FindBin;
 use IO::Select;
 use POSIX ();
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put sqlstate_of);
 use Test::More;

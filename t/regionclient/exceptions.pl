@@ -12,7 +12,7 @@ use File::Basename;
 use FindBin;
 use Test::More;
 
-my $root = "$FindBin::RealBin/..";
+my $root = "$FindBin::RealBin/../..";
 my @options = split ' ', $ENV{JAVA_OPTS} // '';
 
 sub need { my ($name) = @_; return $ENV{$name} // BAIL_OUT("$name is not set: run these tests with ./sandbox test") }

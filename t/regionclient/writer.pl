@@ -8,13 +8,13 @@ use strict;
 use warnings;
 
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many release_is_before);
 use IPC::Open3 ();
 use Test::More;
 
-my $root = "$FindBin::RealBin/..";
+my $root = "$FindBin::RealBin/../..";
 system('make', '-s', '-C', $root, 'build-unit/rc_put', 'build-unit/rc_cat', 'regionclient/htable_quorum',
 	$ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 	or die "rc_put was not built\n";

@@ -5,7 +5,7 @@ use warnings;
 
 use DBD::Pg qw(:async);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(explain_text explain_values wait_for);
 use Test::More;

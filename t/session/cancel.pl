@@ -16,7 +16,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use IO::Socket::INET;
 use IPC::Open3 ();
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableLiar;
 use HTableTest qw(put now_ms wait_for child_processes);

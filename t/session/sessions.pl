@@ -8,7 +8,7 @@ use warnings;
 
 use DBD::Pg qw(:async);
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put now_ms wait_for memory_kb descriptors child_processes sqlstate_of);
 use Test::More;

@@ -8,7 +8,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use IO::Select;
 use IO::Socket::INET;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(child_processes put wait_for);
 use Test::More;

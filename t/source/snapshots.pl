@@ -7,7 +7,7 @@ use warnings;
 
 use File::Temp;
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableStore qw(family row_key changes bulk_load @QUALIFIERS @TIMES);
 use HTableTest qw(how_many sqlstate_of explain_text descriptors release_is_before);

@@ -7,7 +7,7 @@ use warnings;
 
 use FindBin;
 use IO::Handle;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many put);
 use POSIX ();

@@ -23,7 +23,7 @@ use strict;
 use warnings;
 
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(set_switches shuffle_switches);
 use HTableTest qw(put how_many);

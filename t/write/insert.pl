@@ -7,7 +7,7 @@ use strict;
 use warnings;
 
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put sqlstate_of descriptors wait_for how_many);
 use List::Util qw(shuffle sum0);

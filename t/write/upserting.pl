@@ -5,7 +5,7 @@ use warnings;
 
 use File::Temp;
 use FindBin;
-use lib "$FindBin::RealBin/lib";
+use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(sqlstate_of);
 use Test::More;

@@ -43,7 +43,7 @@ suite_unit_plain() {
     UNIT_DIR=build-unit tests_queue 2 $(suite_unit_names)
 }
 
-# The jars of every HBase of the matrix, which t/exceptions.pl looks into.
+# The jars of every HBase of the matrix, which t/regionclient/exceptions.pl looks into.
 suite_jars() {
     local pair
     . "$ROOT/tools/sandbox/matrix.sh"
@@ -54,7 +54,7 @@ suite_jars() {
 
 # suite_python TEST...: applications of SQLAlchemy and Django, on the open sandbox.
 suite_python() {
-    local needs=$ROOT/t/requirements.txt begin=$SECONDS
+    local needs=$ROOT/t/clients/requirements.txt begin=$SECONDS
     PACKAGES_ALSO=python_packages_missing packages_ensure
     if (venv_ensure "$needs"); then
         TEST_PYTHON=$(venv_python "$needs") tests_queue 1 "$@"

@@ -2,9 +2,14 @@
 # what has changed since built anew.
 
 suites_named() {
-    local name sql=() unit=() scripts=() stories=() cluster=() secured=()
+    local name meant names=() sql=() unit=() scripts=() stories=() cluster=() secured=()
     for name in "$@"; do
-        [ -n "$(test_file "$name")" ] || die "there is no test $name: see ./sandbox test --list"
+        meant=$(tests_meant "$name")
+        [ -n "$meant" ] || die "there is no test $name: see ./sandbox test --list"
+        mapfile -t -O ${#names[@]} names <<<"$meant"
+    done
+    set -- "${names[@]}"
+    for name in "$@"; do
         case $name in
             secure/sql/*) if secure; then sql+=("${name##*/}"); else secured+=("$name"); fi ;;
             secure/*)     if secure; then scripts+=("$name"); else secured+=("$name"); fi ;;

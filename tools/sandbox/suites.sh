@@ -15,6 +15,8 @@ suites_usage() {
 usage: ./sandbox test [--full | NAME... | --list]
 
 All tests; or those named, on servers that are up, building only what has changed.
+A script may be named without its directory: joins is join/joins.  A directory, such
+as mirror/ or t/mirror, names all tests in it.
 
   --list   the names, and what each test checks
   --full   more of the random tests, from another seed each time (HTABLE_TEST_SEED), and
@@ -28,7 +30,7 @@ suites_main() {
     while [ $# -gt 0 ]; do
         case $1 in
             --full) SUITES_FULL=yes ;;
-            --list) "$ROOT/tools/list-tests" | awk -F '\t' '{ printf "%-25s %s\n", $1, $2 }'; return ;;
+            --list) "$ROOT/tools/list-tests" | awk -F '\t' '{ printf "%-28s %s\n", $1, $2 }'; return ;;
             -h|--help) suites_usage; return ;;
             -*) suites_usage >&2; die "unknown: test $1" ;;
             *) names+=("$1") ;;
@@ -83,7 +85,7 @@ suites_up() {
     eval "$(show_env)"
 }
 
-# t/landing.pl loads the example's files, and t/history.pl skews a clock.
+# t/project/landing.pl loads the example's files, and t/commit/history.pl skews a clock.
 suites_packages_missing() {
     command -v curl >/dev/null || echo curl
     command -v avrocat >/dev/null || echo avro-bin

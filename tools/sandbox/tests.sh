@@ -1,11 +1,14 @@
 # tests.sh - single tests: which file has the name, how one runs, what it leaves.
 #
-#	joins            t/joins.pl, or t/orm.py
+#	joins            t/join/joins.pl: a script in the directory of any subject, also t/clients/orm.py
 #	full/chaos       t/full/chaos.pl, on the cluster
 #	secure/security  t/secure/security.pl, in the sandbox that --secure makes
 #	sql/filters      sql/filters.sql; secure/sql/filters: the same in the secured sandbox
 #	unit/test_frame  regionclient/tests/test_frame.c
 #	lint             tools/lint
+#
+# The command line may also have join/joins, t/join/joins.pl or the directory join/; see
+# tests_meant.
 #
 # Each leaves its output in logs/NAME.log and a line in logs/times: seconds, how many
 # checks passed, how many failed, name.  Tests may run side by side, so the sums come from
@@ -19,14 +22,49 @@ tests_begin() { : >"$LOGS/times"; }
 test_file() {
     local file
     case $1 in
-        sql/*--*|lib/*) return 0 ;;
+        sql/*--*) return 0 ;;
         sql/*|secure/sql/*) file=${1#secure/}.sql ;;
         unit/*) file=regionclient/tests/${1#unit/}.c ;;
         lint)   file=tools/lint ;;
-        *)      file=t/$1.pl
+        full/*|secure/*)
+                file=t/$1.pl
                 if [ ! -f "$ROOT/$file" ]; then file=t/$1.py; fi ;;
+        *)      file=$(test_script "$1") ;;
     esac
     if [ -f "$ROOT/$file" ]; then echo "$file"; fi
+}
+
+# test_script NAME: prints the script of this name, in whichever subject's directory it is.
+test_script() {
+    local file
+    for file in "$ROOT"/t/*/"$1".p[ly]; do
+        file=${file#"$ROOT/"}
+        case $file in
+            t/full/*|t/secure/*|t/lib/*) ;;
+            *) echo "$file"; return ;;
+        esac
+    done
+}
+
+# tests_meant WORD: prints the names of the tests that a word of the command line stands for, or
+# nothing.  A word is a name, a name with its directory, the path of a script, or a directory:
+# "mirror/" and "t/mirror" are the directory, and "mirror" is the script.
+tests_meant() {
+    local word=${1#t/}
+    if [[ $1 == t/* && $word != */* ]]; then word+=/; fi
+    word=${word%.p[ly]}
+    if [[ $word == secure/sql/?* ]]; then
+        if [ -n "$(test_file "$word")" ]; then echo "$word"; fi
+        return
+    fi
+    "$ROOT/tools/list-tests" | WORD=$word awk -F '\t' '{
+        word = ENVIRON["WORD"]
+        name = $1
+        if (name !~ /^(sql|unit|full|secure)\//)
+            sub(/.*\//, "", name)
+        if (word == name || word == $1 || (word ~ /\/$/ && index($1, word) == 1))
+            print name
+    }'
 }
 
 test_log() { echo "$LOGS/test-${1//\//-}.log"; }
