@@ -42,10 +42,12 @@ cmp_ok($more_rpcs - $rpcs, '<=', TABLES * 2 * 3 + 2, 'by at most two calls for e
 # ---- the other name of the catalogue ----
 
 open my $fixture, '<', "$FindBin::RealBin/../../sql/fixtures/import_phoenix.cells" or die "import_phoenix.cells: $!";
-my @catalogue = grep { /^\w+\tSYSTEM\.CATALOG\t/ } <$fixture>;
-chomp @catalogue;
+chomp(my @commands = grep { /^\w/ } <$fixture>);
 close $fixture;
+my @catalogue = grep { /^\w+\tSYSTEM\.CATALOG\t/ } @commands;
 
+# The catalogue describes tables of the fixture, which no SQL test need have loaded.
+$t->htool(@commands);
 $t->htool("drop\tSYSTEM.CATALOG", "namespace\tSYSTEM", map { s/SYSTEM\.CATALOG/SYSTEM:CATALOG/r } @catalogue);
 $db->do("IMPORT FOREIGN SCHEMA regress LIMIT TO (names) FROM SERVER $HTableTest::SERVER INTO public OPTIONS (case 'lower')");
 is($db->selectrow_array('SELECT lower FROM names'), 'lower', "the catalogue is found in Phoenix's own namespace");
