@@ -1,28 +1,143 @@
-# suites-full.sh - what `sandbox test --full` adds: applications of Python; PostgreSQL's
-# regression files and isolation specs; t/full/*.pl on the cluster, and with Apache Phoenix;
-# `sandbox pipeline` and `sandbox package`.
+# suites-full.sh - `sandbox test --full`: its parts, what they need, and those that only it has:
+# applications of Python; PostgreSQL's regression files and isolation specs; t/full/*.pl on the
+# cluster, and with Apache Phoenix; `sandbox pipeline` and `sandbox package`.
+#
+# No part relies on another.  What several need is set up once, before the first of them, since
+# parts run side by side.  parts.sh remembers those that passed.
+
+# Prints a line for each part: its name, what it needs, and what it runs.  "servers" are this
+# sandbox's PostgreSQL and HBase, "tools" the programs of `make unit-tools`, and "htool" the
+# Java client that the scripts share.  A part with "-" needs none of them, or starts its own.
+full_parts() {
+    local name
+    if secure; then
+        echo "sql              servers              the SQL tests, encrypted by Kerberos"
+        if secure_has_tls; then echo "sql_tls servers the SQL tests over TLS, with the library preloaded"; fi
+        echo "scripts          servers              the scripts of t/secure/"
+        echo "ledger           servers              t/full/ledger.pl on the secured cluster"
+        return
+    fi
+    cat <<'PARTS'
+secure           servers              the parts of --full --secure, in the secured sandbox
+lint             -                    tools/lint
+sql              servers              the SQL tests
+unit             -                    the unit tests, with sanitizers and without
+scripts_busy     servers,tools,htool  group 2 of t/schedule
+scripts_fake     servers,tools,htool  group 2-fake of t/schedule
+scripts_waiting  servers,tools,htool  groups 3 and 1 of t/schedule
+scripts_alone    servers,tools,htool  group 1-alone of t/schedule
+clients          servers              applications of SQLAlchemy and Django
+postgres_files   servers              PostgreSQL's regression files
+isolation        servers              PostgreSQL's isolation specs
+PARTS
+    for name in $(full_cluster_parts); do echo "$name servers t/full/$name.pl on the cluster"; done
+    cat <<'PARTS'
+phoenix          -                    t/full/phoenix.pl on an HBase with Apache Phoenix
+rights           -                    t/full/rights.pl on an HBase with ACLs and no Kerberos
+kerberos         -                    t/full/kerberos.pl on an HBase with Kerberos and no ACLs
+pipeline         -                    ./sandbox pipeline
+package          servers              ./sandbox package
+mirror_chaos     -                    t/full/mirror_chaos.pl on a cluster with Apache Phoenix
+PARTS
+}
+
+# Each script of t/full is a part on the cluster, unless it needs other servers.
+full_cluster_parts() {
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos)$/d')
+}
+
+# full_needs WHAT: succeeds if a part that has yet to pass needs it.
+full_needs() {
+    local name needs
+    while read -r name needs _; do
+        if parts_is_pending "$name" && [[ ,$needs, == *",$1,"* ]]; then return 0; fi
+    done <<<"$(full_parts)"
+    return 1
+}
+
+full_list() {
+    local name what state
+    parts_recall
+    while read -r name _ what; do
+        if parts_has_passed "$name"; then state=passed; else state=-; fi
+        printf '%-16s %-7s %s\n' "$name" "$state" "$what"
+    done <<<"$(full_parts)"
+    if [ -n "$PARTS_SEED" ]; then say "the next run continues with HTABLE_TEST_SEED=$PARTS_SEED"; fi
+}
+
+# suites_full [PART...]: these parts or all, in the order of the suites.
+suites_full() {
+    local name all wanted=()
+    mapfile -t all < <(full_parts | cut -d ' ' -f 1)
+    for name in "$@"; do
+        [[ $name != *' '* && " ${all[*]} " == *" $name "* ]] || die "there is no part $name: see ./sandbox test --full --list"
+    done
+    for name in "${all[@]}"; do
+        if [ $# = 0 ] || [[ " $* " == *" $name "* ]]; then wanted+=("$name"); fi
+    done
+    # The results depend on the release of PostgreSQL, so that is installed first.
+    suites_set_up with_lock full_install
+    if tests_have_failed "$TESTS_TIMES"; then return; fi
+    parts_recall
+    if [ "$SUITES_FRESH" = yes ]; then parts_forget "$@"; fi
+    parts_begin "${wanted[@]}"
+    full_set_up
+    if ! tests_have_failed "$TESTS_TIMES"; then suites_all; fi
+    parts_end
+}
+
+# Servers of another release than the one asked for are stopped: their results would be
+# remembered for the wrong one.
+full_install() {
+    packages_ensure
+    pgsource_ensure
+    pgroot_ensure
+    if { hbase_alive && ! process_is "$(hbase_pid)" "$(jars_dir)/"; } ||
+        { cluster_alive master1 && ! process_is "$(cluster_pid master1)" "$(jars_dir)/"; }; then
+        take_down_locked
+    fi
+}
+
+full_set_up() {
+    if full_needs servers; then
+        # Hours are long enough for the compiler that optimizes.
+        # shellcheck disable=SC2034
+        HBASE_JVM=-XX:+UseSerialGC
+        suites_up rebuild
+    else
+        PG_CONFIG=$(pgroot_config)
+        export PG_CONFIG
+    fi
+    if full_needs tools && ! tests_have_failed "$TESTS_TIMES"; then suite_make unit-tools; fi
+}
 
 # After all else.  Two lanes: what Phoenix is part of, and packages, need no cluster of ours.
 suites_open_full() {
-    lane elsewhere suite_elsewhere
-    suite_python orm sqlalchemy_story django_story
-    suite_postgres_files
-    suite_isolation
-    # shellcheck disable=SC2046
-    suite_cluster $(suite_full_names)
+    lane beside suite_beside
+    suite_part clients suite_python orm sqlalchemy_story django_story
+    suite_part postgres_files suite_postgres_files
+    suite_part isolation suite_isolation
+    suite_cluster_parts
     lanes_wait
-    suite_mirror_chaos      # alone: it wants the last change within 10 s
+    suite_part mirror_chaos suite_mirror_chaos      # alone: it wants the last change within 10 s
 }
 
-# The ledger has been kept on the secured cluster, beside other tests.
-suite_full_names() { (cd "$ROOT/t/full" && printf 'full/%s\n' *.pl | sed 's/\.pl$//; /\(phoenix\|rights\|kerberos\|ledger\|mirror_chaos\)$/d'); }
+suite_beside() {
+    suite_part phoenix suite_phoenix
+    suite_part rights suite_rights
+    suite_part kerberos suite_kerberos
+    suite_part pipeline suite_steps pipeline
+    suite_part package suite_steps package
+}
 
-suite_elsewhere() {
-    suite_phoenix
-    suite_rights
-    suite_kerberos
-    suite_steps pipeline
-    suite_steps package
+# The first part that runs starts the cluster, and it stays up for the others.
+suite_cluster_parts() {
+    local name mine=yes
+    if cluster_any_alive; then mine=no; fi
+    for name in $(full_cluster_parts); do
+        CLUSTER_STAYS=yes suite_part "$name" suite_cluster "full/$name"
+    done
+    if [ "$mine" = yes ] && cluster_any_alive; then (cluster_down); fi
 }
 
 suites_full_named() {
@@ -101,10 +216,10 @@ postgres_files_packages_missing() {
 }
 
 # suite_cluster NAME...: brings the cluster up, tests, and takes it down unless it was
-# up before.
+# up before or CLUSTER_STAYS is set.
 suite_cluster() {
     local begin=$SECONDS code mine=yes
-    if cluster_any_alive; then mine=no; fi
+    if cluster_any_alive || [ -n "${CLUSTER_STAYS:-}" ]; then mine=no; fi
     set +e
     (set -e; cluster_up)
     code=$?
@@ -144,7 +259,8 @@ suite_own() (
     unset HTABLE_PG_PORT HTABLE_ZK_PORT HTABLE_MASTER_PORT HTABLE_RS_PORT HTABLE_HBASE_VERSION HTABLE_HTOOL_PORT
     for setting in "$@"; do export "${setting?}"; done
     own() { HTABLE_SANDBOX=$SANDBOX-$name "$ROOT/sandbox" "$@"; }
-    if own ${OWN_PART:+"$OWN_PART"} up rebuild >"$log" 2>&1; then
+    # An interrupted run may have left servers up, with an older build.
+    if own down >"$log" 2>&1 && own ${OWN_PART:+"$OWN_PART"} up rebuild >>"$log" 2>&1; then
         eval "$(own ${OWN_PART:+"$OWN_PART"} env)"
         test_run "full/$name"
     else

@@ -22,7 +22,8 @@ suites_named() {
         esac
     done
     if [ ${#sql[@]} != 0 ] || [ ${#scripts[@]} != 0 ] || [ ${#stories[@]} != 0 ] || [ ${#cluster[@]} != 0 ]; then
-        suites_ready || return 0
+        suites_ready
+        if tests_have_failed "$TESTS_TIMES"; then return; fi
     elif [ -f "$STATE_FILE" ]; then
         eval "$(show_env)"      # which PostgreSQL the sources are built for
     fi

@@ -3,7 +3,8 @@
 # Most tests wait: for PostgreSQL, which waits for HBase.  So lanes run side by side:
 # compilers, unit tests and linters; the secured sandbox, which has ports and folders of
 # its own; on the open one the SQL tests, and scripts, some at a time.  What others would
-# disturb comes at the end.
+# disturb comes at the end.  The suites consist of parts, which --full can run alone and skips
+# once they have passed (suites-full.sh, parts.sh).
 #
 # Progress goes to standard error; the last line of standard output is the sum.
 
@@ -12,55 +13,74 @@ WEAK_CHECK="ADD weak_write_check 'on'"
 
 suites_usage() {
     cat <<'HELP'
-usage: ./sandbox test [--full | NAME... | --list]
+usage: ./sandbox test [NAME... | --list]
+       ./sandbox test --full [--fresh] [PART... | --list]
 
 All tests; or those named, on servers that are up, building only what has changed.
 A script may be named without its directory: joins is join/joins.  A directory, such
 as mirror/ or t/mirror, names all tests in it.
 
-  --list   the names, and what each test checks
-  --full   more of the random tests, from another seed each time (HTABLE_TEST_SEED), and
-           the tests that take long: on the cluster, with Phoenix, of the packages
+  --list   the names, and what each test checks; with --full the parts, and which have passed
+  --full   more of the random tests, from a random seed (HTABLE_TEST_SEED), and the tests
+           that take long: on the cluster, with Phoenix, of the packages.  It runs all parts,
+           or those named.  While the commit, the working tree, the versions and the settings
+           stay the same, it keeps the seed and skips the parts that have passed.
+  --fresh  forgets that the named parts have passed; without names, all parts and the seed
 HELP
 }
 
 suites_main() {
-    local names=()
+    local names=() list=no
     SUITES_FULL=no
+    SUITES_FRESH=no
     while [ $# -gt 0 ]; do
         case $1 in
             --full) SUITES_FULL=yes ;;
-            --list) "$ROOT/tools/list-tests" | awk -F '\t' '{ printf "%-28s %s\n", $1, $2 }'; return ;;
+            --fresh) SUITES_FRESH=yes ;;
+            --list) list=yes ;;
             -h|--help) suites_usage; return ;;
             -*) suites_usage >&2; die "unknown: test $1" ;;
             *) names+=("$1") ;;
         esac
         shift
     done
+    if [ "$SUITES_FULL" = yes ]; then
+        . "$ROOT/tools/sandbox/parts.sh"
+        . "$ROOT/tools/sandbox/suites-full.sh"
+    elif [ "$SUITES_FRESH" = yes ]; then
+        die "--fresh needs --full: no other run remembers results"
+    fi
+    if [ "$list" = yes ]; then suites_list; return; fi
     trap suites_stop EXIT
     trap 'exit 130' INT TERM
     mkdir -p "$LOGS"
     tests_begin
     postgres_mirrors ''
-    if [ ${#names[@]} != 0 ]; then
-        [ "$SUITES_FULL" = no ] || die "--full runs all tests, not those that are named"
+    if [ "$SUITES_FULL" = yes ]; then
+        suites_full "${names[@]}"
+    elif [ ${#names[@]} != 0 ]; then
         . "$ROOT/tools/sandbox/suites-named.sh"
         suites_named "${names[@]}"
     else
-        suites_all
+        suites_default
     fi
     tests_end
 }
 
-suites_all() {
-    # hours are long enough for the compiler that optimizes
-    if [ "$SUITES_FULL" = yes ]; then HBASE_JVM=-XX:+UseSerialGC; fi
-    if ! suites_up rebuild; then return; fi
+suites_list() {
     if [ "$SUITES_FULL" = yes ]; then
-        . "$ROOT/tools/sandbox/suites-full.sh"
-        export HTABLE_TEST_ALL=1 HTABLE_TEST_SEED=${HTABLE_TEST_SEED:-$((RANDOM * 32768 + RANDOM))}
-        say "random tests begin with HTABLE_TEST_SEED=$HTABLE_TEST_SEED"
+        full_list
+    else
+        "$ROOT/tools/list-tests" | awk -F '\t' '{ printf "%-28s %s\n", $1, $2 }'
     fi
+}
+
+suites_default() {
+    suites_up rebuild
+    if ! tests_have_failed "$TESTS_TIMES"; then suites_all; fi
+}
+
+suites_all() {
     if secure; then
         . "$ROOT/tools/sandbox/suites-secure.sh"
         suites_secured
@@ -69,20 +89,22 @@ suites_all() {
     fi
 }
 
-# suites_up [rebuild]: a set-up that fails counts as a failed test.
-suites_up() {
+# suites_set_up COMMAND...: a set-up that fails counts as a failed test, and tests_have_failed
+# tells of it.  The command runs in a subshell, so that its die() leaves us to print the sum.  It
+# must not be called as a condition, which would switch -e off in it.
+suites_set_up() {
     local begin=$SECONDS code
-    # In a subshell, so that its die() leaves us to print the sum; not as a
-    # condition, which would switch -e off in it.
     set +e
-    (set -e; PACKAGES_ALSO=suites_packages_missing bring_up "$@")
+    (set -e; PACKAGES_ALSO=suites_packages_missing "$@")
     code=$?
     set -e
-    if [ "$code" != 0 ]; then
-        test_left set-up 0 1 $((SECONDS - begin))
-        return 1
-    fi
-    eval "$(show_env)"
+    if [ "$code" != 0 ]; then test_left set-up 0 1 $((SECONDS - begin)); fi
+}
+
+# suites_up [rebuild]: sets up the servers, and takes their environment.
+suites_up() {
+    suites_set_up bring_up "$@"
+    if ! tests_have_failed "$TESTS_TIMES"; then eval "$(show_env)"; fi
 }
 
 # t/project/landing.pl loads the example's files, and t/commit/history.pl skews a clock.
@@ -124,26 +146,40 @@ suites_stop() {
 
 # ---- the suites ----
 
+# suite_part NAME COMMAND...: one of the parts that full_parts lists.  Without --full it just runs.
+suite_part() {
+    if [ "$SUITES_FULL" = yes ]; then parts_run "$@"; else "${@:2}"; fi
+}
+
 # On an HBase that lets everybody in.
 suites_open() {
-    lane secure gives_way 5 suite_secure
-    lane lint gives_way 19 test_run lint
-    lane sql suite_sql
-    suite_make unit-tools
-    lane unit gives_way 10 suite_unit
-    if [ "$SUITES_FULL" = yes ]; then lane jars suite_jars; fi
-    htool_serve
-    scripts_queue 2
+    lane secure gives_way 5 suite_part secure suite_secure
+    lane lint gives_way 19 suite_part lint test_run lint
+    lane sql suite_part sql suite_sql
+    # With --full this belongs to the set-up, so that no part passes with outdated programs.
+    if [ "$SUITES_FULL" = no ]; then suite_make unit-tools; fi
+    lane unit gives_way 10 suite_part unit suite_unit
+    if [ "$SUITES_FULL" = no ] || full_needs htool; then htool_serve; fi
+    suite_part scripts_busy scripts_queue 2
     lanes_wait
-    lane fakes scripts_queue 2-fake
+    lane fakes suite_part scripts_fake scripts_queue 2-fake
+    suite_part scripts_waiting suite_scripts_waiting
+    lanes_wait
+    suite_part scripts_alone suite_scripts_alone
+    htool_serve_end
+    if [ "$SUITES_FULL" = yes ]; then suites_open_full; fi
+}
+
+suite_scripts_waiting() {
+    if [ "$SUITES_FULL" = yes ]; then suite_jars; fi
     scripts_queue 3
     scripts_queue 1
-    lanes_wait
+}
+
+suite_scripts_alone() {
     # shellcheck disable=SC2046
     if [ -n "$(scripts_late)" ]; then tests_queue 1 $(scripts_late); fi
     scripts_queue 1-alone
-    htool_serve_end
-    if [ "$SUITES_FULL" = yes ]; then suites_open_full; fi
 }
 
 # scripts_late: those that wait for all others.  HBase 2.0 replicates nothing for minutes while
@@ -189,11 +225,18 @@ suite_make() {
 
 # In a sandbox of its own: `sandbox test --secure`, whose times are added to ours.
 suite_secure() {
-    local log=$LOGS/secure.log times=$SANDBOX-secure/logs/times
+    local log=$LOGS/secure.log times=$SANDBOX-secure/logs/times options=() code=0
+    if [ "$SUITES_FULL" = yes ]; then options+=(--full); fi
+    if [ "$SUITES_FRESH" = yes ]; then options+=(--fresh); fi
     rm -f "$times"
-    suite_secure_sandbox test $(if [ "$SUITES_FULL" = yes ]; then echo --full; fi) >"$log" 2>&1 || true
+    suite_secure_sandbox test "${options[@]}" >"$log" 2>&1 || code=$?
     suite_secure_sandbox down >>"$log" 2>&1 || true
-    [ -f "$times" ] || { test_left secure 0 1 0; test_show "$log"; return; }
+    # A run that ended before its time has no failure among its times.
+    if [ ! -f "$times" ] || { [ "$code" != 0 ] && ! tests_have_failed "$times"; }; then
+        test_left secure 0 1 0
+        test_show "$log"
+        return
+    fi
     suite_secure_times
     say "  secure: $(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$log" | tail -n 1)"
     if grep -qP '^[^\t]*\t[^\t]*\t[1-9]' "$times"; then grep -A 40 '[1-9][0-9]* failed' "$log" | head -n 100 >&2; fi
@@ -201,7 +244,7 @@ suite_secure() {
 
 # Its tests are called secure/NAME here.
 suite_secure_times() {
-    sed 's|\tsecure/\([^\t]*\)$|\t\1|; s|\t\([^\t]*\)$|\tsecure/\1|' "$SANDBOX-secure/logs/times" >>"$LOGS/times"
+    sed 's|\tsecure/\([^\t]*\)$|\t\1|; s|\t\([^\t]*\)$|\tsecure/\1|' "$SANDBOX-secure/logs/times" >>"$TESTS_TIMES"
 }
 
 suite_secure_sandbox() {
@@ -304,7 +347,7 @@ regress_left() {
         test_left "$name" 0 1 "$seconds"
     fi
     if [ -n "$lines" ]; then
-        printf '%s\n' "$lines" >>"$LOGS/times"
+        printf '%s\n' "$lines" >>"$TESTS_TIMES"
         say "  $name: $(awk -F '\t' '{ p += $2; f += $3 } END { print p, "passed,", f, "failed" }' <<<"$lines") (${seconds}s)"
         awk -F '\t' '$3 > 0 { print "  failed: " $4 }' <<<"$lines" >&2
     fi

@@ -15,8 +15,9 @@
 # there.
 
 TESTS_LONGEST=10
+TESTS_TIMES=$LOGS/times         # A part of --full has a file of its own while it runs.
 
-tests_begin() { : >"$LOGS/times"; }
+tests_begin() { : >"$TESTS_TIMES"; }
 
 # test_file NAME: or nothing, when there is no such test.
 test_file() {
@@ -88,7 +89,7 @@ test_is_skipped() {
 
 # test_left NAME PASSED FAILED SECONDS
 test_left() {
-    printf '%s\t%s\t%s\t%s\n' "$4" "$2" "$3" "$1" >>"$LOGS/times"
+    printf '%s\t%s\t%s\t%s\n' "$4" "$2" "$3" "$1" >>"$TESTS_TIMES"
     say "  $1: $2 passed, $3 failed (${4}s)"
     if [ "$3" != 0 ]; then test_show "$(test_log "$1")"; fi
 }
@@ -133,7 +134,7 @@ test_program() {
 }
 
 # tests_queue JOBS NAME...: begins them in this order, so many at a time.  A subshell, so
-# that it waits for nothing else.
+# that it waits for nothing else.  A test that was killed before it left its line has failed.
 tests_queue() (
     free=$1
     shift
@@ -146,14 +147,25 @@ tests_queue() (
         test_run "$name" &
     done
     wait
+    for name in "$@"; do
+        if ! cut -f 4 "$TESTS_TIMES" | grep -xF "$name" >/dev/null && ! test_is_skipped "$name" 2>/dev/null; then
+            test_left "$name" 0 1 0
+        fi
+    done
 )
+
+# tests_sum FILE: of lines as in logs/times.
+tests_sum() { awk -F '\t' '{ passed += $2; failed += $3 } END { print passed + 0, "passed,", failed + 0, "failed" }' "$1"; }
+
+# tests_have_failed FILE
+tests_have_failed() { [[ $(tests_sum "$1") != *", 0 failed" ]]; }
 
 # The sum, as the last line, after those that took longest.
 tests_end() {
     local sum
     say "the longest:"
-    sort -rn "$LOGS/times" | head -n "$TESTS_LONGEST" | awk -F '\t' '{ printf "%6ds  %s\n", $1, $4 }' >&2
-    sum=$(awk -F '\t' '{ passed += $2; failed += $3 } END { print passed + 0, "passed,", failed + 0, "failed" }' "$LOGS/times")
+    sort -rn "$TESTS_TIMES" | head -n "$TESTS_LONGEST" | awk -F '\t' '{ printf "%6ds  %s\n", $1, $4 }' >&2
+    sum=$(tests_sum "$TESTS_TIMES")
     echo "$sum"
     [[ $sum == *", 0 failed" && $sum != "0 "* ]]
 }
