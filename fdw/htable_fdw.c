@@ -7,7 +7,7 @@
 #include "fdw/import/import.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
-#include "fdw/scan/row_marks.h"
+#include "fdw/source/row_marks.h"
 #include "fdw/write/direct.h"
 #include "scan_callbacks.h"
 

@@ -7,7 +7,7 @@
  * no more, then more, as many as fit into work_mem.
  */
 #include "join.h"
-#include "fdw/scan/lookup.h"
+#include "fdw/source/lookup.h"
 
 #include "commands/explain.h"
 #include "executor/executor.h"

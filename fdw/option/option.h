@@ -11,7 +11,7 @@
 
 #include "fdw/base/base.h"
 
-/* ---- capabilities.c: what a source of rows can do ---- */
+/* ---- source_capabilities.c: what a source of rows can do ---- */
 
 typedef enum HtableSourceKind
 {

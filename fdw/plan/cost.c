@@ -30,7 +30,7 @@
 #define DEFAULT_VERSIONS	3.0
 #define DEFAULT_CELLS		10.0
 
-/* Another bucket of salted keys is asked beside the first.  Calls and rows have their prices in capabilities.c. */
+/* Another bucket of salted keys is asked beside the first.  Calls and rows have their prices in source_capabilities.c. */
 #define BUCKET_COST			5.0
 
 /*

@@ -7,7 +7,7 @@
  * outer side.  These values are shown by a node there, for all rows that it has read.
  */
 #include "plan.h"
-#include "fdw/scan/lookup.h"
+#include "fdw/source/lookup.h"
 
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"

@@ -4,7 +4,7 @@
  *
  * A region server walks over the cells of each row in the ranges, and shows those that are
  * asked for to each comparison of the filter.  It sends these cells of the rows that pass.
- * The source has its prices in capabilities.c.
+ * The source has its prices in source_capabilities.c.
  */
 #include "plan.h"
 

@@ -9,7 +9,7 @@
 #ifndef HTABLE_SCAN_H
 #define HTABLE_SCAN_H
 
-#include "source.h"
+#include "fdw/source/source.h"
 
 #include "access/parallel.h"
 #include "catalog/pg_class.h"

@@ -8,7 +8,7 @@
  * that never waits and never raises.
  */
 #include "scan.h"
-#include "target.h"
+#include "fdw/decode/target.h"
 
 #include "access/sysattr.h"
 #include "executor/executor.h"

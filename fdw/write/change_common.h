@@ -8,8 +8,8 @@
 #define HTABLE_CHANGE_H
 
 #include "insert_common.h"
-#include "fdw/scan/row_marks.h"
-#include "fdw/scan/target.h"
+#include "fdw/source/row_marks.h"
+#include "fdw/decode/target.h"
 
 /* An encoder of some columns. */
 typedef struct HtableChosenColumns

@@ -16,7 +16,7 @@
  * (DO NOTHING, AFTER triggers): elsewhere they would copy every row for nothing.
  */
 #include "insert_common.h"
-#include "fdw/scan/open_scans.h"
+#include "fdw/source/open_scans.h"
 
 #include "access/sysattr.h"
 #include "executor/executor.h"

@@ -8,7 +8,7 @@
 
 #include "fdw/commit/commit.h"
 #include "fdw/plan/plan.h"
-#include "fdw/scan/rowstore.h"
+#include "fdw/decode/rowstore.h"
 
 #include "nodes/execnodes.h"
 #include "nodes/plannodes.h"

@@ -44,7 +44,7 @@ like(complaints_of('regionclient/read/scanner.c', '#include "postgres.h"'),
 	qr{knows nothing of PostgreSQL}, 'the client may not include headers of PostgreSQL');
 like(complaints_of('regionclient/link/link.c', '#include <zookeeper/zookeeper.h>'),
 	qr{only quorum\.c uses ZooKeeper}, 'ZooKeeper stays in a program of its own');
-like(complaints_of('fdw/scan/fetch.c', '#include "regionclient/link/link.h"'),
+like(complaints_of('fdw/source/fetch.c', '#include "regionclient/link/link.h"'),
 	qr{is the client's own}, 'the fdw sees public headers of the client only');
 
 done_testing();

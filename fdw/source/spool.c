@@ -19,7 +19,7 @@
  */
 #include "spool.h"
 #include "rowindex.h"
-#include "shape_row.h"
+#include "fdw/decode/shape_row.h"
 
 #include "catalog/pg_type.h"
 #include "common/hashfn.h"

@@ -4,7 +4,7 @@
  *		right sides have this time.
  */
 #include "source.h"
-#include "target.h"
+#include "fdw/decode/target.h"
 
 #include "executor/executor.h"
 

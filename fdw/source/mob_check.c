@@ -11,7 +11,7 @@
  * Scans that write go without: they cannot be run again as if nothing had been.
  */
 #include "source.h"
-#include "target.h"
+#include "fdw/decode/target.h"
 
 /*
  * Of a scan that is worth two questions, of some 0.3 ms each: it tests 5 000 rows

@@ -7,7 +7,7 @@
  * the same first bits begin, so the rows of one value take one seek.
  */
 #include "rowindex.h"
-#include "bytelog.h"
+#include "fdw/decode/bytelog.h"
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"

@@ -9,7 +9,7 @@
 #ifndef HTABLE_SOURCE_H
 #define HTABLE_SOURCE_H
 
-#include "decoder.h"
+#include "fdw/decode/decoder.h"
 
 /* ---- what the plan says ---- */
 

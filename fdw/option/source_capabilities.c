@@ -1,5 +1,5 @@
 /*
- * capabilities.c
+ * source_capabilities.c
  *		What each kind of source can do, and what that costs.
  *
  * Costs are in units of seq_page_cost, which stands for about 10 us.  Those of rows and cells have the

@@ -10,7 +10,7 @@
  * reads, computes and saves is exact.
  */
 #include "row_marks.h"
-#include "target.h"
+#include "fdw/decode/target.h"
 
 #include "access/xact.h"
 #include "executor/executor.h"
