@@ -13,11 +13,8 @@ compare_wanted(const void *a, const void *b)
 {
 	const HtableColumn *x = ((const HtableWanted *) a)->column;
 	const HtableColumn *y = ((const HtableWanted *) b)->column;
-	int			cmp = htable_bytes_compare(x->family, y->family);
 
-	if (cmp == 0)
-		cmp = htable_bytes_compare(x->qualifier, y->qualifier);
-	return cmp;
+	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
 }
 
 /*
@@ -95,6 +92,8 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 	}
 	if (mapping->options->shape != HTABLE_SHAPE_CELLS)
 		qsort(decoder->wanted, decoder->nwanted, sizeof(HtableWanted), compare_wanted);
+	for (int i = 0; i < decoder->nwanted; i++)
+		decoder->wanted[i].is_shared = i + 1 < decoder->nwanted && compare_wanted(&decoder->wanted[i], &decoder->wanted[i + 1]) == 0;
 	decoder->unreadable = htable_unreadable_columns(mapping);
 	decoder->withholds_key = decoder->unreadable != NULL && !htable_may_read_key(mapping);
 	return decoder;

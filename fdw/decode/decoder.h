@@ -17,6 +17,7 @@ typedef struct HtableWanted
 	int			index;			/* This is attnum - 1, or -1 if the cell is found but not decoded. */
 	rc_bytes	name;			/* Family and qualifier lie side by side, as in rc_cell. */
 	size_t		family_len;
+	bool		is_shared;		/* The next column shows the same cell. */
 } HtableWanted;
 
 typedef struct HtableDecoder

@@ -30,7 +30,7 @@ htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell)
 		if (cmp == 0)
 		{
 			/* two SQL columns may show one cell: the first of them */
-			while (middle > 0 && htable_cell_is(cell, &decoder->wanted[middle - 1]))
+			while (middle > 0 && decoder->wanted[middle - 1].is_shared)
 				middle--;
 			return middle;
 		}
@@ -254,10 +254,8 @@ htable_shape_row_store(HtableDecoder *decoder, TupleTableSlot *slot)
 		if (place < 0)
 			continue;
 		do
-		{
 			htable_shape_decode_cell(decoder, &decoder->wanted[place], cell, slot);
-			place++;
-		} while (unlikely(place < decoder->nwanted && htable_cell_is(cell, &decoder->wanted[place])));
+		while (unlikely(decoder->wanted[place++].is_shared));
 		guess = place;
 	}
 	return true;

@@ -86,11 +86,8 @@ store_cell(HtableDecoder *decoder, const HtableVersion *version, TupleTableSlot 
 	if (place < 0)
 		return;
 	do
-	{
 		htable_shape_decode_cell(decoder, &decoder->wanted[place], cell, slot);
-		place++;
-	} while (place < decoder->nwanted &&
-			 htable_shape_find(decoder, cell, place) == place);
+	while (decoder->wanted[place++].is_shared);
 }
 
 bool
