@@ -362,33 +362,63 @@ settle(HtableClauseContext *cx, HtableClauses *result, int n)
 	return left_out;
 }
 
-/*
- * What becomes of restriction and join clauses in a scan of cx->rel, all of
- * which must hold.  Right sides of what is pushed are appended to cx->exprs.
- */
-HtableClauses
-htable_clauses_classify(HtableClauseContext *cx, List *rinfos)
+static HtableClause
+classify_one(HtableClauseContext *cx, RestrictInfo *rinfo)
 {
-	HtableClauses result = {0};
-	List	   *before = list_copy(cx->exprs);
-	int			n = list_length(rinfos);
+	int			first = list_length(cx->exprs);
+	HtableClause clause = htable_clause_classify(cx, rinfo);
 
-	result.clauses = palloc(sizeof(HtableClause) * Max(n, 1));
-	result.single = palloc0(sizeof(bool) * Max(cx->mapping->nkeys, 1));
+	clause.first_expr = first;
+	clause.nexprs = list_length(cx->exprs) - first;
+	return clause;
+}
+
+static void
+classify_all(HtableClauseContext *cx, HtableClauses *result)
+{
+	int			n = list_length(result->rinfos);
+
+	result->clauses = palloc(sizeof(HtableClause) * Max(n, 1));
+	result->single = palloc0(sizeof(bool) * Max(cx->mapping->nkeys, 1));
 	for (int i = 0; i < n; i++)
-		result.clauses[i] = htable_clause_classify(cx, list_nth(rinfos, i));
-	if (!settle(cx, &result, n))
-		return result;
+		result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i));
+	if (!settle(cx, result, n))
+		return;
 	/* others may have decided by what was left out */
-	while (settle(cx, &result, n))
+	while (settle(cx, result, n))
 		;
 
 	/* once more, without the right sides of what was left out */
-	cx->exprs = before;
+	cx->exprs = NIL;
 	for (int i = 0; i < n; i++)
 	{
-		if (result.clauses[i].state != HTABLE_CLAUSE_LOCAL)
-			result.clauses[i].cond = htable_clause_classify(cx, list_nth(rinfos, i)).cond;
+		HtableClauseState state = result->clauses[i].state;
+
+		if (state != HTABLE_CLAUSE_LOCAL)
+			result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i));
+		result->clauses[i].state = state;
 	}
+}
+
+/* What becomes of restriction and join clauses in a scan of the relation, all of which must hold. */
+const HtableClauses *
+htable_clauses_classify(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
+{
+	HtableRelInfo *info = rel->fdw_private;
+	HtableClauseContext cx = {root, rel, info->mapping, NIL};
+	HtableClauses *result;
+	ListCell   *lc;
+
+	foreach(lc, info->classified)
+	{
+		result = lfirst(lc);
+		if (list_difference_ptr(rinfos, result->rinfos) == NIL && list_difference_ptr(result->rinfos, rinfos) == NIL)
+			return result;
+	}
+	result = palloc0(sizeof(HtableClauses));
+	result->rinfos = list_copy(rinfos);
+	classify_all(&cx, result);
+	result->exprs = cx.exprs;
+	info->classified = lappend(info->classified, result);
 	return result;
 }

@@ -375,7 +375,8 @@ prefilter_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapse
 List *
 htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding)
 {
-	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
+	const HtableRelInfo *info = rel->fdw_private;
+	const HtableMapping *mapping = info->mapping;
 	Bitmapset  *offsets = NULL;
 	Bitmapset  *wanted;
 	HtableMarkerRule rule;
@@ -385,7 +386,7 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 	if (local == NIL || mapping->row_ttl > 0 || htable_mapping_lets_bad_pass(mapping) ||
 		contain_volatile_functions((Node *) local) || runs_subselect((Node *) local, NULL))
 		return NIL;
-	sent = htable_cost_rows_sent(root, rel);
+	sent = htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
 	if (sent < PREFILTER_ROWS || rel->rows > ceil(PREFILTER_PART * sent))
 		return NIL;
 	pull_varattnos((Node *) deciding, rel->relid, &offsets);

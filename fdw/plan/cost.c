@@ -73,8 +73,9 @@ typedef struct Narrowed
 } Narrowed;
 
 static Narrowed
-narrow_by(const HtableClauses *result, List *rinfos, const List *unsent)
+narrow_by(const HtableClauses *result, const List *unsent)
 {
+	const List *rinfos = result->rinfos;
 	Narrowed	narrowed = {.keys = result->keys};
 
 	for (int i = 0; i < list_length(rinfos); i++)
@@ -91,26 +92,6 @@ narrow_by(const HtableClauses *result, List *rinfos, const List *unsent)
 			narrowed.read = lappend(narrowed.read, list_nth(rinfos, i));
 	}
 	return narrowed;
-}
-
-/* The restrictions of the relation, which are classified once. */
-static Narrowed
-narrow(const RelOptInfo *rel)
-{
-	const HtableRelInfo *info = rel->fdw_private;
-
-	return narrow_by(&info->restrictions, rel->baserestrictinfo, info->unsent);
-}
-
-/* A list of these together with the clauses of a join. */
-static Narrowed
-narrow_joined(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
-{
-	const HtableRelInfo *info = rel->fdw_private;
-	HtableClauseContext cx = {root, rel, info->mapping, NIL};
-	HtableClauses result = htable_clauses_classify(&cx, rinfos);
-
-	return narrow_by(&result, rinfos, info->unsent);
 }
 
 /* The most rows of SQL that so many keys have, about; 0: not known. */
@@ -171,7 +152,6 @@ void
 htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	HtableRelInfo *info = palloc0(sizeof(HtableRelInfo));
-	HtableClauseContext cx = {root, rel, NULL, NIL};
 	double		keys;
 
 	info->mapping = htable_mapping_make(relid);
@@ -182,8 +162,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && htable_mapping_lets_bad_pass(info->mapping))
 		rel->consider_parallel = false;
 	rel->rel_parallel_workers = info->mapping->options->parallel_workers;
-	cx.mapping = info->mapping;
-	info->restrictions = htable_clauses_classify(&cx, rel->baserestrictinfo);
+	info->restrictions = *htable_clauses_classify(root, rel, rel->baserestrictinfo);
 	keys = info->restrictions.keys;
 	info->by_keys = keys > 0;
 	info->has_changing_hash = root->query_level > 1 &&
@@ -199,21 +178,21 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	rel->tuples = Max(rel->tuples + htable_changed_rows(info->mapping, info->analyzed ? rel->tuples : -1), 0);
 	rel->rows = rows_of(root, rel, rel->baserestrictinfo, keys);
 	info->has_rows = true;
-	htable_rowcost_find(root, rel, cx.exprs);
+	htable_rowcost_find(root, rel);
 }
 
 double
-htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel)
+htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent)
 {
-	Narrowed	narrowed = narrow(rel);
+	Narrowed	narrowed = narrow_by(classified, unsent);
 
 	return rows_of(root, rel, narrowed.sent, narrowed.keys);
 }
 
 double
-htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos)
+htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified)
 {
-	Narrowed	narrowed = narrow_by(classified, rinfos, NIL);
+	Narrowed	narrowed = narrow_by(classified, NIL);
 
 	return rows_of(root, rel, narrowed.read, narrowed.keys);
 }
@@ -252,7 +231,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 {
 	HtableRelInfo *info = rel->fdw_private;
 	List	   *rinfos = param_info != NULL ? list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo) : rel->baserestrictinfo;
-	Narrowed	narrowed = param_info != NULL ? narrow_joined(root, rel, rinfos) : narrow(rel);
+	Narrowed	narrowed = narrow_by(htable_clauses_classify(root, rel, rinfos), info->unsent);
 	double		sent;
 	double		read;
 	Cost		there;
@@ -321,10 +300,10 @@ make_float(double value)
 }
 
 List *
-htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos)
+htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	Narrowed	narrowed = narrow_by(classified, rinfos, info->unsent);
+	Narrowed	narrowed = narrow_by(classified, info->unsent);
 	List	   *steady = NIL;
 	double		sent = rows_of(root, rel, narrowed.sent, narrowed.keys);
 	double		kept = sent;
@@ -353,8 +332,7 @@ void
 htable_cost_compute(PlannerInfo *root, RelOptInfo *rel, int passes, Cost *startup, Cost *total)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	Narrowed	narrowed = narrow(rel);
-	double		rows = rows_of(root, rel, narrowed.read, narrowed.keys);
+	double		rows = htable_cost_rows_read(root, rel, &info->restrictions);
 
 	/* regions are looked up first */
 	*startup = info->mapping->options->can->call_cost * (passes + 1) + rows * (passes == 1 ? COUNT_COST : (info->row.read + COLUMN_COST) * passes);
@@ -410,7 +388,7 @@ bytes_read(PlannerInfo *root, RelOptInfo *rel)
 
 	if (!info->analyzed && info->size == NULL)
 		return 0;
-	return rows_of(root, rel, narrow(rel).read, 0) * info->row.stored_bytes;
+	return rows_of(root, rel, narrow_by(&info->restrictions, NIL).read, 0) * info->row.stored_bytes;
 }
 
 bool

@@ -200,17 +200,13 @@ member_is_part(PlannerInfo *root, RelOptInfo *rel, EquivalenceClass *ec,
 static ParamPathInfo *
 parameterise(PlannerInfo *root, RelOptInfo *rel, Relids outer)
 {
-	HtableRelInfo *info = rel->fdw_private;
-	HtableClauseContext cx = {root, rel, info->mapping, NIL};
 	ParamPathInfo *param_info = get_baserel_parampathinfo(root, rel, outer);
-	HtableClauses result = htable_clauses_classify(&cx,
-												   list_concat_copy(param_info->ppi_clauses,
-																	rel->baserestrictinfo));
+	const HtableClauses *result = htable_clauses_classify(root, rel, list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo));
 
-	for (int i = 0; i < list_length(param_info->ppi_clauses); i++)
+	for (int i = 0; i < list_length(result->rinfos); i++)
 	{
-		if (result.clauses[i].state != HTABLE_CLAUSE_LOCAL &&
-			result.clauses[i].target != HTABLE_TARGET_CELLS)
+		if (result->clauses[i].state != HTABLE_CLAUSE_LOCAL && result->clauses[i].target != HTABLE_TARGET_CELLS &&
+			list_member_ptr(param_info->ppi_clauses, list_nth(result->rinfos, i)))
 			return param_info;
 	}
 	return NULL;
@@ -476,20 +472,31 @@ clause_of_many(HtableClause *clause)
 	clause->reason = "rows are read for many at a time";
 }
 
+static HtableClause
+clause_of(const HtableClauses *classified, const RestrictInfo *rinfo)
+{
+	int			i = 0;
+
+	while (list_nth(classified->rinfos, i) != rinfo)
+		i++;
+	return classified->clauses[i];
+}
+
 static void
 divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lookup, Division *division)
 {
-	HtableClauses result = htable_clauses_classify(cx, rinfos);
+	const HtableClauses *result = htable_clauses_classify(cx->root, cx->rel, rinfos);
 
 	memset(division, 0, sizeof(*division));
-	division->points = result.keys > 0;
-	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, &result, rinfos) <= HTABLE_SHORT_READ;
+	cx->exprs = list_copy(result->exprs);
+	division->points = result->keys > 0;
+	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, result) <= HTABLE_SHORT_READ;
 	if (!division->points && !is_alone(cx->root))
-		division->spool = htable_cost_spool(cx->root, cx->rel, &result, rinfos);
+		division->spool = htable_cost_spool(cx->root, cx->rel, result);
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
 		RestrictInfo *rinfo = list_nth_node(RestrictInfo, rinfos, i);
-		HtableClause clause = result.clauses[i];
+		HtableClause clause = clause_of(result, rinfo);
 
 		if (rinfo->pseudoconstant)
 			continue;

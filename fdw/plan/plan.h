@@ -38,6 +38,8 @@ typedef struct HtableClause
 	HtableTarget target;
 	List	   *cond;			/* NIL when local */
 	const char *reason;			/* a few words for EXPLAIN */
+	int			first_expr;		/* Its right sides are these of HtableClauses.exprs. */
+	int			nexprs;
 } HtableClause;
 
 typedef struct HtableClauseContext
@@ -65,12 +67,15 @@ extern bool htable_has_changing_hash(Node *node, PlannerInfo *root);
 
 typedef struct HtableClauses
 {
+	List	   *rinfos;
 	HtableClause *clauses;		/* one for each */
+	List	   *exprs;			/* The right sides of the conditions become fdw_exprs. */
 	double		keys;			/* so many keys, about; 0: no such bound */
 	bool	   *single;			/* by part of the key: it has one value, in one form */
 } HtableClauses;
 
-extern HtableClauses htable_clauses_classify(HtableClauseContext *cx, List *rinfos);
+/* Classifies each set of a relation's clauses once, so the result may have them in another order. */
+extern const HtableClauses *htable_clauses_classify(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
 /* ---- clause_asof.c: conditions on ':as_of' ---- */
 
@@ -119,12 +124,17 @@ typedef struct HtableRelInfo
 {
 	HtableMapping *mapping;
 	HtableClauses restrictions; /* what becomes of baserestrictinfo */
+	List	   *classified;		/* This has the HtableClauses of all sets of clauses so far. */
 	bool		by_keys;		/* they fix the row keys */
 	bool		has_rows;		/* rel->rows is what they leave */
 	bool		has_changing_hash;	/* htable_has_changing_hash holds for an expression that the scan may get */
 	bool		analyzed;		/* PostgreSQL has statistics */
 	struct HtableTableSize *size;	/* what is known of keys (statistics.h), or NULL */
-	bool		looked_up;		/* ... where analyzed: it was looked for */
+
+	/* selectivity.c sets these when it is first asked. */
+	bool		has_key_part;
+	List	   *key_clauses;	/* These restrictions make key ranges that are known while planning. */
+	double		key_part;		/* The ranges hold this part of the rows. */
 
 	/* rowcost.c's */
 	HtableRowCost row;
@@ -138,17 +148,15 @@ extern void htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid reli
 extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 							 double *rows, Cost *startup, Cost *total);
 
-/* Rows that HBase sends by the restrictions of the relation. */
-extern double htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel);
-
-/* Rows in the ranges that these clauses leave: region servers read them all. */
-extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos);
+/* These return the rows in the key ranges that the clauses leave, and those of them that pass the filter. */
+extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);
+extern double htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent);
 
 /* Of a path that is for one row of a join: what it costs when it reads for so many, as many at a time as that. */
 extern Cost htable_cost_lookup(const Path *path, double rows, double at_a_time);
 
 /* Returns HTABLE_PRIVATE_SPOOL for the scan by these clauses. */
-extern List *htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List *rinfos);
+extern List *htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);
 
 /* That HBase computes aggregates of the rows that the restrictions leave, in so many passes. */
 extern void htable_cost_compute(PlannerInfo *root, RelOptInfo *rel, int passes, Cost *startup, Cost *total);
@@ -175,8 +183,8 @@ extern double htable_cost_first_cell_bytes(const HtableRelInfo *info);
 
 /* ---- rowcost.c: what one row costs, and which conditions are worth a filter ---- */
 
-/* Fills its part of HtableRelInfo.  exprs: the right sides of the restrictions. */
-extern void htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs);
+/* Fills its part of HtableRelInfo. */
+extern void htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel);
 
 /* Bytes of the cells of one row that the query uses. */
 extern double htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel);

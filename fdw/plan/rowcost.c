@@ -98,44 +98,26 @@ htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel)
 
 /* ---- conditions that are not worth it ---- */
 
-/* Rows that HBase sends without the conditions that stay here; with `read`, without all on cells. */
-static double
-rows_without(PlannerInfo *root, RelOptInfo *rel, const List *unsent, bool read)
-{
-	const HtableClause *clauses = ((HtableRelInfo *) rel->fdw_private)->restrictions.clauses;
-	List	   *sent = NIL;
-
-	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
-	{
-		RestrictInfo *rinfo = list_nth(rel->baserestrictinfo, i);
-
-		if (clauses[i].state != HTABLE_CLAUSE_LOCAL && clauses[i].target != HTABLE_TARGET_AS_OF &&
-			!list_member_ptr(unsent, rinfo) && !(read && is_tested(&clauses[i])))
-			sent = lappend(sent, rinfo);
-	}
-	return rel->tuples * htable_selectivity(root, rel, sent);
-}
-
 static void
-choose_unsent(PlannerInfo *root, RelOptInfo *rel, const List *exprs, Cost of_test)
+choose_unsent(PlannerInfo *root, RelOptInfo *rel, Cost of_test)
 {
 	HtableRelInfo *info = rel->fdw_private;
-	double		read = rows_without(root, rel, NIL, true);
-	double		least = rows_without(root, rel, NIL, false);
+	double		read = htable_cost_rows_read(root, rel, &info->restrictions);
+	double		least = htable_cost_rows_sent(root, rel, &info->restrictions, NIL);
 	double		sent = least;
 
 	for (int i = 0; i < list_length(rel->baserestrictinfo) && read >= LEAST_ROWS; i++)
 	{
 		const HtableClause *clause = &info->restrictions.clauses[i];
 		List	   *unsent;
-		double		tests = is_tested(clause) ? count_tests(root, clause->cond, exprs, 1) : 0;
+		double		tests = is_tested(clause) ? count_tests(root, clause->cond, info->restrictions.exprs, 1) : 0;
 		Cost		saved = tests * of_test;
 		double		more;
 
 		if (tests < TESTS_OF_ARM)
 			continue;
 		unsent = lappend(list_copy(info->unsent), list_nth(rel->baserestrictinfo, i));
-		more = rows_without(root, rel, unsent, false);
+		more = htable_cost_rows_sent(root, rel, &info->restrictions, unsent);
 		if (more > MOST_GROWTH * least || (more - sent) * info->row.send >= read * saved)
 			continue;
 		info->unsent = unsent;
@@ -145,7 +127,7 @@ choose_unsent(PlannerInfo *root, RelOptInfo *rel, const List *exprs, Cost of_tes
 }
 
 void
-htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs)
+htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 {
 	HtableRelInfo *info = rel->fdw_private;
 	const HtableCapabilities *can = info->mapping->options->can;
@@ -156,7 +138,7 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs)
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
 	{
 		if (is_tested(&info->restrictions.clauses[i]))
-			info->tests += count_tests(root, info->restrictions.clauses[i].cond, exprs, 1);
+			info->tests += count_tests(root, info->restrictions.clauses[i].cond, info->restrictions.exprs, 1);
 	}
 	info->row.bytes = info->row.stored_bytes = rel->reltarget->width + HTABLE_CELL_OVERHEAD_BYTES;
 	/* single keys cost their calls, and are planned often */
@@ -171,5 +153,5 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel, const List *exprs)
 	info->row.send = can->cell_send_cost * seen + can->byte_send_cost * info->row.bytes;
 	if (info->tests > 0 && info->analyzed && !info->by_keys && info->mapping->options->shape == HTABLE_SHAPE_ROW &&
 		htable_takes_whole(root))
-		choose_unsent(root, rel, exprs, CELL_TEST_COST * seen);
+		choose_unsent(root, rel, CELL_TEST_COST * seen);
 }

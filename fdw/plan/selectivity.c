@@ -19,40 +19,21 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-/* The values of right sides that are known while planning; false: one is not. */
+/* Fills in the values of a clause's right sides.  It returns false if one is not known while planning. */
 static bool
-known_values(PlannerInfo *root, List *exprs, HtableValues *values)
+find_values(PlannerInfo *root, const HtableClauses *classified, const HtableClause *clause, HtableValues *values)
 {
-	ListCell   *lc;
-
-	values->n = 0;
-	values->values = palloc(sizeof(Datum) * Max(list_length(exprs), 1));
-	values->nulls = palloc(sizeof(bool) * Max(list_length(exprs), 1));
-	values->types = palloc(sizeof(Oid) * Max(list_length(exprs), 1));
-	foreach(lc, exprs)
+	for (int i = clause->first_expr; i < clause->first_expr + clause->nexprs; i++)
 	{
-		Node	   *expr = estimate_expression_value(root, lfirst(lc));
+		Node	   *expr = estimate_expression_value(root, list_nth(classified->exprs, i));
 
 		if (!IsA(expr, Const))
 			return false;
-		values->values[values->n] = ((Const *) expr)->constvalue;
-		values->nulls[values->n] = ((Const *) expr)->constisnull;
-		values->types[values->n] = exprType(lfirst(lc));
-		values->n++;
+		values->values[i] = ((Const *) expr)->constvalue;
+		values->nulls[i] = ((Const *) expr)->constisnull;
+		values->types[i] = exprType(list_nth(classified->exprs, i));
 	}
 	return true;
-}
-
-/* Is the clause a condition on the key with values that are known? */
-static bool
-is_known(PlannerInfo *root, RelOptInfo *rel, HtableMapping *mapping, RestrictInfo *rinfo)
-{
-	HtableClauseContext cx = {root, rel, mapping, NIL};
-	HtableClause clause = htable_clause_classify(&cx, rinfo);
-	HtableValues values;
-
-	return clause.state != HTABLE_CLAUSE_LOCAL && clause.target == HTABLE_TARGET_KEY &&
-		known_values(root, cx.exprs, &values);
 }
 
 /*
@@ -81,31 +62,35 @@ try_ranges(List *conds, HtableMapping *mapping, const HtableValues *values)
 	return ranges;
 }
 
-/*
- * The ranges of keys of conditions whose values are all known; NULL: they
- * cannot be made.  Conditions that have no part in them, since others before
- * them are not known, are added to *others.
- */
+/* Returns the key ranges of the clauses whose values are known, or NULL; *used becomes these clauses. */
 static HtableRangeSet *
-ranges_of(PlannerInfo *root, RelOptInfo *rel, HtableMapping *mapping, List *rinfos,
-		  List **others)
+known_ranges(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, List **used)
 {
-	HtableClauseContext cx = {root, rel, mapping, NIL};
-	HtableClauses result = htable_clauses_classify(&cx, rinfos);
-	HtableValues values;
+	int			n = list_length(classified->exprs);
+	HtableValues values = {n, palloc0(sizeof(Datum) * n), palloc0(sizeof(bool) * n), palloc0(sizeof(Oid) * n)};
+	HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	List	   *conds = NIL;
+	bool		has_unknown = false;
 
-	for (int i = 0; i < list_length(rinfos); i++)
+	*used = NIL;
+	for (int i = 0; i < list_length(classified->rinfos); i++)
 	{
-		if (result.clauses[i].state != HTABLE_CLAUSE_LOCAL)
-			conds = lappend(conds, result.clauses[i].cond);
-		else
-			*others = lappend(*others, list_nth(rinfos, i));
-	}
-	if (!known_values(root, cx.exprs, &values))
-		return NULL;
+		const HtableClause *clause = &classified->clauses[i];
 
-	return try_ranges(conds, mapping, &values);
+		if (clause->state == HTABLE_CLAUSE_LOCAL || clause->target != HTABLE_TARGET_KEY)
+			continue;
+		if (!find_values(root, classified, clause, &values))
+			has_unknown = true;
+		else
+		{
+			*used = lappend(*used, list_nth(classified->rinfos, i));
+			conds = lappend(conds, clause->cond);
+		}
+	}
+	/* Conditions on later parts of the key make no ranges without those on the parts before. */
+	if (has_unknown && mapping->nkeys > 1)
+		return known_ranges(root, rel, htable_clauses_classify(root, rel, *used), used);
+	return conds != NIL ? try_ranges(conds, mapping, &values) : NULL;
 }
 
 /* ---- the histogram of the key ---- */
@@ -131,9 +116,10 @@ key_of_value(HtableMapping *mapping, Datum value, HtableBytes *key)
 
 /* The bounds of a histogram as landmarks: between two of them are as many rows each time. */
 static HtableTableSize *
-size_of_histogram(HtableMapping *mapping, const AttStatsSlot *slot, double tuples)
+size_of_histogram(HtableMapping *mapping, const AttStatsSlot *slot, MemoryContext context)
 {
 	HtableBytes *keys = palloc(sizeof(HtableBytes) * slot->nvalues);
+	HtableTableSize *size;
 	int			n = 0;
 
 	for (int i = 0; i < slot->nvalues; i++)
@@ -141,7 +127,12 @@ size_of_histogram(HtableMapping *mapping, const AttStatsSlot *slot, double tuple
 		if (key_of_value(mapping, slot->values[i], &keys[n]))
 			n++;
 	}
-	return n < 2 ? NULL : htable_tablesize_of_keys(keys, n, tuples);
+	context = MemoryContextSwitchTo(context);
+	for (int i = 0; i < n; i++)
+		keys[i] = htable_bytes_copy(keys[i]);
+	size = htable_tablesize_of_keys(keys, n < 2 ? 0 : n, n - 1);
+	MemoryContextSwitchTo(context);
+	return size;
 }
 
 /*
@@ -149,14 +140,12 @@ size_of_histogram(HtableMapping *mapping, const AttStatsSlot *slot, double tuple
  * frequent than others are no row keys but those of several versions or cells.
  */
 static HtableTableSize *
-analyzed_size(RelOptInfo *rel, HtableMapping *mapping)
+read_histogram(HtableMapping *mapping, MemoryContext context)
 {
 	HtableTableSize *size = NULL;
 	AttStatsSlot slot;
 	HeapTuple	tuple;
 
-	if (mapping->nkeys != 1 || rel->tuples < 1)
-		return NULL;
 	tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(mapping->relid),
 							Int16GetDatum(mapping->keys[0].column->attnum), BoolGetDatum(false));
 	if (!HeapTupleIsValid(tuple))
@@ -165,7 +154,7 @@ analyzed_size(RelOptInfo *rel, HtableMapping *mapping)
 		get_attstatsslot(&slot, tuple, STATISTIC_KIND_HISTOGRAM, InvalidOid, ATTSTATSSLOT_VALUES))
 	{
 		if (slot.valuetype == mapping->keys[0].column->typid)
-			size = size_of_histogram(mapping, &slot, rel->tuples);
+			size = size_of_histogram(mapping, &slot, context);
 	}
 	free_attstatsslot(&slot);
 	ReleaseSysCache(tuple);
@@ -174,18 +163,24 @@ analyzed_size(RelOptInfo *rel, HtableMapping *mapping)
 
 /* ---- clauses ---- */
 
-/* What is known of where keys are; NULL: nothing. */
-static const HtableTableSize *
-known_size(RelOptInfo *rel)
+/* Holds the key ranges of the relation's restrictions against what is known of where keys are. */
+static void
+find_key_part(PlannerInfo *root, RelOptInfo *rel)
 {
 	HtableRelInfo *info = rel->fdw_private;
+	const HtableTableSize *size = info->size;
+	HtableRangeSet *ranges = NULL;
+	List	   *used;
 
-	if (info->analyzed && !info->looked_up)
-	{
-		info->looked_up = true;
-		info->size = analyzed_size(rel, info->mapping);
-	}
-	return info->size != NULL && info->size->nlandmarks > 0 ? info->size : NULL;
+	info->has_key_part = true;
+	if (info->analyzed ? info->mapping->nkeys == 1 && rel->tuples >= 1 : size != NULL)
+		ranges = known_ranges(root, rel, &info->restrictions, &used);
+	if (ranges != NULL && info->analyzed)
+		size = htable_mapping_histogram(info->mapping, read_histogram);
+	if (ranges == NULL || size == NULL || size->nlandmarks == 0)
+		return;
+	info->key_clauses = used;
+	info->key_part = htable_tablesize_part(size, ranges, info->analyzed ? rel->tuples : size->keys);
 }
 
 /*
@@ -203,23 +198,11 @@ htable_selectivity_of_core(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 double
 htable_selectivity(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 {
-	HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
-	HtableRangeSet *ranges = NULL;
-	List	   *known = NIL;
-	List	   *others = NIL;
-	ListCell   *lc;
+	const HtableRelInfo *info = rel->fdw_private;
 
-	foreach(lc, rinfos)
-	{
-		if (is_known(root, rel, mapping, lfirst_node(RestrictInfo, lc)))
-			known = lappend(known, lfirst(lc));
-		else
-			others = lappend(others, lfirst(lc));
-	}
-	if (known != NIL && known_size(rel) != NULL)
-		ranges = ranges_of(root, rel, mapping, known, &others);
-	if (ranges == NULL)
+	if (!info->has_key_part)
+		find_key_part(root, rel);
+	if (info->key_clauses == NIL || list_difference_ptr(info->key_clauses, rinfos) != NIL)
 		return htable_selectivity_of_core(root, rel, rinfos);
-	return htable_tablesize_part(known_size(rel), ranges) *
-		htable_selectivity_of_core(root, rel, others);
+	return info->key_part * htable_selectivity_of_core(root, rel, list_difference_ptr(rinfos, info->key_clauses));
 }

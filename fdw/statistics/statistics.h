@@ -94,8 +94,8 @@ extern HtableTableSize *htable_tablesize_below(const HtableTableSize *size, Htab
 /* Made of keys, in any order, between which are as many rows each time. */
 extern HtableTableSize *htable_tablesize_of_keys(HtableBytes *keys, int n, double rows);
 
-/* The part of the rows whose keys are in the ranges: 0 to 1. */
-extern double htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges);
+/* Returns the part of the table's `total` rows whose keys are in the ranges, from 0 to 1. */
+extern double htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges, double total);
 
 /* ---- sizes.c: what a session remembers of them ---- */
 

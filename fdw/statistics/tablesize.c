@@ -477,7 +477,7 @@ rows_below(const HtableTableSize *size, HtableBytes key)
 }
 
 double
-htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges)
+htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges, double total)
 {
 	double		rows = 0;
 
@@ -489,12 +489,12 @@ htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges)
 		double		some;
 
 		if (htable_range_is_point(range))
-			some = 1;
+			some = 0;
 		else
 			some = (range->has_upper ? rows_below(size, range->upper) : size->keys) -
 				rows_below(size, range->lower);
 		/* a range that is asked for is likely to hold a row */
-		rows += Max(some, 1);
+		rows += Max(some, size->keys / total);
 	}
 	return Min(rows / size->keys, 1);
 }

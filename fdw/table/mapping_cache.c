@@ -40,7 +40,7 @@
 /* Something may change each time that a declaration is made; then it serves one query. */
 #define MOST_TRIES	5
 
-typedef struct CacheEntry
+typedef struct HtableCacheEntry
 {
 	Oid			relid;
 	HtableMapping *mapping;		/* nobody changes it */
@@ -50,6 +50,8 @@ typedef struct CacheEntry
 	bool		valid;			/* it is in `cache` and the lists */
 	uint32		table;			/* hash values of its entries in the catalogues */
 	uint32		server;
+	uint32		statistics;		/* This is for the first key column. */
+	struct HtableTableSize *histogram;	/* It is NULL until the planner has found one. */
 	List	   *types;			/* likewise, as Oids: types of users that its columns are made of */
 	List	   *rows;			/* relations whose rows are such a type */
 	dlist_node	use;			/* in by_use */
@@ -147,9 +149,9 @@ type_changed(Datum arg, int cacheid, uint32 hashvalue)
 	}
 }
 
-/* Options of a foreign table, or of a server. */
+/* The options of a foreign table or server have changed, or the statistics of a column. */
 static void
-options_changed(Datum arg, int cacheid, uint32 hashvalue)
+row_changed(Datum arg, int cacheid, uint32 hashvalue)
 {
 	dlist_mutable_iter iter;
 
@@ -158,7 +160,7 @@ options_changed(Datum arg, int cacheid, uint32 hashvalue)
 	{
 		CacheEntry *cached = dlist_container(CacheEntry, use, iter.cur);
 
-		if (hashvalue == 0 || hashvalue == (cacheid == FOREIGNSERVEROID ? cached->server : cached->table))
+		if (hashvalue == 0 || hashvalue == (cacheid == FOREIGNSERVEROID ? cached->server : cacheid == FOREIGNTABLEREL ? cached->table : cached->statistics))
 			forget(cached);
 	}
 }
@@ -173,8 +175,9 @@ init_cache(void)
 	cache = hash_create("htable_fdw declarations", 128, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	CacheRegisterRelcacheCallback(relation_changed, (Datum) 0);
 	CacheRegisterSyscacheCallback(TYPEOID, type_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, options_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, options_changed, (Datum) 0);
+	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, row_changed, (Datum) 0);
+	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, row_changed, (Datum) 0);
+	CacheRegisterSyscacheCallback(STATRELATTINH, row_changed, (Datum) 0);
 }
 
 static void note_type(CacheEntry *cached, Oid typid);
@@ -232,6 +235,10 @@ make_entry(Oid relid)
 	cached->relid = relid;
 	cached->context = context;
 	cached->mapping = htable_mapping_read(relid);
+	cached->mapping->cached = cached;
+	if (cached->mapping->nkeys > 0)
+		cached->statistics = GetSysCacheHashValue3(STATRELATTINH, ObjectIdGetDatum(relid),
+												   Int16GetDatum(cached->mapping->keys[0].column->attnum), BoolGetDatum(false));
 	cached->table = GetSysCacheHashValue1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
 	cached->server = GetSysCacheHashValue1(FOREIGNSERVEROID, ObjectIdGetDatum(cached->mapping->serverid));
 	for (int i = 0; i < cached->mapping->natts; i++)
@@ -245,6 +252,16 @@ make_entry(Oid relid)
 }
 
 static void
+count_bytes(CacheEntry *cached)
+{
+	cache_bytes -= cached->bytes;
+	cached->bytes = MemoryContextMemAllocated(cached->context, false);
+	cache_bytes += cached->bytes;
+	while (cache_bytes > MOST_BYTES && dlist_tail_element(CacheEntry, use, &by_use) != cached)
+		forget(dlist_tail_element(CacheEntry, use, &by_use));
+}
+
+static void
 add_to_cache(CacheEntry *cached)
 {
 	HashEntry  *entry = hash_search(cache, &cached->relid, HASH_ENTER, NULL);
@@ -254,10 +271,7 @@ add_to_cache(CacheEntry *cached)
 	dlist_push_head(&by_use, &cached->use);
 	if (cached->types != NIL)
 		dlist_push_head(&with_types, &cached->typed);
-	cached->bytes = MemoryContextMemAllocated(cached->context, false);
-	cache_bytes += cached->bytes;
-	while (cache_bytes > MOST_BYTES && dlist_tail_element(CacheEntry, use, &by_use) != cached)
-		forget(dlist_tail_element(CacheEntry, use, &by_use));
+	count_bytes(cached);
 }
 
 /* What has changed while it was made may be in it by half: then it is made again. */
@@ -349,4 +363,14 @@ htable_mapping_cached_table(Oid relid)
 	const HashEntry *entry = cache != NULL ? hash_search(cache, &relid, HASH_FIND, NULL) : NULL;
 
 	return entry != NULL ? pstrdup(entry->cached->mapping->table_name) : NULL;
+}
+
+const struct HtableTableSize *
+htable_mapping_histogram(HtableMapping *mapping, struct HtableTableSize *(*read) (HtableMapping *mapping, MemoryContext context))
+{
+	CacheEntry *cached = mapping->cached;
+
+	if (cached->histogram == NULL && (cached->histogram = read(mapping, cached->context)) != NULL && cached->valid)
+		count_bytes(cached);
+	return cached->histogram;
 }

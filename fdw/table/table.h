@@ -110,6 +110,7 @@ typedef struct HtableMapping
 	rc_bytes	marker_qualifier;
 	int64		row_ttl;		/* ms that a row lives after its marker was written; 0: no such end */
 	int			max_versions;	/* kept versions read, RC_ALL_VERSIONS = all; shape row: 1 */
+	struct HtableCacheEntry *cached;	/* It is NULL unless this is a copy by htable_mapping_make. */
 } HtableMapping;
 
 /*
@@ -125,6 +126,10 @@ extern HtableMapping *htable_mapping_read(Oid relid);
  * in them hold.  Errors: those of htable_mapping_read.
  */
 extern HtableMapping *htable_mapping_make(Oid relid);
+
+/* Returns the histogram of the row key, which is cached with the declaration.  `read` makes it in that context, or returns NULL. */
+extern const struct HtableTableSize *htable_mapping_histogram(HtableMapping *mapping,
+															  struct HtableTableSize *(*read) (HtableMapping *mapping, MemoryContext context));
 
 /* Its HBase table, in the current memory context, if the declaration is kept; else NULL. */
 extern char *htable_mapping_cached_table(Oid relid);
