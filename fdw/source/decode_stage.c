@@ -38,10 +38,14 @@ decode_next(HtableSource *source, HtableSourceRow *row)
 	HtableDecoder *decoder = source->desc->decoder;
 	ForeignScanState *node = source->desc->node;
 
-	while (decoder->has_more || htable_source_next(source->input, row))
+	for (;;)
 	{
-		if (!decoder->has_more)
+		if (likely(!decoder->has_more))
+		{
+			if (!htable_source_next(source->input, row))
+				break;
 			htable_decoder_load(decoder, row->cells);
+		}
 		if (htable_decoder_next(decoder, node->ss.ss_ScanTupleSlot) && (likely(!row->recheck) || passes_pushed_quals(node)))
 			return true;
 	}

@@ -516,10 +516,10 @@ spool_open(HtableSource *source, HtableRequest *request)
 	return true;
 }
 
-static bool
-spool_next(HtableSource *source, HtableSourceRow *row)
+/* A run that reads HBase again is timed. */
+static pg_noinline bool
+next_of_rerun(Spool *spool, HtableSourceRow *row)
 {
-	Spool	   *spool = (Spool *) source;
 	bool		found;
 
 	if (spool->context != NULL)
@@ -528,19 +528,28 @@ spool_next(HtableSource *source, HtableSourceRow *row)
 			row->cells = htable_rowindex_next(spool->index);
 		while (row->cells != NULL && spool->read.accept != NULL && !spool->read.accept(spool->read.accept_ctx, row->cells));
 		row->recheck = spool->recheck;
-		spool->ended = row->cells == NULL;
-		return !spool->ended;
+		return row->cells != NULL;
 	}
-	if (unlikely(spool->has_rerun) && spool->waits_since == 0)
+	if (spool->waits_since == 0)
 		spool->waits_since = GetCurrentTimestamp();
-	found = htable_source_next(source->input, row);
-	if (unlikely(spool->has_rerun) && row->awaited == NULL)
+	found = htable_source_next(spool->source.input, row);
+	if (row->awaited == NULL)
 	{
 		spool->spent += GetCurrentTimestamp() - spool->waits_since;
 		spool->waits_since = 0;
 	}
-	spool->ended = !found && row->awaited == NULL;
 	return found;
+}
+
+static bool
+spool_next(HtableSource *source, HtableSourceRow *row)
+{
+	Spool	   *spool = (Spool *) source;
+
+	if (likely(!spool->has_rerun) ? htable_source_next(source->input, row) : next_of_rerun(spool, row))
+		return true;
+	spool->ended = row->awaited == NULL;
+	return false;
 }
 
 static void
