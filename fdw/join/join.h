@@ -3,7 +3,7 @@
  *		Joins in which HBase is asked for the rows of many outer rows at a time.
  *
  * lookup_join.c offers the planner a nested loop whose outer side goes through the node
- * of lookup_node.c.  That reads ahead, and the scan on the inner side (fdw/scan/lookup.h)
+ * of lookup_node.c.  That reads ahead, and the scan on the inner side (fdw/source/lookup.h)
  * looks there for whom else it can read.  All that makes a join is the nested loop's.
  */
 #ifndef HTABLE_JOIN_H

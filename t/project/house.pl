@@ -46,5 +46,11 @@ like(complaints_of('regionclient/link/link.c', '#include <zookeeper/zookeeper.h>
 	qr{only quorum\.c uses ZooKeeper}, 'ZooKeeper stays in a program of its own');
 like(complaints_of('fdw/source/fetch.c', '#include "regionclient/link/link.h"'),
 	qr{is the client's own}, 'the fdw sees public headers of the client only');
+like(complaints_of('fdw/source/overlay.c', '#include "spool.h"'),
+	qr{spool\.h belongs to another stage}, 'a stage may not include the header of another');
+like(complaints_of('fdw/source/spool.c', 'ops = &htable_overlay_stage;'),
+	qr{only pipeline\.c names stages}, 'only the builder of the pipeline names stages');
+like(complaints_of('fdw/plan/cost.c', 'if (mapping->options->snapshot != NULL)'),
+	qr{ask the capabilities of the source}, 'the planner may not test for a snapshot');
 
 done_testing();
