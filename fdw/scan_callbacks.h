@@ -1,7 +1,7 @@
 /*
  * scan_callbacks.h
- *		Callbacks of all foreign scans: those of a foreign table, and those that have
- *		HBase compute aggregates.
+ *		These callbacks hand each foreign scan to fdw/scan, or to fdw/compute if it has HBase compute
+ *		aggregates.
  */
 #ifndef HTABLE_SCAN_CALLBACKS_H
 #define HTABLE_SCAN_CALLBACKS_H

@@ -1,10 +1,9 @@
 /*
  * base.h
- *		What all of the PostgreSQL side may use: byte strings, moments, switches.
+ *		All of the PostgreSQL side may use these byte strings, timestamps and settings.
  *
- * Nothing here knows an HBase table, or waits.  Differences between versions of
- * PostgreSQL are in compat.h; the HBase side is regionclient/regionclient.h.
- * Read instant.c first, if you must: the rest explains itself.
+ * Nothing here knows an HBase table, or waits.  Differences between versions of PostgreSQL are in compat.h;
+ * the HBase side is regionclient/regionclient.h.
  */
 #ifndef HTABLE_BASE_H
 #define HTABLE_BASE_H
@@ -26,7 +25,7 @@
 
 /* ---- bytes, for all ---- */
 
-/* As HBase compares row keys, families and qualifiers: unsigned, a prefix first. */
+/* Compares as HBase compares row keys, families and qualifiers: bytes are unsigned, and a prefix comes first. */
 static inline int
 htable_bytes_compare(rc_bytes a, rc_bytes b)
 {
@@ -37,14 +36,14 @@ htable_bytes_compare(rc_bytes a, rc_bytes b)
 	return a.len < b.len ? -1 : (a.len > b.len ? 1 : 0);
 }
 
-/* The same for qsort and bsearch, of rc_bytes or what begins with them. */
+/* Does the same for qsort and bsearch, on rc_bytes or on structs that begin with them. */
 static inline int
 htable_bytes_order(const void *a, const void *b)
 {
 	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
 }
 
-/* The order of a row's cells: by family, then by qualifier. */
+/* Compares in the order of a row's cells, which is by family and then by qualifier. */
 static inline int
 htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, rc_bytes other_qualifier)
 {
@@ -53,7 +52,7 @@ htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, 
 	return cmp != 0 ? cmp : htable_bytes_compare(qualifier, other_qualifier);
 }
 
-/* A copy in the current memory context; never of no memory, so that data is not NULL. */
+/* Returns a copy in the current memory context.  Its data is not NULL, even if it is empty. */
 static inline rc_bytes
 htable_bytes_copy(rc_bytes bytes)
 {
@@ -73,12 +72,12 @@ htable_text_bytes(const char *text)
 
 /* ---- install_path.c ---- */
 
-/* The path of a program or library that is installed beside this one, in current memory. */
+/* Returns the palloc'd path of a program or library that is installed in this library's directory. */
 extern char *htable_install_path(const char *name);
 
 /* ---- instant.c: moments, in ms since 1970 ---- */
 
-/* Moments that timestamptz has not are shown as infinity: the first of them. */
+/* Times from HTABLE_FIRST_INFINITE_MS on do not fit into timestamptz, and are shown as infinity. */
 #define HTABLE_EPOCH_SHIFT_MS \
 	((int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * SECS_PER_DAY * 1000)
 #define HTABLE_FIRST_INFINITE_MS	(END_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
@@ -89,11 +88,11 @@ extern int64 htable_instant_floor(TimestampTz moment);
 /* Stores the distinct timestamps of the cells, ascending, in `times`, which has room for n; returns how many. */
 extern size_t htable_distinct_times(const rc_cell *cells, size_t n, int64 *times);
 
-/* By this machine's clock. */
+/* Returns the time by this machine's clock. */
 extern int64 htable_instant_now(void);
 extern TimestampTz htable_instant_timestamp(int64 ms);
 
-/* The same as a value of the type: timestamptz, or bigint for the number itself. */
+/* Returns a time as a value of the type, which is timestamptz, or bigint for the number itself. */
 extern Datum htable_instant_show(Oid type, int64 ms);
 
 /* ---- settings.c: switches that users have, all on unless set otherwise ---- */
@@ -120,12 +119,12 @@ extern bool htable_enable_lookup_join;
 extern bool htable_enable_aggregate;
 extern bool htable_enable_keep_rows;
 
-/* The most kB of rows that a process keeps for scans that run again; -1 means no limit. */
+/* A process keeps at most so many kB of rows for scans that run again; -1 means no limit. */
 extern int	htable_keep_rows_limit;
 
-/* ... and settings of a superuser */
+/* Only a superuser can set these. */
 extern bool htable_track_calls;
-extern int	htable_log_min_duration;	/* ms, -1: none */
+extern int	htable_log_min_duration;	/* This is in ms; -1 logs nothing. */
 
 extern void htable_settings_init(void);
 

@@ -1,7 +1,6 @@
 /*
  * sender.h
- *		Sends what a statement writes.  Statements make actions; what becomes of
- *		them is the sender's business.
+ *		Sends the actions that a statement makes, and deals with their outcomes.
  */
 #ifndef HTABLE_SENDER_H
 #define HTABLE_SENDER_H
@@ -9,9 +8,8 @@
 #include "fdw/statistics/statistics.h"
 
 /*
- * The sender of a statement for one HBase table: whatever relations of the
- * statement write to it share it, so that actions on a row take effect in the
- * order in which they were made.
+ * A statement has one sender for each HBase table.  All its relations that write to the table share it, so
+ * that the actions on a row take effect in the order in which they were made.
  */
 typedef struct HtableSender HtableSender;
 
@@ -23,35 +21,30 @@ typedef struct HtableRefusal
 	bool		too_old;		/* Its server cannot test a filter. */
 } HtableRefusal;
 
-/*
- * Who makes actions, and hears of those whose results are not just that they
- * were applied.  `number` is what the action was sent with.
- */
+/* The maker of actions hears of those that were not simply applied.  `number` is what the action was sent with. */
 typedef struct HtableListener
 {
 	void	   *ctx;
 
 	/*
-	 * The condition of an action did not hold: true: as foreseen, the statement
-	 * goes on.  False: it fails, and `raise` says with which ERROR, once all
-	 * that was sent has its outcome.  May not raise.
+	 * The condition of an action did not hold.  If this returns true, the statement goes on.  Otherwise
+	 * `raise` raises its ERROR, once all that was sent has its outcome.  `refused` may not raise.
 	 */
 	bool		(*refused) (void *ctx, uint64 number, rc_bytes row);
 	void		(*raise) (void *ctx, uint64 number, rc_bytes row);
 
 	/*
-	 * Nobody knows whether the action was applied: true: its maker will find out.
-	 * False, or NULL: the statement fails.  May not raise.
+	 * Nobody knows whether the action was applied.  If this returns true, its maker will find out.  Otherwise,
+	 * and without this function, the statement fails.  It may not raise.
 	 */
 	bool		(*lost) (void *ctx, uint64 number, const rc_error *error);
 
-	/* The result of an action that wanted one (rc_action.want_result).  May not raise. */
+	/* Takes the result of an action that wanted one (rc_action.want_result).  It may not raise. */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
 
 	/*
-	 * Conditions that did not hold may have been the wrong ones: fills in those
-	 * under which the actions are sent again; kind RC_CONDITION_NONE: the refusal
-	 * was right, and `refused` hears of it.  May wait, and raise.  NULL: all were.
+	 * Conditions that did not hold may have been the wrong ones.  This fills in those under which the actions
+	 * are sent again, or RC_CONDITION_NONE to pass them to `refused`.  It may wait and raise, or be NULL.
 	 */
 	void		(*recheck) (void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
 
@@ -80,14 +73,13 @@ typedef struct HtableWriteObserver
 extern const HtableWriteObserver *htable_write_observer;	/* NULL means that there is none. */
 
 /*
- * The sender of the query that `owner` (its es_query_cxt) belongs to; makes one
- * when needed (no I/O).  It is released by htable_sender_end or, when the
- * query dies, by the reset of `owner`, which then warns of what stays written.
+ * Returns the sender of the query whose es_query_cxt is `owner`, and makes one without I/O if needed.  If the
+ * query fails before htable_sender_end, the reset of `owner` releases it and warns of what stays written.
  */
 extern HtableSender *htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid,
 										 const char *table_name, rc_durability durability);
 
-/* An ERROR of the caller's own tells what stays written. */
+/* Notes that an ERROR of the caller's own tells what stays written. */
 extern void htable_sender_told(HtableSender *sender);
 
 /* Each relation that began ends it.  The last sends the rest, waits for all outcomes, and releases. */
@@ -96,9 +88,8 @@ extern void htable_sender_end(HtableSender *sender);
 extern HtableConnection *htable_sender_connection(const HtableSender *sender);
 
 /*
- * Adds an action (copied).  Its tag is set here: `number` is below 2^48.  Waits
- * while much is on its way, and raises what became of earlier actions: of the
- * listeners' own ERRORs, 40003, or the error of HBase.
+ * Adds a copy of an action, whose tag is made of `number`, which is below 2^48.  It waits while much is in
+ * flight, and raises what became of earlier actions: a listener's ERROR, 40003, or HBase's error.
  */
 extern void htable_sender_send(HtableSender *sender, const HtableListener *listener,
 							   uint64 number, rc_action *action);
@@ -110,13 +101,12 @@ extern void htable_sender_refuse(const char *table_name, const rc_error *err);
 extern void htable_sender_wrote(HtableSender *sender, const rc_action *action);
 
 /*
- * Lets interrupts in while an answer is waited for.  Where they are held, since a cancel
- * would leave a part written, one still ends a wait in which nothing has come since
- * heard_at (ms of the connection's clock), a while ago.
+ * Lets interrupts in during a wait.  Where they are held, since a cancel would leave a part written, one still
+ * ends a wait in which nothing has come for a while after heard_at (ms of the connection's clock).
  */
 extern void htable_sender_heed_interrupts(HtableConnection *connection, int64 heard_at);
 
-/* A number for rc_action.group that no action of the sender has yet. */
+/* Returns a number for rc_action.group that no action of the sender has yet. */
 extern uint64 htable_sender_new_group(HtableSender *sender);
 
 /*
@@ -126,13 +116,12 @@ extern uint64 htable_sender_new_group(HtableSender *sender);
 extern void htable_sender_flush(HtableSender *sender);
 
 /*
- * To be called before an ERROR of the caller's own about rows that HBase has:
- * nothing further is sent, and what was sent gets its outcome, so that it is
- * known what stays written.  40003 where an outcome is not known.
+ * Call this before raising an ERROR about rows that HBase has.  Nothing further is sent, and what was sent
+ * gets its outcome, so that it is known what stays written.  It raises 40003 if an outcome is unknown.
  */
 extern void htable_sender_halt(HtableSender *sender);
 
-/* Totals of the sender, for EXPLAIN ANALYZE; valid after its end, too, as long as the owner. */
+/* Returns the totals for EXPLAIN ANALYZE, also after the sender's end, as long as its owner lives. */
 extern void htable_sender_get_stats(const HtableSender *sender, rc_writer_stats *stats);
 
 #endif							/* HTABLE_SENDER_H */

@@ -1,6 +1,6 @@
 /*
  * bytelog.h
- *		Records one behind the other, in memory and then in a temporary file.
+ *		Stores records one after the other, in memory and then in a temporary file.
  */
 #ifndef HTABLE_BYTELOG_H
 #define HTABLE_BYTELOG_H
@@ -13,22 +13,22 @@
 typedef struct HtableByteLog
 {
 	MemoryContext context;
-	ResourceOwner resowner;		/* of the file */
-	BufFile    *file;			/* NULL: none yet */
-	uint64		in_file;		/* bytes */
-	StringInfoData tail;		/* what follows; the owner appends to it */
+	ResourceOwner resowner;		/* It owns the file. */
+	BufFile    *file;			/* It is NULL until it is needed. */
+	uint64		in_file;		/* The file has so many bytes. */
+	StringInfoData tail;		/* These bytes follow the file's; the owner appends to them. */
 } HtableByteLog;
 
-/* In the current memory context and resource owner. */
+/* Starts a log in the current memory context and resource owner. */
 extern void htable_bytelog_init(HtableByteLog *log);
 
-/* After a whole record: moves the tail into the file if it fills work_mem. */
+/* Moves the tail into the file if it fills work_mem.  Call it after a whole record. */
 extern void htable_bytelog_settle(HtableByteLog *log);
 
-/* Bytes of one record. */
+/* Reads bytes of one record. */
 extern void htable_bytelog_read(HtableByteLog *log, uint64 place, void *into, Size len);
 
-/* Gives back the file. */
+/* Closes the file. */
 extern void htable_bytelog_end(HtableByteLog *log);
 
 static inline uint64

@@ -1,6 +1,6 @@
 /*
  * rowstore.h
- *		Rows that a statement is about to change, as they were read.
+ *		Stores the rows that a statement is about to change, as they were read.
  */
 #ifndef HTABLE_ROWSTORE_H
 #define HTABLE_ROWSTORE_H
@@ -10,11 +10,10 @@
 #include "storage/itemptr.h"
 
 /*
- * What an UPDATE or DELETE has to know of a row besides what SQL shows of it:
- * its key as it is in HBase, and of some cells their timestamps and bytes.  The
- * scan puts it here, and the row carries its place in the junk column ctid.
- * What does not fit into work_mem goes to a temporary file, which the end of
- * the scan closes: core ends what writes before it.
+ * An UPDATE or DELETE must know more of a row than SQL shows: its key as it is in HBase, and the timestamps
+ * and bytes of some cells.  The scan puts these here, and the row carries its place in the junk column ctid.
+ * What exceeds work_mem goes to a temporary file.  The end of the scan closes it, since core ends the writing
+ * node before that.
  */
 typedef struct HtableRowStore HtableRowStore;
 
@@ -22,42 +21,39 @@ typedef struct HtableRowStore HtableRowStore;
 
 typedef struct HtableStoredRow
 {
-	uint64		place;			/* below HTABLE_PLACES; ctid holds it, too */
+	uint64		place;			/* It is below HTABLE_PLACES; ctid holds it, too. */
 	rc_bytes	key;
-	int64		others;			/* newest time of cells that the statement does not write; -1: none */
-	int64		since;			/* older cells are not of this row; 0: there are none */
-	rc_cell    *cells;			/* what is kept; type RC_CELL_DELETE_FAMILY: a time of cells in a family */
+	int64		others;			/* This is the newest time of the cells that the statement does not write, or -1. */
+	int64		since;			/* Older cells belong to an expired row; 0 means that there are none. */
+	rc_cell    *cells;			/* One of type RC_CELL_DELETE_FAMILY stands for a time of a family's cells. */
 	int			ncells;
-	int			nputs;			/* cells of HBase's, which come first and in its order */
+	int			nputs;			/* So many cells of HBase come first, in its order. */
 } HtableStoredRow;
 
-/*
- * The store of a relation (by its place in the range table) in the query that
- * `owner` belongs to, of which it is freed.  make: NULL is no answer.
- */
+/* Returns the store of a range table entry in the query that `owner` belongs to.  Without `make` it may be NULL. */
 extern HtableRowStore *htable_rowstore_find(MemoryContext owner, Index rti, bool make);
 
-/* Gives back its file; nothing may be asked of it any more.  NULL is allowed. */
+/* Closes the file of a store, which may be NULL.  Nothing may be asked of it afterwards. */
 extern void htable_rowstore_end(HtableRowStore *store);
 
-/* Begins a row; then cells, where data NULL is a value not kept; then the row's place. */
+/* These begin a row, add its cells, and return its place.  A value whose data is NULL is not stored. */
 extern void htable_rowstore_begin(HtableRowStore *store, rc_bytes key);
 extern void htable_rowstore_add(HtableRowStore *store, rc_bytes family, rc_bytes qualifier,
 								uint64 timestamp, uint8 type, rc_bytes value);
 extern ItemPointerData htable_rowstore_finish(HtableRowStore *store, int64 others, int64 since);
 
-/* The row at a place, in the current memory context. */
+/* These return the row at a place, in the current memory context. */
 extern HtableStoredRow htable_rowstore_get(HtableRowStore *store, const ItemPointerData *place);
 extern HtableStoredRow htable_rowstore_at(HtableRowStore *store, uint64 place);
 
 /*
- * Did the row come before, from whichever place?  If not, it has come now.
- * by_key: one key is one row; else several parts of a row have the same.
+ * Did the row come before, from whichever place?  If not, it has come now.  With `by_key` one key is one row;
+ * otherwise several parts of a row have the same key.
  */
 extern bool htable_rowstore_came_before(HtableRowStore *store, const ItemPointerData *place,
 										bool by_key);
 
-/* The cell of a column among those kept, or NULL. */
+/* Returns the stored cell of a column, or NULL. */
 extern const rc_cell *htable_rowstore_cell(const HtableStoredRow *row, rc_bytes family,
 										   rc_bytes qualifier);
 

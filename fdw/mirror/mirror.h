@@ -22,10 +22,10 @@
 /* No more apply workers than this can be configured. */
 #define HTABLE_MOST_APPLY_WORKERS	64
 
-extern char *htable_mirror_database;	/* NULL: the library is not preloaded */
-extern int	htable_mirror_compare_interval; /* s; 0: never */
+extern char *htable_mirror_database;	/* It is NULL unless the library is preloaded. */
+extern int	htable_mirror_compare_interval; /* This is in seconds; 0 means never. */
 extern int	htable_mirror_compare_rate; /* This many rows a second are compared; 0 means no limit. */
-extern int	htable_mirror_warn_after;	/* s */
+extern int	htable_mirror_warn_after;	/* This is in seconds. */
 extern int	htable_mirror_workers;
 extern int	htable_mirror_queue_limit;	/* This many changed rows may wait for a mirror. */
 extern bool htable_enable_mirror_direct_delete;
@@ -37,7 +37,7 @@ extern void htable_mirror_init(void);
 /* Is this the database that has workers? */
 extern bool htable_mirror_is_served(void);
 
-/* Where region servers are to send, and how the sink listens there.  Errors: 55000. */
+/* These return where region servers are to send, and how the sink listens there.  They may raise 55000. */
 extern rc_server_name htable_mirror_address(void);
 extern rc_sink_config htable_mirror_sink(const HtableServerOptions *options);
 
@@ -51,13 +51,13 @@ typedef enum HtableWorker
 	HTABLE_WORKERS
 } HtableWorker;
 
-/* What can be wrong for all mirrors. */
+/* These troubles concern all mirrors. */
 typedef enum HtableTrouble
 {
-	HTABLE_TROUBLE_SINK,		/* it does not listen */
+	HTABLE_TROUBLE_SINK,		/* The sink does not listen. */
 	HTABLE_TROUBLE_QUEUE,
 	HTABLE_TROUBLE_DISABLED,	/* The peer is disabled or misconfigured.  With this and those above no change arrives. */
-	HTABLE_TROUBLE_CALLER,		/* it has turned away the last who came */
+	HTABLE_TROUBLE_CALLER,		/* The sink has turned away the last caller. */
 	HTABLE_TROUBLE_OUTBOX,
 	HTABLE_TROUBLE_SWEEP,
 	HTABLE_TROUBLE_PEER,
@@ -70,7 +70,7 @@ extern void htable_worker_preload(void);
 
 /* Starts it, or wakes it.  Errors: 53400. */
 extern void htable_worker_start(HtableWorker worker);
-extern bool htable_worker_wake(HtableWorker worker);	/* false: it does not run */
+extern bool htable_worker_wake(HtableWorker worker);	/* It returns false if the worker does not run. */
 extern bool htable_worker_runs(HtableWorker worker);
 
 /* Returns false if "max_worker_processes" leaves no room for another apply worker. */
@@ -82,7 +82,10 @@ extern void htable_worker_connect(void);
 /* Connects, and ends the worker if another of its kind runs. */
 extern void htable_worker_begin(HtableWorker worker);
 
-/* For the latch, so many ms or a socket (-1: none); then takes signals.  True: the socket is readable. */
+/*
+ * Waits for the latch, so many ms, or a socket (-1 for none), and takes signals.  It returns true if the
+ * socket is readable.
+ */
 extern bool htable_worker_wait(long timeout, int fd);
 
 /*
@@ -91,7 +94,7 @@ extern bool htable_worker_wait(long timeout, int fd);
  */
 extern ErrorData *htable_worker_transact(void (*work) (void *arg), void *arg);
 
-/* The same with the error as text. */
+/* Does the same, but returns the error as text. */
 extern char *htable_worker_attempt(void (*work) (void *arg), void *arg);
 
 /* Returns an error in one line, with its SQLSTATE in front. */
@@ -101,7 +104,7 @@ extern char *htable_mirror_show_error(const ErrorData *error);
 extern void htable_worker_listens(bool listens);
 extern void htable_worker_await_sink(void);
 
-/* NULL: it is over.  What is new goes to the log, too. */
+/* Sets a trouble, or ends it with NULL.  A new one is logged, too. */
 extern void htable_trouble_set(HtableTrouble trouble, const char *text);
 extern char *htable_trouble_get(HtableTrouble trouble);
 
@@ -203,21 +206,21 @@ extern long htable_apply_turn(void);
 
 typedef struct HtableMirror
 {
-	ItemPointerData place;		/* of its row */
+	ItemPointerData place;		/* This is its row's. */
 	Oid			local;
 	Oid			foreign;
-	Oid			creator;		/* whose user mapping keeps the peer */
-	bool		forced;			/* other peers may get the changes, too */
+	Oid			creator;		/* This role's user mapping keeps the peer. */
+	bool		forced;			/* Other peers may get the changes, too. */
 	const char *peer;
-	const char *table_name;		/* of HBase */
-	Bitmapset  *followed;		/* columns of the local table */
-	XLogRecPtr	applied;		/* the last entry of the queue */
-	uint64		source;			/* another one after each gap in what HBase sends */
-	uint64		basis;			/* htable_mirror_rel_basis when the last comparison of all rows began */
+	const char *table_name;		/* This is the HBase table. */
+	Bitmapset  *followed;		/* These columns of the local table are mirrored. */
+	XLogRecPtr	applied;		/* The queue is applied up to this entry. */
+	uint64		source;			/* This changes after each gap in what HBase sends. */
+	uint64		basis;			/* This was htable_mirror_rel_basis when the last comparison of all rows began. */
 	bool		comparing;
-	TimestampTz changed_at;		/* 0: never */
+	TimestampTz changed_at;		/* 0 means never. */
 	TimestampTz compared_at;
-	int64		healed;			/* rows, by the last comparison */
+	int64		healed;			/* The last comparison has corrected so many rows. */
 	const char *warning;		/* This says why HBase does not send its changes; NULL means that it does. */
 	const char *error;
 
@@ -228,36 +231,39 @@ typedef struct HtableMirror
 
 typedef enum HtableMirrorLock
 {
-	HTABLE_LOCK_PEER,			/* who changes it, or adds a mirror */
-	HTABLE_LOCK_QUEUE,			/* of an HBase table: who deletes entries, or will need them */
-	HTABLE_LOCK_MIRROR			/* who writes its row or its table: else an old read could replace a newer one */
+	HTABLE_LOCK_PEER,			/* Changing the peer or adding a mirror takes this lock. */
+	HTABLE_LOCK_QUEUE,			/* Deleting an HBase table's entries, or needing them, takes this one. */
+	HTABLE_LOCK_MIRROR			/* Writers of its row or table take it, so that an old read replaces no newer one. */
 } HtableMirrorLock;
 
-/* Until the transaction ends.  False: somebody has it. */
+/* Takes a lock until the transaction ends.  It returns false if somebody else has it. */
 extern bool htable_mirror_lock(HtableMirrorLock what, uint32 which, bool wait);
 
 /* Tells whether a transaction has a lock that keeps the workers from the mirror. */
 extern bool htable_mirror_is_locked(const HtableMirror *mirror);
 
-/* A table of the extension; NULL: it is not installed, or in an older version.  Errors: 55000 if it was altered. */
+/*
+ * Opens a table of the extension, or returns NULL if the installed version lacks it.  It raises 55000 if it
+ * was altered.
+ */
 extern Relation htable_mirror_open_table(const char *name, int ncolumns, LOCKMODE mode);
 
-/* Of a table; InvalidOid: it has none, or is gone. */
+/* Returns a table's owner, or InvalidOid if it has none or is gone. */
 extern Oid	htable_mirror_owner(Oid table);
 extern Oid	htable_mirror_primary_key(Relation table);
 
-/* As they are committed at this moment, whatever the transaction's snapshot. */
+/* Returns the mirrors as they are committed at this moment, whatever the transaction's snapshot. */
 extern List *htable_mirror_all(void);
-extern HtableMirror *htable_mirror_find(Oid local); /* NULL: it is none */
+extern HtableMirror *htable_mirror_find(Oid local); /* It returns NULL for other tables. */
 
-/* Are both of its tables there?  And all of which that is so. */
+/* The first tells whether both of a mirror's tables exist; the second returns all such mirrors. */
 extern bool htable_mirror_is_whole(const HtableMirror *mirror);
 extern List *htable_mirror_whole(void);
 
 /* Tells whether the mirror may follow this HBase table, which its foreign table names now. */
 extern bool htable_mirror_may_follow(const HtableMirror *mirror, const char *table_name);
 
-/* With its lock.  A row that stays the same is not written. */
+/* Writes the mirror's row, unless it stays the same.  The caller must have its lock. */
 extern void htable_mirror_store(const HtableMirror *mirror);
 
 /* Deletes it with all that the extension's other tables keep for it. */
@@ -282,7 +288,7 @@ typedef struct HtableWaiting
 {
 	int64		entries;
 	int64		rows;
-	TimestampTz oldest;			/* when HBase wrote it */
+	TimestampTz oldest;			/* HBase wrote it at this time. */
 	TimestampTz received;		/* This is the earliest of the entries. */
 	TimestampTz unread;			/* This is the earliest of those whose rows were never read. */
 } HtableWaiting;
@@ -314,7 +320,7 @@ extern void htable_own_add(Oid local, HtableOwnList list, const HtableEntry *ent
 extern void htable_own_delete(const List *entries);
 extern void htable_own_clear(Oid local, HtableOwnList list);
 
-/* Says that changes wait too long; NULL: they do not. */
+/* Returns the warning that changes wait too long, or NULL. */
 extern char *htable_queue_warning(const HtableMirror *mirror);
 
 /* Keeps what comes for a table until the transaction ends. */
@@ -344,7 +350,7 @@ extern void htable_outbox_pass(HtableOutboxPass *pass);
 
 /* ---- mirror_regions.c: what hbase:meta tells of a mirror's table ---- */
 
-/* When the current memory context ends: runs a function, the last one first; releases a connection. */
+/* These run a function, the last one first, or release a connection when the current memory context ends. */
 extern void htable_mirror_at_reset(void (*func) (void *arg), void *arg);
 extern HtableConnection *htable_mirror_hold(HtableConnection *connection);
 
@@ -384,11 +390,11 @@ typedef struct HtablePeerRecord
 } HtablePeerRecord;
 
 extern bool htable_record_exists(void);
-extern HtablePeerRecord *htable_record_read(void);	/* NULL: there is none */
+extern HtablePeerRecord *htable_record_read(void);	/* It returns NULL if there is none. */
 extern void htable_record_write(const HtablePeerRecord *record);
 extern void htable_record_delete(void);
 
-/* No workers will run: tells the log if there is a peer. */
+/* Logs a warning if there is a peer although no workers will run. */
 extern void htable_record_warn(void);
 
 /* ---- mirror_peer.c: HBase's side ---- */
@@ -400,10 +406,10 @@ typedef struct HtableFinding
 	bool		all_families;	/* The peer gets every column family of its table. */
 } HtableFinding;
 
-/* The id of the peer that these mirrors have, or will have. */
+/* Returns the id of the peer that these mirrors have, or will have. */
 extern const char *htable_peer_id(List *mirrors);
 
-/* With HTABLE_LOCK_PEER: sees to it that HBase sends the changes of a new mirror, too, and notes its source. */
+/* Makes HBase send the changes of a new mirror, too, and notes its source.  It needs HTABLE_LOCK_PEER. */
 extern void htable_peer_extend(List *mirrors, HtableMirror *added);
 
 /*
@@ -412,7 +418,7 @@ extern void htable_peer_extend(List *mirrors, HtableMirror *added);
  */
 extern List *htable_peer_tend(List *mirrors, bool repairs, Oid *role);
 
-/* With HTABLE_LOCK_PEER: removes the recorded peer, if any.  NULL, or why it is there still. */
+/* Removes the recorded peer, if any, and returns NULL or why it is still there.  It needs HTABLE_LOCK_PEER. */
 extern char *htable_peer_remove(void);
 
 /* ---- mirror_backlog.c: what HBase has yet to ship ---- */

@@ -1,10 +1,9 @@
 /*
  * mirror_rows.h
- *		How the rows of HBase get into a mirror's table.
+ *		Brings the rows of HBase into a mirror's table.
  *
- * All of this runs as the table's owner, security-restricted, and with the mirror's lock.  Keys
- * become rows by mirror_read.c, and mirror_write.c writes them.  Read mirror_rows.c first, which
- * joins the two.
+ * All of this runs as the table's owner, security-restricted, and with the mirror's lock.  Keys become rows by
+ * mirror_read.c, and mirror_write.c writes them.  Read mirror_rows.c first, which joins the two.
  */
 #ifndef HTABLE_MIRROR_ROWS_H
 #define HTABLE_MIRROR_ROWS_H
@@ -22,9 +21,9 @@ typedef struct HtableMirrorRel
 	Relation	foreign;
 	Relation	local;
 	HtableMapping *mapping;
-	TupleDesc	columns;		/* that both have; those of the key come first */
+	TupleDesc	columns;		/* Both tables have these; those of the key come first. */
 	TupleDesc	keys;
-	List	   *attnos;			/* ... their numbers in the foreign table */
+	List	   *attnos;			/* These are their numbers in the foreign table. */
 
 	/* A worker sets these; in a session they are zero. */
 	int			patience;		/* A region that is silent for so many ms is given up. */
@@ -40,7 +39,7 @@ typedef struct HtableMirrorRel
 	int64		conflicts;		/* These of the failed rows have failed because of other rows. */
 	bool		has_conflicts;	/* A row was newly set aside that will be retried by itself. */
 
-	/* of the caller */
+	/* These are the caller's. */
 	Oid			user;
 	int			security;
 	int			settings;
@@ -49,10 +48,10 @@ typedef struct HtableMirrorRel
 /* Says why a foreign table cannot be mirrored; NULL means that it can. */
 extern const char *htable_mirror_rel_why_not(const HtableMapping *mapping);
 
-/* The declaration of a foreign table that can be mirrored.  Errors: 42809, 42501, 0A000. */
+/* Returns the declaration of a foreign table that can be mirrored.  Errors: 42809, 42501, 0A000. */
 extern HtableMapping *htable_mirror_rel_mapping(Oid foreign);
 
-/* A table with its columns, and later its key. */
+/* These create the local table with its columns, and later add its key. */
 extern Oid	htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name);
 extern void htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local);
 
@@ -85,13 +84,13 @@ typedef struct HtableKeyColumn
 /* Returns them in the order of the index.  Errors: 42P16 where the row key is not the primary key. */
 extern HtableKeyColumn *htable_mirror_rel_key(const HtableMirrorRel *mrel);
 
-/* "l.key = h.key AND …".  Errors: 42P16. */
+/* Returns "l.key = h.key AND …".  Errors: 42P16. */
 extern char *htable_mirror_rel_same_key(const HtableMirrorRel *mrel);
 
 /* Returns a number that changes with the way in which rows are decoded. */
 extern uint64 htable_mirror_rel_declaration(const HtableMirrorRel *mrel);
 
-/* A number that changes with all after which rows may differ, although no log tells. */
+/* Returns a number that changes whenever rows may come to differ although the WAL does not tell. */
 extern uint64 htable_mirror_rel_basis(const HtableMirrorRel *mrel, uint64 source);
 
 /* ---- mirror_read.c: rows of HBase, decoded ---- */
@@ -333,7 +332,10 @@ extern void htable_spellings_clear(Oid local);
 
 /* ---- mirror_copy.c ---- */
 
-/* Fills a table of htable_mirror_rel_create.  -1: an event trigger has made more of it, and it stays empty. */
+/*
+ * Fills a table of htable_mirror_rel_create.  If an event trigger has changed it, it stays empty, and the
+ * result is -1.
+ */
 extern int64 htable_mirror_rel_copy(const HtableMirrorRel *mrel);
 
 /* ---- mirror_compare.c ---- */

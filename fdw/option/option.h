@@ -1,10 +1,9 @@
 /*
  * option.h
- *		What users set on servers, user mappings, tables and columns.
+ *		Users set these options on servers, user mappings, tables and columns.
  *
- * In come the strings that PostgreSQL keeps; out come structs with every default
- * filled in.  A new option is a row in the table of option.c and a field here;
- * option_validator.c refuses bad ones when they are written.
+ * The strings that PostgreSQL keeps become structs with every default filled in.  A new option is a row in the
+ * table of option.c and a field here; option_validator.c refuses bad ones when they are written.
  */
 #ifndef HTABLE_OPTION_H
 #define HTABLE_OPTION_H
@@ -48,26 +47,26 @@ extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capa
 
 typedef enum HtableShape
 {
-	HTABLE_SHAPE_ROW,			/* one SQL row per HBase row */
-	HTABLE_SHAPE_VERSIONS,		/* one SQL row per row key and timestamp */
-	HTABLE_SHAPE_CELLS			/* one SQL row per cell */
+	HTABLE_SHAPE_ROW,			/* Each HBase row is one SQL row. */
+	HTABLE_SHAPE_VERSIONS,		/* Each row key and timestamp is one. */
+	HTABLE_SHAPE_CELLS			/* Each cell is one. */
 } HtableShape;
 
 typedef enum HtableEncoding
 {
-	HTABLE_ENCODING_TEXT,		/* UTF-8 of PostgreSQL's text form, fixed settings */
-	HTABLE_ENCODING_BINARY,		/* HBase Bytes */
-	HTABLE_ENCODING_ORDERED,	/* HBase OrderedBytes */
-	HTABLE_ENCODING_PHOENIX,	/* the types of Apache Phoenix */
-	HTABLE_ENCODING_HIVE,		/* Apache Hive's text */
-	HTABLE_ENCODING_HIVE_BINARY,	/* Apache Hive's binary storage */
-	HTABLE_ENCODING_JSON		/* JSON */
+	HTABLE_ENCODING_TEXT,		/* This is PostgreSQL's text form in UTF-8, with fixed settings. */
+	HTABLE_ENCODING_BINARY,		/* This is HBase's class Bytes. */
+	HTABLE_ENCODING_ORDERED,	/* This is HBase's class OrderedBytes. */
+	HTABLE_ENCODING_PHOENIX,
+	HTABLE_ENCODING_HIVE,
+	HTABLE_ENCODING_HIVE_BINARY,
+	HTABLE_ENCODING_JSON
 } HtableEncoding;
 
-/* Of what sorts by itself: encodings "ordered" and "phoenix". */
+/* The encodings "ordered" and "phoenix" have a sort order of their own. */
 typedef enum HtableOrder
 {
-	HTABLE_ORDER_NONE,			/* not given */
+	HTABLE_ORDER_NONE,			/* The option is not given. */
 	HTABLE_ORDER_ASC,
 	HTABLE_ORDER_DESC
 } HtableOrder;
@@ -79,7 +78,7 @@ typedef enum HtableFullScan
 	HTABLE_FULL_SCAN_ERROR
 } HtableFullScan;
 
-/* What a read of the past gets where the families may not know it any more. */
+/* This says what a time travel query gets if the families may have dropped its versions. */
 typedef enum HtablePastReads
 {
 	HTABLE_PAST_READS_WARN,
@@ -87,14 +86,14 @@ typedef enum HtablePastReads
 	HTABLE_PAST_READS_ALLOW
 } HtablePastReads;
 
-/* Who says who the user is. */
+/* This says how HBase knows the user. */
 typedef enum HtableAuth
 {
-	HTABLE_AUTH_SIMPLE,			/* we do, and HBase believes it */
+	HTABLE_AUTH_SIMPLE,			/* HBase believes the name that it is told. */
 	HTABLE_AUTH_KERBEROS
 } HtableAuth;
 
-/* What a scan gets of which HBase's ACLs hide a part. */
+/* This says what a scan gets if HBase's ACLs hide a part of the table. */
 typedef enum HtablePartialReads
 {
 	HTABLE_PARTIAL_READS_ERROR,
@@ -102,173 +101,173 @@ typedef enum HtablePartialReads
 	HTABLE_PARTIAL_READS_ALLOW
 } HtablePartialReads;
 
-/* When changes are written. */
+/* This says when changes are written. */
 typedef enum HtableWriteMode
 {
-	HTABLE_WRITE_THROUGH,		/* while the statement runs */
-	HTABLE_WRITE_TRANSACTION	/* by COMMIT */
+	HTABLE_WRITE_THROUGH,		/* They are written while the statement runs. */
+	HTABLE_WRITE_TRANSACTION	/* COMMIT writes them. */
 } HtableWriteMode;
 
-/* What INSERT does where the row is there already. */
+/* This says what INSERT does if the row exists. */
 typedef enum HtableInsertMode
 {
-	HTABLE_INSERT_MODE_INSERT,	/* 23505 */
-	HTABLE_INSERT_MODE_UPSERT	/* it is overwritten, column by column */
+	HTABLE_INSERT_MODE_INSERT,	/* It raises 23505. */
+	HTABLE_INSERT_MODE_UPSERT	/* It overwrites the row, column by column. */
 } HtableInsertMode;
 
-/* When an INSERT that waits for COMMIT looks whether its rows are there. */
+/* This says when an INSERT that waits for COMMIT checks whether its rows exist. */
 typedef enum HtableUniqueCheck
 {
 	HTABLE_UNIQUE_STATEMENT,
 	HTABLE_UNIQUE_COMMIT
 } HtableUniqueCheck;
 
-/* What to do with a cell (or key) that does not decode. */
+/* This says what becomes of a cell or key that does not decode. */
 typedef enum HtableOnBad
 {
 	HTABLE_ON_BAD_ERROR,
-	HTABLE_ON_BAD_NULL,			/* cells: NULL, and one WARNING per scan */
-	HTABLE_ON_BAD_SKIP			/* keys: leave the row out, and one WARNING per scan */
+	HTABLE_ON_BAD_NULL,			/* The cell is NULL, with one WARNING for the scan. */
+	HTABLE_ON_BAD_SKIP			/* The row is left out likewise. */
 } HtableOnBad;
 
-/* What the values of a map are made of. */
+/* This says what the values of a map are made of. */
 typedef enum HtableMapEncoding
 {
-	HTABLE_MAP_TEXT,			/* the cell's text */
-	HTABLE_MAP_HEX				/* its bytes in hexadecimal */
+	HTABLE_MAP_TEXT,			/* They are the cells' text. */
+	HTABLE_MAP_HEX				/* They are the cells' bytes in hexadecimal. */
 } HtableMapEncoding;
 
 /*
- * Options of a foreign table, resolved with the server's and the defaults; palloc'd
- * strings.  htable_fdw_options() lists them in the order of these fields.
+ * These are the options of a foreign table, resolved with the server's and the defaults.  htable_fdw_options()
+ * lists them in the order of the fields.  Strings are palloc'd, or NULL if not given; sizes are in bytes.
  */
 typedef struct HtableTableOptions
 {
-	const char *table_name;	/* without the namespace "default" */
-	char	   *family;			/* NULL: none */
-	char	   *extra_families; /* a list; NULL: none */
-	char	   *former_columns; /* a list; NULL: none */
-	char	   *snapshot;		/* NULL: region servers are asked */
+	const char *table_name;	/* It lacks the namespace "default". */
+	char	   *family;
+	char	   *extra_families; /* This and the next are lists. */
+	char	   *former_columns;
+	char	   *snapshot;
 	HtableShape shape;
 	int			max_versions;
-	char	   *as_of;			/* NULL: none */
+	char	   *as_of;
 	bool		raw;
 	HtableEncoding encoding;
-	char	   *key_prefix;		/* with escapes; NULL: none */
-	int			salt_buckets;	/* 0: keys are not salted */
-	char	   *row_marker;		/* "family:qualifier", NULL: none */
-	int			row_ttl;		/* s; 0: none */
+	char	   *key_prefix;		/* It has escapes. */
+	int			salt_buckets;	/* 0 means that keys are not salted. */
+	char	   *row_marker;		/* It has the form "family:qualifier". */
+	int			row_ttl;		/* This is in seconds; 0 means no limit. */
 	bool		cache_blocks;
-	Size		scan_window;	/* bytes */
+	Size		scan_window;
 	int			scan_concurrency;
 	HtableFullScan full_scan;
 	HtablePastReads past_reads;
 	HtablePartialReads partial_reads;
 	bool		use_remote_estimate;
-	Size		analyze_size;	/* bytes */
+	Size		analyze_size;
 	HtableMapEncoding map_encoding;
 	HtableOnBad on_bad_value;
 	HtableOnBad on_bad_key;
-	int			parallel_workers;	/* -1: not given */
+	int			parallel_workers;	/* It is -1 if it is not given. */
 	bool		async_capable;
 	bool		updatable;
-	char	   *read_only_reason;	/* NULL: none */
+	char	   *read_only_reason;
 	bool		truncatable;
 	HtableWriteMode write_mode;
 	HtableInsertMode insert_mode;
 	HtableUniqueCheck unique_check;
 	rc_durability durability;
-	int			batch_size;		/* rows */
+	int			batch_size;		/* This counts rows. */
 	const HtableCapabilities *can;	/* The options above choose the source. */
 } HtableTableOptions;
 
-/* Server and user mapping options, resolved with their defaults; palloc'd strings. */
+/* These are the options of a server and user mapping, resolved likewise.  Timeouts are in ms. */
 typedef struct HtableServerOptions
 {
 	char	   *server_name;
-	char	   *quorum;			/* NULL: bootstrap is given */
-	char	   *bootstrap;		/* NULL: quorum is given */
-	char	   *storage;		/* in place of both: "file:///folder" */
+	char	   *quorum;			/* One of this and the next two is given. */
+	char	   *bootstrap;
+	char	   *storage;		/* It has the form "file:///directory". */
 	char	   *znode_parent;
-	char	   *hosts;			/* NULL: none */
-	char	   *user;			/* HBase user of the mapping, or the role's name; NULL: who logs in */
+	char	   *hosts;
+	char	   *user;			/* HBase knows the role by this name; NULL means that it is the principal. */
 	HtableAuth	auth;
-	char	   *keytab;			/* with Kerberos: who logs in */
+	char	   *keytab;			/* This and the next log in by Kerberos. */
 	char	   *principal;
 	char	   *service_principal;
-	char	   *master_principal;	/* NULL: the same */
+	char	   *master_principal;	/* NULL means the service_principal. */
 	rc_protection protection;
 	bool		tls;
-	char	   *tls_ca;			/* NULL: what the system trusts */
+	char	   *tls_ca;			/* NULL means the system's authorities. */
 	char	   *tls_cert;
 	char	   *tls_key;
-	int			connect_timeout;	/* ms */
-	int			rpc_timeout;	/* ms */
-	int			operation_timeout;	/* ms */
-	Size		max_response_size;	/* bytes */
-	Size		fetch_bytes;	/* bytes */
+	int			connect_timeout;
+	int			rpc_timeout;
+	int			operation_timeout;
+	Size		max_response_size;
+	Size		fetch_bytes;
 	bool		keep_connections;
 	bool		weak_write_check;
-	HtableTableOptions tables;	/* the options that tables inherit; the other fields are empty */
+	HtableTableOptions tables;	/* Only the options that tables inherit are set. */
 } HtableServerOptions;
 
-/* Errors: 42704-class when there is no user mapping (core's own). */
+/* Core raises 42704 if there is no user mapping. */
 extern HtableServerOptions *htable_server_options(Oid serverid, Oid userid);
 
 #define HTABLE_STORAGE_SCHEME	"file://"
 
-/* The same for reading files, which needs no user mapping.  Errors: HV00J without "storage". */
+/* Returns the options for reading files, which needs no user mapping.  It raises HV00J without "storage". */
 extern HtableServerOptions *htable_storage_options(Oid serverid);
 extern bool htable_server_has_storage(Oid serverid);
 
-/* Errors: 42501 unless the current role may say which files are read. */
+/* Raises 42501 unless the current role may say which files are read. */
 extern void htable_option_check_reads_files(const char *option);
 
-/* Options of one column, resolved with the table's. */
+/* These are the options of a column, resolved with the table's.  Those that are not given are NULL or 0. */
 typedef struct HtableColumnOptions
 {
-	char	   *column;			/* NULL: not given */
+	char	   *column;
 	HtableEncoding encoding;
 	HtableOrder order;
-	char	   *phoenix_type;	/* NULL: as the SQL type says */
+	char	   *phoenix_type;
 	HtableMapEncoding map_encoding;
-	int			length;			/* 0: not given */
-	int			element;		/* likewise */
-	char	   *terminator;		/* with escapes; NULL: not given */
+	int			length;
+	int			element;
+	char	   *terminator;		/* This and `missing` have escapes. */
 	HtableOnBad on_bad_value;
-	char	   *missing;		/* with escapes; NULL: not given */
+	char	   *missing;
 } HtableColumnOptions;
 
-/* What an imported table shows of the families of HBase's. */
+/* This says what an imported table shows of HBase's families. */
 typedef enum HtableImportColumns
 {
-	HTABLE_IMPORT_QUALIFIERS,	/* a column for each qualifier that was seen */
-	HTABLE_IMPORT_MAPS			/* a map for each family */
+	HTABLE_IMPORT_QUALIFIERS,	/* Each qualifier that was seen becomes a column. */
+	HTABLE_IMPORT_MAPS			/* Each family becomes a map. */
 } HtableImportColumns;
 
-/* Who says what an imported table is. */
+/* This says where the declaration of an imported table comes from. */
 typedef enum HtableImportSource
 {
-	HTABLE_IMPORT_AUTO,			/* Phoenix's catalogue, a sample where that knows nothing */
-	HTABLE_IMPORT_HBASE,		/* a sample */
-	HTABLE_IMPORT_PHOENIX		/* Phoenix's catalogue */
+	HTABLE_IMPORT_AUTO,			/* It comes from Phoenix's catalogue, or else from a sample. */
+	HTABLE_IMPORT_HBASE,		/* It comes from a sample. */
+	HTABLE_IMPORT_PHOENIX		/* It comes from Phoenix's catalogue. */
 } HtableImportSource;
 
-/* Names of imported tables and columns. */
+/* This applies to the names of imported tables and columns. */
 typedef enum HtableImportCase
 {
 	HTABLE_CASE_KEEP,
 	HTABLE_CASE_LOWER
 } HtableImportCase;
 
-/* Types of columns that a sample shows. */
+/* This says which types a sample may give to columns. */
 typedef enum HtableImportTypes
 {
-	HTABLE_TYPES_SAFE,			/* text and bytea */
-	HTABLE_TYPES_GUESS			/* and integers */
+	HTABLE_TYPES_SAFE,			/* They are text or bytea. */
+	HTABLE_TYPES_GUESS			/* They may be integers, too. */
 } HtableImportTypes;
 
-/* Options of IMPORT FOREIGN SCHEMA. */
+/* These are the options of IMPORT FOREIGN SCHEMA. */
 typedef struct HtableImportOptions
 {
 	HtableImportSource source;
@@ -279,29 +278,29 @@ typedef struct HtableImportOptions
 	HtableImportColumns columns;
 } HtableImportOptions;
 
-/* Errors: HV00D, 22023, 42710. */
+/* This may raise HV00D, 22023 or 42710. */
 extern HtableImportOptions *htable_import_options(List *given);
 
-/* The name of an HBase table in its one form, the same as in HtableTableOptions.  Errors: 22023. */
+/* Returns the name of an HBase table in the form that HtableTableOptions has, or raises 22023. */
 extern const char *htable_option_table_name(const char *value);
 
-/* The name of a snapshot, in UTF-8.  Errors: 22023. */
+/* Returns the name of a snapshot in UTF-8, or raises 22023. */
 extern const char *htable_option_snapshot(const char *value);
 
-/* Why the option `column` cannot be this, or NULL. */
+/* Returns why the option `column` cannot have this value, or NULL. */
 extern const char *htable_option_refuses_column(const char *value);
 
 extern HtableTableOptions *htable_table_options(Oid relid);
 extern HtableColumnOptions *htable_column_options(Oid relid, AttrNumber attnum,
 												  const HtableTableOptions *table);
 
-/* The bytes that an option writes with escapes (\xNN, \\), in UTF-8. */
+/* Returns the bytes that an option writes with escapes (\xNN, \\), in UTF-8. */
 extern rc_bytes htable_option_bytes(const char *value);
 
 /* Returns the comma-separated entries of an option as strings that keep their escapes.  The value may be NULL. */
 extern List *htable_option_entries(const char *value);
 
-/* The reverse of htable_option_bytes; text: the bytes as text of the database, NULL where they are none. */
+/* Does the reverse of htable_option_bytes.  `text` has the bytes as text of the database, or is NULL. */
 extern char *htable_option_escape(rc_bytes bytes, const char *text);
 
 /* Appends "family:qualifier" with escapes to a comma-separated list. */
@@ -314,7 +313,7 @@ extern const char *htable_check_table_name(const char *value, const char **must)
 extern const char *htable_check_namespace(const char *value, const char **must);
 extern const char *htable_check_family(const char *value, const char **must);
 
-/* The option of that name in a list, or NULL. */
+/* Returns the option of that name in a list, or NULL. */
 extern DefElem *htable_option_given(List *given, const char *name);
 
 #endif							/* HTABLE_OPTION_H */

@@ -1,7 +1,7 @@
 /*
  * pending_parts.h
- *		What waits, as its own files see it: pending.c (changes come, subtransactions take
- *		them back, memory is freed) and pending_read.c (what readers see).
+ *		The files of this directory share these structs.  pending.c adds changes, takes back those of
+ *		subtransactions and frees memory; pending_read.c finds what readers see.
  */
 #ifndef HTABLE_PENDING_PARTS_H
 #define HTABLE_PENDING_PARTS_H
@@ -11,26 +11,23 @@
 
 #include "common/hashfn.h"
 
-/*
- * What a row has by a command, in sum with the changes of earlier ones, but not with
- * those that are in runs.
- */
+/* This is a row's net change up to a command, without the changes that are in runs. */
 typedef struct HtableVersion
 {
-	struct HtableVersion *older;	/* of the row */
-	struct HtableVersion *before;	/* made before, of whichever row */
+	struct HtableVersion *older;	/* This is the row's version before. */
+	struct HtableVersion *before;	/* This one was made before, of whichever row. */
 	struct HtablePendingRow *row;
 	CommandId	command;
-	int			level;			/* of the subtransaction */
+	int			level;			/* This is the subtransaction's. */
 	struct HtableWriting *writing;
-	int			rows;			/* that the foreign table has more by it */
-	uint32		len;			/* of the packed net change, which follows */
+	int			rows;			/* The change adds so many rows to the foreign table. */
+	uint32		len;			/* The packed net change follows, with so many bytes. */
 } HtableVersion;
 
 typedef struct HtablePendingRow
 {
 	rc_bytes	key;
-	HtableVersion *newest;		/* NULL: changed back */
+	HtableVersion *newest;		/* It is NULL if all changes were taken back. */
 } HtablePendingRow;
 
 typedef struct HtableKeyEntry
@@ -51,14 +48,14 @@ typedef struct HtableKeyEntry
 #define SH_DECLARE
 #include "lib/simplehash.h"
 
-/* Those who write to a table. */
+/* This describes one writer of a table. */
 typedef struct HtableWriting
 {
 	HtableWriter writer;
-	int			place;			/* among the table's */
-	double		rows;			/* that its foreign table has more */
-	double		analyzed_rows;	/* the same when ANALYZE last ran on that table */
-	float4		analyzed_total; /* all rows that it found then */
+	int			place;			/* This is its index among the table's writers. */
+	double		rows;			/* It has added so many rows to its foreign table. */
+	double		analyzed_rows;	/* It had added so many when ANALYZE last ran on that table. */
+	float4		analyzed_total; /* ANALYZE found so many in all. */
 } HtableWriting;
 
 struct HtablePending
@@ -66,27 +63,27 @@ struct HtablePending
 	HtablePending *next;
 	Oid			serverid;
 	char	   *table_name;
-	List	   *writings;		/* HtableWriting * */
-	List	   *runs;			/* HtableRun *, oldest first */
-	int64		nfrozen;		/* records in them */
+	List	   *writings;		/* These are HtableWriting. */
+	List	   *runs;			/* These are HtableRun, oldest first. */
+	int64		nfrozen;		/* The runs have so many records. */
 
-	/* rows in memory */
+	/* This has the rows in memory. */
 	pendingkeys_hash *keys;
-	HtablePendingRow **rows;	/* the first `nsorted` by their keys */
+	HtablePendingRow **rows;	/* The first `nsorted` are sorted by key. */
 	int			nrows;
 	int			nsorted;
 	int			max_rows;
 };
 
-/* A version in a run's record, which has them newest first. */
+/* A run's record has these versions, newest first. */
 typedef struct HtableFrozenVersion
 {
 	CommandId	command;
-	int			writing;		/* its place */
-	uint32		len;			/* of the packed net change, which follows */
+	int			writing;		/* This is the writer's index. */
+	uint32		len;			/* The packed net change follows, with so many bytes. */
 } HtableFrozenVersion;
 
-/* Before this role changes the row: 42501 if somebody else has, whose HBase user may not (writer_privileges.c). */
+/* Raises 42501 if another role has changed the row whose HBase user may not (writer_privileges.c). */
 extern void htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid);
 
 /* Was the command's subtransaction rolled back?  Versions in runs stay there. */

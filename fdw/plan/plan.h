@@ -1,11 +1,9 @@
 /*
  * plan.h
- *		Clauses of a query -> conditions for HBase, paths and their costs.
+ *		Turns the clauses of a query into conditions for HBase, and into paths with their costs.
  *
- * In come PostgreSQL's clauses; out come plans, which say what HBase does and what is
- * checked here.  clause.c takes a clause apart, plan.c puts paths and plans together,
- * cost.c prices them.  Read them in this order.  What a condition means with its
- * values is pushdown's business.
+ * A plan says what HBase does and what is checked here.  clause.c takes a clause apart, plan.c puts paths and
+ * plans together, and cost.c prices them; read them in this order.  fdw/pushdown applies values to conditions.
  */
 #ifndef HTABLE_PLAN_H
 #define HTABLE_PLAN_H
@@ -17,9 +15,9 @@
 typedef enum HtableMapUse
 {
 	HTABLE_MAPUSE_NONE,
-	HTABLE_MAPUSE_TEXT,			/* map->>'key' */
-	HTABLE_MAPUSE_JSON,			/* map->'key', map['key'] */
-	HTABLE_MAPUSE_EXISTS		/* map ? 'key' */
+	HTABLE_MAPUSE_TEXT,			/* This is map->>'key'. */
+	HTABLE_MAPUSE_JSON,			/* This is map->'key' or map['key']. */
+	HTABLE_MAPUSE_EXISTS		/* This is map ? 'key'. */
 } HtableMapUse;
 
 /* Is the node such a use, of which map and with what key? */
@@ -36,8 +34,8 @@ typedef struct HtableClause
 {
 	HtableClauseState state;
 	HtableTarget target;
-	List	   *cond;			/* NIL when local */
-	const char *reason;			/* a few words for EXPLAIN */
+	List	   *cond;			/* It is NIL if the clause is local. */
+	const char *reason;			/* EXPLAIN shows these words. */
 	int			first_expr;		/* Its right sides are these of HtableClauses.exprs. */
 	int			nexprs;
 } HtableClause;
@@ -47,11 +45,11 @@ typedef struct HtableClauseContext
 	PlannerInfo *root;
 	RelOptInfo *rel;
 	HtableMapping *mapping;
-	List	   *exprs;			/* right sides met so far: becomes fdw_exprs */
+	List	   *exprs;			/* This collects the right sides. */
 
-	/* clause.c's own */
-	bool		as_cells;		/* conditions on cells are looked for, else those on the rest */
-	int			depth;			/* of the AND and OR around */
+	/* These belong to clause.c. */
+	bool		as_cells;		/* Conditions on cells are looked for, and not those on keys and times. */
+	int			depth;			/* So many ANDs and ORs are around. */
 } HtableClauseContext;
 
 /* ---- clause_operand.c ---- */
@@ -68,10 +66,10 @@ extern bool htable_has_changing_hash(Node *node, PlannerInfo *root);
 typedef struct HtableClauses
 {
 	List	   *rinfos;
-	HtableClause *clauses;		/* one for each */
+	HtableClause *clauses;		/* There is one for each of rinfos. */
 	List	   *exprs;			/* The right sides of the conditions become fdw_exprs. */
-	double		keys;			/* so many keys, about; 0: no such bound */
-	bool	   *single;			/* by part of the key: it has one value, in one form */
+	double		keys;			/* They leave about so many keys; 0 means that they set no such bound. */
+	bool	   *single;			/* This tells for each key part whether it has one value, in one form. */
 } HtableClauses;
 
 /* Classifies each set of a relation's clauses once, so the result may have them in another order. */
@@ -84,7 +82,7 @@ extern bool htable_asof_clause(HtableClauseContext *cx, Node *clause, HtableClau
 
 /* ---- order.c: the order that a scan gives for free ---- */
 
-/* The leading part of the query's order that is the order of the keys, in either direction. */
+/* Returns the leading part of the query's order that is the order of the keys, in either direction. */
 extern List *htable_order_of_query(PlannerInfo *root, RelOptInfo *rel,
 								   HtableMapping *mapping, const bool *single,
 								   bool *reversed);
@@ -93,11 +91,11 @@ extern List *htable_order_of_query(PlannerInfo *root, RelOptInfo *rel,
 extern bool htable_order_pathkey_is_column(PathKey *pathkey, RelOptInfo *rel,
 										   const HtableColumn *column);
 
-/* The same for merge joins, where the query itself asks for none. */
+/* Returns the order of the keys that merge joins can use, where the query itself asks for none. */
 extern List *htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel,
 									const HtableMapping *mapping, bool *reversed);
 
-/* The order that a scan in one direction has, whether or not the query asks for it. */
+/* Returns the order that a scan in one direction has, whether or not the query asks for it. */
 extern List *htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, const bool *single,
 								  bool reversed);
 
@@ -105,46 +103,46 @@ extern List *htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const Htab
 
 extern double htable_selectivity(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
-/* The same without what is known of keys. */
+/* Does the same without what is known of keys. */
 extern double htable_selectivity_of_core(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
 /* ---- cost.c: sizes of relations, rows and costs of their scans ---- */
 
-/* Of one row of a scan. */
+/* This describes one row of a scan. */
 typedef struct HtableRowCost
 {
-	Cost		read;			/* the region server reads and tests it */
-	Cost		send;			/* it passes, and comes here */
+	Cost		read;			/* The source reads and tests it. */
+	Cost		send;			/* It passes, and comes here. */
 	double		stored_bytes;
-	double		bytes;			/* that are sent */
+	double		bytes;			/* So many bytes are sent. */
 } HtableRowCost;
 
-/* rel->fdw_private */
+/* This is rel->fdw_private. */
 typedef struct HtableRelInfo
 {
 	HtableMapping *mapping;
-	HtableClauses restrictions; /* what becomes of baserestrictinfo */
+	HtableClauses restrictions; /* These are the clauses of baserestrictinfo, in its order. */
 	List	   *classified;		/* This has the HtableClauses of all sets of clauses so far. */
-	bool		by_keys;		/* they fix the row keys */
-	bool		has_rows;		/* rel->rows is what they leave */
-	bool		has_changing_hash;	/* htable_has_changing_hash holds for an expression that the scan may get */
-	bool		analyzed;		/* PostgreSQL has statistics */
-	struct HtableTableSize *size;	/* what is known of keys (statistics.h), or NULL */
+	bool		by_keys;		/* They fix the row keys. */
+	bool		has_rows;		/* rel->rows is what they leave. */
+	bool		has_changing_hash;	/* htable_has_changing_hash holds for an expression that the scan may get. */
+	bool		analyzed;		/* PostgreSQL has statistics. */
+	struct HtableTableSize *size;	/* Without them HBase has told this, or it is NULL. */
 
 	/* selectivity.c sets these when it is first asked. */
 	bool		has_key_part;
 	List	   *key_clauses;	/* These restrictions make key ranges that are known while planning. */
 	double		key_part;		/* The ranges hold this part of the rows. */
 
-	/* rowcost.c's */
+	/* rowcost.c sets these. */
 	HtableRowCost row;
-	double		tests;			/* comparisons that the restrictions make of cells, about */
-	List	   *unsent;			/* those of the restrictions whose bytes are compared here */
+	double		tests;			/* The restrictions make about so many comparisons of cells. */
+	List	   *unsent;			/* These restrictions compare their bytes here, and not by a filter. */
 } HtableRelInfo;
 
 extern void htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid);
 
-/* Of the scan by the restrictions of the relation, and by those of param_info unless it is NULL. */
+/* Prices the scan by the restrictions of the relation, and by those of param_info unless it is NULL. */
 extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 							 double *rows, Cost *startup, Cost *total);
 
@@ -152,33 +150,30 @@ extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *
 extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);
 extern double htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent);
 
-/* Of a path that is for one row of a join: what it costs when it reads for so many, as many at a time as that. */
+/* Prices a path for one outer row of a join when it reads for so many rows, in batches. */
 extern Cost htable_cost_lookup(const Path *path, double rows, double at_a_time);
 
 /* Returns HTABLE_PRIVATE_SPOOL for the scan by these clauses. */
 extern List *htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);
 
-/* That HBase computes aggregates of the rows that the restrictions leave, in so many passes. */
+/* Prices the aggregates that HBase computes, in so many passes, of the rows that the restrictions leave. */
 extern void htable_cost_compute(PlannerInfo *root, RelOptInfo *rel, int passes, Cost *startup, Cost *total);
 
-/* How many times faster region servers are for so many processes. */
+/* Returns how many times faster region servers are for so many processes. */
 extern double htable_cost_servers_gain(double processes);
 
 /* Would region servers have much to do again if each process ran the scan for itself? */
 extern bool htable_cost_is_large(PlannerInfo *root, RelOptInfo *rel);
 
-/* How many workers may help with the scan, 0: it is too small; and what each process then has. */
+/* These return how many workers may help with the scan, which is 0 if it is too small, and what each process has. */
 extern int	htable_cost_workers(PlannerInfo *root, RelOptInfo *rel);
 extern void htable_cost_shared_scan(PlannerInfo *root, RelOptInfo *rel, int workers,
 									double *rows, Cost *startup, Cost *total);
 
-/* Average bytes of a column's cells. */
+/* Returns the average bytes of a column's cells. */
 extern int	htable_cost_cell_bytes(const HtableMapping *mapping, const HtableColumn *column);
 
-/*
- * Of the first cell of a row: known of its column after ANALYZE; before, whole
- * rows are known.  0: neither is.
- */
+/* Returns the bytes of a row's first cell.  Before ANALYZE they are those of the whole row, or 0 if that is unknown. */
 extern double htable_cost_first_cell_bytes(const HtableRelInfo *info);
 
 /* ---- rowcost.c: what one row costs, and which conditions are worth a filter ---- */
@@ -186,33 +181,36 @@ extern double htable_cost_first_cell_bytes(const HtableRelInfo *info);
 /* Fills its part of HtableRelInfo. */
 extern void htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel);
 
-/* Bytes of the cells of one row that the query uses. */
+/* Returns the bytes of the cells of one row that the query uses. */
 extern double htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel);
 
 /* ---- columns.c: which columns a scan decodes, and how it sees every row ---- */
 
-/* Those of the target list and of the clauses; and such a set as a list of integers. */
+/* These return the columns of the target list and of the clauses, and such a set as a list of integers. */
 extern Bitmapset *htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses);
 extern List *htable_columns_list(const Bitmapset *set);
 
-/* The target list without columns that nobody wants. */
+/* Returns the target list without the columns that nobody wants. */
 extern List *htable_columns_shown(const Path *path, List *tlist);
 
 extern HtableMarkerRule htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted,
 											AttrNumber *marker_attno);
 
-/* HTABLE_PRIVATE_PREFILTER, of the clauses that are checked here, and these with those on cells. */
+/*
+ * Returns HTABLE_PRIVATE_PREFILTER.  `local` has the clauses that are checked here, and `deciding` adds those
+ * on cells.
+ */
 extern List *htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding);
 
 /* ---- syscolumns.c: system columns, of which rows have none but tableoid ---- */
 
-/* The relation that the statement's own words name: this one or its ancestor. */
+/* Returns the relation that the statement names, which is this one or its ancestor. */
 extern Index htable_named_relation(PlannerInfo *root, Index rti);
 
-/* Of a set as pull_varattnos makes it.  Errors: 0A000. */
+/* Raises 0A000 if a set of pull_varattnos has a system column. */
 extern void htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping);
 
-/* Of all that the query does with a relation that it reads. */
+/* Does so for all that the query does with a relation that it reads. */
 extern void htable_syscolumns_check(PlannerInfo *root, RelOptInfo *rel,
 									const HtableMapping *mapping);
 
@@ -221,19 +219,16 @@ extern void htable_syscolumns_check(PlannerInfo *root, RelOptInfo *rel,
 extern void htableAddForeignUpdateTargets(PlannerInfo *root, Index rti, RangeTblEntry *rte,
 										  Relation rel);
 
-/*
- * What the statement's own words read of a relation that they name: a set as
- * pull_varattnos makes it.
- */
+/* Returns the columns that the statement reads of a relation that it names, as pull_varattnos would. */
 extern Bitmapset *htable_target_words(PlannerInfo *root, Index top);
 
-/* For the plan: what the statement needs of the relation's rows; NIL: it does not change them. */
+/* Returns what the statement needs of the relation's rows, or NIL if it does not change them. */
 extern List *htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping);
 
-/* Attribute numbers of `relid` that such a set stands for, under the names of `top`; added to attnos. */
+/* Adds to attnos the attribute numbers of `relid` that such a set stands for, by the names of `top`. */
 extern Bitmapset *htable_target_translate(Bitmapset *offsets, Oid top, Oid relid, int natts, Bitmapset *attnos);
 
-/* The same list, of the columns that a statement reads and writes itself: of an INSERT that changes a row. */
+/* Returns such a list for an INSERT that changes a row, which reads and writes these columns. */
 extern List *htable_target_list(Relation rel, const HtableMapping *mapping, Bitmapset *compared, Bitmapset *written);
 
 /* Does FOR UPDATE, SHARE or the like name the relation? */
@@ -245,33 +240,33 @@ extern bool htable_target_wants_times_only(List *planned, Bitmapset *wanted,
 
 /* ---- lookup_plan.c: scans that read for many rows of a join at a time ---- */
 
-/* What the two sides of a look-up join know of each other while they are planned. */
+/* The two sides of a lookup join share this while they are planned. */
 typedef struct HtableLookupPlan
 {
-	int			param;			/* of the executor: where they meet */
-	CustomScan *ahead;			/* the outer side's node, which is planned first */
+	int			param;			/* They meet at this parameter of the executor. */
+	CustomScan *ahead;			/* This is the outer side's node, which is planned first. */
 } HtableLookupPlan;
 
-/* A path like this one, which belongs to such a join; and the join of a path, NULL: none. */
+/* These return a copy of a path that belongs to such a join, and the join of a path or NULL. */
 extern ForeignPath *htable_lookup_path(const ForeignPath *path, HtableLookupPlan *lookup);
 extern HtableLookupPlan *htable_lookup_of_path(const ForeignPath *path);
 
 /* Is the clause about rows of the join?  Then it holds for one of them only. */
 extern bool htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptInfo *rel, const RestrictInfo *rinfo);
 
-/* For the scan's private list: lets the outer side show the right sides that differ from row to row. */
+/* Returns HTABLE_PRIVATE_LOOKUP, and lets the outer side show the right sides that differ from row to row. */
 extern List *htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs);
 
 /* ---- unique_key.c: is the row key unique, as a primary key would be? ---- */
 
 typedef struct HtableUniqueKey
 {
-	List	   *names;			/* of the key's columns, as String nodes */
-	List	   *nullable;		/* those of the names whose NULL is a valid part of a key */
-	List	   *early_names;	/* of the columns that core reads before it inserts: for partitions and generated columns */
-	const char *obstacle;		/* why equal keys may be in several rows, as a sentence; NULL if they cannot */
-	bool		has_insert_triggers;	/* one of the foreign tables has a BEFORE INSERT row trigger */
-	List	   *relids;			/* the relation and all its partitions; a plan must depend on them */
+	List	   *names;			/* These String nodes name the key's columns. */
+	List	   *nullable;		/* In these of them, NULL is a valid part of a key. */
+	List	   *early_names;	/* Core reads these before it inserts, for partitions and generated columns. */
+	const char *obstacle;		/* This sentence says why equal keys may be in several rows, or it is NULL. */
+	bool		has_insert_triggers;	/* One of the foreign tables has a BEFORE INSERT row trigger. */
+	List	   *relids;			/* A plan must depend on these: the relation and all its partitions. */
 } HtableUniqueKey;
 
 /*
@@ -286,7 +281,7 @@ extern bool htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation,
 /* Are these the names of the key's columns, in any order? */
 extern bool htable_unique_key_is(const HtableUniqueKey *key, const List *names);
 
-/* The columns as ON CONFLICT names them. */
+/* Returns the columns as ON CONFLICT names them. */
 extern const char *htable_unique_key_show(const HtableUniqueKey *key);
 
 /* ---- merge_source.c: the values of a MERGE that are computed only for the action that needs them ---- */
@@ -313,7 +308,7 @@ extern void htable_merge_init(void);
 
 /* ---- plan.c: paths, the plan's private list ---- */
 
-/* Of the last paths of a query: lets a prepared statement keep its plan whatever its LIMIT is. */
+/* Prices a query's final paths so that a prepared statement keeps its plan whatever its LIMIT is. */
 extern void htable_price_pages(PlannerInfo *root, RelOptInfo *final);
 
 /* Are all rows wanted, as far as is known?  Cursors and LIMIT begin with a few. */

@@ -1,26 +1,26 @@
 /*
  * spread.h
- *		Where ANALYZE looks (spread.c).
+ *		Chooses the places at which ANALYZE reads rows.
  */
 #ifndef HTABLE_SPREAD_H
 #define HTABLE_SPREAD_H
 
 #include "statistics.h"
-/* A region, or a run of regions. */
+/* This is a region, or a run of regions. */
 typedef struct HtableSpan
 {
 	rc_range	range;
 	double		bytes;
-	HtableBytes first;			/* keys that are there */
+	HtableBytes first;			/* This and the next are keys that exist. */
 	HtableBytes last;
 } HtableSpan;
 
-/* From one place that was looked at to the next in the same span. */
+/* This reaches from one place that was looked at to the next in the same span. */
 typedef struct HtableSegment
 {
 	int			span;
-	HtableBytes lower;			/* the place */
-	int			n;				/* rows read there; fewer than a cluster: all of the segment */
+	HtableBytes lower;			/* This is the place. */
+	int			n;				/* So many rows were read there; fewer than a cluster are all of the segment. */
 	HtableBytes first;
 	HtableBytes last;
 	double		weight;
@@ -34,28 +34,28 @@ typedef struct HtablePlace
 
 typedef struct HtableSpread
 {
-	/* set by the owner */
+	/* The owner sets these. */
 	HtableConnection *connection;
 	const char *table_name;
-	const rc_read *read;		/* of all that is wanted, without ranges and limit */
+	const rc_read *read;		/* It asks for all that is wanted, without ranges and limit. */
 	rc_scanner_stats *stats;
-	double		budget;			/* bytes that may be read */
+	double		budget;			/* So many bytes may be read. */
 
-	/* what came of looking around */
-	bool		crowded;		/* rows are closer to each other than to random keys */
-	double		rows;			/* how many there seem to be */
+	/* htable_spread_look finds these. */
+	bool		crowded;		/* Rows are closer to each other than to random keys. */
+	double		rows;			/* There seem to be so many. */
 	double		sampled_rows;
 	double		sampled_bytes;
 
-	/* spread.c's own */
+	/* These belong to spread.c. */
 	int			cluster;
 	HtableKeySpace *space;
 	HtableSpan *spans;
 	int			nspans;
 	HtableSegment *segments;
 	int			nsegments;
-	double		weight;			/* of all segments */
-	HtableSegment *found;		/* in the round that goes on */
+	double		weight;			/* This is the sum over all segments. */
+	HtableSegment *found;		/* These are of the current round. */
 } HtableSpread;
 
 extern void htable_spread_look(HtableSpread *spread, const HtableMapping *mapping,
@@ -64,10 +64,10 @@ extern rc_range *htable_spread_ranges(HtableSpread *spread, int wanted, int *n);
 
 /* ---- composite_sample.c ---- */
 
-/* For ranges of htable_spread_ranges: single keys near their beginnings, in order and no more of them. */
+/* Replaces ranges of htable_spread_ranges by at most as many single keys near their beginnings, in order. */
 extern rc_range *htable_composite_sample_keys(const HtableSpread *spread, rc_range *ranges, int *n);
 
-/* What that reads for each. */
+/* Returns the bytes that this reads for each range. */
 extern double htable_composite_sample_bytes(const HtableSpread *spread);
 
 #endif							/* HTABLE_SPREAD_H */

@@ -1,10 +1,9 @@
 /*
  * statistics.h
- *		What is learned of a table's data: sizes, where keys are, ANALYZE.
+ *		Learns the sizes of tables and the distribution of their keys, and runs ANALYZE.
  *
- * In come questions to region servers, as few as will do; out come numbers for the
- * planner, and samples for PostgreSQL.  sizes.c remembers what tablesize.c finds out.
- * Read these two first, then analyze.c.
+ * As few questions to region servers as will do give numbers for the planner, and samples for PostgreSQL.
+ * sizes.c remembers what tablesize.c finds out.  Read these two first, then analyze.c.
  */
 #ifndef HTABLE_STATISTICS_H
 #define HTABLE_STATISTICS_H
@@ -12,33 +11,30 @@
 #include "fdw/pushdown/keyspace.h"
 #include "fdw/scan/scan.h"
 
-/* HBase's own bytes around each cell's value: lengths, family, qualifier, timestamp. */
+/* HBase stores about so many bytes with each value, for lengths, family, qualifier and timestamp. */
 #define HTABLE_CELL_OVERHEAD_BYTES 40
 
 /* ---- probe.c: sizes of regions, and a few rows of many ranges ---- */
 
-/* A region, its size told by its server or guessed from the other regions. */
+/* A region's size is told by its server, or guessed from the other regions. */
 typedef struct HtableRegion
 {
-	HtableBytes start;			/* inclusive; empty: the first */
-	HtableBytes end;			/* exclusive; empty: the last */
-	double		least;			/* bytes that it has at least, and at most */
+	HtableBytes start;			/* It is inclusive, and empty in the first region. */
+	HtableBytes end;			/* It is exclusive, and empty in the last. */
+	double		least;			/* Its bytes lie between this and the next. */
 	double		most;
-	double		bytes;			/* in between */
+	double		bytes;			/* This is the guess in between. */
 } HtableRegion;
 
-/* All regions in key order, palloc'd; NULL and *err: there is no answer. */
+/* Returns all regions in key order, palloc'd, or NULL and *err if there is no answer. */
 extern HtableRegion *htable_probe_regions(HtableConnection *connection, const char *table_name,
 										  int *n, rc_error *err);
 
-/*
- * The same for a command: where servers do not tell, one region of no size.
- * Errors: those of a table that is missing or disabled.
- */
+/* Does the same, but returns one region of no size without an answer.  It raises for a missing or disabled table. */
 extern HtableRegion *htable_probe_regions_or_all(HtableConnection *connection,
 												 const char *table_name, int *n);
 
-/* Takes a row of the range at this place in read->ranges.  False: no more rows are wanted. */
+/* Takes a row of the range at this place in read->ranges.  It returns false if no more rows are wanted. */
 typedef bool (*HtableProbeRow) (void *arg, size_t range, const rc_row *row);
 
 /*
@@ -49,15 +45,15 @@ extern rc_status htable_probe_rows(HtableConnection *connection, const rc_read *
 								   HtableProbeRow take, void *arg, rc_scanner_stats *stats,
 								   rc_error *err);
 
-/* Of a row: bytes as HBase stores them, and rows of SQL in the mapping's shape. */
+/* These return a row's bytes as HBase stores them, and its SQL rows in the mapping's shape. */
 extern double htable_probe_bytes(const rc_row *row);
 extern int	htable_probe_sql_rows(const HtableMapping *mapping, const rc_row *row);
 
-/* The keys of the foreign table inside a region; false: there are none. */
+/* Finds the keys of the foreign table inside a region.  It returns false if there are none. */
 extern bool htable_probe_range(const HtableMapping *mapping, const HtableRegion *region,
 							   rc_range *range);
 
-/* Regions cut where buckets of salted keys begin, if they do not begin there themselves. */
+/* Cuts regions where buckets of salted keys begin, if they do not begin there themselves. */
 extern HtableRegion *htable_probe_cut_buckets(const HtableMapping *mapping,
 											  const HtableRegion *regions, int *n);
 
@@ -72,11 +68,11 @@ typedef struct HtableLandmark
 
 typedef struct HtableTableSize
 {
-	double		keys;			/* rows of HBase */
-	double		sql_rows;		/* of SQL, of each of them */
-	double		bytes;			/* of each of them */
-	int			nlandmarks;		/* at least 2, or none: no rows, or not known where they are */
-	HtableLandmark *landmarks;	/* in key order: the first key, ... the last */
+	double		keys;			/* The table has so many HBase rows. */
+	double		sql_rows;		/* Each of them gives so many SQL rows. */
+	double		bytes;			/* Each has so many bytes. */
+	int			nlandmarks;		/* There are at least 2, or none if there are no rows or their keys are unknown. */
+	HtableLandmark *landmarks;	/* They are in key order, from the first key to the last. */
 	HtableKeySpace *space;
 } HtableTableSize;
 
@@ -88,10 +84,10 @@ extern rc_status htable_tablesize_ask(HtableConnection *connection, const Htable
 									  const HtableRegion *regions, int nregions,
 									  HtableTableSize **size, rc_error *err);
 
-/* Of the rows whose keys begin so; shares memory with the other. */
+/* Returns the size of the rows whose keys have the prefix.  It shares memory with the other. */
 extern HtableTableSize *htable_tablesize_below(const HtableTableSize *size, HtableBytes prefix);
 
-/* Made of keys, in any order, between which are as many rows each time. */
+/* Makes a size of keys, in any order, that have the same number of rows between them. */
 extern HtableTableSize *htable_tablesize_of_keys(HtableBytes *keys, int n, double rows);
 
 /* Returns the part of the table's `total` rows whose keys are in the ranges, from 0 to 1. */
@@ -100,68 +96,67 @@ extern double htable_tablesize_part(const HtableTableSize *size, const HtableRan
 /* ---- sizes.c: what a session remembers of them ---- */
 
 /*
- * What is known of the size of a foreign table, asked of HBase at most once a
- * minute.  NULL: it does not tell, or not in time.  Lives as long as the
- * statement.
+ * Returns the size of a foreign table, for which HBase is asked at most once a minute, or NULL if it does not
+ * tell in time.  The result lives as long as the statement.
  */
 extern HtableTableSize *htable_sizes_get(const HtableMapping *mapping, Oid userid);
 
-/* Bytes that a region of this HBase table has at most, asked likewise; 0: it does not tell. */
+/* Returns likewise the most bytes that a region of this HBase table has, or 0. */
 extern double htable_sizes_of_region(HtableConnection *connection, const char *table_name);
 
-/* The size of this HBase table is not what is known of it.  Raises nothing. */
+/* Notes that the size of this HBase table is no longer what is known of it.  It raises nothing. */
 extern void htable_sizes_forget(HtableConnection *connection, const char *table_name);
 
-/* The foreign table has so many rows more, or less. */
+/* Notes that the foreign table has so many rows more, or less. */
 extern void htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid, double rows);
 
-/* ---- unplanned.c: scans without a plan, of every column ---- */
+/* ---- unplanned.c: reads without a plan ---- */
 
 extern HtableDecoder *htable_unplanned_make(HtableMapping *mapping);
-extern HtableDecoder *htable_unplanned_make_of(HtableMapping *mapping, List *attnos);	/* decodes just these */
+extern HtableDecoder *htable_unplanned_make_of(HtableMapping *mapping, List *attnos);	/* It decodes just these columns. */
 
 /* Fills in a read of all that the foreign table has of each row. */
 extern void htable_unplanned_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
 
-/* ---- filestats.c: the same of snapshots, whose errors are raised ---- */
+/* ---- filestats.c: sources with an index, whose errors are raised ---- */
 
-/* As htable_probe_regions, without sizes; as htable_probe_rows. */
+/* Works as htable_probe_rows does, but on one range at a time. */
 extern void htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
 							  rc_scanner_stats *stats);
 
-/* As htable_sizes_get, in the current memory context; and the bytes of a foreign table. */
+/* These return what htable_sizes_get does, in the current memory context, and the bytes of a foreign table. */
 extern HtableTableSize *htable_files_size(const HtableMapping *mapping);
 extern double htable_files_bytes(HtableConnection *connection, const HtableMapping *mapping);
 
 /*
- * Gives rows of about so many bytes to `take`, which says how many rows of SQL each has: all, or
- * blocks at equal distances.  How many rows of SQL the foreign table has.
+ * Gives rows of about so many bytes to `take`, which returns the number of SQL rows of each.  They are all
+ * rows, or blocks at equal distances.  It returns how many SQL rows the foreign table has.
  */
 extern double htable_files_sample(HtableConnection *connection, const HtableDecoder *decoder, double budget,
 								  int (*take) (void *arg, const rc_row *row), void *arg, rc_scanner_stats *stats);
 
 /* ---- changed.c: what the transaction's own changes mean for statistics ---- */
 
-/* The changes that a scan of the foreign table would see; NULL if there are none. */
+/* Returns the changes that a scan of the foreign table would see, or NULL if there are none. */
 extern HtablePending *htable_changed_find(const HtableMapping *mapping);
 
 /* Takes a row.  It returns false if no more are wanted. */
 typedef bool (*HtableChangedRow) (void *arg, const rc_row *row);
 
 /*
- * Chooses each changed row of the scan's foreign table with a chance, and gives it to `take` as the
- * transaction sees it, unless it is deleted.  Returns the number of rows that were chosen.
+ * Chooses each changed row of the foreign table with a chance, and gives it to `take` as the transaction sees
+ * it, unless it is deleted.  Returns the number of rows that were chosen.
  */
 extern double htable_changed_walk(HtableConnection *connection, const HtableMapping *mapping, HtablePending *pending,
 								  double chance, HtableChangedRow take, void *arg, rc_scanner_stats *stats);
 
-/* The number of changed rows of the foreign table, among those of its HBase table. */
+/* Returns the number of changed rows of the foreign table, among those of its HBase table. */
 extern double htable_changed_count(const HtableMapping *mapping, HtablePending *pending);
 
-/* The bytes that the inserted rows will take in HBase, about. */
+/* Returns about how many bytes the inserted rows will take in HBase. */
 extern double htable_changed_bytes(const HtableMapping *mapping);
 
-/* Rows that the transaction has inserted, less those that it has deleted and those that reltuples includes. */
+/* Returns the rows that the transaction has inserted, less those that it has deleted or that reltuples includes. */
 extern double htable_changed_rows(const HtableMapping *mapping, double reltuples);
 
 /* ---- analyze.c ---- */

@@ -1,8 +1,8 @@
 /*
  * change_common.h
- *		What the files of UPDATE and DELETE share: change.c (rows as they come, or held
- *		until the statement ends), condition.c (what must still be as it was read), refusal_recheck.c (whether a refusal was right),
- *		one_cell.c (region servers that test one cell), update.c, delete.c.
+ *		The files of UPDATE and DELETE share these declarations.  change.c takes the rows, at once or at the
+ *		statement's end.  condition.c says what must still be as it was read, and refusal_recheck.c whether a
+ *		refusal was right.  one_cell.c serves region servers that test only one cell.
  */
 #ifndef HTABLE_CHANGE_H
 #define HTABLE_CHANGE_H
@@ -11,14 +11,14 @@
 #include "fdw/source/row_marks.h"
 #include "fdw/decode/target.h"
 
-/* An encoder of some columns. */
+/* This is an encoder of some columns. */
 typedef struct HtableChosenColumns
 {
 	Bitmapset  *attnos;
 	HtableEncoder *encoder;
 } HtableChosenColumns;
 
-/* Parts of a row that are compared together, by their places. */
+/* The parts of a row at these places are compared together. */
 typedef struct HtableJoinedParts
 {
 	int			n;
@@ -36,40 +36,40 @@ typedef enum HtableOneCell
 struct HtableChange
 {
 	HtableTargetRel *target;
-	HtableRowStore *store;		/* NULL: no row was read, or EXPLAIN only */
-	AttrNumber	place_attno;	/* junk columns of the plan below */
-	AttrNumber	row_attno;		/* InvalidAttrNumber: none; what is handed over is the row itself */
-	bool		joined;			/* a row may come several times */
-	bool		awaits;			/* each row has its outcome before the next one comes */
+	HtableRowStore *store;		/* It is NULL if no row was read, and under EXPLAIN. */
+	AttrNumber	place_attno;	/* This and the next are junk columns of the plan below. */
+	AttrNumber	row_attno;		/* It is InvalidAttrNumber if the row itself is handed over. */
+	bool		joined;			/* A row may come several times. */
+	bool		awaits;			/* Each row has its outcome before the next one comes. */
 	HtableListener listener;
-	rc_condition exists;		/* that the row has a cell in the declared families */
+	rc_condition exists;		/* It holds if the row has a cell in the declared families. */
 	int64		conflicts;
 	HtableOneCell one_cell;
 
-	/* UPDATE */
-	Bitmapset  *set;			/* columns that the statement writes */
-	bool		by_trigger;		/* a trigger may have changed others */
-	bool		shows_time;		/* RETURNING shows the timestamp */
-	int64		shown_time;		/* ... of the row that was sent last */
-	bool		stamps;			/* cells get their times here, and not at COMMIT */
-	List	   *chosen;			/* HtableChosenColumns met so far */
-	struct movedkeys_hash *moved;	/* move.c's; NULL: no row has got another key */
-	HtableRows	rows;			/* the batch under way, and what else is known of its rows: */
+	/* These belong to UPDATE. */
+	Bitmapset  *set;			/* The statement writes these columns. */
+	bool		by_trigger;		/* A trigger may have changed others. */
+	bool		shows_time;		/* RETURNING shows the timestamp. */
+	int64		shown_time;		/* This is that of the row that was sent last. */
+	bool		stamps;			/* Cells get their times here, and not at COMMIT. */
+	List	   *chosen;			/* These are the HtableChosenColumns so far. */
+	struct movedkeys_hash *moved;	/* It is NULL until a row gets another key (move.c). */
+	HtableRows	rows;			/* This is the current batch; the next fields describe its rows. */
 	HtableStoredRow *stored;
 	HtableEncoder **encoders;
-	bool		unclear;		/* delete markers must be looked for */
+	bool		unclear;		/* Delete markers must be looked for. */
 
-	/* DELETE in shapes versions and cells: parts of one row of HBase */
+	/* In shapes versions and cells, DELETE collects the parts of one HBase row here. */
 	HtableStoredRow *parts;
 	int			nparts;
 	int			max_parts;
-	int			part_cells;		/* in all of them */
-	Size		part_bytes;		/* of values that are compared */
-	uint64		group;			/* rc_action.group of parts that are changes of their own */
-	List	   *joined_parts;	/* HtableJoinedParts: what was sent together */
+	int			part_cells;		/* They have so many cells in all. */
+	Size		part_bytes;		/* Their compared values have so many bytes. */
+	uint64		group;			/* This is rc_action.group of parts that are changes of their own. */
+	List	   *joined_parts;	/* These HtableJoinedParts were sent together. */
 
-	/* rows that are sent at the statement's end */
-	Tuplestorestate *held;		/* NULL: sent as they come */
+	/* These rows are sent at the statement's end. */
+	Tuplestorestate *held;		/* It is NULL if they are sent as they come. */
 	Tuplestorestate *held_places;
 	TupleTableSlot *held_slot;
 	TupleTableSlot *held_place;
@@ -87,7 +87,7 @@ htable_delete_is_guarded(const HtableModify *modify)
 /* Raises 40001 for a row that somebody has changed since the statement read it. */
 extern void htable_change_raise_conflict(const HtableModify *modify, rc_bytes key) pg_attribute_noreturn();
 
-/* An UPDATE of rows that no plan hands over, but the statement itself finds. */
+/* Begins an UPDATE of rows that no plan hands over, but that the statement itself finds. */
 extern void htable_change_begin_found(HtableModify *modify, List *planned);
 
 /* Changes such a row, which is in the store, and in `old` as it was; gives back the slot. */
@@ -97,30 +97,30 @@ extern TupleTableSlot *htable_change_found(HtableModify *modify, TupleTableSlot 
 /* ---- condition.c ---- */
 
 /*
- * Sends an action on a row, under the condition that it is as it was read, which
- * is set here, as are the row and its key.  time: of htable_condition_make.
+ * Sends an action on a row, under the condition that the row is as it was read.  It sets the action's row, key
+ * and condition.  `time` is as in htable_condition_make.
  */
 extern void htable_change_send(HtableModify *modify, const HtableStoredRow *row, int64 time,
 							   rc_action *action);
 
 /*
- * That the row is as it was read; time: only cells of that time count, -1: all.
- * In the current memory context.
+ * Returns the condition that the row is as it was read, in the current memory context.  Only cells of `time`
+ * count, unless that is -1.
  */
 extern rc_condition htable_condition_make(const HtableModify *modify, const HtableStoredRow *row,
 										  int64 time);
 
-/* What of the row is compared, in the current memory context; its number. */
+/* Finds the row's compared columns in the current memory context, and returns their number. */
 extern int	htable_condition_columns(const HtableModify *modify, const HtableStoredRow *row,
 									 HtableCompared **columns);
 
-/* That these columns of the row are so, as htable_condition_make says it; uses the columns up. */
+/* Returns that condition for these columns of the row, which it uses up. */
 extern rc_condition htable_condition_of(const HtableModify *modify, const HtableStoredRow *row,
 										HtableCompared *columns, int n, int64 time);
 
 /* ---- delete.c and refusal_recheck.c: parts of a row that go together ---- */
 
-/* The cells of parts, as one row. */
+/* Returns the cells of the parts as one row. */
 extern HtableStoredRow htable_join_parts(const HtableStoredRow *parts, int n);
 
 /* Are values compared in a DELETE of parts?  Then the parts' times must be told apart. */
@@ -146,7 +146,7 @@ extern rc_condition htable_one_cell_condition(const HtableModify *modify, const 
 
 /* ---- refusal_recheck.c ---- */
 
-/* HtableListener.recheck of UPDATE and DELETE: actions are numbered by the places of their rows. */
+/* This is HtableListener.recheck of UPDATE and DELETE, whose actions are numbered by the places of their rows. */
 extern void htable_recheck_refusals(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
 
 /* ---- update.c ---- */
@@ -154,9 +154,8 @@ extern void htable_recheck_refusals(void *ctx, const HtableRefusal *refusals, in
 extern void htable_update_begin(HtableModify *modify);
 
 /*
- * The columns that the row writes: those that are set, and those that a trigger has
- * changed, but no key, time, ttl and map that is as it was read.  Valid until the
- * next row.  Errors: 0A000.
+ * Returns the columns that the row writes, until the next row.  They are those that are set or that a trigger
+ * has changed, but no key, time, ttl or map that is as it was read.  It may raise 0A000.
  */
 extern Bitmapset *htable_update_columns(HtableModify *modify, TupleTableSlot *slot,
 										TupleTableSlot *plan_slot);
@@ -173,13 +172,13 @@ extern void htable_update_row(HtableModify *modify, TupleTableSlot *slot,
 extern void htable_update_flush(HtableModify *modify);
 
 /*
- * Changes a row in the columns that the statement sets, of which the slot has no others.
- * marker: its newest delete marker, -1: none; looked: that is known.
+ * Changes a row in the columns that the statement sets, of which the slot has no others.  If `looked` is true,
+ * `marker` is the time of the row's newest delete marker, or -1.
  */
 extern void htable_update_seen(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, int64 marker,
 							   bool looked);
 
-/* Of HtableRoute. */
+/* This is a callback of HtableRoute. */
 extern void htable_update_send(HtableModify *modify, const HtableStoredRow *stored, rc_netrow *change, int64 marker);
 
 /* ---- move.c: rows that get another key ---- */
@@ -191,18 +190,18 @@ extern void htable_move_row(HtableModify *modify, TupleTableSlot *slot, const It
 /* Has another row come to the key, whose own row has not been changed yet? */
 extern bool htable_move_came(const HtableModify *modify, rc_bytes key);
 
-/* When the statement ends: 23505 where a row was that is still there. */
+/* Raises 23505 at the statement's end if a row is still at a key to which another one has come. */
 extern void htable_move_end(HtableModify *modify);
 
 /* ---- pending_rows.c: the same, to wait for COMMIT ---- */
 
-/* Of HtableRoute.  The change gets its conditions here. */
+/* This is a callback of HtableRoute.  The change gets its conditions here. */
 extern void htable_wait_update(HtableModify *modify, const HtableStoredRow *stored, rc_netrow *change, int64 marker);
 extern void htable_wait_delete(HtableModify *modify, const HtableStoredRow *stored);
 
 /* ---- pending_versions.c ---- */
 
-/* Of HtableRoute. */
+/* This is a callback of HtableRoute. */
 extern void htable_wait_delete_parts(HtableModify *modify, const HtableStoredRow *all, bool timed);
 
 /* ---- delete.c ---- */
@@ -210,7 +209,7 @@ extern void htable_wait_delete_parts(HtableModify *modify, const HtableStoredRow
 extern void htable_delete_row(HtableModify *modify, const ItemPointerData *place);
 extern void htable_delete_flush(HtableModify *modify);
 
-/* Of HtableRoute. */
+/* This is a callback of HtableRoute. */
 extern void htable_delete_send(HtableModify *modify, const HtableStoredRow *stored);
 extern void htable_delete_send_parts(HtableModify *modify, const HtableStoredRow *all, bool timed);
 

@@ -1,10 +1,9 @@
 /*
  * direct.h
- *		UPDATE of one column in rows whose keys the statement fixes: HBase changes them
- *		without a scan before it.
+ *		HBase runs an UPDATE of one column without a scan if the statement fixes the row keys.
  *
- * direct_plan.c finds such statements, direct.c runs them.  How a row is changed is the
- * business of increment.c (SET n = n + k) and overwrite.c (SET c = a value).
+ * direct_plan.c finds such statements, and direct.c runs them.  increment.c (SET n = n + k) and overwrite.c
+ * (SET c = a value) change the rows.
  */
 #ifndef HTABLE_DIRECT_H
 #define HTABLE_DIRECT_H
@@ -13,19 +12,19 @@
 
 /* ---- direct_plan.c: is an UPDATE such a statement? ---- */
 
-/* Places in the private list's item HTABLE_PRIVATE_DIRECT. */
+/* These are the items of HTABLE_PRIVATE_DIRECT. */
 typedef enum HtableDirectPlan
 {
-	HTABLE_DIRECT_ATTNO,		/* Integer: the column */
-	HTABLE_DIRECT_SIGN,			/* Integer: 1: n + k, -1: n - k, 0: the value is given */
-	HTABLE_DIRECT_PLACE,		/* Integer: that of k, or of the value, in fdw_exprs */
-	HTABLE_DIRECT_SET_TAG		/* Boolean: its rows are those of the statement */
+	HTABLE_DIRECT_ATTNO,		/* An Integer has the column. */
+	HTABLE_DIRECT_SIGN,			/* An Integer is 1 for n + k, -1 for n - k, and 0 if the value is given. */
+	HTABLE_DIRECT_PLACE,		/* An Integer has the place of k, or of the value, in fdw_exprs. */
+	HTABLE_DIRECT_SET_TAG		/* A Boolean says that its rows are those of the statement. */
 } HtableDirectPlan;
 
 extern bool htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti,
 								   int subplan_index);
 
-/* increment_plan.c: k, if the column is a counter and becomes n + k, or n - k; else NULL. */
+/* Returns k if the column is a counter and becomes n + k or n - k, and NULL otherwise (increment_plan.c). */
 extern Expr *htable_increment_amount(PlannerInfo *root, const HtableColumn *column, Node *expr, Index rti,
 									 int *sign);
 
@@ -34,7 +33,7 @@ extern Expr *htable_increment_amount(PlannerInfo *root, const HtableColumn *colu
 typedef enum HtableKeyState
 {
 	HTABLE_KEY_SENT,
-	HTABLE_KEY_REFUSED,			/* its row must be looked at */
+	HTABLE_KEY_REFUSED,			/* Its row must be looked at. */
 	HTABLE_KEY_DONE,
 	HTABLE_KEY_MISSING
 } HtableKeyState;
@@ -44,10 +43,10 @@ typedef struct HtableDirectKey
 	rc_bytes	key;
 	HtableKeyState state;
 
-	/* increment.c's */
+	/* These belong to increment.c. */
 	bool		isnull;
-	int64		number;			/* the sum */
-	uint8_t		seen[8];		/* the cell when it was looked at */
+	int64		number;			/* This is the sum. */
+	uint8_t		seen[8];		/* The cell had these bytes when it was looked at. */
 	bool		was_seen;
 	bool		too_old;		/* Its server takes no condition with an Increment, so the sum is put. */
 	uint8_t		sum[8];			/* These are the bytes of that Put. */
@@ -55,42 +54,42 @@ typedef struct HtableDirectKey
 
 typedef struct HtableDirect HtableDirect;
 
-/* A way to change rows. */
+/* These callbacks are one way to change rows. */
 typedef struct HtableDirectWay
 {
 	/* Changes the rows of all keys, of which there is one at least; their states tell what became of them. */
 	void		(*run) (HtableDirect *direct);
 
-	/* What the column of a changed row has, for RETURNING. */
+	/* Returns what the column of a changed row has, for RETURNING. */
 	Datum		(*value) (const HtableDirect *direct, const HtableDirectKey *key, bool *isnull);
 
-	/* Hears of single rows; the rest of it is direct.c's. */
+	/* This is HtableListener.applied; direct.c has the other callbacks. */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
 
-	/* What HBase is told, for EXPLAIN; column: its name. */
+	/* Describes for EXPLAIN what HBase is told about the column of this name. */
 	char	   *(*mutation) (const HtableDirect *direct, const char *column);
 } HtableDirectWay;
 
-/* A statement; each way adds to it what it needs. */
+/* This is a statement's state, to which each way adds what it needs. */
 struct HtableDirect
 {
 	const HtableDirectWay *way;
 	HtableModify *modify;
 	const HtableColumn *column;
-	ExprState  *expr;			/* k, or the value */
+	ExprState  *expr;			/* This is k, or the value. */
 	ExprContext *econtext;
-	TupleTableSlot *slot;		/* of the relation's rows */
-	int			sign;			/* as in HTABLE_DIRECT_SIGN */
+	TupleTableSlot *slot;		/* It holds rows of the relation. */
+	int			sign;			/* This is as in HTABLE_DIRECT_SIGN. */
 	bool		sets_tag;
 	bool		done;
-	MemoryContext context;		/* of the keys */
-	HtableDirectKey *keys;		/* ascending */
+	MemoryContext context;		/* It holds the keys. */
+	HtableDirectKey *keys;		/* They ascend. */
 	int			nkeys;
-	int			next;			/* to be returned */
-	const HtableTest *test;		/* what their rows must pass; NULL: nothing */
-	Bitmapset  *tested;			/* attribute numbers of the columns that it looks at */
+	int			next;			/* This key is returned next. */
+	const HtableTest *test;		/* Their rows must pass it, unless it is NULL. */
+	Bitmapset  *tested;			/* It looks at the columns with these attribute numbers. */
 	HtableListener listener;
-	int64		looks;			/* rows that were looked at */
+	int64		looks;			/* So many rows were looked at. */
 };
 
 extern void htableBeginDirectModify(ForeignScanState *node, int eflags);
@@ -101,12 +100,12 @@ extern void htableExplainDirectModify(ForeignScanState *node, ExplainState *es);
 /* Reserves the rows until they have been changed; gives back their keys, in the current memory context. */
 extern rc_bytes *htable_direct_lock(const HtableDirect *direct);
 
-/* 23502 where the column of a row that is there must not become NULL. */
+/* Raises 23502 if the column of a row that exists must not become NULL. */
 extern void htable_direct_check_null(const HtableDirect *direct);
 
 /* ---- increment.c and overwrite.c ---- */
 
-/* In the current memory context. */
+/* These make the state in the current memory context. */
 extern HtableDirect *htable_increment_make(void);
 extern HtableDirect *htable_overwrite_make(void);
 

@@ -1,7 +1,7 @@
 /*
  * modify.h
- *		Shared declarations of writing statements, grouped by file: rows into
- *		cells, what a relation's writes need, INSERT.  What sends is in fdw/commit.
+ *		Statements that write share these declarations, which are grouped by file.  They turn rows into cells,
+ *		prepare a relation's writes, and run INSERT.  fdw/commit sends the changes.
  */
 #ifndef HTABLE_MODIFY_H
 #define HTABLE_MODIFY_H
@@ -24,21 +24,20 @@
 /* ---- encoder.c: slots -> keys and cells ---- */
 
 /*
- * Rows under way.  Their bytes are in one growing buffer, so views into it are
- * offsets until htable_rows_fix.  Cells of a row: those to be put, then the
- * columns that are NULL, which have no value.
+ * The bytes of encoded rows are in one growing buffer, so views into it are offsets until htable_rows_fix.  A
+ * row has first the cells to be put, and then the columns that are NULL, which have no value.
  */
 typedef struct HtableRow
 {
 	rc_bytes	key;
 	rc_cell    *cells;
-	int			ncells;			/* to be put */
-	int			nnulls;			/* after them: columns that shall have no cell */
-	int64		timestamp;		/* of ':timestamp'; -1: not given */
-	int64		ttl;			/* ms; 0: none */
-	uint64		replaced;		/* bit n: the encoder's map n, which shows no other cells then */
-	int			first_cell;		/* until fixed */
-	int		   *order;			/* of htable_row_find: places of all cells by column; NULL: not made */
+	int			ncells;			/* So many cells are put. */
+	int			nnulls;			/* So many columns follow that shall have no cell. */
+	int64		timestamp;		/* This is ':timestamp', or -1 if it is not given. */
+	int64		ttl;			/* This is in ms; 0 means no limit. */
+	uint64		replaced;		/* With bit n, the encoder's map n shows no other cells afterwards. */
+	int			first_cell;		/* This counts until the rows are fixed. */
+	int		   *order;			/* htable_row_find sorts the places of the cells by column here, when it first needs them. */
 } HtableRow;
 
 typedef struct HtableRows
@@ -67,15 +66,14 @@ htable_rows_same_key(const HtableRows *rows, int x, int y)
 typedef struct HtableEncoder HtableEncoder;
 
 /*
- * Encodes the columns `attnos` of rows (NULL: all), in the current memory
- * context.  Columns in `cleared` that are NULL become the row's nulls, or maps
- * without a member; other columns that are NULL are left as they are in HBase.
- * `with_marker`: the row marker is among the cells.
+ * Makes an encoder of the columns `attnos`, or with NULL of all, in the current memory context.  Columns in
+ * `cleared` that are NULL become the row's nulls, or maps without a member; other NULL columns are left as
+ * they are in HBase.  With `with_marker` the row marker is among the cells.
  */
 extern HtableEncoder *htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos,
 										  Bitmapset *cleared, bool with_marker);
 
-/* The row key that the slot's columns make, in the current memory context. */
+/* Returns the row key that the slot's columns make, in the current memory context. */
 extern rc_bytes htable_encode_slot_key(const HtableMapping *mapping, TupleTableSlot *slot);
 
 /*
@@ -86,13 +84,13 @@ extern rc_bytes htable_encode_slot_key(const HtableMapping *mapping, TupleTableS
 extern HtableRow *htable_encode_row(HtableEncoder *encoder, TupleTableSlot *slot,
 									HtableRows *rows);
 
-/* Likewise of a row that is there: the encoder's columns only. */
+/* Does the same for a row that exists, but with only the encoder's columns. */
 extern HtableRow *htable_encode_changes(HtableEncoder *encoder, TupleTableSlot *slot,
 										const HtableStoredRow *stored, HtableRows *rows);
 
 /*
- * Shape cells: the word of a part of cells that no column shows, so that none can
- * be inserted; NULL: there is none.  And the error of that (23502).
+ * In shape cells, the first returns the name of a part of cells that no column shows, so that none can be
+ * inserted, or NULL.  The second raises 23502 for it.
  */
 extern const char *htable_encoder_missing_part(const HtableMapping *mapping);
 extern void htable_encoder_refuse_part(const HtableMapping *mapping, const char *word);
@@ -102,7 +100,7 @@ extern bool htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row,
 
 /* ---- row_find.c: the cells of a row by their columns ---- */
 
-/* The place among the cells of a row that is fixed; -1: it says nothing of the column. */
+/* Returns a column's place among the cells of a fixed row, or -1 if the row says nothing of it. */
 extern int	htable_row_find(HtableRow *row, rc_bytes family, rc_bytes qualifier);
 
 /* ---- singlecell.c: cells in which Phoenix keeps all columns of a family ---- */
@@ -111,18 +109,17 @@ typedef struct HtableSingleCell
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	List	   *columns;		/* HtableColumn * */
-	Bitmapset  *written;		/* their elements */
-	int			elements;		/* the last of them */
+	List	   *columns;		/* These are HtableColumn. */
+	Bitmapset  *written;		/* These are their elements. */
+	int			elements;		/* This is the last of them. */
 } HtableSingleCell;
 
 /* Adds the column to its cell in the list, which is made for the first one. */
 extern HtableSingleCell *htable_singlecell_add(List **cells, HtableColumn *column);
 
 /*
- * Appends the cell of a row, which is there also where all columns are NULL.
- * Whatever it holds besides them comes from `stored`, the row as it was read;
- * NULL: there is none.  Errors: 22P03, 54000 and those of codecs.
+ * Appends the cell of a row, also if all columns are NULL.  Whatever else it holds comes from `stored`, the
+ * row as it was read, which may be NULL.  Errors: 22P03, 54000 and those of codecs.
  */
 extern void htable_singlecell_encode(const HtableMapping *mapping, const HtableSingleCell *cell,
 									 TupleTableSlot *slot, const HtableStoredRow *stored,
@@ -133,17 +130,14 @@ extern void htable_singlecell_check_upsert(const HtableMapping *mapping, Bitmaps
 
 /* ---- statement.c: a relation that a statement writes to ---- */
 
-/*
- * The column that every row has and no value of which is empty: with it HBase
- * can tell whether a row is there.
- */
+/* Every row has this column and none of its values is empty, so HBase can tell by it whether a row exists. */
 typedef struct HtableSentinel
 {
 	bool		exists;
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	const HtableColumn *column; /* NULL: the row marker, which no column shows */
-	const char *reason;			/* for EXPLAIN */
+	const HtableColumn *column; /* It is NULL for the row marker, which no column shows. */
+	const char *reason;			/* EXPLAIN shows this. */
 } HtableSentinel;
 
 typedef struct HtableInsert HtableInsert;
@@ -157,22 +151,22 @@ typedef struct HtableModify
 	EState	   *estate;
 	HtableMapping *mapping;
 	HtableSentinel sentinel;
-	WCOKind		policy;			/* row security by which new rows are tested */
-	HtableSender *sender;		/* NULL: EXPLAIN only */
-	MemoryContext temp;			/* reset for each row or batch */
-	rc_scanner_stats probed;	/* reads before writes */
+	WCOKind		policy;			/* New rows are tested by these policies of row security. */
+	HtableSender *sender;		/* It is NULL under EXPLAIN. */
+	MemoryContext temp;			/* It is reset for each row or batch. */
+	rc_scanner_stats probed;	/* This counts the reads before writes. */
 	bool		families_asked;
-	const HtableFamilies *families; /* expiry.c's; NULL: not asked for, or not told */
-	double		added;			/* rows that the table has more, or less, when it ends */
-	List	   *tables;			/* of the statement: statement.c's */
-	bool		has_triggers;	/* a trigger may read the table before the statement ends */
-	bool		holds;			/* the statement reads the table: nothing is sent before its end */
-	bool		writes_twice;	/* ... and another part of it writes to the table, too */
-	const HtableRoute *route;	/* of changes to HBase */
-	bool		waits;			/* ... where they wait for COMMIT, */
-	CommandId	command;		/* ... as those of this command */
-	HtableInsert *insert;		/* INSERT and COPY; else NULL */
-	HtableChange *change;		/* UPDATE and DELETE; else NULL */
+	const HtableFamilies *families; /* expiry.c sets it if it has asked and got an answer. */
+	double		added;			/* The statement adds so many rows to the table, or removes them. */
+	List	   *tables;			/* statement.c lists the statement's tables here. */
+	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
+	bool		holds;			/* The statement reads the table, so nothing is sent before its end. */
+	bool		writes_twice;	/* Another part of it writes to the table, too. */
+	const HtableRoute *route;	/* Changes take this way to HBase. */
+	bool		waits;			/* On that way they wait for COMMIT. */
+	CommandId	command;		/* They wait as changes of this command. */
+	HtableInsert *insert;		/* It is NULL except for INSERT and COPY. */
+	HtableChange *change;		/* It is NULL except for UPDATE and DELETE. */
 } HtableModify;
 
 extern List *htablePlanForeignModify(PlannerInfo *root, ModifyTable *plan, Index relation,
@@ -184,8 +178,8 @@ extern void htableBeginForeignInsert(ModifyTableState *mtstate, ResultRelInfo *r
 extern void htableEndForeignInsert(EState *estate, ResultRelInfo *relinfo);
 
 /*
- * What a statement needs to write to the relation; in the current memory context,
- * which lives as long.  before: the same of another relation of the statement, or NULL.
+ * Makes what a statement needs to write to the relation, in the current memory context, which must live as
+ * long.  `before` is that of another relation of the statement, or NULL.
  */
 extern HtableModify *htable_modify_begin(EState *estate, ResultRelInfo *relinfo,
 										 CmdType operation, bool explain_only,
@@ -198,10 +192,10 @@ extern bool htable_statement_has_triggers(EState *estate);
 
 /* ---- route.c: the way of changes to HBase ---- */
 
-/* Chooses it for a statement that begins.  55006 if changes of the table wait, and those of the statement do not. */
+/* Chooses the route of a statement.  It raises 55006 if changes of the table wait, and the statement's would not. */
 extern void htable_route_begin(HtableModify *modify, bool explain_only);
 
-/* The mode, for EXPLAIN. */
+/* Returns the mode for EXPLAIN. */
 extern const char *htable_route_shown(const HtableModify *modify);
 
 /* ---- pending_rows.c: changes that wait for COMMIT ---- */
@@ -211,15 +205,15 @@ extern bool htable_wait_fails_with_all(void);
 
 extern HtableRowId htable_wait_row_id(const HtableModify *modify, rc_bytes key);
 
-/* Locks a row that the statement changes; modes: of HtableRowLockMode. */
+/* Locks a row that the statement changes, in these modes of HtableRowLockMode. */
 extern void htable_wait_lock(const HtableModify *modify, rc_bytes key, int modes);
 
 /* Adds a change of a row, by which the table has so many rows more. */
 extern void htable_wait_add(const HtableModify *modify, rc_bytes key, const rc_netrow *change, int rows);
 
 /*
- * Has the statement's command changed the row before?  It is left alone then, as
- * PostgreSQL does.  27000 when what the command has set off has changed it.
+ * Has the statement's command changed the row before?  It is left alone then, as PostgreSQL does.  This raises
+ * 27000 if something that the command has set off has changed it.
  */
 extern bool htable_wait_did(HtableModify *modify, rc_bytes key);
 
@@ -234,20 +228,17 @@ extern void htable_wait_column(const HtableModify *modify, rc_bytes key, const r
 
 extern int	htableIsForeignRelUpdatable(Relation rel);
 
-/* 0A000 where the table is not updatable and its options say why. */
+/* Raises 0A000 if the table is not updatable and its options say why. */
 extern void htable_modify_refuse_read_only(const char *relname,
 										   const HtableTableOptions *options);
 
-/*
- * The same, and where the declaration does not let the operation be done.
- * Errors: 0A000, 23502.
- */
+/* Does the same, and raises 0A000 or 23502 if the declaration does not allow the operation. */
 extern void htable_modify_check(const HtableMapping *mapping, CmdType operation);
 
-/* 23502 of a row that has a key only. */
+/* Raises 23502 for a row that has only a key. */
 extern void htable_modify_refuse_empty(const HtableMapping *mapping);
 
-/* What core leaves to foreign-data wrappers: NOT NULL, CHECK, the partition's bounds, views. */
+/* Checks what core leaves to foreign-data wrappers: NOT NULL, CHECK, the partition's bounds, and views. */
 extern void htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot);
 
 /* Is every constraint a NOT NULL of a stored column, and no stored column computed from others? */
@@ -259,12 +250,12 @@ extern bool htable_returns_column(List *returning, AttrNumber attnum);
 /* ---- expiry.c: rows whose time is over before they are written ---- */
 
 /*
- * Of rows that are fixed, before any is sent.  Errors: 55000.  Where a family
- * keeps the newest versions in any case, rows of shapes versions and cells pass.
+ * Raises 55000 if one of these fixed rows has expired; call it before any is sent.  Where a family keeps the
+ * newest versions in any case, rows of shapes versions and cells pass.
  */
 extern void htable_expiry_check(HtableModify *modify, const HtableRows *rows);
 
-/* For those: of how many versions must a cell of the row be one?  INT_MAX: it has not expired. */
+/* Returns among how many newest versions a cell of such a row must be, or INT_MAX if it has not expired. */
 extern int	htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes family);
 extern void htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes family) pg_attribute_noreturn();
 
@@ -275,7 +266,7 @@ extern void htableExplainForeignModify(ModifyTableState *mtstate, ResultRelInfo 
 
 /* ---- change.c: UPDATE and DELETE ---- */
 
-/* below: the plan that the rows come from; planned: of htable_target_plan. */
+/* The rows come from the plan `below`, and `planned` is the result of htable_target_plan. */
 extern void htable_change_begin(HtableModify *modify, Plan *below, List *planned,
 								List *returning, const HtableModify *before);
 extern void htable_change_end(HtableModify *modify);
@@ -302,7 +293,7 @@ extern int	htableGetForeignModifyBatchSize(ResultRelInfo *relinfo);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
-/* After htable_insert_begin.  Errors: 0A000. */
+/* Call this after htable_insert_begin.  It may raise 0A000. */
 extern void htable_conflict_begin(HtableModify *modify, ModifyTableState *state);
 
 #endif							/* HTABLE_MODIFY_H */
