@@ -207,9 +207,9 @@ tested_columns(const RelOptInfo *rel)
 	return tested;
 }
 
-/* Can HBase prove that all that the conditions look at decodes?  Otherwise the rows would be read in any case. */
+/* Can HBase validate that all that the conditions look at decodes?  Otherwise the rows would be read in any case. */
 static bool
-are_provable(const RelOptInfo *rel, const Bitmapset *tested)
+can_validate(const RelOptInfo *rel, const Bitmapset *tested)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	List	   *key_conds = NIL;
@@ -287,7 +287,7 @@ htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	by_rows->pathtarget = aggregates_of(root);
 	matched = match_all(by_rows->pathtarget->exprs, input->relid, info->mapping, &passes);
 	tested = tested_columns(input);
-	if (matched == NIL || !are_exact(input, matched) || !are_provable(input, tested))
+	if (matched == NIL || !are_exact(input, matched) || !can_validate(input, tested))
 		return;
 	htable_cost_compute(root, input, passes + bms_num_members(tested), &startup, &total);
 	if (total >= by_rows->total_cost || !htable_endpoint_is_there(info->mapping, input->userid))

@@ -3,6 +3,7 @@
 #	$pg = HTableSkewed->new(%settings)	made in a temporary directory, and not yet started
 #	$pg->start($ms)						starts or restarts it with its clock so far ahead
 #	$pg->session						a DBI handle, by a Unix socket
+#	$pg->single_user($sql)				runs a statement of each line without the server; returns the output
 #
 # libfaketime shifts the wall clock and leaves the monotonic clock alone.  The server and its
 # directory go away with the object.
@@ -77,6 +78,13 @@ sub session
 	my ($self) = @_;
 	return DBI->connect("dbi:Pg:dbname=postgres;host=$self->{home};port=5432", 'postgres', '',
 		{ RaiseError => 1, PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0 });
+}
+
+sub single_user
+{
+	my ($self, $sql) = @_;
+	waitpid $self->_spawn('sh', '-c', 'printf %s "$0" | postgres --single -D data postgres', $sql), 0;
+	return $self->logged;
 }
 
 sub logged

@@ -133,6 +133,21 @@ check('a table of the same name', ['ALTER FOREIGN TABLE f RENAME TO g', q{CREATE
 	$session->disconnect;
 }
 
+{
+	my $session = $t->connect;
+	my $users = q{SELECT hbase_user FROM htable_get_connections() WHERE valid};
+	$db->do(q{CREATE USER MAPPING FOR PUBLIC SERVER hbase OPTIONS (user 'anybody')});
+	$session->do('SET ROLE tap_declared_other');
+	found($session, 'SELECT v FROM f');
+	$db->do(q{ALTER USER MAPPING FOR CURRENT_USER SERVER hbase OPTIONS (ADD user 'me')});
+	is(found($session, $users), 'anybody', "a connection by the mapping of PUBLIC stays when another role's mapping changes");
+	$db->do(q{CREATE USER MAPPING FOR tap_declared_other SERVER hbase OPTIONS (user 'somebody')});
+	is(found($session, $users), '', '... but not when its role gets a mapping');
+	$db->do($_) for 'ALTER USER MAPPING FOR CURRENT_USER SERVER hbase OPTIONS (DROP user)',
+		map { "DROP USER MAPPING FOR $_ SERVER hbase" } qw(PUBLIC tap_declared_other);
+	$session->disconnect;
+}
+
 # ---- sessions that fall behind ----
 
 {
