@@ -190,6 +190,12 @@ htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *c
 }
 
 double
+htable_cost_part_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent)
+{
+	return htable_selectivity(root, rel, narrow_by(classified, unsent).sent);
+}
+
+double
 htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified)
 {
 	Narrowed	narrowed = narrow_by(classified, NIL);

@@ -150,6 +150,9 @@ extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *
 extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);
 extern double htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent);
 
+/* Returns the fraction of all rows that passes the filter, which is not rounded up to one row. */
+extern double htable_cost_part_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent);
+
 /* Prices a path for one outer row of a join when it reads for so many rows, in batches. */
 extern Cost htable_cost_lookup(const Path *path, double rows, double at_a_time);
 

@@ -103,7 +103,7 @@ choose_unsent(PlannerInfo *root, RelOptInfo *rel, Cost of_test)
 {
 	HtableRelInfo *info = rel->fdw_private;
 	double		read = htable_cost_rows_read(root, rel, &info->restrictions);
-	double		least = htable_cost_rows_sent(root, rel, &info->restrictions, NIL);
+	double		least = rel->tuples * htable_cost_part_sent(root, rel, &info->restrictions, NIL);
 	double		sent = least;
 
 	for (int i = 0; i < list_length(rel->baserestrictinfo) && read >= LEAST_ROWS; i++)
@@ -117,7 +117,7 @@ choose_unsent(PlannerInfo *root, RelOptInfo *rel, Cost of_test)
 		if (tests < TESTS_OF_ARM)
 			continue;
 		unsent = lappend(list_copy(info->unsent), list_nth(rel->baserestrictinfo, i));
-		more = htable_cost_rows_sent(root, rel, &info->restrictions, unsent);
+		more = rel->tuples * htable_cost_part_sent(root, rel, &info->restrictions, unsent);
 		if (more > MOST_GROWTH * least || (more - sent) * info->row.send >= read * saved)
 			continue;
 		info->unsent = unsent;
