@@ -17,6 +17,7 @@
  */
 #include "plan.h"
 
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
@@ -615,5 +616,7 @@ htableIsForeignPathAsyncCapable(ForeignPath *path)
 {
 	HtableRelInfo *info = path->path.parent->fdw_private;
 
-	return info->mapping->options->async_capable && htable_lookup_of_path(path) == NULL && !info->has_changing_hash;
+	/* An asynchronous Append always watches the postmaster, which single-user mode lacks. */
+	return IsUnderPostmaster && info->mapping->options->async_capable &&
+		htable_lookup_of_path(path) == NULL && !info->has_changing_hash;
 }
