@@ -1,9 +1,9 @@
 # suites.sh - `sandbox test`: every test, or those that are named.
 #
 # Most tests wait: for PostgreSQL, which waits for HBase.  So lanes run side by side:
-# compilers, unit tests and linters; the secured sandbox, which has ports and folders of
+# compilers and unit tests; the secured sandbox, which has ports and folders of
 # its own; on the open one the SQL tests, and scripts, some at a time.  What others would
-# disturb comes at the end.  The suites consist of parts, which --full can run alone and skips
+# disturb comes at the end, beside the linters.  The suites consist of parts, which --full can run alone and skips
 # once they have passed (suites-full.sh, parts.sh).
 #
 # Progress goes to standard error; the last line of standard output is the sum.
@@ -154,7 +154,6 @@ suite_part() {
 # On an HBase that lets everybody in.
 suites_open() {
     lane secure gives_way 5 suite_part secure suite_secure
-    lane lint gives_way 19 suite_part lint test_run lint
     lane sql suite_part sql suite_sql
     # With --full this belongs to the set-up, so that no part passes with outdated programs.
     if [ "$SUITES_FULL" = no ]; then suite_make unit-tools; fi
@@ -165,7 +164,10 @@ suites_open() {
     lane fakes suite_part scripts_fake scripts_queue 2-fake
     suite_part scripts_waiting suite_scripts_waiting
     lanes_wait
+    # The last scripts mostly wait, and leave the processors to the linters.
+    lane lint gives_way 19 suite_part lint test_run lint
     suite_part scripts_alone suite_scripts_alone
+    lanes_wait
     htool_serve_end
     if [ "$SUITES_FULL" = yes ]; then suites_open_full; fi
 }
