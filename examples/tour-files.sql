@@ -10,7 +10,7 @@ SET timezone = 'UTC';
 DROP SERVER IF EXISTS files CASCADE;
 \set QUIET off
 
-\echo '--- 1. Declare the folder and a table'
+\echo '--- 1. Declare the directory and a table'
 CREATE EXTENSION IF NOT EXISTS htable_fdw;
 CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage :'storage');
 CREATE FOREIGN TABLE person_monday (

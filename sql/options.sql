@@ -12,7 +12,7 @@ SELECT context, option AS not_on_the_page FROM htable_fdw_options()
  WHERE strpos(:'page', format('| `%s` | %s | %s | %s |', option,
               type || coalesce(' (' || unit || ')', ''),
               coalesce('`' || default_value || '`', ''),
-              description || CASE WHEN superuser_only THEN ' (superusers only)' ELSE '' END)) = 0;
+              description || CASE WHEN superuser_only THEN ' Superusers only.' ELSE '' END)) = 0;
 SELECT count(*) = (SELECT count(*) FROM htable_fdw_options()) AS page_has_no_others
   FROM regexp_matches(substring(:'page' FROM 'options: begin(.*)options: end'), '^\| `', 'gn');
 

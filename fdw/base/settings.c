@@ -99,12 +99,12 @@ void
 htable_settings_init(void)
 {
 	define_switch("htable_fdw.enable_key_range",
-				  "Turns conditions on the row key into ranges that HBase scans.",
+				  "Pushes predicates on the row key down as key ranges.",
 				  &htable_enable_key_range);
 	define_switch("htable_fdw.enable_time_range",
-				  "Lets HBase choose cells by timestamp.", &htable_enable_time_range);
+				  "Pushes predicates on timestamps down as time ranges.", &htable_enable_time_range);
 	define_switch("htable_fdw.enable_value_filter",
-				  "Lets HBase test cells and send only the rows that pass.",
+				  "Pushes predicates on cells down as filters.",
 				  &htable_enable_value_filter);
 	define_switch("htable_fdw.enable_projection",
 				  "Asks HBase only for the columns a query needs.", &htable_enable_projection);
@@ -147,19 +147,19 @@ htable_settings_init(void)
 				  "Commits a change of one row without reading the row again.",
 				  &htable_enable_single_row_commit);
 	define_switch("htable_fdw.enable_lookup_join",
-				  "Reads the rows for many rows of a join at a time.", &htable_enable_lookup_join);
+				  "Looks up the keys of a join in batches.", &htable_enable_lookup_join);
 	define_switch("htable_fdw.enable_aggregate",
-				  "Lets HBase compute aggregates where its endpoint for them is loaded.",
+				  "Pushes aggregates down where HBase's coprocessor endpoint for them is loaded.",
 				  &htable_enable_aggregate);
 	define_switch("htable_fdw.enable_keep_rows",
-				  "Keeps the rows of a scan that runs again and again.", &htable_enable_keep_rows);
-	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the rows that a process keeps for scans that run again.",
+				  "Caches the rows of a scan that is executed repeatedly.", &htable_enable_keep_rows);
+	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the size of the rows that a process caches for repeated scans.",
 							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT, -1, INT_MAX, PGC_USERSET,
 							GUC_UNIT_KB, NULL, NULL, NULL);
-	DefineCustomBoolVariable("htable_fdw.track_calls", "Counts what sessions do with each region server.",
-							 "The view htable_stat_servers shows it.", &htable_track_calls, true, PGC_SUSET, 0,
+	DefineCustomBoolVariable("htable_fdw.track_calls", "Collects statistics about the RPCs to each region server.",
+							 "The view htable_stat_servers shows them.", &htable_track_calls, true, PGC_SUSET, 0,
 							 NULL, NULL, NULL);
-	DefineCustomIntVariable("htable_fdw.log_min_duration", "Logs calls of HBase that take this long or longer.",
-							"0 logs all calls, -1 none.", &htable_log_min_duration, -1, -1, INT_MAX, PGC_SUSET,
+	DefineCustomIntVariable("htable_fdw.log_min_duration", "Logs RPCs to HBase that take at least this long.",
+							"0 logs all RPCs, -1 none.", &htable_log_min_duration, -1, -1, INT_MAX, PGC_SUSET,
 							GUC_UNIT_MS, NULL, NULL, NULL);
 }

@@ -441,7 +441,7 @@ raise_unknown(HtableSender *sender, const rc_writer_stats *stats)
 					   sender->error.server,
 					   sender->error.server[0] != '\0' ? ": " : "",
 					   sender->error.status != RC_OK ? htable_host_text(sender->error.message) : ""),
-			 errhint("Read the rows to see what has become of them. What was written is not rolled back.")));
+			 errhint("Read the rows to find out which were written. Written rows are not rolled back.")));
 }
 
 /* Nothing further is sent; what was sent gets its outcome.  40003 if there is one that is not known. */

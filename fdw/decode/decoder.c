@@ -167,7 +167,7 @@ withhold_value(const HtableDecoder *decoder)
 	ereport(ERROR,
 			(errcode(error->sqlerrcode),
 			 errmsg("a value in foreign table \"%s\" does not decode", decoder->mapping->relname),
-			 errhint("A role that may select the column gets the value and the reason.")));
+			 errhint("A role with the SELECT privilege on the column sees the value and the reason.")));
 }
 
 static inline bool

@@ -202,7 +202,7 @@ open_catalogue(HtableImport *import)
 	if (catalogue == NULL && options->source == HTABLE_IMPORT_PHOENIX)
 		htable_host_raise(&err, htable_session_server_name(import->connection), "SYSTEM.CATALOG");
 	if (catalogue == NULL && err.status != RC_TABLE_MISSING)
-		htable_import_skip("the catalogue of Apache Phoenix", words_of(err.status));
+		htable_import_skip("the catalog of Apache Phoenix", words_of(err.status));
 	return catalogue;
 }
 
@@ -327,7 +327,7 @@ open_snapshot(HtableImport *import, Oid serverid)
 	if (import->options->source == HTABLE_IMPORT_PHOENIX)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("a snapshot has no catalogue of Apache Phoenix"),
+				 errmsg("a snapshot has no catalog of Apache Phoenix"),
 				 errhint("Import the table from its cluster, and declare the same columns for the snapshot.")));
 	import->snapshot = import->stmt->remote_schema;
 	return htable_snapshot_connect(serverid, import->snapshot);

@@ -391,7 +391,7 @@ table_ttl(const Declarer *declarer)
 		ereport(NOTICE,
 				(errmsg("it is not known whether rows of %s end by a TTL", declarer->what),
 				 errdetail_internal("%s", htable_host_text(err.message)),
-				 errhint("If they do, set the option \"row_ttl\" of the foreign table.")));
+				 errhint("If its rows expire, set the option \"row_ttl\" of the foreign table.")));
 	return families == NULL || families->n == 0 || families->families[0].ttl == FOREVER
 		? 0 : families->families[0].ttl;
 }
@@ -472,7 +472,7 @@ skip_view(const char *what, const HtablePhoenixTable *view)
 	ereport(NOTICE,
 			(errmsg("skipped %s: a foreign table cannot have its condition", what),
 			 errdetail("The view is %s.", view->condition),
-			 errhint("Create a view on the foreign table that has the rows.")));
+			 errhint("Create a view on the foreign table of its base table.")));
 }
 
 static void
@@ -488,7 +488,7 @@ import_table(HtableImport *import, HtableCatalogue *catalogue, HtablePhoenixTabl
 	if (name == NULL)
 		return;
 	if (!htable_catalogue_resolve(catalogue, table))
-		htable_import_skip(declarer.what, psprintf("its description in Phoenix's catalogue is broken: %s", table->broken));
+		htable_import_skip(declarer.what, psprintf("its description in Phoenix's catalog is broken: %s", table->broken));
 	else if (table->condition != NULL)
 		skip_view(declarer.what, table);
 	else if (htable_check_table_name(table->hbase_name, &ignored) != NULL)

@@ -75,14 +75,14 @@ cannot_fill(const HtableMigration *migration, AttrNumber attnum, Obstacle obstac
 	else if (obstacle == OBSTACLE_NULLABLE)
 		ereport(NOTICE,
 				(errmsg("existing rows of foreign table \"%s\" are NULL in column \"%s\"", relname, NameStr(att->attname)),
-				 errhint("UPDATE can write the default. A column that is added NOT NULL has it there.")));
+				 errhint("Write the default with UPDATE, or add the column as NOT NULL, which gives existing rows the default.")));
 	else if (obstacle != OBSTACLE_SHAPE)
 		ereport(att->attnotnull ? WARNING : NOTICE,
 				(errmsg("existing rows of foreign table \"%s\" have no value in column \"%s\"", relname, NameStr(att->attname)),
 				 errdetail("Its default is computed for each row."),
 				 att->attnotnull ?
-				 errhint("Queries may pass over these rows. Drop NOT NULL, UPDATE the rows, and set NOT NULL again.") :
-				 errhint("UPDATE can give them one.")));
+				 errhint("Queries may miss these rows. Drop NOT NULL, UPDATE the rows, and set NOT NULL again.") :
+				 errhint("Use UPDATE to give these rows a value.")));
 }
 
 bool

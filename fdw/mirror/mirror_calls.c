@@ -90,7 +90,7 @@ check_served(void)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("mirrors need htable_fdw in \"shared_preload_libraries\""),
-				 errdetail("Their workers must start with the server, or HBase keeps its logs for them."),
+				 errdetail("Their workers must start with the server; otherwise HBase retains its WAL for them."),
 				 errhint("Set it with \"htable_fdw.mirror_database\" and \"htable_fdw.mirror_address\", and restart the server.")));
 	if (!htable_mirror_is_served())
 		ereport(ERROR,

@@ -207,7 +207,7 @@ want_family(Tending *t, HtableMirror *mirror, const rc_family_desc *family)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg_internal("%s", mirror->warning),
 				 errdetail("A peer whose cluster lacks the table gets stuck."),
-				 errhint("Exclude the table from that peer, or say \"force => true\".")));
+				 errhint("Exclude the table from that peer, or pass \"force => true\".")));
 }
 
 static void
@@ -339,7 +339,7 @@ connect_as_any(Tending *t, const HtableMirror *mirror, List *roles)
 	ereport(ERROR,
 			(errcode(ERRCODE_UNDEFINED_OBJECT),
 			 errmsg("no role that has begun or owns a mirror has a user mapping for server \"%s\"", GetForeignServer(serverid)->servername),
-			 errhint("Create one.")));
+			 errhint("Create a user mapping for one of these roles.")));
 }
 
 static void

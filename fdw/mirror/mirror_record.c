@@ -66,7 +66,7 @@ htable_record_warn(void)
 {
 	if (htable_record_exists())
 		ereport(WARNING,
-				(errmsg("HBase may keep its logs for mirrors that this server does not run"),
+				(errmsg("HBase may retain its WAL for mirrors that this server does not run"),
 				 errdetail("The file \"%s\" names their peer.", HTABLE_PEER_FILE),
 				 errhint("Check the setting \"htable_fdw.mirror_database\". On a copy of another server delete the file.")));
 }
@@ -118,7 +118,7 @@ htable_record_read(void)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
 				 errmsg("file \"%s\" is incomplete", HTABLE_PEER_FILE),
-				 errhint("Delete it. If the database has no mirrors, remove its peer in HBase's shell.")));
+				 errhint("Delete the file. If the database has no mirrors, remove its replication peer in the HBase shell.")));
 	return record;
 }
 

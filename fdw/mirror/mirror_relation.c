@@ -35,7 +35,7 @@ htable_mirror_rel_why_not(const HtableMapping *mapping)
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		return "Only in shape \"row\" does a row key name one row.";
 	if (mapping->as_of_option >= 0)
-		return "Its option \"as_of\" shows the past.";
+		return "Its option \"as_of\" reads an earlier point in time.";
 	if (mapping->options->can->why_no_mirror != NULL)
 		return mapping->options->can->why_no_mirror;
 	if (mapping->nkeys == 0)

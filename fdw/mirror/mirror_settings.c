@@ -73,14 +73,14 @@ htable_mirror_init(void)
 	DefineCustomStringVariable("htable_fdw.mirror_database", "The database that may have mirrors.", NULL,
 							   &htable_mirror_database, "", PGC_POSTMASTER, GUC_IS_NAME, NULL, NULL, NULL);
 	define_text("htable_fdw.mirror_address", "Where region servers reach this machine, as host:port.", &address, check_address);
-	define_text("htable_fdw.mirror_listen", "Where it listens for them, if that differs.", &listen_address, check_address);
+	define_text("htable_fdw.mirror_listen", "The address on which PostgreSQL listens for region servers, if that differs.", &listen_address, check_address);
 	define_text("htable_fdw.mirror_principal", "The principal to which region servers log in.", &principal, NULL);
-	define_text("htable_fdw.mirror_keytab", "The file that has its key.", &keytab, NULL);
+	define_text("htable_fdw.mirror_keytab", "The keytab file of the mirrors' principal.", &keytab, NULL);
 	define_text("htable_fdw.mirror_tls_cert", "The certificate that region servers are shown.", &tls_cert, NULL);
-	define_text("htable_fdw.mirror_tls_key", "The file that has its key.", &tls_key, NULL);
+	define_text("htable_fdw.mirror_tls_key", "The private key file of the mirrors' certificate.", &tls_key, NULL);
 	DefineCustomIntVariable("htable_fdw.mirror_compare_interval", "Time after which all rows of a mirror are compared.", "0 is never.",
 							&htable_mirror_compare_interval, SECS_PER_DAY, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
-	DefineCustomIntVariable("htable_fdw.mirror_warn_after", "Warns of changes that wait this long, here or in HBase.", NULL,
+	DefineCustomIntVariable("htable_fdw.mirror_warn_after", "The replication lag at which a mirror raises a warning.", NULL,
 							&htable_mirror_warn_after, SECS_PER_MINUTE, 1, INT_MAX / 1000, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomIntVariable("htable_fdw.mirror_compare_rate", "Rows a second that a worker compares for one mirror.", "0 is no limit.",
 							&htable_mirror_compare_rate, DEFAULT_COMPARE_RATE, 0, INT_MAX, PGC_SIGHUP, 0, NULL, NULL, NULL);

@@ -132,7 +132,7 @@ pause_or_give_up(const Wait *wait)
 				(errcode(ERRCODE_QUERY_CANCELED),
 				 errmsg("timed out while waiting for mirror \"%s\"", get_rel_name(wait->local)),
 				 errdetail("Its state is \"%s\".", htable_mirror_state(get_mirror(wait->local))),
-				 errhint("The view htable_mirrors tells its owner more.")));
+				 errhint("The view htable_mirrors shows the mirror's state and replication lag to its owner.")));
 	htable_worker_wait(Max(Min(TimestampDifferenceMilliseconds(wait->began, now) / PAUSE_SHARE, LAST_PAUSE), FIRST_PAUSE), -1);
 }
 

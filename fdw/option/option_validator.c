@@ -335,7 +335,7 @@ htable_fdw_options(PG_FUNCTION_ARGS)
 			values[3] = text_or_null(unit, &nulls[3]);
 			values[4] = text_or_null(inherits ? NULL : option->default_value, &nulls[4]);
 			values[5] = BoolGetDatum(option->superusers != NULL);
-			values[6] = CStringGetTextDatum(inherits ? "as the server's option, for this table" : option->description);
+			values[6] = CStringGetTextDatum(inherits ? "Overrides the server's option." : option->description);
 			tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 		}
 	}

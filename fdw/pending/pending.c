@@ -496,7 +496,7 @@ void
 htable_pending_init(void)
 {
 	DefineCustomIntVariable("htable_fdw.pending_memory",
-							"Memory that changes may take which wait for COMMIT; others go to temporary files.", NULL,
+							"The memory for uncommitted changes, beyond which they spill to temporary files.", NULL,
 							&pending_memory, 64 * 1024, 16, MAX_KILOBYTES, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
 	/* subtransactions that are older than this library: of an EXCEPTION block with its first use */
 	for (int level = 2; level <= GetCurrentTransactionNestLevel(); level++)

@@ -34,6 +34,6 @@ void
 htable_write_mode_init(void)
 {
 	DefineCustomEnumVariable("htable_fdw.write_mode",
-							 "When changes of HBase tables are written: as the options of servers and tables say, or in this way.",
+							 "Overrides the option write_mode of foreign servers and tables.",
 							 NULL, &mode_setting, MODE_OF_OPTIONS, mode_settings, PGC_USERSET, 0, NULL, NULL, NULL);
 }

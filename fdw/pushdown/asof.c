@@ -98,7 +98,7 @@ htable_asof_init(void)
 {
 	defining_setting = true;
 	DefineCustomStringVariable("htable_fdw.as_of",
-							   "Reads foreign tables of HBase as of this moment, where neither the query nor the table says another.",
+							   "Reads foreign tables as of this point in time, unless the query or the table sets another.",
 							   NULL, &setting_text, "", PGC_USERSET, 0,
 							   check_setting, assign_setting, NULL);
 	defining_setting = false;

@@ -236,7 +236,7 @@ message_of(const rc_error *err, const char *server, const char *table)
 		case RC_ACCESS_DENIED:
 			return psprintf("permission denied by HBase for %s", htable_host_subject(table));
 		case RC_LOG_NEEDED:
-			return psprintf("HBase table \"%s\" does not take writes that skip its log", table);
+			return psprintf("HBase table \"%s\" does not take writes that skip its WAL", table);
 		case RC_NO_MEMORY:
 			return pstrdup("out of memory");
 		case RC_NO_DESCRIPTORS:
@@ -264,17 +264,17 @@ hint_of(rc_status status)
 		case RC_NO_ZOOKEEPER:
 			return "Check the server option \"quorum\".";
 		case RC_NO_REGISTRY:
-			return "Check the server option \"bootstrap\". Masters answer from HBase 2.3 on, region servers from 2.5 on. If they speak TLS only, set the option \"tls\".";
+			return "Check the server option \"bootstrap\". It works with masters from HBase 2.3 on, and with region servers from 2.5 on. If they require TLS, set the option \"tls\".";
 		case RC_OPERATION_TIMEOUT:
 			return "The server option \"operation_timeout\" sets this limit.";
 		case RC_CONNECTION_REFUSED_BY_SERVER:
-			return "It may want Kerberos or TLS: see the server options \"auth\" and \"tls\".";
+			return "The server may require Kerberos or TLS: see the server options \"auth\" and \"tls\".";
 		case RC_NO_KDC:
 			return "Check the realm's \"kdc\" in krb5.conf, and that the KDC can be reached from here.";
 		case RC_BAD_KEYTAB:
 			return "Check the options \"keytab\" and \"principal\" as the user that PostgreSQL runs as: klist -kt KEYTAB; kinit -kt KEYTAB PRINCIPAL.";
 		case RC_BAD_CLOCK:
-			return "Set the clock of this machine by the network's (NTP).";
+			return "Synchronize the clock of this machine (NTP).";
 		case RC_NO_SERVICE_PRINCIPAL:
 			return "The principal is made of the server option \"service_principal\" and of the name under which HBase publishes the server. Compare it with hbase.regionserver.kerberos.principal.";
 		case RC_NO_TICKET:
@@ -292,11 +292,11 @@ hint_of(rc_status status)
 		case RC_BAD_CERTIFICATE:
 			return "The server option \"tls_ca\" names the authorities that are trusted. The certificate must have the name under which HBase publishes the server.";
 		case RC_NOT_IMPERSONATED:
-			return "Let the principal act for others: hadoop.proxyuser.NAME.users and .hosts in core-site.xml of HBase.";
+			return "Allow the principal to impersonate the user: set hadoop.proxyuser.NAME.users and .hosts in HBase's core-site.xml.";
 		case RC_LOG_NEEDED:
-			return "It is replicated: set the option \"durability\" of the foreign table to another value than \"skip_wal\".";
+			return "The table is replicated: set the option \"durability\" of the foreign table to another value than \"skip_wal\".";
 		case RC_TABLE_ENABLED:
-			return "Only a disabled table can be deleted: \"disable => true\" disables it for that.";
+			return "Only a disabled table can be deleted: \"disable => true\" disables it first.";
 		default:
 			return NULL;
 	}

@@ -218,8 +218,8 @@ htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, 
 			(errcode(refuse ? ERRCODE_INSUFFICIENT_PRIVILEGE : ERRCODE_WARNING),
 			 errmsg("HBase does not show the user all of table \"%s\"", mapping->table_name),
 			 errdetail("There is no permission to read %s.", rights->hidden),
-			 decides ? errhint("Grant it in HBase: what cannot be seen would be overwritten.") :
-			 errhint("Grant it in HBase. To read what is left, set the option \"partial_reads\" to \"allow\"; also where Apache Ranger has the permissions, of which HBase does not tell.")));
+			 decides ? errhint("Grant the read permission in HBase. Without it, cells that the user cannot see would be overwritten.") :
+			 errhint("Grant the permission in HBase. Set the option \"partial_reads\" to \"allow\" to read only the visible cells, or if Apache Ranger manages the permissions, which HBase does not report.")));
 }
 
 void

@@ -492,7 +492,7 @@ end_of_transaction(XactEvent event, void *arg)
 				(errcode(ERRCODE_WARNING),
 				 errmsg("changes of HBase tables are not rolled back"),
 				 errdetail("They were written before the transaction ended."),
-				 errhint("With the option \"write_mode\" set to \"transaction\" changes wait for COMMIT.")));
+				 errhint("Set the option \"write_mode\" to \"transaction\" to buffer changes until COMMIT.")));
 	leaves_rows = commits = false;
 	written_in = 0;
 	while (connection != NULL)

@@ -32,10 +32,10 @@ limits_of(const HtableFamily *family)
 
 	initStringInfo(&limits);
 	if (family->max_versions != RC_ALL_VERSIONS)
-		append_limit(&limits, psprintf("keeps %d versions of a cell (VERSIONS)",
-									   family->max_versions));
+		append_limit(&limits, psprintf("keeps %d %s of a cell (VERSIONS)", family->max_versions,
+									   family->max_versions == 1 ? "version" : "versions"));
 	if (family->keep_deleted == RC_KEEP_DELETED_FALSE)
-		append_limit(&limits, "forgets deleted cells (KEEP_DELETED_CELLS)");
+		append_limit(&limits, "discards deleted cells (KEEP_DELETED_CELLS)");
 	if (family->ttl != RC_TTL_FOREVER)
 		append_limit(&limits, psprintf("keeps cells for %d s (TTL)", family->ttl));
 	return limits.len > 0 ? limits.data : NULL;
@@ -94,9 +94,9 @@ report(const HtableMapping *mapping, const char *limits)
 		return;
 	ereport(refuse ? ERROR : WARNING,
 			(errcode(refuse ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
-			 errmsg("HBase table \"%s\" may not know its past any more", mapping->table_name),
+			 errmsg("HBase table \"%s\" may no longer have the cells of that time", mapping->table_name),
 			 errdetail_internal("%s", limits),
-			 errhint("If that is meant to be, set the option \"past_reads\" to \"allow\".")));
+			 errhint("To accept possibly incomplete results, set the option \"past_reads\" to \"allow\".")));
 }
 
 /*

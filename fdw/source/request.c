@@ -92,8 +92,8 @@ check_read(HtableScanDesc *desc, const HtableRequest *request)
 	if (past && (target != NULL || htable_plan_item(desc, HTABLE_PRIVATE_DIRECT) != NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg(target != NULL && target->operation == CMD_SELECT ? "rows of the past of foreign table \"%s\" cannot be locked"
-						: "rows of the past of foreign table \"%s\" cannot be changed", mapping->relname),
+				 errmsg(target != NULL && target->operation == CMD_SELECT ? "rows read with as_of from foreign table \"%s\" cannot be locked"
+						: "rows read with as_of from foreign table \"%s\" cannot be changed", mapping->relname),
 				 errdetail("The statement reads the table as of a moment.")));
 	htable_rights_check(desc->connection, mapping, false);
 	htable_past_check(desc->connection, mapping, &request->as_of);

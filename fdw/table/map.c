@@ -264,7 +264,7 @@ htable_map_next(HtableMapReader *reader, StringInfo qualifier, StringInfo value)
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("members of column \"%s\" must be strings or null", column->name),
-					 errhint("Cells are bytes: write numbers as strings.")));
+					 errhint("Write numbers as JSON strings, since cells have no types.")));
 		qualifier->len = begin; /* no cell */
 	}
 	if (column->map_encoding == HTABLE_MAP_HEX)

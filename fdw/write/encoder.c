@@ -614,7 +614,7 @@ take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("months and years of column \"%s\" have no fixed length", column->name),
-					 errhint("Write days or hours.")));
+					 errhint("Write the interval in days or smaller units.")));
 		/* In milliseconds both terms are below 2^58. */
 		ms = interval->day * MS_PER_DAY + interval->time / 1000;
 	}
@@ -677,7 +677,7 @@ check_as_of(const HtableMapping *mapping, TupleTableSlot *slot)
 				 errmsg("column \"%s\" of foreign table \"%s\" cannot be written",
 						mapping->as_of->name, mapping->relname),
 				 errdetail("An \":as_of\" column is a parameter of scans."),
-				 errhint("Leave it out, or give it \"%s\".",
+				 errhint("Omit the column, or set it to \"%s\".",
 						 mapping->as_of->typid == INT8OID ? "9223372036854775807" : "infinity")));
 }
 

@@ -43,7 +43,7 @@ refuse(const HtableModify *modify, const HtableRow *row, const char *why)
 					modify->mapping->relname),
 			 errdetail("Key %s has a timestamp of " INT64_FORMAT " ms, and %s.",
 					   htable_key_show(modify->mapping, row->key), row->timestamp, why),
-			 errhint("HBase would take it and never show it.")));
+			 errhint("HBase would accept the row, but no query would return it.")));
 }
 
 static bool

@@ -439,7 +439,7 @@ warn_of_open_scan(const HtableModify *modify, const HtableRow *row)
 				 errmsg("a query of foreign table \"%s\" that is still open may read rows that are inserted meanwhile",
 						relname),
 				 errdetail("It has yet to come to key %s.", htable_key_show(modify->mapping, key)),
-				 errhint("Take all its rows first, as into an array or a temporary table, and insert then.")));
+				 errhint("Read all rows of that query into an array or a temporary table before you insert.")));
 }
 
 /* Gathers a row, or sends it. */

@@ -25,7 +25,7 @@ find_obstacle(const HtableMapping *mapping, const char **hint)
 	if (mapping->options->raw)
 		return "Its option \"raw\" shows delete markers and what they hide.";
 	if (mapping->as_of_option >= 0)
-		return "Its option \"as_of\" shows the past.";
+		return "Its option \"as_of\" reads an earlier point in time.";
 	if (mapping->options->shape != HTABLE_SHAPE_CELLS && mapping->nfamilies == 0 && !mapping->has_marker)
 		return "No column of it is a cell.";
 	if (mapping->has_marker && !htable_mapping_reads_family(mapping, mapping->marker_family))

@@ -110,7 +110,7 @@ load(rc_tls *tls, SSL_CTX *context, rc_error *err)
 	SSL_CTX_set_default_read_buffer_len(context, 64 * 1024);
 	if (ca == NULL ? SSL_CTX_set_default_verify_paths(context) != 1 :
 		SSL_CTX_load_verify_locations(context, ca, NULL) != 1)
-		return file_error(err, "authorities", ca ? ca : "the system's folder");
+		return file_error(err, "authorities", ca ? ca : "the system's directory");
 	if (cert != NULL && SSL_CTX_use_certificate_chain_file(context, cert) != 1)
 		return file_error(err, "certificate", cert);
 	if (key != NULL && SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1)
