@@ -10,11 +10,13 @@ use lib "$Bin/../../bench/lib";
 use File::Temp qw(tempdir);
 use IO::Socket::INET;
 use IPC::Open2;
+use JSON::PP;
 use POSIX ();
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 use Bench::Compare;
+use Bench::Limits;
 use Bench::Plot;
 use Bench::Report;
 use Bench::Rows;
@@ -43,7 +45,7 @@ package Given
 	}
 }
 
-my $row = { name => 'q', per => 1, sides => [ fdw => {}, java => '1 q' ], limits => { java => 0.5 } };
+my $row = { name => 'q', per => 1, sides => [ fdw => {}, java => '1 q' ] };
 my @slow = (1000, 1000);		# the rounds that do not count
 
 sub compared
@@ -56,8 +58,6 @@ sub compared
 my $result = compared([ 10, 100, 30 ], [ 20, 400, 50 ]);
 is($result->{ratio}{java}{median}, 0.5, 'a ratio is the median of what the rounds say, not of all times');
 is($result->{sides}{fdw}{ms}{max}, 100, 'warm-up rounds do not count');
-is($result->{limits}[0]{pass}, 1, 'a limit that is reached is kept');
-is(compared([ 51 ], [ 100 ])->{limits}[0]{pass}, 0, 'a limit that is exceeded is missed');
 {
 	my $other = Given->new(1 .. 9);
 	$other->{answer} = '1|3';
@@ -67,13 +67,28 @@ is(compared([ 51 ], [ 100 ])->{limits}[0]{pass}, 0, 'a limit that is exceeded is
 
 # ---- the report ----
 
+sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; <> } }
+
+is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
+	'the published page shows the recorded figures with the current limits');
+
+%Bench::Limits::LIMIT = ('q / Java, loopback' => 'at most 0.5', 'growth, loopback' => 'at most 4.6', rate => 'at least 100');
+is(Bench::Limits::verdict('rate', 100), ' (limit 100)', 'a rate that reaches its lower limit keeps it');
+is(Bench::Limits::exit_status(), 0, 'a run within its limits succeeds');
+like(Bench::Limits::verdict('rate', 99), qr/regression/, 'a lower rate is a regression');
+is(Bench::Limits::exit_status(), 2, '... and fails the run');
+ok(!eval { Bench::Limits::verdict('renamed', 1); 1 }, 'a figure without a limit is an error');
+Bench::Limits::apply_if(0);
+is(Bench::Limits::verdict('rate', 99), '', 'a run with other sizes is not judged');
+Bench::Limits::apply_if(1);
+
 my $report = { comparisons => [$result], failures => [ { what => 'other row', reason => 'broken' } ],
-	checks => [ { name => 'growth', place => 'near', value => 5, unit => 'x', limit => 4.6, pass => 0 } ],
+	checks => [ { name => 'growth', place => 'near', value => 5, unit => 'x' } ],
 	setting => { map({ $_ => 1 } qw(rows regions rounds warm_up heap cores processor memory_gb kernel
 		load_at_start date command)), delay_ms => 1 } };
 my $md = Bench::Report::markdown($report);
-like($md, qr/^\| q: time \/ Java \| loopback \| 0\.50 \| 0\.5 \| pass \|$/m, 'the report shows kept limits');
-like($md, qr/^\| growth: x \| loopback \| 5\.00 \| 4\.6 \| \*\*miss\*\* \|$/m, '... and missed ones');
+like($md, qr/^\| q \|.* 0\.50 \(limit 0\.5\) \|/m, 'the report shows a limit that is reached as kept');
+like($md, qr/^\| growth \| loopback \| 5\.00 \(\*\*regression\*\*: limit 4\.6\) \|/m, '... and one that is exceeded as a regression');
 like($md, qr/^- other row: broken$/m, '... and what could not be measured');
 
 my $dir = tempdir(CLEANUP => 1);

@@ -1,8 +1,8 @@
 # Checks.pm - what is measured of htable_fdw alone: how cost grows, first queries,
 # memory, ANALYZE, partitions side by side.
 #
-# Each check returns measurements: { name, place, value, unit, limit, detail }, of
-# which limit (the most that is promised) and detail may be missing.
+# Each check returns measurements: { name, place, value, unit, detail }, of
+# which detail may be missing.
 package Bench::Checks;
 use strict;
 use warnings;
@@ -37,7 +37,7 @@ sub one_region
 	my $lines = $run->{near}->db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE, TIMING OFF)'
 		. " SELECT * FROM t WHERE id >= '$from' AND id < '$to'");
 	my ($regions) = map { /HBase Regions: (\d+)/ } @$lines;
-	return { value => $regions // die("EXPLAIN shows no regions\n"), unit => 'regions', limit => 1 };
+	return { value => $regions // die("EXPLAIN shows no regions\n"), unit => 'regions' };
 }
 
 # The connection exists; what its first query adds is ours: loading the library,
@@ -59,7 +59,6 @@ sub first_query
 		push @warm, median(@again);
 	}
 	return { value => median(@first) - median(@warm), unit => 'ms above a warm one',
-		$place eq 'near' ? (limit => 6) : (),
 		detail => { first_ms => spread(@first), warm_ms => spread(@warm) } };
 }
 
@@ -78,7 +77,7 @@ sub memory
 	my $after = peak_kb($pid);
 	$side->db->commit;
 	$side->db->disconnect;
-	return { value => ($after - $before) / 1024, unit => "MB grown from row $early on", limit => 16,
+	return { value => ($after - $before) / 1024, unit => "MB grown from row $early on",
 		detail => { peak_mb => $after / 1024 } };
 }
 
@@ -110,7 +109,7 @@ sub growth
 		push @ratio, median(@$whole) / median(@$quarter);
 		push @runs, { quarter_ms => spread(@$quarter), whole_ms => spread(@$whole) };
 	}
-	return { value => max(@ratio), unit => 'x the time, the worst of three runs', limit => 4.6,
+	return { value => max(@ratio), unit => 'x the time, the worst of three runs',
 		detail => { runs => \@runs } };
 }
 
@@ -120,7 +119,7 @@ sub many_regions
 	my ($answer, $few, $many) = in_turns($run->{near}, $run->{rounds}, "$SCAN t", "$SCAN many");
 	Bench::Rows::must_agree('64 regions', [ few => $answer->[0] ], [ many => $answer->[1] ]);
 	return { value => median(map { $many->[$_] / $few->[$_] } 0 .. $#$few),
-		unit => "x the time of $run->{regions} regions", limit => 1.15,
+		unit => "x the time of $run->{regions} regions",
 		detail => { few_ms => spread(@$few), many_ms => spread(@$many) } };
 }
 
@@ -133,14 +132,14 @@ sub analyze
 	my ($columns) = $side->db->selectrow_array(
 		"SELECT count(*) FROM pg_stats WHERE schemaname = ? AND tablename = 't'", {}, $place);
 	die "ANALYZE left no statistics\n" if $columns == 0;
-	my @result = ({ value => median(@ms) / 1000, unit => 's', $place eq 'near' ? (limit => 3) : () });
+	my @result = ({ value => median(@ms) / 1000, unit => 's' });
 	if ($place eq 'far')
 	{
 		my @mark = $run->{proxy}->bytes;
 		$side->milliseconds($_), push @mark, $run->{proxy}->bytes for 'ANALYZE t', "$SCAN t";
 		my ($part, $whole) = ($mark[1] - $mark[0], $mark[2] - $mark[1]);
 		push @result, { name => 'bytes read by ANALYZE', value => 100 * $part / $whole,
-			unit => '% of what a full scan receives', limit => 5,
+			unit => '% of what a full scan receives',
 			detail => { analyze_mb => $part / 1e6, scan_mb => $whole / 1e6 } };
 	}
 	return @result;
@@ -158,7 +157,7 @@ sub partitions
 		if $both != $each[0] + $each[1];
 	my $plan = $side->plan({ sql => "$SCAN parts" });
 	return { value => median(map { $ms[0][$_] / ($ms[1][$_] + $ms[2][$_]) } 0 .. $#{ $ms[0] }),
-		unit => 'x the sum of the two alone', limit => $place eq 'near' ? 1 : 0.65,
+		unit => 'x the sum of the two alone',
 		detail => { append_ms => spread(@{ $ms[0] }), low_ms => spread(@{ $ms[1] }),
 			high_ms => spread(@{ $ms[2] }), plan => $plan } };
 }
@@ -183,8 +182,8 @@ sub planning
 	}
 	$db->do('RESET jit');
 	my ($few, $many) = map { median(@{ $ms{$_} }) } 800, 8000;
-	return ({ value => $few, unit => 'ms', limit => 20, detail => { ms => spread(@{ $ms{800} }) } },
-		{ name => 'planning an OR of 8000 ranges', value => $many, unit => 'ms', limit => 200, detail => { ms => spread(@{ $ms{8000} }) } });
+	return ({ value => $few, unit => 'ms', detail => { planning_ms => spread(@{ $ms{800} }) } },
+		{ name => 'planning an OR of 8000 ranges', value => $many, unit => 'ms', detail => { planning_ms => spread(@{ $ms{8000} }) } });
 }
 
 1;

@@ -1,4 +1,4 @@
-# Compare.pm - one comparison: all sides in turns, medians and ratios, limits judged.
+# Compare.pm - one comparison: all sides in turns, medians and ratios.
 #
 # A ratio is that of samples of one round, taken one after the other, so that what
 # slows the machine for a while slows both; the median is over the rounds.
@@ -57,31 +57,7 @@ sub compare
 		$result{ratio}{$name} = spread(map { $ours->[$_]{ms} / $all[$_]{ms} } 0 .. $#all);
 	}
 	$result{plan} = $side->{fdw}->plan({ @{ $row->{sides} } }->{fdw}) if $row->{sides}[1]{sql};
-	$result{limits} = limits_of($row, \%result);
 	return \%result;
-}
-
-sub limits_of
-{
-	my ($row, $result) = @_;
-	my @limits;
-	for my $name (grep { $result->{ratio}{$_} } sort keys %{ $row->{limits} // {} })
-	{
-		push @limits, judged('time', $name, $row->{limits}{$name}, $result->{ratio}{$name}{median});
-	}
-	for my $name (sort keys %{ $row->{client_cpu_limits} // {} })
-	{
-		my ($ours, $theirs) = map { $result->{sides}{$_}{client_cpu_s}{median} } 'fdw', $name;
-		push @limits, judged('client CPU', $name, $row->{client_cpu_limits}{$name}, $ours / ($theirs || 0.01));
-	}
-	return \@limits;
-}
-
-sub judged
-{
-	my ($what, $against, $limit, $measured) = @_;
-	return { what => $what, against => $against, limit => $limit, measured => $measured,
-		pass => $measured <= $limit ? 1 : 0 };
 }
 
 1;

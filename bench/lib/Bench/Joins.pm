@@ -56,7 +56,7 @@ sub compare
 	return map {
 		my $kind = $_;
 		{ name => KEYS =~ s/(?=...$)/ /r . " rows joined by key, $kind", value => median(@{ $ms{$kind} }) / median(@{ $ms{list} }),
-			unit => 'x the time of a list of the keys', limit => 2,
+			unit => 'x the time of a list of the keys',
 			detail => { "${kind}_ms" => spread(@{ $ms{$kind} }), list_ms => spread(@{ $ms{list} }) } }
 	} sort keys %query;
 }

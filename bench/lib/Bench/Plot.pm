@@ -9,7 +9,8 @@ use warnings;
 
 use List::Util qw(uniqstr);
 
-use Bench::Report qw(side_title);
+use Bench::Limits;
+use Bench::Report qw(ratio_name side_title);
 
 use constant {
 	WIDTH => 860, LEFT => 190, RIGHT => 70, TOP => 84,
@@ -65,9 +66,9 @@ sub bars_of
 	{
 		for my $row (grep { $_->{name} eq $name && $_->{ratio}{$side} } @{ $report->{comparisons} })
 		{
-			my ($limit) = grep { $_->{against} eq $side && $_->{what} eq 'time' } @{ $row->{limits} };
+			my ($limit) = Bench::Limits::limit_of(ratio_name($row, $side));
 			push @bars, { side => $side, place => $row->{place},
-				ratio => $row->{ratio}{$side}{median}, limit => $limit ? $limit->{limit} : undef };
+				ratio => $row->{ratio}{$side}{median}, limit => $limit };
 		}
 	}
 	return @bars;
@@ -80,7 +81,7 @@ sub bar
 	my $svg = sprintf("<rect class=\"%s %s\" x=\"%d\" y=\"%.1f\" width=\"%.1f\" height=\"%d\"/>\n",
 		$bar->{side}, $bar->{place}, LEFT, $y, $end - LEFT, BAR);
 	my $after = $end;
-	if (defined $bar->{limit})
+	if (defined $bar->{limit} && $bar->{limit} <= SCALE_END)
 	{
 		my $x = x_of($bar->{limit});
 		$svg .= line('limit', $x, $y - 1, $x, $y + BAR + 1);

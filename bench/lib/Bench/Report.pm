@@ -7,7 +7,9 @@ use Exporter 'import';
 use FindBin;
 use JSON::PP;
 
-our @EXPORT_OK = qw(limits side_title place_title);
+use Bench::Limits;
+
+our @EXPORT_OK = qw(ratio_name side_title place_title);
 
 my %SIDE = (fdw => 'htable_fdw', java => 'Java', java4 => 'Java, 4 threads', phoenix => 'Phoenix');
 my @SIDES = qw(fdw java java4 phoenix);
@@ -52,26 +54,26 @@ sub time_of
 	return sprintf('%s (%s-%s)', map { milliseconds($spread->{$_}) } qw(median min max));
 }
 
-sub ratio_of { return $_[0] ? sprintf('%.2f', $_[0]{median}) : '' }
+# This is the ratio's name in bench/limits.tsv.
+sub ratio_name
+{
+	my ($row, $side) = @_;
+	return "$row->{name} / $SIDE{$side}, $PLACE{ $row->{place} }";
+}
+
+sub ratio_of
+{
+	my ($row, $side) = @_;
+	my $ratio = $row->{ratio}{$side} or return '';
+	return sprintf('%.2f', $ratio->{median}) . Bench::Limits::verdict(ratio_name($row, $side), $ratio->{median});
+}
 
 sub number { return abs($_[0]) < 10 ? sprintf('%.2f', $_[0]) : sprintf('%.1f', $_[0]) }
 
-# Every limit of the run, in order: title, place, measured, limit, pass.
-sub limits
+sub value_of
 {
-	my ($report) = @_;
-	my @limits;
-	for my $row (@{ $report->{comparisons} })
-	{
-		push @limits, map { +{ title => "$row->{name}: $_->{what} / $SIDE{$_->{against}}",
-			place => $row->{place}, %$_{qw(measured limit pass)} } } @{ $row->{limits} };
-	}
-	for my $check (grep { defined $_->{limit} } @{ $report->{checks} })
-	{
-		push @limits, { title => "$check->{name}: $check->{unit}", place => $check->{place},
-			measured => $check->{value}, %$check{qw(limit pass)} };
-	}
-	return @limits;
+	my ($check) = @_;
+	return number($check->{value}) . Bench::Limits::verdict("$check->{name}, $PLACE{ $check->{place} }", $check->{value});
 }
 
 sub table
@@ -100,7 +102,7 @@ sub md_heading
 		. "$s->{memory_gb} GB, Linux $s->{kernel}, load $s->{load_at_start} at the start. "
 		. "Medians (and extremes) of $s->{rounds} rounds in which the sides take turns, after $s->{warm_up} "
 		. "that do not count. A ratio is htable_fdw's time divided by the other's in the same round: "
-		. "below 1 htable_fdw is faster. [The benchmark](../README.md) explains the rows.\n\n";
+		. "below 1 htable_fdw is faster. [The benchmark](../README.md) explains the rows and their limits.\n\n";
 }
 
 sub md_times
@@ -113,7 +115,7 @@ sub md_times
 		. table([ 'what', map({ $SIDE{$_} } @SIDES), map({ "/ $SIDE{$_}" } @SIDES[1 .. 3]) ],
 			map { my $row = $_;
 				[ $row->{name}, map({ time_of($row->{sides}{$_}{ms}) } @SIDES),
-					map({ ratio_of($row->{ratio}{$_}) } @SIDES[1 .. 3]) ] } @rows);
+					map({ ratio_of($row, $_) } @SIDES[1 .. 3]) ] } @rows);
 }
 
 # What else was measured of each side; small figures are below the kernel's ticks.
@@ -157,19 +159,9 @@ sub md_checks
 	my ($report) = @_;
 	my @checks = @{ $report->{checks} } or return '';
 	return "## htable_fdw alone\n\n"
-		. table([ 'what', 'over', 'measured', '', 'of' ],
-			map { [ $_->{name}, $PLACE{ $_->{place} }, number($_->{value}), $_->{unit},
+		. table([ 'what', 'over', 'measured', 'unit', 'details' ],
+			map { [ $_->{name}, $PLACE{ $_->{place} }, value_of($_), $_->{unit},
 				parts_of($_->{detail} // {}) ] } @checks);
-}
-
-sub md_limits
-{
-	my ($report) = @_;
-	my @limits = limits($report) or return '';
-	return "## Limits\n\n"
-		. table([ 'what', 'over', 'measured', 'limit', '' ],
-			map { [ $_->{title}, $PLACE{ $_->{place} }, number($_->{measured}), $_->{limit},
-				$_->{pass} ? 'pass' : '**miss**' ] } @limits);
 }
 
 sub md_failures
@@ -182,7 +174,7 @@ sub md_failures
 sub markdown
 {
 	my ($report) = @_;
-	my $md = md_heading($report->{setting}) . "![ratios](latest.svg)\n\n" . md_limits($report)
+	my $md = md_heading($report->{setting}) . "![ratios](latest.svg)\n\n"
 		. md_times($report, 'near') . md_times($report, 'far') . md_checks($report)
 		. md_costs($report, 'near') . md_costs($report, 'far') . md_failures($report);
 	return $md =~ s/\n+\z/\n/r;
@@ -199,13 +191,10 @@ sub print_terminal
 			join('  ', map { my $side = $row->{sides}{$_};
 				$_ eq 'fdw' ? milliseconds($side->{ms}{median}) . ' ms'
 					: sprintf('%s %s (%s)', $SIDE{$_}, milliseconds($side->{ms}{median}),
-						ratio_of($row->{ratio}{$_})) } @{ $row->{order} });
+						ratio_of($row, $_)) } @{ $row->{order} });
 	}
-	printf "%-28s %-9s %s %s\n", $_->{name}, $PLACE{ $_->{place} }, number($_->{value}), $_->{unit}
+	printf "%-28s %-9s %s %s\n", $_->{name}, $PLACE{ $_->{place} }, value_of($_), $_->{unit}
 		for @{ $report->{checks} };
-	print "\n";
-	printf "%-4s  %-58s %-9s %7s  limit %s\n", $_->{pass} ? 'pass' : 'MISS', $_->{title},
-		$PLACE{ $_->{place} }, number($_->{measured}), $_->{limit} for limits($report);
 	print "not measured: $_->{what}: $_->{reason}\n" for @{ $report->{failures} };
 }
 

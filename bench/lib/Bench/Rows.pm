@@ -1,9 +1,9 @@
-# Rows.pm - the comparisons: what each side does, and what is promised of the ratio.
+# Rows.pm - the comparisons: what each side does.
 #
-# Each has a name; "per", how many of the thing a sample does; "sides", in the order
+# Each has a name; "per", how many of the thing a sample does; and "sides", in the order
 # in which they are taken: htable_fdw first, then Java with one scanner or thread,
-# Java with four threads, Phoenix; and "limits": a side => the most that htable_fdw
-# may take of its time.  "before" is done before the time of each sample begins,
+# Java with four threads, Phoenix.
+# "before" is done before the time of each sample begins,
 # "rounds" the most that are taken, "answer" what is compared in place of what the
 # work gave.  bench/README.md explains them.
 package Bench::Rows;
@@ -28,36 +28,29 @@ sub comparisons
 	return (
 		{ name => 'full scan', per => 1,
 			sides => [ fdw => { sql => "$ALL t" }, java => '1 scan', java4 => '1 scan4',
-				phoenix => '1 scan' ],
-			limits => $near ? { java => 0.40, java4 => 0.70, phoenix => 0.25 } : { java => 0.40 },
-			client_cpu_limits => $near ? { java => 0.35 } : {} },
+				phoenix => '1 scan' ] },
 		{ name => 'count(*)', per => 1,
 			sides => [ fdw => { sql => 'SELECT count(*) FROM t' }, java => '1 count',
-				phoenix => '1 count' ],
-			limits => $near ? { java => 0.5 } : {} },
+				phoenix => '1 count' ] },
 		{ name => 'one column of four', per => 1,
 			sides => [ fdw => { sql => 'SELECT count(age), sum(age) FROM t' }, java => '1 column',
 				phoenix => '1 column' ] },
 		{ name => 'GROUP BY city', per => 1,
 			sides => [ fdw => { sql => 'SELECT city, count(*), sum(age) FROM t GROUP BY city' },
-				phoenix => '1 group' ],
-			limits => $near ? { phoenix => 0.4 } : {} },
+				phoenix => '1 group' ] },
 		{ name => 'filter keeping 1 %', per => 1,
 			sides => [ fdw => { sql => "$ALL t WHERE age = " . AGE }, java => '1 filter ' . AGE,
-				java4 => '1 filter4 ' . AGE, phoenix => '1 filter ' . AGE ],
-			limits => $near ? { java => 0.75, java4 => 1.05 } : {} },
+				java4 => '1 filter4 ' . AGE, phoenix => '1 filter ' . AGE ] },
 		{ name => 'range of 1 % in one region', per => 1,
 			sides => [ fdw => { sql => "$ALL t WHERE id >= '$from' AND id < '$to'" },
 				java => "1 range $from $to", phoenix => "1 range $from $to" ] },
 		{ name => 'point query, prepared', per => $points,
 			sides => [ fdw => { pgbench => point_script($rows), transactions => $points },
 				java => "1 get $points", phoenix => "1 get $points" ],
-			check => \&check_points,
-			limits => $near ? { java => 1.05, phoenix => 0.25 } : {} },
+			check => \&check_points },
 		{ name => 'id = ANY of 5 000 keys', per => 1,
 			sides => [ fdw => { sql => "$ALL t WHERE id = ANY (\$1)", bind => [$keys] },
-				java => '1 keys ' . KEYS, phoenix => '1 keys ' . KEYS ],
-			limits => $near ? { java => 0.5 } : {} },
+				java => '1 keys ' . KEYS, phoenix => '1 keys ' . KEYS ] },
 		{ name => 'join of 5 000 rows by key', per => 1,
 			check => sub { Bench::Joins::want($_[0]{fdw}->db, $keys) },
 			sides => [ fdw => { sql => "$ALL wanted JOIN t USING (id)" }, phoenix => '1 join ' . KEYS ] },

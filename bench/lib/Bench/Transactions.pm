@@ -13,17 +13,13 @@ use Bench::Measure qw(median now spread);
 
 use constant ROWS => 1000;
 
-use constant ONE_ROW_MS => 10;
-
-my %limit = (insert => 0.75, upsert => 0.2);
-
 sub checks
 {
 	return (
 		(map {
 			my $mode = $_;
 			{ name => ROWS . " ${mode}s in a transaction", tables => [], far => 1, work => sub { compare($mode, @_) } }
-		} sort keys %limit),
+		} qw(insert upsert)),
 		map {
 			my $rows = $_;
 			{ name => "one row beside a COMMIT of $rows", tables => [], work => sub { beside($rows, @_) } }
@@ -75,7 +71,7 @@ sub beside
 	$db->do('RESET htable_fdw.write_mode');
 	$db->do("DROP FOREIGN TABLE $table");
 	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table);
-	return { value => median(@ms), unit => 'ms', limit => ONE_ROW_MS, detail => { beside_ms => spread(@ms), alone_ms => spread(@alone) } };
+	return { value => median(@ms), unit => 'ms', detail => { beside_ms => spread(@ms), alone_ms => spread(@alone) } };
 }
 
 sub compare
@@ -106,8 +102,6 @@ sub compare
 	$db->do("DROP FOREIGN TABLE $table");
 	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table);
 	return { value => median(@{ $ms{transaction} }) / median(@{ $ms{through} }), unit => 'x the time of mode through',
-		# near, PostgreSQL's own work for a statement is what is left
-		limit => $place eq 'far' ? $limit{$kind} : undef,
 		detail => { (map { ("${_}_ms" => spread(@{ $ms{$_} })) } keys %ms), map { ("${_}_calls" => $calls{$_}) } keys %calls } };
 }
 

@@ -16,7 +16,6 @@ my %conflict = (
 	replacing => 'ON CONFLICT (id) DO UPDATE SET n = EXCLUDED.n, name = EXCLUDED.name',
 	adding => 'ON CONFLICT (id) DO UPDATE SET n = t.n + EXCLUDED.n',
 );
-my %limit = (replacing => 1.1, adding => 1.5);
 
 sub checks
 {
@@ -66,8 +65,8 @@ sub compare
 	$db->do('RESET htable_fdw.write_mode');
 	return map {
 		{ name => "100 000 upserts, $_", value => median(@{ $ms{$_} }) / median(@{ $ms{upsert} }), unit => "x the time of insert_mode 'upsert'",
-			limit => $limit{$_}, detail => { "${_}_ms" => spread(@{ $ms{$_} }), upsert_ms => spread(@{ $ms{upsert} }) } }
-	} sort keys %limit;
+			detail => { "${_}_ms" => spread(@{ $ms{$_} }), upsert_ms => spread(@{ $ms{upsert} }) } }
+	} qw(adding replacing);
 }
 
 1;

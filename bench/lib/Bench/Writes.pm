@@ -85,12 +85,10 @@ sub comparisons
 	return (
 		{ name => $NAMES[0], %both,
 			sides => [ fdw => { copy => "COPY w_upsert FROM '$file->{all}'" }, java => "1 load $file->{all}",
-				phoenix => "1 upsert $file->{all}" ],
-			limits => { java => 0.65, phoenix => 0.33 } },
+				phoenix => "1 upsert $file->{all}" ] },
 		{ name => $NAMES[1], %both,
 			sides => [ fdw => { copy => "COPY w_insert FROM '$file->{some}'" },
-				java => "1 insert $file->{some} @{[IN_FLIGHT]}" ],
-			limits => { java => 1.3 } });
+				java => "1 insert $file->{some} @{[IN_FLIGHT]}" ] });
 }
 
 # htable_fdw alone: what the promise of INSERT costs, and what a COPY holds in memory.
@@ -116,9 +114,8 @@ sub checks
 		push @{ $all{$_} }, $ms{$_} for keys %ms;
 	}
 	return ({ name => 'insert mode against upsert mode', value => median(@ratio), unit => 'x the time',
-			limit => 4, detail => { map { ("${_}_ms" => spread(@{ $all{$_} })) } keys %all } },
-		{ name => 'memory of a COPY', value => (sort { $b <=> $a } @grown)[0], unit => 'MB above its start',
-			limit => 64 });
+			detail => { map { ("${_}_ms" => spread(@{ $all{$_} })) } keys %all } },
+		{ name => 'memory of a COPY', value => (sort { $b <=> $a } @grown)[0], unit => 'MB above its start' });
 }
 
 1;

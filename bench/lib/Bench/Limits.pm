@@ -1,0 +1,52 @@
+# Limits.pm - the regression guards of bench/limits.tsv, which all benchmarks share.
+#
+# A figure that the file does not list is an error, so that a renamed row cannot lose its limit.
+package Bench::Limits;
+use strict;
+use warnings;
+
+use File::Basename qw(dirname);
+
+use constant EXIT_REGRESSION => 2;
+
+our %LIMIT = read_limits(dirname(__FILE__) . '/../../limits.tsv');
+my $applies = 1;
+my $regressions = 0;
+
+# Returns the name of each figure with "at most N" or "at least N".
+sub read_limits
+{
+	my ($path) = @_;
+	open(my $in, '<', $path) or die "$path: $!\n";
+	return map { /^(at (?:most|least) [\d.]+)\t(.+)$/ ? ($2 => $1) : die "$path: malformed line: $_" }
+		grep { !/^(?:#|$)/ } readline $in;
+}
+
+# The limits were measured at the default sizes, and say nothing about a run with other sizes.
+sub apply_if
+{
+	($applies) = @_;
+	return;
+}
+
+# Returns the limit as a number, and whether it is "most" or "least"; nothing if limits do not apply.
+sub limit_of
+{
+	my ($name) = @_;
+	my (undef, $kind, $limit) = split ' ', $LIMIT{$name} // die "bench/limits.tsv does not list \"$name\"\n";
+	return $applies ? ($limit, $kind) : ();
+}
+
+# Returns the text that follows the figure in a report, and counts a regression.
+sub verdict
+{
+	my ($name, $value) = @_;
+	my ($limit, $kind) = limit_of($name) or return '';
+	return " (limit $limit)" if $kind eq 'most' ? $value <= $limit : $value >= $limit;
+	$regressions++;
+	return " (**regression**: limit $limit)";
+}
+
+sub exit_status { return $regressions ? EXIT_REGRESSION : 0 }
+
+1;
