@@ -90,4 +90,13 @@ my @pages = glob('*.md */*.md */*/*.md');
 my @faults = map { faults_of($_) } @pages;
 is(join("\n", @faults), '', 'each link of ' . @pages . ' pages leads to what is there');
 
+# Users search for these terms, and a search begins with the README.
+for my $term ('change data capture', 'secondary index', 'time travel', 'latency', 'privilege', 'pagination',
+	'predicate', 'monitoring', 'troubleshooting')
+{
+	my ($line) = grep { /\Q$term/i } lines_of('README.md');
+	my ($anchor) = ($line // '') =~ /\[[^\]]*\Q$term\E[^\]]*\]\([^)#]*#([^)]*)\)/i;
+	like($anchor, qr/\Q${\ anchor_of($term)}/, "the README's first mention of \"$term\" links to a section with it in its heading");
+}
+
 done_testing();

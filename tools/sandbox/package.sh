@@ -14,7 +14,6 @@ PACKAGE_STEPS=(package_hbase package_base package_build package_lint package_par
 package_main() {
     local passed=0 failed=0 begin step code
     [ $# = 0 ] || die "usage: ./sandbox package"
-    . "$ROOT/tools/sandbox/demo.sh"
     [ -z "$(git -C "$ROOT" status --porcelain)" ] || say "changes that are not committed are left out"
     mkdir -p "$LOGS"
     need_space "$SANDBOX" "$PACKAGE_NEED_MB"
@@ -75,7 +74,6 @@ package_target() {
 package_hbase() {
     PACKAGES_ALSO=package_tools_missing packages_ensure
     bring_up
-    demo_load
 }
 
 package_base() {
@@ -191,18 +189,20 @@ package_tour() {
     package_in tour bash -ec 'cd /src; time ./sandbox tour >answer; ./sandbox down; grep "Putri Wirawan" answer; ! command -v java'
 }
 
-# package_query SYSTEM: README's first session gives there what README shows.
+# package_query SYSTEM: README's first table gives there what README shows.
 package_query() {
     local quorum
     quorum=$(hbase_env | sed -n 's/^HTABLE_QUORUM=//p')
     {
+        printf '%s\n' '\o /dev/null'
         sed -n '/^CREATE EXTENSION/,/^```/p' "$ROOT/README.md" | sed "/^\`\`\`/d; s/quorum '[^']*'/quorum '$quorum'/"
-        awk '/^=# /, /;$/ { sub(/^=# /, ""); print }' "$ROOT/README.md"
+        printf '%s\n' '\o' "$(grep '^SELECT \* FROM book' "$ROOT/README.md")" '\o /dev/null'
+        echo "SELECT htable_drop_table('hbase', 'book', disable => true);"
     } | as_root tee "$PACKAGE_DIR/$1/first.sql"
-    sed -n '/^=# SELECT/,/^```/p' "$ROOT/README.md" | sed '1d;$d' >"$PACKAGE_DIR/expected"
+    sed -n '/^```text/,/^```$/p' "$ROOT/README.md" | sed '1d;$d' >"$PACKAGE_DIR/expected"
     package_in "$1" sh -ec '
         pg_ctlcluster "$1" main start
         runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 -f /first.sql' sh "$(package_major)" >"$PACKAGE_DIR/answer"
-    grep -q ' rows)$' "$PACKAGE_DIR/expected"
+    grep -q '^(1 row)$' "$PACKAGE_DIR/expected"
     diff -BZ "$PACKAGE_DIR/expected" "$PACKAGE_DIR/answer"
 }
