@@ -92,6 +92,17 @@ like($md, qr/^\| growth \| loopback \| 5\.00 \(\*\*regression\*\*: limit 4\.6\) 
 like($md, qr/^- other row: broken$/m, '... and what could not be measured');
 
 my $dir = tempdir(CLEANUP => 1);
+{
+	my $run = { %$report, checks => [ { name => 'growth', place => 'near', value => 1.00499999, unit => 'x' } ],
+		setting => { %{ $report->{setting} }, postgresql => '15.20' } };
+	local *Bench::Report::print_terminal = sub { };
+	Bench::Report::write_all($run, "$dir/new/results");
+	my ($json, $page) = map { local (@ARGV, $/) = "$dir/new/results/latest.$_"; <> } 'json', 'md';
+	is(Bench::Report::markdown(decode_json($json)), $page, "a run's page can be made again from its JSON file");
+	is(decode_json($json)->{setting}{postgresql}, '15.20', '... which keeps versions as they are');
+}
+is(system($^X, "-I$Bin/../../bench/lib", '-MBench::Limits', '-e', 'open STDERR, ">", "/dev/null"; $! = 2; die') >> 8, 1,
+	'a script that dies does not exit as after a regression');
 Bench::Plot::write_svg($report, "$dir/plot.svg");
 my $svg = do { local (@ARGV, $/) = "$dir/plot.svg"; <> };
 is(scalar(() = $svg =~ /<rect class="java near" [^>]*height="9"/g), 1, 'the plot has a bar for each ratio');

@@ -12,6 +12,7 @@ use constant EXIT_REGRESSION => 2;
 our %LIMIT = read_limits(dirname(__FILE__) . '/../../limits.tsv');
 my $applies = 1;
 my $regressions = 0;
+my $finished = 0;
 
 # Returns the name of each figure with "at most N" or "at least N".
 sub read_limits
@@ -47,6 +48,13 @@ sub verdict
 	return " (**regression**: limit $limit)";
 }
 
-sub exit_status { return $regressions ? EXIT_REGRESSION : 0 }
+sub exit_status
+{
+	$finished = 1;
+	return $regressions ? EXIT_REGRESSION : 0;
+}
+
+# A script that dies exits with errno, which must not look like a regression.
+END { $? = 1 if $? == EXIT_REGRESSION && !$finished }
 
 1;

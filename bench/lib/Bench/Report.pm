@@ -4,6 +4,8 @@ use strict;
 use warnings;
 
 use Exporter 'import';
+use File::Basename qw(dirname);
+use File::Path qw(make_path);
 use FindBin;
 use JSON::PP;
 
@@ -39,6 +41,7 @@ sub versions
 sub write_page
 {
 	my ($path, @lines) = @_;
+	make_path(dirname($path));
 	open my $file, '>', $path or die "$path: $!\n";
 	print $file map { "$_\n" } @lines;
 	close $file or die "$path: $!\n";
@@ -206,11 +209,13 @@ sub write_file
 	close $out or die "$file: $!\n";
 }
 
+# The figures are rounded in place first, so that the page can be made again from the JSON file.  Versions are no figures.
 sub write_all
 {
 	my ($report, $dir) = @_;
-	mkdir $dir;
-	write_file("$dir/latest.json", JSON::PP->new->canonical->pretty->indent_length(1)->encode(rounded($report)));
+	make_path($dir);
+	$report->{$_} = rounded($report->{$_}) for grep { $_ ne 'setting' } keys %$report;
+	write_file("$dir/latest.json", JSON::PP->new->canonical->pretty->indent_length(1)->encode($report));
 	write_file("$dir/latest.md", markdown($report));
 	print_terminal($report);
 }
