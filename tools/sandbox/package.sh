@@ -195,7 +195,9 @@ package_query() {
     quorum=$(hbase_env | sed -n 's/^HTABLE_QUORUM=//p')
     {
         printf '%s\n' '\o /dev/null'
-        sed -n '/^CREATE EXTENSION/,/^```/p' "$ROOT/README.md" | sed "/^\`\`\`/d; s/quorum '[^']*'/quorum '$quorum'/"
+        # A run that has failed may have left the table behind.
+        sed -n '/^CREATE EXTENSION/,/^```/p' "$ROOT/README.md" | sed "/^\`\`\`/d; s/quorum '[^']*'/quorum '$quorum'/
+            /^SELECT htable_create_table/i SELECT htable_drop_table('hbase', 'book', disable => true) FROM htable_list_tables('hbase') WHERE table_name = 'book';"
         printf '%s\n' '\o' "$(grep '^SELECT \* FROM book' "$ROOT/README.md")" '\o /dev/null'
         echo "SELECT htable_drop_table('hbase', 'book', disable => true);"
     } | as_root tee "$PACKAGE_DIR/$1/first.sql"
