@@ -195,12 +195,22 @@ typedef struct rc_server_name
 	uint16_t	port;
 } rc_server_name;
 
+/* So many secondary replicas of hbase:meta are used; HBase's manual advises two. */
+#define RC_META_REPLICAS	2
+
+typedef struct rc_meta_replica
+{
+	rc_server_name server;		/* Its port is 0 behind the last replica. */
+	uint16_t	id;
+} rc_meta_replica;
+
 /* What is to be known of a cluster before anything can be asked of it. */
 typedef struct rc_cluster
 {
 	char		id[64];			/* "" when unknown */
 	rc_server_name meta;		/* serves hbase:meta */
 	rc_server_name master;		/* the active one; port 0: none, or unknown */
+	rc_meta_replica meta_replicas[RC_META_REPLICAS];
 } rc_cluster;
 
 /* What became of a call, for the host's statistics.  All of it lives as long as the report. */
@@ -246,7 +256,13 @@ typedef struct rc_host
 	rc_status	(*wait) (void *ctx, int fd, int64_t until, rc_wait_kind kind);
 	int64_t		(*now) (void *ctx);	/* monotonic clock, ms */
 	void		(*log) (void *ctx, rc_log_level level, const char *message);
-	bool		(*fd_acquire) (void *ctx);	/* may one more descriptor be opened? */
+
+	/*
+	 * May one more descriptor be opened?  If the client can wait for it or do without it, the host
+	 * may refuse in order to keep a reserve.  The host may call rc_client_close_idle from here,
+	 * and for other clients rc_client_drain.
+	 */
+	bool		(*fd_acquire) (void *ctx, bool can_wait);
 	void		(*fd_release) (void *ctx);	/* it was closed */
 
 	/*
@@ -267,12 +283,26 @@ typedef struct rc_host
 	void		(*login_publish) (void *ctx, const char *text, uint64_t *generation);
 
 	/*
+	 * These give access to memory that rc_shared_cache_init has prepared, in which clients share the
+	 * locations of regions.  Both may be NULL.  cache_lock returns the memory, or NULL if nothing is shared
+	 * now, and gives the number that stands for this client's cluster in it.  The processes that share the
+	 * memory must have the same clock.
+	 */
+	void	   *(*cache_lock) (void *ctx, bool exclusive, uint64_t *cluster);
+	void		(*cache_unlock) (void *ctx);
+
+	/*
 	 * For statistics; both may be NULL.  call_over: a call is over.  link_changed: a
 	 * connection is up after so many ms, or has ended.
 	 */
 	void		(*call_over) (void *ctx, const rc_call_report *report);
 	void		(*link_changed) (void *ctx, const rc_server_name *server, bool up, int64_t waited);
 } rc_host;
+
+/* Prepares memory for rc_host.cache_lock: at least RC_SHARED_CACHE_LEAST bytes, aligned as by malloc. */
+#define RC_SHARED_CACHE_LEAST	((size_t) 64 * 1024)
+
+extern void rc_shared_cache_init(void *memory, size_t size);
 
 /* A host on malloc, poll(2) and CLOCK_MONOTONIC, for programs and tests. */
 extern const rc_host rc_host_standalone;
@@ -315,6 +345,19 @@ extern void rc_client_close(rc_client *client);
  */
 extern void rc_client_set_deadline(rc_client *client, int64_t deadline);
 
+/*
+ * These let a host divide its descriptors among clients.  The first returns when the connection that
+ * has been idle longest became so, or INT64_MAX if none is idle.  The second closes that connection, and
+ * returns false if there is none.  The third takes in the answers that have arrived, without waiting,
+ * after which more connections may be idle.
+ */
+extern int64_t rc_client_idle_since(const rc_client *client);
+extern bool rc_client_close_idle(rc_client *client);
+extern void rc_client_drain(rc_client *client);
+
+/* Returns the number of region servers that hold the regions which the client knows. */
+extern size_t rc_client_region_servers(const rc_client *client);
+
 /* What a client did since it was opened. */
 typedef struct rc_client_stats
 {
@@ -329,6 +372,6 @@ typedef struct rc_client_stats
 extern void rc_client_get_stats(const rc_client *client, rc_client_stats *stats);
 
 /* The id of the cluster, "" while it is not known; valid as long as the client. */
-extern const char *rc_client_cluster_id(const rc_client *client);
+extern const char *rc_client_cluster_id(rc_client *client);
 
 #endif							/* REGIONCLIENT_HOST_H */

@@ -135,8 +135,14 @@ extern rc_status rc_regionwalk_open(rc_client *client, rc_bytes table,
  */
 extern rc_status rc_regionwalk_next(rc_regionwalk *walk, const rc_bytes **start, rc_error *err);
 
-/* Goes to the region that holds the key, which is the next one given out. */
-extern rc_status rc_regionwalk_seek(rc_regionwalk *walk, rc_bytes key, rc_error *err);
+/* Returns where the region given out last ends, or an empty key for the table's end.  It is valid as its start is. */
+extern rc_bytes rc_regionwalk_end(const rc_regionwalk *walk);
+
+/*
+ * Goes to the region that holds the key, which is the next one given out.  Regions behind `until`, unless
+ * that is empty, are not looked up in advance.
+ */
+extern rc_status rc_regionwalk_seek(rc_regionwalk *walk, rc_bytes key, rc_bytes until, rc_error *err);
 
 /* Frees it without waiting.  NULL is allowed. */
 extern void rc_regionwalk_close(rc_regionwalk *walk);
@@ -153,22 +159,38 @@ typedef struct rc_region_size
 	bool		known;			/* its server told */
 	uint64_t	stored_mb;
 	uint64_t	memory_mb;
+	double		regions;		/* About so many regions of this size lie between its start and the next one's. */
 } rc_region_size;
+
+typedef struct rc_table_sizes
+{
+	const rc_region_size *regions;	/* They are in key order. */
+	size_t		n;
+	size_t		listed;			/* So many of the first are single regions.  The others are a sample. */
+	double		servers;		/* The regions are on about so many. */
+} rc_table_sizes;
+
+typedef struct rc_sizing_request
+{
+	rc_bytes	table;
+	rc_bytes	start;			/* The regions with keys from here up to before the next are wanted. */
+	rc_bytes	stop;			/* An empty key is the table's end. */
+	int			servers;		/* At most so many are asked. */
+	int			patience;		/* Once one has answered, the others have so many ms in all; 0 means no such limit. */
+} rc_sizing_request;
 
 typedef struct rc_sizing rc_sizing;
 
-extern rc_status rc_sizing_open(rc_client *client, rc_bytes table, rc_sizing **sizing,
+extern rc_status rc_sizing_open(rc_client *client, const rc_sizing_request *request, rc_sizing **sizing,
 								rc_error *err);
 
 /*
- * All regions in key order, valid until rc_sizing_close.  Each region server is
- * asked once, all at the same time, and at most 64 of them, whose regions are
- * spread over the table.  Those that do not answer, and the regions that moved
- * meanwhile, are not known; no answer at all is an error.  After an error other
- * than RC_INTERRUPTED only rc_sizing_close may follow.
+ * Gives the sizes, which are valid until rc_sizing_close.  Each server is asked once.  The regions of
+ * those that are not asked or do not answer, and regions that are not open, are not known; no answer at
+ * all is an error.  After an error (*sizes)->listed is 0 if hbase:meta has named no region, and unless
+ * the error is RC_INTERRUPTED only rc_sizing_close may follow.
  */
-extern rc_status rc_sizing_read(rc_sizing *sizing, const rc_region_size **regions, size_t *n,
-								rc_error *err);
+extern rc_status rc_sizing_read(rc_sizing *sizing, const rc_table_sizes **sizes, rc_error *err);
 
 /* Frees it without waiting; what is in flight is thrown away.  NULL is allowed. */
 extern void rc_sizing_close(rc_sizing *sizing);

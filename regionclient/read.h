@@ -138,6 +138,13 @@ typedef struct rc_read
 	bool		whole;			/* all rows will be taken: no need to begin with a few */
 
 	/*
+	 * Where regions are on many servers, answers are made smaller so that more of them fit into the window.
+	 * If this is not 0, they are not made smaller for more than so many regions at a time.
+	 */
+	size_t		scan_width;
+	bool		small_rows;		/* Rows come without values, so many keys may be asked for before their size is known. */
+
+	/*
 	 * Neither the filter nor columns nor times leave out rows, but few: servers
 	 * that answer quickly are spared looking at the clock for each row.
 	 */
@@ -151,6 +158,9 @@ typedef struct rc_read
 
 	/* If not 0, the read fails once a region has not answered for so many ms, in place of operation_timeout. */
 	int			patience;
+
+	/* Then rc_probes does not fail, but ends that range and counts it as skipped. */
+	bool		skips_silent;
 } rc_read;
 
 /*
@@ -169,6 +179,7 @@ typedef struct rc_scanner_stats
 	uint64_t	bytes;			/* bytes of its answers */
 	uint64_t	retries;		/* calls that had to be made again */
 	uint64_t	timeouts;		/* ... because no answer came in rpc_timeout */
+	uint64_t	skipped;		/* ranges that were given up (see skips_silent) */
 	uint64_t	filtered_ranges;	/* ranges asked for by filters (see filter_ranges) */
 	uint64_t	files;			/* of a snapshot; cells and bytes are then those read from them */
 	uint64_t	blocks;

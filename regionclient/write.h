@@ -255,7 +255,8 @@ extern rc_status rc_multirow_ask(rc_multirow *multirow, rc_bytes key, bool *ther
  * RC_NOT_SENT: they are fewer than `least`, so that a writer may be the better way.
  * The error RC_TOO_OLD means that the endpoint of their server would ignore conditions.
  * RC_INTERRUPTED: call again with the same; *taken: so many are on their way.  Other
- * statuses: nothing was sent.
+ * statuses: nothing was sent.  All n actions are checked first, so a call for the rest of the
+ * same array must find their mutations unchanged.
  */
 #define RC_MULTIROW_ROWS	5000
 #define RC_MULTIROW_BYTES	((size_t) 8 * 1024 * 1024)

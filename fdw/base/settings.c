@@ -32,6 +32,7 @@ bool		htable_enable_single_row_commit = true;
 bool		htable_enable_lookup_join = true;
 bool		htable_enable_aggregate = true;
 bool		htable_enable_keep_rows = true;
+bool		htable_enable_shared_cache = true;
 int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT;
 bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
@@ -153,6 +154,9 @@ htable_settings_init(void)
 				  &htable_enable_aggregate);
 	define_switch("htable_fdw.enable_keep_rows",
 				  "Caches the rows of a scan that is executed repeatedly.", &htable_enable_keep_rows);
+	define_switch("htable_fdw.enable_shared_cache",
+				  "Shares the locations of regions and the sizes of large tables with other sessions.",
+				  &htable_enable_shared_cache);
 	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the size of the rows that a process caches for repeated scans.",
 							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT, -1, INT_MAX, PGC_USERSET,
 							GUC_UNIT_KB, NULL, NULL, NULL);

@@ -10,9 +10,6 @@
 #include "access/relation.h"
 #include "access/transam.h"
 
-/* Rows that are read together. */
-#define BATCH_ROWS		1000
-
 void
 htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key)
 {
@@ -378,7 +375,8 @@ void
 htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
 					bool only_conditions)
 {
-	int		   *places = palloc(sizeof(int) * BATCH_ROWS);
+	int			batch = htable_session_batch_rows(connection);
+	int		   *places = palloc(sizeof(int) * Min(batch, n));
 	int			nplaces = 0;
 
 	find_old_servers(connection, table_name, rows, n);
@@ -388,7 +386,7 @@ htable_commit_check(HtableConnection *connection, const char *table_name, Htable
 
 		if ((relies_on_row(net) || (net->ncells > 0 && !only_conditions)) && !htable_commit_take_seen(&rows[i]))
 			places[nplaces++] = i;
-		if (nplaces < BATCH_ROWS && i + 1 < n)
+		if (nplaces < batch && i + 1 < n)
 			continue;
 		look_at(connection, table_name, rows, places, nplaces);
 		for (int j = 0; j < nplaces; j++)

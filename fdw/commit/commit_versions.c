@@ -7,9 +7,6 @@
  */
 #include "commit_parts.h"
 
-/* Rows that are read together. */
-#define BATCH_ROWS		1000
-
 typedef struct Look
 {
 	const char *table_name;
@@ -154,14 +151,15 @@ condition_of(const HtableCommitRow *row)
 void
 htable_commit_check_versions(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n)
 {
-	Look		look = {table_name, rows, palloc(sizeof(int) * BATCH_ROWS)};
+	int			batch = htable_session_batch_rows(connection);
+	Look		look = {table_name, rows, palloc(sizeof(int) * Min(batch, n))};
 	int			nplaces = 0;
 
 	for (int i = 0; i < n; i++)
 	{
 		if (rows[i].net.nversions > 0)
 			look.places[nplaces++] = i;
-		if (nplaces == 0 || (nplaces < BATCH_ROWS && i + 1 < n))
+		if (nplaces == 0 || (nplaces < batch && i + 1 < n))
 			continue;
 		look_at(connection, &look, nplaces);
 		for (int j = 0; j < nplaces; j++)

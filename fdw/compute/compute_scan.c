@@ -23,6 +23,9 @@
 /* ... and bytes, for each ms of rpc_timeout: a tenth of what a disk gives. */
 #define BYTES_OF_CALL		25000.0
 
+/* For bounded ranges with so few rows, asking for sizes would cost more than the count. */
+#define FEW_ROWS			100000.0
+
 /* ms for what only decides on the way. */
 #define PATIENCE			1000
 
@@ -52,6 +55,7 @@ typedef struct Compute
 
 	/* while it runs */
 	rc_read		read;
+	bool		filters;		/* The read may go over more rows than the plan expects of it. */
 	bool		checks_mob;		/* Its filter relies on mob_check.c. */
 	const char *key_pattern;	/* of the row keys that decode; NULL if the scan decodes no key */
 	rc_aggregate *running;
@@ -308,6 +312,7 @@ describe_read(Compute *compute)
 	htable_request_fill_read(desc, &request, false);
 	compute->read = request.read;
 	compute->read.accept = NULL;
+	compute->filters = request.test != NULL;
 	if (request.read.raw || (request.test != NULL && !htable_filterplan_is_exact(request.test)))
 		return NULL;
 	return request.is_empty ? htable_ranges_none() : htable_salt_ranges(desc->mapping, request.ranges);
@@ -320,7 +325,7 @@ begin_compute(Compute *compute)
 	const HtableScanDesc *desc = compute->desc;
 	HtableConnection *connection = desc->connection;
 	double		rows = desc->node->ss.ps.plan->plan_rows;
-	double		calls;
+	double		calls = 0;
 	HtableRangeSet *ranges;
 	bool		there;
 
@@ -336,8 +341,9 @@ begin_compute(Compute *compute)
 		if (compute->read.columns[i].qualifier.len == 0 && !compute->read.columns[i].any_qualifier)
 			return false;
 	}
-	calls = htable_sizes_of_region(connection, desc->mapping->table_name) /
-		(BYTES_OF_CALL * htable_session_options(connection)->rpc_timeout);
+	if (ranges->nranges > 0 && (rows > FEW_ROWS || compute->filters || htable_ranges_end(ranges).len == 0))
+		calls = htable_sizes_of_region(connection, desc->mapping->table_name, ranges) /
+			(BYTES_OF_CALL * htable_session_options(connection)->rpc_timeout);
 	if (ranges->nranges > 0)
 		ranges = htable_pieces_make(connection, desc->mapping, ranges, (int) Min(rows / ROWS_OF_CALL, 10000) + 1,
 									(int) Min(calls, 1000) + 1);

@@ -238,7 +238,7 @@ static const HtableOption rows[] = {
 		"The maximum size of a response, row or cell.",
 	.min = MIN_RESPONSE, .max = MAX_RESPONSE},
 	{ForeignServerRelationId, "fetch_bytes", HTABLE_OPTION_SIZE, "2MB", IN_SERVER(fetch_bytes),
-		"The response size that a scan requests, up to max_response_size.",
+		"The response size that a scan requests, up to max_response_size. A scan of many region servers may request less.",
 	.min = MIN_FETCH, .max = MAX_RESPONSE},
 	{ForeignServerRelationId, "scan_window", HTABLE_OPTION_SIZE, "8MB", INHERITED(scan_window),
 		"The memory for rows that a scan reads ahead from several regions. Below fetch_bytes, regions are read sequentially.",
@@ -274,7 +274,7 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "weak_write_check", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(weak_write_check),
 	"On region servers before HBase 2.3, allows an UPDATE or DELETE that compares several cells or a NULL: the row is reread, and HBase then tests only one cell. What another client writes to the other cells in between can be lost without an error, and a row that it deletes can partly reappear."},
 	{ForeignServerRelationId, "batch_size", HTABLE_OPTION_INTEGER, "1000", INHERITED(batch_size),
-		"The number of rows that INSERT and COPY look up and write together.",
+		"The number of rows that INSERT and COPY look up and write together. Unless it is set, it grows to 32 for each region server.",
 	.min = 1, .max = MAX_BATCH},
 
 	{UserMappingRelationId, "user", HTABLE_OPTION_STRING, NULL, IN_SERVER(user),

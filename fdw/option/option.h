@@ -177,7 +177,7 @@ typedef struct HtableTableOptions
 	HtableInsertMode insert_mode;
 	HtableUniqueCheck unique_check;
 	rc_durability durability;
-	int			batch_size;		/* This counts rows. */
+	int			batch_size;		/* This counts rows.  It is 0 if it is not given. */
 	const HtableCapabilities *can;	/* The options above choose the source. */
 } HtableTableOptions;
 

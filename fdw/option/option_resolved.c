@@ -163,6 +163,8 @@ htable_table_options(Oid relid)
 	options->max_versions = RC_ALL_VERSIONS;
 	options->parallel_workers = -1;
 	htable_option_resolve(ForeignTableRelationId, table->options, options);
+	if (!htable_option_given(server->options, "batch_size") && !htable_option_given(table->options, "batch_size"))
+		options->batch_size = 0;
 	if (options->table_name == NULL)
 		options->table_name = checked("table_name", get_rel_name(relid));
 	options->table_name = bare_table_name(options->table_name);

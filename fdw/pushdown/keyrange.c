@@ -287,6 +287,14 @@ htable_range_is_point(const HtableRange *range)
 		htable_bytes_compare(range->lower, range->upper) == 0;
 }
 
+HtableBytes
+htable_ranges_end(const HtableRangeSet *set)
+{
+	const HtableRange *last = &set->ranges[set->nranges - 1];
+
+	return last->has_upper ? last->upper : (HtableBytes) {NULL, 0};
+}
+
 bool
 htable_ranges_are_points(const HtableRangeSet *set)
 {

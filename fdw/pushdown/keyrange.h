@@ -51,6 +51,9 @@ extern bool htable_ranges_same(const HtableRangeSet *a, const HtableRangeSet *b)
 extern bool htable_range_is_point(const HtableRange *range);
 extern bool htable_ranges_are_points(const HtableRangeSet *set);
 
+/* Returns the upper bound of the last range, of which there must be one.  It is empty if there is no bound. */
+extern HtableBytes htable_ranges_end(const HtableRangeSet *set);
+
 /* Of strings that all have `width` bytes: their complements. */
 extern HtableRangeSet *htable_ranges_flip(const HtableRangeSet *set, size_t width);
 

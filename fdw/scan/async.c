@@ -207,7 +207,7 @@ watch(HtableScan *scan)
 
 	if (scan->async->fd >= 0)
 		return scan->async->fd;
-	if (!AcquireExternalFD())
+	if (!htable_descriptors_acquire(NULL, false))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
 				 errmsg("out of file descriptors for foreign table \"%s\"", scan->desc.mapping->relname)));

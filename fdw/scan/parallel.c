@@ -145,7 +145,8 @@ join_pieces(HtableScan *scan, HtableShared *shared, SharedPiece *pieces)
 													  sizeof(HtableParallel) + sizeof(uint32) * (Size) shared->npieces);
 
 	*parallel = (HtableParallel) {
-		.feed = {next_piece, rewind_pieces, shared->processes, shared->nranges, shared->found_by_time},
+		.feed = {next_piece, rewind_pieces, shared->processes, shared->npieces / (shared->processes * PIECES_PER_PROCESS) + 1,
+			shared->nranges, shared->found_by_time},
 		.shared = shared,
 		.pieces = pieces,
 		.owns_pieces = pieces != NULL && !DsaPointerIsValid(shared->pieces),

@@ -10,6 +10,7 @@
 #include "session.h"
 
 #include "catalog/pg_authid.h"
+#include "common/hashfn.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "port/atomics.h"
@@ -17,11 +18,18 @@
 #include "storage/lwlock.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/timestamp.h"
 #include "utils/tuplestore.h"
 
 /* Servers that are remembered: of all sessions, and of a session alone. */
-#define MAX_SHARED		1000
+#define MAX_SHARED		2048
 #define MAX_OWN			100
+
+/* A session finds its servers in a hash table, which is at most half full. */
+#define KNOWN_SLOTS		(2 * MAX_SHARED)
+
+/* After it has found no place for a server, a session does not look for one for so many ms. */
+#define FULL_TIME		10000
 
 #define LOCK_NAME		"htable_fdw"
 
@@ -80,6 +88,8 @@ static Activity *activity;		/* NULL: not yet, or the session ends */
 static bool is_shared;
 static Known known[MAX_SHARED];
 static int	nknown;
+static uint16 slots[KNOWN_SLOTS];	/* Each is a place in `known` plus 1, or 0. */
+static TimestampTz full_until = 0;
 
 PG_FUNCTION_INFO_V1(htable_stat_servers);
 PG_FUNCTION_INFO_V1(htable_stat_reset);
@@ -125,6 +135,7 @@ leave(int code, Datum arg)
 	LWLockRelease(&activity->lock);
 	activity = NULL;
 	nknown = 0;
+	memset(slots, 0, sizeof(slots));
 }
 
 void
@@ -136,7 +147,7 @@ htable_activity_attach(void)
 	if (activity != NULL || !htable_track_calls)
 		return;
 	if (IsUnderPostmaster)
-		found = compat_shared_segment("htable_fdw activity", SIZE_OF(MAX_SHARED), init_shared);
+		found = compat_shared_segment("htable_fdw activity 2", SIZE_OF(MAX_SHARED), init_shared);
 	is_shared = found != NULL;
 	if (!is_shared)
 	{
@@ -169,6 +180,12 @@ find_place(Oid serverid, const rc_server_name *server)
 
 		if (is_of(counted, serverid, server))
 			return counted;
+		/* Places are taken in their order, so none behind an unused one is used. */
+		if (counted->found == 0)
+		{
+			oldest = counted;
+			break;
+		}
 		if (counted->sessions == 0 && (oldest == NULL || counted->found < oldest->found))
 			oldest = counted;
 	}
@@ -185,32 +202,32 @@ find_place(Oid serverid, const rc_server_name *server)
 static Known *
 find(Oid serverid, const rc_server_name *server)
 {
-	static int	last = 0;
 	Counted    *counted;
+	uint32		slot;
 
 	if (activity == NULL || !htable_track_calls)
 		return NULL;
-	if (last < nknown && is_of(known[last].counted, serverid, server))
-		return &known[last];
-	for (int i = 0; i < nknown; i++)
+	slot = hash_combine(hash_bytes((const unsigned char *) server->host, (int) strlen(server->host)),
+						murmurhash32(serverid ^ server->port)) % KNOWN_SLOTS;
+	for (; slots[slot] != 0; slot = (slot + 1) % KNOWN_SLOTS)
 	{
-		if (is_of(known[i].counted, serverid, server))
-		{
-			last = i;
-			return &known[i];
-		}
+		if (is_of(known[slots[slot] - 1].counted, serverid, server))
+			return &known[slots[slot] - 1];
 	}
+	if (full_until != 0 && GetCurrentTimestamp() < full_until)
+		return NULL;
 	LWLockAcquire(&activity->lock, LW_EXCLUSIVE);
 	counted = find_place(serverid, server);
 	if (counted != NULL)
 	{
 		counted->sessions++;
 		counted->found = ++activity->found;
-		last = nknown++;
-		known[last] = (Known) {counted, 0};
+		known[nknown++] = (Known) {counted, 0};
+		slots[slot] = (uint16) nknown;
 	}
 	LWLockRelease(&activity->lock);
-	return counted == NULL ? NULL : &known[last];
+	full_until = counted == NULL ? TimestampTzPlusMilliseconds(GetCurrentTimestamp(), FULL_TIME) : 0;
+	return counted == NULL ? NULL : &known[nknown - 1];
 }
 
 /* ---- what the client tells ---- */

@@ -30,6 +30,8 @@ struct HtableHost
 	int			set_fd;			/* the fd in it */
 	Oid			serverid;
 	const char *shared_key;		/* of the cluster; NULL: nothing is shared */
+	uint64		cluster_number; /* See htable_host_cluster_number. */
+	HtableDescriptorHolder descriptors;
 	const char *login_key;		/* of the tickets, likewise */
 	bool		has_cluster;	/* ... but where it is was found, or told by another process */
 	rc_cluster	cluster;
@@ -108,10 +110,9 @@ host_log(void *ctx, rc_log_level level, const char *message)
 }
 
 static bool
-host_fd_acquire(void *ctx)
+host_fd_acquire(void *ctx, bool can_wait)
 {
-	(void) ctx;
-	return AcquireExternalFD();
+	return htable_descriptors_acquire(&((HtableHost *) ctx)->descriptors, can_wait);
 }
 
 static void
@@ -267,6 +268,20 @@ host_login_publish(void *ctx, const char *text, uint64_t *generation)
 	*generation = given;
 }
 
+static void *
+host_cache_lock(void *ctx, bool exclusive, uint64_t *cluster)
+{
+	*cluster = ((HtableHost *) ctx)->cluster_number;
+	return *cluster != 0 ? htable_shared_regions_lock(exclusive) : NULL;
+}
+
+static void
+host_cache_unlock(void *ctx)
+{
+	(void) ctx;
+	htable_shared_regions_unlock();
+}
+
 static void
 host_call_over(void *ctx, const rc_call_report *report)
 {
@@ -317,6 +332,9 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->shared_key = htable_shared_cluster_key(options);
 	host->hooks.shared_look = host_shared_look;
 	host->hooks.shared_publish = host_shared_publish;
+	host->cluster_number = options->storage == NULL ? htable_shared_regions_attach(host->shared_key) : 0;
+	host->hooks.cache_lock = host_cache_lock;
+	host->hooks.cache_unlock = host_cache_unlock;
 	host->login_key = htable_shared_login_key(options);
 	host->hooks.login_look = host_login_look;
 	host->hooks.login_publish = host_login_publish;
@@ -329,6 +347,21 @@ const rc_host *
 htable_host_hooks(HtableHost *host)
 {
 	return &host->hooks;
+}
+
+void
+htable_host_set_client(HtableHost *host, rc_client *client)
+{
+	if (client != NULL)
+		htable_descriptors_join(&host->descriptors, client);
+	else
+		htable_descriptors_leave(&host->descriptors);
+}
+
+uint64
+htable_host_cluster_number(const HtableHost *host)
+{
+	return host->cluster_number;
 }
 
 void

@@ -256,6 +256,8 @@ hint_of(rc_status status)
 {
 	switch (status)
 	{
+		case RC_NO_DESCRIPTORS:
+			return "Raise max_files_per_process, and the limit on open files of PostgreSQL's processes (ulimit -n).";
 		case RC_TOO_LARGE:
 		case RC_FILE_TOO_LARGE:
 			return "Raise the server option \"max_response_size\".";

@@ -31,6 +31,10 @@
 /* ms after statement_timeout at which a server may drop the work */
 #define DEADLINE_SLACK	1000
 
+/* A batch has so many rows for each region server, up to a limit. */
+#define ROWS_OF_SERVER	32
+#define MOST_BATCH		32000
+
 /* A version of a row of the catalogues; zeros where there is none. */
 typedef struct RowVersion
 {
@@ -89,13 +93,20 @@ PG_FUNCTION_INFO_V1(htable_get_connections);
 PG_FUNCTION_INFO_V1(htable_disconnect);
 PG_FUNCTION_INFO_V1(htable_disconnect_all);
 
+static void
+close_client(HtableConnection *connection)
+{
+	htable_host_set_client(connection->host, NULL);
+	rc_client_close(connection->client);
+}
+
 /* htable_quorum must not outlive the backend that waits for it. */
 static void
 end_of_session(int code, Datum arg)
 {
 	for (HtableConnection *connection = connections; connection != NULL;
 		 connection = connection->next)
-		rc_client_close(connection->client);
+		close_client(connection);
 	connections = NULL;
 }
 
@@ -109,7 +120,7 @@ connection_free(HtableConnection *connection)
 		link = &(*link)->next;
 	if (*link != NULL)
 		*link = connection->next;
-	rc_client_close(connection->client);
+	close_client(connection);
 	htable_host_free(connection->host);
 	MemoryContextDelete(connection->context);
 }
@@ -207,6 +218,7 @@ htable_session_open(HtableConnection *connection, HtableServerOptions *options, 
 	ends_with_session = true;
 	MemoryContextSwitchTo(MemoryContextGetParent(connection->context));
 	MemoryContextSetParent(connection->context, TopMemoryContext);
+	htable_host_set_client(connection->host, connection->client);
 	connection->references = 1;
 	connection->next = connections;
 	connections = connection;
@@ -336,6 +348,14 @@ int
 htable_session_connect_timeout(const HtableConnection *connection)
 {
 	return connection->options->connect_timeout;
+}
+
+int
+htable_session_batch_rows(const HtableConnection *connection)
+{
+	size_t		rows = rc_client_region_servers(connection->client) * ROWS_OF_SERVER;
+
+	return (int) Max(Min(rows, MOST_BATCH), HTABLE_LEAST_BATCH);
 }
 
 int64
@@ -504,6 +524,8 @@ end_of_transaction(XactEvent event, void *arg)
 			connection_free(connection);
 		connection = next;
 	}
+	if (connections != NULL)
+		htable_descriptors_close_unused(htable_session_now(connections));
 }
 
 void

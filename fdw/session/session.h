@@ -10,11 +10,16 @@
 
 #include "fdw/table/table.h"
 
+#include "lib/ilist.h"
+
 /* ---- shared_cluster.c: what the sessions of this server share ---- */
 
 /* These return the palloc'd keys under which sessions share a cluster's location and Kerberos tickets, or NULL. */
 extern char *htable_shared_cluster_key(const HtableServerOptions *options);
 extern char *htable_shared_login_key(const HtableServerOptions *options);
+
+/* Returns the number that stands for a cluster's key in other shared memory, or 0. */
+extern uint64 htable_shared_cluster_number(const char *key);
 
 /* These are hooks of rc_host, so they neither raise nor wait. */
 extern rc_shared htable_shared_cluster_look(const char *key, uint64 stale, rc_cluster *cluster,
@@ -23,6 +28,33 @@ extern void htable_shared_cluster_publish(const char *key, const rc_cluster *clu
 extern rc_shared htable_shared_login_look(const char *key, uint64 stale, const rc_host *host, char **text,
 										  uint64 *generation);
 extern void htable_shared_login_publish(const char *key, const char *text, uint64 *generation);
+
+/* ---- shared_regions.c: the locations of regions that sessions share ---- */
+
+/* Returns the cluster's number, or 0 if nothing can be shared.  The key may be NULL. */
+extern uint64 htable_shared_regions_attach(const char *cluster_key);
+
+/* These work as rc_host.cache_lock and cache_unlock. */
+extern void *htable_shared_regions_lock(bool exclusive);
+extern void htable_shared_regions_unlock(void);
+
+/* ---- descriptors.c: the file descriptors of all clients of this backend ---- */
+
+typedef struct HtableDescriptorHolder
+{
+	dlist_node	node;
+	rc_client  *client;			/* It is NULL unless the holder has joined. */
+} HtableDescriptorHolder;
+
+/* In between, the client's idle connections may be closed for others.  Nothing here raises or waits. */
+extern void htable_descriptors_join(HtableDescriptorHolder *holder, rc_client *client);
+extern void htable_descriptors_leave(HtableDescriptorHolder *holder);
+
+/* Works as rc_host.fd_acquire, for a holder or for NULL.  ReleaseExternalFD gives the descriptor back. */
+extern bool htable_descriptors_acquire(const HtableDescriptorHolder *asker, bool can_wait);
+
+/* Closes the connections that have been idle for long.  The time is that of the hooks' clock. */
+extern void htable_descriptors_close_unused(int64 now);
 
 /* ---- activity.c: what sessions do with each region server ---- */
 
@@ -44,6 +76,12 @@ typedef struct HtableHost HtableHost;
 extern HtableHost *htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions *options);
 extern const rc_host *htable_host_hooks(HtableHost *host);
 extern void htable_host_free(HtableHost *host);
+
+/* Tells the host which client it serves, or with NULL that this is about to be closed. */
+extern void htable_host_set_client(HtableHost *host, rc_client *client);
+
+/* Returns the number that stands for the cluster in shared memory, or 0 if nothing is shared. */
+extern uint64 htable_host_cluster_number(const HtableHost *host);
 
 /* These get the next row or region, or all of an aggregate.  Their waits let interrupts in, which may raise. */
 extern rc_status htable_host_next_row(rc_scanner *scanner, const rc_row **row, rc_error *err);
@@ -79,6 +117,9 @@ extern void htable_host_raise(const rc_error *err, const char *server_name,
 							  const char *table_name) pg_attribute_noreturn();
 
 /* ---- session.c: connections of this backend ---- */
+
+/* A batch has at least so many rows by default. */
+#define HTABLE_LEAST_BATCH	1000
 
 typedef struct HtableConnection HtableConnection;
 
@@ -118,6 +159,9 @@ extern HtableHost *htable_session_host(HtableConnection *connection);
 extern const char *htable_session_server_name(HtableConnection *connection);
 extern int	htable_session_connect_timeout(const HtableConnection *connection);	/* This is in ms. */
 extern void htable_session_set_deadline(HtableConnection *connection);
+
+/* Returns how many rows are worth looking up together, which grows with the servers that the connection knows. */
+extern int	htable_session_batch_rows(const HtableConnection *connection);
 
 /* Returns the connection's clock in ms. */
 extern int64 htable_session_now(HtableConnection *connection);

@@ -12,6 +12,7 @@
  */
 #include "shared.h"
 
+#include "common/pg_prng.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
 #include "storage/lwlock.h"
@@ -23,12 +24,13 @@
 typedef struct SharedEntry
 {
 	char		key[HTABLE_SHARED_KEY]; /* "" when free */
+	uint64		number;			/* It is random, since other memory outlives this if that is made anew. */
 	Size		len;			/* of the answer; 0: none */
 	uint64		generation;		/* of the answer; unique, never 0 */
 	int			claimer;		/* process that asks, or 0 */
 	TimestampTz claimed_until;
 	uint64		used;			/* grows with each look */
-	char		answer[FLEXIBLE_ARRAY_MEMBER];
+	char		answer[FLEXIBLE_ARRAY_MEMBER];	/* It is aligned as the field before it. */
 } SharedEntry;
 
 typedef struct SharedState
@@ -131,6 +133,7 @@ find_or_make(const HtableShared *shared, const char *key)
 	}
 	memset(entry, 0, size_of_entry(shared));
 	strlcpy(entry->key, key, HTABLE_SHARED_KEY);
+	entry->number = pg_prng_uint64(&pg_global_prng_state) | 1;
 	return entry;
 }
 
@@ -187,4 +190,38 @@ htable_shared_publish(HtableShared *shared, const char *key, const void *answer,
 		*generation = entry->generation = ++state->generation;
 	}
 	LWLockRelease(&state->lock);
+}
+
+uint64
+htable_shared_number(HtableShared *shared, const char *key)
+{
+	SharedEntry *entry;
+	uint64		number;
+
+	if (shared->state == NULL)
+		return 0;
+	LWLockAcquire(&shared->state->lock, LW_EXCLUSIVE);
+	entry = find_or_make(shared, key);
+	entry->used = ++shared->state->clock;
+	number = entry->number;
+	LWLockRelease(&shared->state->lock);
+	return number;
+}
+
+void
+htable_shared_forget(HtableShared *shared, const char *prefix, bool (*is_outdated) (const void *answer, double arg), double arg)
+{
+	if (shared->state == NULL)
+		return;
+	LWLockAcquire(&shared->state->lock, LW_EXCLUSIVE);
+	for (int i = 0; i < shared->nentries; i++)
+	{
+		SharedEntry *entry = entry_at(shared, i);
+
+		if (entry->len == 0 || strncmp(entry->key, prefix, strlen(prefix)) != 0 || !is_outdated(entry->answer, arg))
+			continue;
+		memset(entry->answer, 0, entry->len);
+		entry->len = 0;
+	}
+	LWLockRelease(&shared->state->lock);
 }

@@ -21,6 +21,11 @@ typedef struct HtableShared
 	struct SharedState *state;	/* NULL: not attached, or nothing can be shared */
 } HtableShared;
 
+/* The sizes of tables (statistics/shared_size.c) are attached with the clusters, so that an abort can drop them. */
+#define HTABLE_SHARED_SIZE_BYTES	(32 * 1024)
+
+extern HtableShared htable_shared_sizes;
+
 /* Finds the memory, or makes it.  False: there is none. */
 extern bool htable_shared_attach(HtableShared *shared);
 
@@ -32,5 +37,12 @@ extern rc_shared htable_shared_look(HtableShared *shared, const char *key, uint6
 									uint64 *generation);
 extern void htable_shared_publish(HtableShared *shared, const char *key, const void *answer, Size len,
 								  uint64 *generation);
+
+/* Returns a number that stands for the key as long as it has an entry, and never for another.  0 means that nothing is shared. */
+extern uint64 htable_shared_number(HtableShared *shared, const char *key);
+
+/* Drops the answers whose keys begin so, and that the function calls outdated.  Neither may raise. */
+extern void htable_shared_forget(HtableShared *shared, const char *prefix, bool (*is_outdated) (const void *answer, double arg),
+								 double arg);
 
 #endif							/* HTABLE_SHARED_H */

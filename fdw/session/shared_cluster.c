@@ -17,7 +17,7 @@
  * system.  The keytab must still be there as it was: who takes it away, or another one's
  * place, ends the sharing, too.
  *
- * Connections, locations of regions and rows are never shared.
+ * Connections and rows are never shared.
  */
 #include "shared.h"
 
@@ -30,8 +30,12 @@
 #define LOGINS			8
 #define LOGIN_BYTES		(256 * 1024)
 
-static HtableShared clusters = {"htable_fdw_clusters", CLUSTERS, sizeof(rc_cluster)};
-static HtableShared logins = {"htable_fdw_logins", LOGINS, LOGIN_BYTES};
+/* So many sizes of tables are remembered. */
+#define SIZES			64
+
+HtableShared htable_shared_sizes = {"htable_fdw_sizes", SIZES, HTABLE_SHARED_SIZE_BYTES};
+static HtableShared clusters = {"htable_fdw_clusters_2", CLUSTERS, sizeof(rc_cluster)};
+static HtableShared logins = {"htable_fdw_logins_2", LOGINS, LOGIN_BYTES};
 
 /* ---- clusters ---- */
 
@@ -45,6 +49,13 @@ htable_shared_cluster_key(const HtableServerOptions *options)
 							   options->hosts ? options->hosts : "");
 
 	return strlen(key) < HTABLE_SHARED_KEY && htable_shared_attach(&clusters) ? key : NULL;
+}
+
+uint64
+htable_shared_cluster_number(const char *key)
+{
+	htable_shared_attach(&htable_shared_sizes);
+	return htable_shared_number(&clusters, key);
 }
 
 rc_shared

@@ -17,6 +17,7 @@ htable_stats_add(rc_scanner_stats *total, const rc_scanner_stats *stats)
 	total->bytes += stats->bytes;
 	total->retries += stats->retries;
 	total->timeouts += stats->timeouts;
+	total->skipped += stats->skipped;
 	total->filtered_ranges += stats->filtered_ranges;
 	total->files += stats->files;
 	total->blocks += stats->blocks;

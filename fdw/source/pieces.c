@@ -89,8 +89,9 @@ next_region(Cutter *cutter)
 	return start;
 }
 
+/* The region behind the range is not looked up, since it may not be open.  No range goes beyond `until`. */
 static void
-cut_at_regions(Cutter *cutter, const HtableRange *range)
+cut_at_regions(Cutter *cutter, const HtableRange *range, rc_bytes until)
 {
 	Piece		rest = {*range};
 	const rc_bytes *start;
@@ -101,22 +102,18 @@ cut_at_regions(Cutter *cutter, const HtableRange *range)
 		add_piece(cutter, &rest);
 		return;
 	}
-	if (rc_regionwalk_seek(cutter->walk, range->lower, &err) != RC_OK)
+	if (rc_regionwalk_seek(cutter->walk, range->lower, until, &err) != RC_OK)
 		raise_error(cutter, &err);
-	while ((start = next_region(cutter)) != NULL)
+	start = next_region(cutter);
+	rest.lower_typical = start->len > 0 && htable_bytes_compare(*start, range->lower) == 0;
+	for (rc_bytes end; (end = rc_regionwalk_end(cutter->walk)).len > 0; next_region(cutter))
 	{
-		int			cmp = range->has_upper ? htable_bytes_compare(*start, range->upper) : -1;
+		int			cmp = range->has_upper ? htable_bytes_compare(end, range->upper) : -1;
 
-		if (htable_bytes_compare(*start, rest.range.lower) <= 0)
-		{
-			rest.lower_typical = start->len > 0 &&
-				htable_bytes_compare(*start, rest.range.lower) == 0;
-			continue;
-		}
 		rest.upper_typical = cmp == 0;
 		if (cmp >= 0)
 			break;
-		cut_off(cutter, &rest, htable_bytes_copy(*start), true);
+		cut_off(cutter, &rest, htable_bytes_copy(end), true);
 	}
 	add_piece(cutter, &rest);
 }
@@ -256,7 +253,7 @@ htable_pieces_make(HtableConnection *connection, const HtableMapping *mapping,
 							   &cutter->walk, &err) != RC_OK)
 			raise_error(cutter, &err);
 		for (int i = 0; i < ranges->nranges; i++)
-			cut_at_regions(cutter, &ranges->ranges[i]);
+			cut_at_regions(cutter, &ranges->ranges[i], htable_ranges_end(ranges));
 		cut_more(cutter, wanted, of_each);
 	}
 	PG_FINALLY();

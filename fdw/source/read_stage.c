@@ -27,6 +27,7 @@ fill_ranges(const HtableScanDesc *desc, HtableRequest *request)
 		read->more_ctx = request->feed;
 		/* Other processes cannot take the ranges that this one has in flight. */
 		read->scan_concurrency = Max(read->scan_concurrency / request->feed->processes, 1);
+		read->scan_width = request->feed->share;
 		return;
 	}
 	set = read->as_listed ? htable_salt_points(desc->mapping, set) : htable_request_row_keys(desc, request);

@@ -46,6 +46,7 @@ fill_read(const HtableGet *get, rc_read *read)
 	read->scan_window = get->options->scan_window;
 	read->scan_concurrency = Max(get->options->scan_concurrency, 1);
 	read->whole = true;
+	read->small_rows = get->no_values;
 	read->ranges = ranges;
 	read->nranges = get->nkeys;
 	if (get->no_values)

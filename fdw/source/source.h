@@ -110,6 +110,7 @@ typedef struct HtableRangeFeed
 	bool		(*next) (void *feed, rc_range *range);	/* This works as rc_read.more_ranges. */
 	void		(*rewind) (void *feed); /* The ranges that this process has had come again. */
 	int			processes;
+	int			share;			/* A process should not have many more ranges in flight. */
 	int			nranges;		/* This and the next are as in the leader's request. */
 	bool		by_time;
 } HtableRangeFeed;

@@ -45,6 +45,9 @@
 #define LOOK_SHARE		0.3
 #define TAKE_SHARE		0.65
 
+/* At most this part of a table may be left out of the sample because it does not answer. */
+#define MOST_SKIPPED	0.5
+
 typedef struct Sample
 {
 	/* what is wanted */
@@ -321,6 +324,31 @@ affordable(double budget, double bytes_each, int most)
 	return (int) Max(Min(budget / bytes_each, most), 1);
 }
 
+/* Statistics that lack much of the table would be worse than those that are there. */
+static void
+refuse_if_lacking(const Sample *sample, double missing)
+{
+	if (missing > MOST_SKIPPED)
+		ereport(ERROR,
+				(errcode(ERRCODE_CONNECTION_FAILURE),
+				 errmsg("could not sample HBase table \"%s\", because too many of its regions do not answer",
+						sample->decoder->mapping->table_name),
+				 errhint("The view htable_stat_servers shows the errors of each region server.")));
+}
+
+static void
+warn_of_skipped(const Sample *sample)
+{
+	unsigned long skipped = (unsigned long) sample->stats.skipped;
+
+	if (skipped > 0)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("the sample of HBase table \"%s\" lacks regions that do not answer", sample->decoder->mapping->table_name),
+				 errdetail_plural("%lu key range was skipped.", "%lu key ranges were skipped.", skipped, skipped),
+				 errhint("Run ANALYZE again when all region servers are available.")));
+}
+
 /* Rows at random places; *keys: how many rows HBase has. */
 static void
 read_places(Sample *sample, const HtableRegion *regions, int nregions, double bytes, double *keys)
@@ -331,6 +359,7 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	double		row_bytes;
 	double		place_bytes;
 	rc_range   *ranges;
+	uint64		skipped;
 	int			places;
 	int			n;
 
@@ -340,8 +369,9 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	spread.stats = &sample->stats;
 	spread.budget = LOOK_SHARE * sample->budget;
 	htable_spread_look(&spread, decoder->mapping, regions, nregions, LOOK_PLACES);
+	refuse_if_lacking(sample, spread.missing);
 	row_bytes = spread.sampled_bytes / Max(spread.sampled_rows, 1);
-	*keys = spread.crowded && row_bytes > 0 && bytes > 0 ? bytes / row_bytes : spread.rows;
+	*keys = spread.crowded && row_bytes > 0 && bytes > 0 ? bytes / row_bytes : spread.rows / (1 - spread.missing);
 
 	sample->rows_each = by_keys || row_bytes > TAKE_ROWS_BYTES ? 1 : TAKE_ROWS;
 	sample->crowded = spread.crowded;
@@ -354,7 +384,10 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	if (by_keys)
 		ranges = htable_composite_sample_keys(&spread, ranges, &n);
 	sample->read.limit = sample->rows_each;
+	skipped = sample->stats.skipped;
 	read_ranges(sample, ranges, n, take_place);
+	refuse_if_lacking(sample, (double) (sample->stats.skipped - skipped) / Max(n, 1));
+	warn_of_skipped(sample);
 	if (decoder->mapping->options->shape != HTABLE_SHAPE_ROW)
 		thin_out(sample);
 }
@@ -433,8 +466,9 @@ sample_table(Sample *sample, double *total)
 	double		bytes;
 	double		most;
 	double		keys;
-	int			nregions;
-	HtableRegion *regions = htable_probe_regions_or_all(sample->connection, mapping->table_name, &nregions);
+	HtableRegionSizes all = htable_probe_regions_or_all(sample->connection, mapping);
+	HtableRegion *regions = all.regions;
+	int			nregions = all.n;
 
 	sum_bytes(regions, nregions, &least, &bytes, &most);
 	if (most > limit || most == 0)
@@ -450,6 +484,8 @@ sample_table(Sample *sample, double *total)
 	if (least > limit)
 		limit = mapping->options->analyze_size;
 	sample->budget = Min(limit, Max(PART * bytes, LEAST_BUDGET));
+	sample->read.skips_silent = all.servers >= HTABLE_MANY_SERVERS;
+	sample->read.patience = sample->read.skips_silent ? HTABLE_ANALYZE_PATIENCE : 0;
 	read_places(sample, regions, nregions, bytes, &keys);
 	*total = sample->keys > 0 ? keys * sample->sql_rows / sample->keys : 0;
 }
@@ -517,15 +553,14 @@ htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, Blo
 	{
 		double		least;
 		double		most;
-		int			n;
-		HtableRegion *regions;
 
 		if (mapping->options->can->has_index)
 			bytes = htable_files_bytes(connection, mapping);
 		else
 		{
-			regions = htable_probe_regions_or_all(connection, mapping->table_name, &n);
-			sum_bytes(regions, n, &least, &bytes, &most);
+			HtableRegionSizes all = htable_probe_regions_or_all(connection, mapping);
+
+			sum_bytes(all.regions, all.n, &least, &bytes, &most);
 		}
 	}
 	PG_FINALLY();

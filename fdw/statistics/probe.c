@@ -12,6 +12,9 @@
 
 #define MEGABYTE	(1024.0 * 1024.0)
 
+/* ANALYZE asks at most so many servers for sizes. */
+#define ANALYZE_SERVERS	64
+
 /* Short reads on their way at a time. */
 #define IN_FLIGHT	32
 
@@ -54,73 +57,91 @@ guess_unknown(HtableRegion *regions, const rc_region_size *sizes, size_t n)
 			regions[i].least = least / known;
 			regions[i].most = most / known;
 		}
+	}
+}
+
+static void
+make_regions(const rc_table_sizes *sizes, HtableRegionSizes *result)
+{
+	HtableRegion *regions = palloc0(sizeof(HtableRegion) * sizes->n);
+
+	for (size_t i = 0; i < sizes->n; i++)
+	{
+		regions[i].start = htable_bytes_copy(sizes->regions[i].start);
+		if (i > 0)
+			regions[i - 1].end = regions[i].start;
+		add_megabytes(&regions[i], sizes->regions[i].stored_mb);
+		add_megabytes(&regions[i], sizes->regions[i].memory_mb);
+	}
+	guess_unknown(regions, sizes->regions, sizes->n);
+	*result = (HtableRegionSizes) {regions, (int) sizes->n, (int) sizes->listed, 0, sizes->servers};
+	for (size_t i = 0; i < sizes->n; i++)
+	{
+		result->largest = Max(result->largest, regions[i].most);
+		regions[i].least *= sizes->regions[i].regions;
+		regions[i].most *= sizes->regions[i].regions;
 		regions[i].bytes = (regions[i].least + regions[i].most) / 2;
 	}
 }
 
-static HtableRegion *
-make_regions(const rc_region_size *sizes, size_t n)
+rc_status
+htable_probe_regions(HtableConnection *connection, const rc_sizing_request *request, HtableRegionSizes *regions, rc_error *err)
 {
-	HtableRegion *regions = palloc0(sizeof(HtableRegion) * Max(n, 1));
-
-	for (size_t i = 0; i < n; i++)
-	{
-		regions[i].start = htable_bytes_copy(sizes[i].start);
-		if (i > 0)
-			regions[i - 1].end = regions[i].start;
-		add_megabytes(&regions[i], sizes[i].stored_mb);
-		add_megabytes(&regions[i], sizes[i].memory_mb);
-	}
-	guess_unknown(regions, sizes, n);
-	return regions;
-}
-
-HtableRegion *
-htable_probe_regions(HtableConnection *connection, const char *table_name, int *n, rc_error *err)
-{
-	HtableRegion *volatile regions = NULL;
 	rc_sizing  *sizing;
-	const rc_region_size *sizes;
-	size_t		nsizes;
-	rc_status	status;
+	const rc_table_sizes *sizes;
+	rc_status	status = rc_sizing_open(htable_session_client(connection), request, &sizing, err);
 
-	if (rc_sizing_open(htable_session_client(connection), htable_text_bytes(table_name), &sizing,
-					   err) != RC_OK)
-		return NULL;
+	*regions = (HtableRegionSizes) {NULL};
+	if (status != RC_OK)
+		return status;
 	PG_TRY();
 	{
-		while ((status = rc_sizing_read(sizing, &sizes, &nsizes, err)) == RC_INTERRUPTED)
+		while ((status = rc_sizing_read(sizing, &sizes, err)) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
+		regions->listed = (int) sizes->listed;
 		if (status == RC_OK)
-		{
-			regions = make_regions(sizes, nsizes);
-			*n = (int) nsizes;
-		}
+			make_regions(sizes, regions);
 	}
 	PG_FINALLY();
 	{
 		rc_sizing_close(sizing);
 	}
 	PG_END_TRY();
-	return regions;
+	return status;
 }
 
-HtableRegion *
-htable_probe_regions_or_all(HtableConnection *connection, const char *table_name, int *n)
+void
+htable_probe_own_keys(const HtableMapping *mapping, rc_sizing_request *request)
 {
-	HtableRegion *regions;
+	const HtableRangeSet *own = htable_ranges_prefix(mapping->key_prefix);
+
+	request->start = own->ranges[0].lower;
+	request->stop = htable_ranges_end(own);
+}
+
+HtableRegionSizes
+htable_probe_regions_or_all(HtableConnection *connection, const HtableMapping *mapping)
+{
+	rc_sizing_request request = {htable_text_bytes(mapping->table_name),.servers = ANALYZE_SERVERS,.patience = HTABLE_ANALYZE_PATIENCE};
+	HtableRegionSizes all;
+	rc_status	status;
 	rc_error	err;
 
 	htable_session_set_deadline(connection);
-	regions = htable_probe_regions(connection, table_name, n, &err);
-	if (regions != NULL)
-		return regions;
-	if (err.status == RC_TABLE_MISSING || err.status == RC_TABLE_DISABLED)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
-	*n = 1;
-	regions = palloc0(sizeof(HtableRegion));
-	regions->start = regions->end = (HtableBytes) {(const uint8_t *) "", 0};
-	return regions;
+	status = htable_probe_regions(connection, &request, &all, &err);
+	/* A sample may have no region of a key prefix. */
+	if (status == RC_OK && all.n > all.listed && mapping->key_prefix.len > 0)
+	{
+		htable_probe_own_keys(mapping, &request);
+		status = htable_probe_regions(connection, &request, &all, &err);
+	}
+	if (status == RC_OK)
+		return all;
+	if (status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED)
+		htable_host_raise(&err, htable_session_server_name(connection), mapping->table_name);
+	all = (HtableRegionSizes) {palloc0(sizeof(HtableRegion)), 1, 1};
+	all.regions->start = all.regions->end = (HtableBytes) {(const uint8_t *) "", 0};
+	return all;
 }
 
 /* ---- rows ---- */

@@ -7,7 +7,7 @@
  * table, as partitions are: its regions are asked for once, the first few of the
  * foreign tables are looked into by themselves, and the others have their part
  * of what is known of the whole.  Rows that the session writes meanwhile are
- * added up, without asking.
+ * added up, without asking.  Of large tables, one session asks for all (shared_size.c).
  *
  * The planning of one statement waits for answers for PATIENCE ms at most, and
  * only a cancel raises an error here.
@@ -15,10 +15,21 @@
 #include "statistics.h"
 
 #include "access/xact.h"
+#include "utils/float.h"
 #include "utils/memutils.h"
 
 /* ms that the planning of one statement may take for it. */
 #define PATIENCE		1000
+
+/* A server that the estimate can do without has so many of them.  So has another session that is asking. */
+#define SERVER_PATIENCE	300
+#define SHARED_PATIENCE	500
+
+/* So many servers are asked for sizes. */
+#define SERVERS			8
+
+/* The size of a table is shared if it has more regions than this, or several servers. */
+#define FEW_REGIONS		64
 
 /* ms for which an answer is good enough, and after which a failed question is asked again. */
 #define LIFETIME		60000
@@ -45,8 +56,7 @@ typedef struct TableEntry
 	List	   *sizes;			/* SizeEntry * */
 	MemoryContext context;		/* of the regions */
 	int64		until;
-	HtableRegion *regions;
-	int			nregions;
+	HtableRegionSizes regions;
 } TableEntry;
 
 typedef struct HtableTableSizes
@@ -195,30 +205,85 @@ make_context(void)
 								 ALLOCSET_SMALL_SIZES);
 }
 
+static rc_sizing_request
+request_for(const char *table_name)
+{
+	return (rc_sizing_request) {htable_text_bytes(table_name),.servers = SERVERS,.patience = SERVER_PATIENCE};
+}
+
 static rc_status
 ask_regions(HtableConnection *connection, TableEntry *table, rc_error *err)
 {
+	rc_sizing_request request = request_for(table->name);
 	MemoryContext context;
 	MemoryContext caller;
-	HtableRegion *regions;
-	int			nregions;
+	HtableRegionSizes regions;
+	rc_status	status;
 
 	if (htable_session_now(connection) < table->until)
 		return RC_OK;
 	context = make_context();
 	caller = MemoryContextSwitchTo(context);
-	regions = htable_probe_regions(connection, table->name, &nregions, err);
+	status = htable_probe_regions(connection, &request, &regions, err);
 	MemoryContextSwitchTo(caller);
-	if (regions == NULL)
+	if (status != RC_OK)
 	{
+		if (regions.listed == 0 && !is_about_table(status))
+			sizes_of(connection)->unreachable_until = htable_session_now(connection) + FAILURE_LIFETIME;
 		MemoryContextDelete(context);
-		return err->status;
+		return status;
 	}
 	replace_context(connection, &table->context, context);
 	table->regions = regions;
-	table->nregions = nregions;
 	table->until = htable_session_now(connection) + LIFETIME;
 	return RC_OK;
+}
+
+/* Returns NULL if there is no answer in so many ms. */
+static HtableTableSize *
+ask_hbase(HtableConnection *connection, TableEntry *table, const HtableMapping *mapping, int patience)
+{
+	HtableTableSize *size = NULL;
+	HtableRegionSizes regions;
+	rc_error	err;
+	rc_status	status;
+
+	htable_session_hurry(connection, patience);
+	status = ask_regions(connection, table, &err);
+	regions = table->regions;
+	/* A sample may have no region of a key prefix. */
+	if (status == RC_OK && regions.n > regions.listed && mapping->key_prefix.len > 0)
+	{
+		rc_sizing_request request = request_for(table->name);
+
+		htable_probe_own_keys(mapping, &request);
+		status = htable_probe_regions(connection, &request, &regions, &err);
+	}
+	if (status == RC_OK)
+		status = htable_tablesize_ask(connection, mapping, &regions, SERVER_PATIENCE, &size, &err);
+	htable_session_set_deadline(connection);
+	if (status == RC_OK)
+		return size;
+	ereport(DEBUG1,
+			(errmsg_internal("htable_fdw: no size of HBase table \"%s\": %s", mapping->table_name, htable_host_text(err.message))));
+	return NULL;
+}
+
+static HtableTableSize *
+ask_or_take(HtableSharedSize *shared, TableEntry *table, const HtableMapping *mapping, Oid relid, int64 latest, int64 *until)
+{
+	HtableConnection *connection = shared->connection;
+	int64		left = latest - htable_session_now(connection);
+	HtableTableSize *size = htable_shared_size_take(shared, mapping, relid, (int) Min(left / 2, SHARED_PATIENCE), until);
+	int64		now;
+
+	if (size != NULL)
+		return size;
+	size = ask_hbase(connection, table, mapping, (int) (latest - htable_session_now(connection)));
+	now = htable_session_now(connection);
+	*until = now + (size != NULL ? LIFETIME : FAILURE_LIFETIME);
+	return htable_shared_size_give(shared, size, table->regions.n > FEW_REGIONS || table->regions.servers > 1,
+								   (int) Min(latest - now, SERVER_PATIENCE), *until);
 }
 
 static void
@@ -229,31 +294,26 @@ ask(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
 	int64		began = htable_session_now(connection);
 	MemoryContext context = make_context();
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableTableSize *size = NULL;
-	rc_error	err;
-	rc_status	status;
+	HtableSharedSize *shared = palloc0(sizeof(HtableSharedSize));
+	HtableTableSize *volatile size = NULL;
+	int64		until;
 
-	htable_session_hurry(connection, (int) (PATIENCE - sizes->spent));
-	status = ask_regions(connection, table, &err);
-	if (status == RC_OK)
-		status = htable_tablesize_ask(connection, mapping, table->regions, table->nregions,
-									  &size, &err);
-	htable_session_set_deadline(connection);
+	shared->connection = connection;
+	PG_TRY();
+	{
+		size = ask_or_take(shared, table, mapping, entry->relid, began + PATIENCE - sizes->spent, &until);
+	}
+	PG_FINALLY();
+	{
+		htable_shared_size_give_up(shared);
+	}
+	PG_END_TRY();
 	sizes->spent += htable_session_now(connection) - began;
 	MemoryContextSwitchTo(caller);
-	if (status != RC_OK)
-	{
-		ereport(DEBUG1,
-				(errmsg_internal("htable_fdw: no size of HBase table \"%s\": %s",
-								 mapping->table_name, htable_host_text(err.message))));
-		if (!is_about_table(status))
-			sizes->unreachable_until = htable_session_now(connection) + FAILURE_LIFETIME;
-		size = NULL;
-	}
 	replace_context(connection, &entry->context, context);
 	entry->size = size;
 	entry->asked = size != NULL ? size->keys : 0;
-	entry->until = htable_session_now(connection) + (size != NULL ? LIFETIME : FAILURE_LIFETIME);
+	entry->until = until;
 }
 
 /* A statement may be about many tables. */
@@ -316,19 +376,26 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 }
 
 double
-htable_sizes_of_region(HtableConnection *connection, const char *table_name)
+htable_sizes_of_region(HtableConnection *connection, const char *table_name, const HtableRangeSet *ranges)
 {
 	TableEntry *table = table_of(connection, table_name);
-	double		most = 0;
+	rc_sizing_request request = request_for(table_name);
+	HtableRegionSizes regions;
 	rc_status	status;
 	rc_error	err;
 
+	request.start = ranges->ranges[0].lower;
+	request.stop = htable_ranges_end(ranges);
 	htable_session_hurry(connection, PATIENCE);
-	status = ask_regions(connection, table, &err);
+	if (htable_session_now(connection) < table->until || (request.start.len == 0 && request.stop.len == 0))
+	{
+		status = ask_regions(connection, table, &err);
+		regions = table->regions;
+	}
+	else
+		status = htable_probe_regions(connection, &request, &regions, &err);
 	htable_session_set_deadline(connection);
-	for (int i = 0; status == RC_OK && i < table->nregions; i++)
-		most = Max(most, table->regions[i].most);
-	return most;
+	return status == RC_OK ? regions.largest : 0;
 }
 
 /* ---- changes ---- */
@@ -338,6 +405,7 @@ htable_sizes_forget(HtableConnection *connection, const char *table_name)
 {
 	HtableConnection *sibling = NULL;
 
+	htable_shared_size_change(connection, table_name, get_float8_infinity());
 	while ((sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
 		TableEntry *table = find_table(*htable_session_sizes(sibling), table_name);
@@ -373,6 +441,7 @@ htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid
 {
 	HtableConnection *sibling = NULL;
 
+	htable_shared_size_change(connection, table_name, rows);
 	while (rows != 0 && (sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
 		TableEntry *table = find_table(*htable_session_sizes(sibling), table_name);

@@ -286,6 +286,7 @@ static void
 read_ends(HtableSpread *spread)
 {
 	rc_range   *ranges = palloc(sizeof(rc_range) * Max(spread->nspans, 1));
+	uint64		skipped_before = spread->stats->skipped;
 
 	spread->found = palloc0(sizeof(HtableSegment) * Max(spread->nspans, 1));
 	for (int i = 0; i < spread->nspans; i++)
@@ -304,6 +305,8 @@ read_ends(HtableSpread *spread)
 		spread->spans[i].first = spread->found[i].first;
 		spread->segments[spread->nsegments++] = spread->found[i];
 	}
+	spread->missing = (double) Min(spread->stats->skipped - skipped_before, (uint64) (spread->nspans - spread->nsegments)) /
+		Max(spread->nspans, 1);
 }
 
 /* ---- places ---- */

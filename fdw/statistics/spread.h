@@ -44,6 +44,7 @@ typedef struct HtableSpread
 	/* htable_spread_look finds these. */
 	bool		crowded;		/* Rows are closer to each other than to random keys. */
 	double		rows;			/* There seem to be so many. */
+	double		missing;		/* This part of the spans is left out, because their servers were skipped. */
 	double		sampled_rows;
 	double		sampled_bytes;
 

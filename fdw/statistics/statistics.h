@@ -16,7 +16,7 @@
 
 /* ---- probe.c: sizes of regions, and a few rows of many ranges ---- */
 
-/* A region's size is told by its server, or guessed from the other regions. */
+/* A region's size is told by its server, or guessed from the other regions.  In a sample it stands for several. */
 typedef struct HtableRegion
 {
 	HtableBytes start;			/* It is inclusive, and empty in the first region. */
@@ -26,13 +26,32 @@ typedef struct HtableRegion
 	double		bytes;			/* This is the guess in between. */
 } HtableRegion;
 
-/* Returns all regions in key order, palloc'd, or NULL and *err if there is no answer. */
-extern HtableRegion *htable_probe_regions(HtableConnection *connection, const char *table_name,
-										  int *n, rc_error *err);
+typedef struct HtableRegionSizes
+{
+	HtableRegion *regions;		/* They are in key order, without a gap. */
+	int			n;
+	int			listed;			/* So many of the first are single regions. */
+	double		largest;		/* A single region has at most so many bytes. */
+	double		servers;		/* They are on about so many. */
+} HtableRegionSizes;
 
-/* Does the same, but returns one region of no size without an answer.  It raises for a missing or disabled table. */
-extern HtableRegion *htable_probe_regions_or_all(HtableConnection *connection,
-												 const char *table_name, int *n);
+/* ANALYZE may do without a server that does not answer if a table is on at least so many. */
+#define HTABLE_MANY_SERVERS		4
+
+/* Finds the regions that a request names, palloc'd.  After an error, `listed` is 0 if hbase:meta has named none. */
+extern rc_status htable_probe_regions(HtableConnection *connection, const rc_sizing_request *request,
+									  HtableRegionSizes *regions, rc_error *err);
+
+/* Restricts a request to the keys of a foreign table. */
+extern void htable_probe_own_keys(const HtableMapping *mapping, rc_sizing_request *request);
+
+/*
+ * Finds the regions for ANALYZE, which waits so many ms for a server that it can do without.  Without an answer
+ * the result is one region of no size.  It raises for a missing or disabled table.
+ */
+#define HTABLE_ANALYZE_PATIENCE	3000
+
+extern HtableRegionSizes htable_probe_regions_or_all(HtableConnection *connection, const HtableMapping *mapping);
 
 /* Takes a row of the range at this place in read->ranges.  It returns false if no more rows are wanted. */
 typedef bool (*HtableProbeRow) (void *arg, size_t range, const rc_row *row);
@@ -78,10 +97,10 @@ typedef struct HtableTableSize
 
 /*
  * Asks HBase for the size of a foreign table; `regions` are those of its HBase
- * table.  *size is made in the current memory context.
+ * table.  A server that it can do without is waited for so many ms.  *size is made in the current memory context.
  */
 extern rc_status htable_tablesize_ask(HtableConnection *connection, const HtableMapping *mapping,
-									  const HtableRegion *regions, int nregions,
+									  const HtableRegionSizes *regions, int patience,
 									  HtableTableSize **size, rc_error *err);
 
 /* Returns the size of the rows whose keys have the prefix.  It shares memory with the other. */
@@ -93,6 +112,35 @@ extern HtableTableSize *htable_tablesize_of_keys(HtableBytes *keys, int n, doubl
 /* Returns the part of the table's `total` rows whose keys are in the ranges, from 0 to 1. */
 extern double htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges, double total);
 
+/* ---- shared_size.c: sizes that sessions share ---- */
+
+/* This is one question for a size.  It begins with the connection, and zeros. */
+typedef struct HtableSharedSize
+{
+	HtableConnection *connection;
+	char	   *common_key;		/* Other sessions wait for this one to publish under it, unless it is NULL. */
+	char	   *user_key;
+	bool		claims_user_key;
+} HtableSharedSize;
+
+/*
+ * Returns the size that another session has found and the time until which it is valid, after waiting at
+ * most so many ms.  After NULL the caller asks HBase, and then calls one of the next two.  The relid is invalid for
+ * the whole HBase table.
+ */
+extern HtableTableSize *htable_shared_size_take(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid,
+												int patience, int64 *until);
+
+/* Publishes a size, or NULL if there is none, and returns it as the others will see it.  It may ask the master. */
+extern HtableTableSize *htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is_large,
+												int patience, int64 until);
+
+/* Lets another session ask, unless a size was published.  It raises nothing. */
+extern void htable_shared_size_give_up(HtableSharedSize *shared);
+
+/* Drops the shared sizes of an HBase table that so many rows more or fewer make wrong, with infinity all.  It raises nothing. */
+extern void htable_shared_size_change(HtableConnection *connection, const char *table_name, double rows);
+
 /* ---- sizes.c: what a session remembers of them ---- */
 
 /*
@@ -101,8 +149,8 @@ extern double htable_tablesize_part(const HtableTableSize *size, const HtableRan
  */
 extern HtableTableSize *htable_sizes_get(const HtableMapping *mapping, Oid userid);
 
-/* Returns likewise the most bytes that a region of this HBase table has, or 0. */
-extern double htable_sizes_of_region(HtableConnection *connection, const char *table_name);
+/* Returns likewise the most bytes that a region of these ranges of an HBase table has, or 0.  There must be a range. */
+extern double htable_sizes_of_region(HtableConnection *connection, const char *table_name, const HtableRangeSet *ranges);
 
 /* Notes that the size of this HBase table is no longer what is known of it.  It raises nothing. */
 extern void htable_sizes_forget(HtableConnection *connection, const char *table_name);

@@ -5,7 +5,7 @@
  * Region servers tell how large the regions are, in whole MB; a few rows from
  * the beginning and the end of some regions tell how large a row is, where keys
  * begin and end, and of what bytes they are made.  Tables that are too small
- * for MB are counted, up to some thousand rows.
+ * for MB are counted, up to some thousand rows in their first regions.
  *
  * It is for estimates only, so its failure is no error.  What comes of it is
  * remembered in sizes.c.
@@ -21,6 +21,10 @@
 /* Rows that are counted of a table that is too small for MB. */
 #define COUNTED_ROWS	4096
 
+/* They are counted in so many regions at most, and in fewer where each would take another connection. */
+#define COUNTED_REGIONS	16
+#define COUNTED_SERVERS	3
+
 /* Keys of these that are kept. */
 #define COUNTED_LANDMARKS	64
 
@@ -32,6 +36,11 @@ typedef struct Asking
 	HtableTableSize *size;
 	HtableRegion *regions;
 	int			nregions;
+	int			listed;			/* This and the next are as in HtableRegionSizes. */
+	double		servers;
+	int			patience;		/* Silent servers are skipped after so many ms; 0 means never. */
+	bool		skipped;		/* Some were. */
+	rc_range	last_range;		/* These are the foreign table's keys in its last region. */
 	rc_range   *ranges;			/* keys of the foreign table in the regions that are looked into */
 	int		   *looked;			/* which regions these are */
 	int			nranges;
@@ -64,6 +73,8 @@ init_read(const Asking *asking, rc_read *read)
 	read->cache_blocks = mapping->options->cache_blocks;
 	read->ranges = asking->ranges;
 	read->nranges = asking->nranges;
+	read->patience = asking->patience;
+	read->skips_silent = asking->patience > 0;
 }
 
 /* Which regions of the foreign table are looked into: at equal distances. */
@@ -73,6 +84,7 @@ choose_ranges(Asking *asking)
 	rc_range   *all = palloc(sizeof(rc_range) * asking->nregions);
 	int		   *regions = palloc(sizeof(int) * asking->nregions);
 	int			n = 0;
+	int			middle;
 
 	for (int i = 0; i < asking->nregions; i++)
 	{
@@ -91,6 +103,18 @@ choose_ranges(Asking *asking)
 
 		asking->ranges[i] = all[at];
 		asking->looked[i] = regions[at];
+	}
+	if (n > 0)
+		asking->last_range = all[n - 1];
+	/* Each place in a sample costs a lookup, and where regions are nearly empty a call for each of them. */
+	if (n > asking->listed)
+	{
+		middle = (asking->listed + n) / 2;
+		if (asking->regions[regions[middle]].least == 0)
+			middle = asking->listed / 2;
+		asking->nranges = middle > 0 ? 2 : 1;
+		asking->ranges[1] = all[middle];
+		asking->looked[1] = regions[middle];
 	}
 	asking->first = palloc0(sizeof(HtableBytes) * PEEK_REGIONS);
 }
@@ -154,7 +178,7 @@ read_last(Asking *asking, rc_scanner_stats *stats, rc_error *err)
 	rc_read		read;
 
 	init_key_read(asking, &read);
-	read.ranges = &asking->ranges[asking->nranges - 1];
+	read.ranges = &asking->last_range;
 	read.nranges = 1;
 	read.limit = 1;
 	read.reversed = true;
@@ -300,7 +324,7 @@ landmarks_of_regions(Asking *asking)
 		}
 		if (looked && asking->first[at].data != NULL)
 			add_landmark(size, asking->first[at], rows);
-		else if (region->start.len > 0 && !looked)
+		else if (region->start.len > 0 && (!looked || asking->skipped))
 			add_landmark(size, region->start, rows);
 		rows += here;
 		at += looked;
@@ -322,6 +346,29 @@ sum_bytes(const Asking *asking, double *least, double *most)
 }
 
 /*
+ * Finds the regions whose rows are counted, and returns what part of the bytes they may have.  They begin with the
+ * first that is not empty.
+ */
+static double
+choose_counted(const Asking *asking, double most, HtableRegion *counted)
+{
+	const HtableRegion *regions = asking->regions;
+	int			n = asking->servers > COUNTED_REGIONS / 2 ? COUNTED_SERVERS : COUNTED_REGIONS;
+	int			first = 0;
+	double		bytes = 0;
+
+	if (asking->nregions <= n)
+		return 1;
+	while (first + n < asking->listed && regions[first].most == 0)
+		first++;
+	for (int i = first; i < first + n; i++)
+		bytes += regions[i].most;
+	counted->start = regions[first].start;
+	counted->end = regions[first + n - 1].end;
+	return bytes / most;
+}
+
+/*
  * What region servers call small may have a few rows or many: counts them, not
  * for long.  More than are counted: something between that and what there may be.
  */
@@ -333,6 +380,7 @@ count_small(Asking *asking, double least, double most, rc_error *err)
 	rc_range	range;
 	rc_read		read;
 	rc_status	status;
+	double		part = choose_counted(asking, most, &all);
 	double		counted;
 	double		more;
 
@@ -347,12 +395,18 @@ count_small(Asking *asking, double least, double most, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	landmarks_of_keys(asking);
-	if (asking->nkeys < COUNTED_ROWS)
+	/* Without a key nothing is known but the bytes. */
+	if (asking->nkeys == 0 && (part < 1 || stats.skipped > 0))
+		asking->size->keys = sqrt(Max(least, asking->size->bytes) * most) / asking->size->bytes;
+	if (asking->nkeys == 0 || (asking->nkeys < COUNTED_ROWS && part >= 1))
 		return RC_OK;
 	status = read_last(asking, &stats, err);
 	if (status != RC_OK)
 		return status;
 	counted = asking->nkeys * asking->size->bytes;
+	/* Regions that were counted to their ends tell how full the others are. */
+	if (asking->nkeys < COUNTED_ROWS && part > 0)
+		least = most = Max(least, counted / part);
 	least = Max(least, counted);
 	most = Max(most, least);
 	more = (sqrt(least * most) - counted) / asking->size->bytes;
@@ -379,6 +433,14 @@ ask(Asking *asking, rc_error *err)
 	init_read(asking, &read);
 	read.limit = PEEK_ROWS;
 	status = htable_probe_rows(asking->connection, &read, take_first, asking, &stats, err);
+	asking->skipped = stats.skipped > 0;
+	/* Without any row there is no estimate, so the rest of the time is for these. */
+	if (status == RC_OK && asking->skipped && asking->rows == 0)
+	{
+		read.patience = 0;
+		read.skips_silent = false;
+		status = htable_probe_rows(asking->connection, &read, take_first, asking, &stats, err);
+	}
 	if (status != RC_OK)
 		return status;
 	size->bytes = asking->rows > 0 ? asking->bytes / asking->rows : 1;
@@ -401,10 +463,12 @@ ask(Asking *asking, rc_error *err)
 
 rc_status
 htable_tablesize_ask(HtableConnection *connection, const HtableMapping *mapping,
-					 const HtableRegion *regions, int nregions, HtableTableSize **size,
+					 const HtableRegionSizes *all, int patience, HtableTableSize **size,
 					 rc_error *err)
 {
 	Asking	   *asking = palloc0(sizeof(Asking));
+	const HtableRegion *regions = all->regions;
+	int			nregions = all->n;
 
 	*size = palloc0(sizeof(HtableTableSize));
 	(*size)->space = palloc0(sizeof(HtableKeySpace));
@@ -414,6 +478,9 @@ htable_tablesize_ask(HtableConnection *connection, const HtableMapping *mapping,
 	asking->size = *size;
 	asking->regions = palloc(sizeof(HtableRegion) * Max(nregions, 1));
 	asking->nregions = nregions;
+	asking->listed = all->listed;
+	asking->servers = all->servers;
+	asking->patience = all->servers > 1 ? patience : 0;
 	for (int i = 0; i < nregions; i++)
 	{
 		asking->regions[i] = regions[i];

@@ -55,6 +55,7 @@ struct HtableChange
 	List	   *chosen;			/* These are the HtableChosenColumns so far. */
 	struct movedkeys_hash *moved;	/* It is NULL until a row gets another key (move.c). */
 	HtableRows	rows;			/* This is the current batch; the next fields describe its rows. */
+	int			batch_size;
 	HtableStoredRow *stored;
 	HtableEncoder **encoders;
 	bool		unclear;		/* Delete markers must be looked for. */

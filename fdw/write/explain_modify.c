@@ -47,7 +47,7 @@ explain_insert(const HtableModify *modify, ExplainState *es)
 	ExplainPropertyText("Insert Mode", modify->insert->upsert ? "upsert" :
 						psprintf("insert, %s", exactness(modify)), es);
 	ExplainPropertyText("HBase Mutation", insert_mutation(modify), es);
-	ExplainPropertyInteger("Batch Size", NULL, modify->mapping->options->batch_size, es);
+	ExplainPropertyInteger("Batch Size", NULL, htable_modify_batch_size(modify), es);
 }
 
 /* ---- UPDATE and DELETE ---- */
@@ -92,7 +92,7 @@ explain_change(const HtableModify *modify, ExplainState *es)
 	ExplainPropertyText("HBase Mutation", change_mutation(modify), es);
 	ExplainPropertyText("Compared Columns", compared_columns(modify->change->target), es);
 	if (modify->operation == CMD_UPDATE)
-		ExplainPropertyInteger("Batch Size", NULL, modify->mapping->options->batch_size, es);
+		ExplainPropertyInteger("Batch Size", NULL, htable_modify_batch_size(modify), es);
 }
 
 static void

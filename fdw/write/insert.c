@@ -166,7 +166,7 @@ htableGetForeignModifyBatchSize(ResultRelInfo *relinfo)
 		relinfo->ri_projectReturning != NULL || relinfo->ri_WithCheckOptions != NIL ||
 		(relinfo->ri_TrigDesc != NULL && relinfo->ri_TrigDesc->trig_insert_before_row))
 		return 1;
-	return modify->mapping->options->batch_size;
+	return htable_modify_batch_size(modify);
 }
 
 /* ---- sending ---- */
@@ -474,7 +474,7 @@ is_full(const HtableModify *modify)
 {
 	const HtableRows *rows = &modify->insert->rows;
 
-	return rows->nrows >= modify->mapping->options->batch_size || rows->bytes.len >= BATCH_BYTES;
+	return rows->nrows >= htable_modify_batch_size(modify) || rows->bytes.len >= BATCH_BYTES;
 }
 
 /* Does the row go into the row of HBase that the batch ends with, so that they are one change? */

@@ -238,6 +238,9 @@ extern void htable_modify_check(const HtableMapping *mapping, CmdType operation)
 /* Raises 23502 for a row that has only a key. */
 extern void htable_modify_refuse_empty(const HtableMapping *mapping);
 
+/* Returns how many rows are looked up and written together.  Without the option this grows with the known servers. */
+extern int	htable_modify_batch_size(const HtableModify *modify);
+
 /* Checks what core leaves to foreign-data wrappers: NOT NULL, CHECK, the partition's bounds, and views. */
 extern void htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot);
 

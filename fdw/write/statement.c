@@ -287,6 +287,14 @@ htableBeginForeignInsert(ModifyTableState *mtstate, ResultRelInfo *relinfo)
 						  ((HtableModify *) relinfo->ri_FdwState)->mapping);
 }
 
+int
+htable_modify_batch_size(const HtableModify *modify)
+{
+	if (modify->mapping->options->batch_size > 0)
+		return modify->mapping->options->batch_size;
+	return modify->sender != NULL ? htable_session_batch_rows(htable_sender_connection(modify->sender)) : HTABLE_LEAST_BATCH;
+}
+
 void
 htableEndForeignModify(EState *estate, ResultRelInfo *relinfo)
 {

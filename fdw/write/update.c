@@ -90,8 +90,9 @@ htable_update_begin(HtableModify *modify)
 				 errmsg("RETURNING cannot show column \"%s\" of foreign table \"%s\" in a statement that reads its HBase table, or joins its rows",
 						modify->mapping->timestamp->name, modify->mapping->relname),
 				 errdetail("Such a statement writes at its end.")));
-	change->stored = palloc(sizeof(HtableStoredRow) * modify->mapping->options->batch_size);
-	change->encoders = palloc(sizeof(HtableEncoder *) * modify->mapping->options->batch_size);
+	change->batch_size = htable_modify_batch_size(modify);
+	change->stored = palloc(sizeof(HtableStoredRow) * change->batch_size);
+	change->encoders = palloc(sizeof(HtableEncoder *) * change->batch_size);
 	htable_rows_init(&change->rows);
 }
 
@@ -507,7 +508,7 @@ htable_update_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerD
 	change->unclear = change->unclear || is_unclear(modify, &change->stored[n], slot, attnos);
 	MemoryContextSwitchTo(caller);
 	if (change->unclear && change->stamps && !change->awaits && !change->shows_time &&
-		n + 1 < modify->mapping->options->batch_size &&
+		n + 1 < change->batch_size &&
 		change->rows.bytes.len < BATCH_BYTES)
 		return;
 	htable_update_flush(modify);

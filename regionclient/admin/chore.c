@@ -149,7 +149,7 @@ send_request(rc_chore *chore, chore_lane *lane, rc_error *err)
 {
 	Htable__Wire__RegionRequest param = HTABLE__WIRE__REGION_REQUEST__INIT;
 	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
-	const rc_server_name *server = &lane->region->server;
+	const rc_server_name *server = &lane->region->server->name;
 	bool		asks = lane->step == CHORE_ASK;
 	rc_request	request = {0};
 	rc_link    *link;
@@ -213,7 +213,7 @@ ask_later(const rc_chore *chore, chore_lane *lane)
 static rc_status
 take_answer(rc_chore *chore, chore_lane *lane, rc_error *err)
 {
-	const rc_server_name *server = &lane->region->server;
+	const rc_server_name *server = &lane->region->server->name;
 	bool		compacting = false;
 	bool		good = lane->step == CHORE_ASK ||
 		parse_compacting(lane->call->response.message, &compacting);

@@ -5,7 +5,7 @@
  * One question for each server.  Each answer is matched by the names of regions,
  * so a server need not be believed about what it holds.  A server that does not
  * answer leaves its regions unknown: nothing is tried again, since loads are of
- * the moment.
+ * the moment.  For the same reason a connection is closed after its answer.
  * Upstream: AdminProtos.AdminService.GetRegionLoad.
  */
 #include "loads.h"
@@ -33,6 +33,7 @@ rc_loads_init(rc_loads *loads, rc_client *client, rc_bytes table)
 	memset(loads, 0, sizeof(*loads));
 	loads->client = client;
 	rc_retry_init(&loads->retry, client);
+	rc_error_set(&loads->error, RC_NOT_SERVING, "no region server could be asked");
 	rc_buf_init(&loads->table, &client->host);
 	rc_buf_put(&loads->table, table.data, table.len);
 	return !loads->table.failed;
@@ -88,7 +89,7 @@ compare_regions(const void *a, const void *b)
 {
 	const rc_region *x = ((const rc_loads_region *) a)->region;
 	const rc_region *y = ((const rc_loads_region *) b)->region;
-	int			cmp = compare_servers(&x->server, &y->server);
+	int			cmp = compare_servers(&x->server->name, &y->server->name);
 
 	return cmp != 0 ? cmp : rc_bytes_compare(x->name, y->name);
 }
@@ -99,32 +100,26 @@ end_of_server(const rc_loads *loads, size_t first)
 {
 	size_t		i = first + 1;
 
-	while (i < loads->n && compare_servers(&loads->regions[i].region->server,
-										   &loads->regions[first].region->server) == 0)
+	while (i < loads->n && loads->regions[i].region->server == loads->regions[first].region->server)
 		i++;
 	return i;
 }
 
-/* Groups the regions by server, and chooses which of these to ask.  False: out of memory. */
+/* Groups the regions by server.  False: out of memory. */
 static bool
-choose_servers(rc_loads *loads)
+group_by_server(rc_loads *loads)
 {
 	size_t		all = 0;
-	size_t		at = 0;
-	size_t		want;
 
 	if (loads->n > 0)
 		qsort(loads->regions, loads->n, sizeof(rc_loads_region), compare_regions);
 	for (size_t first = 0; first < loads->n; first = end_of_server(loads, first))
 		all++;
-	want = loads->sample && all > RC_LOADS_SERVERS ? RC_LOADS_SERVERS : all;
-	loads->servers = rc_client_alloc(loads->client, (want + 1) * sizeof(rc_loads_server));
+	loads->servers = rc_client_alloc(loads->client, (all + 1) * sizeof(rc_loads_server));
 	if (loads->servers == NULL)
 		return false;
-	for (size_t first = 0; first < loads->n; first = end_of_server(loads, first), at++)
+	for (size_t first = 0; first < loads->n; first = end_of_server(loads, first))
 	{
-		if (at * want / all != loads->nservers)
-			continue;
 		loads->servers[loads->nservers].first = first;
 		loads->servers[loads->nservers].n = end_of_server(loads, first) - first;
 		loads->nservers++;
@@ -132,17 +127,23 @@ choose_servers(rc_loads *loads)
 	return true;
 }
 
+static rc_server *
+server_of(const rc_loads *loads, const rc_loads_server *asked)
+{
+	return loads->regions[asked->first].region->server;
+}
+
 static void
 ask(rc_loads *loads, rc_loads_server *asked)
 {
-	const rc_server_name *server = &loads->regions[asked->first].region->server;
+	const rc_server_name *server = &server_of(loads, asked)->name;
 	Htable__Wire__GetRegionLoadRequest param = HTABLE__WIRE__GET_REGION_LOAD_REQUEST__INIT;
 	Htable__Wire__TableName name;
 	rc_request	request = {0};
 	rc_link    *link;
 
 	asked->asked = true;
-	if (server->port == 0)
+	if (server->port == 0 || (loads->nservers > 1 && rc_server_is_skipped(server_of(loads, asked), loads->patience)))
 		return;
 	rc_table_name_set(&name, rc_bytes_of(loads->table.data, loads->table.len));
 	param.table_name = &name;
@@ -177,12 +178,14 @@ take_load(rc_loads *loads, const rc_loads_server *asked, const rc_region_load *l
 		else
 			low = middle + 1;
 	}
+	if (loads->take_other != NULL)
+		loads->take_other(loads->ctx, load);
 }
 
 static void
 take_answer(rc_loads *loads, rc_loads_server *asked)
 {
-	const rc_server_name *server = &loads->regions[asked->first].region->server;
+	const rc_server_name *server = &server_of(loads, asked)->name;
 	rc_call    *call = asked->call;
 	rc_region_load load;
 	rc_reader	r;
@@ -201,9 +204,20 @@ take_answer(rc_loads *loads, rc_loads_server *asked)
 			rc_link_blame(loads->client, server->host, server->port, &loads->error);
 		}
 		else
-			loads->answered = true;
+			loads->answered++;
 	}
 	rc_call_free(call);
+	rc_link_close_if_idle(loads->client, server, SERVICE);
+}
+
+/* Returns when missing answers are given up. */
+static int64_t
+deadline_of(rc_loads *loads)
+{
+	int64_t		deadline = rc_retry_deadline(&loads->retry);
+	int64_t		enough = loads->retry.started + loads->patience;
+
+	return loads->patience > 0 && loads->answered > 0 && enough < deadline ? enough : deadline;
 }
 
 /* Looks at one server's question; true: its answer is waited for. */
@@ -221,10 +235,11 @@ step_server(rc_loads *loads, rc_loads_server *asked, bool late, size_t in_flight
 		rc_error_set(&loads->error, RC_OPERATION_TIMEOUT, "no answer in time");
 		rc_call_abandon(asked->call, NULL);
 		asked->call = NULL;
+		if (loads->answered > 0)
+			rc_server_skip(server_of(loads, asked), rc_client_now(loads->client) - loads->retry.started);
 		return false;
 	}
-	rc_client_want(loads->client, rc_retry_deadline(&loads->retry),
-				   rc_call_wait_kind(asked->call));
+	rc_client_want(loads->client, INT64_MAX, rc_call_wait_kind(asked->call));
 	return true;
 }
 
@@ -232,11 +247,11 @@ step_server(rc_loads *loads, rc_loads_server *asked, bool late, size_t in_flight
 static rc_status
 step(rc_loads *loads, rc_error *err)
 {
-	bool		late = rc_client_now(loads->client) >= rc_retry_deadline(&loads->retry);
+	bool		late = rc_client_now(loads->client) >= deadline_of(loads);
 	size_t		in_flight = 0;
 	bool		all_asked;
 
-	if (loads->servers == NULL && !choose_servers(loads))
+	if (loads->servers == NULL && !group_by_server(loads))
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
 	for (size_t i = 0; i < loads->nservers; i++)
 		in_flight += loads->servers[i].call != NULL;
@@ -252,7 +267,10 @@ step(rc_loads *loads, rc_error *err)
 			all_asked &= loads->servers[i].asked;
 		}
 	} while (in_flight == 0 && !all_asked && !late);
-	return in_flight > 0 ? RC_AGAIN : RC_OK;
+	if (in_flight == 0)
+		return RC_OK;
+	rc_client_want_also(loads->client, deadline_of(loads));
+	return RC_AGAIN;
 }
 
 rc_status

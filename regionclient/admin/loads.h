@@ -27,19 +27,20 @@ typedef struct rc_loads
 	rc_client  *client;
 	rc_buf		table;
 	rc_retry	retry;			/* for the deadline alone */
-	bool		sample;			/* RC_LOADS_SERVERS at most are asked, spread over all */
+	int			patience;		/* This is as in rc_sizing_request. */
 	void		(*take) (void *ctx, size_t place, const rc_region_load *load);
+	void		(*take_other) (void *ctx, const rc_region_load *load);	/* It gets those of other regions, unless it is NULL. */
 	void	   *ctx;
 	rc_loads_region *regions;	/* in the order of adding, later by server and name */
 	size_t		n;
 	size_t		allocated;
 	rc_loads_server *servers;	/* NULL until asked */
 	size_t		nservers;
-	bool		answered;		/* by one server at least */
+	size_t		answered;		/* So many servers have. */
 	rc_error	error;			/* the last of those that did not */
 } rc_loads;
 
-/* False: out of memory.  The caller may set `sample`, `take` and `ctx`, and frees in any case. */
+/* False: out of memory.  The caller may set the four from `patience` to `ctx`, and frees in any case. */
 extern bool rc_loads_init(rc_loads *loads, rc_client *client, rc_bytes table);
 
 /* The region is taken note of, with a reference; false: out of memory. */

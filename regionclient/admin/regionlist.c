@@ -127,7 +127,7 @@ make_room(rc_regionlist *list)
 
 /* Takes in a region; the view's bytes are those of the copy that the loads hold. */
 static rc_status
-add_region(rc_regionlist *list, const rc_region *from, rc_bytes state, rc_error *err)
+add_region(rc_regionlist *list, const rc_location *from, rc_bytes state, rc_error *err)
 {
 	rc_region  *region = make_room(list) ? rc_region_create(list->client, from) : NULL;
 	size_t		place = list->loads.n;
@@ -141,18 +141,11 @@ add_region(rc_regionlist *list, const rc_region *from, rc_bytes state, rc_error 
 		view->name = region->name;
 		view->start = region->start;
 		view->end = region->end;
-		view->server = region->server;
+		view->server = from->server;
 		rc_text_copy(view->state, sizeof(view->state), state.len > 0 ? state : rc_bytes_cstr("OPEN"));
 	}
 	rc_region_unref(region);
 	return added ? RC_OK : no_memory(err);
-}
-
-static bool
-is_of(rc_bytes name, rc_bytes table)
-{
-	return name.len > table.len && name.data[table.len] == ',' &&
-		memcmp(name.data, table.data, table.len) == 0;
 }
 
 static rc_status
@@ -164,7 +157,7 @@ read_regions(rc_regionlist *list, rc_error *err)
 	rc_status	status;
 
 	while ((status = rc_scanner_next(list->scanner, &cells, err)) == RC_OK &&
-		   cells != NULL && is_of(cells->key, table))
+		   cells != NULL && rc_region_name_is_of(cells->key, table))
 	{
 		status = rc_meta_row_read(table, cells, &row, err);
 		if (status == RC_OK && row.has_info && !row.gone)
@@ -186,7 +179,11 @@ read_region_of_meta(rc_regionlist *list, rc_error *err)
 	rc_status	status = rc_regionwalk_next(list->walk, &start, err);
 
 	if (status == RC_OK)
-		status = add_region(list, rc_regionwalk_region(list->walk), rc_bytes_of(NULL, 0), err);
+	{
+		rc_location location = rc_region_location(rc_regionwalk_region(list->walk));
+
+		status = add_region(list, &location, rc_bytes_of(NULL, 0), err);
+	}
 	if (status != RC_OK)
 		return status;
 	rc_regionwalk_close(list->walk);

@@ -81,11 +81,11 @@ rc_client_alias(const rc_client *client, const char *name)
 
 /* When the host allows no more descriptors, an idle connection makes room. */
 bool
-rc_client_fd_acquire(rc_client *client)
+rc_client_fd_acquire(rc_client *client, bool can_wait)
 {
 	do
 	{
-		if (client->host.fd_acquire(client->host.ctx))
+		if (client->host.fd_acquire(client->host.ctx, can_wait))
 			return true;
 	} while (client->make_room(client));
 	return false;

@@ -14,6 +14,7 @@
 #include "bytes.h"
 
 struct rc_link;
+struct rc_prefetch;
 struct rc_regions;
 struct rc_registry;
 
@@ -48,6 +49,17 @@ typedef struct rc_alias
 /* What is remembered of a server that gave trouble when it was connected to. */
 typedef struct rc_trouble rc_trouble;
 
+/* The table of known servers (link/servers.h) has so many buckets, enough for some thousand. */
+#define RC_SERVER_BUCKETS	256
+
+typedef struct rc_server rc_server;
+
+typedef struct rc_link_list
+{
+	struct rc_link *first;
+	struct rc_link *last;
+} rc_link_list;
+
 /* An object the client closes when it is closed itself; first member of its owner. */
 typedef struct rc_child
 {
@@ -67,6 +79,7 @@ struct rc_client
 	void		(*each_host) (rc_client *client,
 							  void (*visit) (rc_client *client, const char *host, const char *service));
 								/* servers that are known, and what they are there for */
+	void		(*share_doubt) (const rc_server *server);	/* This tells other clients of rc_server_doubt. */
 	int64_t		deadline;		/* rc_client_set_deadline; 0 = none */
 	int64_t		active_at;		/* when received bytes were last let in */
 	uint64_t	random;			/* state of the generator for jitter */
@@ -81,15 +94,22 @@ struct rc_client
 	int64_t		timer_until;	/* when it fires, INT64_MAX: not */
 	uint64_t	arrivals;		/* times bytes were let in */
 
-	struct rc_link *links;
+	rc_server  *servers[RC_SERVER_BUCKETS];
+	size_t		region_servers; /* So many of them have a region that is known. */
+	uint64_t	marks;			/* See rc_server.mark. */
+	rc_link_list busy;			/* link_pool.c describes this and the next two. */
+	rc_link_list idle;
+	size_t		queued;
+	bool		pumping;		/* rc_client_pump is running. */
 	struct rc_login *login;		/* NULL: connections begin at once */
 	rc_trouble *troubles;
 	struct rc_regions *regions;
+	struct rc_prefetch *prefetches; /* These are in flight, at most one for each table. */
 	struct rc_registry *registry;
 	rc_snapshot *snapshot;		/* in place of all these; NULL: servers are asked */
 	rc_child   *children;
 	rc_chunk	spares[RC_SPARE_CHUNKS];
-	bool		cluster_seen;	/* hbase:meta or the master has answered once */
+	bool		cluster_seen;	/* a region or the master has answered once */
 	bool		meta_has_states;	/* hbase:meta has the family "table", so the cluster is not of HBase 1.x. */
 	size_t		most_gets;		/* of one Multi, as a server has refused more; 0: none has */
 	rc_client_stats stats;
@@ -106,8 +126,8 @@ extern void rc_client_log(rc_client *client, rc_log_level level, const char *for
 /* The address to use in place of a host name; the name itself when the map has none. */
 extern const char *rc_client_alias(const rc_client *client, const char *name);
 
-/* Descriptors: counted by the host, and in the epoll set. */
-extern bool rc_client_fd_acquire(rc_client *client);
+/* Descriptors: counted by the host, and in the epoll set.  rc_host.fd_acquire describes can_wait. */
+extern bool rc_client_fd_acquire(rc_client *client, bool can_wait);
 extern void rc_client_fd_close(rc_client *client, rc_source *source);
 extern bool rc_client_watch(rc_client *client, rc_source *source, uint32_t events);
 extern bool rc_client_rewatch(rc_client *client, rc_source *source, uint32_t events);

@@ -337,7 +337,7 @@ open_line(rc_helper *helper, rc_bytes input)
 	rc_client  *client = helper->client;
 	int			ends[2];
 
-	if (!rc_client_fd_acquire(client))
+	if (!rc_client_fd_acquire(client, false))
 	{
 		errno = EMFILE;
 		return -2;
@@ -377,7 +377,7 @@ rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err)
 	int			ends[2];
 	int			error;
 
-	if (!rc_client_fd_acquire(client))
+	if (!rc_client_fd_acquire(client, false))
 		return rc_error_set(err, RC_NO_DESCRIPTORS, "too many open files");
 	if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0)
 	{

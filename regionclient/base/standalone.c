@@ -72,9 +72,10 @@ standalone_log(void *ctx, rc_log_level level, const char *message)
 }
 
 static bool
-standalone_fd_acquire(void *ctx)
+standalone_fd_acquire(void *ctx, bool can_wait)
 {
 	(void) ctx;
+	(void) can_wait;
 	return true;
 }
 

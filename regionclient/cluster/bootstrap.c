@@ -70,28 +70,29 @@ only_field(rc_bytes message, rc_bytes *field)
 
 /* RegionInfo.replica_id; the default replica's is 0, or left out. */
 static bool
-is_default_replica(rc_bytes region_info, bool *is)
+parse_replica_id(rc_bytes region_info, uint64_t *id)
 {
 	rc_reader	r;
 	rc_field	f;
 
-	*is = true;
+	*id = 0;
 	rc_reader_init(&r, region_info);
 	while (rc_field_next(&r, &f))
 		if (f.number == 7 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			*is = f.value == 0;
+			*id = f.value;
 	return !r.failed;
 }
 
-/* A RegionLocation, into *server when it is that of the default replica. */
+/* A RegionLocation of one of the replicas of hbase:meta. */
 static bool
-parse_location(rc_bytes message, rc_server_name *server)
+parse_location(rc_bytes message, rc_cluster *cluster)
 {
 	rc_reader	r;
 	rc_field	f;
 	rc_bytes	info = {NULL, 0};
 	rc_bytes	name = {NULL, 0};
-	bool		is_default;
+	uint64_t	id;
+	rc_server_name replica;
 
 	rc_reader_init(&r, message);
 	while (rc_field_next(&r, &f))
@@ -101,21 +102,23 @@ parse_location(rc_bytes message, rc_server_name *server)
 		else if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_BYTES))
 			name = f.bytes;
 	}
-	if (r.failed || !is_default_replica(info, &is_default))
+	if (r.failed || !parse_replica_id(info, &id))
 		return false;
+	if (id > 0 && id <= UINT16_MAX && rc_server_name_parse(name, &replica))
+		rc_cluster_add_meta_replica(cluster, (uint16_t) id, &replica);
 	/* a region in transition has no server */
-	return !is_default || name.len == 0 || rc_server_name_parse(name, server);
+	return id > 0 || name.len == 0 || rc_server_name_parse(name, &cluster->meta);
 }
 
 static bool
-parse_locations(rc_bytes message, rc_server_name *server)
+parse_locations(rc_bytes message, rc_cluster *cluster)
 {
 	rc_reader	r;
 	rc_field	f;
 
 	rc_reader_init(&r, message);
 	while (rc_field_next(&r, &f))
-		if (f.number == 1 && (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !parse_location(f.bytes, server)))
+		if (f.number == 1 && (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !parse_location(f.bytes, cluster)))
 			return false;
 	return !r.failed;
 }
@@ -129,7 +132,7 @@ rc_bootstrap_parse(rc_bytes id, rc_bytes master, rc_bytes meta, rc_cluster *clus
 	if (!only_field(id, &field) || !rc_cluster_set_id(cluster, field) ||
 		!only_field(master, &field) ||
 		(field.len > 0 && !rc_server_name_parse(field, &cluster->master)) ||
-		!parse_locations(meta, &cluster->meta))
+		!parse_locations(meta, cluster))
 		return rc_error_set(err, RC_PROTOCOL, "malformed answer of ClientMetaService");
 	if (cluster->meta.port == 0)
 		return rc_error_set(err, RC_NO_HBASE, "the server does not know where hbase:meta is");

@@ -19,6 +19,7 @@
 #include "regionclient/link/login.h"
 #include "locate.h"
 #include "registry.h"
+#include "shared_cache.h"
 #include "regionclient/store/store.h"
 #include "regionclient/wire/tablename.h"
 
@@ -27,7 +28,7 @@
 #define DEFAULT_MASTER_PORT		":16000"
 
 /* Ready descriptors taken from the kernel at a time; the rest stay ready. */
-#define EVENTS_AT_ONCE			16
+#define EVENTS_AT_ONCE			64
 
 /* Time that passed outside of waits is not counted against calls, from this on (ms). */
 #define PAUSE_NOTICED			50
@@ -47,7 +48,7 @@ forgive_pause(rc_client *client, int64_t now)
 {
 	if (now - client->active_at < PAUSE_NOTICED)
 		return;
-	for (rc_link *link = client->links; link != NULL; link = rc_link_after(link))
+	for (rc_link *link = client->busy.first; link != NULL; link = rc_link_after(link))
 		rc_link_pause(link, client->active_at, now);
 }
 
@@ -56,7 +57,8 @@ rc_client_wanted(rc_client *client)
 {
 	int64_t		until = client->want_until;
 
-	for (rc_link *link = client->links; link != NULL; link = rc_link_after(link))
+	rc_link_resume(client);
+	for (rc_link *link = client->busy.first; link != NULL; link = rc_link_after(link))
 		until = earlier(until, rc_link_next_tick(link));
 	client->want_until = INT64_MAX;
 	if (client->stirred)
@@ -90,6 +92,19 @@ rc_client_look(rc_client *client)
 	rc_client_pump(client);
 }
 
+void
+rc_client_drain(rc_client *client)
+{
+	uint64_t	arrivals;
+
+	do
+	{
+		arrivals = client->arrivals;
+		if (client->busy.first != NULL && !client->pumping)
+			rc_client_look(client);
+	} while (client->arrivals != arrivals && client->idle.first == NULL);
+}
+
 static void
 timer_ready(rc_source *source, uint32_t events)
 {
@@ -104,7 +119,7 @@ timer_ready(rc_source *source, uint32_t events)
 static rc_status
 open_timer(rc_client *client, rc_error *err)
 {
-	if (!rc_client_fd_acquire(client))
+	if (!rc_client_fd_acquire(client, false))
 		return rc_error_set(err, RC_NO_DESCRIPTORS, "too many open files");
 	client->timer.ready = timer_ready;
 	client->timer.fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
@@ -152,7 +167,7 @@ rc_client_pump(rc_client *client)
 	struct epoll_event events[EVENTS_AT_ONCE];
 	int			n;
 
-	rc_link_reap(client);
+	client->pumping = true;
 	n = epoll_wait(client->epoll_fd, events, EVENTS_AT_ONCE, 0);
 	for (int i = 0; i < n; i++)
 	{
@@ -165,10 +180,12 @@ rc_client_pump(rc_client *client)
 	}
 	client->active_at = rc_client_now(client);
 	rc_login_tick(client, client->active_at);
-	for (rc_link *link = client->links; link != NULL; link = rc_link_after(link))
+	for (rc_link *link = client->busy.first; link != NULL; link = rc_link_after(link))
 		rc_link_tick(link, client->active_at);
 	rc_registry_tick(client->registry, client->active_at);
+	rc_link_reap(client);
 	client->stirred = false;
+	client->pumping = false;
 }
 
 void
@@ -201,8 +218,14 @@ rc_client_get_stats(const rc_client *client, rc_client_stats *stats)
 	*stats = client->stats;
 }
 
+size_t
+rc_client_region_servers(const rc_client *client)
+{
+	return client->region_servers;
+}
+
 const char *
-rc_client_cluster_id(const rc_client *client)
+rc_client_cluster_id(rc_client *client)
 {
 	return rc_registry_cluster_id(client->registry);
 }
@@ -364,7 +387,7 @@ copy_config(rc_client *client, const rc_config *config, rc_error *err)
 static rc_status
 open_epoll(rc_client *client, rc_error *err)
 {
-	if (!rc_client_fd_acquire(client))
+	if (!rc_client_fd_acquire(client, false))
 		return rc_error_set(err, RC_NO_DESCRIPTORS, "too many open files");
 	client->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	if (client->epoll_fd >= 0)
@@ -423,7 +446,8 @@ rc_client_open(const rc_host *host, const rc_config *config,
 	memset(new, 0, sizeof(rc_client));
 	new->host = *host;
 	new->epoll_fd = -1;
-	new->make_room = rc_link_close_idle;
+	new->make_room = rc_client_close_idle;
+	new->share_doubt = rc_shared_cache_doubt;
 	new->each_host = each_host;
 	new->want_until = new->timer_until = INT64_MAX;
 	new->timer.fd = -1;

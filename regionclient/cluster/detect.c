@@ -44,7 +44,7 @@ rc_status
 rc_detect_send(rc_link *link, rc_capability wanted, const rc_region *region, const rc_cell *cell,
 			   int64_t expires, rc_call **call, rc_error *err)
 {
-	rc_client  *client = region->client;
+	rc_client  *client = region->server->client;
 	rc_capabilities *can = rc_link_capabilities(link);
 	rc_request	request = {.method = "Multi",.kind = RC_WAIT_WRITE,.region = region->name};
 	rc_capability probe = rc_detection_next(can, wanted);
@@ -152,7 +152,7 @@ count_failure(rc_capability_query *query, const rc_region *region, const rc_erro
 
 	query->changed = true;
 	rc_locate_learn(region, &copy, &query->retry);
-	rc_link_blame(query->client, region->server.host, region->server.port, &copy);
+	rc_link_blame(query->client, region->server->name.host, region->server->name.port, &copy);
 	status = rc_retry_failed(&query->retry, &copy, err);
 	return status == RC_AGAIN ? RC_OK : status;
 }
@@ -165,13 +165,13 @@ visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 	pending_probe *probe = &query->probes[query->nprobes];
 	const rc_capabilities *can;
 	rc_link    *link;
-	rc_status	status = rc_link_get(query->client, region->server.host, region->server.port, SERVICE, &link, err);
+	rc_status	status = rc_link_get(query->client, region->server->name.host, region->server->name.port, SERVICE, &link, err);
 
 	if (status != RC_OK)
 		return count_failure(query, region, err, err);
 	can = rc_link_capabilities(link);
 	if (rc_capabilities_lack(can, RC_CAN_HBASE_2))
-		return rc_capability_error(RC_CAN_HBASE_2, &region->server, err);
+		return rc_capability_error(RC_CAN_HBASE_2, &region->server->name, err);
 	do
 		query->present[query->at++] = rc_capabilities_have(can, query->capability);
 	while (query->at < query->n && rc_region_holds(region, query->keys[query->at]));

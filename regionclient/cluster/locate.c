@@ -5,7 +5,11 @@
  * hbase:meta is one region whose rows are region names,
  * "<table>,<start key>,<id>.<md5>.".  A key's region is found by a reversed
  * scan of one round trip from "<table>,<key>,99999999999999"; the region
- * before a key by the same from id 0; the following ones by a forward scan.
+ * before a key by the same from id 0.
+ *
+ * An owner that will want many regions has them prefetched first.  A forward scan cannot find
+ * the region of a key, since that starts before it.  So the prefetch begins where the known
+ * regions before the key end.  If that does not reach the key, the key is looked up alone.
  *
  * Invariants: a region is handed out, or cached, only when it is open, has a
  * server, and (AT, BEFORE) lies where the key says: regions scanned one after
@@ -20,21 +24,10 @@
 #include <string.h>
 
 #include "regionclient/wire/cells.h"
-#include "meta_row.h"
 #include "registry.h"
+#include "shared_cache.h"
 #include "regionclient/base/status.h"
 #include "regionclient/wire/wire.pb-c.h"
-
-#define SERVICE			"ClientService"
-#define META_TABLE		"hbase:meta"
-#define META_REGION		"hbase:meta,,1"
-
-/* Ids of regions are times in ms: 13 digits now, so these are below and above all. */
-#define LOWEST_ID		"00000000000000"
-#define HIGHEST_ID		"99999999999999"
-
-/* HConstants.MAX_ROW_LENGTH, for rows of hbase:meta too. */
-#define MAX_ROW			32767
 
 /*
  * Rows asked for: a split parent or two may stand before the region in
@@ -42,7 +35,20 @@
  */
 #define POINT_ROWS		3
 #define BEFORE_ROWS		16
+
+/* A first prefetch reads so many rows for keys, and for a scan. */
+#define KEYS_ROWS		16
 #define RUN_ROWS		64
+
+/* So many prefetches are begun for one key, which lets them grow to their full size. */
+#define MOST_PREFETCHES	4
+
+/* After the largest prefetch has not reached a key, keys are far apart: so many are then looked up alone. */
+#define SPARSE_SINGLES	8
+
+/* The prefetches of other clients are waited for so many ms at most, and looked at so often. */
+#define DEFER_TIME		500
+#define DEFER_POLL		4
 
 /* Times a hole in hbase:meta is looked at again until it counts as one: some 8 s. */
 #define HOLE_TRIES		11
@@ -67,15 +73,9 @@ is(rc_bytes a, const char *b)
 	return rc_bytes_equal(a, rc_bytes_cstr(b));
 }
 
-static bool
-is_open(const rc_meta_row *row)
-{
-	return row->region.server.port != 0 && (row->state.len == 0 || is(row->state, "OPEN"));
-}
-
 /* Does the region lie where the look-up wants it? */
 static bool
-fits(const look *k, const rc_region *region)
+fits(const look *k, const rc_location *region)
 {
 	bool		before = k->mode == RC_LOCATE_BEFORE;
 	int			cmp;
@@ -101,102 +101,70 @@ binary(rc_bytes b)
 	return data;
 }
 
-static void
-put_meta_row(rc_buf *out, rc_bytes table, const char *middle, rc_bytes key, const char *end)
+static rc_status
+no_memory(rc_error *err)
 {
-	size_t		room = MAX_ROW - table.len - 2 - (sizeof(HIGHEST_ID) - 1);
-
-	rc_buf_put(out, table.data, table.len);
-	rc_buf_put(out, middle, strlen(middle));
-	rc_buf_put(out, key.data, key.len < room ? key.len : room);
-	rc_buf_put(out, end, strlen(end));
+	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
 }
 
-/* The row a scan of hbase:meta starts at. */
-static void
-put_start(rc_buf *out, const look *k)
+/* Returns the reversed scan that begins with the region of the key. */
+static rc_meta_query
+query_back(const look *k)
 {
-	if (k->l->from.len > 0)
-		rc_buf_put(out, k->l->from.data, k->l->from.len);
-	else if (k->l->mode == RC_LOCATE_RUN)
-		put_meta_row(out, k->table, ",", k->key, ",");
-	else if (k->l->mode == RC_LOCATE_AT)
-		put_meta_row(out, k->table, ",", k->key, "," HIGHEST_ID);
-	else if (k->key.len > 0)
-		put_meta_row(out, k->table, ",", k->key, "," LOWEST_ID);
-	else
+	rc_meta_query query = {k->table, {RC_META_BEHIND_KEY, k->key}, {RC_META_BEFORE_KEY, {NULL, 0}}, true, POINT_ROWS};
+
+	if (k->mode == RC_LOCATE_BEFORE)
 	{
-		/* past all regions of the table, before those of any other */
-		rc_buf_put(out, k->table.data, k->table.len);
-		rc_buf_put_u8(out, 0);
+		query.start.place = k->key.len > 0 ? RC_META_BEFORE_KEY : RC_META_BEHIND_TABLE;
+		query.rows = BEFORE_ROWS;
 	}
+	if (k->l->from.len > 0)
+		query.start = (rc_meta_bound) {RC_META_AT_ROW, rc_bytes_of(k->l->from.data, k->l->from.len)};
+	return query;
 }
 
-static rc_status
-send_to_meta(const look *k, const char *method, const ProtobufCMessage *param, rc_error *err)
+/* Returns the forward scan of a gap, as far as the owner wants regions. */
+static rc_meta_query
+query_gap(const look *k, const rc_gap *gap)
 {
-	rc_request	request = {0};
-	rc_link    *link;
-	rc_status	status;
+	const rc_locate_ahead *ahead = &k->l->ahead;
+	rc_bytes	end = rc_bytes_of(gap->end.data, gap->end.len);
+	rc_bytes	until = rc_bytes_compare(ahead->until, k->key) >= 0 ? ahead->until : rc_bytes_of(NULL, 0);
+	rc_meta_query query = {k->table, {RC_META_BEFORE_KEY, k->key}, {RC_META_BEHIND_TABLE, {NULL, 0}}, false, RUN_ROWS};
 
-	status = rc_link_get(k->l->client, k->l->server.host, k->l->server.port, SERVICE, &link, err);
-	if (status != RC_OK)
-		return status;
-	request.method = method;
-	request.kind = RC_WAIT_META;
-	request.region = rc_bytes_cstr(META_REGION);
-	request.param = param;
-	request.priority = RC_PRIORITY_SYSTEM;
-	return rc_link_send(link, &request, rc_retry_call_expires(k->retry), &k->l->call, err);
+	if (k->mode == RC_LOCATE_AT)
+	{
+		query.start.key = rc_bytes_of(gap->start.data, gap->start.len);
+		query.rows = KEYS_ROWS;
+	}
+	if (end.len > 0 && (until.len == 0 || rc_bytes_compare(end, until) <= 0))
+		query.stop = (rc_meta_bound) {RC_META_BEFORE_KEY, end};
+	else if (until.len > 0)
+		query.stop = (rc_meta_bound) {RC_META_BEHIND_KEY, until};
+	if (k->l->refresh || (ahead->all && query.stop.place == RC_META_BEHIND_TABLE))
+		query.rows = RC_PREFETCH_ROWS;
+	return query;
 }
 
-static rc_status
-send_scan(const look *k, rc_error *err)
+/* Returns NULL if there is no memory. */
+static rc_prefetch *
+begin_prefetch(const look *k)
 {
-	Htable__Wire__ScanRequest request = HTABLE__WIRE__SCAN_REQUEST__INIT;
-	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
-	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
-	Htable__Wire__Column column = HTABLE__WIRE__COLUMN__INIT;
-	Htable__Wire__Column *columns[] = {&column};
-	bool		run = k->l->mode == RC_LOCATE_RUN;
-	rc_buf		start;
-	rc_buf		stop;
-	rc_status	status = RC_NO_MEMORY;
+	rc_client  *client = k->l->client;
+	rc_prefetch *prefetch = NULL;
+	rc_meta_query query;
+	rc_gap		gap = {.seen = 0};
 
-	rc_buf_init(&start, &k->l->client->host);
-	rc_buf_init(&stop, &k->l->client->host);
-	put_start(&start, k);
-	/* a blank sorts before all that a table name may go on with */
-	put_meta_row(&stop, k->table, run ? " ," : ",", rc_bytes_of(NULL, 0), ",");
-	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = binary(rc_bytes_cstr(META_REGION));
-	column.family = binary(rc_bytes_cstr("info"));
-	scan.n_column = 1;
-	scan.column = columns;
-	scan.has_start_row = scan.has_stop_row = true;
-	scan.start_row = binary(rc_bytes_of(start.data, start.len));
-	scan.stop_row = binary(rc_bytes_of(stop.data, stop.len));
-	scan.has_include_start_row = scan.has_include_stop_row = true;
-	scan.include_start_row = k->l->from.len == 0;
-	scan.include_stop_row = !run;
-	scan.has_reversed = scan.reversed = !run;
-	scan.has_read_type = true;
-	scan.read_type = HTABLE__WIRE__SCAN__READ_TYPE__PREAD;
-	request.region = &region;
-	request.scan = &scan;
-	request.has_number_of_rows = true;
-	request.number_of_rows = run ? RUN_ROWS : k->l->mode == RC_LOCATE_BEFORE ? BEFORE_ROWS : POINT_ROWS;
-	request.has_close_scanner = request.close_scanner = true;
-	/* whole rows only: what is cut off could not be asked for */
-	request.has_client_handles_partials = request.has_client_handles_heartbeats = true;
-	if (start.failed || stop.failed)
-		rc_error_set(err, RC_NO_MEMORY, "out of memory");
-	else
-		status = send_to_meta(k, "Scan", &request.base, err);
-	rc_buf_free(&start);
-	rc_buf_free(&stop);
-	k->l->client->stats.meta_lookups++;
-	return status;
+	rc_buf_init(&gap.start, &client->host);
+	rc_buf_init(&gap.end, &client->host);
+	if (k->mode != RC_LOCATE_BEFORE && !k->l->refresh)
+		rc_regions_gap(client->regions, k->table, k->key, &gap);
+	query = k->mode == RC_LOCATE_BEFORE ? query_back(k) : query_gap(k, &gap);
+	if (!gap.start.failed && !gap.end.failed)
+		prefetch = rc_prefetch_begin(&k->l->server, &query, k->retry);
+	rc_buf_free(&gap.start);
+	rc_buf_free(&gap.end);
+	return prefetch;
 }
 
 /* Get of the table's state: row = table name, column table:state. */
@@ -211,7 +179,7 @@ send_state(const look *k, rc_error *err)
 	ProtobufCBinaryData qualifier = binary(rc_bytes_cstr("state"));
 
 	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = binary(rc_bytes_cstr(META_REGION));
+	region.value = binary(rc_bytes_cstr(RC_META_REGION));
 	column.family = binary(rc_bytes_cstr("table"));
 	column.n_qualifier = 1;
 	column.qualifier = &qualifier;
@@ -220,10 +188,43 @@ send_state(const look *k, rc_error *err)
 	get.column = columns;
 	request.region = &region;
 	request.get = &get;
-	return send_to_meta(k, "Get", &request.base, err);
+	return rc_meta_send(k->l->client, &k->l->server, RC_META_REGION, "Get", &request.base,
+						rc_retry_call_expires(k->retry), &k->l->call, err);
 }
 
 /* ----- failures ----- */
+
+/* Gives up what is in flight, and goes on with another phase. */
+static rc_status
+go_to(rc_locate *l, rc_locate_phase phase)
+{
+	rc_call_abandon(l->call, NULL);
+	rc_metascan_end(l->scan);
+	rc_prefetch_leave(l->prefetch);
+	l->call = NULL;
+	l->scan = NULL;
+	l->prefetch = NULL;
+	l->phase = phase;
+	return RC_AGAIN;
+}
+
+static void
+end_attempt(rc_locate *l)
+{
+	go_to(l, RC_LOCATE_BEGIN);
+	rc_buf_reset(&l->from);
+	l->state_known = false;
+	l->check_state = false;
+	l->prefetches = 0;
+	l->deferred_at = 0;
+}
+
+static rc_status
+read_state(const look *k)
+{
+	k->l->check_state = true;
+	return go_to(k->l, RC_LOCATE_META);
+}
 
 /* Ends the attempt; RC_AGAIN when there is to be another. */
 static rc_status
@@ -231,12 +232,7 @@ attempt_failed(const look *k, const rc_error *why, bool cluster, rc_error *err)
 {
 	rc_error	copy = *why;
 
-	rc_call_free(k->l->call);
-	k->l->call = NULL;
-	k->l->phase = RC_LOCATE_BEGIN;
-	rc_buf_reset(&k->l->from);
-	k->l->state_known = false;
-	k->l->check_state = false;
+	end_attempt(k->l);
 	return cluster ? rc_retry_cluster_failed(k->retry, &copy, err) :
 		rc_retry_failed(k->retry, &copy, err);
 }
@@ -253,12 +249,14 @@ casts_doubt(const rc_client *client, const rc_error *why, rc_retry *retry)
 void
 rc_locate_learn(const rc_region *region, const rc_error *why, rc_retry *retry)
 {
-	rc_client  *client = region->client;
+	rc_client  *client = region->server->client;
 
 	if (!casts_doubt(client, why, retry))
 		return;
+	if (why->status == RC_SERVER_STOPPING && !rc_region_is_doubted(region))
+		rc_server_doubt(region->server);
 	if (region->meta)
-		rc_registry_forget_meta(client->registry, &region->server);
+		rc_registry_forget_meta(client->registry, &region->server->name);
 	else if (why->status == RC_REGION_MOVED)
 		rc_regions_move(client->regions, region, why->server);
 	else
@@ -295,16 +293,33 @@ hole(const look *k, const char *what, rc_error *err)
 }
 
 static rc_status
-not_open(const look *k, const rc_meta_row *row, rc_error *err)
+overlap(const look *k, rc_error *err)
+{
+	return hole(k, "regions in hbase:meta overlap", err);
+}
+
+/* Ends the look-up with a region, whose reference is the caller's.  NULL means that there was no memory. */
+static rc_status
+found(const look *k, rc_region *region, rc_error *err)
+{
+	end_attempt(k->l);
+	k->l->refresh = false;
+	*k->region = region;
+	return region != NULL ? RC_OK : no_memory(err);
+}
+
+static rc_status
+not_open(const look *k, rc_meta_row *row, rc_error *err)
 {
 	rc_error	why;
 
 	/* the state of the table first: it may be disabled */
 	if (!k->l->state_known)
+		return read_state(k);
+	if (k->l->lenient)
 	{
-		k->l->check_state = true;
-		k->l->phase = RC_LOCATE_META;
-		return RC_AGAIN;
+		row->region.server = (rc_server_name) {"", 0};
+		return found(k, rc_region_create(k->l->client, &row->region), err);
 	}
 	rc_error_set(&why, RC_NOT_SERVING, "region \"%.*s\" is not open (%.*s)",
 				 (int) row->region.name.len, (const char *) row->region.name.data,
@@ -312,184 +327,75 @@ not_open(const look *k, const rc_meta_row *row, rc_error *err)
 	return attempt_failed(k, &why, false, err);
 }
 
-static rc_status
-no_region(const look *k, rc_error *err)
-{
-	if (k->l->state_known)
-		return hole(k, "hbase:meta has no region for the key", err);
-	k->l->check_state = true;
-	k->l->phase = RC_LOCATE_META;
-	return RC_AGAIN;
-}
-
 /* ----- answers ----- */
 
+/* Reads up to the first row that is a region in use, if there is one.  *i counts the rows that were read. */
 static rc_status
-no_memory(rc_error *err)
+first_in_use(const look *k, rc_bytes *block, size_t *i, rc_meta_row *row, bool *there, rc_error *err)
 {
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
+	const rc_scan_answer *answer = &k->l->scan->parsed;
+	rc_status	status = RC_OK;
 
-/* Takes a region into the cache; a reference for the caller, or NULL: no memory. */
-static rc_region *
-learn(const look *k, const rc_meta_row *row)
-{
-	rc_region  *region = rc_region_create(k->l->client, &row->region);
-
-	if (region != NULL && !rc_regions_insert(k->l->client->regions, region))
+	*there = false;
+	while (status == RC_OK && !*there && *i < answer->nresults)
 	{
-		rc_region_unref(region);
-		return NULL;
+		status = rc_meta_row_parse(k->table, block, answer->cells[(*i)++], row, err);
+		*there = status == RC_OK && row->has_info && !row->gone;
 	}
-	return region;
+	return status;
 }
 
-/* Is this row of hbase:meta a region that can be asked? */
-static bool
-usable(const rc_meta_row *row)
-{
-	return row->has_info && !row->gone && is_open(row);
-}
-
-/* Two regions in use, in the order of the look-up: has a key both of them? */
-static bool
-overlap(const look *k, const rc_meta_row *one, const rc_meta_row *next)
-{
-	bool		run = k->l->mode == RC_LOCATE_RUN;
-	const rc_region *low = run ? &one->region : &next->region;
-	const rc_region *high = run ? &next->region : &one->region;
-
-	return low->end.len == 0 || rc_bytes_compare(low->end, high->start) > 0;
-}
-
-/* Takes in the regions from the i-th result on, which follow `last` if there is one. */
+/* The answer has only regions that are no longer in use, of which `last` is the last. */
 static rc_status
-learn_rest(const look *k, rc_bytes block, size_t i, const rc_meta_row *last, rc_error *err)
+none_in_use(const look *k, const rc_meta_row *last, rc_error *err)
 {
-	rc_scan_answer *answer = &k->l->answer;
-	rc_meta_row before;
-	rc_meta_row row;
+	const rc_scan_answer *answer = &k->l->scan->parsed;
 
-	if (last != NULL)
-		before = *last;
-	for (; i < answer->nresults; i++)
-	{
-		rc_status	status = rc_meta_row_parse(k->table, &block, answer->cells[i], &row, err);
-		rc_region  *region;
-
-		if (status != RC_OK)
-			return status;
-		if (!usable(&row))
-			continue;
-		if (last != NULL && overlap(k, &before, &row))
-		{
-			rc_regions_evict(k->l->client->regions, &before.region);
-			return hole(k, "regions in hbase:meta overlap", err);
-		}
-		before = row;
-		last = &before;
-		region = learn(k, &row);
-		if (region == NULL)
-			return no_memory(err);
-		rc_region_unref(region);
-	}
-	return RC_OK;
-}
-
-static rc_status
-found(const look *k, const rc_meta_row *row, rc_error *err)
-{
-	rc_region  *region = learn(k, row);
-
-	if (region == NULL)
-		return no_memory(err);
-	*k->region = region;
-	k->l->phase = RC_LOCATE_BEGIN;
+	if (!answer->more_in_region || !answer->more_results)
+		return k->l->state_known ? hole(k, "hbase:meta has no region for the key", err) : read_state(k);
+	if (answer->nresults == 0)
+		return hole(k, "hbase:meta does not answer with any row", err);
 	rc_buf_reset(&k->l->from);
-	k->l->state_known = false;
-	return RC_OK;
+	rc_buf_put(&k->l->from, last->region.name.data, last->region.name.len);
+	go_to(k->l, RC_LOCATE_META);
+	return k->l->from.failed ? no_memory(err) : RC_AGAIN;
 }
 
 /* The rows of a point look-up: the first that is a region in use counts. */
 static rc_status
-take_point(const look *k, rc_bytes block, rc_error *err)
+take_point(const look *k, rc_error *err)
 {
-	rc_scan_answer *answer = &k->l->answer;
-	rc_status	status;
+	const rc_metascan *scan = k->l->scan;
+	rc_bytes	block = scan->cells;
+	size_t		i = 0;
 	rc_meta_row row;
+	rc_meta_row last;
+	bool		there;
+	bool		overlaps;
+	rc_status	status = first_in_use(k, &block, &i, &row, &there, err);
 
-	for (size_t i = 0; i < answer->nresults; i++)
+	if (scan->of_replica)
 	{
-		status = rc_meta_row_parse(k->table, &block, answer->cells[i], &row, err);
-		if (status != RC_OK)
-			return status;
-		if (!row.has_info || row.gone)
-			continue;
-		if (!fits(k, &row.region))
-			return hole(k, "regions in hbase:meta are not contiguous", err);
-		if (!is_open(&row))
-			return not_open(k, &row, err);
-		/* the regions before it, which a reversed scan wants next */
-		status = learn_rest(k, block, i + 1, &row, err);
-		return status == RC_OK ? found(k, &row, err) : status;
+		if (!there || !fits(k, &row.region) || !rc_meta_row_is_open(&row) || rc_metascan_may_be_hbase_1(scan, k->table))
+			return RC_AGAIN;
+		return found(k, rc_regions_learn(k->l->client->regions, &row.region, false), err);
 	}
-	if (!answer->more_in_region || !answer->more_results)
-		return no_region(k, err);
-	if (answer->nresults == 0)
-		return hole(k, "hbase:meta does not answer with any row", err);
-	/* only regions no longer in use: go on after them */
-	rc_buf_reset(&k->l->from);
-	rc_buf_put(&k->l->from, row.region.name.data, row.region.name.len);
-	k->l->phase = RC_LOCATE_META;
-	return k->l->from.failed ? no_memory(err) : RC_AGAIN;
-}
-
-/* The rows of a run: takes in what is good; what is not will be looked up alone. */
-static rc_status
-take_run(const look *k, rc_bytes block, rc_error *err)
-{
-	rc_status	status = learn_rest(k, block, 0, NULL, err);
-
+	if (rc_metascan_may_be_hbase_1(scan, k->table))
+		return read_state(k);
 	if (status != RC_OK)
 		return status;
-	/* the next round finds the key in the cache, or asks for it alone */
-	k->l->mode = RC_LOCATE_AT;
-	k->l->phase = RC_LOCATE_BEGIN;
-	return RC_AGAIN;
-}
-
-/* HBase 2 tells the read point of each scanner, and the state of each region. */
-static bool
-may_be_hbase_1(const look *k, rc_bytes block)
-{
-	const rc_scan_answer *answer = &k->l->answer;
-	rc_meta_row row;
-	rc_error	ignored;
-
-	if (k->l->client->meta_has_states || answer->nresults == 0)
-		return false;
-	return !answer->has_read_point ||
-		(rc_meta_row_parse(k->table, &block, answer->cells[0], &row, &ignored) == RC_OK && row.state.len == 0);
-}
-
-static rc_status
-take_scan(const look *k, rc_call *call, rc_error *err)
-{
-	rc_status	status;
-
-	status = rc_scan_answer_parse(&k->l->answer, call->response.message,
-								  call->response.cells.len, err);
+	if (!there)
+		return none_in_use(k, &row, err);
+	if (!fits(k, &row.region))
+		return hole(k, "regions in hbase:meta are not contiguous", err);
+	if (!rc_meta_row_is_open(&row))
+		return not_open(k, &row, err);
+	/* the regions before it, which a reversed scan wants next */
+	last = row;
+	status = rc_metascan_learn(scan, k->table, block, i, &last, &overlaps, err);
 	if (status != RC_OK)
 		return status;
-	if (may_be_hbase_1(k, call->response.cells))
-	{
-		k->l->check_state = true;
-		k->l->phase = RC_LOCATE_META;
-		return RC_AGAIN;
-	}
-	if (k->l->mode == RC_LOCATE_RUN)
-		return take_run(k, call->response.cells, err);
-	return take_point(k, call->response.cells, err);
+	return overlaps ? overlap(k, err) : found(k, rc_regions_learn(k->l->client->regions, &row.region, true), err);
 }
 
 static rc_status
@@ -513,23 +419,13 @@ take_state(const look *k, rc_call *call, rc_error *err)
 							(int) k->table.len, (const char *) k->table.data);
 	k->l->state_known = true;
 	k->l->check_state = false;
-	k->l->phase = RC_LOCATE_META;
-	return RC_AGAIN;
+	return go_to(k->l, RC_LOCATE_META);
 }
 
+/* Passes on the status with which an answer was taken. */
 static rc_status
-take_answer(const look *k, rc_error *err)
+blame(const look *k, rc_status status, rc_error *err)
 {
-	rc_call    *call = k->l->call;
-	rc_status	status;
-
-	if (call->status != RC_OK)
-		return meta_failed(k, &call->error, err);
-	k->l->client->cluster_seen = true;
-	/* these free k->l->call when they end the attempt; it is ours until then */
-	k->l->call = NULL;
-	status = k->l->phase == RC_LOCATE_STATE ? take_state(k, call, err) : take_scan(k, call, err);
-	rc_call_free(call);
 	if (status == RC_PROTOCOL || status == RC_BAD_REGION_INFO)
 		rc_link_blame(k->l->client, k->l->server.host, k->l->server.port, err);
 	return status;
@@ -541,22 +437,27 @@ take_answer(const look *k, rc_error *err)
 static rc_status
 meta_itself(const look *k, rc_error *err)
 {
-	rc_region	region = {0};
+	rc_location location = {.table = rc_bytes_cstr(RC_META_TABLE),.name = rc_bytes_cstr(RC_META_REGION),.server = k->l->server};
+	rc_region  *region = rc_region_create(k->l->client, &location);
 
-	region.meta = true;
-	region.table = rc_bytes_cstr(META_TABLE);
-	region.name = rc_bytes_cstr(META_REGION);
-	region.server = k->l->server;
-	*k->region = rc_region_create(k->l->client, &region);
-	k->l->phase = RC_LOCATE_BEGIN;
-	return *k->region != NULL ? RC_OK : no_memory(err);
+	if (region != NULL)
+		region->meta = true;
+	return found(k, region, err);
+}
+
+static rc_region *
+cached(const look *k)
+{
+	rc_regions *regions = k->l->client->regions;
+
+	return k->mode == RC_LOCATE_BEFORE ? rc_regions_before(regions, k->table, k->key) :
+		rc_regions_at(regions, k->table, k->key);
 }
 
 /* The cache, unless the table's state has to be looked at first. */
 static rc_status
 step_begin(const look *k, rc_error *err)
 {
-	rc_regions *regions = k->l->client->regions;
 	rc_region  *region;
 	rc_status	status = rc_retry_ready(k->retry, err);
 
@@ -564,18 +465,83 @@ step_begin(const look *k, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	k->l->check_state = k->retry->not_serving >= 2 && !k->l->state_known;
-	if (!k->l->check_state)
-	{
-		region = k->mode == RC_LOCATE_BEFORE ? rc_regions_before(regions, k->table, k->key) :
-			rc_regions_at(regions, k->table, k->key);
-		if (region != NULL)
-		{
-			*k->region = rc_region_ref(region);
-			k->l->state_known = false;
-			return RC_OK;
-		}
-	}
+	if (!k->l->check_state && !k->l->refresh && (region = cached(k)) != NULL)
+		return found(k, rc_region_ref(region), err);
 	k->l->phase = RC_LOCATE_META;
+	return RC_AGAIN;
+}
+
+/* A region that has failed is looked up alone, since it may take many tries. */
+static bool
+may_prefetch(const look *k)
+{
+	const rc_locate *l = k->l;
+
+	if (l->prefetches >= MOST_PREFETCHES)
+		return false;
+	return k->mode == RC_LOCATE_RUN ||
+		(l->ahead.wanted && k->retry->tries == 0 &&
+		 !(k->mode == RC_LOCATE_AT && k->key.len > 0 && rc_bytes_equal(k->key, l->ahead.until)));
+}
+
+/* Is it this key's turn to be looked up alone?  The first of a table shows where its prefetches are to begin. */
+static bool
+takes_single(const look *k)
+{
+	rc_read_ahead *ahead = rc_regions_read_ahead(k->l->client->regions, k->table);
+
+	if (k->mode == RC_LOCATE_RUN || ahead == NULL || ahead->singles == 0)
+		return false;
+	ahead->singles--;
+	return true;
+}
+
+/* Is another client reading what may be the same regions?  Then the cache is looked at again soon. */
+static bool
+defers(const look *k)
+{
+	rc_client  *client = k->l->client;
+	int64_t		now = rc_client_now(client);
+
+	if (k->l->refresh || rc_shared_cache_claim(client, k->table))
+		return false;
+	if (k->l->deferred_at == 0)
+		k->l->deferred_at = now;
+	if (now - k->l->deferred_at >= DEFER_TIME)
+		return false;
+	rc_client_want(client, now + DEFER_POLL, RC_WAIT_SHARED);
+	*k->wait = true;
+	return true;
+}
+
+static rc_status
+ask_for_regions(const look *k, rc_error *err)
+{
+	rc_locate  *l = k->l;
+	rc_meta_query query;
+
+	if (may_prefetch(k))
+	{
+		l->prefetch = l->refresh ? NULL : rc_prefetch_join(l->client, k->table);
+		l->owns_prefetch = l->prefetch == NULL;
+	}
+	if (l->prefetch == NULL && may_prefetch(k) && !takes_single(k))
+	{
+		if (defers(k))
+			return go_to(l, RC_LOCATE_BEGIN);
+		if ((l->prefetch = begin_prefetch(k)) == NULL)
+			return no_memory(err);
+	}
+	if (l->prefetch != NULL)
+	{
+		l->phase = RC_LOCATE_PREFETCH;
+		return RC_AGAIN;
+	}
+	query = query_back(k);
+	if ((l->scan = rc_metascan_begin(&l->server, &query, k->retry)) == NULL)
+		return no_memory(err);
+	l->prefetches = MOST_PREFETCHES;
+	l->phase = RC_LOCATE_REGION;
 	return RC_AGAIN;
 }
 
@@ -597,24 +563,101 @@ step_meta(const look *k, rc_error *err)
 	}
 	if (status != RC_OK)
 		return attempt_failed(k, &why, true, err);
-	if (is(k->table, META_TABLE))
+	if (is(k->table, RC_META_TABLE))
 		return meta_itself(k, err);
-	status = k->l->check_state ? send_state(k, &why) : send_scan(k, &why);
-	if (status != RC_OK)
+	if (!k->l->check_state)
+		return ask_for_regions(k, err);
+	if (send_state(k, &why) != RC_OK)
 		return meta_failed(k, &why, err);
-	k->l->phase = k->l->check_state ? RC_LOCATE_STATE : RC_LOCATE_REGION;
+	k->l->phase = RC_LOCATE_STATE;
 	return RC_AGAIN;
 }
 
 static rc_status
-step_call(const look *k, rc_error *err)
+keep_waiting(const look *k)
 {
-	if (k->l->call->done)
-		return take_answer(k, err);
-	rc_client_want(k->l->client, rc_retry_deadline(k->retry),
-				   rc_call_wait_kind(k->l->call));
+	rc_client_want_also(k->l->client, rc_retry_deadline(k->retry));
 	*k->wait = true;
 	return RC_AGAIN;
+}
+
+/* A prefetch has taken in what it could.  If the key is still unknown, another is begun only while they grow. */
+static rc_status
+prefetched(const look *k, rc_error *err)
+{
+	rc_locate  *l = k->l;
+	rc_region  *region = cached(k);
+	bool		falls_short = l->prefetch->outcome == RC_PREFETCH_PARTIAL && k->mode == RC_LOCATE_AT;
+	rc_read_ahead *ahead;
+
+	if (region != NULL)
+		return found(k, rc_region_ref(region), err);
+	if (l->owns_prefetch)
+		l->prefetches = falls_short && l->prefetch->rows < RC_PREFETCH_ROWS ? l->prefetches + 1 : MOST_PREFETCHES;
+	if (falls_short && l->prefetches == MOST_PREFETCHES && (ahead = rc_regions_read_ahead(l->client->regions, k->table)) != NULL)
+		ahead->singles = SPARSE_SINGLES;
+	return go_to(l, RC_LOCATE_META);
+}
+
+static rc_status
+step_prefetch(const look *k, rc_error *err)
+{
+	rc_prefetch *prefetch = k->l->prefetch;
+
+	switch (rc_prefetch_step(prefetch))
+	{
+		case RC_PREFETCH_PENDING:
+			/* The call may have been sent under a later deadline than this one. */
+			if (!k->l->owns_prefetch && rc_client_now(k->l->client) >= rc_retry_deadline(k->retry))
+				return go_to(k->l, RC_LOCATE_BEGIN);
+			return keep_waiting(k);
+		case RC_PREFETCH_COMPLETE:
+		case RC_PREFETCH_PARTIAL:
+			return prefetched(k, err);
+		case RC_PREFETCH_OVERLAP:
+			return k->l->owns_prefetch && k->mode == RC_LOCATE_RUN ? overlap(k, err) : prefetched(k, err);
+		case RC_PREFETCH_UNCHECKED:
+			return read_state(k);
+		case RC_PREFETCH_CALL_FAILED:
+			return meta_failed(k, &prefetch->error, err);
+		case RC_PREFETCH_FAILED:
+			break;
+	}
+	if (!k->l->owns_prefetch)
+		return prefetched(k, err);
+	*err = prefetch->error;
+	return err->status;
+}
+
+static rc_status
+step_region(const look *k, rc_error *err)
+{
+	rc_error	why;
+	rc_status	status = rc_metascan_step(k->l->scan, &why);
+
+	if (status == RC_AGAIN)
+		return keep_waiting(k);
+	if (status == RC_OK)
+		return blame(k, take_point(k, err), err);
+	if (k->l->scan->call_failed)
+		return meta_failed(k, &why, err);
+	*err = why;
+	return blame(k, status, err);
+}
+
+static rc_status
+step_state(const look *k, rc_error *err)
+{
+	rc_call    *call = k->l->call;
+
+	if (!call->done)
+	{
+		rc_client_want(k->l->client, INT64_MAX, rc_call_wait_kind(call));
+		return keep_waiting(k);
+	}
+	if (call->status != RC_OK)
+		return meta_failed(k, &call->error, err);
+	return blame(k, take_state(k, call, err), err);
 }
 
 rc_status
@@ -627,17 +670,21 @@ rc_locate_step(rc_locate *locate, rc_bytes table, rc_bytes key,
 	rc_status	status;
 
 	*region = NULL;
-	if (locate->phase == RC_LOCATE_BEGIN)
-		locate->mode = mode;
 	do
 	{
 		if (locate->phase == RC_LOCATE_BEGIN)
 			status = step_begin(&k, err);
 		else if (locate->phase == RC_LOCATE_META)
 			status = step_meta(&k, err);
+		else if (locate->phase == RC_LOCATE_PREFETCH)
+			status = step_prefetch(&k, err);
+		else if (locate->phase == RC_LOCATE_REGION)
+			status = step_region(&k, err);
 		else
-			status = step_call(&k, err);
+			status = step_state(&k, err);
 	} while (status == RC_AGAIN && !wait);
+	if (status != RC_OK && status != RC_AGAIN)
+		end_attempt(locate);
 	return status;
 }
 
@@ -647,14 +694,12 @@ rc_locate_init(rc_locate *locate, rc_client *client)
 	memset(locate, 0, sizeof(*locate));
 	locate->client = client;
 	rc_buf_init(&locate->from, &client->host);
-	rc_scan_answer_init(&locate->answer, &client->host);
 }
 
 void
 rc_locate_reset(rc_locate *locate)
 {
-	rc_call_abandon(locate->call, NULL);
+	end_attempt(locate);
 	rc_buf_free(&locate->from);
-	rc_scan_answer_free(&locate->answer);
-	rc_locate_init(locate, locate->client);
+	locate->registry_run = 0;
 }

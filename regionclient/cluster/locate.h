@@ -5,10 +5,8 @@
 #ifndef RC_LOCATE_H
 #define RC_LOCATE_H
 
-#include "regionclient/link/link.h"
+#include "prefetch.h"
 #include "regions.h"
-#include "regionclient/base/retry.h"
-#include "regionclient/wire/scan_answer.h"
 
 typedef enum rc_locate_mode
 {
@@ -21,9 +19,21 @@ typedef enum rc_locate_phase
 {
 	RC_LOCATE_BEGIN,
 	RC_LOCATE_META,				/* the server of hbase:meta is being asked for */
+	RC_LOCATE_PREFETCH,			/* Many regions are being read into the cache. */
 	RC_LOCATE_REGION,			/* a scan of hbase:meta is in flight */
 	RC_LOCATE_STATE				/* a Get of table:state is in flight */
 } rc_locate_phase;
+
+/* This tells which other regions the owner of a look-up will want, so that they are read together. */
+typedef struct rc_locate_ahead
+{
+	bool		wanted;			/* Many keys will follow, in the direction of the look-up. */
+	bool		all;			/* Every region will be needed. */
+	rc_bytes	until;			/* This is the greatest key, which must stay valid; empty means the table's end. */
+} rc_locate_ahead;
+
+/* Fewer keys or ranges than this are looked up alone. */
+#define RC_LOCATE_MANY	8
 
 /*
  * One look-up.  Idle (all zero after rc_locate_init) between uses; an
@@ -32,15 +42,24 @@ typedef enum rc_locate_phase
 typedef struct rc_locate
 {
 	rc_client  *client;
+
+	/* The owner may set these.  A reset keeps them. */
+	rc_locate_ahead ahead;
+	bool		lenient;		/* A region that is not open is given out without a server, and not waited for. */
+	bool		refresh;		/* The cache is not used until hbase:meta has answered once. */
+
 	rc_locate_phase phase;
-	rc_locate_mode mode;
 	unsigned	registry_run;
 	rc_server_name server;		/* of hbase:meta */
 	bool		check_state;	/* ask for the table's state before anything else */
 	bool		state_known;	/* ... it is enabled, as of this look-up */
 	rc_buf		from;			/* row of hbase:meta to go on after, or empty */
-	rc_call    *call;
-	rc_scan_answer answer;
+	int			prefetches;		/* So many were begun for this key. */
+	int64_t		deferred_at;	/* It has waited for other clients' prefetches since then; 0 means that it has not. */
+	rc_prefetch *prefetch;
+	bool		owns_prefetch;	/* It was begun for this key. */
+	rc_metascan *scan;
+	rc_call    *call;			/* This asks for the state. */
 } rc_locate;
 
 extern void rc_locate_init(rc_locate *locate, rc_client *client);

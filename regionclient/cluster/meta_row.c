@@ -18,6 +18,12 @@ is(rc_bytes a, const char *b)
 	return rc_bytes_equal(a, rc_bytes_cstr(b));
 }
 
+bool
+rc_meta_row_is_open(const rc_meta_row *row)
+{
+	return row->region.server.port != 0 && (row->state.len == 0 || is(row->state, "OPEN"));
+}
+
 /* RegionInfo, with its magic in front. */
 static bool
 parse_region_info(rc_bytes value, rc_meta_row *row)
@@ -88,18 +94,6 @@ parse_meta_cell(const rc_cell *cell, rc_meta_row *row)
 	return true;
 }
 
-/* The start key in "<table>,<start key>,<id>.<md5>."; the key may hold commas too. */
-static rc_bytes
-start_in_name(rc_bytes name, size_t table_len)
-{
-	size_t		from = table_len + 1;
-	size_t		to = name.len;
-
-	while (to > from && name.data[to - 1] != ',')
-		to--;
-	return rc_bytes_of(name.data + from, to > from ? to - 1 - from : 0);
-}
-
 static rc_status
 take_cell(const rc_cell *cell, rc_meta_row *row, rc_error *err)
 {
@@ -113,15 +107,14 @@ take_cell(const rc_cell *cell, rc_meta_row *row, rc_error *err)
 static rc_status
 check_row(rc_bytes table, rc_bytes name, rc_meta_row *row, rc_error *err)
 {
-	if (name.len <= table.len || name.data[table.len] != ',' ||
-		memcmp(name.data, table.data, table.len) != 0)
+	if (!rc_region_name_is_of(name, table))
 		return rc_error_set(err, RC_BAD_REGION_INFO, "hbase:meta answers with a region of another table");
 	if (row->has_info && row->region.end.len > 0 &&
 		rc_bytes_compare(row->region.start, row->region.end) >= 0)
 		return rc_error_set(err, RC_BAD_REGION_INFO, "hbase:meta has a region that ends before it starts");
 	row->region.table = table;
 	row->region.name = name;
-	if (row->has_info && !rc_bytes_equal(row->region.start, start_in_name(name, table.len)))
+	if (row->has_info && !rc_bytes_equal(row->region.start, rc_region_name_start(name, table.len)))
 		return rc_error_set(err, RC_BAD_REGION_INFO, "hbase:meta has a region that does not start where its name says");
 	return RC_OK;
 }

@@ -6,16 +6,19 @@
 #ifndef RC_META_ROW_H
 #define RC_META_ROW_H
 
-#include "regions.h"
+#include "location.h"
 
 /* What one row of hbase:meta says. */
 typedef struct rc_meta_row
 {
-	rc_region	region;			/* views into the answer */
+	rc_location region;			/* views into the answer */
 	bool		has_info;
 	bool		gone;			/* a split parent, or offline */
 	rc_bytes	state;			/* empty: not said, so open */
 } rc_meta_row;
+
+/* Has the region a server that can be asked? */
+extern bool rc_meta_row_is_open(const rc_meta_row *row);
 
 /*
  * Reads the next ncells cells (at least 1) of a block as a row of the table's, and moves

@@ -190,7 +190,7 @@ ask(zhandle_t *zh, const char *parent, znode *z)
 
 static void
 report(const char *quorum, const char *parent, const znode *meta, const znode *id,
-	   const znode *master)
+	   const znode *master, const znode *replicas)
 {
 	if (meta->rc == ZCONNECTIONLOSS || meta->rc == ZOPERATIONTIMEOUT || meta->rc == ZSESSIONEXPIRED)
 		fail("unreachable", "connection to ZooKeeper at %s was lost", quorum);
@@ -208,6 +208,9 @@ report(const char *quorum, const char *parent, const znode *meta, const znode *i
 		/* an ephemeral znode: reading does without a master */
 		if (master->rc == ZOK)
 			print_znode(master);
+		for (int i = 0; i < RC_META_REPLICAS; i++)
+			if (replicas[i].rc == ZOK)
+				print_znode(&replicas[i]);
 		printf("end\n");
 		fflush(stdout);
 	}
@@ -252,6 +255,7 @@ read_znodes(question *q, zhandle_t *zh, const char *quorum, const char *parent)
 	static znode meta = {.name = "meta-region-server"};
 	static znode id = {.name = "hbaseid"};
 	static znode master = {.name = "master"};
+	static znode replicas[RC_META_REPLICAS] = {{.name = "meta-region-server-1"}, {.name = "meta-region-server-2"}};
 	int			rc;
 
 	meta.question = id.question = master.question = q;
@@ -260,6 +264,11 @@ read_znodes(question *q, zhandle_t *zh, const char *quorum, const char *parent)
 		rc = ask(zh, parent, &id);
 	if (rc == ZOK)
 		rc = ask(zh, parent, &master);
+	for (int i = 0; i < RC_META_REPLICAS && rc == ZOK; i++)
+	{
+		replicas[i].question = q;
+		rc = ask(zh, parent, &replicas[i]);
+	}
 	if (rc != ZOK)
 		fail("failed", "could not ask ZooKeeper: %s", zerror(rc));
 	else if (!wait_for(q, znodes_settled))
@@ -268,7 +277,7 @@ read_znodes(question *q, zhandle_t *zh, const char *quorum, const char *parent)
 	{
 		/* before the answer, with which the reader ends this program */
 		say_goodbye(q);
-		report(quorum, parent, &meta, &id, &master);
+		report(quorum, parent, &meta, &id, &master, replicas);
 	}
 }
 

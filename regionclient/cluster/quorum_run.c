@@ -161,6 +161,23 @@ znode_line(char *line, const char *name, rc_bytes *znode, bool *malformed)
 	return true;
 }
 
+/* Takes a line that may be of a secondary replica of hbase:meta.  One that names no server is not used. */
+static void
+take_replica(char *line, rc_cluster *cluster, bool *malformed)
+{
+	for (uint16_t id = 1; id <= RC_META_REPLICAS; id++)
+	{
+		char		name[32];
+		rc_bytes	znode;
+		rc_server_name server;
+		rc_error	ignored;
+
+		snprintf(name, sizeof(name), "meta-region-server-%u", (unsigned) id);
+		if (znode_line(line, name, &znode, malformed) && parse_znode(name, znode, &server, &ignored) == RC_OK)
+			rc_cluster_add_meta_replica(cluster, id, &server);
+	}
+}
+
 rc_status
 rc_quorum_parse_output(char *output, rc_cluster *cluster, rc_error *err)
 {
@@ -185,6 +202,8 @@ rc_quorum_parse_output(char *output, rc_cluster *cluster, rc_error *err)
 			status = rc_quorum_parse_master(znode, &cluster->master, err);
 		else if (znode_line(line, "hbaseid", &znode, &malformed))
 			status = parse_id(znode, cluster, err);
+		else
+			take_replica(line, cluster, &malformed);
 		if (malformed)
 			return rc_error_set(err, RC_HELPER_FAILED, "htable_quorum gave a malformed answer");
 		if (status != RC_OK)

@@ -13,6 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shared_cache.h"
+#include "regionclient/wire/server_name.h"
+
 typedef struct table_cache
 {
 	struct table_cache *next;
@@ -20,6 +23,7 @@ typedef struct table_cache
 	rc_region **regions;
 	size_t		n;
 	size_t		cap;
+	rc_read_ahead ahead;
 } table_cache;
 
 struct rc_regions
@@ -27,6 +31,7 @@ struct rc_regions
 	rc_client  *client;
 	table_cache *tables;
 	size_t		n;				/* of all tables */
+	uint32_t	clock;			/* It advances with every use of a region. */
 };
 
 /* ----- regions ----- */
@@ -42,24 +47,40 @@ put_bytes(uint8_t **at, rc_bytes in)
 	return out;
 }
 
+/* The table and the start key are not copied where they are parts of the name. */
 rc_region *
-rc_region_create(rc_client *client, const rc_region *from)
+rc_region_create(rc_client *client, const rc_location *from)
 {
-	size_t		len = from->table.len + from->name.len + from->start.len + from->end.len;
+	bool		in_name = rc_region_name_is_of(from->name, from->table) &&
+		rc_bytes_equal(rc_region_name_start(from->name, from->table.len), from->start);
+	size_t		len = from->name.len + from->end.len + (in_name ? 0 : from->table.len + from->start.len);
 	rc_region  *region = rc_client_alloc(client, sizeof(rc_region) + len);
 	uint8_t    *at;
 
-	if (region == NULL)
+	if (region != NULL)
+		region->server = rc_server_get(client, from->server.host, from->server.port);
+	if (region == NULL || region->server == NULL)
+	{
+		rc_client_free(client, region);
 		return NULL;
-	*region = *from;
-	region->client = client;
+	}
+	client->region_servers += region->server->regions++ == 0;
 	region->refs = 1;
+	region->doubts = region->server->doubts;
+	region->seqnum = from->seqnum;
 	at = (uint8_t *) (region + 1);
-	region->table = put_bytes(&at, from->table);
 	region->name = put_bytes(&at, from->name);
-	region->start = put_bytes(&at, from->start);
 	region->end = put_bytes(&at, from->end);
+	region->table = in_name ? rc_bytes_of(region->name.data, from->table.len) : put_bytes(&at, from->table);
+	region->start = in_name ? rc_bytes_of(region->name.data + from->table.len + 1, from->start.len) :
+		put_bytes(&at, from->start);
 	return region;
+}
+
+rc_location
+rc_region_location(const rc_region *region)
+{
+	return (rc_location) {region->table, region->name, region->start, region->end, region->server->name, region->seqnum};
 }
 
 rc_region *
@@ -72,8 +93,14 @@ rc_region_ref(rc_region *region)
 void
 rc_region_unref(rc_region *region)
 {
-	if (region != NULL && --region->refs == 0)
-		rc_client_free(region->client, region);
+	rc_client  *client;
+
+	if (region == NULL || --region->refs > 0)
+		return;
+	client = region->server->client;
+	client->region_servers -= --region->server->regions == 0;
+	rc_server_unref(region->server);
+	rc_client_free(client, region);
 }
 
 /* ----- the cache ----- */
@@ -88,10 +115,11 @@ rc_regions_create(rc_client *client)
 	return regions;
 }
 
-/* Knows nothing any more. */
-static void
-forget_all(rc_regions *regions)
+void
+rc_regions_destroy(rc_regions *regions)
 {
+	if (regions == NULL)
+		return;
 	while (regions->tables != NULL)
 	{
 		table_cache *t = regions->tables;
@@ -102,15 +130,6 @@ forget_all(rc_regions *regions)
 		rc_client_free(regions->client, t->regions);
 		rc_client_free(regions->client, t);
 	}
-	regions->n = 0;
-}
-
-void
-rc_regions_destroy(rc_regions *regions)
-{
-	if (regions == NULL)
-		return;
-	forget_all(regions);
 	rc_client_free(regions->client, regions);
 }
 
@@ -137,6 +156,7 @@ table_get(rc_regions *regions, rc_bytes table)
 		return NULL;
 	at = (uint8_t *) (t + 1);
 	t->name = put_bytes(&at, table);
+	t->ahead.singles = 1;
 	t->next = regions->tables;
 	regions->tables = t;
 	return t;
@@ -162,31 +182,12 @@ rank(const table_cache *t, rc_bytes key, bool below)
 	return low;
 }
 
-rc_region *
-rc_regions_at(rc_regions *regions, rc_bytes table, rc_bytes key)
+rc_read_ahead *
+rc_regions_read_ahead(rc_regions *regions, rc_bytes table)
 {
-	table_cache *t = table_find(regions, table);
-	size_t		n = t != NULL ? rank(t, key, false) : 0;
-	rc_region  *region = n > 0 ? t->regions[n - 1] : NULL;
+	table_cache *t = table_get(regions, table);
 
-	if (region == NULL || (region->end.len > 0 && rc_bytes_compare(key, region->end) >= 0))
-		return NULL;
-	return region;
-}
-
-rc_region *
-rc_regions_before(rc_regions *regions, rc_bytes table, rc_bytes key)
-{
-	table_cache *t = table_find(regions, table);
-	size_t		n = 0;
-	rc_region  *region;
-
-	if (t != NULL)
-		n = key.len > 0 ? rank(t, key, true) : t->n;
-	region = n > 0 ? t->regions[n - 1] : NULL;
-	if (region == NULL || region->end.len == 0)
-		return region;
-	return key.len > 0 && rc_bytes_compare(key, region->end) <= 0 ? region : NULL;
+	return t != NULL ? &t->ahead : NULL;
 }
 
 static void
@@ -205,6 +206,7 @@ rc_regions_forget(rc_regions *regions, rc_bytes table)
 
 	while (t != NULL && t->n > 0)
 		remove_at(regions, t, t->n - 1);
+	rc_shared_cache_forget(regions->client, table);
 }
 
 /* Does a region that starts at or after `start` begin before `end`? */
@@ -226,23 +228,75 @@ remove_overlapped(rc_regions *regions, table_cache *t, const rc_region *region)
 		remove_at(regions, t, i);
 }
 
-bool
-rc_regions_insert(rc_regions *regions, rc_region *region)
+/* Drops the regions that have not been used for so long, and the tables that have none left. */
+static void
+drop_older(rc_regions *regions, uint32_t age)
+{
+	for (table_cache **at = &regions->tables; *at != NULL;)
+	{
+		table_cache *t = *at;
+		size_t		kept = 0;
+
+		for (size_t i = 0; i < t->n; i++)
+		{
+			if (regions->clock - t->regions[i]->used_at < age)
+				t->regions[kept++] = t->regions[i];
+			else
+				rc_region_unref(t->regions[i]);
+		}
+		regions->n -= t->n - kept;
+		t->n = kept;
+		if (kept > 0)
+		{
+			at = &t->next;
+			continue;
+		}
+		*at = t->next;
+		rc_client_free(regions->client, t->regions);
+		rc_client_free(regions->client, t);
+	}
+}
+
+/* Drops at least a quarter of a full cache, so that this is seldom needed. */
+static void
+make_room(rc_regions *regions, size_t most)
+{
+	uint32_t	age = 0;
+
+	if (regions->n < most)
+		return;
+	for (const table_cache *t = regions->tables; t != NULL; t = t->next)
+		for (size_t i = 0; i < t->n; i++)
+			if (regions->clock - t->regions[i]->used_at > age)
+				age = regions->clock - t->regions[i]->used_at;
+	while (regions->n > most / 4 * 3)
+	{
+		age = age / 4 * 3;
+		drop_older(regions, age);
+	}
+}
+
+/* Takes a region into the client's own cache.  It returns false if there is no memory. */
+static bool
+insert(rc_regions *regions, rc_region *region, bool is_shared)
 {
 	table_cache *t;
 	size_t		i;
 
-	/* what is asked for again is looked up again: a server may tell of regions without end */
-	if (regions->n >= RC_REGIONS_MAX)
-		forget_all(regions);
+	/* A server may tell of regions without end. */
+	make_room(regions, is_shared ? RC_REGIONS_MAX_SHARED : RC_REGIONS_MAX);
 	t = table_get(regions, region->table);
 	if (t == NULL)
 		return false;
 	i = rank(t, region->start, true);
 	/* of two locations of a region the newer one stays */
-	if (i < t->n && rc_bytes_equal(t->regions[i]->name, region->name) &&
-		t->regions[i]->seqnum > region->seqnum)
-		return true;
+	if (i < t->n && rc_bytes_equal(t->regions[i]->name, region->name))
+	{
+		if (t->regions[i]->seqnum > region->seqnum && !rc_region_is_doubted(t->regions[i]))
+			return true;
+		region->is_long = t->regions[i]->is_long;
+	}
+	region->used_at = ++regions->clock;
 	remove_overlapped(regions, t, region);
 	if (t->n == t->cap)
 	{
@@ -263,20 +317,120 @@ rc_regions_insert(rc_regions *regions, rc_region *region)
 	return true;
 }
 
+static rc_region *
+create_and_insert(rc_regions *regions, const rc_location *location, bool is_shared)
+{
+	rc_region  *region = rc_region_create(regions->client, location);
+
+	if (region == NULL || insert(regions, region, is_shared))
+		return region;
+	rc_region_unref(region);
+	return NULL;
+}
+
+rc_region *
+rc_regions_learn(rc_regions *regions, const rc_location *location, bool share)
+{
+	return create_and_insert(regions, location, share && rc_shared_cache_insert(regions->client, location));
+}
+
+/* ----- look-ups ----- */
+
+/* Does a region that starts by the key reach it? */
+static bool
+reaches(const rc_region *region, rc_bytes key, bool before)
+{
+	if (region->end.len == 0)
+		return true;
+	return before ? key.len > 0 && rc_bytes_compare(key, region->end) <= 0 : rc_bytes_compare(key, region->end) < 0;
+}
+
+static rc_region *
+find_own(rc_regions *regions, rc_bytes table, rc_bytes key, bool before)
+{
+	table_cache *t = table_find(regions, table);
+	size_t		n = t == NULL ? 0 : before && key.len == 0 ? t->n : rank(t, key, before);
+	rc_region  *region = n > 0 ? t->regions[n - 1] : NULL;
+
+	if (region == NULL || !reaches(region, key, before) || rc_region_is_doubted(region))
+		return NULL;
+	region->used_at = ++regions->clock;
+	return region;
+}
+
+/* Without memory a shared region counts as unknown. */
+static rc_region *
+find_shared(rc_regions *regions, rc_bytes table, rc_bytes key, bool before)
+{
+	rc_shared_location shared;
+
+	if (!rc_shared_cache_find(regions->client, table, key, before, &shared))
+		return NULL;
+	rc_region_unref(create_and_insert(regions, &shared.location, true));
+	return find_own(regions, table, key, before);
+}
+
+rc_region *
+rc_regions_at(rc_regions *regions, rc_bytes table, rc_bytes key)
+{
+	rc_region  *region = find_own(regions, table, key, false);
+
+	return region != NULL ? region : find_shared(regions, table, key, false);
+}
+
+rc_region *
+rc_regions_before(rc_regions *regions, rc_bytes table, rc_bytes key)
+{
+	rc_region  *region = find_own(regions, table, key, true);
+
+	return region != NULL ? region : find_shared(regions, table, key, true);
+}
+
+void
+rc_regions_gap(rc_regions *regions, rc_bytes table, rc_bytes key, rc_gap *gap)
+{
+	table_cache *t = table_find(regions, table);
+	size_t		i = t != NULL ? rank(t, key, false) : 0;
+	bool		is_shared = rc_shared_cache_gap(regions->client, table, key, gap);
+
+	/* The client may know regions that are not shared. */
+	if (i > 0)
+	{
+		rc_bytes	start = reaches(t->regions[i - 1], key, false) ? t->regions[i - 1]->start : t->regions[i - 1]->end;
+
+		if (!gap->start.failed && rc_bytes_compare(start, rc_bytes_of(gap->start.data, gap->start.len)) > 0)
+		{
+			rc_buf_reset(&gap->start);
+			rc_buf_put(&gap->start, start.data, start.len);
+		}
+	}
+	while (!is_shared && t != NULL && i < t->n &&
+		   rc_gap_extend(gap, t->regions[i]->start, t->regions[i]->end, rc_region_is_doubted(t->regions[i])))
+		i++;
+}
+
+/* ----- what failures say ----- */
+
+void
+rc_regions_evict_location(rc_regions *regions, const rc_location *location)
+{
+	table_cache *t = table_find(regions, location->table);
+	size_t		i = t != NULL ? rank(t, location->start, true) : 0;
+
+	rc_shared_cache_evict(regions->client, location);
+	if (t == NULL || i >= t->n || !rc_bytes_equal(t->regions[i]->name, location->name))
+		return;
+	/* another operation may have learned better already */
+	if (t->regions[i]->seqnum <= location->seqnum && rc_server_name_equal(&t->regions[i]->server->name, &location->server))
+		remove_at(regions, t, i);
+}
+
 void
 rc_regions_evict(rc_regions *regions, const rc_region *region)
 {
-	table_cache *t = table_find(regions, region->table);
-	size_t		i = t != NULL ? rank(t, region->start, true) : 0;
+	rc_location location = rc_region_location(region);
 
-	if (t == NULL || i >= t->n || !rc_bytes_equal(t->regions[i]->name, region->name))
-		return;
-	/* another operation may have learned better already */
-	if (t->regions[i]->seqnum > region->seqnum ||
-		t->regions[i]->server.port != region->server.port ||
-		strcmp(t->regions[i]->server.host, region->server.host) != 0)
-		return;
-	remove_at(regions, t, i);
+	rc_regions_evict_location(regions, &location);
 }
 
 /* Splits "host:port" at the last colon. */
@@ -298,17 +452,11 @@ parse_server(const char *text, rc_server_name *server)
 void
 rc_regions_move(rc_regions *regions, const rc_region *region, const char *target)
 {
-	rc_region	moved = *region;
-	rc_region  *copy;
+	rc_location moved = rc_region_location(region);
+	rc_region  *copy = parse_server(target, &moved.server) ? rc_regions_learn(regions, &moved, true) : NULL;
 
-	if (!parse_server(target, &moved.server))
-	{
-		rc_regions_evict(regions, region);
-		return;
-	}
-	copy = rc_region_create(regions->client, &moved);
 	/* without memory the next look-up finds it */
-	if (copy == NULL || !rc_regions_insert(regions, copy))
+	if (copy == NULL)
 		rc_regions_evict(regions, region);
 	rc_region_unref(copy);
 }
@@ -316,16 +464,12 @@ rc_regions_move(rc_regions *regions, const rc_region *region, const char *target
 void
 rc_regions_each_host(rc_client *client, void (*visit) (rc_client *client, const char *host, const char *service))
 {
-	const char *last = "";
-
-	for (const table_cache *t = client->regions->tables; t != NULL; t = t->next)
-		for (size_t i = 0; i < t->n; i++)
+	for (size_t i = 0; i < RC_SERVER_BUCKETS; i++)
+		for (rc_server *server = client->servers[i]; server != NULL; server = server->next)
 		{
-			const char *host = t->regions[i]->server.host;
-
-			/* neighbours are often on one server */
-			if (strcmp(host, last) != 0)
-				visit(client, host, "ClientService");
-			last = host;
+			if (server->announced || server->regions == 0 || server->name.port == 0)
+				continue;
+			server->announced = true;
+			visit(client, server->name.host, "ClientService");
 		}
 }

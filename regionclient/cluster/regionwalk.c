@@ -21,6 +21,9 @@ struct rc_regionwalk
 	rc_client  *client;
 	rc_buf		table;
 	rc_buf		cursor;			/* where the next region begins */
+	rc_buf		until;
+	int			refreshes;		/* So many more regions are looked up without the cache. */
+	size_t		seeks;
 	bool		ended;
 	bool		sought;			/* the cursor may be inside a region */
 	bool		interrupted;	/* the last call was */
@@ -38,6 +41,7 @@ walk_free(rc_child *child)
 	rc_region_unref(walk->region);
 	rc_buf_free(&walk->table);
 	rc_buf_free(&walk->cursor);
+	rc_buf_free(&walk->until);
 	rc_client_disown(&walk->child);
 	rc_client_free(walk->client, walk);
 }
@@ -54,6 +58,7 @@ rc_regionwalk_open(rc_client *client, rc_bytes table, rc_regionwalk **walk, rc_e
 	new->client = client;
 	rc_buf_init(&new->table, &client->host);
 	rc_buf_init(&new->cursor, &client->host);
+	rc_buf_init(&new->until, &client->host);
 	rc_retry_init(&new->retry, client);
 	rc_locate_init(&new->locate, client);
 	new->child.close = walk_free;
@@ -77,7 +82,11 @@ find(rc_regionwalk *walk, rc_region **region, rc_error *err)
 	rc_status	status;
 
 	if (!walk->interrupted)
+	{
 		rc_retry_restart(&walk->retry);
+		walk->locate.refresh = walk->refreshes > 0;
+		walk->refreshes -= walk->locate.refresh;
+	}
 	while ((status = rc_locate_step(&walk->locate, table, cursor,
 									walk->sought ? RC_LOCATE_AT : RC_LOCATE_RUN, &walk->retry,
 									region, err)) == RC_AGAIN)
@@ -126,8 +135,22 @@ rc_regionwalk_next(rc_regionwalk *walk, const rc_bytes **start, rc_error *err)
 	return walk->cursor.failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
 }
 
+rc_bytes
+rc_regionwalk_end(const rc_regionwalk *walk)
+{
+	return rc_bytes_of(walk->cursor.data, walk->cursor.len);
+}
+
+/* The region of a key inside one is looked up alone, and those behind it by the next call. */
+void
+rc_regionwalk_survey(rc_regionwalk *walk)
+{
+	walk->refreshes = walk->sought ? 2 : 1;
+	walk->locate.lenient = true;
+}
+
 rc_status
-rc_regionwalk_seek(rc_regionwalk *walk, rc_bytes key, rc_error *err)
+rc_regionwalk_seek(rc_regionwalk *walk, rc_bytes key, rc_bytes until, rc_error *err)
 {
 	rc_locate_reset(&walk->locate);
 	walk->ended = false;
@@ -135,7 +158,11 @@ rc_regionwalk_seek(rc_regionwalk *walk, rc_bytes key, rc_error *err)
 	walk->interrupted = false;
 	rc_buf_reset(&walk->cursor);
 	rc_buf_put(&walk->cursor, key.data, key.len);
-	if (walk->cursor.failed)
+	rc_buf_reset(&walk->until);
+	rc_buf_put(&walk->until, until.data, until.len);
+	walk->locate.ahead.until = rc_bytes_of(walk->until.data, walk->until.len);
+	walk->locate.ahead.wanted = ++walk->seeks >= RC_LOCATE_MANY;
+	if (walk->cursor.failed || walk->until.failed)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
 	return RC_OK;
 }

@@ -26,6 +26,9 @@
 /* How often to look whether another client has found out (ms). */
 #define SHARED_POLL		50
 
+/* The server of hbase:meta counts as late for so many ms. */
+#define LATE_TIME		5000
+
 typedef enum registry_phase
 {
 	REGISTRY_IDLE,
@@ -49,6 +52,8 @@ struct rc_registry
 	rc_cluster	cluster;
 	uint64_t	generation;		/* 0: shared with nobody */
 	rc_error	error;
+
+	int64_t		meta_late_until;
 };
 
 /* ----- the open question ----- */
@@ -228,6 +233,27 @@ rc_registry_forget_meta(rc_registry *registry, const rc_server_name *server)
 		registry->known = false;
 }
 
+const rc_meta_replica *
+rc_registry_meta_replicas(const rc_registry *registry)
+{
+	return registry->cluster.meta_replicas;
+}
+
+bool
+rc_registry_meta_is_late(const rc_registry *registry)
+{
+	return rc_client_now(registry->client) < registry->meta_late_until;
+}
+
+void
+rc_registry_note_meta_late(rc_registry *registry, const rc_server_name *server)
+{
+	if (rc_registry_meta_is_late(registry))
+		return;
+	registry->meta_late_until = rc_client_now(registry->client) + LATE_TIME;
+	rc_registry_forget_meta(registry, server);
+}
+
 void
 rc_registry_forget_master(rc_registry *registry, const rc_server_name *server)
 {
@@ -277,9 +303,21 @@ rc_registry_each_host(rc_client *client, void (*visit) (rc_client *client, const
 		visit(client, registry->cluster.master.host, "MasterService");
 }
 
+/* A client that has found all its regions in the shared cache has never asked.  It takes the id from the others, too. */
 const char *
-rc_registry_cluster_id(const rc_registry *registry)
+rc_registry_cluster_id(rc_registry *registry)
 {
+	const rc_host *host = &registry->client->host;
+	rc_cluster	cluster;
+	uint64_t	generation = 0;
+
+	if (registry->runs == 0 && registry->client->cluster_seen && host->shared_look != NULL)
+	{
+		if (host->shared_look(host->ctx, 0, &cluster, &generation) == RC_SHARED_KNOWN)
+			memcpy(registry->cluster.id, cluster.id, sizeof(cluster.id));
+		else
+			host->shared_publish(host->ctx, NULL, &generation);
+	}
 	return registry->cluster.id;
 }
 

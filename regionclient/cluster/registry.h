@@ -34,6 +34,16 @@ extern rc_status rc_registry_master_step(rc_registry *registry, unsigned *run,
 extern void rc_registry_forget_meta(rc_registry *registry, const rc_server_name *server);
 extern void rc_registry_forget_master(rc_registry *registry, const rc_server_name *server);
 
+/* Returns the RC_META_REPLICAS places of the secondary replicas of hbase:meta that were last known. */
+extern const rc_meta_replica *rc_registry_meta_replicas(const rc_registry *registry);
+
+/*
+ * Notes that a secondary replica has answered before this server of hbase:meta.  The server then counts
+ * as late for some seconds, and the registry is asked once whether it still has the region.
+ */
+extern void rc_registry_note_meta_late(rc_registry *registry, const rc_server_name *server);
+extern bool rc_registry_meta_is_late(const rc_registry *registry);
+
 /* Nobody waits any more: gives up the question if one is open. */
 extern void rc_registry_stop(rc_registry *registry);
 
@@ -45,6 +55,6 @@ extern int64_t rc_registry_next_tick(const rc_registry *registry);
 extern void rc_registry_each_host(rc_client *client, void (*visit) (rc_client *client, const char *host, const char *service));
 
 /* The id of the cluster, "" while it is not known. */
-extern const char *rc_registry_cluster_id(const rc_registry *registry);
+extern const char *rc_registry_cluster_id(rc_registry *registry);
 
 #endif							/* RC_REGISTRY_H */

@@ -7,6 +7,7 @@
  *	  in link_ready, which rc_client_pump calls.
  *	- A call is in the list of its connection exactly while it is not done.
  *	- A dead connection keeps its struct until rc_link_reap, outside of events.
+ *	- The time-outs of a connection and its calls begin when it has a descriptor.
  * Upstream: org.apache.hadoop.hbase.ipc.NettyRpcConnection and AbstractRpcClient.
  */
 #include "link.h"
@@ -33,7 +34,8 @@
 /* A connection that rested for so long (ms) may have been closed by the server: look first. */
 #define RESTED			1000
 
-static void link_connect(rc_link *link, int error);
+#define NONE_BECAME_FREE	"no file descriptor became free in time"
+
 static void link_ready(rc_source *source, uint32_t events);
 
 /* ----- connecting ----- */
@@ -53,6 +55,8 @@ link_unreachable(rc_link *link, int error)
 		t->until = rc_client_now(link->client) + TROUBLE_TIME;
 		t->error = err;
 	}
+	link->doubted = true;
+	rc_server_doubt(link->server);
 	rc_link_fail(link, &err);
 }
 
@@ -91,9 +95,9 @@ connect_begin(rc_link *link, const rc_address *address)
 	return 0;
 }
 
-/* Tries the addresses not tried yet; `error` is that of the last one. */
+/* Tries the addresses not tried yet; `error` is that of the last one.  `counted`: the first has its descriptor. */
 static void
-link_connect(rc_link *link, int error)
+link_connect(rc_link *link, int error, bool counted)
 {
 	while (link->address_at < link->addresses.n)
 	{
@@ -101,11 +105,12 @@ link_connect(rc_link *link, int error)
 
 		rc_login_end(link);
 		rc_client_fd_close(link->client, &link->source);
-		if (!rc_client_fd_acquire(link->client))
+		if (!counted && !rc_client_fd_acquire(link->client, false))
 		{
 			rc_link_fail_with(link, RC_NO_DESCRIPTORS, "too many open files");
 			return;
 		}
+		counted = false;
 		error = connect_begin(link, address);
 		rc_plain_init(&link->plain, link->source.fd);
 		if (error == 0)
@@ -124,7 +129,7 @@ link_connected(rc_link *link)
 		error = errno;
 	if (error != 0)
 	{
-		link_connect(link, error);
+		link_connect(link, error, false);
 		return;
 	}
 	link->client->stats.connects++;
@@ -201,7 +206,7 @@ link_login(rc_link *link)
 	{
 		link->state = LINK_CONNECTING;
 		link->address_at--;
-		link_connect(link, ECONNREFUSED);
+		link_connect(link, ECONNREFUSED, false);
 	}
 	else
 		link_broken(link, &err);
@@ -236,9 +241,7 @@ link_create(rc_client *client, const char *host, uint16_t port, const char *serv
 	link->source.fd = -1;
 	link->source.ready = link_ready;
 	link->client = client;
-	snprintf(link->server.host, sizeof(link->server.host), "%s", host);
 	snprintf(link->name, sizeof(link->name), "%s:%u", host, port);
-	link->server.port = port;
 	link->service = service;
 	link->calls_end = &link->calls;
 	rc_inbox_init(&link->in, client);
@@ -247,29 +250,16 @@ link_create(rc_client *client, const char *host, uint16_t port, const char *serv
 	if (!rc_login_by_kerberos(client))
 		rc_frame_put_preamble(&link->out.buf);
 	rc_frame_put_header(&link->out.buf, client->config.user[0] != '\0' ? client->config.user : NULL, service);
-	if (link->out.buf.failed)
+	link->server = link->out.buf.failed ? NULL : rc_server_get(client, host, port);
+	if (link->server == NULL)
 	{
+		rc_outbox_free(&link->out);
 		rc_client_free(client, link);
 		return NULL;
 	}
 	rc_plain_init(&link->plain, -1);
 	link->transport = &link->plain.transport;
-	link->connect_started = rc_client_now(client);
-	link->next = client->links;
-	client->links = link;
-	client->stats.links++;
-	return link;
-}
-
-rc_link *
-rc_link_find(rc_client *client, const char *host, uint16_t port, const char *service)
-{
-	rc_link    *link = client->links;
-
-	while (link != NULL &&
-		   (link->state == LINK_DEAD || link->server.port != port ||
-			strcmp(link->server.host, host) != 0 || strcmp(link->service, service) != 0))
-		link = link->next;
+	rc_link_add(link);
 	return link;
 }
 
@@ -326,13 +316,43 @@ rc_link_capabilities(rc_link *link)
 	return &link->capabilities;
 }
 
-/* Connects, unless that has begun. */
-static void
-link_begin(rc_link *link)
+static int64_t
+later(int64_t a, int64_t b)
 {
+	return a > b ? a : b;
+}
+
+/* The calls of a connection that was queued get their whole time from now on. */
+static void
+restart_calls(rc_link *link, int64_t now)
+{
+	for (rc_call *call = link->calls; call != NULL; call = call->next)
+	{
+		int64_t		waited = now - call->sent;
+
+		call->expires = call->deadline - call->expires > waited ? call->expires + waited : call->deadline;
+		call->sent = now;
+	}
+}
+
+void
+rc_link_begin(rc_link *link)
+{
+	bool		was_queued = link->queued;
+	rc_status	status;
+
 	if (link->state != LINK_CONNECTING || link->source.fd >= 0)
 		return;
-	link_connect(link, EHOSTUNREACH);
+	rc_link_set_busy(link);
+	status = rc_link_take_descriptor(link);
+	if (status == RC_NO_DESCRIPTORS)
+		rc_link_fail_with(link, status, "too many open files");
+	if (status != RC_OK)
+		return;
+	link->connect_started = rc_client_now(link->client);
+	if (was_queued)
+		restart_calls(link, link->connect_started);
+	link_connect(link, EHOSTUNREACH, true);
 	rc_login_prepare(link);
 }
 
@@ -343,7 +363,7 @@ rc_link_prepare(rc_client *client, const char *host, uint16_t port, const char *
 	rc_error	ignored;
 
 	if (rc_login_by_kerberos(client) && rc_link_get(client, host, port, service, &link, &ignored) == RC_OK)
-		link_begin(link);
+		rc_link_begin(link);
 }
 
 /* ----- calls, from outside ----- */
@@ -376,7 +396,7 @@ call_make(const rc_link *link, const rc_request *request)
 	call->once = request->once;
 	call->method = request->method;
 	call->kind = request->kind;
-	call->server = link->server;
+	call->server = link->server->name;
 	call->region = rc_bytes_of(call + 1, request->region.len);
 	if (request->region.len > 0)
 		memcpy(call + 1, request->region.data, request->region.len);
@@ -405,6 +425,7 @@ rc_link_send(rc_link *link, rc_request *request, int64_t expires,
 	if (new == NULL)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
 	new->expires = expires;
+	new->deadline = later(expires, request->deadline);
 	link->used_at = new->sent = rc_client_now(client);
 	status = call_put(link, request, expires - link->used_at, err);
 	if (status != RC_OK)
@@ -415,31 +436,33 @@ rc_link_send(rc_link *link, rc_request *request, int64_t expires,
 	new->ends = rc_outbox_end(&link->out);
 	new->request_size = (size_t) (new->ends - begins);
 	call_append(link, new);
+	rc_link_set_busy(link);
 	client->stats.rpcs++;
 	*call = new;
 	if (link->state == LINK_UP)
 		link_write(link);
-	else
-		link_begin(link);
+	else if (!link->queued)
+		rc_link_begin(link);
 	return RC_OK;
 }
 
 void
 rc_link_blame(rc_client *client, const char *host, uint16_t port, rc_error *err)
 {
+	rc_server  *server = err->status == RC_PROTOCOL ? rc_server_find(client, host, port) : NULL;
+
 	if (err->server[0] == '\0')
 		snprintf(err->server, sizeof(err->server), "%s:%u", host, port);
-	for (rc_link *link = client->links; link != NULL; link = link->next)
-		if (err->status == RC_PROTOCOL && link->server.port == port && strcmp(link->server.host, host) == 0)
-			rc_link_fail(link, err);
+	while (server != NULL && server->links != NULL)
+		rc_link_fail(server->links, err);
 }
 
 /* ----- for client.c ----- */
 
-rc_link *
-rc_link_after(const rc_link *link)
+static int64_t
+end_of_call(const rc_link *link, const rc_call *call)
 {
-	return link->next;
+	return link->queued ? call->deadline : call->expires;
 }
 
 /*
@@ -471,7 +494,7 @@ rc_link_tick(rc_link *link, int64_t now)
 	rc_call    *next;
 
 	if (link->state == LINK_CONNECTING && link->source.fd >= 0 && now >= link->connect_expires)
-		link_connect(link, ETIMEDOUT);
+		link_connect(link, ETIMEDOUT, false);
 	if (link->state == LINK_LOGIN && now >= link->connect_expires)
 	{
 		rc_error	err;
@@ -486,15 +509,18 @@ rc_link_tick(rc_link *link, int64_t now)
 		rc_error	err;
 
 		next = call->next;
-		if (now < call->expires)
+		if (now < end_of_call(link, call))
 			continue;
 		if (is_held_up(link, call))
 		{
-			rc_link_fail_with(link, RC_DISCONNECTED, "connection dropped because the server takes no requests");
+			rc_link_fail_with(link, RC_DISCONNECTED, link->queued ? NONE_BECAME_FREE :
+							  "connection dropped because the server takes no requests");
 			return;
 		}
 		silent |= is_silent(link, call, now);
-		if (link->state == LINK_CONNECTING)
+		if (link->queued)
+			rc_error_set(&err, RC_RPC_TIMEOUT, NONE_BECAME_FREE);
+		else if (link->state == LINK_CONNECTING)
 			rc_error_set(&err, RC_CONNECT_FAILED, "%s", strerror(ETIMEDOUT));
 		else if (link->state == LINK_LOGIN)
 			rc_login_late(link, &err);
@@ -514,15 +540,9 @@ rc_link_next_tick(const rc_link *link)
 	if ((link->state == LINK_CONNECTING && link->source.fd >= 0) || link->state == LINK_LOGIN)
 		at = link->connect_expires;
 	for (const rc_call *call = link->calls; call != NULL; call = call->next)
-		if (call->expires < at)
-			at = call->expires;
+		if (end_of_call(link, call) < at)
+			at = end_of_call(link, call);
 	return at;
-}
-
-static int64_t
-later(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
 }
 
 /* What has begun since the pause did has not waited all of it. */
@@ -538,70 +558,7 @@ rc_link_pause(rc_link *link, int64_t since, int64_t now)
 		call->sent += ms;
 		if (call->expires < INT64_MAX - ms)
 			call->expires += ms;
+		if (call->deadline < INT64_MAX - ms)
+			call->deadline += ms;
 	}
-}
-
-bool
-rc_link_close_idle(rc_client *client)
-{
-	rc_link    *oldest = NULL;
-	rc_error	err;
-
-	for (rc_link *link = client->links; link != NULL; link = link->next)
-		if (link->state == LINK_UP && link->calls == NULL &&
-			(oldest == NULL || link->used_at < oldest->used_at))
-			oldest = link;
-	if (oldest == NULL)
-		return false;
-	rc_error_set(&err, RC_DISCONNECTED, "closed to make room");
-	rc_link_fail(oldest, &err);
-	return true;
-}
-
-static void
-link_free(rc_link *link)
-{
-	rc_inbox_free(&link->in);
-	rc_outbox_free(&link->out);
-	rc_client_free(link->client, link);
-}
-
-void
-rc_link_trim(rc_client *client)
-{
-	for (rc_link *link = client->links; link != NULL; link = link->next)
-	{
-		rc_outbox_trim(&link->out);
-		link->transport->ops->trim(link->transport);
-	}
-}
-
-void
-rc_link_reap(rc_client *client)
-{
-	for (rc_link **at = &client->links; *at != NULL;)
-	{
-		rc_link    *link = *at;
-
-		if (link->state != LINK_DEAD)
-		{
-			at = &link->next;
-			continue;
-		}
-		*at = link->next;
-		link_free(link);
-	}
-}
-
-void
-rc_link_free_all(rc_client *client)
-{
-	rc_error	err;
-
-	rc_error_set(&err, RC_DISCONNECTED, "client closed");
-	for (rc_link *link = client->links; link != NULL; link = link->next)
-		rc_link_fail(link, &err);
-	rc_link_reap(client);
-	while (client->troubles != NULL)
-		rc_trouble_forget(client, client->troubles->name);
 }

@@ -12,6 +12,7 @@
 #include "regionclient/base/capabilities.h"
 #include "regionclient/base/core.h"
 #include "regionclient/wire/frame.h"
+#include "servers.h"
 
 typedef struct rc_link rc_link;
 typedef struct rc_call rc_call;
@@ -32,6 +33,7 @@ struct rc_call
 	size_t		request_size;	/* bytes */
 	int64_t		sent;
 	int64_t		expires;
+	int64_t		deadline;		/* It ends then if its connection still has no descriptor. */
 	bool		done;
 	bool		abandoned;		/* nobody waits: freed when it is done */
 
@@ -77,7 +79,8 @@ extern rc_capabilities *rc_link_capabilities(rc_link *link);
 
 /*
  * Sends a request (call_id and timeout are filled in here).  The call is given
- * up by RC_RPC_TIMEOUT at `expires`; the connection stays.
+ * up by RC_RPC_TIMEOUT at `expires`; the connection stays.  A new connection may
+ * have to wait for a descriptor; see rc_request.deadline.
  */
 extern rc_status rc_link_send(rc_link *link, rc_request *request, int64_t expires,
 							  rc_call **call, rc_error *err);
@@ -106,13 +109,16 @@ extern void rc_link_fail(rc_link *link, const rc_error *err);
  */
 extern void rc_link_blame(rc_client *client, const char *host, uint16_t port, rc_error *err);
 
+/* Closes the connection to a service that will not be needed soon, unless it has calls. */
+extern void rc_link_close_if_idle(rc_client *client, const rc_server_name *server, const char *service);
+
 /* For client.c: time-outs; the next of them; closing what may be closed; freeing. */
 extern rc_link *rc_link_after(const rc_link *link);
 extern void rc_link_tick(rc_link *link, int64_t now);
 extern int64_t rc_link_next_tick(const rc_link *link);
 extern void rc_link_pause(rc_link *link, int64_t since, int64_t now);	/* nobody has looked from then on */
-extern bool rc_link_close_idle(rc_client *client);
-extern void rc_link_reap(rc_client *client);
+extern void rc_link_resume(rc_client *client);	/* Begins the queued connections that get a descriptor. */
+extern void rc_link_reap(rc_client *client);	/* Frees dead connections, and moves others to the idle list. */
 extern void rc_link_trim(rc_client *client);	/* gives back memory of big requests */
 extern void rc_link_free_all(rc_client *client);
 

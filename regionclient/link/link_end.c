@@ -15,6 +15,24 @@
 /* Connections closed without a word after the header, in a row, until that is the answer. */
 #define MAX_EARLY_ENDS	3
 
+/* A call that ends unanswered after so many ms of silence casts doubt on its server. */
+#define SILENCE			100
+
+/*
+ * A call that is cancelled counts like one that times out.  Otherwise sessions whose statement_timeout
+ * is below rpc_timeout would never learn that the regions of a silent server have moved.
+ */
+static void
+note_silence(rc_link *link, const rc_call *call)
+{
+	int64_t		since = call->sent > link->heard_at ? call->sent : link->heard_at;
+
+	if (link->doubted || link->address_at == 0 || link->client->active_at - since < SILENCE)
+		return;
+	link->doubted = true;
+	rc_server_doubt(link->server);
+}
+
 static void
 call_unlink(rc_link *link, rc_call *call)
 {
@@ -42,6 +60,7 @@ rc_link_finish_call(rc_link *link, rc_call *call, rc_status status)
 	call->status = status;
 	call->waited = link->up_at == 0 ? 0 : rc_client_now(link->client) - begin;
 	link->client->stirred = true;
+	link->client->cluster_seen |= status == RC_OK && call->region.len > 0;
 	if (call->on_done != NULL)
 		call->on_done(link, call);
 	if (!call->abandoned)
@@ -54,6 +73,7 @@ rc_link_finish_call(rc_link *link, rc_call *call, rc_status status)
 void
 rc_link_fail_call(rc_link *link, rc_call *call, const rc_error *err)
 {
+	note_silence(link, call);
 	call->error = *err;
 	call->undelivered = link->state == LINK_DEAD && !rc_link_has_sent(link, call);
 	if (call->error.server[0] == '\0')
@@ -115,6 +135,8 @@ rc_call_abandon(rc_call *call, void (*orphan) (rc_link *link, rc_call *call))
 	call->orphan = orphan;
 	if (call->done)
 		rc_call_free(call);
+	else
+		note_silence(call->link, call);
 }
 
 void
@@ -125,7 +147,7 @@ rc_link_is_up(rc_link *link)
 	link->state = LINK_UP;
 	link->up_at = rc_client_now(link->client);
 	if (host->link_changed != NULL)
-		host->link_changed(host->ctx, &link->server, true, link->up_at - link->connect_started);
+		host->link_changed(host->ctx, &link->server->name, true, link->up_at - link->connect_started);
 }
 
 void
@@ -136,12 +158,12 @@ rc_link_fail(rc_link *link, const rc_error *err)
 	if (link->state == LINK_DEAD)
 		return;
 	if (link->state == LINK_UP && host->link_changed != NULL)
-		host->link_changed(host->ctx, &link->server, false, 0);
+		host->link_changed(host->ctx, &link->server->name, false, 0);
 	rc_client_log(link->client, RC_LOG_DEBUG, "connection to %s ends: %s", link->name, err->message);
 	link->state = LINK_DEAD;
 	rc_login_end(link);
 	rc_client_fd_close(link->client, &link->source);
-	link->client->stats.links--;
+	rc_link_retire(link);
 	while (link->calls != NULL)
 		rc_link_fail_call(link, link->calls, err);
 }

@@ -1,6 +1,6 @@
 /*
  * link_parts.h
- *		A connection, as its own files see it: link.c, link_end.c and link_read.c.
+ *		A connection, as its own files see it: link.c, link_end.c, link_pool.c and link_read.c.
  */
 #ifndef RC_LINK_PARTS_H
 #define RC_LINK_PARTS_H
@@ -32,11 +32,17 @@ struct rc_link
 {
 	rc_source	source;			/* first member: events arrive with it */
 	rc_client  *client;
+	rc_link_list *list;			/* It is in this list, between the next two. */
+	rc_link    *before;
 	rc_link    *next;
-	rc_server_name server;
+	rc_server  *server;
+	rc_link    *sibling;		/* This is the next connection of the server. */
 	const char *service;
 	char		name[280];		/* host:port, for errors */
 	link_state	state;
+	bool		queued;			/* It waits for a descriptor. */
+	bool		trimmed;		/* It has been idle since rc_link_trim. */
+	int64_t		idle_since;
 	rc_capabilities capabilities;
 
 	rc_addresses addresses;
@@ -58,12 +64,28 @@ struct rc_link
 	int64_t		used_at;
 	bool		heard;			/* a byte has arrived */
 	int64_t		heard_at;		/* the last one */
+	bool		doubted;		/* The silence since then has cast doubt on the server. */
 
 	rc_outbox	out;
 	bool		watch_out;
 
 	rc_inbox	in;
 };
+
+/* ----- link.c ----- */
+
+/* Connects, unless that has begun.  The connection may be queued instead. */
+extern void rc_link_begin(rc_link *link);
+
+/* ----- link_pool.c ----- */
+
+/* These enter a new connection, note that one gets work, and take out one that has ended. */
+extern void rc_link_add(rc_link *link);
+extern void rc_link_set_busy(rc_link *link);
+extern void rc_link_retire(rc_link *link);
+
+/* Returns RC_OK with a descriptor counted for it, RC_AGAIN if it is queued, or RC_NO_DESCRIPTORS. */
+extern rc_status rc_link_take_descriptor(rc_link *link);
 
 /* ----- link_end.c ----- */
 

@@ -176,7 +176,7 @@ get_ticket(rc_link *link, rc_ticket *ticket, rc_error *err)
 
 	if (link->ticket_run == 0 && client->each_host != NULL)
 		client->each_host(client, expect_host);
-	service_of(client, link->server.host, link->service, principal, sizeof(principal));
+	service_of(client, link->server->name.host, link->service, principal, sizeof(principal));
 	return rc_tickets_get(client->login->tickets, principal, &link->ticket_run, ticket, err);
 }
 
@@ -198,7 +198,7 @@ begin_tls(rc_link *link, rc_error *err)
 	link->login_at = LOGIN_TLS;
 	if (!login->security.tls)
 		return RC_OK;
-	return login->security.library->tls_begin(login->tls, link->transport, link->server.host, &link->transport, err);
+	return login->security.library->tls_begin(login->tls, link->transport, link->server->name.host, &link->transport, err);
 }
 
 static rc_status
@@ -286,7 +286,7 @@ rc_login_again(rc_link *link, rc_status status)
 
 	if ((status != RC_LOGIN_REFUSED && status != RC_NO_TICKET) || link->login_again)
 		return false;
-	service_of(link->client, link->server.host, link->service, principal, sizeof(principal));
+	service_of(link->client, link->server->name.host, link->service, principal, sizeof(principal));
 	link->login_again = rc_tickets_refused(link->client->login->tickets, principal);
 	link->ticket_run = 0;
 	return link->login_again;
@@ -300,14 +300,24 @@ rc_login_end(rc_link *link)
 	link->login_at = LOGIN_BEGINS;
 }
 
+/* Returns the *n-th connection of the list that is up, or NULL.  *n goes down by those that were passed. */
+static const rc_link *
+nth_up(const rc_link_list *list, int *n)
+{
+	const rc_link *link = list->last;
+
+	while (link != NULL && (link->state != LINK_UP || (*n)-- > 0))
+		link = link->before;
+	return link;
+}
+
 bool
 rc_client_describe_link(const rc_client *client, int n, rc_security_state *state)
 {
-	const rc_link *link = client->links;
+	const rc_link *link = nth_up(&client->busy, &n);
 
-	for (; link != NULL; link = link->next)
-		if (link->state == LINK_UP && n-- == 0)
-			break;
+	if (link == NULL)
+		link = nth_up(&client->idle, &n);
 	memset(state, 0, sizeof(*state));
 	if (link == NULL)
 		return false;

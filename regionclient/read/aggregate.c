@@ -24,8 +24,9 @@
 
 #define SERVICE			"ClientService"
 
-/* Ranges that are asked for at a time. */
-#define MAX_IN_FLIGHT	32
+/* Ranges that are asked for at a time: as many as there are servers, within these limits. */
+#define LEAST_IN_FLIGHT	32
+#define MOST_IN_FLIGHT	256
 
 /* A range, and how far it has been asked for. */
 typedef struct asking
@@ -49,10 +50,11 @@ struct rc_aggregate
 	void		(*take) (void *ctx, int64_t value);
 	void	   *ctx;
 	size_t		begun;			/* ranges */
-	asking		slots[MAX_IN_FLIGHT];
 	rc_buf		message;
 	bool		interrupted;	/* the last call was */
 	rc_scanner_stats stats;
+	size_t		nslots;
+	asking		slots[];
 };
 
 static rc_status
@@ -66,7 +68,7 @@ aggregate_free(rc_child *child)
 {
 	rc_aggregate *a = (rc_aggregate *) child;
 
-	for (size_t i = 0; i < MAX_IN_FLIGHT; i++)
+	for (size_t i = 0; i < a->nslots; i++)
 	{
 		rc_call_abandon(a->slots[i].call, NULL);
 		rc_locate_reset(&a->slots[i].locate);
@@ -121,7 +123,9 @@ rc_status
 rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind, void (*take) (void *ctx, int64_t value),
 				  void *ctx, rc_aggregate **aggregate, rc_error *err)
 {
-	rc_aggregate *a = rc_client_alloc(client, sizeof(rc_aggregate));
+	size_t		servers = client->region_servers < MOST_IN_FLIGHT ? client->region_servers : MOST_IN_FLIGHT;
+	size_t		nslots = servers > LEAST_IN_FLIGHT && read->nranges > LEAST_IN_FLIGHT ? servers : LEAST_IN_FLIGHT;
+	rc_aggregate *a = rc_client_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(asking));
 	rc_status	status;
 
 	*aggregate = NULL;
@@ -134,14 +138,16 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 		return status;
 	}
 	a->client = client;
+	a->nslots = nslots;
 	a->kind = kind;
 	a->take = take;
 	a->ctx = ctx;
 	rc_buf_init(&a->message, &client->host);
-	for (size_t i = 0; i < MAX_IN_FLIGHT; i++)
+	for (size_t i = 0; i < a->nslots; i++)
 	{
 		rc_buf_init(&a->slots[i].at, &client->host);
 		rc_locate_init(&a->slots[i].locate, client);
+		a->slots[i].locate.ahead = a->spec.ahead;
 	}
 	a->child.close = aggregate_free;
 	rc_client_adopt(client, &a->child);
@@ -219,7 +225,8 @@ send(rc_aggregate *a, asking *s, rc_error *err)
 	if (a->message.failed)
 		return no_memory(err);
 	request.packed = rc_bytes_of(a->message.data, a->message.len);
-	status = rc_link_get(a->client, s->region->server.host, s->region->server.port, SERVICE, &link, err);
+	request.deadline = rc_retry_deadline(&s->retry);
+	status = rc_link_get(a->client, s->region->server->name.host, s->region->server->name.port, SERVICE, &link, err);
 	if (status == RC_OK)
 		status = rc_link_send(link, &request, rc_retry_call_expires(&s->retry), &s->call, err);
 	if (status != RC_OK)
@@ -230,15 +237,15 @@ send(rc_aggregate *a, asking *s, rc_error *err)
 }
 
 static bool
-is_server_busy(const rc_aggregate *a, const rc_server_name *server)
+is_server_busy(const rc_aggregate *a, const rc_server *server)
 {
 	int			calls = 0;
 
-	for (size_t i = 0; i < MAX_IN_FLIGHT; i++)
+	for (size_t i = 0; i < a->nslots; i++)
 	{
 		const asking *s = &a->slots[i];
 
-		calls += s->call != NULL && s->region->server.port == server->port && strcmp(s->region->server.host, server->host) == 0;
+		calls += s->call != NULL && s->region->server == server;
 	}
 	return calls >= a->spec.scan_concurrency;
 }
@@ -290,7 +297,7 @@ take_answer(rc_aggregate *a, asking *s, rc_error *err)
 	if (!rc_aggregation_parse(s->call->response.message, a->kind, &answer))
 	{
 		rc_error_set(err, RC_PROTOCOL, "malformed answer of AggregateService");
-		rc_link_blame(a->client, s->region->server.host, s->region->server.port, err);
+		rc_link_blame(a->client, s->region->server->name.host, s->region->server->name.port, err);
 		return err->status;
 	}
 	if (answer.any)
@@ -319,7 +326,7 @@ begin_call(rc_aggregate *a, asking *s, rc_error *err)
 		if (status != RC_OK)
 			return status;
 		/* somebody's answer is waited for, then */
-		if (is_server_busy(a, &s->region->server))
+		if (is_server_busy(a, s->region->server))
 			return RC_AGAIN;
 		if (send(a, s, &why) == RC_OK)
 			return RC_OK;
@@ -367,7 +374,7 @@ step_all(rc_aggregate *a, rc_error *err)
 {
 	bool		waits = false;
 
-	for (size_t i = 0; i < MAX_IN_FLIGHT; i++)
+	for (size_t i = 0; i < a->nslots; i++)
 	{
 		asking	   *s = &a->slots[i];
 		rc_status	status = RC_OK;
@@ -407,7 +414,7 @@ rc_aggregate_run(rc_aggregate *a, rc_error *err)
 {
 	rc_status	status;
 
-	for (size_t i = 0; i < MAX_IN_FLIGHT && !a->interrupted; i++)
+	for (size_t i = 0; i < a->nslots && !a->interrupted; i++)
 	{
 		if (a->slots[i].busy)
 			rc_retry_restart(&a->slots[i].retry);

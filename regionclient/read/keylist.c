@@ -22,12 +22,17 @@
  * since with a LIMIT its turn may never come.  Parts are small at first, since
  * nobody may want more than the first rows, then grow as far as the size of the
  * rows allows: that and the number of parts bound the memory.
+ *
+ * Parts in key order would give each of many servers a few keys in each of many calls.  So
+ * where all rows are wanted, the keys are located first, and parts of Gets grow with the number
+ * of their servers.  The keys of all parts in flight are still bounded by the size of the rows.
  */
 #include "keylist.h"
 
 #include <string.h>
 
 #include "regionclient/cluster/locate.h"
+#include "keylocate.h"
 #include "multiget.h"
 #include "rangescan.h"
 
@@ -39,6 +44,10 @@
 #define FIRST_SIZE		64
 #define MOST_SIZE		1000
 #define LEAST_SIZE		16
+
+/* So many keys are in flight before the size of their rows is known, and at most. */
+#define FIRST_KEYS		2000
+#define MOST_KEYS		32768
 
 /* Bytes of the ranges in one filter, which travels with each scanner that is opened. */
 #define MOST_FILTER_BYTES	(1024 * 1024)
@@ -85,6 +94,10 @@ struct rc_getrun
 	rc_region  *dense;			/* of the last part, when it went into a filter */
 	size_t		size;			/* of the next part */
 	size_t		most_size;
+	rc_keylocate keys;
+	size_t		located;		/* So many of the ranges have been located, and the last ones are on so many servers. */
+	size_t		servers;
+	size_t		most_keys;		/* This is of all parts together, where there are many servers. */
 	size_t		most_parts;
 	size_t		nparts;
 	part	   *parts[MOST_PARTS];	/* in order; only the last one may not be begun */
@@ -296,20 +309,56 @@ begin_scan(rc_getrun *run, size_t n)
 							   limit, run->stats);
 }
 
+/* Are the keys on more servers than parts of the usual size keep busy? */
+static bool
+is_spread(const rc_getrun *run)
+{
+	return run->servers > MOST_PARTS;
+}
+
+/* Locates the next keys, unless they have been, or they make one part anyway, or not all may be wanted. */
+static rc_status
+locate_points(rc_getrun *run, part *p, rc_error *err)
+{
+	size_t		left = run->n - run->taken;
+	size_t		n = 0;
+	rc_status	status;
+
+	if (run->limited || !run->spec->whole || run->spec->scan_window == 0 || run->spec->meta ||
+		run->taken < run->located || left <= run->size)
+		return RC_OK;
+	while (n < smaller(left, MOST_KEYS) && rc_range_is_point(next_range(run, n)))
+		n++;
+	if (n == 0)
+		return RC_OK;
+	status = rc_keylocate_step(&run->keys, next_range(run, run->spec->reversed ? n - 1 : 0), n, &p->retry, &run->servers, err);
+	if (status == RC_OK)
+		run->located = run->taken + n;
+	return status;
+}
+
+/* Returns how many keys a part of Gets may have.  A long list has two parts in flight. */
+static size_t
+most_points(const rc_getrun *run)
+{
+	size_t		left = run->n - run->taken;
+	size_t		wide = smaller(run->size * run->servers / MOST_PARTS, left <= run->most_keys ? left : run->most_keys / 2);
+
+	return smaller(is_spread(run) && wide > run->size ? wide : run->size, left);
+}
+
 /* Decides how the part is read, and begins. */
 static rc_status
 part_begin(rc_getrun *run, part *p, rc_error *err)
 {
 	size_t		most = smaller(run->size, run->n - run->taken);
 	size_t		dense = 0;
+	rc_status	status = locate_points(run, p, err);
 
-	if (may_filter(run) && run->n - run->taken >= DENSE_RANGES)
-	{
-		rc_status	status = dense_ranges(run, p, most, &dense, err);
-
-		if (status != RC_OK)
-			return status;
-	}
+	if (status == RC_OK && may_filter(run) && run->n - run->taken >= DENSE_RANGES)
+		status = dense_ranges(run, p, most, &dense, err);
+	if (status != RC_OK)
+		return status;
 	if (dense > 0 || !rc_range_is_point(next_range(run, 0)))
 	{
 		p->n = dense > 0 ? dense : 1;
@@ -317,7 +366,7 @@ part_begin(rc_getrun *run, part *p, rc_error *err)
 	}
 	else
 	{
-		p->n = thin_points(run, most);
+		p->n = thin_points(run, most_points(run));
 		p->multi = rc_multi_create(run->spec, next_range(run, run->spec->reversed ? p->n - 1 : 0), p->n,
 								   run->stats);
 	}
@@ -379,6 +428,8 @@ wants_part(const rc_getrun *run)
 			return false;
 		asked += run->parts[i]->n;
 	}
+	if (is_spread(run) && asked > 0 && asked + most_points(run) > run->most_keys)
+		return false;
 	return !run->limited || asked == 0 || asked < run->left;
 }
 
@@ -413,6 +464,7 @@ first_done(rc_getrun *run)
 
 		run->most_size = smaller(size > LEAST_SIZE ? size : LEAST_SIZE, MOST_SIZE);
 		run->size = smaller(run->size, run->most_size);
+		run->most_keys = smaller(MOST_PARTS * (size > LEAST_SIZE ? size : LEAST_SIZE), MOST_KEYS);
 	}
 	part_close(run, p, false);
 	run->nparts--;
@@ -502,6 +554,7 @@ begin_sizes(rc_getrun *run)
 {
 	run->size = FIRST_SIZE;
 	run->most_size = MOST_SIZE;
+	run->most_keys = run->spec->small_rows ? MOST_KEYS : FIRST_KEYS;
 	run->most_parts = smaller(FIRST_PARTS, most_parts(run->spec));
 	if (run->limited && run->left < FIRST_SIZE)
 		run->size = run->left > LEAST_SIZE ? (size_t) run->left : LEAST_SIZE;
@@ -531,6 +584,8 @@ rc_getrun_create(const rc_readspec *spec, const rc_range *ranges, size_t n,
 	run->left = limit;
 	begin_sizes(run);
 	rc_locate_init(&run->locate, run->client);
+	run->locate.ahead = spec->ahead;
+	rc_keylocate_init(&run->keys, spec);
 	return run;
 }
 
@@ -542,6 +597,7 @@ rc_getrun_close(rc_getrun *run, bool cancelled)
 	for (size_t i = 0; i < run->nparts; i++)
 		part_close(run, run->parts[i], cancelled);
 	rc_locate_reset(&run->locate);
+	rc_keylocate_reset(&run->keys);
 	rc_region_unref(run->dense);
 	rc_client_free(run->client, run);
 }

@@ -150,8 +150,9 @@ send_request(rc_multi *multi, get_batch *batch, rc_retry *retry,
 	request.kind = RC_WAIT_GET;
 	request.region = region->name;
 	request.param = param;
+	request.deadline = rc_retry_deadline(retry);
 	request.priority = region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
-	status = rc_link_get(multi->client, region->server.host, region->server.port, SERVICE,
+	status = rc_link_get(multi->client, region->server->name.host, region->server->name.port, SERVICE,
 						 &link, &batch->send_error);
 	if (status == RC_OK)
 		status = rc_link_send(link, &request, rc_retry_call_expires(retry), &batch->call,
@@ -264,9 +265,9 @@ send_multi(rc_multi *multi, get_batch *batch, rc_retry *retry)
 static int
 compare_server(const rc_region *a, const rc_region *b)
 {
-	int			cmp = strcmp(a->server.host, b->server.host);
+	int			cmp = a->server == b->server ? 0 : strcmp(a->server->name.host, b->server->name.host);
 
-	return cmp != 0 ? cmp : (int) a->server.port - (int) b->server.port;
+	return cmp != 0 ? cmp : (int) a->server->name.port - (int) b->server->name.port;
 }
 
 static int
@@ -567,7 +568,7 @@ static rc_status
 take_batch(rc_multi *multi, get_batch *batch, rc_retry *retry, rc_error *err)
 {
 	rc_call    *call = batch->call;
-	const rc_server_name *server = &multi->asked[batch->first]->region->server;
+	const rc_server_name *server = &multi->asked[batch->first]->region->server->name;
 	rc_status	status;
 
 	if (call == NULL || call->status != RC_OK)
@@ -733,6 +734,7 @@ rc_multi_create(const rc_readspec *spec, const rc_range *points, size_t n,
 	multi->stats = stats;
 	multi->max_batch = RC_MULTI_MAX;
 	rc_locate_init(&multi->locate, multi->client);
+	multi->locate.ahead = spec->ahead;
 	return multi;
 }
 

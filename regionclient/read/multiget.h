@@ -17,7 +17,7 @@
 typedef struct rc_multi rc_multi;
 
 /*
- * Reads n points, at most RC_MULTI_MAX, which must live as long as it; gives
+ * Reads n points, which must live as long as it; gives
  * them out in their order, from last to first when spec->reversed.  Counters are
  * added to *stats.  NULL: out of memory.
  */

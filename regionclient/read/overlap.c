@@ -10,6 +10,11 @@
  * the window.  The lane that is being given out may always have one answer on its
  * way: a window of nothing is no overlap.
  *
+ * A lane is booked with the size of the answer that it asks for, so the window is a bound.  To
+ * keep many servers busy within it, lanes ask for smaller answers.  A scanner keeps its size,
+ * and small answers would slow down a read that has to take large regions one after the other.
+ * So a read in key order asks for them only while its regions prove to be small.
+ *
  * With big regions the window fills, and only the first lane goes on.  A read
  * that takes rows in any order then begins to give out rows of whichever lane
  * has some ("drifting"); until then rows come in the order of their keys.
@@ -30,8 +35,12 @@
 #include "regionscan.h"
 #include "regionclient/base/retry.h"
 
-/* More lanes than this bring nothing, whatever the window. */
-#define MOST_LANES		64
+/* Answers are not made smaller than this, below which calls cost more than their rows. */
+#define LEAST_ANSWER	((size_t) 128 * 1024)
+
+/* There are as many lanes as such answers fit into the window, within these limits. */
+#define LEAST_LANES		64
+#define MOST_LANES		1024
 
 /* With a limit up to this, regions are read one after the other: the first may have enough. */
 #define SMALL_LIMIT		10000
@@ -41,7 +50,8 @@ typedef struct lane
 	rc_regionscan *scan;
 	rc_retry	retry;
 	rc_region  *borders[2];		/* their keys bound the range; NULL: none */
-	rc_server_name server;		/* where the region was when the lane began */
+	rc_server  *server;			/* where the region was when the lane was cut; NULL: unknown */
+	size_t		answer_size;	/* This is 0 until the lane has started. */
 	bool		failed;
 	rc_error	error;
 } lane;
@@ -69,30 +79,88 @@ struct rc_overlap
 	bool		failed;
 	rc_error	error;
 
-	lane	   *lanes[MOST_LANES];
 	size_t		n;
 	size_t		width;			/* lanes allowed for now */
+	size_t		most_lanes;
+	bool		is_wide;		/* New lanes begin with full answers. */
 	lane	   *current;		/* whose rows are given out; NULL: none */
 	bool		drifting;
+	bool		are_small;		/* The last region had no more than a small answer holds. */
+
+	/* tally() finds these, and the lanes at work of each server.  They hold while lanes are advanced. */
+	size_t		load;			/* So many bytes wait or are on their way. */
+	size_t		servers;
+	size_t		unstarted;
+
+	lane	   *lanes[];
 };
 
 /* ----- the window ----- */
 
 static size_t
-load_of_all(const rc_overlap *o)
+clamp(size_t value, size_t least, size_t most)
 {
-	size_t		load = 0;
+	value = value > least ? value : least;
+	return value < most ? value : most;
+}
 
+static bool
+is_at_work(const lane *l)
+{
+	return l->answer_size > 0 && !l->failed && rc_regionscan_working(l->scan);
+}
+
+static void
+tally(rc_overlap *o)
+{
+	uint64_t	mark = ++o->client->marks;
+
+	o->load = o->servers = o->unstarted = 0;
 	for (size_t i = 0; i < o->n; i++)
-		load += rc_regionscan_load(o->lanes[i]->scan);
-	return load;
+	{
+		const lane *l = o->lanes[i];
+
+		o->load += rc_regionscan_load(l->scan);
+		o->unstarted += l->answer_size == 0;
+		if (l->server == NULL)
+			continue;
+		if (l->server->mark != mark)
+		{
+			l->server->mark = mark;
+			l->server->tally = 0;
+			o->servers++;
+		}
+		l->server->tally += is_at_work(l);
+	}
+}
+
+/* Returns the size with which the window holds an answer for each call that the servers may have. */
+static size_t
+small_answer(const rc_overlap *o)
+{
+	const rc_readspec *spec = o->spec;
+	size_t		calls = o->servers * (size_t) spec->scan_concurrency;
+
+	if (spec->scan_width > 0 && calls > spec->scan_width)
+		calls = spec->scan_width;
+	if (calls > o->n)
+		calls = o->n;
+	return calls > 1 && spec->scan_window > 0 ? clamp(spec->scan_window / calls, LEAST_ANSWER, spec->fetch_bytes) :
+		spec->fetch_bytes;
+}
+
+/* Returns the size of the answers of a lane that starts now. */
+static size_t
+next_answer_size(const rc_overlap *o)
+{
+	return o->spec->any_order || o->are_small ? small_answer(o) : o->spec->fetch_bytes;
 }
 
 /* Is there room for one more answer? */
 static bool
-has_room(const rc_overlap *o)
+has_room(const rc_overlap *o, size_t size)
 {
-	return load_of_all(o) + o->spec->fetch_bytes <= o->spec->scan_window;
+	return o->load + size <= o->spec->scan_window;
 }
 
 /* May the lane ask for one more? */
@@ -101,7 +169,7 @@ may_ask(const rc_overlap *o, const lane *l)
 {
 	if (l == (o->current != NULL ? o->current : o->lanes[0]) && rc_regionscan_load(l->scan) == 0)
 		return true;
-	return has_room(o);
+	return has_room(o, l->answer_size);
 }
 
 /* ----- lanes ----- */
@@ -133,7 +201,7 @@ lane_add(rc_overlap *o, const rc_range *range, rc_region *border)
 
 	if (l == NULL)
 		return false;
-	l->scan = rc_regionscan_create(o->spec, range, o->cuts ? 0 : o->left, o->width > 1, o->stats);
+	l->scan = rc_regionscan_create(o->spec, range, o->cuts ? 0 : o->left, o->is_wide, o->stats);
 	if (l->scan == NULL)
 	{
 		rc_client_free(o->client, l);
@@ -152,20 +220,21 @@ lane_add(rc_overlap *o, const rc_range *range, rc_region *border)
 	return true;
 }
 
-/* Does the server have as many lanes at work as it may? */
+/* Starts the lane if it is the first, or if the window and its server have room.  Returns whether it has. */
 static bool
-is_busy(const rc_overlap *o, const rc_server_name *server)
+lane_start(rc_overlap *o, lane *l)
 {
-	int			busy = 0;
+	size_t		size;
 
-	for (size_t i = 0; i < o->n; i++)
-	{
-		const lane *l = o->lanes[i];
-
-		busy += rc_regionscan_working(l->scan) && !l->failed &&
-			l->server.port == server->port && strcmp(l->server.host, server->host) == 0;
-	}
-	return busy >= o->spec->scan_concurrency;
+	if (l != o->lanes[0] && l->server->tally >= o->spec->scan_concurrency)
+		return false;
+	size = next_answer_size(o);
+	if (l != o->lanes[0] && !has_room(o, size))
+		return false;
+	l->answer_size = size;
+	rc_regionscan_limit_answers(l->scan, size);
+	o->unstarted--;
+	return true;
 }
 
 /* ----- cutting ----- */
@@ -234,6 +303,7 @@ find_region(rc_overlap *o, rc_error *err)
 		mode = RC_LOCATE_BEFORE;
 	else if (!o->spec->reversed && (o->rest_is_cut || (rest->start.len == 0 && o->spec->whole)))
 		mode = RC_LOCATE_RUN;
+	o->locate.ahead = rc_readspec_ahead(o->spec, rest, o->rest_is_cut);
 	return rc_locate_step(&o->locate, o->spec->table, o->spec->reversed ? rest->stop : rest->start,
 						  mode, &o->retry, &o->found, err);
 }
@@ -254,8 +324,6 @@ cut(rc_overlap *o, rc_error *err)
 		/* the next look-up is another operation, however long the scan is */
 		rc_retry_progress(&o->retry);
 	}
-	if (o->cuts && o->n > 0 && is_busy(o, &o->found->server))
-		return RC_AGAIN;
 	piece = o->rest;
 	if (o->cuts)
 		all = cut_at(o, o->found, &piece);
@@ -269,16 +337,28 @@ cut(rc_overlap *o, rc_error *err)
 	return added ? RC_OK : rc_error_set(err, RC_NO_MEMORY, "out of memory");
 }
 
-/* Adds lanes as long as there are ranges and room. */
+/* Ranges that come from the host are taken only when they can be read at once, since other processes may take them. */
+static bool
+may_feed(const rc_overlap *o, size_t tallied)
+{
+	return o->n == 0 || o->spec->more_ranges == NULL ||
+		(o->n == tallied && o->unstarted == 0 && has_room(o, next_answer_size(o)));
+}
+
+/* Adds lanes as long as there are ranges, up to the width. */
 static void
 add_lanes(rc_overlap *o)
 {
-	while (!o->failed && o->n < o->width && (o->n == 0 || has_room(o)))
+	size_t		tallied = o->n;
+
+	while (!o->failed && o->n < o->width)
 	{
 		rc_status	status;
 
 		if (!o->has_rest)
 		{
+			if (!may_feed(o, tallied))
+				return;
 			o->fed = o->fed || !o->feed(o->feed_ctx, &o->rest);
 			if (o->fed)
 				return;
@@ -289,14 +369,6 @@ add_lanes(rc_overlap *o)
 		if (status == RC_AGAIN)
 			return;
 		o->failed = status != RC_OK;
-		/* its first call counts for the room that the next lane finds */
-		if (!o->failed && o->n > 0)
-		{
-			lane	   *l = o->lanes[o->n - 1];
-
-			status = rc_regionscan_advance(l->scan, &l->retry, true, &l->error);
-			l->failed = status != RC_OK && status != RC_AGAIN;
-		}
 	}
 }
 
@@ -305,31 +377,47 @@ add_lanes(rc_overlap *o)
 static void
 lane_advance(rc_overlap *o, lane *l)
 {
+	bool		was_at_work = is_at_work(l);
+	size_t		received = rc_regionscan_received(l->scan);
 	rc_status	status;
 
+	if (l->failed || (l->answer_size == 0 && !lane_start(o, l)))
+		return;
 	do
-		status = rc_regionscan_advance(l->scan, &l->retry, may_ask(o, l), &l->error);
-	while (status == RC_OK && rc_regionscan_can_ask(l->scan) && may_ask(o, l));
+	{
+		bool		ask = may_ask(o, l);
+
+		o->load -= rc_regionscan_load(l->scan);
+		status = rc_regionscan_advance(l->scan, &l->retry, ask, &l->error);
+		o->load += rc_regionscan_load(l->scan);
+	} while (status == RC_OK && rc_regionscan_can_ask(l->scan) && may_ask(o, l));
 	l->failed = status != RC_OK && status != RC_AGAIN;
+	if (l->server != NULL)
+		l->server->tally += is_at_work(l) - was_at_work;
+	if (rc_regionscan_received(l->scan) > received)
+		o->are_small = !rc_regionscan_working(l->scan) && rc_regionscan_received(l->scan) <= small_answer(o);
 }
 
 /* Takes what has come, and asks for what there is room for: first lanes first. */
 static void
 advance_all(rc_overlap *o)
 {
-	size_t		n = o->n;
 	rc_wait_kind kind = o->client->want_kind;
+	size_t		at = 0;
 
-	for (size_t i = 0; i < n; i++)
+	do
 	{
-		if (!o->lanes[i]->failed)
-			lane_advance(o, o->lanes[i]);
-		if (i == 0)
-			kind = o->client->want_kind;
-	}
-	add_lanes(o);
+		tally(o);
+		for (; at < o->n; at++)
+		{
+			lane_advance(o, o->lanes[at]);
+			if (at == 0)
+				kind = o->client->want_kind;
+		}
+		add_lanes(o);
+	} while (at < o->n);
 	/* whatever else is under way, the first lane is what is waited for */
-	if (n > 0)
+	if (o->n > 0)
 		o->client->want_kind = kind;
 }
 
@@ -392,8 +480,8 @@ next_answer(rc_overlap *o, const rc_row **row, rc_error *err)
 
 	if (status != RC_OK)
 		return status;
-	if (o->cuts && o->width < MOST_LANES)
-		o->width *= 2;
+	o->width = clamp(o->width * 2, 1, o->most_lanes);
+	o->is_wide = o->cuts;
 	/* while these rows are read the servers are to be at work */
 	rc_client_pump(o->client);
 	advance_all(o);
@@ -465,7 +553,11 @@ rc_overlap_create(const rc_readspec *spec, bool (*feed) (void *ctx, rc_range *ra
 				  void *feed_ctx, uint64_t limit, rc_scanner_stats *stats)
 {
 	rc_client  *client = spec->client;
-	rc_overlap *o = rc_client_alloc(client, sizeof(rc_overlap));
+	bool		cuts = !spec->meta && (limit == 0 || limit > SMALL_LIMIT);
+
+	/* a lane that keeps to the limit must be the only one */
+	size_t		most_lanes = cuts && spec->scan_window > 0 ? clamp(spec->scan_window / LEAST_ANSWER, LEAST_LANES, MOST_LANES) : 1;
+	rc_overlap *o = rc_client_alloc(client, sizeof(rc_overlap) + most_lanes * sizeof(lane *));
 
 	if (o == NULL)
 		return NULL;
@@ -475,9 +567,10 @@ rc_overlap_create(const rc_readspec *spec, bool (*feed) (void *ctx, rc_range *ra
 	o->feed = feed;
 	o->feed_ctx = feed_ctx;
 	o->limit = o->left = limit;
-	o->cuts = !spec->meta && (limit == 0 || limit > SMALL_LIMIT);
-	/* a lane that keeps to the limit must be the only one */
-	o->width = o->cuts && spec->whole ? MOST_LANES : 1;
+	o->cuts = cuts;
+	o->most_lanes = most_lanes;
+	o->width = spec->whole ? most_lanes : 1;
+	o->is_wide = cuts && spec->whole;
 	rc_locate_init(&o->locate, client);
 	rc_retry_init(&o->retry, client);
 	o->retry.patience = spec->patience;

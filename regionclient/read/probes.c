@@ -135,6 +135,11 @@ step_all(rc_probes *probes, rc_error *err)
 			continue;
 		status = rc_overlap_step(one->scan, one->fresh, &one->row, err);
 		one->fresh = false;
+		if (status == RC_OPERATION_TIMEOUT && probes->spec.skips_silent)
+		{
+			probes->stats.skipped++;
+			status = RC_OK;
+		}
 		if (status != RC_OK && status != RC_AGAIN)
 			return status;
 		one->ready = status == RC_OK;

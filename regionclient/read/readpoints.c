@@ -123,7 +123,7 @@ ask(rc_client *client, point_lane *lane, rc_bytes key, rc_error *err)
 	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
 	rc_request	request = {.method = "Scan",.param = &param.base,.kind = RC_WAIT_SCAN_OPEN,.region = lane->region->name};
 	rc_link    *link;
-	rc_status	status = rc_link_get(client, lane->region->server.host, lane->region->server.port, "ClientService", &link, err);
+	rc_status	status = rc_link_get(client, lane->region->server->name.host, lane->region->server->name.port, "ClientService", &link, err);
 
 	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
 	region.value = rc_binary_data(lane->region->name);
@@ -152,7 +152,7 @@ take_answer(rc_readpoints *points, point_lane *lane, rc_error *err)
 	if (!rc_field_find_varint(lane->call->response.message, READ_POINT, &point))
 	{
 		rc_error_set(err, RC_PROTOCOL, "malformed answer to a scan");
-		rc_link_blame(points->client, lane->region->server.host, lane->region->server.port, err);
+		rc_link_blame(points->client, lane->region->server->name.host, lane->region->server->name.port, err);
 		return RC_PROTOCOL;
 	}
 	for (; lane->from < lane->to; lane->from++)
@@ -179,7 +179,7 @@ give_up(rc_readpoints *points, point_lane *lane)
 static bool
 is_on_silent_server(const rc_readpoints *points, const rc_region *region)
 {
-	return region->server.port == points->silent.port && strcmp(region->server.host, points->silent.host) == 0;
+	return region->server->name.port == points->silent.port && strcmp(region->server->name.host, points->silent.host) == 0;
 }
 
 /* RC_OK: the lane has got further; RC_AGAIN: it waits. */
@@ -216,7 +216,7 @@ step(rc_readpoints *points, point_lane *lane, rc_error *err)
 	/* The region may be elsewhere by the next question. */
 	if (why.status == RC_RPC_TIMEOUT)
 	{
-		points->silent = lane->region->server;
+		points->silent = lane->region->server->name;
 		rc_regions_evict(points->client->regions, lane->region);
 	}
 	rc_locate_learn(lane->region, &why, &lane->retry);

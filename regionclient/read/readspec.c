@@ -291,6 +291,24 @@ set_flag(rc_readspec *spec, const char *name)
 	spec->attributes[spec->nattributes++] = flag;
 }
 
+static void
+set_ahead(rc_readspec *spec)
+{
+	size_t		buckets = spec->salt_buckets > 0 ? (size_t) spec->salt_buckets : 1;
+
+	spec->ahead.wanted = spec->more_ranges != NULL || spec->nranges * buckets >= RC_LOCATE_MANY;
+	if (spec->ahead.wanted && spec->more_ranges == NULL && spec->salt_buckets == 0 && !spec->as_listed)
+		spec->ahead.until = spec->ranges[spec->nranges - 1].stop;
+}
+
+rc_locate_ahead
+rc_readspec_ahead(const rc_readspec *spec, const rc_range *range, bool goes_on)
+{
+	if (spec->ahead.wanted)
+		return spec->ahead;
+	return (rc_locate_ahead) {.wanted = goes_on && spec->reversed,.all = spec->whole,.until = range->stop};
+}
+
 rc_status
 rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_error *err)
 {
@@ -307,6 +325,9 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	spec->any_order = read->any_order;
 	spec->scan_window = read->scan_window;
 	spec->scan_concurrency = read->scan_concurrency > 0 ? read->scan_concurrency : 1;
+	spec->scan_width = read->scan_width;
+	spec->small_rows = read->small_rows;
+	spec->skips_silent = read->skips_silent;
 	spec->max_versions = read->max_versions > 0 ? (uint32_t) read->max_versions : 1;
 	spec->cache_blocks = read->cache_blocks;
 	spec->patience = read->patience;
@@ -331,6 +352,8 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	status = copy_table(spec, read->table, err);
 	if (status == RC_OK && (!copy_columns(spec, read) || !copy_ranges(spec, read)))
 		status = no_memory(err);
+	if (status == RC_OK)
+		set_ahead(spec);
 	if (status == RC_OK)
 		status = copy_filter(spec, read->filter, err);
 	if (status == RC_OK && client->snapshot != NULL)

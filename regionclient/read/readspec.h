@@ -5,7 +5,7 @@
 #ifndef RC_READSPEC_H
 #define RC_READSPEC_H
 
-#include "regionclient/base/core.h"
+#include "regionclient/cluster/locate.h"
 #include "regionclient/wire/tablename.h"
 #include "regionclient/wire/wire.pb-c.h"
 
@@ -27,6 +27,10 @@ typedef struct rc_readspec
 	bool		any_order;
 	size_t		scan_window;
 	int			scan_concurrency;
+	size_t		scan_width;		/* see rc_read, as for the next two */
+	bool		small_rows;
+	bool		skips_silent;
+	rc_locate_ahead ahead;		/* It is wanted if the read has many ranges. */
 	size_t		fetch_bytes;	/* wanted in one answer of a scan */
 	uint32_t	first_rows;		/* that may be enough: small answers come first; 0: as ever */
 	bool		one_by_one;		/* no answer is asked for before the rows of the last are out */
@@ -59,6 +63,9 @@ typedef struct rc_readspec
 extern rc_status rc_readspec_init(rc_readspec *spec, rc_client *client,
 								  const rc_read *read, rc_error *err);
 extern void rc_readspec_free(rc_readspec *spec);
+
+/* Returns which regions a scan will want after its next one.  `goes_on` means that it has left a region. */
+extern rc_locate_ahead rc_readspec_ahead(const rc_readspec *spec, const rc_range *range, bool goes_on);
 
 /* Does the read ask for cells of this family? */
 extern bool rc_readspec_wants(const rc_readspec *spec, rc_bytes family);

@@ -26,6 +26,7 @@
  */
 #include "regionscan.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "regionclient/link/link.h"
@@ -80,6 +81,8 @@ struct rc_regionscan
 	bool		scanner_open;	/* on the server, as far as we know */
 	uint64_t	scanner_id;
 	uint64_t	next_seq;
+	size_t		fetch_bytes;	/* wanted in one answer */
+	size_t		received;
 	uint32_t	rows_wanted;
 	uint32_t	limit_sent;		/* rows after which the server was to end the scan; 0: none */
 	bool		marked;			/* the last row of the scanner came as one that may go on */
@@ -223,8 +226,7 @@ fill_scan(const rc_regionscan *scan, Htable__Wire__Scan *message, const rc_place
 	message->has_cache_blocks = true;
 	message->cache_blocks = spec->cache_blocks;
 	message->has_max_result_size = true;
-	message->max_result_size = smaller(scan->spec->fetch_bytes,
-									   scan->client->config.max_response_size);
+	message->max_result_size = smaller(scan->fetch_bytes, scan->client->config.max_response_size);
 	message->has_reversed = message->reversed = scan->reversed;
 	message->has_start_row = !at->unbounded;
 	message->start_row = rc_binary_data(at->key);
@@ -259,9 +261,10 @@ send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *mess
 	request.kind = scan->call_opens ? RC_WAIT_SCAN_OPEN : RC_WAIT_SCAN_NEXT;
 	request.region = scan->region->name;
 	request.param = &message->base;
+	request.deadline = rc_retry_deadline(retry);
 	request.priority = scan->region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
 	scan->phase = SCAN_WAIT;
-	status = rc_link_get(scan->client, scan->region->server.host, scan->region->server.port,
+	status = rc_link_get(scan->client, scan->region->server->name.host, scan->region->server->name.port,
 						 SERVICE, &link, &scan->send_error);
 	if (status == RC_OK)
 		status = rc_link_send(link, &request, rc_retry_call_expires(retry), &scan->call,
@@ -309,7 +312,7 @@ send_next(rc_regionscan *scan, rc_retry *retry)
 static rc_link *
 region_link(const rc_regionscan *scan)
 {
-	return rc_link_find(scan->client, scan->region->server.host, scan->region->server.port, SERVICE);
+	return rc_link_find(scan->client, scan->region->server->name.host, scan->region->server->name.port, SERVICE);
 }
 
 static void
@@ -407,6 +410,7 @@ take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 
 	scan->call = NULL;
 	scan->stats->bytes += call->size;
+	scan->received += call->size;
 	scan->quick = rc_client_now(scan->client) - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
 	status = take_message(scan, call, scan->call_opens, err);
 	if (status != RC_OK)
@@ -486,14 +490,17 @@ step_open(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	}
 	if (scan->reversed && (at.unbounded || !at.inclusive))
 		mode = RC_LOCATE_BEFORE;
-	else if (scan->place.starts_region && !is_short(scan))
+	else if (scan->place.starts_region && (!is_short(scan) || scan->region != NULL))
 		mode = RC_LOCATE_RUN;
+	scan->locate.ahead = rc_readspec_ahead(scan->spec, &scan->range, scan->region != NULL);
 	status = rc_locate_step(&scan->locate, scan->spec->table,
 							at.unbounded ? rc_bytes_of(NULL, 0) : at.key, mode, retry, &region, err);
 	if (status != RC_OK)
 		return status;
 	rc_region_unref(scan->region);
 	scan->region = region;
+	if (scan->spec->skips_silent && rc_server_is_skipped(region->server, scan->spec->patience))
+		return rc_error_set(err, RC_OPERATION_TIMEOUT, "server did not answer in time");
 	send_open(scan, retry);
 	return RC_OK;
 }
@@ -581,9 +588,21 @@ blame(rc_regionscan *scan, const rc_region *region, rc_error *err)
 {
 	if (region == NULL || (err->status != RC_PROTOCOL && err->status != RC_TOO_LARGE))
 		return;
-	rc_link_blame(scan->client, region->server.host, region->server.port, err);
+	rc_link_blame(scan->client, region->server->name.host, region->server->name.port, err);
 	if (err->status == RC_PROTOCOL && !scan->spec->meta)
 		rc_regions_evict(scan->client->regions, region);
+}
+
+/* The scan's time is up.  If the server of its region is the reason, other ranges need not wait for that. */
+static void
+skip_server(const rc_regionscan *scan, const rc_error *err)
+{
+	rc_server  *server = scan->region->server;
+	char		name[sizeof(err->server)];
+
+	snprintf(name, sizeof(name), "%s:%u", server->name.host, server->name.port);
+	if (strcmp(name, err->server) == 0)
+		rc_server_skip(server, err->elapsed);
 }
 
 rc_status
@@ -593,7 +612,21 @@ rc_regionscan_advance(rc_regionscan *scan, rc_retry *retry, bool ask, rc_error *
 
 	if (status != RC_OK && status != RC_AGAIN)
 		blame(scan, scan->region, err);
+	if (status == RC_OPERATION_TIMEOUT && scan->spec->skips_silent && scan->region != NULL)
+		skip_server(scan, err);
 	return status;
+}
+
+void
+rc_regionscan_limit_answers(rc_regionscan *scan, size_t bytes)
+{
+	scan->fetch_bytes = bytes;
+}
+
+size_t
+rc_regionscan_received(const rc_regionscan *scan)
+{
+	return scan->received;
 }
 
 size_t
@@ -602,7 +635,7 @@ rc_regionscan_load(const rc_regionscan *scan)
 	size_t		load = scan->rows.waiting_bytes;
 
 	if (scan->call != NULL)
-		load += scan->call->done ? scan->call->size : scan->spec->fetch_bytes;
+		load += scan->call->done ? scan->call->size : scan->fetch_bytes;
 	return load;
 }
 
@@ -696,6 +729,7 @@ rc_regionscan_create(const rc_readspec *spec, const rc_range *range,
 	/* a server would count rows that are left out here */
 	scan->limited = limit > 0 && !rc_readspec_picks(spec, range);
 	scan->left = limit;
+	scan->fetch_bytes = spec->fetch_bytes;
 	scan->rows_wanted = first_answer(spec, wide);
 	rc_buf_init(&scan->asked_stop, &client->host);
 	rc_locate_init(&scan->locate, client);

@@ -18,6 +18,12 @@ typedef struct rc_regionscan rc_regionscan;
 extern rc_regionscan *rc_regionscan_create(const rc_readspec *spec, const rc_range *range,
 										   uint64_t limit, bool wide, rc_scanner_stats *stats);
 
+/* Has the scan ask for answers of at most so many bytes, in place of fetch_bytes.  It must not have begun. */
+extern void rc_regionscan_limit_answers(rc_regionscan *scan, size_t bytes);
+
+/* Returns the bytes of all its answers so far. */
+extern size_t rc_regionscan_received(const rc_regionscan *scan);
+
 /*
  * Takes what has come and does what is to be done, without waiting.  ask: one
  * more answer may be asked for (see can_ask).  RC_AGAIN: something is on its

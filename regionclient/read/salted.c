@@ -25,7 +25,7 @@
 
 #include "series.h"
 
-/* Calls on their way at a time: a region server has 30 handlers, for all. */
+/* Calls on their way at a time, or one for each server if that is more: a region server has 30 handlers, for all. */
 #define MOST_CALLS		16
 
 /* Ranges read at a time, over all buckets. */
@@ -316,7 +316,7 @@ await_buckets(rc_salted *salted, rc_error *err)
 	uint64_t	arrivals = salted->client->arrivals;
 	size_t		i = 0;
 
-	while (i < salted->nawaited && i < MOST_CALLS)
+	while (i < salted->nawaited && (i < MOST_CALLS || i < salted->client->region_servers))
 	{
 		bucket	   *b = salted->awaited[i];
 		rc_status	status = bucket_step(salted, b, err);
@@ -328,7 +328,8 @@ await_buckets(rc_salted *salted, rc_error *err)
 		}
 		if (status != RC_OK)
 			return status;
-		salted->awaited[i] = salted->awaited[--salted->nawaited];
+		/* Buckets begin in their order, in which their regions are prefetched. */
+		memmove(&salted->awaited[i], &salted->awaited[i + 1], (--salted->nawaited - i) * sizeof(bucket *));
 		if (b->row != NULL)
 			heap_add(salted, b);
 	}

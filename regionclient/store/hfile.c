@@ -55,7 +55,7 @@ rc_hfile_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_erro
 
 	if (status != RC_OK)
 		return status;
-	if (file->fd < 0 && snapshot->descriptors < MOST_DESCRIPTORS && snapshot->host->fd_acquire(snapshot->host->ctx))
+	if (file->fd < 0 && snapshot->descriptors < MOST_DESCRIPTORS && snapshot->host->fd_acquire(snapshot->host->ctx, true))
 	{
 		file->fd = fd;
 		snapshot->descriptors++;

@@ -238,14 +238,16 @@ static int
 print_sizes(const options *o, rc_client *client, rc_error *err)
 {
 	rc_sizing  *sizing;
-	const rc_region_size *regions;
-	size_t		n;
-	rc_status	status = rc_sizing_open(client, o->read.table, &sizing, err);
+	rc_sizing_request request = {o->read.table,.servers = 64};
+	const rc_table_sizes *sizes;
+	rc_status	status = rc_sizing_open(client, &request, &sizing, err);
 
 	if (status == RC_OK)
-		status = rc_sizing_read(sizing, &regions, &n, err);
-	for (size_t i = 0; status == RC_OK && i < n; i++)
+		status = rc_sizing_read(sizing, &sizes, err);
+	for (size_t i = 0; status == RC_OK && i < sizes->n; i++)
 	{
+		const rc_region_size *regions = sizes->regions;
+
 		print_bytes(regions[i].start);
 		if (regions[i].known)
 			printf(" stored %llu MB, memory %llu MB\n", (unsigned long long) regions[i].stored_mb,

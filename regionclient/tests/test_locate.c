@@ -20,20 +20,16 @@ static void
 insert(const char *start, const char *end, uint64_t seqnum, uint16_t port)
 {
 	char		name[64];
-	rc_region	from = {0};
-	rc_region  *region;
+	rc_location from = {.seqnum = seqnum};
 
 	snprintf(name, sizeof(name), "t,%s,%s.", start, end);
 	from.table = rc_bytes_cstr("t");
 	from.name = rc_bytes_cstr(name);
 	from.start = rc_bytes_cstr(start);
 	from.end = rc_bytes_cstr(end);
-	from.seqnum = seqnum;
 	strcpy(from.server.host, "h");
 	from.server.port = port;
-	region = rc_region_create(client, &from);
-	rc_regions_insert(client->regions, region);
-	rc_region_unref(region);
+	rc_region_unref(rc_regions_learn(client->regions, &from, true));
 }
 
 /* The start of the region found, "-" when there is none. */
@@ -80,7 +76,8 @@ full_cache(void)
 			ok(at("k000000", "k000000"), "as many regions as that are known together");
 	}
 	ok(known, "the last region told of is always known");
-	ok(at("k000000", "-") && at("k065535", "-") && at("k065536", "k065536"), "a full cache begins anew");
+	ok(at("k000001", "-") && at("k000000", "k000000") && at("k065536", "k065536"),
+	   "a full cache drops the regions that were used longest ago, and keeps the others");
 	rc_client_close(client);
 	fake_stop(&server);
 }
@@ -107,11 +104,11 @@ cache(void)
 	insert("", "f", 3, 1);
 	ok(at("c", "") && at("e", "") && at("f", "f"), "a merged region replaces its parents");
 	insert("", "f", 2, 9);
-	ok(rc_regions_at(client->regions, rc_bytes_cstr("t"), rc_bytes_cstr("c"))->server.port == 1,
+	ok(rc_regions_at(client->regions, rc_bytes_cstr("t"), rc_bytes_cstr("c"))->server->name.port == 1,
 	   "an older location does not replace a newer one");
 	old = rc_region_ref(rc_regions_at(client->regions, rc_bytes_cstr("t"), rc_bytes_cstr("c")));
 	rc_regions_move(client->regions, old, "other:16020");
-	ok(rc_regions_at(client->regions, rc_bytes_cstr("t"), rc_bytes_cstr("c"))->server.port == 16020,
+	ok(rc_regions_at(client->regions, rc_bytes_cstr("t"), rc_bytes_cstr("c"))->server->name.port == 16020,
 	   "a moved region is taken where it went");
 	rc_regions_evict(client->regions, old);
 	ok(at("c", ""), "a stale failure does not evict the new location");
@@ -482,11 +479,11 @@ walks(void)
 	rc_client_close(client);
 	client = check_open(&server);
 	ok(rc_regionwalk_open(client, rc_bytes_cstr("t"), &w, &err) == RC_OK &&
-	   rc_regionwalk_seek(w, rc_bytes_cstr("r0075"), &err) == RC_OK &&
+	   rc_regionwalk_seek(w, rc_bytes_cstr("r0075"), rc_bytes_cstr(""), &err) == RC_OK &&
 	   next_starts(w, 7) && next_starts(w, 8) && next_starts(w, 9) && next_ends(w), "a walk from a key on");
-	ok(rc_regionwalk_seek(w, rc_bytes_cstr("r0020"), &err) == RC_OK && next_starts(w, 2) && next_starts(w, 3),
+	ok(rc_regionwalk_seek(w, rc_bytes_cstr("r0020"), rc_bytes_cstr(""), &err) == RC_OK && next_starts(w, 2) && next_starts(w, 3),
 	   "... and from another, which begins a region");
-	ok(rc_regionwalk_seek(w, rc_bytes_cstr(""), &err) == RC_OK && next_starts(w, 0) && next_starts(w, 1),
+	ok(rc_regionwalk_seek(w, rc_bytes_cstr(""), rc_bytes_cstr(""), &err) == RC_OK && next_starts(w, 0) && next_starts(w, 1),
 	   "... and from the first");
 	rc_regionwalk_close(w);
 	rc_client_close(client);

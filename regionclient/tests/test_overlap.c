@@ -61,7 +61,9 @@ bounds(void)
 	regions_at_a_time(8, 4, 3, 4);
 	regions_at_a_time(8, 2, 2, 2);
 	regions_at_a_time(16, 8, 6, 8);
-	regions_at_a_time(2, 8, 2, 2);
+	/* Once the regions have proved small, answers of half the size are asked for. */
+	regions_at_a_time(1, 8, 2, 2);
+	regions_at_a_time(2, 8, 3, 4);
 	regions_at_a_time(0, 8, 1, 1);
 }
 

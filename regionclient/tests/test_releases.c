@@ -334,13 +334,12 @@ master(int release)
 static void
 small_regions(void)
 {
-	const rc_region_size *sizes;
+	const rc_table_sizes *sizes;
 	rc_sizing  *sizing;
-	size_t		n;
 
 	begin_release(HBASE_2_4_9, 1);
-	rc_sizing_open(client, rc_bytes_cstr("t"), &sizing, &err);
-	ok(rc_sizing_read(sizing, &sizes, &n, &err) == RC_OK && sizes[0].stored_mb == 1, "a region with files of 0 MB is not empty");
+	rc_sizing_open(client, &(rc_sizing_request) {.table = rc_bytes_cstr("t"),.servers = 8}, &sizing, &err);
+	ok(rc_sizing_read(sizing, &sizes, &err) == RC_OK && sizes->regions[0].stored_mb == 1, "a region with files of 0 MB is not empty");
 	rc_sizing_close(sizing);
 	end();
 }

@@ -15,6 +15,7 @@ static rc_error err;
 static int	interrupts;
 static const rc_region_size *sizes;
 static size_t nsizes;
+static const rc_sizing_request whole_table = {.table = {(const uint8_t *) "t", 1},.servers = 8};
 
 /* ----- the answer ----- */
 
@@ -114,12 +115,15 @@ end(rc_sizing *sizing)
 static rc_status
 read_sizes(rc_sizing **sizing)
 {
-	rc_status	status = rc_sizing_open(client, rc_bytes_cstr("t"), sizing, &err);
+	const rc_table_sizes *all;
+	rc_status	status = rc_sizing_open(client, &whole_table, sizing, &err);
 
 	if (status != RC_OK)
 		return status;
-	while ((status = rc_sizing_read(*sizing, &sizes, &nsizes, &err)) == RC_INTERRUPTED)
+	while ((status = rc_sizing_read(*sizing, &all, &err)) == RC_INTERRUPTED)
 		interrupts++;
+	sizes = all->regions;
+	nsizes = all->n;
 	return status;
 }
 
@@ -146,6 +150,7 @@ are_right(size_t n, size_t unknown)
 static void
 asked(void)
 {
+	const rc_table_sizes *all;
 	rc_sizing  *sizing;
 	rc_status	status;
 
@@ -164,8 +169,8 @@ asked(void)
 
 	begin(4);
 	server.interrupt_every = 1;
-	rc_sizing_open(client, rc_bytes_cstr("t"), &sizing, &err);
-	ok(rc_sizing_read(sizing, &sizes, &nsizes, &err) == RC_INTERRUPTED, "closing in the middle of it");
+	rc_sizing_open(client, &whole_table, &sizing, &err);
+	ok(rc_sizing_read(sizing, &all, &err) == RC_INTERRUPTED, "closing in the middle of it");
 	end(sizing);
 
 	begin(1);

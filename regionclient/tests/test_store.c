@@ -42,9 +42,10 @@ crc32c(const void *data, size_t len)
 }
 
 static bool
-acquire(void *ctx)
+acquire(void *ctx, bool can_wait)
 {
 	(void) ctx;
+	(void) can_wait;
 	return descriptors > 0 && descriptors-- > 0;
 }
 

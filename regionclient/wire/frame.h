@@ -36,7 +36,8 @@ typedef struct rc_request
 	uint32_t	priority;
 	uint32_t	timeout;		/* ms the server may take, 0 = not sent */
 	bool		once;			/* for link.c: not to be sent any more once its call is given up */
-	rc_wait_kind kind;			/* likewise: what is waited for */
+	int64_t		deadline;		/* A wait for a descriptor postpones the call's end up to this time; 0 means never. */
+	rc_wait_kind kind;			/* what is waited for */
 	rc_bytes	region;			/* ... and the name of the (first) region it is about, or empty */
 } rc_request;
 

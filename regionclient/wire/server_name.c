@@ -50,3 +50,14 @@ rc_cluster_set_id(rc_cluster *cluster, rc_bytes id)
 	rc_text_copy(cluster->id, sizeof(cluster->id), id);
 	return true;
 }
+
+void
+rc_cluster_add_meta_replica(rc_cluster *cluster, uint16_t id, const rc_server_name *server)
+{
+	int			i = 0;
+
+	while (i < RC_META_REPLICAS && cluster->meta_replicas[i].server.port != 0)
+		i++;
+	if (i < RC_META_REPLICAS)
+		cluster->meta_replicas[i] = (rc_meta_replica) {*server, id};
+}

@@ -12,6 +12,9 @@ extern bool rc_server_name_parse(rc_bytes message, rc_server_name *server);
 
 extern bool rc_server_name_equal(const rc_server_name *a, const rc_server_name *b);
 
+/* Adds a secondary replica of hbase:meta, unless the cluster has as many as are used. */
+extern void rc_cluster_add_meta_replica(rc_cluster *cluster, uint16_t id, const rc_server_name *server);
+
 /* Takes over a cluster id as a server sends it; false when it is too long or holds a zero. */
 extern bool rc_cluster_set_id(rc_cluster *cluster, rc_bytes id);
 

@@ -37,6 +37,8 @@ struct rc_multirow
 	size_t		least;			/* ... if there are so many */
 	bool		asks;			/* The caller only wants to know whether the endpoint is there. */
 	bool		probes;			/* The call is that question, which may also precede a write. */
+	uintptr_t	checked_from;	/* The actions between these addresses have been checked. */
+	uintptr_t	checked_to;
 	rc_buf		message;
 };
 
@@ -162,7 +164,7 @@ record_answer(rc_link *link, rc_call *call)
 static rc_status
 send_call(rc_multirow *m, const rc_action *actions, rc_error *err)
 {
-	const rc_server_name *server = &m->region->server;
+	const rc_server_name *server = &m->region->server->name;
 	rc_request	request = {.method = "ExecService",.once = true,.kind = RC_WAIT_WRITE,.region = m->region->name};
 	rc_link    *link;
 	rc_status	status = rc_link_get(m->client, server->host, server->port, SERVICE, &link, err);
@@ -266,7 +268,7 @@ step(rc_multirow *m, const rc_action *actions, size_t n, bool *lost, rc_error *e
 static rc_status
 take_answer(rc_multirow *m, bool *held, rc_error *err)
 {
-	const rc_server_name server = m->region->server;
+	const rc_server_name server = m->region->server->name;
 	bool		tested;
 	bool		good = rc_mutate_rows_answer(m->call->response.message, &tested, held);
 
@@ -329,6 +331,25 @@ rc_multirow_ask(rc_multirow *multirow, rc_bytes key, bool *there, rc_error *err)
 	return status == RC_NO_SUCH_SERVICE || status == RC_TOO_OLD ? RC_OK : status;
 }
 
+/* The rest of the actions that were checked before is not checked again. */
+static rc_status
+check_actions(rc_multirow *m, const rc_action *actions, size_t n, rc_error *err)
+{
+	if ((uintptr_t) actions > m->checked_from && (uintptr_t) (actions + n) == m->checked_to)
+		return RC_OK;
+	m->checked_to = 0;
+	for (size_t i = 0; i < n; i++)
+	{
+		rc_status	status = actions[i].nmutations > 0 ? rc_action_check(&actions[i], MAX_CELL_SIZE, err) : RC_OK;
+
+		if (status != RC_OK)
+			return status;
+	}
+	m->checked_from = (uintptr_t) actions;
+	m->checked_to = (uintptr_t) (actions + n);
+	return RC_OK;
+}
+
 rc_status
 rc_multirow_write(rc_multirow *multirow, const rc_action *actions, size_t n, size_t least, size_t *taken,
 				  rc_outcome *outcome, rc_error *err)
@@ -338,10 +359,9 @@ rc_multirow_write(rc_multirow *multirow, const rc_action *actions, size_t n, siz
 	rc_status	status;
 
 	if (!multirow->interrupted)
-		multirow->n = 1;
-	for (size_t i = 0; i < n && !multirow->interrupted; i++)
 	{
-		status = actions[i].nmutations > 0 ? rc_action_check(&actions[i], MAX_CELL_SIZE, err) : RC_OK;
+		multirow->n = 1;
+		status = check_actions(multirow, actions, n, err);
 		if (status != RC_OK)
 			return status;
 	}

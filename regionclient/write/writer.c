@@ -74,7 +74,7 @@ leave(rc_writer *writer)
 
 /* Does all that can be done without waiting. */
 static void
-advance(rc_writer *writer, bool push)
+advance(rc_writer *writer, write_push push)
 {
 	do
 	{
@@ -90,7 +90,7 @@ static void
 want(rc_writer *writer)
 {
 	rc_client  *client = writer->client;
-	int64_t		now = rc_client_now(client);
+	int64_t		now = writer->sent_at;
 
 	for (write_target *target = writer->targets; target != NULL; target = target->next)
 	{
@@ -103,8 +103,11 @@ want(rc_writer *writer)
 		}
 		if (target->wake > now)
 			rc_client_want(client, target->wake, RC_WAIT_BACKOFF);
-		for (write_lane *lane = target->ready; lane != NULL && target->wake <= now; lane = lane->next_ready)
-			rc_client_want(client, lane->wake, RC_WAIT_BACKOFF);
+		else if (target->lanes_wake > now)
+		{
+			for (write_lane *lane = target->ready; lane != NULL; lane = lane->next_ready)
+				rc_client_want(client, lane->wake > now ? lane->wake : INT64_MAX, RC_WAIT_BACKOFF);
+		}
 	}
 	if (writer->flying != NULL)
 		rc_client_want(client, INT64_MAX, rc_call_wait_kind(writer->flying->call));
@@ -126,7 +129,7 @@ look(rc_writer *writer)
 	writer->unpolled = 0;
 	resume(writer);
 	rc_client_look(writer->client);
-	advance(writer, false);
+	advance(writer, PUSH_NONE);
 	leave(writer);
 }
 
@@ -286,7 +289,7 @@ make_room(rc_writer *writer, size_t size, rc_error *err)
 	resume(writer);
 	while (status == RC_OK)
 	{
-		advance(writer, true);
+		advance(writer, PUSH_FULLEST);
 		if (has_room(writer, size))
 			break;
 		status = wait(writer, err);
@@ -471,7 +474,7 @@ rc_writer_flush(rc_writer *writer, rc_error *err)
 	resume(writer);
 	for (;;)
 	{
-		advance(writer, true);
+		advance(writer, PUSH_ALL);
 		if (writer->open == 0)
 			break;
 		status = wait(writer, err);
@@ -512,6 +515,7 @@ rc_writer_halt(rc_writer *writer)
 	drop_given(writer);
 	writer->halted = true;
 	rc_locate_reset(&writer->locate);
+	writer->nsorted = 0;
 	halt_held(writer);
 	while ((action = rc_write_lanes_drain(writer)) != NULL)
 		write_list_put(&writer->unplaced, action);

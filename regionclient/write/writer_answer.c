@@ -213,7 +213,7 @@ unknown(rc_writer *writer, write_action *action, rc_status status, const char *w
 	rc_error	err;
 
 	rc_error_set(&err, status, "%s", what);
-	snprintf(err.server, sizeof(err.server), "%s:%u", target->server.host, target->server.port);
+	snprintf(err.server, sizeof(err.server), "%s:%u", target->server->name.host, target->server->name.port);
 	rc_write_finish(writer, action, RC_UNKNOWN, rc_write_error(writer, &err, failures));
 }
 
@@ -387,6 +387,8 @@ batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool un
 	}
 	for (size_t i = 0; i < batch->nparts; i++)
 		learn(writer, batch, &batch->parts[i], why);
+	if (rc_region_is_doubted(batch->parts[0].region))
+		rc_write_lanes_doubt(writer);
 	for (size_t i = 0; i < batch->n; i++)
 		rc_write_failed(writer, batch->actions[i], why, untouched ? DOUBT_NONE : DOUBT_ALL, failures);
 	if (why->status != RC_QUEUE_FULL)
@@ -415,7 +417,7 @@ batch_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
 	for (size_t i = 0; i < batch->n; i++)
 		unknown(writer, batch->actions[i], RC_PROTOCOL, "malformed response to Multi", failures);
 	rc_error_set(&err, RC_PROTOCOL, "malformed response to Multi");
-	rc_link_blame(writer->client, target->server.host, target->server.port, &err);
+	rc_link_blame(writer->client, target->server->name.host, target->server->name.port, &err);
 }
 
 static void

@@ -16,6 +16,9 @@
 
 #define LEAST_ATOMIC	16
 
+/* While the window is full, batches that are not are sent until so small a part of it is in flight. */
+#define FLYING_PART		3
+
 /* ----- which actions go into a batch ----- */
 
 static size_t
@@ -48,7 +51,7 @@ batch_get(rc_writer *writer, size_t n)
 		batch->blocks = (rc_bytes *) (batch->parts + n);
 		batch->actions = (write_action **) (batch->blocks + n);
 	}
-	batch->n = batch->nparts = batch->bytes = 0;
+	batch->n = batch->nparts = batch->bytes = batch->flying_bytes = 0;
 	batch->call = NULL;
 	batch->single = false;
 	return batch;
@@ -59,6 +62,7 @@ rc_write_batch_recycle(rc_writer *writer, write_batch *batch)
 {
 	for (size_t i = 0; i < batch->nparts; i++)
 		rc_region_unref(batch->parts[i].region);
+	writer->flying_bytes -= batch->flying_bytes;
 	batch->next = writer->spare;
 	writer->spare = batch;
 }
@@ -208,6 +212,7 @@ send_batch(rc_writer *writer, write_batch *batch, rc_link *link)
 	request.cells = batch->blocks;
 	request.ncells = batch->n;
 	request.once = true;
+	request.deadline = rc_client_deadline(writer->client, writer->sent_at);
 	return rc_link_send(link, &request, rc_write_call_expires(writer->client), &batch->call, &batch->send_error);
 }
 
@@ -220,12 +225,14 @@ batch_sent(rc_writer *writer, write_batch *batch)
 		{
 			write_action *action = batch->actions[batch->parts[i].first + j];
 
+			batch->flying_bytes += action->size;
 			rc_write_expose(writer, action, true);
 			if (action->doubtful)
 				continue;
 			action->sent_to = batch->target;
 			action->sent_seqnum = batch->parts[i].region->seqnum;
 		}
+	writer->flying_bytes += batch->flying_bytes;
 	writer->stats.rpcs++;
 	writer->stats.bytes += batch->bytes;
 }
@@ -269,21 +276,28 @@ send_from(rc_writer *writer, write_lane *lane, rc_link *link, bool single, const
 		batch_sent(writer, batch);
 }
 
+/* Returns the first lane of the server that does not rest, or NULL. */
+static write_lane *
+first_awake(const write_target *target, int64_t now)
+{
+	write_lane *lane = target->ready;
+
+	while (lane != NULL && lane->wake > now)
+		lane = lane->next_ready;
+	return lane;
+}
+
 /* Does what the first waiting action of the server needs.  Returns false if nothing can be done now. */
 static bool
 send_one(rc_writer *writer, write_target *target, int64_t now)
 {
-	write_lane *lane = target->ready;
+	write_lane *lane = first_awake(target, now);
 	write_form	form = FORM_BATCH;
 	rc_capability needed;
 	rc_link    *link;
 	rc_error	why;
 
-	while (lane != NULL && lane->wake > now)
-		lane = lane->next_ready;
-	if (lane == NULL)
-		return false;
-	if (rc_link_get(writer->client, target->server.host, target->server.port, SERVICE, &link, &why) == RC_OK)
+	if (rc_link_get(writer->client, target->server->name.host, target->server->name.port, SERVICE, &link, &why) == RC_OK)
 		form = rc_write_form(rc_link_capabilities(link), lane->list.first, &needed);
 	else
 		link = NULL;
@@ -302,21 +316,60 @@ send_one(rc_writer *writer, write_target *target, int64_t now)
 	return true;
 }
 
-bool
-rc_write_send(rc_writer *writer, bool push)
+static bool
+can_send(const write_target *target, int64_t now)
 {
-	int64_t		now = rc_client_now(writer->client);
+	return target->n > 0 && write_free_calls(target) > 0 && target->wake <= now && target->probe == NULL &&
+		first_awake(target, now) != NULL;
+}
+
+/*
+ * Sends to the servers for which at least the average waits, as long as too little is in flight.  The batches
+ * of the others grow meanwhile.  A server that cannot be sent anything now does not count.
+ */
+static bool
+send_fullest(rc_writer *writer, int64_t now)
+{
+	size_t		waiting = 0;
+	size_t		targets = 0;
+	bool		any = false;
+
+	if (writer->flying_bytes >= writer->open_bytes / FLYING_PART)
+		return false;
+	for (const write_target *target = writer->targets; target != NULL; target = target->next)
+	{
+		bool		counts = can_send(target, now) && !target->awaits_probe;
+
+		waiting += counts ? target->bytes : 0;
+		targets += counts;
+	}
+	for (write_target *target = writer->targets; target != NULL; target = target->next)
+	{
+		if (can_send(target, now) && !target->awaits_probe && target->bytes * targets >= waiting &&
+			writer->flying_bytes < writer->open_bytes / FLYING_PART)
+			any |= send_one(writer, target, now);
+	}
+	return any;
+}
+
+bool
+rc_write_send(rc_writer *writer, write_push push)
+{
+	int64_t		now = writer->sent_at = rc_client_now(writer->client);
 	bool		any = false;
 
 	writer->due = false;
+	/* Rows that are sent as they are located would make a call each. */
+	if (rc_write_is_locating(writer))
+		push = PUSH_NONE;
 	for (write_target *target = writer->targets; target != NULL; target = target->next)
 	{
 		target->awaits_probe = target->probe != NULL;
-		while (target->n > 0 && write_free_calls(target) > 0 && target->wake <= now && target->probe == NULL &&
-			   (push || rc_write_is_full(writer, target)) && send_one(writer, target, now))
+		while (can_send(target, now) && (push == PUSH_ALL || rc_write_is_full(writer, target)) &&
+			   send_one(writer, target, now))
 			any = true;
 	}
-	return any;
+	return any || (push == PUSH_FULLEST && send_fullest(writer, now));
 }
 
 /* An exception may concern the probed region alone.  A server that does not answer concerns all of its lanes. */

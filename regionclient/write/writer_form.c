@@ -68,7 +68,7 @@ rc_write_take_probes(rc_writer *writer)
 			continue;
 		if (probe->status != RC_OK)
 		{
-			rc_link_blame(writer->client, target->server.host, target->server.port, &probe->error);
+			rc_link_blame(writer->client, target->server->name.host, target->server->name.port, &probe->error);
 			rc_write_probe_failed(writer, target, target->probed, &probe->error);
 		}
 		rc_call_free(probe);
@@ -89,7 +89,7 @@ rc_write_too_old(rc_writer *writer, const write_target *target, write_action *ac
 		rc_write_finish(writer, action, RC_UNKNOWN, action->why);
 		return;
 	}
-	rc_capability_error(needed, &target->server, &err);
+	rc_capability_error(needed, &target->server->name, &err);
 	action->too_old = needed != RC_CAN_HBASE_2;
 	rc_write_finish(writer, action, RC_FAILED, rc_write_error(writer, &err, &failures));
 	rc_write_failures_end(writer, &failures);

@@ -15,22 +15,28 @@
 
 #include <string.h>
 
+/* Empty lanes are kept until there are so many lanes, which hold some MB of regions. */
+#define KEPT_LANES		16384
+
 /* ----- targets ----- */
 
 static write_target *
-target_get(rc_writer *writer, const rc_server_name *server)
+target_get(rc_writer *writer, rc_server *server)
 {
-	write_target *target = writer->targets;
+	write_target **bucket = &writer->target_buckets[server->hash % WRITE_TARGET_BUCKETS];
+	write_target *target = *bucket;
 
-	while (target != NULL && (target->server.port != server->port ||
-							  strcmp(target->server.host, server->host) != 0))
-		target = target->next;
+	while (target != NULL && target->server != server)
+		target = target->next_in_bucket;
 	if (target != NULL)
 		return target;
 	target = rc_client_alloc(writer->client, sizeof(write_target));
 	if (target == NULL)
 		return NULL;
-	target->server = *server;
+	target->server = server;
+	server->refs++;
+	target->next_in_bucket = *bucket;
+	*bucket = target;
 	target->ready_end = &target->ready;
 	target->most_calls = writer->config.in_flight;
 	target->next = writer->targets;
@@ -136,29 +142,53 @@ rc_write_lane_unready(write_lane *lane)
 	lane->ready = false;
 }
 
-/* Takes out the i-th lane; what waited in it is located anew. */
+/* Frees a lane that the caller takes out of the array; what waited in it is located anew. */
 static void
-lane_remove(rc_writer *writer, size_t i)
+lane_free(rc_writer *writer, write_lane *lane)
 {
-	write_lane *lane = writer->lanes[i];
 	write_action *action;
 
 	while ((action = rc_write_lane_take(lane)) != NULL)
 		write_list_put(&writer->unplaced, action);
 	rc_write_lane_unready(lane);
-	writer->nlanes--;
-	memmove(writer->lanes + i, writer->lanes + i + 1, (writer->nlanes - i) * sizeof(write_lane *));
 	if (writer->last_lane == lane)
 		writer->last_lane = NULL;
 	rc_region_unref(lane->region);
 	rc_client_free(writer->client, lane);
 }
 
+static void
+lane_remove(rc_writer *writer, size_t i)
+{
+	lane_free(writer, writer->lanes[i]);
+	writer->nlanes--;
+	memmove(writer->lanes + i, writer->lanes + i + 1, (writer->nlanes - i) * sizeof(write_lane *));
+}
+
+/* Takes out the empty lanes that do not rest, or else the lanes of doubted regions. */
+static void
+lanes_sweep(rc_writer *writer, bool empty_ones)
+{
+	int64_t		now = rc_client_now(writer->client);
+	size_t		kept = 0;
+
+	for (size_t i = 0; i < writer->nlanes; i++)
+	{
+		write_lane *lane = writer->lanes[i];
+
+		if (empty_ones ? lane->list.n == 0 && lane->wake <= now : rc_region_is_doubted(lane->region))
+			lane_free(writer, lane);
+		else
+			writer->lanes[kept++] = lane;
+	}
+	writer->nlanes = kept;
+}
+
 static bool
 same_place(const rc_region *a, const rc_region *b)
 {
-	return a == b || (rc_bytes_equal(a->name, b->name) && a->seqnum == b->seqnum &&
-					  a->server.port == b->server.port && strcmp(a->server.host, b->server.host) == 0);
+	return a == b || (rc_bytes_equal(a->name, b->name) && a->seqnum == b->seqnum && a->server == b->server &&
+					  a->doubts == b->doubts);
 }
 
 /* Lanes of regions that are no longer, as this one is in their place. */
@@ -202,9 +232,14 @@ lane_get(rc_writer *writer, rc_region *region)
 	if (i > 0 && same_place(writer->lanes[i - 1]->region, region))
 		return writer->lanes[i - 1];
 	remove_overlapped(writer, region);
+	if (writer->nlanes >= KEPT_LANES && writer->nlanes >= writer->most_lanes)
+	{
+		lanes_sweep(writer, true);
+		writer->most_lanes = writer->nlanes + KEPT_LANES / 2;
+	}
 	lane = rc_client_alloc(writer->client, sizeof(write_lane));
 	if (lane != NULL)
-		lane->target = target_get(writer, &region->server);
+		lane->target = target_get(writer, region->server);
 	if (lane == NULL || lane->target == NULL || !reserve_lane(writer))
 	{
 		rc_client_free(writer->client, lane);
@@ -270,6 +305,7 @@ locate_failed(rc_writer *writer, const write_retry *retry, const rc_error *err)
 	bool		first = true;
 
 	writer->unplaced = (write_list) {0};
+	writer->nsorted = 0;
 	rc_locate_reset(&writer->locate);
 	rc_retry_progress(&writer->retry);
 	while ((action = write_list_take(&rest)) != NULL)
@@ -301,10 +337,68 @@ located(rc_writer *writer, rc_region *region)
 	if (action->retry == NULL)
 		rc_retry_progress(&writer->retry);
 	write_list_take(&writer->unplaced);
+	writer->nsorted -= writer->nsorted > 0;
 	if (nonce_is_lost(action, lane))
 		rc_write_finish(writer, action, RC_UNKNOWN, action->why);
 	else
 		lane_put(writer, lane, action);
+}
+
+/* Sorts the first n actions of a list by their rows, and returns the sorted ones.  *rest becomes the others. */
+static write_action *
+sort_by_row(write_action **rest, size_t n)
+{
+	write_action *first = *rest;
+	write_action **end = &first;
+	write_action *halves[2];
+
+	if (n == 1)
+	{
+		*rest = first->next;
+		first->next = NULL;
+		return first;
+	}
+	halves[0] = sort_by_row(rest, n / 2);
+	halves[1] = sort_by_row(rest, n - n / 2);
+	while (halves[0] != NULL && halves[1] != NULL)
+	{
+		write_action **half = &halves[rc_bytes_compare(halves[0]->row, halves[1]->row) > 0];
+
+		*end = *half;
+		end = &(*half)->next;
+		*half = *end;
+	}
+	*end = halves[halves[0] == NULL];
+	return first;
+}
+
+/*
+ * The first of the unplaced rows is to be looked up.  If the cache lacks it, they are sorted, so that each
+ * prefetch goes on where the one before has ended.  No two of them need an order.
+ */
+static void
+prepare_lookup(rc_writer *writer)
+{
+	write_list *list = &writer->unplaced;
+	write_action *rest = list->first;
+
+	if (writer->nsorted > 0)
+		return;
+	writer->nsorted = 1;
+	if (rest->retry != NULL || rc_regions_at(writer->client->regions, writer->table, rest->row) != NULL)
+		return;
+	list->last = list->first = sort_by_row(&rest, list->n);
+	while (list->last->next != NULL)
+		list->last = list->last->next;
+	writer->nsorted = list->n;
+	writer->lookups += list->n;
+	writer->locate.ahead.wanted = writer->lookups >= RC_LOCATE_MANY;
+}
+
+bool
+rc_write_is_locating(const rc_writer *writer)
+{
+	return writer->unplaced.first != NULL && writer->unplaced.first->retry == NULL && writer->retry.tries == 0;
 }
 
 void
@@ -312,11 +406,13 @@ rc_write_locate(rc_writer *writer)
 {
 	while (writer->unplaced.first != NULL)
 	{
-		write_action *action = writer->unplaced.first;
+		write_action *action;
 		rc_region  *region;
 		rc_error	err;
 		rc_status	status;
 
+		prepare_lookup(writer);
+		action = writer->unplaced.first;
 		status = rc_locate_step(&writer->locate, writer->table, action->row, RC_LOCATE_AT,
 								rc_write_retry_of(writer, action), &region, &err);
 		if (status == RC_AGAIN)
@@ -334,11 +430,15 @@ rc_write_locate(rc_writer *writer)
 static size_t
 lane_index(const rc_writer *writer, rc_bytes name)
 {
-	size_t		i = 0;
+	size_t		n = rank(writer, rc_region_name_start(name, writer->table.len));
 
-	while (i < writer->nlanes && !rc_bytes_equal(writer->lanes[i]->region->name, name))
-		i++;
-	return i;
+	return n > 0 && rc_bytes_equal(writer->lanes[n - 1]->region->name, name) ? n - 1 : writer->nlanes;
+}
+
+void
+rc_write_lanes_doubt(rc_writer *writer)
+{
+	lanes_sweep(writer, false);
 }
 
 void
@@ -359,8 +459,11 @@ rc_write_lane_rest(rc_writer *writer, rc_bytes region, int64_t wake)
 {
 	size_t		i = lane_index(writer, region);
 
-	if (i < writer->nlanes && writer->lanes[i]->wake < wake)
-		writer->lanes[i]->wake = wake;
+	if (i == writer->nlanes || writer->lanes[i]->wake >= wake)
+		return;
+	writer->lanes[i]->wake = wake;
+	if (writer->lanes[i]->target->lanes_wake < wake)
+		writer->lanes[i]->target->lanes_wake = wake;
 }
 
 /* ----- the end ----- */
@@ -396,6 +499,7 @@ rc_write_lanes_free(rc_writer *writer)
 		writer->targets = target->next;
 		rc_call_abandon(target->probe, NULL);
 		rc_region_unref(target->probed);
+		rc_server_unref(target->server);
 		rc_client_free(writer->client, target);
 	}
 }

@@ -127,7 +127,9 @@ typedef struct write_lane
 struct write_target
 {
 	write_target *next;
-	rc_server_name server;
+	write_target *next_in_bucket;
+	rc_server  *server;			/* The target has a reference. */
+	int64_t		lanes_wake;		/* No lane rests beyond this time. */
 	write_lane *ready;			/* lanes with actions */
 	write_lane **ready_end;
 	size_t		n;				/* actions in them */
@@ -162,6 +164,7 @@ typedef struct write_batch
 	size_t		cap;
 	size_t		n;
 	size_t		bytes;
+	size_t		flying_bytes;	/* This is its part of the writer's. */
 	write_action **actions;
 	size_t		nparts;
 	write_part *parts;
@@ -187,6 +190,9 @@ typedef struct write_rows
 	rc_buf		last;			/* while ascending: the greatest */
 } write_rows;
 
+/* Targets are found by their servers in so many buckets. */
+#define WRITE_TARGET_BUCKETS	32
+
 struct rc_writer
 {
 	rc_child	child;			/* first member: the client may be closed first */
@@ -206,11 +212,17 @@ struct rc_writer
 
 	rc_locate	locate;
 	write_list	unplaced;		/* their regions are to be located */
+	size_t		nsorted;		/* So many of the first are in the order of their rows. */
+	size_t		lookups;		/* So many rows have not been in the cache. */
 	size_t		nlanes;
+	size_t		most_lanes;		/* Empty ones are dropped when there are so many. */
 	size_t		lanes_cap;
 	write_lane **lanes;			/* by where their regions start */
 	write_lane *last_lane;
 	write_target *targets;
+	write_target *target_buckets[WRITE_TARGET_BUCKETS];
+	int64_t		sent_at;		/* Batches were last looked for then. */
+	size_t		flying_bytes;	/* These are of the actions in flight, as open_bytes counts them. */
 	bool		due;			/* a target has a full batch */
 	write_retry *retries;
 	write_batch *flying;
@@ -321,6 +333,12 @@ extern void rc_write_place(rc_writer *writer, write_action *action);
 /* Locates regions as far as that goes without waiting. */
 extern void rc_write_locate(rc_writer *writer);
 
+/* Are rows being located for the first time, without trouble so far? */
+extern bool rc_write_is_locating(const rc_writer *writer);
+
+/* What waits for servers that are doubted is placed anew. */
+extern void rc_write_lanes_doubt(rc_writer *writer);
+
 /* Its region did not serve: what waits there is placed anew, if the cache says so now. */
 extern void rc_write_lane_doubt(rc_writer *writer, const rc_region *region);
 
@@ -337,8 +355,16 @@ extern void rc_write_lanes_free(rc_writer *writer);
 
 /* ----- batches: writer_batch.c ----- */
 
-/* Sends what is due; all that may be sent when `push`.  True: something was. */
-extern bool rc_write_send(rc_writer *writer, bool push);
+/* This tells which batches are sent besides the full ones. */
+typedef enum write_push
+{
+	PUSH_NONE,
+	PUSH_FULLEST,				/* The window needs room. */
+	PUSH_ALL
+} write_push;
+
+/* Sends what is due.  True: something was. */
+extern bool rc_write_send(rc_writer *writer, write_push push);
 
 /* Fails the actions that have waited for a probe which has failed. */
 extern void rc_write_probe_failed(rc_writer *writer, write_target *target, const rc_region *region,

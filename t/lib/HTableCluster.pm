@@ -47,14 +47,23 @@ sub kill_part
 	system($self->{program}, 'cluster', 'kill', $part) == 0 or die "$part was not killed\n";
 }
 
+# Runs code while the part hangs, and then lets the part go on.
+sub while_stopped
+{
+	my ($self, $part, $code) = @_;
+	my ($pid) = map { /^\Q$part\E: running, pid (\d+)/ } `$self->{program} cluster status`;
+	defined $pid && kill(STOP => $pid) or die "$part was not stopped\n";
+	my $ended = eval { $code->(); 1 };
+	kill CONT => $pid;
+	die $@ unless $ended;
+	return $pid;
+}
+
 # What the part is asked meanwhile waits, and is done all at once when it goes on.
 sub stall_part
 {
 	my ($self, $part, $for, $then) = @_;
-	my ($pid) = map { /^\Q$part\E: running, pid (\d+)/ } `$self->{program} cluster status`;
-	defined $pid && kill(STOP => $pid) or die "$part was not stopped\n";
-	Time::HiRes::sleep($for);
-	kill CONT => $pid;
+	my $pid = $self->while_stopped($part, sub { Time::HiRes::sleep($for) });
 	Time::HiRes::sleep($then);
 	kill KILL => $pid;
 }

@@ -63,6 +63,8 @@ sub znode
 sub server
 {
 	my ($self, $db, $name, %options) = @_;
+	# The liar gives the same name to regions with other boundaries, which no call could correct in a shared location.
+	$db->do("ALTER DATABASE $self->{t}{database} SET htable_fdw.enable_shared_cache = off; SET htable_fdw.enable_shared_cache = off");
 	# a lie is for the scan to hear, not for its estimate
 	$self->{t}->make_server($db, $name, znode_parent => $self->{parent}, use_remote_estimate => 'off', %options);
 	declare($db, $name, $name);

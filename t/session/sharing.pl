@@ -127,7 +127,7 @@ SKIP:
 {
 	skip 'PostgreSQL has a registry of shared memory', 10 unless $by_file;
 
-	my $file = 'pg_stat_tmp/htable_fdw_clusters.place';
+	my $file = 'pg_stat_tmp/htable_fdw_clusters_2.place';
 	my $shell = sub { $control->do("COPY (SELECT WHERE false) TO PROGRAM '$_[0]'") };
 	my $asks = sub {
 		my $session = $t->connect;

@@ -5,11 +5,15 @@ import java.util.EnumSet;
 import java.util.List;
 import org.apache.hadoop.hbase.ClusterMetrics;
 import org.apache.hadoop.hbase.HRegionLocation;
+import org.apache.hadoop.hbase.ServerName;
 import org.apache.hadoop.hbase.TableName;
 import org.apache.hadoop.hbase.client.Admin;
 import org.apache.hadoop.hbase.client.Connection;
 import org.apache.hadoop.hbase.client.Get;
 import org.apache.hadoop.hbase.client.RegionInfo;
+import org.apache.hadoop.hbase.client.RegionInfoBuilder;
+import org.apache.hadoop.hbase.client.RegionReplicaUtil;
+import org.apache.hadoop.hbase.client.TableDescriptorBuilder;
 import org.apache.hadoop.hbase.client.Table;
 import org.apache.hadoop.hbase.util.Bytes;
 
@@ -29,6 +33,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * regions            how many there are
  * server KEY         the port of the server of KEY's region
  * meta               the port of the server of hbase:meta
+ * meta-replicas N    gives hbase:meta so many replicas, the second on another server than the first
  * master             the port of the active master
  * settle SERVERS     waits until so many region servers serve all regions
  * </pre>
@@ -87,6 +92,7 @@ final class Faults {
             case "regions": return String.valueOf(tables.online(table).size());
             case "server": return port(tables.locate(table, Escapes.bytes(word[1])));
             case "meta": return port(tables.locate(TableName.META_TABLE_NAME, new byte[0]));
+            case "meta-replicas": metaReplicas(Integer.parseInt(word[1])); return null;
             case "master":
                 return String.valueOf(metrics(ClusterMetrics.Option.MASTER).getMasterName().getPort());
             case "settle": settle(Integer.parseInt(word[1])); return null;
@@ -106,6 +112,24 @@ final class Faults {
         admin.balancerSwitch(true, true);
         admin.balance();
         admin.balancerSwitch(false, true);
+    }
+
+    /** A secondary replica reads the files that exist when it opens, so the rows are flushed first. */
+    private void metaReplicas(int count) throws Exception {
+        TableName meta = TableName.META_TABLE_NAME;
+        admin.flush(meta);
+        admin.modifyTable(TableDescriptorBuilder.newBuilder(admin.getDescriptor(meta))
+            .setRegionReplication(count).build());
+        if (count == 1) {
+            return;
+        }
+        ServerName primary = tables.locate(meta, new byte[0]).getServerName();
+        RegionInfo replica = RegionReplicaUtil.getRegionInfoForReplica(RegionInfoBuilder.FIRST_META_REGIONINFO, 1);
+        for (ServerName server : admin.getRegionServers()) {
+            if (!server.equals(primary) && !admin.getRegions(server).contains(replica)) {
+                admin.move(replica.getEncodedNameAsBytes(), server);
+            }
+        }
     }
 
     private interface Change {

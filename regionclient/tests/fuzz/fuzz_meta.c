@@ -10,7 +10,7 @@
 static void
 check_row(const rc_meta_row *row, rc_bytes table)
 {
-	const rc_region *region = &row->region;
+	const rc_location *region = &row->region;
 
 	must(memchr(region->server.host, '\0', sizeof(region->server.host)) != NULL);
 	must(region->name.len > table.len);

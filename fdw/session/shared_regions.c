@@ -1,0 +1,68 @@
+/*
+ * shared_regions.c
+ *		The shared memory in which sessions keep the locations of regions, and its lock.
+ *
+ * regionclient manages the contents (cluster/shared_cache.c).  Locations belong to the key under which
+ * the cluster's location is shared, so only sessions that ask the same servers share them.
+ *
+ * They are shared among all roles.  HBase lets every user read hbase:meta, and a location only decides
+ * where a call goes, which the server then checks under the role's own login.  No function or view shows
+ * what is kept here.
+ */
+#include "shared.h"
+
+#include "storage/ipc.h"
+#include "storage/lwlock.h"
+
+/* This holds about 140 000 regions with keys of 12 bytes. */
+#define CACHE_BYTES		((Size) 16 * 1024 * 1024)
+
+#define LOCK_NAME		"htable_fdw regions"
+#define CACHE_AT		MAXALIGN(sizeof(LWLock))
+
+static LWLock *lock = NULL;		/* The cache lies behind it.  It is NULL unless the memory is attached. */
+
+static void
+init(void *memory)
+{
+	compat_lwlock_init(memory, LOCK_NAME);
+	rc_shared_cache_init((char *) memory + CACHE_AT, CACHE_BYTES - CACHE_AT);
+}
+
+/* This runs after the abort of a session that is terminated, whose calls may still cast doubt on a server. */
+static void
+detach(int code, Datum arg)
+{
+	lock = NULL;
+}
+
+uint64
+htable_shared_regions_attach(const char *cluster_key)
+{
+	if (cluster_key == NULL)
+		return 0;
+	if (lock == NULL)
+	{
+		lock = compat_shared_segment("htable_fdw_regions", CACHE_BYTES, init);
+		if (lock == NULL)
+			return 0;
+		compat_lwlock_attach(lock, LOCK_NAME);
+		on_shmem_exit(detach, (Datum) 0);
+	}
+	return htable_shared_cluster_number(cluster_key);
+}
+
+void *
+htable_shared_regions_lock(bool exclusive)
+{
+	if (lock == NULL || !htable_enable_shared_cache)
+		return NULL;
+	LWLockAcquire(lock, exclusive ? LW_EXCLUSIVE : LW_SHARED);
+	return (char *) lock + CACHE_AT;
+}
+
+void
+htable_shared_regions_unlock(void)
+{
+	LWLockRelease(lock);
+}

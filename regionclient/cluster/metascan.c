@@ -1,0 +1,310 @@
+/*
+ * metascan.c
+ *		One short scan of hbase:meta, which its replicas answer if its server does not.
+ *
+ * The primary replica is asked first.  The others are asked as well if it fails or is late.  Their
+ * rows may be outdated, so they can only supply a location, which its use will check.  They never
+ * prove that a region or table is missing, and other clients do not get them.
+ * Upstream: ClientMetaTableAccessor, ScannerCallableWithReplicas, RegionReplicaUtil.
+ */
+#include "metascan.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "regions.h"
+#include "registry.h"
+#include "regionclient/wire/wire.pb-c.h"
+
+#define SERVICE			"ClientService"
+
+/* Ids of regions are times in ms: 13 digits now, so these are below and above all. */
+#define LOWEST_ID		"00000000000000"
+#define HIGHEST_ID		"99999999999999"
+
+/* HConstants.MAX_ROW_LENGTH, for rows of hbase:meta too. */
+#define MAX_ROW			32767
+
+/* An answer has at most so many bytes as the server counts them, however long the keys are. */
+#define MOST_BYTES		((size_t) 8 * 1024 * 1024)
+
+/* The replicas are asked after so many ms without an answer.  Planning has a second for several lookups. */
+#define PRIMARY_TIME	250
+
+/*
+ * After a failure the replica may be what is wrong.  So the primary gets four times as long with each of the
+ * first failures, or an outdated replica would always win against a slow primary.
+ */
+static int64_t
+primary_time(const rc_retry *retry)
+{
+	if (retry->tries == 0)
+		return rc_registry_meta_is_late(retry->client->registry) ? 0 : PRIMARY_TIME;
+	return (int64_t) PRIMARY_TIME << 2 * (retry->tries < 4 ? retry->tries : 4);
+}
+
+/* ----- requests ----- */
+
+static ProtobufCBinaryData
+binary(const void *data, size_t len)
+{
+	return (ProtobufCBinaryData) {len, (uint8_t *) data};
+}
+
+static void
+put_row(rc_buf *out, rc_bytes table, rc_bytes key, const char *id)
+{
+	size_t		room = MAX_ROW - table.len - 2 - (sizeof(HIGHEST_ID) - 1);
+
+	rc_buf_put(out, table.data, table.len);
+	rc_buf_put_u8(out, ',');
+	rc_buf_put(out, key.data, key.len < room ? key.len : room);
+	rc_buf_put_u8(out, ',');
+	rc_buf_put(out, id, strlen(id));
+}
+
+static void
+put_bound(rc_buf *out, rc_bytes table, rc_meta_bound bound, bool is_start, bool reversed)
+{
+	if (bound.place == RC_META_AT_ROW)
+		rc_buf_put(out, bound.key.data, bound.key.len);
+	else if (bound.place == RC_META_BEHIND_KEY)
+		put_row(out, table, bound.key, HIGHEST_ID);
+	else if (bound.place == RC_META_BEFORE_KEY)
+		put_row(out, table, bound.key, is_start && reversed ? LOWEST_ID : "");
+	else
+	{
+		/* Both endings sort before all that the name of another table may go on with. */
+		rc_buf_put(out, table.data, table.len);
+		rc_buf_put(out, is_start ? "" : " ,,", is_start ? 1 : 3);
+	}
+}
+
+rc_status
+rc_meta_send(rc_client *client, const rc_server_name *server, const char *region, const char *method,
+			 const ProtobufCMessage *param, int64_t expires, rc_call **call, rc_error *err)
+{
+	rc_request	request = {0};
+	rc_link    *link;
+	rc_status	status = rc_link_get(client, server->host, server->port, SERVICE, &link, err);
+
+	if (status != RC_OK)
+		return status;
+	request.method = method;
+	request.kind = RC_WAIT_META;
+	request.region = rc_bytes_cstr(region);
+	request.param = param;
+	request.priority = RC_PRIORITY_SYSTEM;
+	return rc_link_send(link, &request, expires, call, err);
+}
+
+static void
+send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_call **call, rc_error *err)
+{
+	Htable__Wire__ScanRequest request = HTABLE__WIRE__SCAN_REQUEST__INIT;
+	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
+	Htable__Wire__Scan message = HTABLE__WIRE__SCAN__INIT;
+	Htable__Wire__Column column = HTABLE__WIRE__COLUMN__INIT;
+	Htable__Wire__Column *columns[] = {&column};
+	size_t		most_bytes = scan->client->config.max_response_size / 2;
+	char		name[32] = RC_META_REGION;
+
+	if (replica_id > 0)
+		snprintf(name, sizeof(name), RC_META_REGION "_%04X", (unsigned) replica_id);
+	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
+	region.value = binary(name, strlen(name));
+	column.family = binary("info", 4);
+	message.n_column = 1;
+	message.column = columns;
+	message.has_start_row = message.has_stop_row = true;
+	message.start_row = binary(scan->start.data, scan->start.len);
+	message.stop_row = binary(scan->stop.data, scan->stop.len);
+	message.has_include_start_row = message.has_include_stop_row = true;
+	message.include_start_row = scan->includes_start;
+	message.include_stop_row = scan->reversed;
+	message.has_reversed = message.reversed = scan->reversed;
+	message.has_max_result_size = true;
+	message.max_result_size = most_bytes < MOST_BYTES ? most_bytes : MOST_BYTES;
+	message.has_consistency = replica_id > 0;
+	message.consistency = HTABLE__WIRE__SCAN__CONSISTENCY__TIMELINE;
+	message.has_read_type = true;
+	message.read_type = HTABLE__WIRE__SCAN__READ_TYPE__PREAD;
+	request.region = &region;
+	request.scan = &message;
+	request.has_number_of_rows = true;
+	request.number_of_rows = scan->rows;
+	request.has_close_scanner = request.close_scanner = true;
+	/* whole rows only: what is cut off could not be asked for */
+	request.has_client_handles_partials = request.has_client_handles_heartbeats = true;
+	rc_meta_send(scan->client, server, name, "Scan", &request.base, scan->expires, call, err);
+}
+
+rc_metascan *
+rc_metascan_begin(const rc_server_name *server, const rc_meta_query *query, rc_retry *retry)
+{
+	rc_client  *client = retry->client;
+	rc_metascan *scan = rc_client_alloc(client, sizeof(rc_metascan));
+
+	if (scan == NULL)
+		return NULL;
+	scan->client = client;
+	scan->server = *server;
+	rc_scan_answer_init(&scan->parsed, &client->host);
+	rc_buf_init(&scan->start, &client->host);
+	rc_buf_init(&scan->stop, &client->host);
+	put_bound(&scan->start, query->table, query->start, true, query->reversed);
+	put_bound(&scan->stop, query->table, query->stop, false, query->reversed);
+	if (scan->start.failed || scan->stop.failed)
+	{
+		rc_metascan_end(scan);
+		return NULL;
+	}
+	scan->includes_start = query->start.place != RC_META_AT_ROW;
+	scan->reversed = query->reversed;
+	scan->rows = query->rows;
+	scan->expires = rc_retry_call_expires(retry);
+	scan->replicas_at = INT64_MAX;
+	if (rc_registry_meta_replicas(client->registry)->server.port != 0)
+		scan->replicas_at = rc_client_now(client) + primary_time(retry);
+	client->stats.meta_lookups++;
+	send_scan(scan, server, 0, &scan->call, &scan->send_error);
+	return scan;
+}
+
+void
+rc_metascan_end(rc_metascan *scan)
+{
+	if (scan == NULL)
+		return;
+	rc_call_abandon(scan->call, NULL);
+	for (int i = 0; i < RC_META_REPLICAS; i++)
+		rc_call_abandon(scan->replica_calls[i], NULL);
+	rc_call_free(scan->replica_answer);
+	rc_scan_answer_free(&scan->parsed);
+	rc_buf_free(&scan->start);
+	rc_buf_free(&scan->stop);
+	rc_client_free(scan->client, scan);
+}
+
+/* ----- waiting ----- */
+
+static rc_status
+take_answer(rc_metascan *scan, const rc_call *call, rc_error *err)
+{
+	scan->of_replica = call != scan->call;
+	scan->cells = call->response.cells;
+	return rc_scan_answer_parse(&scan->parsed, call->response.message, scan->cells.len, err);
+}
+
+static void
+ask_replicas(rc_metascan *scan)
+{
+	const rc_meta_replica *replicas = rc_registry_meta_replicas(scan->client->registry);
+	rc_error	ignored;
+
+	scan->replicas_at = INT64_MAX;
+	for (int i = 0; i < RC_META_REPLICAS && replicas[i].server.port != 0; i++)
+		send_scan(scan, &replicas[i].server, replicas[i].id, &scan->replica_calls[i], &ignored);
+}
+
+/* Returns true if a replica has answered.  *awaited becomes the call of one that still may. */
+static bool
+step_replicas(rc_metascan *scan, const rc_call **awaited)
+{
+	rc_error	ignored;
+
+	for (int i = 0; i < RC_META_REPLICAS; i++)
+	{
+		rc_call    *call = scan->replica_calls[i];
+
+		if (call == NULL)
+			continue;
+		if (!call->done)
+		{
+			*awaited = call;
+			continue;
+		}
+		rc_call_free(scan->replica_answer);
+		scan->replica_answer = call;
+		scan->replica_calls[i] = NULL;
+		if (call->status == RC_OK && take_answer(scan, call, &ignored) == RC_OK)
+		{
+			rc_registry_note_meta_late(scan->client->registry, &scan->server);
+			return true;
+		}
+	}
+	return false;
+}
+
+rc_status
+rc_metascan_step(rc_metascan *scan, rc_error *err)
+{
+	const rc_call *call = scan->call;
+	const rc_call *awaited = NULL;
+	bool		has_ended = call == NULL || call->done;
+
+	if (call != NULL && call->done && call->status == RC_OK)
+		return take_answer(scan, call, err);
+	if (scan->replicas_at != INT64_MAX && (has_ended || rc_client_now(scan->client) >= scan->replicas_at))
+		ask_replicas(scan);
+	if (step_replicas(scan, &awaited))
+		return RC_OK;
+	if (!has_ended || awaited != NULL)
+	{
+		rc_client_want(scan->client, scan->replicas_at, rc_call_wait_kind(has_ended ? awaited : call));
+		return RC_AGAIN;
+	}
+	scan->call_failed = true;
+	*err = call != NULL ? call->error : scan->send_error;
+	return err->status;
+}
+
+/* ----- rows ----- */
+
+/* HBase 2 tells the read point of each scanner, and the state of each region. */
+bool
+rc_metascan_may_be_hbase_1(const rc_metascan *scan, rc_bytes table)
+{
+	rc_bytes	block = scan->cells;
+	rc_meta_row row;
+	rc_error	ignored;
+
+	if (scan->client->meta_has_states || scan->parsed.nresults == 0)
+		return false;
+	return !scan->parsed.has_read_point ||
+		(rc_meta_row_parse(table, &block, scan->parsed.cells[0], &row, &ignored) == RC_OK && row.state.len == 0);
+}
+
+rc_status
+rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_bytes block, size_t i, rc_meta_row *last, bool *overlap,
+				  rc_error *err)
+{
+	rc_regions *regions = scan->client->regions;
+	rc_meta_row row;
+	const rc_location *low = scan->reversed ? &row.region : &last->region;
+	const rc_location *high = scan->reversed ? &last->region : &row.region;
+
+	*overlap = false;
+	for (; i < scan->parsed.nresults; i++)
+	{
+		rc_status	status = rc_meta_row_parse(table, &block, scan->parsed.cells[i], &row, err);
+		rc_region  *region;
+
+		if (status != RC_OK)
+			return status;
+		if (!row.has_info || row.gone || !rc_meta_row_is_open(&row))
+			continue;
+		*overlap = last->has_info && (low->end.len == 0 || rc_bytes_compare(low->end, high->start) > 0);
+		if (*overlap)
+		{
+			rc_regions_evict_location(regions, &last->region);
+			break;
+		}
+		*last = row;
+		region = rc_regions_learn(regions, &row.region, !scan->of_replica);
+		if (region == NULL)
+			return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		rc_region_unref(region);
+	}
+	return RC_OK;
+}

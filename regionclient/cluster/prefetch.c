@@ -1,0 +1,154 @@
+/*
+ * prefetch.c
+ *		Reads the locations of many regions into the cache by one call of hbase:meta.
+ *
+ * The prefetches of a table begin small and grow as long as they do not reach their ends, like
+ * the read-ahead of a file.  So an operation that needs few regions reads few rows.
+ */
+#include "prefetch.h"
+
+#include "regions.h"
+#include "shared_cache.h"
+
+#define GROWTH			4
+
+static rc_bytes
+table_of(const rc_prefetch *prefetch)
+{
+	return rc_bytes_of(prefetch->table.data, prefetch->table.len);
+}
+
+rc_prefetch *
+rc_prefetch_join(rc_client *client, rc_bytes table)
+{
+	rc_prefetch *prefetch = client->prefetches;
+
+	while (prefetch != NULL && !rc_bytes_equal(table_of(prefetch), table))
+		prefetch = prefetch->next;
+	if (prefetch != NULL)
+		prefetch->refs++;
+	return prefetch;
+}
+
+/* Ends the call, after which nobody else joins. */
+static void
+finish(rc_prefetch *prefetch)
+{
+	rc_prefetch **at = &prefetch->client->prefetches;
+
+	while (*at != prefetch)
+		at = &(*at)->next;
+	*at = prefetch->next;
+	rc_metascan_end(prefetch->scan);
+	prefetch->scan = NULL;
+	rc_shared_cache_release(prefetch->client, table_of(prefetch));
+}
+
+void
+rc_prefetch_leave(rc_prefetch *prefetch)
+{
+	if (prefetch == NULL || --prefetch->refs > 0)
+		return;
+	if (prefetch->outcome == RC_PREFETCH_PENDING)
+		finish(prefetch);
+	rc_buf_free(&prefetch->table);
+	rc_buf_free(&prefetch->bound);
+	rc_client_free(prefetch->client, prefetch);
+}
+
+rc_prefetch *
+rc_prefetch_begin(const rc_server_name *server, const rc_meta_query *query, rc_retry *retry)
+{
+	rc_client  *client = retry->client;
+	const rc_read_ahead *ahead = rc_regions_read_ahead(client->regions, query->table);
+	rc_prefetch *prefetch = ahead != NULL ? rc_client_alloc(client, sizeof(rc_prefetch)) : NULL;
+	rc_meta_query grown = *query;
+
+	if (prefetch == NULL)
+		return NULL;
+	if (grown.rows < ahead->rows)
+		grown.rows = ahead->rows;
+	prefetch->client = client;
+	prefetch->refs = 1;
+	prefetch->rows = grown.rows;
+	prefetch->next = client->prefetches;
+	client->prefetches = prefetch;
+	rc_buf_init(&prefetch->table, &client->host);
+	rc_buf_init(&prefetch->bound, &client->host);
+	rc_buf_put(&prefetch->table, query->table.data, query->table.len);
+	rc_buf_put(&prefetch->bound, query->stop.key.data, query->stop.key.len);
+	if (!prefetch->table.failed && !prefetch->bound.failed)
+		prefetch->scan = rc_metascan_begin(server, &grown, retry);
+	if (prefetch->scan != NULL)
+		return prefetch;
+	rc_prefetch_leave(prefetch);
+	return NULL;
+}
+
+static bool
+is_complete(const rc_prefetch *prefetch, const rc_meta_row *last)
+{
+	const rc_metascan *scan = prefetch->scan;
+	rc_bytes	bound = rc_bytes_of(prefetch->bound.data, prefetch->bound.len);
+
+	if (!scan->parsed.more_in_region || !scan->parsed.more_results || !last->has_info)
+		return true;
+	if (scan->reversed)
+		return rc_bytes_compare(last->region.start, bound) <= 0;
+	return last->region.end.len == 0 || (bound.len > 0 && rc_bytes_compare(last->region.end, bound) >= 0);
+}
+
+static rc_prefetch_outcome
+take_answer(rc_prefetch *prefetch)
+{
+	const rc_metascan *scan = prefetch->scan;
+	rc_meta_row last = {.has_info = false};
+	bool		overlap;
+
+	if (rc_metascan_may_be_hbase_1(scan, table_of(prefetch)))
+		return RC_PREFETCH_UNCHECKED;
+	if (rc_metascan_learn(scan, table_of(prefetch), scan->cells, 0, &last, &overlap, &prefetch->error) != RC_OK)
+		return RC_PREFETCH_FAILED;
+	if (overlap)
+		return RC_PREFETCH_OVERLAP;
+	return is_complete(prefetch, &last) ? RC_PREFETCH_COMPLETE : RC_PREFETCH_PARTIAL;
+}
+
+static void
+set_next_size(const rc_prefetch *prefetch)
+{
+	rc_read_ahead *ahead = rc_regions_read_ahead(prefetch->client->regions, table_of(prefetch));
+	uint32_t	more = prefetch->rows * GROWTH;
+
+	if (ahead != NULL)
+		ahead->rows = prefetch->outcome != RC_PREFETCH_PARTIAL ? 0 : more < RC_PREFETCH_ROWS ? more : RC_PREFETCH_ROWS;
+}
+
+rc_prefetch_outcome
+rc_prefetch_step(rc_prefetch *prefetch)
+{
+	rc_metascan *scan = prefetch->scan;
+	rc_error   *err = &prefetch->error;
+
+	while (prefetch->outcome == RC_PREFETCH_PENDING)
+	{
+		rc_status	status = rc_metascan_step(scan, err);
+		rc_prefetch_outcome outcome = RC_PREFETCH_FAILED;
+
+		if (status == RC_AGAIN)
+			break;
+		if (status == RC_OK)
+			outcome = take_answer(prefetch);
+		else if (scan->call_failed)
+			outcome = RC_PREFETCH_CALL_FAILED;
+		/* Only the primary replica is believed that something is wrong. */
+		if (status == RC_OK && scan->of_replica && outcome != RC_PREFETCH_COMPLETE && outcome != RC_PREFETCH_PARTIAL)
+			continue;
+		if (outcome == RC_PREFETCH_FAILED && err->status != RC_NO_MEMORY)
+			rc_link_blame(prefetch->client, scan->server.host, scan->server.port, err);
+		prefetch->outcome = outcome;
+		set_next_size(prefetch);
+		finish(prefetch);
+	}
+	return prefetch->outcome;
+}

@@ -1,0 +1,592 @@
+/*
+ * shared_cache.c
+ *		The locations of regions that the clients of all processes share.
+ *
+ * The memory holds no pointers, since each process maps it at another address.  It is divided into
+ * pages.  A page has the records of neighbouring regions of one table of one cluster, in the order
+ * of their start keys.  A directory lists the pages in use by cluster, table and first start key,
+ * and then the free ones.  No page in use is empty, and no two records of a table overlap.  When no
+ * page is free, the one that was used longest ago is dropped.
+ *
+ * Everything here is a hint: a server checks the name of the region in every call.  So whatever is
+ * dropped or doubted too often costs a lookup in hbase:meta and nothing else.
+ */
+#include "shared_cache.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define PAGE_BYTES		4096
+
+/* Doubts and claims are kept by hash.  A collision costs a lookup or a short wait. */
+#define DOUBTS			4096
+#define CLAIMS			64
+
+/* A claim lasts so many ms. */
+#define CLAIM_TIME		1000
+
+typedef struct claim
+{
+	uint64_t	table;			/* This is a hash of cluster and table. */
+	uint64_t	owner;
+	int64_t		until;
+} claim;
+
+typedef struct page
+{
+	uint64_t	cluster;
+	uint16_t	table_len;		/* The data begin with the table's name. */
+	uint16_t	len;
+	uint8_t		data[PAGE_BYTES - 12];
+} page;
+
+/* The header is followed by a time of use for each page, by the directory, and by the pages. */
+typedef struct cache
+{
+	size_t		npages;
+	size_t		nused;
+	uint64_t	clock;			/* It advances with every change. */
+	uint64_t	doubted_at[DOUBTS];
+	claim		claims[CLAIMS];
+	uint64_t	used_at[];
+} cache;
+
+/* A record is not aligned.  This is followed by the name without "<table>,", the end key and the host. */
+typedef struct __attribute__((packed)) record_head
+{
+	uint64_t	seqnum;
+	uint64_t	learned_at;
+	uint16_t	doubt;			/* This is its server's place in doubted_at. */
+	uint16_t	port;
+	uint16_t	name_len;
+	uint16_t	start_len;
+	uint16_t	end_len;
+	uint8_t		host_len;
+} record_head;
+
+typedef struct record
+{
+	record_head head;
+	rc_bytes	name;
+	rc_bytes	start;
+	rc_bytes	end;
+	rc_bytes	host;
+	size_t		size;
+} record;
+
+/* This is the part of the locked cache that belongs to one table. */
+typedef struct view
+{
+	cache	   *cache;
+	uint32_t   *directory;
+	page	   *pages;
+	uint64_t	cluster;
+	rc_bytes	table;
+} view;
+
+/* This is a record, by the place of its page in the directory and its offset there. */
+typedef struct place
+{
+	size_t		page;
+	size_t		offset;
+} place;
+
+/* ----- the memory ----- */
+
+static void
+lay_out(view *v)
+{
+	v->directory = (uint32_t *) (v->cache->used_at + v->cache->npages);
+	v->pages = (page *) (v->directory + v->cache->npages);
+}
+
+void
+rc_shared_cache_init(void *memory, size_t size)
+{
+	view		v = {.cache = memory};
+
+	memset(memory, 0, sizeof(cache));
+	/* An even number keeps the pages aligned. */
+	v.cache->npages = (size - sizeof(cache)) / (sizeof(page) + sizeof(uint64_t) + sizeof(uint32_t)) / 2 * 2;
+	lay_out(&v);
+	for (size_t i = 0; i < v.cache->npages; i++)
+		v.directory[i] = (uint32_t) i;
+}
+
+static bool
+lock(rc_client *client, rc_bytes table, bool exclusive, view *v)
+{
+	const rc_host *host = &client->host;
+
+	v->cache = host->cache_lock != NULL ? host->cache_lock(host->ctx, exclusive, &v->cluster) : NULL;
+	if (v->cache == NULL)
+		return false;
+	v->table = table;
+	lay_out(v);
+	if (exclusive)
+		v->cache->clock++;
+	return true;
+}
+
+static void
+unlock(rc_client *client)
+{
+	client->host.cache_unlock(client->host.ctx);
+}
+
+/* ----- pages and records ----- */
+
+static page *
+page_at(const view *v, size_t i)
+{
+	return &v->pages[v->directory[i]];
+}
+
+/* Readers do this under a shared lock. */
+static void
+touch(const view *v, size_t i)
+{
+	__atomic_store_n(&v->cache->used_at[v->directory[i]], v->cache->clock, __ATOMIC_RELAXED);
+}
+
+static record
+record_at(const page *p, size_t offset)
+{
+	const uint8_t *at = p->data + offset;
+	record		r;
+
+	memcpy(&r.head, at, sizeof(record_head));
+	r.name = rc_bytes_of(at + sizeof(record_head), r.head.name_len);
+	r.start = rc_bytes_of(r.name.data, r.head.start_len);
+	r.end = rc_bytes_of(r.name.data + r.name.len, r.head.end_len);
+	r.host = rc_bytes_of(r.end.data + r.end.len, r.head.host_len);
+	r.size = sizeof(record_head) + r.name.len + r.end.len + r.host.len;
+	return r;
+}
+
+static record
+record_of(const view *v, place at)
+{
+	return record_at(page_at(v, at.page), at.offset);
+}
+
+static uint16_t
+doubt_of(const view *v, uint32_t server_hash)
+{
+	return (uint16_t) ((server_hash + v->cluster * 977) % DOUBTS);
+}
+
+static bool
+is_doubted(const view *v, const record *r)
+{
+	return v->cache->doubted_at[r->head.doubt] > r->head.learned_at;
+}
+
+static int
+compare_table(const view *v, const page *p)
+{
+	if (p->cluster != v->cluster)
+		return p->cluster < v->cluster ? -1 : 1;
+	return rc_bytes_compare(rc_bytes_of(p->data, p->table_len), v->table);
+}
+
+static bool
+is_page_of_table(const view *v, size_t i)
+{
+	return i < v->cache->nused && compare_table(v, page_at(v, i)) == 0;
+}
+
+/* Does the record start at or before the key?  With `before` it must start before, and an empty key is the end. */
+static bool
+starts_by(const record *r, rc_bytes key, bool before)
+{
+	return before ? key.len == 0 || rc_bytes_compare(r->start, key) < 0 : rc_bytes_compare(r->start, key) <= 0;
+}
+
+/* Finds the last record that starts by the key.  If there is none, at->page is where the table's pages begin. */
+static bool
+seek(const view *v, rc_bytes key, bool before, place *at)
+{
+	size_t		low = 0;
+	size_t		high = v->cache->nused;
+	const page *p;
+	record		r;
+
+	while (low < high)
+	{
+		size_t		middle = low + (high - low) / 2;
+		int			cmp = compare_table(v, p = page_at(v, middle));
+
+		r = record_at(p, p->table_len);
+		if (cmp < 0 || (cmp == 0 && starts_by(&r, key, before)))
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	*at = (place) {low, v->table.len};
+	if (low == 0 || !is_page_of_table(v, low - 1))
+		return false;
+	p = page_at(v, --at->page);
+	for (size_t offset = at->offset; offset < p->len; offset += r.size)
+	{
+		r = record_at(p, offset);
+		if (!starts_by(&r, key, before))
+			break;
+		at->offset = offset;
+	}
+	return true;
+}
+
+/* Goes to the next record of the table.  It returns false if there is none. */
+static bool
+advance(const view *v, place *at)
+{
+	at->offset += record_of(v, *at).size;
+	if (at->offset < page_at(v, at->page)->len)
+		return true;
+	*at = (place) {at->page + 1, v->table.len};
+	return is_page_of_table(v, at->page);
+}
+
+static void
+page_drop(view *v, size_t i)
+{
+	uint32_t	number = v->directory[i];
+
+	v->cache->nused--;
+	memmove(v->directory + i, v->directory + i + 1, (v->cache->nused - i) * sizeof(uint32_t));
+	v->directory[v->cache->nused] = number;
+}
+
+/* Takes a free page for the table, and puts it at this place of the directory. */
+static page *
+page_add(view *v, size_t i)
+{
+	uint32_t	number = v->directory[v->cache->nused];
+	page	   *p = &v->pages[number];
+
+	memmove(v->directory + i + 1, v->directory + i, (v->cache->nused - i) * sizeof(uint32_t));
+	v->directory[i] = number;
+	v->cache->nused++;
+	p->cluster = v->cluster;
+	p->len = p->table_len = (uint16_t) v->table.len;
+	memcpy(p->data, v->table.data, v->table.len);
+	touch(v, i);
+	return p;
+}
+
+static void
+drop_oldest_page(view *v)
+{
+	size_t		oldest = 0;
+
+	for (size_t i = 1; i < v->cache->nused; i++)
+		if (v->cache->used_at[v->directory[i]] < v->cache->used_at[v->directory[oldest]])
+			oldest = i;
+	page_drop(v, oldest);
+}
+
+static void
+record_remove(view *v, place at)
+{
+	page	   *p = page_at(v, at.page);
+	size_t		size = record_of(v, at).size;
+
+	p->len = (uint16_t) (p->len - size);
+	memmove(p->data + at.offset, p->data + at.offset + size, p->len - at.offset);
+	if (p->len == p->table_len)
+		page_drop(v, at.page);
+}
+
+static bool
+has_room(const view *v, size_t i, size_t size)
+{
+	return is_page_of_table(v, i) && page_at(v, i)->len + size <= sizeof(v->pages->data);
+}
+
+/*
+ * Makes room for a record at a place, which may be the end of a page, and returns that room.  It takes
+ * two free pages at most.  Records that come in ascending or in descending order fill their pages.
+ */
+static uint8_t *
+open_up(view *v, place at, size_t size)
+{
+	page	   *p;
+
+	if (at.offset > v->table.len && !has_room(v, at.page, size) && at.offset < page_at(v, at.page)->len)
+	{
+		page	   *tail = page_add(v, at.page + 1);
+
+		p = page_at(v, at.page);
+		memcpy(tail->data + tail->len, p->data + at.offset, p->len - at.offset);
+		tail->len = (uint16_t) (tail->len + p->len - at.offset);
+		p->len = (uint16_t) at.offset;
+	}
+	if (at.offset > v->table.len && !has_room(v, at.page, size))
+		at = (place) {at.page + 1, v->table.len};
+	p = has_room(v, at.page, size) ? page_at(v, at.page) : page_add(v, at.page);
+	touch(v, at.page);
+	memmove(p->data + at.offset + size, p->data + at.offset, p->len - at.offset);
+	p->len = (uint16_t) (p->len + size);
+	return p->data + at.offset;
+}
+
+/* ----- lookups ----- */
+
+static uint8_t *
+put(uint8_t *at, rc_bytes bytes)
+{
+	if (bytes.len > 0)
+		memcpy(at, bytes.data, bytes.len);
+	return at + bytes.len;
+}
+
+static bool
+reaches(const record *r, rc_bytes key, bool before)
+{
+	if (r->end.len == 0)
+		return true;
+	return before ? key.len > 0 && rc_bytes_compare(key, r->end) <= 0 : rc_bytes_compare(key, r->end) < 0;
+}
+
+static void
+copy_out(const view *v, const record *r, rc_shared_location *found)
+{
+	rc_location *to = &found->location;
+	uint8_t    *name = put(put(found->bytes, v->table), rc_bytes_cstr(","));
+	uint8_t    *end = put(name, r->name);
+
+	put(end, r->end);
+	to->table = rc_bytes_of(found->bytes, v->table.len);
+	to->name = rc_bytes_of(found->bytes, (size_t) (end - found->bytes));
+	to->start = rc_bytes_of(name, r->start.len);
+	to->end = rc_bytes_of(end, r->end.len);
+	*put((uint8_t *) to->server.host, r->host) = '\0';
+	to->server.port = r->head.port;
+	to->seqnum = r->head.seqnum;
+}
+
+bool
+rc_shared_cache_find(rc_client *client, rc_bytes table, rc_bytes key, bool before, rc_shared_location *found)
+{
+	view		v;
+	place		at;
+	bool		known = false;
+
+	if (!lock(client, table, false, &v))
+		return false;
+	if (seek(&v, key, before, &at))
+	{
+		record		r = record_of(&v, at);
+
+		known = reaches(&r, key, before) && !is_doubted(&v, &r);
+		if (known)
+		{
+			copy_out(&v, &r, found);
+			touch(&v, at.page);
+		}
+	}
+	unlock(client);
+	return known;
+}
+
+bool
+rc_shared_cache_gap(rc_client *client, rc_bytes table, rc_bytes key, rc_gap *gap)
+{
+	view		v;
+	place		at;
+	record		r;
+	bool		more;
+
+	if (!lock(client, table, false, &v))
+		return false;
+	if (seek(&v, key, false, &at))
+	{
+		rc_bytes	start;
+
+		r = record_of(&v, at);
+		start = reaches(&r, key, false) ? r.start : r.end;
+		rc_buf_put(&gap->start, start.data, start.len);
+		more = advance(&v, &at);
+	}
+	else
+		more = is_page_of_table(&v, at.page);
+	while (more)
+	{
+		r = record_of(&v, at);
+		more = rc_gap_extend(gap, r.start, r.end, is_doubted(&v, &r)) && advance(&v, &at);
+	}
+	unlock(client);
+	return true;
+}
+
+/* ----- changes ----- */
+
+/* Returns the name without "<table>,". */
+static rc_bytes
+short_name(const rc_location *location)
+{
+	return rc_bytes_of(location->name.data + location->table.len + 1, location->name.len - location->table.len - 1);
+}
+
+static bool
+can_share(const rc_location *location)
+{
+	return rc_region_name_is_of(location->name, location->table) &&
+		rc_bytes_equal(rc_region_name_start(location->name, location->table.len), location->start) &&
+		location->name.len + location->end.len + strlen(location->server.host) <= RC_SHARED_LOCATION_BYTES;
+}
+
+/* Removes the records that overlap a location, and finds its place.  It returns false if a newer one is there. */
+static bool
+clear_place(view *v, const rc_location *location, place *at)
+{
+	while (seek(v, location->end, true, at))
+	{
+		record		r = record_of(v, *at);
+
+		if (!reaches(&r, location->start, false))
+		{
+			at->offset += r.size;
+			break;
+		}
+		if (r.head.seqnum > location->seqnum && rc_bytes_equal(r.name, short_name(location)) && !is_doubted(v, &r))
+			return false;
+		record_remove(v, *at);
+	}
+	return true;
+}
+
+static void
+insert(view *v, const rc_location *location)
+{
+	const rc_server_name *server = &location->server;
+	rc_bytes	name = short_name(location);
+	rc_bytes	host = rc_bytes_cstr(server->host);
+	record_head head = {
+		.seqnum = location->seqnum,
+		.learned_at = v->cache->clock,
+		.doubt = doubt_of(v, rc_server_hash(server->host, server->port)),
+		.port = server->port,
+		.name_len = (uint16_t) name.len,
+		.start_len = (uint16_t) location->start.len,
+		.end_len = (uint16_t) location->end.len,
+		.host_len = (uint8_t) host.len
+	};
+	place		at;
+	uint8_t    *room;
+
+	while (v->cache->nused + 2 > v->cache->npages)
+		drop_oldest_page(v);
+	if (!clear_place(v, location, &at))
+		return;
+	room = open_up(v, at, sizeof(head) + name.len + location->end.len + host.len);
+	put(put(put(put(room, rc_bytes_of(&head, sizeof(head))), name), location->end), host);
+}
+
+bool
+rc_shared_cache_insert(rc_client *client, const rc_location *location)
+{
+	view		v;
+
+	if (!can_share(location) || !lock(client, location->table, true, &v))
+		return false;
+	insert(&v, location);
+	unlock(client);
+	return true;
+}
+
+void
+rc_shared_cache_evict(rc_client *client, const rc_location *location)
+{
+	view		v;
+	place		at;
+
+	if (!can_share(location) || !lock(client, location->table, true, &v))
+		return;
+	if (seek(&v, location->start, false, &at))
+	{
+		record		r = record_of(&v, at);
+
+		/* Another client may have learned better already. */
+		if (rc_bytes_equal(r.name, short_name(location)) && r.head.seqnum <= location->seqnum &&
+			r.head.port == location->server.port && rc_bytes_equal(r.host, rc_bytes_cstr(location->server.host)))
+			record_remove(&v, at);
+	}
+	unlock(client);
+}
+
+void
+rc_shared_cache_forget(rc_client *client, rc_bytes table)
+{
+	view		v;
+	place		at;
+
+	if (!lock(client, table, true, &v))
+		return;
+	while (seek(&v, rc_bytes_of(NULL, 0), true, &at))
+		page_drop(&v, at.page);
+	unlock(client);
+}
+
+void
+rc_shared_cache_doubt(const rc_server *server)
+{
+	view		v;
+
+	if (!lock(server->client, rc_bytes_of(NULL, 0), true, &v))
+		return;
+	v.cache->doubted_at[doubt_of(&v, server->hash)] = v.cache->clock;
+	unlock(server->client);
+}
+
+/* ----- claims ----- */
+
+/* This is FNV-1a. */
+static uint64_t
+hash_table(const view *v)
+{
+	uint64_t	hash = UINT64_C(14695981039346656037) ^ v->cluster;
+
+	for (size_t i = 0; i < v->table.len; i++)
+		hash = (hash ^ v->table.data[i]) * UINT64_C(1099511628211);
+	return hash;
+}
+
+static uint64_t
+owner_of(const rc_client *client)
+{
+	return (uint64_t) getpid() << 40 ^ (uint64_t) (uintptr_t) client;
+}
+
+bool
+rc_shared_cache_claim(rc_client *client, rc_bytes table)
+{
+	int64_t		now = rc_client_now(client);
+	view		v;
+	claim	   *c;
+	bool		granted;
+
+	if (!lock(client, table, true, &v))
+		return true;
+	c = &v.cache->claims[hash_table(&v) % CLAIMS];
+	granted = c->table != hash_table(&v) || c->until <= now || c->owner == owner_of(client);
+	if (granted)
+		*c = (claim) {hash_table(&v), owner_of(client), now + CLAIM_TIME};
+	unlock(client);
+	return granted;
+}
+
+void
+rc_shared_cache_release(rc_client *client, rc_bytes table)
+{
+	view		v;
+	claim	   *c;
+
+	if (!lock(client, table, true, &v))
+		return;
+	c = &v.cache->claims[hash_table(&v) % CLAIMS];
+	if (c->table == hash_table(&v) && c->owner == owner_of(client))
+		c->until = 0;
+	unlock(client);
+}

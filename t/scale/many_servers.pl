@@ -1,0 +1,124 @@
+# many_servers.pl - statements work on more region servers than a backend has file descriptors, keep
+# many of them busy, and send each its rows in few calls.  The cluster is simulated.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableSimulator;
+use HTableTest qw(sqlstate_of);
+use Test::More;
+
+use constant { SERVERS => 640, ROLES => 10 };
+
+my $t = HTableTest->begin('many_servers', bare => 1);
+my $sim = HTableSimulator->new($t, 'wide', SERVERS, SERVERS);
+$sim->set_options("ADD use_remote_estimate 'off'");
+$sim->declare('upserted', 'big', "insert_mode 'upsert'");
+my $db = $sim->session;
+my $new_rows = "SELECT k, 'new' FROM (" . $sim->scattered(2000, 'new') . ') AS new';
+
+# ---- more servers than descriptors ----
+
+my $c = $sim->count_sql($db, $sim->list_query(2000));
+is($c->{result}, 2000, 'a list of keys is read from all servers');
+cmp_ok($c->{open}, '<', SERVERS / 2, '... although the backend cannot have a connection to each');
+cmp_ok($c->{calls}, '<=', SERVERS, '... by one call of each');
+is($sim->count_sql($db, "INSERT INTO big $new_rows")->{written}, 2000, 'an INSERT with conditions writes all of its rows');
+is($sim->count_sql($db, "BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; INSERT INTO upserted $new_rows; COMMIT")->{written},
+	2000, 'so does a COMMIT');
+
+# The last of three waves of calls waits longer than rpc_timeout for its descriptors.
+$sim->set_options("ADD rpc_timeout '2s'");
+$sim->command('delay 800');
+$c = $sim->count_sql($db, $sim->list_query(2000));
+is($c->{result}, 2000, 'calls that wait for a descriptor are answered');
+cmp_ok($c->{calls}, '<=', SERVERS, '... and their timeouts begin only when they have one');
+$sim->set_options('DROP rpc_timeout');
+
+$sim->command('delay 0');
+$db->selectrow_array($sim->list_query(2000));
+$sim->command('delay 1000');
+$db->do("SET statement_timeout = '300ms'");
+is(sqlstate_of($db, sub { $db->do($sim->list_query(2000)) }), '57014', 'a statement whose calls wait for descriptors can be cancelled');
+$db->do('RESET statement_timeout');
+$sim->command('delay 0');
+$c = $sim->count_sql($db, 'SELECT count(v) FROM small WHERE k = ' . $sim->key(0));
+is($c->{result}, 1, '... and the session goes on');
+cmp_ok($c->{calls}, '<', 5, '... without sending them');
+
+# ---- one budget for all roles ----
+
+$db->do('BEGIN');
+$db->do("CREATE ROLE many_servers_${$}_$_") for 1 .. ROLES;
+$db->do('CREATE EXTENSION dblink SCHEMA public');
+is_deeply([ map { $db->do("SET ROLE many_servers_${$}_$_"); $db->selectrow_array('SELECT count(v) FROM thin') } 1 .. ROLES ],
+	[ (5 * SERVERS) x ROLES ], 'ten roles scan all servers in one session');
+$db->do('RESET ROLE');
+is($db->selectrow_array('SELECT count(*) FROM (SELECT v FROM small UNION ALL SELECT v FROM small) AS twice'), 2000,
+	'an asynchronous Append works after them');
+my $here = "host=$ENV{PGHOST} port=$ENV{PGPORT} user=$ENV{PGUSER} dbname=postgres";
+is($db->selectrow_array("SELECT count(dblink_connect('link' || i, \$1)) FROM generate_series(1, 5) AS i", undef, $here), 5, 'so does dblink');
+$db->do("SELECT dblink_disconnect('link' || i) FROM generate_series(1, 5) AS i");
+
+# The cursor's second part of keys is in flight when it rests.
+$db->do('DECLARE resting CURSOR FOR SELECT v FROM big WHERE k = ANY (ARRAY(' . $sim->scattered(6000) . '))');
+$db->do('MOVE 1500 FROM resting');
+$db->do("SET ROLE many_servers_${$}_1");
+is($db->selectrow_array($sim->list_query(1000)), 1000, "one role's open cursor leaves descriptors to another");
+$db->do('RESET ROLE');
+is($db->do('MOVE ALL FROM resting'), 4500, '... and then goes on to its end');
+$db->do('ROLLBACK');
+$db->disconnect;
+
+# ---- many servers at a time ----
+
+sub width
+{
+	my ($sql, @before) = @_;
+	my $session = $sim->session(@before);
+	$sim->command('delay 100');
+	my $counted = $sim->count_sql($session, $sql);
+	$sim->command('delay 0');
+	return $counted;
+}
+
+my $scan = 'SELECT count(v) FROM thin';
+my $plain = 'SET htable_fdw.enable_aggregate = off';
+$c = width($scan, $plain);
+is($c->{result}, 5 * SERVERS, 'a scan of many small regions gives all rows');
+cmp_ok($c->{at_once}, '>=', 32, '... and keeps 32 servers busy');
+cmp_ok($c->{at_once}, '<=', 64, '... but no more than the window has room for');
+cmp_ok(width($scan, $plain, "BEGIN; ALTER FOREIGN TABLE thin OPTIONS (ADD scan_window '64MB')")->{at_once}, '>', 128,
+	'a larger scan_window keeps more of them busy');
+$c = width('SELECT count(*) FILTER (WHERE k > before) FROM (SELECT k, lag(k) OVER () AS before FROM (SELECT k FROM thin ORDER BY k) AS s) AS o');
+is($c->{result}, 5 * SERVERS - 1, 'a scan in key order keeps the order');
+cmp_ok($c->{at_once}, '>=', 32, '... and becomes as wide once its regions prove small');
+
+# The table has too many rows to be read, so only the region servers can have counted them.
+$c = width('SELECT count(*) FROM big', "BEGIN; ALTER FOREIGN TABLE big OPTIONS (ADD use_remote_estimate 'on')");
+is($c->{result}, SERVERS * 1_000_000, 'an aggregate is computed by all servers');
+cmp_ok($c->{at_once}, '>', 64, '... in calls that grow with their number');
+
+# ---- batches ----
+
+$sim = HTableSimulator->new($t, 'batched', 100, 400);
+$sim->set_options("ADD use_remote_estimate 'off'");
+$sim->declare('upserted', 'big', "insert_mode 'upsert'");
+$sim->declare('by_thousands', 'big', "batch_size '1000'");
+$db = $sim->session;
+
+sub load
+{
+	my ($table, $rows) = @_;
+	my $counted = $sim->count_sql($db, "INSERT INTO $table SELECT k, 'new' FROM (" . $sim->scattered($rows, 'new') . ') AS new');
+	is($counted->{written}, $rows, "$rows scattered rows are written to $table");
+	return $counted->{calls};
+}
+
+cmp_ok(load('upserted', 40000), '<=', 4 * 100, '... in a few calls of each server, although they exceed the window');
+cmp_ok(load('big', 6400), '<=', 5 * 100, '... in batches that grow with the servers');
+cmp_ok(load('by_thousands', 6400), '>=', 7 * 100, '... in batches of the size that the option gives');
+
+done_testing();
