@@ -15,7 +15,7 @@ bench_settings() {
     if [ -n "${HTABLE_SECURE:-}" ]; then HTABLE_PHOENIX=''; fi
     for argument in "$@"; do
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
-        case $argument in --no-phoenix | --instructions) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
+        case $argument in --no-phoenix | --instructions | --scale-out) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
     HTABLE_SANDBOX=${HTABLE_SANDBOX%-bench*}$suffix
     export HTABLE_SANDBOX HTABLE_PHOENIX
@@ -25,6 +25,7 @@ bench_settings() {
 
 bench_main() {
     local wanted
+    if [ "${1:-}" = --scale-out ]; then bench_scale_out "${@:2}"; fi
     case $(hbase_version) in
         2.6.*) ;;
         *) [ -z "$HTABLE_PHOENIX" ] ||
@@ -49,6 +50,20 @@ bench_main() {
     if [ "${1:-}" = --tpch ]; then bench_tpch "${@:2}"; fi
     case ${1:-} in --mirror | --snapshot | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
+}
+
+# It needs the extension alone: its clusters are simulated, and it runs a PostgreSQL of its own.
+bench_scale_out() {
+    with_lock extension_alone
+    PG_CONFIG=$(pgroot_config) PG_OS_USER=$(pg_os_user) exec "$ROOT/bench/scale-out" "$@"
+}
+
+extension_alone() {
+    packages_ensure
+    pgsource_ensure
+    pgroot_ensure
+    extension_build_begin
+    extension_build_wait
 }
 
 bench_tpch() {
