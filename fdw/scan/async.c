@@ -223,6 +223,8 @@ watch(HtableScan *scan)
 				 errmsg("could not duplicate a file descriptor for foreign table \"%s\": %m",
 						scan->desc.mapping->relname)));
 	}
+	/* Making room for the descriptor may have received what the source waits for. */
+	scan->row.awaited->ops->watch(scan->row.awaited);
 	return scan->async->fd;
 }
 

@@ -166,7 +166,8 @@ htableGetForeignModifyBatchSize(ResultRelInfo *relinfo)
 		relinfo->ri_projectReturning != NULL || relinfo->ri_WithCheckOptions != NIL ||
 		(relinfo->ri_TrigDesc != NULL && relinfo->ri_TrigDesc->trig_insert_before_row))
 		return 1;
-	return htable_modify_batch_size(modify);
+	/* Core buffers so many rows whatever their size, so this does not grow with the servers. */
+	return modify->mapping->options->batch_size > 0 ? modify->mapping->options->batch_size : HTABLE_LEAST_BATCH;
 }
 
 /* ---- sending ---- */

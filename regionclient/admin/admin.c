@@ -86,7 +86,7 @@ send_call(rc_admin *admin, rc_link *link, const char *method, const ProtobufCMes
 {
 	rc_request	request = {.method = method,.kind = RC_WAIT_MASTER,.param = param};
 
-	return rc_link_send(link, &request, rc_retry_call_expires(&admin->retry), &admin->call, err);
+	return rc_link_send_retried(link, &request, &admin->retry, &admin->call, err);
 }
 
 static rc_status

@@ -169,7 +169,7 @@ send_request(rc_chore *chore, chore_lane *lane, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	chore->asked |= asks;
-	return rc_link_send(link, &request, rc_retry_call_expires(&lane->retry), &lane->call, err);
+	return rc_link_send_retried(link, &request, &lane->retry, &lane->call, err);
 }
 
 /* The region is looked up again, and asked from the beginning.  RC_AGAIN, or the final error. */

@@ -151,7 +151,7 @@ ask(rc_loads *loads, rc_loads_server *asked)
 	request.kind = RC_WAIT_SIZES;
 	request.param = &param.base;
 	if (rc_link_get(loads->client, server->host, server->port, SERVICE, &link, &loads->error) == RC_OK)
-		rc_link_send(link, &request, rc_retry_call_expires(&loads->retry), &asked->call, &loads->error);
+		rc_link_send_retried(link, &request, &loads->retry, &asked->call, &loads->error);
 }
 
 /* ----- the answers ----- */

@@ -130,7 +130,7 @@ send_check(rc_admin *admin, const right *rights, size_t n, rc_error *err)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
 	request.packed = rc_bytes_of(out->data, out->len);
 	status = rc_link_get(admin->client, region->server->name.host, region->server->name.port, "ClientService", &link, err);
-	return status == RC_OK ? rc_link_send(link, &request, rc_retry_call_expires(&admin->retry), &admin->call, err) : status;
+	return status == RC_OK ? rc_link_send_retried(link, &request, &admin->retry, &admin->call, err) : status;
 }
 
 /* Finds out whether the user has all of these permissions.  RC_AGAIN means that it must wait. */

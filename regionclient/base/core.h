@@ -109,6 +109,7 @@ struct rc_client
 	rc_snapshot *snapshot;		/* in place of all these; NULL: servers are asked */
 	rc_child   *children;
 	rc_chunk	spares[RC_SPARE_CHUNKS];
+	uint64_t	meta_answers;	/* So many scans of hbase:meta have been answered. */
 	bool		cluster_seen;	/* a region or the master has answered once */
 	bool		meta_has_states;	/* hbase:meta has the family "table", so the cluster is not of HBase 1.x. */
 	size_t		most_gets;		/* of one Multi, as a server has refused more; 0: none has */

@@ -4,7 +4,8 @@
  *		queries about the servers of given rows.
  *
  * A connection has at most one probe in flight.  Operations that did not send it wait for its
- * end, and send their own if it has failed.
+ * end, and send their own if it has failed.  A query also takes the answers of connections that have been
+ * closed since it began, because there may be fewer descriptors than servers.
  */
 #include "detect.h"
 
@@ -34,7 +35,13 @@ record_answer(rc_link *link, rc_call *call)
 		return;
 	call->status = rc_detection_read(can, call->probe, &call->response, &err);
 	if (call->status == RC_OK)
+	{
+		rc_server  *server = rc_server_find(call->client, call->server.host, call->server.port);
+
+		server->probed = *can;
+		server->probed_at = ++server->client->marks;
 		return;
+	}
 	if (err.server[0] == '\0')
 		snprintf(err.server, sizeof(err.server), "%s:%u", call->server.host, call->server.port);
 	call->error = err;
@@ -42,11 +49,11 @@ record_answer(rc_link *link, rc_call *call)
 
 rc_status
 rc_detect_send(rc_link *link, rc_capability wanted, const rc_region *region, const rc_cell *cell,
-			   int64_t expires, rc_call **call, rc_error *err)
+			   int64_t expires, int64_t deadline, rc_call **call, rc_error *err)
 {
 	rc_client  *client = region->server->client;
 	rc_capabilities *can = rc_link_capabilities(link);
-	rc_request	request = {.method = "Multi",.kind = RC_WAIT_WRITE,.region = region->name};
+	rc_request	request = {.method = "Multi",.kind = RC_WAIT_WRITE,.region = region->name,.deadline = deadline};
 	rc_capability probe = rc_detection_next(can, wanted);
 	uint64_t	nonce_group;
 	rc_buf		message;
@@ -89,6 +96,8 @@ struct rc_capability_query
 	const rc_bytes *keys;
 	bool	   *present;
 	size_t		n;
+	uint64_t	began;			/* This is comparable with rc_server.probed_at. */
+	size_t		settled;		/* The keys before this one have their answers. */
 	size_t		at;				/* The current pass over the keys has come this far. */
 	bool		incomplete;		/* That pass has met a server whose capability is not known. */
 	bool		changed;		/* A probe has ended or failed since that pass began. */
@@ -129,6 +138,7 @@ rc_capability_query_open(rc_client *client, rc_bytes table, rc_capability capabi
 	new->keys = keys;
 	new->present = present;
 	new->n = n;
+	new->began = client->marks;
 	rc_retry_init(&new->retry, client);
 	rc_locate_init(&new->locate, client);
 	new->child.close = query_free;
@@ -157,30 +167,48 @@ count_failure(rc_capability_query *query, const rc_region *region, const rc_erro
 	return status == RC_AGAIN ? RC_OK : status;
 }
 
+/* Returns what is known of a server, by its connection or by a probe since the query began. */
+static rc_capabilities
+known_of(const rc_capability_query *query, const rc_server *server)
+{
+	rc_link    *link = rc_link_find(query->client, server->name.host, server->name.port, SERVICE);
+
+	if (link != NULL && (rc_capabilities_know(rc_link_capabilities(link), query->capability) || server->probed_at <= query->began))
+		return *rc_link_capabilities(link);
+	return server->probed_at > query->began ? server->probed : (rc_capabilities) {0};
+}
+
 /* Answers for the key at hand and those behind it in its region, or has their server probed. */
 static rc_status
 visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 {
 	rc_cell		cell = {.row = query->keys[query->at]};
 	pending_probe *probe = &query->probes[query->nprobes];
-	const rc_capabilities *can;
+	rc_capabilities can = known_of(query, region->server);
 	rc_link    *link;
-	rc_status	status = rc_link_get(query->client, region->server->name.host, region->server->name.port, SERVICE, &link, err);
+	rc_status	status;
 
-	if (status != RC_OK)
-		return count_failure(query, region, err, err);
-	can = rc_link_capabilities(link);
-	if (rc_capabilities_lack(can, RC_CAN_HBASE_2))
+	if (rc_capabilities_lack(&can, RC_CAN_HBASE_2))
 		return rc_capability_error(RC_CAN_HBASE_2, &region->server->name, err);
 	do
-		query->present[query->at++] = rc_capabilities_have(can, query->capability);
+		query->present[query->at++] = rc_capabilities_have(&can, query->capability);
 	while (query->at < query->n && rc_region_holds(region, query->keys[query->at]));
-	if (rc_capabilities_know(can, query->capability))
+	if (rc_capabilities_know(&can, query->capability))
+	{
+		if (!query->incomplete)
+			query->settled = query->at;
 		return RC_OK;
+	}
 	query->incomplete = true;
 	if (query->nprobes == MOST_PROBES)
+	{
+		query->at = query->n;
 		return RC_OK;
-	status = rc_detect_send(link, query->capability, region, &cell, rc_retry_call_expires(&query->retry), &probe->call, err);
+	}
+	status = rc_link_get(query->client, region->server->name.host, region->server->name.port, SERVICE, &link, err);
+	if (status == RC_OK)
+		status = rc_detect_send(link, query->capability, region, &cell, rc_retry_call_expires(&query->retry),
+								rc_retry_deadline(&query->retry), &probe->call, err);
 	if (status != RC_OK)
 		return count_failure(query, region, err, err);
 	if (probe->call != NULL)
@@ -217,7 +245,7 @@ collect_probes(rc_capability_query *query, rc_error *err)
 static rc_status
 visit_keys(rc_capability_query *query, rc_error *err)
 {
-	rc_status	status = query->at == 0 ? collect_probes(query, err) : RC_OK;
+	rc_status	status = query->at == query->settled ? collect_probes(query, err) : RC_OK;
 
 	while (query->at < query->n && status == RC_OK)
 	{
@@ -232,7 +260,7 @@ visit_keys(rc_capability_query *query, rc_error *err)
 	return status;
 }
 
-/* Repeats the pass until it finds all servers known.  RC_AGAIN means that it must wait. */
+/* Repeats the pass, from the first key without an answer, until all have one.  RC_AGAIN means that it must wait. */
 static rc_status
 step(rc_capability_query *query, rc_error *err)
 {
@@ -244,7 +272,7 @@ step(rc_capability_query *query, rc_error *err)
 
 		status = collect_probes(query, err);
 		changed = query->changed;
-		query->at = 0;
+		query->at = query->settled;
 		query->incomplete = query->changed = false;
 		if (status != RC_OK)
 			break;

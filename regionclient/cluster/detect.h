@@ -17,6 +17,6 @@
  * nothing was written.
  */
 extern rc_status rc_detect_send(rc_link *link, rc_capability wanted, const rc_region *region, const rc_cell *cell,
-								int64_t expires, rc_call **call, rc_error *err);
+								int64_t expires, int64_t deadline, rc_call **call, rc_error *err);
 
 #endif							/* RC_DETECT_H */

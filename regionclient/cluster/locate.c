@@ -189,7 +189,7 @@ send_state(const look *k, rc_error *err)
 	request.region = &region;
 	request.get = &get;
 	return rc_meta_send(k->l->client, &k->l->server, RC_META_REGION, "Get", &request.base,
-						rc_retry_call_expires(k->retry), &k->l->call, err);
+						rc_retry_call_expires(k->retry), rc_retry_deadline(k->retry), &k->l->call, err);
 }
 
 /* ----- failures ----- */
@@ -237,13 +237,33 @@ attempt_failed(const look *k, const rc_error *why, bool cluster, rc_error *err)
 		rc_retry_failed(k->retry, &copy, err);
 }
 
+/* Is it a final failure of the connection?  Another program may have the address by now, or the server may have been drained. */
+static bool
+refuses_connection(rc_status status)
+{
+	switch (status)
+	{
+		case RC_CONNECTION_REFUSED_BY_SERVER:
+		case RC_NO_SERVICE_PRINCIPAL:
+		case RC_LOGIN_REFUSED:
+		case RC_NO_KERBEROS:
+		case RC_KERBEROS_WANTED:
+		case RC_NO_PROTECTION:
+		case RC_NO_TLS:
+		case RC_BAD_CERTIFICATE:
+			return true;
+		default:
+			return false;
+	}
+}
+
 /* Does this failure say that the region may be elsewhere? */
 static bool
 casts_doubt(const rc_client *client, const rc_error *why, rc_retry *retry)
 {
 	if (why->status == RC_RPC_TIMEOUT && rc_client_now(client) >= rc_retry_deadline(retry))
 		return false;
-	return why->status == RC_REGION_MOVED || rc_status_lookup(why->status)->action == RC_RELOCATE;
+	return why->status == RC_REGION_MOVED || rc_status_lookup(why->status)->action == RC_RELOCATE || refuses_connection(why->status);
 }
 
 void
@@ -253,7 +273,7 @@ rc_locate_learn(const rc_region *region, const rc_error *why, rc_retry *retry)
 
 	if (!casts_doubt(client, why, retry))
 		return;
-	if (why->status == RC_SERVER_STOPPING && !rc_region_is_doubted(region))
+	if ((why->status == RC_SERVER_STOPPING || refuses_connection(why->status)) && !rc_region_is_doubted(region))
 		rc_server_doubt(region->server);
 	if (region->meta)
 		rc_registry_forget_meta(client->registry, &region->server->name);
@@ -660,6 +680,36 @@ step_state(const look *k, rc_error *err)
 	return blame(k, take_state(k, call, err), err);
 }
 
+/*
+ * A doubted location is better than none.  It is used again if hbase:meta, on another server, has not
+ * answered for connect_timeout, or for a third of operation_timeout if that is less.
+ */
+static rc_status
+fall_back(const look *k, rc_error *err)
+{
+	rc_locate  *l = k->l;
+	rc_client  *client = l->client;
+	rc_region  *region = l->refresh ? NULL : rc_regions_doubted(client->regions, k->table, k->key, k->mode == RC_LOCATE_BEFORE);
+	int			patience = client->config.operation_timeout / 3;
+
+	if (region == NULL || (region->server->name.port == l->server.port && strcmp(region->server->name.host, l->server.host) == 0))
+		return RC_AGAIN;
+	if (l->falls_back_at == 0)
+	{
+		l->falls_back_at = rc_client_now(client) + (patience < client->config.connect_timeout ? patience : client->config.connect_timeout);
+		l->meta_answers = client->meta_answers;
+	}
+	if (l->meta_answers != client->meta_answers)
+		return RC_AGAIN;
+	if (rc_client_now(client) < l->falls_back_at)
+	{
+		rc_client_want_also(client, l->falls_back_at);
+		return RC_AGAIN;
+	}
+	region->doubts = region->server->doubts;
+	return found(k, rc_region_ref(region), err);
+}
+
 rc_status
 rc_locate_step(rc_locate *locate, rc_bytes table, rc_bytes key,
 			   rc_locate_mode mode, rc_retry *retry,
@@ -683,6 +733,10 @@ rc_locate_step(rc_locate *locate, rc_bytes table, rc_bytes key,
 		else
 			status = step_state(&k, err);
 	} while (status == RC_AGAIN && !wait);
+	if (status == RC_AGAIN && (locate->phase != RC_LOCATE_BEGIN || locate->falls_back_at != 0))
+		status = fall_back(&k, err);
+	if (status != RC_AGAIN)
+		locate->falls_back_at = 0;
 	if (status != RC_OK && status != RC_AGAIN)
 		end_attempt(locate);
 	return status;
@@ -702,4 +756,5 @@ rc_locate_reset(rc_locate *locate)
 	end_attempt(locate);
 	rc_buf_free(&locate->from);
 	locate->registry_run = 0;
+	locate->falls_back_at = 0;
 }

@@ -56,6 +56,8 @@ typedef struct rc_locate
 	rc_buf		from;			/* row of hbase:meta to go on after, or empty */
 	int			prefetches;		/* So many were begun for this key. */
 	int64_t		deferred_at;	/* It has waited for other clients' prefetches since then; 0 means that it has not. */
+	int64_t		falls_back_at;	/* A doubted location is used from then on, unless the client's meta_answers has changed. */
+	uint64_t	meta_answers;
 	rc_prefetch *prefetch;
 	bool		owns_prefetch;	/* It was begun for this key. */
 	rc_metascan *scan;

@@ -82,7 +82,7 @@ put_bound(rc_buf *out, rc_bytes table, rc_meta_bound bound, bool is_start, bool 
 
 rc_status
 rc_meta_send(rc_client *client, const rc_server_name *server, const char *region, const char *method,
-			 const ProtobufCMessage *param, int64_t expires, rc_call **call, rc_error *err)
+			 const ProtobufCMessage *param, int64_t expires, int64_t deadline, rc_call **call, rc_error *err)
 {
 	rc_request	request = {0};
 	rc_link    *link;
@@ -95,6 +95,7 @@ rc_meta_send(rc_client *client, const rc_server_name *server, const char *region
 	request.region = rc_bytes_cstr(region);
 	request.param = param;
 	request.priority = RC_PRIORITY_SYSTEM;
+	request.deadline = deadline;
 	return rc_link_send(link, &request, expires, call, err);
 }
 
@@ -136,7 +137,7 @@ send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_ca
 	request.has_close_scanner = request.close_scanner = true;
 	/* whole rows only: what is cut off could not be asked for */
 	request.has_client_handles_partials = request.has_client_handles_heartbeats = true;
-	rc_meta_send(scan->client, server, name, "Scan", &request.base, scan->expires, call, err);
+	rc_meta_send(scan->client, server, name, "Scan", &request.base, scan->expires, scan->deadline, call, err);
 }
 
 rc_metascan *
@@ -163,6 +164,7 @@ rc_metascan_begin(const rc_server_name *server, const rc_meta_query *query, rc_r
 	scan->reversed = query->reversed;
 	scan->rows = query->rows;
 	scan->expires = rc_retry_call_expires(retry);
+	scan->deadline = rc_retry_deadline(retry);
 	scan->replicas_at = INT64_MAX;
 	if (rc_registry_meta_replicas(client->registry)->server.port != 0)
 		scan->replicas_at = rc_client_now(client) + primary_time(retry);
@@ -191,6 +193,7 @@ rc_metascan_end(rc_metascan *scan)
 static rc_status
 take_answer(rc_metascan *scan, const rc_call *call, rc_error *err)
 {
+	scan->client->meta_answers++;
 	scan->of_replica = call != scan->call;
 	scan->cells = call->response.cells;
 	return rc_scan_answer_parse(&scan->parsed, call->response.message, scan->cells.len, err);

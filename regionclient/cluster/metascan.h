@@ -56,6 +56,7 @@ typedef struct rc_metascan
 	bool		reversed;
 	uint32_t	rows;
 	int64_t		expires;
+	int64_t		deadline;		/* See rc_request.deadline. */
 	int64_t		replicas_at;	/* The replicas are asked then; INT64_MAX means that they have been, or do not exist. */
 	rc_call    *call;
 	rc_error	send_error;		/* This says why there is no call. */
@@ -85,6 +86,6 @@ extern rc_status rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_b
 
 /* Sends any request to a server of hbase:meta. */
 extern rc_status rc_meta_send(rc_client *client, const rc_server_name *server, const char *region, const char *method,
-							  const ProtobufCMessage *param, int64_t expires, rc_call **call, rc_error *err);
+							  const ProtobufCMessage *param, int64_t expires, int64_t deadline, rc_call **call, rc_error *err);
 
 #endif							/* RC_METASCAN_H */

@@ -346,13 +346,28 @@ reaches(const rc_region *region, rc_bytes key, bool before)
 }
 
 static rc_region *
-find_own(rc_regions *regions, rc_bytes table, rc_bytes key, bool before)
+find_any(rc_regions *regions, rc_bytes table, rc_bytes key, bool before)
 {
 	table_cache *t = table_find(regions, table);
 	size_t		n = t == NULL ? 0 : before && key.len == 0 ? t->n : rank(t, key, before);
-	rc_region  *region = n > 0 ? t->regions[n - 1] : NULL;
 
-	if (region == NULL || !reaches(region, key, before) || rc_region_is_doubted(region))
+	return n > 0 && reaches(t->regions[n - 1], key, before) ? t->regions[n - 1] : NULL;
+}
+
+rc_region *
+rc_regions_doubted(rc_regions *regions, rc_bytes table, rc_bytes key, bool before)
+{
+	rc_region  *region = find_any(regions, table, key, before);
+
+	return region != NULL && rc_region_is_doubted(region) ? region : NULL;
+}
+
+static rc_region *
+find_own(rc_regions *regions, rc_bytes table, rc_bytes key, bool before)
+{
+	rc_region  *region = find_any(regions, table, key, before);
+
+	if (region == NULL || rc_region_is_doubted(region))
 		return NULL;
 	region->used_at = ++regions->clock;
 	return region;

@@ -75,6 +75,9 @@ extern void rc_regions_destroy(rc_regions *regions);	/* NULL is fine */
 extern rc_region *rc_regions_at(rc_regions *regions, rc_bytes table, rc_bytes key);
 extern rc_region *rc_regions_before(rc_regions *regions, rc_bytes table, rc_bytes key);
 
+/* Returns the client's own location that the two pass over because it is doubted, or NULL. */
+extern rc_region *rc_regions_doubted(rc_regions *regions, rc_bytes table, rc_bytes key, bool before);
+
 /* Finds the gap around a key that is not known.  The gap's buffers must be empty. */
 extern void rc_regions_gap(rc_regions *regions, rc_bytes table, rc_bytes key, rc_gap *gap);
 

@@ -11,6 +11,7 @@
 
 #include "regionclient/base/capabilities.h"
 #include "regionclient/base/core.h"
+#include "regionclient/base/retry.h"
 #include "regionclient/wire/frame.h"
 #include "servers.h"
 
@@ -84,6 +85,14 @@ extern rc_capabilities *rc_link_capabilities(rc_link *link);
  */
 extern rc_status rc_link_send(rc_link *link, rc_request *request, int64_t expires,
 							  rc_call **call, rc_error *err);
+
+/* Does the same for an operation that has an rc_retry, which gives both times. */
+static inline rc_status
+rc_link_send_retried(rc_link *link, rc_request *request, rc_retry *retry, rc_call **call, rc_error *err)
+{
+	request->deadline = rc_retry_deadline(retry);
+	return rc_link_send(link, request, rc_retry_call_expires(retry), call, err);
+}
 
 /* What is waited for as long as a call is not done: its connection, or its answer. */
 extern rc_wait_kind rc_call_wait_kind(const rc_call *call);

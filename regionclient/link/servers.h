@@ -8,6 +8,7 @@
 #ifndef RC_SERVERS_H
 #define RC_SERVERS_H
 
+#include "regionclient/base/capabilities.h"
 #include "regionclient/base/core.h"
 
 struct rc_server
@@ -23,6 +24,8 @@ struct rc_server
 	uint32_t	doubts;			/* A location that was learned before the last doubt must be confirmed. */
 	int64_t		skipped_until;	/* See rc_server_skip for this and the next. */
 	int64_t		skipped_after;
+	rc_capabilities probed;		/* The last probe of any of its connections has left this. */
+	uint64_t	probed_at;		/* That probe has taken a new rc_client.marks; 0 means that there was none. */
 	uint64_t	mark;			/* Whoever counts distinct servers puts a new rc_client.marks here. */
 	int			tally;			/* This belongs to whoever has put the mark. */
 };

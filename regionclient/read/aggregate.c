@@ -225,10 +225,9 @@ send(rc_aggregate *a, asking *s, rc_error *err)
 	if (a->message.failed)
 		return no_memory(err);
 	request.packed = rc_bytes_of(a->message.data, a->message.len);
-	request.deadline = rc_retry_deadline(&s->retry);
 	status = rc_link_get(a->client, s->region->server->name.host, s->region->server->name.port, SERVICE, &link, err);
 	if (status == RC_OK)
-		status = rc_link_send(link, &request, rc_retry_call_expires(&s->retry), &s->call, err);
+		status = rc_link_send_retried(link, &request, &s->retry, &s->call, err);
 	if (status != RC_OK)
 		return status;
 	a->stats.rpcs++;

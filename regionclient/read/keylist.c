@@ -45,8 +45,10 @@
 #define MOST_SIZE		1000
 #define LEAST_SIZE		16
 
-/* So many keys are in flight before the size of their rows is known, and at most. */
-#define FIRST_KEYS		2000
+/* Rows of the first so many keys tell the size of the others, before parts grow with the servers. */
+#define SAMPLE_KEYS		2
+
+/* So many keys are in flight at most, if rows come without values.  Otherwise it is as many as in parts of MOST_SIZE. */
 #define MOST_KEYS		32768
 
 /* Bytes of the ranges in one filter, which travels with each scanner that is opened. */
@@ -97,7 +99,7 @@ struct rc_getrun
 	rc_keylocate keys;
 	size_t		located;		/* So many of the ranges have been located, and the last ones are on so many servers. */
 	size_t		servers;
-	size_t		most_keys;		/* This is of all parts together, where there are many servers. */
+	size_t		most_keys;		/* This is of all parts together, where there are many servers; 0 before the sample. */
 	size_t		most_parts;
 	size_t		nparts;
 	part	   *parts[MOST_PARTS];	/* in order; only the last one may not be begun */
@@ -344,6 +346,8 @@ most_points(const rc_getrun *run)
 	size_t		left = run->n - run->taken;
 	size_t		wide = smaller(run->size * run->servers / MOST_PARTS, left <= run->most_keys ? left : run->most_keys / 2);
 
+	if (run->most_keys == 0)
+		return !is_spread(run) ? smaller(run->size, left) : left > FIRST_PARTS * FIRST_SIZE ? SAMPLE_KEYS : left;
 	return smaller(is_spread(run) && wide > run->size ? wide : run->size, left);
 }
 
@@ -428,7 +432,7 @@ wants_part(const rc_getrun *run)
 			return false;
 		asked += run->parts[i]->n;
 	}
-	if (is_spread(run) && asked > 0 && asked + most_points(run) > run->most_keys)
+	if (is_spread(run) && asked > 0 && (run->most_keys > 0 ? asked + most_points(run) > run->most_keys : asked == SAMPLE_KEYS))
 		return false;
 	return !run->limited || asked == 0 || asked < run->left;
 }
@@ -464,7 +468,8 @@ first_done(rc_getrun *run)
 
 		run->most_size = smaller(size > LEAST_SIZE ? size : LEAST_SIZE, MOST_SIZE);
 		run->size = smaller(run->size, run->most_size);
-		run->most_keys = smaller(MOST_PARTS * (size > LEAST_SIZE ? size : LEAST_SIZE), MOST_KEYS);
+		run->most_keys = smaller(MOST_PARTS * (size > LEAST_SIZE ? size : LEAST_SIZE),
+								 run->spec->small_rows ? MOST_KEYS : MOST_PARTS * MOST_SIZE);
 	}
 	part_close(run, p, false);
 	run->nparts--;
@@ -554,7 +559,7 @@ begin_sizes(rc_getrun *run)
 {
 	run->size = FIRST_SIZE;
 	run->most_size = MOST_SIZE;
-	run->most_keys = run->spec->small_rows ? MOST_KEYS : FIRST_KEYS;
+	run->most_keys = run->spec->small_rows ? MOST_KEYS : 0;
 	run->most_parts = smaller(FIRST_PARTS, most_parts(run->spec));
 	if (run->limited && run->left < FIRST_SIZE)
 		run->size = run->left > LEAST_SIZE ? (size_t) run->left : LEAST_SIZE;

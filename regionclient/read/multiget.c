@@ -150,12 +150,11 @@ send_request(rc_multi *multi, get_batch *batch, rc_retry *retry,
 	request.kind = RC_WAIT_GET;
 	request.region = region->name;
 	request.param = param;
-	request.deadline = rc_retry_deadline(retry);
 	request.priority = region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
 	status = rc_link_get(multi->client, region->server->name.host, region->server->name.port, SERVICE,
 						 &link, &batch->send_error);
 	if (status == RC_OK)
-		status = rc_link_send(link, &request, rc_retry_call_expires(retry), &batch->call,
+		status = rc_link_send_retried(link, &request, retry, &batch->call,
 							  &batch->send_error);
 	if (status == RC_OK)
 		multi->stats->rpcs++;

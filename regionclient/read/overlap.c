@@ -145,7 +145,7 @@ small_answer(const rc_overlap *o)
 		calls = spec->scan_width;
 	if (calls > o->n)
 		calls = o->n;
-	return calls > 1 && spec->scan_window > 0 ? clamp(spec->scan_window / calls, LEAST_ANSWER, spec->fetch_bytes) :
+	return calls > 1 && spec->scan_window >= spec->fetch_bytes ? clamp(spec->scan_window / calls, LEAST_ANSWER, spec->fetch_bytes) :
 		spec->fetch_bytes;
 }
 

@@ -132,7 +132,7 @@ ask(rc_client *client, point_lane *lane, rc_bytes key, rc_error *err)
 	param.region = &region;
 	param.scan = &scan;
 	param.has_number_of_rows = param.has_close_scanner = param.close_scanner = true;
-	return status == RC_OK ? rc_link_send(link, &request, rc_retry_call_expires(&lane->retry), &lane->call, err) : status;
+	return status == RC_OK ? rc_link_send_retried(link, &request, &lane->retry, &lane->call, err) : status;
 }
 
 /* A region's name ends with ".<encoded name>.". */

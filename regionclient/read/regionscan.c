@@ -261,13 +261,12 @@ send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *mess
 	request.kind = scan->call_opens ? RC_WAIT_SCAN_OPEN : RC_WAIT_SCAN_NEXT;
 	request.region = scan->region->name;
 	request.param = &message->base;
-	request.deadline = rc_retry_deadline(retry);
 	request.priority = scan->region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
 	scan->phase = SCAN_WAIT;
 	status = rc_link_get(scan->client, scan->region->server->name.host, scan->region->server->name.port,
 						 SERVICE, &link, &scan->send_error);
 	if (status == RC_OK)
-		status = rc_link_send(link, &request, rc_retry_call_expires(retry), &scan->call,
+		status = rc_link_send_retried(link, &request, retry, &scan->call,
 							  &scan->send_error);
 	if (status == RC_OK)
 		scan->stats->rpcs++;

@@ -182,7 +182,7 @@ send_call(rc_multirow *m, const rc_action *actions, rc_error *err)
 	if (m->message.failed)
 		return no_memory(err);
 	request.packed = rc_bytes_of(m->message.data, m->message.len);
-	status = rc_link_send(link, &request, rc_retry_call_expires(&m->retry), &m->call, err);
+	status = rc_link_send_retried(link, &request, &m->retry, &m->call, err);
 	if (status == RC_OK && m->probes)
 		m->call->on_done = record_answer;
 	return status;

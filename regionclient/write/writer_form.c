@@ -45,7 +45,8 @@ rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capa
 	rc_error	why;
 
 	(void) rc_cell_read(&cells, &first);
-	if (rc_detect_send(link, needed, lane->region, &first, rc_write_call_expires(writer->client), &target->probe,
+	if (rc_detect_send(link, needed, lane->region, &first, rc_write_call_expires(writer->client),
+					   rc_client_deadline(writer->client, rc_client_now(writer->client)), &target->probe,
 					   &why) != RC_OK)
 	{
 		rc_write_probe_failed(writer, target, lane->region, &why);

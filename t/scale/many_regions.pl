@@ -161,4 +161,28 @@ $sim->set_options('DROP rpc_timeout');
 	is("$c->{result} $c->{unanswered}", '8 0', '... and once it is cancelled, no other does');
 }
 
+# ---- a server that refuses connections, and whose regions have moved ----
+
+{
+	my $server = $sim->command('where big 5');
+	$sim->session->do(point(5));
+	$sim->command($_) for "server $server refusing", "evacuate $server";
+	my $db = $sim->session;
+	is(sqlstate_of($db, sub { $db->do(point(5)) }), '08001', 'a final refusal at a shared location is an error');
+	is($sim->session->selectrow_array(point(5)), 1, '... once, since the region is then looked up again');
+}
+
+# ---- a doubt while hbase:meta is silent ----
+
+$sim = HTableSimulator->new($t, 'lone', 1, 8);
+$sim->set_options("ADD use_remote_estimate 'off', ADD connect_timeout '1s'");
+{
+	my $db = $sim->session;
+	$db->do(point(3));
+	$sim->command($_) for 'server meta silent', 'server 0 slow 600';
+	is(sqlstate_of($db, sub { $db->do("SET LOCAL statement_timeout = '300ms'; " . point(3)) }), '57014', 'a slow statement is canceled');
+	$sim->command('server 0 up');
+	is($db->selectrow_array(point(3)), 1, '... and its location still serves while hbase:meta is silent');
+}
+
 done_testing();

@@ -7,10 +7,13 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSimulator;
-use HTableTest qw(sqlstate_of);
+use HTableTest qw(sqlstate_of memory_kb);
 use Test::More;
 
 use constant { SERVERS => 640, ROLES => 10 };
+
+# A long list has one call for each server, after those for the two rows that tell the size of the others.
+use constant LIST_CALLS => SERVERS + 2;
 
 my $t = HTableTest->begin('many_servers', bare => 1);
 my $sim = HTableSimulator->new($t, 'wide', SERVERS, SERVERS);
@@ -24,17 +27,20 @@ my $new_rows = "SELECT k, 'new' FROM (" . $sim->scattered(2000, 'new') . ') AS n
 my $c = $sim->count_sql($db, $sim->list_query(2000));
 is($c->{result}, 2000, 'a list of keys is read from all servers');
 cmp_ok($c->{open}, '<', SERVERS / 2, '... although the backend cannot have a connection to each');
-cmp_ok($c->{calls}, '<=', SERVERS, '... by one call of each');
-is($sim->count_sql($db, "INSERT INTO big $new_rows")->{written}, 2000, 'an INSERT with conditions writes all of its rows');
+cmp_ok($c->{calls}, '<=', LIST_CALLS, '... by one call of each');
+is($sim->count_sql($db, "INSERT INTO big $new_rows")->{written}, 2000, 'an INSERT writes all of its rows');
 is($sim->count_sql($db, "BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; INSERT INTO upserted $new_rows; COMMIT")->{written},
 	2000, 'so does a COMMIT');
+my $update = "UPDATE big SET v = v || 'x' WHERE k = ANY (ARRAY(" . $sim->scattered(2000) . '))';
+is($sim->count_sql($db, "BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; $update; COMMIT")->{written}, 2000,
+	'... also of changes with conditions, for which each server is probed');
 
 # The last of three waves of calls waits longer than rpc_timeout for its descriptors.
 $sim->set_options("ADD rpc_timeout '2s'");
 $sim->command('delay 800');
 $c = $sim->count_sql($db, $sim->list_query(2000));
 is($c->{result}, 2000, 'calls that wait for a descriptor are answered');
-cmp_ok($c->{calls}, '<=', SERVERS, '... and their timeouts begin only when they have one');
+cmp_ok($c->{calls}, '<=', LIST_CALLS, '... and their timeouts begin only when they have one');
 $sim->set_options('DROP rpc_timeout');
 
 $sim->command('delay 0');
@@ -90,6 +96,8 @@ $c = width($scan, $plain);
 is($c->{result}, 5 * SERVERS, 'a scan of many small regions gives all rows');
 cmp_ok($c->{at_once}, '>=', 32, '... and keeps 32 servers busy');
 cmp_ok($c->{at_once}, '<=', 64, '... but no more than the window has room for');
+is(width("$scan WHERE k < '000000000200'", $plain, "BEGIN; ALTER FOREIGN TABLE thin OPTIONS (ADD scan_window '1MB')")->{at_once}, 1,
+	'a scan_window below fetch_bytes reads one region at a time');
 cmp_ok(width($scan, $plain, "BEGIN; ALTER FOREIGN TABLE thin OPTIONS (ADD scan_window '64MB')")->{at_once}, '>', 128,
 	'a larger scan_window keeps more of them busy');
 $c = width('SELECT count(*) FILTER (WHERE k > before) FROM (SELECT k, lag(k) OVER () AS before FROM (SELECT k FROM thin ORDER BY k) AS s) AS o');
@@ -120,5 +128,23 @@ sub load
 cmp_ok(load('upserted', 40000), '<=', 4 * 100, '... in a few calls of each server, although they exceed the window');
 cmp_ok(load('big', 6400), '<=', 5 * 100, '... in batches that grow with the servers');
 cmp_ok(load('by_thousands', 6400), '>=', 7 * 100, '... in batches of the size that the option gives');
+
+# ---- wide rows ----
+
+sub growth_mb
+{
+	my ($session, $sql) = @_;
+	my $before = memory_kb($session->{pg_pid}, 'VmHWM');
+	$session->do($sql);
+	return (memory_kb($session->{pg_pid}, 'VmHWM') - $before) / 1024;
+}
+
+$sim->command('values 100000');
+cmp_ok(growth_mb($sim->session, $sim->list_query(800)), '<', 50, 'a list of keys does not hold 80 MB of rows at once');
+$sim->command('values 0');
+$db = $sim->session;
+$db->do($sim->list_query(1000));
+cmp_ok(growth_mb($db, "INSERT INTO small SELECT 'n' || i, repeat(md5(i::text), 500) FROM generate_series(1, 3200) AS i ON CONFLICT DO NOTHING"),
+	'<', 110, 'the rows that PostgreSQL buffers for ON CONFLICT do not grow with the servers');
 
 done_testing();
