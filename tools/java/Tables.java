@@ -192,8 +192,17 @@ final class Tables {
         switch (change) {
             case "close": admin.unassign(region, false); break;
             case "open": admin.assign(region); break;
-            case "truncate": admin.truncateRegion(region); break;
+            case "truncate": truncateRegion(region); break;
             default: throw new IllegalArgumentException("a region cannot " + change);
+        }
+    }
+
+    /** The method is called by its name, since the client of HBase 2.5 lacks it. */
+    private void truncateRegion(byte[] region) throws IOException {
+        try {
+            Admin.class.getMethod("truncateRegion", byte[].class).invoke(admin, region);
+        } catch (ReflectiveOperationException e) {
+            throw new IOException(e.getCause() == null ? e : e.getCause());
         }
     }
 
