@@ -25,6 +25,7 @@ unit             -                    the unit tests, with sanitizers and withou
 scripts_busy     servers,tools,htool  group 2 of t/schedule
 scripts_fake     servers,tools,htool  group 2-fake of t/schedule
 scripts_waiting  servers,tools,htool  groups 3 and 1 of t/schedule
+scripts_long     servers,tools,htool  group 2-full of t/schedule
 scripts_alone    servers,tools,htool  group 1-alone of t/schedule
 clients          servers              applications of SQLAlchemy and Django
 postgres_files   servers              PostgreSQL's regression files

@@ -164,6 +164,7 @@ suites_open() {
     lane fakes suite_part scripts_fake scripts_queue 2-fake
     suite_part scripts_waiting suite_scripts_waiting
     lanes_wait
+    if [ "$SUITES_FULL" = yes ]; then suite_part scripts_long scripts_queue 2-full; fi
     # The last scripts mostly wait, and leave the processors to the linters.
     lane lint gives_way 19 suite_part lint test_run lint
     suite_part scripts_alone suite_scripts_alone
