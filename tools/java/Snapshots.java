@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.hbase.ArrayBackedTag;
 import org.apache.hadoop.hbase.CellComparator;
 import org.apache.hadoop.hbase.KeyValue;
@@ -74,9 +75,10 @@ final class Snapshots {
         ColumnFamilyDescriptor as = admin.getDescriptor(table).getColumnFamily(family);
         FileSystem files = FileSystem.getLocal(conf);
         Path folder = new Path(Files.createTempDirectory("bulk").toUri());
+        Path file = new Path(folder, as.getNameAsString() + "/cells");
         try {
             try (HFile.Writer out = HFile.getWriterFactoryNoCache(conf)
-                    .withPath(files, new Path(folder, as.getNameAsString() + "/cells"))
+                    .withPath(files, file)
                     .withFileContext(new HFileContextBuilder().withCompression(as.getCompressionType())
                         .withDataBlockEncoding(as.getDataBlockEncoding()).withBlockSize(TINY_BLOCK)
                         .withIncludesTags(true).withCompressTags(as.isCompressTags())
@@ -85,6 +87,8 @@ final class Snapshots {
                     out.append(cell);
                 }
             }
+            // The region server checks that the caller may write the file, and a Kerberos user does not own it.
+            files.setPermission(file, FsPermission.getFileDefault());
             BulkLoadHFiles.create(conf).bulkLoad(table, folder);
         } finally {
             files.delete(folder, true);
