@@ -52,6 +52,25 @@ with_file() {
 # with_tree COMMAND…: that makes something in the source tree.
 with_tree() { with_file "$ROOT/.sandbox.tree" "$@"; }
 
+# conda_ensure NAME PACKAGE DIRECTORY MEGABYTES: installs a package of conda-forge there, once.
+conda_ensure() {
+    mkdir -p "$CACHE" || die "cannot write in $CACHE"
+    with_file "$3.lock" conda_fetch "$@"
+}
+
+# A conda environment cannot be renamed into place, so a file marks it as complete.
+conda_fetch() {
+    local name=$1 package=$2 dir=$3 log=$LOGS/micromamba.log
+    [ ! -f "$dir/complete" ] || return 0
+    need_space "$CACHE" "$4"
+    say "fetching $name from conda-forge into $dir"
+    rm -rf "$dir"
+    micromamba create --yes --root-prefix "$CACHE/micromamba" --prefix "$dir" \
+        --override-channels --channel conda-forge "$package" >"$log" 2>&1 9>&- ||
+        die "micromamba could not fetch $name; log: $log"
+    touch "$dir/complete"
+}
+
 port_is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 # Can a server listen there?  Not where a connection has the port as its own end, even

@@ -33,25 +33,12 @@ old_java_packaged() {
     [[ $(apt-cache policy "$OLD_JAVA_PACKAGE" 2>/dev/null) =~ Candidate:\ *[0-9] ]]
 }
 
-# A conda environment cannot be renamed into place, so a file marks it as complete.
-old_java_from_conda() {
-    local log=$LOGS/micromamba.log
-    [ ! -f "$OLD_JAVA_CACHED/complete" ] || return 0
-    need_space "$CACHE" "$OLD_JAVA_NEED_MB"
-    say "fetching Java 8 from conda-forge into $OLD_JAVA_CACHED"
-    rm -rf "$OLD_JAVA_CACHED"
-    micromamba create --yes --root-prefix "$CACHE/micromamba" --prefix "$OLD_JAVA_CACHED" \
-        --override-channels --channel conda-forge openjdk=8 >"$log" 2>&1 9>&- ||
-        die "micromamba could not fetch Java 8; log: $log"
-    touch "$OLD_JAVA_CACHED/complete"
-}
-
 old_java_install() {
     if old_java_packaged; then
         say "installing: $OLD_JAVA_PACKAGE"
         apt_run install -y --no-install-recommends "$OLD_JAVA_PACKAGE"
     elif command -v micromamba >/dev/null; then
-        with_file "$OLD_JAVA_CACHED.lock" old_java_from_conda
+        conda_ensure 'Java 8' openjdk=8 "$OLD_JAVA_CACHED" "$OLD_JAVA_NEED_MB"
     else
         die "HBase $(hbase_version) needs Java 8, which apt does not offer here:" \
             "set HTABLE_JAVA8_HOME to the home of one, or install micromamba to get it from conda-forge"
