@@ -65,7 +65,15 @@ cluster_conf_write() {
     cp "$HBASE_CONF_FROM/log4j.properties" "$conf/"
     case $conf in
         */master*|*/rs*|*/client/*) secure_configure "$conf" ;;
+        */namenode/conf) cluster_namenode_properties | secure_add "$conf/core-site.xml" ;;
     esac
+}
+
+# HTool is a superuser of HDFS, since it exports snapshots: it runs as the NameNode's user,
+# or with Kerberos as admin.  No other user belongs to a group, whatever accounts this machine has.
+cluster_namenode_properties() {
+    secure_property hadoop.security.group.mapping org.apache.hadoop.security.NullGroupsMapping
+    secure_property hadoop.user.group.static.mapping.overrides admin=supergroup
 }
 
 # Everybody's files.

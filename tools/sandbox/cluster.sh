@@ -4,6 +4,9 @@
 # Parts are JVMs of their own, started in the order of CLUSTER_PARTS and known by
 # their saved pids.  It stands beside the standalone HBase and uses the same
 # PostgreSQL.
+#
+# HDFS checks permissions.  Its superuser is the user who runs the sandbox; HBase is the
+# ordinary user hbase, who owns /hbase.
 
 # HTABLE_CLUSTER_PARTS names fewer, for who needs no more than a whole.
 read -ra CLUSTER_PARTS <<<"${HTABLE_CLUSTER_PARTS:-namenode datanode zookeeper master1 master2 rs1 rs2}"
@@ -52,6 +55,14 @@ cluster_jvm() {
     esac
 }
 
+# Prints the name by which HDFS knows a part.
+cluster_user() {
+    case $1 in
+        master*|rs*) echo hbase ;;
+        *) id -un ;;
+    esac
+}
+
 # The class to run and its arguments, a word a line.
 cluster_class() {
     case $1 in
@@ -91,7 +102,7 @@ cluster_part_begin() {
     mapfile -t class < <(cluster_class "$part")
     if [ -f "$log" ]; then mv "$log" "$log.old"; fi
     HTABLE_HEAP=$(cluster_heap "$part") HTABLE_JVM="$(cluster_jvm "$part") $(secure_java)" HTABLE_JAVA_MORE="$JAVA_CLASSES" \
-        setsid bash "$ROOT/tools/sandbox/hbase-run.sh" \
+        HADOOP_USER_NAME=$(cluster_user "$part") setsid bash "$ROOT/tools/sandbox/hbase-run.sh" \
         "$(state_get jars)" "$CLUSTER_HOME/$part/conf" "$CLUSTER_HOME/$part/pid" "${class[@]}" \
         >"$log" 2>&1 </dev/null 9>&- &
 }
@@ -205,6 +216,7 @@ cluster_start_wait() {
     local begin=${CLUSTER_STARTED:-$SECONDS} part waited
     cluster_part_wait namenode
     cluster_part_begin datanode
+    cluster_directories
     # A master that comes before the files looks for them only every 10 s.
     cluster_part_wait datanode
     cluster_part_wait zookeeper
@@ -232,6 +244,17 @@ cluster_format() {
         rm -rf "$data"
         die "HDFS could not be formatted; log: $LOGS/cluster-format.log"
     }
+}
+
+# Creates /hbase and /tmp, once.  HBase itself may not write in the root directory.
+cluster_directories() {
+    local made=$CLUSTER_HOME/data/directories-made log=$LOGS/cluster-directories.log
+    [ ! -f "$made" ] || return 0
+    # shellcheck disable=SC2086
+    HADOOP_USER_NAME=$(cluster_user namenode) timeout --foreground "$CLUSTER_START_LIMIT" \
+        java -Xmx256m $JVM_LIGHT -cp "$CLUSTER_HOME/namenode/conf:$JAVA_CLASSES:$(state_get jars)/*" HdfsFiles \
+        >"$log" 2>&1 9>&- || die "/hbase could not be created in HDFS; log: $log"
+    touch "$made"
 }
 
 # Region servers first: they flush and close their regions, which wants the rest.
@@ -284,6 +307,7 @@ cluster_env() {
     echo "JAVA_OPTS=$JAVA_OPENS $(secure_java)"
     echo "HTABLE_HBASE_RELEASE=$(hbase_release)"
     echo "HTABLE_CLUSTER=$ROOT/sandbox"
+    echo "HTABLE_WEBHDFS=127.0.0.1:$(cluster_port namenode_http)"
     secure_env
 }
 

@@ -152,7 +152,8 @@ pipeline_land() {
     rm -f "$dir/loans.avro"
     pipeline_java HTool avro "$PIPELINE/landing/loans.avsc" "$dir/loans.jsonl" "$dir/loans.avro"
     for file in members.jsonl loans.avro; do
-        curl -sSf -L -T "$dir/$file" "$(pipeline_webhdfs)/$file?op=CREATE&overwrite=true"
+        # The superuser writes the file, and everybody may read it.
+        curl -sSf -L -T "$dir/$file" "$(pipeline_webhdfs)/$file?op=CREATE&overwrite=true&user.name=$(cluster_user namenode)"
         pipeline_is "HDFS gives back $file as it was" \
             "$(curl -sSf -L "$(pipeline_webhdfs)/$file?op=OPEN" | cksum)" "$(cksum <"$dir/$file")"
     done
