@@ -10,6 +10,8 @@ SECURE_PASSWORD=sandbox         # of the Java key stores, which hold nothing of 
 # Principals: HBase, which is called localhost here, since Java asks for the name of its address; its superuser; two roles with few rights; the service that acts
 # for the roles of PostgreSQL; one whose tickets last 10 s; one that may act for nobody.
 SECURE_WHO='hbase/localhost hbase/127.0.0.1 other/localhost admin alice bob pgsvc brief lonely'
+# These principals are the servers of `sandbox storage`: HDFS, and its SPNEGO endpoint.
+SECURE_STORAGE_WHO='hdfs/localhost HTTP/localhost'
 
 # Remembered, so that calls of tests need not say it again.
 secure() { [ -n "${HTABLE_SECURE:-}" ] || [ "$(state_get secure)" = yes ]; }
@@ -64,6 +66,22 @@ secure_principals() {
         kadmin.local -r "$SECURE_REALM" ktadd -k "$home/${who%%/*}.keytab" "$who"
     done
     kadmin.local -r "$SECURE_REALM" modprinc -maxlife '10 seconds' brief
+}
+
+# Adds the principals of HDFS if they are missing, also to a KDC that exists or runs already.
+secure_storage_principals() {
+    local home who keytab
+    home=$(secure_home)
+    for who in $SECURE_STORAGE_WHO; do
+        keytab=$home/${who%%/*}.keytab
+        [ ! -f "$keytab" ] || continue
+        (
+            export PATH=$PATH:/usr/sbin KRB5_CONFIG=$home/krb5.conf KRB5_KDC_PROFILE=$home/kdc.conf
+            kadmin.local -r "$SECURE_REALM" addprinc -randkey "$who" || true    # It may exist without its keytab.
+            kadmin.local -r "$SECURE_REALM" ktadd -k "$keytab" "$who"
+        ) >>"$LOGS/secure.log" 2>&1 9>&- || die "the principal $who cannot be added; log: $LOGS/secure.log"
+        if [ "$(id -u)" = 0 ]; then chown "$(pg_os_user)" "$keytab"; fi
+    done
 }
 
 # secure_certificate NAME CN SUBJECTALTNAME: signed by SECURE_CA for SECURE_DAYS.
@@ -208,7 +226,7 @@ secure_core_properties() {
     secure_property hadoop.proxyuser.pgsvc.hosts '*'
     secure_property hadoop.proxyuser.brief.users '*'
     secure_property hadoop.proxyuser.brief.hosts '*'
-    # the HDFS of `sandbox cluster` stays open
+    # The HDFS of `sandbox cluster` does not use Kerberos.
     secure_property ipc.client.fallback-to-simple-auth-allowed true
 }
 
