@@ -81,8 +81,8 @@ forget(HtableConnection *connection, const char *table_name)
 }
 
 /* Without access control HBase would let anybody break the cluster. */
-static void
-check_not_system(const char *table_name)
+void
+htable_ddl_check_not_system(const char *table_name)
 {
 	if (strncmp(table_name, "hbase:", strlen("hbase:")) == 0)
 		ereport(ERROR,
@@ -115,7 +115,7 @@ change(FunctionCallInfo fcinfo, const HtableTableChange *how, void *what)
 {
 	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 
-	check_not_system(table_name);
+	htable_ddl_check_not_system(table_name);
 	run_change(fcinfo, table_name, how, what);
 }
 

@@ -25,6 +25,9 @@ extern rc_family_spec *htable_family_read(const char *name, Jsonb *attributes);
 /* May the function change anything now?  Errors: 25006. */
 extern void htable_ddl_check_writable(const char *function);
 
+/* Raises 0A000 for a table of the namespace "hbase". */
+extern void htable_ddl_check_not_system(const char *table_name);
+
 /* The connection of a server that may be written to.  Errors: 42704, 42501, 55000. */
 extern HtableConnection *htable_ddl_acquire(const char *server_name);
 

@@ -4,8 +4,11 @@
  */
 #include "ddl.h"
 
+#include <locale.h>
 #include <math.h>
+#include <wctype.h>
 
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
@@ -74,6 +77,29 @@ seconds_of(Datum interval)
 	return (int64) ceil(seconds);
 }
 
+/*
+ * The master takes any name, but Java's client then refuses to use a snapshot unless its name has only letters and
+ * digits that fit into one char beside "_-.".  Without the locale to tell them, a name is given the benefit of the doubt.
+ */
+static void
+check_new_name(const char *given)
+{
+	const unsigned char *name = (const unsigned char *) htable_option_snapshot(given);
+	locale_t	unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t) 0);
+	bool		legal = true;
+
+	if (unicode == (locale_t) 0)
+		return;
+	for (; *name != '\0'; name += pg_utf_mblen(name))
+		legal &= !IS_HIGHBIT_SET(*name) || (utf8_to_unicode(name) <= 0xFFFF && iswalnum_l(utf8_to_unicode(name), unicode));
+	freelocale(unicode);
+	if (!legal)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"%s\" cannot be the name of an HBase snapshot", given),
+				 errdetail("A name may have only letters, digits, \"_\", \"-\" and \".\".")));
+}
+
 /* htable_snapshot(foreign_table, name, ttl) */
 Datum
 htable_snapshot(PG_FUNCTION_ARGS)
@@ -84,6 +110,8 @@ htable_snapshot(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", PG_ARGISNULL(0) ? "foreign_table" : "name")));
 	htable_ddl_check_writable("htable_snapshot()");
 	mapping = htable_ddl_readable(PG_GETARG_OID(0));
+	htable_ddl_check_not_system(mapping->table_name);
+	check_new_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "take a snapshot of");
 	give_order(GetForeignServer(mapping->serverid)->servername, mapping->table_name, text_to_cstring(PG_GETARG_TEXT_PP(1)),
 			   PG_ARGISNULL(2) ? 0 : seconds_of(PG_GETARG_DATUM(2)));
