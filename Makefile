@@ -12,11 +12,11 @@ HTABLE_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" $(SOURCE)$
 DATA = $(call sources,sql/$(EXTENSION)--*.sql)
 
 # The client library, apart from programs, each of which links a library of its own,
-# and from the secure library.
-RC_SRCS = $(filter-out regionclient/tests/% regionclient/secure/% regionclient/cluster/quorum.c \
+# and from the libraries for security and HTTP.
+RC_SRCS = $(filter-out regionclient/tests/% regionclient/secure/% regionclient/http/% regionclient/cluster/quorum.c \
 		regionclient/link/ticket.c $(SINK_SRCS) regionclient/wire/wire.pb-c.c, $(call sources,regionclient/*/*.c))
 RC_OBJS = $(RC_SRCS:.c=.o) regionclient/wire/wire.pb-c.o
-FDW_OBJS = $(patsubst %.c,%.o,$(filter-out fdw/secure/%,$(call sources,fdw/*.c fdw/*/*.c)))
+FDW_OBJS = $(patsubst %.c,%.o,$(filter-out fdw/secure/% fdw/http/%,$(call sources,fdw/*.c fdw/*/*.c)))
 OBJS = $(RC_OBJS) $(FDW_OBJS)
 
 QUORUM = regionclient/htable_quorum
@@ -33,8 +33,15 @@ SECURE_RC_SRCS = $(call sources,regionclient/secure/*.c)
 SECURE_OBJS = $(SECURE_RC_SRCS:.c=.o) regionclient/base/bytes.o regionclient/wire/sasl.o \
 		$(patsubst %.c,%.o,$(call sources,fdw/secure/*.c))
 SECURE_LIBS = -lgssapi_krb5 -lssl -lcrypto
+
+# The library for HTTP: loaded by sessions that read HDFS or S3, and by no other.
+HTTP = htable_http.so
+HTTP_RC_SRCS = $(call sources,regionclient/http/*.c)
+HTTP_OBJS = $(HTTP_RC_SRCS:.c=.o) regionclient/base/bytes.o regionclient/base/core.o $(patsubst %.c,%.o,$(call sources,fdw/http/*.c))
+HTTP_LIBS = -lcurl
+
 UNIT_SRCS = $(sort $(wildcard regionclient/tests/test_*.c))
-UNIT_PROGRAMS = $(addprefix regionclient/tests/,secure_check.c rc_cat.c rc_put.c liar.c phoenix_check.c status_of.c)
+UNIT_PROGRAMS = $(addprefix regionclient/tests/,secure_check.c rc_cat.c rc_files.c rc_put.c liar.c phoenix_check.c status_of.c)
 UNIT_HELPERS = $(filter-out $(UNIT_SRCS) $(UNIT_PROGRAMS), \
 		$(sort $(wildcard regionclient/tests/*.c)))
 
@@ -43,7 +50,7 @@ UNIT_HELPERS = $(filter-out $(UNIT_SRCS) $(UNIT_PROGRAMS), \
 REGRESS = $(if $(HTABLE_QUORUM),--schedule=$(srcdir)/sql/schedule,options snapshot)
 REGRESS_OPTS = --inputdir=$(srcdir) --load-extension=htable_fdw $(EXTRA_REGRESS_OPTS)
 
-EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUORUM) $(TICKET) $(SINK) $(SECURE) build-unit build-fuzz \
+EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUORUM) $(TICKET) $(SINK) $(SECURE) $(HTTP) build-unit build-fuzz \
 		.built-for $(foreach room,fdw fdw/* regionclient regionclient/*,$(wildcard $(room)/*.[od]))
 
 PG_CPPFLAGS = -I$(srcdir)
@@ -59,25 +66,25 @@ $(if $(PGXS),,$(error no PostgreSQL to build for: "$(PG_CONFIG)" does not run; n
 srcdir ?= .
 # No bitcode: it would need the clang of the server's build.
 override with_llvm = no
-all: $(QUORUM) $(TICKET) $(SINK) $(SECURE)
+all: $(QUORUM) $(TICKET) $(SINK) $(SECURE) $(HTTP)
 include $(PGXS)
 
 # Header dependencies, written by the compiler beside each object.
 override CPPFLAGS += -MMD -MP
-DEPFILES = $(OBJS:.o=.d) $(SECURE_OBJS:.o=.d) $(SINK_SRCS:.c=.d)
-$(shell mkdir -p $(sort $(dir $(OBJS) $(SECURE_OBJS))))
+DEPFILES = $(OBJS:.o=.d) $(SECURE_OBJS:.o=.d) $(HTTP_OBJS:.o=.d) $(SINK_SRCS:.c=.d)
+$(shell mkdir -p $(sort $(dir $(OBJS) $(SECURE_OBJS) $(HTTP_OBJS))))
 -include $(DEPFILES)
 
 regionclient/wire/wire.pb-c.c: regionclient/wire/wire.proto
 	protoc-c --proto_path=$(<D) --c_out=$(@D) $<
 regionclient/wire/wire.pb-c.h: regionclient/wire/wire.pb-c.c ;
-$(OBJS) $(SECURE_OBJS) $(SINK_SRCS:.c=.o): | regionclient/wire/wire.pb-c.c
+$(OBJS) $(SECURE_OBJS) $(HTTP_OBJS) $(SINK_SRCS:.c=.o): | regionclient/wire/wire.pb-c.c
 
 fdw/htable_fdw.o: override CPPFLAGS += -DHTABLE_FDW_VERSION=\"$(HTABLE_VERSION)\"
 fdw/htable_fdw.o: $(EXTENSION).control
 
 # Objects made for one PostgreSQL are made again for another.
-$(OBJS) $(SECURE_OBJS) $(SINK_SRCS:.c=.o): .built-for
+$(OBJS) $(SECURE_OBJS) $(HTTP_OBJS) $(SINK_SRCS:.c=.o): .built-for
 .built-for: FORCE
 	@for="$$($(PG_CONFIG) --version --configure)"; \
 	[ "$$(cat $@ 2>/dev/null)" = "$$for" ] || echo "$$for" >$@
@@ -107,14 +114,17 @@ $(SINK): $(SINK_OBJS)
 $(SECURE): $(SECURE_OBJS)
 	$(CC) $(CFLAGS) $(SECURE_OBJS) $(LDFLAGS) $(LDFLAGS_SL) -shared -Wl,-z,defs -o $@ $(SECURE_LIBS)
 
+$(HTTP): $(HTTP_OBJS)
+	$(CC) $(CFLAGS) $(HTTP_OBJS) $(LDFLAGS) $(LDFLAGS_SL) -shared -Wl,-z,defs -o $@ $(HTTP_LIBS)
+
 install: install-beside
-install-beside: $(QUORUM) $(TICKET) $(SINK) $(SECURE)
+install-beside: $(QUORUM) $(TICKET) $(SINK) $(SECURE) $(HTTP)
 	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)'
 	$(INSTALL_PROGRAM) $(filter-out %.so,$^) '$(DESTDIR)$(pkglibdir)'
 	$(INSTALL_SHLIB) $(filter %.so,$^) '$(DESTDIR)$(pkglibdir)'
 uninstall: uninstall-beside
 uninstall-beside:
-	rm -f $(addprefix '$(DESTDIR)$(pkglibdir)'/,htable_quorum htable_ticket htable_sink $(SECURE))
+	rm -f $(addprefix '$(DESTDIR)$(pkglibdir)'/,htable_quorum htable_ticket htable_sink $(SECURE) $(HTTP))
 
 # Unit tests of regionclient: no server, no PostgreSQL.  Each prints TAP.
 UNIT_CFLAGS = -std=gnu11 -Wall -Wextra -Wshadow -g -I.
@@ -130,8 +140,8 @@ build-unit/asan/%.o: regionclient/%.c $(UNIT_HEADERS) | regionclient/wire/wire.p
 	@mkdir -p $(@D)
 	$(CC) $(UNIT_CFLAGS) $(ASAN_CFLAGS) -c -o $@ $<
 
-UNIT_LIB = $(patsubst regionclient/%.c,%.o,$(RC_SRCS) $(SECURE_RC_SRCS) $(UNIT_HELPERS)) wire/wire.pb-c.o
-UNIT_LIBS = $(RC_LIBS) $(SECURE_LIBS)
+UNIT_LIB = $(patsubst regionclient/%.c,%.o,$(RC_SRCS) $(SECURE_RC_SRCS) $(HTTP_RC_SRCS) $(UNIT_HELPERS)) wire/wire.pb-c.o
+UNIT_LIBS = $(RC_LIBS) $(SECURE_LIBS) $(HTTP_LIBS)
 build-unit/test_%: build-unit/tests/test_%.o $(addprefix build-unit/,$(UNIT_LIB))
 	$(CC) $(UNIT_CFLAGS) -o $@ $^ $(UNIT_LIBS)
 # With sanitizers all is in one library, since linking it into each program takes long.

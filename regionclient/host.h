@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/types.h>
 
 /*
  * Everything that can happen, as one code.  The first block is decided on this
@@ -48,11 +49,18 @@ typedef enum rc_status
 	RC_NO_HBASE,				/* ZooKeeper answers but holds no HBase under znode_parent */
 	RC_BAD_REGION_INFO,			/* a znode or a row of hbase:meta does not parse */
 	RC_HELPER_FAILED,			/* htable_quorum could not be started or died */
-	RC_FILE_MISSING,			/* of a snapshot, as the next five; the message names it */
+	RC_FILE_MISSING,			/* The message of this and the next twelve names the file. */
 	RC_FILE_FORBIDDEN,
 	RC_FILE_UNREADABLE,
 	RC_FILE_DAMAGED,
 	RC_FILE_TOO_LARGE,			/* a block or row of it is above max_response_size */
+	RC_FILE_CHANGED,			/* It was replaced while it was read. */
+	RC_STORAGE_UNREACHABLE,		/* No connection to its server could be made. */
+	RC_STORAGE_UNTRUSTED,		/* The server's certificate is not accepted, or it redirects from TLS to plain HTTP. */
+	RC_STORAGE_BUSY,			/* The server is silent, overloaded or not the active one. */
+	RC_STORAGE_FAILED,			/* It reports a failure of its own, or its response breaks off. */
+	RC_STORAGE_PROTOCOL,
+	RC_STORAGE_LOGIN,			/* There are no credentials, or the server does not accept them. */
 	RC_UNSUPPORTED,				/* only HBase reads it */
 	RC_TOO_OLD,					/* The server lacks a capability; the message names the release. */
 	RC_CONDITION_IGNORED,		/* The server has answered a write without a word of its condition. */
@@ -179,6 +187,7 @@ typedef enum rc_wait_kind
 	RC_WAIT_GET,				/* a Get or Multi */
 	RC_WAIT_WRITE,				/* a Multi of mutations */
 	RC_WAIT_BACKOFF,			/* a pause before a retry */
+	RC_WAIT_STORAGE,			/* This is a response of HDFS or S3. */
 	RC_WAIT_KINDS
 } rc_wait_kind;
 
@@ -266,6 +275,14 @@ typedef struct rc_host
 	void		(*fd_release) (void *ctx);	/* it was closed */
 
 	/*
+	 * These keep local files open for reading, and work as open, pread and close do.  Without them the client
+	 * calls those.  file_open returns a handle, and a descriptor that is valid until the next call of a hook.
+	 */
+	int			(*file_open) (void *ctx, const char *path, int flags, int *fd);
+	ssize_t		(*file_read) (void *ctx, int handle, void *to, size_t len, uint64_t offset);
+	void		(*file_close) (void *ctx, int handle);
+
+	/*
 	 * What clients of the same cluster share; both NULL: nothing.  Each answer
 	 * has a generation of its own, never 0.  look: fills *cluster and
 	 * *generation with an answer other than the stale one, which was of no use.
@@ -309,8 +326,8 @@ extern const rc_host rc_host_standalone;
 
 /*
  * A client: the connections to one cluster as one HBase user, and the cache of
- * its region locations.  Opening makes no I/O, but reads the manifest of a
- * snapshot.  Closing frees everything that was opened from it, without waiting.
+ * its region locations.  Opening makes no I/O.  Closing frees everything that was
+ * opened from it, without waiting.
  */
 typedef struct rc_client rc_client;
 
@@ -332,7 +349,8 @@ typedef struct rc_config
 	size_t		max_response_size;	/* bytes of one answer, and of one row */
 	size_t		fetch_bytes;	/* bytes wanted in one answer of a scan */
 	const struct rc_security *security; /* Kerberos and TLS (security.h); NULL: neither */
-	const struct rc_storage *storage;	/* files (snapshot.h) in place of servers; then only max_response_size counts */
+	const struct rc_storage_config *storage;	/* The client has files (storage.h) in place of a cluster. */
+	const struct rc_snapshot_config *snapshot;	/* It shows a snapshot (snapshot.h); then only max_response_size counts. */
 } rc_config;
 
 extern rc_status rc_client_open(const rc_host *host, const rc_config *config,

@@ -183,6 +183,8 @@ typedef struct rc_scanner_stats
 	uint64_t	filtered_ranges;	/* ranges asked for by filters (see filter_ranges) */
 	uint64_t	files;			/* of a snapshot; cells and bytes are then those read from them */
 	uint64_t	blocks;
+	uint64_t	storage_requests;	/* This and the next are left to the host, which has rc_snapshot_traffic. */
+	uint64_t	storage_bytes;
 } rc_scanner_stats;
 
 /* Makes the scanner; no I/O. */

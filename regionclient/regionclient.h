@@ -3,8 +3,8 @@
  *		The public header of regionclient, a client for Apache HBase in C.  It
  *		takes in host.h (errors, the embedding program, the client), security.h (Kerberos,
  *		TLS), read.h (rows), write.h (mutations), manage.h (tables and servers), peer.h
- *		and changes.h (replication), capability.h (older releases), snapshot.h (files) and
- *		encode.h (values).
+ *		and changes.h (replication), capability.h (older releases), storage.h (files),
+ *		snapshot.h (their rows) and encode.h (values).
  *
  * regionclient finds regions through ZooKeeper and hbase:meta, speaks HBase's
  * RPC (protobuf frames and KeyValue cell blocks) over TCP, and hands out rows
@@ -32,5 +32,6 @@
 #include "rowchange.h"
 #include "security.h"
 #include "snapshot.h"
+#include "storage.h"
 
 #endif							/* REGIONCLIENT_H */

@@ -3,30 +3,54 @@
  *		Reading a snapshot from its files, without any server.  Public; comes with
  *		regionclient.h, which says the rules.
  *
- * A client with rc_config.storage has one table, that of the snapshot.  Scanners, walks over
- * regions, rc_admin_describe_table, rc_admin_describe_families and what is declared here work on it;
- * nothing else may be used.
- * Its reads take no filter and are not reversed.  It never waits: RC_INTERRUPTED comes every
- * few blocks instead.
+ * A client with rc_config.snapshot has one table, that of the snapshot.  Once it is loaded, scanners, walks over
+ * regions, rc_admin_describe_table, rc_admin_describe_families and what is declared here work on it; nothing
+ * else may be used.  Its reads take no filter and are not reversed.  It waits by the client of its storage, and
+ * RC_INTERRUPTED also comes every few blocks.
  */
 #ifndef REGIONCLIENT_SNAPSHOT_H
 #define REGIONCLIENT_SNAPSHOT_H
 
 #include "manage.h"
+#include "storage.h"
 
-/* Its strings must live as long as the client. */
-typedef struct rc_storage
+/* The storage and the name must live as long as the client. */
+typedef struct rc_snapshot_config
 {
-	const char *root;			/* the folder that has .hbase-snapshot */
-	const char *snapshot;
+	rc_client  *storage;		/* Its URL is the directory that has .hbase-snapshot. */
+	const char *name;
 	int64_t		now;			/* ms since 1970, by which cells expire */
 	uint32_t	(*crc32c) (const void *data, size_t len);
-} rc_storage;
+	bool		uses_cache;		/* The storage's client keeps the manifest and the indexes for later snapshots. */
+	bool		uses_bloom_filters;
+	bool		rows_expire;	/* The host lets whole rows expire, so a table of Apache Phoenix is read as Phoenix has HBase read it. */
+} rc_snapshot_config;
 
 typedef struct rc_snapshot rc_snapshot;
 
 /* NULL: the client speaks to servers. */
 extern rc_snapshot *rc_client_snapshot(const rc_client *client);
+
+/* Reads the manifest, or takes it from the cache.  It must succeed once before anything else is done. */
+extern rc_status rc_snapshot_load(rc_snapshot *snapshot, rc_error *err);
+
+/* Returns what the snapshot has asked of a remote storage. */
+extern const rc_traffic *rc_snapshot_traffic(const rc_snapshot *snapshot);
+
+/*
+ * Makes the snapshot fit for estimates only.  From then on it looks into the largest few files of each family, and
+ * passes over what it cannot read, or does not get within so many ms from now.
+ */
+extern void rc_snapshot_skim(rc_snapshot *snapshot, int patience);
+
+/* Returns a number that stays the same while the cache has the manifest.  It is 0 once something was passed over. */
+extern uint64_t rc_snapshot_serial(const rc_snapshot *snapshot);
+
+/* Returns what a column family has that only HBase reads, or NULL. */
+extern const char *rc_snapshot_obstacle(const rc_family_desc *family);
+
+/* From now on, reads and descriptors leave such families out. */
+extern void rc_snapshot_omit_refused(rc_snapshot *snapshot);
 
 typedef struct rc_snapshot_info
 {
@@ -49,7 +73,11 @@ typedef struct rc_weight
 {
 	double		cells;
 	double		bytes;			/* as if neither encoded nor compressed */
+	bool		partial;		/* Some files were only taken to be like the others. */
 } rc_weight;
+
+/* Requests what weighing the read will need of a remote storage, so that several regions arrive side by side. */
+extern void rc_snapshot_expect(rc_snapshot *snapshot, const rc_read *read);
 
 /* Of the families of a read and its one range, which lies inside a region.  Reads only indexes. */
 extern rc_status rc_snapshot_weigh(rc_snapshot *snapshot, const rc_read *read, rc_weight *weight, rc_error *err);

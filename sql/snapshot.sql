@@ -101,6 +101,8 @@ CREATE FOREIGN TABLE refused (q text) SERVER snapshot_fixtures OPTIONS (snapshot
 TABLE refused;
 SELECT family, failure(format('ALTER FOREIGN TABLE refused OPTIONS (SET family %L); TABLE refused', family))
   FROM unnest('{mob,behavior,acl,labels,tags,none}'::text[]) AS family;
+ALTER FOREIGN TABLE refused OPTIONS (SET family 'mob');
+TABLE refused;
 
 -- nothing is written, and what is declared must fit
 SELECT failure(query) FROM unnest(ARRAY[
@@ -117,6 +119,26 @@ SELECT failure(query) FROM unnest(ARRAY[
   $$ALTER SERVER snapshot_example OPTIONS (max_response_size '64kB'); TABLE person$$,
   $$IMPORT FOREIGN SCHEMA ".." FROM SERVER snapshot_example INTO snapshot$$,
   $$IMPORT FOREIGN SCHEMA monday FROM SERVER snapshot_example INTO snapshot OPTIONS (source 'phoenix')$$]) AS query;
+
+-- remote storages are checked without a connection, and no message quotes a URL that may have a secret
+SELECT options, failure(format('CREATE SERVER snapshot_remote FOREIGN DATA WRAPPER htable_fdw OPTIONS (%s); DROP SERVER snapshot_remote', options))
+  FROM unnest(ARRAY[
+    $$storage 'swebhdfs://a,b:1/c', auth 'kerberos', tls_ca '/a', proxy 'http://p:3128'$$, $$storage 's3://b', region 'eu-west-1', tls_ca '/a'$$,
+    $$storage 's3://b'$$, $$storage 's3://b', endpoint 'http://a', tls_ca '/a'$$, $$storage 's3://b', endpoint 'a'$$,
+    $$storage 's3://b', region 'a.b/'$$, $$storage 's3://b', region 'a', auth 'kerberos'$$, $$storage 'webhdfs://a', region 'a'$$,
+    $$storage 'webhdfs://a', tls 'on'$$, $$storage 'webhdfs://a', proxy 'https://a'$$, $$storage 'file:///', rpc_timeout '1s'$$,
+    $$quorum 'a', proxy 'http://a'$$]) AS options;
+CREATE SERVER snapshot_remote FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'hdfs://nn1:8020/hbase');
+CREATE SERVER snapshot_remote FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 's3://key:secret@bucket');
+CREATE SERVER snapshot_remote FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 's3://bucket', endpoint 'http://127.0.0.1:1');
+CREATE USER MAPPING FOR PUBLIC SERVER snapshot_remote OPTIONS (profile 'backup');
+CREATE USER MAPPING FOR PUBLIC SERVER snapshot_remote OPTIONS (credentials_file '/none');
+CREATE FOREIGN TABLE remote (q text) SERVER snapshot_remote OPTIONS (snapshot 'monday', family 'a');
+BEGIN;
+ALTER SERVER snapshot_remote OWNER TO pg_read_server_files;
+TABLE remote;
+ROLLBACK;
+DROP SERVER snapshot_remote CASCADE;
 
 -- only who may read the server's files names them; GRANT does the rest
 CREATE ROLE regress_snapshot_reader;

@@ -119,6 +119,8 @@ extern bool htable_enable_lookup_join;
 extern bool htable_enable_aggregate;
 extern bool htable_enable_keep_rows;
 extern bool htable_enable_shared_cache;
+extern bool htable_enable_bloom_filter;
+extern bool htable_enable_file_cache;
 
 /* A process keeps at most so many kB of rows for scans that run again; -1 means no limit. */
 extern int	htable_keep_rows_limit;

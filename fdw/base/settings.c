@@ -33,6 +33,8 @@ bool		htable_enable_lookup_join = true;
 bool		htable_enable_aggregate = true;
 bool		htable_enable_keep_rows = true;
 bool		htable_enable_shared_cache = true;
+bool		htable_enable_bloom_filter = true;
+bool		htable_enable_file_cache = true;
 int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT;
 bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
@@ -157,6 +159,10 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_shared_cache",
 				  "Shares the locations of regions and the sizes of large tables with other sessions.",
 				  &htable_enable_shared_cache);
+	define_switch("htable_fdw.enable_bloom_filter",
+				  "Skips the files of a snapshot whose Bloom filters lack a row key.", &htable_enable_bloom_filter);
+	define_switch("htable_fdw.enable_file_cache",
+				  "Keeps the manifests, indexes and size estimates of snapshots between statements.", &htable_enable_file_cache);
 	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the size of the rows that a process caches for repeated scans.",
 							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT, -1, INT_MAX, PGC_USERSET,
 							GUC_UNIT_KB, NULL, NULL, NULL);

@@ -330,15 +330,38 @@ open_snapshot(HtableImport *import, Oid serverid)
 				 errmsg("a snapshot has no catalog of Apache Phoenix"),
 				 errhint("Import the table from its cluster, and declare the same columns for the snapshot.")));
 	import->snapshot = import->stmt->remote_schema;
-	return htable_snapshot_connect(serverid, import->snapshot);
+	return htable_snapshot_connect(serverid, GetUserId(), import->snapshot, false);
+}
+
+/* A family that only HBase reads must not keep the others out. */
+static void
+omit_refused_families(HtableImport *import, const char *table_name)
+{
+	rc_table_desc *desc = htable_master_describe_if_allowed(import->connection, table_name);
+
+	PG_TRY();
+	{
+		for (const rc_family_desc *family = desc->families; family < desc->families + desc->nfamilies; family++)
+			if (rc_snapshot_obstacle(family) != NULL)
+				htable_import_skip(psprintf("column family \"%s\"", htable_show_bytes((const char *) family->name.data, family->name.len)),
+								   psprintf("it has %s, which only HBase reads", rc_snapshot_obstacle(family)));
+	}
+	PG_FINALLY();
+	{
+		rc_table_desc_free(desc);
+	}
+	PG_END_TRY();
+	rc_snapshot_omit_refused(rc_client_snapshot(htable_session_client(import->connection)));
 }
 
 static void
 import_snapshot(HtableImport *import)
 {
 	rc_bytes	table = rc_snapshot_about(rc_client_snapshot(htable_session_client(import->connection)))->table;
+	const char *table_name = htable_host_text(pnstrdup((const char *) table.data, table.len));
 
-	import_sampled(import, htable_host_text(pnstrdup((const char *) table.data, table.len)));
+	omit_refused_families(import, table_name);
+	import_sampled(import, table_name);
 }
 
 /* ---- the callback ---- */

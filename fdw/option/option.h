@@ -28,6 +28,7 @@ typedef struct HtableCapabilities
 	bool		aggregates;		/* It may compute aggregates. */
 	bool		has_servers;	/* Servers that all processes share read several regions at a time, and can be awaited. */
 	bool		has_index;		/* It tells the size of a key range without reading rows. */
+	bool		seeks_slowly;	/* Each place at which it begins to read takes a round trip. */
 	bool		shows_counters; /* EXPLAIN ANALYZE shows them without VERBOSE. */
 	bool		writes;			/* Its rows can be changed and locked. */
 	const char *why_read_only;	/* This sentence says why not. */
@@ -35,13 +36,14 @@ typedef struct HtableCapabilities
 
 	Cost		call_cost;		/* A lookup costs one call, and key_cost for each key. */
 	Cost		key_cost;
+	Cost		list_key_cost;	/* Each further key of a list costs this. */
 	Cost		row_read_cost;	/* The source finds a row, and walks over its cells. */
 	Cost		cell_read_cost;
 	Cost		cell_send_cost; /* The wanted cells are sent and received. */
 	Cost		byte_send_cost;
 } HtableCapabilities;
 
-extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capabilities;
+extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capabilities, htable_remote_snapshot_capabilities;
 
 /* ---- option_resolved.c ---- */
 
@@ -187,7 +189,12 @@ typedef struct HtableServerOptions
 	char	   *server_name;
 	char	   *quorum;			/* One of this and the next two is given. */
 	char	   *bootstrap;
-	char	   *storage;		/* It has the form "file:///directory". */
+	char	   *storage;		/* This is a URL. */
+	char	   *endpoint;		/* This and the next four are as in rc_storage_config. */
+	char	   *region;
+	char	   *proxy;
+	char	   *credentials_file;
+	char	   *profile;
 	char	   *znode_parent;
 	char	   *hosts;
 	char	   *user;			/* HBase knows the role by this name; NULL means that it is the principal. */
@@ -211,13 +218,15 @@ typedef struct HtableServerOptions
 	HtableTableOptions tables;	/* Only the options that tables inherit are set. */
 } HtableServerOptions;
 
+/* Returns whether there is a user mapping for the role or for PUBLIC. */
+extern bool htable_has_user_mapping(Oid serverid, Oid userid);
+
 /* Core raises 42704 if there is no user mapping. */
 extern HtableServerOptions *htable_server_options(Oid serverid, Oid userid);
 
-#define HTABLE_STORAGE_SCHEME	"file://"
-
 /* Returns the options for reading files, which needs no user mapping.  It raises HV00J without "storage". */
-extern HtableServerOptions *htable_storage_options(Oid serverid);
+extern HtableServerOptions *htable_storage_options(Oid serverid, Oid userid);
+extern rc_storage_kind htable_storage_kind(const char *url);
 extern bool htable_server_has_storage(Oid serverid);
 
 /* Raises 42501 unless the current role may say which files are read. */

@@ -221,15 +221,6 @@ htable_check_snapshot(const char *value, const char **must)
 	return value[0] == '\0' ? "The name is empty." : check_table_part(value, strlen(value), "_-.");
 }
 
-const char *
-htable_check_storage(const char *value, const char **must)
-{
-	*must = "\"" HTABLE_STORAGE_SCHEME "\" and the absolute path of a directory";
-	if (strncmp(value, HTABLE_STORAGE_SCHEME "/", strlen(HTABLE_STORAGE_SCHEME "/")) != 0)
-		return "Only files of this machine are read. Mount HDFS or S3, or export the snapshot.";
-	return strlen(value) >= MAXPGPATH ? "The path is too long." : NULL;
-}
-
 /* ---- bytes in strings ---- */
 
 static int

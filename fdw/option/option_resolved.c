@@ -12,6 +12,7 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 /* Is it the principal, or what HBase calls it: the part before "/" and "@"? */
 static bool
@@ -27,9 +28,9 @@ is_name_of(const char *user, const char *principal)
  * are sent on in the role's name.
  */
 static void
-resolve_login(const ForeignServer *server, const UserMapping *mapping, const HtableServerOptions *options)
+resolve_login(const ForeignServer *server, List *mapping, const HtableServerOptions *options)
 {
-	if (htable_option_given(mapping->options, "principal") && !superuser_arg(server->owner))
+	if (htable_option_given(mapping, "principal") && !superuser_arg(server->owner))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("foreign server \"%s\" may not be logged in to by a user mapping's principal", server->servername),
@@ -58,10 +59,56 @@ htable_server_has_storage(Oid serverid)
 	return htable_option_given(GetForeignServer(serverid)->options, "storage") != NULL;
 }
 
-HtableServerOptions *
-htable_storage_options(Oid serverid)
+bool
+htable_has_user_mapping(Oid serverid, Oid userid)
 {
-	HtableServerOptions *options = options_of(GetForeignServer(serverid));
+	return SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(userid), ObjectIdGetDatum(serverid)) ||
+		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(serverid));
+}
+
+/* The owner of a server decides where signed requests go. */
+static void
+check_credentials_file(const ForeignServer *server, const HtableServerOptions *options)
+{
+	if (options->credentials_file == NULL)
+		return;
+	if (options->storage == NULL || htable_storage_kind(options->storage) != RC_STORAGE_S3)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"credentials_file\" of the user mapping needs \"storage\" of foreign server \"%s\" to be in S3", server->servername)));
+	if (!superuser_arg(server->owner))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("foreign server \"%s\" may not be used with a user mapping's credentials file", server->servername),
+				 errdetail("Its owner is no superuser, and could send the signed requests elsewhere."),
+				 errhint("Use ALTER SERVER %s OWNER TO a superuser.", quote_identifier(server->servername))));
+}
+
+/* Decides as whom the role acts, by the options of its user mapping. */
+static void
+resolve_user(const ForeignServer *server, List *mapping, Oid userid, HtableServerOptions *options)
+{
+	check_credentials_file(server, options);
+	if (options->auth == HTABLE_AUTH_KERBEROS)
+		resolve_login(server, mapping, options);
+	else if (htable_option_given(mapping, "principal"))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"principal\" of the user mapping needs \"auth\" of foreign server \"%s\" to be \"kerberos\"",
+						server->servername)));
+	if (options->user == NULL && !htable_option_given(mapping, "principal"))
+		options->user = GetUserNameFromId(userid, false);
+	else if (options->auth == HTABLE_AUTH_KERBEROS && options->user != NULL &&
+			 is_name_of(options->user, options->principal))
+		options->user = NULL;	/* HBase takes it for another */
+}
+
+HtableServerOptions *
+htable_storage_options(Oid serverid, Oid userid)
+{
+	ForeignServer *server = GetForeignServer(serverid);
+	HtableServerOptions *options = options_of(server);
+	List	   *mapping;
 
 	if (options->storage == NULL)
 		ereport(ERROR,
@@ -69,6 +116,13 @@ htable_storage_options(Oid serverid)
 				 errmsg("foreign server \"%s\" has no option \"storage\"", options->server_name),
 				 errdetail("A snapshot is read from its files, not by region servers."),
 				 errhint("Declare the table on a server with OPTIONS (storage 'file:///path').")));
+	if (htable_storage_kind(options->storage) == RC_STORAGE_LOCAL)
+		return options;
+	mapping = htable_has_user_mapping(serverid, userid) ? GetUserMapping(userid, serverid)->options : NIL;
+	htable_option_resolve(UserMappingRelationId, mapping, options);
+	if (htable_option_given(server->options, "service_principal") == NULL)
+		options->service_principal = "HTTP/_HOST";
+	resolve_user(server, mapping, userid, options);
 	return options;
 }
 
@@ -96,18 +150,7 @@ htable_server_options(Oid serverid, Oid userid)
 						 quote_identifier(server->servername))));
 	/* only the default can be greater: see check_together */
 	options->fetch_bytes = Min(options->fetch_bytes, options->max_response_size);
-	if (options->auth == HTABLE_AUTH_KERBEROS)
-		resolve_login(server, mapping, options);
-	else if (htable_option_given(mapping->options, "principal"))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("\"principal\" of the user mapping needs \"auth\" of foreign server \"%s\" to be \"kerberos\"",
-						server->servername)));
-	if (options->user == NULL && !htable_option_given(mapping->options, "principal"))
-		options->user = GetUserNameFromId(userid, false);
-	else if (options->auth == HTABLE_AUTH_KERBEROS && options->user != NULL &&
-			 is_name_of(options->user, options->principal))
-		options->user = NULL;	/* HBase takes it for another */
+	resolve_user(server, mapping->options, userid, options);
 	return options;
 }
 
@@ -168,7 +211,9 @@ htable_table_options(Oid relid)
 	if (options->table_name == NULL)
 		options->table_name = checked("table_name", get_rel_name(relid));
 	options->table_name = bare_table_name(options->table_name);
-	options->can = options->snapshot != NULL ? &htable_snapshot_capabilities : &htable_server_capabilities;
+	options->can = options->snapshot == NULL ? &htable_server_capabilities :
+		server_options.storage != NULL && htable_storage_kind(server_options.storage) != RC_STORAGE_LOCAL ? &htable_remote_snapshot_capabilities :
+		&htable_snapshot_capabilities;
 	options->async_capable = options->async_capable && options->can->has_servers;
 	if (!options->can->writes)
 	{

@@ -65,7 +65,6 @@ extern const char *htable_check_znode_parent(const char *value, const char **mus
 extern const char *htable_check_hosts(const char *value, const char **must);
 extern const char *htable_check_user(const char *value, const char **must);
 extern const char *htable_check_path(const char *value, const char **must);
-extern const char *htable_check_storage(const char *value, const char **must);
 extern const char *htable_check_snapshot(const char *value, const char **must);
 extern const char *htable_check_principal(const char *value, const char **must);
 extern const char *htable_check_service(const char *value, const char **must);
@@ -78,6 +77,18 @@ extern const char *htable_check_column(const char *value, const char **must);
 extern const char *htable_check_phoenix_type(const char *value, const char **must);
 extern const char *htable_check_bytes(const char *value, const char **must);
 extern const char *htable_check_value(const char *value, const char **must);
+
+/* ---- option_storage.c ---- */
+
+extern const char *htable_check_storage(const char *value, const char **must);
+extern const char *htable_check_endpoint(const char *value, const char **must);
+extern const char *htable_check_region(const char *value, const char **must);
+extern const char *htable_check_profile(const char *value, const char **must);
+extern bool htable_storage_uses_tls(const HtableServerOptions *server);
+
+/* These return why the options of a server, or of a table with a snapshot, do not go together, or NULL. */
+extern const char *htable_storage_conflict(List *given, const HtableServerOptions *server);
+extern const char *htable_snapshot_conflict(List *given);
 
 /* ---- option.c ---- */
 

@@ -109,29 +109,10 @@ needless_option(List *given, const HtableServerOptions *server)
 		if (htable_option_given(given, of_kerberos[i]))
 			return psprintf("\"%s\" needs \"auth\" to be \"kerberos\"", of_kerberos[i]);
 	}
-	for (int i = 0; i < lengthof(of_tls) && !server->tls; i++)
+	for (int i = 0; i < lengthof(of_tls) && !(server->storage != NULL ? htable_storage_uses_tls(server) : server->tls); i++)
 	{
 		if (htable_option_given(given, of_tls[i]))
-			return psprintf("\"%s\" needs \"tls\" to be \"on\"", of_tls[i]);
-	}
-	return NULL;
-}
-
-/* An option that means nothing where files are read, or NULL. */
-static const char *
-needless_for_files(List *given)
-{
-	static const char *const of_servers[] = {
-		"quorum", "bootstrap", "znode_parent", "hosts", "auth", "tls", "connect_timeout", "rpc_timeout", "operation_timeout",
-		"fetch_bytes", "scan_window", "scan_concurrency", "keep_connections", "cache_blocks", "partial_reads", "async_capable",
-		"updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode", "unique_check", "durability", "batch_size",
-		"weak_write_check"
-	};
-
-	for (int i = 0; i < lengthof(of_servers); i++)
-	{
-		if (htable_option_given(given, of_servers[i]))
-			return of_servers[i];
+			return psprintf(server->storage != NULL ? "\"%s\" needs a \"storage\" with TLS" : "\"%s\" needs \"tls\" to be \"on\"", of_tls[i]);
 	}
 	return NULL;
 }
@@ -162,8 +143,12 @@ check_together(Oid context, List *given)
 	if (context == ForeignTableRelationId)
 		htable_option_resolve(context, given, &table);
 
-	if ((server.storage != NULL || table.snapshot != NULL) && needless_for_files(given) != NULL)
-		reason = psprintf("\"%s\" has no meaning with \"%s\"", needless_for_files(given), server.storage != NULL ? "storage" : "snapshot");
+	if (context == ForeignServerRelationId && htable_storage_conflict(given, &server) != NULL)
+		reason = htable_storage_conflict(given, &server);
+	else if (table.snapshot != NULL && htable_snapshot_conflict(given) != NULL)
+		reason = htable_snapshot_conflict(given);
+	else if (htable_option_given(given, "profile") && !htable_option_given(given, "credentials_file"))
+		reason = "\"profile\" needs \"credentials_file\"";
 	else if (htable_option_given(given, "fetch_bytes") && server.fetch_bytes > server.max_response_size)
 		reason = "\"fetch_bytes\" must not be greater than \"max_response_size\"";
 	else if (htable_option_given(given, "bootstrap") && htable_option_given(given, "quorum"))

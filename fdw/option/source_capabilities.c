@@ -35,3 +35,18 @@ const HtableCapabilities htable_snapshot_capabilities = {
 	.key_cost = 1.0,
 	.cell_read_cost = 0.004
 };
+
+/* WebHDFS and Amazon S3 take some 20 ms for a request, and each key takes one.  A scan's requests overlap its work. */
+const HtableCapabilities htable_remote_snapshot_capabilities = {
+	.kind = HTABLE_SOURCE_SNAPSHOT,
+	.limits = true,
+	.has_index = true,
+	.seeks_slowly = true,
+	.shows_counters = true,
+	.why_read_only = "It shows a snapshot.",
+	.why_no_mirror = "It shows a snapshot, which never changes.",
+	.call_cost = 2000.0,
+	.key_cost = 2000.0,
+	.list_key_cost = 2000.0,
+	.cell_read_cost = 0.005
+};

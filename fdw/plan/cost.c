@@ -255,7 +255,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	if (info->mapping->options->salt_buckets > 0 && narrowed.keys == 0)
 		*startup += BUCKET_COST * (info->mapping->options->salt_buckets - 1);
 	read = list_length(narrowed.sent) > list_length(narrowed.read) ? rows_of(root, rel, narrowed.read, narrowed.keys) : sent;
-	there = read * info->row.read + sent * info->row.send / 2;
+	there = read * info->row.read + sent * info->row.send / 2 + info->mapping->options->can->list_key_cost * Max(narrowed.keys - 1, 0);
 	/* who sets parallel_workers knows that they help */
 	there /= rel->rel_parallel_workers > 0 || !info->mapping->options->can->has_servers ? processes : htable_cost_servers_gain(processes);
 	here = sent * (info->row.send / 2 + cpu_tuple_cost + quals.per_tuple) + *rows * rel->reltarget->cost.per_tuple;

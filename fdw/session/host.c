@@ -58,6 +58,7 @@ name_wait_events(void)
 	wait_events[RC_WAIT_GET] = compat_wait_event("HtableGet");
 	wait_events[RC_WAIT_WRITE] = compat_wait_event("HtableWrite");
 	wait_events[RC_WAIT_BACKOFF] = compat_wait_event("HtableBackoff");
+	wait_events[RC_WAIT_STORAGE] = compat_wait_event("HtableStorage");
 	wait_events[RC_WAIT_QUORUM] = compat_wait_event("HtableQuorum");
 }
 
@@ -122,6 +123,28 @@ host_fd_release(void *ctx)
 	ReleaseExternalFD();
 }
 
+/* PostgreSQL closes a virtual descriptor when it needs room, and opens the file again by its name. */
+static int
+host_file_open(void *ctx, const char *path, int flags, int *fd)
+{
+	File		file = PathNameOpenFile(path, flags);
+
+	*fd = file >= 0 ? FileGetRawDesc(file) : -1;
+	return file;
+}
+
+static ssize_t
+host_file_read(void *ctx, int handle, void *to, size_t len, uint64_t offset)
+{
+	return FileRead(handle, to, (int) Min(len, INT_MAX), (off_t) offset, wait_events[RC_WAIT_STORAGE]);
+}
+
+static void
+host_file_close(void *ctx, int handle)
+{
+	FileClose(handle);
+}
+
 /* The one place where the backend waits for HBase. */
 static rc_status
 host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
@@ -156,7 +179,8 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 		if (events[i].events & WL_LATCH_SET)
 		{
 			ResetLatch(MyLatch);
-			return RC_INTERRUPTED;
+			/* A scan of files must seek its row again after an interrupt, and parallel queries set the latch all the time. */
+			return kind != RC_WAIT_STORAGE || InterruptPending ? RC_INTERRUPTED : RC_OK;
 		}
 	}
 	return RC_OK;
@@ -329,7 +353,10 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.log = host_log;
 	host->hooks.fd_acquire = host_fd_acquire;
 	host->hooks.fd_release = host_fd_release;
-	host->shared_key = htable_shared_cluster_key(options);
+	host->hooks.file_open = host_file_open;
+	host->hooks.file_read = host_file_read;
+	host->hooks.file_close = host_file_close;
+	host->shared_key = options->storage == NULL ? htable_shared_cluster_key(options) : NULL;
 	host->hooks.shared_look = host_shared_look;
 	host->hooks.shared_publish = host_shared_publish;
 	host->cluster_number = options->storage == NULL ? htable_shared_regions_attach(host->shared_key) : 0;

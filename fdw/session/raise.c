@@ -35,6 +35,8 @@ sqlstate_of(rc_status status)
 		case RC_NO_PROTECTION:
 		case RC_NO_TLS:
 		case RC_BAD_CERTIFICATE:
+		case RC_STORAGE_UNREACHABLE:
+		case RC_STORAGE_UNTRUSTED:
 			return ERRCODE_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION;
 		case RC_BAD_KEYTAB:
 		case RC_BAD_CLOCK:
@@ -42,14 +44,20 @@ sqlstate_of(rc_status status)
 		case RC_NO_TICKET:
 		case RC_LOGIN_REFUSED:
 		case RC_KERBEROS_WANTED:
+		case RC_STORAGE_LOGIN:
 			return ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION;
 		case RC_DISCONNECTED:
 		case RC_OPERATION_TIMEOUT:
 		case RC_RPC_TIMEOUT:
+		case RC_STORAGE_BUSY:
+		case RC_STORAGE_FAILED:
 			return ERRCODE_CONNECTION_FAILURE;
 		case RC_PROTOCOL:
 		case RC_CONDITION_IGNORED:
+		case RC_STORAGE_PROTOCOL:
 			return ERRCODE_PROTOCOL_VIOLATION;
+		case RC_FILE_CHANGED:
+			return ERRCODE_T_R_SERIALIZATION_FAILURE;
 		case RC_TOO_LARGE:
 		case RC_REQUEST_TOO_LARGE:
 		case RC_FILE_TOO_LARGE:
@@ -261,6 +269,14 @@ hint_of(rc_status status)
 		case RC_TOO_LARGE:
 		case RC_FILE_TOO_LARGE:
 			return "Raise the server option \"max_response_size\".";
+		case RC_STORAGE_UNREACHABLE:
+			return "Check the server options \"storage\", \"endpoint\", \"proxy\" and \"hosts\". With HDFS, the DataNodes must be reachable, too.";
+		case RC_STORAGE_UNTRUSTED:
+			return "The server option \"tls_ca\" names the authorities that are trusted. All servers of the storage must use TLS.";
+		case RC_STORAGE_BUSY:
+			return "The server options \"rpc_timeout\" and \"operation_timeout\" set how long a storage server is waited for.";
+		case RC_STORAGE_LOGIN:
+			return "For S3, check the user mapping's \"credentials_file\" and the server option \"region\". For HDFS, check \"auth\" and \"principal\", and hadoop.proxyuser.* of the NameNodes.";
 		case RC_NO_HBASE:
 			return "Check the server option \"znode_parent\", and that HBase is running.";
 		case RC_NO_ZOOKEEPER:

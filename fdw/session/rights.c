@@ -204,7 +204,8 @@ htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, 
 	struct HtableRights *rights;
 	bool		known;
 
-	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
+	/* A storage hides nothing of a file that it lets the user read. */
+	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS || htable_session_options(connection)->storage != NULL ||
 		(mapping->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW && !decides) || !htable_rights_exist(connection, 0))
 		return;
 	rights = get_rights(connection, mapping->relid);

@@ -31,6 +31,9 @@
 /* ms after statement_timeout at which a server may drop the work */
 #define DEADLINE_SLACK	1000
 
+/* The cancellation of a delegation token is waited for so many ms. */
+#define TOKEN_PATIENCE	500
+
 /* A batch has so many rows for each region server, up to a limit. */
 #define ROWS_OF_SERVER	32
 #define MOST_BATCH		32000
@@ -65,6 +68,7 @@ struct HtableConnection
 	HtableServerOptions *options;
 	HtableHost *host;
 	rc_client  *client;
+	HtableConnection *storage;	/* The client reads the files of this one, unless it is NULL. */
 	TimestampTz statement;		/* start of the one whose deadline the client has */
 	List	   *families;		/* tablefamilies.c's */
 	struct HtableTableSizes *sizes; /* sizes.c's */
@@ -100,6 +104,14 @@ close_client(HtableConnection *connection)
 	rc_client_close(connection->client);
 }
 
+/* HDFS would remember the tokens for a day.  Shared memory is still there, which a login by Kerberos may need. */
+static void
+cancel_tokens(int code, Datum arg)
+{
+	for (HtableConnection *connection = connections; connection != NULL; connection = connection->next)
+		rc_storage_cancel_token(connection->client, TOKEN_PATIENCE);
+}
+
 /* htable_quorum must not outlive the backend that waits for it. */
 static void
 end_of_session(int code, Datum arg)
@@ -115,6 +127,7 @@ static void
 connection_free(HtableConnection *connection)
 {
 	HtableConnection **link = &connections;
+	HtableConnection *storage = connection->storage;
 
 	while (*link != NULL && *link != connection)
 		link = &(*link)->next;
@@ -123,6 +136,15 @@ connection_free(HtableConnection *connection)
 	close_client(connection);
 	htable_host_free(connection->host);
 	MemoryContextDelete(connection->context);
+	if (storage != NULL)
+		htable_session_release(storage);
+}
+
+/* Returns whether nothing holds the connection, and the session does not keep it beyond the transaction. */
+static bool
+is_unwanted(const HtableConnection *connection)
+{
+	return connection->references == 0 && (!connection->valid || !connection->options->keep_connections);
 }
 
 static bool
@@ -225,11 +247,13 @@ htable_session_open(HtableConnection *connection, HtableServerOptions *options, 
 	return connection;
 }
 
-bool
-htable_has_user_mapping(Oid serverid, Oid userid)
+HtableConnection *
+htable_session_open_within(HtableConnection *connection, HtableConnection *storage, rc_config config, const char *subject)
 {
-	return SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(userid), ObjectIdGetDatum(serverid)) ||
-		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(serverid));
+	htable_session_open(connection, storage->options, config, subject);
+	connection->storage = storage;
+	storage->references++;
+	return connection;
 }
 
 bool
@@ -243,26 +267,27 @@ htable_session_can_connect(Oid serverid, Oid userid)
 }
 
 static HtableConnection *
-find_connection(Oid serverid, Oid userid, bool valid)
+find_connection(Oid serverid, Oid userid, bool of_storage, bool valid)
 {
 	HtableConnection *connection = connections;
 
-	while (connection != NULL &&
-		   (connection->serverid != serverid || connection->userid != userid || (valid && !connection->valid)))
+	while (connection != NULL && (connection->serverid != serverid || connection->userid != userid ||
+								  (connection->options->storage != NULL) != of_storage || (valid && !connection->valid)))
 		connection = connection->next;
 	return connection;
 }
 
-HtableConnection *
-htable_session_acquire(Oid serverid, Oid userid)
+static HtableConnection *
+acquire(Oid serverid, Oid userid, bool of_storage)
 {
 	HtableConnection *connection;
+	HtableServerOptions *options;
 
 	revalidate_connections();
-	connection = find_connection(serverid, userid, true);
+	connection = find_connection(serverid, userid, of_storage, true);
 	/* the transaction that has dropped the server may have changes for it */
 	if (connection == NULL && !SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(serverid)))
-		connection = find_connection(serverid, userid, false);
+		connection = find_connection(serverid, userid, of_storage, false);
 	if (connection != NULL)
 	{
 		connection->references++;
@@ -273,15 +298,36 @@ htable_session_acquire(Oid serverid, Oid userid)
 	connection->valid = true;
 	connection->invalidations = invalidations;
 	read_origin(connection, &connection->origin);
-	return htable_session_open(connection, htable_server_options(serverid, userid), (rc_config) {0}, "");
+	options = of_storage ? htable_storage_options(serverid, userid) : htable_server_options(serverid, userid);
+	return htable_session_open(connection, options, (rc_config) {.storage = of_storage ? htable_storage_config(options) : NULL}, "");
 }
 
-/* May run in an abort: raises nothing. */
+HtableConnection *
+htable_session_acquire(Oid serverid, Oid userid)
+{
+	return acquire(serverid, userid, false);
+}
+
+HtableConnection *
+htable_session_acquire_storage(Oid serverid, Oid userid)
+{
+	static bool cancels_tokens = false;
+	HtableConnection *connection = acquire(serverid, userid, true);
+
+	if (!cancels_tokens && connection->options->auth == HTABLE_AUTH_KERBEROS)
+	{
+		cancels_tokens = true;
+		before_shmem_exit(cancel_tokens, (Datum) 0);
+	}
+	return connection;
+}
+
+/* May run in an abort: raises nothing.  A connection with a token stays until a COMMIT can wait for its cancellation. */
 void
 htable_session_release(HtableConnection *connection)
 {
 	connection->references--;
-	if (connection->references == 0 && !connection->valid)
+	if (connection->references == 0 && !connection->valid && !rc_storage_has_token(connection->client))
 		connection_free(connection);
 }
 
@@ -424,6 +470,10 @@ htable_session_set_deadline(HtableConnection *connection)
 		return;
 	connection->statement = statement;
 	rc_client_set_deadline(connection->client, statement_deadline(connection));
+	if (connection->storage != NULL)
+		htable_session_set_deadline(connection->storage);
+	else if (connection->options->storage != NULL)
+		rc_storage_renew(connection->client);
 }
 
 void
@@ -499,6 +549,9 @@ end_of_transaction(XactEvent event, void *arg)
 		refuse_prepare();
 	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
 		revalidate_connections();
+	for (HtableConnection *each = connections; each != NULL && event == XACT_EVENT_PRE_COMMIT; each = each->next)
+		if (is_unwanted(each))
+			rc_storage_cancel_token(each->client, TOKEN_PATIENCE);
 	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT &&
 		event != XACT_EVENT_PREPARE)
 		return;
@@ -519,8 +572,7 @@ end_of_transaction(XactEvent event, void *arg)
 	{
 		HtableConnection *next = connection->next;
 
-		if (connection->references == 0 &&
-			(!connection->valid || !connection->options->keep_connections))
+		if (is_unwanted(connection) && !rc_storage_has_token(connection->client))
 			connection_free(connection);
 		connection = next;
 	}
@@ -570,7 +622,7 @@ htable_get_connections(PG_FUNCTION_ARGS)
 		const char *cluster;
 
 		/* a pool serves many roles by one session */
-		if (!htable_session_may_see(connection->userid) || !OidIsValid(connection->serverid))
+		if (!htable_session_may_see(connection->userid) || !OidIsValid(connection->serverid) || connection->options->storage != NULL)
 			continue;
 		rc_client_get_stats(connection->client, &stats);
 		cluster = rc_client_cluster_id(connection->client);
@@ -608,8 +660,10 @@ disconnect(Oid serverid)
 			connection->valid = false;
 			if (connection->references == 0)
 			{
+				rc_storage_cancel_token(connection->client, TOKEN_PATIENCE);
+				/* Local files are no connection that a user would know of. */
+				closed |= connection->options->storage == NULL || htable_storage_kind(connection->options->storage) != RC_STORAGE_LOCAL;
 				connection_free(connection);
-				closed = true;
 			}
 		}
 		connection = next;

@@ -137,8 +137,12 @@ extern HtableConnection *htable_session_begin(Oid userid);
 extern HtableConnection *htable_session_open(HtableConnection *connection, HtableServerOptions *options, rc_config config,
 											 const char *subject);
 
-/* Is there a user mapping for the role or for PUBLIC? */
-extern bool htable_has_user_mapping(Oid serverid, Oid userid);
+/* Works as htable_session_acquire, for a server with storage. */
+extern HtableConnection *htable_session_acquire_storage(Oid serverid, Oid userid);
+
+/* Works as htable_session_open, for a connection that reads the files of another one and keeps that open. */
+extern HtableConnection *htable_session_open_within(HtableConnection *connection, HtableConnection *storage, rc_config config,
+													const char *subject);
 
 /* Would htable_session_acquire work?  It needs a user mapping, and a server that names a cluster. */
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
@@ -299,6 +303,11 @@ extern bool htable_secure_config(const HtableServerOptions *options, rc_security
 
 /* Describes for EXPLAIN who a client is to HBase and how its bytes are protected, or returns NULL. */
 extern char *htable_secure_show(const HtableServerOptions *options, const rc_client *client);
+
+/* ---- storage_config.c: HDFS and S3 ---- */
+
+/* Returns the client's configuration for a server with storage, and loads the library for HTTP if it is needed (58P01). */
+extern rc_storage_config *htable_storage_config(const HtableServerOptions *options);
 
 /* ---- rights.c: what HBase shows the user ---- */
 

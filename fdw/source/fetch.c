@@ -21,6 +21,8 @@ htable_stats_add(rc_scanner_stats *total, const rc_scanner_stats *stats)
 	total->filtered_ranges += stats->filtered_ranges;
 	total->files += stats->files;
 	total->blocks += stats->blocks;
+	total->storage_requests += stats->storage_requests;
+	total->storage_bytes += stats->storage_bytes;
 }
 
 static void

@@ -32,25 +32,64 @@ checksum(const void *data, size_t len)
 	return crc;
 }
 
-HtableConnection *
-htable_snapshot_connect(Oid serverid, const char *name)
+static void
+load_manifest(HtableConnection *connection, const char *name)
 {
-	HtableConnection *connection = htable_session_begin(GetUserId());
-	HtableServerOptions *options = htable_storage_options(serverid);
-	rc_storage *storage = palloc(sizeof(rc_storage));
+	rc_status	status;
+	rc_error	err;
 
-	storage->root = options->storage + strlen(HTABLE_STORAGE_SCHEME);
-	storage->snapshot = htable_option_snapshot(name);
-	/* Cells expire at the same moment for all scans and workers of a statement. */
-	storage->now = htable_instant_floor(GetCurrentStatementStartTimestamp());
-	storage->crc32c = checksum;
-	return htable_session_open(connection, options, (rc_config) {.storage = storage}, name);
+	htable_session_set_deadline(connection);
+	while ((status = rc_snapshot_load(snapshot_of(connection), &err)) == RC_INTERRUPTED)
+		CHECK_FOR_INTERRUPTS();
+	if (status != RC_OK)
+		htable_host_raise(&err, htable_session_server_name(connection), name);
+}
+
+static HtableConnection *
+open_snapshot(HtableConnection *storage, Oid userid, const char *name, bool rows_expire)
+{
+	HtableConnection *connection = htable_session_begin(userid);
+	rc_snapshot_config config = {
+		.storage = htable_session_client(storage),
+		.name = htable_option_snapshot(name),
+		/* Cells expire at the same moment for all scans and workers of a statement. */
+		.now = htable_instant_floor(GetCurrentStatementStartTimestamp()),
+		.crc32c = checksum,
+		.uses_cache = htable_enable_file_cache,
+		.uses_bloom_filters = htable_enable_bloom_filter,
+		.rows_expire = rows_expire
+	};
+
+	return htable_session_open_within(connection, storage, (rc_config) {.snapshot = &config}, name);
+}
+
+HtableConnection *
+htable_snapshot_connect(Oid serverid, Oid userid, const char *name, bool rows_expire)
+{
+	HtableConnection *storage = htable_session_acquire_storage(serverid, userid);
+	HtableConnection *volatile connection = NULL;
+
+	PG_TRY();
+	{
+		connection = open_snapshot(storage, userid, name, rows_expire);
+		load_manifest(connection, name);
+	}
+	PG_CATCH();
+	{
+		if (connection != NULL)
+			htable_session_release(connection);
+		htable_session_release(storage);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	htable_session_release(storage);
+	return connection;
 }
 
 static HtableConnection *
 snapshot_connect(const HtableMapping *mapping, Oid userid)
 {
-	HtableConnection *connection = htable_snapshot_connect(mapping->serverid, mapping->options->snapshot);
+	HtableConnection *connection = htable_snapshot_connect(mapping->serverid, userid, mapping->options->snapshot, mapping->row_ttl > 0);
 	rc_bytes	table = rc_snapshot_about(snapshot_of(connection))->table;
 	char	   *other;
 
@@ -68,7 +107,7 @@ snapshot_connect(const HtableMapping *mapping, Oid userid)
 static int64
 snapshot_identify(const HtableScanDesc *desc, int64 expected)
 {
-	HtableConnection *connection = desc->connection != NULL ? desc->connection : snapshot_connect(desc->mapping, InvalidOid);
+	HtableConnection *connection = desc->connection != NULL ? desc->connection : snapshot_connect(desc->mapping, compat_scan_user(desc->node));
 	int64		taken = rc_snapshot_about(snapshot_of(connection))->taken;
 
 	if (desc->connection == NULL)
@@ -81,6 +120,9 @@ snapshot_identify(const HtableScanDesc *desc, int64 expected)
 }
 
 /* ---- the indexes ---- */
+
+/* The files of so many regions are requested side by side. */
+#define EXPECTED_REGIONS	8
 
 /* A region has this part of the range. */
 typedef struct Share
@@ -97,12 +139,14 @@ within(const rc_range *range, HtableBytes key)
 	return range->stop.len > 0 && htable_bytes_compare(key, range->stop) > 0 ? range->stop : key;
 }
 
-static void
-check(rc_status status, const rc_error *err, HtableConnection *connection, const HtableMapping *mapping)
+/* Returns true if the call is to be made again. */
+static bool
+is_interrupted(rc_status status, const rc_error *err, HtableConnection *connection, const HtableMapping *mapping)
 {
 	CHECK_FOR_INTERRUPTS();
-	if (status != RC_OK)
+	if (status != RC_OK && status != RC_INTERRUPTED)
 		htable_host_raise(err, htable_session_server_name(connection), mapping->table_name);
+	return status == RC_INTERRUPTED;
 }
 
 /* Chooses regions at equal distances, with the first and the last.  *all is the number of those that have a share. */
@@ -137,14 +181,23 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 	size_t		all;
 	Share	   *share = choose_shares(snapshot, range, most_regions, &n, &all);
 	const Share *last = NULL;	/* This is the last one with cells. */
+	size_t		expected = 1;
 	double		before = 0;
 	rc_error	err;
 
 	htable_columnset_families(&read, mapping);
 	for (size_t i = 0; i < n; i++)
 	{
+		/* The first region shows in which directory the files are. */
+		for (; i > 0 && expected < Min(i + EXPECTED_REGIONS, n); expected++)
+		{
+			read.ranges = &share[expected].range;
+			rc_snapshot_expect(snapshot, &read);
+		}
 		read.ranges = &share[i].range;
-		check(rc_snapshot_weigh(snapshot, &read, &share[i].weight, &err), &err, connection, mapping);
+		while (is_interrupted(rc_snapshot_weigh(snapshot, &read, &share[i].weight, &err), &err, connection, mapping))
+			;
+		estimate.weight.partial |= share[i].weight.partial;
 		estimate.weight.cells += share[i].weight.cells;
 		estimate.weight.bytes += share[i].weight.bytes;
 		if (share[i].weight.cells > 0)
@@ -158,7 +211,8 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 		for (; share < last && cell >= before + share->weight.cells; share++)
 			before += share->weight.cells;
 		read.ranges = &share->range;
-		check(rc_snapshot_place(snapshot, &read, cell - before, &key, &err), &err, connection, mapping);
+		while (is_interrupted(rc_snapshot_place(snapshot, &read, cell - before, &key, &err), &err, connection, mapping))
+			;
 		estimate.keys[estimate.nkeys] = htable_bytes_copy(within(&share->range, key));
 	}
 	qsort(estimate.keys, estimate.nkeys, sizeof(HtableBytes), htable_bytes_order);
@@ -167,7 +221,30 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 	return estimate;
 }
 
+static void
+snapshot_skim(HtableConnection *connection, int patience)
+{
+	rc_snapshot_skim(snapshot_of(connection), patience);
+}
+
+static uint64
+snapshot_serial(HtableConnection *connection)
+{
+	return rc_snapshot_serial(snapshot_of(connection));
+}
+
 /* ---- scans ---- */
+
+static void
+snapshot_count(HtableSource *source, rc_scanner_stats *stats)
+{
+	htable_fetch_source_count(source, stats);
+	if (source->desc->connection == NULL)
+		return;
+	/* A scan may have several sources, which share its connection. */
+	stats->storage_requests = source->desc->counters.stats.storage_requests + rc_snapshot_traffic(snapshot_of(source->desc->connection))->requests;
+	stats->storage_bytes = source->desc->counters.stats.storage_bytes + rc_snapshot_traffic(snapshot_of(source->desc->connection))->bytes;
+}
 
 static void
 snapshot_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
@@ -186,14 +263,20 @@ snapshot_explain(HtableSource *source, HtableExplainPart part, const HtableCount
 	ExplainPropertyUInteger("HBase Blocks", NULL, counters->stats.blocks, es);
 	ExplainPropertyUInteger("HBase Rows", NULL, counters->stats.rows, es);
 	ExplainPropertyUInteger("HBase Bytes", NULL, counters->stats.bytes, es);
+	if (!source->desc->mapping->options->can->seeks_slowly)
+		return;
+	ExplainPropertyUInteger("Storage Requests", NULL, counters->stats.storage_requests, es);
+	ExplainPropertyUInteger("Storage Bytes", NULL, counters->stats.storage_bytes, es);
 }
 
 const HtableSourceMethods htable_snapshot_source = {
 	.scan = {
 		sizeof(HtableFetchSource),.open = htable_fetch_source_open,.next = htable_fetch_source_next,
-		.close = htable_fetch_source_close,.count = htable_fetch_source_count,.explain = snapshot_explain
+		.close = htable_fetch_source_close,.count = snapshot_count,.explain = snapshot_explain
 	},
 	.connect = snapshot_connect,
 	.identify = snapshot_identify,
-	.estimate = snapshot_estimate
+	.estimate = snapshot_estimate,
+	.skim = snapshot_skim,
+	.serial = snapshot_serial
 };

@@ -260,13 +260,17 @@ typedef struct HtableSourceMethods
 	/* A source with an index looks into so many regions at most, and takes the others to be like them. */
 	HtableRangeEstimate (*estimate) (HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range,
 									 int most_regions, int parts);
+
+	/* It also has these, which work as rc_snapshot_skim and rc_snapshot_serial do. */
+	void		(*skim) (HtableConnection *connection, int patience);
+	uint64		(*serial) (HtableConnection *connection);
 } HtableSourceMethods;
 
 extern const HtableSourceMethods htable_server_source, htable_snapshot_source;
 extern const HtableSourceMethods *htable_source_methods(const HtableMapping *mapping);
 
-/* Opens a snapshot's files.  The next statement may find another snapshot of this name, so the session does not keep them. */
-extern HtableConnection *htable_snapshot_connect(Oid serverid, const char *name);
+/* Opens a snapshot as it is now.  The session keeps only the connection to its storage.  The flag is rc_snapshot_config's. */
+extern HtableConnection *htable_snapshot_connect(Oid serverid, Oid userid, const char *name, bool rows_expire);
 
 /* ---- fetch.c: the rows of a read, from a scanner of the client ---- */
 

@@ -7,10 +7,23 @@
  */
 #include "statistics.h"
 
+#include "common/hashfn.h"
+#include "utils/memutils.h"
+
 /* Regions that are looked into, and places from which rows are read, for a plan. */
-#define PLAN_REGIONS	16
+#define PLAN_REGIONS	8
 #define PLAN_PLACES		8
 #define PLAN_CELLS		256		/* at each */
+
+/* Where a seek takes a round trip, rows are read at one place of so many, and all of it may take so many ms. */
+#define SLOW_STRIDE		4
+#define PLAN_PATIENCE	2000
+
+/* If no row could be read, a row is taken to have so many cells. */
+#define USUAL_CELLS		4
+
+/* The session keeps the estimates of so many foreign tables. */
+#define KEPT_SIZES		1024
 
 /* The same for ANALYZE, which reads about a block at each place. */
 #define SAMPLE_REGIONS	1000
@@ -68,21 +81,21 @@ take_row(void *arg, size_t range, const rc_row *row)
 	return true;
 }
 
-/* Reads about so many cells of each part; the rows of SQL that all parts have. */
+/* Reads about so many cells of each part, or of one in so many; the rows of SQL that all parts have. */
 static double
-read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells)
+read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, int stride)
 {
 	const rc_range *all = htable_fetch_ranges(htable_ranges_prefix(sampler->decoder->mapping->key_prefix));
 	int			parts = index->nkeys - 1;
 	rc_range	range;
 	rc_read		read = {.ranges = &range,.nranges = 1};
-	bool		whole = true;
+	bool		whole = !index->weight.partial;
 	double		counted = 0;
 	double		density = 0;	/* rows of a cell, added up over the parts that were seen */
 	int			seen = 0;
 
 	htable_unplanned_read(sampler->connection, sampler->decoder, &read);
-	for (int i = 0, next; i < parts; i = next)
+	for (int i = 0, next, n = 0; i < parts; i = next)
 	{
 		uint64		before = sampler->stats->cells;
 		double		passed;
@@ -90,6 +103,11 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells)
 		/* parts that begin in the same block are one */
 		for (next = i + 1; next < parts && rc_bytes_equal(index->keys[next], index->keys[i]);)
 			next++;
+		if (n++ % stride != 0)
+		{
+			whole = false;
+			continue;
+		}
 		range = (rc_range) {i > 0 ? index->keys[i] : all->start, next < parts ? index->keys[next] : all->stop, true, false};
 		read.most_cells = (uint64) (cells * (next - i)) + 1;
 		sampler->rows = 0;
@@ -103,7 +121,7 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells)
 			seen += next - i;
 		}
 	}
-	return whole ? counted : Max(counted, index->weight.cells * density / seen);
+	return whole ? counted : Max(counted, index->weight.cells * (seen > 0 ? density / seen : 1.0 / USUAL_CELLS));
 }
 
 double
@@ -114,7 +132,7 @@ htable_files_sample(HtableConnection *connection, const HtableDecoder *decoder, 
 	HtableRangeEstimate index = estimate_table(connection, decoder->mapping, SAMPLE_REGIONS, parts);
 	Sampler		sampler = {connection, decoder, take, arg, stats};
 
-	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget : budget / index.weight.bytes * index.weight.cells / parts);
+	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget : budget / index.weight.bytes * index.weight.cells / parts, 1);
 }
 
 /* ---- plans ---- */
@@ -125,16 +143,73 @@ count_row(void *mapping, const rc_row *row)
 	return htable_probe_sql_rows(mapping, row);
 }
 
-static HtableTableSize *
-size_of(HtableConnection *connection, HtableDecoder *decoder)
+/* The files of a foreign table have been found to be so.  The keys follow it in the same memory. */
+typedef struct KeptSize
 {
-	HtableRangeEstimate index = estimate_table(connection, decoder->mapping, PLAN_REGIONS, PLAN_PLACES);
+	uint64		serial;			/* This identifies the files, and the next how the foreign table shows them. */
+	uint64		declaration;
+	double		rows;
+	double		bytes;
+	int			nkeys;
+	HtableBytes keys[PLAN_PLACES + 1];
+} KeptSize;
+
+static uint64
+hash_declaration(const HtableMapping *mapping)
+{
+	const int64 numbers[] = {mapping->options->shape, mapping->options->raw, mapping->max_versions, mapping->row_ttl};
+	uint64		hash = hash_bytes_extended((const unsigned char *) numbers, sizeof(numbers), mapping->relid);
+
+	hash = hash_bytes_extended(mapping->key_prefix.data, (int) mapping->key_prefix.len, hash);
+	for (int i = 0; i < mapping->nfamilies; i++)
+		hash = hash_bytes_extended(mapping->families[i].data, (int) mapping->families[i].len, hash);
+	return hash;
+}
+
+static KeptSize *
+measure(HtableConnection *connection, const HtableMapping *mapping)
+{
+	HtableDecoder *decoder = htable_unplanned_make_of(unconstify(HtableMapping *, mapping), NIL);
+	HtableRangeEstimate index = estimate_table(connection, mapping, PLAN_REGIONS, PLAN_PLACES);
 	rc_scanner_stats stats = {0};
 	Sampler		sampler = {connection, decoder, count_row, decoder->mapping, &stats};
-	double		rows = read_parts(&sampler, &index, PLAN_CELLS);
-	HtableTableSize *size = htable_tablesize_of_keys(index.keys, index.nkeys, rows);
+	double		rows = read_parts(&sampler, &index, PLAN_CELLS, mapping->options->can->seeks_slowly ? SLOW_STRIDE : 1);
+	Size		size = sizeof(KeptSize);
+	KeptSize   *kept;
+	uint8	   *bytes;
 
-	size->bytes = index.weight.bytes / Max(rows, 1);
+	for (int i = 0; i < index.nkeys; i++)
+		size += index.keys[i].len;
+	kept = MemoryContextAlloc(TopMemoryContext, size);
+	*kept = (KeptSize) {htable_source_methods(mapping)->serial(connection), hash_declaration(mapping), rows, index.weight.bytes, index.nkeys};
+	bytes = (uint8 *) (kept + 1);
+	for (int i = 0; i < index.nkeys; bytes += index.keys[i++].len)
+		kept->keys[i] = (HtableBytes) {memcpy(bytes, index.keys[i].data, index.keys[i].len), index.keys[i].len};
+	return kept;
+}
+
+/* Each foreign table has one place in the cache, which others may take from it. */
+static HtableTableSize *
+size_of(HtableConnection *connection, const HtableMapping *mapping)
+{
+	static KeptSize *cache[KEPT_SIZES];
+	KeptSize  **place = &cache[murmurhash32(mapping->relid) % KEPT_SIZES];
+	uint64		serial = htable_source_methods(mapping)->serial(connection);
+	HtableBytes keys[PLAN_PLACES + 1];
+	HtableTableSize *size;
+
+	if (*place == NULL || serial == 0 || (*place)->serial != serial || (*place)->declaration != hash_declaration(mapping))
+	{
+		KeptSize   *kept = measure(connection, mapping);
+
+		if (*place != NULL)
+			pfree(*place);
+		*place = kept;
+	}
+	for (int i = 0; i < (*place)->nkeys; i++)
+		keys[i] = htable_bytes_copy((*place)->keys[i]);
+	size = htable_tablesize_of_keys(keys, (*place)->nkeys, (*place)->rows);
+	size->bytes = (*place)->bytes / Max((*place)->rows, 1);
 	/* no row lies before the first key, however many parts begin there */
 	if (size->nlandmarks >= 2)
 		size->landmarks[0].rows = 0;
@@ -143,16 +218,17 @@ size_of(HtableConnection *connection, HtableDecoder *decoder)
 	return size;
 }
 
+/* The query may not need the files that the estimate looks into, so their failures are passed over. */
 HtableTableSize *
-htable_files_size(const HtableMapping *mapping)
+htable_files_size(const HtableMapping *mapping, Oid userid)
 {
-	HtableDecoder *decoder = htable_unplanned_make_of(unconstify(HtableMapping *, mapping), NIL);
-	HtableConnection *connection = htable_source_methods(mapping)->connect(mapping, InvalidOid);
+	HtableConnection *connection = htable_source_methods(mapping)->connect(mapping, userid);
 	HtableTableSize *volatile size = NULL;
 
 	PG_TRY();
 	{
-		size = size_of(connection, decoder);
+		htable_source_methods(mapping)->skim(connection, PLAN_PATIENCE);
+		size = size_of(connection, mapping);
 	}
 	PG_FINALLY();
 	{

@@ -359,7 +359,7 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 	HtableConnection *connection;
 
 	if (mapping->options->can->has_index)
-		return htable_files_size(mapping);
+		return htable_files_size(mapping, userid);
 	if (!htable_session_can_connect(mapping->serverid, userid))
 		return NULL;
 	connection = htable_session_acquire(mapping->serverid, userid);

@@ -173,7 +173,7 @@ extern void htable_files_rows(HtableConnection *connection, const rc_read *read,
 							  rc_scanner_stats *stats);
 
 /* These return what htable_sizes_get does, in the current memory context, and the bytes of a foreign table. */
-extern HtableTableSize *htable_files_size(const HtableMapping *mapping);
+extern HtableTableSize *htable_files_size(const HtableMapping *mapping, Oid userid);
 extern double htable_files_bytes(HtableConnection *connection, const HtableMapping *mapping);
 
 /*

@@ -21,6 +21,13 @@ typedef struct rc_buf
 	bool		failed;			/* out of memory, or above a limit: contents are useless */
 } rc_buf;
 
+/* These show an rc_buf as an array. */
+#define RC_ITEMS(buf, type)		((type *) (buf).data)
+#define RC_COUNT(buf, type)		((buf).len / sizeof(type))
+
+/* This gives the arguments of printf's "%.*s". */
+#define RC_TEXT(bytes)			(int) (bytes).len, (const char *) (bytes).data
+
 /* Big-endian loads and stores; compilers make one instruction of each. */
 static inline uint16_t
 rc_load_u16(const uint8_t *p)
@@ -97,6 +104,12 @@ rc_bytes_of(const void *data, size_t len)
 	rc_bytes	b = {(const uint8_t *) data, len};
 
 	return b;
+}
+
+static inline rc_bytes
+rc_buf_bytes(const rc_buf *buf)
+{
+	return rc_bytes_of(buf->data, buf->len);
 }
 
 extern rc_bytes rc_bytes_cstr(const char *s);

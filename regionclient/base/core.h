@@ -76,6 +76,7 @@ struct rc_client
 	size_t		naliases;
 	int			epoll_fd;
 	bool		(*make_room) (rc_client *client);	/* closes an idle descriptor; false: none */
+	rc_status	(*wait) (rc_client *client, rc_error *err); /* This is rc_client_wait. */
 	void		(*each_host) (rc_client *client,
 							  void (*visit) (rc_client *client, const char *host, const char *service));
 								/* servers that are known, and what they are there for */
@@ -106,7 +107,9 @@ struct rc_client
 	struct rc_regions *regions;
 	struct rc_prefetch *prefetches; /* These are in flight, at most one for each table. */
 	struct rc_registry *registry;
-	rc_snapshot *snapshot;		/* in place of all these; NULL: servers are asked */
+	struct rc_storage *storage; /* A client has this or the next in place of the last three. */
+	rc_snapshot *snapshot;
+	struct rc_store_cache *store_cache; /* The snapshots of its storage keep their manifests and indexes here. */
 	rc_child   *children;
 	rc_chunk	spares[RC_SPARE_CHUNKS];
 	uint64_t	meta_answers;	/* So many scans of hbase:meta have been answered. */

@@ -20,6 +20,7 @@
 #include "locate.h"
 #include "registry.h"
 #include "shared_cache.h"
+#include "regionclient/storage/storage_parts.h"
 #include "regionclient/store/store.h"
 #include "regionclient/wire/tablename.h"
 
@@ -64,7 +65,7 @@ rc_client_wanted(rc_client *client)
 	if (client->stirred)
 		return rc_client_now(client);
 	until = earlier(until, rc_login_next_tick(client));
-	return earlier(until, rc_registry_next_tick(client->registry));
+	return earlier(until, client->storage != NULL ? rc_storage_next_tick(client) : rc_registry_next_tick(client->registry));
 }
 
 rc_status
@@ -182,10 +183,23 @@ rc_client_pump(rc_client *client)
 	rc_login_tick(client, client->active_at);
 	for (rc_link *link = client->busy.first; link != NULL; link = rc_link_after(link))
 		rc_link_tick(link, client->active_at);
-	rc_registry_tick(client->registry, client->active_at);
+	if (client->registry != NULL)
+		rc_registry_tick(client->registry, client->active_at);
 	rc_link_reap(client);
 	client->stirred = false;
 	client->pumping = false;
+}
+
+int64_t
+rc_client_idle_since(const rc_client *client)
+{
+	return client->storage != NULL ? rc_storage_idle_since(client) : rc_link_idle_since(client);
+}
+
+bool
+rc_client_close_idle(rc_client *client)
+{
+	return client->storage != NULL ? rc_storage_close_idle(client) : rc_link_close_idle(client);
 }
 
 void
@@ -366,16 +380,16 @@ copy_config(rc_client *client, const rc_config *config, rc_error *err)
 	client->config.znode_parent = rc_client_copy_string(client, parent);
 	client->config.hosts = rc_client_copy_string(client, config->hosts ? config->hosts : "");
 	client->config.user = rc_client_copy_string(client, config->user ? config->user : "");
-	client->config.quorum_program = rc_client_copy_string(client, config->quorum_program);
+	client->config.quorum_program = rc_client_copy_string(client, config->quorum_program ? config->quorum_program : "");
 	if (!client->config.znode_parent || !client->config.hosts ||
 		!client->config.user || !client->config.quorum_program)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
 	if (parent[0] != '/')
 		return rc_error_set(err, RC_INVALID, "invalid znode_parent \"%s\": expected an absolute path", parent);
-	if (client->config.user[0] == '\0' && !(config->security != NULL && config->security->kerberos))
+	if (client->config.user[0] == '\0' && config->storage == NULL && !(config->security != NULL && config->security->kerberos))
 		return rc_error_set(err, RC_INVALID, "the HBase user name is empty");
 	status = parse_hosts(client, (char *) client->config.hosts, err);
-	if (status != RC_OK)
+	if (status != RC_OK || config->storage != NULL)
 		return status;
 	if ((config->quorum == NULL) == (config->bootstrap == NULL))
 		return rc_error_set(err, RC_INVALID, "expected either a quorum or bootstrap servers");
@@ -404,8 +418,12 @@ open_parts(rc_client *client, const rc_config *config, rc_error *err)
 
 	if (status == RC_OK)
 		status = rc_login_create(client, config->security, err);
+	if (status == RC_OK && config->storage != NULL)
+		status = rc_storage_create(client, config->storage, err);
 	if (status != RC_OK)
 		return status;
+	if (config->storage != NULL)
+		return client->storage->backend != NULL ? open_epoll(client, err) : RC_OK;
 	client->regions = rc_regions_create(client);
 	if (client->regions == NULL)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
@@ -416,8 +434,8 @@ open_parts(rc_client *client, const rc_config *config, rc_error *err)
 static rc_status
 open_snapshot(rc_client *client, const rc_config *config, rc_error *err)
 {
-	client->snapshot = rc_snapshot_create(&client->host, config->storage, config->max_response_size);
-	return client->snapshot != NULL ? rc_snapshot_load(client->snapshot, err) : rc_store_no_memory(err);
+	client->snapshot = rc_snapshot_create(&client->host, config->snapshot, config->max_response_size);
+	return client->snapshot != NULL ? RC_OK : rc_store_no_memory(err);
 }
 
 rc_snapshot *
@@ -447,6 +465,7 @@ rc_client_open(const rc_host *host, const rc_config *config,
 	new->host = *host;
 	new->epoll_fd = -1;
 	new->make_room = rc_client_close_idle;
+	new->wait = rc_client_wait;
 	new->share_doubt = rc_shared_cache_doubt;
 	new->each_host = each_host;
 	new->want_until = new->timer_until = INT64_MAX;
@@ -456,7 +475,7 @@ rc_client_open(const rc_host *host, const rc_config *config,
 	new->random = ((uint64_t) getpid() << 32) ^ (uint64_t) (uintptr_t) new ^
 		(uint64_t) new->active_at ^ UINT64_C(0x9E3779B97F4A7C15);
 	new->random |= 1;
-	status = config->storage != NULL ? open_snapshot(new, config, err) : open_parts(new, config, err);
+	status = config->snapshot != NULL ? open_snapshot(new, config, err) : open_parts(new, config, err);
 	if (status != RC_OK)
 	{
 		rc_client_close(new);
@@ -485,6 +504,8 @@ rc_client_close(rc_client *client)
 	client->host.call_over = NULL;
 	rc_link_free_all(client);
 	rc_snapshot_free(client->snapshot);
+	rc_store_cache_free(client);
+	rc_storage_destroy(client);
 	rc_login_destroy(client);
 	rc_registry_destroy(client->registry);
 	rc_regions_destroy(client->regions);

@@ -131,4 +131,8 @@ extern void rc_link_reap(rc_client *client);	/* Frees dead connections, and move
 extern void rc_link_trim(rc_client *client);	/* gives back memory of big requests */
 extern void rc_link_free_all(rc_client *client);
 
+/* These work as rc_client_idle_since and rc_client_close_idle. */
+extern int64_t rc_link_idle_since(const rc_client *client);
+extern bool rc_link_close_idle(rc_client *client);
+
 #endif							/* RC_LINK_H */

@@ -177,13 +177,13 @@ rc_link_resume(rc_client *client)
 }
 
 int64_t
-rc_client_idle_since(const rc_client *client)
+rc_link_idle_since(const rc_client *client)
 {
 	return client->idle.first != NULL ? client->idle.first->idle_since : INT64_MAX;
 }
 
 bool
-rc_client_close_idle(rc_client *client)
+rc_link_close_idle(rc_client *client)
 {
 	rc_link    *oldest = client->idle.first;
 

@@ -180,6 +180,18 @@ get_ticket(rc_link *link, rc_ticket *ticket, rc_error *err)
 	return rc_tickets_get(client->login->tickets, principal, &link->ticket_run, ticket, err);
 }
 
+rc_status
+rc_login_negotiate(rc_client *client, const char *host, unsigned *run, rc_buf *token, rc_error *err)
+{
+	char		principal[MAX_PRINCIPAL];
+	rc_ticket	ticket;
+	rc_status	status;
+
+	service_of(client, host, "HTTP", principal, sizeof(principal));
+	status = rc_tickets_get(client->login->tickets, principal, run, &ticket, err);
+	return status == RC_OK ? client->login->security.library->negotiate(ticket.credential, ticket.principal, token, err) : status;
+}
+
 void
 rc_login_prepare(rc_link *link)
 {

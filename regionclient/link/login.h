@@ -22,6 +22,12 @@ extern bool rc_login_by_kerberos(const rc_client *client);
 /* The first connection comes as soon as it is known where to; or not after all. */
 extern void rc_login_expect(rc_client *client, bool soon);
 
+/*
+ * Appends the token by which an HTTP request to a host is authenticated.  RC_AGAIN means that a ticket is being
+ * fetched.  *run is 0 at first, and belongs to the attempt.
+ */
+extern rc_status rc_login_negotiate(rc_client *client, const char *host, unsigned *run, rc_buf *token, rc_error *err);
+
 /* A new connection will want a ticket: fetches it while TCP connects. */
 extern void rc_login_prepare(struct rc_link *link);
 

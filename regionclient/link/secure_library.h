@@ -27,6 +27,9 @@ typedef struct rc_secure_library
 									rc_credential **credential, rc_error *err);
 	void		(*credential_release) (rc_credential *credential);
 
+	/* Appends the token by which an HTTP request is authenticated to a principal. */
+	rc_status	(*negotiate) (rc_credential *credential, const char *principal, rc_buf *token, rc_error *err);
+
 	/* What all TLS connections of a client share. */
 	rc_status	(*tls_open) (const rc_host *host, const rc_security *security, rc_tls **tls, rc_error *err);
 	void		(*tls_close) (rc_tls *tls);

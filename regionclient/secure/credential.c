@@ -68,3 +68,27 @@ rc_credential_release(rc_credential *credential)
 	gss_release_cred(&minor, &credential->cred);
 	credential->host->free(credential->host->ctx, credential);
 }
+
+/* Hadoop takes a plain token of Kerberos in place of one of SPNEGO. */
+rc_status
+rc_credential_negotiate(rc_credential *credential, const char *principal, rc_buf *token, rc_error *err)
+{
+	gss_buffer_desc name = {strlen(principal), (void *) principal};
+	gss_buffer_desc ours = GSS_C_EMPTY_BUFFER;
+	gss_name_t	server = GSS_C_NO_NAME;
+	gss_ctx_id_t context = GSS_C_NO_CONTEXT;
+	OM_uint32	minor;
+	OM_uint32	ignored;
+	OM_uint32	major = gss_import_name(&minor, &name, (gss_OID) GSS_KRB5_NT_PRINCIPAL_NAME, &server);
+
+	if (!GSS_ERROR(major))
+		major = gss_init_sec_context(&minor, credential->cred, &context, server, (gss_OID) gss_mech_krb5, 0, 0,
+									 GSS_C_NO_CHANNEL_BINDINGS, GSS_C_NO_BUFFER, NULL, &ours, NULL, NULL);
+	if (GSS_ERROR(major))
+		rc_gss_error(err, RC_NO_TICKET, "could not log in by Kerberos", major, minor);
+	rc_buf_put(token, ours.value, ours.length);
+	gss_release_buffer(&ignored, &ours);
+	gss_delete_sec_context(&ignored, &context, GSS_C_NO_BUFFER);
+	gss_release_name(&ignored, &server);
+	return GSS_ERROR(major) ? RC_NO_TICKET : RC_OK;
+}

@@ -26,6 +26,7 @@ struct rc_credential
 extern rc_status rc_credential_open(const rc_host *host, rc_bytes exported,
 									rc_credential **credential, rc_error *err);
 extern void rc_credential_release(rc_credential *credential);
+extern rc_status rc_credential_negotiate(rc_credential *credential, const char *principal, rc_buf *token, rc_error *err);
 
 /* Why a call of GSSAPI failed, in the words of Kerberos, behind `what`. */
 extern rc_status rc_gss_error(rc_error *err, rc_status status, const char *what, OM_uint32 major, OM_uint32 minor);

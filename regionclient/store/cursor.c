@@ -14,13 +14,13 @@
 
 enum
 {
-	TAG_ACL = 1, TAG_LABELS = 2, TAG_LABEL_FORMAT = 4, TAG_MOB = 5, TAG_LABEL_TEXT = 7, TAG_TTL = 8
+	TAG_ACL = 1, TAG_LABELS = 2, TAG_LABEL_FORMAT = 4, TAG_MOB = 5, TAG_MOB_TABLE = 6, TAG_LABEL_TEXT = 7, TAG_TTL = 8
 };
 
 static rc_status
 malformed(const rc_hfile *file, rc_error *err)
 {
-	return rc_disk_damaged(err, file->path, "the block at %" PRIu64 " has a cell that is malformed or out of place", file->block.offset);
+	return rc_store_damaged(err, file->path, "the block at %" PRIu64 " has a cell that is malformed or out of place", file->block.offset);
 }
 
 /* ----- blocks ----- */
@@ -36,14 +36,30 @@ rc_cursor_release(rc_hfile *file)
 	rc_buf_reset(&file->held);
 }
 
+/*
+ * WebHDFS does not say which bytes it sends, and a block of another place has a valid checksum, too.  But each
+ * data block knows where the one before it lies, which the cursor knows if it comes from there.
+ */
+static bool
+is_in_place(const rc_hfile *file, int64_t previous)
+{
+	const rc_block *block = &file->block;
+
+	if (!file->snapshot->remote || block->data.len == 0)
+		return true;
+	return previous >= 0 ? block->previous == previous : block->previous < (int64_t) block->offset && (block->previous < 0) == (block->offset == 0);
+}
+
 /* The first data block from an offset on; file->rest is empty where there is none. */
 static rc_status
-enter_block(rc_hfile *file, uint64_t offset, rc_error *err)
+enter_block(rc_hfile *file, uint64_t offset, int64_t previous, rc_error *err)
 {
-	for (file->rest.len = 0; file->rest.len == 0 && offset < file->data_end; offset = file->block.end)
+	for (file->rest.len = 0; file->rest.len == 0 && offset < file->stop_offset; offset = file->block.end)
 	{
 		if ((file->block.end == 0 || file->block.offset != offset) && rc_hfile_read(file, offset, NULL, &file->block, err) != RC_OK)
 			return err->status;
+		if (!is_in_place(file, previous))
+			return rc_store_damaged(err, file->path, "the block at %" PRIu64 " is out of place", offset);
 		file->rest = file->block.data;
 	}
 	return RC_OK;
@@ -54,9 +70,12 @@ static rc_status
 next_block(rc_hfile *file, size_t *held, rc_error *err)
 {
 	uint64_t	offset = file->block.end;
+	int64_t		previous = (int64_t) file->block.offset;
 
-	if (offset >= file->data_end)
+	if (offset >= file->stop_offset)
 		return RC_OK;
+	if (file->held.len == 0)
+		file->ahead.needed_from = file->block.offset;
 	*held += file->held.len > 0 ? file->block.data.len : 0;
 	if (*held > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", file->path);
@@ -65,7 +84,7 @@ next_block(rc_hfile *file, size_t *held, rc_error *err)
 		return rc_store_no_memory(err);
 	file->block = (rc_block) {.memory = file->spare};
 	rc_buf_init(&file->spare, file->snapshot->host);
-	return enter_block(file, offset, err);
+	return enter_block(file, offset, previous, err);
 }
 
 /* ----- cells ----- */
@@ -102,7 +121,7 @@ read_cell(rc_bytes rest, rc_bytes row, rc_bytes family, rc_cell *cell)
 }
 
 static rc_status
-heed_tags(const rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
+heed_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
 {
 	bool		has_ttl = false;
 	rc_reader	r;
@@ -115,12 +134,15 @@ heed_tags(const rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expire
 		if (tag.len == 0 || (type == TAG_TTL && tag.len != 1 + 8))
 			return malformed(file, err);
 		if (type == TAG_MOB)
-			return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" points to MOB files, which only HBase reads", file->path);
+		{
+			file->has_references = true;
+			file->simple = false;
+		}
 		if (type == TAG_ACL || type == TAG_LABELS || type == TAG_LABEL_FORMAT || type == TAG_LABEL_TEXT)
 			return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has cells with %s, which only HBase checks", file->path,
 								type == TAG_ACL ? "permissions" : "visibility labels");
 		if (type == TAG_TTL && !has_ttl)
-			*expired = (int64_t) (cell->timestamp + rc_load_u64(tag.data + 1)) < file->snapshot->storage.now;
+			*expired = (int64_t) (cell->timestamp + rc_load_u64(tag.data + 1)) < file->snapshot->config.now;
 		has_ttl |= type == TAG_TTL;
 	}
 	return RC_OK;
@@ -154,11 +176,28 @@ rc_cursor_sequence(const rc_hfile *file, const rc_cell *cell)
 	const uint8_t *at = cell->value.data + cell->value.len;
 	rc_reader	r;
 
-	if (file->loaded_in_bulk || !file->form.sequence)
-		return file->loaded_in_bulk ? file->sequence : 0;
-	at += file->form.tags ? 2 + rc_load_u16(at) : 0;
+	if (file->facts.loaded_in_bulk || !file->facts.form.sequence)
+		return file->facts.loaded_in_bulk ? file->facts.sequence : 0;
+	at += file->facts.form.tags ? 2 + rc_load_u16(at) : 0;
 	rc_reader_init(&r, rc_bytes_of(at, vlong_size(rc_bytes_of(at, 1))));
 	return (uint64_t) rc_reader_vlong(&r);
+}
+
+bool
+rc_cursor_is_reference(const rc_cell *cell, rc_bytes *table)
+{
+	const uint8_t *at = cell->value.data + cell->value.len;
+	const uint8_t *end = at + 2 + rc_load_u16(at);
+	bool		found = false;
+
+	*table = rc_bytes_of(NULL, 0);
+	for (at += 2; at < end; at += 2 + rc_load_u16(at))
+	{
+		found |= at[2] == TAG_MOB;
+		if (at[2] == TAG_MOB_TABLE)
+			*table = rc_bytes_of(at + 3, rc_load_u16(at) - 1u);
+	}
+	return found;
 }
 
 /* Most qualifiers differ in their first byte. */
@@ -185,9 +224,9 @@ take_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
 	if (size == 0)
 		return malformed(file, err);
 	file->rest = rc_bytes_of(file->rest.data + size, file->rest.len - size);
-	if (file->form.tags && take_tags(file, cell, &expired, err) != RC_OK)
+	if (file->facts.form.tags && take_tags(file, cell, &expired, err) != RC_OK)
 		return err->status;
-	size = file->form.sequence ? vlong_size(file->rest) : 0;
+	size = file->facts.form.sequence ? vlong_size(file->rest) : 0;
 	if (size > file->rest.len)
 		return malformed(file, err);
 	file->rest = rc_bytes_of(file->rest.data + size, file->rest.len - size);
@@ -214,13 +253,17 @@ rc_cursor_take(rc_hfile *file, rc_error *err)
 		rc_cursor_release(file);
 	file->cells.len = file->key.len = file->passed = 0;
 	file->simple = true;
+	file->has_references = false;
 	do
 	{
 		file->passed++;
 		if (take_cell(file, row, family, err) != RC_OK || (file->rest.len == 0 && next_block(file, &held, err) != RC_OK))
 			return err->status;
 		if (file->rest.len == 0)
-			return rc_bytes_equal(key, file->last_row) ? RC_OK : rc_disk_damaged(err, file->path, "it lacks its last row");
+		{
+			file->paused = file->stop_offset < file->facts.data_end;
+			return file->paused || rc_bytes_equal(key, file->facts.last_row) ? RC_OK : rc_store_damaged(err, file->path, "it lacks its last row");
+		}
 		if (!peek(file->rest, &row))
 			return malformed(file, err);
 	} while (rc_bytes_equal(row, key));
@@ -228,33 +271,76 @@ rc_cursor_take(rc_hfile *file, rc_error *err)
 	return rc_bytes_compare(key, row) < 0 ? RC_OK : malformed(file, err);
 }
 
+/* ----- seeking ----- */
+
 static bool
-is_short_of(const rc_hfile *file, rc_bytes key, bool inclusive)
+is_short_of(const rc_hfile *file, const rc_range *range)
 {
-	return file->key.len > 0 && rc_bytes_compare(file->key, key) < (inclusive ? 0 : 1);
+	return file->key.len > 0 && rc_bytes_compare(file->key, range->start) < (range->start_inclusive ? 0 : 1);
+}
+
+/* Finds the block in which the range begins.  The offset is data_end if the file has no row of the range. */
+static rc_status
+find_start(rc_hfile *file, const rc_range *range, uint64_t *offset, rc_error *err)
+{
+	bool		may_have = file->facts.last_row.len > 0 && rc_bytes_compare(range->start, file->facts.last_row) <= 0;
+	rc_index_entry entry = {.offset = file->facts.data_end};
+
+	if (may_have && range->start.len > 0 && rc_bytes_equal(range->start, range->stop) && rc_bloom_test(file, range->start, &may_have, err) != RC_OK)
+		return err->status;
+	/* A scan from the beginning needs no leaf of the index. */
+	if (may_have && file->facts.nlevels > 1 && rc_bytes_compare(range->start, RC_ITEMS(file->levels[0]->entries, rc_index_entry)->row) <= 0)
+		entry.offset = 0;
+	else if (may_have && rc_index_find(file, range->start, &entry, err) != RC_OK)
+		return err->status;
+	*offset = entry.offset;
+	return RC_OK;
 }
 
 rc_status
-rc_cursor_seek(rc_hfile *file, rc_bytes key, bool inclusive, bool onward, rc_error *err)
+rc_cursor_aim(rc_hfile *file, const rc_range *range, bool onward, bool eager, rc_error *err)
 {
-	rc_index_entry entry;
-	rc_status	status;
+	uint64_t	offset = file->block.offset;
 
-	if (onward && !is_short_of(file, key, inclusive))
+	onward = onward && !file->paused;
+	file->target = UINT64_MAX;
+	if (onward && file->key.len == 0)
 		return RC_OK;
-	if (file->last_row.len == 0 || rc_bytes_compare(file->last_row, key) < 0)
+	if ((!onward || is_short_of(file, range)) && find_start(file, range, &offset, err) != RC_OK)
+		return err->status;
+	if ((file->paused = offset == file->facts.data_end))
 	{
 		file->key.len = 0;
 		return RC_OK;
 	}
-	status = rc_index_find(file, key, &entry, err);
-	if (status == RC_OK && !(onward && entry.offset <= file->block.offset))
+	if (onward && offset <= file->block.offset)
+		offset = file->block.offset;
+	else
+		file->target = offset;
+	if (!file->snapshot->remote)
+		return RC_OK;
+	file->stop_offset = file->facts.data_end;
+	if (range->stop.len > 0 && rc_index_end(file, range->stop, &file->stop_offset, err) != RC_OK)
+		return err->status;
+	rc_ahead_expect(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset, file->stop_offset, eager);
+	return RC_OK;
+}
+
+rc_status
+rc_cursor_seek(rc_hfile *file, const rc_range *range, rc_error *err)
+{
+	rc_status	status = RC_OK;
+
+	if (file->target != UINT64_MAX)
 	{
-		status = enter_block(file, entry.offset, err);
-		if (status == RC_OK && !peek(file->rest, &file->key))
-			status = malformed(file, err);
+		file->key.len = 0;
+		if (enter_block(file, file->target, -1, err) != RC_OK)
+			return err->status;
+		file->paused = file->target >= file->stop_offset;
+		if (!file->paused && !peek(file->rest, &file->key))
+			return malformed(file, err);
 	}
-	while (status == RC_OK && is_short_of(file, key, inclusive))
+	while (status == RC_OK && is_short_of(file, range))
 		status = rc_cursor_take(file, err);
 	return status;
 }

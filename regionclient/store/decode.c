@@ -4,7 +4,8 @@
  *
  * Three encodings write a cell as what differs from the one before.  Its key is made here
  * of that one's, which lies in the output already.
- * Upstream: PrefixKeyDeltaEncoder, DiffKeyDeltaEncoder, FastDiffDeltaEncoder, RowIndexCodecV1.
+ * Upstream: PrefixKeyDeltaEncoder, DiffKeyDeltaEncoder, FastDiffDeltaEncoder, RowIndexCodecV1,
+ * TagCompressionContext, LRUDictionary.
  */
 #include "store.h"
 
@@ -28,6 +29,19 @@ enum
 /* Timestamp and type, with which a key ends. */
 #define KEY_TAIL			9
 
+/* A compressed tag is this byte, its length and its bytes, or two bytes with its place in the dictionary. */
+#define TAG_IS_NEW			0xFF
+#define DICTIONARY_SIZE		127
+
+/* It holds the tags of a block.  When it is full, a new tag replaces the one that was used longest ago. */
+typedef struct dictionary
+{
+	rc_bytes	tags[DICTIONARY_SIZE];
+	uint64_t	used[DICTIONARY_SIZE];
+	uint64_t	uses;
+	size_t		n;
+} dictionary;
+
 typedef struct decoder
 {
 	rc_reader	in;
@@ -40,6 +54,7 @@ typedef struct decoder
 	rc_bytes	value;
 	uint64_t	timestamp;
 	uint8_t		type;
+	dictionary	known;
 } decoder;
 
 int64_t
@@ -167,13 +182,64 @@ put_cell(decoder *d, rc_buf *out)
 	return !d->in.failed;
 }
 
+static rc_bytes
+read_compressed_tag(decoder *d)
+{
+	dictionary *known = &d->known;
+	size_t		place = rc_reader_u8(&d->in);
+
+	if (place != TAG_IS_NEW)
+	{
+		place = place << 8 | rc_reader_u8(&d->in);
+		d->in.failed |= place >= known->n;
+		if (d->in.failed)
+			return rc_bytes_of(NULL, 0);
+	}
+	else
+	{
+		place = known->n < DICTIONARY_SIZE ? known->n++ : 0;
+		for (size_t i = 0; i < known->n; i++)
+			place = known->used[i] < known->used[place] ? i : place;
+		known->tags[place] = rc_reader_delimited(&d->in);
+	}
+	known->used[place] = ++known->uses;
+	return known->tags[place];
+}
+
+/* The length in front is that of the plain tags. */
+static bool
+put_compressed_tags(decoder *d, rc_buf *out)
+{
+	uint64_t	left = rc_field_varint(&d->in);
+
+	d->in.failed |= left > UINT16_MAX;
+	rc_buf_put_u16(out, (uint16_t) left);
+	while (left > 0 && !d->in.failed)
+	{
+		rc_bytes	tag = read_compressed_tag(d);
+
+		if (2 + tag.len > left)
+			return false;
+		rc_buf_put_u16(out, (uint16_t) tag.len);
+		rc_buf_put(out, tag.data, tag.len);
+		left -= 2 + tag.len;
+	}
+	return !d->in.failed;
+}
+
 /* What follows the value. */
 static bool
 put_rest(decoder *d, rc_cell_form form, rc_buf *out)
 {
 	const uint8_t *from = d->in.at;
 
-	if (form.tags)
+	if (form.tags && form.compressed_tags)
+	{
+		if (!put_compressed_tags(d, out))
+			return false;
+		from = d->in.at;
+	}
+	else if (form.tags)
 	{
 		rc_bytes	tags = rc_reader_delimited(&d->in);
 
@@ -224,8 +290,6 @@ rc_block_decode(rc_bytes block, rc_cell_form form, size_t limit, rc_buf *out, rc
 		good = put_indexed(&d, out);
 	else if (d.encoding != PREFIX && d.encoding != DIFF && d.encoding != FAST_DIFF)
 		return rc_error_set(err, RC_UNSUPPORTED, "has the unknown data block encoding %d", d.encoding);
-	else if (form.compressed_tags)
-		return rc_error_set(err, RC_UNSUPPORTED, "has compressed tags (COMPRESS_TAGS), which only HBase reads");
 	else
 		good = put_differences(&d, form, limit, out);
 	if (out->failed)

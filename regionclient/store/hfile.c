@@ -1,22 +1,21 @@
 /*
  * hfile.c
- *		A store file while it is used, and its blocks.
+ *		The bytes and blocks of a store file.
  *
  * Every block is checked that is read, also those that are passed over: a data block with a
- * damaged header must not look like one of them.  Files that are given back keep their index
- * and block, for the next row of a join.
+ * damaged header must not look like one of them.
  * Upstream: HFileBlock, ChecksumUtil, BlockType.
  */
 #include "store.h"
 
 #include <inttypes.h>
-#include <unistd.h>
 #include <zlib.h>
 
 /* The header of a block, and where its numbers are. */
 #define HEADER			33
 #define AT_STORED_SIZE	8		/* without the header, with checksums */
 #define AT_PLAIN_SIZE	12
+#define AT_PREVIOUS		16		/* This is the offset of the last block of the same kind, or -1. */
 #define AT_CHECKSUM		24
 #define AT_CHUNK_SIZE	25
 #define AT_CHECKED_SIZE	29		/* with the header, without checksums */
@@ -27,51 +26,43 @@ enum
 	CHECKSUM_NONE, CHECKSUM_CRC32, CHECKSUM_CRC32C
 };
 
-/* Files that stay open: a merge of salted keys reads hundreds at a time. */
-#define MOST_DESCRIPTORS	32
+/* ----- bytes ----- */
 
-/* Files that are kept after their use, with some 300 kB each. */
-#define MOST_IDLE			16
-
-/* ----- the descriptor ----- */
-
-static void
-close_file(rc_hfile *file)
+/* The host may have closed the descriptor, and then finds the file gone if HBase has moved it since. */
+static rc_status
+read_local(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err)
 {
-	if (file->fd < 0)
-		return;
-	close(file->fd);
-	file->fd = -1;
-	file->snapshot->descriptors--;
-	file->snapshot->host->fd_release(file->snapshot->host->ctx);
+	for (;;)
+	{
+		rc_transfer *transfer = rc_file_read(file->handle, offset, len, to);
+		rc_status	status = transfer != NULL ? rc_transfer_await(transfer, err) : rc_store_no_memory(err);
+
+		rc_transfer_close(transfer);
+		if (status == RC_OK)
+			break;
+		if (!rc_place_next(&file->search, status) || rc_place_enter(file, err) != RC_OK)
+			return err->status;
+	}
+	rc_place_found(file);
+	return rc_hfile_check_size(file, err);
 }
 
 rc_status
 rc_hfile_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_error *err)
 {
-	rc_snapshot *snapshot = file->snapshot;
-	int			fd = file->fd;
-	rc_status	status = fd >= 0 ? RC_OK : rc_disk_find(snapshot, file->region, file->listed, file->path, &fd, &file->size, err);
+	uint8_t    *to;
 
-	if (status != RC_OK)
-		return status;
-	if (file->fd < 0 && snapshot->descriptors < MOST_DESCRIPTORS && snapshot->host->fd_acquire(snapshot->host->ctx, true))
-	{
-		file->fd = fd;
-		snapshot->descriptors++;
-	}
-	if (file->listed->size != 0 && file->listed->size != file->size)
-		status = rc_disk_damaged(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, file->size, file->listed->size);
-	else if (offset > file->size || len > file->size - offset)
-		status = rc_disk_damaged(err, file->path, "it ends before one of its parts");
-	else if (len > snapshot->limit)
-		status = rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
-	else
-		status = rc_disk_read(fd, file->path, offset, len, out, err);
-	if (file->fd < 0)
-		close(fd);
+	if (offset > file->facts.size || len > file->facts.size - offset)
+		return rc_store_damaged(err, file->path, "it ends before one of its parts");
+	if (len > file->snapshot->limit)
+		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
+	if ((to = rc_buf_reserve(out, len)) == NULL)
+		return rc_store_no_memory(err);
+	if (len > 0 && (file->snapshot->remote ? rc_ahead_read(file, offset, len, to, err) : read_local(file, offset, len, to, err)) != RC_OK)
+		return err->status;
+	out->len += len;
 	file->stats->bytes += len;
-	return status;
+	return RC_OK;
 }
 
 /* ----- blocks ----- */
@@ -94,7 +85,7 @@ checksums_hold(const rc_hfile *file, rc_bytes stored)
 	for (uint64_t at = 0; at < checked && type != CHECKSUM_NONE; at += chunk)
 	{
 		size_t		len = checked - at < chunk ? checked - at : chunk;
-		uint32_t	sum = type == CHECKSUM_CRC32C ? file->snapshot->storage.crc32c(stored.data + at, len) : (uint32_t) crc32(0, stored.data + at, (uInt) len);
+		uint32_t	sum = type == CHECKSUM_CRC32C ? file->snapshot->config.crc32c(stored.data + at, len) : (uint32_t) crc32(0, stored.data + at, (uInt) len);
 
 		if (sum != rc_load_u32(stored.data + checked + at / chunk * 4))
 			return false;
@@ -124,18 +115,18 @@ unpack(rc_hfile *file, rc_block *block, rc_error *err)
 	rc_buf_reset(&file->scratch);
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
-	if (file->codec != RC_CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
+	if (file->facts.codec != RC_CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
 		return rc_store_no_memory(err);
-	if (file->codec == RC_CODEC_NONE ? block->data.len != len : !rc_inflate(file->codec, block->data, file->scratch.data, len))
-		return rc_disk_damaged(err, file->path, "the block at %" PRIu64 " does not decompress, or needs a dictionary", block->offset);
-	if (file->codec != RC_CODEC_NONE)
+	if (file->facts.codec == RC_CODEC_NONE ? block->data.len != len : !rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
+		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " does not decompress, or needs a dictionary", block->offset);
+	if (file->facts.codec != RC_CODEC_NONE)
 	{
 		file->scratch.len = len;
 		take_scratch(file, block);
 	}
 	if (!is_kind(block, "DATABLKE"))
 		return RC_OK;
-	if (rc_block_decode(block->data, file->form, file->snapshot->limit, &file->scratch, err) != RC_OK)
+	if (rc_block_decode(block->data, file->facts.form, file->snapshot->limit, &file->scratch, err) != RC_OK)
 		return rc_error_set(err, err->status, "file \"%s\" %s", file->path, err->message);
 	take_scratch(file, block);
 	return RC_OK;
@@ -156,6 +147,7 @@ rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *bloc
 
 	*block = (rc_block) {.memory = *memory,.offset = offset};
 	rc_buf_reset(memory);
+	file->ahead.reading_cells = magic == NULL;
 	status = rc_hfile_bytes(file, offset, HEADER, memory, err);
 	if (status == RC_OK)
 		status = rc_hfile_bytes(file, offset + HEADER, rc_load_u32(memory->data + AT_STORED_SIZE), memory, err);
@@ -163,94 +155,64 @@ rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *bloc
 		return status;
 	file->stats->blocks++;
 	if (!checksums_hold(file, rc_buf_bytes(memory)))
-		return rc_disk_damaged(err, file->path, "the block at %" PRIu64 " has a wrong checksum", offset);
+		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " has a wrong checksum", offset);
 	end = offset + memory->len;
 	block->magic = rc_load_u64(memory->data);
+	block->previous = (int64_t) rc_load_u64(memory->data + AT_PREVIOUS);
 	if (magic != NULL ? is_kind(block, magic) : is_kind(block, "DATABLK*") || is_kind(block, "DATABLKE"))
 		status = unpack(file, block, err);
 	else if (magic != NULL || !has_no_cells(block))
-		status = rc_disk_damaged(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);
+		status = rc_store_damaged(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);
 	block->end = status == RC_OK ? end : 0;
 	return status;
 }
 
-/* ----- taking and giving back ----- */
+/* ----- parts ----- */
 
-/* Frees what its buffers have, and makes them the host's. */
-static void
-reset_buffers(rc_hfile *file)
+static rc_status
+make_part(rc_hfile *file, const rc_block *block, rc_part_parser parse, rc_part **holder, rc_error *err)
 {
-	rc_buf	   *all[6 + 2 * RC_INDEX_LEVELS] = {
-		&file->scratch, &file->info.memory, &file->block.memory, &file->held, &file->spare, &file->cells
-	};
-	size_t		n = sizeof(all) / sizeof(all[0]);
+	rc_part    *part = *holder = rc_part_create(file->snapshot->manifest->cache, block->offset, block->data.len);
+	bool		good;
 
-	for (size_t i = 0; i < RC_INDEX_LEVELS; i++)
-	{
-		all[n - 2 * i - 1] = &file->levels[i].block.memory;
-		all[n - 2 * i - 2] = &file->levels[i].entries;
-	}
-	for (size_t i = 0; i < n; i++)
-	{
-		all[i]->host = file->snapshot->host;
-		rc_buf_free(all[i]);
-	}
-}
-
-static void
-free_file(rc_hfile *file)
-{
-	close_file(file);
-	reset_buffers(file);
-	file->snapshot->host->free(file->snapshot->host->ctx, file);
-}
-
-rc_status
-rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, size_t n, rc_scanner_stats *stats, rc_hfile **file, rc_error *err)
-{
-	const rc_storefile *listed = &RC_ITEMS(snapshot->files, rc_storefile)[region->first_file + n];
-	rc_hfile  **link = &snapshot->idle;
-
-	while (*link != NULL && (*link)->listed != listed)
-		link = &(*link)->next;
-	if ((*file = *link) != NULL)
-	{
-		*link = (*file)->next;
-		(*file)->stats = stats;
-		return RC_OK;
-	}
-	if ((*file = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_hfile))) == NULL)
+	if (part == NULL)
 		return rc_store_no_memory(err);
-	**file = (rc_hfile) {.snapshot = snapshot,.region = region,.listed = listed,.stats = stats,.fd = -1};
-	reset_buffers(*file);
-	if (rc_hfile_load_info(*file, err) == RC_OK)
+	part->magic = block->magic;
+	if (block->data.len > 0)
+		memcpy(part->memory.data, block->data.data, block->data.len);
+	good = parse(file, part);
+	if (good && !part->entries.failed)
+	{
+		rc_part_keep(part, file->listed);
 		return RC_OK;
-	free_file(*file);
+	}
+	if (part->entries.failed)
+		rc_store_no_memory(err);
+	else
+		rc_store_damaged(err, file->path, "its %s is malformed", block->magic >> 56 == 'B' ? "Bloom filter" : "index");
+	rc_part_release(holder);
 	return err->status;
 }
 
-void
-rc_hfile_trim(rc_snapshot *snapshot, int keep)
+rc_status
+rc_hfile_part(rc_hfile *file, const rc_index_entry *block, const char *magic, rc_part_parser parse, rc_part **holder, rc_error *err)
 {
-	rc_hfile  **link = &snapshot->idle;
+	rc_block	read = {.memory.host = file->snapshot->host};
+	rc_status	status;
 
-	for (; *link != NULL && keep > 0; keep--)
-		link = &(*link)->next;
-	while (*link != NULL)
+	if (*holder != NULL && (*holder)->offset == block->offset)
+		return RC_OK;
+	rc_part_release(holder);
+	if ((*holder = rc_part_find(file->listed, block->offset)) != NULL && (*holder)->magic == rc_load_u64((const uint8_t *) magic))
+		return RC_OK;
+	rc_part_release(holder);
+	rc_ahead_fetch(file, block->offset, block->size);
+	status = rc_hfile_read(file, block->offset, magic, &read, err);
+	if (status == RC_OK)
 	{
-		rc_hfile   *file = *link;
-
-		*link = file->next;
-		free_file(file);
+		rc_ahead_forget(file, read.offset, read.end);
+		status = make_part(file, &read, parse, holder, err);
 	}
-}
-
-void
-rc_hfile_give_back(rc_hfile *file)
-{
-	close_file(file);
-	rc_cursor_release(file);
-	file->next = file->snapshot->idle;
-	file->snapshot->idle = file;
-	rc_hfile_trim(file->snapshot, MOST_IDLE);
+	rc_buf_free(&read.memory);
+	return status;
 }

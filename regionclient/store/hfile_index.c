@@ -16,8 +16,8 @@
 static const rc_index_entry *
 entries_of(const rc_hfile *file, uint64_t level, size_t *n)
 {
-	*n = RC_COUNT(file->levels[level].entries, rc_index_entry);
-	return RC_ITEMS(file->levels[level].entries, rc_index_entry);
+	*n = RC_COUNT(file->levels[level]->entries, rc_index_entry);
+	return RC_ITEMS(file->levels[level]->entries, rc_index_entry);
 }
 
 /* key_len: SIZE_MAX where the key has its length in front. */
@@ -29,66 +29,60 @@ read_entry(const rc_hfile *file, rc_reader *r, size_t key_len, rc_buf *entries)
 
 	entry.size = rc_reader_u32(r);
 	if (!rc_key_row(rc_reader_bytes(r, key_len != SIZE_MAX ? key_len : (size_t) rc_reader_vlong(r)), &entry.row) ||
-		entry.offset >= file->data_end || (last != NULL && (entry.offset <= last->offset || rc_bytes_compare(entry.row, last->row) < 0)))
+		entry.offset >= file->facts.data_end || (last != NULL && (entry.offset <= last->offset || rc_bytes_compare(entry.row, last->row) < 0)))
 		r->failed = true;
 	rc_buf_put(entries, &entry, sizeof(entry));
 }
 
-static rc_status
-parsed(const rc_hfile *file, rc_index_level *level, bool good, rc_error *err)
+static bool
+parse_root(const rc_hfile *file, rc_part *part)
 {
-	if (good && !level->entries.failed)
-		return RC_OK;
-	level->block.end = 0;
-	return level->entries.failed ? rc_store_no_memory(err) : rc_disk_damaged(err, file->path, "its index is malformed");
+	uint64_t	count = file->facts.nroot_entries;
+	rc_reader	r;
+
+	rc_reader_init(&r, rc_buf_bytes(&part->memory));
+	for (uint64_t i = 0; i < count && !r.failed; i++)
+		read_entry(file, &r, SIZE_MAX, &part->entries);
+	return !r.failed && rc_reader_left(&r) == (file->facts.nlevels > 1 ? MIDDLE_SIZE : 0) && (count > 0) == (file->facts.last_row.len > 0);
 }
 
 rc_status
-rc_index_load(rc_hfile *file, uint64_t count, rc_error *err)
+rc_index_load(rc_hfile *file, rc_error *err)
 {
-	rc_index_level *root = &file->levels[0];
-	rc_status	status = rc_hfile_read(file, file->data_end, "IDXROOT2", &root->block, err);
-	rc_reader	r;
-
-	if (status != RC_OK)
-		return status;
-	rc_reader_init(&r, root->block.data);
-	for (uint64_t i = 0; i < count && !r.failed; i++)
-		read_entry(file, &r, SIZE_MAX, &root->entries);
-	return parsed(file, root, !r.failed && rc_reader_left(&r) == (file->nlevels > 1 ? MIDDLE_SIZE : 0) && (count > 0) == (file->last_row.len > 0), err);
+	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.data_end}, "IDXROOT2", parse_root, &file->levels[0], err);
 }
 
 /* Below the root: the number of entries, where each begins and the last ends, and the entries. */
-static rc_status
-load_level(rc_hfile *file, uint64_t depth, uint64_t offset, rc_error *err)
+static bool
+parse_level(const rc_hfile *file, rc_part *part)
 {
-	rc_index_level *level = &file->levels[depth];
 	rc_bytes	places;
 	rc_reader	r;
 	size_t		count;
 
-	if (level->block.end != 0 && level->block.offset == offset)
-		return RC_OK;
-	if (rc_hfile_read(file, offset, depth + 1 == file->nlevels ? "IDXLEAF2" : "IDXINTE2", &level->block, err) != RC_OK)
-		return err->status;
-	rc_buf_reset(&level->entries);
-	rc_reader_init(&r, level->block.data);
+	rc_reader_init(&r, rc_buf_bytes(&part->memory));
 	count = rc_reader_u32(&r);
 	places = rc_reader_bytes(&r, 4 * (count + 1));
 	for (size_t i = 0; i < count && !r.failed; i++)
-		read_entry(file, &r, rc_load_u32(places.data + 4 * i + 4) - rc_load_u32(places.data + 4 * i) - ENTRY_FIXED, &level->entries);
-	return parsed(file, level, !r.failed && count > 0 && rc_reader_left(&r) == 0, err);
+		read_entry(file, &r, rc_load_u32(places.data + 4 * i + 4) - rc_load_u32(places.data + 4 * i) - ENTRY_FIXED, &part->entries);
+	return !r.failed && count > 0 && rc_reader_left(&r) == 0;
+}
+
+static rc_status
+load_level(rc_hfile *file, uint64_t depth, const rc_index_entry *block, rc_error *err)
+{
+	return rc_hfile_part(file, block, depth + 1 == file->facts.nlevels ? "IDXLEAF2" : "IDXINTE2", parse_level, &file->levels[depth], err);
 }
 
 /* Goes down to the last leaf that an entry leads to, which ends where all its blocks do. */
 static rc_status
 reach_leaf(rc_hfile *file, uint64_t depth, rc_index_entry *entry, rc_error *err)
 {
-	for (size_t n; ++depth + 1 < file->nlevels;)
+	for (size_t n; ++depth + 1 < file->facts.nlevels;)
 	{
 		const rc_index_entry *entries;
 
-		if (load_level(file, depth, entry->offset, err) != RC_OK)
+		if (load_level(file, depth, entry, err) != RC_OK)
 			return err->status;
 		entries = entries_of(file, depth, &n);
 		*entry = entries[n - 1];
@@ -96,18 +90,18 @@ reach_leaf(rc_hfile *file, uint64_t depth, rc_index_entry *entry, rc_error *err)
 	return RC_OK;
 }
 
-/* By a row, or if that is NULL by an offset. */
+/* By a row, or if that is NULL by an offset.  With `last` it finds the block in which the row would end. */
 static rc_status
-descend(rc_hfile *file, const rc_bytes *row, uint64_t offset, rc_index_entry *found, rc_error *err)
+descend(rc_hfile *file, const rc_bytes *row, bool last, uint64_t offset, rc_index_entry *found, rc_error *err)
 {
-	*found = (rc_index_entry) {.offset = file->data_end};
-	for (uint64_t depth = 0; depth < file->nlevels && file->last_row.len > 0; depth++)
+	*found = (rc_index_entry) {.offset = file->facts.data_end};
+	for (uint64_t depth = 0; depth < file->facts.nlevels && file->facts.last_row.len > 0; depth++)
 	{
 		const rc_index_entry *entries;
 		size_t		low = 0;
 		size_t		high;
 
-		if (depth > 0 && load_level(file, depth, found->offset, err) != RC_OK)
+		if (depth > 0 && load_level(file, depth, found, err) != RC_OK)
 			return err->status;
 		for (entries = entries_of(file, depth, &high); high - low > 1;)
 		{
@@ -117,7 +111,7 @@ descend(rc_hfile *file, const rc_bytes *row, uint64_t offset, rc_index_entry *fo
 			if (row == NULL && reach_leaf(file, depth, &before, err) != RC_OK)
 				return err->status;
 			/* a block whose key has the row may follow one with the row's first cells */
-			if (row != NULL ? rc_bytes_compare(entries[middle].row, *row) < 0 : before.offset + before.size <= offset)
+			if (row != NULL ? rc_bytes_compare(entries[middle].row, *row) < (last ? 1 : 0) : before.offset + before.size <= offset)
 				low = middle;
 			else
 				high = middle;
@@ -130,11 +124,26 @@ descend(rc_hfile *file, const rc_bytes *row, uint64_t offset, rc_index_entry *fo
 rc_status
 rc_index_find(rc_hfile *file, rc_bytes row, rc_index_entry *found, rc_error *err)
 {
-	return descend(file, &row, 0, found, err);
+	return descend(file, &row, false, 0, found, err);
 }
 
 rc_status
 rc_index_at(rc_hfile *file, uint64_t offset, rc_index_entry *found, rc_error *err)
 {
-	return descend(file, NULL, offset, found, err);
+	return descend(file, NULL, false, offset, found, err);
+}
+
+rc_status
+rc_index_end(rc_hfile *file, rc_bytes row, uint64_t *end, rc_error *err)
+{
+	rc_index_entry found;
+
+	*end = file->facts.data_end;
+	if (rc_bytes_compare(row, file->facts.last_row) >= 0)
+		return RC_OK;
+	if (descend(file, &row, true, 0, &found, err) != RC_OK)
+		return err->status;
+	if (found.size < *end - found.offset)
+		*end = found.offset + (rc_bytes_compare(found.row, row) <= 0 ? found.size : 0);
+	return RC_OK;
 }

@@ -10,9 +10,12 @@
 
 #include "regionclient/wire/field.h"
 
-#define TRAILER_SIZE	4096
 #define TRAILER_MAGIC	"TRABLK\"$"
-#define MAJOR_VERSION	3
+
+/* HFile 2 has a shorter trailer and no tags.  Before its minor version 2, of HBase 0.96, the trailer is no message. */
+#define TRAILER_SIZE_2	212
+#define TRAILER_SIZE_3	4096
+#define LEAST_MINOR_2	2
 
 /* FileTrailerProto */
 #define TRAILER_INFO	1
@@ -74,88 +77,153 @@ take_sequence(rc_hfile *file, rc_bytes pairs)
 	while (at < name.len && memcmp(name.data + at - strlen(BULK_MARK), BULK_MARK, strlen(BULK_MARK)) != 0)
 		at++;
 	in_bulk = at < name.len || value_of(pairs, "BULKLOAD_TIMESTAMP").len > 0;
-	file->sequence = at < name.len ? 0 : number_of(pairs, "MAX_SEQ_ID_KEY");
+	file->facts.written_for_bulk = value_of(pairs, "BULKLOAD_TIMESTAMP").len > 0 ? (int64_t) number_of(pairs, "BULKLOAD_TIMESTAMP") : INT64_MAX;
+	file->facts.sequence = at < name.len ? 0 : number_of(pairs, "MAX_SEQ_ID_KEY");
 	for (; at < name.len && name.data[at] != '_'; at++)
-		file->sequence = file->sequence * 10 + (uint8_t) (name.data[at] - '0');
-	file->sequence += file->listed->top + (in_bulk && keeps_own);
-	file->loaded_in_bulk = in_bulk && !keeps_own;
+		file->facts.sequence = file->facts.sequence * 10 + (uint8_t) (name.data[at] - '0');
+	file->facts.sequence += file->listed->top + (in_bulk && keeps_own);
+	file->facts.loaded_in_bulk = in_bulk && !keeps_own;
 }
 
 static rc_status
-parse_info(rc_hfile *file, rc_error *err)
+parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 {
 	rc_bytes	pairs;
 	rc_bytes	value;
 	rc_reader	r;
 	bool		has_times;
 
-	rc_reader_init(&r, file->info.data);
+	rc_reader_init(&r, info->data);
 	r.failed |= !skip(&r, "PBUF");
 	pairs = rc_reader_delimited(&r);
 	if (r.failed || !rc_field_find_bytes(pairs, 1, &value))
-		return rc_disk_damaged(err, file->path, "its file info is malformed");
+		return rc_store_damaged(err, file->path, "its file info is malformed");
 	value = value_of(pairs, "INDEX_BLOCK_ENCODING");
 	if (value.len > 0 && !rc_bytes_equal(value, rc_bytes_cstr("NONE")))
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has an encoded index, which only HBase reads", file->path);
-	file->form.sequence = number_of(pairs, "KEY_VALUE_VERSION") == 1;
-	file->form.tags = value_of(pairs, "hfile.MAX_TAGS_LEN").len > 0;
-	file->form.compressed_tags = number_of(pairs, "hfile.MAX_TAGS_LEN") > 0 && number_of(pairs, "hfile.TAGS_COMPRESSED") != 0;
-	file->cell_bytes = CELL_FIXED + (double) number_of(pairs, "hfile.AVG_KEY_LEN") + (double) number_of(pairs, "hfile.AVG_VALUE_LEN");
-	rc_key_row(value_of(pairs, "hfile.LASTKEY"), &file->last_row);
+	file->facts.form.sequence = number_of(pairs, "KEY_VALUE_VERSION") == 1;
+	file->facts.form.tags = value_of(pairs, "hfile.MAX_TAGS_LEN").len > 0;
+	file->facts.form.compressed_tags = number_of(pairs, "hfile.MAX_TAGS_LEN") > 0 && number_of(pairs, "hfile.TAGS_COMPRESSED") != 0;
+	file->facts.cell_bytes = CELL_FIXED + (double) number_of(pairs, "hfile.AVG_KEY_LEN") + (double) number_of(pairs, "hfile.AVG_VALUE_LEN");
+	rc_key_row(value_of(pairs, "hfile.LASTKEY"), &file->facts.last_row);
 	/* HBase 2.0 wrote a message there; a tool may leave the range as it is before the first cell */
 	value = value_of(pairs, "TIMERANGE");
 	has_times = value.len == 16 && memcmp(value.data, "PBUF", 4) != 0 && (int64_t) rc_load_u64(value.data) <= (int64_t) rc_load_u64(value.data + 8) &&
 		(int64_t) rc_load_u64(value.data) >= 0;
-	file->oldest = has_times ? (int64_t) rc_load_u64(value.data) : 0;
-	file->newest = has_times ? (int64_t) rc_load_u64(value.data + 8) : INT64_MAX;
+	file->facts.oldest = has_times ? (int64_t) rc_load_u64(value.data) : 0;
+	file->facts.newest = has_times ? (int64_t) rc_load_u64(value.data + 8) : INT64_MAX;
 	take_sequence(file, pairs);
+	file->facts.bloom_offset = rc_bytes_equal(value_of(pairs, "BLOOM_FILTER_TYPE"), rc_bytes_cstr("ROW")) ? info->end : 0;
 	return RC_OK;
 }
 
 /* ----- the trailer ----- */
 
-/* Its message, in the file's scratch.  The last three bytes of a file are its major version. */
+/* Its message, in the file's scratch.  The last four bytes of a file are its minor version and its major version. */
 static rc_status
 read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 {
-	rc_status	status = rc_hfile_bytes(file, 0, 0, &file->scratch, err);
-	size_t		len = file->size < TRAILER_SIZE ? file->size : TRAILER_SIZE;
-	uint32_t	version;
+	size_t		len = file->facts.size < TRAILER_SIZE_3 ? file->facts.size : TRAILER_SIZE_3;
+	uint32_t	major;
 	rc_reader	r;
 
-	if (status != RC_OK || (status = rc_hfile_bytes(file, file->size - len, len, &file->scratch, err)) != RC_OK)
-		return status;
-	version = len >= 4 ? rc_load_u32(file->scratch.data + len - 4) & 0xFFFFFF : 0;
-	if (version == MAJOR_VERSION - 1 || version == MAJOR_VERSION + 1)
-		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has version %u of the HFile format, which only HBase reads", file->path, version);
+	rc_buf_reset(&file->scratch);
+	if (rc_hfile_bytes(file, file->facts.size - len, len, &file->scratch, err) != RC_OK)
+		return err->status;
+	major = len >= 4 ? rc_load_u32(file->scratch.data + len - 4) & 0xFFFFFF : 0;
+	if (major == 4 || (major == 2 && file->scratch.data[len - 4] < LEAST_MINOR_2))
+		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has version %u.%u of the HFile format, which only HBase reads", file->path,
+							major, file->scratch.data[len - 4]);
 	rc_reader_init(&r, rc_buf_bytes(&file->scratch));
+	rc_reader_bytes(&r, major == 2 ? len - TRAILER_SIZE_2 : 0);
 	r.failed |= !skip(&r, TRAILER_MAGIC);
 	*message = rc_reader_delimited(&r);
-	return version == MAJOR_VERSION && !r.failed ? RC_OK : rc_disk_damaged(err, file->path, "it does not end as a store file does");
+	return (major == 2 || major == 3) && !r.failed ? RC_OK : rc_store_damaged(err, file->path, "it does not end as a store file does");
 }
 
+static rc_status
+parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
+{
+	rc_hfile_facts *facts = &file->facts;
+	rc_bytes	trailer = {NULL, 0};
+	rc_bytes	key;
+
+	if (read_trailer(file, &trailer, err) != RC_OK)
+		return err->status;
+	if (!rc_field_find_varint(trailer, TRAILER_INFO, info_offset) || !rc_field_find_varint(trailer, TRAILER_INDEX, &facts->data_end) ||
+		!rc_field_find_varint(trailer, TRAILER_ENTRIES, &facts->nroot_entries) || !rc_field_find_varint(trailer, TRAILER_CELLS, &facts->ncells) ||
+		!rc_field_find_varint(trailer, TRAILER_LEVELS, &facts->nlevels) || !rc_field_find_varint(trailer, TRAILER_CODEC, &facts->codec) ||
+		!rc_field_find_bytes(trailer, TRAILER_KEY, &key) || facts->nlevels < 1 || facts->nlevels > RC_INDEX_LEVELS || facts->data_end >= facts->size)
+		return rc_store_damaged(err, file->path, "its trailer is malformed");
+	if (key.len > 0)
+		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is encrypted, and only HBase has the key", file->path);
+	if (rc_inflate_lacks(facts->codec) != NULL)
+		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is compressed by %s, which only HBase reads", file->path, rc_inflate_lacks(facts->codec));
+	rc_ahead_fetch(file, facts->data_end, facts->size - facts->data_end);
+	return RC_OK;
+}
+
+/* ----- the facts ----- */
+
+/* A file may name a type of Bloom filter without having one. */
+static rc_status
+confirm_bloom_filter(rc_hfile *file, rc_error *err)
+{
+	static const char magic[] = "BLMFMET2";
+
+	rc_buf_reset(&file->scratch);
+	if (file->facts.bloom_offset != 0 && rc_hfile_bytes(file, file->facts.bloom_offset, strlen(magic), &file->scratch, err) != RC_OK)
+		return err->status;
+	if (!rc_bytes_equal(rc_buf_bytes(&file->scratch), rc_bytes_cstr(magic)))
+		file->facts.bloom_offset = 0;
+	return RC_OK;
+}
+
+/* Makes file->info of the facts, with their last row behind them. */
+static rc_status
+copy_facts(rc_hfile *file, rc_error *err)
+{
+	rc_bytes	last_row = file->facts.last_row;
+	rc_hfile_facts *copy;
+
+	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_PART_FACTS, sizeof(rc_hfile_facts) + last_row.len)) == NULL)
+		return rc_store_no_memory(err);
+	copy = RC_ITEMS(file->info->memory, rc_hfile_facts);
+	*copy = file->facts;
+	copy->last_row.data = (const uint8_t *) (copy + 1);
+	if (last_row.len > 0)
+		memcpy(copy + 1, last_row.data, last_row.len);
+	memcpy(copy->version, rc_file_about(file->handle)->version, RC_FILE_VERSION_SIZE);
+	return RC_OK;
+}
+
+static rc_status
+read_facts(rc_hfile *file, rc_error *err)
+{
+	rc_block	info = {.memory.host = file->snapshot->host};
+	uint64_t	offset = 0;
+	bool		good = parse_trailer(file, &offset, err) == RC_OK && rc_hfile_read(file, offset, "FILEINF2", &info, err) == RC_OK &&
+		parse_info(file, &info, err) == RC_OK && confirm_bloom_filter(file, err) == RC_OK && copy_facts(file, err) == RC_OK;
+
+	rc_buf_free(&info.memory);
+	file->facts.last_row = rc_bytes_of(NULL, 0);
+	return good ? RC_OK : err->status;
+}
+
+/* The trailer has no checksum, so its facts go into the cache only after the index has agreed with them. */
 rc_status
 rc_hfile_load_info(rc_hfile *file, rc_error *err)
 {
-	rc_bytes	trailer = {NULL, 0};
-	rc_bytes	key;
-	uint64_t	info;
-	uint64_t	entries;
-	rc_status	status = read_trailer(file, &trailer, err);
+	bool		is_new = file->info == NULL || file->info->owner == NULL;
 
-	if (status != RC_OK)
-		return status;
-	if (!rc_field_find_varint(trailer, TRAILER_INFO, &info) || !rc_field_find_varint(trailer, TRAILER_INDEX, &file->data_end) ||
-		!rc_field_find_varint(trailer, TRAILER_ENTRIES, &entries) || !rc_field_find_varint(trailer, TRAILER_CELLS, &file->ncells) ||
-		!rc_field_find_varint(trailer, TRAILER_LEVELS, &file->nlevels) || !rc_field_find_varint(trailer, TRAILER_CODEC, &file->codec) ||
-		!rc_field_find_bytes(trailer, TRAILER_KEY, &key) || file->nlevels < 1 || file->nlevels > RC_INDEX_LEVELS)
-		return rc_disk_damaged(err, file->path, "its trailer is malformed");
-	if (key.len > 0)
-		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is encrypted, and only HBase has the key", file->path);
-	if (rc_inflate_lacks(file->codec) != NULL)
-		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is compressed by %s, which only HBase reads", file->path, rc_inflate_lacks(file->codec));
-	status = rc_hfile_read(file, info, "FILEINF2", &file->info, err);
-	if (status == RC_OK)
-		status = parse_info(file, err);
-	return status == RC_OK ? rc_index_load(file, entries, err) : status;
+	if (file->info == NULL && read_facts(file, err) != RC_OK)
+		return err->status;
+	file->facts = *RC_ITEMS(file->info->memory, rc_hfile_facts);
+	file->stop_offset = file->facts.data_end;
+	/* The end of a remote file has just been fetched, and the index of the Bloom filter with it. */
+	if (rc_index_load(file, err) != RC_OK || (is_new && file->snapshot->remote && rc_bloom_load(file, err) != RC_OK))
+		return err->status;
+	if (is_new)
+		rc_part_keep(file->info, file->listed);
+	return RC_OK;
 }

@@ -53,7 +53,8 @@ compare_stored(const void *a, const void *b)
 	if ((cmp = rc_bytes_compare(x->cell->qualifier, y->cell->qualifier)) != 0 || (cmp = compare_times(a, b)) != 0 ||
 		(cmp = DESCENDING(x->cell->type, y->cell->type)) != 0 ||
 		(cmp = DESCENDING(rc_cursor_sequence(x->file, x->cell), rc_cursor_sequence(y->file, y->cell))) != 0 ||
-		(cmp = DESCENDING(x->file->sequence, y->file->sequence)) != 0 || (cmp = DESCENDING(y->file->size, x->file->size)) != 0)
+		(cmp = DESCENDING(x->file->facts.sequence, y->file->facts.sequence)) != 0 || (cmp = DESCENDING(y->file->facts.size, x->file->facts.size)) != 0 ||
+		(cmp = DESCENDING(x->file->facts.written_for_bulk, y->file->facts.written_for_bulk)) != 0)
 		return cmp;
 	return rc_bytes_compare(y->file->listed->name, x->file->listed->name);
 }
@@ -101,7 +102,7 @@ is_too_new(const sight *s, const rc_cell *cell)
 static void
 heed_marker(sight *s, stored_cell marker)
 {
-	if (s->selected->family->keep_deleted != RC_KEEP_DELETED_FALSE && is_too_new(s, marker.cell))
+	if (s->selected->keeps_deleted && is_too_new(s, marker.cell))
 		return;
 	if (marker.cell->type == RC_CELL_DELETE)
 		s->version_deleted = marker.cell;
@@ -138,7 +139,7 @@ count_version(sight *s, const rc_cell *cell)
 }
 
 void
-rc_merge_show(rc_buf *stored, const rc_selection *selection, const rc_selected *selected, rc_buf *cells)
+rc_merge_show(rc_buf *stored, const rc_selection *selection, const rc_selected *selected, rc_buf *cells, rc_buf *references)
 {
 	stored_cell *all = RC_ITEMS(*stored, stored_cell);
 	size_t		n = RC_COUNT(*stored, stored_cell);
@@ -157,6 +158,10 @@ rc_merge_show(rc_buf *stored, const rc_selection *selection, const rc_selected *
 		else if (!s.done && (int64_t) cell->timestamp >= selection->time_from && !is_too_new(&s, cell) &&
 				 !is_deleted(&s, &all[i]) && count_version(&s, cell))
 		{
+			rc_mob_reference reference = {.cell = RC_COUNT(*cells, rc_cell),.file = all[i].file};
+
+			if (all[i].file->has_references && !selection->references && rc_cursor_is_reference(cell, &reference.table))
+				rc_buf_put(references, &reference, sizeof(reference));
 			*out++ = *cell;
 			cells->len += sizeof(rc_cell);
 		}

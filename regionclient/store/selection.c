@@ -7,9 +7,11 @@
 #include <stdlib.h>
 #include <strings.h>
 
-/* What a family has that only HBase reads; NULL: nothing. */
-static const char *
-obstacle_of(const rc_family_desc *family)
+/* A snapshot that is skimmed looks into so many files of a family in a region. */
+#define SKIMMED_FILES	3
+
+const char *
+rc_snapshot_obstacle(const rc_family_desc *family)
 {
 	for (size_t i = 0; i < family->nattributes; i++)
 	{
@@ -20,7 +22,22 @@ obstacle_of(const rc_family_desc *family)
 		if (rc_bytes_equal(a->name, rc_bytes_cstr("ENCRYPTION")))
 			return "ENCRYPTION";
 	}
-	return family->is_mob ? "MOB files" : NULL;
+	return NULL;
+}
+
+/*
+ * From 5.2 on, Apache Phoenix has HBase scan its tables without their TTL and VERSIONS, and with deleted cells,
+ * and then lets whole rows expire.  Upstream: BaseScannerRegionObserver.preStoreScannerOpen.
+ */
+static bool
+is_read_by_phoenix(const rc_snapshot *snapshot)
+{
+	const rc_table_desc *desc = snapshot->manifest->desc;
+
+	for (size_t i = 0; i < desc->nattributes && snapshot->config.rows_expire; i++)
+		if (rc_bytes_contain(desc->attributes[i].name, "coprocessor$") && rc_bytes_contain(desc->attributes[i].value, "org.apache.phoenix.coprocessor."))
+			return true;
+	return false;
 }
 
 static int
@@ -41,8 +58,9 @@ compare_families(const void *a, const void *b)
 
 /* Sorted, with the bytes of their qualifiers behind them. */
 static rc_status
-copy_columns(const rc_table_desc *desc, const rc_read *read, rc_column *columns, rc_error *err)
+copy_columns(const rc_snapshot *snapshot, const rc_read *read, rc_column *columns, rc_error *err)
 {
+	const rc_table_desc *desc = snapshot->manifest->desc;
 	uint8_t    *bytes = (uint8_t *) (columns + read->ncolumns);
 
 	for (size_t i = 0; i < read->ncolumns; i++)
@@ -53,9 +71,10 @@ copy_columns(const rc_table_desc *desc, const rc_read *read, rc_column *columns,
 		while (f < desc->nfamilies && !rc_bytes_equal(desc->families[f].name, c->family))
 			f++;
 		/* in HBase's own words */
-		if (f == desc->nfamilies)
+		if (f == desc->nfamilies && !snapshot->skims)
 			return rc_error_set(err, RC_FAMILY_MISSING, "Column family %.*s does not exist", RC_TEXT(c->family));
-		columns[i] = (rc_column) {desc->families[f].name, rc_bytes_of(bytes, c->qualifier.len), c->any_qualifier};
+		columns[i] = (rc_column) {f < desc->nfamilies ? desc->families[f].name : rc_bytes_cstr(""),
+		rc_bytes_of(bytes, c->qualifier.len), c->any_qualifier};
 		if (c->qualifier.len > 0)
 			memcpy(bytes, c->qualifier.data, c->qualifier.len);
 		bytes += c->qualifier.len;
@@ -69,6 +88,7 @@ select_family(rc_selection *selection, const rc_read *read, const rc_column *col
 {
 	rc_selected one = {.family = family,.max_versions = read->max_versions > 0 ? read->max_versions : 1,.alive_from = INT64_MIN};
 	bool		whole = read->ncolumns == 0;
+	bool		lifted = is_read_by_phoenix(selection->snapshot);
 
 	for (size_t i = 0; i < read->ncolumns; i++)
 	{
@@ -78,17 +98,18 @@ select_family(rc_selection *selection, const rc_read *read, const rc_column *col
 			one.columns = &columns[i];
 		whole |= columns[i].any_qualifier;
 	}
-	if (!whole && one.ncolumns == 0)
+	if ((!whole && one.ncolumns == 0) || (selection->snapshot->omits_refused && rc_snapshot_obstacle(family) != NULL))
 		return RC_OK;
-	if (obstacle_of(family) != NULL)
+	if (rc_snapshot_obstacle(family) != NULL)
 		return rc_error_set(err, RC_UNSUPPORTED, "column family \"%.*s\" of snapshot \"%s\" has %s, which only HBase reads",
-							RC_TEXT(family->name), selection->snapshot->storage.snapshot, obstacle_of(family));
+							RC_TEXT(family->name), selection->snapshot->config.name, rc_snapshot_obstacle(family));
 	if (whole)
 		one.ncolumns = 0;
-	if (!read->raw && one.max_versions > family->max_versions)
+	one.keeps_deleted = lifted || family->keep_deleted != RC_KEEP_DELETED_FALSE;
+	if (!read->raw && !lifted && one.max_versions > family->max_versions)
 		one.max_versions = family->max_versions;
-	if (!read->raw && family->ttl != RC_TTL_FOREVER)
-		one.alive_from = selection->snapshot->storage.now - (int64_t) family->ttl * 1000;
+	if (!read->raw && !lifted && family->ttl != RC_TTL_FOREVER)
+		one.alive_from = selection->snapshot->config.now - (int64_t) family->ttl * 1000;
 	selection->families[selection->nfamilies++] = one;
 	return RC_OK;
 }
@@ -96,7 +117,7 @@ select_family(rc_selection *selection, const rc_read *read, const rc_column *col
 rc_status
 rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **selection, rc_error *err)
 {
-	const rc_table_desc *desc = snapshot->desc;
+	const rc_table_desc *desc = snapshot->manifest->desc;
 	size_t		size = sizeof(rc_selection) + desc->nfamilies * sizeof(rc_selected);
 	rc_selection *new;
 	rc_column  *columns;
@@ -109,9 +130,13 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 		size += sizeof(rc_column) + read->columns[i].qualifier.len;
 	if ((new = snapshot->host->alloc(snapshot->host->ctx, size)) == NULL)
 		return rc_store_no_memory(err);
-	*new = (rc_selection) {snapshot, read->time_from, read->time_to, read->raw, read->most_cells > 0 ? read->most_cells : UINT64_MAX, 0};
+	*new = (rc_selection) {
+		.snapshot = snapshot,.time_from = read->time_from,.time_to = read->time_to,.raw = read->raw,
+		.references = read->references || snapshot->skims,.whole = read->whole && read->limit == 0 && read->most_cells == 0,
+		.most_cells = read->most_cells > 0 ? read->most_cells : UINT64_MAX
+	};
 	columns = (rc_column *) &new->families[desc->nfamilies];
-	status = copy_columns(desc, read, columns, err);
+	status = copy_columns(snapshot, read, columns, err);
 	for (size_t i = 0; i < desc->nfamilies && status == RC_OK; i++)
 		status = select_family(new, read, columns, &desc->families[i], err);
 	qsort(new->families, new->nfamilies, sizeof(rc_selected), compare_families);
@@ -128,44 +153,106 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 static bool
 meets_times(const rc_hfile *file, const rc_selection *selection, const rc_selected *selected)
 {
-	return file->newest >= selection->time_from && (file->oldest < selection->time_to || selection->time_to == INT64_MAX) &&
-		(file->newest >= selected->alive_from || selected->family->min_versions > 0);
+	return file->facts.newest >= selection->time_from && (file->facts.oldest < selection->time_to || selection->time_to == INT64_MAX) &&
+		(file->facts.newest >= selected->alive_from || selected->family->min_versions > 0);
 }
 
 static bool
 is_all_wanted(const rc_hfile *file, const rc_selection *selection, const rc_selected *selected)
 {
-	return selected->ncolumns == 0 && file->oldest >= selection->time_from && file->oldest >= selected->alive_from &&
-		(file->newest < selection->time_to || selection->time_to == INT64_MAX);
+	return selected->ncolumns == 0 && file->facts.oldest >= selection->time_from && file->facts.oldest >= selected->alive_from &&
+		(file->facts.newest < selection->time_to || selection->time_to == INT64_MAX);
+}
+
+static rc_storefile *
+files_of(const rc_selection *selection, size_t region, const rc_storeregion **in)
+{
+	const rc_manifest *manifest = selection->snapshot->manifest;
+
+	*in = &RC_ITEMS(manifest->regions, rc_storeregion)[region];
+	return (*in)->nfiles > 0 ? RC_ITEMS(manifest->files, rc_storefile) + (*in)->first_file : NULL;
+}
+
+/* Returns whether the i-th of a region's files is of the family, and is looked into. */
+static bool
+is_chosen(const rc_selection *selection, const rc_selected *selected, const rc_storefile *files, size_t n, size_t i)
+{
+	int			larger = 0;
+
+	if (files[i].family != selected->family)
+		return false;
+	for (size_t j = 0; j < n && selection->snapshot->skims && larger < SKIMMED_FILES; j++)
+		larger += files[j].family == selected->family && (files[j].size > files[i].size || (files[j].size == files[i].size && j < i));
+	return larger < SKIMMED_FILES;
+}
+
+uint64_t
+rc_selection_prepare(const rc_selection *selection, size_t region, bool from_start)
+{
+	const rc_storeregion *in;
+	rc_storefile *files = files_of(selection, region, &in);
+	uint64_t	bytes = 0;
+
+	for (const rc_selected *selected = selection->families; selected < selection->families + selection->nfamilies; selected++)
+		for (size_t i = 0; i < in->nfiles && selection->snapshot->remote; i++)
+		{
+			/* Only its end tells whether a file meets the times, and where the upper half of it begins. */
+			bool		is_read = from_start && !files[i].top && selection->time_from == 0 && selection->time_to == INT64_MAX && selected->alive_from <= 0;
+			uint64_t	head = is_read ? RC_PREPARED_BYTES / 2 / in->nfiles : 0;
+
+			if (!is_chosen(selection, selected, files, in->nfiles, i))
+				continue;
+			head = head < files[i].size ? head : files[i].size;
+			rc_hfile_prepare(selection->snapshot, in, &files[i], head);
+			bytes += head > RC_PREPARED_BYTES / RC_PREPARED_FILES ? head : RC_PREPARED_BYTES / RC_PREPARED_FILES;
+		}
+	return bytes;
+}
+
+/* Adds the file to the list unless its times leave it out. */
+static void
+add_file(const rc_selection *selection, const rc_selected *selected, rc_hfile *file, rc_hfile **files)
+{
+	if (!meets_times(file, selection, selected))
+	{
+		rc_hfile_give_back(file);
+		return;
+	}
+	file->selected = selected;
+	file->all_wanted = is_all_wanted(file, selection, selected);
+	file->next = *files;
+	*files = file;
+	file->stats->files++;
 }
 
 rc_status
-rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats, rc_hfile **files, rc_error *err)
+rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats, rc_hfile **files, rc_coverage *coverage, rc_error *err)
 {
 	rc_snapshot *snapshot = selection->snapshot;
-	const rc_storeregion *in = &RC_ITEMS(snapshot->regions, rc_storeregion)[region];
+	const rc_storeregion *in;
+	rc_storefile *listed = files_of(selection, region, &in);
+	bool		prepared = false;
 
 	*files = NULL;
+	*coverage = (rc_coverage) {0, 0};
 	for (size_t f = selection->nfamilies; f > 0; f--)
 		for (size_t i = 0; i < in->nfiles; i++)
 		{
 			const rc_selected *selected = &selection->families[f - 1];
 			rc_hfile   *file;
 
-			if (RC_ITEMS(snapshot->files, rc_storefile)[in->first_file + i].family != selected->family)
+			coverage->all += listed[i].family == selected->family ? (double) listed[i].size + 1 : 0;
+			if (!is_chosen(selection, selected, listed, in->nfiles, i))
 				continue;
-			if (rc_hfile_take(snapshot, in, i, stats, &file, err) != RC_OK)
-				return err->status;
-			if (!meets_times(file, selection, selected))
+			if (!prepared && (prepared = snapshot->manifest->place != RC_PLACE_UNKNOWN))
+				rc_selection_prepare(selection, region, false);
+			if (rc_hfile_take(snapshot, in, &listed[i], stats, &file, err) == RC_OK)
 			{
-				rc_hfile_give_back(file);
-				continue;
+				coverage->seen += (double) listed[i].size + 1;
+				add_file(selection, selected, file, files);
 			}
-			file->selected = selected;
-			file->all_wanted = is_all_wanted(file, selection, selected);
-			file->next = *files;
-			*files = file;
-			stats->files++;
+			else if (!rc_snapshot_overlooks(snapshot, err->status))
+				return err->status;
 		}
 	return RC_OK;
 }

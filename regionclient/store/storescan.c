@@ -4,11 +4,20 @@
  *
  * Most rows lie in one file, with one Put for each column.  These are handed out as the cursor
  * has them.  A range that lies behind the one before goes on from where the cursors are.
+ *
+ * A wait for remote bytes may be interrupted in the middle of a row.  The scan then seeks that row again.
  */
 #include "store.h"
 
 /* Blocks after which the host gets control, also if they gave no row. */
 #define BLOCKS_AT_A_TIME	16
+
+/*
+ * A merge of salted keys has a scan for each bucket, and each cursor holds a block.  While the other scans have so
+ * many files in use, a scan copies its share of so many bytes of rows and gives its files back.
+ */
+#define CROWDED_FILES		256
+#define QUEUED_BYTES		((size_t) 32 * 1024 * 1024)
 
 struct rc_storescan
 {
@@ -21,10 +30,17 @@ struct rc_storescan
 	bool		is_last;		/* the range ends with it */
 	bool		onward;			/* no cursor has passed the start of the range */
 	size_t		region;			/* of the files; SIZE_MAX: none */
+	bool		eager;			/* The rest of the range will probably be read. */
 	rc_hfile   *files;
+	size_t		nfiles;
 	rc_buf		stored;
 	rc_buf		cells;
+	rc_buf		references;
+	rc_mob_reader mob;
 	rc_row		row;
+	rc_buf		resume;			/* The range begins with this key if the scan has lost its place. */
+	rc_row_queue queue;
+	bool		filling;		/* Rows are being added to the queue. */
 };
 
 rc_storescan *
@@ -32,23 +48,45 @@ rc_storescan_create(const rc_selection *selection, rc_scanner_stats *stats)
 {
 	const rc_host *host = selection->snapshot->host;
 	rc_storescan *scan = host->alloc(host->ctx, sizeof(rc_storescan));
+	rc_buf		empty = {.host = host};
 
-	if (scan != NULL)
-		*scan = (rc_storescan) {
-			.selection = selection,.stats = stats,.sought = true,.is_last = true,.region = SIZE_MAX,.stored.host = host,.cells.host = host
-		};
+	if (scan == NULL)
+		return NULL;
+	*scan = (rc_storescan) {
+		.selection = selection,.stats = stats,.sought = true,.is_last = true,.region = SIZE_MAX,.stored = empty,.cells = empty,
+		.references = empty,.resume = empty,.mob = {selection->snapshot, stats, NULL, empty},.queue.host = host
+	};
+	selection->snapshot->scans++;
 	return scan;
+}
+
+static void
+leave_region(rc_storescan *scan)
+{
+	rc_selection_give_back(&scan->files);
+	scan->region = SIZE_MAX;
+	scan->nfiles = 0;
 }
 
 void
 rc_storescan_close(rc_storescan *scan)
 {
+	rc_snapshot *snapshot;
+
 	if (scan == NULL)
 		return;
-	rc_selection_give_back(&scan->files);
+	snapshot = scan->selection->snapshot;
+	leave_region(scan);
+	rc_mob_close(&scan->mob);
+	while (rc_row_queue_next(&scan->queue) != NULL)
+		;
+	if (--snapshot->scans == 0)
+		rc_hfile_drop_prepared(snapshot);
 	rc_buf_free(&scan->stored);
 	rc_buf_free(&scan->cells);
-	scan->cells.host->free(scan->cells.host->ctx, scan);
+	rc_buf_free(&scan->references);
+	rc_buf_free(&scan->resume);
+	snapshot->host->free(snapshot->host->ctx, scan);
 }
 
 static inline bool
@@ -63,6 +101,54 @@ rc_storescan_begin(rc_storescan *scan, const rc_range *range)
 	scan->onward = ends_before(&scan->range, range->start);
 	scan->range = *range;
 	scan->sought = false;
+	scan->eager = scan->selection->whole;
+}
+
+/* Makes the rest of the range begin at a key. */
+static rc_status
+resume_at(rc_storescan *scan, rc_bytes key, bool inclusive, rc_error *err)
+{
+	scan->resume.len = 0;
+	rc_buf_put(&scan->resume, key.data, key.len);
+	scan->range.start = rc_buf_bytes(&scan->resume);
+	scan->range.start_inclusive = inclusive;
+	scan->sought = scan->onward = false;
+	return scan->resume.failed ? rc_store_no_memory(err) : RC_OK;
+}
+
+/* Requests the beginnings of the next regions.  A scan that is one of several has no memory for that. */
+static void
+prepare_regions(rc_storescan *scan)
+{
+	rc_snapshot *snapshot = scan->selection->snapshot;
+	uint64_t	bytes = 0;
+
+	if (!snapshot->remote || !scan->eager || snapshot->scans > 1)
+		return;
+	for (size_t region = scan->region + 1; region < snapshot->manifest->info.nregions && region <= scan->region + RC_PREPARED_FILES; region++)
+	{
+		const rc_range *bounds = rc_snapshot_region(snapshot, region);
+
+		if (bytes >= RC_PREPARED_BYTES / 2 || ends_before(&scan->range, bounds->start))
+			break;
+		bytes += rc_selection_prepare(scan->selection, region, scan->range.stop.len == 0 ||
+									  (bounds->stop.len > 0 && rc_bytes_compare(bounds->stop, scan->range.stop) <= 0));
+	}
+}
+
+static rc_status
+enter_region(rc_storescan *scan, size_t region, rc_error *err)
+{
+	rc_coverage ignored;
+
+	leave_region(scan);
+	if (rc_selection_files(scan->selection, region, scan->stats, &scan->files, &ignored, err) != RC_OK)
+		return err->status;
+	for (const rc_hfile *file = scan->files; file != NULL; file = file->next)
+		scan->nfiles++;
+	scan->region = region;
+	scan->stats->regions++;
+	return RC_OK;
 }
 
 /* Goes to the start of the range, in the region that has it. */
@@ -76,17 +162,19 @@ seek(rc_storescan *scan, rc_error *err)
 	rc_status	status = RC_OK;
 
 	scan->is_last = bounds->stop.len == 0 || ends_before(&scan->range, bounds->stop);
-	scan->part = scan->is_last ? scan->range : *bounds;
-	scan->sought = true;
+	scan->part = scan->range;
+	if (!scan->is_last)
+		scan->part = (rc_range) {scan->range.start, bounds->stop, scan->range.start_inclusive, false};
+	scan->onward = false;
 	if (region != scan->region)
-	{
-		rc_selection_give_back(&scan->files);
-		scan->region = region;
-		scan->stats->regions++;
-		status = rc_selection_files(scan->selection, region, scan->stats, &scan->files, err);
-	}
+		status = enter_region(scan, region, err);
 	for (rc_hfile *file = scan->files; file != NULL && status == RC_OK; file = file->next)
-		status = rc_cursor_seek(file, scan->range.start, scan->range.start_inclusive, onward, err);
+		status = rc_cursor_aim(file, &scan->part, onward, scan->eager, err);
+	if (status == RC_OK && !scan->is_last)
+		prepare_regions(scan);
+	for (rc_hfile *file = scan->files; file != NULL && status == RC_OK; file = file->next)
+		status = rc_cursor_seek(file, &scan->part, err);
+	scan->sought = status == RC_OK;
 	return status;
 }
 
@@ -122,6 +210,8 @@ static rc_status
 merge_row(rc_storescan *scan, rc_hfile *first, rc_error *err)
 {
 	rc_buf_reset(&scan->cells);
+	rc_buf_reset(&scan->stored);
+	rc_buf_reset(&scan->references);
 	rc_merge_add(&scan->stored, first);
 	for (rc_hfile *file = first; file != NULL; file = file->next)
 	{
@@ -132,9 +222,11 @@ merge_row(rc_storescan *scan, rc_hfile *first, rc_error *err)
 			rc_merge_add(&scan->stored, file);
 		}
 		if (file->next == NULL || file->next->selected != file->selected)
-			rc_merge_show(&scan->stored, scan->selection, file->selected, &scan->cells);
+			rc_merge_show(&scan->stored, scan->selection, file->selected, &scan->cells, &scan->references);
 	}
-	return scan->cells.failed ? rc_store_no_memory(err) : RC_OK;
+	if (scan->cells.failed || scan->references.failed)
+		return rc_store_no_memory(err);
+	return scan->references.len > 0 ? rc_mob_resolve(&scan->mob, &scan->references, RC_ITEMS(scan->cells, rc_cell), err) : RC_OK;
 }
 
 /* It has no cells where none is seen. */
@@ -153,11 +245,13 @@ read_row(rc_storescan *scan, rc_hfile *first, bool alone, rc_error *err)
 	}
 	scan->row.cells = RC_ITEMS(*cells, rc_cell);
 	scan->row.ncells = RC_COUNT(*cells, rc_cell);
+	if (status == RC_INTERRUPTED && resume_at(scan, scan->row.key, true, err) != RC_OK)
+		return err->status;
 	return status;
 }
 
-rc_status
-rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err)
+static inline rc_status
+next_row(rc_storescan *scan, const rc_row **row, rc_error *err)
 {
 	*row = NULL;
 	for (scan->row.ncells = 0; scan->row.ncells == 0;)
@@ -168,6 +262,7 @@ rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err)
 		if (scan->stats->blocks - scan->blocks >= BLOCKS_AT_A_TIME)
 		{
 			scan->blocks = scan->stats->blocks;
+			rc_storage_poll(scan->selection->snapshot->config.storage);
 			return rc_error_set(err, RC_INTERRUPTED, "interrupted");
 		}
 		if (scan->stats->cells >= scan->selection->most_cells)
@@ -182,11 +277,53 @@ rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err)
 			scan->range.start = scan->part.stop;
 			scan->range.start_inclusive = true;
 			scan->sought = false;
+			scan->eager = scan->selection->most_cells == UINT64_MAX && (scan->eager || scan->stats->blocks > BLOCKS_AT_A_TIME);
 		}
 		else if (read_row(scan, first, alone, err) != RC_OK)
 			return err->status;
 	}
 	scan->stats->rows++;
 	*row = &scan->row;
+	return RC_OK;
+}
+
+static rc_status
+fill_queue(rc_storescan *scan, rc_error *err)
+{
+	const rc_row *row = NULL;
+
+	scan->filling = true;
+	do
+	{
+		if (next_row(scan, &row, err) != RC_OK)
+			return err->status;
+		if (row != NULL && !rc_row_queue_add(&scan->queue, row))
+			return rc_store_no_memory(err);
+	} while (row != NULL && scan->queue.bytes < QUEUED_BYTES / scan->selection->snapshot->scans);
+	scan->filling = false;
+	if (row != NULL && resume_at(scan, row->key, false, err) != RC_OK)
+		return err->status;
+	leave_region(scan);
+	rc_mob_close(&scan->mob);
+	return RC_OK;
+}
+
+rc_status
+rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err)
+{
+	rc_snapshot *snapshot = scan->selection->snapshot;
+	rc_status	status;
+
+	*row = NULL;
+	if (scan->queue.given != NULL && (*row = rc_row_queue_next(&scan->queue)) != NULL)
+		return RC_OK;
+	if (!scan->filling && (snapshot->scans == 1 || snapshot->files_in_use - scan->nfiles < CROWDED_FILES))
+		status = next_row(scan, row, err);
+	else if ((status = fill_queue(scan, err)) == RC_OK)
+		*row = rc_row_queue_next(&scan->queue);
+	if (status == RC_OK || !rc_snapshot_overlooks(snapshot, status))
+		return status;
+	leave_region(scan);
+	scan->sought = scan->is_last = true;
 	return RC_OK;
 }

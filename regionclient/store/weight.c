@@ -8,6 +8,9 @@
 
 #include <math.h>
 
+/* A cell of a file that cannot be read is taken to have so many bytes. */
+#define USUAL_CELL	64
+
 /* The blocks of a file that a range touches. */
 typedef struct extent
 {
@@ -23,14 +26,14 @@ find_extent(rc_hfile *file, const rc_range *range, extent *found, rc_error *err)
 	rc_index_entry last;
 
 	*found = (extent) {.cells = 0};
-	if (file->last_row.len == 0 || rc_bytes_compare(file->last_row, range->start) < 0)
+	if (file->facts.last_row.len == 0 || rc_bytes_compare(file->facts.last_row, range->start) < 0)
 		return RC_OK;
 	if (rc_index_find(file, range->start, &first, err) != RC_OK ||
-		(range->stop.len > 0 ? rc_index_find(file, range->stop, &last, err) : rc_index_at(file, file->data_end, &last, err)) != RC_OK)
+		(range->stop.len > 0 ? rc_index_find(file, range->stop, &last, err) : rc_index_at(file, file->facts.data_end, &last, err)) != RC_OK)
 		return err->status;
 	found->from = first.offset;
 	found->bytes = (double) last.offset + last.size - (double) first.offset;
-	found->cells = found->bytes > 0 ? (double) file->ncells * found->bytes / (double) file->data_end : 0;
+	found->cells = found->bytes > 0 ? (double) file->facts.ncells * found->bytes / (double) file->facts.data_end : 0;
 	return RC_OK;
 }
 
@@ -65,9 +68,9 @@ walk(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum, rc_err
 			note_place(&file->snapshot->place, entry.row);
 			break;
 		}
-		note_place(&file->snapshot->place, file->last_row);
+		note_place(&file->snapshot->place, file->facts.last_row);
 		sum->cells += e.cells;
-		sum->bytes += e.cells * file->cell_bytes;
+		sum->bytes += e.cells * file->facts.cell_bytes;
 	}
 	return RC_OK;
 }
@@ -76,19 +79,43 @@ static rc_status
 survey(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, rc_error *err)
 {
 	rc_scanner_stats ignored = {0};
+	rc_coverage coverage = {0, 0};
 	rc_selection *selection;
 	rc_hfile   *files = NULL;
 	rc_status	status = rc_selection_make(snapshot, read, &selection, err);
+	double		scale;
 
-	*sum = (rc_weight) {0, 0};
+	*sum = (rc_weight) {0, 0, false};
 	rc_buf_reset(&snapshot->place);
 	if (status == RC_OK)
-		status = rc_selection_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored, &files, err);
+		status = rc_selection_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored, &files, &coverage, err);
+	scale = coverage.seen > 0 ? coverage.all / coverage.seen : 1;
 	if (status == RC_OK)
-		status = walk(files, read->ranges, cell, sum, err);
+		status = walk(files, read->ranges, cell / scale, sum, err);
+	if (rc_snapshot_overlooks(snapshot, status))
+	{
+		status = RC_OK;
+		coverage.seen = 0;
+	}
+	if (coverage.seen > 0)
+		*sum = (rc_weight) {sum->cells * scale, sum->bytes * scale, coverage.seen < coverage.all};
+	else
+		*sum = (rc_weight) {coverage.all / USUAL_CELL, coverage.all, coverage.all > 0};
 	rc_selection_give_back(&files);
 	snapshot->host->free(snapshot->host->ctx, selection);
 	return status == RC_OK && snapshot->place.failed ? rc_store_no_memory(err) : status;
+}
+
+void
+rc_snapshot_expect(rc_snapshot *snapshot, const rc_read *read)
+{
+	rc_selection *selection;
+	rc_error	ignored;
+
+	if (!snapshot->remote || rc_selection_make(snapshot, read, &selection, &ignored) != RC_OK)
+		return;
+	rc_selection_prepare(selection, rc_snapshot_find(snapshot, read->ranges->start), false);
+	snapshot->host->free(snapshot->host->ctx, selection);
 }
 
 rc_status

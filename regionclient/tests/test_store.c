@@ -20,7 +20,8 @@
 
 static char root[] = "/tmp/test_store_XXXXXX";
 static rc_error err;
-static int	descriptors;		/* that the host still allows */
+static int	descriptors;		/* So many files are open. */
+static char url[64];
 static uLong right;
 
 /* In the extension PostgreSQL's does this. */
@@ -41,19 +42,21 @@ crc32c(const void *data, size_t len)
 	return ~sum;
 }
 
-static bool
-acquire(void *ctx, bool can_wait)
+static int
+open_counted(void *ctx, const char *path, int flags, int *fd)
 {
 	(void) ctx;
-	(void) can_wait;
-	return descriptors > 0 && descriptors-- > 0;
+	*fd = open(path, flags);
+	descriptors += *fd >= 0;
+	return *fd;
 }
 
 static void
-release(void *ctx)
+close_counted(void *ctx, int handle)
 {
 	(void) ctx;
-	descriptors++;
+	descriptors--;
+	close(handle);
 }
 
 /* A key ends where the value begins. */
@@ -70,19 +73,23 @@ static uLong
 scan_all(void)
 {
 	static const rc_range all = {.start_inclusive = true};
-	rc_storage	storage = {.root = root,.snapshot = "kinds",.crc32c = crc32c};
-	rc_config	config = {.storage = &storage,.max_response_size = 1 << 20};
+	rc_config	of_files = {.storage = &(rc_storage_config) {.url = url}};
+	rc_snapshot_config snapshot = {.name = "kinds",.crc32c = crc32c,.uses_cache = true};
+	rc_config	config = {.snapshot = &snapshot,.max_response_size = 1 << 20};
 	rc_read		read = {.table = rc_bytes_cstr("kinds"),.time_to = INT64_MAX,.max_versions = RC_ALL_VERSIONS,.raw = true,.ranges = &all,.nranges = 1};
 	rc_client  *client = NULL;
 	rc_scanner *scanner;
 	const rc_row *row;
 	uLong		sum = 1;
-	rc_status	status = rc_client_open(&test_host, &config, &client, &err);
+	rc_status	status = rc_client_open(&test_host, &of_files, &snapshot.storage, &err);
 
+	if (status == RC_OK && (status = rc_client_open(&test_host, &config, &client, &err)) == RC_OK)
+		status = rc_snapshot_load(rc_client_snapshot(client), &err);
 	if (status == RC_OK && (status = rc_scanner_open(client, &read, &scanner, &err)) == RC_OK)
 		while ((status = rc_scanner_next(scanner, &row, &err)) == RC_INTERRUPTED || (status == RC_OK && row != NULL))
 			sum = status == RC_OK ? add_cells(sum, row) : sum;
 	rc_client_close(client);
+	rc_client_close(snapshot.storage);
 	return status == RC_OK ? sum : 0;
 }
 
@@ -99,9 +106,12 @@ static rc_buf
 get_file(const char *path)
 {
 	rc_buf		bytes = {.host = &rc_host_standalone};
+	int			fd = open(path, O_RDONLY);
+	off_t		size = lseek(fd, 0, SEEK_END);
 
-	if (rc_disk_read_all(path, SIZE_MAX, &bytes, &err) != RC_OK)
-		bail_out("%s", err.message);
+	if (size < 0 || pread(fd, rc_buf_reserve(&bytes, (size_t) size), (size_t) size, 0) != size || close(fd) != 0)
+		bail_out("cannot read %s", path);
+	bytes.len = (size_t) size;
 	return bytes;
 }
 
@@ -162,8 +172,7 @@ test_scarcity(void)
 	uLong		sum;
 
 	right = scan_all();
-	descriptors = 4;
-	ok(right > 1 && scan_all() == right, "files give the same whether they may stay open or not");
+	ok(right > 1, "the files are read");
 	do
 		test_host_fail(n++);
 	while ((sum = scan_all()) == 0 && err.status == RC_NO_MEMORY);
@@ -198,11 +207,12 @@ main(void)
 	glob_t		files;
 
 	test_host.now = rc_host_standalone.now;
-	test_host.fd_acquire = acquire;
-	test_host.fd_release = release;
+	test_host.file_open = open_counted;
+	test_host.file_close = close_counted;
 	if (mkdtemp(root) == NULL || system(with_root("cp -r " FIXTURES "/. ", "")) != 0 ||
 		glob(with_root("", "/archive/data/*/[ak]*/*/*/*"), 0, NULL, &files) != 0)
 		bail_out("cannot copy " FIXTURES);
+	snprintf(url, sizeof(url), "file://%s", root);
 	test_scarcity();
 	test_frame();
 	for (size_t i = 0; i < files.gl_pathc; i++)
@@ -212,8 +222,8 @@ main(void)
 	test_refusal(files.gl_pathv[0], golden_hex("60 00"), 3, "LZO");
 	test_refusal(files.gl_pathv[0], golden_hex("60 05"), 3, "BZIP2");
 	test_refusal(files.gl_pathv[0], golden_hex("6a 01 2a"), 3, "encrypted");
-	test_refusal(files.gl_pathv[0], golden_hex(""), 2, "version 2");
-	ok(test_host_live == 0 && descriptors == 4, "no error leaves memory or descriptors behind");
+	test_refusal(files.gl_pathv[0], golden_hex(""), 4, "version 4");
+	ok(test_host_live == 0 && descriptors == 0, "no error leaves memory or descriptors behind");
 	globfree(&files);
 	return system(with_root("rm -r ", "")) == 0 ? tap_done() : 1;
 }

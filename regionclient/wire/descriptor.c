@@ -155,8 +155,9 @@ take_attribute(rc_family_desc *family, const rc_attribute *attribute)
 		return parse_int(attribute->value, &family->max_versions);
 	if (rc_bytes_equal(name, rc_bytes_cstr("MIN_VERSIONS")))
 		return parse_int(attribute->value, &family->min_versions);
+	/* HStore.determineTTLFromFamily takes -1 for ever. */
 	if (rc_bytes_equal(name, rc_bytes_cstr("TTL")))
-		return parse_int(attribute->value, &family->ttl);
+		return rc_bytes_equal(attribute->value, rc_bytes_cstr("-1")) || parse_int(attribute->value, &family->ttl);
 	if (rc_bytes_equal(name, rc_bytes_cstr("KEEP_DELETED_CELLS")))
 		return parse_keep_deleted(attribute->value, &family->keep_deleted);
 	if (rc_bytes_equal(name, rc_bytes_cstr("IS_MOB")))

@@ -6,10 +6,12 @@
 use strict;
 use warnings;
 
+use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTablePhoenix qw(random_value shown pick is_end);
+use HTableSnapshots;
 use HTableTest;
 use Test::More;
 
@@ -311,6 +313,19 @@ sub ending
 my ($ours, $theirs) = ending();
 is($ours, 'anew:~:3, kept:old:2', 'rows end by the TTL, and nothing of them comes back');
 is($theirs, $ours, '... as in Phoenix');
+
+# The foreign table is declared once more, on the files of a snapshot.
+my $files = File::Temp->newdir;
+my ($columns) = $db->selectrow_array(q{SELECT string_agg(format('%I %s OPTIONS (%s)', attname, atttypid::regtype, (SELECT string_agg(format('%I %L',
+	option_name, option_value), ', ') FROM pg_options_to_table(attfdwoptions))), ', ') FROM pg_attribute WHERE attrelid = 'ending'::regclass AND attnum > 0});
+my ($options) = $db->selectrow_array(q{SELECT string_agg(format('%I %L', option_name, option_value), ', ')
+	FROM pg_foreign_table, pg_options_to_table(ftoptions) WHERE ftrelid = 'ending'::regclass});
+$t->htool("drop-snapshot\ttap_ending");
+$db->do("SELECT htable_snapshot('ending', 'tap_ending', '1 hour')");
+HTableSnapshots::copy_files('tap_ending', SCHEMA . '.ENDING', "$files");
+$db->do("CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$files');"
+	. " CREATE FOREIGN TABLE ended ($columns) SERVER files OPTIONS ($options, snapshot 'tap_ending')");
+is($db->selectrow_array(q{SELECT string_agg(concat_ws(':', k, coalesce(v, '~'), w), ', ' ORDER BY k) FROM ended}), $theirs, '... also in a snapshot');
 is($db->selectrow_array("SELECT string_agg(k, ' ') FROM ending WHERE v IS NULL"), 'anew', '... whatever asks for them');
 is($db->do("INSERT INTO ending (k, w) VALUES ('taken', 4)"), 1, 'the key of one that has ended is free');
 ($ours, $theirs) = ending();

@@ -27,12 +27,13 @@ my @KEEPING = ('VERSIONS=3', 'VERSIONS=1', 'VERSIONS=4,KEEP_DELETED_CELLS=TRUE',
 sub _pick { return $_[ rand @_ ] }
 
 # The n-th of 25; the first five have each encoding and compression.  Small blocks give rows that
-# lie in several, and indexes of many levels.
+# lie in several, and indexes of many levels.  Some keep most values in MOB files.
 sub family
 {
 	my ($n) = @_;
 	return join ',', sprintf('f%02d', $n), "DATA_BLOCK_ENCODING=$ENCODINGS[$n % 5]", 'COMPRESSION=' . $COMPRESSIONS[ ($n + $n / 5) % 5 ],
-		$KEEPING[ $n % @KEEPING ], qw(COMPRESS_TAGS=false BLOCKSIZE=1024), $n % 2 ? () : qw(hfile.index.block.max.size=80 hfile.index.block.min.entries=2);
+		$KEEPING[ $n % @KEEPING ], 'BLOCKSIZE=1024', $n % 2 ? () : qw(hfile.index.block.max.size=80 hfile.index.block.min.entries=2),
+		$n % 7 == 5 ? qw(IS_MOB=true MOB_THRESHOLD=5) : (), $n % 7 == 6 ? 'BLOOMFILTER=ROWCOL' : ();
 }
 
 # Of several lengths; some begin with others.

@@ -96,7 +96,7 @@ SKIP:
 
 SKIP:
 {
-	my @files = map { "$root/$_" } qw(htable_fdw.so htable_secure.so regionclient/htable_quorum regionclient/htable_ticket regionclient/htable_sink);
+	my @files = map { "$root/$_" } qw(htable_fdw.so htable_secure.so htable_http.so regionclient/htable_quorum regionclient/htable_ticket regionclient/htable_sink);
 	my ($release) = $dockerfile =~ /^FROM postgres:\S+-(\w+)$/m;
 	skip("not on $release, or nothing is built", 1)
 		if !-e '/etc/os-release' || !grep { /^VERSION_CODENAME=$release$/ } run('cat', '/etc/os-release')

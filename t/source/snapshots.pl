@@ -5,106 +5,101 @@
 use strict;
 use warnings;
 
-use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableStore qw(family row_key changes bulk_load @QUALIFIERS @TIMES);
-use HTableTest qw(how_many sqlstate_of explain_text descriptors release_is_before);
+use HTableFakeStorage;
+use HTableFiles;
+use HTableSnapshots;
+use HTableTest qw(sqlstate_of explain_text explain_values descriptors release_is_before);
 use Test::More;
 
-my $changes = how_many('SNAPSHOT_CHANGES', 3000, 40_000);
-my $families = 25;
-my $rows = $changes / 30;
 srand($ENV{HTABLE_TEST_SEED} // 1);
 
 my $t = HTableTest->begin('snapshots');
 my $db = $t->connect;
-my $storage = File::Temp->newdir;
-my ($table, $clone, $keys) = map { $t->table($_) } qw(rows clone keys);
 my $name = 'tap_snapshots';
-my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
-my $time = q{at bigint OPTIONS (column ':timestamp')};
-$db->do("CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$storage'); SET client_min_messages = error");
+my $snapshots = HTableSnapshots->new($t, $db, $name);
+my $storage = $snapshots->directory;
+my $keys = $t->table('keys');
+my $key = $HTableSnapshots::KEY;
 
-# The same foreign table twice: "live" and "kept".
-sub declare
-{
-	my ($of, $columns, $options) = @_;
-	return $db->do("DROP FOREIGN TABLE IF EXISTS live, kept;"
-		. " CREATE FOREIGN TABLE live ($columns) SERVER hbase OPTIONS (table_name '$of', $options);"
-		. " CREATE FOREIGN TABLE kept ($columns) SERVER files OPTIONS (table_name '$of', snapshot '$name', $options)");
-}
-
-# A copy, since PostgreSQL's user may not be able to enter the sandbox.  Files move to the archive, so that comes last.
-sub take
-{
-	my ($of) = @_;
-	$t->htool("drop-snapshot\t$name");
-	declare($of, $key, "shape 'row'");
-	$db->do("SELECT htable_snapshot('live', '$name', " . (release_is_before('2.3') ? 'NULL' : "'1 hour'") . ')');
-	return system('sh', '-c', 'cd "$0/hbase/data/root" && cp -ru --parents .hbase-snapshot/$2 data/default/$2* archive/data/default/$2* "$1" 2>/dev/null;'
-		. ' chmod -R a+rX "$1"', $ENV{HTABLE_SANDBOX}, $storage, $name);
-}
-
-sub lines { return [ map { join "\t", map { $_ // '-' } @$_ } @{ $db->selectall_arrayref($_[0]) } ] }
-
-# The queries, with TABLE for the foreign table, that give other rows.
-sub differing
-{
-	return grep { "@{ lines(s/TABLE/live/gr) }" ne "@{ lines(s/TABLE/kept/gr) }" } @_;
-}
-
-sub random_queries
-{
-	my @k = sort map { "'" . row_key($rows) . "'" } 1 .. 6;
-	my ($from, $to) = map { $TIMES[ rand @TIMES ] } 1, 2;
-	return map { "SELECT * FROM TABLE WHERE $_ ORDER BY k, at DESC" } 'true', "k > $k[1] AND k <= $k[3] OR k >= $k[5]",
-		'k IN (' . join(', ', @k) . ')', "at >= $from", "past = $to", "past = $to AND at >= $from AND k < $k[4]", "p = 'same'";
-}
-
-my $cells = 0;
-
-sub compare
-{
-	my ($of, $when) = @_;
-	take($of);
-	for my $raw (0, 1)
-	{
-		declare($of, "$key, f text OPTIONS (column ':family'), q text OPTIONS (column ':qualifier'), $time, type text OPTIONS (column ':type'),"
-			. " v text OPTIONS (column ':value')", "shape 'cells', raw '$raw'");
-		my @theirs = map { lc } $t->htool(($raw ? 'dump-raw' : 'dump') . "\t$of");
-		my $ours = lines("SELECT k, f, q, at, translate(lower(type), ' _', ''), CASE WHEN type ~* 'put' THEN v ELSE '' END FROM kept");
-		my ($first) = grep { ($ours->[$_] // '') ne ($theirs[$_] // '') } 0 .. @theirs;
-		ok(@theirs && !defined $first, "$when: " . @theirs . ' cells are those of Java\'s ' . ($raw ? 'raw scan' : 'scan'))
-			or diag("ours: $ours->[$first]\ntheirs: $theirs[$first]");
-		$cells += @theirs unless $raw;
-	}
-	for my $shape (qw(row versions))
-	{
-		my @wrong;
-		for my $family (map { sprintf 'f%02d', $_ } grep { $ENV{HTABLE_TEST_ALL} || rand() < 0.25 } 0 .. $families - 1)
-		{
-			declare($of, join(', ', $key, $time, "past bigint OPTIONS (column ':as_of')", map { "$_ text" } @QUALIFIERS), "family '$family', shape '$shape'");
-			push @wrong, map { "$family: $_" } differing(map { s/\*/k, at, p, q, qq/r } random_queries());
-		}
-		is(join("\n", @wrong), '', "$when: shape $shape gives the same by keys and times");
-	}
-	return;
-}
-
-sub some_changes { return changes($_[0], $rows, $families, $changes) }
+sub declare { return $snapshots->declare(@_) }
+sub take { return $snapshots->take(@_) }
+sub differing { return $snapshots->differing(@_) }
 
 # ---- cells ----
 
-$t->htool("drop\t$clone", join("\t", 'create', $table, join ';', map { family($_) } 0 .. $families - 1), "compactions\t$table\toff",
-	some_changes($table), "flush\t$table", some_changes($table), (map { bulk_load($table, $rows, $_, $rows) } 0 .. 4), some_changes($table));
-compare($table, 'flushes and bulk loads');
-$t->htool("restore\t$clone\t$name", "split\t$clone\tr4", some_changes($clone));
-compare($clone, 'a clone that was split');
-$t->htool("compactions\t$table\ton", "compact\t$table", "compactions\t$table\toff", some_changes($table), "split\t$table\tr6");
-compare($table, 'a compaction and a split');
-note("$cells cells");
+# The stages take turns in the kinds of storage.  t/full/storage.pl has each with real servers.
+my $fake = HTableFakeStorage->start($storage);
+my @storages = ((map { $fake->options($_) } qw(hdfs s3)), "storage 'file://$storage'");
+$snapshots->each_stage(
+	sub {
+		$snapshots->use_storage(shift @storages);
+		$snapshots->compare(@_);
+	});
+
+HTableFiles::check_operations('local files', "file://$storage/written", 3);
+
+# ---- compressed tags: more different ones in a block than their dictionary holds ----
+
+my $tags = $t->table('tags');
+my @tagged = ($tags, "$key, v text, at bigint OPTIONS (column ':timestamp'), life interval OPTIONS (column ':ttl')", "family 'a'");
+$db->do(qq{SELECT htable_create_table('hbase', '$tags', '{"a": {"DATA_BLOCK_ENCODING": "FAST_DIFF", "COMPRESS_TAGS": true}}')});
+declare(@tagged);
+# Every other TTL ends a few seconds after the flush, which would drop cells that have expired before.
+$db->do(q{INSERT INTO live (k, v, life) SELECT md5(i::text), i, CASE WHEN n % 2 = 0 THEN interval '1 day' ELSE interval '3 s' END + n * interval '1 ms'
+	FROM generate_series(1, 3000) AS i, abs(hashint4(i) % 200) AS n});
+take($tags);
+declare(@tagged);
+$db->do(q{SELECT pg_sleep_until(to_timestamp(max(at) / 1000 + 4.3)) FROM live});
+cmp_ok(abs($db->selectrow_array('SELECT count(*) FROM kept') - 1500), '<', 200, 'cells expire by compressed tags');
+is(join("\n", differing('SELECT k, v FROM TABLE ORDER BY k')), '', '... as in HBase');
+
+# ---- a family that only HBase reads ----
+
+my $mixed = $t->table('mixed');
+$t->htool("create\t$mixed\ta;b,NEW_VERSION_BEHAVIOR=true", map { "put\t$mixed\tr\t$_\tq\t1\tvalue" } qw(a b));
+take($mixed);
+for my $columns (qw(qualifiers maps))
+{
+	$db->do("IMPORT FOREIGN SCHEMA $name FROM SERVER files INTO public OPTIONS (columns '$columns')");
+	like($db->selectrow_array("SELECT t::text FROM $mixed AS t"), qr/^\(r,[^,]*value[^,]*\)$/, "an import of $columns leaves out a refused family");
+	$db->do("DROP FOREIGN TABLE $mixed");
+}
+declare($mixed, "q text NOT NULL, other text OPTIONS (column 'b:q')", "family 'a'");
+is($db->selectrow_array('SELECT q FROM kept'), 'value', 'planning does not fail for a refused family that the query does not use');
+
+# ---- HFile 2, and Bloom filters ----
+
+my $old = $t->table('old');
+$t->htool("create\t$old\ta", "bulk-file\t$old\ta\t$FindBin::RealBin/../../sql/fixtures/hfile2");
+take($old);
+declare($old, "$key, v text", "family 'a'");
+is($db->selectrow_array('SELECT count(*) FROM kept') . join('', differing('SELECT * FROM TABLE ORDER BY k', "SELECT v FROM TABLE WHERE k = 'r0100'")),
+	200, 'a file of HFile 2 is read');
+
+# The keys have each length modulo 4, and bytes that are negative in Java.
+my $odd_key = q{substr(decode(md5(i::text), 'hex'), 1, 5 + i % 8)};
+my @bloom = ($old, q{k bytea OPTIONS (column ':key'), n int}, "family 'a'");
+$t->htool("drop\t$old", "create\t$old\ta,BLOCKSIZE=1024,io.storefile.bloom.block.size=256", "compactions\t$old\toff");
+declare(@bloom);
+for my $file (0 .. 3)
+{
+	$db->do("INSERT INTO live SELECT $odd_key, i FROM generate_series($file * 1000, $file * 1000 + 999) AS i");
+	$t->htool("flush\t$old");
+}
+take($old);
+declare(@bloom);
+my %blocks;
+for my $switch (qw(off on))
+{
+	$db->do("SET htable_fdw.enable_bloom_filter = $switch");
+	my $some = "SELECT count(n) FROM kept WHERE k = ANY (ARRAY(SELECT $odd_key FROM generate_series(0, 4999, STEP) AS i))";
+	is($db->selectrow_array($some =~ s/STEP/1/r), 4000, "with Bloom filters $switch, lookups find every key");
+	($blocks{$switch}) = explain_values(explain_text($db, $some =~ s/STEP/200/r, 'ANALYZE'), 'HBase Blocks');
+}
+cmp_ok($blocks{on}, '<', $blocks{off} / 2, '... and the filters spare most blocks');
 
 # ---- keys: salted, in regions that were merged ----
 
@@ -149,6 +144,9 @@ else
 }
 is(state_of("SELECT htable_snapshot('live', '$name')"), '42710', 'a snapshot is not replaced');
 is(state_of("SELECT htable_snapshot('live', 'a/b')"), '22023', 'its name is checked');
+is(state_of("SELECT htable_snapshot('live', U&'week\\2013' || 12)"), '22023', '... also for signs beyond ASCII, which Java\'s client refuses');
+is(state_of("ALTER FOREIGN TABLE live OPTIONS (SET table_name 'hbase:meta'); SELECT htable_snapshot('live', 'x')"),
+	'0A000', 'a system table has no snapshot');
 is(state_of("SELECT htable_snapshot('live', 'x', '0')"), '22023', '... and its ttl');
 is(state_of("SELECT htable_snapshot('live', NULL)"), '22004', '... and NULL');
 is(state_of("SELECT htable_snapshot('kept', 'x')"), '0A000', 'files take no snapshot');

@@ -47,6 +47,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * restore   TABLE NAME                             of a disabled table; one that is not there becomes a clone
  * export    NAME FOLDER                            by ExportSnapshot
  * compactions TABLE on|off
+ * bulk-file TABLE FAMILY PATH                              loads a copy of a store file
  * bulk      TABLE FAMILY [ROW QUALIFIER TS VALUE TAG]...   loads a file; a tag is its type and bytes, or empty
  * drop-snapshot NAME                               nothing when it does not exist
  * peer      list | remove ID | disable ID | enable ID | add ID ZNODE TABLE   one that is added is disabled
@@ -186,6 +187,7 @@ final class Script implements Closeable {
             case "export": snapshots.export(word[1], word[2]); break;
             case "drop-snapshot": snapshots.drop(word[1]); break;
             case "compactions": snapshots.compactions(table(word), word[2].equals("on")); break;
+            case "bulk-file": snapshots.bulkFile(table(word), word[2], word[3]); break;
             case "bulk": snapshots.bulk(table(word), Escapes.bytes(word[2]), Arrays.copyOfRange(word, 3, word.length)); break;
             case "peer": Peers.command(connection.getAdmin(), word, out); break;
             case "sleep": Thread.sleep(Long.parseLong(word[1])); break;

@@ -87,12 +87,29 @@ final class Snapshots {
                     out.append(cell);
                 }
             }
-            // The region server checks that the caller may write the file, and a Kerberos user does not own it.
-            files.setPermission(file, FsPermission.getFileDefault());
-            BulkLoadHFiles.create(conf).bulkLoad(table, folder);
+            load(table, files, file);
         } finally {
             files.delete(folder, true);
         }
+    }
+
+    /** Loads a copy of a store file. */
+    void bulkFile(TableName table, String family, String path) throws IOException {
+        FileSystem files = FileSystem.getLocal(admin.getConfiguration());
+        Path folder = new Path(Files.createTempDirectory("bulk").toUri());
+        Path file = new Path(folder, family + "/cells");
+        try {
+            files.copyFromLocalFile(new Path(path), file);
+            load(table, files, file);
+        } finally {
+            files.delete(folder, true);
+        }
+    }
+
+    private void load(TableName table, FileSystem files, Path file) throws IOException {
+        // The region server checks that the caller may write the file, and a Kerberos user does not own it.
+        files.setPermission(file, FsPermission.getFileDefault());
+        BulkLoadHFiles.create(admin.getConfiguration()).bulkLoad(table, file.getParent().getParent());
     }
 
     private static List<KeyValue> cells(byte[] family, String[] words) {

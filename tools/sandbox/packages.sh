@@ -17,6 +17,7 @@ packages_missing() {
     has_header unicode/ucol.h || echo libicu-dev
     has_header krb5.h && has_header gssapi/gssapi_ext.h || echo libkrb5-dev
     has_header openssl/ssl.h || echo libssl-dev
+    has_header curl/curl.h || echo libcurl4-openssl-dev
     has_header lz4.h || echo liblz4-dev
     has_header md5.h || echo libmd-dev
     has_header snappy-c.h || echo libsnappy-dev

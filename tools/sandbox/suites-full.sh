@@ -14,6 +14,7 @@ full_parts() {
         echo "sql              servers              the SQL tests, encrypted by Kerberos"
         if secure_has_tls; then echo "sql_tls servers the SQL tests over TLS, with the library preloaded"; fi
         echo "scripts          servers              the scripts of t/secure/"
+        echo "storage          servers,tools        t/full/storage.pl on an HDFS with Kerberos and TLS"
         echo "ledger           servers              t/full/ledger.pl on the secured cluster"
         return
     fi
@@ -30,6 +31,7 @@ scripts_alone    servers,tools,htool  group 1-alone of t/schedule
 clients          servers              applications of SQLAlchemy and Django
 postgres_files   servers              PostgreSQL's regression files
 isolation        servers              PostgreSQL's isolation specs
+storage          servers,tools        t/full/storage.pl on HDFS and S3
 PARTS
     for name in $(full_cluster_parts); do echo "$name servers t/full/$name.pl on the cluster"; done
     cat <<'PARTS'
@@ -44,7 +46,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -118,6 +120,7 @@ suites_open_full() {
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part postgres_files suite_postgres_files
     suite_part isolation suite_isolation
+    suite_part storage suite_storage
     suite_cluster_parts
     lanes_wait
     suite_part mirror_chaos suite_mirror_chaos      # alone: it wants the last change within 10 s
@@ -145,7 +148,7 @@ suites_full_named() {
     local name cluster=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation) "suite_${name#full/}" ;;
+            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage) "suite_${name#full/}" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -236,6 +239,21 @@ suite_cluster() {
         test_left cluster 0 1 $((SECONDS - begin))
     fi
     if [ "$mine" = yes ]; then (cluster_down); fi
+}
+
+# Starts the storage servers, tests, and stops those that were not up before.
+suite_storage() {
+    local server begin=$SECONDS started=()
+    if [ "$SUITES_FULL" = no ]; then suite_make build-unit/rc_files; fi
+    for server in "${STORAGE_SERVERS[@]}"; do
+        if ! "${server}_running"; then started+=("$server"); fi
+    done
+    if HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage up; then
+        (eval "$(storage_main env)"; tests_queue 1 full/storage)
+    else
+        test_left full/storage 0 1 $((SECONDS - begin))
+    fi
+    if [ ${#started[@]} != 0 ]; then (storage_main down "${started[@]}"); fi
 }
 
 # suite_steps COMMAND: a command of ./sandbox that prints "ok" for each of its steps.  In a

@@ -11,6 +11,7 @@ suites_secured() {
     suite_part sql suite_secured_sql
     if [ "$SUITES_FULL" = yes ]; then suite_part sql_tls suite_secured_sql_tls; fi
     suite_part scripts suite_secured_scripts
+    if [ "$SUITES_FULL" = yes ]; then suite_part storage suite_storage; fi
     if [ "$SUITES_FULL" = yes ]; then suite_part ledger suite_secured_ledger; fi
 }
 

@@ -60,10 +60,23 @@ read_range(rc_storescan *scan, const rc_range *range, rc_error *err)
 	return status;
 }
 
+static rc_status
+read_point(rc_storescan *scan, const rc_range *point, rc_error *err)
+{
+	const rc_row *row;
+	rc_status	status;
+
+	rc_storescan_begin(scan, point);
+	while ((status = rc_storescan_next(scan, &row, err)) == RC_INTERRUPTED || row != NULL)
+		must(row == NULL || rc_bytes_equal(row->key, point->start));
+	return status;
+}
+
 static void
 read_snapshot(rc_snapshot *snapshot, uint8_t choice)
 {
 	rc_range	ranges[] = {{.stop = rc_bytes_cstr("r2")}, {.start = rc_bytes_cstr("r4")}, {.start = rc_bytes_cstr("r")}};
+	rc_range	point = {rc_bytes_cstr("r1"), rc_bytes_cstr("r1"), true, true};
 	rc_read		read = {.time_to = choice & 2 ? 1000 : INT64_MAX,.max_versions = 2,.raw = choice & 4,.ranges = &ranges[choice >> 7]};
 	rc_scanner_stats stats = {0};
 	rc_selection *selection;
@@ -76,6 +89,8 @@ read_snapshot(rc_snapshot *snapshot, uint8_t choice)
 	scan = rc_storescan_create(selection, &stats);
 	for (int i = 0; i < 3 && status == RC_OK; i++)
 		status = read_range(scan, &ranges[i], &err);
+	if (status == RC_OK)
+		status = read_point(scan, &point, &err);
 	if (status != RC_OK)
 		fuzz_check_error(&err, status);
 	rc_storescan_close(scan);
@@ -88,21 +103,28 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char		name[] = "f00";
 	rc_family_desc family = {.name = rc_bytes_cstr(name),.max_versions = 3,.ttl = 1,.min_versions = 1};
 	rc_storefile file = {.family = &family,.region = rc_bytes_cstr("r"),.name = rc_bytes_cstr("h")};
+	rc_snapshot_config config = {.name = "s",.now = 5000,.crc32c = no_sum,.uses_bloom_filters = true};
 	rc_snapshot *snapshot;
+	rc_manifest *manifest;
+	rc_error	err;
 
 	if (size < HEAD)
 		return 0;
 	name[2] += data[0] % 8;
 	put_file(name, rc_bytes_of(data + HEAD, size - HEAD));
-	snapshot = rc_snapshot_create(&rc_host_standalone, &(rc_storage) {ROOT, "s", 5000, no_sum}, 1 << 16);
-	snapshot->info = (rc_snapshot_info) {.table = rc_bytes_cstr("t"),.nregions = 1};
-	snapshot->desc = &(rc_table_desc) {.families = &family,.nfamilies = 1};
+	must(rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = "file:///proc/self/cwd/" ROOT}},
+						&config.storage, &err) == RC_OK);
+	snapshot = rc_snapshot_create(&rc_host_standalone, &config, 1 << 16);
+	manifest = snapshot->manifest = rc_manifest_create(rc_store_cache_of(config.storage), "s");
+	manifest->info = (rc_snapshot_info) {.table = rc_bytes_cstr("t"),.nregions = 1};
+	manifest->desc = &(rc_table_desc) {.families = &family,.nfamilies = 1};
 	/* twice, so that rows are merged */
-	rc_buf_put(&snapshot->files, &file, sizeof(file));
-	rc_buf_put(&snapshot->files, &file, sizeof(file));
-	rc_buf_put(&snapshot->regions, &(rc_storeregion) {.nfiles = 1 + (data[1] & 1)}, sizeof(rc_storeregion));
+	rc_buf_put(&manifest->files, &file, sizeof(file));
+	rc_buf_put(&manifest->files, &file, sizeof(file));
+	rc_buf_put(&manifest->regions, &(rc_storeregion) {.nfiles = 1 + (data[1] & 1)}, sizeof(rc_storeregion));
 	read_snapshot(snapshot, data[1]);
-	snapshot->desc = NULL;
+	manifest->desc = NULL;
 	rc_snapshot_free(snapshot);
+	rc_client_close(config.storage);
 	return 0;
 }

@@ -13,39 +13,47 @@ stays_inside(rc_bytes name)
 }
 
 static void
-check(const rc_snapshot *snapshot)
+check(rc_manifest *manifest)
 {
-	must(stays_inside(snapshot->info.table));
-	for (size_t i = 0; i < snapshot->info.nregions; i++)
-		must(rc_snapshot_find(snapshot, rc_snapshot_region(snapshot, i)->start) == i);
-	for (size_t i = 0; i < RC_COUNT(snapshot->files, rc_storefile); i++)
+	rc_snapshot snapshot = {.manifest = manifest};
+
+	must(stays_inside(manifest->info.table));
+	for (size_t i = 0; i < manifest->info.nregions; i++)
+		must(rc_snapshot_find(&snapshot, rc_snapshot_region(&snapshot, i)->start) == i);
+	for (size_t i = 0; i < RC_COUNT(manifest->files, rc_storefile); i++)
 	{
-		const rc_storefile *file = &RC_ITEMS(snapshot->files, rc_storefile)[i];
+		const rc_storefile *file = &RC_ITEMS(manifest->files, rc_storefile)[i];
 
 		must(stays_inside(file->table) && stays_inside(file->region) && stays_inside(file->family->name) && stays_inside(file->name));
+		must(i - manifest->mob_region.first_file >= manifest->mob_region.nfiles || rc_manifest_find_mob(manifest, file->family, file->name) != NULL);
 	}
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	rc_storage	storage = {.root = "",.snapshot = "s"};
-	rc_snapshot *snapshot = rc_snapshot_create(&rc_host_standalone, &storage, 1 << 20);
+	rc_client  *storage;
+	rc_manifest *manifest;
 	rc_bytes	piece;
 	rc_status	status;
 	rc_error	err;
 	rc_reader	in;
 
+	must(rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = "file:///"}}, &storage, &err) == RC_OK);
+	manifest = rc_manifest_create(rc_store_cache_of(storage), "s");
 	rc_reader_init(&in, rc_bytes_of(data, size));
 	piece = fuzz_piece(&in);
-	rc_buf_put(&snapshot->description, piece.data, piece.len);
-	rc_buf_put(&snapshot->manifest, in.at, rc_reader_left(&in));
+	rc_buf_put(&manifest->description, piece.data, piece.len);
+	rc_buf_put(&manifest->message, in.at, rc_reader_left(&in));
 	golden_free(piece);
-	status = rc_snapshot_parse(snapshot, &err);
+	status = rc_manifest_parse_description(manifest, "description", &err);
 	if (status == RC_OK)
-		check(snapshot);
+		status = rc_manifest_parse(manifest, 1 << 20, "manifest", &err);
+	if (status == RC_OK)
+		check(manifest);
 	else
 		fuzz_check_error(&err, status);
-	rc_snapshot_free(snapshot);
+	rc_manifest_release(manifest);
+	rc_client_close(storage);
 	return 0;
 }

@@ -1,0 +1,144 @@
+/*
+ * option_storage.c
+ *		Checks the options that say where files are, and which other options have a meaning beside them.
+ *
+ * A URL may have been written with a secret in it, so no message quotes one.
+ */
+#include "option_table.h"
+
+/* The longest name of a region of Amazon's has 14 characters. */
+#define MAX_REGION	40
+
+rc_storage_kind
+htable_storage_kind(const char *url)
+{
+	rc_storage_kind kind;
+	bool		tls;
+
+	rc_storage_check_url(url, &kind, &tls);
+	return kind;
+}
+
+/* The port of hdfs:// is that of another protocol, so the hint has only the host. */
+static void
+refuse_native_hdfs(const char *authority)
+{
+	const char *path = authority + strcspn(authority, "/");
+	int			len = memchr(authority, '@', path - authority) != NULL ? 0 : (int) strcspn(authority, ":,/");
+
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("\"storage\" cannot be a URL of HDFS's native protocol"),
+			 errdetail("HDFS is read through WebHDFS, at the HTTP addresses of the NameNodes."),
+			 errhint("Use \"webhdfs://%s:9870%s\", or \"swebhdfs://\" for TLS. With high availability, list all NameNodes, separated by commas.",
+					 len > 0 ? pnstrdup(authority, len) : "namenode", path)));
+}
+
+const char *
+htable_check_storage(const char *value, const char **must)
+{
+	rc_storage_kind kind;
+	bool		tls;
+
+	*must = "the URL of a directory: \"file:///path\", \"webhdfs://host:port/path\", \"swebhdfs://host:port/path\" or \"s3://bucket/prefix\"";
+	if (strncmp(value, "hdfs://", strlen("hdfs://")) == 0)
+		refuse_native_hdfs(value + strlen("hdfs://"));
+	return strlen(value) >= MAXPGPATH ? "The path is too long." : rc_storage_check_url(value, &kind, &tls);
+}
+
+const char *
+htable_check_endpoint(const char *value, const char **must)
+{
+	bool		tls;
+
+	*must = "\"http://host[:port]\" or \"https://host[:port]\"";
+	return rc_storage_check_endpoint(value, &tls);
+}
+
+const char *
+htable_check_region(const char *value, const char **must)
+{
+	Size		len = strlen(value);
+
+	*must = "the name of a region, such as \"eu-west-1\"";
+	if (len == 0 || len > MAX_REGION)
+		return "The value is empty or too long.";
+	return strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") < len ?
+		"The value has other characters than letters, digits, \"-\" and \"_\"." : NULL;
+}
+
+const char *
+htable_check_profile(const char *value, const char **must)
+{
+	*must = "the name of a profile in the credentials file";
+	return value[0] == '\0' ? "The value is empty." : NULL;
+}
+
+/* ---- options beside each other ---- */
+
+/* Returns the first of the names that is given, or NULL.  The list ends with NULL. */
+static const char *
+first_given(List *given, const char *const *names)
+{
+	while (*names != NULL && htable_option_given(given, *names) == NULL)
+		names++;
+	return *names;
+}
+
+static const char *const of_clusters[] = {
+	"quorum", "bootstrap", "znode_parent", "tls", "master_principal", "protection", "fetch_bytes", "scan_window", "scan_concurrency",
+	"cache_blocks", "partial_reads", "async_capable", "updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode",
+	"unique_check", "durability", "batch_size", "weak_write_check", NULL
+};
+
+static bool
+has_tls(const char *endpoint)
+{
+	bool		tls;
+
+	rc_storage_check_endpoint(endpoint, &tls);
+	return tls;
+}
+
+bool
+htable_storage_uses_tls(const HtableServerOptions *server)
+{
+	rc_storage_kind kind;
+	bool		tls;
+
+	rc_storage_check_url(server->storage, &kind, &tls);
+	return kind == RC_STORAGE_S3 ? server->endpoint == NULL || has_tls(server->endpoint) : tls;
+}
+
+const char *
+htable_storage_conflict(List *given, const HtableServerOptions *server)
+{
+	static const char *const of_remote[] = {"hosts", "connect_timeout", "rpc_timeout", "operation_timeout", "keep_connections", "proxy", NULL};
+	static const char *const of_s3[] = {"endpoint", "region", NULL};
+	rc_storage_kind kind = server->storage != NULL ? htable_storage_kind(server->storage) : RC_STORAGE_LOCAL;
+	const char *name = first_given(given, of_clusters);
+
+	if (server->storage != NULL && name != NULL)
+		return psprintf("\"%s\" has no meaning with \"storage\"", name);
+	if (kind != RC_STORAGE_S3 && (name = first_given(given, of_s3)) != NULL)
+		return psprintf("\"%s\" needs \"storage\" to be in S3", name);
+	if (server->storage == NULL)
+		return server->proxy != NULL ? "\"proxy\" needs \"storage\"" : NULL;
+	if (kind == RC_STORAGE_LOCAL && (name = first_given(given, of_remote)) != NULL)
+		return psprintf("\"%s\" has no meaning with a local \"storage\"", name);
+	if (kind != RC_STORAGE_HDFS && htable_option_given(given, "auth") != NULL)
+		return "\"auth\" needs \"storage\" to be in HDFS";
+	if (kind == RC_STORAGE_S3 && server->endpoint == NULL && server->region == NULL)
+		return "\"storage\" in S3 needs \"region\" or \"endpoint\"";
+	if (server->proxy != NULL && has_tls(server->proxy))
+		return "\"proxy\" must begin with \"http://\"";
+	return NULL;
+}
+
+const char *
+htable_snapshot_conflict(List *given)
+{
+	const char *name = first_given(given, of_clusters);
+
+	return name != NULL ? psprintf("\"%s\" has no meaning with \"snapshot\"", name) : NULL;
+}

@@ -1,0 +1,372 @@
+/*
+ * curl_library.c
+ *		The library htable_http: requests by libcurl's multi interface, on the client's one wait.
+ *
+ * libcurl's sockets are in an epoll set of their own, which is a member of the client's.  It is told the
+ * address of every host, so it starts no thread to resolve one.  It follows no redirect, and takes no
+ * proxy or credentials from the environment.
+ */
+#include "regionclient/storage/http_library.h"
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+/* The epoll set takes one descriptor, and libcurl a pair for curl_multi_wakeup. */
+#define OWN_DESCRIPTORS		3
+
+/* So many connections stay open without a request. */
+#define IDLE_CONNECTIONS	8
+
+/* So many bytes are taken from a socket at a time, at most. */
+#define RECEIVE_SIZE		(256 * 1024)
+
+/* One drive looks at the sockets so many times, so that a fast server does not keep it going. */
+#define MOST_ROUNDS			8
+#define EVENTS_AT_ONCE		32
+
+struct rc_http
+{
+	rc_source	source;
+	rc_client  *client;
+	const rc_storage_config *config;
+	CURLM	   *multi;
+	int			descriptors;	/* So many of OWN_DESCRIPTORS have been acquired. */
+	int64_t		timer;			/* libcurl wants to be called at this time. */
+};
+
+struct rc_http_call
+{
+	rc_http    *http;
+	CURL	   *easy;
+	struct curl_slist *headers;
+	struct curl_slist *addresses;
+	const rc_http_callbacks *callbacks;
+	void	   *ctx;
+	bool		lacks_descriptor;
+	char		reason[CURL_ERROR_SIZE];
+};
+
+/* ----- what libcurl calls ----- */
+
+static curl_socket_t
+open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
+{
+	rc_http_call *call = arg;
+	rc_client  *client = call->http->client;
+	int			fd;
+
+	(void) purpose;
+	if ((call->lacks_descriptor = !rc_client_fd_acquire(client, false)))
+		return CURL_SOCKET_BAD;
+	fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+	if (fd < 0)
+		client->host.fd_release(client->host.ctx);
+	return fd;
+}
+
+static int
+close_socket(void *arg, curl_socket_t fd)
+{
+	const rc_client *client = arg;
+
+	client->host.fd_release(client->host.ctx);
+	return close(fd);
+}
+
+static int
+watch_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *of_socket)
+{
+	const rc_http *http = arg;
+	struct epoll_event event = {.events = (what & CURL_POLL_IN ? EPOLLIN : 0) | (what & CURL_POLL_OUT ? EPOLLOUT : 0),.data.fd = fd};
+
+	(void) easy;
+	(void) of_socket;
+	/* If a socket cannot be watched, its request times out. */
+	if (what == CURL_POLL_REMOVE)
+		epoll_ctl(http->source.fd, EPOLL_CTL_DEL, fd, NULL);
+	else if (epoll_ctl(http->source.fd, EPOLL_CTL_MOD, fd, &event) != 0 && errno == ENOENT)
+		epoll_ctl(http->source.fd, EPOLL_CTL_ADD, fd, &event);
+	return 0;
+}
+
+static int
+set_timer(CURLM *multi, long ms, void *arg)
+{
+	rc_http    *http = arg;
+
+	(void) multi;
+	/* The client's clock drops the fraction of a millisecond, and libcurl does not ask again if it is called too early. */
+	http->timer = ms < 0 ? INT64_MAX : rc_client_now(http->client) + ms + (ms > 0);
+	return 0;
+}
+
+static size_t
+take_header(char *data, size_t size, size_t n, void *arg)
+{
+	const rc_http_call *call = arg;
+
+	return call->callbacks->header(call->ctx, rc_bytes_of(data, size * n)) ? size * n : 0;
+}
+
+static size_t
+take_body(char *data, size_t size, size_t n, void *arg)
+{
+	const rc_http_call *call = arg;
+
+	return call->callbacks->body(call->ctx, rc_bytes_of(data, size * n)) ? size * n : 0;
+}
+
+static size_t
+give_body(char *to, size_t size, size_t n, void *arg)
+{
+	const rc_http_call *call = arg;
+	size_t		len = size * n;
+
+	return call->callbacks->upload(call->ctx, (uint8_t *) to, &len) ? len : CURL_READFUNC_ABORT;
+}
+
+/* ----- calls ----- */
+
+static bool
+append(struct curl_slist **list, const char *line)
+{
+	struct curl_slist *longer = curl_slist_append(*list, line);
+
+	if (longer != NULL)
+		*list = longer;
+	return longer != NULL;
+}
+
+static bool
+make_lists(rc_http_call *call, const rc_http_request *request)
+{
+	/* This takes out the header that would make an upload wait for "100 Continue". */
+	bool		good = append(&call->headers, "Expect:") && (request->addresses == NULL || append(&call->addresses, request->addresses));
+
+	for (size_t at = 0; at < request->headers.len && good; at += strlen((const char *) request->headers.data + at) + 1)
+		good = append(&call->headers, (const char *) request->headers.data + at);
+	return good;
+}
+
+/* Options that copy a string can fail, and none of them may be missing. */
+static bool
+set_strings(rc_http_call *call, const rc_http_request *request)
+{
+	const rc_storage_config *config = call->http->config;
+	const struct
+	{
+		CURLoption	option;
+		const char *value;
+	}			strings[] = {
+		{CURLOPT_URL, request->url}, {CURLOPT_CUSTOMREQUEST, request->method}, {CURLOPT_USERAGENT, "htable_fdw"},
+		{CURLOPT_PROXY, config->proxy != NULL ? config->proxy : ""}, {CURLOPT_NOPROXY, ""},
+		{CURLOPT_CAINFO, config->tls_ca}, {CURLOPT_SSLCERT, config->tls_cert}, {CURLOPT_SSLKEY, config->tls_key},
+		{CURLOPT_KEYPASSWD, ""}
+	};
+
+	for (size_t i = 0; i < sizeof(strings) / sizeof(strings[0]); i++)
+		if (strings[i].value != NULL && curl_easy_setopt(call->easy, strings[i].option, strings[i].value) != CURLE_OK)
+			return false;
+	/* The authorities of the file replace those of the system's directory. */
+	if (config->tls_ca != NULL)
+		curl_easy_setopt(call->easy, CURLOPT_CAPATH, NULL);
+	return true;
+}
+
+static void
+set_others(rc_http_call *call, const rc_http_request *request)
+{
+	CURL	   *easy = call->easy;
+
+	curl_easy_setopt(easy, CURLOPT_PRIVATE, call);
+	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, call->reason);
+	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long) CURL_HTTP_VERSION_1_1);
+	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long) CURL_SSLVERSION_TLSv1_2);
+	curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
+	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long) call->http->client->config.connect_timeout);
+	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, call->headers);
+	curl_easy_setopt(easy, CURLOPT_RESOLVE, call->addresses);
+	curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+	curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, call);
+	curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
+	curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, call->http->client);
+	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
+	curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
+	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
+	curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
+	curl_easy_setopt(easy, CURLOPT_READFUNCTION, give_body);
+	curl_easy_setopt(easy, CURLOPT_READDATA, call);
+	if (request->expected > CURL_MAX_WRITE_SIZE)
+		curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long) (request->expected < RECEIVE_SIZE ? request->expected : RECEIVE_SIZE));
+	if (request->has_body)
+	{
+		curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
+		curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t) request->body_size);
+	}
+}
+
+static void
+end_call(rc_http *http, rc_http_call *call)
+{
+	if (call->easy != NULL)
+	{
+		curl_multi_remove_handle(http->multi, call->easy);
+		curl_easy_cleanup(call->easy);
+	}
+	curl_slist_free_all(call->headers);
+	curl_slist_free_all(call->addresses);
+	rc_client_free(http->client, call);
+}
+
+static rc_status
+begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, rc_error *err)
+{
+	rc_http_call *new = rc_client_alloc(http->client, sizeof(rc_http_call));
+
+	if (new == NULL)
+		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	*new = (rc_http_call) {.http = http,.easy = curl_easy_init(),.callbacks = request->callbacks,.ctx = request->ctx};
+	if (new->easy != NULL && make_lists(new, request) && set_strings(new, request))
+	{
+		set_others(new, request);
+		if (curl_multi_add_handle(http->multi, new->easy) == CURLM_OK)
+		{
+			*call = new;
+			return RC_OK;
+		}
+	}
+	end_call(http, new);
+	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+}
+
+static rc_status
+status_of(const rc_http_call *call, CURLcode code)
+{
+	switch (code)
+	{
+		case CURLE_OK:
+			return RC_OK;
+		case CURLE_OUT_OF_MEMORY:
+			return RC_NO_MEMORY;
+		case CURLE_COULDNT_RESOLVE_PROXY:
+		case CURLE_COULDNT_RESOLVE_HOST:
+		case CURLE_COULDNT_CONNECT:
+		case CURLE_OPERATION_TIMEDOUT:
+		case CURLE_SSL_CONNECT_ERROR:
+			return call->lacks_descriptor ? RC_NO_DESCRIPTORS : RC_CONNECT_FAILED;
+		case CURLE_PEER_FAILED_VERIFICATION:
+		case CURLE_SSL_CACERT_BADFILE:
+		case CURLE_SSL_CERTPROBLEM:
+			return RC_BAD_CERTIFICATE;
+		case CURLE_UNSUPPORTED_PROTOCOL:
+		case CURLE_WEIRD_SERVER_REPLY:
+		case CURLE_URL_MALFORMAT:
+			return RC_PROTOCOL;
+		default:
+			return RC_DISCONNECTED;
+	}
+}
+
+static void
+report_finished(rc_http *http)
+{
+	const CURLMsg *message;
+	int			left;
+
+	while ((message = curl_multi_info_read(http->multi, &left)) != NULL)
+	{
+		CURLcode	code = message->data.result;
+		char	   *private;
+		rc_http_call *call;
+
+		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private);
+		call = (rc_http_call *) private;
+		call->callbacks->done(call->ctx, status_of(call, code), call->reason[0] != '\0' ? call->reason : curl_easy_strerror(code));
+	}
+}
+
+static void
+drive(rc_http *http)
+{
+	struct epoll_event events[EVENTS_AT_ONCE];
+	int			running;
+	int			n = 1;
+
+	for (int round = 0; round < MOST_ROUNDS && n > 0; round++)
+	{
+		if (http->timer <= rc_client_now(http->client))
+		{
+			http->timer = INT64_MAX;
+			curl_multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+		}
+		n = epoll_wait(http->source.fd, events, EVENTS_AT_ONCE, 0);
+		for (int i = 0; i < n; i++)
+			curl_multi_socket_action(http->multi, events[i].data.fd, 0, &running);
+	}
+	report_finished(http);
+}
+
+static int64_t
+next_tick(const rc_http *http)
+{
+	return http->timer;
+}
+
+/* ----- the connections ----- */
+
+/* The client's tick drives the calls after every wait. */
+static void
+is_ready(rc_source *source, uint32_t events)
+{
+	(void) source;
+	(void) events;
+}
+
+static void
+close_http(rc_http *http)
+{
+	rc_client  *client = http->client;
+
+	if (http->multi != NULL)
+		curl_multi_cleanup(http->multi);
+	if (http->source.fd >= 0)
+		close(http->source.fd);
+	while (http->descriptors-- > 0)
+		client->host.fd_release(client->host.ctx);
+	rc_client_free(client, http);
+}
+
+static rc_status
+open_http(rc_client *client, const rc_storage_config *config, rc_http **http, rc_error *err)
+{
+	static bool initialized = false;
+	rc_http    *new;
+
+	if (!initialized && curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+		return rc_error_set(err, RC_NO_MEMORY, "could not initialize libcurl");
+	initialized = true;
+	if ((new = rc_client_alloc(client, sizeof(rc_http))) == NULL)
+		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	*new = (rc_http) {.source = {-1, is_ready},.client = client,.config = config,.timer = INT64_MAX};
+	while (new->descriptors < OWN_DESCRIPTORS && rc_client_fd_acquire(client, false))
+		new->descriptors++;
+	if (new->descriptors < OWN_DESCRIPTORS || (new->source.fd = epoll_create1(EPOLL_CLOEXEC)) < 0 ||
+		!rc_client_watch(client, &new->source, EPOLLIN) || (new->multi = curl_multi_init()) == NULL)
+	{
+		close_http(new);
+		return rc_error_set(err, RC_NO_DESCRIPTORS, "too many open files");
+	}
+	curl_multi_setopt(new->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+	curl_multi_setopt(new->multi, CURLMOPT_SOCKETDATA, new);
+	curl_multi_setopt(new->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+	curl_multi_setopt(new->multi, CURLMOPT_TIMERDATA, new);
+	curl_multi_setopt(new->multi, CURLMOPT_MAXCONNECTS, (long) IDLE_CONNECTIONS);
+	*http = new;
+	return RC_OK;
+}
+
+const rc_http_library rc_http_curl = {open_http, close_http, begin_call, end_call, drive, next_tick};

@@ -1,0 +1,116 @@
+/*
+ * hdfs_token.c
+ *		Gets the delegation token by which a user's requests are authenticated, and cancels it.
+ *
+ * The token is asked for by a transfer of its own, which all others wait for.  It survives a failover,
+ * and is replaced when HDFS refuses it.
+ */
+#include "storage_parts.h"
+
+#include "regionclient/link/login.h"
+
+static void
+append_base64(rc_buf *out, rc_bytes bytes)
+{
+	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+	for (size_t at = 0; at < bytes.len; at += 3)
+	{
+		size_t		n = bytes.len - at < 3 ? bytes.len - at : 3;
+		uint32_t	group = 0;
+		char		text[4];
+
+		for (size_t i = 0; i < 3; i++)
+			group = group << 8 | (i < n ? bytes.data[at + i] : 0);
+		for (size_t i = 0; i < 4; i++)
+			text[i] = (char) (i <= n ? digits[group >> (18 - 6 * i) & 63] : '=');
+		rc_text_append_bytes(out, rc_bytes_of(text, sizeof(text)));
+	}
+}
+
+rc_status
+rc_hdfs_token_negotiate(rc_transfer *transfer, rc_error *err)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	rc_status	status = rc_login_negotiate(transfer->file->storage->client, exchange->origin.host, &transfer->ticket_run, &exchange->text, err);
+
+	if (status != RC_AGAIN)
+		transfer->ticket_run = 0;
+	if (status != RC_OK)
+		return status;
+	rc_text_append(&exchange->headers, "Authorization: Negotiate ");
+	append_base64(&exchange->headers, rc_buf_bytes(&exchange->text));
+	rc_buf_put_u8(&exchange->headers, '\0');
+	exchange->text.len = 0;
+	return RC_OK;
+}
+
+static void
+close_token_transfer(rc_hdfs_state *hdfs)
+{
+	rc_transfer *transfer = hdfs->token_transfer;
+
+	hdfs->token_transfer = NULL;
+	rc_transfer_close(transfer);
+}
+
+rc_status
+rc_hdfs_token_need(rc_transfer *transfer, rc_error *err)
+{
+	rc_hdfs_state *hdfs = &transfer->file->storage->hdfs;
+	rc_status	status = hdfs->token_transfer != NULL ? hdfs->token_transfer->status : RC_OK;
+
+	if (status != RC_OK && status != RC_AGAIN && transfer->awaited)
+	{
+		*err = hdfs->token_transfer->error;
+		close_token_transfer(hdfs);
+		return transfer->status = status;
+	}
+	if (status == RC_OK)
+		close_token_transfer(hdfs);
+	if (hdfs->token.len > 0)
+		return RC_OK;
+	if (!transfer->awaited)
+		return RC_AGAIN;
+	if (hdfs->token_transfer == NULL && (hdfs->token_transfer = rc_transfer_begin(hdfs->root, &(rc_transfer) {.operation = RC_FILE_GET_TOKEN})) == NULL)
+		return rc_storage_no_memory(err);
+	rc_transfer_mark_awaited(hdfs->token_transfer);
+	/* The transfer of the token times out first, and tells why. */
+	transfer->progress_at = rc_client_now(transfer->file->storage->client);
+	return RC_AGAIN;
+}
+
+void
+rc_hdfs_token_relax(rc_storage *storage)
+{
+	const rc_transfer *own = storage->hdfs.token_transfer;
+
+	for (const rc_transfer *transfer = storage->running; transfer != NULL; transfer = transfer->next)
+		if (transfer != own && transfer->awaited)
+			return;
+	if (own != NULL)
+		close_token_transfer(&storage->hdfs);
+}
+
+bool
+rc_storage_has_token(const rc_client *client)
+{
+	return client->storage != NULL && client->storage->hdfs.token.len > 0;
+}
+
+void
+rc_storage_cancel_token(rc_client *client, int patience)
+{
+	int64_t		until = rc_client_now(client) + patience;
+	rc_transfer *transfer;
+	rc_error	ignored;
+
+	if (!rc_storage_has_token(client))
+		return;
+	rc_client_set_deadline(client, 0);
+	transfer = rc_transfer_begin(client->storage->hdfs.root, &(rc_transfer) {.operation = RC_FILE_CANCEL_TOKEN});
+	while (transfer != NULL && rc_transfer_await_bytes(transfer, SIZE_MAX, until, &ignored) == RC_INTERRUPTED)
+		;
+	rc_transfer_close(transfer);
+	client->storage->hdfs.token.len = 0;
+}

@@ -1,0 +1,225 @@
+/*
+ * local_files.c
+ *		Runs the operations on files of this machine.
+ *
+ * Files are read, never mapped: a mapped file that is cut short would end the process.  A file that is
+ * read stays open by the host's hooks.  All other descriptors are closed before the call returns.
+ */
+#include "storage_parts.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Opening a pipe without O_NONBLOCK would wait for ever. */
+#define READ_FLAGS		(O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
+
+/* A write gives the host control after so many bytes. */
+#define WRITE_AT_A_TIME	((size_t) 1024 * 1024)
+
+/* File systems take their timestamps from a clock that ticks at least every so many ms. */
+#define CLOCK_TICK		20
+
+static rc_status
+failure(rc_error *err)
+{
+	rc_status	status = errno == ENOENT || errno == ENOTDIR || errno == ESTALE ? RC_FILE_MISSING :
+		errno == EACCES ? RC_FILE_FORBIDDEN : RC_FILE_UNREADABLE;
+
+	return rc_error_set(err, status, "%s", strerror(errno));
+}
+
+static int64_t
+milliseconds(struct timespec time)
+{
+	return (int64_t) time.tv_sec * 1000 + time.tv_nsec / 1000000;
+}
+
+/* ----- reading ----- */
+
+/* A file that has just been changed may change again within the same tick, so it gets a version that none will equal. */
+static void
+take_status(rc_file *file, const struct stat *about)
+{
+	struct timespec now;
+	int64_t		age;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	age = milliseconds(now) - milliseconds(about->st_ctim);
+	file->status.size = (uint64_t) about->st_size;
+	snprintf(file->status.version, sizeof(file->status.version), "%llu %lld %lld.%ld %u", (unsigned long long) about->st_ino,
+			 (long long) about->st_size, (long long) about->st_ctim.tv_sec, about->st_ctim.tv_nsec,
+			 age >= 0 && age < CLOCK_TICK ? rc_client_random(file->storage->client) | 1 : 0);
+}
+
+void
+rc_local_close(rc_file *file)
+{
+	const rc_host *host = &file->storage->client->host;
+
+	if (file->handle >= 0 && host->file_close != NULL)
+		host->file_close(host->ctx, file->handle);
+	else if (file->handle >= 0)
+		close(file->handle);
+	file->handle = -1;
+}
+
+static rc_status
+open_file(rc_file *file, rc_error *err)
+{
+	const rc_host *host = &file->storage->client->host;
+	struct stat about;
+	int			fd;
+
+	rc_local_close(file);
+	file->handle = host->file_open != NULL ? host->file_open(host->ctx, file->name, READ_FLAGS, &fd) : (fd = open(file->name, READ_FLAGS));
+	if (file->handle < 0)
+		return failure(err);
+	if (fstat(fd, &about) != 0 || !S_ISREG(about.st_mode))
+	{
+		rc_local_close(file);
+		return rc_error_set(err, RC_FILE_DAMAGED, "it is no regular file");
+	}
+	take_status(file, &about);
+	return RC_OK;
+}
+
+static rc_status
+read_file(rc_transfer *transfer, rc_error *err)
+{
+	rc_file    *file = transfer->file;
+	const rc_host *host = &file->storage->client->host;
+
+	if (file->handle < 0 && open_file(file, err) != RC_OK)
+		return err->status;
+	while (transfer->received < transfer->len)
+	{
+		uint8_t    *to = transfer->to + transfer->received;
+		size_t		len = transfer->len - transfer->received;
+		uint64_t	offset = transfer->offset + transfer->received;
+		ssize_t		n = host->file_read != NULL ? host->file_read(host->ctx, file->handle, to, len, offset) : pread(file->handle, to, len, (off_t) offset);
+
+		if (n == 0)
+			return transfer->may_be_short ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
+		if (n < 0 && errno != EINTR)
+			return failure(err);
+		transfer->received += n > 0 ? (size_t) n : 0;
+	}
+	return RC_OK;
+}
+
+/* ----- listing ----- */
+
+/* An entry that has vanished, or is neither a file nor a directory, is left out. */
+static rc_status
+list_entry(rc_listing *listing, DIR *directory, const char *name, rc_error *err)
+{
+	struct stat about;
+
+	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
+		return RC_OK;
+	if (fstatat(dirfd(directory), name, &about, 0) != 0)
+		return errno == ENOENT ? RC_OK : failure(err);
+	if (S_ISREG(about.st_mode) || S_ISDIR(about.st_mode))
+		rc_listing_add(listing, rc_bytes_cstr(name), (rc_file_entry) {NULL, S_ISDIR(about.st_mode), (uint64_t) about.st_size, milliseconds(about.st_mtim)});
+	return RC_OK;
+}
+
+static rc_status
+list_directory(rc_transfer *transfer, rc_error *err)
+{
+	DIR		   *directory = opendir(transfer->file->name);
+	const struct dirent *entry;
+	rc_status	status = RC_OK;
+
+	if (directory == NULL)
+		return failure(err);
+	for (errno = 0; status == RC_OK && (entry = readdir(directory)) != NULL; errno = 0)
+		status = list_entry(&transfer->listing, directory, entry->d_name, err);
+	if (status == RC_OK && errno != 0)
+		status = failure(err);
+	closedir(directory);
+	return status;
+}
+
+/* ----- writing ----- */
+
+/* A directory that cannot be made shows when the file is opened. */
+static void
+make_directories(char *path)
+{
+	for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/')
+	{
+		*slash = '\0';
+		mkdir(path, 0777);
+	}
+}
+
+static rc_status
+write_some(rc_transfer *transfer, int fd, rc_error *err)
+{
+	rc_buf	   *bytes = &transfer->parts;
+	size_t		len = transfer->size - transfer->written < WRITE_AT_A_TIME ? transfer->size - transfer->written : WRITE_AT_A_TIME;
+	ssize_t		n;
+
+	if (rc_buf_reserve(bytes, len + 1) == NULL)
+		return rc_storage_no_memory(err);
+	if (len > 0 && !transfer->source(transfer->source_ctx, transfer->written, bytes->data, len))
+		return rc_error_set(err, RC_FILE_UNREADABLE, "its content could not be read");
+	if ((n = pwrite(fd, bytes->data, len, (off_t) transfer->written)) < 0 && errno != EINTR)
+		return failure(err);
+	transfer->written += n > 0 ? (uint64_t) n : 0;
+	if (transfer->written < transfer->size)
+		return RC_INTERRUPTED;
+	return fsync(fd) == 0 ? RC_OK : failure(err);
+}
+
+static rc_status
+write_file(rc_transfer *transfer, rc_error *err)
+{
+	rc_file    *file = transfer->file;
+	bool		begins = transfer->cursor.len == 0;
+	const char *temporary;
+	rc_status	status;
+	int			fd;
+
+	if (begins)
+		rc_text_append(&transfer->cursor, "%s.%08x._COPYING_", file->name, rc_client_random(file->storage->client));
+	if (transfer->cursor.failed)
+		return rc_storage_no_memory(err);
+	temporary = (const char *) transfer->cursor.data;
+	if (transfer->phase == RC_WRITE_CLEANS_UP)
+		return unlink(temporary) == 0 || errno == ENOENT ? RC_OK : failure(err);
+	if (begins)
+		make_directories((char *) transfer->cursor.data);
+	if ((fd = open(temporary, O_WRONLY | O_CLOEXEC | (begins ? O_CREAT | O_EXCL : 0), 0666)) < 0)
+		return failure(err);
+	status = write_some(transfer, fd, err);
+	if (close(fd) != 0 && (status == RC_OK || status == RC_INTERRUPTED))
+		return failure(err);
+	rc_local_close(file);
+	return status != RC_OK || rename(temporary, file->name) == 0 ? status : failure(err);
+}
+
+rc_status
+rc_local_run(rc_transfer *transfer, rc_error *err)
+{
+	switch (transfer->operation)
+	{
+		case RC_FILE_STAT:
+			return open_file(transfer->file, err);
+		case RC_FILE_READ:
+			return read_file(transfer, err);
+		case RC_FILE_LIST:
+			return list_directory(transfer, err);
+		case RC_FILE_WRITE:
+			return write_file(transfer, err);
+		default:
+			rc_local_close(transfer->file);
+			return remove(transfer->file->name) == 0 || errno == ENOENT ? RC_OK : failure(err);
+	}
+}

@@ -1,0 +1,300 @@
+/*
+ * s3.c
+ *		The requests of S3 for each operation, and what its responses mean.
+ *
+ * The parameters of a request are written in the order and encoding that its signature needs.  No redirect
+ * is followed.  All reads of an open file must be of the same version of the object.
+ * Upstream: the API reference of Amazon S3.
+ */
+#include "storage_parts.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "regionclient/wire/markup.h"
+
+#define DEFAULT_REGION	"us-east-1"
+
+/* A larger file is uploaded in parts of this size, unless they would be too many. */
+#define PART_SIZE		((uint64_t) 16 * 1024 * 1024)
+#define MOST_PARTS		10000
+
+static const char *
+region_of(const rc_storage *storage)
+{
+	return storage->config.region != NULL ? storage->config.region : DEFAULT_REGION;
+}
+
+static uint64_t
+part_size(const rc_transfer *transfer)
+{
+	return transfer->size / MOST_PARTS < PART_SIZE ? PART_SIZE : transfer->size / MOST_PARTS + 1;
+}
+
+/* Appends what the keys in a directory begin with. */
+static void
+append_prefix(rc_buf *out, const rc_file *directory)
+{
+	rc_text_append(out, "%s%s", directory->path + 1, directory->path[1] != '\0' ? "/" : "");
+}
+
+/* ----- requests ----- */
+
+/* Amazon's certificates cover a bucket's host name only if the name of the bucket has no dot. */
+static void
+address_object(rc_transfer *transfer, const char *path)
+{
+	const rc_storage *storage = transfer->file->storage;
+	rc_exchange *exchange = &transfer->exchange;
+	rc_bytes	bucket = storage->url.bucket;
+	bool		in_host = storage->config.endpoint == NULL && strspn((const char *) bucket.data, "abcdefghijklmnopqrstuvwxyz0123456789-") >= bucket.len;
+	const char *rest;
+
+	if (storage->config.endpoint != NULL)
+		rc_url_parse_origin(storage->config.endpoint, &exchange->origin, &rest);
+	else
+	{
+		exchange->origin = (rc_origin) {.port = 443,.tls = true};
+		snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s%ss3.%s.amazonaws.com%s", in_host ? (int) bucket.len : 0,
+				 (const char *) bucket.data, in_host ? "." : "", region_of(storage), strncmp(region_of(storage), "cn-", 3) == 0 ? ".cn" : "");
+	}
+	if (!in_host)
+		rc_text_append(&exchange->target, "/%.*s", RC_TEXT(bucket));
+	rc_url_append_encoded(&exchange->target, rc_bytes_cstr(in_host && path[0] == '\0' ? "/" : path), true);
+}
+
+/* HEAD would do for the status of an object, but its failures have no body that tells the reason. */
+static void
+request_range(rc_transfer *transfer)
+{
+	uint64_t	last = transfer->operation == RC_FILE_READ ? transfer->offset + transfer->len - 1 : 0;
+	char		range[64];
+
+	snprintf(range, sizeof(range), "bytes=%" PRIu64 "-%" PRIu64, transfer->offset + transfer->received, last);
+	rc_exchange_add_header(&transfer->exchange, "Range", range);
+}
+
+static void
+request_page(rc_transfer *transfer)
+{
+	rc_exchange *exchange = &transfer->exchange;
+
+	rc_text_append(&exchange->target, "?%s", transfer->cursor.len > 0 ? "continuation-token=" : "");
+	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->cursor), false);
+	rc_text_append(&exchange->target, "%sdelimiter=%%2F&encoding-type=url&list-type=2&prefix=", transfer->cursor.len > 0 ? "&" : "");
+	rc_buf_reset(&transfer->parts);
+	append_prefix(&transfer->parts, transfer->file);
+	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->parts), false);
+}
+
+static void
+request_write(rc_transfer *transfer)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	uint64_t	left = transfer->size - transfer->written;
+
+	exchange->has_body = transfer->phase != RC_WRITE_CLEANS_UP;
+	exchange->method = !exchange->has_body ? "DELETE" : transfer->size <= PART_SIZE || transfer->phase == RC_WRITE_SENDS ? "PUT" : "POST";
+	if (strcmp(exchange->method, "PUT") == 0)
+	{
+		exchange->body_offset = transfer->written;
+		exchange->body_size = left < part_size(transfer) ? left : part_size(transfer);
+	}
+	if (transfer->phase == RC_WRITE_BEGINS)
+	{
+		rc_text_append(&exchange->target, "%s", transfer->size <= PART_SIZE ? "" : "?uploads=");
+		return;
+	}
+	if (transfer->phase == RC_WRITE_SENDS)
+		rc_text_append(&exchange->target, "?partNumber=%" PRIu64 "&uploadId=", transfer->written / part_size(transfer) + 1);
+	else
+		rc_text_append(&exchange->target, "?uploadId=");
+	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->cursor), false);
+	if (transfer->phase == RC_WRITE_PUBLISHES)
+	{
+		rc_text_append(&exchange->text, "<CompleteMultipartUpload>%.*s</CompleteMultipartUpload>", RC_TEXT(transfer->parts));
+		exchange->body_size = exchange->text.len;
+	}
+}
+
+static rc_status
+prepare(rc_transfer *transfer, rc_error *err)
+{
+	rc_storage *storage = transfer->file->storage;
+	rc_exchange *exchange = &transfer->exchange;
+
+	rc_exchange_reset(transfer);
+	address_object(transfer, transfer->operation == RC_FILE_LIST ? "" : transfer->file->path);
+	if (transfer->operation == RC_FILE_LIST)
+		request_page(transfer);
+	else if (transfer->operation == RC_FILE_WRITE)
+		request_write(transfer);
+	else if (transfer->operation == RC_FILE_DELETE)
+		exchange->method = "DELETE";
+	else
+		request_range(transfer);
+	if (transfer->parts.failed || transfer->cursor.failed || exchange->target.failed)
+		return rc_storage_no_memory(err);
+	if (storage->config.credentials_file == NULL)
+		return RC_OK;
+	if (rc_s3_keys_load(storage, err) != RC_OK)
+		return err->status;
+	rc_s3_sign(exchange, &storage->keys, region_of(storage), time(NULL));
+	return RC_OK;
+}
+
+/* ----- responses ----- */
+
+static rc_status
+malformed(rc_error *err)
+{
+	return rc_error_set(err, RC_STORAGE_PROTOCOL, "the response is not one of S3");
+}
+
+/* Notes the size and version of the object.  A read must find the version that earlier transfers have seen. */
+static rc_status
+take_status(rc_transfer *transfer, uint64_t size, rc_error *err)
+{
+	rc_file_status *known = &transfer->file->status;
+	rc_file_status status = {.size = size};
+
+	snprintf(status.version, sizeof(status.version), "%s %s", transfer->exchange.etag, transfer->exchange.modified);
+	if (transfer->operation == RC_FILE_READ && known->version[0] != '\0' && (known->size != size || strcmp(known->version, status.version) != 0))
+		return rc_error_set(err, RC_FILE_CHANGED, "it was replaced while it was read");
+	*known = status;
+	return RC_OK;
+}
+
+static rc_status
+admit(rc_transfer *transfer, rc_error *err)
+{
+	const rc_exchange *exchange = &transfer->exchange;
+	bool		whole = exchange->code != 206;
+	uint64_t	size = whole ? exchange->length : exchange->range_total;
+
+	if ((whole ? 0 : exchange->range_start) != transfer->offset + transfer->received)
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server sends other bytes than were requested");
+	if (size == RC_SIZE_UNKNOWN)
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server does not tell the size of the object");
+	return take_status(transfer, size, err);
+}
+
+static rc_status
+take_bytes(rc_transfer *transfer, rc_error *err)
+{
+	if (transfer->received == transfer->len)
+		return RC_OK;
+	if (transfer->offset + transfer->received >= transfer->file->status.size)
+		return transfer->may_be_short ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
+	return transfer->received > transfer->exchange.bytes_before ? RC_AGAIN : rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
+}
+
+/* The range begins at or behind the end of the object.  If that is its first byte, the object is empty. */
+static rc_status
+take_empty_range(rc_transfer *transfer, rc_error *err)
+{
+	if (transfer->offset + transfer->received > 0 || (transfer->operation == RC_FILE_READ && !transfer->may_be_short))
+		return rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
+	transfer->file->status = (rc_file_status) {.size = 0,.version = "empty"};
+	return RC_OK;
+}
+
+static rc_status
+status_of_error(rc_bytes name, int code)
+{
+	static const struct
+	{
+		const char *name;
+		rc_status	status;
+	}			known[] = {
+		{"InvalidAccessKeyId", RC_STORAGE_LOGIN}, {"SignatureDoesNotMatch", RC_STORAGE_LOGIN}, {"ExpiredToken", RC_STORAGE_LOGIN},
+		{"InvalidToken", RC_STORAGE_LOGIN}, {"RequestTimeTooSkewed", RC_STORAGE_LOGIN}, {"AuthorizationHeaderMalformed", RC_STORAGE_LOGIN},
+		{"SlowDown", RC_STORAGE_BUSY}, {"RequestTimeout", RC_STORAGE_FAILED}, {"InternalError", RC_STORAGE_FAILED},
+		{"InvalidObjectState", RC_FILE_UNREADABLE}, {"PermanentRedirect", RC_FILE_UNREADABLE}
+	};
+
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+		if (rc_bytes_equal(name, rc_bytes_cstr(known[i].name)))
+			return known[i].status;
+	return rc_exchange_status(code);
+}
+
+/* The other elements of an error repeat the request, with its credentials. */
+static rc_status
+take_error(rc_transfer *transfer, rc_error *err)
+{
+	const rc_exchange *exchange = &transfer->exchange;
+	rc_buf		words = {.host = exchange->body.host};
+	rc_bytes	name = {NULL, 0};
+	rc_bytes	error;
+	rc_bytes	message;
+
+	if (rc_xml_find(rc_buf_bytes(&exchange->body), "Error", &error) && rc_xml_find(error, "Code", &name))
+		rc_text_append_bytes(&words, name);
+	if (exchange->bucket_region[0] != '\0' && strcmp(exchange->bucket_region, region_of(transfer->file->storage)) != 0)
+		rc_text_append(&words, "%sthe bucket is in region \"%s\"", words.len > 0 ? ": " : "", exchange->bucket_region);
+	else if (name.len > 0 && rc_xml_find(error, "Message", &message))
+	{
+		rc_text_append(&words, ": ");
+		rc_xml_text(message, &words);
+	}
+	return rc_exchange_error(transfer, status_of_error(name, exchange->code), &words, err);
+}
+
+static rc_status
+take_write(rc_transfer *transfer, rc_error *err)
+{
+	const rc_exchange *exchange = &transfer->exchange;
+	rc_bytes	body = rc_buf_bytes(&exchange->body);
+
+	if (transfer->size <= PART_SIZE || transfer->phase == RC_WRITE_CLEANS_UP)
+		return RC_OK;
+	/* The completion of an upload can fail after the server has sent the code 200. */
+	if (transfer->phase == RC_WRITE_PUBLISHES)
+		return rc_xml_find(body, "CompleteMultipartUploadResult", &body) ? RC_OK : take_error(transfer, err);
+	if (transfer->phase == RC_WRITE_BEGINS)
+	{
+		if (!rc_xml_find(body, "InitiateMultipartUploadResult", &body) || !rc_xml_find(body, "UploadId", &body) || body.len == 0 ||
+			!rc_xml_text(body, &transfer->cursor))
+			return malformed(err);
+	}
+	else if (exchange->etag[0] == '\0' || strpbrk(exchange->etag, "<&") != NULL)
+		return malformed(err);
+	else
+	{
+		rc_text_append(&transfer->parts, "<Part><PartNumber>%" PRIu64 "</PartNumber><ETag>%s</ETag></Part>",
+					   transfer->written / part_size(transfer) + 1, exchange->etag);
+		transfer->written += exchange->body_size;
+	}
+	transfer->phase = transfer->written < transfer->size ? RC_WRITE_SENDS : RC_WRITE_PUBLISHES;
+	rc_transfer_progress(transfer);
+	return RC_AGAIN;
+}
+
+static rc_status
+conclude(rc_transfer *transfer, rc_error *err)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	rc_bytes	body = rc_buf_bytes(&exchange->body);
+
+	if (exchange->code == 416 && (transfer->operation == RC_FILE_STAT || transfer->operation == RC_FILE_READ))
+		return take_empty_range(transfer, err);
+	if (exchange->code == 404 && strcmp(exchange->method, "DELETE") == 0)
+		return RC_OK;
+	if (exchange->code / 100 != 2)
+		return take_error(transfer, err);
+	switch (transfer->operation)
+	{
+		case RC_FILE_READ:
+			return take_bytes(transfer, err);
+		case RC_FILE_LIST:
+			return rc_transfer_take_page(transfer, rc_listing_s3(&transfer->listing, body, rc_buf_bytes(&transfer->parts), &exchange->text), err);
+		case RC_FILE_WRITE:
+			return take_write(transfer, err);
+		default:
+			return RC_OK;
+	}
+}
+
+const rc_backend rc_s3 = {prepare, admit, conclude, NULL};

@@ -1,0 +1,133 @@
+/*
+ * s3_signature.c
+ *		Signs a request to S3 with AWS Signature Version 4.
+ *
+ * The request's target is canonical already.  The content of a file is not signed, since it would have to be
+ * read twice.  libcurl can sign, too, but its releases differ in how they treat a query.
+ */
+#include "storage_parts.h"
+
+#include <sha2.h>
+#include <stdio.h>
+#include <time.h>
+
+#define ALGORITHM	"AWS4-HMAC-SHA256"
+
+static void
+sha256(rc_bytes first, rc_bytes second, uint8_t *digest)
+{
+	SHA2_CTX	sha;
+
+	SHA256Init(&sha);
+	SHA256Update(&sha, first.data, first.len);
+	SHA256Update(&sha, second.data, second.len);
+	SHA256Final(digest, &sha);
+}
+
+/* The digest may be in the place of the key. */
+static void
+hmac(rc_bytes key, rc_bytes message, uint8_t *digest)
+{
+	uint8_t		pad[SHA256_BLOCK_LENGTH] = {0};
+
+	if (key.len > sizeof(pad))
+		sha256(key, rc_bytes_cstr(""), pad);
+	else if (key.len > 0)
+		memcpy(pad, key.data, key.len);
+	for (size_t i = 0; i < sizeof(pad); i++)
+		pad[i] ^= 0x36;
+	sha256(rc_bytes_of(pad, sizeof(pad)), message, digest);
+	for (size_t i = 0; i < sizeof(pad); i++)
+		pad[i] ^= 0x36 ^ 0x5C;
+	sha256(rc_bytes_of(pad, sizeof(pad)), rc_bytes_of(digest, SHA256_DIGEST_LENGTH), digest);
+	explicit_bzero(pad, sizeof(pad));
+}
+
+static const char *
+to_hex(const uint8_t *digest, char *text)
+{
+	for (size_t i = 0; i < SHA256_DIGEST_LENGTH; i++)
+		snprintf(text + 2 * i, 3, "%02x", digest[i]);
+	return text;
+}
+
+static const char *
+hex_hash(rc_bytes bytes, char *text)
+{
+	uint8_t		digest[SHA256_DIGEST_LENGTH];
+
+	sha256(bytes, rc_bytes_cstr(""), digest);
+	return to_hex(digest, text);
+}
+
+/* These are the parts of a signature. */
+typedef struct signing
+{
+	char		time[20];		/* It has the form 20261231T235959Z. */
+	char		scope[128];
+	const char *names;			/* These headers are signed. */
+	const char *content;		/* This is the hash of the body. */
+} signing;
+
+static void
+append_canonical_request(rc_buf *out, const rc_exchange *exchange, const rc_s3_keys *keys, const signing *s)
+{
+	const char *target = (const char *) exchange->target.data;
+	size_t		path_len = strcspn(target, "?");
+
+	rc_text_append(out, "%s\n%.*s\n%s\nhost:", exchange->method, (int) path_len, target, target + path_len + (target[path_len] != '\0'));
+	rc_url_append_authority(out, &exchange->origin);
+	rc_text_append(out, "\nx-amz-content-sha256:%s\nx-amz-date:%s\n", s->content, s->time);
+	if (keys->session.len > 0)
+		rc_text_append(out, "x-amz-security-token:%.*s\n", RC_TEXT(keys->session));
+	rc_text_append(out, "\n%s\n%s", s->names, s->content);
+}
+
+/* The key for signing is derived from the secret by each part of the scope in turn.  `text` is only a buffer. */
+static void
+derive_key(const rc_s3_keys *keys, const char *scope, rc_buf *text, uint8_t *digest)
+{
+	rc_bytes	key;
+
+	text->len = 0;
+	rc_text_append(text, "AWS4%.*s", RC_TEXT(keys->secret));
+	key = rc_buf_bytes(text);
+	for (size_t len; (len = strcspn(scope, "/")) > 0; scope += len + (scope[len] != '\0'))
+	{
+		hmac(key, rc_bytes_of(scope, len), digest);
+		key = rc_bytes_of(digest, SHA256_DIGEST_LENGTH);
+	}
+	if (text->len > 0)
+		explicit_bzero(text->data, text->len);
+	text->len = 0;
+}
+
+void
+rc_s3_sign(rc_exchange *exchange, const rc_s3_keys *keys, const char *region, int64_t time)
+{
+	signing		s = {.names = keys->session.len > 0 ? "host;x-amz-content-sha256;x-amz-date;x-amz-security-token" : "host;x-amz-content-sha256;x-amz-date"};
+	rc_buf		text = {.host = exchange->headers.host};
+	char		content[SHA256_DIGEST_STRING_LENGTH];
+	char		hex[SHA256_DIGEST_STRING_LENGTH];
+	uint8_t		digest[SHA256_DIGEST_LENGTH] = {0};
+	time_t		seconds = (time_t) time;
+	struct tm	parts;
+
+	strftime(s.time, sizeof(s.time), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &parts));
+	snprintf(s.scope, sizeof(s.scope), "%.8s/%s/s3/aws4_request", s.time, region);
+	s.content = exchange->body_size > exchange->text.len ? "UNSIGNED-PAYLOAD" : hex_hash(rc_buf_bytes(&exchange->text), content);
+	append_canonical_request(&text, exchange, keys, &s);
+	hex_hash(rc_buf_bytes(&text), hex);
+	derive_key(keys, s.scope, &text, digest);
+	rc_text_append(&text, ALGORITHM "\n%s\n%s\n%s", s.time, s.scope, hex);
+	hmac(rc_bytes_of(digest, sizeof(digest)), rc_buf_bytes(&text), digest);
+	rc_exchange_add_header(exchange, "x-amz-content-sha256", s.content);
+	rc_exchange_add_header(exchange, "x-amz-date", s.time);
+	if (keys->session.len > 0)
+		rc_exchange_add_header(exchange, "x-amz-security-token", (const char *) keys->session.data);
+	rc_text_append(&exchange->headers, "Authorization: " ALGORITHM " Credential=%.*s/%s, SignedHeaders=%s, Signature=%s",
+				   RC_TEXT(keys->id), s.scope, s.names, to_hex(digest, hex));
+	rc_buf_put_u8(&exchange->headers, '\0');
+	exchange->headers.failed |= text.failed;
+	rc_buf_free(&text);
+}

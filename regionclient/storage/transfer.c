@@ -1,0 +1,466 @@
+/*
+ * transfer.c
+ *		Drives the operations on files, and retries the remote ones.
+ *
+ * A cursor may rest for minutes with reads in flight, and a read ahead may never be needed.  Therefore the
+ * timeouts of a transfer count only while somebody waits for it, and only then is it retried more than once.
+ */
+#include "storage_parts.h"
+
+/* So many requests are in flight, apart from those that are awaited. */
+#define MOST_REQUESTS		16
+
+/* A failure that promises little is retried so many times without progress. */
+#define MOST_GRAVE_FAILURES	8
+
+/* The pause before a retry doubles from the first number of ms to the second. */
+#define FIRST_PAUSE			50
+#define LONGEST_PAUSE		1000
+
+static int64_t
+earlier(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
+static rc_storage *
+storage_of(const rc_transfer *transfer)
+{
+	return transfer->file->storage;
+}
+
+/* ----- the end of a transfer ----- */
+
+static void
+stop_running(rc_transfer *transfer)
+{
+	rc_transfer **link = &storage_of(transfer)->running;
+
+	rc_exchange_end(transfer);
+	while (*link != NULL && *link != transfer)
+		link = &(*link)->next;
+	if (*link != NULL)
+		*link = transfer->next;
+	transfer->next = NULL;
+}
+
+/* Puts the operation and the file in front of the reason of a failure. */
+static void
+describe_failure(const rc_transfer *transfer, rc_error *err)
+{
+	static const char *const attempts[] = {
+		[RC_FILE_STAT] = "read file",[RC_FILE_READ] = "read file",[RC_FILE_LIST] = "list directory",[RC_FILE_WRITE] = "write file",
+		[RC_FILE_DELETE] = "delete file",[RC_FILE_GET_TOKEN] = "get a delegation token for",[RC_FILE_CANCEL_TOKEN] = "cancel the delegation token for"
+	};
+	const char *name = transfer->file->name;
+	size_t		len = strlen(name);
+	const char *cut = len > sizeof(err->message) / 2 ? "..." : "";
+
+	/* The end of a long name tells most, and the reason must fit behind it. */
+	name += cut[0] != '\0' ? len - sizeof(err->message) / 2 : 0;
+	if (err->status == RC_FILE_DAMAGED)
+		rc_error_set(err, err->status, "file \"%s%s\" is damaged: %s", cut, name, err->message);
+	else if (err->status >= RC_FILE_MISSING && err->status <= RC_STORAGE_LOGIN)
+		rc_error_set(err, err->status, "could not %s \"%s%s\": %s", attempts[transfer->operation], cut, name, err->message);
+}
+
+static void
+finish(rc_transfer *transfer, rc_status status)
+{
+	rc_error   *err = &transfer->error;
+
+	stop_running(transfer);
+	if (status == RC_OK && transfer->listing.entries.failed)
+		status = rc_storage_no_memory(err);
+	if (status == RC_OK && !rc_listing_sort(&transfer->listing))
+		status = rc_error_set(err, RC_STORAGE_PROTOCOL, "the listing has a name twice");
+	transfer->status = status;
+	if (status != RC_OK)
+		describe_failure(transfer, err);
+}
+
+/* ----- retries ----- */
+
+void
+rc_transfer_mark_awaited(rc_transfer *transfer)
+{
+	if (!transfer->awaited)
+		transfer->progress_at = transfer->heard_at = rc_client_now(storage_of(transfer)->client);
+	transfer->awaited = true;
+}
+
+void
+rc_transfer_progress(rc_transfer *transfer)
+{
+	transfer->progress_at = transfer->heard_at = rc_client_now(storage_of(transfer)->client);
+	transfer->failures = transfer->grave_failures = 0;
+}
+
+/* Each NameNode is tried once without a pause, and a single server twice. */
+static int
+free_attempts(const rc_storage *storage)
+{
+	return storage->url.norigins > 2 ? (int) storage->url.norigins : 2;
+}
+
+static int64_t
+deadline_of(const rc_transfer *transfer)
+{
+	return rc_client_deadline(storage_of(transfer)->client, transfer->progress_at);
+}
+
+/* A server that has never answered probably has a wrong address, so it is given up earlier. */
+static bool
+is_hopeless(const rc_transfer *transfer, int64_t now)
+{
+	const rc_storage *storage = storage_of(transfer);
+
+	if (transfer->grave_failures >= MOST_GRAVE_FAILURES)
+		return true;
+	return transfer->awaited && !storage->seen && transfer->error.status == RC_STORAGE_UNREACHABLE &&
+		transfer->failures >= free_attempts(storage) && now - transfer->progress_at >= storage->client->config.connect_timeout;
+}
+
+/* Decides what follows the failure in transfer->error. */
+static void
+fail(rc_transfer *transfer, int64_t now)
+{
+	rc_storage *storage = storage_of(transfer);
+	rc_status	status = transfer->error.status;
+	bool		passes = status == RC_STORAGE_UNREACHABLE || status == RC_STORAGE_BUSY || status == RC_STORAGE_FAILED;
+	int			pauses = ++transfer->failures - free_attempts(storage);
+	int64_t		pause = pauses < 0 ? 0 : pauses > 5 ? LONGEST_PAUSE : earlier(FIRST_PAUSE << pauses, LONGEST_PAUSE);
+
+	transfer->grave_failures += status == RC_STORAGE_FAILED;
+	if (!(passes || (status == RC_NO_DESCRIPTORS && !transfer->awaited)) || is_hopeless(transfer, now))
+	{
+		finish(transfer, status);
+		return;
+	}
+	if (storage->backend->failed != NULL)
+		storage->backend->failed(transfer);
+	transfer->exchange.redirected = false;
+	transfer->wake = now + pause + rc_client_random(storage->client) % (uint32_t) (pause / 4 + 1);
+	rc_client_log(storage->client, RC_LOG_DEBUG, "attempt %d at \"%s\" failed: %s", transfer->failures, transfer->file->name, transfer->error.message);
+}
+
+static void
+give_up(rc_transfer *transfer, int64_t now)
+{
+	rc_error   *err = &transfer->error;
+	long long	waited = now - transfer->progress_at;
+
+	if (transfer->failures == 0)
+		rc_error_set(err, RC_STORAGE_BUSY, "no response in %lld ms", waited);
+	else
+		rc_error_set(err, err->status, "%s (retried for %lld ms)", err->message, waited);
+	finish(transfer, err->status);
+}
+
+/* ----- remote transfers ----- */
+
+static rc_status
+take_response(rc_transfer *transfer, rc_error *err)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	bool		done = exchange->done;
+
+	rc_exchange_end(transfer);
+	if (!done)
+		return rc_error_set(err, RC_STORAGE_BUSY, "%s:%u did not respond in time", exchange->origin.host, exchange->origin.port);
+	if (exchange->outcome != RC_OK)
+		return rc_error_set(err, exchange->outcome, "%s", exchange->reason);
+	return storage_of(transfer)->backend->conclude(transfer, err);
+}
+
+rc_status
+rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err)
+{
+	const rc_buf *next = &transfer->exchange.text;
+	size_t		entries = RC_COUNT(transfer->listing.entries, rc_file_entry);
+
+	if (next->failed || transfer->listing.entries.failed)
+		return rc_storage_no_memory(err);
+	if (!well_formed || (next->len > 0 && rc_bytes_equal(rc_buf_bytes(next), rc_buf_bytes(&transfer->cursor))))
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server sends a malformed listing");
+	if (transfer->listing.bytes > storage_of(transfer)->client->config.max_response_size)
+		return rc_error_set(err, RC_FILE_TOO_LARGE, "it has too many entries");
+	/* A server that sends empty pages without an end must time out. */
+	if (entries > transfer->listed)
+		rc_transfer_progress(transfer);
+	transfer->listed = entries;
+	transfer->cursor.len = 0;
+	rc_text_append_bytes(&transfer->cursor, rc_buf_bytes(next));
+	return next->len > 0 ? RC_AGAIN : RC_OK;
+}
+
+static bool
+may_send(const rc_transfer *transfer, int64_t now)
+{
+	const rc_storage *storage = storage_of(transfer);
+
+	return now >= transfer->wake && (transfer->awaited || (storage->requests < MOST_REQUESTS && transfer->failures < free_attempts(storage)));
+}
+
+static int64_t
+silence_limit(const rc_transfer *transfer)
+{
+	return transfer->awaited ? transfer->heard_at + storage_of(transfer)->client->config.rpc_timeout : INT64_MAX;
+}
+
+static void
+step(rc_transfer *transfer, int64_t now)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	rc_status	status = RC_AGAIN;
+
+	if (exchange->call != NULL && (exchange->done || now >= silence_limit(transfer)))
+		status = take_response(transfer, &transfer->error);
+	if (status == RC_OK)
+		finish(transfer, status);
+	else if (status != RC_AGAIN)
+		fail(transfer, now);
+	if (transfer->status == RC_AGAIN && transfer->awaited && now >= deadline_of(transfer))
+		give_up(transfer, now);
+	while (transfer->status == RC_AGAIN && exchange->call == NULL && may_send(transfer, now))
+	{
+		transfer->wake = 0;
+		status = storage_of(transfer)->backend->prepare(transfer, &transfer->error);
+		if (status == RC_OK)
+			status = rc_exchange_send(transfer, &transfer->error);
+		if (status == RC_AGAIN || status == RC_OK)
+			break;
+		/* The transfer of the token has described and retried its failure. */
+		if (transfer->status == status)
+			stop_running(transfer);
+		else
+			fail(transfer, now);
+	}
+}
+
+/* A step may begin the transfer of a token, or close one that has ended, but changes no other member of the list. */
+static void
+step_all(rc_storage *storage)
+{
+	int64_t		now = rc_client_now(storage->client);
+
+	for (rc_transfer **link = &storage->running; *link != NULL;)
+	{
+		rc_transfer *transfer = *link;
+
+		step(transfer, now);
+		if (*link == transfer)
+			link = &transfer->next;
+	}
+}
+
+void
+rc_storage_poll(rc_client *client)
+{
+	rc_storage *storage = client->storage;
+
+	/* The second round sends the requests that the responses of the first have led to. */
+	for (int round = 0; round < 2 && storage->running != NULL; round++)
+	{
+		if (storage->http != NULL)
+			storage->config.http->drive(storage->http);
+		step_all(storage);
+	}
+}
+
+/* Returns when an awaited transfer needs a step even if nothing arrives. */
+static int64_t
+next_step(const rc_storage *storage)
+{
+	int64_t		until = INT64_MAX;
+
+	/* The transfers that wait for a token may have had their step before it arrived. */
+	if (storage->hdfs.token_transfer != NULL && storage->hdfs.token_transfer->status != RC_AGAIN)
+		return rc_client_now(storage->client);
+	for (const rc_transfer *transfer = storage->running; transfer != NULL; transfer = transfer->next)
+	{
+		if (!transfer->awaited)
+			continue;
+		until = earlier(until, deadline_of(transfer));
+		if (transfer->exchange.call != NULL)
+			until = earlier(until, silence_limit(transfer));
+		else if (transfer->wake > 0)
+			until = earlier(until, transfer->wake);
+	}
+	return until;
+}
+
+static rc_status
+await_remote(rc_transfer *transfer, size_t bytes, int64_t until, rc_error *err)
+{
+	rc_storage *storage = storage_of(transfer);
+	rc_client  *client = storage->client;
+	rc_status	status = RC_OK;
+
+	rc_transfer_mark_awaited(transfer);
+	for (rc_storage_poll(client); transfer->status == RC_AGAIN && transfer->received < bytes; rc_storage_poll(client))
+	{
+		if (rc_client_now(client) >= until)
+		{
+			status = rc_error_set(err, RC_OPERATION_TIMEOUT, "no response in time");
+			break;
+		}
+		rc_client_want(client, earlier(until, next_step(storage)), RC_WAIT_STORAGE);
+		if (client->wait(client, err) != RC_OK)
+			return err->status;
+	}
+	transfer->awaited = false;
+	return status;
+}
+
+/* ----- the interface ----- */
+
+rc_status
+rc_transfer_await_bytes(rc_transfer *transfer, size_t bytes, int64_t until, rc_error *err)
+{
+	rc_status	status = RC_OK;
+
+	if (transfer->received >= bytes)
+		return RC_OK;
+	if (transfer->status == RC_AGAIN && storage_of(transfer)->backend != NULL)
+		status = await_remote(transfer, bytes, until, err);
+	else if (transfer->status == RC_AGAIN)
+	{
+		status = rc_local_run(transfer, &transfer->error);
+		if (status == RC_INTERRUPTED)
+			return rc_error_set(err, status, "interrupted");
+		finish(transfer, status);
+		status = RC_OK;
+	}
+	if (status != RC_OK || transfer->status == RC_AGAIN || transfer->status == RC_OK || transfer->received >= bytes)
+		return status;
+	*err = transfer->error;
+	return transfer->status;
+}
+
+rc_status
+rc_transfer_await(rc_transfer *transfer, rc_error *err)
+{
+	return rc_transfer_await_bytes(transfer, SIZE_MAX, INT64_MAX, err);
+}
+
+static void
+start_running(rc_transfer *transfer)
+{
+	rc_transfer **link = &storage_of(transfer)->running;
+
+	transfer->status = RC_AGAIN;
+	if (storage_of(transfer)->backend == NULL)
+		return;
+	while (*link != NULL)
+		link = &(*link)->next;
+	*link = transfer;
+}
+
+rc_transfer *
+rc_transfer_begin(rc_file *file, const rc_transfer *model)
+{
+	rc_client  *client = file->storage->client;
+	rc_transfer *transfer = client->host.alloc(client->host.ctx, sizeof(rc_transfer));
+	rc_buf		empty = {.host = &client->host};
+	rc_exchange *exchange;
+
+	if (transfer == NULL)
+		return NULL;
+	*transfer = *model;
+	transfer->file = file;
+	exchange = &transfer->exchange;
+	transfer->parts = transfer->cursor = transfer->listing.entries = empty;
+	exchange->target = exchange->headers = exchange->text = exchange->body = exchange->location = empty;
+	start_running(transfer);
+	return transfer;
+}
+
+rc_transfer *
+rc_file_stat(rc_file *file)
+{
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_STAT});
+}
+
+rc_transfer *
+rc_file_read(rc_file *file, uint64_t offset, size_t len, uint8_t *to)
+{
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_READ,.offset = offset,.len = len,.to = to});
+}
+
+rc_transfer *
+rc_file_read_head(rc_file *file, size_t len, uint8_t *to)
+{
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_READ,.len = len,.to = to,.may_be_short = true});
+}
+
+rc_transfer *
+rc_file_list(rc_file *directory)
+{
+	return rc_transfer_begin(directory, &(rc_transfer) {.operation = RC_FILE_LIST});
+}
+
+rc_transfer *
+rc_file_write(rc_file *file, uint64_t size, rc_file_source source, void *ctx)
+{
+	file->status = (rc_file_status) {.size = RC_SIZE_UNKNOWN};
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_WRITE,.size = size,.source = source,.source_ctx = ctx});
+}
+
+rc_transfer *
+rc_file_delete(rc_file *file)
+{
+	file->status = (rc_file_status) {.size = RC_SIZE_UNKNOWN};
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_DELETE});
+}
+
+rc_status
+rc_transfer_status(const rc_transfer *transfer)
+{
+	return transfer->status;
+}
+
+size_t
+rc_transfer_received(const rc_transfer *transfer)
+{
+	return transfer->received;
+}
+
+const rc_file_entry *
+rc_transfer_entries(const rc_transfer *transfer, size_t *n)
+{
+	*n = RC_COUNT(transfer->listing.entries, rc_file_entry);
+	return RC_ITEMS(transfer->listing.entries, rc_file_entry);
+}
+
+void
+rc_transfer_abandon(rc_transfer *transfer)
+{
+	bool		has_leftovers = transfer->operation == RC_FILE_WRITE && transfer->status != RC_OK && transfer->cursor.len > 0;
+
+	stop_running(transfer);
+	transfer->status = RC_OK;
+	if (!has_leftovers)
+		return;
+	transfer->phase = RC_WRITE_CLEANS_UP;
+	transfer->awaited = transfer->exchange.redirected = false;
+	transfer->wake = transfer->failures = transfer->grave_failures = 0;
+	start_running(transfer);
+}
+
+void
+rc_transfer_close(rc_transfer *transfer)
+{
+	rc_storage *storage;
+
+	if (transfer == NULL)
+		return;
+	storage = storage_of(transfer);
+	stop_running(transfer);
+	rc_exchange_free(transfer);
+	rc_listing_free(&transfer->listing);
+	rc_buf_free(&transfer->parts);
+	rc_buf_free(&transfer->cursor);
+	rc_client_free(storage->client, transfer);
+	rc_hdfs_token_relax(storage);
+}

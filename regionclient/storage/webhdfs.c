@@ -1,0 +1,349 @@
+/*
+ * webhdfs.c
+ *		The requests of WebHDFS for each operation, and what its responses mean.
+ *
+ * A NameNode redirects reads and uploads to a DataNode; HttpFS answers them itself.  An upload that breaks
+ * leaves a short file that looks whole, so a file is written under another name and then renamed.
+ * Upstream: the WebHDFS REST API of Apache Hadoop; NamenodeWebHdfsMethods, ExceptionHandler.
+ */
+#include "storage_parts.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "regionclient/link/login.h"
+#include "regionclient/wire/markup.h"
+
+static bool
+is_of_token(const rc_transfer *transfer)
+{
+	return transfer->operation == RC_FILE_GET_TOKEN || transfer->operation == RC_FILE_CANCEL_TOKEN;
+}
+
+static bool
+uploads(const rc_transfer *transfer)
+{
+	return transfer->operation == RC_FILE_WRITE && transfer->phase <= RC_WRITE_SENDS;
+}
+
+/* ----- requests ----- */
+
+static void
+add_parameter(rc_exchange *exchange, const char *name, rc_bytes value)
+{
+	rc_text_append(&exchange->target, "&%s=", name);
+	rc_url_append_encoded(&exchange->target, value, false);
+}
+
+static void
+begin_request(rc_transfer *transfer, const char *method, const char *operation)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	rc_bytes	path = is_of_token(transfer) ? rc_bytes_cstr("/") :
+		transfer->operation == RC_FILE_WRITE ? rc_buf_bytes(&transfer->cursor) : rc_bytes_cstr(transfer->file->path);
+
+	exchange->method = method;
+	exchange->has_body = strcmp(method, "PUT") == 0;
+	rc_text_append(&exchange->target, "/webhdfs/v1");
+	rc_url_append_encoded(&exchange->target, path, true);
+	rc_text_append(&exchange->target, "?op=%s", operation);
+}
+
+static void
+request_write(rc_transfer *transfer)
+{
+	if (transfer->cursor.len == 0)
+		rc_text_append(&transfer->cursor, "%s.%08x._COPYING_", transfer->file->path, rc_client_random(transfer->file->storage->client));
+	if (transfer->phase == RC_WRITE_CLEANS_UP)
+		begin_request(transfer, "DELETE", "DELETE");
+	else if (transfer->phase == RC_WRITE_PUBLISHES)
+	{
+		begin_request(transfer, "PUT", "RENAME&renameoptions=OVERWRITE");
+		add_parameter(&transfer->exchange, "destination", rc_bytes_cstr(transfer->file->path));
+	}
+	else
+		begin_request(transfer, "PUT", "CREATE&overwrite=true");
+}
+
+static void
+request_operation(rc_transfer *transfer)
+{
+	rc_exchange *exchange = &transfer->exchange;
+
+	switch (transfer->operation)
+	{
+		case RC_FILE_STAT:
+			begin_request(transfer, "GET", "GETFILESTATUS");
+			break;
+		case RC_FILE_READ:
+			begin_request(transfer, "GET", "OPEN");
+			rc_text_append(&exchange->target, "&offset=%" PRIu64 "&length=%zu", transfer->offset + transfer->received, transfer->len - transfer->received);
+			break;
+		case RC_FILE_LIST:
+			begin_request(transfer, "GET", "LISTSTATUS_BATCH");
+			if (transfer->cursor.len > 0)
+				add_parameter(exchange, "startAfter", rc_buf_bytes(&transfer->cursor));
+			break;
+		case RC_FILE_WRITE:
+			request_write(transfer);
+			break;
+		case RC_FILE_DELETE:
+			begin_request(transfer, "DELETE", "DELETE");
+			break;
+		case RC_FILE_GET_TOKEN:
+			begin_request(transfer, "GET", "GETDELEGATIONTOKEN");
+			break;
+		case RC_FILE_CANCEL_TOKEN:
+			begin_request(transfer, "PUT", "CANCELDELEGATIONTOKEN");
+			add_parameter(exchange, "token", rc_buf_bytes(&transfer->file->storage->hdfs.token));
+			break;
+	}
+}
+
+/* Only the requests for a token are authenticated by Kerberos, because each other one would make the NameNode issue a token. */
+static rc_status
+authenticate(rc_transfer *transfer, rc_error *err)
+{
+	rc_storage *storage = transfer->file->storage;
+	rc_bytes	user = rc_bytes_cstr(storage->client->config.user);
+	rc_status	status = RC_OK;
+
+	if (!rc_login_by_kerberos(storage->client))
+		add_parameter(&transfer->exchange, "user.name", user);
+	else if (is_of_token(transfer))
+	{
+		if (user.len > 0)
+			add_parameter(&transfer->exchange, "doas", user);
+		status = rc_hdfs_token_negotiate(transfer, err);
+	}
+	else if ((status = rc_hdfs_token_need(transfer, err)) == RC_OK)
+	{
+		add_parameter(&transfer->exchange, "delegation", rc_buf_bytes(&storage->hdfs.token));
+		transfer->token_number = storage->hdfs.token_number;
+	}
+	return status;
+}
+
+static rc_status
+prepare(rc_transfer *transfer, rc_error *err)
+{
+	rc_storage *storage = transfer->file->storage;
+	rc_exchange *exchange = &transfer->exchange;
+
+	if (exchange->redirected)
+		return RC_OK;
+	rc_exchange_reset(transfer);
+	transfer->namenode = storage->hdfs.namenode;
+	exchange->origin = storage->url.origins[transfer->namenode];
+	request_operation(transfer);
+	if (transfer->excluded[0] != '\0')
+		add_parameter(exchange, "excludedatanodes", rc_bytes_cstr(transfer->excluded));
+	return transfer->cursor.failed ? rc_storage_no_memory(err) : authenticate(transfer, err);
+}
+
+/* A DataNode that has failed is avoided for one attempt, since it may be the only one with the block. */
+static void
+failed(rc_transfer *transfer)
+{
+	rc_storage *storage = transfer->file->storage;
+	bool		avoids = transfer->exchange.redirected && transfer->excluded[0] == '\0';
+
+	snprintf(transfer->excluded, sizeof(transfer->excluded), "%s", avoids ? transfer->exchange.origin.host : "");
+	if (!transfer->exchange.redirected && storage->hdfs.namenode == transfer->namenode)
+		storage->hdfs.namenode = (transfer->namenode + 1) % storage->url.norigins;
+}
+
+/* ----- responses ----- */
+
+static rc_status
+malformed(rc_error *err)
+{
+	return rc_error_set(err, RC_STORAGE_PROTOCOL, "the response is not one of WebHDFS");
+}
+
+static rc_status
+follow_redirect(rc_transfer *transfer, rc_error *err)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	rc_origin	origin;
+	const char *rest;
+
+	if (exchange->location.failed)
+		return rc_storage_no_memory(err);
+	if (exchange->redirected || (transfer->operation != RC_FILE_READ && !uploads(transfer)))
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "%s:%u sends an unexpected redirect", exchange->origin.host, exchange->origin.port);
+	if (exchange->location.len == 0 || rc_url_parse_origin((const char *) exchange->location.data, &origin, &rest) != NULL)
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "%s:%u redirects to a malformed URL", exchange->origin.host, exchange->origin.port);
+	if (exchange->origin.tls && !origin.tls)
+		return rc_error_set(err, RC_STORAGE_UNTRUSTED, "%s:%u redirects from TLS to plain HTTP", exchange->origin.host, exchange->origin.port);
+	rc_buf_reset(&exchange->target);
+	rc_buf_reset(&exchange->headers);
+	rc_text_append(&exchange->target, "%s", rest);
+	exchange->origin = origin;
+	exchange->redirected = true;
+	if (uploads(transfer))
+	{
+		rc_exchange_add_header(exchange, "Content-Type", "application/octet-stream");
+		exchange->body_size = transfer->size;
+	}
+	return RC_AGAIN;
+}
+
+/* HTTP's code says little, as 403 stands for almost every IOException. */
+static rc_status
+status_of_exception(rc_bytes name, rc_bytes message, int code)
+{
+	static const struct
+	{
+		const char *name;
+		rc_status	status;
+	}			known[] = {
+		{"StandbyException", RC_STORAGE_BUSY}, {"RetriableException", RC_STORAGE_BUSY}, {"SafeModeException", RC_STORAGE_BUSY},
+		{"ObserverRetryOnActiveException", RC_STORAGE_BUSY}, {"FileNotFoundException", RC_FILE_MISSING},
+		{"ParentNotDirectoryException", RC_FILE_MISSING}, {"AccessControlException", RC_FILE_FORBIDDEN},
+		{"AuthorizationException", RC_FILE_FORBIDDEN}, {"EOFException", RC_FILE_DAMAGED}, {"InvalidToken", RC_STORAGE_LOGIN}
+	};
+
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+		if (rc_bytes_contain(name, known[i].name) || (rc_bytes_contain(name, "SecurityException") && rc_bytes_contain(message, known[i].name)))
+			return known[i].status;
+	if (rc_bytes_contain(name, "SecurityException"))
+		return RC_STORAGE_LOGIN;
+	if (rc_bytes_contain(message, "out of the range"))
+		return RC_FILE_DAMAGED;
+	if (code == 403 && name.len > 0)
+		return rc_bytes_equal(name, rc_bytes_cstr("\"IOException\"")) || rc_bytes_contain(name, "BlockMissing") ||
+			rc_bytes_contain(name, "Connect") || rc_bytes_contain(name, "Socket") ? RC_STORAGE_FAILED : RC_FILE_UNREADABLE;
+	return rc_exchange_status(code);
+}
+
+static rc_status
+take_exception(rc_transfer *transfer, rc_error *err)
+{
+	rc_storage *storage = transfer->file->storage;
+	rc_bytes	body = rc_buf_bytes(&transfer->exchange.body);
+	rc_buf		words = {.host = &storage->client->host};
+	rc_bytes	name = {NULL, 0};
+	rc_bytes	message;
+	rc_status	status;
+
+	if (rc_json_find(body, "RemoteException.exception", &name) && rc_json_find(body, "RemoteException.message", &message))
+		rc_json_string(message, &words);
+	status = status_of_exception(name, rc_buf_bytes(&words), transfer->exchange.code);
+	if (status == RC_STORAGE_LOGIN && transfer->exchange.code == 401 && !rc_login_by_kerberos(storage->client))
+		rc_text_append(&words, "%sthe server requires authentication", words.len > 0 ? ": " : "");
+	rc_exchange_error(transfer, status, &words, err);
+	if (status != RC_STORAGE_LOGIN || !rc_login_by_kerberos(storage->client) || is_of_token(transfer) || transfer->grave_failures >= 2)
+		return status;
+	/* The token may have expired, or may not have reached a NameNode that has just become active. */
+	if (transfer->token_number == storage->hdfs.token_number)
+		storage->hdfs.token.len = 0;
+	return err->status = RC_STORAGE_FAILED;
+}
+
+static rc_status
+take_status(rc_transfer *transfer, rc_error *err)
+{
+	rc_file_status *status = &transfer->file->status;
+	rc_file_entry entry;
+	rc_bytes	object;
+	rc_bytes	id;
+
+	if (!rc_json_find(rc_buf_bytes(&transfer->exchange.body), "FileStatus", &object) || !rc_listing_webhdfs_status(object, &entry))
+		return malformed(err);
+	if (entry.is_directory)
+		return rc_error_set(err, RC_FILE_DAMAGED, "it is no regular file");
+	if (!rc_json_find(object, "fileId", &id) || id.len > 20)
+		id = rc_bytes_cstr("");
+	status->size = entry.size;
+	snprintf(status->version, sizeof(status->version), "%.*s %" PRIu64 " %" PRId64, RC_TEXT(id), entry.size, entry.modified);
+	return RC_OK;
+}
+
+/* If the file is shorter than the read, the request for the rest says so. */
+static rc_status
+take_bytes(rc_transfer *transfer, rc_error *err)
+{
+	if (transfer->received == transfer->len || transfer->may_be_short)
+		return RC_OK;
+	return transfer->received > transfer->exchange.bytes_before ? RC_AGAIN : rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
+}
+
+static rc_status
+take_write(rc_transfer *transfer, bool redirected, rc_error *err)
+{
+	rc_bytes	done;
+
+	if (uploads(transfer) && !redirected)
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server does not say where to send the content");
+	if (uploads(transfer))
+	{
+		transfer->phase = RC_WRITE_PUBLISHES;
+		rc_transfer_progress(transfer);
+		return RC_AGAIN;
+	}
+	/* HttpFS ignores the option of RENAME, and so does not replace a file. */
+	if (transfer->phase == RC_WRITE_PUBLISHES && rc_json_find(rc_buf_bytes(&transfer->exchange.body), "boolean", &done) &&
+		!rc_bytes_equal(done, rc_bytes_cstr("true")))
+		return rc_error_set(err, RC_FILE_UNREADABLE, "the server did not rename the upload");
+	return RC_OK;
+}
+
+static rc_status
+take_token(rc_transfer *transfer, rc_error *err)
+{
+	rc_hdfs_state *hdfs = &transfer->file->storage->hdfs;
+	rc_bytes	token;
+
+	rc_buf_reset(&hdfs->token);
+	hdfs->token_number++;
+	if (rc_json_find(rc_buf_bytes(&transfer->exchange.body), "Token.urlString", &token) && rc_json_string(token, &hdfs->token) &&
+		!hdfs->token.failed && hdfs->token.len > 0)
+		return RC_OK;
+	hdfs->token.len = 0;
+	return hdfs->token.failed ? rc_storage_no_memory(err) : rc_error_set(err, RC_STORAGE_LOGIN, "the server issues none, so it has no Kerberos");
+}
+
+static rc_status
+conclude(rc_transfer *transfer, rc_error *err)
+{
+	rc_exchange *exchange = &transfer->exchange;
+	bool		redirected = exchange->redirected;
+
+	if (exchange->code == 307 || exchange->code == 302)
+		return follow_redirect(transfer, err);
+	if (exchange->code == 404 && strcmp(exchange->method, "DELETE") == 0)
+		return RC_OK;
+	if (exchange->code / 100 != 2)
+		return take_exception(transfer, err);
+	exchange->redirected = false;
+	transfer->excluded[0] = '\0';
+	switch (transfer->operation)
+	{
+		case RC_FILE_STAT:
+			return take_status(transfer, err);
+		case RC_FILE_READ:
+			return take_bytes(transfer, err);
+		case RC_FILE_LIST:
+			return rc_transfer_take_page(transfer, rc_listing_webhdfs(&transfer->listing, rc_buf_bytes(&exchange->body), &exchange->text), err);
+		case RC_FILE_WRITE:
+			return take_write(transfer, redirected, err);
+		case RC_FILE_GET_TOKEN:
+			return take_token(transfer, err);
+		default:
+			return RC_OK;
+	}
+}
+
+/* WebHDFS does not say which bytes it sends.  A server that marks a range must mark the right one. */
+static rc_status
+admit(rc_transfer *transfer, rc_error *err)
+{
+	uint64_t	start = transfer->exchange.range_start;
+
+	if (start != RC_SIZE_UNKNOWN && start != transfer->offset + transfer->received)
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server sends other bytes than were requested");
+	return RC_OK;
+}
+
+const rc_backend rc_webhdfs = {prepare, admit, conclude, failed};

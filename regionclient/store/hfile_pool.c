@@ -1,0 +1,226 @@
+/*
+ * hfile_pool.c
+ *		Opens the store files of a snapshot, and keeps them before and after their use.
+ *
+ * A remote file is prepared by requesting what will be read first, so that the files of a region, and those of
+ * the next regions, arrive side by side.  Files that are given back keep their block, for the next row of a join.
+ */
+#include "store.h"
+
+#include <inttypes.h>
+
+/* Files that are kept after their use, with some 200 kB each. */
+#define MOST_IDLE		16
+
+/* The end of a file has its trailer and file info, the root of its index of up to 128 kB, and that of its Bloom filter. */
+#define TAIL_SIZE		((uint64_t) 160 * 1024)
+
+static void
+free_file(rc_hfile *file)
+{
+	const rc_host *host = file->snapshot->host;
+	rc_buf	   *buffers[] = {&file->scratch, &file->block.memory, &file->held, &file->spare, &file->cells};
+
+	rc_ahead_keep(file, 0, 0);
+	rc_transfer_close(file->stat);
+	rc_file_close(file->handle);
+	rc_cursor_release(file);
+	for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+		rc_buf_free(buffers[i]);
+	rc_part_release(&file->info);
+	rc_part_release(&file->bloom_index);
+	rc_part_release(&file->bloom_chunk);
+	for (size_t i = 0; i < RC_INDEX_LEVELS; i++)
+		rc_part_release(&file->levels[i]);
+	host->free(host->ctx, file);
+}
+
+/* Makes the file, and requests the end of a remote one unless the cache has its facts. */
+static rc_hfile *
+make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_error *err)
+{
+	rc_hfile   *file = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_hfile));
+	rc_buf		empty = {.host = snapshot->host};
+	rc_place	place = listed->place != RC_PLACE_UNKNOWN ? listed->place : snapshot->manifest->place;
+
+	if (file == NULL)
+	{
+		rc_store_no_memory(err);
+		return NULL;
+	}
+	*file = (rc_hfile) {
+		.snapshot = snapshot,.region = region,.listed = listed,.facts.size = listed->size,
+		.search.place = place == RC_PLACE_ARCHIVE ? place : RC_PLACE_DATA,
+		.scratch = empty,.block.memory = empty,.held = empty,.spare = empty,.cells = empty
+	};
+	if (rc_place_enter(file, err) != RC_OK)
+	{
+		free_file(file);
+		return NULL;
+	}
+	if ((file->info = rc_part_find(listed, RC_PART_FACTS)) != NULL && snapshot->remote)
+		file->facts = *RC_ITEMS(file->info->memory, rc_hfile_facts);
+	else if (snapshot->remote && listed->size == 0)
+		file->stat = rc_file_stat(file->handle);
+	return file;
+}
+
+static void
+fetch_tail(rc_hfile *file)
+{
+	uint64_t	len = file->facts.size < TAIL_SIZE ? file->facts.size : TAIL_SIZE;
+
+	if (file->info == NULL)
+		rc_ahead_fetch(file, file->facts.size - len, len);
+}
+
+rc_status
+rc_hfile_check_size(const rc_hfile *file, rc_error *err)
+{
+	uint64_t	size = rc_file_about(file->handle)->size;
+
+	if (size == RC_SIZE_UNKNOWN || size == file->facts.size)
+		return RC_OK;
+	return rc_store_damaged(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, size, file->facts.size);
+}
+
+/* Finds the file, and learns its size unless the manifest tells it. */
+static rc_status
+stat_file(rc_hfile *file, rc_error *err)
+{
+	for (;;)
+	{
+		rc_status	status;
+
+		if (file->stat == NULL && (file->stat = rc_file_stat(file->handle)) == NULL)
+			return rc_store_no_memory(err);
+		if ((status = rc_transfer_await_bytes(file->stat, SIZE_MAX, file->snapshot->until, err)) == RC_INTERRUPTED)
+			return status;
+		rc_transfer_close(file->stat);
+		file->stat = NULL;
+		if (status == RC_OK)
+			break;
+		if (!rc_place_next(&file->search, status) || rc_place_enter(file, err) != RC_OK)
+			return err->status;
+	}
+	rc_place_found(file);
+	if (file->facts.size == 0)
+		file->facts.size = rc_file_about(file->handle)->size;
+	return rc_hfile_check_size(file, err);
+}
+
+/* Opening a local file costs little, and shows whether it is still the one that the cache knows. */
+static rc_status
+load_file(rc_hfile *file, rc_error *err)
+{
+	bool		local = !file->snapshot->remote;
+
+	if ((local || file->facts.size == 0) && stat_file(file, err) != RC_OK)
+		return err->status;
+	if (local && file->info != NULL && strcmp(RC_ITEMS(file->info->memory, rc_hfile_facts)->version, rc_file_about(file->handle)->version) != 0)
+	{
+		rc_part_release(&file->info);
+		rc_parts_forget(file->listed);
+	}
+	fetch_tail(file);
+	return rc_hfile_load_info(file, err);
+}
+
+/* Takes a file out of a list, or returns NULL. */
+static rc_hfile *
+take_from(rc_hfile **link, const rc_storefile *listed)
+{
+	rc_hfile   *file;
+
+	while (*link != NULL && (*link)->listed != listed)
+		link = &(*link)->next;
+	if ((file = *link) != NULL)
+		*link = file->next;
+	return file;
+}
+
+static void
+put_into(rc_hfile **list, rc_hfile *file)
+{
+	file->next = *list;
+	*list = file;
+}
+
+void
+rc_hfile_prepare(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, uint64_t head)
+{
+	rc_hfile   *file;
+	rc_error	ignored;
+
+	/* Until one file has been found, each would be looked for at the wrong place first. */
+	if (!snapshot->remote || snapshot->manifest->place == RC_PLACE_UNKNOWN)
+		return;
+	if ((file = take_from(&snapshot->idle, listed)) == NULL && (file = take_from(&snapshot->prepared, listed)) == NULL &&
+		(file = make_file(snapshot, region, listed, &ignored)) == NULL)
+		return;
+	put_into(&snapshot->prepared, file);
+	if (head < file->facts.size)
+		fetch_tail(file);
+	rc_ahead_fetch(file, 0, head);
+}
+
+rc_status
+rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_scanner_stats *stats, rc_hfile **taken, rc_error *err)
+{
+	rc_hfile   *file = take_from(&snapshot->idle, listed);
+	bool		loaded = file != NULL;
+
+	if (file == NULL && (file = take_from(&snapshot->prepared, listed)) == NULL && (file = make_file(snapshot, region, listed, err)) == NULL)
+		return err->status;
+	file->stats = stats;
+	if (!loaded && load_file(file, err) != RC_OK)
+	{
+		if (err->status == RC_INTERRUPTED)
+			put_into(&snapshot->prepared, file);
+		else
+			free_file(file);
+		return err->status;
+	}
+	snapshot->files_in_use++;
+	*taken = file;
+	return RC_OK;
+}
+
+static void
+trim(rc_hfile **link, int keep)
+{
+	for (; *link != NULL && keep > 0; keep--)
+		link = &(*link)->next;
+	while (*link != NULL)
+	{
+		rc_hfile   *file = *link;
+
+		*link = file->next;
+		free_file(file);
+	}
+}
+
+void
+rc_hfile_trim(rc_snapshot *snapshot, int keep)
+{
+	trim(&snapshot->idle, keep);
+}
+
+void
+rc_hfile_drop_prepared(rc_snapshot *snapshot)
+{
+	trim(&snapshot->prepared, 0);
+}
+
+void
+rc_hfile_give_back(rc_hfile *file)
+{
+	rc_snapshot *snapshot = file->snapshot;
+
+	rc_ahead_keep(file, 0, 0);
+	file->ahead = (rc_ahead) {0};
+	rc_cursor_release(file);
+	snapshot->files_in_use--;
+	put_into(&snapshot->idle, file);
+	rc_hfile_trim(snapshot, MOST_IDLE);
+}

@@ -1,0 +1,166 @@
+/*
+ * mob.c
+ *		Reads the long values that a MOB family keeps in files of their own.
+ *
+ * The cell in the store file has the length of the value and the name of a MOB file, in which a cell with the
+ * same key has the value.  The manifest lists these files in a region of their own.  That of a clone may lack
+ * those of the original table, which are then found as HBase finds them, by the name of that table in a tag.
+ * Upstream: HMobStore.resolve, MobUtils.
+ */
+#include "store.h"
+
+#include "regionclient/wire/tablename.h"
+
+/* A scan keeps its place in so many MOB files. */
+#define MOST_FILES	16
+
+/* The length of the value stands before the name. */
+#define AT_NAME		4
+
+typedef struct rc_unlisted_file
+{
+	struct rc_unlisted_file *next;
+	rc_storefile file;
+	uint8_t		names[];
+} rc_unlisted_file;
+
+void
+rc_mob_forget_unlisted(rc_snapshot *snapshot)
+{
+	while (snapshot->unlisted != NULL)
+	{
+		rc_unlisted_file *unlisted = snapshot->unlisted;
+
+		snapshot->unlisted = unlisted->next;
+		rc_parts_forget(&unlisted->file);
+		snapshot->host->free(snapshot->host->ctx, unlisted);
+	}
+}
+
+/* Returns NULL if memory is lacking.  The file that was used last is first. */
+static rc_storefile *
+find_unlisted(rc_snapshot *snapshot, const rc_family_desc *family, rc_bytes table, rc_bytes name)
+{
+	rc_unlisted_file **link = &snapshot->unlisted;
+	rc_unlisted_file *found;
+
+	while (*link != NULL && ((*link)->file.family != family || !rc_bytes_equal((*link)->file.name, name)))
+		link = &(*link)->next;
+	if ((found = *link) != NULL)
+		*link = found->next;
+	else if ((found = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_unlisted_file) + table.len + name.len)) == NULL)
+		return NULL;
+	else
+		found->file = (rc_storefile) {
+			.family = family,.table = rc_bytes_of(memcpy(found->names, table.data, table.len), table.len),
+			.name = rc_bytes_of(memcpy(found->names + table.len, name.data, name.len), name.len)
+		};
+	found->next = snapshot->unlisted;
+	snapshot->unlisted = found;
+	return &found->file;
+}
+
+void
+rc_mob_close(rc_mob_reader *reader)
+{
+	rc_selection_give_back(&reader->files);
+	rc_buf_free(&reader->values);
+}
+
+/* Makes the file the first of the reader's. */
+static rc_status
+take_file(rc_mob_reader *reader, rc_storefile *listed, rc_error *err)
+{
+	rc_snapshot *snapshot = reader->snapshot;
+	rc_hfile  **link = &reader->files;
+	rc_hfile   *file;
+
+	for (int n = 1; *link != NULL && (*link)->listed != listed && n < MOST_FILES; n++)
+		link = &(*link)->next;
+	if (*link != NULL && (*link)->listed != listed)
+		rc_selection_give_back(link);
+	if ((file = *link) != NULL)
+		*link = file->next;
+	else if (rc_hfile_take(snapshot, &snapshot->manifest->mob_region, listed, reader->stats, &file, err) != RC_OK)
+		return err->status;
+	else
+	{
+		file->cells.len = 0;
+		reader->stats->files++;
+	}
+	file->next = reader->files;
+	reader->files = file;
+	return RC_OK;
+}
+
+/* Leaves the cells of the row in the file, or none. */
+static rc_status
+take_row(rc_hfile *file, rc_bytes row, rc_error *err)
+{
+	rc_range	point = {row, row, true, true};
+	int			cmp = file->cells.len > 0 ? rc_bytes_compare(RC_ITEMS(file->cells, rc_cell)->row, row) : 1;
+	rc_status	status;
+
+	if (cmp == 0)
+		return RC_OK;
+	status = rc_cursor_aim(file, &point, cmp < 0, false, err);
+	if (status == RC_OK)
+		status = rc_cursor_seek(file, &point, err);
+	file->cells.len = 0;
+	if (status == RC_OK && rc_bytes_equal(file->key, row))
+		status = rc_cursor_take(file, err);
+	if (status != RC_OK)
+		file->cells.len = 0;
+	return status;
+}
+
+static rc_status
+resolve(rc_mob_reader *reader, const rc_mob_reference *reference, rc_cell *cell, rc_error *err)
+{
+	const rc_hfile *from = reference->file;
+	rc_bytes	name = rc_bytes_of(cell->value.data + AT_NAME, cell->value.len - AT_NAME);
+	rc_storefile *listed = rc_manifest_find_mob(reader->snapshot->manifest, from->listed->family, name);
+	const rc_hfile *file;
+
+	if (listed == NULL && !(rc_name_is_plain(name) && rc_name_is_table(reference->table, ':')))
+		return rc_store_damaged(err, from->path, "a reference to a MOB file is malformed");
+	if (listed == NULL && (listed = find_unlisted(reader->snapshot, from->listed->family, rc_table_name_bare(reference->table), name)) == NULL)
+		return rc_store_no_memory(err);
+	if (take_file(reader, listed, err) != RC_OK || take_row(reader->files, cell->row, err) != RC_OK)
+		return err->status;
+	file = reader->files;
+	for (const rc_cell *found = RC_ITEMS(file->cells, rc_cell); found < RC_ITEMS(file->cells, rc_cell) + RC_COUNT(file->cells, rc_cell); found++)
+	{
+		if (found->type != RC_CELL_PUT || found->timestamp != cell->timestamp || !rc_bytes_equal(found->qualifier, cell->qualifier) ||
+			found->value.len != rc_load_u32(cell->value.data))
+			continue;
+		cell->value = rc_bytes_of(reader->values.data + reader->values.len, found->value.len);
+		rc_buf_put(&reader->values, found->value.data, found->value.len);
+		return RC_OK;
+	}
+	return rc_store_damaged(err, file->path, "it lacks a value that a store file points to");
+}
+
+rc_status
+rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references, rc_cell *cells, rc_error *err)
+{
+	const rc_mob_reference *all = RC_ITEMS(*references, rc_mob_reference);
+	size_t		n = RC_COUNT(*references, rc_mob_reference);
+	uint64_t	bytes = 0;
+
+	for (size_t i = 0; i < n; i++)
+	{
+		if (cells[all[i].cell].value.len <= AT_NAME)
+			return rc_store_damaged(err, all[i].file->path, "a reference to a MOB file is malformed");
+		if ((bytes += rc_load_u32(cells[all[i].cell].value.data)) > reader->snapshot->limit)
+			return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", all[i].file->path);
+	}
+	/* The values must not move once cells point to them. */
+	rc_buf_reset(&reader->values);
+	if (rc_buf_reserve(&reader->values, bytes) == NULL)
+		return rc_store_no_memory(err);
+	for (size_t i = 0; i < n; i++)
+		if (resolve(reader, &all[i], &cells[all[i].cell], err) != RC_OK)
+			return err->status;
+	return RC_OK;
+}

@@ -1,0 +1,60 @@
+/*
+ * row_queue.c
+ *		Holds copies of rows, so that the blocks in which they lay can be freed.
+ */
+#include "store.h"
+
+typedef struct rc_queued_row
+{
+	struct rc_queued_row *next;
+	rc_row		row;
+	rc_cell		cells[];		/* The key, the names and the values follow. */
+} rc_queued_row;
+
+static rc_bytes
+copy(uint8_t **to, rc_bytes bytes)
+{
+	if (bytes.len > 0)
+		memcpy(*to, bytes.data, bytes.len);
+	*to += bytes.len;
+	return rc_bytes_of(*to - bytes.len, bytes.len);
+}
+
+bool
+rc_row_queue_add(rc_row_queue *queue, const rc_row *row)
+{
+	size_t		size = sizeof(rc_queued_row) + row->key.len;
+	rc_queued_row *new;
+	uint8_t    *to;
+
+	for (const rc_cell *cell = row->cells; cell < row->cells + row->ncells; cell++)
+		size += sizeof(rc_cell) + cell->family.len + cell->qualifier.len + cell->value.len;
+	if ((new = queue->host->alloc(queue->host->ctx, size)) == NULL)
+		return false;
+	to = (uint8_t *) &new->cells[row->ncells];
+	*new = (rc_queued_row) {.row = {copy(&to, row->key), new->cells, row->ncells}};
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		new->cells[i] = row->cells[i];
+		new->cells[i].row = new->row.key;
+		new->cells[i].family = copy(&to, row->cells[i].family);
+		new->cells[i].qualifier = copy(&to, row->cells[i].qualifier);
+		new->cells[i].value = copy(&to, row->cells[i].value);
+	}
+	*(queue->first != NULL ? &queue->last->next : &queue->first) = new;
+	queue->last = new;
+	queue->bytes += size;
+	return true;
+}
+
+const rc_row *
+rc_row_queue_next(rc_row_queue *queue)
+{
+	queue->host->free(queue->host->ctx, queue->given);
+	queue->given = queue->first;
+	queue->bytes = 0;
+	if (queue->given == NULL)
+		return NULL;
+	queue->first = queue->given->next;
+	return &queue->given->row;
+}

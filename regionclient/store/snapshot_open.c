@@ -1,0 +1,306 @@
+/*
+ * snapshot_open.c
+ *		Opens a snapshot: reads its description and manifest, or checks that those in the cache are current.
+ *
+ * A snapshot may be replaced under its name.  So local files are checked each time, and a remote manifest once
+ * for each statement.  The status of a file is taken before its content, so a change in between shows next time.
+ */
+#include "store.h"
+
+#include "regionclient/storage/storage_parts.h"
+#include "regionclient/wire/descriptor.h"
+
+/* A description has the permissions of its table besides a few names. */
+#define MOST_DESCRIPTION	((size_t) 4 * 1024 * 1024)
+
+/* A long statement, such as a procedure, checks a remote manifest again after so many ms. */
+#define CHECK_INTERVAL		1000
+
+enum
+{
+	DESCRIPTION, MANIFEST
+};
+
+/* A load that is interrupted goes on with these. */
+typedef struct rc_loading
+{
+	rc_file    *files[2];
+	rc_transfer *stats[2];
+	rc_transfer *reads[2];
+	rc_buf		head;			/* The description is read into this. */
+	rc_manifest *manifest;
+} rc_loading;
+
+rc_snapshot *
+rc_snapshot_create(const rc_host *host, const rc_snapshot_config *config, size_t limit)
+{
+	rc_snapshot *snapshot = host->alloc(host->ctx, sizeof(rc_snapshot));
+
+	if (snapshot != NULL)
+		*snapshot = (rc_snapshot) {
+			.host = host,.config = *config,.limit = limit,.remote = config->storage->storage->backend != NULL,.until = INT64_MAX,.place.host = host
+		};
+	return snapshot;
+}
+
+static void
+end_loading(rc_snapshot *snapshot)
+{
+	rc_loading *loading = snapshot->loading;
+
+	if (loading == NULL)
+		return;
+	for (int i = DESCRIPTION; i <= MANIFEST; i++)
+	{
+		rc_transfer_close(loading->stats[i]);
+		rc_transfer_close(loading->reads[i]);
+		rc_file_close(loading->files[i]);
+	}
+	rc_buf_free(&loading->head);
+	rc_manifest_release(loading->manifest);
+	snapshot->host->free(snapshot->host->ctx, loading);
+	snapshot->loading = NULL;
+}
+
+void
+rc_snapshot_free(rc_snapshot *snapshot)
+{
+	if (snapshot == NULL)
+		return;
+	end_loading(snapshot);
+	rc_hfile_trim(snapshot, 0);
+	rc_hfile_drop_prepared(snapshot);
+	rc_mob_forget_unlisted(snapshot);
+	rc_manifest_release(snapshot->manifest);
+	rc_buf_free(&snapshot->place);
+	snapshot->host->free(snapshot->host->ctx, snapshot->spare_piece);
+	snapshot->host->free(snapshot->host->ctx, snapshot);
+}
+
+/* ----- loading ----- */
+
+static rc_status
+begin_loading(rc_snapshot *snapshot, rc_error *err)
+{
+	static const char *const names[] = {[DESCRIPTION] = ".snapshotinfo",[MANIFEST] = "data.manifest"};
+	rc_loading *loading = snapshot->loading = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_loading));
+	rc_buf		path = {.host = snapshot->host};
+	bool		good = true;
+
+	if (loading == NULL)
+		return rc_store_no_memory(err);
+	*loading = (rc_loading) {.head.host = snapshot->host};
+	for (int i = DESCRIPTION; i <= MANIFEST && good; i++)
+	{
+		path.len = 0;
+		rc_text_append(&path, ".hbase-snapshot/%s/%s", snapshot->config.name, names[i]);
+		good = !path.failed && (loading->files[i] = rc_file_open(snapshot->config.storage, (const char *) path.data, &snapshot->traffic)) != NULL &&
+			((snapshot->remote && i == DESCRIPTION) || (loading->stats[i] = rc_file_stat(loading->files[i])) != NULL);
+	}
+	rc_buf_free(&path);
+	return good ? RC_OK : rc_store_no_memory(err);
+}
+
+/* Takes a cached manifest if its files are unchanged, and otherwise forgets it. */
+static rc_status
+check_cached(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
+{
+	const rc_loading *loading = snapshot->loading;
+	bool		same = true;
+
+	for (int i = DESCRIPTION; i <= MANIFEST && same; i++)
+	{
+		rc_status	status = loading->stats[i] != NULL ? rc_transfer_await(loading->stats[i], err) : RC_OK;
+
+		if (status != RC_OK && status != RC_FILE_MISSING)
+			return status;
+		same = status == RC_OK && (loading->stats[i] == NULL || strcmp(rc_file_about(loading->files[i])->version, cached->versions[i]) == 0);
+	}
+	if (same)
+	{
+		cached->references++;
+		snapshot->manifest = cached;
+	}
+	else
+		rc_manifest_forget(cached);
+	return RC_OK;
+}
+
+static rc_status
+read_description(rc_snapshot *snapshot, rc_error *err)
+{
+	rc_loading *loading = snapshot->loading;
+	const char *path = rc_file_name(loading->files[DESCRIPTION]);
+	size_t		most = snapshot->limit < MOST_DESCRIPTION ? snapshot->limit : MOST_DESCRIPTION;
+	rc_buf	   *description = &loading->manifest->description;
+	rc_status	status;
+
+	if (loading->reads[DESCRIPTION] == NULL && (rc_buf_reserve(&loading->head, most) == NULL ||
+												(loading->reads[DESCRIPTION] = rc_file_read_head(loading->files[DESCRIPTION], most, loading->head.data)) == NULL))
+		return rc_store_no_memory(err);
+	status = rc_transfer_await(loading->reads[DESCRIPTION], err);
+	if (status != RC_OK)
+		return err->status = status == RC_FILE_MISSING ? RC_SNAPSHOT_MISSING : status;
+	if (rc_transfer_received(loading->reads[DESCRIPTION]) == most)
+		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", path);
+	description->len = 0;
+	rc_buf_put(description, loading->head.data, rc_transfer_received(loading->reads[DESCRIPTION]));
+	return description->failed ? rc_store_no_memory(err) : rc_manifest_parse_description(loading->manifest, path, err);
+}
+
+static rc_status
+read_message(rc_snapshot *snapshot, rc_error *err)
+{
+	rc_loading *loading = snapshot->loading;
+	rc_buf	   *message = &loading->manifest->message;
+	uint64_t	size;
+
+	if (rc_transfer_await(loading->stats[MANIFEST], err) != RC_OK)
+		return err->status;
+	size = rc_file_about(loading->files[MANIFEST])->size;
+	if (size > snapshot->limit)
+		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", rc_file_name(loading->files[MANIFEST]));
+	if (size == 0)
+		return RC_OK;
+	if (loading->reads[MANIFEST] == NULL &&
+		(rc_buf_reserve(message, size) == NULL || (loading->reads[MANIFEST] = rc_file_read(loading->files[MANIFEST], 0, size, message->data)) == NULL))
+		return rc_store_no_memory(err);
+	message->len = size;
+	return rc_transfer_await(loading->reads[MANIFEST], err);
+}
+
+/* The description comes first, because a snapshot of an older layout has no manifest. */
+static rc_status
+read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
+{
+	rc_loading *loading = snapshot->loading;
+
+	if (loading->manifest == NULL && (loading->manifest = rc_manifest_create(cache, snapshot->config.name)) == NULL)
+		return rc_store_no_memory(err);
+	if (read_description(snapshot, err) != RC_OK || read_message(snapshot, err) != RC_OK ||
+		rc_manifest_parse(loading->manifest, snapshot->limit, rc_file_name(loading->files[MANIFEST]), err) != RC_OK)
+		return err->status;
+	for (int i = DESCRIPTION; i <= MANIFEST; i++)
+		memcpy(loading->manifest->versions[i], rc_file_about(loading->files[i])->version, RC_FILE_VERSION_SIZE);
+	snapshot->manifest = loading->manifest;
+	loading->manifest = NULL;
+	if (snapshot->config.uses_cache)
+		rc_manifest_keep(snapshot->manifest);
+	return RC_OK;
+}
+
+rc_status
+rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
+{
+	rc_client  *storage = snapshot->config.storage;
+	rc_store_cache *cache = rc_store_cache_of(storage);
+	rc_manifest *cached;
+	rc_status	status = RC_OK;
+
+	if (cache == NULL)
+		return rc_store_no_memory(err);
+	if (!rc_name_is_plain(rc_bytes_cstr(snapshot->config.name)))
+		return rc_error_set(err, RC_INVALID, "invalid name of a snapshot");
+	cached = snapshot->config.uses_cache ? rc_manifest_find(cache, snapshot->config.name) : NULL;
+	if (snapshot->loading == NULL && cached != NULL && snapshot->remote && cached->generation == storage->storage->generation &&
+		rc_client_now(storage) - cached->checked_at < CHECK_INTERVAL)
+	{
+		cached->references++;
+		snapshot->manifest = cached;
+		return RC_OK;
+	}
+	if (snapshot->loading == NULL)
+		status = begin_loading(snapshot, err);
+	if (status == RC_OK && cached != NULL)
+		status = check_cached(snapshot, cached, err);
+	if (status == RC_OK && snapshot->manifest == NULL)
+		status = read_files(snapshot, cache, err);
+	if (status != RC_INTERRUPTED)
+		end_loading(snapshot);
+	if (status != RC_OK)
+		return status;
+	snapshot->manifest->generation = storage->storage->generation;
+	snapshot->manifest->checked_at = rc_client_now(storage);
+	return RC_OK;
+}
+
+/* ----- what a snapshot tells ----- */
+
+const rc_snapshot_info *
+rc_snapshot_about(const rc_snapshot *snapshot)
+{
+	return &snapshot->manifest->info;
+}
+
+const rc_traffic *
+rc_snapshot_traffic(const rc_snapshot *snapshot)
+{
+	return &snapshot->traffic;
+}
+
+/* A manifest begins as the master's answer does. */
+rc_status
+rc_snapshot_describe(const rc_snapshot *snapshot, rc_table_desc **desc, rc_error *err)
+{
+	const rc_manifest *manifest = snapshot->manifest;
+	size_t		kept = 0;
+
+	if (rc_descriptor_parse(snapshot->host, snapshot->limit, manifest->info.table, rc_buf_bytes(&manifest->message), desc, err) != RC_OK)
+		return err->status;
+	for (size_t i = 0; i < (*desc)->nfamilies; i++)
+		if (!snapshot->omits_refused || rc_snapshot_obstacle(&(*desc)->families[i]) == NULL)
+			((rc_family_desc *) (*desc)->families)[kept++] = (*desc)->families[i];
+	(*desc)->nfamilies = kept;
+	return RC_OK;
+}
+
+void
+rc_snapshot_omit_refused(rc_snapshot *snapshot)
+{
+	snapshot->omits_refused = true;
+}
+
+const rc_range *
+rc_snapshot_region(const rc_snapshot *snapshot, size_t region)
+{
+	return &RC_ITEMS(snapshot->manifest->regions, rc_storeregion)[region].range;
+}
+
+size_t
+rc_snapshot_find(const rc_snapshot *snapshot, rc_bytes key)
+{
+	size_t		low = 0;
+
+	for (size_t high = snapshot->manifest->info.nregions; high - low > 1;)
+	{
+		size_t		middle = (low + high) / 2;
+
+		if (rc_bytes_compare(rc_snapshot_region(snapshot, middle)->start, key) <= 0)
+			low = middle;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+void
+rc_snapshot_skim(rc_snapshot *snapshot, int patience)
+{
+	snapshot->skims = snapshot->omits_refused = true;
+	snapshot->until = rc_client_now(snapshot->config.storage) + patience;
+}
+
+bool
+rc_snapshot_overlooks(rc_snapshot *snapshot, rc_status status)
+{
+	bool		overlooks = snapshot->skims && status != RC_OK && status != RC_INTERRUPTED && status != RC_NO_MEMORY;
+
+	snapshot->has_overlooked |= overlooks;
+	return overlooks;
+}
+
+uint64_t
+rc_snapshot_serial(const rc_snapshot *snapshot)
+{
+	return snapshot->config.uses_cache && !snapshot->has_overlooked ? snapshot->manifest->serial : 0;
+}

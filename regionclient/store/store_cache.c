@@ -1,0 +1,261 @@
+/*
+ * store_cache.c
+ *		Keeps manifests, and the parts of store files that have no cells, between the statements of a session.
+ *
+ * A store file never changes under its name, so its parts are valid as long as the manifest that lists it.
+ * What nobody uses is dropped when the cache is full: first the parts that were used longest ago, then manifests.
+ */
+#include "store.h"
+
+#include "regionclient/base/core.h"
+
+#define CACHE_SIZE	((size_t) 64 * 1024 * 1024)
+
+struct rc_store_cache
+{
+	const rc_host *host;
+	rc_manifest *manifests;		/* The one that was used last is first. */
+	rc_part    *oldest;			/* Nobody uses the parts in this list. */
+	rc_part    *newest;
+	size_t		bytes;
+};
+
+rc_store_cache *
+rc_store_cache_of(rc_client *client)
+{
+	if (client->store_cache == NULL && (client->store_cache = rc_client_alloc(client, sizeof(rc_store_cache))) != NULL)
+		client->store_cache->host = &client->host;
+	return client->store_cache;
+}
+
+void
+rc_store_cache_free(rc_client *client)
+{
+	rc_store_cache *cache = client->store_cache;
+
+	while (cache != NULL && cache->manifests != NULL)
+		rc_manifest_forget(cache->manifests);
+	rc_client_free(client, cache);
+	client->store_cache = NULL;
+}
+
+/* ----- parts ----- */
+
+static size_t
+size_of_part(const rc_part *part)
+{
+	return sizeof(rc_part) + part->memory.cap + part->entries.cap;
+}
+
+static void
+leave_unused(rc_part *part)
+{
+	*(part->older != NULL ? &part->older->newer : &part->cache->oldest) = part->newer;
+	*(part->newer != NULL ? &part->newer->older : &part->cache->newest) = part->older;
+	part->older = part->newer = NULL;
+}
+
+static void
+free_part(rc_part *part)
+{
+	const rc_host *host = part->cache->host;
+
+	rc_buf_free(&part->memory);
+	rc_buf_free(&part->entries);
+	host->free(host->ctx, part);
+}
+
+/* A part that is in use lives on until it is released. */
+static void
+forget_part(rc_part *part)
+{
+	rc_part   **link = &part->owner->parts;
+
+	while (*link != part)
+		link = &(*link)->next;
+	*link = part->next;
+	part->owner = NULL;
+	part->cache->bytes -= size_of_part(part);
+	if (part->references > 0)
+		return;
+	leave_unused(part);
+	free_part(part);
+}
+
+/* The manifest that was used last stays, however large it is. */
+static void
+make_room(rc_store_cache *cache)
+{
+	while (cache->bytes > CACHE_SIZE)
+	{
+		rc_manifest *last = cache->manifests;
+
+		while (last != NULL && last->next != NULL)
+			last = last->next;
+		if (last != cache->manifests && (cache->oldest == NULL || last->references == 1))
+			rc_manifest_forget(last);
+		else if (cache->oldest != NULL)
+			forget_part(cache->oldest);
+		else
+			break;
+	}
+}
+
+rc_part *
+rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size)
+{
+	rc_part    *part = cache->host->alloc(cache->host->ctx, sizeof(rc_part));
+
+	if (part == NULL)
+		return NULL;
+	*part = (rc_part) {.cache = cache,.references = 1,.offset = offset,.memory.host = cache->host,.entries.host = cache->host};
+	if ((part->memory.data = cache->host->alloc(cache->host->ctx, size + 1)) != NULL)
+	{
+		part->memory.len = part->memory.cap = size;
+		return part;
+	}
+	free_part(part);
+	return NULL;
+}
+
+void
+rc_part_keep(rc_part *part, rc_storefile *owner)
+{
+	part->owner = owner;
+	part->next = owner->parts;
+	owner->parts = part;
+	part->cache->bytes += size_of_part(part);
+	make_room(part->cache);
+}
+
+rc_part *
+rc_part_find(const rc_storefile *owner, uint64_t offset)
+{
+	rc_part    *part = owner->parts;
+
+	while (part != NULL && part->offset != offset)
+		part = part->next;
+	if (part != NULL && part->references++ == 0)
+		leave_unused(part);
+	return part;
+}
+
+void
+rc_part_release(rc_part **holder)
+{
+	rc_part    *part = *holder;
+
+	*holder = NULL;
+	if (part == NULL || --part->references > 0)
+		return;
+	if (part->owner == NULL)
+	{
+		free_part(part);
+		return;
+	}
+	part->older = part->cache->newest;
+	*(part->older != NULL ? &part->older->newer : &part->cache->oldest) = part;
+	part->cache->newest = part;
+}
+
+void
+rc_parts_forget(rc_storefile *owner)
+{
+	while (owner->parts != NULL)
+		forget_part(owner->parts);
+}
+
+/* ----- manifests ----- */
+
+static size_t
+size_of_manifest(const rc_manifest *manifest)
+{
+	return sizeof(rc_manifest) + manifest->description.cap + manifest->message.cap + manifest->regions.cap + manifest->files.cap;
+}
+
+rc_manifest *
+rc_manifest_create(rc_store_cache *cache, const char *name)
+{
+	static uint64_t serial = 0;
+	rc_manifest *manifest = cache->host->alloc(cache->host->ctx, sizeof(rc_manifest) + strlen(name) + 1);
+	rc_buf		empty = {.host = cache->host};
+
+	if (manifest == NULL)
+		return NULL;
+	*manifest = (rc_manifest) {
+		.cache = cache,.references = 1,.serial = ++serial,.description = empty,.message = empty,.regions = empty,.files = empty
+	};
+	memcpy(manifest->name, name, strlen(name) + 1);
+	return manifest;
+}
+
+static void
+unlink_manifest(rc_manifest *manifest)
+{
+	rc_manifest **link = &manifest->cache->manifests;
+
+	while (*link != manifest)
+		link = &(*link)->next;
+	*link = manifest->next;
+}
+
+static void
+put_first(rc_manifest *manifest)
+{
+	manifest->next = manifest->cache->manifests;
+	manifest->cache->manifests = manifest;
+}
+
+rc_manifest *
+rc_manifest_find(rc_store_cache *cache, const char *name)
+{
+	rc_manifest *manifest = cache->manifests;
+
+	while (manifest != NULL && strcmp(manifest->name, name) != 0)
+		manifest = manifest->next;
+	if (manifest != NULL)
+	{
+		unlink_manifest(manifest);
+		put_first(manifest);
+	}
+	return manifest;
+}
+
+void
+rc_manifest_keep(rc_manifest *manifest)
+{
+	rc_manifest *other = rc_manifest_find(manifest->cache, manifest->name);
+
+	if (other != NULL)
+		rc_manifest_forget(other);
+	manifest->references++;
+	manifest->cache->bytes += size_of_manifest(manifest);
+	put_first(manifest);
+	make_room(manifest->cache);
+}
+
+void
+rc_manifest_forget(rc_manifest *manifest)
+{
+	unlink_manifest(manifest);
+	manifest->cache->bytes -= size_of_manifest(manifest);
+	rc_manifest_release(manifest);
+}
+
+void
+rc_manifest_release(rc_manifest *manifest)
+{
+	const rc_host *host;
+
+	if (manifest == NULL || --manifest->references > 0)
+		return;
+	host = manifest->cache->host;
+	for (size_t i = 0; i < RC_COUNT(manifest->files, rc_storefile); i++)
+		rc_parts_forget(&RC_ITEMS(manifest->files, rc_storefile)[i]);
+	rc_table_desc_free(manifest->desc);
+	rc_buf_free(&manifest->description);
+	rc_buf_free(&manifest->message);
+	rc_buf_free(&manifest->regions);
+	rc_buf_free(&manifest->files);
+	host->free(host->ctx, manifest);
+}

@@ -1,0 +1,61 @@
+/*
+ * fuzz_listing.c
+ *		The texts of a storage: pages of listings by WebHDFS and S3, credentials files, and URLs.
+ */
+#include "fuzz.h"
+
+#include "regionclient/storage/storage_parts.h"
+
+static void
+check_listing(rc_listing *listing, bool well_formed)
+{
+	const rc_file_entry *entries = RC_ITEMS(listing->entries, rc_file_entry);
+	bool		sorted = well_formed && rc_listing_sort(listing);
+
+	for (size_t i = 0; i < RC_COUNT(listing->entries, rc_file_entry); i++)
+		must(entries[i].name[0] != '\0' && strchr(entries[i].name, '/') == NULL && (!sorted || i == 0 || strcmp(entries[i - 1].name, entries[i].name) <= 0));
+	rc_listing_free(listing);
+}
+
+/* What goes into a header must not be able to end it. */
+static void
+check_keys(rc_bytes text)
+{
+	rc_buf		empty = {.host = &rc_host_standalone};
+	rc_s3_keys	keys = {false, empty, empty, empty};
+
+	if (rc_s3_keys_parse(&keys, text, "default"))
+		must(strcspn((const char *) keys.id.data, " \r\n") == keys.id.len &&
+			 (keys.session.len == 0 || strcspn((const char *) keys.session.data, " \r\n") == keys.session.len));
+	rc_s3_keys_free(&keys);
+}
+
+static void
+check_urls(const char *text)
+{
+	rc_storage_url url;
+	rc_origin	origin;
+	const char *rest;
+
+	if (rc_url_parse_storage(text, &url) == NULL)
+		must(url.path.len == 0 || (url.path.data[0] == '/' && url.path.data[url.path.len - 1] != '/'));
+	if (rc_url_parse_origin(text, &origin, &rest) == NULL)
+		must(origin.port > 0 && strpbrk(origin.host, "@/\\?# ") == NULL && (rest[0] == '\0' || rest[0] == '/'));
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	rc_bytes	text = rc_bytes_of(data, size);
+	rc_buf		buffer = {.host = &rc_host_standalone};
+	rc_listing	listing = {.entries = buffer};
+
+	check_listing(&listing, rc_listing_webhdfs(&listing, text, &buffer));
+	check_listing(&listing, rc_listing_s3(&listing, text, rc_bytes_cstr("p/"), &buffer));
+	check_keys(text);
+	rc_buf_reset(&buffer);
+	rc_text_append_bytes(&buffer, text);
+	check_urls((const char *) buffer.data);
+	rc_buf_free(&buffer);
+	return 0;
+}

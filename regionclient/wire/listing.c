@@ -1,0 +1,220 @@
+/*
+ * listing.c
+ *		Pages of listings -> entries of a directory.
+ *
+ * A page must say whether it is the last, so that a listing never ends early without an error.
+ * Upstream: LISTSTATUS_BATCH of the WebHDFS REST API; ListObjectsV2 of Amazon S3.
+ */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE				/* timegm */
+#endif
+#include "listing.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "markup.h"
+
+bool
+rc_listing_add(rc_listing *listing, rc_bytes name, rc_file_entry entry)
+{
+	const rc_host *host = listing->entries.host;
+	char	   *copy;
+
+	if (name.len == 0 || memchr(name.data, '/', name.len) != NULL || memchr(name.data, '\0', name.len) != NULL)
+		return false;
+	if (rc_buf_reserve(&listing->entries, sizeof(entry)) == NULL || (copy = host->alloc(host->ctx, name.len + 1)) == NULL)
+	{
+		listing->entries.failed = true;
+		return true;
+	}
+	memcpy(copy, name.data, name.len);
+	copy[name.len] = '\0';
+	if (entry.is_directory)
+		entry = (rc_file_entry) {.is_directory = true};
+	entry.name = copy;
+	rc_buf_put(&listing->entries, &entry, sizeof(entry));
+	listing->bytes += sizeof(entry) + name.len + 1;
+	return true;
+}
+
+/* In S3 a file and a directory may have the same name. */
+static int
+compare_entries(const void *a, const void *b)
+{
+	const rc_file_entry *x = a;
+	const rc_file_entry *y = b;
+	int			cmp = strcmp(x->name, y->name);
+
+	return cmp != 0 ? cmp : x->is_directory - y->is_directory;
+}
+
+bool
+rc_listing_sort(rc_listing *listing)
+{
+	rc_file_entry *entries = RC_ITEMS(listing->entries, rc_file_entry);
+	size_t		n = RC_COUNT(listing->entries, rc_file_entry);
+
+	if (n > 0)
+		qsort(entries, n, sizeof(rc_file_entry), compare_entries);
+	for (size_t i = 1; i < n; i++)
+		if (compare_entries(&entries[i - 1], &entries[i]) == 0)
+			return false;
+	return true;
+}
+
+void
+rc_listing_free(rc_listing *listing)
+{
+	const rc_host *host = listing->entries.host;
+
+	for (size_t i = 0; i < RC_COUNT(listing->entries, rc_file_entry); i++)
+		host->free(host->ctx, (char *) RC_ITEMS(listing->entries, rc_file_entry)[i].name);
+	rc_buf_free(&listing->entries);
+}
+
+static bool
+is_text(rc_bytes bytes, const char *text)
+{
+	return rc_bytes_equal(bytes, rc_bytes_cstr(text));
+}
+
+/* ----- WebHDFS ----- */
+
+static bool
+find_number(rc_bytes object, const char *path, uint64_t *number)
+{
+	rc_bytes	value;
+
+	return rc_json_find(object, path, &value) && rc_text_number(value, number);
+}
+
+bool
+rc_listing_webhdfs_status(rc_bytes status, rc_file_entry *entry)
+{
+	rc_bytes	type;
+	uint64_t	modified;
+
+	if (!rc_json_find(status, "type", &type) || !find_number(status, "length", &entry->size) ||
+		!find_number(status, "modificationTime", &modified))
+		return false;
+	entry->is_directory = is_text(type, "\"DIRECTORY\"");
+	entry->modified = (int64_t) modified;
+	return true;
+}
+
+bool
+rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
+{
+	rc_bytes	value;
+	rc_reader	items;
+	uint64_t	remaining;
+
+	rc_buf_reset(next);
+	if (!rc_json_find(page, "DirectoryListing", &page) || !find_number(page, "remainingEntries", &remaining) ||
+		!rc_json_find(page, "partialListing.FileStatuses.FileStatus", &value) || !rc_json_items(value, &items))
+		return false;
+	while (rc_json_next_item(&items, &value))
+	{
+		rc_file_entry entry;
+		rc_bytes	name;
+
+		rc_buf_reset(next);
+		if (!rc_listing_webhdfs_status(value, &entry) || !rc_json_find(value, "pathSuffix", &name) || !rc_json_string(name, next))
+			return false;
+		listing->entries.failed |= next->failed;
+		if (!rc_listing_add(listing, rc_buf_bytes(next), entry))
+			return false;
+	}
+	if (remaining == 0)
+		next->len = 0;
+	return !items.failed && (remaining == 0 || next->len > 0);
+}
+
+/* ----- S3 ----- */
+
+/* Reads a time of the form 2026-12-31T23:59:59[.999]Z. */
+static bool
+parse_time(rc_bytes text, int64_t *ms)
+{
+	static const uint8_t starts[] = {0, 5, 8, 11, 14, 17, 20};
+	uint64_t	parts[7] = {0};
+	struct tm	time;
+
+	if (text.len < 20 || text.data[text.len - 1] != 'Z')
+		return false;
+	for (size_t i = 0; i < 6; i++)
+		if (!rc_text_number(rc_bytes_of(text.data + starts[i], (size_t) (starts[i + 1] - starts[i] - 1)), &parts[i]))
+			return false;
+	for (size_t i = starts[6]; i < starts[6] + 3u; i++)
+		parts[6] = parts[6] * 10 + (i + 1 < text.len ? (uint64_t) (text.data[i] - '0') % 10 : 0);
+	time = (struct tm) {
+		.tm_year = (int) parts[0] - 1900,.tm_mon = (int) parts[1] - 1,.tm_mday = (int) parts[2],
+		.tm_hour = (int) parts[3],.tm_min = (int) parts[4],.tm_sec = (int) parts[5]
+	};
+	*ms = (int64_t) timegm(&time) * 1000 + (int64_t) parts[6];
+	return true;
+}
+
+/* Undoes encoding-type=url in place.  It writes a blank as "+". */
+static bool
+decode_key(rc_buf *key)
+{
+	size_t		len = 0;
+
+	for (size_t i = 0; i < key->len; i++)
+	{
+		uint8_t		c = key->data[i];
+
+		if (c == '%' && (key->len - i < 3 || rc_text_hex_digit(key->data[i + 1]) < 0 || rc_text_hex_digit(key->data[i + 2]) < 0))
+			return false;
+		key->data[len++] = c == '+' ? ' ' : c != '%' ? c : (uint8_t) (rc_text_hex_digit(key->data[i + 1]) << 4 | rc_text_hex_digit(key->data[i + 2]));
+		i += c == '%' ? 2 : 0;
+	}
+	key->len = len;
+	return true;
+}
+
+/* Adds an element Contents or CommonPrefixes.  `key` is only a buffer. */
+static bool
+add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encoded, rc_bytes prefix, rc_buf *key)
+{
+	rc_file_entry entry = {.is_directory = is_directory};
+	rc_bytes	text;
+
+	rc_buf_reset(key);
+	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_text(text, key) || (encoded && !decode_key(key)))
+		return false;
+	listing->entries.failed |= key->failed;
+	if (key->len == 0 || key->len < prefix.len + is_directory || !rc_bytes_equal(rc_bytes_of(key->data, prefix.len), prefix) ||
+		(is_directory && key->data[key->len - 1] != '/'))
+		return false;
+	if (!is_directory && !(rc_xml_find(element, "Size", &text) && rc_text_number(text, &entry.size) &&
+						   rc_xml_find(element, "LastModified", &text) && parse_time(text, &entry.modified)))
+		return false;
+	text = rc_bytes_of(key->data + prefix.len, key->len - prefix.len - is_directory);
+	/* Hadoop marks a directory by an object whose key is the prefix itself. */
+	return text.len == 0 || rc_listing_add(listing, text, entry);
+}
+
+bool
+rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next)
+{
+	rc_bytes	truncated;
+	rc_bytes	name;
+	rc_bytes	content;
+	rc_reader	r;
+	bool		encoded;
+
+	if (!rc_xml_find(page, "ListBucketResult", &page) || !rc_xml_find(page, "IsTruncated", &truncated))
+		return false;
+	encoded = rc_xml_find(page, "EncodingType", &content) && is_text(content, "url");
+	for (rc_reader_init(&r, page); rc_xml_next(&r, &name, &content);)
+		if ((is_text(name, "Contents") || is_text(name, "CommonPrefixes")) &&
+			!add_object(listing, content, !is_text(name, "Contents"), encoded, prefix, next))
+			return false;
+	rc_buf_reset(next);
+	if (!is_text(truncated, "true"))
+		return !r.failed && is_text(truncated, "false");
+	return !r.failed && rc_xml_find(page, "NextContinuationToken", &content) && rc_xml_text(content, next) && next->len > 0;
+}

@@ -1,0 +1,33 @@
+/*
+ * listing.h
+ *		The entries of a directory, and the pages in which WebHDFS and S3 send them.
+ */
+#ifndef RC_LISTING_H
+#define RC_LISTING_H
+
+#include "regionclient/base/bytes.h"
+
+typedef struct rc_listing
+{
+	rc_buf		entries;		/* These are rc_file_entry, which own their names.  It has `failed` without memory. */
+	size_t		bytes;			/* The entries and names take so much memory. */
+} rc_listing;
+
+/* Adds an entry with a copy of the name.  It returns false if that is empty, or has a slash or a zero byte. */
+extern bool rc_listing_add(rc_listing *listing, rc_bytes name, rc_file_entry entry);
+
+/* Sorts the entries.  It returns false if one is there twice. */
+extern bool rc_listing_sort(rc_listing *listing);
+extern void rc_listing_free(rc_listing *listing);
+
+/*
+ * These add the entries of a page, and return false if it is malformed.  *next is what to ask the next
+ * page by, and is empty after the last.  Keys of S3 must begin with the prefix, which is left out.
+ */
+extern bool rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next);
+extern bool rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next);
+
+/* Reads a FileStatus of WebHDFS, except for its name. */
+extern bool rc_listing_webhdfs_status(rc_bytes status, rc_file_entry *entry);
+
+#endif							/* RC_LISTING_H */

@@ -1,0 +1,204 @@
+#!/usr/bin/env python3
+"""Serves a directory as S3 and as WebHDFS on loopback, with the faults and delays that real servers cannot be made to have.
+
+usage: fake_storage.py DIRECTORY [CERTIFICATE KEY]
+
+It prints its port, and ends when its standard input does.  It only reads, takes any bucket for the directory, checks
+no credentials, and answers requests to a proxy itself.  Each line of standard input is answered by one line:
+
+    fault KIND COUNT PATTERN    the next COUNT requests that match the regular expression get the fault
+    delay MS                    every request waits so long before its response
+    datanode URL                WebHDFS redirects to this server
+    heal                        ends all faults
+    log                         prints the requests since the last time, separated by tabs
+"""
+
+import json
+import re
+import socket
+import ssl
+import sys
+import threading
+import time
+from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from urllib.parse import parse_qs, unquote, urlsplit
+
+NAMENODE = '/webhdfs/v1'
+DATANODE = '/datanode/v1'
+
+
+@dataclass
+class Fault:
+    kind: str
+    count: int
+    pattern: str
+
+
+@dataclass
+class State:
+    root: Path
+    datanode: str = ''
+    delay: float = 0
+    faults: list[Fault] = field(default_factory=list)
+    log: list[str] = field(default_factory=list)
+    lock: threading.Lock = field(default_factory=threading.Lock)
+
+    def take_fault(self, request: str) -> str:
+        with self.lock:
+            self.log.append(request)
+            for fault in self.faults:
+                if fault.count > 0 and re.search(fault.pattern, request):
+                    fault.count -= 1
+                    return fault.kind
+        return ''
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = 'HTTP/1.1'
+    disable_nagle_algorithm = True
+    state: State
+    fault = ''
+    is_hdfs = False
+
+    def log_message(self, format: str, *args: object) -> None:
+        pass
+
+    def reply(self, code: int, body: str = '', headers: dict[str, str] | None = None) -> None:
+        self.send_response(code)
+        for name, value in {'Content-Length': str(len(body.encode())), **(headers or {})}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def refuse(self, code: int, exception: str, s3_code: str, message: str) -> None:
+        if self.is_hdfs:
+            self.reply(code, json.dumps({'RemoteException': {'exception': exception, 'message': message}}))
+        else:
+            self.reply(code, f'<?xml version="1.0"?><Error><Code>{s3_code}</Code><Message>{message}</Message></Error>')
+
+    def plays_fault(self) -> bool:
+        """Plays the faults that need no file."""
+        if self.fault == 'silent':
+            self.rfile.read(1)
+        elif self.fault == 'garbage':
+            self.wfile.write(b'\x00\xffnot HTTP\r\n\r\n')
+        elif self.fault == 'page':
+            self.reply(200, '<html>Please log in.</html>')
+        elif self.fault == 'standby':
+            self.refuse(403, 'StandbyException', 'SlowDown', 'Operation category READ is not supported in state standby')
+        elif self.fault == 'denied':
+            self.refuse(403, 'AccessControlException', 'AccessDenied', 'Permission denied')
+        elif self.fault == 'echo':
+            self.refuse(400, 'SecurityException', 'InvalidToken', f'{self.headers["x-amz-security-token"]} {self.headers["Authorization"]}')
+        elif self.fault.isdigit():
+            self.reply(int(self.fault))
+        elif self.fault != 'reset':
+            return False
+        self.close_connection = True
+        return True
+
+    def send_bytes(self, file: Path, start: int, length: int) -> None:
+        about = file.stat()
+        if self.fault == 'whole':
+            start, length = 0, about.st_size
+        length = {'short': (length + 1) // 2, 'empty': 0}.get(self.fault, length)
+        self.send_response(200 if self.is_hdfs or self.fault == 'whole' else 206)
+        self.send_header('Content-Length', str(length))
+        if not self.is_hdfs:
+            self.send_header('Content-Range', f'bytes {start}-{start + length - 1}/{about.st_size}')
+            self.send_header('ETag', f'"{about.st_ino}-{about.st_mtime_ns + (self.fault == "replaced")}"')
+        self.end_headers()
+        self.close_connection = self.is_hdfs or self.fault in ('cut', 'stall')
+        with file.open('rb') as source:
+            if self.fault.startswith('from='):
+                source.seek(int(self.fault.removeprefix('from=')))
+                self.wfile.write(source.read(length).ljust(length, b'\0'))
+            elif self.fault == 'flip':
+                source.seek(start)
+                self.wfile.write(bytes(byte ^ (i % 997 == 500) for i, byte in enumerate(source.read(length))))
+            elif sent := length // 2 if self.fault in ('cut', 'stall') else length:
+                self.connection.sendfile(source, start, sent)
+        if self.fault == 'stall':
+            self.rfile.read(1)
+
+    def serve_s3(self, file: Path) -> None:
+        first, last = (int(number) for number in re.findall(r'\d+', self.headers['Range']))
+        size = file.stat().st_size
+        if first >= size:
+            self.refuse(416, '', 'InvalidRange', 'The requested range is not satisfiable')
+        else:
+            self.send_bytes(file, first, min(last + 1, size) - first)
+
+    def serve_hdfs(self, file: Path, path: str, query: str) -> None:
+        parameters = {name: values[0] for name, values in parse_qs(query).items()}
+        about = file.stat()
+        offset = int(parameters.get('offset', 0))
+        if parameters['op'] == 'GETFILESTATUS':
+            status = {'type': 'FILE', 'length': about.st_size, 'modificationTime': about.st_mtime_ns // 1000, 'fileId': about.st_ino}
+            self.reply(200, json.dumps({'FileStatus': status}))
+        elif offset >= about.st_size > 0:
+            self.refuse(403, 'IOException', '', f'Offset={offset} out of the range [0, {about.st_size})')
+        elif path.startswith(NAMENODE) or self.fault == 'redirect':
+            self.reply(307, headers={'Location': f'{self.state.datanode}{DATANODE}{path.split("/v1", 1)[1]}?{query}'})
+        else:
+            self.send_bytes(file, offset, min(int(parameters['length']), about.st_size - offset))
+
+    def do_GET(self) -> None:
+        url = urlsplit(self.path)
+        self.is_hdfs = url.path.startswith((NAMENODE, DATANODE))
+        self.fault = self.state.take_fault(' '.join([self.path, *(self.headers[name] or '' for name in ('Range', 'Authorization'))]))
+        time.sleep(self.state.delay)
+        if self.plays_fault():
+            return
+        file = self.state.root / unquote(url.path.split('/', 3 if self.is_hdfs else 2)[-1])
+        if '..' in file.parts or not file.is_relative_to(self.state.root) or not file.is_file():
+            self.refuse(404, 'FileNotFoundException', 'NoSuchKey', 'File does not exist')
+        elif self.is_hdfs:
+            self.serve_hdfs(file, url.path, url.query)
+        else:
+            self.serve_s3(file)
+
+
+class Server(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def handle_error(self, request: socket.socket | tuple[bytes, socket.socket], client_address: object) -> None:
+        """Clients close connections whenever they no longer need a response."""
+        if not isinstance(sys.exc_info()[1], OSError):
+            super().handle_error(request, ('127.0.0.1', 0))
+
+
+def obey(state: State, words: list[str]) -> str:
+    with state.lock:
+        if words[0] == 'fault':
+            state.faults.append(Fault(words[1], int(words[2]), words[3]))
+        elif words[0] == 'delay':
+            state.delay = float(words[1]) / 1000
+        elif words[0] == 'datanode':
+            state.datanode = words[1]
+        elif words[0] == 'heal':
+            state.faults.clear()
+        else:
+            log, state.log = state.log, []
+            return '\t'.join(log)
+    return ''
+
+
+def main() -> None:
+    server = Server(('127.0.0.1', 0), Handler)
+    Handler.state = State(Path(sys.argv[1]).resolve(), f'http://127.0.0.1:{server.server_port}')
+    if len(sys.argv) > 2:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(sys.argv[2], sys.argv[3])
+        server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        Handler.state.datanode = f'https://127.0.0.1:{server.server_port}'
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    print(server.server_port, flush=True)
+    for line in sys.stdin:
+        print(obey(Handler.state, line.rstrip('\n').split(' ', 3)), flush=True)
+
+
+if __name__ == '__main__':
+    main()
