@@ -48,7 +48,11 @@ bench_main() {
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
     if [ "${1:-}" = --tpch ]; then bench_tpch "${@:2}"; fi
-    case ${1:-} in --mirror | --snapshot | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
+    if [ "${1:-}" = --storage ]; then
+        HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage up
+        eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
+    fi
+    case ${1:-} in --mirror | --snapshot | --storage | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
 }
 
