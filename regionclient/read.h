@@ -127,6 +127,10 @@ typedef struct rc_read
 	bool		(*accept) (void *ctx, const rc_row *row);
 	void	   *accept_ctx;
 
+	/* If this returns false for a cell, a snapshot gives its reference in place of a value in a MOB file.  It may be NULL. */
+	bool		(*uses_value) (const void *ctx, const rc_cell *cell);
+	const void *uses_value_ctx;
+
 	/*
 	 * Several regions are read at a time, at most scan_concurrency (at least 1)
 	 * on a server, while fewer than scan_window bytes of rows wait for their

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Serves a directory as S3 and as WebHDFS on loopback, with the faults and delays that real servers cannot be made to have.
+"""Serves a directory as S3 and as WebHDFS on loopback, with faults and delays that real servers cannot give.
 
 usage: fake_storage.py DIRECTORY [CERTIFICATE KEY]
 
@@ -87,11 +87,12 @@ class Handler(BaseHTTPRequestHandler):
         elif self.fault == 'page':
             self.reply(200, '<html>Please log in.</html>')
         elif self.fault == 'standby':
-            self.refuse(403, 'StandbyException', 'SlowDown', 'Operation category READ is not supported in state standby')
+            self.refuse(403, 'StandbyException', 'SlowDown', 'READ is not supported in state standby')
         elif self.fault == 'denied':
             self.refuse(403, 'AccessControlException', 'AccessDenied', 'Permission denied')
         elif self.fault == 'echo':
-            self.refuse(400, 'SecurityException', 'InvalidToken', f'{self.headers["x-amz-security-token"]} {self.headers["Authorization"]}')
+            secrets = f'{self.headers["x-amz-security-token"]} {self.headers["Authorization"]}'
+            self.refuse(400, 'SecurityException', 'InvalidToken', secrets)
         elif self.fault.isdigit():
             self.reply(int(self.fault))
         elif self.fault != 'reset':
@@ -136,7 +137,7 @@ class Handler(BaseHTTPRequestHandler):
         about = file.stat()
         offset = int(parameters.get('offset', 0))
         if parameters['op'] == 'GETFILESTATUS':
-            status = {'type': 'FILE', 'length': about.st_size, 'modificationTime': about.st_mtime_ns // 1000, 'fileId': about.st_ino}
+            status = {'type': 'FILE', 'length': about.st_size, 'modificationTime': about.st_mtime_ns // 1000}
             self.reply(200, json.dumps({'FileStatus': status}))
         elif offset >= about.st_size > 0:
             self.refuse(403, 'IOException', '', f'Offset={offset} out of the range [0, {about.st_size})')
@@ -148,7 +149,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         url = urlsplit(self.path)
         self.is_hdfs = url.path.startswith((NAMENODE, DATANODE))
-        self.fault = self.state.take_fault(' '.join([self.path, *(self.headers[name] or '' for name in ('Range', 'Authorization'))]))
+        headers = [self.headers[name] or '' for name in ('Range', 'Authorization')]
+        self.fault = self.state.take_fault(' '.join([self.path, *headers]))
         time.sleep(self.state.delay)
         if self.plays_fault():
             return

@@ -333,16 +333,21 @@ open_snapshot(HtableImport *import, Oid serverid)
 	return htable_snapshot_connect(serverid, GetUserId(), import->snapshot, false);
 }
 
-/* A family that only HBase reads must not keep the others out. */
+/* A family that only HBase reads must not keep the others out.  If there are none, the sample fails. */
 static void
 omit_refused_families(HtableImport *import, const char *table_name)
 {
 	rc_table_desc *desc = htable_master_describe_if_allowed(import->connection, table_name);
+	bool		has_others = false;
 
+	for (size_t i = 0; i < desc->nfamilies; i++)
+		has_others |= rc_snapshot_obstacle(&desc->families[i]) == NULL;
+	if (has_others)
+		rc_snapshot_omit_refused(rc_client_snapshot(htable_session_client(import->connection)));
 	PG_TRY();
 	{
 		for (const rc_family_desc *family = desc->families; family < desc->families + desc->nfamilies; family++)
-			if (rc_snapshot_obstacle(family) != NULL)
+			if (has_others && rc_snapshot_obstacle(family) != NULL)
 				htable_import_skip(psprintf("column family \"%s\"", htable_show_bytes((const char *) family->name.data, family->name.len)),
 								   psprintf("it has %s, which only HBase reads", rc_snapshot_obstacle(family)));
 	}
@@ -351,7 +356,6 @@ omit_refused_families(HtableImport *import, const char *table_name)
 		rc_table_desc_free(desc);
 	}
 	PG_END_TRY();
-	rc_snapshot_omit_refused(rc_client_snapshot(htable_session_client(import->connection)));
 }
 
 static void

@@ -36,7 +36,7 @@ typedef struct HtableCapabilities
 
 	Cost		call_cost;		/* A lookup costs one call, and key_cost for each key. */
 	Cost		key_cost;
-	Cost		list_key_cost;	/* Each further key of a list costs this. */
+	Cost		list_key_cost;	/* Each further key of a list, and each salt bucket, costs this. */
 	Cost		row_read_cost;	/* The source finds a row, and walks over its cells. */
 	Cost		cell_read_cost;
 	Cost		cell_send_cost; /* The wanted cells are sent and received. */

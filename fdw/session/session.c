@@ -70,6 +70,7 @@ struct HtableConnection
 	rc_client  *client;
 	HtableConnection *storage;	/* The client reads the files of this one, unless it is NULL. */
 	TimestampTz statement;		/* start of the one whose deadline the client has */
+	TimestampTz timeout;		/* Its statement_timeout ends then, or this is 0. */
 	List	   *families;		/* tablefamilies.c's */
 	struct HtableTableSizes *sizes; /* sizes.c's */
 	struct HtableRights *rights;	/* rights.c's */
@@ -347,7 +348,7 @@ htable_session_sibling(const HtableConnection *of, HtableConnection *after)
 {
 	HtableConnection *connection = after ? after->next : connections;
 
-	while (connection != NULL && connection->serverid != of->serverid)
+	while (connection != NULL && (connection->serverid != of->serverid || connection->options->storage != NULL))
 		connection = connection->next;
 	return connection;
 }
@@ -465,10 +466,13 @@ void
 htable_session_set_deadline(HtableConnection *connection)
 {
 	TimestampTz statement = GetCurrentStatementStartTimestamp();
+	TimestampTz timeout = get_timeout_active(STATEMENT_TIMEOUT) ? get_timeout_finish_time(STATEMENT_TIMEOUT) : 0;
 
-	if (likely(connection->statement == statement))
+	/* The statements of one query string have the same start, but each has its own timeout. */
+	if (likely(connection->statement == statement && connection->timeout == timeout))
 		return;
 	connection->statement = statement;
+	connection->timeout = timeout;
 	rc_client_set_deadline(connection->client, statement_deadline(connection));
 	if (connection->storage != NULL)
 		htable_session_set_deadline(connection->storage);

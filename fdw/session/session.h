@@ -151,7 +151,7 @@ extern void htable_session_release(HtableConnection *connection);
 /* Acquires the connection of a server that a function names.  It raises 42704, or 42501 without USAGE. */
 extern HtableConnection *htable_session_acquire_by_name(const char *server_name);
 
-/* Returns the session's next connection to the same server, or NULL.  With `after` NULL it returns the first. */
+/* Returns the session's next connection to the same server's cluster, or NULL.  With `after` NULL it returns the first. */
 extern HtableConnection *htable_session_sibling(const HtableConnection *of, HtableConnection *after);
 extern const HtableServerOptions *htable_session_options(const HtableConnection *connection);
 

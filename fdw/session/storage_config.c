@@ -6,6 +6,8 @@
  */
 #include "session.h"
 
+#include "mb/pg_wchar.h"
+
 /* Raises 58P01 if the file is not there. */
 static const struct rc_http_library *
 load_library(void)
@@ -26,9 +28,11 @@ rc_storage_config *
 htable_storage_config(const HtableServerOptions *options)
 {
 	rc_storage_config *config = palloc(sizeof(rc_storage_config));
+	bool		remote = htable_storage_kind(options->storage) != RC_STORAGE_LOCAL;
 
 	*config = (rc_storage_config) {
-		.url = options->storage,
+		/* HDFS and S3 have their names in UTF-8. */
+		.url = remote ? pg_server_to_any(options->storage, (int) strlen(options->storage), PG_UTF8) : options->storage,
 		.endpoint = options->endpoint,
 		.region = options->region,
 		.credentials_file = options->credentials_file,
@@ -37,7 +41,7 @@ htable_storage_config(const HtableServerOptions *options)
 		.tls_ca = options->tls_ca,
 		.tls_cert = options->tls_cert,
 		.tls_key = options->tls_key,
-		.http = htable_storage_kind(options->storage) != RC_STORAGE_LOCAL ? load_library() : NULL
+		.http = remote ? load_library() : NULL
 	};
 	return config;
 }

@@ -13,6 +13,8 @@
 #include "utils/builtins.h"
 #include "utils/float.h"
 
+#include "fdw/decode/shape_row.h"
+
 /* ---- the connection ---- */
 
 static rc_snapshot *
@@ -235,6 +237,34 @@ snapshot_serial(HtableConnection *connection)
 
 /* ---- scans ---- */
 
+static bool
+decodes_value(const void *arg, const rc_cell *cell)
+{
+	const HtableDecoder *decoder = arg;
+
+	if (decoder->mapping->options->shape != HTABLE_SHAPE_CELLS)
+		return decoder->nmaps > 0 || htable_shape_find(decoder, cell, 0) >= 0;
+	for (int i = 0; i < decoder->nwanted; i++)
+		if (decoder->wanted[i].column->kind == HTABLE_COLUMN_VALUE)
+			return true;
+	return false;
+}
+
+/* A value in a MOB file is spared where only the scan's own decoder sees the cells, and does not decode that one. */
+static bool
+snapshot_open(HtableSource *source, HtableRequest *request)
+{
+	const HtableScanDesc *desc = source->desc;
+
+	if (htable_enable_projection && request->conds == NIL && htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER) == NIL &&
+		htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NIL)
+	{
+		request->read.uses_value = decodes_value;
+		request->read.uses_value_ctx = desc->decoder;
+	}
+	return htable_fetch_source_open(source, request);
+}
+
 static void
 snapshot_count(HtableSource *source, rc_scanner_stats *stats)
 {
@@ -271,7 +301,7 @@ snapshot_explain(HtableSource *source, HtableExplainPart part, const HtableCount
 
 const HtableSourceMethods htable_snapshot_source = {
 	.scan = {
-		sizeof(HtableFetchSource),.open = htable_fetch_source_open,.next = htable_fetch_source_next,
+		sizeof(HtableFetchSource),.open = snapshot_open,.next = htable_fetch_source_next,
 		.close = htable_fetch_source_close,.count = snapshot_count,.explain = snapshot_explain
 	},
 	.connect = snapshot_connect,

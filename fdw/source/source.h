@@ -261,7 +261,10 @@ typedef struct HtableSourceMethods
 	HtableRangeEstimate (*estimate) (HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range,
 									 int most_regions, int parts);
 
-	/* It also has these, which work as rc_snapshot_skim and rc_snapshot_serial do. */
+	/*
+	 * It also has these.  The first makes the connection fit only for estimates, which pass over failures and wait so
+	 * many ms at most.  The second returns a number that stays the same while the data does, or 0 after such a failure.
+	 */
 	void		(*skim) (HtableConnection *connection, int patience);
 	uint64		(*serial) (HtableConnection *connection);
 } HtableSourceMethods;
@@ -269,7 +272,7 @@ typedef struct HtableSourceMethods
 extern const HtableSourceMethods htable_server_source, htable_snapshot_source;
 extern const HtableSourceMethods *htable_source_methods(const HtableMapping *mapping);
 
-/* Opens a snapshot as it is now.  The session keeps only the connection to its storage.  The flag is rc_snapshot_config's. */
+/* Opens a snapshot as it is now.  The session keeps only the connection to its storage.  The flag means row_ttl. */
 extern HtableConnection *htable_snapshot_connect(Oid serverid, Oid userid, const char *name, bool rows_expire);
 
 /* ---- fetch.c: the rows of a read, from a scanner of the client ---- */

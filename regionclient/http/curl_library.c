@@ -13,11 +13,17 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* The epoll set takes one descriptor, and libcurl a pair for curl_multi_wakeup. */
-#define OWN_DESCRIPTORS		3
-
 /* So many connections stay open without a request. */
 #define IDLE_CONNECTIONS	8
+
+/*
+ * The epoll set takes one descriptor, and libcurl a pair for curl_multi_wakeup.  libcurl does not report the closing of
+ * a socket that has never connected.  So sockets are not counted one by one: each call counts as one, beside the idle ones.
+ */
+#define OWN_DESCRIPTORS		(3 + IDLE_CONNECTIONS)
+
+/* A proxy's URL without a port has that of HTTP, and not libcurl's default. */
+#define DEFAULT_PROXY_PORT	80
 
 /* So many bytes are taken from a socket at a time, at most. */
 #define RECEIVE_SIZE		(256 * 1024)
@@ -44,7 +50,6 @@ struct rc_http_call
 	struct curl_slist *addresses;
 	const rc_http_callbacks *callbacks;
 	void	   *ctx;
-	bool		lacks_descriptor;
 	char		reason[CURL_ERROR_SIZE];
 };
 
@@ -53,26 +58,9 @@ struct rc_http_call
 static curl_socket_t
 open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
-	rc_http_call *call = arg;
-	rc_client  *client = call->http->client;
-	int			fd;
-
+	(void) arg;
 	(void) purpose;
-	if ((call->lacks_descriptor = !rc_client_fd_acquire(client, false)))
-		return CURL_SOCKET_BAD;
-	fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-	if (fd < 0)
-		client->host.fd_release(client->host.ctx);
-	return fd;
-}
-
-static int
-close_socket(void *arg, curl_socket_t fd)
-{
-	const rc_client *client = arg;
-
-	client->host.fd_release(client->host.ctx);
-	return close(fd);
+	return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
 static int
@@ -185,15 +173,13 @@ set_others(rc_http_call *call, const rc_http_request *request)
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long) CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long) CURL_SSLVERSION_TLSv1_2);
+	curl_easy_setopt(easy, CURLOPT_PROXYPORT, (long) DEFAULT_PROXY_PORT);
 	curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long) call->http->client->config.connect_timeout);
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, call->headers);
 	curl_easy_setopt(easy, CURLOPT_RESOLVE, call->addresses);
 	curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
-	curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, call);
-	curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
-	curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, call->http->client);
 	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
 	curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
@@ -220,6 +206,7 @@ end_call(rc_http *http, rc_http_call *call)
 	curl_slist_free_all(call->headers);
 	curl_slist_free_all(call->addresses);
 	rc_client_free(http->client, call);
+	http->client->host.fd_release(http->client->host.ctx);
 }
 
 static rc_status
@@ -229,6 +216,11 @@ begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, r
 
 	if (new == NULL)
 		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	if (!rc_client_fd_acquire(http->client, false))
+	{
+		rc_client_free(http->client, new);
+		return rc_error_set(err, RC_NO_DESCRIPTORS, "too many open files");
+	}
 	*new = (rc_http_call) {.http = http,.easy = curl_easy_init(),.callbacks = request->callbacks,.ctx = request->ctx};
 	if (new->easy != NULL && make_lists(new, request) && set_strings(new, request))
 	{
@@ -244,7 +236,7 @@ begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, r
 }
 
 static rc_status
-status_of(const rc_http_call *call, CURLcode code)
+status_of(CURLcode code)
 {
 	switch (code)
 	{
@@ -257,7 +249,7 @@ status_of(const rc_http_call *call, CURLcode code)
 		case CURLE_COULDNT_CONNECT:
 		case CURLE_OPERATION_TIMEDOUT:
 		case CURLE_SSL_CONNECT_ERROR:
-			return call->lacks_descriptor ? RC_NO_DESCRIPTORS : RC_CONNECT_FAILED;
+			return RC_CONNECT_FAILED;
 		case CURLE_PEER_FAILED_VERIFICATION:
 		case CURLE_SSL_CACERT_BADFILE:
 		case CURLE_SSL_CERTPROBLEM:
@@ -285,7 +277,7 @@ report_finished(rc_http *http)
 
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private);
 		call = (rc_http_call *) private;
-		call->callbacks->done(call->ctx, status_of(call, code), call->reason[0] != '\0' ? call->reason : curl_easy_strerror(code));
+		call->callbacks->done(call->ctx, status_of(code), call->reason[0] != '\0' ? call->reason : curl_easy_strerror(code));
 	}
 }
 

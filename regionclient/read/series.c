@@ -156,6 +156,7 @@ step_in_files(rc_series *series, const rc_row **row, rc_error *err)
 			return RC_OK;
 		}
 	}
+	rc_storescan_rest(series->files);
 	*row = NULL;
 	return RC_OK;
 }

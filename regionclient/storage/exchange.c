@@ -302,9 +302,13 @@ begin_call(rc_transfer *transfer, const rc_buf *url, const rc_buf *addresses, rc
 		return rc_storage_no_memory(err);
 	if (storage->http == NULL && storage->config.http->open(storage->client, &storage->config, &storage->http, err) != RC_OK)
 		return err->status;
-	if (storage->config.http->begin(storage->http, &request, &exchange->call, err) != RC_OK)
-		return err->status;
+	/* The request counts already, so that the connections are not closed for idle in order to get its descriptor. */
 	storage->requests++;
+	if (storage->config.http->begin(storage->http, &request, &exchange->call, err) != RC_OK)
+	{
+		storage->requests--;
+		return err->status;
+	}
 	if (transfer->file->traffic != NULL && !exchange->redirected)
 		transfer->file->traffic->requests++;
 	return RC_OK;

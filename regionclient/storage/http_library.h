@@ -19,7 +19,7 @@ typedef struct rc_http_callbacks
 	bool		(*body) (void *ctx, rc_bytes data);
 	bool		(*upload) (void *ctx, uint8_t *to, size_t *len);	/* It may lower *len. */
 
-	/* The status is RC_OK, RC_CONNECT_FAILED, RC_DISCONNECTED, RC_PROTOCOL, RC_BAD_CERTIFICATE, or a lack of resources. */
+	/* The status is RC_OK, RC_CONNECT_FAILED, RC_DISCONNECTED, RC_PROTOCOL, RC_BAD_CERTIFICATE or RC_NO_MEMORY. */
 	void		(*done) (void *ctx, rc_status status, const char *reason);
 } rc_http_callbacks;
 

@@ -182,6 +182,7 @@ rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile 
 		return err->status;
 	}
 	snapshot->files_in_use++;
+	rc_store_cache_load(snapshot->manifest->cache)->files_in_use++;
 	*taken = file;
 	return RC_OK;
 }
@@ -221,6 +222,7 @@ rc_hfile_give_back(rc_hfile *file)
 	file->ahead = (rc_ahead) {0};
 	rc_cursor_release(file);
 	snapshot->files_in_use--;
+	rc_store_cache_load(snapshot->manifest->cache)->files_in_use--;
 	put_into(&snapshot->idle, file);
 	rc_hfile_trim(snapshot, MOST_IDLE);
 }

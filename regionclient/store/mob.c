@@ -11,8 +11,9 @@
 
 #include "regionclient/wire/tablename.h"
 
-/* A scan keeps its place in so many MOB files. */
-#define MOST_FILES	16
+/* A scan keeps its place in so many MOB files, as long as their blocks take no more than so many bytes. */
+#define MOST_FILES	256
+#define MOST_BYTES	((size_t) 64 * 1024 * 1024)
 
 /* The length of the value stands before the name. */
 #define AT_NAME		4
@@ -74,9 +75,13 @@ take_file(rc_mob_reader *reader, rc_storefile *listed, rc_error *err)
 	rc_snapshot *snapshot = reader->snapshot;
 	rc_hfile  **link = &reader->files;
 	rc_hfile   *file;
+	size_t		bytes = 0;
 
-	for (int n = 1; *link != NULL && (*link)->listed != listed && n < MOST_FILES; n++)
+	for (int n = 1; *link != NULL && (*link)->listed != listed && n < MOST_FILES && bytes < MOST_BYTES; n++)
+	{
+		bytes += (*link)->block.memory.cap + (*link)->spare.cap + (*link)->scratch.cap;
 		link = &(*link)->next;
+	}
 	if (*link != NULL && (*link)->listed != listed)
 		rc_selection_give_back(link);
 	if ((file = *link) != NULL)

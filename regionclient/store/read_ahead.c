@@ -11,11 +11,11 @@
 #define LEAST_PIECE		((uint64_t) 128 * 1024)
 #define MOST_PIECE		((uint64_t) 8 * 1024 * 1024)
 
-/* The files that a snapshot has in use share so many bytes.  RC_PREPARED_BYTES are added for the next regions. */
+/* The files that the scans of a storage have in use share so many bytes.  RC_PREPARED_BYTES are added for the next regions. */
 #define WINDOW			((uint64_t) 48 * 1024 * 1024)
 
-/* Expected blocks of up to so many bytes are fetched at once. */
-#define SHORT_EXTENT	((uint64_t) 512 * 1024)
+/* Expected blocks of up to so many bytes are fetched at once, as a lookup's are with the Bloom chunk between them. */
+#define SHORT_EXTENT	((uint64_t) 320 * 1024)
 
 /* So many bytes are fetched for a block that was not expected. */
 #define STRAY_PIECE		((uint64_t) 64 * 1024)
@@ -42,7 +42,28 @@ most(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
+static rc_store_load *
+load_of(const rc_snapshot *snapshot)
+{
+	return rc_store_cache_load(snapshot->manifest->cache);
+}
+
 /* ----- pieces ----- */
+
+bool
+rc_ahead_has_room(const rc_snapshot *snapshot)
+{
+	return load_of(snapshot)->piece_bytes < WINDOW + RC_PREPARED_BYTES;
+}
+
+void
+rc_ahead_free_spare(rc_snapshot *snapshot)
+{
+	if (snapshot->spare_piece != NULL)
+		load_of(snapshot)->piece_bytes -= MOST_PIECE;
+	snapshot->host->free(snapshot->host->ctx, snapshot->spare_piece);
+	snapshot->spare_piece = NULL;
+}
 
 /* One large piece is kept for reuse, because fresh memory costs a page fault for each 4 kB. */
 static void
@@ -53,10 +74,13 @@ drop_piece(rc_hfile *file, rc_piece **link)
 
 	*link = piece->next;
 	rc_transfer_close(piece->transfer);
-	if (snapshot->spare_piece == NULL && piece->end - piece->offset == MOST_PIECE)
+	if (snapshot->spare_piece == NULL && piece->end - piece->offset == MOST_PIECE && rc_ahead_has_room(snapshot))
+	{
 		snapshot->spare_piece = piece;
-	else
-		snapshot->host->free(snapshot->host->ctx, piece);
+		return;
+	}
+	load_of(snapshot)->piece_bytes -= piece->end - piece->offset;
+	snapshot->host->free(snapshot->host->ctx, piece);
 }
 
 void
@@ -91,6 +115,8 @@ piece_at(rc_hfile *file, uint64_t offset, uint64_t end)
 	}
 	else if ((piece = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_piece) + (end - offset))) == NULL)
 		return NULL;
+	else
+		load_of(snapshot)->piece_bytes += end - offset;
 	*piece = (rc_piece) {*link, offset, end, rc_file_read(file->handle, offset, end - offset, piece->data), false};
 	*link = piece;
 	if (piece->transfer != NULL)
@@ -169,7 +195,10 @@ await_piece(rc_hfile *file, rc_piece *piece, uint64_t end, rc_error *err)
 static uint64_t
 share_of(const rc_hfile *file)
 {
-	return most(least(WINDOW / 2 / most(file->snapshot->files_in_use, 1), MOST_PIECE), LEAST_PIECE);
+	uint64_t	share = least(WINDOW / 2 / most(load_of(file->snapshot)->files_in_use, 1), MOST_PIECE);
+
+	/* Scans that have begun alone, and now rest, may hold more than their share. */
+	return most(rc_ahead_has_room(file->snapshot) ? share : least(share, MOST_PIECE / 8), LEAST_PIECE);
 }
 
 /* Requests the next expected bytes from an offset on, unless a piece has them. */

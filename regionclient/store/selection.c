@@ -133,7 +133,7 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 	*new = (rc_selection) {
 		.snapshot = snapshot,.time_from = read->time_from,.time_to = read->time_to,.raw = read->raw,
 		.references = read->references || snapshot->skims,.whole = read->whole && read->limit == 0 && read->most_cells == 0,
-		.most_cells = read->most_cells > 0 ? read->most_cells : UINT64_MAX
+		.uses_value = read->uses_value,.uses_value_ctx = read->uses_value_ctx,.most_cells = read->most_cells > 0 ? read->most_cells : UINT64_MAX
 	};
 	columns = (rc_column *) &new->families[desc->nfamilies];
 	status = copy_columns(snapshot, read, columns, err);
@@ -182,7 +182,7 @@ is_chosen(const rc_selection *selection, const rc_selected *selected, const rc_s
 	if (files[i].family != selected->family)
 		return false;
 	for (size_t j = 0; j < n && selection->snapshot->skims && larger < SKIMMED_FILES; j++)
-		larger += files[j].family == selected->family && (files[j].size > files[i].size || (files[j].size == files[i].size && j < i));
+		larger += files[j].family == selected->family && (j < i ? files[j].size >= files[i].size : files[j].size > files[i].size);
 	return larger < SKIMMED_FILES;
 }
 

@@ -70,10 +70,10 @@ rc_snapshot_free(rc_snapshot *snapshot)
 	end_loading(snapshot);
 	rc_hfile_trim(snapshot, 0);
 	rc_hfile_drop_prepared(snapshot);
+	rc_ahead_free_spare(snapshot);
 	rc_mob_forget_unlisted(snapshot);
 	rc_manifest_release(snapshot->manifest);
 	rc_buf_free(&snapshot->place);
-	snapshot->host->free(snapshot->host->ctx, snapshot->spare_piece);
 	snapshot->host->free(snapshot->host->ctx, snapshot);
 }
 

@@ -126,12 +126,20 @@ typedef struct rc_part
 	rc_buf		entries;		/* These are rc_index_entry, which point into the memory. */
 } rc_part;
 
+/* All snapshots of a storage share the memory for reading ahead. */
+typedef struct rc_store_load
+{
+	size_t		files_in_use;
+	uint64_t	piece_bytes;
+} rc_store_load;
+
 /* The facts have this in place of an offset. */
 #define RC_PART_FACTS	UINT64_MAX
 
 /* The client is one of a storage.  Functions that make something return NULL if memory is lacking. */
 extern rc_store_cache *rc_store_cache_of(rc_client *client);
 extern void rc_store_cache_free(rc_client *client);
+extern rc_store_load *rc_store_cache_load(rc_store_cache *cache);
 
 /* The first two give a reference.  A part must not change once it is kept. */
 extern rc_part *rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size);
@@ -343,6 +351,10 @@ extern rc_status rc_hfile_check_size(const rc_hfile *file, rc_error *err);
 extern void rc_ahead_fetch(rc_hfile *file, uint64_t offset, uint64_t len);
 extern void rc_ahead_forget(rc_hfile *file, uint64_t offset, uint64_t end);
 
+/* Returns whether the storage's scans have left memory for more than they need next. */
+extern bool rc_ahead_has_room(const rc_snapshot *snapshot);
+extern void rc_ahead_free_spare(rc_snapshot *snapshot);
+
 /* Drops the pieces that have none of these bytes. */
 extern void rc_ahead_keep(rc_hfile *file, uint64_t from, uint64_t to);
 
@@ -409,8 +421,10 @@ typedef struct rc_selection
 	int64_t		time_from;
 	int64_t		time_to;
 	bool		raw;
-	bool		references;		/* This and the next are as in rc_read. */
+	bool		references;		/* This and the next three are as in rc_read. */
 	bool		whole;
+	bool		(*uses_value) (const void *ctx, const rc_cell *cell);
+	const void *uses_value_ctx;
 	uint64_t	most_cells;
 	size_t		nfamilies;
 	rc_selected families[];		/* ascending */
@@ -498,6 +512,9 @@ extern void rc_storescan_begin(rc_storescan *scan, const rc_range *range);
 
 /* The next row of the range, or NULL; valid until the next call.  RC_INTERRUPTED: call again. */
 extern rc_status rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err);
+
+/* Gives back the files and the memory for reading ahead.  Call it when the range has no more rows, and no other follows. */
+extern void rc_storescan_rest(rc_storescan *scan);
 extern void rc_storescan_close(rc_storescan *scan); /* NULL is allowed */
 
 #endif							/* RC_STORE_H */

@@ -18,6 +18,7 @@ struct rc_store_cache
 	rc_part    *oldest;			/* Nobody uses the parts in this list. */
 	rc_part    *newest;
 	size_t		bytes;
+	rc_store_load load;
 };
 
 rc_store_cache *
@@ -37,6 +38,12 @@ rc_store_cache_free(rc_client *client)
 		rc_manifest_forget(cache->manifests);
 	rc_client_free(client, cache);
 	client->store_cache = NULL;
+}
+
+rc_store_load *
+rc_store_cache_load(rc_store_cache *cache)
+{
+	return &cache->load;
 }
 
 /* ----- parts ----- */
@@ -182,8 +189,9 @@ rc_manifest_create(rc_store_cache *cache, const char *name)
 
 	if (manifest == NULL)
 		return NULL;
+	serial++;
 	*manifest = (rc_manifest) {
-		.cache = cache,.references = 1,.serial = ++serial,.description = empty,.message = empty,.regions = empty,.files = empty
+		.cache = cache,.references = 1,.serial = serial,.description = empty,.message = empty,.regions = empty,.files = empty
 	};
 	memcpy(manifest->name, name, strlen(name) + 1);
 	return manifest;

@@ -19,6 +19,9 @@
 #define CROWDED_FILES		256
 #define QUEUED_BYTES		((size_t) 32 * 1024 * 1024)
 
+/* Where the first rows may be enough, the first turn copies only so many bytes. */
+#define FIRST_QUEUED_BYTES	((size_t) 8 * 1024)
+
 struct rc_storescan
 {
 	const rc_selection *selection;
@@ -41,6 +44,7 @@ struct rc_storescan
 	rc_buf		resume;			/* The range begins with this key if the scan has lost its place. */
 	rc_row_queue queue;
 	bool		filling;		/* Rows are being added to the queue. */
+	bool		has_queued;
 };
 
 rc_storescan *
@@ -69,6 +73,19 @@ leave_region(rc_storescan *scan)
 }
 
 void
+rc_storescan_rest(rc_storescan *scan)
+{
+	rc_snapshot *snapshot = scan->selection->snapshot;
+
+	leave_region(scan);
+	rc_mob_close(&scan->mob);
+	if (snapshot->scans > 1)
+		return;
+	rc_hfile_drop_prepared(snapshot);
+	rc_ahead_free_spare(snapshot);
+}
+
+void
 rc_storescan_close(rc_storescan *scan)
 {
 	rc_snapshot *snapshot;
@@ -76,12 +93,10 @@ rc_storescan_close(rc_storescan *scan)
 	if (scan == NULL)
 		return;
 	snapshot = scan->selection->snapshot;
-	leave_region(scan);
-	rc_mob_close(&scan->mob);
+	rc_storescan_rest(scan);
 	while (rc_row_queue_next(&scan->queue) != NULL)
 		;
-	if (--snapshot->scans == 0)
-		rc_hfile_drop_prepared(snapshot);
+	snapshot->scans--;
 	rc_buf_free(&scan->stored);
 	rc_buf_free(&scan->cells);
 	rc_buf_free(&scan->references);
@@ -129,7 +144,7 @@ prepare_regions(rc_storescan *scan)
 	{
 		const rc_range *bounds = rc_snapshot_region(snapshot, region);
 
-		if (bytes >= RC_PREPARED_BYTES / 2 || ends_before(&scan->range, bounds->start))
+		if (bytes >= RC_PREPARED_BYTES / 2 || !rc_ahead_has_room(snapshot) || ends_before(&scan->range, bounds->start))
 			break;
 		bytes += rc_selection_prepare(scan->selection, region, scan->range.stop.len == 0 ||
 									  (bounds->stop.len > 0 && rc_bytes_compare(bounds->stop, scan->range.stop) <= 0));
@@ -291,7 +306,10 @@ static rc_status
 fill_queue(rc_storescan *scan, rc_error *err)
 {
 	const rc_row *row = NULL;
+	size_t		most = QUEUED_BYTES / scan->selection->snapshot->scans;
 
+	if (!scan->selection->whole && !scan->has_queued && most > FIRST_QUEUED_BYTES)
+		most = FIRST_QUEUED_BYTES;
 	scan->filling = true;
 	do
 	{
@@ -299,12 +317,12 @@ fill_queue(rc_storescan *scan, rc_error *err)
 			return err->status;
 		if (row != NULL && !rc_row_queue_add(&scan->queue, row))
 			return rc_store_no_memory(err);
-	} while (row != NULL && scan->queue.bytes < QUEUED_BYTES / scan->selection->snapshot->scans);
+	} while (row != NULL && scan->queue.bytes < most);
 	scan->filling = false;
+	scan->has_queued = true;
 	if (row != NULL && resume_at(scan, row->key, false, err) != RC_OK)
 		return err->status;
-	leave_region(scan);
-	rc_mob_close(&scan->mob);
+	rc_storescan_rest(scan);
 	return RC_OK;
 }
 

@@ -56,6 +56,21 @@ $db->do(q{SELECT pg_sleep_until(to_timestamp(max(at) / 1000 + 4.3)) FROM live});
 cmp_ok(abs($db->selectrow_array('SELECT count(*) FROM kept') - 1500), '<', 200, 'cells expire by compressed tags');
 is(join("\n", differing('SELECT k, v FROM TABLE ORDER BY k')), '', '... as in HBase');
 
+# ---- MOB files are opened only for the values that a query uses ----
+
+my $mob = $t->table('mob');
+$t->htool("create\t$mob\ta,IS_MOB=true,MOB_THRESHOLD=5", "put\t$mob\tr\ta\tlong\t1\tlong value", "put\t$mob\tr\ta\tshort\t1\tx");
+take($mob);
+declare($mob, "$key, long text, short text", "family 'a'");
+for ([ 'on', 'short', 'x 1' ], [ 'on', 'long', 'long value 2' ], [ 'off', 'short', 'x 2' ])
+{
+	my ($switch, $column, $expected) = @$_;
+	$db->do("SET htable_fdw.enable_projection = $switch");
+	is(join(' ', $db->selectrow_array("SELECT $column FROM kept"), explain_values(explain_text($db, "SELECT $column FROM kept", 'ANALYZE'), 'HBase Files')),
+		$expected, "with projection $switch, the $column value takes the files that it needs");
+}
+$db->do('RESET htable_fdw.enable_projection');
+
 # ---- a family that only HBase reads ----
 
 my $mixed = $t->table('mixed');

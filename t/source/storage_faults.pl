@@ -16,10 +16,12 @@ my $t = HTableTest->begin('faults');
 my $db = $t->connect;
 my $snapshots = HTableSnapshots->new($t, $db, 'tap_faults');
 my $table = $t->table('rows');
+my $other = $t->table('other');
 my $files = $snapshots->directory;
 my $pid = $db->selectrow_array('SELECT pg_backend_pid()');
 my $scan = q{SELECT count(*) || ' ' || sum(hashtext(k || v)) FROM };
 
+$t->htool("drop\t$other");
 $snapshots->make_large_table($table, 6);
 my $right = $db->selectrow_array("$scan live");
 my $fake = HTableFakeStorage->start($files);
@@ -134,6 +136,11 @@ like(($fake->requests)[0], qr/&user\.name=\Q$ENV{PGUSER}\E /, '... and is told t
 use_storage("storage 'webhdfs://$dead', connect_timeout '200ms'");
 like(outcome(), qr/^08001.*\Q$dead\E/, 'a server that refuses connections is named');
 
+# Each attempt leaves a socket that has never connected.  There are more than PostgreSQL allows descriptors.
+use_storage("storage 'webhdfs://" . join(',', ($dead) x 8) . "', connect_timeout '1ms', operation_timeout '1s'");
+my %states = map { substr(outcome(), 0, 5) => 1 } 1 .. 50;
+is(join(' ', keys %states), '08001', '... however often, without using up the descriptors');
+
 use_storage("storage 'webhdfs://namenode.invalid:9870', proxy 'http://" . $fake->address . "'");
 is(outcome(), 'right', 'a proxy is used');
 like(($fake->requests)[0], qr{^http://namenode\.invalid:9870/webhdfs/}, '... and resolves the names');
@@ -202,6 +209,14 @@ for my $kind (qw(s3 hdfs))
 
 my $join = 'SELECT v FROM generate_series(1, 100) AS i JOIN kept ON k = md5(i::text)';
 like(explain_text($db, $join), qr/Hash Join|Merge Join/, 'a remote snapshot is scanned in place of 100 lookups');
+
+is(outcome(q{SET LOCAL statement_timeout = 900; SELECT count(*) FROM kept WHERE k = 'a'; SELECT count(*) FROM live WHERE k = 'a';
+	SET LOCAL statement_timeout = 0; SELECT pg_sleep(2); SELECT count(*) FROM kept; SELECT count(*) FROM live}),
+	'right', 'a later statement of a query string does not have the timeout of an earlier one');
+is(outcome(qq{BEGIN; SELECT count(*) FROM kept WHERE k = 'a'; ALTER SERVER files OPTIONS (DROP storage, ADD quorum '$ENV{HTABLE_QUORUM}');
+	CREATE USER MAPPING FOR PUBLIC SERVER files; SELECT htable_create_table('files', '$other', '"a"')}), 'right',
+	'a server that had a storage can be used for a cluster at once');
+$db->do('ROLLBACK');
 
 # ---- the cache ----
 
