@@ -42,7 +42,7 @@ typedef struct rc_storage_config
 extern const char *rc_storage_check_url(const char *url, rc_storage_kind *kind, bool *tls);
 extern const char *rc_storage_check_endpoint(const char *url, bool *tls);
 
-/* Makes the client read its credentials again, and check that what it has cached of files is current. */
+/* Makes the client read its credentials again. */
 extern void rc_storage_renew(rc_client *client);
 
 /* Lets remote transfers go on, without waiting. */

@@ -90,6 +90,8 @@ class Handler(BaseHTTPRequestHandler):
             self.refuse(403, 'StandbyException', 'SlowDown', 'READ is not supported in state standby')
         elif self.fault == 'denied':
             self.refuse(403, 'AccessControlException', 'AccessDenied', 'Permission denied')
+        elif self.fault == 'expired':
+            self.refuse(400, 'InvalidToken', 'ExpiredToken', 'The provided token has expired.')
         elif self.fault == 'echo':
             secrets = f'{self.headers["x-amz-security-token"]} {self.headers["Authorization"]}'
             self.refuse(400, 'SecurityException', 'InvalidToken', secrets)

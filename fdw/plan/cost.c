@@ -253,7 +253,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	cost_qual_eval(&quals, rinfos, root);
 	*startup = info->mapping->options->can->call_cost + quals.startup + rel->reltarget->cost.startup;
 	if (info->mapping->options->salt_buckets > 0 && narrowed.keys == 0)
-		*startup += (BUCKET_COST + info->mapping->options->can->list_key_cost) * (info->mapping->options->salt_buckets - 1);
+		*startup += (BUCKET_COST + (narrowed.by_key ? info->mapping->options->can->list_key_cost : 0)) * (info->mapping->options->salt_buckets - 1);
 	read = list_length(narrowed.sent) > list_length(narrowed.read) ? rows_of(root, rel, narrowed.read, narrowed.keys) : sent;
 	there = read * info->row.read + sent * info->row.send / 2 + info->mapping->options->can->list_key_cost * Max(narrowed.keys - 1, 0);
 	/* who sets parallel_workers knows that they help */

@@ -127,6 +127,18 @@ order_surcharge(RelOptInfo *rel, double rows, Cost total)
 	return info->mapping->options->salt_buckets > 1 && !info->by_keys ? total * MERGE_SURCHARGE : 0;
 }
 
+/* Adds what the order of the keys costs.  A merge seeks each salt bucket before its first row, also if no range does. */
+static void
+price_order(RelOptInfo *rel, double rows, Cost *startup, Cost *total)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	const HtableTableOptions *options = info->mapping->options;
+	Cost		seeks = options->salt_buckets > 1 && !info->by_keys ? options->can->list_key_cost * (options->salt_buckets - 1) : 0;
+
+	*startup += seeks;
+	*total += order_surcharge(rel, rows, *total) + seeks;
+}
+
 static void
 add_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
 			  Relids required_outer, ParamPathInfo *param_info)
@@ -138,7 +150,7 @@ add_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
 
 	htable_cost_scan(root, rel, param_info, &rows, &startup, &total);
 	if (pathkeys != NIL && param_info == NULL)
-		total += order_surcharge(rel, rows, total);
+		price_order(rel, rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys,
 										  required_outer);
 	path->fdw_private = list_make1(makeBoolean(reversed));
@@ -163,7 +175,7 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 		return;
 	htable_cost_shared_scan(root, rel, workers, &rows, &startup, &total);
 	if (pathkeys != NIL)
-		total += order_surcharge(rel, rows, total);
+		price_order(rel, rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys, NULL);
 	path->fdw_private = list_make1(makeBoolean(reversed));
 	path->path.parallel_aware = true;

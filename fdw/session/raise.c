@@ -294,7 +294,7 @@ hint_of(rc_status status)
 		case RC_BAD_CLOCK:
 			return "Synchronize the clock of this machine (NTP).";
 		case RC_NO_SERVICE_PRINCIPAL:
-			return "The principal is made of the server option \"service_principal\" and of the name under which HBase publishes the server. Compare it with hbase.regionserver.kerberos.principal.";
+			return "The principal is made of the server option \"service_principal\" and of the name under which HBase publishes the server. Compare it with hbase.regionserver.kerberos.principal, or for a NameNode with dfs.web.authentication.kerberos.principal.";
 		case RC_NO_TICKET:
 			return "Check krb5.conf, and the options \"keytab\" and \"principal\" with: kinit -kt KEYTAB PRINCIPAL.";
 		case RC_LOGIN_REFUSED:

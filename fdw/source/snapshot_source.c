@@ -73,6 +73,8 @@ htable_snapshot_connect(Oid serverid, Oid userid, const char *name, bool rows_ex
 
 	PG_TRY();
 	{
+		/* The statements of a query string or function cannot be told apart by their start. */
+		rc_storage_renew(htable_session_client(storage));
 		connection = open_snapshot(storage, userid, name, rows_expire);
 		load_manifest(connection, name);
 	}

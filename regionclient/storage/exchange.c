@@ -249,6 +249,19 @@ append_addresses(rc_storage *storage, rc_origin origin, rc_buf *out, rc_error *e
 	return RC_OK;
 }
 
+const char *
+rc_exchange_address(const rc_transfer *transfer, size_t *len)
+{
+	const rc_resolved *resolved = transfer->file->storage->resolved;
+	const char *address = transfer->exchange.origin.host;
+
+	for (size_t i = 0; i < RC_RESOLVED_HOSTS; i++)
+		if (resolved[i].until != 0 && resolved[i].addresses[0] != '[' && strcmp(resolved[i].origin.host, transfer->exchange.origin.host) == 0)
+			address = resolved[i].addresses;
+	*len = strcspn(address, ",");
+	return address;
+}
+
 /* ----- the request ----- */
 
 void

@@ -239,7 +239,11 @@ take_error(rc_transfer *transfer, rc_error *err)
 		rc_text_append(&words, ": ");
 		rc_xml_text(message, &words);
 	}
-	return rc_exchange_error(transfer, status_of_error(name, exchange->code), &words, err);
+	if (!rc_bytes_equal(name, rc_bytes_cstr("ExpiredToken")) || transfer->grave_failures > 0)
+		return rc_exchange_error(transfer, status_of_error(name, exchange->code), &words, err);
+	/* A scan may outlast its temporary keys, and the file may have new ones by now. */
+	transfer->file->storage->keys.current = false;
+	return rc_exchange_error(transfer, RC_STORAGE_FAILED, &words, err);
 }
 
 static rc_status

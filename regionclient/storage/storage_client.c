@@ -53,7 +53,6 @@ rc_storage_destroy(rc_client *client)
 void
 rc_storage_renew(rc_client *client)
 {
-	client->storage->generation++;
 	client->storage->keys.current = false;
 }
 

@@ -103,7 +103,6 @@ typedef struct rc_storage
 	rc_storage_config config;
 	rc_storage_url url;
 	const struct rc_backend *backend;	/* It is NULL for local files. */
-	uint64_t	generation;		/* rc_storage_renew increments it. */
 	struct rc_transfer *running;	/* These remote transfers have not ended; the oldest is first. */
 	int			requests;		/* So many are in flight. */
 	bool		seen;			/* A server has answered once. */
@@ -194,7 +193,7 @@ struct rc_transfer
 	int			failures;		/* This counts them since the last progress. */
 	int			grave_failures;
 	size_t		namenode;
-	char		excluded[256];	/* The NameNode is asked not to choose the DataNode on this host. */
+	char		excluded[256];	/* The NameNode is asked not to choose the DataNode at this address. */
 	unsigned	ticket_run;
 	uint64_t	token_number;	/* The last request had this token. */
 	rc_exchange exchange;
@@ -263,6 +262,9 @@ extern void rc_local_close(rc_file *file);
 extern void rc_exchange_reset(rc_transfer *transfer);
 extern void rc_exchange_add_header(rc_exchange *exchange, const char *name, const char *value);
 extern rc_status rc_exchange_send(rc_transfer *transfer, rc_error *err);
+
+/* Returns the IPv4 address of the request's server if it is known, and otherwise its name.  The text has *len bytes. */
+extern const char *rc_exchange_address(const rc_transfer *transfer, size_t *len);
 
 /* Ends a request that is in flight or done.  The response remains. */
 extern void rc_exchange_end(rc_transfer *transfer);

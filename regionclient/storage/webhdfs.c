@@ -141,14 +141,16 @@ prepare(rc_transfer *transfer, rc_error *err)
 	return transfer->cursor.failed ? rc_storage_no_memory(err) : authenticate(transfer, err);
 }
 
-/* A DataNode that has failed is avoided for one attempt, since it may be the only one with the block. */
+/* A DataNode that has failed is avoided for one attempt, since it may be the only one with the block.  A NameNode knows it by its address. */
 static void
 failed(rc_transfer *transfer)
 {
 	rc_storage *storage = transfer->file->storage;
 	bool		avoids = transfer->exchange.redirected && transfer->excluded[0] == '\0';
+	size_t		len;
+	const char *address = rc_exchange_address(transfer, &len);
 
-	snprintf(transfer->excluded, sizeof(transfer->excluded), "%s", avoids ? transfer->exchange.origin.host : "");
+	snprintf(transfer->excluded, sizeof(transfer->excluded), "%.*s", avoids ? (int) len : 0, address);
 	if (!transfer->exchange.redirected && storage->hdfs.namenode == transfer->namenode)
 		storage->hdfs.namenode = (transfer->namenode + 1) % storage->url.norigins;
 }
@@ -230,6 +232,9 @@ take_exception(rc_transfer *transfer, rc_error *err)
 	if (rc_json_find(body, "RemoteException.exception", &name) && rc_json_find(body, "RemoteException.message", &message))
 		rc_json_string(message, &words);
 	status = status_of_exception(name, rc_buf_bytes(&words), transfer->exchange.code);
+	/* The principal may not impersonate the user. */
+	if (status == RC_FILE_FORBIDDEN && is_of_token(transfer))
+		status = RC_STORAGE_LOGIN;
 	if (status == RC_STORAGE_LOGIN && transfer->exchange.code == 401 && !rc_login_by_kerberos(storage->client))
 		rc_text_append(&words, "%sthe server requires authentication", words.len > 0 ? ": " : "");
 	rc_exchange_error(transfer, status, &words, err);

@@ -213,16 +213,26 @@ rc_hfile_drop_prepared(rc_snapshot *snapshot)
 	trim(&snapshot->prepared, 0);
 }
 
+static void
+end_use(rc_hfile *file, rc_hfile **list)
+{
+	file->snapshot->files_in_use--;
+	rc_store_cache_load(file->snapshot->manifest->cache)->files_in_use--;
+	put_into(list, file);
+}
+
+void
+rc_hfile_set_aside(rc_hfile *file)
+{
+	end_use(file, &file->snapshot->prepared);
+}
+
 void
 rc_hfile_give_back(rc_hfile *file)
 {
-	rc_snapshot *snapshot = file->snapshot;
-
 	rc_ahead_keep(file, 0, 0);
 	file->ahead = (rc_ahead) {0};
 	rc_cursor_release(file);
-	snapshot->files_in_use--;
-	rc_store_cache_load(snapshot->manifest->cache)->files_in_use--;
-	put_into(&snapshot->idle, file);
-	rc_hfile_trim(snapshot, MOST_IDLE);
+	end_use(file, &file->snapshot->idle);
+	rc_hfile_trim(file->snapshot, MOST_IDLE);
 }

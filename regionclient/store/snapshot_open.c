@@ -2,8 +2,8 @@
  * snapshot_open.c
  *		Opens a snapshot: reads its description and manifest, or checks that those in the cache are current.
  *
- * A snapshot may be replaced under its name.  So local files are checked each time, and a remote manifest once
- * for each statement.  The status of a file is taken before its content, so a change in between shows next time.
+ * A snapshot may be replaced under its name.  So the cache is checked each time: both local files, or a
+ * remote manifest.  The status of a file is taken before its content, so a change in between shows next time.
  */
 #include "store.h"
 
@@ -12,9 +12,6 @@
 
 /* A description has the permissions of its table besides a few names. */
 #define MOST_DESCRIPTION	((size_t) 4 * 1024 * 1024)
-
-/* A long statement, such as a procedure, checks a remote manifest again after so many ms. */
-#define CHECK_INTERVAL		1000
 
 enum
 {
@@ -192,8 +189,7 @@ read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 rc_status
 rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
 {
-	rc_client  *storage = snapshot->config.storage;
-	rc_store_cache *cache = rc_store_cache_of(storage);
+	rc_store_cache *cache = rc_store_cache_of(snapshot->config.storage);
 	rc_manifest *cached;
 	rc_status	status = RC_OK;
 
@@ -202,13 +198,6 @@ rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
 	if (!rc_name_is_plain(rc_bytes_cstr(snapshot->config.name)))
 		return rc_error_set(err, RC_INVALID, "invalid name of a snapshot");
 	cached = snapshot->config.uses_cache ? rc_manifest_find(cache, snapshot->config.name) : NULL;
-	if (snapshot->loading == NULL && cached != NULL && snapshot->remote && cached->generation == storage->storage->generation &&
-		rc_client_now(storage) - cached->checked_at < CHECK_INTERVAL)
-	{
-		cached->references++;
-		snapshot->manifest = cached;
-		return RC_OK;
-	}
 	if (snapshot->loading == NULL)
 		status = begin_loading(snapshot, err);
 	if (status == RC_OK && cached != NULL)
@@ -217,11 +206,7 @@ rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
 		status = read_files(snapshot, cache, err);
 	if (status != RC_INTERRUPTED)
 		end_loading(snapshot);
-	if (status != RC_OK)
-		return status;
-	snapshot->manifest->generation = storage->storage->generation;
-	snapshot->manifest->checked_at = rc_client_now(storage);
-	return RC_OK;
+	return status;
 }
 
 /* ----- what a snapshot tells ----- */

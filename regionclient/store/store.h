@@ -82,8 +82,6 @@ typedef struct rc_manifest
 	int			references;		/* The cache has one while it keeps the manifest. */
 	uint64_t	serial;			/* No other manifest of this process has this number. */
 	char		versions[2][RC_FILE_VERSION_SIZE];	/* These are of the two files. */
-	uint64_t	generation;		/* They were checked in this generation of the storage, and at this time. */
-	int64_t		checked_at;
 
 	rc_buf		description;	/* the two files, into which all points */
 	rc_buf		message;
@@ -338,6 +336,9 @@ extern void rc_hfile_drop_prepared(rc_snapshot *snapshot);
 extern rc_status rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_scanner_stats *stats,
 							   rc_hfile **taken, rc_error *err);
 extern void rc_hfile_give_back(rc_hfile *file);
+
+/* Gives it back with its requests in flight, for a caller that was interrupted and will take it again. */
+extern void rc_hfile_set_aside(rc_hfile *file);
 
 /* Frees the idle ones but so many. */
 extern void rc_hfile_trim(rc_snapshot *snapshot, int keep);

@@ -101,6 +101,8 @@ survey(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, 
 		*sum = (rc_weight) {sum->cells * scale, sum->bytes * scale, coverage.seen < coverage.all};
 	else
 		*sum = (rc_weight) {coverage.all / USUAL_CELL, coverage.all, coverage.all > 0};
+	for (rc_hfile *file; status == RC_INTERRUPTED && (file = files) != NULL; rc_hfile_set_aside(file))
+		files = file->next;
 	rc_selection_give_back(&files);
 	snapshot->host->free(snapshot->host->ctx, selection);
 	return status == RC_OK && snapshot->place.failed ? rc_store_no_memory(err) : status;

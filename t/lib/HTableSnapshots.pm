@@ -164,11 +164,11 @@ sub each_stage
 	return;
 }
 
-# Makes a table of about so many MB in one family and several regions, which a scan cannot have fetched after its first row.
+# Makes a table of about so many MB in one family and several regions, with indexes of several levels, which a scan cannot have fetched after its first row.
 sub make_large_table
 {
 	my ($self, $table, $mb) = @_;
-	$self->{t}->htool("create\t$table\ta,VERSIONS=2\t4\t8\tc", "compactions\t$table\toff");
+	$self->{t}->htool("create\t$table\ta,VERSIONS=2,hfile.index.block.max.size=200,hfile.index.block.min.entries=2\t4\t8\tc", "compactions\t$table\toff");
 	$self->declare($table, "$KEY, v text", "family 'a'");
 	$self->{db}->do("ALTER FOREIGN TABLE live OPTIONS (insert_mode 'upsert')");
 	for my $half (0, 1)

@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 
+use File::Path qw(remove_tree);
 use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
@@ -112,14 +113,18 @@ like(outcome(), qr/^40001.*replaced while it was read/, 'an object that changes 
 
 use_storage($fake->options('hdfs') . ", use_remote_estimate 'off'");
 $fake->command('delay', 3);
+$fake->command('fault', 'short', 1e6, $reads{hdfs});
 $db->do('SET client_connection_check_interval = 1');
-is(outcome(), 'right', 'a scan that is interrupted every millisecond loses no row');
+is(outcome(), 'right', 'a scan that is interrupted in every wait loses no row');
+use_storage($fake->options('hdfs'));
+is(outcome('SET LOCAL statement_timeout = 30000; ANALYZE kept; SELECT 1'), 'right', '... and ANALYZE comes to an end');
 $db->do('RESET client_connection_check_interval');
 $fake->command('delay', 0);
 
 for my $kind (qw(s3 hdfs))
 {
 	use_storage($fake->options($kind));
+	remove_tree("$files/archive");
 	mkdir "$files/archive";
 	ok($snapshots->scan_survives(sub { rename "$files/data", "$files/archive/data" or die $! }), "$kind: files may move to the archive during a scan");
 	rename "$files/archive/data", "$files/data" or die $!;
@@ -140,6 +145,11 @@ like(outcome(), qr/^08001.*\Q$dead\E/, 'a server that refuses connections is nam
 use_storage("storage 'webhdfs://" . join(',', ($dead) x 8) . "', connect_timeout '1ms', operation_timeout '1s'");
 my %states = map { substr(outcome(), 0, 5) => 1 } 1 .. 50;
 is(join(' ', keys %states), '08001', '... however often, without using up the descriptors');
+
+$fake->command('datanode', 'http://' . $dead =~ s/127.0.0.1/datanode.invalid/r);
+use_storage($fake->options('hdfs') . ", hosts 'datanode.invalid=127.0.0.1', operation_timeout '300ms'");
+like(join(' ', outcome(), $fake->requests), qr/^08001.*datanode\.invalid.*&excludedatanodes=127\.0\.0\.1&/s, 'the NameNode is told the address of a DataNode that has failed');
+$fake->command('datanode', 'http://' . $fake->address);
 
 use_storage("storage 'webhdfs://namenode.invalid:9870', proxy 'http://" . $fake->address . "'");
 is(outcome(), 'right', 'a proxy is used');
@@ -181,6 +191,10 @@ for my $id (qw(FIRST SECOND))
 		"[backup]\r\naws_access_key_id=$id\r\naws_secret_access_key = hush1\r\naws_session_token = hush2\r\n");
 	is(outcome() . ' ' . key_ids(), "right $id", "each statement reads the credentials anew: $id");
 }
+$fake->command('fault', 'expired', 1, '/data/default/');
+is(outcome(), 'right', 'a scan whose keys have expired tries once more');
+$fake->command('fault', 'expired', 2, 'data.manifest');
+like(outcome(), qr/^28000.*ExpiredToken/, '... and only once');
 $fake->command('fault', 'echo', 1, '.');
 like(outcome(), qr/^28000(?!.*(hush|Signature=\w))/s, 'a server that repeats a secret does not bring it into the message');
 write_credentials("[backup]\naws_secret_access_key = hush1\n");
@@ -198,17 +212,21 @@ for my $kind (qw(s3 hdfs))
 	is(join(' ', map { m{data\.manifest} ? 'manifest' : 'file' } $fake->requests), 'manifest file',
 		'... the check of the manifest, and a read of the one of two files that has the key');
 	$db->do('SET htable_fdw.enable_bloom_filter = off');
+	outcome($lookup);
 	is(counter($lookup, 'Storage Requests'), 3, '... and both without Bloom filters');
 	$db->do('RESET htable_fdw.enable_bloom_filter; SET htable_fdw.enable_file_cache = off');
 	cmp_ok(counter($lookup, 'Storage Requests'), '>=', 6, '... and the manifest and the ends of both without the cache');
 	$db->do('RESET htable_fdw.enable_file_cache');
-	cmp_ok(counter('TABLE kept', 'Storage Requests'), '<=', 16, "$kind: a full scan takes at most two requests for each of 8 files");
+	cmp_ok(counter('TABLE kept', 'Storage Requests'), '<=', 1 + 16, "$kind: a full scan takes at most two requests for each of 8 files");
 	cmp_ok(abs(counter('TABLE kept', 'Storage Bytes') / counter('TABLE kept', 'HBase Bytes') - 1), '<', 0.05, '... and fetches each byte once');
 	cmp_ok(counter('SELECT v FROM kept ORDER BY k LIMIT 1', 'Storage Bytes'), '<', 1_100_000, "$kind: LIMIT 1 fetches little");
 }
 
 my $join = 'SELECT v FROM generate_series(1, 100) AS i JOIN kept ON k = md5(i::text)';
 like(explain_text($db, $join), qr/Hash Join|Merge Join/, 'a remote snapshot is scanned in place of 100 lookups');
+$db->do("BEGIN; ALTER FOREIGN TABLE kept OPTIONS (salt_buckets '256', use_remote_estimate 'off')");
+like(explain_text($db, 'SELECT k FROM kept ORDER BY k LIMIT 10'), qr/Sort/, '... and sorted in place of a seek in each salt bucket');
+$db->do('ROLLBACK');
 
 is(outcome(q{SET LOCAL statement_timeout = 900; SELECT count(*) FROM kept WHERE k = 'a'; SELECT count(*) FROM live WHERE k = 'a';
 	SET LOCAL statement_timeout = 0; SELECT pg_sleep(2); SELECT count(*) FROM kept; SELECT count(*) FROM live}),
@@ -219,6 +237,11 @@ is(outcome(qq{BEGIN; SELECT count(*) FROM kept WHERE k = 'a'; ALTER SERVER files
 $db->do('ROLLBACK');
 
 # ---- the cache ----
+
+outcome();
+$fake->requests;
+$db->do(q{DO $$ BEGIN PERFORM FROM kept WHERE k = 'a'; PERFORM FROM kept WHERE k = 'b'; END $$});
+is(scalar(grep { /data\.manifest/ } $fake->requests), 2, 'each statement of a function checks the manifest');
 
 $db->do("INSERT INTO live VALUES ('new', 'row')");
 $snapshots->take($table);
