@@ -3,7 +3,7 @@
  *		Reads a remote store file in pieces, which are requested before they are needed.
  *
  * A request costs a round trip, and a DataNode several ms of CPU, whatever its size.  So a cursor says which
- * blocks it expects, and these are fetched in pieces that grow while it goes on, with one more piece in flight.
+ * blocks it expects, and these are fetched in pieces that grow while it goes on, with up to two more in flight.
  * The bytes of a piece are used as they arrive.
  */
 #include "store.h"
@@ -13,6 +13,9 @@
 
 /* The files that the scans of a storage have in use share so many bytes.  RC_PREPARED_BYTES are added for the next regions. */
 #define WINDOW			((uint64_t) 48 * 1024 * 1024)
+
+/* A scan goes through a piece in less time than WebHDFS takes to begin with one, so an eager one requests so many more. */
+#define PIECES_AHEAD	2
 
 /* Expected blocks of up to so many bytes are fetched at once, as a lookup's are with the Bloom chunk between them. */
 #define SHORT_EXTENT	((uint64_t) 320 * 1024)
@@ -195,7 +198,7 @@ await_piece(rc_hfile *file, rc_piece *piece, uint64_t end, rc_error *err)
 static uint64_t
 share_of(const rc_hfile *file)
 {
-	uint64_t	share = least(WINDOW / 2 / most(load_of(file->snapshot)->files_in_use, 1), MOST_PIECE);
+	uint64_t	share = least(WINDOW / (1 + PIECES_AHEAD) / most(load_of(file->snapshot)->files_in_use, 1), MOST_PIECE);
 
 	/* Scans that have begun alone, and now rest, may hold more than their share. */
 	return most(rc_ahead_has_room(file->snapshot) ? share : least(share, MOST_PIECE / 8), LEAST_PIECE);
@@ -230,6 +233,13 @@ rc_ahead_expect(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 		expected_piece(file, from);
 }
 
+static void
+request_more(rc_hfile *file, const rc_piece *piece, int n)
+{
+	for (; n > 0 && piece != NULL && piece->end < file->ahead.to; n--)
+		piece = expected_piece(file, piece->end);
+}
+
 rc_status
 rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err)
 {
@@ -245,8 +255,8 @@ rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error
 			rc_ahead_keep(file, ahead->needed_from, UINT64_MAX);
 		if ((piece = expected ? expected_piece(file, offset) : piece_at(file, offset, most(end, offset + STRAY_PIECE))) == NULL)
 			return rc_store_no_memory(err);
-		if (expected && piece->end < ahead->to && (ahead->eager || piece->offset > ahead->from))
-			expected_piece(file, piece->end);
+		if (expected)
+			request_more(file, piece, ahead->eager ? PIECES_AHEAD : piece->offset > ahead->from);
 		n = least(end, piece->end) - offset;
 		if (await_piece(file, piece, offset + n, err) != RC_OK)
 			return err->status;
