@@ -15,8 +15,7 @@
 #define PLAN_PLACES		8
 #define PLAN_CELLS		256		/* at each */
 
-/* Where a seek takes a round trip, rows are read at one place of so many, and all of it may take so many ms. */
-#define SLOW_STRIDE		4
+/* An estimate waits so many ms for a storage. */
 #define PLAN_PATIENCE	2000
 
 /* If no row could be read, a row is taken to have so many cells. */
@@ -81,9 +80,9 @@ take_row(void *arg, size_t range, const rc_row *row)
 	return true;
 }
 
-/* Reads about so many cells of each part, or of one in so many; the rows of SQL that all parts have. */
+/* Reads about so many cells of each part, or only of the first; the rows of SQL that all parts have. */
 static double
-read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, int stride)
+read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, bool only_first)
 {
 	const rc_range *all = htable_fetch_ranges(htable_ranges_prefix(sampler->decoder->mapping->key_prefix));
 	int			parts = index->nkeys - 1;
@@ -95,7 +94,7 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, int
 	int			seen = 0;
 
 	htable_unplanned_read(sampler->connection, sampler->decoder, &read);
-	for (int i = 0, next, n = 0; i < parts; i = next)
+	for (int i = 0, next; i < parts; i = next)
 	{
 		uint64		before = sampler->stats->cells;
 		double		passed;
@@ -103,10 +102,10 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, int
 		/* parts that begin in the same block are one */
 		for (next = i + 1; next < parts && rc_bytes_equal(index->keys[next], index->keys[i]);)
 			next++;
-		if (n++ % stride != 0)
+		if (only_first && seen > 0)
 		{
 			whole = false;
-			continue;
+			break;
 		}
 		range = (rc_range) {i > 0 ? index->keys[i] : all->start, next < parts ? index->keys[next] : all->stop, true, false};
 		read.most_cells = (uint64) (cells * (next - i)) + 1;
@@ -132,7 +131,7 @@ htable_files_sample(HtableConnection *connection, const HtableDecoder *decoder, 
 	HtableRangeEstimate index = estimate_table(connection, decoder->mapping, SAMPLE_REGIONS, parts);
 	Sampler		sampler = {connection, decoder, take, arg, stats};
 
-	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget : budget / index.weight.bytes * index.weight.cells / parts, 1);
+	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget : budget / index.weight.bytes * index.weight.cells / parts, false);
 }
 
 /* ---- plans ---- */
@@ -173,7 +172,7 @@ measure(HtableConnection *connection, const HtableMapping *mapping)
 	HtableRangeEstimate index = estimate_table(connection, mapping, PLAN_REGIONS, PLAN_PLACES);
 	rc_scanner_stats stats = {0};
 	Sampler		sampler = {connection, decoder, count_row, decoder->mapping, &stats};
-	double		rows = read_parts(&sampler, &index, PLAN_CELLS, mapping->options->can->seeks_slowly ? SLOW_STRIDE : 1);
+	double		rows = read_parts(&sampler, &index, PLAN_CELLS, mapping->options->can->seeks_slowly);
 	Size		size = sizeof(KeptSize);
 	KeptSize   *kept;
 	uint8	   *bytes;

@@ -123,22 +123,48 @@ check_cached(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
 	return RC_OK;
 }
 
+static size_t
+most_description(const rc_snapshot *snapshot)
+{
+	return snapshot->limit < MOST_DESCRIPTION ? snapshot->limit : MOST_DESCRIPTION;
+}
+
+/* Requests both files, so that they arrive side by side.  A missing manifest is left for read_message. */
 static rc_status
-read_description(rc_snapshot *snapshot, rc_error *err)
+request_files(rc_snapshot *snapshot, rc_error *err)
 {
 	rc_loading *loading = snapshot->loading;
-	const char *path = rc_file_name(loading->files[DESCRIPTION]);
-	size_t		most = snapshot->limit < MOST_DESCRIPTION ? snapshot->limit : MOST_DESCRIPTION;
-	rc_buf	   *description = &loading->manifest->description;
+	rc_buf	   *message = &loading->manifest->message;
+	size_t		most = most_description(snapshot);
 	rc_status	status;
+	uint64_t	size;
 
 	if (loading->reads[DESCRIPTION] == NULL && (rc_buf_reserve(&loading->head, most) == NULL ||
 												(loading->reads[DESCRIPTION] = rc_file_read_head(loading->files[DESCRIPTION], most, loading->head.data)) == NULL))
 		return rc_store_no_memory(err);
-	status = rc_transfer_await(loading->reads[DESCRIPTION], err);
+	status = rc_transfer_await(loading->stats[MANIFEST], err);
+	if (status != RC_OK)
+		return status == RC_FILE_MISSING ? RC_OK : status;
+	size = rc_file_about(loading->files[MANIFEST])->size;
+	if (loading->reads[MANIFEST] != NULL || size == 0 || size > snapshot->limit)
+		return RC_OK;
+	if (rc_buf_reserve(message, size) == NULL || (loading->reads[MANIFEST] = rc_file_read(loading->files[MANIFEST], 0, size, message->data)) == NULL)
+		return rc_store_no_memory(err);
+	message->len = size;
+	return RC_OK;
+}
+
+static rc_status
+read_description(rc_snapshot *snapshot, rc_error *err)
+{
+	const rc_loading *loading = snapshot->loading;
+	const char *path = rc_file_name(loading->files[DESCRIPTION]);
+	rc_buf	   *description = &loading->manifest->description;
+	rc_status	status = rc_transfer_await(loading->reads[DESCRIPTION], err);
+
 	if (status != RC_OK)
 		return err->status = status == RC_FILE_MISSING ? RC_SNAPSHOT_MISSING : status;
-	if (rc_transfer_received(loading->reads[DESCRIPTION]) == most)
+	if (rc_transfer_received(loading->reads[DESCRIPTION]) == most_description(snapshot))
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", path);
 	description->len = 0;
 	rc_buf_put(description, loading->head.data, rc_transfer_received(loading->reads[DESCRIPTION]));
@@ -146,24 +172,15 @@ read_description(rc_snapshot *snapshot, rc_error *err)
 }
 
 static rc_status
-read_message(rc_snapshot *snapshot, rc_error *err)
+read_message(const rc_snapshot *snapshot, rc_error *err)
 {
-	rc_loading *loading = snapshot->loading;
-	rc_buf	   *message = &loading->manifest->message;
-	uint64_t	size;
+	const rc_loading *loading = snapshot->loading;
 
 	if (rc_transfer_await(loading->stats[MANIFEST], err) != RC_OK)
 		return err->status;
-	size = rc_file_about(loading->files[MANIFEST])->size;
-	if (size > snapshot->limit)
+	if (rc_file_about(loading->files[MANIFEST])->size > snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", rc_file_name(loading->files[MANIFEST]));
-	if (size == 0)
-		return RC_OK;
-	if (loading->reads[MANIFEST] == NULL &&
-		(rc_buf_reserve(message, size) == NULL || (loading->reads[MANIFEST] = rc_file_read(loading->files[MANIFEST], 0, size, message->data)) == NULL))
-		return rc_store_no_memory(err);
-	message->len = size;
-	return rc_transfer_await(loading->reads[MANIFEST], err);
+	return loading->reads[MANIFEST] != NULL ? rc_transfer_await(loading->reads[MANIFEST], err) : RC_OK;
 }
 
 /* The description comes first, because a snapshot of an older layout has no manifest. */
@@ -174,7 +191,7 @@ read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 
 	if (loading->manifest == NULL && (loading->manifest = rc_manifest_create(cache, snapshot->config.name)) == NULL)
 		return rc_store_no_memory(err);
-	if (read_description(snapshot, err) != RC_OK || read_message(snapshot, err) != RC_OK ||
+	if (request_files(snapshot, err) != RC_OK || read_description(snapshot, err) != RC_OK || read_message(snapshot, err) != RC_OK ||
 		rc_manifest_parse(loading->manifest, snapshot->limit, rc_file_name(loading->files[MANIFEST]), err) != RC_OK)
 		return err->status;
 	for (int i = DESCRIPTION; i <= MANIFEST; i++)
