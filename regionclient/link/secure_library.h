@@ -6,6 +6,7 @@
 #ifndef RC_SECURE_LIBRARY_H
 #define RC_SECURE_LIBRARY_H
 
+#include "regionclient/base/bytes.h"
 #include "transport.h"
 
 typedef struct rc_credential rc_credential;

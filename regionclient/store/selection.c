@@ -182,7 +182,11 @@ is_chosen(const rc_selection *selection, const rc_selected *selected, const rc_s
 	if (files[i].family != selected->family)
 		return false;
 	for (size_t j = 0; j < n && selection->snapshot->skims && larger < SKIMMED_FILES; j++)
-		larger += files[j].family == selected->family && (j < i ? files[j].size >= files[i].size : files[j].size > files[i].size);
+	{
+		bool		wins_ties = j < i;
+
+		larger += files[j].family == selected->family && files[j].size + wins_ties > files[i].size;
+	}
 	return larger < SKIMMED_FILES;
 }
 

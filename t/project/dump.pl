@@ -109,6 +109,9 @@ CREATE FOREIGN TABLE of_phoenix (k int OPTIONS (column ':key'), n int8 OPTIONS (
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', encoding 'phoenix', salt_buckets '4')
 SQL
 $db->do("CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file:///no/folder')");
+$db->do("CREATE SERVER bucket FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 's3://bucket/hbase', endpoint 'http://127.0.0.1:1', region 'eu-west-1',"
+	. " proxy 'http://127.0.0.1:2')");
+$db->do("CREATE USER MAPPING FOR PUBLIC SERVER bucket OPTIONS (credentials_file '/no/credentials', profile 'reader')");
 $db->do("CREATE FOREIGN TABLE of_monday (name text) SERVER files OPTIONS (family 'cf', snapshot 'monday')");
 $db->do("COMMENT ON FOREIGN TABLE history IS 'all of it'");
 $db->do('CREATE VIEW names AS SELECT DISTINCT name FROM history');
