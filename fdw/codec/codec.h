@@ -161,6 +161,12 @@ extern char *htable_show_bytes(const char *data, Size len);
 extern const char *htable_text_to_server(const char *data, Size len, Size *server_len,
 										 HtableBadValue *bad);
 
+/* Decodes UTF-8 by the input function of the base type, also where the codec has a decoder of its own. */
+extern bool htable_codec_input(HtableCodec *codec, rc_bytes text, Datum *value, HtableBadValue *bad);
+
+/* Checks a value of the base type against the constraints of the codec's type, if that is a domain. */
+extern bool htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad);
+
 /* Memory of what regionclient encodes: palloc, which here returns NULL instead of raising. */
 extern const rc_host htable_codec_host;
 

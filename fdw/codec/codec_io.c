@@ -529,26 +529,38 @@ htable_output(HtableCodecState *state, Datum value)
 /* ---- domains ---- */
 
 bool
-htable_decode_domain(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
 
-	if (!state->decode_base(codec, data, len, value, bad))
-		return false;
+	if (state->base_type == codec->typid)
+		return true;
 	if (bad == NULL)
 	{
-		domain_check(*value, false, codec->typid, &state->domain_checks, state->context);
+		domain_check(value, false, codec->typid, &state->domain_checks, state->context);
 		return true;
 	}
 #if defined(HTABLE_HAVE_SOFT_DOMAIN)
 	{
 		ErrorSaveContext escontext = {T_ErrorSaveContext, .details_wanted = true};
 
-		return domain_check_safe(*value, false, codec->typid, &state->domain_checks,
+		return domain_check_safe(value, false, codec->typid, &state->domain_checks,
 								 state->context, (Node *) &escontext) ||
 			take_soft_error(&escontext, bad);
 	}
 #else
-	return call_guarded(domain_check_raising, state, NULL, value, bad);
+	return call_guarded(domain_check_raising, state, NULL, &value, bad);
 #endif
+}
+
+bool
+htable_decode_domain(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	return ((HtableCodecState *) codec)->decode_base(codec, data, len, value, bad) && htable_codec_check_domain(codec, *value, bad);
+}
+
+bool
+htable_codec_input(HtableCodec *codec, rc_bytes text, Datum *value, HtableBadValue *bad)
+{
+	return htable_decode_other(codec, (const char *) text.data, text.len, value, bad) && htable_codec_check_domain(codec, *value, bad);
 }

@@ -315,6 +315,88 @@ extern char *htable_option_escape(rc_bytes bytes, const char *text);
 /* Appends "family:qualifier" with escapes to a comma-separated list. */
 extern void htable_append_column(StringInfo out, rc_bytes family, rc_bytes qualifier);
 
+/* ---- option_files.c: tables of files ---- */
+
+typedef enum HtableFileFormat
+{
+	HTABLE_FORMAT_UNKNOWN,
+	HTABLE_FORMAT_JSONL,
+	HTABLE_FORMAT_JSON,
+	HTABLE_FORMAT_AVRO,
+	HTABLE_FORMAT_CSV,
+	HTABLE_FORMAT_LIST			/* Each file is one row. */
+} HtableFileFormat;
+
+typedef enum HtableFileHeader
+{
+	HTABLE_HEADER_OFF,			/* Fields match columns by their position. */
+	HTABLE_HEADER_ON,
+	HTABLE_HEADER_MATCH			/* The header must have the names of the columns in their order. */
+} HtableFileHeader;
+
+typedef enum HtableDateOrder
+{
+	HTABLE_DATES_YMD,
+	HTABLE_DATES_DMY,
+	HTABLE_DATES_MDY
+} HtableDateOrder;
+
+/* These continue PostgreSQL's numbers of character sets. */
+#define HTABLE_UTF16LE	(-2)
+#define HTABLE_UTF16BE	(-3)
+
+/* These are the options of a foreign table that has the option "path", resolved with the defaults. */
+typedef struct HtableFileOptions
+{
+	char	   *path;			/* It is in UTF-8. */
+	HtableFileFormat format;
+	char	   *encoding;
+	int			charset;		/* This is the number of the encoding. */
+	int			skip_lines;
+	HtableFileHeader header;
+	char	   *delimiter;
+	char	   *quote;
+	char	   *escape;
+	char	   *null;			/* It is in UTF-8. */
+	char	   *decimal_separator;
+	HtableDateOrder date_order;
+	HtableOnBad on_bad_value;
+	int			parallel_workers;	/* It is -1 if it is not given. */
+} HtableFileOptions;
+
+/* These are the options of its columns. */
+typedef struct HtableFileColumnOptions
+{
+	char	   *column;
+	HtableOnBad on_bad_value;
+	bool		force_null;
+	bool		force_not_null;
+} HtableFileColumnOptions;
+
+/* These are the options of IMPORT FOREIGN SCHEMA from a server with storage. */
+typedef struct HtableFileImportOptions
+{
+	char	   *schema_file;	/* It is in UTF-8. */
+	int			sample_rows;
+	HtableImportCase name_case;
+	List	   *of_table;		/* The foreign table gets these of the given options. */
+	HtableFileOptions *table;
+} HtableFileImportOptions;
+
+/* Returns whether a foreign table of this wrapper has the option "path". */
+extern bool htable_is_file_table(Oid relid);
+extern HtableFileOptions *htable_file_options(List *given);
+
+/* This raises HV024 for an option that only columns of HBase have. */
+extern HtableFileColumnOptions *htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOptions *table);
+extern HtableFileImportOptions *htable_file_import_options(List *given);
+
+/* Returns the place of a word such as ":file" among those of the special columns of files, or -1. */
+extern int	htable_file_special(const char *word);
+
+/* Returns the extension of a file name without that of its compression, such as ".csv", or "". */
+extern const char *htable_file_extension(const char *path);
+
 /* ---- option_check.c: strings of a certain form ---- */
 
 /* Says in words why the value is malformed, or returns NULL; *must is what it must be. */
