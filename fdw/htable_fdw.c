@@ -4,7 +4,6 @@
  */
 #include "fdw/commit/commit.h"
 #include "fdw/compute/compute.h"
-#include "fdw/import/import.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
 #include "fdw/source/row_marks.h"
@@ -45,7 +44,7 @@ htable_fdw_handler(PG_FUNCTION_ARGS)
 {
 	FdwRoutine *routine = makeNode(FdwRoutine);
 
-	routine->GetForeignRelSize = htableGetForeignRelSize;
+	routine->GetForeignRelSize = htable_dispatch_size;
 	routine->GetForeignPaths = htableGetForeignPaths;
 	routine->GetForeignUpperPaths = htable_dispatch_upper_paths;
 	routine->GetForeignPlan = htable_dispatch_plan;
@@ -55,7 +54,7 @@ htable_fdw_handler(PG_FUNCTION_ARGS)
 	routine->RecheckForeignScan = htable_dispatch_recheck;
 	routine->EndForeignScan = htable_dispatch_end;
 	routine->ExplainForeignScan = htable_dispatch_explain;
-	routine->IsForeignScanParallelSafe = htableIsForeignScanParallelSafe;
+	routine->IsForeignScanParallelSafe = htable_dispatch_is_parallel_safe;
 	routine->EstimateDSMForeignScan = htableEstimateDSMForeignScan;
 	routine->InitializeDSMForeignScan = htableInitializeDSMForeignScan;
 	routine->ReInitializeDSMForeignScan = htableReInitializeDSMForeignScan;
@@ -84,10 +83,10 @@ htable_fdw_handler(PG_FUNCTION_ARGS)
 	routine->EndForeignInsert = htableEndForeignInsert;
 	routine->ExplainForeignModify = htableExplainForeignModify;
 	routine->ExecForeignTruncate = htableExecForeignTruncate;
-	routine->GetForeignRowMarkType = htableGetForeignRowMarkType;
+	routine->GetForeignRowMarkType = htable_dispatch_row_mark;
 	routine->RefetchForeignRow = htableRefetchForeignRow;
-	routine->AnalyzeForeignTable = htableAnalyzeForeignTable;
-	routine->ImportForeignSchema = htableImportForeignSchema;
+	routine->AnalyzeForeignTable = htable_dispatch_analyze;
+	routine->ImportForeignSchema = htable_dispatch_import;
 	PG_RETURN_POINTER(routine);
 }
 

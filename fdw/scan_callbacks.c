@@ -1,11 +1,54 @@
 /*
  * scan_callbacks.c
- *		Hands each foreign scan to who runs it: fdw/scan reads a foreign table, and
- *		fdw/compute has HBase compute aggregates.
+ *		Hands each foreign scan to who runs it: fdw/scan reads a table of HBase,
+ *		fdw/compute has HBase compute aggregates, and fdw/files reads files.
  */
 #include "scan_callbacks.h"
 
 #include "fdw/compute/compute.h"
+#include "fdw/files/files.h"
+#include "fdw/import/import.h"
+#include "fdw/source/row_marks.h"
+
+static bool
+shows_files(Oid relid)
+{
+	return htable_mapping_cached_table(relid) == NULL && htable_is_file_table(relid);
+}
+
+bool
+htable_dispatch_is_parallel_safe(PlannerInfo *root, RelOptInfo *rel, RangeTblEntry *rte)
+{
+	return shows_files(rte->relid) ? htable_files_are_parallel_safe(root, rte->relid) : htableIsForeignScanParallelSafe(root, rel, rte);
+}
+
+void
+htable_dispatch_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+{
+	if (shows_files(relid))
+		htable_files_rel_size(root, rel, relid);
+	else
+		htableGetForeignRelSize(root, rel, relid);
+}
+
+RowMarkType
+htable_dispatch_row_mark(RangeTblEntry *rte, LockClauseStrength strength)
+{
+	return shows_files(rte->relid) ? ROW_MARK_COPY : htableGetForeignRowMarkType(rte, strength);
+}
+
+bool
+htable_dispatch_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages)
+{
+	return shows_files(RelationGetRelid(rel)) ? htable_files_analyze(rel, sample, pages) : htableAnalyzeForeignTable(rel, sample, pages);
+}
+
+List *
+htable_dispatch_import(ImportForeignSchemaStmt *statement, Oid serverid)
+{
+	return htable_option_given(statement->options, "path") != NULL ? htable_files_import(statement, serverid) :
+		htableImportForeignSchema(statement, serverid);
+}
 
 /* A scan of a foreign table has a place in the range table, and a scan of aggregates has none. */
 static inline bool
@@ -36,6 +79,8 @@ htable_dispatch_begin(ForeignScanState *node, int eflags)
 {
 	if (computes(node))
 		htable_compute_begin(node);
+	else if (shows_files(RelationGetRelid(node->ss.ss_currentRelation)))
+		htable_files_begin(node, eflags);
 	else
 		htableBeginForeignScan(node, eflags);
 }

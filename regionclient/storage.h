@@ -72,6 +72,7 @@ typedef struct rc_traffic
 typedef struct rc_file_status
 {
 	uint64_t	size;
+	int64_t		modified;		/* This is in ms since 1970, or 0 if the server does not tell it. */
 	char		version[RC_FILE_VERSION_SIZE];	/* This text changes when the file is replaced or changed. */
 } rc_file_status;
 

@@ -70,6 +70,15 @@ htable_text_bytes(const char *text)
 	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
 }
 
+/* ---- explain_expression.c ---- */
+
+/*
+ * Returns the plan nodes above the scan, which name the parameters that they pass down.  EXPLAIN does not give them to
+ * a foreign-data wrapper.  Below a node that is not searched, parameters show as $0, $1 and so on.
+ */
+extern List *htable_explain_ancestors(ForeignScanState *node, ExplainState *es);
+extern char *htable_explain_expression(ForeignScanState *node, ExplainState *es, List *ancestors, Node *clause);
+
 /* ---- install_path.c ---- */
 
 /* Returns the palloc'd path of a program or library that is installed in this library's directory. */
@@ -121,6 +130,7 @@ extern bool htable_enable_keep_rows;
 extern bool htable_enable_shared_cache;
 extern bool htable_enable_bloom_filter;
 extern bool htable_enable_file_cache;
+extern bool htable_enable_file_filter;
 
 /* A process keeps at most so many kB of rows for scans that run again; -1 means no limit. */
 extern int	htable_keep_rows_limit;

@@ -14,8 +14,10 @@
 
 #include "commands/trigger.h"
 #include "commands/vacuum.h"
+#include "common/jsonapi.h"
 #include "executor/executor.h"
 #include "lib/dshash.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/pathnodes.h"
@@ -602,6 +604,17 @@ compat_jsonb_push(CompatJsonbState *state, JsonbIteratorToken token, JsonbValue 
 	pushJsonbValue(state, token, value);
 #else
 	state->result = pushJsonbValue(&state->parse_state, token, value);
+#endif
+}
+
+/* 17: the caller may provide the memory of a lexer.  This one takes UTF-8, and leaves the escapes in strings. */
+static inline JsonLexContext *
+compat_json_lexer(const char *json, Size len)
+{
+#if PG_VERSION_NUM >= 170000
+	return makeJsonLexContextCstringLen(NULL, json, len, PG_UTF8, false);
+#else
+	return makeJsonLexContextCstringLen(unconstify(char *, json), len, PG_UTF8, false);
 #endif
 }
 

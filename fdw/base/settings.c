@@ -35,6 +35,7 @@ bool		htable_enable_keep_rows = true;
 bool		htable_enable_shared_cache = true;
 bool		htable_enable_bloom_filter = true;
 bool		htable_enable_file_cache = true;
+bool		htable_enable_file_filter = true;
 int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT;
 bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
@@ -163,6 +164,8 @@ htable_settings_init(void)
 				  "Skips the files of a snapshot whose Bloom filters lack a row key.", &htable_enable_bloom_filter);
 	define_switch("htable_fdw.enable_file_cache",
 				  "Keeps the manifests, indexes and size estimates of snapshots between statements.", &htable_enable_file_cache);
+	define_switch("htable_fdw.enable_file_filter",
+				  "Skips landing files whose name, size or time fails a predicate.", &htable_enable_file_filter);
 	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the size of the rows that a process caches for repeated scans.",
 							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT, -1, INT_MAX, PGC_USERSET,
 							GUC_UNIT_KB, NULL, NULL, NULL);

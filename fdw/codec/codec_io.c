@@ -553,6 +553,15 @@ htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad)
 #endif
 }
 
+void
+htable_codec_check_null(HtableCodec *codec)
+{
+	HtableCodecState *state = (HtableCodecState *) codec;
+
+	if (state->base_type != codec->typid)
+		domain_check((Datum) 0, true, codec->typid, &state->domain_checks, state->context);
+}
+
 bool
 htable_decode_domain(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {

@@ -119,7 +119,7 @@ typedef struct HtableFileColumn
 	int			index;			/* This is its place in a slot. */
 	HtableFileColumnKind kind;
 	HtableFileType *type;
-	const HtableFileColumnOptions *options;
+	const HtableColumnOptions *options;
 	bool		wanted;			/* The query needs its values. */
 	bool		tolerant;		/* A bad value becomes NULL. */
 	bool		not_null;
@@ -165,12 +165,14 @@ typedef struct HtableFileHandle
 	dlist_node	node;
 	rc_file    *file;
 	rc_transfer *transfer;
+	HtableFileStorage *storage;
+	MemoryContextCallback at_end;
 } HtableFileHandle;
 
-/* The connection and all handles end with the current memory context, and before its memory is freed. */
+/* The connection ends with the current memory context. */
 extern HtableFileStorage *htable_file_storage(Oid serverid, Oid userid);
 
-/* Makes a handle in the current memory context.  It raises 42501 if a symbolic link leads out of the storage. */
+/* The handle is closed at the latest with the current memory context.  It raises 42501 if a symbolic link leads out of the storage. */
 extern HtableFileHandle *htable_file_open(HtableFileStorage *storage, const char *path);
 extern void htable_file_close(HtableFileHandle *handle);
 
@@ -189,7 +191,7 @@ typedef struct HtableFileEntry
 } HtableFileEntry;
 
 /*
- * Returns the HtableFileEntry of each file of a path, in the order of the bytes of each directory's names.  All calls
+ * Returns the HtableFileEntry of each file of a path, in the order of the bytes of their paths.  All calls
  * with the same `statement`, which may be NULL, see a directory as the first has seen it.
  */
 extern List *htable_file_list(HtableFileStorage *storage, const char *path, EState *statement);
@@ -281,6 +283,9 @@ htable_file_converted(HtableFileRead *read, bool good, const NullableDatum *valu
 	read->column = NULL;
 }
 
+/* Raises a fault of the whole record, or notes it if the table tolerates bad records.  The hint may be NULL. */
+extern void htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, const char *message);
+
 /* These raise 22P04 for a file that ends too early, and 54000 for a record or block above the limit. */
 extern void htable_file_cut_short(const char *detail) pg_attribute_noreturn();
 extern void htable_file_too_large(const HtableFileRead *read, const char *what) pg_attribute_noreturn();
@@ -361,7 +366,7 @@ extern List *htable_avro_schema_fields(rc_bytes schema);
 extern FdwRoutine htable_file_routine;
 
 extern bool htable_files_are_parallel_safe(PlannerInfo *root, Oid relid);
-extern void htable_files_size(PlannerInfo *root, RelOptInfo *rel, Oid relid);
+extern void htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid);
 extern void htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid);
 extern ForeignScan *htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist,
 									  List *clauses, Plan *outer_plan);

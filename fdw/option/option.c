@@ -169,10 +169,37 @@ static const struct config_enum_entry bad_key_choices[] = {
 	{NULL}
 };
 
+static const struct config_enum_entry format_choices[] = {
+	{"jsonl", HTABLE_FORMAT_JSONL},
+	{"json", HTABLE_FORMAT_JSON},
+	{"avro", HTABLE_FORMAT_AVRO},
+	{"csv", HTABLE_FORMAT_CSV},
+	{"list", HTABLE_FORMAT_LIST},
+	{NULL}
+};
+
+static const struct config_enum_entry header_choices[] = {
+	{"on", HTABLE_HEADER_ON},
+	{"off", HTABLE_HEADER_OFF},
+	{"true", HTABLE_HEADER_ON},
+	{"false", HTABLE_HEADER_OFF},
+	{"match", HTABLE_HEADER_MATCH},
+	{NULL}
+};
+
+static const struct config_enum_entry date_order_choices[] = {
+	{"ymd", HTABLE_DATES_YMD},
+	{"dmy", HTABLE_DATES_DMY},
+	{"mdy", HTABLE_DATES_MDY},
+	{NULL}
+};
+
 #define IN_SERVER(field)	offsetof(HtableServerOptions, field)
 #define IN_TABLE(field)		offsetof(HtableTableOptions, field)
 #define IN_COLUMN(field)	offsetof(HtableColumnOptions, field)
 #define IN_IMPORT(field)	offsetof(HtableImportOptions, field)
+#define IN_FILES(field)		offsetof(HtableFileOptions, field)
+#define IN_FILE_IMPORT(field)	offsetof(HtableFileImportOptions, field)
 #define INHERITED(field)	.inherited = true,.offset = IN_SERVER(tables.field)
 
 /* Why only superusers may set an option. */
@@ -189,7 +216,7 @@ static const HtableOption rows[] = {
 		"Masters or region servers to use instead of quorum, as host[:port],... with the default port 16000.",
 	.check = htable_check_servers},
 	{ForeignServerRelationId, "storage", HTABLE_OPTION_STRING, NULL, IN_SERVER(storage),
-		"A directory with HBase snapshots to read instead of a cluster, as file:///path, webhdfs://host:port,.../path, swebhdfs://host:port,.../path or s3://bucket/prefix. Requires the role pg_read_server_files.",
+		"A directory with HBase snapshots or landing files to read instead of a cluster, as file:///path, webhdfs://host:port,.../path, swebhdfs://host:port,.../path or s3://bucket/prefix. Requires the role pg_read_server_files.",
 	.check = htable_check_storage, .names_files = true},
 	{ForeignServerRelationId, "endpoint", HTABLE_OPTION_STRING, NULL, IN_SERVER(endpoint),
 		"With storage in S3, the server as http[s]://host[:port]. The default is Amazon S3 in the region.",
@@ -245,7 +272,7 @@ static const HtableOption rows[] = {
 		"The timeout for one step of a scan with all its retries, after which the query fails.",
 	.min = 1, .max = INT_MAX},
 	{ForeignServerRelationId, "max_response_size", HTABLE_OPTION_SIZE, "128MB", IN_SERVER(max_response_size),
-		"The maximum size of a response, row or cell.",
+		"The maximum size of a response, row or cell, and of a record in a file.",
 	.min = MIN_RESPONSE, .max = MAX_RESPONSE},
 	{ForeignServerRelationId, "fetch_bytes", HTABLE_OPTION_SIZE, "2MB", IN_SERVER(fetch_bytes),
 		"The response size that a scan requests, up to max_response_size. A scan of many region servers may request less.",
@@ -372,7 +399,7 @@ static const HtableOption rows[] = {
 	.choices = durability_choices},
 
 	{AttributeRelationId, "column", HTABLE_OPTION_STRING, NULL, IN_COLUMN(column),
-		"What the column shows: :key, :timestamp, :as_of, :ttl, family:qualifier, a qualifier, or a map (family: or family:prefix*). Shape cells has :key, :family, :qualifier, :timestamp, :ttl, :value and :type. The default qualifier is the column's name. \\xNN is a byte.",
+		"What the column shows: :key, :timestamp, :as_of, :ttl, family:qualifier, a qualifier, or a map (family: or family:prefix*). Shape cells has :key, :family, :qualifier, :timestamp, :ttl, :value and :type. Files have fields, :file, :size, :modified, :number, :line, :record and :error. The default qualifier or field is the column's name. \\xNN is a byte.",
 	.check = htable_check_column},
 	{AttributeRelationId, "encoding", HTABLE_OPTION_CHOICE, NULL, IN_COLUMN(encoding),
 		"How the bytes are decoded. The default is the table's option.",
@@ -401,6 +428,10 @@ static const HtableOption rows[] = {
 	{AttributeRelationId, "missing", HTABLE_OPTION_STRING, NULL, IN_COLUMN(missing),
 		"The bytes that are used where a row lacks the cell. ADD COLUMN with NOT NULL and a default sets it. \\xNN is a byte.",
 	.check = htable_check_value},
+	{AttributeRelationId, "force_null", HTABLE_OPTION_BOOLEAN, "off", IN_COLUMN(force_null),
+	"With format csv, reads the null string as NULL even if it is quoted."},
+	{AttributeRelationId, "force_not_null", HTABLE_OPTION_BOOLEAN, "off", IN_COLUMN(force_not_null),
+	"With format csv, reads the null string as text even if it is not quoted."},
 
 	{HTABLE_IMPORT_CONTEXT, "source", HTABLE_OPTION_CHOICE, "auto", IN_IMPORT(source),
 		"Where definitions come from: Apache Phoenix's catalog (phoenix), a sample of rows (hbase), or the catalog if it has the table and otherwise a sample (auto).",
@@ -420,6 +451,56 @@ static const HtableOption rows[] = {
 	{HTABLE_IMPORT_CONTEXT, "columns", HTABLE_OPTION_CHOICE, "qualifiers", IN_IMPORT(columns),
 		"Whether to declare a column for each sampled qualifier, or a map for each family.",
 	.choices = import_columns_choices},
+
+	{HTABLE_FILE_CONTEXT, "path", HTABLE_OPTION_STRING, NULL, IN_FILES(path),
+		"A file, a directory or a pattern below the server's storage. Requires the role pg_read_server_files.",
+	.check = htable_check_pattern, .names_files = true},
+	{HTABLE_FILE_CONTEXT, "format", HTABLE_OPTION_CHOICE, NULL, IN_FILES(format),
+		"The format of the files; list shows a row for each file. The default follows from the extension in path.",
+	.choices = format_choices},
+	{HTABLE_FILE_CONTEXT, "encoding", HTABLE_OPTION_STRING, "utf8", IN_FILES(encoding),
+		"The character set of text files without a byte-order mark: one of PostgreSQL's, utf16le or utf16be.",
+	.check = htable_check_charset},
+	{HTABLE_FILE_CONTEXT, "skip_lines", HTABLE_OPTION_INTEGER, "0", IN_FILES(skip_lines),
+		"The number of lines that are ignored at the beginning of each text file.",
+	.min = 0, .max = INT_MAX},
+	{HTABLE_FILE_CONTEXT, "header", HTABLE_OPTION_CHOICE, "on", IN_FILES(header),
+		"With format csv, whether the first line names the fields. Without it, fields match columns by position; match requires the columns' names in their order.",
+	.choices = header_choices},
+	{HTABLE_FILE_CONTEXT, "delimiter", HTABLE_OPTION_STRING, NULL, IN_FILES(delimiter),
+		"With format csv, the character between fields. The default is a comma, or a tab if path ends in .tsv.",
+	.check = htable_check_character},
+	{HTABLE_FILE_CONTEXT, "quote", HTABLE_OPTION_STRING, "\"", IN_FILES(quote),
+		"With format csv, the character around quoted fields.",
+	.check = htable_check_character},
+	{HTABLE_FILE_CONTEXT, "escape", HTABLE_OPTION_STRING, NULL, IN_FILES(escape),
+		"With format csv, the character before a quote within a quoted field. The default is the quote.",
+	.check = htable_check_character},
+	{HTABLE_FILE_CONTEXT, "null", HTABLE_OPTION_STRING, NULL, IN_FILES(null),
+		"With format csv, the unquoted string that means NULL. The default is the empty string.",
+	.check = htable_check_null},
+	{HTABLE_FILE_CONTEXT, "decimal_separator", HTABLE_OPTION_STRING, ".", IN_FILES(decimal_separator),
+		"The point or comma in numbers that are written as strings or CSV fields.",
+	.check = htable_check_decimal_separator},
+	{HTABLE_FILE_CONTEXT, "date_order", HTABLE_OPTION_CHOICE, "ymd", IN_FILES(date_order),
+		"The order of day and month in dates that end with the year, such as 01/02/2024.",
+	.choices = date_order_choices},
+	{HTABLE_FILE_CONTEXT, "on_bad_value", HTABLE_OPTION_CHOICE, "error", IN_FILES(on_bad_value),
+		"Whether a malformed record or value is an error, or NULL.",
+	.choices = bad_value_choices},
+	{HTABLE_FILE_CONTEXT, "parallel_workers", HTABLE_OPTION_INTEGER, NULL, IN_FILES(parallel_workers),
+		"The number of workers that share the files; 0 disables them. The default depends on the files' size.",
+	.min = 0, .max = MAX_PARALLEL_WORKER_LIMIT},
+
+	{HTABLE_FILE_IMPORT_CONTEXT, "schema_file", HTABLE_OPTION_STRING, NULL, IN_FILE_IMPORT(schema_file),
+		"An Avro schema (.avsc) below the server's storage, which is read instead of the files.",
+	.check = htable_check_pattern, .names_files = true},
+	{HTABLE_FILE_IMPORT_CONTEXT, "sample_rows", HTABLE_OPTION_INTEGER, "1000", IN_FILE_IMPORT(sample_rows),
+		"The number of JSON records, or of Avro files, that are sampled to find the columns.",
+	.min = 1, .max = MAX_SAMPLE_ROWS},
+	{HTABLE_FILE_IMPORT_CONTEXT, "case", HTABLE_OPTION_CHOICE, "keep", IN_FILE_IMPORT(name_case),
+		"Whether column names are converted to lower case.",
+	.choices = case_choices},
 };
 
 static bool

@@ -245,6 +245,8 @@ typedef struct HtableColumnOptions
 	char	   *terminator;		/* This and `missing` have escapes. */
 	HtableOnBad on_bad_value;
 	char	   *missing;
+	bool		force_null;		/* Only columns of CSV files have this and the next. */
+	bool		force_not_null;
 } HtableColumnOptions;
 
 /* This says what an imported table shows of HBase's families. */
@@ -364,15 +366,6 @@ typedef struct HtableFileOptions
 	int			parallel_workers;	/* It is -1 if it is not given. */
 } HtableFileOptions;
 
-/* These are the options of its columns. */
-typedef struct HtableFileColumnOptions
-{
-	char	   *column;
-	HtableOnBad on_bad_value;
-	bool		force_null;
-	bool		force_not_null;
-} HtableFileColumnOptions;
-
 /* These are the options of IMPORT FOREIGN SCHEMA from a server with storage. */
 typedef struct HtableFileImportOptions
 {
@@ -388,14 +381,11 @@ extern bool htable_is_file_table(Oid relid);
 extern HtableFileOptions *htable_file_options(List *given);
 
 /* This raises HV024 for an option that only columns of HBase have. */
-extern HtableFileColumnOptions *htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOptions *table);
+extern HtableColumnOptions *htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOptions *table);
 extern HtableFileImportOptions *htable_file_import_options(List *given);
 
 /* Returns the place of a word such as ":file" among those of the special columns of files, or -1. */
 extern int	htable_file_special(const char *word);
-
-/* Returns the extension of a file name without that of its compression, such as ".csv", or "". */
-extern const char *htable_file_extension(const char *path);
 
 /* ---- option_check.c: strings of a certain form ---- */
 

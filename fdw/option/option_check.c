@@ -384,7 +384,9 @@ htable_check_column(const char *value, const char **must)
 			if (strcmp(value, words[i]) == 0)
 				return NULL;
 		}
-		return psprintf("\"%s\" is not supported.", value);
+		if (htable_file_special(value) >= 0)
+			return NULL;
+		return psprintf("\"%s\" is not supported. Tables of files have \":file\", \":size\", \":modified\", \":number\", \":line\", \":record\" and \":error\".", value);
 	}
 	if (colon != NULL)
 		reason = check_family_name(value, colon - value);

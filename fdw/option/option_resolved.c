@@ -114,7 +114,7 @@ htable_storage_options(Oid serverid, Oid userid)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 				 errmsg("foreign server \"%s\" has no option \"storage\"", options->server_name),
-				 errdetail("A snapshot is read from its files, not by region servers."),
+				 errdetail("Snapshots and landing files are read from storage, not by region servers."),
 				 errhint("Declare the table on a server with OPTIONS (storage 'file:///path').")));
 	if (htable_storage_kind(options->storage) == RC_STORAGE_LOCAL)
 		return options;
@@ -136,9 +136,9 @@ htable_server_options(Oid serverid, Oid userid)
 	if (options->storage != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("foreign server \"%s\" only reads snapshots", server->servername),
+				 errmsg("foreign server \"%s\" only reads snapshots and files", server->servername),
 				 errdetail("It has the option \"storage\" in place of a cluster."),
-				 errhint("Its foreign tables need the option \"snapshot\".")));
+				 errhint("Its foreign tables need the option \"snapshot\" or \"path\".")));
 	mapping = GetUserMapping(userid, serverid);
 	htable_option_resolve(UserMappingRelationId, mapping->options, options);
 	if (options->quorum == NULL && options->bootstrap == NULL)
@@ -201,6 +201,11 @@ htable_table_options(Oid relid)
 	HtableServerOptions server_options = {0};
 	HtableTableOptions *options = palloc0(sizeof(HtableTableOptions));
 
+	if (htable_option_given(table->options, "path") != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("foreign table \"%s\" shows files, which can only be read by queries", get_rel_name(relid)),
+				 errdetail("It has the option \"path\" in place of an HBase table.")));
 	htable_option_resolve(ForeignServerRelationId, server->options, &server_options);
 	*options = server_options.tables;
 	options->max_versions = RC_ALL_VERSIONS;
@@ -232,5 +237,11 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 	options->map_encoding = table->map_encoding;
 	options->on_bad_value = table->on_bad_value;
 	htable_option_resolve(AttributeRelationId, GetForeignColumnOptions(relid, attnum), options);
+	if (options->force_null || options->force_not_null || (options->column != NULL && htable_file_special(options->column) >= 0))
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
+				 errmsg("column \"%s\" of foreign table \"%s\" has an option for files", get_attname(relid, attnum, false), get_rel_name(relid)),
+				 errdetail("\"%s\" needs the table to have the option \"path\".",
+						   options->force_null ? "force_null" : options->force_not_null ? "force_not_null" : options->column)));
 	return options;
 }

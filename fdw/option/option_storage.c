@@ -76,9 +76,8 @@ htable_check_profile(const char *value, const char **must)
 
 /* ---- options beside each other ---- */
 
-/* Returns the first of the names that is given, or NULL.  The list ends with NULL. */
-static const char *
-first_given(List *given, const char *const *names)
+const char *
+htable_option_first_given(List *given, const char *const *names)
 {
 	while (*names != NULL && htable_option_given(given, *names) == NULL)
 		names++;
@@ -116,15 +115,15 @@ htable_storage_conflict(List *given, const HtableServerOptions *server)
 	static const char *const of_remote[] = {"hosts", "connect_timeout", "rpc_timeout", "operation_timeout", "keep_connections", "proxy", NULL};
 	static const char *const of_s3[] = {"endpoint", "region", NULL};
 	rc_storage_kind kind = server->storage != NULL ? htable_storage_kind(server->storage) : RC_STORAGE_LOCAL;
-	const char *name = first_given(given, of_clusters);
+	const char *name = htable_option_first_given(given, of_clusters);
 
 	if (server->storage != NULL && name != NULL)
 		return psprintf("\"%s\" has no meaning with \"storage\"", name);
-	if (kind != RC_STORAGE_S3 && (name = first_given(given, of_s3)) != NULL)
+	if (kind != RC_STORAGE_S3 && (name = htable_option_first_given(given, of_s3)) != NULL)
 		return psprintf("\"%s\" needs \"storage\" to be in S3", name);
 	if (server->storage == NULL)
 		return server->proxy != NULL ? "\"proxy\" needs \"storage\"" : NULL;
-	if (kind == RC_STORAGE_LOCAL && (name = first_given(given, of_remote)) != NULL)
+	if (kind == RC_STORAGE_LOCAL && (name = htable_option_first_given(given, of_remote)) != NULL)
 		return psprintf("\"%s\" has no meaning with a local \"storage\"", name);
 	if (kind != RC_STORAGE_HDFS && htable_option_given(given, "auth") != NULL)
 		return "\"auth\" needs \"storage\" to be in HDFS";
@@ -138,7 +137,7 @@ htable_storage_conflict(List *given, const HtableServerOptions *server)
 const char *
 htable_snapshot_conflict(List *given)
 {
-	const char *name = first_given(given, of_clusters);
+	const char *name = htable_option_first_given(given, of_clusters);
 
 	return name != NULL ? psprintf("\"%s\" has no meaning with \"snapshot\"", name) : NULL;
 }

@@ -9,11 +9,17 @@
 
 #include "option.h"
 
+#include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_type.h"
 #include "utils/guc.h"
 
 /* Stands for IMPORT FOREIGN SCHEMA, whose options core does not let us validate. */
 #define HTABLE_IMPORT_CONTEXT	NamespaceRelationId
+
+/* These stand for a foreign table and for an import that have the option "path". */
+#define HTABLE_FILE_CONTEXT		RelationRelationId
+#define HTABLE_FILE_IMPORT_CONTEXT	TypeRelationId
 
 typedef enum HtableOptionKind
 {
@@ -86,9 +92,28 @@ extern const char *htable_check_region(const char *value, const char **must);
 extern const char *htable_check_profile(const char *value, const char **must);
 extern bool htable_storage_uses_tls(const HtableServerOptions *server);
 
+/* Returns the first of the names that is given, or NULL.  The list ends with NULL. */
+extern const char *htable_option_first_given(List *given, const char *const *names);
+
 /* These return why the options of a server, or of a table with a snapshot, do not go together, or NULL. */
 extern const char *htable_storage_conflict(List *given, const HtableServerOptions *server);
 extern const char *htable_snapshot_conflict(List *given);
+
+/* ---- option_files.c ---- */
+
+extern const char *htable_check_pattern(const char *value, const char **must);
+extern const char *htable_check_charset(const char *value, const char **must);
+extern const char *htable_check_character(const char *value, const char **must);
+extern const char *htable_check_null(const char *value, const char **must);
+extern const char *htable_check_decimal_separator(const char *value, const char **must);
+
+/* ---- option_validator.c ---- */
+
+/* Checks an option's name and value, and whether the role may set it.  Errors: HV00D, 22023, 42501. */
+extern void htable_option_validate(Oid context, DefElem *def);
+
+/* Raises 42710 if the list has another option of this name. */
+extern void htable_option_check_once(List *given, DefElem *def);
 
 /* ---- option.c ---- */
 

@@ -28,6 +28,8 @@ static const struct
 	{ForeignTableRelationId, "table", "a foreign table"},
 	{AttributeRelationId, "column", "a column of a foreign table"},
 	{HTABLE_IMPORT_CONTEXT, "import", "IMPORT FOREIGN SCHEMA"},
+	{HTABLE_FILE_CONTEXT, "file table", "a foreign table with the option \"path\""},
+	{HTABLE_FILE_IMPORT_CONTEXT, "file import", "IMPORT FOREIGN SCHEMA with the option \"path\""},
 };
 
 PG_FUNCTION_INFO_V1(htable_fdw_validator);
@@ -58,6 +60,8 @@ reject_option(Oid context, const char *name)
 		if (htable_option_find(contexts[c].context, name) != NULL)
 			belongs = contexts[c].words;
 	}
+	if (context == HTABLE_FILE_CONTEXT && htable_option_find(ForeignTableRelationId, name) != NULL)
+		belongs = "a foreign table without the option \"path\"";
 	closest = belongs ? NULL : getClosestMatch(&match);
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
@@ -92,7 +96,7 @@ static bool
 word_has_bad_values(const char *word)
 {
 	return word[0] != ':' || strcmp(word, ":value") == 0 ||
-		strcmp(word, ":family") == 0 || strcmp(word, ":qualifier") == 0;
+		strcmp(word, ":family") == 0 || strcmp(word, ":qualifier") == 0 || strcmp(word, ":record") == 0;
 }
 
 /* Why an option of a server has no effect beside the others, or NULL. */
@@ -194,6 +198,8 @@ check_together(Oid context, List *given)
 		reason = psprintf("\"element\" has no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "missing") && (word[0] == ':' || word_is_map(word)))
 		reason = psprintf("\"missing\" has no meaning for \"%s\"", word);
+	else if ((htable_option_given(given, "force_null") || htable_option_given(given, "force_not_null")) && word[0] == ':')
+		reason = psprintf("\"force_null\" and \"force_not_null\" have no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "missing") && htable_option_given(given, "element"))
 		reason = "\"missing\" and \"element\" exclude each other";
 	else if (htable_option_given(given, "length") && strcmp(word, ":key") != 0 &&
@@ -215,6 +221,24 @@ check_together(Oid context, List *given)
 				 hint ? errhint("%s", hint) : 0));
 }
 
+void
+htable_option_validate(Oid context, DefElem *def)
+{
+	const HtableOption *option = htable_option_find(context, def->defname);
+	HtableOptionValue ignored;	/* of interest is whether there is one */
+
+	if (option == NULL)
+		reject_option(context, def->defname);
+	if (option->superusers != NULL && !superuser())
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("only superuser can set the option \"%s\"", option->name),
+				 errdetail_internal("%s", option->superusers)));
+	if (option->names_files)
+		htable_option_check_reads_files(option->name);
+	htable_option_parse(option, defGetString(def), &ignored);
+}
+
 Datum
 htable_fdw_validator(PG_FUNCTION_ARGS)
 {
@@ -222,25 +246,24 @@ htable_fdw_validator(PG_FUNCTION_ARGS)
 	Oid			context = PG_GETARG_OID(1);
 	ListCell   *lc;
 
+	if (context == ForeignTableRelationId && htable_option_given(given, "path") != NULL)
+		context = HTABLE_FILE_CONTEXT;
 	foreach(lc, given)
-	{
-		DefElem    *def = lfirst_node(DefElem, lc);
-		const HtableOption *option = htable_option_find(context, def->defname);
-		HtableOptionValue ignored;	/* of interest is whether there is one */
-
-		if (option == NULL)
-			reject_option(context, def->defname);
-		if (option->superusers != NULL && !superuser())
-			ereport(ERROR,
-					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					 errmsg("only superuser can set the option \"%s\"", option->name),
-					 errdetail_internal("%s", option->superusers)));
-		if (option->names_files)
-			htable_option_check_reads_files(option->name);
-		htable_option_parse(option, defGetString(def), &ignored);
-	}
-	check_together(context, given);
+		htable_option_validate(context, lfirst_node(DefElem, lc));
+	if (context == HTABLE_FILE_CONTEXT)
+		htable_file_options(given);
+	else
+		check_together(context, given);
 	PG_RETURN_VOID();
+}
+
+void
+htable_option_check_once(List *given, DefElem *def)
+{
+	if (htable_option_given(given, def->defname) != def)
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_OBJECT),
+				 errmsg("option \"%s\" provided more than once", def->defname)));
 }
 
 HtableImportOptions *
@@ -255,10 +278,7 @@ htable_import_options(List *given)
 
 		if (htable_option_find(HTABLE_IMPORT_CONTEXT, def->defname) == NULL)
 			reject_option(HTABLE_IMPORT_CONTEXT, def->defname);
-		if (htable_option_given(given, def->defname) != def)
-			ereport(ERROR,
-					(errcode(ERRCODE_DUPLICATE_OBJECT),
-					 errmsg("option \"%s\" provided more than once", def->defname)));
+		htable_option_check_once(given, def);
 	}
 	htable_option_resolve(HTABLE_IMPORT_CONTEXT, given, options);
 	if (htable_option_given(given, "columns") && options->shape == HTABLE_SHAPE_CELLS)

@@ -368,7 +368,7 @@ reads_page(PlannerInfo *root, const LimitPath *limit)
 
 	if (IsA(path, ProjectionPath))
 		path = ((ProjectionPath *) path)->subpath;
-	if (!IsA(path, ForeignPath) || !limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
+	if (!IsA(path, ForeignPath) || !htable_is_ours(path->parent->fdwroutine) || !limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
 		return false;
 	clauses = ((HtableRelInfo *) path->parent->fdw_private)->restrictions.clauses;
 	for (int i = 0; i < list_length(path->parent->baserestrictinfo); i++)

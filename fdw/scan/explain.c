@@ -13,64 +13,6 @@
 #include "nodes/makefuncs.h"
 #include "optimizer/clauses.h"
 #include "utils/builtins.h"
-#include "utils/ruleutils.h"
-
-/* Does the plan tree below `plan` hold `wanted`?  Collects the way to it, innermost first. */
-static bool
-find_ancestors(Plan *plan, const Plan *wanted, List **ancestors)
-{
-	List	   *below = NIL;
-	ListCell   *lc;
-
-	if (plan == NULL)
-		return false;
-	if (plan == wanted)
-		return true;
-	if (plan->lefttree != NULL)
-		below = lappend(below, plan->lefttree);
-	if (plan->righttree != NULL)
-		below = lappend(below, plan->righttree);
-	if (IsA(plan, Append))
-		below = list_concat(below, ((Append *) plan)->appendplans);
-	else if (IsA(plan, MergeAppend))
-		below = list_concat(below, ((MergeAppend *) plan)->mergeplans);
-	else if (IsA(plan, SubqueryScan))
-		below = lappend(below, ((SubqueryScan *) plan)->subplan);
-	foreach(lc, below)
-	{
-		if (find_ancestors(lfirst(lc), wanted, ancestors))
-		{
-			*ancestors = lappend(*ancestors, plan);
-			return true;
-		}
-	}
-	return false;
-}
-
-/*
- * The plan nodes above the scan, which name the parameters they pass down.
- * EXPLAIN does not hand them to a foreign-data wrapper.  In a place not looked
- * into, parameters show as $0, $1, ...
- */
-static List *
-scan_ancestors(ForeignScanState *node, ExplainState *es)
-{
-	List	   *ancestors = NIL;
-
-	/* it has no parameters to name: the way to each of many partitions is long */
-	if (bms_is_empty(node->ss.ps.plan->allParam))
-		return NIL;
-	find_ancestors(es->pstmt->planTree, node->ss.ps.plan, &ancestors);
-	return ancestors;
-}
-
-static char *
-clause_text(ForeignScanState *node, ExplainState *es, List *ancestors, Node *clause)
-{
-	List	   *context = set_deparse_context_plan(es->deparse_cxt, node->ss.ps.plan, ancestors);
-
-	return deparse_expression(clause, context, list_length(es->rtable) > 1 || es->verbose, false);
-}
 
 /* The columns asked for one by one. */
 static char *
@@ -190,7 +132,7 @@ explain_pushed(ForeignScanState *node, List *ancestors, ExplainState *es)
 	for (int i = 0; i < 2; i++)
 	{
 		if (clauses[i] != NIL)
-			ExplainPropertyText(labels[i], clause_text(node, es, ancestors, (Node *) make_ands_explicit(clauses[i])), es);
+			ExplainPropertyText(labels[i], htable_explain_expression(node, es, ancestors, (Node *) make_ands_explicit(clauses[i])), es);
 	}
 }
 
@@ -209,7 +151,7 @@ explain_clauses(ForeignScanState *node, List *ancestors, ExplainState *es)
 
 	forboth(clause, clauses, reason, reasons)
 	{
-		char	   *line = psprintf("%s: %s", clause_text(node, es, ancestors, lfirst(clause)),
+		char	   *line = psprintf("%s: %s", htable_explain_expression(node, es, ancestors, lfirst(clause)),
 									strVal(lfirst(reason)));
 
 		if (es->format == EXPLAIN_FORMAT_TEXT)
@@ -240,7 +182,7 @@ explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
 			continue;
 		if (out.len > 0)
 			appendStringInfoString(&out, " + ");
-		appendStringInfoString(&out, clause_text(node, es, ancestors, list_nth(exprs, place)));
+		appendStringInfoString(&out, htable_explain_expression(node, es, ancestors, list_nth(exprs, place)));
 	}
 	ExplainPropertyText("HBase Limit", out.data, es);
 }
@@ -293,13 +235,13 @@ explain_analyze(ForeignScanState *node, ExplainState *es)
 void
 htable_explain_pushed(ForeignScanState *node, ExplainState *es)
 {
-	explain_pushed(node, scan_ancestors(node, es), es);
+	explain_pushed(node, htable_explain_ancestors(node, es), es);
 }
 
 void
 htableExplainForeignScan(ForeignScanState *node, ExplainState *es)
 {
-	List	   *ancestors = scan_ancestors(node, es);
+	List	   *ancestors = htable_explain_ancestors(node, es);
 	const HtableScan *scan = node->fdw_state;
 
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_ORIGIN, NULL, es);

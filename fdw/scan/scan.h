@@ -102,7 +102,7 @@ htable_is_ours(const FdwRoutine *routine)
 static inline bool
 htable_has_relation(Oid relid)
 {
-	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && htable_is_ours(GetFdwRoutineByRelId(relid));
+	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && htable_is_ours(GetFdwRoutineByRelId(relid)) && !htable_is_file_table(relid);
 }
 
 /* ---- explain.c ---- */

@@ -491,6 +491,8 @@ htable_mapping_try_as(Oid relid, const HtableColumnType *types)
 	MemoryContext caller = CurrentMemoryContext;
 	HtableMapping *volatile mapping = NULL;
 
+	if (htable_mapping_cached_table(relid) == NULL && htable_is_file_table(relid))
+		return NULL;
 	PG_TRY();
 	{
 		mapping = types == NULL ? htable_mapping_make(relid) : read_mapping(relid, types);

@@ -66,7 +66,7 @@ htableIsForeignRelUpdatable(Relation rel)
 
 	mapping = htable_mapping_try(RelationGetRelid(rel));
 	if (mapping == NULL)
-		return htable_table_options(RelationGetRelid(rel))->updatable ? events : 0;
+		return !htable_is_file_table(RelationGetRelid(rel)) && htable_table_options(RelationGetRelid(rel))->updatable ? events : 0;
 	if (!mapping->options->updatable || find_obstacle(mapping, &hint) != NULL)
 		return 0;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)

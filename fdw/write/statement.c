@@ -91,7 +91,7 @@ table_of(const RangeTblEntry *rte)
 	if (rte->rtekind != RTE_RELATION || rte->relkind != RELKIND_FOREIGN_TABLE)
 		return NULL;
 	name = htable_mapping_cached_table(rte->relid);
-	if (name == NULL && htable_is_ours(GetFdwRoutineByRelId(rte->relid)))
+	if (name == NULL && htable_has_relation(rte->relid))
 		name = (char *) htable_table_options(rte->relid)->table_name;
 	return name != NULL ? makeString(name) : NULL;
 }

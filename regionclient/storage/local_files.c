@@ -51,6 +51,7 @@ take_status(rc_file *file, const struct stat *about)
 	clock_gettime(CLOCK_REALTIME, &now);
 	age = milliseconds(now) - milliseconds(about->st_ctim);
 	file->status.size = (uint64_t) about->st_size;
+	file->status.modified = milliseconds(about->st_mtim);
 	snprintf(file->status.version, sizeof(file->status.version), "%llu %lld %lld.%ld %u", (unsigned long long) about->st_ino,
 			 (long long) about->st_size, (long long) about->st_ctim.tv_sec, about->st_ctim.tv_nsec,
 			 age >= 0 && age < CLOCK_TICK ? rc_client_random(file->storage->client) | 1 : 0);

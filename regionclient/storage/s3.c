@@ -157,7 +157,7 @@ static rc_status
 take_status(rc_transfer *transfer, uint64_t size, rc_error *err)
 {
 	rc_file_status *known = &transfer->file->status;
-	rc_file_status status = {.size = size};
+	rc_file_status status = {.size = size,.modified = rc_listing_http_time(transfer->exchange.modified)};
 
 	snprintf(status.version, sizeof(status.version), "%s %s", transfer->exchange.etag, transfer->exchange.modified);
 	if (transfer->operation == RC_FILE_READ && known->version[0] != '\0' && (known->size != size || strcmp(known->version, status.version) != 0))

@@ -261,6 +261,7 @@ take_status(rc_transfer *transfer, rc_error *err)
 	if (!rc_json_find(object, "fileId", &id) || id.len > 20)
 		id = rc_bytes_cstr("");
 	status->size = entry.size;
+	status->modified = entry.modified;
 	snprintf(status->version, sizeof(status->version), "%.*s %" PRIu64 " %" PRId64, RC_TEXT(id), entry.size, entry.modified);
 	return RC_OK;
 }

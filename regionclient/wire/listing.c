@@ -10,6 +10,7 @@
 #endif
 #include "listing.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -154,6 +155,23 @@ parse_time(rc_bytes text, int64_t *ms)
 	};
 	*ms = (int64_t) timegm(&time) * 1000 + (int64_t) parts[6];
 	return true;
+}
+
+int64_t
+rc_listing_http_time(const char *text)
+{
+	static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
+	char		iso[32];
+	int64_t		ms;
+
+	for (size_t month = 0; month < 12 && strlen(text) == strlen("Sun, 06 Nov 1994 08:49:37 GMT"); month++)
+	{
+		if (memcmp(text + 8, months + 3 * month, 3) != 0)
+			continue;
+		snprintf(iso, sizeof(iso), "%.4s-%02zu-%.2sT%.8sZ", text + 12, month + 1, text + 5, text + 17);
+		return parse_time(rc_bytes_cstr(iso), &ms) ? ms : 0;
+	}
+	return 0;
 }
 
 /* Undoes encoding-type=url in place.  It writes a blank as "+". */

@@ -1,0 +1,139 @@
+/*
+ * file_analyze.c
+ *		Samples the records of files for ANALYZE.
+ *
+ * Files are read in random order until the server's analyze_size is used up.  Each gives only its beginning, so that
+ * the sample comes from many of them.
+ */
+#include "files.h"
+
+#include <math.h>
+
+#include "access/htup_details.h"
+#include "common/pg_prng.h"
+
+/* The bytes of the sample are divided among at most so many files, unless these are smaller than their shares. */
+#define SAMPLED_FILES	16
+
+typedef struct Sample
+{
+	Relation	rel;
+	HeapTuple  *rows;
+	int			wanted;
+	double		seen;
+	double		bytes;			/* The records that were seen took so many stored bytes. */
+	Datum	   *values;
+	bool	   *nulls;
+	MemoryContext row_context;
+} Sample;
+
+static double
+total_size(List *files)
+{
+	double		bytes = 0;
+	ListCell   *lc;
+
+	foreach(lc, files)
+		bytes += ((HtableFileEntry *) lfirst(lc))->size;
+	return bytes;
+}
+
+static void
+offer_row(Sample *sample)
+{
+	double		place = sample->seen < sample->wanted ? sample->seen : floor(pg_prng_double(&pg_global_prng_state) * (sample->seen + 1));
+
+	if (place < sample->wanted)
+	{
+		if (sample->seen >= sample->wanted)
+			heap_freetuple(sample->rows[(int) place]);
+		sample->rows[(int) place] = heap_form_tuple(RelationGetDescr(sample->rel), sample->values, sample->nulls);
+	}
+	sample->seen++;
+}
+
+/* The position is ahead of the records, so only one that was reached before the current record counts as seen. */
+static void
+sample_file(Sample *sample, HtableFileRows *rows, uint64 share)
+{
+	uint64		before = 0;
+
+	for (;;)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(sample->row_context);
+		uint64		position;
+		bool		found;
+
+		compat_analyze_delay_point();
+		MemoryContextReset(sample->row_context);
+		found = htable_file_rows_next(rows, sample->values, sample->nulls);
+		MemoryContextSwitchTo(caller);
+		htable_file_rows_read(rows, &position);
+		if (!found || (position > before && before >= share))
+		{
+			sample->bytes += found ? before : position;
+			return;
+		}
+		before = position;
+		offer_row(sample);
+	}
+}
+
+static void
+shuffle(List *files)
+{
+	for (int i = list_length(files) - 1; i > 0; i--)
+	{
+		ListCell   *other = list_nth_cell(files, (int) pg_prng_uint64_range(&pg_global_prng_state, 0, i));
+		void	   *file = lfirst(other);
+
+		lfirst(other) = list_nth(files, i);
+		lfirst(list_nth_cell(files, i)) = file;
+	}
+}
+
+static int
+sample_rows(Relation rel, int elevel, HeapTuple *result, int wanted, double *total, double *dead)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	HtableFileTable *table = htable_file_table(rel);
+	HtableFileStorage *storage = htable_file_storage(table->serverid, rel->rd_rel->relowner);
+	List	   *files = htable_file_list(storage, table->options->path, NULL);
+	HtableFileRows *rows = htable_file_rows(table, storage);
+	Size		budget = htable_session_options(storage->connection)->tables.analyze_size;
+	uint64		share = total_size(files) <= budget ? PG_UINT64_MAX : budget / Min(list_length(files), SAMPLED_FILES);
+	int			natts = RelationGetDescr(rel)->natts;
+	Sample		sample = {rel, result, wanted,.values = palloc(natts * sizeof(Datum)),.nulls = palloc(natts * sizeof(bool))};
+
+	sample.row_context = AllocSetContextCreate(context, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
+	MemoryContextSwitchTo(caller);
+	shuffle(files);
+	for (int i = 0; i < list_length(files) && sample.bytes <= budget; i++)
+	{
+		htable_file_rows_open(rows, list_nth(files, i), i, list_length(files));
+		sample_file(&sample, rows, share);
+	}
+	htable_file_rows_end(rows);
+	*total = sample.bytes > 0 ? rint(sample.seen * total_size(files) / sample.bytes) : sample.seen;
+	*dead = 0;
+	ereport(elevel,
+			(errmsg("\"%s\": read %.0f records of %d files, %.0f estimated total rows", RelationGetRelationName(rel), sample.seen, list_length(files), *total)));
+	MemoryContextDelete(context);
+	return (int) Min(sample.seen, wanted);
+}
+
+bool
+htable_files_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	HtableFileTable *table = htable_file_table(rel);
+	double		bytes = total_size(htable_file_list(htable_file_storage(table->serverid, rel->rd_rel->relowner), table->options->path, NULL));
+
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	*pages = (BlockNumber) Max(1, Min(ceil(bytes / BLCKSZ), PG_INT32_MAX));
+	*sample = sample_rows;
+	return true;
+}

@@ -1,0 +1,372 @@
+/*
+ * file_import.c
+ *		Declares a table of files for IMPORT FOREIGN SCHEMA, from the schemas of Avro or from a sample of JSON.
+ *
+ * The name of the remote schema becomes the table's.  A column gets a type that holds all values that were seen.
+ */
+#include "files.h"
+
+#include "catalog/pg_collation.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "utils/builtins.h"
+#include "utils/formatting.h"
+
+/* The records of a sample come from at most so many files, unless these are short. */
+#define SAMPLED_FILES	10
+
+typedef struct Import
+{
+	const HtableFileImportOptions *options;
+	HtableFileStorage *storage;
+	HtableFileTable table;		/* It has no columns. */
+	MemoryContext context;
+	List	   *fields;			/* These are HtableFileField, in the order in which they were first seen. */
+} Import;
+
+/* ---- types ---- */
+
+/* Each of these types holds the values of those before it. */
+static int
+rank_of_number(Oid typid)
+{
+	return typid == INT4OID ? 1 : typid == INT8OID ? 2 : typid == NUMERICOID ? 3 : 0;
+}
+
+static bool
+is_float(Oid typid)
+{
+	return typid == FLOAT4OID || typid == FLOAT8OID;
+}
+
+static Oid
+common_type(Oid a, Oid b)
+{
+	if (!OidIsValid(a) || !OidIsValid(b) || a == b)
+		return OidIsValid(a) ? a : b;
+	if (rank_of_number(a) > 0 && rank_of_number(b) > 0)
+		return rank_of_number(a) > rank_of_number(b) ? a : b;
+	if ((is_float(a) || rank_of_number(a) > 0) && (is_float(b) || rank_of_number(b) > 0))
+		return is_float(a) && is_float(b) ? FLOAT8OID : NUMERICOID;
+	if ((a == DATEOID && b == TIMESTAMPOID) || (a == TIMESTAMPOID && b == DATEOID))
+		return TIMESTAMPOID;
+	return a == JSONBOID || b == JSONBOID ? JSONBOID : TEXTOID;
+}
+
+static void
+add_field(Import *import, HtableFileField found)
+{
+	MemoryContext caller;
+	HtableFileField *field;
+	ListCell   *lc;
+
+	foreach(lc, import->fields)
+	{
+		field = lfirst(lc);
+		if (!rc_bytes_equal(field->name, found.name))
+			continue;
+		if (OidIsValid(found.typid))
+			field->typmod = !OidIsValid(field->typid) || (field->typid == found.typid && field->typmod == found.typmod) ? found.typmod : -1;
+		field->typid = common_type(field->typid, found.typid);
+		return;
+	}
+	if (list_length(import->fields) >= MaxHeapAttributeNumber)
+		htable_file_fault(NULL, ERRCODE_TOO_MANY_COLUMNS, "Declare a table with a column \":record\" of type jsonb.",
+						  psprintf("the records have more than %d different fields", MaxHeapAttributeNumber));
+	caller = MemoryContextSwitchTo(import->context);
+	field = palloc(sizeof(HtableFileField));
+	*field = (HtableFileField) {htable_bytes_copy(found.name), found.typid, found.typmod};
+	import->fields = lappend(import->fields, field);
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+add_fields(Import *import, List *fields)
+{
+	ListCell   *lc;
+
+	foreach(lc, fields)
+		add_field(import, *(HtableFileField *) lfirst(lc));
+}
+
+/* ---- JSON ---- */
+
+/* In the form, 9 stands for a digit. */
+static bool
+begins_in_form(rc_bytes text, const char *form)
+{
+	for (Size i = 0; form[i] != '\0'; i++)
+	{
+		if (i >= text.len || (form[i] == '9' ? !isdigit(text.data[i]) : text.data[i] != form[i]))
+			return false;
+	}
+	return true;
+}
+
+/* Only the forms of ISO 8601 are taken for times, and only if they are valid. */
+static Oid
+type_of_string(Import *import, rc_bytes json)
+{
+	rc_bytes	text = {json.data + 1, json.len - 2};
+	Oid			typid = TIMESTAMPOID;
+	NullableDatum ignored;
+	HtableBadValue bad;
+
+	if (text.len == strlen("9999-99-99") && begins_in_form(text, "9999-99-99"))
+		typid = DATEOID;
+	else if (!begins_in_form(text, "9999-99-99T99:99") && !begins_in_form(text, "9999-99-99 99:99"))
+		return TEXTOID;
+	for (Size i = strlen("9999-99-99T99:99"); i < text.len; i++)
+	{
+		if (strchr("0123456789:.", text.data[i]) == NULL)
+			typid = TIMESTAMPTZOID;
+	}
+	return htable_json_value(htable_file_type(typid, -1, import->table.options, ""), json, &ignored, &bad) ? typid : TEXTOID;
+}
+
+/* A bigint has room for 18 digits of any value. */
+static Oid
+type_of_json(Import *import, rc_bytes json)
+{
+	switch (json.data[0])
+	{
+		case 'n':
+			return InvalidOid;
+		case 't':
+		case 'f':
+			return BOOLOID;
+		case '{':
+		case '[':
+			return JSONBOID;
+		case '"':
+			return type_of_string(import, json);
+		default:
+			return json.len <= 18 && strspn((const char *) json.data, "-0123456789") >= json.len ? INT8OID : NUMERICOID;
+	}
+}
+
+/* Returns how many records were read. */
+static int
+sample_json(Import *import, HtableFileRows *rows, int wanted)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	Datum		no_values;
+	bool		no_nulls;
+	uint64		position;
+	int			n = 0;
+
+	for (; n < wanted && htable_file_rows_next(rows, &no_values, &no_nulls); n++)
+	{
+		const HtableFileRead *read = htable_file_rows_read(rows, &position);
+		HtableJsonParts members;
+		bool		ignored;
+
+		htable_json_parts_init(&members);
+		if (read->error == NULL && read->record.data[0] == '{')
+			htable_json_split(read->record, &members, &ignored, NULL);
+		for (int i = 0; i < members.n; i++)
+			add_field(import, (HtableFileField) {members.names[i], type_of_json(import, members.values[i]), -1});
+		MemoryContextReset(context);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return n;
+}
+
+/* ---- files ---- */
+
+static void
+file_context(void *arg)
+{
+	errcontext("file \"%s\"", htable_host_text(arg));
+}
+
+static void
+sample_avro(Import *import, HtableFileRows *rows)
+{
+	uint64		position;
+	HtableFileRead *read = unconstify(HtableFileRead *, htable_file_rows_read(rows, &position));
+	ErrorContextCallback callback = {error_context_stack, file_context, unconstify(char *, read->entry->path)};
+	MemoryContext caller = MemoryContextSwitchTo(read->context);
+
+	error_context_stack = &callback;
+	add_fields(import, htable_avro_file_fields(read));
+	error_context_stack = callback.previous;
+	MemoryContextSwitchTo(caller);
+}
+
+/* It takes the first and the last file in turn, since schemas change with time. */
+static void
+sample_files(Import *import)
+{
+	List	   *files = htable_file_list(import->storage, import->table.options->path, NULL);
+	HtableFileRows *rows = htable_file_rows(&import->table, import->storage);
+	int			n = list_length(files);
+	int			left = import->options->sample_rows;
+
+	for (int i = 0; i < n && left > 0; i++)
+	{
+		htable_file_rows_open(rows, list_nth(files, i % 2 == 0 ? i / 2 : n - 1 - i / 2), i, n);
+		if (import->table.options->format == HTABLE_FORMAT_AVRO)
+		{
+			sample_avro(import, rows);
+			left--;
+		}
+		else
+			left -= sample_json(import, rows, Max(1, left / Max(1, Min(n, SAMPLED_FILES) - i)));
+	}
+	htable_file_rows_open(rows, NULL, 0, 0);
+}
+
+static void
+read_schema_file(Import *import)
+{
+	List	   *files = htable_file_list(import->storage, import->options->schema_file, NULL);
+	ListCell   *lc;
+
+	foreach(lc, files)
+	{
+		HtableFileRead read = {&import->table, import->storage, lfirst(lc), htable_stream_open(import->storage, lfirst(lc))};
+		ErrorContextCallback callback = {error_context_stack, file_context, unconstify(char *, read.entry->path)};
+		HtableFileOptions options = {.charset = PG_UTF8};
+		HtableFileText *text;
+
+		error_context_stack = &callback;
+		read.table = &(HtableFileTable) {.options = &options};
+		text = htable_text_open(&read);
+		add_fields(import, htable_avro_schema_fields(htable_text_take(text, htable_text_find(text, 0, ""))));
+		error_context_stack = callback.previous;
+		htable_stream_close(read.stream);
+	}
+}
+
+/* ---- the declaration ---- */
+
+static bool
+is_taken(const char *name, List *taken)
+{
+	static const char *const system[] = {"tableoid", "cmax", "xmax", "cmin", "xmin", "ctid"};
+	ListCell   *lc;
+
+	for (int i = 0; i < lengthof(system); i++)
+	{
+		if (strcmp(name, system[i]) == 0)
+			return true;
+	}
+	foreach(lc, taken)
+	{
+		if (strcmp(name, lfirst(lc)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A name that is too long, or is there already, is cut and numbered. */
+static char *
+column_name(const Import *import, const char *field, List *taken)
+{
+	char	   *whole = import->options->name_case == HTABLE_CASE_LOWER ? str_tolower(field, strlen(field), DEFAULT_COLLATION_OID) : pstrdup(field);
+	char	   *name = pnstrdup(whole, pg_mbcliplen(whole, (int) strlen(whole), NAMEDATALEN - 1));
+
+	for (int i = 2; is_taken(name, taken); i++)
+		name = psprintf("%.*s_%d", pg_mbcliplen(whole, (int) strlen(whole), NAMEDATALEN - 8), whole, i);
+	return name;
+}
+
+/* The option "column" would take a colon or a star for the syntax of HBase's columns. */
+static char *
+escaped_name(const char *name)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	for (; *name != '\0'; name++)
+	{
+		if (strchr(":*\\", *name) != NULL)
+			appendStringInfo(&out, "\\x%02x", *name);
+		else
+			appendStringInfoChar(&out, *name);
+	}
+	return out.data;
+}
+
+static void
+append_columns(StringInfo sql, const Import *import)
+{
+	List	   *taken = NIL;
+	ListCell   *lc;
+
+	foreach(lc, import->fields)
+	{
+		const HtableFileField *field = lfirst(lc);
+		Size		len;
+		const char *text = htable_text_to_server((const char *) field->name.data, field->name.len, &len, NULL);
+		char	   *name;
+
+		if (len == 0)
+		{
+			ereport(NOTICE, (errmsg("a field without a name gets no column")));
+			continue;
+		}
+		text = pnstrdup(text, len);
+		name = column_name(import, text, taken);
+		appendStringInfo(sql, "%s%s %s", taken != NIL ? ", " : "", quote_identifier(name),
+						 format_type_extended(OidIsValid(field->typid) ? field->typid : JSONBOID, field->typmod,
+											  FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
+		if (strcmp(name, text) != 0)
+			appendStringInfo(sql, " OPTIONS (column %s)", quote_literal_cstr(escaped_name(text)));
+		taken = lappend(taken, name);
+	}
+}
+
+static char *
+declaration(const Import *import, const ImportForeignSchemaStmt *statement)
+{
+	StringInfoData sql;
+	ListCell   *lc;
+
+	initStringInfo(&sql);
+	appendStringInfo(&sql, "CREATE FOREIGN TABLE %s (", quote_identifier(statement->remote_schema));
+	if (import->table.options->format == HTABLE_FORMAT_LIST)
+		appendStringInfoString(&sql, "file pg_catalog.text, size bigint, modified timestamp with time zone");
+	append_columns(&sql, import);
+	appendStringInfo(&sql, ") SERVER %s OPTIONS (", quote_identifier(statement->server_name));
+	foreach(lc, import->options->of_table)
+		appendStringInfo(&sql, "%s%s %s", foreach_current_index(lc) > 0 ? ", " : "", quote_identifier(lfirst_node(DefElem, lc)->defname),
+						 quote_literal_cstr(defGetString(lfirst(lc))));
+	appendStringInfoChar(&sql, ')');
+	return sql.data;
+}
+
+static void
+find_fields(Import *import, Oid serverid)
+{
+	HtableFileFormat format = import->table.options->format;
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
+
+	if (format == HTABLE_FORMAT_CSV && import->options->schema_file == NULL)
+		htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Use CREATE FOREIGN TABLE, or the option \"schema_file\".",
+						  "CSV files cannot be imported, because they do not tell the types of their fields");
+	import->context = MemoryContextSwitchTo(context);
+	import->storage = htable_file_storage(serverid, GetUserId());
+	if (import->options->schema_file != NULL)
+		read_schema_file(import);
+	else
+		sample_files(import);
+	MemoryContextSwitchTo(import->context);
+	MemoryContextDelete(context);
+	if (import->fields == NIL)
+		htable_file_fault(NULL, ERRCODE_FDW_TABLE_NOT_FOUND, "Check the options \"path\" and \"schema_file\".", "the files have no fields to declare");
+}
+
+List *
+htable_files_import(ImportForeignSchemaStmt *statement, Oid serverid)
+{
+	Import		import = {htable_file_import_options(statement->options)};
+
+	import.table.options = import.options->table;
+	if (import.table.options->format != HTABLE_FORMAT_LIST)
+		find_fields(&import, serverid);
+	return list_make1(declaration(&import, statement));
+}

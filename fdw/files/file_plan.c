@@ -1,0 +1,215 @@
+/*
+ * file_plan.c
+ *		Plans scans of files.
+ *
+ * Quals that depend only on a file's name, size and time become the plan's fdw_recheck_quals.  The scan tests them
+ * once for each file, before it opens it, and PostgreSQL tests them in EvalPlanQual.
+ */
+#include "files.h"
+
+#include <math.h>
+
+#include "access/table.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/planmain.h"
+#include "optimizer/restrictinfo.h"
+
+/* Planning waits so many ms for listings. */
+#define LISTING_TIMEOUT		1000
+
+/* These stand in for what could not be listed. */
+#define UNKNOWN_FILES		10
+#define UNKNOWN_BYTES		(1024 * 1024)
+
+/* Opening a file costs this, in units of seq_page_cost.  A remote one takes a round trip of some 20 ms. */
+#define LOCAL_OPEN_COST		2.0
+#define REMOTE_OPEN_COST	2000.0
+
+/* A record costs so many times cpu_tuple_cost, as in file_fdw. */
+#define PARSE_FACTOR		10
+
+typedef struct FilesPlan
+{
+	HtableFileTable *table;
+	Bitmapset  *described;		/* These attribute numbers, offset as by pull_varattnos, are known before opening. */
+	double		files;
+	double		bytes;
+	bool		is_remote;
+} FilesPlan;
+
+static HtableFileTable *
+read_table(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	HtableFileTable *table = htable_file_table(rel);
+
+	table_close(rel, NoLock);
+	table->rel = NULL;
+	return table;
+}
+
+/* Before PostgreSQL 17 a bad value is caught by a subtransaction, which no part of a parallel query can have. */
+bool
+htable_files_are_parallel_safe(PlannerInfo *root, Oid relid)
+{
+	return htable_enable_parallel && (COMPAT_SOFT_ERRORS_IN_PARALLEL || !read_table(relid)->tolerates);
+}
+
+/* Errors of the storage are left to the scan, which may never run. */
+static void
+measure_files(FilesPlan *plan, Oid userid)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	const HtableServerOptions *server = htable_storage_options(plan->table->serverid, userid);
+	List	   *files = NIL;
+	ListCell   *lc;
+
+	plan->is_remote = htable_storage_kind(server->storage) != RC_STORAGE_LOCAL;
+	if (!server->tables.use_remote_estimate ||
+		!htable_file_list_briefly(htable_file_storage(plan->table->serverid, userid), plan->table->options->path, LISTING_TIMEOUT, &files))
+	{
+		plan->files = UNKNOWN_FILES;
+		plan->bytes = UNKNOWN_FILES * UNKNOWN_BYTES;
+	}
+	foreach(lc, files)
+		plan->bytes += ((HtableFileEntry *) lfirst(lc))->size;
+	plan->files += list_length(files);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+}
+
+/* Without statistics, a record is taken to be as wide as its columns, and in JSON as their names, too. */
+static double
+guess_record_size(const HtableFileTable *table)
+{
+	double		size = 1;
+
+	for (int i = 0; i < table->nfields; i++)
+	{
+		size += table->fields[i].type->kind == HTABLE_FILE_INTEGER ? 6 : 16;
+		if (table->options->format == HTABLE_FORMAT_JSON || table->options->format == HTABLE_FORMAT_JSONL)
+			size += table->field_names[i].len + 5;
+	}
+	return Max(size, 32);
+}
+
+void
+htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+{
+	FilesPlan  *plan = palloc0(sizeof(FilesPlan));
+	HtableFileTable *table = plan->table = read_table(relid);
+
+	rel->fdwroutine = &htable_file_routine;
+	rel->fdw_private = plan;
+	for (int i = 0; i < table->nspecials; i++)
+	{
+		if (table->specials[i].kind <= HTABLE_COLUMN_MODIFIED)
+			plan->described = bms_add_member(plan->described, table->specials[i].index + 1 - FirstLowInvalidHeapAttributeNumber);
+	}
+	measure_files(plan, OidIsValid(rel->userid) ? rel->userid : GetUserId());
+	if (table->options->format == HTABLE_FORMAT_LIST)
+		rel->tuples = plan->files;
+	else if (rel->tuples > 0 && rel->pages > 0)
+		rel->tuples *= ceil(plan->bytes / BLCKSZ) / rel->pages;
+	else
+		rel->tuples = plan->bytes / guess_record_size(table);
+	rel->tuples = clamp_row_est(rel->tuples);
+	rel->rows = clamp_row_est(rel->tuples * clauselist_selectivity(root, rel->baserestrictinfo, 0, JOIN_INNER, NULL));
+	rel->rel_parallel_workers = table->options->parallel_workers;
+}
+
+/* A qual may see a file before row security has seen its rows only if it could also be an index qual. */
+static bool
+is_file_qual(RelOptInfo *rel, RestrictInfo *qual)
+{
+	Bitmapset  *columns = NULL;
+
+	pull_varattnos((Node *) qual->clause, rel->relid, &columns);
+	return htable_enable_file_filter && !qual->pseudoconstant && columns != NULL &&
+		bms_is_subset(columns, ((FilesPlan *) rel->fdw_private)->described) &&
+		!contain_volatile_functions((Node *) qual->clause) && restriction_is_securely_promotable(qual, rel);
+}
+
+static Cost
+reading_cost(PlannerInfo *root, RelOptInfo *rel)
+{
+	const FilesPlan *plan = rel->fdw_private;
+	Cost		cost = rel->tuples * (cpu_tuple_cost * PARSE_FACTOR + rel->baserestrictcost.per_tuple);
+	List	   *quals = NIL;
+	ListCell   *lc;
+
+	if (plan->table->options->format == HTABLE_FORMAT_LIST)
+		return cost;
+	foreach(lc, rel->baserestrictinfo)
+	{
+		if (is_file_qual(rel, lfirst(lc)))
+			quals = lappend(quals, lfirst(lc));
+	}
+	cost += seq_page_cost * (plan->bytes / BLCKSZ + plan->files * (plan->is_remote ? REMOTE_OPEN_COST : LOCAL_OPEN_COST));
+	return cost * Max(clauselist_selectivity(root, quals, 0, JOIN_INNER, NULL), 1 / Max(plan->files, 1));
+}
+
+/* Each file is read by one process, so there is no use for more processes than files. */
+static void
+add_parallel_path(PlannerInfo *root, RelOptInfo *rel, Cost startup, Cost run)
+{
+	const FilesPlan *plan = rel->fdw_private;
+	double		pages = plan->bytes / BLCKSZ + (plan->is_remote ? plan->files * REMOTE_OPEN_COST : 0);
+	int			workers = compute_parallel_worker(rel, pages, -1, max_parallel_workers_per_gather);
+	double		processes;
+	ForeignPath *path;
+
+	workers = (int) Min(workers, plan->files - parallel_leader_participation);
+	if (workers <= 0 || plan->table->options->format == HTABLE_FORMAT_LIST)
+		return;
+	processes = workers + (parallel_leader_participation ? Max(0, 1 - 0.3 * workers) : 0);
+	path = compat_create_foreignscan_path(root, rel, clamp_row_est(rel->rows / processes), startup, startup + run / processes, NIL, NULL);
+	path->path.parallel_aware = true;
+	path->path.parallel_workers = workers;
+	add_partial_path(rel, &path->path);
+}
+
+void
+htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+{
+	Cost		startup = rel->baserestrictcost.startup + rel->reltarget->cost.startup;
+	Cost		run = reading_cost(root, rel) + rel->rows * rel->reltarget->cost.per_tuple;
+	ForeignPath *path = compat_create_foreignscan_path(root, rel, rel->rows, startup, startup + run, NIL, rel->lateral_relids);
+
+	/* Workers that each read all files could list different ones. */
+	path->path.parallel_safe = false;
+	add_path(rel, &path->path);
+	if (rel->consider_parallel && rel->lateral_relids == NULL)
+		add_parallel_path(root, rel, startup, run);
+}
+
+/* The plan's private list has the places of the columns that the query needs. */
+ForeignScan *
+htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses, Plan *outer_plan)
+{
+	List	   *file_quals = NIL;
+	List	   *row_quals = NIL;
+	List	   *wanted = NIL;
+	Bitmapset  *columns = NULL;
+	ListCell   *lc;
+
+	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &columns);
+	foreach(lc, clauses)
+	{
+		RestrictInfo *qual = lfirst_node(RestrictInfo, lc);
+
+		pull_varattnos((Node *) qual->clause, rel->relid, &columns);
+		if (is_file_qual(rel, qual))
+			file_quals = lappend(file_quals, qual->clause);
+		else if (!qual->pseudoconstant)
+			row_quals = lappend(row_quals, qual->clause);
+	}
+	for (int i = 0; i < rel->max_attr; i++)
+	{
+		if (!htable_enable_projection || bms_is_member(0 - FirstLowInvalidHeapAttributeNumber, columns) ||
+			bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, columns))
+			wanted = lappend_int(wanted, i);
+	}
+	return make_foreignscan(tlist, row_quals, rel->relid, NIL, list_make1(wanted), NIL, file_quals, outer_plan);
+}

@@ -1,0 +1,352 @@
+/*
+ * file_rows.c
+ *		Makes rows of one file after the other: the reader of the format sets the fields, and this the special columns.
+ *
+ * Each error names the file, the record and the column in its context.
+ */
+#include "files.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/ps_status.h"
+
+/* The process title is renewed after so many stored bytes. */
+#define PROGRESS_STEP	(1024 * 1024)
+
+struct HtableFileRows
+{
+	HtableFileRead read;
+	const HtableFileReader *reader; /* It is NULL for the format "list". */
+	void	   *state;
+	int			natts;
+	Datum	   *described;		/* This and the next are a row that has only the columns of the file itself. */
+	bool	   *described_nulls;
+	bool		checks_nulls;	/* A wanted column may refuse NULL. */
+	bool		shows_errors;	/* The query has the column ":error". */
+
+	int64		tolerated;		/* So many records had faults. */
+	char	   *first_fault;
+
+	char	   *title;			/* This was the process title before the first file. */
+	int			place;
+	int			count;
+	uint64		bytes_before;	/* The files before this one had so many bytes. */
+	uint64		next_title;
+};
+
+/* ---- faults ---- */
+
+static char *
+describe_place(const HtableFileRead *read)
+{
+	StringInfoData place;
+
+	initStringInfo(&place);
+	appendStringInfo(&place, "file \"%s\"", htable_host_text(read->entry->path));
+	if (read->number > 0)
+		appendStringInfo(&place, ", record " INT64_FORMAT, read->number);
+	if (read->line > 0)
+		appendStringInfo(&place, ", line " INT64_FORMAT, read->line);
+	if (read->column != NULL)
+		appendStringInfo(&place, ", column \"%s\"", read->column->name);
+	return place.data;
+}
+
+static void
+error_context(void *arg)
+{
+	const HtableFileRead *read = arg;
+
+	if (read->table->rel != NULL)
+		errcontext("%s of foreign table \"%s\"", describe_place(read), RelationGetRelationName(read->table->rel));
+	else
+		errcontext("%s", describe_place(read));
+}
+
+void
+htable_file_tolerate(HtableFileRead *read, const HtableBadValue *bad)
+{
+	HtableFileRows *rows = (HtableFileRows *) read;
+
+	if (read->error != NULL)
+		return;
+	read->error = read->column != NULL ? psprintf("column \"%s\": %s", read->column->name, bad->message) : bad->message;
+	if (rows->tolerated++ == 0)
+		rows->first_fault = MemoryContextStrdup(read->scan_context, psprintf("The first is in %s: %s", describe_place(read), bad->message));
+}
+
+void
+htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, const char *message)
+{
+	HtableBadValue bad;
+
+	if (read->table->options->on_bad_value == HTABLE_ON_BAD_ERROR)
+		htable_file_fault(NULL, sqlerrcode,
+						  psprintf("%s%sWith the option on_bad_value 'null', the columns \":record\" and \":error\" show bad records.",
+								   hint != NULL ? hint : "", hint != NULL ? " " : ""), message);
+	htable_file_fault(&bad, sqlerrcode, NULL, message);
+	htable_file_tolerate(read, &bad);
+}
+
+void
+htable_file_cut_short(const char *detail)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+			 errmsg("file is cut short"),
+			 errdetail_internal("%s", detail)));
+}
+
+void
+htable_file_too_large(const HtableFileRead *read, const char *what)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+			 errmsg("%s has more than %zu bytes", what, read->storage->record_limit),
+			 errhint("Raise the server option \"max_response_size\".")));
+}
+
+/* ---- progress ---- */
+
+static void
+show_progress(HtableFileRows *rows)
+{
+	uint64		position = rows->read.stream != NULL ? htable_stream_position(rows->read.stream) : 0;
+
+	rows->next_title = position + PROGRESS_STEP;
+	if (!update_process_title)
+		return;
+	if (rows->title == NULL)
+	{
+		int			len;
+		const char *title = get_ps_display(&len);
+		char	   *mark;
+
+		/* Another scan of the statement may have added its progress. */
+		rows->title = MemoryContextStrdup(rows->read.scan_context, pnstrdup(title, len));
+		if ((mark = strstr(rows->title, " file ")) != NULL)
+			*mark = '\0';
+	}
+	set_ps_display(psprintf("%s file %d/%d " UINT64_FORMAT " MB", rows->title, rows->place + 1, rows->count, (rows->bytes_before + position) / (1024 * 1024)));
+}
+
+/* ---- special columns ---- */
+
+static Datum
+count_datum(const HtableFileColumn *column, int64 number)
+{
+	return column->type->base == INT4OID ? DirectFunctionCall1(int84, Int64GetDatum(number)) : Int64GetDatum(number);
+}
+
+void
+htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Datum *values, bool *nulls)
+{
+	const HtableFileTable *table = rows->read.table;
+
+	memset(values, 0, rows->natts * sizeof(Datum));
+	memset(nulls, true, rows->natts * sizeof(bool));
+	for (int i = 0; i < table->nspecials; i++)
+	{
+		const HtableFileColumn *column = &table->specials[i];
+		HtableCodec *codec = column->type->codec;
+		HtableBadValue bad;
+
+		if (!column->wanted || column->kind > HTABLE_COLUMN_MODIFIED)
+			continue;
+		nulls[column->index] = column->kind == HTABLE_COLUMN_MODIFIED && entry->modified == 0;
+		if (column->kind == HTABLE_COLUMN_SIZE)
+			values[column->index] = count_datum(column, (int64) entry->size);
+		else if (column->kind == HTABLE_COLUMN_MODIFIED)
+			values[column->index] = htable_instant_show(column->type->base, entry->modified);
+		else if (!codec->decode(codec, entry->path, strlen(entry->path), &values[column->index], &bad))
+			htable_file_fault(NULL, bad.sqlerrcode, NULL, psprintf("name of file \"%s\" is no text: %s", htable_host_text(entry->path), bad.message));
+	}
+}
+
+static void
+set_record(HtableFileRead *read, const HtableFileColumn *column)
+{
+	HtableBadValue room;
+	HtableBadValue *bad = htable_file_converts(read, column, &room);
+	NullableDatum value;
+
+	htable_file_converted(read, htable_file_value(column->type, read->record, HTABLE_SPELLED_AS_POSTGRES, &value, bad), &value, bad);
+}
+
+/* ":error" comes last, because ":record" may add to it. */
+static void
+set_specials(HtableFileRead *read)
+{
+	const HtableFileTable *table = read->table;
+
+	for (int i = 0; i < table->nspecials; i++)
+	{
+		const HtableFileColumn *column = &table->specials[i];
+
+		if (column->wanted && column->kind == HTABLE_COLUMN_RECORD)
+			set_record(read, column);
+		else if (column->wanted && (column->kind == HTABLE_COLUMN_NUMBER || (column->kind == HTABLE_COLUMN_LINE && read->line > 0)))
+		{
+			read->values[column->index] = count_datum(column, column->kind == HTABLE_COLUMN_NUMBER ? read->number : read->line);
+			read->nulls[column->index] = false;
+		}
+	}
+	for (int i = 0; i < table->nspecials && read->error != NULL; i++)
+	{
+		if (table->specials[i].kind == HTABLE_COLUMN_ERROR)
+		{
+			read->values[table->specials[i].index] = CStringGetTextDatum(read->error);
+			read->nulls[table->specials[i].index] = false;
+		}
+	}
+}
+
+static bool
+may_refuse_null(const HtableFileColumn *column)
+{
+	return column->wanted && (column->not_null || column->type->codec->typid != column->type->base);
+}
+
+/* The planner relies on NOT NULL, so a row that breaks it is an error whatever on_bad_value says. */
+static void
+check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
+{
+	for (int i = 0; i < n; i++)
+	{
+		if (!read->nulls[columns[i].index] || !may_refuse_null(&columns[i]))
+			continue;
+		read->column = &columns[i];
+		if (columns[i].not_null)
+			htable_file_fault(NULL, ERRCODE_NOT_NULL_VIOLATION, read->error != NULL ? psprintf("The record is bad: %s.", read->error) : NULL,
+							  psprintf("null value in column \"%s\" violates not-null constraint", columns[i].name));
+		htable_codec_check_null(columns[i].type->codec);
+		read->column = NULL;
+	}
+}
+
+/* ---- the interface ---- */
+
+HtableFileRows *
+htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
+{
+	HtableFileRows *rows = palloc0(sizeof(HtableFileRows));
+	HtableFileFormat format = table->options->format;
+
+	rows->read.table = table;
+	rows->read.storage = storage;
+	rows->read.scan_context = CurrentMemoryContext;
+	rows->read.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw file", ALLOCSET_DEFAULT_SIZES);
+	rows->reader = format == HTABLE_FORMAT_LIST ? NULL : format == HTABLE_FORMAT_AVRO ? &htable_avro_reader :
+		format == HTABLE_FORMAT_CSV ? &htable_csv_reader : &htable_json_reader;
+	rows->natts = table->rel != NULL ? RelationGetDescr(table->rel)->natts : 0;
+	rows->described = palloc(rows->natts * sizeof(Datum));
+	rows->described_nulls = palloc(rows->natts * sizeof(bool));
+	for (int i = 0; i < table->nfields; i++)
+		rows->checks_nulls |= may_refuse_null(&table->fields[i]);
+	for (int i = 0; i < table->nspecials; i++)
+	{
+		rows->checks_nulls |= may_refuse_null(&table->specials[i]);
+		rows->shows_errors |= table->specials[i].wanted && table->specials[i].kind == HTABLE_COLUMN_ERROR;
+	}
+	return rows;
+}
+
+void
+htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int place, int count)
+{
+	HtableFileRead *read = &rows->read;
+	MemoryContext caller;
+
+	if (read->stream != NULL)
+	{
+		rows->bytes_before += htable_stream_position(read->stream);
+		htable_stream_close(read->stream);
+	}
+	MemoryContextReset(read->context);
+	read->entry = entry;
+	read->stream = rows->state = NULL;
+	read->number = read->line = 0;
+	if (entry == NULL)
+		return;
+	rows->place = place;
+	rows->count = count;
+	caller = MemoryContextSwitchTo(read->context);
+	htable_file_rows_describe(rows, entry, rows->described, rows->described_nulls);
+	if (rows->reader != NULL)
+	{
+		read->stream = htable_stream_open(read->storage, entry);
+		show_progress(rows);
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+static bool
+read_record(HtableFileRows *rows)
+{
+	HtableFileRead *read = &rows->read;
+
+	if (rows->reader == NULL)
+		return read->number++ == 0;
+	if (unlikely(rows->state == NULL))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(read->context);
+
+		rows->state = rows->reader->begin(read);
+		MemoryContextSwitchTo(caller);
+	}
+	if (unlikely(htable_stream_position(read->stream) >= rows->next_title))
+		show_progress(rows);
+	return rows->reader->next(read, rows->state);
+}
+
+bool
+htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls)
+{
+	HtableFileRead *read = &rows->read;
+	ErrorContextCallback callback = {error_context_stack, error_context, read};
+	bool		found;
+
+	if (read->entry == NULL)
+		return false;
+	read->values = memcpy(values, rows->described, rows->natts * sizeof(Datum));
+	read->nulls = memcpy(nulls, rows->described_nulls, rows->natts * sizeof(bool));
+	read->error = NULL;
+	read->column = NULL;
+	error_context_stack = &callback;
+	found = read_record(rows);
+	if (found)
+		set_specials(read);
+	if (found && rows->checks_nulls)
+	{
+		check_nulls(read, read->table->fields, read->table->nfields);
+		check_nulls(read, read->table->specials, read->table->nspecials);
+	}
+	error_context_stack = callback.previous;
+	return found;
+}
+
+const HtableFileRead *
+htable_file_rows_read(const HtableFileRows *rows, uint64 *position)
+{
+	*position = rows->read.stream != NULL ? htable_stream_position(rows->read.stream) : 0;
+	return &rows->read;
+}
+
+void
+htable_file_rows_end(HtableFileRows *rows)
+{
+	htable_file_rows_open(rows, NULL, 0, 0);
+	if (rows->reader != NULL && rows->reader->end != NULL)
+		rows->reader->end(&rows->read);
+	if (rows->title != NULL)
+		set_ps_display(rows->title);
+	if (rows->tolerated > 0 && !rows->shows_errors)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg_plural(INT64_FORMAT " record of foreign table \"%s\" had faults that were read as NULL",
+							   INT64_FORMAT " records of foreign table \"%s\" had faults that were read as NULL",
+							   rows->tolerated, rows->tolerated, RelationGetRelationName(rows->read.table->rel)),
+				 errdetail_internal("%s", rows->first_fault),
+				 errhint("A column with the option column ':error' shows each record's fault.")));
+	rows->tolerated = 0;
+}

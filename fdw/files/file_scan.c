@@ -1,0 +1,294 @@
+/*
+ * file_scan.c
+ *		Runs scans of files.
+ *
+ * A scan lists its files once, also if it is run again.  In a parallel scan the leader lists them, and each process
+ * claims the next file when it has finished one.
+ */
+#include "files.h"
+
+#include "nodes/makefuncs.h"
+#include "port/atomics.h"
+
+typedef enum Counter
+{
+	FILES_READ,
+	FILES_SKIPPED,
+	BYTES_READ,
+	REQUESTS,
+	COUNTERS
+} Counter;
+
+/* The entries are followed by their paths. */
+typedef struct SharedFiles
+{
+	pg_atomic_uint32 claimed;
+	pg_atomic_uint64 counters[COUNTERS];	/* These count what workers have done. */
+	int			n;
+	HtableFileEntry entries[FLEXIBLE_ARRAY_MEMBER];
+} SharedFiles;
+
+typedef struct FileScan
+{
+	MemoryContext context;
+	HtableFileTable *table;
+	HtableFileStorage *storage; /* It is NULL until the files are needed. */
+	HtableFileRows *rows;
+	List	   *files;
+	int			claimed;
+	SharedFiles *shared;		/* It is NULL unless the scan is parallel and its shared memory exists. */
+	uint64		counters[COUNTERS];
+} FileScan;
+
+void
+htable_files_begin(ForeignScanState *node, int eflags)
+{
+	FileScan   *scan = palloc0(sizeof(FileScan));
+	Bitmapset  *wanted = NULL;
+	ListCell   *lc;
+
+	node->fdwroutine = &htable_file_routine;
+	node->fdw_state = scan;
+	scan->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
+	scan->table = htable_file_table(node->ss.ss_currentRelation);
+	foreach(lc, (List *) linitial(((ForeignScan *) node->ss.ps.plan)->fdw_private))
+		wanted = bms_add_member(wanted, lfirst_int(lc));
+	htable_file_table_want(scan->table, wanted);
+}
+
+/* A worker has got its files from the leader. */
+static void
+start(ForeignScanState *node)
+{
+	FileScan   *scan = node->fdw_state;
+	MemoryContext caller;
+
+	if (scan->rows != NULL)
+		return;
+	caller = MemoryContextSwitchTo(scan->context);
+	scan->storage = htable_file_storage(scan->table->serverid, compat_scan_user(node));
+	if (scan->shared == NULL)
+		scan->files = htable_file_list(scan->storage, scan->table->options->path, node->ss.ps.state);
+	scan->rows = htable_file_rows(scan->table, scan->storage);
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+count(FileScan *scan, Counter counter, uint64 amount)
+{
+	if (IsParallelWorker() && scan->shared != NULL)
+		pg_atomic_fetch_add_u64(&scan->shared->counters[counter], amount);
+	else
+		scan->counters[counter] += amount;
+}
+
+static void
+close_file(FileScan *scan)
+{
+	uint64		position;
+
+	if (scan->rows == NULL)
+		return;
+	htable_file_rows_read(scan->rows, &position);
+	count(scan, BYTES_READ, position);
+	count(scan, REQUESTS, scan->storage->traffic.requests);
+	scan->storage->traffic.requests = 0;
+	htable_file_rows_open(scan->rows, NULL, 0, 0);
+}
+
+static bool
+passes_quals(ForeignScanState *node, const HtableFileEntry *entry)
+{
+	FileScan   *scan = node->fdw_state;
+	TupleTableSlot *slot = node->ss.ss_ScanTupleSlot;
+	ExprContext *econtext = node->ss.ps.ps_ExprContext;
+	bool		passes;
+
+	if (node->fdw_recheck_quals == NULL)
+		return true;
+	htable_file_rows_describe(scan->rows, entry, slot->tts_values, slot->tts_isnull);
+	econtext->ecxt_scantuple = ExecStoreVirtualTuple(slot);
+	passes = ExecQual(node->fdw_recheck_quals, econtext);
+	ExecClearTuple(slot);
+	return passes;
+}
+
+/* Returns false if there is no further file. */
+static bool
+open_next_file(ForeignScanState *node)
+{
+	FileScan   *scan = node->fdw_state;
+	int			n = list_length(scan->files);
+
+	close_file(scan);
+	while (scan->claimed < n)
+	{
+		int			place = scan->shared != NULL ? (int) pg_atomic_fetch_add_u32(&scan->shared->claimed, 1) : scan->claimed;
+
+		CHECK_FOR_INTERRUPTS();
+		ResetExprContext(node->ss.ps.ps_ExprContext);
+		scan->claimed = place + 1;
+		if (place >= n)
+			break;
+		if (passes_quals(node, list_nth(scan->files, place)))
+		{
+			count(scan, FILES_READ, 1);
+			htable_file_rows_open(scan->rows, list_nth(scan->files, place), place, n);
+			return true;
+		}
+		count(scan, FILES_SKIPPED, 1);
+	}
+	return false;
+}
+
+static TupleTableSlot *
+files_iterate(ForeignScanState *node)
+{
+	FileScan   *scan = node->fdw_state;
+	TupleTableSlot *slot = ExecClearTuple(node->ss.ss_ScanTupleSlot);
+
+	if (unlikely(scan->rows == NULL))
+		start(node);
+	while (unlikely(!htable_file_rows_next(scan->rows, slot->tts_values, slot->tts_isnull)))
+	{
+		if (!open_next_file(node))
+			return slot;
+	}
+	return ExecStoreVirtualTuple(slot);
+}
+
+static void
+files_rescan(ForeignScanState *node)
+{
+	FileScan   *scan = node->fdw_state;
+
+	close_file(scan);
+	scan->claimed = 0;
+}
+
+static void
+files_end(ForeignScanState *node)
+{
+	FileScan   *scan = node->fdw_state;
+
+	if (scan->rows != NULL)
+		htable_file_rows_end(scan->rows);
+	MemoryContextDelete(scan->context);
+}
+
+/* ---- parallel scans ---- */
+
+static Size
+files_estimate_shared(ForeignScanState *node, ParallelContext *context)
+{
+	FileScan   *scan = node->fdw_state;
+	Size		size = sizeof(SharedFiles);
+	ListCell   *lc;
+
+	start(node);
+	foreach(lc, scan->files)
+		size += sizeof(HtableFileEntry) + strlen(((HtableFileEntry *) lfirst(lc))->path) + 1;
+	return size;
+}
+
+static void
+files_share(ForeignScanState *node, ParallelContext *context, void *memory)
+{
+	FileScan   *scan = node->fdw_state;
+	SharedFiles *shared = scan->shared = memory;
+	char	   *paths = (char *) &shared->entries[list_length(scan->files)];
+	ListCell   *lc;
+
+	pg_atomic_init_u32(&shared->claimed, 0);
+	for (int i = 0; i < COUNTERS; i++)
+		pg_atomic_init_u64(&shared->counters[i], 0);
+	shared->n = 0;
+	foreach(lc, scan->files)
+	{
+		const HtableFileEntry *entry = lfirst(lc);
+
+		shared->entries[shared->n++] = (HtableFileEntry) {NULL, entry->size, entry->modified};
+		paths = stpcpy(paths, entry->path) + 1;
+	}
+}
+
+static void
+files_share_again(ForeignScanState *node, ParallelContext *context, void *memory)
+{
+	FileScan   *scan = node->fdw_state;
+
+	scan->shared = memory;
+	pg_atomic_write_u32(&scan->shared->claimed, 0);
+}
+
+static void
+files_join(ForeignScanState *node, shm_toc *toc, void *memory)
+{
+	FileScan   *scan = node->fdw_state;
+	SharedFiles *shared = scan->shared = memory;
+	const char *paths = (const char *) &shared->entries[shared->n];
+	HtableFileEntry *entries = palloc_extended(shared->n * sizeof(HtableFileEntry), MCXT_ALLOC_HUGE);
+
+	for (int i = 0; i < shared->n; i++)
+	{
+		entries[i] = shared->entries[i];
+		entries[i].path = paths;
+		paths += strlen(paths) + 1;
+		scan->files = lappend(scan->files, &entries[i]);
+	}
+}
+
+/* The shared memory is about to go.  A cursor's scan, which has none, is also shut down after each FETCH. */
+static void
+files_shutdown(ForeignScanState *node)
+{
+	FileScan   *scan = node->fdw_state;
+
+	if (scan->shared == NULL)
+		return;
+	close_file(scan);
+	for (int i = 0; i < COUNTERS && !IsParallelWorker(); i++)
+		scan->counters[i] += pg_atomic_exchange_u64(&scan->shared->counters[i], 0);
+	scan->shared = NULL;
+	scan->claimed = list_length(scan->files);
+}
+
+/* ---- EXPLAIN ---- */
+
+static void
+files_explain(ForeignScanState *node, ExplainState *es)
+{
+	FileScan   *scan = node->fdw_state;
+	ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
+	const char *path = scan->table->options->path;
+
+	ExplainPropertyText("File Path", pg_any_to_server(path, (int) strlen(path), PG_UTF8), es);
+	if (plan->fdw_recheck_quals != NIL)
+		ExplainPropertyText("File Filter",
+							htable_explain_expression(node, es, htable_explain_ancestors(node, es), (Node *) make_ands_explicit(plan->fdw_recheck_quals)), es);
+	if (!es->analyze)
+		return;
+	close_file(scan);
+	ExplainPropertyUInteger("Files Read", NULL, scan->counters[FILES_READ], es);
+	ExplainPropertyUInteger("Files Skipped", NULL, scan->counters[FILES_SKIPPED], es);
+	ExplainPropertyUInteger("File Bytes", NULL, scan->counters[BYTES_READ], es);
+	if (scan->storage != NULL && scan->storage->local_root == NULL)
+		ExplainPropertyUInteger("Storage Requests", NULL, scan->counters[REQUESTS], es);
+}
+
+FdwRoutine	htable_file_routine = {
+	.type = T_FdwRoutine,
+	.GetForeignRelSize = htable_files_rel_size,
+	.GetForeignPaths = htable_files_paths,
+	.GetForeignPlan = htable_files_plan,
+	.BeginForeignScan = htable_files_begin,
+	.IterateForeignScan = files_iterate,
+	.ReScanForeignScan = files_rescan,
+	.EndForeignScan = files_end,
+	.ExplainForeignScan = files_explain,
+	.EstimateDSMForeignScan = files_estimate_shared,
+	.InitializeDSMForeignScan = files_share,
+	.ReInitializeDSMForeignScan = files_share_again,
+	.InitializeWorkerForeignScan = files_join,
+	.ShutdownForeignScan = files_shutdown
+};

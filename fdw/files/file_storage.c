@@ -1,0 +1,139 @@
+/*
+ * file_storage.c
+ *		Holds a scan's connection to its storage, and closes its files whenever the scan ends.
+ */
+#include "files.h"
+
+#include <stdlib.h>
+
+/* This may run in an abort. */
+static void
+storage_at_end(void *arg)
+{
+	HtableFileStorage *storage = arg;
+
+	while (!dlist_is_empty(&storage->handles))
+		htable_file_close(dlist_head_element(HtableFileHandle, node, &storage->handles));
+	htable_session_release(storage->connection);
+}
+
+/* Returns a path without symbolic links, or NULL if it cannot be resolved, and so cannot be opened either. */
+static char *
+real_path(const char *path)
+{
+	char		resolved[PATH_MAX];
+
+	return realpath(path, resolved) != NULL ? pstrdup(resolved) : NULL;
+}
+
+static void
+out_of_memory(void)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OUT_OF_MEMORY),
+			 errmsg("out of memory")));
+}
+
+HtableFileStorage *
+htable_file_storage(Oid serverid, Oid userid)
+{
+	HtableFileStorage *storage = palloc0(sizeof(HtableFileStorage));
+	const HtableServerOptions *options;
+
+	storage->serverid = serverid;
+	storage->userid = userid;
+	dlist_init(&storage->handles);
+	storage->connection = htable_session_acquire_storage(serverid, userid);
+	storage->at_end = (MemoryContextCallback) {storage_at_end, storage};
+	MemoryContextRegisterResetCallback(CurrentMemoryContext, &storage->at_end);
+	options = htable_session_options(storage->connection);
+	storage->record_limit = options->max_response_size;
+	rc_storage_renew(htable_session_client(storage->connection));
+	if (htable_storage_kind(options->storage) == RC_STORAGE_LOCAL)
+	{
+		HtableFileHandle *root = htable_file_open(storage, "");
+		const char *name = rc_file_name(root->file);
+
+		storage->local_root = real_path(name);
+		if (storage->local_root == NULL)
+			storage->local_root = pstrdup(name);
+		htable_file_close(root);
+	}
+	return storage;
+}
+
+/* Whoever may put files into the storage must not be able to make the server read others. */
+static void
+check_below_root(const HtableFileStorage *storage, const char *name)
+{
+	char	   *real = real_path(name);
+
+	if (real == NULL)
+		return;
+	if (strcmp(storage->local_root, "/") != 0 && !path_is_prefix_of_path(storage->local_root, real))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("could not read \"%s\": a symbolic link leads out of the storage", htable_host_text(name))));
+	pfree(real);
+}
+
+static void
+handle_at_end(void *arg)
+{
+	htable_file_close(arg);
+}
+
+HtableFileHandle *
+htable_file_open(HtableFileStorage *storage, const char *path)
+{
+	HtableFileHandle *handle = palloc0(sizeof(HtableFileHandle));
+
+	handle->storage = storage;
+	handle->file = rc_file_open(htable_session_client(storage->connection), path, &storage->traffic);
+	if (handle->file == NULL)
+		out_of_memory();
+	dlist_push_head(&storage->handles, &handle->node);
+	handle->at_end = (MemoryContextCallback) {handle_at_end, handle};
+	MemoryContextRegisterResetCallback(CurrentMemoryContext, &handle->at_end);
+	if (storage->local_root != NULL)
+		check_below_root(storage, rc_file_name(handle->file));
+	return handle;
+}
+
+/* It may be called again. */
+void
+htable_file_close(HtableFileHandle *handle)
+{
+	if (handle->file == NULL)
+		return;
+	rc_transfer_close(handle->transfer);
+	rc_file_close(handle->file);
+	dlist_delete(&handle->node);
+	handle->file = NULL;
+}
+
+void
+htable_file_begin(HtableFileHandle *handle, rc_transfer *transfer)
+{
+	rc_transfer_close(handle->transfer);
+	handle->transfer = transfer;
+	if (transfer == NULL)
+		out_of_memory();
+}
+
+rc_status
+htable_file_await(HtableFileHandle *handle, rc_error *err)
+{
+	rc_status	status;
+
+	htable_session_set_deadline(handle->storage->connection);
+	while ((status = rc_transfer_await(handle->transfer, err)) == RC_INTERRUPTED)
+		CHECK_FOR_INTERRUPTS();
+	return status;
+}
+
+void
+htable_file_raise(HtableFileStorage *storage, const rc_error *err)
+{
+	htable_host_raise(err, htable_session_server_name(storage->connection), "");
+}

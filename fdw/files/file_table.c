@@ -1,0 +1,129 @@
+/*
+ * file_table.c
+ *		Reads the declaration of a foreign table that shows files.
+ */
+#include "files.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+
+static void
+refuse_column(const HtableFileTable *table, const HtableFileColumn *column, int sqlerrcode, const char *detail)
+{
+	ereport(ERROR,
+			(errcode(sqlerrcode),
+			 errmsg("column \"%s\" of foreign table \"%s\" cannot show \"%s\"", column->name, RelationGetRelationName(table->rel),
+					column->options->column != NULL ? column->options->column : column->name),
+			 errdetail_internal("%s", detail)));
+}
+
+/* Returns the types that a special column may have if its own is not among them, or NULL. */
+static const char *
+other_types(const HtableFileTable *table, const HtableFileColumn *column)
+{
+	Oid			typid = column->type->codec->typid;
+	bool		is_text = (typid == TEXTOID || typid == VARCHAROID) && column->type->base_typmod < 0;
+
+	switch (column->kind)
+	{
+		case HTABLE_COLUMN_FILE:
+		case HTABLE_COLUMN_ERROR:
+			return is_text ? NULL : "text";
+		case HTABLE_COLUMN_MODIFIED:
+			return typid == TIMESTAMPTZOID || typid == INT8OID ? NULL : "timestamptz or bigint";
+		case HTABLE_COLUMN_RECORD:
+			if (table->options->format == HTABLE_FORMAT_CSV)
+				return is_text ? NULL : "text";
+			return is_text || typid == JSONOID || typid == JSONBOID ? NULL : "text, json or jsonb";
+		default:
+			return typid == INT8OID || typid == INT4OID ? NULL : "bigint or integer";
+	}
+}
+
+static HtableFileColumnKind
+column_kind(const HtableFileTable *table, const HtableFileColumn *column)
+{
+	const char *word = column->options->column;
+
+	if (word != NULL && word[0] == ':')
+	{
+		if (htable_file_special(word) < 0)
+			refuse_column(table, column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE,
+						  "Tables of files have \":file\", \":size\", \":modified\", \":number\", \":line\", \":record\" and \":error\".");
+		return htable_file_special(word);
+	}
+	/* A listing has no fields, so the names of its columns suffice. */
+	if (table->options->format == HTABLE_FORMAT_LIST && htable_file_special(psprintf(":%s", word != NULL ? word : column->name)) >= 0)
+		return htable_file_special(psprintf(":%s", word != NULL ? word : column->name));
+	return HTABLE_COLUMN_FIELD;
+}
+
+static void
+add_column(HtableFileTable *table, Form_pg_attribute att)
+{
+	HtableFileColumn column = {.name = pstrdup(NameStr(att->attname)),.index = att->attnum - 1,.wanted = true};
+	const char *types;
+
+	column.options = htable_file_column_options(table->rel, att->attnum, table->options);
+	column.type = htable_file_type(att->atttypid, att->atttypmod, table->options, column.name);
+	column.kind = column_kind(table, &column);
+	column.tolerant = column.options->on_bad_value == HTABLE_ON_BAD_NULL;
+	column.not_null = compat_attribute_not_null(RelationGetDescr(table->rel), column.index);
+	table->tolerates |= column.tolerant;
+	if (table->options->format == HTABLE_FORMAT_LIST && column.kind > HTABLE_COLUMN_MODIFIED)
+		refuse_column(table, &column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE, "The format \"list\" has only \":file\", \":size\" and \":modified\".");
+	if (column.kind == HTABLE_COLUMN_FIELD)
+	{
+		table->field_names[table->nfields] = column.options->column != NULL ? htable_option_bytes(column.options->column) :
+			htable_text_bytes(pg_server_to_any(column.name, (int) strlen(column.name), PG_UTF8));
+		table->fields[table->nfields++] = column;
+		return;
+	}
+	if ((types = other_types(table, &column)) != NULL)
+		refuse_column(table, &column, ERRCODE_FDW_INVALID_DATA_TYPE, psprintf("Its type must be %s.", types));
+	table->specials[table->nspecials] = column;
+	if (column.kind == HTABLE_COLUMN_RECORD)
+		table->record = &table->specials[table->nspecials];
+	table->nspecials++;
+}
+
+HtableFileTable *
+htable_file_table(Relation rel)
+{
+	HtableFileTable *table = palloc0(sizeof(HtableFileTable));
+	ForeignTable *foreign = GetForeignTable(RelationGetRelid(rel));
+	TupleDesc	desc = RelationGetDescr(rel);
+
+	table->rel = rel;
+	table->serverid = foreign->serverid;
+	table->options = htable_file_options(foreign->options);
+	table->tolerates = table->options->on_bad_value == HTABLE_ON_BAD_NULL;
+	table->fields = palloc(desc->natts * sizeof(HtableFileColumn));
+	table->field_names = palloc(desc->natts * sizeof(rc_bytes));
+	table->specials = palloc(desc->natts * sizeof(HtableFileColumn));
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (!TupleDescAttr(desc, i)->attisdropped && !compat_attribute_is_virtual(TupleDescAttr(desc, i)))
+			add_column(table, TupleDescAttr(desc, i));
+	}
+	return table;
+}
+
+void
+htable_file_table_want(HtableFileTable *table, const Bitmapset *indexes)
+{
+	for (int i = 0; i < table->nspecials; i++)
+	{
+		if (table->specials[i].kind == HTABLE_COLUMN_ERROR && bms_is_member(table->specials[i].index, indexes))
+			return;
+	}
+	for (int i = 0; i < table->nfields; i++)
+		table->fields[i].wanted = bms_is_member(table->fields[i].index, indexes);
+	table->record = NULL;
+	for (int i = 0; i < table->nspecials; i++)
+	{
+		table->specials[i].wanted = bms_is_member(table->specials[i].index, indexes);
+		if (table->specials[i].wanted && table->specials[i].kind == HTABLE_COLUMN_RECORD)
+			table->record = &table->specials[i];
+	}
+}

@@ -1,0 +1,246 @@
+/*
+ * file_text.c
+ *		Gives the readers of JSON and CSV a file as valid UTF-8, whatever its character set is.
+ *
+ * The text before an invalid byte is handed out first, so that the error names the line in which that stands.
+ * A line may end in LF, CR LF or CR.
+ */
+#include "files.h"
+
+#include "catalog/namespace.h"
+
+/* No character, and no byte-order mark, has more bytes. */
+#define LONGEST_CHARACTER	MAX_CONVERSION_INPUT_LENGTH
+
+typedef struct Text
+{
+	HtableFileText text;
+	HtableFileRead *read;
+	int			charset;
+	Oid			conversion;		/* This function converts one of PostgreSQL's character sets other than UTF-8. */
+	StringInfoData raw;			/* These bytes of the stream have not been converted yet. */
+	StringInfoData utf8;
+	bool		stream_ended;
+} Text;
+
+/* ---- faults ---- */
+
+static int64
+count_lines(const char *at, const char *end)
+{
+	int64		lines = 0;
+
+	for (const char *p = at; (p = memchr(p, '\n', end - p)) != NULL; p++)
+		lines++;
+	for (const char *p = at; (p = memchr(p, '\r', end - p)) != NULL; p++)
+		lines += p[1] != '\n';
+	return lines;
+}
+
+static const char *
+charset_name(int charset)
+{
+	return charset == HTABLE_UTF16LE ? "UTF16LE" : charset == HTABLE_UTF16BE ? "UTF16BE" : pg_encoding_to_char(charset);
+}
+
+/* The first of the raw bytes begins no character. */
+static void
+refuse_bytes(Text *text)
+{
+	const uint8 *bytes = (const uint8 *) text->raw.data;
+	HtableFileRead *read = text->read;
+
+	read->line = text->text.line + count_lines(text->text.at, text->text.end);
+	if (text->charset < 0 && text->stream_ended && text->raw.len < 4 && (text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
+		htable_file_cut_short("It ends within a character.");
+	if (bytes[0] == 0 && (text->charset >= 0 || bytes[1] == 0))
+		htable_file_fault(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
+						  text->charset >= 0 ? "If the file is in UTF-16 without a byte-order mark, set the option \"encoding\" to \"utf16le\" or \"utf16be\"." : NULL,
+						  "text has a zero byte");
+	htable_file_fault(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
+					  text->charset == PG_UTF8 ? "If the file is in Latin-1 or Windows-1252, set the option \"encoding\" to \"win1252\"." :
+					  "Set the option \"encoding\" to the file's character set.",
+					  psprintf("invalid byte sequence for encoding \"%s\": \"%s\"", charset_name(text->charset),
+							   htable_show_bytes(text->raw.data, Min(text->raw.len, LONGEST_CHARACTER))));
+}
+
+/* ---- conversions, which return how many raw bytes they have taken ---- */
+
+static pg_wchar
+utf16_unit(const Text *text, int offset)
+{
+	const uint8 *bytes = (const uint8 *) text->raw.data + offset;
+
+	return text->charset == HTABLE_UTF16LE ? bytes[0] | bytes[1] << 8 : bytes[0] << 8 | bytes[1];
+}
+
+static int
+convert_utf16(Text *text)
+{
+	StringInfo	out = &text->utf8;
+	int			done = 0;
+
+	enlargeStringInfo(out, text->raw.len * 2);
+	while (done + 2 <= text->raw.len)
+	{
+		pg_wchar	c = utf16_unit(text, done);
+		bool		is_pair = is_utf16_surrogate_first(c);
+
+		if (c == 0 || is_utf16_surrogate_second(c) || (is_pair && (done + 4 > text->raw.len || !is_utf16_surrogate_second(utf16_unit(text, done + 2)))))
+			break;
+		if (is_pair)
+			c = surrogate_pair_to_codepoint(c, utf16_unit(text, done + 2));
+		out->len += pg_utf_mblen(unicode_to_utf8(c, (unsigned char *) out->data + out->len));
+		done += is_pair ? 4 : 2;
+	}
+	out->data[out->len] = '\0';
+	return done;
+}
+
+static int
+convert_other(Text *text)
+{
+	StringInfo	out = &text->utf8;
+	int			room = text->raw.len * MAX_CONVERSION_GROWTH + 1;
+	int			done;
+
+	enlargeStringInfo(out, room);
+	done = pg_do_encoding_conversion_buf(text->conversion, text->charset, PG_UTF8, (unsigned char *) text->raw.data, text->raw.len,
+										 (unsigned char *) out->data + out->len, room, true);
+	out->len += strlen(out->data + out->len);
+	return done;
+}
+
+static int
+convert_utf8(Text *text)
+{
+	int			done = pg_encoding_verifymbstr(PG_UTF8, text->raw.data, text->raw.len);
+
+	appendBinaryStringInfo(&text->utf8, text->raw.data, done);
+	return done;
+}
+
+/* ---- reading ---- */
+
+static void
+drop_front(StringInfo buffer, int len)
+{
+	memmove(buffer->data, buffer->data + len, buffer->len - len + 1);
+	buffer->len -= len;
+}
+
+static void
+read_raw(Text *text)
+{
+	rc_bytes	bytes = htable_stream_next(text->read->stream);
+
+	text->stream_ended = bytes.len == 0;
+	if (bytes.len > 0)
+		appendBinaryStringInfo(&text->raw, (const char *) bytes.data, (int) bytes.len);
+}
+
+bool
+htable_text_more(HtableFileText *public)
+{
+	Text	   *text = (Text *) public;
+	int			done = 0;
+
+	if (public->end - public->at > text->read->storage->record_limit)
+		htable_file_too_large(text->read, "record");
+	if (public->at > text->utf8.data)
+		drop_front(&text->utf8, public->at - text->utf8.data);
+	while (done == 0)
+	{
+		if (text->raw.len < LONGEST_CHARACTER && !text->stream_ended)
+			read_raw(text);
+		if (text->raw.len > 0)
+			done = text->charset == PG_UTF8 ? convert_utf8(text) : text->charset < 0 ? convert_utf16(text) : convert_other(text);
+		drop_front(&text->raw, done);
+		public->at = text->utf8.data;
+		public->end = text->utf8.data + text->utf8.len;
+		if (text->raw.len == 0 && text->stream_ended)
+			break;
+		if (done == 0 && (text->raw.len >= LONGEST_CHARACTER || text->stream_ended))
+			refuse_bytes(text);
+	}
+	return done > 0;
+}
+
+static bool
+take_mark(Text *text, const char *mark, int len)
+{
+	if (text->raw.len < len || memcmp(text->raw.data, mark, len) != 0)
+		return false;
+	drop_front(&text->raw, len);
+	return true;
+}
+
+/* A byte-order mark overrules the option, so that one table reads files with and without one. */
+static int
+choose_charset(Text *text)
+{
+	while (text->raw.len < LONGEST_CHARACTER && !text->stream_ended)
+		read_raw(text);
+	htable_stream_refuse_binary((rc_bytes) {(const uint8 *) text->raw.data, text->raw.len});
+	if (take_mark(text, "\xFF\xFE\0\0", 4) || take_mark(text, "\0\0\xFE\xFF", 4))
+		htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Convert it to UTF-8.", "file is in UTF-32");
+	if (take_mark(text, "\xEF\xBB\xBF", 3))
+		return PG_UTF8;
+	if (take_mark(text, "\xFF\xFE", 2))
+		return HTABLE_UTF16LE;
+	return take_mark(text, "\xFE\xFF", 2) ? HTABLE_UTF16BE : text->read->table->options->charset;
+}
+
+HtableFileText *
+htable_text_open(HtableFileRead *read)
+{
+	Text	   *text = palloc0(sizeof(Text));
+	bool		ended = true;
+
+	text->read = read;
+	initStringInfo(&text->raw);
+	initStringInfo(&text->utf8);
+	text->text = (HtableFileText) {text->utf8.data, text->utf8.data, 1};
+	text->charset = choose_charset(text);
+	if (text->charset >= 0 && text->charset != PG_UTF8 && !OidIsValid(text->conversion = FindDefaultConversionProc(text->charset, PG_UTF8)))
+		htable_file_fault(NULL, ERRCODE_UNDEFINED_FUNCTION, NULL, psprintf("encoding \"%s\" has no conversion to UTF-8", charset_name(text->charset)));
+	for (int i = 0; i < read->table->options->skip_lines && ended; i++)
+		htable_text_take_line(&text->text, htable_text_find(&text->text, 0, "\r\n"), &ended);
+	return &text->text;
+}
+
+Size
+htable_text_find(HtableFileText *text, Size offset, const char *characters)
+{
+	do
+		offset += strcspn(text->at + offset, characters);
+	while (unlikely(text->at + offset == text->end) && htable_text_more(text));
+	return offset;
+}
+
+rc_bytes
+htable_text_take(HtableFileText *text, Size len)
+{
+	rc_bytes	taken;
+
+	/* A CR counts only if no LF follows. */
+	if (len > 0 && text->at[len - 1] == '\r')
+		htable_text_peek(text, len);
+	taken = (rc_bytes) {(const uint8 *) text->at, len};
+	text->line += count_lines(text->at, text->at + len);
+	text->at += len;
+	return taken;
+}
+
+rc_bytes
+htable_text_take_line(HtableFileText *text, Size len, bool *ended)
+{
+	char		first = htable_text_peek(text, len);
+	Size		end = first == '\0' ? 0 : first == '\r' && htable_text_peek(text, len + 1) == '\n' ? 2 : 1;
+	rc_bytes	taken = {(const uint8 *) text->at, len};
+
+	*ended = end > 0;
+	text->line += *ended;
+	text->at += len + end;
+	return taken;
+}

@@ -1,0 +1,338 @@
+/*
+ * file_values.c
+ *		Converts the text of a field to a Datum.
+ *
+ * The codecs of the encoding "text" do the work, so no setting of the session has an influence.  Before that, numbers
+ * and dates as people write them are brought into one form, or refused if they can be read in two ways.
+ */
+#include "files.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/typcache.h"
+
+/* A message shows so many bytes of a value. */
+#define MOST_SHOWN		100
+
+/* A bigint has fewer digits than this. */
+#define MOST_DIGITS		20
+
+/* ---- faults ---- */
+
+bool
+htable_file_fault(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message)
+{
+	if (bad == NULL)
+		ereport(ERROR,
+				(errcode(sqlerrcode),
+				 errmsg_internal("%s", message),
+				 hint != NULL ? errhint("%s", hint) : 0));
+	*bad = (HtableBadValue) {sqlerrcode, pstrdup(message)};
+	return false;
+}
+
+char *
+htable_file_show(rc_bytes text)
+{
+	Size		len = Min(text.len, MOST_SHOWN);
+	HtableBadValue ignored;
+	const char *shown;
+	bool		is_cut = len < text.len;
+
+	while (len > 0 && len < text.len && (text.data[len] & 0xC0) == 0x80)
+		len--;
+	shown = htable_text_to_server((const char *) text.data, len, &len, &ignored);
+	if (shown == NULL)
+		return htable_show_bytes((const char *) text.data, text.len);
+	return psprintf("%.*s%s", (int) len, shown, is_cut ? "..." : "");
+}
+
+/* ---- types ---- */
+
+static HtableFileTypeKind
+kind_of(Oid base)
+{
+	switch (base)
+	{
+		case INT2OID:
+		case INT4OID:
+		case INT8OID:
+			return HTABLE_FILE_INTEGER;
+		case NUMERICOID:
+		case FLOAT4OID:
+		case FLOAT8OID:
+			return HTABLE_FILE_FRACTION;
+		case DATEOID:
+		case TIMESTAMPOID:
+		case TIMESTAMPTZOID:
+			return HTABLE_FILE_DATE;
+		case BYTEAOID:
+			return HTABLE_FILE_BYTEA;
+		case JSONOID:
+		case JSONBOID:
+			return HTABLE_FILE_JSON_TYPE;
+		default:
+			break;
+	}
+	if (type_is_array(base) && get_array_type(get_element_type(base)) == base)
+		return HTABLE_FILE_ARRAY;
+	if (get_typtype(base) == TYPTYPE_COMPOSITE)
+		return HTABLE_FILE_COMPOSITE;
+	{
+		char		category;
+		bool		preferred;
+
+		get_type_category_preferred(base, &category, &preferred);
+		return category == TYPCATEGORY_STRING ? HTABLE_FILE_STRING : HTABLE_FILE_OTHER;
+	}
+}
+
+static void
+make_attributes(HtableFileType *type, const char *column_name)
+{
+	type->desc = lookup_rowtype_tupdesc_copy(type->base, -1);
+	type->parts = palloc0(type->desc->natts * sizeof(HtableFileType *));
+	type->part_names = palloc0(type->desc->natts * sizeof(rc_bytes));
+	for (int i = 0; i < type->desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(type->desc, i);
+
+		type->part_names[i] = htable_text_bytes(pg_server_to_any(NameStr(att->attname), (int) strlen(NameStr(att->attname)), PG_UTF8));
+		if (!att->attisdropped)
+			type->parts[i] = htable_file_type(att->atttypid, att->atttypmod, type->options, column_name);
+	}
+}
+
+HtableFileType *
+htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options, const char *column_name)
+{
+	HtableFileType *type = palloc0(sizeof(HtableFileType));
+
+	check_stack_depth();
+	type->codec = htable_codec_make(&(HtableColumnOptions) {.encoding = HTABLE_ENCODING_TEXT}, typid, typmod, column_name);
+	type->base_typmod = typmod;
+	type->base = getBaseTypeAndTypmod(typid, &type->base_typmod);
+	type->kind = kind_of(type->base);
+	type->options = options;
+	if (type->kind == HTABLE_FILE_COMPOSITE)
+		make_attributes(type, column_name);
+	if (type->kind == HTABLE_FILE_ARRAY)
+	{
+		type->parts = palloc(sizeof(HtableFileType *));
+		type->parts[0] = htable_file_type(get_element_type(type->base), type->base_typmod, options, column_name);
+	}
+	return type;
+}
+
+/* ---- numbers ---- */
+
+static inline bool
+is_blank(uint8 c)
+{
+	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+static inline rc_bytes
+trimmed(rc_bytes text)
+{
+	for (; text.len > 0 && is_blank(text.data[0]); text.len--)
+		text.data++;
+	while (text.len > 0 && is_blank(text.data[text.len - 1]))
+		text.len--;
+	return text;
+}
+
+/* Returns the number of digits from an offset on. */
+static inline Size
+digits_at(rc_bytes text, Size offset)
+{
+	Size		end = offset;
+
+	while (end < text.len && text.data[end] >= '0' && text.data[end] <= '9')
+		end++;
+	return end - offset;
+}
+
+static bool
+refuse(const HtableFileType *type, rc_bytes text, int sqlerrcode, const char *why, const char *hint, HtableBadValue *bad)
+{
+	return htable_file_fault(bad, sqlerrcode, hint,
+							 psprintf("invalid value for type %s: \"%s\" %s", format_type_be(type->base), htable_file_show(text), why));
+}
+
+/* Leaves the text with a decimal point. */
+static bool
+take_separator(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
+{
+	bool		wants_comma = type->options->decimal_separator[0] == ',';
+	const uint8 *comma = memchr(text->data, ',', text->len);
+	uint8	   *copy;
+
+	if (comma != NULL && !wants_comma)
+		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a comma",
+					  "If it is a decimal comma, set the option \"decimal_separator\" to \",\". Read numbers with thousands separators as text, and use to_number.", bad);
+	if (wants_comma && memchr(text->data, '.', text->len) != NULL)
+		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a point",
+					  "The option \"decimal_separator\" is a comma. Read numbers with thousands separators as text, and use to_number.", bad);
+	if (comma == NULL)
+		return true;
+	copy = unconstify(uint8 *, htable_bytes_copy(*text).data);
+	copy[comma - text->data] = '.';
+	text->data = copy;
+	return true;
+}
+
+/* Reads what follows the "e" of a number.  Larger exponents than any text could balance are all the same. */
+static bool
+parse_exponent(rc_bytes text, int64 *exponent)
+{
+	Size		sign = text.len > 0 && (text.data[0] == '-' || text.data[0] == '+');
+
+	*exponent = 0;
+	if (text.len == sign || digits_at(text, sign) != text.len - sign)
+		return false;
+	for (Size i = sign; i < text.len; i++)
+		*exponent = Min(*exponent * 10 + (text.data[i] - '0'), PG_INT32_MAX);
+	*exponent *= text.data[0] == '-' ? -1 : 1;
+	return true;
+}
+
+/* Rewrites 1961.0 or 1.961e3 as 1961.  Text that is no number stays, for the codec to refuse. */
+static bool
+make_whole(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
+{
+	Size		sign = text->data[0] == '-' || text->data[0] == '+';
+	Size		whole = digits_at(*text, sign);
+	bool		has_point = sign + whole < text->len && text->data[sign + whole] == '.';
+	Size		fraction = has_point ? digits_at(*text, sign + whole + 1) : 0;
+	Size		end = sign + whole + has_point + fraction;
+	int64		exponent = 0;
+	int64		places;
+	StringInfoData out;
+
+	if (whole + fraction == 0 || (end < text->len &&
+		((text->data[end] | 0x20) != 'e' || !parse_exponent((rc_bytes) {text->data + end + 1, text->len - end - 1}, &exponent))))
+		return true;
+	if (spelling == HTABLE_SPELLED_BY_ANYONE && end == text->len && fraction == 3 && whole >= 1 && whole <= 3 && text->data[sign] != '0')
+		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have a thousands separator",
+					  "Declare the column as numeric if it is a decimal separator. Otherwise declare it as text, and use to_number.", bad);
+	initStringInfo(&out);
+	appendStringInfoString(&out, text->data[0] == '-' ? "-0" : "0");
+	places = (int64) whole + exponent;
+	for (int64 i = 0; i < Max((int64) (whole + fraction), Min(places, (int64) (whole + fraction) + MOST_DIGITS)); i++)
+	{
+		char		digit = i < whole ? text->data[sign + i] : i < whole + fraction ? text->data[sign + i + 1] : '0';
+
+		if (i < places)
+			appendStringInfoChar(&out, digit);
+		else if (digit != '0')
+			return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "is no whole number", "Declare the column as numeric.", bad);
+	}
+	*text = (rc_bytes) {(uint8 *) out.data, out.len};
+	return true;
+}
+
+/* ---- dates ---- */
+
+static bool
+is_date_separator(rc_bytes text, Size offset)
+{
+	return offset < text.len && text.data[offset] != '\0' && strchr("/.- ", text.data[offset]) != NULL;
+}
+
+/* Returns whether the text has a year of at least four digits that is no part of a time. */
+static bool
+has_long_year(rc_bytes text)
+{
+	for (Size i = 0; i < text.len; i += Max(digits_at(text, i), 1))
+	{
+		bool		follows_time = i > 0 && strchr(".+-", text.data[i - 1]) != NULL && memchr(text.data, ':', i) != NULL;
+
+		if (digits_at(text, i) >= 4 && !follows_time)
+			return true;
+	}
+	return false;
+}
+
+/* Rewrites 01/02/2024 with its year first, since the input function runs with that order. */
+static bool
+order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
+{
+	Size		first = digits_at(*text, 0);
+	Size		second = is_date_separator(*text, first) ? digits_at(*text, first + 1) : 0;
+	Size		year_at = first + 1 + second + 1;
+	const char *data = (const char *) text->data;
+	bool		day_first = type->options->date_order == HTABLE_DATES_DMY;
+
+	if (likely(first == 4 && second > 0))
+		return true;
+	if (first != 8 && first + (first < text->len && data[first] == '.' ? 1 + second : 0) == text->len)
+		return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
+					  "Declare the column as numeric, and convert it in the query, for example by to_timestamp.", bad);
+	if (!has_long_year(*text))
+	{
+		for (Size i = 0; i < text->len; i++)
+		{
+			if (isdigit(text->data[i]))
+				return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits",
+							  "Declare the column as text, and use to_date or to_timestamp.", bad);
+		}
+	}
+	if (first < 1 || first > 2 || second < 1 || second > 2 || !is_date_separator(*text, year_at - 1) || digits_at(*text, year_at) != 4)
+		return true;
+	if (type->options->date_order == HTABLE_DATES_YMD)
+		return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
+					  "Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
+	*text = htable_text_bytes(psprintf("%.4s-%.*s-%.*s%.*s", data + year_at,
+									   (int) (day_first ? second : first), day_first ? data + first + 1 : data,
+									   (int) (day_first ? first : second), day_first ? data : data + first + 1,
+									   (int) (text->len - year_at - 4), data + year_at + 4));
+	return true;
+}
+
+/* ---- all types ---- */
+
+static bool
+normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
+{
+	bool		by_anyone = spelling == HTABLE_SPELLED_BY_ANYONE;
+
+	switch (type->kind)
+	{
+		case HTABLE_FILE_INTEGER:
+			if (likely(digits_at(*text, 1) == text->len - 1))
+				return true;
+			return (!by_anyone || take_separator(type, text, bad)) && make_whole(type, text, spelling, bad);
+		case HTABLE_FILE_FRACTION:
+			return !by_anyone || take_separator(type, text, bad);
+		case HTABLE_FILE_DATE:
+			return spelling == HTABLE_SPELLED_AS_POSTGRES || order_date(type, text, bad);
+		default:
+			return true;
+	}
+}
+
+/* A blank text is no value of any type but a string's or bytea, so it means that there is none. */
+bool
+htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value, HtableBadValue *bad)
+{
+	value->isnull = false;
+	if (type->kind == HTABLE_FILE_BYTEA)
+		return htable_codec_input(type->codec, text, &value->value, bad);
+	if (type->kind != HTABLE_FILE_STRING)
+	{
+		rc_bytes	bare = trimmed(text);
+
+		if (bare.len == 0)
+		{
+			*value = (NullableDatum) {0, true};
+			return true;
+		}
+		if (type->kind != HTABLE_FILE_OTHER && type->kind != HTABLE_FILE_JSON_TYPE)
+			text = bare;
+		if (!normalize(type, &text, spelling, bad))
+			return false;
+	}
+	return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad);
+}

@@ -1,0 +1,318 @@
+/*
+ * json_values.c
+ *		Splits JSON into its parts by PostgreSQL's parser, and converts these to Datums.
+ *
+ * Objects fill composite types by the names of their members, and arrays fill arrays, as in jsonb_populate_record.
+ * A column of a string type shows them as they are written.
+ */
+#include "files.h"
+
+#include "access/htup_details.h"
+#include "funcapi.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/* Deeper values are refused before they could exhaust the stack of PostgreSQL's parser. */
+#define MOST_DEPTH		1000
+
+/* ---- strings ---- */
+
+static pg_wchar
+hex4(const uint8 *digits)
+{
+	pg_wchar	c = 0;
+
+	for (int i = 0; i < 4; i++)
+		c = c * 16 + (digits[i] <= '9' ? digits[i] - '0' : (digits[i] | 0x20) - 'a' + 10);
+	return c;
+}
+
+/* Reads "\uXXXX" or a pair of them.  It returns 0 for what no text of PostgreSQL can hold. */
+static pg_wchar
+take_unicode(const uint8 **at, const uint8 *end)
+{
+	pg_wchar	c = hex4(*at + 2);
+
+	*at += 6;
+	if (!is_utf16_surrogate_first(c))
+		return is_utf16_surrogate_second(c) ? 0 : c;
+	if (end - *at < 6 || (*at)[0] != '\\' || (*at)[1] != 'u' || !is_utf16_surrogate_second(hex4(*at + 2)))
+		return 0;
+	*at += 6;
+	return surrogate_pair_to_codepoint(c, hex4(*at - 4));
+}
+
+bool
+htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
+{
+	static const char escapes[] = "\"\\/bfnrt";
+	static const char meanings[] = "\"\\/\b\f\n\r\t";
+	const uint8 *at = json.data + 1;
+	const uint8 *end = json.data + json.len - 1;
+	uint8	   *out;
+	pg_wchar	c;
+
+	*text = (rc_bytes) {at, end - at};
+	if (likely(memchr(at, '\\', end - at) == NULL))
+		return true;
+	text->data = out = palloc(end - at);
+	while (at < end)
+	{
+		if (*at != '\\')
+			*out++ = *at++;
+		else if (at[1] != 'u')
+		{
+			*out++ = meanings[strchr(escapes, at[1]) - escapes];
+			at += 2;
+		}
+		else if ((c = take_unicode(&at, end)) != 0)
+			out += pg_utf_mblen(unicode_to_utf8(c, out));
+		else
+			return htable_file_fault(bad, ERRCODE_UNTRANSLATABLE_CHARACTER, "Declare the column as json, which keeps escapes as they are.",
+									 psprintf("string %s has a zero character or half a surrogate pair", htable_file_show(json)));
+	}
+	text->len = out - text->data;
+	return true;
+}
+
+/* ---- parts ---- */
+
+void
+htable_json_parts_init(HtableJsonParts *parts)
+{
+	parts->n = 0;
+	parts->room = 16;
+	parts->names = palloc(parts->room * sizeof(rc_bytes));
+	parts->values = palloc(parts->room * sizeof(rc_bytes));
+}
+
+/* A name that no text can hold stays as it is written, and so matches no column. */
+static inline void
+add_part(HtableJsonParts *parts, rc_bytes name, rc_bytes value)
+{
+	HtableBadValue ignored;
+
+	if (unlikely(parts->n == parts->room))
+	{
+		parts->room *= 2;
+		parts->names = repalloc(parts->names, parts->room * sizeof(rc_bytes));
+		parts->values = repalloc(parts->values, parts->room * sizeof(rc_bytes));
+	}
+	if (name.len == 0 || !htable_json_string(name, &parts->names[parts->n], &ignored))
+		parts->names[parts->n] = name;
+	parts->values[parts->n++] = value;
+}
+
+static inline bool
+advance(JsonLexContext *lex)
+{
+	return json_lex(lex) == JSON_SUCCESS;
+}
+
+static inline rc_bytes
+token_of(const JsonLexContext *lex)
+{
+	return (rc_bytes) {(const uint8 *) lex->token_start, lex->token_terminator - lex->token_start};
+}
+
+/*
+ * Goes from the first token of a value to its last.  Only PostgreSQL's lexer is used, because its parser copies each
+ * name and scalar, and does not tell where values begin.  *too_deep is set if that is why it returns false.
+ */
+static bool
+pass_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_deep)
+{
+	bool		is_object = lex->token_type == JSON_TOKEN_OBJECT_START;
+	JsonTokenType end = is_object ? JSON_TOKEN_OBJECT_END : JSON_TOKEN_ARRAY_END;
+
+	if (!is_object && lex->token_type != JSON_TOKEN_ARRAY_START)
+		return lex->token_type == JSON_TOKEN_STRING || lex->token_type == JSON_TOKEN_NUMBER || lex->token_type == JSON_TOKEN_TRUE ||
+			lex->token_type == JSON_TOKEN_FALSE || lex->token_type == JSON_TOKEN_NULL;
+	if ((*too_deep = depth >= MOST_DEPTH) || !advance(lex))
+		return false;
+	if (lex->token_type == end)
+		return true;
+	for (;;)
+	{
+		rc_bytes	name = is_object ? token_of(lex) : (rc_bytes) {NULL, 0};
+		const char *start;
+
+		if (is_object && (lex->token_type != JSON_TOKEN_STRING || !advance(lex) || lex->token_type != JSON_TOKEN_COLON || !advance(lex)))
+			return false;
+		start = lex->token_start;
+		if (!pass_value(lex, NULL, depth + 1, too_deep))
+			return false;
+		if (parts != NULL)
+			add_part(parts, name, (rc_bytes) {(const uint8 *) start, lex->token_terminator - start});
+		if (!advance(lex))
+			return false;
+		if (lex->token_type != JSON_TOKEN_COMMA)
+			return lex->token_type == end;
+		if (!advance(lex))
+			return false;
+	}
+}
+
+/* Lets PostgreSQL's parser say what is wrong. */
+static bool
+refuse_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
+{
+	JsonLexContext *lex = compat_json_lexer((const char *) json.data, json.len);
+	JsonParseErrorType error = pg_parse_json(lex, (JsonSemAction *) &nullSemAction);
+	char	   *reason = error != JSON_SUCCESS ? json_errdetail(error, lex) : "";
+
+	*ends_early = error == JSON_EXPECTED_MORE ||
+		((error == JSON_INVALID_TOKEN || error == JSON_UNICODE_ESCAPE_FORMAT) && lex->token_terminator >= (const char *) json.data + json.len);
+	return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
+							 psprintf("invalid JSON: %s", htable_file_show(htable_text_bytes(reason))));
+}
+
+bool
+htable_json_split(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad)
+{
+	JsonLexContext *lex = compat_json_lexer((const char *) json.data, json.len);
+	bool		too_deep = false;
+
+	parts->n = 0;
+	*ends_early = false;
+	if (likely(advance(lex) && pass_value(lex, parts, 0, &too_deep) && advance(lex) && lex->token_type == JSON_TOKEN_END))
+		return true;
+	if (too_deep)
+		return htable_file_fault(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL, psprintf("JSON has more than %d levels", MOST_DEPTH));
+	return refuse_json(json, ends_early, bad);
+}
+
+/* ---- arrays and objects ---- */
+
+static bool
+split(rc_bytes json, HtableJsonParts *parts, HtableBadValue *bad)
+{
+	bool		ignored;
+
+	htable_json_parts_init(parts);
+	return htable_json_split(json, parts, &ignored, bad);
+}
+
+typedef struct Elements
+{
+	HtableFileType *type;
+	ArrayBuildState *values;
+	int			ndims;
+	int			dims[MAXDIM];	/* A dimension is -1 until its first array has been seen. */
+} Elements;
+
+/* Arrays within an array are further dimensions, unless the elements can hold them. */
+static bool
+is_dimension(const Elements *elements, const HtableJsonParts *items)
+{
+	return items->n > 0 && items->values[0].data[0] == '[' && elements->type->kind != HTABLE_FILE_JSON_TYPE &&
+		elements->type->kind != HTABLE_FILE_ARRAY;
+}
+
+static bool
+add_elements(Elements *elements, rc_bytes json, int level, HtableBadValue *bad)
+{
+	HtableJsonParts items;
+	NullableDatum value;
+
+	if (!split(json, &items, bad))
+		return false;
+	if (elements->dims[level] < 0)
+	{
+		elements->dims[level] = items.n;
+		elements->ndims = level + 1 + (level + 1 < MAXDIM && is_dimension(elements, &items));
+	}
+	if (json.data[0] != '[' || items.n != elements->dims[level])
+		return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.", "arrays within an array differ in length or depth");
+	for (int i = 0; i < items.n; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (level + 1 < elements->ndims ? !add_elements(elements, items.values[i], level + 1, bad) :
+			!htable_json_value(elements->type, items.values[i], &value, bad))
+			return false;
+		if (level + 1 == elements->ndims)
+			accumArrayResult(elements->values, value.value, value.isnull, elements->type->codec->typid, CurrentMemoryContext);
+	}
+	return true;
+}
+
+static bool
+make_array(HtableFileType *type, rc_bytes json, Datum *array, HtableBadValue *bad)
+{
+	Elements	elements = {type->parts[0], initArrayResult(type->parts[0]->codec->typid, CurrentMemoryContext, false)};
+	int			bounds[MAXDIM];
+
+	for (int i = 0; i < MAXDIM; i++)
+	{
+		elements.dims[i] = -1;
+		bounds[i] = 1;
+	}
+	if (!add_elements(&elements, json, 0, bad))
+		return false;
+	*array = makeMdArrayResult(elements.values, elements.ndims, elements.dims, bounds, CurrentMemoryContext, false);
+	return true;
+}
+
+static bool
+make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
+{
+	int			natts = type->desc->natts;
+	int		   *sources = palloc(natts * sizeof(int));
+	Datum	   *values = palloc(natts * sizeof(Datum));
+	bool	   *nulls = palloc(natts * sizeof(bool));
+	HtableJsonParts members;
+
+	if (!split(json, &members, bad))
+		return false;
+	htable_fields_match(type->part_names, natts, members.names, members.n, sources);
+	for (int i = 0; i < natts; i++)
+	{
+		NullableDatum value = {0, true};
+
+		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
+			return htable_fields_ambiguous(type->part_names[i], bad);
+		if (sources[i] >= 0 && type->parts[i] != NULL && !htable_json_value(type->parts[i], members.values[sources[i]], &value, bad))
+			return false;
+		values[i] = value.value;
+		nulls[i] = value.isnull;
+	}
+	*row = HeapTupleGetDatum(heap_form_tuple(type->desc, values, nulls));
+	return true;
+}
+
+static bool
+nested_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad)
+{
+	bool		is_array = json.data[0] == '[';
+
+	check_stack_depth();
+	if (type->kind == HTABLE_FILE_STRING)
+		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
+	if (type->kind != (is_array ? HTABLE_FILE_ARRAY : HTABLE_FILE_COMPOSITE))
+		return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
+								 psprintf("invalid value for type %s: %s is an %s", format_type_be(type->base), htable_file_show(json),
+										  is_array ? "array" : "object"));
+	value->isnull = false;
+	return (is_array ? make_array(type, json, &value->value, bad) : make_row(type, json, &value->value, bad)) &&
+		htable_codec_check_domain(type->codec, value->value, bad);
+}
+
+bool
+htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad)
+{
+	rc_bytes	text;
+
+	if (json.data[0] == 'n')
+	{
+		*value = (NullableDatum) {0, true};
+		return true;
+	}
+	if (type->kind == HTABLE_FILE_JSON_TYPE)
+		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
+	if (json.data[0] == '"')
+		return htable_json_string(json, &text, bad) && htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, value, bad);
+	if (json.data[0] == '[' || json.data[0] == '{')
+		return nested_value(type, json, value, bad);
+	return htable_file_value(type, json, HTABLE_SPELLED_AS_NUMBER, value, bad);
+}

@@ -1,0 +1,240 @@
+/*
+ * option_files.c
+ *		Checks and resolves the options of foreign tables that show files.
+ */
+#include "option_table.h"
+
+#include "catalog/pg_attribute.h"
+#include "commands/defrem.h"
+
+/* ---- single values ---- */
+
+const char *
+htable_check_pattern(const char *value, const char **must)
+{
+	*must = "a path below the server's \"storage\", such as \"landing/*.avro\"";
+	if (value[0] == '\0')
+		return "The value is empty. \".\" stands for the whole storage.";
+	if (strlen(value) >= MAXPGPATH)
+		return "The path is too long.";
+	if (value[0] == '/' || strstr(value, "://") != NULL)
+		return "The path is absolute.";
+	for (const char *at = value; *at != '\0'; at += strspn(at, "/"))
+	{
+		Size		len = strcspn(at, "/");
+
+		if (len == 2 && at[0] == '.' && at[1] == '.')
+			return "The path has \"..\".";
+		at += len;
+	}
+	return NULL;
+}
+
+/* Returns -1 for an unknown name.  Like PostgreSQL, it ignores letter case and punctuation. */
+static int
+charset_of(const char *name)
+{
+	char		bare[NAMEDATALEN];
+	Size		len = 0;
+
+	for (; *name != '\0' && len + 1 < sizeof(bare); name++)
+	{
+		if (isalnum((unsigned char) *name))
+			bare[len++] = pg_ascii_tolower(*name);
+	}
+	bare[len] = '\0';
+	if (strcmp(bare, "utf16le") == 0)
+		return HTABLE_UTF16LE;
+	return strcmp(bare, "utf16be") == 0 ? HTABLE_UTF16BE : pg_char_to_encoding(bare);
+}
+
+const char *
+htable_check_charset(const char *value, const char **must)
+{
+	int			charset = charset_of(value);
+
+	*must = "a character set, such as \"utf8\", \"win1252\" or \"utf16le\"";
+	if (charset == -1)
+		return psprintf("\"%s\" is unknown.", value);
+	return charset == PG_SQL_ASCII || strcmp(pg_encoding_to_char(Max(charset, 0)), "MULE_INTERNAL") == 0 ? "It has no conversion to UTF-8." : NULL;
+}
+
+const char *
+htable_check_character(const char *value, const char **must)
+{
+	*must = "a single ASCII character";
+	if (strlen(value) != 1 || IS_HIGHBIT_SET(value[0]))
+		return strcmp(value, "\\t") == 0 ? "A tab is written as E'\\t'." : "The value is not one.";
+	return value[0] == '\n' || value[0] == '\r' ? "The value is a line end." : NULL;
+}
+
+const char *
+htable_check_null(const char *value, const char **must)
+{
+	*must = "a string within one line";
+	return strpbrk(value, "\r\n") != NULL ? "The value has a line end." : NULL;
+}
+
+const char *
+htable_check_decimal_separator(const char *value, const char **must)
+{
+	*must = "\".\" or \",\"";
+	return strcmp(value, ".") != 0 && strcmp(value, ",") != 0 ? "The value is neither." : NULL;
+}
+
+int
+htable_file_special(const char *word)
+{
+	static const char *const words[] = {":file", ":size", ":modified", ":number", ":line", ":record", ":error"};
+
+	for (int i = 0; i < lengthof(words); i++)
+	{
+		if (strcmp(word, words[i]) == 0)
+			return i;
+	}
+	return -1;
+}
+
+/* ---- tables ---- */
+
+/* Returns the extension of a file name without that of its compression, such as ".csv", or "". */
+static const char *
+extension_of(const char *path)
+{
+	const char *dot = strrchr(path, '.');
+
+	if (dot != NULL && (pg_strcasecmp(dot, ".gz") == 0 || pg_strcasecmp(dot, ".zst") == 0))
+		dot = strrchr(pnstrdup(path, dot - path), '.');
+	return dot != NULL && strchr(dot, '/') == NULL ? dot : "";
+}
+
+static HtableFileFormat
+format_of(const char *extension)
+{
+	static const struct config_enum_entry known[] = {
+		{".jsonl", HTABLE_FORMAT_JSONL}, {".ndjson", HTABLE_FORMAT_JSONL}, {".json", HTABLE_FORMAT_JSON},
+		{".avro", HTABLE_FORMAT_AVRO}, {".csv", HTABLE_FORMAT_CSV}, {".tsv", HTABLE_FORMAT_CSV}
+	};
+
+	for (int i = 0; i < lengthof(known); i++)
+	{
+		if (pg_strcasecmp(extension, known[i].name) == 0)
+			return known[i].val;
+	}
+	ereport(ERROR,
+			(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
+			 errmsg("\"path\" needs \"format\" unless it ends in .jsonl, .ndjson, .json, .avro, .csv or .tsv")));
+}
+
+/* Returns why the options do not go together, or NULL.  The rules for CSV are those of COPY. */
+static const char *
+conflict_of(List *given, const HtableFileOptions *options)
+{
+	static const char *const of_csv[] = {"header", "delimiter", "quote", "escape", "null", NULL};
+	static const char *const of_text[] = {"encoding", "skip_lines", NULL};
+	static const char *const of_records[] = {"decimal_separator", "date_order", "on_bad_value", NULL};
+	const char *name;
+
+	if (options->format != HTABLE_FORMAT_CSV && (name = htable_option_first_given(given, of_csv)) != NULL)
+		return psprintf("\"%s\" needs \"format\" to be \"csv\"", name);
+	if (options->format == HTABLE_FORMAT_AVRO && (name = htable_option_first_given(given, of_text)) != NULL)
+		return psprintf("\"%s\" has no meaning with \"format\" \"avro\"", name);
+	if (options->format == HTABLE_FORMAT_LIST &&
+		((name = htable_option_first_given(given, of_text)) != NULL || (name = htable_option_first_given(given, of_records)) != NULL))
+		return psprintf("\"%s\" has no meaning with \"format\" \"list\"", name);
+	if (options->delimiter[0] == options->quote[0])
+		return "\"delimiter\" and \"quote\" must differ";
+	if (strchr(options->null, options->delimiter[0]) != NULL || strchr(options->null, options->quote[0]) != NULL)
+		return "\"null\" must contain neither \"delimiter\" nor \"quote\"";
+	return NULL;
+}
+
+static char *
+in_utf8(char *value)
+{
+	return value != NULL ? pg_server_to_any(value, (int) strlen(value), PG_UTF8) : NULL;
+}
+
+HtableFileOptions *
+htable_file_options(List *given)
+{
+	HtableFileOptions *options = palloc0(sizeof(HtableFileOptions));
+	const char *extension;
+	const char *conflict;
+
+	options->parallel_workers = -1;
+	options->null = "";
+	htable_option_resolve(HTABLE_FILE_CONTEXT, given, options);
+	extension = extension_of(options->path);
+	if (options->format == HTABLE_FORMAT_UNKNOWN)
+		options->format = format_of(extension);
+	if (options->delimiter == NULL)
+		options->delimiter = pg_strcasecmp(extension, ".tsv") == 0 ? "\t" : ",";
+	if (options->escape == NULL)
+		options->escape = options->quote;
+	options->charset = charset_of(options->encoding);
+	options->path = in_utf8(options->path);
+	options->null = in_utf8(options->null);
+	if ((conflict = conflict_of(given, options)) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg_internal("%s", conflict)));
+	return options;
+}
+
+bool
+htable_is_file_table(Oid relid)
+{
+	return htable_option_given(GetForeignTable(relid)->options, "path") != NULL;
+}
+
+HtableColumnOptions *
+htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOptions *table)
+{
+	HtableColumnOptions *options = palloc0(sizeof(HtableColumnOptions));
+	List	   *given = GetForeignColumnOptions(RelationGetRelid(rel), attnum);
+	ListCell   *lc;
+
+	foreach(lc, given)
+	{
+		const char *name = lfirst_node(DefElem, lc)->defname;
+		bool		is_of_csv = strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0;
+
+		if (is_of_csv ? table->format != HTABLE_FORMAT_CSV : strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0)
+			ereport(ERROR,
+					(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
+					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the option \"%s\"",
+							NameStr(TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attname), RelationGetRelationName(rel), name),
+					 is_of_csv ? errdetail("It needs \"format\" to be \"csv\".") : errdetail("It has no meaning in a table of files.")));
+	}
+	options->on_bad_value = table->on_bad_value;
+	htable_option_resolve(AttributeRelationId, given, options);
+	return options;
+}
+
+/* An import has the options of its table beside its own. */
+HtableFileImportOptions *
+htable_file_import_options(List *given)
+{
+	HtableFileImportOptions *options = palloc0(sizeof(HtableFileImportOptions));
+	ListCell   *lc;
+
+	foreach(lc, given)
+	{
+		DefElem    *def = lfirst_node(DefElem, lc);
+		bool		is_of_table = htable_option_find(HTABLE_FILE_CONTEXT, def->defname) != NULL;
+
+		htable_option_validate(is_of_table ? HTABLE_FILE_CONTEXT : HTABLE_FILE_IMPORT_CONTEXT, def);
+		htable_option_check_once(given, def);
+		if (is_of_table)
+			options->of_table = lappend(options->of_table, def);
+	}
+	htable_option_resolve(HTABLE_FILE_IMPORT_CONTEXT, given, options);
+	if (options->schema_file != NULL && htable_option_given(given, "sample_rows") != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"sample_rows\" has no meaning with \"schema_file\"")));
+	options->schema_file = in_utf8(options->schema_file);
+	options->table = htable_file_options(options->of_table);
+	return options;
+}
