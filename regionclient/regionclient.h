@@ -4,7 +4,7 @@
  *		takes in host.h (errors, the embedding program, the client), security.h (Kerberos,
  *		TLS), read.h (rows), write.h (mutations), manage.h (tables and servers), peer.h
  *		and changes.h (replication), capability.h (older releases), storage.h (files),
- *		snapshot.h (their rows) and encode.h (values).
+ *		snapshot.h (their rows), avro.h (Avro files) and encode.h (values).
  *
  * regionclient finds regions through ZooKeeper and hbase:meta, speaks HBase's
  * RPC (protobuf frames and KeyValue cell blocks) over TCP, and hands out rows
@@ -25,6 +25,7 @@
 #ifndef REGIONCLIENT_H
 #define REGIONCLIENT_H
 
+#include "avro.h"
 #include "capability.h"
 #include "encode.h"
 #include "manage.h"

@@ -1,0 +1,160 @@
+/*
+ * avro_codecs.c
+ *		Decompresses the blocks of Avro files.
+ *
+ * A block does not state its plain size, so the buffer doubles up to the limit.  No state of a library outlives a call.
+ *
+ * Upstream: the sections "Required Codecs" and "Optional Codecs" of the specification.
+ */
+#include "avro_parts.h"
+
+#include <snappy-c.h>
+#include <zlib.h>
+#include <zstd.h>
+#include <zstd_errors.h>
+
+/* Writers end a block at about 64 kB by default, so most blocks fit at once. */
+#define FIRST_ROOM		((size_t) 128 * 1024)
+
+/* This is the size of a CRC-32 and of an Adler-32. */
+#define CHECKSUM_SIZE	4
+
+/* An element of Snappy with 3 bytes gives at most 64. */
+#define SNAPPY_MOST_GROWTH	22
+
+static rc_status
+too_large(size_t limit, rc_error *err)
+{
+	return rc_error_set(err, RC_FILE_TOO_LARGE, "a block has more than %zu bytes when it is decompressed", limit);
+}
+
+static rc_status
+malformed(const char *codec, rc_error *err)
+{
+	return rc_error_set(err, RC_FILE_DAMAGED, "the %s data of a block is malformed", codec);
+}
+
+static rc_status
+wrong_checksum(rc_error *err)
+{
+	return rc_error_set(err, RC_FILE_DAMAGED, "the checksum of a block does not match its data");
+}
+
+static size_t
+smaller(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
+/* Inflates until the stream ends, fails, or has given more than the limit, and returns zlib's last result. */
+static int
+inflate_all(z_stream *z, size_t limit, rc_buf *out)
+{
+	int			result = Z_OK;
+
+	while (result == Z_OK && out->len <= limit)
+	{
+		z->next_out = rc_buf_reserve(out, out->len == 0 ? FIRST_ROOM : 1);
+		if (z->next_out == NULL)
+			return Z_MEM_ERROR;
+		z->avail_out = (uInt) smaller(out->cap - out->len, limit + 1 - out->len);
+		result = inflate(z, Z_NO_FLUSH);
+		out->len = (size_t) (z->next_out - out->data);
+	}
+	return result;
+}
+
+static rc_status
+decompress_deflate(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
+{
+	z_stream	z = {.next_in = (Bytef *) in.data,.avail_in = (uInt) in.len};
+	uint8_t		checksum[CHECKSUM_SIZE];
+	int			result = inflateInit2(&z, -MAX_WBITS);
+
+	if (result == Z_OK)
+		result = inflate_all(&z, limit, out);
+	inflateEnd(&z);
+	if (result == Z_MEM_ERROR)
+		return rc_avro_no_memory(err);
+	if (out->len > limit)
+		return too_large(limit, err);
+	if (result != Z_STREAM_END || z.avail_in > CHECKSUM_SIZE)
+		return malformed("deflate", err);
+	if (z.avail_in == 0)
+		return RC_OK;
+
+	/* Writers in Python cut the block out of zlib's format, and leave the beginning of its checksum behind it. */
+	rc_store_u32(checksum, (uint32_t) adler32(adler32(0, NULL, 0), out->data, (uInt) out->len));
+	return memcmp(z.next_in, checksum, z.avail_in) == 0 ? RC_OK : wrong_checksum(err);
+}
+
+static rc_status
+decompress_snappy(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
+{
+	const char *data = (const char *) in.data;
+	size_t		len = in.len - CHECKSUM_SIZE;
+	size_t		plain;
+
+	if (in.len < CHECKSUM_SIZE || snappy_uncompressed_length(data, len, &plain) != SNAPPY_OK || plain / SNAPPY_MOST_GROWTH > len)
+		return malformed("snappy", err);
+	if (plain > limit)
+		return too_large(limit, err);
+	if (rc_buf_reserve(out, plain) == NULL)
+		return rc_avro_no_memory(err);
+	if (snappy_uncompress(data, len, (char *) out->data, &plain) != SNAPPY_OK)
+		return malformed("snappy", err);
+	out->len = plain;
+	return crc32(0, out->data, (uInt) plain) == rc_load_u32(in.data + len) ? RC_OK : wrong_checksum(err);
+}
+
+/*
+ * Java's frames do not state their size.  Decompressing in one call needs no window, whose size the file would choose,
+ * and starting again with more room is rare, since the buffer keeps its size from block to block.
+ */
+static rc_status
+decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
+{
+	for (size_t room = FIRST_ROOM;; room = out->cap + 1)
+	{
+		size_t		result;
+
+		if (room > out->cap)
+			rc_buf_free(out);
+		if (rc_buf_reserve(out, room) == NULL)
+			return rc_avro_no_memory(err);
+		result = ZSTD_decompress(out->data, smaller(out->cap, limit), in.data, in.len);
+		if (!ZSTD_isError(result))
+		{
+			out->len = result;
+			return RC_OK;
+		}
+		if (ZSTD_getErrorCode(result) == ZSTD_error_memory_allocation)
+			return rc_avro_no_memory(err);
+		if (ZSTD_getErrorCode(result) != ZSTD_error_dstSize_tooSmall)
+			return malformed("zstandard", err);
+		if (out->cap >= limit)
+			return too_large(limit, err);
+	}
+}
+
+rc_status
+rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err)
+{
+	static const struct
+	{
+		const char *name;
+		rc_avro_codec codec;
+	}			codecs[] = {
+		{"null", NULL}, {"deflate", decompress_deflate}, {"snappy", decompress_snappy}, {"zstandard", decompress_zstandard}
+	};
+
+	for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)
+	{
+		if (rc_bytes_equal(name, rc_bytes_cstr(codecs[i].name)))
+		{
+			*codec = codecs[i].codec;
+			return RC_OK;
+		}
+	}
+	return rc_avro_error_naming(err, RC_UNSUPPORTED, "Avro codec \"%s\" is not supported", name);
+}

@@ -1,0 +1,310 @@
+/*
+ * avro_container.c
+ *		Finds the header and the blocks in the bytes of an Avro object container file.
+ *
+ * A file is a sequence of numbers and of runs of bytes, and the state says which comes next.  Either may be split
+ * between two inputs.  A run that lies within one input is not copied, and memory grows only with bytes that have
+ * arrived, never with a size that the file claims.
+ *
+ * Upstream: the section "Object Container Files" of the specification.
+ */
+#include "avro_parts.h"
+
+#define MAGIC			"Obj\x01"
+#define MAGIC_SIZE		4
+#define SYNC_SIZE		16
+#define SCHEMA_KEY		"avro.schema"
+#define CODEC_KEY		"avro.codec"
+
+/* zlib counts bytes in 32 bits. */
+#define MOST_LIMIT		((size_t) INT32_MAX)
+
+typedef enum file_state
+{
+	AT_MAGIC,
+	AT_ENTRY_COUNT,				/* This and the next five are the map of metadata. */
+	AT_ENTRIES_SIZE,
+	AT_KEY_SIZE,
+	AT_KEY,
+	AT_VALUE_SIZE,
+	AT_VALUE,
+	AT_SYNC,
+	AT_BLOCK_COUNT,
+	AT_BLOCK_SIZE,
+	AT_BLOCK					/* This is the data with the sync marker behind it. */
+} file_state;
+
+struct rc_avro_file
+{
+	const rc_host *host;
+	size_t		limit;
+	file_state	state;
+
+	/* These hold the part of a number or of a run that has arrived. */
+	uint64_t	bits;
+	int			shift;
+	rc_buf		gathered;
+	size_t		run_size;
+
+	size_t		header_size;
+	uint64_t	entries_left;
+	enum
+	{
+		OTHER_ENTRY, SCHEMA_ENTRY, CODEC_ENTRY
+	}			entry;
+
+	rc_avro_schema *schema;
+	rc_avro_codec codec;
+	uint8_t		sync[SYNC_SIZE];
+	int64_t		count;
+	rc_buf		plain;
+};
+
+rc_avro_file *
+rc_avro_file_open(const rc_host *host, size_t limit)
+{
+	rc_avro_file *file = host->alloc(host->ctx, sizeof(*file));
+
+	if (file == NULL)
+		return NULL;
+	*file = (rc_avro_file) {.host = host,.limit = limit < MOST_LIMIT ? limit : MOST_LIMIT};
+	rc_buf_init(&file->gathered, host);
+	rc_buf_init(&file->plain, host);
+	return file;
+}
+
+void
+rc_avro_file_close(rc_avro_file *file)
+{
+	if (file == NULL)
+		return;
+	rc_avro_schema_free(file->schema);
+	rc_buf_free(&file->gathered);
+	rc_buf_free(&file->plain);
+	file->host->free(file->host->ctx, file);
+}
+
+bool
+rc_avro_file_may_end(const rc_avro_file *file)
+{
+	return file->state == AT_BLOCK_COUNT && file->shift == 0;
+}
+
+/* ---- numbers and runs ---- */
+
+static rc_status
+damaged(rc_error *err, const char *fault)
+{
+	return rc_error_set(err, RC_FILE_DAMAGED, "%s", fault);
+}
+
+static rc_bytes
+take(rc_bytes *input, size_t len)
+{
+	rc_bytes	taken = rc_bytes_of(input->data, len);
+
+	if (len > 0)
+		*input = rc_bytes_of(input->data + len, input->len - len);
+	return taken;
+}
+
+static rc_status
+take_number(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
+{
+	while (input->len > 0)
+	{
+		uint8_t		byte = *take(input, 1).data;
+
+		if (file->shift == RC_AVRO_LAST_SHIFT && byte > 1)
+			return damaged(err, "a number has more than 64 bits");
+		file->bits |= (uint64_t) (byte & 0x7F) << file->shift;
+		file->shift += 7;
+		if (byte < 0x80)
+		{
+			*number = rc_avro_unzigzag(file->bits);
+			file->bits = 0;
+			file->shift = 0;
+			return RC_OK;
+		}
+	}
+	return RC_AGAIN;
+}
+
+/* Takes the size of the next run, and goes on to that run. */
+static rc_status
+take_size(rc_avro_file *file, rc_bytes *input, rc_error *err)
+{
+	int64_t		size = 0;
+	rc_status	status = take_number(file, input, &size, err);
+
+	if (status != RC_OK)
+		return status;
+	if (size < 0)
+		return damaged(err, "a length is negative");
+	if ((uint64_t) size > file->limit)
+		return rc_error_set(err, RC_FILE_TOO_LARGE, "the header or a block has more than %zu bytes", file->limit);
+	file->run_size = (size_t) size;
+	file->state++;
+	return RC_OK;
+}
+
+static rc_status
+take_run(rc_avro_file *file, rc_bytes *input, size_t size, rc_bytes *run, rc_error *err)
+{
+	size_t		missing = size - file->gathered.len;
+
+	*run = take(input, missing < input->len ? missing : input->len);
+	if (run->len == size)
+		return RC_OK;
+	rc_buf_put(&file->gathered, run->data, run->len);
+	if (file->gathered.failed)
+		return rc_avro_no_memory(err);
+	if (file->gathered.len < size)
+		return RC_AGAIN;
+	*run = rc_buf_bytes(&file->gathered);
+	rc_buf_reset(&file->gathered);
+	return RC_OK;
+}
+
+/* ---- the header ---- */
+
+static rc_status
+take_magic(rc_avro_file *file, rc_bytes *input, rc_error *err)
+{
+	for (size_t i = file->header_size; i < MAGIC_SIZE; i++)
+	{
+		if (input->len == 0)
+			return RC_AGAIN;
+		if (*take(input, 1).data != (uint8_t) MAGIC[i])
+			return rc_error_set(err, RC_PROTOCOL, "the file does not begin as an Avro container file does");
+	}
+	file->state = AT_ENTRY_COUNT;
+	return RC_OK;
+}
+
+static rc_status
+take_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
+{
+	int64_t		count = 0;
+	rc_status	status = take_number(file, input, &count, err);
+
+	if (status != RC_OK)
+		return status;
+	file->entries_left = count < 0 ? 0 - (uint64_t) count : (uint64_t) count;
+	file->state = count == 0 ? AT_SYNC : count < 0 ? AT_ENTRIES_SIZE : AT_KEY_SIZE;
+	return RC_OK;
+}
+
+static rc_status
+use_value(rc_avro_file *file, rc_bytes value, rc_error *err)
+{
+	file->state = --file->entries_left > 0 ? AT_KEY_SIZE : AT_ENTRY_COUNT;
+	if (file->entry == CODEC_ENTRY)
+		return rc_avro_codec_find(value, &file->codec, err);
+	if (file->entry != SCHEMA_ENTRY)
+		return RC_OK;
+	if (file->schema != NULL)
+		return damaged(err, "the header has two schemas");
+	return rc_avro_schema_parse(file->host, value, &file->schema, err);
+}
+
+static rc_status
+take_header_run(rc_avro_file *file, rc_bytes *input, rc_error *err)
+{
+	rc_bytes	run;
+	rc_status	status = take_run(file, input, file->state == AT_SYNC ? SYNC_SIZE : file->run_size, &run, err);
+
+	if (status != RC_OK)
+		return status;
+	if (file->state == AT_VALUE)
+		return use_value(file, run, err);
+	if (file->state == AT_KEY)
+		file->entry = rc_bytes_equal(run, rc_bytes_cstr(SCHEMA_KEY)) ? SCHEMA_ENTRY :
+			rc_bytes_equal(run, rc_bytes_cstr(CODEC_KEY)) ? CODEC_ENTRY : OTHER_ENTRY;
+	else if (file->schema == NULL)
+		return damaged(err, "the header has no schema");
+	else
+		memcpy(file->sync, run.data, SYNC_SIZE);
+	file->state++;
+	return RC_OK;
+}
+
+static rc_status
+header_step(rc_avro_file *file, rc_bytes *input, rc_error *err)
+{
+	switch (file->state)
+	{
+		case AT_MAGIC:
+			return take_magic(file, input, err);
+		case AT_ENTRY_COUNT:
+			return take_entry_count(file, input, err);
+		case AT_ENTRIES_SIZE:
+		case AT_KEY_SIZE:
+		case AT_VALUE_SIZE:
+			return take_size(file, input, err);
+		default:
+			return take_header_run(file, input, err);
+	}
+}
+
+rc_status
+rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **root, rc_error *err)
+{
+	while (file->state < AT_BLOCK_COUNT)
+	{
+		size_t		before = input->len;
+		rc_status	status = header_step(file, input, err);
+
+		file->header_size += before - input->len;
+		if (file->header_size > file->limit)
+			return rc_error_set(err, RC_FILE_TOO_LARGE, "the header has more than %zu bytes", file->limit);
+		if (status != RC_OK)
+			return status;
+	}
+	*root = rc_avro_schema_root(file->schema);
+	return RC_OK;
+}
+
+/* ---- blocks ---- */
+
+static rc_status
+use_block(rc_avro_file *file, rc_bytes run, rc_avro_block *block, rc_error *err)
+{
+	block->count = file->count;
+	block->data = take(&run, file->run_size);
+	if (memcmp(run.data, file->sync, SYNC_SIZE) != 0)
+		return damaged(err, "a block does not end with the sync marker of the file");
+	if (file->codec != NULL && (block->count > 0 || block->data.len > 0))
+	{
+		rc_status	status;
+
+		rc_buf_reset(&file->plain);
+		if ((status = file->codec(block->data, file->limit, &file->plain, err)) != RC_OK)
+			return status;
+		block->data = rc_buf_bytes(&file->plain);
+	}
+	if (block->count < 0)
+		return damaged(err, "a block has a negative count of records");
+	if (block->count > (int64_t) block->data.len + RC_AVRO_MOST_EMPTY)
+		return damaged(err, "a block counts more records than it can hold");
+	file->state = AT_BLOCK_COUNT;
+	return RC_OK;
+}
+
+rc_status
+rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc_error *err)
+{
+	rc_status	status;
+	rc_bytes	run;
+
+	if (file->state == AT_BLOCK_COUNT)
+	{
+		if ((status = take_number(file, input, &file->count, err)) != RC_OK)
+			return status;
+		file->state = AT_BLOCK_SIZE;
+	}
+	if (file->state == AT_BLOCK_SIZE && (status = take_size(file, input, err)) != RC_OK)
+		return status;
+	status = take_run(file, input, file->run_size + SYNC_SIZE, &run, err);
+	return status == RC_OK ? use_block(file, run, block, err) : status;
+}

@@ -1,0 +1,255 @@
+/*
+ * avro_decode.c
+ *		Decodes values in Avro's binary encoding.
+ *
+ * The encoding has no redundancy but the ranges of its numbers, so all of those are checked, also in values that are
+ * only passed over.  Damage is then found whichever fields the caller uses.
+ *
+ * Upstream: the section "Binary Encoding" of the specification, and Conversions.BigDecimalConversion.
+ */
+#include "avro_parts.h"
+
+#define AS_TEXT(x)			#x
+#define NUMBER_TEXT(x)		AS_TEXT(x)
+
+#define BEYOND_BLOCK		"a record extends beyond the end of its block"
+
+static const rc_avro_type null_type = {.kind = RC_AVRO_NULL};
+
+static void __attribute__((cold))
+fail(rc_avro_cursor *cursor, rc_status status, const char *fault)
+{
+	if (cursor->status == RC_OK)
+	{
+		cursor->status = status;
+		cursor->fault = fault;
+	}
+	cursor->at = cursor->end;
+}
+
+static inline int64_t
+read_long(rc_avro_cursor *cursor)
+{
+	const uint8_t *at = cursor->at;
+	uint64_t	bits = 0;
+
+	for (int shift = 0; at < cursor->end; shift += 7)
+	{
+		uint8_t		byte = *at++;
+
+		if (shift == RC_AVRO_LAST_SHIFT && byte > 1)
+		{
+			fail(cursor, RC_FILE_DAMAGED, "a number has more than 64 bits");
+			return 0;
+		}
+		bits |= (uint64_t) (byte & 0x7F) << shift;
+		if (byte < 0x80)
+		{
+			cursor->at = at;
+			return rc_avro_unzigzag(bits);
+		}
+	}
+	fail(cursor, RC_FILE_DAMAGED, BEYOND_BLOCK);
+	return 0;
+}
+
+static inline rc_bytes
+read_bytes(rc_avro_cursor *cursor, int64_t len)
+{
+	const uint8_t *from = cursor->at;
+
+	if (len < 0 || len > cursor->end - from)
+	{
+		fail(cursor, RC_FILE_DAMAGED, len < 0 ? "a length is negative" : BEYOND_BLOCK);
+		len = 0;
+	}
+	cursor->at += len;
+	return rc_bytes_of(from, (size_t) len);
+}
+
+/* Returns the place of a branch or a symbol, or -1. */
+static inline int32_t
+read_place(rc_avro_cursor *cursor, int32_t count, const char *fault)
+{
+	int64_t		place = read_long(cursor);
+
+	if (place >= 0 && place < count)
+		return (int32_t) place;
+	fail(cursor, RC_FILE_DAMAGED, fault);
+	return -1;
+}
+
+static inline uint32_t
+load_little_endian(const uint8_t *p)
+{
+	return (uint32_t) p[3] << 24 | (uint32_t) p[2] << 16 | (uint32_t) p[1] << 8 | p[0];
+}
+
+static inline double
+read_real(rc_avro_cursor *cursor, bool single)
+{
+	rc_bytes	bytes = read_bytes(cursor, single ? sizeof(float) : sizeof(double));
+	uint32_t	low;
+	uint64_t	bits;
+	float		narrow;
+	double		wide;
+
+	if (bytes.len == 0)
+		return 0;
+	low = load_little_endian(bytes.data);
+	if (single)
+	{
+		memcpy(&narrow, &low, sizeof(narrow));
+		return narrow;
+	}
+	bits = (uint64_t) load_little_endian(bytes.data + sizeof(low)) << 32 | low;
+	memcpy(&wide, &bits, sizeof(wide));
+	return wide;
+}
+
+static inline void
+count_empty(rc_avro_cursor *cursor)
+{
+	if (cursor->empty_left > 0)
+		cursor->empty_left--;
+	else
+		fail(cursor, RC_TOO_LARGE, "a record holds too many nested records and values of size zero");
+}
+
+static inline void
+read_scalar(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value)
+{
+	int32_t		place;
+
+	switch (type->kind)
+	{
+		case RC_AVRO_BOOLEAN:
+			value->bytes = read_bytes(cursor, 1);
+			value->integer = value->bytes.len > 0 ? value->bytes.data[0] : 0;
+			if (value->integer > 1)
+				fail(cursor, RC_FILE_DAMAGED, "a boolean is neither 0 nor 1");
+			break;
+		case RC_AVRO_INT:
+			value->integer = read_long(cursor);
+			if (value->integer < INT32_MIN || value->integer > INT32_MAX)
+				fail(cursor, RC_FILE_DAMAGED, "an int has more than 32 bits");
+			break;
+		case RC_AVRO_LONG:
+			value->integer = read_long(cursor);
+			break;
+		case RC_AVRO_FLOAT:
+		case RC_AVRO_DOUBLE:
+			value->real = read_real(cursor, type->kind == RC_AVRO_FLOAT);
+			break;
+		case RC_AVRO_BYTES:
+		case RC_AVRO_STRING:
+			value->bytes = read_bytes(cursor, read_long(cursor));
+			break;
+		case RC_AVRO_FIXED:
+			value->bytes = read_bytes(cursor, type->size);
+			if (type->size == 0)
+				count_empty(cursor);
+			break;
+		case RC_AVRO_ENUM:
+			place = read_place(cursor, type->count, "an enum has no symbol of that number");
+			if (place >= 0)
+				value->bytes = type->names[place];
+			break;
+		default:
+			break;
+	}
+}
+
+void
+rc_avro_enter(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value)
+{
+	value->branch = 0;
+	if (type->kind == RC_AVRO_UNION)
+	{
+		value->branch = read_place(cursor, type->count, "a union has no branch of that number");
+		type = value->branch >= 0 ? type->parts[value->branch] : &null_type;
+	}
+	else if (type->kind == RC_AVRO_NULL || type->kind == RC_AVRO_RECORD)
+		count_empty(cursor);
+	read_scalar(cursor, type, value);
+	value->type = cursor->status == RC_OK ? type : &null_type;
+}
+
+bool
+rc_avro_next_item(rc_avro_cursor *cursor, int64_t *left, rc_bytes *key)
+{
+	/* Items come in runs.  A negative count is followed by the size of its run, which only serves to jump. */
+	if (*left == 0 && (*left = read_long(cursor)) < 0)
+	{
+		if (*left == INT64_MIN || read_long(cursor) < 0)
+			fail(cursor, RC_FILE_DAMAGED, "a length is negative");
+		else
+			*left = -*left;
+	}
+	if (*left <= 0)
+		return false;
+	(*left)--;
+	if (key != NULL)
+		*key = read_bytes(cursor, read_long(cursor));
+	return cursor->status == RC_OK;
+}
+
+static void
+skip_parts(rc_avro_cursor *cursor, const rc_avro_type *type, int depth)
+{
+	bool		is_record = type->kind == RC_AVRO_RECORD;
+	int64_t		left = 0;
+	int32_t		field = 0;
+	rc_avro_value part;
+
+	if (depth > RC_AVRO_MOST_DEPTH)
+		fail(cursor, RC_TOO_LARGE, "a value is nested more than " NUMBER_TEXT(RC_AVRO_MOST_DEPTH) " levels deep");
+	while (cursor->status == RC_OK &&
+		   (is_record ? field < type->count : rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &part.bytes : NULL)))
+	{
+		rc_avro_enter(cursor, type->parts[is_record ? field++ : 0], &part);
+		if (part.type->kind >= RC_AVRO_RECORD)
+			skip_parts(cursor, part.type, depth + 1);
+	}
+}
+
+void
+rc_avro_read(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value)
+{
+	const uint8_t *from;
+
+	rc_avro_enter(cursor, type, value);
+	if (value->type->kind < RC_AVRO_RECORD)
+		return;
+	from = cursor->at;
+	skip_parts(cursor, value->type, 1);
+	value->bytes = rc_bytes_of(from, (size_t) (cursor->at - from));
+	if (cursor->status != RC_OK)
+		value->type = &null_type;
+}
+
+rc_status
+rc_avro_decimal_to_text(const rc_host *host, const rc_avro_value *value, char **text)
+{
+	rc_bytes	unscaled = value->bytes;
+	int64_t		scale = value->type->scale;
+	rc_buf		both;
+	rc_status	status;
+
+	/* The bytes of a big-decimal hold the unscaled value as bytes, and then the scale as an int. */
+	if (value->type->logical == RC_AVRO_BIG_DECIMAL)
+	{
+		rc_avro_cursor inner = rc_avro_cursor_of(value->bytes);
+
+		unscaled = read_bytes(&inner, read_long(&inner));
+		scale = read_long(&inner);
+		if (inner.status != RC_OK || inner.at != inner.end || scale < INT32_MIN || scale > INT32_MAX)
+			return RC_INVALID;
+	}
+	rc_buf_init(&both, host);
+	rc_buf_put_u32(&both, (uint32_t) scale);
+	rc_buf_put(&both, unscaled.data, unscaled.len);
+	status = both.failed ? RC_NO_MEMORY : rc_binary_decimal_to_text(host, rc_buf_bytes(&both), text);
+	rc_buf_free(&both);
+	return status;
+}

@@ -1,0 +1,453 @@
+/*
+ * avro_schema.c
+ *		Makes the types of an Avro schema from its JSON.
+ *
+ * Only what decides the encoding and the meaning of values is checked.  Defaults, aliases and the characters of names
+ * are not, since a file is always read with the schema of its writer.
+ *
+ * Upstream: the sections "Schema Declaration" and "Logical Types" of the specification.
+ */
+#include "avro_parts.h"
+
+#include "regionclient/wire/markup.h"
+
+/* Each reference to a type hashes the namespace around it, so names need a limit. */
+#define MOST_NAME		1024
+
+/* These are the constants of the 64-bit hash FNV-1a. */
+#define FNV_BASIS		UINT64_C(0xCBF29CE484222325)
+#define FNV_PRIME		UINT64_C(0x100000001B3)
+
+#define LOG10_OF_2		0.30102999566398120
+
+#define LENGTH_OF(array)	(sizeof(array) / sizeof((array)[0]))
+
+/* This stands before each allocation of a schema. */
+typedef union allocation
+{
+	union allocation *previous;
+	max_align_t alignment;
+} allocation;
+
+struct rc_avro_schema
+{
+	const rc_host *host;
+	allocation *last;
+	rc_buf		strings;
+	const rc_avro_type *root;
+};
+
+typedef struct full_name
+{
+	rc_bytes	space;
+	rc_bytes	simple;
+} full_name;
+
+/* The named types form a binary tree, in which the bits of a name's hash choose the path. */
+typedef struct named_type
+{
+	full_name	name;
+	const rc_avro_type *type;
+	struct named_type *children[2];
+} named_type;
+
+/* A function that fails returns NULL or false, and has set `status` and `err`. */
+typedef struct schema_parser
+{
+	rc_avro_schema *schema;
+	named_type *named;
+	rc_status	status;
+	rc_error   *err;
+} schema_parser;
+
+static const char *const kind_names[] = {
+	"null", "boolean", "int", "long", "float", "double", "bytes", "string", "fixed", "enum", "record", "array", "map"
+};
+
+static const rc_avro_type primitives[] = {
+	{.kind = RC_AVRO_NULL}, {.kind = RC_AVRO_BOOLEAN}, {.kind = RC_AVRO_INT}, {.kind = RC_AVRO_LONG},
+	{.kind = RC_AVRO_FLOAT}, {.kind = RC_AVRO_DOUBLE}, {.kind = RC_AVRO_BYTES}, {.kind = RC_AVRO_STRING}
+};
+
+static const struct
+{
+	const char *name;
+	rc_avro_kind kind;
+	rc_avro_logical logical;
+	int32_t		per_second;
+	int32_t		size;			/* A fixed must have this size, unless it is 0. */
+}			logical_types[] = {
+	{"decimal", RC_AVRO_BYTES, RC_AVRO_DECIMAL, 0, 0},
+	{"decimal", RC_AVRO_FIXED, RC_AVRO_DECIMAL, 0, 0},
+	{"big-decimal", RC_AVRO_BYTES, RC_AVRO_BIG_DECIMAL, 0, 0},
+	{"uuid", RC_AVRO_STRING, RC_AVRO_UUID, 0, 0},
+	{"uuid", RC_AVRO_FIXED, RC_AVRO_UUID, 0, 16},
+	{"date", RC_AVRO_INT, RC_AVRO_DATE, 0, 0},
+	{"time-millis", RC_AVRO_INT, RC_AVRO_TIME, 1000, 0},
+	{"time-micros", RC_AVRO_LONG, RC_AVRO_TIME, 1000000, 0},
+	{"timestamp-millis", RC_AVRO_LONG, RC_AVRO_TIMESTAMP, 1000, 0},
+	{"timestamp-micros", RC_AVRO_LONG, RC_AVRO_TIMESTAMP, 1000000, 0},
+	{"timestamp-nanos", RC_AVRO_LONG, RC_AVRO_TIMESTAMP, 1000000000, 0},
+	{"local-timestamp-millis", RC_AVRO_LONG, RC_AVRO_LOCAL_TIMESTAMP, 1000, 0},
+	{"local-timestamp-micros", RC_AVRO_LONG, RC_AVRO_LOCAL_TIMESTAMP, 1000000, 0},
+	{"local-timestamp-nanos", RC_AVRO_LONG, RC_AVRO_LOCAL_TIMESTAMP, 1000000000, 0},
+	{"duration", RC_AVRO_FIXED, RC_AVRO_DURATION, 0, 12},
+};
+
+/* ---- memory, errors and attributes ---- */
+
+/* Returns zeroed memory that ends with the schema. */
+static void *
+allocate(schema_parser *p, size_t size)
+{
+	const rc_host *host = p->schema->host;
+	allocation *made = host->alloc(host->ctx, sizeof(allocation) + size);
+
+	if (made == NULL)
+	{
+		p->status = rc_avro_no_memory(p->err);
+		return NULL;
+	}
+	made->previous = p->schema->last;
+	p->schema->last = made;
+	return memset(made + 1, 0, size);
+}
+
+static void *
+invalid(schema_parser *p, const char *format, rc_bytes name)
+{
+	p->status = rc_avro_error_naming(p->err, RC_INVALID, format, name);
+	return NULL;
+}
+
+static void *
+invalid_attribute(schema_parser *p, const char *name)
+{
+	return invalid(p, "an attribute \"%s\" is missing or malformed", rc_bytes_cstr(name));
+}
+
+static bool
+is_text(const rc_avro_node *node, const char *text)
+{
+	return node != NULL && node->kind == RC_AVRO_NODE_STRING && rc_bytes_equal(node->text, rc_bytes_cstr(text));
+}
+
+static const rc_avro_node *
+required(schema_parser *p, const rc_avro_node *object, const char *name, rc_avro_node_kind kind)
+{
+	const rc_avro_node *node = rc_avro_tree_member(object, name);
+
+	return node != NULL && node->kind == kind ? node : invalid_attribute(p, name);
+}
+
+/* Returns the value of a node that is a non-negative int, or else -1. */
+static int32_t
+number_of(const rc_avro_node *node)
+{
+	uint64_t	number;
+
+	if (node == NULL || node->kind != RC_AVRO_NODE_WORD || !rc_text_number(node->text, &number) || number > INT32_MAX)
+		return -1;
+	return (int32_t) number;
+}
+
+/* ---- names ---- */
+
+/* A name with a dot has its own namespace. */
+static full_name
+name_in(rc_bytes space, rc_bytes name)
+{
+	for (size_t i = name.len; i > 0; i--)
+	{
+		if (name.data[i - 1] == '.')
+			return (full_name) {rc_bytes_of(name.data, i - 1), rc_bytes_of(name.data + i, name.len - i)};
+	}
+	return (full_name) {space, name};
+}
+
+static uint64_t
+hash_more(uint64_t hash, rc_bytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		hash = (hash ^ text.data[i]) * FNV_PRIME;
+	return (hash ^ hash >> 32) * FNV_PRIME;
+}
+
+/* Returns the link that leads to the type of a name, or that would. */
+static named_type **
+place_of(schema_parser *p, full_name name)
+{
+	named_type **link = &p->named;
+	uint64_t	path = hash_more(hash_more(FNV_BASIS, name.space), name.simple);
+
+	for (; *link != NULL; path <<= 1)
+	{
+		if (rc_bytes_equal((*link)->name.simple, name.simple) && rc_bytes_equal((*link)->name.space, name.space))
+			break;
+		link = &(*link)->children[path >> 63];
+	}
+	return link;
+}
+
+/* Enters a record, an enum or a fixed under its name, and changes *space to its namespace. */
+static bool
+define(schema_parser *p, const rc_avro_node *object, const rc_avro_type *type, rc_bytes *space)
+{
+	const rc_avro_node *given = required(p, object, "name", RC_AVRO_NODE_STRING);
+	const rc_avro_node *own = rc_avro_tree_member(object, "namespace");
+	full_name	name;
+	named_type **link;
+
+	if (given == NULL)
+		return false;
+	name = name_in(own != NULL && own->kind == RC_AVRO_NODE_STRING ? own->text : *space, given->text);
+	if (name.space.len + name.simple.len > MOST_NAME)
+		return invalid(p, "the full name of type \"%s\" is too long", given->text) != NULL;
+	link = place_of(p, name);
+	if (*link != NULL)
+		return invalid(p, "type \"%s\" is defined twice", given->text) != NULL;
+	if ((*link = allocate(p, sizeof(named_type))) == NULL)
+		return false;
+	(*link)->name = name;
+	(*link)->type = type;
+	*space = name.space;
+	return true;
+}
+
+static const rc_avro_type *
+type_named(schema_parser *p, rc_bytes name, rc_bytes space)
+{
+	named_type *found;
+
+	for (size_t i = 0; i < LENGTH_OF(primitives); i++)
+	{
+		if (rc_bytes_equal(name, rc_bytes_cstr(kind_names[i])))
+			return &primitives[i];
+	}
+	found = *place_of(p, name_in(space, name));
+
+	/* Java refers to a type without a namespace by its simple name, also from inside a namespace. */
+	if (found == NULL)
+		found = *place_of(p, name_in(rc_bytes_of(NULL, 0), name));
+	return found != NULL ? found->type : invalid(p, "type \"%s\" is not defined", name);
+}
+
+/* ---- logical types ---- */
+
+/* Sets the precision and the scale, if they are valid for the type. */
+static bool
+take_decimal(const rc_avro_node *object, rc_avro_type *type)
+{
+	const rc_avro_node *given_scale = rc_avro_tree_member(object, "scale");
+	int32_t		precision = number_of(rc_avro_tree_member(object, "precision"));
+	int32_t		scale = given_scale == NULL ? 0 : number_of(given_scale);
+
+	if (precision < 1 || scale < 0 || scale > precision)
+		return false;
+	if (type->kind == RC_AVRO_FIXED && precision > (8.0 * type->size - 1) * LOG10_OF_2)
+		return false;
+	type->precision = precision;
+	type->scale = scale;
+	return true;
+}
+
+static void
+take_logical_type(const rc_avro_node *object, rc_avro_type *type)
+{
+	const rc_avro_node *name = rc_avro_tree_member(object, "logicalType");
+
+	for (size_t i = 0; i < LENGTH_OF(logical_types); i++)
+	{
+		if (logical_types[i].kind != type->kind || !is_text(name, logical_types[i].name) ||
+			(logical_types[i].size != 0 && logical_types[i].size != type->size) ||
+			(logical_types[i].logical == RC_AVRO_DECIMAL && !take_decimal(object, type)))
+			continue;
+		type->logical = logical_types[i].logical;
+		type->per_second = logical_types[i].per_second;
+	}
+}
+
+/* ---- types ---- */
+
+static const rc_avro_type *parse_type(schema_parser *p, const rc_avro_node *node, rc_bytes space);
+
+static bool
+make_room(schema_parser *p, rc_avro_type *type, int32_t count)
+{
+	type->count = count;
+	if (type->kind == RC_AVRO_RECORD || type->kind == RC_AVRO_ENUM)
+		type->names = allocate(p, (size_t) count * sizeof(type->names[0]));
+	if (type->kind != RC_AVRO_ENUM)
+		type->parts = allocate(p, (size_t) count * sizeof(type->parts[0]));
+	return p->status == RC_OK;
+}
+
+static const rc_avro_type *
+parse_attribute(schema_parser *p, const rc_avro_node *object, const char *name, rc_bytes space)
+{
+	const rc_avro_node *node = rc_avro_tree_member(object, name);
+
+	return node != NULL ? parse_type(p, node, space) : invalid_attribute(p, name);
+}
+
+static bool
+parse_fields(schema_parser *p, const rc_avro_node *object, rc_avro_type *type, rc_bytes space)
+{
+	const rc_avro_node *field = required(p, object, "fields", RC_AVRO_NODE_ARRAY);
+
+	if (field == NULL || !make_room(p, type, field->count))
+		return false;
+	field++;
+	for (int32_t i = 0; i < type->count; i++, field += field->span)
+	{
+		const rc_avro_node *name = required(p, field, "name", RC_AVRO_NODE_STRING);
+
+		if (name == NULL || (type->parts[i] = parse_attribute(p, field, "type", space)) == NULL)
+			return false;
+		type->names[i] = name->text;
+	}
+	return true;
+}
+
+static bool
+parse_symbols(schema_parser *p, const rc_avro_node *object, rc_avro_type *type)
+{
+	const rc_avro_node *symbols = required(p, object, "symbols", RC_AVRO_NODE_ARRAY);
+
+	if (symbols == NULL || !make_room(p, type, symbols->count))
+		return false;
+	for (int32_t i = 0; i < type->count; i++)
+	{
+		if (symbols[1 + i].kind != RC_AVRO_NODE_STRING)
+			return invalid_attribute(p, "symbols") != NULL;
+		type->names[i] = symbols[1 + i].text;
+	}
+	return true;
+}
+
+static bool
+parse_attributes(schema_parser *p, const rc_avro_node *object, rc_avro_type *type, rc_bytes space)
+{
+	switch (type->kind)
+	{
+		case RC_AVRO_RECORD:
+			return define(p, object, type, &space) && parse_fields(p, object, type, space);
+		case RC_AVRO_ENUM:
+			return define(p, object, type, &space) && parse_symbols(p, object, type);
+		case RC_AVRO_FIXED:
+			type->size = number_of(rc_avro_tree_member(object, "size"));
+			return type->size >= 0 ? define(p, object, type, &space) : invalid_attribute(p, "size") != NULL;
+		case RC_AVRO_ARRAY:
+		case RC_AVRO_MAP:
+			return make_room(p, type, 1) &&
+				(type->parts[0] = parse_attribute(p, object, type->kind == RC_AVRO_MAP ? "values" : "items", space)) != NULL;
+		default:
+			return true;
+	}
+}
+
+static const rc_avro_type *
+parse_object(schema_parser *p, const rc_avro_node *object, rc_bytes space)
+{
+	const rc_avro_node *name = rc_avro_tree_member(object, "type");
+	size_t		kind = 0;
+	rc_avro_type *type;
+
+	while (kind < LENGTH_OF(kind_names) && !is_text(name, kind_names[kind]))
+		kind++;
+	if (is_text(name, "error"))
+		kind = RC_AVRO_RECORD;
+	if (kind == LENGTH_OF(kind_names))
+		return parse_attribute(p, object, "type", space);
+	if ((type = allocate(p, sizeof(*type))) == NULL)
+		return NULL;
+	type->kind = (rc_avro_kind) kind;
+	if (!parse_attributes(p, object, type, space))
+		return NULL;
+	take_logical_type(object, type);
+	return type;
+}
+
+static const rc_avro_type *
+parse_union(schema_parser *p, const rc_avro_node *array, rc_bytes space)
+{
+	rc_avro_type *type = allocate(p, sizeof(*type));
+	const rc_avro_node *branch = array + 1;
+
+	if (type == NULL)
+		return NULL;
+	type->kind = RC_AVRO_UNION;
+	if (!make_room(p, type, array->count))
+		return NULL;
+	for (int32_t i = 0; i < type->count; i++, branch += branch->span)
+	{
+		if ((type->parts[i] = parse_type(p, branch, space)) == NULL)
+			return NULL;
+		if (type->parts[i]->kind == RC_AVRO_UNION)
+			return invalid(p, "a union has a %s as a branch", rc_bytes_cstr("union"));
+	}
+	return type;
+}
+
+static const rc_avro_type *
+parse_type(schema_parser *p, const rc_avro_node *node, rc_bytes space)
+{
+	switch (node->kind)
+	{
+		case RC_AVRO_NODE_OBJECT:
+			return parse_object(p, node, space);
+		case RC_AVRO_NODE_ARRAY:
+			return parse_union(p, node, space);
+		case RC_AVRO_NODE_STRING:
+			return type_named(p, node->text, space);
+		default:
+			return invalid(p, "%s is not a type", node->text);
+	}
+}
+
+rc_status
+rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err)
+{
+	schema_parser p = {.err = err};
+	rc_buf		nodes;
+
+	*schema = NULL;
+	if (text.len > RC_AVRO_MOST_SCHEMA)
+		return rc_error_set(err, RC_TOO_LARGE, "the schema has more than %d bytes", RC_AVRO_MOST_SCHEMA);
+	if ((p.schema = host->alloc(host->ctx, sizeof(*p.schema))) == NULL)
+		return rc_avro_no_memory(err);
+	*p.schema = (rc_avro_schema) {.host = host};
+	rc_buf_init(&p.schema->strings, host);
+	rc_buf_init(&nodes, host);
+	p.status = rc_avro_tree_parse(text, &nodes, &p.schema->strings, err);
+	if (p.status == RC_OK)
+		p.schema->root = parse_type(&p, RC_ITEMS(nodes, rc_avro_node), rc_bytes_of(NULL, 0));
+	rc_buf_free(&nodes);
+	if (p.status == RC_OK)
+		*schema = p.schema;
+	else
+		rc_avro_schema_free(p.schema);
+	return p.status;
+}
+
+const rc_avro_type *
+rc_avro_schema_root(const rc_avro_schema *schema)
+{
+	return schema->root;
+}
+
+void
+rc_avro_schema_free(rc_avro_schema *schema)
+{
+	if (schema == NULL)
+		return;
+	while (schema->last != NULL)
+	{
+		allocation *last = schema->last;
+
+		schema->last = last->previous;
+		schema->host->free(schema->host->ctx, last);
+	}
+	rc_buf_free(&schema->strings);
+	schema->host->free(schema->host->ctx, schema);
+}
