@@ -1,0 +1,365 @@
+/*
+ * avro_values.c
+ *		Converts values of Avro to the types of columns.
+ *
+ * A value becomes a Datum directly if the column has the type that suits it.  Otherwise it takes the way of the other
+ * formats: a scalar as its text form, and a nested value as JSON.  A timestamp without a time zone is in UTC.
+ */
+#include "avro_values.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "common/int.h"
+#include "common/shortest_dec.h"
+#include "mb/pg_wchar.h"
+#include "utils/builtins.h"
+#include "utils/numeric.h"
+#include "utils/uuid.h"
+
+#define EPOCH_SHIFT_DAYS	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
+#define NSECS_PER_SEC		1000000000
+
+/* ---- dates and times ---- */
+
+static bool
+out_of_range(const char *type, int64 number, HtableBadValue *bad)
+{
+	return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE, "Avro value " INT64_FORMAT " is out of range for type %s",
+							number, type);
+}
+
+static bool
+date_of(const rc_avro_value *value, DateADT *date, HtableBadValue *bad)
+{
+	int64		days = value->integer - EPOCH_SHIFT_DAYS;
+
+	*date = (DateADT) days;
+	return IS_VALID_DATE(days) || out_of_range("date", value->integer, bad);
+}
+
+static bool
+time_of(const rc_avro_value *value, TimeADT *time, HtableBadValue *bad)
+{
+	int64		per_second = value->type->per_second;
+	bool		valid = value->integer >= 0 && value->integer <= SECS_PER_DAY * per_second;
+
+	*time = valid ? value->integer * (USECS_PER_SEC / per_second) : 0;
+	return valid || out_of_range("time", value->integer, bad);
+}
+
+/* Rounds the fraction of the second with the arithmetic of PostgreSQL's input, so that ties go the same way. */
+static int64
+round_nanoseconds(int64 ns)
+{
+	int64		seconds = ns / NSECS_PER_SEC - (ns % NSECS_PER_SEC < 0);
+	double		fraction = (double) ((ns % NSECS_PER_SEC + NSECS_PER_SEC) % NSECS_PER_SEC) / NSECS_PER_SEC;
+
+	return seconds * USECS_PER_SEC + (int64) rint(fraction * USECS_PER_SEC);
+}
+
+static bool
+timestamp_of(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
+{
+	bool		in_ms = value->type->per_second == 1000;
+	int64		number = value->type->per_second == NSECS_PER_SEC ? round_nanoseconds(value->integer) : value->integer;
+
+	/* The epoch is shifted first, since PostgreSQL's last years do not fit into microseconds since 1970. */
+	if (pg_sub_s64_overflow(number, HTABLE_EPOCH_SHIFT_MS * (in_ms ? 1 : 1000), timestamp) ||
+		pg_mul_s64_overflow(*timestamp, in_ms ? 1000 : 1, timestamp) || !IS_VALID_TIMESTAMP(*timestamp))
+		return out_of_range("timestamp", value->integer, bad);
+	return true;
+}
+
+/* A duration is three unsigned little-endian numbers of 32 bits: months, days and milliseconds. */
+static bool
+interval_of(const rc_avro_value *value, Interval *interval, HtableBadValue *bad)
+{
+	uint32		parts[3] = {0};
+
+	for (int i = 0; i < sizeof(parts); i++)
+		parts[i / 4] |= (uint32) value->bytes.data[i] << 8 * (i % 4);
+	*interval = (Interval) {.month = (int32) parts[0],.day = (int32) parts[1],.time = parts[2] * INT64CONST(1000)};
+	return Max(parts[0], parts[1]) <= PG_INT32_MAX || out_of_range("interval", Max(parts[0], parts[1]), bad);
+}
+
+/* ---- text forms ---- */
+
+/* The buffer has MAXDATELEN + 1 bytes. */
+static bool
+write_temporal(const rc_avro_value *value, bool for_json, char *buffer, HtableBadValue *bad)
+{
+	struct pg_tm tm = {0};
+	struct pg_itm itm;
+	fsec_t		fsec;
+	DateADT		date;
+	int64		us;
+	Interval	interval;
+
+	switch (value->type->logical)
+	{
+		case RC_AVRO_DATE:
+			if (!date_of(value, &date, bad))
+				return false;
+			j2date(date + POSTGRES_EPOCH_JDATE, &tm.tm_year, &tm.tm_mon, &tm.tm_mday);
+			EncodeDateOnly(&tm, USE_ISO_DATES, buffer);
+			return true;
+		case RC_AVRO_TIME:
+			if (!time_of(value, &us, bad))
+				return false;
+			time2tm(us, &tm, &fsec);
+			EncodeTimeOnly(&tm, fsec, false, 0, USE_ISO_DATES, buffer);
+			return true;
+		case RC_AVRO_DURATION:
+			if (!interval_of(value, &interval, bad))
+				return false;
+			interval2itm(interval, &itm);
+			EncodeInterval(&itm, INTSTYLE_POSTGRES, buffer);
+			return true;
+		default:
+			if (!timestamp_of(value, &us, bad))
+				return false;
+			if (timestamp2tm(us, NULL, &tm, &fsec, NULL, NULL) != 0)
+				return out_of_range("timestamp", value->integer, bad);
+
+			/* The zone is printed only if it is known whether daylight saving time applies. */
+			tm.tm_isdst = 0;
+			EncodeDateTime(&tm, fsec, value->type->logical == RC_AVRO_TIMESTAMP, 0, NULL,
+						   for_json ? USE_XSD_DATES : USE_ISO_DATES, buffer);
+			return true;
+	}
+}
+
+static bool
+append_decimal(const rc_avro_value *value, StringInfo out, HtableBadValue *bad)
+{
+	char	   *text;
+	rc_status	status = rc_avro_decimal_to_text(&htable_codec_host, value, &text);
+
+	htable_codec_check_memory(status);
+	if (status != RC_OK)
+		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE, "Avro decimal is malformed or out of range for type numeric");
+	appendStringInfoString(out, text);
+	pfree(text);
+	return true;
+}
+
+static void
+write_uuid(rc_bytes bytes, char *buffer)
+{
+	for (int i = 0; i < UUID_LEN; i++)
+	{
+		if (i == 4 || i == 6 || i == 8 || i == 10)
+			*buffer++ = '-';
+		buffer += hex_encode((const char *) &bytes.data[i], 1, buffer);
+	}
+	*buffer = '\0';
+}
+
+bool
+htable_avro_text(const rc_avro_value *value, bool for_json, StringInfo out, HtableBadValue *bad)
+{
+	const rc_avro_type *type = value->type;
+	char		buffer[MAXDATELEN + 1];
+
+	if (type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL)
+		return append_decimal(value, out, bad);
+	if (type->logical == RC_AVRO_UUID)
+		write_uuid(value->bytes, buffer);
+	else if (type->logical != RC_AVRO_PLAIN)
+	{
+		if (!write_temporal(value, for_json, buffer, bad))
+			return false;
+	}
+	else if (type->kind == RC_AVRO_BOOLEAN)
+		strlcpy(buffer, value->integer ? "true" : "false", sizeof(buffer));
+	else if (type->kind == RC_AVRO_FLOAT)
+		float_to_shortest_decimal_buf((float) value->real, buffer);
+	else if (type->kind == RC_AVRO_DOUBLE)
+		double_to_shortest_decimal_buf(value->real, buffer);
+	else
+		pg_lltoa(value->integer, buffer);
+	appendStringInfoString(out, buffer);
+	return true;
+}
+
+bool
+htable_avro_check_text(rc_bytes text, HtableBadValue *bad)
+{
+	int			valid = pg_encoding_verifymbstr(PG_UTF8, (const char *) text.data, text.len);
+
+	return valid == text.len ||
+		htable_bad_value(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, "invalid byte sequence for encoding \"UTF8\": 0x%02x", text.data[valid]);
+}
+
+/* ---- Datums ---- */
+
+static inline bool
+accept_datum(HtableFileType *type, Datum datum, NullableDatum *result, HtableBadValue *bad)
+{
+	result->value = datum;
+	return type->codec->typid == type->base || htable_codec_check_domain(type->codec, datum, bad);
+}
+
+static bool
+is_temporal(const HtableFileType *type)
+{
+	return type->kind == HTABLE_FILE_DATE || type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID;
+}
+
+static bool
+convert_by_text(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
+{
+	rc_avro_logical logical = value->type->logical;
+	bool		is_number = logical == RC_AVRO_DECIMAL || logical == RC_AVRO_BIG_DECIMAL ||
+		(logical == RC_AVRO_PLAIN && value->type->kind != RC_AVRO_BOOLEAN);
+	StringInfoData text;
+
+	/* Input functions would take 20240101 for a date and 123456 for a time. */
+	if (is_number && is_temporal(type))
+		return htable_file_fault(bad, ERRCODE_INVALID_DATETIME_FORMAT,
+								 "The schema does not say whether it counts days, seconds or milliseconds. "
+								 "Declare the column as bigint or numeric, and convert it in the query, for example with to_timestamp.",
+								 psprintf("an Avro number cannot be read as type %s", format_type_be(type->base)));
+	initStringInfo(&text);
+	return htable_avro_text(value, false, &text, bad) &&
+		htable_file_value(type, (rc_bytes) {(uint8_t *) text.data, text.len},
+						  is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_AS_POSTGRES, result, bad);
+}
+
+/* Converts an int or a long, and takes no notice of its logical type. */
+static inline bool
+convert_integer(HtableFileType *type, int64 number, NullableDatum *result, HtableBadValue *bad)
+{
+	static const rc_avro_type plain = {.kind = RC_AVRO_LONG};
+
+	if (type->base == INT8OID)
+		return accept_datum(type, Int64GetDatum(number), result, bad);
+	if (type->base == INT4OID && number == (int32) number)
+		return accept_datum(type, Int32GetDatum((int32) number), result, bad);
+	if (type->base == INT2OID && number == (int16) number)
+		return accept_datum(type, Int16GetDatum((int16) number), result, bad);
+	return convert_by_text(type, &(rc_avro_value) {.type = &plain,.integer = number}, result, bad);
+}
+
+static bool
+convert_temporal(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
+{
+	rc_avro_logical logical = value->type->logical;
+	bool		is_timestamp = logical == RC_AVRO_TIMESTAMP || logical == RC_AVRO_LOCAL_TIMESTAMP;
+	bool		keeps_digits = type->base_typmod < 0 || type->base_typmod >= (value->type->per_second == 1000 ? 3 : 6);
+	DateADT		date;
+	int64		us;
+
+	if (type->kind == HTABLE_FILE_INTEGER || type->kind == HTABLE_FILE_FRACTION)
+		return convert_integer(type, value->integer, result, bad);
+	if (logical == RC_AVRO_DATE && type->base == DATEOID)
+		return date_of(value, &date, bad) && accept_datum(type, DateADTGetDatum(date), result, bad);
+	if (logical == RC_AVRO_TIME && type->base == TIMEOID && keeps_digits)
+		return time_of(value, &us, bad) && accept_datum(type, TimeADTGetDatum(us), result, bad);
+	if (is_timestamp && (type->base == TIMESTAMPTZOID || type->base == TIMESTAMPOID) && keeps_digits)
+		return timestamp_of(value, &us, bad) && accept_datum(type, TimestampGetDatum(us), result, bad);
+	return convert_by_text(type, value, result, bad);
+}
+
+static inline bool
+convert_string(HtableFileType *type, rc_bytes text, NullableDatum *result, HtableBadValue *bad)
+{
+	/* The codec checks the encoding itself. */
+	if (type->base == TEXTOID)
+		return type->codec->decode(type->codec, (const char *) text.data, text.len, &result->value, bad);
+	return htable_avro_check_text(text, bad) && htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, result, bad);
+}
+
+/* Converts bytes or a fixed. */
+static bool
+convert_bytes(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
+{
+	rc_bytes	bytes = value->bytes;
+	rc_avro_logical logical = value->type->logical;
+
+	if (type->base == BYTEAOID)
+		return accept_datum(type, PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data, bytes.len)), result, bad);
+	if (type->base == UUIDOID && value->type->size == UUID_LEN && (logical == RC_AVRO_UUID || logical == RC_AVRO_PLAIN))
+		return accept_datum(type, PointerGetDatum(htable_bytes_copy(bytes).data), result, bad);
+	if (logical != RC_AVRO_PLAIN)
+		return convert_by_text(type, value, result, bad);
+	if (type->kind == HTABLE_FILE_STRING)
+		return convert_string(type, bytes, result, bad);
+	return htable_file_fault(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, "Declare the column as bytea, or as text if the bytes are UTF-8.",
+							 psprintf("Avro bytes cannot be read as type %s", format_type_be(type->base)));
+}
+
+bool
+htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad)
+{
+	rc_avro_kind kind = value->type->kind;
+	rc_bytes	json;
+
+	*result = (NullableDatum) {.isnull = kind == RC_AVRO_NULL};
+	if (kind == RC_AVRO_NULL)
+		return true;
+	if (kind >= RC_AVRO_RECORD || type->kind == HTABLE_FILE_JSON_TYPE)
+		return htable_avro_json(value, limit, &json, bad) && htable_json_value(type, json, result, bad);
+	switch (kind)
+	{
+		case RC_AVRO_INT:
+		case RC_AVRO_LONG:
+			if (value->type->logical != RC_AVRO_PLAIN)
+				return convert_temporal(type, value, result, bad);
+			return convert_integer(type, value->integer, result, bad);
+		case RC_AVRO_STRING:
+		case RC_AVRO_ENUM:
+			return convert_string(type, value->bytes, result, bad);
+		case RC_AVRO_BYTES:
+		case RC_AVRO_FIXED:
+			return convert_bytes(type, value, result, bad);
+		case RC_AVRO_BOOLEAN:
+			if (type->base == BOOLOID)
+				return accept_datum(type, BoolGetDatum(value->integer != 0), result, bad);
+			break;
+		default:
+			if (type->base == FLOAT8OID)
+				return accept_datum(type, Float8GetDatum(value->real), result, bad);
+			if (type->base == FLOAT4OID && kind == RC_AVRO_FLOAT)
+				return accept_datum(type, Float4GetDatum((float4) value->real), result, bad);
+			break;
+	}
+	return convert_by_text(type, value, result, bad);
+}
+
+/* ---- the types of columns ---- */
+
+/* Returns the only branch of a union that is not null, or else the type itself. */
+static const rc_avro_type *
+without_null(const rc_avro_type *type)
+{
+	if (type->kind != RC_AVRO_UNION || type->count == 0 || type->count > 2)
+		return type;
+	if (type->count == 1 || type->parts[1]->kind == RC_AVRO_NULL)
+		return type->parts[0];
+	return type->parts[0]->kind == RC_AVRO_NULL ? type->parts[1] : type;
+}
+
+Oid
+htable_avro_column_type(const rc_avro_type *type, int32 *typmod)
+{
+	static const Oid of_logical[] = {
+		[RC_AVRO_DECIMAL] = NUMERICOID,[RC_AVRO_BIG_DECIMAL] = NUMERICOID,[RC_AVRO_UUID] = UUIDOID,
+		[RC_AVRO_DATE] = DATEOID,[RC_AVRO_TIME] = TIMEOID,[RC_AVRO_TIMESTAMP] = TIMESTAMPTZOID,
+		[RC_AVRO_LOCAL_TIMESTAMP] = TIMESTAMPOID,[RC_AVRO_DURATION] = INTERVALOID
+	};
+	static const Oid of_kind[] = {
+		[RC_AVRO_NULL] = InvalidOid,[RC_AVRO_BOOLEAN] = BOOLOID,[RC_AVRO_INT] = INT4OID,[RC_AVRO_LONG] = INT8OID,
+		[RC_AVRO_FLOAT] = FLOAT4OID,[RC_AVRO_DOUBLE] = FLOAT8OID,[RC_AVRO_BYTES] = BYTEAOID,[RC_AVRO_STRING] = TEXTOID,
+		[RC_AVRO_FIXED] = BYTEAOID,[RC_AVRO_ENUM] = TEXTOID
+	};
+
+	type = without_null(type);
+	*typmod = -1;
+	if (type->logical == RC_AVRO_DECIMAL && type->precision <= NUMERIC_MAX_PRECISION)
+		*typmod = (type->precision << 16 | type->scale) + VARHDRSZ;
+	if (type->logical != RC_AVRO_PLAIN)
+		return of_logical[type->logical];
+	return type->kind >= RC_AVRO_RECORD ? JSONBOID : of_kind[type->kind];
+}

@@ -1,0 +1,380 @@
+/*
+ * read_avro.c
+ *		Reads the records of Avro container files.
+ *
+ * Each file is decoded with its own schema, whose fields are matched to the columns once.  Only one block is in memory.
+ * Damage is an error whatever on_bad_value says, since the records behind it cannot be found.
+ *
+ * If the schema is a union of records, each record shows the fields of its branch.  Any other schema that is not a
+ * record counts as a record with the one field "value".
+ */
+#include "avro_values.h"
+
+#include "catalog/pg_type.h"
+
+#define VALUE_FIELD		"value"
+#define NO_COLUMN		(-1)
+
+/* This says which wanted columns show the fields of a type of record.  Columns are places in table->fields. */
+typedef struct AvroLayout
+{
+	int		   *first_column;	/* Each field has a chain of columns, which ends with NO_COLUMN. */
+	int		   *next_column;
+	List	   *ambiguous;
+} AvroLayout;
+
+typedef struct AvroReader
+{
+	rc_host		host;
+	rc_avro_file *file;
+	rc_bytes	input;			/* These bytes of the stream have not been taken yet. */
+	const rc_avro_type *root;
+	const rc_avro_type *shown;	/* This is the root, or the record with the field "value". */
+	AvroLayout **layouts;		/* Each branch of `shown` gets one with its first record. */
+	rc_avro_cursor cursor;
+	int64		records_left;	/* The block has so many more. */
+} AvroReader;
+
+/* ---- memory and errors ---- */
+
+static void *
+context_alloc(void *context, size_t size)
+{
+	return MemoryContextAllocExtended(context, size, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
+}
+
+static void *
+context_realloc(void *context, void *ptr, size_t size)
+{
+	return ptr == NULL ? context_alloc(context, size) : compat_repalloc_no_oom(context, ptr, size);
+}
+
+/* What the decoder allocates ends with the memory context, so nothing needs to be closed after an error. */
+static rc_host
+host_in(MemoryContext context)
+{
+	return (rc_host) {.ctx = context,.alloc = context_alloc,.realloc = context_realloc,.free = htable_codec_host.free};
+}
+
+static void raise_fault(rc_status status, const char *fault) pg_attribute_noreturn();
+
+static void
+raise_fault(rc_status status, const char *fault)
+{
+	htable_codec_check_memory(status);
+	if (status == RC_PROTOCOL)
+		ereport(ERROR,
+				(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				 errmsg("file is not an Avro container file"),
+				 errhint("Check the options \"format\" and \"path\" of the foreign table.")));
+	if (status == RC_UNSUPPORTED)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg_internal("%s", fault),
+				 errhint("Write the file with the codec null, deflate, snappy or zstandard.")));
+	if (status == RC_TOO_LARGE)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("Avro file exceeds a limit: %s", fault)));
+	ereport(ERROR,
+			(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+			 status == RC_INVALID ? errmsg("invalid Avro schema: %s", fault) : errmsg("Avro file is damaged: %s", fault)));
+}
+
+static inline void
+check_cursor(const rc_avro_cursor *cursor)
+{
+	if (unlikely(cursor->status != RC_OK))
+		raise_fault(cursor->status, cursor->fault);
+}
+
+/* ---- schemas ---- */
+
+static bool
+has_fields(const rc_avro_type *root)
+{
+	bool		found = root->kind == RC_AVRO_RECORD;
+
+	for (int i = 0; root->kind == RC_AVRO_UNION && i < root->count; i++)
+	{
+		if (root->parts[i]->kind == RC_AVRO_RECORD)
+			found = true;
+		else if (root->parts[i]->kind != RC_AVRO_NULL)
+			return false;
+	}
+	return found;
+}
+
+/* Returns a record, or a union of records and null, that has the same encoding as the schema. */
+static const rc_avro_type *
+shown_type(const rc_avro_type *root)
+{
+	rc_avro_type *record;
+
+	if (has_fields(root))
+		return root;
+	record = palloc(sizeof(*record));
+	*record = (rc_avro_type) {.kind = RC_AVRO_RECORD,.count = 1,.names = palloc(sizeof(rc_bytes)),.parts = palloc(sizeof(root))};
+	record->names[0] = htable_text_bytes(VALUE_FIELD);
+	record->parts[0] = root;
+	return record;
+}
+
+static AvroLayout *
+make_layout(HtableFileRead *read, const rc_avro_type *record)
+{
+	const HtableFileTable *table = read->table;
+	MemoryContext caller = MemoryContextSwitchTo(read->context);
+	AvroLayout *layout = palloc0(sizeof(*layout));
+	int		   *sources = palloc(table->nfields * sizeof(int));
+
+	layout->first_column = palloc(record->count * sizeof(int));
+	layout->next_column = palloc(table->nfields * sizeof(int));
+	for (int i = 0; i < record->count; i++)
+		layout->first_column[i] = NO_COLUMN;
+	htable_fields_match(table->field_names, table->nfields, record->names, record->count, sources);
+	for (int i = table->nfields - 1; i >= 0; i--)
+	{
+		if (!table->fields[i].wanted || sources[i] == HTABLE_FIELD_ABSENT)
+			continue;
+		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
+			layout->ambiguous = lcons_int(i, layout->ambiguous);
+		else
+		{
+			layout->next_column[i] = layout->first_column[sources[i]];
+			layout->first_column[sources[i]] = i;
+		}
+	}
+	MemoryContextSwitchTo(caller);
+	return layout;
+}
+
+/* ---- the header and the blocks ---- */
+
+static void
+read_header(HtableFileRead *read, AvroReader *reader)
+{
+	rc_status	status = RC_AGAIN;
+	rc_error	err;
+
+	for (bool first = true; status == RC_AGAIN; first = false)
+	{
+		rc_bytes	piece = reader->input = htable_stream_next(read->stream);
+
+		if (piece.len == 0)
+			htable_file_cut_short(first ? "The file is empty, but an Avro file has a header." : "The file ends inside the Avro header.");
+		status = rc_avro_file_header(reader->file, &reader->input, &reader->root, &err);
+		if (status == RC_PROTOCOL && first)
+			htable_stream_refuse_binary(piece);
+	}
+	if (status == RC_FILE_TOO_LARGE)
+		htable_file_too_large(read, "Avro header");
+	if (status != RC_OK)
+		raise_fault(status, err.message);
+}
+
+static void *
+avro_begin(HtableFileRead *read)
+{
+	AvroReader *reader = palloc0(sizeof(*reader));
+
+	reader->host = host_in(CurrentMemoryContext);
+	reader->file = rc_avro_file_open(&reader->host, read->storage->record_limit);
+	if (reader->file == NULL)
+		raise_fault(RC_NO_MEMORY, "");
+	read_header(read, reader);
+	reader->shown = shown_type(reader->root);
+	reader->layouts = palloc0((reader->shown->kind == RC_AVRO_UNION ? reader->shown->count : 1) * sizeof(AvroLayout *));
+	return reader;
+}
+
+static inline void
+check_block_end(const AvroReader *reader)
+{
+	if (unlikely(reader->records_left == 0) && reader->cursor.at != reader->cursor.end)
+		raise_fault(RC_FILE_DAMAGED, "a block has bytes behind its last record");
+}
+
+/* Goes to the next block, or returns false at the end of the file. */
+static bool
+next_block(HtableFileRead *read, AvroReader *reader)
+{
+	rc_avro_block block;
+	rc_status	status;
+	rc_error	err;
+
+	CHECK_FOR_INTERRUPTS();
+	while ((status = rc_avro_file_block(reader->file, &reader->input, &block, &err)) == RC_AGAIN)
+	{
+		reader->input = htable_stream_next(read->stream);
+		if (reader->input.len > 0)
+			continue;
+		if (!rc_avro_file_may_end(reader->file))
+			htable_file_cut_short("The file ends inside an Avro block.");
+		return false;
+	}
+	if (status == RC_FILE_TOO_LARGE)
+		htable_file_too_large(read, "Avro block");
+	if (status != RC_OK)
+		raise_fault(status, err.message);
+	reader->cursor = rc_avro_cursor_of(block.data);
+	reader->records_left = block.count;
+	check_block_end(reader);
+	return true;
+}
+
+/* ---- records ---- */
+
+/* Sets read->record to the JSON of the record at the cursor, which does not move. */
+static void
+show_record(HtableFileRead *read, const AvroReader *reader)
+{
+	rc_avro_cursor cursor = reader->cursor;
+	rc_avro_value record;
+	HtableBadValue room;
+
+	rc_avro_read(&cursor, reader->root, &record);
+	check_cursor(&cursor);
+	read->record = (rc_bytes) {NULL, 0};
+	if (!htable_avro_json(&record, read->storage->record_limit, &read->record, htable_file_converts(read, read->table->record, &room)))
+		htable_file_tolerate(read, &room);
+	read->column = NULL;
+}
+
+static void
+read_fields(HtableFileRead *read, rc_avro_cursor *cursor, const rc_avro_type *record, const AvroLayout *layout)
+{
+	const HtableFileTable *table = read->table;
+	NullableDatum result = {0};
+	HtableBadValue room;
+	ListCell   *cell;
+
+	for (int i = 0; i < record->count; i++)
+	{
+		rc_avro_value value;
+
+		rc_avro_read(cursor, record->parts[i], &value);
+		check_cursor(cursor);
+		for (int column = layout->first_column[i]; column != NO_COLUMN; column = layout->next_column[column])
+		{
+			HtableBadValue *bad = htable_file_converts(read, &table->fields[column], &room);
+			bool		good = htable_avro_value(table->fields[column].type, &value, read->storage->record_limit, &result, bad);
+
+			htable_file_converted(read, good, &result, bad);
+		}
+	}
+	foreach(cell, layout->ambiguous)
+	{
+		HtableBadValue *bad = htable_file_converts(read, &table->fields[lfirst_int(cell)], &room);
+
+		htable_file_converted(read, htable_fields_ambiguous(table->field_names[lfirst_int(cell)], bad), &result, bad);
+	}
+}
+
+static bool
+avro_next(HtableFileRead *read, void *state)
+{
+	AvroReader *reader = state;
+	rc_avro_value record;
+
+	while (unlikely(reader->records_left == 0))
+	{
+		if (!next_block(read, reader))
+			return false;
+	}
+	CHECK_FOR_INTERRUPTS();
+	read->number++;
+	reader->records_left--;
+	reader->cursor.empty_left = RC_AVRO_MOST_EMPTY;
+	if (read->table->record != NULL)
+		show_record(read, reader);
+	rc_avro_enter(&reader->cursor, reader->shown, &record);
+	check_cursor(&reader->cursor);
+	if (likely(record.type->kind == RC_AVRO_RECORD))
+	{
+		if (unlikely(reader->layouts[record.branch] == NULL))
+			reader->layouts[record.branch] = make_layout(read, record.type);
+		read_fields(read, &reader->cursor, record.type, reader->layouts[record.branch]);
+	}
+	check_block_end(reader);
+	return true;
+}
+
+const HtableFileReader htable_avro_reader = {avro_begin, avro_next, NULL};
+
+/* ---- fields for IMPORT FOREIGN SCHEMA ---- */
+
+/* Gives a field that several branches have a type for the values of all, and returns false if the field is new. */
+static bool
+merge_field(List *fields, int count, const HtableFileField *field)
+{
+	CHECK_FOR_INTERRUPTS();
+	for (int i = 0; i < count; i++)
+	{
+		HtableFileField *known = list_nth(fields, i);
+
+		if (!rc_bytes_equal(known->name, field->name))
+			continue;
+		if (!OidIsValid(known->typid))
+			*known = *field;
+		else if (OidIsValid(field->typid) && (known->typid != field->typid || known->typmod != field->typmod))
+			*known = (HtableFileField) {known->name, known->typid == field->typid ? field->typid : JSONBOID, -1};
+		return true;
+	}
+	return false;
+}
+
+static List *
+add_fields(List *fields, const rc_avro_type *record)
+{
+	int			before = list_length(fields);
+
+	for (int i = 0; i < record->count; i++)
+	{
+		HtableFileField *field = palloc(sizeof(*field));
+
+		htable_avro_check_text(record->names[i], NULL);
+		field->name = htable_bytes_copy(record->names[i]);
+		field->typid = htable_avro_column_type(record->parts[i], &field->typmod);
+		if (!merge_field(fields, before, field))
+			fields = lappend(fields, field);
+	}
+	return fields;
+}
+
+static List *
+fields_of(const rc_avro_type *shown)
+{
+	List	   *fields = NIL;
+
+	if (shown->kind == RC_AVRO_RECORD)
+		return add_fields(NIL, shown);
+	for (int i = 0; i < shown->count; i++)
+		fields = add_fields(fields, shown->parts[i]);
+	return fields;
+}
+
+List *
+htable_avro_file_fields(HtableFileRead *read)
+{
+	AvroReader *reader = avro_begin(read);
+	List	   *fields = fields_of(reader->shown);
+
+	rc_avro_file_close(reader->file);
+	return fields;
+}
+
+List *
+htable_avro_schema_fields(rc_bytes text)
+{
+	rc_host		host = host_in(CurrentMemoryContext);
+	rc_avro_schema *schema;
+	rc_error	err;
+	List	   *fields;
+
+	if (rc_avro_schema_parse(&host, text, &schema, &err) != RC_OK)
+		raise_fault(err.status, err.message);
+	fields = fields_of(shown_type(rc_avro_schema_root(schema)));
+	rc_avro_schema_free(schema);
+	return fields;
+}
