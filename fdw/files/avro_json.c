@@ -17,6 +17,7 @@ typedef struct JsonWriter
 	StringInfoData out;
 	Size		limit;
 	HtableBadValue *bad;
+	bool		keeps_bad;		/* A bad value is written as the number or the bytes that are stored. */
 } JsonWriter;
 
 static void
@@ -26,31 +27,6 @@ check_size(const JsonWriter *writer, Size more)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("Avro value has more than %zu bytes as JSON", writer->limit)));
-}
-
-static bool
-write_string(JsonWriter *writer, rc_bytes text)
-{
-	Size		from = 0;
-
-	appendStringInfoCharMacro(&writer->out, '"');
-	for (Size i = 0; i <= text.len; i++)
-	{
-		rc_bytes	run;
-
-		if (i < text.len && text.data[i] >= ' ' && text.data[i] != '"' && text.data[i] != '\\')
-			continue;
-		run = (rc_bytes) {text.data + from, i - from};
-		if (!htable_avro_check_text(run, writer->bad))
-			return false;
-		check_size(writer, run.len);
-		appendBinaryStringInfo(&writer->out, (const char *) run.data, run.len);
-		if (i < text.len)
-			appendStringInfo(&writer->out, text.data[i] < ' ' ? "\\u%04x" : "\\%c", text.data[i]);
-		from = i + 1;
-	}
-	appendStringInfoCharMacro(&writer->out, '"');
-	return true;
 }
 
 static void
@@ -63,10 +39,52 @@ write_bytes(JsonWriter *writer, rc_bytes bytes)
 	appendStringInfoChar(&writer->out, '"');
 }
 
+/* Replaces what has been written of a bad value, from `start` on, or returns false. */
+static bool
+keep_bad(JsonWriter *writer, int start, const rc_bytes *bytes, int64 number)
+{
+	if (!writer->keeps_bad)
+		return false;
+	writer->out.len = start;
+	if (bytes != NULL)
+		write_bytes(writer, *bytes);
+	else
+		appendStringInfo(&writer->out, INT64_FORMAT, number);
+	return true;
+}
+
+static bool
+write_string(JsonWriter *writer, rc_bytes text)
+{
+	int			start = writer->out.len;
+	Size		from = 0;
+
+	appendStringInfoCharMacro(&writer->out, '"');
+	for (Size i = 0; i <= text.len; i++)
+	{
+		rc_bytes	run;
+
+		if (i < text.len && text.data[i] >= ' ' && text.data[i] != '"' && text.data[i] != '\\')
+			continue;
+		run = (rc_bytes) {text.data + from, i - from};
+		if (!htable_avro_check_text(run, writer->bad))
+			return keep_bad(writer, start, &text, 0);
+		check_size(writer, run.len);
+		appendBinaryStringInfo(&writer->out, (const char *) run.data, run.len);
+		if (i < text.len)
+			appendStringInfo(&writer->out, text.data[i] < ' ' ? "\\u%04x" : "\\%c", text.data[i]);
+		from = i + 1;
+	}
+	appendStringInfoCharMacro(&writer->out, '"');
+	return true;
+}
+
 static bool
 write_text_form(JsonWriter *writer, const rc_avro_value *value)
 {
 	const rc_avro_type *type = value->type;
+	bool		is_integer = type->kind == RC_AVRO_INT || type->kind == RC_AVRO_LONG;
+	int			start = writer->out.len;
 	bool		quoted;
 
 	if (type->kind == RC_AVRO_FLOAT || type->kind == RC_AVRO_DOUBLE)
@@ -76,7 +94,7 @@ write_text_form(JsonWriter *writer, const rc_avro_value *value)
 	if (quoted)
 		appendStringInfoChar(&writer->out, '"');
 	if (!htable_avro_text(value, true, &writer->out, writer->bad))
-		return false;
+		return keep_bad(writer, start, is_integer ? NULL : &value->bytes, is_integer ? value->integer : 0);
 	if (quoted)
 		appendStringInfoChar(&writer->out, '"');
 	return true;
@@ -146,10 +164,10 @@ write_value(JsonWriter *writer, const rc_avro_value *value)
 	return true;
 }
 
-bool
-htable_avro_json(const rc_avro_value *value, Size limit, rc_bytes *json, HtableBadValue *bad)
+static bool
+make_json(const rc_avro_value *value, Size limit, bool keeps_bad, rc_bytes *json, HtableBadValue *bad)
 {
-	JsonWriter	writer = {.limit = Min(limit, MaxAllocSize - 1),.bad = bad};
+	JsonWriter	writer = {.limit = Min(limit, MaxAllocSize - 1),.bad = bad,.keeps_bad = keeps_bad};
 
 	if (value->type->kind >= RC_AVRO_RECORD)
 		writer.cursor = rc_avro_cursor_of(value->bytes);
@@ -159,4 +177,20 @@ htable_avro_json(const rc_avro_value *value, Size limit, rc_bytes *json, HtableB
 	Assert(writer.cursor.status == RC_OK && writer.cursor.at == writer.cursor.end);
 	*json = (rc_bytes) {(uint8_t *) writer.out.data, writer.out.len};
 	return true;
+}
+
+bool
+htable_avro_json(const rc_avro_value *value, Size limit, rc_bytes *json, HtableBadValue *bad)
+{
+	return make_json(value, limit, false, json, bad);
+}
+
+rc_bytes
+htable_avro_record_json(const rc_avro_value *value, Size limit)
+{
+	HtableBadValue ignored;
+	rc_bytes	json = {NULL, 0};
+
+	make_json(value, limit, true, &json, &ignored);
+	return json;
 }

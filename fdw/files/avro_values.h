@@ -31,4 +31,7 @@ extern bool htable_avro_check_text(rc_bytes text, HtableBadValue *bad);
 /* Makes the JSON in the current memory context.  It raises 54000 if that has more than `limit` bytes. */
 extern bool htable_avro_json(const rc_avro_value *value, Size limit, rc_bytes *json, HtableBadValue *bad);
 
+/* Does the same for ":record", which must show bad records too: a bad value appears as its stored number or bytes. */
+extern rc_bytes htable_avro_record_json(const rc_avro_value *value, Size limit);
+
 #endif							/* HTABLE_AVRO_VALUES_H */

@@ -231,14 +231,10 @@ show_record(HtableFileRead *read, const AvroReader *reader)
 {
 	rc_avro_cursor cursor = reader->cursor;
 	rc_avro_value record;
-	HtableBadValue room;
 
 	rc_avro_read(&cursor, reader->root, &record);
 	check_cursor(&cursor);
-	read->record = (rc_bytes) {NULL, 0};
-	if (!htable_avro_json(&record, read->storage->record_limit, &read->record, htable_file_converts(read, read->table->record, &room)))
-		htable_file_tolerate(read, &room);
-	read->column = NULL;
+	read->record = htable_avro_record_json(&record, read->storage->record_limit);
 }
 
 static void
