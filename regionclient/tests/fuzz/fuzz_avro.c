@@ -1,0 +1,136 @@
+/*
+ * fuzz_avro.c
+ *		Reads an Avro container file, whole and in small pieces, which must give the same records.
+ */
+#include "fuzz.h"
+
+#define LIMIT			(256 * 1024)
+
+/* A block may count millions of records of size zero, so an input ends after so many values. */
+#define MOST_VALUES		20000
+
+/* This stands in for RC_AVRO_MOST_EMPTY, which takes too long with sanitizers. */
+#define MOST_EMPTY		5000
+
+typedef struct outcome
+{
+	rc_status	status;
+	bool		may_end;
+	unsigned	values;
+	unsigned	sum;
+} outcome;
+
+static void
+touch_scalar(const rc_avro_value *value, outcome *seen)
+{
+	const rc_avro_type *type = value->type;
+	char	   *text;
+
+	if (type->kind >= RC_AVRO_BYTES)
+		seen->sum += fuzz_touch(value->bytes);
+	if ((type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL) &&
+		rc_avro_decimal_to_text(&rc_host_standalone, value, &text) == RC_OK)
+		free(text);
+}
+
+/* Goes through a value that rc_avro_read has accepted. */
+static void
+walk(rc_avro_cursor *cursor, const rc_avro_type *type, outcome *seen)
+{
+	rc_avro_value value;
+	rc_bytes	key = {NULL, 0};
+	int64_t		left = 0;
+
+	rc_avro_enter(cursor, type, &value);
+	type = value.type;
+	seen->values++;
+	if (type->kind < RC_AVRO_RECORD)
+		touch_scalar(&value, seen);
+	else if (type->kind == RC_AVRO_RECORD)
+	{
+		for (int32_t i = 0; i < type->count; i++)
+		{
+			seen->sum += fuzz_touch(type->names[i]);
+			walk(cursor, type->parts[i], seen);
+		}
+	}
+	else
+	{
+		while (rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &key : NULL))
+		{
+			seen->sum += fuzz_touch(key);
+			walk(cursor, type->parts[0], seen);
+		}
+	}
+}
+
+static void
+read_records(const rc_avro_type *root, const rc_avro_block *block, outcome *seen)
+{
+	rc_bytes	data = golden_exact(block->data);
+	rc_avro_cursor cursor = rc_avro_cursor_of(data);
+
+	must(block->count >= 0 && data.len <= LIMIT);
+	cursor.empty_left = MOST_EMPTY;
+	for (int64_t i = 0; i < block->count && seen->values < MOST_VALUES; i++)
+	{
+		rc_avro_cursor again = cursor;
+		rc_avro_value value;
+
+		rc_avro_read(&cursor, root, &value);
+		if (cursor.status != RC_OK)
+		{
+			must(cursor.fault != NULL && value.type->kind == RC_AVRO_NULL);
+			seen->values += MOST_EMPTY - (unsigned) cursor.empty_left;
+			break;
+		}
+		walk(&again, root, seen);
+		must(again.status == RC_OK && again.at == cursor.at);
+	}
+	golden_free(data);
+}
+
+static outcome
+read_file(rc_bytes whole, size_t piece_size)
+{
+	rc_avro_file *file = rc_avro_file_open(&rc_host_standalone, LIMIT);
+	const rc_avro_type *root = NULL;
+	outcome		seen = {.status = RC_AGAIN};
+	rc_avro_block block;
+	rc_error	err;
+
+	for (size_t at = 0; at < whole.len && seen.status == RC_AGAIN; at += piece_size)
+	{
+		rc_bytes	piece = golden_exact(rc_bytes_of(whole.data + at, piece_size < whole.len - at ? piece_size : whole.len - at));
+		rc_bytes	input = piece;
+
+		seen.status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) : RC_OK;
+		while (seen.status == RC_OK && (seen.status = rc_avro_file_block(file, &input, &block, &err)) == RC_OK)
+			read_records(root, &block, &seen);
+		must(seen.status != RC_AGAIN || input.len == 0);
+		golden_free(piece);
+	}
+	if (seen.status == RC_AGAIN)
+		seen.may_end = rc_avro_file_may_end(file);
+	else
+		fuzz_check_error(&err, seen.status);
+	rc_avro_file_close(file);
+	return seen;
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	outcome		whole = read_file(rc_bytes_of(data, size), size);
+	outcome		pieces = read_file(rc_bytes_of(data, size), 1 + size % 13);
+	rc_avro_schema *schema;
+	rc_error	err;
+
+	must(whole.status == pieces.status && whole.may_end == pieces.may_end);
+	must(whole.values == pieces.values && whole.sum == pieces.sum);
+
+	/* A schema alone can change its length without breaking a header. */
+	if (rc_avro_schema_parse(&rc_host_standalone, rc_bytes_of(data, size), &schema, &err) == RC_OK)
+		rc_avro_schema_free(schema);
+	return 0;
+}
