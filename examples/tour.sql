@@ -1,7 +1,7 @@
 -- tour.sql: SQL over an HBase table, a plan with every query.
 --
--- `./sandbox demo` runs it against the table "people", which a loader on
--- HBase's own Java client has filled from examples/data.  Its rows:
+-- `./sandbox demo` runs it against the table "people", which load-people.sql
+-- has filled from examples/data.  Its rows:
 --   row key  p000001, p000002, ...
 --   cf:nama  text          cf:umur  4-byte integer, kept in up to five versions
 --   attr:source, attr:line  text: the landing file a person came from

@@ -1,4 +1,4 @@
-# storage.pl - snapshots in a real HDFS with two NameNodes and in a real S3 server give HBase's own cells.
+# storage.pl - snapshots in a real HDFS with two NameNodes and in a real S3 server give HBase's own cells, and landing files their records.
 #
 # In the secured sandbox, HDFS requires Kerberos and TLS.
 use strict;
@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableFiles;
+use HTableLanding;
 use HTableSnapshots;
 use HTableTest qw(sqlstate_of wait_for);
 use Test::More;
@@ -97,6 +98,27 @@ else
 		$snapshots->use_storage($servers{s3}[0], $_->[2]);
 		$snapshots->declare($large, $HTableSnapshots::KEY, "family 'a'");
 		is(outcome($db), $_->[0], "S3 refuses $_->[1]");
+	}
+}
+
+# ---- landing files ----
+
+my $lake = HTableLanding->new($db);
+$lake->put("in/a b/$_.jsonl", qq({"id": $_}\n)) for 1 .. 30;
+$lake->put("in/$_", '') for qw(empty.jsonl _SUCCESS);
+$lake->put('in/x/y/large.jsonl', join '', map { qq({"id": $_}\n) } 1 .. 700_000);
+for my $kind (sort keys %servers)
+{
+	storage('put', $kind, $lake->directory, 'back up');
+	$snapshots->use_storage(@{ $servers{$kind} });
+	for my $path ('in', 'in/**/*.jsonl', 'in/*/1?.jsonl', 'in/x/y/large.jsonl', 'in/empty.jsonl', 'none/*', 'in/none.jsonl')
+	{
+		my ($local, $remote) = map {
+			$lake->declare("id int, file text OPTIONS (column ':file'), size int OPTIONS (column ':size'), at timestamptz OPTIONS (column ':modified')",
+				"path '$path', format 'jsonl'", $_);
+			$lake->outcome("SELECT file, size, age(now(), at) BETWEEN '-1 min' AND '1 h', count(*), sum(id) FROM arrived GROUP BY 1, 2, 3 ORDER BY 1") =~ s/^(58P01).*/$1/r;
+		} qw(lake files);
+		is($remote, $local, "$kind: path $path has the records of the local files");
 	}
 }
 

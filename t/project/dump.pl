@@ -113,6 +113,10 @@ $db->do("CREATE SERVER bucket FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage '
 	. " proxy 'http://127.0.0.1:2')");
 $db->do("CREATE USER MAPPING FOR PUBLIC SERVER bucket OPTIONS (credentials_file '/no/credentials', profile 'reader')");
 $db->do("CREATE FOREIGN TABLE of_monday (name text) SERVER files OPTIONS (family 'cf', snapshot 'monday')");
+$db->do(<<'SQL');
+CREATE FOREIGN TABLE arrived (name text OPTIONS (force_null 'on', force_not_null 'on')) SERVER files OPTIONS (path 'landing/*', format 'csv', skip_lines '1',
+	header 'match', delimiter E'\t', quote '''', escape '\', "null" 'NULL', decimal_separator ',', date_order 'dmy')
+SQL
 $db->do("COMMENT ON FOREIGN TABLE history IS 'all of it'");
 $db->do('CREATE VIEW names AS SELECT DISTINCT name FROM history');
 $db->do('CREATE TABLE parted (id text COLLATE "C", name text, at int8) PARTITION BY RANGE (id)');
@@ -133,8 +137,8 @@ SQL
 # Each option of the reference is in the dump, so none can be forgotten here.
 my $dump = dump_of('tap_dump');
 {
-	my %given = map { $_ => 1 } $dump =~ /(?:^|[(,])\s*"?(\w+)"? '/mg;
-	my @missing = grep { !$given{$_} } map { $_->[0] } @{ $db->selectall_arrayref(q{SELECT DISTINCT option FROM htable_fdw_options() WHERE context <> 'import' ORDER BY 1}) };
+	my %given = map { $_ => 1 } $dump =~ /(?:^|[(,])\s*"?(\w+)"? E?'/mg;
+	my @missing = grep { !$given{$_} } map { $_->[0] } @{ $db->selectall_arrayref(q{SELECT DISTINCT option FROM htable_fdw_options() WHERE context NOT LIKE '%import' ORDER BY 1}) };
 	is("@missing", '', 'every option is dumped');
 	like($dump, qr/CREATE EXTENSION IF NOT EXISTS htable_fdw/, 'the extension is dumped as such');
 	unlike($dump, qr/htable_fdw_handler|htable_get_connections/, 'its functions are not dumped one by one');

@@ -1,6 +1,6 @@
 # landing.pl - examples/pipeline/load.sql takes landing files as people save them: the same
-# records give the same rows, whatever stands around them; what is in another encoding is
-# refused as a whole.
+# records give the same rows, whatever stands around them; what cannot be read
+# without a guess is refused as a whole.
 #
 # The example itself is run, with its own sample.  Only the files come from a directory
 # instead of HDFS; `./sandbox pipeline` has them there.
@@ -76,7 +76,7 @@ sub load
 	my ($text, $encoding) = @_;
 	$loads++;
 	content("$dir/members.jsonl", ':raw', encode($encoding // 'UTF-8', renumbered($text, CARDS * $loads)));
-	return psql('-v', "webhdfs=file://$dir", '-f', "$example/load.sql");
+	return psql('-v', "storage=file://$dir", '-f', "$example/load.sql");
 }
 
 # What the last load has written.
@@ -87,7 +87,12 @@ sub rows
 	return renumbered(join("\n", @$rows), -$loads * CARDS);
 }
 
-sub bad_lines { return $db->selectrow_array(q(SELECT string_agg(number::text, ' ' ORDER BY number) FROM landing.member_read WHERE problem IS NOT NULL)) }
+# Returns the lines of the bad records, or with 'number' their places among the records.
+sub bad_lines
+{
+	my $column = $_[0] // 'line';
+	return $db->selectrow_array("SELECT string_agg(${column}::text, ' ' ORDER BY number) FROM landing.member_read WHERE problem IS NOT NULL");
+}
 
 my $clean = content("$dir/members.jsonl", ':encoding(UTF-8)');
 my @lines = split /\n/, $clean;
@@ -101,15 +106,15 @@ is(bad_lines(), '101 102 301 302', '... without its bad lines');
 my $json = JSON::PP->new->canonical;
 my @records = grep { defined } map { my $line = $_; eval { $json->decode($line) } } @lines;
 
-# is_same PROMISE TEXT [BAD]: loads the same rows, and tells of these lines.
+# is_same PROMISE TEXT [BAD [ENCODING]]: loads the same rows, and tells of these lines.
 sub is_same
 {
-	my ($promise, $text, $bad) = @_;
-	my ($said, $failed) = load($text);
+	my ($promise, $text, $bad, $encoding) = @_;
+	my ($said, $failed) = load($text, $encoding);
 	$said = '' unless $failed;
 	my $got = $failed ? '' : rows();
 	ok($got eq $rows, "the same rows: $promise") or diag($said, first_difference($got));
-	is($failed ? undef : bad_lines(), $bad // '101 102 301 302', '... and the bad lines by their numbers');
+	is($failed ? undef : bad_lines($text =~ /\A\W?\[/ ? 'number' : 'line'), $bad // '101 102 301 302', '... and the bad lines by their numbers');
 }
 
 sub first_difference
@@ -138,6 +143,7 @@ is_same('blank lines', "\n" . join("\n \t\n", @lines[0 .. 9]) . "\n" . join("\n"
 	'111 112 311 312');
 is_same('line ends of Windows', join "\r\n", @lines, '');
 is_same('mixed line ends', join '', map { $lines[$_] . ("\n", "\r\n", "\r")[ $_ % 3 ] } 0 .. $#lines);
+is_same('UTF-16 with a byte-order mark', $clean, undef, 'UTF-16');
 is_same('no line end at the end', $clean =~ s/\n\z//r);
 
 # In an array the two records that are JSON, and no members, have these places.
@@ -167,10 +173,9 @@ sub is_refused
 	is(rows(), '', '... and nothing of it is loaded');
 }
 
-is_refused('UTF-16 with a byte-order mark', qr/ERROR: +line 1 is not in UTF-8, but in UTF-16$/m, $clean, 'UTF-16');
-is_refused('UTF-16 without one', qr/ERROR: +line 1 is not in UTF-8, but in UTF-16$/m, $clean, 'UTF-16LE');
-is_refused('Windows-1252', qr/ERROR: +line 2 is not in UTF-8, but in .*Windows-1252.*D\\351sir\\351e/s, $clean, 'cp1252');
-is_refused('an array that is cut off', qr/ERROR: .*json.*CONTEXT: +JSON data, line 5/s,
+is_refused('UTF-16 without a byte-order mark', qr/ERROR: +text has a zero byte.*utf16le.*line 1 /s, $clean, 'UTF-16LE');
+is_refused('Windows-1252', qr/ERROR: +invalid byte sequence.*Windows-1252.*line 2 /s, $clean, 'cp1252');
+is_refused('an array that is cut off', qr/ERROR: +file is cut short.*CONTEXT: .*line 5 /s,
 	"[\n" . join(",\n", map { $json->encode($_) } @records[0 .. 2]) . ",\n{\"id\": \"bdo");
 
 ($said, $failed) = load(join "\n", '{"id":"bdo-0001","updated":"2024-01-02T00:00:00Z","born":1961.5}',

@@ -1,7 +1,5 @@
 # demo.sh - from nothing to SQL over HBase: set up, load sample data, take the tour.
 
-DEMO_TABLE=people
-
 demo_main() {
     local passed=0 failed=0 begin
     # A step: one line with its time.  The first that fails is the last.
@@ -28,7 +26,7 @@ demo_main() {
 demo_name() {
     case $1 in
         demo_up)   echo "set up, build and start" ;;
-        demo_load) echo "load examples/data into the HBase table $DEMO_TABLE" ;;
+        demo_load) echo "load examples/data into the HBase table people" ;;
         demo_tour) echo "examples/tour.sql" ;;
     esac
 }
@@ -40,7 +38,16 @@ demo_up() {
     with_lock postgres_start
 }
 
-demo_load() { htool people "$ROOT/examples/data" "$DEMO_TABLE"; }
+# PostgreSQL's user may be unable to read the tree, so the files land in a directory of its own.
+demo_load() {
+    local landing
+    landing=$(pg_home)/landing
+    mkdir -p "$landing"
+    cp "$ROOT"/examples/data/* "$landing"
+    chmod -R a+rX "$landing"
+    eval "$(show_env)"
+    psql -X -v quorum="$HTABLE_QUORUM" -v storage="file://$landing" -f "$ROOT/examples/load-people.sql"
+}
 
 demo_tour() {
     [ -f "$ROOT/examples/tour.sql" ] || die "examples/tour.sql does not exist"

@@ -22,7 +22,6 @@ pipeline_settings() {
 
 pipeline_packages_missing() {
     command -v curl >/dev/null || echo curl
-    command -v avrocat >/dev/null || echo avro-bin
     command -v node >/dev/null || echo nodejs
     command -v npm >/dev/null || echo npm
     [ -n "$(pipeline_browser)" ] || echo chromium
@@ -126,6 +125,7 @@ pipeline_java() {
 }
 
 pipeline_webhdfs() { echo "http://127.0.0.1:$(cluster_port namenode_http)/webhdfs/v1/landing"; }
+pipeline_storage() { echo "webhdfs://127.0.0.1:$(cluster_port namenode_http)/landing"; }
 
 # ---- the steps ----
 
@@ -170,17 +170,17 @@ pipeline_load() {
         pipeline_sql -c "ALTER SERVER library OPTIONS (ADD truncatable 'on')" \
             -c 'TRUNCATE library.member, library.loan' -c 'ALTER SERVER library OPTIONS (DROP truncatable)'
     fi
-    pipeline_sql -v webhdfs="$(pipeline_webhdfs)" -f "$PIPELINE/load.sql"
+    pipeline_sql -v storage="$(pipeline_storage)" -f "$PIPELINE/load.sql"
     pipeline_is "every member of the landing file is there" \
         "$(pipeline_value 'SELECT count(*), count(email), min(born), max(born) FROM library.member')" '360|276|1940|2009'
     pipeline_is "bad lines are told, and only they are left out" \
-        "$(pipeline_value 'SELECT string_agg(number::text, $$ $$ ORDER BY number) FROM landing.member_read WHERE problem IS NOT NULL')" \
+        "$(pipeline_value 'SELECT string_agg(line::text, $$ $$ ORDER BY number) FROM landing.member_read WHERE problem IS NOT NULL')" \
         '101 102 301 302'
     pipeline_is "names outside of ASCII come through Avro and HBase" \
         "$(pipeline_value "SELECT count(*) FROM library.loan WHERE author = '夏目 漱石' AND title = '吾輩は猫である'")" \
         "$(grep -c '夏目 漱石' "$SANDBOX/landing/loans.jsonl")"
     once=$(pipeline_value "$sum")
-    pipeline_sql -v webhdfs="$(pipeline_webhdfs)" -f "$PIPELINE/load.sql" >/dev/null
+    pipeline_sql -v storage="$(pipeline_storage)" -f "$PIPELINE/load.sql" >/dev/null
     pipeline_is "loading again changes nothing" "$(pipeline_value "$sum")" "$once"
 }
 

@@ -107,10 +107,8 @@ suites_up() {
     if ! tests_have_failed "$TESTS_TIMES"; then eval "$(show_env)"; fi
 }
 
-# t/project/landing.pl loads the example's files, and t/commit/history.pl skews a clock.
+# t/commit/history.pl skews a clock.
 suites_packages_missing() {
-    command -v curl >/dev/null || echo curl
-    command -v avrocat >/dev/null || echo avro-bin
     compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || echo libfaketime
     "$ROOT/tools/lint" packages
 }
