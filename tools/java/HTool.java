@@ -14,6 +14,7 @@ import org.apache.hadoop.hbase.client.ConnectionFactory;
  * HTool serve                           run the scripts of many programs, see Server
  * HTool people DIR TABLE                load examples/data into TABLE
  * HTool avro SCHEMA JSON AVRO           make an Avro container of records in JSON
+ * HTool avro JOBS                       make the Avro containers of a test
  * HTool bench-load TABLE FROM TO REGIONS  make and fill a benchmark table
  * HTool bench-warm TABLE...             read benchmark tables into the block cache
  * HTool bench-java TABLE ROWS           the Java side of the benchmark, commands on standard input

@@ -29,6 +29,7 @@ scripts_waiting  servers,tools,htool  groups 3 and 1 of t/schedule
 scripts_long     servers,tools,htool  group 2-full of t/schedule
 scripts_alone    servers,tools,htool  group 1-alone of t/schedule
 clients          servers              applications of SQLAlchemy and Django
+fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 postgres_files   servers              PostgreSQL's regression files
 isolation        servers              PostgreSQL's isolation specs
 storage          servers,tools        t/full/storage.pl on HDFS and S3
@@ -46,7 +47,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -118,6 +119,7 @@ full_set_up() {
 suites_open_full() {
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
+    suite_part fastavro suite_fastavro
     suite_part postgres_files suite_postgres_files
     suite_part isolation suite_isolation
     suite_part storage suite_storage
@@ -148,7 +150,7 @@ suites_full_named() {
     local name cluster=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage) "suite_${name#full/}" ;;
+            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro) "suite_${name#full/}" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -186,6 +188,17 @@ python_packages_missing() {
     /usr/bin/python3 -c 'import sqlalchemy' 2>/dev/null || echo python3-sqlalchemy
     /usr/bin/python3 -c 'import psycopg2' 2>/dev/null || echo python3-psycopg2
     venv_packages_missing
+}
+
+# Avro files that Python's fastavro writes, on the open sandbox.
+suite_fastavro() {
+    local needs=$ROOT/t/full/fastavro-requirements.txt begin=$SECONDS
+    PACKAGES_ALSO=venv_packages_missing packages_ensure
+    if (venv_ensure "$needs"); then
+        TEST_PYTHON=$(venv_python "$needs") tests_queue 1 full/fastavro
+    else
+        test_left full/fastavro 0 1 $((SECONDS - begin))
+    fi
 }
 
 # PostgreSQL's own regression files, of the server's major version, on the open sandbox.
