@@ -191,6 +191,7 @@ is($avro->answer("SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHER
 my $kilobytes = block(60, sized('x' x 1000) x 60);
 $avro->declare('one.avro', 'value text');
 $avro->{db} = $db = $avro->{t}->connect;
+$db->do('SET jit = off');			# The larger file would load LLVM.
 my @peaks;
 for my $blocks (200, 1200)
 {

@@ -135,7 +135,7 @@ sub random_duration
 	return (unpack('H*', pack 'V3', @parts), "interval '$parts[0] months $parts[1] days $parts[2] ms'");
 }
 
-sub null_type { return scalar_type('null', 'text', sub { (undef, 'NULL::text') }) }
+sub null_type { return scalar_type('null', 'jsonb', sub { (undef, 'NULL::jsonb') }) }
 
 my @INT = ('-2147483648', '2147483647');
 my @LONG = ('-9223372036854775808', '9223372036854775807');
