@@ -236,6 +236,13 @@ make_whole(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, 
 /* ---- dates ---- */
 
 static bool
+refuse_number(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
+				  "Declare the column as numeric, and convert it in the query, for example by to_timestamp.", bad);
+}
+
+static bool
 is_date_separator(rc_bytes text, Size offset)
 {
 	return offset < text.len && text.data[offset] != '\0' && strchr("/.- ", text.data[offset]) != NULL;
@@ -268,8 +275,7 @@ order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 	if (likely(first == 4 && second > 0))
 		return true;
 	if (first != 8 && first + (first < text->len && data[first] == '.' ? 1 + second : 0) == text->len)
-		return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
-					  "Declare the column as numeric, and convert it in the query, for example by to_timestamp.", bad);
+		return refuse_number(type, *text, bad);
 	if (!has_long_year(*text))
 	{
 		for (Size i = 0; i < text->len; i++)
@@ -298,6 +304,9 @@ normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, H
 {
 	bool		by_anyone = spelling == HTABLE_SPELLED_BY_ANYONE;
 
+	if (spelling == HTABLE_SPELLED_AS_NUMBER &&
+		(type->kind == HTABLE_FILE_DATE || type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID))
+		return refuse_number(type, *text, bad);
 	switch (type->kind)
 	{
 		case HTABLE_FILE_INTEGER:

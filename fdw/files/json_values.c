@@ -314,5 +314,5 @@ htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, Hta
 		return htable_json_string(json, &text, bad) && htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, value, bad);
 	if (json.data[0] == '[' || json.data[0] == '{')
 		return nested_value(type, json, value, bad);
-	return htable_file_value(type, json, HTABLE_SPELLED_AS_NUMBER, value, bad);
+	return htable_file_value(type, json, json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES : HTABLE_SPELLED_AS_NUMBER, value, bad);
 }

@@ -157,7 +157,7 @@ $lake->declare('id int', "path '$large'");
 {
 	my $other = $t->connect;
 	my $pid = $other->selectrow_array('SELECT pg_backend_pid()');
-	$other->do('BEGIN; DECLARE c NO SCROLL CURSOR FOR TABLE arrived; MOVE 100000 IN c');
+	$other->do('SET jit = off; BEGIN; DECLARE c NO SCROLL CURSOR FOR TABLE arrived; MOVE 100000 IN c');
 	my $before = memory_kb($pid, 'RssAnon');
 	$other->do('MOVE 1300000 IN c');
 	cmp_ok(memory_kb($pid, 'RssAnon') - $before, '<', 500, 'memory does not grow with the size of a file');

@@ -138,6 +138,8 @@ for (
 	[ 'a date that ends with its year', 'a.jsonl', '{"day": "01/02/2024"}', '', qr/^22007 .*date_order/ ],
 	[ 'a year of two digits', 'a.jsonl', '{"day": "01/02/03"}', "date_order 'dmy'", qr/^22007 .*no year of four digits/ ],
 	[ 'a number as a date', 'a.jsonl', '{"day": 1700000000}', '', qr/^22007 .*number without a unit/ ],
+	[ '... also one that looks like a date', 'a.jsonl', '{"day": 20240101}', '', qr/^22007 .*number without a unit/ ],
+	[ '... and one in CSV', 'a.csv', "day\n1700000000\n", '', qr/^22007 .*number without a unit/ ],
 	[ 'a date that depends on the clock', 'a.jsonl', '{"day": "today"}', '', qr/^22007 / ],
 	[ 'two names in other cases', 'a.jsonl', '{"Id": 1, "ID": 2}', '', qr/^42702 .*ambiguous/ ],
 	[ 'an object as a number', 'a.jsonl', '{"id": {"a": 1}}', '', qr/^22P02 .*is an object.*jsonb/ ],
