@@ -297,6 +297,57 @@ order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 	return true;
 }
 
+/* Returns the number that so many digits behind a separator spell, or -1. */
+static inline int
+number_at(rc_bytes text, Size offset, Size digits, char separator)
+{
+	int			number = 0;
+
+	if (digits_at(text, offset) != digits || (offset > 0 && text.data[offset - 1] != separator))
+		return -1;
+	for (Size i = 0; i < digits; i++)
+		number = number * 10 + (text.data[offset + i] - '0');
+	return number;
+}
+
+/* Reads "HH:MM:SS[.ffffff][Z]" behind a date, in microseconds, or returns -1. */
+static int64
+plain_time(rc_bytes text)
+{
+	int			hour = number_at(text, 11, 2, text.data[10] == 'T' ? 'T' : ' ');
+	int			minute = number_at(text, 14, 2, ':');
+	int			second = number_at(text, 17, 2, ':');
+	Size		digits = digits_at(text, 20);
+	int			fraction = digits > 0 && digits <= 6 ? number_at(text, 20, digits, '.') : 0;
+	Size		end = digits > 0 ? 20 + digits : 19;
+
+	if (hour < 0 || hour >= HOURS_PER_DAY || minute < 0 || minute >= MINS_PER_HOUR || second < 0 || second >= SECS_PER_MINUTE ||
+		fraction < 0 || digits > 6 || end + (text.data[text.len - 1] == 'Z') != text.len)
+		return -1;
+	for (; digits < 6; digits++)
+		fraction *= 10;
+	return hour * USECS_PER_HOUR + minute * USECS_PER_MINUTE + second * USECS_PER_SEC + fraction;
+}
+
+/* Reads valid dates, and timestamps in UTC, of the form of ISO 8601.  Their input functions take longer than the rest of a record. */
+static bool
+read_plain_date(const HtableFileType *type, rc_bytes text, Datum *value)
+{
+	int			year = number_at(text, 0, 4, '\0');
+	int			month = number_at(text, 5, 2, '-');
+	int			day = number_at(text, 8, 2, '-');
+	int64		time;
+	int			days;
+
+	if (year < 1 || month < 1 || month > MONTHS_PER_YEAR || day < 1 || day > day_tab[isleap(year)][month - 1] || type->base_typmod >= 0)
+		return false;
+	if ((time = text.len == 10 ? 0 : plain_time(text)) < 0)
+		return false;
+	days = date2j(year, month, day) - POSTGRES_EPOCH_JDATE;
+	*value = type->base == DATEOID ? DateADTGetDatum(days) : TimestampGetDatum(days * USECS_PER_DAY + time);
+	return true;
+}
+
 /* ---- all types ---- */
 
 static bool
@@ -340,6 +391,8 @@ htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, 
 		}
 		if (type->kind != HTABLE_FILE_OTHER && type->kind != HTABLE_FILE_JSON_TYPE)
 			text = bare;
+		if (type->kind == HTABLE_FILE_DATE && read_plain_date(type, text, &value->value))
+			return htable_codec_check_domain(type->codec, value->value, bad);
 		if (!normalize(type, &text, spelling, bad))
 			return false;
 	}

@@ -85,6 +85,16 @@ is(read_file('a.jsonl', qq({"t":"2024-01-02T03:04:05Z"}\n{"t":"2024-01-02 03:04:
 	join("\n", ('2024-01-02 10:04:05+07') x 3), 'a time without a zone is UTC, whatever the session has');
 $db->do('RESET ALL');
 
+my @moments = map {
+	sprintf('%04d-%02d-%02d', 1 + rand 9999, 1 + rand 12, 1 + rand 28) . ('', map { sprintf '%s%02d:%02d:%02d%s%s', $_, rand 24, rand 60, rand 61,
+		('', '.' . substr rand() . '1234567', 2, 1 + rand 8)[ rand 2 ], ('', 'Z', '+07', '-0330')[ rand 4 ] } 'T', ' ')[ rand 3 ]
+} 1 .. 2000;
+read_file('a.csv', join('', "m\n", map { "$_\n" } @moments, '2024-02-29', '2024-01-01 24:00:00'), '',
+	join ', ', 'm text', map { qq("$_" $_ OPTIONS (column 'm')) } qw(date timestamp timestamptz timestamptz(1)));
+is($lake->outcome(q(SET timezone = 'UTC'; SELECT m FROM arrived WHERE ("date", "timestamp", "timestamptz", "timestamptz(1)")
+	<> (m::date, m::timestamp, m::timestamptz, m::timestamptz(1)))), '', "random dates and times equal those of PostgreSQL's input functions");
+like(read_file('a.csv', "day\n$_\n"), qr/^2200[78] /, "$_ is no date") for '2023-02-29', '0000-01-01', '2024-13-01', '2024-01-01T25:00:00';
+
 # ---- CSV ----
 
 my $csv = qq(id,name,price,day\n1961,Désirée,1.50,2024-02-01\n2,"a ""b"", c;\n😀",,\n-3,,1000,1999-12-31\n);
