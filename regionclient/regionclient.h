@@ -26,8 +26,10 @@
 #define REGIONCLIENT_H
 
 #include "avro.h"
+#include "bulkload.h"
 #include "capability.h"
 #include "encode.h"
+#include "hfile_writer.h"
 #include "manage.h"
 #include "peer.h"
 #include "rowchange.h"
