@@ -6,12 +6,7 @@
  * chunks between the data blocks, and of an index of their first rows behind the file info.
  * Upstream: CompoundBloomFilter, BloomFilterUtil, MurmurHash.
  */
-#include "store.h"
-
-#include <stdlib.h>
-
-#define BLOOM_VERSION	3
-#define HASH_MURMUR		1
+#include "hfile_format.h"
 
 /* The index has the number of hashes at this offset. */
 #define AT_HASH_COUNT	12
@@ -22,8 +17,8 @@
 #define MURMUR_FACTOR	0x5BD1E995u
 
 /* Unlike the original, HBase's variant takes the last one to three bytes for signed. */
-static uint32_t
-murmur(rc_bytes key, uint32_t seed)
+uint32_t
+rc_bloom_hash(rc_bytes key, uint32_t seed)
 {
 	uint32_t	hash = seed ^ (uint32_t) key.len;
 	size_t		at = 0;
@@ -85,18 +80,18 @@ rc_bloom_load(rc_hfile *file, rc_error *err)
 {
 	if (file->facts.bloom_offset == 0 || !file->snapshot->config.uses_bloom_filters)
 		return RC_OK;
-	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.bloom_offset}, "BLMFMET2", parse_index, &file->bloom_index, err);
+	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.bloom_offset}, MAGIC_BLOOM_META, parse_index, &file->bloom_index, err);
 }
 
 static bool
 chunk_has(const rc_part *chunk, uint32_t hashes, rc_bytes row)
 {
-	uint32_t	hash = murmur(row, 0);
-	uint32_t	step = murmur(row, hash);
+	uint32_t	hash = rc_bloom_hash(row, 0);
+	uint32_t	step = rc_bloom_hash(row, hash);
 
 	for (uint32_t i = 0; i < hashes; i++, hash += step)
 	{
-		int			bit = abs((int32_t) hash % (int32_t) (chunk->memory.len * 8));
+		int			bit = rc_bloom_bit(hash, chunk->memory.len);
 
 		if ((chunk->memory.data[bit / 8] >> bit % 8 & 1) == 0)
 			return false;
@@ -124,7 +119,7 @@ rc_bloom_test(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
 	}
 	if (rc_bytes_compare(row, entries[low].row) < 0)
 		*may_have = false;
-	else if (rc_hfile_part(file, &entries[low], "BLMFBLK2", parse_chunk, &file->bloom_chunk, err) != RC_OK)
+	else if (rc_hfile_part(file, &entries[low], MAGIC_BLOOM_CHUNK, parse_chunk, &file->bloom_chunk, err) != RC_OK)
 		return err->status;
 	else
 		*may_have = chunk_has(file->bloom_chunk, rc_load_u32(file->bloom_index->memory.data + AT_HASH_COUNT), row);

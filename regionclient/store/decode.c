@@ -7,27 +7,10 @@
  * Upstream: PrefixKeyDeltaEncoder, DiffKeyDeltaEncoder, FastDiffDeltaEncoder, RowIndexCodecV1,
  * TagCompressionContext, LRUDictionary.
  */
-#include "store.h"
+#include "hfile_format.h"
 
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
-
-/* DataBlockEncoding */
-enum
-{
-	PREFIX = 2, DIFF = 3, FAST_DIFF = 4, ROW_INDEX_V1 = 7
-};
-
-/* The first byte of a cell.  FAST_DIFF has the first three of them three bits higher. */
-#define SAME_KEY_LENGTH		0x01
-#define SAME_VALUE_LENGTH	0x02
-#define SAME_TYPE			0x04
-#define DIFF_TIME_IS_DIFF	0x08
-#define DIFF_TIME_NEGATIVE	0x80
-#define FAST_SAME_VALUE		0x40
-
-/* Timestamp and type, with which a key ends. */
-#define KEY_TAIL			9
 
 /* A compressed tag is this byte, its length and its bytes, or two bytes with its place in the dictionary. */
 #define TAG_IS_NEW			0xFF
@@ -146,7 +129,7 @@ static bool
 put_cell(decoder *d, rc_buf *out)
 {
 	uint8_t		flags = d->encoding == PREFIX ? 0 : rc_reader_u8(&d->in);
-	uint8_t		same = d->encoding == FAST_DIFF ? flags >> 3 : flags;
+	uint8_t		same = d->encoding == FAST_DIFF ? flags >> FAST_FLAG_SHIFT : flags;
 	bool		same_value = d->encoding == FAST_DIFF && (flags & FAST_SAME_VALUE);
 	uint64_t	key_len = same & SAME_KEY_LENGTH ? d->key_len : rc_field_varint(&d->in);
 	uint64_t	value_len = same & SAME_VALUE_LENGTH ? d->value.len : rc_field_varint(&d->in);

@@ -6,25 +6,10 @@
  * damaged header must not look like one of them.
  * Upstream: HFileBlock, ChecksumUtil, BlockType.
  */
-#include "store.h"
+#include "hfile_format.h"
 
 #include <inttypes.h>
 #include <zlib.h>
-
-/* The header of a block, and where its numbers are. */
-#define HEADER			33
-#define AT_STORED_SIZE	8		/* without the header, with checksums */
-#define AT_PLAIN_SIZE	12
-#define AT_PREVIOUS		16		/* This is the offset of the last block of the same kind, or -1. */
-#define AT_CHECKSUM		24
-#define AT_CHUNK_SIZE	25
-#define AT_CHECKED_SIZE	29		/* with the header, without checksums */
-
-/* ChecksumType */
-enum
-{
-	CHECKSUM_NONE, CHECKSUM_CRC32, CHECKSUM_CRC32C
-};
 
 /* ----- bytes ----- */
 
@@ -80,7 +65,7 @@ checksums_hold(const rc_hfile *file, rc_bytes stored)
 	uint64_t	chunk = rc_load_u32(stored.data + AT_CHUNK_SIZE);
 	uint64_t	checked = rc_load_u32(stored.data + AT_CHECKED_SIZE);
 
-	if (type > CHECKSUM_CRC32C || chunk == 0 || checked < HEADER || stored.len != checked + (checked + chunk - 1) / chunk * 4)
+	if (type > CHECKSUM_CRC32C || chunk == 0 || checked < BLOCK_HEADER || stored.len != checked + (checked + chunk - 1) / chunk * 4)
 		return false;
 	for (uint64_t at = 0; at < checked && type != CHECKSUM_NONE; at += chunk)
 	{
@@ -111,20 +96,20 @@ unpack(rc_hfile *file, rc_block *block, rc_error *err)
 	const uint8_t *header = block->memory.data;
 	size_t		len = rc_load_u32(header + AT_PLAIN_SIZE);
 
-	block->data = rc_bytes_of(header + HEADER, rc_load_u32(header + AT_CHECKED_SIZE) - HEADER);
+	block->data = rc_bytes_of(header + BLOCK_HEADER, rc_load_u32(header + AT_CHECKED_SIZE) - BLOCK_HEADER);
 	rc_buf_reset(&file->scratch);
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
-	if (file->facts.codec != RC_CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
+	if (file->facts.codec != CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
 		return rc_store_no_memory(err);
-	if (file->facts.codec == RC_CODEC_NONE ? block->data.len != len : !rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
+	if (file->facts.codec == CODEC_NONE ? block->data.len != len : !rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
 		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " does not decompress, or needs a dictionary", block->offset);
-	if (file->facts.codec != RC_CODEC_NONE)
+	if (file->facts.codec != CODEC_NONE)
 	{
 		file->scratch.len = len;
 		take_scratch(file, block);
 	}
-	if (!is_kind(block, "DATABLKE"))
+	if (!is_kind(block, MAGIC_ENCODED_DATA))
 		return RC_OK;
 	if (rc_block_decode(block->data, file->facts.form, file->snapshot->limit, &file->scratch, err) != RC_OK)
 		return rc_error_set(err, err->status, "file \"%s\" %s", file->path, err->message);
@@ -135,7 +120,7 @@ unpack(rc_hfile *file, rc_block *block, rc_error *err)
 static bool
 has_no_cells(const rc_block *block)
 {
-	return is_kind(block, "IDXLEAF2") || is_kind(block, "BLMFBLK2") || is_kind(block, "IDXINTE2") || is_kind(block, "METABLKc");
+	return is_kind(block, MAGIC_LEAF_INDEX) || is_kind(block, MAGIC_BLOOM_CHUNK) || is_kind(block, MAGIC_INNER_INDEX) || is_kind(block, MAGIC_META);
 }
 
 rc_status
@@ -148,9 +133,9 @@ rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *bloc
 	*block = (rc_block) {.memory = *memory,.offset = offset};
 	rc_buf_reset(memory);
 	file->ahead.reading_cells = magic == NULL;
-	status = rc_hfile_bytes(file, offset, HEADER, memory, err);
+	status = rc_hfile_bytes(file, offset, BLOCK_HEADER, memory, err);
 	if (status == RC_OK)
-		status = rc_hfile_bytes(file, offset + HEADER, rc_load_u32(memory->data + AT_STORED_SIZE), memory, err);
+		status = rc_hfile_bytes(file, offset + BLOCK_HEADER, rc_load_u32(memory->data + AT_STORED_SIZE), memory, err);
 	if (status != RC_OK)
 		return status;
 	file->stats->blocks++;
@@ -159,7 +144,7 @@ rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *bloc
 	end = offset + memory->len;
 	block->magic = rc_load_u64(memory->data);
 	block->previous = (int64_t) rc_load_u64(memory->data + AT_PREVIOUS);
-	if (magic != NULL ? is_kind(block, magic) : is_kind(block, "DATABLK*") || is_kind(block, "DATABLKE"))
+	if (magic != NULL ? is_kind(block, magic) : is_kind(block, MAGIC_DATA) || is_kind(block, MAGIC_ENCODED_DATA))
 		status = unpack(file, block, err);
 	else if (magic != NULL || !has_no_cells(block))
 		status = rc_store_damaged(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);

@@ -5,10 +5,7 @@
  * Each leaf of it is written behind its data blocks, the levels above at the end of the file.
  * Upstream: HFileBlockIndex, NoOpIndexBlockEncoder.
  */
-#include "store.h"
-
-/* Offset and size of a block, before its key. */
-#define ENTRY_FIXED		12
+#include "hfile_format.h"
 
 /* What a root with levels below it ends with: where the middle key is. */
 #define MIDDLE_SIZE		16
@@ -49,7 +46,7 @@ parse_root(const rc_hfile *file, rc_part *part)
 rc_status
 rc_index_load(rc_hfile *file, rc_error *err)
 {
-	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.data_end}, "IDXROOT2", parse_root, &file->levels[0], err);
+	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.data_end}, MAGIC_ROOT_INDEX, parse_root, &file->levels[0], err);
 }
 
 /* Below the root: the number of entries, where each begins and the last ends, and the entries. */
@@ -71,7 +68,7 @@ parse_level(const rc_hfile *file, rc_part *part)
 static rc_status
 load_level(rc_hfile *file, uint64_t depth, const rc_index_entry *block, rc_error *err)
 {
-	return rc_hfile_part(file, block, depth + 1 == file->facts.nlevels ? "IDXLEAF2" : "IDXINTE2", parse_level, &file->levels[depth], err);
+	return rc_hfile_part(file, block, depth + 1 == file->facts.nlevels ? MAGIC_LEAF_INDEX : MAGIC_INNER_INDEX, parse_level, &file->levels[depth], err);
 }
 
 /* Goes down to the last leaf that an entry leads to, which ends where all its blocks do. */

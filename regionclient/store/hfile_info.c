@@ -6,25 +6,13 @@
  * data blocks there are is taken from the index.
  * Upstream: FixedFileTrailer, HFileInfo, HStoreFile.open, TimeRangeTracker; HFile.proto.
  */
-#include "store.h"
+#include "hfile_format.h"
 
 #include "regionclient/wire/field.h"
 
-#define TRAILER_MAGIC	"TRABLK\"$"
-
 /* HFile 2 has a shorter trailer and no tags.  Before its minor version 2, of HBase 0.96, the trailer is no message. */
 #define TRAILER_SIZE_2	212
-#define TRAILER_SIZE_3	4096
 #define LEAST_MINOR_2	2
-
-/* FileTrailerProto */
-#define TRAILER_INFO	1
-#define TRAILER_INDEX	2
-#define TRAILER_ENTRIES	5
-#define TRAILER_CELLS	7
-#define TRAILER_LEVELS	8
-#define TRAILER_CODEC	12
-#define TRAILER_KEY		13
 
 /* Bytes of a cell beside key and value: their lengths, and the shortest sequence number. */
 #define CELL_FIXED		9
@@ -44,7 +32,7 @@ value_of(rc_bytes pairs, const char *name)
 	rc_field	f;
 
 	for (rc_reader_init(&r, pairs); rc_field_next(&r, &f);)
-		if (rc_field_find_bytes(f.bytes, 1, &first) && rc_bytes_equal(first, rc_bytes_cstr(name)) && rc_field_find_bytes(f.bytes, 2, &second))
+		if (rc_field_find_bytes(f.bytes, PAIR_NAME, &first) && rc_bytes_equal(first, rc_bytes_cstr(name)) && rc_field_find_bytes(f.bytes, PAIR_VALUE, &second))
 			return second;
 	return rc_bytes_of(NULL, 0);
 }
@@ -94,9 +82,9 @@ parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 	bool		has_times;
 
 	rc_reader_init(&r, info->data);
-	r.failed |= !skip(&r, "PBUF");
+	r.failed |= !skip(&r, MAGIC_PROTOBUF);
 	pairs = rc_reader_delimited(&r);
-	if (r.failed || !rc_field_find_bytes(pairs, 1, &value))
+	if (r.failed || !rc_field_find_bytes(pairs, INFO_PAIR, &value))
 		return rc_store_damaged(err, file->path, "its file info is malformed");
 	value = value_of(pairs, "INDEX_BLOCK_ENCODING");
 	if (value.len > 0 && !rc_bytes_equal(value, rc_bytes_cstr("NONE")))
@@ -108,7 +96,7 @@ parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 	rc_key_row(value_of(pairs, "hfile.LASTKEY"), &file->facts.last_row);
 	/* HBase 2.0 wrote a message there; a tool may leave the range as it is before the first cell */
 	value = value_of(pairs, "TIMERANGE");
-	has_times = value.len == 16 && memcmp(value.data, "PBUF", 4) != 0 && (int64_t) rc_load_u64(value.data) <= (int64_t) rc_load_u64(value.data + 8) &&
+	has_times = value.len == 16 && memcmp(value.data, MAGIC_PROTOBUF, 4) != 0 && (int64_t) rc_load_u64(value.data) <= (int64_t) rc_load_u64(value.data + 8) &&
 		(int64_t) rc_load_u64(value.data) >= 0;
 	file->facts.oldest = has_times ? (int64_t) rc_load_u64(value.data) : 0;
 	file->facts.newest = has_times ? (int64_t) rc_load_u64(value.data + 8) : INT64_MAX;
@@ -136,7 +124,7 @@ read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 							major, file->scratch.data[len - 4]);
 	rc_reader_init(&r, rc_buf_bytes(&file->scratch));
 	rc_reader_bytes(&r, major == 2 ? len - TRAILER_SIZE_2 : 0);
-	r.failed |= !skip(&r, TRAILER_MAGIC);
+	r.failed |= !skip(&r, MAGIC_TRAILER);
 	*message = rc_reader_delimited(&r);
 	return (major == 2 || major == 3) && !r.failed ? RC_OK : rc_store_damaged(err, file->path, "it does not end as a store file does");
 }
@@ -169,7 +157,7 @@ parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
 static rc_status
 confirm_bloom_filter(rc_hfile *file, rc_error *err)
 {
-	static const char magic[] = "BLMFMET2";
+	static const char magic[] = MAGIC_BLOOM_META;
 
 	rc_buf_reset(&file->scratch);
 	if (file->facts.bloom_offset != 0 && rc_hfile_bytes(file, file->facts.bloom_offset, strlen(magic), &file->scratch, err) != RC_OK)
@@ -202,7 +190,7 @@ read_facts(rc_hfile *file, rc_error *err)
 {
 	rc_block	info = {.memory.host = file->snapshot->host};
 	uint64_t	offset = 0;
-	bool		good = parse_trailer(file, &offset, err) == RC_OK && rc_hfile_read(file, offset, "FILEINF2", &info, err) == RC_OK &&
+	bool		good = parse_trailer(file, &offset, err) == RC_OK && rc_hfile_read(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK &&
 		parse_info(file, &info, err) == RC_OK && confirm_bloom_filter(file, err) == RC_OK && copy_facts(file, err) == RC_OK;
 
 	rc_buf_free(&info.memory);

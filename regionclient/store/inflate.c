@@ -4,23 +4,15 @@
  *
  * Upstream: Compression.Algorithm, Hadoop's BlockCompressorStream.
  */
-#include "store.h"
+#include "hfile_format.h"
 
 #include <lz4.h>
 #include <snappy-c.h>
 #include <zlib.h>
 #include <zstd.h>
 
-enum
-{
-	CODEC_GZ = 1, CODEC_SNAPPY = 3, CODEC_LZ4 = 4, CODEC_ZSTD = 6
-};
-
 /* How a frame begins.  As the length of a stream's part it would be 683 MB. */
 #define ZSTD_FRAME		0x28B52FFD
-
-/* Added to zlib's bits of the window. */
-#define GZIP_HEADER		16
 
 const char *
 rc_inflate_lacks(uint64_t codec)

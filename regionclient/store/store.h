@@ -190,8 +190,6 @@ extern bool rc_snapshot_overlooks(rc_snapshot *snapshot, rc_status status);
 
 /* ----- inflate.c, decode.c: the bytes of a block; no I/O ----- */
 
-#define RC_CODEC_NONE	2
-
 /* The name of a compression that cannot be read; NULL: it can. */
 extern const char *rc_inflate_lacks(uint64_t codec);
 
