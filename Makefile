@@ -41,7 +41,7 @@ HTTP_OBJS = $(HTTP_RC_SRCS:.c=.o) regionclient/base/bytes.o regionclient/base/co
 HTTP_LIBS = -lcurl
 
 UNIT_SRCS = $(sort $(wildcard regionclient/tests/test_*.c))
-UNIT_PROGRAMS = $(addprefix regionclient/tests/,secure_check.c rc_cat.c rc_files.c rc_put.c liar.c phoenix_check.c status_of.c)
+UNIT_PROGRAMS = $(addprefix regionclient/tests/,secure_check.c rc_cat.c rc_files.c rc_hfile.c rc_put.c liar.c phoenix_check.c status_of.c)
 UNIT_HELPERS = $(filter-out $(UNIT_SRCS) $(UNIT_PROGRAMS), \
 		$(sort $(wildcard regionclient/tests/*.c)))
 

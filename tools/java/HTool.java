@@ -25,6 +25,8 @@ import org.apache.hadoop.hbase.client.ConnectionFactory;
  * HTool faults TABLE                    change regions and look at the cluster, commands on standard input
  * HTool rows                            read and change single rows, commands on standard input
  * HTool watch TABLE STEP PAUSE_MS       read without a break and log the times
+ * HTool check-hfile FILE...             run HBase's HFile tool with its row and family checks, see HFiles
+ * HTool compare-hfile FILE...           compare HFiles with the cells that they were written from
  * HTool exceptions                      the classes of exceptions that HBase calls final
  * </pre>
  *
@@ -54,7 +56,7 @@ public final class HTool {
     public static void main(String[] args) {
         System.setProperty("log4j.configuration", "htool-log4j.properties");
         if (args.length == 0) {
-            System.err.println("usage: HTool run|serve|people|avro|bench-load|bench-warm|bench-java|bench-phoenix|bench-write|bench-file|phoenix|faults|rows|watch|exceptions ...");
+            System.err.println("usage: HTool run|serve|people|avro|bench-load|bench-warm|bench-java|bench-phoenix|bench-write|bench-file|phoenix|faults|rows|watch|check-hfile|compare-hfile|exceptions ...");
             System.exit(2);
         }
         String[] rest = Arrays.copyOfRange(args, 1, args.length);
@@ -74,6 +76,8 @@ public final class HTool {
                 case "faults": Faults.main(rest); break;
                 case "rows": Rows.main(); break;
                 case "watch": Watch.main(rest); break;
+                case "check-hfile": HFiles.check(System.out, rest); break;
+                case "compare-hfile": HFiles.compare(rest); break;
                 case "exceptions": Exceptions.main(rest); break;
                 default: throw new IllegalArgumentException("unknown command: " + args[0]);
             }

@@ -49,6 +49,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * compactions TABLE on|off
  * bulk-file TABLE FAMILY PATH                              loads a copy of a store file
  * bulk      TABLE FAMILY [ROW QUALIFIER TS VALUE TAG]...   loads a file; a tag is its type and bytes, or empty
+ * check-hfile PATH...                              runs HBase's HFile tool with its checks; prints each path and its number of cells
  * drop-snapshot NAME                               nothing when it does not exist
  * peer      list | remove ID | disable ID | enable ID | add ID ZNODE TABLE   one that is added is disabled
  * peer      get ID NAME | set ID NAME VALUE        a setting of the peer
@@ -190,6 +191,7 @@ final class Script implements Closeable {
             case "bulk-file": snapshots.bulkFile(table(word), word[2], word[3]); break;
             case "bulk": snapshots.bulk(table(word), Escapes.bytes(word[2]), Arrays.copyOfRange(word, 3, word.length)); break;
             case "peer": Peers.command(connection.getAdmin(), word, out); break;
+            case "check-hfile": HFiles.check(out, Arrays.copyOfRange(word, 1, word.length)); break;
             case "sleep": Thread.sleep(Long.parseLong(word[1])); break;
             case "znode": znodes.write(word[1], Escapes.bytes(word[2])); break;
             case "drop-znode": znodes.drop(word[1]); break;

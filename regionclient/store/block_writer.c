@@ -1,0 +1,189 @@
+/*
+ * block_writer.c
+ *		Writes the blocks of an HFile: the header, the compressed contents and the checksums.
+ *
+ * The checksums are CRC32, which every release reads and zlib computes quickly.  zlib's state is in the host's memory;
+ * Snappy and LZ4 keep none between calls.
+ * Upstream: HFileBlock.Writer, ChecksumUtil, Hadoop's BlockCompressorStream.
+ */
+#include "hfile_output.h"
+
+#include <lz4.h>
+#include <snappy-c.h>
+#include <zlib.h>
+
+/* This is HFile.DEFAULT_BYTES_PER_CHECKSUM. */
+#define CHECKSUM_CHUNK	16384
+
+/* Hadoop's decompressors for Snappy and LZ4 have buffers of 256 kB, which must hold a chunk that compression has enlarged. */
+#define CODEC_CHUNK		(128 * 1024)
+
+/* BlockCompressorStream puts the plain and the compressed length before a chunk. */
+#define CHUNK_LENGTHS	8
+
+/* This is the default memLevel of zlib.h. */
+#define ZLIB_MEM_LEVEL	8
+
+static const char *const magics[RC_BLOCK_KINDS] = {
+	[RC_BLOCK_DATA] = MAGIC_DATA,
+	[RC_BLOCK_ENCODED_DATA] = MAGIC_ENCODED_DATA,
+	[RC_BLOCK_LEAF_INDEX] = MAGIC_LEAF_INDEX,
+	[RC_BLOCK_INNER_INDEX] = MAGIC_INNER_INDEX,
+	[RC_BLOCK_ROOT_INDEX] = MAGIC_ROOT_INDEX,
+	[RC_BLOCK_BLOOM_CHUNK] = MAGIC_BLOOM_CHUNK,
+	[RC_BLOCK_BLOOM_META] = MAGIC_BLOOM_META,
+	[RC_BLOCK_FILE_INFO] = MAGIC_FILE_INFO,
+};
+
+void
+rc_block_writer_init(rc_block_writer *blocks, const rc_host *host, int codec)
+{
+	*blocks = (rc_block_writer) {.codec = codec,.ready.host = host};
+	for (int kind = 0; kind < RC_BLOCK_KINDS; kind++)
+		blocks->previous[kind] = -1;
+}
+
+void
+rc_block_writer_free(rc_block_writer *blocks)
+{
+	const rc_host *host = blocks->ready.host;
+
+	if (blocks->deflater != NULL)
+		deflateEnd(blocks->deflater);
+	host->free(host->ctx, blocks->deflater);
+	rc_buf_free(&blocks->ready);
+}
+
+/* ----- compression ----- */
+
+static voidpf
+zlib_alloc(voidpf opaque, uInt items, uInt size)
+{
+	const rc_host *host = opaque;
+
+	return host->alloc(host->ctx, (size_t) items * size);
+}
+
+static void
+zlib_free(voidpf opaque, voidpf address)
+{
+	const rc_host *host = opaque;
+
+	host->free(host->ctx, address);
+}
+
+/* Returns NULL if memory is lacking. */
+static z_stream *
+create_deflater(const rc_host *host)
+{
+	z_stream   *z = host->alloc(host->ctx, sizeof(z_stream));
+
+	if (z == NULL)
+		return NULL;
+	*z = (z_stream) {.zalloc = zlib_alloc,.zfree = zlib_free,.opaque = (voidpf) host};
+	if (deflateInit2(z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + GZIP_HEADER, ZLIB_MEM_LEVEL, Z_DEFAULT_STRATEGY) == Z_OK)
+		return z;
+	host->free(host->ctx, z);
+	return NULL;
+}
+
+static bool
+put_gzip(rc_block_writer *blocks, rc_bytes plain)
+{
+	z_stream   *z;
+
+	if (blocks->deflater == NULL)
+		blocks->deflater = create_deflater(blocks->ready.host);
+	if ((z = blocks->deflater) == NULL || deflateReset(z) != Z_OK)
+		return false;
+	z->next_in = (Bytef *) plain.data;
+	z->avail_in = (uInt) plain.len;
+	z->avail_out = (uInt) deflateBound(z, plain.len);
+	if ((z->next_out = rc_buf_reserve(&blocks->ready, z->avail_out)) == NULL || deflate(z, Z_FINISH) != Z_STREAM_END)
+		return false;
+	blocks->ready.len += z->total_out;
+	return true;
+}
+
+static bool
+put_chunk(rc_block_writer *blocks, const char *plain, size_t len)
+{
+	size_t		size = blocks->codec == CODEC_LZ4 ? (size_t) LZ4_compressBound((int) len) : snappy_max_compressed_length(len);
+	uint8_t    *to = rc_buf_reserve(&blocks->ready, CHUNK_LENGTHS + size);
+
+	if (to == NULL)
+		return false;
+	if (blocks->codec == CODEC_LZ4)
+		size = (size_t) LZ4_compress_default(plain, (char *) to + CHUNK_LENGTHS, (int) len, (int) size);
+	else if (snappy_compress(plain, len, (char *) to + CHUNK_LENGTHS, &size) != SNAPPY_OK)
+		return false;
+	rc_store_u64(to, (uint64_t) len << 32 | size);
+	blocks->ready.len += CHUNK_LENGTHS + size;
+	return size > 0;
+}
+
+/* An empty stream consists of a plain length of 0. */
+static bool
+put_chunks(rc_block_writer *blocks, rc_bytes plain)
+{
+	if (plain.len == 0)
+		rc_buf_put_u32(&blocks->ready, 0);
+	for (size_t at = 0; at < plain.len; at += CODEC_CHUNK)
+		if (!put_chunk(blocks, (const char *) plain.data + at, plain.len - at < CODEC_CHUNK ? plain.len - at : CODEC_CHUNK))
+			return false;
+	return !blocks->ready.failed;
+}
+
+static bool
+put_contents(rc_block_writer *blocks, rc_bytes plain)
+{
+	if (blocks->codec == CODEC_GZ)
+		return put_gzip(blocks, plain);
+	if (blocks->codec != CODEC_NONE)
+		return put_chunks(blocks, plain);
+	rc_buf_put(&blocks->ready, plain.data, plain.len);
+	return !blocks->ready.failed;
+}
+
+/* ----- blocks ----- */
+
+/* Fills in the header of the block that begins at `start` of the ready bytes, and appends its checksums. */
+static bool
+seal(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t plain_size)
+{
+	size_t		checked = blocks->ready.len - start;
+	size_t		sums_size = (checked + CHECKSUM_CHUNK - 1) / CHECKSUM_CHUNK * sizeof(uint32_t);
+	uint8_t    *sum = rc_buf_reserve(&blocks->ready, sums_size);
+	uint8_t    *header = blocks->ready.data + start;
+
+	if (sum == NULL)
+		return false;
+	memcpy(header, magics[kind], MAGIC_SIZE);
+	rc_store_u32(header + AT_STORED_SIZE, (uint32_t) (checked - BLOCK_HEADER + sums_size));
+	rc_store_u32(header + AT_PLAIN_SIZE, (uint32_t) plain_size);
+	rc_store_u64(header + AT_PREVIOUS, (uint64_t) blocks->previous[kind]);
+	header[AT_CHECKSUM] = CHECKSUM_CRC32;
+	rc_store_u32(header + AT_CHUNK_SIZE, CHECKSUM_CHUNK);
+	rc_store_u32(header + AT_CHECKED_SIZE, (uint32_t) checked);
+	for (size_t at = 0; at < checked; at += CHECKSUM_CHUNK, sum += sizeof(uint32_t))
+		rc_store_u32(sum, (uint32_t) crc32(0, header + at, (uInt) (checked - at < CHECKSUM_CHUNK ? checked - at : CHECKSUM_CHUNK)));
+	blocks->ready.len += sums_size;
+	return true;
+}
+
+rc_block_extent
+rc_block_write(rc_block_writer *blocks, rc_block_kind kind, rc_buf *contents)
+{
+	static const uint8_t blank_header[BLOCK_HEADER];
+	rc_block_extent block = {.offset = blocks->offset};
+	size_t		start = blocks->ready.len;
+
+	rc_buf_put(&blocks->ready, blank_header, BLOCK_HEADER);
+	blocks->failed = blocks->failed || contents->failed || !put_contents(blocks, rc_buf_bytes(contents)) || !seal(blocks, kind, start, contents->len);
+	block.size = (uint32_t) (blocks->ready.len - start);
+	blocks->previous[kind] = (int64_t) block.offset;
+	blocks->offset += block.size;
+	blocks->plain_bytes += BLOCK_HEADER + contents->len;
+	rc_buf_reset(contents);
+	return block;
+}

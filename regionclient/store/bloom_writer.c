@@ -1,0 +1,119 @@
+/*
+ * bloom_writer.c
+ *		Writes the Bloom filter of an HFile, which has the type ROW.
+ *
+ * Upstream: CompoundBloomFilterWriter, BloomFilterChunk.
+ */
+#include "hfile_output.h"
+
+/*
+ * This is the default of io.storefile.bloom.block.size.  BloomFilterUtil derives the next two from it and from the default
+ * error rate of 1%.
+ */
+#define CHUNK_SIZE		(128 * 1024)
+#define CHUNK_ROWS		109306
+#define HASH_COUNT		7
+
+/* A smaller chunk would save little beside its header, and its hashes would often select the same bits. */
+#define LEAST_CHUNK_SIZE	64
+
+void
+rc_bloom_writer_init(rc_bloom_writer *bloom, const rc_host *host)
+{
+	*bloom = (rc_bloom_writer) {.bits.host = host,.first_row.host = host,.entries.host = host};
+}
+
+void
+rc_bloom_writer_free(rc_bloom_writer *bloom)
+{
+	rc_buf_free(&bloom->bits);
+	rc_buf_free(&bloom->first_row);
+	rc_buf_free(&bloom->entries);
+}
+
+bool
+rc_bloom_writer_is_full(const rc_bloom_writer *bloom)
+{
+	return bloom->chunk_rows == CHUNK_ROWS;
+}
+
+static bool
+begin_chunk(rc_bloom_writer *bloom, rc_bytes row)
+{
+	rc_buf_reset(&bloom->first_row);
+	rc_buf_put(&bloom->first_row, row.data, row.len);
+	if (bloom->first_row.failed || rc_buf_reserve(&bloom->bits, CHUNK_SIZE) == NULL)
+		return false;
+	memset(bloom->bits.data, 0, CHUNK_SIZE);
+	bloom->bits.len = CHUNK_SIZE;
+	return true;
+}
+
+void
+rc_bloom_writer_add(rc_bloom_writer *bloom, rc_block_writer *blocks, rc_bytes row)
+{
+	uint32_t	hash = rc_bloom_hash(row, 0);
+	uint32_t	step = rc_bloom_hash(row, hash);
+
+	if (bloom->chunk_rows == 0 && !begin_chunk(bloom, row))
+	{
+		blocks->failed = true;
+		return;
+	}
+	for (int i = 0; i < HASH_COUNT; i++, hash += step)
+	{
+		unsigned	bit = (unsigned) rc_bloom_bit(hash, CHUNK_SIZE);
+
+		bloom->bits.data[bit / 8] |= (uint8_t) (1 << bit % 8);
+	}
+	bloom->chunk_rows++;
+}
+
+/*
+ * Halves a chunk while it has room for twice its rows, and returns how many rows it can then hold.  A bit's number is a
+ * remainder by the size, so the upper half can be laid over the lower.
+ */
+static uint32_t
+fold_chunk(rc_buf *bits, uint32_t rows)
+{
+	uint32_t	capacity = CHUNK_ROWS;
+
+	for (; capacity / 2 >= rows && bits->len > LEAST_CHUNK_SIZE; capacity /= 2)
+	{
+		bits->len /= 2;
+		for (size_t i = 0; i < bits->len; i++)
+			bits->data[i] |= bits->data[bits->len + i];
+	}
+	return capacity;
+}
+
+void
+rc_bloom_write_chunk(rc_bloom_writer *bloom, rc_block_writer *blocks)
+{
+	bloom->capacity += fold_chunk(&bloom->bits, bloom->chunk_rows);
+	bloom->bytes += bloom->bits.len;
+	bloom->rows += bloom->chunk_rows;
+	bloom->nchunks++;
+	bloom->chunk_rows = 0;
+	rc_index_put_root_entry(&bloom->entries, rc_block_write(blocks, RC_BLOCK_BLOOM_CHUNK, &bloom->bits), rc_buf_bytes(&bloom->first_row));
+	blocks->failed |= bloom->entries.failed;
+}
+
+void
+rc_bloom_write_meta(rc_bloom_writer *bloom, rc_block_writer *blocks)
+{
+	rc_buf		meta = {.host = bloom->entries.host};
+
+	rc_buf_put_u32(&meta, BLOOM_VERSION);
+	rc_buf_put_u64(&meta, bloom->bytes);
+	rc_buf_put_u32(&meta, HASH_COUNT);
+	rc_buf_put_u32(&meta, HASH_MURMUR);
+	rc_buf_put_u64(&meta, bloom->rows);
+	rc_buf_put_u64(&meta, bloom->capacity);
+	rc_buf_put_u32(&meta, bloom->nchunks);
+	/* Rows are compared as bytes, so the name of the comparator is empty. */
+	rc_buf_put_u8(&meta, 0);
+	rc_buf_put(&meta, bloom->entries.data, bloom->entries.len);
+	rc_block_write(blocks, RC_BLOCK_BLOOM_META, &meta);
+	rc_buf_free(&meta);
+}

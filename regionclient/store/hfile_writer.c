@@ -1,0 +1,615 @@
+/*
+ * hfile_writer.c
+ *		Writes the cells of one column family as an HFile of version 3.
+ *
+ * The file has data blocks, among which lie leaf index blocks and Bloom chunks.  Then come the intermediate index blocks,
+ * the root index, an empty index of meta blocks, the file info, the index of the Bloom filter and the trailer.  Cells have
+ * neither tags nor sequence numbers: a bulk load gives all cells of a file one sequence number.
+ *
+ * A region server checks only the first and the last row of a file that it loads, so the order of the cells is checked here.
+ * Upstream: HFileWriterImpl, StoreFileWriter, HFileOutputFormat2, FastDiffDeltaEncoder, FixedFileTrailer.
+ */
+#include "hfile_output.h"
+
+#include <strings.h>
+
+#include "regionclient/wire/cells.h"
+#include "regionclient/wire/field.h"
+
+/* This is HConstants.DEFAULT_BLOCKSIZE. */
+#define DEFAULT_BLOCK_SIZE	65536
+
+/* A larger BLOCKSIZE is reduced to this, which bounds the writer's memory. */
+#define MOST_BLOCK_SIZE		(16 * 1024 * 1024)
+
+/* The sizes in a block's header are Java ints.  This leaves room for the cells before, and for compression that enlarges them. */
+#define MOST_CELL_SIZE		((size_t) 1 << 30)
+
+/* A key begins with the length of its row. */
+#define ROW_AT				2
+
+/* KeyValue.Type.Maximum sorts before all other types. */
+#define TYPE_MAXIMUM		255
+
+/* BufferedDataBlockEncoder: an encoded block begins with the number of its encoding and the plain size of its cells. */
+#define AT_CELLS_SIZE		2
+
+/* A cell in FAST_DIFF has at most so many bytes beside its key and value: the flags and three varints. */
+#define FAST_DIFF_HEAD		(1 + 3 * 5)
+
+/* FastDiffDeltaEncoder counts the bytes that two timestamps share in three bits. */
+#define MOST_SHARED_TIME	7
+
+/* FixedFileTrailer: a file ends with its minor version, which is HFileReaderImpl.MAX_MINOR_VERSION, and its major version. */
+#define FILE_VERSION		(3 << 24 | 3)
+
+/* FixedFileTrailer writes and accepts this name for the comparator of user tables in every release. */
+#define COMPARATOR			"org.apache.hadoop.hbase.KeyValue$KVComparator"
+
+/* Bytes.toBytes(boolean) */
+#define JAVA_TRUE			0xFF
+#define JAVA_FALSE			0x00
+
+struct rc_hfile_writer
+{
+	const rc_host *host;
+	int64_t		now;
+	size_t		block_size;
+	bool		encodes;
+	bool		has_bloom_filter;
+	bool		finished;
+	uint8_t		family[1 + MAX_FAMILY]; /* The name follows its length, as in a key. */
+
+	rc_block_writer blocks;
+	rc_index_writer index;
+	rc_bloom_writer bloom;
+
+	rc_buf		key;			/* This is the key of the cell that is being added. */
+	rc_buf		last_key;
+
+	/* These describe the current data block. */
+	rc_buf		block;
+	size_t		block_cells_size;	/* Its cells have this size without encoding; 0 means that it has none. */
+	rc_buf		index_key;
+	size_t		last_value_at;	/* FAST_DIFF: the value of the last cell lies here in the block. */
+	size_t		last_value_len;
+
+	/* The file info and the trailer need these. */
+	uint64_t	last_block_offset;
+	uint64_t	ncells;
+	uint64_t	key_bytes;
+	uint64_t	value_bytes;
+	uint64_t	family_markers;
+	uint64_t	oldest;
+	uint64_t	newest;
+	uint64_t	earliest_put;
+};
+
+/* ----- the family's settings ----- */
+
+/* Returns an empty value if the family lacks the attribute. */
+static rc_bytes
+attribute_of(const rc_family_desc *family, const char *name)
+{
+	for (size_t i = 0; i < family->nattributes; i++)
+		if (rc_bytes_equal(family->attributes[i].name, rc_bytes_cstr(name)))
+			return family->attributes[i].value;
+	return rc_bytes_of(NULL, 0);
+}
+
+static bool
+is_word(rc_bytes value, const char *word)
+{
+	return value.len == strlen(word) && strncasecmp((const char *) value.data, word, value.len) == 0;
+}
+
+static bool
+is_unset_or_none(rc_bytes value)
+{
+	return value.len == 0 || is_word(value, "NONE");
+}
+
+/* Every server reads GZ, so it stands in for the codecs that are lacking here, and for ZSTD, whose framing differs among servers. */
+static int
+codec_of(const rc_family_desc *family)
+{
+	rc_bytes	name = attribute_of(family, "COMPRESSION");
+
+	if (is_unset_or_none(name))
+		return CODEC_NONE;
+	if (is_word(name, "SNAPPY"))
+		return CODEC_SNAPPY;
+	return is_word(name, "LZ4") ? CODEC_LZ4 : CODEC_GZ;
+}
+
+static size_t
+block_size_of(const rc_family_desc *family)
+{
+	rc_bytes	digits = attribute_of(family, "BLOCKSIZE");
+	size_t		size = 0;
+
+	for (size_t i = 0; i < digits.len; i++)
+	{
+		if (digits.data[i] < '0' || digits.data[i] > '9')
+			return DEFAULT_BLOCK_SIZE;
+		size = size * 10 + (size_t) (digits.data[i] - '0');
+		if (size > MOST_BLOCK_SIZE)
+			return MOST_BLOCK_SIZE;
+	}
+	return size > 0 ? size : DEFAULT_BLOCK_SIZE;
+}
+
+rc_status
+rc_hfile_writer_open(const rc_host *host, const rc_family_desc *family, int64_t now, rc_hfile_writer **writer, rc_error *err)
+{
+	rc_buf		empty = {.host = host};
+	rc_hfile_writer *w;
+
+	*writer = NULL;
+	if (family->name.len == 0 || family->name.len > MAX_FAMILY)
+		return rc_error_set(err, RC_INVALID, "the name of a column family must have 1 to %d bytes", MAX_FAMILY);
+	if ((w = host->alloc(host->ctx, sizeof(rc_hfile_writer))) == NULL)
+		return rc_store_no_memory(err);
+	*w = (rc_hfile_writer) {.host = host,.now = now,.key = empty,.last_key = empty,.block = empty,.index_key = empty};
+	w->block_size = block_size_of(family);
+	w->encodes = !is_unset_or_none(attribute_of(family, "DATA_BLOCK_ENCODING"));
+	w->has_bloom_filter = !is_word(attribute_of(family, "BLOOMFILTER"), "NONE");
+	w->oldest = w->earliest_put = INT64_MAX;
+	w->family[0] = (uint8_t) family->name.len;
+	memcpy(w->family + 1, family->name.data, family->name.len);
+	rc_block_writer_init(&w->blocks, host, codec_of(family));
+	rc_index_writer_init(&w->index, host);
+	rc_bloom_writer_init(&w->bloom, host);
+	*writer = w;
+	return RC_OK;
+}
+
+void
+rc_hfile_writer_close(rc_hfile_writer *writer)
+{
+	if (writer == NULL)
+		return;
+	rc_block_writer_free(&writer->blocks);
+	rc_index_writer_free(&writer->index);
+	rc_bloom_writer_free(&writer->bloom);
+	rc_buf_free(&writer->key);
+	rc_buf_free(&writer->last_key);
+	rc_buf_free(&writer->block);
+	rc_buf_free(&writer->index_key);
+	writer->host->free(writer->host->ctx, writer);
+}
+
+/* ----- keys ----- */
+
+static inline uint8_t *
+copy_bytes(uint8_t *to, const uint8_t *from, size_t len)
+{
+	if (len > 0)
+		memcpy(to, from, len);
+	return to + len;
+}
+
+static inline size_t
+shared_prefix(const uint8_t *a, const uint8_t *b, size_t limit)
+{
+	size_t		n = 0;
+
+	while (n + sizeof(uint64_t) <= limit && memcmp(a + n, b + n, sizeof(uint64_t)) == 0)
+		n += sizeof(uint64_t);
+	while (n < limit && a[n] == b[n])
+		n++;
+	return n;
+}
+
+static inline size_t
+smaller(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
+static inline size_t
+family_size(const rc_hfile_writer *writer)
+{
+	return 1 + (size_t) writer->family[0];
+}
+
+static inline rc_bytes
+row_of(const rc_buf *key)
+{
+	return rc_bytes_of(key->data + ROW_AT, rc_load_u16(key->data));
+}
+
+static inline uint64_t
+timestamp_of(const rc_buf *key)
+{
+	return rc_load_u64(key->data + key->len - KEY_TAIL);
+}
+
+static bool
+make_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
+{
+	size_t		len = ROW_AT + row.len + family_size(writer) + cell->qualifier.len + KEY_TAIL;
+	uint8_t    *to;
+
+	writer->key.len = 0;
+	if ((to = rc_buf_reserve(&writer->key, len)) == NULL)
+		return false;
+	rc_store_u16(to, (uint16_t) row.len);
+	to = copy_bytes(to + ROW_AT, row.data, row.len);
+	to = copy_bytes(to, writer->family, family_size(writer));
+	to = copy_bytes(to, cell->qualifier.data, cell->qualifier.len);
+	rc_store_u64(to, cell->timestamp);
+	to[KEY_TAIL - 1] = cell->type;
+	writer->key.len = len;
+	return true;
+}
+
+/* Returns whether a cell of the last row comes after the last cell.  Timestamps and types descend. */
+static bool
+follows_in_row(const rc_hfile_writer *writer, const rc_cell *cell)
+{
+	const rc_buf *last = &writer->last_key;
+	size_t		at = ROW_AT + row_of(last).len + family_size(writer);
+	int			order = rc_bytes_compare(cell->qualifier, rc_bytes_of(last->data + at, last->len - KEY_TAIL - at));
+
+	if (order != 0)
+		return order > 0;
+	if (cell->timestamp != timestamp_of(last))
+		return cell->timestamp < timestamp_of(last);
+	return cell->type < last->data[last->len - 1];
+}
+
+/* ----- data blocks ----- */
+
+/*
+ * Makes the key under which the index lists a block.  If the block begins a row, that is the first possible key of the
+ * shortest row that separates it from the block before, so that a Get of the row does not read that block.  The first
+ * block has its own key, which HBase takes for the first key of the file.
+ */
+static void
+make_index_key(rc_hfile_writer *writer, bool begins_row)
+{
+	rc_buf	   *out = &writer->index_key;
+
+	rc_buf_reset(out);
+	if (begins_row && writer->ncells > 0)
+	{
+		rc_bytes	row = row_of(&writer->key);
+		rc_bytes	last = row_of(&writer->last_key);
+		size_t		len = shared_prefix(row.data, last.data, smaller(row.len, last.len)) + 1;
+
+		rc_buf_put_u16(out, (uint16_t) len);
+		rc_buf_put(out, row.data, len);
+		rc_buf_put_u8(out, 0);
+		rc_buf_put_u64(out, INT64_MAX);
+		rc_buf_put_u8(out, TYPE_MAXIMUM);
+	}
+	else
+		rc_buf_put(out, writer->key.data, writer->key.len);
+	writer->blocks.failed |= out->failed;
+}
+
+static void
+begin_block(rc_hfile_writer *writer, bool begins_row)
+{
+	make_index_key(writer, begins_row);
+	if (writer->encodes)
+	{
+		rc_buf_put_u16(&writer->block, FAST_DIFF);
+		rc_buf_put_u32(&writer->block, 0);
+	}
+}
+
+static void
+end_block(rc_hfile_writer *writer)
+{
+	rc_block_extent block;
+
+	if (writer->encodes)
+		rc_store_u32(writer->block.data + AT_CELLS_SIZE, (uint32_t) writer->block_cells_size);
+	block = rc_block_write(&writer->blocks, writer->encodes ? RC_BLOCK_ENCODED_DATA : RC_BLOCK_DATA, &writer->block);
+	rc_index_writer_add(&writer->index, &writer->blocks, block, rc_buf_bytes(&writer->index_key));
+	writer->last_block_offset = block.offset;
+	writer->block_cells_size = 0;
+}
+
+static inline uint8_t *
+store_varint(uint8_t *to, size_t value)
+{
+	for (; value >= 0x80; value >>= 7)
+		*to++ = (uint8_t) (value | 0x80);
+	*to = (uint8_t) value;
+	return to + 1;
+}
+
+/* The functions that store a cell take the end of the block in `to`, and return its new end.  The key is the current one. */
+static uint8_t *
+store_plain(const rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
+{
+	rc_store_u64(to, (uint64_t) writer->key.len << 32 | value.len);
+	to = copy_bytes(to + RC_CELL_HEAD, writer->key.data, writer->key.len);
+	return copy_bytes(to, value.data, value.len);
+}
+
+static uint8_t *
+store_encoded_value(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
+{
+	writer->last_value_at = (size_t) (to - writer->block.data);
+	writer->last_value_len = value.len;
+	return copy_bytes(to, value.data, value.len);
+}
+
+/* The first cell of an encoded block has no flags and shares no prefix. */
+static uint8_t *
+store_first_encoded(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
+{
+	*to++ = 0;
+	to = store_varint(to, writer->key.len);
+	to = store_varint(to, value.len);
+	to = store_varint(to, 0);
+	return store_encoded_value(writer, copy_bytes(to, writer->key.data, writer->key.len), value);
+}
+
+/* Stores the row and the qualifier behind the prefix that they share with the last key.  The family is never repeated. */
+static uint8_t *
+store_names(const rc_hfile_writer *writer, uint8_t *to)
+{
+	const rc_buf *key = &writer->key;
+	size_t		row_end = ROW_AT + row_of(key).len;
+	size_t		at = shared_prefix(key->data, writer->last_key.data, smaller(key->len, writer->last_key.len) - KEY_TAIL);
+
+	to = store_varint(to, at);
+	if (at < row_end)
+	{
+		to = copy_bytes(to, key->data + at, row_end - at);
+		at = row_end + family_size(writer);
+	}
+	return copy_bytes(to, key->data + at, key->len - KEY_TAIL - at);
+}
+
+/* Stores a later cell of an encoded block as its difference from the last one. */
+static uint8_t *
+store_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
+{
+	const uint8_t *tail = writer->key.data + writer->key.len - KEY_TAIL;
+	const uint8_t *last_tail = writer->last_key.data + writer->last_key.len - KEY_TAIL;
+	size_t		shared_time = shared_prefix(tail, last_tail, MOST_SHARED_TIME);
+	bool		same_value = rc_bytes_equal(value, rc_bytes_of(writer->block.data + writer->last_value_at, writer->last_value_len));
+	int			same = (writer->key.len == writer->last_key.len ? SAME_KEY_LENGTH : 0) |
+		(value.len == writer->last_value_len ? SAME_VALUE_LENGTH : 0) | (tail[KEY_TAIL - 1] == last_tail[KEY_TAIL - 1] ? SAME_TYPE : 0);
+
+	*to++ = (uint8_t) ((size_t) same << FAST_FLAG_SHIFT | (same_value ? FAST_SAME_VALUE : 0) | shared_time);
+	if (!(same & SAME_KEY_LENGTH))
+		to = store_varint(to, writer->key.len);
+	if (!(same & SAME_VALUE_LENGTH))
+		to = store_varint(to, value.len);
+	to = store_names(writer, to);
+	to = copy_bytes(to, tail + shared_time, (same & SAME_TYPE ? KEY_TAIL - 1 : KEY_TAIL) - shared_time);
+	return same_value ? to : store_encoded_value(writer, to, value);
+}
+
+static bool
+put_cell(rc_hfile_writer *writer, rc_bytes value)
+{
+	uint8_t    *to = rc_buf_reserve(&writer->block, FAST_DIFF_HEAD + writer->key.len + value.len);
+
+	if (to == NULL)
+		return false;
+	if (!writer->encodes)
+		to = store_plain(writer, to, value);
+	else if (writer->block_cells_size == 0)
+		to = store_first_encoded(writer, to, value);
+	else
+		to = store_difference(writer, to, value);
+	writer->block.len = (size_t) (to - writer->block.data);
+	writer->block_cells_size += RC_CELL_HEAD + writer->key.len + value.len;
+	return true;
+}
+
+/* ----- cells ----- */
+
+static rc_status
+check_writer(const rc_hfile_writer *writer, rc_error *err)
+{
+	if (writer->blocks.failed)
+		return rc_store_no_memory(err);
+	return writer->finished ? rc_error_set(err, RC_INVALID, "the HFile is already finished") : RC_OK;
+}
+
+/* Long.MAX_VALUE asks a server for its own time, but a bulk load would keep it. */
+static rc_status
+check_cell(rc_bytes row, const rc_cell *cell, rc_error *err)
+{
+	if (row.len == 0 || row.len > MAX_ROW)
+		return rc_error_set(err, RC_INVALID, "a row key must have 1 to %d bytes", MAX_ROW);
+	if (cell->timestamp >= INT64_MAX)
+		return rc_error_set(err, RC_INVALID, "the timestamp of a cell is out of range");
+	if (!rc_cell_type_fits(cell->type, true))
+		return rc_error_set(err, RC_INVALID, "a cell of type %d is neither a Put nor a delete marker", cell->type);
+	if (cell->qualifier.len > MOST_CELL_SIZE || cell->value.len > MOST_CELL_SIZE - cell->qualifier.len)
+		return rc_error_set(err, RC_TOO_LARGE, "a cell of an HFile can have at most %zu bytes", MOST_CELL_SIZE);
+	return RC_OK;
+}
+
+/* A marker for a column or family hides all older cells, so TimeRangeTracker extends the file's time range to 0. */
+static void
+count_cell(rc_hfile_writer *writer, const rc_cell *cell)
+{
+	uint64_t	affects_from = cell->type == RC_CELL_DELETE_COLUMN || cell->type == RC_CELL_DELETE_FAMILY ? 0 : cell->timestamp;
+
+	writer->ncells++;
+	writer->key_bytes += writer->key.len;
+	writer->value_bytes += cell->value.len;
+	writer->family_markers += cell->type == RC_CELL_DELETE_FAMILY || cell->type == RC_CELL_DELETE_FAMILY_VERSION;
+	if (affects_from < writer->oldest)
+		writer->oldest = affects_from;
+	if (cell->timestamp > writer->newest)
+		writer->newest = cell->timestamp;
+	if (cell->type == RC_CELL_PUT && cell->timestamp < writer->earliest_put)
+		writer->earliest_put = cell->timestamp;
+}
+
+/* A full Bloom chunk ends the data block too, since it must follow the blocks that have its rows. */
+static bool
+append_cell(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, bool begins_row)
+{
+	bool		enters_filter = begins_row && writer->has_bloom_filter;
+	bool		ends_chunk = enters_filter && rc_bloom_writer_is_full(&writer->bloom);
+	rc_buf		spare = writer->last_key;
+
+	if (!make_key(writer, row, cell))
+		return false;
+	if (ends_chunk || writer->block_cells_size >= writer->block_size)
+		end_block(writer);
+	if (ends_chunk)
+		rc_bloom_write_chunk(&writer->bloom, &writer->blocks);
+	if (enters_filter)
+		rc_bloom_writer_add(&writer->bloom, &writer->blocks, row);
+	if (writer->block_cells_size == 0)
+		begin_block(writer, begins_row);
+	if (!put_cell(writer, cell->value))
+		return false;
+	count_cell(writer, cell);
+	writer->last_key = writer->key;
+	writer->key = spare;
+	return true;
+}
+
+rc_status
+rc_hfile_writer_add(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, rc_error *err)
+{
+	rc_status	status = check_writer(writer, err);
+	int			order;
+
+	if (status != RC_OK || (status = check_cell(row, cell, err)) != RC_OK)
+		return status;
+	order = writer->ncells > 0 ? rc_bytes_compare(row, row_of(&writer->last_key)) : 1;
+	if (order < 0 || (order == 0 && !follows_in_row(writer, cell)))
+		return rc_error_set(err, RC_INVALID, "a cell of an HFile does not sort after the one before it");
+	if (!append_cell(writer, row, cell, order > 0))
+		writer->blocks.failed = true;
+	return writer->blocks.failed ? rc_store_no_memory(err) : RC_OK;
+}
+
+rc_bytes
+rc_hfile_writer_take(rc_hfile_writer *writer)
+{
+	rc_bytes	ready = rc_bytes_of(writer->blocks.ready.data, writer->blocks.failed ? 0 : writer->blocks.ready.len);
+
+	writer->blocks.ready.len = 0;
+	return ready;
+}
+
+/* ----- the end of the file ----- */
+
+static void
+put_pair(rc_buf *out, const char *name, rc_bytes value)
+{
+	size_t		pair = rc_field_begin(out, INFO_PAIR);
+
+	rc_field_put_bytes(out, PAIR_NAME, rc_bytes_cstr(name));
+	rc_field_put_bytes(out, PAIR_VALUE, value);
+	rc_field_end(out, pair);
+}
+
+/* The size is that of the Java type, in bytes. */
+static void
+put_number(rc_buf *out, const char *name, uint64_t number, size_t size)
+{
+	uint8_t		bytes[sizeof(uint64_t)];
+
+	rc_store_u64(bytes, number);
+	put_pair(out, name, rc_bytes_of(bytes + sizeof(bytes) - size, size));
+}
+
+/* The names are those of HStoreFile, HFileInfo and HFileDataBlockEncoder. */
+static void
+put_file_info(const rc_hfile_writer *writer, rc_buf *out)
+{
+	uint8_t		time_range[2 * sizeof(int64_t)];
+	size_t		message;
+
+	rc_store_u64(time_range, writer->oldest);
+	rc_store_u64(time_range + sizeof(int64_t), writer->newest);
+	rc_buf_put(out, MAGIC_PROTOBUF, strlen(MAGIC_PROTOBUF));
+	message = out->len;
+	if (writer->has_bloom_filter)
+	{
+		put_pair(out, "BLOOM_FILTER_TYPE", rc_bytes_cstr("ROW"));
+		put_pair(out, "LAST_BLOOM_KEY", row_of(&writer->last_key));
+	}
+	if (writer->encodes)
+		put_pair(out, "DATA_BLOCK_ENCODING", rc_bytes_cstr("FAST_DIFF"));
+	put_pair(out, "BULKLOAD_SOURCE_TASK", rc_bytes_cstr("regionclient"));
+	put_number(out, "BULKLOAD_TIMESTAMP", (uint64_t) writer->now, sizeof(int64_t));
+	put_number(out, "DELETE_FAMILY_COUNT", writer->family_markers, sizeof(int64_t));
+	put_number(out, "EARLIEST_PUT_TS", writer->earliest_put, sizeof(int64_t));
+	put_number(out, "EXCLUDE_FROM_MINOR_COMPACTION", JAVA_FALSE, 1);
+	put_number(out, "MAJOR_COMPACTION_KEY", JAVA_TRUE, 1);
+	put_pair(out, "TIMERANGE", rc_bytes_of(time_range, sizeof(time_range)));
+	put_number(out, "hfile.AVG_KEY_LEN", writer->key_bytes / writer->ncells, sizeof(int32_t));
+	put_number(out, "hfile.AVG_VALUE_LEN", writer->value_bytes / writer->ncells, sizeof(int32_t));
+	put_number(out, "hfile.CREATE_TIME_TS", (uint64_t) writer->now, sizeof(int64_t));
+	put_pair(out, "hfile.LASTKEY", rc_buf_bytes(&writer->last_key));
+	rc_field_end(out, message);
+}
+
+static void
+write_trailer(rc_hfile_writer *writer, uint64_t info_offset)
+{
+	rc_buf	   *out = &writer->blocks.ready;
+	uint8_t    *trailer = rc_buf_reserve(out, TRAILER_SIZE_3);
+	size_t		end = out->len + TRAILER_SIZE_3;
+	size_t		message = out->len + MAGIC_SIZE;
+
+	if (trailer == NULL)
+	{
+		writer->blocks.failed = true;
+		return;
+	}
+	rc_buf_put(out, MAGIC_TRAILER, MAGIC_SIZE);
+	rc_field_put_varint(out, TRAILER_INFO, info_offset);
+	rc_field_put_varint(out, TRAILER_INDEX, writer->index.root_offset);
+	rc_field_put_varint(out, TRAILER_INDEX_BYTES, writer->index.plain_bytes);
+	rc_field_put_varint(out, TRAILER_PLAIN_BYTES, writer->blocks.plain_bytes + TRAILER_SIZE_3);
+	rc_field_put_varint(out, TRAILER_ENTRIES, writer->index.nroot_entries);
+	rc_field_put_varint(out, TRAILER_META_BLOCKS, 0);
+	rc_field_put_varint(out, TRAILER_CELLS, writer->ncells);
+	rc_field_put_varint(out, TRAILER_LEVELS, writer->index.nlevels);
+	rc_field_put_varint(out, TRAILER_FIRST_BLOCK, 0);
+	rc_field_put_varint(out, TRAILER_LAST_BLOCK, writer->last_block_offset);
+	rc_field_put_bytes(out, TRAILER_COMPARATOR, rc_bytes_cstr(COMPARATOR));
+	rc_field_put_varint(out, TRAILER_CODEC, (uint64_t) writer->blocks.codec);
+	rc_field_end(out, message);
+	memset(out->data + out->len, 0, end - out->len);
+	rc_store_u32(out->data + end - sizeof(uint32_t), FILE_VERSION);
+	out->len = end;
+}
+
+rc_status
+rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err)
+{
+	rc_block_writer *blocks = &writer->blocks;
+	rc_status	status = check_writer(writer, err);
+	rc_block_extent info;
+
+	if (status != RC_OK)
+		return status;
+	if (writer->ncells == 0)
+		return rc_error_set(err, RC_INVALID, "an HFile must have a cell");
+	writer->finished = true;
+	end_block(writer);
+	if (writer->has_bloom_filter)
+		rc_bloom_write_chunk(&writer->bloom, blocks);
+	if (blocks->failed)
+		return rc_store_no_memory(err);
+	rc_index_writer_finish(&writer->index, blocks);
+	/* The buffer of the data blocks is empty now, as the index of the meta blocks is. */
+	rc_block_write(blocks, RC_BLOCK_ROOT_INDEX, &writer->block);
+	put_file_info(writer, &writer->block);
+	info = rc_block_write(blocks, RC_BLOCK_FILE_INFO, &writer->block);
+	if (writer->has_bloom_filter)
+		rc_bloom_write_meta(&writer->bloom, blocks);
+	write_trailer(writer, info.offset);
+	return blocks->failed ? rc_store_no_memory(err) : RC_OK;
+}

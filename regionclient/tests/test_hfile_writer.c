@@ -1,0 +1,324 @@
+/*
+ * test_hfile_writer.c
+ *		The reader of snapshots finds in a written HFile the cells that it was given; and what HBase could not read is refused.
+ *
+ * t/regionclient/written_hfiles.pl has HBase's own classes read such files.
+ */
+#include "golden.h"
+#include "tap.h"
+
+#include "regionclient/store/hfile_format.h"
+#include "regionclient/wire/cells.h"
+
+#define NOW				1700000000000
+#define CELLS_PER_ROW	3
+#define LONGEST_VALUE	300000
+
+/* The reader looks for the file "h" of table "t", region "r" and family "f" here. */
+#define FILE_PATH		"/data/default/t/r/f/h"
+
+/* This describes a file.  Its cells follow from their numbers. */
+typedef struct form
+{
+	const char *compression;
+	const char *encoding;
+	const char *block_size;
+	const char *bloom_filter;
+	size_t		rows;
+	size_t		row_len;		/* A row has at least four bytes. */
+	size_t		value_len;		/* Values have up to so many bytes. */
+} form;
+
+static char root[] = "/tmp/test_hfile_writer_XXXXXX";
+static char path[sizeof(root) + sizeof(FILE_PATH)];
+static uint8_t noise[LONGEST_VALUE + CELLS_PER_ROW];
+static rc_error err;
+static size_t largest_buffer;
+static void *(*test_realloc) (void *ctx, void *block, size_t size);
+
+/* ----- writing ----- */
+
+/* Rows differ only in their last bytes.  A row has a marker, a Put of the same time, and another column.  The cell is valid until the next call. */
+static rc_cell
+cell_of(const form *f, size_t n)
+{
+	static uint8_t row[MAX_ROW];
+	size_t		number = n / CELLS_PER_ROW;
+	size_t		place = n % CELLS_PER_ROW;
+	rc_cell		cell = {.row = {row, f->row_len},.timestamp = NOW + number % 5 * 1000 + place / 2};
+
+	memset(row, 0xFE, f->row_len);
+	rc_store_u32(row + f->row_len - 4, (uint32_t) (number * 131));
+	cell.qualifier = rc_bytes_of("\x80qualifier", place < 2 ? number % 3 : 3 + number % 7);
+	cell.type = place == 0 ? RC_CELL_DELETE : RC_CELL_PUT;
+	cell.value = rc_bytes_of(noise + number % 2 * place, place == 0 ? 0 : f->value_len / (1 + number % 4));
+	return cell;
+}
+
+static rc_status
+open_writer(const form *f, rc_hfile_writer **writer)
+{
+	rc_attribute attributes[] = {
+		{rc_bytes_cstr("COMPRESSION"), rc_bytes_cstr(f->compression)},
+		{rc_bytes_cstr("DATA_BLOCK_ENCODING"), rc_bytes_cstr(f->encoding)},
+		{rc_bytes_cstr("BLOCKSIZE"), rc_bytes_cstr(f->block_size)},
+		{rc_bytes_cstr("BLOOMFILTER"), rc_bytes_cstr(f->bloom_filter)},
+	};
+	rc_family_desc family = {.name = rc_bytes_cstr("f"),.attributes = attributes,.nattributes = sizeof(attributes) / sizeof(attributes[0])};
+
+	return rc_hfile_writer_open(&test_host, &family, NOW, writer, &err);
+}
+
+static void
+drain(rc_hfile_writer *writer, rc_buf *out)
+{
+	rc_bytes	ready = rc_hfile_writer_take(writer);
+
+	rc_buf_put(out, ready.data, ready.len);
+}
+
+/* The bytes are taken after so many cells each. */
+static rc_status
+write_cells(const form *f, size_t take_every, rc_buf *out)
+{
+	rc_hfile_writer *writer;
+	rc_status	status = open_writer(f, &writer);
+
+	rc_buf_reset(out);
+	for (size_t n = 0; status == RC_OK && n < f->rows * CELLS_PER_ROW; n++)
+	{
+		rc_cell		cell = cell_of(f, n);
+
+		status = rc_hfile_writer_add(writer, cell.row, &cell, &err);
+		if (n % take_every == 0)
+			drain(writer, out);
+	}
+	if (status == RC_OK && (status = rc_hfile_writer_finish(writer, &err)) == RC_OK)
+		drain(writer, out);
+	rc_hfile_writer_close(writer);
+	return status;
+}
+
+static void
+save(const rc_buf *bytes)
+{
+	FILE	   *file = fopen(path, "wb");
+
+	if (file == NULL || fwrite(bytes->data, 1, bytes->len, file) != bytes->len || fclose(file) != 0)
+		bail_out("cannot write %s", path);
+}
+
+/* ----- reading ----- */
+
+static bool
+has_row(const rc_hfile *file, const form *f, size_t number)
+{
+	if (RC_COUNT(file->cells, rc_cell) != CELLS_PER_ROW)
+		return false;
+	for (size_t i = 0; i < CELLS_PER_ROW; i++)
+	{
+		const rc_cell *found = &RC_ITEMS(file->cells, rc_cell)[i];
+		rc_cell		right = cell_of(f, number * CELLS_PER_ROW + i);
+
+		if (!rc_bytes_equal(found->row, right.row) || !rc_bytes_equal(found->family, rc_bytes_cstr("f")) ||
+			!rc_bytes_equal(found->qualifier, right.qualifier) || !rc_bytes_equal(found->value, right.value) ||
+			found->timestamp != right.timestamp || found->type != right.type)
+			return false;
+	}
+	return true;
+}
+
+/* Seeks a row, and compares so many rows from there on.  Each must pass the Bloom filter. */
+static bool
+has_rows(rc_hfile *file, const form *f, size_t first, size_t count)
+{
+	rc_range	range = {.start = cell_of(f, first * CELLS_PER_ROW).row,.start_inclusive = true};
+	bool		good = rc_cursor_aim(file, &range, false, true, &err) == RC_OK && rc_cursor_seek(file, &range, &err) == RC_OK;
+	bool		may_have;
+
+	for (size_t number = first; good && number < first + count; number++)
+		good = file->key.len > 0 && rc_bloom_test(file, file->key, &may_have, &err) == RC_OK && may_have &&
+			rc_cursor_take(file, &err) == RC_OK && has_row(file, f, number);
+	return good && (file->key.len == 0) == (first + count == f->rows);
+}
+
+/* Returns whether the saved file has just the cells of the form. */
+static bool
+read_back(const form *f, rc_hfile_facts *facts)
+{
+	char		url[sizeof("file://") + sizeof(root)];
+	rc_family_desc family = {.name = rc_bytes_cstr("f"),.max_versions = 1,.ttl = RC_TTL_FOREVER};
+	rc_storefile listed = {.family = &family,.region = rc_bytes_cstr("r"),.name = rc_bytes_cstr("h")};
+	rc_snapshot_config config = {.name = "s",.uses_bloom_filters = true};
+	rc_read		read = {.time_to = INT64_MAX,.max_versions = RC_ALL_VERSIONS,.raw = true};
+	rc_scanner_stats stats = {0};
+	rc_coverage coverage = {0};
+	rc_snapshot *snapshot;
+	rc_selection *selection;
+	rc_hfile   *file = NULL;
+	bool		good;
+
+	snprintf(url, sizeof(url), "file://%s", root);
+	if (rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = url}}, &config.storage, &err) != RC_OK)
+		bail_out("%s", err.message);
+	snapshot = rc_snapshot_create(&rc_host_standalone, &config, 1 << 24);
+	snapshot->manifest = rc_manifest_create(rc_store_cache_of(config.storage), "s");
+	snapshot->manifest->info = (rc_snapshot_info) {.table = rc_bytes_cstr("t"),.nregions = 1};
+	snapshot->manifest->desc = &(rc_table_desc) {.families = &family,.nfamilies = 1};
+	rc_buf_put(&snapshot->manifest->files, &listed, sizeof(listed));
+	rc_buf_put(&snapshot->manifest->regions, &(rc_storeregion) {.nfiles = 1}, sizeof(rc_storeregion));
+	if (rc_selection_make(snapshot, &read, &selection, &err) != RC_OK)
+		bail_out("%s", err.message);
+	good = rc_selection_files(selection, 0, &stats, &file, &coverage, &err) == RC_OK && file != NULL && has_rows(file, f, 0, f->rows);
+	for (size_t number = 0; good && number < f->rows; number += 1 + f->rows / 40)
+		good = has_rows(file, f, number, 1);
+	*facts = good ? file->facts : (rc_hfile_facts) {0};
+	rc_selection_give_back(&file);
+	free(selection);
+	snapshot->manifest->desc = NULL;
+	rc_snapshot_free(snapshot);
+	rc_client_close(config.storage);
+	return good;
+}
+
+static bool
+round_trip(const form *f, rc_hfile_facts *facts)
+{
+	rc_buf		bytes = {.host = &rc_host_standalone};
+	bool		written = write_cells(f, 1, &bytes) == RC_OK;
+
+	save(&bytes);
+	rc_buf_free(&bytes);
+	return written && read_back(f, facts) && facts->ncells == f->rows * CELLS_PER_ROW;
+}
+
+/* ----- tests ----- */
+
+static void
+test_forms(void)
+{
+	static const struct
+	{
+		const char *name;
+		uint64_t	codec;
+	}			codecs[] = {{"NONE", CODEC_NONE}, {"GZ", CODEC_GZ}, {"snappy", CODEC_SNAPPY}, {"LZ4", CODEC_LZ4}, {"ZSTD", CODEC_GZ}, {"LZO", CODEC_GZ}};
+	rc_hfile_facts facts;
+
+	for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)
+	{
+		const char *name = codecs[i].name;
+
+		ok(round_trip(&(form) {name, "NONE", "700", "ROW", 200, 7, 40}, &facts) && facts.codec == codecs[i].codec, "%s: plain cells are read back", name);
+		ok(round_trip(&(form) {name, "DIFF", "700", "ROW", 200, 7, 200}, &facts), "... and encoded ones");
+		ok(round_trip(&(form) {name, "FAST_DIFF", "", "ROW", 1, 4, LONGEST_VALUE}, &facts), "... and values of several chunks");
+	}
+	ok(round_trip(&(form) {"", "", "many", "NONE", 9, 5, 9}, &facts) && facts.bloom_offset == 0 && facts.nlevels == 1, "a family may have no Bloom filter");
+	ok(facts.oldest == NOW && facts.newest == NOW + 4001 && facts.written_for_bulk == NOW, "the file info has the time range and the time of writing");
+	ok(round_trip(&(form) {"", "", "1", "", 2000, 6, 1}, &facts) && facts.nlevels == 2 && facts.bloom_offset != 0, "many blocks get leaf index blocks");
+	ok(round_trip(&(form) {"LZ4", "PREFIX", "1", "", 40, MAX_ROW, 1}, &facts) && facts.nlevels == 3, "the longest rows get intermediate index blocks");
+	ok(round_trip(&(form) {"", "", "99999999999999999999", "", 110000, 5, 0}, &facts), "a Bloom filter of two chunks passes every row");
+}
+
+static rc_status
+add(rc_hfile_writer *writer, const char *row, const char *qualifier, uint64_t timestamp, uint8_t type)
+{
+	return rc_hfile_writer_add(writer, rc_bytes_cstr(row), &(rc_cell) {.qualifier = rc_bytes_cstr(qualifier),.timestamp = timestamp,.type = type}, &err);
+}
+
+static void
+test_refusals(void)
+{
+	rc_cell		huge = {.value = {noise, (size_t) 1 << 31},.type = RC_CELL_PUT};
+	rc_hfile_writer *w;
+
+	ok(rc_hfile_writer_open(&test_host, &(rc_family_desc) {.name = {noise, MAX_FAMILY + 1}}, NOW, &w, &err) == RC_INVALID && w == NULL,
+	   "a family's name may be too long");
+	open_writer(&(form) {"", "", "", "", 0, 0, 0}, &w);
+	ok(rc_hfile_writer_finish(w, &err) == RC_INVALID, "a file without cells is refused");
+	ok(add(w, "", "q", 5, RC_CELL_PUT) == RC_INVALID, "an empty row is refused");
+	ok(rc_hfile_writer_add(w, rc_bytes_of(noise, MAX_ROW + 1), &(rc_cell) {.type = RC_CELL_PUT}, &err) == RC_INVALID, "... and one that is too long");
+	ok(add(w, "r", "q", INT64_MAX, RC_CELL_PUT) == RC_INVALID && add(w, "r", "q", UINT64_MAX, RC_CELL_PUT) == RC_INVALID,
+	   "... and the latest timestamp, and negative ones");
+	ok(add(w, "r", "q", 5, 0) == RC_INVALID, "... and an unknown type");
+	ok(rc_hfile_writer_add(w, rc_bytes_cstr("r"), &huge, &err) == RC_TOO_LARGE, "... and a cell that no block can hold");
+	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_OK, "a refusal leaves the writer usable");
+	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_INVALID, "the same key is refused");
+	ok(add(w, "rq", "z", 1, RC_CELL_PUT) == RC_INVALID && add(w, "r", "z", 1, RC_CELL_PUT) == RC_INVALID, "... and an earlier row");
+	ok(add(w, "rr", "qp", 1, RC_CELL_PUT) == RC_INVALID && add(w, "rr", "q", 1, RC_CELL_PUT) == RC_INVALID, "... and an earlier qualifier");
+	ok(add(w, "rr", "qq", 6, RC_CELL_PUT) == RC_INVALID, "... and a newer version");
+	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE_COLUMN) == RC_INVALID, "... and a higher type");
+	ok(add(w, "rr", "qq", 5, RC_CELL_PUT) == RC_OK && add(w, "rr", "qq", 4, RC_CELL_DELETE) == RC_OK && add(w, "rr", "\x80", 9, RC_CELL_PUT) == RC_OK &&
+	   add(w, "\x80", "", 9, RC_CELL_PUT) == RC_OK, "types and timestamps descend, and bytes are unsigned");
+	ok(rc_hfile_writer_finish(w, &err) == RC_OK && add(w, "\xFF", "", 1, RC_CELL_PUT) == RC_INVALID && rc_hfile_writer_finish(w, &err) == RC_INVALID,
+	   "a finished file takes nothing more");
+	rc_hfile_writer_close(w);
+}
+
+/* After a failure the later allocations succeed, so that a failure that is overlooked leads to a wrong file. */
+static void *
+watched_realloc(void *ctx, void *block, size_t size)
+{
+	void	   *result = test_realloc(ctx, block, size);
+
+	if (size > largest_buffer)
+		largest_buffer = size;
+	if (result == NULL)
+		test_host_fail(-1);
+	return result;
+}
+
+static void
+test_scarcity(const form *f)
+{
+	rc_buf		right = {.host = &rc_host_standalone};
+	rc_buf		bytes = {.host = &rc_host_standalone};
+	long		n = 0;
+	rc_status	status;
+
+	write_cells(f, SIZE_MAX, &right);
+	do
+		test_host_fail(n++);
+	while ((status = write_cells(f, 1, &bytes)) == RC_NO_MEMORY && test_host_live == 0);
+	test_host_fail(-1);
+	ok(status == RC_OK && test_host_live == 0 && rc_bytes_equal(rc_buf_bytes(&bytes), rc_buf_bytes(&right)),
+	   "%s: without memory the writer fails and leaks nothing, at each of %ld places", f->compression, n - 1);
+	rc_buf_free(&right);
+	rc_buf_free(&bytes);
+}
+
+static void
+test_steady_memory(void)
+{
+	rc_buf		bytes = {.host = &rc_host_standalone};
+
+	largest_buffer = 0;
+	ok(write_cells(&(form) {"", "", "1000", "", 30000, 8, 100}, 1, &bytes) == RC_OK && largest_buffer <= 256 * 1024 && bytes.len > 20 * largest_buffer,
+	   "buffers do not grow with the file: the largest has %zu bytes, the file %zu", largest_buffer, bytes.len);
+	rc_buf_free(&bytes);
+}
+
+int
+main(void)
+{
+	char		command[sizeof(root) + sizeof(FILE_PATH) + 32];
+
+	for (size_t i = 0; i < sizeof(noise); i++)
+		noise[i] = (uint8_t) random();
+	if (mkdtemp(root) == NULL)
+		bail_out("cannot create %s", root);
+	snprintf(path, sizeof(path), "%s" FILE_PATH, root);
+	snprintf(command, sizeof(command), "mkdir -p $(dirname %s)", path);
+	if (system(command) != 0)
+		bail_out("cannot create the directory of %s", path);
+	test_forms();
+	test_refusals();
+	test_realloc = test_host.realloc;
+	test_host.realloc = watched_realloc;
+	test_steady_memory();
+	test_scarcity(&(form) {"GZ", "FAST_DIFF", "300", "ROW", 20, 300, 40});
+	test_scarcity(&(form) {"SNAPPY", "NONE", "300", "ROW", 20, 300, 40});
+	test_scarcity(&(form) {"NONE", "NONE", "1", "ROW", 24, MAX_ROW, 1});
+	snprintf(command, sizeof(command), "rm -r %s", root);
+	ok(system(command) == 0, "the files are removed");
+	return tap_done();
+}
