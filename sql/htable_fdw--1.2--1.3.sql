@@ -188,6 +188,13 @@ LANGUAGE C STRICT VOLATILE;
 COMMENT ON FUNCTION htable_mirror_wait(regclass, interval) IS
   'waits until a mirror has what this database has committed to its HBase table; returns false if rows are set aside';
 
+CREATE FUNCTION htable_split_keys(regions integer, query text DEFAULT NULL, foreign_table regclass DEFAULT NULL)
+RETURNS bytea[]
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE;
+COMMENT ON FUNCTION htable_split_keys(integer, text, regclass) IS
+  'split keys for htable_create_table that divide the key space, or the rows of a query, into regions of the same size';
+
 -- Migrations must keep the data under session_replication_role = replica, too, and whichever
 -- command alters a foreign table.  A trigger that an administrator has disabled stays disabled.
 

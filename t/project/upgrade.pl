@@ -21,9 +21,9 @@ SELECT d.classid, d.objid FROM pg_depend d JOIN pg_extension e ON e.oid = d.refo
 WHERE e.extname = 'htable_fdw' AND d.deptype = 'e'
 SQL
 
-# Version 1.3 changes the event triggers of migrations and their function, adds to the objects of mirrors, and
-# changes nothing else of a complete 1.2.
-my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)';
+# Version 1.3 changes the event triggers of migrations and their function, adds to the objects of mirrors, adds
+# htable_split_keys, and changes nothing else of a complete 1.2.
+my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|htable_split_keys';
 my $changed_in_1_3 = qr/htable_keep_|^table .*htable_mirror_list$|$added_in_1_3/;
 
 # The members of the extension with their definitions, comments and privileges, one to a line.

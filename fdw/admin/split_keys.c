@@ -1,0 +1,347 @@
+/*
+ * split_keys.c
+ *		Computes split keys for htable_create_table, from a number of regions or from the rows of a query.
+ *
+ * HBase is not asked anything, so a foreign table may be given before its HBase table exists.
+ */
+#include "ddl.h"
+
+#include "catalog/pg_type.h"
+#include "common/pg_prng.h"
+#include "executor/executor.h"
+#include "executor/spi.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_collate.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
+PG_FUNCTION_INFO_V1(htable_split_keys);
+
+/* The extension is tested with clusters of so many regions. */
+#define MOST_REGIONS		100000
+
+/* A sample has at most so many keys for each region, and at least half as many.  The regions then differ by about 2%. */
+#define KEYS_PER_REGION		5000
+
+/* So many rows are fetched at a time; even with the longest keys they take only some MB. */
+#define FETCH_ROWS			100
+
+/* Each key that was seen is in the sample with the same probability, which is halved whenever the sample is full. */
+typedef struct KeySample
+{
+	MemoryContext context;
+	rc_bytes   *keys;
+	int64		nkeys;
+	int64		room;			/* The array has room for so many keys. */
+	int64		most_keys;
+	Size		bytes;
+	Size		most_bytes;
+	double		probability;
+	pg_prng_state random;
+} KeySample;
+
+/* This turns the rows of a query into row keys. */
+typedef struct KeyEncoder
+{
+	const HtableMapping *mapping;	/* It is NULL if the query's column is the row key itself. */
+	bool		is_text;		/* That column is no bytea. */
+	EState	   *estate;
+	TupleTableSlot *slot;
+	ExprState **casts;			/* There is one for each key column. */
+	Datum	   *values;			/* This and the next are indexed by the foreign table's attnum - 1. */
+	bool	   *nulls;
+} KeyEncoder;
+
+static void
+add_split_key(ArrayBuildState *result, const void *key, Size len)
+{
+	text	   *value = cstring_to_text_with_len(key, (int) len);
+
+	accumArrayResult(result, PointerGetDatum(value), false, BYTEAOID, result->mcontext);
+	pfree(value);
+}
+
+/* ---- dividing the key space ---- */
+
+/* A salt bucket is divided only if there are more regions than buckets.  A table without salt counts as one bucket. */
+static void
+divide_evenly(int regions, const HtableMapping *mapping, ArrayBuildState *result)
+{
+	int			buckets = mapping != NULL ? mapping->options->salt_buckets : 0;
+	StringInfoData key;
+
+	initStringInfo(&key);
+	for (int i = 1; i < regions; i++)
+	{
+		/* The upper half is the bucket, and the lower half a fraction of it. */
+		uint64		place = ((uint64) i * Max(buckets, 1) << 32) / regions;
+
+		resetStringInfo(&key);
+		if (mapping != NULL && mapping->key_prefix.len > 0)
+			appendBinaryStringInfo(&key, (const char *) mapping->key_prefix.data, mapping->key_prefix.len);
+		if (buckets > 0)
+			appendStringInfoChar(&key, (char) (place >> 32));
+		for (uint32 fraction = regions > buckets ? (uint32) place : 0; fraction != 0; fraction <<= 8)
+			appendStringInfoChar(&key, (char) (fraction >> 24));
+		add_split_key(result, key.data, key.len);
+	}
+}
+
+/* ---- the sample ---- */
+
+/*
+ * The seed is fixed, so that the same rows in the same order give the same split keys.  Small blocks keep the context
+ * close to the size of its keys.
+ */
+static void
+sample_init(KeySample *sample, int regions)
+{
+	*sample = (KeySample) {.room = KEYS_PER_REGION,.most_keys = (int64) regions * KEYS_PER_REGION,.probability = 1};
+	sample->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw split keys", ALLOCSET_SMALL_SIZES);
+	sample->keys = MemoryContextAlloc(sample->context, sizeof(rc_bytes) * sample->room);
+	sample->most_bytes = (Size) maintenance_work_mem * 1024;
+	pg_prng_seed(&sample->random, 0);
+}
+
+/* The array may be half empty, so a key counts for two of its elements. */
+static Size
+space_of(rc_bytes key)
+{
+	return GetMemoryChunkSpace((void *) key.data) + 2 * sizeof(rc_bytes);
+}
+
+static void
+sample_halve(KeySample *sample)
+{
+	int64		kept = 0;
+
+	for (int64 i = 0; i < sample->nkeys; i++)
+	{
+		if (pg_prng_bool(&sample->random))
+			sample->keys[kept++] = sample->keys[i];
+		else
+		{
+			sample->bytes -= space_of(sample->keys[i]);
+			pfree((void *) sample->keys[i].data);
+		}
+	}
+	sample->nkeys = kept;
+	sample->probability /= 2;
+}
+
+static void
+sample_offer(KeySample *sample, const char *key, Size len)
+{
+	rc_bytes	copy;
+
+	if (pg_prng_double(&sample->random) >= sample->probability)
+		return;
+	if (sample->nkeys == sample->room)
+	{
+		sample->room *= 2;
+		sample->keys = repalloc_huge(sample->keys, sizeof(rc_bytes) * sample->room);
+	}
+	copy = (rc_bytes) {memcpy(MemoryContextAlloc(sample->context, len), key, len), len};
+	sample->keys[sample->nkeys++] = copy;
+	sample->bytes += space_of(copy);
+	while (sample->nkeys > sample->most_keys || sample->bytes > sample->most_bytes)
+		sample_halve(sample);
+}
+
+static int
+compare_keys(const void *a, const void *b)
+{
+	CHECK_FOR_INTERRUPTS();
+	return htable_bytes_order(a, b);
+}
+
+/* A quantile is left out if it equals the one before or the lowest key, since its region would be empty. */
+static void
+take_quantiles(KeySample *sample, int regions, ArrayBuildState *result)
+{
+	int64		last = 0;
+
+	qsort(sample->keys, sample->nkeys, sizeof(rc_bytes), compare_keys);
+	for (int i = 1; i < regions && sample->nkeys > 0; i++)
+	{
+		int64		at = i * sample->nkeys / regions;
+
+		if (!rc_bytes_equal(sample->keys[at], sample->keys[last]))
+			add_split_key(result, sample->keys[at].data, sample->keys[at].len);
+		last = at;
+	}
+}
+
+/* ---- rows -> row keys ---- */
+
+/* Converts a column of the query to the type of a key column, as INSERT would. */
+static ExprState *
+prepare_cast(Form_pg_attribute from, const HtableColumn *to, EState *estate)
+{
+	Var		   *var = makeVar(1, from->attnum, from->atttypid, from->atttypmod, from->attcollation, 0);
+	Node	   *cast = coerce_to_target_type(NULL, (Node *) var, from->atttypid, to->typid, to->typmod,
+											 COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
+
+	if (cast == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATATYPE_MISMATCH),
+				 errmsg("key column \"%s\" is of type %s but column %d of the query is of type %s",
+						to->name, format_type_be(to->typid), from->attnum, format_type_be(from->atttypid)),
+				 errhint("The query must return the key columns in the order of the row key.")));
+	assign_expr_collations(NULL, cast);
+	return ExecPrepareExpr((Expr *) cast, estate);
+}
+
+static void
+prepare_key_columns(KeyEncoder *encoder, TupleDesc desc)
+{
+	const HtableMapping *mapping = encoder->mapping;
+
+	if (desc->natts != mapping->nkeys || mapping->nkeys == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATATYPE_MISMATCH),
+				 errmsg("query must return the key columns of foreign table \"%s\"", mapping->relname),
+				 errdetail("The number of key columns is %d, but the query returns %d.", mapping->nkeys, desc->natts)));
+	encoder->casts = palloc(sizeof(ExprState *) * mapping->nkeys);
+	encoder->values = palloc0(sizeof(Datum) * mapping->natts);
+	encoder->nulls = palloc0(sizeof(bool) * mapping->natts);
+	for (int i = 0; i < mapping->nkeys; i++)
+		encoder->casts[i] = prepare_cast(TupleDescAttr(desc, i), mapping->keys[i].column, encoder->estate);
+}
+
+static void
+prepare_raw_key(KeyEncoder *encoder, TupleDesc desc)
+{
+	Oid			type = desc->natts == 1 ? getBaseType(TupleDescAttr(desc, 0)->atttypid) : InvalidOid;
+
+	if (type != TEXTOID && type != VARCHAROID && type != BYTEAOID)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATATYPE_MISMATCH),
+				 errmsg("query must return one column of type text or bytea"),
+				 errhint("For other keys, name the foreign table that encodes them in \"foreign_table\".")));
+	encoder->is_text = type != BYTEAOID;
+}
+
+static void
+encode_key_columns(KeyEncoder *encoder, ExprContext *econtext, StringInfo key)
+{
+	for (int i = 0; i < encoder->mapping->nkeys; i++)
+	{
+		int			at = encoder->mapping->keys[i].column->attnum - 1;
+
+		encoder->values[at] = ExecEvalExpr(encoder->casts[i], econtext, &encoder->nulls[at]);
+	}
+	htable_encode_key(encoder->mapping, encoder->values, encoder->nulls, key);
+}
+
+static void
+encode_raw_key(const KeyEncoder *encoder, StringInfo key)
+{
+	bool		is_null;
+	Datum		datum = slot_getattr(encoder->slot, 1, &is_null);
+	bytea	   *value;
+	const char *data;
+
+	if (is_null)
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("a row key must not be null")));
+	value = DatumGetByteaPP(datum);
+	data = encoder->is_text ? pg_server_to_any(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value), PG_UTF8) : VARDATA_ANY(value);
+	appendBinaryStringInfo(key, data, data == VARDATA_ANY(value) ? VARSIZE_ANY_EXHDR(value) : strlen(data));
+	if (key->len == 0 || key->len > PG_INT16_MAX)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("a row key must have between 1 and %d bytes", PG_INT16_MAX)));
+}
+
+/* Every row is encoded, so that an error does not depend on which rows the sample takes. */
+static void
+encode_row(KeyEncoder *encoder, HeapTuple row, StringInfo key)
+{
+	ExprContext *econtext = GetPerTupleExprContext(encoder->estate);
+	MemoryContext before = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
+
+	resetStringInfo(key);
+	econtext->ecxt_scantuple = ExecStoreHeapTuple(row, encoder->slot, false);
+	if (encoder->mapping != NULL)
+		encode_key_columns(encoder, econtext, key);
+	else
+		encode_raw_key(encoder, key);
+	ExecClearTuple(encoder->slot);
+	MemoryContextSwitchTo(before);
+	ResetExprContext(econtext);
+}
+
+/* ---- the query ---- */
+
+static void
+sample_rows(Portal cursor, const HtableMapping *mapping, KeySample *sample)
+{
+	KeyEncoder	encoder = {.mapping = mapping,.estate = CreateExecutorState()};
+	StringInfoData key;
+	uint64		nrows;
+
+	encoder.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(cursor->tupDesc), &TTSOpsHeapTuple);
+	if (mapping != NULL)
+		prepare_key_columns(&encoder, cursor->tupDesc);
+	else
+		prepare_raw_key(&encoder, cursor->tupDesc);
+	initStringInfo(&key);
+	do
+	{
+		SPITupleTable *rows;
+
+		SPI_cursor_fetch(cursor, true, FETCH_ROWS);
+		rows = SPI_tuptable;
+		nrows = SPI_processed;
+		for (uint64 i = 0; i < nrows; i++)
+		{
+			encode_row(&encoder, rows->vals[i], &key);
+			sample_offer(sample, key.data, key.len);
+		}
+		SPI_freetuptable(rows);
+	} while (nrows == FETCH_ROWS);
+	ExecDropSingleTupleTableSlot(encoder.slot);
+	FreeExecutorState(encoder.estate);
+}
+
+/* The query runs as the caller, and read-only as in a STABLE function. */
+static void
+divide_by_query(int regions, const char *query, const HtableMapping *mapping, ArrayBuildState *result)
+{
+	SPIParseOpenOptions options = {.cursorOptions = CURSOR_OPT_NO_SCROLL,.read_only = true};
+	KeySample	sample;
+	Portal		cursor;
+
+	SPI_connect();
+	sample_init(&sample, regions);
+	cursor = SPI_cursor_parse_open(NULL, query, &options);
+	sample_rows(cursor, mapping, &sample);
+	SPI_cursor_close(cursor);
+	take_quantiles(&sample, regions, result);
+	SPI_finish();
+}
+
+/* htable_split_keys(regions, query, foreign_table) */
+Datum
+htable_split_keys(PG_FUNCTION_ARGS)
+{
+	ArrayBuildState *result = initArrayResult(BYTEAOID, CurrentMemoryContext, true);
+	const HtableMapping *mapping;
+	int			regions;
+
+	/* A NULL result would make htable_create_table, which is strict, do nothing. */
+	if (PG_ARGISNULL(0))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", "regions")));
+	regions = PG_GETARG_INT32(0);
+	if (regions < 1 || regions > MOST_REGIONS)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must be between 1 and %d", "regions", MOST_REGIONS)));
+	mapping = PG_ARGISNULL(2) ? NULL : htable_ddl_readable(PG_GETARG_OID(2));
+	if (PG_ARGISNULL(1))
+		divide_evenly(regions, mapping, result);
+	else
+		divide_by_query(regions, text_to_cstring(PG_GETARG_TEXT_PP(1)), mapping, result);
+	return makeArrayResult(result, CurrentMemoryContext);
+}
