@@ -2,7 +2,7 @@
  * htable_fdw.c
  *		Module magic, settings, and the table of callbacks: wiring only.
  */
-#include "fdw/commit/commit.h"
+#include "fdw/bulk/bulk.h"
 #include "fdw/compute/compute.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
@@ -26,11 +26,13 @@ _PG_init(void)
 	htable_settings_init();
 	htable_asof_init();
 	htable_pending_init();
+	htable_loads_init();
 	htable_rowlock_init();
 	htable_row_marks_init();
 	htable_write_mode_init();
 	htable_workers_init();
 	htable_commit_init();
+	htable_bulk_init();
 	htable_join_init();
 	htable_conflict_init();
 	htable_merge_init();

@@ -66,6 +66,9 @@ extern uint64_t rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const 
 /* The id of a peer that is no sink, and would get the feed; NULL: there is none. */
 extern const char *rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed);
 
+/* Returns the id of any peer but `except`, which may be NULL, that would get the feed, or NULL. */
+extern const char *rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except);
+
 typedef enum rc_peer_change
 {
 	RC_PEER_ADD,

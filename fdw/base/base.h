@@ -104,6 +104,11 @@ extern TimestampTz htable_instant_timestamp(int64 ms);
 /* Returns a time as a value of the type, which is timestamptz, or bigint for the number itself. */
 extern Datum htable_instant_show(Oid type, int64 ms);
 
+/* ---- progress.c: the process title ---- */
+
+/* Shows a text behind the command in the title, in place of the one before.  NULL takes it away. */
+extern void htable_progress_show(const char *text);
+
 /* ---- settings.c: switches that users have, all on unless set otherwise ---- */
 
 extern bool htable_enable_key_range;

@@ -538,7 +538,7 @@ add_sizes(const Commit *commit)
 	}
 }
 
-static void
+static bool
 write_changes(MemoryContext context)
 {
 	Commit		commit = {context};
@@ -553,7 +553,7 @@ write_changes(MemoryContext context)
 	commit.batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
 	check_all(&commit, at_once);
 	if (commit.parts == NIL)
-		return;
+		return false;
 	htable_commit_forget();
 	htable_session_commits();
 	/* with it other transactions fail in place of this one, where they do not go together */
@@ -564,26 +564,41 @@ write_changes(MemoryContext context)
 	add_sizes(&commit);
 	foreach(lc, commit.parts)
 		htable_sender_end(((Part *) lfirst(lc))->sender);
+	return true;
+}
+
+void		(*htable_commit_with_loads) (void) = NULL;
+
+bool
+htable_commit_changes(void)
+{
+	MemoryContext context;
+	MemoryContext caller;
+	bool		wrote;
+
+	if (htable_pending_next(NULL) == NULL)
+		return false;
+	context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
+	caller = MemoryContextSwitchTo(context);
+	wrote = write_changes(context);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return wrote;
 }
 
 /* Errors of the first two events undo the transaction, here and in HBase; the others raise none. */
 static void
 end_of_transaction(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_PRE_PREPARE && htable_pending_next(NULL) != NULL)
+	if (event == XACT_EVENT_PRE_PREPARE && (htable_pending_next(NULL) != NULL || htable_loads() != NIL))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot PREPARE a transaction that has changed HBase tables"),
 				 errdetail("Its changes are in the memory of this session.")));
-	if (event == XACT_EVENT_PRE_COMMIT && htable_pending_next(NULL) != NULL)
-	{
-		MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
-		MemoryContext caller = MemoryContextSwitchTo(context);
-
-		write_changes(context);
-		MemoryContextSwitchTo(caller);
-		MemoryContextDelete(context);
-	}
+	if (event == XACT_EVENT_PRE_COMMIT && htable_loads() != NIL)
+		htable_commit_with_loads();
+	else if (event == XACT_EVENT_PRE_COMMIT)
+		htable_commit_changes();
 	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
 	{
 		htable_commit_release(event == XACT_EVENT_COMMIT);

@@ -16,6 +16,29 @@
 
 extern void htable_commit_init(void);
 
+/* Writes the changes that wait, and returns whether any did.  Interrupts are held after that. */
+extern bool htable_commit_changes(void);
+
+/* If the transaction has bulk loads, COMMIT calls this in place of the function above, and it calls that. */
+extern void (*htable_commit_with_loads) (void);
+
+/* ---- commit_hold.c ---- */
+
+/* Before the first row is sent.  Errors: of a cancel that has come before. */
+extern void htable_commit_hold(void);
+
+/* Sending goes on after htable_commit_sent, so waits must wake up again. */
+extern void htable_commit_sending(void);
+
+/* Between two batches a cancel counts, or a shutdown. */
+extern void htable_commit_let_in(void);
+
+/* All is sent, or has failed.  Raises nothing, like the next. */
+extern void htable_commit_sent(void);
+
+/* At the end of the transaction. */
+extern void htable_commit_release(bool committed);
+
 /* ---- commit_seen.c ---- */
 
 /*

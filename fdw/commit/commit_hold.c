@@ -43,6 +43,12 @@ htable_commit_hold(void)
 	CHECK_FOR_INTERRUPTS();
 	HOLD_INTERRUPTS();
 	holds = true;
+	htable_commit_sending();
+}
+
+void
+htable_commit_sending(void)
+{
 	enable_timeout_every(wakes, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), WAKE_MS), WAKE_MS);
 }
 
@@ -57,7 +63,8 @@ htable_commit_let_in(void)
 void
 htable_commit_sent(void)
 {
-	disable_timeout(wakes, false);
+	if (wakes != MAX_TIMEOUTS)
+		disable_timeout(wakes, false);
 }
 
 void

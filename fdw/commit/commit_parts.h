@@ -70,20 +70,6 @@ htable_commit_makes_row(const HtableCommitRow *row)
 	return row->stored.ncells == 0 && row->net.nexists == 0 && htable_commit_is_exact(&row->net);
 }
 
-/* ---- commit_hold.c ---- */
-
-/* Before the first row is sent.  Errors: of a cancel that has come before. */
-extern void htable_commit_hold(void);
-
-/* Between two batches a cancel counts, or a shutdown. */
-extern void htable_commit_let_in(void);
-
-/* All is sent, or has failed.  Raises nothing, like the next. */
-extern void htable_commit_sent(void);
-
-/* At the end of the transaction. */
-extern void htable_commit_release(bool committed);
-
 /* ---- commit_seen.c ---- */
 
 /* May the row be written by what its statement has read?  Then that is filled in. */

@@ -194,7 +194,7 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 		MemoryContextRegisterResetCallback(owner, callback);
 		open_writer(sender);
 		if (htable_write_observer != NULL)
-			sender->observed = htable_write_observer->begin(sender->table_name);
+			sender->observed = htable_write_observer->begin(sender->table_name, false);
 	}
 	sender->references++;
 	MemoryContextSwitchTo(caller);

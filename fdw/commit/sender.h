@@ -59,8 +59,11 @@ typedef struct HtableListener
 /* An observer hears which rows this backend writes.  Mirrors set one, where the library is preloaded. */
 typedef struct HtableWriteObserver
 {
-	/* Returns its state for one sender, in the current memory context.  The name lives as long. */
-	void	   *(*begin) (const char *table_name);
+	/*
+	 * Returns its state for one sender or bulk load, in the current memory context.  The name lives as long.  HBase
+	 * does not ship the rows of a bulk load.
+	 */
+	void	   *(*begin) (const char *table_name, bool in_bulk);
 
 	/* HBase has acknowledged a write, or its outcome is not known.  This may not wait. */
 	void		(*wrote) (void *state, rc_bytes row, bool is_known);
@@ -68,6 +71,9 @@ typedef struct HtableWriteObserver
 	/* The observer may act on what it has heard; with `all` it must. */
 	void		(*flush) (void *state, bool all);
 	void		(*truncated) (const char *table_name);
+
+	/* Returns the id of the replication peer whose mirrors get the rows that it hears of, or NULL. */
+	const char *(*own_peer) (void);
 } HtableWriteObserver;
 
 extern const HtableWriteObserver *htable_write_observer;	/* NULL means that there is none. */

@@ -8,7 +8,6 @@
 
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"
-#include "utils/ps_status.h"
 
 /* The process title is renewed after so many stored bytes. */
 #define PROGRESS_STEP	(1024 * 1024)
@@ -27,7 +26,6 @@ struct HtableFileRows
 	int64		tolerated;		/* So many records had faults. */
 	char	   *first_fault;
 
-	char	   *title;			/* This was the process title before the first file. */
 	int			place;
 	int			count;
 	uint64		bytes_before;	/* The files before this one had so many bytes. */
@@ -111,23 +109,12 @@ htable_file_too_large(const HtableFileRead *read, const char *what)
 static void
 show_progress(HtableFileRows *rows)
 {
-	uint64		position = rows->read.stream != NULL ? htable_stream_position(rows->read.stream) : 0;
+	uint64		position = htable_stream_position(rows->read.stream);
+	char		text[64];
 
 	rows->next_title = position + PROGRESS_STEP;
-	if (!update_process_title)
-		return;
-	if (rows->title == NULL)
-	{
-		int			len;
-		const char *title = get_ps_display(&len);
-		char	   *mark;
-
-		/* Another scan of the statement may have added its progress. */
-		rows->title = MemoryContextStrdup(rows->read.scan_context, pnstrdup(title, len));
-		if ((mark = strstr(rows->title, " file ")) != NULL)
-			*mark = '\0';
-	}
-	set_ps_display(psprintf("%s file %d/%d " UINT64_FORMAT " MB", rows->title, rows->place + 1, rows->count, (rows->bytes_before + position) / (1024 * 1024)));
+	snprintf(text, sizeof(text), "file %d/%d " UINT64_FORMAT " MB", rows->place + 1, rows->count, (rows->bytes_before + position) / (1024 * 1024));
+	htable_progress_show(text);
 }
 
 /* ---- special columns ---- */
@@ -338,8 +325,7 @@ htable_file_rows_end(HtableFileRows *rows)
 	htable_file_rows_open(rows, NULL, 0, 0);
 	if (rows->reader != NULL && rows->reader->end != NULL)
 		rows->reader->end(&rows->read);
-	if (rows->title != NULL)
-		set_ps_display(rows->title);
+	htable_progress_show(NULL);
 	if (rows->tolerated > 0 && !rows->shows_errors)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),

@@ -220,6 +220,7 @@ htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
 	reader.earlier_decoder = search->earlier != NULL ? make_decoder(search->earlier, search->attnos) : NULL;
 	reader.slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	reader.earlier_slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
+	htable_loads_refuse(mapping->serverid, mapping->table_name, "verify the rows of");
 	if (mapping->as_of_option < 0 && !mapping->options->raw)
 		reader.pending = htable_pending_find(mapping->serverid, mapping->table_name);
 	error_context_stack = &callback;

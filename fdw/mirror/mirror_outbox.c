@@ -16,6 +16,7 @@
 #include "access/heapam.h"
 #include "access/table.h"
 #include "catalog/indexing.h"
+#include "commands/dbcommands.h"
 #include "common/hashfn.h"
 #include "fdw/commit/commit.h"
 #include "utils/snapmgr.h"
@@ -36,6 +37,9 @@
 #define BUCKETS			(1 << 18)
 #define WAYS			4
 
+/* This stands for the time of acknowledgement of rows that HBase never ships, which are queued at once. */
+#define LOADED_IN_BULK	(PG_INT64_MAX - 1)
+
 enum
 {
 	OUTBOX_TABLE_NAME, OUTBOX_WRITTEN, OUTBOX_ACKNOWLEDGED, OUTBOX_ROWS, OUTBOX_KEYS, OUTBOX_COLUMNS
@@ -47,6 +51,7 @@ typedef struct Collector
 	const char *table_name;
 	StringInfoData keys;
 	int			nkeys;
+	bool		in_bulk;
 	bool		has_unknown;	/* A write may take effect later, so no shipment proves that it was read. */
 } Collector;
 
@@ -105,7 +110,7 @@ add_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 
 /* The lock is taken now, so that no wait for it can fail the statement after HBase has its rows. */
 static void *
-begin_collecting(const char *table_name)
+begin_collecting(const char *table_name, bool in_bulk)
 {
 	Collector  *collector = palloc0(sizeof(Collector));
 	Relation	table = open_for(table_name);
@@ -113,6 +118,7 @@ begin_collecting(const char *table_name)
 	if (table != NULL)
 		table_close(table, NoLock);
 	collector->table_name = table_name;
+	collector->in_bulk = in_bulk;
 	initStringInfo(&collector->keys);
 	return collector;
 }
@@ -135,7 +141,7 @@ store_keys(void *state, bool all)
 	if (collector->nkeys == 0 || (!all && collector->nkeys < ENTRY_ROWS && collector->keys.len < ENTRY_BYTES))
 		return;
 	add_entry(collector->table_name, (rc_bytes) {(const uint8_t *) collector->keys.data, collector->keys.len}, collector->nkeys,
-			  collector->has_unknown ? PG_INT64_MAX : htable_outbox_clock());
+			  collector->in_bulk ? LOADED_IN_BULK : collector->has_unknown ? PG_INT64_MAX : htable_outbox_clock());
 	resetStringInfo(&collector->keys);
 	collector->nkeys = 0;
 	collector->has_unknown = false;
@@ -148,10 +154,22 @@ note_truncation(const char *table_name)
 	add_entry(table_name, (rc_bytes) {NULL, 0}, 0, PG_INT64_MAX);
 }
 
+/* Writes of other databases do not reach the outbox of the one that has the mirrors. */
+static const char *
+own_peer(void)
+{
+	const HtablePeerRecord *record;
+
+	if (htable_mirror_database == NULL || get_database_oid(htable_mirror_database, true) != MyDatabaseId)
+		return NULL;
+	record = htable_record_read();
+	return record != NULL ? record->id : NULL;
+}
+
 void
 htable_outbox_init(void)
 {
-	static const HtableWriteObserver observer = {begin_collecting, collect_key, store_keys, note_truncation};
+	static const HtableWriteObserver observer = {begin_collecting, collect_key, store_keys, note_truncation, own_peer};
 
 	htable_write_observer = &observer;
 }
@@ -239,7 +257,8 @@ pass_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
 		.keys = htable_mirror_bytes_of(values[OUTBOX_KEYS])
 	};
 	is_request = DatumGetInt32(values[OUTBOX_ROWS]) == 0;
-	is_due = is_request || pass->takes_all || htable_instant_now() - (int64) changes.written > PATIENCE;
+	is_due = is_request || pass->takes_all || DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]) == LOADED_IN_BULK ||
+		htable_instant_now() - (int64) changes.written > PATIENCE;
 	drop_shipped_keys(&changes, DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]), !is_due);
 	if (changes.nkeys > 0 && !is_due)
 		return 0;

@@ -127,6 +127,7 @@ static const struct config_enum_entry partial_reads_choices[] = {
 static const struct config_enum_entry write_mode_choices[] = {
 	{"through", HTABLE_WRITE_THROUGH},
 	{"transaction", HTABLE_WRITE_TRANSACTION},
+	{"bulk", HTABLE_WRITE_BULK},
 	{NULL}
 };
 
@@ -306,8 +307,16 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "truncatable", HTABLE_OPTION_BOOLEAN, "off", INHERITED(truncatable),
 	"Allows TRUNCATE, which permanently empties all families of the HBase table."},
 	{ForeignServerRelationId, "write_mode", HTABLE_OPTION_CHOICE, "through", INHERITED(write_mode),
-		"When changes are written. With transaction, COMMIT writes them and ROLLBACK discards them. With through, each statement writes them permanently, which is faster for bulk loads.",
+		"When changes are written. With transaction, COMMIT writes them and ROLLBACK discards them. With through, each statement writes them permanently, which is faster. With bulk, COMMIT loads the rows of INSERT and COPY as HFiles.",
 	.choices = write_mode_choices},
+	{ForeignServerRelationId, "bulk_storage", HTABLE_OPTION_STRING, NULL, IN_SERVER(bulk_storage),
+		"For write_mode bulk, the foreign server in whose storage HFiles are staged. Requires the role pg_write_server_files.",
+	.check = htable_check_bulk_storage, .writes_files = true},
+	{ForeignServerRelationId, "bulk_url", HTABLE_OPTION_STRING, NULL, IN_SERVER(bulk_url),
+		"The URL by which region servers read that storage, if it does not contain HBase's root directory.",
+	.check = htable_check_bulk_url, .writes_files = true},
+	{ForeignServerRelationId, "bulk_skips_peers", HTABLE_OPTION_BOOLEAN, "off", INHERITED(bulk_skips_peers),
+	"Allows write_mode bulk for a replicated column family, although replication peers may not get the rows."},
 	{ForeignServerRelationId, "weak_write_check", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(weak_write_check),
 	"On region servers before HBase 2.3, allows an UPDATE or DELETE that compares several cells or a NULL: the row is reread, and HBase then tests only one cell. What another client writes to the other cells in between can be lost without an error, and a row that it deletes can partly reappear."},
 	{ForeignServerRelationId, "batch_size", HTABLE_OPTION_INTEGER, "1000", INHERITED(batch_size),

@@ -107,7 +107,8 @@ typedef enum HtablePartialReads
 typedef enum HtableWriteMode
 {
 	HTABLE_WRITE_THROUGH,		/* They are written while the statement runs. */
-	HTABLE_WRITE_TRANSACTION	/* COMMIT writes them. */
+	HTABLE_WRITE_TRANSACTION,	/* COMMIT writes them. */
+	HTABLE_WRITE_BULK			/* COMMIT loads inserted rows as HFiles, and writes other changes as above. */
 } HtableWriteMode;
 
 /* This says what INSERT does if the row exists. */
@@ -176,6 +177,7 @@ typedef struct HtableTableOptions
 	char	   *read_only_reason;
 	bool		truncatable;
 	HtableWriteMode write_mode;
+	bool		bulk_skips_peers;
 	HtableInsertMode insert_mode;
 	HtableUniqueCheck unique_check;
 	rc_durability durability;
@@ -215,6 +217,8 @@ typedef struct HtableServerOptions
 	Size		fetch_bytes;
 	bool		keep_connections;
 	bool		weak_write_check;
+	char	   *bulk_storage;	/* This is the name of another foreign server. */
+	char	   *bulk_url;
 	HtableTableOptions tables;	/* Only the options that tables inherit are set. */
 } HtableServerOptions;
 

@@ -74,6 +74,24 @@ htable_check_profile(const char *value, const char **must)
 	return value[0] == '\0' ? "The value is empty." : NULL;
 }
 
+const char *
+htable_check_bulk_storage(const char *value, const char **must)
+{
+	*must = "the name of a foreign server with the option \"storage\"";
+	return value[0] == '\0' || strlen(value) >= NAMEDATALEN || strstr(value, "://") != NULL ? "The value is no such name." : NULL;
+}
+
+const char *
+htable_check_bulk_url(const char *value, const char **must)
+{
+	Size		scheme = strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789");
+
+	*must = "the URL of a directory in Hadoop's form, such as \"s3a://bucket/prefix\" or \"file:///path\"";
+	if (scheme == 0 || strncmp(value + scheme, "://", 3) != 0 || value[scheme + 3] == '\0')
+		return "The value is no URL.";
+	return strlen(value) >= MAXPGPATH ? "The path is too long." : NULL;
+}
+
 /* ---- options beside each other ---- */
 
 const char *
@@ -87,7 +105,7 @@ htable_option_first_given(List *given, const char *const *names)
 static const char *const of_clusters[] = {
 	"quorum", "bootstrap", "znode_parent", "tls", "master_principal", "protection", "fetch_bytes", "scan_window", "scan_concurrency",
 	"cache_blocks", "partial_reads", "async_capable", "updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode",
-	"unique_check", "durability", "batch_size", "weak_write_check", NULL
+	"unique_check", "durability", "batch_size", "weak_write_check", "bulk_storage", "bulk_url", "bulk_skips_peers", NULL
 };
 
 static bool
@@ -121,6 +139,8 @@ htable_storage_conflict(List *given, const HtableServerOptions *server)
 		return psprintf("\"%s\" has no meaning with \"storage\"", name);
 	if (kind != RC_STORAGE_S3 && (name = htable_option_first_given(given, of_s3)) != NULL)
 		return psprintf("\"%s\" needs \"storage\" to be in S3", name);
+	if (server->bulk_url != NULL && server->bulk_storage == NULL)
+		return "\"bulk_url\" needs \"bulk_storage\"";
 	if (server->storage == NULL)
 		return server->proxy != NULL ? "\"proxy\" needs \"storage\"" : NULL;
 	if (kind == RC_STORAGE_LOCAL && (name = htable_option_first_given(given, of_remote)) != NULL)

@@ -52,6 +52,7 @@ typedef struct HtableOption
 	HtableOptionCheck check;	/* of a string */
 	const char *superusers;		/* why only they may set it; NULL: anybody may */
 	bool		names_files;	/* only who may read the server's files may set it */
+	bool		writes_files;	/* Only who may write the server's files may set it. */
 	bool		inherited;		/* of a server: tables have it, too, and take the server's value unless they are given one */
 } HtableOption;
 
@@ -90,6 +91,8 @@ extern const char *htable_check_storage(const char *value, const char **must);
 extern const char *htable_check_endpoint(const char *value, const char **must);
 extern const char *htable_check_region(const char *value, const char **must);
 extern const char *htable_check_profile(const char *value, const char **must);
+extern const char *htable_check_bulk_storage(const char *value, const char **must);
+extern const char *htable_check_bulk_url(const char *value, const char **must);
 extern bool htable_storage_uses_tls(const HtableServerOptions *server);
 
 /* Returns the first of the names that is given, or NULL.  The list ends with NULL. */

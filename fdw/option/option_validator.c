@@ -236,6 +236,11 @@ htable_option_validate(Oid context, DefElem *def)
 				 errdetail_internal("%s", option->superusers)));
 	if (option->names_files)
 		htable_option_check_reads_files(option->name);
+	if (option->writes_files && !has_privs_of_role(GetUserId(), ROLE_PG_WRITE_SERVER_FILES))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to set the option \"%s\"", option->name),
+				 errdetail("Only roles with privileges of \"pg_write_server_files\" may say where files are written.")));
 	htable_option_parse(option, defGetString(def), &ignored);
 }
 

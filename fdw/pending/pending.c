@@ -92,6 +92,13 @@ htable_pending_table(const HtablePending *pending)
 void
 htable_pending_refuse(Oid serverid, const char *table_name, const char *action)
 {
+	htable_loads_refuse(serverid, table_name, action);
+	htable_pending_refuse_changes(serverid, table_name, action);
+}
+
+void
+htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *action)
+{
 	HtablePending *pending = htable_pending_find(serverid, table_name);
 	HtablePendingSeen seen;
 

@@ -54,8 +54,61 @@ extern void htable_workers_init(void);
 
 extern void htable_write_mode_init(void);
 
-/* Do changes of the table wait for COMMIT, by its option, or by the setting in place of it? */
+/* Returns the table's option, or the setting in place of it. */
+extern HtableWriteMode htable_write_mode(const HtableMapping *mapping);
+
+/* Do changes of the table wait for COMMIT? */
 extern bool htable_writes_by_commit(const HtableMapping *mapping);
+
+/* ---- temp_file.c: a temporary file that is appended to ---- */
+
+typedef struct HtableTempFile HtableTempFile;
+
+/* The file lives in the current memory context.  It is removed when it is closed, or when the transaction aborts. */
+extern HtableTempFile *htable_temp_open(void);
+extern void htable_temp_close(HtableTempFile *file);
+extern uint64 htable_temp_length(const HtableTempFile *file);
+
+/* After an error the bytes before these are intact. */
+extern void htable_temp_append(HtableTempFile *file, const void *data, Size len);
+
+/* Forgets the bytes behind a length.  This and the next raise no error. */
+extern void htable_temp_cut(HtableTempFile *file, uint64 length);
+
+/* This is an rc_file_source, whose context is the file. */
+extern bool htable_temp_read(void *file, uint64_t offset, uint8_t *to, size_t len);
+
+/* ---- waiting_loads.c: the rows of bulk loads, which wait for COMMIT ---- */
+
+/* These are the rows that the transaction loads into one HBase table.  fdw/bulk knows what the bytes mean. */
+typedef struct HtableLoad
+{
+	Oid			serverid;
+	Oid			userid;
+	char	   *table_name;
+	List	   *relids;			/* The rows came by these foreign tables. */
+	List	   *families;		/* These are rc_bytes.  Cells name their family by its place here. */
+	bool		skips_peers;	/* One of the foreign tables has the option bulk_skips_peers. */
+	uint64		sequence;		/* So many rows have been added, including those that were rolled back. */
+	HtableTempFile *rows;
+	List	   *savepoints;		/* These are private to waiting_loads.c. */
+} HtableLoad;
+
+extern void htable_loads_init(void);
+
+/* These return the transaction's loads, which live in TopTransactionContext.  Some may have no rows. */
+extern List *htable_loads(void);
+extern HtableLoad *htable_load_find(Oid serverid, const char *table_name);
+extern HtableLoad *htable_load_make(Oid serverid, const char *table_name);
+
+/* Adds bytes that a rollback of the current subtransaction takes away again. */
+extern void htable_load_append(HtableLoad *load, const void *data, Size len);
+
+/* Raises 55006 if rows of a bulk load wait, which `action` would pass over. */
+extern void htable_loads_refuse(Oid serverid, const char *table_name, const char *action);
+
+/* Closes the files of all loads, and forgets them. */
+extern void htable_loads_end(void);
 
 /* ---- rowlock.c: locks of rows ---- */
 
@@ -132,8 +185,9 @@ extern HtablePending *htable_pending_next(HtablePending *after);
 extern Oid	htable_pending_server(const HtablePending *pending);
 extern const char *htable_pending_table(const HtablePending *pending);
 
-/* 55006 when changes of the table wait, which `action` would pass over. */
+/* These raise 55006 if changes of the table wait, which `action` would pass over.  Only the first counts bulk loads. */
 extern void htable_pending_refuse(Oid serverid, const char *table_name, const char *action);
+extern void htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *action);
 
 /* The number of the command that the query belongs to, which is going to write. */
 extern CommandId htable_pending_command(const EState *estate);

@@ -6,28 +6,29 @@
 
 #include "utils/guc.h"
 
-/* As options say, or what the setting says in place of them. */
-typedef enum ModeSetting
-{
-	MODE_OF_OPTIONS,
-	MODE_THROUGH,
-	MODE_TRANSACTION
-} ModeSetting;
+/* The setting has this value, or an HtableWriteMode that replaces the option. */
+#define MODE_OF_OPTIONS	(-1)
 
 static const struct config_enum_entry mode_settings[] = {
 	{"options", MODE_OF_OPTIONS},
-	{"through", MODE_THROUGH},
-	{"transaction", MODE_TRANSACTION},
+	{"through", HTABLE_WRITE_THROUGH},
+	{"transaction", HTABLE_WRITE_TRANSACTION},
+	{"bulk", HTABLE_WRITE_BULK},
 	{NULL}
 };
 
 static int	mode_setting = MODE_OF_OPTIONS;
 
+HtableWriteMode
+htable_write_mode(const HtableMapping *mapping)
+{
+	return mode_setting == MODE_OF_OPTIONS ? mapping->options->write_mode : mode_setting;
+}
+
 bool
 htable_writes_by_commit(const HtableMapping *mapping)
 {
-	return mode_setting == MODE_OF_OPTIONS ? mapping->options->write_mode == HTABLE_WRITE_TRANSACTION :
-		mode_setting == MODE_TRANSACTION;
+	return htable_write_mode(mapping) != HTABLE_WRITE_THROUGH;
 }
 
 void

@@ -511,6 +511,7 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 
 	init_sample(&sample, relation, target);
 	decoder = sample.decoder;
+	htable_loads_refuse(decoder->mapping->serverid, decoder->mapping->table_name, "analyze");
 	sample.hidden = pending = htable_changed_find(decoder->mapping);
 	sample.connection = htable_source_methods(decoder->mapping)->connect(decoder->mapping, relation->rd_rel->relowner);
 	PG_TRY();

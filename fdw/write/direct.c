@@ -37,7 +37,7 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	planned = htable_plan_item(&scan->desc, HTABLE_PRIVATE_DIRECT);
 	direct = intVal(list_nth(planned, HTABLE_DIRECT_SIGN)) == 0 ? htable_overwrite_make() : htable_increment_make();
 	scan->direct = direct;
-	direct->modify = htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE,
+	direct->modify = htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE, false,
 										 (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0, NULL);
 	direct->column = scan->desc.mapping->columns[intVal(list_nth(planned, HTABLE_DIRECT_ATTNO)) - 1];
 	direct->expr = list_nth(scan->desc.exprs, intVal(list_nth(planned, HTABLE_DIRECT_PLACE)));

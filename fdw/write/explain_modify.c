@@ -32,6 +32,8 @@ insert_mutation(const HtableModify *modify)
 {
 	const HtableInsert *insert = modify->insert;
 
+	if (modify->in_bulk)
+		return "HFiles at COMMIT";
 	if (insert->upsert)
 		return modify->mapping->options->shape == HTABLE_SHAPE_CELLS ? "Put" : "Put, Delete for NULL";
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS)
@@ -47,7 +49,8 @@ explain_insert(const HtableModify *modify, ExplainState *es)
 	ExplainPropertyText("Insert Mode", modify->insert->upsert ? "upsert" :
 						psprintf("insert, %s", exactness(modify)), es);
 	ExplainPropertyText("HBase Mutation", insert_mutation(modify), es);
-	ExplainPropertyInteger("Batch Size", NULL, htable_modify_batch_size(modify), es);
+	if (!modify->in_bulk)
+		ExplainPropertyInteger("Batch Size", NULL, htable_modify_batch_size(modify), es);
 }
 
 /* ---- UPDATE and DELETE ---- */

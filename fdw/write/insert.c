@@ -126,13 +126,15 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	Bitmapset  *named = named_columns(modify);
 
 	modify->insert = insert;
+	insert->stamps = mapping->timestamp != NULL &&
+		htable_returns_column(returning, mapping->timestamp->attnum);
+	if (modify->in_bulk)
+		htable_load_begin(modify, on_conflict, named);
 	insert->skips = on_conflict == ONCONFLICT_NOTHING;
 	insert->once = on_conflict == ONCONFLICT_UPDATE && htable_upsert_is_blind(modify, state, returning, &named);
 	insert->lock_modes = insert->once ? htable_conflict_lock_modes(mapping, named) : 0;
-	insert->upsert = insert->once ||
+	insert->upsert = insert->once || modify->in_bulk ||
 		(mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT && on_conflict == ONCONFLICT_NONE);
-	insert->stamps = mapping->timestamp != NULL &&
-		htable_returns_column(returning, mapping->timestamp->attnum);
 	insert->awaits = !buffers_rows(modify, on_conflict);
 	if (insert->upsert)
 	{
@@ -290,11 +292,11 @@ insert_batch(HtableModify *modify, const int *order, int n, HtableKnown *known)
 	}
 }
 
-/* May cells have to go for what the row does not have? */
+/* Must the row be looked up, since cells may have to go?  A bulk load removes them blindly if it gives the time. */
 static bool
-removes_cells(const HtableRow *row)
+removes_cells(const HtableModify *modify, const HtableRow *row)
 {
-	return row->nnulls > 0 || row->replaced != 0 || row->ncells == 0;
+	return (row->nnulls > 0 && !(modify->in_bulk && row->timestamp < 0)) || row->replaced != 0 || row->ncells == 0;
 }
 
 /*
@@ -310,7 +312,7 @@ upsert_batch(HtableModify *modify, int *order, int n, HtableKnown *known)
 
 	for (int i = 0; i < n; i++)
 	{
-		if (!removes_cells(&modify->insert->rows.rows[order[i]]))
+		if (!removes_cells(modify, &modify->insert->rows.rows[order[i]]))
 			continue;
 		htable_rights_check(htable_sender_connection(modify->sender), modify->mapping, true);
 		break;
@@ -453,11 +455,11 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	bool		alone = insert->rows.nrows == 1;
 
 	check_cells(modify, row, slot);
-	if (!modify->waits)
+	if (!modify->waits && !modify->in_bulk)
 		warn_of_open_scan(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */
-	if (insert->upsert && alone && !insert->awaits && !removes_cells(row) &&
+	if (insert->upsert && alone && !insert->awaits && !removes_cells(modify, row) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW)
 	{
 		htable_rows_fix(&insert->rows);

@@ -188,6 +188,16 @@ extern void htable_wait_remember(const HtableModify *modify, rc_bytes key, Htabl
 /* Of HtableRoute. */
 extern void htable_wait_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes);
 
+/* ---- insert_load.c: rows of a bulk load ---- */
+
+/* Raises 0A000 if the statement could not be loaded with the result of an upsert, and begins the load. */
+extern void htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitmapset *named);
+
+/* These belong to HtableRoute. */
+extern void htable_load_insert(HtableModify *modify, int place, HtableKnown *known);
+extern bool htable_load_upserts(HtableModify *modify, const int *order, int n, HtableKnown *known);
+extern void htable_load_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes);
+
 /* ---- insert_versions.c ---- */
 
 extern void htable_insert_versions(HtableModify *modify, const int *order, int n);

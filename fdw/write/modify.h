@@ -6,7 +6,7 @@
 #ifndef HTABLE_MODIFY_H
 #define HTABLE_MODIFY_H
 
-#include "fdw/commit/commit.h"
+#include "fdw/bulk/bulk.h"
 #include "fdw/plan/plan.h"
 #include "fdw/decode/rowstore.h"
 
@@ -165,6 +165,8 @@ typedef struct HtableModify
 	const HtableRoute *route;	/* Changes take this way to HBase. */
 	bool		waits;			/* On that way they wait for COMMIT. */
 	CommandId	command;		/* They wait as changes of this command. */
+	bool		in_bulk;		/* Instead they are rows of a bulk load. */
+	HtableLoad *load;			/* This is that load, except under EXPLAIN. */
 	HtableInsert *insert;		/* It is NULL except for INSERT and COPY. */
 	HtableChange *change;		/* It is NULL except for UPDATE and DELETE. */
 } HtableModify;
@@ -179,10 +181,10 @@ extern void htableEndForeignInsert(EState *estate, ResultRelInfo *relinfo);
 
 /*
  * Makes what a statement needs to write to the relation, in the current memory context, which must live as
- * long.  `before` is that of another relation of the statement, or NULL.
+ * long.  `before` is that of another relation of the statement, or NULL.  Only INSERT and COPY may load in bulk.
  */
 extern HtableModify *htable_modify_begin(EState *estate, ResultRelInfo *relinfo,
-										 CmdType operation, bool explain_only,
+										 CmdType operation, bool may_load, bool explain_only,
 										 const HtableModify *before);
 
 /* ---- triggers.c ---- */
@@ -193,7 +195,7 @@ extern bool htable_statement_has_triggers(EState *estate);
 /* ---- route.c: the way of changes to HBase ---- */
 
 /* Chooses the route of a statement.  It raises 55006 if changes of the table wait, and the statement's would not. */
-extern void htable_route_begin(HtableModify *modify, bool explain_only);
+extern void htable_route_begin(HtableModify *modify, bool may_load, bool explain_only);
 
 /* Returns the mode for EXPLAIN. */
 extern const char *htable_route_shown(const HtableModify *modify);

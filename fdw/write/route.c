@@ -1,6 +1,6 @@
 /*
  * route.c
- *		The two ways of changes to HBase: a statement sends them at once, or COMMIT does.
+ *		The ways of changes to HBase: a statement sends them at once, or COMMIT sends or loads them.
  *
  * Statements make changes alike.  What becomes of a change depends on the write mode,
  * which is chosen when the statement begins.
@@ -36,17 +36,30 @@ static const HtableRoute by_commit = {
 	.delete_parts = htable_wait_delete_parts
 };
 
+static const HtableRoute in_bulk = {
+	.mode = "bulk",
+	.insert = htable_load_insert,
+	.upsert = htable_load_upserts,
+	.insert_parts = htable_load_parts
+};
+
 void
-htable_route_begin(HtableModify *modify, bool explain_only)
+htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 {
 	const HtableMapping *mapping = modify->mapping;
 
-	modify->waits = htable_writes_by_commit(mapping);
-	modify->route = modify->waits ? &by_commit : &at_once;
+	modify->in_bulk = may_load && htable_write_mode(mapping) == HTABLE_WRITE_BULK;
+	modify->waits = !modify->in_bulk && htable_writes_by_commit(mapping);
+	modify->route = modify->in_bulk ? &in_bulk : modify->waits ? &by_commit : &at_once;
 	if (explain_only)
 		return;
-	if (modify->waits)
+	if (modify->in_bulk)
+		htable_pending_refuse_changes(mapping->serverid, mapping->table_name, "load in bulk into");
+	else if (modify->waits)
+	{
+		htable_loads_refuse(mapping->serverid, mapping->table_name, "change");
 		modify->command = htable_pending_command(modify->estate);
+	}
 	else
 		htable_pending_refuse(mapping->serverid, mapping->table_name, "write at once to");
 }

@@ -141,7 +141,7 @@ refuse_read_only(const EState *estate, CmdType operation)
 }
 
 HtableModify *
-htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, bool explain_only,
+htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, bool may_load, bool explain_only,
 					const HtableModify *before)
 {
 	HtableModify *modify = palloc0(sizeof(HtableModify));
@@ -156,8 +156,8 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->policy = operation == CMD_INSERT ? WCO_RLS_INSERT_CHECK : WCO_RLS_UPDATE_CHECK;
 	modify->tables = before != NULL ? before->tables : tables_of(estate);
 	modify->has_triggers = before != NULL ? before->has_triggers : htable_statement_has_triggers(estate);
-	htable_route_begin(modify, explain_only);
-	modify->holds = !modify->waits && uses_table(modify, NoLock);
+	htable_route_begin(modify, may_load, explain_only);
+	modify->holds = !modify->waits && !modify->in_bulk && uses_table(modify, NoLock);
 	modify->writes_twice = modify->holds && estate->es_plannedstmt->hasModifyingCTE && uses_table(modify, RowExclusiveLock);
 	modify->temp = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw rows to write",
 										 ALLOCSET_DEFAULT_SIZES);
@@ -192,7 +192,7 @@ begin_insert(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *returning,
 	ModifyTable *plan = (ModifyTable *) mtstate->ps.plan;
 	EState	   *estate = mtstate->ps.state;
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	HtableModify *modify = htable_modify_begin(estate, relinfo, CMD_INSERT, explain_only, routed_before(estate));
+	HtableModify *modify = htable_modify_begin(estate, relinfo, CMD_INSERT, mtstate->operation == CMD_INSERT, explain_only, routed_before(estate));
 
 	/* rows that an UPDATE moves here */
 	if (mtstate->operation == CMD_UPDATE)
@@ -224,7 +224,7 @@ begin_change(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *planned, L
 	EState	   *estate = mtstate->ps.state;
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	const HtableModify *before = modify_before(mtstate, relinfo);
-	HtableModify *modify = htable_modify_begin(estate, relinfo, mtstate->operation, explain_only,
+	HtableModify *modify = htable_modify_begin(estate, relinfo, mtstate->operation, false, explain_only,
 											   before);
 
 	htable_change_begin(modify, outerPlan(mtstate->ps.plan), planned, returning, before);

@@ -445,6 +445,19 @@ rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed)
 	return NULL;
 }
 
+const char *
+rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except)
+{
+	for (size_t i = 0; i < peers->list->n_peer_desc; i++)
+	{
+		const peer_desc *desc = peers->list->peer_desc[i];
+
+		if (takes(desc->config, feed) && (except == NULL || strcmp(desc->id, except) != 0))
+			return desc->id;
+	}
+	return NULL;
+}
+
 /* ----- orders ----- */
 
 static rc_status

@@ -163,7 +163,7 @@ $lake->declare('id int', "path '$large'");
 	cmp_ok(memory_kb($pid, 'RssAnon') - $before, '<', 500, 'memory does not grow with the size of a file');
 	$other->do('COMMIT');
 	$other->do("CREATE FUNCTION title() RETURNS text LANGUAGE sql RETURN encode(pg_read_binary_file('/proc/self/cmdline'), 'escape')");
-	like($other->selectrow_array('SELECT title() FROM (SELECT FROM arrived OFFSET 1400000 LIMIT 1) AS late'), qr{SELECT file 1/1 1\d MB}, 'the process title shows the progress');
+	like($other->selectrow_array('SELECT title() FROM (SELECT FROM arrived OFFSET 1400000 LIMIT 1) AS late'), qr{SELECT - file 1/1 1\d MB}, 'the process title shows the progress');
 	$other->disconnect;
 }
 $db->do("ALTER SERVER lake OPTIONS (analyze_size '1MB'); ANALYZE arrived");

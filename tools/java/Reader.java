@@ -1,9 +1,12 @@
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.hadoop.hbase.Cell;
 import org.apache.hadoop.hbase.HRegionLocation;
 import org.apache.hadoop.hbase.TableName;
 import org.apache.hadoop.hbase.client.Connection;
+import org.apache.hadoop.hbase.client.Get;
 import org.apache.hadoop.hbase.client.RegionLocator;
 import org.apache.hadoop.hbase.client.Result;
 import org.apache.hadoop.hbase.client.ResultScanner;
@@ -21,21 +24,42 @@ final class Reader {
         this.out = out;
     }
 
+    private void print(Result row) {
+        for (Cell cell : row.isEmpty() ? new Cell[0] : row.rawCells()) {
+            out.println(Escapes.text(row.getRow())
+                + "\t" + Escapes.text(cell.getFamilyArray(), cell.getFamilyOffset(),
+                    cell.getFamilyLength())
+                + "\t" + Escapes.text(cell.getQualifierArray(), cell.getQualifierOffset(),
+                    cell.getQualifierLength())
+                + "\t" + cell.getTimestamp()
+                + "\t" + cell.getType()
+                + "\t" + Escapes.text(cell.getValueArray(), cell.getValueOffset(),
+                    cell.getValueLength()));
+        }
+    }
+
     /** All versions; raw: also those that a marker hides, and the markers. */
     void dump(TableName name, boolean raw) throws IOException {
         try (Table table = connection.getTable(name);
              ResultScanner rows = table.getScanner(new Scan().readAllVersions().setRaw(raw))) {
             for (Result row : rows) {
-                for (Cell cell : row.rawCells()) {
-                    out.println(Escapes.text(row.getRow())
-                        + "\t" + Escapes.text(cell.getFamilyArray(), cell.getFamilyOffset(),
-                            cell.getFamilyLength())
-                        + "\t" + Escapes.text(cell.getQualifierArray(), cell.getQualifierOffset(),
-                            cell.getQualifierLength())
-                        + "\t" + cell.getTimestamp()
-                        + "\t" + cell.getType()
-                        + "\t" + Escapes.text(cell.getValueArray(), cell.getValueOffset(),
-                            cell.getValueLength()));
+                print(row);
+            }
+        }
+        out.flush();
+    }
+
+    /** Prints all versions by Gets, which rely on the indexes and Bloom filters that a scan does not use. */
+    void dumpByGets(TableName name) throws IOException {
+        try (Table table = connection.getTable(name);
+             ResultScanner rows = table.getScanner(new Scan().setRaw(true))) {
+            for (Result[] some; (some = rows.next(1000)).length > 0;) {
+                List<Get> gets = new ArrayList<>();
+                for (Result row : some) {
+                    gets.add(new Get(row.getRow()).readAllVersions());
+                }
+                for (Result row : table.get(gets)) {
+                    print(row);
                 }
             }
         }

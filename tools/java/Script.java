@@ -41,6 +41,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * enable    TABLE
  * dump      TABLE                                  all versions: row family qualifier ts type value
  * dump-raw  TABLE                                  with delete markers, and what they hide
+ * dump-gets TABLE                                  as dump, by a Get of each row that a raw scan finds
  * regions   TABLE                                  start key, end key, server
  * count     TABLE
  * snapshot  TABLE NAME                             in place of one of that name
@@ -180,6 +181,7 @@ final class Script implements Closeable {
             case "enable": tables.enable(table(word)); break;
             case "dump": reader.dump(table(word), false); break;
             case "dump-raw": reader.dump(table(word), true); break;
+            case "dump-gets": reader.dumpByGets(table(word)); break;
             case "regions": reader.regions(table(word)); break;
             case "count": reader.count(table(word)); break;
             case "snapshot": snapshots.take(table(word), word[2]); break;

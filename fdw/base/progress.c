@@ -1,0 +1,29 @@
+/*
+ * progress.c
+ *		Shows in the process title how far a long statement has come.
+ */
+#include "base.h"
+
+#include "utils/ps_status.h"
+
+#define SEPARATOR	" - "
+
+void
+htable_progress_show(const char *text)
+{
+	char		title[256];
+	int			len;
+	const char *present = get_ps_display(&len);
+	char	   *shown;
+
+	if (!update_process_title)
+		return;
+	snprintf(title, sizeof(title), "%.*s", len, present);
+	if ((shown = strstr(title, SEPARATOR)) != NULL)
+		*shown = '\0';
+	else if (text == NULL)
+		return;
+	if (text != NULL)
+		snprintf(title + strlen(title), sizeof(title) - strlen(title), SEPARATOR "%s", text);
+	set_ps_display(title);
+}

@@ -1,0 +1,325 @@
+/*
+ * bulk_checks.c
+ *		Decides whether a table can be loaded in bulk.
+ *
+ * A load bypasses the region server's write path.  So the table must have nothing that relies on that path: only the
+ * coprocessors that are listed here, no index of Phoenix, and no replication peer that would miss the rows.
+ */
+#include "bulk_parts.h"
+
+#include "catalog/pg_authid.h"
+#include "fdw/import/phoenix_catalogue.h"
+#include "utils/builtins.h"
+
+/* TableDescriptorBuilder names the attributes of coprocessors so. */
+#define COPROCESSOR		"coprocessor$"
+#define PHOENIX_CLASSES	"org.apache.phoenix."
+
+void
+htable_bulk_refuse(const char *table_name, const char *reason, const char *hint)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot load HBase table \"%s\" in bulk", htable_host_text(table_name)),
+			 errdetail_internal("%s", reason),
+			 errhint("%s", hint != NULL ? hint : "Use another \"write_mode\".")));
+}
+
+/* The owner of that server decides where files are written. */
+Oid
+htable_bulk_storage(HtableConnection *connection)
+{
+	const HtableServerOptions *options = htable_session_options(connection);
+	ForeignServer *server;
+
+	if (options->bulk_storage == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
+				 errmsg("foreign server \"%s\" has no option \"bulk_storage\"", options->server_name),
+				 errdetail("A bulk load stages its files in the storage of another foreign server."),
+				 errhint("Use ALTER SERVER %s OPTIONS (ADD bulk_storage 'name').", quote_identifier(options->server_name))));
+	server = GetForeignServerByName(options->bulk_storage, false);
+	if (server->fdwid != GetForeignServerByName(options->server_name, false)->fdwid || htable_option_given(server->options, "storage") == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
+				 errmsg("foreign server \"%s\" has no option \"storage\"", server->servername),
+				 errdetail("The option \"bulk_storage\" of foreign server \"%s\" names it.", options->server_name)));
+	if (!has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("foreign server \"%s\" may not be used for bulk loads", server->servername),
+				 errdetail("Its owner lacks the privileges of \"pg_write_server_files\".")));
+	return server->serverid;
+}
+
+/* ---- attributes ---- */
+
+static char *
+text_of(rc_bytes bytes)
+{
+	return htable_host_text(pnstrdup((const char *) bytes.data, bytes.len));
+}
+
+/* Returns "" for an attribute that is not set. */
+static const char *
+attribute_of(const rc_attribute *attributes, size_t n, const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+	{
+		if (rc_bytes_equal(attributes[i].name, htable_text_bytes(name)))
+			return text_of(attributes[i].value);
+	}
+	return "";
+}
+
+static const char *
+family_attribute(const rc_family_desc *family, const char *name)
+{
+	return attribute_of(family->attributes, family->nattributes, name);
+}
+
+const rc_family_desc *
+htable_bulk_family(const rc_table_desc *desc, rc_bytes name)
+{
+	for (size_t i = 0; i < desc->nfamilies; i++)
+	{
+		if (rc_bytes_equal(desc->families[i].name, name))
+			return &desc->families[i];
+	}
+	ereport(ERROR,
+			(errcode(ERRCODE_FDW_COLUMN_NAME_NOT_FOUND),
+			 errmsg("column family \"%s\" of HBase table \"%s\" does not exist", text_of(name), text_of(desc->name))));
+}
+
+/* ---- Phoenix ---- */
+
+/* Views of any schema may have indexes on the table. */
+static void
+check_phoenix(HtableConnection *connection, const char *table_name)
+{
+	rc_error	err;
+	HtableCatalogue *catalogue = htable_catalogue_open(connection, &err);
+	List	   *schemas = NIL;
+	ListCell   *lc;
+
+	if (catalogue == NULL)
+		htable_bulk_refuse(table_name, "It belongs to Apache Phoenix, whose catalog cannot be read to see whether it has indexes.", NULL);
+	foreach(lc, htable_catalogue_names(catalogue))
+		schemas = list_append_unique(schemas, makeString(((HtablePhoenixTable *) lfirst(lc))->schema));
+	foreach(lc, schemas)
+	{
+		List	   *tables = htable_catalogue_schema(catalogue, strVal(lfirst(lc)));
+		ListCell   *each;
+
+		foreach(each, tables)
+		{
+			HtablePhoenixTable *table = lfirst(each);
+
+			if ((table->indexes != NIL || table->transactional) && htable_catalogue_resolve(catalogue, table) &&
+				strcmp(htable_mapping_table_name(table->hbase_name), table_name) == 0)
+				htable_bulk_refuse(table_name, table->transactional ? "Apache Phoenix writes it by transactions." :
+								   psprintf("Apache Phoenix keeps the index \"%s\" on it, which would miss the rows.", (char *) linitial(table->indexes)),
+								   "Use Phoenix's own bulk loader.");
+		}
+	}
+}
+
+/* ---- the table ---- */
+
+/* These only serve calls of their own. */
+static bool
+is_endpoint(const char *coprocessor)
+{
+	return strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint") != NULL ||
+		strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.AggregateImplementation") != NULL ||
+		strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.Export") != NULL;
+}
+
+static void
+check_table(HtableConnection *connection, const char *table_name, const rc_table_desc *desc)
+{
+	bool		is_of_phoenix = false;
+
+	if (!desc->enabled)
+		htable_host_raise(&(rc_error) {.status = RC_TABLE_DISABLED}, htable_session_server_name(connection), table_name);
+	if (strncmp(table_name, "hbase:", strlen("hbase:")) == 0)
+		htable_bulk_refuse(table_name, "The namespace \"hbase\" is for HBase's own tables.", NULL);
+	/* HBase itself would load the files. */
+	if (pg_strcasecmp(attribute_of(desc->attributes, desc->nattributes, "READONLY"), "true") == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("HBase table \"%s\" is read-only", htable_host_text(table_name))));
+	for (size_t i = 0; i < desc->nattributes; i++)
+	{
+		const char *value = text_of(desc->attributes[i].value);
+
+		if (pg_strncasecmp(text_of(desc->attributes[i].name), COPROCESSOR, strlen(COPROCESSOR)) != 0 || is_endpoint(value))
+			continue;
+		if (strstr(value, PHOENIX_CLASSES) == NULL)
+			htable_bulk_refuse(table_name, psprintf("Its coprocessor \"%s\" would not see the rows.", value), NULL);
+		is_of_phoenix = true;
+	}
+	if (is_of_phoenix)
+		check_phoenix(connection, table_name);
+}
+
+/* ---- families ---- */
+
+static rc_status
+list_peers(rc_admin *admin, rc_bytes name, void *peers, rc_error *err)
+{
+	return rc_admin_list_peers(admin, peers, err);
+}
+
+/* The mirrors of this database get the rows from the write observer. */
+static void
+check_peers(HtableConnection *connection, const char *table_name, const rc_family_desc *family)
+{
+	static const char hint[] = "If peers need not get the rows, or hbase.replication.bulkload.enabled is on, set the option \"bulk_skips_peers\".";
+	const char *own = htable_write_observer != NULL ? htable_write_observer->own_peer() : NULL;
+	rc_peers   *peers = NULL;
+	rc_error	err;
+	rc_status	status = htable_master_ask(connection, list_peers, NULL, 0, &peers, &err);
+	char		other[NAMEDATALEN * 4] = "";
+	const char *taker;
+
+	if (status == RC_ACCESS_DENIED)
+		htable_bulk_refuse(table_name, psprintf("Column family \"%s\" is replicated, and HBase does not tell this user to which peers.", text_of(family->name)), hint);
+	if (status != RC_OK)
+		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+	if ((taker = rc_peers_taker(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
+		strlcpy(other, taker, sizeof(other));
+	rc_peers_free(peers);
+	if (taker != NULL)
+		htable_bulk_refuse(table_name, psprintf("Column family \"%s\" is replicated to peer \"%s\", which would miss the rows.",
+												text_of(family->name), htable_host_text(other)), hint);
+}
+
+static void
+check_family(HtableConnection *connection, const HtableLoad *load, const rc_family_desc *family)
+{
+	const char *scope = family_attribute(family, "REPLICATION_SCOPE");
+	const char *what = family->is_mob ? "keeps long values in MOB files" :
+		family_attribute(family, "ENCRYPTION")[0] != '\0' ? "is encrypted" :
+		pg_strcasecmp(family_attribute(family, "NEW_VERSION_BEHAVIOR"), "true") == 0 ? "has NEW_VERSION_BEHAVIOR, which depends on the order of writes" : NULL;
+
+	if (what != NULL)
+		htable_bulk_refuse(load->table_name, psprintf("Column family \"%s\" %s.", text_of(family->name), what), NULL);
+	if (scope[0] != '\0' && strcmp(scope, "0") != 0 && !load->skips_peers)
+		check_peers(connection, load->table_name, family);
+}
+
+static void
+free_descriptor(void *desc)
+{
+	rc_table_desc_free(desc);
+}
+
+const rc_table_desc *
+htable_bulk_describe(HtableConnection *connection, const HtableLoad *load)
+{
+	MemoryContextCallback *at_end = palloc(sizeof(MemoryContextCallback));
+	rc_error	err;
+	rc_table_desc *desc = htable_master_try_describe(connection, load->table_name, 0, &err);
+	ListCell   *lc;
+
+	if (desc == NULL)
+		htable_host_raise(&err, htable_session_server_name(connection), load->table_name);
+	*at_end = (MemoryContextCallback) {free_descriptor, desc};
+	MemoryContextRegisterResetCallback(CurrentMemoryContext, at_end);
+	check_table(connection, load->table_name, desc);
+	foreach(lc, load->families)
+		check_family(connection, load, htable_bulk_family(desc, *(rc_bytes *) lfirst(lc)));
+	return desc;
+}
+
+/* ---- the beginning of a statement ---- */
+
+static int
+find_family(const List *families, rc_bytes name)
+{
+	for (int i = 0; i < list_length(families); i++)
+	{
+		if (rc_bytes_equal(*(rc_bytes *) list_nth(families, i), name))
+			return i;
+	}
+	return -1;
+}
+
+/* The load changes only if the check passes, since a failed statement must not fail the COMMIT. */
+static void
+add_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *names, int n, bool skips_peers)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk checks", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	HtableLoad	checked = {.table_name = load->table_name,.skips_peers = skips_peers};
+
+	for (int i = 0; i < n; i++)
+		checked.families = lappend(checked.families, unconstify(rc_bytes *, &names[i]));
+	PG_TRY();
+	{
+		htable_bulk_describe(connection, &checked);
+	}
+	PG_FINALLY();
+	{
+		MemoryContextSwitchTo(TopTransactionContext);
+		MemoryContextDelete(context);
+	}
+	PG_END_TRY();
+	for (int i = 0; i < n; i++)
+	{
+		rc_bytes   *copy;
+
+		if (find_family(load->families, names[i]) >= 0)
+			continue;
+		copy = palloc(sizeof(rc_bytes));
+		*copy = htable_bytes_copy(names[i]);
+		load->families = lappend(load->families, copy);
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+/* Only a table of cells without a family of its own brings new ones. */
+int
+htable_bulk_family_place(HtableLoad *load, rc_bytes name)
+{
+	int			place = find_family(load->families, name);
+	HtableConnection *connection;
+
+	if (likely(place >= 0))
+		return place;
+	connection = htable_session_acquire(load->serverid, load->userid);
+	PG_TRY();
+	{
+		add_families(connection, load, &name, 1, load->skips_peers);
+	}
+	PG_FINALLY();
+	{
+		htable_session_release(connection);
+	}
+	PG_END_TRY();
+	return list_length(load->families) - 1;
+}
+
+/* A foreign table is checked by the first of its statements, and all are again by COMMIT. */
+HtableLoad *
+htable_bulk_begin(HtableConnection *connection, const HtableMapping *mapping, Oid userid)
+{
+	HtableLoad *load = htable_load_find(mapping->serverid, mapping->table_name);
+	MemoryContext caller;
+
+	htable_storage_options(htable_bulk_storage(connection), userid);
+	if (load == NULL)
+		load = htable_load_make(mapping->serverid, mapping->table_name);
+	if (load->userid != userid && htable_temp_length(load->rows) > 0)
+		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
+	load->userid = userid;
+	if (list_member_oid(load->relids, mapping->relid))
+		return load;
+	add_families(connection, load, mapping->families, mapping->nfamilies, mapping->options->bulk_skips_peers);
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	load->relids = lappend_oid(load->relids, mapping->relid);
+	load->skips_peers |= mapping->options->bulk_skips_peers;
+	MemoryContextSwitchTo(caller);
+	return load;
+}

@@ -1,0 +1,396 @@
+/*
+ * bulk_commit.c
+ *		COMMIT of a transaction that has bulk loads.
+ *
+ * It stages the files of all loads, writes the transaction's other changes, and then hands the files over.  A failure
+ * before the first write leaves HBase as it was.  A later one becomes 40003, which lists the ranges that are loaded.
+ * The staged files are removed in any case, before the transaction ends, because an abort callback must not wait.
+ */
+#include "bulk_parts.h"
+
+#include "storage/ipc.h"
+#include "storage/predicate.h"
+
+/* A piece is staged again at most so often in a row while no other is loaded. */
+#define MOST_ROUNDS			10
+
+/* Removing the files of a load may take so many ms: after a success, and while an error or a cancel waits. */
+#define CLEANING_TIME		60000
+#define HASTY_CLEANING_TIME	5000
+
+/* An error lists at most so many key ranges of a table. */
+#define MOST_RANGES			20
+
+typedef struct BulkCommit
+{
+	MemoryContext context;
+	List	   *stagings;
+	bool		wrote_changes;	/* The changes of mode "transaction" are in HBase. */
+} BulkCommit;
+
+/* This is the COMMIT that is running, for the end of the session. */
+static BulkCommit *running = NULL;
+
+/* ---- staging ---- */
+
+static void
+staging_at_end(void *arg)
+{
+	HtableStaging *staging = arg;
+
+	rc_bulkload_close(staging->files);
+	staging->files = NULL;
+}
+
+static void
+release_connection(void *connection)
+{
+	htable_session_release(connection);
+}
+
+/* Callbacks run in reverse order, so what is registered later ends earlier. */
+static void
+at_end_of_commit(MemoryContextCallbackFunction function, void *arg)
+{
+	MemoryContextCallback *callback = palloc(sizeof(MemoryContextCallback));
+
+	*callback = (MemoryContextCallback) {function, arg};
+	MemoryContextRegisterResetCallback(CurrentMemoryContext, callback);
+}
+
+static HtableStaging *
+begin_staging(HtableLoad *load)
+{
+	HtableStaging *staging = palloc0(sizeof(HtableStaging));
+	rc_bytes	table = htable_text_bytes(load->table_name);
+	rc_error	err;
+
+	/* A trigger may have begun the load while another statement was changing the table. */
+	htable_pending_refuse_changes(load->serverid, load->table_name, "load in bulk into");
+	staging->load = load;
+	staging->connection = htable_session_acquire(load->serverid, load->userid);
+	at_end_of_commit(release_connection, staging->connection);
+	staging->storage = htable_file_storage(htable_bulk_storage(staging->connection), load->userid);
+	staging->desc = htable_bulk_describe(staging->connection, load);
+	if (htable_write_observer != NULL)
+		staging->observed = htable_write_observer->begin(load->table_name, true);
+	at_end_of_commit(staging_at_end, staging);
+	if (rc_bulkload_open(htable_session_client(staging->connection), htable_session_client(staging->storage->connection), table,
+						 htable_session_options(staging->connection)->bulk_url, &staging->files, &err) != RC_OK)
+		htable_bulk_raise(staging, &err);
+	return staging;
+}
+
+/* HBase does not list its staging directories to users, so the log names one that a crash would leave. */
+static void
+stage_load(HtableStaging *staging)
+{
+	rc_error	err;
+	rc_status	status;
+
+	htable_session_set_deadline(staging->connection);
+	htable_session_set_deadline(staging->storage->connection);
+	while ((status = rc_bulkload_prepare(staging->files, &err)) == RC_INTERRUPTED)
+		CHECK_FOR_INTERRUPTS();
+	if (status == RC_INVALID)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("cannot stage files for HBase table \"%s\" in the storage of foreign server \"%s\"",
+						htable_host_text(staging->load->table_name), htable_session_server_name(staging->storage->connection)),
+				 errdetail_internal("%s", htable_host_text(err.message)),
+				 errhint("Let \"storage\" contain HBase's root directory, or set the option \"bulk_url\".")));
+	if (status != RC_OK)
+		htable_bulk_raise(staging, &err);
+	ereport(LOG_SERVER_ONLY,
+			(errmsg("bulk load of HBase table \"%s\" stages its files in \"%s\"", htable_host_text(staging->load->table_name),
+					htable_host_text(rc_bulkload_directory(staging->files)))));
+	/* A delete marker of the present millisecond must not hide the load. */
+	staging->now = htable_instant_now() + 1;
+	htable_bulk_stage(staging);
+}
+
+/* ---- handing over ---- */
+
+static int
+count_pieces(const HtableStaging *staging, rc_bulk_state state)
+{
+	int			n = 0;
+
+	for (int i = 0; i < staging->npieces; i++)
+		n += staging->pieces[i].state == state;
+	return n;
+}
+
+static void
+show_hand_over(const HtableStaging *staging)
+{
+	char		text[NAMEDATALEN * 2];
+
+	snprintf(text, sizeof(text), "handing over %d/%d of %s", count_pieces(staging, RC_BULK_LOADED), staging->npieces, staging->load->table_name);
+	htable_progress_show(text);
+}
+
+static void
+hand_over(HtableStaging *staging)
+{
+	for (int rounds = 1, loaded = 0;; rounds++)
+	{
+		rc_error	err;
+		rc_status	status;
+
+		htable_session_set_deadline(staging->connection);
+		htable_session_set_deadline(staging->storage->connection);
+		do
+		{
+			show_hand_over(staging);
+			htable_bulk_heed_interrupts();
+		} while ((status = rc_bulkload_hand_over(staging->files, staging->pieces, staging->npieces, &err)) == RC_INTERRUPTED);
+		if (status != RC_OK)
+			htable_bulk_raise(staging, &err);
+		if (count_pieces(staging, RC_BULK_RESTAGE) == 0)
+			return;
+		rounds = count_pieces(staging, RC_BULK_LOADED) > loaded ? 0 : rounds;
+		loaded = count_pieces(staging, RC_BULK_LOADED);
+		if (rounds >= MOST_ROUNDS)
+			ereport(ERROR,
+					(errcode(ERRCODE_CONNECTION_FAILURE),
+					 errmsg("files for HBase table \"%s\" were not loaded in %d attempts", htable_host_text(staging->load->table_name), MOST_ROUNDS),
+					 errdetail("Each time a response was lost, or a region was split.")));
+		htable_bulk_stage(staging);
+	}
+}
+
+/* A mirror that is created before this finds the rows in its first copy. */
+static void
+tell_observer(const HtableStaging *staging)
+{
+	HtableBulkReader *reader = htable_bulk_read(staging->load);
+	StringInfoData buffer;
+	const bytea *record;
+
+	initStringInfo(&buffer);
+	while ((record = htable_bulk_next(reader)) != NULL)
+	{
+		htable_write_observer->wrote(staging->observed, htable_bulk_key(record, &buffer), true);
+		htable_write_observer->flush(staging->observed, false);
+	}
+	htable_write_observer->flush(staging->observed, true);
+}
+
+/* ---- failures ---- */
+
+static const char *
+outcome_of(const rc_bulk_piece *piece)
+{
+	return piece->state == RC_BULK_LOADED ? "loaded" : piece->state == RC_BULK_SENT || piece->may_be_loaded ? "unknown" : "not loaded";
+}
+
+static bool
+may_read_keys(const HtableLoad *load)
+{
+	ListCell   *lc;
+
+	foreach(lc, load->relids)
+	{
+		if (!htable_may_read_key_of(lfirst_oid(lc)))
+			return false;
+	}
+	return true;
+}
+
+/* Appends the outcomes of a load's key ranges, and returns whether any may have been loaded. */
+static bool
+describe_ranges(StringInfo out, const HtableStaging *staging)
+{
+	const rc_bulk_piece *pieces = staging->pieces;
+	bool		shows_keys = may_read_keys(staging->load);
+	bool		touched = false;
+	int			ranges = 0;
+
+	appendStringInfo(out, "HBase table \"%s\":", htable_host_text(staging->load->table_name));
+	for (int from = 0, to; from < staging->npieces; from = to)
+	{
+		const char *outcome = outcome_of(&pieces[from]);
+
+		for (to = from + 1; to < staging->npieces && strcmp(outcome_of(&pieces[to]), outcome) == 0;)
+			to++;
+		touched |= strcmp(outcome, "not loaded") != 0;
+		if (ranges++ >= MOST_RANGES)
+			continue;
+		if (shows_keys)
+			appendStringInfo(out, "%s \"%s\" to \"%s\" %s", from > 0 ? "," : "",
+							 htable_show_bytes((const char *) pieces[from].first_row.data, pieces[from].first_row.len),
+							 htable_show_bytes((const char *) pieces[to - 1].last_row.data, pieces[to - 1].last_row.len), outcome);
+		else
+			appendStringInfo(out, "%s %d regions %s", from > 0 ? "," : "", to - from, outcome);
+	}
+	if (ranges > MOST_RANGES)
+		appendStringInfo(out, ", and %d more ranges", ranges - MOST_RANGES);
+	appendStringInfoString(out, ".\n");
+	return touched;
+}
+
+/* Returns what may have been written, or NULL if HBase is as it was. */
+static char *
+describe_outcome(const BulkCommit *commit)
+{
+	bool		touched = commit->wrote_changes;
+	StringInfoData detail;
+	ListCell   *lc;
+
+	initStringInfo(&detail);
+	foreach(lc, commit->stagings)
+		touched |= describe_ranges(&detail, lfirst(lc));
+	if (commit->wrote_changes)
+		appendStringInfoString(&detail, "The transaction's other changes of HBase were written.\n");
+	return touched ? detail.data : NULL;
+}
+
+static void
+clean_up(BulkCommit *commit, int patience)
+{
+	ListCell   *lc;
+
+	foreach(lc, commit->stagings)
+	{
+		HtableStaging *staging = lfirst(lc);
+		const char *directory = staging->files != NULL ? rc_bulkload_directory(staging->files) : NULL;
+		char		name[MAXPGPATH];
+		rc_error	err;
+
+		if (staging->files == NULL)
+			continue;
+		strlcpy(name, directory != NULL ? directory : "", sizeof(name));
+		if (rc_bulkload_clean(staging->files, patience, &err) != RC_OK)
+		{
+			ereport(WARNING,
+					(errmsg("could not remove the staged files in \"%s\"", htable_host_text(name)),
+					 errdetail_internal("%s", htable_host_text(err.message))));
+			/* The other loads would wait for the same server. */
+			patience = Min(patience, HASTY_CLEANING_TIME) / 5 + 1;
+		}
+		staging_at_end(staging);
+	}
+	htable_progress_show(NULL);
+}
+
+static void
+clean_up_at_exit(int code, Datum arg)
+{
+	BulkCommit *commit = running;
+	char	   *outcome;
+
+	if (commit == NULL)
+		return;
+	running = NULL;
+	outcome = describe_outcome(commit);
+	if (outcome != NULL)
+		ereport(WARNING,
+				(errmsg("the bulk load was written to HBase in part"),
+				 errdetail_internal("%sThe session ends.", outcome)));
+	clean_up(commit, HASTY_CLEANING_TIME);
+}
+
+static void
+fail(BulkCommit *commit)
+{
+	ErrorData  *reason;
+	char	   *outcome;
+
+	MemoryContextSwitchTo(commit->context);
+	reason = CopyErrorData();
+	FlushErrorState();
+	htable_commit_sent();
+	outcome = describe_outcome(commit);
+	clean_up(commit, HASTY_CLEANING_TIME);
+	if (outcome == NULL)
+		ReThrowError(reason);
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+			 errmsg("the bulk load was written to HBase in part"),
+			 errdetail_internal("%sThe reason: %s%s%s", outcome, reason->message, reason->detail != NULL ? ". " : "", reason->detail != NULL ? reason->detail : ""),
+			 errhint("What was loaded is not rolled back. Loading the same rows again is safe.")));
+}
+
+/* ---- all of it ---- */
+
+static void
+load_all(BulkCommit *commit)
+{
+	static bool cleans_at_exit = false;
+	ListCell   *lc;
+
+	foreach(lc, htable_loads())
+	{
+		if (htable_temp_length(((HtableLoad *) lfirst(lc))->rows) > 0)
+			commit->stagings = lappend(commit->stagings, begin_staging(lfirst(lc)));
+	}
+	/* This runs before the callbacks that the connections have registered. */
+	if (!cleans_at_exit)
+		before_shmem_exit(clean_up_at_exit, (Datum) 0);
+	cleans_at_exit = true;
+	foreach(lc, commit->stagings)
+		stage_load(lfirst(lc));
+	commit->wrote_changes = htable_commit_changes();
+	if (commit->stagings == NIL)
+		return;
+	if (!commit->wrote_changes)
+	{
+		PreCommit_CheckForSerializationFailure();
+		htable_commit_hold();
+	}
+	htable_commit_sending();
+	foreach(lc, commit->stagings)
+	{
+		HtableStaging *staging = lfirst(lc);
+
+		hand_over(staging);
+		htable_sizes_forget(staging->connection, staging->load->table_name);
+		if (staging->observed != NULL)
+			tell_observer(staging);
+	}
+	htable_commit_sent();
+	htable_session_commits();
+	htable_session_leaves_rows();
+}
+
+static void
+commit_with_loads(void)
+{
+	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	BulkCommit *commit = palloc0(sizeof(BulkCommit));
+	ListCell   *lc;
+
+	commit->context = context;
+	running = commit;
+	PG_TRY();
+	{
+		load_all(commit);
+	}
+	PG_CATCH();
+	{
+		running = NULL;
+		fail(commit);
+	}
+	PG_END_TRY();
+	running = NULL;
+	clean_up(commit, CLEANING_TIME);
+	/* The clock must pass the load's time, or the next write could be older. */
+	foreach(lc, commit->stagings)
+	{
+		HtableStaging *staging = lfirst(lc);
+
+		if (htable_instant_now() <= staging->now)
+			htable_host_pause(htable_session_host(staging->connection), htable_session_now(staging->connection) + 2);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	htable_loads_end();
+}
+
+void
+htable_bulk_init(void)
+{
+	htable_commit_with_loads = commit_with_loads;
+}

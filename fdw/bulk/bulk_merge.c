@@ -1,0 +1,166 @@
+/*
+ * bulk_merge.c
+ *		Merges the changes of one row into the cells that upserts in the same order would leave.
+ *
+ * A file has no order of writes.  So of two Puts with one timestamp only the last may be in it, and a delete marker
+ * must be older than the Puts that came after it.
+ */
+#include "bulk_parts.h"
+
+/* These are the changes of one column, in the order in which they were made. */
+typedef struct Column
+{
+	const HtableBulkChange *changes;
+	int			n;
+	int64		now;
+} Column;
+
+static inline int
+compare_columns(const HtableBulkChange *a, const HtableBulkChange *b)
+{
+	return a->family != b->family ? a->family - b->family : htable_bytes_compare(a->cell.qualifier, b->cell.qualifier);
+}
+
+static inline int
+compare_changes(const HtableBulkChange *a, const HtableBulkChange *b)
+{
+	int			cmp = compare_columns(a, b);
+
+	return cmp != 0 ? cmp : a->order - b->order;
+}
+
+#define ST_SORT sort_changes
+#define ST_ELEMENT_TYPE HtableBulkChange
+#define ST_COMPARE(a, b) compare_changes(a, b)
+#define ST_SCOPE static
+#define ST_DEFINE
+#include "lib/sort_template.h"
+
+/* HBase has the newest cell of a column first, and of one time the greatest type.  Of equal ones the last made leads here. */
+static int
+compare_cells(const void *x, const void *y)
+{
+	const HtableBulkChange *a = x;
+	const HtableBulkChange *b = y;
+
+	if (a->cell.timestamp != b->cell.timestamp)
+		return a->cell.timestamp > b->cell.timestamp ? -1 : 1;
+	return a->cell.type != b->cell.type ? b->cell.type - a->cell.type : b->order - a->order;
+}
+
+static bool
+has_load_time(const HtableBulkChange *change)
+{
+	return change->cell.timestamp == RC_TIMESTAMP_LATEST;
+}
+
+static void
+emit(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type, int64 timestamp)
+{
+	HtableBulkChange *cell = htable_bulk_change(cells);
+
+	*cell = *change;
+	cell->cell.type = type;
+	cell->cell.timestamp = timestamp;
+}
+
+/*
+ * A removal of the whole column gets a marker for the newest earlier Put that has its own time.  One without a time
+ * also gets a marker just before the load's.  Earlier Puts of the load's time are simply left out.
+ */
+static void
+merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *cells)
+{
+	const HtableBulkChange *last_put = NULL;	/* It has the load's time, and has not been removed. */
+	const HtableBulkChange *blind = NULL;
+	int64		newest = -1;
+
+	for (const HtableBulkChange *change = column->changes; change < column->changes + column->n; change++)
+	{
+		uint8		type = change->cell.type;
+		int64		timestamp = (int64) change->cell.timestamp;
+
+		if (type == RC_CELL_PUT && has_load_time(change))
+			last_put = change;
+		else if (type == HTABLE_BULK_REMOVE_COLUMN || has_load_time(change))
+		{
+			if (newest >= 0)
+				emit(cells, change, RC_CELL_DELETE_COLUMN, newest);
+			blind = has_load_time(change) ? change : blind;
+			last_put = NULL;
+		}
+		else
+		{
+			if (type == RC_CELL_PUT && blind != NULL && timestamp <= column->now)
+				htable_bulk_refuse(load->table_name, "A row without a timestamp sets a column to NULL, and a later row of that key writes it at an earlier time.",
+								   "Give all rows a timestamp, or none.");
+			newest = type == RC_CELL_PUT ? Max(newest, timestamp) : newest;
+			emit(cells, change, type, timestamp);
+		}
+	}
+	if (blind != NULL)
+		emit(cells, blind, RC_CELL_DELETE_COLUMN, column->now - 1);
+	if (last_put != NULL)
+		emit(cells, last_put, RC_CELL_PUT, column->now);
+}
+
+/* A removal of a version becomes a marker if a Put of its time came before it.  These are the cells of one time. */
+static void
+resolve_removals(HtableBulkChange *cells, int n)
+{
+	int			first_put = INT_MAX;
+
+	for (int i = 0; i < n; i++)
+	{
+		if (cells[i].cell.type == RC_CELL_PUT)
+			first_put = Min(first_put, cells[i].order);
+	}
+	for (int i = 0; i < n; i++)
+	{
+		if (cells[i].cell.type == HTABLE_BULK_REMOVE_VERSION && cells[i].order > first_put)
+			cells[i].cell.type = RC_CELL_DELETE;
+	}
+	qsort(cells, n, sizeof(HtableBulkChange), compare_cells);
+}
+
+/* Sorts the cells of one column, and leaves of each time and type one.  It returns how many are left. */
+static int
+settle_column(HtableBulkChange *cells, int n)
+{
+	int			kept = 0;
+
+	qsort(cells, n, sizeof(HtableBulkChange), compare_cells);
+	for (int from = 0, to; from < n; from = to)
+	{
+		for (to = from + 1; to < n && cells[to].cell.timestamp == cells[from].cell.timestamp;)
+			to++;
+		resolve_removals(cells + from, to - from);
+	}
+	for (int i = 0; i < n; i++)
+	{
+		bool		repeats = kept > 0 && cells[kept - 1].cell.timestamp == cells[i].cell.timestamp && cells[kept - 1].cell.type == cells[i].cell.type;
+
+		if (!repeats && cells[i].cell.type != HTABLE_BULK_REMOVE_VERSION)
+			cells[kept++] = cells[i];
+	}
+	return kept;
+}
+
+void
+htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells)
+{
+	sort_changes(changes->items, changes->n);
+	cells->n = 0;
+	for (int from = 0; from < changes->n;)
+	{
+		Column		column = {&changes->items[from], 1, now};
+		int			first = cells->n;
+
+		while (from + column.n < changes->n && compare_columns(column.changes, column.changes + column.n) == 0)
+			column.n++;
+		merge_column(load, &column, cells);
+		if (cells->n > first + 1 || (cells->n > first && cells->items[first].cell.type == HTABLE_BULK_REMOVE_VERSION))
+			cells->n = first + settle_column(cells->items + first, cells->n - first);
+		from += column.n;
+	}
+}

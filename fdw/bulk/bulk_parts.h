@@ -1,0 +1,94 @@
+/*
+ * bulk_parts.h
+ *		The files of bulk loads share these declarations, which are grouped by file.
+ */
+#ifndef HTABLE_BULK_PARTS_H
+#define HTABLE_BULK_PARTS_H
+
+#include "bulk.h"
+
+#include "fdw/files/files.h"
+
+/* ---- bulk_checks.c ---- */
+
+/* Returns the foreign server that the option bulk_storage names.  Errors: HV00J, 42704, 42501. */
+extern Oid	htable_bulk_storage(HtableConnection *connection);
+
+/*
+ * Checks the table and the load's families as they are now, and returns the descriptor, which is freed with the
+ * current memory context.
+ */
+extern const rc_table_desc *htable_bulk_describe(HtableConnection *connection, const HtableLoad *load);
+extern const rc_family_desc *htable_bulk_family(const rc_table_desc *desc, rc_bytes name);
+
+/* Returns the place of a family among the load's, to which it is added if it is new. */
+extern int	htable_bulk_family_place(HtableLoad *load, rc_bytes name);
+
+/* ---- bulk_rows.c ---- */
+
+/* These are the kinds of changes beside HBase's types of cells.  They remove what earlier rows of the load have put. */
+#define HTABLE_BULK_REMOVE_COLUMN	1
+#define HTABLE_BULK_REMOVE_VERSION	2
+
+/* This changes one column of a row.  The cell's row and family are not set, and RC_TIMESTAMP_LATEST is the load's time. */
+typedef struct HtableBulkChange
+{
+	rc_cell		cell;
+	int			family;
+	int			order;			/* The changes of a row were made in this order. */
+} HtableBulkChange;
+
+typedef struct HtableBulkChanges
+{
+	HtableBulkChange *items;
+	int			n;
+	int			room;
+} HtableBulkChanges;
+
+/* Appends an item, in the memory context that the array has, or else the current one. */
+extern HtableBulkChange *htable_bulk_change(HtableBulkChanges *changes);
+
+/* A record is a stored row.  Compared as values of bytea, records sort by their keys, and then as they were added. */
+typedef struct HtableBulkReader HtableBulkReader;
+
+extern HtableBulkReader *htable_bulk_read(const HtableLoad *load);
+
+/* Returns the next record, which is valid until the next call, or NULL.  It checks for interrupts. */
+extern const bytea *htable_bulk_next(HtableBulkReader *reader);
+extern int	htable_bulk_percent(const HtableBulkReader *reader);
+
+/* Returns the key, which lies in the record or in the buffer. */
+extern rc_bytes htable_bulk_key(const bytea *record, StringInfo buffer);
+
+/* Appends the record's changes, which point into it. */
+extern void htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes);
+
+/* ---- bulk_merge.c ---- */
+
+/* Turns all changes of one row into the cells of its files, by family and in HBase's order.  It may raise 0A000. */
+extern void htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells);
+
+/* ---- bulk_stage.c ---- */
+
+/* This is a load during COMMIT. */
+typedef struct HtableStaging
+{
+	HtableLoad *load;
+	HtableConnection *connection;
+	HtableFileStorage *storage;
+	const rc_table_desc *desc;
+	rc_bulkload *files;
+	int64		now;			/* This is the timestamp of cells that have none of their own. */
+	rc_bulk_piece *pieces;		/* These are in the order of their keys. */
+	int			npieces;
+	void	   *observed;		/* This is the state of the write observer, or NULL. */
+} HtableStaging;
+
+/* Stages all rows if there are no pieces yet, and otherwise replaces the pieces that must be staged again. */
+extern void htable_bulk_stage(HtableStaging *staging);
+extern void htable_bulk_raise(const HtableStaging *staging, const rc_error *err) pg_attribute_noreturn();
+
+/* Lets a cancel in, also while COMMIT holds interrupts. */
+extern void htable_bulk_heed_interrupts(void);
+
+#endif							/* HTABLE_BULK_PARTS_H */

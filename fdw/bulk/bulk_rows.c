@@ -1,0 +1,234 @@
+/*
+ * bulk_rows.c
+ *		Stores the rows of a load as records, and reads these back.
+ *
+ * A record is a value of bytea.  It has the row key, in which each zero byte is followed by a one; two zero bytes; the
+ * row's number in big-endian order; and its changes.  So tuplesort orders records without knowing them.
+ */
+#include "bulk_parts.h"
+
+#include "port/pg_bswap.h"
+
+/* This is HConstants.MAX_ROW_LENGTH. */
+#define LONGEST_KEY		PG_INT16_MAX
+
+/* Region servers refuse larger cells by default (hbase.server.keyvalue.maxsize), but do not look into files. */
+#define LARGEST_CELL	(10 * 1024 * 1024)
+
+/* A KeyValue has so many bytes beside its row, family, qualifier and value. */
+#define CELL_OVERHEAD	20
+
+/* Records are read in pieces of this size. */
+#define READ_SIZE		(256 * 1024)
+
+/* The timestamp, if it is the row's own, the qualifier and the value follow this. */
+typedef struct StoredChange
+{
+	uint32		qualifier_len;
+	uint32		value_len;
+	uint16		family;
+	uint8		type;
+	bool		has_timestamp;
+} StoredChange;
+
+struct HtableBulkReader
+{
+	HtableTempFile *file;
+	uint64		offset;			/* The buffer ends at this offset of the file. */
+	StringInfoData buffer;
+};
+
+/* ---- writing ---- */
+
+static void
+append_key(StringInfo out, rc_bytes key)
+{
+	const uint8 *zero;
+
+	while ((zero = memchr(key.data, 0, key.len)) != NULL)
+	{
+		Size		len = zero + 1 - key.data;
+
+		appendBinaryStringInfo(out, (const char *) key.data, (int) len);
+		appendStringInfoChar(out, 1);
+		key = (rc_bytes) {zero + 1, key.len - len};
+	}
+	appendBinaryStringInfo(out, (const char *) key.data, (int) key.len);
+	appendBinaryStringInfo(out, "\0", 2);
+}
+
+static void
+append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cell, uint8 type, int64 timestamp)
+{
+	StoredChange change = {cell->qualifier.len, type == RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_place(load, cell->family), type, timestamp >= 0};
+	Size		size = CELL_OVERHEAD + key.len + cell->family.len + change.qualifier_len + change.value_len;
+	char	   *at;
+
+	if (unlikely(size > LARGEST_CELL))
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("a cell of %zu bytes is too large for HBase table \"%s\"", size, htable_host_text(load->table_name)),
+				 errdetail("HBase takes cells of up to %d bytes.", LARGEST_CELL)));
+	enlargeStringInfo(out, (int) (sizeof(change) + sizeof(timestamp) + change.qualifier_len + change.value_len));
+	at = mempcpy(out->data + out->len, &change, sizeof(change));
+	if (change.has_timestamp)
+		at = mempcpy(at, &timestamp, sizeof(timestamp));
+	if (change.qualifier_len > 0)
+		at = mempcpy(at, cell->qualifier.data, change.qualifier_len);
+	if (change.value_len > 0)
+		at = mempcpy(at, cell->value.data, change.value_len);
+	out->len = (int) (at - out->data);
+}
+
+/* The file has each record's length in the place of its header, and pads it, so that the next is aligned. */
+void
+htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
+{
+	uint8		removal = row->timestamp < 0 ? RC_CELL_DELETE_COLUMN : row->is_version ? HTABLE_BULK_REMOVE_VERSION : HTABLE_BULK_REMOVE_COLUMN;
+	uint64		number = pg_hton64(load->sequence);
+	StringInfoData out;
+
+	if (unlikely(row->key.len == 0 || row->key.len > LONGEST_KEY))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("a row key must have between 1 and %d bytes", LONGEST_KEY)));
+	initStringInfo(&out);
+	out.len = VARHDRSZ;
+	append_key(&out, row->key);
+	appendBinaryStringInfo(&out, (const char *) &number, sizeof(number));
+	for (int i = 0; i < row->nmarkers; i++)
+		append_change(&out, load, row->key, &row->markers[i], row->markers[i].type, (int64) row->markers[i].timestamp);
+	for (int i = 0; i < row->nnulls; i++)
+		append_change(&out, load, row->key, &row->nulls[i], removal, row->timestamp);
+	for (int i = 0; i < row->ncells; i++)
+		append_change(&out, load, row->key, &row->cells[i], RC_CELL_PUT, row->timestamp);
+	SET_VARSIZE(out.data, out.len);
+	appendBinaryStringInfo(&out, "\0\0", INTALIGN(out.len) - out.len);
+	htable_load_append(load, out.data, out.len);
+	load->sequence++;
+	pfree(out.data);
+}
+
+/* ---- reading ---- */
+
+HtableBulkReader *
+htable_bulk_read(const HtableLoad *load)
+{
+	HtableBulkReader *reader = palloc0(sizeof(HtableBulkReader));
+
+	reader->file = load->rows;
+	initStringInfo(&reader->buffer);
+	return reader;
+}
+
+static void
+need_bytes(HtableBulkReader *reader, Size wanted)
+{
+	StringInfo	buffer = &reader->buffer;
+	Size		left = buffer->len - buffer->cursor;
+	Size		more;
+
+	if (likely(left >= wanted))
+		return;
+	htable_bulk_heed_interrupts();
+	memmove(buffer->data, buffer->data + buffer->cursor, left);
+	buffer->cursor = 0;
+	buffer->len = (int) left;
+	more = Max(wanted - left, Min(READ_SIZE, htable_temp_length(reader->file) - reader->offset));
+	enlargeStringInfo(buffer, (int) more);
+	if (!htable_temp_read(reader->file, reader->offset, (uint8 *) buffer->data + left, more))
+		ereport(ERROR,
+				(errcode(ERRCODE_IO_ERROR),
+				 errmsg("could not read the rows of a bulk load from their temporary file")));
+	reader->offset += more;
+	buffer->len += (int) more;
+}
+
+const bytea *
+htable_bulk_next(HtableBulkReader *reader)
+{
+	StringInfo	buffer = &reader->buffer;
+	Size		len;
+
+	if (buffer->cursor == buffer->len && reader->offset == htable_temp_length(reader->file))
+		return NULL;
+	need_bytes(reader, VARHDRSZ);
+	len = INTALIGN(VARSIZE(buffer->data + buffer->cursor));
+	need_bytes(reader, len);
+	buffer->cursor += (int) len;
+	return (const bytea *) (buffer->data + buffer->cursor - len);
+}
+
+int
+htable_bulk_percent(const HtableBulkReader *reader)
+{
+	return (int) (reader->offset * 100 / Max(htable_temp_length(reader->file), 1));
+}
+
+/* Returns the first of the two zero bytes behind the key. */
+static const uint8 *
+end_of_key(const bytea *record, bool *has_zeros)
+{
+	const uint8 *at = (const uint8 *) VARDATA(record);
+
+	for (*has_zeros = false; (at += strlen((const char *) at))[1] != 0; at += 2)
+		*has_zeros = true;
+	return at;
+}
+
+rc_bytes
+htable_bulk_key(const bytea *record, StringInfo buffer)
+{
+	const uint8 *at = (const uint8 *) VARDATA(record);
+	bool		has_zeros;
+	const uint8 *end = end_of_key(record, &has_zeros);
+
+	if (!has_zeros)
+		return (rc_bytes) {at, end - at};
+	resetStringInfo(buffer);
+	enlargeStringInfo(buffer, (int) (end - at));
+	for (; at < end; at += *at == 0 ? 2 : 1)
+		buffer->data[buffer->len++] = (char) *at;
+	return (rc_bytes) {(const uint8 *) buffer->data, buffer->len};
+}
+
+HtableBulkChange *
+htable_bulk_change(HtableBulkChanges *changes)
+{
+	if (unlikely(changes->n == changes->room))
+	{
+		changes->room = Max(16, 2 * changes->room);
+		changes->items = changes->items == NULL ? palloc(changes->room * sizeof(HtableBulkChange)) :
+			repalloc_huge(changes->items, changes->room * sizeof(HtableBulkChange));
+	}
+	return &changes->items[changes->n++];
+}
+
+void
+htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes)
+{
+	bool		ignored;
+	const uint8 *at = end_of_key(record, &ignored) + 2 + sizeof(uint64);
+	const uint8 *end = (const uint8 *) record + VARSIZE(record);
+
+	while (at < end)
+	{
+		HtableBulkChange *change = htable_bulk_change(changes);
+		StoredChange stored;
+		int64		timestamp = RC_TIMESTAMP_LATEST;
+
+		memcpy(&stored, at, sizeof(stored));
+		at += sizeof(stored);
+		if (stored.has_timestamp)
+		{
+			memcpy(&timestamp, at, sizeof(timestamp));
+			at += sizeof(timestamp);
+		}
+		*change = (HtableBulkChange) {
+			.cell = {.qualifier = {at, stored.qualifier_len},.value = {at + stored.qualifier_len, stored.value_len},.timestamp = timestamp,.type = stored.type},
+			.family = stored.family,
+			.order = changes->n
+		};
+		at += stored.qualifier_len + stored.value_len;
+	}
+}

@@ -1,0 +1,329 @@
+/*
+ * bulk_stage.c
+ *		Sorts the rows of a load, cuts them at the borders of regions, and uploads a file for each family of each piece.
+ *
+ * The stored rows outlive the files, so a piece can be staged again with the same cells: after a split, or when nobody
+ * knows what has become of its files.
+ */
+#include "bulk_parts.h"
+
+#include "catalog/pg_operator.h"
+#include "catalog/pg_type.h"
+
+/* A region server may copy a piece while its caller waits, so a region's rows are also cut at this size. */
+#define LARGEST_PIECE	(UINT64CONST(1024) * 1024 * 1024)
+
+/* The process title is renewed after so many rows. */
+#define PROGRESS_ROWS	50000
+
+typedef struct FamilyFile
+{
+	rc_hfile_writer *writer;	/* It is NULL until the piece has a cell of the family. */
+	HtableTempFile *file;
+} FamilyFile;
+
+typedef struct Stage
+{
+	HtableStaging *staging;
+	MemoryContext lasting;		/* The pieces are kept in this. */
+	MemoryContext piece_context;
+	rc_regionwalk *walk;
+	MemoryContextCallback at_end;
+	List	   *pieces;			/* These are the new rc_bulk_piece. */
+
+	/* This is the piece that is being written. */
+	FamilyFile *families;
+	rc_bytes	first_row;		/* It is empty between pieces. */
+	StringInfoData last_row;
+	rc_bytes	region_end;
+	const rc_bulk_piece *replaced;
+	uint64		size;
+} Stage;
+
+void
+htable_bulk_raise(const HtableStaging *staging, const rc_error *err)
+{
+	htable_host_raise(err, htable_session_server_name(staging->connection), staging->load->table_name);
+}
+
+void
+htable_bulk_heed_interrupts(void)
+{
+	if (InterruptHoldoffCount > 0)
+		htable_commit_let_in();
+	else
+		CHECK_FOR_INTERRUPTS();
+}
+
+static void
+check(const Stage *stage, rc_status status, const rc_error *err)
+{
+	if (unlikely(status != RC_OK))
+		htable_bulk_raise(stage->staging, err);
+}
+
+static void
+show_progress(const Stage *stage, const char *phase, int percent)
+{
+	char		text[NAMEDATALEN * 2];
+
+	snprintf(text, sizeof(text), "%s %d%% of %s", phase, percent, stage->staging->load->table_name);
+	htable_progress_show(text);
+}
+
+/* ---- sorting ---- */
+
+/* Returns the piece that has the key if that must be staged again, and otherwise NULL. */
+static const rc_bulk_piece *
+piece_to_replace(const HtableStaging *staging, rc_bytes key)
+{
+	int			low = 0;
+	int			high = staging->npieces - 1;
+
+	while (low < high)
+	{
+		int			middle = (low + high) / 2;
+
+		if (htable_bytes_compare(staging->pieces[middle].last_row, key) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return staging->pieces[low].state == RC_BULK_RESTAGE && htable_bytes_compare(staging->pieces[low].first_row, key) <= 0 &&
+		htable_bytes_compare(key, staging->pieces[low].last_row) <= 0 ? &staging->pieces[low] : NULL;
+}
+
+static Tuplesortstate *
+sort_rows(const Stage *stage, uint64 *count)
+{
+	const HtableStaging *staging = stage->staging;
+	Tuplesortstate *sort = tuplesort_begin_datum(BYTEAOID, ByteaLessOperator, InvalidOid, false, maintenance_work_mem, NULL, TUPLESORT_NONE);
+	HtableBulkReader *reader = htable_bulk_read(staging->load);
+	StringInfoData buffer;
+	const bytea *record;
+
+	initStringInfo(&buffer);
+	for (*count = 0; (record = htable_bulk_next(reader)) != NULL;)
+	{
+		if (staging->npieces > 0 && piece_to_replace(staging, htable_bulk_key(record, &buffer)) == NULL)
+			continue;
+		if ((*count)++ % PROGRESS_ROWS == 0)
+			show_progress(stage, "sorting", htable_bulk_percent(reader));
+		tuplesort_putdatum(sort, PointerGetDatum(record), false);
+	}
+	show_progress(stage, "sorting", 100);
+	tuplesort_performsort(sort);
+	return sort;
+}
+
+/* ---- pieces ---- */
+
+static void
+begin_piece(Stage *stage, rc_bytes key, const rc_bulk_piece *replaced)
+{
+	MemoryContext caller = MemoryContextSwitchTo(stage->piece_context);
+	const rc_bytes *start;
+	rc_error	err;
+	rc_status	status;
+
+	htable_session_set_deadline(stage->staging->connection);
+	check(stage, rc_regionwalk_seek(stage->walk, key, (rc_bytes) {key.data, 0}, &err), &err);
+	while ((status = rc_regionwalk_next(stage->walk, &start, &err)) == RC_INTERRUPTED)
+		htable_bulk_heed_interrupts();
+	check(stage, status, &err);
+	stage->region_end = htable_bytes_copy(rc_regionwalk_end(stage->walk));
+	stage->first_row = htable_bytes_copy(key);
+	stage->families = palloc0(list_length(stage->staging->load->families) * sizeof(FamilyFile));
+	stage->replaced = replaced;
+	stage->size = 0;
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+drain(Stage *stage, FamilyFile *family)
+{
+	rc_bytes	bytes = rc_hfile_writer_take(family->writer);
+
+	if (bytes.len == 0)
+		return;
+	htable_temp_append(family->file, bytes.data, bytes.len);
+	stage->size += bytes.len;
+}
+
+static uint64
+upload(Stage *stage, FamilyFile *family)
+{
+	HtableStaging *staging = stage->staging;
+	uint64_t	number;
+	rc_error	err;
+	rc_status	status;
+
+	check(stage, rc_hfile_writer_finish(family->writer, &err), &err);
+	drain(stage, family);
+	htable_session_set_deadline(staging->storage->connection);
+	while ((status = rc_bulkload_upload(staging->files, htable_temp_length(family->file), htable_temp_read, family->file, &number, &err)) == RC_INTERRUPTED)
+		htable_bulk_heed_interrupts();
+	check(stage, status, &err);
+	htable_temp_close(family->file);
+	return number;
+}
+
+static void
+end_piece(Stage *stage)
+{
+	List	   *names = stage->staging->load->families;
+	MemoryContext caller = MemoryContextSwitchTo(stage->lasting);
+	rc_bulk_piece *piece = palloc0(sizeof(rc_bulk_piece));
+	rc_bulk_file *files = palloc(list_length(names) * sizeof(rc_bulk_file));
+
+	piece->first_row = htable_bytes_copy(stage->first_row);
+	piece->last_row = htable_bytes_copy((rc_bytes) {(const uint8 *) stage->last_row.data, stage->last_row.len});
+	piece->files = files;
+	piece->state = RC_BULK_STAGED;
+	piece->may_be_loaded = stage->replaced != NULL && stage->replaced->may_be_loaded;
+	stage->pieces = lappend(stage->pieces, piece);
+	MemoryContextSwitchTo(stage->piece_context);
+	for (int i = 0; i < list_length(names); i++)
+	{
+		if (stage->families[i].writer != NULL)
+			files[piece->nfiles++] = (rc_bulk_file) {*(rc_bytes *) list_nth(names, i), upload(stage, &stage->families[i])};
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(stage->piece_context);
+	stage->first_row.len = 0;
+}
+
+static void
+write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
+{
+	HtableStaging *staging = stage->staging;
+	const rc_bulk_piece *replaced = staging->npieces > 0 ? piece_to_replace(staging, key) : NULL;
+	MemoryContext caller;
+	rc_error	err;
+
+	if (stage->first_row.len > 0 && (stage->size >= LARGEST_PIECE || replaced != stage->replaced ||
+									 (stage->region_end.len > 0 && htable_bytes_compare(key, stage->region_end) >= 0)))
+		end_piece(stage);
+	if (stage->first_row.len == 0)
+		begin_piece(stage, key, replaced);
+	caller = MemoryContextSwitchTo(stage->piece_context);
+	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
+	{
+		FamilyFile *family = &stage->families[cell->family];
+
+		if (unlikely(family->writer == NULL))
+		{
+			rc_bytes   *name = list_nth(staging->load->families, cell->family);
+
+			check(stage, rc_hfile_writer_open(&htable_codec_host, htable_bulk_family(staging->desc, *name), staging->now, &family->writer, &err), &err);
+			family->file = htable_temp_open();
+		}
+		check(stage, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
+		drain(stage, family);
+	}
+	MemoryContextSwitchTo(caller);
+	resetStringInfo(&stage->last_row);
+	appendBinaryStringInfo(&stage->last_row, (const char *) key.data, (int) key.len);
+}
+
+static const bytea *
+next_sorted(Tuplesortstate *sort)
+{
+	Datum		record;
+
+	return compat_sorted_datum(sort, &record) ? (const bytea *) DatumGetPointer(record) : NULL;
+}
+
+/* The records of one key stay in memory together, since the changes point into them. */
+static void
+write_rows(Stage *stage, Tuplesortstate *sort, uint64 count)
+{
+	HtableBulkChanges changes = {0};
+	HtableBulkChanges cells = {0};
+	StringInfoData buffers[2];
+	List	   *records = list_make1(NULL);
+	const bytea *record = next_sorted(sort);
+
+	initStringInfo(&buffers[0]);
+	initStringInfo(&buffers[1]);
+	for (uint64 done = 0, rows = 0; record != NULL; rows++)
+	{
+		rc_bytes	key = htable_bulk_key(record, &buffers[0]);
+
+		if (rows % PROGRESS_ROWS == 0)
+			show_progress(stage, "uploading", (int) (done * 100 / count));
+		if (unlikely(INTERRUPTS_PENDING_CONDITION()))
+			htable_bulk_heed_interrupts();
+		changes.n = 0;
+		do
+		{
+			records = lappend(records, unconstify(bytea *, record));
+			htable_bulk_unpack(record, &changes);
+			done++;
+		} while ((record = next_sorted(sort)) != NULL && rc_bytes_equal(key, htable_bulk_key(record, &buffers[1])));
+		htable_bulk_merge(stage->staging->load, stage->staging->now, &changes, &cells);
+		write_row(stage, key, &cells);
+		for (int i = 1; i < list_length(records); i++)
+			pfree(list_nth(records, i));
+		records = list_truncate(records, 1);
+	}
+	if (stage->first_row.len > 0)
+		end_piece(stage);
+}
+
+static int
+compare_pieces(const void *a, const void *b)
+{
+	return htable_bytes_compare(((const rc_bulk_piece *) a)->first_row, ((const rc_bulk_piece *) b)->first_row);
+}
+
+static void
+replace_pieces(HtableStaging *staging, List *added)
+{
+	rc_bulk_piece *pieces = palloc_extended((staging->npieces + list_length(added)) * sizeof(rc_bulk_piece), MCXT_ALLOC_HUGE);
+	int			n = 0;
+	ListCell   *lc;
+
+	for (int i = 0; i < staging->npieces; i++)
+	{
+		if (staging->pieces[i].state != RC_BULK_RESTAGE)
+			pieces[n++] = staging->pieces[i];
+	}
+	foreach(lc, added)
+		pieces[n++] = *(rc_bulk_piece *) lfirst(lc);
+	qsort(pieces, n, sizeof(rc_bulk_piece), compare_pieces);
+	staging->pieces = pieces;
+	staging->npieces = n;
+}
+
+static void
+stage_at_end(void *arg)
+{
+	rc_regionwalk_close(((Stage *) arg)->walk);
+}
+
+/* After an error its memory context remains, as an upload may still refer to a file in it. */
+void
+htable_bulk_stage(HtableStaging *staging)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk staging", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext lasting = MemoryContextSwitchTo(context);
+	Stage	   *stage = palloc0(sizeof(Stage));
+	Tuplesortstate *sort;
+	uint64		count;
+	rc_error	err;
+
+	stage->staging = staging;
+	stage->lasting = lasting;
+	stage->piece_context = AllocSetContextCreate(context, "htable_fdw HFiles", ALLOCSET_DEFAULT_SIZES);
+	initStringInfo(&stage->last_row);
+	sort = sort_rows(stage, &count);
+	check(stage, rc_regionwalk_open(htable_session_client(staging->connection), htable_text_bytes(staging->load->table_name), &stage->walk, &err), &err);
+	stage->at_end = (MemoryContextCallback) {stage_at_end, stage};
+	MemoryContextRegisterResetCallback(context, &stage->at_end);
+	write_rows(stage, sort, count);
+	tuplesort_end(sort);
+	MemoryContextSwitchTo(lasting);
+	replace_pieces(staging, stage->pieces);
+	MemoryContextDelete(context);
+}

@@ -1,0 +1,138 @@
+/*
+ * waiting_loads.c
+ *		Keeps the rows of the transaction's bulk loads, in one temporary file for each HBase table.
+ *
+ * Rows are only appended, so rolling back a subtransaction cuts the file where that began to write.
+ */
+#include "pending.h"
+
+#include "access/xact.h"
+
+typedef struct Savepoint
+{
+	int			level;			/* This is the nesting level of a subtransaction that has added rows. */
+	uint64		length;			/* The file had this length before. */
+} Savepoint;
+
+static List *loads = NIL;
+
+List *
+htable_loads(void)
+{
+	return loads;
+}
+
+HtableLoad *
+htable_load_find(Oid serverid, const char *table_name)
+{
+	ListCell   *lc;
+
+	foreach(lc, loads)
+	{
+		HtableLoad *load = lfirst(lc);
+
+		if (load->serverid == serverid && strcmp(load->table_name, table_name) == 0)
+			return load;
+	}
+	return NULL;
+}
+
+HtableLoad *
+htable_load_make(Oid serverid, const char *table_name)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+	HtableLoad *load = palloc0(sizeof(HtableLoad));
+
+	load->serverid = serverid;
+	load->table_name = pstrdup(table_name);
+	load->rows = htable_temp_open();
+	loads = lappend(loads, load);
+	MemoryContextSwitchTo(caller);
+	return load;
+}
+
+static Savepoint *
+last_savepoint(const HtableLoad *load)
+{
+	return load->savepoints != NIL ? llast(load->savepoints) : NULL;
+}
+
+void
+htable_load_append(HtableLoad *load, const void *data, Size len)
+{
+	int			level = GetCurrentTransactionNestLevel();
+
+	if (unlikely(level > 1) && (last_savepoint(load) == NULL || last_savepoint(load)->level < level))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+		Savepoint  *savepoint = palloc(sizeof(Savepoint));
+
+		*savepoint = (Savepoint) {level, htable_temp_length(load->rows)};
+		load->savepoints = lappend(load->savepoints, savepoint);
+		MemoryContextSwitchTo(caller);
+	}
+	htable_temp_append(load->rows, data, len);
+}
+
+void
+htable_loads_refuse(Oid serverid, const char *table_name, const char *action)
+{
+	HtableLoad *load = loads != NIL ? htable_load_find(serverid, table_name) : NULL;
+
+	if (load != NULL && htable_temp_length(load->rows) > 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("cannot %s HBase table \"%s\" because a bulk load of it waits for COMMIT", action, table_name),
+				 errhint("End the transaction first.")));
+}
+
+void
+htable_loads_end(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, loads)
+		htable_temp_close(((HtableLoad *) lfirst(lc))->rows);
+	loads = NIL;
+}
+
+/* The rows of a subtransaction that commits become its parent's. */
+static void
+end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+{
+	int			level = GetCurrentTransactionNestLevel();
+	ListCell   *lc;
+
+	if (event != SUBXACT_EVENT_COMMIT_SUB && event != SUBXACT_EVENT_ABORT_SUB)
+		return;
+	foreach(lc, loads)
+	{
+		HtableLoad *load = lfirst(lc);
+		Savepoint  *savepoint = last_savepoint(load);
+		int			n = list_length(load->savepoints);
+
+		if (savepoint == NULL || savepoint->level < level)
+			continue;
+		if (event == SUBXACT_EVENT_ABORT_SUB)
+			htable_temp_cut(load->rows, savepoint->length);
+		else if (--savepoint->level > (n > 1 ? ((Savepoint *) list_nth(load->savepoints, n - 2))->level : 1))
+			continue;
+		load->savepoints = list_delete_last(load->savepoints);
+		pfree(savepoint);
+	}
+}
+
+/* PostgreSQL removes the files and frees the memory of a transaction that aborts. */
+static void
+end_of_transaction(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_ABORT)
+		loads = NIL;
+}
+
+void
+htable_loads_init(void)
+{
+	RegisterXactCallback(end_of_transaction, NULL);
+	RegisterSubXactCallback(end_of_subtransaction, NULL);
+}

@@ -1,0 +1,173 @@
+# bulk_loads.pl - a bulk load leaves the cells of the same upserts, is undone by ROLLBACK, and is refused where it could differ.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableBulk;
+use HTableTest qw(escape explain_text how_many put sqlstate_of);
+use Test::More;
+
+srand($ENV{HTABLE_TEST_SEED} // 1);
+my $t = HTableTest->begin('bulk_loads');
+my $db = $t->connect;
+HTableBulk::use_staging($db, 'hbase');
+
+sub pick { return $_[ rand @_ ] }
+sub state_of { my ($sql) = @_; my $state = sqlstate_of($db, sub { $db->do($sql) }); $db->do('ROLLBACK'); return $state }
+sub value { return join ' ', map { $_ // '~' } map { @$_ } @{ $db->selectall_arrayref($_[0]) } }
+
+# ---- random loads ----
+
+my ($loaded, $twin, $small, $other) = map { $t->table($_) } qw(loaded twin small other);
+my $families = 'a,VERSIONS=1000;b,VERSIONS=1000,COMPRESSION=GZ,DATA_BLOCK_ENCODING=FAST_DIFF,BLOCKSIZE=1024;c,BLOOMFILTER=NONE';
+my @splits = ('\x00', 'a', 'a\x00b', 'n', '\xF0');
+$t->htool((map { join "\t", 'create', $_, $families, @splits } $loaded, $twin), "create\t$small\tcf\tm",
+	"create\t$other\tcf;mob,IS_MOB=true;new,NEW_VERSION_BEHAVIOR=true;copied,REPLICATION_SCOPE=1");
+
+my @keys = map { join '', map { pick("\0", "\1", 'a', 'b', 'n', "\xF0", "\xFF") } 0 .. rand 4 } 1 .. 400;
+my $cells = q{x text OPTIONS (column 'a:x'), y text OPTIONS (column 'a:y'), z int OPTIONS (column 'b:z', encoding 'binary'), w text OPTIONS (column 'c:\xff')};
+my $at = "at bigint OPTIONS (column ':timestamp')";
+my %shapes = (
+	plain => [ "k bytea OPTIONS (column ':key'), $cells", "row_marker 'a:_'" ],
+	timed => [ "k bytea OPTIONS (column ':key'), $at, $cells", "row_marker 'a:_', key_prefix 'a'" ],
+	versions => [ "k bytea OPTIONS (column ':key'), $at, x text OPTIONS (column 'a:x'), y text OPTIONS (column 'a:y'), z int OPTIONS (column 'b:z')",
+		"shape 'versions', key_prefix 'v'" ],
+	salted => [ "n int OPTIONS (column ':key'), s text OPTIONS (column ':key'), x text OPTIONS (column 'a:x'), z int OPTIONS (column 'b:z')",
+		"encoding 'phoenix', salt_buckets '3', row_marker 'a:_0'" ],
+	cells => [ "k bytea OPTIONS (column ':key'), $at, f text OPTIONS (column ':family'), q text OPTIONS (column ':qualifier'), x text OPTIONS (column ':value')",
+		"shape 'cells', key_prefix 'c'" ]);
+for my $side ([ 'loaded', $loaded, "write_mode 'bulk'" ], [ 'twin', $twin, "insert_mode 'upsert'" ])
+{
+	$db->do("CREATE SCHEMA $side->[0]");
+	$db->do("CREATE FOREIGN TABLE $side->[0].$_ ($shapes{$_}[0]) SERVER hbase OPTIONS (table_name '$side->[1]', $shapes{$_}[1], $side->[2])") for keys %shapes;
+}
+
+# Both tables begin with old cells and delete markers of all kinds, some in files and some in memory.
+my @old;
+for my $key (map { escape($_) } @keys[ 0 .. 250 ], map { "a$_" } @keys[ 0 .. 100 ])
+{
+	push @old, "put\tTABLE\t$key\t" . pick("a\tx", "a\ty", "a\tkept") . "\t" . int(1 + rand 50) . "\told" for 0 .. rand 4;
+	push @old, pick("delete\tTABLE\t$key\ta\t-", "delete\tTABLE\t$key\ta\tx", "delete-version\tTABLE\t$key\ta\ty") . "\t" . int rand 50 if rand() < 0.3;
+	push @old, "flush\tTABLE" if rand() < 0.004;
+}
+$t->htool(map { my $table = $_; map { s/TABLE/$table/r } @old } $loaded, $twin);
+
+# Versions whose time had been deleted would be refused, so those with a NULL only ever get later times.
+my $clock = 100;
+my %values = (
+	k => sub { "'\\x" . unpack('H*', pick(@keys)) . "'" }, n => sub { int rand 200 }, s => sub { pick("'a'", "'b'") },
+	f => sub { pick("'a'", "'b'") }, q => sub { pick("'p'", "'q'", "''") }, z => sub { pick('NULL', int rand 1e6) },
+	at => sub { $_[0] eq 'versions' ? int($clock += 0.4) : int(1 + rand 70) },
+	map { $_ => sub { pick('NULL', "''", "'v" . int(rand 1e6) . "'", "repeat('w', 3000)") } } qw(x y w));
+my %columns = (plain => 'k x? y? z? w?', timed => 'k at x? y? z?', versions => 'k at x y? z?', salted => 'n s x? z?', cells => 'k at f q x');
+
+sub random_insert
+{
+	my $shape = pick(sort keys %columns);
+	my @names = map { /(\w+)(\?)?/ && !($2 && rand() < 0.3) ? $1 : () } split ' ', $columns{$shape};
+	my $row = sub { '(' . join(', ', map { $_ eq 'x' && $shape =~ /versions|cells/ ? "'v" . int(rand 1e6) . "'" : $values{$_}->($shape) } @names) . ')' };
+	return "INSERT INTO $shape (" . join(', ', @names) . ') VALUES ' . join ', ', map { $row->() } 0 .. pick(0, 3, 150);
+}
+
+for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 3, 30))
+{
+	my @statements = map { random_insert() } 1 .. 12;
+	$db->do("SET search_path = twin; $_") for @statements;
+	$db->do('SET search_path = loaded; BEGIN');
+	$db->do("SAVEPOINT s; $_; " . pick('RELEASE s', 'SAVEPOINT t; ' . random_insert() . '; ROLLBACK TO t', '')) for @statements;
+	$db->do('COMMIT');
+	HTableBulk::is_like_twin($t, $loaded, $twin, "load $round");
+}
+$t->htool(map { ("flush\t$_", "compact\t$_") } $loaded, $twin);
+HTableBulk::is_like_twin($t, $loaded, $twin, 'after a major compaction');
+is(join(' ', HTableBulk::leftovers($loaded)), '', 'no staged file is left');
+
+# ---- transactions ----
+
+$db->do(<<"SQL");
+RESET search_path;
+CREATE FOREIGN TABLE small (k text OPTIONS (column ':key') COLLATE "C", v text) SERVER hbase OPTIONS (table_name '$small', family 'cf', write_mode 'transaction');
+CREATE FOREIGN TABLE other (k text OPTIONS (column ':key') COLLATE "C", v text) SERVER hbase OPTIONS (table_name '$other', family 'cf', write_mode 'transaction');
+SQL
+my $bulk = "BEGIN; SET LOCAL htable_fdw.write_mode = 'bulk';";
+my $usual = "SET LOCAL htable_fdw.write_mode = 'options';";
+my $both = 'SELECT * FROM small UNION ALL SELECT * FROM other ORDER BY 1';
+
+like(explain_text($db, "INSERT INTO loaded.plain (k) VALUES ('k')"), qr/Write Mode: bulk.*HFiles at COMMIT/s, 'EXPLAIN shows the mode');
+$db->do("$bulk INSERT INTO small VALUES ('a', '1'); ROLLBACK");
+is(value($both), '', 'ROLLBACK leaves HBase untouched');
+$db->do(<<"SQL");
+$bulk INSERT INTO small VALUES ('a', '1');
+DO \$\$ BEGIN INSERT INTO small SELECT 'gone' || i, repeat('x', 100) || 1 / (5000 - i) FROM generate_series(1, 5000) i; EXCEPTION WHEN division_by_zero THEN END \$\$;
+COPY small FROM PROGRAM 'echo z,2' (FORMAT csv);
+$usual INSERT INTO other VALUES ('o', '3'); COMMIT
+SQL
+is(value($both), 'a 1 o 3 z 2', 'a failed statement loads nothing, COPY loads, and COMMIT also writes the changes of other tables');
+is(state_of("$bulk INSERT INTO small VALUES ('b', '1'); $usual SET LOCAL htable_fdw.write_mode = 'transaction';
+	ALTER FOREIGN TABLE other OPTIONS (unique_check 'commit'); INSERT INTO other VALUES ('o', '4'); COMMIT") . value($both) . HTableBulk::leftovers($small),
+	'23505a 1 o 3 z 20', 'a conflict of those changes at COMMIT loads nothing, and leaves no staged file');
+$db->do("$bulk INSERT INTO small SELECT k || 'x', v FROM small; UPDATE other SET v = '5'; COMMIT; INSERT INTO small VALUES ('b', '6'); UPDATE small SET v = '7' WHERE k = 'ax'");
+is(value($both), 'a 1 ax 7 b 6 o 5 z 2 zx 2', 'a load may read its table, UPDATE works as in mode transaction, and later writes win');
+is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); $_"), '55006', "refused while a load waits: $_")
+	for 'TABLE small', 'SELECT count(*) FROM small', 'ANALYZE small', 'DELETE FROM small', "$usual INSERT INTO small VALUES ('d', '1')",
+	"SET LOCAL htable_fdw.write_mode = 'through'; INSERT INTO small VALUES ('d', '1')", "SELECT htable_drop_table('hbase', '$small', true)";
+is(state_of("BEGIN; DELETE FROM small; $bulk INSERT INTO small VALUES ('c', '1')"), '55006', '... and a load while other changes of the table wait');
+is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); PREPARE TRANSACTION 'x'"), '0A000', '... and PREPARE TRANSACTION');
+is(state_of("$bulk SAVEPOINT s; INSERT INTO small VALUES ('c', '1'); ROLLBACK TO s; TABLE small; COMMIT"), '', 'a load that was rolled back is in nobody\'s way');
+
+$db->do(<<"SQL");
+CREATE TABLE parted (k text COLLATE "C", v text) PARTITION BY RANGE (k);
+CREATE TABLE near PARTITION OF parted DEFAULT;
+CREATE FOREIGN TABLE one (k text OPTIONS (column ':key') COLLATE "C", v text) SERVER hbase OPTIONS (table_name '$small', family 'cf', key_prefix '1');
+CREATE FOREIGN TABLE two (k text OPTIONS (column ':key') COLLATE "C", v text) SERVER hbase OPTIONS (table_name '$other', family 'cf', key_prefix '2');
+ALTER TABLE parted ATTACH PARTITION one FOR VALUES FROM ('1') TO ('4');
+ALTER TABLE parted ATTACH PARTITION two FOR VALUES FROM ('4') TO ('7');
+$bulk SET LOCAL maintenance_work_mem = '1MB'; INSERT INTO parted SELECT (i * 7919 % 30000)::text, repeat('v', 50) FROM generate_series(1, 30000) i; COMMIT
+SQL
+is(value('SELECT count(DISTINCT k), count(DISTINCT tableoid) FROM parted'), '30000 3', 'partitions are loaded, with a sort that does not fit into memory');
+
+# ---- refusals ----
+
+sub refusal
+{
+	my ($columns, $options, $statement) = @_;
+	my $state = sqlstate_of($db, sub {
+		$db->do("$bulk CREATE FOREIGN TABLE refused (k text OPTIONS (column ':key') COLLATE \"C\", $columns) SERVER hbase OPTIONS (table_name '$other', $options);"
+			. ($statement // 'INSERT INTO refused SELECT * FROM json_populate_recordset(NULL::refused, \'[]\')'));
+	});
+	$state .= ' ' . $db->errstr =~ s/\s+/ /gr if $state;
+	$db->do('ROLLBACK');
+	return $state;
+}
+
+like(refusal(@$_[ 1 .. $#$_ ]), $_->[0], "refused: @$_[ 1 .. $#$_ ]") for (
+	[ qr/^0A000 .*MOB/, 'v text', "family 'mob'" ], [ qr/^0A000 .*NEW_VERSION/, 'v text', "family 'new'" ], [ qr/^HV005 /, 'v text', "family 'none'" ],
+	[ qr/^0A000 .*map/, "m jsonb OPTIONS (column 'cf:')", "family 'cf'" ], [ qr/^0A000 .*TTL/, "v text, t interval OPTIONS (column ':ttl')", "family 'cf'" ],
+	[ qr/^0A000 .*:timestamp/, 'v text', "family 'cf', shape 'versions'" ],
+	[ qr/^0A000 .*ON CONFLICT/, 'v text', "family 'cf'", "INSERT INTO refused VALUES ('k', 'v') ON CONFLICT DO NOTHING" ],
+	[ qr/^0A000 .*RETURNING/, "v text, $at", "family 'cf'", "INSERT INTO refused VALUES ('k', 'v') RETURNING at" ],
+	[ qr/^23502 /, "v text, $at", "family 'cf', shape 'versions'", "INSERT INTO refused VALUES ('k', 'v')" ],
+	[ qr/^22023 /, 'v text', "family 'cf'", "INSERT INTO refused VALUES ('', 'v')" ],
+	[ qr/^54000 /, 'v text', "family 'cf'", "INSERT INTO refused VALUES ('k', repeat('v', 11000000))" ],
+	[ qr/^0A000 .*earlier time/, "v text, w text, $at", "family 'cf'", "INSERT INTO refused VALUES ('k', NULL, 'w', NULL), ('k', 'v', 'w', 5); COMMIT" ],
+	[ qr/^HV00J .*bulk_storage/, 'v text', "family 'cf'", "ALTER SERVER hbase OPTIONS (DROP bulk_storage); INSERT INTO refused VALUES ('k', 'v')" ],
+	[ qr/^22023 .*bulk_url/, 'v text', "family 'cf'", "ALTER SERVER staging OPTIONS (SET storage 'file:///tmp/none'); INSERT INTO refused VALUES ('k', 'v'); COMMIT" ]);
+is(join(' ', HTableBulk::leftovers($other)), '', '... without staged files');
+
+$t->htool("peer\tadd\ttap_bulk\t/tap_bulk\t$other");
+like(refusal('v text', "family 'copied'"), qr/^0A000 .*peer "tap_bulk".*bulk_skips_peers/, 'a family that is replicated is refused');
+is(refusal('v text', "family 'copied', bulk_skips_peers 'on'"), '', '... unless the option allows it');
+$t->htool("peer\tremove\ttap_bulk", "load\t$other\torg.apache.hadoop.hbase.constraint.ConstraintProcessor");
+like(refusal('v text', "family 'cf'"), qr/^0A000 .*coprocessor/, 'a table whose coprocessor would not see the rows is refused');
+
+$db->do('DROP ROLE IF EXISTS tap_loader; CREATE ROLE tap_loader; GRANT USAGE ON FOREIGN DATA WRAPPER htable_fdw TO tap_loader; GRANT pg_read_server_files TO tap_loader');
+is(state_of("BEGIN; SET ROLE tap_loader; CREATE SERVER mine FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum 'x', bulk_storage 'staging')"), '42501',
+	'only a member of pg_write_server_files sets bulk_storage');
+is(state_of("$bulk ALTER SERVER staging OWNER TO tap_loader; INSERT INTO small VALUES ('k', 'v')"), '42501', '... or owns that server');
+$db->do('DROP OWNED BY tap_loader; DROP ROLE tap_loader');
+
+$db->disconnect;
+$t->finish;
+done_testing();
