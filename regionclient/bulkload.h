@@ -27,7 +27,10 @@ extern rc_status rc_bulkload_prepare(rc_bulkload *load, rc_error *err);
 /* Returns the URL of the directory that the files go into, or NULL before that is known. */
 extern const char *rc_bulkload_directory(const rc_bulkload *load);
 
-/* Uploads a file under a new name, for which *number then stands.  The source must be usable until the upload ends. */
+/*
+ * Uploads a file under a new name, for which *number then stands.  The source must be usable until the upload ends.
+ * After RC_INTERRUPTED the same call goes on.  After other failures only cleaning and closing may follow.
+ */
 extern rc_status rc_bulkload_upload(rc_bulkload *load, uint64_t size, rc_file_source source, void *ctx, uint64_t *number, rc_error *err);
 
 typedef struct rc_bulk_file
@@ -57,15 +60,17 @@ typedef struct rc_bulk_piece
 
 /*
  * Hands over the pieces that are staged, several at a time, wherever their regions go.  RC_OK means that each is now
- * loaded or to be staged again, and that the client knows the present borders of the latter's regions.  The states
+ * loaded or to be staged again, and that the client has dropped outdated borders of the latter's regions.  The states
  * are current whatever it returns.  After RC_INTERRUPTED the same call goes on.  After other failures no call that
- * could still be answered is in flight.
+ * could still be answered is in flight.  RC_LOAD_REFUSED means that a region did not take files that fit it.  It also
+ * fails if answers are lost in several calls in a row that load nothing.
  */
 extern rc_status rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err);
 
 /*
  * Gives up whatever is in progress, and removes the staged files and directories within so many ms, whatever
- * interrupts come.  Only rc_bulkload_close may follow.
+ * interrupts come.  Calls in flight get half of that time to end, but the pieces are not touched.  Only
+ * rc_bulkload_close may follow.
  */
 extern rc_status rc_bulkload_clean(rc_bulkload *load, int patience, rc_error *err);
 

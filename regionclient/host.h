@@ -81,6 +81,7 @@ typedef enum rc_status
 	RC_ACCESS_DENIED,
 	RC_NOT_IMPERSONATED,		/* who has logged in may not act for this user */
 	RC_LOG_NEEDED,				/* the table is replicated: its writes must not skip the write-ahead log */
+	RC_LOAD_REFUSED,			/* A region has not loaded its HFiles, and only the server's log says why. */
 	RC_NOT_SERVING,				/* the region is not on this server */
 	RC_REGION_MOVED,			/* ... and the server says where it went */
 	RC_REGION_OPENING,

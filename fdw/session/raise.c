@@ -245,6 +245,8 @@ message_of(const rc_error *err, const char *server, const char *table)
 			return psprintf("permission denied by HBase for %s", htable_host_subject(table));
 		case RC_LOG_NEEDED:
 			return psprintf("HBase table \"%s\" does not take writes that skip its WAL", table);
+		case RC_LOAD_REFUSED:
+			return psprintf("HBase did not load the files for table \"%s\"", table);
 		case RC_NO_MEMORY:
 			return pstrdup("out of memory");
 		case RC_NO_DESCRIPTORS:
@@ -313,6 +315,8 @@ hint_of(rc_status status)
 			return "Allow the principal to impersonate the user: set hadoop.proxyuser.NAME.users and .hosts in HBase's core-site.xml.";
 		case RC_LOG_NEEDED:
 			return "The table is replicated: set the option \"durability\" of the foreign table to another value than \"skip_wal\".";
+		case RC_LOAD_REFUSED:
+			return "The log of that region server has the reason. It must be able to read and write the staged files: check the server options \"bulk_storage\" and \"bulk_url\".";
 		case RC_TABLE_ENABLED:
 			return "Only a disabled table can be deleted: \"disable => true\" disables it first.";
 		default:

@@ -83,6 +83,7 @@ static const rc_status_info infos[] = {
 	ROW(RC_ACCESS_DENIED, RC_SURFACE, false, true),
 	ROW(RC_NOT_IMPERSONATED, RC_SURFACE, false, true),
 	ROW(RC_LOG_NEEDED, RC_SURFACE, false, true),
+	ROW(RC_LOAD_REFUSED, RC_SURFACE, false, false),
 	ROW(RC_NOT_SERVING, RC_RELOCATE, false, true),
 	ROW(RC_REGION_MOVED, RC_RETRY_NOW, false, true),
 	ROW(RC_REGION_OPENING, RC_RETRY_HERE, false, true),

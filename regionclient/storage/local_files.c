@@ -199,7 +199,7 @@ write_file(rc_transfer *transfer, rc_error *err)
 		make_directories((char *) transfer->cursor.data);
 	if ((fd = open(temporary, O_WRONLY | O_CLOEXEC | (begins ? O_CREAT | O_EXCL : 0), 0666)) < 0)
 		return failure(err);
-	status = write_some(transfer, fd, err);
+	status = begins && file->mode != 0 && fchmod(fd, file->mode) != 0 ? failure(err) : write_some(transfer, fd, err);
 	if (close(fd) != 0 && (status == RC_OK || status == RC_INTERRUPTED))
 		return failure(err);
 	rc_local_close(file);

@@ -119,6 +119,7 @@ struct rc_file
 	rc_traffic *traffic;
 	rc_file_status status;
 	int			handle;			/* A local file is open if this is not negative. */
+	mode_t		mode;			/* Unless it is 0, a write gives the file this mode, whatever the umask is.  S3 has no modes. */
 	const char *path;			/* This is the end of the name, from the root of the file system or bucket on. */
 	char		name[];
 };

@@ -62,7 +62,11 @@ request_write(rc_transfer *transfer)
 		add_parameter(&transfer->exchange, "destination", rc_bytes_cstr(transfer->file->path));
 	}
 	else
+	{
 		begin_request(transfer, "PUT", "CREATE&overwrite=true");
+		if (transfer->file->mode != 0)
+			rc_text_append(&transfer->exchange.target, "&permission=%o", (unsigned) transfer->file->mode);
+	}
 }
 
 static void

@@ -1,0 +1,45 @@
+/*
+ * bulk_messages.h
+ *		The messages of bulk loads, and the URLs and delegation tokens in them.
+ */
+#ifndef RC_BULK_MESSAGES_H
+#define RC_BULK_MESSAGES_H
+
+#include "regionclient/base/bytes.h"
+
+/* These are the parts of a URL as Hadoop's Path prints it, that is without percent-encoding. */
+typedef struct rc_hadoop_url
+{
+	rc_bytes	scheme;
+	rc_bytes	authority;		/* It is empty in "file:/path". */
+	rc_bytes	path;			/* It is empty, or begins with a slash and ends without one. */
+} rc_hadoop_url;
+
+/* Returns false if the text has a control character, or a part of its path is empty, "." or "..". */
+extern bool rc_hadoop_url_parse(rc_bytes text, rc_hadoop_url *url);
+
+typedef struct rc_hadoop_token
+{
+	rc_bytes	identifier;
+	rc_bytes	password;
+	rc_bytes	kind;
+	rc_bytes	service;
+} rc_hadoop_token;
+
+/* Decodes the urlString of WebHDFS into `memory`, which the token then points into. */
+extern bool rc_hadoop_token_decode(rc_bytes text, rc_buf *memory, rc_hadoop_token *token);
+
+/* These append the requests of PrepareBulkLoad and CleanupBulkLoad. */
+extern void rc_bulk_put_prepare(rc_buf *out, rc_bytes table, rc_bytes region);
+extern void rc_bulk_put_cleanup(rc_buf *out, rc_bytes bulk_token, rc_bytes region);
+
+/* A request of BulkLoadHFile consists of these three, of which the second is repeated.  fs_token may be NULL. */
+extern void rc_bulk_begin_load(rc_buf *out, rc_bytes region);
+extern void rc_bulk_put_file(rc_buf *out, rc_bytes family, rc_bytes directory, const char *name);
+extern void rc_bulk_end_load(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_token, bool copy_file);
+
+/* These return false if the response is malformed. */
+extern bool rc_bulk_parse_prepared(rc_bytes message, rc_bytes *bulk_token);
+extern bool rc_bulk_parse_loaded(rc_bytes message, bool *loaded);
+
+#endif							/* RC_BULK_MESSAGES_H */

@@ -1,0 +1,294 @@
+/*
+ * bulkload.c
+ *		Begins and ends a bulk load, for which HBase makes and removes a staging directory.
+ *
+ * The URL of that directory is the bulk token.  One serves all regions and servers.  CleanupBulkLoad deletes
+ * whatever path it is given, so it is only ever given the response of PrepareBulkLoad.
+ * Upstream: SecureBulkLoadManager, RSRpcServices.prepareBulkLoad and cleanupBulkLoad.
+ */
+#include "bulkload_parts.h"
+
+#include "regionclient/storage/storage_parts.h"
+#include "regionclient/wire/tablename.h"
+
+/* ----- lanes ----- */
+
+static void
+lane_init(rc_bulk_lane *lane, rc_client *client)
+{
+	rc_locate_init(&lane->locate, client);
+	rc_retry_init(&lane->retry, client);
+}
+
+void
+rc_bulk_lane_leave(rc_bulk_lane *lane, const rc_error *why)
+{
+	if (why != NULL)
+		rc_locate_learn(lane->region, why, &lane->retry);
+	rc_call_abandon(lane->call, NULL);
+	rc_region_unref(lane->region);
+	lane->call = NULL;
+	lane->region = NULL;
+}
+
+void
+rc_bulk_lane_reset(rc_bulk_lane *lane)
+{
+	rc_bulk_lane_leave(lane, NULL);
+	rc_locate_reset(&lane->locate);
+	rc_retry_init(&lane->retry, lane->locate.client);
+	rc_region_unref(lane->refuser);
+	lane->refuser = NULL;
+	lane->piece = NULL;
+	lane->rechecked = false;
+	lane->refusals = 0;
+}
+
+rc_status
+rc_bulk_lane_send(rc_bulkload *load, rc_bulk_lane *lane, const char *method, int64_t expires, rc_error *err)
+{
+	const rc_server_name *server = &lane->region->server->name;
+	rc_request	request = {
+		.method = method,.packed = rc_buf_bytes(&load->message),.once = true,.deadline = rc_retry_deadline(&lane->retry),
+		.kind = RC_WAIT_WRITE,.region = lane->region->name
+	};
+	rc_link    *link;
+	rc_status	status;
+
+	if (load->message.failed)
+		return rc_bulk_no_memory(err);
+	status = rc_link_get(load->cluster, server->host, server->port, RC_BULK_SERVICE, &link, err);
+	return status == RC_OK ? rc_link_send(link, &request, expires, &lane->call, err) : status;
+}
+
+rc_status
+rc_bulk_lane_blame(rc_bulk_lane *lane, rc_error *err)
+{
+	const rc_call *call = lane->call;
+
+	rc_error_set(err, RC_PROTOCOL, "malformed response to %s", call->method);
+	rc_link_blame(call->client, call->server.host, call->server.port, err);
+	return RC_PROTOCOL;
+}
+
+/* ----- opening and closing ----- */
+
+rc_status
+rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const char *url, rc_bulkload **load, rc_error *err)
+{
+	rc_buf		empty = {.host = &cluster->host};
+	rc_hadoop_url parsed;
+	rc_bulkload *new;
+
+	*load = NULL;
+	if (url != NULL && !rc_hadoop_url_parse(rc_bytes_cstr(url), &parsed))
+		return rc_error_set(err, RC_INVALID, "the URL by which region servers reach the storage is malformed");
+	if ((new = rc_client_alloc(cluster, sizeof(rc_bulkload))) == NULL)
+		return rc_bulk_no_memory(err);
+	new->cluster = cluster;
+	new->storage = storage;
+	new->table = new->message = new->control_key = new->bulk_token = new->url = new->directory = new->path = new->sizes = empty;
+	lane_init(&new->control, cluster);
+	for (int i = 0; i < RC_BULK_LANES; i++)
+		lane_init(&new->lanes[i], cluster);
+	rc_text_append_bytes(&new->table, rc_table_name_bare(table));
+	if (url != NULL)
+		rc_text_append(&new->url, "%.*s://%.*s%.*s", RC_TEXT(parsed.scheme), RC_TEXT(parsed.authority), RC_TEXT(parsed.path));
+	if (new->table.failed || new->url.failed)
+	{
+		rc_bulkload_close(new);
+		return rc_bulk_no_memory(err);
+	}
+	*load = new;
+	return RC_OK;
+}
+
+void
+rc_bulkload_close(rc_bulkload *load)
+{
+	if (load == NULL)
+		return;
+	rc_bulk_close_file(load);
+	rc_bulk_lane_reset(&load->control);
+	for (int i = 0; i < RC_BULK_LANES; i++)
+		rc_bulk_lane_reset(&load->lanes[i]);
+	rc_buf_free(&load->table);
+	rc_buf_free(&load->message);
+	rc_buf_free(&load->control_key);
+	rc_buf_free(&load->bulk_token);
+	rc_buf_free(&load->url);
+	rc_buf_free(&load->directory);
+	rc_buf_free(&load->path);
+	rc_buf_free(&load->sizes);
+	rc_client_free(load->cluster, load);
+}
+
+/* ----- the staging directory ----- */
+
+/* The call is PrepareBulkLoad until there is a bulk token, and CleanupBulkLoad afterwards. */
+static rc_status
+send_control(rc_bulkload *load, rc_error *err)
+{
+	rc_bulk_lane *lane = &load->control;
+	bool		prepares = load->bulk_token.len == 0;
+
+	rc_buf_reset(&load->message);
+	if (prepares)
+		rc_bulk_put_prepare(&load->message, rc_buf_bytes(&load->table), lane->region->name);
+	else
+		rc_bulk_put_cleanup(&load->message, rc_buf_bytes(&load->bulk_token), lane->region->name);
+	return rc_bulk_lane_send(load, lane, prepares ? "PrepareBulkLoad" : "CleanupBulkLoad", rc_retry_call_expires(&lane->retry), err);
+}
+
+/* RC_OK means that the control lane's call has a response, and RC_AGAIN that something must be waited for. */
+static rc_status
+step_control(rc_bulkload *load, rc_error *err)
+{
+	rc_bulk_lane *lane = &load->control;
+	rc_status	status = RC_AGAIN;
+	rc_error	why;
+
+	while (status == RC_AGAIN)
+	{
+		if (lane->call == NULL)
+		{
+			status = rc_locate_step(&lane->locate, rc_buf_bytes(&load->table), rc_buf_bytes(&load->control_key), RC_LOCATE_AT,
+									&lane->retry, &lane->region, err);
+			if (status != RC_OK)
+				return status;
+			send_control(load, &why);
+		}
+		if (lane->call != NULL && !lane->call->done)
+		{
+			rc_client_want(load->cluster, rc_retry_deadline(&lane->retry), rc_call_wait_kind(lane->call));
+			return RC_AGAIN;
+		}
+		if (lane->call != NULL && lane->call->status == RC_OK)
+			return RC_OK;
+		if (lane->call != NULL)
+			why = lane->call->error;
+		if (why.status == RC_UNREADABLE_CALL)
+			rc_capability_error(RC_CAN_HBASE_2, &lane->region->server->name, &why);
+		rc_bulk_lane_leave(lane, &why);
+		status = rc_retry_failed(&lane->retry, &why, err);
+	}
+	return status;
+}
+
+static rc_status
+take_bulk_token(rc_bulkload *load, rc_error *err)
+{
+	rc_bytes	token;
+
+	if (!rc_bulk_parse_prepared(load->control.call->response.message, &token))
+		return rc_bulk_lane_blame(&load->control, err);
+	rc_buf_put(&load->bulk_token, token.data, token.len);
+	return load->bulk_token.failed ? rc_bulk_no_memory(err) : RC_OK;
+}
+
+rc_status
+rc_bulkload_prepare(rc_bulkload *load, rc_error *err)
+{
+	rc_status	status;
+
+	if (load->bulk_token.len == 0)
+	{
+		while ((status = step_control(load, err)) == RC_AGAIN)
+			if (rc_client_wait(load->cluster, err) != RC_OK)
+				return err->status;
+		if (status == RC_OK)
+			status = take_bulk_token(load, err);
+		rc_bulk_lane_reset(&load->control);
+		if (status != RC_OK)
+			return status;
+	}
+	return rc_bulk_choose_directory(load, err);
+}
+
+const char *
+rc_bulkload_directory(const rc_bulkload *load)
+{
+	return load->directory.len > 0 ? (const char *) load->directory.data : NULL;
+}
+
+/* ----- cleaning up ----- */
+
+static bool
+is_in_flight(const rc_bulk_lane *lane)
+{
+	return lane->call != NULL && !lane->call->done;
+}
+
+/*
+ * Waits for the calls in flight.  A load that runs while the staging directory is removed would make it again,
+ * or load only some families, and an interrupted PrepareBulkLoad has yet to say which directory it has made.
+ */
+static void
+settle_calls(rc_bulkload *load, int64_t until)
+{
+	const rc_call *prepare = load->control.call;
+	rc_error	ignored;
+
+	for (int i = 0; i <= RC_BULK_LANES; i++)
+		while (is_in_flight(i < RC_BULK_LANES ? &load->lanes[i] : &load->control) && rc_client_now(load->cluster) < until)
+		{
+			rc_client_want(load->cluster, until, RC_WAIT_WRITE);
+			rc_client_wait(load->cluster, &ignored);
+		}
+	if (prepare != NULL && prepare->done && prepare->status == RC_OK)
+		take_bulk_token(load, &ignored);
+	rc_bulk_lane_reset(&load->control);
+	for (int i = 0; i < RC_BULK_LANES; i++)
+		rc_bulk_lane_reset(&load->lanes[i]);
+}
+
+static rc_status
+remove_staging_directory(rc_bulkload *load, int64_t until, rc_error *err)
+{
+	int64_t		deadline = load->cluster->deadline;
+	rc_status	status;
+
+	if (load->bulk_token.len == 0)
+		return RC_OK;
+	rc_client_set_deadline(load->cluster, until);
+	while ((status = step_control(load, err)) == RC_AGAIN)
+		rc_client_wait(load->cluster, err);
+	rc_client_set_deadline(load->cluster, deadline);
+	rc_bulk_lane_reset(&load->control);
+	return status;
+}
+
+/* Each step may take only a part of the time that is left, so that a silent server does not prevent the others. */
+static int64_t
+halfway_to(const rc_bulkload *load, int64_t until)
+{
+	int64_t		now = rc_client_now(load->cluster);
+
+	return now + (until - now) / 2;
+}
+
+rc_status
+rc_bulkload_clean(rc_bulkload *load, int patience, rc_error *err)
+{
+	int64_t		until = rc_client_now(load->cluster) + patience;
+	int64_t		deadline = load->storage->deadline;
+	rc_error	other;
+	rc_status	upload;
+	rc_status	status;
+
+	rc_client_set_deadline(load->storage, 0);
+	upload = rc_bulk_abandon_upload(load, halfway_to(load, until), &other);
+	settle_calls(load, halfway_to(load, until));
+	status = remove_staging_directory(load, halfway_to(load, until), err);
+	/* If the table has been disabled or dropped, no region can remove the directory, but the files can go. */
+	if (status != RC_OK)
+		rc_bulk_remove_files(load, until, &other);
+	else if (load->url.len > 0)
+		status = rc_bulk_remove_files(load, until, err);
+	rc_client_set_deadline(load->storage, deadline);
+	/* Only S3 keeps the parts of an upload outside of the directory. */
+	if (status != RC_OK || upload == RC_OK || load->storage->storage->url.kind != RC_STORAGE_S3)
+		return status;
+	*err = other;
+	return upload;
+}

@@ -1,0 +1,348 @@
+/*
+ * bulkload_files.c
+ *		Puts the files of a bulk load where region servers can read them, and tells these how.
+ *
+ * A region server opens the files under the name of the user who calls it, and demands that this user may read and
+ * write them.  It moves or copies each to TOKEN/family/name, and then opens it to everybody, so that it can archive
+ * the file later.  It omits that for a file that lies there already, so the files are put at TOKEN/name.
+ * Upstream: SecureBulkLoadManager.SecureBulkLoadListener, HStore.assertBulkLoadHFileOk.
+ */
+#include "bulkload_parts.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <strings.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+
+#include "regionclient/link/login.h"
+#include "regionclient/storage/storage_parts.h"
+
+/* Files of another user than HBase expects need this mode.  Nobody can list their directory, or guess their names. */
+#define SHARED_FILE_MODE		0666
+#define HIDDEN_DIRECTORY_MODE	0711
+
+/* So many files are deleted side by side. */
+#define DELETES_AT_A_TIME		16
+
+/* These are DelegationTokenIdentifier.HDFS_DELEGATION_KIND and the prefix of HAUtilClient.buildTokenServiceForLogicalUri. */
+#define HDFS_TOKEN_KIND			"HDFS_DELEGATION_TOKEN"
+#define NAMESERVICE_PREFIX		"ha-hdfs:"
+
+static const rc_storage_url *
+storage_url(const rc_bulkload *load)
+{
+	return &load->storage->storage->url;
+}
+
+static bool
+is_text(rc_bytes bytes, const char *text)
+{
+	return rc_bytes_equal(bytes, rc_bytes_cstr(text));
+}
+
+/* With Kerberos, the delegation token makes the region server act as the owner of the files in HDFS. */
+static bool
+has_other_owner(const rc_bulkload *load)
+{
+	if (storage_url(load)->kind != RC_STORAGE_HDFS)
+		return storage_url(load)->kind == RC_STORAGE_LOCAL;
+	return !rc_login_by_kerberos(load->storage) && strcmp(load->storage->config.user, load->cluster->config.user) != 0;
+}
+
+/* ----- names ----- */
+
+static rc_status
+make_random_name(char name[RC_BULK_RANDOM_SIZE], rc_error *err)
+{
+	uint64_t	bits[2];
+
+	if (getentropy(bits, sizeof(bits)) != 0)
+		return rc_error_set(err, RC_FILE_UNREADABLE, "could not choose a random file name: %s", strerror(errno));
+	snprintf(name, RC_BULK_RANDOM_SIZE, "%016" PRIx64 "%016" PRIx64, bits[0], bits[1]);
+	return RC_OK;
+}
+
+/* Some trackers of store files keep the name, so it consists of hexadecimal digits (StoreFileInfo.HFILE_NAME_REGEX). */
+static void
+name_file(const rc_bulkload *load, uint64_t number, char name[RC_BULK_NAME_SIZE])
+{
+	snprintf(name, RC_BULK_NAME_SIZE, "%s%08" PRIx64, load->prefix, number);
+}
+
+/* Returns NULL if memory is lacking. */
+static rc_file *
+open_file(const rc_bulkload *load, uint64_t number)
+{
+	rc_buf		path = {.host = &load->cluster->host};
+	char		name[RC_BULK_NAME_SIZE];
+	rc_file    *file;
+
+	name_file(load, number, name);
+	rc_text_append(&path, "%s/%s", (const char *) load->path.data, name);
+	file = path.failed ? NULL : rc_file_open(load->storage, (const char *) path.data, NULL);
+	rc_buf_free(&path);
+	return file;
+}
+
+void
+rc_bulk_close_file(rc_bulkload *load)
+{
+	rc_transfer_close(load->transfer);
+	rc_file_close(load->file);
+	load->transfer = NULL;
+	load->file = NULL;
+}
+
+/* ----- the directory ----- */
+
+/* The ports of WebHDFS and the name of a nameservice tell nothing about each other, so any HDFS may be the storage's. */
+static bool
+lies_below(const rc_hadoop_url *url, const rc_storage_url *storage)
+{
+	bool		is_s3 = is_text(url->scheme, "s3a") || is_text(url->scheme, "s3") || is_text(url->scheme, "s3n");
+	rc_storage_kind kind = is_s3 ? RC_STORAGE_S3 : is_text(url->scheme, "file") ? RC_STORAGE_LOCAL : RC_STORAGE_HDFS;
+	size_t		len = storage->path.len;
+
+	if (kind != storage->kind || (is_s3 && !rc_bytes_equal(url->authority, storage->bucket)))
+		return false;
+	return url->path.len > len && url->path.data[len] == '/' && rc_bytes_equal(rc_bytes_of(url->path.data, len), storage->path);
+}
+
+static rc_status
+refuse_directory(const rc_bulkload *load, const char *reason, rc_error *err)
+{
+	char		directory[280];
+
+	rc_text_copy(directory, sizeof(directory), rc_buf_bytes(&load->bulk_token));
+	return rc_error_set(err, RC_INVALID, "HBase's staging directory \"%s\" %s the storage \"%.150s\"", directory, reason, load->storage->storage->config.url);
+}
+
+/* An upload would make the directory in a file system that is not HBase's.  S3 has no directories to look for. */
+static rc_status
+check_presence(rc_bulkload *load, rc_error *err)
+{
+	rc_status	status;
+
+	if (storage_url(load)->kind == RC_STORAGE_S3)
+		return RC_OK;
+	if (load->file == NULL && (load->file = rc_file_open(load->storage, (const char *) load->path.data, NULL)) == NULL)
+		return rc_bulk_no_memory(err);
+	if (load->transfer == NULL && (load->transfer = rc_file_list(load->file)) == NULL)
+		return rc_bulk_no_memory(err);
+	status = rc_transfer_await(load->transfer, err);
+	if (status != RC_INTERRUPTED)
+		rc_bulk_close_file(load);
+	return status == RC_FILE_MISSING ? refuse_directory(load, "does not exist in", err) : status;
+}
+
+static rc_status
+use_staging_directory(rc_bulkload *load, rc_error *err)
+{
+	size_t		skipped = storage_url(load)->path.len + 1;
+	rc_hadoop_url url;
+
+	rc_text_append_bytes(&load->directory, rc_buf_bytes(&load->bulk_token));
+	if (!rc_hadoop_url_parse(rc_buf_bytes(&load->bulk_token), &url) || !lies_below(&url, storage_url(load)))
+		return refuse_directory(load, "does not lie below", err);
+	rc_text_append_bytes(&load->path, rc_bytes_of(url.path.data + skipped, url.path.len - skipped));
+	return load->directory.failed || load->path.failed ? rc_bulk_no_memory(err) : check_presence(load, err);
+}
+
+/* A local directory is made here, because an upload would leave its mode to the umask. */
+static rc_status
+use_own_directory(rc_bulkload *load, rc_error *err)
+{
+	char		name[RC_BULK_RANDOM_SIZE];
+	rc_file    *directory;
+	rc_status	status = make_random_name(name, err);
+
+	if (status != RC_OK)
+		return status;
+	/* Hadoop's tools, and tables of files, skip a name that begins with an underscore. */
+	rc_text_append(&load->path, "_htable_bulk_%s", name);
+	rc_text_append(&load->directory, "%s/_htable_bulk_%s", (const char *) load->url.data, name);
+	if (load->path.failed || load->directory.failed || (directory = rc_file_open(load->storage, (const char *) load->path.data, NULL)) == NULL)
+		return rc_bulk_no_memory(err);
+	if (storage_url(load)->kind == RC_STORAGE_LOCAL && (mkdir(directory->name, 0700) != 0 || chmod(directory->name, HIDDEN_DIRECTORY_MODE) != 0))
+		status = rc_error_set(err, errno == ENOENT ? RC_FILE_MISSING : errno == EACCES ? RC_FILE_FORBIDDEN : RC_FILE_UNREADABLE,
+							  "could not create directory \"%s\": %s", directory->name, strerror(errno));
+	rc_file_close(directory);
+	return status;
+}
+
+rc_status
+rc_bulk_choose_directory(rc_bulkload *load, rc_error *err)
+{
+	if (load->prefix[0] != '\0')
+		return load->transfer != NULL ? check_presence(load, err) : RC_OK;
+	if (make_random_name(load->prefix, err) != RC_OK)
+		return err->status;
+	return load->url.len > 0 ? use_own_directory(load, err) : use_staging_directory(load, err);
+}
+
+/* ----- uploads ----- */
+
+rc_status
+rc_bulkload_upload(rc_bulkload *load, uint64_t size, rc_file_source source, void *ctx, uint64_t *number, rc_error *err)
+{
+	rc_status	status;
+
+	if (load->path.len == 0)
+		return rc_error_set(err, RC_INVALID, "the bulk load has not been prepared");
+	if (load->transfer == NULL)
+	{
+		rc_bulk_close_file(load);
+		rc_buf_put(&load->sizes, &size, sizeof(size));
+		if (load->sizes.failed || (load->file = open_file(load, RC_COUNT(load->sizes, uint64_t) - 1)) == NULL)
+			return rc_bulk_no_memory(err);
+		load->file->mode = has_other_owner(load) ? SHARED_FILE_MODE : 0;
+		if ((load->transfer = rc_file_write(load->file, size, source, ctx)) == NULL)
+			return rc_bulk_no_memory(err);
+	}
+	*number = RC_COUNT(load->sizes, uint64_t) - 1;
+	status = rc_transfer_await(load->transfer, err);
+	if (status == RC_OK)
+		rc_bulk_close_file(load);
+	return status;
+}
+
+/* ----- the request ----- */
+
+/* A URL such as hdfs://name/ may name a nameservice, or a NameNode at the default port. */
+static bool
+is_nameservice(rc_bytes authority, const rc_storage_url *storage, rc_bytes *name)
+{
+	const uint8_t *colon = memchr(authority.data, ':', authority.len);
+
+	*name = rc_bytes_of(authority.data, colon != NULL ? (size_t) (colon - authority.data) : authority.len);
+	for (size_t i = 0; i < storage->norigins; i++)
+		if (strlen(storage->origins[i].host) == name->len && strncasecmp(storage->origins[i].host, (const char *) name->data, name->len) == 0)
+			return false;
+	return name->len > 0 && (storage->norigins > 1 || (colon == NULL && !rc_bytes_contain(*name, ".")));
+}
+
+/*
+ * Ends the request, with the storage's delegation token if region servers reach the files by HDFS's own protocol.
+ * They choose a token by its kind and service.  WebHDFS gives it another kind, and as its service the RPC address
+ * of the NameNode that has issued it, which is right unless there is a nameservice.
+ */
+static rc_status
+end_request(rc_bulkload *load, rc_error *err)
+{
+	rc_buf		decoded = {.host = &load->cluster->host};
+	rc_buf		service = decoded;
+	rc_hadoop_token token;
+	rc_hadoop_url url;
+	rc_bytes	name;
+	bool		has_token = rc_storage_has_token(load->storage) && rc_hadoop_url_parse(rc_buf_bytes(&load->directory), &url) && is_text(url.scheme, "hdfs");
+	bool		good = !has_token || rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token);
+	bool		lacks_memory;
+
+	if (has_token && good)
+	{
+		token.kind = rc_bytes_cstr(HDFS_TOKEN_KIND);
+		if (is_nameservice(url.authority, storage_url(load), &name))
+			rc_text_append(&service, NAMESERVICE_PREFIX "%.*s", RC_TEXT(name));
+		else
+			rc_text_append_bytes(&service, token.service.len > 0 ? token.service : url.authority);
+		token.service = rc_buf_bytes(&service);
+	}
+	/* A file outside of the staging directory may be in another encryption zone, and only its owner can change its mode. */
+	if (good)
+		rc_bulk_end_load(&load->message, has_token ? &token : NULL, rc_buf_bytes(&load->bulk_token), load->url.len > 0 || has_other_owner(load));
+	lacks_memory = decoded.failed || service.failed;
+	rc_buf_free(&decoded);
+	rc_buf_free(&service);
+	if (lacks_memory)
+		return rc_bulk_no_memory(err);
+	return good ? RC_OK : rc_error_set(err, RC_STORAGE_PROTOCOL, "the delegation token of \"%s\" is malformed", load->storage->storage->config.url);
+}
+
+rc_status
+rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes region, uint64_t *bytes, rc_error *err)
+{
+	*bytes = 0;
+	rc_buf_reset(&load->message);
+	rc_bulk_begin_load(&load->message, region);
+	for (size_t i = 0; i < piece->nfiles; i++)
+	{
+		const rc_bulk_file *file = &piece->files[i];
+		char		name[RC_BULK_NAME_SIZE];
+
+		if (file->number >= RC_COUNT(load->sizes, uint64_t))
+			return rc_error_set(err, RC_INVALID, "a file of the bulk load has not been uploaded");
+		*bytes += RC_ITEMS(load->sizes, uint64_t)[file->number];
+		name_file(load, file->number, name);
+		rc_bulk_put_file(&load->message, file->family, rc_buf_bytes(&load->directory), name);
+	}
+	return end_request(load, err);
+}
+
+/* ----- removal ----- */
+
+/* A transfer that is NULL has lacked memory. */
+static rc_status
+await_until(rc_transfer *transfer, int64_t until, rc_error *err)
+{
+	rc_status	status = RC_INTERRUPTED;
+
+	while (status == RC_INTERRUPTED)
+		status = transfer != NULL ? rc_transfer_await_bytes(transfer, SIZE_MAX, until, err) : rc_bulk_no_memory(err);
+	return status;
+}
+
+rc_status
+rc_bulk_abandon_upload(rc_bulkload *load, int64_t until, rc_error *err)
+{
+	rc_status	status = RC_OK;
+
+	if (load->transfer != NULL)
+	{
+		rc_transfer_abandon(load->transfer);
+		status = await_until(load->transfer, until, err);
+	}
+	rc_bulk_close_file(load);
+	return status;
+}
+
+/* Deletes the files side by side, and closes them.  A file that is NULL has lacked memory. */
+static rc_status
+delete_files(rc_file **files, size_t n, int64_t until, rc_error *err)
+{
+	rc_transfer *transfers[DELETES_AT_A_TIME];
+	rc_status	status = RC_OK;
+
+	for (size_t i = 0; i < n; i++)
+		transfers[i] = files[i] != NULL ? rc_file_delete(files[i]) : NULL;
+	for (size_t i = 0; i < n; i++)
+	{
+		if (status == RC_OK)
+			status = await_until(transfers[i], until, err);
+		rc_transfer_close(transfers[i]);
+		rc_file_close(files[i]);
+	}
+	return status;
+}
+
+rc_status
+rc_bulk_remove_files(rc_bulkload *load, int64_t until, rc_error *err)
+{
+	rc_file    *files[DELETES_AT_A_TIME];
+	size_t		count = RC_COUNT(load->sizes, uint64_t);
+	rc_status	status = RC_OK;
+
+	for (size_t number = 0; number < count && status == RC_OK;)
+	{
+		size_t		n = 0;
+
+		while (n < DELETES_AT_A_TIME && number < count)
+			files[n++] = open_file(load, number++);
+		status = delete_files(files, n, until, err);
+	}
+	if (status != RC_OK || load->url.len == 0 || load->path.len == 0 || storage_url(load)->kind == RC_STORAGE_S3)
+		return status;
+	files[0] = rc_file_open(load->storage, (const char *) load->path.data, NULL);
+	return delete_files(files, 1, until, err);
+}

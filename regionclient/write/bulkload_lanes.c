@@ -1,0 +1,336 @@
+/*
+ * bulkload_lanes.c
+ *		Hands the staged files of a bulk load over to the regions.
+ *
+ * Each piece gets a lane, in the order of the pieces.  Its files are sent again only after a failure that has surely
+ * left them in place.  If an answer is lost, the server may have moved them, so the piece must be staged again.
+ *
+ * A server turns every exception of the load itself into the answer "not loaded": that of a missing privilege in
+ * the file system as well as that of a region that is closing for a move or a split.  Only hbase:meta tells these
+ * apart.  Upstream: RSRpcServices.bulkLoadHFile, SecureBulkLoadManager.secureBulkLoadHFiles, HRegion.bulkLoadHFiles.
+ */
+#include "bulkload_parts.h"
+
+#include <stdio.h>
+
+#include "regionclient/base/status.h"
+
+/* A call occupies a handler of the server while that flushes the region and copies the files. */
+#define CALLS_PER_SERVER	2
+
+/* A server is expected to copy at least so many bytes per ms, which is 4 MB/s. */
+#define SLOWEST_COPY		4096
+
+/* A region that stays where it is gets the files so many times.  It may have been busy, or a replica of hbase:meta may lag. */
+#define MOST_REFUSALS		3
+
+/* Answers may be lost in so many hand-overs in a row that load nothing. */
+#define MOST_LOSING_ROUNDS	8
+
+/* ----- the ends of a piece ----- */
+
+static rc_status
+finish(rc_bulk_lane *lane, rc_bulk_state state)
+{
+	lane->piece->state = state;
+	return RC_OK;
+}
+
+/* A lane that has waited for its turn, or for a long call, must not time out because of that. */
+static void
+restart_clocks(rc_bulkload *load)
+{
+	for (int i = 0; i < RC_BULK_LANES; i++)
+		rc_retry_alive(&load->lanes[i].retry);
+}
+
+static rc_status
+take_success(rc_bulkload *load, rc_bulk_lane *lane)
+{
+	rc_buf_reset(&load->control_key);
+	rc_buf_put(&load->control_key, lane->piece->first_row.data, lane->piece->first_row.len);
+	load->lost_in_round = 0;
+	return finish(lane, RC_BULK_LOADED);
+}
+
+/* The piece may have been loaded.  It is to be staged again, unless that has been done too often without progress. */
+static rc_status
+take_loss(rc_bulkload *load, rc_bulk_lane *lane, const rc_error *why, rc_error *err)
+{
+	int64_t		now = rc_client_now(load->cluster);
+	uint64_t	rounds;
+
+	lane->piece->may_be_loaded = true;
+	finish(lane, RC_BULK_RESTAGE);
+	if (load->lost_in_round == 0)
+	{
+		load->lost_in_round = load->round;
+		load->lost_at = now;
+	}
+	rounds = load->round - load->lost_in_round + 1;
+	rc_client_log(load->cluster, RC_LOG_DEBUG, "files of a bulk load must be staged again after %s (%s)", rc_status_name(why->status), why->message);
+	if (rounds < MOST_LOSING_ROUNDS && now - load->lost_at < load->cluster->config.operation_timeout)
+		return RC_OK;
+	*err = *why;
+	return err->status;
+}
+
+static void
+describe_refusal(const rc_region *region, rc_error *err)
+{
+	char		name[300];
+
+	rc_text_copy(name, sizeof(name), region->name);
+	rc_error_set(err, RC_LOAD_REFUSED, "region \"%s\" did not load its files", name);
+	snprintf(err->server, sizeof(err->server), "%s:%u", region->server->name.host, region->server->name.port);
+}
+
+/* ----- answers ----- */
+
+/* The region is looked up again after a pause.  RC_AGAIN means that this follows. */
+static rc_status
+take_refusal(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+{
+	rc_error	why;
+
+	/* Families are committed one after the other, so a refusal can be trusted only for a single one. */
+	if (lane->refusals++ == 0)
+		lane->trusts_refusal = !lane->piece->may_be_loaded && lane->piece->nfiles == 1;
+	lane->piece->may_be_loaded = true;
+	rc_region_unref(lane->refuser);
+	lane->refuser = rc_region_ref(lane->region);
+	rc_regions_evict(load->cluster->regions, lane->region);
+	rc_bulk_lane_leave(lane, NULL);
+	describe_refusal(lane->refuser, &why);
+	why.status = RC_REGION_BUSY;
+	return rc_retry_failed(&lane->retry, &why, err);
+}
+
+/* The lanes that wait for their turn at a server that has lost an answer look their regions up again. */
+static void
+doubt_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *why)
+{
+	for (int i = 0; i < RC_BULK_LANES; i++)
+	{
+		rc_bulk_lane *lane = &load->lanes[i];
+
+		if (lane->call == NULL && lane->region != NULL && lane->region->server == server)
+			rc_bulk_lane_leave(lane, why);
+	}
+}
+
+static rc_status
+take_failure(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+{
+	rc_error	why = lane->call->error;
+	const rc_status_info *info = rc_status_lookup(why.status);
+	rc_status	status;
+
+	if (lane->call->undelivered || info->untouched)
+	{
+		rc_bulk_lane_leave(lane, &why);
+		return rc_retry_failed(&lane->retry, &why, err);
+	}
+	restart_clocks(load);
+	doubt_waiting_lanes(load, lane->region->server, &why);
+	rc_bulk_lane_leave(lane, &why);
+	status = take_loss(load, lane, &why, err);
+	if (info->action != RC_SURFACE)
+		return status;
+	*err = why;
+	return why.status;
+}
+
+/* RC_OK means that the piece needs its lane no longer, and RC_AGAIN that it is to be tried again. */
+static rc_status
+take_answer(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+{
+	bool		loaded;
+
+	lane->piece->state = RC_BULK_STAGED;
+	if (lane->call->status != RC_OK)
+		return take_failure(load, lane, err);
+	restart_clocks(load);
+	if (rc_bulk_parse_loaded(lane->call->response.message, &loaded))
+		return loaded ? take_success(load, lane) : take_refusal(load, lane, err);
+	lane->piece->may_be_loaded = true;
+	finish(lane, RC_BULK_RESTAGE);
+	return rc_bulk_lane_blame(lane, err);
+}
+
+/* ----- requests ----- */
+
+static bool
+is_same_opening(const rc_region *a, const rc_region *b)
+{
+	return a->server == b->server && a->seqnum == b->seqnum && rc_bytes_equal(a->name, b->name);
+}
+
+/* Decides what the region that has just been found means for the piece.  The results are those of take_answer. */
+static rc_status
+judge_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+{
+	bool		fits = rc_region_holds(lane->region, lane->piece->last_row);
+	rc_error	why;
+
+	if (!fits && !lane->rechecked)
+	{
+		/* The piece may have been cut for a merged region that the cache does not know yet. */
+		lane->rechecked = true;
+		rc_regions_evict(load->cluster->regions, lane->region);
+		rc_bulk_lane_leave(lane, NULL);
+		return RC_AGAIN;
+	}
+	if (!fits)
+		return finish(lane, RC_BULK_RESTAGE);
+	if (lane->refuser == NULL)
+		return RC_AGAIN;
+	describe_refusal(lane->refuser, &why);
+	/* A server that aborts in the middle of a load also answers "not loaded". */
+	if (!is_same_opening(lane->region, lane->refuser))
+		return take_loss(load, lane, &why, err);
+	if (lane->refusals < MOST_REFUSALS)
+		return RC_AGAIN;
+	lane->piece->may_be_loaded = !lane->trusts_refusal;
+	/* The server keeps delegation tokens with the connection, where a wrong one would spoil later loads. */
+	rc_link_close_if_idle(load->cluster, &lane->region->server->name, RC_BULK_SERVICE);
+	*err = why;
+	return err->status;
+}
+
+static bool
+server_has_room(const rc_bulkload *load, const rc_server *server)
+{
+	int			calls = 0;
+
+	for (int i = 0; i < RC_BULK_LANES; i++)
+		calls += load->lanes[i].call != NULL && load->lanes[i].region->server == server;
+	return calls < CALLS_PER_SERVER;
+}
+
+/*
+ * A call that is given up costs another upload and another copy, which would take as long.  So it gets the whole
+ * operation_timeout for the region's lock and flush, and the time for copying its files on top.
+ */
+static int64_t
+call_expires(const rc_client *client, uint64_t bytes)
+{
+	int64_t		expires = rc_client_now(client) + client->config.operation_timeout + (int64_t) (bytes / SLOWEST_COPY);
+
+	return client->deadline != 0 && client->deadline < expires ? client->deadline : expires;
+}
+
+static rc_status
+send_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+{
+	uint64_t	bytes;
+	rc_error	why;
+
+	if (rc_bulk_build_request(load, lane->piece, lane->region->name, &bytes, err) != RC_OK)
+		return err->status;
+	if (rc_bulk_lane_send(load, lane, "BulkLoadHFile", call_expires(load->cluster, bytes), &why) == RC_OK)
+	{
+		lane->piece->state = RC_BULK_SENT;
+		return RC_AGAIN;
+	}
+	rc_bulk_lane_leave(lane, &why);
+	return rc_retry_failed(&lane->retry, &why, err);
+}
+
+/* ----- lanes ----- */
+
+/* RC_OK means that the piece needs its lane no longer.  With RC_AGAIN, *waits tells whether the lane is blocked. */
+static rc_status
+step(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
+{
+	rc_status	status;
+
+	*waits = lane->call != NULL && !lane->call->done;
+	if (*waits)
+	{
+		rc_client_want(load->cluster, lane->call->expires, rc_call_wait_kind(lane->call));
+		return RC_AGAIN;
+	}
+	if (lane->call != NULL)
+		return take_answer(load, lane, err);
+	if (load->failure.status != RC_OK)
+		return RC_OK;
+	if (lane->region == NULL)
+	{
+		status = rc_locate_step(&lane->locate, rc_buf_bytes(&load->table), lane->piece->first_row, RC_LOCATE_AT, &lane->retry, &lane->region, err);
+		*waits = status == RC_AGAIN;
+		return status == RC_OK ? judge_region(load, lane, err) : status;
+	}
+	*waits = !server_has_room(load, lane->region->server);
+	return *waits ? RC_AGAIN : send_piece(load, lane, err);
+}
+
+/* Returns whether the lane has got further, which may let others go on, too. */
+static bool
+run_lane(rc_bulkload *load, rc_bulk_lane *lane)
+{
+	rc_status	status = RC_AGAIN;
+	bool		waits = false;
+	int			steps = 0;
+	rc_error	err;
+
+	for (; status == RC_AGAIN && !waits; steps++)
+		status = step(load, lane, &waits, &err);
+	if (status == RC_AGAIN)
+		return steps > 1;
+	if (status != RC_OK && load->failure.status == RC_OK)
+		load->failure = err;
+	rc_bulk_lane_reset(lane);
+	return true;
+}
+
+static rc_bulk_piece *
+next_piece(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
+{
+	while (load->next < n && pieces[load->next].state != RC_BULK_STAGED)
+		load->next++;
+	return load->next < n && load->failure.status == RC_OK ? &pieces[load->next++] : NULL;
+}
+
+/* Lets all lanes go on until they wait, and returns whether any has a piece. */
+static bool
+run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
+{
+	bool		moved = true;
+	bool		busy = false;
+
+	while (moved)
+	{
+		moved = busy = false;
+		for (int i = 0; i < RC_BULK_LANES; i++)
+		{
+			rc_bulk_lane *lane = &load->lanes[i];
+
+			if (lane->piece == NULL)
+				lane->piece = next_piece(load, pieces, n);
+			if (lane->piece != NULL)
+				moved |= run_lane(load, lane);
+			busy |= lane->piece != NULL;
+		}
+	}
+	return busy;
+}
+
+rc_status
+rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err)
+{
+	if (!load->interrupted)
+	{
+		load->round++;
+		load->next = 0;
+		load->failure.status = RC_OK;
+	}
+	load->interrupted = true;
+	while (run_lanes(load, pieces, n))
+		if (rc_client_wait(load->cluster, err) != RC_OK)
+			return err->status;
+	load->interrupted = false;
+	if (load->failure.status != RC_OK)
+		*err = load->failure;
+	return load->failure.status;
+}
