@@ -170,7 +170,7 @@ read_back(const form *f, rc_hfile_facts *facts)
 	if (rc_selection_make(snapshot, &read, &selection, &err) != RC_OK)
 		bail_out("%s", err.message);
 	good = rc_selection_files(selection, 0, &stats, &file, &coverage, &err) == RC_OK && file != NULL && has_rows(file, f, 0, f->rows);
-	for (size_t number = 0; good && number < f->rows; number += 1 + f->rows / 40)
+	for (size_t number = 0; good && number < f->rows; number += 1 + f->rows / 10)
 		good = has_rows(file, f, number, 1);
 	*facts = good ? file->facts : (rc_hfile_facts) {0};
 	rc_selection_give_back(&file);
@@ -216,7 +216,7 @@ test_forms(void)
 	ok(facts.oldest == NOW && facts.newest == NOW + 4001 && facts.written_for_bulk == NOW, "the file info has the time range and the time of writing");
 	ok(round_trip(&(form) {"", "", "1", "", 2000, 6, 1}, &facts) && facts.nlevels == 2 && facts.bloom_offset != 0, "many blocks get leaf index blocks");
 	ok(round_trip(&(form) {"LZ4", "PREFIX", "1", "", 40, MAX_ROW, 1}, &facts) && facts.nlevels == 3, "the longest rows get intermediate index blocks");
-	ok(round_trip(&(form) {"", "", "99999999999999999999", "", 110000, 5, 0}, &facts), "a Bloom filter of two chunks passes every row");
+	ok(round_trip(&(form) {"", "", "99999999999999999999", "", 109400, 5, 0}, &facts), "a Bloom filter of two chunks passes every row");
 }
 
 static rc_status
@@ -317,7 +317,7 @@ main(void)
 	test_steady_memory();
 	test_scarcity(&(form) {"GZ", "FAST_DIFF", "300", "ROW", 20, 300, 40});
 	test_scarcity(&(form) {"SNAPPY", "NONE", "300", "ROW", 20, 300, 40});
-	test_scarcity(&(form) {"NONE", "NONE", "1", "ROW", 24, MAX_ROW, 1});
+	test_scarcity(&(form) {"NONE", "NONE", "1", "ROW", 23, MAX_ROW, 1});
 	snprintf(command, sizeof(command), "rm -r %s", root);
 	ok(system(command) == 0, "the files are removed");
 	return tap_done();

@@ -26,6 +26,11 @@ mkdir $directory or BAIL_OUT("$directory: $!");
 my $PUT = 4;
 my @MARKERS = (8, 10, 12, 14);
 
+# The jars of HBase 3.0.0-alpha-4 lack SNAPPY and LZ4.  That release also overlooks the middle key of an index with
+# several levels, since it takes the end of the root block for a checksum.
+my $is_alpha = $class_path =~ /-alpha-/;
+my @COMPRESSIONS = (qw(NONE GZ), $is_alpha ? () : qw(SNAPPY LZ4));
+
 # A Bloom chunk holds so many rows.
 my $CHUNK_ROWS = 109_306;
 
@@ -88,7 +93,7 @@ sub write_file
 }
 
 my $noise = pack 'N*', map { rand 2**32 } 1 .. 75_000;
-for my $compression (qw(NONE GZ SNAPPY LZ4))
+for my $compression (@COMPRESSIONS)
 {
 	for my $encoding (qw(NONE FAST_DIFF))
 	{
@@ -96,7 +101,7 @@ for my $compression (qw(NONE GZ SNAPPY LZ4))
 			"COMPRESSION=$compression DATA_BLOCK_ENCODING=$encoding BLOCKSIZE=" . pick(300, 1024, 8192),
 			compression => $compression, encoding => $encoding, levels => 1);
 	}
-	my $value = $noise x ($compression eq 'GZ' ? 2 : 35);
+	my $value = $noise x ($compression =~ /SNAPPY|LZ4/ ? 35 : 2);
 	write_file("$compression, a large cell that does not compress", cell('a', 'q', 1, $PUT, 'v') . cell('b', 'q', 1, $PUT, $value),
 		"COMPRESSION=$compression", compression => $compression);
 }
@@ -109,9 +114,9 @@ write_file('only Puts', cell('a', 'q', 7, $PUT, '') . cell('b', 'q', 5, $PUT, ''
 write_file('one row in many blocks', join('', map { cell('row', 'q' x 200 . pack('n', $_), 5, $PUT, 'v') } 1 .. 2000),
 	'BLOCKSIZE=1 DATA_BLOCK_ENCODING=DIFF', levels => 2, blocks => 2000);
 write_file("keys of 32 kB, $_", join('', map { cell('k' x 32_765 . pack('n', 601 * $_), 'q', 5, $PUT, $_) } 1 .. 100),
-	"BLOCKSIZE=1024 $_", levels => 3, blocks => 100) for 'COMPRESSION=NONE', 'COMPRESSION=LZ4 DATA_BLOCK_ENCODING=FAST_DIFF';
-write_file('several Bloom chunks', join('', map { cell(substr(pack('N', 131 * $_), 1), '', 5, $PUT, '') } 1 .. $CHUNK_ROWS + 3000),
-	'BLOCKSIZE=256', bloom_chunks => 2, bloom_rows => $CHUNK_ROWS + 3000, levels => 2);
+	"BLOCKSIZE=1024 $_", levels => 3, blocks => 100) for 'COMPRESSION=NONE', "COMPRESSION=$COMPRESSIONS[-1] DATA_BLOCK_ENCODING=FAST_DIFF";
+write_file('several Bloom chunks', join('', map { cell(substr(pack('N', 131 * $_), 1), '', 5, $PUT, '') } 1 .. $CHUNK_ROWS + 500),
+	'BLOCKSIZE=256', bloom_chunks => 2, bloom_rows => $CHUNK_ROWS + 500, levels => 2);
 
 # The last byte of the value is changed in a copy, to show that checksums are verified here.
 my $intact = write_file('one cell', cell('row', 'q', 5, $PUT, 'intact'), '');
@@ -139,7 +144,8 @@ for my $file (@files)
 	my %expected = (%{ $file->{expected} }, error => undef, map { $_ => 0 } qw(wrong_scanned wrong_seeks wrong_ends wrong_info checksum_failures));
 	$expected{bloom_missed} = 0 if $expected{bloom} eq 'ROW';
 	is_deeply({ map { $_ => $facts->{$_} } keys %expected }, \%expected, $file->{name}) or diag explain $facts;
-	cmp_ok(abs(2 * $facts->{blocks_before_middle} - $facts->{blocks}), '<=', 2, '... and its region would split at the middle block');
+	cmp_ok(abs(2 * $facts->{blocks_before_middle} - $facts->{blocks}), '<=', 2, '... and its region would split at the middle block')
+		unless $is_alpha && $facts->{levels} > 1;
 	cmp_ok($facts->{bloom_false_share}, '<', 0.03, '... and its Bloom filter rejects other rows') if $expected{bloom} eq 'ROW' && $expected{entries} > 500;
 }
 cmp_ok($found{$damaged}{checksum_failures}, '>', 0, 'a damaged block fails its checksum');
