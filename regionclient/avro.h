@@ -20,7 +20,7 @@
  * A null, a fixed of size 0 and a record take no bytes of their own, so the size of a block does not bound their
  * number.  One record may hold so many of them, which take a fraction of a second.  A branch of a union does not count.
  */
-#define RC_AVRO_MOST_EMPTY		(1 << 24)
+#define RC_AVRO_MOST_EMPTY		(1 << 20)
 
 /* The text of a schema has at most so many bytes, since parsing takes up to 30 times as much memory. */
 #define RC_AVRO_MOST_SCHEMA		(8 << 20)

@@ -167,8 +167,8 @@ extern bool htable_codec_input(HtableCodec *codec, rc_bytes text, Datum *value, 
 /* Checks a value of the base type against the constraints of the codec's type, if that is a domain. */
 extern bool htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad);
 
-/* Raises an error if the codec's type is a domain that refuses NULL. */
-extern void htable_codec_check_null(HtableCodec *codec);
+/* Checks NULL likewise. */
+extern bool htable_codec_check_null(HtableCodec *codec, HtableBadValue *bad);
 
 /* Memory of what regionclient encodes: palloc, which here returns NULL instead of raising. */
 extern const rc_host htable_codec_host;

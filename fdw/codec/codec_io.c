@@ -401,7 +401,7 @@ call_guarded(RaisingCall call, HtableCodecState *state, char *string, Datum *val
 static void
 domain_check_raising(HtableCodecState *state, char *string, Datum *value)
 {
-	domain_check(*value, false, state->codec.typid, &state->domain_checks, state->context);
+	domain_check(value != NULL ? *value : (Datum) 0, value == NULL, state->codec.typid, &state->domain_checks, state->context);
 }
 #endif
 
@@ -528,8 +528,8 @@ htable_output(HtableCodecState *state, Datum value)
 
 /* ---- domains ---- */
 
-bool
-htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad)
+static bool
+check_domain(HtableCodec *codec, Datum value, bool isnull, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
 
@@ -537,29 +537,32 @@ htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad)
 		return true;
 	if (bad == NULL)
 	{
-		domain_check(value, false, codec->typid, &state->domain_checks, state->context);
+		domain_check(value, isnull, codec->typid, &state->domain_checks, state->context);
 		return true;
 	}
 #if defined(HTABLE_HAVE_SOFT_DOMAIN)
 	{
 		ErrorSaveContext escontext = {T_ErrorSaveContext, .details_wanted = true};
 
-		return domain_check_safe(value, false, codec->typid, &state->domain_checks,
+		return domain_check_safe(value, isnull, codec->typid, &state->domain_checks,
 								 state->context, (Node *) &escontext) ||
 			take_soft_error(&escontext, bad);
 	}
 #else
-	return call_guarded(domain_check_raising, state, NULL, &value, bad);
+	return call_guarded(domain_check_raising, state, NULL, isnull ? NULL : &value, bad);
 #endif
 }
 
-void
-htable_codec_check_null(HtableCodec *codec)
+bool
+htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad)
 {
-	HtableCodecState *state = (HtableCodecState *) codec;
+	return check_domain(codec, value, false, bad);
+}
 
-	if (state->base_type != codec->typid)
-		domain_check((Datum) 0, true, codec->typid, &state->domain_checks, state->context);
+bool
+htable_codec_check_null(HtableCodec *codec, HtableBadValue *bad)
+{
+	return check_domain(codec, (Datum) 0, true, bad);
 }
 
 bool

@@ -69,6 +69,8 @@ write_string(JsonWriter *writer, rc_bytes text)
 		run = (rc_bytes) {text.data + from, i - from};
 		if (!htable_avro_check_text(run, writer->bad))
 			return keep_bad(writer, start, &text, 0);
+		if (i < text.len && text.data[i] == 0 && keep_bad(writer, start, &text, 0))
+			return true;
 		check_size(writer, run.len);
 		appendBinaryStringInfo(&writer->out, (const char *) run.data, run.len);
 		if (i < text.len)

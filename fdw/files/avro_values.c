@@ -3,16 +3,19 @@
  *		Converts values of Avro to the types of columns.
  *
  * A value becomes a Datum directly if the column has the type that suits it.  Otherwise it takes the way of the other
- * formats: a scalar as its text form, and a nested value as JSON.  A timestamp without a time zone is in UTC.
+ * formats: a scalar as its text form, and a nested value as JSON unless its parts can be converted one by one.  A timestamp without a time zone is in UTC.
  */
 #include "avro_values.h"
 
 #include <math.h>
 
+#include "access/htup_details.h"
 #include "catalog/pg_type.h"
 #include "common/int.h"
 #include "common/shortest_dec.h"
+#include "funcapi.h"
 #include "mb/pg_wchar.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/numeric.h"
 #include "utils/uuid.h"
@@ -290,6 +293,75 @@ convert_bytes(HtableFileType *type, const rc_avro_value *value, NullableDatum *r
 							 psprintf("Avro bytes cannot be read as type %s", format_type_be(type->base)));
 }
 
+/* Returns the only branch of a union that is not null, or else the type itself. */
+static const rc_avro_type *
+without_null(const rc_avro_type *type)
+{
+	if (type->kind != RC_AVRO_UNION || type->count == 0 || type->count > 2)
+		return type;
+	if (type->count == 1 || type->parts[1]->kind == RC_AVRO_NULL)
+		return type->parts[0];
+	return type->parts[0]->kind == RC_AVRO_NULL ? type->parts[1] : type;
+}
+
+static bool
+convert_part(HtableFileType *type, const rc_avro_value *part, Size limit, NullableDatum *result, HtableBadValue *bad)
+{
+	CHECK_FOR_INTERRUPTS();
+	check_stack_depth();
+	return htable_avro_value(type, part, limit, result, bad) && htable_file_check_part(type, *result, bad);
+}
+
+static bool
+convert_array(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad)
+{
+	HtableFileType *element = type->parts[0];
+	ArrayBuildState *array = initArrayResult(element->codec->typid, CurrentMemoryContext, false);
+	rc_avro_cursor cursor = rc_avro_cursor_of(value->bytes);
+
+	for (int64_t left = 0; rc_avro_next_item(&cursor, &left, NULL);)
+	{
+		rc_avro_value item;
+		NullableDatum converted;
+
+		rc_avro_read(&cursor, value->type->parts[0], &item);
+		if (!convert_part(element, &item, limit, &converted, bad))
+			return false;
+		accumArrayResult(array, converted.value, converted.isnull, element->codec->typid, CurrentMemoryContext);
+	}
+	return accept_datum(type, makeArrayResult(array, CurrentMemoryContext), result, bad);
+}
+
+static bool
+convert_record(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad)
+{
+	static const rc_avro_type absent = {.kind = RC_AVRO_NULL};
+	const rc_avro_type *record = value->type;
+	int			natts = type->desc->natts;
+	int		   *sources = palloc(natts * sizeof(int));
+	Datum	   *values = palloc(natts * sizeof(Datum));
+	bool	   *nulls = palloc(natts * sizeof(bool));
+	rc_avro_value *fields = palloc(record->count * sizeof(rc_avro_value));
+	rc_avro_cursor cursor = rc_avro_cursor_of(value->bytes);
+
+	for (int i = 0; i < record->count; i++)
+		rc_avro_read(&cursor, record->parts[i], &fields[i]);
+	htable_fields_match(type->part_names, natts, record->names, record->count, sources);
+	for (int i = 0; i < natts; i++)
+	{
+		NullableDatum converted = {0, true};
+
+		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
+			return htable_fields_ambiguous(type->part_names[i], bad);
+		if (type->parts[i] != NULL && !convert_part(type->parts[i], sources[i] >= 0 ? &fields[sources[i]] : &(rc_avro_value) {.type = &absent}, limit, &converted, bad))
+			return false;
+		values[i] = converted.value;
+		nulls[i] = converted.isnull;
+	}
+	pfree(fields);
+	return accept_datum(type, HeapTupleGetDatum(heap_form_tuple(type->desc, values, nulls)), result, bad);
+}
+
 bool
 htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad)
 {
@@ -299,6 +371,10 @@ htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, 
 	*result = (NullableDatum) {.isnull = kind == RC_AVRO_NULL};
 	if (kind == RC_AVRO_NULL)
 		return true;
+	if (kind == RC_AVRO_RECORD && type->kind == HTABLE_FILE_COMPOSITE)
+		return convert_record(type, value, limit, result, bad);
+	if (kind == RC_AVRO_ARRAY && type->kind == HTABLE_FILE_ARRAY && without_null(value->type->parts[0])->kind != RC_AVRO_ARRAY)
+		return convert_array(type, value, limit, result, bad);
 	if (kind >= RC_AVRO_RECORD || type->kind == HTABLE_FILE_JSON_TYPE)
 		return htable_avro_json(value, limit, &json, bad) && htable_json_value(type, json, result, bad);
 	switch (kind)
@@ -329,17 +405,6 @@ htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, 
 }
 
 /* ---- the types of columns ---- */
-
-/* Returns the only branch of a union that is not null, or else the type itself. */
-static const rc_avro_type *
-without_null(const rc_avro_type *type)
-{
-	if (type->kind != RC_AVRO_UNION || type->count == 0 || type->count > 2)
-		return type;
-	if (type->count == 1 || type->parts[1]->kind == RC_AVRO_NULL)
-		return type->parts[0];
-	return type->parts[0]->kind == RC_AVRO_NULL ? type->parts[1] : type;
-}
 
 Oid
 htable_avro_column_type(const rc_avro_type *type, int32 *typmod)

@@ -6,20 +6,25 @@
  */
 #include "files.h"
 
-#include <locale.h>
 #include <wctype.h>
+
+locale_t
+htable_unicode_locale(void)
+{
+	static locale_t unicode = (locale_t) 0;
+
+	if (unicode == (locale_t) 0)
+		unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t) 0);
+	return unicode;
+}
 
 /* Letters beyond ASCII are folded by Unicode's simple mapping, whatever the database's locale is. */
 static pg_wchar
 fold(pg_wchar c)
 {
-	static locale_t unicode = (locale_t) 0;
-
 	if (c < 0x80)
 		return pg_ascii_tolower(c);
-	if (unicode == (locale_t) 0)
-		unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t) 0);
-	return unicode != (locale_t) 0 ? towlower_l(c, unicode) : c;
+	return htable_unicode_locale() != (locale_t) 0 ? towlower_l(c, htable_unicode_locale()) : c;
 }
 
 /* A byte that begins no whole character stands for itself. */

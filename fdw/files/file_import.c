@@ -50,7 +50,7 @@ common_type(Oid a, Oid b)
 		return is_float(a) && is_float(b) ? FLOAT8OID : NUMERICOID;
 	if ((a == DATEOID && b == TIMESTAMPOID) || (a == TIMESTAMPOID && b == DATEOID))
 		return TIMESTAMPOID;
-	return a == JSONBOID || b == JSONBOID ? JSONBOID : TEXTOID;
+	return a == JSONBOID || b == JSONBOID || a == BYTEAOID || b == BYTEAOID ? JSONBOID : TEXTOID;
 }
 
 static void

@@ -6,7 +6,8 @@
  * all files below it.  Names that Hadoop's jobs ignore are left out, unless the path spells out their beginning.
  *
  * A statement lists each directory once.  Otherwise a file that arrives meanwhile could be noted as loaded by one of
- * its scans, and be missed by another.
+ * its scans, and be missed by another.  Another role or server lists it again, for its own permissions, but sees only
+ * the names that the first has seen.
  */
 #include "files.h"
 
@@ -21,7 +22,7 @@
 
 typedef struct Directory
 {
-	const char *key;			/* It has the server, the role and the path. */
+	const char *key;			/* It has the server, the role and the path, or for the first listing the URL. */
 	bool		exists;
 	rc_file_entry *entries;
 	size_t		n;
@@ -100,9 +101,15 @@ directories_of(EState *estate)
 	return statement->directories;
 }
 
-/* Returns false if there is no such file or directory, or if a brief search has given up. */
 static bool
-await(Search *search, HtableFileHandle *handle, rc_status also_missing)
+is_in_s3(const Search *search)
+{
+	return htable_storage_kind(htable_session_options(search->storage->connection)->storage) == RC_STORAGE_S3;
+}
+
+/* Returns RC_OK or one of the two failures that are expected.  A brief search gives up at others, and they are raised otherwise. */
+static rc_status
+await(Search *search, HtableFileHandle *handle, rc_status expected, rc_status also_expected)
 {
 	rc_error	err;
 	rc_status	status;
@@ -115,21 +122,50 @@ await(Search *search, HtableFileHandle *handle, rc_status also_missing)
 		while ((status = rc_transfer_await_bytes(handle->transfer, SIZE_MAX, search->until, &err)) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
 	}
-	if (status == RC_OK || status == RC_FILE_MISSING || status == also_missing)
-		return status == RC_OK;
+	if (status == RC_OK || status == expected || status == also_expected)
+		return status;
 	if (search->until == PG_INT64_MAX)
 		htable_file_raise(search->storage, &err);
 	search->gave_up = true;
-	return false;
+	return status;
 }
 
+static int
+compare_entries(const void *a, const void *b)
+{
+	return strcmp(((const rc_file_entry *) a)->name, ((const rc_file_entry *) b)->name);
+}
+
+static void
+agree_with_first(Search *search, const char *url, Directory *directory)
+{
+	const char *endpoint = htable_session_options(search->storage->connection)->endpoint;
+	char	   *key = MemoryContextStrdup(search->context, psprintf("%s %s", url, endpoint != NULL ? endpoint : ""));
+	bool		found;
+	Directory  *first = hash_search(search->directories, &key, HASH_ENTER, &found);
+	size_t		kept = 0;
+
+	if (!found)
+	{
+		*first = (Directory) {key, directory->exists, directory->entries, directory->n};
+		return;
+	}
+	for (size_t i = 0; i < directory->n && first->n > 0; i++)
+	{
+		if (bsearch(&directory->entries[i], first->entries, first->n, sizeof(rc_file_entry), compare_entries) != NULL)
+			directory->entries[kept++] = directory->entries[i];
+	}
+	directory->n = kept;
+}
+
+/* In S3 only a bucket can be missing, which is an error. */
 static void
 read_directory(Search *search, const char *path, Directory *directory)
 {
 	HtableFileHandle *handle = htable_file_open(search->storage, path);
 
 	htable_file_begin(handle, rc_file_list(handle->file));
-	directory->exists = await(search, handle, RC_FILE_MISSING);
+	directory->exists = await(search, handle, RC_OK, is_in_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
 	if (directory->exists)
 	{
 		const rc_file_entry *entries = rc_transfer_entries(handle->transfer, &directory->n);
@@ -141,6 +177,7 @@ read_directory(Search *search, const char *path, Directory *directory)
 			directory->entries[i].name = MemoryContextStrdup(search->context, entries[i].name);
 		}
 	}
+	agree_with_first(search, rc_file_name(handle->file), directory);
 	htable_file_close(handle);
 }
 
@@ -174,9 +211,16 @@ is_pattern(const char *part)
 static bool
 matches(const char *pattern, const char *name)
 {
+	locale_t	unicode = htable_unicode_locale();
+	locale_t	before;
+	bool		matched;
+
 	if (((name[0] == '.' || name[0] == '_') && pattern[0] != name[0]) || pg_str_endswith(name, "._COPYING_"))
 		return false;
-	return fnmatch(pattern, name, 0) == 0;
+	before = uselocale(unicode);
+	matched = fnmatch(pattern, name, 0) == 0;
+	uselocale(before);
+	return matched;
 }
 
 static char *
@@ -256,31 +300,28 @@ split_path(const char *path, bool *has_pattern)
 
 /* ---- whole paths ---- */
 
-static bool
+/* Adds a file and returns RC_OK.  The status of a directory is that of a damaged file. */
+static rc_status
 find_file(Search *search, const char *path)
 {
 	HtableFileHandle *handle = htable_file_open(search->storage, path);
-	bool		found;
+	rc_status	status;
 
-	/* The status of a directory is reported as that of a damaged file. */
 	htable_file_begin(handle, rc_file_stat(handle->file));
-	found = await(search, handle, RC_FILE_DAMAGED);
-	if (found)
+	status = await(search, handle, RC_FILE_MISSING, RC_FILE_DAMAGED);
+	if (status == RC_OK)
 		add_file(search, path, rc_file_about(handle->file)->size, rc_file_about(handle->file)->modified);
 	htable_file_close(handle);
-	return found;
+	return status;
 }
 
-/* S3 has no directories, so there a name with an extension that nothing begins with is taken for a missing file. */
+/* S3 has no directories, so there a name that nothing begins with is missing unless it ends with a slash. */
 static bool
-is_missing(Search *search, const char *path)
+is_missing(Search *search, const char *name, const char *path)
 {
-	const Directory *directory = list_directory(search, path);
-	const char *dot = strrchr(path, '.');
+	const Directory *directory = list_directory(search, name);
 
-	if (htable_storage_kind(htable_session_options(search->storage->connection)->storage) == RC_STORAGE_S3)
-		return !directory->exists || (directory->n == 0 && dot != NULL && strchr(dot, '/') == NULL);
-	return !directory->exists;
+	return !directory->exists || (is_in_s3(search) && directory->n == 0 && name[0] != '\0' && !pg_str_endswith(path, "/"));
 }
 
 static int
@@ -315,16 +356,22 @@ search_path(Search *search, const char *path)
 
 	for (; !has_pattern && *parts != NULL; parts++)
 		name = join(name, *parts);
-	if (!has_pattern && name[0] != '\0' && !pg_str_endswith(path, "/") && find_file(search, name))
+	if (!has_pattern && name[0] != '\0' && !pg_str_endswith(path, "/") && find_file(search, name) == RC_OK)
 		return search->files;
 	search_below(search, name, parts, 0);
-	if (!has_pattern && search->until == PG_INT64_MAX && is_missing(search, name))
+	if (search->files != NIL || search->until != PG_INT64_MAX)
+		return sorted_once(search->files);
+	if (!is_in_s3(search) && find_file(search, "") != RC_FILE_DAMAGED)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_FILE),
+				 errmsg("the storage of foreign server \"%s\" does not exist, or is no directory", htable_session_server_name(search->storage->connection))));
+	if (!has_pattern && is_missing(search, name, path))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_FILE),
 				 errmsg("file or directory \"%s\" does not exist in the storage of foreign server \"%s\"", htable_host_text(path),
 						htable_session_server_name(search->storage->connection)),
 				 errhint("A path with a pattern, such as \"landing/*\", may match nothing.")));
-	return sorted_once(search->files);
+	return NIL;
 }
 
 List *

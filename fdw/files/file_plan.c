@@ -12,6 +12,7 @@
 #include "access/table.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
+#include "optimizer/prep.h"
 #include "optimizer/restrictinfo.h"
 
 /* Planning waits so many ms for listings. */
@@ -48,11 +49,27 @@ read_table(Oid relid)
 	return table;
 }
 
-/* Before PostgreSQL 17 a bad value is caught by a subtransaction, which no part of a parallel query can have. */
+static bool
+has_domain(const HtableFileType *type)
+{
+	int			nparts = type->kind == HTABLE_FILE_ARRAY ? 1 : type->kind == HTABLE_FILE_COMPOSITE ? type->desc->natts : 0;
+	bool		found = type->codec->typid != type->base;
+
+	for (int i = 0; i < nparts && !found; i++)
+		found = type->parts[i] != NULL && has_domain(type->parts[i]);
+	return found;
+}
+
+/* The constraints of a domain may call any function.  Before PostgreSQL 17 a bad value is caught by a subtransaction. */
 bool
 htable_files_are_parallel_safe(PlannerInfo *root, Oid relid)
 {
-	return htable_enable_parallel && (COMPAT_SOFT_ERRORS_IN_PARALLEL || !read_table(relid)->tolerates);
+	const HtableFileTable *table = read_table(relid);
+	bool		safe = htable_enable_parallel && (COMPAT_SOFT_ERRORS_IN_PARALLEL || !table->tolerates);
+
+	for (int i = 0; i < table->nfields && safe; i++)
+		safe = !has_domain(table->fields[i].type);
+	return safe;
 }
 
 /* Errors of the storage are left to the scan, which may never run. */
@@ -119,6 +136,17 @@ htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	rel->rel_parallel_workers = table->options->parallel_workers;
 }
 
+/* A sub-select that runs for each row may hide a volatile function. */
+static bool
+has_correlated_subplan(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, SubPlan) && ((SubPlan *) node)->parParam != NIL)
+		return true;
+	return expression_tree_walker(node, has_correlated_subplan, context);
+}
+
 /* A qual may see a file before row security has seen its rows only if it could also be an index qual. */
 static bool
 is_file_qual(RelOptInfo *rel, RestrictInfo *qual)
@@ -128,7 +156,8 @@ is_file_qual(RelOptInfo *rel, RestrictInfo *qual)
 	pull_varattnos((Node *) qual->clause, rel->relid, &columns);
 	return htable_enable_file_filter && !qual->pseudoconstant && columns != NULL &&
 		bms_is_subset(columns, ((FilesPlan *) rel->fdw_private)->described) &&
-		!contain_volatile_functions((Node *) qual->clause) && restriction_is_securely_promotable(qual, rel);
+		!contain_volatile_functions((Node *) qual->clause) && !has_correlated_subplan((Node *) qual->clause, NULL) &&
+		restriction_is_securely_promotable(qual, rel);
 }
 
 static Cost
@@ -184,13 +213,14 @@ htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 		add_parallel_path(root, rel, startup, run);
 }
 
-/* The plan's private list has the places of the columns that the query needs. */
+/* The plan's private list has the places of the columns that the scan must fill, and of those that the query names. */
 ForeignScan *
 htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses, Plan *outer_plan)
 {
 	List	   *file_quals = NIL;
 	List	   *row_quals = NIL;
 	List	   *wanted = NIL;
+	List	   *named = NIL;
 	Bitmapset  *columns = NULL;
 	ListCell   *lc;
 
@@ -207,9 +237,14 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 	}
 	for (int i = 0; i < rel->max_attr; i++)
 	{
-		if (!htable_enable_projection || bms_is_member(0 - FirstLowInvalidHeapAttributeNumber, columns) ||
-			bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, columns))
+		bool		in_row = bms_is_member(0 - FirstLowInvalidHeapAttributeNumber, columns);
+		bool		by_name = bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, columns);
+
+		if (!htable_enable_projection || in_row || by_name)
 			wanted = lappend_int(wanted, i);
+		/* A row mark needs the whole row, but shows it to nobody. */
+		if (by_name || (in_row && get_plan_rowmark(root->rowMarks, rel->relid) == NULL))
+			named = lappend_int(named, i);
 	}
-	return make_foreignscan(tlist, row_quals, rel->relid, NIL, list_make1(wanted), NIL, file_quals, outer_plan);
+	return make_foreignscan(tlist, row_quals, rel->relid, NIL, list_make2(wanted, named), NIL, file_quals, outer_plan);
 }

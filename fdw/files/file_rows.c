@@ -22,7 +22,6 @@ struct HtableFileRows
 	Datum	   *described;		/* This and the next are a row that has only the columns of the file itself. */
 	bool	   *described_nulls;
 	bool		checks_nulls;	/* A wanted column may refuse NULL. */
-	bool		shows_errors;	/* The query has the column ":error". */
 
 	int64		tolerated;		/* So many records had faults. */
 	char	   *first_fault;
@@ -219,7 +218,7 @@ check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
 		if (columns[i].not_null)
 			htable_file_fault(NULL, ERRCODE_NOT_NULL_VIOLATION, read->error != NULL ? psprintf("The record is bad: %s.", read->error) : NULL,
 							  psprintf("null value in column \"%s\" violates not-null constraint", columns[i].name));
-		htable_codec_check_null(columns[i].type->codec);
+		htable_codec_check_null(columns[i].type->codec, NULL);
 		read->column = NULL;
 	}
 }
@@ -244,10 +243,7 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 	for (int i = 0; i < table->nfields; i++)
 		rows->checks_nulls |= may_refuse_null(&table->fields[i]);
 	for (int i = 0; i < table->nspecials; i++)
-	{
 		rows->checks_nulls |= may_refuse_null(&table->specials[i]);
-		rows->shows_errors |= table->specials[i].wanted && table->specials[i].kind == HTABLE_COLUMN_ERROR;
-	}
 	return rows;
 }
 
@@ -277,6 +273,8 @@ htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int pl
 		read->stream = htable_stream_open(read->storage, entry);
 		show_progress(rows);
 	}
+	else if (read->storage->local_root != NULL)
+		htable_file_close(htable_file_open(read->storage, entry->path));
 	MemoryContextSwitchTo(caller);
 }
 
@@ -340,7 +338,7 @@ htable_file_rows_end(HtableFileRows *rows)
 		rows->reader->end(&rows->read);
 	if (rows->title != NULL)
 		set_ps_display(rows->title);
-	if (rows->tolerated > 0 && !rows->shows_errors)
+	if (rows->tolerated > 0 && !rows->read.table->shows_errors)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
 				 errmsg_plural(INT64_FORMAT " record of foreign table \"%s\" had faults that were read as NULL",

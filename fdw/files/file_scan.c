@@ -40,20 +40,54 @@ typedef struct FileScan
 	uint64		counters[COUNTERS];
 } FileScan;
 
+/* This is a scan that tolerates bad values by subtransactions. */
+typedef struct TolerantScan
+{
+	dlist_node	node;
+	const EState *estate;
+	MemoryContextCallback at_end;
+} TolerantScan;
+
+static dlist_head tolerant_scans = DLIST_STATIC_INIT(tolerant_scans);
+
+static void
+tolerant_scan_at_end(void *arg)
+{
+	dlist_delete(&((TolerantScan *) arg)->node);
+}
+
+bool
+htable_files_forbid_workers(const EState *estate)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &tolerant_scans)
+	{
+		if (dlist_container(TolerantScan, node, iter.cur)->estate == estate)
+			return true;
+	}
+	return false;
+}
+
 void
 htable_files_begin(ForeignScanState *node, int eflags)
 {
 	FileScan   *scan = palloc0(sizeof(FileScan));
-	Bitmapset  *wanted = NULL;
-	ListCell   *lc;
+	const List *private = ((ForeignScan *) node->ss.ps.plan)->fdw_private;
 
 	node->fdwroutine = &htable_file_routine;
 	node->fdw_state = scan;
 	scan->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 	scan->table = htable_file_table(node->ss.ss_currentRelation);
-	foreach(lc, (List *) linitial(((ForeignScan *) node->ss.ps.plan)->fdw_private))
-		wanted = bms_add_member(wanted, lfirst_int(lc));
-	htable_file_table_want(scan->table, wanted);
+	htable_file_table_want(scan->table, linitial(private), lsecond(private));
+	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && scan->table->tolerates)
+	{
+		TolerantScan *tolerant = MemoryContextAlloc(scan->context, sizeof(TolerantScan));
+
+		*tolerant = (TolerantScan) {.estate = node->ss.ps.state,.at_end = {tolerant_scan_at_end, tolerant}};
+		MemoryContextRegisterResetCallback(scan->context, &tolerant->at_end);
+		dlist_push_head(&tolerant_scans, &tolerant->node);
+	}
 }
 
 /* A worker has got its files from the leader. */

@@ -17,7 +17,7 @@ storage_at_end(void *arg)
 	htable_session_release(storage->connection);
 }
 
-/* Returns a path without symbolic links, or NULL if it cannot be resolved, and so cannot be opened either. */
+/* Returns a path without symbolic links, or NULL with errno. */
 static char *
 real_path(const char *path)
 {
@@ -68,12 +68,13 @@ check_below_root(const HtableFileStorage *storage, const char *name)
 {
 	char	   *real = real_path(name);
 
-	if (real == NULL)
+	/* A path that is too long to be resolved may still be opened. */
+	if (real == NULL && (errno == ENOENT || errno == ENOTDIR || errno == EACCES))
 		return;
-	if (strcmp(storage->local_root, "/") != 0 && !path_is_prefix_of_path(storage->local_root, real))
+	if (real == NULL || (strcmp(storage->local_root, "/") != 0 && !path_is_prefix_of_path(storage->local_root, real)))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("could not read \"%s\": a symbolic link leads out of the storage", htable_host_text(name))));
+				 errmsg("could not read \"%s\": a symbolic link may lead out of the storage", htable_host_text(name))));
 	pfree(real);
 }
 

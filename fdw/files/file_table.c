@@ -110,19 +110,21 @@ htable_file_table(Relation rel)
 }
 
 void
-htable_file_table_want(HtableFileTable *table, const Bitmapset *indexes)
+htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named)
 {
 	for (int i = 0; i < table->nspecials; i++)
+		table->shows_errors |= table->specials[i].kind == HTABLE_COLUMN_ERROR && list_member_int(named, table->specials[i].index);
+	for (int i = 0; i < table->nspecials; i++)
 	{
-		if (table->specials[i].kind == HTABLE_COLUMN_ERROR && bms_is_member(table->specials[i].index, indexes))
+		if (table->specials[i].kind == HTABLE_COLUMN_ERROR && list_member_int(indexes, table->specials[i].index))
 			return;
 	}
 	for (int i = 0; i < table->nfields; i++)
-		table->fields[i].wanted = bms_is_member(table->fields[i].index, indexes);
+		table->fields[i].wanted = list_member_int(indexes, table->fields[i].index);
 	table->record = NULL;
 	for (int i = 0; i < table->nspecials; i++)
 	{
-		table->specials[i].wanted = bms_is_member(table->specials[i].index, indexes);
+		table->specials[i].wanted = list_member_int(indexes, table->specials[i].index);
 		if (table->specials[i].wanted && table->specials[i].kind == HTABLE_COLUMN_RECORD)
 			table->record = &table->specials[i];
 	}

@@ -53,6 +53,8 @@ refuse_bytes(Text *text)
 	read->line = text->text.line + count_lines(text->text.at, text->text.end);
 	if (text->charset < 0 && text->stream_ended && text->raw.len < 4 && (text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
 		htable_file_cut_short("It ends within a character.");
+	if (text->charset == PG_UTF8 && text->stream_ended && text->raw.len < pg_utf_mblen(bytes) && (text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
+		htable_file_cut_short("It ends within a character of UTF-8, or needs the option \"encoding\".");
 	if (bytes[0] == 0 && (text->charset >= 0 || bytes[1] == 0))
 		htable_file_fault(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
 						  text->charset >= 0 ? "If the file is in UTF-16 without a byte-order mark, set the option \"encoding\" to \"utf16le\" or \"utf16be\"." : NULL,

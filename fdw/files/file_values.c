@@ -2,8 +2,9 @@
  * file_values.c
  *		Converts the text of a field to a Datum.
  *
- * The codecs of the encoding "text" do the work, so no setting of the session has an influence.  Before that, numbers
- * and dates as people write them are brought into one form, or refused if they can be read in two ways.
+ * The codecs of the encoding "text" do the work, so of the session's settings only timezone_abbreviations has an
+ * influence.  Before that, numbers and dates as people write them are brought into one form, or refused if they can be
+ * read in two ways.
  */
 #include "files.h"
 
@@ -262,31 +263,70 @@ has_long_year(rc_bytes text)
 	return false;
 }
 
+static bool
+is_number(rc_bytes text)
+{
+	Size		whole = digits_at(text, 0);
+
+	return whole == text.len || (text.data[whole] == '.' && whole + 1 + digits_at(text, whole + 1) == text.len);
+}
+
+/* Returns the offset of the third number if the text has two numbers of one or two digits before it, or 0. */
+static Size
+third_number_at(rc_bytes text, Size offset)
+{
+	for (int i = 0; i < 2; i++)
+	{
+		Size		digits = digits_at(text, offset);
+
+		if (digits < 1 || digits > 2 || !is_date_separator(text, offset + digits))
+			return 0;
+		offset += digits + 1;
+	}
+	return digits_at(text, offset) > 0 ? offset : 0;
+}
+
+static bool
+refuse_year(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits", "Declare the column as text, and use to_date or to_timestamp.", bad);
+}
+
+/* In the text form of an array or range, dates must begin with their year. */
+static bool
+check_inner_dates(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	for (Size i = 0; i + 1 < text.len; i++)
+	{
+		if (strchr("{[(,\"", text.data[i]) != NULL && third_number_at(text, i + 1 + (text.data[i + 1] == ' ')) > 0)
+			return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a date that does not begin with a year of four digits", NULL, bad);
+	}
+	return true;
+}
+
 /* Rewrites 01/02/2024 with its year first, since the input function runs with that order. */
 static bool
 order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 {
 	Size		first = digits_at(*text, 0);
-	Size		second = is_date_separator(*text, first) ? digits_at(*text, first + 1) : 0;
-	Size		year_at = first + 1 + second + 1;
+	Size		second = digits_at(*text, first + 1);
+	Size		year_at = third_number_at(*text, 0);
 	const char *data = (const char *) text->data;
 	bool		day_first = type->options->date_order == HTABLE_DATES_DMY;
 
-	if (likely(first == 4 && second > 0))
-		return true;
-	if (first != 8 && first + (first < text->len && data[first] == '.' ? 1 + second : 0) == text->len)
+	if (text->len > MAXDATELEN)
+		return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is too long", NULL, bad);
+	if (is_number(*text) && !(first == 8 && text->len == 8))
 		return refuse_number(type, *text, bad);
-	if (!has_long_year(*text))
+	for (Size i = 0; i < text->len && year_at == 0; i++)
 	{
-		for (Size i = 0; i < text->len; i++)
-		{
-			if (isdigit(text->data[i]))
-				return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits",
-							  "Declare the column as text, and use to_date or to_timestamp.", bad);
-		}
+		if (isdigit(text->data[i]))
+			return has_long_year(*text) || refuse_year(type, *text, bad);
 	}
-	if (first < 1 || first > 2 || second < 1 || second > 2 || !is_date_separator(*text, year_at - 1) || digits_at(*text, year_at) != 4)
+	if (year_at == 0)
 		return true;
+	if (digits_at(*text, year_at) != 4)
+		return refuse_year(type, *text, bad);
 	if (type->options->date_order == HTABLE_DATES_YMD)
 		return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
 					  "Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
@@ -355,9 +395,12 @@ normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, H
 {
 	bool		by_anyone = spelling == HTABLE_SPELLED_BY_ANYONE;
 
-	if (spelling == HTABLE_SPELLED_AS_NUMBER &&
-		(type->kind == HTABLE_FILE_DATE || type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID))
+	if ((type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID) &&
+		(spelling == HTABLE_SPELLED_AS_NUMBER || is_number(trimmed(*text))))
 		return refuse_number(type, *text, bad);
+	if ((type->kind == HTABLE_FILE_ARRAY && type->parts[0]->kind == HTABLE_FILE_DATE) ||
+		type->base == DATERANGEOID || type->base == TSRANGEOID || type->base == TSTZRANGEOID)
+		return check_inner_dates(type, *text, bad);
 	switch (type->kind)
 	{
 		case HTABLE_FILE_INTEGER:
@@ -367,7 +410,7 @@ normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, H
 		case HTABLE_FILE_FRACTION:
 			return !by_anyone || take_separator(type, text, bad);
 		case HTABLE_FILE_DATE:
-			return spelling == HTABLE_SPELLED_AS_POSTGRES || order_date(type, text, bad);
+			return spelling == HTABLE_SPELLED_AS_NUMBER ? refuse_number(type, *text, bad) : !by_anyone || order_date(type, text, bad);
 		default:
 			return true;
 	}

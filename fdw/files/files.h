@@ -13,6 +13,8 @@
 
 #include "fdw/session/session.h"
 
+#include <locale.h>
+
 #include "access/parallel.h"
 
 /* ---- file_fields.c: which field a column shows ---- */
@@ -20,6 +22,8 @@
 #define HTABLE_FIELD_ABSENT		(-1)
 #define HTABLE_FIELD_AMBIGUOUS	(-2)
 
+/* Returns the locale C.UTF-8, or 0 if the system lacks it. */
+extern locale_t htable_unicode_locale(void);
 extern bool htable_same_but_for_case(rc_bytes a, rc_bytes b);
 
 /* Sets sources[i] to the place of wanted[i] among the names that are present, or to one of the two values above. */
@@ -76,6 +80,13 @@ extern char *htable_file_show(rc_bytes text);
 
 /* This and the next report a bad value as htable_file_fault does. */
 extern bool htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value, HtableBadValue *bad);
+
+/* An element or attribute may be NULL only if its domain allows that. */
+static inline bool
+htable_file_check_part(HtableFileType *type, NullableDatum value, HtableBadValue *bad)
+{
+	return !value.isnull || htable_codec_check_null(type->codec, bad);
+}
 
 /* ---- json_values.c: JSON -> Datums ---- */
 
@@ -136,14 +147,15 @@ typedef struct HtableFileTable
 	HtableFileColumn *specials;
 	int			nspecials;
 	HtableFileColumn *record;	/* This is a wanted column that shows ":record", or NULL. */
+	bool		shows_errors;	/* The query names a column ":error", so it needs no warning. */
 	bool		tolerates;		/* The table or one of its columns has on_bad_value 'null'. */
 } HtableFileTable;
 
 /* Returns the declaration with all columns wanted.  Errors: HV004 for a column's type, HV024 for its options. */
 extern HtableFileTable *htable_file_table(Relation rel);
 
-/* Narrows the wanted columns to these places in a slot, unless ":error" is among them. */
-extern void htable_file_table_want(HtableFileTable *table, const Bitmapset *indexes);
+/* Narrows the wanted columns to these places in a slot, unless ":error" is among them.  The query names some of them. */
+extern void htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named);
 
 /* ---- file_storage.c: the connection, and waiting for its transfers ---- */
 
@@ -370,6 +382,9 @@ extern void htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 extern void htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid);
 extern ForeignScan *htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist,
 									  List *clauses, Plan *outer_plan);
+
+/* Before PostgreSQL 17, a query that tolerates bad values must run without workers, since it needs subtransactions. */
+extern bool htable_files_forbid_workers(const EState *estate);
 extern void htable_files_begin(ForeignScanState *node, int eflags);
 extern bool htable_files_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages);
 extern List *htable_files_import(ImportForeignSchemaStmt *statement, Oid serverid);

@@ -16,6 +16,9 @@
 /* Deeper values are refused before they could exhaust the stack of PostgreSQL's parser. */
 #define MOST_DEPTH		1000
 
+/* The parts of an object or array take 32 bytes each, however short they are. */
+#define MOST_PARTS		(1 << 22)
+
 /* ---- strings ---- */
 
 static pg_wchar
@@ -118,10 +121,10 @@ token_of(const JsonLexContext *lex)
 
 /*
  * Goes from the first token of a value to its last.  Only PostgreSQL's lexer is used, because its parser copies each
- * name and scalar, and does not tell where values begin.  *too_deep is set if that is why it returns false.
+ * name and scalar, and does not tell where values begin.  *too_large is set if that is why it returns false.
  */
 static bool
-pass_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_deep)
+pass_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_large)
 {
 	bool		is_object = lex->token_type == JSON_TOKEN_OBJECT_START;
 	JsonTokenType end = is_object ? JSON_TOKEN_OBJECT_END : JSON_TOKEN_ARRAY_END;
@@ -129,7 +132,7 @@ pass_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_dee
 	if (!is_object && lex->token_type != JSON_TOKEN_ARRAY_START)
 		return lex->token_type == JSON_TOKEN_STRING || lex->token_type == JSON_TOKEN_NUMBER || lex->token_type == JSON_TOKEN_TRUE ||
 			lex->token_type == JSON_TOKEN_FALSE || lex->token_type == JSON_TOKEN_NULL;
-	if ((*too_deep = depth >= MOST_DEPTH) || !advance(lex))
+	if ((*too_large = depth >= MOST_DEPTH) || !advance(lex))
 		return false;
 	if (lex->token_type == end)
 		return true;
@@ -141,7 +144,9 @@ pass_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_dee
 		if (is_object && (lex->token_type != JSON_TOKEN_STRING || !advance(lex) || lex->token_type != JSON_TOKEN_COLON || !advance(lex)))
 			return false;
 		start = lex->token_start;
-		if (!pass_value(lex, NULL, depth + 1, too_deep))
+		if (!pass_value(lex, NULL, depth + 1, too_large))
+			return false;
+		if (parts != NULL && (*too_large = parts->n == MOST_PARTS))
 			return false;
 		if (parts != NULL)
 			add_part(parts, name, (rc_bytes) {(const uint8 *) start, lex->token_terminator - start});
@@ -172,14 +177,15 @@ bool
 htable_json_split(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad)
 {
 	JsonLexContext *lex = compat_json_lexer((const char *) json.data, json.len);
-	bool		too_deep = false;
+	bool		too_large = false;
 
 	parts->n = 0;
 	*ends_early = false;
-	if (likely(advance(lex) && pass_value(lex, parts, 0, &too_deep) && advance(lex) && lex->token_type == JSON_TOKEN_END))
+	if (likely(advance(lex) && pass_value(lex, parts, 0, &too_large) && advance(lex) && lex->token_type == JSON_TOKEN_END))
 		return true;
-	if (too_deep)
-		return htable_file_fault(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL, psprintf("JSON has more than %d levels", MOST_DEPTH));
+	if (too_large)
+		return htable_file_fault(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+								 psprintf("JSON has more than %d levels, or more than %d members or items", MOST_DEPTH, MOST_PARTS));
 	return refuse_json(json, ends_early, bad);
 }
 
@@ -229,7 +235,7 @@ add_elements(Elements *elements, rc_bytes json, int level, HtableBadValue *bad)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (level + 1 < elements->ndims ? !add_elements(elements, items.values[i], level + 1, bad) :
-			!htable_json_value(elements->type, items.values[i], &value, bad))
+			!htable_json_value(elements->type, items.values[i], &value, bad) || !htable_file_check_part(elements->type, value, bad))
 			return false;
 		if (level + 1 == elements->ndims)
 			accumArrayResult(elements->values, value.value, value.isnull, elements->type->codec->typid, CurrentMemoryContext);
@@ -273,6 +279,8 @@ make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
 		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
 			return htable_fields_ambiguous(type->part_names[i], bad);
 		if (sources[i] >= 0 && type->parts[i] != NULL && !htable_json_value(type->parts[i], members.values[sources[i]], &value, bad))
+			return false;
+		if (type->parts[i] != NULL && !htable_file_check_part(type->parts[i], value, bad))
 			return false;
 		values[i] = value.value;
 		nulls[i] = value.isnull;

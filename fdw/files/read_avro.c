@@ -173,6 +173,30 @@ read_header(HtableFileRead *read, AvroReader *reader)
 		raise_fault(status, err.message);
 }
 
+static int
+compare_types(const void *a, const void *b)
+{
+	uintptr_t	x = (uintptr_t) *(const rc_avro_type *const *) a;
+	uintptr_t	y = (uintptr_t) *(const rc_avro_type *const *) b;
+
+	return (x > y) - (x < y);
+}
+
+/* Avro forbids a branch twice.  Here each would take the memory of a layout. */
+static void
+check_branches(const rc_avro_type *branches)
+{
+	const rc_avro_type **sorted = palloc(branches->count * sizeof(rc_avro_type *));
+
+	memcpy(sorted, branches->parts, branches->count * sizeof(rc_avro_type *));
+	qsort(sorted, branches->count, sizeof(rc_avro_type *), compare_types);
+	for (int i = 1; i < branches->count; i++)
+	{
+		if (sorted[i] == sorted[i - 1] && sorted[i]->kind == RC_AVRO_RECORD)
+			raise_fault(RC_INVALID, "a union has a record twice");
+	}
+}
+
 static void *
 avro_begin(HtableFileRead *read)
 {
@@ -184,6 +208,8 @@ avro_begin(HtableFileRead *read)
 		raise_fault(RC_NO_MEMORY, "");
 	read_header(read, reader);
 	reader->shown = shown_type(reader->root);
+	if (reader->shown->kind == RC_AVRO_UNION)
+		check_branches(reader->shown);
 	reader->layouts = palloc0((reader->shown->kind == RC_AVRO_UNION ? reader->shown->count : 1) * sizeof(AvroLayout *));
 	return reader;
 }

@@ -204,6 +204,8 @@ split_record(HtableFileRead *read, const CsvReader *reader, char ***fields)
 {
 	int			n = 0;
 
+	if (read->table->nfields == 0)
+		return 0;
 	offered = read->record;
 	/* Before PostgreSQL 18, COPY takes this line for the end of its data unless it is quoted. */
 	if (unlikely(offered.len == 2 && memcmp(offered.data, "\\.", 2) == 0))
@@ -308,7 +310,7 @@ static int
 match_header(HtableFileRead *read, CsvReader *reader)
 {
 	const HtableFileTable *table = read->table;
-	char	  **fields;
+	char	  **fields = NULL;
 	int			n = split_record(read, reader, &fields);
 	rc_bytes   *names = palloc(n * sizeof(rc_bytes));
 	int			known = 0;
@@ -368,7 +370,7 @@ csv_begin(HtableFileRead *read)
 	CsvReader  *reader = palloc0(sizeof(CsvReader));
 	const HtableFileTable *table = read->table;
 
-	if (read->kept == NULL)
+	if (read->kept == NULL && table->nfields > 0)
 		read->kept = begin_copy(read);
 	reader->options = table->options;
 	reader->text = htable_text_open(read);
@@ -465,7 +467,7 @@ static bool
 csv_next(HtableFileRead *read, void *state)
 {
 	CsvReader  *reader = state;
-	char	  **fields;
+	char	  **fields = NULL;
 	int			n;
 
 	read->number++;

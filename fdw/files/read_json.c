@@ -9,6 +9,9 @@
 
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
+/* The layout is chosen from at most so many bytes of a first line that has several values. */
+#define SHORT_LINE		(64 * 1024)
+
 typedef enum Layout
 {
 	LAYOUT_LINES,
@@ -21,6 +24,7 @@ typedef struct JsonReader
 	HtableFileText *text;
 	Layout		layout;
 	bool		in_array;
+	bool		has_one_record;
 	HtableJsonParts members;
 
 	/* Most records have the members of the one before, so the match of these names is kept. */
@@ -105,20 +109,35 @@ measure_value(HtableFileText *text, bool in_one_line, bool *whole)
 	return offset;
 }
 
+/* Returns whether the first line is short, and the next that is not blank begins with an object. */
+static bool
+has_object_in_next_line(HtableFileText *text)
+{
+	Size		offset = 0;
+
+	while (offset < SHORT_LINE && strchr("\r\n", htable_text_peek(text, offset)) == NULL)
+		offset++;
+	return offset < SHORT_LINE && htable_text_peek(text, pass_space(text, offset)) == '{';
+}
+
+/* With the format "jsonl", a first line that looks like another layout is a bad record if JSON lines follow it. */
 static Layout
 choose_layout(HtableFileText *text, bool prefers_lines)
 {
 	char		first = skip_space(text);
+	char		next = htable_text_peek(text, pass_space(text, first != '\0'));
+	bool		lines_follow = prefers_lines && has_object_in_next_line(text);
 	bool		whole;
 	Size		len;
 
-	if (first == '[')
+	if (first == '[' && lines_follow)
 	{
-		char		next = htable_text_peek(text, pass_space(text, 1));
-
-		return !prefers_lines || next == '{' || next == ']' || next == '\0' ? LAYOUT_ARRAY : LAYOUT_LINES;
+		measure_value(text, true, &whole);
+		return whole ? LAYOUT_LINES : LAYOUT_ARRAY;
 	}
-	if (first != '{')
+	if (first == '[')
+		return !prefers_lines || next == '{' || next == ']' || next == '\0' ? LAYOUT_ARRAY : LAYOUT_LINES;
+	if (first != '{' || lines_follow)
 		return prefers_lines ? LAYOUT_LINES : LAYOUT_SEQUENCE;
 	len = measure_value(text, true, &whole);
 	if (!whole)
@@ -189,20 +208,24 @@ find_record(HtableFileRead *read, JsonReader *reader, bool *is_last)
 {
 	HtableFileText *text = reader->text;
 	bool		whole;
+	Size		len;
 
 	if (reader->layout == LAYOUT_ARRAY ? !find_item(read, reader) : skip_space(text) == '\0')
 		return false;
 	read->number++;
 	read->line = text->line;
+	len = reader->layout == LAYOUT_LINES ? htable_text_find(text, 0, "\r\n") : measure_value(text, false, &whole);
+	if (unlikely(read->number == 1))
+		reader->has_one_record = htable_text_peek(text, pass_space(text, len)) == '\0';
 	if (reader->layout == LAYOUT_LINES)
 	{
-		read->record = htable_text_take_line(text, htable_text_find(text, 0, "\r\n"), &whole);
+		read->record = htable_text_take_line(text, len, &whole);
 		*is_last = !whole;
 		while (is_space(read->record.data[read->record.len - 1]))
 			read->record.len--;
 		return true;
 	}
-	read->record = htable_text_take(text, measure_value(text, false, &whole));
+	read->record = htable_text_take(text, len);
 	*is_last = !whole && text->at == text->end;
 	return true;
 }
@@ -265,7 +288,7 @@ set_fields(HtableFileRead *read, JsonReader *reader)
 
 	if (!has_last_shape(reader))
 		match_members(table, reader);
-	if (unlikely(read->number == 1))
+	if (unlikely(reader->has_one_record))
 		refuse_wrapper(table, reader);
 	for (int i = 0; i < table->nfields; i++)
 	{

@@ -24,14 +24,20 @@ PG_FUNCTION_INFO_V1(htable_keep_cells);
 
 /* Unlike htable_has_relation, this accepts a foreign table whose wrapper has no handler. */
 static bool
-is_our_table(Oid relid)
+is_of_wrapper(Oid relid)
 {
 	const ForeignServer *server;
 
 	if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE)
 		return false;
 	server = GetForeignServer(GetForeignServerIdByRelId(relid));
-	return OidIsValid(GetForeignDataWrapper(server->fdwid)->fdwhandler) && htable_has_relation(relid);
+	return OidIsValid(GetForeignDataWrapper(server->fdwid)->fdwhandler) && htable_is_ours(GetFdwRoutineByRelId(relid));
+}
+
+static bool
+is_our_table(Oid relid)
+{
+	return is_of_wrapper(relid) && !htable_is_file_table(relid);
 }
 
 List *
@@ -109,6 +115,13 @@ rename_column(const RenameStmt *stmt, Oid renamed)
 		/* ALTER FOREIGN TABLE makes the column of the named table show the cell of its new name. */
 		if (attnum > 0 && !(relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE))
 			htable_migrate_renamed_column(relid, attnum, stmt->subname);
+	}
+	foreach(lc, find_all_inheritors(renamed, NoLock, NULL))
+	{
+		Oid			relid = lfirst_oid(lc);
+
+		if (is_of_wrapper(relid) && htable_is_file_table(relid) && !(relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE))
+			htable_migrate_renamed_field(relid, get_attnum(relid, stmt->newname), stmt->subname);
 	}
 }
 

@@ -102,6 +102,7 @@ extern HtableConnection *htable_migrate_try_connect(Relation rel);
 /* ---- migrate_cells.c ---- */
 
 extern void htable_migrate_renamed_table(Oid relid, const char *old_name);
+extern void htable_migrate_renamed_field(Oid relid, AttrNumber attnum, const char *old_name);	/* This is for a table of files. */
 extern void htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name);
 
 /* Records the cells of the dropped columns.  Errors: 0A000. */

@@ -186,6 +186,13 @@ htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name
 		htable_migrate_set_option(relid, attnum, "column", family != NULL ? psprintf("%s:%s", family, cell) : escaped_name(old_name));
 }
 
+void
+htable_migrate_renamed_field(Oid relid, AttrNumber attnum, const char *old_name)
+{
+	if (attnum > 0 && htable_migrate_option(relid, attnum, "column") == NULL)
+		htable_migrate_set_option(relid, attnum, "column", escaped_name(old_name));
+}
+
 /* ---- DROP COLUMN ---- */
 
 static bool

@@ -124,7 +124,7 @@ list_entry(rc_listing *listing, DIR *directory, const char *name, rc_error *err)
 	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
 		return RC_OK;
 	if (fstatat(dirfd(directory), name, &about, 0) != 0)
-		return errno == ENOENT ? RC_OK : failure(err);
+		return errno == ENOENT || errno == ELOOP ? RC_OK : failure(err);
 	if (S_ISREG(about.st_mode) || S_ISDIR(about.st_mode))
 		rc_listing_add(listing, rc_bytes_cstr(name), (rc_file_entry) {NULL, S_ISDIR(about.st_mode), (uint64_t) about.st_size, milliseconds(about.st_mtim)});
 	return RC_OK;

@@ -124,6 +124,9 @@ rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
 		if (!rc_listing_webhdfs_status(value, &entry) || !rc_json_find(value, "pathSuffix", &name) || !rc_json_string(name, next))
 			return false;
 		listing->entries.failed |= next->failed;
+		/* A file is listed as its own only entry, without a name. */
+		if (next->len == 0 && !entry.is_directory && remaining == 0 && listing->entries.len == 0)
+			return !rc_json_next_item(&items, &value) && !items.failed;
 		if (!rc_listing_add(listing, rc_buf_bytes(next), entry))
 			return false;
 	}

@@ -186,6 +186,15 @@ $db->do("IMPORT FOREIGN SCHEMA s FROM SERVER lake INTO public OPTIONS (path 'lat
 is($avro->answer("SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 's'::regclass AND attname IN ('a', 'b') ORDER BY attnum"),
 	"double precision\nnumeric", 'a schema file declares a table');
 
+my $nested = '{"type": "record", "name": "r", "fields": [{"name": "b", "type": {"type": "array", "items": "bytes"}}, {"name": "p", "type": {"type": "record",'
+	. ' "name": "p", "fields": [{"name": "AT", "type": {"type": "long", "logicalType": "timestamp-millis"}}]}}]}';
+$avro->put('one.avro', header($nested) . block(1, long(1) . sized('abc') . long(0) . long(5)));
+$db->do('CREATE TYPE moment AS (at bigint, absent text)');
+$avro->declare('one.avro', 'b text[], p moment');
+is($avro->answer('SELECT b::text || p::text FROM t'), '{abc}(5,)', 'elements and attributes convert as columns do');
+$avro->put('one.avro', header(qq([$nested, "r"])));
+like($avro->answer, qr/^22P04 .*twice/, 'a union that has a record twice is refused');
+
 # ---- memory ----
 
 my $kilobytes = block(60, sized('x' x 1000) x 60);

@@ -26,7 +26,7 @@ mkdir "$directory/empty";
 my %paths = (
 	'in/a.jsonl' => 'a.jsonl', './in//x/' => 'x/a.jsonl x/y/c.jsonl', 'in/*.jsonl' => 'a.jsonl', 'in/*/a.jsonl' => 'x/a.jsonl z/a.jsonl',
 	'in/[xy]' => 'x/a.jsonl x/y/c.jsonl', 'in/**/?.jsonl' => 'a.jsonl x/a.jsonl x/y/c.jsonl z/a.jsonl', 'in/**/**/c*' => 'x/y/c.jsonl',
-	'in' => 'a.jsonl b.txt x/a.jsonl x/y/c.jsonl z/[1] é.jsonl z/a.jsonl', 'in/_*' => '_SUCCESS _tmp/a.jsonl', 'in/z/\[1*' => 'z/[1] é.jsonl',
+	'in' => 'a.jsonl b.txt x/a.jsonl x/y/c.jsonl z/[1] é.jsonl z/a.jsonl', 'in/_*' => '_SUCCESS _tmp/a.jsonl', 'in/z/*\] ?.jsonl' => 'z/[1] é.jsonl', 'in/z/\[1*' => 'z/[1] é.jsonl',
 	'empty' => '', 'none/*' => '');
 for my $path (sort keys %paths)
 {
@@ -50,6 +50,14 @@ my $elsewhere = File::Temp->new;
 chmod 0644, "$elsewhere";
 symlink "$elsewhere", "$directory/empty/outside.jsonl";
 like($lake->outcome, qr/^42501 .*symbolic link/, '... and one that leaves it is not');
+unlink "$directory/empty/outside.jsonl";
+my $deep = ('d' x 250 . '/') x 9;
+system('sh', '-ec', 'cd "$0"; mkdir -p ".d/$1"; ln -s ".d/$1" .half; mkdir -p ".half/$1"; ln -s "$2" ".half/$1out"; ln -s ".half/$1out" out.jsonl', "$directory/empty", $deep, "$elsewhere");
+like($lake->outcome, qr/^42501 .*symbolic link/, '... nor one whose path is too long to be resolved');
+system('rm', '-rf', "$directory/empty");
+$db->do("CREATE SERVER unmounted FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$directory/none')");
+$lake->declare('id int', "path '*.jsonl'", 'unmounted');
+like($lake->outcome, qr/^58P01 .*storage/, 'a missing storage is an error, also for a pattern');
 
 # ---- declarations ----
 
@@ -75,6 +83,9 @@ like(state_of($_), qr/^(0A000|55000)$/, "refused: $_") for 'INSERT INTO arrived 
 is($lake->outcome('SELECT id FROM arrived FOR UPDATE'), '1', 'FOR UPDATE locks nothing, as with file_fdw');
 $db->do("ALTER TABLE arrived ADD gone int, ADD name text; ALTER TABLE arrived DROP gone, ALTER id TYPE numeric");
 is($lake->outcome('SELECT arrived, tableoid::regclass FROM arrived'), '(1,)|arrived', 'ALTER TABLE changes only the declaration');
+$db->do('ALTER TABLE arrived RENAME id TO renamed');
+is($lake->outcome('SELECT renamed FROM arrived'), 1, '... and a renamed column keeps its field');
+$db->do('ALTER TABLE arrived RENAME renamed TO id');
 
 # ---- privileges ----
 
@@ -93,7 +104,7 @@ utime 1_700_000_000, 1_700_000_000, "$directory/days/2.jsonl";
 $lake->declare("id int, $about", "path 'days/*.jsonl'");
 $db->do("CREATE TABLE done (file text PRIMARY KEY); INSERT INTO done VALUES ('days/1.jsonl'), ('days/3.jsonl')");
 for ([ "file LIKE '%2%' AND id % 2 = 0", 1 ], [ "modified < '2024-01-01' OR size = 0", 1 ], [ 'file NOT IN (TABLE done)', 4 ],
-	[ 'file = ANY (ARRAY(TABLE done))', 2 ], [ "file = 'days/1.jsonl' OR id = 6000", 6 ], [ 'size + random() > 0', 6 ])
+	[ 'file = ANY (ARRAY(TABLE done))', 2 ], [ "file = 'days/1.jsonl' OR id = 6000", 6 ], [ 'size + random() > 0', 6 ], [ '(SELECT size + random()) > 0', 6 ])
 {
 	my $query = "SELECT count(*), sum(id) FROM arrived WHERE $_->[0]";
 	my $read = sub { return (explain_text($db, $query, 'ANALYZE') =~ /Files Read: (\d+)/)[0] . ' ' . $lake->outcome($query) };
@@ -112,7 +123,8 @@ $lake->put('days/3.jsonl', records(3000, 3999));
 
 # The function runs between the listings of the two tables.
 $db->do(<<"SQL");
-CREATE FOREIGN TABLE listing (file text) SERVER lake OPTIONS (path 'days/*.jsonl', format 'list');
+CREATE SERVER same FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$directory');
+CREATE FOREIGN TABLE listing (file text) SERVER same OPTIONS (path 'days/*.jsonl', format 'list');
 CREATE FUNCTION arrive() RETURNS text[] LANGUAGE plpgsql AS \$\$ BEGIN COPY (SELECT '{"id": 7000}') TO '$directory/days/7.jsonl'; RETURN '{}'; END \$\$
 SQL
 chmod 0777, "$directory/days";
@@ -142,6 +154,9 @@ like(explain_text($db, $sum, 'ANALYZE'), qr/Workers Planned: 2.*Parallel Foreign
 is($lake->outcome($sum), '5001|22504500', '... and read each once');
 $db->do('SET enable_material = off');
 is($lake->outcome("SELECT sum(n) FROM generate_series(1, 3) LEFT JOIN (SELECT count(*) AS n FROM arrived) AS c ON true"), 18_003, '... also when the scan runs again');
+$lake->put('bad.jsonl', '{"id": 1, "day": "never"}');
+$db->do("CREATE FOREIGN TABLE tolerant (id int, day date) SERVER lake OPTIONS (path 'bad.jsonl', on_bad_value 'null'); CREATE TABLE big AS SELECT generate_series(1, 50000) AS id; ANALYZE big");
+is($lake->outcome('SELECT * FROM tolerant WHERE id IN (SELECT id FROM big WHERE id % 7 = 1)'), '1|~', 'a bad value is tolerated beside a parallel scan of another table');
 $db->do('RESET ALL; ANALYZE arrived');
 is($lake->outcome("SELECT reltuples, (SELECT n_distinct FROM pg_stats WHERE tablename = 'arrived' AND attname = 'file') FROM pg_class WHERE relname = 'arrived'"),
 	'6001|7', 'ANALYZE counts the records of small files');

@@ -150,6 +150,10 @@ for (
 	[ 'a number as a date', 'a.jsonl', '{"day": 1700000000}', '', qr/^22007 .*number without a unit/ ],
 	[ '... also one that looks like a date', 'a.jsonl', '{"day": 20240101}', '', qr/^22007 .*number without a unit/ ],
 	[ '... and one in CSV', 'a.csv', "day\n1700000000\n", '', qr/^22007 .*number without a unit/ ],
+	[ '... whatever follows it', 'a.csv', "day\n01/02/03 1030\n", "date_order 'dmy'", qr/^22007 .*no year of four digits/ ],
+	[ 'a day of the year', 'a.csv', "day\n2024.123\n", '', qr/^22007 .*number without a unit/ ],
+	[ 'a date of endless length', 'a.csv', "day\n1" . '-' x 2_000_000, '', qr/^22007 .*too long/ ],
+	[ 'JSON of endless width', 'a.jsonl', '[' . '1,' x 5_000_000 . "1]\n", '', qr/^54000 / ],
 	[ 'a date that depends on the clock', 'a.jsonl', '{"day": "today"}', '', qr/^22007 / ],
 	[ 'two names in other cases', 'a.jsonl', '{"Id": 1, "ID": 2}', '', qr/^42702 .*ambiguous/ ],
 	[ 'an object as a number', 'a.jsonl', '{"id": {"a": 1}}', '', qr/^22P02 .*is an object.*jsonb/ ],
@@ -168,6 +172,9 @@ for (
 like(read_file('a.jsonl', encode('cp1252', "{}\n\n$lines"), "on_bad_value 'null'"), qr/^22021 .*"win1252".*file "a.jsonl".*line 3 /, 'refused: Latin-1');
 like(read_file('a.csv', encode('UTF-16LE', $csv)), qr/^22021 .*"utf16le"/, 'refused: UTF-16 without a mark');
 like(read_file('a.jsonl', '{"x": 1}', '', 'id int NOT NULL'), qr/^23502 /, 'refused: NULL in a column that is NOT NULL');
+like(read_file('a.csv', "v\n$_->[1]\n", '', "v $_->[0]"), qr/^22007 /, "refused: $_->[1] as $_->[0]") for [ 'time', 1030 ], [ 'interval', 90 ], [ 'date[]', '{01/02/03}' ];
+$db->do('CREATE DOMAIN filled AS int NOT NULL; CREATE TYPE pair AS (a filled, b int)');
+like(read_file('a.jsonl', qq({"v": $_->[1]}), '', "v $_->[0]"), qr/^23502 /, "refused: NULL within $_->[0]") for [ 'filled[]', '[1, null]' ], [ 'pair', '{"b": 1}' ];
 
 # ---- cuts ----
 
@@ -199,6 +206,8 @@ like(read_file('a.jsonl', qq({"id": 1}\n\n{"id": "x"}\n{"id": \n7\n{"id": 5}\n),
 	qr/\A1\|1\|1\|\{"id": 1\}\|~\n~\|2\|3\|\{"id": "x"\}\|column "id": .*\n~\|3\|4\|\{"id":\|invalid JSON.*\n~\|4\|5\|7\|.*no JSON object\n5\|5\|6\|.*\|~\z/,
 	'on_bad_value shows bad lines of JSON with their places and faults');
 is($lake->outcome('SELECT n FROM arrived WHERE e IS NOT NULL'), "2\n3\n4", '... whichever columns the query reads');
+like(read_file('a.jsonl', qq($_\n{"id": 9}\noops\n), "on_bad_value 'null'", 'id int'), qr/^9\n~\z/m, "a first line $_ does not change the layout")
+	for '{"items": [{"x": 1}]}', '[]', '{', '{"id": 1}{"id": 2}';
 like(read_file('a.csv', qq(id,x\n1,"a\r\nb"\n2,3,4\n3,5" x\ny,\n5,\n), "on_bad_value 'null'", $sorted),
 	qr/\A1\|1\|2\|1,"a\r\nb"\|~\n~\|2\|4\|2,3,4\|record has 3.*\n~\|3\|5\|3,5" x\|.*quote.*\n~\|4\|6\|y,\|column.*\n5\|5\|7\|5,\|~\z/, '... and those of CSV');
 {
@@ -207,6 +216,9 @@ like(read_file('a.csv', qq(id,x\n1,"a\r\nb"\n2,3,4\n3,5" x\ny,\n5,\n), "on_bad_v
 	local $db->{PrintWarn} = 1;
 	$lake->outcome($_) for 'SELECT id FROM arrived', 'SELECT id, e FROM arrived';
 	like("@warnings", qr/\AWARNING: +3 records .*record 2, line 4(?!.*WARNING)/s, 'a query that does not see the faults gets one warning');
+	@warnings = ();
+	$db->do('CREATE TABLE kept AS SELECT 1 AS id; UPDATE kept SET id = arrived.id FROM arrived WHERE n = 2');
+	like("@warnings", qr/had faults/, '... also if a row mark needs the whole row');
 }
 $db->do("ALTER SERVER lake OPTIONS (max_response_size '64kB')");
 like(read_file($_->[0], $_->[1] . 'x' x 1_000_000), qr/^54000 .*max_response_size/, "a record of $_->[0] has a limit") for [ 'a.json', '{"a":"' ], [ 'a.csv', qq(id\n") ];

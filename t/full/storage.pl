@@ -111,7 +111,7 @@ for my $kind (sort keys %servers)
 {
 	storage('put', $kind, $lake->directory, 'back up');
 	$snapshots->use_storage(@{ $servers{$kind} });
-	for my $path ('in', 'in/**/*.jsonl', 'in/*/1?.jsonl', 'in/x/y/large.jsonl', 'in/empty.jsonl', 'none/*', 'in/none.jsonl')
+	for my $path ('in', 'in/**/*.jsonl', 'in/*/1?.jsonl', 'in/x/y/large.jsonl', 'in/empty.jsonl', 'in/empty.jsonl/*', 'in/none', 'none/*', 'in/none.jsonl')
 	{
 		my ($local, $remote) = map {
 			$lake->declare("id int, file text OPTIONS (column ':file'), size int OPTIONS (column ':size'), at timestamptz OPTIONS (column ':modified')",
