@@ -27,6 +27,9 @@
 /* Answers may be lost in so many hand-overs in a row that load nothing. */
 #define MOST_LOSING_ROUNDS	8
 
+/* The pause before each of these doubles from so many ms, because a proxy in front of a dead server loses every answer at once. */
+#define FIRST_PAUSE			125
+
 /* ----- the ends of a piece ----- */
 
 static rc_status
@@ -306,8 +309,8 @@ run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 		{
 			rc_bulk_lane *lane = &load->lanes[i];
 
-			if (lane->piece == NULL)
-				lane->piece = next_piece(load, pieces, n);
+			if (lane->piece == NULL && (lane->piece = next_piece(load, pieces, n)) != NULL)
+				lane->retry.wake = load->resumes_at;
 			if (lane->piece != NULL)
 				moved |= run_lane(load, lane);
 			busy |= lane->piece != NULL;
@@ -316,15 +319,24 @@ run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 	return busy;
 }
 
+static void
+begin_round(rc_bulkload *load)
+{
+	uint64_t	losing = load->lost_in_round != 0 ? load->round - load->lost_in_round : 0;
+	int64_t		pause = losing > 0 && losing < MOST_LOSING_ROUNDS ? FIRST_PAUSE << losing : 0;
+	int64_t		most = load->cluster->config.operation_timeout / 4;
+
+	load->round++;
+	load->next = 0;
+	load->failure.status = RC_OK;
+	load->resumes_at = rc_client_now(load->cluster) + (pause < most ? pause : most);
+}
+
 rc_status
 rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err)
 {
 	if (!load->interrupted)
-	{
-		load->round++;
-		load->next = 0;
-		load->failure.status = RC_OK;
-	}
+		begin_round(load);
 	load->interrupted = true;
 	while (run_lanes(load, pieces, n))
 		if (rc_client_wait(load->cluster, err) != RC_OK)

@@ -65,6 +65,7 @@ struct rc_bulkload
 	uint64_t	round;			/* So many hand-overs have begun. */
 	uint64_t	lost_in_round;	/* The first answer since the last loaded piece was lost in this one; 0 means none. */
 	int64_t		lost_at;
+	int64_t		resumes_at;		/* This hand-over sends nothing before that time. */
 };
 
 static inline rc_status
