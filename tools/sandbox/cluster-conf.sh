@@ -63,6 +63,7 @@ cluster_conf_write() {
         sed "${words[@]}" "$CLUSTER_CONF_FROM/$file.xml.in" >"$conf/$file.xml"
     done
     cp "$HBASE_CONF_FROM/log4j.properties" "$conf/"
+    s3a_configure "$conf"
     case $conf in
         */master*|*/rs*|*/client/*) secure_configure "$conf" ;;
         */namenode/conf) cluster_namenode_properties | secure_add "$conf/core-site.xml" ;;

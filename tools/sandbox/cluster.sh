@@ -101,8 +101,8 @@ cluster_part_begin() {
     log=$(cluster_log "$part")
     mapfile -t class < <(cluster_class "$part")
     if [ -f "$log" ]; then mv "$log" "$log.old"; fi
-    HTABLE_HEAP=$(cluster_heap "$part") HTABLE_JVM="$(cluster_jvm "$part") $(secure_java)" HTABLE_JAVA_MORE="$JAVA_CLASSES" \
-        HADOOP_USER_NAME=$(cluster_user "$part") setsid bash "$ROOT/tools/sandbox/hbase-run.sh" \
+    HTABLE_HEAP=$(cluster_heap "$part") HTABLE_JVM="$(cluster_jvm "$part") $(secure_java)" HTABLE_JAVA_MORE="$JAVA_CLASSES$(s3a_class_path)" \
+        AWS_EC2_METADATA_DISABLED=true HADOOP_USER_NAME=$(cluster_user "$part") setsid bash "$ROOT/tools/sandbox/hbase-run.sh" \
         "$(state_get jars)" "$CLUSTER_HOME/$part/conf" "$CLUSTER_HOME/$part/pid" "${class[@]}" \
         >"$log" 2>&1 </dev/null 9>&- &
 }
@@ -192,6 +192,7 @@ cluster_up_locked() {
     pgroot_ensure
     secure_start
     postgres_start
+    s3a_start
     cluster_start_begin
     # The cluster takes a while to start: build meanwhile.
     java_build
@@ -309,6 +310,7 @@ cluster_env() {
     echo "HTABLE_CLUSTER=$ROOT/sandbox"
     echo "HTABLE_WEBHDFS=127.0.0.1:$(cluster_port namenode_http)"
     secure_env
+    storage_for_hbase_env
 }
 
 cluster_show_env() {

@@ -58,6 +58,7 @@ hbase_start_begin() {
     # Each table that comes or goes would make HBase describe all regions to JMX anew.
     echo '*.source.source.start_mbeans=false' >"$HBASE_CONF_DIR/hadoop-metrics2.properties"
     secure_configure "$HBASE_CONF_DIR"
+    root_in_hdfs_configure "$HBASE_CONF_DIR" "$HBASE_HOME_DIR/data"
     hbase_local_files "$HBASE_HOME_DIR/local"
     if old_sandbox; then
         old_properties | secure_add "$HBASE_CONF_DIR/hbase-site.xml"

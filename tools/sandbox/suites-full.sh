@@ -39,6 +39,8 @@ PARTS
 phoenix          -                    t/full/phoenix.pl on an HBase with Apache Phoenix
 rights           -                    t/full/rights.pl on an HBase with ACLs and no Kerberos
 kerberos         -                    t/full/kerberos.pl on an HBase with Kerberos and no ACLs
+bulk_cluster     -                    t/full/bulk_cluster.pl on a cluster that can read S3
+bulk_kerberos    -                    t/full/bulk_kerberos.pl on an HBase and an HDFS with Kerberos
 pipeline         -                    ./sandbox pipeline
 package          servers              ./sandbox package
 mirror_chaos     -                    t/full/mirror_chaos.pl on a cluster with Apache Phoenix
@@ -47,7 +49,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -124,6 +126,7 @@ suites_open_full() {
     suite_part isolation suite_isolation
     suite_part storage suite_storage
     suite_cluster_parts
+    suite_part bulk_cluster suite_bulk_cluster
     lanes_wait
     suite_part mirror_chaos suite_mirror_chaos      # alone: it wants the last change within 10 s
 }
@@ -132,6 +135,7 @@ suite_beside() {
     suite_part phoenix suite_phoenix
     suite_part rights suite_rights
     suite_part kerberos suite_kerberos
+    suite_part bulk_kerberos suite_bulk_kerberos
     suite_part pipeline suite_steps pipeline
     suite_part package suite_steps package
 }
@@ -150,7 +154,7 @@ suites_full_named() {
     local name cluster=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro) "suite_${name#full/}" ;;
+            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -313,3 +317,7 @@ suite_mirror_chaos() { OWN_PART=cluster suite_own mirror_chaos HTABLE_PHOENIX=1 
 # HBases that check rights without Kerberos, or have Kerberos and check none.
 suite_rights() { suite_own rights HTABLE_RIGHTS=on; }
 suite_kerberos() { suite_own kerberos HTABLE_SECURE=1 HTABLE_RIGHTS=off; }
+
+# Bulk loads need servers that can read the storage (storage-hbase.sh).
+suite_bulk_cluster() { OWN_PART=cluster suite_own bulk_cluster HTABLE_S3A=1; }
+suite_bulk_kerberos() { suite_own bulk_kerberos HTABLE_SECURE=1 HTABLE_ROOT_IN_HDFS=1; }
