@@ -102,13 +102,15 @@ sub _serve
 	}
 }
 
+sub _has_regions { return $_[1] == $_[0]{port} }
+
 sub _accept
 {
 	my ($self, $listener) = @_;
 	my $client = $listener->accept or return;
 	my $server = IO::Socket::INET->new(PeerAddr => $self->{host}, PeerPort => $listener->sockport) or return;
 	my $link = { client => $client, server => $server, requests => '', answers => '', unanswered => 0,
-		is_lossy => $listener->sockport == $self->{port} };
+		is_lossy => $self->_has_regions($listener->sockport) };
 	for my $socket ($client, $server)
 	{
 		setsockopt $socket, IPPROTO_TCP, TCP_NODELAY, 1;

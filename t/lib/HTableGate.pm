@@ -1,0 +1,82 @@
+# HTableGate - a proxy on loopback that stops each call of a bulk load, so that a test can decide what becomes of it.
+#
+#	$gate = HTableGate->new($host, \@region_servers, @others)	listens at these ports, on another loopback address
+#	$gate->hosts						the value of the server option "hosts" that leads through it
+#	$gate->run($db, $sql, $decide)		runs a statement, and returns its SQLSTATE and its error text
+#	$gate->stop_listening($port)		refuses connections, as a dead server does
+#
+# It runs in the test's process, and only during run().  $decide gets the method, how many calls of that method have
+# come including this one, and the server's port.  If it returns 'request' or 'answer', that is lost as in HTableLossy.
+package HTableGate;
+
+use strict;
+use warnings;
+
+use parent 'HTableLossy';
+
+use DBD::Pg qw(:async);
+use HTableTest qw(sqlstate_of);
+use IO::Select;
+
+# The end of the statement is looked for after so many seconds.
+use constant POLL => 0.01;
+
+sub new
+{
+	my ($class, $host, $region_servers, @others) = @_;
+	my ($address, @listeners) = HTableLossy::_listen(@$region_servers, @others);    ## no critic (ProtectPrivateSubs)
+	return bless {
+		host => $host, address => $address, links => {}, select => IO::Select->new(@listeners),
+		region_servers => { map { $_ => 1 } @$region_servers }, listeners => { map { $_->sockport => $_ } @listeners }
+	}, $class;
+}
+
+sub run
+{
+	my ($self, $db, $sql, $decide) = @_;
+	@$self{qw(decide counts)} = ($decide, {});
+	$db->do($sql, { pg_async => PG_ASYNC });
+	until ($db->pg_ready)
+	{
+		for my $socket ($self->{select}->can_read(POLL))
+		{
+			if (grep { $_ == $socket } values %{ $self->{listeners} }) { $self->_accept($socket) }
+			else                                                       { $self->_receive($socket) }
+		}
+	}
+	my $state = sqlstate_of($db, sub { $db->pg_result });
+	return ($state, $state eq '' ? '' : $db->errstr);
+}
+
+# Returns how many calls of a method the last statement has made.
+sub calls { return $_[0]{counts}{ $_[1] } // 0 }
+
+sub stop_listening
+{
+	my ($self, $port) = @_;
+	my $listener = delete $self->{listeners}{$port};
+	$self->{select}->remove($listener);
+	return close $listener;
+}
+
+sub _has_regions { return $_[0]{region_servers}{ $_[1] } }    ## no critic (ProhibitUnusedPrivateSubroutines)
+
+sub _pass_requests    ## no critic (ProhibitUnusedPrivateSubroutines)
+{
+	my ($self, $link) = @_;
+	while (!$link->{cut} && (my ($frame) = HTableLossy::_first_frame($link->{requests}, $link->{greeted} ? 0 : HTableLossy::PREAMBLE_BYTES)))    ## no critic (ProtectPrivateSubs)
+	{
+		if ($link->{greeted}++)
+		{
+			my ($method) = substr($frame, 0, HTableLossy::HEADER_BYTES) =~ /(BulkLoadHFile|PrepareBulkLoad|CleanupBulkLoad)/;
+			my $verdict = $method && $self->{decide}->($method, ++$self->{counts}{$method}, $link->{client}->sockport);
+			$link->{cut} = $verdict if $verdict && $verdict =~ /^(?:request|answer)$/;
+			last if ($link->{cut} // '') eq 'request';
+			$link->{unanswered}++;
+		}
+		print { $link->{server} } substr $link->{requests}, 0, length $frame, '';
+	}
+	return $self->_pass_answers($link);
+}
+
+1;
