@@ -1,14 +1,15 @@
 -- load.sql - landing files in HDFS become rows in HBase.
 --
--- Wants :storage, webhdfs://namenode:port/directory.  A member of pg_read_server_files declares the
--- tables of the files; whoever may read them can load.
+-- Wants :storage, webhdfs://namenode:port/directory, and :staging, a URL like it that contains HBase's root
+-- directory.  The role needs pg_read_server_files and pg_write_server_files to declare them.
 -- Loading again writes the same cells at the same times again, and changes nothing.
 \set ON_ERROR_STOP on
 SET client_min_messages = warning;
 DROP SCHEMA IF EXISTS landing CASCADE;
-DROP SERVER IF EXISTS landing CASCADE;
+DROP SERVER IF EXISTS landing, staging CASCADE;
 CREATE SCHEMA landing;
 CREATE SERVER landing FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage :'storage');
+CREATE SERVER staging FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage :'staging');
 
 -- 1. What the files hold.  Fields may be missing.  A record that does not fit has the reason in "problem".
 CREATE DOMAIN landing.card AS text CONSTRAINT "three letters, dash, four digits" CHECK (VALUE ~ '^[a-z]{3}-[0-9]{4}$');
@@ -31,9 +32,10 @@ CREATE FOREIGN TABLE landing.loan (member text, at timestamptz, days int, book j
 CREATE FUNCTION landing.tidy(typed text) RETURNS text
 LANGUAGE sql IMMUTABLE RETURN nullif(btrim(normalize(replace(typed, E'\u00A0', ' '))), '');
 
--- 2. Good records go to HBase, and all others are kept with the reason.  COMMIT writes the rows, so a file
--- that is cut short loads nothing.
+-- 2. Good records go to HBase, and all others are kept with the reason.  COMMIT loads the rows as HFiles,
+-- so a file that is cut short loads nothing.
 BEGIN;
+SET LOCAL htable_fdw.write_mode = 'bulk';
 CREATE TABLE landing.member_read AS TABLE landing.member;
 UPDATE landing.member_read SET problem = CASE WHEN id IS NULL THEN 'no id' ELSE 'no time' END
  WHERE problem IS NULL AND (id IS NULL OR updated IS NULL);

@@ -26,12 +26,15 @@ my @splits = ('\x00', 'a', 'a\x00b', 'n', '\xF0');
 $t->htool((map { join "\t", 'create', $_, $families, @splits } $loaded, $twin), "create\t$small\tcf\tm",
 	"create\t$other\tcf;mob,IS_MOB=true;new,NEW_VERSION_BEHAVIOR=true;copied,REPLICATION_SCOPE=1");
 
+# A compaction drops delete markers, and so changes which later cells are hidden.
+$t->htool(map { "compactions\t$_\toff" } $loaded, $twin);
+
 my @keys = map { join '', map { pick("\0", "\1", 'a', 'b', 'n', "\xF0", "\xFF") } 0 .. rand 4 } 1 .. 400;
 my $cells = q{x text OPTIONS (column 'a:x'), y text OPTIONS (column 'a:y'), z int OPTIONS (column 'b:z', encoding 'binary'), w text OPTIONS (column 'c:\xff')};
 my $at = "at bigint OPTIONS (column ':timestamp')";
 my %shapes = (
 	plain => [ "k bytea OPTIONS (column ':key'), $cells", "row_marker 'a:_'" ],
-	timed => [ "k bytea OPTIONS (column ':key'), $at, $cells", "row_marker 'a:_', key_prefix 'a'" ],
+	timed => [ "k bytea OPTIONS (column ':key'), $at, $cells", "row_marker 'a:_', key_prefix 't'" ],
 	versions => [ "k bytea OPTIONS (column ':key'), $at, x text OPTIONS (column 'a:x'), y text OPTIONS (column 'a:y'), z int OPTIONS (column 'b:z')",
 		"shape 'versions', key_prefix 'v'" ],
 	salted => [ "n int OPTIONS (column ':key'), s text OPTIONS (column ':key'), x text OPTIONS (column 'a:x'), z int OPTIONS (column 'b:z')",
@@ -46,7 +49,7 @@ for my $side ([ 'loaded', $loaded, "write_mode 'bulk'" ], [ 'twin', $twin, "inse
 
 # Both tables begin with old cells and delete markers of all kinds, some in files and some in memory.
 my @old;
-for my $key (map { escape($_) } @keys[ 0 .. 250 ], map { "a$_" } @keys[ 0 .. 100 ])
+for my $key (map { escape($_) } @keys[ 0 .. 250 ], map { "t$_" } @keys[ 0 .. 100 ])
 {
 	push @old, "put\tTABLE\t$key\t" . pick("a\tx", "a\ty", "a\tkept") . "\t" . int(1 + rand 50) . "\told" for 0 .. rand 4;
 	push @old, pick("delete\tTABLE\t$key\ta\t-", "delete\tTABLE\t$key\ta\tx", "delete-version\tTABLE\t$key\ta\ty") . "\t" . int rand 50 if rand() < 0.3;
@@ -80,7 +83,7 @@ for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 3, 30))
 	$db->do('COMMIT');
 	HTableBulk::is_like_twin($t, $loaded, $twin, "load $round");
 }
-$t->htool(map { ("flush\t$_", "compact\t$_") } $loaded, $twin);
+$t->htool(map { ("compactions\t$_\ton", "flush\t$_", "compact\t$_") } $loaded, $twin);
 HTableBulk::is_like_twin($t, $loaded, $twin, 'after a major compaction');
 is(join(' ', HTableBulk::leftovers($loaded)), '', 'no staged file is left');
 

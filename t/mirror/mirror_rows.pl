@@ -5,6 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableBulk;
 use HTableMirror qw(eventually);
 use HTableTest qw(put);
 use Test::More;
@@ -195,6 +196,13 @@ $pg->in_one_batch('prices_here', "UPDATE prices SET views = 1 WHERE k IN ('a', '
 	"UPDATE prices SET price = 10 WHERE k = 'c'", "INSERT INTO prices VALUES ('d', 1, 1)");
 ok($pg->arrives('prices', 'prices_here', 'k, price, views'), 'rows that differ in different columns arrive together');
 is($pg->value("SELECT string_agg(what, ' ') FROM fired"), 'of_price:b', 'UPDATE OF fires only for a column that has changed');
+
+# ---- bulk loads, which HBase does not ship ----
+
+HTableBulk::use_staging($pg->db, 'hbase');
+$pg->run("BEGIN; SET LOCAL htable_fdw.write_mode = 'bulk'; INSERT INTO prices SELECT 'n' || i, i, 0 FROM generate_series(1, 3000) i;"
+	. " INSERT INTO prices VALUES ('a', NULL, 5); COMMIT");
+ok(eventually(sub { $pg->differences('prices', 'prices_here', 'k, price, views') == 0 }, 25), 'the rows of a bulk load arrive, without an option and without a wait');
 
 unlike($pg->logged, qr/terminated by signal|leak|was not closed|still active/, 'nothing has crashed or leaked');
 

@@ -17,6 +17,7 @@ use POSIX qw(strftime);
 use Time::Local qw(timegm);
 use Unicode::Normalize qw(NFD);
 
+use HTableBulk;
 use HTableTest;
 use Test::More;
 
@@ -76,7 +77,7 @@ sub load
 	my ($text, $encoding) = @_;
 	$loads++;
 	content("$dir/members.jsonl", ':raw', encode($encoding // 'UTF-8', renumbered($text, CARDS * $loads)));
-	return psql('-v', "storage=file://$dir", '-f', "$example/load.sql");
+	return psql('-v', "storage=file://$dir", '-v', 'staging=file://' . HTableBulk::root(), '-f', "$example/load.sql");
 }
 
 # What the last load has written.

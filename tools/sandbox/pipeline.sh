@@ -125,7 +125,7 @@ pipeline_java() {
 }
 
 pipeline_webhdfs() { echo "http://127.0.0.1:$(cluster_port namenode_http)/webhdfs/v1/landing"; }
-pipeline_storage() { echo "webhdfs://127.0.0.1:$(cluster_port namenode_http)/landing"; }
+pipeline_hdfs() { echo "webhdfs://127.0.0.1:$(cluster_port namenode_http)"; }
 
 # ---- the steps ----
 
@@ -170,7 +170,7 @@ pipeline_load() {
         pipeline_sql -c "ALTER SERVER library OPTIONS (ADD truncatable 'on')" \
             -c 'TRUNCATE library.member, library.loan' -c 'ALTER SERVER library OPTIONS (DROP truncatable)'
     fi
-    pipeline_sql -v storage="$(pipeline_storage)" -f "$PIPELINE/load.sql"
+    pipeline_sql -v storage="$(pipeline_hdfs)/landing" -v staging="$(pipeline_hdfs)/hbase" -f "$PIPELINE/load.sql"
     pipeline_is "every member of the landing file is there" \
         "$(pipeline_value 'SELECT count(*), count(email), min(born), max(born) FROM library.member')" '360|276|1940|2009'
     pipeline_is "bad lines are told, and only they are left out" \
@@ -180,7 +180,7 @@ pipeline_load() {
         "$(pipeline_value "SELECT count(*) FROM library.loan WHERE author = '夏目 漱石' AND title = '吾輩は猫である'")" \
         "$(grep -c '夏目 漱石' "$SANDBOX/landing/loans.jsonl")"
     once=$(pipeline_value "$sum")
-    pipeline_sql -v storage="$(pipeline_storage)" -f "$PIPELINE/load.sql" >/dev/null
+    pipeline_sql -v storage="$(pipeline_hdfs)/landing" -v staging="$(pipeline_hdfs)/hbase" -f "$PIPELINE/load.sql" >/dev/null
     pipeline_is "loading again changes nothing" "$(pipeline_value "$sum")" "$once"
 }
 
