@@ -84,7 +84,7 @@ describe_refusal(const rc_region *region, rc_error *err)
 	char		name[300];
 
 	rc_text_copy(name, sizeof(name), region->name);
-	rc_error_set(err, RC_LOAD_REFUSED, "region \"%s\" did not load its files", name);
+	rc_error_set(err, RC_LOAD_REFUSED, "region \"%s\" did not load its files, and the log of its server says why", name);
 	snprintf(err->server, sizeof(err->server), "%s:%u", region->server->name.host, region->server->name.port);
 }
 

@@ -5,11 +5,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use DBD::Pg qw(:async);
 use File::Temp qw(tempdir);
 use HTableCluster;
 use HTableGate;
 use HTableHandOver;
-use HTableTest qw(wait_for);
+use HTableTest qw(how_many sqlstate_of wait_for);
 use Test::More;
 
 my $cluster = HTableCluster->new;
@@ -83,6 +84,17 @@ archives(16);
 
 loads('a load survives that its regions move', sub { $cluster->faults('move', $_) for qw(k000 k350) });
 loads('a load survives a split', sub { $t->htool("compactions\t$table\ton"); $cluster->faults('split', 'k350') });
+
+# A region that closes during a call does not say so, but only answers that it has not loaded the files.
+my $rounds = how_many('HTABLE_TEST_ROUNDS', 20, 40);
+my $series = "DO \$\$ BEGIN FOR n IN 1 .. $rounds LOOP INSERT INTO %s SELECT 'k' || to_char(i, 'FM000') || n, 'x', n FROM generate_series(0, 399, 10) i; COMMIT; END LOOP; END \$\$";
+$db->do($_) for 'ALTER SERVER gated OPTIONS (DROP hosts)', sprintf $series, 'twin';
+$db->do(sprintf($series, 'loaded'), { pg_async => PG_ASYNC });
+for (my $i = 0; !$db->pg_ready; $i++) { $cluster->faults('move', 'k' . $i % 4 . '00') }
+is(sqlstate_of($db, sub { $db->pg_result }), '', 'loads survive that regions move all the time') or diag $db->errstr;
+$pair->is_loaded('... with the right cells');
+is(join(' ', names_in('/hbase/staging')), '', '... and nothing stays staged');
+$db->do("ALTER SERVER gated OPTIONS (ADD hosts '" . $gate->hosts . "')");
 $t->htool("compactions\t$table\toff");
 
 # ---- other directories ----
@@ -111,7 +123,7 @@ archives(30);
 # ---- a server dies ----
 
 $db->do($_) for 'DROP SERVER lake CASCADE', "CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/hbase')",
-	"CREATE USER MAPPING FOR CURRENT_USER SERVER lake OPTIONS (user 'loader')", "ALTER SERVER gated OPTIONS (DROP bulk_url, ADD operation_timeout '180000')";
+	"CREATE USER MAPPING FOR CURRENT_USER SERVER lake OPTIONS (user 'loader')", "ALTER SERVER gated OPTIONS (DROP bulk_url, ADD operation_timeout '180s')";
 $outside = sub { () };
 my $killed;
 loads('a load survives that a region server is killed', sub { $gate->stop_listening($_[0]); $cluster->kill_part($killed = $cluster->part_at($_[0])) });
