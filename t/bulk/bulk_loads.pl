@@ -83,6 +83,8 @@ for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 3, 30))
 	$db->do('COMMIT');
 	HTableBulk::is_like_twin($t, $loaded, $twin, "load $round");
 }
+my @files = glob HTableBulk::root() . "/data/default/$loaded/*/[abc]/*_SeqId_*";
+cmp_ok(scalar(grep { /\t[1-9]\d*$/ } $t->htool(join "\t", 'check-hfile', @files)), '==', @files || -1, "HBase's HFile tool accepts each loaded file");
 $t->htool(map { ("compactions\t$_\ton", "flush\t$_", "compact\t$_") } $loaded, $twin);
 HTableBulk::is_like_twin($t, $loaded, $twin, 'after a major compaction');
 is(join(' ', HTableBulk::leftovers($loaded)), '', 'no staged file is left');
