@@ -127,7 +127,7 @@ final class HFiles {
     }
 
     private boolean sameKey(Cell found, int i) {
-        return found != null && i < cells.size() && CellUtil.equalsIgnoreMvccVersion(found, cells.get(i));
+        return found != null && i < cells.size() && CellUtil.equals(found, cells.get(i));
     }
 
     private boolean sameCell(Cell found, int i) {
