@@ -56,7 +56,7 @@ serve_bulk(fake_server *unused, fake_request *request)
 		rc_field_put_bytes(&message, 1, rc_bytes_cstr(token));
 	else
 		cleanups++;
-	fake_reply(request, &message, NULL);
+	fake_reply_bytes(request, rc_buf_bytes(&message));
 	rc_buf_free(&message);
 	return true;
 }
