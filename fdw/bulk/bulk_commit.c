@@ -106,7 +106,7 @@ stage_load(HtableStaging *staging)
 					htable_host_text(rc_bulkload_directory(staging->files)))));
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
-	htable_bulk_stage(staging);
+	htable_bulk_stage_files(staging);
 }
 
 /* ---- handing over ---- */
@@ -156,7 +156,7 @@ hand_over(HtableStaging *staging)
 					(errcode(ERRCODE_CONNECTION_FAILURE),
 					 errmsg("files for HBase table \"%s\" were not loaded in %d attempts", htable_host_text(staging->load->table_name), MOST_ROUNDS),
 					 errdetail("Each time a response was lost, or a region was split.")));
-		htable_bulk_stage(staging);
+		htable_bulk_stage_files(staging);
 	}
 }
 

@@ -85,7 +85,7 @@ typedef struct HtableStaging
 } HtableStaging;
 
 /* Stages all rows if there are no pieces yet, and otherwise replaces the pieces that must be staged again. */
-extern void htable_bulk_stage(HtableStaging *staging);
+extern void htable_bulk_stage_files(HtableStaging *staging);
 extern void htable_bulk_raise(const HtableStaging *staging, const rc_error *err) pg_attribute_noreturn();
 
 /* Lets a cancel in, also while COMMIT holds interrupts. */

@@ -304,7 +304,7 @@ stage_at_end(void *arg)
 
 /* After an error its memory context remains, as an upload may still refer to a file in it. */
 void
-htable_bulk_stage(HtableStaging *staging)
+htable_bulk_stage_files(HtableStaging *staging)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk staging", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext lasting = MemoryContextSwitchTo(context);
