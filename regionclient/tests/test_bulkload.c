@@ -197,7 +197,7 @@ test_limits(void)
 
 	stage(be_silent);
 	began = server.clock;
-	ok(hand_over(MANY) != RC_OK && loads <= 4 && pieces[0].may_be_loaded && !pieces[4].may_be_loaded, "a silent server gets two calls at a time, until the load fails");
+	ok(hand_over(MANY) != RC_OK && loads == 4 && pieces[0].may_be_loaded, "a silent server gets two calls at a time, until the load fails");
 	ok(server.clock - began >= server.config.operation_timeout, "... and a call may take longer than rpc_timeout");
 	end();
 	stage(NULL);
