@@ -3,7 +3,7 @@
  *		Bulk loads: the rows of INSERT and COPY become HFiles, which COMMIT hands to the region servers.
  *
  * A statement checks its table (bulk_checks.c), and appends its rows to a temporary file (bulk_rows.c).  COMMIT
- * (bulk_commit.c) sorts them, merges the rows of each key (bulk_merge.c), and stages one file for each region and
+ * (bulk_commit.c) sorts them (bulk_sort.c), merges the rows of each key (bulk_merge.c), and stages one file for each region and
  * family (bulk_stage.c).  Only when all files are staged does it hand over the first.
  */
 #ifndef HTABLE_BULK_H
@@ -21,6 +21,7 @@ extern HtableLoad *htable_bulk_begin(HtableConnection *connection, const HtableM
 
 typedef struct HtableBulkRow
 {
+	Oid			userid;			/* This role writes it. */
 	rc_bytes	key;
 	int64		timestamp;		/* It is -1 if the row takes the load's. */
 	bool		is_version;		/* Its NULLs remove only cells of its own time. */

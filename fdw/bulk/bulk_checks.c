@@ -311,9 +311,6 @@ htable_bulk_begin(HtableConnection *connection, const HtableMapping *mapping, Oi
 	htable_storage_options(htable_bulk_storage(connection), userid);
 	if (load == NULL)
 		load = htable_load_make(mapping->serverid, mapping->table_name);
-	if (load->userid != userid && htable_temp_length(load->rows) > 0)
-		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
-	load->userid = userid;
 	if (list_member_oid(load->relids, mapping->relid))
 		return load;
 	add_families(connection, load, mapping->families, mapping->nfamilies, mapping->options->bulk_skips_peers);

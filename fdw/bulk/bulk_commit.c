@@ -2,9 +2,10 @@
  * bulk_commit.c
  *		COMMIT of a transaction that has bulk loads.
  *
- * It stages the files of all loads, writes the transaction's other changes, and then hands the files over.  A failure
- * before the first write leaves HBase as it was.  A later one becomes 40003, which lists the ranges that are loaded.
- * The staged files are removed in any case, before the transaction ends, because an abort callback must not wait.
+ * It stages the files of all loads, checks the transaction's other changes, hands the files over, and then writes those
+ * changes.  A failure before the first hand-over leaves HBase as it was.  A later one becomes 40003, which lists the
+ * ranges that are loaded.  The staged files are removed in any case, before the transaction ends, because an abort
+ * callback must not wait.
  */
 #include "bulk_parts.h"
 
@@ -25,10 +26,9 @@ typedef struct BulkCommit
 {
 	MemoryContext context;
 	List	   *stagings;
-	bool		wrote_changes;	/* The changes of mode "transaction" are in HBase. */
 } BulkCommit;
 
-/* This is the COMMIT that is running, for the end of the session. */
+/* This is the COMMIT that is running, or NULL. */
 static BulkCommit *running = NULL;
 
 /* ---- staging ---- */
@@ -107,6 +107,7 @@ stage_load(HtableStaging *staging)
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
 	htable_bulk_stage_files(staging);
+	staging->may_tie = htable_bulk_may_tie(staging);
 }
 
 /* ---- handing over ---- */
@@ -147,15 +148,17 @@ hand_over(HtableStaging *staging)
 		} while ((status = rc_bulkload_hand_over(staging->files, staging->pieces, staging->npieces, &err)) == RC_INTERRUPTED);
 		if (status != RC_OK)
 			htable_bulk_raise(staging, &err);
+		if (staging->may_tie && count_pieces(staging, RC_BULK_RESTAGE) == 0)
+			htable_bulk_verify(staging);
 		if (count_pieces(staging, RC_BULK_RESTAGE) == 0)
 			return;
 		rounds = count_pieces(staging, RC_BULK_LOADED) > loaded ? 0 : rounds;
-		loaded = count_pieces(staging, RC_BULK_LOADED);
+		loaded = Max(loaded, count_pieces(staging, RC_BULK_LOADED));
 		if (rounds >= MOST_ROUNDS)
 			ereport(ERROR,
 					(errcode(ERRCODE_CONNECTION_FAILURE),
 					 errmsg("files for HBase table \"%s\" were not loaded in %d attempts", htable_host_text(staging->load->table_name), MOST_ROUNDS),
-					 errdetail("Each time a response was lost, or a region was split.")));
+					 errdetail("Each time a response was lost, or a region was split or flushed.")));
 		htable_bulk_stage_files(staging);
 	}
 }
@@ -234,15 +237,13 @@ describe_ranges(StringInfo out, const HtableStaging *staging)
 static char *
 describe_outcome(const BulkCommit *commit)
 {
-	bool		touched = commit->wrote_changes;
+	bool		touched = false;
 	StringInfoData detail;
 	ListCell   *lc;
 
 	initStringInfo(&detail);
 	foreach(lc, commit->stagings)
 		touched |= describe_ranges(&detail, lfirst(lc));
-	if (commit->wrote_changes)
-		appendStringInfoString(&detail, "The transaction's other changes of HBase were written.\n");
 	return touched ? detail.data : NULL;
 }
 
@@ -309,10 +310,29 @@ fail(BulkCommit *commit)
 			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 			 errmsg("the bulk load was written to HBase in part"),
 			 errdetail_internal("%sThe reason: %s%s%s", outcome, reason->message, reason->detail != NULL ? ". " : "", reason->detail != NULL ? reason->detail : ""),
-			 errhint("What was loaded is not rolled back. Loading the same rows again is safe.")));
+			 errhint("What was loaded is not rolled back. Loading the same rows again is safe.%s%s",
+					 reason->hint != NULL ? " " : "", reason->hint != NULL ? reason->hint : "")));
 }
 
 /* ---- all of it ---- */
+
+static void
+hand_over_all(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(running->context);
+	ListCell   *lc;
+
+	foreach(lc, running->stagings)
+	{
+		HtableStaging *staging = lfirst(lc);
+
+		hand_over(staging);
+		htable_sizes_forget(staging->connection, staging->load->table_name);
+		if (staging->observed != NULL)
+			tell_observer(staging);
+	}
+	MemoryContextSwitchTo(caller);
+}
 
 static void
 load_all(BulkCommit *commit)
@@ -331,25 +351,17 @@ load_all(BulkCommit *commit)
 	cleans_at_exit = true;
 	foreach(lc, commit->stagings)
 		stage_load(lfirst(lc));
-	commit->wrote_changes = htable_commit_changes();
-	if (commit->stagings == NIL)
-		return;
-	if (!commit->wrote_changes)
+	if (commit->stagings != NIL)
+		htable_commit_forget();
+	if (!htable_commit_changes(hand_over_all) && commit->stagings != NIL)
 	{
 		PreCommit_CheckForSerializationFailure();
 		htable_commit_hold();
+		hand_over_all();
+		htable_commit_sent();
 	}
-	htable_commit_sending();
-	foreach(lc, commit->stagings)
-	{
-		HtableStaging *staging = lfirst(lc);
-
-		hand_over(staging);
-		htable_sizes_forget(staging->connection, staging->load->table_name);
-		if (staging->observed != NULL)
-			tell_observer(staging);
-	}
-	htable_commit_sent();
+	if (commit->stagings == NIL)
+		return;
 	htable_session_commits();
 	htable_session_leaves_rows();
 }

@@ -68,7 +68,7 @@ extern void htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes);
 /* Turns all changes of one row into the cells of its files, by family and in HBase's order.  It may raise 0A000. */
 extern void htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells);
 
-/* ---- bulk_stage.c ---- */
+/* ---- bulk_sort.c ---- */
 
 /* This is a load during COMMIT. */
 typedef struct HtableStaging
@@ -82,7 +82,29 @@ typedef struct HtableStaging
 	rc_bulk_piece *pieces;		/* These are in the order of their keys. */
 	int			npieces;
 	void	   *observed;		/* This is the state of the write observer, or NULL. */
+	bool		may_tie;		/* HBase may have cells with the columns and timestamps of the load's. */
 } HtableStaging;
+
+/* Returns the piece that a key of the load lies in. */
+extern rc_bulk_piece *htable_bulk_piece_of(const HtableStaging *staging, rc_bytes key);
+
+typedef struct HtableBulkSort HtableBulkSort;
+
+/* Sorts the rows of the pieces in this state, or all if there are no pieces.  The process title names the phase that follows. */
+extern HtableBulkSort *htable_bulk_sort(const HtableStaging *staging, rc_bulk_state state, const char *phase);
+
+/* Returns the merged cells of the next key, which are valid until the next call.  At the end it frees the sort and returns NULL. */
+extern const HtableBulkChanges *htable_bulk_sorted_row(HtableBulkSort *sort, rc_bytes *key);
+
+/* ---- bulk_verify.c ---- */
+
+/* Returns false if HBase surely has no cell with a timestamp that the load's rows have given. */
+extern bool htable_bulk_may_tie(const HtableStaging *staging);
+
+/* Marks the loaded pieces in which an older value has won as to be staged again. */
+extern void htable_bulk_verify(HtableStaging *staging);
+
+/* ---- bulk_stage.c ---- */
 
 /* Stages all rows if there are no pieces yet, and otherwise replaces the pieces that must be staged again. */
 extern void htable_bulk_stage_files(HtableStaging *staging);

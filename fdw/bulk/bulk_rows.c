@@ -92,6 +92,14 @@ htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a row key must have between 1 and %d bytes", LONGEST_KEY)));
+	if (unlikely(row->userid != load->userid) && htable_temp_length(load->rows) > 0)
+		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
+	load->userid = row->userid;
+	if (row->timestamp >= 0)
+	{
+		load->earliest = Min(load->earliest, row->timestamp);
+		load->latest = Max(load->latest, row->timestamp);
+	}
 	initStringInfo(&out);
 	out.len = VARHDRSZ;
 	append_key(&out, row->key);

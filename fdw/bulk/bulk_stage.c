@@ -1,20 +1,14 @@
 /*
  * bulk_stage.c
- *		Sorts the rows of a load, cuts them at the borders of regions, and uploads a file for each family of each piece.
+ *		Cuts the sorted rows of a load at the borders of regions, and uploads a file for each family of each piece.
  *
  * The stored rows outlive the files, so a piece can be staged again with the same cells: after a split, or when nobody
  * knows what has become of its files.
  */
 #include "bulk_parts.h"
 
-#include "catalog/pg_operator.h"
-#include "catalog/pg_type.h"
-
 /* A region server may copy a piece while its caller waits, so a region's rows are also cut at this size. */
 #define LARGEST_PIECE	(UINT64CONST(1024) * 1024 * 1024)
-
-/* The process title is renewed after so many rows. */
-#define PROGRESS_ROWS	50000
 
 typedef struct FamilyFile
 {
@@ -61,62 +55,6 @@ check(const Stage *stage, rc_status status, const rc_error *err)
 	if (unlikely(status != RC_OK))
 		htable_bulk_raise(stage->staging, err);
 }
-
-static void
-show_progress(const Stage *stage, const char *phase, int percent)
-{
-	char		text[NAMEDATALEN * 2];
-
-	snprintf(text, sizeof(text), "%s %d%% of %s", phase, percent, stage->staging->load->table_name);
-	htable_progress_show(text);
-}
-
-/* ---- sorting ---- */
-
-/* Returns the piece that has the key if that must be staged again, and otherwise NULL. */
-static const rc_bulk_piece *
-piece_to_replace(const HtableStaging *staging, rc_bytes key)
-{
-	int			low = 0;
-	int			high = staging->npieces - 1;
-
-	while (low < high)
-	{
-		int			middle = (low + high) / 2;
-
-		if (htable_bytes_compare(staging->pieces[middle].last_row, key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return staging->pieces[low].state == RC_BULK_RESTAGE && htable_bytes_compare(staging->pieces[low].first_row, key) <= 0 &&
-		htable_bytes_compare(key, staging->pieces[low].last_row) <= 0 ? &staging->pieces[low] : NULL;
-}
-
-static Tuplesortstate *
-sort_rows(const Stage *stage, uint64 *count)
-{
-	const HtableStaging *staging = stage->staging;
-	Tuplesortstate *sort = tuplesort_begin_datum(BYTEAOID, ByteaLessOperator, InvalidOid, false, maintenance_work_mem, NULL, TUPLESORT_NONE);
-	HtableBulkReader *reader = htable_bulk_read(staging->load);
-	StringInfoData buffer;
-	const bytea *record;
-
-	initStringInfo(&buffer);
-	for (*count = 0; (record = htable_bulk_next(reader)) != NULL;)
-	{
-		if (staging->npieces > 0 && piece_to_replace(staging, htable_bulk_key(record, &buffer)) == NULL)
-			continue;
-		if ((*count)++ % PROGRESS_ROWS == 0)
-			show_progress(stage, "sorting", htable_bulk_percent(reader));
-		tuplesort_putdatum(sort, PointerGetDatum(record), false);
-	}
-	show_progress(stage, "sorting", 100);
-	tuplesort_performsort(sort);
-	return sort;
-}
-
-/* ---- pieces ---- */
 
 static void
 begin_piece(Stage *stage, rc_bytes key, const rc_bulk_piece *replaced)
@@ -197,7 +135,7 @@ static void
 write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
 	HtableStaging *staging = stage->staging;
-	const rc_bulk_piece *replaced = staging->npieces > 0 ? piece_to_replace(staging, key) : NULL;
+	const rc_bulk_piece *replaced = staging->npieces > 0 ? htable_bulk_piece_of(staging, key) : NULL;
 	MemoryContext caller;
 	rc_error	err;
 
@@ -224,51 +162,6 @@ write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 	MemoryContextSwitchTo(caller);
 	resetStringInfo(&stage->last_row);
 	appendBinaryStringInfo(&stage->last_row, (const char *) key.data, (int) key.len);
-}
-
-static const bytea *
-next_sorted(Tuplesortstate *sort)
-{
-	Datum		record;
-
-	return compat_sorted_datum(sort, &record) ? (const bytea *) DatumGetPointer(record) : NULL;
-}
-
-/* The records of one key stay in memory together, since the changes point into them. */
-static void
-write_rows(Stage *stage, Tuplesortstate *sort, uint64 count)
-{
-	HtableBulkChanges changes = {0};
-	HtableBulkChanges cells = {0};
-	StringInfoData buffers[2];
-	List	   *records = list_make1(NULL);
-	const bytea *record = next_sorted(sort);
-
-	initStringInfo(&buffers[0]);
-	initStringInfo(&buffers[1]);
-	for (uint64 done = 0, rows = 0; record != NULL; rows++)
-	{
-		rc_bytes	key = htable_bulk_key(record, &buffers[0]);
-
-		if (rows % PROGRESS_ROWS == 0)
-			show_progress(stage, "uploading", (int) (done * 100 / count));
-		if (unlikely(INTERRUPTS_PENDING_CONDITION()))
-			htable_bulk_heed_interrupts();
-		changes.n = 0;
-		do
-		{
-			records = lappend(records, unconstify(bytea *, record));
-			htable_bulk_unpack(record, &changes);
-			done++;
-		} while ((record = next_sorted(sort)) != NULL && rc_bytes_equal(key, htable_bulk_key(record, &buffers[1])));
-		htable_bulk_merge(stage->staging->load, stage->staging->now, &changes, &cells);
-		write_row(stage, key, &cells);
-		for (int i = 1; i < list_length(records); i++)
-			pfree(list_nth(records, i));
-		records = list_truncate(records, 1);
-	}
-	if (stage->first_row.len > 0)
-		end_piece(stage);
 }
 
 static int
@@ -309,20 +202,23 @@ htable_bulk_stage_files(HtableStaging *staging)
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk staging", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext lasting = MemoryContextSwitchTo(context);
 	Stage	   *stage = palloc0(sizeof(Stage));
-	Tuplesortstate *sort;
-	uint64		count;
+	HtableBulkSort *sort;
+	const HtableBulkChanges *cells;
+	rc_bytes	key;
 	rc_error	err;
 
 	stage->staging = staging;
 	stage->lasting = lasting;
 	stage->piece_context = AllocSetContextCreate(context, "htable_fdw HFiles", ALLOCSET_DEFAULT_SIZES);
 	initStringInfo(&stage->last_row);
-	sort = sort_rows(stage, &count);
+	sort = htable_bulk_sort(staging, RC_BULK_RESTAGE, "uploading");
 	check(stage, rc_regionwalk_open(htable_session_client(staging->connection), htable_text_bytes(staging->load->table_name), &stage->walk, &err), &err);
 	stage->at_end = (MemoryContextCallback) {stage_at_end, stage};
 	MemoryContextRegisterResetCallback(context, &stage->at_end);
-	write_rows(stage, sort, count);
-	tuplesort_end(sort);
+	while ((cells = htable_bulk_sorted_row(sort, &key)) != NULL)
+		write_row(stage, key, cells);
+	if (stage->first_row.len > 0)
+		end_piece(stage);
 	MemoryContextSwitchTo(lasting);
 	replace_pieces(staging, stage->pieces);
 	MemoryContextDelete(context);

@@ -161,6 +161,9 @@ extern char *htable_show_bytes(const char *data, Size len);
 extern const char *htable_text_to_server(const char *data, Size len, Size *server_len,
 										 HtableBadValue *bad);
 
+/* Returns whether the type is, or has within it, a date or time that its input function reads. */
+extern bool htable_codec_has_times(const HtableCodec *codec);
+
 /* Decodes UTF-8 by the input function of the base type, also where the codec has a decoder of its own. */
 extern bool htable_codec_input(HtableCodec *codec, rc_bytes text, Datum *value, HtableBadValue *bad);
 

@@ -526,6 +526,12 @@ htable_output(HtableCodecState *state, Datum value)
 	return string;
 }
 
+bool
+htable_codec_has_times(const HtableCodec *codec)
+{
+	return ((const HtableCodecState *) codec)->reads_clock;
+}
+
 /* ---- domains ---- */
 
 static bool

@@ -539,7 +539,7 @@ add_sizes(const Commit *commit)
 }
 
 static bool
-write_changes(MemoryContext context)
+write_changes(MemoryContext context, void (*first) (void))
 {
 	Commit		commit = {context};
 	int64		count = 0;
@@ -559,6 +559,8 @@ write_changes(MemoryContext context)
 	/* with it other transactions fail in place of this one, where they do not go together */
 	PreCommit_CheckForSerializationFailure();
 	htable_commit_hold();
+	if (first != NULL)
+		first();
 	send_all(&commit, at_once);
 	htable_commit_sent();
 	add_sizes(&commit);
@@ -570,7 +572,7 @@ write_changes(MemoryContext context)
 void		(*htable_commit_with_loads) (void) = NULL;
 
 bool
-htable_commit_changes(void)
+htable_commit_changes(void (*first) (void))
 {
 	MemoryContext context;
 	MemoryContext caller;
@@ -580,7 +582,7 @@ htable_commit_changes(void)
 		return false;
 	context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(context);
-	wrote = write_changes(context);
+	wrote = write_changes(context, first);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	return wrote;
@@ -598,7 +600,7 @@ end_of_transaction(XactEvent event, void *arg)
 	if (event == XACT_EVENT_PRE_COMMIT && htable_loads() != NIL)
 		htable_commit_with_loads();
 	else if (event == XACT_EVENT_PRE_COMMIT)
-		htable_commit_changes();
+		htable_commit_changes(NULL);
 	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
 	{
 		htable_commit_release(event == XACT_EVENT_COMMIT);

@@ -16,8 +16,11 @@
 
 extern void htable_commit_init(void);
 
-/* Writes the changes that wait, and returns whether any did.  Interrupts are held after that. */
-extern bool htable_commit_changes(void);
+/*
+ * Checks and writes the changes that wait, and returns whether any did.  In that case it holds interrupts, and calls
+ * `first`, unless that is NULL, between the checks and the first write.
+ */
+extern bool htable_commit_changes(void (*first) (void));
 
 /* If the transaction has bulk loads, COMMIT calls this in place of the function above, and it calls that. */
 extern void (*htable_commit_with_loads) (void);
@@ -27,9 +30,6 @@ extern void (*htable_commit_with_loads) (void);
 /* Before the first row is sent.  Errors: of a cancel that has come before. */
 extern void htable_commit_hold(void);
 
-/* Sending goes on after htable_commit_sent, so waits must wake up again. */
-extern void htable_commit_sending(void);
-
 /* Between two batches a cancel counts, or a shutdown. */
 extern void htable_commit_let_in(void);
 
@@ -38,6 +38,11 @@ extern void htable_commit_sent(void);
 
 /* At the end of the transaction. */
 extern void htable_commit_release(bool committed);
+
+/* ---- commit_report.c ---- */
+
+/* Empties what htable_last_commit() shows. */
+extern void htable_commit_forget(void);
 
 /* ---- commit_seen.c ---- */
 

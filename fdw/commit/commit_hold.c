@@ -43,12 +43,6 @@ htable_commit_hold(void)
 	CHECK_FOR_INTERRUPTS();
 	HOLD_INTERRUPTS();
 	holds = true;
-	htable_commit_sending();
-}
-
-void
-htable_commit_sending(void)
-{
 	enable_timeout_every(wakes, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), WAKE_MS), WAKE_MS);
 }
 

@@ -129,7 +129,6 @@ extern void htable_commit_regions(HtableSender *sender, const char *table_name, 
 
 /* ---- commit_report.c ---- */
 
-extern void htable_commit_forget(void);
 extern void htable_commit_remember(const char *server, const char *table, const HtableCommitRow *rows, int n);
 
 #endif							/* HTABLE_COMMIT_PARTS_H */

@@ -292,13 +292,17 @@ refuse_year(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 	return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits", "Declare the column as text, and use to_date or to_timestamp.", bad);
 }
 
-/* In the text form of an array or range, dates must begin with their year. */
+/* In the text form of an array, range or composite value, dates must begin with their year. */
 static bool
 check_inner_dates(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
 	for (Size i = 0; i + 1 < text.len; i++)
 	{
-		if (strchr("{[(,\"", text.data[i]) != NULL && third_number_at(text, i + 1 + (text.data[i + 1] == ' ')) > 0)
+		if (strchr("{[(,\"", text.data[i]) == NULL)
+			continue;
+		while (i + 1 < text.len && is_blank(text.data[i + 1]))
+			i++;
+		if (third_number_at(text, i + 1) > 0)
 			return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a date that does not begin with a year of four digits", NULL, bad);
 	}
 	return true;
@@ -398,8 +402,7 @@ normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, H
 	if ((type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID) &&
 		(spelling == HTABLE_SPELLED_AS_NUMBER || is_number(trimmed(*text))))
 		return refuse_number(type, *text, bad);
-	if ((type->kind == HTABLE_FILE_ARRAY && type->parts[0]->kind == HTABLE_FILE_DATE) ||
-		type->base == DATERANGEOID || type->base == TSRANGEOID || type->base == TSTZRANGEOID)
+	if (type->kind >= HTABLE_FILE_ARRAY && htable_codec_has_times(type->codec))
 		return check_inner_dates(type, *text, bad);
 	switch (type->kind)
 	{

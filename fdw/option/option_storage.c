@@ -89,6 +89,8 @@ htable_check_bulk_url(const char *value, const char **must)
 	*must = "the URL of a directory in Hadoop's form, such as \"s3a://bucket/prefix\" or \"file:///path\"";
 	if (scheme == 0 || strncmp(value + scheme, "://", 3) != 0 || value[scheme + 3] == '\0')
 		return "The value is no URL.";
+	if (strstr(psprintf("%s/", value), "/../") != NULL)
+		return "The path has \"..\".";
 	return strlen(value) >= MAXPGPATH ? "The path is too long." : NULL;
 }
 

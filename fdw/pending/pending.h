@@ -90,6 +90,8 @@ typedef struct HtableLoad
 	List	   *families;		/* These are rc_bytes.  Cells name their family by its place here. */
 	bool		skips_peers;	/* One of the foreign tables has the option bulk_skips_peers. */
 	uint64		sequence;		/* So many rows have been added, including those that were rolled back. */
+	int64		earliest;		/* The timestamps that rows have given lie between this and the next, which is -1 without any. */
+	int64		latest;
 	HtableTempFile *rows;
 	List	   *savepoints;		/* These are private to waiting_loads.c. */
 } HtableLoad;

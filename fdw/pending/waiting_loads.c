@@ -45,6 +45,8 @@ htable_load_make(Oid serverid, const char *table_name)
 
 	load->serverid = serverid;
 	load->table_name = pstrdup(table_name);
+	load->earliest = PG_INT64_MAX;
+	load->latest = -1;
 	load->rows = htable_temp_open();
 	loads = lappend(loads, load);
 	MemoryContextSwitchTo(caller);

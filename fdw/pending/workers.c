@@ -18,7 +18,7 @@ run(COMPAT_EXECUTOR_RUN_PARAMS)
 	PlannedStmt *plan = queryDesc->plannedstmt;
 	bool		parallel = plan->parallelModeNeeded;
 
-	if (!parallel || (htable_pending_next(NULL) == NULL && !htable_files_forbid_workers(queryDesc->estate)))
+	if (!parallel || (htable_pending_next(NULL) == NULL && htable_loads() == NIL && !htable_files_forbid_workers(queryDesc->estate)))
 	{
 		(other_hook != NULL ? other_hook : standard_ExecutorRun) (COMPAT_EXECUTOR_RUN_ARGS);
 		return;

@@ -262,6 +262,7 @@ open_table(Oid relid)
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s\" is not a foreign table over HBase", RelationGetRelationName(relation))));
+	htable_loads_refuse(GetForeignServerIdByRelId(relid), htable_table_options(relid)->table_name, "check");
 	return relation;
 }
 

@@ -455,7 +455,9 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	bool		alone = insert->rows.nrows == 1;
 
 	check_cells(modify, row, slot);
-	if (!modify->waits && !modify->in_bulk)
+	if (modify->in_bulk)
+		htable_load_check_row(modify, row);
+	else if (!modify->waits)
 		warn_of_open_scan(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */

@@ -193,6 +193,9 @@ extern void htable_wait_parts(HtableModify *modify, const int *places, int n, co
 /* Raises 0A000 if the statement could not be loaded with the result of an upsert, and begins the load. */
 extern void htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitmapset *named);
 
+/* Refuses a row likewise. */
+extern void htable_load_check_row(const HtableModify *modify, const HtableRow *row);
+
 /* These belong to HtableRoute. */
 extern void htable_load_insert(HtableModify *modify, int place, HtableKnown *known);
 extern bool htable_load_upserts(HtableModify *modify, const int *order, int n, HtableKnown *known);

@@ -8,6 +8,8 @@
  */
 #include "insert_common.h"
 
+#include "utils/rls.h"
+
 static void
 refuse(const HtableModify *modify, const char *reason)
 {
@@ -19,6 +21,30 @@ refuse_column(const HtableModify *modify, const HtableColumn *column)
 {
 	refuse(modify, psprintf(column->kind == HTABLE_COLUMN_MAP ? "Column \"%s\" is a map, which replaces cells that are not known beforehand." :
 							"Column \"%s\" gives cells a TTL of their own.", column->name));
+}
+
+/*
+ * Any role can choose the mode by the setting, and INSERT then overwrites rows.  Unless the table's options allow that,
+ * the role must be allowed to update every row of the table that the statement names.
+ */
+static void
+check_may_overwrite(const HtableModify *modify)
+{
+	const ResultRelInfo *named = modify->relinfo->ri_RootResultRelInfo != NULL ? modify->relinfo->ri_RootResultRelInfo : modify->relinfo;
+	Oid			relid = RelationGetRelid(named->ri_RelationDesc);
+	Oid			roles[] = {GetUserId(), modify->userid};
+
+	if (modify->mapping->options->write_mode == HTABLE_WRITE_BULK || modify->mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT)
+		return;
+	for (int i = 0; i < lengthof(roles); i++)
+	{
+		if (pg_class_aclcheck(relid, roles[i], ACL_UPDATE) != ACLCHECK_OK || check_enable_rls(relid, roles[i], true) == RLS_ENABLED)
+			ereport(ERROR,
+					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					 errmsg("permission denied to load table \"%s\" in bulk", RelationGetRelationName(named->ri_RelationDesc)),
+					 errdetail("A bulk load overwrites rows, so it needs the privilege UPDATE without row security."),
+					 errhint("The owner can allow it by the foreign table's option \"insert_mode\" or \"write_mode\".")));
+	}
 }
 
 void
@@ -41,13 +67,14 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 			(bms_is_member(column->attnum, named) || TupleDescAttr(desc, i)->atthasdef))
 			refuse_column(modify, column);
 	}
+	check_may_overwrite(modify);
 	if (modify->sender != NULL)
-		modify->load = htable_bulk_begin(htable_sender_connection(modify->sender), mapping, compat_result_user(modify->relinfo, modify->estate));
+		modify->load = htable_bulk_begin(htable_sender_connection(modify->sender), mapping, modify->userid);
 }
 
 /* A trigger, or the default of a domain or partitioned table, may have set a column that the statement does not name. */
-static void
-check_row(const HtableModify *modify, const HtableRow *row)
+void
+htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 {
 	const HtableMapping *mapping = modify->mapping;
 
@@ -67,6 +94,7 @@ static void
 add_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
 {
 	HtableBulkRow bulk = {
+		.userid = modify->userid,
 		.key = row->key,
 		.timestamp = row->timestamp,
 		.is_version = modify->mapping->options->shape != HTABLE_SHAPE_ROW,
@@ -75,7 +103,6 @@ add_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int 
 		.nulls = row->cells + row->ncells,.nnulls = row->nnulls
 	};
 
-	check_row(modify, row);
 	htable_bulk_add(modify->load, &bulk);
 }
 

@@ -149,6 +149,7 @@ typedef struct HtableModify
 	CmdType		operation;
 	ResultRelInfo *relinfo;
 	EState	   *estate;
+	Oid			userid;			/* The statement writes with this role's user mapping. */
 	HtableMapping *mapping;
 	HtableSentinel sentinel;
 	WCOKind		policy;			/* New rows are tested by these policies of row security. */

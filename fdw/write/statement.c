@@ -151,6 +151,7 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->operation = operation;
 	modify->relinfo = relinfo;
 	modify->estate = estate;
+	modify->userid = compat_result_user(relinfo, estate);
 	modify->mapping = htable_mapping_make(RelationGetRelid(relinfo->ri_RelationDesc));
 	modify->sentinel = find_sentinel(modify->mapping);
 	modify->policy = operation == CMD_INSERT ? WCO_RLS_INSERT_CHECK : WCO_RLS_UPDATE_CHECK;
@@ -163,7 +164,7 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 										 ALLOCSET_DEFAULT_SIZES);
 	if (!explain_only)
 		modify->sender = htable_sender_begin(estate->es_query_cxt, modify->mapping->serverid,
-											 compat_result_user(relinfo, estate), modify->mapping->table_name,
+											 modify->userid, modify->mapping->table_name,
 											 modify->mapping->options->durability);
 	relinfo->ri_FdwState = modify;
 	return modify;

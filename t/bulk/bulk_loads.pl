@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
@@ -133,6 +134,27 @@ $bulk SET LOCAL maintenance_work_mem = '1MB'; INSERT INTO parted SELECT (i * 791
 SQL
 is(value('SELECT count(DISTINCT k), count(DISTINCT tableoid) FROM parted'), '30000 3', 'partitions are loaded, with a sort that does not fit into memory');
 
+is(value('SELECT count(*) FROM htable_last_commit()'), 0, 'htable_last_commit does not show the rows of an earlier transaction');
+is(state_of("$bulk ALTER SERVER hbase OPTIONS (ADD bulk_url 'file:///nowhere'); ALTER SERVER staging OPTIONS (SET storage 'file:///tmp');
+	INSERT INTO small VALUES ('lost', '1'); $usual INSERT INTO other VALUES ('done', '1'); COMMIT") && value("SELECT count(*) FROM other WHERE k = 'done'"),
+	0, "a load that fails writes none of the transaction's other changes");
+is(state_of("$bulk CREATE FUNCTION counted() RETURNS bigint LANGUAGE plpgsql PARALLEL SAFE AS 'BEGIN RETURN (SELECT count(*) FROM small); END';
+	INSERT INTO small VALUES ('c', '1'); SELECT set_config(name, 'on', true) FROM pg_settings WHERE name ~ '^(force|debug)_parallel_'; SELECT counted()"),
+	'55006', 'no parallel worker reads past a load that waits');
+
+# A load into a region that another one is flushing gets no sequence number.
+$db->do("CREATE FOREIGN TABLE tied (k text OPTIONS (column ':key') COLLATE \"C\", v text, $at) SERVER hbase
+	OPTIONS (table_name '$small', family 'cf', key_prefix 't', insert_mode 'upsert')");
+my @loaders = map { $t->connect } 1, 2;
+for my $round (1, 2)
+{
+	$db->do("INSERT INTO tied SELECT i, repeat('x', 200), 5 FROM generate_series(0, 30000) i");
+	$loaders[$_]->do("$bulk INSERT INTO tied VALUES ('$_', 'new', 5); COMMIT", { pg_async => PG_ASYNC }) for 0, 1;
+	$_->pg_result for @loaders;
+	is(value("SELECT v FROM tied WHERE k IN ('0', '1')"), 'new new', 'a load replaces a cell of its timestamp, also while the region is flushed');
+}
+$_->disconnect for @loaders;
+
 # ---- refusals ----
 
 sub refusal
@@ -156,6 +178,8 @@ like(refusal(@$_[ 1 .. $#$_ ]), $_->[0], "refused: @$_[ 1 .. $#$_ ]") for (
 	[ qr/^23502 /, "v text, $at", "family 'cf', shape 'versions'", "INSERT INTO refused VALUES ('k', 'v')" ],
 	[ qr/^22023 /, 'v text', "family 'cf'", "INSERT INTO refused VALUES ('', 'v')" ],
 	[ qr/^54000 /, 'v text', "family 'cf'", "INSERT INTO refused VALUES ('k', repeat('v', 11000000))" ],
+	[ qr/^54000 .*maintenance_work_mem/, "v text, $at", "family 'cf'",
+		"SET LOCAL maintenance_work_mem = '1MB'; INSERT INTO refused SELECT 'k', repeat('v', 1000000), i FROM generate_series(1, 70) i; COMMIT" ],
 	[ qr/^0A000 .*earlier time/, "v text, w text, $at", "family 'cf'", "INSERT INTO refused VALUES ('k', NULL, 'w', NULL), ('k', 'v', 'w', 5); COMMIT" ],
 	[ qr/^HV00J .*bulk_storage/, 'v text', "family 'cf'", "ALTER SERVER hbase OPTIONS (DROP bulk_storage); INSERT INTO refused VALUES ('k', 'v')" ],
 	[ qr/^22023 .*bulk_url/, 'v text', "family 'cf'", "ALTER SERVER staging OPTIONS (SET storage 'file:///tmp/none'); INSERT INTO refused VALUES ('k', 'v'); COMMIT" ]);
@@ -171,6 +195,12 @@ $db->do('DROP ROLE IF EXISTS tap_loader; CREATE ROLE tap_loader; GRANT USAGE ON 
 is(state_of("BEGIN; SET ROLE tap_loader; CREATE SERVER mine FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum 'x', bulk_storage 'staging')"), '42501',
 	'only a member of pg_write_server_files sets bulk_storage');
 is(state_of("$bulk ALTER SERVER staging OWNER TO tap_loader; INSERT INTO small VALUES ('k', 'v')"), '42501', '... or owns that server');
+my $insert_only = "$bulk CREATE USER MAPPING FOR tap_loader SERVER hbase; GRANT INSERT ON small TO tap_loader; CREATE VIEW shown AS TABLE small;
+	GRANT INSERT ON shown TO tap_loader;";
+is(state_of("$insert_only SET LOCAL ROLE tap_loader; INSERT INTO $_ VALUES ('a', 'mine')"), '42501', "a role without UPDATE cannot overwrite rows of $_") for qw(small shown);
+is(state_of("$insert_only GRANT UPDATE ON small TO tap_loader; SET LOCAL ROLE tap_loader; $_->[1]"), $_->[0], $_->[2])
+	for [ '', "INSERT INTO small VALUES ('a', 'mine')", '... but one with it can' ],
+	[ '0A000', "WITH mine AS (INSERT INTO small VALUES ('a', '1')) INSERT INTO shown VALUES ('b', '2')", 'two roles cannot load one table together' ];
 $db->do('DROP OWNED BY tap_loader; DROP ROLE tap_loader');
 
 $db->disconnect;

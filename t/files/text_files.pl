@@ -172,7 +172,8 @@ for (
 like(read_file('a.jsonl', encode('cp1252', "{}\n\n$lines"), "on_bad_value 'null'"), qr/^22021 .*"win1252".*file "a.jsonl".*line 3 /, 'refused: Latin-1');
 like(read_file('a.csv', encode('UTF-16LE', $csv)), qr/^22021 .*"utf16le"/, 'refused: UTF-16 without a mark');
 like(read_file('a.jsonl', '{"x": 1}', '', 'id int NOT NULL'), qr/^23502 /, 'refused: NULL in a column that is NOT NULL');
-like(read_file('a.csv', "v\n$_->[1]\n", '', "v $_->[0]"), qr/^22007 /, "refused: $_->[1] as $_->[0]") for [ 'time', 1030 ], [ 'interval', 90 ], [ 'date[]', '{01/02/03}' ];
+like(read_file('a.csv', "v\n$_->[1]\n", '', "v $_->[0]"), qr/^22007 /, "refused: $_->[1] as $_->[0]") for [ 'time', 1030 ], [ 'interval', 90 ], [ 'date[]', '{01/02/03}' ],
+	[ 'datemultirange', '"{[  01/02/03,)}"' ];
 $db->do('CREATE DOMAIN filled AS int NOT NULL; CREATE TYPE pair AS (a filled, b int)');
 like(read_file('a.jsonl', qq({"v": $_->[1]}), '', "v $_->[0]"), qr/^23502 /, "refused: NULL within $_->[0]") for [ 'filled[]', '[1, null]' ], [ 'pair', '{"b": 1}' ];
 
