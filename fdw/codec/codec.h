@@ -112,6 +112,15 @@ htable_codec_empty_is_null(const HtableCodec *codec)
 	return codec->null_form.data != NULL && codec->null_form.len == 0;
 }
 
+/* ---- lossless.c: encodings that keep every value ---- */
+
+/*
+ * Returns the column options (DefElems, without "column") under which every value of the type comes back
+ * identically, with the most pushdown.  key_part is -1 for a cell, or else the place from 0 among key_parts
+ * parts of the row key.  It raises 0A000 with the reason if no encoding can.
+ */
+extern List *htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null, int key_part, int key_parts);
+
 /* ---- codec_phoenix.c: what push-down must know of Phoenix's numbers and moments ---- */
 
 #define MS_PER_DAY		((int64) SECS_PER_DAY * 1000)
