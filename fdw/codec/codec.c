@@ -4,7 +4,7 @@
  *		what it promises.
  *
  * Types whose text form follows more of the session than codec_io.c can fix
- * (money, object identifiers by name) are refused.
+ * (money, object identifiers by name) are refused, except in encoding "postgres".
  */
 #include "codec_kind.h"
 
@@ -23,9 +23,8 @@ is_clock_type(Oid typid)
 		typid == TIMESTAMPOID || typid == TIMESTAMPTZOID;
 }
 
-/* Types whose text form follows lc_monetary, search_path or the catalogues. */
-static bool
-is_session_type(Oid typid)
+bool
+htable_is_session_type(Oid typid)
 {
 	switch (typid)
 	{
@@ -63,8 +62,6 @@ is_plain_type(Oid typid)
 	}
 }
 
-static bool contains_type(Oid typid, bool (*test) (Oid typid));
-
 static bool
 row_contains_type(Oid typid, bool (*test) (Oid typid))
 {
@@ -75,26 +72,25 @@ row_contains_type(Oid typid, bool (*test) (Oid typid))
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		found = !att->attisdropped && contains_type(att->atttypid, test);
+		found = !att->attisdropped && htable_contains_type(att->atttypid, test);
 	}
 	ReleaseTupleDesc(desc);
 	return found;
 }
 
-/* Is the type, or one it is made of, of a sort? */
-static bool
-contains_type(Oid typid, bool (*test) (Oid typid))
+bool
+htable_contains_type(Oid typid, bool (*test) (Oid typid))
 {
 	Oid			base = getBaseType(typid);
 	Oid			element = get_element_type(base);
 
 	check_stack_depth();
 	if (OidIsValid(element))
-		return contains_type(element, test);
+		return htable_contains_type(element, test);
 	if (type_is_range(base))
-		return contains_type(get_range_subtype(base), test);
+		return htable_contains_type(get_range_subtype(base), test);
 	if (type_is_multirange(base))
-		return contains_type(get_multirange_range(base), test);
+		return htable_contains_type(get_multirange_range(base), test);
 	if (get_typtype(base) == TYPTYPE_COMPOSITE)
 		return row_contains_type(base, test);
 	return test(base);
@@ -129,6 +125,10 @@ refuse_type(Oid typid, HtableEncoding encoding, const char *column_name)
 		case HTABLE_ENCODING_HIVE_BINARY:
 			detail = "Hive has no binary form of this type.";
 			hint = "Use encoding \"hive\" or \"text\".";
+			break;
+		case HTABLE_ENCODING_POSTGRES:
+			detail = "PostgreSQL cannot read its values from their text form.";
+			hint = "Declare the column as text.";
 			break;
 		case HTABLE_ENCODING_JSON:
 			detail = "Programs write it in JSON in several ways.";
@@ -170,8 +170,10 @@ static void
 adjust_properties(HtableCodecState *state)
 {
 	HtableCodec *codec = &state->codec;
-	bool		keeps_digits = codec->encoding == HTABLE_ENCODING_PHOENIX;
+	bool		keeps_digits = codec->encoding == HTABLE_ENCODING_PHOENIX || codec->encoding == HTABLE_ENCODING_POSTGRES;
 
+	if (codec->encoding == HTABLE_ENCODING_POSTGRES && codec->canonical && (state->base_type == BPCHAROID || type_is_enum(state->base_type)))
+		adjust_string(codec);
 	switch (state->base_type)
 	{
 		case TEXTOID:
@@ -229,7 +231,7 @@ is_never_empty(const HtableCodecState *state)
 		case CIDROID:
 			return true;
 		case BPCHAROID:
-			return state->base_typmod > (int32) VARHDRSZ;
+			return state->base_typmod > (int32) VARHDRSZ && state->codec.encoding != HTABLE_ENCODING_POSTGRES;
 		default:
 			/* others have a header or quotes, or a text form that may be empty */
 			return state->codec.encoding == HTABLE_ENCODING_ORDERED ||
@@ -244,14 +246,14 @@ set_io_functions(HtableCodecState *state, bool uses_io)
 	Oid			output;
 	bool		is_varlena;
 
-	getTypeInputInfo(state->base_type, &input, &state->codec.typioparam);
+	getTypeInputInfo(state->io_type, &input, &state->codec.typioparam);
 	fmgr_info(input, &state->codec.typinput);
-	getTypeOutputInfo(state->base_type, &output, &is_varlena);
+	getTypeOutputInfo(state->io_type, &output, &is_varlena);
 	fmgr_info(output, &state->codec.typoutput);
 	if (uses_io && !is_plain_type(state->base_type))
 	{
 		state->reads_settings = true;
-		state->reads_clock = contains_type(state->base_type, is_clock_type);
+		state->reads_clock = htable_contains_type(state->base_type, is_clock_type);
 	}
 }
 
@@ -313,6 +315,8 @@ kind_of(HtableCodecState *state, const HtableColumnOptions *options, const char 
 		case HTABLE_ENCODING_TEXT:
 			return htable_text_kind(state->base_type);
 		case HTABLE_ENCODING_BINARY:
+			if (options->is_unsigned || options->order == HTABLE_ORDER_DESC)
+				return htable_binary_offset_kind(state, options, column_name);
 			return is_byte ? &htable_byte_kind : htable_binary_kind(state->base_type);
 		case HTABLE_ENCODING_ORDERED:
 			return htable_ordered_kind(state->base_type);
@@ -322,6 +326,8 @@ kind_of(HtableCodecState *state, const HtableColumnOptions *options, const char 
 			return htable_hive_kind(state, column_name);
 		case HTABLE_ENCODING_HIVE_BINARY:
 			return is_byte ? &htable_byte_kind : htable_hive_binary_kind(state->base_type);
+		case HTABLE_ENCODING_POSTGRES:
+			return htable_postgres_kind(state);
 		case HTABLE_ENCODING_JSON:
 			break;
 	}
@@ -358,27 +364,31 @@ htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *value, HtableBad
 }
 
 /* Some server encodings, as EUC_JP, have several codes for one character of Unicode. */
-static void
-check_characters(HtableCodec *codec, Datum value)
+void
+htable_check_characters(HtableCodec *codec, Datum value)
 {
-	char	   *string = htable_output((HtableCodecState *) codec, value);
+	char	   *string;
 	char	   *utf8;
 
+	if (likely(GetDatabaseEncoding() == PG_UTF8) || pg_database_encoding_max_length() == 1)
+		return;
+	string = htable_output((HtableCodecState *) codec, value);
 	if (pg_is_ascii(string))
 		return;
 	utf8 = pg_server_to_any(string, strlen(string), PG_UTF8);
 	if (strcmp(pg_any_to_server(utf8, strlen(utf8), PG_UTF8), string) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNTRANSLATABLE_CHARACTER),
-				 errmsg("a character in a row key has no form of its own in encoding \"UTF8\""),
+				 ((HtableCodecState *) codec)->in_key
+				 ? errmsg("a character in a row key has no form of its own in encoding \"UTF8\"")
+				 : errmsg("a character has no form of its own in encoding \"UTF8\""),
 				 errdetail("It would be read back as another character of encoding \"%s\".", GetDatabaseEncodingName())));
 }
 
 void
 htable_codec_encode_key(HtableCodec *codec, Datum value, StringInfo out)
 {
-	if (unlikely(GetDatabaseEncoding() != PG_UTF8) && pg_database_encoding_max_length() > 1)
-		check_characters(codec, value);
+	htable_check_characters(codec, value);
 	codec->encode(codec, value, out);
 }
 
@@ -394,10 +404,11 @@ htable_codec_make(const HtableColumnOptions *options, Oid typid, int32 typmod,
 
 	state->base_typmod = typmod;
 	state->base_type = getBaseTypeAndTypmod(typid, &state->base_typmod);
+	state->io_type = state->base_type;
 	state->context = CurrentMemoryContext;
 	state->in_key = options->column != NULL && strcmp(options->column, ":key") == 0;
 	kind = kind_of(state, options, column_name);
-	if (kind == NULL || (!OidIsValid(kind->typid) && contains_type(typid, is_session_type)))
+	if (kind == NULL || (!OidIsValid(kind->typid) && encoding != HTABLE_ENCODING_POSTGRES && htable_contains_type(typid, htable_is_session_type)))
 		refuse_type(typid, encoding, column_name);
 
 	codec->encoding = encoding;
@@ -405,6 +416,7 @@ htable_codec_make(const HtableColumnOptions *options, Oid typid, int32 typmod,
 	codec->typmod = typmod;
 	codec->canonical = kind->canonical;
 	codec->key_order = kind->key_order;
+	codec->equality_only |= options->length_prefix != HTABLE_PREFIX_NONE;
 	codec->width = kind->width;
 	codec->decode = kind->decode;
 	codec->encode = kind->encode;

@@ -26,7 +26,8 @@ typedef enum HtableKeyOrder
 	HTABLE_KEY_ORDERED_INTEGER, /* integers or moments whose bytes sort as they do */
 	HTABLE_KEY_ORDERED_FLOAT,	/* IEEE 754 likewise: two zeros, one NaN */
 	HTABLE_KEY_ORDERED_BLOB,	/* OrderedBytes of two kinds without order: equality only */
-	HTABLE_KEY_BLANKS			/* text filled with blanks */
+	HTABLE_KEY_BLANKS,			/* text filled with blanks */
+	HTABLE_KEY_LEADING			/* A cell begins with the bound of its value, which sorts and ends itself. */
 } HtableKeyOrder;
 
 /* Why a value did not decode. */
@@ -46,6 +47,9 @@ struct HtableCodec
 	bool		canonical;		/* one value, one byte string: equality may go to the server */
 	HtableKeyOrder key_order;
 	bool		descending;		/* keys sort the other way round */
+	bool		equality_only;	/* HTABLE_KEY_BYTES holds for "=" alone, since the bytes sort in another order. */
+	bool		is_offset;		/* HTABLE_KEY_ORDERED_INTEGER has the bytes of codec_offset.c. */
+	bool		is_unsigned;
 	int			width;			/* bytes of every value, or 0 when it varies */
 	rc_phoenix_type phoenix_type;	/* encoding "phoenix" */
 	bool		rough;			/* ranges, and equality unless canonical, take in more than they say */
@@ -112,12 +116,36 @@ htable_codec_empty_is_null(const HtableCodec *codec)
 	return codec->null_form.data != NULL && codec->null_form.len == 0;
 }
 
+/* Are the bytes those of Bytes.toBytes(long), which HBase can add up? */
+static inline bool
+htable_codec_is_java_long(const HtableCodec *codec)
+{
+	return codec->encoding == HTABLE_ENCODING_BINARY && codec->key_order == HTABLE_KEY_SIGNED && codec->width == sizeof(int64);
+}
+
+/* ---- codec_offset.c and codec_postgres.c: what pushdown must know of their numbers ---- */
+
+/* Returns the range of the numbers that the codec's width holds. */
+extern void htable_offset_limits(const HtableCodec *codec, int64 *least, int64 *greatest);
+
+/* These write the codec's width in bytes, in ascending order. */
+extern void htable_offset_put(const HtableCodec *codec, int64 number, uint8_t *out);
+extern void htable_postgres_put_float(const HtableCodec *codec, double number, uint8_t *out);
+
+/* ---- one_form.c: equal values with different bytes ---- */
+
+/* Do equal values of a key column of this type get the same row key? */
+extern bool htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
+
+extern bool htable_equal_values_are_identical(Oid type, int32 typmod, Oid collation);
+
 /* ---- lossless.c: encodings that keep every value ---- */
 
 /*
  * Returns the column options (DefElems, without "column") under which every value of the type comes back
  * identically, with the most pushdown.  key_part is -1 for a cell, or else the place from 0 among key_parts
- * parts of the row key.  It raises 0A000 with the reason if no encoding can.
+ * parts of the row key.  It raises 0A000 with the reason if no encoding can.  Writing a key part still
+ * refuses NULL (23502), and a value such as -0 or 1.50 that equals a plainer one of its type (22023).
  */
 extern List *htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null, int key_part, int key_parts);
 

@@ -44,6 +44,8 @@ htable_encoding_name(HtableEncoding encoding)
 			return "hive";
 		case HTABLE_ENCODING_HIVE_BINARY:
 			return "hive_binary";
+		case HTABLE_ENCODING_POSTGRES:
+			return "postgres";
 		case HTABLE_ENCODING_JSON:
 			break;
 	}
@@ -195,6 +197,33 @@ htable_text_to_server(const char *data, Size len, Size *server_len, HtableBadVal
 	if (encoding != PG_UTF8 && encoding != PG_SQL_ASCII && len > 0)
 		return convert_to_server(data, len, server_len, bad);
 	return data;
+}
+
+/* ---- type modifiers ---- */
+
+/* With a negative scale it rounds before the point. */
+bool
+htable_numeric_fits_scale(const HtableCodecState *state, const char *text)
+{
+	const char *point = strchr(text, '.');
+	int			len = (int) strlen(text);
+	int			scale;
+
+	if (state->base_typmod < (int32) VARHDRSZ || strcmp(text, "0") == 0)
+		return true;
+	scale = htable_numeric_scale(state->base_typmod);
+	if (point != NULL)
+		return (int) strlen(point + 1) <= scale;
+	return scale >= 0 || (len > -scale && (int) strspn(text + len + scale, "0") == -scale);
+}
+
+int64
+htable_precision_step(const HtableCodec *codec)
+{
+	static const int64 steps[] = {1000000, 100000, 10000, 1000, 100, 10};
+	int32		typmod = ((const HtableCodecState *) codec)->base_typmod;
+
+	return typmod >= 0 && typmod < lengthof(steps) ? steps[typmod] : 0;
 }
 
 /* ---- timestamps in milliseconds since 1970 ---- */

@@ -32,6 +32,7 @@ typedef struct HtableCodecState
 	HtableCodec codec;			/* first: the part that others see */
 	Oid			base_type;		/* the type itself, or what a domain is over */
 	int32		base_typmod;
+	Oid			io_type;		/* The text form is that of this type, which is mostly base_type. */
 	HtableDecode decode_ascending;	/* descending order: of the bytes turned around */
 	HtableEncode encode_ascending;
 	HtableEncode bound_ascending;
@@ -66,7 +67,52 @@ extern const HtableCodecKind *htable_hive_binary_kind(Oid typid);
 extern const HtableCodecKind *htable_hive_kind(HtableCodecState *state, const char *column_name);
 extern const HtableCodecKind *htable_json_kind(HtableCodecState *state, const char *column_name);
 
+/* This is for the options "unsigned" and "order" 'desc' of encoding "binary".  Errors: HV004, 22023. */
+extern const HtableCodecKind *htable_binary_offset_kind(HtableCodecState *state, const HtableColumnOptions *options,
+														const char *column_name);
+
+/* The second has the types that the first leaves to it.  They set the codec's own fields. */
+extern const HtableCodecKind *htable_postgres_kind(HtableCodecState *state);
+extern const HtableCodecKind *htable_postgres_text_kind(HtableCodecState *state);
+
+/* ---- codec.c ---- */
+
+/* Does the type, or one that it is made of, pass the test? */
+extern bool htable_contains_type(Oid typid, bool (*test) (Oid typid));
+
+/* Does its text form follow lc_monetary, search_path or the catalogs? */
+extern bool htable_is_session_type(Oid typid);
+
+/* Raises 22P05 if the value has a character that would come back from UTF-8 as another. */
+extern void htable_check_characters(HtableCodec *codec, Datum value);
+
+/* ---- codec_offset.c ---- */
+
+extern void htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out);
+extern bool htable_offset_get(const HtableCodec *codec, const char *data, Size len, int64 *number, HtableBadValue *bad);
+
+/* These are for smallint, integer, and the types whose Datum is an int64. */
+extern bool htable_decode_offset(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad);
+extern void htable_encode_offset(HtableCodec *codec, Datum value, StringInfo out);
+
+/* ---- codec_postgres.c and codec_postgres_text.c ---- */
+
+/* The encoding lacks only the internal types whose input function accepts nothing. */
+extern bool htable_postgres_has_type(Oid typid);
+
+/* Reports bytes that the encoding does not write (22P03). */
+extern bool htable_postgres_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
+
+/* Raises 22023 for a value that a row key cannot tell from an equal one. */
+extern void htable_postgres_refuse_twin(const char *shown, const char *hint) pg_attribute_noreturn();
+
 /* ---- codec_io.c, for the decoders ---- */
+
+/* Would the column's numeric(p,s) keep all digits of a finite number that has no trailing zeros after the point? */
+extern bool htable_numeric_fits_scale(const HtableCodecState *state, const char *text);
+
+/* Returns the microseconds of one step of a time's or timestamp's precision, or 0 if it has all digits. */
+extern int64 htable_precision_step(const HtableCodec *codec);
 
 /* Wrong length: 22P03. */
 extern bool htable_bad_length(HtableBadValue *bad, Size len, int expected);

@@ -180,22 +180,6 @@ encode_bool(HtableCodec *codec, Datum value, StringInfo out)
 
 /* ---- decimals ---- */
 
-/* Would numeric(p,s) keep all digits?  With a negative scale it rounds before the point. */
-static bool
-fits_scale(HtableCodecState *state, const char *text)
-{
-	const char *point = strchr(text, '.');
-	int			len = (int) strlen(text);
-	int			scale;
-
-	if (state->base_typmod < (int32) VARHDRSZ || strcmp(text, "0") == 0)
-		return true;
-	scale = htable_numeric_scale(state->base_typmod);
-	if (point != NULL)
-		return (int) strlen(point + 1) <= scale;
-	return scale >= 0 || (len > -scale && (int) strspn(text + len + scale, "0") == -scale);
-}
-
 static bool
 decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
@@ -207,7 +191,7 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 	htable_codec_check_memory(status);
 	if (status != RC_OK)
 		return bad_phoenix(codec, data, len, bad);
-	if (fits_scale(state, text))
+	if (htable_numeric_fits_scale(state, text))
 		good = htable_input(state, text, value, bad);
 	else
 		good = htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
@@ -272,20 +256,10 @@ bound_numeric(HtableCodec *codec, Datum value, StringInfo out)
 
 /* ---- moments ---- */
 
-/* Microseconds of one step of a timestamp's precision; 0: it has none, or all digits. */
-static int64
-precision_step(const HtableCodec *codec)
-{
-	static const int64 steps[] = {1000000, 100000, 10000, 1000, 100, 10};
-	int32		typmod = ((const HtableCodecState *) codec)->base_typmod;
-
-	return typmod >= 0 && typmod < lengthof(steps) ? steps[typmod] : 0;
-}
-
 static bool
 moment_datum(HtableCodec *codec, int64 ms, int32 nanos, Datum *value, HtableBadValue *bad)
 {
-	int64		step = precision_step(codec);
+	int64		step = htable_precision_step(codec);
 	int64		since_2000;
 	Timestamp	timestamp;
 
@@ -375,7 +349,7 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 
 	if (unlikely(!rc_phoenix_get_timestamp(codec->phoenix_type, view(data, len), &ms, &nanos)))
 		return bad_phoenix(codec, data, len, bad);
-	if ((((HtableCodecState *) codec)->in_key || precision_step(codec) > 0) &&
+	if ((((HtableCodecState *) codec)->in_key || htable_precision_step(codec) > 0) &&
 		(!rc_phoenix_put_timestamp(codec->phoenix_type, again, ms, nanos) ||
 		 memcmp(again, data, len) != 0))
 		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
@@ -426,7 +400,7 @@ static bool
 decode_time(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	int64_t		ms;
-	int64		step = precision_step(codec);
+	int64		step = htable_precision_step(codec);
 	TimeADT		time;
 
 	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, view(data, len), &ms)))
@@ -766,7 +740,7 @@ htable_phoenix_kind(HtableCodecState *state, const HtableColumnOptions *options,
 		if (codec->phoenix_type == RC_PHOENIX_CHAR || codec->phoenix_type == RC_PHOENIX_BINARY)
 			kind->width = declared_width(state, options, column_name);
 		if (kind->width == TIMESTAMP_WIDTH && kind->decode == decode_timestamp)
-			kind->canonical = precision_step(codec) > 0;
+			kind->canonical = htable_precision_step(codec) > 0;
 		codec->rough = !state->in_key &&
 			(kind->key_order == HTABLE_KEY_BLANKS ||
 			 (kind->decode == decode_timestamp && !kind->canonical));

@@ -1,37 +1,33 @@
 /*
  * lossless.c
  *		Chooses the options of a column under which its values come back identically.
+ *
+ * Encoding "postgres" keeps every value, in a cell and in any part of a row key.  Only a bigint in a
+ * cell gets encoding "binary", which keeps as much, and which HBase can increment and aggregate.
  */
 #include "codec_kind.h"
 
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
-
-static List *
-with_option(List *options, const char *name, const char *value)
-{
-	return lappend(options, makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
-}
 
 List *
 htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null, int key_part, int key_parts)
 {
-	List	   *options;
+	HtableEncoding encoding = key_part < 0 && getBaseType(typid) == INT8OID ? HTABLE_ENCODING_BINARY : HTABLE_ENCODING_POSTGRES;
 
-	switch (getBaseType(typid))
-	{
-		case BOOLOID:
-		case INT2OID:
-		case INT4OID:
-		case INT8OID:
-			return with_option(NIL, "encoding", key_part >= 0 ? "phoenix" : "binary");
-		case FLOAT4OID:
-		case FLOAT8OID:
-		case UUIDOID:
-			return with_option(NIL, "encoding", "binary");
-		default:
-			options = with_option(NIL, "encoding", "text");
-			return key_part >= 0 ? with_option(options, "terminator", "\\x00") : options;
-	}
+	if (!htable_postgres_has_type(typid))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("no encoding keeps the values of type %s", format_type_be(typid)),
+				 errdetail("PostgreSQL cannot read them from their text form.")));
+	if (key_part >= 0 && !htable_type_gives_unique_keys(typid, typmod, collation, encoding))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("a row key with a column of type %s would not be unique", format_type_with_typemod(typid, typmod)),
+				 OidIsValid(collation) && !get_collation_isdeterministic(collation)
+				 ? errdetail("Strings that are equal in its nondeterministic collation would be different row keys.")
+				 : errdetail("Equal values of this type may be written differently, and would be different row keys.")));
+	return list_make1(makeDefElem(pstrdup("encoding"), (Node *) makeString(pstrdup(htable_encoding_name(encoding))), -1));
 }

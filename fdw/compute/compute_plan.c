@@ -83,7 +83,7 @@ match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
 	*kind = HTABLE_COMPUTE_CELLS;
 	if (aggref->aggfnoid == F_COUNT_ANY)
 		return true;
-	if (column->typid != INT8OID || column->codec->encoding != HTABLE_ENCODING_BINARY)
+	if (column->typid != INT8OID || !htable_codec_is_java_long(column->codec))
 		return false;
 	switch (aggref->aggfnoid)
 	{

@@ -11,6 +11,7 @@
  */
 #include "compute.h"
 
+#include <float.h>
 #include <math.h>
 
 #include "catalog/pg_type.h"
@@ -127,6 +128,18 @@ put_string(Pattern *pattern, int32 typmod, const char *guard)
 	return true;
 }
 
+/* ---- offset binary ---- */
+
+static void
+put_offsets(Pattern *pattern, const HtableCodec *codec, int64 least, int64 greatest)
+{
+	uint8_t		ends[2][sizeof(int64)];
+
+	htable_offset_put(codec, least, ends[0]);
+	htable_offset_put(codec, greatest, ends[1]);
+	put_range(pattern, ends[0], ends[1], codec->width);
+}
+
 /* ---- encoding "binary" ---- */
 
 static bool
@@ -161,6 +174,11 @@ put_binary(Pattern *pattern, const HtableCodec *codec)
 			return true;
 		case TIMESTAMPOID:
 		case TIMESTAMPTZOID:
+			if (codec->is_offset)
+			{
+				put_offsets(pattern, codec, FIRST_MS, HTABLE_FIRST_INFINITE_MS - 1);
+				return shows_milliseconds(codec);
+			}
 			put_binary_range(pattern, 0, HTABLE_FIRST_INFINITE_MS - 1);
 			put_text(pattern, "|");
 			put_binary_range(pattern, FIRST_MS, -1);
@@ -325,6 +343,77 @@ put_phoenix(Pattern *pattern, const HtableColumn *column)
 	}
 }
 
+/* ---- encoding "postgres" ---- */
+
+/* The infinities are the least and the greatest integer. */
+static void
+put_moments(Pattern *pattern, const HtableCodec *codec, int64 first, int64 last)
+{
+	put_offsets(pattern, codec, first, last);
+	appendStringInfo(pattern->out, "|\\x00{%d}|\\xFF{%d}", codec->width, codec->width);
+}
+
+/* Negative zero is left out, since a row key must not have it. */
+static void
+put_postgres_floats(Pattern *pattern, const HtableCodec *codec)
+{
+	const double ranges[][2] = {{-INFINITY, codec->width == sizeof(float) ? -FLT_MIN : -DBL_MIN}, {0, INFINITY}, {NAN, NAN}};
+	uint8_t		ends[2][sizeof(double)];
+
+	for (int i = 0; i < lengthof(ranges); i++)
+	{
+		htable_postgres_put_float(codec, ranges[i][0], ends[0]);
+		htable_postgres_put_float(codec, ranges[i][1], ends[1]);
+		put_text(pattern, i > 0 ? "|" : "");
+		put_range(pattern, ends[0], ends[1], codec->width);
+	}
+}
+
+static bool
+put_postgres(Pattern *pattern, const HtableColumn *column, const char *guard)
+{
+	const HtableCodec *codec = column->codec;
+	bool		has_all_digits = codec->typmod < 0 || codec->typmod == MAX_TIMESTAMP_PRECISION;
+
+	switch (codec->typid)
+	{
+		case BOOLOID:
+			put_class(pattern, 0x00, 0x01);
+			return true;
+		case INT2OID:
+		case INT4OID:
+		case INT8OID:
+		case CASHOID:
+		case UUIDOID:
+			appendStringInfo(pattern->out, ".{%d}", codec->width);
+			return true;
+		case FLOAT4OID:
+		case FLOAT8OID:
+			put_postgres_floats(pattern, codec);
+			return true;
+		case DATEOID:
+			put_moments(pattern, codec, DATETIME_MIN_JULIAN - POSTGRES_EPOCH_JDATE, DATE_END_JULIAN - POSTGRES_EPOCH_JDATE - 1);
+			return true;
+		case TIMEOID:
+			put_offsets(pattern, codec, 0, USECS_PER_DAY);
+			return has_all_digits;
+		case TIMESTAMPOID:
+		case TIMESTAMPTZOID:
+			put_moments(pattern, codec, MIN_TIMESTAMP, END_TIMESTAMP - 1);
+			return has_all_digits;
+		case BPCHAROID:
+			if (!put_string(pattern, codec->typmod, guard))
+				return false;
+			put_text(pattern, "(?<!\\x20)");
+			return true;
+		case BYTEAOID:
+			put_text(pattern, column->kind == HTABLE_COLUMN_KEY ? "(?:[\\x02-\\xFF]|\\x01[\\x01\\x02])*+" : ".*+");
+			return true;
+		default:
+			return false;
+	}
+}
+
 /* ---- values ---- */
 
 char *
@@ -335,10 +424,12 @@ htable_pattern_of_value(const HtableColumn *column, const char *guard)
 	bool		known = true;
 
 	if (codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_BINARY &&
-		codec->encoding != HTABLE_ENCODING_PHOENIX)
+		codec->encoding != HTABLE_ENCODING_PHOENIX && codec->encoding != HTABLE_ENCODING_POSTGRES)
 		return NULL;
 	if (codec->typid == TEXTOID || codec->typid == VARCHAROID)
 		known = put_string(&pattern, codec->typmod, guard);
+	else if (codec->encoding == HTABLE_ENCODING_POSTGRES)
+		known = put_postgres(&pattern, column, guard);
 	else if (codec->typid == BYTEAOID)
 		put_text(&pattern, codec->width > 0 ? psprintf(".{%d}", codec->width) : psprintf("(?:%s.)*+", guard));
 	else if (codec->encoding == HTABLE_ENCODING_PHOENIX)

@@ -105,6 +105,7 @@ pattern_of_part(const HtableKeyPart *part, bool decoded)
 		case HTABLE_PART_PHOENIX:
 			return phoenix_part(part, decoded);
 		case HTABLE_PART_ORDERED:
+		case HTABLE_PART_PREFIXED:
 			break;
 	}
 	return NULL;

@@ -81,6 +81,17 @@ static const struct config_enum_entry encoding_choices[] = {
 	{"hive", HTABLE_ENCODING_HIVE},
 	{"hive_binary", HTABLE_ENCODING_HIVE_BINARY},
 	{"json", HTABLE_ENCODING_JSON},
+	{"postgres", HTABLE_ENCODING_POSTGRES},
+	{NULL}
+};
+
+static const struct config_enum_entry length_prefix_choices[] = {
+	{"1", HTABLE_PREFIX_1},
+	{"2", HTABLE_PREFIX_2},
+	{"4", HTABLE_PREFIX_4},
+	{"varint", HTABLE_PREFIX_VARINT},
+	{"zigzag", HTABLE_PREFIX_ZIGZAG},
+	{"vint", HTABLE_PREFIX_VINT},
 	{NULL}
 };
 
@@ -414,7 +425,7 @@ static const HtableOption rows[] = {
 		"How the bytes are decoded. The default is the table's option.",
 	.choices = encoding_choices},
 	{AttributeRelationId, "order", HTABLE_OPTION_CHOICE, NULL, IN_COLUMN(order),
-		"With encodings ordered and phoenix, the sort order of the bytes. The default is asc.",
+		"With encodings binary, ordered and phoenix, the sort order of the bytes. In binary, desc is Long.MAX_VALUE minus a bigint or timestamp. The default is asc.",
 	.choices = order_choices},
 	{AttributeRelationId, "phoenix_type", HTABLE_OPTION_STRING, NULL, IN_COLUMN(phoenix_type),
 		"With encoding phoenix, the column's Phoenix type. The default follows from the SQL type.",
@@ -423,8 +434,13 @@ static const HtableOption rows[] = {
 		"Overrides the table's option.",
 	.choices = map_encoding_choices},
 	{AttributeRelationId, "length", HTABLE_OPTION_INTEGER, NULL, IN_COLUMN(length),
-		"The size of a row key part in bytes; shorter text is padded with zero bytes. With encoding phoenix it is the n of BINARY(n) and CHAR(n). With binary and hive_binary, 1 declares a one-byte smallint.",
+		"The size of a row key part in bytes; shorter text is padded with zero bytes. With encoding phoenix it is the n of BINARY(n) and CHAR(n). With binary and hive_binary, 1 declares a one-byte smallint. With unsigned it is the size of the integer.",
 	.min = 1, .max = MAX_KEY},
+	{AttributeRelationId, "unsigned", HTABLE_OPTION_BOOLEAN, NULL, IN_COLUMN(is_unsigned),
+	"With encoding binary, declares an unsigned big-endian integer of length bytes, from 1 to 7."},
+	{AttributeRelationId, "length_prefix", HTABLE_OPTION_CHOICE, NULL, IN_COLUMN(length_prefix),
+		"How the length in front of this row key part is written: in 1, 2 or 4 big-endian bytes, as a varint of Protocol Buffers without or with zigzag, or as Hadoop's VInt.",
+	.choices = length_prefix_choices},
 	{AttributeRelationId, "element", HTABLE_OPTION_INTEGER, NULL, IN_COLUMN(element),
 		"With encoding phoenix, the column's position in a cell that holds all columns of a family.",
 	.min = 1, .max = PG_INT16_MAX},

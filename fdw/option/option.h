@@ -62,16 +62,29 @@ typedef enum HtableEncoding
 	HTABLE_ENCODING_PHOENIX,
 	HTABLE_ENCODING_HIVE,
 	HTABLE_ENCODING_HIVE_BINARY,
-	HTABLE_ENCODING_JSON
+	HTABLE_ENCODING_JSON,
+	HTABLE_ENCODING_POSTGRES	/* This keeps every value of PostgreSQL's types. */
 } HtableEncoding;
 
-/* The encodings "ordered" and "phoenix" have a sort order of their own. */
+/* The encodings "binary", "ordered" and "phoenix" have a sort order of their own. */
 typedef enum HtableOrder
 {
 	HTABLE_ORDER_NONE,			/* The option is not given. */
 	HTABLE_ORDER_ASC,
 	HTABLE_ORDER_DESC
 } HtableOrder;
+
+/* This says how the length in front of a row key part is written. */
+typedef enum HtableLengthPrefix
+{
+	HTABLE_PREFIX_NONE,			/* The option is not given. */
+	HTABLE_PREFIX_1,			/* This and the next two are big-endian, in so many bytes. */
+	HTABLE_PREFIX_2,
+	HTABLE_PREFIX_4,
+	HTABLE_PREFIX_VARINT,		/* This is the uint32 of Protocol Buffers. */
+	HTABLE_PREFIX_ZIGZAG,		/* This is their sint32. */
+	HTABLE_PREFIX_VINT			/* This is Hadoop's VInt. */
+} HtableLengthPrefix;
 
 typedef enum HtableFullScan
 {
@@ -245,6 +258,8 @@ typedef struct HtableColumnOptions
 	char	   *phoenix_type;
 	HtableMapEncoding map_encoding;
 	int			length;
+	bool		is_unsigned;
+	HtableLengthPrefix length_prefix;
 	int			element;
 	char	   *terminator;		/* This and `missing` have escapes. */
 	HtableOnBad on_bad_value;

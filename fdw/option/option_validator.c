@@ -194,6 +194,8 @@ check_together(Oid context, List *given)
 		reason = "\"map_encoding\" is for maps, \"family:\" or \"family:prefix*\"";
 	else if (htable_option_given(given, "phoenix_type") && !word_has_encoding(word))
 		reason = psprintf("\"phoenix_type\" has no meaning for \"%s\"", word);
+	else if (htable_option_given(given, "unsigned") && !word_has_encoding(word))
+		reason = psprintf("\"unsigned\" has no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "element") && (word[0] == ':' || word_is_map(word)))
 		reason = psprintf("\"element\" has no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "missing") && (word[0] == ':' || word_is_map(word)))
@@ -203,11 +205,15 @@ check_together(Oid context, List *given)
 	else if (htable_option_given(given, "missing") && htable_option_given(given, "element"))
 		reason = "\"missing\" and \"element\" exclude each other";
 	else if (htable_option_given(given, "length") && strcmp(word, ":key") != 0 &&
-			 !htable_option_given(given, "phoenix_type") &&
+			 !htable_option_given(given, "phoenix_type") && !htable_option_given(given, "unsigned") &&
 			 strcmp(defGetString(htable_option_given(given, "length")), "1") != 0)
 		reason = "\"length\" needs \"column\" to be \":key\"";
 	else if (htable_option_given(given, "terminator") && strcmp(word, ":key") != 0)
 		reason = "\"terminator\" needs \"column\" to be \":key\"";
+	else if (htable_option_given(given, "length_prefix") && htable_option_given(given, "length"))
+		reason = "\"length_prefix\" and \"length\" exclude each other";
+	else if (htable_option_given(given, "length_prefix") && strcmp(word, ":key") != 0)
+		reason = "\"length_prefix\" needs \"column\" to be \":key\"";
 	else if (htable_option_given(given, "on_bad_value") && !word_has_bad_values(word))
 	{
 		reason = psprintf("\"on_bad_value\" has no meaning for \"%s\"", word);

@@ -82,6 +82,8 @@ htable_clause_key_prefix(HtableClauseContext *cx, const HtableColumn *column,
 {
 	const HtableKeyPart *part = &cx->mapping->keys[column->part];
 
+	if (part->end == HTABLE_PART_PREFIXED)
+		return htable_clause_local("the key part begins with its length");
 	if (part->end == HTABLE_PART_TERMINATED && !part->keeps_order && part->terminator.len > 1)
 		state = HTABLE_CLAUSE_SUPERSET;
 	return htable_clause_pushed(state, HTABLE_TARGET_KEY,

@@ -339,6 +339,8 @@ compare_types(HtableComparison *c, HtableOperand operand, Oid opno, Oid collatio
 	Oid			base = getBaseType(c->column->typid);
 
 	op_input_types(opno, &ltype, &rtype);
+	if (rtype == ANYENUMOID)
+		rtype = c->is_array ? get_base_element_type(exprType(c->right)) : exprType(c->right);
 	/* current_user is a name */
 	if (operand.type == TEXTOID && rtype == NAMEOID)
 		rtype = cast_right(c, TEXTOID);
@@ -351,6 +353,8 @@ compare_types(HtableComparison *c, HtableOperand operand, Oid opno, Oid collatio
 	if (operand.trimmed != c->wider || !type_fits(operand.column, operand.type, rtype) ||
 		(c->about && (c->is_array || c->differs)))
 		c->refusal = htable_operand_types_refusal(c->column, rtype);
+	else if (c->compare != HTABLE_EQ && c->column->codec->equality_only)
+		c->refusal = "the column's bytes do not sort as its values do";
 	else
 		c->refusal = htable_operand_collation_refusal(operand.type, collation, c->compare, by_bytes);
 }

@@ -99,6 +99,7 @@ part_gives_order(const HtableKeyPart *part)
 		case HTABLE_KEY_FLOAT:
 		case HTABLE_KEY_BOOL:
 		case HTABLE_KEY_ORDERED_BLOB:
+		case HTABLE_KEY_LEADING:
 			break;
 	}
 	return false;

@@ -278,9 +278,6 @@ typedef struct HtableUniqueKey
  */
 extern HtableUniqueKey *htable_unique_key(Oid relid);
 
-/* Do equal values of a key column of this type get the same row key? */
-extern bool htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
-
 /* Are these the names of the key's columns, in any order? */
 extern bool htable_unique_key_is(const HtableUniqueKey *key, const List *names);
 

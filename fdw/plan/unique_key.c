@@ -13,11 +13,9 @@
 #include "plan.h"
 
 #include "access/genam.h"
-#include "access/nbtree.h"
 #include "access/relation.h"
 #include "access/table.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_type.h"
 #include "optimizer/optimizer.h"
 #include "partitioning/partdesc.h"
 #include "rewrite/rewriteHandler.h"
@@ -26,7 +24,6 @@
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
-#include "utils/typcache.h"
 
 /* The relations of a partition hierarchy, as lists of OIDs. */
 typedef struct Hierarchy
@@ -35,91 +32,6 @@ typedef struct Hierarchy
 	List	   *parents;
 	List	   *routers;		/* the parents that have more than one partition */
 } Hierarchy;
-
-/* ---- equal values ---- */
-
-static bool has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
-
-static bool
-fields_have_one_form(Oid type, HtableEncoding encoding)
-{
-	TupleDesc	desc = lookup_rowtype_tupdesc(type, -1);
-	bool		result = true;
-
-	for (int i = 0; i < desc->natts && result; i++)
-	{
-		Form_pg_attribute field = TupleDescAttr(desc, i);
-
-		result = field->attisdropped || has_one_form(field->atttypid, field->atttypmod, field->attcollation, encoding);
-	}
-	ReleaseTupleDesc(desc);
-	return result;
-}
-
-/* A range may compare its bounds by another operator class than the default one. */
-static bool
-bounds_have_one_form(Oid type, HtableEncoding encoding)
-{
-	const TypeCacheEntry *range = lookup_type_cache(type, TYPECACHE_RANGE_INFO);
-	Oid			subtype = range->rngelemtype->type_id;
-
-	return range->rng_cmp_proc_finfo.fn_oid == lookup_type_cache(subtype, TYPECACHE_CMP_PROC)->cmp_proc &&
-		has_one_form(subtype, -1, range->rng_collation, encoding);
-}
-
-/* The type's B-tree operator class says whether equal values are identical.  A type without "=" has no equal values. */
-static bool
-equal_is_identical(Oid type, Oid collation)
-{
-	const TypeCacheEntry *entry = lookup_type_cache(type, TYPECACHE_EQ_OPR | TYPECACHE_BTREE_OPFAMILY);
-	Oid			function;
-
-	if (!OidIsValid(entry->btree_opf))
-		return !OidIsValid(entry->eq_opr);
-	function = get_opfamily_proc(entry->btree_opf, entry->btree_opintype, entry->btree_opintype, BTEQUALIMAGE_PROC);
-	return OidIsValid(function) &&
-		DatumGetBool(OidFunctionCall1Coll(function, collation, ObjectIdGetDatum(entry->btree_opintype)));
-}
-
-/*
- * Are equal values of the type always written as equal bytes?  With HTABLE_ENCODING_TEXT,
- * which drops nothing, this also tells whether they are identical.
- */
-static bool
-has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
-{
-	check_stack_depth();
-	type = getBaseTypeAndTypmod(type, &typmod);
-	if (OidIsValid(get_element_type(type)))
-		return has_one_form(get_element_type(type), typmod, collation, encoding);
-	if (type_is_multirange(type))
-		return bounds_have_one_form(get_multirange_range(type), encoding);
-	if (type_is_range(type))
-		return bounds_have_one_form(type, encoding);
-	if (type_is_rowtype(type))
-		return fields_have_one_form(type, encoding);
-	switch (type)
-	{
-		case NUMERICOID:
-			/* Trailing zeros are fixed by the scale, or left out by the encoding. */
-			return typmod >= 0 || encoding == HTABLE_ENCODING_ORDERED || encoding == HTABLE_ENCODING_PHOENIX;
-		case BPCHAROID:
-			/* Trailing spaces are fixed by the length. */
-			return typmod >= 0 && equal_is_identical(TEXTOID, collation);
-		case INTERVALOID:
-			/* Catalogs made before PostgreSQL 15.5 and 16.1 overlook that 24 hours equal a day. */
-			return false;
-		default:
-			return equal_is_identical(type, collation);
-	}
-}
-
-/* Of floating-point numbers only zero and NaN have several forms; write/float_key.c tests the values. */
-bool
-htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
-{
-	return getBaseType(type) == FLOAT4OID || getBaseType(type) == FLOAT8OID || has_one_form(type, typmod, collation, encoding);
-}
 
 /* ---- partitions ---- */
 
@@ -202,7 +114,7 @@ add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 			key->obstacle = psprintf("Table \"%s\" is partitioned by a column that is not in the row key, so a key may be in several partitions.",
 									 RelationGetRelationName(parent));
 		else if (bms_is_member(offset, in_expressions) &&
-				 !has_one_form(column->atttypid, column->atttypmod, column->attcollation, HTABLE_ENCODING_TEXT))
+				 !htable_equal_values_are_identical(column->atttypid, column->atttypmod, column->attcollation))
 			key->obstacle = psprintf("Table \"%s\" is partitioned by an expression that may differ for equal values of column \"%s\".",
 									 RelationGetRelationName(parent), strVal(name));
 	}

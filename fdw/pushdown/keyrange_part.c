@@ -9,6 +9,7 @@
  *	fixed length	v, of just that length
  *	padded			v and zero bytes up to the length; v holds none
  *	terminated		v and the terminator T, which begins nowhere before
+ *	prefixed		the length of v, and v; it is compared only for equality
  *
  * None of these strings begins another one of its part (htable_ranges_behind
  * needs that), and a bound here has none of them as its beginning.
@@ -145,6 +146,16 @@ compare_terminated(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
 	return before;
 }
 
+static HtableRangeSet *
+equal_prefixed(const HtableKeyPart *part, HtableBytes b)
+{
+	StringInfoData s;
+
+	initStringInfo(&s);
+	appendBinaryStringInfo(&s, (const char *) b.data, b.len);
+	return htable_prefix_insert(part, &s, 0) ? htable_ranges_point((HtableBytes) {(const uint8_t *) s.data, s.len}) : htable_ranges_none();
+}
+
 HtableRangeSet *
 htable_ranges_part_compare(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
 {
@@ -160,6 +171,9 @@ htable_ranges_part_compare(const HtableKeyPart *part, HtableCompare op, HtableBy
 			return compare_terminated(part, op, b);
 		case HTABLE_PART_PHOENIX:
 			return htable_phoenix_compare(part, op, b);
+		case HTABLE_PART_PREFIXED:
+			Assert(op == HTABLE_EQ);
+			return equal_prefixed(part, b);
 		case HTABLE_PART_REST:
 		case HTABLE_PART_ORDERED:
 			break;

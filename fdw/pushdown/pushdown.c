@@ -308,6 +308,28 @@ phoenix_interval(const HtableColumn *key, HtableCompare op, Datum value, Oid typ
 	return integer_interval(b, op, least, greatest, lower, upper);
 }
 
+/*
+ * Does likewise for offset binary.  Encoding "postgres" counts days and microseconds from 2000, and
+ * has the infinities at the ends of its integers.
+ */
+static bool
+offset_interval(const HtableColumn *key, HtableCompare op, Datum value, Oid type, int64 *lower, int64 *upper)
+{
+	Oid			base = getBaseType(key->typid);
+	bool		has_infinities = key->codec->encoding == HTABLE_ENCODING_POSTGRES &&
+		(base == DATEOID || base == TIMESTAMPOID || base == TIMESTAMPTZOID);
+	IntegerBound b = bound_of(value, type, base, has_infinities ? 1 : 1000, op);
+	int64		least;
+	int64		greatest;
+
+	htable_offset_limits(key->codec, &least, &greatest);
+	if (has_infinities && b.beyond != 0)
+		b = integer_bound(b.beyond < 0 ? least : greatest);
+	else if (base == DATEOID)
+		b.floor -= POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE;
+	return integer_interval(b, op, least, greatest, lower, upper);
+}
+
 static HtableRangeSet *
 signed_ranges(const HtableColumn *key, HtableCompare op, Datum value, Oid type)
 {
@@ -363,6 +385,8 @@ put_integer(const HtableCodec *codec, uint8_t *out, int64 number, bool last)
 {
 	if (codec->encoding == HTABLE_ENCODING_PHOENIX)
 		htable_phoenix_put_bound(codec, number, last, out);
+	else if (codec->is_offset)
+		htable_offset_put(codec, number, out);
 	else if (codec->width == 3)
 		rc_ordered_put_int16(out, (int16) number);
 	else if (codec->width == 5)
@@ -383,6 +407,8 @@ ordered_integer_ranges(const HtableColumn *key, HtableCompare op, Datum value, O
 
 	if (codec->encoding == HTABLE_ENCODING_PHOENIX)
 		some = phoenix_interval(key, op, value, type, &lower, &upper);
+	else if (codec->is_offset)
+		some = offset_interval(key, op, value, type, &lower, &upper);
 	else
 		some = key_interval(key, codec->width - 1, op, value, type, &lower, &upper);
 	if (!some)
@@ -397,6 +423,8 @@ put_real(const HtableCodec *codec, uint8_t *out, double number)
 {
 	if (codec->encoding == HTABLE_ENCODING_PHOENIX)
 		rc_phoenix_put_real(codec->phoenix_type, out, number);
+	else if (codec->encoding == HTABLE_ENCODING_POSTGRES)
+		htable_postgres_put_float(codec, number, out);
 	else if (codec->width == 5)
 		rc_ordered_put_float(out, (float) number);
 	else
@@ -504,7 +532,9 @@ own_date(HtableCompare *op, Datum value, Oid type)
 Datum
 htable_pushdown_own(const HtableColumn *column, HtableCompare *op, Datum value, Oid type)
 {
-	if (column->codec->key_order != HTABLE_KEY_BYTES && column->codec->key_order != HTABLE_KEY_ORDERED)
+	HtableKeyOrder order = column->codec->key_order;
+
+	if (order != HTABLE_KEY_BYTES && order != HTABLE_KEY_ORDERED && order != HTABLE_KEY_LEADING)
 		return value;
 	if ((type == FLOAT4OID || type == FLOAT8OID) && getBaseType(column->typid) == NUMERICOID)
 		return own_numeric(*op, float_of(value, type));
@@ -631,6 +661,8 @@ htable_pushdown_compare(const HtableColumn *column, HtableCompare op, Datum valu
 			return bool_ranges(op, DatumGetBool(value));
 		case HTABLE_KEY_BLANKS:
 			return blank_ranges(column, op, value);
+		case HTABLE_KEY_LEADING:
+			return htable_ranges_behind(bytes_of("", 0), htable_ranges_compare(op, htable_pushdown_bytes(column, value)), true);
 		case HTABLE_KEY_OPAQUE:
 			break;
 	}

@@ -63,6 +63,38 @@ is_string(const HtableColumn *column)
 		base == TEXTOID || base == VARCHAROID || base == BPCHAROID;
 }
 
+static void
+refuse_option(const HtableKeyPart *part, const HtableMapping *mapping, const char *option, const char *reason)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("key column \"%s\" of foreign table \"%s\" cannot have the option \"%s\"",
+					part->column->name, mapping->relname, option),
+			 errdetail_internal("%s", reason)));
+}
+
+/* A part in encoding "postgres" ends in the same way in every place, and is never empty. */
+static void
+init_postgres_part(HtableKeyPart *part, const HtableMapping *mapping, const HtableColumnOptions *options)
+{
+	static const uint8_t zero[] = {0x00};
+	const HtableCodec *codec = part->column->codec;
+
+	if (options->length > 0 || options->terminator != NULL)
+		refuse_option(part, mapping, options->length > 0 ? "length" : "terminator", "Values in encoding \"postgres\" end themselves.");
+	part->length = codec->width;
+	part->keeps_order = !codec->equality_only;
+	if (codec->width > 0)
+		part->end = HTABLE_PART_WIDTH;
+	else if (getBaseType(part->column->typid) == NUMERICOID)
+		part->end = HTABLE_PART_ORDERED;
+	else
+	{
+		part->end = HTABLE_PART_TERMINATED;
+		part->terminator = (rc_bytes) {zero, sizeof(zero)};
+	}
+}
+
 void
 htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 					const HtableColumnOptions *options, bool last)
@@ -79,13 +111,23 @@ htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 		htable_phoenix_init_part(part, mapping, options);
 		return;
 	}
+	if (codec->encoding == HTABLE_ENCODING_POSTGRES)
+	{
+		init_postgres_part(part, mapping, options);
+		return;
+	}
+	if (options->length_prefix != HTABLE_PREFIX_NONE && codec->width > 0)
+		refuse_option(part, mapping, "length_prefix", "Its values have a fixed width.");
 	if (options->length > 0 && (ordered || (codec->width > 0 && options->length != codec->width)))
 		refuse_length(part, mapping);
 	if (options->terminator != NULL)
 		part->terminator = htable_option_bytes(options->terminator);
 
 	part->length = options->length > 0 ? options->length : codec->width;
-	if (options->length > 0)
+	part->length_prefix = options->length_prefix;
+	if (options->length_prefix != HTABLE_PREFIX_NONE)
+		part->end = HTABLE_PART_PREFIXED;
+	else if (options->length > 0)
 		part->end = is_string(column) ? HTABLE_PART_PADDED : HTABLE_PART_WIDTH;
 	else if (alone || (ends && getBaseType(column->typid) == BYTEAOID))
 		part->end = HTABLE_PART_REST;
@@ -103,8 +145,8 @@ htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 	/* the row key itself is never NULL, a part of it may be */
 	part->nullable = ordered && mapping->nkeys > 1 && !column->not_null;
 	part->may_be_empty = part->end == HTABLE_PART_REST && !codec->never_empty;
-	part->keeps_order = part->end != HTABLE_PART_TERMINATED ||
-		(part->terminator.data[0] == 0 && (is_string(column) || part->terminator.len == 1));
+	part->keeps_order = part->end != HTABLE_PART_TERMINATED ? !codec->equality_only :
+		part->terminator.data[0] == 0 && (is_string(column) || part->terminator.len == 1);
 }
 
 /* ---- making a key ---- */
@@ -176,6 +218,13 @@ htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, StringIn
 		case HTABLE_PART_TERMINATED:
 			check_terminated(part, out, begin);
 			break;
+		case HTABLE_PART_PREFIXED:
+			if (!htable_prefix_insert(part, out, begin))
+				ereport(ERROR,
+						(errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
+						 errmsg("value of %d bytes is too long for the length prefix of key column \"%s\"",
+								out->len - begin, part->column->name)));
+			break;
 		case HTABLE_PART_PHOENIX:
 			htable_phoenix_end_part(part, out, begin, kept);
 			return true;
@@ -195,10 +244,11 @@ bad_key(HtableBadValue *bad, const char *what)
 	return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, "%s", what);
 }
 
-/* The bytes of the part at the head of `rest`, without a terminator; *end: with what ends it. */
+/* Finds the bytes of the part at *head, without a terminator; *end includes what ends it.  *head moves past a length. */
 static bool
-find_end(const HtableKeyPart *part, rc_bytes rest, size_t *len, size_t *end, HtableBadValue *bad)
+find_end(const HtableKeyPart *part, rc_bytes *head, size_t *len, size_t *end, HtableBadValue *bad)
 {
+	rc_bytes	rest = *head;
 	const uint8_t *found;
 
 	switch (part->end)
@@ -229,6 +279,8 @@ find_end(const HtableKeyPart *part, rc_bytes rest, size_t *len, size_t *end, Hta
 			return true;
 		case HTABLE_PART_PHOENIX:
 			return htable_phoenix_take_part(part, rest, len, end, bad);
+		case HTABLE_PART_PREFIXED:
+			return htable_prefix_take(part, head, len, bad);
 	}
 	pg_unreachable();
 }
@@ -240,7 +292,7 @@ htable_keypart_take(const HtableKeyPart *part, rc_bytes *rest, rc_bytes *value,
 	size_t		len = 0;
 	size_t		end = 0;
 
-	if (unlikely(!find_end(part, *rest, &len, &end, bad)))
+	if (unlikely(!find_end(part, rest, &len, &end, bad)))
 		return false;
 	value->data = rest->data;
 	value->len = len;

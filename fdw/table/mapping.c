@@ -269,10 +269,15 @@ check_encoding(const HtableMapping *mapping, const HtableColumn *column,
 			   const HtableColumnOptions *options)
 {
 	bool		phoenix = options->encoding == HTABLE_ENCODING_PHOENIX;
+	bool		binary = options->encoding == HTABLE_ENCODING_BINARY;
 	const char *reason = NULL;
 
-	if (options->order != HTABLE_ORDER_NONE && !phoenix && options->encoding != HTABLE_ENCODING_ORDERED)
-		reason = "\"order\" needs \"encoding\" to be \"ordered\" or \"phoenix\"";
+	if (options->order != HTABLE_ORDER_NONE && !phoenix && !binary && options->encoding != HTABLE_ENCODING_ORDERED)
+		reason = "\"order\" needs \"encoding\" to be \"binary\", \"ordered\" or \"phoenix\"";
+	else if (options->is_unsigned && !binary)
+		reason = "\"unsigned\" needs \"encoding\" to be \"binary\"";
+	else if (options->length_prefix != HTABLE_PREFIX_NONE && !binary && options->encoding != HTABLE_ENCODING_TEXT)
+		reason = "\"length_prefix\" needs \"encoding\" to be \"text\" or \"binary\"";
 	else if (options->phoenix_type != NULL && !phoenix)
 		reason = "\"phoenix_type\" needs \"encoding\" to be \"phoenix\"";
 	else if (options->element > 0 && !phoenix)
@@ -353,8 +358,8 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_att
 	if (column->kind == HTABLE_COLUMN_FAMILY || column->kind == HTABLE_COLUMN_QUALIFIER)
 		options->encoding = HTABLE_ENCODING_TEXT;
 	column->codec = htable_codec_make(options, column->typid, column->typmod, column->name);
-	/* the validator lets it pass for numbers of one byte */
-	if (options->length == 1 && column->kind != HTABLE_COLUMN_KEY && column->codec->width != 1 &&
+	/* The validator lets it pass for numbers of one byte, and beside the option "unsigned". */
+	if (options->length > 0 && column->kind != HTABLE_COLUMN_KEY && column->codec->width != options->length &&
 		options->encoding != HTABLE_ENCODING_PHOENIX)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),

@@ -61,7 +61,8 @@ typedef enum HtablePartEnd
 	HTABLE_PART_PADDED,			/* It ends likewise, and is filled with zero bytes. */
 	HTABLE_PART_TERMINATED,		/* It ends where the first terminator begins. */
 	HTABLE_PART_ORDERED,		/* OrderedBytes end themselves. */
-	HTABLE_PART_PHOENIX			/* It ends by Phoenix's separators, or with the key. */
+	HTABLE_PART_PHOENIX,		/* It ends by Phoenix's separators, or with the key. */
+	HTABLE_PART_PREFIXED		/* It has its length in front. */
 } HtablePartEnd;
 
 /* The cell of row_marker gets this value, as Phoenix's empty column does. */
@@ -73,6 +74,7 @@ typedef struct HtableKeyPart
 	HtableColumn *column;
 	HtablePartEnd end;
 	int			length;
+	HtableLengthPrefix length_prefix;
 	rc_bytes	terminator;		/* It may be empty. */
 	bool		nullable;		/* It may hold the null of OrderedBytes, or of Phoenix. */
 	bool		keeps_order;	/* The terminator's bytes sort below all others. */
@@ -245,6 +247,14 @@ extern bool htable_phoenix_take_part(const HtableKeyPart *part, rc_bytes rest, s
  * htable_keypart_put.  It may raise 22023.
  */
 extern void htable_phoenix_end_part(const HtableKeyPart *part, StringInfo out, int begin, int *kept);
+
+/* ---- keypart_prefix.c: parts with their length in front ---- */
+
+/* Takes the length from the head of *rest.  *len is the number of bytes that follow it (22P03). */
+extern bool htable_prefix_take(const HtableKeyPart *part, rc_bytes *rest, size_t *len, HtableBadValue *bad);
+
+/* Puts the length in front of the bytes that `out` has from `begin` on.  Returns false if they are too many for it. */
+extern bool htable_prefix_insert(const HtableKeyPart *part, StringInfo out, int begin);
 
 /* ---- rowkey.c: row keys with a salt byte in front ---- */
 

@@ -24,7 +24,8 @@ htable_float_key_columns(const HtableMapping *mapping)
 	{
 		Oid			type = getBaseType(mapping->keys[i].column->typid);
 
-		if (type == FLOAT4OID || type == FLOAT8OID)
+		/* A canonical codec writes one NaN, and refuses -0. */
+		if ((type == FLOAT4OID || type == FLOAT8OID) && !mapping->keys[i].column->codec->canonical)
 			columns = lappend(columns, mapping->keys[i].column);
 	}
 	return columns;

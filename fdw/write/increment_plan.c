@@ -26,7 +26,7 @@ is_counter(const HtableColumn *column)
 
 	if (column->kind != HTABLE_COLUMN_CELL || column->typid != INT8OID || column->element > 0 || column->missing.data != NULL)
 		return false;
-	return codec->encoding == HTABLE_ENCODING_BINARY ||
+	return htable_codec_is_java_long(codec) ||
 		(codec->encoding == HTABLE_ENCODING_PHOENIX && codec->width == 8 && !codec->descending);
 }
 

@@ -1,0 +1,149 @@
+/*
+ * codec_offset.c
+ *		Integers in offset binary: the big-endian distance from the least number of their width.
+ *
+ * Such bytes sort as the numbers do.  The least number is 0 for an unsigned integer.  For a signed
+ * one the bytes are those of two's complement with the first bit inverted.
+ *
+ * Encoding "binary" has both.  Descending order complements all bytes (codec.c), and the complement
+ * of a signed integer of 8 bytes is what Java writes for Long.MAX_VALUE minus it, also where that overflows.
+ */
+#include "codec_kind.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/* ---- the bytes ---- */
+
+void
+htable_offset_limits(const HtableCodec *codec, int64 *least, int64 *greatest)
+{
+	*greatest = (int64) (PG_UINT64_MAX >> (64 - BITS_PER_BYTE * codec->width + (codec->is_unsigned ? 0 : 1)));
+	*least = codec->is_unsigned ? 0 : -*greatest - 1;
+}
+
+static inline uint64
+sign_bit(const HtableCodec *codec)
+{
+	return codec->is_unsigned ? 0 : UINT64CONST(1) << (BITS_PER_BYTE * codec->width - 1);
+}
+
+void
+htable_offset_put(const HtableCodec *codec, int64 number, uint8_t *out)
+{
+	uint64		distance = (uint64) number + sign_bit(codec);
+
+	for (int i = codec->width - 1; i >= 0; i--, distance >>= BITS_PER_BYTE)
+		out[i] = (uint8_t) distance;
+}
+
+void
+htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out)
+{
+	uint8_t		bytes[sizeof(int64)];
+
+	htable_offset_put(codec, number, bytes);
+	appendBinaryStringInfo(out, (char *) bytes, codec->width);
+}
+
+bool
+htable_offset_get(const HtableCodec *codec, const char *data, Size len, int64 *number, HtableBadValue *bad)
+{
+	uint64		distance = 0;
+
+	for (Size i = 0; i < Min(len, sizeof(int64)); i++)
+		distance = distance << BITS_PER_BYTE | (uint8_t) data[i];
+	*number = (int64) (distance - sign_bit(codec));
+	return likely(len == codec->width) || htable_bad_length(bad, len, codec->width);
+}
+
+/* ---- integers ---- */
+
+bool
+htable_decode_offset(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	Oid			type = ((HtableCodecState *) codec)->base_type;
+	int64		number;
+
+	if (unlikely(!htable_offset_get(codec, data, len, &number, bad)))
+		return false;
+	*value = type == INT2OID ? Int16GetDatum((int16) number) : type == INT4OID ? Int32GetDatum((int32) number) : Int64GetDatum(number);
+	return true;
+}
+
+void
+htable_encode_offset(HtableCodec *codec, Datum value, StringInfo out)
+{
+	Oid			type = ((HtableCodecState *) codec)->base_type;
+	int64		number = type == INT2OID ? DatumGetInt16(value) : type == INT4OID ? DatumGetInt32(value) : DatumGetInt64(value);
+	int64		least;
+	int64		greatest;
+
+	/* A signed integer has the width of its type, so only an unsigned one can be out of range. */
+	htable_offset_limits(codec, &least, &greatest);
+	if (number < least || number > greatest)
+		ereport(ERROR,
+				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				 errmsg_plural("value \"%lld\" is out of range for an unsigned integer of %d byte",
+							   "value \"%lld\" is out of range for an unsigned integer of %d bytes",
+							   codec->width, (long long) number, codec->width)));
+	htable_offset_append(codec, number, out);
+}
+
+/* ---- encoding "binary" ---- */
+
+static bool
+decode_milliseconds(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	int64		ms;
+
+	return htable_offset_get(codec, data, len, &ms, bad) && htable_timestamp_from_ms(codec, ms, value, bad);
+}
+
+static void
+encode_milliseconds(HtableCodec *codec, Datum value, StringInfo out)
+{
+	htable_offset_append(codec, htable_timestamp_to_ms(codec, value), out);
+}
+
+/* The type must hold every number of the width, so that all bytes decode. */
+static int
+unsigned_width(Oid type, const HtableColumnOptions *options, const char *column_name)
+{
+	if (type != INT2OID && type != INT4OID && type != INT8OID)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_INVALID_DATA_TYPE),
+				 errmsg("column \"%s\" of type %s cannot be \"unsigned\"", column_name, format_type_be(type)),
+				 errhint("Declare it as smallint, integer or bigint.")));
+	if (options->length == 0 || options->length >= get_typlen(type))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("unsigned column \"%s\" needs a \"length\" of at most %d", column_name, get_typlen(type) - 1),
+				 errdetail("Type %s does not hold all unsigned integers of more bytes.", format_type_be(type))));
+	return options->length;
+}
+
+const HtableCodecKind *
+htable_binary_offset_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name)
+{
+	HtableCodecKind *kind = palloc(sizeof(HtableCodecKind));
+	Oid			type = state->base_type;
+
+	*kind = (HtableCodecKind) {type, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, sizeof(int64)};
+	state->codec.is_offset = true;
+	state->codec.is_unsigned = options->is_unsigned;
+	if (options->is_unsigned)
+		kind->width = unsigned_width(type, options, column_name);
+	else if (type == TIMESTAMPOID || type == TIMESTAMPTZOID)
+	{
+		kind->decode = decode_milliseconds;
+		kind->encode = encode_milliseconds;
+	}
+	else if (type != INT8OID)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("column \"%s\" of type %s cannot have \"order\" \"desc\" in encoding \"binary\"", column_name, format_type_be(type)),
+				 errdetail("This order is defined for bigint, timestamps and unsigned integers.")));
+	return kind;
+}

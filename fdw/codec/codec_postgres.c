@@ -1,0 +1,383 @@
+/*
+ * codec_postgres.c
+ *		Encoding "postgres": every value of every type, in bytes that sort as the common types do.
+ *
+ * This file has the types of a fixed width, and numeric.  codec_postgres_text.c has the others.
+ *
+ * No value is rounded or normalized, except that all NaNs are one.  Where equal values differ, as 0
+ * and -0 or 1.5 and 1.50 do, a cell keeps the difference.  A row key must be unique, so it takes only
+ * the plain one of these values and refuses the others.  Decoders refuse all bytes that no encoder writes.
+ */
+#include "codec_kind.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/date.h"
+#include "utils/timestamp.h"
+
+/* An interval is its length in days and microseconds, by which it sorts, and then its months and days. */
+#define INTERVAL_LENGTH_WIDTH	16
+#define INTERVAL_WIDTH			24
+
+/* A numeric in a cell ends with the number of its digits after the point. */
+#define SCALE_WIDTH				2
+
+bool
+htable_postgres_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
+{
+	if (codec->width > 0 && len != codec->width)
+		return htable_bad_length(bad, len, codec->width);
+	return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, "malformed %s of encoding \"postgres\": \"%s\"",
+							format_type_be(((HtableCodecState *) codec)->base_type), htable_show_bytes(data, len));
+}
+
+void
+htable_postgres_refuse_twin(const char *shown, const char *hint)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("value \"%s\" cannot be in a row key of encoding \"postgres\"", shown),
+			 errdetail("It would be read back as an equal value that is written differently."),
+			 errhint("%s", hint)));
+}
+
+static bool
+in_key(const HtableCodec *codec)
+{
+	return ((const HtableCodecState *) codec)->in_key;
+}
+
+/* ---- boolean ---- */
+
+static bool
+decode_bool(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	if (unlikely(len != 1 || (uint8_t) data[0] > 1))
+		return htable_postgres_malformed(codec, data, len, bad);
+	*value = BoolGetDatum(data[0] != 0);
+	return true;
+}
+
+static void
+encode_bool(HtableCodec *codec, Datum value, StringInfo out)
+{
+	appendStringInfoChar(out, DatumGetBool(value) ? 1 : 0);
+}
+
+/* ---- floating-point numbers: as in OrderedBytes, without the header ---- */
+
+void
+htable_postgres_put_float(const HtableCodec *codec, double number, uint8_t *out)
+{
+	uint8_t		ordered[1 + sizeof(double)];
+
+	if (codec->width == sizeof(float))
+		rc_ordered_put_float(ordered, (float) number);
+	else
+		rc_ordered_put_double(ordered, number);
+	memcpy(out, ordered + 1, codec->width);
+}
+
+static bool
+is_negative_zero(double number)
+{
+	return number == 0 && signbit(number);
+}
+
+static bool
+decode_float(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	bool		is_real = codec->width == sizeof(float);
+	uint8_t		ordered[1 + sizeof(double)] = {is_real ? RC_ORDERED_FLOAT : RC_ORDERED_DOUBLE};
+	rc_bytes	in = {ordered, 1 + len};
+	float		real = 0;
+	double		number = 0;
+
+	if (unlikely(len != codec->width))
+		return htable_bad_length(bad, len, codec->width);
+	memcpy(ordered + 1, data, len);
+	if (!(is_real ? rc_ordered_get_float(in, &real) : rc_ordered_get_double(in, &number)) ||
+		(in_key(codec) && is_negative_zero(is_real ? real : number)))
+		return htable_postgres_malformed(codec, data, len, bad);
+	*value = is_real ? Float4GetDatum(real) : Float8GetDatum(number);
+	return true;
+}
+
+static void
+encode_float(HtableCodec *codec, Datum value, StringInfo out)
+{
+	double		number = codec->width == sizeof(float) ? DatumGetFloat4(value) : DatumGetFloat8(value);
+	uint8_t		bytes[sizeof(double)];
+
+	if (in_key(codec) && is_negative_zero(number))
+		htable_postgres_refuse_twin("-0", "Write zero without a sign. Adding 0 to the value removes it.");
+	htable_postgres_put_float(codec, number, bytes);
+	appendBinaryStringInfo(out, (char *) bytes, codec->width);
+}
+
+/* ---- numeric: as in OrderedBytes, with all digits ---- */
+
+static int
+scale_of(const char *text)
+{
+	const char *point = strchr(text, '.');
+
+	return point != NULL ? (int) strlen(point + 1) : 0;
+}
+
+static bool
+is_finite(const char *text)
+{
+	return isdigit((unsigned char) text[text[0] == '-' ? 1 : 0]);
+}
+
+/* Returns the text with zeros up to the scale, or NULL if the number cannot have this scale. */
+static char *
+with_scale(char *text, int scale)
+{
+	int			zeros = scale - scale_of(text);
+
+	if (zeros == 0)
+		return text;
+	if (zeros < 0 || !is_finite(text))
+		return NULL;
+	return psprintf("%s%s%0*d", text, zeros == scale ? "." : "", zeros, 0);
+}
+
+static bool
+decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	HtableCodecState *state = (HtableCodecState *) codec;
+	Size		behind = state->in_key ? 0 : SCALE_WIDTH;
+	char	   *text = NULL;
+	rc_status	status = RC_INVALID;
+
+	if (len > behind)
+		status = rc_ordered_numeric_to_text(&htable_codec_host, (rc_bytes) {(const uint8_t *) data, len - behind}, &text);
+	htable_codec_check_memory(status);
+	if (status != RC_OK)
+		return htable_postgres_malformed(codec, data, len, bad);
+	if (is_finite(text) && !htable_numeric_fits_scale(state, text))
+		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE, "value %s has more digits than the column's type", text);
+	if (!state->in_key)
+		text = with_scale(text, (uint8_t) data[len - 2] << BITS_PER_BYTE | (uint8_t) data[len - 1]);
+	return text != NULL ? htable_input(state, text, value, bad) : htable_postgres_malformed(codec, data, len, bad);
+}
+
+static void
+append_digits(const char *text, StringInfo out)
+{
+	rc_bytes	bytes;
+	rc_status	status = rc_ordered_numeric_from_text(&htable_codec_host, text, 0, &bytes);
+
+	htable_codec_check_memory(status);
+	if (status != RC_OK)
+		elog(ERROR, "numeric value is no decimal number: %s", text);
+	appendBinaryStringInfo(out, (const char *) bytes.data, bytes.len);
+	pfree((void *) bytes.data);
+}
+
+static void
+bound_numeric(HtableCodec *codec, Datum value, StringInfo out)
+{
+	append_digits(DatumGetCString(DirectFunctionCall1(numeric_out, value)), out);
+}
+
+static void
+encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
+{
+	const HtableCodecState *state = (HtableCodecState *) codec;
+	char	   *text = DatumGetCString(DirectFunctionCall1(numeric_out, value));
+	int			scale = scale_of(text);
+
+	if (state->in_key && state->base_typmod < 0 && scale > 0 && text[strlen(text) - 1] == '0')
+		htable_postgres_refuse_twin(text, "Declare the column with a scale, or remove the trailing zeros with trim_scale().");
+	append_digits(text, out);
+	if (!state->in_key)
+	{
+		appendStringInfoChar(out, (char) (scale >> BITS_PER_BYTE));
+		appendStringInfoChar(out, (char) scale);
+	}
+	pfree(text);
+}
+
+/* ---- dates and times: the integers that PostgreSQL holds, in offset binary ---- */
+
+static bool
+bad_moment(HtableCodec *codec, int64 number, HtableBadValue *bad)
+{
+	const HtableCodecState *state = (HtableCodecState *) codec;
+
+	return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE, "stored number " INT64_FORMAT " is no value of type %s",
+							number, format_type_with_typemod(state->base_type, state->base_typmod));
+}
+
+/* Rounding would move a value past the bounds that pushdown compares its bytes with. */
+static bool
+fits_precision(const HtableCodec *codec, int64 microseconds)
+{
+	int64		step = htable_precision_step(codec);
+
+	return step == 0 || microseconds % step == 0;
+}
+
+static bool
+decode_date(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	int64		days;
+
+	if (unlikely(!htable_offset_get(codec, data, len, &days, bad)))
+		return false;
+	*value = DateADTGetDatum((DateADT) days);
+	return IS_VALID_DATE(days) || DATE_NOT_FINITE(days) || bad_moment(codec, days, bad);
+}
+
+static void
+encode_date(HtableCodec *codec, Datum value, StringInfo out)
+{
+	htable_offset_append(codec, DatumGetDateADT(value), out);
+}
+
+static bool
+decode_time(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	int64		time;
+
+	if (unlikely(!htable_offset_get(codec, data, len, &time, bad)))
+		return false;
+	*value = TimeADTGetDatum(time);
+	return (time >= 0 && time <= USECS_PER_DAY && fits_precision(codec, time)) || bad_moment(codec, time, bad);
+}
+
+static bool
+decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	int64		timestamp;
+
+	if (unlikely(!htable_offset_get(codec, data, len, &timestamp, bad)))
+		return false;
+	*value = TimestampGetDatum(timestamp);
+	return (IS_VALID_TIMESTAMP(timestamp) && fits_precision(codec, timestamp)) || TIMESTAMP_NOT_FINITE(timestamp) ||
+		bad_moment(codec, timestamp, bad);
+}
+
+static void
+encode_timestamp(HtableCodec *codec, Datum value, StringInfo out)
+{
+	if (!TIMESTAMP_NOT_FINITE(DatumGetTimestamp(value)))
+		htable_timestamp_check(DatumGetTimestamp(value));
+	htable_offset_append(codec, DatumGetTimestamp(value), out);
+}
+
+/* ---- interval ---- */
+
+/* PostgreSQL compares intervals as if a month had 30 days, and a day 24 hours. */
+static int64
+days_of_fields(const Interval *interval)
+{
+	return (int64) interval->month * DAYS_PER_MONTH + interval->day;
+}
+
+static void
+put_interval(const Interval *interval, uint8_t *out)
+{
+	int64		rest = interval->time % USECS_PER_DAY;
+	int64		days = days_of_fields(interval) + interval->time / USECS_PER_DAY - (rest < 0 ? 1 : 0);
+
+	rc_binary_put_int64(out, days ^ PG_INT64_MIN);
+	rc_binary_put_int64(out + 8, rest < 0 ? rest + USECS_PER_DAY : rest);
+	rc_binary_put_int32(out + 16, interval->month);
+	rc_binary_put_int32(out + 20, interval->day);
+}
+
+static bool
+decode_interval(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	const uint8_t *in = (const uint8_t *) data;
+	int32		typmod = ((HtableCodecState *) codec)->base_typmod;
+	Interval   *interval = palloc(sizeof(Interval));
+	uint8_t		again[INTERVAL_WIDTH];
+	int64_t		days;
+	int64_t		rest;
+
+	if (unlikely(len != INTERVAL_WIDTH))
+		return htable_bad_length(bad, len, INTERVAL_WIDTH);
+	rc_binary_get_int64((rc_bytes) {in, 8}, &days);
+	rc_binary_get_int64((rc_bytes) {in + 8, 8}, &rest);
+	rc_binary_get_int32((rc_bytes) {in + 16, 4}, &interval->month);
+	rc_binary_get_int32((rc_bytes) {in + 20, 4}, &interval->day);
+
+	/* The arithmetic wraps around.  Bytes for which that changes the result are not written again. */
+	interval->time = (int64) (((uint64) (days ^ PG_INT64_MIN) - (uint64) days_of_fields(interval)) * USECS_PER_DAY + (uint64) rest);
+	put_interval(interval, again);
+	if (memcmp(again, in, len) != 0)
+		return htable_postgres_malformed(codec, data, len, bad);
+	*value = IntervalPGetDatum(interval);
+	if (typmod >= 0 && memcmp(DatumGetIntervalP(DirectFunctionCall2(interval_scale, *value, Int32GetDatum(typmod))), interval, sizeof(Interval)) != 0)
+		return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE, "the interval has more fields or digits than the column's type");
+	return true;
+}
+
+static void
+encode_interval(HtableCodec *codec, Datum value, StringInfo out)
+{
+	uint8_t		bytes[INTERVAL_WIDTH];
+
+	put_interval(DatumGetIntervalP(value), bytes);
+	appendBinaryStringInfo(out, (char *) bytes, INTERVAL_WIDTH);
+}
+
+static void
+bound_interval(HtableCodec *codec, Datum value, StringInfo out)
+{
+	encode_interval(codec, value, out);
+	out->len -= INTERVAL_WIDTH - INTERVAL_LENGTH_WIDTH;
+}
+
+/* ---- the kinds ---- */
+
+/* These are what differs in a row key. */
+static const HtableCodecKind key_kinds[] = {
+	{FLOAT4OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 4},
+	{FLOAT8OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 8},
+	{NUMERICOID, decode_numeric, encode_numeric, true, HTABLE_KEY_BYTES, 0, bound_numeric},
+	{INTERVALOID, decode_interval, encode_interval, false, HTABLE_KEY_OPAQUE, INTERVAL_WIDTH},
+};
+
+static const HtableCodecKind kinds[] = {
+	{BOOLOID, decode_bool, encode_bool, true, HTABLE_KEY_BYTES, 1},
+	{INT2OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 2},
+	{INT4OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 4},
+	{INT8OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 8},
+	{CASHOID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_BYTES, 8},
+	{FLOAT4OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 4},
+	{FLOAT8OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 8},
+	{NUMERICOID, decode_numeric, encode_numeric, false, HTABLE_KEY_LEADING, 0, bound_numeric},
+	{DATEOID, decode_date, encode_date, true, HTABLE_KEY_ORDERED_INTEGER, 4},
+	{TIMEOID, decode_time, htable_encode_offset, true, HTABLE_KEY_BYTES, 8},
+	{TIMESTAMPOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_ORDERED_INTEGER, 8},
+	{TIMESTAMPTZOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_ORDERED_INTEGER, 8},
+	{INTERVALOID, decode_interval, encode_interval, false, HTABLE_KEY_LEADING, INTERVAL_WIDTH, bound_interval},
+};
+
+const HtableCodecKind *
+htable_postgres_kind(HtableCodecState *state)
+{
+	if (state->base_type == UUIDOID)
+		return htable_binary_kind(UUIDOID);
+	for (int i = 0; state->in_key && i < lengthof(key_kinds); i++)
+	{
+		if (key_kinds[i].typid == state->base_type)
+			return &key_kinds[i];
+	}
+	for (int i = 0; i < lengthof(kinds); i++)
+	{
+		if (kinds[i].typid != state->base_type)
+			continue;
+		state->codec.is_offset = kinds[i].key_order == HTABLE_KEY_ORDERED_INTEGER;
+		return &kinds[i];
+	}
+	return htable_postgres_text_kind(state);
+}

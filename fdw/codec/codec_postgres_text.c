@@ -1,0 +1,237 @@
+/*
+ * codec_postgres_text.c
+ *		Encoding "postgres": strings, and the types that are stored in their text form.
+ *
+ * In a row key none of these values has a zero byte, so a zero byte ends it and keeps its order
+ * (table/keypart.c).  Only bytea needs escapes for that.
+ *
+ * Object identifier types are stored by name, as pg_dump writes them, since a restored database has
+ * other OIDs.  Their text, and that of money inside other types, is made and read under fixed settings.
+ */
+#include "codec_kind.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+
+/* In a row key the bytes 00 and 01 of a bytea are written as 01 01 and 01 02. */
+#define ESCAPE		0x01
+
+/* ---- strings ---- */
+
+static void
+encode_string(HtableCodec *codec, Datum value, StringInfo out)
+{
+	htable_check_characters(codec, value);
+	htable_encode_text(codec, value, out);
+}
+
+/* Without its trailing spaces, which comparisons ignore, a char(n) sorts as its bytes do. */
+static void
+bound_bpchar(HtableCodec *codec, Datum value, StringInfo out)
+{
+	int			begin = out->len;
+
+	htable_encode_text(codec, value, out);
+	while (out->len > begin && out->data[out->len - 1] == ' ')
+		out->len--;
+}
+
+static void
+encode_bpchar(HtableCodec *codec, Datum value, StringInfo out)
+{
+	const text *string = DatumGetTextPP(value);
+	int			len = VARSIZE_ANY_EXHDR(string);
+
+	if (((HtableCodecState *) codec)->base_typmod < 0 && len > 0 && VARDATA_ANY(string)[len - 1] == ' ')
+		htable_postgres_refuse_twin(text_to_cstring(string), "Declare the column with a length, or remove the trailing spaces.");
+	htable_check_characters(codec, value);
+	bound_bpchar(codec, value, out);
+}
+
+static bool
+decode_bpchar(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	if (unlikely(len > 0 && data[len - 1] == ' '))
+		return htable_postgres_malformed(codec, data, len, bad);
+	return htable_decode_bpchar(codec, data, len, value, bad);
+}
+
+static void
+encode_escaped(HtableCodec *codec, Datum value, StringInfo out)
+{
+	const bytea *bytes = DatumGetByteaPP(value);
+	const uint8_t *in = (const uint8_t *) VARDATA_ANY(bytes);
+
+	for (Size i = 0; i < VARSIZE_ANY_EXHDR(bytes); i++)
+	{
+		if (in[i] <= ESCAPE)
+			appendStringInfoChar(out, ESCAPE);
+		appendStringInfoCharMacro(out, (char) (in[i] <= ESCAPE ? in[i] + 1 : in[i]));
+	}
+}
+
+static bool
+decode_escaped(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	bytea	   *result = palloc(VARHDRSZ + len);
+	Size		n = 0;
+
+	for (Size i = 0; i < len; i++)
+	{
+		if (data[i] != ESCAPE)
+			VARDATA(result)[n++] = data[i];
+		else if (++i < len && (data[i] == 1 || data[i] == 2))
+			VARDATA(result)[n++] = (char) (data[i] - 1);
+		else
+			return htable_postgres_malformed(codec, data, len, bad);
+	}
+	SET_VARSIZE(result, VARHDRSZ + n);
+	*value = PointerGetDatum(result);
+	return true;
+}
+
+/* ---- text forms ---- */
+
+static void
+encode_form(HtableCodec *codec, Datum value, StringInfo out)
+{
+	htable_check_characters(codec, value);
+	htable_encode_other(codec, value, out);
+}
+
+/* Equality is pushed down, so another spelling of the value must not be read as it. */
+static bool
+decode_only_form(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	char	   *form;
+
+	if (!htable_decode_other(codec, data, len, value, bad))
+		return false;
+	form = htable_output((HtableCodecState *) codec, *value);
+	return (strlen(form) == len && memcmp(form, data, len) == 0) || htable_postgres_malformed(codec, data, len, bad);
+}
+
+/* Returns the nesting level that AtEOXact_GUC ends.  An error ends it with the transaction. */
+static int
+fix_settings(void)
+{
+	static const char *const settings[][2] = {
+		{"search_path", "pg_catalog, pg_temp"}, {"lc_monetary", "C"}, {"quote_all_identifiers", "off"}
+	};
+	int			level = NewGUCNestLevel();
+
+	for (int i = 0; i < lengthof(settings); i++)
+		set_config_option(settings[i][0], settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	return level;
+}
+
+static bool
+decode_fragile(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	int			level = fix_settings();
+	bool		good = htable_decode_other(codec, data, len, value, bad);
+
+	AtEOXact_GUC(true, level);
+	return good;
+}
+
+/* The form is read back at once: the name of an overloaded function, for one, does not tell which is meant. */
+static void
+encode_fragile(HtableCodec *codec, Datum value, StringInfo out)
+{
+	HtableCodecState *state = (HtableCodecState *) codec;
+	int			level = fix_settings();
+	char	   *form = htable_output(state, value);
+	Datum		again;
+
+	htable_input(state, pstrdup(form), &again, NULL);
+	if (strcmp(htable_output(state, again), form) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("a value of type %s would not be read back as it is", format_type_be(state->base_type)),
+				 errdetail("PostgreSQL reads its text form as another value.")));
+	encode_form(codec, value, out);
+	AtEOXact_GUC(true, level);
+}
+
+/* ---- the kinds ---- */
+
+static bool
+is_fragile_type(Oid typid)
+{
+	return typid == XMLOID || htable_is_session_type(typid);
+}
+
+static bool
+is_unreadable_type(Oid typid)
+{
+	return typid == PG_NODE_TREEOID || typid == PG_NDISTINCTOID || typid == PG_DEPENDENCIESOID || typid == PG_MCV_LISTOID ||
+		typid == GTSVECTOROID || typid == PG_BRIN_BLOOM_SUMMARYOID || typid == PG_BRIN_MINMAX_MULTI_SUMMARYOID;
+}
+
+bool
+htable_postgres_has_type(Oid typid)
+{
+	return !htable_contains_type(typid, is_unreadable_type);
+}
+
+/* Equal values of these types have one text form, in ASCII. */
+static bool
+has_only_form(Oid typid)
+{
+	return typid == INETOID || typid == MACADDROID || typid == MACADDR8OID || typid == BITOID || typid == VARBITOID ||
+		typid == OIDOID || typid == PG_LSNOID || typid == TIMETZOID;
+}
+
+static const HtableCodecKind text_kind = {TEXTOID, htable_decode_text, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text};
+static const HtableCodecKind varchar_kind = {VARCHAROID, htable_decode_varchar, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text};
+static const HtableCodecKind trimmed_kind = {BPCHAROID, decode_bpchar, encode_bpchar, true, HTABLE_KEY_BYTES, 0, bound_bpchar};
+static const HtableCodecKind untrimmed_kind = {BPCHAROID, htable_decode_bpchar, encode_string, false, HTABLE_KEY_OPAQUE};
+static const HtableCodecKind escaped_kind = {BYTEAOID, decode_escaped, encode_escaped, true, HTABLE_KEY_BYTES};
+static const HtableCodecKind enum_kind = {InvalidOid, htable_decode_other, encode_form, true, HTABLE_KEY_BYTES, 0, htable_encode_other};
+static const HtableCodecKind only_form_kind = {InvalidOid, decode_only_form, htable_encode_other, true, HTABLE_KEY_BYTES};
+static const HtableCodecKind fragile_kind = {InvalidOid, decode_fragile, encode_fragile, false, HTABLE_KEY_OPAQUE};
+static const HtableCodecKind other_kind = {InvalidOid, htable_decode_other, encode_form, false, HTABLE_KEY_OPAQUE};
+
+/* The output function of xml rewrites the declaration, so the string itself is stored. */
+static const HtableCodecKind xml_kind = {InvalidOid, htable_decode_other, encode_string, false, HTABLE_KEY_OPAQUE};
+
+const HtableCodecKind *
+htable_postgres_text_kind(HtableCodecState *state)
+{
+	Oid			type = state->base_type;
+
+	switch (type)
+	{
+		case TEXTOID:
+			return &text_kind;
+		case VARCHAROID:
+			return &varchar_kind;
+		case BPCHAROID:
+			return state->in_key || state->base_typmod >= 0 ? &trimmed_kind : &untrimmed_kind;
+		case BYTEAOID:
+			return state->in_key ? &escaped_kind : htable_text_kind(type);
+		case NAMEOID:
+		case CHAROID:
+			return htable_text_kind(type);
+		case XMLOID:
+			return &xml_kind;
+		case REGPROCOID:
+		case REGOPEROID:
+			/* The types of the arguments tell overloaded names apart. */
+			state->io_type = type == REGPROCOID ? REGPROCEDUREOID : REGOPERATOROID;
+			return &fragile_kind;
+		default:
+			break;
+	}
+	if (!htable_postgres_has_type(type))
+		return NULL;
+	if (type_is_enum(type) || has_only_form(type))
+	{
+		state->codec.equality_only = true;
+		return type_is_enum(type) ? &enum_kind : &only_form_kind;
+	}
+	return htable_contains_type(type, is_fragile_type) ? &fragile_kind : &other_kind;
+}

@@ -1,0 +1,109 @@
+/*
+ * one_form.c
+ *		Decides whether equal values of a type are written as equal bytes.
+ *
+ * Only then is a row key unique under SQL's equality.
+ */
+#include "codec.h"
+
+#include "access/nbtree.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+#include "utils/typcache.h"
+
+static bool has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
+
+static bool
+fields_have_one_form(Oid type, HtableEncoding encoding)
+{
+	TupleDesc	desc = lookup_rowtype_tupdesc(type, -1);
+	bool		result = true;
+
+	for (int i = 0; i < desc->natts && result; i++)
+	{
+		Form_pg_attribute field = TupleDescAttr(desc, i);
+
+		result = field->attisdropped || has_one_form(field->atttypid, field->atttypmod, field->attcollation, encoding);
+	}
+	ReleaseTupleDesc(desc);
+	return result;
+}
+
+/* A range may compare its bounds by another operator class than the default one. */
+static bool
+bounds_have_one_form(Oid type, HtableEncoding encoding)
+{
+	const TypeCacheEntry *range = lookup_type_cache(type, TYPECACHE_RANGE_INFO);
+	Oid			subtype = range->rngelemtype->type_id;
+
+	return range->rng_cmp_proc_finfo.fn_oid == lookup_type_cache(subtype, TYPECACHE_CMP_PROC)->cmp_proc &&
+		has_one_form(subtype, -1, range->rng_collation, encoding);
+}
+
+/* The type's B-tree operator class says whether equal values are identical.  A type without "=" has no equal values. */
+static bool
+equal_is_identical(Oid type, Oid collation)
+{
+	const TypeCacheEntry *entry = lookup_type_cache(type, TYPECACHE_EQ_OPR | TYPECACHE_BTREE_OPFAMILY);
+	Oid			function;
+
+	if (!OidIsValid(entry->btree_opf))
+		return !OidIsValid(entry->eq_opr);
+	function = get_opfamily_proc(entry->btree_opf, entry->btree_opintype, entry->btree_opintype, BTEQUALIMAGE_PROC);
+	return OidIsValid(function) &&
+		DatumGetBool(OidFunctionCall1Coll(function, collation, ObjectIdGetDatum(entry->btree_opintype)));
+}
+
+/*
+ * Are equal values of the type always written as equal bytes?  With HTABLE_ENCODING_TEXT,
+ * which drops nothing, this also tells whether they are identical.
+ */
+static bool
+has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
+{
+	check_stack_depth();
+	type = getBaseTypeAndTypmod(type, &typmod);
+	if (OidIsValid(get_element_type(type)))
+		return has_one_form(get_element_type(type), typmod, collation, encoding);
+	if (type_is_multirange(type))
+		return bounds_have_one_form(get_multirange_range(type), encoding);
+	if (type_is_range(type))
+		return bounds_have_one_form(type, encoding);
+	if (type_is_rowtype(type))
+		return fields_have_one_form(type, encoding);
+	switch (type)
+	{
+		case NUMERICOID:
+			/* Trailing zeros are fixed by the scale, or left out by the encoding. */
+			return typmod >= 0 || encoding == HTABLE_ENCODING_ORDERED || encoding == HTABLE_ENCODING_PHOENIX;
+		case BPCHAROID:
+			/* Trailing spaces are fixed by the length. */
+			return typmod >= 0 && equal_is_identical(TEXTOID, collation);
+		case INTERVALOID:
+			/* Catalogs made before PostgreSQL 15.5 and 16.1 overlook that 24 hours equal a day. */
+			return false;
+		default:
+			return equal_is_identical(type, collation);
+	}
+}
+
+bool
+htable_equal_values_are_identical(Oid type, int32 typmod, Oid collation)
+{
+	return has_one_form(type, typmod, collation, HTABLE_ENCODING_TEXT);
+}
+
+bool
+htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
+{
+	Oid			base = getBaseType(type);
+
+	/* Of floating-point numbers only zero and NaN have several forms; write/float_key.c tests the values. */
+	if (base == FLOAT4OID || base == FLOAT8OID)
+		return true;
+	/* This encoding refuses keys with trailing zeros or spaces that the type does not fix. */
+	if (encoding == HTABLE_ENCODING_POSTGRES && (base == NUMERICOID || base == BPCHAROID))
+		return base == NUMERICOID || equal_is_identical(TEXTOID, collation);
+	return has_one_form(type, typmod, collation, encoding);
+}

@@ -1,0 +1,137 @@
+/*
+ * keypart_prefix.c
+ *		Parts of row keys that have their length in front.
+ *
+ * The length counts the bytes behind it.  Only its shortest form is read, so that a value has one
+ * string.  A negative length, which some programs write for a null, makes a bad key.
+ *
+ * Keys sort by the length first, so only equality is pushed down (HtableCodec.equality_only).
+ */
+#include "table.h"
+
+/* A length below 2^31 has at most so many bytes in any form. */
+#define MAX_PREFIX		5
+
+/* A varint of Protocol Buffers has 7 bits in each byte, the lowest first.  The high bit says that more follow. */
+#define VARINT_BITS		7
+#define VARINT_MORE		0x80
+
+/* Hadoop's WritableUtils.writeVInt writes a number from 128 on as the byte 0x90 - n, and then n big-endian bytes. */
+#define VINT_LONG		0x80
+#define VINT_HEADER		0x90
+
+static int
+fixed_width(HtableLengthPrefix form)
+{
+	return form == HTABLE_PREFIX_1 ? 1 : form == HTABLE_PREFIX_2 ? 2 : 4;
+}
+
+static int
+put_big_endian(uint64 number, int width, uint8_t *out)
+{
+	for (int i = width - 1; i >= 0; i--, number >>= BITS_PER_BYTE)
+		out[i] = (uint8_t) number;
+	return width;
+}
+
+static int
+put_varint(uint64 number, uint8_t *out)
+{
+	int			n = 0;
+
+	for (; number >= VARINT_MORE; number >>= VARINT_BITS)
+		out[n++] = (uint8_t) (number | VARINT_MORE);
+	out[n++] = (uint8_t) number;
+	return n;
+}
+
+/* Returns the number of bytes written, or 0 if the form cannot hold the length. */
+static int
+put_length(HtableLengthPrefix form, uint64 len, uint8_t *out)
+{
+	int			width = 1;
+
+	if (len > PG_INT32_MAX)
+		return 0;
+	while (len >> (BITS_PER_BYTE * width) != 0)
+		width++;
+	switch (form)
+	{
+		case HTABLE_PREFIX_VARINT:
+			return put_varint(len, out);
+		case HTABLE_PREFIX_ZIGZAG:
+			return put_varint(len << 1, out);
+		case HTABLE_PREFIX_VINT:
+			if (len < VINT_LONG)
+				return put_big_endian(len, 1, out);
+			out[0] = (uint8_t) (VINT_HEADER - width);
+			return 1 + put_big_endian(len, width, out + 1);
+		default:
+			return width <= fixed_width(form) ? put_big_endian(len, fixed_width(form), out) : 0;
+	}
+}
+
+static uint64
+get_big_endian(const uint8_t *in, int width)
+{
+	uint64		number = 0;
+
+	for (int i = 0; i < width; i++)
+		number = number << BITS_PER_BYTE | in[i];
+	return number;
+}
+
+/* Reads the length from MAX_PREFIX bytes.  If they are malformed, put_length does not give them for the result. */
+static uint64
+get_length(HtableLengthPrefix form, const uint8_t *in)
+{
+	uint64		number = 0;
+
+	switch (form)
+	{
+		case HTABLE_PREFIX_VARINT:
+		case HTABLE_PREFIX_ZIGZAG:
+			for (int i = 0; i < MAX_PREFIX && (i == 0 || in[i - 1] >= VARINT_MORE); i++)
+				number |= (uint64) (in[i] & ~VARINT_MORE) << (VARINT_BITS * i);
+			return form == HTABLE_PREFIX_ZIGZAG ? number >> 1 : number;
+		case HTABLE_PREFIX_VINT:
+			return in[0] < VINT_LONG ? in[0] : get_big_endian(in + 1, Min(VINT_HEADER - in[0], MAX_PREFIX - 1));
+		default:
+			return get_big_endian(in, fixed_width(form));
+	}
+}
+
+bool
+htable_prefix_take(const HtableKeyPart *part, rc_bytes *rest, size_t *len, HtableBadValue *bad)
+{
+	uint8_t		head[MAX_PREFIX] = {0};
+	uint8_t		again[MAX_PREFIX];
+	uint64		length;
+	size_t		size;
+
+	memcpy(head, rest->data, Min(rest->len, MAX_PREFIX));
+	length = get_length(part->length_prefix, head);
+	size = put_length(part->length_prefix, length, again);
+	if (unlikely(size == 0 || size > rest->len || memcmp(again, head, size) != 0))
+		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, "the row key has no valid length where a part begins");
+	rest->data += size;
+	rest->len -= size;
+	*len = length;
+	if (unlikely(rest->len < length))
+		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
+								"the row key ends after %zu of the %zu bytes of a part", rest->len, *len);
+	return true;
+}
+
+bool
+htable_prefix_insert(const HtableKeyPart *part, StringInfo out, int begin)
+{
+	uint8_t		prefix[MAX_PREFIX];
+	int			len = out->len - begin;
+	int			size = put_length(part->length_prefix, len, prefix);
+
+	appendBinaryStringInfo(out, (char *) prefix, size);
+	memmove(out->data + begin + size, out->data + begin, len);
+	memcpy(out->data + begin, prefix, size);
+	return size > 0;
+}
