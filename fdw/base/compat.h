@@ -26,6 +26,7 @@
 #include "optimizer/cost.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/paths.h"
+#include "parser/parse_type.h"
 #include "rewrite/rewriteHandler.h"
 #include "storage/buffile.h"
 #include "storage/latch.h"
@@ -642,6 +643,13 @@ compat_analyze_delay_point(void)
 	vacuum_delay_point();
 #endif
 }
+
+/* 16: the last argument is a context for soft errors, in place of missing_ok. */
+#if PG_VERSION_NUM >= 160000
+#define compat_parse_type(name, typid, typmod) ((void) parseTypeString(name, typid, typmod, NULL))
+#else
+#define compat_parse_type(name, typid, typmod) parseTypeString(name, typid, typmod, false)
+#endif
 
 /*
  * 19: by soft errors.  A date, or a timestamp, as a timestamp with or without time zone;

@@ -46,4 +46,16 @@ extern void htable_import_skip(const char *what, const char *reason);
 /* Declares the tables and views of a schema of Phoenix's. */
 extern void htable_import_phoenix(HtableImport *import, HtableCatalogue *catalogue, List *tables);
 
+/* ---- phoenix_default.c ---- */
+
+/* Does the column have a default other than NULL? */
+extern bool htable_phoenix_has_default(const HtablePhoenixColumn *column);
+
+/*
+ * Returns the column's default in the text form of its SQL type, and in *bytes as a cell would hold it.
+ * It returns NULL unless the default is a literal that the type holds exactly.
+ */
+extern char *htable_phoenix_default(const HtablePhoenixColumn *column, const rc_phoenix_info *info, Oid typid, int32 typmod,
+									rc_bytes *bytes);
+
 #endif							/* HTABLE_IMPORT_H */

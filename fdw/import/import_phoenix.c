@@ -27,6 +27,9 @@
 /* BINARY(n): as the option `length`. */
 #define MAX_BINARY		32767
 
+/* The option `missing` takes up to four characters for a byte, and must fit into a row of pg_attribute. */
+#define MAX_DEFAULT		1500
+
 /* What HBase and Phoenix call a TTL without an end. */
 #define FOREVER			PG_INT32_MAX
 
@@ -128,6 +131,21 @@ sql_type(const HtablePhoenixColumn *column, const rc_phoenix_info *info)
 	}
 }
 
+/* Returns the column's default as htable_phoenix_default does, or NULL if it has none. */
+static char *
+default_of(const HtablePhoenixColumn *column, rc_bytes *bytes)
+{
+	bool		is_array;
+	const rc_phoenix_info *info = type_of(column, &is_array);
+	Oid			typid;
+	int32		typmod;
+
+	if (!htable_phoenix_has_default(column))
+		return NULL;
+	compat_parse_type(psprintf("%s%s", sql_type(column, info), is_array ? "[]" : ""), &typid, &typmod);
+	return htable_phoenix_default(column, info, typid, typmod, bytes);
+}
+
 /* ---- names ---- */
 
 static bool
@@ -221,6 +239,19 @@ place_of(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
 	return options.data;
 }
 
+/* Returns why the option `missing` cannot stand for the default of a column outside the row key, or NULL. */
+static const char *
+default_refusal(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
+{
+	rc_bytes	bytes;
+
+	if (table->storage == HTABLE_PHOENIX_ONE_CELL)
+		return "it has a default, and shares its cell with other columns";
+	if (default_of(column, &bytes) == NULL)
+		return psprintf("its default, %s, is no plain literal of its type", column->default_value + strspn(column->default_value, " "));
+	return bytes.len > MAX_DEFAULT ? psprintf("its default has more than %d bytes", MAX_DEFAULT) : NULL;
+}
+
 /* Why a column cannot be declared, or NULL. */
 static const char *
 refusal(const Declarer *declarer, const HtablePhoenixColumn *column)
@@ -235,8 +266,8 @@ refusal(const Declarer *declarer, const HtablePhoenixColumn *column)
 		return psprintf("its type, %s, is not supported", name_of_type(column->type_id));
 	if (info->type == RC_PHOENIX_BINARY && (column->size < 1 || column->size > MAX_BINARY))
 		return psprintf("BINARY(%d) is not supported", column->size);
-	if (column->family != NULL && column->default_value != NULL)
-		return psprintf("rows that lack it have its default, %s", column->default_value);
+	if (column->family != NULL && htable_phoenix_has_default(column) && default_refusal(declarer->table, column) != NULL)
+		return default_refusal(declarer->table, column);
 	if (place_of(declarer->table, column) == NULL)
 		return "the name of its cell is malformed";
 	if (list_length(declarer->names) >= MaxHeapAttributeNumber)
@@ -267,6 +298,8 @@ declare_column(Declarer *declarer, const HtablePhoenixColumn *column)
 	char	   *name = choose_name(declarer, column);
 	bool		is_array;
 	const rc_phoenix_info *info = type_of(column, &is_array);
+	rc_bytes	missing;
+	const char *literal = default_of(column, &missing);
 
 	declarer->has_cells = declarer->has_cells || column->family != NULL;
 	appendStringInfo(sql, "%s\n  %s %s%s OPTIONS (%s", declarer->names != NIL ? "," : "",
@@ -278,12 +311,16 @@ declare_column(Declarer *declarer, const HtablePhoenixColumn *column)
 		appendStringInfo(sql, ", length '%d'", column->size);
 	if (column->descending)
 		appendStringInfoString(sql, ", \"order\" 'desc'");
+	if (literal != NULL && column->family != NULL)
+		appendStringInfo(sql, ", missing %s", quote_literal_cstr(htable_option_escape(missing, NULL)));
 	appendStringInfoChar(sql, ')');
 	/* the order of bytes, which is Phoenix's */
 	if (info->type == RC_PHOENIX_VARCHAR || info->type == RC_PHOENIX_CHAR)
 		appendStringInfoString(sql, " COLLATE pg_catalog.\"C\"");
 	if (column->not_null || is_whole_key(declarer->table, column))
 		appendStringInfoString(sql, " NOT NULL");
+	if (literal != NULL)
+		appendStringInfo(sql, " DEFAULT %s", quote_literal_cstr(literal));
 	declarer->names = lappend(declarer->names, name);
 }
 

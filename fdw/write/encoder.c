@@ -426,6 +426,22 @@ refuse_null(const HtableEncoder *encoder, const HtableColumn *column)
 					 quote_identifier(column->name))));
 }
 
+/*
+ * Encoding "phoenix" has another NULL, the empty cell, which Phoenix also writes for a column with a
+ * default.  An upsert that does not name the column must not overwrite its value with it.
+ */
+static void
+encode_null_over_missing(HtableEncoder *encoder, int i, HtableRows *rows)
+{
+	const HtableColumn *column = encoder->cells[i];
+
+	if (!htable_codec_empty_is_null(column->codec) || column->not_null ||
+		(encoder->mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT && !encoder->clears[i]))
+		refuse_null(encoder, column);
+	add_cell(rows, column->family, column->qualifier)->value = offset_view(rows, rows->bytes.len);
+	encoder->nulls[i] = false;
+}
+
 /* stored: the row as it was read, or NULL. */
 static void
 encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredRow *stored,
@@ -440,7 +456,7 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 		encoder->nulls[i] = slot->tts_isnull[column->attnum - 1] ||
 			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1], rows);
 		if (encoder->nulls[i] && column->missing.data != NULL)
-			refuse_null(encoder, column);
+			encode_null_over_missing(encoder, i, rows);
 	}
 	foreach(lc, encoder->singles)
 		encode_single(encoder, lfirst(lc), slot, stored, rows);

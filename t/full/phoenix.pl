@@ -268,12 +268,26 @@ for my $table (@tables)
 	$phoenix->run(create_table($table));
 	upsert($phoenix, $table) for 1 .. ROWS;
 }
+
+# Each line has a type and a default in Phoenix, and what that is in PostgreSQL.
+my @constants = (
+	[ 'INTEGER', '5', '5' ], [ 'BIGINT', '-5', '-5' ], [ 'BIGINT', '-9223372036854775808', '-9223372036854775808' ], [ 'UNSIGNED_TINYINT', '127', '127' ],
+	[ 'FLOAT', '1.5', '1.5' ], [ 'DOUBLE', '1.5E-7', '1.5e-07' ], [ 'DOUBLE', '-0.25', '-0.25' ], [ 'DOUBLE', '3', '3' ],
+	[ 'DECIMAL(5,2)', '-1.5', '-1.50' ], [ 'DECIMAL', '12345678901234567890123.5', '12345678901234567890123.5' ], [ 'BOOLEAN', 'false', 'false' ],
+	[ 'VARCHAR', q{'it''s "so"'}, q{it's "so"} ], [ 'CHAR(3)', q{'a'}, 'a' ], [ 'VARBINARY', q{x'000a'}, '\x000a' ],
+	[ 'DATE', q{DATE '2020-01-02 03:04:05.678'}, '2020-01-02 03:04:05.678+00' ],
+	[ 'TIMESTAMP', q{TIMESTAMP '2020-01-02 03:04:05.678'}, '2020-01-02 03:04:05.678+00' ],
+	[ 'INTEGER ARRAY', 'ARRAY[1,2]', '{1,2}' ], [ 'VARCHAR ARRAY', q{ARRAY['a','b,"']}, '{a,"b,\""}' ]);
 for my $sql (
 	'CREATE VIEW {S}.SALTED_ALL (MORE VARCHAR) AS SELECT * FROM {S}.SALTED',
 	'CREATE VIEW {S}.SALTED_SOME AS SELECT * FROM {S}.SALTED WHERE K1 = 1',
 	'CREATE TABLE {S}.INDEXED (K VARCHAR PRIMARY KEY, V VARCHAR)',
 	'CREATE INDEX BY_V ON {S}.INDEXED (V)',
-	'CREATE TABLE {S}.DEFAULTS (K VARCHAR PRIMARY KEY, V INTEGER DEFAULT 5, W INTEGER)',
+	'CREATE TABLE {S}.DEFAULTS (K VARCHAR PRIMARY KEY, V INTEGER DEFAULT 1 + 4, W INTEGER)',
+	'CREATE TABLE {S}.CONSTANTS (K INTEGER NOT NULL, L VARCHAR DEFAULT \'l\', ' . join(', ', map { "C$_ $constants[$_][0] DEFAULT $constants[$_][1]" } 0 .. $#constants)
+		. ' CONSTRAINT PK PRIMARY KEY (K, L))',
+	'UPSERT INTO {S}.CONSTANTS (K) VALUES (1)',
+	'UPSERT INTO {S}.CONSTANTS (K, C0, C1) VALUES (2, NULL, 7)',
 	"UPSERT INTO {S}.INDEXED VALUES ('a', 'b')",
 	"UPSERT INTO {S}.DEFAULTS (K, W) VALUES ('a', 1)",
 	)
@@ -301,8 +315,19 @@ my @notices;
 }
 my $notices = join '', @notices;
 like($notices, qr/skipped Phoenix view "TAPPHX.SALTED_SOME"/, 'a view with a condition is left out, and a notice says so');
-like($notices, qr/"V": rows that lack it have its default/, 'so is a column with a default');
+like($notices, qr/"V": its default, \(1 \+ 4\), is no plain literal/, 'so is a column whose default is computed');
 HTablePhoenix::define_escaped($db);
+
+# Row 1 has no cells.  Row 3 gets them from the defaults of the foreign table, so Phoenix can compare both.
+$db->do($_) for 'INSERT INTO constants (k) VALUES (3)', 'INSERT INTO constants (k, c0, c1) VALUES (4, NULL, 7), (5, 6, 7)',
+	'UPDATE constants SET c0 = NULL WHERE k = 5';
+is_deeply($db->selectrow_arrayref('SELECT ' . join(', ', map { "c$_ = " . $db->quote($constants[$_][2]) } 0 .. $#constants) . ' FROM constants WHERE k = 1'),
+	[ (1) x @constants ], 'a row without cells has the constant defaults');
+my @defaulted = map { $phoenix->run('SELECT L, ' . join(', ', map { "C$_" } 0 .. $#constants) . ' FROM ' . SCHEMA . ".CONSTANTS WHERE K = $_")->[0] } 1 .. 5;
+is_deeply($defaulted[2], $defaulted[0], '... which are those of Phoenix');
+is($db->selectrow_array(q{SELECT string_agg(k::text, ' ' ORDER BY k) FROM constants WHERE c0 IS NULL}), '2 4 5', 'a NULL is not the default');
+is($db->selectrow_array(q{SELECT string_agg(k::text, ' ' ORDER BY k) FROM constants WHERE c0 = 5}), '1 3', '... also to a filter');
+is_deeply([ @defaulted[ 3, 4 ] ], [ @defaulted[ 1, 1 ] ], '... and to Phoenix');
 
 sub ending
 {
