@@ -153,7 +153,7 @@ sub has_end
 {
 	my ($layout) = @_;
 	return $layout->{type} !~ /\[|bytea|^numeric$/ if $layout->{encoding} eq 'phoenix';
-	return $layout->{encoding} eq 'ordered' || ($layout->{encoding} =~ /binary/ && $layout->{type} !~ /numeric|text|char|bytea/);
+	return $layout->{encoding} =~ /ordered|postgres/ || ($layout->{encoding} =~ /binary/ && $layout->{type} !~ /numeric|text|char|bytea/);
 }
 
 # ---- each type in each encoding ----

@@ -54,6 +54,11 @@ my @binary = (
 	[ 'boolean', '', 't', 'f' ], [ 'int', '', -1, 1 ], [ 'float8', '', 'NaN', 1 ], [ 'uuid', '', '0' x 32, 'f' x 32 ],
 	[ 'timestamp', '', '4713-01-01 BC', @moments ], [ 'text', '', '', @strings ], [ 'bytea', '', '', '\x00ff' ]);
 
+my @postgres = (
+	[ 'timestamptz', '-infinity', '4713-01-01 BC', 'infinity', @moments ], [ 'char(3)', '', 'a', "\xC3\xA9 b" ], [ 'bytea', '', '\x000102ff' ],
+	[ 'float8', '-Infinity', -1.5, 0, 'NaN' ], [ 'real', -1.5, 0, 'Infinity', 'NaN' ], [ 'date', '-infinity', '4713-01-01 BC', '5874897-12-31' ],
+	[ 'time', '00:00', '24:00' ], [ 'boolean', 't', 'f' ], [ 'smallint', -32768, 1 ], [ 'money', -1, 1 ], [ 'varchar(3)', '', @strings ]);
+
 my $declared = 0;
 
 # Makes the foreign table t with rows of its own, whose keys begin with the integer i.
@@ -122,7 +127,7 @@ sub check
 	$db->do('SET htable_fdw.enable_aggregate = on');
 	ok(wait_for(30, sub { counted_by("SELECT $aggregate FROM t") eq 'HBase' }), "HBase counts $encoding: $columns");
 	is(answer("SELECT $aggregate FROM t", 'on'), answer("SELECT $aggregate FROM t", 'off'), '... all of them');
-	return is(join("\n", differing_on_damage($prefix, $aggregate, $encoding eq 'phoenix')), '', '... and no damaged value');
+	return is(join("\n", differing_on_damage($prefix, $aggregate, $encoding ne 'binary')), '', '... and no damaged value');
 }
 
 sub column { return "v $_[0] OPTIONS (" . join(', ', grep { $_ ne '' } @_[ 1 .. $#_ ]) . ')' }
@@ -144,6 +149,13 @@ check('phoenix', column('boolean', $key), 'count(*)', 't', 'f');
 check('phoenix', column('bytea', $key), 'count(*)', '\x00', '\xff00', undef);
 check('binary', column($_->[0], "column 'v'"), 'count(v)', @$_[ 2 .. $#$_ ]) for @binary;
 check('binary', column('text', $key, "terminator '$_'") . ", j smallint OPTIONS ($key)", 'count(*)', '', @strings) for '\x00', '::';
+check('binary', column('timestamp', $key, q{"order" 'desc'}), 'count(*)', '4713-01-01 BC', @moments);
+for ($ENV{HTABLE_TEST_ALL} ? @postgres : @postgres[ 0 .. 2 ])
+{
+	my ($type, @values) = @$_;
+	check('postgres', column($type, $key), 'count(*)', @values);
+	check('postgres', column($type, "column 'v'"), 'count(v)', @values, undef) if $ENV{HTABLE_TEST_ALL};
+}
 cmp_ok($_->[0], '>', $declared * $mutants / 10, "$_->[0] damaged values $_->[1]") for [ $bad, 'did not decode' ], [ $good, 'still decoded' ];
 
 # ---- more of encoding phoenix ----

@@ -34,6 +34,11 @@ my @cases = (
 	(map { [ $_, 'binary', q{, terminator '#'} ] } 'text COLLATE "C"', 'bytea'),
 	(map { ([ $_, 'ordered' ], [ $_, 'ordered', q{, "order" 'desc'} ]) } @sorted, 'bytea'),
 	(map { ([ $_, 'phoenix' ], [ $_, 'phoenix', q{, "order" 'desc'} ]) } @sorted, 'char(2) COLLATE "C"', 'date'),
+	(map { [ $_, 'binary', q{, "order" 'desc'} ] } qw(int8 timestamptz)),
+	[ 'int8', 'binary', q{, unsigned 'true', length '7'}, [qw(0 9007199254740992 9007199254740993)] ],
+	[ 'text COLLATE "C"', 'text', q{, length_prefix 'zigzag'} ],
+	[ 'float8', 'postgres', q{}, [ grep { $_ ne '-0' } @reals ] ],
+	(map { [ $_, 'postgres' ] } $ENV{HTABLE_TEST_ALL} ? grep { !/float/ } sort keys %types : qw(numeric date)),
 	[ 'bool', 'phoenix' ],
 	[ 'float4', 'phoenix', q{, phoenix_type 'UNSIGNED_FLOAT'}, [qw(0 1.5 Infinity)] ],
 	[ 'date', 'hive' ]);

@@ -27,6 +27,10 @@ my %values = (
 	bytea => [qw(\x616263 \x626364 \x \x00 \x0000 \x61 \x6100 \x610000 \x0061 \xff \x61ff \x3a \x23)],
 	int2 => [qw(1 2 0 -1 255 256 -32768 32767)],
 	int4 => [qw(1 2 0 -1 12 256 14906 -2147483648)],
+	int8 => [qw(1 2 0 -1 16777215 -9223372036854775808 9223372036854775807)],
+	time => [qw(12:00 00:00 24:00 00:00:00.000001)],
+	mood => [ 'sad', 'glad', q{}, 'gladder' ],
+	inet => [qw(10.0.0.1 9.0.0.1 10.0.0.1/8 ::1)],
 	float8 => [qw(1.5 2 0 -1.5 Infinity NaN)],
 	numeric => [qw(1.5 2 0 -1 -1.5 100 0.01 1e125 -1e125 1.00000000000000000000000000000001 1.00000000000000000000000000000002)],
 	bool => [qw(false true)],
@@ -48,6 +52,10 @@ my @kinds = (
 	([ 'ordered', 'itself', [qw(int4 float8 numeric text text bytea timestamp)] ]) x 2,
 	([ 'text', 'open', [qw(text text text bytea char(3) int4)] ]) x 3,
 	[ 'binary', 'open', [qw(text bytea)] ],
+	[ 'binary', 'itself', [qw(int8 timestamp(3))], q{"order" 'desc'} ],
+	[ 'binary', 'itself', [qw(int4 int8)], q{unsigned 'true', length '3'} ],
+	(map { [ 'text', 'itself', [qw(text text bytea)], "length_prefix '$_'" ] } qw(2 zigzag)),
+	([ 'postgres', 'itself', [qw(text char(3) bytea int2 int8 float8 numeric bool uuid date time timestamp mood inet int4[])] ]) x 5,
 	[ 'hive', 'open', [qw(text int4)] ],
 	[ 'hive', 'itself', ['date'] ],
 	[ 'json', 'open', ['int4'] ]);
@@ -56,7 +64,8 @@ my @terminators = ('\x00', '\x00', '#', '::', '\x00\x01', '\xFF');
 my $t = HTableTest->begin('mixed_keys');
 my $db = $t->connect;
 my ($shared, $own) = map { $t->table($_) } qw(prefixed whole);
-$db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off', 'SET plan_cache_mode = force_generic_plan';
+$db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off', 'SET plan_cache_mode = force_generic_plan',
+	q{CREATE TYPE mood AS ENUM ('sad', 'gladder', '', 'glad')};
 foreach my $table ($shared, $own)
 {
 	$db->do(qq{SELECT htable_create_table('hbase', '$table', '"f"')});
@@ -98,9 +107,9 @@ sub random_part
 		push @options, pick(q{length '3'}, map { "terminator '$_'" } @terminators);
 		$part{ambiguous} = 0;
 	}
-	push @options, q{terminator '} . pick(@terminators) . q{'} if $ends eq 'itself' && $encoding ne 'phoenix' && chance(0.2);
-	$part{descending} = $encoding =~ /phoenix|ordered/ && "$ends $type" ne 'key bytea' && chance(0.35);
-	push @options, q{"order" 'desc'} if $part{descending};
+	push @options, q{terminator '} . pick(@terminators) . q{'} if $ends eq 'itself' && $encoding !~ /phoenix|postgres/ && chance(0.2);
+	push @options, q{"order" 'desc'} if $encoding =~ /phoenix|ordered/ && "$ends $type" ne 'key bytea' && chance(0.35);
+	$part{descending} = grep { /desc/ } @options;
 	$part{not_null} = chance(0.4);
 	$part{nulls_last} = $encoding eq 'ordered' && $part{descending};
 	$part{column} = column_of($part{name}, $type, join(', ', "encoding '$encoding'", @options), $part{not_null});
