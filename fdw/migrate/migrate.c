@@ -112,6 +112,8 @@ rename_column(const RenameStmt *stmt, Oid renamed)
 		Oid			relid = lfirst_oid(lc);
 		AttrNumber	attnum = get_attnum(relid, stmt->newname);
 
+		htable_migrate_key_name(relid, stmt->subname, stmt->newname);
+
 		/* ALTER FOREIGN TABLE makes the column of the named table show the cell of its new name. */
 		if (attnum > 0 && !(relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE))
 			htable_migrate_renamed_column(relid, attnum, stmt->subname);

@@ -105,6 +105,9 @@ extern void htable_migrate_renamed_table(Oid relid, const char *old_name);
 extern void htable_migrate_renamed_field(Oid relid, AttrNumber attnum, const char *old_name);	/* This is for a table of files. */
 extern void htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name);
 
+/* Renames a column in the option `key`, or removes it from there if the new name is NULL. */
+extern void htable_migrate_key_name(Oid relid, const char *old_name, const char *new_name);
+
 /* Records the cells of the dropped columns.  Errors: 0A000. */
 extern void htable_migrate_dropped_columns(HtableMigration *migration);
 

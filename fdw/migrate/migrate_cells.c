@@ -72,11 +72,20 @@ parse_place(const char *column)
 	return place;
 }
 
+static bool
+is_in_key(Oid relid, const char *name)
+{
+	return htable_option_key_place(htable_migrate_option(relid, 0, "key"), name) >= 0;
+}
+
 /* Returns what a column with this name and these options shows, with a colon. */
 static const char *
 shown_by(Oid relid, const char *name, List *options)
 {
 	const char *column = htable_migrate_value(options, "column");
+
+	if (column == NULL && is_in_key(relid, name))
+		return ":key";
 
 	/* A plain qualifier is never a map, even if it ends with an asterisk. */
 	if (column != NULL && strchr(column, ':') == NULL)
@@ -163,6 +172,25 @@ remember_name(Oid relid, const char *name, const char *shown)
 /* ---- RENAME ---- */
 
 void
+htable_migrate_key_name(Oid relid, const char *old_name, const char *new_name)
+{
+	StringInfoData key;
+	ListCell   *lc;
+
+	if (!is_in_key(relid, old_name))
+		return;
+	initStringInfo(&key);
+	foreach(lc, htable_option_key_names(htable_migrate_option(relid, 0, "key")))
+	{
+		const char *name = strcmp(lfirst(lc), old_name) == 0 ? new_name : lfirst(lc);
+
+		if (name != NULL)
+			appendStringInfo(&key, "%s%s", key.len > 0 ? ", " : "", quote_identifier(name));
+	}
+	htable_migrate_set_option(relid, 0, "key", key.len > 0 ? key.data : NULL);
+}
+
+void
 htable_migrate_renamed_table(Oid relid, const char *old_name)
 {
 	const char *ignored;
@@ -178,7 +206,9 @@ htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name
 	const char *family = htable_migrate_option(relid, 0, "family");
 	const char *cell = htable_declare_qualifier(htable_mapping_name(old_name));
 
-	if (htable_migrate_value(options, "column") != NULL)
+	if (is_in_key(relid, get_attname(relid, attnum, false)))
+		remember_name(relid, old_name, ":key");
+	else if (htable_migrate_value(options, "column") != NULL)
 		remember_name(relid, old_name, shown_by(relid, old_name, options));
 	else if (strchr(cell, ':') == NULL)
 		htable_migrate_set_option(relid, attnum, "column", cell);
@@ -285,6 +315,7 @@ htable_migrate_dropped_columns(HtableMigration *migration)
 			check_droppable(migration, column->name, shown);
 			keep_family(migration, shown);
 		}
+		htable_migrate_key_name(relid, column->name, NULL);
 		append_entry(relid, "former_columns", shown);
 		remember_name(relid, column->name, shown);
 	}
@@ -363,7 +394,7 @@ htable_migrate_place_column(HtableMigration *migration, AttrNumber attnum)
 	List	   *places;
 	Place		cell;
 
-	if (compat_attribute_is_virtual(att) || has_shape(relid, "cells"))
+	if (compat_attribute_is_virtual(att) || has_shape(relid, "cells") || is_in_key(relid, name))
 		return;
 	choose_family(relid, places_in_use(migration, attnum));
 	places = places_in_use(migration, attnum);
@@ -391,7 +422,7 @@ htable_migrate_declared_column(HtableMigration *migration, AttrNumber attnum)
 	bool		is_shared = any_covers(relid, places, cell);
 	const char *own;
 
-	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL)
+	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL || is_in_key(relid, name))
 		return;
 	own = unused_qualifier(name);
 	if (is_shared && att->attgenerated != '\0' && !any_covers(relid, places, parse_place(with_family(relid, own))))

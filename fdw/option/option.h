@@ -156,6 +156,7 @@ typedef struct HtableTableOptions
 	char	   *as_of;
 	bool		raw;
 	HtableEncoding encoding;
+	char	   *key;			/* This is a list of identifiers, or NULL. */
 	char	   *key_prefix;		/* It has escapes. */
 	int			salt_buckets;	/* 0 means that keys are not salted. */
 	char	   *row_marker;		/* It has the form "family:qualifier". */
@@ -308,6 +309,12 @@ extern const char *htable_option_refuses_column(const char *value);
 extern HtableTableOptions *htable_table_options(Oid relid);
 extern HtableColumnOptions *htable_column_options(Oid relid, AttrNumber attnum,
 												  const HtableTableOptions *table);
+
+/* Returns the column names in a value of the option `key`, which may be NULL, as strings. */
+extern List *htable_option_key_names(const char *value);
+
+/* Returns the place of a column among them, or -1. */
+extern int	htable_option_key_place(const char *value, const char *name);
 
 /* Returns the bytes that an option writes with escapes (\xNN, \\), in UTF-8. */
 extern rc_bytes htable_option_bytes(const char *value);

@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 
 #include "mb/pg_wchar.h"
+#include "utils/varlena.h"
 
 #define MAX_PORT		65535
 
@@ -338,6 +339,42 @@ htable_check_families(const char *value, const char **must)
 {
 	*must = "a list of column families separated by commas";
 	return check_entries(value, true);
+}
+
+List *
+htable_option_key_names(const char *value)
+{
+	List	   *names;
+
+	return value != NULL && SplitIdentifierString(pstrdup(value), ',', &names) ? names : NIL;
+}
+
+int
+htable_option_key_place(const char *value, const char *name)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_option_key_names(value))
+	{
+		if (strcmp(lfirst(lc), name) == 0)
+			return foreach_current_index(lc);
+	}
+	return -1;
+}
+
+const char *
+htable_check_key(const char *value, const char **must)
+{
+	List	   *names = htable_option_key_names(value);
+	ListCell   *lc;
+
+	*must = "a list of column names separated by commas";
+	foreach(lc, names)
+	{
+		if (htable_option_key_place(value, lfirst(lc)) != foreach_current_index(lc))
+			return psprintf("Column \"%s\" appears twice.", (const char *) lfirst(lc));
+	}
+	return names == NIL ? "Write the names as in SQL, in double quotes where necessary." : NULL;
 }
 
 const char *

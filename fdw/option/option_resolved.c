@@ -8,8 +8,10 @@
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_user_mapping.h"
+#include "commands/defrem.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
@@ -148,7 +150,7 @@ htable_server_options(Oid serverid, Oid userid)
 				 errdetail("One of them must name the servers through which HBase is found."),
 				 errhint("Use ALTER SERVER %s OPTIONS (ADD quorum 'host[:port],...').",
 						 quote_identifier(server->servername))));
-	/* only the default can be greater: see check_together */
+	/* only the default can be greater: see htable_option_check_together */
 	options->fetch_bytes = Min(options->fetch_bytes, options->max_response_size);
 	resolve_user(server, mapping->options, userid, options);
 	return options;
@@ -228,6 +230,33 @@ htable_table_options(Oid relid)
 	return options;
 }
 
+/* Returns the options of a column, with the `column ':key'` that the table's option `key` implies. */
+static List *
+given_for_column(Oid relid, AttrNumber attnum, const char *key)
+{
+	List	   *given = GetForeignColumnOptions(relid, attnum);
+	DefElem    *column = htable_option_given(given, "column");
+	const char *name;
+	bool		is_named;
+
+	if (key == NULL)
+		return given;
+	name = get_attname(relid, attnum, false);
+	is_named = htable_option_key_place(key, name) >= 0;
+	if (column != NULL && is_named != (strcmp(defGetString(column), ":key") == 0))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 is_named ? errmsg("option \"key\" of foreign table \"%s\" names column \"%s\"", get_rel_name(relid), name) :
+				 errmsg("option \"key\" of foreign table \"%s\" does not name column \"%s\"", get_rel_name(relid), name),
+				 errdetail("The column's option \"column\" is \"%s\".", defGetString(column))));
+	if (column == NULL && is_named)
+	{
+		given = lappend(given, makeDefElem("column", (Node *) makeString(":key"), -1));
+		htable_option_check_together(AttributeRelationId, given);
+	}
+	return given;
+}
+
 HtableColumnOptions *
 htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *table)
 {
@@ -236,7 +265,7 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 	options->encoding = table->encoding;
 	options->map_encoding = table->map_encoding;
 	options->on_bad_value = table->on_bad_value;
-	htable_option_resolve(AttributeRelationId, GetForeignColumnOptions(relid, attnum), options);
+	htable_option_resolve(AttributeRelationId, given_for_column(relid, attnum, table->key), options);
 	if (options->force_null || options->force_not_null || (options->column != NULL && htable_file_special(options->column) >= 0))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),

@@ -78,6 +78,7 @@ extern const char *htable_check_service(const char *value, const char **must);
 extern const char *htable_check_reason(const char *value, const char **must);
 extern const char *htable_check_families(const char *value, const char **must);
 extern const char *htable_check_entries(const char *value, const char **must);
+extern const char *htable_check_key(const char *value, const char **must);
 extern const char *htable_check_row_marker(const char *value, const char **must);
 extern const char *htable_check_as_of(const char *value, const char **must);
 extern const char *htable_check_column(const char *value, const char **must);
@@ -114,6 +115,9 @@ extern const char *htable_check_decimal_separator(const char *value, const char 
 
 /* Checks an option's name and value, and whether the role may set it.  Errors: HV00D, 22023, 42501. */
 extern void htable_option_validate(Oid context, DefElem *def);
+
+/* Raises 22023 for options that are valid alone, but not together. */
+extern void htable_option_check_together(Oid context, List *given);
 
 /* Raises 42710 if the list has another option of this name. */
 extern void htable_option_check_once(List *given, DefElem *def);

@@ -131,9 +131,8 @@ htable_option_check_reads_files(const char *option)
 				 errdetail("Files are read without HBase's permissions. Only roles with privileges of \"pg_read_server_files\" may name them.")));
 }
 
-/* Options that hold alone but not together.  Errors: 22023. */
-static void
-check_together(Oid context, List *given)
+void
+htable_option_check_together(Oid context, List *given)
 {
 	HtableServerOptions server = {0};
 	HtableTableOptions table = {0};
@@ -258,7 +257,7 @@ htable_fdw_validator(PG_FUNCTION_ARGS)
 	if (context == HTABLE_FILE_CONTEXT)
 		htable_file_options(given);
 	else
-		check_together(context, given);
+		htable_option_check_together(context, given);
 	PG_RETURN_VOID();
 }
 

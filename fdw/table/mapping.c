@@ -84,9 +84,31 @@ add_key_part(HtableMapping *mapping, HtableColumn *column)
 	mapping->keys[mapping->nkeys++].column = column;
 }
 
+/* Puts the parts into the order of the option `key`, which names them all. */
+static void
+order_keys(HtableMapping *mapping, const char *key)
+{
+	ListCell   *lc;
+
+	mapping->nkeys = 0;
+	foreach(lc, htable_option_key_names(key))
+	{
+		AttrNumber	attnum = get_attnum(mapping->relid, lfirst(lc));
+
+		if (attnum <= 0 || mapping->columns[attnum - 1] == NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("option \"key\" of foreign table \"%s\" names column \"%s\"", mapping->relname, (const char *) lfirst(lc)),
+					 errdetail("The table has no stored column of this name.")));
+		add_key_part(mapping, mapping->columns[attnum - 1]);
+	}
+}
+
 static void
 complete_keys(HtableMapping *mapping, const HtableTableOptions *table)
 {
+	if (table->key != NULL)
+		order_keys(mapping, table->key);
 	mapping->key_prefix = utf8_name("", 0);
 	if (table->key_prefix != NULL)
 		mapping->key_prefix = htable_option_bytes(table->key_prefix);
@@ -312,6 +334,7 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_att
 	column->typmod = type.typmod;
 	column->collation = att->attcollation;
 	column->not_null = type.not_null;
+	column->generated = att->attgenerated == ATTRIBUTE_GENERATED_STORED;
 	column->on_bad = options->on_bad_value;
 
 	if (options->column != NULL && strcmp(options->column, ":timestamp") == 0)

@@ -37,6 +37,7 @@ typedef struct HtableColumn
 	int32		typmod;
 	Oid			collation;
 	bool		not_null;
+	bool		generated;		/* It is a stored generated column. */
 	rc_bytes	family;			/* Cells and maps have these UTF-8 bytes in HBase. */
 	rc_bytes	qualifier;		/* For a map this is the prefix, which may be empty. */
 	int			element;		/* This is its place in a cell of several columns, or 0. */

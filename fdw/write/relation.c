@@ -19,7 +19,7 @@ find_obstacle(const HtableMapping *mapping, const char **hint)
 	*hint = NULL;
 	if (mapping->nkeys == 0)
 	{
-		*hint = "Set the option \"column\" of the key's column to \":key\".";
+		*hint = "Name the key's columns in the table's option \"key\".";
 		return "No column of it is the row key.";
 	}
 	if (mapping->options->raw)
