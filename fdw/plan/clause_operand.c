@@ -353,7 +353,7 @@ compare_types(HtableComparison *c, HtableOperand operand, Oid opno, Oid collatio
 	if (operand.trimmed != c->wider || !type_fits(operand.column, operand.type, rtype) ||
 		(c->about && (c->is_array || c->differs)))
 		c->refusal = htable_operand_types_refusal(c->column, rtype);
-	else if (c->compare != HTABLE_EQ && c->column->codec->equality_only)
+	else if (c->compare != HTABLE_EQ && c->column->codec != NULL && c->column->codec->equality_only)
 		c->refusal = "the column's bytes do not sort as its values do";
 	else
 		c->refusal = htable_operand_collation_refusal(operand.type, collation, c->compare, by_bytes);
