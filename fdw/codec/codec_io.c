@@ -379,6 +379,15 @@ is_data_error(int sqlerrcode)
 		sqlerrcode == ERRCODE_SYNTAX_ERROR || sqlerrcode == ERRCODE_PROGRAM_LIMIT_EXCEEDED;
 }
 
+/* Encoding "postgres" stores objects by name, and they may have been dropped since. */
+static bool
+is_unknown_name(const HtableCodecState *state, int sqlerrcode)
+{
+	return state->codec.encoding == HTABLE_ENCODING_POSTGRES &&
+		(sqlerrcode == ERRCODE_UNDEFINED_TABLE || sqlerrcode == ERRCODE_UNDEFINED_FUNCTION ||
+		 sqlerrcode == ERRCODE_UNDEFINED_OBJECT || sqlerrcode == ERRCODE_UNDEFINED_SCHEMA);
+}
+
 /*
  * Runs a call in a subtransaction, so that its data errors become *bad.  In
  * parallel mode there are no subtransactions: there the error is raised.
@@ -415,7 +424,7 @@ call_guarded(RaisingCall call, HtableCodecState *state, char *string, Datum *val
 		MemoryContextSwitchTo(caller);
 		CurrentResourceOwner = owner;
 
-		if (!is_data_error(error->sqlerrcode))
+		if (!is_data_error(error->sqlerrcode) && !is_unknown_name(state, error->sqlerrcode))
 			ReThrowError(error);
 		bad->sqlerrcode = error->sqlerrcode;
 		bad->message = error->message;

@@ -67,6 +67,8 @@ my %values = (
 	mixed => [ '(,,,,,,)', '(today,"2000-01-02 03:04+05",1.25,public.twin,"{-0,NULL}","-1 day +1 hour","\\\\x00")', '("",,,,,,)' ],
 	'int4[]' => [ '{}', '{NULL}', '[-1:0][5:6]={{1,NULL},{3,4}}' ], 'text[]' => ['{NULL,"NULL",""}']);
 
+push @{ $values{interval} }, qw(infinity -infinity) if $db->{pg_server_version} >= 170_000;
+
 my $types = join ', ', map { $db->quote($_) } keys %values;
 is(outcome($db, "SELECT typname FROM pg_type WHERE typnamespace = 'pg_catalog'::regnamespace AND typtype IN ('b', 'r', 'm') AND typname !~ '^_'"
 	. " AND oid <> ALL (ARRAY[$types]::regtype[]) AND typname NOT IN ('oid8', 'regdatabase')"),
@@ -101,6 +103,11 @@ $db->do(q{INSERT INTO far VALUES (1, 'abs(int)'::regprocedure::oid, NULL, e'<?xm
 is(outcome($db, 'SELECT f::regprocedure, o::regoperator, length(x::text) FROM far'), 'abs(integer),+(integer,integer),27',
 	'overloaded names and the declaration of xml are kept');
 is(outcome($db, q{UPDATE far SET fs = ARRAY[f]}), 'SQLSTATE 42725', '... or refused inside another type');
+declare(q{n int OPTIONS (column ':key'), r regclass});
+$db->do(q{INSERT INTO far VALUES (1, 'other.twin'); DROP TABLE other.twin});
+is(outcome($db, 'TABLE far'), 'SQLSTATE 42P01', 'the name of a dropped object is an error');
+$db->do(q{ALTER FOREIGN TABLE far OPTIONS (ADD on_bad_value 'null')});
+is(outcome($db, 'TABLE far'), '1,NULL', '... and a bad value');
 declare(q{n int OPTIONS (column ':key'), c pg_node_tree});
 is(outcome($db, 'TABLE far'), 'SQLSTATE HV004', 'a type that PostgreSQL cannot read is refused');
 
