@@ -75,6 +75,10 @@ is(outcome($db, "SELECT typname FROM pg_type WHERE typnamespace = 'pg_catalog'::
 	'gtsvector; pg_brin_bloom_summary; pg_brin_minmax_multi_summary; pg_dependencies; pg_mcv_list; pg_ndistinct; pg_node_tree',
 	'only the types without an input function are not tried');
 
+# A server that is built without libxml has no values of xml.
+my $has_xml = outcome($db, q{SELECT 'a'::xml}) eq 'a';
+$values{xml} = [] if !$has_xml;
+
 # Each type has a column, and so has its array.  Row n has the nth value of each.
 my @types = sort keys %values;
 my @columns = map { ("c$_ $types[$_]", $types[$_] =~ /\[/ ? () : "a$_ $types[$_]\[]") } 0 .. $#types;
@@ -99,10 +103,15 @@ is(outcome($db, "SELECT array_agg(DISTINCT d) FILTER (WHERE d IS NOT NULL), coun
 	'NULL,10', 'all values and their arrays come back as they were');
 
 declare(q{n int OPTIONS (column ':key'), f regproc, fs regproc[], x xml, o regoper});
-$db->do(q{INSERT INTO far VALUES (1, 'abs(int)'::regprocedure::oid, NULL, e'<?xml version="1.0"?>\n\n<a/>', '+(int,int)'::regoperator::oid)});
-is(outcome($db, 'SELECT f::regprocedure, o::regoperator, length(x::text) FROM far'), 'abs(integer),+(integer,integer),27',
-	'overloaded names and the declaration of xml are kept');
+$db->do(q{INSERT INTO far VALUES (1, 'abs(int)'::regprocedure::oid, NULL, NULL, '+(int,int)'::regoperator::oid)});
+is(outcome($db, 'SELECT f::regprocedure, o::regoperator FROM far'), 'abs(integer),+(integer,integer)', 'overloaded names are kept');
 is(outcome($db, q{UPDATE far SET fs = ARRAY[f]}), 'SQLSTATE 42725', '... or refused inside another type');
+SKIP:
+{
+	skip('the server lacks libxml', 1) if !$has_xml;
+	$db->do(q{UPDATE far SET x = e'<?xml version="1.0"?>\n\n<a/>'});
+	is(outcome($db, 'SELECT length(x::text) FROM far'), 27, 'the declaration of xml is kept');
+}
 declare(q{n int OPTIONS (column ':key'), r regclass});
 $db->do(q{INSERT INTO far VALUES (1, 'other.twin'); DROP TABLE other.twin});
 is(outcome($db, 'TABLE far'), 'SQLSTATE 42P01', 'the name of a dropped object is an error');
