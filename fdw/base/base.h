@@ -121,6 +121,8 @@ extern bool htable_enable_parallel;
 extern bool htable_enable_overlap;
 extern bool htable_enable_any_order;
 extern bool htable_enable_range_filter;
+extern bool htable_enable_skip_scan;
+extern bool htable_enable_computed_key;
 extern bool htable_enable_increment;
 extern bool htable_enable_overwrite;
 extern bool htable_enable_blind_upsert;

@@ -31,6 +31,7 @@
 #include "storage/latch.h"
 #include "storage/lwlock.h"
 #include "catalog/pg_foreign_server.h"
+#include "catalog/pg_proc.h"
 #include "utils/acl.h"
 #include "utils/date.h"
 #include "utils/jsonb.h"
@@ -229,6 +230,16 @@ compat_foreign_server_aclcheck(Oid serverid, Oid roleid, AclMode mode)
 	return object_aclcheck(ForeignServerRelationId, serverid, roleid, mode);
 #else
 	return pg_foreign_server_aclcheck(serverid, roleid, mode);
+#endif
+}
+
+static inline AclResult
+compat_function_aclcheck(Oid function, Oid roleid, AclMode mode)
+{
+#if PG_VERSION_NUM >= 160000
+	return object_aclcheck(ProcedureRelationId, function, roleid, mode);
+#else
+	return pg_proc_aclcheck(function, roleid, mode);
 #endif
 }
 

@@ -21,6 +21,8 @@ bool		htable_enable_parallel = true;
 bool		htable_enable_overlap = true;
 bool		htable_enable_any_order = true;
 bool		htable_enable_range_filter = true;
+bool		htable_enable_skip_scan = true;
+bool		htable_enable_computed_key = true;
 bool		htable_enable_increment = true;
 bool		htable_enable_overwrite = true;
 bool		htable_enable_blind_upsert = true;
@@ -126,6 +128,12 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_range_filter",
 				  "Reads long lists of row keys and ranges by scans with a filter.",
 				  &htable_enable_range_filter);
+	define_switch("htable_fdw.enable_skip_scan",
+				  "Finds the values of leading row key parts, so that predicates on later parts give key ranges.",
+				  &htable_enable_skip_scan);
+	define_switch("htable_fdw.enable_computed_key",
+				  "Computes row key parts that are generated columns from predicates on other parts.",
+				  &htable_enable_computed_key);
 	define_switch("htable_fdw.enable_increment",
 				  "Lets HBase add to numbers of rows whose keys an UPDATE fixes.",
 				  &htable_enable_increment);

@@ -111,6 +111,17 @@ extern HtableClause htable_clause_key_row(HtableClauseContext *cx, RowCompareExp
 /* AND or OR of conditions on the key; those on one part make one condition on it. */
 extern List *htable_clause_key_join(HtableCondTag tag, List *conds);
 
+/* ---- clause_skip.c ---- */
+
+/* Returns the number of distinct values of a key part. */
+extern double htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part);
+
+/*
+ * Completes a skip whose levels have about so many values, within the ranges of the deciding clauses.
+ * Returns what it saves, which is not positive if it is not worth it.
+ */
+extern Cost htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *deciding, List *skipping, double values);
+
 /* ---- clause_time.c ---- */
 
 extern HtableClause htable_clause_time_compare(HtableClauseContext *cx, const HtableComparison *c);

@@ -10,6 +10,10 @@
  * surely decides, it may decide (lists of unknown length may prove too long),
  * or it never does.  The first keeps the clause what it is by itself, the
  * second makes it a superset, the third leaves it to PostgreSQL.
+ *
+ * A part is also fixed if it is computed from parts that are.  What is left
+ * to PostgreSQL then gets a second chance, as a superset: with a skip scan,
+ * or as the source of a computed part.
  */
 #include "clause_common.h"
 
@@ -31,6 +35,8 @@ typedef struct PartShape
 	bool		fixed;			/* to single strings */
 	bool		surely_fixed;	/* whatever the values are */
 	bool		single;			/* to one value, which has one string */
+	bool		has_null;		/* IS NULL may be what fixes it. */
+	bool		is_counted;		/* A computed part before it has its strings in `ranges`. */
 	double		ranges;			/* at most; infinity: not known */
 	double		estimate;		/* single strings, about */
 } PartShape;
@@ -39,6 +45,7 @@ typedef struct PartShape
 typedef struct KeyShape
 {
 	Decides    *decides;		/* by part: do conditions on it? */
+	PartShape  *parts;			/* These include the computed ones.  An OR does not set them. */
 	int			fixed;			/* so many parts from the first on are */
 	double		estimate;		/* where all are fixed: keys, about */
 } KeyShape;
@@ -108,6 +115,7 @@ both_shapes(PartShape a, PartShape b)
 	shape.fixed = a.fixed || b.fixed;
 	shape.surely_fixed = a.surely_fixed || b.surely_fixed;
 	shape.single = a.single || b.single;
+	shape.has_null = a.has_null || b.has_null;
 	shape.ranges = a.ranges + b.ranges;
 	if (a.surely_fixed)
 		shape.ranges = Min(shape.ranges, a.ranges);
@@ -129,6 +137,7 @@ either_shape(PartShape a, PartShape b)
 	shape.limited = a.limited && b.limited;
 	shape.fixed = a.fixed && b.fixed;
 	shape.surely_fixed = a.surely_fixed && b.surely_fixed;
+	shape.has_null = a.has_null || b.has_null;
 	shape.ranges = a.ranges + b.ranges;
 	shape.estimate = a.estimate + b.estimate;
 	return shape;
@@ -159,7 +168,7 @@ shape_of_part(HtableClauseContext *cx, const HtableKeyPart *part, List *cond)
 			}
 			return shape;
 		case HTABLE_COND_NULL:
-			shape.fixed = shape.surely_fixed = true;
+			shape.fixed = shape.surely_fixed = shape.has_null = true;
 			return shape;
 		default:
 			return shape;
@@ -168,24 +177,95 @@ shape_of_part(HtableClauseContext *cx, const HtableKeyPart *part, List *cond)
 
 /* ---- all parts ---- */
 
+static bool
+sources_are_fixed(const List *cond, const PartShape *parts)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_computed_sources(cond))
+	{
+		if (!parts[lfirst_int(lc)].fixed)
+			return false;
+	}
+	return true;
+}
+
+/* Is there but one combination of the strings that parts are computed from? */
+static bool
+sources_are_single(const List *computed, const PartShape *parts)
+{
+	ListCell   *cond;
+	ListCell   *lc;
+
+	foreach(cond, computed)
+	{
+		foreach(lc, htable_computed_sources(lfirst(cond)))
+		{
+			if (!parts[lfirst_int(lc)].single)
+				return false;
+		}
+	}
+	return true;
+}
+
+/* Fixes a part whose sources are fixed, as chain_computed() in pushdown_key.c will. */
+static void
+compute_shape(HtableClauseContext *cx, const List *cond, PartShape *parts)
+{
+	int			part = htable_computed_part(cond);
+	PartShape	shape = {.limited = true,.fixed = true,.single = true,.ranges = 1,.estimate = 1};
+	double		combinations = 1;
+	ListCell   *lc;
+
+	shape.surely_fixed = list_length(cx->computed) == 1 || sources_are_single(cx->computed, parts);
+	foreach(lc, htable_computed_sources(cond))
+	{
+		PartShape  *source = &parts[lfirst_int(lc)];
+
+		if (!source->surely_fixed || (source->has_null && htable_codec_empty_is_null(cx->mapping->keys[lfirst_int(lc)].column->codec)) ||
+			(combinations > 1 && source->ranges > 1 && combinations * source->ranges > HTABLE_KEY_RANGES_MAX))
+			shape.surely_fixed = false;
+		shape.single = shape.single && source->single;
+		combinations *= Max(source->ranges, 1);
+		if (lfirst_int(lc) < part || source->is_counted)
+			continue;
+		source->is_counted = true;
+		shape.ranges *= Max(source->ranges, 1);
+		shape.estimate *= Max(source->estimate, 1);
+	}
+	shape.single = shape.single && shape.surely_fixed;
+	parts[part] = shape;
+}
+
 /* As chain() in pushdown_key.c will go, by the number of ranges that there may be. */
 static KeyShape
-chain_shapes(const HtableMapping *mapping, const PartShape *parts)
+chain_shapes(HtableClauseContext *cx, const PartShape *given)
 {
-	KeyShape	shape = {palloc0(sizeof(Decides) * Max(mapping->nkeys, 1)), 0, 1};
+	const HtableMapping *mapping = cx->mapping;
+	Size		size = sizeof(PartShape) * mapping->nkeys;
+	PartShape  *parts = memcpy(palloc(size), given, size);
+	KeyShape	shape = {palloc0(sizeof(Decides) * Max(mapping->nkeys, 1)), parts, 0, 1};
 	double		heads = 1;
 	bool		surely = true;
+	ListCell   *lc;
 
+	foreach(lc, cx->computed)
+	{
+		if (sources_are_fixed(lfirst(lc), parts))
+			compute_shape(cx, lfirst(lc), parts);
+	}
 	for (int i = 0; i < mapping->nkeys && parts[i].limited; i++)
 	{
-		if (heads > 1 && !(heads * parts[i].ranges <= HTABLE_KEY_RANGES_MAX))
+		double		ranges = parts[i].is_counted ? 1 : parts[i].ranges;
+
+		if (heads > 1 && !parts[i].is_counted && !(heads * ranges <= HTABLE_KEY_RANGES_MAX))
 			surely = false;
 		shape.decides[i] = surely ? DECIDES_SURELY : DECIDES_PERHAPS;
 		if (!parts[i].fixed)
 			break;
 		surely = surely && parts[i].surely_fixed;
-		heads *= Max(parts[i].ranges, 1);
-		shape.estimate *= Max(parts[i].estimate, 1);
+		heads *= Max(ranges, 1);
+		shape.estimate *= parts[i].is_counted ? 1 : Max(parts[i].estimate, 1);
 		shape.fixed++;
 	}
 	return shape;
@@ -203,7 +283,7 @@ static KeyShape
 shape_of_or(HtableClauseContext *cx, const PartShape *around, List *cond, Decides *decide)
 {
 	int			nkeys = cx->mapping->nkeys;
-	KeyShape	shape = {NULL, nkeys, 0};
+	KeyShape	shape = {NULL, NULL, nkeys, 0};
 
 	*decide = DECIDES_SURELY;
 	for (int i = 1; i < list_length(cond); i++)
@@ -267,7 +347,7 @@ shape_of_all(HtableClauseContext *cx, const PartShape *around, List *conds, Deci
 	check_stack_depth();
 	memcpy(parts, around, sizeof(PartShape) * nkeys);
 	sort_out(cx, conds, parts, &alone, &several);
-	shape = chain_shapes(cx->mapping, parts);
+	shape = chain_shapes(cx, parts);
 	foreach(lc, several)
 	{
 		Decides		one;
@@ -310,37 +390,75 @@ clause_decides(HtableClauseContext *cx, const PartShape *parts, const KeyShape *
 	return decide;
 }
 
+static bool
+is_on_key(const HtableClause *clause)
+{
+	return clause->state != HTABLE_CLAUSE_LOCAL && clause->target == HTABLE_TARGET_KEY;
+}
+
+static List *
+key_conds(const HtableClause *clauses, int n)
+{
+	List	   *conds = NIL;
+
+	for (int i = 0; i < n; i++)
+	{
+		if (is_on_key(&clauses[i]))
+			conds = lappend(conds, clauses[i].cond);
+	}
+	return conds;
+}
+
+/* Returns what the conditions say of single parts, and chooses the parts that are computed under them. */
+static PartShape *
+begin_shapes(HtableClauseContext *cx, List *conds)
+{
+	const HtableRelInfo *info = cx->rel->fdw_private;
+	PartShape  *parts = palloc0(sizeof(PartShape) * Max(cx->mapping->nkeys, 1));
+	Bitmapset  *named = info->computable != NIL ? htable_pushdown_parts(conds) : NULL;
+	List	   *ignored[2] = {NIL, NIL};
+	ListCell   *cond;
+	ListCell   *lc;
+
+	sort_out(cx, conds, parts, &ignored[0], &ignored[1]);
+	cx->computed = NIL;
+	foreach(cond, info->computable)
+	{
+		bool		is_of_use = !parts[htable_computed_part(lfirst(cond))].surely_fixed;
+
+		foreach(lc, htable_computed_sources(lfirst(cond)))
+			is_of_use = is_of_use && (ignored[1] != NIL ? bms_is_member(lfirst_int(lc), named) : parts[lfirst_int(lc)].fixed);
+		if (is_of_use)
+			cx->computed = lappend(cx->computed, lfirst(cond));
+	}
+	return parts;
+}
+
 /* Weakens clauses on parts of the key that the others do not reach.  True: some are left out. */
 static bool
 settle(HtableClauseContext *cx, HtableClauses *result, int n)
 {
 	int			nkeys = cx->mapping->nkeys;
-	PartShape  *parts = palloc0(sizeof(PartShape) * Max(nkeys, 1));
 	PartShape  *none = palloc0(sizeof(PartShape) * Max(nkeys, 1));
-	List	   *conds = NIL;
-	List	   *alone = NIL;
-	List	   *several = NIL;
+	List	   *conds = key_conds(result->clauses, n);
+	PartShape  *parts;
 	bool		left_out = false;
 	KeyShape	shape;
 	Decides		ignored;
 
 	result->keys = 0;
+	result->computed = NIL;
 	memset(result->single, false, sizeof(bool) * nkeys);
-	for (int i = 0; i < n; i++)
-	{
-		if (result->clauses[i].state != HTABLE_CLAUSE_LOCAL &&
-			result->clauses[i].target == HTABLE_TARGET_KEY)
-			conds = lappend(conds, result->clauses[i].cond);
-	}
 	if (conds == NIL)
 		return false;
-	sort_out(cx, conds, parts, &alone, &several);
+	parts = begin_shapes(cx, conds);
+	result->computed = cx->computed;
 	shape = shape_of_all(cx, none, conds, &ignored);
 	for (int i = 0; i < n; i++)
 	{
 		HtableClause *clause = &result->clauses[i];
 
-		if (clause->state == HTABLE_CLAUSE_LOCAL || clause->target != HTABLE_TARGET_KEY)
+		if (!is_on_key(clause))
 			continue;
 		switch (clause_decides(cx, parts, &shape, clause->cond))
 		{
@@ -356,11 +474,142 @@ settle(HtableClauseContext *cx, HtableClauses *result, int n)
 		}
 	}
 	for (int i = 0; i < nkeys; i++)
-		result->single[i] = parts[i].single;
+		result->single[i] = shape.parts[i].single;
 	if (nkeys > 0 && shape.fixed == nkeys)
 		result->keys = shape.estimate;
 	return left_out;
 }
+
+/* ---- the clauses that are left out ---- */
+
+/* This is one way to use them. */
+typedef struct Candidate
+{
+	HtableSkip	skip;
+	Bitmapset  *used;			/* These are the places of the clauses. */
+	PartShape  *parts;
+	Cost		saving;
+} Candidate;
+
+static bool
+is_on_part(const HtableClause *clause, int part)
+{
+	return is_on_key(clause) && intVal(linitial(clause->cond)) == HTABLE_COND_PART && intVal(lsecond(clause->cond)) == part;
+}
+
+/* Returns the number of a part's values that its own clauses let pass. */
+static double
+values_of_part(HtableClauseContext *cx, const HtableClauses *result, const HtableClause *alone, int part)
+{
+	List	   *rinfos = NIL;
+
+	for (int i = 0; i < list_length(result->rinfos); i++)
+	{
+		if (is_on_part(&alone[i], part))
+			rinfos = lappend(rinfos, list_nth(result->rinfos, i));
+	}
+	return Max(htable_skip_distinct(cx->root, cx->rel, part) * htable_selectivity_of_core(cx->root, cx->rel, rinfos), 1);
+}
+
+/* Uses the clauses on a source that the chain does not reach, for the computed part that it does. */
+static void
+use_sources(HtableClauseContext *cx, const HtableClauses *result, const HtableClause *alone, const KeyShape *shape, Candidate *candidate)
+{
+	ListCell   *cond;
+	ListCell   *lc;
+
+	foreach(cond, cx->computed)
+	{
+		int			part = htable_computed_part(lfirst(cond));
+		bool		is_reached = true;
+
+		if (shape->decides[part] == DECIDES_NEVER || !sources_are_fixed(lfirst(cond), shape->parts))
+			continue;
+		foreach(lc, htable_computed_sources(lfirst(cond)))
+		{
+			is_reached = is_reached && shape->decides[lfirst_int(lc)] != DECIDES_NEVER;
+			for (int i = 0; i < list_length(result->rinfos); i++)
+			{
+				if (is_on_part(&alone[i], lfirst_int(lc)) && !is_on_key(&result->clauses[i]))
+					candidate->used = bms_add_member(candidate->used, i);
+			}
+		}
+		if (!is_reached)
+			candidate->skip.part *= Min(shape->parts[part].estimate / htable_skip_distinct(cx->root, cx->rel, part), 1);
+	}
+}
+
+/* Prices a scan that looks for the values of all parts before this one that are not fixed. */
+static Candidate
+try_skip(HtableClauseContext *cx, const HtableClauses *result, const HtableClause *alone, int nparts)
+{
+	int			n = list_length(result->rinfos);
+	PartShape  *parts = begin_shapes(cx, key_conds(alone, n));
+	KeyShape	shape = chain_shapes(cx, parts);
+	Candidate	candidate = {0};
+	List	   *deciding = NIL;
+	List	   *skipping = NIL;
+	double		heads = 1;
+	double		values = 0;
+
+	for (int i = 0; i < nparts; i++)
+	{
+		if (shape.parts[i].fixed)
+		{
+			heads *= shape.parts[i].is_counted ? 1 : Max(shape.parts[i].estimate, 1);
+			continue;
+		}
+		candidate.skip.levels = lappend_int(candidate.skip.levels, i);
+		heads *= values_of_part(cx, result, alone, i);
+		values += heads;
+		parts[i] = (PartShape) {.limited = true,.fixed = true,.ranges = 1,.estimate = 1};
+	}
+	shape = chain_shapes(cx, parts);
+	for (int i = 0; i < n; i++)
+	{
+		if (is_on_key(&result->clauses[i]))
+			deciding = lappend(deciding, list_nth(result->rinfos, i));
+		else if (is_on_key(&alone[i]) && clause_decides(cx, parts, &shape, alone[i].cond) != DECIDES_NEVER)
+		{
+			skipping = lappend(skipping, list_nth(result->rinfos, i));
+			candidate.used = bms_add_member(candidate.used, i);
+		}
+	}
+	candidate.parts = shape.parts;
+	candidate.skip.part = htable_selectivity_of_core(cx->root, cx->rel, skipping);
+	candidate.skip.computed = list_difference_ptr(cx->computed, result->computed);
+	use_sources(cx, result, alone, &shape, &candidate);
+	if (candidate.used != NULL)
+		candidate.saving = htable_skip_price(cx->root, cx->rel, &candidate.skip, deciding, skipping, values);
+	return candidate;
+}
+
+/* Takes clauses that were left out back as supersets, if that is worth it.  `alone` has each clause as it is by itself. */
+static void
+choose_skip(HtableClauseContext *cx, HtableClauses *result, const HtableClause *alone)
+{
+	Candidate	best = {0};
+
+	for (int nparts = 0; nparts < cx->mapping->nkeys; nparts++)
+	{
+		Candidate	candidate = try_skip(cx, result, alone, nparts);
+
+		if (candidate.saving > best.saving)
+			best = candidate;
+	}
+	if (best.used == NULL)
+		return;
+	result->skip = memcpy(palloc(sizeof(HtableSkip)), &best.skip, sizeof(HtableSkip));
+	for (int i = 0; i < cx->mapping->nkeys; i++)
+		result->single[i] = result->single[i] || best.parts[i].single;
+	for (int i = bms_next_member(best.used, -1); i >= 0; i = bms_next_member(best.used, i))
+	{
+		result->clauses[i].state = HTABLE_CLAUSE_SUPERSET;
+		result->clauses[i].skips = true;
+	}
+}
+
+/* ---- all clauses ---- */
 
 static HtableClause
 classify_one(HtableClauseContext *cx, RestrictInfo *rinfo)
@@ -377,26 +626,33 @@ static void
 classify_all(HtableClauseContext *cx, HtableClauses *result)
 {
 	int			n = list_length(result->rinfos);
+	HtableClause *alone = palloc(sizeof(HtableClause) * Max(n, 1));
 
 	result->clauses = palloc(sizeof(HtableClause) * Max(n, 1));
 	result->single = palloc0(sizeof(bool) * Max(cx->mapping->nkeys, 1));
 	for (int i = 0; i < n; i++)
-		result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i));
+		result->clauses[i] = alone[i] = classify_one(cx, list_nth(result->rinfos, i));
 	if (!settle(cx, result, n))
 		return;
 	/* others may have decided by what was left out */
 	while (settle(cx, result, n))
 		;
+	result->leaves_parts = true;
+	if (((HtableRelInfo *) cx->rel->fdw_private)->may_skip)
+		choose_skip(cx, result, alone);
 
 	/* once more, without the right sides of what was left out */
 	cx->exprs = NIL;
 	for (int i = 0; i < n; i++)
 	{
-		HtableClauseState state = result->clauses[i].state;
+		HtableClause settled = result->clauses[i];
 
-		if (state != HTABLE_CLAUSE_LOCAL)
+		if (settled.state != HTABLE_CLAUSE_LOCAL)
 			result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i));
-		result->clauses[i].state = state;
+		result->clauses[i].state = settled.state;
+		result->clauses[i].skips = settled.skips;
+		if (settled.skips)
+			result->clauses[i].reason = result->skip->levels != NIL ? "skip scan" : "computed key part";
 	}
 }
 

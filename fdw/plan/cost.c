@@ -70,19 +70,20 @@ typedef struct Narrowed
 	List	   *sent;			/* these, and those that it tests on what it reads */
 	bool		by_key;			/* some clause is on the key */
 	double		keys;			/* so many keys, about; 0: no bound */
+	double		part;			/* A skip scan reads this fraction of the rows that the clauses leave. */
 } Narrowed;
 
 static Narrowed
 narrow_by(const HtableClauses *result, const List *unsent)
 {
 	const List *rinfos = result->rinfos;
-	Narrowed	narrowed = {.keys = result->keys};
+	Narrowed	narrowed = {.keys = result->keys,.by_key = result->skip != NULL,.part = result->skip != NULL ? result->skip->part : 1};
 
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
 		HtableClause clause = result->clauses[i];
 
-		if (clause.state == HTABLE_CLAUSE_LOCAL || clause.target == HTABLE_TARGET_AS_OF ||
+		if (clause.state == HTABLE_CLAUSE_LOCAL || clause.target == HTABLE_TARGET_AS_OF || clause.skips ||
 			list_member_ptr(unsent, list_nth(rinfos, i)))
 			continue;
 		narrowed.sent = lappend(narrowed.sent, list_nth(rinfos, i));
@@ -111,10 +112,10 @@ rows_of_keys(const HtableRelInfo *info, double keys)
  * single ones their number says it: ranges are not worth the planning.
  */
 static double
-rows_of(PlannerInfo *root, RelOptInfo *rel, List *rinfos, double keys)
+rows_of(PlannerInfo *root, RelOptInfo *rel, List *rinfos, const Narrowed *narrowed)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	double		most = rows_of_keys(info, keys);
+	double		most = rows_of_keys(info, narrowed->keys);
 
 	/* all of them: that has been found out */
 	if (info->has_rows && list_difference_ptr(rel->baserestrictinfo, rinfos) == NIL &&
@@ -124,7 +125,7 @@ rows_of(PlannerInfo *root, RelOptInfo *rel, List *rinfos, double keys)
 	if (most > 0)
 		return clamp_row_est(Min(most, rel->tuples *
 								 htable_selectivity_of_core(root, rel, rinfos)));
-	return clamp_row_est(rel->tuples * htable_selectivity(root, rel, rinfos));
+	return clamp_row_est(rel->tuples * htable_selectivity(root, rel, rinfos) * narrowed->part);
 }
 
 /*
@@ -162,6 +163,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && htable_mapping_lets_bad_pass(info->mapping))
 		rel->consider_parallel = false;
 	rel->rel_parallel_workers = info->mapping->options->parallel_workers;
+	info->computable = htable_computed_find(root, rel, info->mapping);
 	info->restrictions = *htable_clauses_classify(root, rel, rel->baserestrictinfo);
 	keys = info->restrictions.keys;
 	info->by_keys = keys > 0;
@@ -176,9 +178,15 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	if (!info->analyzed)
 		rel->tuples = info->size != NULL ? info->size->keys * info->size->sql_rows : DEFAULT_ROWS;
 	rel->tuples = Max(rel->tuples + htable_changed_rows(info->mapping, info->analyzed ? rel->tuples : -1), 0);
-	rel->rows = rows_of(root, rel, rel->baserestrictinfo, keys);
+	rel->rows = rows_of(root, rel, rel->baserestrictinfo, &(Narrowed) {.keys = keys,.part = 1});
 	info->has_rows = true;
 	htable_rowcost_find(root, rel);
+	info->may_skip = true;
+	if (info->restrictions.leaves_parts)
+	{
+		info->classified = NIL;
+		info->restrictions = *htable_clauses_classify(root, rel, rel->baserestrictinfo);
+	}
 }
 
 double
@@ -186,13 +194,15 @@ htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *c
 {
 	Narrowed	narrowed = narrow_by(classified, unsent);
 
-	return rows_of(root, rel, narrowed.sent, narrowed.keys);
+	return rows_of(root, rel, narrowed.sent, &narrowed);
 }
 
 double
 htable_cost_part_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent)
 {
-	return htable_selectivity(root, rel, narrow_by(classified, unsent).sent);
+	Narrowed	narrowed = narrow_by(classified, unsent);
+
+	return htable_selectivity(root, rel, narrowed.sent) * narrowed.part;
 }
 
 double
@@ -200,7 +210,7 @@ htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *c
 {
 	Narrowed	narrowed = narrow_by(classified, NIL);
 
-	return rows_of(root, rel, narrowed.read, narrowed.keys);
+	return rows_of(root, rel, narrowed.read, &narrowed);
 }
 
 /* ---- costs ---- */
@@ -237,7 +247,8 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 {
 	HtableRelInfo *info = rel->fdw_private;
 	List	   *rinfos = param_info != NULL ? list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo) : rel->baserestrictinfo;
-	Narrowed	narrowed = narrow_by(htable_clauses_classify(root, rel, rinfos), info->unsent);
+	const HtableClauses *classified = htable_clauses_classify(root, rel, rinfos);
+	Narrowed	narrowed = narrow_by(classified, info->unsent);
 	double		sent;
 	double		read;
 	Cost		there;
@@ -248,13 +259,13 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	if (rows_of_keys(info, narrowed.keys) > 0)
 		*rows = Min(*rows, rows_of_keys(info, narrowed.keys));
 	*rows = clamp_row_est(*rows);
-	sent = rows_of(root, rel, narrowed.sent, narrowed.keys);
+	sent = rows_of(root, rel, narrowed.sent, &narrowed);
 
 	cost_qual_eval(&quals, rinfos, root);
 	*startup = info->mapping->options->can->call_cost + quals.startup + rel->reltarget->cost.startup;
 	if (info->mapping->options->salt_buckets > 0 && narrowed.keys == 0)
 		*startup += (BUCKET_COST + (narrowed.by_key ? info->mapping->options->can->list_key_cost : 0)) * (info->mapping->options->salt_buckets - 1);
-	read = list_length(narrowed.sent) > list_length(narrowed.read) ? rows_of(root, rel, narrowed.read, narrowed.keys) : sent;
+	read = list_length(narrowed.sent) > list_length(narrowed.read) ? rows_of(root, rel, narrowed.read, &narrowed) : sent;
 	there = read * info->row.read + sent * info->row.send / 2 + info->mapping->options->can->list_key_cost * Max(narrowed.keys - 1, 0);
 	/* who sets parallel_workers knows that they help */
 	there /= rel->rel_parallel_workers > 0 || !info->mapping->options->can->has_servers ? processes : htable_cost_servers_gain(processes);
@@ -264,6 +275,13 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	/* of a look-up it is what a call costs */
 	if (param_info == NULL && narrowed.keys == 0)
 		*startup += there * first_part(root, info, sent, processes);
+	if (classified->skip != NULL)
+	{
+		/* The outer rows of a batch share the probes, unless they decide where to look. */
+		if (param_info == NULL || list_difference_ptr(narrowed.read, rel->baserestrictinfo) == NIL)
+			*startup += classified->skip->cost;
+		*total += classified->skip->cost;
+	}
 	if (info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR && !narrowed.by_key)
 	{
 		*startup += REFUSED_COST;
@@ -286,9 +304,8 @@ htable_cost_lookup(const Path *path, double rows, double at_a_time)
 	return path->startup_cost * ceil(rows / at_a_time) + (path->total_cost - path->startup_cost + can->key_cost) * rows;
 }
 
-/* Does the expression use a value that may differ from one run of the scan to the next? */
-static bool
-varies_by_run(Node *node, Index *relid)
+bool
+htable_varies_by_run(Node *node, Index *relid)
 {
 	if (node == NULL)
 		return false;
@@ -296,7 +313,7 @@ varies_by_run(Node *node, Index *relid)
 		return ((Param *) node)->paramkind == PARAM_EXEC;
 	if (IsA(node, Var))
 		return ((Var *) node)->varno != (int) *relid;
-	return expression_tree_walker(node, varies_by_run, relid);
+	return expression_tree_walker(node, htable_varies_by_run, relid);
 }
 
 static Node *
@@ -311,7 +328,7 @@ htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *class
 	const HtableRelInfo *info = rel->fdw_private;
 	Narrowed	narrowed = narrow_by(classified, info->unsent);
 	List	   *steady = NIL;
-	double		sent = rows_of(root, rel, narrowed.sent, narrowed.keys);
+	double		sent = rows_of(root, rel, narrowed.sent, &narrowed);
 	double		kept = sent;
 	double		read = sent;
 	double		bytes = KEPT_HEAD_BYTES + htable_rowcost_used_bytes(root, rel);
@@ -320,13 +337,13 @@ htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *class
 
 	foreach(lc, narrowed.sent)
 	{
-		if (list_member_ptr(narrowed.read, lfirst(lc)) || !varies_by_run((Node *) lfirst_node(RestrictInfo, lc)->clause, &rel->relid))
+		if (list_member_ptr(narrowed.read, lfirst(lc)) || !htable_varies_by_run((Node *) lfirst_node(RestrictInfo, lc)->clause, &rel->relid))
 			steady = lappend(steady, lfirst(lc));
 	}
 	if (list_length(steady) < list_length(narrowed.sent))
-		kept = rows_of(root, rel, steady, narrowed.keys);
+		kept = rows_of(root, rel, steady, &narrowed);
 	if (list_length(narrowed.read) < list_length(narrowed.sent))
-		read = rows_of(root, rel, narrowed.read, narrowed.keys);
+		read = rows_of(root, rel, narrowed.read, &narrowed);
 	reading = info->mapping->options->can->call_cost + read * info->row.read;
 	/* These are in the order of HtableSpoolEstimate. */
 	return list_make3(make_float(reading + sent * info->row.send),
@@ -391,10 +408,12 @@ static double
 bytes_read(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
+	Narrowed	narrowed = narrow_by(&info->restrictions, NIL);
 
 	if (!info->analyzed && info->size == NULL)
 		return 0;
-	return rows_of(root, rel, narrow_by(&info->restrictions, NIL).read, 0) * info->row.stored_bytes;
+	narrowed.keys = 0;
+	return rows_of(root, rel, narrowed.read, &narrowed) * info->row.stored_bytes;
 }
 
 bool

@@ -447,6 +447,7 @@ typedef struct Division
 	bool		points;			/* they fix the row keys */
 	bool		is_short;		/* ... or leave few rows to be read */
 	List	   *spool;			/* HTABLE_PRIVATE_SPOOL */
+	List	   *skip;			/* HTABLE_PRIVATE_SKIP */
 } Division;
 
 /*
@@ -499,8 +500,10 @@ static void
 divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lookup, Division *division)
 {
 	const HtableClauses *result = htable_clauses_classify(cx->root, cx->rel, rinfos);
+	List	   *skipping = NIL;
 
 	memset(division, 0, sizeof(*division));
+	division->conds[HTABLE_TARGET_KEY] = list_copy(result->computed);
 	cx->exprs = list_copy(result->exprs);
 	division->points = result->keys > 0;
 	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, result) <= HTABLE_SHORT_READ;
@@ -522,6 +525,8 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 			if (clause.state == HTABLE_CLAUSE_EXACT)
 				division->unsent_places = lappend_int(division->unsent_places, list_length(division->pushed));
 		}
+		else if (clause.skips)
+			skipping = lappend(skipping, clause.cond);
 		else if (clause.state != HTABLE_CLAUSE_LOCAL)
 			division->conds[clause.target] = lappend(division->conds[clause.target], clause.cond);
 		if (clause.state == HTABLE_CLAUSE_EXACT)
@@ -541,6 +546,9 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 													 ? psprintf("%s, superset, checked again", clause.reason)
 													 : psprintf("local, %s", clause.reason)));
 	}
+	/* These are in the order of HtableSkipPrivate. */
+	if (result->skip != NULL)
+		division->skip = list_make3(list_concat(skipping, result->skip->computed), result->skip->levels, makeInteger(result->skip->budget));
 }
 
 ForeignScan *
@@ -615,6 +623,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
 	items[HTABLE_PRIVATE_SPOOL] = division.spool;
+	items[HTABLE_PRIVATE_SKIP] = division.skip;
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)

@@ -38,6 +38,7 @@ typedef struct HtableClause
 	const char *reason;			/* EXPLAIN shows these words. */
 	int			first_expr;		/* Its right sides are these of HtableClauses.exprs. */
 	int			nexprs;
+	bool		skips;			/* It narrows the key ranges only as HtableClauses.skip says. */
 } HtableClause;
 
 typedef struct HtableClauseContext
@@ -46,6 +47,7 @@ typedef struct HtableClauseContext
 	RelOptInfo *rel;
 	HtableMapping *mapping;
 	List	   *exprs;			/* This collects the right sides. */
+	List	   *computed;		/* clause_parts.c keeps the conditions that compute parts here. */
 
 	/* These belong to clause.c. */
 	bool		as_cells;		/* Conditions on cells are looked for, and not those on keys and times. */
@@ -63,6 +65,16 @@ extern bool htable_has_changing_hash(Node *node, PlannerInfo *root);
 
 /* ---- clause_parts.c: clauses that must all hold, with those on the parts of the key ---- */
 
+/* This tells how clauses on later parts of the key narrow the ranges, although earlier parts are not fixed. */
+typedef struct HtableSkip
+{
+	List	   *levels;			/* The scan looks for the values of these parts; computed parts need none. */
+	List	   *computed;		/* These conditions compute parts, besides HtableClauses.computed. */
+	double		part;			/* This fraction of the rows in the ranges is read. */
+	Cost		cost;			/* Looking for the values costs this. */
+	int			budget;			/* So many values are worth it. */
+} HtableSkip;
+
 typedef struct HtableClauses
 {
 	List	   *rinfos;
@@ -70,10 +82,18 @@ typedef struct HtableClauses
 	List	   *exprs;			/* The right sides of the conditions become fdw_exprs. */
 	double		keys;			/* They leave about so many keys; 0 means that they set no such bound. */
 	bool	   *single;			/* This tells for each key part whether it has one value, in one form. */
+	List	   *computed;		/* These conditions compute parts from the clauses on others. */
+	bool		leaves_parts;	/* A clause is on a part of the key that the others do not reach. */
+	HtableSkip *skip;			/* It is NULL unless a clause skips. */
 } HtableClauses;
 
 /* Classifies each set of a relation's clauses once, so the result may have them in another order. */
 extern const HtableClauses *htable_clauses_classify(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
+
+/* ---- clause_computed.c: parts of the key that are generated columns of other parts ---- */
+
+/* Returns a condition HTABLE_COND_COMPUTED for each part that a scan can compute. */
+extern List *htable_computed_find(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping);
 
 /* ---- clause_asof.c: conditions on ':as_of' ---- */
 
@@ -123,6 +143,8 @@ typedef struct HtableRelInfo
 	HtableMapping *mapping;
 	HtableClauses restrictions; /* These are the clauses of baserestrictinfo, in its order. */
 	List	   *classified;		/* This has the HtableClauses of all sets of clauses so far. */
+	List	   *computable;		/* This is the result of htable_computed_find. */
+	bool		may_skip;		/* Size and row costs are known, so a skip scan can be priced. */
 	bool		by_keys;		/* They fix the row keys. */
 	bool		has_rows;		/* rel->rows is what they leave. */
 	bool		has_changing_hash;	/* htable_has_changing_hash holds for an expression that the scan may get. */
@@ -155,6 +177,9 @@ extern double htable_cost_part_sent(PlannerInfo *root, RelOptInfo *rel, const Ht
 
 /* Prices a path for one outer row of a join when it reads for so many rows, in batches. */
 extern Cost htable_cost_lookup(const Path *path, double rows, double at_a_time);
+
+/* Does the expression use a value that may differ from one run of the relation's scan to the next? */
+extern bool htable_varies_by_run(Node *node, Index *relid);
 
 /* Returns HTABLE_PRIVATE_SPOOL for the scan by these clauses. */
 extern List *htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);

@@ -77,7 +77,7 @@ known_ranges(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified
 	{
 		const HtableClause *clause = &classified->clauses[i];
 
-		if (clause->state == HTABLE_CLAUSE_LOCAL || clause->target != HTABLE_TARGET_KEY)
+		if (clause->state == HTABLE_CLAUSE_LOCAL || clause->target != HTABLE_TARGET_KEY || clause->skips)
 			continue;
 		if (!find_values(root, classified, clause, &values))
 			has_unknown = true;
@@ -90,7 +90,7 @@ known_ranges(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified
 	/* Conditions on later parts of the key make no ranges without those on the parts before. */
 	if (has_unknown && mapping->nkeys > 1)
 		return known_ranges(root, rel, htable_clauses_classify(root, rel, *used), used);
-	return conds != NIL ? try_ranges(conds, mapping, &values) : NULL;
+	return conds != NIL ? try_ranges(list_concat(conds, classified->computed), mapping, &values) : NULL;
 }
 
 /* ---- the histogram of the key ---- */

@@ -31,6 +31,7 @@ typedef enum HtableCondTag
 	HTABLE_COND_PART,			/* part of the key, condition on it alone */
 	HTABLE_COND_NULL,			/* the part is the null of OrderedBytes */
 	HTABLE_COND_NOT_NULL,
+	HTABLE_COND_COMPUTED,		/* A part, the parts that it is computed from, the expression, and whether that is built in follow. */
 
 	/* on cells; the second member is the column's attribute number */
 	HTABLE_COND_CELL_COMPARE,	/* HtableCompare, place of the right side */
@@ -151,11 +152,44 @@ extern bool htable_pushdown_times(List *conds, const HtableColumn *timestamp,
 extern HtableRangeSet *htable_pushdown_ranges(List *conds, const HtableMapping *mapping,
 											  const HtableValues *values);
 
+/* Does the same for the keys whose first parts are those of `key`.  Returns NULL if it lacks them. */
+extern HtableRangeSet *htable_pushdown_ranges_behind(List *conds, const HtableMapping *mapping, const HtableValues *values,
+													 HtableBytes key, int nparts);
+
+/* Returns the bytes that follow a string of the part in a key.  The strings of a terminated part hold their terminator. */
+static inline HtableBytes
+htable_pushdown_behind(const HtableKeyPart *part)
+{
+	return part->end != HTABLE_PART_TERMINATED ? part->terminator : (HtableBytes) {NULL, 0};
+}
+
 /* Are these all the keys of the foreign table? */
 extern bool htable_pushdown_is_all(const HtableRangeSet *set, const HtableMapping *mapping);
 
 /* The parts that conditions are about. */
 extern Bitmapset *htable_pushdown_parts(List *conds);
+
+/* ---- keycompute.c: parts of the key that are generated columns of other parts ---- */
+
+static inline int
+htable_computed_part(const List *cond)
+{
+	return intVal(lsecond(cond));
+}
+
+static inline List *
+htable_computed_sources(const List *cond)
+{
+	return lthird(cond);
+}
+
+typedef struct HtableComputation HtableComputation;
+
+extern HtableComputation *htable_computation_begin(const HtableMapping *mapping, List *cond);
+extern void htable_computation_end(HtableComputation *computation);
+
+/* Returns the strings of the part, or NULL if they are unknown.  The set of each source must be a single string. */
+extern HtableRangeSet *htable_computation_run(HtableComputation *computation, HtableRangeSet *const *sets);
 
 /* ---- keysalt.c: ranges of salted keys ---- */
 

@@ -10,6 +10,8 @@
  * with all that holds around it.  clause_parts.c foresees what comes of that:
  * the two must agree on where a chain ends.
  *
+ * A part that is computed from others is chained once for each combination of their strings.
+ *
  * Neighbouring ranges are joined, so paging by (a, b) > (x, y) reads one range.
  */
 #include "pushdown.h"
@@ -22,6 +24,7 @@ typedef struct Scope
 {
 	const HtableMapping *mapping;
 	const HtableValues *values;
+	List	   *computed;		/* These conditions compute parts. */
 } Scope;
 
 /* ---- one part ---- */
@@ -238,9 +241,12 @@ behind_heads(const HtableKeyPart *part, const Head *heads, int nheads, const Hta
 	return htable_ranges_union(sets);
 }
 
-/* The keys whose parts are strings of the sets (NULL: of any), as far as ranges can say it. */
+/*
+ * The keys whose parts are strings of the sets (NULL: of any), as far as ranges can say it.
+ * So many chains share the limit of ranges.
+ */
 static HtableRangeSet *
-chain(const HtableMapping *mapping, HtableRangeSet **sets)
+chain(const HtableMapping *mapping, HtableRangeSet **sets, double chains)
 {
 	Head	   *heads = palloc(sizeof(Head));
 	int			nheads = 1;
@@ -250,20 +256,79 @@ chain(const HtableMapping *mapping, HtableRangeSet **sets)
 	for (i = 0; i < mapping->nkeys && sets[i] != NULL; i++)
 	{
 		const HtableKeyPart *part = &mapping->keys[i];
-		HtableBytes behind = {NULL, 0};
+		HtableBytes behind = htable_pushdown_behind(part);
 
-		/* a terminated part's strings hold their terminator */
-		if (part->end != HTABLE_PART_TERMINATED)
-			behind = part->terminator;
 		if (sets[i]->nranges == 0)
 			return htable_ranges_none();
-		if (nheads > 1 && (double) nheads * sets[i]->nranges > HTABLE_KEY_RANGES_MAX)
+		if (chains * nheads > 1 && sets[i]->nranges > 1 && chains * nheads * sets[i]->nranges > HTABLE_KEY_RANGES_MAX)
 			break;
 		if (!htable_ranges_are_points(sets[i]))
 			return behind_heads(part, heads, nheads, sets[i], !part->last || behind.len > 0);
 		heads = lengthen(part, heads, &nheads, sets[i], behind);
 	}
 	return unite_heads(i > 0 ? &mapping->keys[i - 1] : NULL, heads, nheads);
+}
+
+/* Returns the number of combinations of the sources' strings, or 0 if one is not fixed or they are too many. */
+static double
+count_combinations(const List *sources, HtableRangeSet **sets, double chains)
+{
+	double		count = 1;
+	ListCell   *lc;
+
+	foreach(lc, sources)
+	{
+		const HtableRangeSet *set = sets[lfirst_int(lc)];
+
+		if (set == NULL || !htable_ranges_are_points(set) ||
+			(chains * count > 1 && set->nranges > 1 && chains * count * set->nranges > HTABLE_KEY_RANGES_MAX))
+			return 0;
+		count *= set->nranges;
+	}
+	return count;
+}
+
+/* Works as chain(), with the parts that the scope's conditions compute, from this one on. */
+static HtableRangeSet *
+chain_computed(const Scope *scope, HtableRangeSet **sets, int first, double chains)
+{
+	Size		size = sizeof(HtableRangeSet *) * scope->mapping->nkeys;
+	List	   *cond;
+	int			count;
+	int			part;
+	HtableComputation *computation;
+	HtableRangeSet **chosen;
+	List	   *keys = NIL;
+
+	if (first == list_length(scope->computed))
+		return chain(scope->mapping, sets, chains);
+	cond = list_nth(scope->computed, first);
+	count = (int) count_combinations(htable_computed_sources(cond), sets, chains);
+	if (count == 0)
+		return chain_computed(scope, sets, first + 1, chains);
+	part = htable_computed_part(cond);
+	computation = htable_computation_begin(scope->mapping, cond);
+	chosen = memcpy(palloc(size), sets, size);
+	for (int combination = 0; combination < count; combination++)
+	{
+		int			rest = combination;
+		HtableRangeSet *set;
+		ListCell   *lc;
+
+		CHECK_FOR_INTERRUPTS();
+		foreach(lc, htable_computed_sources(cond))
+		{
+			const HtableRangeSet *strings = sets[lfirst_int(lc)];
+
+			chosen[lfirst_int(lc)] = htable_ranges_point(strings->ranges[rest % strings->nranges].lower);
+			rest /= strings->nranges;
+		}
+		set = htable_computation_run(computation, chosen);
+		chosen[part] = set == NULL ? sets[part] : sets[part] == NULL ? set : htable_ranges_intersect(sets[part], set);
+		keys = lappend(keys, chain_computed(scope, chosen, first + 1, chains * count));
+	}
+	htable_computation_end(computation);
+	return htable_ranges_union(keys);
 }
 
 static HtableRangeSet *eval_all(const Scope *scope, HtableRangeSet **around, List *conds);
@@ -292,6 +357,10 @@ collect(const Scope *scope, HtableRangeSet **sets, List *conds, List **several)
 				part = intVal(lsecond(cond));
 				set = eval_part(&scope->mapping->keys[part], lthird(cond), scope->values);
 				sets[part] = sets[part] != NULL ? htable_ranges_intersect(sets[part], set) : set;
+				if (sets[part]->nranges == 0)
+					return false;
+				break;
+			case HTABLE_COND_COMPUTED:
 				break;
 			default:
 				*several = lappend(*several, cond);
@@ -317,7 +386,7 @@ eval_all(const Scope *scope, HtableRangeSet **around, List *conds)
 {
 	Size		size = sizeof(HtableRangeSet *) * Max(scope->mapping->nkeys, 1);
 	HtableRangeSet **sets = palloc(size);
-	HtableRangeSet *keys = NULL;
+	HtableRangeSet *keys;
 	List	   *several = NIL;
 	ListCell   *lc;
 
@@ -325,22 +394,58 @@ eval_all(const Scope *scope, HtableRangeSet **around, List *conds)
 	memcpy(sets, around, size);
 	if (!collect(scope, sets, conds, &several))
 		return htable_ranges_none();
+	/* An arm or a computed part may reach the limit of ranges at an earlier part than this chain does. */
+	keys = chain(scope->mapping, sets, 1);
+	if (scope->computed != NIL && several == NIL)
+		return htable_ranges_intersect(keys, chain_computed(scope, sets, 0, 1));
 	foreach(lc, several)
-	{
-		HtableRangeSet *one = eval_or(scope, sets, lfirst(lc));
+		keys = htable_ranges_intersect(keys, eval_or(scope, sets, lfirst(lc)));
+	return keys;
+}
 
-		keys = keys != NULL ? htable_ranges_intersect(keys, one) : one;
+/* Takes a part from the head of *rest, and returns its string or NULL. */
+static HtableRangeSet *
+take_string(const HtableKeyPart *part, HtableBytes *rest)
+{
+	HtableBytes string = *rest;
+	HtableBytes value;
+	HtableBadValue bad;
+
+	if (!htable_keypart_take(part, rest, &value, &bad))
+		return NULL;
+	string.len -= rest->len + htable_pushdown_behind(part).len;
+	/* Phoenix leaves the separator out if only NULLs follow. */
+	if (part->end == HTABLE_PART_PHOENIX && string.len == value.len)
+		string = htable_bytes_join(string, (HtableBytes) {(const uint8_t *) "", 1});
+	return htable_ranges_point(string);
+}
+
+HtableRangeSet *
+htable_pushdown_ranges_behind(List *conds, const HtableMapping *mapping, const HtableValues *values, HtableBytes key, int nparts)
+{
+	Scope		scope = {mapping, values};
+	HtableRangeSet **sets = palloc0(sizeof(HtableRangeSet *) * Max(mapping->nkeys, 1));
+	HtableBytes rest = {key.data + mapping->key_prefix.len, key.len - mapping->key_prefix.len};
+	ListCell   *lc;
+
+	for (int i = 0; i < nparts; i++)
+	{
+		sets[i] = take_string(&mapping->keys[i], &rest);
+		if (sets[i] == NULL)
+			return NULL;
 	}
-	return keys != NULL ? keys : chain(scope->mapping, sets);
+	foreach(lc, conds)
+	{
+		if (intVal(linitial((List *) lfirst(lc))) == HTABLE_COND_COMPUTED)
+			scope.computed = lappend(scope.computed, lfirst(lc));
+	}
+	return htable_ranges_keys(eval_all(&scope, sets, conds));
 }
 
 HtableRangeSet *
 htable_pushdown_ranges(List *conds, const HtableMapping *mapping, const HtableValues *values)
 {
-	Scope		scope = {mapping, values};
-	HtableRangeSet **all = palloc0(sizeof(HtableRangeSet *) * Max(mapping->nkeys, 1));
-
-	return htable_ranges_keys(eval_all(&scope, all, conds));
+	return htable_pushdown_ranges_behind(conds, mapping, values, mapping->key_prefix, 0);
 }
 
 bool
@@ -361,7 +466,7 @@ htable_pushdown_parts(List *conds)
 
 		if (intVal(linitial(cond)) == HTABLE_COND_PART)
 			parts = bms_add_member(parts, intVal(lsecond(cond)));
-		else
+		else if (intVal(linitial(cond)) != HTABLE_COND_COMPUTED)
 			parts = bms_add_members(parts, htable_pushdown_parts(list_copy_tail(cond, 1)));
 	}
 	return parts;

@@ -77,6 +77,7 @@ add(HtableCounters *sum, const HtableCounters *more)
 {
 	htable_stats_add(&sum->stats, &more->stats);
 	sum->spooled_rows += more->spooled_rows;
+	sum->probes += more->probes;
 }
 
 static void

@@ -200,6 +200,44 @@ explain_as_of(const HtableScan *scan, ExplainState *es)
 }
 
 static void
+append_part(StringInfo out, const HtableMapping *mapping, int part)
+{
+	appendStringInfo(out, "%s%s", out->len > 0 ? ", " : "", quote_identifier(mapping->keys[part].column->name));
+}
+
+static List *
+skipped_parts(const HtableScanDesc *desc)
+{
+	List	   *skip = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
+
+	return skip != NIL ? list_nth(skip, HTABLE_SKIP_LEVELS) : NIL;
+}
+
+/* Shows the parts of the key that no clause fixes, but that the scan computes or looks for. */
+static void
+explain_parts(const HtableScanDesc *desc, ExplainState *es)
+{
+	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
+	List	   *skip = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
+	StringInfoData out;
+	ListCell   *lc;
+
+	initStringInfo(&out);
+	foreach(lc, skip != NIL ? list_concat_copy(conds, list_nth(skip, HTABLE_SKIP_CONDS)) : conds)
+	{
+		if (intVal(linitial((List *) lfirst(lc))) == HTABLE_COND_COMPUTED)
+			append_part(&out, desc->mapping, htable_computed_part(lfirst(lc)));
+	}
+	if (out.len > 0)
+		ExplainPropertyText("HBase Computed Key", out.data, es);
+	resetStringInfo(&out);
+	foreach(lc, skipped_parts(desc))
+		append_part(&out, desc->mapping, lfirst_int(lc));
+	if (out.len > 0)
+		ExplainPropertyText("HBase Skip Scan", out.data, es);
+}
+
+static void
 explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 {
 	HtableScan *scan = node->fdw_state;
@@ -227,6 +265,8 @@ explain_analyze(ForeignScanState *node, ExplainState *es)
 	HtableCounters counters = htable_counters_get(node);
 
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_REUSE, &counters, es);
+	if (skipped_parts(&scan->desc) != NIL)
+		ExplainPropertyUInteger("HBase Skip Probes", NULL, counters.probes, es);
 	if (scan->nranges >= 0)
 		ExplainPropertyInteger("HBase Ranges", NULL, scan->nranges, es);
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_COUNTERS, &counters, es);
@@ -246,6 +286,7 @@ htableExplainForeignScan(ForeignScanState *node, ExplainState *es)
 
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_ORIGIN, NULL, es);
 	explain_pushed(node, ancestors, es);
+	explain_parts(&scan->desc, es);
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_QUALS, NULL, es);
 	if (es->verbose)
 		explain_verbose(node, ancestors, es);

@@ -121,7 +121,7 @@ keep_ranges(const HtableRangeSet *set)
 static HtableRangeSet *
 batch_ranges(Lookup *lookup, const HtableValues *values)
 {
-	const HtableScanDesc *desc = lookup->source.desc;
+	HtableScanDesc *desc = lookup->source.desc;
 	const HtableAhead *ahead = lookup->ahead;
 	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
 	MemoryContext caller = MemoryContextSwitchTo(lookup->context);
@@ -132,6 +132,7 @@ batch_ranges(Lookup *lookup, const HtableValues *values)
 	{
 		Size		first = (Size) row * ahead->nvalues + lookup->first;
 		const HtableRangeSet *set;
+		bool		gave_up;
 		ListCell   *lc;
 
 		foreach(lc, lookup->places)
@@ -140,7 +141,7 @@ batch_ranges(Lookup *lookup, const HtableValues *values)
 			values->nulls[lfirst_int(lc)] = ahead->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
-		set = htable_pushdown_ranges(conds, desc->mapping, values);
+		set = htable_skip_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), &gave_up);
 		MemoryContextSwitchTo(lookup->context);
 		lookup->ranges[row - lookup->from] = keep_ranges(set);
 		MemoryContextReset(lookup->row_context);

@@ -58,13 +58,13 @@ limit_of(const HtableScanDesc *desc, const HtableValues *values)
 
 /* A limit ends a scan early unless a filter leaves rows out. */
 static void
-guard_full_scan(HtableScanDesc *desc, const HtableRequest *request)
+guard_full_scan(HtableScanDesc *desc, const HtableRequest *request, const HtableRangeSet *ranges)
 {
 	HtableMapping *mapping = desc->mapping;
 	bool		refuse = mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR;
 
 	if (mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW || (request->limit > 0 && request->test == NULL) ||
-		desc->full_scan_warned || !htable_pushdown_is_all(request->ranges, mapping))
+		desc->full_scan_warned || !htable_pushdown_is_all(ranges, mapping))
 		return;
 	desc->full_scan_warned = true;
 	ereport(refuse ? ERROR : WARNING,
@@ -97,7 +97,6 @@ check_read(HtableScanDesc *desc, const HtableRequest *request)
 				 errdetail("The statement reads the table as of a moment.")));
 	htable_rights_check(desc->connection, mapping, false);
 	htable_past_check(desc->connection, mapping, &request->as_of);
-	guard_full_scan(desc, request);
 }
 
 /* In a parallel scan, the leader has resolved the ranges and checked the read for all processes. */
@@ -105,6 +104,7 @@ static void
 resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
+	bool		is_given = request->ranges != NULL;
 
 	if (request->feed != NULL)
 	{
@@ -112,15 +112,23 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 		request->by_time = request->feed->by_time;
 		return;
 	}
-	if (request->ranges == NULL)
+	if (!is_given)
 		request->ranges = htable_pushdown_ranges(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS), mapping, &request->values);
+	if (!request->is_empty && request->ranges->nranges > 0)
+	{
+		HtableRangeSet *whole = request->ranges;
+		bool		gave_up = false;
+
+		check_read(desc, request);
+		if (!is_given)
+			request->ranges = htable_skip_ranges(desc, &request->values, whole, &gave_up);
+		guard_full_scan(desc, request, gave_up ? whole : request->ranges);
+	}
 	request->is_empty = request->is_empty || request->ranges->nranges == 0;
 	request->nranges = request->is_empty ? request->ranges->nranges : htable_salt_count(mapping, request->ranges);
 	/* Single keys need not be found by time, since the node tests their rows. */
 	request->by_time = mapping->options->shape == HTABLE_SHAPE_ROW && request->time_from > 0 &&
 		!htable_ranges_are_points(request->ranges);
-	if (!request->is_empty)
-		check_read(desc, request);
 }
 
 void

@@ -56,6 +56,7 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_DIRECT,		/* The rows are changed without being read, as HtableDirectPlan says. */
 	HTABLE_PRIVATE_SPOOL,		/* The scan may run again over many rows; Floats by HtableSpoolEstimate follow. */
 	HTABLE_PRIVATE_PREFILTER,	/* A first read has this HtableMarkerRule and these columns. */
+	HTABLE_PRIVATE_SKIP,		/* More conditions narrow the key ranges, as HtableSkipPrivate says. */
 	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join, as HtableLookupPrivate says. */
 } HtablePrivate;
 
@@ -68,13 +69,21 @@ typedef enum HtableSpoolEstimate
 	HTABLE_SPOOL_BYTES			/* The stored rows take so many bytes. */
 } HtableSpoolEstimate;
 
+typedef enum HtableSkipPrivate
+{
+	HTABLE_SKIP_CONDS,			/* The clauses of these conditions on the key are checked again. */
+	HTABLE_SKIP_LEVELS,			/* An IntList has the parts whose values the scan looks for; it may be empty. */
+	HTABLE_SKIP_BUDGET			/* An Integer has the most values that are worth it. */
+} HtableSkipPrivate;
+
 typedef struct HtableCounters
 {
 	rc_scanner_stats stats;
 	uint64		spooled_rows;
+	uint64		probes;			/* A skip scan has made so many reads of one key. */
 } HtableCounters;
 
-/* All stages of a scan share this description.  They change nothing in it but the last two fields. */
+/* All stages of a scan share this description.  They change nothing in it but the last three fields. */
 typedef struct HtableScanDesc
 {
 	ForeignScanState *node;
@@ -88,6 +97,7 @@ typedef struct HtableScanDesc
 	CommandId	command;		/* It shows those of the commands before this one. */
 	HtableCounters counters;
 	bool		full_scan_warned;
+	struct HtableProbes *probes;	/* This belongs to skip.c. */
 } HtableScanDesc;
 
 static inline void *
@@ -152,6 +162,11 @@ extern HtableRangeSet *htable_request_row_keys(const HtableScanDesc *desc, const
 
 /* Fills in the read of a resolved request, except for its ranges.  The flag is what htable_mob_check_begin returned. */
 extern void htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, bool checks_mob);
+
+/* ---- skip.c: the key ranges of a skip scan ---- */
+
+/* Narrows the ranges of the plan's key conditions, which reads from HBase.  *gave_up tells that some were left whole. */
+extern HtableRangeSet *htable_skip_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRangeSet *keys, bool *gave_up);
 
 /* ---- source.c: the interface ---- */
 

@@ -1,0 +1,137 @@
+/*
+ * keycompute.c
+ *		Computes a part of the row key that is a generated column of other parts, such as a hash prefix.
+ *
+ * The expression gets the values that the strings of those parts decode to.  These are the values that
+ * a row with such a key was inserted with, whichever types the query has compared them with.  A value for
+ * which the expression fails is in no row, since its INSERT would have failed too.
+ */
+#include "pushdown.h"
+
+#include "access/xact.h"
+#include "executor/executor.h"
+#include "utils/resowner.h"
+
+struct HtableComputation
+{
+	const HtableMapping *mapping;
+	const HtableKeyPart *part;
+	List	   *sources;
+	ExprState  *expr;
+	ExprContext *econtext;
+	bool		is_built_in;	/* The expression calls only PostgreSQL's own functions. */
+};
+
+HtableComputation *
+htable_computation_begin(const HtableMapping *mapping, List *cond)
+{
+	HtableComputation *computation = palloc(sizeof(HtableComputation));
+
+	computation->mapping = mapping;
+	computation->part = &mapping->keys[htable_computed_part(cond)];
+	computation->sources = htable_computed_sources(cond);
+	computation->expr = ExecInitExpr(lfourth(cond), NULL);
+	computation->is_built_in = boolVal(llast(cond));
+	computation->econtext = CreateStandaloneExprContext();
+	computation->econtext->ecxt_param_list_info = makeParamList(mapping->nkeys);
+	return computation;
+}
+
+void
+htable_computation_end(HtableComputation *computation)
+{
+	FreeExprContext(computation->econtext, true);
+}
+
+/* Returns the string of the computed part, or none if it cannot hold the value. */
+static HtableRangeSet *
+evaluate(const HtableComputation *computation)
+{
+	const HtableKeyPart *part = computation->part;
+	bool		isnull;
+	Datum		value = ExecEvalExpr(computation->expr, computation->econtext, &isnull);
+	StringInfoData out;
+	int			kept;
+
+	initStringInfo(&out);
+	if (!htable_keypart_put(part, value, isnull, &out, &kept))
+		return htable_ranges_none();
+	return htable_ranges_point((HtableBytes) {(const uint8_t *) out.data, out.len - htable_pushdown_behind(part).len});
+}
+
+static bool
+rejects_value(int sqlerrcode)
+{
+	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
+
+	return category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION || sqlerrcode == ERRCODE_RAISE_EXCEPTION;
+}
+
+/*
+ * Built-in functions leave nothing behind but memory when they reject a value.  Others need a subtransaction;
+ * in parallel mode, which allows none, their error ends the query.
+ */
+static HtableRangeSet *
+try_evaluate(const HtableComputation *computation)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	HtableRangeSet *volatile set = NULL;
+
+	if (!computation->is_built_in && IsInParallelMode())
+		return evaluate(computation);
+	if (!computation->is_built_in)
+		BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(caller);
+	PG_TRY();
+	{
+		set = evaluate(computation);
+		if (!computation->is_built_in)
+			ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		FlushErrorState();
+		if (!computation->is_built_in)
+			RollbackAndReleaseCurrentSubTransaction();
+		MemoryContextSwitchTo(caller);
+		CurrentResourceOwner = owner;
+		if (!rejects_value(error->sqlerrcode))
+			ReThrowError(error);
+		set = htable_ranges_none();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	CurrentResourceOwner = owner;
+	return set;
+}
+
+HtableRangeSet *
+htable_computation_run(HtableComputation *computation, HtableRangeSet *const *sets)
+{
+	ListCell   *lc;
+
+	foreach(lc, computation->sources)
+	{
+		const HtableKeyPart *source = &computation->mapping->keys[lfirst_int(lc)];
+		HtableCodec *codec = source->column->codec;
+		ParamExternData *param = &computation->econtext->ecxt_param_list_info->params[lfirst_int(lc)];
+		HtableBytes rest = htable_bytes_join(sets[lfirst_int(lc)]->ranges[0].lower, htable_pushdown_behind(source));
+		HtableBytes bytes;
+		HtableBadValue bad;
+
+		if (!htable_keypart_take(source, &rest, &bytes, &bad))
+			return htable_ranges_none();
+		*param = (ParamExternData) {.isnull = source->nullable && htable_codec_is_null(codec, bytes),.ptype = source->column->typid};
+		/* Such a row may have been inserted with an empty value. */
+		if (param->isnull && htable_codec_empty_is_null(codec))
+			return NULL;
+		if (!param->isnull && !htable_codec_decode_key(codec, bytes, &param->value, &bad))
+			return htable_ranges_none();
+	}
+	return try_evaluate(computation);
+}
