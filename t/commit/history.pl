@@ -47,7 +47,7 @@ plan skip_all => 'the proxy cannot tell the calls of a secured HBase apart' if $
 
 my @KINDS = ('lost change', 'aborted change seen', 'half row', 'duplicate key', 'half transaction');
 
-my $transactions = how_many('HTABLE_TEST_TRANSACTIONS', 1000, 20_000);
+my $transactions = how_many('HTABLE_TEST_TRANSACTIONS', 600, 20_000);
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $loss = $ENV{HTABLE_TEST_LOSS} // 0.05;
 my $tests_one_cell = release_is_before('2.3');

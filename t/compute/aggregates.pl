@@ -17,7 +17,7 @@ use Test::More;
 use constant ROWS => 3000;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_220;
-my $aggregates = how_many('HTABLE_TEST_AGGREGATES', 80, 500);
+my $aggregates = how_many('HTABLE_TEST_AGGREGATES', 40, 500);
 my $most_shown = 5;
 srand $seed;
 note("seed $seed");

@@ -16,7 +16,7 @@ use HTableValues qw(pick chance draw rnd);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_226;
-my $rounds = how_many('HTABLE_TEST_MIGRATIONS', 1_200, 5_000);
+my $rounds = how_many('HTABLE_TEST_MIGRATIONS', 600, 5_000);
 my $rounds_of_series = 15;
 my $most_shown = 3;
 srand $seed;

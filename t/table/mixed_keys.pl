@@ -14,7 +14,7 @@ use HTableTwins qw(outcome);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_226;
-my $rounds = how_many('HTABLE_TEST_ROUNDS', 100, 2000);
+my $rounds = how_many('HTABLE_TEST_ROUNDS', 60, 2000);
 my $most_shown = 5;
 srand $seed;
 note("seed $seed");

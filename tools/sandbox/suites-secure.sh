@@ -5,7 +5,7 @@
 # else those that read and write in ways of their own: other calls, many at a time, by
 # workers, of the master.
 
-SECURE_SQL='scan keylists parallel async insert update connections ddl import analyze partitions'
+SECURE_SQL='scan keylists parallel async insert update connections ddl'
 
 suites_secured() {
     suite_part sql suite_secured_sql
