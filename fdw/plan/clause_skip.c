@@ -7,6 +7,8 @@
  */
 #include "clause_common.h"
 
+#include <math.h>
+
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
@@ -46,7 +48,7 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 	double		rows = rel->tuples * htable_selectivity_of_core(root, rel, deciding);
 	Cost		saved = rows * (1 - skip->part) * (info->row.read + info->row.send + cpu_tuple_cost);
 	Cost		each = CALLS_PER_VALUE * options->can->call_cost * Max(options->salt_buckets, 1);
-	double		trial = TRIAL_SHARE * saved / each;
+	double		trial = floor(TRIAL_SHARE * saved / each);
 
 	if (skip->levels == NIL)
 		return skip->part < 1 ? saved + cpu_tuple_cost : 0;
