@@ -352,14 +352,16 @@ cmp_ok($made, '<=', 20 + 1000 * $per_row, "1000 INSERTs that leave the look to C
 begin_anew();
 {
 	my $script = File::Temp->new(SUFFIX => '.sql');
-	print $script join "\n", '\startpipeline', (map { "INSERT INTO acc VALUES ('p$_', 'x', $_);" } 1 .. 500), '\endpipeline', '';
+	my $calls = '(SELECT sum(rpcs) FROM htable_get_connections())';
+
+	# The calls by which a new session finds its servers vary, so a first INSERT makes them.
+	print $script join "\n", q{INSERT INTO acc VALUES ('warm', 'x', 0);}, "CREATE TABLE pipeline_calls AS SELECT $calls AS n;",
+		'\startpipeline', (map { "INSERT INTO acc VALUES ('p$_', 'x', $_);" } 1 .. 500), '\endpipeline', "UPDATE pipeline_calls SET n = $calls - n;", '';
 	close $script;
-	my $count = sub { $db->selectrow_array("SELECT sum(calls) FROM htable_stat_servers WHERE server_name = 'hbase'") };
-	my $before = $count->();
 	my $said = `pgbench -n -t 1 -M extended -f $script $db->{pg_db} 2>&1`;
 	is($?, 0, '500 INSERTs in a pipeline') or diag($said);
 	is($db->selectrow_array("SELECT count(*) FROM acc WHERE id LIKE 'p%'"), 500, '... are written');
-	$made = $count->() - $before;
+	$made = $db->selectrow_array('SELECT n FROM pipeline_calls');
 	cmp_ok($made, '<=', 20 + 500 * $per_row, "... by $made calls");
 }
 begin_anew('BEGIN', "INSERT INTO late VALUES ('e', 'x', 0), ('a', 'x', 0)");
