@@ -1,4 +1,4 @@
-# key_designs.pl - reversed times, unsigned integers and strings with their length in front have
+# part_forms.pl - reversed times, unsigned integers and strings with their length in front have
 # the bytes that Java programs write, are pushed down as far as they sort, and refuse the rest.
 use strict;
 use warnings;
@@ -10,7 +10,7 @@ use HTableTest qw(explain_text);
 use HTableTwins qw(outcome);
 use Test::More;
 
-my $t = HTableTest->begin('key_designs');
+my $t = HTableTest->begin('part_forms');
 my $db = $t->connect;
 my $table = $t->table('keys');
 $db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off', qq{SELECT htable_create_table('hbase', '$table', '"f"')},
