@@ -78,6 +78,8 @@ sub shown
 my %values = (
 	text => [ map { "'$_'::text" } 'a', 'ab', 'b', "a\x01", 'c' ],
 	int => [qw(-1 0 1 255 256)],
+	int8 => [qw(0 1 255 256 16777215)],
+	numeric => [qw(-1.5 0 1 1.01 100)],
 	uuid => [ map { q{'} . ($_ x 32) . q{'::uuid} } qw(0 1 a f) ],
 	float8 => [ map { "'$_'::float8" } qw(-1.5 0 2 Infinity NaN) ]);
 my @kinds = (
@@ -87,6 +89,10 @@ my @kinds = (
 	[ 'int', q{encoding 'ordered', "order" 'desc'} ],
 	[ 'int', q{encoding 'phoenix'} ],
 	[ 'int', q{encoding 'text', terminator '/'} ],
+	[ 'int8', q{encoding 'binary', "order" 'desc'} ],
+	[ 'int8', q{encoding 'binary', unsigned 'true', length '3'} ],
+	[ 'text', q{encoding 'text', length_prefix 'zigzag'} ],
+	(map { [ $_, q{encoding 'postgres'} ] } qw(text numeric float8)),
 	[ 'uuid', q{encoding 'binary'} ],
 	[ 'float8', q{encoding 'ordered'} ],
 	[ 'text', q{encoding 'ordered'}, 'null' ],
