@@ -6,6 +6,7 @@
 #include "fdw/compute/compute.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
+#include "fdw/move/table_move.h"
 #include "fdw/source/row_marks.h"
 #include "fdw/write/direct.h"
 #include "scan_callbacks.h"
@@ -37,6 +38,8 @@ _PG_init(void)
 	htable_conflict_init();
 	htable_merge_init();
 	htable_mirror_init();
+	/* Callbacks run in reverse order, so a move is marked as complete before COMMIT writes any row. */
+	htable_move_init();
 	MarkGUCPrefixReserved("htable_fdw");
 	htable_session_init();
 }

@@ -195,6 +195,22 @@ LANGUAGE C VOLATILE;
 COMMENT ON FUNCTION htable_split_keys(integer, text, regclass) IS
   'split keys for htable_create_table that divide the key space, or the rows of a query, into regions of the same size';
 
+CREATE FUNCTION htable_move(
+  local_table regclass, server text, table_name text DEFAULT NULL, key text[] DEFAULT NULL, drop_indexes boolean DEFAULT false)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE;
+REVOKE ALL ON FUNCTION htable_move(regclass, text, text, text[], boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_move(regclass, text, text, text[], boolean) IS
+  'turns a local table into a foreign table, with its rows in a new HBase table';
+
+CREATE FUNCTION htable_move_back(foreign_table regclass)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_move_back(regclass) IS
+  'turns a foreign table into a local table with its rows; the HBase table stays';
+
 -- Migrations must keep the data under session_replication_role = replica, too, and whichever
 -- command alters a foreign table.  A trigger that an administrator has disabled stays disabled.
 

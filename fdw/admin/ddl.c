@@ -91,6 +91,20 @@ htable_ddl_check_not_system(const char *table_name)
 				 errdetail("The namespace \"hbase\" is for HBase's own tables.")));
 }
 
+static void
+change_and_forget(HtableConnection *connection, const char *name, const HtableTableChange *how, void *what)
+{
+	PG_TRY();
+	{
+		htable_master_change(connection, name, how, what);
+	}
+	PG_FINALLY();
+	{
+		forget(connection, name);
+	}
+	PG_END_TRY();
+}
+
 /* Changes a table, or the namespace "name:", on the server that argument 0 names. */
 static void
 run_change(FunctionCallInfo fcinfo, const char *name, const HtableTableChange *how, void *what)
@@ -99,11 +113,10 @@ run_change(FunctionCallInfo fcinfo, const char *name, const HtableTableChange *h
 
 	PG_TRY();
 	{
-		htable_master_change(connection, name, how, what);
+		change_and_forget(connection, name, how, what);
 	}
 	PG_FINALLY();
 	{
-		forget(connection, name);
 		htable_session_release(connection);
 	}
 	PG_END_TRY();
@@ -257,22 +270,32 @@ read_split_keys(ArrayType *array, NewTable *new)
 	}
 }
 
+static const HtableTableChange table_creation = {
+	.run = create_table,
+	.remains = {[RC_STAGE_ASKED] = "HBase was asked to create it, and may be doing so still."},
+};
+
+void
+htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc_family_spec *families, int nfamilies, ArrayType *split_keys)
+{
+	NewTable	new = {families, nfamilies};
+
+	read_split_keys(split_keys, &new);
+	change_and_forget(connection, table_name, &table_creation, &new);
+}
+
 /*
  * htable_create_table(server_name, table_name, families jsonb, split_keys bytea[]).
  */
 Datum
 htable_create_table(PG_FUNCTION_ARGS)
 {
-	static const HtableTableChange creation = {
-		.run = create_table,
-		.remains = {[RC_STAGE_ASKED] = "HBase was asked to create it, and may be doing so still."},
-	};
 	NewTable	new;
 
 	htable_ddl_check_writable("htable_create_table()");
 	new.families = htable_family_read_all(PG_GETARG_JSONB_P(2), &new.nfamilies);
 	read_split_keys(PG_GETARG_ARRAYTYPE_P(3), &new);
-	change(fcinfo, &creation, &new);
+	change(fcinfo, &table_creation, &new);
 	PG_RETURN_VOID();
 }
 
@@ -282,6 +305,20 @@ drop_table(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_erro
 	return rc_admin_drop_table(admin, table, *(bool *) what, stage, err);
 }
 
+static const HtableTableChange table_deletion = {
+	.run = drop_table,
+	.remains = {
+		[RC_STAGE_DISABLING] = "It has its rows, but may be disabled.",
+		[RC_STAGE_ASKED] = "HBase was asked to delete it, and may be doing so still.",
+	},
+};
+
+void
+htable_ddl_drop_table(HtableConnection *connection, const char *table_name, bool disable)
+{
+	change_and_forget(connection, table_name, &table_deletion, &disable);
+}
+
 /*
  * htable_drop_table(server_name, table_name, disable): as in HBase a table must
  * be disabled to be deleted, which is done here only when asked for.
@@ -289,18 +326,11 @@ drop_table(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_erro
 Datum
 htable_drop_table(PG_FUNCTION_ARGS)
 {
-	static const HtableTableChange deletion = {
-		.run = drop_table,
-		.remains = {
-			[RC_STAGE_DISABLING] = "It has its rows, but may be disabled.",
-			[RC_STAGE_ASKED] = "HBase was asked to delete it, and may be doing so still.",
-		},
-	};
 	bool		disable = PG_GETARG_BOOL(2);
 
 	htable_ddl_check_writable("htable_drop_table()");
 	refuse_while_waiting(fcinfo, "drop");
-	change(fcinfo, &deletion, &disable);
+	change(fcinfo, &table_deletion, &disable);
 	PG_RETURN_VOID();
 }
 
@@ -339,16 +369,25 @@ read_action(const char *action)
 			 errmsg("\"%s\" must be one of: %s", "action", "add, alter, drop")));
 }
 
+static const HtableTableChange table_alteration = {
+	.run = change_family,
+	.remains = {[RC_STAGE_ASKED] = "HBase was asked to change its column families, and may be doing so still."},
+};
+
+void
+htable_ddl_change_family(HtableConnection *connection, const char *table_name, rc_family_change action, rc_family_spec *family)
+{
+	FamilyChange wanted = {action, family};
+
+	change_and_forget(connection, table_name, &table_alteration, &wanted);
+}
+
 /*
  * htable_alter_family(server_name, table_name, action, family, attributes jsonb).
  */
 Datum
 htable_alter_family(PG_FUNCTION_ARGS)
 {
-	static const HtableTableChange alteration = {
-		.run = change_family,
-		.remains = {[RC_STAGE_ASKED] = "HBase was asked to change its column families, and may be doing so still."},
-	};
 	FamilyChange wanted;
 
 	htable_ddl_check_writable("htable_alter_family()");
@@ -359,7 +398,7 @@ htable_alter_family(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a column family that is dropped takes no attributes")));
 	refuse_while_waiting(fcinfo, "alter");
-	change(fcinfo, &alteration, &wanted);
+	change(fcinfo, &table_alteration, &wanted);
 	PG_RETURN_VOID();
 }
 

@@ -7,6 +7,7 @@
 
 #include "fdw/statistics/statistics.h"
 
+#include "utils/array.h"
 #include "utils/jsonb.h"
 
 /* ---- family.c: column families as jsonb ---- */
@@ -33,5 +34,15 @@ extern HtableConnection *htable_ddl_acquire(const char *server_name);
 
 /* The declaration of a foreign table that is an argument; locks it.  Errors: 42P01, 42809, 42501 without SELECT. */
 extern HtableMapping *htable_ddl_readable(Oid foreign);
+
+/* These do the work of the SQL functions, for a table's name in UTF-8.  The caller makes the checks above. */
+extern void htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc_family_spec *families, int nfamilies,
+									ArrayType *split_keys);
+extern void htable_ddl_drop_table(HtableConnection *connection, const char *table_name, bool disable);
+extern void htable_ddl_change_family(HtableConnection *connection, const char *table_name, rc_family_change action, rc_family_spec *family);
+
+/* ---- split_keys.c ---- */
+
+extern PGDLLEXPORT Datum htable_split_keys(PG_FUNCTION_ARGS);
 
 #endif							/* HTABLE_DDL_H */

@@ -12,6 +12,8 @@
 #error "htable_fdw needs PostgreSQL 15 or later"
 #endif
 
+#include "catalog/catalog.h"
+#include "catalog/storage.h"
 #include "commands/trigger.h"
 #include "commands/vacuum.h"
 #include "common/jsonapi.h"
@@ -30,6 +32,7 @@
 #include "storage/buffile.h"
 #include "storage/latch.h"
 #include "storage/lwlock.h"
+#include "storage/smgr.h"
 #include "catalog/pg_foreign_server.h"
 #include "utils/acl.h"
 #include "utils/date.h"
@@ -801,6 +804,55 @@ compat_expand_virtual_columns(Node *expression, Relation rel)
 	return expand_generated_columns_in_expr(expression, rel, 1);
 #else
 	return expression;
+#endif
+}
+
+/* 16: foreign tables may have TRUNCATE triggers. */
+#define COMPAT_FOREIGN_TRUNCATE_TRIGGERS (PG_VERSION_NUM >= 160000)
+
+/* 18: pg_class also counts the frozen pages. */
+static inline void
+compat_forget_visible_pages(Form_pg_class form)
+{
+	form->relallvisible = 0;
+#if PG_VERSION_NUM >= 180000
+	form->relallfrozen = 0;
+#endif
+}
+
+/* 16: "relfilenode" became "relfilenumber" and "relfilelocator" in the names that the next three functions use. */
+static inline Oid
+compat_new_file_number(void)
+{
+#if PG_VERSION_NUM >= 160000
+	return GetNewRelFileNumber(InvalidOid, NULL, RELPERSISTENCE_PERMANENT);
+#else
+	return GetNewRelFileNode(InvalidOid, NULL, RELPERSISTENCE_PERMANENT);
+#endif
+}
+
+/* Creates the file that a permanent relation's entry in pg_class names. */
+static inline void
+compat_create_storage(Relation rel)
+{
+#if PG_VERSION_NUM >= 160000
+	smgrclose(RelationCreateStorage(rel->rd_locator, RELPERSISTENCE_PERMANENT, true));
+	RelationAssumeNewRelfilelocator(rel);
+#else
+	smgrclose(RelationCreateStorage(rel->rd_node, RELPERSISTENCE_PERMANENT, true));
+	RelationAssumeNewRelfilenode(rel);
+#endif
+}
+
+/* An invalidation discards the entry of a closed relation, unless the relation or its file is new in this transaction. */
+static inline void
+compat_let_relcache_discard(Relation rel)
+{
+	rel->rd_createSubid = InvalidSubTransactionId;
+#if PG_VERSION_NUM >= 160000
+	rel->rd_newRelfilelocatorSubid = rel->rd_firstRelfilelocatorSubid = InvalidSubTransactionId;
+#else
+	rel->rd_newRelfilenodeSubid = rel->rd_firstRelfilenodeSubid = InvalidSubTransactionId;
 #endif
 }
 

@@ -36,4 +36,7 @@ typedef struct HtableBulkRow
 /* This uses the current memory context.  Errors: 22023 for the key, 54000 for a cell, and those of htable_bulk_begin. */
 extern void htable_bulk_add(HtableLoad *load, const HtableBulkRow *row);
 
+/* Hands the rows that wait for an HBase table over at once, so that ROLLBACK does not undo them.  The errors are those of COMMIT. */
+extern void htable_bulk_load_now(Oid serverid, const char *table_name);
+
 #endif							/* HTABLE_BULK_H */

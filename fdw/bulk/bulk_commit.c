@@ -335,12 +335,12 @@ hand_over_all(void)
 }
 
 static void
-load_all(BulkCommit *commit)
+stage_all(BulkCommit *commit, List *loads)
 {
 	static bool cleans_at_exit = false;
 	ListCell   *lc;
 
-	foreach(lc, htable_loads())
+	foreach(lc, loads)
 	{
 		if (htable_temp_length(((HtableLoad *) lfirst(lc))->rows) > 0)
 			commit->stagings = lappend(commit->stagings, begin_staging(lfirst(lc)));
@@ -351,6 +351,13 @@ load_all(BulkCommit *commit)
 	cleans_at_exit = true;
 	foreach(lc, commit->stagings)
 		stage_load(lfirst(lc));
+}
+
+static void
+hand_over_with_changes(void)
+{
+	const BulkCommit *commit = running;
+
 	if (commit->stagings != NIL)
 		htable_commit_forget();
 	if (!htable_commit_changes(hand_over_all) && commit->stagings != NIL)
@@ -366,8 +373,9 @@ load_all(BulkCommit *commit)
 	htable_session_leaves_rows();
 }
 
+/* Stages the loads, and calls `finish` to hand them over. */
 static void
-commit_with_loads(void)
+run_loads(List *loads, void (*finish) (void))
 {
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -378,7 +386,8 @@ commit_with_loads(void)
 	running = commit;
 	PG_TRY();
 	{
-		load_all(commit);
+		stage_all(commit, loads);
+		finish();
 	}
 	PG_CATCH();
 	{
@@ -398,7 +407,25 @@ commit_with_loads(void)
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
+}
+
+static void
+commit_with_loads(void)
+{
+	run_loads(htable_loads(), hand_over_with_changes);
 	htable_loads_end();
+}
+
+void
+htable_bulk_load_now(Oid serverid, const char *table_name)
+{
+	HtableLoad *load = htable_load_find(serverid, table_name);
+
+	if (load == NULL)
+		return;
+	htable_session_has_written();
+	run_loads(list_make1(load), hand_over_all);
+	htable_load_end(load);
 }
 
 void

@@ -397,6 +397,8 @@ static const HtableOption rows[] = {
 	{ForeignTableRelationId, "read_only_reason", HTABLE_OPTION_STRING, NULL, IN_TABLE(read_only_reason),
 		"With updatable off, the reason that the error of a write shows.",
 	.check = htable_check_reason},
+	{ForeignTableRelationId, "local_definition", HTABLE_OPTION_STRING, NULL, IN_TABLE(local_definition),
+	"The primary key and storage parameters of a moved table, as JSON. htable_move sets it, and htable_move_back restores them."},
 	{ForeignTableRelationId, "insert_mode", HTABLE_OPTION_CHOICE, "insert", IN_TABLE(insert_mode),
 		"What INSERT and COPY do with an existing row: insert raises an error, and upsert overwrites its columns without checking.",
 	.choices = insert_mode_choices},

@@ -175,6 +175,7 @@ typedef struct HtableTableOptions
 	bool		async_capable;
 	bool		updatable;
 	char	   *read_only_reason;
+	char	   *local_definition;	/* Only fdw/move reads this. */
 	bool		truncatable;
 	HtableWriteMode write_mode;
 	bool		bulk_skips_peers;

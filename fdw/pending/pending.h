@@ -109,7 +109,8 @@ extern void htable_load_append(HtableLoad *load, const void *data, Size len);
 /* Raises 55006 if rows of a bulk load wait, which `action` would pass over. */
 extern void htable_loads_refuse(Oid serverid, const char *table_name, const char *action);
 
-/* Closes the files of all loads, and forgets them. */
+/* These close the file of one load or the files of all, and forget them. */
+extern void htable_load_end(HtableLoad *load);
 extern void htable_loads_end(void);
 
 /* ---- rowlock.c: locks of rows ---- */

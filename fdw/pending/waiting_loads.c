@@ -89,13 +89,17 @@ htable_loads_refuse(Oid serverid, const char *table_name, const char *action)
 }
 
 void
+htable_load_end(HtableLoad *load)
+{
+	htable_temp_close(load->rows);
+	loads = list_delete_ptr(loads, load);
+}
+
+void
 htable_loads_end(void)
 {
-	ListCell   *lc;
-
-	foreach(lc, loads)
-		htable_temp_close(((HtableLoad *) lfirst(lc))->rows);
-	loads = NIL;
+	while (loads != NIL)
+		htable_load_end(linitial(loads));
 }
 
 /* The rows of a subtransaction that commits become its parent's. */

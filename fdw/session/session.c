@@ -519,6 +519,18 @@ htable_session_leaves_rows(void)
 	leaves_rows = true;
 }
 
+bool
+htable_session_has_left_rows(void)
+{
+	return leaves_rows;
+}
+
+void
+htable_session_forget_left_rows(void)
+{
+	leaves_rows = false;
+}
+
 void
 htable_session_commits(void)
 {

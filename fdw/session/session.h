@@ -190,6 +190,10 @@ extern void htable_session_has_written(void);
 /* Notes that a statement has written rows, so that a ROLLBACK tells that they stay. */
 extern void htable_session_leaves_rows(void);
 
+/* These tell whether that was noted, and take the note back. */
+extern bool htable_session_has_left_rows(void);
+extern void htable_session_forget_left_rows(void);
+
 /* From here on COMMIT writes what the transaction has changed. */
 extern void htable_session_commits(void);
 

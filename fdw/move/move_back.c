@@ -1,0 +1,239 @@
+/*
+ * move_back.c
+ *		htable_move_back: turns a foreign table into a local one, with its rows.  HBase is only read.
+ *
+ * The rows are inserted without the executor, so no trigger fires and no generated column is computed.  Other clients of
+ * HBase may have written rows that violate the table's valid constraints, so these are checked here.  The rows are
+ * frozen, since transactions with an older snapshot could see them in the foreign table.
+ */
+#include "table_move.h"
+
+#include "access/heapam.h"
+#include "access/table.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/partcache.h"
+#include "utils/snapmgr.h"
+#include "utils/tuplestore.h"
+
+PG_FUNCTION_INFO_V1(htable_move_back);
+
+/* So many rows are fetched at a time, which bounds the memory for rows of several MB. */
+#define FETCH_ROWS	100
+
+typedef struct Rows
+{
+	List	   *attnums;		/* These are the columns of the stored tuples. */
+	TupleDesc	desc;
+	Tuplestorestate *store;
+} Rows;
+
+typedef struct Check
+{
+	ExprState  *state;
+	int			sqlstate;
+	const char *name;			/* The message names the constraint by this. */
+} Check;
+
+/* ---- reading ---- */
+
+static void
+read_rows(const HtableTableMove *move, Rows *rows)
+{
+	SPIParseOpenOptions options = {.cursorOptions = CURSOR_OPT_NO_SCROLL};
+	MemoryContext context = CurrentMemoryContext;
+	Portal		cursor;
+	uint64		n;
+
+	htable_move_read_whole(move->relid, true);
+	rows->attnums = htable_move_stored_columns(move->relid);
+	rows->store = tuplestore_begin_heap(false, false, work_mem);
+	cursor = SPI_cursor_parse_open(NULL, psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, rows->attnums), move->qualified), &options);
+	MemoryContextSwitchTo(context);
+	rows->desc = CreateTupleDescCopy(cursor->tupDesc);
+	do
+	{
+		SPI_cursor_fetch(cursor, true, FETCH_ROWS);
+		n = SPI_processed;
+		for (uint64 i = 0; i < n; i++)
+			tuplestore_puttuple(rows->store, SPI_tuptable->vals[i]);
+		SPI_freetuptable(SPI_tuptable);
+	} while (n == FETCH_ROWS);
+	SPI_cursor_close(cursor);
+}
+
+/* ---- constraints ---- */
+
+static List *
+add_check(List *checks, Relation rel, EState *estate, Node *expression, int sqlstate, const char *name)
+{
+	Check	   *check = palloc(sizeof(Check));
+
+	*check = (Check) {ExecPrepareExpr((Expr *) compat_expand_virtual_columns(expression, rel), estate), sqlstate, name};
+	return lappend(checks, check);
+}
+
+static List *
+prepare_checks(Relation rel, EState *estate)
+{
+	TupleDesc	desc = RelationGetDescr(rel);
+	List	   *checks = NIL;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		NullTest   *test;
+
+		if (att->attisdropped || !compat_attribute_not_null(desc, i))
+			continue;
+		test = makeNode(NullTest);
+		test->arg = (Expr *) makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
+		test->nulltesttype = IS_NOT_NULL;
+		test->location = -1;
+		checks = add_check(checks, rel, estate, (Node *) test, ERRCODE_NOT_NULL_VIOLATION,
+						   psprintf("the not-null constraint of column \"%s\"", NameStr(att->attname)));
+	}
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
+	{
+		const ConstrCheck *check = &desc->constr->check[i];
+
+		if (check->ccvalid)
+			checks = add_check(checks, rel, estate, stringToNode(check->ccbin), ERRCODE_CHECK_VIOLATION, psprintf("check constraint \"%s\"", check->ccname));
+	}
+	if (rel->rd_rel->relispartition)
+		checks = add_check(checks, rel, estate, (Node *) make_ands_explicit(RelationGetPartitionQual(rel)), ERRCODE_CHECK_VIOLATION, "the partition constraint");
+	return checks;
+}
+
+static void
+check_row(Relation rel, List *checks, ExprContext *econtext)
+{
+	ListCell   *lc;
+
+	foreach(lc, checks)
+	{
+		const Check *check = lfirst(lc);
+
+		if (!ExecCheck(check->state, econtext))
+			ereport(ERROR,
+					(errcode(check->sqlstate),
+					 errmsg("a row of foreign table \"%s\" violates %s", RelationGetRelationName(rel), check->name)));
+	}
+}
+
+/* ---- writing ---- */
+
+static void
+insert_rows(const HtableTableMove *move, const Rows *rows)
+{
+	const int	options = TABLE_INSERT_SKIP_FSM | TABLE_INSERT_FROZEN;
+	Relation	rel = table_open(move->relid, NoLock);
+	EState	   *estate = CreateExecutorState();
+	ExprContext *econtext = GetPerTupleExprContext(estate);
+	TupleTableSlot *stored = MakeSingleTupleTableSlot(rows->desc, &TTSOpsMinimalTuple);
+	TupleTableSlot *slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
+	BulkInsertState bulk = GetBulkInsertState();
+	List	   *checks = prepare_checks(rel, estate);
+	CommandId	command = GetCurrentCommandId(true);
+
+	econtext->ecxt_scantuple = slot;
+	while (tuplestore_gettupleslot(rows->store, true, false, stored))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
+
+		CHECK_FOR_INTERRUPTS();
+		slot_getallattrs(stored);
+		ExecStoreAllNullTuple(slot);
+		for (int i = 0; i < rows->desc->natts; i++)
+		{
+			slot->tts_values[list_nth_int(rows->attnums, i) - 1] = stored->tts_values[i];
+			slot->tts_isnull[list_nth_int(rows->attnums, i) - 1] = stored->tts_isnull[i];
+		}
+		slot->tts_tableOid = move->relid;
+		check_row(rel, checks, econtext);
+		table_tuple_insert(rel, slot, command, options, bulk);
+		MemoryContextSwitchTo(caller);
+		ResetExprContext(econtext);
+	}
+	FreeBulkInsertState(bulk);
+	table_finish_bulk_insert(rel, options);
+	ExecDropSingleTupleTableSlot(slot);
+	ExecDropSingleTupleTableSlot(stored);
+	FreeExecutorState(estate);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+/* ---- indexes ---- */
+
+/* A local partition needs each index of its parent.  The table has no other index yet, so the new one is that without a parent. */
+static void
+create_partition_indexes(const HtableTableMove *move)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
+								"WHERE inhrelid = $1 AND relkind = 'I' AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
+	{
+		const char *parent = lfirst(lc);
+
+		htable_move_run_all(move, htable_move_run(move,
+												  "SELECT format('CREATE INDEX ON %%s %%s', $1::regclass, substr(pg_get_indexdef(indexrelid), "
+												  "length(format('CREATE INDEX %%I ON ONLY %%s ', relname, indrelid::regclass)) + 1)) "
+												  "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indexrelid = %s", parent));
+		htable_move_run_all(move, htable_move_run(move,
+												  "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', %s::regclass, indexrelid::regclass) "
+												  "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 AND NOT relispartition", parent));
+	}
+}
+
+/* A foreign table that no move has made gets its row key as a constraint, if it has one row for each key. */
+static void
+add_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, List *key)
+{
+	bool		nullable = false;
+
+	if (key == NIL || mapping->options->shape != HTABLE_SHAPE_ROW)
+		return;
+	for (int i = 0; i < mapping->nkeys; i++)
+		nullable |= mapping->keys[i].nullable && !mapping->keys[i].column->not_null;
+	htable_move_run(move, "ALTER TABLE ONLY %s ADD %s (%s)", move->qualified, nullable ? "UNIQUE NULLS NOT DISTINCT" : "PRIMARY KEY",
+					htable_move_column_names(move->relid, key));
+}
+
+/* htable_move_back(foreign_table) */
+Datum
+htable_move_back(PG_FUNCTION_ARGS)
+{
+	HtableTableMove *move = htable_move_enter(PG_GETARG_OID(0), "htable_move_back()");
+	const HtableMapping *mapping = htable_ddl_readable(move->relid);
+	const char *definition = htable_migrate_option(move->relid, 0, "local_definition");
+	List	   *key = NIL;
+	Rows		rows;
+
+	htable_move_find_obstacles_back(move);
+	htable_move_refuse(move, "back from HBase");
+	/* COMMIT would write these changes by a foreign table that no longer exists. */
+	htable_pending_refuse(mapping->serverid, mapping->table_name, "move back");
+	for (int i = 0; i < mapping->nkeys; i++)
+		key = lappend_int(key, mapping->keys[i].column->attnum);
+
+	read_rows(move, &rows);
+	htable_move_make_local(move->relid);
+	if (definition != NULL)
+		htable_move_restore_storage(move, definition);
+	insert_rows(move, &rows);
+	tuplestore_end(rows.store);
+	create_partition_indexes(move);
+	if (definition != NULL)
+		htable_move_restore_key(move, definition, key);
+	else
+		add_key_constraint(move, mapping, key);
+	htable_move_run(move, "ANALYZE %s", move->qualified);
+	htable_move_leave(move);
+	PG_RETURN_VOID();
+}

@@ -1,0 +1,165 @@
+/*
+ * move_call.c
+ *		The lock, the role, the settings and the snapshots with which a table is moved in either direction.
+ *
+ * Constraints and domains may call the owner's functions, so all work is done as the owner, as in VACUUM.  Each
+ * statement takes the latest snapshot: that of a REPEATABLE READ transaction would miss the rows and the catalog
+ * entries that others committed before the lock was granted.
+ */
+#include "table_move.h"
+
+#include "access/relation.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_type.h"
+#include "commands/tablecmds.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+static const char *const settings[][2] = {
+	{"search_path", "pg_catalog, pg_temp"},
+	{"extra_float_digits", "3"},
+	{"default_tablespace", ""},
+	{"constraint_exclusion", "off"},
+	{"jit", "off"},
+	{"htable_fdw.as_of", ""},
+	{"htable_fdw.write_mode", "options"},
+};
+
+static Oid
+check_owner(Oid relid)
+{
+	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+
+	if (!OidIsValid(owner))
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", relid)));
+	if (!has_privs_of_role(GetUserId(), owner))
+		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(relid)), get_rel_name(relid));
+	return owner;
+}
+
+HtableTableMove *
+htable_move_enter(Oid relid, const char *function)
+{
+	HtableTableMove *move;
+	Relation	rel;
+
+	htable_ddl_check_writable(function);
+	/* Only an owner may queue for the lock.  The table may have changed by the time that it is granted. */
+	check_owner(relid);
+	rel = try_relation_open(relid, AccessExclusiveLock);
+	SPI_connect();
+	move = palloc0(sizeof(HtableTableMove));
+	move->relid = relid;
+	move->owner = check_owner(relid);
+	CheckTableNotInUse(rel, function);
+	move->relname = pstrdup(RelationGetRelationName(rel));
+	move->qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), move->relname);
+	relation_close(rel, NoLock);
+
+	GetUserIdAndSecContext(&move->caller, &move->security);
+	SetUserIdAndSecContext(move->owner, move->security | SECURITY_RESTRICTED_OPERATION);
+	move->settings = NewGUCNestLevel();
+	for (int i = 0; i < lengthof(settings); i++)
+		set_config_option(settings[i][0], settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	return move;
+}
+
+void
+htable_move_leave(HtableTableMove *move)
+{
+	AtEOXact_GUC(false, move->settings);
+	SetUserIdAndSecContext(move->caller, move->security);
+	SPI_finish();
+}
+
+static List *
+run_statement(const HtableTableMove *move, const char *statement)
+{
+	Oid			type = OIDOID;
+	Datum		relid = ObjectIdGetDatum(move->relid);
+	MemoryContext context = CurrentMemoryContext;
+	SPIPlanPtr	plan = SPI_prepare(statement, 1, &type);
+	List	   *values = NIL;
+
+	if (plan == NULL || SPI_execute_snapshot(plan, &relid, NULL, GetLatestSnapshot(), InvalidSnapshot, false, true, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", statement);
+	MemoryContextSwitchTo(context);
+	for (uint64 i = 0; SPI_tuptable != NULL && i < SPI_processed; i++)
+	{
+		char	   *value = SPI_getvalue(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1);
+
+		if (value != NULL)
+			values = lappend(values, value);
+	}
+	CommandCounterIncrement();
+	return values;
+}
+
+List *
+htable_move_run(const HtableTableMove *move, const char *format,...)
+{
+	StringInfoData statement;
+	int			needed;
+
+	initStringInfo(&statement);
+	do
+	{
+		va_list		arguments;
+
+		va_start(arguments, format);
+		needed = appendStringInfoVA(&statement, format, arguments);
+		va_end(arguments);
+		enlargeStringInfo(&statement, needed);
+	} while (needed > 0);
+	return run_statement(move, statement.data);
+}
+
+void
+htable_move_run_all(const HtableTableMove *move, List *statements)
+{
+	ListCell   *lc;
+
+	foreach(lc, statements)
+		run_statement(move, lfirst(lc));
+}
+
+char *
+htable_move_column_names(Oid relid, List *attnums)
+{
+	StringInfoData names;
+	ListCell   *lc;
+
+	initStringInfo(&names);
+	foreach(lc, attnums)
+		appendStringInfo(&names, "%s%s", names.len > 0 ? ", " : "", quote_identifier(get_attname(relid, lfirst_int(lc), false)));
+	return names.data;
+}
+
+List *
+htable_move_stored_columns(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	List	   *attnums = NIL;
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (!att->attisdropped && !compat_attribute_is_virtual(att))
+			attnums = lappend_int(attnums, att->attnum);
+	}
+	table_close(rel, NoLock);
+	return attnums;
+}
+
+void
+htable_move_read_whole(Oid relid, bool whole)
+{
+	htable_migrate_set_option(relid, 0, "full_scan", whole ? "allow" : NULL);
+	htable_migrate_set_option(relid, 0, "partial_reads", whole ? "error" : NULL);
+}

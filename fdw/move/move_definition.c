@@ -1,0 +1,142 @@
+/*
+ * move_definition.c
+ *		Records what only a local table can have in the option local_definition, and restores it.
+ *
+ * The option is a JSON object, so it survives pg_dump.  Members that have their default are left out.  Columns are named
+ * by their places in the row key, from 1 on, so that they may be renamed.
+ *
+ *		options, toast_options	storage parameters, as "name=value"
+ *		tablespace
+ *		replica_identity		"full", "nothing" or "index"
+ *		generated_key			true if the move has added the key column
+ *		nullable				the key columns that the move has made NOT NULL
+ *		constraint				the constraint that the row key replaces: name, primary, columns, nulls_not_distinct,
+ *								options, tablespace, clustered, comment and index_comment
+ *
+ * The owner can change the option, so its values are only ever used as quoted identifiers and literals.
+ */
+#include "table_move.h"
+
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+#define TABLESPACE_OF(class)	"(SELECT spcname FROM pg_tablespace s WHERE s.oid = " class ".reltablespace)"
+
+/* Turns a JSON array of storage parameters into the list that SET and WITH take, or into NULL. */
+#define PARAMETERS(prefix, array) \
+	"(SELECT string_agg(format('" prefix "%%I = %%L', split_part(o, '=', 1), substr(o, strpos(o, '=') + 1)), ', ' ORDER BY n) " \
+	"FROM jsonb_array_elements_text(" array ") WITH ORDINALITY AS p (o, n))"
+
+/* Turns a JSON array of places in the row key k into rows of column names, in the order of n. */
+#define KEY_COLUMNS(array) \
+	"jsonb_array_elements_text(" array ") WITH ORDINALITY AS p (place, n) JOIN pg_attribute ON attrelid = $1 AND attnum = k[place::int]"
+
+static char *
+key_array(List *key)
+{
+	StringInfoData array;
+	ListCell   *lc;
+
+	initStringInfo(&array);
+	foreach(lc, key)
+		appendStringInfo(&array, "%s%d", array.len > 0 ? "," : "", lfirst_int(lc));
+	return psprintf("'{%s}'::int2[]", array.data);
+}
+
+char *
+htable_move_describe(const HtableTableMove *move)
+{
+	return linitial(htable_move_run(move,
+									"SELECT jsonb_strip_nulls(jsonb_build_object("
+									"'options', t.reloptions, "
+									"'toast_options', (SELECT reloptions FROM pg_class WHERE oid = t.reltoastrelid), "
+									"'tablespace', " TABLESPACE_OF("t") ", "
+									"'replica_identity', CASE t.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' "
+									"  WHEN 'i' THEN (SELECT 'index' FROM pg_index WHERE indrelid = $1 AND indisreplident) END, "
+									"'generated_key', nullif(cardinality(k) = 0, false), "
+									"'nullable', (SELECT array_agg(array_position(k, attnum) ORDER BY attnum) FROM pg_attribute "
+									"  WHERE attrelid = $1 AND attnum = ANY (k) AND NOT attnotnull), "
+									"'constraint', (SELECT jsonb_build_object("
+									"  'name', conname, 'primary', nullif(indisprimary, false), "
+									"  'columns', ARRAY(SELECT array_position(k, a) FROM unnest(conkey) AS a), "
+									"  'nulls_not_distinct', nullif(indnullsnotdistinct, false), 'options', i.reloptions, "
+									"  'tablespace', " TABLESPACE_OF("i") ", 'clustered', nullif(indisclustered, false), "
+									"  'comment', obj_description(c.oid, 'pg_constraint'), 'index_comment', obj_description(i.oid, 'pg_class')) "
+									"  FROM pg_constraint c JOIN pg_index ON indexrelid = conindid JOIN pg_class i ON i.oid = conindid "
+									"  WHERE conrelid = $1 AND conindid = %u AND contype IN ('p', 'u')))) "
+									"FROM pg_class t, (SELECT %s) AS key (k) WHERE t.oid = $1",
+									move->key_index, key_array(move->key)));
+}
+
+void
+htable_move_restore_storage(const HtableTableMove *move, const char *definition)
+{
+	htable_move_run_all(move, htable_move_run(move,
+											  "SELECT 'ALTER TABLE ONLY ' || $1::regclass || ' ' || unnest(ARRAY["
+											  "'SET TABLESPACE ' || quote_ident(d->>'tablespace'), "
+											  "'SET (' || " PARAMETERS("", "d->'options'") " || ')', "
+											  "'SET (' || " PARAMETERS("toast.", "d->'toast_options'") " || ')']) "
+											  "FROM (SELECT %s::jsonb) AS definition (d)",
+											  quote_literal_cstr(definition)));
+}
+
+/* Returns true if the key column was generated, and nothing but its default and NOT NULL concerns it. */
+static bool
+may_drop_key(const HtableTableMove *move, List *key)
+{
+	return list_length(key) == 1 &&
+		htable_move_run(move,
+						"SELECT 1 FROM pg_attribute a WHERE attrelid = $1 AND attnum = %d AND attinhcount = 0 AND attacl IS NULL "
+						"AND col_description($1, attnum) IS NULL AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1) "
+						"AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid = $1 AND refobjsubid = attnum "
+						"  AND (classid, objid) NOT IN (SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = $1 AND adnum = attnum "
+						"    UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = $1 AND contype = 'n')) "
+						"AND NOT EXISTS (SELECT FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) "
+						"  WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n')",
+						linitial_int(key)) != NIL;
+}
+
+static void
+remove_generated_key(const HtableTableMove *move, List *key)
+{
+	const char *columns = htable_move_column_names(move->relid, key);
+
+	if (may_drop_key(move, key))
+	{
+		htable_move_run(move, "ALTER TABLE %s DROP COLUMN %s", move->qualified, columns);
+		return;
+	}
+	ereport(NOTICE,
+			(errmsg("table \"%s\" keeps its generated key column %s as the primary key", move->relname, columns),
+			 errdetail("Other objects depend on the column or on the table's row type.")));
+	htable_move_run(move, "ALTER TABLE ONLY %s ADD PRIMARY KEY (%s)", move->qualified, columns);
+}
+
+void
+htable_move_restore_key(const HtableTableMove *move, const char *definition, List *key)
+{
+	const char *literal = quote_literal_cstr(definition);
+
+	if (htable_move_run(move, "SELECT 1 WHERE %s::jsonb ? 'generated_key'", literal) != NIL)
+		remove_generated_key(move, key);
+	htable_move_run_all(move, htable_move_run(move,
+											  "SELECT unnest(ARRAY["
+											  "alter_table || (SELECT string_agg(format('ALTER %%I DROP NOT NULL', attname), ', ') "
+											  "  FROM " KEY_COLUMNS("d->'nullable'") " WHERE attidentity = '' AND NOT EXISTS ("
+											  "    SELECT FROM pg_inherits JOIN pg_attribute up ON up.attrelid = inhparent "
+											  "    WHERE inhrelid = $1 AND up.attname = pg_attribute.attname AND up.attnotnull)), "
+											  "alter_table || 'ADD CONSTRAINT ' || name || CASE WHEN c ? 'primary' THEN ' PRIMARY KEY (' "
+											  "    WHEN c ? 'nulls_not_distinct' THEN ' UNIQUE NULLS NOT DISTINCT (' ELSE ' UNIQUE (' END "
+											  "  || (SELECT string_agg(quote_ident(attname), ', ' ORDER BY n) FROM " KEY_COLUMNS("c->'columns'") ") || ')' "
+											  "  || coalesce(' WITH (' || " PARAMETERS("", "c->'options'") " || ')', '') "
+											  "  || coalesce(' USING INDEX TABLESPACE ' || quote_ident(c->>'tablespace'), ''), "
+											  "CASE WHEN c ? 'clustered' THEN alter_table || 'CLUSTER ON ' || name END, "
+											  "alter_table || 'REPLICA IDENTITY ' || CASE d->>'replica_identity' WHEN 'full' THEN 'FULL' "
+											  "  WHEN 'nothing' THEN 'NOTHING' WHEN 'index' THEN 'USING INDEX ' || name END, "
+											  "'COMMENT ON CONSTRAINT ' || name || ' ON ' || $1::regclass || ' IS ' || quote_literal(c->>'comment'), "
+											  "'COMMENT ON INDEX ' || relnamespace::regnamespace || '.' || name || ' IS ' || quote_literal(c->>'index_comment')]) "
+											  "FROM pg_class, (SELECT %s::jsonb, %s) AS definition (d, k), "
+											  "LATERAL (SELECT d->'constraint', quote_ident(d->'constraint'->>'name'), "
+											  "  'ALTER TABLE ONLY ' || $1::regclass || ' ') AS parts (c, name, alter_table) WHERE oid = $1",
+											  literal, key_array(key)));
+}

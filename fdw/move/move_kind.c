@@ -1,0 +1,169 @@
+/*
+ * move_kind.c
+ *		Changes a relation in the catalog from a table into a foreign table, and back.
+ *
+ * The result is what CREATE FOREIGN TABLE or CREATE TABLE would have stored.  Views, rules and SQL function bodies record
+ * the kind of each relation, but PostgreSQL looks it up again whenever it uses them (AcquireRewriteLocks).
+ *
+ * PostgreSQL does not expect a relcache entry to change its kind while it is rebuilt.  So the relation is closed before
+ * the change becomes visible, and its entry is discarded.  Other sessions cannot have it open, because of the lock.
+ */
+#include "table_move.h"
+
+#include "access/multixact.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/heap.h"
+#include "catalog/indexing.h"
+#include "catalog/pg_am.h"
+#include "catalog/pg_foreign_table.h"
+#include "catalog/storage.h"
+#include "catalog/toasting.h"
+#include "commands/defrem.h"
+#include "storage/predicate.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+/* ---- options ---- */
+
+static void
+set_column_options(Oid relid, AttrNumber attnum, List *options, bool removes)
+{
+	ListCell   *lc;
+
+	foreach(lc, options)
+	{
+		DefElem    *option = lfirst_node(DefElem, lc);
+
+		htable_migrate_set_option(relid, attnum, option->defname, removes ? NULL : defGetString(option));
+	}
+}
+
+/* CreateForeignTable checks USAGE on the server, and validates the table's options. */
+static void
+declare(Oid relid, const HtableMoveDeclaration *declaration)
+{
+	CreateForeignTableStmt *stmt = makeNode(CreateForeignTableStmt);
+
+	stmt->servername = declaration->server_name;
+	stmt->options = declaration->options;
+	CreateForeignTable(stmt, relid);
+	CommandCounterIncrement();
+	for (int i = 0; i < declaration->natts; i++)
+		set_column_options(relid, i + 1, declaration->column_options[i], false);
+}
+
+static void
+undeclare(Oid relid)
+{
+	Relation	catalog = table_open(ForeignTableRelationId, RowExclusiveLock);
+	HeapTuple	tuple = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
+	Relation	rel = table_open(relid, NoLock);
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for foreign table %u", relid);
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		if (!TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attisdropped)
+			set_column_options(relid, attnum, GetForeignColumnOptions(relid, attnum), true);
+	}
+	table_close(rel, NoLock);
+	CatalogTupleDelete(catalog, &tuple->t_self);
+	table_close(catalog, RowExclusiveLock);
+	deleteDependencyRecordsForClass(RelationRelationId, relid, ForeignServerRelationId, DEPENDENCY_NORMAL);
+}
+
+/* The twin has the same column numbers.  No other session ever sees it, so it needs no privilege on the schema. */
+Oid
+htable_move_make_twin(Oid relid, const HtableMoveDeclaration *declaration)
+{
+	Relation	rel = table_open(relid, NoLock);
+	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(rel));
+	char	   *name = ChooseRelationName(RelationGetRelationName(rel), psprintf("%u", relid), "move", RelationGetNamespace(rel), false);
+	Oid			twin;
+
+	for (int i = 0; i < desc->natts; i++)
+		TupleDescAttr(desc, i)->attnotnull = compat_attribute_not_null(RelationGetDescr(rel), i) &&
+			!compat_attribute_is_virtual(TupleDescAttr(RelationGetDescr(rel), i));
+	twin = heap_create_with_catalog(name, RelationGetNamespace(rel), InvalidOid, InvalidOid, InvalidOid, InvalidOid, rel->rd_rel->relowner,
+									InvalidOid, desc, NIL, RELKIND_FOREIGN_TABLE, RELPERSISTENCE_PERMANENT, false, false,
+									ONCOMMIT_NOOP, (Datum) 0, false, false, true, InvalidOid, NULL);
+	table_close(rel, NoLock);
+	declare(twin, declaration);
+	return twin;
+}
+
+/* ---- the kind ---- */
+
+/* Gives the relation the entry of a new table with this file, or that of a new foreign table if `file` is InvalidOid. */
+static void
+set_kind(Oid relid, Oid file)
+{
+	Relation	catalog = table_open(RelationRelationId, RowExclusiveLock);
+	Relation	rel = table_open(relid, NoLock);
+	HeapTuple	tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
+	bool		is_local = OidIsValid(file);
+	int			options_column = Anum_pg_class_reloptions;
+	Datum		no_options = (Datum) 0;
+	bool		is_null = true;
+	Form_pg_class form;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for relation %u", relid);
+	tuple = heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &options_column, &no_options, &is_null);
+	form = (Form_pg_class) GETSTRUCT(tuple);
+	form->relkind = is_local ? RELKIND_RELATION : RELKIND_FOREIGN_TABLE;
+	form->relam = is_local ? HEAP_TABLE_AM_OID : InvalidOid;
+	form->relfilenode = file;
+	form->reltablespace = InvalidOid;
+	form->reltoastrelid = InvalidOid;
+	form->relhasindex = false;
+	form->relreplident = is_local ? REPLICA_IDENTITY_DEFAULT : REPLICA_IDENTITY_NOTHING;
+	form->relfrozenxid = is_local ? RecentXmin : InvalidTransactionId;
+	form->relminmxid = is_local ? GetOldestMultiXactId() : InvalidMultiXactId;
+	form->relpages = 0;
+	form->reltuples = -1;
+	compat_forget_visible_pages(form);
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+
+	compat_let_relcache_discard(rel);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+void
+htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration)
+{
+	Relation	rel = table_open(relid, NoLock);
+	ObjectAddress toast = {RelationRelationId, rel->rd_rel->reltoastrelid, 0};
+
+	CheckTableForSerializableConflictIn(rel);
+	RelationClearMissing(rel);
+	RelationDropStorage(rel);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+	declare(relid, declaration);
+	set_kind(relid, InvalidOid);
+	if (!OidIsValid(toast.objectId))
+		return;
+	deleteDependencyRecordsFor(RelationRelationId, toast.objectId, false);
+	CommandCounterIncrement();
+	performDeletion(&toast, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+	CommandCounterIncrement();
+}
+
+void
+htable_move_make_local(Oid relid)
+{
+	Relation	rel;
+
+	undeclare(relid);
+	set_kind(relid, compat_new_file_number());
+	rel = table_open(relid, NoLock);
+	compat_create_storage(rel);
+	table_close(rel, NoLock);
+	NewRelationCreateToastTable(relid, (Datum) 0);
+	CommandCounterIncrement();
+}

@@ -1,0 +1,230 @@
+/*
+ * move_obstacles.c
+ *		Finds all that a table would lose by a move, before anything is changed.
+ *
+ * A moved table must have only what CREATE and ALTER FOREIGN TABLE accept, or its dump could not be restored.  Objects
+ * that depend on the table are allowed only if their kind is known to work with a foreign table.
+ */
+#include "table_move.h"
+
+#include "fdw/mirror/mirror.h"
+
+#include "access/table.h"
+#include "catalog/catalog.h"
+#include "parser/parsetree.h"
+#include "utils/lsyscache.h"
+
+/* The relation and the partitioned tables or parents above it. */
+#define ANCESTORS \
+	"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits JOIN up ON inhrelid = up.oid) "
+
+/* This describes the dependent object of a row of pg_depend, and a view by its own name. */
+#define DEPENDENT \
+	"coalesce((SELECT pg_describe_object('pg_class'::regclass, ev_class, 0) FROM pg_rewrite r " \
+	"WHERE classid = 'pg_rewrite'::regclass AND r.oid = objid AND rulename = '_RETURN'), pg_describe_object(classid, objid, 0))"
+
+#define ON_TABLE	"refclassid = 'pg_class'::regclass AND refobjid = $1"
+
+/* Each of these queries returns sentences. */
+static const char *const in_both_directions[] = {
+	"SELECT 'It is temporary.' FROM pg_class WHERE oid = $1 AND relpersistence = 't'",
+
+	"SELECT format('It belongs to %s.', pg_describe_object(refclassid, refobjid, 0)) FROM pg_depend "
+	"WHERE classid = 'pg_class'::regclass AND objid = $1 AND deptype = 'e'",
+};
+
+static const char *const of_local_tables[] = {
+	"SELECT 'It is unlogged.' FROM pg_class WHERE oid = $1 AND relpersistence = 'u'",
+
+	"SELECT format('It is a table of type %s.', reloftype::regtype) FROM pg_class WHERE oid = $1 AND reloftype <> 0",
+
+	"SELECT format('It has the access method %I.', amname) FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE c.oid = $1 AND amname <> 'heap'",
+
+	"SELECT 'It has row security.' FROM pg_class WHERE oid = $1 AND (relrowsecurity OR relforcerowsecurity)",
+
+	"SELECT format('It has the policy %I.', polname) FROM pg_policy WHERE polrelid = $1",
+
+	"SELECT format('It has the rule %I.', rulename) FROM pg_rewrite WHERE ev_class = $1",
+
+	"SELECT format('Column %I has a compression method.', attname) FROM pg_attribute "
+	"WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attcompression <> ''",
+
+	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, confrelid::regclass) FROM pg_constraint "
+	"WHERE contype = 'f' AND $1 IN (conrelid, confrelid)",
+
+	ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', indrelid::regclass, indexrelid::regclass) "
+	"FROM pg_index JOIN pg_class c ON c.oid = indrelid WHERE indrelid IN (TABLE up) AND relkind = 'p' AND (indisunique OR indisexclusion)",
+
+	"SELECT format('It has the constraint trigger %I.', tgname) FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",
+
+	ANCESTORS "SELECT format('Trigger %I of table %s has a transition table.', tgname, tgrelid::regclass) FROM pg_trigger "
+	"WHERE tgrelid IN (TABLE up) AND num_nonnulls(tgoldtable, tgnewtable) > 0",
+
+	ANCESTORS "SELECT format('Publication %I includes it.', pubname) FROM pg_publication p WHERE EXISTS ("
+	"SELECT FROM pg_get_publication_tables(pubname::text) t JOIN pg_class c ON c.oid = t.relid "
+	"WHERE c.oid IN (TABLE up) AND (c.oid = $1 OR relkind = 'p'))",
+
+	ANCESTORS "SELECT format('A subscription writes to table %s.', srrelid::regclass) FROM pg_subscription_rel JOIN pg_class c ON c.oid = srrelid "
+	"WHERE c.oid IN (TABLE up) AND (c.oid = $1 OR relkind = 'p')",
+
+	"SELECT format('Its system column %I is used by %s.', attname, " DEPENDENT ") FROM pg_depend "
+	"JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid WHERE " ON_TABLE " AND refobjsubid < 0 AND attname <> 'tableoid'",
+
+	"SELECT format('Its constraint %I is needed by %s.', conname, " DEPENDENT ") FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
+	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid = $1 AND contype IN ('p', 'u') AND deptype = 'n'",
+
+	"SELECT format('It is used by %s.', " DEPENDENT ") FROM pg_depend WHERE " ON_TABLE " AND classid::regclass <> ALL ("
+	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, pg_trigger, pg_type}')",
+};
+
+/* A column that is added for the row key must change no other object. */
+static const char *const without_key[] = {
+	"SELECT 'It has no primary key, and a key column cannot be added to a partition or an inheritance parent. Give \"key\".' FROM pg_class "
+	"WHERE oid = $1 AND (relispartition OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1))",
+
+	"SELECT format('It has no primary key, and a key column would change its row type, which is used by %s. Give \"key\".', " DEPENDENT ") "
+	"FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n'",
+};
+
+static void
+add(HtableTableMove *move, char *sentence)
+{
+	move->obstacles = lappend(move->obstacles, sentence);
+}
+
+static void
+ask(HtableTableMove *move, const char *query)
+{
+	move->obstacles = list_concat(move->obstacles, htable_move_run(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s) ORDER BY 1", query));
+}
+
+static void
+ask_all(HtableTableMove *move, const char *const *queries, int n)
+{
+	for (int i = 0; i < n; i++)
+		ask(move, queries[i]);
+}
+
+/* ---- indexes ---- */
+
+/* The partitions of a unique index are reported with their parent. */
+static void
+find_indexes(HtableTableMove *move)
+{
+	ask(move, psprintf("SELECT format(CASE WHEN indisexclusion THEN 'It has the exclusion constraint %%I.' "
+					   "WHEN indisprimary THEN 'The row key cannot replace primary key %%I, which has other columns, has INCLUDE or is deferrable.' "
+					   "WHEN indisunique THEN 'It has the unique constraint or index %%I.' "
+					   "WHEN %s THEN 'It has the index %%I, which \"drop_indexes\" would drop.' END, relname) "
+					   "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 AND indexrelid <> %u "
+					   "AND NOT (relispartition AND (indisunique OR indisexclusion))",
+					   move->drops_indexes ? "false" : "true", move->key_index));
+}
+
+/* ---- stored queries ---- */
+
+/* Does the query sample the table, or merge into it?  A foreign table would ignore TABLESAMPLE. */
+static bool
+needs_local_table(Node *node, void *relid)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, RangeTblEntry))
+		return ((RangeTblEntry *) node)->tablesample != NULL && ((RangeTblEntry *) node)->relid == *(Oid *) relid;
+	if (IsA(node, Query))
+	{
+		Query	   *query = (Query *) node;
+
+		return (query->commandType == CMD_MERGE && rt_fetch(query->resultRelation, query->rtable)->relid == *(Oid *) relid) ||
+			query_tree_walker(query, needs_local_table, relid, QTW_EXAMINE_RTES_BEFORE);
+	}
+	return expression_tree_walker(node, needs_local_table, relid);
+}
+
+static void
+find_queries(HtableTableMove *move)
+{
+	List	   *rows = htable_move_run(move,
+									   "WITH trees (class, oid, tree) AS ("
+									   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) FROM pg_rewrite UNION ALL "
+									   "SELECT tableoid, oid, prosqlbody::text FROM pg_proc WHERE prosqlbody IS NOT NULL UNION ALL "
+									   "SELECT tableoid, oid, unnest(ARRAY[polqual::text, polwithcheck::text]) FROM pg_policy) "
+									   "SELECT unnest(ARRAY[name, tree]) FROM (SELECT " DEPENDENT " AS name, tree "
+									   "FROM (SELECT DISTINCT classid, objid FROM pg_depend WHERE " ON_TABLE ") AS d "
+									   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL ORDER BY 1) AS q");
+
+	for (int i = 0; i + 1 < list_length(rows); i += 2)
+	{
+		if (needs_local_table(stringToNode(list_nth(rows, i + 1)), &move->relid))
+			add(move, psprintf("It is used with TABLESAMPLE or as the target of MERGE by %s.", (char *) list_nth(rows, i)));
+	}
+}
+
+/* ---- all of them ---- */
+
+static void
+find_mirrors(HtableTableMove *move)
+{
+	List	   *tables = htable_move_run(move, ANCESTORS "SELECT oid FROM up JOIN pg_class USING (oid) WHERE oid = $1 OR relkind = 'p'");
+	ListCell   *lc;
+	ListCell   *table;
+
+	foreach(lc, htable_mirror_whole())
+	{
+		const HtableMirror *mirror = lfirst(lc);
+
+		if (mirror->foreign == move->relid)
+			add(move, psprintf("Mirror \"%s\" follows it.", get_rel_name(mirror->local)));
+		foreach(table, tables)
+		{
+			if (mirror->local == atooid(lfirst(table)))
+				add(move, psprintf("Table \"%s\" is a mirror.", get_rel_name(mirror->local)));
+		}
+	}
+}
+
+void
+htable_move_find_obstacles(HtableTableMove *move)
+{
+	Relation	rel = table_open(move->relid, NoLock);
+
+	if (IsSystemRelation(rel))
+		add(move, "It is a system catalog.");
+	/* The relcache entry is discarded, and with it the knowledge that the files skip the WAL. */
+	if (RelationIsPermanent(rel) && !RelationNeedsWAL(rel))
+		add(move, "This transaction has created or rewritten it, and \"wal_level\" is \"minimal\".");
+	table_close(rel, NoLock);
+	ask_all(move, in_both_directions, lengthof(in_both_directions));
+	ask_all(move, of_local_tables, lengthof(of_local_tables));
+	if (move->key == NIL)
+		ask_all(move, without_key, lengthof(without_key));
+	/* The bit is TRIGGER_TYPE_TRUNCATE. */
+	if (!COMPAT_FOREIGN_TRUNCATE_TRIGGERS)
+		ask(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname) FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
+	find_indexes(move);
+	find_queries(move);
+	find_mirrors(move);
+}
+
+void
+htable_move_find_obstacles_back(HtableTableMove *move)
+{
+	ask_all(move, in_both_directions, lengthof(in_both_directions));
+	find_mirrors(move);
+}
+
+void
+htable_move_refuse(const HtableTableMove *move, const char *where)
+{
+	StringInfoData detail;
+	ListCell   *lc;
+
+	if (move->obstacles == NIL)
+		return;
+	initStringInfo(&detail);
+	foreach(lc, move->obstacles)
+		appendStringInfo(&detail, "%s%s", detail.len > 0 ? "\n" : "", (char *) lfirst(lc));
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot move table \"%s\" %s", move->relname, where),
+			 errdetail_internal("%s", detail.data)));
+}

@@ -1,0 +1,403 @@
+/*
+ * move_out.c
+ *		htable_move: turns a local table into a foreign one, with its rows.
+ *
+ * All that may be refused is checked before HBase is changed.  The rows are then inserted into a twin of the table, so
+ * that no trigger fires, and no default, generated column or NOT VALID constraint is evaluated.  They are written at
+ * once, not at COMMIT: the HBase table is new, and the rows must be read back before the local ones are given up.
+ */
+#include "table_move.h"
+
+#include "fdw/bulk/bulk.h"
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/index.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "nodes/makefuncs.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+PG_FUNCTION_INFO_V1(htable_move);
+
+/* A table gets a region for each SMALL_REGION bytes, up to FEW_REGIONS, so that several servers share the load. */
+#define SMALL_REGION	(INT64CONST(8) * 1024 * 1024)
+#define FEW_REGIONS		16
+
+/* A larger one gets a region for each LARGE_REGION bytes.  As cells they stay below the 10 GB at which HBase splits. */
+#define LARGE_REGION	(INT64CONST(2) * 1024 * 1024 * 1024)
+
+/* ---- the row key ---- */
+
+static List *
+read_key(const HtableTableMove *move, ArrayType *names)
+{
+	List	   *key = NIL;
+	Datum	   *values;
+	bool	   *nulls;
+	int			n;
+
+	deconstruct_array(names, TEXTOID, -1, false, TYPALIGN_INT, &values, &nulls, &n);
+	if (n == 0 || array_contains_nulls(names))
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must not be empty or contain NULL", "key")));
+	for (int i = 0; i < n; i++)
+	{
+		char	   *name = TextDatumGetCString(values[i]);
+		AttrNumber	attnum = get_attnum(move->relid, name);
+
+		if (attnum <= 0)
+			ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN), errmsg("column \"%s\" of relation \"%s\" does not exist", name, move->relname)));
+		if (list_member_int(key, attnum))
+			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_COLUMN), errmsg("column \"%s\" appears twice in \"%s\"", name, "key")));
+		key = lappend_int(key, attnum);
+	}
+	return key;
+}
+
+static List *
+constraint_columns(const HtableTableMove *move, const char *condition)
+{
+	List	   *attnums = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_move_run(move, "SELECT unnest(conkey) FROM pg_constraint WHERE conrelid = $1 AND contype IN ('p', 'u') AND %s", condition))
+		attnums = lappend_int(attnums, atoi(lfirst(lc)));
+	return attnums;
+}
+
+/* The row key replaces one constraint that has the same columns, in any order.  The primary key is preferred. */
+static void
+choose_key(HtableTableMove *move, ArrayType *names)
+{
+	ListCell   *lc;
+
+	move->key = names != NULL ? read_key(move, names) : constraint_columns(move, "contype = 'p'");
+	foreach(lc, htable_move_run(move, "SELECT conindid FROM pg_constraint JOIN pg_index ON indexrelid = conindid "
+								"WHERE conrelid = $1 AND contype IN ('p', 'u') AND NOT condeferrable AND NOT indisexclusion "
+								"AND indnatts = indnkeyatts ORDER BY contype, conname"))
+	{
+		List	   *columns = constraint_columns(move, psprintf("conindid = %s", (char *) lfirst(lc)));
+
+		if (list_length(columns) == list_length(move->key) && list_difference_int(columns, move->key) == NIL)
+		{
+			move->key_index = atooid(lfirst(lc));
+			return;
+		}
+	}
+}
+
+static void
+generate_key(HtableTableMove *move)
+{
+	char	   *name = "rowid";
+
+	while (get_attnum(move->relid, name) != InvalidAttrNumber)
+		name = psprintf("%s_", name);
+	htable_move_run(move, "ALTER TABLE %s ADD %s uuid NOT NULL DEFAULT gen_random_uuid()", move->qualified, quote_identifier(name));
+	move->key = list_make1_int(get_attnum(move->relid, name));
+	ereport(NOTICE,
+			(errmsg("table \"%s\" has no primary key, so it gets the column \"%s\" as its row key", move->relname, name),
+			 errhint("To use other columns, name them in \"key\".")));
+}
+
+/* Raises 23502 or 23505 unless the key identifies each row. */
+static void
+check_key(const HtableTableMove *move)
+{
+	const char *columns = htable_move_column_names(move->relid, move->key);
+	List	   *twice;
+	ListCell   *lc;
+
+	foreach(lc, move->key)
+	{
+		const char *name = quote_identifier(get_attname(move->relid, lfirst_int(lc), false));
+		Relation	rel = table_open(move->relid, NoLock);
+		bool		not_null = compat_attribute_not_null(RelationGetDescr(rel), lfirst_int(lc) - 1);
+
+		table_close(rel, NoLock);
+		if (!not_null)
+			htable_move_run(move, "ALTER TABLE ONLY %s ALTER %s SET NOT NULL", move->qualified, name);
+	}
+	if (OidIsValid(move->key_index))
+		return;
+	twice = htable_move_run(move, "SELECT ROW(%s) FROM ONLY %s GROUP BY %s HAVING count(*) > 1 LIMIT 1", columns, move->qualified, columns);
+	if (twice != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNIQUE_VIOLATION),
+				 errmsg("the row key of table \"%s\" is not unique", move->relname),
+				 errdetail("Key (%s)=%s is duplicated.", columns, (char *) linitial(twice))));
+}
+
+/* ---- the declaration ---- */
+
+static List *
+with_option(List *options, char *name, const char *value)
+{
+	return lappend(options, makeDefElem(name, (Node *) makeString(pstrdup(value)), -1));
+}
+
+/* A type that no encoding can keep becomes an obstacle. */
+static List *
+column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int part)
+{
+	MemoryContext context = CurrentMemoryContext;
+	List	   *volatile options = NIL;
+
+	PG_TRY();
+	{
+		options = htable_lossless_options(att->atttypid, att->atttypmod, att->attcollation, not_null, part, list_length(move->key));
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(context);
+		if (geterrcode() != ERRCODE_FEATURE_NOT_SUPPORTED)
+			PG_RE_THROW();
+		error = CopyErrorData();
+		FlushErrorState();
+		move->obstacles = lappend(move->obstacles, psprintf("Column %s: %s.%s%s", quote_identifier(NameStr(att->attname)), error->message,
+															error->detail != NULL ? " " : "", error->detail != NULL ? error->detail : ""));
+	}
+	PG_END_TRY();
+	return options;
+}
+
+static int
+place_in_key(const HtableTableMove *move, AttrNumber attnum)
+{
+	for (int i = 0; i < list_length(move->key); i++)
+	{
+		if (list_nth_int(move->key, i) == attnum)
+			return i;
+	}
+	return -1;
+}
+
+static void
+declare_columns(HtableTableMove *move, HtableMoveDeclaration *declaration)
+{
+	Relation	rel = table_open(move->relid, NoLock);
+	TupleDesc	desc = RelationGetDescr(rel);
+
+	declaration->natts = desc->natts;
+	declaration->column_options = palloc0(sizeof(List *) * Max(desc->natts, 1));
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		int			part = place_in_key(move, att->attnum);
+
+		if (part >= 0 && compat_attribute_is_virtual(att))
+			move->obstacles = lappend(move->obstacles, psprintf("Key column %s is a virtual generated column.", quote_identifier(NameStr(att->attname))));
+		else if (!att->attisdropped && !compat_attribute_is_virtual(att))
+			declaration->column_options[i] = column_options(move, att, part >= 0 || compat_attribute_not_null(desc, i), part);
+	}
+	table_close(rel, NoLock);
+}
+
+static void
+declare_table(const HtableTableMove *move, HtableMoveDeclaration *declaration, const char *table_name, const char *definition)
+{
+	char	   *marker = "_";
+	List	   *options = NIL;
+
+	while (get_attnum(move->relid, marker) != InvalidAttrNumber)
+		marker = psprintf("%s_", marker);
+	options = with_option(options, "table_name", table_name);
+	options = with_option(options, "family", HTABLE_MOVE_FAMILY);
+	options = with_option(options, "key", htable_move_column_names(move->relid, move->key));
+	options = with_option(options, "row_marker", psprintf("%s:%s", HTABLE_MOVE_FAMILY, marker));
+	options = with_option(options, "write_mode", "transaction");
+	declaration->options = with_option(options, "local_definition", definition);
+}
+
+/* ---- the rows ---- */
+
+static ArrayType *
+choose_split_keys(const HtableTableMove *move, Oid twin)
+{
+	int64		bytes = strtoi64(linitial(htable_move_run(move, "SELECT pg_table_size($1)")), NULL, 10);
+	int			regions = (int) Max(Min(bytes / SMALL_REGION + 1, FEW_REGIONS), bytes / LARGE_REGION + 1);
+	char	   *query = psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, move->key), move->qualified);
+	Datum		keys;
+
+	/* This encodes every key, so it is also run for one region: a key that is too long fails before HBase is changed. */
+	PushActiveSnapshot(GetLatestSnapshot());
+	keys = DirectFunctionCall3(htable_split_keys, Int32GetDatum(regions), CStringGetTextDatum(query), ObjectIdGetDatum(twin));
+	PopActiveSnapshot();
+	return DatumGetArrayTypeP(keys);
+}
+
+static void
+load(const HtableTableMove *move, HtableConnection *connection, Oid twin)
+{
+	const char *columns = htable_move_column_names(move->relid, htable_move_stored_columns(move->relid));
+	const HtableMapping *mapping = htable_mapping_make(twin);
+	bool		in_bulk = htable_session_options(connection)->bulk_storage != NULL;
+	bool		left_rows = htable_session_has_left_rows();
+
+	htable_migrate_set_option(twin, 0, "write_mode", in_bulk ? "bulk" : "through");
+	htable_migrate_set_option(twin, 0, "insert_mode", "upsert");
+	htable_move_run(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s",
+					quote_qualified_identifier(get_namespace_name(get_rel_namespace(twin)), get_rel_name(twin)), columns, columns, move->qualified);
+	if (in_bulk)
+		htable_bulk_load_now(mapping->serverid, mapping->table_name);
+	htable_sizes_forget(connection, mapping->table_name);
+	/* A ROLLBACK need not warn of these rows, since the local table is as it was. */
+	if (!left_rows)
+		htable_session_forget_left_rows();
+}
+
+/* Returns the number of rows and a checksum of their text, as pg_dump would write it. */
+static char *
+summarize(const HtableTableMove *move)
+{
+	return linitial(htable_move_run(move, "SELECT format('%%s rows with the checksum %%s', count(*), "
+									"coalesce(sum(hashtextextended(ROW(%s)::text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
+									htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)), move->qualified));
+}
+
+static void
+verify(const HtableTableMove *move, const char *expected)
+{
+	const char *found;
+
+	htable_move_read_whole(move->relid, true);
+	found = summarize(move);
+	htable_move_read_whole(move->relid, false);
+	if (strcmp(found, expected) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("HBase does not return the rows of table \"%s\"", move->relname),
+				 errdetail("The local table has %s, but HBase has %s.", expected, found)));
+}
+
+/* ---- indexes ---- */
+
+static void
+drop_indexes(const HtableTableMove *move)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u ORDER BY 1", move->key_index))
+	{
+		Oid			indexid = atooid(lfirst(lc));
+		Relation	index = index_open(indexid, AccessExclusiveLock);
+
+		ereport(NOTICE,
+				(errmsg("dropping index \"%s\"", RelationGetRelationName(index)),
+				 errdetail_internal("%s", (char *) linitial(htable_move_run(move, "SELECT pg_get_indexdef(%u)", indexid)))));
+		/* A partitioned index has no partition for a foreign table. */
+		if (index->rd_rel->relispartition)
+			IndexSetParentIndex(index, InvalidOid);
+		index_close(index, NoLock);
+		htable_move_run_all(move, htable_move_run(move, "SELECT 'DROP INDEX ' || %u::regclass", indexid));
+	}
+	if (OidIsValid(move->key_index))
+		htable_move_run(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s", move->qualified, quote_identifier(get_rel_name(move->key_index)));
+}
+
+/* ---- the function ---- */
+
+static void
+move_table(HtableTableMove *move, HtableConnection *connection, const char *given_name)
+{
+	HtableMoveDeclaration declaration = {.server_name = pstrdup(htable_session_server_name(connection))};
+	const char *table_name = htable_mapping_table_name(given_name);
+	ObjectAddress twin = {RelationRelationId};
+	const char *definition = htable_move_describe(move);
+	const char *expected;
+	bool		replaces;
+
+	htable_ddl_check_not_system(table_name);
+	htable_pending_refuse(get_foreign_server_oid(declaration.server_name, false), table_name, "move a table to");
+	replaces = htable_move_claim(connection, table_name);
+	if (move->key == NIL)
+		generate_key(move);
+	else
+		check_key(move);
+	declare_columns(move, &declaration);
+	declare_table(move, &declaration, given_name, definition);
+
+	twin.objectId = htable_move_make_twin(move->relid, &declaration);
+	htable_move_create(connection, move, table_name, replaces, choose_split_keys(move, twin.objectId));
+	load(move, connection, twin.objectId);
+	performDeletion(&twin, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+
+	expected = summarize(move);
+	drop_indexes(move);
+	htable_move_make_foreign(move->relid, &declaration);
+	verify(move, expected);
+	htable_move_run(move, "ANALYZE %s", move->qualified);
+}
+
+static void
+check_kind(const HtableTableMove *move)
+{
+	char		kind = get_rel_relkind(move->relid);
+
+	if (kind != RELKIND_RELATION)
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is not an ordinary table", move->relname),
+				 kind == RELKIND_PARTITIONED_TABLE ? errhint("Move each of its partitions.") : 0));
+}
+
+/* Both the caller and the table's owner need USAGE. */
+static void
+check_server(const HtableTableMove *move, const char *server_name)
+{
+	ForeignServer *server = GetForeignServerByName(server_name, false);
+	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
+
+	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)))
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE), errmsg("\"%s\" is not a foreign server of htable_fdw", server_name)));
+	if (compat_foreign_server_aclcheck(server->serverid, move->caller, ACL_USAGE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, server_name);
+	if (compat_foreign_server_aclcheck(server->serverid, move->owner, ACL_USAGE) != ACLCHECK_OK)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for foreign server %s", server_name),
+				 errdetail("The table is moved with the privileges of its owner \"%s\".", GetUserNameFromId(move->owner, false))));
+}
+
+/* htable_move(local_table, server, table_name, key, drop_indexes) */
+Datum
+htable_move(PG_FUNCTION_ARGS)
+{
+	HtableMoveDeclaration trial;
+	HtableConnection *connection;
+	HtableTableMove *move;
+	const char *server_name;
+
+	if (PG_ARGISNULL(0) || PG_ARGISNULL(1) || PG_ARGISNULL(4))
+		ereport(ERROR,
+				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				 errmsg("\"%s\" must not be NULL", PG_ARGISNULL(0) ? "local_table" : PG_ARGISNULL(1) ? "server" : "drop_indexes")));
+	server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
+	move = htable_move_enter(PG_GETARG_OID(0), "htable_move()");
+	move->drops_indexes = PG_GETARG_BOOL(4);
+	check_kind(move);
+	check_server(move, server_name);
+	choose_key(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
+	htable_move_find_obstacles(move);
+	declare_columns(move, &trial);
+	htable_move_refuse(move, "to HBase");
+
+	connection = htable_ddl_acquire(server_name);
+	PG_TRY();
+	{
+		move_table(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	}
+	PG_FINALLY();
+	{
+		htable_session_release(connection);
+	}
+	PG_END_TRY();
+	htable_move_leave(move);
+	PG_RETURN_VOID();
+}

@@ -1,0 +1,280 @@
+/*
+ * move_target.c
+ *		Creates the HBase table of a move, and tells the remains of a failed move from all other tables.
+ *
+ * HBase does not roll back, so the table's family has an attribute that says what it is:
+ *
+ *		<state> <system identifier>/<database OID>/<HBase table> <attempt>
+ *
+ * The state is "loading" at first, and "complete" from just before the local commit on.  Only a table of this database
+ * that is still loading is replaced.  Transaction IDs could not decide this, because a copy of the database that was
+ * restored to an earlier time has not seen the commit.  A lock on the name keeps other attempts of this database away.
+ *
+ * If COMMIT fails after it has changed the state, only this session knows that the table is unused.  It remembers the
+ * attempt, so that it can repeat the call.
+ */
+#include "table_move.h"
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "catalog/pg_foreign_table.h"
+#include "common/hashfn.h"
+#include "storage/lock.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#define ATTRIBUTE	"htable_fdw.move"
+#define LOADING		"loading"
+#define COMPLETE	"complete"
+
+/* SQL's advisory locks have the classes 1 and 2, and other files of the extension 4 to 7. */
+#define LOCK_CLASS	8
+
+typedef struct Attempt
+{
+	Oid			relid;
+	Oid			serverid;
+	Oid			userid;
+	char	   *table_name;
+	char	   *identity;		/* This is the attribute without the state. */
+	SubTransactionId subtransaction;
+	bool		completes;		/* COMMIT has begun to change the state. */
+} Attempt;
+
+/* These are the moves of the current transaction.  The list lives in TopTransactionContext. */
+static List *attempts = NIL;
+
+/* These are the identities of attempts that COMMIT has marked and that have not committed.  They live in TopMemoryContext. */
+static List *uncommitted = NIL;
+
+/* ---- the attribute ---- */
+
+static char *
+origin_of(const char *table_name)
+{
+	return psprintf(UINT64_FORMAT "/%u/%s", GetSystemIdentifier(), MyDatabaseId, table_name);
+}
+
+/* Returns the attribute, "" if the table lacks it or has other families, or NULL if there is no such table. */
+static char *
+read_mark(HtableConnection *connection, const char *table_name)
+{
+	rc_error	err;
+	rc_table_desc *desc = htable_master_try_describe(connection, table_name, 0, &err);
+	char	   *mark = "";
+
+	if (desc == NULL && err.status == RC_TABLE_MISSING)
+		return NULL;
+	if (desc == NULL)
+		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+	for (size_t i = 0; desc->nfamilies == 1 && i < desc->families[0].nattributes; i++)
+	{
+		const rc_attribute *attribute = &desc->families[0].attributes[i];
+
+		if (rc_bytes_equal(attribute->name, htable_text_bytes(ATTRIBUTE)))
+			mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
+	}
+	rc_table_desc_free(desc);
+	return mark;
+}
+
+static rc_family_spec *
+marked_family(const char *state, const char *identity)
+{
+	rc_family_spec *family = palloc0(sizeof(rc_family_spec));
+	rc_attribute *attribute = palloc(sizeof(rc_attribute));
+
+	*attribute = (rc_attribute) {htable_text_bytes(ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))};
+	family->name = htable_text_bytes(HTABLE_MOVE_FAMILY);
+	family->attributes = attribute;
+	family->nattributes = 1;
+	return family;
+}
+
+static bool
+has_prefix(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* ---- claiming the name ---- */
+
+static bool
+has_failed(const char *mark, const char *table_name)
+{
+	ListCell   *lc;
+
+	foreach(lc, attempts)
+	{
+		if (strcmp(mark, psprintf(LOADING " %s", ((Attempt *) lfirst(lc))->identity)) == 0)
+			return false;
+	}
+	foreach(lc, uncommitted)
+	{
+		if (strcmp(mark, psprintf(COMPLETE " %s", (char *) lfirst(lc))) == 0)
+			return has_prefix(lfirst(lc), psprintf("%s ", origin_of(table_name)));
+	}
+	return has_prefix(mark, psprintf(LOADING " %s ", origin_of(table_name)));
+}
+
+/* Returns a foreign table of the same wrapper that names the HBase table, or InvalidOid.  Any server may lead to the cluster. */
+static Oid
+find_user(HtableConnection *connection, const char *table_name)
+{
+	Oid			wrapper = GetForeignServerByName(htable_session_server_name(connection), false)->fdwid;
+	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	Oid			found = InvalidOid;
+	HeapTuple	tuple;
+
+	while (!OidIsValid(found) && (tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+		const char *given;
+
+		if (GetForeignServer(form->ftserver)->fdwid != wrapper)
+			continue;
+		given = htable_migrate_option(form->ftrelid, 0, "table_name");
+		given = given != NULL ? given : get_rel_name(form->ftrelid);
+		if (given != NULL && strcmp((const char *) htable_mapping_name(has_prefix(given, "default:") ? strchr(given, ':') + 1 : given).data, table_name) == 0)
+			found = form->ftrelid;
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return found;
+}
+
+bool
+htable_move_claim(HtableConnection *connection, const char *table_name)
+{
+	uint64		hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), 0);
+	const char *mark;
+	const char *reason;
+	LOCKTAG		tag;
+	Oid			user;
+
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, LOCK_CLASS);
+	LockAcquire(&tag, ExclusiveLock, false, false);
+	mark = read_mark(connection, table_name);
+	if (mark == NULL)
+		return false;
+	if (!has_failed(mark, table_name))
+		reason = has_prefix(mark, COMPLETE) ? "A move that reached its COMMIT has made it." : "It was not left by a failed move of this database.";
+	else if (OidIsValid(user = find_user(connection, table_name)))
+		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.", get_rel_name(user));
+	else
+		return true;
+	ereport(ERROR,
+			(errcode(ERRCODE_DUPLICATE_TABLE),
+			 errmsg("HBase table \"%s\" already exists", htable_host_text(table_name)),
+			 errdetail_internal("%s", reason),
+			 errhint("Give another \"table_name\", or drop the HBase table with htable_drop_table() if nothing uses it.")));
+}
+
+void
+htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name, bool replaces, ArrayType *split_keys)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+	Attempt    *attempt = palloc0(sizeof(Attempt));
+	uint64		number;
+
+	if (!pg_strong_random(&number, sizeof(number)))
+		ereport(ERROR, (errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate a random number")));
+	attempt->relid = move->relid;
+	attempt->serverid = get_foreign_server_oid(htable_session_server_name(connection), false);
+	attempt->userid = move->owner;
+	attempt->table_name = pstrdup(table_name);
+	attempt->identity = psprintf("%s " UINT64_FORMAT, origin_of(table_name), number);
+	attempt->subtransaction = GetCurrentSubTransactionId();
+	attempts = lappend(attempts, attempt);
+	MemoryContextSwitchTo(caller);
+
+	if (replaces)
+		htable_ddl_drop_table(connection, table_name, true);
+	htable_ddl_create_table(connection, table_name, marked_family(LOADING, attempt->identity), 1, split_keys);
+}
+
+/* ---- COMMIT ---- */
+
+static void
+mark_complete(HtableConnection *connection, Attempt *attempt)
+{
+	const char *mark = read_mark(connection, attempt->table_name);
+	MemoryContext caller;
+
+	if (mark == NULL || strcmp(mark, psprintf(LOADING " %s", attempt->identity)) != 0)
+	{
+		/* The transaction may have dropped the foreign table, or moved it back, and then have dropped the HBase table. */
+		if (get_rel_relkind(attempt->relid) != RELKIND_FOREIGN_TABLE)
+			return;
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("HBase table \"%s\" was dropped or changed before the move of table \"%s\" was committed",
+						htable_host_text(attempt->table_name), get_rel_name(attempt->relid)),
+				 errdetail("The local table keeps its rows.")));
+	}
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	uncommitted = lappend(uncommitted, pstrdup(attempt->identity));
+	attempt->completes = true;
+	MemoryContextSwitchTo(caller);
+	htable_ddl_change_family(connection, attempt->table_name, RC_FAMILY_ALTER, marked_family(COMPLETE, attempt->identity));
+}
+
+static void
+complete(Attempt *attempt)
+{
+	HtableConnection *connection;
+
+	/* DROP SERVER has taken the foreign table with it. */
+	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(attempt->serverid)) && get_rel_relkind(attempt->relid) != RELKIND_FOREIGN_TABLE)
+		return;
+	connection = htable_session_acquire(attempt->serverid, attempt->userid);
+	PG_TRY();
+	{
+		mark_complete(connection, attempt);
+	}
+	PG_FINALLY();
+	{
+		htable_session_release(connection);
+	}
+	PG_END_TRY();
+}
+
+/* PREPARE TRANSACTION is refused after any change of HBase. */
+static void
+end_of_transaction(XactEvent event, void *arg)
+{
+	ListCell   *lc;
+
+	foreach(lc, attempts)
+	{
+		Attempt    *attempt = lfirst(lc);
+
+		if (event == XACT_EVENT_PRE_COMMIT)
+			complete(attempt);
+		else if (event == XACT_EVENT_COMMIT && attempt->completes)
+		{
+			pfree(llast(uncommitted));
+			uncommitted = list_delete_last(uncommitted);
+		}
+	}
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+		attempts = NIL;
+}
+
+/* Subtransactions are numbered as they begin, so the attempts of one and of its children are the last. */
+static void
+end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+{
+	while (event == SUBXACT_EVENT_ABORT_SUB && attempts != NIL && ((Attempt *) llast(attempts))->subtransaction >= id)
+		attempts = list_delete_last(attempts);
+}
+
+void
+htable_move_init(void)
+{
+	RegisterXactCallback(end_of_transaction, NULL);
+	RegisterSubXactCallback(end_of_subtransaction, NULL);
+}

@@ -1,0 +1,115 @@
+/*
+ * table_move.h
+ *		htable_move and htable_move_back turn a local table into a foreign one with its rows, and back.
+ *
+ * The relation changes its kind in place.  It keeps its OID, row type and column numbers, so all that refers to it stays
+ * as it is.  What a foreign table cannot have is either refused beforehand, or recorded in an option for the way back.
+ *
+ * The rows are written and verified during the call.  PostgreSQL removes the local files only at COMMIT, so until then
+ * an error or ROLLBACK leaves the local table as it was.
+ *
+ * Read move_out.c first, then move_kind.c and move_target.c.
+ */
+#ifndef HTABLE_TABLE_MOVE_H
+#define HTABLE_TABLE_MOVE_H
+
+#include "fdw/admin/ddl.h"
+#include "fdw/migrate/migrate.h"
+
+#include "executor/spi.h"
+
+/* This is one call of either function.  The relation is locked, but not kept open, since its kind changes. */
+typedef struct HtableTableMove
+{
+	Oid			relid;
+	Oid			owner;
+	char	   *relname;
+	char	   *qualified;		/* This is the quoted name with its schema. */
+	Oid			caller;			/* This and the next two are restored at the end. */
+	int			security;
+	int			settings;
+	List	   *obstacles;		/* Each sentence says why the table cannot be moved. */
+
+	/* Only htable_move has the following. */
+	List	   *key;			/* These are the numbers of the row key's columns.  It is NIL until one is generated. */
+	Oid			key_index;		/* The row key replaces the constraint of this index, unless it is InvalidOid. */
+	bool		drops_indexes;
+} HtableTableMove;
+
+/* ---- move_call.c: what both functions do alike ---- */
+
+/*
+ * Locks the table exclusively, connects to SPI, and becomes the table's owner, with settings that change no result.
+ * Errors: 25006, 42P01, 42501, 55006.
+ */
+extern HtableTableMove *htable_move_enter(Oid relid, const char *function);
+extern void htable_move_leave(HtableTableMove *move);
+
+/* Runs a statement with the latest snapshot, in which $1 is the table's OID.  Returns the first column's non-null values as strings. */
+extern List *htable_move_run(const HtableTableMove *move, const char *format,...) pg_attribute_printf(2, 3);
+
+/* Runs each of these statements. */
+extern void htable_move_run_all(const HtableTableMove *move, List *statements);
+
+/* Return the quoted names of these columns with commas, and the numbers of the columns that have stored values. */
+extern char *htable_move_column_names(Oid relid, List *attnums);
+extern List *htable_move_stored_columns(Oid relid);
+
+/* Lets queries of the foreign table read all rows or fail, whatever its server's options are.  False undoes that. */
+extern void htable_move_read_whole(Oid relid, bool whole);
+
+/* ---- move_obstacles.c ---- */
+
+/* These add to move->obstacles what the table would lose as a foreign table, and as a local one. */
+extern void htable_move_find_obstacles(HtableTableMove *move);
+extern void htable_move_find_obstacles_back(HtableTableMove *move);
+
+/* Raises 0A000 with all obstacles, if there are any. */
+extern void htable_move_refuse(const HtableTableMove *move, const char *where);
+
+/* ---- move_definition.c: the option local_definition ---- */
+
+/* Returns the option's value.  Call it before anything is changed. */
+extern char *htable_move_describe(const HtableTableMove *move);
+
+/* Applies the option before the rows are inserted, and after that.  `key` has the numbers of the row key's columns. */
+extern void htable_move_restore_storage(const HtableTableMove *move, const char *definition);
+extern void htable_move_restore_key(const HtableTableMove *move, const char *definition, List *key);
+
+/* ---- move_kind.c: the changes of the catalog ---- */
+
+/* This declares a foreign table.  The options are DefElems, and those of columns are indexed by attnum - 1. */
+typedef struct HtableMoveDeclaration
+{
+	char	   *server_name;
+	List	   *options;
+	List	  **column_options;
+	int			natts;
+} HtableMoveDeclaration;
+
+/* Makes a foreign table with the columns of a local one, but without its constraints, defaults and triggers. */
+extern Oid	htable_move_make_twin(Oid relid, const HtableMoveDeclaration *declaration);
+
+/* The local table must have no indexes.  Its files are removed at COMMIT. */
+extern void htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration);
+
+/* The foreign table becomes an empty local one. */
+extern void htable_move_make_local(Oid relid);
+
+/* ---- move_target.c: the HBase table ---- */
+
+#define HTABLE_MOVE_FAMILY	"d"
+
+extern void htable_move_init(void);
+
+/*
+ * Locks the name, and returns whether a failed move has left a table of it, which may be replaced.  It raises 42P07 if
+ * any other table has the name.
+ */
+extern bool htable_move_claim(HtableConnection *connection, const char *table_name);
+
+/* Creates the claimed table.  COMMIT marks it as complete. */
+extern void htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name,
+							   bool replaces, ArrayType *split_keys);
+
+#endif							/* HTABLE_TABLE_MOVE_H */
