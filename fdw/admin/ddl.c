@@ -66,7 +66,8 @@ htable_ddl_readable(Oid foreign)
 	return htable_mapping_make(foreign);
 }
 
-static void
+/* Inlined into PG_FINALLY, this would make gcc warn of longjmp. */
+static pg_noinline void
 forget(HtableConnection *connection, const char *table_name)
 {
 	HtableConnection *sibling = NULL;

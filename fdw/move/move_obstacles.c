@@ -74,7 +74,7 @@ static const char *const of_local_tables[] = {
 	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid = $1 AND contype IN ('p', 'u') AND deptype = 'n'",
 
 	"SELECT format('It is used by %s.', " DEPENDENT ") FROM pg_depend WHERE " ON_TABLE " AND classid::regclass <> ALL ("
-	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, pg_trigger, pg_type}')",
+	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, pg_trigger, pg_type}'::regclass[])",
 };
 
 /* A column that is added for the row key must change no other object. */

@@ -172,6 +172,14 @@ htable_check_reason(const char *value, const char **must)
 	return value[0] == '\0' ? "The value is empty." : NULL;
 }
 
+/* htable_move_back parses the members. */
+const char *
+htable_check_definition(const char *value, const char **must)
+{
+	*must = "a JSON object";
+	return value[0] != '{' || value[strlen(value) - 1] != '}' ? "The value is not enclosed in braces." : NULL;
+}
+
 /* Namespaces and tables: letters, digits and a few signs (org.apache.hadoop.hbase.TableName). */
 static const char *
 check_table_part(const char *part, Size len, const char *signs)

@@ -30,6 +30,7 @@ scripts_long     servers,tools,htool  group 2-full of t/schedule
 scripts_alone    servers,tools,htool  group 1-alone of t/schedule
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
+move_programs    servers              pgbench and sysbench on tables that htable_move has moved
 postgres_files   servers              PostgreSQL's regression files
 isolation        servers              PostgreSQL's isolation specs
 storage          servers,tools        t/full/storage.pl on HDFS and S3
@@ -49,7 +50,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -122,6 +123,7 @@ suites_open_full() {
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
+    suite_part move_programs suite_move_programs
     suite_part postgres_files suite_postgres_files
     suite_part isolation suite_isolation
     suite_part storage suite_storage
@@ -154,7 +156,7 @@ suites_full_named() {
     local name cluster=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -204,6 +206,14 @@ suite_fastavro() {
         test_left full/fastavro 0 1 $((SECONDS - begin))
     fi
 }
+
+# pgbench comes with PostgreSQL.
+suite_move_programs() {
+    PACKAGES_ALSO=sysbench_packages_missing packages_ensure
+    tests_queue 1 full/move_programs
+}
+
+sysbench_packages_missing() { command -v sysbench >/dev/null || echo sysbench; }
 
 # PostgreSQL's own regression files, of the server's major version, on the open sandbox.
 suite_postgres_files() {
