@@ -161,5 +161,6 @@ void
 htable_move_read_whole(Oid relid, bool whole)
 {
 	htable_migrate_set_option(relid, 0, "full_scan", whole ? "allow" : NULL);
-	htable_migrate_set_option(relid, 0, "partial_reads", whole ? "error" : NULL);
+	if (htable_table_options(relid)->can->has_servers)
+		htable_migrate_set_option(relid, 0, "partial_reads", whole ? "error" : NULL);
 }

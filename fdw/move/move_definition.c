@@ -80,13 +80,14 @@ htable_move_restore_storage(const HtableTableMove *move, const char *definition)
 											  quote_literal_cstr(definition)));
 }
 
-/* Returns true if the key column was generated, and nothing but its default and NOT NULL concerns it. */
+/* Returns true if the key column is as it was generated, and nothing else depends on it. */
 static bool
 may_drop_key(const HtableTableMove *move, List *key)
 {
 	return list_length(key) == 1 &&
 		htable_move_run(move,
 						"SELECT 1 FROM pg_attribute a WHERE attrelid = $1 AND attnum = %d AND attinhcount = 0 AND attacl IS NULL "
+						"AND EXISTS (SELECT FROM pg_attrdef WHERE adrelid = $1 AND adnum = attnum AND pg_get_expr(adbin, $1) = 'gen_random_uuid()') "
 						"AND col_description($1, attnum) IS NULL AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1) "
 						"AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid = $1 AND refobjsubid = attnum "
 						"  AND (classid, objid) NOT IN (SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = $1 AND adnum = attnum "
@@ -103,12 +104,13 @@ remove_generated_key(const HtableTableMove *move, List *key)
 
 	if (may_drop_key(move, key))
 	{
+		ereport(NOTICE, (errmsg("dropping the generated key column %s of table \"%s\"", columns, move->relname)));
 		htable_move_run(move, "ALTER TABLE %s DROP COLUMN %s", move->qualified, columns);
 		return;
 	}
 	ereport(NOTICE,
 			(errmsg("table \"%s\" keeps its generated key column %s as the primary key", move->relname, columns),
-			 errdetail("Other objects depend on the column or on the table's row type.")));
+			 errdetail("The column was changed, or other objects depend on it or on the table's row type.")));
 	htable_move_run(move, "ALTER TABLE ONLY %s ADD PRIMARY KEY (%s)", move->qualified, columns);
 }
 

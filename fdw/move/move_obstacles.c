@@ -73,6 +73,9 @@ static const char *const of_local_tables[] = {
 	"SELECT format('Its constraint %I is needed by %s.', conname, " DEPENDENT ") FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
 	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid = $1 AND contype IN ('p', 'u') AND deptype = 'n'",
 
+	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " DEPENDENT ") FROM pg_depend JOIN pg_index ON indexrelid = refobjid "
+	"WHERE refclassid = 'pg_class'::regclass AND indrelid = $1 AND deptype = 'n' AND classid <> 'pg_constraint'::regclass",
+
 	"SELECT format('It is used by %s.', " DEPENDENT ") FROM pg_depend WHERE " ON_TABLE " AND classid::regclass <> ALL ("
 	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, pg_trigger, pg_type}'::regclass[])",
 };

@@ -153,6 +153,7 @@ CREATE POLICY mine ON hard USING (true);
 CREATE CONSTRAINT TRIGGER late AFTER INSERT ON hard FOR EACH ROW EXECUTE FUNCTION fire();
 CREATE TRIGGER batch AFTER INSERT ON hard REFERENCING NEW TABLE AS n EXECUTE FUNCTION fire();
 CREATE VIEW grouped AS SELECT id, u FROM hard GROUP BY id;
+CREATE VIEW sized AS SELECT pg_relation_size('plain');
 CREATE VIEW physical AS SELECT ctid AS place FROM hard;
 CREATE VIEW sampled AS SELECT (SELECT count(*) FROM hard TABLESAMPLE bernoulli (1));
 CREATE FUNCTION merged() RETURNS void BEGIN ATOMIC MERGE INTO hard USING other ON false WHEN MATCHED THEN DO NOTHING; END;
@@ -190,6 +191,7 @@ Trigger batch of table public.hard has a transition table.
 Publication news includes it.
 Its system column ctid is used by view public.physical.
 Its constraint hard_pkey is needed by view public.grouped.
+Its index public.plain is needed by view public.sized.
 It has the exclusion constraint hard_r_excl.
 It has the index plain, which "drop_indexes" would drop.
 It has the unique constraint or index hard_u_key.
