@@ -49,6 +49,13 @@ my %edges = (
 # No statement can write a value of these types, so only the catalog has any.
 my @without_input = qw(gtsvector pg_brin_bloom_summary pg_brin_minmax_multi_summary pg_dependencies pg_mcv_list pg_ndistinct pg_node_tree);
 
+# The same goes for xml in a server that was built without libxml.
+if (state_of($db, q{SELECT ''::xml}) eq '0A000')
+{
+	delete $edges{xml};
+	push @without_input, 'xml';
+}
+
 my @names = sort keys %edges;
 $db->do('CREATE TABLE types (id int PRIMARY KEY, ' . join(', ', map { "c$_ $names[$_], a$_ $names[$_]\[]" } 0 .. $#names) . ')');
 for my $row (0 .. 8)
