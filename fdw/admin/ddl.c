@@ -66,8 +66,7 @@ htable_ddl_readable(Oid foreign)
 	return htable_mapping_make(foreign);
 }
 
-/* Inlined into PG_FINALLY, this would make gcc warn of longjmp. */
-static pg_noinline void
+static void
 forget(HtableConnection *connection, const char *table_name)
 {
 	HtableConnection *sibling = NULL;
@@ -99,11 +98,13 @@ change_and_forget(HtableConnection *connection, const char *name, const HtableTa
 	{
 		htable_master_change(connection, name, how, what);
 	}
-	PG_FINALLY();
+	PG_CATCH();
 	{
 		forget(connection, name);
+		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	forget(connection, name);
 }
 
 /* Changes a table, or the namespace "name:", on the server that argument 0 names. */

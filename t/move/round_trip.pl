@@ -90,6 +90,9 @@ INSERT INTO "Rich table" ("Part 2", amount, _) VALUES ('', 1.50, 'u'), ('b', 200
 ALTER TABLE "Rich table" DROP gone, ADD late int DEFAULT 7, ADD CONSTRAINT small CHECK (amount < 100) NOT VALID,
   ALTER note SET STATISTICS 50, ALTER note SET STORAGE EXTERNAL, ALTER n SET (n_distinct = -1),
   CLUSTER ON "the key", REPLICA IDENTITY USING INDEX "the key";
+SQL
+$db->do('ALTER TABLE "Rich table" ADD computed numeric GENERATED ALWAYS AS (amount + 1) VIRTUAL') if $version >= 180_000;
+$db->do(<<'SQL');
 CREATE TRIGGER enabled BEFORE INSERT ON "Rich table" FOR EACH ROW EXECUTE FUNCTION fire();
 CREATE TRIGGER disabled AFTER INSERT ON "Rich table" EXECUTE FUNCTION fire();
 ALTER TABLE "Rich table" DISABLE TRIGGER disabled;
@@ -110,7 +113,6 @@ INSERT INTO child (id, "Part 2", amount) VALUES (1, '', 10);
 PREPARE counted AS SELECT count(*) FROM "Rich table";
 EXECUTE counted;
 SQL
-$db->do('ALTER TABLE "Rich table" ADD computed numeric GENERATED ALWAYS AS (amount + 1) VIRTUAL') if $version >= 180_000;
 
 my $before = dump_of($t);
 $db->do("SET extra_float_digits = -5; SET search_path = ''; SET DateStyle = 'SQL, DMY'; SET htable_fdw.as_of = '1000'");
