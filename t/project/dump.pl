@@ -101,6 +101,10 @@ CREATE FOREIGN TABLE in_parts (a text OPTIONS (column ':key', length '4') COLLAT
 SERVER other_way OPTIONS (table_name '$table', family 'cf', key_prefix 'u#')
 SQL
 $db->do(<<"SQL");
+CREATE FOREIGN TABLE designed (name text, "the host" text OPTIONS (column ':key', length_prefix 'varint'), metric int OPTIONS (column ':key', unsigned 'true', length '3'))
+SERVER other_way OPTIONS (table_name '$table', family 'cf', encoding 'binary', key 'metric, "the host"')
+SQL
+$db->do(<<"SQL");
 CREATE FOREIGN TABLE all_cells (k bytea OPTIONS (column ':key'), f text OPTIONS (column ':family'), ty text OPTIONS (column ':type'))
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', shape 'cells', raw 'on')
 SQL
