@@ -27,7 +27,7 @@ scripts_busy     servers,tools,htool  group 2 of t/schedule
 scripts_fake     servers,tools,htool  group 2-fake of t/schedule
 scripts_waiting  servers,tools,htool  groups 3 and 1 of t/schedule
 scripts_long     servers,tools,htool  group 2-full of t/schedule
-scripts_alone    servers,tools,htool  group 1-alone of t/schedule
+scripts_alone    servers,tools,htool  groups 1-alone and 1-alone-full of t/schedule
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved

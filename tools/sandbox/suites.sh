@@ -181,6 +181,7 @@ suite_scripts_alone() {
     # shellcheck disable=SC2046
     if [ -n "$(scripts_late)" ]; then tests_queue 1 $(scripts_late); fi
     scripts_queue 1-alone
+    if [ "$SUITES_FULL" = yes ]; then scripts_queue 1-alone-full; fi
 }
 
 # scripts_late: those that wait for all others.  HBase 2.0 replicates nothing for minutes while
