@@ -15,6 +15,7 @@
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
 #include "utils/snapmgr.h"
@@ -214,6 +215,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 	const char *definition = htable_migrate_option(move->relid, 0, "local_definition");
 	List	   *key = NIL;
 	Rows		rows;
+	int			level;
 
 	htable_move_find_obstacles_back(move);
 	htable_move_refuse(move, "back from HBase");
@@ -222,17 +224,29 @@ htable_move_back(PG_FUNCTION_ARGS)
 	for (int i = 0; i < mapping->nkeys; i++)
 		key = lappend_int(key, mapping->keys[i].column->attnum);
 
+	if (definition != NULL)
+		definition = htable_move_usable_definition(move, definition);
+
+	level = htable_move_use_path(move);
 	read_rows(move, &rows);
+	AtEOXact_GUC(false, level);
 	htable_move_make_local(move->relid);
+	/* The owner may lack CREATE on the schema and tablespaces.  PostgreSQL itself builds indexes as the owner. */
+	htable_move_act_as_caller(move, true);
 	if (definition != NULL)
 		htable_move_restore_storage(move, definition);
+	htable_move_act_as_caller(move, false);
+	level = htable_move_use_path(move);
 	insert_rows(move, &rows);
+	AtEOXact_GUC(false, level);
 	tuplestore_end(rows.store);
+	htable_move_act_as_caller(move, true);
 	create_partition_indexes(move);
 	if (definition != NULL)
 		htable_move_restore_key(move, definition, key);
 	else
 		add_key_constraint(move, mapping, key);
+	htable_move_act_as_caller(move, false);
 	htable_move_run(move, "ANALYZE %s", move->qualified);
 	htable_move_leave(move);
 	PG_RETURN_VOID();

@@ -5,12 +5,16 @@
  * Constraints and domains may call the owner's functions, so all work is done as the owner, as in VACUUM.  Each
  * statement takes the latest snapshot: that of a REPEATABLE READ transaction would miss the rows and the catalog
  * entries that others committed before the lock was granted.
+ *
+ * Queries of the catalog see only pg_catalog, since their results are run as statements.  All else has the caller's
+ * search_path behind that, which event triggers and the functions of constraints may need.
  */
 #include "table_move.h"
 
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_type.h"
 #include "commands/tablecmds.h"
@@ -26,6 +30,7 @@ static const char *const settings[][2] = {
 	{"default_tablespace", ""},
 	{"constraint_exclusion", "off"},
 	{"jit", "off"},
+	{"quote_all_identifiers", "off"},
 	{"htable_fdw.as_of", ""},
 	{"htable_fdw.write_mode", "options"},
 };
@@ -61,6 +66,7 @@ htable_move_enter(Oid relid, const char *function)
 	move->qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), move->relname);
 	relation_close(rel, NoLock);
 
+	move->search_path = psprintf("pg_catalog, %s", namespace_search_path[strspn(namespace_search_path, " \t\n")] != '\0' ? namespace_search_path : "pg_temp");
 	GetUserIdAndSecContext(&move->caller, &move->security);
 	SetUserIdAndSecContext(move->owner, move->security | SECURITY_RESTRICTED_OPERATION);
 	move->settings = NewGUCNestLevel();
@@ -77,12 +83,29 @@ htable_move_leave(HtableTableMove *move)
 	SPI_finish();
 }
 
+int
+htable_move_use_path(const HtableTableMove *move)
+{
+	int			level = NewGUCNestLevel();
+
+	set_config_option("search_path", move->search_path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	return level;
+}
+
+void
+htable_move_act_as_caller(const HtableTableMove *move, bool as_caller)
+{
+	SetUserIdAndSecContext(as_caller ? move->caller : move->owner, move->security | SECURITY_RESTRICTED_OPERATION);
+}
+
 static List *
 run_statement(const HtableTableMove *move, const char *statement)
 {
 	Oid			type = OIDOID;
 	Datum		relid = ObjectIdGetDatum(move->relid);
 	MemoryContext context = CurrentMemoryContext;
+	bool		is_query = strncmp(statement, "SELECT ", strlen("SELECT ")) == 0 || strncmp(statement, "WITH ", strlen("WITH ")) == 0;
+	int			level = is_query ? 0 : htable_move_use_path(move);
 	SPIPlanPtr	plan = SPI_prepare(statement, 1, &type);
 	List	   *values = NIL;
 
@@ -96,6 +119,8 @@ run_statement(const HtableTableMove *move, const char *statement)
 		if (value != NULL)
 			values = lappend(values, value);
 	}
+	if (!is_query)
+		AtEOXact_GUC(false, level);
 	CommandCounterIncrement();
 	return values;
 }

@@ -17,6 +17,7 @@
  */
 #include "table_move.h"
 
+#include "commands/defrem.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
@@ -68,6 +69,42 @@ htable_move_describe(const HtableTableMove *move)
 									move->key_index, key_array(move->key)));
 }
 
+/* Removes a tablespace from the definition if it is gone, or the caller may not use it.  The path is an array literal. */
+static const char *
+with_usable_tablespace(const HtableTableMove *move, const char *definition, const char *path)
+{
+	const char *literal = quote_literal_cstr(definition);
+	List	   *name = htable_move_run(move, "SELECT name FROM (SELECT %s::jsonb #>> '%s') AS d (name) WHERE NOT EXISTS ("
+									   "SELECT FROM pg_tablespace WHERE spcname = name AND has_tablespace_privilege(%u, oid, 'CREATE'))",
+									   literal, path, move->caller);
+
+	if (name == NIL)
+		return definition;
+	ereport(NOTICE, (errmsg("tablespace \"%s\" does not exist or may not be used, so the default takes its place", (char *) linitial(name))));
+	return linitial(htable_move_run(move, "SELECT %s::jsonb #- '%s'", literal, path));
+}
+
+char *
+htable_move_usable_definition(const HtableTableMove *move, const char *definition)
+{
+	const char *literal;
+	List	   *taken;
+	char	   *name;
+
+	definition = with_usable_tablespace(move, definition, "{tablespace}");
+	definition = with_usable_tablespace(move, definition, "{constraint,tablespace}");
+	literal = quote_literal_cstr(definition);
+	taken = htable_move_run(move, "SELECT name FROM (SELECT %s::jsonb #>> '{constraint,name}') AS d (name) WHERE "
+							"name IN (SELECT relname FROM pg_class WHERE relnamespace = %u UNION ALL SELECT conname FROM pg_constraint WHERE conrelid = $1)",
+							literal, get_rel_namespace(move->relid));
+	if (taken == NIL)
+		return pstrdup(definition);
+	name = ChooseRelationName(move->relname, NULL, htable_move_run(move, "SELECT %s::jsonb #> '{constraint,primary}'", literal) != NIL ? "pkey" : "key",
+							  get_rel_namespace(move->relid), true);
+	ereport(NOTICE, (errmsg("the name \"%s\" is taken, so the constraint of table \"%s\" is named \"%s\"", (char *) linitial(taken), move->relname, name)));
+	return linitial(htable_move_run(move, "SELECT jsonb_set(%s::jsonb, '{constraint,name}', to_jsonb(%s::text))", literal, quote_literal_cstr(name)));
+}
+
 void
 htable_move_restore_storage(const HtableTableMove *move, const char *definition)
 {
@@ -84,7 +121,7 @@ htable_move_restore_storage(const HtableTableMove *move, const char *definition)
 static bool
 may_drop_key(const HtableTableMove *move, List *key)
 {
-	return list_length(key) == 1 &&
+	return list_length(key) == 1 && !htable_move_has_whole_row_users(move) &&
 		htable_move_run(move,
 						"SELECT 1 FROM pg_attribute a WHERE attrelid = $1 AND attnum = %d AND attinhcount = 0 AND attacl IS NULL "
 						"AND EXISTS (SELECT FROM pg_attrdef WHERE adrelid = $1 AND adnum = attnum AND pg_get_expr(adbin, $1) = 'gen_random_uuid()') "

@@ -128,6 +128,7 @@ set_kind(Oid relid, Oid file)
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	table_close(catalog, RowExclusiveLock);
 
+	htable_move_watch_plans(relid);
 	compat_let_relcache_discard(rel);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

@@ -67,8 +67,9 @@ static const char *const of_local_tables[] = {
 	ANCESTORS "SELECT format('A subscription writes to table %s.', srrelid::regclass) FROM pg_subscription_rel JOIN pg_class c ON c.oid = srrelid "
 	"WHERE c.oid IN (TABLE up) AND (c.oid = $1 OR relkind = 'p')",
 
-	"SELECT format('Its system column %I is used by %s.', attname, " DEPENDENT ") FROM pg_depend "
-	"JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid WHERE " ON_TABLE " AND refobjsubid < 0 AND attname <> 'tableoid'",
+	ANCESTORS "SELECT format('Its system column %I is used by %s.', attname, " DEPENDENT ") FROM pg_depend "
+	"JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
+	"WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE up) AND refobjsubid < 0 AND attname <> 'tableoid'",
 
 	"SELECT format('Its constraint %I is needed by %s.', conname, " DEPENDENT ") FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
 	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid = $1 AND contype IN ('p', 'u') AND deptype = 'n'",
@@ -123,43 +124,116 @@ find_indexes(HtableTableMove *move)
 					   move->drops_indexes ? "false" : "true", move->key_index));
 }
 
+/* Only the owner of a partitioned index may take a partition from it, or attach one. */
+static void
+find_parent_indexes(HtableTableMove *move)
+{
+	ask(move, psprintf("SELECT format('Its parent has the index %%s, which the caller does not own.', indexrelid::regclass) "
+					   "FROM pg_inherits JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
+					   "WHERE inhrelid = $1 AND relkind = 'I' AND NOT pg_has_role(%u, relowner, 'USAGE')", move->caller));
+}
+
 /* ---- stored queries ---- */
+
+/* A stored query is searched for these relations. */
+typedef struct Sought
+{
+	List	   *tables;			/* These are the table and its ancestors. */
+	List	   *targets;		/* These add the views of them. */
+} Sought;
 
 /* Does the query sample the table, or merge into it?  A foreign table would ignore TABLESAMPLE. */
 static bool
-needs_local_table(Node *node, void *relid)
+needs_local_table(Node *node, Sought *sought)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, RangeTblEntry))
-		return ((RangeTblEntry *) node)->tablesample != NULL && ((RangeTblEntry *) node)->relid == *(Oid *) relid;
+		return ((RangeTblEntry *) node)->tablesample != NULL && list_member_oid(sought->tables, ((RangeTblEntry *) node)->relid);
 	if (IsA(node, Query))
 	{
 		Query	   *query = (Query *) node;
 
-		return (query->commandType == CMD_MERGE && rt_fetch(query->resultRelation, query->rtable)->relid == *(Oid *) relid) ||
-			query_tree_walker(query, needs_local_table, relid, QTW_EXAMINE_RTES_BEFORE);
+		return (query->commandType == CMD_MERGE && list_member_oid(sought->targets, rt_fetch(query->resultRelation, query->rtable)->relid)) ||
+			query_tree_walker(query, needs_local_table, sought, QTW_EXAMINE_RTES_BEFORE);
 	}
-	return expression_tree_walker(node, needs_local_table, relid);
+	return expression_tree_walker(node, needs_local_table, sought);
+}
+
+static bool
+uses_whole_row(Node *node, Oid *row_type)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Var))
+		return ((Var *) node)->varattno == InvalidAttrNumber && ((Var *) node)->vartype == *row_type;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, uses_whole_row, row_type, 0);
+	return expression_tree_walker(node, uses_whole_row, row_type);
+}
+
+static List *
+oids_of(List *strings)
+{
+	List	   *oids = NIL;
+	ListCell   *lc;
+
+	foreach(lc, strings)
+		oids = lappend_oid(oids, atooid(lfirst(lc)));
+	return oids;
+}
+
+/* Returns the name and the tree of each stored query or expression that depends on one of the relations, in turns. */
+static List *
+stored_trees(const HtableTableMove *move, const char *relations)
+{
+	return htable_move_run(move,
+						   "WITH trees (class, oid, tree) AS ("
+						   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) FROM pg_rewrite UNION ALL "
+						   "SELECT tableoid, oid, prosqlbody::text FROM pg_proc WHERE prosqlbody IS NOT NULL UNION ALL "
+						   "SELECT tableoid, oid, unnest(ARRAY[polqual::text, polwithcheck::text]) FROM pg_policy) "
+						   "SELECT unnest(ARRAY[name, tree]) FROM (SELECT " DEPENDENT " AS name, tree "
+						   "FROM (SELECT DISTINCT classid, objid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid IN (%s)) AS d "
+						   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL ORDER BY 1) AS q", relations);
+}
+
+static List *
+whole_row_users(const HtableTableMove *move)
+{
+	Oid			row_type = get_rel_type_id(move->relid);
+	List	   *rows = stored_trees(move, "$1");
+	List	   *names = NIL;
+
+	for (int i = 0; i + 1 < list_length(rows); i += 2)
+	{
+		if (uses_whole_row(stringToNode(list_nth(rows, i + 1)), &row_type))
+			names = lappend(names, list_nth(rows, i));
+	}
+	return names;
+}
+
+bool
+htable_move_has_whole_row_users(const HtableTableMove *move)
+{
+	return whole_row_users(move) != NIL;
 }
 
 static void
 find_queries(HtableTableMove *move)
 {
-	List	   *rows = htable_move_run(move,
-									   "WITH trees (class, oid, tree) AS ("
-									   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) FROM pg_rewrite UNION ALL "
-									   "SELECT tableoid, oid, prosqlbody::text FROM pg_proc WHERE prosqlbody IS NOT NULL UNION ALL "
-									   "SELECT tableoid, oid, unnest(ARRAY[polqual::text, polwithcheck::text]) FROM pg_policy) "
-									   "SELECT unnest(ARRAY[name, tree]) FROM (SELECT " DEPENDENT " AS name, tree "
-									   "FROM (SELECT DISTINCT classid, objid FROM pg_depend WHERE " ON_TABLE ") AS d "
-									   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL ORDER BY 1) AS q");
+	const char *with_views = ANCESTORS ", above (oid) AS (TABLE up UNION SELECT ev_class FROM above JOIN pg_depend ON refobjid = above.oid "
+		"JOIN pg_rewrite r ON r.oid = objid WHERE refclassid = 'pg_class'::regclass AND classid = 'pg_rewrite'::regclass AND rulename = '_RETURN') TABLE above";
+	Sought		sought = {oids_of(htable_move_run(move, ANCESTORS "TABLE up")), oids_of(htable_move_run(move, "%s", with_views))};
+	List	   *rows = stored_trees(move, with_views);
+	ListCell   *lc;
 
 	for (int i = 0; i + 1 < list_length(rows); i += 2)
 	{
-		if (needs_local_table(stringToNode(list_nth(rows, i + 1)), &move->relid))
+		if (needs_local_table(stringToNode(list_nth(rows, i + 1)), &sought))
 			add(move, psprintf("It is used with TABLESAMPLE or as the target of MERGE by %s.", (char *) list_nth(rows, i)));
 	}
+	foreach(lc, move->key == NIL ? whole_row_users(move) : NIL)
+		add(move, psprintf("It has no primary key, and a key column would change its whole rows, which are used by %s. Give \"key\".", (char *) lfirst(lc)));
 }
 
 /* ---- all of them ---- */
@@ -189,6 +263,7 @@ void
 htable_move_find_obstacles(HtableTableMove *move)
 {
 	Relation	rel = table_open(move->relid, NoLock);
+	ListCell   *lc;
 
 	if (IsSystemRelation(rel))
 		add(move, "It is a system catalog.");
@@ -203,6 +278,11 @@ htable_move_find_obstacles(HtableTableMove *move)
 	/* The bit is TRIGGER_TYPE_TRUNCATE. */
 	if (!COMPAT_FOREIGN_TRUNCATE_TRIGGERS)
 		ask(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname) FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
+	/* The children would get NOT NULL when a dump is restored. */
+	foreach(lc, move->key)
+		ask(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, and other tables inherit it.', attname) FROM pg_attribute "
+						   "WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
+	find_parent_indexes(move);
 	find_indexes(move);
 	find_queries(move);
 	find_mirrors(move);
@@ -212,6 +292,9 @@ void
 htable_move_find_obstacles_back(HtableTableMove *move)
 {
 	ask_all(move, in_both_directions, lengthof(in_both_directions));
+	ask(move, psprintf("SELECT format('Its indexes need the privilege CREATE on schema %%s.', relnamespace::regnamespace) FROM pg_class "
+					   "WHERE oid = $1 AND NOT has_schema_privilege(%u, relnamespace, 'CREATE')", move->caller));
+	find_parent_indexes(move);
 	find_mirrors(move);
 }
 

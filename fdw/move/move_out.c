@@ -19,6 +19,7 @@
 #include "commands/defrem.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
@@ -209,6 +210,7 @@ declare_table(const HtableTableMove *move, HtableMoveDeclaration *declaration, c
 		marker = psprintf("%s_", marker);
 	options = with_option(options, "table_name", table_name);
 	options = with_option(options, "family", HTABLE_MOVE_FAMILY);
+	options = with_option(options, "encoding", htable_encoding_name(HTABLE_ENCODING_POSTGRES));
 	options = with_option(options, "key", htable_move_column_names(move->relid, move->key));
 	options = with_option(options, "row_marker", psprintf("%s:%s", HTABLE_MOVE_FAMILY, marker));
 	options = with_option(options, "write_mode", "transaction");
@@ -256,9 +258,14 @@ load(const HtableTableMove *move, HtableConnection *connection, Oid twin)
 static char *
 summarize(const HtableTableMove *move)
 {
-	return linitial(htable_move_run(move, "SELECT format('%%s rows with the checksum %%s', count(*), "
-									"coalesce(sum(hashtextextended(ROW(%s)::text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
-									htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)), move->qualified));
+	/* Reading a foreign table runs the constraints of its domains. */
+	int			level = htable_move_use_path(move);
+	List	   *summary = htable_move_run(move, "SELECT pg_catalog.format('%%s rows with the checksum %%s', pg_catalog.count(*), coalesce(pg_catalog.sum("
+										  "pg_catalog.hashtextextended(ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
+										  htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)), move->qualified);
+
+	AtEOXact_GUC(false, level);
+	return linitial(summary);
 }
 
 static void
@@ -302,6 +309,22 @@ drop_indexes(const HtableTableMove *move)
 }
 
 /* ---- the function ---- */
+
+/* A role's privileges on a foreign table are of no use without a user mapping. */
+static void
+notice_unmapped_roles(const HtableTableMove *move, const char *server_name)
+{
+	List	   *roles = htable_move_run(move,
+										"SELECT string_agg(DISTINCT CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, ', ') FROM ("
+										"SELECT relacl FROM pg_class WHERE oid = $1 UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = $1) AS a (acl), "
+										"aclexplode(acl) WHERE NOT EXISTS (SELECT FROM pg_user_mappings WHERE srvid = %u AND umuser IN (0, grantee))",
+										get_foreign_server_oid(server_name, false));
+
+	if (roles != NIL)
+		ereport(WARNING,
+				(errmsg("roles with privileges on table \"%s\" have no user mapping for server \"%s\"", move->relname, server_name),
+				 errdetail("They cannot use the table until they have one: %s.", (char *) linitial(roles))));
+}
 
 static void
 move_table(HtableTableMove *move, HtableConnection *connection, const char *given_name)
@@ -398,6 +421,7 @@ htable_move(PG_FUNCTION_ARGS)
 		htable_session_release(connection);
 	}
 	PG_END_TRY();
+	notice_unmapped_roles(move, server_name);
 	htable_move_leave(move);
 	PG_RETURN_VOID();
 }

@@ -57,9 +57,9 @@ origin_of(const char *table_name)
 	return psprintf(UINT64_FORMAT "/%u/%s", GetSystemIdentifier(), MyDatabaseId, table_name);
 }
 
-/* Returns the attribute, "" if the table lacks it or has other families, or NULL if there is no such table. */
+/* Returns the attribute, "" if the table lacks it, or NULL if there is no such table.  With `alone`, other families hide it. */
 static char *
-read_mark(HtableConnection *connection, const char *table_name)
+read_mark(HtableConnection *connection, const char *table_name, bool alone)
 {
 	rc_error	err;
 	rc_table_desc *desc = htable_master_try_describe(connection, table_name, 0, &err);
@@ -69,12 +69,15 @@ read_mark(HtableConnection *connection, const char *table_name)
 		return NULL;
 	if (desc == NULL)
 		htable_host_raise(&err, htable_session_server_name(connection), table_name);
-	for (size_t i = 0; desc->nfamilies == 1 && i < desc->families[0].nattributes; i++)
+	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !alone); f++)
 	{
-		const rc_attribute *attribute = &desc->families[0].attributes[i];
+		for (size_t i = 0; i < desc->families[f].nattributes; i++)
+		{
+			const rc_attribute *attribute = &desc->families[f].attributes[i];
 
-		if (rc_bytes_equal(attribute->name, htable_text_bytes(ATTRIBUTE)))
-			mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
+			if (rc_bytes_equal(attribute->name, htable_text_bytes(ATTRIBUTE)))
+				mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
+		}
 	}
 	rc_table_desc_free(desc);
 	return mark;
@@ -157,7 +160,7 @@ htable_move_claim(HtableConnection *connection, const char *table_name)
 
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, LOCK_CLASS);
 	LockAcquire(&tag, ExclusiveLock, false, false);
-	mark = read_mark(connection, table_name);
+	mark = read_mark(connection, table_name, true);
 	if (mark == NULL)
 		return false;
 	if (!has_failed(mark, table_name))
@@ -198,16 +201,30 @@ htable_move_create(HtableConnection *connection, const HtableTableMove *move, co
 
 /* ---- COMMIT ---- */
 
+/* Does the relation still show the attempt's HBase table?  It may have been dropped, or moved back and out again. */
+static bool
+is_in_use(const Attempt *attempt)
+{
+	const Attempt *last = NULL;
+	ListCell   *lc;
+
+	foreach(lc, attempts)
+	{
+		if (((Attempt *) lfirst(lc))->relid == attempt->relid)
+			last = lfirst(lc);
+	}
+	return last == attempt && get_rel_relkind(attempt->relid) == RELKIND_FOREIGN_TABLE;
+}
+
 static void
 mark_complete(HtableConnection *connection, Attempt *attempt)
 {
-	const char *mark = read_mark(connection, attempt->table_name);
+	const char *mark = read_mark(connection, attempt->table_name, false);
 	MemoryContext caller;
 
 	if (mark == NULL || strcmp(mark, psprintf(LOADING " %s", attempt->identity)) != 0)
 	{
-		/* The transaction may have dropped the foreign table, or moved it back, and then have dropped the HBase table. */
-		if (get_rel_relkind(attempt->relid) != RELKIND_FOREIGN_TABLE)
+		if (!is_in_use(attempt))
 			return;
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -228,7 +245,7 @@ complete(Attempt *attempt)
 	HtableConnection *connection;
 
 	/* DROP SERVER has taken the foreign table with it. */
-	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(attempt->serverid)) && get_rel_relkind(attempt->relid) != RELKIND_FOREIGN_TABLE)
+	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(attempt->serverid)) && !is_in_use(attempt))
 		return;
 	connection = htable_session_acquire(attempt->serverid, attempt->userid);
 	PG_TRY();
@@ -275,6 +292,7 @@ end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId 
 void
 htable_move_init(void)
 {
+	htable_move_plans_init();
 	RegisterXactCallback(end_of_transaction, NULL);
 	RegisterSubXactCallback(end_of_subtransaction, NULL);
 }

@@ -28,6 +28,7 @@ typedef struct HtableTableMove
 	Oid			caller;			/* This and the next two are restored at the end. */
 	int			security;
 	int			settings;
+	char	   *search_path;	/* The functions of users run with this. */
 	List	   *obstacles;		/* Each sentence says why the table cannot be moved. */
 
 	/* Only htable_move has the following. */
@@ -48,6 +49,12 @@ extern void htable_move_leave(HtableTableMove *move);
 /* Runs a statement with the latest snapshot, in which $1 is the table's OID.  Returns the first column's non-null values as strings. */
 extern List *htable_move_run(const HtableTableMove *move, const char *format,...) pg_attribute_printf(2, 3);
 
+/* Sets the caller's search_path behind pg_catalog, for the functions of users.  Pass the result to AtEOXact_GUC. */
+extern int	htable_move_use_path(const HtableTableMove *move);
+
+/* Acts as the caller, or as the owner again.  Only statements that run no code of the owner may be run as the caller. */
+extern void htable_move_act_as_caller(const HtableTableMove *move, bool as_caller);
+
 /* Runs each of these statements. */
 extern void htable_move_run_all(const HtableTableMove *move, List *statements);
 
@@ -64,6 +71,9 @@ extern void htable_move_read_whole(Oid relid, bool whole);
 extern void htable_move_find_obstacles(HtableTableMove *move);
 extern void htable_move_find_obstacles_back(HtableTableMove *move);
 
+/* Does a view, rule, policy or SQL function body use the whole rows of the table? */
+extern bool htable_move_has_whole_row_users(const HtableTableMove *move);
+
 /* Raises 0A000 with all obstacles, if there are any. */
 extern void htable_move_refuse(const HtableTableMove *move, const char *where);
 
@@ -71,6 +81,9 @@ extern void htable_move_refuse(const HtableTableMove *move, const char *where);
 
 /* Returns the option's value.  Call it before anything is changed. */
 extern char *htable_move_describe(const HtableTableMove *move);
+
+/* Returns the option without the tablespaces and names that cannot be used any more, of which it gives notice. */
+extern char *htable_move_usable_definition(const HtableTableMove *move, const char *definition);
 
 /* Applies the option before the rows are inserted, and after that.  `key` has the numbers of the row key's columns. */
 extern void htable_move_restore_storage(const HtableTableMove *move, const char *definition);
@@ -95,6 +108,13 @@ extern void htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *dec
 
 /* The foreign table becomes an empty local one. */
 extern void htable_move_make_local(Oid relid);
+
+/* ---- move_plans.c ---- */
+
+extern void htable_move_plans_init(void);
+
+/* Until the transaction ends, plans that take the relation for another kind than it has are refused (55006). */
+extern void htable_move_watch_plans(Oid relid);
 
 /* ---- move_target.c: the HBase table ---- */
 

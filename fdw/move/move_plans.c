@@ -1,0 +1,72 @@
+/*
+ * move_plans.c
+ *		Refuses to run a plan that was made before one of its tables changed its kind.
+ *
+ * PostgreSQL plans a cached statement again after such a change.  But the actions of a rule are planned together, and
+ * before version 18 so are the statements of a SQL function, whose plans it keeps until the subtransaction ends.  A
+ * scan for a heap would crash on a foreign table.
+ */
+#include "table_move.h"
+
+#include "access/xact.h"
+#include "executor/executor.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
+static ExecutorStart_hook_type earlier_hook = NULL;
+
+/* The current transaction has changed the kind of these relations.  The list lives in TopTransactionContext. */
+static List *changed = NIL;
+
+void
+htable_move_watch_plans(Oid relid)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+	changed = list_append_unique_oid(changed, relid);
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+check_plan(const PlannedStmt *plan)
+{
+	ListCell   *lc;
+
+	foreach(lc, plan->rtable)
+	{
+		const RangeTblEntry *entry = lfirst(lc);
+
+		if (entry->rtekind == RTE_RELATION && list_member_oid(changed, entry->relid) && entry->relkind != get_rel_relkind(entry->relid))
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_IN_USE),
+					 errmsg("table \"%s\" was moved after the statement had been planned", get_rel_name(entry->relid)),
+					 errdetail("PostgreSQL does not plan the statements of a rule or of a SQL function again within a transaction."),
+					 errhint("Run the statement in a later transaction, or in a PL/pgSQL function.")));
+	}
+}
+
+static void
+start_executor(QueryDesc *query, int flags)
+{
+	if (unlikely(changed != NIL))
+		check_plan(query->plannedstmt);
+	if (earlier_hook != NULL)
+		earlier_hook(query, flags);
+	else
+		standard_ExecutorStart(query, flags);
+}
+
+static void
+end_of_transaction(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+		changed = NIL;
+}
+
+void
+htable_move_plans_init(void)
+{
+	earlier_hook = ExecutorStart_hook;
+	ExecutorStart_hook = start_executor;
+	RegisterXactCallback(end_of_transaction, NULL);
+}
