@@ -1,6 +1,6 @@
 /*
  * compat_ddl.h
- *		The differences between PostgreSQL versions in ALTER TABLE, and in the catalog entries and files of relations.
+ *		The differences between PostgreSQL versions in ALTER TABLE, in generated columns, and in the catalog entries and files of relations.
  *		Only compat.h includes it.
  */
 #ifndef HTABLE_COMPAT_DDL_H
@@ -8,6 +8,7 @@
 
 #include "catalog/catalog.h"
 #include "catalog/storage.h"
+#include "executor/nodeModifyTable.h"
 #include "storage/smgr.h"
 
 /* 16: that children are altered, too, is no subtype of its own */
@@ -40,6 +41,16 @@ compat_expand_virtual_columns(Node *expression, Relation rel)
 	return expand_generated_columns_in_expr(expression, rel, 1);
 #else
 	return expression;
+#endif
+}
+
+/* 16: INSERT and UPDATE have generation expressions of their own.  Before, the first to ask decides, and UPDATE omits some. */
+static inline void
+compat_generate_for_insert(ResultRelInfo *relinfo, EState *estate)
+{
+#if PG_VERSION_NUM < 160000
+	if (relinfo->ri_GeneratedExprs == NULL)
+		ExecInitStoredGenerated(relinfo, estate, CMD_INSERT);
 #endif
 }
 

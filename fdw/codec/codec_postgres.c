@@ -66,6 +66,28 @@ encode_bool(HtableCodec *codec, Datum value, StringInfo out)
 	appendStringInfoChar(out, DatumGetBool(value) ? 1 : 0);
 }
 
+/* ---- pg_lsn, whose text form differs between PostgreSQL's releases ---- */
+
+static bool
+decode_lsn(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	int64_t		number;
+
+	if (unlikely(!rc_binary_get_int64((rc_bytes) {(const uint8_t *) data, len}, &number)))
+		return htable_bad_length(bad, len, codec->width);
+	*value = Int64GetDatum(number);
+	return true;
+}
+
+static void
+encode_lsn(HtableCodec *codec, Datum value, StringInfo out)
+{
+	uint8_t		bytes[sizeof(int64)];
+
+	rc_binary_put_int64(bytes, DatumGetInt64(value));
+	appendBinaryStringInfo(out, (char *) bytes, sizeof(bytes));
+}
+
 /* ---- floating-point numbers: as in OrderedBytes, without the header ---- */
 
 void
@@ -352,6 +374,7 @@ static const HtableCodecKind kinds[] = {
 	{INT4OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 4},
 	{INT8OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 8},
 	{CASHOID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_BYTES, 8},
+	{PG_LSNOID, decode_lsn, encode_lsn, true, HTABLE_KEY_BYTES, 8},
 	{FLOAT4OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 4},
 	{FLOAT8OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 8},
 	{NUMERICOID, decode_numeric, encode_numeric, false, HTABLE_KEY_LEADING, 0, bound_numeric},

@@ -182,7 +182,7 @@ static bool
 has_only_form(Oid typid)
 {
 	return typid == INETOID || typid == MACADDROID || typid == MACADDR8OID || typid == BITOID || typid == VARBITOID ||
-		typid == OIDOID || typid == PG_LSNOID || typid == TIMETZOID;
+		typid == OIDOID || typid == TIMETZOID;
 }
 
 static const HtableCodecKind text_kind = {TEXTOID, htable_decode_text, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text};

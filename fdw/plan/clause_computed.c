@@ -13,7 +13,6 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
-#include "optimizer/clauses.h"
 #include "optimizer/planmain.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/lsyscache.h"
@@ -84,6 +83,50 @@ is_untrusted(Oid function, void *arg)
 	return (owner != GetUserId() && !superuser_arg(owner)) || compat_function_aclcheck(function, GetUserId(), ACL_EXECUTE) != ACLCHECK_OK;
 }
 
+/* Do values of the type have one text form, whatever the settings are? */
+static bool
+has_fixed_text(Oid type)
+{
+	type = getBaseType(type);
+	return type == INT2OID || type == INT4OID || type == INT8OID || type == NUMERICOID || type == UUIDOID || type == TEXTOID ||
+		type == VARCHAROID || type == BPCHAROID;
+}
+
+/* Does the node run only functions that check_functions_in_node reports, unlike a cast to a domain? */
+static bool
+is_allowed(Node *node)
+{
+	switch (nodeTag(node))
+	{
+		case T_List:
+		case T_Const:
+		case T_FuncExpr:
+		case T_NamedArgExpr:
+		case T_OpExpr:
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+		case T_ScalarArrayOpExpr:
+		case T_BoolExpr:
+		case T_RelabelType:
+		case T_CollateExpr:
+		case T_CaseExpr:
+		case T_CaseTestExpr:
+		case T_CoalesceExpr:
+		case T_NullTest:
+		case T_BooleanTest:
+		case T_ArrayExpr:
+			return true;
+		case T_MinMaxExpr:
+			return exprType(node) < FirstUnpinnedObjectId;
+		case T_SubscriptingRef:
+			return ((SubscriptingRef *) node)->refcontainertype < FirstUnpinnedObjectId;
+		case T_CoerceViaIO:
+			return exprType(node) < FirstUnpinnedObjectId && has_fixed_text(exprType((Node *) ((CoerceViaIO *) node)->arg));
+		default:
+			return false;
+	}
+}
+
 /* Collects the sources.  Returns true if the expression cannot be computed. */
 static bool
 has_obstacle(Node *node, Inspection *inspection)
@@ -100,10 +143,7 @@ has_obstacle(Node *node, Inspection *inspection)
 		inspection->sources = list_append_unique_int(inspection->sources, column->part);
 		return false;
 	}
-	/* The constraints of a domain may call any function. */
-	if (IsA(node, CoerceToDomain))
-		inspection->is_built_in = false;
-	return check_functions_in_node(node, is_untrusted, inspection) || expression_tree_walker(node, has_obstacle, inspection);
+	return !is_allowed(node) || check_functions_in_node(node, is_untrusted, inspection) || expression_tree_walker(node, has_obstacle, inspection);
 }
 
 /* Replaces each column by the parameter whose number is one more than its place in the key. */
@@ -127,30 +167,31 @@ with_parameters(Node *node, const HtableMapping *mapping)
 
 /* Returns the condition that computes the part, or NIL. */
 static List *
-computed_cond(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, const HtableColumn *column)
+computed_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColumn *column)
 {
 	Inspection	inspection = {root, mapping, NIL, true};
 	Relation	table = table_open(mapping->relid, NoLock);
 	Node	   *expr = build_column_default(table, column->attnum);
 
 	table_close(table, NoLock);
+	/* The column's own domain is checked when its values are read. */
+	if (expr != NULL && IsA(expr, CoerceToDomain))
+		expr = (Node *) ((CoerceToDomain *) expr)->arg;
 	if (expr == NULL || has_obstacle(expr, &inspection))
 		return NIL;
 	expr = (Node *) expression_planner((Expr *) expr);
-	if (!inspection.is_built_in && max_parallel_hazard(&(Query) {.type = T_Query,.commandType = CMD_SELECT,.havingQual = expr}) != PROPARALLEL_SAFE)
-		rel->consider_parallel = false;
 	return htable_clause_cond(HTABLE_COND_COMPUTED, list_make4(makeInteger(column->part), inspection.sources, with_parameters(expr, mapping),
 															   makeBoolean(inspection.is_built_in)));
 }
 
 List *
-htable_computed_find(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping)
+htable_computed_find(PlannerInfo *root, const HtableMapping *mapping)
 {
 	List	   *conds = NIL;
 
 	for (int i = 0; i < mapping->nkeys && htable_enable_computed_key; i++)
 	{
-		List	   *cond = mapping->keys[i].column->generated ? computed_cond(root, rel, mapping, mapping->keys[i].column) : NIL;
+		List	   *cond = mapping->keys[i].column->generated ? computed_cond(root, mapping, mapping->keys[i].column) : NIL;
 
 		if (cond != NIL)
 			conds = lappend(conds, cond);

@@ -118,7 +118,7 @@ rows_of(PlannerInfo *root, RelOptInfo *rel, List *rinfos, const Narrowed *narrow
 	double		most = rows_of_keys(info, narrowed->keys);
 
 	/* all of them: that has been found out */
-	if (info->has_rows && list_difference_ptr(rel->baserestrictinfo, rinfos) == NIL &&
+	if (info->has_rows && narrowed->part == 1 && list_difference_ptr(rel->baserestrictinfo, rinfos) == NIL &&
 		list_length(rinfos) == list_length(rel->baserestrictinfo))
 		return rel->rows;
 
@@ -163,7 +163,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && htable_mapping_lets_bad_pass(info->mapping))
 		rel->consider_parallel = false;
 	rel->rel_parallel_workers = info->mapping->options->parallel_workers;
-	info->computable = htable_computed_find(root, rel, info->mapping);
+	info->computable = htable_computed_find(root, info->mapping);
 	info->restrictions = *htable_clauses_classify(root, rel, rel->baserestrictinfo);
 	keys = info->restrictions.keys;
 	info->by_keys = keys > 0;

@@ -93,7 +93,7 @@ extern const HtableClauses *htable_clauses_classify(PlannerInfo *root, RelOptInf
 /* ---- clause_computed.c: parts of the key that are generated columns of other parts ---- */
 
 /* Returns a condition HTABLE_COND_COMPUTED for each part that a scan can compute. */
-extern List *htable_computed_find(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping);
+extern List *htable_computed_find(PlannerInfo *root, const HtableMapping *mapping);
 
 /* ---- clause_asof.c: conditions on ':as_of' ---- */
 

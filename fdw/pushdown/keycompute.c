@@ -31,7 +31,7 @@ htable_computation_begin(const HtableMapping *mapping, List *cond)
 	computation->part = &mapping->keys[htable_computed_part(cond)];
 	computation->sources = htable_computed_sources(cond);
 	computation->expr = ExecInitExpr(lfourth(cond), NULL);
-	computation->is_built_in = boolVal(llast(cond));
+	computation->is_built_in = htable_computed_is_built_in(cond);
 	computation->econtext = CreateStandaloneExprContext();
 	computation->econtext->ecxt_param_list_info = makeParamList(mapping->nkeys);
 	return computation;
@@ -68,8 +68,8 @@ rejects_value(int sqlerrcode)
 }
 
 /*
- * Built-in functions leave nothing behind but memory when they reject a value.  Others need a subtransaction;
- * in parallel mode, which allows none, their error ends the query.
+ * Built-in functions leave nothing behind but memory when they reject a value.  Others need a subtransaction, so
+ * their plan runs without workers.  Only if a parallel query has called this one does their error end it.
  */
 static HtableRangeSet *
 try_evaluate(const HtableComputation *computation)

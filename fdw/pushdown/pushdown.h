@@ -183,6 +183,12 @@ htable_computed_sources(const List *cond)
 	return lthird(cond);
 }
 
+static inline bool
+htable_computed_is_built_in(const List *cond)
+{
+	return boolVal(llast(cond));
+}
+
 typedef struct HtableComputation HtableComputation;
 
 extern HtableComputation *htable_computation_begin(const HtableMapping *mapping, List *cond);

@@ -217,17 +217,12 @@ skipped_parts(const HtableScanDesc *desc)
 static void
 explain_parts(const HtableScanDesc *desc, ExplainState *es)
 {
-	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
-	List	   *skip = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
 	StringInfoData out;
 	ListCell   *lc;
 
 	initStringInfo(&out);
-	foreach(lc, skip != NIL ? list_concat_copy(conds, list_nth(skip, HTABLE_SKIP_CONDS)) : conds)
-	{
-		if (intVal(linitial((List *) lfirst(lc))) == HTABLE_COND_COMPUTED)
-			append_part(&out, desc->mapping, htable_computed_part(lfirst(lc)));
-	}
+	foreach(lc, htable_request_computed(desc))
+		append_part(&out, desc->mapping, htable_computed_part(lfirst(lc)));
 	if (out.len > 0)
 		ExplainPropertyText("HBase Computed Key", out.data, es);
 	resetStringInfo(&out);

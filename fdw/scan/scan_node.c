@@ -74,6 +74,12 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 	desc->node = node;
 	desc->mapping = mapping;
 	desc->private = plan->fdw_private;
+	/* A function that computes a key part may be parallel unsafe, and needs a subtransaction.  Gather then runs its plan itself. */
+	foreach(lc, htable_request_computed(desc))
+	{
+		if (!htable_computed_is_built_in(lfirst(lc)))
+			estate->es_plannedstmt->parallelModeNeeded = false;
+	}
 	desc->exprs = ExecInitExprList(plan->fdw_exprs, (PlanState *) node);
 	desc->expr_types = palloc(sizeof(Oid) * Max(list_length(plan->fdw_exprs), 1));
 	foreach(lc, plan->fdw_exprs)

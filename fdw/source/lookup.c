@@ -119,7 +119,7 @@ keep_ranges(const HtableRangeSet *set)
 
 /* Returns the union of the ranges of the outer rows that are read for.  It overwrites their values. */
 static HtableRangeSet *
-batch_ranges(Lookup *lookup, const HtableValues *values)
+batch_ranges(Lookup *lookup, const HtableValues *values, bool *gave_up)
 {
 	HtableScanDesc *desc = lookup->source.desc;
 	const HtableAhead *ahead = lookup->ahead;
@@ -132,7 +132,6 @@ batch_ranges(Lookup *lookup, const HtableValues *values)
 	{
 		Size		first = (Size) row * ahead->nvalues + lookup->first;
 		const HtableRangeSet *set;
-		bool		gave_up;
 		ListCell   *lc;
 
 		foreach(lc, lookup->places)
@@ -141,7 +140,7 @@ batch_ranges(Lookup *lookup, const HtableValues *values)
 			values->nulls[lfirst_int(lc)] = ahead->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
-		set = htable_skip_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), &gave_up);
+		set = htable_skip_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), gave_up);
 		MemoryContextSwitchTo(lookup->context);
 		lookup->ranges[row - lookup->from] = keep_ranges(set);
 		MemoryContextReset(lookup->row_context);
@@ -234,7 +233,7 @@ read_for(Lookup *lookup, int n)
 	lookup->batch = lookup->ahead->batch;
 	lookup->from = lookup->ahead->current;
 	lookup->to = lookup->from + n;
-	request.ranges = batch_ranges(lookup, &request.values);
+	request.ranges = batch_ranges(lookup, &request.values, &request.gave_up);
 	for (bool more = htable_source_open(lookup->source.input, &request); more && fits;)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(lookup->row_context);

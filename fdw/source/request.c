@@ -28,6 +28,22 @@ htable_request_values(const HtableScanDesc *desc)
 	return values;
 }
 
+List *
+htable_request_computed(const HtableScanDesc *desc)
+{
+	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
+	List	   *skip = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
+	List	   *computed = NIL;
+	ListCell   *lc;
+
+	foreach(lc, skip != NIL ? list_concat_copy(conds, list_nth(skip, HTABLE_SKIP_CONDS)) : conds)
+	{
+		if (intVal(linitial((List *) lfirst(lc))) == HTABLE_COND_COMPUTED)
+			computed = lappend(computed, lfirst(lc));
+	}
+	return computed;
+}
+
 /* Returns LIMIT + OFFSET in rows, 0 if there is no limit, or -1 if no row is wanted. */
 static int64
 limit_of(const HtableScanDesc *desc, const HtableValues *values)
@@ -58,13 +74,13 @@ limit_of(const HtableScanDesc *desc, const HtableValues *values)
 
 /* A limit ends a scan early unless a filter leaves rows out. */
 static void
-guard_full_scan(HtableScanDesc *desc, const HtableRequest *request, const HtableRangeSet *ranges)
+guard_full_scan(HtableScanDesc *desc, const HtableRequest *request)
 {
 	HtableMapping *mapping = desc->mapping;
 	bool		refuse = mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR;
 
 	if (mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW || (request->limit > 0 && request->test == NULL) ||
-		desc->full_scan_warned || !htable_pushdown_is_all(ranges, mapping))
+		desc->full_scan_warned || !(request->gave_up || htable_pushdown_is_all(request->ranges, mapping)))
 		return;
 	desc->full_scan_warned = true;
 	ereport(refuse ? ERROR : WARNING,
@@ -114,15 +130,13 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 	}
 	if (!is_given)
 		request->ranges = htable_pushdown_ranges(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS), mapping, &request->values);
-	if (!request->is_empty && request->ranges->nranges > 0)
+	/* Probes that have found nothing were reads, too. */
+	if (!request->is_empty && (request->ranges->nranges > 0 || (is_given && htable_plan_item(desc, HTABLE_PRIVATE_SKIP) != NULL)))
 	{
-		HtableRangeSet *whole = request->ranges;
-		bool		gave_up = false;
-
 		check_read(desc, request);
 		if (!is_given)
-			request->ranges = htable_skip_ranges(desc, &request->values, whole, &gave_up);
-		guard_full_scan(desc, request, gave_up ? whole : request->ranges);
+			request->ranges = htable_skip_ranges(desc, &request->values, request->ranges, &request->gave_up);
+		guard_full_scan(desc, request);
 	}
 	request->is_empty = request->is_empty || request->ranges->nranges == 0;
 	request->nranges = request->is_empty ? request->ranges->nranges : htable_salt_count(mapping, request->ranges);

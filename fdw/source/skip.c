@@ -230,14 +230,14 @@ htable_skip_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRange
 	Search		search = {desc, values};
 	HtableAsOf	as_of;
 
-	*gave_up = false;
 	if (planned == NIL || !htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), desc->mapping, values, &as_of))
 		return keys;
 	search.conds = list_concat_copy(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS), list_nth(planned, HTABLE_SKIP_CONDS));
 	search.levels = list_nth(planned, HTABLE_SKIP_LEVELS);
 	search.budget = intVal(list_nth(planned, HTABLE_SKIP_BUDGET));
 	search.time_to = as_of.time_to;
-	narrow(&search, htable_ranges_intersect(keys, htable_pushdown_ranges(search.conds, desc->mapping, values)), 0);
-	*gave_up = search.gave_up;
+	keys = htable_ranges_intersect(keys, htable_pushdown_ranges(search.conds, desc->mapping, values));
+	narrow(&search, keys, 0);
+	*gave_up = *gave_up || (search.gave_up && htable_pushdown_is_all(keys, desc->mapping));
 	return htable_ranges_union(search.sets);
 }

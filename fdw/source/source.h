@@ -132,6 +132,7 @@ typedef struct HtableRequest
 	HtableValues values;
 	HtableRangeSet *ranges;		/* The keys are without their salt.  It is NULL if there is a feed. */
 	HtableRangeFeed *feed;
+	bool		gave_up;		/* A skip scan that has found the given ranges has left some of all keys whole. */
 	bool		takes_all;		/* All rows are taken, whatever the plan expects. */
 
 	/* htable_request_resolve sets these. */
@@ -154,6 +155,9 @@ typedef struct HtableRequest
 /* These work in the current memory context.  The first evaluates fdw_exprs. */
 extern HtableValues htable_request_values(const HtableScanDesc *desc);
 
+/* Returns the plan's conditions that compute key parts. */
+extern List *htable_request_computed(const HtableScanDesc *desc);
+
 /* Applies the values to the plan's conditions.  It warns or raises if such a read is not allowed. */
 extern void htable_request_resolve(HtableScanDesc *desc, HtableRequest *request);
 
@@ -165,7 +169,7 @@ extern void htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *
 
 /* ---- skip.c: the key ranges of a skip scan ---- */
 
-/* Narrows the ranges of the plan's key conditions, which reads from HBase.  *gave_up tells that some were left whole. */
+/* Narrows the ranges of the plan's key conditions, which reads from HBase.  It may set HtableRequest.gave_up. */
 extern HtableRangeSet *htable_skip_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRangeSet *keys, bool *gave_up);
 
 /* ---- source.c: the interface ---- */

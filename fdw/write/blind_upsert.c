@@ -46,11 +46,14 @@ proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableC
 	return expr != NULL && IsA(expr, Const) && ((const Const *) expr)->constisnull;
 }
 
-/* A row marker must be written.  A MERGE does not check the row that it would have inserted where it updates one. */
+/*
+ * A row marker must be written, and so must a NULL that replaces the option `missing`.  A MERGE does not check the row
+ * that it would have inserted where it updates one.
+ */
 static bool
 is_left_alone(const HtableModify *modify, const ModifyTableState *state, List *returning, const HtableColumn *column)
 {
-	return proposes_null(modify, (const ModifyTable *) state->ps.plan, column) &&
+	return column->missing.data == NULL && proposes_null(modify, (const ModifyTable *) state->ps.plan, column) &&
 		!htable_returns_column(returning, column->attnum) && !(modify->mapping->has_marker && column == modify->sentinel.column) &&
 		!(htable_conflict_is_merge(state) &&
 		  TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), column->attnum - 1)->attnotnull);

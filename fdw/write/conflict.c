@@ -124,6 +124,7 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state)
 	conflict->lock_modes = htable_conflict_lock_modes(modify->mapping,
 													  htable_conflict_set_columns(modify, (ModifyTable *) state->ps.plan));
 	conflict->tells_of_inserts = triggers != NULL && triggers->trig_insert_after_row;
+	compat_generate_for_insert(modify->relinfo, modify->estate);
 	*update = *modify;
 	update->operation = CMD_UPDATE;
 	update->policy = WCO_RLS_UPDATE_CHECK;

@@ -33,6 +33,7 @@ struct HtableEncoder
 	List	   *singles;		/* HtableSingleCell *: cells that are several columns */
 	HtableColumn **maps;
 	bool	   *clears_map;
+	bool		overwrites;		/* The row may exist, and keeps the cells of the other columns. */
 	int			nmaps;
 	bool		writes_timestamp;
 	bool		writes_ttl;
@@ -189,6 +190,7 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 	encoder->clears = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->nulls = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->clears_map = palloc0(sizeof(bool) * Max(mapping->natts, 1));
+	encoder->overwrites = cleared != NULL;
 	encoder->adds_marker = with_marker && mapping->has_marker;
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -435,8 +437,7 @@ encode_null_over_missing(HtableEncoder *encoder, int i, HtableRows *rows)
 {
 	const HtableColumn *column = encoder->cells[i];
 
-	if (!htable_codec_empty_is_null(column->codec) || column->not_null ||
-		(encoder->mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT && !encoder->clears[i]))
+	if (!htable_codec_empty_is_null(column->codec) || column->not_null || (encoder->overwrites && !encoder->clears[i]))
 		refuse_null(encoder, column);
 	add_cell(rows, column->family, column->qualifier)->value = offset_view(rows, rows->bytes.len);
 	encoder->nulls[i] = false;

@@ -124,7 +124,7 @@ is(outcome($db, 'TABLE far'), 'SQLSTATE HV004', 'a type that PostgreSQL cannot r
 
 # Each line has a type, a value, its bytes in a key, and those in a cell if they differ.
 my @pinned = (
-	[ 'bool', 't', '01' ], [ 'int2', -2, '7ffe' ], [ 'int4', 1, '80000001' ], [ 'int8', 256, '8000000000000100' ], [ 'money', '0.02', '8000000000000002' ],
+	[ 'bool', 't', '01' ], [ 'pg_lsn', 'FFFFFFFF/1A', 'ffffffff0000001a' ], [ 'int2', -2, '7ffe' ], [ 'int4', 1, '80000001' ], [ 'int8', 256, '8000000000000100' ], [ 'money', '0.02', '8000000000000002' ],
 	[ 'float4', 1.5, 'bfc00000' ], [ 'float8', -2, '3fffffffffffffff' ], [ 'float8', 'NaN', 'fff8000000000000' ],
 	[ 'numeric', '12.345', '18194564', '181945640003' ], [ 'numeric(4,2)', '1.5', '180364', '1803640002' ], [ 'numeric', 'NaN', '26', '260000' ],
 	[ 'date', '2000-01-03', '80000002' ], [ 'date', 'infinity', 'ffffffff' ], [ 'time', '00:00:01', '80000000000f4240' ],

@@ -208,6 +208,11 @@ is(shown("$week AND shard IN (0, 10)", 'Skip Scan', 'Ranges'), 'none, 2', '... a
 is(shown('SELECT id FROM far WHERE id = 7', 'Skip Scan'), 'none', 'leading parts of many values are not skipped');
 like(plan_of('SELECT id FROM far WHERE week = 7 ORDER BY shard DESC, id DESC'), qr/^Foreign Scan.*Skip Scan.*reversed/s, 'a skip scan gives the order of the keys');
 is(shown('SELECT (SELECT count(*) FROM far WHERE week = w) FROM generate_series(1, 9) AS w', 'Skip Probes'), 5, 'rescans share their probes');
+my $join = 'SELECT id FROM (VALUES (7), (8)) AS v (week) JOIN far USING (week)';
+like(plan_of($join), qr/Lookup Join.*Skip Scan.*Skip Probes: 5\n/s, 'a join on the second part skips');
+$db->do(q{BEGIN; ALTER FOREIGN TABLE far OPTIONS (ADD past_reads 'error'); SET LOCAL htable_fdw.as_of = '1000'});
+is(outcome($db, $join), 'SQLSTATE 0A000', '... and is checked as a read if it finds nothing');
+$db->do('ROLLBACK');
 $db->do('SET htable_fdw.enable_skip_scan = off');
 is(shown($week, 'Skip Scan', 'Rows'), 'none, 10000', 'with the switch off the whole table is read');
 $db->do('RESET htable_fdw.enable_skip_scan');
@@ -221,6 +226,7 @@ $db->do('SET max_parallel_workers_per_gather = 0');
 
 both('INSERT INTO {T} SELECT i, i % 9, i, i FROM generate_series(100, 599) AS i');
 is(outcome($db, $week), 'SQLSTATE 0A000', 'one that gives up on too many values is a full scan');
+is(outcome($db, $join), 'SQLSTATE 0A000', '... also in a join');
 $db->do('ALTER FOREIGN TABLE far OPTIONS (DROP full_scan)');
 same('SELECT id FROM {T} WHERE week = 7', '... and has all rows');
 cmp_ok(shown($week, 'Skip Probes'), '<', 30, '... after few probes');
@@ -277,9 +283,39 @@ is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key
 	'bucket, 1 none, 20 none, 20', 'the function of an ordinary role is run only for that role');
 $db->do('ALTER FUNCTION spread OWNER TO CURRENT_USER');
 is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key') } $reader, 'NONE'), 'bucket bucket', '... and that of a superuser for all');
+$db->do('BEGIN; SET LOCAL max_parallel_workers_per_gather = 2; SET LOCAL min_parallel_table_scan_size = 0');
+my $beside = 'SELECT n, (SELECT count(*) FROM near) FROM {T} WHERE id IN (-1, 6)';
+like(plan_of($beside =~ s/\{T\}/far/r), qr/Computed Key.*Gather/s, 'the function runs beside a Gather');
+same($beside, '... and its errors are caught there too');
+$db->do('ROLLBACK');
 $db->do("BEGIN; INSERT INTO far VALUES (22, 22)");
 is(outcome($db, 'SELECT n FROM far WHERE id IN (-1, 6, 22)'), '22; 6', 'its errors leave the transaction as it is');
 $db->do("COMMIT; DROP USER MAPPING FOR $owner SERVER hbase; DROP USER MAPPING FOR $reader SERVER hbase; DROP OWNED BY $owner, $reader; DROP ROLE $owner, $reader");
+
+$db->do('CREATE DOMAIN checked AS int CHECK (spread(VALUE) >= 0)');
+foreach my $case ([ 'int', 'id::checked % 4', '1', 'a cast to a domain' ], [ 'bytea', 'length(id::text)', q{'a'}, 'a cast that depends on settings' ])
+{
+	my ($type, $expression, $value, $name) = @{$case};
+	declare("id $type, n int, h int GENERATED ALWAYS AS ($expression) STORED", 'h, id');
+	is(shown("SELECT n FROM far WHERE id = $value", 'Computed Key'), 'none', "$name is not computed");
+}
+
+declare('id int, n int, h int GENERATED ALWAYS AS (id % 4) STORED', 'h, id');
+$db->do('CREATE TABLE routed (LIKE far INCLUDING GENERATED) PARTITION BY RANGE (id); ALTER TABLE routed ATTACH PARTITION far DEFAULT');
+$db->do("INSERT INTO routed VALUES (5, $_) ON CONFLICT (h, id) DO UPDATE SET n = EXCLUDED.n") for 1, 2;
+is(outcome($db, 'TABLE routed'), '5,2,1', 'an upsert through a parent computes the part');
+$db->do('DROP TABLE routed');
+
+# ---- a NULL in place of the option "missing" ----
+
+declare('k int NOT NULL, a int, c text', 'k');
+$db->do(q{ALTER FOREIGN TABLE far ALTER c OPTIONS (ADD encoding 'phoenix', ADD missing 'new'); ALTER TABLE near ADD UNIQUE (k)});
+both(q{INSERT INTO {T} VALUES (1, 1, 'paid')});
+both('INSERT INTO {T} (k, a) VALUES (1, 2), (2, 2) ON CONFLICT (k) DO UPDATE SET a = EXCLUDED.a');
+$db->do(q{ALTER FOREIGN TABLE far OPTIONS (ADD insert_mode 'upsert')});
+both('INSERT INTO {T} VALUES (3, 3, NULL) ON CONFLICT DO NOTHING');
+same('TABLE {T}', 'ON CONFLICT writes such a NULL only into new rows');
+is(outcome($db, 'INSERT INTO far (k, a) VALUES (1, 3)'), 'SQLSTATE 23502', 'an upsert that reads nothing must name the column');
 
 # ---- lists at the limit of ranges ----
 
