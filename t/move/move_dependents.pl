@@ -48,10 +48,12 @@ foreach my $case (
 
 # ---- there and back ----
 
+# From PostgreSQL 17 on, ANALYZE checks domains with a fixed search_path.
+my $check = $db->{pg_server_version} < 170_000 ? 'valid' : 'positive';
 $db->do(<<"SQL");
 CREATE FUNCTION positive(int) RETURNS bool IMMUTABLE RETURN \$1 > 0;
 CREATE FUNCTION valid(int) RETURNS bool LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN positive(\$1); END';
-CREATE DOMAIN amount AS int CHECK (valid(VALUE));
+CREATE DOMAIN amount AS int CHECK ($check(VALUE));
 CREATE TABLE orders (id int PRIMARY KEY CHECK (valid(id)), n amount);
 INSERT INTO orders VALUES (1, 2);
 GRANT SELECT ON orders TO pg_monitor;
