@@ -160,7 +160,9 @@ rc_merge_show(rc_buf *stored, const rc_selection *selection, const rc_selected *
 		{
 			rc_mob_reference reference = {.cell = RC_COUNT(*cells, rc_cell),.file = all[i].file};
 
-			if (all[i].file->has_references && !selection->references && rc_cursor_is_reference(cell, &reference.table) &&
+			/* A major compaction of older releases gives delete markers the tag of a reference, but no value. */
+			if (all[i].file->has_references && !selection->references && cell->type == RC_CELL_PUT &&
+				rc_cursor_is_reference(cell, &reference.table) &&
 				(selection->uses_value == NULL || selection->uses_value(selection->uses_value_ctx, cell)))
 				rc_buf_put(references, &reference, sizeof(reference));
 			*out++ = *cell;
