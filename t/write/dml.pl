@@ -242,6 +242,9 @@ sub sources
 	return '(VALUES ' . join(', ', map { "($_)" } sort @keys) . ') AS v (i)';
 }
 
+# This is true while INSERT with RETURNING sends each row to HBase before it takes the next.
+my $is_unbuffered;
+
 sub insert
 {
 	my ($model) = @_;
@@ -257,8 +260,10 @@ sub insert
 	splice @keys, 1 if $model == $watched and chance(0.6);
 	my $skips = !$model->{duplicates} && (@keys > 1 && $model == $watched || chance(0.5));
 	my @rows = map { my $key = $_; '(' . join(', ', $key, map { literal($_) } @columns) . ')' } @keys;
+	my $returning = returning();
+	$skips ||= $is_unbuffered && $returning && @keys > 1 && !$model->{duplicates};
 	return 'INSERT INTO TABLE (' . join(', ', 'k', map { $_->{name} } @columns) . ') VALUES ' . join(', ', @rows)
-		. ($skips ? ' ON CONFLICT DO NOTHING' : '') . returning();
+		. ($skips ? ' ON CONFLICT DO NOTHING' : '') . $returning;
 }
 
 # A value for one column of rows whose keys are fixed, which are not read before.
@@ -418,6 +423,7 @@ sub compare
 			step($name);
 		}
 		my $switches = shuffle_switches($db);
+		$is_unbuffered = !$inside && $switches =~ /insert_buffer = off/;
 		my $is_random = !defined $given[ $number - 1 ];
 		my $sql = $is_random ? statement($model) : $given[ $number - 1 ];
 		my ($local, $foreign) = map { $inside ? run_inside($sql, $_) : run($sql, $_) } "l_$name", "f_$name";
