@@ -16,6 +16,8 @@
 
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/paths.h"
+#include "optimizer/tlist.h"
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
@@ -65,22 +67,14 @@ htable_order_pathkey_is_column(PathKey *pathkey, RelOptInfo *rel, const HtableCo
 	return false;
 }
 
-/* Does the scan's relation have all it takes to compute this sort key? */
+/*
+ * Does each row of the scan have one value of this sort key, which a merge of scans can compute?  That excludes
+ * set-returning and window functions, and under a Gather Merge whatever workers must not run.
+ */
 static bool
-pathkey_is_local(PathKey *pathkey, RelOptInfo *rel)
+pathkey_is_local(PlannerInfo *root, PathKey *pathkey, RelOptInfo *rel)
 {
-	ListCell   *lc;
-
-	if (pathkey->pk_eclass->ec_has_volatile)
-		return false;
-	foreach(lc, compat_eclass_members(pathkey->pk_eclass, rel))
-	{
-		EquivalenceMember *em = lfirst(lc);
-
-		if (!em->em_is_const && bms_equal(em->em_relids, rel->relids))
-			return true;
-	}
-	return false;
+	return relation_can_be_sorted_early(root, rel, pathkey->pk_eclass, rel->consider_parallel);
 }
 
 static bool
@@ -232,7 +226,7 @@ htable_order_of_query(PlannerInfo *root, RelOptInfo *rel, HtableMapping *mapping
 		n = extend_by_cells(rel, mapping, wanted, n);
 	else
 	{
-		while (n > 0 && n < list_length(wanted) && pathkey_is_local(list_nth(wanted, n), rel))
+		while (n > 0 && n < list_length(wanted) && pathkey_is_local(root, list_nth(wanted, n), rel))
 			n++;
 	}
 	return list_copy_head(wanted, n);
@@ -302,7 +296,8 @@ htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *ma
 
 		if (single[i])
 			continue;
-		if (!part_has_default_order(part, entry))
+		/* A merge needs the sort keys among the columns that the query returns. */
+		if (!part_has_default_order(part, entry) || tlist_member(column_var(rel, column), root->processed_tlist) == NULL)
 			break;
 		order = list_concat_unique_ptr(order, compat_build_expression_pathkey(root, column_var(rel, column), sortop, rel->relids, true));
 		if (!column->codec->canonical)

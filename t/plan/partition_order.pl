@@ -94,6 +94,30 @@ $db->do("INSERT INTO $_ (k, s, v) VALUES (1, 'z', 4)") for qw(l ranges hashes c0
 compare('with changes that wait for COMMIT', 0);
 $db->do('ROLLBACK');
 
+# ---- a scan claims only an order that can be computed where its rows are merged ----
+
+$db->do($_) for 'CREATE TABLE l_h0 AS SELECT k, s, v FROM h0',
+	"CREATE FUNCTION in_leader(v int) RETURNS int STABLE PARALLEL RESTRICTED LANGUAGE plpgsql AS \$\$
+	 BEGIN RETURN v / (pg_backend_pid() = $db->{pg_pid})::int; END \$\$",
+	map { "ALTER FOREIGN TABLE $_ OPTIONS (parallel_workers '2')" } qw(h0 h1);
+for my $workers (0, 2)
+{
+	$db->do("BEGIN; SET LOCAL max_parallel_workers_per_gather = $workers; SET LOCAL parallel_leader_participation = off;"
+		. join ';', map { "SET LOCAL $_ = 0" } qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size));
+	my @queries = (
+		(map { [ "SELECT $_ FROM @ WHERE k + v > 1400 ORDER BY k LIMIT 5000", 'filtered_arms', 'l' ] } 'k', "k, s < 'a'"),
+		(map { [ "SELECT k, s, $_ FROM @ ORDER BY 1, 2, 3", 'h0', 'l_h0' ] }
+			'generate_series(v, 0, -1)', 'sum(v) OVER ()', 'in_leader(v)', '(SELECT count(*) FROM generate_series(1, v))'));
+	for (@queries)
+	{
+		my ($sql, @tables) = @$_;
+		$db->do('SAVEPOINT query');
+		my ($foreign, $local) = map { eval { rows_of($sql =~ s/@/$_/r) } // do { diag($@); $db->do('ROLLBACK TO query'); 'error' } } @tables;
+		ok($foreign eq $local && $local ne 'error', "$workers workers: $sql");
+	}
+	$db->do('COMMIT');
+}
+
 # ---- many partitions ----
 
 # All partitions show the same 3 MB, of which each scan would hold an answer of 2 MB.
