@@ -353,7 +353,7 @@ sub _where
 	{
 		next unless chance($chance);
 		my $map = pick(@maps);
-		push @clauses, $self->_map_clause($map, "$alias.$map->{name}");
+		push @clauses, '(' . join(' OR ', map { $self->_map_clause($map, "$alias.$map->{name}") } 1 .. pick(1, 2)) . ')';
 	}
 	return @clauses ? ' WHERE ' . join(' AND ', @clauses) : '';
 }
