@@ -22,6 +22,8 @@ static struct
 	uint64_t	shipped_at;
 	uint64_t	lag;
 	uint64_t	shipped_age;
+	uint64_t	logs;
+	bool		names_queue;
 	bool		recovers;
 	bool		is_mute;
 	bool		crash_runs;
@@ -50,8 +52,11 @@ put_source(rc_buf *out, const char *peer, uint64_t lag, bool recovered)
 
 	rc_field_put_bytes(out, 1, rc_bytes_cstr(peer));
 	rc_field_put_varint(out, 2, cluster.shipped_age);
+	rc_field_put_varint(out, 3, cluster.logs);
 	rc_field_put_varint(out, 4, cluster.shipped_age > 0 ? (uint64_t) cluster.made_at : cluster.shipped_at);
 	rc_field_put_varint(out, 5, lag);
+	if (cluster.names_queue)
+		rc_field_put_bytes(out, 7, rc_bytes_cstr(peer));
 	rc_field_put_varint(out, 8, recovered);
 	rc_field_end(out, source);
 }
@@ -160,6 +165,18 @@ test_lag(void)
 	ok(after(3).cause == RC_BACKLOG_NONE, "a lag that began before the server does not");
 	cluster.shipped_age = 30000;
 	ok(after(9).cause == RC_BACKLOG_NONE, "nor does the age of what it has shipped, which may be that of an earlier stall");
+
+	cluster.logs = 1;
+	cluster.lag = 90000;
+	ok(after(3).cause == RC_BACKLOG_NONE && after(0).unsent_age == 0, "nor does the idle time that HBase 2.0 reports as lag");
+	cluster.shipped_age = 89000;
+	ok(after(3).age == 89000, "... unless it keeps trying to ship");
+	cluster.shipped_age = 10;
+	cluster.logs = 2;
+	ok(after(3).age == 90000, "... or has an older WAL to ship");
+	cluster.logs = 1;
+	cluster.names_queue = true;
+	ok(after(3).age == 90000, "later releases report true lag also with one WAL");
 }
 
 static void

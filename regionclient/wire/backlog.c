@@ -28,9 +28,11 @@
 #define REGION_WRITES		9
 #define SPECIFIER_NAME		2
 #define SOURCE_PEER			1
+#define SOURCE_SHIPPED_AGE	2
 #define SOURCE_LOGS			3
 #define SOURCE_SHIPPED_AT	4
 #define SOURCE_LAG			5
+#define SOURCE_QUEUE		7
 #define SOURCE_RECOVERED	8
 
 /* GetProceduresResponse, Procedure, ProcedureState */
@@ -186,12 +188,15 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 {
 	uint64_t	uptime = r->made_at - r->started;
 	rc_bytes	peer;
+	rc_bytes	queue;
 	uint64_t	logs;
+	uint64_t	shipped_age;
 	uint64_t	shipped_at;
 	uint64_t	lag;
 	uint64_t	recovered;
 
-	if (!rc_field_find_bytes(source, SOURCE_PEER, &peer) ||
+	if (!rc_field_find_bytes(source, SOURCE_PEER, &peer) || !rc_field_find_bytes(source, SOURCE_QUEUE, &queue) ||
+		!rc_field_find_varint(source, SOURCE_SHIPPED_AGE, &shipped_age) ||
 		!rc_field_find_varint(source, SOURCE_LOGS, &logs) || !rc_field_find_varint(source, SOURCE_SHIPPED_AT, &shipped_at) ||
 		!rc_field_find_varint(source, SOURCE_LAG, &lag) || !rc_field_find_varint(source, SOURCE_RECOVERED, &recovered))
 		return false;
@@ -205,6 +210,13 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 		return true;
 	r->has_source = true;
 	r->shipped_at = greater(r->shipped_at, shipped_at);
+
+	/*
+	 * HBase 2.0, which names no queue, takes the WAL that it is writing for a backlog, and so reports its idle time as lag.
+	 * This is what it would report without that file: the age of its last shipment, until as much time has passed again.
+	 */
+	if (queue.len == 0 && logs == 1 && lag > shipped_age)
+		lag = lag - shipped_age < shipped_age ? shipped_age : 0;
 	/* An old server that has never shipped counts its lag from 1970. */
 	if (lag <= uptime)
 		r->lag = greater(r->lag, lag);
