@@ -99,7 +99,7 @@ for my $compression (@COMPRESSIONS)
 	{
 		write_file("$compression, $encoding", random_cells($ENV{HTABLE_TEST_ALL} ? 5000 : 300),
 			"COMPRESSION=$compression DATA_BLOCK_ENCODING=$encoding BLOCKSIZE=" . pick(300, 1024, 8192),
-			compression => $compression, encoding => $encoding, levels => 1);
+			compression => $compression, encoding => $encoding, $ENV{HTABLE_TEST_ALL} ? () : (levels => 1));
 	}
 	my $value = $noise x ($compression =~ /SNAPPY|LZ4/ ? 35 : 2);
 	write_file("$compression, a large cell that does not compress", cell('a', 'q', 1, $PUT, 'v') . cell('b', 'q', 1, $PUT, $value),
