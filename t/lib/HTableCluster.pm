@@ -14,6 +14,7 @@ package HTableCluster;
 use strict;
 use warnings;
 
+use IO::Select;
 use IPC::Open2 ();
 use POSIX ();
 use Test::More;
@@ -141,6 +142,11 @@ sub faults
 {
 	my ($self, @words) = @_;
 	print { $self->{faults_in} } join("\t", @words), "\n";
+	# If ZooKeeper has given up all region servers, no response comes until they are started again.
+	until (IO::Select->new($self->{faults_out})->can_read(30))
+	{
+		$self->revive_begin if `$self->{program} cluster status` !~ /^rs\d+: running/m;
+	}
 	my $line = readline $self->{faults_out};
 	defined $line or die "HTool faults ended early\n";
 	chomp $line;
