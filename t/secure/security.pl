@@ -71,7 +71,11 @@ sub fails
 	is($db->selectrow_array('SELECT 1'), 1, '... and the session is of use after that');
 }
 
-fails('no Kerberos towards a server that wants it', qr/^28000 .*could not log in.*Authentication is required.*"auth"/s);
+# HBase 3.0.0-alpha-4 sends no response if it rejects the beginning of a connection.
+my $is_mute = $ENV{HBASE_JARS} =~ /-alpha-/;
+
+fails('no Kerberos towards a server that wants it',
+	$is_mute ? qr/^08001 .*closes connections after the connection header.*"auth"/s : qr/^28000 .*could not log in.*Authentication is required.*"auth"/s);
 fails('a keytab that is not there', qr/^28000 .*no-such.*klist -kt/s, @service, keytab => "$keytabs/no-such.keytab");
 fails('a keytab of somebody else', qr/^28000 .*"principal"/s, @service, keytab => "$keytabs/bob.keytab");
 fails('a principal that the KDC does not know', qr/^28000 .*"principal"/s, @service, principal => 'nobody');
@@ -137,8 +141,10 @@ sub tls_server
 }
 if (my $open = $ENV{HTABLE_OPEN_QUORUM})
 {
-	fails('Kerberos towards a server without it', qr/^08001 .*"auth"/s, @service, quorum => $open, service_principal => 'hbase/localhost');
-	fails('TLS towards a server without it', qr/^08001 .*does not speak TLS.*"tls"/s, quorum => $open, tls => 'on', tls_ca => "$keytabs/ca.pem");
+	fails('Kerberos towards a server without it', $is_mute ? qr/^08001 .*did not finish the login/s : qr/^08001 .*"auth"/s,
+		@service, quorum => $open, service_principal => 'hbase/localhost');
+	fails('TLS towards a server without it', $is_mute ? qr/^08001 .*closed the connection when TLS began.*"tls"/s : qr/^08001 .*does not speak TLS.*"tls"/s,
+		quorum => $open, tls => 'on', tls_ca => "$keytabs/ca.pem");
 }
 
 # ---- what ACLs hide ----
