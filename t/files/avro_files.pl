@@ -31,7 +31,10 @@ $avro->order('mixed/4.avro', 'null', [ 'null', record('a', id => 'int'), record(
 	[ [ [ 1, [4] ], [ 2, [ 'e', 5 ] ], [ 0, undef ] ] ]);
 $avro->order('ambiguous.avro', 'null', record('r', id => 'int', Name => 'string', NAME => 'string'), [ [ [ 1, 'a', 'b' ] ] ]);
 $avro->order('bzip2.avro', 'bzip2', 'int', [ [1] ]);
-$avro->write_with('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', $ENV{HBASE_CLASSPATH}, 'HTool', 'avro');
+
+# The jars of some HBase releases have an Avro library without zstandard, so those of the default release come first.
+chomp(my $jars = `env -u HTABLE_HBASE_VERSION '$FindBin::RealBin/../../sandbox' jars`);
+$avro->write_with('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', "$jars/*:$ENV{HBASE_CLASSPATH}", 'HTool', 'avro');
 $avro->check_random;
 $avro->check_fixed;
 
