@@ -4,6 +4,7 @@ use strict;
 use warnings;
 
 use Compress::Zlib qw(compress);
+use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
@@ -33,7 +34,8 @@ $avro->order('ambiguous.avro', 'null', record('r', id => 'int', Name => 'string'
 $avro->order('bzip2.avro', 'bzip2', 'int', [ [1] ]);
 
 # The jars of some HBase releases have an Avro library without zstandard, so those of the default release come first.
-chomp(my $jars = `env -u HTABLE_HBASE_VERSION '$FindBin::RealBin/../../sandbox' jars`);
+my $no_sandbox = File::Temp->newdir;
+chomp(my $jars = `env -u HTABLE_HBASE_VERSION HTABLE_SANDBOX='$no_sandbox' '$FindBin::RealBin/../../sandbox' jars`);
 $avro->write_with('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', "$jars/*:$ENV{HBASE_CLASSPATH}", 'HTool', 'avro');
 $avro->check_random;
 $avro->check_fixed;
