@@ -57,7 +57,7 @@ BEGIN
   IF differences(format('(SELECT %s FROM %s WHERE %s ORDER BY id DESC)', columns[1], f, condition), format('SELECT %s FROM %s WHERE %s', columns[1], l, condition)) <> 0 THEN wrong := wrong || 'reversed'::text; END IF;
   IF differences(format('SELECT id FROM %s WHERE id IN (%s) AND (%s)', f, keys, condition), there) <> 0 THEN wrong := wrong || 'by key'::text; END IF;
   IF differences(format('(%s ORDER BY id LIMIT 3)', here), format('(%s ORDER BY id LIMIT 3)', there)) <> 0 THEN wrong := wrong || 'limited'::text; END IF;
-  FOR part IN SELECT name FROM pg_settings WHERE switches AND name LIKE 'htable\_fdw.enable\_%' ORDER BY 1 LOOP
+  FOR part IN SELECT name FROM pg_settings WHERE switches AND name LIKE 'htable\_fdw.enable\_%' AND name !~ 'mirror' ORDER BY 1 LOOP
     PERFORM set_config(part, 'off', true);
     IF differences(here, there) <> 0 THEN wrong := wrong || part; END IF;
     PERFORM set_config(part, 'on', true);

@@ -237,5 +237,5 @@ SET "HTABLE_later.x" = 2;
 LOAD 'htable_fdw';
 SET htable_fdw.enable_overlap = off;
 SELECT count(*) AS lost FROM pg_settings WHERE current_setting(name, true) IS NULL OR name !~ '^[a-zA-Z]';
-SELECT setting, count(*), min(name) FROM pg_settings WHERE name LIKE 'htable\_fdw.enable\_%' GROUP BY 1 ORDER BY 1;
+SELECT setting, count(*), min(name) FROM pg_settings WHERE name LIKE 'htable\_fdw.enable\_%' AND name !~ 'mirror' GROUP BY 1 ORDER BY 1;
 SELECT current_setting('htable.before') AS before, current_setting('htable_later.x') AS later;
