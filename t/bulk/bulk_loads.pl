@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
-use HTableTest qw(escape explain_text how_many put sqlstate_of release_is_before);
+use HTableTest qw(escape explain_text how_many put sqlstate_of);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -185,15 +185,11 @@ like(refusal(@$_[ 1 .. $#$_ ]), $_->[0], "refused: @$_[ 1 .. $#$_ ]") for (
 	[ qr/^22023 .*bulk_url/, 'v text', "family 'cf'", "ALTER SERVER staging OPTIONS (SET storage 'file:///tmp/none'); INSERT INTO refused VALUES ('k', 'v'); COMMIT" ]);
 is(join(' ', HTableBulk::leftovers($other)), '', '... without staged files');
 
-SKIP:
-{
-	skip 'a region server of HBase 2.4 aborts if a peer without a cluster is removed', 2 if release_is_before('2.5') && !release_is_before('2.4');
-	$t->htool("peer\tadd\ttap_bulk\t/tap_bulk\t$other");
-	like(refusal('v text', "family 'copied'"), qr/^0A000 .*peer "tap_bulk".*bulk_skips_peers/, 'a family that is replicated is refused');
-	is(refusal('v text', "family 'copied', bulk_skips_peers 'on'"), '', '... unless the option allows it');
-	$t->htool("peer\tremove\ttap_bulk");
-}
-$t->htool("load\t$other\torg.apache.hadoop.hbase.constraint.ConstraintProcessor");
+# A region server of HBase 2.4 aborts if a peer is removed while the server still asks for the peer's cluster ID.
+$t->htool("znode\t/tap_bulk/hbaseid\t11111111-2222-3333-4444-666666666666", "peer\tadd\ttap_bulk\t/tap_bulk\t$other");
+like(refusal('v text', "family 'copied'"), qr/^0A000 .*peer "tap_bulk".*bulk_skips_peers/, 'a family that is replicated is refused');
+is(refusal('v text', "family 'copied', bulk_skips_peers 'on'"), '', '... unless the option allows it');
+$t->htool("load\t$other\torg.apache.hadoop.hbase.constraint.ConstraintProcessor", "peer\tremove\ttap_bulk", "drop-znode\t/tap_bulk");
 like(refusal('v text', "family 'cf'"), qr/^0A000 .*coprocessor/, 'a table whose coprocessor would not see the rows is refused');
 
 $db->do('DROP ROLE IF EXISTS tap_loader; CREATE ROLE tap_loader; GRANT USAGE ON FOREIGN DATA WRAPPER htable_fdw TO tap_loader; GRANT pg_read_server_files TO tap_loader');
