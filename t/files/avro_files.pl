@@ -4,7 +4,6 @@ use strict;
 use warnings;
 
 use Compress::Zlib qw(compress);
-use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
@@ -34,9 +33,7 @@ $avro->order('ambiguous.avro', 'null', record('r', id => 'int', Name => 'string'
 $avro->order('bzip2.avro', 'bzip2', 'int', [ [1] ]);
 
 # The jars of some HBase releases have an Avro library without zstandard, so those of the default release come first.
-my $no_sandbox = File::Temp->newdir;
-chomp(my $jars = `env -u HTABLE_HBASE_VERSION HTABLE_SANDBOX='$no_sandbox' '$FindBin::RealBin/../../sandbox' jars`);
-$avro->write_with('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', "$jars/*:$ENV{HBASE_CLASSPATH}", 'HTool', 'avro');
+$avro->write_with('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', "$ENV{HTABLE_DEFAULT_JARS}/*:$ENV{HBASE_CLASSPATH}", 'HTool', 'avro');
 $avro->check_random;
 $avro->check_fixed;
 

@@ -305,6 +305,7 @@ cluster_env() {
     echo "HBASE_JARS=$(state_get jars)"
     echo "HBASE_CLASSPATH=$(java_classpath "$CLUSTER_CONF_DIR")"
     echo "HTABLE_CLASSES=$JAVA_CLASSES"
+    echo "HTABLE_DEFAULT_JARS=$(state_get default_jars)"
     echo "JAVA_OPTS=$JAVA_OPENS $(secure_java)"
     echo "HTABLE_HBASE_RELEASE=$(hbase_release)"
     echo "HTABLE_CLUSTER=$ROOT/sandbox"

@@ -54,19 +54,17 @@ jars_provide() {
     fi
 }
 
-# This sandbox works with them.
+# This sandbox works with them.  Those of the default release serve where its own lack something.
 jars_ensure() {
     jars_provide
     state_set jars "$(jars_dir)"
     state_set hbase_version "$(hbase_version)"
-    if hbase_is_old "$(hbase_version)"; then
-        HTABLE_HBASE_VERSION=$JARS_DEFAULT_VERSION jars_provide
-        state_set client_jars "$(HTABLE_HBASE_VERSION=$JARS_DEFAULT_VERSION jars_dir)"
-    fi
+    HTABLE_HBASE_VERSION=$JARS_DEFAULT_VERSION jars_provide
+    state_set default_jars "$(HTABLE_HBASE_VERSION=$JARS_DEFAULT_VERSION jars_dir)"
 }
 
 # Prints the directory of HTool's jars, which are the server's unless that is an old release.
-jars_of_client() { if old_sandbox; then state_get client_jars; else state_get jars; fi; }
+jars_of_client() { if old_sandbox; then state_get default_jars; else state_get jars; fi; }
 
 # For a program that needs other jars than this sandbox, as those of Phoenix.
 jars_show() {

@@ -71,5 +71,6 @@ htool_serve_end() {
 java_env() {
     echo "HBASE_CLASSPATH=$(java_classpath)"
     echo "HTABLE_CLASSES=$JAVA_CLASSES"
+    echo "HTABLE_DEFAULT_JARS=$(state_get default_jars)"
     echo "JAVA_OPTS=${HTABLE_JVM-$JVM_LIGHT} $JAVA_OPENS $(secure_java)"
 }
