@@ -15,7 +15,7 @@ our @EXPORT_OK = qw(family row_key changes bulk_load @ENCODINGS @COMPRESSIONS @Q
 # HBase 2.0 fails to read its own files of ROW_INDEX_V1 after a split.
 our @ENCODINGS = (qw(NONE PREFIX DIFF FAST_DIFF), HTableTest::release_is_before('2.1') ? 'NONE' : 'ROW_INDEX_V1');
 # The jars of HBase 3's alpha, and those before 2.5, write the others only with Hadoop's native library.  So does the cluster.
-our @COMPRESSIONS = $ENV{HTABLE_WEBHDFS} || $ENV{HBASE_JARS} =~ /-alpha-/ || HTableTest::release_is_before('2.5') ? qw(NONE GZ NONE GZ NONE) : qw(NONE GZ SNAPPY LZ4 ZSTD);
+our @COMPRESSIONS = $ENV{HTABLE_WEBHDFS} || HTableTest::release_is_alpha() || HTableTest::release_is_before('2.5') ? qw(NONE GZ NONE GZ NONE) : qw(NONE GZ SNAPPY LZ4 ZSTD);
 our @QUALIFIERS = qw(p q qq);
 
 # The first half has expired where a family has a TTL, the second is in the year 2200.

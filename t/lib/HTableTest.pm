@@ -23,7 +23,7 @@ use Test::More;
 use Time::HiRes ();
 
 our @EXPORT_OK = qw(
-	escape put quote_copy sqlstate_of now_ms wait_for how_many release_is_before
+	escape put quote_copy sqlstate_of now_ms wait_for how_many release_is_before release_is_alpha
 	explain_text explain_values memory_kb descriptors child_processes
 );
 
@@ -135,6 +135,9 @@ sub release_is_before
 	my @numbers = map { sprintf '%03d%03d%03d', /^(\d+)\.(\d+)/, /^\d+\.\d+\.(\d+)/ ? $1 : 0 } _need('HTABLE_HBASE_RELEASE'), $release;
 	return $numbers[0] < $numbers[1];
 }
+
+# Is the HBase under test a preview such as 3.0.0-alpha-4?
+sub release_is_alpha { return _need('HTABLE_HBASE_RELEASE') =~ /-alpha-/ ? 1 : 0 }
 
 # ---- HTool ----
 

@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMirror qw(eventually);
-use HTableTest qw(put release_is_before);
+use HTableTest qw(put release_is_before release_is_alpha);
 use Test::More;
 
 my $t = HTableTest->begin('mirror_gaps', bare => 1);
@@ -40,7 +40,7 @@ $t->htool("bulk\t$table\ta\th:0500\tv\t5\tloaded\t\th:501\tv\t5\tloaded\t");
 ok(eventually(sub { count_of("v = 'loaded'") == 2 }), 'a bulk load arrives');
 SKIP:
 {
-	skip 'HBase truncates regions from 2.6 on', 1 if release_is_before('2.6') || $ENV{HTABLE_HBASE_RELEASE} =~ /^3\.0\.0-alpha/;
+	skip 'HBase truncates regions from 2.6 on', 1 if release_is_before('2.6') || release_is_alpha();
 	is_idle();
 	$t->htool("region\t$table\th\ttruncate");
 	ok(eventually(sub { count_of("part = 'h'") == 0 }), 'truncate_region empties its range of the mirror');

@@ -9,6 +9,9 @@ use warnings;
 use File::Copy qw(copy);
 use File::Temp qw(tempdir);
 use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableTest qw(release_is_alpha);
 use Test::More;
 
 my $root = "$FindBin::RealBin/../..";
@@ -28,7 +31,7 @@ my @MARKERS = (8, 10, 12, 14);
 
 # The jars of HBase 3.0.0-alpha-4 lack SNAPPY and LZ4.  That release also overlooks the middle key of an index with
 # several levels, since it takes the end of the root block for a checksum.
-my $is_alpha = $class_path =~ /-alpha-/;
+my $is_alpha = release_is_alpha();
 my @COMPRESSIONS = (qw(NONE GZ), $is_alpha ? () : qw(SNAPPY LZ4));
 
 # A Bloom chunk holds so many rows.
@@ -92,14 +95,16 @@ sub write_file
 	return $path;
 }
 
+# Each size has the rows, the block size and the levels of the index, whose root block holds 128 kB.
+my @sizes = $ENV{HTABLE_TEST_ALL} ? ([ 5000, 100, 2 ], [ 5000, 300, 2 ], [ 5000, 16_384, 1 ]) : ([ 300, 300, 1 ], [ 300, 1024, 1 ], [ 300, 8192, 1 ]);
 my $noise = pack 'N*', map { rand 2**32 } 1 .. 75_000;
 for my $compression (@COMPRESSIONS)
 {
 	for my $encoding (qw(NONE FAST_DIFF))
 	{
-		write_file("$compression, $encoding", random_cells($ENV{HTABLE_TEST_ALL} ? 5000 : 300),
-			"COMPRESSION=$compression DATA_BLOCK_ENCODING=$encoding BLOCKSIZE=" . pick(300, 1024, 8192),
-			compression => $compression, encoding => $encoding, $ENV{HTABLE_TEST_ALL} ? () : (levels => 1));
+		my ($rows, $block_size, $levels) = @{ pick(@sizes) };
+		write_file("$compression, $encoding", random_cells($rows), "COMPRESSION=$compression DATA_BLOCK_ENCODING=$encoding BLOCKSIZE=$block_size",
+			compression => $compression, encoding => $encoding, levels => $levels);
 	}
 	my $value = $noise x ($compression =~ /SNAPPY|LZ4/ ? 35 : 2);
 	write_file("$compression, a large cell that does not compress", cell('a', 'q', 1, $PUT, 'v') . cell('b', 'q', 1, $PUT, $value),

@@ -9,7 +9,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put now_ms wait_for sqlstate_of child_processes descriptors memory_kb explain_text explain_values);
+use HTableTest qw(put now_ms wait_for sqlstate_of child_processes descriptors memory_kb explain_text explain_values release_is_alpha);
 use IO::Socket::INET;
 use Test::More;
 use Time::HiRes ();
@@ -72,7 +72,7 @@ sub fails
 }
 
 # HBase 3.0.0-alpha-4 sends no response if it rejects the beginning of a connection.
-my $is_mute = $ENV{HBASE_JARS} =~ /-alpha-/;
+my $is_mute = release_is_alpha();
 
 fails('no Kerberos towards a server that wants it',
 	$is_mute ? qr/^08001 .*closes connections after the connection header.*"auth"/s : qr/^28000 .*could not log in.*Authentication is required.*"auth"/s);
