@@ -16,6 +16,9 @@ use Test::More;
 
 use constant ROWS => 3000;
 
+# After a slow response of the master or the endpoint, a session reads the rows for up to a minute before it asks again.
+use constant ASKS_AGAIN => 90;
+
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_220;
 my $aggregates = how_many('HTABLE_TEST_AGGREGATES', 40, 500);
 my $most_shown = 5;
@@ -96,13 +99,12 @@ cmp_ok($computed, '>', $aggregates * 0.6 / 5 / 3, "... of which HBase computed $
 is($failed, 0, '... and none failed');
 for my $condition (q{t = 'é7'}, 'n > 100', 'i = 3 AND n < 0')
 {
-	# the rows are read while the master does not say in time that nothing is hidden
-	ok(wait_for(30, sub { explain_text($db, "SELECT count(*) FROM amounts WHERE $condition", 'ANALYZE') =~ /Computed by: HBase/ }), "... WHERE $condition, too");
+	ok(wait_for(ASKS_AGAIN, sub { explain_text($db, "SELECT count(*) FROM amounts WHERE $condition", 'ANALYZE') =~ /Computed by: HBase/ }), "... WHERE $condition, too");
 }
 
 # the price of a page is for scans only
 $db->do($_) for 'SET plan_cache_mode = force_generic_plan', 'PREPARE counted (int) AS SELECT count(*) FROM amounts LIMIT $1';
-ok(wait_for(30, sub { explain_text($db, 'EXECUTE counted (1)', 'ANALYZE') =~ /Limit.*Computed by: HBase/s }), '... and below a LIMIT that is a parameter');
+ok(wait_for(ASKS_AGAIN, sub { explain_text($db, 'EXECUTE counted (1)', 'ANALYZE') =~ /Limit.*Computed by: HBase/s }), '... and below a LIMIT that is a parameter');
 $db->do('RESET plan_cache_mode');
 
 # ---- regions split and move ----
