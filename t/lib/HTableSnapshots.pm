@@ -140,8 +140,8 @@ sub some_changes
 # Makes a table of flushed files, and of bulk loads unless the files are in HDFS.
 sub make_table
 {
-	my ($self, $table, @splits) = @_;
-	return $self->{t}->htool(join("\t", 'create', $table, join(';', map { family($_) } 0 .. FAMILIES - 1), @splits), "compactions\t$table\toff",
+	my ($self, $table, $lacks_mob) = @_;
+	return $self->{t}->htool(join("\t", 'create', $table, join(';', map { family($_, $lacks_mob) } 0 .. FAMILIES - 1)), "compactions\t$table\toff",
 		$self->some_changes($table), "flush\t$table", $self->some_changes($table),
 		(map { bulk_load($table, $self->{rows}, $_, $self->{rows}) } $ENV{HTABLE_WEBHDFS} ? () : 0 .. 4), $self->some_changes($table));
 }
@@ -155,6 +155,14 @@ sub each_stage
 	$self->make_table($table);
 	$self->take($table);
 	$each->($table, 'flushes and bulk loads');
+
+	# HBase 2.5 fails to take a snapshot of a clone with MOB files.
+	if (release_is_before('2.6') && !release_is_before('2.5'))
+	{
+		my $plain = $self->{t}->table('plain');
+		$self->make_table($plain, 1);
+		$self->take($plain);
+	}
 	$self->{t}->htool("restore\t$clone\t$self->{name}", "split\t$clone\tr4", $self->some_changes($clone));
 	$self->take($clone);
 	$each->($clone, 'a clone that was split');

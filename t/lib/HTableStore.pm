@@ -30,10 +30,10 @@ sub _pick { return $_[ rand @_ ] }
 # lie in several, and indexes of many levels.  Some keep most values in MOB files.
 sub family
 {
-	my ($n) = @_;
+	my ($n, $lacks_mob) = @_;
 	return join ',', sprintf('f%02d', $n), "DATA_BLOCK_ENCODING=$ENCODINGS[$n % 5]", 'COMPRESSION=' . $COMPRESSIONS[ ($n + $n / 5) % 5 ],
 		$KEEPING[ $n % @KEEPING ], 'BLOCKSIZE=1024', $n % 2 ? () : qw(hfile.index.block.max.size=80 hfile.index.block.min.entries=2),
-		$n % 7 == 5 ? qw(IS_MOB=true MOB_THRESHOLD=5) : (), $n % 7 == 6 ? 'BLOOMFILTER=ROWCOL' : ();
+		$n % 7 == 5 && !$lacks_mob ? qw(IS_MOB=true MOB_THRESHOLD=5) : (), $n % 7 == 6 ? 'BLOOMFILTER=ROWCOL' : ();
 }
 
 # Of several lengths; some begin with others.
