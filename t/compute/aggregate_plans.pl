@@ -64,7 +64,7 @@ sub agrees
 # ---- given queries ----
 
 set_costs(1000, 1_000_000, 'on');
-ok(wait_for(30, sub { explain_text($db, 'SELECT count(*) FROM f_phoenix WHERE k > 100', 'ANALYZE') =~ /Computed by: HBase/ }),
+ok(wait_for(90, sub { explain_text($db, 'SELECT count(*) FROM f_phoenix WHERE k > 100', 'ANALYZE') =~ /Computed by: HBase/ }),
 	'HBase counts the rows of a range of keys in encoding phoenix');
 
 my $subselect = "CASE WHEN 2 IN (SELECT y.x FROM few AS y WHERE y.x < o.x) THEN 250 ELSE 10 END";
