@@ -8,6 +8,7 @@
 #include "files.h"
 
 #include "commands/copy.h"
+#include "commands/copyfrom_internal.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_node.h"
 
@@ -186,6 +187,7 @@ begin_copy(const HtableFileRead *read)
 	CopyFromState copy = BeginCopyFrom(make_parsestate(NULL), read->table->rel, NULL, NULL, false, offer_record, NIL,
 									   lappend(given, copy_option("null", options->null)));
 
+	COMPAT_COPY_NO_READ_AHEAD(copy);
 	MemoryContextSwitchTo(caller);
 	return copy;
 }
@@ -214,7 +216,8 @@ split_record(HtableFileRead *read, const CsvReader *reader, char ***fields)
 		(*fields)[0] = strcmp(reader->options->null, "\\.") == 0 ? NULL : "\\.";
 		return 1;
 	}
-	NextCopyFromRawFields(read->kept, fields, &n);
+	if (!NextCopyFromRawFields(read->kept, fields, &n))
+		elog(ERROR, "the parser of COPY has ended before the file");
 	return n;
 }
 
