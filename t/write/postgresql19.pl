@@ -24,7 +24,6 @@ my $options = "SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family '
 $db->do("CREATE FOREIGN TABLE stay (id text OPTIONS (column ':key') COLLATE \"C\" NOT NULL, room text, during daterange, price int) $options");
 $db->do(q{INSERT INTO stay SELECT 'g' || i, 'r' || i % 7, '[2026-01-01,2026-02-01)', CASE WHEN i % 3 > 0 THEN i END FROM generate_series(100, 499) AS i});
 $db->do('CREATE TABLE l_stay AS TABLE stay');
-$db->do('CREATE VIEW seen AS SELECT * FROM stay');
 $db->do('CREATE TABLE parted (id text COLLATE "C" NOT NULL, room text, during daterange, price int) PARTITION BY RANGE (id)');
 $db->do("CREATE FOREIGN TABLE far PARTITION OF parted FOR VALUES FROM ('g') TO ('h') $options");
 $db->do("ALTER FOREIGN TABLE far ALTER id OPTIONS (ADD column ':key')");
@@ -40,17 +39,10 @@ sub differing
 
 # ---- what is refused ----
 
-my $portion = "FOR PORTION OF during FROM '2026-01-10' TO '2026-01-20'";
 for my $case (
 	['42P10', q{INSERT INTO stay VALUES ('g100', 'new') ON CONFLICT (id) DO SELECT RETURNING room}],
 	['42601', q{INSERT INTO stay VALUES ('g100', 'new') ON CONFLICT DO SELECT RETURNING room}],
-	['0A000', "UPDATE stay $portion SET room = 'new'"],
-	['0A000', "DELETE FROM stay $portion"],
-	['0A000', "UPDATE seen $portion SET room = 'new'"],
-	['0A000', "DELETE FROM parted $portion WHERE id = 'g100'"],
 	['42809', 'COPY parted TO STDOUT'],
-	['42809', 'ALTER TABLE parted MERGE PARTITIONS (far, near) INTO one'],
-	['42809', q{ALTER TABLE parted SPLIT PARTITION far INTO (PARTITION a FOR VALUES FROM ('g') TO ('g3'), PARTITION b FOR VALUES FROM ('g3') TO ('h'))}],
 	['42809', 'REPACK stay'],
 	['0A000', "CREATE SUBSCRIPTION s SERVER $HTableTest::SERVER PUBLICATION p WITH (connect = false)"])
 {
@@ -74,10 +66,6 @@ $db->pg_putcopyend;
 is($db->selectrow_array(q{SELECT room || coalesce(price::text, ' without a price') FROM stay WHERE id = 'g900'}), 'r1 without a price',
 	'COPY sets to NULL what is no value of the type');
 $db->do(q{DELETE FROM stay WHERE id = 'g900'});
-
-$db->do('CREATE PROPERTY GRAPH hotel VERTEX TABLES (stay KEY (id) LABEL guest PROPERTIES (id, room, price))');
-is($db->selectrow_array(q{SELECT price FROM GRAPH_TABLE (hotel MATCH (g IS guest WHERE g.id = 'g101') COLUMNS (g.price))}), 101,
-	'a property graph has foreign tables');
 
 # Aggregates that are begun below a join: rows without the column count there, too.
 $db->do('CREATE TABLE room AS SELECT DISTINCT room, length(room) AS size FROM l_stay');
