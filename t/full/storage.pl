@@ -17,8 +17,11 @@ use Test::More;
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my $t = HTableTest->begin('storage');
 my $db = $t->connect;
-my $snapshots = HTableSnapshots->new($t, $db, 'tap_storage');
 my $secure = $ENV{HTABLE_KEYTABS};
+
+# The test's tiny blocks take thousands of requests, which are slow over TLS.  The open sandbox compares the large tables.
+$ENV{SNAPSHOT_CHANGES} //= 3000 if $secure;
+my $snapshots = HTableSnapshots->new($t, $db, 'tap_storage');
 my $ca = $secure && "$secure/ca.pem";
 my %servers = (
 	hdfs => [ "storage '$ENV{HTABLE_HDFS}/back up'" . ($secure ? ", auth 'kerberos', keytab '$secure/pgsvc.keytab', principal 'pgsvc', tls_ca '$ca'" : '') ],
