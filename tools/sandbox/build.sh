@@ -16,7 +16,7 @@ extension_build_begin() {
 extension_build_wait() {
     local log=$LOGS/build.log
     if ! wait "$EXTENSION_MAKE"; then
-        grep -E 'error:|Error [0-9]|undefined' "$log" | head -n 5 >&2 || true
+        grep -E 'error:|Error [0-9]|undefined' "$log" | sed -n '1,5p' >&2 || true
         die "the build failed; log: $log"
     fi
     state_set built yes

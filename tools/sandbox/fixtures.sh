@@ -13,7 +13,7 @@ for file in "$ROOT"/sql/fixtures/*.cells; do
     name=$(basename "$file" .cells)
     # what release 1.0 wrote is format_1_0.cells, of the test "format"
     if [ $# = 0 ] || [[ $names == *" ${name%%_[0-9]*} "* ]] || sed -n 's/^create\t\([^\t]*\).*/\1/p' "$file" |
-        grep -qFf - "${tests[@]/%/.sql}"; then
+        grep -Ff - "${tests[@]/%/.sql}" >/dev/null; then
         files+=("$file")
     fi
 done

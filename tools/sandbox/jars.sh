@@ -120,7 +120,7 @@ jars_megabytes() {
 }
 
 jars_reason() {
-    sed -n 's/^.*\[ERROR\] \(.*\)$/\1/p' "$1" | head -n 1 | cut -c 1-160
+    sed -n 's/^.*\[ERROR\] \(.*\)$/\1/p' "$1" | sed -n 1p | cut -c 1-160
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then

@@ -79,7 +79,7 @@ package_hbase() {
 package_base() {
     local base=$PACKAGE_DIR/base mirror
     # shellcheck disable=SC2016
-    mirror=$(package_target '$(REPO_URI)' | head -n 1)
+    mirror=$(package_target '$(REPO_URI)' | sed -n 1p)
     # shellcheck disable=SC2016
     as_root env PATH="$PATH:/usr/sbin" debootstrap --variant=minbase \
         "--components=$(package_target '$(COMPONENT)' | paste -sd,)" "$(package_release)" "$base" "$mirror"

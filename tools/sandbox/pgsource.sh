@@ -50,7 +50,7 @@ pgsource_ensure() {
 # The mirror that bookworm and its like come from here.
 pgsource_mirror() {
     apt-get indextargets --format '$(REPO_URI)' \
-        'Created-By: Packages' 'Origin: Debian' 'Label: Debian' 2>/dev/null | sort -u | head -n 1
+        'Created-By: Packages' 'Origin: Debian' 'Label: Debian' 2>/dev/null | sort -u | sed -n 1p
 }
 
 # apt with sources and lists of its own below DIR: the system's stay as they are.

@@ -111,7 +111,7 @@ pipeline_lines_are() {
         echo "ok - $1"
     else
         echo "not ok - $1"
-        { diff <(echo "$2") <(echo "$3") || true; } | head -n 20 | sed 's/^/#   /'
+        { diff <(echo "$2") <(echo "$3") || true; } | sed -n '1,20s/^/#   /p'
     fi
 }
 

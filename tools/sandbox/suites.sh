@@ -241,7 +241,7 @@ suite_secure() {
     fi
     suite_secure_times
     say "  secure: $(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$log" | tail -n 1)"
-    if grep -qP '^[^\t]*\t[^\t]*\t[1-9]' "$times"; then grep -A 40 '[1-9][0-9]* failed' "$log" | head -n 100 >&2; fi
+    if grep -qP '^[^\t]*\t[^\t]*\t[1-9]' "$times"; then grep -A 40 '[1-9][0-9]* failed' "$log" | sed -n '1,100p' >&2; fi
 }
 
 # Its tests are called secure/NAME here.

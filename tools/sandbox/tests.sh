@@ -97,7 +97,7 @@ test_left() {
 # What a reader of a failed run wants to see first.
 test_show() {
     [ -f "$1" ] || return 0
-    grep -E '^ *not ok |FAILED|[Ee]rror:|ERROR: |Assertion|AddressSanitizer' "$1" | head -n 20 >&2 || true
+    grep -E '^ *not ok |FAILED|[Ee]rror:|ERROR: |Assertion|AddressSanitizer' "$1" | sed -n '1,20p' >&2 || true
     say "--- end of $1"
     tail -n 15 "$1" >&2 || true
 }
@@ -164,7 +164,7 @@ tests_have_failed() { [[ $(tests_sum "$1") != *", 0 failed" ]]; }
 tests_end() {
     local sum
     say "the longest:"
-    sort -rn "$TESTS_TIMES" | head -n "$TESTS_LONGEST" | awk -F '\t' '{ printf "%6ds  %s\n", $1, $4 }' >&2
+    sort -rn "$TESTS_TIMES" | awk -F '\t' -v most="$TESTS_LONGEST" 'NR <= most { printf "%6ds  %s\n", $1, $4 }' >&2
     sum=$(tests_sum "$TESTS_TIMES")
     echo "$sum"
     [[ $sum == *", 0 failed" && $sum != "0 "* ]]

@@ -1,0 +1,54 @@
+# verdict.pl - the exit status of `./sandbox test` depends only on the results of the tests.
+#
+# The scripts run with pipefail.  If the reader of a pipe exits before the end of its input, the
+# writer can die of SIGPIPE, and the script then fails with status 141 by chance.
+use strict;
+use warnings;
+
+use Cwd qw(abs_path);
+use File::Temp qw(tempdir);
+use FindBin;
+use Test::More;
+
+my $root = abs_path("$FindBin::RealBin/../..");
+my $logs = tempdir(CLEANUP => 1);
+
+# Ends a run with these lines in logs/times.  Returns its exit status and the lines that it prints.
+sub end_run
+{
+	my @results = @_;
+	open(my $times, '>', "$logs/times") // die "times: $!";
+	print {$times} @results;
+	close $times or die "times: $!";
+	local $ENV{LOGS} = $logs;
+	open(my $out, '-|', 'bash', '-c', 'set -euo pipefail; say() { echo "$*"; }; . "$0"; tests_end 2>&1',
+		"$root/tools/sandbox/tests.sh") // die "bash: $!";
+	chomp(my @lines = readline $out);
+	close $out;
+	return ($? >> 8, @lines);
+}
+
+# Returns the commands of a script that read from a pipe and can exit before its end.
+sub early_readers
+{
+	my ($name) = @_;
+	open(my $in, '<', $name) // die "$name: $!";
+	my $text = do { local $/; readline $in };
+	return () unless $name =~ /\.sh\z/ || $text =~ /\A#!.*sh$/m;
+	return map { "$name: $_" } $text =~ /(?<!\|)\|[\s\\]*(head\b.*|grep(?: +-\w+)* +-[a-zA-Z]*[qlm].*)/g;
+}
+
+# These results are more than a pipe holds, so their writer is sure to outlast an early reader.
+my @passed = map { "$_\t1\t0\ttest_$_\n" } 1 .. 50_000;
+
+my ($status, @lines) = end_run(@passed);
+is($status, 0, 'a run in which all tests pass succeeds, however many they are');
+is($lines[-1], '50000 passed, 0 failed', 'its last line is the sum');
+is_deeply([ map { /s  test_(\d+)$/ } @lines ], [ reverse 49_991 .. 50_000 ], 'it names the ten longest tests');
+is((end_run(@passed, "1\t0\t1\tbroken\n"))[0], 1, 'one failed check fails the run');
+is((end_run())[0], 1, 'a run without checks fails');
+
+my @scripts = grep { -f } "$root/sandbox", map { glob "'$root/$_'/*" } qw(tools tools/sandbox bench debian/tests .ci);
+is_deeply([ map { early_readers($_) } @scripts ], [], 'no script pipes into a command that exits early');
+
+done_testing();
