@@ -15,6 +15,7 @@
 #include <math.h>
 
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
@@ -316,10 +317,11 @@ htable_varies_by_run(Node *node, Index *relid)
 	return expression_tree_walker(node, htable_varies_by_run, relid);
 }
 
+/* Workers receive the plan as text, from which a Float node may come back as an Integer. */
 static Node *
 make_float(double value)
 {
-	return (Node *) makeFloat(psprintf("%.17g", value));
+	return (Node *) makeConst(FLOAT8OID, -1, InvalidOid, sizeof(float8), Float8GetDatum(value), false, FLOAT8PASSBYVAL);
 }
 
 List *

@@ -54,7 +54,7 @@ typedef enum HtablePrivate
 	/* These are NIL unless they apply. */
 	HTABLE_PRIVATE_TARGET,		/* The rows are changed or locked, as htable_target_plan says. */
 	HTABLE_PRIVATE_DIRECT,		/* The rows are changed without being read, as HtableDirectPlan says. */
-	HTABLE_PRIVATE_SPOOL,		/* The scan may run again over many rows; Floats by HtableSpoolEstimate follow. */
+	HTABLE_PRIVATE_SPOOL,		/* The scan may run again over many rows; float8 Consts by HtableSpoolEstimate follow. */
 	HTABLE_PRIVATE_PREFILTER,	/* A first read has this HtableMarkerRule and these columns. */
 	HTABLE_PRIVATE_SKIP,		/* More conditions narrow the key ranges, as HtableSkipPrivate says. */
 	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join, as HtableLookupPrivate says. */

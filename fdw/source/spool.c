@@ -99,7 +99,7 @@ estimate(const Spool *spool, HtableSpoolEstimate what)
 
 	if (estimates == NIL)
 		return what == HTABLE_SPOOL_BYTES ? 0 : plan_of(spool)->scan.plan.total_cost;
-	return floatVal(list_nth(estimates, what));
+	return DatumGetFloat8(list_nth_node(Const, estimates, what)->constvalue);
 }
 
 /* Adds the parameters of the executor.  True: there is a sub-select, which may give anything. */
