@@ -377,7 +377,7 @@ hand_over_with_changes(void)
 static void
 run_loads(List *loads, void (*finish) (void))
 {
-	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	BulkCommit *commit = palloc0(sizeof(BulkCommit));
 	ListCell   *lc;

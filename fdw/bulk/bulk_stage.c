@@ -154,7 +154,7 @@ write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 			rc_bytes   *name = list_nth(staging->load->families, cell->family);
 
 			check(stage, rc_hfile_writer_open(&htable_codec_host, htable_bulk_family(staging->desc, *name), staging->now, &family->writer, &err), &err);
-			family->file = htable_temp_open();
+			family->file = htable_temp_open(CurTransactionResourceOwner, HTABLE_TEMP_BUFFER);
 		}
 		check(stage, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
 		drain(stage, family);

@@ -207,14 +207,11 @@ freeze_row(HtableRun *run, const HtablePendingRow *row, StringInfo data)
 		htable_run_put(run, row->key, (rc_bytes) {(const uint8_t *) data->data, data->len});
 }
 
-/* Writes the rows of all tables to runs.  An error leaves all as it was. */
+/* Appends a run for each table to xact.runs. */
 static void
-freeze(void)
+write_runs(void)
 {
-	MemoryContext caller = MemoryContextSwitchTo(xact.context);
-	List	   *made = NIL;
 	StringInfoData data;
-	ListCell   *lc;
 
 	initStringInfo(&data);
 	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
@@ -222,7 +219,6 @@ freeze(void)
 		HtableRun  *run = htable_run_make(pending->nrows);
 
 		xact.runs = lappend(xact.runs, run);
-		made = lappend(made, run);
 		htable_pending_sort(pending);
 		for (int i = 0; i < pending->nrows; i++)
 		{
@@ -234,15 +230,47 @@ freeze(void)
 			htable_run_finish(run);
 	}
 	pfree(data.data);
-	lc = list_head(made);
+}
+
+/* Closes all runs but the first `kept`. */
+static void
+close_runs(int kept)
+{
+	while (list_length(xact.runs) > kept)
+	{
+		HtableRun  *run = llast(xact.runs);
+
+		xact.runs = list_delete_last(xact.runs);
+		htable_run_close(run);
+	}
+}
+
+/* Moves the rows of all tables to runs.  A failed write leaves all as it was, and frees its temporary space. */
+static void
+freeze(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(xact.context);
+	const int	before = list_length(xact.runs);
+	int			next;
+
+	PG_TRY();
+	{
+		write_runs();
+	}
+	PG_CATCH();
+	{
+		close_runs(before);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	next = before;
 	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
 	{
-		HtableRun  *run = lfirst(lc);
+		HtableRun  *run = list_nth(xact.runs, next++);
 
 		if (htable_run_count(run) > 0)
 			pending->runs = lappend(pending->runs, run);
 		pending->nfrozen += htable_run_count(run);
-		lc = lnext(made, lc);
 	}
 	xact.newest_frozen = xact.newest_begun;
 	xact.last_made = NULL;

@@ -11,6 +11,8 @@
 
 #include "fdw/pushdown/pushdown.h"
 
+#include "utils/resowner.h"
+
 /* ---- arena.c: memory for regionclient's functions without I/O ---- */
 
 /* Allocates in the current memory context, which frees all of it; errors are raised. */
@@ -64,15 +66,18 @@ extern bool htable_writes_by_commit(const HtableMapping *mapping);
 
 typedef struct HtableTempFile HtableTempFile;
 
-/* The file lives in the current memory context.  It is removed when it is closed, or when the transaction aborts. */
-extern HtableTempFile *htable_temp_open(void);
+/* Buffer size for small appends.  A load into a thousand partitions has as many files. */
+#define HTABLE_TEMP_BUFFER	(32 * 1024)
+
+/* The file lives in the current memory context.  It is removed when it is closed, or when its owner aborts. */
+extern HtableTempFile *htable_temp_open(ResourceOwner owner, Size buffer_size);
 extern void htable_temp_close(HtableTempFile *file);
 extern uint64 htable_temp_length(const HtableTempFile *file);
 
 /* After an error the bytes before these are intact. */
 extern void htable_temp_append(HtableTempFile *file, const void *data, Size len);
 
-/* Forgets the bytes behind a length.  This and the next raise no error. */
+/* Removes the bytes behind a length.  This and the next raise no error. */
 extern void htable_temp_cut(HtableTempFile *file, uint64 length);
 
 /* This is an rc_file_source, whose context is the file. */

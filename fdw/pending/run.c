@@ -6,12 +6,10 @@
  * last is kept with the place in it.
  */
 #include "run.h"
+#include "pending.h"
 
-#include "commands/tablespace.h"
 #include "lib/bloomfilter.h"
-#include "storage/buffile.h"
 #include "utils/memutils.h"
-#include "utils/resowner.h"
 
 #define BLOCK_SIZE	(64 * 1024)
 
@@ -33,11 +31,10 @@ typedef struct RecordHead
 
 struct HtableRun
 {
-	BufFile    *file;
+	HtableTempFile *file;
 	RunBlock   *blocks;
 	int			nblocks;
 	int			max_blocks;
-	int64		end;			/* bytes in the file */
 	int64		count;
 	rc_bytes	last;			/* key */
 	bloom_filter *filter;		/* NULL: none */
@@ -47,27 +44,6 @@ struct HtableRun
 };
 
 /* ---- writing ---- */
-
-/* Files of a transaction are not those of the subtransaction in which they are made. */
-static BufFile *
-make_file(void)
-{
-	ResourceOwner caller = CurrentResourceOwner;
-	BufFile    *volatile file = NULL;
-
-	PrepareTempTablespaces();
-	CurrentResourceOwner = TopTransactionResourceOwner;
-	PG_TRY();
-	{
-		file = BufFileCreateTemp(false);
-	}
-	PG_FINALLY();
-	{
-		CurrentResourceOwner = caller;
-	}
-	PG_END_TRY();
-	return file;
-}
 
 HtableRun *
 htable_run_make(int64 expected)
@@ -80,17 +56,14 @@ htable_run_make(int64 expected)
 	initStringInfo(&run->buffer);
 	if (expected >= FILTER_FROM)
 		run->filter = bloom_create(expected, FILTER_KB, 0);
-	run->file = make_file();
+	run->file = htable_temp_open(TopTransactionResourceOwner, 0);
 	return run;
 }
 
 static void
 write_block(HtableRun *run)
 {
-	if (run->buffer.len == 0)
-		return;
-	BufFileWrite(run->file, run->buffer.data, run->buffer.len);
-	run->end += run->buffer.len;
+	htable_temp_append(run->file, run->buffer.data, run->buffer.len);
 	resetStringInfo(&run->buffer);
 }
 
@@ -104,7 +77,7 @@ begin_block(HtableRun *run, rc_bytes key)
 		run->max_blocks *= 2;
 		run->blocks = repalloc_huge(run->blocks, sizeof(RunBlock) * run->max_blocks);
 	}
-	run->blocks[run->nblocks++] = (RunBlock) {htable_bytes_copy(key), run->end};
+	run->blocks[run->nblocks++] = (RunBlock) {htable_bytes_copy(key), htable_temp_length(run->file)};
 	MemoryContextSwitchTo(caller);
 }
 
@@ -163,9 +136,7 @@ htable_run_lacks(const HtableRun *run, rc_bytes key)
 void
 htable_run_close(HtableRun *run)
 {
-	if (run->file != NULL)
-		BufFileClose(run->file);
-	run->file = NULL;
+	htable_temp_close(run->file);
 }
 
 /* ---- reading ---- */
@@ -174,16 +145,15 @@ static void
 read_block(HtableRun *run, int block)
 {
 	int64		begin = run->blocks[block].offset;
-	int64		end = block + 1 < run->nblocks ? run->blocks[block + 1].offset : run->end;
+	int64		end = block + 1 < run->nblocks ? run->blocks[block + 1].offset : htable_temp_length(run->file);
 
 	run->block = -1;
 	resetStringInfo(&run->buffer);
 	enlargeStringInfo(&run->buffer, (int) (end - begin));
-	if (BufFileSeek(run->file, 0, (off_t) begin, SEEK_SET) != 0)
+	if (!htable_temp_read(run->file, begin, (uint8_t *) run->buffer.data, end - begin))
 		ereport(ERROR,
 				(errcode_for_file_access(),
-				 errmsg("could not seek in a temporary file of changes: %m")));
-	compat_buffile_read(run->file, run->buffer.data, end - begin);
+				 errmsg("could not read from a temporary file of changes: %m")));
 	run->buffer.len = (int) (end - begin);
 	run->block = block;
 	run->at = 0;

@@ -1,44 +1,43 @@
 /*
  * temp_file.c
- *		A temporary file that belongs to the top-level transaction.
+ *		A temporary file that is appended to.
  *
- * Unlike a BufFile it stays usable after a failed write, can be cut in an abort, and can be read without an ERROR.
+ * Unlike a BufFile it stays usable after a failed write, can be cut in an abort, and can be read and closed
+ * without an ERROR.
  */
 #include "pending.h"
 
 #include "commands/tablespace.h"
 #include "storage/fd.h"
-#include "utils/resowner.h"
-
-/* A load into a thousand partitions has as many files. */
-#define BUFFER_SIZE		(32 * 1024)
 
 struct HtableTempFile
 {
 	File		file;
 	uint64		stored;			/* So many bytes are in the file.  Those of the buffer follow. */
 	Size		buffered;
-	char		buffer[BUFFER_SIZE];
+	Size		buffer_size;
+	char		buffer[FLEXIBLE_ARRAY_MEMBER];
 };
 
 HtableTempFile *
-htable_temp_open(void)
+htable_temp_open(ResourceOwner owner, Size buffer_size)
 {
-	HtableTempFile *file = palloc(sizeof(HtableTempFile));
-	ResourceOwner owner = CurrentResourceOwner;
+	HtableTempFile *file = palloc(offsetof(HtableTempFile, buffer) + buffer_size);
+	ResourceOwner caller = CurrentResourceOwner;
 
 	PrepareTempTablespaces();
-	CurrentResourceOwner = TopTransactionResourceOwner;
+	CurrentResourceOwner = owner;
 	PG_TRY();
 	{
 		file->file = OpenTemporaryFile(false);
 	}
 	PG_FINALLY();
 	{
-		CurrentResourceOwner = owner;
+		CurrentResourceOwner = caller;
 	}
 	PG_END_TRY();
 	file->stored = file->buffered = 0;
+	file->buffer_size = buffer_size;
 	return file;
 }
 
@@ -74,12 +73,12 @@ store(HtableTempFile *file, const char *data, Size len)
 void
 htable_temp_append(HtableTempFile *file, const void *data, Size len)
 {
-	if (unlikely(file->buffered + len > BUFFER_SIZE))
+	if (unlikely(file->buffered + len > file->buffer_size))
 	{
 		store(file, file->buffer, file->buffered);
 		file->buffered = 0;
 	}
-	if (len > BUFFER_SIZE)
+	if (len > file->buffer_size)
 		store(file, data, len);
 	else if (len > 0)
 	{
@@ -93,6 +92,8 @@ htable_temp_cut(HtableTempFile *file, uint64 length)
 {
 	file->stored = Min(file->stored, length);
 	file->buffered = length - file->stored;
+	/* If this fails, the space only stays in use. */
+	(void) FileTruncate(file->file, (off_t) file->stored, WAIT_EVENT_BUFFILE_TRUNCATE);
 }
 
 bool

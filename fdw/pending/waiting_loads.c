@@ -47,7 +47,7 @@ htable_load_make(Oid serverid, const char *table_name)
 	load->table_name = pstrdup(table_name);
 	load->earliest = PG_INT64_MAX;
 	load->latest = -1;
-	load->rows = htable_temp_open();
+	load->rows = htable_temp_open(TopTransactionResourceOwner, HTABLE_TEMP_BUFFER);
 	loads = lappend(loads, load);
 	MemoryContextSwitchTo(caller);
 	return load;
