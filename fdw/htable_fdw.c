@@ -2,13 +2,13 @@
  * htable_fdw.c
  *		Module magic, settings, and the table of callbacks: wiring only.
  */
-#include "fdw/bulk/bulk.h"
 #include "fdw/compute/compute.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
-#include "fdw/move/table_move.h"
+#include "fdw/plan/merge.h"
 #include "fdw/source/row_marks.h"
 #include "fdw/write/direct.h"
+#include "hooks.h"
 #include "scan_callbacks.h"
 
 #include "utils/builtins.h"
@@ -27,21 +27,15 @@ _PG_init(void)
 	htable_settings_init();
 	htable_asof_init();
 	htable_pending_init();
-	htable_loads_init();
-	htable_rowlock_init();
-	htable_row_marks_init();
 	htable_write_mode_init();
-	htable_workers_init();
-	htable_commit_init();
-	htable_bulk_init();
-	htable_join_init();
-	htable_conflict_init();
-	htable_merge_init();
-	htable_mirror_init();
-	/* Callbacks run in reverse order, so a move is marked as complete before COMMIT writes any row. */
-	htable_move_init();
+	htable_ahead_init();
+	htable_merge_source_init();
+	if (htable_mirror_init())
+		htable_hooks_install_for_mirrors();
 	MarkGUCPrefixReserved("htable_fdw");
 	htable_session_init();
+	htable_hooks_install();
+	htable_transaction_init();
 }
 
 Datum

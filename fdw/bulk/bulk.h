@@ -11,8 +11,6 @@
 
 #include "fdw/commit/commit.h"
 
-extern void htable_bulk_init(void);
-
 /* Raises 0A000 for a load that could differ from an upsert.  The reason is a sentence, and the hint may be NULL. */
 extern void htable_bulk_refuse(const char *table_name, const char *reason, const char *hint) pg_attribute_noreturn();
 
@@ -35,6 +33,17 @@ typedef struct HtableBulkRow
 
 /* This uses the current memory context.  Errors: 22023 for the key, 54000 for a cell, and those of htable_bulk_begin. */
 extern void htable_bulk_add(HtableLoad *load, const HtableBulkRow *row);
+
+/*
+ * The steps of COMMIT.  The first writes the HFiles of these HtableLoads, and returns whether any has rows.  Only then
+ * do the others follow; the last removes the staged files.
+ */
+extern bool htable_bulk_stage_loads(List *loads);
+extern void htable_bulk_hand_over(void);
+extern void htable_bulk_finish(void);
+
+/* For the PG_CATCH around these steps: removes the staged files, and rethrows the error, as 40003 if any were loaded. */
+extern void htable_bulk_fail(void) pg_attribute_noreturn();
 
 /* Hands the rows that wait for an HBase table over at once, so that ROLLBACK does not undo them.  The errors are those of COMMIT. */
 extern void htable_bulk_load_now(Oid serverid, const char *table_name);

@@ -1,16 +1,14 @@
 /*
  * bulk_commit.c
- *		COMMIT of a transaction that has bulk loads.
+ *		The steps of COMMIT for bulk loads; fdw/transaction.c has their order.
  *
- * It stages the files of all loads, checks the transaction's other changes, hands the files over, and then writes those
- * changes.  A failure before the first hand-over leaves HBase as it was.  A later one becomes 40003, which lists the
+ * A failure before the first hand-over leaves HBase as it was.  A later one becomes 40003, which lists the
  * ranges that are loaded.  The staged files are removed in any case, before the transaction ends, because an abort
  * callback must not wait.
  */
 #include "bulk_parts.h"
 
 #include "storage/ipc.h"
-#include "storage/predicate.h"
 
 /* A piece is staged again at most so often in a row while no other is loaded. */
 #define MOST_ROUNDS			10
@@ -292,16 +290,19 @@ clean_up_at_exit(int code, Datum arg)
 	clean_up(commit, HASTY_CLEANING_TIME);
 }
 
-static void
-fail(BulkCommit *commit)
+void
+htable_bulk_fail(void)
 {
+	BulkCommit *commit = running;
 	ErrorData  *reason;
 	char	   *outcome;
 
+	if (commit == NULL)
+		PG_RE_THROW();
+	running = NULL;
 	MemoryContextSwitchTo(commit->context);
 	reason = CopyErrorData();
 	FlushErrorState();
-	htable_commit_sent();
 	outcome = describe_outcome(commit);
 	clean_up(commit, HASTY_CLEANING_TIME);
 	if (outcome == NULL)
@@ -314,10 +315,10 @@ fail(BulkCommit *commit)
 					 reason->hint != NULL ? " " : "", reason->hint != NULL ? reason->hint : "")));
 }
 
-/* ---- all of it ---- */
+/* ---- the steps ---- */
 
-static void
-hand_over_all(void)
+void
+htable_bulk_hand_over(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(running->context);
 	ListCell   *lc;
@@ -334,67 +335,43 @@ hand_over_all(void)
 	MemoryContextSwitchTo(caller);
 }
 
-static void
-stage_all(BulkCommit *commit, List *loads)
+bool
+htable_bulk_stage_loads(List *loads)
 {
 	static bool cleans_at_exit = false;
+	List	   *filled = NIL;
+	MemoryContext caller;
 	ListCell   *lc;
 
+	Assert(running == NULL);
 	foreach(lc, loads)
 	{
 		if (htable_temp_length(((HtableLoad *) lfirst(lc))->rows) > 0)
-			commit->stagings = lappend(commit->stagings, begin_staging(lfirst(lc)));
+			filled = lappend(filled, lfirst(lc));
 	}
+	if (filled == NIL)
+		return false;
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES));
+	running = palloc0(sizeof(BulkCommit));
+	running->context = CurrentMemoryContext;
+	foreach(lc, filled)
+		running->stagings = lappend(running->stagings, begin_staging(lfirst(lc)));
 	/* This runs before the callbacks that the connections have registered. */
 	if (!cleans_at_exit)
 		before_shmem_exit(clean_up_at_exit, (Datum) 0);
 	cleans_at_exit = true;
-	foreach(lc, commit->stagings)
+	foreach(lc, running->stagings)
 		stage_load(lfirst(lc));
+	MemoryContextSwitchTo(caller);
+	return true;
 }
 
-static void
-hand_over_with_changes(void)
+void
+htable_bulk_finish(void)
 {
-	const BulkCommit *commit = running;
-
-	if (commit->stagings != NIL)
-		htable_commit_forget();
-	if (!htable_commit_changes(hand_over_all) && commit->stagings != NIL)
-	{
-		PreCommit_CheckForSerializationFailure();
-		htable_commit_hold();
-		hand_over_all();
-		htable_commit_sent();
-	}
-	if (commit->stagings == NIL)
-		return;
-	htable_session_commits();
-	htable_session_leaves_rows();
-}
-
-/* Stages the loads, and calls `finish` to hand them over. */
-static void
-run_loads(List *loads, void (*finish) (void))
-{
-	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	BulkCommit *commit = palloc0(sizeof(BulkCommit));
+	BulkCommit *commit = running;
 	ListCell   *lc;
 
-	commit->context = context;
-	running = commit;
-	PG_TRY();
-	{
-		stage_all(commit, loads);
-		finish();
-	}
-	PG_CATCH();
-	{
-		running = NULL;
-		fail(commit);
-	}
-	PG_END_TRY();
 	running = NULL;
 	clean_up(commit, CLEANING_TIME);
 	/* The clock must pass the load's time, or the next write could be older. */
@@ -405,15 +382,7 @@ run_loads(List *loads, void (*finish) (void))
 		if (htable_instant_now() <= staging->now)
 			htable_host_pause(htable_session_host(staging->connection), htable_session_now(staging->connection) + 2);
 	}
-	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(context);
-}
-
-static void
-commit_with_loads(void)
-{
-	run_loads(htable_loads(), hand_over_with_changes);
-	htable_loads_end();
+	MemoryContextDelete(commit->context);
 }
 
 void
@@ -424,12 +393,18 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	if (load == NULL)
 		return;
 	htable_session_has_written();
-	run_loads(list_make1(load), hand_over_all);
+	PG_TRY();
+	{
+		if (htable_bulk_stage_loads(list_make1(load)))
+		{
+			htable_bulk_hand_over();
+			htable_bulk_finish();
+		}
+	}
+	PG_CATCH();
+	{
+		htable_bulk_fail();
+	}
+	PG_END_TRY();
 	htable_load_end(load);
-}
-
-void
-htable_bulk_init(void)
-{
-	htable_commit_with_loads = commit_with_loads;
 }

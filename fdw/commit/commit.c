@@ -4,15 +4,11 @@
  *
  * It first looks whether anything that the transaction relied on has changed; what
  * fails until then leaves HBase as it is.  Then it sends, each row under its
- * conditions again, which makes them exact.  That is done before the local commit:
- * after it no error could be told.  So whatever PostgreSQL itself may find wrong with the
- * transaction is asked before the first row is sent.
+ * conditions again, which makes them exact.  fdw/transaction.c calls both steps.
  */
 #include "commit_parts.h"
 
-#include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/predicate.h"
 #include "utils/memutils.h"
 
 /*
@@ -41,11 +37,12 @@ typedef struct Part
 	rc_error	error;			/* ... and how */
 } Part;
 
-typedef struct Commit
+typedef struct HtableCommit
 {
 	MemoryContext context;
 	MemoryContext batch_context;
 	List	   *parts;			/* in the order in which tables were first changed */
+	bool		at_once;		/* all rows fit into one batch */
 	int			most;			/* rows of a batch */
 	HtablePending *pending;		/* where the next batch begins */
 	rc_bytes	from;
@@ -493,7 +490,6 @@ send_all(Commit *commit, bool at_once)
 	}
 	PG_CATCH();
 	{
-		htable_commit_sent();
 		count_outcomes(commit);
 		remember(commit);
 		raise_partly_written(commit);
@@ -538,78 +534,37 @@ add_sizes(const Commit *commit)
 	}
 }
 
-static bool
-write_changes(MemoryContext context, void (*first) (void))
+HtableCommit *
+htable_commit_lock_and_check(void)
 {
-	Commit		commit = {context};
+	MemoryContext caller = CurrentMemoryContext;
+	MemoryContext context;
+	Commit	   *commit;
 	int64		count = 0;
-	bool		at_once;
-	ListCell   *lc;
 
 	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
 		count += htable_pending_count(pending);
-	at_once = count < MANY_ROWS;
-	commit.most = at_once ? (int) count + 1 : MANY_ROWS;
-	commit.batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
-	check_all(&commit, at_once);
-	if (commit.parts == NIL)
-		return false;
-	htable_commit_forget();
-	htable_session_commits();
-	/* with it other transactions fail in place of this one, where they do not go together */
-	PreCommit_CheckForSerializationFailure();
-	htable_commit_hold();
-	if (first != NULL)
-		first();
-	send_all(&commit, at_once);
-	htable_commit_sent();
-	add_sizes(&commit);
-	foreach(lc, commit.parts)
-		htable_sender_end(((Part *) lfirst(lc))->sender);
-	return true;
-}
-
-void		(*htable_commit_with_loads) (void) = NULL;
-
-bool
-htable_commit_changes(void (*first) (void))
-{
-	MemoryContext context;
-	MemoryContext caller;
-	bool		wrote;
-
-	if (htable_pending_next(NULL) == NULL)
-		return false;
 	context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
-	caller = MemoryContextSwitchTo(context);
-	wrote = write_changes(context, first);
+	commit = MemoryContextAllocZero(context, sizeof(Commit));
+	commit->context = context;
+	commit->at_once = count < MANY_ROWS;
+	commit->most = commit->at_once ? (int) count + 1 : MANY_ROWS;
+	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
+	check_all(commit, commit->at_once);
 	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(context);
-	return wrote;
-}
-
-/* Errors of the first two events undo the transaction, here and in HBase; the others raise none. */
-static void
-end_of_transaction(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_PRE_PREPARE && (htable_pending_next(NULL) != NULL || htable_loads() != NIL))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot PREPARE a transaction that has changed HBase tables"),
-				 errdetail("Its changes are in the memory of this session.")));
-	if (event == XACT_EVENT_PRE_COMMIT && htable_loads() != NIL)
-		htable_commit_with_loads();
-	else if (event == XACT_EVENT_PRE_COMMIT)
-		htable_commit_changes(NULL);
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-	{
-		htable_commit_release(event == XACT_EVENT_COMMIT);
-		htable_commit_unsee();
-	}
+	return commit->parts != NIL ? commit : NULL;
 }
 
 void
-htable_commit_init(void)
+htable_commit_write(HtableCommit *commit)
 {
-	RegisterXactCallback(end_of_transaction, NULL);
+	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
+	ListCell   *lc;
+
+	send_all(commit, commit->at_once);
+	add_sizes(commit);
+	foreach(lc, commit->parts)
+		htable_sender_end(((Part *) lfirst(lc))->sender);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(commit->context);
 }

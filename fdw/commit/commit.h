@@ -14,16 +14,13 @@
 
 /* ---- commit.c ---- */
 
-extern void htable_commit_init(void);
+typedef struct HtableCommit HtableCommit;
 
-/*
- * Checks and writes the changes that wait, and returns whether any did.  In that case it holds interrupts, and calls
- * `first`, unless that is NULL, between the checks and the first write.
- */
-extern bool htable_commit_changes(void (*first) (void));
+/* Locks the rows of the buffered changes, and checks their conditions.  Returns NULL if there are none.  Writes nothing. */
+extern HtableCommit *htable_commit_lock_and_check(void);
 
-/* If the transaction has bulk loads, COMMIT calls this in place of the function above, and it calls that. */
-extern void (*htable_commit_with_loads) (void);
+/* Writes the rows, while interrupts are held, and frees `commit`.  Raises 40003 if only some may have been written. */
+extern void htable_commit_write(HtableCommit *commit);
 
 /* ---- commit_hold.c ---- */
 
@@ -51,6 +48,9 @@ extern void htable_commit_forget(void);
  * marker (-1: none that counts): all that decide on times and markers.
  */
 extern void htable_commit_saw(const rc_cell *cells, int n, int64 newest_marker);
+
+/* Forgets them at the end of the transaction. */
+extern void htable_commit_unsee(void);
 
 /* ---- commit_check.c ---- */
 

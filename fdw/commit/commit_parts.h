@@ -74,7 +74,6 @@ htable_commit_makes_row(const HtableCommitRow *row)
 
 /* May the row be written by what its statement has read?  Then that is filled in. */
 extern bool htable_commit_take_seen(HtableCommitRow *row);
-extern void htable_commit_unsee(void);
 
 /* ---- commit_check.c ---- */
 

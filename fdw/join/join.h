@@ -14,7 +14,9 @@
 /* The most rows that are read ahead. */
 #define HTABLE_ROWS_AHEAD	10000
 
-extern void htable_join_init(void);
+/* Adds the lookup joins of two relations; the arguments are those of set_join_pathlist_hook. */
+extern void htable_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
+							  JoinPathExtraData *extra);
 
 /* The node, as a path around another of the same relation. */
 extern Path *htable_ahead_path(Path *outer, HtableLookupPlan *lookup);

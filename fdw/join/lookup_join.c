@@ -19,8 +19,6 @@
  */
 #define BELOW_LOOP	(1 - 1e-8)
 
-static set_join_pathlist_hook_type other_hook = NULL;
-
 /* ---- the inner side ---- */
 
 static bool
@@ -178,16 +176,14 @@ add_by_inner(WantedJoin *join, const Path *inner)
 		add_joins(join, inner, join->outer->partial_pathlist, true);
 }
 
-static void
-add_lookup_joins(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
-				 JoinPathExtraData *extra)
+void
+htable_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
+				  JoinPathExtraData *extra)
 {
 	WantedJoin	join = {root, rel, outer, type, extra};
 	List	   *inners = NIL;
 	ListCell   *lc;
 
-	if (other_hook != NULL)
-		other_hook(root, rel, outer, inner, type, extra);
 	if (!htable_enable_lookup_join || !compat_wants_nestloop(extra) || !bms_is_empty(rel->lateral_relids) ||
 		(type != JOIN_INNER && type != JOIN_LEFT && type != JOIN_SEMI && type != JOIN_ANTI &&
 		 type != JOIN_UNIQUE_OUTER))
@@ -200,12 +196,4 @@ add_lookup_joins(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptIn
 	}
 	foreach(lc, inners)
 		add_by_inner(&join, lfirst(lc));
-}
-
-void
-htable_join_init(void)
-{
-	other_hook = set_join_pathlist_hook;
-	set_join_pathlist_hook = add_lookup_joins;
-	htable_ahead_init();
 }

@@ -31,8 +31,8 @@ extern int	htable_mirror_queue_limit;	/* This many changed rows may wait for a m
 extern bool htable_enable_mirror_direct_delete;
 extern bool htable_enable_mirror_row_count;
 
-/* Does nothing unless the library is being preloaded. */
-extern void htable_mirror_init(void);
+/* Does nothing unless the library is being preloaded.  Returns whether the server can have mirrors. */
+extern bool htable_mirror_init(void);
 
 /* Is this the database that has workers? */
 extern bool htable_mirror_is_served(void);
@@ -67,6 +67,10 @@ typedef enum HtableTrouble
 } HtableTrouble;
 
 extern void htable_worker_preload(void);
+
+/* For shmem_request_hook and shmem_startup_hook. */
+extern void htable_mirror_request_memory(void);
+extern void htable_mirror_attach_memory(void);
 
 /* Starts it, or wakes it.  Errors: 53400. */
 extern void htable_worker_start(HtableWorker worker);
@@ -436,6 +440,7 @@ extern const char *htable_mirror_state(const HtableMirror *mirror);
 
 /* ---- mirror_drop.c ---- */
 
-extern void htable_mirror_watch_drops(void);
+/* Warns of, or refuses, the drop of an object of a system catalog. */
+extern void htable_mirror_before_drop(Oid class, Oid object);
 
 #endif							/* HTABLE_MIRROR_H */

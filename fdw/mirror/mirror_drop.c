@@ -8,14 +8,11 @@
  */
 #include "mirror.h"
 
-#include "catalog/objectaccess.h"
 #include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 
 /* For a peer that is being removed DROP DATABASE waits as long as for sessions: so many times 100 ms. */
 #define DROP_LOOKS		50
-
-static object_access_hook_type next_hook;
 
 static void
 warn_of_mirrors(Oid foreign)
@@ -46,22 +43,11 @@ refuse_with_peer(void)
 				 errhint("End its mirrors with htable_mirror_end(), or drop the extension htable_fdw.")));
 }
 
-static void
-watch(ObjectAccessType access, Oid class, Oid object, int part, void *arg)
+void
+htable_mirror_before_drop(Oid class, Oid object)
 {
-	if (next_hook != NULL)
-		next_hook(access, class, object, part, arg);
-	if (access != OAT_DROP || part != 0)
-		return;
 	if (class == DatabaseRelationId && object == get_database_oid(htable_mirror_database, true))
 		refuse_with_peer();
 	if (class == RelationRelationId && get_rel_relkind(object) == RELKIND_FOREIGN_TABLE && htable_worker_runs(HTABLE_FOLLOWER))
 		warn_of_mirrors(object);
-}
-
-void
-htable_mirror_watch_drops(void)
-{
-	next_hook = object_access_hook;
-	object_access_hook = watch;
 }

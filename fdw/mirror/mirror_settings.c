@@ -65,11 +65,11 @@ define_text(const char *name, const char *description, char **variable, GucStrin
 	DefineCustomStringVariable(name, description, NULL, variable, "", PGC_SIGHUP, GUC_SUPERUSER_ONLY, check, NULL, NULL);
 }
 
-void
+bool
 htable_mirror_init(void)
 {
 	if (!process_shared_preload_libraries_in_progress)
-		return;
+		return false;
 	DefineCustomStringVariable("htable_fdw.mirror_database", "The database that may have mirrors.", NULL,
 							   &htable_mirror_database, "", PGC_POSTMASTER, GUC_IS_NAME, NULL, NULL, NULL);
 	define_text("htable_fdw.mirror_address", "Where region servers reach this machine, as host:port.", &address, check_address);
@@ -98,10 +98,10 @@ htable_mirror_init(void)
 	{
 		htable_outbox_init();
 		htable_worker_preload();
-		htable_mirror_watch_drops();
+		return true;
 	}
-	else
-		htable_record_warn();
+	htable_record_warn();
+	return false;
 }
 
 bool

@@ -49,27 +49,21 @@ typedef struct Board
 } Board;
 
 static Board *board = NULL;
-static shmem_request_hook_type next_request;
-static shmem_startup_hook_type next_startup;
 
 /* ---- shared memory ---- */
 
-static void
-request_board(void)
+void
+htable_mirror_request_memory(void)
 {
-	if (next_request != NULL)
-		next_request();
 	RequestAddinShmemSpace(sizeof(Board));
 	htable_schedule_request_memory();
 }
 
-static void
-make_board(void)
+void
+htable_mirror_attach_memory(void)
 {
 	bool		found;
 
-	if (next_startup != NULL)
-		next_startup();
 	htable_schedule_attach();
 	board = ShmemInitStruct("htable_fdw mirrors", sizeof(Board), &found);
 	if (found)
@@ -207,10 +201,6 @@ htable_worker_preload(void)
 {
 	BackgroundWorker starter = describe("starter", RESTART);
 
-	next_request = shmem_request_hook;
-	shmem_request_hook = request_board;
-	next_startup = shmem_startup_hook;
-	shmem_startup_hook = make_board;
 	RegisterBackgroundWorker(&starter);
 }
 

@@ -8,12 +8,8 @@
  */
 #include "table_move.h"
 
-#include "access/xact.h"
-#include "executor/executor.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-
-static ExecutorStart_hook_type earlier_hook = NULL;
 
 /* The current transaction has changed the kind of these relations.  The list lives in TopTransactionContext. */
 static List *changed = NIL;
@@ -27,11 +23,13 @@ htable_move_watch_plans(Oid relid)
 	MemoryContextSwitchTo(caller);
 }
 
-static void
-check_plan(const PlannedStmt *plan)
+void
+htable_move_check_plan(const PlannedStmt *plan)
 {
 	ListCell   *lc;
 
+	if (likely(changed == NIL))
+		return;
 	foreach(lc, plan->rtable)
 	{
 		const RangeTblEntry *entry = lfirst(lc);
@@ -45,28 +43,8 @@ check_plan(const PlannedStmt *plan)
 	}
 }
 
-static void
-start_executor(QueryDesc *query, int flags)
-{
-	if (unlikely(changed != NIL))
-		check_plan(query->plannedstmt);
-	if (earlier_hook != NULL)
-		earlier_hook(query, flags);
-	else
-		standard_ExecutorStart(query, flags);
-}
-
-static void
-end_of_transaction(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		changed = NIL;
-}
-
 void
-htable_move_plans_init(void)
+htable_move_forget_plans(void)
 {
-	earlier_hook = ExecutorStart_hook;
-	ExecutorStart_hook = start_executor;
-	RegisterXactCallback(end_of_transaction, NULL);
+	changed = NIL;
 }

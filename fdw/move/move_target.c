@@ -259,40 +259,36 @@ complete(Attempt *attempt)
 	PG_END_TRY();
 }
 
-/* PREPARE TRANSACTION is refused after any change of HBase. */
-static void
-end_of_transaction(XactEvent event, void *arg)
+void
+htable_move_complete(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, attempts)
+		complete(lfirst(lc));
+}
+
+void
+htable_move_at_end(bool committed)
 {
 	ListCell   *lc;
 
 	foreach(lc, attempts)
 	{
-		Attempt    *attempt = lfirst(lc);
-
-		if (event == XACT_EVENT_PRE_COMMIT)
-			complete(attempt);
-		else if (event == XACT_EVENT_COMMIT && attempt->completes)
+		if (committed && ((Attempt *) lfirst(lc))->completes)
 		{
 			pfree(llast(uncommitted));
 			uncommitted = list_delete_last(uncommitted);
 		}
 	}
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		attempts = NIL;
+	attempts = NIL;
+	htable_move_forget_plans();
 }
 
 /* Subtransactions are numbered as they begin, so the attempts of one and of its children are the last. */
-static void
-end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
-{
-	while (event == SUBXACT_EVENT_ABORT_SUB && attempts != NIL && ((Attempt *) llast(attempts))->subtransaction >= id)
-		attempts = list_delete_last(attempts);
-}
-
 void
-htable_move_init(void)
+htable_move_at_subabort(SubTransactionId id)
 {
-	htable_move_plans_init();
-	RegisterXactCallback(end_of_transaction, NULL);
-	RegisterSubXactCallback(end_of_subtransaction, NULL);
+	while (attempts != NIL && ((Attempt *) llast(attempts))->subtransaction >= id)
+		attempts = list_delete_last(attempts);
 }

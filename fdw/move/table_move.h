@@ -111,16 +111,14 @@ extern void htable_move_make_local(Oid relid);
 
 /* ---- move_plans.c ---- */
 
-extern void htable_move_plans_init(void);
-
 /* Until the transaction ends, plans that take the relation for another kind than it has are refused (55006). */
 extern void htable_move_watch_plans(Oid relid);
+extern void htable_move_check_plan(const PlannedStmt *plan);
+extern void htable_move_forget_plans(void);
 
 /* ---- move_target.c: the HBase table ---- */
 
 #define HTABLE_MOVE_FAMILY	"d"
-
-extern void htable_move_init(void);
 
 /*
  * Locks the name, and returns whether a failed move has left a table of it, which may be replaced.  It raises 42P07 if
@@ -131,5 +129,12 @@ extern bool htable_move_claim(HtableConnection *connection, const char *table_na
 /* Creates the claimed table.  COMMIT marks it as complete. */
 extern void htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name,
 							   bool replaces, ArrayType *split_keys);
+
+/* Marks the tables of the transaction's moves as complete. */
+extern void htable_move_complete(void);
+
+/* The abort of a subtransaction, and the end of the transaction.  Neither raises an error. */
+extern void htable_move_at_subabort(SubTransactionId id);
+extern void htable_move_at_end(bool committed);
 
 #endif							/* HTABLE_TABLE_MOVE_H */

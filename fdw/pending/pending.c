@@ -452,8 +452,8 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 /* ---- ends of transactions ---- */
 
 /* Makes room for what its end will note, since that must not ask for memory. */
-static void
-subtransaction_begins(int level)
+void
+htable_pending_at_substart(int level)
 {
 	if (level >= max_levels)
 	{
@@ -463,6 +463,7 @@ subtransaction_begins(int level)
 			repalloc(begun_before, sizeof(CommandId) * more);
 		max_levels = more;
 	}
+	begun_before[level] = xact.newest_begun;
 	if (xact.naborted + level >= max_aborted)
 	{
 		int			more = Max(2 * (xact.naborted + level), 64);
@@ -471,13 +472,13 @@ subtransaction_begins(int level)
 			repalloc(aborted, sizeof(AbortedCommands) * more);
 		max_aborted = more;
 	}
-	begun_before[level] = xact.newest_begun;
 }
 
-static void
-subtransaction_aborts(int level)
+void
+htable_pending_at_subabort(int level)
 {
-	CommandId	after = begun_before[level];
+	/* The start of the subtransaction may have failed for lack of memory. */
+	CommandId	after = level < max_levels ? begun_before[level] : xact.newest_begun;
 
 	while (xact.last_made != NULL && xact.last_made->level >= level)
 	{
@@ -496,34 +497,23 @@ subtransaction_aborts(int level)
 	aborted[xact.naborted++] = (AbortedCommands) {after, xact.newest_begun};
 }
 
-static void
-end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+void
+htable_pending_at_subcommit(int level)
 {
-	int			level = GetCurrentTransactionNestLevel();
-
-	if (event == SUBXACT_EVENT_START_SUB)
-		subtransaction_begins(level);
-	if (event == SUBXACT_EVENT_ABORT_SUB)
-		subtransaction_aborts(level);
-	if (event != SUBXACT_EVENT_COMMIT_SUB)
-		return;
 	for (HtableVersion *version = xact.last_made; version != NULL && version->level >= level; version = version->before)
 		version->level = level - 1;
 }
 
-/* Memory ends with the transaction, files with an abort; others are to be closed. */
-static void
-end_of_transaction(XactEvent event, void *arg)
+void
+htable_pending_close(void)
 {
-	ListCell   *lc;
+	close_runs(0);
+	htable_pending_at_end();
+}
 
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
-		return;
-	if (event != XACT_EVENT_ABORT)
-	{
-		foreach(lc, xact.runs)
-			htable_run_close(lfirst(lc));
-	}
+void
+htable_pending_at_end(void)
+{
 	xact = (Transaction) {0};
 }
 
@@ -535,7 +525,5 @@ htable_pending_init(void)
 							&pending_memory, 64 * 1024, 16, MAX_KILOBYTES, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
 	/* subtransactions that are older than this library: of an EXCEPTION block with its first use */
 	for (int level = 2; level <= GetCurrentTransactionNestLevel(); level++)
-		subtransaction_begins(level);
-	RegisterSubXactCallback(end_of_subtransaction, NULL);
-	RegisterXactCallback(end_of_transaction, NULL);
+		htable_pending_at_substart(level);
 }

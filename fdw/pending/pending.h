@@ -48,10 +48,6 @@ htable_declared_families(const HtableMapping *mapping)
 	return (rc_net_families) {mapping->nfamilies == 0, mapping->families, mapping->nfamilies};
 }
 
-/* ---- workers.c ---- */
-
-extern void htable_workers_init(void);
-
 /* ---- write_mode.c ---- */
 
 extern void htable_write_mode_init(void);
@@ -101,8 +97,6 @@ typedef struct HtableLoad
 	List	   *savepoints;		/* These are private to waiting_loads.c. */
 } HtableLoad;
 
-extern void htable_loads_init(void);
-
 /* These return the transaction's loads, which live in TopTransactionContext.  Some may have no rows. */
 extern List *htable_loads(void);
 extern HtableLoad *htable_load_find(Oid serverid, const char *table_name);
@@ -116,7 +110,11 @@ extern void htable_loads_refuse(Oid serverid, const char *table_name, const char
 
 /* These close the file of one load or the files of all, and forget them. */
 extern void htable_load_end(HtableLoad *load);
-extern void htable_loads_end(void);
+extern void htable_loads_close(void);
+
+/* The end of a subtransaction at a nesting level, and of the transaction.  Neither raises an error. */
+extern void htable_loads_at_subend(int level, bool committed);
+extern void htable_loads_at_end(void);
 
 /* ---- rowlock.c: locks of rows ---- */
 
@@ -140,7 +138,16 @@ typedef enum HtableRowLockMode
 #define HTABLE_LOCKS_OF_UPDATE	(HTABLE_LOCK_WRITE | HTABLE_LOCK_NO_KEY_UPDATE)
 #define HTABLE_LOCKS_OF_DELETE	(HTABLE_LOCK_WRITE | HTABLE_LOCK_UPDATE)
 
-extern void htable_rowlock_init(void);
+/* Before a subtransaction commits, and before PREPARE, which is refused (0A000) if rows are locked. */
+extern void htable_rowlock_pass_to_parent(int level);
+extern void htable_rowlock_before_prepare(void);
+
+/* When a subtransaction has committed.  Raises nothing, like the next. */
+extern void htable_rowlock_at_subcommit(int level);
+
+/* Gives up the locks of a nesting level that ends, and of deeper ones. */
+extern void htable_rowlock_release_from(int level);
+
 extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key);
 
 /*
@@ -184,6 +191,15 @@ typedef struct HtableWriter
 typedef struct HtablePending HtablePending;
 
 extern void htable_pending_init(void);
+
+/* Closes the temporary files and forgets the changes, once COMMIT has written them. */
+extern void htable_pending_close(void);
+
+/* Events of a subtransaction at a nesting level, and the end of the transaction.  Only the first can raise an error. */
+extern void htable_pending_at_substart(int level);
+extern void htable_pending_at_subcommit(int level);
+extern void htable_pending_at_subabort(int level);
+extern void htable_pending_at_end(void);
 
 /* The changes of the table by way of a foreign server; NULL: none waits. */
 extern HtablePending *htable_pending_find(Oid serverid, const char *table_name);

@@ -78,9 +78,8 @@ release_group(LockGroup *group)
 	remove_released();
 }
 
-/* Marks the groups of this subtransaction level and of deeper ones.  Raises nothing. */
-static void
-release_from(int level)
+void
+htable_rowlock_release_from(int level)
 {
 	dlist_mutable_iter iter;
 
@@ -97,7 +96,7 @@ static void
 clean_at_exit(int code, Datum arg)
 {
 	LWLockReleaseAll();
-	release_from(0);
+	htable_rowlock_release_from(0);
 	remove_released();
 }
 
@@ -279,8 +278,8 @@ htable_rowlock_reservation(const void *owner)
 /* ---- ends of transactions ---- */
 
 /* The parent takes over the locks of a subtransaction that commits, so that gates do not pile up. */
-static void
-pass_to_parent(int level)
+void
+htable_rowlock_pass_to_parent(int level)
 {
 	LockGroup  *child = find_group(NULL, level);
 	LockGroup  *parent = find_group(NULL, level - 1);
@@ -298,19 +297,11 @@ pass_to_parent(int level)
 	release_group(child);
 }
 
-/* Only the first event may raise an error. */
-static void
-end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+void
+htable_rowlock_at_subcommit(int level)
 {
-	int			level = GetCurrentTransactionNestLevel();
 	dlist_iter	iter;
 
-	if (event == SUBXACT_EVENT_PRE_COMMIT_SUB)
-		pass_to_parent(level);
-	if (event == SUBXACT_EVENT_ABORT_SUB)
-		release_from(level);
-	if (event != SUBXACT_EVENT_COMMIT_SUB)
-		return;
 	dlist_foreach(iter, &groups.held)
 	{
 		LockGroup  *group = dlist_container(LockGroup, node, iter.cur);
@@ -320,8 +311,8 @@ end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId 
 }
 
 /* A prepared transaction would keep its gate, but not the entries, which belong to the session. */
-static void
-refuse_prepare(void)
+void
+htable_rowlock_before_prepare(void)
 {
 	if (count_locked() > 0)
 		ereport(ERROR,
@@ -329,21 +320,4 @@ refuse_prepare(void)
 				 errmsg("cannot PREPARE a transaction that has locked rows of HBase tables")));
 	while (!dlist_is_empty(&groups.held))
 		release_group(dlist_head_element(LockGroup, node, &groups.held));
-}
-
-static void
-end_of_transaction(XactEvent event, void *arg)
-{
-	/* A transaction with changes is refused for those. */
-	if (event == XACT_EVENT_PRE_PREPARE && htable_pending_next(NULL) == NULL)
-		refuse_prepare();
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		release_from(0);
-}
-
-void
-htable_rowlock_init(void)
-{
-	RegisterSubXactCallback(end_of_subtransaction, NULL);
-	RegisterXactCallback(end_of_transaction, NULL);
 }

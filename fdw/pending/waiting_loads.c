@@ -96,21 +96,18 @@ htable_load_end(HtableLoad *load)
 }
 
 void
-htable_loads_end(void)
+htable_loads_close(void)
 {
 	while (loads != NIL)
 		htable_load_end(linitial(loads));
 }
 
 /* The rows of a subtransaction that commits become its parent's. */
-static void
-end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+void
+htable_loads_at_subend(int level, bool committed)
 {
-	int			level = GetCurrentTransactionNestLevel();
 	ListCell   *lc;
 
-	if (event != SUBXACT_EVENT_COMMIT_SUB && event != SUBXACT_EVENT_ABORT_SUB)
-		return;
 	foreach(lc, loads)
 	{
 		HtableLoad *load = lfirst(lc);
@@ -119,7 +116,7 @@ end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId 
 
 		if (savepoint == NULL || savepoint->level < level)
 			continue;
-		if (event == SUBXACT_EVENT_ABORT_SUB)
+		if (!committed)
 			htable_temp_cut(load->rows, savepoint->length);
 		else if (--savepoint->level > (n > 1 ? ((Savepoint *) list_nth(load->savepoints, n - 2))->level : 1))
 			continue;
@@ -129,16 +126,8 @@ end_of_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId 
 }
 
 /* PostgreSQL removes the files and frees the memory of a transaction that aborts. */
-static void
-end_of_transaction(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_ABORT)
-		loads = NIL;
-}
-
 void
-htable_loads_init(void)
+htable_loads_at_end(void)
 {
-	RegisterXactCallback(end_of_transaction, NULL);
-	RegisterSubXactCallback(end_of_subtransaction, NULL);
+	loads = NIL;
 }

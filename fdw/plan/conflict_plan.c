@@ -14,8 +14,6 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-static create_upper_paths_hook_type other_hook = NULL;
-
 /* The names of the columns in ON CONFLICT (…); NIL if it has more than columns. */
 static List *
 named_columns(const OnConflictExpr *conflict, Oid relid)
@@ -92,22 +90,12 @@ accept_key(PlannerInfo *root, Oid relid)
 	root->glob->relationOids = list_concat(root->glob->relationOids, key->relids);
 }
 
-/* The final stage comes once for each query, those in WITH too, before its plan is made. */
-static void
-look_at_query(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
+void
+htable_conflict_plan(PlannerInfo *root)
 {
 	const OnConflictExpr *conflict = root->parse->onConflict;
 
-	if (other_hook != NULL)
-		other_hook(root, stage, input, output, extra);
-	if (stage == UPPERREL_FINAL && unlikely(conflict != NULL) && conflict->arbiterElems != NIL &&
+	if (unlikely(conflict != NULL) && conflict->arbiterElems != NIL &&
 		(conflict->action == ONCONFLICT_UPDATE || conflict->action == ONCONFLICT_NOTHING))
 		accept_key(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
-}
-
-void
-htable_conflict_init(void)
-{
-	other_hook = create_upper_paths_hook;
-	create_upper_paths_hook = look_at_query;
 }

@@ -9,6 +9,8 @@
 
 #include "plan.h"
 
+#include "optimizer/planner.h"
+
 /* A MERGE, and the pieces of the upsert that replaces it. */
 typedef struct HtableMerge
 {
@@ -26,6 +28,11 @@ typedef struct HtableMerge
 	List	   *set;			/* the UPDATE's targets and condition, in terms of EXCLUDED */
 	Node	   *where;
 } HtableMerge;
+
+/* ---- merge_plan.c ---- */
+
+/* Plans any statement by next_planner; a MERGE into foreign tables of htable_fdw is planned as an upsert. */
+extern PlannedStmt *htable_merge_plan(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS);
 
 /* ---- merge_values.c: the expressions of the actions ---- */
 

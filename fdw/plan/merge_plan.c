@@ -17,15 +17,12 @@
 #include "catalog/pg_opfamily.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
-#include "optimizer/planner.h"
 #include "parser/analyze.h"
 #include "parser/parsetree.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/typcache.h"
-
-static planner_hook_type other_hook = NULL;
 
 /* ---- the join ---- */
 
@@ -296,26 +293,18 @@ rewrite(Query *query, HtableMerge *merge)
 	return true;
 }
 
-static PlannedStmt *
-plan_merge(COMPAT_PLANNER_PARAMETERS)
+PlannedStmt *
+htable_merge_plan(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS)
 {
 	HtableMerge merge;
 	PlannedStmt *planned;
 
 	if (likely(query->commandType != CMD_MERGE) || !rewrite(query, &merge))
-		return (other_hook != NULL ? other_hook : standard_planner) (COMPAT_PLANNER_ARGUMENTS);
-	planned = (other_hook != NULL ? other_hook : standard_planner) (COMPAT_PLANNER_ARGUMENTS);
+		return next_planner(COMPAT_PLANNER_ARGUMENTS);
+	planned = next_planner(COMPAT_PLANNER_ARGUMENTS);
 	/* The command tag comes from this field, and the executor words its errors by it. */
 	planned->commandType = CMD_MERGE;
 	planned->relationOids = list_concat(planned->relationOids, merge.key->relids);
 	htable_merge_source_add(planned, &merge);
 	return planned;
-}
-
-void
-htable_merge_init(void)
-{
-	other_hook = planner_hook;
-	planner_hook = plan_merge;
-	htable_merge_source_init();
 }

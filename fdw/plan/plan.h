@@ -319,7 +319,8 @@ extern void htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *propo
 
 /* ---- conflict_plan.c: ON CONFLICT (key) ---- */
 
-extern void htable_conflict_init(void);
+/* Accepts the row key as the query's conflict target, if it has one, before PostgreSQL looks for a unique index. */
+extern void htable_conflict_plan(PlannerInfo *root);
 
 /* Raises 0A000 if a trigger on the locked relation wants a transition table of inserted or updated rows. */
 extern void htable_conflict_refuse_transition_tables(Oid relid);
@@ -328,8 +329,6 @@ extern void htable_conflict_refuse_transition_tables(Oid relid);
 
 /* Strips the casts that leave a value as it is. */
 extern Node *htable_without_labels(Node *node);
-
-extern void htable_merge_init(void);
 
 /* ---- plan.c: paths, the plan's private list ---- */
 

@@ -91,9 +91,6 @@ static TimestampTz written_in = 0;
 /* ... and no error has told of all that it has written. */
 static bool leaves_rows = false;
 
-/* What is written is what the transaction had kept for COMMIT. */
-static bool commits = false;
-
 PG_FUNCTION_INFO_V1(htable_get_connections);
 PG_FUNCTION_INFO_V1(htable_disconnect);
 PG_FUNCTION_INFO_V1(htable_disconnect_all);
@@ -531,10 +528,10 @@ htable_session_forget_left_rows(void)
 	leaves_rows = false;
 }
 
-void
-htable_session_commits(void)
+bool
+htable_session_transaction_has_written(void)
 {
-	commits = true;
+	return written_in != 0 && written_in == GetCurrentTransactionStartTimestamp();
 }
 
 void
@@ -544,53 +541,27 @@ htable_session_renew_deadlines(void)
 		connection->statement = 0;
 }
 
-/* Prepared is what can still be rolled back, which writes to HBase cannot. */
-static void
-refuse_prepare(void)
+void
+htable_session_before_end(void)
 {
-	if (written_in != 0 && written_in == GetCurrentTransactionStartTimestamp())
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot PREPARE a transaction that has written to HBase"),
-				 errdetail("ROLLBACK PREPARED could not undo it.")));
+	revalidate_connections();
+	for (HtableConnection *connection = connections; connection != NULL; connection = connection->next)
+		if (is_unwanted(connection))
+			rc_storage_cancel_token(connection->client, TOKEN_PATIENCE);
 }
 
-/* Closes what no scan holds and the session does not keep.  It raises nothing once the outcome is decided. */
-static void
-end_of_transaction(XactEvent event, void *arg)
+void
+htable_session_at_end(void)
 {
-	HtableConnection *connection = connections;
-
-	if (event == XACT_EVENT_PRE_PREPARE)
-		refuse_prepare();
-	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
-		revalidate_connections();
-	for (HtableConnection *each = connections; each != NULL && event == XACT_EVENT_PRE_COMMIT; each = each->next)
-		if (is_unwanted(each))
-			rc_storage_cancel_token(each->client, TOKEN_PATIENCE);
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT &&
-		event != XACT_EVENT_PREPARE)
-		return;
-	if (event == XACT_EVENT_ABORT && leaves_rows && commits)
-		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
-				 errmsg("the transaction was rolled back after its changes had been written to HBase"),
-				 errdetail("They stay there.")));
-	else if (event == XACT_EVENT_ABORT && leaves_rows)
-		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
-				 errmsg("changes of HBase tables are not rolled back"),
-				 errdetail("They were written before the transaction ended."),
-				 errhint("Set the option \"write_mode\" to \"transaction\" to buffer changes until COMMIT.")));
-	leaves_rows = commits = false;
+	leaves_rows = false;
 	written_in = 0;
-	while (connection != NULL)
+	/* Freeing a connection may also free the one of its storage, which is further down the list. */
+	for (HtableConnection **link = &connections; *link != NULL;)
 	{
-		HtableConnection *next = connection->next;
-
-		if (is_unwanted(connection) && !rc_storage_has_token(connection->client))
-			connection_free(connection);
-		connection = next;
+		if (is_unwanted(*link) && !rc_storage_has_token((*link)->client))
+			connection_free(*link);
+		else
+			link = &(*link)->next;
 	}
 	if (connections != NULL)
 		htable_descriptors_close_unused(htable_session_now(connections));
@@ -604,7 +575,6 @@ htable_session_init(void)
 	CacheRegisterSyscacheCallback(USERMAPPINGOID, invalidate_servers, (Datum) 0);
 	CacheRegisterSyscacheCallback(AUTHOID, invalidate_servers, (Datum) 0);
 	CacheRegisterRelcacheCallback(invalidate_tables, (Datum) 0);
-	RegisterXactCallback(end_of_transaction, NULL);
 }
 
 /* ---- SQL functions ---- */

@@ -186,6 +186,7 @@ extern bool htable_session_may_see(Oid role);
 
 /* Notes that this transaction has changed HBase for good, so that it cannot be prepared. */
 extern void htable_session_has_written(void);
+extern bool htable_session_transaction_has_written(void);
 
 /* Notes that a statement has written rows, so that a ROLLBACK tells that they stay. */
 extern void htable_session_leaves_rows(void);
@@ -194,8 +195,11 @@ extern void htable_session_leaves_rows(void);
 extern bool htable_session_has_left_rows(void);
 extern void htable_session_forget_left_rows(void);
 
-/* From here on COMMIT writes what the transaction has changed. */
-extern void htable_session_commits(void);
+/* Before COMMIT or PREPARE: finds the connections that end with the transaction, and cancels their delegation tokens. */
+extern void htable_session_before_end(void);
+
+/* Closes the connections that no scan holds and the session does not keep.  Raises nothing. */
+extern void htable_session_at_end(void);
 
 /* Notes that the time that the statement has left has changed. */
 extern void htable_session_renew_deadlines(void);

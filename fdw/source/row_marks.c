@@ -29,8 +29,6 @@ typedef struct RowMarks
 	uint64		reservation;	/* The first of them belongs to this reservation. */
 } RowMarks;
 
-static ExecutorRun_hook_type other_hook = NULL;
-
 /* ---- reservations ---- */
 
 /*
@@ -48,22 +46,6 @@ htable_row_marks_release(const EState *estate)
 {
 	htable_rowlock_end_reservation(marks_owner(estate));
 	htable_rowlock_end_reservation(estate);
-}
-
-/* A cursor keeps only the rows that it has returned.  A WITH that changes rows is finished later. */
-static void
-run_executor(COMPAT_EXECUTOR_RUN_PARAMS)
-{
-	(other_hook != NULL ? other_hook : standard_ExecutorRun) (COMPAT_EXECUTOR_RUN_ARGS);
-	if (!queryDesc->plannedstmt->hasModifyingCTE)
-		htable_row_marks_release(queryDesc->estate);
-}
-
-void
-htable_row_marks_init(void)
-{
-	other_hook = ExecutorRun_hook;
-	ExecutorRun_hook = run_executor;
 }
 
 /*

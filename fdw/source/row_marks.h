@@ -7,8 +7,6 @@
 
 #include "source.h"
 
-extern void htable_row_marks_init(void);
-
 /* Releases the rows that a statement has reserved, but has neither changed nor returned. */
 extern void htable_row_marks_release(const EState *estate);
 

@@ -1,0 +1,157 @@
+/*
+ * hooks.c
+ *		All hooks that the extension installs in PostgreSQL.
+ *
+ * Unless the library is preloaded, the planner loads it when it first meets a foreign table.
+ * planner_hook is then not called for that statement, but all later hooks are.
+ */
+#include "fdw/files/files.h"
+#include "fdw/join/join.h"
+#include "fdw/mirror/mirror.h"
+#include "fdw/move/table_move.h"
+#include "fdw/plan/merge.h"
+#include "fdw/source/row_marks.h"
+#include "hooks.h"
+
+#include "catalog/objectaccess.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "optimizer/paths.h"
+#include "storage/ipc.h"
+
+/* The hooks of other extensions; else PostgreSQL's standard function, or NULL if it has none. */
+static struct
+{
+	planner_hook_type planner;
+	set_join_pathlist_hook_type join_paths;
+	create_upper_paths_hook_type upper_paths;
+	ExecutorStart_hook_type executor_start;
+	ExecutorRun_hook_type executor_run;
+	object_access_hook_type object_access;
+	shmem_request_hook_type shmem_request;
+	shmem_startup_hook_type shmem_startup;
+}			next;
+
+/* ---- the planner ---- */
+
+static PlannedStmt *
+on_planner(COMPAT_PLANNER_PARAMETERS)
+{
+	return htable_merge_plan(next.planner, COMPAT_PLANNER_ARGUMENTS);
+}
+
+static void
+on_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
+			  JoinPathExtraData *extra)
+{
+	if (next.join_paths != NULL)
+		next.join_paths(root, rel, outer, inner, type, extra);
+	htable_join_paths(root, rel, outer, inner, type, extra);
+}
+
+/* The final stage comes once for each query, those in WITH too, before its plan is made. */
+static void
+on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
+{
+	if (next.upper_paths != NULL)
+		next.upper_paths(root, stage, input, output, extra);
+	if (stage == UPPERREL_FINAL)
+		htable_conflict_plan(root);
+}
+
+/* ---- the executor ---- */
+
+static void
+on_executor_start(QueryDesc *queryDesc, int flags)
+{
+	htable_move_check_plan(queryDesc->plannedstmt);
+	next.executor_start(queryDesc, flags);
+}
+
+/* Workers cannot see the changes that wait for COMMIT, which are in the memory of this session. */
+static bool
+forbids_workers(const EState *estate)
+{
+	return htable_pending_next(NULL) != NULL || htable_loads() != NIL || htable_files_forbid_workers(estate);
+}
+
+/* The plan may be cached, so it keeps its Gather, which reads all rows itself. */
+static void
+run_without_workers(COMPAT_EXECUTOR_RUN_PARAMS)
+{
+	queryDesc->plannedstmt->parallelModeNeeded = false;
+	PG_TRY();
+	{
+		next.executor_run(COMPAT_EXECUTOR_RUN_ARGS);
+	}
+	PG_FINALLY();
+	{
+		queryDesc->plannedstmt->parallelModeNeeded = true;
+	}
+	PG_END_TRY();
+}
+
+static void
+on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
+{
+	if (queryDesc->plannedstmt->parallelModeNeeded && forbids_workers(queryDesc->estate))
+		run_without_workers(COMPAT_EXECUTOR_RUN_ARGS);
+	else
+		next.executor_run(COMPAT_EXECUTOR_RUN_ARGS);
+	/* A cursor keeps only the rows that it has returned locked.  A WITH that changes rows is finished later. */
+	if (!queryDesc->plannedstmt->hasModifyingCTE)
+		htable_row_marks_release(queryDesc->estate);
+}
+
+void
+htable_hooks_install(void)
+{
+	next.planner = planner_hook != NULL ? planner_hook : standard_planner;
+	planner_hook = on_planner;
+	next.join_paths = set_join_pathlist_hook;
+	set_join_pathlist_hook = on_join_paths;
+	next.upper_paths = create_upper_paths_hook;
+	create_upper_paths_hook = on_upper_paths;
+	next.executor_start = ExecutorStart_hook != NULL ? ExecutorStart_hook : standard_ExecutorStart;
+	ExecutorStart_hook = on_executor_start;
+	next.executor_run = ExecutorRun_hook != NULL ? ExecutorRun_hook : standard_ExecutorRun;
+	ExecutorRun_hook = on_executor_run;
+}
+
+/* ---- mirrors ---- */
+
+static void
+on_object_access(ObjectAccessType access, Oid class, Oid object, int column, void *arg)
+{
+	if (next.object_access != NULL)
+		next.object_access(access, class, object, column, arg);
+	if (access == OAT_DROP && column == 0)
+		htable_mirror_before_drop(class, object);
+}
+
+static void
+on_shmem_request(void)
+{
+	if (next.shmem_request != NULL)
+		next.shmem_request();
+	htable_mirror_request_memory();
+}
+
+static void
+on_shmem_startup(void)
+{
+	if (next.shmem_startup != NULL)
+		next.shmem_startup();
+	htable_mirror_attach_memory();
+}
+
+void
+htable_hooks_install_for_mirrors(void)
+{
+	next.object_access = object_access_hook;
+	object_access_hook = on_object_access;
+	next.shmem_request = shmem_request_hook;
+	shmem_request_hook = on_shmem_request;
+	next.shmem_startup = shmem_startup_hook;
+	shmem_startup_hook = on_shmem_startup;
+}

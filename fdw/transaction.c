@@ -1,0 +1,188 @@
+/*
+ * transaction.c
+ *		The extension's only transaction callbacks: what COMMIT, PREPARE and ROLLBACK do, in order.
+ *
+ * HBase is written before the local commit, because an error after the commit record is a PANIC.
+ * So all that can fail belongs in before_commit.  Whatever at_end calls, and whatever the end of
+ * a subtransaction calls, must not raise an error, wait, read a catalog or write to a file.
+ */
+#include "fdw/bulk/bulk.h"
+#include "fdw/move/table_move.h"
+#include "hooks.h"
+
+#include "access/xact.h"
+#include "storage/predicate.h"
+
+/* COMMIT has begun to write the transaction's loads and buffered changes. */
+static bool is_writing = false;
+
+/* ---- COMMIT ---- */
+
+static void
+write_to_hbase(void)
+{
+	/* 1. Stage the files of bulk loads.  That takes longest, so it comes before the checks. */
+	bool		has_loads = htable_bulk_stage_loads(htable_loads());
+
+	/* 2. Lock the changed rows, and check that they are as the transaction has read them. */
+	HtableCommit *changes = htable_commit_lock_and_check();
+
+	if (!has_loads && changes == NULL)
+		return;
+	htable_commit_forget();
+
+	/* 3. Run PostgreSQL's own check early.  From now on a conflicting transaction fails in place of this one. */
+	PreCommit_CheckForSerializationFailure();
+
+	/* 4. Hold interrupts until the local commit.  Up to here an error leaves all rows in HBase as they were. */
+	htable_commit_hold();
+	is_writing = true;
+
+	/* 5. Hand the staged files over, and write the rows. */
+	if (has_loads)
+		htable_bulk_hand_over();
+	if (changes != NULL)
+		htable_commit_write(changes);
+	htable_commit_sent();
+
+	/* 6. Remove the staged files. */
+	if (has_loads)
+	{
+		htable_session_leaves_rows();
+		htable_bulk_finish();
+	}
+}
+
+static void
+before_commit(void)
+{
+	htable_session_before_end();
+	htable_move_complete();
+	if (htable_pending_next(NULL) == NULL && htable_loads() == NIL)
+		return;
+	PG_TRY();
+	{
+		write_to_hbase();
+	}
+	PG_CATCH();
+	{
+		htable_commit_sent();
+		htable_bulk_fail();
+	}
+	PG_END_TRY();
+	htable_loads_close();
+	htable_pending_close();
+}
+
+/* Releases what the transaction held.  PostgreSQL frees its memory, and after an abort removes its files. */
+static void
+at_end(bool committed)
+{
+	htable_session_at_end();
+	htable_move_at_end(committed);
+	htable_commit_release(committed);
+	htable_commit_unsee();
+	htable_rowlock_release_from(0);
+	htable_loads_at_end();
+	htable_pending_at_end();
+	is_writing = false;
+}
+
+/* ---- PREPARE and ROLLBACK ---- */
+
+static void
+before_prepare(void)
+{
+	if (htable_session_transaction_has_written())
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has written to HBase"),
+				 errdetail("ROLLBACK PREPARED could not undo it.")));
+	if (htable_pending_next(NULL) != NULL || htable_loads() != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has changed HBase tables"),
+				 errdetail("Its changes are in the memory of this session.")));
+	htable_rowlock_before_prepare();
+	htable_session_before_end();
+}
+
+static void
+warn_of_written_rows(void)
+{
+	if (is_writing)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("the transaction was rolled back after its changes had been written to HBase"),
+				 errdetail("They stay there.")));
+	else
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("changes of HBase tables are not rolled back"),
+				 errdetail("They were written before the transaction ended."),
+				 errhint("Set the option \"write_mode\" to \"transaction\" to buffer changes until COMMIT.")));
+}
+
+/* ---- the callbacks ---- */
+
+static void
+on_transaction(XactEvent event, void *arg)
+{
+	switch (event)
+	{
+		case XACT_EVENT_PRE_COMMIT:
+			before_commit();
+			break;
+		case XACT_EVENT_PRE_PREPARE:
+			before_prepare();
+			break;
+		case XACT_EVENT_COMMIT:
+		case XACT_EVENT_PREPARE:
+			at_end(event == XACT_EVENT_COMMIT);
+			break;
+		case XACT_EVENT_ABORT:
+			if (htable_session_has_left_rows())
+				warn_of_written_rows();
+			at_end(false);
+			break;
+		case XACT_EVENT_PARALLEL_PRE_COMMIT:
+		case XACT_EVENT_PARALLEL_COMMIT:
+		case XACT_EVENT_PARALLEL_ABORT:
+			/* A parallel worker only reads, and exits after its transaction. */
+			break;
+	}
+}
+
+static void
+on_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+{
+	int			level = GetCurrentTransactionNestLevel();
+
+	switch (event)
+	{
+		case SUBXACT_EVENT_START_SUB:
+			htable_pending_at_substart(level);
+			break;
+		case SUBXACT_EVENT_PRE_COMMIT_SUB:
+			htable_rowlock_pass_to_parent(level);
+			break;
+		case SUBXACT_EVENT_COMMIT_SUB:
+			htable_rowlock_at_subcommit(level);
+			htable_loads_at_subend(level, true);
+			htable_pending_at_subcommit(level);
+			break;
+		case SUBXACT_EVENT_ABORT_SUB:
+			htable_move_at_subabort(id);
+			htable_rowlock_release_from(level);
+			htable_loads_at_subend(level, false);
+			htable_pending_at_subabort(level);
+			break;
+	}
+}
+
+void
+htable_transaction_init(void)
+{
+	RegisterXactCallback(on_transaction, NULL);
+	RegisterSubXactCallback(on_subtransaction, NULL);
+}
