@@ -149,11 +149,6 @@ compat_guc_alloc(Size size)
 #endif
 }
 
-/* 16: settings are in a hash table.  Before, all are sorted anew for each that is defined (settings.c). */
-#if PG_VERSION_NUM < 160000
-#define COMPAT_SETTINGS_IN_ARRAY 1
-#endif
-
 /* 16: DecodeDateTime tells more of what is wrong */
 static inline int
 compat_decode_date_time(char **field, int *ftype, int nf, int *dtype, struct pg_tm *tm,

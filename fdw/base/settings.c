@@ -6,7 +6,6 @@
 #include "base.h"
 
 #include "utils/guc.h"
-#include "utils/guc_tables.h"
 
 /* 10 GB in kB: a disk that serves PostgreSQL has that much room, and sorting it takes minutes. */
 #define DEFAULT_KEEP_ROWS_LIMIT	(10 * 1024 * 1024)
@@ -42,61 +41,9 @@ int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT;
 bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
 
-#ifdef COMPAT_SETTINGS_IN_ARRAY
-
-/*
- * PostgreSQL appends a new setting to all others and sorts them.  For our many that was the
- * most of the time that a session takes to load the library.  But it sees at once if they are
- * in order.  So a setting is defined under a name that comes last, and then gets its own name
- * and place.  One that was set before the library came keeps the place that it has.
- */
-#define LAST_MARK	'~'
-
-/* As guc_name_compare, which is not ours to call.  It compares chars, signed or not. */
-static bool
-comes_before(const struct config_generic *a, const struct config_generic *b)
-{
-	const char *x = a->name;
-	const char *y = b->name;
-
-	while (*x != '\0' && *y != '\0' && pg_ascii_tolower(*x) == pg_ascii_tolower(*y))
-	{
-		x++;
-		y++;
-	}
-	return *y != '\0' && (*x == '\0' || (char) pg_ascii_tolower(*x) < (char) pg_ascii_tolower(*y));
-}
-
-static void
-take_place(void)
-{
-	struct config_generic **all = get_guc_variables();
-	int			at = GetNumConfigOptions() - 1;
-	struct config_generic *new;
-
-	while (all[at]->name[0] != LAST_MARK)
-		at--;
-	new = all[at];
-	new->name++;
-	for (; at > 0 && comes_before(new, all[at - 1]); at--)
-		all[at] = all[at - 1];
-	all[at] = new;
-}
-
-#endif
-
 static void
 define_switch(const char *name, const char *description, bool *variable)
 {
-#ifdef COMPAT_SETTINGS_IN_ARRAY
-	if (GetConfigOption(name, true, false) == NULL)
-	{
-		DefineCustomBoolVariable(psprintf("%c%s", LAST_MARK, name), description, NULL, variable, true, PGC_USERSET, 0,
-								 NULL, NULL, NULL);
-		take_place();
-		return;
-	}
-#endif
 	DefineCustomBoolVariable(name, description, NULL, variable, true, PGC_USERSET, 0,
 							 NULL, NULL, NULL);
 }
