@@ -66,6 +66,8 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 {
 	htable_move_check_plan(queryDesc->plannedstmt);
 	next.executor_start(queryDesc, flags);
+	if (queryDesc->planstate != NULL)
+		htable_plan_note_root(queryDesc->planstate);
 }
 
 /* Workers cannot see the changes that wait for COMMIT, which are in the memory of this session. */

@@ -70,13 +70,19 @@ htable_text_bytes(const char *text)
 	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
 }
 
-/* ---- explain_expression.c ---- */
+/* ---- plan_tree.c ---- */
 
-/*
- * Returns the plan nodes above the scan, which name the parameters that they pass down.  EXPLAIN does not give them to
- * a foreign-data wrapper.  Below a node that is not searched, parameters show as $0, $1 and so on.
- */
-extern List *htable_explain_ancestors(ForeignScanState *node, ExplainState *es);
+/* Remembers the top node of a statement whose executor has been started. */
+extern void htable_plan_note_root(PlanState *node);
+
+/* Returns the node and the PlanStates above it, innermost first.  A node of EvalPlanQual has none above it. */
+extern List *htable_plan_lineage(const PlanState *node);
+
+/* Returns the sub-select of `parent` whose top node is `child`, or NULL if that is an input of `parent`. */
+extern SubPlan *htable_plan_subselect(const PlanState *parent, const PlanState *child);
+
+/* Returns the nodes above the scan in the form in which ruleutils.c resolves parameters by them. */
+extern List *htable_explain_ancestors(ForeignScanState *node);
 extern char *htable_explain_expression(ForeignScanState *node, ExplainState *es, List *ancestors, Node *clause);
 
 /* ---- install_path.c ---- */

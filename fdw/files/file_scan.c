@@ -299,7 +299,7 @@ files_explain(ForeignScanState *node, ExplainState *es)
 	ExplainPropertyText("File Path", pg_any_to_server(path, (int) strlen(path), PG_UTF8), es);
 	if (plan->fdw_recheck_quals != NIL)
 		ExplainPropertyText("File Filter",
-							htable_explain_expression(node, es, htable_explain_ancestors(node, es), (Node *) make_ands_explicit(plan->fdw_recheck_quals)), es);
+							htable_explain_expression(node, es, htable_explain_ancestors(node), (Node *) make_ands_explicit(plan->fdw_recheck_quals)), es);
 	if (!es->analyze)
 		return;
 	close_file(scan);

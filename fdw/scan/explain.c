@@ -270,13 +270,13 @@ explain_analyze(ForeignScanState *node, ExplainState *es)
 void
 htable_explain_pushed(ForeignScanState *node, ExplainState *es)
 {
-	explain_pushed(node, htable_explain_ancestors(node, es), es);
+	explain_pushed(node, htable_explain_ancestors(node), es);
 }
 
 void
 htableExplainForeignScan(ForeignScanState *node, ExplainState *es)
 {
-	List	   *ancestors = htable_explain_ancestors(node, es);
+	List	   *ancestors = htable_explain_ancestors(node);
 	const HtableScan *scan = node->fdw_state;
 
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_ORIGIN, NULL, es);

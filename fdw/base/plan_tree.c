@@ -1,0 +1,113 @@
+/*
+ * plan_tree.c
+ *		Finds the nodes above a foreign scan, and shows the scan's expressions in EXPLAIN.
+ *
+ * PostgreSQL gives a foreign-data wrapper only its own node.  The search uses the executor's
+ * tree, not the plan, because PostgreSQL has a walker for it, which also finds the sub-selects
+ * in every kind of expression.
+ */
+#include "base.h"
+
+#include "lib/ilist.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/ruleutils.h"
+
+/* The top node of a statement, for as long as its EState lives. */
+typedef struct Root
+{
+	dlist_node	link;
+	PlanState  *node;
+	MemoryContextCallback at_end;
+} Root;
+
+static dlist_head roots = DLIST_STATIC_INIT(roots);
+
+static void
+forget_root(void *root)
+{
+	dlist_delete(&((Root *) root)->link);
+}
+
+void
+htable_plan_note_root(PlanState *node)
+{
+	Root	   *root = MemoryContextAlloc(node->state->es_query_cxt, sizeof(Root));
+
+	*root = (Root) {.node = node,.at_end = {forget_root, root}};
+	MemoryContextRegisterResetCallback(node->state->es_query_cxt, &root->at_end);
+	dlist_push_head(&roots, &root->link);
+}
+
+/* A walker.  The list begins with the wanted node; if that is in this tree, the nodes above it are appended. */
+static bool
+find_lineage(PlanState *node, List **lineage)
+{
+	if (node == linitial(*lineage))
+		return true;
+	if (!planstate_tree_walker(node, find_lineage, lineage))
+		return false;
+	*lineage = lappend(*lineage, node);
+	return true;
+}
+
+List *
+htable_plan_lineage(const PlanState *node)
+{
+	List	   *lineage = list_make1(unconstify(PlanState *, node));
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &roots)
+	{
+		PlanState  *root = dlist_container(Root, link, iter.cur)->node;
+
+		if (root->state == node->state && find_lineage(root, &lineage))
+			break;
+	}
+	return lineage;
+}
+
+SubPlan *
+htable_plan_subselect(const PlanState *parent, const PlanState *child)
+{
+	ListCell   *lc;
+
+	foreach(lc, list_concat_copy(parent->initPlan, parent->subPlan))
+	{
+		if (lfirst_node(SubPlanState, lc)->planstate == child)
+			return lfirst_node(SubPlanState, lc)->subplan;
+	}
+	return NULL;
+}
+
+/* ---- EXPLAIN ---- */
+
+/* A SubPlan is an ancestor of its nodes, as in PostgreSQL's ExplainSubPlans. */
+List *
+htable_explain_ancestors(ForeignScanState *node)
+{
+	List	   *ancestors = NIL;
+	List	   *lineage;
+
+	/* The search is long for each of many partitions, and is needless without parameters. */
+	if (bms_is_empty(node->ss.ps.plan->allParam))
+		return NIL;
+	lineage = htable_plan_lineage(&node->ss.ps);
+	for (int i = 1; i < list_length(lineage); i++)
+	{
+		const PlanState *parent = list_nth(lineage, i);
+		SubPlan    *subselect = htable_plan_subselect(parent, list_nth(lineage, i - 1));
+
+		if (subselect != NULL)
+			ancestors = lappend(ancestors, subselect);
+		ancestors = lappend(ancestors, parent->plan);
+	}
+	return ancestors;
+}
+
+char *
+htable_explain_expression(ForeignScanState *node, ExplainState *es, List *ancestors, Node *clause)
+{
+	List	   *context = set_deparse_context_plan(es->deparse_cxt, node->ss.ps.plan, ancestors);
+
+	return deparse_expression(clause, context, list_length(es->rtable) > 1 || es->verbose, false);
+}
