@@ -18,7 +18,7 @@
 extern void htable_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
 							  JoinPathExtraData *extra);
 
-/* The node, as a path around another of the same relation. */
+/* The node, as a path around another of the same relation; NULL if it cannot pass on that path's columns. */
 extern Path *htable_ahead_path(Path *outer, HtableLookupPlan *lookup);
 extern void htable_ahead_init(void);
 

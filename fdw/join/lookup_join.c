@@ -116,14 +116,13 @@ add_join(const WantedJoin *join, Path *outer, const Path *found, bool partial)
 	Path	   *inner = inner_path(found, lookup);
 	JoinCostWorkspace workspace;
 	NestPath   *path;
-	Path	   *ahead;
+	Path	   *ahead = htable_ahead_path(outer, lookup);
 	Cost		by_loop;
 	double		keys = partial ? join->outer->rows / htable_cost_servers_gain(Max(join->outer->rows / outer->rows, 1)) : outer->rows;
 
-	if (inner == NULL)
+	if (inner == NULL || ahead == NULL)
 		return;
 	lookup->param = -1;
-	ahead = htable_ahead_path(outer, lookup);
 	compat_initial_cost_nestloop(join->root, &workspace, join->type, ahead, inner, join->extra);
 	path = create_nestloop_path(join->root, join->rel, join->type, &workspace, join->extra, ahead, inner,
 								join->extra->restrictlist,

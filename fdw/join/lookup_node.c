@@ -16,6 +16,8 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paramassign.h"
+#include "optimizer/placeholder.h"
+#include "optimizer/tlist.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -65,11 +67,82 @@ static const CustomScanMethods plan_methods = {
 	.CreateCustomScanState = create_state
 };
 
+/* Is this a column by which UPDATE, DELETE or MERGE identifies the rows of any partition or child table? */
+static bool
+is_row_identity(const Node *node)
+{
+	return IsA(node, Var) && ((const Var *) node)->varno == ROWID_VAR;
+}
+
+static bool
+has_row_identity(Node *node, void *context)
+{
+	return node != NULL && (is_row_identity(node) || expression_tree_walker(node, has_row_identity, context));
+}
+
+/* EXPLAIN finds the fields of a sub-select's record column in the plan below, which it cannot reach through a scan. */
+static bool
+has_record_column(Node *node, void *context)
+{
+	if (node != NULL && IsA(node, Var))
+		return ((Var *) node)->vartype == RECORDOID && ((Var *) node)->varattno > 0 && !is_row_identity(node);
+	return expression_tree_walker(node, has_record_column, context);
+}
+
+/*
+ * setrefs.c forbids row identity columns in a scan, but the join must find them in its input.  An Append
+ * takes its child's columns by position, so they can have other names below it.  setrefs.c removes an
+ * Append with one child.  Pruning and one-time filters are left to the plan below the scan.
+ */
+static Path *
+under_append(Path *scan)
+{
+	AppendPath *append = makeNode(AppendPath);
+	RelOptInfo *unrestricted = makeNode(RelOptInfo);
+
+	*unrestricted = *scan->parent;
+	unrestricted->baserestrictinfo = NIL;
+	scan->parent = unrestricted;
+	append->path = *scan;
+	append->path.type = T_AppendPath;
+	append->path.pathtype = T_Append;
+	append->path.pathkeys = NIL;
+	append->subpaths = list_make1(scan);
+	append->first_partial_path = 1;
+	append->limit_tuples = -1;
+	return (Path *) append;
+}
+
+/* Replaces the row identity columns by placeholders, which setrefs.c cannot confuse with other columns. */
+static void
+rename_row_identity(PlannerInfo *root, CustomScan *scan)
+{
+	ListCell   *lc;
+
+	foreach(lc, scan->custom_scan_tlist)
+	{
+		TargetEntry *input = lfirst(lc);
+		TargetEntry *output;
+		Var		   *shown;
+
+		if (!is_row_identity((Node *) input->expr))
+			continue;
+		output = tlist_member(input->expr, scan->scan.plan.targetlist);
+		shown = copyObject(list_nth_node(RowIdentityVarInfo, root->row_identity_vars, ((Var *) input->expr)->varattno - 1)->rowidvar);
+		shown->varno = shown->varnosyn = root->parse->resultRelation;
+		/* Only EXPLAIN reads it.  Another wrapper may use a child's column, which the parent need not have. */
+		shown->varattno = shown->varattnosyn = Min(shown->varattno, 0);
+		output->expr = input->expr = (Expr *) make_placeholder_expr(root, (Expr *) shown, bms_make_singleton(shown->varno));
+	}
+}
+
 Path *
 htable_ahead_path(Path *outer, HtableLookupPlan *lookup)
 {
 	CustomPath *path = makeNode(CustomPath);
 
+	if (has_record_column((Node *) outer->pathtarget->exprs, NULL))
+		return NULL;
 	path->path = (Path) {
 		.type = T_CustomPath,
 		.pathtype = T_CustomScan,
@@ -87,7 +160,7 @@ htable_ahead_path(Path *outer, HtableLookupPlan *lookup)
 	path->custom_paths = list_make1(outer);
 	path->custom_private = list_make1(lookup);
 	path->methods = &path_methods;
-	return (Path *) path;
+	return has_row_identity((Node *) outer->pathtarget->exprs, NULL) ? under_append(&path->path) : &path->path;
 }
 
 /* Its clauses are those of the path below, which heeds them. */
@@ -102,6 +175,7 @@ plan_ahead(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, Li
 	scan->scan.plan.targetlist = tlist;
 	scan->custom_plans = plans;
 	scan->custom_scan_tlist = copyObject(((Plan *) linitial(plans))->targetlist);
+	rename_row_identity(root, scan);
 	scan->custom_private = list_make2(makeInteger(lookup->param), makeBoolean(htable_takes_whole(root)));
 	scan->flags = path->flags;
 	scan->methods = &plan_methods;
