@@ -213,6 +213,7 @@ typedef struct HtableMirror
 	ItemPointerData place;		/* This is its row's. */
 	Oid			local;
 	Oid			foreign;
+	Oid			serverid;		/* The foreign table's server, which stays known if that table is dropped meanwhile. */
 	Oid			creator;		/* This role's user mapping keeps the peer. */
 	bool		forced;			/* Other peers may get the changes, too. */
 	const char *peer;

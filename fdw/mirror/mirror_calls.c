@@ -102,7 +102,7 @@ check_served(void)
 static void
 check_server(const HtableMapping *mapping, List *others)
 {
-	Oid			theirs = others != NIL ? GetForeignServerIdByRelId(((HtableMirror *) linitial(others))->foreign) : mapping->serverid;
+	Oid			theirs = others != NIL ? ((HtableMirror *) linitial(others))->serverid : mapping->serverid;
 
 	if (theirs != mapping->serverid)
 		ereport(ERROR,
@@ -189,6 +189,7 @@ htable_mirror(PG_FUNCTION_ARGS)
 
 	htable_ddl_check_writable("htable_mirror()");
 	mapping = htable_mirror_rel_mapping(mirror.foreign);
+	mirror.serverid = mapping->serverid;
 	check_served();
 	htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);
 	others = htable_mirror_whole();

@@ -16,6 +16,7 @@
 #include "catalog/indexing.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_foreign_table.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -174,6 +175,7 @@ mirror_of(HeapTuple row, TupleDesc desc)
 		.place = row->t_self,
 		.local = DatumGetObjectId(values[LIST_LOCAL]),
 		.foreign = DatumGetObjectId(values[LIST_FOREIGN]),
+		.serverid = GetSysCacheOid1(FOREIGNTABLEREL, Anum_pg_foreign_table_ftserver, values[LIST_FOREIGN]),
 		.creator = DatumGetObjectId(values[LIST_CREATOR]),
 		.forced = DatumGetBool(values[LIST_FORCED]),
 		.peer = TextDatumGetCString(values[LIST_PEER]),
@@ -247,7 +249,7 @@ htable_mirror_whole(void)
 	ListCell   *lc;
 
 	foreach(lc, mirrors)
-		if (!htable_mirror_is_whole(lfirst(lc)))
+		if (!OidIsValid(((HtableMirror *) lfirst(lc))->serverid) || !htable_mirror_is_whole(lfirst(lc)))
 			mirrors = foreach_delete_current(mirrors, lc);
 	return mirrors;
 }

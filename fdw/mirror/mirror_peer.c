@@ -317,7 +317,7 @@ describe_peer(Tending *t)
 static void
 connect_as_any(Tending *t, const HtableMirror *mirror, List *roles)
 {
-	Oid			serverid = GetForeignServerIdByRelId(mirror->foreign);
+	Oid			serverid = mirror->serverid;
 	rc_error	err = {.status = RC_OK};
 	ListCell   *lc;
 
