@@ -128,9 +128,12 @@ release_failed(void *arg)
 
 	if (sender->connection == NULL)
 		return;
+	/* ereport processes a pending cancel, and PostgreSQL resets some contexts without holding interrupts. */
+	HOLD_INTERRUPTS();
 	if (sender->writer != NULL)
 		warn_of_leftovers(sender);
 	release(sender, true);
+	RESUME_INTERRUPTS();
 }
 
 static HtableSender *

@@ -285,14 +285,16 @@ static void
 log_call(const rc_call_report *report)
 {
 	char		region[512];
+	char		message[HTABLE_LOG_LINE];
+	char		detail[HTABLE_LOG_LINE];
 
 	name_region(report->region, region, sizeof(region));
-	ereport(LOG,
-			(errmsg("HBase server \"%s:%u\" took %lld ms for %s", report->server->host, report->server->port,
-					(long long) report->waited, report->method),
-			 errdetail("%llu rows, %zu bytes sent, %zu bytes received%s%s%s.", (unsigned long long) report->rows,
-					   report->sent, report->received, region, report->error != NULL ? "; it failed: " : "",
-					   report->error != NULL ? report->error->message : "")));
+	snprintf(message, sizeof(message), "HBase server \"%s:%u\" took %lld ms for %s", report->server->host, report->server->port,
+			 (long long) report->waited, report->method);
+	snprintf(detail, sizeof(detail), "%llu rows, %zu bytes sent, %zu bytes received%s%s%s.", (unsigned long long) report->rows,
+			 report->sent, report->received, region, report->error != NULL ? "; it failed: " : "",
+			 report->error != NULL ? report->error->message : "");
+	htable_host_log(LOG, message, detail);
 }
 
 /* The failure for which the read that is under way has another way; RC_OK if there is none. */

@@ -103,11 +103,29 @@ host_now(void *ctx)
 	return (int64_t) INSTR_TIME_GET_MILLISEC(now);
 }
 
+void
+htable_host_log(int elevel, char *message, char *detail)
+{
+	char	   *texts[] = {message, detail};
+
+	for (int i = 0; i < lengthof(texts); i++)
+		for (char *c = texts[i]; c != NULL && *c != '\0'; c++)
+			*c = IS_HIGHBIT_SET(*c) ? '?' : *c;
+	HOLD_INTERRUPTS();
+	ereport(elevel, (errmsg_internal("%s", message), detail != NULL ? errdetail_internal("%s", detail) : 0));
+	RESUME_INTERRUPTS();
+}
+
 static void
 host_log(void *ctx, rc_log_level level, const char *message)
 {
-	(void) ctx;
-	ereport(level == RC_LOG_INFO ? DEBUG1 : DEBUG2, (errmsg_internal("htable_fdw: %s", message)));
+	int			elevel = level == RC_LOG_INFO ? DEBUG1 : DEBUG2;
+	char		line[HTABLE_LOG_LINE];
+
+	if (!message_level_is_interesting(elevel))
+		return;
+	snprintf(line, sizeof(line), "htable_fdw: %s", message);
+	htable_host_log(elevel, line, NULL);
 }
 
 static bool

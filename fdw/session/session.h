@@ -104,6 +104,15 @@ extern bool htable_host_get_cluster(const HtableHost *host, rc_cluster *cluster)
  */
 extern rc_bytes htable_host_filter_encode(rc_filter *filter, HtableHost *host);
 
+/* Room for a region's name and a server's error message. */
+#define HTABLE_LOG_LINE		2048
+
+/*
+ * Logs from within the client, which may run in an abort.  Unlike ereport it cannot raise an error: it leaves a pending
+ * cancel for later, and replaces in place the bytes that might not convert to the client's encoding.  `detail` may be NULL.
+ */
+extern void htable_host_log(int elevel, char *message, char *detail);
+
 /* ---- raise.c: rc_error -> ereport ---- */
 
 /* Returns a palloc'd copy of a server's text, in which bytes that are no text here are replaced. */
