@@ -253,7 +253,7 @@ typedef enum rc_shared
 typedef struct rc_host
 {
 	void	   *ctx;			/* first argument of every hook */
-	void	   *(*alloc) (void *ctx, size_t size);	/* NULL when out of memory */
+	void	   *(*alloc) (void *ctx, size_t size);	/* aligned for uint64_t and double; NULL when out of memory */
 	void	   *(*realloc) (void *ctx, void *ptr, size_t size);	/* ptr may be NULL */
 	void		(*free) (void *ctx, void *ptr);	/* ptr may be NULL */
 
@@ -317,7 +317,7 @@ typedef struct rc_host
 	void		(*link_changed) (void *ctx, const rc_server_name *server, bool up, int64_t waited);
 } rc_host;
 
-/* Prepares memory for rc_host.cache_lock: at least RC_SHARED_CACHE_LEAST bytes, aligned as by malloc. */
+/* Prepares memory for rc_host.cache_lock: at least RC_SHARED_CACHE_LEAST bytes, aligned as by rc_host.alloc. */
 #define RC_SHARED_CACHE_LEAST	((size_t) 64 * 1024)
 
 extern void rc_shared_cache_init(void *memory, size_t size);

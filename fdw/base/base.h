@@ -29,7 +29,7 @@
 static inline int
 htable_bytes_compare(rc_bytes a, rc_bytes b)
 {
-	int			cmp = memcmp(a.data, b.data, Min(a.len, b.len));
+	int			cmp = a.len > 0 && b.len > 0 ? memcmp(a.data, b.data, Min(a.len, b.len)) : 0;
 
 	if (cmp != 0)
 		return cmp;

@@ -200,7 +200,7 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
 {
 	HtableConflict *conflict = modify->insert->conflict;
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, proposed);
-	rc_row	   *row = bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order);
+	rc_row	   *row = conflict->nrows > 0 ? bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order) : NULL;
 	int			one = 1;
 
 	if (row == NULL || htable_wait_did(modify, key))

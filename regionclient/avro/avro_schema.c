@@ -26,7 +26,7 @@
 typedef union allocation
 {
 	union allocation *previous;
-	max_align_t alignment;
+	uint64_t	alignment;
 } allocation;
 
 struct rc_avro_schema
