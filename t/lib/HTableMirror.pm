@@ -19,6 +19,7 @@ use warnings;
 use DBI;
 use Exporter 'import';
 use File::Temp;
+use HTableTest qw(keep_server_log);
 use IO::Socket::INET;
 use POSIX ();
 use Time::HiRes ();
@@ -272,6 +273,7 @@ END
 	{
 		warn substr($pg->logged, -4000) =~ s/^/# /gmr if $code != 0;
 		$pg->finish;
+		keep_server_log($pg->logged);
 	}
 	$? = $code;
 }

@@ -14,11 +14,14 @@ use warnings;
 
 use DBI;
 use File::Temp;
-use HTableTest qw(wait_for);
+use HTableTest qw(keep_server_log wait_for);
 use POSIX ();
+use Scalar::Util qw(weaken);
 
 # Seconds to wait for the server; other tests keep the machine busy.
 use constant PATIENCE => 90;
+
+my @all;
 
 sub _library
 {
@@ -43,6 +46,7 @@ sub new
 	chown((getpwnam $ENV{PG_OS_USER})[ 2, 3 ], "$home") if $> == 0;
 	%settings = (listen_addresses => '', port => 5432, unix_socket_directories => "$home", fsync => 'off', %settings);
 	my $self = bless { home => $home, owner => $$, settings => \%settings }, $class;
+	weaken($all[@all] = $self);
 	waitpid $self->_spawn(qw(initdb -D data -U postgres --auth=trust --locale=C.UTF-8 --no-sync)), 0;
 	die "initdb failed:\n", $self->logged if $?;
 	unlink "$home/log";
@@ -99,8 +103,13 @@ sub DESTROY
 {
 	my ($self) = @_;
 	local ($@, $!, $?);
-	$self->stop if $self->{owner} == $$;
+	return if $self->{owner} != $$ || $self->{finished}++;
+	$self->stop;
+	keep_server_log($self->logged);
 	return;
 }
+
+# Global destruction might remove the directory before the log has been read.
+END { $_->DESTROY for grep { defined } @all }
 
 1;

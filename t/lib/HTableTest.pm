@@ -24,7 +24,7 @@ use Time::HiRes ();
 
 our @EXPORT_OK = qw(
 	escape put quote_copy sqlstate_of now_ms wait_for how_many release_is_before release_is_alpha
-	explain_text explain_values memory_kb descriptors child_processes
+	explain_text explain_values memory_kb descriptors child_processes keep_server_log
 );
 
 our $SERVER = 'hbase';
@@ -312,6 +312,17 @@ sub wait_for
 		return if now_ms() > $end;
 		Time::HiRes::sleep(0.01);
 	}
+}
+
+# Leaves the log of a test's own PostgreSQL where the sandbox searches for crashes and leaks.
+sub keep_server_log
+{
+	my ($text) = @_;
+	return unless $ENV{HTABLE_SERVER_LOGS};
+	my $path = "$ENV{HTABLE_SERVER_LOGS}/" . ($0 =~ s{.*/}{}r) . '.log';
+	open my $file, '>>', $path or die "$path: $!\n";
+	print {$file} $text;
+	return close $file;
 }
 
 # A field of /proc/PID/status in kB: VmRSS, VmHWM...

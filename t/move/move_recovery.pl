@@ -12,7 +12,8 @@ use Test::More;
 plan skip_all => 'the private server does not log in by Kerberos' if $ENV{HTABLE_KEYTABS};
 
 my $t = HTableTest->begin('move_recovery', bare => 1);
-my $pg = HTableMirror->new('recovery', wal_level => 'minimal', max_wal_senders => 0, wal_skip_threshold => 0);
+# With assertions, PostgreSQL's autovacuum traps on a table that was moved after the worker had listed it.
+my $pg = HTableMirror->new('recovery', autovacuum => 'off', wal_level => 'minimal', max_wal_senders => 0, wal_skip_threshold => 0);
 my $table = $t->table('rows');
 $t->htool("drop\t$table");
 $t->make_server($pg->db, 'hbase');

@@ -25,6 +25,11 @@ extension_build_wait() {
 
 # No bitcode: it would need the very clang that the server was built with.
 extension_make() {
-    make -C "$ROOT" -j"$(nproc)" all with_llvm=no PG_CONFIG="$(pgroot_config)" &&
-        make -C "$ROOT" install with_llvm=no PG_CONFIG="$(pgroot_config)"
+    local tree=$ROOT options=(with_llvm=no "PG_CONFIG=$(pgroot_config)")
+    if with_assertions; then
+        tree=$SANDBOX/build
+        options+=("COPT=$ASSERT_CFLAGS")
+        assert_link_sources "$tree" || return
+    fi
+    make -C "$tree" -j"$(nproc)" all "${options[@]}" && make -C "$tree" install "${options[@]}"
 }

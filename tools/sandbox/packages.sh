@@ -55,15 +55,16 @@ packages_missing_postgres() {
     fi
 }
 
-# pg_installed MAJOR: from packages, server and headers.
+# pg_installed MAJOR: from packages, server and headers.  Packages have no assertions.
 pg_installed() {
-    [ -x "/usr/lib/postgresql/$1/bin/postgres" ] &&
+    ! with_assertions && [ -x "/usr/lib/postgresql/$1/bin/postgres" ] &&
         [ -x "/usr/lib/postgresql/$1/bin/pg_config" ] &&
         [ -f "/usr/include/postgresql/$1/server/postgres.h" ]
 }
 
 # pg_packaged MAJOR...: those of them that apt could install, one per line.
 pg_packaged() {
+    if with_assertions; then return; fi
     apt-cache policy "${@/#/postgresql-server-dev-}" 2>/dev/null |
         sed -n '/^postgresql-server-dev-/ { s/.*-\([0-9]*\):$/\1/; h; }; /^ *Candidate: *[0-9]/ { g; p; }'
 }

@@ -1,5 +1,6 @@
 # pgsource.sh - a PostgreSQL that this system has neither installed nor packaged:
-# built once from Debian's source package, and kept in the cache as pg-VERSION.
+# built once from Debian's source package, and kept in the cache as pg-VERSION, or
+# with assertions as pg-assert-VERSION.
 #
 # Its source and not its binaries, because those want the C library of the
 # release they were made for.  apt fetches it from the configured mirror, with
@@ -9,11 +10,15 @@ PGSOURCE_SUITES='trixie sid'
 PGSOURCE_EARLY=experimental     # betas and release candidates: asked for what the others lack
 PGSOURCE_KEYRING=/usr/share/keyrings/debian-archive-keyring.gpg
 PGSOURCE_NEED_MB=2000
+PGSOURCE_CONTRIB='auto_explain citext dblink pg_trgm'   # the modules that tests use
+
+# The beginning of the names of builds in the cache.
+pgsource_kind() { if with_assertions; then echo pg-assert; else echo pg; fi; }
 
 # pgsource_config MAJOR: pg_config of the newest that was built, or nothing.  Folders
 # are pg-19~beta2, pg-19~rc1, pg-19.1, and sorted in this order.
 pgsource_config() {
-    { compgen -G "$CACHE/pg-$1[.~]*/bin/pg_config" || true; } | sort -V | tail -n 1
+    { compgen -G "$CACHE/$(pgsource_kind)-$1[.~]*/bin/pg_config" || true; } | sort -V | tail -n 1
 }
 
 # pgsource_needed MAJOR: is building the only way to it?
@@ -68,7 +73,7 @@ pgsource_find() {
     local major=$1 dir=$2 mirror=$3 suites suite log=$LOGS/pgsource.log
     mkdir -p "$dir/lists/partial" "$dir/cache/archives/partial"
     : >"$log"
-    for suites in "$PGSOURCE_SUITES" "$PGSOURCE_EARLY"; do
+    for suites in "$(. /etc/os-release && echo "$VERSION_CODENAME") $PGSOURCE_SUITES" "$PGSOURCE_EARLY"; do
         for suite in $suites; do
             echo "deb-src [signed-by=$PGSOURCE_KEYRING] $mirror $suite main"
         done >"$dir/sources.list"
@@ -98,24 +103,25 @@ pgsource_fetch() {
 # then renames the whole into place.  Libraries are found relative to programs, since
 # what runs is a copy (see pgroot.sh); initdb of ICU's locales wants ICU.
 pgsource_build() {
-    local dir=$1 archive version prefix begin=$SECONDS log=$LOGS/pgsource.log
+    local dir=$1 archive version prefix module options=() begin=$SECONDS log=$LOGS/pgsource.log
     archive=$(compgen -G "$dir/postgresql-*.orig.tar.*")
     version=${archive##*/postgresql-*_}
     version=${version%.orig.tar.*}
-    prefix=$CACHE/pg-$version
+    prefix=$CACHE/$(pgsource_kind)-$version
+    if with_assertions; then options=("${ASSERT_CONFIGURE[@]}"); fi
     say "building PostgreSQL $version, once (a few minutes)"
     mkdir "$dir/src"
     tar -xf "$archive" -C "$dir/src" --strip-components=1
     if ! (
         unset MAKEFLAGS MAKELEVEL PG_CONFIG
         cd "$dir/src" &&
-        ./configure --quiet --prefix="$prefix" --with-icu --without-openssl --disable-rpath \
+        ./configure --quiet --prefix="$prefix" --with-icu --without-openssl --disable-rpath "${options[@]}" \
             LDFLAGS="-Wl,-rpath,'\$\$ORIGIN/../lib:\$\$ORIGIN/..'" &&
         make -s -j2 &&
-        make -s -j2 -C contrib/dblink &&
         make -s DESTDIR="$dir/new" install &&
-        make -s -C contrib/dblink DESTDIR="$dir/new" install &&
-        make -s -j2 -C contrib/pg_trgm DESTDIR="$dir/new" install
+        for module in $PGSOURCE_CONTRIB; do
+            make -s -j2 -C "contrib/$module" DESTDIR="$dir/new" install || exit
+        done
     ) >>"$log" 2>&1 9>&-; then
         die "PostgreSQL $version was not built ($(grep -m 1 -iE 'error' "$log")); log: $log"
     fi
@@ -132,7 +138,6 @@ pgsource_tests() {
         work=$(mktemp -d "$CACHE/build-$name.XXXXXX")
         (
             trap 'rm -rf "$work"' EXIT
-            PGSOURCE_SUITES="$(. /etc/os-release && echo "$VERSION_CODENAME") $PGSOURCE_SUITES"
             pgsource_fetch "$major" "$work"
             mkdir "$work/$name"
             tar -xf "$(compgen -G "$work/postgresql-*.orig.tar.*")" -C "$work/$name" \

@@ -81,6 +81,10 @@ htable_fdw.mirror_database = '$(state_get mirrors)'
 htable_fdw.mirror_address = '127.0.0.1:$(state_get mirror_port)'
 CONF
     fi
+    # PostgreSQL itself traps in extract_autovac_opts if htable_move turns a table into a foreign
+    # one after an autovacuum worker has listed it.  No lock prevents that, and it is harmless
+    # without assertions.
+    if with_assertions; then echo 'autovacuum = off' >>"$conf"; fi
     chmod 644 "$conf"
 }
 

@@ -55,6 +55,7 @@ suites_main() {
     trap 'exit 130' INT TERM
     mkdir -p "$LOGS"
     tests_begin
+    server_logs_begin
     postgres_mirrors ''
     if [ "$SUITES_FULL" = yes ]; then
         suites_full "${names[@]}"
@@ -64,6 +65,7 @@ suites_main() {
     else
         suites_default
     fi
+    server_logs_check
     tests_end
 }
 

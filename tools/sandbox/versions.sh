@@ -1,14 +1,15 @@
-# versions.sh - which PostgreSQL and which HBase: --pg MAJOR and --hbase VERSION.
+# versions.sh - which PostgreSQL and which HBase: --pg MAJOR, --hbase VERSION and --assert.
 #
 # A sandbox asked for by version has a directory of its own, named after both, so
 # that the sandboxes of several versions live side by side.  HTABLE_SANDBOX names
 # the directory for the sandbox calls of programs that `sandbox` starts.
 
 PG_MAJORS='19 18 17 16 15'      # those that the extension supports, the newest first
+PG_MAJOR_ASSERT=18              # the default of --assert
 
 # Takes the options out of the arguments; the others stay in ARGUMENTS.
 versions_parse() {
-    local pg='' hbase='' secure=''
+    local pg='' hbase='' secure='' assert=''
     ARGUMENTS=()
     while [ $# -gt 0 ]; do
         case $1 in
@@ -19,22 +20,30 @@ versions_parse() {
                 if [ "$1" = --pg ]; then pg=$2; else hbase=$2; fi
                 shift ;;
             --secure) secure=-secure ;;
+            --assert) assert=-assert ;;
             --) ARGUMENTS+=("$@"); break ;;
             *)  ARGUMENTS+=("$1") ;;
         esac
         shift
     done
+    if [ -n "$assert" ]; then
+        export PG_MAJOR=$PG_MAJOR_ASSERT
+        unset PG_CONFIG
+    fi
     if [ -n "$pg" ]; then versions_pg "$pg"; fi
     if [ -n "$hbase" ]; then versions_hbase "$hbase"; fi
     if [ -n "$pg$hbase" ]; then
         pg=${PG_CONFIG:+$(pg_config_major "$PG_CONFIG")}
-        HTABLE_SANDBOX=$ROOT/.sandbox-pg${pg:-$(pg_major_wanted)}-hbase$(versions_hbase_short)$secure
-    elif [ -n "$secure" ]; then
-        HTABLE_SANDBOX=$ROOT/.sandbox-secure
+        HTABLE_SANDBOX=$ROOT/.sandbox-pg${pg:-$(pg_major_wanted)}-hbase$(versions_hbase_short)$assert$secure
+    elif [ -n "$assert$secure" ]; then
+        HTABLE_SANDBOX=$ROOT/.sandbox$assert$secure
     fi
     if [ -n "$secure" ]; then export HTABLE_SECURE=1; fi
     export HTABLE_SANDBOX=${HTABLE_SANDBOX:-$ROOT/.sandbox}
 }
+
+# Is this a sandbox of --assert?
+with_assertions() { [[ ${HTABLE_SANDBOX:-} =~ -assert[^/]*$ ]]; }
 
 versions_pg() {
     case $1 in
