@@ -10,6 +10,7 @@ sources = $(sort $(patsubst $(SOURCE)%,%,$(wildcard $(addprefix $(SOURCE),$(1)))
 
 HTABLE_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" $(SOURCE)$(EXTENSION).control)
 DATA = $(call sources,sql/$(EXTENSION)--*.sql)
+DATA_built = $(EXTENSION)--1.1--1.3.sql
 
 # The client library, apart from programs, each of which links a library of its own,
 # and from the libraries for security and HTTP.
@@ -82,6 +83,11 @@ $(OBJS) $(SECURE_OBJS) $(HTTP_OBJS) $(SINK_SRCS:.c=.o): | regionclient/wire/wire
 
 fdw/htable_fdw.o: override CPPFLAGS += -DHTABLE_FDW_VERSION=\"$(HTABLE_VERSION)\"
 fdw/htable_fdw.o: $(EXTENSION).control
+
+# The frozen script of 1.2 has an ellipsis in UTF-8, which EUC databases cannot read.  PostgreSQL
+# takes the shortest update path, so this script in ASCII bypasses it.
+$(EXTENSION)--1.1--1.3.sql: sql/$(EXTENSION)--1.1--1.2.sql sql/$(EXTENSION)--1.2--1.3.sql
+	cat $^ | LC_ALL=C tr '\200-\377' '[.*]' >$@
 
 # Objects made for one PostgreSQL are made again for another.
 $(OBJS) $(SECURE_OBJS) $(HTTP_OBJS) $(SINK_SRCS:.c=.o): .built-for

@@ -45,15 +45,35 @@ FROM ($members) m ORDER BY 1
 SQL
 }
 
+# Returns the lines that describe an installation completely.  With --binary-upgrade pg_dump defines
+# each member of an extension; the lines with OIDs, transaction IDs and random keys are left out.
+sub installation
+{
+	open(my $dump, '-|', qw(pg_dump --binary-upgrade --schema-only --encoding=UTF8), $db->{pg_db}) // die "pg_dump: $!";
+	my @lines = grep { !/binary_upgrade_(set_next_|create_empty_extension)|relfrozenxid|^WHERE oid = '\d+';|^\\(un)?restrict / } readline $dump;
+	close $dump or die "pg_dump: $?";
+	return [ @lines, split(/\n/, objects()), @{ $db->selectcol_arrayref(<<"SQL") } ];
+SELECT (extversion, extrelocatable, extconfig::regclass[], extcondition)::text FROM pg_extension WHERE extname = 'htable_fdw'
+UNION ALL
+SELECT c.relname || query_to_xml(format('SELECT * FROM %s r ORDER BY ROW(r.*)::text', c.oid::regclass), true, true, '')::text
+FROM ($members) m JOIN pg_class c ON c.oid = m.objid AND m.classid = 'pg_class'::regclass WHERE c.relkind IN ('r', 'S')
+ORDER BY 1
+SQL
+}
+
+my @earlier = map { /--([\d.]+)--/ } glob "'$FindBin::RealBin/../../sql/htable_fdw--*--*.sql'";
+like("@earlier", qr/^1\.0 1\.1 1\.2 1\.3\b/, 'each released version has an update script');
+
 # Early builds of version 1.2 lacked the objects whose names match these patterns.
 my %lacking = ('1.2 before mirrors' => 'htable_(mirror|snapshot|drop_snapshot)', '1.2 before snapshots' => 'htable_(snapshot|drop_snapshot)');
 
-# Installs a released version, or one of the early states of 1.2.
+# Installs a released version, directly or through another, or one of the early states of 1.2.
 sub install
 {
 	my ($state, $schema) = @_;
-	my ($version) = split / /, $state;
+	my ($version, $final) = reverse $state =~ /([\d.]+)/g;
 	$db->do("CREATE EXTENSION htable_fdw VERSION '$version' SCHEMA $schema");
+	$db->do("ALTER EXTENSION htable_fdw UPDATE TO '$final'") if $final;
 	return unless $lacking{$state};
 	$db->do("ALTER EXTENSION htable_fdw DROP $_; DROP $_") for @{ $db->selectcol_arrayref(<<"SQL") };
 SELECT o.type || ' ' || o.identity FROM ($members) m, pg_identify_object(m.classid, m.objid, 0) o
@@ -75,16 +95,16 @@ SQL
 for my $schema ('public', '"Else where"')
 {
 	$db->do("CREATE EXTENSION htable_fdw SCHEMA $schema");
-	my ($expected, $unchanged) = (objects(), objects($changed_in_1_3));
+	my ($expected, $unchanged) = (installation(), objects($changed_in_1_3));
 	$db->do('DROP EXTENSION htable_fdw');
 	install('1.2', $schema);
 	is(objects($changed_in_1_3), $unchanged, "version 1.2 as released lacks nothing else in schema $schema");
 	$db->do('DROP EXTENSION htable_fdw');
-	for my $state ('1.0', '1.1', '1.2', sort keys %lacking)
+	for my $state (@earlier, '1.3 through 1.2', sort keys %lacking)
 	{
 		install($state, $schema);
 		$db->do('ALTER EXTENSION htable_fdw UPDATE');
-		is(objects(), $expected, "an update from $state gives what a new installation has in schema $schema");
+		is_deeply(installation(), $expected, "an update from $state gives what a new installation has in schema $schema");
 		$db->do('DROP EXTENSION htable_fdw');
 	}
 }
@@ -117,6 +137,28 @@ for my $own ([ 'TABLE htable_mirror_queue', '(n int)', '42P07' ], [ 'VIEW htable
 	$db->do("CREATE $object $definition");
 	is(sqlstate_of($db, sub { $db->do('ALTER EXTENSION htable_fdw UPDATE') }), $sqlstate, "an update does not adopt a user's $object");
 	$db->do("DROP EXTENSION htable_fdw; DROP $object");
+}
+
+# ---- other server encodings ----
+
+for my $encoding (qw(EUC_JP EUC_KR LATIN1))
+{
+	my ($home, $name) = ($db, "$t->{database}_encoded");
+	$home->do($_) for "DROP DATABASE IF EXISTS $name", "CREATE DATABASE $name TEMPLATE template0 ENCODING '$encoding' LOCALE 'C'";
+	$db = $t->connect(database => $name);
+	$db->do('CREATE EXTENSION htable_fdw');
+	my $expected = installation();
+	is_deeply([ grep { /[^[:ascii:]]/ } @$expected ], [], "a new installation in $encoding is in ASCII");
+	for my $state (grep { $_ ne '1.2' || $encoding !~ /^EUC/ } @earlier)
+	{
+		$db->do('DROP EXTENSION htable_fdw');
+		install($state, 'public');
+		$db->do('ALTER EXTENSION htable_fdw UPDATE');
+		is_deeply(installation(), $expected, "an update from $state gives the same in $encoding");
+	}
+	$db->disconnect;
+	$db = $home;
+	$db->do("DROP DATABASE $name WITH (FORCE)");
 }
 
 # ---- while sessions are at work ----

@@ -356,11 +356,11 @@ foreach my $case (
 	is(outcome($db, "INSERT INTO far VALUES ($values, 1)"), "SQLSTATE $sqlstate", "($names) = ($values) is refused");
 }
 
-# EUC_JP has two codes for U+2252.  The script of version 1.2 has a character in UTF-8, so it does not run there.
+# EUC_JP has two codes for U+2252.
 my $japanese = "$t->{database}_euc";
 $db->do($_) for "DROP DATABASE IF EXISTS $japanese", "CREATE DATABASE $japanese TEMPLATE template0 ENCODING 'EUC_JP' LOCALE 'C'";
 my $euc = $t->connect(database => $japanese);
-$euc->do(q{CREATE EXTENSION htable_fdw VERSION '1.1'});
+$euc->do('CREATE EXTENSION htable_fdw');
 $t->make_server($euc, 'hbase');
 foreach my $case ([ 'text', 'text', '%s' ], [ 'text', 'json', '%s' ], [ 'text[]', 'hive', 'ARRAY[%s]' ])
 {
