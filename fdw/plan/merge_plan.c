@@ -287,7 +287,7 @@ rewrite(Query *query, HtableMerge *merge)
 				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(target->relid)),
 				 errdetail_internal("%s", obstacle),
 				 key->obstacle != NULL ? errhint("Write an UPDATE and an INSERT.") :
-				 errhint("Write INSERT … ON CONFLICT (%s) DO UPDATE, or an UPDATE and an INSERT.", htable_unique_key_show(key))));
+				 errhint("Write INSERT ... ON CONFLICT (%s) DO UPDATE, or an UPDATE and an INSERT.", htable_unique_key_show(key))));
 	htable_conflict_refuse_transition_tables(target->relid);
 	become_insert(merge);
 	return true;

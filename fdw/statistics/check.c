@@ -243,7 +243,7 @@ tell_of_upserts(const HtableTableOptions *options)
 		is_loaded_by(session_preload_libraries_string) || is_loaded_by(local_preload_libraries_string))
 		return;
 	ereport(NOTICE,
-			(errmsg("sessions that begin with INSERT … ON CONFLICT (key) fail"),
+			(errmsg("sessions that begin with INSERT ... ON CONFLICT (key) fail"),
 			 errdetail("Nothing has loaded htable_fdw by then."),
 			 errhint("ALTER DATABASE %s SET session_preload_libraries = 'htable_fdw';",
 					 quote_identifier(get_database_name(MyDatabaseId)))));

@@ -156,6 +156,14 @@ for my $encoding (qw(EUC_JP EUC_KR LATIN1))
 		$db->do('ALTER EXTENSION htable_fdw UPDATE');
 		is_deeply(installation(), $expected, "an update from $state gives the same in $encoding");
 	}
+
+	$t->make_server($db, 'hbase');
+	$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text) SERVER hbase OPTIONS (table_name '$table', family 'cf')");
+	my $notices = '';
+	local $SIG{__WARN__} = sub { $notices .= shift };
+	$db->{PrintWarn} = 1;
+	$db->do(q{SET client_encoding = 'UTF8'; SET client_min_messages = notice; SELECT FROM htable_check_table('rows')});
+	unlike($notices, qr/[^[:ascii:]]/, "the notices of htable_check_table are readable in $encoding");
 	$db->disconnect;
 	$db = $home;
 	$db->do("DROP DATABASE $name WITH (FORCE)");
