@@ -69,8 +69,12 @@ is($result->{sides}{fdw}{ms}{max}, 100, 'warm-up rounds do not count');
 
 sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; <> } }
 
-is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
-	'the published page shows the recorded figures with the current limits');
+{
+	# A regression on the published page must not count in the checks below.
+	local $Bench::Limits::regressions = 0;
+	is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
+		'the published page shows the recorded figures with the current limits');
+}
 
 %Bench::Limits::LIMIT = ('q / Java, loopback' => 'at most 0.5', 'growth, loopback' => 'at most 4.6', rate => 'at least 100');
 is(Bench::Limits::verdict('rate', 100), ' (limit 100)', 'a rate that reaches its lower limit keeps it');

@@ -11,7 +11,7 @@ use constant EXIT_REGRESSION => 2;
 
 our %LIMIT = read_limits(dirname(__FILE__) . '/../../limits.tsv');
 my $applies = 1;
-my $regressions = 0;
+our $regressions = 0;
 my $finished = 0;
 
 # Returns the name of each figure with "at most N" or "at least N".
