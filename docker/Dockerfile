@@ -42,10 +42,11 @@ VOLUME /data
 ENV HTABLE_LOG=/data/hbase.log
 CMD ["sh", "-c", "tools/sandbox/hbase-conf.sh /data/conf /data/hbase && exec tools/sandbox/hbase-run.sh /jars /data/conf /data/hbase.pid"]
 
-# --- PostgreSQL with the extension, and the libraries that its files are linked with
+# --- PostgreSQL with the extension, and the libraries that its files are linked with.
+# The base image has no CA certificates, which libcurl needs to verify Amazon S3.
 FROM postgres:${PG_MAJOR}-bookworm
 RUN apt-get update \
- && apt-get install -y --no-install-recommends libprotobuf-c1 libzookeeper-mt2 \
+ && apt-get install -y --no-install-recommends ca-certificates libprotobuf-c1 libzookeeper-mt2 \
       libcurl4 libgssapi-krb5-2 libkrb5-3 libssl3 liblz4-1 libmd0 libsnappy1v5 libzstd1 zlib1g \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=build /out /

@@ -5,7 +5,9 @@
 #
 # PostgreSQL shares HBase's network, because the ZooKeeper inside HBase's JVM
 # listens on the loopback address only.  So in SQL the cluster is
-#   CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '127.0.0.1:2181');
+#   CREATE EXTENSION htable_fdw;
+#   CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '127.0.0.1:2181', write_mode 'transaction');
+#   CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;
 # and PostgreSQL's port is published here, on the host's loopback address only.
 name: htable_fdw
 
@@ -35,6 +37,10 @@ services:
       dockerfile: docker/Dockerfile
       args:
         PG_MAJOR: ${PG_MAJOR:-17}
+    # Mirrors need the preloaded library, and so does an upsert that begins a session.
+    command: >-
+      postgres -c shared_preload_libraries=htable_fdw
+      -c htable_fdw.mirror_database=postgres -c htable_fdw.mirror_address=127.0.0.1:17020
     network_mode: "service:hbase"
     depends_on:
       hbase:
