@@ -1,4 +1,5 @@
-# Runs all tests on each major version of PostgreSQL, on a clean Debian.
+# Runs the tests on a clean Debian with each supported PostgreSQL and HBase, and with assertions.
+# Builds and tries the packages and the container images.
 name: test
 on:
   push:
@@ -8,19 +9,79 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    container: debian:bookworm
-    timeout-minutes: 90
+    container:
+      image: debian:bookworm
+      # Without an init process, stopped servers remain as zombies.  Parallel queries need /dev/shm.
+      options: --init --shm-size 1g
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        postgresql: [15, 16, 17, 18, 19]
+        # The runs of tools/sandbox/matrix.sh.
+        include:
+          - {options: --pg 15, hbase: 2.6.4}
+          - {options: --pg 16, hbase: 2.6.4}
+          - {options: --pg 17, hbase: 2.6.4}
+          - {options: --pg 18, hbase: 2.6.4}
+          - {options: --pg 19, hbase: 2.6.4}
+          - {options: --assert, hbase: 2.6.4}
+          - {options: --pg 15, hbase: 2.5.12}
+          - {options: --pg 15, hbase: 3.0.0-alpha-4}
+          - {options: --pg 15, hbase: 2.4.9, java8: true}
+          - {options: --pg 15, hbase: 2.2.7, java8: true}
+          - {options: --pg 15, hbase: 2.0.2, java8: true}
+    env:
+      DEBIAN_FRONTEND: noninteractive
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      # Debian packages one major version, and PostgreSQL's repository all that are released.
+      # The sandbox builds any other from Debian's source.
+      - name: Add git and PostgreSQL's apt repository
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends git ca-certificates postgresql-common
+          /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
+          git config --system --add safe.directory '*'
       - uses: actions/checkout@v4
+      # Debian has no Java 8 for old releases of HBase.  The last version becomes the default.
+      - if: matrix.java8
+        uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: |
+            8
+            17
+      - if: matrix.java8
+        run: echo "HTABLE_JAVA8_HOME=$JAVA_HOME_8_X64" >>"$GITHUB_ENV"
+      # Only the jars: a cached build of PostgreSQL would hide its later releases.
       - uses: actions/cache@v4
         with:
-          path: ~/.cache/htable_fdw
-          key: ${{ matrix.postgresql }}-${{ hashFiles('tools/sandbox/jars.sh', 'tools/sandbox/pgsource.sh', 'docker/hbase/pom.xml') }}
-      - run: .ci/run --pg ${{ matrix.postgresql }}
+          path: ~/.cache/htable_fdw/jars-*
+          key: jars-${{ matrix.hbase }}-${{ hashFiles('tools/sandbox/jars.sh', 'docker/hbase/pom*.xml') }}
+      - run: .ci/run ${{ matrix.options }} --hbase ${{ matrix.hbase }}
       - if: failure()
-        run: ./sandbox logs --pg ${{ matrix.postgresql }}
+        run: ./sandbox logs ${{ matrix.options }} --hbase ${{ matrix.hbase }}
+
+  package:
+    runs-on: ubuntu-latest
+    container:
+      image: debian:bookworm
+      # The clean systems need mounts and namespaces.
+      options: --init --privileged
+    timeout-minutes: 60
+    steps:
+      - name: Add git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends git ca-certificates
+          git config --system --add safe.directory '*'
+      - uses: actions/checkout@v4
+      - run: ./sandbox package
+      - if: failure()
+        run: ./sandbox logs
+
+  images:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/images
