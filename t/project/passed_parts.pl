@@ -62,7 +62,7 @@ sub listed
 }
 
 system('mkdir', '-p', "$tree/tools", "$tree/t") == 0 or die "mkdir: $?";
-in_tree("cp '$root/sandbox' '$root/.gitignore' . && cp -r '$root/tools/sandbox' tools/ && cp -r '$root/t/full' t/");
+in_tree("cp '$root/sandbox' '$root/.gitignore' . && cp -r '$root/tools/sandbox' tools/ && cp -r '$root/t/full' '$root/t/schedule' t/");
 write_file("$work/pg_config", '>', qq{#!/bin/sh\nif [ "\$1" = --bindir ]; then echo '$work'; else echo "\${RELEASE:-15.1}"; fi\n});
 chmod(0755, "$work/pg_config") or die "chmod: $!";
 
@@ -88,7 +88,7 @@ in_tree('git init -q 2>/dev/null');
 commit();
 
 my $all = listed('-');
-my $checks = 2 * (my @parts = split ' ', $all);
+my $checks = 2 * grep { $_ ne 'lint' } split ' ', $all;
 my $first = full('', DO_chaos => 'test_left chaos 0 1 0');
 is($first->{ran}, $all, 'the first run runs each listed part once');
 is($first->{sum}, "$checks passed, 1 failed", 'it counts the failure');
@@ -106,7 +106,7 @@ is_deeply([ @{$run}{qw(ran sum status)} ], [ '', "$checks passed, 0 failed", 0 ]
 unlike($run->{text}, qr/starting servers/, 'and no server starts');
 
 $run = full('--fresh lint');
-is_deeply([ @{$run}{qw(ran sum)} ], [ 'lint', '2 passed, 0 failed' ], '--fresh runs a named part again, and no other');
+is_deeply([ @{$run}{qw(ran sum status)} ], [ 'lint', '0 passed, 0 failed', 0 ], '--fresh runs a named part again, and no other');
 unlike($run->{text}, qr/starting servers/, 'a part that needs no servers starts none');
 like(full('lint nonsense')->{text}, qr/there is no part nonsense/, 'an unknown part is refused');
 

@@ -20,7 +20,7 @@ sub end_run
 	open(my $times, '>', "$logs/times") // die "times: $!";
 	print {$times} @results;
 	close $times or die "times: $!";
-	local $ENV{LOGS} = $logs;
+	local @ENV{qw(LOGS ROOT)} = ($logs, $root);
 	open(my $out, '-|', 'bash', '-c', 'set -euo pipefail; say() { echo "$*"; }; . "$0"; tests_end 2>&1',
 		"$root/tools/sandbox/tests.sh") // die "bash: $!";
 	chomp(my @lines = readline $out);
@@ -47,6 +47,13 @@ is($lines[-1], '50000 passed, 0 failed', 'its last line is the sum');
 is_deeply([ map { /s  test_(\d+)$/ } @lines ], [ reverse 49_991 .. 50_000 ], 'it names the ten longest tests');
 is((end_run(@passed, "1\t0\t1\tbroken\n"))[0], 1, 'one failed check fails the run');
 is((end_run())[0], 1, 'a run without checks fails');
+
+my @checks = ("1\t5\t0\tlint\n", "1\t3\t0\tlinks\n");
+is_deeply([ (end_run($passed[0], @checks))[ 0, -2, -1 ] ], [ 0, 'linters and repository checks: 8 ok, 0 not ok', '1 passed, 0 failed' ],
+	'checks of the repository that pass are counted apart');
+is_deeply([ (end_run($passed[0], "1\t3\t1\t$_\n"))[ 0, -1 ] ], [ 1, '1 passed, 1 failed' ], "a failure of $_ counts, and fails the run")
+	for qw(lint links);
+is((end_run(@checks))[0], 0, 'a run of only such checks succeeds');
 
 my @scripts = grep { -f } "$root/sandbox", map { glob "'$root/$_'/*" } qw(tools tools/sandbox bench debian/tests .ci);
 is_deeply([ map { early_readers($_) } @scripts ], [], 'no script pipes into a command that exits early');

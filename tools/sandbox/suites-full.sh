@@ -20,7 +20,7 @@ full_parts() {
     fi
     cat <<'PARTS'
 secure           servers              the parts of --full --secure, in the secured sandbox
-lint             -                    tools/lint
+lint             -                    tools/lint, and group 2-lint of t/schedule
 sql              servers              the SQL tests
 unit             -                    the unit tests, with sanitizers and without
 scripts_busy     servers,tools,htool  group 2 of t/schedule

@@ -2,7 +2,7 @@
 # what has changed since built anew.
 
 suites_named() {
-    local name meant names=() sql=() unit=() scripts=() stories=() cluster=() secured=()
+    local name meant names=() sql=() unit=() scripts=() stories=() cluster=() secured=() checks=()
     for name in "$@"; do
         meant=$(tests_meant "$name")
         [ -n "$meant" ] || die "there is no test $name: see ./sandbox test --list"
@@ -16,9 +16,8 @@ suites_named() {
             sql/*)        sql+=("${name#sql/}") ;;
             unit/*)       unit+=("$name") ;;
             full/*)       cluster+=("$name") ;;
-            lint)         ;;
             orm|*_story)  stories+=("$name") ;;
-            *)            scripts+=("$name") ;;
+            *)            if [[ " $(tests_of_repository) " == *" $name "* ]]; then checks+=("$name"); else scripts+=("$name"); fi ;;
         esac
     done
     if [ ${#sql[@]} != 0 ] || [ ${#scripts[@]} != 0 ] || [ ${#stories[@]} != 0 ] || [ ${#cluster[@]} != 0 ]; then
@@ -27,7 +26,7 @@ suites_named() {
     elif [ -f "$STATE_FILE" ]; then
         eval "$(show_env)"      # which PostgreSQL the sources are built for
     fi
-    if [[ " $* " == *' lint '* ]]; then test_run lint; fi
+    if [ ${#checks[@]} != 0 ]; then tests_queue 2 "${checks[@]}"; fi
     if [ ${#unit[@]} != 0 ]; then
         suite_make "${unit[@]/#unit/build-unit/asan}"
         tests_queue 2 "${unit[@]}"

@@ -166,7 +166,8 @@ suites_open() {
     lanes_wait
     if [ "$SUITES_FULL" = yes ]; then suite_part scripts_long scripts_queue 2-full; fi
     # The last scripts mostly wait, and leave the processors to the linters.
-    lane lint gives_way 19 suite_part lint test_run lint
+    # shellcheck disable=SC2046
+    lane lint gives_way 19 suite_part lint tests_queue 2 $(tests_of_repository)
     suite_part scripts_alone suite_scripts_alone
     lanes_wait
     htool_serve_end
@@ -195,8 +196,7 @@ scripts_late() {
 # scripts_queue GROUP: those of t/schedule, as many at a time as the group's name begins with.
 scripts_queue() {
     # shellcheck disable=SC2046
-    tests_queue "${1%%-*}" $(awk -v group="$1" -v late=" $(scripts_late) " '/^[0-9]/ { mine = $1 == group; next }
-        mine && /^[a-z]/ && !index(late, " " $1 " ") { print $1 }' "$ROOT/t/schedule")
+    tests_queue "${1%%-*}" $(tests_of_group "$1" | awk -v late=" $(scripts_late) " '!index(late, " " $1 " ")')
 }
 
 suite_sql() {

@@ -160,12 +160,25 @@ tests_sum() { awk -F '\t' '{ passed += $2; failed += $3 } END { print passed + 0
 # tests_have_failed FILE
 tests_have_failed() { [[ $(tests_sum "$1") != *", 0 failed" ]]; }
 
-# The sum, as the last line, after those that took longest.
+# tests_of_group GROUP: the scripts of that group of t/schedule.
+tests_of_group() {
+    awk -v group="$1" '/^[0-9]/ { mine = $1 == group } mine && /^[a-z]/ { print $1 }' "$ROOT/t/schedule"
+}
+
+# The names, in one line, of those that check the repository and the test tools, not the product.
+tests_of_repository() { echo "lint $(tests_of_group 2-lint | paste -sd ' ')"; }
+
+# The sum, as the last line, after those that took longest.  Checks of the repository have a sum
+# of their own, and count in the last line only if they fail.
 tests_end() {
     local sum
     say "the longest:"
     sort -rn "$TESTS_TIMES" | awk -F '\t' -v most="$TESTS_LONGEST" 'NR <= most { printf "%6ds  %s\n", $1, $4 }' >&2
+    awk -F '\t' -v OFS='\t' -v names=" $(tests_of_repository) " '
+        index(names, " " $4 " ") { passed += $2; failed += $3; $2 = 0 }
+        { print }
+        END { if (passed + failed) printf "linters and repository checks: %d ok, %d not ok\n", passed, failed | "cat >&2" }
+    ' "$TESTS_TIMES" | tests_sum -
     sum=$(tests_sum "$TESTS_TIMES")
-    echo "$sum"
     [[ $sum == *", 0 failed" && $sum != "0 "* ]]
 }
