@@ -55,6 +55,27 @@ is_deeply([ (end_run($passed[0], "1\t3\t1\t$_\n"))[ 0, -1 ] ], [ 1, '1 passed, 1
 	for qw(lint links);
 is((end_run(@checks))[0], 0, 'a run of only such checks succeeds');
 
+# Returns whether a run fails if a server logs this line: the sandbox's, or else a test's own.
+sub log_fails_run
+{
+	my ($line, $is_own) = @_;
+	local @ENV{qw(LOGS ROOT)} = ($logs, $root);
+	return system('bash', '-c', <<'SH', $line, $is_own ? "$logs/servers/own.log" : "$logs/postgres.log") == 0;
+set -euo pipefail
+. "$ROOT/tools/sandbox/tests.sh"; . "$ROOT/tools/sandbox/server-logs.sh"
+say() { :; }; postgres_log() { echo "$LOGS/postgres.log"; }
+tests_begin; server_logs_begin; echo "$0" >>"$1"; server_logs_check 2>/dev/null
+tests_have_failed "$TESTS_TIMES"
+SH
+}
+
+ok(log_fails_run($_), "a server's log fails the run: $_")
+	for 'TRAP: failed Assert("false")', 'PANIC:  cannot abort transaction 7, it was already committed',
+	'LOG:  server process (PID 7) was terminated by signal 11: Segmentation fault', 'fdw/a.c:1:2: runtime error: null pointer passed as argument 1',
+	'WARNING:  resource was not closed: File 7', 'WARNING:  relcache reference leak: relation "t" not closed';
+ok(log_fails_run('TRAP: failed Assert("false")', 1), "... also that of a test's own server");
+ok(!log_fails_run('LOG:  server process (PID 7) was terminated by signal 9: Killed'), '... but not for a kill, nor for the faults of earlier runs');
+
 my @scripts = grep { -f } "$root/sandbox", map { glob "'$root/$_'/*" } qw(tools tools/sandbox bench debian/tests .ci);
 is_deeply([ map { early_readers($_) } @scripts ], [], 'no script pipes into a command that exits early');
 
