@@ -36,7 +36,7 @@ parts_stamp() { { parts_git rev-parse HEAD && parts_each_file stat -c '%.9Z %n';
 parts_settings() {
     env | awk -F = '/^(HTABLE|CHAOS|LEDGER|MIRROR|PHOENIX|SNAPSHOT|TRANSFERS)_|^PGOPTIONS=/ &&
         $1 !~ /_(PORT|ADDRESS|PID|QUORUM)$/ &&
-        $1 !~ /^HTABLE_(SANDBOX|CACHE|CLASSES|DEFAULT_JARS|CLUSTER|CA|KEYTABS|REALM)$/ &&
+        $1 !~ /^HTABLE_(SANDBOX|CACHE|CLASSES|DEFAULT_JARS|CLUSTER|CA|KEYTABS|REALM|SERVER_LOGS)$/ &&
         $1 !~ /^HTABLE_(SECURE|HBASE_VERSION|HBASE_RELEASE|TEST_SEED|TEST_ALL)$/' | LC_ALL=C sort
 }
 
