@@ -80,7 +80,11 @@ has_row_identity(Node *node, void *context)
 	return node != NULL && (is_row_identity(node) || expression_tree_walker(node, has_row_identity, context));
 }
 
-/* EXPLAIN finds the fields of a sub-select's record column in the plan below, which it cannot reach through a scan. */
+#ifdef USE_ASSERT_CHECKING
+/*
+ * EXPLAIN finds the fields of a sub-select's record column in the plan below, which it cannot reach through any custom
+ * scan.  get_name_for_var_field then calls them f1, f2 and so on, but asserts that this happens only in a Result.
+ */
 static bool
 has_record_column(Node *node, void *context)
 {
@@ -88,6 +92,7 @@ has_record_column(Node *node, void *context)
 		return ((Var *) node)->vartype == RECORDOID && ((Var *) node)->varattno > 0 && !is_row_identity(node);
 	return expression_tree_walker(node, has_record_column, context);
 }
+#endif
 
 /*
  * setrefs.c forbids row identity columns in a scan, but the join must find them in its input.  An Append
@@ -141,8 +146,10 @@ htable_ahead_path(Path *outer, HtableLookupPlan *lookup)
 {
 	CustomPath *path = makeNode(CustomPath);
 
+#ifdef USE_ASSERT_CHECKING
 	if (has_record_column((Node *) outer->pathtarget->exprs, NULL))
 		return NULL;
+#endif
 	path->path = (Path) {
 		.type = T_CustomPath,
 		.pathtype = T_CustomScan,

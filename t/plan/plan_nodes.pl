@@ -27,10 +27,13 @@ $far->do('ROLLBACK');
 # ---- lookups for the rows of partitions and child tables ----
 
 $far->do($_) for "LOAD 'auto_explain'", 'SET auto_explain.log_verbose = on', 'SET enable_hashjoin = off', 'SET enable_mergejoin = off';
+
+# Before PostgreSQL 17 extensions cannot plan a join that has a one-time filter.
+my $one_time = $far->{pg_server_version} >= 170000 ? "current_user <> ''" : 'true';
 for my $table (qw(local_parted parted mixed parent))
 {
 	for my $sql ("UPDATE $table w SET n = u.n FROM large u WHERE u.k = w.n * 20",
-		"DELETE FROM $table w USING large u WHERE u.k = w.n * 40 AND current_user <> '' AND w::text <> u.s")
+		"DELETE FROM $table w USING large u WHERE u.k = w.n * 40 AND $one_time AND w::text <> u.s")
 	{
 		$_->do('BEGIN') for $far, $near;
 		$far->do('SET LOCAL auto_explain.log_min_duration = 0');
@@ -46,9 +49,12 @@ for my $table (qw(local_parted parted mixed parent))
 # ---- parameters ----
 
 my $inner = '(SELECT n FROM large WHERE large.k = w.n)';
+
+# PostgreSQL 15 itself does not name the parameter of a nested loop in an InitPlan.
+my @in_init_plan = $far->{pg_server_version} >= 160000 ? "SELECT FROM local w, LATERAL (TABLE local LIMIT $inner) l" : ();
 for my $sql ("SELECT $inner FROM local w", "SELECT (SELECT max($inner) FROM local w)", "SELECT (SELECT $inner) FROM local w",
 	"SELECT FROM local w, generate_series(1, $inner)", "SELECT * FROM local w, LATERAL (VALUES ($inner), (1)) v",
-	"SELECT FROM local w, LATERAL (TABLE local LIMIT $inner) l", "SELECT FROM local w FULL JOIN local l ON l.k = $inner",
+	@in_init_plan, "SELECT FROM local w FULL JOIN local l ON l.k = $inner",
 	"WITH c AS MATERIALIZED (SELECT $inner FROM local w) TABLE c", "DELETE FROM local w RETURNING $inner",
 	"INSERT INTO local AS w VALUES (1) ON CONFLICT (k) DO UPDATE SET n = $inner",
 	"MERGE INTO local w USING small ON small.k = w.k WHEN MATCHED THEN UPDATE SET n = $inner",
@@ -57,10 +63,11 @@ for my $sql ("SELECT $inner FROM local w", "SELECT (SELECT max($inner) FROM loca
 	like(plan_of($sql), qr/HBase Cond: \(large\.k = w\.n\)/, "EXPLAIN names the outer column: $sql");
 }
 my $records = q{(SELECT jsonb_each_text('{"1": 2, "3": 4}') AS e OFFSET 0) r};
-for my $sql ("SELECT (SELECT n FROM large WHERE k = (e).key::int) FROM $records", "SELECT n FROM $records JOIN large ON k = (e).key::int")
-{
-	like(plan_of($sql), qr/Clause: \(large\.k = .*\)\.key\)::integer\)/, "... and the field of a record: $sql");
-}
+like(plan_of("SELECT (SELECT n FROM large WHERE k = (e).key::int) FROM $records"), qr/Clause: \(large\.k = .*\)\.key\)::integer\)/,
+	'... and the field of a record');
+like(plan_of("SELECT n FROM $records JOIN large ON k = (e).key::int"),
+	$far->selectrow_array('SHOW debug_assertions') eq 'on' ? qr/Nested Loop/ : qr/HBase Lookup Join/,
+	'a join by such a field is batched, unless EXPLAIN would fail an assertion of PostgreSQL');
 
 $t->finish;
 done_testing();

@@ -30,11 +30,14 @@ sub outcome
 }
 
 # Before PostgreSQL 17 the results of sub-selects appear as $n, which a line "returns $n" introduces.
+# PostgreSQL 15 itself does not name the parameter of a nested loop in an InitPlan.
 sub explain_fault
 {
 	my ($plan) = @_;
 	my %declared = map { $_ => 1 } map { /\$\d+/g } $plan =~ /\(returns (.*?)\)/g;
-	return $plan =~ /^failed/ || grep { !$declared{$_} } $plan =~ /\$\d+/g;
+	return 1 if $plan =~ /^failed/;
+	return 0 if $far->{pg_server_version} < 160000 && $plan =~ /Nested Loop.*InitPlan/s;
+	return scalar grep { !$declared{$_} } $plan =~ /\$\d+/g;
 }
 
 my %shapes = (
