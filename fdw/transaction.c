@@ -11,6 +11,7 @@
 #include "hooks.h"
 
 #include "access/xact.h"
+#include "miscadmin.h"
 #include "storage/predicate.h"
 
 /* COMMIT has begun to write the transaction's loads and buffered changes. */
@@ -111,16 +112,14 @@ static void
 warn_of_written_rows(void)
 {
 	if (is_writing)
-		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
-				 errmsg("the transaction was rolled back after its changes had been written to HBase"),
-				 errdetail("They stay there.")));
+		htable_report_in_cleanup(WARNING,
+								 errmsg("the transaction was rolled back after its changes had been written to HBase"),
+								 errdetail("They stay there."));
 	else
-		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
-				 errmsg("changes of HBase tables are not rolled back"),
-				 errdetail("They were written before the transaction ended."),
-				 errhint("Set the option \"write_mode\" to \"transaction\" to buffer changes until COMMIT.")));
+		htable_report_in_cleanup(WARNING,
+								 errmsg("changes of HBase tables are not rolled back"),
+								 errdetail("They were written before the transaction ended."),
+								 errhint("Set the option \"write_mode\" to \"transaction\" to buffer changes until COMMIT."));
 }
 
 /* ---- the callbacks ---- */

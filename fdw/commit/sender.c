@@ -79,16 +79,16 @@ static void
 warn_of_leftovers(const HtableSender *sender)
 {
 	rc_writer_stats stats;
+	char		message[HTABLE_LOG_LINE];
+	char		detail[HTABLE_LOG_LINE];
 
 	rc_writer_get_stats(sender->writer, &stats);
 	if (sender->reported || stats.applied + stats.unknown + stats.in_flight == 0)
 		return;
-	ereport(WARNING,
-			(errcode(ERRCODE_WARNING),
-			 errmsg("the failed statement has written to HBase table \"%s\"", sender->table_name),
-			 errdetail("Rows written: %llu, unknown: %llu. They are not rolled back.",
-					   (unsigned long long) stats.applied,
-					   (unsigned long long) (stats.unknown + stats.in_flight))));
+	snprintf(message, sizeof(message), "the failed statement has written to HBase table \"%s\"", sender->table_name);
+	snprintf(detail, sizeof(detail), "Rows written: %llu, unknown: %llu. They are not rolled back.",
+			 (unsigned long long) stats.applied, (unsigned long long) (stats.unknown + stats.in_flight));
+	htable_host_log(WARNING, message, detail);
 }
 
 /* Ends the sender without waiting; raises nothing. */
@@ -128,7 +128,7 @@ release_failed(void *arg)
 
 	if (sender->connection == NULL)
 		return;
-	/* ereport processes a pending cancel, and PostgreSQL resets some contexts without holding interrupts. */
+	/* PostgreSQL resets some contexts without holding interrupts. */
 	HOLD_INTERRUPTS();
 	if (sender->writer != NULL)
 		warn_of_leftovers(sender);

@@ -111,9 +111,7 @@ htable_host_log(int elevel, char *message, char *detail)
 	for (int i = 0; i < lengthof(texts); i++)
 		for (char *c = texts[i]; c != NULL && *c != '\0'; c++)
 			*c = IS_HIGHBIT_SET(*c) ? '?' : *c;
-	HOLD_INTERRUPTS();
-	ereport(elevel, (errmsg_internal("%s", message), detail != NULL ? errdetail_internal("%s", detail) : 0));
-	RESUME_INTERRUPTS();
+	htable_report_in_cleanup(elevel, errmsg_internal("%s", message), detail != NULL ? errdetail_internal("%s", detail) : 0);
 }
 
 static void

@@ -104,13 +104,24 @@ extern bool htable_host_get_cluster(const HtableHost *host, rc_cluster *cluster)
  */
 extern rc_bytes htable_host_filter_encode(rc_filter *filter, HtableHost *host);
 
+/*
+ * An ereport of ASCII text that cannot raise an error.  It leaves a pending cancel for later, and omits the CONTEXT,
+ * which might not convert to the client's encoding.
+ */
+#define htable_report_in_cleanup(elevel, ...) \
+	do { \
+		ErrorContextCallback *context_stack = error_context_stack; \
+		HOLD_INTERRUPTS(); \
+		error_context_stack = NULL; \
+		ereport(elevel, __VA_ARGS__); \
+		error_context_stack = context_stack; \
+		RESUME_INTERRUPTS(); \
+	} while (0)
+
 /* Room for a region's name and a server's error message. */
 #define HTABLE_LOG_LINE		2048
 
-/*
- * Logs from within the client, which may run in an abort.  Unlike ereport it cannot raise an error: it leaves a pending
- * cancel for later, and replaces in place the bytes that might not convert to the client's encoding.  `detail` may be NULL.
- */
+/* Likewise for any text, whose other bytes it replaces in place.  The client logs by it.  `detail` may be NULL. */
 extern void htable_host_log(int elevel, char *message, char *detail);
 
 /* ---- raise.c: rc_error -> ereport ---- */
