@@ -156,6 +156,9 @@ is($run->{ran}, 'sql', 'it does not hold for another commit');
 my $again = full('sql');
 is($again->{ran}, 'sql', 'a part during which a file was edited is not remembered, even if the edit was undone');
 
+full('--fresh sql', DO_sql => 'echo "PANIC:  lost" >"$HTABLE_SERVER_LOGS/crashed.log"');
+is(full('sql')->{ran}, 'sql', 'nor is one during which a server has crashed');
+
 $run = full('--fresh');
 is($run->{ran}, $all, '--fresh runs all parts');
 isnt($run->{seed}, $again->{seed}, 'from a new seed');

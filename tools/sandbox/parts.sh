@@ -149,7 +149,7 @@ parts_run() {
     if [ "$code" != 0 ] || [ ! -s "$TESTS_TIMES" ]; then test_left "part/$name" 0 1 $((SECONDS - begin)); fi
     mv "$TESTS_TIMES" "$times"
     say "part $name: $(tests_sum "$times") ($((SECONDS - begin))s)"
-    if ! tests_have_failed "$times"; then parts_remember "$name"; fi
+    if ! tests_have_failed "$times" && [ -z "$(server_logs_faults)" ]; then parts_remember "$name"; fi
 }
 
 # Adds the results of all wanted parts to those of the run.  A part that has not ended has failed.

@@ -17,9 +17,13 @@ server_logs_begin() {
     SERVER_LOG_FROM=$(stat -c %s "$(postgres_log)" 2>/dev/null || echo 0)
 }
 
+# Prints the faults of this run so far.
+server_logs_faults() {
+    tail -c "+$((SERVER_LOG_FROM + 1))" "$(postgres_log)" 2>/dev/null |
+        LC_ALL=C grep -ranE --label="$(postgres_log)" "$SERVER_LOG_FAULTS" - "$HTABLE_SERVER_LOGS" || true
+}
+
 server_logs_check() {
-    tail -c "+$((SERVER_LOG_FROM + 1))" "$(postgres_log)" >"$HTABLE_SERVER_LOGS/sandbox.log" 2>/dev/null || true
-    if LC_ALL=C grep -ranE "$SERVER_LOG_FAULTS" "$HTABLE_SERVER_LOGS" >"$(test_log server_logs)"; then
-        test_left server_logs 0 1 0
-    fi
+    server_logs_faults >"$(test_log server_logs)"
+    if [ -s "$(test_log server_logs)" ]; then test_left server_logs 0 1 0; fi
 }
