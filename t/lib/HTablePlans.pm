@@ -175,7 +175,8 @@ sub _relation
 		"(SELECT (r).f1 AS k, (r).f2 AS n, m, s FROM (SELECT ROW(k, n) AS r, m, s $from OFFSET 0) records)");
 }
 
-# Adds an alias to the scope, and returns its JOIN clause.
+# Adds an alias to the scope, and returns its JOIN clause.  No LIMIT is NULL: PostgreSQL's Incremental Sort
+# fails an assertion if it gets its first bound in a rescan, also without any table.
 sub _join
 {
 	my ($scope, $depth) = @_;
@@ -183,7 +184,7 @@ sub _join
 	my $values = _subselect($scope, 1) . ', ' . _column($scope) . q{, 1, 's3'::text};
 	my $join = _pick(("JOIN $table ON $condition") x 6, ("LEFT JOIN $table ON $condition") x 4,
 		_pick(qw(RIGHT FULL)) . ' JOIN ' . _pick(@sources) . " $alias ON $alias.k = $scope->[0].k",
-		"LEFT JOIN LATERAL (SELECT * FROM $table WHERE $condition ORDER BY k, n, m, s LIMIT " . _pick(2, _column($scope) . ' % 3') . ") $alias ON true",
+		"LEFT JOIN LATERAL (SELECT * FROM $table WHERE $condition ORDER BY k, n, m, s LIMIT " . _pick(2, 'coalesce(' . _column($scope) . ' % 3, 1000000)') . ") $alias ON true",
 		"LEFT JOIN LATERAL (SELECT k, n, " . _column($scope) . " AS m, s FROM $table WHERE $condition) $alias ON true",
 		"CROSS JOIN LATERAL (VALUES ($values), (1, 2, 3, 's4')) $alias (k, n, m, s)");
 	push @$scope, $alias;
