@@ -5,13 +5,19 @@
 # do so in rounds, each on keys of its own, and HTableHistory checks what they have recorded.
 # PostgreSQL's clock is ahead of the region server's, equal to it, and behind it, by up to a second.
 # Every other round uses a table with MultiRowMutationEndpoint.  Before HBase 2.3 those rounds have
-# weak_write_check and no Java client, and in the others a change may be refused (0A000).
+# weak_write_check and no Java client, if row locks protect the sessions from each other.  In the
+# others a change may be refused (0A000).
 #
-#	HTABLE_TEST_TRANSACTIONS	how many transactions the SQL sessions run at least
+# Each round belongs to a workload, which has one write mode.  In mode "through" a transaction is a
+# single statement, and the anomalies that HTableRaces explains are counted apart.
+#
+#	HTABLE_TEST_MODES			the write modes: 'through', 'transaction', or both with a comma
+#	HTABLE_TEST_TRANSACTIONS	how many transactions the SQL sessions run at least, in each mode
 #	HTABLE_TEST_SEED			chooses the statements; their timing differs from run to run
 #	HTABLE_TEST_FORMS			a pattern for the forms that run, such as 'locked_|insert'
 #	HTABLE_TEST_SKEWS			by how many ms PostgreSQL's clock is ahead, such as '300,-1000'
 #	HTABLE_TEST_LOSS			the share of writing calls that are cut; 0 loses nothing
+#	HTABLE_TEST_RACES			a pattern for the known races that do not fail the test, such as 'INSERT' or 'none'
 use strict;
 use warnings;
 
@@ -23,6 +29,7 @@ use HTableAnomalies qw(test_checker);
 use HTableClients qw(run_sql run_java java_forms);
 use HTableHistory qw(anomalies);
 use HTableLossy;
+use HTableRaces qw(allow_race @RACES);
 use HTableSkewed;
 use HTableStatements qw(sql_forms);
 use HTableTest qw(how_many release_is_before);
@@ -39,6 +46,7 @@ use constant {
 	KEYS => 6,
 	LONGEST_ROUND => 60,    # Transactions of a session; the delete markers of a key add up.
 	SPARE_ROUNDS => 60,     # So many more rounds may run until everything has happened.
+	SPARE_LENGTH => 15,     # Transactions of a session in such a round.
 	ENOUGH => 3,            # So many times everything must have happened.
 	SHOWN => 3,             # So many anomalies of each kind are explained.
 };
@@ -47,13 +55,37 @@ plan skip_all => 'the proxy cannot tell the calls of a secured HBase apart' if $
 
 my @KINDS = ('lost change', 'aborted change seen', 'half row', 'duplicate key', 'half transaction');
 
-my $transactions = how_many('HTABLE_TEST_TRANSACTIONS', 600, 20_000);
+my %transactions = (transaction => how_many('HTABLE_TEST_TRANSACTIONS', 600, 20_000), through => how_many('HTABLE_TEST_TRANSACTIONS', 400, 20_000));
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $loss = $ENV{HTABLE_TEST_LOSS} // 0.05;
 my $tests_one_cell = release_is_before('2.3');
 my $pattern = $ENV{HTABLE_TEST_FORMS} || '.';
-my ($sql_forms, $java_forms) = map { [ grep { /$pattern/ } @$_ ] } [ sql_forms() ], [ java_forms() ];
-BAIL_OUT("no form of SQL statement matches $pattern") if !@$sql_forms;
+my $allowed_races = $ENV{HTABLE_TEST_RACES} || '.';
+my @modes = split /,/, $ENV{HTABLE_TEST_MODES} || 'transaction,through';
+
+# A workload runs its share of the mode's transactions, with the forms that match its pattern.
+# "events" must happen in it, besides its forms, and if it has any, so must lost calls.
+my %WORKLOADS = (
+	transaction => [ { name => 'transaction', share => 1, forms => qr/./, events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
+	through => [
+		{ name => 'through', share => 0.8, forms => qr/^(?!blind_)/, events => [ '40001', '23505' ], races => [ grep { /$allowed_races/ } @RACES ] },
+
+		# Any later timestamp hides a blind write, and a concurrent cell survives its NULL.  So these
+		# forms run only where the region server chooses all timestamps.
+		{ name => 'through, blind', share => 0.2, forms => qr/^(?:blind_|read_|java_update)/, events => [], without_nulls => 1 },
+	],
+);
+my @workloads;
+for my $mode (@modes)
+{
+	for my $workload (@{ $WORKLOADS{$mode} // BAIL_OUT("there is no write mode $mode") })
+	{
+		my ($sql, $java) = map { [ grep { /$pattern/ && /$workload->{forms}/ } @$_ ] } [ sql_forms($mode) ], [ java_forms() ];
+		push @workloads, { %$workload, mode => $mode, sql_forms => $sql, java_forms => $java, map { $_ => {} } qw(outcomes happened anomalies unexpected) }
+			if any { !/^read_/ } @$sql;
+	}
+}
+BAIL_OUT("no form of SQL statement that writes matches $pattern") if !@workloads;
 
 # A full second is the limit of what htable_fdw allows for, and smaller skews take other paths in it.
 my @skews = split /,/, $ENV{HTABLE_TEST_SKEWS} // '1000,300,0,-300,-1000';
@@ -88,12 +120,13 @@ sub declare_tables
 {
 	my ($db) = @_;
 	$db->do('CREATE EXTENSION htable_fdw');
-	$t->make_server($db, 'hbase', write_mode => 'transaction', hosts => $proxy->hosts);
+	$t->make_server($db, 'hbase', hosts => $proxy->hosts);
 	for my $name (sort keys %tables)
 	{
 		my $columns = q{(k text OPTIONS (column ':key') COLLATE "C", id text, g text, a text, b text, c text, n bigint OPTIONS (encoding 'binary'))};
 		$db->do("CREATE FOREIGN TABLE $_ $columns SERVER hbase OPTIONS (table_name '$tables{$name}', family 'cf', row_marker 'cf:_')")
-			for $name, "${name}_part";
+			for $name, "${name}_part", "${name}_upsert";
+		$db->do("ALTER FOREIGN TABLE ${name}_upsert OPTIONS (insert_mode 'upsert')");
 		$db->do("CREATE TABLE ${name}_parent (LIKE $name) PARTITION BY RANGE (k)");
 		$db->do("ALTER TABLE ${name}_parent ATTACH PARTITION ${name}_part FOR VALUES FROM (MINVALUE) TO (MAXVALUE)");
 	}
@@ -138,59 +171,66 @@ sub in_background
 # Returns the history of a round.  It ends with a read of all rows, when nobody writes any more.
 sub run_round
 {
-	my ($round, $table, $count, $skew) = @_;
+	my ($workload, $round, $table, $count, $skew) = @_;
+	my ($mode, $sql_forms, $java_forms) = @$workload{qw(mode sql_forms java_forms)};
 	my @keys = map { sprintf '%04d%s', $round, chr(ord('a') + $_) } 0 .. KEYS - 1;
-	my $maker = sub { HTableStatements->new(table => $table, keys => \@keys, number => $_[0], name => $round . chr(ord('A') + $_[0])) };
-	my $is_weak = $tests_one_cell && $table eq 'atomic';
+	my $maker = sub {
+		HTableStatements->new(table => $table, keys => \@keys, number => $_[0], name => $round . chr(ord('A') + $_[0]), %$workload{without_nulls});
+	};
+	my $is_weak = $tests_one_cell && $table eq 'atomic' && $mode eq 'transaction';
 	$pg->session->do(sprintf q{ALTER SERVER hbase OPTIONS (SET weak_write_check '%s')}, $is_weak ? 'on' : 'off') if $tests_one_cell;
 	my $seed_of = sub { ($seed * 7919 + $round * 10 + $_[0]) % 2**31 };
+
+	# Before HBase 2.3 a concurrent cell with a future timestamp survives a DELETE, unless row locks keep it out.
+	$sql_forms = [ 'read_key', grep { !/^(?:delete_|read_key)/ } @$sql_forms ] if $tests_one_cell && $mode eq 'through' && $skew > 0;
 
 	# The sessions hold this pipe open, and the Java client works until they have all ended.
 	pipe my $ended, my $running or die "pipe: $!\n";
 	my @clients = map {
 		my $number = $_;
-		in_background($seed_of->($number), sub { run_sql($pg->session, $maker->($number), $sql_forms, $count) });
+		in_background($seed_of->($number), sub { run_sql($pg->session, $maker->($number), $sql_forms, $count, $mode) });
 	} 0 .. SESSIONS - 1;
 	close $running;
 	push @clients, in_background($seed_of->(9), sub {
 		run_java(sub { ask_java($table, @_) }, $maker->(9), $java_forms, $skew, sub { !IO::Select->new($ended)->can_read(0) });
 	}) if !$is_weak;
 	my @history = map { $_->() } @clients;
-	return @history, map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1);
+	return @history, map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1, $mode);
 }
 
 # ---- what has happened ----
 
-my (%outcomes, %happened, %anomalies, %unexpected);
-
 sub count
 {
-	my ($transaction) = @_;
+	my ($workload, $transaction) = @_;
+	my ($outcomes, $happened, $unexpected) = @$workload{qw(outcomes happened unexpected)};
 	my ($outcome, $error, $statements) = @$transaction{qw(outcome error statements)};
 	my $is_sql = $transaction->{who} ne 'Java';
 	if ($is_sql ? !$transaction->{is_extra} : $statements->[0]{steps})
 	{
-		$outcomes{ $is_sql ? 'SQL' : 'Java' }{ $outcome . ($error ? " $error" : '') }++;
-		$happened{ $error // 'ROLLBACK' }++ if $is_sql && $outcome ne 'committed';
+		$outcomes->{ $is_sql ? 'SQL' : 'Java' }{ $outcome . ($error ? " $error" : '') }++;
+		$happened->{ $error // 'ROLLBACK' }++ if $is_sql && $outcome ne 'committed';
 	}
 	for my $statement (@$statements)
 	{
-		$unexpected{ $statement->{error} } //= "$statement->{text}\n$statement->{message}"
+		$unexpected->{ $statement->{error} } //= "$statement->{text}\n$statement->{message}"
 			if $statement->{error} && $statement->{error} !~ /^(?:40001|40003|40P01|23505)$/
 			&& !($tests_one_cell && $statement->{message} =~ /requires HBase 2\.3/);
 		next if $outcome ne 'committed' || !$statement->{form};
 		my $did = $statement->{form} =~ /^read_/ ? any { $_->{row} } @{ $statement->{reads} // [] }
 			: any { $_->{do} ne 'lock' } @{ $statement->{steps} // [] };
-		$happened{ $statement->{undone} ? 'ROLLBACK TO' : $statement->{form} }++ if $did;
+		$happened->{ $statement->{undone} ? 'ROLLBACK TO' : $statement->{form} }++ if $did;
 	}
 	return;
 }
 
 # A run that is restricted to some forms need not have conflicts.
-my @expected = (@$sql_forms, @$java_forms, $loss ? ('lost request', 'lost answer') : (),
-	$ENV{HTABLE_TEST_FORMS} ? () : ('40001', '23505', 'ROLLBACK', 'ROLLBACK TO'));
-
-sub too_rare { return grep { ($happened{$_} // 0) < ENOUGH } @expected }
+sub too_rare
+{
+	my ($workload) = @_;
+	my @expected = map { @$_ } @$workload{ qw(sql_forms java_forms), $ENV{HTABLE_TEST_FORMS} ? () : 'events' };
+	return grep { ($workload->{happened}{$_} // 0) < ENOUGH } @expected, $loss && @{ $workload->{events} } ? ('lost request', 'lost answer') : ();
+}
 
 sub listed
 {
@@ -200,24 +240,38 @@ sub listed
 
 # ---- the run ----
 
-my $rounds_per_skew = POSIX::ceil($transactions / (@skews * SESSIONS * LONGEST_ROUND));
-my $round_length = POSIX::ceil($transactions / (@skews * $rounds_per_skew * SESSIONS));
+for my $workload (@workloads)
+{
+	my $per_session = $transactions{ $workload->{mode} } * $workload->{share} / (@skews * SESSIONS);
+	$workload->{rounds_per_skew} = POSIX::ceil($per_session / LONGEST_ROUND);
+	$workload->{round_length} = POSIX::ceil($per_session / $workload->{rounds_per_skew});
+}
 my $round = 0;
 
 sub check_round
 {
-	my ($skew) = @_;
-	my $table = ++$round % 2 ? 'plain' : 'atomic';
-	my @history = run_round($round, $table, $round_length, $skew);
-	count($_) for @history;
+	my ($workload, $skew, $length) = @_;
+	my $table = ++$workload->{rounds} % 2 ? 'plain' : 'atomic';
+	my @history = run_round($workload, ++$round, $table, $length, $skew);
+	count($workload, $_) for @history;
 	for my $cut ($proxy->lost)
 	{
 		my ($what, $time) = @$cut;
-		$happened{"lost $what"}++;
-		$_->{cut} = 1 for grep { $_->{who} ne 'Java' && $_->{from} <= $time && $time <= $_->{to} } @history;
+		$workload->{happened}{"lost $what"}++;
+		$_->{lost_calls}++ for grep { $_->{who} ne 'Java' && $_->{from} <= $time && $time <= $_->{to} } @history;
 	}
-	push @{ $anomalies{ $_->{kind} } }, "Round $round, table $table, skew $skew ms: $_->{text}"
-		for anomalies(\@history, atomic => $table eq 'atomic' && !release_is_before('2.4.4'));
+
+	# Only COMMIT takes a row that looks right as written.
+	$_->{cut} = $_->{lost_calls} for $workload->{mode} eq 'transaction' ? @history : ();
+	my @found = anomalies(\@history, atomic => $table eq 'atomic' && !release_is_before('2.4.4'));
+	for my $race (@{ $workload->{races} // [] })
+	{
+		my $before = @found or last;
+		allow_race($race, \@history);
+		@found = anomalies(\@history);
+		$workload->{raced}{$race} += $before - @found;
+	}
+	push @{ $workload->{anomalies}{ $_->{kind} } }, "Round $round, table $table, skew $skew ms: $_->{text}" for @found;
 	return;
 }
 
@@ -226,11 +280,14 @@ for my $skew (@skews)
 	$pg->start($skew);
 	declare_tables($pg->session) if !$round;
 	check_skew($pg->session, $skew);
-	check_round($skew) for 1 .. $rounds_per_skew;
+	for my $workload (@workloads)
+	{
+		check_round($workload, $skew, $workload->{round_length}) for 1 .. $workload->{rounds_per_skew};
+	}
 }
 for (1 .. SPARE_ROUNDS)
 {
-	check_round($skews[-1]) if too_rare();
+	check_round($_, $skews[-1], SPARE_LENGTH) for grep { too_rare($_) } @workloads;
 }
 $pg->stop;
 close $to_java;
@@ -238,16 +295,20 @@ waitpid $java, 0;
 $proxy->finish;
 
 note "seed $seed, $round rounds";
-note sum0(values %{ $outcomes{$_} }), " $_ transactions: ", listed($outcomes{$_}) for sort keys %outcomes;
-note 'how often each form took effect, and each failure happened: ', listed(\%happened);
-
-for my $kind (@KINDS)
+for my $workload (@workloads)
 {
-	my @found = @{ $anomalies{$kind} // [] };
-	is(scalar @found, 0, "no $kind") or diag join "\n", @found[ 0 .. min($#found, SHOWN - 1) ];
+	my ($name, $outcomes) = @$workload{qw(name outcomes)};
+	note "$name: ", sum0(values %{ $outcomes->{$_} }), " $_ transactions: ", listed($outcomes->{$_}) for sort keys %$outcomes;
+	note "$name: how often each form took effect, and each failure happened: ", listed($workload->{happened});
+	diag "$name: rows with an anomaly that a known race explains: ", listed($workload->{raced}) if $workload->{raced};
+	for my $kind (@KINDS)
+	{
+		my @found = @{ $workload->{anomalies}{$kind} // [] };
+		is(scalar @found, 0, "$name: no $kind") or diag join "\n", @found[ 0 .. min($#found, SHOWN - 1) ];
+	}
+	is(join("\n", values %{ $workload->{unexpected} }), '', "$name: statements fail only by conflicts, deadlocks, duplicate keys and unknown outcomes");
+	is(join(', ', too_rare($workload)), '', "$name: each form has taken effect, and each kind of failure has happened");
 }
-is(join("\n", values %unexpected), '', 'statements fail only by conflicts, deadlocks, duplicate keys and unknown outcomes');
-is(join(', ', too_rare()), '', 'each form has committed, and there were conflicts, rollbacks, lost requests and lost answers');
 
 $t->finish;
 done_testing;

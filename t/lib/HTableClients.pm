@@ -1,6 +1,6 @@
 # HTableClients - clients that run random transactions and record them for HTableHistory.
 #
-#	run_sql($db, $maker, \@forms, $count)				so many transactions of an SQL session
+#	run_sql($db, $maker, \@forms, $count, $mode)		so many transactions of an SQL session
 #	run_java($ask, $maker, \@forms, $skew, $goes_on)	operations of the Java client (tools/java/Rows.java)
 #
 # Both return their transactions.  $maker is an HTableStatements.  Statements also have their
@@ -30,19 +30,26 @@ sub _pause { return Time::HiRes::sleep(rand() * LONGEST_PAUSE_MS / 1000) }
 # Runs SQL, and returns its record with the number of rows, the rows returned and the last notice.
 sub _execute
 {
-	my ($self, $sql) = @_;
+	my ($self, $sql, $data) = @_;
 	my (%result, %record);
 	local $SIG{__WARN__} = sub { $result{notice} = $_[0] };
 	my $handle = $self->{db}->prepare($sql);
 	%record = (text => $sql, from => now_ms());
 	$result{count} = $handle->execute;
+	if (defined $data && defined $result{count})
+	{
+		$handle = $self->{db};
+		$record{text} .= " -- $data";
+		$handle->pg_putcopydata("$data\n");
+		$result{count} = $handle->pg_putcopyend || undef;
+	}
 	$record{to} = now_ms();
 	if (!defined $result{count})
 	{
 		@record{qw(error message)} = ($handle->state, $handle->errstr);
 		$record{text} .= " -- $record{error}";
 	}
-	elsif ($handle->{NUM_OF_FIELDS})
+	elsif (!defined $data && $handle->{NUM_OF_FIELDS})
 	{
 		$result{rows} = $handle->fetchall_arrayref({});
 	}
@@ -63,17 +70,23 @@ sub _found
 	my ($statement, $result) = @_;
 
 	# Older versions of DBD::Pg do not count the rows of a MERGE, which always changes one here.
-	return $result->{count} > 0 || $statement->{form} eq 'merge' ? ($statement->{key} => {}) : () if !$result->{rows};
+	return $result->{count} > 0 || $statement->{form} =~ /merge/ ? ($statement->{key} => {}) : () if !$result->{rows};
 	my %found = map { delete $_->{k} => $_ } @{ $result->{rows} };
 	die "a key came twice from $statement->{sql}\n" if keys %found != @{ $result->{rows} };
 	return %found;
+}
+
+sub _possible_keys
+{
+	my ($self, $statement) = @_;
+	return $statement->{key} // @{ $statement->{keys} // $self->{maker}{keys} };
 }
 
 # Records what a statement that succeeded has read and changed.
 sub _interpret
 {
 	my ($self, $statement, $record, %found) = @_;
-	my @missed = grep { !$found{$_} } $statement->{key} // @{ $self->{maker}{keys} };
+	my @missed = grep { !$found{$_} } $self->_possible_keys($statement);
 	$record->{reads} = [ $statement->{reads} ? (map { +{ key => $_, row => $found{$_} } } sort keys %found) : (),
 		$statement->{missed} ? (map { $statement->{missed}->($_) } @missed) : () ];
 	$record->{steps} = [ map { $statement->{steps}->($_, $found{$_}) } sort keys %found ] if $statement->{steps};
@@ -85,7 +98,7 @@ sub _interpret
 sub _run
 {
 	my ($self, $statement, $suffix) = @_;
-	my ($record, $result) = $self->_execute($statement->{sql} . ($suffix // ''));
+	my ($record, $result) = $self->_execute($statement->{sql} . ($suffix // ''), $statement->{data});
 	@$record{qw(form values)} = @$statement{qw(form values)};
 	push @{ $self->{transaction}{statements} }, $record;
 	$record->{failed} = 1 if $record->{error} && $record->{error} ne '40003';
@@ -129,6 +142,23 @@ sub _without_begin
 		$record->{steps} = [ map { $statement->{steps}->($_, {}) } sort keys %$rows ];
 		$_->{unsure} = $statement->{locks_more} for @{ $record->{steps} };
 	}
+	return;
+}
+
+# In mode "through" a statement that fails has written nothing, unless it warns of that or fails
+# with 40003.  It does not tell which rows it wrote, but the row of a conflict is not among them.
+sub _write_through
+{
+	my ($self, $statement) = @_;
+	my ($record, $result) = $self->_run($statement);
+	my $transaction = $self->{transaction};
+	@$transaction{qw(from to error message)} = @$record{qw(from to error message)};
+	$transaction->{outcome} = $record->{error} ? 'aborted' : 'committed';
+	return if !$record->{error} || $record->{error} ne '40003' && ($result->{notice} // '') !~ /has written to HBase/;
+
+	my @keys = grep { $record->{error} eq '40003' || index($record->{message}, $_) < 0 } $self->_possible_keys($statement);
+	@$record{qw(failed steps)} = (0, [ map { $statement->{steps}->($_, {}) } @keys ]);
+	@$transaction{qw(outcome rows)} = ('unknown', { map { $_ => 'unknown' } @keys });
 	return;
 }
 
@@ -193,36 +223,39 @@ sub _with_begin
 # Turns each switch on or off, and returns a note for the transactions that follow.
 sub _switch
 {
-	my ($self) = @_;
+	my ($self, $mode) = @_;
 	my $share_off = pick(0, 0.25, 0.5);
 	my %off = map { $_ => rand() < $share_off } @SWITCHES;
+	$off{blind_upsert} = 0 if $mode eq 'through';    # That mode has no other kind of upsert.
 	$self->_must(join '; ', map { "SET htable_fdw.enable_$_ = " . ($off{$_} ? 'off' : 'on') } @SWITCHES);
 	return join ', ', map { "$_ off" } grep { $off{$_} } @SWITCHES;
 }
 
 sub run_sql
 {
-	my ($db, $maker, $forms, $count) = @_;
+	my ($db, $maker, $forms, $count, $mode) = @_;
 	my $self = bless { db => $db, maker => $maker }, __PACKAGE__;
 	local @$db{qw(RaiseError PrintWarn)} = (0, 1);
+	$self->_must("SET htable_fdw.write_mode = '$mode'");
 	my @forms = weighted(@$forms);
 	my (@transactions, $note);
 	my $begin = sub { push @transactions, $self->{transaction} = { who => "session $maker->{name}", note => $note, statements => [] } };
 	for my $number (0 .. $count - 1)
 	{
-		$note = $self->_switch if $number % 5 == 0;
+		$note = $self->_switch($mode) if $number % 5 == 0;
 		my $form = pick(@forms);
 
 		# These forms seldom find their row unless the session has just seen it.
-		if ($form =~ /^move_|^delete_predicate/ || rand() < 0.1)
+		if ($form =~ /^move_|^delete_predicate|^update_if/ || rand() < 0.1)
 		{
 			$begin->();
 			$self->{transaction}{is_extra} = 1;
 			$self->_without_begin($maker->read_all);
 		}
 		$begin->();
-		if ($form eq 'for_update' || rand() < 0.55) { $self->_with_begin($form, \@forms) }
-		else                                        { $self->_without_begin($maker->statement($form)) }
+		if    ($mode eq 'through')                     { $self->_write_through($maker->statement($form)) }
+		elsif ($form eq 'for_update' || rand() < 0.55) { $self->_with_begin($form, \@forms) }
+		else                                           { $self->_without_begin($maker->statement($form)) }
 	}
 	return @transactions;
 }

@@ -1,13 +1,15 @@
 # HTableStatements - random statements of every form on a few rows, and what each means for HTableHistory.
 #
 #	$maker = HTableStatements->new(table => ..., keys => [...], name => ..., number => ...)
-#	$maker->statement($form)	one of sql_forms()
+#	$maker->statement($form)	one of sql_forms($mode)
 #
 # A statement is a hash:
 #
 #	sql			its text; if it returns rows, their first column is k
+#	data		the input of a COPY
 #	values		the unique values that it writes
 #	key			the only key that it can find, if it names one
+#	keys		the keys that it can change, if it names several
 #	steps		gives the steps for a key that it has changed, and the other columns returned, if any
 #	missed		gives the read for a key that it has not found or changed
 #	reads		true if the rows that it returns are reads
@@ -53,10 +55,30 @@ my @FORMS = (
 	delete_key => [ 5, sub { $_[0]->_delete_key } ],
 	delete_predicate => [ 5, \&_delete_predicate ],
 	insert => [ 4, sub { $_[0]->_insert('') } ],
+	insert_rows => [ 2, sub { $_[0]->_insert_rows('') } ],
+	insert_held => [ 2, sub { $_[0]->_insert_rows(" WHERE (SELECT count(*) FROM $_[0]{table} t WHERE " . $_[0]->_range . ') >= 0') } ],
+	copy => [ 2, \&_copy ],
+	update_if => [ 3, \&_update_if ],
+	update_held => [ 2, \&_update_held ],
+	blind_upsert => [ 2, sub { $_[0]->_upsert_overwrite(1) } ],
+	blind_merge => [ 2, sub { $_[0]->_merge(1) } ],
+	blind_insert => [ 2, \&_insert_in_upsert_mode ],
 );
 my %FORMS = @FORMS;
 
-sub sql_forms { return pairkeys @FORMS }
+# Mode "through" refuses row locks, key changes, and upserts that read.  The forms that mode
+# "transaction" leaves out reach COMMIT as others do.
+my %LEFT_OUT = (
+	through => qr/^(?:for_update|locked_|move_|merge|upsert_overwrite|upsert_computed)/,
+	transaction => qr/^(?:blind_|insert_|copy|update_if|update_held)/,
+);
+
+sub sql_forms
+{
+	my ($mode) = @_;
+	my $left_out = $LEFT_OUT{$mode} // die "there is no write mode $mode\n";
+	return grep { !/$left_out/ } pairkeys @FORMS;
+}
 
 # Returns each form as many times as its weight says.
 sub weighted { return map { ($_) x $FORMS{$_}[0] } @_ }
@@ -64,6 +86,7 @@ sub weighted { return map { ($_) x $FORMS{$_}[0] } @_ }
 sub pick { return $_[ rand @_ ] }
 
 # The keys are sorted.  Name and number, which is below 10, set this maker's values apart from those of others.
+# With the field "without_nulls", new rows have a value in every column.
 sub new
 {
 	my ($class, %fields) = @_;
@@ -90,7 +113,7 @@ sub amount { return ++$_[0]{count} * 10 + $_[0]{number} }
 sub row
 {
 	my ($self) = @_;
-	return { (map { $_ => $self->value($_) } qw(id g a b)), c => rand() < 0.5 ? $self->value('c') : undef, n => $self->amount };
+	return { (map { $_ => $self->value($_) } qw(id g a b)), c => $self->{without_nulls} || rand() < 0.5 ? $self->value('c') : undef, n => $self->amount };
 }
 
 # Returns the values that were made since the last call.
@@ -238,6 +261,26 @@ sub _update_predicate
 	return _by_predicate("UPDATE $self->{table} t SET $assignment WHERE $where", [ _returned(%step) ], %step, do => 'update', group => $group);
 }
 
+sub _update_if
+{
+	my ($self) = @_;
+	my ($assignment, %step) = $self->_given;
+	my $key = $self->_key(1);
+	my $id = $self->{known}{$key} // 'none';
+	my $sql = "UPDATE $self->{table} t SET $assignment WHERE k = '$key' AND id = '$id'";
+	return { %{ _by_key($sql, $key, [], %step, do => 'update', needs => { id => $id }) }, missed => undef };
+}
+
+# A statement that also reads its table writes when it ends.  What the sub-select reads is not compared.
+sub _update_held
+{
+	my ($self) = @_;
+	my ($assignment, %step) = pick(\&_computed, \&_counter)->($self);
+	my ($range, undef, $where) = ($self->_range, $self->_group);
+	return _by_predicate("UPDATE $self->{table} t SET $assignment WHERE $range AND k IN (SELECT k FROM $self->{table} t WHERE $where)",
+		[ _returned(%step) ], %step, do => 'update');
+}
+
 sub _update_locked
 {
 	my ($self, $format) = @_;
@@ -293,6 +336,25 @@ sub _insert
 		missed => sub { +{ key => $key, exists => 1 } }, duplicate => !$clause };
 }
 
+sub _insert_rows
+{
+	my ($self, $where) = @_;
+	my $first = $self->_key(0);
+	my @keys = ($first, $self->_key(0, $first));
+	my %rows = map { $_ => $self->row } @keys;
+	my $values = join ', ', map { '(' . _literals($_, $rows{$_}) . ')' } @keys;
+	return { sql => "INSERT INTO $self->{table} SELECT * FROM (VALUES $values) v$where" . pick('', ' ON CONFLICT DO NOTHING') . ' RETURNING k',
+		keys => \@keys, missed => sub { +{ key => $_[0], exists => 1 } }, steps => sub { +{ key => $_[0], do => 'insert', row => $rows{ $_[0] } } } };
+}
+
+sub _copy
+{
+	my ($self) = @_;
+	my ($key, $row) = ($self->_key(0), $self->row);
+	return { %{ _by_key("COPY $self->{table} FROM STDIN (FORMAT csv)", $key, [], do => 'insert', row => $row) },
+		data => join(',', $key, map { $_ // '' } @$row{@COLUMNS}), duplicate => 1 };
+}
+
 # An upsert always changes its row, so no read can explain that it did not.
 sub _upsert
 {
@@ -300,11 +362,18 @@ sub _upsert
 	return { %{ _by_key($sql, $key, $returned, %step, do => 'upsert') }, missed => sub { die "no row was changed by $sql\n" } };
 }
 
-sub _upsert_overwrite
+sub _insert_in_upsert_mode
 {
 	my ($self) = @_;
 	my ($key, $row) = (pick(@{ $self->{keys} }), $self->row);
-	my @columns = @{ pick(\@COLUMNS, \@COLUMNS, [qw(a c)]) };
+	return _upsert("INSERT INTO $self->{table}_upsert VALUES (" . _literals($key, $row) . ')', $key, [], row => $row, set => $row);
+}
+
+sub _upsert_overwrite
+{
+	my ($self, $is_blind) = @_;
+	my ($key, $row) = (pick(@{ $self->{keys} }), $self->row);
+	my @columns = $is_blind ? @COLUMNS : @{ pick(\@COLUMNS, \@COLUMNS, [qw(a c)]) };
 	return _upsert($self->_insert_into($key, $row) . ' ON CONFLICT (k) DO UPDATE SET ' . join(', ', map { "$_ = EXCLUDED.$_" } @columns),
 		$key, [], row => $row, set => { %$row{@columns} });
 }
@@ -327,9 +396,9 @@ sub _upsert_computed
 
 sub _merge
 {
-	my ($self) = @_;
+	my ($self, $is_blind) = @_;
 	my ($key, $row) = (pick(@{ $self->{keys} }), $self->row);
-	my ($assignment, %step) = rand() < 0.3 ? (join(', ', map { "$_ = s.$_" } @COLUMNS), set => $row) : _combined('s', $row);
+	my ($assignment, %step) = $is_blind || rand() < 0.3 ? (join(', ', map { "$_ = s.$_" } @COLUMNS), set => $row) : _combined('s', $row);
 	return _upsert("MERGE INTO $self->{table}_parent t USING (VALUES (" . _literals($key, $row) . ")) s (k, $ALL) ON t.k = s.k"
 		. " WHEN MATCHED THEN UPDATE SET $assignment WHEN NOT MATCHED THEN INSERT VALUES (" . join(', ', map { "s.$_" } 'k', @COLUMNS) . ')',
 		$key, [], %step, row => $row);
