@@ -79,11 +79,4 @@ rc_scanrows_region(const rc_scanrows *rows)
 	return rows->items != NULL ? rows->items->region : NULL;
 }
 
-/* Are there answers whose rows have not been asked for? */
-static inline bool
-rc_scanrows_waiting(const rc_scanrows *rows)
-{
-	return rows->items != NULL && (!rows->begun || rows->items->next != NULL);
-}
-
 #endif							/* RC_SCANROWS_H */

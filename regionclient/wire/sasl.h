@@ -31,13 +31,11 @@ typedef struct rc_sasl_answer
 extern rc_status rc_sasl_parse(rc_bytes in, rc_sasl_answer *answer, rc_error *err);
 
 /* The layers of an offer or a choice, and the longest message: 4 bytes in all. */
-#define RC_SASL_LAYER_AUTH	1
-#define RC_SASL_LAYER_INT	2
-#define RC_SASL_LAYER_CONF	4
+#define RC_SASL_LAYER_AUTH	1	/* integrity and confidentiality are the next two bits */
 
 typedef struct rc_sasl_layers
 {
-	uint8_t		layers;			/* RC_SASL_LAYER_... */
+	uint8_t		layers;			/* a bit for each */
 	uint32_t	max_size;
 } rc_sasl_layers;
 
