@@ -396,7 +396,7 @@ rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err)
 
 	*admin = NULL;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->client = client;
 	rc_buf_init(&new->built, &client->host);
 	rc_locate_init(&new->locate, client);

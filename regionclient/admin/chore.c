@@ -64,12 +64,6 @@ struct rc_chore
 	bool		asked;
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* ----- opening and closing ----- */
 
 static void
@@ -100,7 +94,7 @@ rc_chore_open(rc_client *client, rc_bytes table, rc_chore_kind kind, rc_chore **
 
 	*chore = NULL;
 	if (new == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	new->client = client;
 	new->kind = kind;
 	rc_buf_init(&new->table, &client->host);
@@ -114,7 +108,7 @@ rc_chore_open(rc_client *client, rc_bytes table, rc_chore_kind kind, rc_chore **
 	rc_client_adopt(client, &new->child);
 	table = rc_table_name_bare(table);
 	rc_buf_put(&new->table, table.data, table.len);
-	status = new->table.failed ? no_memory(err) : rc_regionwalk_open(client, table, &new->walk, err);
+	status = new->table.failed ? rc_no_memory(err) : rc_regionwalk_open(client, table, &new->walk, err);
 	if (status != RC_OK)
 		chore_free(&new->child);
 	else
@@ -255,7 +249,7 @@ leave_region(const rc_chore *chore, chore_lane *lane, rc_error *err)
 	rc_buf_put(&lane->at, end.data, end.len);
 	leave(chore, lane);
 	if (lane->at.failed)
-		return no_memory(err);
+		return rc_no_memory(err);
 	return more ? RC_AGAIN : RC_OK;
 }
 
@@ -337,7 +331,7 @@ begin_lanes(rc_chore *chore, rc_error *err)
 		rc_buf_put(&lane->at, lane->region->start.data, lane->region->start.len);
 		rc_buf_put(&lane->end, lane->region->end.data, lane->region->end.len);
 		if (lane->at.failed || lane->end.failed)
-			return no_memory(err);
+			return rc_no_memory(err);
 	}
 	return RC_OK;
 }

@@ -20,12 +20,6 @@
 /* What TableDescriptorChecker puts behind its words. */
 #define ADVICE	" Set hbase.table.sanity.checks"
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* A final refusal that has no class of its own is what this request is refused for. */
 static rc_status
 refusal(rc_status status, rc_status meaning, rc_error *err)
@@ -115,7 +109,7 @@ rc_admin_create_table(rc_admin *admin, rc_bytes table, const rc_family_spec *fam
 	if (admin->built.failed || request.split_keys == NULL)
 	{
 		rc_client_free(admin->client, request.split_keys);
-		return rc_admin_unanswered(admin, no_memory(err));
+		return rc_admin_unanswered(admin, rc_no_memory(err));
 	}
 	request.table_schema = rc_binary_data(rc_bytes_of(admin->built.data, admin->built.len));
 	request.n_split_keys = nsplit_keys;
@@ -162,7 +156,7 @@ prepare_family(rc_admin *admin, rc_bytes table, rc_family_change change,
 		rc_buf_put(&admin->built, family->name.data, family->name.len);
 	else if (!rc_schema_put_family(&admin->built, family, old))
 		return rc_error_set(err, RC_PROTOCOL, "malformed answer of the master");
-	return admin->built.failed ? no_memory(err) : RC_OK;
+	return admin->built.failed ? rc_no_memory(err) : RC_OK;
 }
 
 static rc_status

@@ -252,7 +252,7 @@ step(rc_loads *loads, rc_error *err)
 	bool		all_asked;
 
 	if (loads->servers == NULL && !group_by_server(loads))
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	for (size_t i = 0; i < loads->nservers; i++)
 		in_flight += loads->servers[i].call != NULL;
 	do

@@ -127,7 +127,7 @@ send_check(rc_admin *admin, const right *rights, size_t n, rc_error *err)
 	}
 	rc_endpoint_end(out, &call);
 	if (out->failed)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	request.packed = rc_bytes_of(out->data, out->len);
 	status = rc_link_get(admin->client, region->server->name.host, region->server->name.port, "ClientService", &link, err);
 	return status == RC_OK ? rc_link_send_retried(link, &request, &admin->retry, &admin->call, err) : status;
@@ -232,7 +232,7 @@ rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *colum
 
 	rc_admin_begin(admin, ADMIN_RIGHTS);
 	if (rights == NULL || permissions == NULL)
-		status = rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		status = rc_no_memory(err);
 	else
 	{
 		rc_table_name_set(&name, table);

@@ -243,13 +243,13 @@ take_list(rc_admin *admin, rc_peers *peers, rc_error *err)
 	rc_bytes	message = admin->call->response.message;
 
 	if (peers == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	peers->client = admin->client;
 	peers->has_registry_class = rc_capabilities_have(&admin->can, RC_CAN_REGISTRY_CLASS);
 	rc_buf_init(&peers->cluster, &admin->client->host);
 	put_cluster(&peers->cluster, admin->client->config.quorum);
 	if (peers->cluster.failed)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	peers->list = htable__wire__list_replication_peers_response__unpack(&allocator, message.len, message.data);
 	return peers->list != NULL ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer about peers");
 }
@@ -475,7 +475,7 @@ order_change(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_err
 	if (request.has_peer_config)
 		put_config(&admin->built, admin->client->config.quorum, peer, change);
 	if (admin->built.failed)
-		return rc_admin_unanswered(admin, rc_error_set(err, RC_NO_MEMORY, "out of memory"));
+		return rc_admin_unanswered(admin, rc_no_memory(err));
 	request.peer_config = rc_binary_data(rc_bytes_of(admin->built.data, admin->built.len));
 	request.peer_state = change == RC_PEER_ADD ? &enabled : NULL;
 	return rc_admin_run(admin, &q, err);

@@ -28,12 +28,6 @@ struct rc_regionlist
 	bool		interrupted;	/* the last call was */
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 static void
 list_free(rc_child *child)
 {
@@ -73,7 +67,7 @@ open_scanner(rc_regionlist *list, rc_error *err)
 	rc_buf_put(&start, list->loads.table.data, list->loads.table.len);
 	rc_buf_put(&start, ",", 1);
 	range.start = rc_bytes_of(start.data, start.len);
-	status = start.failed ? no_memory(err) : rc_scanner_open(list->client, &read, &list->scanner, err);
+	status = start.failed ? rc_no_memory(err) : rc_scanner_open(list->client, &read, &list->scanner, err);
 	rc_buf_free(&start);
 	return status;
 }
@@ -86,13 +80,13 @@ rc_regionlist_open(rc_client *client, rc_bytes table, rc_regionlist **list, rc_e
 
 	*list = NULL;
 	if (new == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	new->client = client;
 	new->child.close = list_free;
 	rc_client_adopt(client, &new->child);
 	table = rc_table_name_bare(table);
 	if (!rc_loads_init(&new->loads, client, table))
-		status = no_memory(err);
+		status = rc_no_memory(err);
 	else if (rc_bytes_equal(table, rc_bytes_cstr("hbase:meta")))
 		status = rc_regionwalk_open(client, table, &new->walk, err);
 	else
@@ -145,7 +139,7 @@ add_region(rc_regionlist *list, const rc_location *from, rc_bytes state, rc_erro
 		rc_text_copy(view->state, sizeof(view->state), state.len > 0 ? state : rc_bytes_cstr("OPEN"));
 	}
 	rc_region_unref(region);
-	return added ? RC_OK : no_memory(err);
+	return added ? RC_OK : rc_no_memory(err);
 }
 
 static rc_status

@@ -261,7 +261,7 @@ remove_table(rc_admin *admin, rc_bytes table, const removal *what, rc_stage *sta
 
 	*stage = admin->stage = admin->phase == ADMIN_IDLE ? RC_STAGE_UNTOUCHED : admin->stage;
 	if (admin->phase == ADMIN_IDLE && !rc_bytes_copy(&admin->client->host, table, &admin->table))
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	rc_admin_begin(admin, ADMIN_REMOVE_STATE);
 	admin->abandon = abandon;
 	while (status == RC_OK && admin->phase != ADMIN_IDLE)

@@ -44,12 +44,6 @@ struct rc_sizing
 	rc_table_sizes result;
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 static void
 sizing_free(rc_child *child)
 {
@@ -231,7 +225,7 @@ rc_sizing_open(rc_client *client, const rc_sizing_request *request, rc_sizing **
 
 	*sizing = NULL;
 	if (new == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	new->client = client;
 	new->most_servers = request->servers > 2 ? request->servers : 2;
 	new->child.close = sizing_free;
@@ -239,7 +233,7 @@ rc_sizing_open(rc_client *client, const rc_sizing_request *request, rc_sizing **
 	rc_buf_init(&new->stop, &client->host);
 	rc_buf_put(&new->stop, request->stop.data, request->stop.len);
 	status = rc_loads_init(&new->loads, client, request->table) && !new->stop.failed
-		? rc_regionwalk_open(client, request->table, &new->walk, err) : no_memory(err);
+		? rc_regionwalk_open(client, request->table, &new->walk, err) : rc_no_memory(err);
 	if (status == RC_OK)
 		status = rc_regionwalk_seek(new->walk, request->start, request->stop, err);
 	if (status != RC_OK)
@@ -280,14 +274,14 @@ list_regions(rc_sizing *sizing, rc_error *err)
 	sizing->walk = NULL;
 	sizing->sizes = rc_client_alloc(sizing->client, sizing->nlisted * sizeof(rc_region_size));
 	if (sizing->sizes == NULL || !choose_servers(sizing))
-		return no_memory(err);
+		return rc_no_memory(err);
 	sizing->n = sizing->allocated = sizing->nlisted;
 	for (size_t i = 0; i < sizing->nlisted; i++)
 		sizing->sizes[i] = (rc_region_size) {.start = sizing->listed[i]->start,.regions = 1};
 	if (is_list_whole(sizing))
 		return RC_OK;
 	sizing->loads.take_other = take_unlisted;
-	return add_sampled(sizing, end_of_list(sizing)) != NULL ? RC_OK : no_memory(err);
+	return add_sampled(sizing, end_of_list(sizing)) != NULL ? RC_OK : rc_no_memory(err);
 }
 
 static int
@@ -338,7 +332,7 @@ rc_sizing_read(rc_sizing *sizing, const rc_table_sizes **sizes, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	if (sizing->lacks_memory)
-		return no_memory(err);
+		return rc_no_memory(err);
 	if (loads->answered == 0)
 	{
 		*err = loads->error;

@@ -39,7 +39,7 @@ rc_tablestates_open(rc_client *client, rc_tablestates **states, rc_error *err)
 
 	*states = NULL;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->client = client;
 	new->child.close = states_free;
 	rc_client_adopt(client, &new->child);

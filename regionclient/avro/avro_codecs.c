@@ -75,7 +75,7 @@ decompress_deflate(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 		result = inflate_all(&z, limit, out);
 	inflateEnd(&z);
 	if (result == Z_MEM_ERROR)
-		return rc_avro_no_memory(err);
+		return rc_no_memory(err);
 	if (out->len > limit)
 		return too_large(limit, err);
 	if (result != Z_STREAM_END || z.avail_in > CHECKSUM_SIZE)
@@ -100,7 +100,7 @@ decompress_snappy(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 	if (plain > limit)
 		return too_large(limit, err);
 	if (rc_buf_reserve(out, plain) == NULL)
-		return rc_avro_no_memory(err);
+		return rc_no_memory(err);
 	if (snappy_uncompress(data, len, (char *) out->data, &plain) != SNAPPY_OK)
 		return malformed("snappy", err);
 	out->len = plain;
@@ -121,7 +121,7 @@ decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 		if (room > out->cap)
 			rc_buf_free(out);
 		if (rc_buf_reserve(out, room) == NULL)
-			return rc_avro_no_memory(err);
+			return rc_no_memory(err);
 		result = ZSTD_decompress(out->data, smaller(out->cap, limit), in.data, in.len);
 		if (!ZSTD_isError(result))
 		{
@@ -129,7 +129,7 @@ decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 			return RC_OK;
 		}
 		if (ZSTD_getErrorCode(result) == ZSTD_error_memory_allocation)
-			return rc_avro_no_memory(err);
+			return rc_no_memory(err);
 		if (ZSTD_getErrorCode(result) != ZSTD_error_dstSize_tooSmall)
 			return malformed("zstandard", err);
 		if (out->cap >= limit)

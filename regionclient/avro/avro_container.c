@@ -158,7 +158,7 @@ take_run(rc_avro_file *file, rc_bytes *input, size_t size, rc_bytes *run, rc_err
 		return RC_OK;
 	rc_buf_put(&file->gathered, run->data, run->len);
 	if (file->gathered.failed)
-		return rc_avro_no_memory(err);
+		return rc_no_memory(err);
 	if (file->gathered.len < size)
 		return RC_AGAIN;
 	*run = rc_buf_bytes(&file->gathered);

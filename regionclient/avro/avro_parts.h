@@ -52,10 +52,4 @@ typedef rc_status (*rc_avro_codec) (rc_bytes in, size_t limit, rc_buf *out, rc_e
 /* Finds a codec by its name; that of "null" is NULL.  Status: RC_UNSUPPORTED. */
 extern rc_status rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err);
 
-static inline rc_status
-rc_avro_no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 #endif							/* RC_AVRO_PARTS_H */

@@ -105,7 +105,7 @@ allocate(schema_parser *p, size_t size)
 
 	if (made == NULL)
 	{
-		p->status = rc_avro_no_memory(p->err);
+		p->status = rc_no_memory(p->err);
 		return NULL;
 	}
 	made->previous = p->schema->last;
@@ -415,7 +415,7 @@ rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema
 	if (text.len > RC_AVRO_MOST_SCHEMA)
 		return rc_error_set(err, RC_TOO_LARGE, "the schema has more than %d bytes", RC_AVRO_MOST_SCHEMA);
 	if ((p.schema = host->alloc(host->ctx, sizeof(*p.schema))) == NULL)
-		return rc_avro_no_memory(err);
+		return rc_no_memory(err);
 	*p.schema = (rc_avro_schema) {.host = host};
 	rc_buf_init(&p.schema->strings, host);
 	rc_buf_init(&nodes, host);

@@ -156,13 +156,13 @@ rc_avro_tree_parse(rc_bytes text, rc_buf *nodes, rc_buf *strings, rc_error *err)
 
 	/* No string is longer than its JSON, so the buffer never moves. */
 	if (rc_buf_reserve(strings, text.len) == NULL)
-		return rc_avro_no_memory(err);
+		return rc_no_memory(err);
 	rc_reader_init(&p.in, text);
 	take(&p.in, BYTE_ORDER_MARK);
 	parse_value(&p, 0);
 	skip_blanks(&p.in);
 	if (nodes->failed)
-		return rc_avro_no_memory(err);
+		return rc_no_memory(err);
 	if (p.too_deep)
 		return rc_error_set(err, RC_TOO_LARGE, "the schema is nested more than %d levels deep", RC_AVRO_MOST_DEPTH);
 	if (p.in.failed || p.in.at != p.in.end)

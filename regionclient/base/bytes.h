@@ -163,4 +163,12 @@ extern void rc_text_copy(char *out, size_t size, rc_bytes text);
 extern rc_status rc_error_set(rc_error *err, rc_status status, const char *message,...)
 			__attribute__((format(printf, 3, 4)));
 
+/* Reports a failed allocation.  The constant result shows the compiler that the caller fails. */
+static inline rc_status
+rc_no_memory(rc_error *err)
+{
+	rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	return RC_NO_MEMORY;
+}
+
 #endif							/* RC_BYTES_H */

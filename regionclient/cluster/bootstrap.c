@@ -326,7 +326,7 @@ rc_bootstrap_create(rc_client *client, rc_error *err)
 	if (bootstrap == NULL || bootstrap->servers == NULL)
 	{
 		rc_client_free(client, bootstrap);
-		rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		rc_no_memory(err);
 		return NULL;
 	}
 	for (const char *member = list; bootstrap->nservers < n; bootstrap->nservers++)

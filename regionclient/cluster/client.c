@@ -258,7 +258,7 @@ parse_hosts(rc_client *client, char *hosts, rc_error *err)
 		n += *p == ',';
 	client->aliases = rc_client_alloc(client, n * sizeof(rc_alias));
 	if (client->aliases == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	while (rest != NULL && *rest != '\0')
 	{
 		char	   *entry = rest + strspn(rest, " ");
@@ -362,7 +362,7 @@ copy_servers(rc_client *client, const char *list, const char *default_port,
 	if (out.failed)
 	{
 		rc_buf_free(&out);
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	}
 	*copy = (char *) out.data;
 	return RC_OK;
@@ -383,7 +383,7 @@ copy_config(rc_client *client, const rc_config *config, rc_error *err)
 	client->config.quorum_program = rc_client_copy_string(client, config->quorum_program ? config->quorum_program : "");
 	if (!client->config.znode_parent || !client->config.hosts ||
 		!client->config.user || !client->config.quorum_program)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	if (parent[0] != '/')
 		return rc_error_set(err, RC_INVALID, "invalid znode_parent \"%s\": expected an absolute path", parent);
 	if (client->config.user[0] == '\0' && config->storage == NULL && !(config->security != NULL && config->security->kerberos))
@@ -426,7 +426,7 @@ open_parts(rc_client *client, const rc_config *config, rc_error *err)
 		return client->storage->backend != NULL ? open_epoll(client, err) : RC_OK;
 	client->regions = rc_regions_create(client);
 	if (client->regions == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	client->registry = rc_registry_create(client, err);
 	return client->registry == NULL ? err->status : open_epoll(client, err);
 }
@@ -435,7 +435,7 @@ static rc_status
 open_snapshot(rc_client *client, const rc_config *config, rc_error *err)
 {
 	client->snapshot = rc_snapshot_create(&client->host, config->snapshot, config->max_response_size);
-	return client->snapshot != NULL ? RC_OK : rc_store_no_memory(err);
+	return client->snapshot != NULL ? RC_OK : rc_no_memory(err);
 }
 
 rc_snapshot *
@@ -460,7 +460,7 @@ rc_client_open(const rc_host *host, const rc_config *config,
 
 	*client = NULL;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	memset(new, 0, sizeof(rc_client));
 	new->host = *host;
 	new->epoll_fd = -1;

@@ -67,7 +67,7 @@ rc_detect_send(rc_link *link, rc_capability wanted, const rc_region *region, con
 	rc_buf_init(&message, &client->host);
 	rc_detection_put(&message, probe, region->name, cell, nonce_group);
 	request.packed = rc_bytes_of(message.data, message.len);
-	status = message.failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") :
+	status = message.failed ? rc_no_memory(err) :
 		rc_link_send(link, &request, expires, call, err);
 	rc_buf_free(&message);
 	if (status == RC_OK && !(*call)->done)
@@ -131,7 +131,7 @@ rc_capability_query_open(rc_client *client, rc_bytes table, rc_capability capabi
 
 	*query = new;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->client = client;
 	new->table = rc_table_name_bare(table);
 	new->capability = capability;

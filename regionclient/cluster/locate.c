@@ -101,12 +101,6 @@ binary(rc_bytes b)
 	return data;
 }
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* Returns the reversed scan that begins with the region of the key. */
 static rc_meta_query
 query_back(const look *k)
@@ -325,7 +319,7 @@ found(const look *k, rc_region *region, rc_error *err)
 	end_attempt(k->l);
 	k->l->refresh = false;
 	*k->region = region;
-	return region != NULL ? RC_OK : no_memory(err);
+	return region != NULL ? RC_OK : rc_no_memory(err);
 }
 
 static rc_status
@@ -378,7 +372,7 @@ none_in_use(const look *k, const rc_meta_row *last, rc_error *err)
 	rc_buf_reset(&k->l->from);
 	rc_buf_put(&k->l->from, last->region.name.data, last->region.name.len);
 	go_to(k->l, RC_LOCATE_META);
-	return k->l->from.failed ? no_memory(err) : RC_AGAIN;
+	return k->l->from.failed ? rc_no_memory(err) : RC_AGAIN;
 }
 
 /* The rows of a point look-up: the first that is a region in use counts. */
@@ -550,7 +544,7 @@ ask_for_regions(const look *k, rc_error *err)
 		if (defers(k))
 			return go_to(l, RC_LOCATE_BEGIN);
 		if ((l->prefetch = begin_prefetch(k)) == NULL)
-			return no_memory(err);
+			return rc_no_memory(err);
 	}
 	if (l->prefetch != NULL)
 	{
@@ -559,7 +553,7 @@ ask_for_regions(const look *k, rc_error *err)
 	}
 	query = query_back(k);
 	if ((l->scan = rc_metascan_begin(&l->server, &query, k->retry)) == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	l->prefetches = MOST_PREFETCHES;
 	l->phase = RC_LOCATE_REGION;
 	return RC_AGAIN;

@@ -306,7 +306,7 @@ rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_bytes block, size_
 		*last = row;
 		region = rc_regions_learn(regions, &row.region, !scan->of_replica);
 		if (region == NULL)
-			return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+			return rc_no_memory(err);
 		rc_region_unref(region);
 	}
 	return RC_OK;

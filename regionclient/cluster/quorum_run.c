@@ -280,7 +280,7 @@ rc_quorum_create(rc_client *client, rc_error *err)
 	rc_quorum  *quorum = rc_client_alloc(client, sizeof(rc_quorum));
 
 	if (quorum == NULL)
-		rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		rc_no_memory(err);
 	else
 		rc_helper_init(&quorum->helper, client, "htable_quorum");
 	return quorum;

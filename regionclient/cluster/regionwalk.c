@@ -54,7 +54,7 @@ rc_regionwalk_open(rc_client *client, rc_bytes table, rc_regionwalk **walk, rc_e
 	table = rc_table_name_bare(table);
 	*walk = NULL;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->client = client;
 	rc_buf_init(&new->table, &client->host);
 	rc_buf_init(&new->cursor, &client->host);
@@ -67,7 +67,7 @@ rc_regionwalk_open(rc_client *client, rc_bytes table, rc_regionwalk **walk, rc_e
 	if (new->table.failed)
 	{
 		walk_free(&new->child);
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	}
 	*walk = new;
 	return RC_OK;
@@ -132,7 +132,7 @@ rc_regionwalk_next(rc_regionwalk *walk, const rc_bytes **start, rc_error *err)
 	walk->sought = false;
 	rc_buf_reset(&walk->cursor);
 	rc_buf_put(&walk->cursor, end.data, end.len);
-	return walk->cursor.failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
+	return walk->cursor.failed ? rc_no_memory(err) : RC_OK;
 }
 
 rc_bytes
@@ -163,7 +163,7 @@ rc_regionwalk_seek(rc_regionwalk *walk, rc_bytes key, rc_bytes until, rc_error *
 	walk->locate.ahead.until = rc_bytes_of(walk->until.data, walk->until.len);
 	walk->locate.ahead.wanted = ++walk->seeks >= RC_LOCATE_MANY;
 	if (walk->cursor.failed || walk->until.failed)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	return RC_OK;
 }
 

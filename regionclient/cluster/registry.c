@@ -328,7 +328,7 @@ rc_registry_create(rc_client *client, rc_error *err)
 
 	if (registry == NULL)
 	{
-		rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		rc_no_memory(err);
 		return NULL;
 	}
 	registry->client = client;

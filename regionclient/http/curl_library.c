@@ -215,7 +215,7 @@ begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, r
 	rc_http_call *new = rc_client_alloc(http->client, sizeof(rc_http_call));
 
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	if (!rc_client_fd_acquire(http->client, false))
 	{
 		rc_client_free(http->client, new);
@@ -232,7 +232,7 @@ begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, r
 		}
 	}
 	end_call(http, new);
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	return rc_no_memory(err);
 }
 
 static rc_status
@@ -342,7 +342,7 @@ open_http(rc_client *client, const rc_storage_config *config, rc_http **http, rc
 		return rc_error_set(err, RC_NO_MEMORY, "could not initialize libcurl");
 	initialized = true;
 	if ((new = rc_client_alloc(client, sizeof(rc_http))) == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	*new = (rc_http) {.source = {-1, is_ready},.client = client,.config = config,.timer = INT64_MAX};
 	while (new->descriptors < OWN_DESCRIPTORS && rc_client_fd_acquire(client, false))
 		new->descriptors++;

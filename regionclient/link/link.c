@@ -303,7 +303,7 @@ rc_link_get(rc_client *client, const char *host, uint16_t port,
 	}
 	new = link_create(client, host, port, service);
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->addresses = addresses;
 	/* an error shows in the first call */
 	*link = new;
@@ -423,7 +423,7 @@ rc_link_send(rc_link *link, rc_request *request, int64_t expires,
 
 	*call = NULL;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->expires = expires;
 	new->deadline = later(expires, request->deadline);
 	link->used_at = new->sent = rc_client_now(client);

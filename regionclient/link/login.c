@@ -62,7 +62,7 @@ rc_login_create(rc_client *client, const rc_security *security, rc_error *err)
 		return rc_error_set(err, RC_INVALID, "Kerberos needs a keytab and a principal");
 	login = client->login = rc_client_alloc(client, sizeof(rc_login));
 	if (login == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	login->security = *security;
 	strings_of(&login->security, strings);
 	for (int i = 0; i < 8; i++)
@@ -71,7 +71,7 @@ rc_login_create(rc_client *client, const rc_security *security, rc_error *err)
 	if (copied && security->kerberos)
 		login->tickets = rc_tickets_create(client, &login->security);
 	if (!copied || (security->kerberos && login->tickets == NULL))
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	if (security->tls)
 		return security->library->tls_open(&client->host, &login->security, &login->tls, err);
 	return RC_OK;

@@ -192,7 +192,7 @@ take_ticket(rc_tickets *tickets, char *line, rc_error *err)
 	char	   *principal = e != NULL ? rc_client_copy_string(tickets->client, next_word(&line)) : NULL;
 
 	if (principal == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	forget_ticket(tickets, e);
 	e->principal = principal;
 	next_word(&line);
@@ -226,7 +226,7 @@ take_credential(rc_tickets *tickets, char *hex, rc_error *err)
 	status = tickets->security->library->credential_open(&tickets->client->host, rc_bytes_of(hex, (size_t) len),
 														 &tickets->credential, err);
 	if (status == RC_OK && !rc_bytes_copy(&tickets->client->host, rc_bytes_of(hex, (size_t) len), &tickets->exported))
-		status = rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		status = rc_no_memory(err);
 	return status;
 }
 
@@ -400,7 +400,7 @@ begin(rc_tickets *tickets, rc_error *err)
 	rc_buf_init(&input, &tickets->client->host);
 	put_input(tickets, &input);
 	if (input.failed)
-		status = rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		status = rc_no_memory(err);
 	else if (!waits || !rc_helper_say(&tickets->helper, rc_bytes_of(input.data, input.len)))
 	{
 		rc_helper_stop(&tickets->helper);
@@ -517,7 +517,7 @@ rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticke
 	bool		done;
 
 	if (e == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	done = collect(tickets);
 	/* the next one comes while nobody waits for it; a KDC that is away does no harm yet */
 	if (done && is_good(tickets, e) && ends_soon(tickets) && look_at_others(tickets) == RC_SHARED_UNKNOWN)

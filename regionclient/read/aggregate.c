@@ -57,12 +57,6 @@ struct rc_aggregate
 	asking		slots[];
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 static void
 aggregate_free(rc_child *child)
 {
@@ -109,7 +103,7 @@ init_spec(rc_readspec *spec, rc_client *client, const rc_read *read, rc_aggregat
 		return rc_readspec_init(spec, client, read, err);
 	columns = rc_client_alloc(client, sizeof(rc_column) * (read->ncolumns + 1));
 	if (columns == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	columns[0] = (rc_column) {first, rc_bytes_of(NULL, 0), false};
 	memcpy(columns + 1, read->columns, sizeof(rc_column) * read->ncolumns);
 	changed.columns = columns;
@@ -130,7 +124,7 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 
 	*aggregate = NULL;
 	if (a == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	status = init_spec(&a->spec, client, read, kind, err);
 	if (status != RC_OK)
 	{
@@ -223,7 +217,7 @@ send(rc_aggregate *a, asking *s, rc_error *err)
 	rc_buf_reset(&a->message);
 	rc_aggregation_put(&a->message, s->region->name, a->kind, &scan);
 	if (a->message.failed)
-		return no_memory(err);
+		return rc_no_memory(err);
 	request.packed = rc_bytes_of(a->message.data, a->message.len);
 	status = rc_link_get(a->client, s->region->server->name.host, s->region->server->name.port, SERVICE, &link, err);
 	if (status == RC_OK)
@@ -283,7 +277,7 @@ advance(asking *s, rc_error *err)
 		good = go_on_at(s, s->region->end);
 	rc_region_unref(s->region);
 	s->region = NULL;
-	return good ? RC_OK : no_memory(err);
+	return good ? RC_OK : rc_no_memory(err);
 }
 
 static rc_status

@@ -105,12 +105,6 @@ struct rc_getrun
 	part	   *parts[MOST_PARTS];	/* in order; only the last one may not be begun */
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 static size_t
 smaller(size_t a, size_t b)
 {
@@ -375,7 +369,7 @@ part_begin(rc_getrun *run, part *p, rc_error *err)
 								   run->stats);
 	}
 	if (p->scan == NULL && p->multi == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	p->begun = true;
 	run->taken += p->n;
 	run->size = smaller(run->size * 2, run->most_size);
@@ -446,7 +440,7 @@ extend(rc_getrun *run, rc_error *err)
 		part	   *p = rc_client_alloc(run->client, sizeof(part));
 
 		if (p == NULL)
-			return no_memory(err);
+			return rc_no_memory(err);
 		rc_retry_init(&p->retry, run->client);
 		p->retry.patience = run->spec->patience;
 		run->parts[run->nparts++] = p;

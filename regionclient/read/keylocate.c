@@ -54,7 +54,7 @@ rc_keylocate_step(rc_keylocate *keys, const rc_range *points, size_t n, rc_retry
 			return RC_OK;
 		keys->missing = rc_client_alloc(spec->client, n * sizeof(rc_bytes));
 		if (keys->missing == NULL)
-			return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+			return rc_no_memory(err);
 		count_servers(spec, points, n, keys->missing, &keys->nmissing);
 		qsort(keys->missing, keys->nmissing, sizeof(rc_bytes), compare_keys);
 	}

@@ -79,12 +79,6 @@ struct rc_multi
 	rc_row		row;
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* ----- locating ----- */
 
 /* Finds the region of every key not answered yet. */
@@ -248,7 +242,7 @@ send_multi(rc_multi *multi, get_batch *batch, rc_retry *retry)
 
 	m.parts = rc_client_alloc(multi->client, batch->n * (sizeof(multi_parts) + 2 * sizeof(void *)));
 	if (m.parts == NULL)
-		return no_memory(&batch->send_error);
+		return rc_no_memory(&batch->send_error);
 	m.actions = (Htable__Wire__Action **) (m.parts + batch->n);
 	m.region_actions = (Htable__Wire__RegionAction **) (m.actions + batch->n);
 	request.n_region_action = fill_multi(multi, batch, &m);
@@ -345,7 +339,7 @@ static rc_status
 send_batches(rc_multi *multi, rc_retry *retry, rc_error *err)
 {
 	if (!make_batches(multi))
-		return no_memory(err);
+		return rc_no_memory(err);
 	multi->progress = false;
 	multi->has_failure = false;
 	multi->phase = MULTI_WAIT;
@@ -646,7 +640,7 @@ give(rc_multi *multi, get_key *k, const rc_row **row, rc_error *err)
 	rc_bytes	block = k->cells;
 
 	if (!cells_reserve(multi, k->ncells))
-		return no_memory(err);
+		return rc_no_memory(err);
 	/* they have been read once */
 	for (uint32_t i = 0; i < k->ncells; i++)
 		rc_cell_read(&block, &multi->cells[i]);

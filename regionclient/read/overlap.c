@@ -334,7 +334,7 @@ cut(rc_overlap *o, rc_error *err)
 		go_behind(o, o->found);
 	rc_region_unref(o->found);
 	o->found = NULL;
-	return added ? RC_OK : rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	return added ? RC_OK : rc_no_memory(err);
 }
 
 /* Ranges that come from the host are taken only when they can be read at once, since other processes may take them. */

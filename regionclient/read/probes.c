@@ -74,7 +74,7 @@ rc_probes_open(rc_client *client, const rc_read *read, int in_flight, rc_probes 
 
 	*probes = NULL;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	status = rc_readspec_init(&new->spec, client, read, err);
 	if (status != RC_OK)
 	{
@@ -111,7 +111,7 @@ begin(rc_probes *probes, size_t i, rc_error *err)
 	new->range = &spec->ranges[range_of(probes, i)];
 	new->fresh = true;
 	new->scan = rc_overlap_create(spec, feed, new, spec->limit, &probes->stats);
-	return new->scan != NULL ? RC_OK : rc_error_set(err, RC_NO_MEMORY, "out of memory");
+	return new->scan != NULL ? RC_OK : rc_no_memory(err);
 }
 
 /* Begins what there is room for, and moves all on.  RC_AGAIN: the oldest is not ready. */

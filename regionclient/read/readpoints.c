@@ -90,7 +90,7 @@ rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int p
 
 	*points = new;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->client = client;
 	new->patience = patience;
 	new->verdicts = verdicts;

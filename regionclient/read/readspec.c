@@ -66,12 +66,6 @@ take_copy(rc_readspec *spec, rc_bytes in, rc_bytes *out)
 	return true;
 }
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* ----- the table's name ----- */
 
 /* TableName allows letters, digits, "_-." and one colon; we refuse what would break a key of hbase:meta. */
@@ -97,7 +91,7 @@ copy_table(rc_readspec *spec, rc_bytes name, rc_error *err)
 							(int) (name.len < 200 ? name.len : 200), (const char *) name.data);
 	name = rc_table_name_bare(name);
 	spec->meta = rc_bytes_equal(name, rc_bytes_cstr("hbase:meta"));
-	return take_copy(spec, name, &spec->table) ? RC_OK : no_memory(err);
+	return take_copy(spec, name, &spec->table) ? RC_OK : rc_no_memory(err);
 }
 
 /* ----- columns: grouped by family, as the messages have them ----- */
@@ -351,7 +345,7 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	spec->time_range.to = (uint64_t) read->time_to;
 	status = copy_table(spec, read->table, err);
 	if (status == RC_OK && (!copy_columns(spec, read) || !copy_ranges(spec, read)))
-		status = no_memory(err);
+		status = rc_no_memory(err);
 	if (status == RC_OK)
 		set_ahead(spec);
 	if (status == RC_OK)

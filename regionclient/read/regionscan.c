@@ -355,12 +355,6 @@ note_progress(rc_regionscan *scan, rc_retry *retry)
 		rc_retry_alive(retry);
 }
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /*
  * May a scan end with an answer without rows?  Its limit comes with rows, and no
  * filter of ours ends one.  But the last row wanted may have come as one that may
@@ -395,7 +389,7 @@ take_message(rc_regionscan *scan, rc_call *call, bool opened, rc_error *err)
 	if (parsed->nresults > 0)
 		scan->marked = parsed->partial;
 	if (!rc_scanrows_push(&scan->rows, call, scan->region, parsed, !scan->scanner_open))
-		return no_memory(err);
+		return rc_no_memory(err);
 	rc_call_tell(call, scan->rows.waiting_rows - waiting);
 	return RC_OK;
 }
@@ -431,7 +425,7 @@ take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	else if (parsed->more_in_region)
 		scan->phase = SCAN_NEXT;
 	else if (!leave_region(scan))
-		return no_memory(err);
+		return rc_no_memory(err);
 	return RC_OK;
 }
 

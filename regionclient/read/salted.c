@@ -68,12 +68,6 @@ struct rc_salted
 	size_t		nawaited;
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* ----- the heap ----- */
 
 static rc_bytes
@@ -284,12 +278,12 @@ begin_ranges(rc_salted *salted, rc_error *err)
 		if (spec->reversed)
 			first = &spec->ranges[spec->nranges - salted->at - n];
 		salted->at += n;
-		return begin_buckets(salted, first, n) ? RC_OK : no_memory(err);
+		return begin_buckets(salted, first, n) ? RC_OK : rc_no_memory(err);
 	}
 	do
 		salted->no_more = spec->more_ranges == NULL || !spec->more_ranges(spec->more_ctx, &more);
 	while (!salted->no_more && !rc_range_prepare(&more));
-	return salted->no_more || begin_buckets(salted, &more, 1) ? RC_OK : no_memory(err);
+	return salted->no_more || begin_buckets(salted, &more, 1) ? RC_OK : rc_no_memory(err);
 }
 
 /* Brings a bucket to its next row, or to its end. */

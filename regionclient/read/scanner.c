@@ -50,7 +50,7 @@ rc_scanner_open(rc_client *client, const rc_read *read,
 
 	*scanner = NULL;
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	status = rc_readspec_init(&new->spec, client, read, err);
 	if (status != RC_OK)
 	{
@@ -67,7 +67,7 @@ rc_scanner_open(rc_client *client, const rc_read *read,
 	if (new->series == NULL && new->salted == NULL)
 	{
 		scanner_free(&new->child);
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	}
 	*scanner = new;
 	return RC_OK;

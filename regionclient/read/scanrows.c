@@ -101,7 +101,7 @@ rc_scanrows_turn(rc_scanrows *rows, rc_error *err)
 	rc_scanrows_item *item;
 
 	if (!keep_last(rows))
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	if (rows->begun)
 		item_free(rows);
 	item = rows->items;
@@ -183,7 +183,7 @@ give(rc_scanrows *rows, const rc_row *row, rc_error *err)
 	rows->has_last = true;
 	/* pieces are overwritten before the answer is */
 	if (rows->reader.from_pieces && !keep_last(rows))
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	rows->stats->rows++;
 	rows->stats->cells += row->ncells;
 	if (rows->waiting_rows > 0)

@@ -122,7 +122,7 @@ part_begin(rc_series *series, rc_error *err)
 	else
 		series->scans = rc_overlap_create(spec, feed, series, left, series->stats);
 	if (series->gets == NULL && series->scans == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	return RC_OK;
 }
 

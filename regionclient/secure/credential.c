@@ -45,7 +45,7 @@ rc_credential_open(const rc_host *host, rc_bytes exported, rc_credential **crede
 	OM_uint32	minor;
 
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	new->host = host;
 	new->references = 1;
 	major = gss_import_cred(&minor, &token, &new->cred);

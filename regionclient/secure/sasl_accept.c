@@ -98,7 +98,7 @@ rc_acceptor_protect(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
 	rc_transport *above = rc_sasl_adopt(host, *transport, acceptor->context, acceptor->protection, max_unit);
 
 	if (above == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	acceptor->context = GSS_C_NO_CONTEXT;
 	*transport = above;
 	return RC_OK;

@@ -126,7 +126,7 @@ receive(sasl *s, size_t need, bool *ended, rc_error *err)
 	room = room_for(s, need);
 	to = rc_buf_reserve(&s->in, room);
 	if (to == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	status = s->below->ops->recv(s->below, to, room, &got, &s->dry, err);
 	if (status != RC_OK)
 		return status;
@@ -142,7 +142,7 @@ put_token(sasl *s, const void *token, size_t len, rc_error *err)
 {
 	rc_buf_put_u32(&s->out, (uint32_t) len);
 	rc_buf_put(&s->out, token, len);
-	return s->out.failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
+	return s->out.failed ? rc_no_memory(err) : RC_OK;
 }
 
 /* Takes the server's token (none at first) and answers it. */
@@ -580,7 +580,7 @@ rc_sasl_begin(const rc_host *host, rc_transport *below, const rc_sasl_login *log
 	rc_status	status;
 
 	if (s == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	s->credential = login->credential;
 	s->credential->references++;
 	s->least = login->protection;

@@ -177,14 +177,14 @@ rc_tls_open(const rc_host *host, const rc_security *security, rc_tls **tls, rc_e
 	rc_tls	   *new = host->alloc(host->ctx, sizeof(rc_tls));
 
 	if (new == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	memset(new, 0, sizeof(*new));
 	new->host = host;
 	if (!copy_path(new, FILE_CA, security->tls_ca) || !copy_path(new, FILE_CERT, security->tls_cert) ||
 		!copy_path(new, FILE_KEY, security->tls_key))
 	{
 		rc_tls_close(new);
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	}
 	*tls = new;
 	return RC_OK;

@@ -263,7 +263,7 @@ rc_tls_begin(rc_tls *tls, rc_transport *below, const char *host, rc_transport **
 		return err->status;
 	t = memory->alloc(memory->ctx, sizeof(tls_link));
 	if (t == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	memset(t, 0, sizeof(*t));
 	t->transport.ops = &tls_ops;
 	t->host = memory;

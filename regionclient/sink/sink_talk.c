@@ -69,7 +69,7 @@ receive(talk *t, size_t len, rc_error *err)
 		rc_status	status;
 
 		if (to == NULL)
-			return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+			return rc_no_memory(err);
 		status = t->transport->ops->recv(t->transport, to, room, &got, &drained, err);
 		if (status != RC_OK || got == 0)
 			return status != RC_OK ? status : RC_DISCONNECTED;
@@ -94,7 +94,7 @@ receive_frame(talk *t, size_t most, rc_error *err)
 static rc_status
 send_out(talk *t, rc_error *err)
 {
-	rc_status	status = t->out.failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
+	rc_status	status = t->out.failed ? rc_no_memory(err) : RC_OK;
 
 	for (size_t at = 0, sent = 0; status == RC_OK && at < t->out.len; at += sent)
 		status = t->transport->ops->send(t->transport, rc_bytes_of(t->out.data + at, t->out.len - at), &sent, err);

@@ -312,7 +312,7 @@ begin_call(rc_transfer *transfer, const rc_buf *url, const rc_buf *addresses, rc
 	};
 
 	if (url->failed || addresses->failed || exchange->target.failed || exchange->headers.failed || exchange->text.failed)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	if (storage->http == NULL && storage->config.http->open(storage->client, &storage->config, &storage->http, err) != RC_OK)
 		return err->status;
 	/* The request counts already, so that the connections are not closed for idle in order to get its descriptor. */

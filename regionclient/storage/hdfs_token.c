@@ -73,7 +73,7 @@ rc_hdfs_token_need(rc_transfer *transfer, rc_error *err)
 	if (!transfer->awaited)
 		return RC_AGAIN;
 	if (hdfs->token_transfer == NULL && (hdfs->token_transfer = rc_transfer_begin(hdfs->root, &(rc_transfer) {.operation = RC_FILE_GET_TOKEN})) == NULL)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	rc_transfer_mark_awaited(hdfs->token_transfer);
 	/* The transfer of the token times out first, and tells why. */
 	transfer->progress_at = rc_client_now(transfer->file->storage->client);

@@ -168,7 +168,7 @@ write_some(rc_transfer *transfer, int fd, rc_error *err)
 	ssize_t		n;
 
 	if (rc_buf_reserve(bytes, len + 1) == NULL)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	if (len > 0 && !transfer->source(transfer->source_ctx, transfer->written, bytes->data, len))
 		return rc_error_set(err, RC_FILE_UNREADABLE, "its content could not be read");
 	if ((n = pwrite(fd, bytes->data, len, (off_t) transfer->written)) < 0 && errno != EINTR)
@@ -191,7 +191,7 @@ write_file(rc_transfer *transfer, rc_error *err)
 	if (begins)
 		rc_text_append(&transfer->cursor, "%s.%08x._COPYING_", file->name, rc_client_random(file->storage->client));
 	if (transfer->cursor.failed)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	temporary = (const char *) transfer->cursor.data;
 	if (transfer->phase == RC_WRITE_CLEANS_UP)
 		return unlink(temporary) == 0 || errno == ENOENT ? RC_OK : failure(err);

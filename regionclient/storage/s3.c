@@ -135,7 +135,7 @@ prepare(rc_transfer *transfer, rc_error *err)
 	else
 		request_range(transfer);
 	if (transfer->parts.failed || transfer->cursor.failed || exchange->target.failed)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	if (storage->config.credentials_file == NULL)
 		return RC_OK;
 	if (rc_s3_keys_load(storage, err) != RC_OK)

@@ -15,7 +15,7 @@ rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *
 	bool		tls;
 
 	if (storage == NULL)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	storage->client = client;
 	storage->config = *config;
 	storage->hdfs.token = storage->keys.id = storage->keys.secret = storage->keys.session = empty;
@@ -29,7 +29,7 @@ rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *
 	if (storage->url.kind != RC_STORAGE_LOCAL)
 		storage->backend = storage->url.kind == RC_STORAGE_HDFS ? &rc_webhdfs : &rc_s3;
 	if (storage->url.kind == RC_STORAGE_HDFS && (storage->hdfs.root = rc_file_open(client, "", NULL)) == NULL)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	return RC_OK;
 }
 

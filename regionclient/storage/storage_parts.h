@@ -221,13 +221,6 @@ typedef struct rc_backend
 
 extern const rc_backend rc_webhdfs, rc_s3;
 
-static inline rc_status
-rc_storage_no_memory(rc_error *err)
-{
-	rc_error_set(err, RC_NO_MEMORY, "out of memory");
-	return RC_NO_MEMORY;
-}
-
 /* ----- storage_client.c ----- */
 
 extern rc_status rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *err);

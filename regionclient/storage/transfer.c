@@ -71,7 +71,7 @@ finish(rc_transfer *transfer, rc_status status)
 
 	stop_running(transfer);
 	if (status == RC_OK && transfer->listing.entries.failed)
-		status = rc_storage_no_memory(err);
+		status = rc_no_memory(err);
 	if (status == RC_OK && !rc_listing_sort(&transfer->listing))
 		status = rc_error_set(err, RC_STORAGE_PROTOCOL, "the listing has a name twice");
 	transfer->status = status;
@@ -180,7 +180,7 @@ rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err)
 	size_t		entries = RC_COUNT(transfer->listing.entries, rc_file_entry);
 
 	if (next->failed || transfer->listing.entries.failed)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	if (!well_formed || (next->len > 0 && rc_bytes_equal(rc_buf_bytes(next), rc_buf_bytes(&transfer->cursor))))
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server sends a malformed listing");
 	if (transfer->listing.bytes > storage_of(transfer)->client->config.max_response_size)

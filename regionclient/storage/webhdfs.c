@@ -142,7 +142,7 @@ prepare(rc_transfer *transfer, rc_error *err)
 	request_operation(transfer);
 	if (transfer->excluded[0] != '\0')
 		add_parameter(exchange, "excludedatanodes", rc_bytes_cstr(transfer->excluded));
-	return transfer->cursor.failed ? rc_storage_no_memory(err) : authenticate(transfer, err);
+	return transfer->cursor.failed ? rc_no_memory(err) : authenticate(transfer, err);
 }
 
 /* A DataNode that has failed is avoided for one attempt, since it may be the only one with the block.  A NameNode knows it by its address. */
@@ -175,7 +175,7 @@ follow_redirect(rc_transfer *transfer, rc_error *err)
 	const char *rest;
 
 	if (exchange->location.failed)
-		return rc_storage_no_memory(err);
+		return rc_no_memory(err);
 	if (exchange->redirected || (transfer->operation != RC_FILE_READ && !uploads(transfer)))
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "%s:%u sends an unexpected redirect", exchange->origin.host, exchange->origin.port);
 	if (exchange->location.len == 0 || rc_url_parse_origin((const char *) exchange->location.data, &origin, &rest) != NULL)
@@ -311,7 +311,7 @@ take_token(rc_transfer *transfer, rc_error *err)
 		!hdfs->token.failed && hdfs->token.len > 0)
 		return RC_OK;
 	hdfs->token.len = 0;
-	return hdfs->token.failed ? rc_storage_no_memory(err) : rc_error_set(err, RC_STORAGE_LOGIN, "the server issues none, so it has no Kerberos");
+	return hdfs->token.failed ? rc_no_memory(err) : rc_error_set(err, RC_STORAGE_LOGIN, "the server issues none, so it has no Kerberos");
 }
 
 static rc_status

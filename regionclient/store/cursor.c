@@ -81,7 +81,7 @@ next_block(rc_hfile *file, size_t *held, rc_error *err)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", file->path);
 	rc_buf_put(&file->held, &file->block.memory, sizeof(rc_buf));
 	if (file->held.failed)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	file->block = (rc_block) {.memory = file->spare};
 	rc_buf_init(&file->spare, file->snapshot->host);
 	return enter_block(file, offset, previous, err);
@@ -218,7 +218,7 @@ take_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
 	size_t		size;
 
 	if (cells->cap - cells->len < sizeof(rc_cell) && rc_buf_reserve(cells, sizeof(rc_cell)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	cell = (rc_cell *) (cells->data + cells->len);
 	size = read_cell(file->rest, row, family, cell);
 	if (size == 0)

@@ -276,7 +276,7 @@ rc_block_decode(rc_bytes block, rc_cell_form form, size_t limit, rc_buf *out, rc
 	else
 		good = put_differences(&d, form, limit, out);
 	if (out->failed)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	if (out->len > limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "has a block that is too large");
 	return good ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "is damaged: a block does not decode");

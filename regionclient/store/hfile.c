@@ -20,7 +20,7 @@ read_local(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *e
 	for (;;)
 	{
 		rc_transfer *transfer = rc_file_read(file->handle, offset, len, to);
-		rc_status	status = transfer != NULL ? rc_transfer_await(transfer, err) : rc_store_no_memory(err);
+		rc_status	status = transfer != NULL ? rc_transfer_await(transfer, err) : rc_no_memory(err);
 
 		rc_transfer_close(transfer);
 		if (status == RC_OK)
@@ -42,7 +42,7 @@ rc_hfile_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_erro
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if ((to = rc_buf_reserve(out, len)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	if (len > 0 && (file->snapshot->remote ? rc_ahead_read(file, offset, len, to, err) : read_local(file, offset, len, to, err)) != RC_OK)
 		return err->status;
 	out->len += len;
@@ -101,7 +101,7 @@ unpack(rc_hfile *file, rc_block *block, rc_error *err)
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if (file->facts.codec != CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	if (file->facts.codec == CODEC_NONE ? block->data.len != len : !rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
 		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " does not decompress, or needs a dictionary", block->offset);
 	if (file->facts.codec != CODEC_NONE)
@@ -161,7 +161,7 @@ make_part(rc_hfile *file, const rc_block *block, rc_part_parser parse, rc_part *
 	bool		good;
 
 	if (part == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	part->magic = block->magic;
 	if (block->data.len > 0)
 		memcpy(part->memory.data, block->data.data, block->data.len);
@@ -172,7 +172,7 @@ make_part(rc_hfile *file, const rc_block *block, rc_part_parser parse, rc_part *
 		return RC_OK;
 	}
 	if (part->entries.failed)
-		rc_store_no_memory(err);
+		rc_no_memory(err);
 	else
 		rc_store_damaged(err, file->path, "its %s is malformed", block->magic >> 56 == 'B' ? "Bloom filter" : "index");
 	rc_part_release(holder);

@@ -175,7 +175,7 @@ copy_facts(rc_hfile *file, rc_error *err)
 	rc_hfile_facts *copy;
 
 	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_PART_FACTS, sizeof(rc_hfile_facts) + last_row.len)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	copy = RC_ITEMS(file->info->memory, rc_hfile_facts);
 	*copy = file->facts;
 	copy->last_row.data = (const uint8_t *) (copy + 1);

@@ -45,7 +45,7 @@ make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *lis
 
 	if (file == NULL)
 	{
-		rc_store_no_memory(err);
+		rc_no_memory(err);
 		return NULL;
 	}
 	*file = (rc_hfile) {
@@ -93,7 +93,7 @@ stat_file(rc_hfile *file, rc_error *err)
 		rc_status	status;
 
 		if (file->stat == NULL && (file->stat = rc_file_stat(file->handle)) == NULL)
-			return rc_store_no_memory(err);
+			return rc_no_memory(err);
 		if ((status = rc_transfer_await_bytes(file->stat, SIZE_MAX, file->snapshot->until, err)) == RC_INTERRUPTED)
 			return status;
 		rc_transfer_close(file->stat);

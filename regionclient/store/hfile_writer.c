@@ -149,7 +149,7 @@ rc_hfile_writer_open(const rc_host *host, const rc_family_desc *family, int64_t 
 	if (family->name.len == 0 || family->name.len > MAX_FAMILY)
 		return rc_error_set(err, RC_INVALID, "the name of a column family must have 1 to %d bytes", MAX_FAMILY);
 	if ((w = host->alloc(host->ctx, sizeof(rc_hfile_writer))) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	*w = (rc_hfile_writer) {.host = host,.now = now,.key = empty,.last_key = empty,.block = empty,.index_key = empty};
 	w->block_size = block_size_of(family);
 	w->encodes = !is_unset_or_none(attribute_of(family, "DATA_BLOCK_ENCODING"));
@@ -412,7 +412,7 @@ static rc_status
 check_writer(const rc_hfile_writer *writer, rc_error *err)
 {
 	if (writer->blocks.failed)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	return writer->finished ? rc_error_set(err, RC_INVALID, "the HFile is already finished") : RC_OK;
 }
 
@@ -488,7 +488,7 @@ rc_hfile_writer_add(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, 
 		return rc_error_set(err, RC_INVALID, "a cell of an HFile does not sort after the one before it");
 	if (!append_cell(writer, row, cell, order > 0))
 		writer->blocks.failed = true;
-	return writer->blocks.failed ? rc_store_no_memory(err) : RC_OK;
+	return writer->blocks.failed ? rc_no_memory(err) : RC_OK;
 }
 
 rc_bytes
@@ -602,7 +602,7 @@ rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err)
 	if (writer->has_bloom_filter)
 		rc_bloom_write_chunk(&writer->bloom, blocks);
 	if (blocks->failed)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	rc_index_writer_finish(&writer->index, blocks);
 	/* The buffer of the data blocks is empty now, as the index of the meta blocks is. */
 	rc_block_write(blocks, RC_BLOCK_ROOT_INDEX, &writer->block);
@@ -611,5 +611,5 @@ rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err)
 	if (writer->has_bloom_filter)
 		rc_bloom_write_meta(&writer->bloom, blocks);
 	write_trailer(writer, info.offset);
-	return blocks->failed ? rc_store_no_memory(err) : RC_OK;
+	return blocks->failed ? rc_no_memory(err) : RC_OK;
 }

@@ -240,7 +240,7 @@ rc_manifest_parse(rc_manifest *manifest, size_t limit, const char *path, rc_erro
 		if (f.number == MANIFEST_REGION && !parse_region(manifest, f.bytes))
 			return rc_store_damaged(err, path, "a region is malformed");
 	if (manifest->regions.failed || manifest->files.failed)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	if (manifest->mob_region.nfiles > 0)
 		qsort(RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file, manifest->mob_region.nfiles, sizeof(rc_storefile), compare_files);
 	return regions_fit(manifest) ? RC_OK : rc_store_damaged(err, path, "its regions leave a gap, or overlap");

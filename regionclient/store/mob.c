@@ -130,7 +130,7 @@ resolve(rc_mob_reader *reader, const rc_mob_reference *reference, rc_cell *cell,
 	if (listed == NULL && !(rc_name_is_plain(name) && rc_name_is_table(reference->table, ':')))
 		return rc_store_damaged(err, from->path, "a reference to a MOB file is malformed");
 	if (listed == NULL && (listed = find_unlisted(reader->snapshot, from->listed->family, rc_table_name_bare(reference->table), name)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	if (take_file(reader, listed, err) != RC_OK || take_row(reader->files, cell->row, err) != RC_OK)
 		return err->status;
 	file = reader->files;
@@ -163,7 +163,7 @@ rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references, rc_cell *cells, 
 	/* The values must not move once cells point to them. */
 	rc_buf_reset(&reader->values);
 	if (rc_buf_reserve(&reader->values, bytes) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	for (size_t i = 0; i < n; i++)
 		if (resolve(reader, &all[i], &cells[all[i].cell], err) != RC_OK)
 			return err->status;

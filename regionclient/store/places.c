@@ -68,7 +68,7 @@ rc_place_enter(rc_hfile *file, rc_error *err)
 				 RC_TEXT(listed->family->name), RC_TEXT(listed->name)) >= PATH_SIZE)
 		return rc_error_set(err, RC_FILE_UNREADABLE, "could not read file \"%.200s...\": File name too long", path);
 	if ((handle = rc_file_open(file->snapshot->config.storage, path, &file->snapshot->traffic)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	rc_file_close(file->handle);
 	file->handle = handle;
 	file->path = rc_file_name(handle);

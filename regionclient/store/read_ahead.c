@@ -161,7 +161,7 @@ move_pieces(rc_hfile *file, rc_error *err)
 	status = rc_place_enter(file, err);
 	for (rc_piece *piece = file->ahead.pieces; piece != NULL && status == RC_OK; piece = piece->next)
 		if (!piece->whole && (piece->transfer = rc_file_read(file->handle, piece->offset, piece->end - piece->offset, piece->data)) == NULL)
-			status = rc_store_no_memory(err);
+			status = rc_no_memory(err);
 	if (status != RC_OK)
 		rc_ahead_keep(file, 0, 0);
 	return status;
@@ -254,7 +254,7 @@ rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error
 		if (expected)
 			rc_ahead_keep(file, ahead->needed_from, UINT64_MAX);
 		if ((piece = expected ? expected_piece(file, offset) : piece_at(file, offset, most(end, offset + STRAY_PIECE))) == NULL)
-			return rc_store_no_memory(err);
+			return rc_no_memory(err);
 		if (expected)
 			request_more(file, piece, ahead->eager ? PIECES_AHEAD : piece->offset > ahead->from);
 		n = least(end, piece->end) - offset;

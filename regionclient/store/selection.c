@@ -129,7 +129,7 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 	for (size_t i = 0; i < read->ncolumns; i++)
 		size += sizeof(rc_column) + read->columns[i].qualifier.len;
 	if ((new = snapshot->host->alloc(snapshot->host->ctx, size)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	*new = (rc_selection) {
 		.snapshot = snapshot,.time_from = read->time_from,.time_to = read->time_to,.raw = read->raw,
 		.references = read->references || snapshot->skims,.whole = read->whole && read->limit == 0 && read->most_cells == 0,

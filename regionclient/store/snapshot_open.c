@@ -85,7 +85,7 @@ begin_loading(rc_snapshot *snapshot, rc_error *err)
 	bool		good = true;
 
 	if (loading == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	*loading = (rc_loading) {.head.host = snapshot->host};
 	for (int i = DESCRIPTION; i <= MANIFEST && good; i++)
 	{
@@ -95,7 +95,7 @@ begin_loading(rc_snapshot *snapshot, rc_error *err)
 			((snapshot->remote && i == DESCRIPTION) || (loading->stats[i] = rc_file_stat(loading->files[i])) != NULL);
 	}
 	rc_buf_free(&path);
-	return good ? RC_OK : rc_store_no_memory(err);
+	return good ? RC_OK : rc_no_memory(err);
 }
 
 /* Takes a cached manifest if its files are unchanged, and otherwise forgets it. */
@@ -141,7 +141,7 @@ request_files(rc_snapshot *snapshot, rc_error *err)
 
 	if (loading->reads[DESCRIPTION] == NULL && (rc_buf_reserve(&loading->head, most) == NULL ||
 												(loading->reads[DESCRIPTION] = rc_file_read_head(loading->files[DESCRIPTION], most, loading->head.data)) == NULL))
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	status = rc_transfer_await(loading->stats[MANIFEST], err);
 	if (status != RC_OK)
 		return status == RC_FILE_MISSING ? RC_OK : status;
@@ -149,7 +149,7 @@ request_files(rc_snapshot *snapshot, rc_error *err)
 	if (loading->reads[MANIFEST] != NULL || size == 0 || size > snapshot->limit)
 		return RC_OK;
 	if (rc_buf_reserve(message, size) == NULL || (loading->reads[MANIFEST] = rc_file_read(loading->files[MANIFEST], 0, size, message->data)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	message->len = size;
 	return RC_OK;
 }
@@ -168,7 +168,7 @@ read_description(rc_snapshot *snapshot, rc_error *err)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", path);
 	description->len = 0;
 	rc_buf_put(description, loading->head.data, rc_transfer_received(loading->reads[DESCRIPTION]));
-	return description->failed ? rc_store_no_memory(err) : rc_manifest_parse_description(loading->manifest, path, err);
+	return description->failed ? rc_no_memory(err) : rc_manifest_parse_description(loading->manifest, path, err);
 }
 
 static rc_status
@@ -190,7 +190,7 @@ read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 	rc_loading *loading = snapshot->loading;
 
 	if (loading->manifest == NULL && (loading->manifest = rc_manifest_create(cache, snapshot->config.name)) == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	if (request_files(snapshot, err) != RC_OK || read_description(snapshot, err) != RC_OK || read_message(snapshot, err) != RC_OK ||
 		rc_manifest_parse(loading->manifest, snapshot->limit, rc_file_name(loading->files[MANIFEST]), err) != RC_OK)
 		return err->status;
@@ -211,7 +211,7 @@ rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
 	rc_status	status = RC_OK;
 
 	if (cache == NULL)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	if (!rc_name_is_plain(rc_bytes_cstr(snapshot->config.name)))
 		return rc_error_set(err, RC_INVALID, "invalid name of a snapshot");
 	cached = snapshot->config.uses_cache ? rc_manifest_find(cache, snapshot->config.name) : NULL;

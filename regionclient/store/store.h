@@ -14,13 +14,6 @@
 /* The lengths of key and value, with which a cell of a plain block begins. */
 #define RC_CELL_HEAD			8
 
-static inline rc_status
-rc_store_no_memory(rc_error *err)
-{
-	rc_error_set(err, RC_NO_MEMORY, "out of memory");
-	return RC_NO_MEMORY;
-}
-
 typedef struct rc_hfile rc_hfile;
 typedef struct rc_store_cache rc_store_cache;
 

@@ -128,7 +128,7 @@ resume_at(rc_storescan *scan, rc_bytes key, bool inclusive, rc_error *err)
 	scan->range.start = rc_buf_bytes(&scan->resume);
 	scan->range.start_inclusive = inclusive;
 	scan->sought = scan->onward = false;
-	return scan->resume.failed ? rc_store_no_memory(err) : RC_OK;
+	return scan->resume.failed ? rc_no_memory(err) : RC_OK;
 }
 
 /* Requests the beginnings of the next regions.  A scan that is one of several has no memory for that. */
@@ -240,7 +240,7 @@ merge_row(rc_storescan *scan, rc_hfile *first, rc_error *err)
 			rc_merge_show(&scan->stored, scan->selection, file->selected, &scan->cells, &scan->references);
 	}
 	if (scan->cells.failed || scan->references.failed)
-		return rc_store_no_memory(err);
+		return rc_no_memory(err);
 	return scan->references.len > 0 ? rc_mob_resolve(&scan->mob, &scan->references, RC_ITEMS(scan->cells, rc_cell), err) : RC_OK;
 }
 
@@ -316,7 +316,7 @@ fill_queue(rc_storescan *scan, rc_error *err)
 		if (next_row(scan, &row, err) != RC_OK)
 			return err->status;
 		if (row != NULL && !rc_row_queue_add(&scan->queue, row))
-			return rc_store_no_memory(err);
+			return rc_no_memory(err);
 	} while (row != NULL && scan->queue.bytes < most);
 	scan->filling = false;
 	scan->has_queued = true;

@@ -105,7 +105,7 @@ survey(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, 
 		files = file->next;
 	rc_selection_give_back(&files);
 	snapshot->host->free(snapshot->host->ctx, selection);
-	return status == RC_OK && snapshot->place.failed ? rc_store_no_memory(err) : status;
+	return status == RC_OK && snapshot->place.failed ? rc_no_memory(err) : status;
 }
 
 void

@@ -386,7 +386,7 @@ rc_backlog_take_status(rc_backlog_watch *watch, rc_bytes message, bool claims_in
 	if (watch->servers.failed)
 	{
 		rc_buf_free(&watch->servers);
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	}
 	drop_dead_servers(watch);
 	watch->knows_procedures &= watch->dead_since == 0;

@@ -301,7 +301,7 @@ block_alloc(const rc_host *host, size_t limit, size_t size, rc_error *err)
 	}
 	block = host->alloc(host->ctx, size);
 	if (block == NULL)
-		rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		rc_no_memory(err);
 	else
 		memset(block, 0, size);
 	return block;

@@ -107,5 +107,5 @@ rc_peer_master_answer(rc_bytes frame, const rc_server_name *sink, rc_buf *out, r
 	rc_buf_free(&response);
 	if (!served)
 		return rc_error_set(err, RC_PROTOCOL, "only replication is served here");
-	return out->failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
+	return out->failed ? rc_no_memory(err) : RC_OK;
 }

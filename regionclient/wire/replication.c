@@ -251,7 +251,7 @@ rc_replication_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error
 	rc_buf_free(&entries);
 	if (!good)
 		return malformed(err);
-	return changes->failed ? rc_error_set(err, RC_NO_MEMORY, "out of memory") : RC_OK;
+	return changes->failed ? rc_no_memory(err) : RC_OK;
 }
 
 void

@@ -89,7 +89,7 @@ read_row(rc_rowreader *reader, rc_bytes *block, size_t ncells, rc_error *err)
 	rc_cell    *cell;
 
 	if (!cells_reserve(reader, ncells))
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	cell = reader->cells;
 	for (size_t i = 0; i < ncells; i++, cell++)
 	{
@@ -140,7 +140,7 @@ add_piece(rc_rowreader *reader, uint32_t ncells, rc_error *err)
 			return bad_block(err);
 	rc_buf_put(&reader->pieces, from, (size_t) (reader->block.data - from));
 	if (reader->pieces.failed)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	if (reader->pieces.len > reader->max_row)
 		return row_too_large(reader->pieces.len, err);
 	reader->pending_cells += ncells;

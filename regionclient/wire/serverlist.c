@@ -223,7 +223,7 @@ rc_server_list_parse(const rc_host *host, size_t limit, rc_bytes message, rc_ser
 							"max_response_size of %zu bytes", size, limit);
 	block = host->alloc(host->ctx, size);
 	if (block == NULL)
-		return rc_error_set(err, RC_NO_MEMORY, "out of memory");
+		return rc_no_memory(err);
 	memset(block, 0, size);
 	block->host = *host;
 	block->list.servers = (rc_server_view *) (block + 1);

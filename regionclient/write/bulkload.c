@@ -56,7 +56,7 @@ rc_bulk_lane_send(rc_bulkload *load, rc_bulk_lane *lane, const char *method, int
 	rc_status	status;
 
 	if (load->message.failed)
-		return rc_bulk_no_memory(err);
+		return rc_no_memory(err);
 	status = rc_link_get(load->cluster, server->host, server->port, RC_BULK_SERVICE, &link, err);
 	return status == RC_OK ? rc_link_send(link, &request, expires, &lane->call, err) : status;
 }
@@ -84,7 +84,7 @@ rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const c
 	if (url != NULL && !rc_hadoop_url_parse(rc_bytes_cstr(url), &parsed))
 		return rc_error_set(err, RC_INVALID, "the URL by which region servers reach the storage is malformed");
 	if ((new = rc_client_alloc(cluster, sizeof(rc_bulkload))) == NULL)
-		return rc_bulk_no_memory(err);
+		return rc_no_memory(err);
 	new->cluster = cluster;
 	new->storage = storage;
 	new->table = new->message = new->control_key = new->bulk_token = new->url = new->directory = new->path = new->sizes = empty;
@@ -97,7 +97,7 @@ rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const c
 	if (new->table.failed || new->url.failed)
 	{
 		rc_bulkload_close(new);
-		return rc_bulk_no_memory(err);
+		return rc_no_memory(err);
 	}
 	*load = new;
 	return RC_OK;
@@ -183,7 +183,7 @@ take_bulk_token(rc_bulkload *load, rc_error *err)
 	if (!rc_bulk_parse_prepared(load->control.call->response.message, &token))
 		return rc_bulk_lane_blame(&load->control, err);
 	rc_buf_put(&load->bulk_token, token.data, token.len);
-	return load->bulk_token.failed ? rc_bulk_no_memory(err) : RC_OK;
+	return load->bulk_token.failed ? rc_no_memory(err) : RC_OK;
 }
 
 rc_status

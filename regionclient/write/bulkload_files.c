@@ -128,9 +128,9 @@ check_presence(rc_bulkload *load, rc_error *err)
 	if (storage_url(load)->kind == RC_STORAGE_S3)
 		return RC_OK;
 	if (load->file == NULL && (load->file = rc_file_open(load->storage, (const char *) load->path.data, NULL)) == NULL)
-		return rc_bulk_no_memory(err);
+		return rc_no_memory(err);
 	if (load->transfer == NULL && (load->transfer = rc_file_list(load->file)) == NULL)
-		return rc_bulk_no_memory(err);
+		return rc_no_memory(err);
 	status = rc_transfer_await(load->transfer, err);
 	if (status != RC_INTERRUPTED)
 		rc_bulk_close_file(load);
@@ -147,7 +147,7 @@ use_staging_directory(rc_bulkload *load, rc_error *err)
 	if (!rc_hadoop_url_parse(rc_buf_bytes(&load->bulk_token), &url) || !lies_below(&url, storage_url(load)))
 		return refuse_directory(load, "does not lie below", err);
 	rc_text_append_bytes(&load->path, rc_bytes_of(url.path.data + skipped, url.path.len - skipped));
-	return load->directory.failed || load->path.failed ? rc_bulk_no_memory(err) : check_presence(load, err);
+	return load->directory.failed || load->path.failed ? rc_no_memory(err) : check_presence(load, err);
 }
 
 /* A local directory is made here, because an upload would leave its mode to the umask. */
@@ -164,7 +164,7 @@ use_own_directory(rc_bulkload *load, rc_error *err)
 	rc_text_append(&load->path, "_htable_bulk_%s", name);
 	rc_text_append(&load->directory, "%s/_htable_bulk_%s", (const char *) load->url.data, name);
 	if (load->path.failed || load->directory.failed || (directory = rc_file_open(load->storage, (const char *) load->path.data, NULL)) == NULL)
-		return rc_bulk_no_memory(err);
+		return rc_no_memory(err);
 	if (storage_url(load)->kind == RC_STORAGE_LOCAL && (mkdir(directory->name, 0700) != 0 || chmod(directory->name, HIDDEN_DIRECTORY_MODE) != 0))
 		status = rc_error_set(err, errno == ENOENT ? RC_FILE_MISSING : errno == EACCES ? RC_FILE_FORBIDDEN : RC_FILE_UNREADABLE,
 							  "could not create directory \"%s\": %s", directory->name, strerror(errno));
@@ -196,10 +196,10 @@ rc_bulkload_upload(rc_bulkload *load, uint64_t size, rc_file_source source, void
 		rc_bulk_close_file(load);
 		rc_buf_put(&load->sizes, &size, sizeof(size));
 		if (load->sizes.failed || (load->file = open_file(load, RC_COUNT(load->sizes, uint64_t) - 1)) == NULL)
-			return rc_bulk_no_memory(err);
+			return rc_no_memory(err);
 		load->file->mode = has_other_owner(load) ? SHARED_FILE_MODE : 0;
 		if ((load->transfer = rc_file_write(load->file, size, source, ctx)) == NULL)
-			return rc_bulk_no_memory(err);
+			return rc_no_memory(err);
 	}
 	*number = RC_COUNT(load->sizes, uint64_t) - 1;
 	status = rc_transfer_await(load->transfer, err);
@@ -256,7 +256,7 @@ end_request(rc_bulkload *load, rc_error *err)
 	rc_buf_free(&decoded);
 	rc_buf_free(&service);
 	if (lacks_memory)
-		return rc_bulk_no_memory(err);
+		return rc_no_memory(err);
 	return good ? RC_OK : rc_error_set(err, RC_STORAGE_PROTOCOL, "the delegation token of \"%s\" is malformed", load->storage->storage->config.url);
 }
 
@@ -289,7 +289,7 @@ await_until(rc_transfer *transfer, int64_t until, rc_error *err)
 	rc_status	status = RC_INTERRUPTED;
 
 	while (status == RC_INTERRUPTED)
-		status = transfer != NULL ? rc_transfer_await_bytes(transfer, SIZE_MAX, until, err) : rc_bulk_no_memory(err);
+		status = transfer != NULL ? rc_transfer_await_bytes(transfer, SIZE_MAX, until, err) : rc_no_memory(err);
 	return status;
 }
 

@@ -68,12 +68,6 @@ struct rc_bulkload
 	int64_t		resumes_at;		/* This hand-over sends nothing before that time. */
 };
 
-static inline rc_status
-rc_bulk_no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* ----- bulkload.c ----- */
 
 /* Ends the lane's call, and drops its region.  A failure, if one is given, tells where that has gone. */

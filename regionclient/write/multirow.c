@@ -42,12 +42,6 @@ struct rc_multirow
 	rc_buf		message;
 };
 
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
-
 /* ----- opening and closing ----- */
 
 static void
@@ -71,7 +65,7 @@ rc_multirow_open(rc_client *client, rc_bytes table, rc_durability durability, rc
 
 	*multirow = NULL;
 	if (m == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	m->client = client;
 	m->durability = durability;
 	rc_buf_init(&m->table, &client->host);
@@ -84,7 +78,7 @@ rc_multirow_open(rc_client *client, rc_bytes table, rc_durability durability, rc
 	if (m->table.failed)
 	{
 		multirow_free(&m->child);
-		return no_memory(err);
+		return rc_no_memory(err);
 	}
 	*multirow = m;
 	return RC_OK;
@@ -180,7 +174,7 @@ send_call(rc_multirow *m, const rc_action *actions, rc_error *err)
 	else
 		rc_mutate_rows_put(&m->message, m->region->name, actions, m->n, m->durability);
 	if (m->message.failed)
-		return no_memory(err);
+		return rc_no_memory(err);
 	request.packed = rc_bytes_of(m->message.data, m->message.len);
 	status = rc_link_send_retried(link, &request, &m->retry, &m->call, err);
 	if (status == RC_OK && m->probes)
