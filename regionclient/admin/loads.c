@@ -42,17 +42,8 @@ rc_loads_init(rc_loads *loads, rc_client *client, rc_bytes table)
 bool
 rc_loads_add(rc_loads *loads, rc_region *region)
 {
-	if (loads->n == loads->allocated)
-	{
-		size_t		more = loads->allocated > 0 ? loads->allocated * 2 : 64;
-		const rc_host *host = &loads->client->host;
-		rc_loads_region *grown = host->realloc(host->ctx, loads->regions, more * sizeof(rc_loads_region));
-
-		if (grown == NULL)
-			return false;
-		loads->regions = grown;
-		loads->allocated = more;
-	}
+	if (!RC_ARRAY_RESERVE(&loads->client->host, loads->regions, loads->allocated, loads->n + 1))
+		return false;
 	loads->regions[loads->n].region = rc_region_ref(region);
 	loads->regions[loads->n].place = loads->n;
 	loads->n++;

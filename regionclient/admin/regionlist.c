@@ -102,28 +102,12 @@ rc_regionlist_open(rc_client *client, rc_bytes table, rc_regionlist **list, rc_e
 
 /* ----- the regions ----- */
 
-static bool
-make_room(rc_regionlist *list)
-{
-	size_t		more = list->allocated > 0 ? list->allocated * 2 : 64;
-	const rc_host *host = &list->client->host;
-	rc_region_view *grown;
-
-	if (list->loads.n < list->allocated)
-		return true;
-	grown = host->realloc(host->ctx, list->views, more * sizeof(rc_region_view));
-	if (grown == NULL)
-		return false;
-	list->views = grown;
-	list->allocated = more;
-	return true;
-}
-
 /* Takes in a region; the view's bytes are those of the copy that the loads hold. */
 static rc_status
 add_region(rc_regionlist *list, const rc_location *from, rc_bytes state, rc_error *err)
 {
-	rc_region  *region = make_room(list) ? rc_region_create(list->client, from) : NULL;
+	bool		has_room = RC_ARRAY_RESERVE(&list->client->host, list->views, list->allocated, list->loads.n + 1);
+	rc_region  *region = has_room ? rc_region_create(list->client, from) : NULL;
 	size_t		place = list->loads.n;
 	bool		added = region != NULL && rc_loads_add(&list->loads, region);
 	rc_region_view *view;

@@ -109,15 +109,8 @@ add_sampled(rc_sizing *sizing, rc_bytes start)
 	const rc_host *host = &sizing->client->host;
 	rc_region_size size = {.known = false};
 
-	if (sizing->n == sizing->allocated)
-	{
-		rc_region_size *grown = host->realloc(host->ctx, sizing->sizes, 2 * sizing->n * sizeof(rc_region_size));
-
-		if (grown == NULL)
-			return NULL;
-		sizing->sizes = grown;
-		sizing->allocated = 2 * sizing->n;
-	}
+	if (!RC_ARRAY_RESERVE(host, sizing->sizes, sizing->allocated, sizing->n + 1))
+		return NULL;
 	if (!rc_bytes_copy(host, start, &size.start))
 		return NULL;
 	sizing->sizes[sizing->n] = size;

@@ -15,6 +15,9 @@
 /* First allocation of a buffer: most requests fit, so they need only one. */
 #define BUF_FIRST_SIZE	256
 
+/* First capacity of an array: enough for the cells of most rows. */
+#define ARRAY_FIRST_CAP	16
+
 /* A 64-bit varint has at most ten bytes of 7 bits. */
 #define MAX_VARINT	10
 
@@ -130,6 +133,26 @@ rc_buf_put_varint(rc_buf *buf, uint64_t v)
 	}
 	b[n++] = (uint8_t) v;
 	rc_buf_put(buf, b, n);
+}
+
+bool
+rc_array_grow(const rc_host *host, void *array_pointer, size_t *cap, size_t n, size_t item_size)
+{
+	size_t		new_cap = *cap < ARRAY_FIRST_CAP ? ARRAY_FIRST_CAP : *cap;
+	void	   *array;
+
+	if (n > SIZE_MAX / 2 / item_size)
+		return false;
+	while (new_cap < n)
+		new_cap *= 2;
+	/* The caller's pointer has another type, so it is copied as bytes. */
+	memcpy(&array, array_pointer, sizeof(array));
+	array = host->realloc(host->ctx, array, new_cap * item_size);
+	if (array == NULL)
+		return false;
+	memcpy(array_pointer, &array, sizeof(array));
+	*cap = new_cap;
+	return true;
 }
 
 void

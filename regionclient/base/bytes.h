@@ -80,6 +80,15 @@ extern void rc_buf_put_u32(rc_buf *buf, uint32_t v);
 extern void rc_buf_put_u64(rc_buf *buf, uint64_t v);
 extern void rc_buf_put_varint(rc_buf *buf, uint64_t v);
 
+/*
+ * Makes an array in host memory, which has room for `cap` items, hold at least n.  Returns false, and
+ * changes nothing, if there is no memory.  The arguments are evaluated more than once.
+ */
+#define RC_ARRAY_RESERVE(host, array, cap, n) \
+	((n) <= (cap) || rc_array_grow(host, &(array), &(cap), n, sizeof(*(array))))
+
+extern bool rc_array_grow(const rc_host *host, void *array_pointer, size_t *cap, size_t n, size_t item_size);
+
 /* A cursor over received bytes. */
 typedef struct rc_reader
 {

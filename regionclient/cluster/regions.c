@@ -298,17 +298,8 @@ insert(rc_regions *regions, rc_region *region, bool is_shared)
 	}
 	region->used_at = ++regions->clock;
 	remove_overlapped(regions, t, region);
-	if (t->n == t->cap)
-	{
-		size_t		cap = t->cap < 16 ? 16 : t->cap * 2;
-		rc_host    *host = &regions->client->host;
-		rc_region **more = host->realloc(host->ctx, t->regions, cap * sizeof(rc_region *));
-
-		if (more == NULL)
-			return false;
-		t->regions = more;
-		t->cap = cap;
-	}
+	if (!RC_ARRAY_RESERVE(&regions->client->host, t->regions, t->cap, t->n + 1))
+		return false;
 	i = rank(t, region->start, true);
 	memmove(t->regions + i + 1, t->regions + i, (t->n - i) * sizeof(rc_region *));
 	t->regions[i] = rc_region_ref(region);

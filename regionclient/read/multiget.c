@@ -279,17 +279,8 @@ compare_asked(const void *a, const void *b)
 static bool
 batch_add(rc_multi *multi, size_t first, size_t n)
 {
-	if (multi->nbatches == multi->batch_cap)
-	{
-		size_t		cap = multi->batch_cap < 8 ? 8 : multi->batch_cap * 2;
-		rc_host    *host = &multi->client->host;
-		get_batch  *more = host->realloc(host->ctx, multi->batches, cap * sizeof(get_batch));
-
-		if (more == NULL)
-			return false;
-		multi->batches = more;
-		multi->batch_cap = cap;
-	}
+	if (!RC_ARRAY_RESERVE(&multi->client->host, multi->batches, multi->batch_cap, multi->nbatches + 1))
+		return false;
 	multi->batches[multi->nbatches].first = first;
 	multi->batches[multi->nbatches].n = n;
 	multi->batches[multi->nbatches].call = NULL;
@@ -615,31 +606,12 @@ end_round(rc_multi *multi, rc_retry *retry, rc_error *err)
 
 /* ----- rows ----- */
 
-static bool
-cells_reserve(rc_multi *multi, size_t n)
-{
-	rc_host    *host = &multi->client->host;
-	size_t		cap = multi->cells_cap < 16 ? 16 : multi->cells_cap;
-	rc_cell    *cells;
-
-	if (n <= multi->cells_cap)
-		return true;
-	while (cap < n)
-		cap *= 2;
-	cells = host->realloc(host->ctx, multi->cells, cap * sizeof(rc_cell));
-	if (cells == NULL)
-		return false;
-	multi->cells = cells;
-	multi->cells_cap = cap;
-	return true;
-}
-
 static rc_status
 give(rc_multi *multi, get_key *k, const rc_row **row, rc_error *err)
 {
 	rc_bytes	block = k->cells;
 
-	if (!cells_reserve(multi, k->ncells))
+	if (!RC_ARRAY_RESERVE(&multi->client->host, multi->cells, multi->cells_cap, k->ncells))
 		return rc_no_memory(err);
 	/* they have been read once */
 	for (uint32_t i = 0; i < k->ncells; i++)

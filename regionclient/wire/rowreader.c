@@ -61,24 +61,6 @@ bad_block(rc_error *err)
 	return rc_error_set(err, RC_PROTOCOL, "cell block of a response to Scan does not agree with its counts");
 }
 
-static bool
-cells_reserve(rc_rowreader *reader, size_t n)
-{
-	size_t		cap = reader->cap < 16 ? 16 : reader->cap;
-	rc_cell    *cells;
-
-	if (n <= reader->cap)
-		return true;
-	while (cap < n)
-		cap *= 2;
-	cells = reader->host->realloc(reader->host->ctx, reader->cells, cap * sizeof(rc_cell));
-	if (cells == NULL)
-		return false;
-	reader->cells = cells;
-	reader->cap = cap;
-	return true;
-}
-
 /* Reads the cells of one row, which all must have its key. */
 static rc_status
 read_row(rc_rowreader *reader, rc_bytes *block, size_t ncells, rc_error *err)
@@ -88,7 +70,7 @@ read_row(rc_rowreader *reader, rc_bytes *block, size_t ncells, rc_error *err)
 	rc_bytes	row = {NULL, 0};
 	rc_cell    *cell;
 
-	if (!cells_reserve(reader, ncells))
+	if (!RC_ARRAY_RESERVE(reader->host, reader->cells, reader->cap, ncells))
 		return rc_no_memory(err);
 	cell = reader->cells;
 	for (size_t i = 0; i < ncells; i++, cell++)

@@ -40,19 +40,6 @@ rc_scan_answer_free(rc_scan_answer *answer)
 	rc_scan_answer_init(answer, answer->host);
 }
 
-static bool
-grow(rc_scan_answer *answer)
-{
-	size_t		cap = answer->cap < 64 ? 64 : answer->cap * 2;
-	uint32_t   *cells = answer->host->realloc(answer->host->ctx, answer->cells, cap * sizeof(uint32_t));
-
-	if (cells == NULL)
-		return false;
-	answer->cells = cells;
-	answer->cap = cap;
-	return true;
-}
-
 /* One more result; *left is how many cells the cell block may still have. */
 static rc_status
 add_result(rc_scan_answer *answer, uint64_t ncells, size_t *left)
@@ -61,7 +48,7 @@ add_result(rc_scan_answer *answer, uint64_t ncells, size_t *left)
 	if (ncells == 0 || ncells > *left)
 		return RC_PROTOCOL;
 	*left -= (size_t) ncells;
-	if (answer->nresults == answer->cap && !grow(answer))
+	if (!RC_ARRAY_RESERVE(answer->host, answer->cells, answer->cap, answer->nresults + 1))
 		return RC_NO_MEMORY;
 	answer->cells[answer->nresults++] = (uint32_t) ncells;
 	return RC_OK;
