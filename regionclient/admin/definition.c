@@ -217,12 +217,9 @@ region_id(rc_bytes name, uint64_t *id)
 		return false;
 	for (begin = --end; begin > 0 && name.data[begin - 1] >= '0' && name.data[begin - 1] <= '9';)
 		begin--;
-	if (begin == 0 || begin == end || end - begin > 18 || name.data[begin - 1] != ',')
+	if (begin == 0 || name.data[begin - 1] != ',')
 		return false;
-	*id = 0;
-	for (size_t i = begin; i < end; i++)
-		*id = *id * 10 + (uint64_t) (name.data[i] - '0');
-	return true;
+	return rc_text_number(rc_bytes_of(name.data + begin, end - begin), id);
 }
 
 /* Finds the region that holds the key, into admin->region. */

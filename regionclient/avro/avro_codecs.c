@@ -40,12 +40,6 @@ wrong_checksum(rc_error *err)
 	return rc_error_set(err, RC_FILE_DAMAGED, "the checksum of a block does not match its data");
 }
 
-static size_t
-smaller(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
-
 /* Inflates until the stream ends, fails, or has given more than the limit, and returns zlib's last result. */
 static int
 inflate_all(z_stream *z, size_t limit, rc_buf *out)
@@ -57,7 +51,7 @@ inflate_all(z_stream *z, size_t limit, rc_buf *out)
 		z->next_out = rc_buf_reserve(out, out->len == 0 ? FIRST_ROOM : 1);
 		if (z->next_out == NULL)
 			return Z_MEM_ERROR;
-		z->avail_out = (uInt) smaller(out->cap - out->len, limit + 1 - out->len);
+		z->avail_out = (uInt) rc_min(out->cap - out->len, limit + 1 - out->len);
 		result = inflate(z, Z_NO_FLUSH);
 		out->len = (size_t) (z->next_out - out->data);
 	}
@@ -122,7 +116,7 @@ decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 			rc_buf_free(out);
 		if (rc_buf_reserve(out, room) == NULL)
 			return rc_no_memory(err);
-		result = ZSTD_decompress(out->data, smaller(out->cap, limit), in.data, in.len);
+		result = ZSTD_decompress(out->data, rc_min(out->cap, limit), in.data, in.len);
 		if (!ZSTD_isError(result))
 		{
 			out->len = result;

@@ -14,10 +14,6 @@
 /* Each reference to a type hashes the namespace around it, so names need a limit. */
 #define MOST_NAME		1024
 
-/* These are the constants of the 64-bit hash FNV-1a. */
-#define FNV_BASIS		UINT64_C(0xCBF29CE484222325)
-#define FNV_PRIME		UINT64_C(0x100000001B3)
-
 #define LOG10_OF_2		0.30102999566398120
 
 #define LENGTH_OF(array)	(sizeof(array) / sizeof((array)[0]))
@@ -168,9 +164,8 @@ name_in(rc_bytes space, rc_bytes name)
 static uint64_t
 hash_more(uint64_t hash, rc_bytes text)
 {
-	for (size_t i = 0; i < text.len; i++)
-		hash = (hash ^ text.data[i]) * FNV_PRIME;
-	return (hash ^ hash >> 32) * FNV_PRIME;
+	hash = rc_bytes_hash(hash, text);
+	return (hash ^ hash >> 32) * RC_FNV_PRIME;
 }
 
 /* Returns the link that leads to the type of a name, or that would. */
@@ -178,7 +173,7 @@ static named_type **
 place_of(schema_parser *p, full_name name)
 {
 	named_type **link = &p->named;
-	uint64_t	path = hash_more(hash_more(FNV_BASIS, name.space), name.simple);
+	uint64_t	path = hash_more(hash_more(RC_FNV_BASIS, name.space), name.simple);
 
 	for (; *link != NULL; path <<= 1)
 	{

@@ -22,17 +22,6 @@ typedef struct tree_parser
 	bool		too_deep;
 } tree_parser;
 
-static bool
-take(rc_reader *in, const char *word)
-{
-	size_t		len = strlen(word);
-
-	if (rc_reader_left(in) < len || memcmp(in->at, word, len) != 0)
-		return false;
-	in->at += len;
-	return true;
-}
-
 static void
 skip_blanks(rc_reader *in)
 {
@@ -40,14 +29,14 @@ skip_blanks(rc_reader *in)
 	{
 		if (*in->at == ' ' || *in->at == '\t' || *in->at == '\r' || *in->at == '\n')
 			in->at++;
-		else if (take(in, "//"))
+		else if (rc_reader_take(in, "//"))
 		{
 			while (in->at < in->end && *in->at != '\n')
 				in->at++;
 		}
-		else if (take(in, "/*"))
+		else if (rc_reader_take(in, "/*"))
 		{
-			while (!in->failed && !take(in, "*/"))
+			while (!in->failed && !rc_reader_take(in, "*/"))
 				rc_reader_u8(in);
 		}
 		else
@@ -59,7 +48,7 @@ static bool
 take_sign(rc_reader *in, const char *sign)
 {
 	skip_blanks(in);
-	return !in->failed && take(in, sign);
+	return rc_reader_take(in, sign);
 }
 
 static bool
@@ -158,7 +147,7 @@ rc_avro_tree_parse(rc_bytes text, rc_buf *nodes, rc_buf *strings, rc_error *err)
 	if (rc_buf_reserve(strings, text.len) == NULL)
 		return rc_no_memory(err);
 	rc_reader_init(&p.in, text);
-	take(&p.in, BYTE_ORDER_MARK);
+	rc_reader_take(&p.in, BYTE_ORDER_MARK);
 	parse_value(&p, 0);
 	skip_blanks(&p.in);
 	if (nodes->failed)

@@ -18,6 +18,9 @@
 /* First capacity of an array: enough for the cells of most rows. */
 #define ARRAY_FIRST_CAP	16
 
+/* So many decimal digits fit into 63 bits. */
+#define MOST_DIGITS	18
+
 /* A 64-bit varint has at most ten bytes of 7 bits. */
 #define MAX_VARINT	10
 
@@ -319,6 +322,21 @@ rc_text_copy(char *out, size_t size, rc_bytes text)
 		text.len -= take;
 	}
 	out[at] = '\0';
+}
+
+bool
+rc_text_number(rc_bytes text, uint64_t *number)
+{
+	*number = 0;
+	if (text.len == 0 || text.len > MOST_DIGITS)
+		return false;
+	for (size_t i = 0; i < text.len; i++)
+	{
+		if (text.data[i] < '0' || text.data[i] > '9')
+			return false;
+		*number = *number * 10 + (uint64_t) (text.data[i] - '0');
+	}
+	return true;
 }
 
 rc_status

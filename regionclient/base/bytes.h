@@ -28,6 +28,18 @@ typedef struct rc_buf
 /* This gives the arguments of printf's "%.*s". */
 #define RC_TEXT(bytes)			(int) (bytes).len, (const char *) (bytes).data
 
+static inline uint64_t
+rc_min(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static inline uint64_t
+rc_max(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
 /* Big-endian loads and stores; compilers make one instruction of each. */
 static inline uint16_t
 rc_load_u16(const uint8_t *p)
@@ -107,6 +119,18 @@ extern uint64_t rc_reader_varint(rc_reader *r); /* at most 10 bytes */
 extern rc_bytes rc_reader_bytes(rc_reader *r, size_t len);
 extern rc_bytes rc_reader_delimited(rc_reader *r);	/* varint length, then so many bytes */
 
+/* Passes over the word if it comes next. */
+static inline bool
+rc_reader_take(rc_reader *r, const char *word)
+{
+	size_t		len = strlen(word);
+
+	if (r->failed || rc_reader_left(r) < len || memcmp(r->at, word, len) != 0)
+		return false;
+	r->at += len;
+	return true;
+}
+
 static inline rc_bytes
 rc_bytes_of(const void *data, size_t len)
 {
@@ -155,8 +179,40 @@ rc_bytes_compare(rc_bytes a, rc_bytes b)
 	return cmp != 0 ? cmp : (a.len > b.len) - (a.len < b.len);
 }
 
+/* Copies the bytes, whose pointer may be NULL if they are empty, and returns the end of the copy. */
+static inline uint8_t *
+rc_bytes_append(uint8_t *to, rc_bytes bytes)
+{
+	if (bytes.len > 0)
+		memcpy(to, bytes.data, bytes.len);
+	return to + bytes.len;
+}
+
+/* Copies the bytes to *to, which is advanced, and returns the copy. */
+static inline rc_bytes
+rc_bytes_place(uint8_t **to, rc_bytes bytes)
+{
+	*to = rc_bytes_append(*to, bytes);
+	return rc_bytes_of(*to - bytes.len, bytes.len);
+}
+
+/* The 64-bit hash FNV-1a begins with the basis, and can be continued with more bytes. */
+#define RC_FNV_BASIS	UINT64_C(0xCBF29CE484222325)
+#define RC_FNV_PRIME	UINT64_C(0x100000001B3)
+
+static inline uint64_t
+rc_bytes_hash(uint64_t hash, rc_bytes bytes)
+{
+	for (size_t i = 0; i < bytes.len; i++)
+		hash = (hash ^ bytes.data[i]) * RC_FNV_PRIME;
+	return hash;
+}
+
 extern bool rc_bytes_contain(rc_bytes text, const char *part);
 extern bool rc_bytes_copy(const rc_host *host, rc_bytes in, rc_bytes *out); /* false: no memory */
+
+/* Reads a decimal number of at most 18 digits, and nothing else. */
+extern bool rc_text_number(rc_bytes text, uint64_t *number);
 
 /*
  * Copies text of the server's into a string of `size` bytes.  What is not

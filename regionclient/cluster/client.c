@@ -281,17 +281,9 @@ parse_hosts(rc_client *client, char *hosts, rc_error *err)
 static bool
 valid_port(const char *s, size_t len)
 {
-	unsigned	port = 0;
+	uint64_t	port;
 
-	if (len == 0 || len > 5)
-		return false;
-	for (size_t i = 0; i < len; i++)
-	{
-		if (s[i] < '0' || s[i] > '9')
-			return false;
-		port = port * 10 + (unsigned) (s[i] - '0');
-	}
-	return port >= 1 && port <= UINT16_MAX;
+	return len <= 5 && rc_text_number(rc_bytes_of(s, len), &port) && port >= 1 && port <= UINT16_MAX;
 }
 
 /*

@@ -36,6 +36,15 @@ rc_region_name_is_of(rc_bytes name, rc_bytes table)
 	return name.len > table.len && name.data[table.len] == ',' && memcmp(name.data, table.data, table.len) == 0;
 }
 
+/* Does a region that starts by the key reach it? */
+static inline bool
+rc_region_end_reaches(rc_bytes end, rc_bytes key, bool before)
+{
+	if (end.len == 0)
+		return true;
+	return before ? key.len > 0 && rc_bytes_compare(key, end) <= 0 : rc_bytes_compare(key, end) < 0;
+}
+
 /*
  * A gap in a cache is what has to be read of hbase:meta to find the region of a key.  It ends only
  * where so many neighbouring regions are known, because a call costs more than the rows of a few.

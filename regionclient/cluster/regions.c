@@ -36,17 +36,6 @@ struct rc_regions
 
 /* ----- regions ----- */
 
-static rc_bytes
-put_bytes(uint8_t **at, rc_bytes in)
-{
-	rc_bytes	out = rc_bytes_of(*at, in.len);
-
-	if (in.len > 0)
-		memcpy(*at, in.data, in.len);
-	*at += in.len;
-	return out;
-}
-
 /* The table and the start key are not copied where they are parts of the name. */
 rc_region *
 rc_region_create(rc_client *client, const rc_location *from)
@@ -69,11 +58,11 @@ rc_region_create(rc_client *client, const rc_location *from)
 	region->doubts = region->server->doubts;
 	region->seqnum = from->seqnum;
 	at = (uint8_t *) (region + 1);
-	region->name = put_bytes(&at, from->name);
-	region->end = put_bytes(&at, from->end);
-	region->table = in_name ? rc_bytes_of(region->name.data, from->table.len) : put_bytes(&at, from->table);
+	region->name = rc_bytes_place(&at, from->name);
+	region->end = rc_bytes_place(&at, from->end);
+	region->table = in_name ? rc_bytes_of(region->name.data, from->table.len) : rc_bytes_place(&at, from->table);
 	region->start = in_name ? rc_bytes_of(region->name.data + from->table.len + 1, from->start.len) :
-		put_bytes(&at, from->start);
+		rc_bytes_place(&at, from->start);
 	return region;
 }
 
@@ -155,7 +144,7 @@ table_get(rc_regions *regions, rc_bytes table)
 	if (t == NULL)
 		return NULL;
 	at = (uint8_t *) (t + 1);
-	t->name = put_bytes(&at, table);
+	t->name = rc_bytes_place(&at, table);
 	t->ahead.singles = 1;
 	t->next = regions->tables;
 	regions->tables = t;
@@ -327,22 +316,13 @@ rc_regions_learn(rc_regions *regions, const rc_location *location, bool share)
 
 /* ----- look-ups ----- */
 
-/* Does a region that starts by the key reach it? */
-static bool
-reaches(const rc_region *region, rc_bytes key, bool before)
-{
-	if (region->end.len == 0)
-		return true;
-	return before ? key.len > 0 && rc_bytes_compare(key, region->end) <= 0 : rc_bytes_compare(key, region->end) < 0;
-}
-
 static rc_region *
 find_any(rc_regions *regions, rc_bytes table, rc_bytes key, bool before)
 {
 	table_cache *t = table_find(regions, table);
 	size_t		n = t == NULL ? 0 : before && key.len == 0 ? t->n : rank(t, key, before);
 
-	return n > 0 && reaches(t->regions[n - 1], key, before) ? t->regions[n - 1] : NULL;
+	return n > 0 && rc_region_end_reaches(t->regions[n - 1]->end, key, before) ? t->regions[n - 1] : NULL;
 }
 
 rc_region *
@@ -402,7 +382,8 @@ rc_regions_gap(rc_regions *regions, rc_bytes table, rc_bytes key, rc_gap *gap)
 	/* The client may know regions that are not shared. */
 	if (i > 0)
 	{
-		rc_bytes	start = reaches(t->regions[i - 1], key, false) ? t->regions[i - 1]->start : t->regions[i - 1]->end;
+		rc_bytes	start = rc_region_end_reaches(t->regions[i - 1]->end, key, false) ?
+			t->regions[i - 1]->start : t->regions[i - 1]->end;
 
 		if (!gap->start.failed && rc_bytes_compare(start, rc_bytes_of(gap->start.data, gap->start.len)) > 0)
 		{

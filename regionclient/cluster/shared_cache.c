@@ -333,35 +333,19 @@ open_up(view *v, place at, size_t size)
 
 /* ----- lookups ----- */
 
-static uint8_t *
-put(uint8_t *at, rc_bytes bytes)
-{
-	if (bytes.len > 0)
-		memcpy(at, bytes.data, bytes.len);
-	return at + bytes.len;
-}
-
-static bool
-reaches(const record *r, rc_bytes key, bool before)
-{
-	if (r->end.len == 0)
-		return true;
-	return before ? key.len > 0 && rc_bytes_compare(key, r->end) <= 0 : rc_bytes_compare(key, r->end) < 0;
-}
-
 static void
 copy_out(const view *v, const record *r, rc_shared_location *found)
 {
 	rc_location *to = &found->location;
-	uint8_t    *name = put(put(found->bytes, v->table), rc_bytes_cstr(","));
-	uint8_t    *end = put(name, r->name);
+	uint8_t    *name = rc_bytes_append(rc_bytes_append(found->bytes, v->table), rc_bytes_cstr(","));
+	uint8_t    *end = rc_bytes_append(name, r->name);
 
-	put(end, r->end);
+	rc_bytes_append(end, r->end);
 	to->table = rc_bytes_of(found->bytes, v->table.len);
 	to->name = rc_bytes_of(found->bytes, (size_t) (end - found->bytes));
 	to->start = rc_bytes_of(name, r->start.len);
 	to->end = rc_bytes_of(end, r->end.len);
-	*put((uint8_t *) to->server.host, r->host) = '\0';
+	*rc_bytes_append((uint8_t *) to->server.host, r->host) = '\0';
 	to->server.port = r->head.port;
 	to->seqnum = r->head.seqnum;
 }
@@ -379,7 +363,7 @@ rc_shared_cache_find(rc_client *client, rc_bytes table, rc_bytes key, bool befor
 	{
 		record		r = record_of(&v, at);
 
-		known = reaches(&r, key, before) && !is_doubted(&v, &r);
+		known = rc_region_end_reaches(r.end, key, before) && !is_doubted(&v, &r);
 		if (known)
 		{
 			copy_out(&v, &r, found);
@@ -405,7 +389,7 @@ rc_shared_cache_gap(rc_client *client, rc_bytes table, rc_bytes key, rc_gap *gap
 		rc_bytes	start;
 
 		r = record_of(&v, at);
-		start = reaches(&r, key, false) ? r.start : r.end;
+		start = rc_region_end_reaches(r.end, key, false) ? r.start : r.end;
 		rc_buf_put(&gap->start, start.data, start.len);
 		more = advance(&v, &at);
 	}
@@ -445,7 +429,7 @@ clear_place(view *v, const rc_location *location, place *at)
 	{
 		record		r = record_of(v, *at);
 
-		if (!reaches(&r, location->start, false))
+		if (!rc_region_end_reaches(r.end, location->start, false))
 		{
 			at->offset += r.size;
 			break;
@@ -481,7 +465,10 @@ insert(view *v, const rc_location *location)
 	if (!clear_place(v, location, &at))
 		return;
 	room = open_up(v, at, sizeof(head) + name.len + location->end.len + host.len);
-	put(put(put(put(room, rc_bytes_of(&head, sizeof(head))), name), location->end), host);
+	room = rc_bytes_append(room, rc_bytes_of(&head, sizeof(head)));
+	room = rc_bytes_append(room, name);
+	room = rc_bytes_append(room, location->end);
+	rc_bytes_append(room, host);
 }
 
 bool
@@ -542,15 +529,10 @@ rc_shared_cache_doubt(const rc_server *server)
 
 /* ----- claims ----- */
 
-/* This is FNV-1a. */
 static uint64_t
 hash_table(const view *v)
 {
-	uint64_t	hash = UINT64_C(14695981039346656037) ^ v->cluster;
-
-	for (size_t i = 0; i < v->table.len; i++)
-		hash = (hash ^ v->table.data[i]) * UINT64_C(1099511628211);
-	return hash;
+	return rc_bytes_hash(RC_FNV_BASIS ^ v->cluster, v->table);
 }
 
 static uint64_t

@@ -105,17 +105,11 @@ struct rc_getrun
 	part	   *parts[MOST_PARTS];	/* in order; only the last one may not be begun */
 };
 
-static size_t
-smaller(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
-
 /* What keeps to the bound of each server keeps to it on all of them. */
 static size_t
 most_parts(const rc_readspec *spec)
 {
-	return spec->scan_window > 0 ? smaller((size_t) spec->scan_concurrency, MOST_PARTS) : 1;
+	return spec->scan_window > 0 ? rc_min((size_t) spec->scan_concurrency, MOST_PARTS) : 1;
 }
 
 /* The i-th range that is not in a part yet, in the order of the run. */
@@ -283,7 +277,7 @@ dense_ranges(rc_getrun *run, part *p, size_t most, size_t *n, rc_error *err)
 		return status;
 	c = cluster_at(run, 0, most > DENSE_POINTS ? most : DENSE_POINTS, region);
 	dense = is_dense(run, &c, region);
-	*n = dense ? smaller(c.n, most) : 0;
+	*n = dense ? rc_min(c.n, most) : 0;
 	rc_region_unref(run->dense);
 	run->dense = dense ? rc_region_ref(region) : NULL;
 	rc_region_unref(region);
@@ -323,7 +317,7 @@ locate_points(rc_getrun *run, part *p, rc_error *err)
 	if (run->limited || !run->spec->whole || run->spec->scan_window == 0 || run->spec->meta ||
 		run->taken < run->located || left <= run->size)
 		return RC_OK;
-	while (n < smaller(left, MOST_KEYS) && rc_range_is_point(next_range(run, n)))
+	while (n < rc_min(left, MOST_KEYS) && rc_range_is_point(next_range(run, n)))
 		n++;
 	if (n == 0)
 		return RC_OK;
@@ -338,18 +332,18 @@ static size_t
 most_points(const rc_getrun *run)
 {
 	size_t		left = run->n - run->taken;
-	size_t		wide = smaller(run->size * run->servers / MOST_PARTS, left <= run->most_keys ? left : run->most_keys / 2);
+	size_t		wide = rc_min(run->size * run->servers / MOST_PARTS, left <= run->most_keys ? left : run->most_keys / 2);
 
 	if (run->most_keys == 0)
-		return !is_spread(run) ? smaller(run->size, left) : left > FIRST_PARTS * FIRST_SIZE ? SAMPLE_KEYS : left;
-	return smaller(is_spread(run) && wide > run->size ? wide : run->size, left);
+		return !is_spread(run) ? rc_min(run->size, left) : left > FIRST_PARTS * FIRST_SIZE ? SAMPLE_KEYS : left;
+	return rc_min(is_spread(run) && wide > run->size ? wide : run->size, left);
 }
 
 /* Decides how the part is read, and begins. */
 static rc_status
 part_begin(rc_getrun *run, part *p, rc_error *err)
 {
-	size_t		most = smaller(run->size, run->n - run->taken);
+	size_t		most = rc_min(run->size, run->n - run->taken);
 	size_t		dense = 0;
 	rc_status	status = locate_points(run, p, err);
 
@@ -372,7 +366,7 @@ part_begin(rc_getrun *run, part *p, rc_error *err)
 		return rc_no_memory(err);
 	p->begun = true;
 	run->taken += p->n;
-	run->size = smaller(run->size * 2, run->most_size);
+	run->size = rc_min(run->size * 2, run->most_size);
 	return RC_OK;
 }
 
@@ -460,9 +454,9 @@ first_done(rc_getrun *run)
 	{
 		size_t		size = run->spec->fetch_bytes / bytes;
 
-		run->most_size = smaller(size > LEAST_SIZE ? size : LEAST_SIZE, MOST_SIZE);
-		run->size = smaller(run->size, run->most_size);
-		run->most_keys = smaller(MOST_PARTS * (size > LEAST_SIZE ? size : LEAST_SIZE),
+		run->most_size = rc_min(size > LEAST_SIZE ? size : LEAST_SIZE, MOST_SIZE);
+		run->size = rc_min(run->size, run->most_size);
+		run->most_keys = rc_min(MOST_PARTS * (size > LEAST_SIZE ? size : LEAST_SIZE),
 								 run->spec->small_rows ? MOST_KEYS : MOST_PARTS * MOST_SIZE);
 	}
 	part_close(run, p, false);
@@ -554,13 +548,13 @@ begin_sizes(rc_getrun *run)
 	run->size = FIRST_SIZE;
 	run->most_size = MOST_SIZE;
 	run->most_keys = run->spec->small_rows ? MOST_KEYS : 0;
-	run->most_parts = smaller(FIRST_PARTS, most_parts(run->spec));
+	run->most_parts = rc_min(FIRST_PARTS, most_parts(run->spec));
 	if (run->limited && run->left < FIRST_SIZE)
 		run->size = run->left > LEAST_SIZE ? (size_t) run->left : LEAST_SIZE;
 	else if (!run->limited && run->spec->whole)
 	{
 		run->most_parts = most_parts(run->spec);
-		run->size = smaller(run->n / (2 * MOST_PARTS), MOST_SIZE / 2);
+		run->size = rc_min(run->n / (2 * MOST_PARTS), MOST_SIZE / 2);
 		if (run->size < FIRST_SIZE)
 			run->size = FIRST_SIZE;
 	}

@@ -203,12 +203,6 @@ read_type(const rc_regionscan *scan, const rc_place *at)
 		HTABLE__WIRE__SCAN__READ_TYPE__DEFAULT;
 }
 
-static size_t
-smaller(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
-
 static void
 fill_scan(const rc_regionscan *scan, Htable__Wire__Scan *message, const rc_place *at)
 {
@@ -226,7 +220,7 @@ fill_scan(const rc_regionscan *scan, Htable__Wire__Scan *message, const rc_place
 	message->has_cache_blocks = true;
 	message->cache_blocks = spec->cache_blocks;
 	message->has_max_result_size = true;
-	message->max_result_size = smaller(scan->fetch_bytes, scan->client->config.max_response_size);
+	message->max_result_size = rc_min(scan->fetch_bytes, scan->client->config.max_response_size);
 	message->has_reversed = message->reversed = scan->reversed;
 	message->has_start_row = !at->unbounded;
 	message->start_row = rc_binary_data(at->key);

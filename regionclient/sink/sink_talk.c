@@ -49,12 +49,6 @@ static pthread_mutex_t tls_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* ----- bytes ----- */
 
-static rc_bytes
-contents(const rc_buf *buf)
-{
-	return rc_bytes_of(buf->data, buf->len);
-}
-
 /* Just so many, in place of those before. */
 static rc_status
 receive(talk *t, size_t len, rc_error *err)
@@ -131,7 +125,7 @@ log_in(talk *t, rc_error *err)
 	rc_status	status = rc_acceptor_begin(&acceptor, config, err);
 
 	while (status == RC_OK && (status = receive_frame(t, RC_SASL_MAX_TOKEN, err)) == RC_OK &&
-		   (status = rc_acceptor_step(&acceptor, contents(&t->in), &t->out, err)) == RC_AGAIN)
+		   (status = rc_acceptor_step(&acceptor, rc_buf_bytes(&t->in), &t->out, err)) == RC_AGAIN)
 		status = send_out(t, err);
 	if (status == RC_OK)
 		status = rc_acceptor_protect(&acceptor, &rc_host_standalone, MAX_CALL, &t->transport, err);
@@ -151,7 +145,7 @@ greet(talk *t, rc_error *err)
 		status = receive(t, RC_SASL_PREAMBLE_LEN, err);
 	if (status != RC_OK)
 		return status;
-	if (!rc_bytes_equal(contents(&t->in), rc_bytes_of(kerberos ? RC_SASL_PREAMBLE : OPEN_PREAMBLE, RC_SASL_PREAMBLE_LEN)))
+	if (!rc_bytes_equal(rc_buf_bytes(&t->in), rc_bytes_of(kerberos ? RC_SASL_PREAMBLE : OPEN_PREAMBLE, RC_SASL_PREAMBLE_LEN)))
 		return rc_error_set(err, RC_PROTOCOL, "it does not speak HBase's RPC %s Kerberos", kerberos ? "with" : "without");
 	if (kerberos)
 		status = log_in(t, err);
@@ -159,8 +153,8 @@ greet(talk *t, rc_error *err)
 		status = receive_frame(t, RC_SASL_MAX_TOKEN, err);
 	if (status != RC_OK)
 		return status;
-	t->wants_master = rc_peer_master_is_wanted(contents(&t->in));
-	return t->wants_master ? RC_OK : rc_replication_greeting(contents(&t->in), err);
+	t->wants_master = rc_peer_master_is_wanted(rc_buf_bytes(&t->in));
+	return t->wants_master ? RC_OK : rc_replication_greeting(rc_buf_bytes(&t->in), err);
 }
 
 rc_status
@@ -198,12 +192,12 @@ answer_call(talk *t, bool (*keep) (rc_bytes changes), rc_error *err)
 	bool		kept;
 
 	if (status == RC_OK)
-		status = rc_replication_call(contents(&t->in), &id, &t->out, err);
+		status = rc_replication_call(rc_buf_bytes(&t->in), &id, &t->out, err);
 	if (status != RC_OK)
 		return status;
 	rc_buf_free(&t->in);
 	t->transport->ops->trim(t->transport);
-	kept = t->out.len == 0 || keep(contents(&t->out));
+	kept = t->out.len == 0 || keep(rc_buf_bytes(&t->out));
 	rc_buf_reset(&t->out);
 	rc_replication_answer(&t->out, id, kept ? NULL : "PostgreSQL cannot keep these changes at present");
 	return send_out(t, err);
@@ -215,7 +209,7 @@ answer_as_master(talk *t, rc_error *err)
 	rc_status	status = receive_frame(t, MAX_MASTER_CALL, err);
 
 	if (status == RC_OK)
-		status = rc_peer_master_answer(contents(&t->in), &config->address, &t->out, err);
+		status = rc_peer_master_answer(rc_buf_bytes(&t->in), &config->address, &t->out, err);
 	return status == RC_OK ? send_out(t, err) : status;
 }
 

@@ -202,12 +202,6 @@ shared_prefix(const uint8_t *a, const uint8_t *b, size_t limit)
 }
 
 static inline size_t
-smaller(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
-
-static inline size_t
 family_size(const rc_hfile_writer *writer)
 {
 	return 1 + (size_t) writer->family[0];
@@ -276,7 +270,7 @@ make_index_key(rc_hfile_writer *writer, bool begins_row)
 	{
 		rc_bytes	row = row_of(&writer->key);
 		rc_bytes	last = row_of(&writer->last_key);
-		size_t		len = shared_prefix(row.data, last.data, smaller(row.len, last.len)) + 1;
+		size_t		len = shared_prefix(row.data, last.data, rc_min(row.len, last.len)) + 1;
 
 		rc_buf_put_u16(out, (uint16_t) len);
 		rc_buf_put(out, row.data, len);
@@ -356,7 +350,7 @@ store_names(const rc_hfile_writer *writer, uint8_t *to)
 {
 	const rc_buf *key = &writer->key;
 	size_t		row_end = ROW_AT + row_of(key).len;
-	size_t		at = shared_prefix(key->data, writer->last_key.data, smaller(key->len, writer->last_key.len) - KEY_TAIL);
+	size_t		at = shared_prefix(key->data, writer->last_key.data, rc_min(key->len, writer->last_key.len) - KEY_TAIL);
 
 	to = store_varint(to, at);
 	if (at < row_end)

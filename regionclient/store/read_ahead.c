@@ -33,18 +33,6 @@ typedef struct rc_piece
 	uint8_t		data[];
 } rc_piece;
 
-static uint64_t
-least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
-static uint64_t
-most(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 static rc_store_load *
 load_of(const rc_snapshot *snapshot)
 {
@@ -110,7 +98,7 @@ piece_at(rc_hfile *file, uint64_t offset, uint64_t end)
 		link = &(*link)->next;
 	if (*link != NULL && (*link)->offset <= offset)
 		return *link;
-	end = least(least(end, offset + MOST_PIECE), *link != NULL ? (*link)->offset : file->facts.size);
+	end = rc_min(rc_min(end, offset + MOST_PIECE), *link != NULL ? (*link)->offset : file->facts.size);
 	if (end - offset == MOST_PIECE && snapshot->spare_piece != NULL)
 	{
 		piece = snapshot->spare_piece;
@@ -133,7 +121,7 @@ rc_ahead_fetch(rc_hfile *file, uint64_t offset, uint64_t len)
 {
 	/* A lack of memory shows when the bytes are needed. */
 	if (file->snapshot->remote && offset < file->facts.size && len > 0)
-		piece_at(file, offset, offset + least(len, MOST_PIECE));
+		piece_at(file, offset, offset + rc_min(len, MOST_PIECE));
 }
 
 void
@@ -198,10 +186,10 @@ await_piece(rc_hfile *file, rc_piece *piece, uint64_t end, rc_error *err)
 static uint64_t
 share_of(const rc_hfile *file)
 {
-	uint64_t	share = least(WINDOW / (1 + PIECES_AHEAD) / most(load_of(file->snapshot)->files_in_use, 1), MOST_PIECE);
+	uint64_t	share = rc_min(WINDOW / (1 + PIECES_AHEAD) / rc_max(load_of(file->snapshot)->files_in_use, 1), MOST_PIECE);
 
 	/* Scans that have begun alone, and now rest, may hold more than their share. */
-	return most(rc_ahead_has_room(file->snapshot) ? share : least(share, MOST_PIECE / 8), LEAST_PIECE);
+	return rc_max(rc_ahead_has_room(file->snapshot) ? share : rc_min(share, MOST_PIECE / 8), LEAST_PIECE);
 }
 
 /* Requests the next expected bytes from an offset on, unless a piece has them. */
@@ -209,12 +197,12 @@ static rc_piece *
 expected_piece(rc_hfile *file, uint64_t offset)
 {
 	rc_ahead   *ahead = &file->ahead;
-	uint64_t	size = ahead->eager ? share_of(file) : least(most(2 * (offset - least(offset, ahead->from)), LEAST_PIECE), share_of(file));
-	uint64_t	end = ahead->to - offset <= SHORT_EXTENT ? ahead->to : least(offset + size, ahead->to);
+	uint64_t	size = ahead->eager ? share_of(file) : rc_min(rc_max(2 * (offset - rc_min(offset, ahead->from)), LEAST_PIECE), share_of(file));
+	uint64_t	end = ahead->to - offset <= SHORT_EXTENT ? ahead->to : rc_min(offset + size, ahead->to);
 
 	/* Where ranges have followed each other closely, as a dense list of keys has them, the next ones will, too. */
 	if (ahead->streak > SHORT_EXTENT)
-		end = most(end, offset + least(ahead->streak, share_of(file)));
+		end = rc_max(end, offset + rc_min(ahead->streak, share_of(file)));
 	return piece_at(file, offset, end);
 }
 
@@ -224,11 +212,11 @@ rc_ahead_expect(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 	rc_ahead   *ahead = &file->ahead;
 	bool		follows = from >= ahead->from && from <= ahead->to + STRAY_PIECE && ahead->to > 0;
 
-	ahead->streak = follows ? ahead->streak + (to - least(to, ahead->to)) : 0;
+	ahead->streak = follows ? ahead->streak + (to - rc_min(to, ahead->to)) : 0;
 	ahead->from = ahead->needed_from = from;
-	ahead->to = most(from, to);
+	ahead->to = rc_max(from, to);
 	ahead->eager = eager;
-	rc_ahead_keep(file, least(from, file->block.end != 0 && follows ? file->block.offset : from), follows ? ahead->to + MOST_PIECE : ahead->to);
+	rc_ahead_keep(file, rc_min(from, file->block.end != 0 && follows ? file->block.offset : from), follows ? ahead->to + MOST_PIECE : ahead->to);
 	if (from < to && from < file->facts.size)
 		expected_piece(file, from);
 }
@@ -253,11 +241,11 @@ rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error
 
 		if (expected)
 			rc_ahead_keep(file, ahead->needed_from, UINT64_MAX);
-		if ((piece = expected ? expected_piece(file, offset) : piece_at(file, offset, most(end, offset + STRAY_PIECE))) == NULL)
+		if ((piece = expected ? expected_piece(file, offset) : piece_at(file, offset, rc_max(end, offset + STRAY_PIECE))) == NULL)
 			return rc_no_memory(err);
 		if (expected)
 			request_more(file, piece, ahead->eager ? PIECES_AHEAD : piece->offset > ahead->from);
-		n = least(end, piece->end) - offset;
+		n = rc_min(end, piece->end) - offset;
 		if (await_piece(file, piece, offset + n, err) != RC_OK)
 			return err->status;
 		memcpy(to, piece->data + (offset - piece->offset), n);

@@ -11,15 +11,6 @@ typedef struct rc_queued_row
 	rc_cell		cells[];		/* The key, the names and the values follow. */
 } rc_queued_row;
 
-static rc_bytes
-copy(uint8_t **to, rc_bytes bytes)
-{
-	if (bytes.len > 0)
-		memcpy(*to, bytes.data, bytes.len);
-	*to += bytes.len;
-	return rc_bytes_of(*to - bytes.len, bytes.len);
-}
-
 bool
 rc_row_queue_add(rc_row_queue *queue, const rc_row *row)
 {
@@ -32,14 +23,14 @@ rc_row_queue_add(rc_row_queue *queue, const rc_row *row)
 	if ((new = queue->host->alloc(queue->host->ctx, size)) == NULL)
 		return false;
 	to = (uint8_t *) &new->cells[row->ncells];
-	*new = (rc_queued_row) {.row = {copy(&to, row->key), new->cells, row->ncells}};
+	*new = (rc_queued_row) {.row = {rc_bytes_place(&to, row->key), new->cells, row->ncells}};
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		new->cells[i] = row->cells[i];
 		new->cells[i].row = new->row.key;
-		new->cells[i].family = copy(&to, row->cells[i].family);
-		new->cells[i].qualifier = copy(&to, row->cells[i].qualifier);
-		new->cells[i].value = copy(&to, row->cells[i].value);
+		new->cells[i].family = rc_bytes_place(&to, row->cells[i].family);
+		new->cells[i].qualifier = rc_bytes_place(&to, row->cells[i].qualifier);
+		new->cells[i].value = rc_bytes_place(&to, row->cells[i].value);
 	}
 	*(queue->first != NULL ? &queue->last->next : &queue->first) = new;
 	queue->last = new;

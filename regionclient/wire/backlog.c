@@ -139,27 +139,10 @@ rc_backlog_watch_expect_all(rc_backlog_watch *watch, bool all_families)
 
 /* ----- reading a report ----- */
 
-/* This is FNV-1a. */
-static uint64_t
-hash_of(rc_bytes bytes)
-{
-	uint64_t	hash = UINT64_C(0xcbf29ce484222325);
-
-	for (size_t i = 0; i < bytes.len; i++)
-		hash = (hash ^ bytes.data[i]) * UINT64_C(0x100000001b3);
-	return hash;
-}
-
 static bool
 begins_with(rc_bytes bytes, rc_bytes prefix)
 {
 	return bytes.len >= prefix.len && rc_bytes_equal(rc_bytes_of(bytes.data, prefix.len), prefix);
-}
-
-static uint64_t
-greater(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
 }
 
 static bool
@@ -177,7 +160,7 @@ read_region(const rc_backlog_watch *watch, rc_bytes load, report *r)
 		r->all_writes += writes;
 	if (begins_with(name, rc_bytes_of(watch->prefix.data, watch->prefix.len)))
 	{
-		r->regions += hash_of(name);
+		r->regions += rc_bytes_hash(RC_FNV_BASIS, name);
 		r->table_writes += writes;
 	}
 	return true;
@@ -204,12 +187,12 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 		return true;
 	/* These numbers are signed in Java, and below zero at times. */
 	if (logs <= INT32_MAX)
-		r->logs = greater(r->logs, logs);
+		r->logs = rc_max(r->logs, logs);
 	r->recovers |= recovered != 0;
 	if (recovered != 0)
 		return true;
 	r->has_source = true;
-	r->shipped_at = greater(r->shipped_at, shipped_at);
+	r->shipped_at = rc_max(r->shipped_at, shipped_at);
 
 	/*
 	 * HBase 2.0, which names no queue, takes the WAL that it is writing for a backlog, and so reports its idle time as lag.
@@ -219,7 +202,7 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 		lag = lag - shipped_age < shipped_age ? shipped_age : 0;
 	/* An old server that has never shipped counts its lag from 1970. */
 	if (lag <= uptime)
-		r->lag = greater(r->lag, lag);
+		r->lag = rc_max(r->lag, lag);
 	return true;
 }
 
@@ -237,7 +220,7 @@ read_report(const rc_backlog_watch *watch, rc_bytes live, report *r)
 		rc_field_find_bytes(live, LIVE_LOAD, &load) && rc_field_find_varint(load, LOAD_REPORTED, &r->made_at);
 	if (!good || r->made_at > INT64_MAX / 4)
 		return false;
-	r->id = hash_of(name);
+	r->id = rc_bytes_hash(RC_FNV_BASIS, name);
 	if (r->started > r->made_at)
 		r->started = r->made_at;
 	rc_reader_init(&reader, load);
@@ -450,8 +433,8 @@ rc_backlog_watch_result(const rc_backlog_watch *watch)
 	{
 		const server *s = (const server *) watch->servers.data + i;
 
-		backlog.logs = greater(backlog.logs, s->last.logs);
-		backlog.unsent_age = (int64_t) greater((uint64_t) backlog.unsent_age, s->last.lag);
+		backlog.logs = rc_max(backlog.logs, s->last.logs);
+		backlog.unsent_age = (int64_t) rc_max((uint64_t) backlog.unsent_age, s->last.lag);
 		if (s->last.lag > LEAST_LAG)
 			count_cause(&backlog, RC_BACKLOG_UNSENT, (int64_t) s->last.lag + watch->now - s->heard_at);
 		if (s->last.regions != 0 && watch->now - s->heard_at > REPORT_SLACK + s->period)

@@ -9,14 +9,6 @@
 
 #include <string.h>
 
-static uint8_t *
-append(uint8_t *to, rc_bytes part)
-{
-	if (part.len > 0)
-		memcpy(to, part.data, part.len);
-	return to + part.len;
-}
-
 uint8_t *
 rc_cell_write(uint8_t *to, const rc_cell *cell)
 {
@@ -26,13 +18,13 @@ rc_cell_write(uint8_t *to, const rc_cell *cell)
 	rc_store_u32(to + 4, (uint32_t) key_len);
 	rc_store_u32(to + 8, (uint32_t) cell->value.len);
 	rc_store_u16(to + LENGTHS, (uint16_t) cell->row.len);
-	to = append(to + CELL_ROW_AT, cell->row);
+	to = rc_bytes_append(to + CELL_ROW_AT, cell->row);
 	*to++ = (uint8_t) cell->family.len;
-	to = append(to, cell->family);
-	to = append(to, cell->qualifier);
+	to = rc_bytes_append(to, cell->family);
+	to = rc_bytes_append(to, cell->qualifier);
 	rc_store_u64(to, cell->timestamp);
 	to[8] = cell->type;
-	return append(to + 9, cell->value);
+	return rc_bytes_append(to + 9, cell->value);
 }
 
 void

@@ -105,16 +105,10 @@ parse_pair(rc_bytes message, rc_attribute *attribute)
 static bool
 parse_int(rc_bytes text, int32_t *value)
 {
-	int64_t		n = 0;
+	uint64_t	n;
 
-	if (text.len == 0 || text.len > 10)
+	if (text.len > 10 || !rc_text_number(text, &n))
 		return false;
-	for (size_t i = 0; i < text.len; i++)
-	{
-		if (text.data[i] < '0' || text.data[i] > '9')
-			return false;
-		n = n * 10 + (text.data[i] - '0');
-	}
 	*value = (int32_t) n;
 	return n <= INT32_MAX;
 }

@@ -7,27 +7,9 @@
 /* The responses of both protocols have fewer than ten levels. */
 #define MOST_DEPTH		32
 
-/* So many digits fit into 63 bits. */
-#define MOST_DIGITS		18
-
 #define LAST_CHARACTER	0x10FFFF
 
 /* ----- text ----- */
-
-bool
-rc_text_number(rc_bytes text, uint64_t *number)
-{
-	*number = 0;
-	if (text.len == 0 || text.len > MOST_DIGITS)
-		return false;
-	for (size_t i = 0; i < text.len; i++)
-	{
-		if (text.data[i] < '0' || text.data[i] > '9')
-			return false;
-		*number = *number * 10 + (uint64_t) (text.data[i] - '0');
-	}
-	return true;
-}
 
 int
 rc_text_hex_digit(uint8_t c)
@@ -84,18 +66,6 @@ skip_blanks(rc_reader *r)
 	skip_any(r, " \t\r\n");
 }
 
-/* Passes over the word if it comes next. */
-static bool
-take(rc_reader *r, const char *word)
-{
-	size_t		len = strlen(word);
-
-	if (r->failed || rc_reader_left(r) < len || memcmp(r->at, word, len) != 0)
-		return false;
-	r->at += len;
-	return true;
-}
-
 static rc_bytes
 since(const rc_reader *r, const uint8_t *from)
 {
@@ -108,7 +78,7 @@ static bool
 take_sign(rc_reader *r, const char *sign)
 {
 	skip_blanks(r);
-	return take(r, sign);
+	return rc_reader_take(r, sign);
 }
 
 static rc_bytes json_value(rc_reader *r, int depth);
@@ -148,15 +118,15 @@ json_value(rc_reader *r, int depth)
 	skip_blanks(r);
 	from = r->at;
 	r->failed |= depth > MOST_DEPTH;
-	if (take(r, "{") || take(r, "["))
+	if (rc_reader_take(r, "{") || rc_reader_take(r, "["))
 		json_elements(r, depth + 1, *from == '{' ? "}" : "]");
-	else if (take(r, "\""))
+	else if (rc_reader_take(r, "\""))
 	{
 		for (uint8_t c; (c = rc_reader_u8(r)) != '"' && !r->failed;)
 			if (c == '\\')
 				rc_reader_u8(r);
 	}
-	else if (!take(r, "true") && !take(r, "false") && !take(r, "null"))
+	else if (!rc_reader_take(r, "true") && !rc_reader_take(r, "false") && !rc_reader_take(r, "null"))
 	{
 		skip_any(r, "0123456789+-.eE");
 		r->failed |= r->at == from;
@@ -193,7 +163,7 @@ bool
 rc_json_items(rc_bytes array, rc_reader *items)
 {
 	rc_reader_init(items, array);
-	return take(items, "[");
+	return rc_reader_take(items, "[");
 }
 
 bool
@@ -217,7 +187,7 @@ json_character(rc_reader *r, rc_buf *out)
 		return false;
 	if (c >= 0xD800 && c <= 0xDBFF)
 	{
-		if (!take(r, "\\u") || !parse_hex(rc_reader_bytes(r, 4), &low) || low < 0xDC00 || low > 0xDFFF)
+		if (!rc_reader_take(r, "\\u") || !parse_hex(rc_reader_bytes(r, 4), &low) || low < 0xDC00 || low > 0xDFFF)
 			return false;
 		c = 0x10000 + ((c - 0xD800) << 10) + (low - 0xDC00);
 	}
@@ -232,7 +202,7 @@ rc_json_string(rc_bytes value, rc_buf *out)
 	rc_reader	r;
 
 	rc_reader_init(&r, value);
-	r.failed |= !take(&r, "\"");
+	r.failed |= !rc_reader_take(&r, "\"");
 	for (uint8_t c; (c = rc_reader_u8(&r)) != '"' && !r.failed;)
 	{
 		if (c != '\\')
@@ -252,7 +222,7 @@ rc_json_string(rc_bytes value, rc_buf *out)
 static void
 skip_past(rc_reader *r, const char *word)
 {
-	while (!take(r, word) && !r->failed)
+	while (!rc_reader_take(r, word) && !r->failed)
 		rc_reader_u8(r);
 }
 
@@ -264,9 +234,9 @@ xml_skip_text(rc_reader *r)
 	{
 		if (*r->at != '<')
 			r->at++;
-		else if (take(r, "<?"))
+		else if (rc_reader_take(r, "<?"))
 			skip_past(r, "?>");
-		else if (take(r, "<!--"))
+		else if (rc_reader_take(r, "<!--"))
 			skip_past(r, "-->");
 		else
 			return;
@@ -288,7 +258,7 @@ xml_name(rc_reader *r)
 static bool
 xml_attributes(rc_reader *r)
 {
-	while (!r->failed && !take(r, "/>"))
+	while (!r->failed && !rc_reader_take(r, "/>"))
 	{
 		uint8_t		c = rc_reader_u8(r);
 
@@ -307,7 +277,7 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	rc_bytes	inner_name;
 	rc_bytes	inner;
 
-	r->failed |= depth > MOST_DEPTH || !take(r, "<");
+	r->failed |= depth > MOST_DEPTH || !rc_reader_take(r, "<");
 	*name = xml_name(r);
 	*content = rc_bytes_of(r->at, 0);
 	if (!xml_attributes(r))
@@ -316,7 +286,7 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	{
 		xml_skip_text(r);
 		*content = since(r, from);
-		if (take(r, "</"))
+		if (rc_reader_take(r, "</"))
 		{
 			r->failed |= !rc_bytes_equal(xml_name(r), *name);
 			r->failed |= !take_sign(r, ">");
@@ -359,15 +329,15 @@ xml_reference(rc_reader *r, rc_buf *out)
 	uint64_t	c;
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (take(r, names[i]))
+		if (rc_reader_take(r, names[i]))
 			return put_utf8(out, (uint8_t) "<>&\"'"[i]);
-	if (!take(r, "#"))
+	if (!rc_reader_take(r, "#"))
 		return false;
-	is_hex = take(r, "x");
+	is_hex = rc_reader_take(r, "x");
 	from = r->at;
 	skip_any(r, "0123456789abcdefABCDEF");
 	digits = since(r, from);
-	return take(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) && put_utf8(out, c);
+	return rc_reader_take(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) && put_utf8(out, c);
 }
 
 bool

@@ -9,9 +9,6 @@
 
 #include "regionclient/base/bytes.h"
 
-/* Reads a decimal number of at most 18 digits, and nothing else. */
-extern bool rc_text_number(rc_bytes text, uint64_t *number);
-
 /* Returns the value of a hexadecimal digit, or -1. */
 extern int	rc_text_hex_digit(uint8_t c);
 
