@@ -25,7 +25,7 @@ run_chore(HtableConnection *connection, const char *table_name, rc_chore_kind ki
 	htable_session_set_deadline(connection);
 	status = rc_chore_open(htable_session_client(connection), name, kind, &chore, &err);
 	if (status != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
 		bool		now = false;
@@ -37,7 +37,7 @@ run_chore(HtableConnection *connection, const char *table_name, rc_chore_kind ki
 		}
 		asked = now;
 		if (status != RC_OK)
-			htable_host_raise(&err, htable_session_server_name(connection), table_name);
+			htable_raise(connection, table_name, &err);
 	}
 	PG_CATCH();
 	{

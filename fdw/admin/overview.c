@@ -46,7 +46,7 @@ run(FunctionCallInfo fcinfo, const char *name, void (*show) (View *view))
 	InitMaterializedSRF(fcinfo, 0);
 	view->result = (ReturnSetInfo *) fcinfo->resultinfo;
 	view->name = name;
-	view->connection = htable_session_acquire_by_name(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	view->connection = htable_session_acquire(htable_server_for_use(text_to_cstring(PG_GETARG_TEXT_PP(0))), GetUserId());
 	htable_session_set_deadline(view->connection);
 	PG_TRY();
 	{
@@ -96,7 +96,7 @@ read_states(View *view, ListedTable *tables, size_t n)
 	rc_status	status = rc_tablestates_open(htable_session_client(view->connection), &states, &err);
 
 	if (status != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(view->connection), "hbase:meta");
+		htable_raise(view->connection, "hbase:meta", &err);
 	PG_TRY();
 	{
 		do
@@ -105,7 +105,7 @@ read_states(View *view, ListedTable *tables, size_t n)
 			if (status == RC_INTERRUPTED)
 				CHECK_FOR_INTERRUPTS();
 			else if (status != RC_OK)
-				htable_host_raise(&err, htable_session_server_name(view->connection), "hbase:meta");
+				htable_raise(view->connection, "hbase:meta", &err);
 			else if (state != NULL)
 				take_state(state, tables, n);
 		} while (status == RC_INTERRUPTED || state != NULL);
@@ -289,13 +289,13 @@ show_regions(View *view)
 
 	status = rc_regionlist_open(htable_session_client(view->connection), name, &list, &err);
 	if (status != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(view->connection), view->name);
+		htable_raise(view->connection, view->name, &err);
 	PG_TRY();
 	{
 		while ((status = rc_regionlist_read(list, LOAD_PATIENCE, &regions, &n, &err)) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
 		if (status != RC_OK)
-			htable_host_raise(&err, htable_session_server_name(view->connection), view->name);
+			htable_raise(view->connection, view->name, &err);
 		for (size_t i = 0; i < n; i++)
 			put_region(view, &regions[i]);
 	}

@@ -186,7 +186,7 @@ check_peers(HtableConnection *connection, const char *table_name, const rc_famil
 	if (status == RC_ACCESS_DENIED)
 		htable_bulk_refuse(table_name, psprintf("Column family \"%s\" is replicated, and HBase does not tell this user to which peers.", text_of(family->name)), hint);
 	if (status != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	if ((taker = rc_peers_taker(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
 		strlcpy(other, taker, sizeof(other));
 	rc_peers_free(peers);
@@ -224,7 +224,7 @@ htable_bulk_describe(HtableConnection *connection, const HtableLoad *load)
 	ListCell   *lc;
 
 	if (desc == NULL)
-		htable_host_raise(&err, htable_session_server_name(connection), load->table_name);
+		htable_raise(connection, load->table_name, &err);
 	*at_end = (MemoryContextCallback) {free_descriptor, desc};
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, at_end);
 	check_table(connection, load->table_name, desc);

@@ -37,7 +37,7 @@ typedef struct Stage
 void
 htable_bulk_raise(const HtableStaging *staging, const rc_error *err)
 {
-	htable_host_raise(err, htable_session_server_name(staging->connection), staging->load->table_name);
+	htable_raise(staging->connection, staging->load->table_name, err);
 }
 
 void

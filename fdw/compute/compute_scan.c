@@ -129,7 +129,7 @@ run(Compute *compute, const HtableColumn *column, const rc_bytes *filter, rc_agg
 	if (status == RC_RPC_TIMEOUT || status == RC_OPERATION_TIMEOUT)
 		return false;
 	if (err.java_class[0] == '\0')
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	if (status == RC_NO_SUCH_SERVICE)
 		htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, false);
 	return false;

@@ -125,7 +125,7 @@ await(Search *search, HtableFileHandle *handle, rc_status expected, rc_status al
 	if (status == RC_OK || status == expected || status == also_expected)
 		return status;
 	if (search->until == PG_INT64_MAX)
-		htable_file_raise(search->storage, &err);
+		htable_raise(search->storage->connection, "", &err);
 	search->gave_up = true;
 	return status;
 }

@@ -132,9 +132,3 @@ htable_file_await(HtableFileHandle *handle, rc_error *err)
 		CHECK_FOR_INTERRUPTS();
 	return status;
 }
-
-void
-htable_file_raise(HtableFileStorage *storage, const rc_error *err)
-{
-	htable_host_raise(err, htable_session_server_name(storage->connection), "");
-}

@@ -111,7 +111,7 @@ receive_piece(HtableFileStream *stream)
 	if (status == RC_FILE_DAMAGED || (status == RC_OK && !is_as_listed(stream)))
 		refuse_changed(stream);
 	if (status != RC_OK)
-		htable_file_raise(stream->storage, &err);
+		htable_raise(stream->storage->connection, "", &err);
 	len = rc_transfer_received(stream->handle->transfer);
 	stream->ended = is_one_piece(stream) || len == 0;
 	stream->received += len;

@@ -191,7 +191,6 @@ extern void htable_file_close(HtableFileHandle *handle);
 /* Makes a transfer that has just been begun the handle's, and closes the one before. */
 extern void htable_file_begin(HtableFileHandle *handle, rc_transfer *transfer);
 extern rc_status htable_file_await(HtableFileHandle *handle, rc_error *err);
-extern void htable_file_raise(HtableFileStorage *storage, const rc_error *err) pg_attribute_noreturn();
 
 /* ---- file_list.c: the files of a path ---- */
 

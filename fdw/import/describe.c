@@ -6,10 +6,8 @@
 #include "import.h"
 #include "sample.h"
 
-#include "catalog/pg_foreign_server.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
 #include "utils/jsonb.h"
@@ -138,7 +136,7 @@ put_sample(Describer *describer)
 
 	sample = htable_sample_make(describer->connection, describer->table_name, describer->sample_rows, &err);
 	if (sample == NULL)
-		htable_host_raise(&err, htable_session_server_name(describer->connection), describer->table_name);
+		htable_raise(describer->connection, describer->table_name, &err);
 	declaration = htable_declare(sample, &options);
 	put(describer, "key", NULL, NULL, htable_declare_key(declaration),
 		htable_sample_words(&sample->key, "key"), NULL, 0);
@@ -174,12 +172,9 @@ htable_describe(PG_FUNCTION_ARGS)
 {
 	char	   *server_name = text_to_cstring(PG_GETARG_TEXT_PP(0));
 	char	   *table_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
-	ForeignServer *server = GetForeignServerByName(server_name, false);
-	AclResult	acl = compat_foreign_server_aclcheck(server->serverid, GetUserId(), ACL_USAGE);
+	Oid			serverid = htable_server_for_use(server_name);
 	Describer  *describer = palloc0(sizeof(Describer));
 
-	if (acl != ACLCHECK_OK)
-		aclcheck_error(acl, OBJECT_FOREIGN_SERVER, server_name);
 	describer->table_name = htable_mapping_table_name(table_name);
 	describer->sample_rows = PG_GETARG_INT32(2);
 	if (describer->sample_rows < 1)
@@ -188,7 +183,7 @@ htable_describe(PG_FUNCTION_ARGS)
 				 errmsg("\"%s\" must be greater than 0", "sample_rows")));
 	InitMaterializedSRF(fcinfo, 0);
 	describer->result = (ReturnSetInfo *) fcinfo->resultinfo;
-	describer->connection = htable_session_acquire(server->serverid, GetUserId());
+	describer->connection = htable_session_acquire(serverid, GetUserId());
 	PG_TRY();
 	{
 		describe(describer);

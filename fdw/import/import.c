@@ -200,7 +200,7 @@ open_catalogue(HtableImport *import)
 		return NULL;
 	catalogue = htable_catalogue_open(import->connection, &err);
 	if (catalogue == NULL && options->source == HTABLE_IMPORT_PHOENIX)
-		htable_host_raise(&err, htable_session_server_name(import->connection), "SYSTEM.CATALOG");
+		htable_raise(import->connection, "SYSTEM.CATALOG", &err);
 	if (catalogue == NULL && err.status != RC_TABLE_MISSING)
 		htable_import_skip("the catalog of Apache Phoenix", words_of(err.status));
 	return catalogue;

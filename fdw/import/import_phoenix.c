@@ -423,7 +423,7 @@ table_ttl(const Declarer *declarer)
 	const HtableFamilies *families = htable_families_learn(declarer->import->connection, table_name, 0, &err);
 
 	if (families == NULL && err.status != RC_ACCESS_DENIED && err.status != RC_TABLE_MISSING)
-		htable_host_raise(&err, htable_session_server_name(declarer->import->connection), table_name);
+		htable_raise(declarer->import->connection, table_name, &err);
 	if (families == NULL && err.status == RC_ACCESS_DENIED)
 		ereport(NOTICE,
 				(errmsg("it is not known whether rows of %s end by a TTL", declarer->what),

@@ -328,8 +328,7 @@ read_tables(HtableCatalogue *catalogue, const StringInfoData *start, const rc_co
 	read.nranges = 1;
 	read.whole = true;
 	if (collect(&collector, &read, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(catalogue->connection),
-						  catalogue->table_name);
+		htable_raise(catalogue->connection, catalogue->table_name, &err);
 	return collector.tables;
 }
 
@@ -366,7 +365,7 @@ htable_catalogue_open(HtableConnection *connection, rc_error *err)
 	if (status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED || status == RC_ACCESS_DENIED)
 		return NULL;
 	if (status != RC_OK)
-		htable_host_raise(err, htable_session_server_name(connection), catalogue_names[i]);
+		htable_raise(connection, catalogue_names[i], err);
 	catalogue = palloc0(sizeof(HtableCatalogue));
 	catalogue->connection = connection;
 	catalogue->table_name = catalogue_names[i];

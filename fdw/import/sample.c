@@ -316,7 +316,7 @@ htable_sample_make(HtableConnection *connection, const char *table_name, int row
 	{
 		status = take(sampler, rows, err);
 		if (status != RC_OK && !is_about_table(status))
-			htable_host_raise(err, htable_session_server_name(connection), table_name);
+			htable_raise(connection, table_name, err);
 	}
 	PG_FINALLY();
 	{

@@ -118,7 +118,7 @@ htable_backlog_look(List *mirrors, Oid role)
 	foreach(lc, watched)
 		watches[foreach_current_index(lc)] = ((Watched *) lfirst(lc))->watch;
 	if (htable_master_ask(connection, ask_master, NULL, MASTER_PATIENCE, watches, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), "");
+		htable_raise(connection, "", &err);
 	foreach(lc, watched)
 	{
 		rc_backlog	backlog = rc_backlog_watch_result(((Watched *) lfirst(lc))->watch);

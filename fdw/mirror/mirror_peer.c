@@ -130,7 +130,7 @@ raise_failure(const Tending *t, const rc_error *err)
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied by HBase for peers of its replication"),
 				 errdetail("User \"%s\" needs the global permission ADMIN.", htable_session_user(t->connection))));
-	htable_host_raise(err, htable_session_server_name(t->connection), "");
+	htable_raise(t->connection, "", err);
 }
 
 static void
@@ -258,7 +258,7 @@ want_table(Tending *t, HtableMirror *mirror)
 	}
 	desc = htable_master_try_describe(t->connection, mirror->table_name, 0, &err);
 	if (desc == NULL && (mirror == t->added || (err.status != RC_TABLE_MISSING && err.status != RC_ACCESS_DENIED)))
-		htable_host_raise(&err, htable_session_server_name(t->connection), mirror->table_name);
+		htable_raise(t->connection, mirror->table_name, &err);
 	if (desc == NULL)
 	{
 		mirror->warning = htable_host_text(psprintf("HBase table \"%s\" %s", mirror->table_name,

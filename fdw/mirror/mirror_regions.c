@@ -63,7 +63,7 @@ htable_regions_list(HtableConnection *connection, const char *table_name, int pa
 	while (list != NULL && (status = rc_regionlist_read(list, patience, &regions, &n, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	return (HtableRegions) {regions, (int) n};
 }
 
@@ -161,7 +161,7 @@ scan_openings(HtableConnection *connection, const char *table_name, int64 from)
 
 	htable_session_set_deadline(connection);
 	if (rc_scanner_open(htable_session_client(connection), &read, &scanner, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), META_TABLE);
+		htable_raise(connection, META_TABLE, &err);
 	htable_mirror_at_reset(close_scanner, scanner);
 	return scanner;
 }
@@ -173,7 +173,7 @@ next_opening(HtableConnection *connection, rc_scanner *scanner)
 	rc_error	err;
 
 	if (htable_host_next_row(scanner, &row, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), META_TABLE);
+		htable_raise(connection, META_TABLE, &err);
 	return row;
 }
 

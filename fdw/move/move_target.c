@@ -68,7 +68,7 @@ read_mark(HtableConnection *connection, const char *table_name, bool alone)
 	if (desc == NULL && err.status == RC_TABLE_MISSING)
 		return NULL;
 	if (desc == NULL)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !alone); f++)
 	{
 		for (size_t i = 0; i < desc->families[f].nattributes; i++)

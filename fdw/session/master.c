@@ -110,7 +110,7 @@ htable_master_describe_if_allowed(HtableConnection *connection, const char *tabl
 	rc_table_desc *desc = htable_master_try_describe(connection, table_name, 0, &err);
 
 	if (desc == NULL && err.status != RC_ACCESS_DENIED)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	return desc;
 }
 
@@ -122,7 +122,7 @@ list_tables(HtableConnection *connection, const char *name_space, rc_error *err)
 
 	if (htable_master_ask(connection, list, name_space, 0, &tables, err) != RC_OK &&
 		err->status != RC_NAMESPACE_MISSING)
-		htable_host_raise(err, htable_session_server_name(connection), name_space);
+		htable_raise(connection, name_space, err);
 	return tables;
 }
 
@@ -133,7 +133,7 @@ htable_master_tables(HtableConnection *connection, const char *name_space)
 	rc_table_list *tables = list_tables(connection, name_space, &err);
 
 	if (tables == NULL)
-		htable_host_raise(&err, htable_session_server_name(connection), name_space);
+		htable_raise(connection, name_space, &err);
 	return tables;
 }
 
@@ -167,7 +167,7 @@ htable_master_servers(HtableConnection *connection)
 	rc_error	err;
 
 	if (htable_master_ask(connection, servers, NULL, 0, &list, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), "");
+		htable_raise(connection, "", &err);
 	return list;
 }
 
@@ -197,7 +197,7 @@ htable_master_change(HtableConnection *connection, const char *table_name,
 	htable_session_set_deadline(connection);
 	status = rc_admin_open(htable_session_client(connection), 0, &admin, &err);
 	if (status != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
 		rc_stage	now = RC_STAGE_UNTOUCHED;
@@ -211,7 +211,7 @@ htable_master_change(HtableConnection *connection, const char *table_name,
 				htable_session_has_written();
 		} while (status == RC_INTERRUPTED);
 		if (status != RC_OK)
-			htable_host_raise(&err, htable_session_server_name(connection), table_name);
+			htable_raise(connection, table_name, &err);
 	}
 	PG_CATCH();
 	{

@@ -21,7 +21,7 @@ htable_servers_can(HtableConnection *connection, const char *table_name, rc_capa
 		return present;
 	htable_session_set_deadline(connection);
 	if (rc_capability_query_open(htable_session_client(connection), table, capability, keys, present, n, &query, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
 		rc_status	status;
@@ -29,7 +29,7 @@ htable_servers_can(HtableConnection *connection, const char *table_name, rc_capa
 		while ((status = rc_capability_query_run(query, &err)) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
 		if (status != RC_OK)
-			htable_host_raise(&err, htable_session_server_name(connection), table_name);
+			htable_raise(connection, table_name, &err);
 	}
 	PG_FINALLY();
 	{

@@ -69,7 +69,7 @@ question_ask(Question *q)
 	if (htable_master_may(q->connection, q->mapping->table_name, false, q->columns, q->n, q->may, &err))
 		return;
 	if (q->mapping->options->partial_reads == HTABLE_PARTIAL_READS_ERROR)
-		htable_host_raise(&err, htable_session_server_name(q->connection), q->mapping->table_name);
+		htable_raise(q->connection, q->mapping->table_name, &err);
 	ereport(WARNING,
 			(errcode(ERRCODE_WARNING),
 			 errmsg("it is not known whether HBase shows the user all of table \"%s\"", q->mapping->table_name),
@@ -232,7 +232,7 @@ htable_rights_check_write(HtableConnection *connection, const char *table_name, 
 	if (!htable_rights_exist(connection, 0))
 		return;
 	if (!htable_master_may(connection, table_name, true, columns, ncolumns, allowed, &err))
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	for (int i = 0; i < ncolumns; i++)
 	{
 		if (!allowed[i])

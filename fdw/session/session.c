@@ -329,15 +329,15 @@ htable_session_release(HtableConnection *connection)
 		connection_free(connection);
 }
 
-HtableConnection *
-htable_session_acquire_by_name(const char *server_name)
+Oid
+htable_server_for_use(const char *server_name)
 {
-	ForeignServer *server = GetForeignServerByName(server_name, false);
-	AclResult	acl = compat_foreign_server_aclcheck(server->serverid, GetUserId(), ACL_USAGE);
+	Oid			serverid = get_foreign_server_oid(server_name, false);
+	AclResult	acl = compat_foreign_server_aclcheck(serverid, GetUserId(), ACL_USAGE);
 
 	if (acl != ACLCHECK_OK)
 		aclcheck_error(acl, OBJECT_FOREIGN_SERVER, server_name);
-	return htable_session_acquire(server->serverid, GetUserId());
+	return serverid;
 }
 
 HtableConnection *
@@ -368,10 +368,10 @@ htable_session_server_name(HtableConnection *connection)
 	return connection->options->server_name;
 }
 
-bool
-htable_session_updatable(const HtableConnection *connection)
+void
+htable_raise(const HtableConnection *connection, const char *table_name, const rc_error *err)
 {
-	return connection->options->tables.updatable;
+	htable_host_raise(err, connection->options->server_name, table_name);
 }
 
 /* ms of the client's clock after which the statement is gone; 0: no such time. */
@@ -666,12 +666,8 @@ Datum
 htable_disconnect(PG_FUNCTION_ARGS)
 {
 	char	   *name = text_to_cstring(PG_GETARG_TEXT_PP(0));
-	ForeignServer *server = GetForeignServerByName(name, false);
-	AclResult	acl = compat_foreign_server_aclcheck(server->serverid, GetUserId(), ACL_USAGE);
 
-	if (acl != ACLCHECK_OK)
-		aclcheck_error(acl, OBJECT_FOREIGN_SERVER, name);
-	PG_RETURN_BOOL(disconnect(server->serverid));
+	PG_RETURN_BOOL(disconnect(htable_server_for_use(name)));
 }
 
 /* htable_disconnect_all(): true when at least one idle connection was closed. */

@@ -168,8 +168,8 @@ extern HtableConnection *htable_session_open_within(HtableConnection *connection
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
 extern void htable_session_release(HtableConnection *connection);
 
-/* Acquires the connection of a server that a function names.  It raises 42704, or 42501 without USAGE. */
-extern HtableConnection *htable_session_acquire_by_name(const char *server_name);
+/* Returns the foreign server that a function names.  It raises 42704, or 42501 without USAGE. */
+extern Oid	htable_server_for_use(const char *server_name);
 
 /* Returns the session's next connection to the same server's cluster, or NULL.  With `after` NULL it returns the first. */
 extern HtableConnection *htable_session_sibling(const HtableConnection *of, HtableConnection *after);
@@ -177,12 +177,15 @@ extern const HtableServerOptions *htable_session_options(const HtableConnection 
 
 /* Returns the HBase user of its role, or "". */
 extern const char *htable_session_user(const HtableConnection *connection);
-extern bool htable_session_updatable(const HtableConnection *connection);
 extern rc_client *htable_session_client(HtableConnection *connection);
 extern HtableHost *htable_session_host(HtableConnection *connection);
 extern const char *htable_session_server_name(HtableConnection *connection);
 extern int	htable_session_connect_timeout(const HtableConnection *connection);	/* This is in ms. */
 extern void htable_session_set_deadline(HtableConnection *connection);
+
+/* Calls htable_host_raise with the connection's foreign server. */
+extern void htable_raise(const HtableConnection *connection, const char *table_name,
+						 const rc_error *err) pg_attribute_noreturn();
 
 /* Returns how many rows are worth looking up together, which grows with the servers that the connection knows. */
 extern int	htable_session_batch_rows(const HtableConnection *connection);

@@ -47,12 +47,6 @@ htable_fetch_close(HtableFetch *fetch, bool cancelled)
 	fetch->peeked = false;
 }
 
-static void
-raise_error(const HtableFetch *fetch, const rc_error *err)
-{
-	htable_host_raise(err, htable_session_server_name(fetch->connection), fetch->table_name);
-}
-
 void
 htable_fetch_open(HtableFetch *fetch, const rc_read *read)
 {
@@ -60,7 +54,7 @@ htable_fetch_open(HtableFetch *fetch, const rc_read *read)
 
 	fetch->otherwise = NULL;
 	if (rc_scanner_open(htable_session_client(fetch->connection), read, &fetch->scanner, &err) != RC_OK)
-		raise_error(fetch, &err);
+		htable_raise(fetch->connection, fetch->table_name, &err);
 }
 
 /* The table lacks a family of the read, and that was foreseen: reads what is left of it. */
@@ -131,7 +125,7 @@ step(HtableFetch *fetch, bool no_wait, const rc_row **row)
 			break;
 		}
 		else if (status != RC_INTERRUPTED)
-			raise_error(fetch, &err);
+			htable_raise(fetch->connection, fetch->table_name, &err);
 		CHECK_FOR_INTERRUPTS();
 	}
 	*row = NULL;

@@ -61,7 +61,7 @@ htable_mob_check_end(const HtableScanDesc *desc)
 	const HtableFamilies *families = htable_families_now(desc->connection, mapping->table_name, 0, &err);
 
 	if (families == NULL)
-		htable_host_raise(&err, htable_session_server_name(desc->connection), mapping->table_name);
+		htable_raise(desc->connection, mapping->table_name, &err);
 	for (int i = 0; i < mapping->natts + mapping->nmembers; i++)
 	{
 		const HtableFamily *family = family_of(families, mapping->columns[i]);

@@ -119,7 +119,7 @@ htable_past_check(HtableConnection *connection, const HtableMapping *mapping,
 	families = htable_families_learn(connection, mapping->table_name,
 									 must_know ? 0 : htable_session_connect_timeout(connection), &err);
 	if (families == NULL && must_know)
-		htable_host_raise(&err, htable_session_server_name(connection), mapping->table_name);
+		htable_raise(connection, mapping->table_name, &err);
 	if (families == NULL && err.status == RC_TABLE_MISSING)
 		return;					/* which is the read's to say */
 	limits = families != NULL ? describe_limits(mapping, families)

@@ -67,13 +67,6 @@ cut_off(Cutter *cutter, Piece *piece, rc_bytes key, bool typical)
 	piece->lower_typical = typical;
 }
 
-static void
-raise_error(const Cutter *cutter, const rc_error *err)
-{
-	htable_host_raise(err, htable_session_server_name(cutter->connection),
-					  cutter->mapping->table_name);
-}
-
 /* ---- at regions ---- */
 
 static const rc_bytes *
@@ -85,7 +78,7 @@ next_region(Cutter *cutter)
 
 	status = htable_host_next_region(cutter->walk, &start, &err);
 	if (status != RC_OK)
-		raise_error(cutter, &err);
+		htable_raise(cutter->connection, cutter->mapping->table_name, &err);
 	return start;
 }
 
@@ -103,7 +96,7 @@ cut_at_regions(Cutter *cutter, const HtableRange *range, rc_bytes until)
 		return;
 	}
 	if (rc_regionwalk_seek(cutter->walk, range->lower, until, &err) != RC_OK)
-		raise_error(cutter, &err);
+		htable_raise(cutter->connection, cutter->mapping->table_name, &err);
 	start = next_region(cutter);
 	rest.lower_typical = start->len > 0 && htable_bytes_compare(*start, range->lower) == 0;
 	for (rc_bytes end; (end = rc_regionwalk_end(cutter->walk)).len > 0; next_region(cutter))
@@ -151,7 +144,7 @@ probe(Cutter *cutter, const HtableRange *range, bool last, bool *found)
 		status = htable_host_next_row(cutter->scanner, &row, &err);
 	/* a family that the table has not is for the scan to report */
 	if (status != RC_OK && status != RC_FAMILY_MISSING)
-		raise_error(cutter, &err);
+		htable_raise(cutter->connection, cutter->mapping->table_name, &err);
 	*found = status == RC_OK && row != NULL;
 	if (*found)
 		key = htable_bytes_copy(row->key);
@@ -251,7 +244,7 @@ htable_pieces_make(HtableConnection *connection, const HtableMapping *mapping,
 
 		if (rc_regionwalk_open(htable_session_client(connection), htable_text_bytes(mapping->table_name),
 							   &cutter->walk, &err) != RC_OK)
-			raise_error(cutter, &err);
+			htable_raise(cutter->connection, cutter->mapping->table_name, &err);
 		for (int i = 0; i < ranges->nranges; i++)
 			cut_at_regions(cutter, &ranges->ranges[i], htable_ranges_end(ranges));
 		cut_more(cutter, wanted, of_each);

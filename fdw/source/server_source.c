@@ -21,7 +21,7 @@ server_watch(HtableSource *source)
 	rc_error	err;
 
 	if (rc_scanner_watch(fetch->scanner, &fd, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(fetch->connection), fetch->table_name);
+		htable_raise(fetch->connection, fetch->table_name, &err);
 	return fd;
 }
 

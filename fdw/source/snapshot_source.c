@@ -44,7 +44,7 @@ load_manifest(HtableConnection *connection, const char *name)
 	while ((status = rc_snapshot_load(snapshot_of(connection), &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), name);
+		htable_raise(connection, name, &err);
 }
 
 static HtableConnection *
@@ -149,7 +149,7 @@ is_interrupted(rc_status status, const rc_error *err, HtableConnection *connecti
 {
 	CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK && status != RC_INTERRUPTED)
-		htable_host_raise(err, htable_session_server_name(connection), mapping->table_name);
+		htable_raise(connection, mapping->table_name, err);
 	return status == RC_INTERRUPTED;
 }
 

@@ -187,8 +187,7 @@ read_ranges(Sample *sample, rc_range *ranges, int n, HtableProbeRow take)
 	sample->read.ranges = ranges;
 	sample->read.nranges = n;
 	if (htable_probe_rows(connection, &sample->read, take, sample, &sample->stats, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection),
-						  sample->decoder->mapping->table_name);
+		htable_raise(connection, sample->decoder->mapping->table_name, &err);
 }
 
 /*

@@ -173,8 +173,7 @@ read_rows(Check *check)
 	}
 	htable_releases_report(connection, check->decoder->mapping->table_name, read.ranges, n);
 	if (htable_probe_rows(connection, &read, check_row, check, &stats, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection),
-						  check->decoder->mapping->table_name);
+		htable_raise(connection, check->decoder->mapping->table_name, &err);
 }
 
 static void

@@ -77,7 +77,7 @@ htable_composite_sample_keys(const HtableSpread *spread, rc_range *ranges, int *
 	read.filter = htable_fetch_key_filter(spread->connection);
 	read.accept = NULL;
 	if (*n > 0 && htable_probe_rows(spread->connection, &read, take_key, &choice, spread->stats, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(spread->connection), spread->table_name);
+		htable_raise(spread->connection, spread->table_name, &err);
 	choose(&choice);
 	*n = choice.nchosen;
 	return choice.chosen;

@@ -138,7 +138,7 @@ htable_probe_regions_or_all(HtableConnection *connection, const HtableMapping *m
 	if (status == RC_OK)
 		return all;
 	if (status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED)
-		htable_host_raise(&err, htable_session_server_name(connection), mapping->table_name);
+		htable_raise(connection, mapping->table_name, &err);
 	all = (HtableRegionSizes) {palloc0(sizeof(HtableRegion)), 1, 1};
 	all.regions->start = all.regions->end = (HtableBytes) {(const uint8_t *) "", 0};
 	return all;

@@ -72,8 +72,7 @@ read_rows(HtableSpread *spread, rc_range *ranges, int n, int limit, bool reverse
 	read.limit = limit;
 	read.reversed = reversed;
 	if (htable_probe_rows(spread->connection, &read, take, spread, spread->stats, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(spread->connection),
-						  spread->table_name);
+		htable_raise(spread->connection, spread->table_name, &err);
 }
 
 static bool
