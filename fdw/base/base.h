@@ -70,6 +70,18 @@ htable_text_bytes(const char *text)
 	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
 }
 
+/* ---- memory.c ---- */
+
+/* Returns hooks that only allocate.  Their memory ends with the context, so an error leaves nothing to free. */
+extern rc_host htable_memory_host(MemoryContext context);
+extern void htable_memory_free(void *ctx, void *ptr);
+
+/*
+ * Calls the function when the context is reset or deleted, the last registered one first.  That may be in
+ * an abort, so the function must not raise an error.  Registering raises one if there is no memory.
+ */
+extern void htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, void *arg);
+
 /* ---- plan_tree.c ---- */
 
 /* Remembers the top node of a statement whose executor has been started. */

@@ -40,22 +40,6 @@ staging_at_end(void *arg)
 	staging->files = NULL;
 }
 
-static void
-release_connection(void *connection)
-{
-	htable_session_release(connection);
-}
-
-/* Callbacks run in reverse order, so what is registered later ends earlier. */
-static void
-at_end_of_commit(MemoryContextCallbackFunction function, void *arg)
-{
-	MemoryContextCallback *callback = palloc(sizeof(MemoryContextCallback));
-
-	*callback = (MemoryContextCallback) {function, arg};
-	MemoryContextRegisterResetCallback(CurrentMemoryContext, callback);
-}
-
 static HtableStaging *
 begin_staging(HtableLoad *load)
 {
@@ -67,12 +51,12 @@ begin_staging(HtableLoad *load)
 	htable_pending_refuse_changes(load->serverid, load->table_name, "load in bulk into");
 	staging->load = load;
 	staging->connection = htable_session_acquire(load->serverid, load->userid);
-	at_end_of_commit(release_connection, staging->connection);
+	htable_session_hold(staging->connection);
 	staging->storage = htable_file_storage(htable_bulk_storage(staging->connection), load->userid);
 	staging->desc = htable_bulk_describe(staging->connection, load);
 	if (htable_write_observer != NULL)
 		staging->observed = htable_write_observer->begin(load->table_name, true);
-	at_end_of_commit(staging_at_end, staging);
+	htable_at_reset(CurrentMemoryContext, staging_at_end, staging);
 	if (rc_bulkload_open(htable_session_client(staging->connection), htable_session_client(staging->storage->connection), table,
 						 htable_session_options(staging->connection)->bulk_url, &staging->files, &err) != RC_OK)
 		htable_bulk_raise(staging, &err);

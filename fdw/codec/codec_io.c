@@ -291,16 +291,9 @@ codec_realloc(void *ctx, void *ptr, size_t size)
 		: compat_repalloc_no_oom(GetMemoryChunkContext(ptr), ptr, size);
 }
 
-static void
-codec_free(void *ctx, void *ptr)
-{
-	if (ptr != NULL)
-		pfree(ptr);
-}
-
 /* It allocates and frees, and does nothing else. */
 const rc_host htable_codec_host =
-{.alloc = codec_alloc,.realloc = codec_realloc,.free = codec_free};
+{.alloc = codec_alloc,.realloc = codec_realloc,.free = htable_memory_free};
 
 void
 htable_codec_check_memory(rc_status status)

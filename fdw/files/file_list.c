@@ -34,7 +34,6 @@ typedef struct Statement
 	dlist_node	node;
 	EState	   *estate;
 	HTAB	   *directories;
-	MemoryContextCallback at_end;
 } Statement;
 
 static dlist_head statements = DLIST_STATIC_INIT(statements);
@@ -95,8 +94,7 @@ directories_of(EState *estate)
 	statement = MemoryContextAlloc(estate->es_query_cxt, sizeof(Statement));
 	statement->estate = estate;
 	statement->directories = make_directories(estate->es_query_cxt);
-	statement->at_end = (MemoryContextCallback) {statement_at_end, statement};
-	MemoryContextRegisterResetCallback(estate->es_query_cxt, &statement->at_end);
+	htable_at_reset(estate->es_query_cxt, statement_at_end, statement);
 	dlist_push_head(&statements, &statement->node);
 	return statement->directories;
 }

@@ -45,7 +45,6 @@ typedef struct TolerantScan
 {
 	dlist_node	node;
 	const EState *estate;
-	MemoryContextCallback at_end;
 } TolerantScan;
 
 static dlist_head tolerant_scans = DLIST_STATIC_INIT(tolerant_scans);
@@ -84,8 +83,8 @@ htable_files_begin(ForeignScanState *node, int eflags)
 	{
 		TolerantScan *tolerant = MemoryContextAlloc(scan->context, sizeof(TolerantScan));
 
-		*tolerant = (TolerantScan) {.estate = node->ss.ps.state,.at_end = {tolerant_scan_at_end, tolerant}};
-		MemoryContextRegisterResetCallback(scan->context, &tolerant->at_end);
+		*tolerant = (TolerantScan) {.estate = node->ss.ps.state};
+		htable_at_reset(scan->context, tolerant_scan_at_end, tolerant);
 		dlist_push_head(&tolerant_scans, &tolerant->node);
 	}
 }

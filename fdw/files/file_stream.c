@@ -48,7 +48,6 @@ struct HtableFileStream
 	uint8	   *plain;
 	z_stream	gzip;
 	ZSTD_DStream *zstd;
-	MemoryContextCallback at_end;
 };
 
 /* ---- stored bytes ---- */
@@ -172,8 +171,7 @@ choose_compression(HtableFileStream *stream)
 	if (stream->compression == COMPRESSION_NONE)
 		return;
 	stream->plain = MemoryContextAlloc(stream->context, PLAIN_PIECE);
-	stream->at_end = (MemoryContextCallback) {stream_at_end, stream};
-	MemoryContextRegisterResetCallback(stream->context, &stream->at_end);
+	htable_at_reset(stream->context, stream_at_end, stream);
 	if (stream->compression == COMPRESSION_GZIP ? inflateInit2(&stream->gzip, MAX_WBITS + GZIP_HEADER) != Z_OK :
 		(stream->zstd = ZSTD_createDStream()) == NULL)
 		ereport(ERROR,

@@ -35,26 +35,7 @@ typedef struct AvroReader
 	int64		records_left;	/* The block has so many more. */
 } AvroReader;
 
-/* ---- memory and errors ---- */
-
-static void *
-context_alloc(void *context, size_t size)
-{
-	return MemoryContextAllocExtended(context, size, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
-}
-
-static void *
-context_realloc(void *context, void *ptr, size_t size)
-{
-	return ptr == NULL ? context_alloc(context, size) : compat_repalloc_no_oom(context, ptr, size);
-}
-
-/* What the decoder allocates ends with the memory context, so nothing needs to be closed after an error. */
-static rc_host
-host_in(MemoryContext context)
-{
-	return (rc_host) {.ctx = context,.alloc = context_alloc,.realloc = context_realloc,.free = htable_codec_host.free};
-}
+/* ---- errors ---- */
 
 static void raise_fault(rc_status status, const char *fault) pg_attribute_noreturn();
 
@@ -202,7 +183,7 @@ avro_begin(HtableFileRead *read)
 {
 	AvroReader *reader = palloc0(sizeof(*reader));
 
-	reader->host = host_in(CurrentMemoryContext);
+	reader->host = htable_memory_host(CurrentMemoryContext);
 	reader->file = rc_avro_file_open(&reader->host, read->storage->record_limit);
 	if (reader->file == NULL)
 		raise_fault(RC_NO_MEMORY, "");
@@ -389,7 +370,7 @@ htable_avro_file_fields(HtableFileRead *read)
 List *
 htable_avro_schema_fields(rc_bytes text)
 {
-	rc_host		host = host_in(CurrentMemoryContext);
+	rc_host		host = htable_memory_host(CurrentMemoryContext);
 	rc_avro_schema *schema;
 	rc_error	err;
 	List	   *fields;

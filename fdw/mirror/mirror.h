@@ -355,10 +355,6 @@ extern void htable_outbox_pass(HtableOutboxPass *pass);
 
 /* ---- mirror_regions.c: what hbase:meta tells of a mirror's table ---- */
 
-/* These run a function, the last one first, or release a connection when the current memory context ends. */
-extern void htable_mirror_at_reset(void (*func) (void *arg), void *arg);
-extern HtableConnection *htable_mirror_hold(HtableConnection *connection);
-
 typedef struct HtableRegions
 {
 	const rc_region_view *regions;	/* They are in key order, and live as long as the memory context. */

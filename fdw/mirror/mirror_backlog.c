@@ -105,7 +105,7 @@ void
 htable_backlog_look(List *mirrors, Oid role)
 {
 	const HtableMirror *first = linitial(mirrors);
-	HtableConnection *connection = htable_mirror_hold(htable_session_acquire(first->serverid, role));
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(first->serverid, role));
 	rc_backlog_watch **watches;
 	int64		unsent_age = 0;
 	uint64		logs = 0;

@@ -168,7 +168,7 @@ collect_news(Follower *follower, const HtableMirror *found)
 
 	news.truncations_seen = news.known->truncations_seen;
 	if (found->warning == NULL)
-		news.truncated = htable_regions_truncated(htable_mirror_hold(htable_session_acquire(found->serverid, follower->role)),
+		news.truncated = htable_regions_truncated(htable_session_hold(htable_session_acquire(found->serverid, follower->role)),
 												  found->table_name, &news.truncations_seen, follower->round);
 	if (news.truncated == NULL)
 		news.known->truncations_seen = news.truncations_seen;

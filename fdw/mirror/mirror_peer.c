@@ -265,7 +265,7 @@ want_table(Tending *t, HtableMirror *mirror)
 													err.status == RC_TABLE_MISSING ? "does not exist" : "may not be described"));
 		return;
 	}
-	htable_mirror_at_reset(free_description, desc);
+	htable_at_reset(CurrentMemoryContext, free_description, desc);
 	for (size_t i = 0; i < desc->nfamilies; i++)
 	{
 		if (mapping == NULL)
@@ -327,7 +327,7 @@ connect_as_any(Tending *t, const HtableMirror *mirror, List *roles)
 		if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(lfirst_oid(lc))) || !htable_session_can_connect(serverid, lfirst_oid(lc)))
 			continue;
 		t->role = lfirst_oid(lc);
-		t->connection = htable_mirror_hold(htable_session_acquire(serverid, t->role));
+		t->connection = htable_session_hold(htable_session_acquire(serverid, t->role));
 		describe_peer(t);
 		if (try_order(t, ORDER_LIST, &err))
 			return;
@@ -347,7 +347,7 @@ inspect_peer(Tending *t, List *mirrors)
 {
 	ListCell   *lc;
 
-	htable_mirror_at_reset(free_peers, t->peers);
+	htable_at_reset(CurrentMemoryContext, free_peers, t->peers);
 	t->view = rc_peers_view(t->peers, &t->peer);
 	foreach(lc, mirrors)
 		want_table(t, lfirst(lc));
@@ -570,7 +570,7 @@ htable_peer_remove(void)
 
 	if (record == NULL)
 		return NULL;
-	t.connection = htable_mirror_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options, (rc_config) {0}, ""));
+	t.connection = htable_session_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options, (rc_config) {0}, ""));
 	t.peer.id = record->id;
 
 	/*

@@ -72,7 +72,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 {
 	const HtableMapping *mapping = mrel->mapping;
 	HtableReader *reader = make_reader(mrel, mrel->mapping, depth);
-	HtableConnection *connection = htable_mirror_hold(htable_session_acquire(mapping->serverid, GetUserId()));
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(mapping->serverid, GetUserId()));
 	rc_read		read = {
 		.ranges = htable_fetch_ranges(ranges),
 		.nranges = ranges->nranges,
@@ -87,7 +87,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	rc_error	err;
 
 	reader->connection = connection;
-	htable_mirror_at_reset(abandon_reader, reader);
+	htable_at_reset(CurrentMemoryContext, abandon_reader, reader);
 	htable_rights_check(connection, mapping, false);
 	htable_unplanned_read(connection, reader->decoder, &read);
 	/* With row_ttl the marker's versions decide whether a row exists. */

@@ -16,31 +16,6 @@
 /* A cell of hbase:meta that is this long (ms) under way may show after a later one. */
 #define META_DELAY		200
 
-/* ---- what ends with a memory context ---- */
-
-void
-htable_mirror_at_reset(void (*func) (void *arg), void *arg)
-{
-	MemoryContextCallback *callback = palloc(sizeof(MemoryContextCallback));
-
-	callback->func = func;
-	callback->arg = arg;
-	MemoryContextRegisterResetCallback(CurrentMemoryContext, callback);
-}
-
-static void
-release_connection(void *connection)
-{
-	htable_session_release(connection);
-}
-
-HtableConnection *
-htable_mirror_hold(HtableConnection *connection)
-{
-	htable_mirror_at_reset(release_connection, connection);
-	return connection;
-}
-
 /* ---- regions ---- */
 
 static void
@@ -58,7 +33,7 @@ htable_regions_list(HtableConnection *connection, const char *table_name, int pa
 	size_t		n = 0;
 	rc_status	status = rc_regionlist_open(htable_session_client(connection), htable_text_bytes(table_name), &list, &err);
 
-	htable_mirror_at_reset(close_list, list);
+	htable_at_reset(CurrentMemoryContext, close_list, list);
 	htable_session_set_deadline(connection);
 	while (list != NULL && (status = rc_regionlist_read(list, patience, &regions, &n, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
@@ -162,7 +137,7 @@ scan_openings(HtableConnection *connection, const char *table_name, int64 from)
 	htable_session_set_deadline(connection);
 	if (rc_scanner_open(htable_session_client(connection), &read, &scanner, &err) != RC_OK)
 		htable_raise(connection, META_TABLE, &err);
-	htable_mirror_at_reset(close_scanner, scanner);
+	htable_at_reset(CurrentMemoryContext, close_scanner, scanner);
 	return scanner;
 }
 

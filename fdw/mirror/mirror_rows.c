@@ -150,7 +150,7 @@ htable_mirror_apply(HtableMirrorRel *mrel, List *rows)
 static HtableRegions
 list_regions(const HtableMirrorRel *mrel, int patience)
 {
-	return htable_regions_list(htable_mirror_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId())),
+	return htable_regions_list(htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId())),
 							   mrel->mapping->table_name, patience);
 }
 
@@ -269,7 +269,7 @@ close_points(void *points)
 static rc_visibility *
 ask_regions(const HtableMirrorRel *mrel, const List *entries)
 {
-	HtableConnection *connection = htable_mirror_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId()));
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId()));
 	rc_changes *changes = palloc(sizeof(rc_changes) * list_length(entries));
 	rc_visibility *verdicts = palloc(sizeof(rc_visibility) * list_length(entries));
 	rc_readpoints *points;
@@ -284,7 +284,7 @@ ask_regions(const HtableMirrorRel *mrel, const List *entries)
 	}
 	htable_session_set_deadline(connection);
 	status = rc_readpoints_open(htable_session_client(connection), changes, list_length(entries), mrel->patience, verdicts, &points, &err);
-	htable_mirror_at_reset(close_points, points);
+	htable_at_reset(CurrentMemoryContext, close_points, points);
 	while (points != NULL && (status = rc_readpoints_run(points, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK)

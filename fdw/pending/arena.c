@@ -18,14 +18,7 @@ arena_realloc(void *ctx, void *ptr, size_t size)
 	return ptr == NULL ? arena_alloc(ctx, size) : repalloc_huge(ptr, size);
 }
 
-static void
-arena_free(void *ctx, void *ptr)
-{
-	if (ptr != NULL)
-		pfree(ptr);
-}
-
-const rc_host htable_arena = {.alloc = arena_alloc,.realloc = arena_realloc,.free = arena_free};
+const rc_host htable_arena = {.alloc = arena_alloc,.realloc = arena_realloc,.free = htable_memory_free};
 
 void
 htable_arena_check(bool answer)

@@ -110,7 +110,6 @@ htableBeginForeignScan(ForeignScanState *node, int eflags)
 	HtableScan *scan = palloc0(sizeof(HtableScan));
 	HtableScanDesc *desc = &scan->desc;
 	bool		runs = (eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0;
-	MemoryContextCallback *callback;
 
 	node->fdw_state = scan;
 	scan->nranges = -1;
@@ -121,9 +120,7 @@ htableBeginForeignScan(ForeignScanState *node, int eflags)
 		return;
 	scan->copy_mark = htable_recheck_take_mark(node);
 	scan->run_context = AllocSetContextCreate(context, "htable_fdw key ranges", ALLOCSET_DEFAULT_SIZES);
-	callback = palloc(sizeof(MemoryContextCallback));
-	*callback = (MemoryContextCallback) {.func = release_scan,.arg = scan};
-	MemoryContextRegisterResetCallback(context, callback);
+	htable_at_reset(context, release_scan, scan);
 	desc->connection = htable_source_methods(desc->mapping)->connect(desc->mapping, compat_scan_user(node));
 }
 

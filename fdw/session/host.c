@@ -85,14 +85,6 @@ host_realloc(void *ctx, void *ptr, size_t size)
 	return compat_repalloc_no_oom(host->context, ptr, Max(size, 1));
 }
 
-static void
-host_free(void *ctx, void *ptr)
-{
-	(void) ctx;
-	if (ptr != NULL)
-		pfree(ptr);
-}
-
 static int64_t
 host_now(void *ctx)
 {
@@ -363,7 +355,7 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.ctx = host;
 	host->hooks.alloc = host_alloc;
 	host->hooks.realloc = host_realloc;
-	host->hooks.free = host_free;
+	host->hooks.free = htable_memory_free;
 	host->hooks.wait = host_wait;
 	host->hooks.now = host_now;
 	host->hooks.log = host_log;

@@ -329,6 +329,19 @@ htable_session_release(HtableConnection *connection)
 		connection_free(connection);
 }
 
+static void
+release_held(void *connection)
+{
+	htable_session_release(connection);
+}
+
+HtableConnection *
+htable_session_hold(HtableConnection *connection)
+{
+	htable_at_reset(CurrentMemoryContext, release_held, connection);
+	return connection;
+}
+
 Oid
 htable_server_for_use(const char *server_name)
 {

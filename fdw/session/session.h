@@ -168,6 +168,9 @@ extern HtableConnection *htable_session_open_within(HtableConnection *connection
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
 extern void htable_session_release(HtableConnection *connection);
 
+/* Returns an acquired connection, which is now released when the current memory context ends. */
+extern HtableConnection *htable_session_hold(HtableConnection *connection);
+
 /* Returns the foreign server that a function names.  It raises 42704, or 42501 without USAGE. */
 extern Oid	htable_server_for_use(const char *server_name);
 

@@ -69,7 +69,6 @@ typedef struct Spool
 	MemoryContext context;		/* of all that follows; NULL: no rows are kept */
 	HtableRowIndex *index;
 	uint64		bytes;			/* of the rows in it */
-	MemoryContextCallback on_delete;
 	List	   *keys;			/* SpoolKey * */
 	bool		recheck;		/* Some of the rows need HtableSourceRow.recheck, so all get it. */
 
@@ -467,8 +466,7 @@ fill(Spool *spool, HtableRequest request)
 		return;
 	spool->context = AllocSetContextCreate(spool->source.desc->node->ss.ps.state->es_query_cxt, "htable_fdw kept rows",
 										   ALLOCSET_DEFAULT_SIZES);
-	spool->on_delete = (MemoryContextCallback) {.func = release_bytes,.arg = spool};
-	MemoryContextRegisterResetCallback(spool->context, &spool->on_delete);
+	htable_at_reset(spool->context, release_bytes, spool);
 	caller = MemoryContextSwitchTo(spool->context);
 	spool->index = htable_rowindex_make();
 	spool->keys = find_keys(spool);

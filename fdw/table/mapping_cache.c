@@ -340,7 +340,6 @@ copy_mapping(const HtableMapping *mapping)
 HtableMapping *
 htable_mapping_make(Oid relid)
 {
-	MemoryContextCallback *callback = palloc0(sizeof(MemoryContextCallback));
 	HashEntry  *entry;
 	CacheEntry *cached;
 
@@ -350,10 +349,8 @@ htable_mapping_make(Oid relid)
 	cached = entry != NULL ? entry->cached : make_current_entry(relid);
 	if (cached->valid)
 		dlist_move_head(&by_use, &cached->use);
+	htable_at_reset(CurrentMemoryContext, release, cached);
 	cached->references++;
-	callback->func = release;
-	callback->arg = cached;
-	MemoryContextRegisterResetCallback(CurrentMemoryContext, callback);
 	return copy_mapping(cached->mapping);
 }
 

@@ -1,0 +1,39 @@
+/*
+ * memory.c
+ *		Ties the client's allocations, and other resources, to memory contexts.
+ */
+#include "base.h"
+
+static void *
+context_alloc(void *context, size_t size)
+{
+	return MemoryContextAllocExtended(context, size, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
+}
+
+static void *
+context_realloc(void *context, void *ptr, size_t size)
+{
+	return ptr == NULL ? context_alloc(context, size) : compat_repalloc_no_oom(context, ptr, size);
+}
+
+void
+htable_memory_free(void *ctx, void *ptr)
+{
+	if (ptr != NULL)
+		pfree(ptr);
+}
+
+rc_host
+htable_memory_host(MemoryContext context)
+{
+	return (rc_host) {.ctx = context,.alloc = context_alloc,.realloc = context_realloc,.free = htable_memory_free};
+}
+
+void
+htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, void *arg)
+{
+	MemoryContextCallback *callback = MemoryContextAlloc(context, sizeof(MemoryContextCallback));
+
+	*callback = (MemoryContextCallback) {.func = function,.arg = arg};
+	MemoryContextRegisterResetCallback(context, callback);
+}
