@@ -78,6 +78,9 @@ typedef struct rc_admin rc_admin;
 
 extern rc_status rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err);
 
+/* Allocates descriptors, and lists of tables and servers, by this host instead of the client's. */
+extern void rc_admin_set_result_host(rc_admin *admin, const rc_host *host);
+
 /*
  * The descriptor of a table, which may be disabled; the caller's until
  * rc_table_desc_free, also after the client is closed.  RC_TABLE_MISSING;

@@ -66,7 +66,8 @@ extern const rc_range *rc_snapshot_region(const rc_snapshot *snapshot, size_t re
 extern size_t rc_snapshot_find(const rc_snapshot *snapshot, rc_bytes key);
 
 /* As rc_admin_describe_table. */
-extern rc_status rc_snapshot_describe(const rc_snapshot *snapshot, rc_table_desc **desc, rc_error *err);
+extern rc_status rc_snapshot_describe(const rc_snapshot *snapshot, const rc_host *host, rc_table_desc **desc,
+									  rc_error *err);
 
 /* What files hold by their own counts: with old versions and delete markers, in whole blocks. */
 typedef struct rc_weight

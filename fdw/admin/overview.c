@@ -118,8 +118,9 @@ read_states(View *view, ListedTable *tables, size_t n)
 }
 
 static void
-put_tables(View *view, const rc_table_list *list)
+show_tables(View *view)
 {
+	const rc_table_list *list = htable_master_tables(view->connection, view->name, false);
 	ListedTable *tables = palloc0(sizeof(ListedTable) * Max(list->n, 1));
 
 	for (size_t i = 0; i < list->n; i++)
@@ -138,22 +139,6 @@ put_tables(View *view, const rc_table_list *list)
 		if (tables[i].has_state || is_meta)
 			put(view, values, nulls);
 	}
-}
-
-static void
-show_tables(View *view)
-{
-	rc_table_list *list = htable_master_tables(view->connection, view->name);
-
-	PG_TRY();
-	{
-		put_tables(view, list);
-	}
-	PG_FINALLY();
-	{
-		rc_table_list_free(list);
-	}
-	PG_END_TRY();
 }
 
 /*
@@ -209,16 +194,8 @@ show_servers(View *view)
 {
 	rc_server_list *list = htable_master_servers(view->connection);
 
-	PG_TRY();
-	{
-		for (size_t i = 0; i < list->n; i++)
-			put_server(view, &list->servers[i], list->version);
-	}
-	PG_FINALLY();
-	{
-		rc_server_list_free(list);
-	}
-	PG_END_TRY();
+	for (size_t i = 0; i < list->n; i++)
+		put_server(view, &list->servers[i], list->version);
 }
 
 /* htable_servers(server_name): a row for each master and region server. */

@@ -209,24 +209,15 @@ check_family(HtableConnection *connection, const HtableLoad *load, const rc_fami
 		check_peers(connection, load->table_name, family);
 }
 
-static void
-free_descriptor(void *desc)
-{
-	rc_table_desc_free(desc);
-}
-
 const rc_table_desc *
 htable_bulk_describe(HtableConnection *connection, const HtableLoad *load)
 {
-	MemoryContextCallback *at_end = palloc(sizeof(MemoryContextCallback));
 	rc_error	err;
 	rc_table_desc *desc = htable_master_try_describe(connection, load->table_name, 0, &err);
 	ListCell   *lc;
 
 	if (desc == NULL)
 		htable_raise(connection, load->table_name, &err);
-	*at_end = (MemoryContextCallback) {free_descriptor, desc};
-	MemoryContextRegisterResetCallback(CurrentMemoryContext, at_end);
 	check_table(connection, load->table_name, desc);
 	foreach(lc, load->families)
 		check_family(connection, load, htable_bulk_family(desc, *(rc_bytes *) lfirst(lc)));
@@ -256,16 +247,9 @@ add_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *nam
 
 	for (int i = 0; i < n; i++)
 		checked.families = lappend(checked.families, unconstify(rc_bytes *, &names[i]));
-	PG_TRY();
-	{
-		htable_bulk_describe(connection, &checked);
-	}
-	PG_FINALLY();
-	{
-		MemoryContextSwitchTo(TopTransactionContext);
-		MemoryContextDelete(context);
-	}
-	PG_END_TRY();
+	htable_bulk_describe(connection, &checked);
+	MemoryContextSwitchTo(TopTransactionContext);
+	MemoryContextDelete(context);
 	for (int i = 0; i < n; i++)
 	{
 		rc_bytes   *copy;

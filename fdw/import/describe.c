@@ -190,7 +190,6 @@ htable_describe(PG_FUNCTION_ARGS)
 	}
 	PG_FINALLY();
 	{
-		rc_table_desc_free(describer->desc);
 		htable_session_release(describer->connection);
 	}
 	PG_END_TRY();

@@ -85,15 +85,8 @@ declare_maps(HtableImport *import, HtableDeclaration *declaration, const char *t
 {
 	rc_table_desc *desc = htable_master_describe_if_allowed(import->connection, table_name);
 
-	PG_TRY();
-	{
-		htable_declare_maps(declaration, desc);
-	}
-	PG_FINALLY();
-	{
-		rc_table_desc_free(desc);
-	}
-	PG_END_TRY();
+	htable_declare_maps(declaration, desc);
+	rc_table_desc_free(desc);
 }
 
 /* The name of a table inside its namespace. */
@@ -151,24 +144,17 @@ static bool
 list_namespace(HtableImport *import, const char *schema, List **names)
 {
 	char	   *name_space = pg_server_to_any(schema, strlen(schema), PG_UTF8);
-	rc_table_list *list = htable_master_tables_if_any(import->connection, name_space);
+	rc_table_list *list = htable_master_tables(import->connection, name_space, true);
 
 	if (list == NULL)
 		return false;
-	PG_TRY();
+	for (size_t i = 0; i < list->n; i++)
 	{
-		for (size_t i = 0; i < list->n; i++)
-		{
-			/* HBase takes ASCII only, but is not to be trusted */
-			*names = lappend(*names, htable_host_text(pnstrdup((const char *) list->names[i].data,
-															   list->names[i].len)));
-		}
+		/* HBase takes ASCII only, but is not to be trusted */
+		*names = lappend(*names, htable_host_text(pnstrdup((const char *) list->names[i].data,
+														   list->names[i].len)));
 	}
-	PG_FINALLY();
-	{
-		rc_table_list_free(list);
-	}
-	PG_END_TRY();
+	rc_table_list_free(list);
 	list_sort(*names, compare_names);
 	return true;
 }
@@ -344,18 +330,11 @@ omit_refused_families(HtableImport *import, const char *table_name)
 		has_others |= rc_snapshot_obstacle(&desc->families[i]) == NULL;
 	if (has_others)
 		rc_snapshot_omit_refused(rc_client_snapshot(htable_session_client(import->connection)));
-	PG_TRY();
-	{
-		for (const rc_family_desc *family = desc->families; family < desc->families + desc->nfamilies; family++)
-			if (has_others && rc_snapshot_obstacle(family) != NULL)
-				htable_import_skip(psprintf("column family \"%s\"", htable_show_bytes((const char *) family->name.data, family->name.len)),
-								   psprintf("it has %s, which only HBase reads", rc_snapshot_obstacle(family)));
-	}
-	PG_FINALLY();
-	{
-		rc_table_desc_free(desc);
-	}
-	PG_END_TRY();
+	for (const rc_family_desc *family = desc->families; family < desc->families + desc->nfamilies; family++)
+		if (has_others && rc_snapshot_obstacle(family) != NULL)
+			htable_import_skip(psprintf("column family \"%s\"", htable_show_bytes((const char *) family->name.data, family->name.len)),
+							   psprintf("it has %s, which only HBase reads", rc_snapshot_obstacle(family)));
+	rc_table_desc_free(desc);
 }
 
 static void

@@ -210,12 +210,6 @@ want_family(Tending *t, HtableMirror *mirror, const rc_family_desc *family)
 				 errhint("Exclude the table from that peer, or pass \"force => true\".")));
 }
 
-static void
-free_description(void *desc)
-{
-	rc_table_desc_free(desc);
-}
-
 /* A mirror whose declaration is not known keeps the feeds that it has, and gets no others. */
 static void
 keep_family(Tending *t, HtableMirror *mirror, const rc_family_desc *family)
@@ -265,7 +259,6 @@ want_table(Tending *t, HtableMirror *mirror)
 													err.status == RC_TABLE_MISSING ? "does not exist" : "may not be described"));
 		return;
 	}
-	htable_at_reset(CurrentMemoryContext, free_description, desc);
 	for (size_t i = 0; i < desc->nfamilies; i++)
 	{
 		if (mapping == NULL)

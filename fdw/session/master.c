@@ -61,6 +61,7 @@ htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *na
 				  rc_error *err)
 {
 	rc_bytes	bytes = {(const uint8_t *) name, name ? strlen(name) : 0};
+	rc_host		results = htable_memory_host(CurrentMemoryContext);
 	rc_admin   *admin;
 	rc_status	status;
 
@@ -68,6 +69,7 @@ htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *na
 	status = rc_admin_open(htable_session_client(connection), timeout, &admin, err);
 	if (status != RC_OK)
 		return status;
+	rc_admin_set_result_host(admin, &results);
 	PG_TRY();
 	{
 		while ((status = q(admin, bytes, answer, err)) == RC_INTERRUPTED)
@@ -114,35 +116,16 @@ htable_master_describe_if_allowed(HtableConnection *connection, const char *tabl
 	return desc;
 }
 
-/* NULL and *err: there is no such namespace. */
-static rc_table_list *
-list_tables(HtableConnection *connection, const char *name_space, rc_error *err)
+rc_table_list *
+htable_master_tables(HtableConnection *connection, const char *name_space, bool missing_ok)
 {
 	rc_table_list *tables = NULL;
-
-	if (htable_master_ask(connection, list, name_space, 0, &tables, err) != RC_OK &&
-		err->status != RC_NAMESPACE_MISSING)
-		htable_raise(connection, name_space, err);
-	return tables;
-}
-
-rc_table_list *
-htable_master_tables(HtableConnection *connection, const char *name_space)
-{
 	rc_error	err;
-	rc_table_list *tables = list_tables(connection, name_space, &err);
 
-	if (tables == NULL)
+	if (htable_master_ask(connection, list, name_space, 0, &tables, &err) != RC_OK &&
+		!(missing_ok && err.status == RC_NAMESPACE_MISSING))
 		htable_raise(connection, name_space, &err);
 	return tables;
-}
-
-rc_table_list *
-htable_master_tables_if_any(HtableConnection *connection, const char *name_space)
-{
-	rc_error	err;
-
-	return list_tables(connection, name_space, &err);
 }
 
 bool

@@ -274,8 +274,8 @@ extern rc_status htable_master_ask(HtableConnection *connection, HtableQuestion 
 
 /*
  * Returns the descriptor of a table ("table" or "namespace:table" in UTF-8), or NULL and *err.  It takes at
- * most operation_timeout, and at most `timeout` ms unless that is 0.  Free the result with rc_table_desc_free
- * before the connection is released.
+ * most operation_timeout, and at most `timeout` ms unless that is 0.  The result is in the current memory
+ * context, as are the lists below.
  */
 extern rc_table_desc *htable_master_try_describe(HtableConnection *connection,
 												 const char *table_name, int timeout,
@@ -291,14 +291,10 @@ extern rc_table_desc *htable_master_describe_if_allowed(HtableConnection *connec
 														const char *table_name);
 
 /*
- * Lists the tables of a namespace, or with NULL all but HBase's own; free them by rc_table_list_free.  It may
- * raise HV00Q.
+ * Lists the tables of a namespace, or with NULL all but HBase's own.  A missing namespace raises HV00Q, or
+ * with missing_ok returns NULL.
  */
-extern rc_table_list *htable_master_tables(HtableConnection *connection, const char *name_space);
-
-/* Does the same, but returns NULL if there is no such namespace. */
-extern rc_table_list *htable_master_tables_if_any(HtableConnection *connection,
-												  const char *name_space);
+extern rc_table_list *htable_master_tables(HtableConnection *connection, const char *name_space, bool missing_ok);
 
 /*
  * Asks which of the columns may be read or written, as rc_admin_may does.  It returns false and *err without
@@ -310,7 +306,7 @@ extern bool htable_master_may(HtableConnection *connection, const char *table_na
 /* Asks likewise whether the cluster hides cells from anybody.  The timeout is as in htable_master_ask. */
 extern bool htable_master_hides_cells(HtableConnection *connection, int timeout, bool *hides, rc_error *err);
 
-/* Lists the servers of the cluster; free them by rc_server_list_free. */
+/* Lists the servers of the cluster. */
 extern rc_server_list *htable_master_servers(HtableConnection *connection);
 
 /*
@@ -364,21 +360,12 @@ extern void htable_rights_forget(struct HtableRights *rights, Oid relid);
 
 /* ---- tablefamilies.c: the column families of tables, known to a connection ---- */
 
-typedef struct HtableFamily
-{
-	rc_bytes	name;
-	int			max_versions;	/* A column keeps at most so many versions. */
-	int			min_versions;	/* It keeps so many beyond the ttl. */
-	int			ttl;			/* This is in seconds, or RC_TTL_FOREVER. */
-	rc_keep_deleted keep_deleted;
-	bool		is_mob;			/* Long values are kept in files of their own. */
-	int			mob_threshold;	/* Values of more bytes are long. */
-} HtableFamily;
+typedef rc_family_desc HtableFamily;
 
 typedef struct HtableFamilies
 {
 	int			n;
-	HtableFamily *families;
+	const HtableFamily *families;
 } HtableFamilies;
 
 /*

@@ -26,31 +26,6 @@ typedef struct FamiliesEntry
 	bool		told;			/* HBase has told of them */
 } FamiliesEntry;
 
-/* Copies what is kept of a descriptor, into the current memory context. */
-static HtableFamilies *
-copy_families(const rc_table_desc *desc)
-{
-	HtableFamilies *families = palloc(sizeof(HtableFamilies));
-
-	families->n = (int) desc->nfamilies;
-	families->families = palloc(sizeof(HtableFamily) * Max(desc->nfamilies, 1));
-	for (int i = 0; i < families->n; i++)
-	{
-		const rc_family_desc *family = &desc->families[i];
-
-		families->families[i] = (HtableFamily) {
-			.name = htable_bytes_copy(family->name),
-			.max_versions = family->max_versions,
-			.min_versions = family->min_versions,
-			.ttl = family->ttl,
-			.keep_deleted = family->keep_deleted,
-			.is_mob = family->is_mob,
-			.mob_threshold = family->mob_threshold
-		};
-	}
-	return families;
-}
-
 static FamiliesEntry *
 find_entry(HtableConnection *connection, const char *table_name)
 {
@@ -88,30 +63,22 @@ get_entry(HtableConnection *connection, const char *table_name)
 static const HtableFamilies *
 ask(HtableConnection *connection, FamiliesEntry *entry, int timeout, MemoryContext context)
 {
-	rc_table_desc *volatile desc = NULL;
-	const HtableFamilies *volatile families = NULL;
-	MemoryContext caller;
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	rc_table_desc *desc = NULL;
+	HtableFamilies *families;
 
 	if (entry->told)
 		desc = htable_master_try_families(connection, entry->table_name, timeout, &entry->err);
 	/* what went missing looks like a refusal */
 	if (!entry->told || (desc == NULL && entry->err.status == RC_ACCESS_DENIED))
 		desc = htable_master_try_describe(connection, entry->table_name, timeout, &entry->err);
+	MemoryContextSwitchTo(caller);
 	entry->asked = htable_session_now(connection);
 	entry->told = desc != NULL;
 	if (desc == NULL)
 		return NULL;
-	caller = MemoryContextSwitchTo(context);
-	PG_TRY();
-	{
-		families = copy_families(desc);
-	}
-	PG_FINALLY();
-	{
-		MemoryContextSwitchTo(caller);
-		rc_table_desc_free(desc);
-	}
-	PG_END_TRY();
+	families = MemoryContextAlloc(context, sizeof(HtableFamilies));
+	*families = (HtableFamilies) {(int) desc->nfamilies, desc->families};
 	return families;
 }
 

@@ -290,7 +290,7 @@ read_descriptor(rc_admin *admin, rc_bytes table, rc_table_desc **desc, rc_error 
 
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
-	status = rc_descriptor_parse(&admin->client->host, admin->client->config.max_response_size,
+	status = rc_descriptor_parse(admin->results, admin->client->config.max_response_size,
 								 table, admin->call->response.message, desc, err);
 	if (status == RC_OK)
 		(*desc)->enabled = admin->enabled;
@@ -304,7 +304,7 @@ rc_admin_describe_table(rc_admin *admin, rc_bytes table, rc_table_desc **desc, r
 
 	*desc = NULL;
 	if (admin->client->snapshot != NULL)
-		return rc_snapshot_describe(admin->client->snapshot, desc, err);
+		return rc_snapshot_describe(admin->client->snapshot, admin->results, desc, err);
 	rc_admin_begin(admin, ADMIN_STATE);
 	if (admin->phase == ADMIN_STATE)
 		status = rc_admin_ask_state(admin, table, ADMIN_DESCRIPTOR, err);
@@ -316,7 +316,7 @@ rc_admin_describe_families(rc_admin *admin, rc_bytes table, rc_table_desc **desc
 {
 	*desc = NULL;
 	if (admin->client->snapshot != NULL)
-		return rc_snapshot_describe(admin->client->snapshot, desc, err);
+		return rc_snapshot_describe(admin->client->snapshot, admin->results, desc, err);
 	rc_admin_begin(admin, ADMIN_DESCRIPTOR);
 	return read_descriptor(admin, table, desc, err);
 }
@@ -345,7 +345,7 @@ rc_admin_list_tables(rc_admin *admin, rc_bytes name_space, rc_table_list **list,
 	status = rc_admin_ask(admin, &q, err);
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
-	status = rc_descriptor_parse_names(&admin->client->host, admin->client->config.max_response_size,
+	status = rc_descriptor_parse_names(admin->results, admin->client->config.max_response_size,
 									   admin->call->response.message, list, err);
 	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
 }
@@ -366,7 +366,7 @@ rc_admin_list_servers(rc_admin *admin, rc_server_list **list, rc_error *err)
 	status = rc_admin_ask(admin, &q, err);
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
-	status = rc_server_list_parse(&admin->client->host, admin->client->config.max_response_size,
+	status = rc_server_list_parse(admin->results, admin->client->config.max_response_size,
 								  admin->call->response.message, list, err);
 	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
 }
@@ -398,6 +398,7 @@ rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err)
 	if (new == NULL)
 		return rc_no_memory(err);
 	new->client = client;
+	new->results = &client->host;
 	rc_buf_init(&new->built, &client->host);
 	rc_locate_init(&new->locate, client);
 	rc_retry_init(&new->retry, client);
@@ -408,6 +409,12 @@ rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err)
 	rc_client_adopt(client, &new->child);
 	*admin = new;
 	return RC_OK;
+}
+
+void
+rc_admin_set_result_host(rc_admin *admin, const rc_host *host)
+{
+	admin->results = host;
 }
 
 void

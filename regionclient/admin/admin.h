@@ -47,6 +47,7 @@ struct rc_admin
 {
 	rc_child	child;			/* first member: the client may be closed first */
 	rc_client  *client;
+	const rc_host *results;		/* allocates descriptors, and lists of tables and servers */
 	rc_retry	retry;
 	admin_phase phase;			/* not idle between calls: interrupted */
 	unsigned	registry_run;

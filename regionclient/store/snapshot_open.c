@@ -242,12 +242,12 @@ rc_snapshot_traffic(const rc_snapshot *snapshot)
 
 /* A manifest begins as the master's answer does. */
 rc_status
-rc_snapshot_describe(const rc_snapshot *snapshot, rc_table_desc **desc, rc_error *err)
+rc_snapshot_describe(const rc_snapshot *snapshot, const rc_host *host, rc_table_desc **desc, rc_error *err)
 {
 	const rc_manifest *manifest = snapshot->manifest;
 	size_t		kept = 0;
 
-	if (rc_descriptor_parse(snapshot->host, snapshot->limit, manifest->info.table, rc_buf_bytes(&manifest->message), desc, err) != RC_OK)
+	if (rc_descriptor_parse(host, snapshot->limit, manifest->info.table, rc_buf_bytes(&manifest->message), desc, err) != RC_OK)
 		return err->status;
 	for (size_t i = 0; i < (*desc)->nfamilies; i++)
 		if (!snapshot->omits_refused || rc_snapshot_obstacle(&(*desc)->families[i]) == NULL)
