@@ -113,15 +113,9 @@ run_change(FunctionCallInfo fcinfo, const char *name, const HtableTableChange *h
 {
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-	PG_TRY();
-	{
-		change_and_forget(connection, name, how, what);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	change_and_forget(connection, name, how, what);
+	htable_session_release_owned(connection);
 }
 
 /* Argument 1 is the table's name. */

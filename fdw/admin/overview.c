@@ -48,15 +48,9 @@ run(FunctionCallInfo fcinfo, const char *name, void (*show) (View *view))
 	view->name = name;
 	view->connection = htable_session_acquire(htable_server_for_use(text_to_cstring(PG_GETARG_TEXT_PP(0))), GetUserId());
 	htable_session_set_deadline(view->connection);
-	PG_TRY();
-	{
-		show(view);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(view->connection);
-	}
-	PG_END_TRY();
+	htable_session_own(view->connection);
+	show(view);
+	htable_session_release_owned(view->connection);
 	return (Datum) 0;
 }
 

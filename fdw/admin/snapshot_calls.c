@@ -51,20 +51,14 @@ give_order(const char *server_name, const char *table_name, const char *snapshot
 	HtableConnection *connection = htable_ddl_acquire(server_name);
 	rc_error	err;
 
-	PG_TRY();
-	{
-		/* a missing table is no error of its own to the master */
-		if (table_name != NULL)
-			rc_table_desc_free(htable_master_describe_if_allowed(connection, table_name));
-		htable_session_has_written();
-		if (htable_master_ask(connection, send_order, table_name, 0, &order, &err) != RC_OK)
-			raise_failure(&err, server_name, table_name, &order);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	/* a missing table is no error of its own to the master */
+	if (table_name != NULL)
+		rc_table_desc_free(htable_master_describe_if_allowed(connection, table_name));
+	htable_session_has_written();
+	if (htable_master_ask(connection, send_order, table_name, 0, &order, &err) != RC_OK)
+		raise_failure(&err, server_name, table_name, &order);
+	htable_session_release_owned(connection);
 }
 
 static int64

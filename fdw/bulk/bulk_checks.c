@@ -273,15 +273,9 @@ htable_bulk_family_place(HtableLoad *load, rc_bytes name)
 	if (likely(place >= 0))
 		return place;
 	connection = htable_session_acquire(load->serverid, load->userid);
-	PG_TRY();
-	{
-		add_families(connection, load, &name, 1, load->skips_peers);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	add_families(connection, load, &name, 1, load->skips_peers);
+	htable_session_release_owned(connection);
 	return list_length(load->families) - 1;
 }
 

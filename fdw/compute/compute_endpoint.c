@@ -51,32 +51,22 @@ htable_endpoint_is_there(const HtableMapping *mapping, Oid user)
 {
 	const char *table_name = mapping->table_name;
 	HtableConnection *connection;
-	bool volatile there = false;
+	bool		there = false;
+	rc_error	err;
 
 	user = OidIsValid(user) ? user : GetUserId();
 	if (!mapping->options->can->aggregates || !mapping->options->use_remote_estimate || !htable_session_can_connect(mapping->serverid, user))
 		return false;
 	connection = htable_session_acquire(mapping->serverid, user);
-	PG_TRY();
+	htable_session_own(connection);
+	/* it heeds no permissions and no labels */
+	if (!htable_rights_exist(connection, PATIENCE) &&
+		!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, &there))
 	{
-		rc_error	err;
-		bool		known;
-
-		known = false;
-		/* it heeds no permissions and no labels */
-		if (!htable_rights_exist(connection, PATIENCE) &&
-			!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, &known))
-		{
-			/* what goes wrong is for the scan to report */
-			known = ask(connection, table_name, &err) == RC_OK;
-			htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, known);
-		}
-		there = known;
+		/* what goes wrong is for the scan to report */
+		there = ask(connection, table_name, &err) == RC_OK;
+		htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, there);
 	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_release_owned(connection);
 	return there;
 }

@@ -152,15 +152,6 @@ put_sample(Describer *describer)
 	}
 }
 
-static void
-describe(Describer *describer)
-{
-	describer->desc = htable_master_describe_if_allowed(describer->connection, describer->table_name);
-	put_descriptor(describer);
-	if (describer->desc == NULL || describer->desc->enabled)
-		put_sample(describer);
-}
-
 /*
  * htable_describe(server_name, table_name, sample_rows): rows for the table,
  * its families, its key and the columns found in a sample.  Errors: 42704 for
@@ -184,14 +175,11 @@ htable_describe(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	describer->result = (ReturnSetInfo *) fcinfo->resultinfo;
 	describer->connection = htable_session_acquire(serverid, GetUserId());
-	PG_TRY();
-	{
-		describe(describer);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(describer->connection);
-	}
-	PG_END_TRY();
+	htable_session_own(describer->connection);
+	describer->desc = htable_master_describe_if_allowed(describer->connection, describer->table_name);
+	put_descriptor(describer);
+	if (describer->desc == NULL || describer->desc->enabled)
+		put_sample(describer);
+	htable_session_release_owned(describer->connection);
 	return (Datum) 0;
 }

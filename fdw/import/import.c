@@ -368,17 +368,11 @@ htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 	import->context = CurrentMemoryContext;
 	import->options = htable_import_options(stmt->options);
 	import->connection = htable_server_has_storage(serverid) ? open_snapshot(import, serverid) : htable_session_acquire(serverid, GetUserId());
-	PG_TRY();
-	{
-		if (import->snapshot != NULL)
-			import_snapshot(import);
-		else
-			import_schema(import);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(import->connection);
-	}
-	PG_END_TRY();
+	htable_session_own(import->connection);
+	if (import->snapshot != NULL)
+		import_snapshot(import);
+	else
+		import_schema(import);
+	htable_session_release_owned(import->connection);
 	return import->commands;
 }

@@ -253,20 +253,14 @@ lacks_family(const HtableMigration *migration, rc_bytes family)
 {
 	const HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
 	HtableConnection *connection = mapping != NULL ? htable_migrate_try_connect(migration->rel) : NULL;
-	const HtableFamilies *volatile families = NULL;
+	const HtableFamilies *families = NULL;
 	rc_error	ignored;
 
 	if (connection == NULL)
 		return false;
-	PG_TRY();
-	{
-		families = htable_families_now(connection, mapping->table_name, FAMILIES_PATIENCE, &ignored);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	families = htable_families_now(connection, mapping->table_name, FAMILIES_PATIENCE, &ignored);
+	htable_session_release_owned(connection);
 	return families != NULL && htable_families_find(families, family) == NULL;
 }
 

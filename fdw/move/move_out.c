@@ -412,15 +412,9 @@ htable_move(PG_FUNCTION_ARGS)
 	htable_move_refuse(move, "to HBase");
 
 	connection = htable_ddl_acquire(server_name);
-	PG_TRY();
-	{
-		move_table(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	move_table(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	htable_session_release_owned(connection);
 	notice_unmapped_roles(move, server_name);
 	htable_move_leave(move);
 	PG_RETURN_VOID();

@@ -248,15 +248,9 @@ complete(Attempt *attempt)
 	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(attempt->serverid)) && !is_in_use(attempt))
 		return;
 	connection = htable_session_acquire(attempt->serverid, attempt->userid);
-	PG_TRY();
-	{
-		mark_complete(connection, attempt);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	mark_complete(connection, attempt);
+	htable_session_release_owned(connection);
 }
 
 void

@@ -72,21 +72,15 @@ static void
 check_role(const HtablePending *pending, Oid role, Oid userid, const rc_column *columns, int n)
 {
 	HtableConnection *mine = htable_session_acquire(pending->serverid, userid);
-	HtableConnection *other = NULL;
+	HtableConnection *other;
 
-	PG_TRY();
-	{
-		other = htable_session_acquire(pending->serverid, role);
-		if (strcmp(htable_session_user(mine), htable_session_user(other)) != 0)
-			htable_rights_check_write(other, pending->table_name, columns, n);
-	}
-	PG_FINALLY();
-	{
-		if (other != NULL)
-			htable_session_release(other);
-		htable_session_release(mine);
-	}
-	PG_END_TRY();
+	htable_session_own(mine);
+	other = htable_session_acquire(pending->serverid, role);
+	htable_session_own(other);
+	if (strcmp(htable_session_user(mine), htable_session_user(other)) != 0)
+		htable_rights_check_write(other, pending->table_name, columns, n);
+	htable_session_release_owned(other);
+	htable_session_release_owned(mine);
 }
 
 void

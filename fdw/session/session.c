@@ -23,6 +23,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
+#include "utils/resowner.h"
 #include "utils/syscache.h"
 #include "utils/timeout.h"
 #include "utils/timestamp.h"
@@ -76,6 +77,17 @@ struct HtableConnection
 	struct HtableRights *rights;	/* rights.c's */
 	struct HtableEndpoint *endpoints;	/* endpoints.c's */
 };
+
+/* A reference to a connection that is released with a resource owner. */
+typedef struct OwnedReference
+{
+	struct OwnedReference *outer;
+	HtableConnection *connection;
+	ResourceOwner owner;
+} OwnedReference;
+
+/* Owned references nest as the calls that took them; this is the innermost. */
+static OwnedReference *owned = NULL;
 
 static HtableConnection *connections = NULL;
 static uint64 invalidations = 0;	/* of servers, user mappings and roles */
@@ -342,6 +354,51 @@ htable_session_hold(HtableConnection *connection)
 	return connection;
 }
 
+void
+htable_session_own(HtableConnection *connection)
+{
+	OwnedReference *reference = MemoryContextAllocExtended(TopMemoryContext, sizeof(OwnedReference), MCXT_ALLOC_NO_OOM);
+
+	Assert(CurrentResourceOwner != NULL && connection->references > 0);
+	if (reference == NULL)
+	{
+		htable_session_release(connection);
+		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
+	}
+	*reference = (OwnedReference) {owned, connection, CurrentResourceOwner};
+	owned = reference;
+}
+
+static void
+release_reference(OwnedReference **link)
+{
+	OwnedReference *reference = *link;
+
+	*link = reference->outer;
+	htable_session_release(reference->connection);
+	pfree(reference);
+}
+
+void
+htable_session_release_owned(HtableConnection *connection)
+{
+	Assert(owned != NULL && owned->connection == connection);
+	release_reference(&owned);
+}
+
+/* Releases what an error has left with CurrentResourceOwner.  The owners of portals come in any order. */
+static void
+release_with_owner(ResourceReleasePhase phase, bool is_commit, bool is_top_level, void *arg)
+{
+	for (OwnedReference **link = &owned; *link != NULL;)
+	{
+		if ((*link)->owner == CurrentResourceOwner)
+			release_reference(link);
+		else
+			link = &(*link)->outer;
+	}
+}
+
 Oid
 htable_server_for_use(const char *server_name)
 {
@@ -568,6 +625,9 @@ htable_session_at_end(void)
 {
 	leaves_rows = false;
 	written_in = 0;
+	/* An abort releases its resource owners only after this, too late for closing their connections. */
+	while (owned != NULL)
+		release_reference(&owned);
 	/* Freeing a connection may also free the one of its storage, which is further down the list. */
 	for (HtableConnection **link = &connections; *link != NULL;)
 	{
@@ -588,6 +648,7 @@ htable_session_init(void)
 	CacheRegisterSyscacheCallback(USERMAPPINGOID, invalidate_servers, (Datum) 0);
 	CacheRegisterSyscacheCallback(AUTHOID, invalidate_servers, (Datum) 0);
 	CacheRegisterRelcacheCallback(invalidate_tables, (Datum) 0);
+	RegisterResourceReleaseCallback(release_with_owner, NULL);
 }
 
 /* ---- SQL functions ---- */

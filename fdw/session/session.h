@@ -168,6 +168,13 @@ extern HtableConnection *htable_session_open_within(HtableConnection *connection
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
 extern void htable_session_release(HtableConnection *connection);
 
+/*
+ * A function that needs an acquired connection only until it returns calls these around its work.  After an error
+ * in between, the abort of the (sub)transaction releases the connection.  The calls must nest.
+ */
+extern void htable_session_own(HtableConnection *connection);
+extern void htable_session_release_owned(HtableConnection *connection);
+
 /* Returns an acquired connection, which is now released when the current memory context ends. */
 extern HtableConnection *htable_session_hold(HtableConnection *connection);
 

@@ -30,22 +30,16 @@ static const HtableFamilies *
 learn_families(const HtableScanDesc *desc)
 {
 	Oid			user = compat_scan_user(desc->node);
-	const HtableFamilies *volatile families = NULL;
+	const HtableFamilies *families = NULL;
 	HtableConnection *connection;
 	rc_error	err;
 
 	if (!htable_session_can_connect(desc->mapping->serverid, user))
 		return NULL;
 	connection = htable_session_acquire(desc->mapping->serverid, user);
-	PG_TRY();
-	{
-		families = htable_families_learn(connection, desc->mapping->table_name, FAMILIES_PATIENCE, &err);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	families = htable_families_learn(connection, desc->mapping->table_name, FAMILIES_PATIENCE, &err);
+	htable_session_release_owned(connection);
 	return families;
 }
 

@@ -513,23 +513,17 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 	htable_loads_refuse(decoder->mapping->serverid, decoder->mapping->table_name, "analyze");
 	sample.hidden = pending = htable_changed_find(decoder->mapping);
 	sample.connection = htable_source_methods(decoder->mapping)->connect(decoder->mapping, relation->rd_rel->relowner);
-	PG_TRY();
-	{
-		htable_unplanned_read(sample.connection, decoder, &sample.read);
-		htable_rights_check(sample.connection, decoder->mapping, false);
-		htable_past_check(sample.connection, decoder->mapping, &decoder->as_of);
-		if (decoder->mapping->options->can->has_index)
-			sample_files(&sample, total);
-		else
-			sample_table(&sample, total);
-		if (pending != NULL)
-			add_changed_rows(&sample, pending, total);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(sample.connection);
-	}
-	PG_END_TRY();
+	htable_session_own(sample.connection);
+	htable_unplanned_read(sample.connection, decoder, &sample.read);
+	htable_rights_check(sample.connection, decoder->mapping, false);
+	htable_past_check(sample.connection, decoder->mapping, &decoder->as_of);
+	if (decoder->mapping->options->can->has_index)
+		sample_files(&sample, total);
+	else
+		sample_table(&sample, total);
+	if (pending != NULL)
+		add_changed_rows(&sample, pending, total);
+	htable_session_release_owned(sample.connection);
 	htable_sampled_finish(sample.rows, sample.n, rows);
 	*dead = 0;
 	ExecDropSingleTupleTableSlot(sample.slot);
@@ -549,25 +543,18 @@ htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, Blo
 	HtableConnection *connection = htable_source_methods(mapping)->connect(mapping, relation->rd_rel->relowner);
 	double		bytes = 0;
 
-	PG_TRY();
+	htable_session_own(connection);
+	if (mapping->options->can->has_index)
+		bytes = htable_files_bytes(connection, mapping);
+	else
 	{
+		HtableRegionSizes all = htable_probe_regions_or_all(connection, mapping);
 		double		least;
 		double		most;
 
-		if (mapping->options->can->has_index)
-			bytes = htable_files_bytes(connection, mapping);
-		else
-		{
-			HtableRegionSizes all = htable_probe_regions_or_all(connection, mapping);
-
-			sum_bytes(all.regions, all.n, &least, &bytes, &most);
-		}
+		sum_bytes(all.regions, all.n, &least, &bytes, &most);
 	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_release_owned(connection);
 	bytes += htable_changed_bytes(mapping);
 	*acquire = acquire_rows;
 	/* not 0, which would leave a partition out of the sample of its parent */

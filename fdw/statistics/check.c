@@ -199,15 +199,9 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 	check->row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw checked row",
 											   ALLOCSET_DEFAULT_SIZES);
 	check->connection = htable_source_methods(mapping)->connect(mapping, GetUserId());
-	PG_TRY();
-	{
-		read_rows(check);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(check->connection);
-	}
-	PG_END_TRY();
+	htable_session_own(check->connection);
+	read_rows(check);
+	htable_session_release_owned(check->connection);
 	ExecDropSingleTupleTableSlot(check->slot);
 	for (int i = 0; i < mapping->natts; i++)
 	{

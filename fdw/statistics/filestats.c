@@ -222,17 +222,11 @@ HtableTableSize *
 htable_files_size(const HtableMapping *mapping, Oid userid)
 {
 	HtableConnection *connection = htable_source_methods(mapping)->connect(mapping, userid);
-	HtableTableSize *volatile size = NULL;
+	HtableTableSize *size = NULL;
 
-	PG_TRY();
-	{
-		htable_source_methods(mapping)->skim(connection, PLAN_PATIENCE);
-		size = size_of(connection, mapping);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	htable_source_methods(mapping)->skim(connection, PLAN_PATIENCE);
+	size = size_of(connection, mapping);
+	htable_session_release_owned(connection);
 	return size;
 }

@@ -355,7 +355,7 @@ find_out(HtableConnection *connection, const HtableMapping *mapping)
 HtableTableSize *
 htable_sizes_get(const HtableMapping *mapping, Oid userid)
 {
-	HtableTableSize *volatile size = NULL;
+	HtableTableSize *size = NULL;
 	HtableConnection *connection;
 
 	if (mapping->options->can->has_index)
@@ -363,15 +363,9 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 	if (!htable_session_can_connect(mapping->serverid, userid))
 		return NULL;
 	connection = htable_session_acquire(mapping->serverid, userid);
-	PG_TRY();
-	{
-		size = find_out(connection, mapping);
-	}
-	PG_FINALLY();
-	{
-		htable_session_release(connection);
-	}
-	PG_END_TRY();
+	htable_session_own(connection);
+	size = find_out(connection, mapping);
+	htable_session_release_owned(connection);
 	return size;
 }
 
