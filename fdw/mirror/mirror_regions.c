@@ -116,13 +116,13 @@ htable_regions_enabled_at(HtableConnection *connection, const char *table_name)
 /* ---- truncate_region ---- */
 
 static void
-close_scanner(void *scanner)
+close_fetch(void *fetch)
 {
-	rc_scanner_close(scanner, false);
+	htable_fetch_close(fetch, false);
 }
 
 /* Scans the sequence numbers with which a table's regions were opened from a time on, the newest of each first. */
-static rc_scanner *
+static HtableFetch *
 scan_openings(HtableConnection *connection, const char *table_name, int64 from)
 {
 	rc_column	column = {htable_text_bytes("info"), htable_text_bytes("seqnumDuringOpen"), false};
@@ -131,25 +131,12 @@ scan_openings(HtableConnection *connection, const char *table_name, int64 from)
 		.table = htable_text_bytes(META_TABLE),.columns = &column,.ncolumns = 1,.time_from = Max(from, 0),.time_to = PG_INT64_MAX,
 		.max_versions = RC_ALL_VERSIONS,.cache_blocks = true,.ranges = range,.nranges = 1,.patience = META_PATIENCE
 	};
-	rc_scanner *scanner;
-	rc_error	err;
+	HtableFetch *fetch = palloc(sizeof(HtableFetch));
 
-	htable_session_set_deadline(connection);
-	if (rc_scanner_open(htable_session_client(connection), &read, &scanner, &err) != RC_OK)
-		htable_raise(connection, META_TABLE, &err);
-	htable_at_reset(CurrentMemoryContext, close_scanner, scanner);
-	return scanner;
-}
-
-static const rc_row *
-next_opening(HtableConnection *connection, rc_scanner *scanner)
-{
-	const rc_row *row;
-	rc_error	err;
-
-	if (htable_host_next_row(scanner, &row, &err) != RC_OK)
-		htable_raise(connection, META_TABLE, &err);
-	return row;
+	*fetch = (HtableFetch) {connection, META_TABLE};
+	htable_at_reset(CurrentMemoryContext, close_fetch, fetch);
+	htable_fetch_open(fetch, &read);
+	return fetch;
 }
 
 static uint64
@@ -166,10 +153,10 @@ sequence_of(const rc_cell *cell)
 static int64
 last_opening(HtableConnection *connection, const char *table_name, int64 from)
 {
-	rc_scanner *scanner = scan_openings(connection, table_name, from);
+	HtableFetch *fetch = scan_openings(connection, table_name, from);
 	int64		last = 0;
 
-	for (const rc_row *row; (row = next_opening(connection, scanner)) != NULL;)
+	for (const rc_row *row; (row = htable_fetch_next(fetch)) != NULL;)
 		last = Max(last, (int64) row->cells[0].timestamp);
 	return last;
 }
@@ -207,13 +194,13 @@ htable_regions_truncated(HtableConnection *connection, const char *table_name, i
 	HtableRegions regions = {.n = -1};
 	HtableRangeSet *all = NULL;
 	List	   *ranges = NIL;
-	rc_scanner *scanner;
+	HtableFetch *fetch;
 
 	if (until == 0)
 		return NULL;
 	htable_host_pause(htable_session_host(connection), htable_session_now(connection) + META_DELAY);
-	scanner = scan_openings(connection, table_name, 0);
-	for (const rc_row *row; (row = next_opening(connection, scanner)) != NULL;)
+	fetch = scan_openings(connection, table_name, 0);
+	for (const rc_row *row; (row = htable_fetch_next(fetch)) != NULL;)
 	{
 		if (!was_truncated(row, *seen, until))
 			continue;

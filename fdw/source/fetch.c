@@ -30,7 +30,7 @@ add_stats(rc_scanner_stats *total, const rc_scanner *scanner)
 {
 	rc_scanner_stats stats;
 
-	if (scanner == NULL)
+	if (scanner == NULL || total == NULL)
 		return;
 	rc_scanner_get_stats(scanner, &stats);
 	htable_stats_add(total, &stats);

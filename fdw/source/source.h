@@ -301,7 +301,7 @@ typedef struct HtableFetch
 	/* The owner sets these. */
 	HtableConnection *connection;
 	const char *table_name;
-	rc_scanner_stats *total;	/* Each scanner adds its counters when it is closed. */
+	rc_scanner_stats *total;	/* Each scanner adds its counters when it is closed; may be NULL. */
 	bool	   *denied;			/* If it is not NULL, a lack of privileges in HBase sets it and ends the rows. */
 
 	rc_scanner *scanner;
