@@ -12,33 +12,22 @@
 
 struct HtableEndpoint
 {
-	struct HtableEndpoint *next;
-	char	   *table_name;
-	HtableEndpointKind kind;
 	bool		there;
 	int64		until;			/* ms of the connection's clock */
 };
 
+typedef struct EndpointsEntry
+{
+	char	   *table_name;		/* first, for htable_cache_enter */
+	struct HtableEndpoint endpoints[HTABLE_ENDPOINT_KINDS];
+} EndpointsEntry;
+
 static struct HtableEndpoint *
 find_endpoint(HtableConnection *connection, const char *table_name, HtableEndpointKind kind)
 {
-	struct HtableEndpoint **all = htable_session_endpoints(connection);
-	struct HtableEndpoint *endpoint = *all;
+	EndpointsEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_ENDPOINTS, table_name, sizeof(EndpointsEntry));
 
-	while (endpoint != NULL && (endpoint->kind != kind || strcmp(endpoint->table_name, table_name) != 0))
-		endpoint = endpoint->next;
-	if (endpoint == NULL)
-	{
-		MemoryContext context = htable_session_context(connection);
-		char	   *name = MemoryContextStrdup(context, table_name);
-
-		endpoint = MemoryContextAllocZero(context, sizeof(struct HtableEndpoint));
-		endpoint->table_name = name;
-		endpoint->kind = kind;
-		endpoint->next = *all;
-		*all = endpoint;
-	}
-	return endpoint;
+	return &entry->endpoints[kind];
 }
 
 bool

@@ -72,10 +72,8 @@ struct HtableConnection
 	HtableConnection *storage;	/* The client reads the files of this one, unless it is NULL. */
 	TimestampTz statement;		/* start of the one whose deadline the client has */
 	TimestampTz timeout;		/* Its statement_timeout ends then, or this is 0. */
-	List	   *families;		/* tablefamilies.c's */
-	struct HtableTableSizes *sizes; /* sizes.c's */
+	List	   *caches[HTABLE_CACHE_KINDS];
 	struct HtableRights *rights;	/* rights.c's */
-	struct HtableEndpoint *endpoints;	/* endpoints.c's */
 };
 
 /* A reference to a connection that is released with a resource owner. */
@@ -480,10 +478,34 @@ htable_session_now(HtableConnection *connection)
 	return host->now(host->ctx);
 }
 
-List **
-htable_session_families(HtableConnection *connection)
+void *
+htable_cache_find(HtableConnection *connection, HtableCacheKind kind, const char *table_name)
 {
-	return &connection->families;
+	ListCell   *lc;
+
+	foreach(lc, connection->caches[kind])
+	{
+		if (strcmp(*(char **) lfirst(lc), table_name) == 0)
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
+void *
+htable_cache_enter(HtableConnection *connection, HtableCacheKind kind, const char *table_name, Size size)
+{
+	char	  **entry = htable_cache_find(connection, kind, table_name);
+	MemoryContext caller;
+
+	Assert(size >= sizeof(char *));
+	if (entry != NULL)
+		return entry;
+	caller = MemoryContextSwitchTo(connection->context);
+	entry = palloc0(size);
+	*entry = pstrdup(table_name);
+	connection->caches[kind] = lappend(connection->caches[kind], entry);
+	MemoryContextSwitchTo(caller);
+	return entry;
 }
 
 const HtableServerOptions *
@@ -504,18 +526,6 @@ struct HtableRights **
 htable_session_rights(HtableConnection *connection)
 {
 	return &connection->rights;
-}
-
-struct HtableTableSizes **
-htable_session_sizes(HtableConnection *connection)
-{
-	return &connection->sizes;
-}
-
-struct HtableEndpoint **
-htable_session_endpoints(HtableConnection *connection)
-{
-	return &connection->endpoints;
 }
 
 MemoryContext

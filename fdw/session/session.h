@@ -206,11 +206,25 @@ extern int64 htable_session_now(HtableConnection *connection);
 /* What begins now takes so many ms at most, until the next htable_session_set_deadline. */
 extern void htable_session_hurry(HtableConnection *connection, int timeout);
 
-/* Other files keep their caches in these places, and in the memory that lives as long as the connection. */
-extern List **htable_session_families(HtableConnection *connection);
+/* What a connection caches for each HBase table.  The file that is named defines the entry and its expiry. */
+typedef enum HtableCacheKind
+{
+	HTABLE_CACHE_FAMILIES,		/* tablefamilies.c */
+	HTABLE_CACHE_ENDPOINTS,		/* endpoints.c */
+	HTABLE_CACHE_SIZES,			/* sizes.c */
+	HTABLE_CACHE_SIZING,		/* sizes.c: one entry for the whole cluster, named "" */
+	HTABLE_CACHE_KINDS
+} HtableCacheKind;
+
+/*
+ * These return a table's entry, a struct that begins with `char *table_name` and lives as long as the connection.
+ * If there is none, the first returns NULL and raises nothing; the second makes one whose other fields are zero.
+ */
+extern void *htable_cache_find(HtableConnection *connection, HtableCacheKind kind, const char *table_name);
+extern void *htable_cache_enter(HtableConnection *connection, HtableCacheKind kind, const char *table_name, Size size);
+
+/* These return the cache of privileges, and the memory that lives as long as the connection. */
 extern struct HtableRights **htable_session_rights(HtableConnection *connection);
-extern struct HtableTableSizes **htable_session_sizes(HtableConnection *connection);
-extern struct HtableEndpoint **htable_session_endpoints(HtableConnection *connection);
 extern MemoryContext htable_session_context(const HtableConnection *connection);
 extern void htable_session_init(void);
 
@@ -242,7 +256,8 @@ extern void htable_session_renew_deadlines(void);
 typedef enum HtableEndpointKind
 {
 	HTABLE_ENDPOINT_ROWS,		/* This is MultiRowMutationService. */
-	HTABLE_ENDPOINT_AGGREGATE	/* This is AggregateService. */
+	HTABLE_ENDPOINT_AGGREGATE,	/* This is AggregateService. */
+	HTABLE_ENDPOINT_KINDS
 } HtableEndpointKind;
 
 /* Has somebody found out lately?  Otherwise *there is what was so before. */

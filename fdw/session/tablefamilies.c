@@ -19,45 +19,12 @@
 /* What a connection remembers of a table. */
 typedef struct FamiliesEntry
 {
-	char	   *table_name;
+	char	   *table_name;		/* first, for htable_cache_enter */
 	const HtableFamilies *families; /* NULL: not told */
 	rc_error	err;			/* why not; RC_OK: never asked */
 	int64		asked;			/* ms of the connection's clock */
 	bool		told;			/* HBase has told of them */
 } FamiliesEntry;
-
-static FamiliesEntry *
-find_entry(HtableConnection *connection, const char *table_name)
-{
-	ListCell   *lc;
-
-	foreach(lc, *htable_session_families(connection))
-	{
-		FamiliesEntry *entry = lfirst(lc);
-
-		if (strcmp(entry->table_name, table_name) == 0)
-			return entry;
-	}
-	return NULL;
-}
-
-/* The table's entry, which is made when there is none. */
-static FamiliesEntry *
-get_entry(HtableConnection *connection, const char *table_name)
-{
-	List	  **known = htable_session_families(connection);
-	FamiliesEntry *entry = find_entry(connection, table_name);
-	MemoryContext caller;
-
-	if (entry != NULL)
-		return entry;
-	caller = MemoryContextSwitchTo(htable_session_context(connection));
-	entry = palloc0(sizeof(FamiliesEntry));
-	entry->table_name = pstrdup(table_name);
-	*known = lappend(*known, entry);
-	MemoryContextSwitchTo(caller);
-	return entry;
-}
 
 /* The answer in a memory context; NULL: there is none, but entry->err. */
 static const HtableFamilies *
@@ -102,7 +69,7 @@ const HtableFamilies *
 htable_families_learn(HtableConnection *connection, const char *table_name, int timeout,
 					  rc_error *err)
 {
-	FamiliesEntry *entry = get_entry(connection, table_name);
+	FamiliesEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name, sizeof(FamiliesEntry));
 
 	if (entry->families == NULL && (timeout == 0 || worth_asking(connection, entry)))
 		entry->families = ask(connection, entry, timeout, htable_session_context(connection));
@@ -115,7 +82,7 @@ const HtableFamilies *
 htable_families_now(HtableConnection *connection, const char *table_name, int timeout,
 					rc_error *err)
 {
-	FamiliesEntry *entry = get_entry(connection, table_name);
+	FamiliesEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name, sizeof(FamiliesEntry));
 	const HtableFamilies *families = NULL;
 
 	if (timeout == 0 || worth_asking(connection, entry))
@@ -139,7 +106,7 @@ htable_families_find(const HtableFamilies *families, rc_bytes name)
 void
 htable_families_forget(HtableConnection *connection, const char *table_name)
 {
-	FamiliesEntry *entry = find_entry(connection, table_name);
+	FamiliesEntry *entry = htable_cache_find(connection, HTABLE_CACHE_FAMILIES, table_name);
 
 	/* they are small, and changed tables few: the memory goes with the connection */
 	if (entry != NULL)

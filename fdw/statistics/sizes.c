@@ -52,7 +52,7 @@ typedef struct SizeEntry
 /* ... and of an HBase table. */
 typedef struct TableEntry
 {
-	char	   *name;
+	char	   *name;			/* first, for htable_cache_enter */
 	List	   *sizes;			/* SizeEntry * */
 	MemoryContext context;		/* of the regions */
 	int64		until;
@@ -61,7 +61,7 @@ typedef struct TableEntry
 
 typedef struct HtableTableSizes
 {
-	List	   *tables;			/* TableEntry * */
+	char	   *name;			/* first, for htable_cache_enter */
 	MemoryContext outdated;		/* what the statement may still look at */
 	int64		unreachable_until;	/* the cluster gave no answer */
 	TimestampTz statement;		/* start of the one that asked last */
@@ -73,53 +73,12 @@ typedef struct HtableTableSizes
 static HtableTableSizes *
 sizes_of(HtableConnection *connection)
 {
-	HtableTableSizes **sizes = htable_session_sizes(connection);
-	MemoryContext context = htable_session_context(connection);
+	HtableTableSizes *sizes = htable_cache_enter(connection, HTABLE_CACHE_SIZING, "", sizeof(HtableTableSizes));
 
-	if (*sizes == NULL)
-	{
-		HtableTableSizes *made = MemoryContextAllocZero(context, sizeof(HtableTableSizes));
-
-		made->outdated = AllocSetContextCreate(context, "htable_fdw outdated table sizes",
-											   ALLOCSET_SMALL_SIZES);
-		*sizes = made;
-	}
-	return *sizes;
-}
-
-/* Raises nothing. */
-static TableEntry *
-find_table(const HtableTableSizes *sizes, const char *name)
-{
-	ListCell   *lc;
-
-	if (sizes == NULL)
-		return NULL;
-	foreach(lc, sizes->tables)
-	{
-		TableEntry *table = lfirst(lc);
-
-		if (strcmp(table->name, name) == 0)
-			return table;
-	}
-	return NULL;
-}
-
-static TableEntry *
-table_of(HtableConnection *connection, const char *name)
-{
-	HtableTableSizes *sizes = sizes_of(connection);
-	TableEntry *table = find_table(sizes, name);
-	MemoryContext caller;
-
-	if (table != NULL)
-		return table;
-	caller = MemoryContextSwitchTo(htable_session_context(connection));
-	table = palloc0(sizeof(TableEntry));
-	table->name = pstrdup(name);
-	sizes->tables = lappend(sizes->tables, table);
-	MemoryContextSwitchTo(caller);
-	return table;
+	if (sizes->outdated == NULL)
+		sizes->outdated = AllocSetContextCreate(htable_session_context(connection), "htable_fdw outdated table sizes",
+												ALLOCSET_SMALL_SIZES);
+	return sizes;
 }
 
 /* The entry of a foreign table (InvalidOid: of the whole HBase table), which is new where there is none. */
@@ -333,7 +292,7 @@ static HtableTableSize *
 find_out(HtableConnection *connection, const HtableMapping *mapping)
 {
 	HtableTableSizes *sizes = sizes_of(connection);
-	TableEntry *table = table_of(connection, mapping->table_name);
+	TableEntry *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, mapping->table_name, sizeof(TableEntry));
 	int64		now = htable_session_now(connection);
 	bool		alone = stands_alone(table, mapping, now);
 	SizeEntry  *entry = entry_of(connection, table, alone ? mapping->relid : InvalidOid,
@@ -372,7 +331,7 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 double
 htable_sizes_of_region(HtableConnection *connection, const char *table_name, const HtableRangeSet *ranges)
 {
-	TableEntry *table = table_of(connection, table_name);
+	TableEntry *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, table_name, sizeof(TableEntry));
 	rc_sizing_request request = request_for(table_name);
 	HtableRegionSizes regions;
 	rc_status	status;
@@ -402,7 +361,7 @@ htable_sizes_forget(HtableConnection *connection, const char *table_name)
 	htable_shared_size_change(connection, table_name, get_float8_infinity());
 	while ((sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
-		TableEntry *table = find_table(*htable_session_sizes(sibling), table_name);
+		TableEntry *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
 		ListCell   *lc;
 
 		if (table == NULL)
@@ -438,7 +397,7 @@ htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid
 	htable_shared_size_change(connection, table_name, rows);
 	while (rows != 0 && (sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
-		TableEntry *table = find_table(*htable_session_sizes(sibling), table_name);
+		TableEntry *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
 		ListCell   *lc;
 
 		if (table == NULL)
