@@ -52,6 +52,32 @@ htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, 
 	return cmp != 0 ? cmp : htable_bytes_compare(qualifier, other_qualifier);
 }
 
+/*
+ * Binary search in n structs of a type that are sorted by an rc_bytes field.  Returns how many of them are below
+ * the key, or with or_equal not above it.
+ */
+#define HTABLE_COUNT_BELOW(array, n, type, field, key, or_equal) \
+	htable_count_below((const type *) {array}, n, sizeof(type), offsetof(type, field), key, or_equal)
+
+static inline int
+htable_count_below(const void *array, int n, Size size, Size offset, rc_bytes key, bool or_equal)
+{
+	int			low = 0;
+	int			high = n;
+
+	while (low < high)
+	{
+		int			middle = low + (high - low) / 2;
+		int			cmp = htable_bytes_order((const char *) array + middle * size + offset, &key);
+
+		if (cmp < 0 || (cmp == 0 && or_equal))
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 /* Returns a copy in the current memory context.  Its data is not NULL, even if it is empty. */
 static inline rc_bytes
 htable_bytes_copy(rc_bytes bytes)

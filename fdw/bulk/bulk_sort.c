@@ -30,19 +30,9 @@ struct HtableBulkSort
 rc_bulk_piece *
 htable_bulk_piece_of(const HtableStaging *staging, rc_bytes key)
 {
-	int			low = 0;
-	int			high = staging->npieces - 1;
+	int			place = HTABLE_COUNT_BELOW(staging->pieces, staging->npieces - 1, rc_bulk_piece, last_row, key, false);
 
-	while (low < high)
-	{
-		int			middle = (low + high) / 2;
-
-		if (htable_bytes_compare(staging->pieces[middle].last_row, key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return &staging->pieces[low];
+	return &staging->pieces[place];
 }
 
 static void

@@ -45,20 +45,9 @@ htable_regions_list(HtableConnection *connection, const char *table_name, int pa
 const rc_region_view *
 htable_regions_find(const HtableRegions *regions, rc_bytes key)
 {
-	const rc_region_view *found = NULL;
+	int			begun = HTABLE_COUNT_BELOW(regions->regions, regions->n, rc_region_view, start, key, true);
+	const rc_region_view *found = begun > 0 ? &regions->regions[begun - 1] : NULL;
 
-	for (int low = 0, high = regions->n; low < high;)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (htable_bytes_compare(regions->regions[middle].start, key) > 0)
-			high = middle;
-		else
-		{
-			found = &regions->regions[middle];
-			low = middle + 1;
-		}
-	}
 	return found != NULL && (found->end.len == 0 || htable_bytes_compare(key, found->end) < 0) ? found : NULL;
 }
 

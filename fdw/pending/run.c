@@ -163,19 +163,7 @@ read_block(HtableRun *run, int block)
 static int
 find_block(const HtableRun *run, rc_bytes key)
 {
-	int			low = 0;
-	int			high = run->nblocks;
-
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (htable_bytes_compare(run->blocks[middle].first, key) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low - 1;
+	return HTABLE_COUNT_BELOW(run->blocks, run->nblocks, RunBlock, first, key, true) - 1;
 }
 
 void

@@ -297,14 +297,6 @@ lookup_open(HtableSource *source, HtableRequest *request)
 }
 
 static bool
-is_before(rc_bytes key, const HtableRange *range)
-{
-	int			cmp = htable_bytes_compare(key, range->lower);
-
-	return cmp < 0 || (cmp == 0 && !range->lower_inclusive);
-}
-
-static bool
 is_behind(rc_bytes key, const HtableRange *range)
 {
 	int			cmp = range->has_upper ? htable_bytes_compare(key, range->upper) : -1;
@@ -315,19 +307,7 @@ is_behind(rc_bytes key, const HtableRange *range)
 static int
 first_of(const Lookup *lookup, const HtableRange *range)
 {
-	int			low = 0;
-	int			high = lookup->nrows;
-
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (is_before(lookup->rows[middle].key, range))
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return HTABLE_COUNT_BELOW(lookup->rows, lookup->nrows, BatchRow, key, range->lower, !range->lower_inclusive);
 }
 
 static void

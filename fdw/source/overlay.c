@@ -127,19 +127,9 @@ find_behind_salt(Overlay *overlay)
 		for (int i = 0; i < n; i++)
 		{
 			rc_bytes	key = ordered_part(overlay, seen[i].key);
-			int			low = 0;
-			int			high = overlay->nranges;
+			int			low = HTABLE_COUNT_BELOW(overlay->ranges, overlay->nranges, rc_range, start, key, true);
 
 			/* the last range that begins at the key or before */
-			while (low < high)
-			{
-				int			middle = low + (high - low) / 2;
-
-				if (htable_bytes_compare(overlay->ranges[middle].start, key) <= 0)
-					low = middle + 1;
-				else
-					high = middle;
-			}
 			if (low > 0 && is_above_start(&overlay->ranges[low - 1], key) && is_below_stop(&overlay->ranges[low - 1], key))
 				overlay->keys[overlay->nkeys++] = seen[i].key;
 		}

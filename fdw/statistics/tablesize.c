@@ -516,22 +516,12 @@ htable_tablesize_of_keys(HtableBytes *keys, int n, double rows)
 static double
 rows_below(const HtableTableSize *size, HtableBytes key)
 {
-	int			low = 0;
-	int			high = size->nlandmarks;
+	/* the first landmark above the key */
+	int			low = HTABLE_COUNT_BELOW(size->landmarks, size->nlandmarks, HtableLandmark, key, key, true);
 	const HtableLandmark *a;
 	const HtableLandmark *b;
 	HtableKeySpan span;
 
-	/* the first landmark above the key */
-	while (low < high)
-	{
-		int			middle = (low + high) / 2;
-
-		if (htable_bytes_compare(size->landmarks[middle].key, key) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	if (low == 0)
 		return 0;
 	if (low == size->nlandmarks)
