@@ -24,17 +24,25 @@ htable_keyed_hash(rc_bytes bytes)
 }
 
 HtableKeyedScan
-htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above)
+htable_keyed_begin_at(Relation table, ScanKeyData *keys)
 {
-	HtableKeyedScan scan = {.table = table,.values = palloc(sizeof(Datum) * RelationGetNumberOfAttributes(table))};
-	ScanKeyData keys[2];
+	HtableKeyedScan scan = {.table = table,.direction = ForwardScanDirection};
 
-	ScanKeyInit(&keys[0], 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(local));
-	ScanKeyInit(&keys[1], 2, above ? BTGreaterStrategyNumber : BTEqualStrategyNumber, above ? F_INT8GT : F_INT8EQ, UInt64GetDatum(hash));
+	scan.values = palloc(sizeof(Datum) * RelationGetNumberOfAttributes(table));
 	scan.index = index_open(htable_mirror_primary_key(table), AccessShareLock);
 	scan.snapshot = RegisterSnapshot(GetLatestSnapshot());
 	scan.scan = systable_beginscan_ordered(table, scan.index, scan.snapshot, 2, keys);
 	return scan;
+}
+
+HtableKeyedScan
+htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above)
+{
+	ScanKeyData keys[2];
+
+	ScanKeyInit(&keys[0], 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(local));
+	ScanKeyInit(&keys[1], 2, above ? BTGreaterStrategyNumber : BTEqualStrategyNumber, above ? F_INT8GT : F_INT8EQ, UInt64GetDatum(hash));
+	return htable_keyed_begin_at(table, keys);
 }
 
 bool
@@ -43,7 +51,7 @@ htable_keyed_next(HtableKeyedScan *scan)
 	bool		nulls[HTABLE_KEYED_COLUMNS];
 
 	CHECK_FOR_INTERRUPTS();
-	scan->row = systable_getnext_ordered(scan->scan, ForwardScanDirection);
+	scan->row = systable_getnext_ordered(scan->scan, scan->direction);
 	if (scan->row != NULL)
 		heap_deform_tuple(scan->row, RelationGetDescr(scan->table), scan->values, nulls);
 	return scan->row != NULL;

@@ -9,7 +9,7 @@
  * The table also holds the work that waits for one mirror alone, under names that no HBase table
  * can have.  So that work goes on with the SQL objects of version 1.2, too.
  */
-#include "mirror.h"
+#include "mirror_rows.h"
 
 #include "access/genam.h"
 #include "access/heapam.h"
@@ -46,16 +46,7 @@ enum
 	QUEUE_COLUMNS
 };
 
-typedef struct Walk
-{
-	Relation	table;
-	Relation	index;
-	Snapshot	snapshot;
-	SysScanDesc scan;
-	ScanDirection direction;
-	HeapTuple	row;
-	Datum		values[QUEUE_COLUMNS];
-} Walk;
+StaticAssertDecl(QUEUE_COLUMNS <= HTABLE_KEYED_COLUMNS, "the table has too many columns");
 
 static Relation
 open_queue(LOCKMODE mode)
@@ -122,39 +113,21 @@ htable_queue_add(const rc_changes *changes, int n)
 /* ---- walks ---- */
 
 /* Over the entries of a table that come after an id; or over those of all later tables. */
-static Walk
+static HtableKeyedScan
 walk_begin(const char *table_name, XLogRecPtr after, bool later_tables)
 {
-	Walk		walk = {.table = open_queue(AccessShareLock),.direction = ForwardScanDirection};
 	ScanKeyData keys[2];
 
 	ScanKeyInit(&keys[0], QUEUE_TABLE_NAME + 1, later_tables ? BTGreaterStrategyNumber : BTEqualStrategyNumber,
 				later_tables ? F_BYTEAGT : F_BYTEAEQ, CStringGetTextDatum(table_name));
 	ScanKeyInit(&keys[1], QUEUE_ID + 1, BTGreaterStrategyNumber, F_PG_LSN_GT, LSNGetDatum(after));
-	walk.index = index_open(htable_mirror_primary_key(walk.table), AccessShareLock);
-	walk.snapshot = RegisterSnapshot(GetLatestSnapshot());
-	walk.scan = systable_beginscan_ordered(walk.table, walk.index, walk.snapshot, 2, keys);
-	return walk;
-}
-
-static bool
-walk_next(Walk *walk)
-{
-	bool		nulls[QUEUE_COLUMNS];
-
-	CHECK_FOR_INTERRUPTS();
-	walk->row = systable_getnext_ordered(walk->scan, walk->direction);
-	if (walk->row != NULL)
-		heap_deform_tuple(walk->row, RelationGetDescr(walk->table), walk->values, nulls);
-	return walk->row != NULL;
+	return htable_keyed_begin_at(open_queue(AccessShareLock), keys);
 }
 
 static void
-walk_end(const Walk *walk)
+walk_end(const HtableKeyedScan *walk)
 {
-	systable_endscan_ordered(walk->scan);
-	UnregisterSnapshot(walk->snapshot);
-	index_close(walk->index, NoLock);
+	htable_keyed_end(walk);
 	table_close(walk->table, NoLock);
 }
 
@@ -163,10 +136,10 @@ walk_end(const Walk *walk)
 static HtableWaiting
 count_entries(const char *name, XLogRecPtr after, int64 enough)
 {
-	Walk		walk = walk_begin(name, after, false);
+	HtableKeyedScan walk = walk_begin(name, after, false);
 	HtableWaiting waiting = {.oldest = DT_NOEND,.received = DT_NOEND,.unread = DT_NOEND};
 
-	for (; waiting.entries < enough && walk_next(&walk); waiting.entries++)
+	for (; waiting.entries < enough && htable_keyed_next(&walk); waiting.entries++)
 	{
 		waiting.received = Min(waiting.received, DatumGetTimestampTz(walk.values[QUEUE_RECEIVED]));
 		if ((DatumGetUInt64(walk.values[QUEUE_SEQUENCE]) & WAS_READ) == 0)
@@ -181,12 +154,12 @@ count_entries(const char *name, XLogRecPtr after, int64 enough)
 static List *
 read_batch(const char *name, XLogRecPtr after)
 {
-	Walk		walk = walk_begin(name, after, false);
+	HtableKeyedScan walk = walk_begin(name, after, false);
 	List	   *entries = NIL;
 	size_t		bytes = 0;
 	int64		rows = 0;
 
-	while (rows < BATCH_ROWS && bytes < BATCH_BYTES && list_length(entries) < BATCH_ENTRIES && walk_next(&walk))
+	while (rows < BATCH_ROWS && bytes < BATCH_BYTES && list_length(entries) < BATCH_ENTRIES && htable_keyed_next(&walk))
 	{
 		HtableEntry *entry = palloc(sizeof(HtableEntry));
 
@@ -225,11 +198,11 @@ htable_queue_read(const HtableMirror *mirror)
 XLogRecPtr
 htable_queue_end(const HtableMirror *mirror)
 {
-	Walk		walk = walk_begin(mirror->table_name, mirror->applied, false);
+	HtableKeyedScan walk = walk_begin(mirror->table_name, mirror->applied, false);
 	XLogRecPtr	end;
 
 	walk.direction = BackwardScanDirection;
-	end = walk_next(&walk) ? DatumGetLSN(walk.values[QUEUE_ID]) : mirror->applied;
+	end = htable_keyed_next(&walk) ? DatumGetLSN(walk.values[QUEUE_ID]) : mirror->applied;
 	walk_end(&walk);
 	return end;
 }
@@ -291,9 +264,9 @@ static void
 delete_until(const char *name, XLogRecPtr last)
 {
 	Relation	table = open_queue(RowExclusiveLock);
-	Walk		walk = walk_begin(name, InvalidXLogRecPtr, false);
+	HtableKeyedScan walk = walk_begin(name, InvalidXLogRecPtr, false);
 
-	while (walk_next(&walk) && DatumGetLSN(walk.values[QUEUE_ID]) <= last)
+	while (htable_keyed_next(&walk) && DatumGetLSN(walk.values[QUEUE_ID]) <= last)
 		CatalogTupleDelete(table, &walk.row->t_self);
 	walk_end(&walk);
 	table_close(table, NoLock);
@@ -348,12 +321,12 @@ enforce_limit(Relation table, const char *table_name)
 {
 	HtableWaiting waiting = count_entries(table_name, InvalidXLogRecPtr, PG_INT64_MAX);
 	HtableEntry request = {.received = waiting.received};
-	Walk		walk;
+	HtableKeyedScan walk;
 
 	if (waiting.rows <= htable_mirror_queue_limit)
 		return;
 	walk = walk_begin(table_name, InvalidXLogRecPtr, false);
-	while (waiting.rows > htable_mirror_queue_limit / 2 && walk_next(&walk))
+	while (waiting.rows > htable_mirror_queue_limit / 2 && htable_keyed_next(&walk))
 	{
 		waiting.rows -= DatumGetInt32(walk.values[QUEUE_ROWS]);
 		request.id = DatumGetLSN(walk.values[QUEUE_ID]);
@@ -375,9 +348,9 @@ htable_queue_sweep(void)
 		return;
 	for (const char *name = ""; name != NULL;)
 	{
-		Walk		walk = walk_begin(name, InvalidXLogRecPtr, true);
+		HtableKeyedScan walk = walk_begin(name, InvalidXLogRecPtr, true);
 
-		name = walk_next(&walk) ? TextDatumGetCString(walk.values[QUEUE_TABLE_NAME]) : NULL;
+		name = htable_keyed_next(&walk) ? TextDatumGetCString(walk.values[QUEUE_TABLE_NAME]) : NULL;
 		walk_end(&walk);
 		if (name == NULL || name[0] == OWN_MARK)
 			continue;

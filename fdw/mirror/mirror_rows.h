@@ -244,8 +244,8 @@ extern List *htable_mirror_take_entries(HtableMirrorRel *mrel, const List *entri
 
 /* ---- mirror_keyed.c: tables of the extension whose primary key is a mirror and hashes ---- */
 
-/* None of them has more columns. */
-#define HTABLE_KEYED_COLUMNS	6
+/* None of them has more columns, nor has the queue. */
+#define HTABLE_KEYED_COLUMNS	8
 
 typedef struct HtableKeyedScan
 {
@@ -253,12 +253,16 @@ typedef struct HtableKeyedScan
 	Relation	index;
 	Snapshot	snapshot;
 	struct SysScanDescData *scan;
+	ScanDirection direction;
 	HeapTuple	row;
 	Datum	   *values;			/* No column is ever NULL. */
 } HtableKeyedScan;
 
 /* Returns a hash that is positive as a bigint. */
 extern uint64 htable_keyed_hash(rc_bytes bytes);
+
+/* Scans a table in the order of its primary key, with two conditions on that key. */
+extern HtableKeyedScan htable_keyed_begin_at(Relation table, struct ScanKeyData *keys);
 
 /* Scans a mirror's rows whose second column equals the hash, or with `above` those where it is greater. */
 extern HtableKeyedScan htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above);
