@@ -58,22 +58,16 @@ run(FunctionCallInfo fcinfo, const char *name, void (*show) (View *view))
 
 typedef struct ListedTable
 {
-	rc_bytes	name;
+	rc_bytes	name;			/* first, for htable_bytes_order */
 	bool		has_state;		/* else it has just been deleted */
 	bool		enabled;
 } ListedTable;
-
-static int
-compare_tables(const void *a, const void *b)
-{
-	return htable_bytes_compare(((const ListedTable *) a)->name, ((const ListedTable *) b)->name);
-}
 
 static void
 take_state(const rc_table_state *state, ListedTable *tables, size_t n)
 {
 	ListedTable key = {.name = state->name};
-	ListedTable *table = bsearch(&key, tables, n, sizeof(ListedTable), compare_tables);
+	ListedTable *table = bsearch(&key, tables, n, sizeof(ListedTable), htable_bytes_order);
 
 	if (table == NULL)
 		return;
@@ -119,7 +113,7 @@ show_tables(View *view)
 
 	for (size_t i = 0; i < list->n; i++)
 		tables[i].name = list->names[i];
-	qsort(tables, list->n, sizeof(ListedTable), compare_tables);
+	qsort(tables, list->n, sizeof(ListedTable), htable_bytes_order);
 	read_states(view, tables, list->n);
 	for (size_t i = 0; i < list->n; i++)
 	{
@@ -201,17 +195,6 @@ htable_servers(PG_FUNCTION_ARGS)
 
 /* ---- regions ---- */
 
-static Datum
-bytes_datum(rc_bytes bytes)
-{
-	bytea	   *value = palloc(VARHDRSZ + bytes.len);
-
-	SET_VARSIZE(value, VARHDRSZ + bytes.len);
-	if (bytes.len > 0)
-		memcpy(VARDATA(value), bytes.data, bytes.len);
-	return PointerGetDatum(value);
-}
-
 /* The last part of "<table>,<start key>,<id>.<name>.", which stands for the region in HBase's logs. */
 static char *
 encoded_name(rc_bytes name)
@@ -230,8 +213,8 @@ put_region(View *view, const rc_region_view *region)
 	Datum		values[REGIONS_COLUMNS];
 	bool		nulls[REGIONS_COLUMNS] = {false};
 
-	values[0] = bytes_datum(region->start);
-	values[1] = bytes_datum(region->end);
+	values[0] = htable_bytes_datum(region->start);
+	values[1] = htable_bytes_datum(region->end);
 	nulls[1] = region->end.len == 0;
 	values[2] = CStringGetTextDatum(encoded_name(region->name));
 	values[3] = CStringGetTextDatum(htable_host_text(region->state));

@@ -96,6 +96,24 @@ htable_text_bytes(const char *text)
 	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
 }
 
+/* Returns a view of `len` bytes. */
+static inline rc_bytes
+htable_bytes_view(const char *data, Size len)
+{
+	return (rc_bytes) {(const uint8_t *) data, len};
+}
+
+/* Reads an unsigned big-endian number of `width` bytes. */
+static inline uint64
+htable_get_big_endian(const uint8_t *in, int width)
+{
+	uint64		number = 0;
+
+	for (int i = 0; i < width; i++)
+		number = number << BITS_PER_BYTE | in[i];
+	return number;
+}
+
 /* ---- memory.c ---- */
 
 /* Returns hooks that only allocate.  Their memory ends with the context, so an error leaves nothing to free. */
@@ -107,6 +125,9 @@ extern void htable_memory_free(void *ctx, void *ptr);
  * an abort, so the function must not raise an error.  Registering raises one if there is no memory.
  */
 extern void htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, void *arg);
+
+/* Returns a copy as a bytea in the current memory context. */
+extern Datum htable_bytes_datum(rc_bytes bytes);
 
 /* ---- plan_tree.c ---- */
 

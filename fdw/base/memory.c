@@ -4,6 +4,8 @@
  */
 #include "base.h"
 
+#include "utils/builtins.h"
+
 static void *
 context_alloc(void *context, size_t size)
 {
@@ -36,4 +38,10 @@ htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, v
 
 	*callback = (MemoryContextCallback) {.func = function,.arg = arg};
 	MemoryContextRegisterResetCallback(context, callback);
+}
+
+Datum
+htable_bytes_datum(rc_bytes bytes)
+{
+	return PointerGetDatum(cstring_to_text_with_len(bytes.len > 0 ? (const char *) bytes.data : "", (int) bytes.len));
 }

@@ -15,12 +15,6 @@
 #include "utils/numeric.h"
 #include "utils/uuid.h"
 
-static inline rc_bytes
-view(const char *data, Size len)
-{
-	return (rc_bytes) {(const uint8_t *) data, len};
-}
-
 /* ---- numbers ---- */
 
 static bool
@@ -28,7 +22,7 @@ decode_int2(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int16_t		number;
 
-	if (unlikely(!rc_binary_get_int16(view(data, len), &number)))
+	if (unlikely(!rc_binary_get_int16(htable_bytes_view(data, len), &number)))
 		return htable_bad_length(bad, len, 2);
 	*value = Int16GetDatum(number);
 	return true;
@@ -39,7 +33,7 @@ decode_int4(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int32_t		number;
 
-	if (unlikely(!rc_binary_get_int32(view(data, len), &number)))
+	if (unlikely(!rc_binary_get_int32(htable_bytes_view(data, len), &number)))
 		return htable_bad_length(bad, len, 4);
 	*value = Int32GetDatum(number);
 	return true;
@@ -50,7 +44,7 @@ decode_int8(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int64_t		number;
 
-	if (unlikely(!rc_binary_get_int64(view(data, len), &number)))
+	if (unlikely(!rc_binary_get_int64(htable_bytes_view(data, len), &number)))
 		return htable_bad_length(bad, len, 8);
 	*value = Int64GetDatum(number);
 	return true;
@@ -61,7 +55,7 @@ decode_float4(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	float		number;
 
-	if (unlikely(!rc_binary_get_float(view(data, len), &number)))
+	if (unlikely(!rc_binary_get_float(htable_bytes_view(data, len), &number)))
 		return htable_bad_length(bad, len, 4);
 	*value = Float4GetDatum(number);
 	return true;
@@ -72,7 +66,7 @@ decode_float8(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	double		number;
 
-	if (unlikely(!rc_binary_get_double(view(data, len), &number)))
+	if (unlikely(!rc_binary_get_double(htable_bytes_view(data, len), &number)))
 		return htable_bad_length(bad, len, 8);
 	*value = Float8GetDatum(number);
 	return true;
@@ -157,8 +151,8 @@ const HtableCodecKind htable_byte_kind =
 
 /* ---- boolean: Bytes writes FF for true and reads any byte but 00 as true ---- */
 
-static bool
-decode_bool(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+bool
+htable_decode_bool_byte(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	if (unlikely(len != 1))
 		return htable_bad_length(bad, len, 1);
@@ -185,7 +179,7 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 	if (len < 5)
 		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
 								"invalid length %zu: expected at least 5 bytes", len);
-	status = rc_binary_decimal_to_text(&htable_codec_host, view(data, len), &text);
+	status = rc_binary_decimal_to_text(&htable_codec_host, htable_bytes_view(data, len), &text);
 	htable_codec_check_memory(status);
 	if (status != RC_OK)
 		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
@@ -224,7 +218,7 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 {
 	int64_t		ms;
 
-	if (unlikely(!rc_binary_get_int64(view(data, len), &ms)))
+	if (unlikely(!rc_binary_get_int64(htable_bytes_view(data, len), &ms)))
 		return htable_bad_length(bad, len, 8);
 	return htable_timestamp_from_ms(codec, ms, value, bad);
 }
@@ -265,7 +259,7 @@ static const HtableCodecKind kinds[] = {
 	/* two zeros and many NaNs */
 	{FLOAT4OID, decode_float4, encode_float4, false, HTABLE_KEY_FLOAT, 4},
 	{FLOAT8OID, decode_float8, encode_float8, false, HTABLE_KEY_FLOAT, 8},
-	{BOOLOID, decode_bool, encode_bool, false, HTABLE_KEY_BOOL, 1},
+	{BOOLOID, htable_decode_bool_byte, encode_bool, false, HTABLE_KEY_BOOL, 1},
 	/* 1.0 and 1.00 */
 	{NUMERICOID, decode_numeric, encode_numeric, false, HTABLE_KEY_OPAQUE, 0},
 	{TIMESTAMPOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_SIGNED, 8},

@@ -216,15 +216,6 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 
 /* ---- binary: java.io.DataOutputStream ---- */
 
-static bool
-decode_bool(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	if (unlikely(len != 1))
-		return htable_bad_length(bad, len, 1);
-	*value = BoolGetDatum(data[0] != 0);
-	return true;
-}
-
 static void
 encode_bool(HtableCodec *codec, Datum value, StringInfo out)
 {
@@ -253,7 +244,7 @@ static const HtableCodecKind date_kind =
 static const HtableCodecKind array_kind =
 {ANYARRAYOID, decode_array, encode_array, false, HTABLE_KEY_OPAQUE, 0};
 static const HtableCodecKind bool_kind =
-{BOOLOID, decode_bool, encode_bool, false, HTABLE_KEY_BOOL, 1};
+{BOOLOID, htable_decode_bool_byte, encode_bool, false, HTABLE_KEY_BOOL, 1};
 
 static const HtableCodecKind *
 string_kind(Oid typid)

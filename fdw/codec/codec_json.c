@@ -180,12 +180,6 @@ encode_number(HtableCodec *codec, Datum value, StringInfo out)
 }
 
 static void
-encode_bool(HtableCodec *codec, Datum value, StringInfo out)
-{
-	appendStringInfoString(out, DatumGetBool(value) ? "true" : "false");
-}
-
-static void
 encode_array(HtableCodec *codec, Datum value, StringInfo out)
 {
 	HtableCodec *element = ((HtableCodecState *) codec)->element;
@@ -213,7 +207,7 @@ static const HtableCodecKind kinds[] = {
 	{BPCHAROID, decode_value, encode_string, false, HTABLE_KEY_OPAQUE},
 	{UUIDOID, decode_value, encode_string, false, HTABLE_KEY_OPAQUE},
 	{BYTEAOID, decode_value, encode_bytea, false, HTABLE_KEY_OPAQUE},
-	{BOOLOID, decode_value, encode_bool, false, HTABLE_KEY_OPAQUE},
+	{BOOLOID, decode_value, htable_encode_bool_word, false, HTABLE_KEY_OPAQUE},
 	{INT2OID, decode_value, encode_number, false, HTABLE_KEY_OPAQUE},
 	{INT4OID, decode_value, encode_number, false, HTABLE_KEY_OPAQUE},
 	{INT8OID, decode_value, encode_number, false, HTABLE_KEY_OPAQUE},

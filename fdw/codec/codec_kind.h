@@ -153,6 +153,11 @@ extern bool htable_decode_bytea(HtableCodec *codec, const char *data, Size len,
 extern void htable_encode_text(HtableCodec *codec, Datum value, StringInfo out);
 extern void htable_encode_bytea(HtableCodec *codec, Datum value, StringInfo out);
 
+/* Shared by encodings: a boolean as one byte, or as "true" and "false"; char(n) without its trailing spaces. */
+extern bool htable_decode_bool_byte(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad);
+extern void htable_encode_bool_word(HtableCodec *codec, Datum value, StringInfo out);
+extern void htable_bound_bpchar(HtableCodec *codec, Datum value, StringInfo out);
+
 /* Types without a decoder of their own: the form of their input and output functions. */
 extern bool htable_decode_other(HtableCodec *codec, const char *data, Size len,
 								Datum *value, HtableBadValue *bad);

@@ -50,10 +50,8 @@ htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out)
 bool
 htable_offset_get(const HtableCodec *codec, const char *data, Size len, int64 *number, HtableBadValue *bad)
 {
-	uint64		distance = 0;
+	uint64		distance = htable_get_big_endian((const uint8_t *) data, Min(len, sizeof(int64)));
 
-	for (Size i = 0; i < Min(len, sizeof(int64)); i++)
-		distance = distance << BITS_PER_BYTE | (uint8_t) data[i];
 	*number = (int64) (distance - sign_bit(codec));
 	return likely(len == codec->width) || htable_bad_length(bad, len, codec->width);
 }

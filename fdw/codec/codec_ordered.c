@@ -19,12 +19,6 @@
 /* Bytes of a bad value that are turned back for its message. */
 #define MAX_SHOWN	65
 
-static inline rc_bytes
-view(const char *data, Size len)
-{
-	return (rc_bytes) {(const uint8_t *) data, len};
-}
-
 /* Bytes of another type, of the other order, or of none: 22P03. */
 static bool
 bad_ordered(HtableCodec *codec, const char *data, Size len, const char *expected,
@@ -59,7 +53,7 @@ decode_int2(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int16_t		number;
 
-	if (unlikely(!rc_ordered_get_int16(view(data, len), &number)))
+	if (unlikely(!rc_ordered_get_int16(htable_bytes_view(data, len), &number)))
 		return bad_ordered(codec, data, len, "int16", bad);
 	*value = Int16GetDatum(number);
 	return true;
@@ -70,7 +64,7 @@ decode_int4(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int32_t		number;
 
-	if (unlikely(!rc_ordered_get_int32(view(data, len), &number)))
+	if (unlikely(!rc_ordered_get_int32(htable_bytes_view(data, len), &number)))
 		return bad_ordered(codec, data, len, "int32", bad);
 	*value = Int32GetDatum(number);
 	return true;
@@ -81,7 +75,7 @@ decode_int8(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int64_t		number;
 
-	if (unlikely(!rc_ordered_get_int64(view(data, len), &number)))
+	if (unlikely(!rc_ordered_get_int64(htable_bytes_view(data, len), &number)))
 		return bad_ordered(codec, data, len, "int64", bad);
 	*value = Int64GetDatum(number);
 	return true;
@@ -92,7 +86,7 @@ decode_float4(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	float		number;
 
-	if (unlikely(!rc_ordered_get_float(view(data, len), &number)))
+	if (unlikely(!rc_ordered_get_float(htable_bytes_view(data, len), &number)))
 		return bad_ordered(codec, data, len, "float32", bad);
 	*value = Float4GetDatum(number);
 	return true;
@@ -103,7 +97,7 @@ decode_float8(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	double		number;
 
-	if (unlikely(!rc_ordered_get_double(view(data, len), &number)))
+	if (unlikely(!rc_ordered_get_double(htable_bytes_view(data, len), &number)))
 		return bad_ordered(codec, data, len, "float64", bad);
 	*value = Float8GetDatum(number);
 	return true;
@@ -165,7 +159,7 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 {
 	char	   *text;
 	bool		good;
-	rc_status	status = rc_ordered_numeric_to_text(&htable_codec_host, view(data, len), &text);
+	rc_status	status = rc_ordered_numeric_to_text(&htable_codec_host, htable_bytes_view(data, len), &text);
 
 	htable_codec_check_memory(status);
 	if (status == RC_TOO_LARGE)
@@ -215,7 +209,8 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 	append_numeric(value, RC_ORDERED_DIGITS, out);
 	initStringInfo(&exact);
 	append_numeric(value, 0, &exact);
-	if (!rc_bytes_equal(view(exact.data, exact.len), view(out->data + begin, out->len - begin)))
+	if (!rc_bytes_equal(htable_bytes_view(exact.data, exact.len),
+						htable_bytes_view(out->data + begin, out->len - begin)))
 		refuse_digits();
 	pfree(exact.data);
 }
@@ -234,7 +229,7 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 {
 	int64_t		ms;
 
-	if (unlikely(!rc_ordered_get_int64(view(data, len), &ms)))
+	if (unlikely(!rc_ordered_get_int64(htable_bytes_view(data, len), &ms)))
 		return bad_ordered(codec, data, len, "int64", bad);
 	return htable_timestamp_from_ms(codec, ms, value, bad);
 }
@@ -252,7 +247,7 @@ decode_text(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	rc_bytes	string;
 
-	if (unlikely(!rc_ordered_get_string(view(data, len), &string)))
+	if (unlikely(!rc_ordered_get_string(htable_bytes_view(data, len), &string)))
 		return bad_ordered(codec, data, len, "string", bad);
 	return htable_decode_text(codec, (const char *) string.data, string.len, value, bad);
 }
@@ -262,7 +257,7 @@ decode_varchar(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 {
 	rc_bytes	string;
 
-	if (unlikely(!rc_ordered_get_string(view(data, len), &string)))
+	if (unlikely(!rc_ordered_get_string(htable_bytes_view(data, len), &string)))
 		return bad_ordered(codec, data, len, "string", bad);
 	return htable_decode_varchar(codec, (const char *) string.data, string.len, value, bad);
 }
@@ -283,10 +278,10 @@ decode_bytea(HtableCodec *codec, const char *data, Size len, Datum *value, Htabl
 	bytea	   *result;
 	size_t		result_len;
 
-	if (rc_ordered_get_blob_copy(view(data, len), codec->descending, &blob))
+	if (rc_ordered_get_blob_copy(htable_bytes_view(data, len), codec->descending, &blob))
 		return htable_decode_bytea(codec, (const char *) blob.data, blob.len, value, bad);
 	result = palloc(VARHDRSZ + len);
-	if (!rc_ordered_get_blob(view(data, len), (uint8_t *) VARDATA(result), &result_len))
+	if (!rc_ordered_get_blob(htable_bytes_view(data, len), (uint8_t *) VARDATA(result), &result_len))
 		return bad_ordered(codec, data, len, "blobvar or blobcopy", bad);
 	SET_VARSIZE(result, VARHDRSZ + result_len);
 	*value = PointerGetDatum(result);
@@ -301,7 +296,7 @@ encode_bytea(HtableCodec *codec, Datum value, StringInfo out)
 
 	enlargeStringInfo(out, rc_ordered_blob_size(len));
 	out->len += rc_ordered_put_blob((uint8_t *) out->data + out->len,
-									view(VARDATA_ANY(blob), len));
+									htable_bytes_view(VARDATA_ANY(blob), len));
 	out->data[out->len] = '\0';
 }
 

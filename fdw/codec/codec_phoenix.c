@@ -28,12 +28,6 @@
 #define MILLIS_WIDTH	8
 #define TIMESTAMP_WIDTH	12
 
-static inline rc_bytes
-view(const char *data, Size len)
-{
-	return (rc_bytes) {(const uint8_t *) data, len};
-}
-
 static const char *
 type_name(const HtableCodec *codec)
 {
@@ -66,7 +60,7 @@ decode_integer(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 {
 	int64_t		number;
 
-	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, view(data, len), &number)))
+	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, htable_bytes_view(data, len), &number)))
 		return bad_phoenix(codec, data, len, bad);
 	switch (((HtableCodecState *) codec)->base_type)
 	{
@@ -116,7 +110,7 @@ decode_float4(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	double		number;
 
-	if (unlikely(!rc_phoenix_get_real(codec->phoenix_type, view(data, len), &number)))
+	if (unlikely(!rc_phoenix_get_real(codec->phoenix_type, htable_bytes_view(data, len), &number)))
 		return bad_phoenix(codec, data, len, bad);
 	*value = Float4GetDatum((float4) number);
 	return true;
@@ -127,7 +121,7 @@ decode_float8(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	double		number;
 
-	if (unlikely(!rc_phoenix_get_real(codec->phoenix_type, view(data, len), &number)))
+	if (unlikely(!rc_phoenix_get_real(codec->phoenix_type, htable_bytes_view(data, len), &number)))
 		return bad_phoenix(codec, data, len, bad);
 	*value = Float8GetDatum(number);
 	return true;
@@ -161,7 +155,7 @@ decode_bool(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	bool		truth;
 
-	if (unlikely(!rc_phoenix_get_boolean(view(data, len), codec->descending, &truth)))
+	if (unlikely(!rc_phoenix_get_boolean(htable_bytes_view(data, len), codec->descending, &truth)))
 		return bad_phoenix(codec, data, len, bad);
 	*value = BoolGetDatum(truth);
 	return true;
@@ -186,7 +180,7 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 	HtableCodecState *state = (HtableCodecState *) codec;
 	char	   *text;
 	bool		good;
-	rc_status	status = rc_phoenix_decimal_to_text(&htable_codec_host, view(data, len), &text);
+	rc_status	status = rc_phoenix_decimal_to_text(&htable_codec_host, htable_bytes_view(data, len), &text);
 
 	htable_codec_check_memory(status);
 	if (status != RC_OK)
@@ -321,7 +315,7 @@ decode_millis(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	int64_t		ms;
 
-	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, view(data, len), &ms)))
+	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, htable_bytes_view(data, len), &ms)))
 		return bad_phoenix(codec, data, len, bad);
 	return moment_datum(codec, ms, 0, value, bad);
 }
@@ -347,7 +341,7 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 	int32_t		nanos;
 	uint8_t		again[TIMESTAMP_WIDTH];
 
-	if (unlikely(!rc_phoenix_get_timestamp(codec->phoenix_type, view(data, len), &ms, &nanos)))
+	if (unlikely(!rc_phoenix_get_timestamp(codec->phoenix_type, htable_bytes_view(data, len), &ms, &nanos)))
 		return bad_phoenix(codec, data, len, bad);
 	if ((((HtableCodecState *) codec)->in_key || htable_precision_step(codec) > 0) &&
 		(!rc_phoenix_put_timestamp(codec->phoenix_type, again, ms, nanos) ||
@@ -375,7 +369,7 @@ decode_date(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	int64_t		ms;
 	int64		day;
 
-	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, view(data, len), &ms)))
+	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, htable_bytes_view(data, len), &ms)))
 		return bad_phoenix(codec, data, len, bad);
 	day = floor_div(ms, MS_PER_DAY) - DAYS_SHIFT;
 	if (day < PG_INT32_MIN || day > PG_INT32_MAX || !IS_VALID_DATE((DateADT) day))
@@ -403,7 +397,7 @@ decode_time(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	int64		step = htable_precision_step(codec);
 	TimeADT		time;
 
-	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, view(data, len), &ms)))
+	if (unlikely(!rc_phoenix_get_integer(codec->phoenix_type, htable_bytes_view(data, len), &ms)))
 		return bad_phoenix(codec, data, len, bad);
 	time = floor_mod(ms, MS_PER_DAY) * 1000;
 	if (step > 0 && time % step != 0)
@@ -454,24 +448,13 @@ decode_char(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	return htable_decode_bpchar(codec, data, len, value, bad);
 }
 
-/* Without the blanks at the end, which say nothing. */
-static void
-bound_char(HtableCodec *codec, Datum value, StringInfo out)
-{
-	int			begin = out->len;
-
-	htable_encode_text(codec, value, out);
-	while (out->len > begin && out->data[out->len - 1] == ' ')
-		out->len--;
-}
-
 static void
 encode_char(HtableCodec *codec, Datum value, StringInfo out)
 {
 	int			begin = out->len;
 	int			blanks;
 
-	bound_char(codec, value, out);
+	htable_bound_bpchar(codec, value, out);
 	for (int i = begin; i < out->len; i++)
 	{
 		if (!is_char_byte(codec, out->data[i]))
@@ -676,7 +659,7 @@ static const struct
 	{RC_PHOENIX_TIME, {TIMEOID, decode_time, encode_time, false, HTABLE_KEY_OPAQUE}},
 	{RC_PHOENIX_VARCHAR, {TEXTOID, htable_decode_text, htable_encode_text, true, HTABLE_KEY_BYTES}},
 	{RC_PHOENIX_VARCHAR, {VARCHAROID, htable_decode_varchar, htable_encode_text, true, HTABLE_KEY_BYTES}},
-	{RC_PHOENIX_CHAR, {BPCHAROID, decode_char, encode_char, true, HTABLE_KEY_BLANKS, 0, bound_char}},
+	{RC_PHOENIX_CHAR, {BPCHAROID, decode_char, encode_char, true, HTABLE_KEY_BLANKS, 0, htable_bound_bpchar}},
 	{RC_PHOENIX_VARBINARY, {BYTEAOID, htable_decode_bytea, htable_encode_bytea, true, HTABLE_KEY_BYTES}},
 	{RC_PHOENIX_BINARY, {BYTEAOID, decode_binary, encode_binary, true, HTABLE_KEY_BYTES, 0, htable_encode_bytea}},
 };

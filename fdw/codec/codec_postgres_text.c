@@ -28,8 +28,8 @@ encode_string(HtableCodec *codec, Datum value, StringInfo out)
 }
 
 /* Without its trailing spaces, which comparisons ignore, a char(n) sorts as its bytes do. */
-static void
-bound_bpchar(HtableCodec *codec, Datum value, StringInfo out)
+void
+htable_bound_bpchar(HtableCodec *codec, Datum value, StringInfo out)
 {
 	int			begin = out->len;
 
@@ -47,7 +47,7 @@ encode_bpchar(HtableCodec *codec, Datum value, StringInfo out)
 	if (((HtableCodecState *) codec)->base_typmod < 0 && len > 0 && VARDATA_ANY(string)[len - 1] == ' ')
 		htable_postgres_refuse_twin(text_to_cstring(string), "Declare the column with a length, or remove the trailing spaces.");
 	htable_check_characters(codec, value);
-	bound_bpchar(codec, value, out);
+	htable_bound_bpchar(codec, value, out);
 }
 
 static bool
@@ -187,7 +187,7 @@ has_only_form(Oid typid)
 
 static const HtableCodecKind text_kind = {TEXTOID, htable_decode_text, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text};
 static const HtableCodecKind varchar_kind = {VARCHAROID, htable_decode_varchar, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text};
-static const HtableCodecKind trimmed_kind = {BPCHAROID, decode_bpchar, encode_bpchar, true, HTABLE_KEY_BYTES, 0, bound_bpchar};
+static const HtableCodecKind trimmed_kind = {BPCHAROID, decode_bpchar, encode_bpchar, true, HTABLE_KEY_BYTES, 0, htable_bound_bpchar};
 static const HtableCodecKind untrimmed_kind = {BPCHAROID, htable_decode_bpchar, encode_string, false, HTABLE_KEY_OPAQUE};
 static const HtableCodecKind escaped_kind = {BYTEAOID, decode_escaped, encode_escaped, true, HTABLE_KEY_BYTES};
 static const HtableCodecKind enum_kind = {InvalidOid, htable_decode_other, encode_form, true, HTABLE_KEY_BYTES, 0, htable_encode_other};

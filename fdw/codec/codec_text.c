@@ -178,8 +178,8 @@ decode_bool(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	return true;
 }
 
-static void
-encode_bool(HtableCodec *codec, Datum value, StringInfo out)
+void
+htable_encode_bool_word(HtableCodec *codec, Datum value, StringInfo out)
 {
 	appendStringInfoString(out, DatumGetBool(value) ? "true" : "false");
 }
@@ -412,7 +412,7 @@ static const HtableCodecKind kinds[] = {
 	{VARCHAROID, htable_decode_varchar, htable_encode_text, true, HTABLE_KEY_BYTES, 0},
 	{BPCHAROID, htable_decode_bpchar, htable_encode_text, false, HTABLE_KEY_OPAQUE, 0},
 	{BYTEAOID, htable_decode_bytea, htable_encode_bytea, true, HTABLE_KEY_BYTES, 0},
-	{BOOLOID, decode_bool, encode_bool, false, HTABLE_KEY_OPAQUE, 0},
+	{BOOLOID, decode_bool, htable_encode_bool_word, false, HTABLE_KEY_OPAQUE, 0},
 	{INT2OID, decode_int2, encode_int2, false, HTABLE_KEY_OPAQUE, 0},
 	{INT4OID, decode_int4, encode_int4, false, HTABLE_KEY_OPAQUE, 0},
 	{INT8OID, decode_int8, encode_int8, false, HTABLE_KEY_OPAQUE, 0},

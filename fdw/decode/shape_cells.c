@@ -116,13 +116,7 @@ htable_shape_cells_store(HtableDecoder *decoder, TupleTableSlot *slot)
 	}
 	cell = &decoder->row->cells[decoder->next_cell++];
 	if (decoder->want_timestamp)
-	{
-		int			i = decoder->mapping->timestamp->attnum - 1;
-
-		slot->tts_values[i] = htable_instant_show(decoder->mapping->timestamp->typid,
-												  (int64) cell->timestamp);
-		slot->tts_isnull[i] = false;
-	}
+		htable_shape_store_timestamp(decoder, (int64) cell->timestamp, slot);
 	htable_shape_store_as_of(decoder, slot);
 	htable_feed_begin(decoder);
 	htable_feed_cell(decoder, cell);

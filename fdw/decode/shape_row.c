@@ -230,13 +230,7 @@ htable_shape_row_store(HtableDecoder *decoder, TupleTableSlot *slot)
 	if (!htable_shape_decode_key(decoder, slot))
 		return false;
 	if (decoder->want_timestamp)
-	{
-		int			i = decoder->mapping->timestamp->attnum - 1;
-
-		slot->tts_values[i] = htable_instant_show(decoder->mapping->timestamp->typid,
-												  newest_timestamp(row));
-		slot->tts_isnull[i] = false;
-	}
+		htable_shape_store_timestamp(decoder, newest_timestamp(row), slot);
 	htable_shape_store_as_of(decoder, slot);
 	for (int i = 0; i < decoder->nmaps; i++)
 		decode_map(decoder, &decoder->maps[i], slot);

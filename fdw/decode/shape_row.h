@@ -19,6 +19,16 @@ extern void htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted 
 									 const rc_cell *cell, TupleTableSlot *slot);
 extern int	htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell);
 
+/* Fills the column ":timestamp" with a time in ms. */
+static inline void
+htable_shape_store_timestamp(const HtableDecoder *decoder, int64 time, TupleTableSlot *slot)
+{
+	const HtableColumn *column = decoder->mapping->timestamp;
+
+	slot->tts_values[column->attnum - 1] = htable_instant_show(column->typid, time);
+	slot->tts_isnull[column->attnum - 1] = false;
+}
+
 static inline bool
 htable_cell_is(const rc_cell *cell, const HtableWanted *wanted)
 {

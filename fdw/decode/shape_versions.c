@@ -105,12 +105,7 @@ htable_shape_versions_store(HtableDecoder *decoder, TupleTableSlot *slot)
 	}
 	timestamp = decoder->versions[decoder->next_version].timestamp;
 	if (decoder->want_timestamp)
-	{
-		int			i = decoder->mapping->timestamp->attnum - 1;
-
-		slot->tts_values[i] = htable_instant_show(decoder->mapping->timestamp->typid, timestamp);
-		slot->tts_isnull[i] = false;
-	}
+		htable_shape_store_timestamp(decoder, timestamp, slot);
 	htable_shape_store_as_of(decoder, slot);
 	htable_feed_begin(decoder);
 	while (decoder->next_version < decoder->nversions &&

@@ -98,13 +98,6 @@ is_taken(const HtableDeclaration *declaration, const char *name, int before)
 	return false;
 }
 
-/* Cuts a name to what PostgreSQL can hold, leaving room for more. */
-static char *
-clip(const char *name, int room)
-{
-	return pnstrdup(name, pg_mbcliplen(name, strlen(name), NAMEDATALEN - 1 - room));
-}
-
 /* Do other families have this qualifier too? */
 static bool
 is_ambiguous(const HtableDeclaration *declaration, int i)
@@ -127,19 +120,19 @@ choose_name(const HtableDeclaration *declaration, int i)
 {
 	const HtableCellName *cell = &declaration->columns[i].sampled->name;
 	char	   *qualifier = htable_import_case(declaration->name_case, shown_name(cell->qualifier));
-	char	   *name = clip(qualifier, 0);
+	char	   *name = htable_import_clip(qualifier, 0);
 	char	   *full;
 
 	if (!is_ambiguous(declaration, i) && !is_taken(declaration, name, i))
 		return name;
 	full = psprintf("%s_%s", htable_import_case(declaration->name_case, to_server(cell->family)),
 					qualifier);
-	name = clip(full, 0);
+	name = htable_import_clip(full, 0);
 	for (int n = 2; is_taken(declaration, name, i); n++)
 	{
 		char	   *number = psprintf("_%d", n);
 
-		name = psprintf("%s%s", clip(full, strlen(number)), number);
+		name = psprintf("%s%s", htable_import_clip(full, strlen(number)), number);
 	}
 	return name;
 }
@@ -399,9 +392,9 @@ htable_declare_maps(HtableDeclaration *declaration, const rc_table_desc *desc)
 static char *
 map_name(const HtableDeclaration *declaration, const char *family)
 {
-	char	   *name = clip(htable_import_case(declaration->name_case, family), 0);
+	char	   *name = htable_import_clip(htable_import_case(declaration->name_case, family), 0);
 
-	return is_taken(declaration, name, 0) ? psprintf("%s_map", clip(name, strlen("_map"))) : name;
+	return is_taken(declaration, name, 0) ? psprintf("%s_map", htable_import_clip(name, strlen("_map"))) : name;
 }
 
 static void

@@ -35,17 +35,6 @@ text_datum(const char *string, bool *null)
 	return string ? CStringGetTextDatum(string) : (Datum) 0;
 }
 
-/* Bytes of HBase that are mostly text. */
-static const char *
-shown(rc_bytes bytes)
-{
-	HtableBadValue bad = {0};
-	Size		len;
-	const char *text = htable_text_to_server((const char *) bytes.data, bytes.len, &len, &bad);
-
-	return text ? pnstrdup(text, len) : htable_show_bytes((const char *) bytes.data, bytes.len);
-}
-
 static Datum
 attributes_datum(const rc_attribute *attributes, size_t n)
 {
@@ -57,9 +46,9 @@ attributes_datum(const rc_attribute *attributes, size_t n)
 	{
 		if (i > 0)
 			appendStringInfoChar(&json, ',');
-		escape_json(&json, shown(attributes[i].name));
+		escape_json(&json, htable_import_text(attributes[i].name));
 		appendStringInfoChar(&json, ':');
-		escape_json(&json, shown(attributes[i].value));
+		escape_json(&json, htable_import_text(attributes[i].value));
 	}
 	appendStringInfoChar(&json, '}');
 	return DirectFunctionCall1(jsonb_in, CStringGetDatum(json.data));
@@ -122,7 +111,7 @@ put_descriptor(Describer *describer)
 	put(describer, "table", NULL, NULL, NULL, desc->enabled ? "enabled" : "disabled",
 		desc->attributes, desc->nattributes);
 	for (size_t i = 0; i < desc->nfamilies; i++)
-		put(describer, "family", shown(desc->families[i].name), NULL, NULL,
+		put(describer, "family", htable_import_text(desc->families[i].name), NULL, NULL,
 			retention(&desc->families[i]), desc->families[i].attributes, desc->families[i].nattributes);
 }
 
@@ -147,7 +136,8 @@ put_sample(Describer *describer)
 
 		if (column->left_out != NULL)
 			evidence = psprintf("%s; left out: %s", evidence, column->left_out);
-		put(describer, "column", shown(column->sampled->name.family), shown(column->sampled->name.qualifier),
+		put(describer, "column", htable_import_text(column->sampled->name.family),
+			htable_import_text(column->sampled->name.qualifier),
 			column->name ? htable_declare_column(declaration, i) : NULL, evidence, NULL, 0);
 	}
 }

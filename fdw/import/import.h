@@ -29,6 +29,12 @@ extern List *htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server
 /* A name as the option `case` wants it. */
 extern char *htable_import_case(HtableImportCase name_case, const char *name);
 
+/* Returns UTF-8 bytes as text of the database, or with escapes if they are no text here. */
+extern char *htable_import_text(rc_bytes bytes);
+
+/* Cuts a name to what PostgreSQL can hold, less `room` bytes. */
+extern char *htable_import_clip(const char *name, int room);
+
 /*
  * What the foreign table for a table is called, or NULL: it is not wanted, or
  * cannot be (and a notice said so).  `what` is the table as messages name it.

@@ -178,12 +178,6 @@ is_ambiguous(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
 }
 
 static char *
-clip(const char *name, int room)
-{
-	return pnstrdup(name, pg_mbcliplen(name, strlen(name), NAMEDATALEN - 1 - room));
-}
-
-static char *
 choose_name(const Declarer *declarer, const HtablePhoenixColumn *column)
 {
 	HtableImportCase name_case = declarer->import->options->name_case;
@@ -192,14 +186,14 @@ choose_name(const Declarer *declarer, const HtablePhoenixColumn *column)
 
 	if (column->family != NULL && is_ambiguous(declarer->table, column))
 		full = psprintf("%s_%s", column->family, column->name);
-	name = clip(htable_import_case(name_case, full), 0);
+	name = htable_import_clip(htable_import_case(name_case, full), 0);
 	if (is_taken(declarer, name))
-		name = clip(full, 0);
+		name = htable_import_clip(full, 0);
 	for (int n = 2; is_taken(declarer, name); n++)
 	{
 		char	   *number = psprintf("_%d", n);
 
-		name = psprintf("%s%s", clip(full, strlen(number)), number);
+		name = psprintf("%s%s", htable_import_clip(full, strlen(number)), number);
 	}
 	return name;
 }

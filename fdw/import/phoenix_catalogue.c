@@ -10,7 +10,7 @@
  * `broken`, never an error: other tables are as good as before.
  */
 #include "import.h"
-#include "phoenix_catalogue.h"
+#include "import.h"
 
 #include "miscadmin.h"
 #include "utils/memutils.h"
@@ -72,27 +72,11 @@ typedef struct Collector
 
 /* ---- cells ---- */
 
-static rc_bytes
-bytes_of(const char *text)
-{
-	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
-}
-
-static char *
-to_text(rc_bytes bytes)
-{
-	HtableBadValue bad = {0};
-	Size		len;
-	const char *text = htable_text_to_server((const char *) bytes.data, bytes.len, &len, &bad);
-
-	return text ? pnstrdup(text, len) : htable_show_bytes((const char *) bytes.data, bytes.len);
-}
-
 /* An empty value is NULL in Phoenix: as good as none. */
 static bool
 find_cell(const rc_row *row, const char *qualifier, rc_bytes *value)
 {
-	rc_bytes	wanted = bytes_of(qualifier);
+	rc_bytes	wanted = htable_text_bytes(qualifier);
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{
@@ -110,7 +94,7 @@ get_text(const rc_row *row, const char *qualifier)
 {
 	rc_bytes	value;
 
-	return find_cell(row, qualifier, &value) ? to_text(value) : NULL;
+	return find_cell(row, qualifier, &value) ? htable_import_text(value) : NULL;
 }
 
 static int
@@ -201,8 +185,8 @@ take_column(HtablePhoenixTable *table, const rc_row *row, const rc_bytes *key)
 	const char **broken = &column->broken;
 	rc_bytes	qualifier;
 
-	column->name = to_text(key[KEY_COLUMN]);
-	column->family = key[KEY_FAMILY].len > 0 ? to_text(key[KEY_FAMILY]) : NULL;
+	column->name = htable_import_text(key[KEY_COLUMN]);
+	column->family = key[KEY_FAMILY].len > 0 ? htable_import_text(key[KEY_FAMILY]) : NULL;
 	if (get_number(row, "LINK_TYPE", RC_PHOENIX_UNSIGNED_TINYINT, 0, broken) == LINK_EXCLUDED)
 	{
 		table->excluded = lappend(table->excluded, column);
@@ -246,14 +230,14 @@ take_row(Collector *collector, const rc_row *row)
 	HtablePhoenixTable *table = collector->current;
 	rc_bytes	key[KEY_PARTS];
 
-	if (!split_key(row->key, key) || rc_bytes_equal(key[KEY_TABLE], bytes_of(SCHEMA_ROW)))
+	if (!split_key(row->key, key) || rc_bytes_equal(key[KEY_TABLE], htable_text_bytes(SCHEMA_ROW)))
 		return;
 	if (table == NULL || !rc_bytes_equal(collector->name, key[KEY_TABLE]) ||
 		!rc_bytes_equal(collector->schema, key[KEY_SCHEMA]))
 	{
 		table = collector->current = palloc0(sizeof(HtablePhoenixTable));
-		table->schema = to_text(key[KEY_SCHEMA]);
-		table->name = to_text(key[KEY_TABLE]);
+		table->schema = htable_import_text(key[KEY_SCHEMA]);
+		table->name = htable_import_text(key[KEY_TABLE]);
 		collector->schema = htable_bytes_copy(key[KEY_SCHEMA]);
 		collector->name = htable_bytes_copy(key[KEY_TABLE]);
 		collector->tables = lappend(collector->tables, table);
@@ -261,7 +245,7 @@ take_row(Collector *collector, const rc_row *row)
 	if (key[KEY_COLUMN].len > 0)
 		take_column(table, row, key);
 	else if (key[KEY_FAMILY].len > 0)
-		take_link(table, row, to_text(key[KEY_FAMILY]));
+		take_link(table, row, htable_import_text(key[KEY_FAMILY]));
 	else
 		take_table(table, row);
 }
@@ -319,7 +303,7 @@ read_tables(HtableCatalogue *catalogue, const StringInfoData *start, const rc_co
 	stop[start->len] = 1;
 	range.start = (rc_bytes) {(const uint8_t *) start->data, start->len};
 	range.stop = (rc_bytes) {(const uint8_t *) stop, start->len + 1};
-	read.table = bytes_of(catalogue->table_name);
+	read.table = htable_text_bytes(catalogue->table_name);
 	read.columns = columns;
 	read.ncolumns = ncolumns;
 	read.time_to = PG_INT64_MAX;
@@ -337,10 +321,10 @@ static rc_status
 try_table(HtableConnection *connection, const char *table_name, rc_error *err)
 {
 	Collector	collector = {.connection = connection};
-	rc_range	range = {.start_inclusive = true, .start = bytes_of(""), .stop = bytes_of("")};
+	rc_range	range = {.start_inclusive = true, .start = htable_text_bytes(""), .stop = htable_text_bytes("")};
 	rc_read		read = {0};
 
-	read.table = bytes_of(table_name);
+	read.table = htable_text_bytes(table_name);
 	read.time_to = PG_INT64_MAX;
 	read.max_versions = 1;
 	read.ranges = &range;
@@ -424,7 +408,7 @@ htable_catalogue_names(HtableCatalogue *catalogue)
 	StringInfoData key;
 
 	for (int i = 0; i < lengthof(wanted); i++)
-		columns[i] = (rc_column) {bytes_of(DEFAULT_FAMILY), bytes_of(wanted[i]), false};
+		columns[i] = (rc_column) {htable_text_bytes(DEFAULT_FAMILY), htable_text_bytes(wanted[i]), false};
 	initStringInfo(&key);
 	return read_tables(catalogue, &key, columns, lengthof(columns));
 }

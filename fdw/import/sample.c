@@ -31,12 +31,6 @@
 /* Text of more bytes is not taken for an integer: -9223372036854775808. */
 #define INTEGER_LENGTH	20
 
-static inline bool
-same_bytes(rc_bytes a, rc_bytes b)
-{
-	return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
-}
-
 #define SH_PREFIX		found
 #define SH_ELEMENT_TYPE HtableSampledColumn
 #define SH_KEY_TYPE		HtableCellName
@@ -45,7 +39,7 @@ same_bytes(rc_bytes a, rc_bytes b)
 	hash_combine(hash_bytes((key).family.data, (key).family.len), \
 				 hash_bytes((key).qualifier.data, (key).qualifier.len))
 #define SH_EQUAL(tb, a, b) \
-	(same_bytes((a).family, (b).family) && same_bytes((a).qualifier, (b).qualifier))
+	(rc_bytes_equal((a).family, (b).family) && rc_bytes_equal((a).qualifier, (b).qualifier))
 #define SH_STORE_HASH
 #define SH_GET_HASH(tb, a) ((a)->hash)
 #define SH_SCOPE		static inline
@@ -204,12 +198,6 @@ sort_columns(Sampler *sampler)
 
 /* ---- reading ---- */
 
-static rc_bytes
-table_bytes(const Sampler *sampler)
-{
-	return (rc_bytes) {(const uint8_t *) sampler->table_name, strlen(sampler->table_name)};
-}
-
 /* Chooses where to read: regions at equal distances of those listed. */
 static rc_status
 choose_starts(Sampler *sampler, int rows, rc_error *err)
@@ -218,7 +206,7 @@ choose_starts(Sampler *sampler, int rows, rc_error *err)
 	int			n = 0;
 	rc_status	status;
 
-	status = rc_regionwalk_open(htable_session_client(sampler->connection), table_bytes(sampler),
+	status = rc_regionwalk_open(htable_session_client(sampler->connection), htable_text_bytes(sampler->table_name),
 								&sampler->walk, err);
 	while (status == RC_OK && n < SAMPLE_LISTED)
 	{
@@ -252,7 +240,7 @@ read_from(Sampler *sampler, int i, int rows, rc_error *err)
 		range.stop = sampler->starts[i + 1];
 	else
 		range.stop = (rc_bytes) {(const uint8_t *) "", 0};
-	read.table = table_bytes(sampler);
+	read.table = htable_text_bytes(sampler->table_name);
 	read.time_to = PG_INT64_MAX;
 	read.max_versions = 1;
 	read.ranges = &range;

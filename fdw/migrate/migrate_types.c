@@ -236,16 +236,6 @@ value_differs(const Comparison *comparison, const Change *change, TupleTableSlot
 	return !is_null && !datum_image_eq(value, slot->tts_values[i], att->attbyval, att->attlen);
 }
 
-static rc_bytes
-written_key(const HtableMapping *mapping, const TupleTableSlot *slot)
-{
-	StringInfoData key;
-
-	initStringInfo(&key);
-	htable_encode_key(mapping, slot->tts_values, slot->tts_isnull, &key);
-	return (rc_bytes) {(const uint8_t *) key.data, key.len};
-}
-
 static bool
 row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
@@ -260,7 +250,7 @@ row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 	}
 	if (comparison->failed == NULL && comparison->key_change != NULL &&
 		(slot == NULL || earlier == NULL ||
-		 !rc_bytes_equal(written_key(comparison->before, earlier), written_key(comparison->after, slot))))
+		 !rc_bytes_equal(htable_key_of_slot(comparison->before, earlier), htable_key_of_slot(comparison->after, slot))))
 		comparison->failed = comparison->key_change;
 	return comparison->failed != NULL;
 }

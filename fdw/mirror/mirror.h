@@ -274,8 +274,7 @@ extern void htable_mirror_store(const HtableMirror *mirror);
 /* Deletes it with all that the extension's other tables keep for it. */
 extern void htable_mirror_delete(HtableMirror *mirror);
 
-/* These convert bytea, and copy. */
-extern Datum htable_mirror_datum_of(rc_bytes bytes);
+/* Returns a copy of the bytes of a bytea. */
 extern rc_bytes htable_mirror_bytes_of(Datum value);
 
 /* ---- mirror_queue.c: the table htable_mirror_queue ---- */

@@ -74,7 +74,7 @@ set_aside(HtableMirrorRel *mrel, Relation table, const HtableMirrorRow *row)
 	Datum		values[FAILURE_COLUMNS] = {
 		[FAILURE_LOCAL] = ObjectIdGetDatum(mrel->mirror->local),
 		[FAILURE_HASH] = UInt64GetDatum(htable_keyed_hash(row->key)),
-		[FAILURE_KEY] = htable_mirror_datum_of(row->key),
+		[FAILURE_KEY] = htable_bytes_datum(row->key),
 		[FAILURE_ERROR] = CStringGetTextDatum(error),
 		[FAILURE_AT] = TimestampTzGetDatum(GetCurrentTimestamp()),
 		[FAILURE_RETRY] = CharGetDatum((char) retry)
@@ -237,7 +237,7 @@ static void
 put_failure(const ReturnSetInfo *result, Oid local, const HtableFailure *failure)
 {
 	Datum		values[] = {
-		ObjectIdGetDatum(local), htable_mirror_datum_of(failure->key), PointerGetDatum(cstring_to_text_with_len(failure->error, SQLSTATE_LENGTH)),
+		ObjectIdGetDatum(local), htable_bytes_datum(failure->key), PointerGetDatum(cstring_to_text_with_len(failure->error, SQLSTATE_LENGTH)),
 		CStringGetTextDatum(failure->error + MESSAGE_OFFSET), TimestampTzGetDatum(failure->failed_at),
 		BoolGetDatum(failure->retry != HTABLE_RETRY_ON_CHANGE)
 	};

@@ -121,12 +121,6 @@ try_open_list(LOCKMODE mode)
 	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_COLUMNS_1_2 ? table : check_columns(table, LIST_COLUMNS);
 }
 
-Datum
-htable_mirror_datum_of(rc_bytes bytes)
-{
-	return PointerGetDatum(cstring_to_text_with_len(bytes.len > 0 ? (const char *) bytes.data : "", (int) bytes.len));
-}
-
 rc_bytes
 htable_mirror_bytes_of(Datum value)
 {

@@ -94,11 +94,11 @@ add_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 
 	if (table == NULL)
 		return;
-	values[OUTBOX_TABLE_NAME] = htable_mirror_datum_of(htable_text_bytes(table_name));
+	values[OUTBOX_TABLE_NAME] = htable_bytes_datum(htable_text_bytes(table_name));
 	values[OUTBOX_WRITTEN] = Int64GetDatum(htable_instant_now());
 	values[OUTBOX_ACKNOWLEDGED] = Int64GetDatum(acknowledged);
 	values[OUTBOX_ROWS] = Int32GetDatum(nkeys);
-	values[OUTBOX_KEYS] = htable_mirror_datum_of(keys);
+	values[OUTBOX_KEYS] = htable_bytes_datum(keys);
 	row = heap_form_tuple(RelationGetDescr(table), values, nulls);
 	/* COMMIT has no snapshot, which TOAST needs. */
 	PushActiveSnapshot(GetTransactionSnapshot());

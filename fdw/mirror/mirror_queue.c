@@ -78,14 +78,14 @@ row_of(Relation table, rc_bytes name, const HtableEntry *entry)
 	const rc_changes *changes = &entry->changes;
 	bool		nulls[QUEUE_COLUMNS] = {false};
 	Datum		values[QUEUE_COLUMNS] = {
-		[QUEUE_TABLE_NAME] = htable_mirror_datum_of(name),
+		[QUEUE_TABLE_NAME] = htable_bytes_datum(name),
 		[QUEUE_ID] = LSNGetDatum(entry->id),
-		[QUEUE_REGION] = htable_mirror_datum_of(changes->region),
+		[QUEUE_REGION] = htable_bytes_datum(changes->region),
 		[QUEUE_SEQUENCE] = UInt64GetDatum(Min(changes->sequence, ~WAS_READ) | (entry->was_read ? WAS_READ : 0)),
 		[QUEUE_WRITTEN] = TimestampTzGetDatum(htable_instant_timestamp((int64) Min(changes->written, (uint64) htable_instant_now()))),
 		[QUEUE_RECEIVED] = TimestampTzGetDatum(entry->received),
 		[QUEUE_ROWS] = UInt32GetDatum(changes->nkeys),
-		[QUEUE_KEYS] = htable_mirror_datum_of(changes->keys)
+		[QUEUE_KEYS] = htable_bytes_datum(changes->keys)
 	};
 
 	return heap_form_tuple(RelationGetDescr(table), values, nulls);

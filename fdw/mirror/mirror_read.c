@@ -139,20 +139,10 @@ htable_reader_decode(HtableReader *reader, const rc_row *row)
 	return good;
 }
 
-static rc_bytes
-encode_slot(const HtableReader *reader)
-{
-	StringInfoData key;
-
-	initStringInfo(&key);
-	htable_encode_key(reader->mrel->mapping, reader->slot->tts_values, reader->slot->tts_isnull, &key);
-	return (rc_bytes) {(const uint8_t *) key.data, key.len};
-}
-
 bool
 htable_reader_is_spelling(const HtableReader *reader, rc_bytes key)
 {
-	return !rc_bytes_equal(encode_slot(reader), key);
+	return !rc_bytes_equal(htable_key_of_slot(reader->mrel->mapping, reader->slot), key);
 }
 
 /* ---- batches ---- */
@@ -331,7 +321,7 @@ encode_keys(void *arg)
 			reader->slot->tts_values[lfirst_int(lc) - 1] = reader->values[foreach_current_index(lc)];
 			reader->slot->tts_isnull[lfirst_int(lc) - 1] = reader->nulls[foreach_current_index(lc)];
 		}
-		key = encode_slot(reader);
+		key = htable_key_of_slot(reader->mrel->mapping, reader->slot);
 		MemoryContextSwitchTo(pass->results);
 		pass->keys[i] = htable_bytes_copy(key);
 	}

@@ -131,11 +131,7 @@ scan_openings(HtableConnection *connection, const char *table_name, int64 from)
 static uint64
 sequence_of(const rc_cell *cell)
 {
-	uint64		number = 0;
-
-	for (size_t i = 0; i < cell->value.len; i++)
-		number = number << BITS_PER_BYTE | cell->value.data[i];
-	return number;
+	return htable_get_big_endian(cell->value.data, (int) cell->value.len);
 }
 
 /* Returns the time of the last opening from a time on; 0 means that there was none. */

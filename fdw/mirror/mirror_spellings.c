@@ -124,7 +124,7 @@ set_entry(Relation table, Oid local, uint64 hash, rc_bytes key, bool wanted)
 		CatalogTupleDelete(table, &scan.row->t_self);
 	htable_keyed_end(&scan);
 	if (wanted && !found)
-		htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(local), UInt64GetDatum(hash), UInt64GetDatum(key_hash), htable_mirror_datum_of(key)});
+		htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(local), UInt64GetDatum(hash), UInt64GetDatum(key_hash), htable_bytes_datum(key)});
 	CommandCounterIncrement();
 }
 
@@ -132,7 +132,7 @@ void
 htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table, const HtableReader *reader, rc_bytes key)
 {
 	htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(mrel->mirror->local), UInt64GetDatum(hash_values(mrel, reader->values, reader->nulls)),
-						UInt64GetDatum(htable_keyed_hash(key)), htable_mirror_datum_of(key)});
+						UInt64GetDatum(htable_keyed_hash(key)), htable_bytes_datum(key)});
 }
 
 void

@@ -378,9 +378,7 @@ htable_cost_cell_bytes(const HtableMapping *mapping, const HtableColumn *column)
 static bool
 sorts_before(const HtableColumn *a, const HtableColumn *b)
 {
-	int			cmp = htable_bytes_compare(a->family, b->family);
-
-	return (cmp != 0 ? cmp : htable_bytes_compare(a->qualifier, b->qualifier)) < 0;
+	return htable_name_compare(a->family, a->qualifier, b->family, b->qualifier) < 0;
 }
 
 double

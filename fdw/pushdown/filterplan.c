@@ -249,20 +249,12 @@ static HtableTest *
 test_prefix(const HtableColumn *column, rc_bytes prefix)
 {
 	HtableTest *lower = test_compare(column, RC_GREATER_OR_EQUAL, prefix);
-	rc_bytes	end = prefix;
-	uint8_t    *copy;
+	rc_bytes	end;
 
 	if (prefix.len == 0)
 		return test_value_exists(column);
-	/* the first string after all of them: the last byte below FF increased, the rest cut off */
-	while (end.len > 0 && end.data[end.len - 1] == 0xFF)
-		end.len--;
-	if (end.len == 0)
+	if (!htable_behind_prefix(prefix, &end))
 		return lower;
-	copy = palloc(end.len);
-	memcpy(copy, end.data, end.len);
-	copy[end.len - 1]++;
-	end.data = copy;
 	return test_join(TEST_ALL, list_make2(lower, test_compare(column, RC_LESS, end)));
 }
 

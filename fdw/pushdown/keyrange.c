@@ -80,13 +80,14 @@ range_is_empty(const HtableRange *r)
 	return cmp > 0 || (cmp == 0 && !(r->lower_inclusive && r->upper_inclusive));
 }
 
-static HtableRangeSet *
-set_make(int capacity)
+/* Returns a set without ranges, but with room for them. */
+HtableRangeSet *
+htable_ranges_make(int room)
 {
 	HtableRangeSet *set = palloc(sizeof(HtableRangeSet));
 
 	set->nranges = 0;
-	set->ranges = palloc(sizeof(HtableRange) * Max(capacity, 1));
+	set->ranges = palloc_extended(sizeof(HtableRange) * Max((Size) room, 1), MCXT_ALLOC_HUGE);
 	return set;
 }
 
@@ -100,7 +101,7 @@ set_add(HtableRangeSet *set, HtableRange range)
 HtableRangeSet *
 htable_ranges_none(void)
 {
-	return set_make(0);
+	return htable_ranges_make(0);
 }
 
 HtableRangeSet *
@@ -114,7 +115,7 @@ HtableRangeSet *
 htable_ranges_between(const HtableBytes *lower, bool lower_inclusive,
 					  const HtableBytes *upper, bool upper_inclusive)
 {
-	HtableRangeSet *set = set_make(1);
+	HtableRangeSet *set = htable_ranges_make(1);
 	HtableRange range;
 
 	range.lower = lower ? *lower : bytes_empty();
@@ -137,8 +138,8 @@ htable_ranges_point(HtableBytes key)
  * its last byte below 0xFF increased and the rest cut off.  False: there is
  * none, since the prefix is only 0xFF.
  */
-static bool
-behind_prefix(HtableBytes prefix, HtableBytes *end)
+bool
+htable_behind_prefix(HtableBytes prefix, HtableBytes *end)
 {
 	uint8_t    *copy;
 
@@ -159,7 +160,7 @@ htable_ranges_prefix(HtableBytes prefix)
 {
 	HtableBytes end;
 
-	return htable_ranges_between(&prefix, true, behind_prefix(prefix, &end) ? &end : NULL, false);
+	return htable_ranges_between(&prefix, true, htable_behind_prefix(prefix, &end) ? &end : NULL, false);
 }
 
 HtableRangeSet *
@@ -197,7 +198,7 @@ htable_bytes_join(HtableBytes a, HtableBytes b)
 HtableRangeSet *
 htable_ranges_intersect(const HtableRangeSet *a, const HtableRangeSet *b)
 {
-	HtableRangeSet *set = set_make(a->nranges + b->nranges);
+	HtableRangeSet *set = htable_ranges_make(a->nranges + b->nranges);
 	int			i = 0;
 	int			j = 0;
 
@@ -251,7 +252,7 @@ htable_ranges_union(List *sets)
 
 	foreach(lc, sets)
 		n += ((HtableRangeSet *) lfirst(lc))->nranges;
-	all = set_make(n);
+	all = htable_ranges_make(n);
 	foreach(lc, sets)
 	{
 		HtableRangeSet *one = lfirst(lc);
@@ -262,7 +263,7 @@ htable_ranges_union(List *sets)
 	}
 	qsort(all->ranges, all->nranges, sizeof(HtableRange), range_qsort_compare);
 
-	set = set_make(n);
+	set = htable_ranges_make(n);
 	for (int i = 0; i < all->nranges; i++)
 	{
 		HtableRange *next = &all->ranges[i];
@@ -340,7 +341,7 @@ flipped(HtableBytes b, size_t width)
 HtableRangeSet *
 htable_ranges_flip(const HtableRangeSet *set, size_t width)
 {
-	HtableRangeSet *all = set_make(set->nranges);
+	HtableRangeSet *all = htable_ranges_make(set->nranges);
 
 	for (int i = set->nranges - 1; i >= 0; i--)
 	{
@@ -382,7 +383,7 @@ range_clip(HtableRange *r)
 HtableRangeSet *
 htable_ranges_keys(const HtableRangeSet *set)
 {
-	HtableRangeSet *keys = set_make(set->nranges);
+	HtableRangeSet *keys = htable_ranges_make(set->nranges);
 
 	for (int i = 0; i < set->nranges; i++)
 	{
@@ -418,7 +419,7 @@ add_behind(HtableRangeSet *keys, HtableBytes head, const HtableRange *range, boo
 	r.lower_inclusive = range->lower_inclusive;
 	if (open && !range->lower_inclusive)
 	{
-		if (!behind_prefix(r.lower, &end))
+		if (!htable_behind_prefix(r.lower, &end))
 			return;
 		r.lower = end;
 		r.lower_inclusive = true;
@@ -428,7 +429,7 @@ add_behind(HtableRangeSet *keys, HtableBytes head, const HtableRange *range, boo
 	r.has_upper = true;
 	if (!range->has_upper || (open && range->upper_inclusive))
 	{
-		r.has_upper = behind_prefix(r.upper, &end);
+		r.has_upper = htable_behind_prefix(r.upper, &end);
 		r.upper = r.has_upper ? end : bytes_empty();
 	}
 	set_add(keys, r);
@@ -437,7 +438,7 @@ add_behind(HtableRangeSet *keys, HtableBytes head, const HtableRange *range, boo
 HtableRangeSet *
 htable_ranges_behind(HtableBytes head, const HtableRangeSet *set, bool open)
 {
-	HtableRangeSet *keys = set_make(set->nranges);
+	HtableRangeSet *keys = htable_ranges_make(set->nranges);
 
 	for (int i = 0; i < set->nranges; i++)
 		add_behind(keys, head, &set->ranges[i], open);

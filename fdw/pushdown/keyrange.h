@@ -40,8 +40,10 @@ typedef struct HtableRangeSet
 
 extern HtableRangeSet *htable_ranges_all(void);
 extern HtableRangeSet *htable_ranges_none(void);
+extern HtableRangeSet *htable_ranges_make(int room);
 extern HtableRangeSet *htable_ranges_point(HtableBytes key);
 extern HtableRangeSet *htable_ranges_prefix(HtableBytes prefix);
+extern bool htable_behind_prefix(HtableBytes prefix, HtableBytes *end);
 extern HtableRangeSet *htable_ranges_between(const HtableBytes *lower, bool lower_inclusive,
 											 const HtableBytes *upper, bool upper_inclusive);
 extern HtableRangeSet *htable_ranges_compare(HtableCompare op, HtableBytes b);	/* x op b */

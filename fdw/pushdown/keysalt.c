@@ -22,17 +22,6 @@ behind_salt(HtableBytes key)
 	return (HtableBytes) {key.data + 1, key.len - 1};
 }
 
-/* Without ranges, but with room for them. */
-static HtableRangeSet *
-make_set(int room)
-{
-	HtableRangeSet *set = palloc(sizeof(HtableRangeSet));
-
-	set->nranges = 0;
-	set->ranges = palloc_extended(sizeof(HtableRange) * Max((Size) room, 1), MCXT_ALLOC_HUGE);
-	return set;
-}
-
 /* The keys of a bucket begin with this. */
 static HtableBytes
 head_of(int bucket)
@@ -46,7 +35,7 @@ head_of(int bucket)
 HtableRangeSet *
 htable_salt_points(const HtableMapping *mapping, const HtableRangeSet *points)
 {
-	HtableRangeSet *set = make_set(points->nranges);
+	HtableRangeSet *set = htable_ranges_make(points->nranges);
 
 	for (int i = 0; i < points->nranges; i++)
 	{
@@ -67,8 +56,8 @@ htable_salt_points(const HtableMapping *mapping, const HtableRangeSet *points)
 HtableRangeSet *
 htable_salt_ranges(const HtableMapping *mapping, HtableRangeSet *set)
 {
-	HtableRangeSet *points = make_set(set->nranges);
-	HtableRangeSet *others = make_set(set->nranges);
+	HtableRangeSet *points = htable_ranges_make(set->nranges);
+	HtableRangeSet *others = htable_ranges_make(set->nranges);
 	List	   *sets;
 
 	if (mapping->options->salt_buckets == 0 || htable_pushdown_is_all(set, mapping))

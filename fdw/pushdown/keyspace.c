@@ -170,16 +170,6 @@ begins_with(HtableBytes key, HtableBytes with, size_t len)
 	return key.len >= len && memcmp(key.data, with.data, len) == 0;
 }
 
-static int
-compare(HtableBytes a, HtableBytes b)
-{
-	int			cmp = memcmp(a.data, b.data, Min(a.len, b.len));
-
-	if (cmp != 0)
-		return cmp;
-	return a.len < b.len ? -1 : (a.len > b.len ? 1 : 0);
-}
-
 /* The numbers of both ends. */
 static void
 ends_of(HtableKeySpace *space, HtableKeySpan span, size_t from, double *lower, double *upper)
@@ -196,9 +186,9 @@ htable_keyspace_part(HtableKeySpace *space, HtableKeySpan span, HtableBytes key)
 	double		upper;
 	double		value;
 
-	if (compare(key, span.lower) <= 0)
+	if (htable_bytes_compare(key, span.lower) <= 0)
 		return 0;
-	if (span.upper.len > 0 && compare(key, span.upper) >= 0)
+	if (span.upper.len > 0 && htable_bytes_compare(key, span.upper) >= 0)
 		return 1;
 	if (from > 0 && !begins_with(key, span.lower, from))
 		return 0.5;				/* cannot be, between the two */

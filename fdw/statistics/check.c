@@ -61,7 +61,6 @@ note_bad(void *arg, const HtableColumn *column, const HtableBadValue *bad)
 	CheckedColumn *checked = &check->columns[column->attnum - 1];
 	MemoryContext caller;
 	rc_bytes	key = check->decoder->row->key;
-	bytea	   *copy;
 
 	checked->bad_here = true;
 	if (checked->reason != NULL)
@@ -69,10 +68,7 @@ note_bad(void *arg, const HtableColumn *column, const HtableBadValue *bad)
 	caller = MemoryContextSwitchTo(check->context);
 	checked->reason = bad == NULL ? pstrdup("a qualifier or value is no text") :
 		psprintf("%s: %s", unpack_sql_state(bad->sqlerrcode), bad->message);
-	copy = palloc(VARHDRSZ + key.len);
-	SET_VARSIZE(copy, VARHDRSZ + key.len);
-	memcpy(VARDATA(copy), key.data, key.len);
-	checked->key = PointerGetDatum(copy);
+	checked->key = htable_bytes_datum(key);
 	MemoryContextSwitchTo(caller);
 }
 

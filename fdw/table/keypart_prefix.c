@@ -71,16 +71,6 @@ put_length(HtableLengthPrefix form, uint64 len, uint8_t *out)
 	}
 }
 
-static uint64
-get_big_endian(const uint8_t *in, int width)
-{
-	uint64		number = 0;
-
-	for (int i = 0; i < width; i++)
-		number = number << BITS_PER_BYTE | in[i];
-	return number;
-}
-
 /* Reads the length from MAX_PREFIX bytes.  If they are malformed, put_length does not give them for the result. */
 static uint64
 get_length(HtableLengthPrefix form, const uint8_t *in)
@@ -95,9 +85,9 @@ get_length(HtableLengthPrefix form, const uint8_t *in)
 				number |= (uint64) (in[i] & ~VARINT_MORE) << (VARINT_BITS * i);
 			return form == HTABLE_PREFIX_ZIGZAG ? number >> 1 : number;
 		case HTABLE_PREFIX_VINT:
-			return in[0] < VINT_LONG ? in[0] : get_big_endian(in + 1, Min(VINT_HEADER - in[0], MAX_PREFIX - 1));
+			return in[0] < VINT_LONG ? in[0] : htable_get_big_endian(in + 1, Min(VINT_HEADER - in[0], MAX_PREFIX - 1));
 		default:
-			return get_big_endian(in, fixed_width(form));
+			return htable_get_big_endian(in, fixed_width(form));
 	}
 }
 

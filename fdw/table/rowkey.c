@@ -57,6 +57,16 @@ htable_encode_key(const HtableMapping *mapping, const Datum *values, const bool 
 		htable_salt_put(mapping, out->data + begin, out->len - begin);
 }
 
+rc_bytes
+htable_key_of_slot(const HtableMapping *mapping, const TupleTableSlot *slot)
+{
+	StringInfoData key;
+
+	initStringInfo(&key);
+	htable_encode_key(mapping, slot->tts_values, slot->tts_isnull, &key);
+	return (rc_bytes) {(const uint8_t *) key.data, key.len};
+}
+
 static void
 show_value(StringInfo out, const HtableColumn *column, rc_bytes bytes, bool nullable)
 {

@@ -197,6 +197,9 @@ extern bool htable_may_read_key_of(Oid relid);
 extern void htable_encode_key(const HtableMapping *mapping, const Datum *values,
 							  const bool *nulls, StringInfo out);
 
+/* Returns the row key for the values in a virtual slot, in the current memory context. */
+extern rc_bytes htable_key_of_slot(const HtableMapping *mapping, const TupleTableSlot *slot);
+
 /* Returns the key for messages as its columns show it, such as "(id, d)=(7, x)", or HTABLE_KEY_WITHHELD. */
 extern char *htable_key_show(const HtableMapping *mapping, rc_bytes key);
 
