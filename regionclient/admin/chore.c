@@ -183,15 +183,11 @@ failed(const rc_chore *chore, chore_lane *lane, const rc_error *why, rc_error *e
 static bool
 parse_compacting(rc_bytes message, bool *compacting)
 {
-	rc_reader	r;
-	rc_field	f;
+	uint64_t	state;
+	bool		good = rc_field_find_varint(message, 2, &state);
 
-	*compacting = false;
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			*compacting = f.value != 0;
-	return !r.failed;
+	*compacting = state != 0;
+	return good;
 }
 
 /* The next question to the region comes after a pause, which grows. */

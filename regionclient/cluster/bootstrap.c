@@ -57,52 +57,27 @@ struct rc_bootstrap
 static bool
 only_field(rc_bytes message, rc_bytes *field)
 {
-	rc_reader	r;
-	rc_field	f;
-
-	*field = rc_bytes_of(NULL, 0);
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			*field = f.bytes;
-	return !r.failed;
+	return rc_field_find_bytes(message, 1, field);
 }
 
 /* RegionInfo.replica_id; the default replica's is 0, or left out. */
 static bool
 parse_replica_id(rc_bytes region_info, uint64_t *id)
 {
-	rc_reader	r;
-	rc_field	f;
-
-	*id = 0;
-	rc_reader_init(&r, region_info);
-	while (rc_field_next(&r, &f))
-		if (f.number == 7 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			*id = f.value;
-	return !r.failed;
+	return rc_field_find_varint(region_info, 7, id);
 }
 
 /* A RegionLocation of one of the replicas of hbase:meta. */
 static bool
 parse_location(rc_bytes message, rc_cluster *cluster)
 {
-	rc_reader	r;
-	rc_field	f;
-	rc_bytes	info = {NULL, 0};
-	rc_bytes	name = {NULL, 0};
+	rc_bytes	info;
+	rc_bytes	name;
 	uint64_t	id;
 	rc_server_name replica;
 
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			info = f.bytes;
-		else if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			name = f.bytes;
-	}
-	if (r.failed || !parse_replica_id(info, &id))
+	if (!rc_field_find_bytes(message, 1, &info) || !rc_field_find_bytes(message, 2, &name) ||
+		!parse_replica_id(info, &id))
 		return false;
 	if (id > 0 && id <= UINT16_MAX && rc_server_name_parse(name, &replica))
 		rc_cluster_add_meta_replica(cluster, (uint16_t) id, &replica);

@@ -149,13 +149,5 @@ rc_meta_row_read(rc_bytes table, const rc_row *cells, rc_meta_row *row, rc_error
 bool
 rc_meta_state_parse(rc_bytes value, uint64_t *state)
 {
-	rc_reader	r;
-	rc_field	f;
-
-	*state = 0;
-	rc_reader_init(&r, value);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			*state = f.value;
-	return !r.failed;
+	return rc_field_find_varint(value, 1, state);
 }

@@ -67,20 +67,14 @@ unwrap(rc_bytes *znode, bool *empty)
 static rc_status
 parse_znode(const char *which, rc_bytes znode, rc_server_name *server, rc_error *err)
 {
-	rc_reader	r;
-	rc_field	f;
-	rc_bytes	name = {NULL, 0};
+	rc_bytes	name;
 	bool		empty;
 
 	if (!unwrap(&znode, &empty))
 		return rc_error_set(err, RC_BAD_REGION_INFO, "malformed znode %s", which);
 	if (empty)
 		return rc_error_set(err, RC_NO_HBASE, "znode %s is empty", which);
-	rc_reader_init(&r, znode);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			name = f.bytes;
-	if (r.failed || !rc_server_name_parse(name, server))
+	if (!rc_field_find_bytes(znode, 1, &name) || !rc_server_name_parse(name, server))
 		return rc_error_set(err, RC_BAD_REGION_INFO, "malformed znode %s", which);
 	return RC_OK;
 }
@@ -106,20 +100,12 @@ rc_quorum_parse_master(rc_bytes znode, rc_server_name *server, rc_error *err)
 static rc_status
 parse_id(rc_bytes znode, rc_cluster *cluster, rc_error *err)
 {
-	rc_reader	r;
-	rc_field	f;
 	rc_bytes	id = {NULL, 0};
 	bool		empty;
 	bool		good = unwrap(&znode, &empty);
 
 	if (good && !empty)
-	{
-		rc_reader_init(&r, znode);
-		while (rc_field_next(&r, &f))
-			if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-				id = f.bytes;
-		good = !r.failed;
-	}
+		good = rc_field_find_bytes(znode, 1, &id);
 	if (good && rc_cluster_set_id(cluster, id))
 		return RC_OK;
 	return rc_error_set(err, RC_BAD_REGION_INFO, "malformed znode hbaseid");

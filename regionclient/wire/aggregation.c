@@ -53,9 +53,7 @@ rc_aggregation_put(rc_buf *out, rc_bytes region, rc_aggregate_kind kind, const H
 static bool
 parse_value(rc_bytes part, rc_aggregate_kind kind, int64_t *value)
 {
-	rc_reader	r;
 	rc_field	f;
-	bool		found = false;
 
 	if (kind == RC_AGGREGATE_ROWS)
 	{
@@ -66,15 +64,10 @@ parse_value(rc_bytes part, rc_aggregate_kind kind, int64_t *value)
 		*value = (int64_t) rows;
 		return part.len == 8 && *value >= 0;
 	}
-	rc_reader_init(&r, part);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number != NUMBER_VALUE || !rc_field_is(&r, &f, RC_FIELD_VARINT))
-			continue;
-		*value = (int64_t) f.value;
-		found = true;
-	}
-	return !r.failed && found;
+	if (!rc_field_find(part, NUMBER_VALUE, RC_FIELD_VARINT, &f))
+		return false;
+	*value = (int64_t) f.value;
+	return f.number != 0;
 }
 
 bool

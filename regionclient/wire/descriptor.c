@@ -52,21 +52,11 @@ malformed(rc_error *err)
 static bool
 parse_table_name(rc_bytes message, rc_bytes *ns, rc_bytes *qualifier)
 {
-	rc_reader	r;
-	rc_field	f;
-
-	*ns = *qualifier = rc_bytes_of(NULL, 0);
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			*ns = f.bytes;
-		else if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			*qualifier = f.bytes;
-	}
+	if (!rc_field_find_bytes(message, 1, ns) || !rc_field_find_bytes(message, 2, qualifier))
+		return false;
 	if (rc_bytes_equal(*ns, rc_bytes_cstr("default")))
 		ns->len = 0;
-	return !r.failed && qualifier->len > 0;
+	return qualifier->len > 0;
 }
 
 static bool
@@ -86,19 +76,7 @@ is_table(rc_bytes ns, rc_bytes qualifier, rc_bytes table)
 static bool
 parse_pair(rc_bytes message, rc_attribute *attribute)
 {
-	rc_reader	r;
-	rc_field	f;
-
-	attribute->name = attribute->value = rc_bytes_of(NULL, 0);
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			attribute->name = f.bytes;
-		else if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			attribute->value = f.bytes;
-	}
-	return !r.failed;
+	return rc_field_find_bytes(message, 1, &attribute->name) && rc_field_find_bytes(message, 2, &attribute->value);
 }
 
 /* Integer.parseInt, of numbers that are not negative. */
@@ -353,15 +331,7 @@ rc_descriptor_parse(const rc_host *host, size_t limit, rc_bytes table, rc_bytes 
 static bool
 family_name(rc_bytes schema, rc_bytes *name)
 {
-	rc_reader	r;
-	rc_field	f;
-
-	*name = rc_bytes_of(NULL, 0);
-	rc_reader_init(&r, schema);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			*name = f.bytes;
-	return !r.failed && name->len > 0;
+	return rc_field_find_bytes(schema, 1, name) && name->len > 0;
 }
 
 rc_status
@@ -407,21 +377,15 @@ rc_descriptor_parse_state(rc_bytes message, bool *enabled, rc_error *err)
 {
 	rc_bytes	state = {NULL, 0};
 	size_t		n;
-	rc_reader	r;
 	rc_field	f;
-	bool		found = false;
 
 	if (!only_message(message, &state, &n) || n != 1)
 		return malformed(err);
-	rc_reader_init(&r, state);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-		{
-			found = true;
-			*enabled = f.value == HTABLE__WIRE__TABLE_STATE__STATE__ENABLED ||
-				f.value == HTABLE__WIRE__TABLE_STATE__STATE__ENABLING;
-		}
-	return r.failed || !found ? malformed(err) : RC_OK;
+	if (!rc_field_find(state, 1, RC_FIELD_VARINT, &f) || f.number == 0)
+		return malformed(err);
+	*enabled = f.value == HTABLE__WIRE__TABLE_STATE__STATE__ENABLED ||
+		f.value == HTABLE__WIRE__TABLE_STATE__STATE__ENABLING;
+	return RC_OK;
 }
 
 /* ----- lists of names ----- */

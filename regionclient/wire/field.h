@@ -71,7 +71,7 @@ rc_field_is(rc_reader *r, const rc_field *f, uint32_t type)
 	return f->type == type;
 }
 
-/* The last field with this number, empty or 0 when there is none; false: malformed. */
+/* The last field with this number; when there is none, all of *found is 0, also its number.  False: malformed. */
 static inline bool
 rc_field_find(rc_bytes message, uint32_t number, uint32_t type, rc_field *found)
 {

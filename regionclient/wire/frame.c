@@ -199,23 +199,6 @@ parse_exception(rc_bytes message, rc_response *response)
 	return !r.failed;
 }
 
-static bool
-parse_cell_block_meta(rc_bytes message, uint64_t *cells_len)
-{
-	rc_reader	r;
-	rc_field	f;
-
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number != META_LENGTH)
-			continue;
-		rc_field_is(&r, &f, RC_FIELD_VARINT);
-		*cells_len = f.value;
-	}
-	return !r.failed;
-}
-
 /* The call id is required: without it nobody knows whose answer this is. */
 static bool
 parse_header(rc_bytes message, rc_response *response, uint64_t *cells_len)
@@ -243,7 +226,7 @@ parse_header(rc_bytes message, rc_response *response, uint64_t *cells_len)
 				break;
 			case HEADER_CELL_BLOCK_META:
 				rc_field_is(&r, &f, RC_FIELD_BYTES);
-				if (!parse_cell_block_meta(f.bytes, cells_len))
+				if (!rc_field_find_varint(f.bytes, META_LENGTH, cells_len))
 					return false;
 				break;
 		}

@@ -19,20 +19,10 @@
 static bool
 parse_specifier(rc_bytes message, rc_bytes *name)
 {
-	rc_reader	r;
-	rc_field	f;
-	uint64_t	type = 0;
+	uint64_t	type;
 
-	*name = rc_bytes_of(NULL, 0);
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			type = f.value;
-		else if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			*name = f.bytes;
-	}
-	return !r.failed && type == REGION_NAME && name->len > 0;
+	return rc_field_find_varint(message, 1, &type) && rc_field_find_bytes(message, 2, name) &&
+		type == REGION_NAME && name->len > 0;
 }
 
 /* A size beyond what Java's int holds is none. */

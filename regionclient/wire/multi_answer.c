@@ -19,20 +19,13 @@ static bool
 parse_exception(rc_bytes message, rc_error *why)
 {
 	rc_response response;
-	rc_reader	r;
-	rc_field	f;
+	bool		good;
 
 	memset(&response, 0, sizeof(response));
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			response.exception_class = f.bytes;
-		else if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			response.exception_text = f.bytes;
-	}
+	good = rc_field_find_bytes(message, 1, &response.exception_class) &&
+		rc_field_find_bytes(message, 2, &response.exception_text);
 	rc_frame_exception(&response, why);
-	return !r.failed;
+	return good;
 }
 
 /* Result: how many cells it has in the cell block, or whether it has them in the message. */
@@ -124,18 +117,12 @@ rc_multi_answer_begin(rc_multi_answer *answer, rc_bytes message)
 static bool
 find_processed(rc_multi_answer *answer, rc_bytes message)
 {
-	rc_reader	r;
 	rc_field	f;
+	bool		good = rc_field_find(message, 3, RC_FIELD_VARINT, &f);
 
-	answer->has_processed = answer->processed = false;
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 3 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-		{
-			answer->has_processed = true;
-			answer->processed = f.value != 0;
-		}
-	return !r.failed;
+	answer->has_processed = f.number != 0;
+	answer->processed = f.value != 0;
+	return good;
 }
 
 bool

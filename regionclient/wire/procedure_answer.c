@@ -34,18 +34,12 @@ malformed(rc_error *err)
 rc_status
 rc_procedure_parse_started(rc_bytes message, uint64_t *procedure, rc_error *err)
 {
-	rc_reader	r;
 	rc_field	f;
-	bool		found = false;
 
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-		{
-			*procedure = f.value;
-			found = true;
-		}
-	return r.failed || !found ? malformed(err) : RC_OK;
+	if (!rc_field_find(message, 1, RC_FIELD_VARINT, &f) || f.number == 0)
+		return malformed(err);
+	*procedure = f.value;
+	return RC_OK;
 }
 
 /* Why it failed. */
@@ -67,26 +61,13 @@ parse_exception(rc_bytes message, rc_error *err)
 rc_status
 rc_procedure_parse_result(rc_bytes message, bool *ended, rc_error *err)
 {
-	uint64_t	state = 0;
-	bool		has_state = false;
-	bool		failed = false;
-	rc_bytes	exception;
-	rc_reader	r;
-	rc_field	f;
+	rc_field	state;
+	rc_field	exception;
 
 	*ended = false;
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number == RESULT_STATE && rc_field_is(&r, &f, RC_FIELD_VARINT))
-		{
-			state = f.value;
-			has_state = true;
-		}
-		failed |= f.number == RESULT_EXCEPTION;
-	}
-	if (r.failed || !has_state || !rc_field_find_bytes(message, RESULT_EXCEPTION, &exception))
+	if (!rc_field_find(message, RESULT_STATE, RC_FIELD_VARINT, &state) || state.number == 0 ||
+		!rc_field_find(message, RESULT_EXCEPTION, RC_FIELD_BYTES, &exception))
 		return malformed(err);
-	*ended = state != STATE_RUNNING;
-	return *ended && failed ? parse_exception(exception, err) : RC_OK;
+	*ended = state.value != STATE_RUNNING;
+	return *ended && exception.number != 0 ? parse_exception(exception.bytes, err) : RC_OK;
 }

@@ -89,15 +89,9 @@ add_flag(flags *fl, bool value)
 static rc_bytes
 cursor_row(rc_reader *outer, rc_bytes message)
 {
-	rc_reader	r;
-	rc_field	f;
-	rc_bytes	row = {NULL, 0};
+	rc_bytes	row;
 
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			row = f.bytes;
-	if (r.failed)
+	if (!rc_field_find_bytes(message, 1, &row))
 		outer->failed = true;
 	return row;
 }

@@ -13,20 +13,11 @@
 bool
 rc_server_name_parse(rc_bytes message, rc_server_name *server)
 {
-	rc_reader	r;
-	rc_field	f;
-	uint64_t	port = 0;
-	rc_bytes	host = {NULL, 0};
+	uint64_t	port;
+	rc_bytes	host;
 
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-	{
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			host = f.bytes;
-		else if (f.number == 2 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			port = f.value;
-	}
-	if (r.failed || host.len == 0 || host.len >= sizeof(server->host) ||
+	if (!rc_field_find_bytes(message, 1, &host) || !rc_field_find_varint(message, 2, &port) ||
+		host.len == 0 || host.len >= sizeof(server->host) ||
 		memchr(host.data, '\0', host.len) != NULL || port < 1 || port > UINT16_MAX)
 		return false;
 	memcpy(server->host, host.data, host.len);

@@ -43,16 +43,7 @@ malformed(rc_error *err)
 static bool
 parse_name(rc_bytes message, rc_server_view *server)
 {
-	rc_reader	r;
-	rc_field	f;
-
-	if (!rc_server_name_parse(message, &server->name))
-		return false;
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 3 && rc_field_is(&r, &f, RC_FIELD_VARINT))
-			server->started = f.value;
-	return !r.failed;
+	return rc_server_name_parse(message, &server->name) && rc_field_find_varint(message, 3, &server->started);
 }
 
 static bool
