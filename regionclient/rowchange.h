@@ -14,7 +14,10 @@
 
 #include "write.h"
 
-/* What a column has after the change. */
+/*
+ * What a column has after the change.  With a timestamp of its own it follows HBase's rules: a newer
+ * version stays visible, and without a value it is a delete marker of that time.
+ */
 typedef struct rc_net_cell
 {
 	rc_bytes	family;
@@ -62,7 +65,7 @@ typedef struct rc_net_version
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	int64_t		timestamp;
+	int64_t		timestamp;		/* RC_TIMESTAMP_LATEST only for rc_netrow_mutations */
 	rc_bytes	value;			/* data NULL: no cell */
 	int64_t		ttl;			/* ms; 0: none */
 	bool		compared;		/* HBase must have this value now: */
@@ -148,6 +151,9 @@ extern bool rc_netrow_is_done(const rc_netrow *net, const rc_row *stored);
 /* Returns what the change puts into this column or removes from it, or NULL. */
 extern const rc_net_cell *rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
 
+/* Does the change put or remove single versions of this column? */
+extern bool rc_net_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+
 /* Returns the newest version of the column, or NULL.  stored may be NULL. */
 extern const rc_cell *rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier);
 
@@ -166,7 +172,7 @@ extern bool rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *vi
 /*
  * The mutations that make the row of what HBase has (NULL: nothing is known of it,
  * and the change has no conditions).  newest_marker: of rc_netrow_visible.  now: ms
- * since 1970.  Delete markers carry the time of what they delete; what is put gets
+ * since 1970.  Delete markers carry the given time, or that of what they delete; what is put gets
  * the server's time, or one given here where the server's might lie below a marker
  * or cell that is there, or where the caller wants to know it.  *resend: as in rc_action.
  */
@@ -175,7 +181,7 @@ extern bool rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const
 								rc_mutation **mutations, size_t *n, bool *resend);
 
 /*
- * Would one of its cells not be seen, since a time was given for it that is not after
+ * Would one of its cells or removals not be seen, since a time was given for it that is not after
  * what HBase has, or the change removes?  To overwrite a cell of that very time is no
  * fault.  *by: the time of what hides it; INT64_MAX - 1 and more: nothing can be later.
  */

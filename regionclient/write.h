@@ -117,8 +117,7 @@ typedef struct rc_result
 	const rc_cell *cells;		/* what an Increment made of its cells, when RC_APPLIED */
 	size_t		ncells;
 	bool		was_wanted;		/* The action has had want_result. */
-	int			tries;			/* how often rc_writer_again has added it before */
-	bool		too_old;		/* At this or an earlier try a server of HBase 2 lacked what it needed. */
+	bool		too_old;		/* It has failed because a server of HBase 2 lacks what it needs. */
 } rc_result;
 
 typedef enum rc_durability		/* values as on the wire */
@@ -196,18 +195,6 @@ extern rc_status rc_writer_add(rc_writer *writer, const rc_action *action, rc_er
  * that were applied and did not want one.  They are kept until they are taken.
  */
 extern const rc_result *rc_writer_next(rc_writer *writer);
-
-/*
- * A condition that did not hold may have been the wrong one.  keep takes back
- * the refusal that rc_writer_next has just given: the action waits in the
- * writer, and counts as never added.  Of those that wait the first is added
- * anew under another condition by again, with statuses as of rc_writer_add; or
- * refuse gives its refusal after all, as rc_writer_next did.  Other actions on
- * its row do not wait for it.  A failure with `too_old` may be kept likewise.
- */
-extern void rc_writer_keep(rc_writer *writer);
-extern rc_status rc_writer_again(rc_writer *writer, const rc_condition *condition, rc_error *err);
-extern const rc_result *rc_writer_refuse(rc_writer *writer);
 
 /*
  * Sends all that was added, and waits until each action has its outcome.

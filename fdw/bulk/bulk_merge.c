@@ -65,8 +65,8 @@ emit(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type, int64
 }
 
 /*
- * A removal of the whole column gets a marker for the newest earlier Put that has its own time.  One without a time
- * also gets a marker just before the load's.  Earlier Puts of the load's time are simply left out.
+ * A NULL without a timestamp gets a marker just before the load's time, and one for the newest earlier Put that has
+ * its own.  Earlier Puts of the load's time are simply left out.
  */
 static void
 merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *cells)
@@ -82,11 +82,11 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 
 		if (type == RC_CELL_PUT && has_load_time(change))
 			last_put = change;
-		else if (type == HTABLE_BULK_REMOVE_COLUMN || has_load_time(change))
+		else if (has_load_time(change))
 		{
 			if (newest >= 0)
 				emit(cells, change, RC_CELL_DELETE_COLUMN, newest);
-			blind = has_load_time(change) ? change : blind;
+			blind = change;
 			last_put = NULL;
 		}
 		else

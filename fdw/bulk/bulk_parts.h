@@ -26,8 +26,7 @@ extern int	htable_bulk_family_place(HtableLoad *load, rc_bytes name);
 
 /* ---- bulk_rows.c ---- */
 
-/* These are the kinds of changes beside HBase's types of cells.  They remove what earlier rows of the load have put. */
-#define HTABLE_BULK_REMOVE_COLUMN	1
+/* A kind of change beside HBase's types of cells.  It removes a version that an earlier row of the load has put. */
 #define HTABLE_BULK_REMOVE_VERSION	2
 
 /* This changes one column of a row.  The cell's row and family are not set, and RC_TIMESTAMP_LATEST is the load's time. */

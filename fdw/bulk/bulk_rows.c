@@ -84,7 +84,7 @@ append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cel
 void
 htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 {
-	uint8		removal = row->timestamp < 0 ? RC_CELL_DELETE_COLUMN : row->is_version ? HTABLE_BULK_REMOVE_VERSION : HTABLE_BULK_REMOVE_COLUMN;
+	uint8		removal = row->is_version ? HTABLE_BULK_REMOVE_VERSION : RC_CELL_DELETE_COLUMN;
 	uint64		number = pg_hton64(load->sequence);
 	StringInfoData out;
 

@@ -136,6 +136,24 @@ htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes qualifier, 
 }
 
 void
+htable_history_add_row(HtableHistory *history, const rc_row *raw)
+{
+	rc_bytes	family = nothing;
+	rc_bytes	qualifier = nothing;
+
+	for (size_t i = 0; i < raw->ncells; i++)
+	{
+		const rc_cell *cell = &raw->cells[i];
+
+		if (!rc_bytes_equal(family, cell->family))
+			family = htable_bytes_copy(cell->family);
+		if (!rc_bytes_equal(qualifier, cell->qualifier))
+			qualifier = htable_bytes_copy(cell->qualifier);
+		htable_history_add(history, family, qualifier, (int64) cell->timestamp, cell->type);
+	}
+}
+
+void
 htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	EntryKey	key = {family, qualifier, time, RC_CELL_PUT};

@@ -18,23 +18,16 @@
  */
 #define MANY_ROWS		10000
 
-/* Before a row is looked at whose answer was lost (ms): at first, and at last. */
-#define FIRST_PAUSE		10
-#define LAST_PAUSE		2000
+static const HtableApplyPolicy policy_of_commit = {.settles_lost = true,.follows_row = true};
 
 /* The rows of one HBase table that one user writes with one durability. */
 typedef struct Part
 {
 	HtablePending *pending;
 	const HtableWriter *writer;
-	HtableSender *sender;
-	HtableListener listener;
+	HtableApply *apply;
 	bool		atomic;			/* rows of a region are written together */
-	HtableCommitRow *rows;		/* of the batch, by their keys */
-	int			nrows;
-	int			nrefused;		/* rows whose condition did not hold */
-	int			nlost;			/* rows whose answer was lost */
-	rc_error	error;			/* ... and how */
+	List	   *rows;			/* HtableRowChanges of the batch, by their keys */
 } Part;
 
 typedef struct HtableCommit
@@ -52,11 +45,6 @@ typedef struct HtableCommit
 } Commit;
 
 /* ---- what is written ---- */
-
-static bool row_refused(void *ctx, uint64 number, rc_bytes key);
-static bool row_lost(void *ctx, uint64 number, const rc_error *error);
-static void row_applied(void *ctx, uint64 number, const rc_result *result);
-static void row_too_old(void *ctx, uint64 number);
 
 static Part *
 find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
@@ -76,16 +64,8 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 	part = palloc0(sizeof(Part));
 	part->pending = pending;
 	part->writer = writer;
-	part->rows = palloc_extended(sizeof(HtableCommitRow) * commit->most, MCXT_ALLOC_HUGE);
-	part->listener = (HtableListener) {
-		.ctx = part,
-		.refused = row_refused,
-		.lost = row_lost,
-		.applied = row_applied,
-		.too_old = row_too_old
-	};
-	part->sender = htable_sender_begin(commit->context, htable_pending_server(pending), writer->userid,
-									   htable_pending_table(pending), writer->durability);
+	part->apply = htable_apply_begin(commit->context, htable_pending_server(pending), writer->userid,
+									 htable_pending_table(pending), writer->durability, &policy_of_commit);
 	commit->parts = lappend(commit->parts, part);
 	MemoryContextSwitchTo(caller);
 	return part;
@@ -95,13 +75,11 @@ static void
 take_row(Commit *commit, const HtablePendingSeen *seen)
 {
 	Part	   *part = find_part(commit, commit->pending, seen->writer);
+	HtableRowChange *row = palloc(sizeof(HtableRowChange));
 
-	part->rows[part->nrows++] = (HtableCommitRow) {
-		.key = seen->key,
-		.relid = seen->writer->relid,
-		.net = seen->net,
-		.newest_marker = -1
-	};
+	*row = (HtableRowChange) {seen->key, seen->writer->relid, seen->net, HTABLE_NO_STATE};
+	part->rows = lappend(part->rows, row);
+	commit->nrows++;
 }
 
 static void
@@ -122,7 +100,7 @@ next_batch(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		((Part *) lfirst(lc))->nrows = 0;
+		((Part *) lfirst(lc))->rows = NIL;
 	if (commit->pending == NULL)
 		return false;
 	MemoryContextSwitchTo(commit->context);
@@ -146,8 +124,6 @@ next_batch(Commit *commit)
 		}
 	}
 	commit->from = from;
-	foreach(lc, commit->parts)
-		commit->nrows += ((Part *) lfirst(lc))->nrows;
 	return true;
 }
 
@@ -196,121 +172,23 @@ lock_batch(const Commit *commit, bool at_once)
 	foreach(lc, commit->parts)
 	{
 		const Part *part = lfirst(lc);
-		HtableConnection *connection = htable_sender_connection(part->sender);
 
-		for (int i = 0; i < part->nrows; i++)
-			locks[n++] = (RowLock) {htable_rowlock_id(connection, htable_pending_table(part->pending), part->rows[i].key),
-			modes_of(&part->rows[i].net)};
+		for (int i = 0; i < list_length(part->rows); i++)
+		{
+			const HtableRowChange *row = list_nth(part->rows, i);
+
+			locks[n++] = (RowLock) {htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key), modes_of(&row->net)};
+		}
 	}
 	qsort(locks, n, sizeof(RowLock), compare_locks);
 	for (int i = 0; i < n; i++)
 		(at_once ? htable_rowlock_for_commit : htable_rowlock_acquire) (locks[i].row, locks[i].modes);
 }
 
-/* ---- outcomes ---- */
-
-static bool
-row_refused(void *ctx, uint64 number, rc_bytes key)
-{
-	Part	   *part = ctx;
-	HtableCommitRow *row = &part->rows[number];
-
-	/* the first time it may have been applied after all */
-	if (row->outcome == HTABLE_ROW_SENT_AGAIN)
-	{
-		row->outcome = HTABLE_ROW_REFUSED_AGAIN;
-		part->nlost++;
-		return true;
-	}
-	row->outcome = HTABLE_ROW_REFUSED;
-	part->nrefused++;
-	return true;
-}
-
-static void
-row_applied(void *ctx, uint64 number, const rc_result *result)
-{
-	((Part *) ctx)->rows[number].outcome = HTABLE_ROW_WRITTEN;
-}
-
-/* The row is looked at again like one that was refused, and is then sent with a test of one cell. */
-static void
-row_too_old(void *ctx, uint64 number)
-{
-	((Part *) ctx)->rows[number].one_cell = true;
-}
-
-/* A row that was written without its condition would look as it should, so no lookup can settle that. */
-static bool
-row_lost(void *ctx, uint64 number, const rc_error *error)
-{
-	Part	   *part = ctx;
-
-	part->rows[number].outcome = HTABLE_ROW_UNKNOWN;
-	part->nlost++;
-	part->error = *error;
-	return error->status != RC_CONDITION_IGNORED;
-}
-
-/* ---- sending ---- */
-
-static void
-send_row(Part *part, int i)
-{
-	HtableCommitRow *row = &part->rows[i];
-	rc_action	action = htable_commit_action(row);
-
-	if (action.nmutations > 0)
-		htable_sender_send(part->sender, &part->listener, i, &action);
-	else
-		row->outcome = HTABLE_ROW_WRITTEN;
-}
-
-/*
- * Rows whose answer was lost are looked at.  One that is as it is to be is written;
- * others are sent again, under their conditions.  That a row was not written is never
- * taken from a look: the call may be waiting in a server's queue.
- */
-static void
-settle(Part *part)
-{
-	HtableConnection *connection = htable_sender_connection(part->sender);
-	int64		since = htable_session_now(connection);
-	int64		until = since + htable_session_options(connection)->operation_timeout;
-	int			pause = FIRST_PAUSE;
-
-	while (part->nlost > 0)
-	{
-		htable_sender_heed_interrupts(connection, since);
-		part->nlost = 0;
-		htable_host_pause(htable_session_host(connection), htable_session_now(connection) + pause);
-		pause = Min(pause * 2, LAST_PAUSE);
-		htable_commit_find_written(connection, htable_pending_table(part->pending), part->rows, part->nrows, false);
-		for (int i = 0; i < part->nrows; i++)
-		{
-			HtableCommitRow *row = &part->rows[i];
-
-			/* by a change of somebody else, before this one was written or after it: nobody knows */
-			if (row->outcome == HTABLE_ROW_REFUSED_AGAIN || row->overtaken)
-			{
-				htable_sender_halt(part->sender);
-				htable_commit_conflict(htable_pending_table(part->pending), row);
-			}
-			if (row->outcome != HTABLE_ROW_UNKNOWN)
-				continue;
-			if (htable_session_now(connection) > until)
-				htable_host_raise(&part->error, htable_session_server_name(connection), htable_pending_table(part->pending));
-			row->outcome = HTABLE_ROW_SENT_AGAIN;
-			send_row(part, i);
-		}
-		htable_sender_flush(part->sender);
-	}
-}
-
 /* ---- failures: the sender has awaited all outcomes, unless somebody had lost patience ---- */
 
 static void
-count_outcomes(Commit *commit)
+record_outcomes(Commit *commit)
 {
 	ListCell   *lc;
 
@@ -319,32 +197,21 @@ count_outcomes(Commit *commit)
 		const Part *part = lfirst(lc);
 		rc_writer_stats stats;
 
-		htable_sender_told(part->sender);
-		htable_sender_get_stats(part->sender, &stats);
-		for (int i = 0; i < part->nrows; i++)
+		htable_sender_told(part->apply->sender);
+		htable_sender_get_stats(part->apply->sender, &stats);
+		for (int i = 0; i < list_length(part->rows); i++)
 		{
+			HtableRowChange *row = list_nth(part->rows, i);
+
 			/* where nothing is on its way those without an outcome have failed for good */
-			if (part->rows[i].outcome == HTABLE_ROW_SENT && stats.in_flight == 0)
-				part->rows[i].outcome = HTABLE_ROW_NOT_SENT;
+			if (row->outcome == HTABLE_ROW_SENT && stats.in_flight == 0)
+				row->outcome = HTABLE_ROW_NOT_SENT;
 			/* A row that was only locked does not make the transaction partly written. */
-			if (part->rows[i].outcome == HTABLE_ROW_WRITTEN && !rc_netrow_writes(&part->rows[i].net))
-				part->rows[i].outcome = HTABLE_ROW_NOT_SENT;
-			commit->count[part->rows[i].outcome]++;
+			if (row->outcome == HTABLE_ROW_WRITTEN && !rc_netrow_writes(&row->net))
+				row->outcome = HTABLE_ROW_NOT_SENT;
+			commit->count[row->outcome]++;
 		}
-	}
-}
-
-static void
-remember(const Commit *commit)
-{
-	ListCell   *lc;
-
-	foreach(lc, commit->parts)
-	{
-		const Part *part = lfirst(lc);
-
-		htable_commit_remember(htable_session_server_name(htable_sender_connection(part->sender)),
-							   htable_pending_table(part->pending), part->rows, part->nrows);
+		htable_commit_remember(part->apply, part->rows, true);
 	}
 }
 
@@ -368,10 +235,24 @@ raise_partly_written(const Commit *commit)
 			 errdetail("Rows written: %lld, unknown: %lld, not written: %lld%s. The reason: %s",
 					   (long long) written, (long long) unknown, (long long) (commit->nrows - written - unknown),
 					   commit->pending != NULL ? " and those behind them" : "", reason->message),
-			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() shows each row.")));
+			 commit->at_once ?
+			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() shows each row.") :
+			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() ends with the batch that has failed. "
+					 "All rows before that batch were written, and none after it.")));
 }
 
-/* ---- all of it ---- */
+/* ---- batches ---- */
+
+/* A row alone is atomic as it is. */
+static bool
+writes_by_region(const Part *part)
+{
+	int			writes = 0;
+
+	for (int i = 0; i < list_length(part->rows) && writes < 2; i++)
+		writes += rc_netrow_writes(&((HtableRowChange *) list_nth(part->rows, i))->net);
+	return writes > 1 && htable_apply_has_endpoint(part->apply, ((HtableRowChange *) linitial(part->rows))->key);
+}
 
 static void
 check_batch(const Commit *commit, bool only_conditions)
@@ -380,53 +261,10 @@ check_batch(const Commit *commit, bool only_conditions)
 
 	foreach(lc, commit->parts)
 	{
-		const Part *part = lfirst(lc);
+		Part	   *part = lfirst(lc);
 
-		htable_commit_check(htable_sender_connection(part->sender), htable_pending_table(part->pending), part->rows,
-							part->nrows, only_conditions);
-	}
-}
-
-/* Looks at the rows that HBase has refused.  If their conditions hold after all, they are sent again. */
-static void
-send_refused(Part *part, int tries)
-{
-	const char *table_name = htable_pending_table(part->pending);
-
-	htable_commit_recheck(htable_sender_connection(part->sender), table_name, part->rows, part->nrows,
-						  tries + 1 == HTABLE_COMMIT_TRIES);
-	part->nrefused = 0;
-	for (int i = 0; i < part->nrows; i++)
-	{
-		if (part->rows[i].outcome != HTABLE_ROW_REFUSED)
-			continue;
-		if (tries == HTABLE_COMMIT_TRIES)
-			htable_commit_conflict(table_name, &part->rows[i]);
-		part->rows[i].outcome = HTABLE_ROW_SENT;
-		send_row(part, i);
-	}
-}
-
-static void
-send_part(Part *part)
-{
-	for (int i = 0; i < part->nrows; i++)
-		part->rows[i].outcome = HTABLE_ROW_SENT;
-	if (part->atomic)
-		htable_commit_regions(part->sender, htable_pending_table(part->pending), part->writer->durability,
-							  part->rows, part->nrows);
-	for (int i = 0; i < part->nrows; i++)
-	{
-		if (part->rows[i].outcome == HTABLE_ROW_SENT)
-			send_row(part, i);
-	}
-	for (int tries = 1;; tries++)
-	{
-		htable_sender_flush(part->sender);
-		settle(part);
-		if (part->nrefused == 0)
-			break;
-		send_refused(part, tries);
+		htable_apply_check(part->apply, part->rows, only_conditions);
+		part->atomic = writes_by_region(part);
 	}
 }
 
@@ -436,8 +274,15 @@ send_batch(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		send_part(lfirst(lc));
-	remember(commit);
+	{
+		const Part *part = lfirst(lc);
+
+		for (int i = 0; i < list_length(part->rows); i++)
+			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
+		htable_apply_rows(part->apply, part->rows, part->atomic);
+	}
+	foreach(lc, commit->parts)
+		htable_commit_remember(((Part *) lfirst(lc))->apply, ((Part *) lfirst(lc))->rows, false);
 	commit->written = commit->nrows;
 }
 
@@ -453,25 +298,6 @@ let_cancel_in(const Commit *commit)
 	htable_commit_let_in();
 }
 
-/* A row alone is atomic as it is. */
-static void
-choose_ways(const Commit *commit)
-{
-	ListCell   *lc;
-
-	foreach(lc, commit->parts)
-	{
-		Part	   *part = lfirst(lc);
-		int			writes = 0;
-
-		for (int i = 0; i < part->nrows && writes < 2; i++)
-			writes += rc_netrow_writes(&part->rows[i].net);
-		part->atomic = writes > 1 &&
-			htable_commit_is_atomic(htable_sender_connection(part->sender), htable_pending_table(part->pending),
-									part->rows[0].key);
-	}
-}
-
 /* The batch under way has been looked at. */
 static void
 send_all(Commit *commit, bool at_once)
@@ -484,14 +310,12 @@ send_all(Commit *commit, bool at_once)
 		{
 			let_cancel_in(commit);
 			check_batch(commit, false);
-			choose_ways(commit);
 			send_batch(commit);
 		}
 	}
 	PG_CATCH();
 	{
-		count_outcomes(commit);
-		remember(commit);
+		record_outcomes(commit);
 		raise_partly_written(commit);
 		PG_RE_THROW();
 	}
@@ -507,7 +331,6 @@ check_all(Commit *commit, bool at_once)
 	{
 		lock_batch(commit, at_once);
 		check_batch(commit, !at_once);
-		choose_ways(commit);
 		if (at_once)
 			return;
 		CHECK_FOR_INTERRUPTS();
@@ -529,7 +352,7 @@ add_sizes(const Commit *commit)
 		const Part *part = lfirst(lc);
 
 		for (int i = 0; part->pending != last && htable_pending_relation(part->pending, i, &relid, &rows); i++)
-			htable_sizes_add(htable_sender_connection(part->sender), htable_pending_table(part->pending), relid, rows);
+			htable_sizes_add(part->apply->connection, htable_pending_table(part->pending), relid, rows);
 		last = part->pending;
 	}
 }
@@ -564,7 +387,7 @@ htable_commit_write(HtableCommit *commit)
 	send_all(commit, commit->at_once);
 	add_sizes(commit);
 	foreach(lc, commit->parts)
-		htable_sender_end(((Part *) lfirst(lc))->sender);
+		htable_apply_end(((Part *) lfirst(lc))->apply);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(commit->context);
 }

@@ -4,13 +4,13 @@
  *		have waited for it.
  *
  * COMMIT first looks whether the rows are as the transaction has read them.  HBase then
- * tests it again, row by row, by the conditions of the writes.  Read commit.c first, then
- * sender.c.  What only the files of COMMIT share is in commit_parts.h.
+ * tests it again, row by row, by the conditions of the writes.  Read apply.h first, then
+ * apply.c and commit.c.  What only these files share is in commit_parts.h.
  */
 #ifndef HTABLE_COMMIT_H
 #define HTABLE_COMMIT_H
 
-#include "sender.h"
+#include "apply.h"
 
 /* ---- commit.c ---- */
 
@@ -43,16 +43,13 @@ extern void htable_commit_forget(void);
 
 /* ---- commit_seen.c ---- */
 
-/*
- * The statement has read these cells of the row that it has just changed, and its newest delete
- * marker (-1: none that counts): all that decide on times and markers.
- */
-extern void htable_commit_saw(const rc_cell *cells, int n, int64 newest_marker);
+/* Notes what the statement has read of the row that it has just changed: all that decides on times and markers. */
+extern void htable_commit_saw(const HtableRowState *state);
 
-/* Forgets them at the end of the transaction. */
+/* Forgets that at the end of the transaction. */
 extern void htable_commit_unsee(void);
 
-/* ---- commit_check.c ---- */
+/* ---- apply_check.c ---- */
 
 /* 23505 */
 extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key) pg_attribute_noreturn();
@@ -63,12 +60,6 @@ extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, r
 typedef rc_net_compared HtableCompared;
 
 /* These functions make filters and conditions in the current memory context. */
-
-/* Joins one or more rc_filter. */
-extern rc_filter *htable_filter_list(bool must_pass_all, const List *filters);
-
-/* That the row has a cell in these families. */
-extern rc_condition htable_condition_row(const rc_net_families *families);
 
 /* That these columns, one at least, are so; uses them up. */
 extern rc_condition htable_condition_columns_are(HtableCompared *columns, int n);
@@ -106,15 +97,6 @@ typedef struct HtableCellCheck
  */
 extern HtableCellCheck htable_cell_check_choose(const rc_netrow *net, const rc_row *stored);
 
-/*
- * Copies the cells of a row for that choice.  A long value that is not among the compared ones is
- * left out, so that memory does not grow with what a change does not concern.
- */
-extern rc_cell *htable_cell_check_copy(const rc_row *row, const HtableCompared *compared, size_t ncompared);
-
-/* Is this the value of a cell whose own was left out?  It is not empty. */
-extern bool htable_cell_is_left_out(const rc_cell *cell);
-
 /* Raises 0A000 for a gap that is not NULL, unless the option weak_write_check allows it. */
 extern void htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap);
 
@@ -130,6 +112,9 @@ extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netr
 
 /* A guard names at most this many columns of a family, since HBase tests each cell against each name. */
 #define HTABLE_GUARDED_COLUMNS	64
+
+/* Joins one or more rc_filter. */
+extern rc_filter *htable_filter_list(bool must_pass_all, const List *filters);
 
 typedef struct HtableGuard
 {
@@ -153,6 +138,9 @@ extern HtableHistory *htable_history_make(bool by_time);
 /* Names must live as long.  False: there is one of that column, time and type. */
 extern bool htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes qualifier,
 							   int64 time, uint8 type);
+
+/* Adds the cells and markers of a raw row, and copies their names. */
+extern void htable_history_add_row(HtableHistory *history, const rc_row *raw);
 
 /* There is no such cell after all. */
 extern void htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time);

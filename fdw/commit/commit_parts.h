@@ -1,10 +1,6 @@
 /*
  * commit_parts.h
- *		What COMMIT's files share: commit.c (the order of things), commit_hold.c (time and
- *		interrupts meanwhile), commit_check.c (whether what the transaction relied on is
- *		still so), commit_versions.c (the same of single versions), commit_seen.c (what is
- *		known without a look), commit_action.c (what is sent for a row), commit_region.c
- *		(rows that are written together), commit_report.c (what became of each row).
+ *		Declarations that only the files of the engine and of COMMIT share.  A file calls only those above it here.
  */
 #ifndef HTABLE_COMMIT_PARTS_H
 #define HTABLE_COMMIT_PARTS_H
@@ -13,121 +9,89 @@
 
 #include "utils/timeout.h"
 
-typedef enum HtableRowOutcome
+/* Records what HBase has answered.  A row that is rejected after a lost response may have been written the first time. */
+static inline void
+htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
 {
-	HTABLE_ROW_NOT_SENT,		/* or it has failed */
-	HTABLE_ROW_SENT,			/* and nothing is known yet */
-	HTABLE_ROW_UNKNOWN,			/* the answer was lost */
-	HTABLE_ROW_SENT_AGAIN,		/* ... so it is sent once more */
-	HTABLE_ROW_REFUSED_AGAIN,	/* ... and refused, maybe because it is there */
-	HTABLE_ROW_WRITTEN,
-	HTABLE_ROW_REFUSED
-} HtableRowOutcome;
-
-#define HTABLE_ROW_OUTCOMES	(HTABLE_ROW_REFUSED + 1)
-
-typedef struct HtableCommitRow
-{
-	rc_bytes	key;
-	Oid			relid;			/* the foreign table by which it was changed or locked last */
-	rc_netrow	net;
-	rc_row		stored;			/* what HBase has of it; without cells: nothing, or it was not looked at */
-	int64		newest_marker;	/* -1: none is known */
-	bool		may_be_stale;	/* `stored` is older than the lookup of COMMIT would be */
-	bool		unreadable;		/* the HBase user may write it, but cannot see all of it */
-	bool		overtaken;		/* its answer was lost, and somebody else may have deleted it */
-	bool		one_cell;		/* Its region server tests no filter, so `stored` is read with its values. */
-	const HtableCompared *references;	/* what filters see of net.compared; NULL: the values themselves */
-	HtableCellCheck of_versions;	/* the condition of net.versions */
-	HtableRowOutcome outcome;
-} HtableCommitRow;
-
-/* A row that holds when it is looked at, yet is refused each time, is sent this often. */
-#define HTABLE_COMMIT_TRIES	20
-
-/* ---- commit_action.c ---- */
-
-/* What makes the row, in the current memory context.  Without mutations: nothing is to be done. */
-extern rc_action htable_commit_action(const HtableCommitRow *row);
-
-/* Returns what the condition of that action cannot prove, as HtableCellCheck.gap. */
-extern const char *htable_commit_gap(const HtableCommitRow *row);
+	Assert(outcome == RC_APPLIED || outcome == RC_REFUSED || outcome == RC_UNKNOWN);
+	if (outcome == RC_REFUSED)
+		row->outcome = row->outcome == HTABLE_ROW_SENT_AGAIN ? HTABLE_ROW_REFUSED_AGAIN : HTABLE_ROW_REFUSED;
+	else
+		row->outcome = outcome == RC_APPLIED ? HTABLE_ROW_WRITTEN : HTABLE_ROW_UNKNOWN;
+}
 
 /* Must the write fail, or be made again, if somebody writes between the lookup and it? */
 static inline bool
-htable_commit_is_exact(const rc_netrow *net)
+htable_change_is_exact(const rc_netrow *net)
 {
 	return net->exact || rc_netrow_has_conditions(net);
 }
 
 /*
- * Was the row absent when it was looked at?  Its condition holds again once somebody has deleted
+ * Was the row absent when it was looked up?  Its condition holds again once somebody has deleted
  * it, so only a lookup can tell whether it may be sent again.
  */
 static inline bool
-htable_commit_makes_row(const HtableCommitRow *row)
+htable_change_makes_row(const HtableRowChange *row)
 {
-	return row->stored.ncells == 0 && row->net.nexists == 0 && htable_commit_is_exact(&row->net);
+	return row->state.visible.ncells == 0 && row->net.nexists == 0 && htable_change_is_exact(&row->net);
 }
+
+/* ---- apply_action.c ---- */
+
+/* Returns the action for a change, in the current memory context.  It has no mutations if nothing is to be done. */
+extern rc_action htable_apply_action(const HtableApply *apply, const HtableRowChange *row);
+
+/* Returns what the condition of that action cannot prove, as HtableCellCheck.gap. */
+extern const char *htable_apply_gap(const HtableApply *apply, const HtableRowChange *row);
 
 /* ---- commit_seen.c ---- */
 
-/* May the row be written by what its statement has read?  Then that is filled in. */
-extern bool htable_commit_take_seen(HtableCommitRow *row);
+/* May the row be written by what its statement has read?  Then that becomes its state. */
+extern bool htable_commit_take_seen(const HtableApply *apply, HtableRowChange *row);
 
-/* ---- commit_check.c ---- */
+/* ---- apply_check.c ---- */
 
-/* Copies cells with their bytes into the current memory context. */
-extern rc_cell *htable_cells_copy(const rc_cell *cells, size_t n);
+/* Raises the error of the row's listener; without one 40001, or 23505 for a key that no statement has looked up. */
+extern void htable_apply_conflict(const HtableApply *apply, const HtableRowChange *row) pg_attribute_noreturn();
 
-/* 40001; 23505 of a row that nobody has looked for before. */
-extern void htable_commit_conflict(const char *table_name, const HtableCommitRow *row) pg_attribute_noreturn();
+/* Returns a read of the visible cells that these changes concern.  The list is the context of its `take`. */
+extern HtableGet htable_apply_read_of(const HtableApply *apply, List *rows);
 
 /*
- * Fills in what HBase has of the rows; with only_conditions, of those that can fail.  Errors:
- * 40001 when their conditions do not hold, 55000 when a given timestamp is hidden, 0A000 when
- * their region servers are too old to test them.
+ * Looks up the states of the rows; with only_conditions, of those that can fail.  Errors: those of
+ * htable_apply_conflict, 55000 if a given timestamp is hidden, 0A000 if a region server is too old for a condition.
  */
-extern void htable_commit_check(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
-								bool only_conditions);
+extern void htable_apply_check(HtableApply *apply, List *rows, bool only_conditions);
 
-/* The same of changes of single versions (commit_versions.c). */
-extern void htable_commit_check_versions(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n);
+/* Does the same for rejected rows, and makes them due again. */
+extern void htable_apply_recheck(HtableApply *apply, List *refused);
+
+/* ---- apply_lost.c ---- */
 
 /*
- * The same for those rows whose outcome is HTABLE_ROW_REFUSED.  If nothing is raised, a guard
- * has refused them, or HBase has compared the reference to a MOB value; they can be sent again.
- * is_last: that will be the last try.
+ * Marks the rows as written that are as their changes leave them, and sets `overtaken`.  With `together` they were
+ * sent to be written all or none.
  */
-extern void htable_commit_recheck(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
-								  bool is_last);
+extern void htable_apply_find_written(HtableApply *apply, List *lost, bool together);
+
+/* ---- apply_region.c ---- */
 
 /*
- * Rows whose answer was lost, and that are as the transaction wants them, are written.  Sets
- * `overtaken`.  together: they were sent to be written all or none.
- */
-extern void htable_commit_find_written(HtableConnection *connection, const char *table_name, HtableCommitRow *rows, int n,
-									   bool together);
-
-/* ---- commit_region.c ---- */
-
-/*
- * Can rows of this table that lie in one region be written together?  HBase is asked now
+ * Can rows of this table that lie in one region be written atomically?  HBase is asked now
  * and then, in the region of the key.  Errors: those of HBase where it does not answer.
  */
-extern bool htable_commit_is_atomic(HtableConnection *connection, const char *table_name, rc_bytes key);
+extern bool htable_apply_has_endpoint(const HtableApply *apply, rc_bytes key);
 
 /*
- * Writes them so, region after region.  Rows that keep the outcome HTABLE_ROW_SENT are left
- * to the sender: they are alone in their regions, their server is too old, or HBase has lost
- * the way meanwhile.
- * Errors: of conflicts, and of HBase; then the outcomes tell what became of the rows.
+ * Writes the window's rows from next_in_region on, region after region.  Returns false at the first region whose rows
+ * are rejected or get no response.  Rows stay due if they are alone in their region, or its server cannot do it.
  */
-extern void htable_commit_regions(HtableSender *sender, const char *table_name, rc_durability durability,
-								  HtableCommitRow *rows, int n);
+extern bool htable_apply_regions(HtableApply *apply);
 
 /* ---- commit_report.c ---- */
 
-extern void htable_commit_remember(const char *server, const char *table, const HtableCommitRow *rows, int n);
+/* Adds rows to what htable_last_commit() shows.  Beyond a limit, it keeps only those of a batch that has failed. */
+extern void htable_commit_remember(const HtableApply *apply, const List *rows, bool failed);
 
 #endif							/* HTABLE_COMMIT_PARTS_H */

@@ -12,7 +12,7 @@
 #include "utils/memutils.h"
 #include "utils/tuplestore.h"
 
-/* More are not kept. */
+/* Of the batches that were written, no more rows are kept. */
 #define MOST_ROWS		100000
 
 typedef struct ReportedRow
@@ -63,8 +63,10 @@ htable_commit_forget(void)
 
 /* It may be called while an error is under way: where memory is short rows are left out. */
 void
-htable_commit_remember(const char *server, const char *table, const HtableCommitRow *rows, int n)
+htable_commit_remember(const HtableApply *apply, const List *rows, bool failed)
 {
+	const char *server = htable_session_server_name(apply->connection);
+	const char *table = apply->table_name;
 	char	   *names = MemoryContextAllocExtended(context, strlen(server) + strlen(table) + 2, MCXT_ALLOC_NO_OOM);
 	char	   *table_name = names + strlen(server) + 1;
 
@@ -72,19 +74,20 @@ htable_commit_remember(const char *server, const char *table, const HtableCommit
 		return;
 	strcpy(names, server);
 	strcpy(table_name, table);
-	for (int i = 0; i < n && nrows < MOST_ROWS; i++)
+	for (int i = 0; i < list_length(rows) && (failed || nrows < MOST_ROWS); i++)
 	{
-		ReportedRow *row = MemoryContextAllocExtended(context, offsetof(ReportedRow, key) + rows[i].key.len, MCXT_ALLOC_NO_OOM);
+		const HtableRowChange *change = list_nth(rows, i);
+		ReportedRow *row = MemoryContextAllocExtended(context, offsetof(ReportedRow, key) + change->key.len, MCXT_ALLOC_NO_OOM);
 
 		if (row == NULL)
 			return;
 		row->next = NULL;
 		row->server = names;
 		row->table = table_name;
-		row->relid = rows[i].relid;
-		row->outcome = rows[i].outcome;
-		row->key_len = (int) rows[i].key.len;
-		memcpy(row->key, rows[i].key.data, rows[i].key.len);
+		row->relid = change->relid;
+		row->outcome = change->outcome;
+		row->key_len = (int) change->key.len;
+		memcpy(row->key, change->key.data, change->key.len);
 		*last = row;
 		last = &row->next;
 		nrows++;

@@ -15,42 +15,34 @@
 /* No guard sees a new delete marker on a column without a cell, so what was read is used only this long (ms). */
 #define FRESH_MS	1000
 
-/* Of this transaction; NULL: nothing. */
-static rc_cell *seen = NULL;
-static int	nseen;
-static int64 seen_marker;
-static TimestampTz seen_at;
+/* The state that the transaction's first change rests on, and when it was read; 0 if there is none. */
+static HtableRowState seen;
+static TimestampTz seen_at = 0;
 
 void
-htable_commit_saw(const rc_cell *cells, int n, int64 newest_marker)
+htable_commit_saw(const HtableRowState *state)
 {
 	MemoryContext caller;
 
 	if (htable_pending_changes() != 1)
 		return;
 	caller = MemoryContextSwitchTo(TopTransactionContext);
-	seen = htable_cells_copy(cells, n);
-	nseen = n;
-	seen_marker = newest_marker;
+	seen = *state;
+	seen.visible = (rc_row) {.cells = htable_cells_copy(&state->visible, NULL),.ncells = state->visible.ncells};
 	seen_at = GetCurrentTimestamp();
 	MemoryContextSwitchTo(caller);
 }
 
 /* Only the removal of columns that have no cell sends nothing. */
 static bool
-sends_something(const HtableCommitRow *row)
+sends_something(const HtableRowChange *row)
 {
 	for (size_t i = 0; i < row->net.ncells; i++)
 	{
 		const rc_net_cell *cell = &row->net.cells[i];
 
-		if (cell->value.data != NULL)
+		if (cell->value.data != NULL || rc_net_find_stored(&row->state.visible, cell->family, cell->qualifier) != NULL)
 			return true;
-		for (size_t j = 0; j < row->stored.ncells; j++)
-		{
-			if (htable_name_compare(cell->family, cell->qualifier, row->stored.cells[j].family, row->stored.cells[j].qualifier) == 0)
-				return true;
-		}
 	}
 	return row->net.ncells == 0;
 }
@@ -60,52 +52,61 @@ sends_something(const HtableCommitRow *row)
  * A put above a cell of the future could meet the marker of a single version, of which a scan knows nothing.
  */
 static bool
-may_be_hidden(const HtableCommitRow *row)
+may_be_hidden(const HtableApply *apply, const HtableRowChange *row)
 {
 	int64		now = htable_instant_now();
 
-	for (size_t i = 0; i < row->stored.ncells && row->net.ncells > 0; i++)
+	for (size_t i = 0; i < row->state.visible.ncells && row->net.ncells > 0; i++)
 	{
-		if ((int64) row->stored.cells[i].timestamp > now)
+		if ((int64) row->state.visible.cells[i].timestamp > now)
 			return true;
 	}
-	return htable_commit_makes_row(row) && row->newest_marker >= 0 &&
-		htable_commit_action(row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
+	return htable_change_makes_row(row) && row->state.newest_marker >= 0 &&
+		htable_apply_action(apply, row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
 }
 
-/*
- * Is it a change for which the guard proves what a lookup would?  It must be the only one, send
- * something to carry the guard, and need no other cells than those that statements keep.
- */
-static bool
-needs_no_lookup(const HtableCommitRow *row)
+/* Returns why the guard of the transaction's only change would not prove what a lookup does, or NULL. */
+static const char *
+single_row_obstacle(const HtableApply *apply, const HtableRowChange *row)
 {
 	const rc_netrow *net = &row->net;
 
-	return htable_enable_single_row_commit && htable_pending_changes() == 1 && !row->one_cell &&
-		!TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS) &&
-		rc_netrow_has_conditions(net) && !net->unchecked && net->nscopes == 0 && net->nversions == 0 &&
-		net->ncells <= HTABLE_GUARDED_COLUMNS && sends_something(row) && !may_be_hidden(row);
+	if (!htable_enable_single_row_commit)
+		return "\"htable_fdw.enable_single_row_commit\" is off.";
+	if (seen_at == 0 || !rc_netrow_has_conditions(net) || net->unchecked)
+		return "The statement has not read all cells and delete markers that could hide its change.";
+	if (row->one_cell)
+		return "The region server tests only one cell.";
+	if (TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS))
+		return "The row was read more than a second ago.";
+	if (net->nscopes > 0 || net->nversions > 0 || net->ncells > HTABLE_GUARDED_COLUMNS)
+		return "The change concerns a whole map, single versions, or too many columns.";
+	if (!sends_something(row))
+		return "The change has no mutation that could carry its condition.";
+	return may_be_hidden(apply, row) ? "A new delete marker could hide the change." : NULL;
 }
 
 bool
-htable_commit_take_seen(HtableCommitRow *row)
+htable_commit_take_seen(const HtableApply *apply, HtableRowChange *row)
 {
-	HtableCommitRow as_seen = *row;
+	HtableRowChange as_seen;
+	const char *obstacle;
 
-	if (seen == NULL)
+	if (htable_pending_changes() != 1)
 		return false;
-	as_seen.stored = (rc_row) {row->key, seen, nseen};
-	as_seen.newest_marker = seen_marker;
+	as_seen = *row;
+	as_seen.state = seen;
 	as_seen.may_be_stale = true;
-	if (!needs_no_lookup(&as_seen))
-		return false;
-	*row = as_seen;
-	return true;
+	obstacle = single_row_obstacle(apply, &as_seen);
+	if (obstacle == NULL)
+		*row = as_seen;
+	else
+		ereport(DEBUG1, (errmsg_internal("htable_fdw: COMMIT looks its only row up"), errdetail_internal("%s", obstacle)));
+	return obstacle == NULL;
 }
 
 void
 htable_commit_unsee(void)
 {
-	seen = NULL;
+	seen_at = 0;
 }

@@ -9,46 +9,6 @@
  */
 #include "commit.h"
 
-/* A value of more bytes is kept only if it is compared. */
-#define LONGEST_KEPT	256
-
-static const uint8_t left_out[1];
-
-static bool
-is_among(const rc_cell *cell, const HtableCompared *compared, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-	{
-		if (rc_bytes_equal(compared[i].qualifier, cell->qualifier) && rc_bytes_equal(compared[i].family, cell->family))
-			return true;
-	}
-	return false;
-}
-
-rc_cell *
-htable_cell_check_copy(const rc_row *row, const HtableCompared *compared, size_t ncompared)
-{
-	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * Max(row->ncells, 1), MCXT_ALLOC_HUGE);
-
-	for (size_t i = 0; i < row->ncells; i++)
-	{
-		const rc_cell *cell = &row->cells[i];
-		bool		kept = cell->value.len <= LONGEST_KEPT || is_among(cell, compared, ncompared);
-
-		cells[i] = *cell;
-		cells[i].family = htable_bytes_copy(cell->family);
-		cells[i].qualifier = htable_bytes_copy(cell->qualifier);
-		cells[i].value = kept ? htable_bytes_copy(cell->value) : (rc_bytes) {left_out, sizeof(left_out)};
-	}
-	return cells;
-}
-
-bool
-htable_cell_is_left_out(const rc_cell *cell)
-{
-	return cell->value.data == left_out;
-}
-
 /* Returns in how many of the sets of families, in which the row must have a cell, this family is. */
 static size_t
 count_proven(const rc_netrow *net, rc_bytes family)
@@ -89,12 +49,14 @@ test_column(const rc_netrow *net)
 /*
  * HBase gives a Put no earlier timestamp than the cell that it tests.  That is right for a cell
  * which is overwritten, but the timestamp of another one might lie in the future.  One whose
- * value changes is the best, since server_time.c can compare it.
+ * value changes is the best, since server_time.c can compare it.  Any cell that the change does not
+ * concern might be removed by another change of the statement.
  */
 static int
 rank_witness(const rc_netrow *net, const rc_cell *cell)
 {
-	return (rc_net_find_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell);
+	return (rc_net_find_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell) +
+		rc_net_versions_of_column(net, cell->family, cell->qualifier);
 }
 
 static bool

@@ -18,17 +18,6 @@
 /* Filters are made in the current memory context, and go with it. */
 static const rc_host *const host = &htable_arena;
 
-rc_filter *
-htable_filter_list(bool must_pass_all, const List *filters)
-{
-	rc_filter **array = palloc_extended(sizeof(rc_filter *) * list_length(filters), MCXT_ALLOC_HUGE);
-	const ListCell *lc;
-
-	foreach(lc, filters)
-		array[foreach_current_index(lc)] = lfirst(lc);
-	return list_length(filters) == 1 ? array[0] : rc_filter_list(host, must_pass_all, array, list_length(filters));
-}
-
 static rc_condition
 all_must_pass(const List *filters)
 {
@@ -49,12 +38,6 @@ add_families(List *filters, const rc_net_families *families)
 	for (size_t i = 0; i < families->n && !families->all; i++)
 		arms = lappend(arms, rc_filter_family(host, RC_EQUAL, families->names[i]));
 	return arms != NIL ? lappend(filters, htable_filter_list(false, arms)) : filters;
-}
-
-rc_condition
-htable_condition_row(const rc_net_families *families)
-{
-	return all_must_pass(lappend(add_families(NIL, families), rc_filter_first_key_only(host)));
 }
 
 /* ---- columns that are as they were ---- */
@@ -220,7 +203,7 @@ condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, i
 	List	   *filters = guard.filters;
 
 	if (filters == NIL && n == 0 && net->nexists == 1)
-		return htable_condition_row(net->exists);
+		return all_must_pass(lappend(add_families(NIL, net->exists), rc_filter_first_key_only(host)));
 	for (size_t i = 0; i < net->nexists; i++)
 	{
 		const rc_cell *witness;

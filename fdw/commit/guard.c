@@ -22,6 +22,17 @@ typedef struct Family
 	size_t		nwritten;
 } Family;
 
+rc_filter *
+htable_filter_list(bool must_pass_all, const List *filters)
+{
+	rc_filter **array = palloc_extended(sizeof(rc_filter *) * list_length(filters), MCXT_ALLOC_HUGE);
+	const ListCell *lc;
+
+	foreach(lc, filters)
+		array[foreach_current_index(lc)] = lfirst(lc);
+	return list_length(filters) == 1 ? array[0] : rc_filter_list(host, must_pass_all, array, list_length(filters));
+}
+
 /* Each cell must be in another family, or pass one of the tests. */
 static rc_filter *
 every_cell_of(rc_bytes family, List *tests)

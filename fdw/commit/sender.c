@@ -8,7 +8,7 @@
  * elsewhere ends in the reset of its memory context, where nothing may wait or
  * raise; there the counts are those known so far.
  *
- * Statements make mutations, and only this file sends them.  One sender serves
+ * apply.c makes most mutations, and this file sends them.  One sender serves
  * all relations of a statement that write to one HBase table by one connection
  * with one durability, so actions on a row take effect in their order.
  */
@@ -31,9 +31,6 @@
 /* So long (ms) a COMMIT that is cancelled waits for the next answer. */
 #define PATIENCE_MS		1000
 
-/* An action whose condition must hold at last after so many changes of it. */
-#define MOST_TRIES		20
-
 struct HtableSender
 {
 	HtableSender *next;			/* of this backend */
@@ -43,7 +40,7 @@ struct HtableSender
 	rc_durability durability;
 	char	   *table_name;
 	void	   *observed;		/* This is the observer's state; NULL means that there is no observer. */
-	int			references;
+	struct HtableApply *engine;
 	int			nlisteners;
 	int			max_listeners;
 	const HtableListener **listeners;
@@ -52,11 +49,7 @@ struct HtableSender
 	int64		heard_at;		/* the last result, by the host's clock */
 	bool		has_others;		/* its owner has written actions itself */
 	int64		settled_at;		/* when all markers are older than what follows, by the host's clock */
-
-	HtableRefusal *refusals;		/* in the order in which the writer keeps them */
-	int			nrefusals;
-	int			max_refusals;
-	bool		halted;			/* nothing is sent any more */
+	uint64		retracted;		/* rows that were refused, and then sent again */
 
 	/* the first thing that makes the statement fail */
 	bool		failed;
@@ -120,7 +113,7 @@ release(HtableSender *sender, bool cancelled)
 	sender->connection = NULL;
 }
 
-/* Reset of the query's memory: after the last htable_sender_end there is nothing left to do. */
+/* Reset of the query's memory: after htable_sender_end there is nothing left to do. */
 static void
 release_failed(void *arg)
 {
@@ -199,9 +192,20 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 		if (htable_write_observer != NULL)
 			sender->observed = htable_write_observer->begin(sender->table_name, false);
 	}
-	sender->references++;
 	MemoryContextSwitchTo(caller);
 	return sender;
+}
+
+struct HtableApply **
+htable_sender_engine(HtableSender *sender)
+{
+	return &sender->engine;
+}
+
+void
+htable_sender_retract(HtableSender *sender, uint64 rows)
+{
+	sender->retracted += rows;
 }
 
 void
@@ -235,34 +239,13 @@ fail(HtableSender *sender, const rc_error *err)
 	sender->failed = true;
 }
 
-/* Has the writer keep the action, of which more is to be found out. */
-static void
-keep_refusal(HtableSender *sender, const HtableListener *listener, const rc_result *result)
-{
-	if (sender->nrefusals == sender->max_refusals)
-	{
-		int			max = Max(2 * sender->max_refusals, 64);
-		HtableRefusal *more = MemoryContextAllocHuge(sender->owner, max * sizeof(HtableRefusal));
-
-		if (sender->nrefusals > 0)
-		{
-			memcpy(more, sender->refusals, sender->nrefusals * sizeof(HtableRefusal));
-			pfree(sender->refusals);
-		}
-		sender->refusals = more;
-		sender->max_refusals = max;
-	}
-	sender->refusals[sender->nrefusals++] = (HtableRefusal) {listener, result->tag & (MAX_NUMBER - 1), result->too_old};
-	rc_writer_keep(sender->writer);
-}
-
 static void
 take_refusal(HtableSender *sender, const HtableListener *listener, const rc_result *result)
 {
 	uint64		number = result->tag & (MAX_NUMBER - 1);
 	uint8_t    *copy;
 
-	if (listener->refused != NULL && listener->refused(listener->ctx, number, result->row))
+	if (listener->refused != NULL && listener->refused(listener->ctx, number, result))
 		return;
 	if (sender->failed)
 		return;
@@ -273,28 +256,6 @@ take_refusal(HtableSender *sender, const HtableListener *listener, const rc_resu
 	copy = MemoryContextAlloc(sender->owner, Max(result->row.len, 1));
 	memcpy(copy, result->row.data, result->row.len);
 	sender->refused_row = (rc_bytes) {copy, result->row.len};
-}
-
-static void
-keep_or_take_refusal(HtableSender *sender, const HtableListener *listener, const rc_result *result)
-{
-	if (listener->recheck != NULL && !sender->halted && !sender->failed && result->tries < MOST_TRIES)
-		keep_refusal(sender, listener, result);
-	else
-		take_refusal(sender, listener, result);
-}
-
-static void
-take_failure(HtableSender *sender, const HtableListener *listener, const rc_result *result)
-{
-	if (!result->too_old || result->error->status != RC_TOO_OLD || (listener->too_old == NULL && listener->recheck == NULL))
-	{
-		fail(sender, result->error);
-		return;
-	}
-	if (listener->too_old != NULL)
-		listener->too_old(listener->ctx, result->tag & (MAX_NUMBER - 1));
-	keep_or_take_refusal(sender, listener, result);
 }
 
 /* Takes the results that are there. */
@@ -317,80 +278,22 @@ take_results(HtableSender *sender)
 					listener->applied(listener->ctx, result->tag & (MAX_NUMBER - 1), result);
 				break;
 			case RC_REFUSED:
-				keep_or_take_refusal(sender, listener, result);
+				take_refusal(sender, listener, result);
 				break;
 			case RC_UNKNOWN:
 				if (listener->lost == NULL || !listener->lost(listener->ctx, result->tag & (MAX_NUMBER - 1), result->error))
 					fail(sender, result->error);
 				break;
 			case RC_FAILED:
-				take_failure(sender, listener, result);
+				if (result->too_old && listener->has_older_form)
+					take_refusal(sender, listener, result);
+				else
+					fail(sender, result->error);
 				break;
 			case RC_NOT_SENT:
 				break;
 		}
 	}
-}
-
-/* Sends the first of the actions that are kept again, or lets its refusal count. */
-static bool
-settle_refusal(HtableSender *sender, const HtableRefusal *refusal, const rc_condition *again)
-{
-	rc_error	err;
-	rc_status	status;
-
-	if (again->kind == RC_CONDITION_NONE || sender->failed)
-	{
-		take_refusal(sender, refusal->listener, rc_writer_refuse(sender->writer));
-		return false;
-	}
-	while ((status = rc_writer_again(sender->writer, again, &err)) == RC_INTERRUPTED)
-		CHECK_FOR_INTERRUPTS();
-	if (status == RC_OK)
-		return true;
-	fail(sender, &err);
-	rc_writer_refuse(sender->writer);
-	return false;
-}
-
-/* Asks the listener of the first refusals about them; true: some actions are sent again. */
-static bool
-recheck_some(HtableSender *sender)
-{
-	const HtableListener *listener = sender->refusals[0].listener;
-	int			n = 0;
-	rc_condition *again = palloc_extended(sizeof(rc_condition) * sender->nrefusals,
-										  MCXT_ALLOC_HUGE | MCXT_ALLOC_ZERO);
-	bool		sent = false;
-
-	while (n < sender->nrefusals && sender->refusals[n].listener == listener)
-		n++;
-	if (!sender->failed)
-		listener->recheck(listener->ctx, sender->refusals, n, again);
-	for (int i = 0; i < n; i++)
-		sent = settle_refusal(sender, &sender->refusals[i], &again[i]) || sent;
-	sender->nrefusals -= n;
-	memmove(sender->refusals, sender->refusals + n, sender->nrefusals * sizeof(HtableRefusal));
-	return sent;
-}
-
-static bool
-recheck_refusals(HtableSender *sender)
-{
-	MemoryContext temp;
-	MemoryContext caller;
-	bool		sent = false;
-
-	if (likely(sender->nrefusals == 0))
-		return false;
-	temp = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw refused changes",
-								 ALLOCSET_DEFAULT_SIZES);
-	caller = MemoryContextSwitchTo(temp);
-	while (sender->nrefusals > 0)
-		sent = recheck_some(sender) || sent;
-	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(temp);
-	return sent;
 }
 
 void
@@ -412,18 +315,15 @@ await_all(HtableSender *sender)
 	rc_error	err;
 	rc_status	status;
 
-	do
+	htable_session_set_deadline(sender->connection);
+	while ((status = rc_writer_flush(sender->writer, &err)) == RC_INTERRUPTED)
 	{
-		htable_session_set_deadline(sender->connection);
-		while ((status = rc_writer_flush(sender->writer, &err)) == RC_INTERRUPTED)
-		{
-			take_results(sender);
-			htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
-		}
 		take_results(sender);
-		if (status != RC_OK)
-			fail(sender, &err);
-	} while (recheck_refusals(sender));
+		htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
+	}
+	take_results(sender);
+	if (status != RC_OK)
+		fail(sender, &err);
 }
 
 /* An action's outcome is not known: what is known of all. */
@@ -439,7 +339,7 @@ raise_unknown(HtableSender *sender, const rc_writer_stats *stats)
 					   (unsigned long long) stats->applied,
 					   (unsigned long long) (stats->unknown + stats->in_flight),
 					   (unsigned long long) (stats->refused + stats->failed + stats->not_sent +
-											 stats->waiting),
+											 stats->waiting - sender->retracted),
 					   sender->error.status != RC_OK ? " " : "",
 					   sender->error.server,
 					   sender->error.server[0] != '\0' ? ": " : "",
@@ -453,7 +353,6 @@ htable_sender_halt(HtableSender *sender)
 {
 	rc_writer_stats stats;
 
-	sender->halted = true;
 	rc_writer_halt(sender->writer);
 	await_all(sender);
 	rc_writer_get_stats(sender->writer, &stats);
@@ -521,6 +420,8 @@ note_markers(HtableSender *sender, const rc_action *action)
 void
 htable_sender_wrote(HtableSender *sender, const rc_action *action)
 {
+	if (action->nmutations == 0)
+		return;
 	sender->has_others = true;
 	if (sender->observed != NULL)
 		htable_write_observer->wrote(sender->observed, action->row, true);
@@ -578,7 +479,6 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 		fail(sender, &err);
 	}
 	take_results(sender);
-	recheck_refusals(sender);
 	if (unlikely(sender->failed))
 		raise_failure(sender);
 	if (sender->observed != NULL)
@@ -606,12 +506,7 @@ htable_sender_flush(HtableSender *sender)
 void
 htable_sender_end(HtableSender *sender)
 {
-	if (sender->references == 1)
-	{
-		htable_sender_flush(sender);
-		if (sender->observed != NULL)
-			htable_write_observer->flush(sender->observed, true);
-		release(sender, false);
-	}
-	sender->references--;
+	if (sender->observed != NULL)
+		htable_write_observer->flush(sender->observed, true);
+	release(sender, false);
 }

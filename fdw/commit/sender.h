@@ -13,14 +13,6 @@
  */
 typedef struct HtableSender HtableSender;
 
-/* This is an action that the writer keeps, since its condition may have been the wrong one. */
-typedef struct HtableRefusal
-{
-	const struct HtableListener *listener;
-	uint64		number;
-	bool		too_old;		/* Its server cannot test a filter. */
-} HtableRefusal;
-
 /* The maker of actions hears of those that were not simply applied.  `number` is what the action was sent with. */
 typedef struct HtableListener
 {
@@ -30,7 +22,7 @@ typedef struct HtableListener
 	 * The condition of an action did not hold.  If this returns true, the statement goes on.  Otherwise
 	 * `raise` raises its ERROR, once all that was sent has its outcome.  `refused` may not raise.
 	 */
-	bool		(*refused) (void *ctx, uint64 number, rc_bytes row);
+	bool		(*refused) (void *ctx, uint64 number, const rc_result *result);
 	void		(*raise) (void *ctx, uint64 number, rc_bytes row);
 
 	/*
@@ -42,18 +34,8 @@ typedef struct HtableListener
 	/* Takes the result of an action that wanted one (rc_action.want_result).  It may not raise. */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
 
-	/*
-	 * Conditions that did not hold may have been the wrong ones.  This fills in those under which the actions
-	 * are sent again, or RC_CONDITION_NONE to pass them to `refused`.  It may wait and raise, or be NULL.
-	 */
-	void		(*recheck) (void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
-
-	/*
-	 * The action was not sent, since its server is too old for it.  This is told before the
-	 * action counts as refused, so that its maker can choose an older form.  It may not raise.
-	 * Without this function and without `recheck` the statement fails with 0A000.
-	 */
-	void		(*too_old) (void *ctx, uint64 number);
+	/* An action that its server is too old for counts as refused (rc_result.too_old).  Otherwise that is error 0A000. */
+	bool		has_older_form;
 } HtableListener;
 
 /* An observer hears which rows this backend writes.  Mirrors set one, where the library is preloaded. */
@@ -88,7 +70,13 @@ extern HtableSender *htable_sender_begin(MemoryContext owner, Oid serverid, Oid 
 /* Notes that an ERROR of the caller's own tells what stays written. */
 extern void htable_sender_told(HtableSender *sender);
 
-/* Each relation that began ends it.  The last sends the rest, waits for all outcomes, and releases. */
+/* Notes that refused rows are sent again, so that no message counts them twice. */
+extern void htable_sender_retract(HtableSender *sender, uint64 rows);
+
+/* Returns where the sender keeps its engine (apply.h). */
+extern struct HtableApply **htable_sender_engine(HtableSender *sender);
+
+/* Releases a sender that has been flushed. */
 extern void htable_sender_end(HtableSender *sender);
 
 extern HtableConnection *htable_sender_connection(const HtableSender *sender);

@@ -44,7 +44,7 @@ compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *sto
 
 /* ---- puts ---- */
 
-/* Did COMMIT choose the timestamp of this put, and neither the user nor the region server? */
+/* Did COMMIT choose the timestamp of this put or marker, and neither the user nor the region server? */
 static bool
 has_chosen_time(const rc_netrow *net, const rc_cell *put)
 {
@@ -110,6 +110,9 @@ repeat_markers(const rc_mutation *markers, const rc_condition *condition, const 
 	{
 		const rc_cell *marker = &markers->cells[i];
 
+		/* The user's own timestamp says which cells a NULL removes. */
+		if (marker->type == RC_CELL_DELETE_COLUMN && !has_chosen_time(net, marker))
+			continue;
 		if (marker->type == RC_CELL_DELETE_FAMILY ? !puts_into(net, marker->family) : !is_compared(condition, marker))
 			cells[again.ncells++] = *marker;
 		else if (marker->type == RC_CELL_DELETE_FAMILY)

@@ -214,15 +214,10 @@ take_bytes(const char **at, Size len)
 }
 
 HtableStoredRow
-htable_rowstore_get(HtableRowStore *store, const ItemPointerData *place)
+htable_rowstore_get(HtableRowStore *store, const ItemPointerData *shown)
 {
-	return htable_rowstore_at(store, read_place(place));
-}
-
-HtableStoredRow
-htable_rowstore_at(HtableRowStore *store, uint64 place)
-{
-	HtableStoredRow row = {.place = place};
+	uint64		place = read_place(shown);
+	HtableStoredRow row = {.nputs = 0};
 	RecordHead	head;
 	char	   *record;
 	const char *at;
@@ -257,23 +252,7 @@ htable_rowstore_at(HtableRowStore *store, uint64 place)
 const rc_cell *
 htable_rowstore_cell(const HtableStoredRow *row, rc_bytes family, rc_bytes qualifier)
 {
-	int			low = 0;
-	int			high = row->nputs;
-
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-		const rc_cell *cell = &row->cells[middle];
-		int			cmp = htable_name_compare(cell->family, cell->qualifier, family, qualifier);
-
-		if (cmp == 0)
-			return cell;
-		if (cmp < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return NULL;
+	return rc_net_find_stored(&(rc_row) {row->key, row->cells, row->nputs}, family, qualifier);
 }
 
 /* ---- rows that come twice ---- */

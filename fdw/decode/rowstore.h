@@ -21,7 +21,6 @@ typedef struct HtableRowStore HtableRowStore;
 
 typedef struct HtableStoredRow
 {
-	uint64		place;			/* It is below HTABLE_PLACES; ctid holds it, too. */
 	rc_bytes	key;
 	int64		others;			/* This is the newest time of the cells that the statement does not write, or -1. */
 	int64		since;			/* Older cells belong to an expired row; 0 means that there are none. */
@@ -42,9 +41,8 @@ extern void htable_rowstore_add(HtableRowStore *store, rc_bytes family, rc_bytes
 								uint64 timestamp, uint8 type, rc_bytes value);
 extern ItemPointerData htable_rowstore_finish(HtableRowStore *store, int64 others, int64 since);
 
-/* These return the row at a place, in the current memory context. */
+/* Returns the row at a place, in the current memory context. */
 extern HtableStoredRow htable_rowstore_get(HtableRowStore *store, const ItemPointerData *place);
-extern HtableStoredRow htable_rowstore_at(HtableRowStore *store, uint64 place);
 
 /*
  * Did the row come before, from whichever place?  If not, it has come now.  With `by_key` one key is one row;

@@ -115,7 +115,7 @@ begin_rows(HtablePending *pending)
 {
 	MemoryContext caller = MemoryContextSwitchTo(xact.rows_context);
 
-	pending->keys = pendingkeys_create(xact.rows_context, 64, NULL);
+	pending->keys = keymap_create(xact.rows_context, 64, NULL);
 	pending->max_rows = 64;
 	pending->rows = palloc(sizeof(HtablePendingRow *) * pending->max_rows);
 	pending->nrows = pending->nsorted = 0;
@@ -153,7 +153,7 @@ make_row(HtablePending *pending, rc_bytes key)
 		pending->rows = repalloc_huge(pending->rows, sizeof(HtablePendingRow *) * pending->max_rows * 2);
 		pending->max_rows *= 2;
 	}
-	pendingkeys_insert(pending->keys, row->key, &found)->row = row;
+	keymap_insert(pending->keys, row->key, &found)->value = PointerGetDatum(row);
 	pending->rows[pending->nrows++] = row;
 	return row;
 }

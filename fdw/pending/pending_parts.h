@@ -6,10 +6,9 @@
 #ifndef HTABLE_PENDING_PARTS_H
 #define HTABLE_PENDING_PARTS_H
 
+#include "keymap.h"
 #include "pending.h"
 #include "run.h"
-
-#include "common/hashfn.h"
 
 /* This is a row's net change up to a command, without the changes that are in runs. */
 typedef struct HtableVersion
@@ -29,24 +28,6 @@ typedef struct HtablePendingRow
 	rc_bytes	key;
 	HtableVersion *newest;		/* It is NULL if all changes were taken back. */
 } HtablePendingRow;
-
-typedef struct HtableKeyEntry
-{
-	rc_bytes	key;
-	HtablePendingRow *row;
-	char		status;
-} HtableKeyEntry;
-
-#define SH_PREFIX pendingkeys
-#define SH_ELEMENT_TYPE HtableKeyEntry
-#define SH_KEY_TYPE rc_bytes
-#define SH_KEY key
-#define SH_HASH_KEY(table, k) hash_bytes((k).data, (int) (k).len)
-#define SH_EQUAL(table, a, b) rc_bytes_equal(a, b)
-#define SH_SCOPE static inline
-#define SH_DEFINE
-#define SH_DECLARE
-#include "lib/simplehash.h"
 
 /* This describes one writer of a table. */
 typedef struct HtableWriting
@@ -68,7 +49,7 @@ struct HtablePending
 	int64		nfrozen;		/* The runs have so many records. */
 
 	/* This has the rows in memory. */
-	pendingkeys_hash *keys;
+	keymap_hash *keys;
 	HtablePendingRow **rows;	/* The first `nsorted` are sorted by key. */
 	int			nrows;
 	int			nsorted;
@@ -95,9 +76,9 @@ extern void htable_pending_sort(HtablePending *pending);
 static inline HtablePendingRow *
 htable_pending_row(const HtablePending *pending, rc_bytes key)
 {
-	const HtableKeyEntry *entry = pendingkeys_lookup(pending->keys, key);
+	const HtableKeyEntry *entry = keymap_lookup(pending->keys, key);
 
-	return entry != NULL ? entry->row : NULL;
+	return entry != NULL ? (HtablePendingRow *) DatumGetPointer(entry->value) : NULL;
 }
 
 #endif							/* HTABLE_PENDING_PARTS_H */

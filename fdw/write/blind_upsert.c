@@ -59,9 +59,9 @@ is_left_alone(const HtableModify *modify, const ModifyTableState *state, List *r
 		  TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), column->attnum - 1)->attnotnull);
 }
 
-/* Is each column a part of the key, or a cell of its own that is either set or left alone? */
-static bool
-has_plain_columns(const HtableModify *modify, const ModifyTableState *state, List *returning, const Bitmapset *set)
+/* Returns a column that is neither a part of the key, nor a cell of its own that is set, nor left alone; or NULL. */
+static const HtableColumn *
+find_other_column(const HtableModify *modify, const ModifyTableState *state, List *returning, const Bitmapset *set)
 {
 	const HtableMapping *mapping = modify->mapping;
 
@@ -71,11 +71,11 @@ has_plain_columns(const HtableModify *modify, const ModifyTableState *state, Lis
 
 		if (column == NULL || column->kind == HTABLE_COLUMN_KEY)
 			continue;
-		if (column->kind != HTABLE_COLUMN_CELL || column->element > 0 ||
-			!(bms_is_member(i + 1, set) || is_left_alone(modify, state, returning, column)))
-			return false;
+		if (column->element > 0 ||
+			!(bms_is_member(i + 1, set) ? column->kind == HTABLE_COLUMN_CELL : is_left_alone(modify, state, returning, column)))
+			return column;
 	}
-	return true;
+	return NULL;
 }
 
 /* Does the updated row fit the partition if the proposed one does?  The bounds must not mix old values with new ones. */
@@ -100,24 +100,27 @@ has_row_triggers(const TriggerDesc *triggers)
 								triggers->trig_update_before_row || triggers->trig_update_after_row);
 }
 
-/*
- * Whether another part of the statement has deleted or updated a row decides if it may be upserted.
- * Mode "through" writes such parts at the statement's end, and has no other way.
- */
-bool
-htable_upsert_is_blind(const HtableModify *modify, const ModifyTableState *state, List *returning, Bitmapset **written)
+const char *
+htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState *state, List *returning)
 {
 	const ModifyTable *plan = (const ModifyTable *) state->ps.plan;
 	Bitmapset  *set = htable_conflict_set_columns(modify, plan);
+	const HtableColumn *column;
 
-	if (htable_enable_blind_upsert && modify->mapping->row_ttl == 0 &&
-		plan->onConflictWhere == NULL && plan->withCheckOptionLists == NIL && sets_proposed(plan) && !htable_merge_defers(plan) &&
-		htable_columns_are_independent(modify->relinfo->ri_RelationDesc) && !has_row_triggers(modify->relinfo->ri_TrigDesc) &&
-		has_plain_columns(modify, state, returning, set) && keeps_partition(modify, set) &&
-		!(modify->waits && modify->estate->es_plannedstmt->hasModifyingCTE))
-	{
-		*written = set;
-		return true;
-	}
-	return false;
+	if (!htable_enable_blind_upsert)
+		return "\"htable_fdw.enable_blind_upsert\" is off.";
+	if (plan->onConflictWhere != NULL || plan->withCheckOptionLists != NIL)
+		return "DO UPDATE has a WHERE clause, a policy or a check option.";
+	if (!sets_proposed(plan) || htable_merge_defers(plan))
+		return "SET assigns something other than a column's EXCLUDED value.";
+	if (modify->mapping->row_ttl > 0 || has_row_triggers(modify->relinfo->ri_TrigDesc) ||
+		!htable_columns_are_independent(modify->relinfo->ri_RelationDesc))
+		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
+	if ((column = find_other_column(modify, state, returning, set)) != NULL)
+		return psprintf(column->element > 0 || bms_is_member(column->attnum, set) ? "Column \"%s\" is not a cell of its own." :
+						"Column \"%s\" is inserted or returned, but not in SET.", column->name);
+	if (!keeps_partition(modify, set))
+		return "SET changes a part of the partition key.";
+	/* Whether another part has deleted or updated a row decides if it may be upserted. */
+	return htable_route_meets_other_parts(modify) ? "The statement has a data-modifying WITH." : NULL;
 }

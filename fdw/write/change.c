@@ -7,21 +7,12 @@
 
 #include "access/htup_details.h"
 #include "access/sysattr.h"
-#include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/memutils.h"
 
 /* ---- conflicts ---- */
-
-/* The condition of a row did not hold: somebody has changed it since it was read. */
-static bool
-row_refused(void *ctx, uint64 number, rc_bytes key)
-{
-	((HtableModify *) ctx)->change->conflicts++;
-	return false;
-}
 
 void
 htable_change_raise_conflict(const HtableModify *modify, rc_bytes key)
@@ -43,123 +34,6 @@ static void
 raise_refused(void *ctx, uint64 number, rc_bytes key)
 {
 	htable_change_raise_conflict(ctx, key);
-}
-
-/*
- * ---- rows that are held ----
- *
- * What a statement does that reads the HBase table besides, or may read a row of it
- * again, is kept until it ends, so that it does not read what it writes.
- */
-
-static void
-hold_begin(HtableModify *modify)
-{
-	HtableChange *change = modify->change;
-	TupleDesc	desc = CreateTemplateTupleDesc(2);
-
-	TupleDescInitEntry(desc, 1, "place", TIDOID, -1, 0);
-	TupleDescInitEntry(desc, 2, "columns", BYTEAOID, -1, 0);
-	compat_finish_tuple_desc(desc);
-	change->held_places = tuplestore_begin_heap(false, false, work_mem);
-	change->held_place = MakeSingleTupleTableSlot(desc, &TTSOpsMinimalTuple);
-	change->held = tuplestore_begin_heap(false, false, work_mem);
-	change->held_slot = MakeSingleTupleTableSlot(RelationGetDescr(modify->relinfo->ri_RelationDesc),
-												 &TTSOpsMinimalTuple);
-}
-
-/* A set of attribute numbers as bytes, and back. */
-static Datum
-pack(Bitmapset *attnos)
-{
-	bytea	   *packed = palloc(VARHDRSZ + sizeof(AttrNumber) * bms_num_members(attnos));
-	int			member = -1;
-	int			n = 0;
-
-	while ((member = bms_next_member(attnos, member)) >= 0)
-	{
-		AttrNumber	attno = (AttrNumber) member;
-
-		memcpy(VARDATA(packed) + sizeof(attno) * n++, &attno, sizeof(attno));
-	}
-	SET_VARSIZE(packed, VARHDRSZ + sizeof(AttrNumber) * n);
-	return PointerGetDatum(packed);
-}
-
-static Bitmapset *
-unpack(Datum datum)
-{
-	bytea	   *packed = DatumGetByteaPP(datum);
-	Bitmapset  *attnos = NULL;
-
-	for (Size i = 0; i < VARSIZE_ANY_EXHDR(packed); i += sizeof(AttrNumber))
-	{
-		AttrNumber	attno;
-
-		memcpy(&attno, VARDATA_ANY(packed) + i, sizeof(attno));
-		attnos = bms_add_member(attnos, attno);
-	}
-	return attnos;
-}
-
-static void
-hold(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place,
-				   Bitmapset *attnos)
-{
-	HtableChange *change = modify->change;
-	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
-	Datum		values[2] = {PointerGetDatum(place), pack(attnos)};
-	bool		nulls[2] = {false, false};
-
-	tuplestore_putvalues(change->held_places, change->held_place->tts_tupleDescriptor, values, nulls);
-	MemoryContextSwitchTo(caller);
-	MemoryContextReset(modify->temp);
-	if (modify->operation == CMD_UPDATE)
-		tuplestore_puttupleslot(change->held, slot);
-}
-
-/* Returns whether the row is to be held.  A statement begins to hold if its region server is old. */
-static bool
-must_hold(HtableModify *modify, const ItemPointerData *place)
-{
-	if (htable_one_cell_admit(modify, place) && modify->change->held == NULL)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
-
-		hold_begin(modify);
-		MemoryContextSwitchTo(caller);
-	}
-	return modify->change->held != NULL;
-}
-
-/* Does what was held, once. */
-static void
-release(HtableModify *modify)
-{
-	HtableChange *change = modify->change;
-
-	if (change->held == NULL)
-		return;
-	while (tuplestore_gettupleslot(change->held_places, true, false, change->held_place))
-	{
-		bool		isnull;
-		ItemPointerData place = *(ItemPointer) DatumGetPointer(slot_getattr(change->held_place, 1, &isnull));
-
-		if (modify->operation == CMD_DELETE)
-			htable_delete_row(modify, &place);
-		else if (tuplestore_gettupleslot(change->held, true, false, change->held_slot))
-		{
-			Bitmapset  *attnos = unpack(slot_getattr(change->held_place, 2, &isnull));
-
-			htable_update_row(modify, change->held_slot, &place, attnos);
-			bms_free(attnos);
-		}
-	}
-	ExecDropSingleTupleTableSlot(change->held_slot);
-	ExecDropSingleTupleTableSlot(change->held_place);
-	tuplestore_end(change->held);
-	tuplestore_end(change->held_places);
-	change->held = NULL;
 }
 
 /* ---- begin and end ---- */
@@ -189,14 +63,6 @@ is_joined(Plan *plan)
 	return false;
 }
 
-static rc_condition
-exists_condition(const HtableModify *modify)
-{
-	rc_net_families families = htable_declared_families(modify->mapping);
-
-	return htable_condition_row(&families);
-}
-
 void
 htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *returning,
 					const HtableModify *before)
@@ -204,48 +70,48 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 	HtableChange *change = palloc0(sizeof(HtableChange));
 
 	modify->change = change;
+	modify->insert = NULL;
+	modify->listener = (HtableListener) {.ctx = modify,.raise = raise_refused};
 	change->target = htable_target_make(modify->mapping, planned);
-	change->place_attno = ExecFindJunkAttributeInTlist(below->targetlist, "ctid");
-	change->row_attno = ExecFindJunkAttributeInTlist(below->targetlist, "wholerow");
+	change->families = htable_declared_families(modify->mapping);
+	if (below != NULL)
+	{
+		change->place_attno = ExecFindJunkAttributeInTlist(below->targetlist, "ctid");
+		change->row_attno = ExecFindJunkAttributeInTlist(below->targetlist, "wholerow");
+	}
 	change->joined = before != NULL ? before->change->joined : is_joined(below);
-	change->awaits = modify->has_triggers;
-	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.recheck = htable_recheck_refusals};
+	change->awaits = modify->has_triggers || below == NULL;
 	change->shows_time = modify->operation == CMD_UPDATE && modify->mapping->timestamp != NULL &&
 		htable_returns_column(returning, modify->mapping->timestamp->attnum);
-	change->stamps = !modify->waits || change->shows_time;
-	modify->holds = !modify->waits && (modify->holds || change->joined);
+	change->stamps = modify->mode == HTABLE_WRITE_THROUGH || change->shows_time;
+	if (change->joined)
+		htable_route_rereads(modify);
 	if (modify->operation == CMD_UPDATE)
 		htable_update_begin(modify);
-	if (modify->sender == NULL)
+	if (modify->apply == NULL)
 		return;
 	change->store = htable_rowstore_find(modify->estate->es_query_cxt,
-										 modify->relinfo->ri_RangeTableIndex, false);
-	change->exists = exists_condition(modify);
-	if (modify->holds)
-		hold_begin(modify);
+										 modify->relinfo->ri_RangeTableIndex, below == NULL);
+	if (modify->postpones && below != NULL)
+		htable_postpone_begin(modify);
 }
 
-void
-htable_change_begin_found(HtableModify *modify, List *planned)
+static void
+write_row(HtableModify *modify, const HtablePostponedRow *row)
 {
-	HtableChange *change = palloc0(sizeof(HtableChange));
-
-	modify->change = change;
-	modify->insert = NULL;
-	change->target = htable_target_make(modify->mapping, planned);
-	change->awaits = true;
-	change->listener = (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused,.recheck = htable_recheck_refusals};
-	htable_update_begin(modify);
-	if (modify->sender != NULL)
-		change->exists = exists_condition(modify);
-	change->store = htable_rowstore_find(modify->estate->es_query_cxt, modify->relinfo->ri_RangeTableIndex, true);
+	if (modify->postponed != NULL)
+		htable_postpone_row(modify, row);
+	else if (modify->operation == CMD_DELETE)
+		htable_delete_row(modify, &row->place);
+	else
+		htable_update_row(modify, row->slot, &row->place, row->attnos);
 }
 
 /* Sends what waits; may be called again. */
 void
 htable_change_end(HtableModify *modify)
 {
-	release(modify);
+	htable_postpone_release(modify, write_row);
 	htable_update_flush(modify);
 	htable_delete_flush(modify);
 	htable_move_end(modify);
@@ -258,19 +124,35 @@ htable_change_end(HtableModify *modify)
  * while it waits for a stronger lock, since a holder of KEY SHARE may want to update the row.
  */
 static void
-lock_row(const HtableModify *modify, const ItemPointerData *place, bool leaves_key)
+lock_row(const HtableModify *modify, rc_bytes key, bool moves)
 {
-	MemoryContext caller;
-	HtableRowId row;
-
-	if (!modify->waits || modify->mapping->options->shape != HTABLE_SHAPE_ROW)
-		return;
-	caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
-	row = htable_wait_row_id(modify, htable_rowstore_get(modify->change->store, place).key);
-	MemoryContextSwitchTo(caller);
-	if (leaves_key && modify->operation == CMD_UPDATE && !htable_rowlock_reserve(modify->estate, row, HTABLE_LOCK_UPDATE, true))
+	if (moves && !htable_route_reserve(modify, modify->estate, key, HTABLE_LOCK_UPDATE, true))
 		htable_row_marks_release(modify->estate);
-	htable_rowlock_acquire(row, leaves_key ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE);
+	htable_route_lock(modify, key, moves || modify->operation == CMD_DELETE ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE);
+}
+
+/* Locks a row and changes it.  Returns false for an UPDATE that writes no column. */
+static bool
+change_row(HtableModify *modify, const HtablePostponedRow *row)
+{
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
+	HtableStoredRow stored = htable_rowstore_get(modify->change->store, &row->place);
+	bool		writes = modify->operation == CMD_DELETE || htable_update_writes(modify, row->attnos);
+
+	if (modify->mapping->options->shape == HTABLE_SHAPE_ROW)
+		lock_row(modify, stored.key, htable_update_moves(modify, row->attnos));
+	if (writes)
+	{
+		htable_postpone_if_at_risk(modify, &stored);
+		write_row(modify, row);
+	}
+	else
+	{
+		/* An empty change keeps the command from meeting the row again, and makes COMMIT check what was read. */
+		htable_route_add_read(modify, &stored, &(HtableRowChange) {.state = HTABLE_NO_STATE}, 0);
+	}
+	MemoryContextSwitchTo(caller);
+	return writes;
 }
 
 /* Where the row is in the store; false: the command has changed it, and does not again. */
@@ -286,17 +168,15 @@ find_place(HtableModify *modify, TupleTableSlot *plan_slot, ItemPointerData *pla
 	if (isnull || change->store == NULL)
 		elog(ERROR, "a row to be changed was not read");
 	*place = *(ItemPointer) DatumGetPointer(datum);
-	if (!change->joined && !modify->waits)
-		return true;
 	/* a batch under way keeps what is in modify->temp */
 	caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
 	before = change->joined &&
 		htable_rowstore_came_before(change->store, place, modify->mapping->options->shape == HTABLE_SHAPE_ROW);
-	if (modify->waits && !before)
+	if (!before && htable_route_pending(modify) != NULL)
 	{
 		rc_bytes	key = htable_rowstore_get(change->store, place).key;
 
-		before = !htable_move_came(modify, key) && htable_wait_did(modify, key);
+		before = !htable_move_came(modify, key) && htable_route_has_changed(modify, key);
 	}
 	MemoryContextSwitchTo(caller);
 	return !before;
@@ -339,18 +219,7 @@ htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointe
 	check_partition(modify, slot);
 	htable_modify_check_row(modify, slot);
 	attnos = htable_update_columns(modify, slot, old);
-	lock_row(modify, place, htable_update_moves(modify, attnos));
-	if (!htable_update_writes(modify, attnos))
-	{
-		if (modify->waits && modify->mapping->options->shape == HTABLE_SHAPE_ROW)
-			htable_wait_touch(modify, place);
-		return slot;
-	}
-	if (must_hold(modify, place))
-		hold(modify, slot, place, attnos);
-	else
-		htable_update_row(modify, slot, place, attnos);
-	if (modify->change->shows_time)
+	if (change_row(modify, &(HtablePostponedRow) {slot, *place, attnos}) && modify->change->shows_time)
 		show_time(modify, slot);
 	return slot;
 }
@@ -395,11 +264,7 @@ htableExecForeignDelete(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 
 	if (!find_place(modify, plan_slot, &place))
 		return NULL;
-	lock_row(modify, &place, true);
-	if (must_hold(modify, &place))
-		hold(modify, NULL, &place, NULL);
-	else
-		htable_delete_row(modify, &place);
+	change_row(modify, &(HtablePostponedRow) {.place = place});
 	show_row(modify, slot, plan_slot);
 	return slot;
 }

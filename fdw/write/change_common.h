@@ -1,8 +1,7 @@
 /*
  * change_common.h
  *		The files of UPDATE and DELETE share these declarations.  change.c takes the rows, at once or at the
- *		statement's end.  condition.c says what must still be as it was read, and refusal_recheck.c whether a
- *		refusal was right.  one_cell.c serves region servers that test only one cell.
+ *		statement's end.  condition.c says what must still be as it was read.
  */
 #ifndef HTABLE_CHANGE_H
 #define HTABLE_CHANGE_H
@@ -17,13 +16,6 @@ typedef struct HtableChosenColumns
 	Bitmapset  *attnos;
 	HtableEncoder *encoder;
 } HtableChosenColumns;
-
-/* The parts of a row at these places are compared together. */
-typedef struct HtableJoinedParts
-{
-	int			n;
-	uint64		places[FLEXIBLE_ARRAY_MEMBER];
-} HtableJoinedParts;
 
 /* This is what a statement in mode "through" knows of the region server of its first row. */
 typedef enum HtableOneCell
@@ -41,9 +33,7 @@ struct HtableChange
 	AttrNumber	row_attno;		/* It is InvalidAttrNumber if the row itself is handed over. */
 	bool		joined;			/* A row may come several times. */
 	bool		awaits;			/* Each row has its outcome before the next one comes. */
-	HtableListener listener;
-	rc_condition exists;		/* It holds if the row has a cell in the declared families. */
-	int64		conflicts;
+	rc_net_families families;	/* The row must have a cell in these. */
 	HtableOneCell one_cell;
 
 	/* These belong to UPDATE. */
@@ -53,7 +43,7 @@ struct HtableChange
 	int64		shown_time;		/* This is that of the row that was sent last. */
 	bool		stamps;			/* Cells get their times here, and not at COMMIT. */
 	List	   *chosen;			/* These are the HtableChosenColumns so far. */
-	struct movedkeys_hash *moved;	/* It is NULL until a row gets another key (move.c). */
+	keymap_hash *moved;			/* New keys of rows, or NULL.  A value is true while the key's own row has not moved away. */
 	HtableRows	rows;			/* This is the current batch; the next fields describe its rows. */
 	int			batch_size;
 	HtableStoredRow *stored;
@@ -67,88 +57,43 @@ struct HtableChange
 	int			part_cells;		/* They have so many cells in all. */
 	Size		part_bytes;		/* Their compared values have so many bytes. */
 	uint64		group;			/* This is rc_action.group of parts that are changes of their own. */
-	List	   *joined_parts;	/* These HtableJoinedParts were sent together. */
-
-	/* These rows are sent at the statement's end. */
-	Tuplestorestate *held;		/* It is NULL if they are sent as they come. */
-	Tuplestorestate *held_places;
-	TupleTableSlot *held_slot;
-	TupleTableSlot *held_place;
 };
 
-/* A DELETE of whole rows has a guard, unless its own statement may write new cells into them first. */
-static inline bool
-htable_delete_is_guarded(const HtableModify *modify)
-{
-	return modify->operation == CMD_DELETE && modify->mapping->options->shape == HTABLE_SHAPE_ROW && !modify->writes_twice;
-}
+/* ---- route.c ---- */
+
+/* As htable_route_add, under the condition that the row is as it was read.  It fills in the key. */
+extern void htable_route_add_read(HtableModify *modify, const HtableStoredRow *stored, HtableRowChange *change, int added);
+
+/* As htable_route_add, for a DELETE of versions.  `compares` says whether any of them is compared. */
+extern void htable_route_delete_parts(HtableModify *modify, HtableRowChange *change, bool compares);
+
+/* Would the statement itself send this row to a region server that takes no filter as a condition? */
+extern bool htable_route_tests_one_cell(const HtableModify *modify, rc_bytes key);
 
 /* ---- change.c ---- */
 
 /* Raises 40001 for a row that somebody has changed since the statement read it. */
 extern void htable_change_raise_conflict(const HtableModify *modify, rc_bytes key) pg_attribute_noreturn();
 
-/* Begins an UPDATE of rows that no plan hands over, but that the statement itself finds. */
-extern void htable_change_begin_found(HtableModify *modify, List *planned);
-
-/* Changes such a row, which is in the store, and in `old` as it was; gives back the slot. */
+/* Updates a row that is in the store, and in `old` as it was; gives back the slot. */
 extern TupleTableSlot *htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place,
 										   TupleTableSlot *old);
 
 /* ---- condition.c ---- */
 
 /*
- * Sends an action on a row, under the condition that the row is as it was read.  It sets the action's row, key
- * and condition.  `time` is as in htable_condition_make.
+ * Gives a change the conditions that its row exists and is as it was read, in the current memory context.  With
+ * whole_maps, a member that somebody adds to a map meanwhile may be a conflict, too.
  */
-extern void htable_change_send(HtableModify *modify, const HtableStoredRow *row, int64 time,
-							   rc_action *action);
+extern void htable_rely_on_row(const HtableModify *modify, const HtableStoredRow *stored, bool whole_maps, rc_netrow *change);
+
+/* ---- postpone.c ---- */
 
 /*
- * Returns the condition that the row is as it was read, in the current memory context.  Only cells of `time`
- * count, unless that is -1.
+ * Raises 0A000 for a row whose server cannot test what the statement has read of it.  Begins to postpone rows if
+ * later ones may be refused so.
  */
-extern rc_condition htable_condition_make(const HtableModify *modify, const HtableStoredRow *row,
-										  int64 time);
-
-/* Finds the row's compared columns in the current memory context, and returns their number. */
-extern int	htable_condition_columns(const HtableModify *modify, const HtableStoredRow *row,
-									 HtableCompared **columns);
-
-/* Returns that condition for these columns of the row, which it uses up. */
-extern rc_condition htable_condition_of(const HtableModify *modify, const HtableStoredRow *row,
-										HtableCompared *columns, int n, int64 time);
-
-/* ---- delete.c and refusal_recheck.c: parts of a row that go together ---- */
-
-/* Returns the cells of the parts as one row. */
-extern HtableStoredRow htable_join_parts(const HtableStoredRow *parts, int n);
-
-/* Are values compared in a DELETE of parts?  Then the parts' times must be told apart. */
-extern bool htable_delete_compares(const HtableTargetRel *target);
-
-/* ---- one_cell.c: mode "through" on region servers before HBase 2.3 ---- */
-
-/* Does the region server of this row take a filter as a condition? */
-extern bool htable_one_cell_tests_filters(const HtableModify *modify, rc_bytes key);
-
-/*
- * Raises 0A000 for a row whose server cannot test what the statement has read of it.  Returns
- * true if later rows may be refused so, and none may therefore be sent before the statement ends.
- */
-extern bool htable_one_cell_admit(HtableModify *modify, const ItemPointerData *place);
-
-/*
- * Returns the test of one cell for a row that was read again as `now`, or a condition of kind
- * RC_CONDITION_NONE if it has changed.  `columns` are those that are compared.  Errors: 0A000.
- */
-extern rc_condition htable_one_cell_condition(const HtableModify *modify, const HtableStoredRow *row,
-											  const HtableCompared *columns, int n, const rc_row *now);
-
-/* ---- refusal_recheck.c ---- */
-
-/* This is HtableListener.recheck of UPDATE and DELETE, whose actions are numbered by the places of their rows. */
-extern void htable_recheck_refusals(void *ctx, const HtableRefusal *refusals, int n, rc_condition *again);
+extern void htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row);
 
 /* ---- update.c ---- */
 
@@ -179,8 +124,8 @@ extern void htable_update_flush(HtableModify *modify);
 extern void htable_update_seen(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, int64 marker,
 							   bool looked);
 
-/* This is a callback of HtableRoute. */
-extern void htable_update_send(HtableModify *modify, const HtableStoredRow *stored, rc_netrow *change, int64 marker);
+/* Raises 55000 if the row's cells or a delete marker would hide the change. */
+extern void htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *there, int64 marker);
 
 /* ---- move.c: rows that get another key ---- */
 
@@ -194,24 +139,9 @@ extern bool htable_move_came(const HtableModify *modify, rc_bytes key);
 /* Raises 23505 at the statement's end if a row is still at a key to which another one has come. */
 extern void htable_move_end(HtableModify *modify);
 
-/* ---- pending_rows.c: the same, to wait for COMMIT ---- */
-
-/* This is a callback of HtableRoute.  The change gets its conditions here. */
-extern void htable_wait_update(HtableModify *modify, const HtableStoredRow *stored, rc_netrow *change, int64 marker);
-extern void htable_wait_delete(HtableModify *modify, const HtableStoredRow *stored);
-
-/* ---- pending_versions.c ---- */
-
-/* This is a callback of HtableRoute. */
-extern void htable_wait_delete_parts(HtableModify *modify, const HtableStoredRow *all, bool timed);
-
 /* ---- delete.c ---- */
 
 extern void htable_delete_row(HtableModify *modify, const ItemPointerData *place);
 extern void htable_delete_flush(HtableModify *modify);
-
-/* This is a callback of HtableRoute. */
-extern void htable_delete_send(HtableModify *modify, const HtableStoredRow *stored);
-extern void htable_delete_send_parts(HtableModify *modify, const HtableStoredRow *all, bool timed);
 
 #endif							/* HTABLE_CHANGE_H */

@@ -7,11 +7,14 @@
  */
 #include "change_common.h"
 
+#include "lib/qunique.h"
+
 void
 htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *there, int nthere, rc_netrow *change)
 {
 	rc_net_cell *cells = palloc0_array(rc_net_cell, row->ncells + row->nnulls + nthere + 1);
 	int64		now = htable_instant_now();
+	int64		removed_at = row->has_own_time ? row->timestamp : -1;
 	int			n = 0;
 
 	/* readers see it so before it is written: later than what it covers */
@@ -21,14 +24,16 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *the
 	{
 		const rc_cell *cell = &row->cells[i];
 
-		cells[n++] = (rc_net_cell) {cell->family, cell->qualifier,
-			i < row->ncells ? cell->value : (rc_bytes) {NULL, 0}, row->timestamp, now, row->ttl};
+		if (i < row->ncells)
+			cells[n++] = (rc_net_cell) {cell->family, cell->qualifier, cell->value, row->timestamp, now, row->ttl};
+		else
+			cells[n++] = (rc_net_cell) {cell->family, cell->qualifier, {NULL, 0}, removed_at, now, 0};
 	}
 	for (int i = 0; i < nthere; i++)
 	{
 		if (htable_row_find(row, there[i].family, there[i].qualifier) < 0 &&
 			htable_encoder_removes(encoder, row, &there[i]))
-			cells[n++] = (rc_net_cell) {there[i].family, there[i].qualifier, {NULL, 0}, -1, now, 0};
+			cells[n++] = (rc_net_cell) {there[i].family, there[i].qualifier, {NULL, 0}, removed_at, now, 0};
 	}
 	qsort(cells, n, sizeof(rc_net_cell), htable_net_compare);
 	change->cells = cells;
@@ -61,4 +66,30 @@ htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker)
 	}
 	change->cells = cells;
 	return newest;
+}
+
+static int
+compare_versions(const void *a, const void *b)
+{
+	const rc_net_version *x = a;
+	const rc_net_version *y = b;
+	int			cmp = htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
+
+	return cmp != 0 ? cmp : (x->timestamp < y->timestamp) - (x->timestamp > y->timestamp);
+}
+
+static int
+compared_first(const void *a, const void *b)
+{
+	int			cmp = compare_versions(a, b);
+
+	return cmp != 0 ? cmp : (int) ((const rc_net_version *) b)->compared - (int) ((const rc_net_version *) a)->compared;
+}
+
+void
+htable_net_versions(rc_net_version *versions, int n, rc_netrow *change)
+{
+	qsort(versions, n, sizeof(rc_net_version), compared_first);
+	change->versions = versions;
+	change->nversions = qunique(versions, n, sizeof(rc_net_version), compare_versions);
 }

@@ -7,6 +7,8 @@
  */
 #include "change_common.h"
 
+#include "lib/qunique.h"
+
 /* ---- columns that are as they were ---- */
 
 static bool
@@ -49,61 +51,66 @@ collect(const HtableTargetRel *target, const HtableStoredRow *row, HtableCompare
 	return n;
 }
 
-int
-htable_condition_columns(const HtableModify *modify, const HtableStoredRow *row,
-						 HtableCompared **columns)
-{
-	const HtableTargetRel *target = modify->change->target;
+/* ---- maps as a whole ---- */
 
-	*columns = palloc(sizeof(HtableCompared) * (target->ncells + row->ncells + 1));
-	return collect(target, row, *columns);
+static bool
+is_member(const HtableTargetCell *map, const rc_net_cell *cell)
+{
+	return rc_bytes_equal(map->family, cell->family) && htable_map_has(map->column, cell->qualifier);
 }
 
-/* A DELETE of a whole row also needs the timestamps unchanged, which its markers carry. */
-static rc_condition
-condition_of_delete(const HtableModify *modify, const HtableStoredRow *row, HtableCompared *columns, int n)
+/* Appends the members that the change adds to a map which the statement has read: they were absent. */
+static int
+add_new_members(const HtableTargetRel *target, const HtableStoredRow *stored, const rc_netrow *change,
+				HtableCompared *columns, int n)
 {
-	rc_net_families families = htable_declared_families(modify->mapping);
-	rc_netrow	net = {.emptied = families,.exists = &families,.nexists = 1,.compared = columns,.ncompared = n};
-	rc_row		times = {row->key, row->cells + row->nputs, row->ncells - row->nputs};
-
-	return htable_condition_of_change(&net, &times, true);
-}
-
-rc_condition
-htable_condition_of(const HtableModify *modify, const HtableStoredRow *row, HtableCompared *columns, int n, int64 time)
-{
-	rc_condition condition;
-
-	if (htable_delete_is_guarded(modify))
-		condition = condition_of_delete(modify, row, columns, n);
-	else
-		condition = n == 0 ? modify->change->exists : htable_condition_columns_are(columns, n);
-	if (time >= 0)
+	for (size_t i = 0; i < change->ncells; i++)
 	{
-		condition.time_from = time;
-		condition.time_to = time + 1;
+		const rc_net_cell *cell = &change->cells[i];
+		bool		was_read = false;
+
+		for (int j = 0; j < target->nmaps && !was_read; j++)
+			was_read = target->maps[j].compared && is_member(&target->maps[j], cell);
+		if (was_read && htable_rowstore_cell(stored, cell->family, cell->qualifier) == NULL)
+			columns[n++] = (HtableCompared) {cell->family, cell->qualifier};
 	}
-	return condition;
+	return n;
 }
 
-rc_condition
-htable_condition_make(const HtableModify *modify, const HtableStoredRow *row, int64 time)
+/*
+ * A member that somebody adds to a map meanwhile would be deleted unseen by a DELETE that has
+ * read the map, and would survive an UPDATE that replaces the map without reading it.
+ */
+static void
+take_scopes(const HtableTargetRel *target, const HtableStoredRow *stored, rc_netrow *change)
 {
-	HtableCompared *columns;
-	int			n = htable_condition_columns(modify, row, &columns);
+	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(target->nmaps, 1));
 
-	return htable_condition_of(modify, row, columns, n, time);
+	change->scopes = scopes;
+	for (int i = 0; i < target->nmaps; i++)
+	{
+		if (target->maps[i].compared == (target->operation == CMD_DELETE))
+			scopes[change->nscopes++] = htable_map_scope(target->maps[i].column, stored->cells, stored->nputs, stored->since);
+	}
 }
-
-/* ---- changes under their conditions ---- */
 
 void
-htable_change_send(HtableModify *modify, const HtableStoredRow *row, int64 time,
-				   rc_action *action)
+htable_rely_on_row(const HtableModify *modify, const HtableStoredRow *stored, bool whole_maps, rc_netrow *change)
 {
-	action->row = row->key;
-	action->condition = htable_condition_make(modify, row, time);
-	htable_condition_limit(&action->condition, row->since);
-	htable_sender_send(modify->sender, &modify->change->listener, row->place, action);
+	const HtableTargetRel *target = modify->change->target;
+	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * (target->ncells + stored->ncells + change->ncells), MCXT_ALLOC_HUGE);
+	int			n = collect(target, stored, columns);
+
+	if (whole_maps)
+	{
+		n = add_new_members(target, stored, change, columns, n);
+		take_scopes(target, stored, change);
+	}
+	for (int i = 0; i < n; i++)
+		columns[i].since = stored->since;
+	qsort(columns, n, sizeof(HtableCompared), htable_compared_compare);
+	change->compared = columns;
+	change->ncompared = qunique(columns, n, sizeof(HtableCompared), htable_compared_compare);
+	change->exists = &modify->change->families;
+	change->nexists = 1;
 }

@@ -15,6 +15,7 @@
 
 #include "commands/trigger.h"
 #include "executor/nodeModifyTable.h"
+#include "lib/qunique.h"
 #include "miscadmin.h"
 #include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
@@ -105,17 +106,18 @@ htable_conflict_batches(const HtableConflict *conflict)
 }
 
 void
-htable_conflict_begin(HtableModify *modify, ModifyTableState *state)
+htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *returning)
 {
 	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
 	HtableConflict *conflict = palloc0(sizeof(HtableConflict));
 	HtableModify *update = &conflict->update;
 
-	if (!modify->waits)
+	if (modify->mode != HTABLE_WRITE_TRANSACTION)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("ON CONFLICT DO UPDATE is not supported for foreign table \"%s\"", modify->mapping->relname),
-				 errdetail("It writes while the statement runs."),
+				 errdetail("It writes while the statement runs, which allows only a blind upsert. %s",
+						   htable_blind_upsert_obstacle(modify, state, returning)),
 				 errhint("Set the option \"write_mode\" to \"transaction\".")));
 	conflict->state = state;
 	conflict->defers = htable_merge_defers((ModifyTable *) state->ps.plan);
@@ -129,9 +131,9 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state)
 	update->operation = CMD_UPDATE;
 	update->policy = WCO_RLS_UPDATE_CHECK;
 	update->temp = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows to update", ALLOCSET_DEFAULT_SIZES);
-	htable_change_begin_found(update, target_of(modify, (ModifyTable *) state->ps.plan));
+	htable_change_begin(update, NULL, target_of(modify, (ModifyTable *) state->ps.plan), returning, NULL);
 	modify->insert->conflict = conflict;
-	if (modify->sender == NULL)
+	if (modify->apply == NULL)
 		return;
 	conflict->decoder = htable_unplanned_make(modify->mapping);
 	conflict->decoder->target = update->change->target;
@@ -147,7 +149,7 @@ htable_conflict_refuse_second(HtableModify *modify, rc_bytes key)
 {
 	bool		merges = modify->estate->es_plannedstmt->commandType == CMD_MERGE;
 
-	if (modify->route->wrote(modify, key))
+	if (htable_route_repeats_key(modify, key))
 		ereport(ERROR,
 				(errcode(ERRCODE_CARDINALITY_VIOLATION),
 				 errmsg("%s command cannot affect row a second time", merges ? "MERGE" : "ON CONFLICT DO UPDATE"),
@@ -160,22 +162,12 @@ htable_conflict_refuse_second(HtableModify *modify, rc_bytes key)
 static rc_row *
 read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 {
-	const HtableMapping *mapping = modify->mapping;
-	HtableConnection *connection = htable_sender_connection(modify->sender);
-	int			kept = 0;
-
 	qsort(keys, *n, sizeof(rc_bytes), htable_bytes_order);
+	*n = (int) qunique(keys, *n, sizeof(rc_bytes), htable_bytes_order);
+	htable_rights_check(modify->apply->connection, modify->mapping, true);
 	for (int i = 0; i < *n; i++)
-	{
-		if (kept == 0 || !rc_bytes_equal(keys[kept - 1], keys[i]))
-			keys[kept++] = keys[i];
-	}
-	*n = kept;
-	htable_rights_check(connection, mapping, true);
-	for (int i = 0; i < kept; i++)
-		htable_wait_lock(modify, keys[i], modify->insert->conflict->lock_modes);
-	return htable_rows_seen(connection, mapping, htable_pending_find(mapping->serverid, mapping->table_name),
-							HTABLE_NEWEST, keys, kept, &modify->probed);
+		htable_route_lock(modify, keys[i], modify->insert->conflict->lock_modes);
+	return htable_modify_read(modify, keys, *n);
 }
 
 void
@@ -203,7 +195,7 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
 	rc_row	   *row = conflict->nrows > 0 ? bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order) : NULL;
 	int			one = 1;
 
-	if (row == NULL || htable_wait_did(modify, key))
+	if (row == NULL || htable_route_has_changed(modify, key))
 		row = read_rows(modify, &key, &one);
 	/* An upsert may insert a row that another part of the statement has deleted; a MERGE still matches it. */
 	if (row->ncells > 0 || conflict->merges)

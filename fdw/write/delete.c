@@ -12,33 +12,22 @@
 
 #include "utils/memutils.h"
 
-void
-htable_delete_send(HtableModify *modify, const HtableStoredRow *row)
+static void
+delete_whole(HtableModify *modify, const HtableStoredRow *row)
 {
-	rc_cell    *markers = palloc0(sizeof(rc_cell) * Max(row->ncells, 1));
-	rc_mutation mutation = {RC_DELETE, markers, 0, 0};
-	rc_action	action = {.mutations = &mutation, .nmutations = 1, .resend = true};
+	HtableRowChange change = {.net.emptied = modify->change->families,.state = HTABLE_NO_STATE};
 
-	for (int i = 0; i < row->ncells; i++)
-	{
-		/* The last timestamp of a family is its newest. */
-		if (row->cells[i].type != RC_CELL_DELETE_FAMILY ||
-			(i + 1 < row->ncells && rc_bytes_equal(row->cells[i + 1].family, row->cells[i].family)))
-			continue;
-		markers[mutation.ncells].family = row->cells[i].family;
-		markers[mutation.ncells].timestamp = row->cells[i].timestamp;
-		markers[mutation.ncells++].type = RC_CELL_DELETE_FAMILY;
-	}
-	if (htable_delete_is_guarded(modify) && !htable_one_cell_tests_filters(modify, row->key))
-		htable_action_repeat_at_server_time(&action, &(rc_netrow) {.ncells = 0}, &(rc_row) {.key = row->key});
-	htable_change_send(modify, row, -1, &action);
-	modify->added--;
+	change.state.visible = (rc_row) {row->key, row->cells + row->nputs, row->ncells - row->nputs};
+	/* The statement has not kept the timestamps of an earlier row's cells. */
+	change.state_is_complete = row->since == 0;
+	htable_route_add_read(modify, row, &change, -1);
 }
 
 /* ---- parts of rows ---- */
 
-bool
-htable_delete_compares(const HtableTargetRel *target)
+/* Are values compared?  Then the parts' times must be told apart. */
+static bool
+compares_values(const HtableTargetRel *target)
 {
 	bool		found = target->values;
 
@@ -62,13 +51,14 @@ goes_along(const HtableChange *change, const HtableStoredRow *part)
 	last = &change->parts[change->nparts - 1];
 	return change->part_cells < HTABLE_WHOLE_CELLS && change->part_bytes < HTABLE_WHOLE_BYTES &&
 		rc_bytes_equal(last->key, part->key) &&
-		(!htable_delete_compares(change->target) || last->cells[0].timestamp == part->cells[0].timestamp);
+		(!compares_values(change->target) || last->cells[0].timestamp == part->cells[0].timestamp);
 }
 
-HtableStoredRow
-htable_join_parts(const HtableStoredRow *parts, int n)
+/* Returns the cells of the parts as one row. */
+static HtableStoredRow
+join_parts(const HtableStoredRow *parts, int n)
 {
-	HtableStoredRow all = {.place = parts[0].place, .key = parts[0].key};
+	HtableStoredRow all = {.key = parts[0].key};
 
 	for (int i = 0; i < n; i++)
 		all.ncells += parts[i].ncells;
@@ -84,45 +74,32 @@ htable_join_parts(const HtableStoredRow *parts, int n)
 	return all;
 }
 
-/* Remembers which parts are compared together; a number in place of that of a place. */
-static uint64
-note_joined(HtableModify *modify)
+static void
+delete_versions(HtableModify *modify, const HtableStoredRow *all)
 {
-	HtableChange *change = modify->change;
-	MemoryContext caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
-	HtableJoinedParts *joined = palloc(offsetof(HtableJoinedParts, places) +
-									   sizeof(uint64) * change->nparts);
+	HtableRowChange change = {all->key,.state = HTABLE_NO_STATE,.sql_rows = modify->change->nparts};
+	rc_netrow	read = {.ncells = 0};
+	rc_net_version *versions;
+	int			n = 0;
 
-	joined->n = change->nparts;
-	for (int i = 0; i < change->nparts; i++)
-		joined->places[i] = change->parts[i].place;
-	change->joined_parts = lappend(change->joined_parts, joined);
-	MemoryContextSwitchTo(caller);
-	return HTABLE_PLACES + (uint64) list_length(change->joined_parts) - 1;
-}
-
-void
-htable_delete_send_parts(HtableModify *modify, const HtableStoredRow *parts, bool timed)
-{
-	HtableChange *change = modify->change;
-	HtableStoredRow all = *parts;
-	rc_cell    *markers = palloc(sizeof(rc_cell) * all.ncells);
-	rc_mutation mutation = {RC_DELETE, markers, all.ncells, 0};
-	rc_action	action = {.mutations = &mutation, .nmutations = 1, .resend = true, .rows = change->nparts};
-
-	/* conditions look at cells of one time, which no other part of the statement has */
-	if (timed && change->group == 0)
-		change->group = htable_sender_new_group(modify->sender);
-	action.group = change->group;
-	if (timed && change->nparts > 1)
-		all.place = note_joined(modify);
-	for (int i = 0; i < all.ncells; i++)
-	{
-		markers[i] = all.cells[i];
-		markers[i].value = (rc_bytes) {NULL, 0};
-		markers[i].type = RC_CELL_DELETE;
-	}
-	htable_change_send(modify, &all, timed ? (int64) all.cells[0].timestamp : -1, &action);
+	htable_rely_on_row(modify, all, false, &read);
+	versions = palloc_extended(sizeof(rc_net_version) * (all->ncells + read.ncompared), MCXT_ALLOC_HUGE);
+	for (int i = 0; i < all->ncells; i++)
+		versions[n++] = (rc_net_version) {all->cells[i].family, all->cells[i].qualifier, (int64) all->cells[i].timestamp};
+	for (size_t i = 0; i < read.ncompared; i++)
+		versions[n++] = (rc_net_version) {
+			.family = read.compared[i].family,
+			.qualifier = read.compared[i].qualifier,
+			.timestamp = (int64) all->cells[0].timestamp,
+			.compared = true,
+			.seen = read.compared[i].value
+		};
+	htable_net_versions(versions, n, &change.net);
+	/* what is compared has one time, which no other change of the statement has */
+	if (read.ncompared > 0 && modify->change->group == 0)
+		modify->change->group = htable_sender_new_group(modify->apply->sender);
+	change.group = modify->change->group;
+	htable_route_delete_parts(modify, &change, read.ncompared > 0);
 }
 
 /* Deletes the parts that wait, as one row. */
@@ -136,8 +113,8 @@ htable_delete_flush(HtableModify *modify)
 	if (change->nparts == 0)
 		return;
 	caller = MemoryContextSwitchTo(modify->temp);
-	all = htable_join_parts(change->parts, change->nparts);
-	modify->route->delete_parts(modify, &all, htable_delete_compares(change->target));
+	all = join_parts(change->parts, change->nparts);
+	delete_versions(modify, &all);
 	change->nparts = change->part_cells = 0;
 	change->part_bytes = 0;
 	MemoryContextSwitchTo(caller);
@@ -181,7 +158,7 @@ htable_delete_row(HtableModify *modify, const ItemPointerData *place)
 		MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 		HtableStoredRow row = htable_rowstore_get(change->store, place);
 
-		modify->route->delete(modify, &row);
+		delete_whole(modify, &row);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(modify->temp);
 	}
@@ -191,6 +168,6 @@ htable_delete_row(HtableModify *modify, const ItemPointerData *place)
 		if (change->awaits)
 			htable_delete_flush(modify);
 	}
-	if (change->awaits && !modify->holds)
-		htable_sender_flush(modify->sender);
+	if (change->awaits && !modify->postpones)
+		htable_apply_flush(modify->apply);
 }

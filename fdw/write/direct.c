@@ -12,16 +12,10 @@
 /* ---- begin and end ---- */
 
 static bool
-key_refused(void *ctx, uint64 number, rc_bytes row)
+key_refused(void *ctx, uint64 number, const rc_result *result)
 {
-	((HtableDirect *) ctx)->keys[number].state = HTABLE_KEY_REFUSED;
+	((HtableDirect *) ctx)->keys[number].state = HTABLE_KEY_OPEN;
 	return true;
-}
-
-static void
-key_too_old(void *ctx, uint64 number)
-{
-	((HtableDirect *) ctx)->keys[number].too_old = true;
 }
 
 void
@@ -45,7 +39,8 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	direct->slot = node->ss.ss_ScanTupleSlot;
 	direct->sign = intVal(list_nth(planned, HTABLE_DIRECT_SIGN));
 	direct->sets_tag = boolVal(list_nth(planned, HTABLE_DIRECT_SET_TAG));
-	direct->listener = (HtableListener) {.ctx = direct,.refused = key_refused,.applied = direct->way->applied,.too_old = key_too_old};
+	direct->tries_blindly = direct->modify->mode == HTABLE_WRITE_THROUGH;
+	direct->listener = (HtableListener) {.ctx = direct,.refused = key_refused,.applied = direct->way->applied,.has_older_form = true};
 	direct->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw keys of rows to change",
 											ALLOCSET_DEFAULT_SIZES);
 }
@@ -55,9 +50,9 @@ htableEndDirectModify(ForeignScanState *node)
 {
 	HtableScan *scan = node->fdw_state;
 
-	if (scan == NULL || scan->direct == NULL || scan->direct->modify->sender == NULL)
+	if (scan == NULL || scan->direct == NULL || scan->direct->modify->apply == NULL)
 		return;
-	htable_sender_end(scan->direct->modify->sender);
+	htable_apply_end(scan->direct->modify->apply);
 	htableEndForeignScan(node);
 }
 
@@ -104,30 +99,62 @@ list_keys(ForeignScanState *node, HtableDirect *direct)
 		direct->keys[i].key = (rc_bytes) {ranges->ranges[i].lower.data, ranges->ranges[i].lower.len};
 }
 
-rc_bytes *
-htable_direct_lock(const HtableDirect *direct)
+static void
+send_blindly(HtableDirect *direct)
 {
-	const HtableModify *modify = direct->modify;
-	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * direct->nkeys, MCXT_ALLOC_HUGE);
+	rc_action	action = {.nmutations = 1,.want_result = true};
 
+	if (!direct->way->blind_action(direct, &action))
+		return;
 	for (int i = 0; i < direct->nkeys; i++)
 	{
-		keys[i] = direct->keys[i].key;
-		(void) htable_rowlock_reserve(direct, htable_wait_row_id(modify, keys[i]), HTABLE_LOCK_NO_KEY_UPDATE, false);
+		action.row = direct->keys[i].key;
+		htable_sender_send(direct->modify->apply->sender, &direct->listener, i, &action);
 	}
-	return keys;
 }
 
-/* Of the rows that were reserved only the changed ones stay locked. */
-static void
-keep_locks(const HtableDirect *direct)
+/* Waits for what was sent, and changes the rows that are still open.  Returns false if there are none. */
+static bool
+change_open_rows(HtableDirect *direct)
 {
+	HtableDirectKey **rest = palloc_extended(sizeof(HtableDirectKey *) * direct->nkeys, MCXT_ALLOC_HUGE);
+	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * direct->nkeys, MCXT_ALLOC_HUGE);
+	int			n = 0;
+
+	htable_apply_flush(direct->modify->apply);
+	for (int i = 0; i < direct->nkeys; i++)
+	{
+		if (direct->keys[i].state != HTABLE_KEY_OPEN)
+			continue;
+		direct->keys[i].state = HTABLE_KEY_MISSING;
+		rest[n] = &direct->keys[i];
+		keys[n++] = direct->keys[i].key;
+	}
+	direct->looks += n;
+	if (n > 0)
+		direct->way->change(direct, rest, keys, n);
+	return n > 0;
+}
+
+/* All keys are reserved meanwhile, and only the changed rows stay locked. */
+static void
+change_rows(HtableDirect *direct)
+{
+	direct->way->evaluate(direct);
+	for (int i = 0; i < direct->nkeys; i++)
+		(void) htable_route_reserve(direct->modify, direct, direct->keys[i].key, HTABLE_LOCK_NO_KEY_UPDATE, false);
+	if (direct->tries_blindly)
+		send_blindly(direct);
+	/* A sum is computed again if its cell has changed, so that counters never conflict. */
+	while (change_open_rows(direct))
+		CHECK_FOR_INTERRUPTS();
 	for (int i = 0; i < direct->nkeys; i++)
 	{
 		if (direct->keys[i].state == HTABLE_KEY_DONE)
-			htable_wait_lock(direct->modify, direct->keys[i].key, HTABLE_LOCKS_OF_UPDATE);
+			htable_route_lock(direct->modify, direct->keys[i].key, HTABLE_LOCKS_OF_UPDATE);
 	}
 	htable_rowlock_end_reservation(direct);
+	ExecClearTuple(direct->slot);
 }
 
 void
@@ -187,9 +214,7 @@ htableIterateDirectModify(ForeignScanState *node)
 		list_keys(node, direct);
 		direct->done = true;
 		if (direct->nkeys > 0)
-			direct->way->run(direct);
-		if (direct->modify->waits)
-			keep_locks(direct);
+			change_rows(direct);
 		MemoryContextSwitchTo(caller);
 		if (returning == NULL)
 			count_rows(node, direct);
@@ -225,13 +250,14 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 	ExplainPropertyText("Write Mode", htable_route_shown(direct->modify), es);
 	initStringInfo(&column);
 	htable_append_column(&column, direct->column->family, direct->column->qualifier);
-	ExplainPropertyText("HBase Mutation", direct->way->mutation(direct, column.data), es);
-	if (!es->analyze || !es->verbose || direct->modify->sender == NULL)
+	ExplainPropertyText("HBase Mutation",
+						direct->tries_blindly ? psprintf("%s if %s has a value", direct->way->mutation, column.data) : "Put after a look", es);
+	if (!es->analyze || !es->verbose || direct->modify->apply == NULL)
 		return;
-	htable_sender_get_stats(direct->modify->sender, &stats);
+	htable_sender_get_stats(direct->modify->apply->sender, &stats);
 	ExplainPropertyUInteger("HBase Mutations", NULL, stats.mutations, es);
 	ExplainPropertyInteger("HBase Looks", NULL, direct->looks, es);
-	ExplainPropertyUInteger("HBase RPCs", NULL, stats.rpcs + direct->modify->probed.rpcs, es);
+	ExplainPropertyUInteger("HBase RPCs", NULL, stats.rpcs + direct->modify->apply->lookups.rpcs, es);
 	ExplainPropertyUInteger("HBase Retries", NULL,
-							stats.retries + direct->modify->probed.retries, es);
+							stats.retries + direct->modify->apply->lookups.retries, es);
 }

@@ -32,8 +32,7 @@ extern Expr *htable_increment_amount(PlannerInfo *root, const HtableColumn *colu
 
 typedef enum HtableKeyState
 {
-	HTABLE_KEY_SENT,
-	HTABLE_KEY_REFUSED,			/* Its row must be looked at. */
+	HTABLE_KEY_OPEN,			/* Its row must be looked up. */
 	HTABLE_KEY_DONE,
 	HTABLE_KEY_MISSING
 } HtableKeyState;
@@ -46,10 +45,6 @@ typedef struct HtableDirectKey
 	/* These belong to increment.c. */
 	bool		isnull;
 	int64		number;			/* This is the sum. */
-	uint8_t		seen[8];		/* The cell had these bytes when it was looked at. */
-	bool		was_seen;
-	bool		too_old;		/* Its server takes no condition with an Increment, so the sum is put. */
-	uint8_t		sum[8];			/* These are the bytes of that Put. */
 } HtableDirectKey;
 
 typedef struct HtableDirect HtableDirect;
@@ -57,8 +52,14 @@ typedef struct HtableDirect HtableDirect;
 /* These callbacks are one way to change rows. */
 typedef struct HtableDirectWay
 {
-	/* Changes the rows of all keys, of which there is one at least; their states tell what became of them. */
-	void		(*run) (HtableDirect *direct);
+	/* Evaluates the statement's expression. */
+	void		(*evaluate) (HtableDirect *direct);
+
+	/* Fills in the action that changes any row without a lookup, or returns false. */
+	bool		(*blind_action) (HtableDirect *direct, rc_action *action);
+
+	/* Looks up the rows of these keys, and changes those that exist.  `keys` are their row keys. */
+	void		(*change) (HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n);
 
 	/* Returns what the column of a changed row has, for RETURNING. */
 	Datum		(*value) (const HtableDirect *direct, const HtableDirectKey *key, bool *isnull);
@@ -66,8 +67,8 @@ typedef struct HtableDirectWay
 	/* This is HtableListener.applied; direct.c has the other callbacks. */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
 
-	/* Describes for EXPLAIN what HBase is told about the column of this name. */
-	char	   *(*mutation) (const HtableDirect *direct, const char *column);
+	/* The name of the blind action's mutation, for EXPLAIN. */
+	const char *mutation;
 } HtableDirectWay;
 
 /* This is a statement's state, to which each way adds what it needs. */
@@ -81,6 +82,7 @@ struct HtableDirect
 	TupleTableSlot *slot;		/* It holds rows of the relation. */
 	int			sign;			/* This is as in HTABLE_DIRECT_SIGN. */
 	bool		sets_tag;
+	bool		tries_blindly;	/* Rows are looked up only if HBase rejects the blind action. */
 	bool		done;
 	MemoryContext context;		/* It holds the keys. */
 	HtableDirectKey *keys;		/* They ascend. */
@@ -96,9 +98,6 @@ extern void htableBeginDirectModify(ForeignScanState *node, int eflags);
 extern TupleTableSlot *htableIterateDirectModify(ForeignScanState *node);
 extern void htableEndDirectModify(ForeignScanState *node);
 extern void htableExplainDirectModify(ForeignScanState *node, ExplainState *es);
-
-/* Reserves the rows until they have been changed; gives back their keys, in the current memory context. */
-extern rc_bytes *htable_direct_lock(const HtableDirect *direct);
 
 /* Raises 23502 if the column of a row that exists must not become NULL. */
 extern void htable_direct_check_null(const HtableDirect *direct);

@@ -676,7 +676,8 @@ take_moments(const HtableEncoder *encoder, TupleTableSlot *slot, HtableRow *row)
 {
 	const HtableMapping *mapping = encoder->mapping;
 
-	if (encoder->writes_timestamp && is_given(mapping->timestamp, slot))
+	row->has_own_time = encoder->writes_timestamp && is_given(mapping->timestamp, slot);
+	if (row->has_own_time)
 		row->timestamp = timestamp_of(mapping->timestamp,
 									  slot->tts_values[mapping->timestamp->attnum - 1]);
 	if (encoder->writes_ttl)

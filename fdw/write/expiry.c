@@ -24,7 +24,7 @@ family_of(HtableModify *modify, rc_bytes name)
 {
 	if (!modify->families_asked)
 	{
-		HtableConnection *connection = htable_sender_connection(modify->sender);
+		HtableConnection *connection = modify->apply->connection;
 		rc_error	err;
 
 		modify->families = htable_families_learn(connection, modify->mapping->table_name,

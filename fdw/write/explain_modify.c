@@ -32,8 +32,6 @@ insert_mutation(const HtableModify *modify)
 {
 	const HtableInsert *insert = modify->insert;
 
-	if (modify->in_bulk)
-		return "HFiles at COMMIT";
 	if (insert->upsert)
 		return modify->mapping->options->shape == HTABLE_SHAPE_CELLS ? "Put" : "Put, Delete for NULL";
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS)
@@ -48,9 +46,15 @@ explain_insert(const HtableModify *modify, ExplainState *es)
 {
 	ExplainPropertyText("Insert Mode", modify->insert->upsert ? "upsert" :
 						psprintf("insert, %s", exactness(modify)), es);
+	if (modify->mode == HTABLE_WRITE_BULK)
+	{
+		ExplainPropertyText("HBase Mutation", "HFiles at COMMIT", es);
+		return;
+	}
 	ExplainPropertyText("HBase Mutation", insert_mutation(modify), es);
-	if (!modify->in_bulk)
-		ExplainPropertyInteger("Batch Size", NULL, htable_modify_batch_size(modify), es);
+	ExplainPropertyInteger("Batch Size", NULL, htable_modify_batch_size(modify), es);
+	for (int i = 0; es->verbose && i < list_length(modify->insert->obstacles); i += 2)
+		ExplainPropertyText(list_nth(modify->insert->obstacles, i), list_nth(modify->insert->obstacles, i + 1), es);
 }
 
 /* ---- UPDATE and DELETE ---- */
@@ -103,14 +107,12 @@ explain_analyze(HtableModify *modify, ExplainState *es)
 {
 	rc_writer_stats stats;
 
-	htable_sender_get_stats(modify->sender, &stats);
+	htable_sender_get_stats(modify->apply->sender, &stats);
 	ExplainPropertyUInteger("HBase Mutations", NULL, stats.mutations, es);
-	if (modify->insert != NULL)
-		ExplainPropertyInteger("HBase Conflicts", NULL, modify->insert->conflicts, es);
-	else
-		ExplainPropertyInteger("HBase Conflicts", NULL, modify->change->conflicts, es);
-	ExplainPropertyUInteger("HBase RPCs", NULL, stats.rpcs + modify->probed.rpcs, es);
-	ExplainPropertyUInteger("HBase Retries", NULL, stats.retries + modify->probed.retries, es);
+	/* A conflict of UPDATE or DELETE ends the statement. */
+	ExplainPropertyInteger("HBase Conflicts", NULL, modify->insert != NULL ? modify->insert->conflicts : 0, es);
+	ExplainPropertyUInteger("HBase RPCs", NULL, stats.rpcs + modify->apply->lookups.rpcs, es);
+	ExplainPropertyUInteger("HBase Retries", NULL, stats.retries + modify->apply->lookups.retries, es);
 }
 
 void
@@ -126,14 +128,14 @@ htableExplainForeignModify(ModifyTableState *mtstate, ResultRelInfo *relinfo, Li
 		explain_insert(modify, es);
 	else
 		explain_change(modify, es);
-	if (!es->analyze || modify->sender == NULL)
+	if (!es->analyze || modify->apply == NULL)
 		return;
 	/* the numbers are of what was sent: the rest goes now, not when the statement ends */
 	if (modify->insert != NULL)
 		htable_insert_end(modify);
 	else
 		htable_change_end(modify);
-	htable_sender_flush(modify->sender);
+	htable_apply_flush(modify->apply);
 	if (es->verbose)
 		explain_analyze(modify, es);
 }

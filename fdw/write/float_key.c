@@ -73,10 +73,6 @@ refuse(const HtableModify *modify, const char *detail)
 static void
 refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *signed_parts)
 {
-	const HtableMapping *mapping = modify->mapping;
-	HtableConnection *connection = htable_sender_connection(modify->sender);
-	const HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
-
 	for (uint64 signs = 1; signs < (UINT64CONST(1) << Min(list_length(signed_parts), 63)); signs++)
 	{
 		rc_bytes	twin = own;
@@ -86,7 +82,7 @@ refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *sign
 		foreach(lc, signed_parts)
 			twin = key_with(modify, row, lfirst(lc), copysign(value_of(row, lfirst(lc)), (signs >> foreach_current_index(lc)) & 1 ? -1 : 1));
 		if (!rc_bytes_equal(twin, own) &&
-			htable_rows_seen(connection, mapping, pending, HTABLE_NEWEST, &twin, 1, &modify->probed)->ncells > 0)
+			htable_modify_read(modify, &twin, 1)->ncells > 0)
 			refuse(modify, "A row has an equal key with a negative zero or NaN, which is another row key in HBase.");
 	}
 }

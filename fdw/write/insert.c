@@ -16,9 +16,9 @@
  * (DO NOTHING, AFTER triggers): elsewhere they would copy every row for nothing.
  */
 #include "insert_common.h"
-#include "fdw/source/open_scans.h"
 
 #include "access/sysattr.h"
+#include "access/xact.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
@@ -85,35 +85,66 @@ refuse_unknown(const HtableModify *modify)
 			 errdetail("Such a statement writes at its end.")));
 }
 
-/*
- * May rows be collected into batches, the last of which is sent when the statement ends?  Only
- * if nobody needs the outcome of a row, or the row itself, before that.
- */
+/* Returns whether a shortcut applies, and otherwise keeps the reason for EXPLAIN. */
 static bool
-buffers_rows(const HtableModify *modify, OnConflictAction on_conflict)
+applies(HtableInsert *insert, const char *shortcut, const char *obstacle)
 {
-	const HtableInsert *insert = modify->insert;
-	const PlannedStmt *statement = modify->estate->es_plannedstmt;
-
-	return htable_enable_insert_buffer && (on_conflict == ONCONFLICT_NONE || insert->once) && !insert->stamps &&
-		!modify->has_triggers && !(modify->waits && statement != NULL && statement->hasModifyingCTE);
+	if (obstacle != NULL)
+		insert->obstacles = lappend(lappend(insert->obstacles, (void *) shortcut), (void *) obstacle);
+	return obstacle == NULL;
 }
 
 /*
- * May the lookup of the keys be left to COMMIT?  The statement must need nothing from it: not
- * which rows to skip, no timestamp to show, and not what is left of a row that has ended.  Then
- * the table may ask for it, DO UPDATE has looked already, or an error of the statement would end
- * the transaction as that of COMMIT does.
+ * Rows may be collected into batches, the last of which is sent when the statement ends, only if
+ * nobody needs the outcome of a row, or the row itself, before that.
+ */
+static const char *
+buffer_obstacle(const HtableModify *modify, OnConflictAction on_conflict)
+{
+	if (!htable_enable_insert_buffer)
+		return "\"htable_fdw.enable_insert_buffer\" is off.";
+	if (on_conflict != ONCONFLICT_NONE && !modify->insert->once)
+		return "ON CONFLICT needs the outcome of each row.";
+	if (modify->insert->stamps)
+		return "RETURNING shows the timestamp.";
+	if (modify->has_triggers)
+		return "A trigger may read the rows.";
+	return htable_route_meets_other_parts(modify) ? "The statement has a data-modifying WITH." : NULL;
+}
+
+/*
+ * Does an error of the statement end the transaction, as one of COMMIT does?  From PostgreSQL 18 on a pipeline becomes
+ * a block of its own with its second statement, which fails as a whole all the same.
  */
 static bool
-defers_unique_check(const HtableModify *modify, OnConflictAction on_conflict)
+fails_with_transaction(void)
 {
-	const HtableMapping *mapping = modify->mapping;
+	static TimestampTz began_alone = 0;
+	TimestampTz began = GetCurrentTransactionStartTimestamp();
 
-	if (!modify->waits || on_conflict == ONCONFLICT_NOTHING || modify->insert->stamps || mapping->row_ttl > 0)
-		return false;
-	return mapping->options->unique_check == HTABLE_UNIQUE_COMMIT ||
-		(htable_enable_deferred_unique_check && (on_conflict == ONCONFLICT_UPDATE || htable_wait_fails_with_all()));
+	if (!IsTransactionBlock())
+		began_alone = began;
+	return began_alone == began && GetCurrentTransactionNestLevel() == 1;
+}
+
+/*
+ * The lookup of the keys may be left to COMMIT if the statement needs nothing from it.  Then the table may ask for
+ * that, DO UPDATE has looked already, or the client cannot tell which of the two has failed.
+ */
+static const char *
+deferral_obstacle(const HtableModify *modify, OnConflictAction on_conflict)
+{
+	if (on_conflict == ONCONFLICT_NOTHING)
+		return "DO NOTHING must know which rows to skip.";
+	if (modify->insert->stamps)
+		return "RETURNING shows the timestamp.";
+	if (modify->mapping->row_ttl > 0)
+		return "With \"row_ttl\", the cells of an expired row must be deleted.";
+	if (modify->mapping->options->unique_check == HTABLE_UNIQUE_COMMIT)
+		return NULL;
+	if (!htable_enable_deferred_unique_check)
+		return "\"htable_fdw.enable_deferred_unique_check\" is off.";
+	return on_conflict == ONCONFLICT_UPDATE || fails_with_transaction() ? NULL : "The transaction can continue after a duplicate key.";
 }
 
 void
@@ -128,29 +159,36 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	modify->insert = insert;
 	insert->stamps = mapping->timestamp != NULL &&
 		htable_returns_column(returning, mapping->timestamp->attnum);
-	if (modify->in_bulk)
-		htable_load_begin(modify, on_conflict, named);
+	insert->upsert = mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT && on_conflict == ONCONFLICT_NONE;
 	insert->skips = on_conflict == ONCONFLICT_NOTHING;
-	insert->once = on_conflict == ONCONFLICT_UPDATE && htable_upsert_is_blind(modify, state, returning, &named);
-	insert->lock_modes = insert->once ? htable_conflict_lock_modes(mapping, named) : 0;
-	insert->upsert = insert->once || modify->in_bulk ||
-		(mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT && on_conflict == ONCONFLICT_NONE);
-	insert->awaits = !buffers_rows(modify, on_conflict);
+	if (modify->mode == HTABLE_WRITE_BULK)
+	{
+		htable_load_begin(modify, on_conflict, named);
+		insert->upsert = true;
+	}
+	if (on_conflict == ONCONFLICT_UPDATE && applies(insert, "No Blind Upsert", htable_blind_upsert_obstacle(modify, state, returning)))
+	{
+		named = htable_conflict_set_columns(modify, plan);
+		insert->once = insert->upsert = true;
+		insert->lock_modes = htable_conflict_lock_modes(mapping, named);
+	}
+	insert->awaits = !applies(insert, "No Insert Buffer", buffer_obstacle(modify, on_conflict));
 	if (insert->upsert)
 	{
 		check_upsert_returning(modify, named, returning);
 		htable_singlecell_check_upsert(mapping, named);
 	}
-	insert->looks_later = defers_unique_check(modify, on_conflict);
+	else if (modify->mode == HTABLE_WRITE_TRANSACTION && mapping->options->shape == HTABLE_SHAPE_ROW)
+		insert->looks_later = applies(insert, "No Deferred Unique Check", deferral_obstacle(modify, on_conflict));
 	if (on_conflict != ONCONFLICT_NONE)
 		insert->float_keys = htable_float_key_columns(mapping);
 	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? named : NULL, true);
-	insert->listener = htable_insert_listener(modify);
+	modify->listener = htable_insert_listener(modify);
 	htable_rows_init(&insert->rows);
-	if (modify->holds)
+	if (modify->postpones)
 		refuse_unknown(modify);
-	if (modify->holds && modify->sender != NULL)
-		htable_hold_begin(modify);
+	if (modify->postpones && modify->apply != NULL)
+		htable_postpone_begin(modify);
 }
 
 /*
@@ -183,158 +221,6 @@ compare_places(const void *a, const void *b, void *arg)
 	int			cmp = htable_bytes_compare(rows[x].key, rows[y].key);
 
 	return cmp != 0 ? cmp : x - y;
-}
-
-/*
- * Looks rows up, which are in the order of their keys: those that are there, or
- * come twice, are skipped or end the statement.
- */
-static void
-find_conflicts(HtableModify *modify, const int *order, int n, HtableKnown *known)
-{
-	HtableInsert *insert = modify->insert;
-	int		   *unique = palloc(sizeof(int) * n);
-	int			nunique = 0;
-
-	for (int i = 0; i < n; i++)
-	{
-		if (i > 0 && htable_rows_same_key(&insert->rows, order[i], order[i - 1]))
-			htable_insert_conflict(modify, order[i]);
-		else
-			unique[nunique++] = order[i];
-	}
-	if (modify->waits)
-		nunique = htable_wait_conflicts(modify, unique, nunique, known);
-	if (insert->looks_later)
-	{
-		for (int i = 0; i < nunique; i++)
-			known[unique[i]] = (HtableKnown) {false, -1, -1, NULL, 0};
-		return;
-	}
-	htable_insert_probe(modify, &insert->rows, unique, nunique, NULL, known);
-	for (int i = 0; i < nunique; i++)
-	{
-		const HtableKnown *k = &known[unique[i]];
-		int64		timestamp = insert->rows.rows[unique[i]].timestamp;
-
-		if (k->exists)
-			htable_insert_conflict(modify, unique[i]);
-		else if (timestamp >= 0 && timestamp <= k->newest_marker)
-			htable_insert_refuse_hidden(modify, unique[i], k->newest_marker);
-	}
-}
-
-/*
- * DO NOTHING reserves keys, since it must not keep the rows that it skips.  It waits for a key
- * only while it has none of those reserved, so this returns how many it has got.
- */
-static int
-reserve_some(HtableModify *modify, const int *order, int n)
-{
-	int			got = 0;
-
-	while (got < n && htable_rowlock_reserve(modify->insert, htable_wait_row_id(modify, modify->insert->rows.rows[order[got]].key),
-											 HTABLE_LOCKS_OF_INSERT, got > 0))
-		got++;
-	return got;
-}
-
-/* Mode transaction: waits for those who are changing these keys, and looks them up then. */
-static void
-insert_locked(HtableModify *modify, const int *order, int n, HtableKnown *known)
-{
-	HtableInsert *insert = modify->insert;
-
-	for (int i = 0; i < n && !insert->skips; i++)
-		htable_wait_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
-	while (n > 0)
-	{
-		int			some = insert->skips ? reserve_some(modify, order, n) : n;
-
-		find_conflicts(modify, order, some, known);
-		for (int i = 0; i < some; i++)
-		{
-			if (insert->lost[order[i]])
-				continue;
-			if (insert->skips)
-				htable_wait_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
-			modify->route->insert(modify, order[i], &known[order[i]]);
-		}
-		htable_rowlock_end_reservation(insert);
-		order += some;
-		n -= some;
-	}
-}
-
-/*
- * Mode insert: looks the batch up, then sends it.  Nothing is sent of a batch
- * that ends the statement.
- */
-static void
-insert_batch(HtableModify *modify, const int *order, int n, HtableKnown *known)
-{
-	HtableInsert *insert = modify->insert;
-
-	htable_rights_check(htable_sender_connection(modify->sender), modify->mapping, true);
-	if (modify->waits)
-	{
-		insert_locked(modify, order, n, known);
-		return;
-	}
-	/* without a condition, only what is written by then is found */
-	if (!modify->sentinel.exists)
-		htable_sender_flush(modify->sender);
-	find_conflicts(modify, order, n, known);
-	for (int i = 0; i < n; i++)
-	{
-		if (!insert->lost[i])
-			modify->route->insert(modify, i, &known[i]);
-	}
-}
-
-/* Must the row be looked up, since cells may have to go?  A bulk load removes them blindly if it gives the time. */
-static bool
-removes_cells(const HtableModify *modify, const HtableRow *row)
-{
-	return (row->nnulls > 0 && !(modify->in_bulk && row->timestamp < 0)) || row->replaced != 0 || row->ncells == 0;
-}
-
-/*
- * Mode upsert: what rows remove must be looked up when what was written before
- * is there, so a key that comes again waits for another round.
- */
-static void
-upsert_batch(HtableModify *modify, int *order, int n, HtableKnown *known)
-{
-	HtableInsert *insert = modify->insert;
-	int		   *round = palloc(sizeof(int) * n);
-	bool		deletes = false;
-
-	for (int i = 0; i < n; i++)
-	{
-		if (!removes_cells(modify, &modify->insert->rows.rows[order[i]]))
-			continue;
-		htable_rights_check(htable_sender_connection(modify->sender), modify->mapping, true);
-		break;
-	}
-	while (n > 0)
-	{
-		int			nround = 0;
-		int			left = 0;
-
-		for (int i = 0; i < n; i++)
-		{
-			if (nround > 0 && htable_rows_same_key(&insert->rows, order[i], round[nround - 1]))
-				order[left++] = order[i];
-			else
-				round[nround++] = order[i];
-		}
-		deletes = modify->route->upsert(modify, round, nround, known) || deletes;
-		n = left;
-	}
-	/* what follows may be put without a look */
-	if (deletes)
-		htable_sender_flush(modify->sender);
 }
 
 static void
@@ -384,11 +270,11 @@ send_batch(HtableModify *modify)
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW)
 		htable_insert_versions(modify, order, n);
 	else if (insert->upsert)
-		upsert_batch(modify, order, n, palloc(sizeof(HtableKnown) * n));
+		htable_upsert_batch(modify, order, n);
 	else
-		insert_batch(modify, order, n, palloc(sizeof(HtableKnown) * n));
+		htable_insert_batch(modify, order, n);
 	if (insert->awaits)
-		htable_sender_flush(modify->sender);
+		htable_apply_flush(modify->apply);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -409,8 +295,8 @@ check_cells(HtableModify *modify, const HtableRow *row, const TupleTableSlot *sl
 	const rc_cell *cells = &modify->insert->rows.cells[row->first_cell];
 	size_t		len = 0;
 
-	/* DO UPDATE may leave other cells, which htable_wait_upserts looks for. */
-	if (row->ncells == 0 && !(modify->insert->once && modify->waits))
+	/* DO UPDATE may leave other cells, which htable_upsert_row looks for. */
+	if (row->ncells == 0 && !modify->insert->once)
 		htable_modify_refuse_empty(modify->mapping);
 	if (column == NULL || column->codec->never_empty)
 		return;
@@ -426,25 +312,6 @@ check_cells(HtableModify *modify, const HtableRow *row, const TupleTableSlot *sl
 						column->name, modify->mapping->relname)));
 }
 
-/* A loop over the table that inserts into it may meet its own rows. */
-static void
-warn_of_open_scan(const HtableModify *modify, const HtableRow *row)
-{
-	const StringInfoData *bytes = &modify->insert->rows.bytes;
-	rc_bytes	key = {(const uint8_t *) bytes->data + (uintptr_t) row->key.data, row->key.len};
-
-	const char *relname = htable_open_scans_meet(modify->estate, modify->mapping, key,
-												 !modify->insert->upsert);
-
-	if (relname != NULL)
-		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
-				 errmsg("a query of foreign table \"%s\" that is still open may read rows that are inserted meanwhile",
-						relname),
-				 errdetail("It has yet to come to key %s.", htable_key_show(modify->mapping, key)),
-				 errhint("Read all rows of that query into an array or a temporary table before you insert.")));
-}
-
 /* Gathers a row, or sends it. */
 static void
 add_row(HtableModify *modify, TupleTableSlot *slot)
@@ -455,18 +322,15 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	bool		alone = insert->rows.nrows == 1;
 
 	check_cells(modify, row, slot);
-	if (modify->in_bulk)
-		htable_load_check_row(modify, row);
-	else if (!modify->waits)
-		warn_of_open_scan(modify, row);
+	htable_route_admit(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */
-	if (insert->upsert && alone && !insert->awaits && !removes_cells(modify, row) &&
+	if (insert->upsert && alone && !insert->awaits && !htable_route_needs_state(modify, row) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW)
 	{
 		htable_rows_fix(&insert->rows);
 		htable_expiry_check(modify, &insert->rows);
-		modify->route->insert(modify, 0, NULL);
+		htable_upsert_row(modify, 0, &HTABLE_NO_STATE);
 		MemoryContextSwitchTo(caller);
 		forget_batch(modify);
 		return;
@@ -552,7 +416,10 @@ show_timestamp(HtableModify *modify, TupleTableSlot *slot, int place)
 	slot->tts_isnull[column->attnum - 1] = false;
 }
 
-/* Rows of a statement that writes at its end: which of them will not be written? */
+/*
+ * Rows of a statement that writes at its end.  With DO NOTHING core must know at once which of them will be written.
+ * They are looked up now; if somebody inserts one in between, the statement fails with 40001.
+ */
 static void
 hold_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 {
@@ -568,13 +435,14 @@ hold_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 		for (int i = 0; i < n; i++)
 			htable_encode_row(insert->encoder, slots[i], &insert->rows);
 		order = close_batch(modify);
-		find_conflicts(modify, order, n, palloc(sizeof(HtableKnown) * n));
-		htable_hold_remember(modify);
+		htable_insert_find_conflicts(modify, order, n, palloc(sizeof(HtableRowState) * n));
 	}
 	for (int i = 0; i < n; i++)
 	{
+		if (insert->skips && !insert->lost[i] && htable_route_repeats_key(modify, insert->rows.rows[i].key))
+			htable_insert_conflict(modify, i);
 		if (!insert->lost[i])
-			htable_hold_row(modify, slots[i]);
+			htable_postpone_row(modify, &(HtablePostponedRow) {slots[i]});
 	}
 	MemoryContextSwitchTo(caller);
 }
@@ -589,7 +457,7 @@ take_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 		show_family(modify, slots[i]);
 		htable_modify_check_row(modify, slots[i]);
 	}
-	if (modify->insert->held != NULL)
+	if (modify->postponed != NULL)
 	{
 		hold_rows(modify, slots, n);
 		return;
@@ -612,7 +480,7 @@ htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 		htable_float_key_check(modify, slot);
 	if (insert->conflict != NULL && htable_conflict_update(modify, slot, &changed))
 		return changed;
-	if (likely(!insert->awaits && insert->held == NULL))
+	if (likely(!insert->awaits && modify->postponed == NULL))
 	{
 		show_family(modify, slot);
 		htable_modify_check_row(modify, slot);
@@ -683,13 +551,17 @@ htableExecForeignBatchInsert(EState *estate, ResultRelInfo *relinfo, TupleTableS
 	return slots;
 }
 
+static void
+add_postponed(HtableModify *modify, const HtablePostponedRow *row)
+{
+	modify->insert->releasing = true;
+	add(modify, row->slot);
+}
+
 void
 htable_insert_end(HtableModify *modify)
 {
-	TupleTableSlot *slot;
-
-	while ((slot = htable_hold_next(modify)) != NULL)
-		add(modify, slot);
+	htable_postpone_release(modify, add_postponed);
 	send_batch(modify);
 	forget_batch(modify);
 	if (modify->insert->conflict != NULL)

@@ -1,15 +1,13 @@
 /*
  * insert_common.h
- *		What the files of INSERT share: insert.c (rows, batches), insert_send.c (rows on
- *		their way), insert_probe.c (what HBase has of them), insert_versions.c (shapes whose
- *		rows are parts of HBase's), insert_hold.c (statements that write at their end).
+ *		What the files of INSERT share: insert.c (slots, batches), insert_rows.c (shape "row"), and
+ *		insert_versions.c (shapes whose rows are parts of HBase's).
  */
 #ifndef HTABLE_INSERT_H
 #define HTABLE_INSERT_H
 
 #include "modify.h"
-
-#include "utils/tuplestore.h"
+#include "fdw/pending/keymap.h"
 
 /* Of DO UPDATE. */
 typedef struct HtableConflict HtableConflict;
@@ -26,14 +24,12 @@ struct HtableInsert
 	bool		looks_later;	/* COMMIT finds out which rows are there */
 	List	   *float_keys;		/* with ON CONFLICT: the floating-point columns of the key */
 	HtableEncoder *encoder;
-	HtableListener listener;
 	HtableRows	rows;			/* the batch under way */
 	bool	   *lost;			/* by row of the batch: it was there, and is skipped */
 	int			max_lost;
-	Tuplestorestate *held;		/* rows that are sent at the statement's end; NULL: sent as they come */
-	TupleTableSlot *held_slot;
-	struct heldkeys_hash *held_keys;	/* with `skips`: of these rows */
-	bool		releasing;		/* the end has come */
+	keymap_hash *keys;			/* keys that the statement has written or postponed, where it must know; or NULL */
+	bool		releasing;		/* postponed rows are being written */
+	List	   *obstacles;		/* for EXPLAIN: a label and a reason for each shortcut that does not apply */
 	int64		conflicts;
 };
 
@@ -44,70 +40,34 @@ extern List *htable_float_key_columns(const HtableMapping *mapping);
 /* Raises an error if an equal key could be another row key in HBase. */
 extern void htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed);
 
-/* ---- insert_probe.c: what HBase has of rows that are to be inserted ---- */
+/* ---- route.c ---- */
 
-typedef struct HtableKnown
-{
-	bool		exists;			/* the row has a cell in the declared families */
-	int64		newest_marker;	/* of its delete markers; -1: none */
-	int64		newest;			/* of these and of cells */
-	rc_cell    *deletes;		/* markers for what the row removes, if asked for */
-	int			ndeletes;
-} HtableKnown;
+/* Has the statement's ON CONFLICT met this key before?  Ask once for each row that is written. */
+extern bool htable_route_repeats_key(HtableModify *modify, rc_bytes key);
 
-/*
- * Looks the rows up whose places are in `order`, by ascending keys that differ;
- * known by place.  `encoder`: finds out what each row removes, too; NULL: does
- * not.  Memory is the current context's.
- */
-extern void htable_insert_probe(HtableModify *modify, const HtableRows *rows, const int *order,
-								int n, const HtableEncoder *encoder, HtableKnown *known);
+/* Can other parts of the statement meet its changes before it ends?  Mode "through" postpones them instead. */
+extern bool htable_route_meets_other_parts(const HtableModify *modify);
 
-/* Hands all that HBase has of such rows, delete markers and what they hide, to `take`. */
-typedef void (*HtableTakeRow) (void *ctx, int place, const rc_row *row);
-extern void htable_insert_look_up(HtableModify *modify, const HtableRows *rows,
-								  const int *order, int n, HtableTakeRow take, void *ctx);
+/* Refuses an encoded row that the mode cannot write, or warns of it. */
+extern void htable_route_admit(const HtableModify *modify, const HtableRow *row);
 
-/*
- * ---- route.c: the way of changes to HBase ----
- *
- * In mode "through" these functions send a change, in mode "transaction" they keep it
- * for COMMIT.
- */
-struct HtableRoute
-{
-	const char *mode;			/* option write_mode */
+/* Does it depend on the stored row which cells this upsert removes? */
+extern bool htable_route_needs_state(const HtableModify *modify, const HtableRow *row);
 
-	/* Has the command written the row before?  Who writes a row asks once. */
-	bool		(*wrote) (HtableModify *modify, rc_bytes key);
+/* Finds what the mode must know to upsert these rows of the batch, whose keys differ.  `states` is by place. */
+extern void htable_route_look_up_upserts(HtableModify *modify, const int *order, int n, HtableRowState *states);
 
-	/* Inserts the row at this place of the batch; known: what HBase has of it, NULL: nothing. */
-	void		(*insert) (HtableModify *modify, int place, HtableKnown *known);
+/* Writes the row at this place of the batch. */
+extern void htable_route_insert(HtableModify *modify, int place, const HtableRowState *state);
 
-	/* Upserts rows of keys that differ, some of which may remove cells.  True: markers were sent. */
-	bool		(*upsert) (HtableModify *modify, const int *order, int n, HtableKnown *known);
-
-	/* Inserts parts of one row of HBase, by their places in the batch, and deletes what they replace. */
-	void		(*insert_parts) (HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes);
-
-	/* Changes a row that was read; change: of htable_net_make; marker: the newest delete marker, -1: none. */
-	void		(*update) (HtableModify *modify, const HtableStoredRow *stored, rc_netrow *change, int64 marker);
-
-	/* Deletes a row that was read. */
-	void		(*delete) (HtableModify *modify, const HtableStoredRow *stored);
-
-	/* Deletes these cells of a row; timed: if they are as they were read, all at one time. */
-	void		(*delete_parts) (HtableModify *modify, const HtableStoredRow *all, bool timed);
-};
+/* Writes parts of one HBase row, and deletes the versions that they replace.  `group` is the batch's rc_action.group. */
+extern void htable_route_insert_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes,
+									  uint64 group);
 
 /* ---- blind_upsert.c ---- */
 
-/*
- * Does ON CONFLICT DO UPDATE leave the same row as insert_mode "upsert", whatever was there?  Then
- * *written is set to the attribute numbers of the columns that it overwrites.
- */
-extern bool htable_upsert_is_blind(const HtableModify *modify, const ModifyTableState *state, List *returning,
-								   Bitmapset **written);
+/* Returns why ON CONFLICT DO UPDATE might leave another row than insert_mode "upsert", or NULL. */
+extern const char *htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState *state, List *returning);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
@@ -135,16 +95,32 @@ extern void htable_conflict_refuse_second(HtableModify *modify, rc_bytes key);
  */
 extern bool htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTableSlot **changed);
 
-/* ---- insert_send.c ---- */
+/* ---- insert_rows.c ---- */
 
 extern HtableListener htable_insert_listener(HtableModify *modify);
 
-/* Of HtableRoute. */
-extern void htable_insert_send(HtableModify *modify, int place, HtableKnown *known);
-extern bool htable_insert_send_upserts(HtableModify *modify, const int *order, int n, HtableKnown *known);
+/* Returns the states of the rows at these places, or with NULL of the first n.  `take` and `ctx` are as in HtableGet. */
+extern HtableRowState *htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
+										   void (*take) (void *ctx, int place, const rc_row *row), void *ctx);
 
-/* Gives a time to the row if it has none, and one is needed before HBase gives it. */
-extern void htable_insert_stamp(const HtableModify *modify, HtableRow *row, const HtableKnown *known);
+/* The following take places of the batch in the order of their keys.  `states` is by place. */
+
+/* Rows that exist, or come twice, are skipped or end the statement. */
+extern void htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, HtableRowState *states);
+extern void htable_insert_batch(HtableModify *modify, const int *order, int n);
+extern void htable_upsert_batch(HtableModify *modify, int *order, int n);
+
+/* The two ways of htable_route_look_up_upserts: for rows that are sent now, and for those that COMMIT writes. */
+extern void htable_upserts_find_removed(HtableModify *modify, const int *order, int n, HtableRowState *states);
+extern void htable_upserts_read(HtableModify *modify, const int *order, int n, HtableRowState *states);
+
+extern void htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state);
+
+/* Returns the change that inserts or upserts a row, in the current memory context. */
+extern HtableRowChange htable_insert_change(HtableModify *modify, int place, const HtableRowState *state);
+
+/* Gives a row that has no timestamp the current one, or a later one than the marker's. */
+extern void htable_insert_stamp(const HtableModify *modify, HtableRow *row, int64 marker);
 
 /* The row is there: it is skipped, or ends the statement. */
 extern void htable_insert_conflict(HtableModify *modify, int place);
@@ -165,28 +141,8 @@ extern void htable_net_make(const HtableEncoder *encoder, HtableRow *row, const 
 /* Gives a time to the cells that have none, above what is there (as rc_netrow_mutations has it); the newest. */
 extern int64 htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker);
 
-/* ---- pending_rows.c: changes that wait for COMMIT ---- */
-
-/* Of HtableRoute. */
-extern void htable_wait_insert(HtableModify *modify, int place, HtableKnown *known);
-extern bool htable_wait_upserts(HtableModify *modify, const int *order, int n, HtableKnown *known);
-
-/*
- * Of rows whose keys the transaction has changed: those that are there are
- * conflicts.  Gives back how many others are left in `order`.
- */
-extern int	htable_wait_conflicts(HtableModify *modify, int *order, int n, HtableKnown *known);
-
-/* ---- pending_versions.c: parts of rows that wait for COMMIT ---- */
-
-/* Has the transaction changed the row? */
-extern bool htable_wait_is_changed(const HtableModify *modify, rc_bytes key);
-
-/* Adds what it has changed. */
-extern void htable_wait_remember(const HtableModify *modify, rc_bytes key, HtableHistory *history);
-
-/* Of HtableRoute. */
-extern void htable_wait_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes);
+/* Makes these the versions of a change.  It sorts them, and of two for one cell keeps the one that is compared. */
+extern void htable_net_versions(rc_net_version *versions, int n, rc_netrow *change);
 
 /* ---- insert_load.c: rows of a bulk load ---- */
 
@@ -196,34 +152,18 @@ extern void htable_load_begin(HtableModify *modify, OnConflictAction on_conflict
 /* Refuses a row likewise. */
 extern void htable_load_check_row(const HtableModify *modify, const HtableRow *row);
 
-/* These belong to HtableRoute. */
-extern void htable_load_insert(HtableModify *modify, int place, HtableKnown *known);
-extern bool htable_load_upserts(HtableModify *modify, const int *order, int n, HtableKnown *known);
-extern void htable_load_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes);
+/* Adds a row, and markers for the versions that it replaces. */
+extern void htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes);
 
 /* ---- insert_versions.c ---- */
 
 extern void htable_insert_versions(HtableModify *modify, const int *order, int n);
 
-/* Of HtableRoute. */
-extern void htable_insert_send_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes,
-									 int ndeletes);
+/* Returns the change that writes these parts.  In mode insert their sentinel must be absent, or with compares_all each cell. */
+extern HtableRowChange htable_versions_change(const HtableModify *modify, const int *places, int n, const rc_cell *deletes,
+											  int ndeletes, bool compares_all);
 
 /* Do the rows that are parts of one row of HBase go there as one change? */
 extern bool htable_insert_is_one_change(const HtableModify *modify);
-
-/* ---- insert_hold.c ---- */
-
-extern void htable_hold_begin(HtableModify *modify);
-extern void htable_hold_row(HtableModify *modify, TupleTableSlot *slot);
-
-/* Marks rows of the batch as lost whose keys are held already, and remembers the others' keys. */
-extern void htable_hold_remember(HtableModify *modify);
-
-/* Does the key come for the first time? */
-extern bool htable_hold_first(HtableModify *modify, rc_bytes key);
-
-/* The next row that was held, when the statement ends; NULL: there are no more. */
-extern TupleTableSlot *htable_hold_next(HtableModify *modify);
 
 #endif							/* HTABLE_INSERT_H */

@@ -2,9 +2,8 @@
  * insert_load.c
  *		Gives the rows of INSERT and COPY to a bulk load.
  *
- * A row without a timestamp removes its NULL columns by delete markers of the load's time.  Such markers would hide
- * cells that are written later with an earlier time.  So a row that has its own timestamp and a NULL is looked up, as
- * for any upsert, and gets markers only for the cells that are there.
+ * A row removes its NULL columns by delete markers of its own timestamp, or else of the load's.  So no row of
+ * shape "row" is looked up.
  */
 #include "insert_common.h"
 
@@ -68,8 +67,8 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 			refuse_column(modify, column);
 	}
 	check_may_overwrite(modify);
-	if (modify->sender != NULL)
-		modify->load = htable_bulk_begin(htable_sender_connection(modify->sender), mapping, modify->userid);
+	if (modify->apply != NULL)
+		modify->load = htable_bulk_begin(modify->apply->connection, mapping, modify->userid);
 }
 
 /* A trigger, or the default of a domain or partitioned table, may have set a column that the statement does not name. */
@@ -90,8 +89,8 @@ htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 	htable_insert_check_time(modify, row);
 }
 
-static void
-add_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
+void
+htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
 {
 	HtableBulkRow bulk = {
 		.userid = modify->userid,
@@ -104,39 +103,4 @@ add_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int 
 	};
 
 	htable_bulk_add(modify->load, &bulk);
-}
-
-void
-htable_load_insert(HtableModify *modify, int place, HtableKnown *known)
-{
-	add_row(modify, &modify->insert->rows.rows[place], known != NULL ? known->deletes : NULL, known != NULL ? known->ndeletes : 0);
-}
-
-bool
-htable_load_upserts(HtableModify *modify, const int *order, int n, HtableKnown *known)
-{
-	HtableInsert *insert = modify->insert;
-	int		   *wanted = palloc(sizeof(int) * n);
-	int			nwanted = 0;
-
-	for (int i = 0; i < n; i++)
-	{
-		const HtableRow *row = &insert->rows.rows[order[i]];
-
-		known[order[i]] = (HtableKnown) {0};
-		if (row->timestamp >= 0 && row->nnulls > 0)
-			wanted[nwanted++] = order[i];
-	}
-	if (nwanted > 0)
-		htable_insert_probe(modify, &insert->rows, wanted, nwanted, insert->encoder, known);
-	for (int i = 0; i < n; i++)
-		htable_load_insert(modify, order[i], &known[order[i]]);
-	return false;
-}
-
-void
-htable_load_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes)
-{
-	for (int i = 0; i < n; i++)
-		add_row(modify, &modify->insert->rows.rows[places[i]], deletes, i == 0 ? ndeletes : 0);
 }

@@ -43,23 +43,42 @@ has_cell_columns(const HtableMapping *mapping)
 	return false;
 }
 
-/* ctx: rows of HBase by the place of their first part. */
 static void
-take_row(void *ctx, int place, const rc_row *row)
+take_history(void *histories, int place, const rc_row *raw)
 {
-	HtableHistory *history = ((Whole **) ctx)[place]->history;
-	rc_bytes	family = {NULL, 0};
-	rc_bytes	qualifier = {NULL, 0};
+	htable_history_add_row(((HtableHistory **) histories)[place], raw);
+}
 
-	for (size_t i = 0; i < row->ncells; i++)
+/* Adds what the transaction has changed in the row. */
+static void
+add_buffered(const HtablePending *pending, rc_bytes key, HtableHistory *history)
+{
+	int64		newest = htable_history_newest(history);
+	rc_netrow	net;
+
+	if (pending == NULL || !htable_pending_get(pending, key, HTABLE_NEWEST, &net))
+		return;
+	/* COMMIT removes what HBase has by markers, which hide all from before */
+	for (Size i = 0; i < net.emptied.n && newest >= 0; i++)
+		htable_history_add(history, net.emptied.names[i], (rc_bytes) {NULL, 0}, newest, RC_CELL_DELETE_FAMILY);
+	for (Size i = 0; i < net.ncells; i++)
 	{
-		const rc_cell *cell = &row->cells[i];
+		const rc_net_cell *cell = &net.cells[i];
 
-		if (family.data == NULL || !rc_bytes_equal(family, cell->family))
-			family = htable_bytes_copy(cell->family);
-		if (qualifier.data == NULL || !rc_bytes_equal(qualifier, cell->qualifier))
-			qualifier = htable_bytes_copy(cell->qualifier);
-		htable_history_add(history, family, qualifier, (int64) cell->timestamp, cell->type);
+		if (cell->value.data != NULL)
+			htable_history_add(history, cell->family, cell->qualifier,
+							   cell->timestamp >= 0 ? cell->timestamp : cell->shown, RC_CELL_PUT);
+		else if (newest >= 0)
+			htable_history_add(history, cell->family, cell->qualifier, newest, RC_CELL_DELETE_COLUMN);
+	}
+	for (Size i = 0; i < net.nversions; i++)
+	{
+		const rc_net_version *version = &net.versions[i];
+
+		if (version->value.data != NULL)
+			htable_history_add(history, version->family, version->qualifier, version->timestamp, RC_CELL_PUT);
+		else
+			htable_history_forget(history, version->family, version->qualifier, version->timestamp);
 	}
 }
 
@@ -83,21 +102,6 @@ is_there(const HtableModify *modify, const HtableHistory *history, const HtableR
 			return true;
 	}
 	return false;
-}
-
-/* There is no cell of the row's time. */
-static rc_condition
-absent_then(const HtableModify *modify, const HtableRow *row)
-{
-	bool		cells = modify->mapping->options->shape == HTABLE_SHAPE_CELLS;
-
-	return (rc_condition) {
-		.kind = RC_CONDITION_ABSENT,
-		.family = cells ? row->cells[0].family : modify->sentinel.family,
-		.qualifier = cells ? row->cells[0].qualifier : modify->sentinel.qualifier,
-		.time_from = row->timestamp,
-		.time_to = row->timestamp + 1
-	};
 }
 
 /* ---- decisions ---- */
@@ -227,55 +231,46 @@ count_together(const HtableRows *rows, const int *places, int n, const Decision 
 	return together;
 }
 
-/* Appends a Put of the part, to the last one if that lives as long. */
-static void
-add_put(rc_action *action, rc_mutation *mutations, rc_cell *cells, const HtableRow *row)
+/* Is this the cell by which HBase tests that a part is absent? */
+static bool
+is_sentinel(const HtableModify *modify, const rc_cell *cell)
 {
-	rc_mutation *last = action->nmutations > 0 ? &mutations[action->nmutations - 1] : NULL;
-
-	memcpy(cells, row->cells, sizeof(rc_cell) * row->ncells);
-	for (int i = 0; i < row->ncells && row->timestamp >= 0; i++)
-		cells[i].timestamp = row->timestamp;
-	if (last != NULL && last->kind == RC_PUT && last->ttl == row->ttl)
-		last->ncells += row->ncells;
-	else
-		mutations[action->nmutations++] = (rc_mutation) {RC_PUT, cells, row->ncells, row->ttl};
+	return !htable_insert_is_one_change(modify) &&
+		(modify->mapping->options->shape == HTABLE_SHAPE_CELLS ||
+		 htable_name_compare(cell->family, cell->qualifier, modify->sentinel.family, modify->sentinel.qualifier) == 0);
 }
 
-/* Sends parts of one row as one change. */
-static void
-send_together(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes,
-			  const rc_condition *condition, uint64 group)
+HtableRowChange
+htable_versions_change(const HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes,
+					   bool compares_all)
 {
 	const HtableRow *rows = modify->insert->rows.rows;
-	rc_mutation *mutations = palloc(sizeof(rc_mutation) * (n + 1));
-	rc_action	action = {.row = rows[places[0]].key, .mutations = mutations,
-		.resend = true, .group = group, .rows = n};
-	rc_cell    *cells;
-	int			nputs = 0;
+	HtableRowChange change = {rows[places[0]].key,.state = HTABLE_NO_STATE,.number = places[0],.sql_rows = n};
+	rc_net_version *versions;
+	int			ncells = ndeletes;
+	int			nversions = 0;
 
 	for (int i = 0; i < n; i++)
-	{
-		nputs += rows[places[i]].ncells;
-		action.resend = action.resend && rows[places[i]].timestamp >= 0;
-	}
-	cells = MemoryContextAllocHuge(CurrentMemoryContext, sizeof(rc_cell) * nputs);
-	if (ndeletes > 0)
-		mutations[action.nmutations++] = (rc_mutation) {RC_DELETE, deletes, ndeletes, 0};
+		ncells += rows[places[i]].ncells;
+	versions = palloc_extended(sizeof(rc_net_version) * Max(ncells, 1), MCXT_ALLOC_HUGE);
+	for (int i = 0; i < ndeletes; i++)
+		versions[nversions++] = (rc_net_version) {deletes[i].family, deletes[i].qualifier, (int64) deletes[i].timestamp};
 	for (int i = 0; i < n; i++)
 	{
-		add_put(&action, mutations, cells, &rows[places[i]]);
-		cells += rows[places[i]].ncells;
-	}
-	if (condition != NULL)
-		action.condition = *condition;
-	htable_sender_send(modify->sender, &modify->insert->listener, places[0], &action);
-}
+		const HtableRow *row = &rows[places[i]];
 
-void
-htable_insert_send_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes)
-{
-	send_together(modify, places, n, deletes, ndeletes, NULL, 0);
+		for (int j = 0; j < row->ncells; j++)
+			versions[nversions++] = (rc_net_version) {
+				.family = row->cells[j].family,
+				.qualifier = row->cells[j].qualifier,
+				.timestamp = row->timestamp >= 0 ? row->timestamp : RC_TIMESTAMP_LATEST,
+				.value = row->cells[j].value,
+				.ttl = row->ttl,
+				.compared = compares_all || is_sentinel(modify, &row->cells[j])
+			};
+	}
+	htable_net_versions(versions, nversions, &change.net);
+	return change;
 }
 
 /* What the parts delete, in one array; NULL: nothing. */
@@ -293,28 +288,15 @@ gather_deletes(const int *places, int n, const Decision *decisions, int *ndelete
 	*ndeletes = 0;
 	for (int i = 0; i < n; i++)
 	{
-		memcpy(&deletes[*ndeletes], decisions[places[i]].deletes, sizeof(rc_cell) * decisions[places[i]].ndeletes);
+		if (decisions[places[i]].ndeletes > 0)
+			memcpy(&deletes[*ndeletes], decisions[places[i]].deletes, sizeof(rc_cell) * decisions[places[i]].ndeletes);
 		*ndeletes += decisions[places[i]].ndeletes;
 	}
 	return deletes;
 }
 
-/* Parts whose conditions look at their own cells only, so that they need no order. */
 static void
-send_apart(HtableModify *modify, const Whole *whole, const Decision *decisions, uint64 group)
-{
-	for (int i = 0; i < whole->n; i++)
-	{
-		int			place = whole->places[i];
-		rc_condition absent = absent_then(modify, &modify->insert->rows.rows[place]);
-
-		if (!modify->insert->lost[place])
-			send_together(modify, &place, 1, decisions[place].deletes, decisions[place].ndeletes, &absent, group);
-	}
-}
-
-static void
-send_whole(HtableModify *modify, const Whole *whole, const Decision *decisions)
+send_whole(HtableModify *modify, const Whole *whole, const Decision *decisions, uint64 group)
 {
 	int		   *places = palloc(sizeof(int) * whole->n);
 	int			left = 0;
@@ -330,7 +312,7 @@ send_whole(HtableModify *modify, const Whole *whole, const Decision *decisions)
 		int			ndeletes;
 		const rc_cell *deletes = gather_deletes(places, n, decisions, &ndeletes);
 
-		modify->route->insert_parts(modify, places, n, deletes, ndeletes);
+		htable_route_insert_parts(modify, places, n, deletes, ndeletes, group);
 		places += n;
 		left -= n;
 	}
@@ -364,50 +346,55 @@ find_wholes(const HtableRows *rows, const int *order, int n, Whole *wholes)
 
 /*
  * In mode upsert only what removes cells must know what is there, what has expired
- * and may be kept, and what RETURNING shows.
+ * and may be kept, and what needs its timestamp now: for RETURNING, or to be buffered.
  */
 static bool
 needs_look(HtableModify *modify, const Whole *whole)
 {
 	const HtableInsert *insert = modify->insert;
+	const HtablePending *pending = htable_route_pending(modify);
 	bool		needed = !insert->upsert || insert->stamps ||
-		(modify->waits && htable_wait_is_changed(modify, insert->rows.rows[whole->places[0]].key));
+		(pending != NULL && htable_pending_has(pending, insert->rows.rows[whole->places[0]].key, HTABLE_NEWEST));
 
 	for (int i = 0; i < whole->n && !needed; i++)
 	{
 		const HtableRow *row = &insert->rows.rows[whole->places[i]];
 
-		needed = row->nnulls > 0 || (modify->waits && row->timestamp < 0) ||
+		needed = row->nnulls > 0 || (modify->mode == HTABLE_WRITE_TRANSACTION && row->timestamp < 0) ||
 			htable_expiry_versions_kept(modify, row, row->cells[0].family) != INT_MAX;
 	}
 	return needed;
 }
 
 static void
-look_up(HtableModify *modify, Whole *wholes, int nwholes, int nrows)
+look_up(HtableModify *modify, Whole *wholes, int nwholes)
 {
 	HtableInsert *insert = modify->insert;
 	bool		by_time = modify->mapping->options->shape == HTABLE_SHAPE_VERSIONS &&
 		!has_cell_columns(modify->mapping);
-	Whole	  **by_place = palloc(sizeof(Whole *) * nrows);
-	int		   *places = palloc(sizeof(int) * nwholes);
+	HtableHistory **histories = palloc(sizeof(HtableHistory *) * nwholes);
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * nwholes);
+	HtableGet	get;
 	int			n = 0;
 
 	for (int i = 0; i < nwholes; i++)
 	{
 		if (!needs_look(modify, &wholes[i]))
 			continue;
-		wholes[i].history = htable_history_make(by_time);
-		places[n] = wholes[i].places[0];
-		by_place[places[n++]] = &wholes[i];
+		histories[n] = wholes[i].history = htable_history_make(by_time);
+		keys[n++] = insert->rows.rows[wholes[i].places[0]].key;
 	}
 	if (n == 0)
 		return;
-	htable_rights_check(htable_sender_connection(modify->sender), modify->mapping, true);
-	htable_sender_flush(modify->sender);
-	htable_insert_look_up(modify, &insert->rows, places, n, take_row, by_place);
-	for (int i = 0; i < n && modify->waits; i++)
-		htable_wait_remember(modify, insert->rows.rows[places[i]].key, by_place[places[i]]->history);
+	htable_rights_check(modify->apply->connection, modify->mapping, true);
+	htable_apply_flush(modify->apply);
+	get = htable_modify_lookup(modify, keys, n);
+	get.max_versions = RC_ALL_VERSIONS;
+	get.take = take_history;
+	get.ctx = histories;
+	htable_row_states(&get, 0, &modify->apply->lookups);
+	for (int i = 0; i < n; i++)
+		add_buffered(htable_route_pending(modify), keys[i], histories[i]);
 }
 
 /*
@@ -421,10 +408,10 @@ htable_insert_versions(HtableModify *modify, const int *order, int n)
 	HtableInsert *insert = modify->insert;
 	Decision   *decisions = palloc0(sizeof(Decision) * n);
 	Whole	   *wholes = palloc(sizeof(Whole) * n);
-	uint64		group = htable_sender_new_group(modify->sender);
+	uint64		group = htable_sender_new_group(modify->apply->sender);
 	int			nwholes = find_wholes(&insert->rows, order, n, wholes);
 
-	look_up(modify, wholes, nwholes, n);
+	look_up(modify, wholes, nwholes);
 	for (int i = 0; i < nwholes; i++)
 	{
 		Whole	   *whole = &wholes[i];
@@ -437,10 +424,5 @@ htable_insert_versions(HtableModify *modify, const int *order, int n)
 			decide(modify, whole, whole->places[j], common, &decisions[whole->places[j]]);
 	}
 	for (int i = 0; i < nwholes; i++)
-	{
-		if (modify->waits || htable_insert_is_one_change(modify))
-			send_whole(modify, &wholes[i], decisions);
-		else
-			send_apart(modify, &wholes[i], decisions, group);
-	}
+		send_whole(modify, &wholes[i], decisions, group);
 }

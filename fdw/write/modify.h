@@ -34,6 +34,7 @@ typedef struct HtableRow
 	int			ncells;			/* So many cells are put. */
 	int			nnulls;			/* So many columns follow that shall have no cell. */
 	int64		timestamp;		/* This is ':timestamp', or -1 if it is not given. */
+	bool		has_own_time;	/* The user has given `timestamp`; the statement has not chosen it. */
 	int64		ttl;			/* This is in ms; 0 means no limit. */
 	uint64		replaced;		/* With bit n, the encoder's map n shows no other cells afterwards. */
 	int			first_cell;		/* This counts until the rows are fixed. */
@@ -142,7 +143,7 @@ typedef struct HtableSentinel
 
 typedef struct HtableInsert HtableInsert;
 typedef struct HtableChange HtableChange;
-typedef struct HtableRoute HtableRoute;
+typedef struct HtablePostponed HtablePostponed;
 
 typedef struct HtableModify
 {
@@ -153,21 +154,20 @@ typedef struct HtableModify
 	HtableMapping *mapping;
 	HtableSentinel sentinel;
 	WCOKind		policy;			/* New rows are tested by these policies of row security. */
-	HtableSender *sender;		/* It is NULL under EXPLAIN. */
+	HtableApply *apply;			/* The engine, with its connection; NULL under EXPLAIN. */
+	HtableListener listener;	/* Receiver of the conflicts of changes that the statement sends. */
 	MemoryContext temp;			/* It is reset for each row or batch. */
-	rc_scanner_stats probed;	/* This counts the reads before writes. */
 	bool		families_asked;
 	const HtableFamilies *families; /* expiry.c sets it if it has asked and got an answer. */
 	double		added;			/* The statement adds so many rows to the table, or removes them. */
 	List	   *tables;			/* statement.c lists the statement's tables here. */
 	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
-	bool		holds;			/* The statement reads the table, so nothing is sent before its end. */
+	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */
+	HtablePostponed *postponed; /* The rows that wait for its end, or NULL if rows are written as they come. */
 	bool		writes_twice;	/* Another part of it writes to the table, too. */
-	const HtableRoute *route;	/* Changes take this way to HBase. */
-	bool		waits;			/* On that way they wait for COMMIT. */
-	CommandId	command;		/* They wait as changes of this command. */
-	bool		in_bulk;		/* Instead they are rows of a bulk load. */
-	HtableLoad *load;			/* This is that load, except under EXPLAIN. */
+	HtableWriteMode mode;		/* The way of changes to HBase (route.c). */
+	CommandId	command;		/* The command of the changes that wait for COMMIT. */
+	HtableLoad *load;			/* The bulk load, except under EXPLAIN. */
 	HtableInsert *insert;		/* It is NULL except for INSERT and COPY. */
 	HtableChange *change;		/* It is NULL except for UPDATE and DELETE. */
 } HtableModify;
@@ -188,6 +188,12 @@ extern HtableModify *htable_modify_begin(EState *estate, ResultRelInfo *relinfo,
 										 CmdType operation, bool may_load, bool explain_only,
 										 const HtableModify *before);
 
+/* Returns a raw lookup of these keys in the declared families, without values, for htable_row_states. */
+extern HtableGet htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n);
+
+/* Returns the rows of these keys with their values, as the transaction has left them. */
+extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n);
+
 /* ---- triggers.c ---- */
 
 /* May a trigger of any table that the statement writes to run between its first row and its end? */
@@ -201,31 +207,39 @@ extern void htable_route_begin(HtableModify *modify, bool may_load, bool explain
 /* Returns the mode for EXPLAIN. */
 extern const char *htable_route_shown(const HtableModify *modify);
 
-/* ---- pending_rows.c: changes that wait for COMMIT ---- */
+/* Notes that the statement might read what it writes, which in mode "through" postpones its writes. */
+extern void htable_route_rereads(HtableModify *modify);
 
-/* Is it all the same to the client whether the statement fails or COMMIT, since all is undone and nothing follows? */
-extern bool htable_wait_fails_with_all(void);
+/* As htable_rowlock_acquire and htable_rowlock_reserve, in the mode that locks rows. */
+extern void htable_route_lock(const HtableModify *modify, rc_bytes key, int modes);
+extern bool htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait);
 
-extern HtableRowId htable_wait_row_id(const HtableModify *modify, rc_bytes key);
-
-/* Locks a row that the statement changes, in these modes of HtableRowLockMode. */
-extern void htable_wait_lock(const HtableModify *modify, rc_bytes key, int modes);
-
-/* Adds a change of a row, by which the table has so many rows more. */
-extern void htable_wait_add(const HtableModify *modify, rc_bytes key, const rc_netrow *change, int rows);
+/* Returns the buffered changes of the table, or NULL. */
+extern const HtablePending *htable_route_pending(const HtableModify *modify);
 
 /*
- * Has the statement's command changed the row before?  It is left alone then, as PostgreSQL does.  This raises
+ * Has the statement's command buffered a change of the row?  It is left alone then, as PostgreSQL does.  This raises
  * 27000 if something that the command has set off has changed it.
  */
-extern bool htable_wait_did(HtableModify *modify, rc_bytes key);
+extern bool htable_route_has_changed(const HtableModify *modify, rc_bytes key);
 
-/* Notes that the command has updated a row in no column, so that it does not meet the row again.  COMMIT checks what it has read. */
-extern void htable_wait_touch(const HtableModify *modify, const ItemPointerData *place);
+/* Applies or buffers a change, by which the table has `added` rows more. */
+extern void htable_route_add(HtableModify *modify, HtableRowChange *change, int added);
 
-/* Writes one column of a row, or removes it, if it is as it was seen. */
-extern void htable_wait_column(const HtableModify *modify, rc_bytes key, const rc_net_cell *cell,
-							   const rc_net_compared *seen);
+/* ---- postpone.c: rows that are written when their statement ends ---- */
+
+typedef struct HtablePostponedRow
+{
+	TupleTableSlot *slot;		/* The new row; NULL for DELETE. */
+	ItemPointerData place;		/* For UPDATE and DELETE: the old row's place in the store. */
+	Bitmapset  *attnos;			/* For UPDATE: the columns that are written. */
+} HtablePostponedRow;
+
+extern void htable_postpone_begin(HtableModify *modify);
+extern void htable_postpone_row(HtableModify *modify, const HtablePostponedRow *row);
+
+/* Passes the rows, if any, to `write` in their order.  modify->postponed is NULL from the first on. */
+extern void htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modify, const HtablePostponedRow *row));
 
 /* ---- relation.c: may a relation be written to, and with this row? ---- */
 
@@ -240,6 +254,9 @@ extern void htable_modify_check(const HtableMapping *mapping, CmdType operation)
 
 /* Raises 23502 for a row that has only a key. */
 extern void htable_modify_refuse_empty(const HtableMapping *mapping);
+
+/* Raises 23502 for a row that an UPDATE would leave without a cell. */
+extern void htable_modify_refuse_emptied(const HtableMapping *mapping);
 
 /* Returns how many rows are looked up and written together.  Without the option this grows with the known servers. */
 extern int	htable_modify_batch_size(const HtableModify *modify);
@@ -272,7 +289,7 @@ extern void htableExplainForeignModify(ModifyTableState *mtstate, ResultRelInfo 
 
 /* ---- change.c: UPDATE and DELETE ---- */
 
-/* The rows come from the plan `below`, and `planned` is the result of htable_target_plan. */
+/* The rows come from the plan `below`, or with NULL from the caller.  `planned` is the result of htable_target_plan. */
 extern void htable_change_begin(HtableModify *modify, Plan *below, List *planned,
 								List *returning, const HtableModify *before);
 extern void htable_change_end(HtableModify *modify);
@@ -300,6 +317,6 @@ extern int	htableGetForeignModifyBatchSize(ResultRelInfo *relinfo);
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
 /* Call this after htable_insert_begin.  It may raise 0A000. */
-extern void htable_conflict_begin(HtableModify *modify, ModifyTableState *state);
+extern void htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *returning);
 
 #endif							/* HTABLE_MODIFY_H */

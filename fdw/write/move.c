@@ -10,27 +10,6 @@
  */
 #include "change_common.h"
 
-#include "common/hashfn.h"
-
-/* A key to which the statement has moved a row. */
-typedef struct MovedKey
-{
-	rc_bytes	key;
-	bool		taken;			/* the row that was there has not moved away */
-	char		status;
-} MovedKey;
-
-#define SH_PREFIX movedkeys
-#define SH_ELEMENT_TYPE MovedKey
-#define SH_KEY_TYPE rc_bytes
-#define SH_KEY key
-#define SH_HASH_KEY(table, k) hash_bytes((k).data, (int) (k).len)
-#define SH_EQUAL(table, a, b) rc_bytes_equal(a, b)
-#define SH_SCOPE static inline
-#define SH_DEFINE
-#define SH_DECLARE
-#include "lib/simplehash.h"
-
 static const rc_net_families all_families = {.all = true};
 
 /* A row with the cells of all families, whichever the foreign table declares. */
@@ -81,7 +60,7 @@ read_whole(HtableModify *modify, rc_bytes key, CommandId before)
 		(void) htable_pending_get(pending, key, before, &net);
 	if (net.nversions > 0 || modify->mapping->row_ttl > 0)
 		whole.max_versions = RC_ALL_VERSIONS;
-	row.stored = *htable_rows_seen(htable_sender_connection(modify->sender), &whole, NULL, before, &key, 1, &modify->probed);
+	row.stored = *htable_rows_seen(modify->apply->connection, &whole, NULL, before, &key, 1, &modify->apply->lookups);
 	htable_arena_check(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0, PG_INT64_MAX, &row.alive));
 	if (modify->mapping->row_ttl > 0)
 		drop_dead_cells(modify->mapping, &net, &row);
@@ -122,24 +101,20 @@ rely_on_whole(const HtableModify *modify, const rc_row *stored, rc_netrow *chang
 static bool
 is_as_read(const HtableModify *modify, const HtableStoredRow *stored, const rc_row *alive)
 {
-	rc_net_families families = htable_declared_families(modify->mapping);
-	rc_netrow	read = {.exists = &families,.nexists = 1};
-	HtableCompared *columns;
+	rc_netrow	read = {.ncells = 0};
 
-	read.ncompared = htable_condition_columns(modify, stored, &columns);
-	read.compared = columns;
+	htable_rely_on_row(modify, stored, false, &read);
 	return rc_netrow_holds(&read, alive);
 }
 
 /* The cells that the row has after the change: those that it had, but for what the statement writes. */
 static void
-carry_cells(const HtableEncoder *encoder, HtableRow *row, const rc_row *old, rc_netrow *change)
+carry_cells(const rc_row *old, rc_netrow *change)
 {
 	rc_net_cell *cells;
 	int64		now = htable_instant_now();
 	size_t		n = 0;
 
-	htable_net_make(encoder, row, old->cells, (int) old->ncells, change);
 	cells = palloc_array(rc_net_cell, change->ncells + old->ncells + 1);
 	for (size_t i = 0; i < change->ncells; i++)
 	{
@@ -159,48 +134,30 @@ carry_cells(const HtableEncoder *encoder, HtableRow *row, const rc_row *old, rc_
 }
 
 /* A row has moved there before; NULL: none has. */
-static MovedKey *
+static HtableKeyEntry *
 find_moved(const HtableChange *change, rc_bytes key)
 {
-	return change->moved != NULL ? movedkeys_lookup(change->moved, key) : NULL;
-}
-
-static void
-remember(HtableModify *modify, rc_bytes key, bool taken)
-{
-	HtableChange *change = modify->change;
-	MemoryContext caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
-	MovedKey   *entry;
-	bool		found;
-
-	if (change->moved == NULL)
-		change->moved = movedkeys_create(CurrentMemoryContext, 64, NULL);
-	key = htable_bytes_copy(key);
-	entry = movedkeys_insert(change->moved, key, &found);
-	if (found)
-		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
-	entry->taken = taken;
-	MemoryContextSwitchTo(caller);
+	return change->moved != NULL ? keymap_lookup(change->moved, key) : NULL;
 }
 
 bool
 htable_move_came(const HtableModify *modify, rc_bytes key)
 {
-	const MovedKey *entry = find_moved(modify->change, key);
+	const HtableKeyEntry *entry = find_moved(modify->change, key);
 
-	return entry != NULL && entry->taken;
+	return entry != NULL && DatumGetBool(entry->value);
 }
 
 void
 htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, HtableEncoder *encoder)
 {
-	HtableConnection *connection = htable_sender_connection(modify->sender);
+	HtableConnection *connection = modify->apply->connection;
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 	HtableStoredRow stored = htable_rowstore_get(modify->change->store, place);
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, slot);
-	MovedKey   *left;
-	rc_netrow	change = {.ncells = 0};
-	rc_netrow	gone = {.ncells = 0};
+	HtableKeyEntry *left;
+	HtableRowChange change = {key};
+	HtableRowChange gone = {stored.key};
 	HtableRows	rows;
 	WholeRow	old;
 	WholeRow	there;
@@ -212,23 +169,27 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	old = read_whole(modify, stored.key, modify->command);
 	if (!is_as_read(modify, &stored, &old.alive))
 		htable_change_raise_conflict(modify, stored.key);
-	carry_cells(encoder, &rows.rows[0], &old.alive, &change);
-	if (change.ncells == 0)
+	htable_net_make(encoder, &rows.rows[0], old.alive.cells, (int) old.alive.ncells, &change.net);
+	if (rows.rows[0].has_own_time)
+		htable_update_check_visible(modify, &change.net, &old.alive, -1);
+	carry_cells(&old.alive, &change.net);
+	if (change.net.ncells == 0)
 		htable_modify_refuse_empty(modify->mapping);
-	htable_wait_lock(modify, key, HTABLE_LOCKS_OF_DELETE);
+	htable_route_lock(modify, key, HTABLE_LOCKS_OF_DELETE);
 	there = read_whole(modify, key, HTABLE_NEWEST);
-	rely_on_whole(modify, &there.stored, &change);
-	remember(modify, key, there.alive.ncells > 0);
-	htable_wait_add(modify, key, &change, 0);
-	/* where another row has come meanwhile, this one is gone already; remember() moves entries */
+	rely_on_whole(modify, &there.stored, &change.net);
+	if (!htable_keymap_add(&modify->change->moved, modify->estate->es_query_cxt, key, BoolGetDatum(there.alive.ncells > 0)))
+		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
+	htable_route_add(modify, &change, 0);
+	/* where another row has come meanwhile, this one is gone already */
 	left = find_moved(modify->change, stored.key);
 	if (left == NULL)
 	{
-		rely_on_whole(modify, &old.stored, &gone);
-		htable_wait_add(modify, stored.key, &gone, 0);
+		rely_on_whole(modify, &old.stored, &gone.net);
+		htable_route_add(modify, &gone, 0);
 	}
 	else
-		left->taken = false;
+		left->value = BoolGetDatum(false);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(modify->temp);
 }
@@ -236,15 +197,15 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 void
 htable_move_end(HtableModify *modify)
 {
-	movedkeys_iterator iterator;
-	MovedKey   *entry;
+	keymap_iterator iterator;
+	HtableKeyEntry *entry;
 
 	if (modify->change->moved == NULL)
 		return;
-	movedkeys_start_iterate(modify->change->moved, &iterator);
-	while ((entry = movedkeys_iterate(modify->change->moved, &iterator)) != NULL)
+	keymap_start_iterate(modify->change->moved, &iterator);
+	while ((entry = keymap_iterate(modify->change->moved, &iterator)) != NULL)
 	{
-		if (entry->taken)
+		if (DatumGetBool(entry->value))
 			htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, entry->key);
 	}
 	modify->change->moved = NULL;

@@ -25,15 +25,6 @@ typedef struct HtableOverwrite
 	bool		isnull;
 } HtableOverwrite;
 
-/* What is known of the row of a key. */
-typedef struct Found
-{
-	bool		there;
-	ItemPointerData stored;		/* where it is in the store of the change */
-	int64		newest_marker;	/* -1: none */
-	bool		looked;			/* HBase was asked for them */
-} Found;
-
 /* ---- rows that are changed without a look ---- */
 
 static void
@@ -50,7 +41,7 @@ static rc_condition
 condition_of(const HtableDirect *direct, const rc_mutation *put)
 {
 	const HtableMapping *mapping = direct->modify->mapping;
-	HtableHost *host = htable_session_host(htable_sender_connection(direct->modify->sender));
+	HtableHost *host = htable_session_host(direct->modify->apply->connection);
 	const rc_host *hooks = htable_host_hooks(host);
 	rc_filter  *all[3];
 	int			n = 0;
@@ -96,112 +87,56 @@ encode(const HtableDirect *direct, rc_mutation **put)
 	return n == 1 && ((*put)->ncells > 1 || !modify->mapping->has_marker || (*put)->cells[0].value.len > 0);
 }
 
-static void
-put_all(HtableDirect *direct)
+static bool
+make_put(HtableDirect *direct, rc_action *action)
 {
 	rc_mutation *put;
-	rc_condition condition;
 
-	if ((direct->test != NULL && !htable_filterplan_names_values(direct->test)) || !encode(direct, &put))
-		return;
-	condition = condition_of(direct, put);
-	for (int i = 0; i < direct->nkeys; i++)
-	{
-		rc_action	action = {
-			.row = direct->keys[i].key,
-			.mutations = put,
-			.nmutations = 1,
-			.condition = condition,
-			.want_result = true
-		};
-
-		direct->keys[i].state = HTABLE_KEY_SENT;
-		htable_sender_send(direct->modify->sender, &direct->listener, i, &action);
-	}
-	htable_sender_flush(direct->modify->sender);
+	if (((HtableOverwrite *) direct)->isnull || (direct->test != NULL && !htable_filterplan_names_values(direct->test)) ||
+		!encode(direct, &put))
+		return false;
+	action->mutations = put;
+	action->condition = condition_of(direct, put);
+	return true;
 }
 
-/* ---- looking ---- */
+/* ---- rows that are changed after a lookup ---- */
 
-typedef struct Look
+/* A key whose row is wanted. */
+typedef struct Wanted
 {
-	const HtableDirect *direct;
-	Found	   *found;			/* by key */
-	int		   *places;			/* of the keys that are read */
-	int			n;
-	int		   *unclear;		/* likewise, of those to be read once more */
-	int			nunclear;
-} Look;
+	HtableDirect *direct;
+	HtableDirectKey *key;
+	ItemPointerData place;		/* The row's place in the store; invalid if it is absent or fails the test. */
+} Wanted;
 
-/* Keeps of a row that is there, and passes the test, what its change must know. */
 static void
-take_shown(Look *look, int place, const rc_row *row)
+store_row(void *ctx, int i, const rc_row *row)
 {
-	const HtableDirect *direct = look->direct;
+	Wanted	   *wanted = &((Wanted *) ctx)[i];
+	const HtableDirect *direct = wanted->direct;
 	const HtableChange *change = direct->modify->change;
 	const HtableDecoder shown = {.row = row,.target = change->target,.store = change->store};
 
 	if (row->ncells == 0 || (direct->test != NULL && !htable_filterplan_accepts(direct->test, row, 0)))
 		return;
-	look->found[place].there = true;
 	htable_feed_row(&shown, direct->slot);
-	look->found[place].stored = direct->slot->tts_tid;
+	wanted->place = direct->slot->tts_tid;
 }
 
+/* `state` is NULL if the row's delete markers were not looked up. */
 static void
-take_read(void *ctx, int place, const rc_row *row)
+change_stored(const Wanted *wanted, const HtableRowState *state)
 {
-	Look	   *look = ctx;
+	HtableDirect *direct = wanted->direct;
 
-	take_shown(look, look->places[place], row);
+	if (!ItemPointerIsValid(&wanted->place))
+		return;
+	wanted->key->state = HTABLE_KEY_DONE;
+	if (((HtableOverwrite *) direct)->isnull)
+		htable_direct_check_null(direct);
+	htable_update_seen(direct->modify, direct->slot, &wanted->place, state != NULL ? state->newest_marker : -1, state != NULL);
 }
-
-static void
-take_raw(void *ctx, int place, const rc_row *raw)
-{
-	Look	   *look = ctx;
-	rc_row		visible;
-	bool		unclear;
-
-	htable_arena_check(rc_netrow_visible(&htable_arena, raw, &visible, &look->found[look->places[place]].newest_marker,
-										 &unclear));
-	if (unclear)
-		look->unclear[look->nunclear++] = look->places[place];
-	else
-		take_shown(look, look->places[place], &visible);
-}
-
-/* raw: with delete markers. */
-static void
-read_rows(Look *look, bool raw)
-{
-	HtableModify *modify = look->direct->modify;
-	const HtableMapping *mapping = modify->mapping;
-	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(look->n, 1), MCXT_ALLOC_HUGE);
-	HtableGet	get = {
-		.connection = htable_sender_connection(modify->sender),
-		.table_name = mapping->table_name,
-		.families = mapping->families,
-		.nfamilies = mapping->nfamilies,
-		.keys = keys,
-		.nkeys = look->n,
-		.raw = raw,
-		.no_values = look->direct->test == NULL,
-		.cache_blocks = mapping->options->cache_blocks,
-		.options = mapping->options,
-		.take = raw ? take_raw : take_read,
-		.ctx = look
-	};
-
-	for (int i = 0; i < look->n; i++)
-	{
-		keys[i] = look->direct->keys[look->places[i]].key;
-		look->found[look->places[i]].looked = true;
-	}
-	htable_rows_get(&get, &modify->probed);
-}
-
-/* ---- rows that the transaction has changed ---- */
 
 /* Does the change, or what COMMIT will look at, say that the row is there? */
 static bool
@@ -220,103 +155,60 @@ says_there(const HtableMapping *mapping, const rc_netrow *net)
 	return false;
 }
 
-/* Keeps its key. */
+/* Changes a row that the transaction has changed before.  It is read only if that change does not say enough. */
 static void
-take_known(Look *look, int place)
+change_again(Wanted *wanted, const rc_netrow *net)
 {
-	HtableRowStore *store = look->direct->modify->change->store;
-
-	look->found[place].there = true;
-	htable_rowstore_begin(store, look->direct->keys[place].key);
-	look->found[place].stored = htable_rowstore_finish(store, -1, 0);
-}
-
-/* Finds those whose changes say enough, or shows what they are by now; leaves the others.  whole: all cells count. */
-static void
-find_changed(Look *look, bool whole)
-{
-	HtableModify *modify = look->direct->modify;
-	const HtableMapping *mapping = modify->mapping;
-	const HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
-	int			left = 0;
-
-	for (int i = 0; i < look->n && pending != NULL; i++)
-	{
-		int			place = look->places[i];
-		const rc_bytes *key = &look->direct->keys[place].key;
-		rc_netrow	net;
-
-		if (!htable_pending_get(pending, *key, HTABLE_NEWEST, &net))
-			look->places[left++] = place;
-		else if (!whole && says_there(mapping, &net))
-			take_known(look, place);
-		else
-			take_shown(look, place, htable_rows_seen(htable_sender_connection(modify->sender), mapping, pending,
-													 HTABLE_NEWEST, key, 1, &modify->probed));
-	}
-	if (pending != NULL)
-		look->n = left;
-}
-
-/* ---- rows that are changed after a look ---- */
-
-static void
-look_up(HtableOverwrite *overwrite, Look *look)
-{
-	const HtableDirect *direct = look->direct;
+	HtableDirect *direct = wanted->direct;
+	HtableModify *modify = direct->modify;
 
 	/* where the cell may go, another must be left */
-	if (direct->modify->waits)
-		find_changed(look, overwrite->isnull || htable_codec_empty_is_null(direct->column->codec) || direct->test != NULL);
-	read_rows(look, true);
-	look->places = look->unclear;
-	look->n = look->nunclear;
-	read_rows(look, false);
+	if (((HtableOverwrite *) direct)->isnull || htable_codec_empty_is_null(direct->column->codec) || direct->test != NULL ||
+		!says_there(modify->mapping, net))
+		store_row(wanted, 0, htable_modify_read(modify, &wanted->key->key, 1));
+	else
+	{
+		htable_rowstore_begin(modify->change->store, wanted->key->key);
+		wanted->place = htable_rowstore_finish(modify->change->store, -1, 0);
+	}
+	change_stored(wanted, NULL);
 }
 
-/* Changes the rows of all keys that are not done. */
 static void
-change_rest(HtableOverwrite *overwrite)
+change_rest(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n)
 {
-	HtableDirect *direct = &overwrite->direct;
-	Look		look = {.direct = direct};
+	HtableModify *modify = direct->modify;
+	const HtablePending *pending = htable_route_pending(modify);
+	Wanted	   *wanted = palloc_extended(sizeof(Wanted) * n, MCXT_ALLOC_HUGE);
+	rc_bytes   *unchanged = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
+	HtableGet	get = htable_modify_lookup(modify, unchanged, 0);
+	const HtableRowState *states;
 
-	look.found = palloc_extended(sizeof(Found) * direct->nkeys, MCXT_ALLOC_HUGE);
-	look.places = palloc_extended(sizeof(int) * direct->nkeys, MCXT_ALLOC_HUGE);
-	look.unclear = palloc_extended(sizeof(int) * direct->nkeys, MCXT_ALLOC_HUGE);
-	for (int i = 0; i < direct->nkeys; i++)
+	htable_change_begin(modify, NULL, htable_target_list(modify->relinfo->ri_RelationDesc, modify->mapping, direct->tested,
+														 bms_make_singleton(direct->column->attnum)), NIL, NULL);
+	for (int i = 0; i < n; i++)
 	{
-		look.found[i] = (Found) {.newest_marker = -1};
-		if (direct->keys[i].state != HTABLE_KEY_DONE)
-			look.places[look.n++] = i;
+		rc_netrow	net;
+
+		wanted[get.nkeys] = (Wanted) {direct, rest[i]};
+		if (pending != NULL && htable_pending_get(pending, keys[i], HTABLE_NEWEST, &net))
+			change_again(&wanted[get.nkeys], &net);
+		else
+			unchanged[get.nkeys++] = keys[i];
 	}
-	if (look.n == 0)
-		return;
-	direct->looks += look.n;
-	htable_change_begin_found(direct->modify, htable_target_list(direct->modify->relinfo->ri_RelationDesc,
-																 direct->modify->mapping, direct->tested,
-																 bms_make_singleton(direct->column->attnum)));
-	look_up(overwrite, &look);
-	for (int i = 0; i < direct->nkeys; i++)
-	{
-		if (direct->keys[i].state == HTABLE_KEY_DONE)
-			continue;
-		direct->keys[i].state = look.found[i].there ? HTABLE_KEY_DONE : HTABLE_KEY_MISSING;
-		if (!look.found[i].there)
-			continue;
-		if (overwrite->isnull)
-			htable_direct_check_null(direct);
-		htable_update_seen(direct->modify, direct->slot, &look.found[i].stored, look.found[i].newest_marker,
-						   look.found[i].looked);
-	}
-	htable_sender_flush(direct->modify->sender);
-	htable_rowstore_end(direct->modify->change->store);
+	get.no_values = direct->test == NULL;
+	get.take = store_row;
+	get.ctx = wanted;
+	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);
+	for (int i = 0; i < get.nkeys; i++)
+		change_stored(&wanted[i], &states[i]);
+	htable_rowstore_end(modify->change->store);
 }
 
 /* ---- the way ---- */
 
 static void
-overwrite_all(HtableDirect *direct)
+evaluate_value(HtableDirect *direct)
 {
 	HtableOverwrite *overwrite = (HtableOverwrite *) direct;
 	TupleTableSlot *slot = direct->slot;
@@ -326,12 +218,6 @@ overwrite_all(HtableDirect *direct)
 	slot->tts_values[direct->column->attnum - 1] = overwrite->value;
 	slot->tts_isnull[direct->column->attnum - 1] = overwrite->isnull;
 	ExecStoreVirtualTuple(slot);
-	if (direct->modify->waits)
-		(void) htable_direct_lock(direct);
-	else if (!overwrite->isnull)
-		put_all(direct);
-	change_rest(overwrite);
-	ExecClearTuple(slot);
 }
 
 static Datum
@@ -343,16 +229,10 @@ given_value(const HtableDirect *direct, const HtableDirectKey *key, bool *isnull
 	return overwrite->value;
 }
 
-static char *
-mutation(const HtableDirect *direct, const char *column)
-{
-	return direct->modify->waits ? pstrdup("Put after a look") : psprintf("Put if %s has a value", column);
-}
-
 HtableDirect *
 htable_overwrite_make(void)
 {
-	static const HtableDirectWay way = {overwrite_all, given_value, key_applied, mutation};
+	static const HtableDirectWay way = {evaluate_value, make_put, change_rest, given_value, key_applied, "Put"};
 	HtableOverwrite *overwrite = palloc0(sizeof(HtableOverwrite));
 
 	overwrite->direct.way = &way;

@@ -130,6 +130,16 @@ htable_modify_check(const HtableMapping *mapping, CmdType operation)
 }
 
 void
+htable_modify_refuse_emptied(const HtableMapping *mapping)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_NOT_NULL_VIOLATION),
+			 errmsg("row of foreign table \"%s\" would have no value besides its key", mapping->relname),
+			 errdetail("HBase has no rows without cells."),
+			 errhint("The option \"row_marker\" of the foreign table gives each row a cell.")));
+}
+
+void
 htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot)
 {
 	ResultRelInfo *relinfo = modify->relinfo;

@@ -1,71 +1,273 @@
 /*
  * route.c
- *		The ways of changes to HBase: a statement sends them at once, or COMMIT sends or loads them.
+ *		The ways of changes to HBase: a statement applies them at once, or COMMIT applies or loads them.
  *
- * Statements make changes alike.  What becomes of a change depends on the write mode,
- * which is chosen when the statement begins.
+ * Statements make the same changes in every write mode, and pass them here.  Mode "transaction"
+ * locks their rows and buffers them.  Mode "through" takes no locks, and hands them to the engine.
  */
 #include "change_common.h"
+#include "fdw/source/open_scans.h"
 
-/* A key is remembered when it is asked about. */
-static bool
-came_before(HtableModify *modify, rc_bytes key)
-{
-	return !htable_hold_first(modify, key);
-}
+static const HtableApplyPolicy policy_of_statement = {.settles_lost = false,.follows_row = false};
 
-static const HtableRoute at_once = {
-	.mode = "through",
-	.wrote = came_before,
-	.insert = htable_insert_send,
-	.upsert = htable_insert_send_upserts,
-	.insert_parts = htable_insert_send_parts,
-	.update = htable_update_send,
-	.delete = htable_delete_send,
-	.delete_parts = htable_delete_send_parts
-};
-
-static const HtableRoute by_commit = {
-	.mode = "transaction",
-	.wrote = htable_wait_did,
-	.insert = htable_wait_insert,
-	.upsert = htable_wait_upserts,
-	.insert_parts = htable_wait_parts,
-	.update = htable_wait_update,
-	.delete = htable_wait_delete,
-	.delete_parts = htable_wait_delete_parts
-};
-
-static const HtableRoute in_bulk = {
-	.mode = "bulk",
-	.insert = htable_load_insert,
-	.upsert = htable_load_upserts,
-	.insert_parts = htable_load_parts
-};
+/* ---- begin ---- */
 
 void
 htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 {
 	const HtableMapping *mapping = modify->mapping;
 
-	modify->in_bulk = may_load && htable_write_mode(mapping) == HTABLE_WRITE_BULK;
-	modify->waits = !modify->in_bulk && htable_writes_by_commit(mapping);
-	modify->route = modify->in_bulk ? &in_bulk : modify->waits ? &by_commit : &at_once;
+	modify->mode = htable_write_mode(mapping);
+	if (modify->mode == HTABLE_WRITE_BULK && !may_load)
+		modify->mode = HTABLE_WRITE_TRANSACTION;
 	if (explain_only)
 		return;
-	if (modify->in_bulk)
+	if (modify->mode == HTABLE_WRITE_BULK)
 		htable_pending_refuse_changes(mapping->serverid, mapping->table_name, "load in bulk into");
-	else if (modify->waits)
+	else if (modify->mode == HTABLE_WRITE_TRANSACTION)
 	{
 		htable_loads_refuse(mapping->serverid, mapping->table_name, "change");
 		modify->command = htable_pending_command(modify->estate);
 	}
 	else
 		htable_pending_refuse(mapping->serverid, mapping->table_name, "write at once to");
+	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid, mapping->table_name,
+									   mapping->options->durability, &policy_of_statement);
+}
+
+void
+htable_route_rereads(HtableModify *modify)
+{
+	modify->postpones = modify->mode == HTABLE_WRITE_THROUGH;
 }
 
 const char *
 htable_route_shown(const HtableModify *modify)
 {
-	return modify->holds ? "through, when the statement ends" : modify->route->mode;
+	if (modify->mode == HTABLE_WRITE_THROUGH)
+		return modify->postpones ? "through, when the statement ends" : "through";
+	return modify->mode == HTABLE_WRITE_BULK ? "bulk" : "transaction";
+}
+
+/* ---- row locks ---- */
+
+static HtableRowId
+row_id(const HtableModify *modify, rc_bytes key)
+{
+	return htable_rowlock_id(modify->apply->connection, modify->mapping->table_name, key);
+}
+
+void
+htable_route_lock(const HtableModify *modify, rc_bytes key, int modes)
+{
+	if (modify->mode == HTABLE_WRITE_TRANSACTION)
+		htable_rowlock_acquire(row_id(modify, key), modes);
+}
+
+bool
+htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait)
+{
+	return modify->mode != HTABLE_WRITE_TRANSACTION || htable_rowlock_reserve(owner, row_id(modify, key), modes, no_wait);
+}
+
+/* ---- earlier changes ---- */
+
+const HtablePending *
+htable_route_pending(const HtableModify *modify)
+{
+	return modify->mode == HTABLE_WRITE_TRANSACTION ? htable_pending_find(modify->mapping->serverid, modify->mapping->table_name) : NULL;
+}
+
+bool
+htable_route_has_changed(const HtableModify *modify, rc_bytes key)
+{
+	const HtablePending *pending = htable_route_pending(modify);
+
+	return pending != NULL && htable_pending_did(pending, key, modify->command, modify->mapping->relid) &&
+		modify->mapping->options->shape == HTABLE_SHAPE_ROW;
+}
+
+bool
+htable_route_repeats_key(HtableModify *modify, rc_bytes key)
+{
+	if (modify->mode == HTABLE_WRITE_TRANSACTION)
+		return htable_route_has_changed(modify, key);
+	return !htable_keymap_add(&modify->insert->keys, modify->estate->es_query_cxt, key, 0);
+}
+
+bool
+htable_route_meets_other_parts(const HtableModify *modify)
+{
+	const PlannedStmt *statement = modify->estate->es_plannedstmt;
+
+	return modify->mode == HTABLE_WRITE_TRANSACTION && statement != NULL && statement->hasModifyingCTE;
+}
+
+/* ---- changes ---- */
+
+void
+htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	Assert(modify->mode != HTABLE_WRITE_BULK);
+	if (modify->mode == HTABLE_WRITE_TRANSACTION)
+	{
+		HtableWriter writer = {modify->userid, mapping->relid, mapping->options->durability};
+
+		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key, &change->net, added);
+		if (change->state_is_complete)
+			htable_commit_saw(&change->state);
+		return;
+	}
+	/* Only a DELETE of whole rows has a guard, unless its own statement may write new cells into them first. */
+	change->unguarded = modify->operation != CMD_DELETE || mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice;
+	if (change->listener == NULL)
+		change->listener = &modify->listener;
+	htable_apply_add(modify->apply, change);
+	modify->added += added;
+}
+
+/* ---- UPDATE and DELETE ---- */
+
+void
+htable_route_add_read(HtableModify *modify, const HtableStoredRow *stored, HtableRowChange *change, int added)
+{
+	change->key = stored->key;
+	change->since = stored->since;
+	htable_rely_on_row(modify, stored, modify->mode == HTABLE_WRITE_TRANSACTION, &change->net);
+	htable_route_add(modify, change, added);
+}
+
+void
+htable_route_delete_parts(HtableModify *modify, HtableRowChange *change, bool compares)
+{
+	rc_net_families families = htable_declared_families(modify->mapping);
+
+	if (modify->mode == HTABLE_WRITE_THROUGH && !compares)
+	{
+		change->net.exists = &families;
+		change->net.nexists = 1;
+	}
+	htable_route_add(modify, change, 0);
+}
+
+bool
+htable_route_tests_one_cell(const HtableModify *modify, rc_bytes key)
+{
+	return modify->mode == HTABLE_WRITE_THROUGH &&
+		!htable_servers_can(modify->apply->connection, modify->mapping->table_name, RC_CAN_FILTER_CONDITIONS, &key, 1)[0];
+}
+
+/* ---- INSERT ---- */
+
+/* A loop over the table that inserts into it may meet its own rows. */
+static void
+warn_of_open_scan(const HtableModify *modify, const HtableRow *row)
+{
+	const StringInfoData *bytes = &modify->insert->rows.bytes;
+	rc_bytes	key = {(const uint8_t *) bytes->data + (uintptr_t) row->key.data, row->key.len};
+
+	const char *relname = htable_open_scans_meet(modify->estate, modify->mapping, key,
+												 !modify->insert->upsert);
+
+	if (relname != NULL)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("a query of foreign table \"%s\" that is still open may read rows that are inserted meanwhile",
+						relname),
+				 errdetail("It has yet to come to key %s.", htable_key_show(modify->mapping, key)),
+				 errhint("Read all rows of that query into an array or a temporary table before you insert.")));
+}
+
+void
+htable_route_admit(const HtableModify *modify, const HtableRow *row)
+{
+	if (modify->mode == HTABLE_WRITE_BULK)
+		htable_load_check_row(modify, row);
+	else if (modify->mode == HTABLE_WRITE_THROUGH)
+		warn_of_open_scan(modify, row);
+}
+
+/*
+ * A marker carries the timestamp of the cell that it deletes, since one of the current time would hide the puts of the
+ * same millisecond.  A row with a timestamp of its own needs no lookup for that, nor does a bulk load.
+ */
+bool
+htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
+{
+	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 || row->ncells == 0;
+}
+
+void
+htable_route_look_up_upserts(HtableModify *modify, const int *order, int n, HtableRowState *states)
+{
+	if (modify->mode == HTABLE_WRITE_THROUGH)
+		htable_upserts_find_removed(modify, order, n, states);
+	else
+		htable_upserts_read(modify, order, n, states);
+}
+
+/*
+ * Most rows of a load neither rely on anything nor remove anything.  Their cells are the mutation as they stand,
+ * which saves making a net change of each.
+ */
+static void
+send_put(HtableModify *modify, HtableRow *row)
+{
+	rc_mutation put = {RC_PUT, row->cells, row->ncells, row->ttl};
+	rc_action	action = {.row = row->key,.mutations = &put,.nmutations = 1,.resend = row->timestamp >= 0};
+
+	for (int i = 0; i < row->ncells && row->timestamp >= 0; i++)
+		row->cells[i].timestamp = row->timestamp;
+	htable_sender_send(modify->apply->sender, &modify->listener, 0, &action);
+	modify->added++;
+}
+
+void
+htable_route_insert(HtableModify *modify, int place, const HtableRowState *state)
+{
+	HtableRow  *row = &modify->insert->rows.rows[place];
+	bool		at_once = modify->mode == HTABLE_WRITE_THROUGH;
+	bool		removes = state->visible.ncells > 0 || (row->nnulls > 0 && row->has_own_time);
+
+	/* Otherwise COMMIT or the region server chooses the timestamp. */
+	if (modify->insert->stamps || (at_once && state->newest_marker >= 0))
+		htable_insert_stamp(modify, row, state->newest_marker);
+	if (modify->mode == HTABLE_WRITE_BULK)
+		htable_load_row(modify, row, NULL, 0);
+	else if (at_once && modify->insert->upsert && !removes)
+		send_put(modify, row);
+	else
+	{
+		HtableRowChange change = htable_insert_change(modify, place, state);
+
+		htable_route_add(modify, &change, 1);
+	}
+}
+
+/*
+ * HBase tests one column of one timestamp for each change.  COMMIT checks the other versions by its lookup.  Without
+ * that, each part that has a condition is a change of its own.
+ */
+void
+htable_route_insert_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes, uint64 group)
+{
+	bool		apart = modify->mode == HTABLE_WRITE_THROUGH && !htable_insert_is_one_change(modify);
+	bool		compares_all = modify->mode == HTABLE_WRITE_TRANSACTION && !modify->insert->upsert;
+
+	if (modify->mode == HTABLE_WRITE_BULK)
+	{
+		for (int i = 0; i < n; i++)
+			htable_load_row(modify, &modify->insert->rows.rows[places[i]], deletes, i == 0 ? ndeletes : 0);
+		return;
+	}
+	Assert(!apart || ndeletes == 0);
+	for (int i = 0; i < (apart ? n : 1); i++)
+	{
+		HtableRowChange change = htable_versions_change(modify, &places[i], apart ? 1 : n, deletes, ndeletes, compares_all);
+
+		change.group = apart ? group : 0;
+		htable_route_add(modify, &change, 0);
+	}
 }

@@ -158,14 +158,11 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->tables = before != NULL ? before->tables : tables_of(estate);
 	modify->has_triggers = before != NULL ? before->has_triggers : htable_statement_has_triggers(estate);
 	htable_route_begin(modify, may_load, explain_only);
-	modify->holds = !modify->waits && !modify->in_bulk && uses_table(modify, NoLock);
-	modify->writes_twice = modify->holds && estate->es_plannedstmt->hasModifyingCTE && uses_table(modify, RowExclusiveLock);
+	if (uses_table(modify, NoLock))
+		htable_route_rereads(modify);
+	modify->writes_twice = modify->postpones && estate->es_plannedstmt->hasModifyingCTE && uses_table(modify, RowExclusiveLock);
 	modify->temp = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw rows to write",
 										 ALLOCSET_DEFAULT_SIZES);
-	if (!explain_only)
-		modify->sender = htable_sender_begin(estate->es_query_cxt, modify->mapping->serverid,
-											 modify->userid, modify->mapping->table_name,
-											 modify->mapping->options->durability);
 	relinfo->ri_FdwState = modify;
 	return modify;
 }
@@ -200,7 +197,7 @@ begin_insert(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *returning,
 		modify->policy = WCO_RLS_UPDATE_CHECK;
 	htable_insert_begin(modify, mtstate, returning);
 	if (plan != NULL && plan->onConflictAction == ONCONFLICT_UPDATE && !modify->insert->once)
-		htable_conflict_begin(modify, mtstate);
+		htable_conflict_begin(modify, mtstate, returning);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -293,7 +290,33 @@ htable_modify_batch_size(const HtableModify *modify)
 {
 	if (modify->mapping->options->batch_size > 0)
 		return modify->mapping->options->batch_size;
-	return modify->sender != NULL ? htable_session_batch_rows(htable_sender_connection(modify->sender)) : HTABLE_LEAST_BATCH;
+	return modify->apply != NULL ? htable_session_batch_rows(modify->apply->connection) : HTABLE_LEAST_BATCH;
+}
+
+HtableGet
+htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	return (HtableGet) {
+		.connection = modify->apply->connection,
+		.table_name = mapping->table_name,
+		.families = mapping->families,
+		.nfamilies = mapping->nfamilies,
+		.keys = keys,
+		.nkeys = n,
+		.raw = true,
+		.no_values = true,
+		.cache_blocks = mapping->options->cache_blocks,
+		.options = mapping->options
+	};
+}
+
+rc_row *
+htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n)
+{
+	return htable_rows_seen(modify->apply->connection, modify->mapping, htable_route_pending(modify), HTABLE_NEWEST, keys, n,
+							&modify->apply->lookups);
 }
 
 void
@@ -301,15 +324,15 @@ htableEndForeignModify(EState *estate, ResultRelInfo *relinfo)
 {
 	HtableModify *modify = relinfo->ri_FdwState;
 
-	if (modify == NULL || modify->sender == NULL)
+	if (modify == NULL || modify->apply == NULL)
 		return;
 	if (modify->insert != NULL)
 		htable_insert_end(modify);
 	else
 		htable_change_end(modify);
-	htable_sizes_add(htable_sender_connection(modify->sender), modify->mapping->table_name,
+	htable_sizes_add(modify->apply->connection, modify->mapping->table_name,
 					 modify->mapping->relid, modify->added);
-	htable_sender_end(modify->sender);
+	htable_apply_end(modify->apply);
 }
 
 void

@@ -84,7 +84,7 @@ htable_update_begin(HtableModify *modify)
 	change->set = set_columns(modify);
 	change->by_trigger = triggers != NULL && triggers->trig_update_before_row;
 	check_set(modify);
-	if (change->shows_time && modify->holds)
+	if (change->shows_time && modify->postpones)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("RETURNING cannot show column \"%s\" of foreign table \"%s\" in a statement that reads its HBase table, or joins its rows",
@@ -141,7 +141,7 @@ refuse_new_key(const HtableModify *modify, const HtableColumn *column)
 			 errmsg("key column \"%s\" of foreign table \"%s\" cannot be changed",
 					column->name, modify->mapping->relname),
 			 errdetail("HBase has no way to give a row another key."),
-			 modify->waits ? errhint("Leave the timestamp out of RETURNING.") :
+			 modify->mode != HTABLE_WRITE_THROUGH ? errhint("Leave the timestamp out of RETURNING.") :
 			 errhint("Set the option \"write_mode\" to \"transaction\", or insert the new row, and delete the old one.")));
 }
 
@@ -326,12 +326,7 @@ check_cells(const HtableModify *modify, int place)
 	for (int i = 0; i < stored->ncells && !left; i++)
 		left = !htable_encoder_removes(change->encoders[place], row, &stored->cells[i]);
 	if (!left)
-		ereport(ERROR,
-				(errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("row of foreign table \"%s\" would have no value besides its key",
-						modify->mapping->relname),
-				 errdetail("HBase has no rows without cells."),
-				 errhint("The option \"row_marker\" of the foreign table gives each row a cell.")));
+		htable_modify_refuse_emptied(modify->mapping);
 }
 
 /* The row marker must stay a cell with a value. */
@@ -357,9 +352,13 @@ check_marker(const HtableModify *modify, const HtableRow *row)
 
 /* ---- mutations ---- */
 
-static void
-refuse_hidden(const HtableModify *modify, const HtableRow *row, int64 last)
+void
+htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *there, int64 marker)
 {
+	int64		last;
+
+	if (!rc_netrow_is_hidden(change, there, marker, &last))
+		return;
 	if (last >= PG_INT64_MAX - 1)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -369,7 +368,7 @@ refuse_hidden(const HtableModify *modify, const HtableRow *row, int64 last)
 			 errmsg("row of foreign table \"%s\" was written at a later time than it is updated at",
 					modify->mapping->relname),
 			 errdetail("Key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
-					   htable_key_show(modify->mapping, row->key), last)));
+					   htable_key_show(modify->mapping, there->key), last)));
 }
 
 /* Decides on the time of the row's cells now, for RETURNING. */
@@ -387,20 +386,6 @@ stamp_now(HtableChange *change, int place, rc_netrow *net, const rc_row *there, 
 	change->shown_time = newest;
 }
 
-void
-htable_update_send(HtableModify *modify, const HtableStoredRow *stored, rc_netrow *change, int64 marker)
-{
-	rc_row		there = {stored->key, stored->cells, stored->nputs};
-	rc_mutation *mutations;
-	rc_action	action = {.nmutations = 0};
-
-	htable_arena_check(rc_netrow_mutations(&htable_arena, change, &there, marker, htable_instant_now(), false,
-										   &mutations, &action.nmutations, &action.resend));
-	action.mutations = mutations;
-	if (action.nmutations > 0)
-		htable_change_send(modify, stored, -1, &action);
-}
-
 /* marker: the newest delete marker of the row, -1: none. */
 static void
 change_row(HtableModify *modify, int place, int64 marker)
@@ -409,51 +394,25 @@ change_row(HtableModify *modify, int place, int64 marker)
 	HtableRow  *row = &change->rows.rows[place];
 	const HtableStoredRow *stored = &change->stored[place];
 	rc_row		there = {stored->key, stored->cells, stored->nputs};
-	rc_netrow	net = {.ncells = 0};
-	int64		by;
+	HtableRowChange update = {.state = {there, marker},.state_is_complete = !change->unclear};
 
 	check_marker(modify, row);
 	check_cells(modify, place);
-	htable_net_make(change->encoders[place], row, stored->cells, stored->nputs, &net);
-	if (rc_netrow_is_hidden(&net, &there, marker, &by))
-		refuse_hidden(modify, row, by);
+	htable_net_make(change->encoders[place], row, stored->cells, stored->nputs, &update.net);
+	htable_update_check_visible(modify, &update.net, &there, marker);
 	if (change->shows_time)
-		stamp_now(change, place, &net, &there, marker);
-	modify->route->update(modify, stored, &net, marker);
+		stamp_now(change, place, &update.net, &there, marker);
+	htable_route_add_read(modify, stored, &update, 0);
 }
 
 /* ---- batches ---- */
-
-static int
-compare_places(const void *a, const void *b, void *arg)
-{
-	const HtableRow *rows = arg;
-
-	return htable_bytes_compare(rows[*(const int *) a].key, rows[*(const int *) b].key);
-}
-
-/* Looks for delete markers of the batch's rows; by place. */
-static HtableKnown *
-look_for_markers(HtableModify *modify)
-{
-	HtableChange *change = modify->change;
-	int			n = change->rows.nrows;
-	HtableKnown *known = palloc(sizeof(HtableKnown) * n);
-	int		   *order = palloc(sizeof(int) * n);
-
-	for (int i = 0; i < n; i++)
-		order[i] = i;
-	qsort_arg(order, n, sizeof(int), compare_places, change->rows.rows);
-	htable_insert_probe(modify, &change->rows, order, n, NULL, known);
-	return known;
-}
 
 void
 htable_update_flush(HtableModify *modify)
 {
 	HtableChange *change = modify->change;
 	MemoryContext caller;
-	HtableKnown *known = NULL;
+	HtableRowState *known = NULL;
 
 	if (modify->operation != CMD_UPDATE || change->rows.nrows == 0)
 		return;
@@ -461,7 +420,7 @@ htable_update_flush(HtableModify *modify)
 	htable_rows_fix(&change->rows);
 	htable_expiry_check(modify, &change->rows);
 	if (change->unclear && change->stamps)
-		known = look_for_markers(modify);
+		known = htable_look_up_rows(modify, &change->rows, NULL, change->rows.nrows, htable_ignore_cells, NULL);
 	for (int i = 0; i < change->rows.nrows; i++)
 		change_row(modify, i, known != NULL ? known[i].newest_marker : -1);
 	MemoryContextSwitchTo(caller);
@@ -512,6 +471,6 @@ htable_update_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerD
 		change->rows.bytes.len < BATCH_BYTES)
 		return;
 	htable_update_flush(modify);
-	if (change->awaits && !modify->holds)
-		htable_sender_flush(modify->sender);
+	if (change->awaits && !modify->postpones)
+		htable_apply_flush(modify->apply);
 }

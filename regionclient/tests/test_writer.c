@@ -517,65 +517,11 @@ pauses(void)
 	end();
 }
 
-/* Two inserts of rows that are there, refused; how often the second was tried. */
-static int
-keep_two(void)
-{
-	const rc_result *r;
-	rc_error	err;
-	int			tries = -1;
-
-	while (rc_writer_flush(writer, &err) == RC_INTERRUPTED)
-		continue;
-	for (int i = 0; i < 2 && (r = rc_writer_next(writer)) != NULL && r->outcome == RC_REFUSED; i++)
-	{
-		tries = r->tries;
-		rc_writer_keep(writer);
-	}
-	return tries;
-}
-
-static void
-taken_back(void)
-{
-	rc_condition present = {.kind = RC_CONDITION_PRESENT, .family = rc_bytes_cstr("f"), .qualifier = rc_bytes_cstr("q")};
-	rc_condition longer = present;
-	const rc_result *r;
-	rc_error	err;
-	one			o;
-
-	longer.kind = RC_CONDITION_COMPARE;
-	longer.op = RC_EQUAL;
-	longer.value = rc_bytes_cstr("a value that makes the condition longer");
-	begin(2);
-	write_add(&w, writer, one_put(&o, "a", "1"));
-	write_add(&w, writer, one_put(&o, "z", "1"));
-	write_add(&w, writer, one_absent(&o, "a", "2"));
-	write_add(&w, writer, one_absent(&o, "z", "2"));
-	ok(keep_two() == 0 && rc_writer_again(writer, &present, &err) == RC_OK,
-	   "a refused action can be added again under another condition");
-	r = rc_writer_refuse(writer);
-	ok(r != NULL && r->outcome == RC_REFUSED && rc_bytes_equal(r->row, rc_bytes_cstr("z")),
-	   "... or be refused after all");
-	write_flush(&w, writer);
-	ok(fake_write_is("a", "f:q", "2") && fake_write_is("z", "f:q", "1") && w.stats.added == 4 &&
-	   w.stats.applied == 3 && w.stats.refused == 1, "... and has one outcome");
-	write_add(&w, writer, one_absent(&o, "a", "3"));
-	write_add(&w, writer, one_absent(&o, "z", "3"));
-	keep_two();
-	rc_writer_again(writer, &longer, &err);
-	rc_writer_again(writer, &longer, &err);
-	ok(keep_two() == 1, "it is told how often that was");
-	write_take(&w, writer);
-	end();
-}
-
 int
 main(void)
 {
 	plain();
 	conditions();
-	taken_back();
 	row_mutations();
 	increments();
 	order();

@@ -86,6 +86,15 @@ shown_time(const rc_netrow *change)
 	return time;
 }
 
+/* Would HBase still show what an earlier change has left in a column?  At one timestamp a marker hides a put. */
+static bool
+prevails(const rc_net_cell *old, const rc_net_cell *new)
+{
+	if (old->value.data == NULL)
+		return new->timestamp >= 0 && (old->timestamp < 0 ? new->value.data == NULL : old->timestamp >= new->timestamp);
+	return net_is_older(new, net_time_of(old));
+}
+
 /*
  * The cells of the change, and those of before that it leaves.  They are written at
  * one time, and so they are shown.
@@ -111,7 +120,9 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 
 		i += cmp <= 0;
 		j += cmp >= 0;
-		if (cmp >= 0)
+		/* A put that takes the place of a removal must cover the cell that was to go. */
+		after->exact |= cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
+		if (cmp > 0 || (cmp == 0 && (rc_netrow_has_conditions(change) || !prevails(old, new))))
 			cells[after->ncells++] = *new;
 		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_take(change, old))
 		{
@@ -211,6 +222,8 @@ rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 
 		i += cmp <= 0;
 		j += cmp >= 0;
+		if (cmp == 0 && net_is_older(new, (int64_t) old->timestamp) && !net_is_covered(net, old->family))
+			cmp = -1;
 		if (cmp >= 0 && new->value.data != NULL && rc_netrow_has_family(families, new->family))
 			cells[shown->ncells++] = shown_cell(new, shown->key);
 		else if (cmp < 0 && !net_is_covered(net, old->family) && rc_netrow_has_family(families, old->family))
@@ -348,9 +361,17 @@ make_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
 			continue;
 		}
 		new = rc_net_find_cell(net, cell->family, cell->qualifier);
-		if (new != NULL && new->value.data == NULL)
+		if (new != NULL && new->value.data == NULL && new->timestamp < 0)
 			markers[n++] = (rc_cell) {.family = cell->family,.qualifier = cell->qualifier,
 			.timestamp = cell->timestamp,.type = RC_CELL_DELETE_COLUMN};
+	}
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		const rc_net_cell *new = &net->cells[i];
+
+		if (new->value.data == NULL && new->timestamp >= 0)
+			markers[n++] = (rc_cell) {.family = new->family,.qualifier = new->qualifier,
+			.timestamp = (uint64_t) new->timestamp,.type = RC_CELL_DELETE_COLUMN};
 	}
 	return n;
 }
@@ -399,9 +420,9 @@ rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_m
 
 		if (emptied && (i == 0 || !rc_bytes_equal(cell->family, net->cells[i - 1].family)))
 			gone = family_time(stored, cell->family);
-		if (cell->value.data == NULL || rc_net_versions_above(net, cell))
-			continue;
 		old = emptied ? NULL : rc_net_find_stored(stored, cell->family, cell->qualifier);
+		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) || rc_net_versions_above(net, cell))
+			continue;
 		*by = old != NULL ? (int64_t) old->timestamp : newest_marker;
 		if (emptied && gone > *by)
 			*by = gone;
@@ -432,28 +453,15 @@ stamp(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, bool given)
 	return given;
 }
 
-size_t
-rc_net_group_puts(rc_cell *puts, int64_t *ttls, size_t n, rc_mutation *mutations)
+void
+rc_net_add_put(const rc_cell *put, int64_t ttl, rc_mutation *mutations, size_t *n)
 {
-	size_t		groups = 0;
+	rc_mutation *last = *n > 0 ? &mutations[*n - 1] : NULL;
 
-	for (size_t i = 0; i < n;)
-	{
-		size_t		begin = i;
-
-		for (size_t j = i++; j < n; j++)
-			if (j >= i && ttls[j] == ttls[begin])
-			{
-				rc_cell		cell = puts[j];
-
-				memmove(&puts[i + 1], &puts[i], (j - i) * sizeof(rc_cell));
-				memmove(&ttls[i + 1], &ttls[i], (j - i) * sizeof(int64_t));
-				puts[i] = cell;
-				ttls[i++] = ttls[begin];
-			}
-		mutations[groups++] = (rc_mutation) {RC_PUT, &puts[begin], i - begin, ttls[begin]};
-	}
-	return groups;
+	if (last != NULL && last->kind == RC_PUT && last->ttl == ttl && last->cells + last->ncells == put)
+		last->ncells++;
+	else
+		mutations[(*n)++] = (rc_mutation) {RC_PUT, put, 1, ttl};
 }
 
 bool
@@ -464,12 +472,11 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 	rc_cell    *markers = net_take(host, most, sizeof(rc_cell));
 	rc_cell    *puts = net_take(host, net->ncells, sizeof(rc_cell));
 	int64_t    *covered = net_take(host, net->ncells, sizeof(int64_t));
-	int64_t    *ttls = net_take(host, net->ncells, sizeof(int64_t));
 	size_t		nmarkers;
 	size_t		nputs = 0;
 
 	*mutations = net_take(host, net->ncells + 1 + net->nversions + 1, sizeof(rc_mutation));
-	if (markers == NULL || puts == NULL || covered == NULL || ttls == NULL || *mutations == NULL)
+	if (markers == NULL || puts == NULL || covered == NULL || *mutations == NULL)
 		return false;
 	*n = 0;
 	*resend = true;
@@ -486,11 +493,12 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 		if (cell->timestamp < 0 && !rc_net_versions_above(net, cell))
 			puts[nputs].timestamp = (uint64_t) RC_TIMESTAMP_LATEST;
 		covered[nputs] = covered_time(net, cell, stored, newest_marker, markers, nmarkers, now);
-		ttls[nputs++] = cell->ttl;
+		rc_net_add_put(&puts[nputs++], cell->ttl, *mutations, n);
 	}
 	if (nputs > 0 && !stamp(puts, covered, nputs, now, gives_times))
 		for (size_t i = 0; i < nputs; i++)
 			*resend = *resend && puts[i].timestamp != (uint64_t) RC_TIMESTAMP_LATEST;
-	*n += rc_net_group_puts(puts, ttls, nputs, *mutations + *n);
+	for (size_t i = 0; i < net->nversions; i++)
+		*resend = *resend && net->versions[i].timestamp != RC_TIMESTAMP_LATEST;
 	return net->nversions == 0 || rc_net_versions_mutations(host, net, *mutations, n);
 }

@@ -38,10 +38,17 @@ net_time_of(const rc_net_cell *cell)
 	return cell->timestamp >= 0 ? cell->timestamp : cell->shown;
 }
 
+/* Has the cell a timestamp of its own, which leaves a version of this time visible? */
+static inline bool
+net_is_older(const rc_net_cell *cell, int64_t time)
+{
+	return cell->timestamp >= 0 && cell->timestamp < time;
+}
+
 /* ----- rowchange.c ----- */
 
-/* Puts of cells, one for each ttl; how many.  Moves both arrays. */
-extern size_t rc_net_group_puts(rc_cell *puts, int64_t *ttls, size_t n, rc_mutation *mutations);
+/* Adds a cell to the last of *n mutations if that puts the cell before it with this ttl, else as a new one. */
+extern void rc_net_add_put(const rc_cell *put, int64_t ttl, rc_mutation *mutations, size_t *n);
 
 /* ----- rowchange_conditions.c ----- */
 
@@ -51,9 +58,8 @@ extern bool rc_net_conditions_join(const rc_host *host, const rc_netrow *before,
 
 /* ----- rowchange_versions.c ----- */
 
-/* Do the versions say something of the family; of the column? */
+/* Do the versions say something of the family? */
 extern bool rc_net_versions_in_family(const rc_netrow *net, rc_bytes family);
-extern bool rc_net_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
 
 /* Does the change take this very version of a cell that waits? */
 extern bool rc_net_versions_take(const rc_netrow *change, const rc_net_cell *cell);

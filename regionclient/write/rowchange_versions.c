@@ -93,14 +93,20 @@ rc_net_versions_above(const rc_netrow *net, const rc_net_cell *cell)
 
 /* ----- one more change ----- */
 
+/* Does a change of a column, which may be NULL, remove or overwrite its version of this time? */
+static bool
+replaces(const rc_net_cell *cell, int64_t time)
+{
+	return cell != NULL && (cell->value.data == NULL ? !net_is_older(cell, time) : net_time_of(cell) == time);
+}
+
 /* Does the change say of the column what makes this version go, or takes its place? */
 static bool
 is_overtaken(const rc_netrow *change, const rc_net_version *version)
 {
 	const rc_net_cell *cell = rc_net_find_cell(change, version->family, version->qualifier);
 
-	return rc_netrow_has_family(&change->emptied, version->family) ||
-		(cell != NULL && (cell->value.data == NULL || net_time_of(cell) == version->timestamp));
+	return rc_netrow_has_family(&change->emptied, version->family) || replaces(cell, version->timestamp);
 }
 
 /* What was known of the column before says what the version had, so HBase is not asked. */
@@ -110,8 +116,7 @@ after_columns(const rc_netrow *before, const rc_net_version *new)
 	const rc_net_cell *cell = rc_net_find_cell(before, new->family, new->qualifier);
 	rc_net_version version = *new;
 
-	if (net_is_covered(before, new->family) ||
-		(cell != NULL && (cell->value.data == NULL || net_time_of(cell) == new->timestamp)))
+	if (net_is_covered(before, new->family) || replaces(cell, new->timestamp))
 		version.compared = false;
 	return version;
 }
@@ -164,7 +169,7 @@ is_replaced(const rc_netrow *net, const rc_cell *cell, size_t most)
 	if (net_is_covered(net, cell->family) || find_version(net, cell->family, cell->qualifier, (int64_t) cell->timestamp) != NULL)
 		return true;
 	/* a column that is written keeps its older versions */
-	return new != NULL && (new->value.data == NULL || most == 1 || net_time_of(new) == (int64_t) cell->timestamp);
+	return replaces(new, (int64_t) cell->timestamp) || (new != NULL && most == 1 && new->timestamp < 0);
 }
 
 static int
@@ -272,37 +277,32 @@ rc_net_versions_are_done(const rc_netrow *net, const rc_row *stored)
 	return found == wanted;
 }
 
+static rc_cell
+cell_of(const rc_net_version *version, uint8_t type)
+{
+	return (rc_cell) {rc_bytes_of(NULL, 0), version->family, version->qualifier, version->value, (uint64_t) version->timestamp, type};
+}
+
 bool
 rc_net_versions_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n)
 {
 	rc_cell    *markers = net_take(host, net->nversions, sizeof(rc_cell));
 	rc_cell    *puts = net_take(host, net->nversions, sizeof(rc_cell));
-	int64_t    *ttls = net_take(host, net->nversions, sizeof(int64_t));
 	size_t		nmarkers = 0;
-	size_t		nputs = 0;
 
-	if (markers == NULL || puts == NULL || ttls == NULL)
+	if (markers == NULL || puts == NULL)
 		return false;
 	for (size_t i = 0; i < net->nversions; i++)
-	{
-		const rc_net_version *version = &net->versions[i];
-		rc_cell		cell = {.family = version->family,.qualifier = version->qualifier,.value = version->value,
-		.timestamp = (uint64_t) version->timestamp,.type = RC_CELL_PUT};
-
-		if (version->value.data != NULL)
-		{
-			ttls[nputs] = version->ttl;
-			puts[nputs++] = cell;
-		}
-		else if (!was_absent(version))
-		{
-			cell.type = RC_CELL_DELETE;
-			markers[nmarkers++] = cell;
-		}
-	}
+		if (net->versions[i].value.data == NULL && !was_absent(&net->versions[i]))
+			markers[nmarkers++] = cell_of(&net->versions[i], RC_CELL_DELETE);
 	if (nmarkers > 0)
 		mutations[(*n)++] = (rc_mutation) {RC_DELETE, markers, nmarkers, 0};
-	if (nputs > 0)
-		*n += rc_net_group_puts(puts, ttls, nputs, mutations + *n);
+	for (size_t i = 0; i < net->nversions; i++)
+	{
+		if (net->versions[i].value.data == NULL)
+			continue;
+		*puts = cell_of(&net->versions[i], RC_CELL_PUT);
+		rc_net_add_put(puts++, net->versions[i].ttl, mutations, n);
+	}
 	return true;
 }

@@ -336,10 +336,10 @@ rc_writer_add(rc_writer *writer, const rc_action *action, rc_error *err)
 
 /* ----- results ----- */
 
-/* The action is given out: NULL when there is none. */
-static const rc_result *
-give(rc_writer *writer, write_action *action)
+const rc_result *
+rc_writer_next(rc_writer *writer)
 {
+	write_action *action = write_list_take(&writer->done);
 	rc_result  *result = &writer->result;
 
 	drop_given(writer);
@@ -347,7 +347,6 @@ give(rc_writer *writer, write_action *action)
 	if (action == NULL)
 		return NULL;
 	memset(result, 0, sizeof(*result));
-	result->tries = action->tries;
 	result->too_old = action->too_old;
 	result->was_wanted = action->want_result;
 	result->tag = action->tag;
@@ -361,108 +360,6 @@ give(rc_writer *writer, write_action *action)
 		result->ncells = action->nresults;
 	}
 	return result;
-}
-
-const rc_result *
-rc_writer_next(rc_writer *writer)
-{
-	return give(writer, write_list_take(&writer->done));
-}
-
-/* ----- refusals that are taken back ----- */
-
-static uint64_t *
-count_of(rc_writer *writer, const write_action *action)
-{
-	return action->outcome == RC_FAILED ? &writer->stats.failed : &writer->stats.refused;
-}
-
-void
-rc_writer_keep(rc_writer *writer)
-{
-	writer->stats.added -= writer->given->nrows;
-	*count_of(writer, writer->given) -= writer->given->nrows;
-	write_list_put(&writer->kept, writer->given);
-	writer->given = NULL;
-}
-
-const rc_result *
-rc_writer_refuse(rc_writer *writer)
-{
-	writer->stats.added += writer->kept.first->nrows;
-	*count_of(writer, writer->kept.first) += writer->kept.first->nrows;
-	return give(writer, write_list_take(&writer->kept));
-}
-
-/* A part of a block, in a copy of the block. */
-static void *
-moved(const void *part, const write_action *from, write_action *to)
-{
-	return part == NULL ? NULL : (uint8_t *) to + ((const uint8_t *) part - (const uint8_t *) from);
-}
-
-/* The action as it was before it was sent, but for its condition, which is in the scratch buffer. */
-static write_action *
-pack_again(rc_writer *writer, const write_action *old)
-{
-	rc_host    *host = &writer->client->host;
-	size_t		same = old->size - old->condition.len;	/* which is last */
-	write_action *new = host->alloc(host->ctx, same + writer->scratch.len);
-
-	if (new == NULL)
-		return NULL;
-	memset(new, 0, sizeof(*new));
-	memcpy(new + 1, old + 1, same - sizeof(*new));
-	memcpy((uint8_t *) new + same, writer->scratch.data, writer->scratch.len);
-	new->size = same + writer->scratch.len;
-	new->tag = old->tag;
-	new->group = old->group;
-	new->nrows = old->nrows;
-	new->conditional = true;
-	new->increments = old->increments;
-	new->too_old = old->too_old;
-	new->resend = old->resend;
-	new->nonce = old->nonce;
-	new->want_result = old->want_result;
-	new->nmutations = old->nmutations;
-	new->ncells = old->ncells;
-	new->most_results = old->most_results;
-	new->tries = old->tries < UINT8_MAX ? old->tries + 1 : old->tries;
-	new->results = moved(old->results, old, new);
-	new->amounts = moved(old->amounts, old, new);
-	new->cells = rc_bytes_of(moved(old->cells.data, old, new), old->cells.len);
-	new->mutations = rc_bytes_of(moved(old->mutations.data, old, new), old->mutations.len);
-	new->condition = rc_bytes_of((uint8_t *) new + same, writer->scratch.len);
-	new->row = rc_bytes_of(moved(old->row.data, old, new), old->row.len);
-	return new;
-}
-
-rc_status
-rc_writer_again(rc_writer *writer, const rc_condition *condition, rc_error *err)
-{
-	write_action *old = writer->kept.first;
-	rc_action	action = {.row = old->row, .condition = *condition};
-	write_action *new;
-	rc_status	status;
-
-	drop_given(writer);
-	if (writer->halted)
-		return rc_error_set(err, RC_INVALID, "the writer is halted");
-	status = make_room(writer, old->size, err);
-	if (status != RC_OK)
-		return status;
-	rc_buf_reset(&writer->scratch);
-	rc_action_put_condition(&writer->scratch, &action);
-	new = writer->scratch.failed ? NULL : pack_again(writer, old);
-	if (new == NULL)
-		return no_memory(err);
-	new->filtered = condition->kind == RC_CONDITION_FILTER;
-	status = enter_row(writer, new, err);
-	if (status != RC_OK)
-		return status;
-	rc_write_action_free(writer, write_list_take(&writer->kept));
-	look(writer);
-	return RC_OK;
 }
 
 rc_status
@@ -555,7 +452,6 @@ actions_free(rc_writer *writer)
 	halt_held(writer);
 	list_free(writer, &writer->unplaced);
 	list_free(writer, &writer->done);
-	list_free(writer, &writer->kept);
 	while ((action = rc_write_lanes_drain(writer)) != NULL)
 		rc_write_action_free(writer, action);
 	for (write_retry *retry = writer->retries, *next; retry != NULL; retry = next)

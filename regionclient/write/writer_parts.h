@@ -98,7 +98,6 @@ struct write_action
 	bool		want_result;
 	bool		exposed;		/* counted as in flight */
 	bool		doubtful;		/* an earlier try of it may have been carried out */
-	uint8_t		tries;			/* as in rc_result */
 	uint32_t	nmutations;
 	uint32_t	ncells;
 	uint32_t	nrows;			/* that it counts for */
@@ -231,7 +230,6 @@ struct rc_writer
 
 	write_list	done;			/* results to be given out */
 	write_action *given;		/* the last one that was */
-	write_list	kept;			/* refused, and perhaps to be added again */
 	rc_result	result;
 	rc_error	no_memory;		/* stands for an error that there was no memory for */
 	rc_buf		scratch;		/* a MultiRequest, or parts of an action */

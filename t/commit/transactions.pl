@@ -272,6 +272,17 @@ begin_anew();
 ok($stay > 0 && $stay < 60000, "... nor does the end of its session wait for all: $stay");
 begin_anew();
 
+SKIP:
+{
+	skip 'only with HTABLE_TEST_ALL', 2 if !$ENV{HTABLE_TEST_ALL};
+	my $many = $t->table('many');
+	$t->htool("create\t$many\tcf");
+	declare('many', $columns, table_name => $many, insert_mode => 'upsert');
+	$db->do($_) for 'BEGIN', "INSERT INTO many SELECT i, 'x' FROM generate_series(1, 115000) i", "INSERT INTO many VALUES ('too large', repeat('x', 11000000))";
+	is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40003', 'a COMMIT fails after more than 100 000 rows');
+	is($db->selectrow_array("SELECT outcome FROM htable_last_commit() WHERE row_key = 'too large'"), 'not written', '... and lists the row that has failed');
+}
+
 # ---- many regions, many partitions ----
 
 $db->do($_) for "ALTER FOREIGN TABLE acc OPTIONS (ADD parallel_workers '2')", 'SET parallel_setup_cost = 0', 'SET parallel_tuple_cost = 0', 'SET htable_fdw.enable_aggregate = off',

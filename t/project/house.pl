@@ -52,5 +52,7 @@ like(complaints_of('fdw/source/spool.c', 'ops = &htable_overlay_stage;'),
 	qr{only pipeline\.c names stages}, 'only the builder of the pipeline names stages');
 like(complaints_of('fdw/plan/cost.c', 'if (mapping->options->snapshot != NULL)'),
 	qr{ask the capabilities of the source}, 'the planner may not test for a snapshot');
+like(complaints_of('fdw/commit/sender.c', "\thtable_apply_flush(apply);"),
+	qr{contains a loop}, 'the sender may not call the engine above it');
 
 done_testing();

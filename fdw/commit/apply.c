@@ -1,0 +1,319 @@
+/*
+ * apply.c
+ *		Sends changes of rows until each is applied or has failed.
+ *
+ * HBase may reject a change although what it relies on still holds: its guard has met a new
+ * timestamp, its filter has seen a MOB reference, or its region server tests no filter.
+ * htable_apply_rows is the loop that finds this out and tries again.  COMMIT passes it whole batches.
+ * A statement streams its changes instead, and only those that are rejected enter the loop.
+ */
+#include "commit_parts.h"
+
+#include "utils/memutils.h"
+
+/* Bounds of the pause before the lookup of a row whose response was lost (ms).  It doubles with each attempt. */
+#define FIRST_PAUSE		10
+#define LAST_PAUSE		2000
+
+/* A streamed change in one allocation.  The bytes of its key, its net change and its cells' names follow. */
+typedef struct RetainedChange
+{
+	HtableRowChange row;		/* Its `net` is valid only after `packed` has been unpacked. */
+	rc_bytes	packed;
+	rc_cell		cells[FLEXIBLE_ARRAY_MEMBER];
+} RetainedChange;
+
+/* ---- outcomes in the window ---- */
+
+static HtableRowChange *
+row_of(void *apply, uint64 number)
+{
+	return list_nth(((HtableApply *) apply)->rows, (int) number);
+}
+
+static void
+row_applied(void *apply, uint64 number, const rc_result *result)
+{
+	htable_row_set_outcome(row_of(apply, number), RC_APPLIED);
+}
+
+static bool
+row_refused(void *apply, uint64 number, const rc_result *result)
+{
+	row_of(apply, number)->one_cell |= result->too_old;
+	htable_row_set_outcome(row_of(apply, number), RC_REFUSED);
+	return true;
+}
+
+/* A row that was written without its condition would look as it should, so no lookup can settle that. */
+static bool
+row_lost(void *ctx, uint64 number, const rc_error *error)
+{
+	HtableApply *apply = ctx;
+
+	htable_row_set_outcome(row_of(apply, number), RC_UNKNOWN);
+	apply->lost = *error;
+	return apply->policy->settles_lost && error->status != RC_CONDITION_IGNORED;
+}
+
+static List *
+rows_with_outcome(const HtableApply *apply, HtableRowOutcome one, HtableRowOutcome other)
+{
+	List	   *rows = NIL;
+	ListCell   *lc;
+
+	foreach(lc, apply->rows)
+	{
+		HtableRowChange *row = lfirst(lc);
+
+		if (row->outcome == one || row->outcome == other)
+			rows = lappend(rows, row);
+	}
+	return rows;
+}
+
+/* ---- the retry loop ---- */
+
+/* Sends the rows that are due, each as an action of its own, and waits for their outcomes. */
+static void
+send_singly(HtableApply *apply)
+{
+	ListCell   *lc;
+
+	foreach(lc, apply->rows)
+	{
+		HtableRowChange *row = lfirst(lc);
+		rc_action	action;
+
+		if (row->outcome != HTABLE_ROW_SENT && row->outcome != HTABLE_ROW_SENT_AGAIN)
+			continue;
+		action = htable_apply_action(apply, row);
+		if (action.nmutations > 0)
+			htable_sender_send(apply->sender, &apply->window_listener, foreach_current_index(lc), &action);
+		else
+			row->outcome = HTABLE_ROW_WRITTEN;
+	}
+	htable_sender_flush(apply->sender);
+}
+
+/*
+ * Looks up the rows whose response was lost.  A row that is as it should be is written, and the others become due
+ * again.  A lookup never proves that a row was not written, since the RPC may still wait in a server's queue.
+ */
+static void
+settle_lost(HtableApply *apply, List *lost)
+{
+	HtableConnection *connection = apply->connection;
+	int64		now = htable_session_now(connection);
+	int64		since = ((HtableRowChange *) linitial(lost))->lost_at;
+	ListCell   *lc;
+
+	Assert(apply->policy->settles_lost);
+	since = since != 0 ? since : now;
+	htable_sender_heed_interrupts(connection, since);
+	htable_host_pause(htable_session_host(connection), now + Min(FIRST_PAUSE + now - since, LAST_PAUSE));
+	htable_apply_find_written(apply, lost, apply->next_in_region < list_length(apply->rows));
+	foreach(lc, lost)
+	{
+		HtableRowChange *row = lfirst(lc);
+
+		/* Another client has changed the row, either before this change was written or after it. */
+		if (row->outcome == HTABLE_ROW_REFUSED_AGAIN || row->overtaken)
+		{
+			htable_sender_halt(apply->sender);
+			htable_apply_conflict(apply, row);
+		}
+		if (row->outcome == HTABLE_ROW_WRITTEN)
+			continue;
+		if (htable_session_now(connection) > since + htable_session_options(connection)->operation_timeout)
+			htable_host_raise(&apply->lost, htable_session_server_name(connection), apply->table_name);
+		row->lost_at = since;
+		row->outcome = HTABLE_ROW_SENT_AGAIN;
+	}
+}
+
+void
+htable_apply_rows(HtableApply *apply, List *rows, bool by_region)
+{
+	Assert(apply->rows == NIL);
+	apply->rows = rows;
+	apply->next_in_region = by_region ? 0 : list_length(rows);
+	for (;;)
+	{
+		List	   *lost = rows_with_outcome(apply, HTABLE_ROW_UNKNOWN, HTABLE_ROW_REFUSED_AGAIN);
+		List	   *refused = rows_with_outcome(apply, HTABLE_ROW_REFUSED, HTABLE_ROW_REFUSED);
+
+		if (lost != NIL)
+			settle_lost(apply, lost);
+		else if (refused != NIL)
+			htable_apply_recheck(apply, refused);
+		else if (rows_with_outcome(apply, HTABLE_ROW_SENT, HTABLE_ROW_SENT_AGAIN) == NIL)
+			break;
+		if (htable_apply_regions(apply))
+			send_singly(apply);
+	}
+	apply->rows = NIL;
+}
+
+/* ---- streamed changes ---- */
+
+static rc_bytes
+copy_to(char **at, rc_bytes bytes)
+{
+	rc_bytes	copy = {(const uint8_t *) *at, bytes.len};
+
+	if (bytes.len > 0)
+		*at = mempcpy(*at, bytes.data, bytes.len);
+	return copy;
+}
+
+/* The writer's window bounds the number of these copies.  Mutations need no value of the state's cells. */
+static RetainedChange *
+copy_change(MemoryContext context, const HtableRowChange *row)
+{
+	const rc_row *seen = &row->state.visible;
+	Size		size = sizeof(RetainedChange) + row->key.len;
+	RetainedChange *copy;
+	rc_bytes	packed;
+	char	   *at;
+
+	htable_arena_check(rc_netrow_pack(&htable_arena, &row->net, &packed));
+	for (size_t i = 0; i < seen->ncells; i++)
+		size += sizeof(rc_cell) + seen->cells[i].family.len + seen->cells[i].qualifier.len;
+	copy = MemoryContextAllocHuge(context, size + packed.len);
+	at = (char *) &copy->cells[seen->ncells];
+	copy->row = *row;
+	copy->row.key = copy_to(&at, row->key);
+	copy->row.state.visible = (rc_row) {copy->row.key, copy->cells, seen->ncells};
+	copy->packed = copy_to(&at, packed);
+	for (size_t i = 0; i < seen->ncells; i++)
+	{
+		copy->cells[i] = (rc_cell) {.timestamp = seen->cells[i].timestamp,.type = seen->cells[i].type};
+		copy->cells[i].family = copy_to(&at, seen->cells[i].family);
+		copy->cells[i].qualifier = copy_to(&at, seen->cells[i].qualifier);
+	}
+	return copy;
+}
+
+/* Keeps a copy of the change while it is in flight, and returns the number for its action. */
+static int
+retain(HtableApply *apply, const HtableRowChange *row)
+{
+	RetainedChange *copy = copy_change(apply->context, row);
+	MemoryContext caller = MemoryContextSwitchTo(apply->context);
+	int			number = apply->free_numbers != NIL ? llast_int(apply->free_numbers) : list_length(apply->in_flight);
+
+	if (apply->free_numbers != NIL)
+		lfirst(list_nth_cell(apply->in_flight, number)) = copy;
+	else
+		apply->in_flight = lappend(apply->in_flight, copy);
+	apply->free_numbers = list_delete_last(apply->free_numbers);
+	MemoryContextSwitchTo(caller);
+	return number;
+}
+
+static void
+streamed_result(void *ctx, uint64 number, const rc_result *result)
+{
+	HtableApply *apply = ctx;
+	RetainedChange *copy = list_nth(apply->in_flight, (int) number);
+	MemoryContext caller = MemoryContextSwitchTo(apply->context);
+
+	copy->row.one_cell = result->too_old;
+	if (result->outcome == RC_APPLIED)
+		pfree(copy);
+	else
+		apply->refused = lappend(apply->refused, copy);
+	apply->free_numbers = lappend_int(apply->free_numbers, (int) number);
+	MemoryContextSwitchTo(caller);
+}
+
+static bool
+streamed_refused(void *apply, uint64 number, const rc_result *result)
+{
+	streamed_result(apply, number, result);
+	return true;
+}
+
+/* Passes the rejected changes to the retry loop, during which more may arrive. */
+static void
+apply_refused(HtableApply *apply)
+{
+	while (unlikely(apply->refused != NIL))
+	{
+		MemoryContext context = AllocSetContextCreate(apply->context, "htable_fdw refused changes", ALLOCSET_DEFAULT_SIZES);
+		MemoryContext caller = MemoryContextSwitchTo(context);
+		List	   *refused = apply->refused;
+		ListCell   *lc;
+
+		apply->refused = NIL;
+		foreach(lc, refused)
+		{
+			RetainedChange *copy = lfirst(lc);
+
+			htable_arena_check(rc_netrow_unpack(&htable_arena, copy->packed, &copy->row.net));
+			copy->row.outcome = HTABLE_ROW_REFUSED;
+		}
+		htable_apply_rows(apply, refused, false);
+		list_free_deep(refused);
+		MemoryContextSwitchTo(caller);
+		MemoryContextDelete(context);
+	}
+}
+
+void
+htable_apply_add(HtableApply *apply, const HtableRowChange *row)
+{
+	rc_action	action = htable_apply_action(apply, row);
+
+	/* Every server tests a single cell exactly, so only a change with a filter may need another attempt. */
+	bool		retains = action.condition.kind == RC_CONDITION_FILTER;
+
+	Assert(row->listener != NULL && !apply->policy->settles_lost && !apply->policy->follows_row);
+	if (action.nmutations == 0)
+		return;
+	action.want_result = retains;
+	htable_sender_send(apply->sender, retains ? &apply->stream_listener : row->listener,
+					   retains ? retain(apply, row) : row->number, &action);
+	apply_refused(apply);
+}
+
+void
+htable_apply_flush(HtableApply *apply)
+{
+	htable_sender_flush(apply->sender);
+	apply_refused(apply);
+	Assert(list_length(apply->free_numbers) == list_length(apply->in_flight));
+}
+
+/* ---- begin and end ---- */
+
+HtableApply *
+htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *table_name, rc_durability durability,
+				   const HtableApplyPolicy *policy)
+{
+	HtableSender *sender = htable_sender_begin(owner, serverid, userid, table_name, durability);
+	HtableApply **apply = htable_sender_engine(sender);
+
+	if (*apply == NULL)
+	{
+		*apply = MemoryContextAlloc(owner, sizeof(HtableApply));
+		**apply = (HtableApply) {
+			policy, sender, htable_sender_connection(sender), table_name, durability, owner,
+			.window_listener = {*apply,.applied = row_applied,.refused = row_refused,.lost = row_lost,.has_older_form = true},
+			.stream_listener = {*apply,.applied = streamed_result,.refused = streamed_refused,.has_older_form = true}
+		};
+	}
+	Assert((*apply)->policy == policy);
+	(*apply)->references++;
+	return *apply;
+}
+
+void
+htable_apply_end(HtableApply *apply)
+{
+	if (--apply->references > 0)
+		return;
+	htable_apply_flush(apply);
+	htable_sender_end(apply->sender);
+}

@@ -1,0 +1,393 @@
+/*
+ * insert_rows.c
+ *		INSERT and upserts in shape "row": looks a batch up, and makes the change of each row.
+ *
+ * The lookup finds rows that exist, whichever program has written them, and delete markers.  HBase
+ * gives a put the server's time, so a marker may hide a put in the millisecond of a delete, or for
+ * years if it is from the future.  A row that has a marker is therefore put with a later timestamp.
+ * All others leave it to the server, whose clock other writers share.
+ */
+#include "insert_common.h"
+
+/* ---- conflicts ---- */
+
+/* The condition of a row did not hold: somebody has inserted it after it was looked up, or before in this statement. */
+static bool
+row_refused(void *ctx, uint64 number, const rc_result *result)
+{
+	HtableModify *modify = ctx;
+	HtableInsert *insert = modify->insert;
+
+	insert->conflicts++;
+	if (!insert->skips || insert->releasing)
+		return false;
+	insert->lost[number] = true;
+	return true;
+}
+
+static void
+raise_refused(void *ctx, uint64 number, rc_bytes key)
+{
+	HtableModify *modify = ctx;
+
+	if (modify->insert->skips || modify->insert->conflict != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not insert into foreign table \"%s\" due to concurrent inserts",
+						modify->mapping->relname),
+				 errdetail("Key %s exists meanwhile.", htable_key_show(modify->mapping, key)),
+				 errhint("The statement may succeed if it is run again.")));
+	htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
+}
+
+HtableListener
+htable_insert_listener(HtableModify *modify)
+{
+	return (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused};
+}
+
+void
+htable_insert_conflict(HtableModify *modify, int place)
+{
+	if (row_refused(modify, place, NULL))
+		return;
+	htable_sender_halt(modify->apply->sender);
+	raise_refused(modify, place, modify->insert->rows.rows[place].key);
+}
+
+/* A given timestamp cannot be raised above a delete marker's. */
+void
+htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker)
+{
+	htable_sender_halt(modify->apply->sender);
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("row of foreign table \"%s\" was deleted at a later time than it is inserted at",
+					modify->mapping->relname),
+			 errdetail("Key %s has a delete marker at " INT64_FORMAT " ms, which hides cells of that time and before.",
+					   htable_key_show(modify->mapping, modify->insert->rows.rows[place].key), marker)));
+}
+
+void
+htable_insert_check_time(const HtableModify *modify, const HtableRow *row)
+{
+	if (row->timestamp != RC_TIMESTAMP_LATEST)
+		return;
+	htable_sender_halt(modify->apply->sender);
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("no later timestamp is left for a row of foreign table \"%s\"", modify->mapping->relname),
+			 errdetail("Key %s has a cell or delete marker with the last timestamp there is.",
+					   htable_key_show(modify->mapping, row->key))));
+}
+
+/* ---- the change of a row ---- */
+
+void
+htable_insert_stamp(const HtableModify *modify, HtableRow *row, int64 marker)
+{
+	if (row->timestamp < 0)
+		row->timestamp = Max(htable_instant_now(), marker + 1);
+	htable_insert_check_time(modify, row);
+}
+
+HtableRowChange
+htable_insert_change(HtableModify *modify, int place, const HtableRowState *state)
+{
+	const HtableMapping *mapping = modify->mapping;
+	HtableInsert *insert = modify->insert;
+	HtableRow  *row = &insert->rows.rows[place];
+	HtableRowChange change = {row->key,.state = *state,.number = place};
+	rc_net_compared *sentinel;
+
+	change.net.exact = insert->once || (insert->stamps && !row->has_own_time);
+	htable_net_make(insert->encoder, row, state->visible.cells, insert->upsert ? (int) state->visible.ncells : 0, &change.net);
+	if (insert->upsert)
+		return change;
+	/* The only cells that an inserted row can meet are those of one that has ended by row_ttl. */
+	Assert(state->visible.ncells == 0 || mapping->row_ttl > 0);
+	if (state->visible.ncells > 0)
+		change.net.emptied = htable_declared_families(mapping);
+	else
+		change.net.absent = htable_declared_families(mapping);
+	/* DO UPDATE fails with 40001 instead of 23505, since it finds the new row when it is run again. */
+	change.net.unchecked = insert->looks_later && insert->conflict == NULL;
+	/* Without a sentinel, only a lookup just before the write finds what others have written. */
+	if (!modify->sentinel.exists)
+		return change;
+	sentinel = palloc(sizeof(rc_net_compared));
+	*sentinel = (rc_net_compared) {modify->sentinel.family, modify->sentinel.qualifier};
+	if (mapping->row_ttl > 0)
+		sentinel->since = Max(htable_row_now(PG_INT64_MAX) - mapping->row_ttl, 0);
+	change.net.compared = sentinel;
+	change.net.ncompared = 1;
+	change.state_is_complete = !insert->looks_later && mapping->row_ttl == 0;
+	return change;
+}
+
+/* ---- lookups ---- */
+
+HtableRowState *
+htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
+					void (*take) (void *ctx, int place, const rc_row *row), void *ctx)
+{
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
+	HtableGet	get = htable_modify_lookup(modify, keys, n);
+	int64		earliest = PG_INT64_MAX;
+
+	for (int i = 0; i < n; i++)
+	{
+		const HtableRow *row = &rows->rows[places != NULL ? places[i] : i];
+
+		keys[i] = row->key;
+		if (row->has_own_time)
+			earliest = Min(earliest, row->timestamp);
+	}
+	get.take = take;
+	get.ctx = ctx;
+	return htable_row_states(&get, earliest, &modify->apply->lookups);
+}
+
+/* Reads the rows at these places with their values, as the transaction has left them. */
+static void
+read_rows(const HtableModify *modify, const int *places, int n, HtableRowState *states)
+{
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
+	rc_row	   *rows;
+
+	for (int i = 0; i < n; i++)
+		keys[i] = modify->insert->rows.rows[places[i]].key;
+	rows = htable_modify_read(modify, keys, n);
+	for (int i = 0; i < n; i++)
+		states[places[i]].visible = rows[i];
+}
+
+/* A timestamp that RETURNING shows must lie above all that the row has, also above what the transaction has removed. */
+static void
+stamp_above_all(const HtableModify *modify, const int *places, int n, HtableRowState *states)
+{
+	const HtableRowState *found;
+
+	if (!modify->insert->stamps)
+		return;
+	found = htable_look_up_rows(modify, &modify->insert->rows, places, n, htable_ignore_cells, NULL);
+	for (int i = 0; i < n; i++)
+		states[places[i]].newest_marker = found[i].newest;
+}
+
+/* ---- mode insert ---- */
+
+/* What is left of a row that has ended by row_ttl is deleted when its key is inserted again. */
+static void
+check_absent(HtableModify *modify, int place, HtableRowState *state)
+{
+	const HtableMapping *mapping = modify->mapping;
+	int64		timestamp = modify->insert->rows.rows[place].timestamp;
+	bool		has_ended = mapping->row_ttl > 0 && htable_row_has_ended(mapping, &state->visible, htable_row_now(PG_INT64_MAX));
+
+	if (has_ended)
+		state->newest_marker = state->newest;
+	if (state->visible.ncells > 0 && !has_ended)
+		htable_insert_conflict(modify, place);
+	else if (timestamp >= 0 && timestamp <= state->newest_marker)
+		htable_insert_refuse_hidden(modify, place, state->newest_marker);
+}
+
+void
+htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, HtableRowState *states)
+{
+	const HtableRows *rows = &modify->insert->rows;
+	const HtablePending *pending = htable_route_pending(modify);
+	int		   *changed = palloc(sizeof(int) * n);	/* places of the keys that the transaction has changed */
+	int		   *others = palloc(sizeof(int) * n);
+	int			nchanged = 0;
+	int			nothers = 0;
+	const HtableRowState *found;
+
+	for (int i = 0; i < n; i++)
+	{
+		states[order[i]] = HTABLE_NO_STATE;
+		if (i > 0 && htable_rows_same_key(rows, order[i], order[i - 1]))
+			htable_insert_conflict(modify, order[i]);
+		else if (pending != NULL && htable_pending_has(pending, rows->rows[order[i]].key, HTABLE_NEWEST))
+			changed[nchanged++] = order[i];
+		else if (!modify->insert->looks_later)
+			others[nothers++] = order[i];
+	}
+	read_rows(modify, changed, nchanged, states);
+	for (int i = 0; i < nchanged; i++)
+		check_absent(modify, changed[i], &states[changed[i]]);
+	stamp_above_all(modify, changed, nchanged, states);
+	found = htable_look_up_rows(modify, rows, others, nothers, NULL, NULL);
+	for (int i = 0; i < nothers; i++)
+	{
+		states[others[i]] = found[i];
+		check_absent(modify, others[i], &states[others[i]]);
+	}
+}
+
+/*
+ * DO NOTHING reserves keys, since it must not keep the rows that it skips.  It waits for a key
+ * only while it has none of those reserved, so this returns how many it has got.
+ */
+static int
+reserve_some(HtableModify *modify, const int *order, int n)
+{
+	int			got = 0;
+
+	while (got < n && htable_route_reserve(modify, modify->insert, modify->insert->rows.rows[order[got]].key,
+										   HTABLE_LOCKS_OF_INSERT, got > 0))
+		got++;
+	return got;
+}
+
+/* Keys are locked before they are looked up.  Nothing is written of a batch whose lookup ends the statement. */
+void
+htable_insert_batch(HtableModify *modify, const int *order, int n)
+{
+	HtableInsert *insert = modify->insert;
+	HtableRowState *states = palloc(sizeof(HtableRowState) * n);
+
+	htable_rights_check(modify->apply->connection, modify->mapping, true);
+	/* Without a condition, only the rows that are written by now are found. */
+	if (!modify->sentinel.exists)
+		htable_apply_flush(modify->apply);
+	for (int i = 0; i < n && !insert->skips; i++)
+		htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
+	while (n > 0)
+	{
+		int			some = insert->skips ? reserve_some(modify, order, n) : n;
+
+		htable_insert_find_conflicts(modify, order, some, states);
+		for (int i = 0; i < some; i++)
+		{
+			if (insert->lost[order[i]])
+				continue;
+			if (insert->skips)
+				htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
+			htable_route_insert(modify, order[i], &states[order[i]]);
+		}
+		htable_rowlock_end_reservation(insert);
+		order += some;
+		n -= some;
+	}
+}
+
+/* ---- mode upsert ---- */
+
+typedef struct Upserts
+{
+	HtableInsert *insert;
+	const int  *order;
+	HtableRowState *states;
+} Upserts;
+
+/* The cells that are overwritten stay out of the state, so that the put gets the server's time as one without a lookup does. */
+static void
+take_removed(void *ctx, int i, const rc_row *visible)
+{
+	const Upserts *upserts = ctx;
+	HtableInsert *insert = upserts->insert;
+	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * visible->ncells, MCXT_ALLOC_HUGE);
+	rc_row	   *removed = &upserts->states[upserts->order[i]].visible;
+
+	*removed = (rc_row) {.cells = cells};
+	for (size_t j = 0; j < visible->ncells; j++)
+	{
+		if (htable_encoder_removes(insert->encoder, &insert->rows.rows[upserts->order[i]], &visible->cells[j]))
+			cells[removed->ncells++] = visible->cells[j];
+	}
+	removed->cells = htable_cells_copy(removed, NULL);
+	pfree(cells);
+}
+
+void
+htable_upserts_find_removed(HtableModify *modify, const int *order, int n, HtableRowState *states)
+{
+	Upserts		upserts = {modify->insert, order, states};
+	const HtableRowState *found;
+
+	htable_apply_flush(modify->apply);
+	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, take_removed, &upserts);
+	for (int i = 0; i < n; i++)
+		states[order[i]].newest_marker = found[i].newest_marker;
+}
+
+/* Only the row itself tells which members of a map go, and whether a row of NULLs leaves a cell. */
+void
+htable_upserts_read(HtableModify *modify, const int *order, int n, HtableRowState *states)
+{
+	int		   *wanted = palloc(sizeof(int) * n);
+	int			nwanted = 0;
+
+	for (int i = 0; i < n; i++)
+	{
+		const HtableRow *row = &modify->insert->rows.rows[order[i]];
+
+		if (modify->insert->once)
+			htable_route_lock(modify, row->key, modify->insert->lock_modes);
+		if (row->replaced != 0 || row->ncells == 0)
+			wanted[nwanted++] = order[i];
+	}
+	read_rows(modify, wanted, nwanted, states);
+	stamp_above_all(modify, order, n, states);
+}
+
+void
+htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state)
+{
+	HtableInsert *insert = modify->insert;
+	HtableRow  *row = &insert->rows.rows[place];
+	bool		has_cell = row->ncells > 0;
+
+	if (insert->once)
+	{
+		htable_route_lock(modify, row->key, insert->lock_modes);
+		htable_conflict_refuse_second(modify, row->key);
+	}
+	for (size_t i = 0; !has_cell && i < state->visible.ncells; i++)
+		has_cell = !htable_encoder_removes(insert->encoder, row, &state->visible.cells[i]);
+	if (!has_cell)
+		htable_modify_refuse_empty(modify->mapping);
+	htable_route_insert(modify, place, state);
+}
+
+/* The lookup of a row must see what was written before it, so a key that comes again waits for another round. */
+void
+htable_upsert_batch(HtableModify *modify, int *order, int n)
+{
+	const HtableRows *rows = &modify->insert->rows;
+	HtableRowState *states = palloc(sizeof(HtableRowState) * n);
+	int		   *round = palloc(sizeof(int) * n);
+	bool		needs_state = false;
+	bool		deletes = false;
+
+	for (int i = 0; i < n && !needs_state; i++)
+		needs_state = htable_route_needs_state(modify, &rows->rows[i]);
+	if (needs_state)
+		htable_rights_check(modify->apply->connection, modify->mapping, true);
+	while (n > 0)
+	{
+		int			nround = 0;
+		int			left = 0;
+
+		for (int i = 0; i < n; i++)
+		{
+			states[order[i]] = HTABLE_NO_STATE;
+			if (nround > 0 && htable_rows_same_key(rows, order[i], round[nround - 1]))
+				order[left++] = order[i];
+			else
+				round[nround++] = order[i];
+		}
+		htable_route_look_up_upserts(modify, round, nround, states);
+		for (int i = 0; i < nround; i++)
+		{
+			htable_upsert_row(modify, round[i], &states[round[i]]);
+			deletes |= states[round[i]].visible.ncells > 0;
+		}
+		n = left;
+	}
+	/* Later rows may be put without a lookup, so the markers' millisecond must be over. */
+	if (deletes)
+		htable_apply_flush(modify->apply);
+}

@@ -1,0 +1,146 @@
+/*
+ * postpone.c
+ *		Keeps the rows of a statement in mode "through" until it ends.
+ *
+ * A statement that reads the HBase table besides, or may read a row again, must not see its own
+ * writes.  Rows are kept rather than their changes, because the lookup of an inserted row must see
+ * what the statement has written before it.
+ */
+#include "change_common.h"
+#include "fdw/decode/bytelog.h"
+
+#include "executor/executor.h"
+
+struct HtablePostponed
+{
+	HtableByteLog log;
+	uint64		next;			/* Place of the next record to read. */
+	TupleTableSlot *slot;
+};
+
+/* The attribute numbers and the MinimalTuple follow. */
+typedef struct RecordHead
+{
+	uint32		tuple_len;
+	uint16		nattnos;
+	ItemPointerData place;
+} RecordHead;
+
+void
+htable_postpone_begin(HtableModify *modify)
+{
+	MemoryContext caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
+
+	modify->postponed = palloc0(sizeof(HtablePostponed));
+	htable_bytelog_init(&modify->postponed->log);
+	modify->postponed->slot = MakeSingleTupleTableSlot(RelationGetDescr(modify->relinfo->ri_RelationDesc), &TTSOpsMinimalTuple);
+	MemoryContextSwitchTo(caller);
+}
+
+void
+htable_postpone_row(HtableModify *modify, const HtablePostponedRow *row)
+{
+	StringInfo	out = &modify->postponed->log.tail;
+	MinimalTuple tuple = row->slot != NULL ? ExecCopySlotMinimalTuple(row->slot) : NULL;
+	RecordHead	head = {tuple != NULL ? tuple->t_len : 0, bms_num_members(row->attnos), row->place};
+
+	appendBinaryStringInfo(out, (char *) &head, sizeof(head));
+	for (int attno = -1; (attno = bms_next_member(row->attnos, attno)) >= 0;)
+		appendBinaryStringInfo(out, (char *) &attno, sizeof(attno));
+	if (tuple != NULL)
+	{
+		appendBinaryStringInfo(out, (char *) tuple, tuple->t_len);
+		pfree(tuple);
+	}
+	htable_bytelog_settle(&modify->postponed->log);
+}
+
+static void *
+read_next(HtablePostponed *postponed, void *into, Size len)
+{
+	htable_bytelog_read(&postponed->log, postponed->next, into, len);
+	postponed->next += len;
+	return into;
+}
+
+void
+htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modify, const HtablePostponedRow *row))
+{
+	HtablePostponed *postponed = modify->postponed;
+
+	if (postponed == NULL)
+		return;
+	modify->postponed = NULL;
+	while (postponed->next < htable_bytelog_size(&postponed->log))
+	{
+		HtablePostponedRow row = {NULL};
+		RecordHead	head;
+		int			attno;
+
+		read_next(postponed, &head, sizeof(head));
+		row.place = head.place;
+		for (int i = 0; i < head.nattnos; i++)
+			row.attnos = bms_add_member(row.attnos, *(int *) read_next(postponed, &attno, sizeof(attno)));
+		if (head.tuple_len > 0)
+			row.slot = ExecStoreMinimalTuple(read_next(postponed, palloc(head.tuple_len), head.tuple_len), postponed->slot, true);
+		write(modify, &row);
+		bms_free(row.attnos);
+	}
+	ExecDropSingleTupleTableSlot(postponed->slot);
+	htable_bytelog_end(&postponed->log);
+}
+
+/*
+ * ---- region servers before HBase 2.3, which test one cell ----
+ *
+ * Whether one cell is enough may depend on the row, for example on a NULL.  A statement of that
+ * kind postpones its rows, so that it is refused before it has written any.
+ */
+
+/* May a row of the statement have no exact test of one cell? */
+static bool
+may_have_gap(const HtableTargetRel *target)
+{
+	int			compared = 0;
+
+	for (int i = 0; i < target->ncells; i++)
+	{
+		if (target->cells[i].compared && (++compared > 1 || !htable_column_is_everywhere(target->cells[i].column)))
+			return true;
+	}
+	for (int i = 0; i < target->nmaps; i++)
+	{
+		if (target->maps[i].compared)
+			return true;
+	}
+	return false;
+}
+
+void
+htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
+{
+	HtableChange *change = modify->change;
+	rc_netrow	net = {.ncells = 0};
+	const char *gap;
+	bool		at_risk;
+
+	/* Triggers and RETURNING of the timestamp need each row written before the next one comes. */
+	bool		can_postpone = modify->postponed != NULL || (!change->awaits && !change->shows_time);
+
+	if (change->one_cell == HTABLE_ONE_CELL_NO)
+		return;
+	at_risk = may_have_gap(change->target) && !htable_session_options(modify->apply->connection)->weak_write_check;
+	if (change->one_cell == HTABLE_ONE_CELL_UNDECIDED)
+		change->one_cell = (at_risk || change->target->values) && htable_route_tests_one_cell(modify, row->key) ?
+			HTABLE_ONE_CELL_YES : HTABLE_ONE_CELL_NO;
+	if (!at_risk || change->one_cell == HTABLE_ONE_CELL_NO)
+		return;
+	htable_rely_on_row(modify, row, false, &net);
+	gap = net.ncompared > 0 ? htable_cell_check_choose(&net, NULL).gap : NULL;
+	if (gap == NULL && !can_postpone)
+		gap = "The statement writes row by row, and may come to rely on a NULL or on several cells.";
+	if (gap != NULL && htable_route_tests_one_cell(modify, row->key))
+		htable_cell_check_allow(modify->apply->connection, modify->mapping->table_name, gap);
+	if (can_postpone && modify->postponed == NULL)
+		htable_postpone_begin(modify);
+}
