@@ -236,7 +236,7 @@ encode_key_columns(KeyEncoder *encoder, ExprContext *econtext, StringInfo key)
 
 		encoder->values[at] = ExecEvalExpr(encoder->casts[i], econtext, &encoder->nulls[at]);
 	}
-	htable_encode_key(encoder->mapping, encoder->values, encoder->nulls, key);
+	htable_encode_key(encoder->mapping, encoder->values, encoder->nulls, NULL, key);
 }
 
 static void

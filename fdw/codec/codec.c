@@ -13,6 +13,7 @@
 #include "common/string.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
+#include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
@@ -361,6 +362,24 @@ htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *value, HtableBad
 								"the row key is the null of encoding \"%s\"",
 								htable_encoding_name(codec->encoding));
 	return codec->decode(codec, (const char *) in.data, in.len, value, bad);
+}
+
+bool
+htable_codec_keep(HtableCodec *codec, rc_bytes stored, Datum value, StringInfo out)
+{
+	HtableBadValue bad;
+	Datum		old;
+	int16		typlen;
+	bool		typbyval;
+
+	if (codec->canonical || htable_codec_is_null(codec, stored) ||
+		!codec->decode(codec, (const char *) stored.data, stored.len, &old, &bad))
+		return false;
+	get_typlenbyval(codec->typid, &typlen, &typbyval);
+	if (!datum_image_eq(old, value, typbyval, typlen))
+		return false;
+	appendBinaryStringInfo(out, (const char *) stored.data, (int) stored.len);
+	return true;
 }
 
 /* Some server encodings, as EUC_JP, have several codes for one character of Unicode. */

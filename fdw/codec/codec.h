@@ -101,6 +101,12 @@ extern bool htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *valu
 /* Encodes a part of a row key.  Errors: those of `encode`, and 22P05 for a character that would come back as another. */
 extern void htable_codec_encode_key(HtableCodec *codec, Datum value, StringInfo out);
 
+/*
+ * Appends the stored bytes if they are one of several spellings of this very value, which their writer may rely on.
+ * Otherwise it returns false, and the caller encodes the value.
+ */
+extern bool htable_codec_keep(HtableCodec *codec, rc_bytes stored, Datum value, StringInfo out);
+
 /* Are these the bytes that stand for NULL? */
 static inline bool
 htable_codec_is_null(const HtableCodec *codec, rc_bytes in)

@@ -30,6 +30,7 @@ join_cells(HtableTargetRel *target)
 		{
 			last->compared = last->compared || cell->compared;
 			last->written = last->written || cell->written;
+			last->keeps_spelling = last->keeps_spelling || cell->keeps_spelling;
 		}
 		else
 			target->cells[kept++] = *cell;
@@ -62,6 +63,7 @@ add_column(HtableTargetRel *target, const HtableColumn *column)
 
 	if (!cell.compared && !cell.written)
 		return;
+	cell.keeps_spelling = cell.written && column->kind == HTABLE_COLUMN_CELL && !column->codec->canonical;
 	if (column->kind == HTABLE_COLUMN_CELL)
 		target->cells[target->ncells++] = cell;
 	else if (column->kind == HTABLE_COLUMN_MAP)

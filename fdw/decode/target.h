@@ -17,6 +17,7 @@ typedef struct HtableTargetCell
 	const HtableColumn *column; /* It is NULL for the row marker. */
 	bool		compared;		/* Its bytes must be as they were read. */
 	bool		written;		/* Its timestamp decides on that of the new cell. */
+	bool		keeps_spelling; /* Its bytes stay if the same value is written, which could be encoded differently. */
 } HtableTargetCell;
 
 typedef struct HtableTargetRel

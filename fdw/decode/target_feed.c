@@ -33,12 +33,12 @@ find_cell(const HtableTargetRel *target, const rc_cell *cell, int *guess)
 
 /* What is kept of a cell in shapes row and versions. */
 static void
-find_uses(const HtableTargetRel *target, const rc_cell *cell, int *guess, bool *compared,
+find_uses(const HtableTargetRel *target, const rc_cell *cell, int *guess, bool *with_value,
 		  bool *written)
 {
 	const HtableTargetCell *kept = find_cell(target, cell, guess);
 
-	*compared = kept != NULL && kept->compared;
+	*with_value = kept != NULL && (kept->compared || kept->keeps_spelling);
 	*written = kept != NULL && kept->written;
 	for (int i = 0; i < target->nmaps; i++)
 	{
@@ -46,7 +46,7 @@ find_uses(const HtableTargetRel *target, const rc_cell *cell, int *guess, bool *
 
 		if (rc_bytes_equal(map->family, cell->family) && htable_map_has(map->column, cell->qualifier))
 		{
-			*compared = *compared || map->compared;
+			*with_value = *with_value || map->compared;
 			*written = *written || map->written;
 		}
 	}
@@ -94,15 +94,15 @@ htable_feed_row(const HtableDecoder *decoder, TupleTableSlot *slot)
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
-		bool		compared;
+		bool		with_value;
 		bool		written;
 
-		find_uses(target, cell, &guess, &compared, &written);
+		find_uses(target, cell, &guess, &with_value, &written);
 		if (!written)
 			others = Max(others, (int64) cell->timestamp);
-		if (compared || written)
+		if (with_value || written)
 			htable_rowstore_add(decoder->store, cell->family, cell->qualifier, cell->timestamp,
-								RC_CELL_PUT, compared ? value_of(cell) : no_bytes);
+								RC_CELL_PUT, with_value ? value_of(cell) : no_bytes);
 	}
 	if (target->operation == CMD_DELETE)
 		add_families(decoder);
@@ -119,15 +119,15 @@ htable_feed_begin(const HtableDecoder *decoder)
 void
 htable_feed_cell(const HtableDecoder *decoder, const rc_cell *cell)
 {
-	bool		compared;
+	bool		with_value;
 	bool		written;
 	int			guess = 0;
 
 	if (likely(decoder->target == NULL))
 		return;
-	find_uses(decoder->target, cell, &guess, &compared, &written);
+	find_uses(decoder->target, cell, &guess, &with_value, &written);
 	htable_rowstore_add(decoder->store, cell->family, cell->qualifier, cell->timestamp, RC_CELL_PUT,
-						compared || decoder->target->values ? value_of(cell) : no_bytes);
+						with_value || decoder->target->values ? value_of(cell) : no_bytes);
 }
 
 void

@@ -250,7 +250,7 @@ row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 	}
 	if (comparison->failed == NULL && comparison->key_change != NULL &&
 		(slot == NULL || earlier == NULL ||
-		 !rc_bytes_equal(htable_key_of_slot(comparison->before, earlier), htable_key_of_slot(comparison->after, slot))))
+		 !rc_bytes_equal(htable_key_of_slot(comparison->before, earlier, NULL), htable_key_of_slot(comparison->after, slot, NULL))))
 		comparison->failed = comparison->key_change;
 	return comparison->failed != NULL;
 }

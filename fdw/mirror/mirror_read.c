@@ -142,7 +142,7 @@ htable_reader_decode(HtableReader *reader, const rc_row *row)
 bool
 htable_reader_is_spelling(const HtableReader *reader, rc_bytes key)
 {
-	return !rc_bytes_equal(htable_key_of_slot(reader->mrel->mapping, reader->slot), key);
+	return !rc_bytes_equal(htable_key_of_slot(reader->mrel->mapping, reader->slot, NULL), key);
 }
 
 /* ---- batches ---- */
@@ -321,7 +321,7 @@ encode_keys(void *arg)
 			reader->slot->tts_values[lfirst_int(lc) - 1] = reader->values[foreach_current_index(lc)];
 			reader->slot->tts_isnull[lfirst_int(lc) - 1] = reader->nulls[foreach_current_index(lc)];
 		}
-		key = htable_key_of_slot(reader->mrel->mapping, reader->slot);
+		key = htable_key_of_slot(reader->mrel->mapping, reader->slot, NULL);
 		MemoryContextSwitchTo(pass->results);
 		pass->keys[i] = htable_bytes_copy(key);
 	}

@@ -54,7 +54,7 @@ evaluate(const HtableComputation *computation)
 	int			kept;
 
 	initStringInfo(&out);
-	if (!htable_keypart_put(part, value, isnull, &out, &kept))
+	if (!htable_keypart_put(part, value, isnull, NULL, &out, &kept))
 		return htable_ranges_none();
 	return htable_ranges_point((HtableBytes) {(const uint8_t *) out.data, out.len - htable_pushdown_behind(part).len});
 }

@@ -8,6 +8,7 @@
  * retries.
  */
 #include "scan.h"
+#include "fdw/source/row_marks.h"
 
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
@@ -242,6 +243,7 @@ explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 	explain_columns(scan, es);
 	explain_as_of(scan, es);
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_SEARCH, NULL, es);
+	htable_row_marks_explain(&scan->desc, es);
 	ExplainPropertyText("HBase Direction",
 						htable_plan_flag(&scan->desc, HTABLE_PRIVATE_REVERSED)
 						? "reversed" : "forward", es);

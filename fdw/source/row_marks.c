@@ -49,15 +49,32 @@ htable_row_marks_release(const EState *estate)
 }
 
 /*
- * May FOR UPDATE and the like reserve rows in order to read them only once?  Statements with
+ * FOR UPDATE and the like may reserve rows in order to read them only once.  Statements with
  * NOWAIT or SKIP LOCKED do not, or workers that share a queue would skip each other's candidates.
  * The timestamp of a row is that of all its cells, which the first read does not keep.
  */
-static bool
-locks_early(const RowMarks *marks)
+static const char *
+early_lock_obstacle(const HtableMapping *mapping, const ExecRowMark *mark)
 {
-	return htable_enable_early_lock && marks->mark != NULL && marks->mark->waitPolicy == LockWaitBlock &&
-		marks->mapping->timestamp == NULL;
+	if (!htable_enable_early_lock)
+		return "\"htable_fdw.enable_early_lock\" is off.";
+	if (mark->waitPolicy != LockWaitBlock)
+		return "The statement has NOWAIT or SKIP LOCKED.";
+	return mapping->timestamp != NULL ? "The table has a \":timestamp\" column." : NULL;
+}
+
+void
+htable_row_marks_explain(const HtableScanDesc *desc, ExplainState *es)
+{
+	const PlanState *node = &desc->node->ss.ps;
+	const char *obstacle;
+
+	if (!htable_plan_flag(desc, HTABLE_PRIVATE_LOCKED))
+		return;
+	obstacle = !htable_plan_flag(desc, HTABLE_PRIVATE_POINTS) ? "The conditions do not list the row keys." :
+		early_lock_obstacle(desc->mapping, ExecFindRowMark(node->state, ((Scan *) node->plan)->scanrelid, false));
+	if (obstacle != NULL)
+		ExplainPropertyText("No Early Lock", obstacle, es);
 }
 
 static void
@@ -92,7 +109,7 @@ row_marks_begin(HtableSource *source)
 		marks->mark->ermExtra = marks;
 		marks->decoder = htable_decoder_make(desc->mapping, htable_plan_item(desc, HTABLE_PRIVATE_ATTNOS), NIL);
 	}
-	marks->reserves = marks->all_reserved = waits && (!locked || locks_early(marks));
+	marks->reserves = marks->all_reserved = waits && (!locked || (marks->mark != NULL && early_lock_obstacle(desc->mapping, marks->mark) == NULL));
 }
 
 static int

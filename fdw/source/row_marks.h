@@ -16,4 +16,7 @@ extern rc_net_scope htable_map_scope(const HtableColumn *map, const rc_cell *cel
 extern RowMarkType htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength);
 extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum place, TupleTableSlot *slot, bool *updated);
 
+/* Shows why FOR UPDATE and the like read their rows twice. */
+extern void htable_row_marks_explain(const HtableScanDesc *desc, ExplainState *es);
+
 #endif							/* HTABLE_ROW_MARKS_H */

@@ -37,6 +37,7 @@ typedef struct CheckedColumn
 	bool		bad_here;		/* in the row of SQL at hand */
 	char	   *reason;			/* of the first bad one; NULL: there is none */
 	Datum		key;			/* ... and its row key */
+	bool		only_spelling;	/* `reason` is of a valid key part, and gives way to a bad one. */
 } CheckedColumn;
 
 typedef struct Check
@@ -63,13 +64,46 @@ note_bad(void *arg, const HtableColumn *column, const HtableBadValue *bad)
 	rc_bytes	key = check->decoder->row->key;
 
 	checked->bad_here = true;
-	if (checked->reason != NULL)
+	if (checked->reason != NULL && !checked->only_spelling)
 		return;
+	checked->only_spelling = false;
 	caller = MemoryContextSwitchTo(check->context);
 	checked->reason = bad == NULL ? pstrdup("a qualifier or value is no text") :
 		psprintf("%s: %s", unpack_sql_state(bad->sqlerrcode), bad->message);
 	checked->key = htable_bytes_datum(key);
 	MemoryContextSwitchTo(caller);
+}
+
+/* Notes the first value of each key part that INSERT would store under another row key. */
+static void
+note_spellings(Check *check, rc_bytes key)
+{
+	const HtableMapping *mapping = check->decoder->mapping;
+	const rc_bytes *parts = htable_key_parts(mapping, key);
+
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		HtableCodec *codec = mapping->keys[i].column->codec;
+		int			place = mapping->keys[i].column->attnum - 1;
+		CheckedColumn *checked = &check->columns[place];
+		StringInfoData again;
+		MemoryContext caller;
+
+		/* Other encodings have one writer's format, and may refuse to encode a value that they have read. */
+		if (codec->canonical || checked->reason != NULL || check->slot->tts_isnull[place] ||
+			(codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_BINARY))
+			continue;
+		initStringInfo(&again);
+		codec->encode(codec, check->slot->tts_values[place], &again);
+		if (rc_bytes_equal(parts[i], (rc_bytes) {(const uint8_t *) again.data, again.len}))
+			continue;
+		caller = MemoryContextSwitchTo(check->context);
+		checked->reason = psprintf("\"%s\" is valid, but an INSERT of its value writes \"%s\"",
+								   htable_show_bytes((const char *) parts[i].data, parts[i].len), htable_show_bytes(again.data, again.len));
+		checked->key = htable_bytes_datum(key);
+		checked->only_spelling = true;
+		MemoryContextSwitchTo(caller);
+	}
 }
 
 static void
@@ -95,6 +129,8 @@ check_slots(Check *check, const rc_row *row, bool with_key)
 	htable_decoder_load(decoder, row);
 	while (htable_decoder_next(decoder, check->slot))
 	{
+		if (with_key)
+			note_spellings(check, row->key);
 		for (int i = 0; i < decoder->mapping->natts; i++)
 		{
 			const HtableColumn *column = decoder->mapping->columns[i];

@@ -195,14 +195,14 @@ fill_width(const HtableKeyPart *part, StringInfo out, int begin)
 }
 
 bool
-htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, StringInfo out, int *kept)
+htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc_bytes *stored, StringInfo out, int *kept)
 {
 	HtableCodec *codec = part->column->codec;
 	int			begin = out->len;
 
-	if (!isnull)
+	if (!isnull && (stored == NULL || !htable_codec_keep(codec, *stored, value, out)))
 		htable_codec_encode_key(codec, value, out);
-	else if (part->nullable)
+	else if (isnull && part->nullable)
 		appendBinaryStringInfo(out, (const char *) codec->null_form.data, codec->null_form.len);
 	if (!part->nullable && (isnull || (out->len == begin && htable_codec_empty_is_null(codec))))
 		return false;

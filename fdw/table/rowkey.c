@@ -23,7 +23,7 @@ refuse_null_key(const HtableMapping *mapping, const HtableColumn *column)
 
 void
 htable_encode_key(const HtableMapping *mapping, const Datum *values, const bool *nulls,
-				  StringInfo out)
+				  const rc_bytes *old_parts, StringInfo out)
 {
 	int			begin = out->len;
 	int			salt = mapping->options->salt_buckets > 0 ? 1 : 0;
@@ -39,7 +39,8 @@ htable_encode_key(const HtableMapping *mapping, const Datum *values, const bool 
 	{
 		const HtableColumn *column = mapping->keys[i].column;
 
-		if (!htable_keypart_put(&mapping->keys[i], values[column->attnum - 1], nulls[column->attnum - 1], out, &kept))
+		if (!htable_keypart_put(&mapping->keys[i], values[column->attnum - 1], nulls[column->attnum - 1],
+								old_parts != NULL ? &old_parts[i] : NULL, out, &kept))
 			refuse_null_key(mapping, column);
 	}
 	out->len = kept;
@@ -58,13 +59,29 @@ htable_encode_key(const HtableMapping *mapping, const Datum *values, const bool 
 }
 
 rc_bytes
-htable_key_of_slot(const HtableMapping *mapping, const TupleTableSlot *slot)
+htable_key_of_slot(const HtableMapping *mapping, const TupleTableSlot *slot, const rc_bytes *old_parts)
 {
 	StringInfoData key;
 
 	initStringInfo(&key);
-	htable_encode_key(mapping, slot->tts_values, slot->tts_isnull, &key);
+	htable_encode_key(mapping, slot->tts_values, slot->tts_isnull, old_parts, &key);
 	return (rc_bytes) {(const uint8_t *) key.data, key.len};
+}
+
+rc_bytes *
+htable_key_parts(const HtableMapping *mapping, rc_bytes key)
+{
+	size_t		head = mapping->key_prefix.len + (mapping->options->salt_buckets > 0);
+	rc_bytes	rest = {key.data + head, key.len - head};
+	rc_bytes   *parts = palloc_array(rc_bytes, mapping->nkeys);
+	HtableBadValue bad;
+
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		if (!htable_keypart_take(&mapping->keys[i], &rest, &parts[i], &bad))
+			parts[i] = rest;
+	}
+	return parts;
 }
 
 static void
@@ -91,25 +108,19 @@ htable_key_show(const HtableMapping *mapping, rc_bytes key)
 {
 	StringInfoData names;
 	StringInfoData values;
-	HtableBadValue bad;
-	rc_bytes	rest = key;
+	const rc_bytes *parts = htable_key_parts(mapping, key);
 
 	if (!htable_may_read_key(mapping))
 		return pstrdup(HTABLE_KEY_WITHHELD);
 	initStringInfo(&names);
 	initStringInfo(&values);
-	rest.data += mapping->key_prefix.len + (mapping->options->salt_buckets > 0);
-	rest.len -= mapping->key_prefix.len + (mapping->options->salt_buckets > 0);
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		const HtableKeyPart *part = &mapping->keys[i];
-		rc_bytes	bytes = rest;
 
-		if (part->end != HTABLE_PART_REST && !htable_keypart_take(part, &rest, &bytes, &bad))
-			bytes = rest;
 		appendStringInfo(&names, "%s%s", i > 0 ? ", " : "", part->column->name);
 		appendStringInfoString(&values, i > 0 ? ", " : "");
-		show_value(&values, part->column, bytes, part->nullable);
+		show_value(&values, part->column, parts[i], part->nullable);
 	}
 	return psprintf("(%s)=(%s)", names.data, values.data);
 }

@@ -193,12 +193,15 @@ extern bool htable_may_read_key_of(Oid relid);
 
 /* ---- rowkey.c: values of the key columns <-> row keys ---- */
 
-/* Appends a row key.  The index of values and nulls is attnum - 1. */
+/* Returns the bytes of each part of a row key.  A part that has no end gets the rest. */
+extern rc_bytes *htable_key_parts(const HtableMapping *mapping, rc_bytes key);
+
+/* Appends a row key.  The index of values and nulls is attnum - 1.  Unchanged parts keep their `old_parts`, unless that is NULL. */
 extern void htable_encode_key(const HtableMapping *mapping, const Datum *values,
-							  const bool *nulls, StringInfo out);
+							  const bool *nulls, const rc_bytes *old_parts, StringInfo out);
 
 /* Returns the row key for the values in a virtual slot, in the current memory context. */
-extern rc_bytes htable_key_of_slot(const HtableMapping *mapping, const TupleTableSlot *slot);
+extern rc_bytes htable_key_of_slot(const HtableMapping *mapping, const TupleTableSlot *slot, const rc_bytes *old_parts);
 
 /* Returns the key for messages as its columns show it, such as "(id, d)=(7, x)", or HTABLE_KEY_WITHHELD. */
 extern char *htable_key_show(const HtableMapping *mapping, rc_bytes key);
@@ -212,10 +215,10 @@ extern void htable_keypart_init(HtableKeyPart *part, const HtableMapping *mappin
 /*
  * Appends the part with what ends it.  *kept becomes the length that the key has if only empty
  * parts follow.  Returns false for a NULL that the part cannot hold.  Errors: 22001, 22023, 22026
- * for a value that would not be read back, and those of the codec.
+ * for a value that would not be read back, and those of the codec.  `stored` is NULL, or for htable_codec_keep.
  */
-extern bool htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, StringInfo out,
-							   int *kept);
+extern bool htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc_bytes *stored,
+							   StringInfo out, int *kept);
 
 /*
  * Takes the part and its terminator from the head of *rest; *value is what the codec decodes.  If it is not

@@ -12,13 +12,14 @@
 /* ---- columns that are as they were ---- */
 
 static bool
-is_column(const HtableTargetRel *target, const rc_cell *cell)
+is_in_compared_map(const HtableTargetRel *target, rc_bytes family, rc_bytes qualifier)
 {
-	for (int i = 0; i < target->ncells; i++)
+	for (int i = 0; i < target->nmaps; i++)
 	{
-		if (rc_bytes_equal(target->cells[i].qualifier, cell->qualifier) &&
-			rc_bytes_equal(target->cells[i].family, cell->family))
-			return target->cells[i].compared;
+		const HtableTargetCell *map = &target->maps[i];
+
+		if (map->compared && rc_bytes_equal(map->family, family) && htable_map_has(map->column, qualifier))
+			return true;
 	}
 	return false;
 }
@@ -45,19 +46,13 @@ collect(const HtableTargetRel *target, const HtableStoredRow *row, HtableCompare
 	{
 		const rc_cell *cell = &row->cells[i];
 
-		if (cell->value.data != NULL && !is_column(target, cell))
+		if (cell->value.data != NULL && (target->values || is_in_compared_map(target, cell->family, cell->qualifier)))
 			found[n++] = (HtableCompared) {cell->family, cell->qualifier, cell->value};
 	}
 	return n;
 }
 
 /* ---- maps as a whole ---- */
-
-static bool
-is_member(const HtableTargetCell *map, const rc_net_cell *cell)
-{
-	return rc_bytes_equal(map->family, cell->family) && htable_map_has(map->column, cell->qualifier);
-}
 
 /* Appends the members that the change adds to a map which the statement has read: they were absent. */
 static int
@@ -67,11 +62,8 @@ add_new_members(const HtableTargetRel *target, const HtableStoredRow *stored, co
 	for (size_t i = 0; i < change->ncells; i++)
 	{
 		const rc_net_cell *cell = &change->cells[i];
-		bool		was_read = false;
 
-		for (int j = 0; j < target->nmaps && !was_read; j++)
-			was_read = target->maps[j].compared && is_member(&target->maps[j], cell);
-		if (was_read && htable_rowstore_cell(stored, cell->family, cell->qualifier) == NULL)
+		if (is_in_compared_map(target, cell->family, cell->qualifier) && htable_rowstore_cell(stored, cell->family, cell->qualifier) == NULL)
 			columns[n++] = (HtableCompared) {cell->family, cell->qualifier};
 	}
 	return n;

@@ -21,6 +21,9 @@ typedef enum HtableDirectPlan
 	HTABLE_DIRECT_SET_TAG		/* A Boolean says that its rows are those of the statement. */
 } HtableDirectPlan;
 
+/* Returns the reason for an UPDATE that was planned with a scan. */
+extern const char *htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping);
+
 extern bool htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti,
 								   int subplan_index);
 

@@ -18,55 +18,37 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
-/* The scan, if it and nothing else finds the rows, by keys that the statement fixes. */
-static ForeignScan *
-find_scan(PlannerInfo *root, ModifyTable *plan, Index rti)
+/* A scan, and nothing else, must find the rows by keys that the statement fixes. */
+static const char *
+scan_obstacle(PlannerInfo *root, const ForeignScan *scan, Index rti)
 {
-	ForeignScan *scan = (ForeignScan *) outerPlan(plan);
-
-	if (plan->operation != CMD_UPDATE || !IsA(scan, ForeignScan) || scan->scan.scanrelid != rti ||
-		scan->scan.plan.qual != NIL || scan->operation != CMD_SELECT)
-		return NULL;
-	if (list_nth(scan->fdw_private, HTABLE_PRIVATE_TIME_CONDS) != NULL ||
-		list_nth(scan->fdw_private, HTABLE_PRIVATE_AS_OF_CONDS) != NULL ||
-		!boolVal(list_nth(scan->fdw_private, HTABLE_PRIVATE_POINTS)))
-		return NULL;
+	if (root->parse->resultRelation != (int) rti)
+		return "The statement names a parent of the table.";
 	/* what else the statement reads may be the same HBase table */
-	if (root->parse->hasSubLinks || root->parse->cteList != NIL || root->query_level != 1 ||
-		root->glob->subplans != NIL || root->parse->resultRelation != (int) rti)
-		return NULL;
-	return scan;
+	if (root->parse->hasSubLinks || root->parse->cteList != NIL || root->query_level != 1 || root->glob->subplans != NIL)
+		return "The statement has a subquery or WITH.";
+	if (!IsA(scan, ForeignScan) || scan->scan.scanrelid != rti || scan->scan.plan.qual != NIL || scan->operation != CMD_SELECT)
+		return "PostgreSQL must evaluate a condition or a join.";
+	if (list_nth(scan->fdw_private, HTABLE_PRIVATE_TIME_CONDS) != NULL ||
+		list_nth(scan->fdw_private, HTABLE_PRIVATE_AS_OF_CONDS) != NULL)
+		return "A condition is on a timestamp.";
+	return boolVal(list_nth(scan->fdw_private, HTABLE_PRIVATE_POINTS)) ? NULL : "The conditions do not list the row keys.";
 }
 
-/* Can a new value of one column be checked without the rest of the row? */
-static bool
-has_plain_rows(const HtableMapping *mapping)
+/* A new value of one column must be valid whatever the rest of the row is. */
+static const char *
+table_obstacle(const HtableMapping *mapping)
 {
 	Relation	rel = table_open(mapping->relid, NoLock);
-	bool		plain = !rel->rd_rel->relispartition && htable_columns_are_independent(rel);
+	bool		independent = htable_columns_are_independent(rel);
 
+	Assert(mapping->options->shape == HTABLE_SHAPE_ROW || !mapping->options->updatable);
 	table_close(rel, NoLock);
-	return plain && mapping->options->shape == HTABLE_SHAPE_ROW && mapping->row_ttl == 0;
-}
-
-/* The only column that is set, with what it is set to. */
-static TargetEntry *
-only_assignment(PlannerInfo *root)
-{
-	TargetEntry *only = NULL;
-	ListCell   *lc;
-
-	foreach(lc, root->processed_tlist)
-	{
-		TargetEntry *tle = lfirst_node(TargetEntry, lc);
-
-		if (tle->resjunk)
-			continue;
-		if (only != NULL)
-			return NULL;
-		only = tle;
-	}
-	return only != NULL && list_length(root->update_colnos) == 1 ? only : NULL;
+	if (get_rel_relispartition(mapping->relid))
+		return "The table is a partition.";
+	if (!independent)
+		return "The table has a check constraint or a generated column.";
+	return mapping->row_ttl > 0 ? "The table has the option \"row_ttl\"." : NULL;
 }
 
 /* Does RETURNING show nothing but the key and the column? */
@@ -176,13 +158,6 @@ tests_equality(const ForeignScan *scan, const HtableMapping *mapping)
 	return true;
 }
 
-/* Can the column get a value by a cell of its own? */
-static bool
-takes_value(const HtableColumn *column)
-{
-	return column->kind == HTABLE_COLUMN_CELL && column->element == 0;
-}
-
 /* A value that is known only when the statement runs may be one of many keys. */
 static bool
 has_single_keys(const HtableMapping *mapping)
@@ -211,36 +186,72 @@ forget_assignment(ForeignScan *scan)
 	}
 }
 
+/* Returns why the UPDATE needs a scan.  Otherwise it returns NULL, with HTABLE_DIRECT_SIGN and the amount or value. */
+static const char *
+find_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping, int *sign, Expr **expr)
+{
+	ForeignScan *scan = (ForeignScan *) outerPlan(plan);
+	const char *obstacle;
+	const HtableColumn *column;
+	Expr	   *assigned;
+
+	if ((obstacle = scan_obstacle(root, scan, rti)) != NULL || (obstacle = table_obstacle(mapping)) != NULL)
+		return obstacle;
+	if (list_length(root->update_colnos) != 1)
+		return "The statement sets several columns.";
+	column = mapping->columns[linitial_int(root->update_colnos) - 1];
+	assigned = linitial_node(TargetEntry, root->processed_tlist)->expr;
+	if (column == NULL || column->kind != HTABLE_COLUMN_CELL || column->element > 0)
+		return "The column is not a cell of its own.";
+	if (!returns_known(plan, rti, mapping, column->attnum))
+		return "RETURNING shows other columns.";
+	*expr = htable_increment_amount(root, column, (Node *) assigned, rti, sign);
+	if (*expr != NULL && list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS) != NULL)
+		return "An Increment cannot have conditions on cells.";
+	if (*expr != NULL)
+		return htable_enable_increment ? NULL : "\"htable_fdw.enable_increment\" is off.";
+	*expr = assigned;
+	*sign = 0;
+	if (needs_row((Node *) assigned, NULL))
+		return "The new value must be computed for each row, and is not an addition to a counter.";
+	if (!tests_equality(scan, mapping))
+		return "A condition on a cell is not a plain equality.";
+	if (!has_single_keys(mapping))
+		return "One value of the key may be several row keys.";
+	return htable_enable_overwrite ? NULL : "\"htable_fdw.enable_overwrite\" is off.";
+}
+
+const char *
+htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping)
+{
+	Expr	   *expr;
+	int			sign;
+	const char *obstacle = find_obstacle(root, plan, rti, mapping, &sign, &expr);
+
+	/* In these cases PostgreSQL has not offered the statement. */
+	return obstacle != NULL ? obstacle : "A trigger, a check option, or OLD or NEW in RETURNING needs the row.";
+}
+
 bool
 htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti, int subplan_index)
 {
-	ForeignScan *scan = find_scan(root, plan, rti);
-	TargetEntry *assigned;
+	ForeignScan *scan = (ForeignScan *) outerPlan(plan);
 	HtableMapping *mapping;
-	const HtableColumn *column;
-	Expr	   *expr = NULL;
-	int			sign = 0;
+	Expr	   *expr;
+	int			sign;
 
-	if (scan == NULL || (assigned = only_assignment(root)) == NULL)
+	if (plan->operation != CMD_UPDATE)
 		return false;
 	mapping = htable_mapping_make(planner_rt_fetch(rti, root)->relid);
 	htable_modify_check(mapping, CMD_UPDATE);
-	column = mapping->columns[linitial_int(root->update_colnos) - 1];
-	if (column == NULL || !has_plain_rows(mapping) || !returns_known(plan, rti, mapping, column->attnum))
-		return false;
-	if (htable_enable_increment && list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS) == NULL)
-		expr = htable_increment_amount(root, column, (Node *) assigned->expr, rti, &sign);
-	if (expr == NULL && htable_enable_overwrite && takes_value(column) && tests_equality(scan, mapping) &&
-		has_single_keys(mapping) && !needs_row((Node *) assigned->expr, NULL))
-		expr = assigned->expr;
-	if (expr == NULL)
+	if (find_obstacle(root, plan, rti, mapping, &sign, &expr) != NULL)
 		return false;
 	scan->operation = CMD_UPDATE;
 	scan->resultRelation = rti;
 	scan->fdw_exprs = lappend(scan->fdw_exprs, copyObject(expr));
 	lfirst(list_nth_cell(scan->fdw_private, HTABLE_PRIVATE_TARGET)) = NULL;
 	lfirst(list_nth_cell(scan->fdw_private, HTABLE_PRIVATE_DIRECT)) =
-		list_make4(makeInteger(column->attnum), makeInteger(expr == assigned->expr ? 0 : sign),
+		list_make4(makeInteger(linitial_int(root->update_colnos)), makeInteger(sign),
 				   makeInteger(list_length(scan->fdw_exprs) - 1), makeBoolean(plan->canSetTag));
 	forget_assignment(scan);
 	return true;

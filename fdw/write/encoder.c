@@ -261,12 +261,14 @@ htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_ce
 
 /* False: it is no cell, since no bytes are NULL in the column's encoding. */
 static bool
-encode_cell(const HtableEncoder *encoder, const HtableColumn *column, Datum value, HtableRows *rows)
+encode_cell(const HtableEncoder *encoder, const HtableColumn *column, Datum value, const HtableStoredRow *stored, HtableRows *rows)
 {
+	const rc_cell *old = stored != NULL ? htable_rowstore_cell(stored, column->family, column->qualifier) : NULL;
 	rc_cell    *cell = add_cell(rows, column->family, column->qualifier);
 	int			begin = rows->bytes.len;
 
-	column->codec->encode(column->codec, value, &rows->bytes);
+	if (old == NULL || old->value.data == NULL || !htable_codec_keep(column->codec, old->value, value, &rows->bytes))
+		column->codec->encode(column->codec, value, &rows->bytes);
 	cell->value = offset_view(rows, begin);
 	if (likely(cell->value.len > 0) || !htable_codec_empty_is_null(column->codec))
 		return true;
@@ -455,7 +457,7 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 		HtableColumn *column = encoder->cells[i];
 
 		encoder->nulls[i] = slot->tts_isnull[column->attnum - 1] ||
-			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1], rows);
+			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1], stored, rows);
 		if (encoder->nulls[i] && column->missing.data != NULL)
 			encode_null_over_missing(encoder, i, rows);
 	}
@@ -702,12 +704,8 @@ check_as_of(const HtableMapping *mapping, TupleTableSlot *slot)
 rc_bytes
 htable_encode_slot_key(const HtableMapping *mapping, TupleTableSlot *slot)
 {
-	StringInfoData bytes;
-
-	initStringInfo(&bytes);
 	slot_getallattrs(slot);
-	htable_encode_key(mapping, slot->tts_values, slot->tts_isnull, &bytes);
-	return (rc_bytes) {(const uint8_t *) bytes.data, bytes.len};
+	return htable_key_of_slot(mapping, slot, NULL);
 }
 
 HtableRow *
@@ -717,7 +715,7 @@ htable_encode_row(HtableEncoder *encoder, TupleTableSlot *slot, HtableRows *rows
 	int			begin = rows->bytes.len;
 
 	slot_getallattrs(slot);
-	htable_encode_key(encoder->mapping, slot->tts_values, slot->tts_isnull, &rows->bytes);
+	htable_encode_key(encoder->mapping, slot->tts_values, slot->tts_isnull, NULL, &rows->bytes);
 	row->key = offset_view(rows, begin);
 	take_moments(encoder, slot, row);
 	check_as_of(encoder->mapping, slot);

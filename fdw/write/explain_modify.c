@@ -128,6 +128,8 @@ htableExplainForeignModify(ModifyTableState *mtstate, ResultRelInfo *relinfo, Li
 		explain_insert(modify, es);
 	else
 		explain_change(modify, es);
+	if (es->verbose && modify->operation == CMD_UPDATE)
+		ExplainPropertyText("No Direct Update", strVal(llast(private)), es);
 	if (!es->analyze || modify->apply == NULL)
 		return;
 	/* the numbers are of what was sent: the rest goes now, not when the statement ends */

@@ -17,7 +17,6 @@
  */
 #include "insert_common.h"
 
-#include "access/sysattr.h"
 #include "access/xact.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -27,44 +26,6 @@
 #define BATCH_BYTES		(1024 * 1024)
 
 /* ---- begin and end ---- */
-
-/* The columns that the statement names, by attribute numbers. */
-static Bitmapset *
-named_columns(HtableModify *modify)
-{
-	Bitmapset  *inserted = ExecGetInsertedCols(modify->relinfo, modify->estate);
-	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
-	Bitmapset  *named = NULL;
-
-	for (int i = 1; i <= desc->natts; i++)
-	{
-		if (bms_is_member(i - FirstLowInvalidHeapAttributeNumber, inserted) ||
-			TupleDescAttr(desc, i - 1)->attgenerated != '\0')
-			named = bms_add_member(named, i);
-	}
-	return named;
-}
-
-/* An upsert leaves columns alone that it does not name: nobody knows what is in them. */
-static void
-check_upsert_returning(const HtableModify *modify, Bitmapset *named, List *returning)
-{
-	for (int i = 0; i < modify->mapping->natts; i++)
-	{
-		const HtableColumn *column = modify->mapping->columns[i];
-
-		if (column != NULL &&
-			(column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP) &&
-			!bms_is_member(column->attnum, named) &&
-			htable_returns_column(returning, column->attnum))
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("RETURNING cannot show column \"%s\" of foreign table \"%s\"",
-							column->name, modify->mapping->relname),
-					 errdetail("With \"insert_mode\" \"upsert\" a column that the statement does not name keeps what it has."),
-					 errhint("Name the column in the statement, or leave it out of RETURNING.")));
-	}
-}
 
 /* Rows are held, so some things are not known when the statement must. */
 static void
@@ -154,7 +115,7 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	OnConflictAction on_conflict = plan != NULL ? plan->onConflictAction : ONCONFLICT_NONE;
 	const HtableMapping *mapping = modify->mapping;
 	HtableInsert *insert = palloc0(sizeof(HtableInsert));
-	Bitmapset  *named = named_columns(modify);
+	Bitmapset  *named = htable_upsert_named_columns(modify);
 
 	modify->insert = insert;
 	insert->stamps = mapping->timestamp != NULL &&
@@ -174,10 +135,7 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	}
 	insert->awaits = !applies(insert, "No Insert Buffer", buffer_obstacle(modify, on_conflict));
 	if (insert->upsert)
-	{
-		check_upsert_returning(modify, named, returning);
-		htable_singlecell_check_upsert(mapping, named);
-	}
+		htable_upsert_check_columns(modify, named, returning);
 	else if (modify->mode == HTABLE_WRITE_TRANSACTION && mapping->options->shape == HTABLE_SHAPE_ROW)
 		insert->looks_later = applies(insert, "No Deferred Unique Check", deferral_obstacle(modify, on_conflict));
 	if (on_conflict != ONCONFLICT_NONE)
@@ -322,6 +280,8 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	bool		alone = insert->rows.nrows == 1;
 
 	check_cells(modify, row, slot);
+	if (insert->column_groups != NIL && (modify->mapping->options->shape == HTABLE_SHAPE_ROW || row->has_own_time))
+		htable_upsert_check_groups(modify, slot);
 	htable_route_admit(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */

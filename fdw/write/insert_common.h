@@ -23,6 +23,7 @@ struct HtableInsert
 	int			lock_modes;		/* ... and its row is locked so */
 	bool		looks_later;	/* COMMIT finds out which rows are there */
 	List	   *float_keys;		/* with ON CONFLICT: the floating-point columns of the key */
+	List	   *column_groups;	/* columns that an upsert may only write together (upsert_columns.c) */
 	HtableEncoder *encoder;
 	HtableRows	rows;			/* the batch under way */
 	bool	   *lost;			/* by row of the batch: it was there, and is skipped */
@@ -39,6 +40,15 @@ extern List *htable_float_key_columns(const HtableMapping *mapping);
 
 /* Raises an error if an equal key could be another row key in HBase. */
 extern void htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed);
+
+/* ---- upsert_columns.c ---- */
+
+/* Returns the attribute numbers of the columns in which a NULL removes the stored cell. */
+extern Bitmapset *htable_upsert_named_columns(const HtableModify *modify);
+
+/* These raise 0A000 for an upsert, or one of its rows, that needs the value of a column which it keeps. */
+extern void htable_upsert_check_columns(HtableModify *modify, Bitmapset *named, List *returning);
+extern void htable_upsert_check_groups(const HtableModify *modify, const TupleTableSlot *slot);
 
 /* ---- route.c ---- */
 

@@ -154,14 +154,16 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	HtableConnection *connection = modify->apply->connection;
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 	HtableStoredRow stored = htable_rowstore_get(modify->change->store, place);
-	rc_bytes	key = htable_encode_slot_key(modify->mapping, slot);
+	rc_bytes	key;
 	HtableKeyEntry *left;
-	HtableRowChange change = {key};
+	HtableRowChange change = {0};
 	HtableRowChange gone = {stored.key};
 	HtableRows	rows;
 	WholeRow	old;
 	WholeRow	there;
 
+	slot_getallattrs(slot);
+	change.key = key = htable_key_of_slot(modify->mapping, slot, htable_key_parts(modify->mapping, stored.key));
 	htable_rights_check(connection, modify->mapping, true);
 	htable_rows_init(&rows);
 	htable_encode_changes(encoder, slot, &stored, &rows);

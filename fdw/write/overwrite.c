@@ -11,7 +11,8 @@
  *
  * A row that HBase refuses is looked at: it may be missing, or have no such cell.  So are
  * rows whose cell goes, and in mode "transaction" all: what the statement counts must be
- * known before COMMIT.  Of their cells no values are read, unless there are conditions.
+ * known before COMMIT.  Of their cells no values are read, unless there are conditions,
+ * or the stored cell may have the same value in another spelling.
  */
 #include "change_common.h"
 #include "direct.h"
@@ -196,7 +197,7 @@ change_rest(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, 
 		else
 			unchanged[get.nkeys++] = keys[i];
 	}
-	get.no_values = direct->test == NULL;
+	get.no_values = direct->test == NULL && direct->column->codec->canonical;
 	get.take = store_row;
 	get.ctx = wanted;
 	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);

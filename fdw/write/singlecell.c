@@ -45,9 +45,9 @@ refuse_two_values(const HtableColumn *column)
 			 errdetail("One of them is \"%s\".", column->name)));
 }
 
-/* The elements of a cell, by place from 1 on, from the columns of a row. */
+/* The elements of a cell, by place from 1 on, from the columns of a row.  `old` is the stored cell, or NULL. */
 static void
-encode_columns(const HtableSingleCell *cell, TupleTableSlot *slot, StringInfo all, rc_bytes *elements)
+encode_columns(const HtableSingleCell *cell, TupleTableSlot *slot, const rc_phoenix_row *old, StringInfo all, rc_bytes *elements)
 {
 	ListCell   *lc;
 
@@ -55,13 +55,16 @@ encode_columns(const HtableSingleCell *cell, TupleTableSlot *slot, StringInfo al
 	{
 		HtableColumn *column = lfirst(lc);
 		rc_bytes   *element = &elements[column->element - 1];
+		Datum		value = slot->tts_values[column->attnum - 1];
 		int			begin = all->len;
+		bool		present;
 
 		if (slot->tts_isnull[column->attnum - 1])
 			continue;
 		if (element->len > 0)
 			refuse_two_values(column);
-		column->codec->encode(column->codec, slot->tts_values[column->attnum - 1], all);
+		if (old == NULL || !htable_codec_keep(column->codec, rc_phoenix_row_get(old, column->element, &present), value, all))
+			column->codec->encode(column->codec, value, all);
 		/* an offset until all are there */
 		*element = (rc_bytes) {(const uint8_t *) (uintptr_t) begin, all->len - begin};
 	}
@@ -116,7 +119,7 @@ htable_singlecell_encode(const HtableMapping *mapping, const HtableSingleCell *c
 	}
 	elements = palloc0(sizeof(rc_bytes) * n);
 	initStringInfo(&all);
-	encode_columns(cell, slot, &all, elements);
+	encode_columns(cell, slot, before != NULL ? &old : NULL, &all, elements);
 	if (before != NULL)
 		keep_others(cell, &old, n, elements);
 	status = rc_phoenix_row_write(&htable_codec_host, elements, n, &bytes);

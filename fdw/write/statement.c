@@ -8,6 +8,7 @@
  * row marker, or a NOT NULL column whose values are never empty, since HBase
  * takes an empty cell for none.
  */
+#include "direct.h"
 #include "insert_common.h"
 
 #include "executor/executor.h"
@@ -35,6 +36,9 @@ htablePlanForeignModify(PlannerInfo *root, ModifyTable *plan, Index relation, in
 	htable_modify_check(mapping, plan->operation);
 	if (plan->operation == CMD_INSERT)
 		refuse_syscolumns(root->parse->returningList, relation, mapping);
+	/* The last item is for EXPLAIN. */
+	if (plan->operation == CMD_UPDATE)
+		return lappend(htable_target_plan(root, relation, mapping), makeString(pstrdup(htable_direct_obstacle(root, plan, relation, mapping))));
 	return plan->operation == CMD_INSERT ? NIL : htable_target_plan(root, relation, mapping);
 }
 

@@ -106,6 +106,33 @@ is(outcome($db{far}, $blind), 1, 'mode through takes it');
 is(outcome($db{far}, $blind =~ s/plain/stated/r), 'SQLSTATE 0A000', '... but refuses one that would overwrite with a default');
 $db{far}->do('RESET htable_fdw.write_mode');
 
+# ---- EXPLAIN tells what is sent, and why a shortcut does not apply ----
+
+$db{far}->do($_) for q{CREATE FOREIGN TABLE timed (id int OPTIONS (column ':key', encoding 'binary') NOT NULL, v text, n bigint OPTIONS (encoding 'binary'),}
+	. " at bigint OPTIONS (column ':timestamp')) SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', key_prefix 'timed/')",
+	"INSERT INTO timed VALUES (1, 'old', 0, 1000)";
+for my $try (
+	[ 'UPDATE timed SET n = n + 1 WHERE id = 1', 'HBase Mutation: Put after a look' ],
+	[ 'UPDATE timed SET n = n + 1 WHERE id > 1', 'No Direct Update: The conditions do not list the row keys' ],
+	[ 'UPDATE timed SET n = n * 2 WHERE id = 1', 'No Direct Update: The new value must be computed for each row' ],
+	[ "UPDATE child SET v = 'x' WHERE id = 1", 'No Direct Update: The table is a partition' ],
+	[ "UPDATE parent SET v = 'x' WHERE id = 1", 'No Direct Update: The statement names a parent' ],
+	[ $blind =~ s/plain/stated/r, 'No Blind Upsert: Column "other" is inserted' ],
+	[ 'INSERT INTO timed VALUES (1) RETURNING at', 'No Insert Buffer: RETURNING shows the timestamp' ],
+	[ 'INSERT INTO timed VALUES (1) ON CONFLICT DO NOTHING', 'No Deferred Unique Check: DO NOTHING' ],
+	[ 'SELECT FROM plain WHERE id = 1 FOR UPDATE NOWAIT', 'No Early Lock: The statement has NOWAIT' ])
+{
+	my ($sql, $line) = @$try;
+	like(outcome($db{far}, "EXPLAIN VERBOSE $sql"), qr/\Q$line/, "$sql: $line");
+}
+my $timed = $blind =~ s/plain/timed/r;
+is(outcome($db{far}, "$timed RETURNING at"), outcome($db{far}, 'SELECT at FROM timed'), 'DO UPDATE returns the new timestamp');
+$db{far}->do("SET htable_fdw.write_mode = 'through'");
+is(outcome($db{far}, $timed), 1, 'mode through takes an upsert that leaves the timestamp column alone');
+is(outcome($db{far}, "$timed RETURNING at"), 'SQLSTATE 0A000', '... but none that returns it');
+like($db{far}->errstr, qr/DETAIL: .*Column "at"/, '... and names the column');
+$db{far}->do('RESET htable_fdw.write_mode');
+
 # ---- rows that the statement or its transaction has changed ----
 
 my @rows = ('DELETE FROM one', "INSERT INTO one SELECT i, i, 'old' FROM generate_series(1, 4) AS i");

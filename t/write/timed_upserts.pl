@@ -1,0 +1,98 @@
+# timed_upserts.pl - upserts with timestamps of their own leave what HBase's rules say, in each write mode and in
+# any order of arrival: no row deletes or hides a newer cell.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableBulk;
+use HTableTest qw(how_many put);
+use HTableTwins qw(outcome);
+use List::Util qw(max shuffle);
+use Test::More;
+
+srand($ENV{HTABLE_TEST_SEED} // 1);
+my $t = HTableTest->begin('timed_upserts');
+my $db = $t->connect;
+my $table = $t->table('rows');
+my $rounds = how_many('HTABLE_TEST_ROUNDS', 4, 40);
+HTableBulk::use_staging($db, 'hbase');
+
+# A compaction drops delete markers, and so changes which later cells are hidden.
+$t->htool("create\t$table\tcf,VERSIONS=100;m,VERSIONS=100", "compactions\t$table\toff");
+
+# The model has the versions and delete markers of each column, by key and qualifier.
+my %model;
+
+# A NULL is a marker, which hides the versions up to its timestamp, whenever they are written.
+sub record
+{
+	my ($key, $column, $time, $value) = @_;
+	if (defined $value) { $model{$key}{$column}{versions}{$time} = $value }
+	else { push @{ $model{$key}{$column}{markers} }, $time }
+	return;
+}
+
+sub visible
+{
+	my ($column) = @_;
+	my $newest = max(0, keys %{ $column->{versions} });
+	return $newest > max(0, @{ $column->{markers} // [] }) ? $column->{versions}{$newest} : undef;
+}
+
+sub matches_model
+{
+	my ($mode, $name) = @_;
+	return is_deeply($db->selectall_arrayref("SELECT k, a, b FROM t_$mode ORDER BY k"),
+		[ map { [ $_, visible($model{$_}{a}), visible($model{$_}{b}) ] } sort keys %model ], "$mode: $name");
+}
+
+sub upsert_random_rows
+{
+	my ($mode, $share_of_nulls, @times) = @_;
+	my @columns = (shuffle qw(a b))[ 0 .. rand 2 ];
+	my @rows;
+	for my $time (@times)
+	{
+		my $key = 'k' . int rand 10 * $rounds;
+		my @values = map { rand() < $share_of_nulls ? undef : "$_$time" } @columns;
+		record($key, $columns[$_], $time, $values[$_]) for 0 .. $#columns;
+		push @rows, '(' . join(', ', map { $db->quote($_) } $key, $time, @values) . ')';
+	}
+	return $db->do("INSERT INTO t_$mode (k, at, " . join(', ', @columns) . ') VALUES ' . join ', ', @rows);
+}
+
+my $key_and_time = q{k text OPTIONS (column ':key') COLLATE "C" NOT NULL, at bigint OPTIONS (column ':timestamp')};
+for my $mode (qw(through transaction bulk))
+{
+	my $options = "table_name '$table', family 'cf', row_marker 'cf:_', write_mode '$mode', insert_mode 'upsert'";
+	my @times = shuffle 1 .. 60 * $rounds;
+	%model = ();
+	$db->do("CREATE FOREIGN TABLE t_$mode ($key_and_time, a text, b text) SERVER hbase OPTIONS ($options, key_prefix '$mode')");
+	for my $round (1 .. $rounds)
+	{
+		$db->do('BEGIN');
+		upsert_random_rows($mode, $round > 1 ? 0.4 : 0, splice @times, 0, $_) for 1, 29, 30;
+
+		# Scans do not see stored delete markers, so a transaction shows its own cells beneath them until COMMIT.
+		matches_model($mode, "round $round before COMMIT") if $mode ne 'bulk' && $round <= 2;
+		$db->do('COMMIT');
+		matches_model($mode, "round $round");
+	}
+
+	$t->htool(map { put($table, "${mode}late", 'cf', @$_) } [ '_', 'x', 10 ], [ 'a', 'new', 2000 ], [ 'b', 'old', 10 ]);
+	is(outcome($db, "UPDATE t_$mode SET a = NULL, b = 'x', at = 1000 WHERE k = 'late'"), 'SQLSTATE 55000',
+		"$mode: an UPDATE cannot remove a newer cell");
+	is(outcome($db, "SELECT a, b FROM t_$mode WHERE k = 'late'"), 'new,old', "$mode: and changes nothing");
+	next if $mode eq 'bulk';
+
+	$db->do("CREATE FOREIGN TABLE m_$mode ($key_and_time, v text, m jsonb OPTIONS (column 'm:')) SERVER hbase OPTIONS ($options, key_prefix 'm$mode')");
+	$t->htool(map { put($table, "m${mode}k", 'm', @$_) } [ 'newer', 'x', 2000 ], [ 'older', 'x', 10 ]);
+	$db->do(qq{INSERT INTO m_$mode (k, at, m) VALUES ('k', 1000, '{"own": "x"}')});
+	is(outcome($db, "SELECT m FROM m_$mode"), '{"own": "x", "newer": "x"}', "$mode: a map replaces only older members");
+}
+
+$db->disconnect;
+$t->finish;
+done_testing();
