@@ -74,7 +74,8 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 static bool
 forbids_workers(const EState *estate)
 {
-	return htable_pending_next(NULL) != NULL || htable_loads() != NIL || htable_files_forbid_workers(estate);
+	return htable_pending_next(NULL) != NULL || htable_loads() != NIL || htable_files_forbid_workers(estate) ||
+		htable_asof_forbids_workers(estate);
 }
 
 /* The plan may be cached, so it keeps its Gather, which reads all rows itself. */

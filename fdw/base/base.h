@@ -17,6 +17,7 @@
 #include "lib/stringinfo.h"
 #include "nodes/pathnodes.h"
 #include "nodes/pg_list.h"
+#include "utils/guc.h"
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
@@ -174,6 +175,38 @@ extern Datum htable_instant_show(Oid type, int64 ms);
 /* Shows a text behind the command in the title, in place of the one before.  NULL takes it away. */
 extern void htable_progress_show(const char *text);
 
+/* ---- role_setting.c: settings that do not apply to another role's code ---- */
+
+typedef struct HtableRoleValue
+{
+	int64		value;
+	GucSource	source;
+	Oid			role;			/* Role whose code has set it; InvalidOid for the session, whichever role it takes. */
+	int			trigger_depth;	/* Number of triggers that were running then. */
+	bool		origin_unknown; /* True until a WARNING has said that it is taken for the caller's. */
+} HtableRoleValue;
+
+typedef struct HtableRoleSetting
+{
+	const char *name;			/* NULL until the setting is defined. */
+	HtableRoleValue *current;	/* The "extra", which the assign hook must store here. */
+	int64		default_value;	/* Value of the installation or database, for all roles. */
+	GucSource	default_source;
+} HtableRoleSetting;
+
+/* The check hook ends with the first function, and DefineCustom...Variable is followed by the second. */
+extern bool htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra, GucSource source);
+extern void htable_role_setting_defined(HtableRoleSetting *setting, const char *name);
+
+/* Returns the value for the running code.  If a foreign table is given, triggers count as its owner's code. */
+extern int64 htable_role_setting(const HtableRoleSetting *setting, Oid relid);
+
+/* Does the current value apply to a table that the statement uses as userid, who may own a view or rule? */
+extern bool htable_role_setting_passes_views(const HtableRoleSetting *setting, EState *estate, Oid userid);
+
+/* Is the value the session's, and no trigger running?  A parallel worker assumes both. */
+extern bool htable_role_setting_is_plain(const HtableRoleSetting *setting);
+
 /* ---- settings.c: switches that users have, all on unless set otherwise ---- */
 
 extern bool htable_enable_key_range;
@@ -187,13 +220,8 @@ extern bool htable_enable_overlap;
 extern bool htable_enable_any_order;
 extern bool htable_enable_range_filter;
 extern bool htable_enable_skip_scan;
-extern bool htable_enable_computed_key;
-extern bool htable_enable_increment;
 extern bool htable_enable_overwrite;
-extern bool htable_enable_blind_upsert;
-extern bool htable_enable_merge_as_upsert;
 extern bool htable_enable_deferred_unique_check;
-extern bool htable_enable_insert_buffer;
 extern bool htable_enable_early_lock;
 extern bool htable_enable_single_row_commit;
 extern bool htable_enable_lookup_join;
@@ -210,6 +238,19 @@ extern int	htable_keep_rows_limit;
 /* Only a superuser can set these. */
 extern bool htable_track_calls;
 extern int	htable_log_min_duration;	/* This is in ms; -1 logs nothing. */
+
+/* Switches that can change a result or cause an error.  They do not apply to another role's functions. */
+extern HtableRoleSetting htable_switch_computed_key;
+extern HtableRoleSetting htable_switch_increment;
+extern HtableRoleSetting htable_switch_blind_upsert;
+extern HtableRoleSetting htable_switch_merge_as_upsert;
+extern HtableRoleSetting htable_switch_insert_buffer;
+
+#define htable_enable_computed_key (htable_role_setting(&htable_switch_computed_key, InvalidOid) != 0)
+#define htable_enable_increment (htable_role_setting(&htable_switch_increment, InvalidOid) != 0)
+#define htable_enable_blind_upsert (htable_role_setting(&htable_switch_blind_upsert, InvalidOid) != 0)
+#define htable_enable_merge_as_upsert (htable_role_setting(&htable_switch_merge_as_upsert, InvalidOid) != 0)
+#define htable_enable_insert_buffer (htable_role_setting(&htable_switch_insert_buffer, InvalidOid) != 0)
 
 extern void htable_settings_init(void);
 

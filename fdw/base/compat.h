@@ -206,6 +206,17 @@ compat_result_user(ResultRelInfo *relinfo, EState *estate)
 	return OidIsValid(user) ? user : GetUserId();
 }
 
+/* 16: the privileges that a statement needs on a relation have left the range table */
+static inline AclMode
+compat_required_privileges(EState *estate, RangeTblEntry *rte)
+{
+#if PG_VERSION_NUM >= 160000
+	return rte->perminfoindex == 0 ? 0 : list_nth_node(RTEPermissionInfo, estate->es_rteperminfos, rte->perminfoindex - 1)->requiredPerms;
+#else
+	return rte->rtekind == RTE_RELATION ? rte->requiredPerms : 0;
+#endif
+}
+
 /* 17: an estimate that looks at statistics too */
 static inline double
 compat_estimate_array_length(PlannerInfo *root, Node *array)

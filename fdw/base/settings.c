@@ -21,13 +21,8 @@ bool		htable_enable_overlap = true;
 bool		htable_enable_any_order = true;
 bool		htable_enable_range_filter = true;
 bool		htable_enable_skip_scan = true;
-bool		htable_enable_computed_key = true;
-bool		htable_enable_increment = true;
 bool		htable_enable_overwrite = true;
-bool		htable_enable_blind_upsert = true;
-bool		htable_enable_merge_as_upsert = true;
 bool		htable_enable_deferred_unique_check = true;
-bool		htable_enable_insert_buffer = true;
 bool		htable_enable_early_lock = true;
 bool		htable_enable_single_row_commit = true;
 bool		htable_enable_lookup_join = true;
@@ -46,6 +41,33 @@ define_switch(const char *name, const char *description, bool *variable)
 {
 	DefineCustomBoolVariable(name, description, NULL, variable, true, PGC_USERSET, 0,
 							 NULL, NULL, NULL);
+}
+
+/* PostgreSQL does not tell a hook which setting it is called for, so each needs hooks of its own. */
+#define ROLE_SWITCH(name) \
+	static bool name = true; \
+	static bool check_##name(bool *value, void **extra, GucSource source) \
+	{ \
+		return htable_role_setting_check(&htable_switch_##name, *value, extra, source); \
+	} \
+	static void assign_##name(bool value, void *extra) \
+	{ \
+		htable_switch_##name.current = extra; \
+	} \
+	HtableRoleSetting htable_switch_##name
+
+ROLE_SWITCH(computed_key);
+ROLE_SWITCH(increment);
+ROLE_SWITCH(blind_upsert);
+ROLE_SWITCH(merge_as_upsert);
+ROLE_SWITCH(insert_buffer);
+
+static void
+define_role_switch(const char *name, const char *description, HtableRoleSetting *setting, bool *variable,
+				   GucBoolCheckHook check, GucBoolAssignHook assign)
+{
+	DefineCustomBoolVariable(name, description, NULL, variable, true, PGC_USERSET, 0, check, assign, NULL);
+	htable_role_setting_defined(setting, name);
 }
 
 void
@@ -78,27 +100,27 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_skip_scan",
 				  "Finds the values of leading row key parts, so that predicates on later parts give key ranges.",
 				  &htable_enable_skip_scan);
-	define_switch("htable_fdw.enable_computed_key",
-				  "Computes row key parts that are generated columns from predicates on other parts.",
-				  &htable_enable_computed_key);
-	define_switch("htable_fdw.enable_increment",
-				  "Lets HBase add to numbers of rows whose keys an UPDATE fixes.",
-				  &htable_enable_increment);
+	define_role_switch("htable_fdw.enable_computed_key",
+					   "Computes row key parts that are generated columns from predicates on other parts.",
+					   &htable_switch_computed_key, &computed_key, check_computed_key, assign_computed_key);
+	define_role_switch("htable_fdw.enable_increment",
+					   "Lets HBase add to numbers of rows whose keys an UPDATE fixes.",
+					   &htable_switch_increment, &increment, check_increment, assign_increment);
 	define_switch("htable_fdw.enable_overwrite",
 				  "Sets columns to given values without reading the rows whose keys an UPDATE fixes.",
 				  &htable_enable_overwrite);
-	define_switch("htable_fdw.enable_blind_upsert",
-				  "Writes the rows of an upsert that overwrites them without reading them first.",
-				  &htable_enable_blind_upsert);
-	define_switch("htable_fdw.enable_merge_as_upsert",
-				  "Runs a MERGE as the INSERT ... ON CONFLICT that is equal to it.",
-				  &htable_enable_merge_as_upsert);
+	define_role_switch("htable_fdw.enable_blind_upsert",
+					   "Writes the rows of an upsert that overwrites them without reading them first.",
+					   &htable_switch_blind_upsert, &blind_upsert, check_blind_upsert, assign_blind_upsert);
+	define_role_switch("htable_fdw.enable_merge_as_upsert",
+					   "Runs a MERGE as the INSERT ... ON CONFLICT that is equal to it.",
+					   &htable_switch_merge_as_upsert, &merge_as_upsert, check_merge_as_upsert, assign_merge_as_upsert);
 	define_switch("htable_fdw.enable_deferred_unique_check",
 				  "Leaves the lookup of inserted keys to COMMIT where the outcome is the same.",
 				  &htable_enable_deferred_unique_check);
-	define_switch("htable_fdw.enable_insert_buffer",
-				  "Collects inserted rows into batches where no trigger can miss them.",
-				  &htable_enable_insert_buffer);
+	define_role_switch("htable_fdw.enable_insert_buffer",
+					   "Collects inserted rows into batches where no trigger can miss them.",
+					   &htable_switch_insert_buffer, &insert_buffer, check_insert_buffer, assign_insert_buffer);
 	define_switch("htable_fdw.enable_early_lock",
 				  "Locks the keys that SELECT ... FOR UPDATE names before their rows are read.",
 				  &htable_enable_early_lock);

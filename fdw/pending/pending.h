@@ -52,11 +52,11 @@ htable_declared_families(const HtableMapping *mapping)
 
 extern void htable_write_mode_init(void);
 
-/* Returns the table's option, or the setting in place of it. */
-extern HtableWriteMode htable_write_mode(const HtableMapping *mapping);
+/* Returns the table's option, or the setting in place of it.  The statement uses the table as userid. */
+extern HtableWriteMode htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid);
 
 /* Do changes of the table wait for COMMIT? */
-extern bool htable_writes_by_commit(const HtableMapping *mapping);
+extern bool htable_writes_by_commit(const HtableMapping *mapping, EState *estate, Oid userid);
 
 /* ---- temp_file.c: a temporary file that is appended to ---- */
 

@@ -15,24 +15,23 @@
 #include "pushdown.h"
 
 #include "access/parallel.h"
+#include "access/relation.h"
 #include "catalog/pg_type.h"
+#include "rewrite/rowsecurity.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
 #include "utils/guc.h"
+#include "utils/rls.h"
 #include "utils/timestamp.h"
 
-/* What the text of the setting says: a moment in ms (-1: none), or why it is no moment. */
-typedef struct Setting
-{
-	int64		ms;
-	char		reason[100];	/* "": it is one */
-} Setting;
+/* Values of the setting besides a moment in ms. */
+#define NO_MOMENT		(-1)
+#define INVALID_MOMENT	(-2)
 
 #define SETTING_HINT	"Write it as in \"2024-05-31 12:00:00+02\", or as milliseconds since 1970."
 
 static char *setting_text;
-static Setting setting = {-1, ""};
-static bool defining_setting;
+static HtableRoleSetting setting;
 
 /* ---- the setting ---- */
 
@@ -44,31 +43,17 @@ static bool defining_setting;
 static bool
 refusal_is_lost(GucSource source)
 {
-	return defining_setting || source <= PGC_S_DATABASE_USER || InitializingParallelWorker;
+	return setting.name == NULL || source <= PGC_S_DATABASE_USER || InitializingParallelWorker;
 }
 
 static bool
 check_setting(char **newval, void **extra, GucSource source)
 {
-	Setting    *new = compat_guc_alloc(sizeof(Setting));
-	const char *reason;
+	int64		ms = NO_MOMENT;
+	const char *reason = *newval == NULL || **newval == '\0' ? NULL : htable_instant_parse(*newval, &ms);
 
-	if (new == NULL)
-		return false;
-	new->ms = -1;
-	new->reason[0] = '\0';
-	*extra = new;
-	if (*newval == NULL || **newval == '\0')
-		return true;
-	reason = htable_instant_parse(*newval, &new->ms);
-	if (reason == NULL)
-		return true;
-	if (refusal_is_lost(source))
-	{
-		new->ms = -1;
-		strlcpy(new->reason, reason, sizeof(new->reason));
-		return true;
-	}
+	if (reason == NULL || refusal_is_lost(source))
+		return htable_role_setting_check(&setting, reason == NULL ? ms : INVALID_MOMENT, extra, source);
 	GUC_check_errdetail("%s", reason);
 	GUC_check_errhint(SETTING_HINT);
 	return false;
@@ -77,31 +62,87 @@ check_setting(char **newval, void **extra, GucSource source)
 static void
 assign_setting(const char *newval, void *extra)
 {
-	setting = *(Setting *) extra;
+	setting.current = extra;
 }
 
-/* The moment that the setting says, -1: none.  Errors: 22023 where nobody can tell which. */
-static int64
-setting_moment(void)
+static void
+refuse_invalid_setting(void)
 {
-	if (setting.reason[0] != '\0')
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid value for parameter \"%s\": \"%s\"", "htable_fdw.as_of", setting_text),
-				 errdetail("%s", setting.reason),
-				 errhint(SETTING_HINT)));
-	return setting.ms;
+	const char *text = setting.current->value == INVALID_MOMENT ? setting_text : GetConfigOptionResetString(setting.name);
+	int64		ms;
+	const char *reason = htable_instant_parse(text, &ms);
+
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("invalid value for parameter \"%s\": \"%s\"", setting.name, text),
+			 reason != NULL ? errdetail("%s", reason) : 0,
+			 errhint(SETTING_HINT)));
 }
 
 void
 htable_asof_init(void)
 {
-	defining_setting = true;
 	DefineCustomStringVariable("htable_fdw.as_of",
 							   "Reads foreign tables as of this point in time, unless the query or the table sets another.",
 							   NULL, &setting_text, "", PGC_USERSET, 0,
 							   check_setting, assign_setting, NULL);
-	defining_setting = false;
+	htable_role_setting_defined(&setting, "htable_fdw.as_of");
+}
+
+/* ---- the scans that the setting applies to ---- */
+
+static bool
+has_policy_with_subselect(const EState *estate)
+{
+	bool		found = false;
+	ListCell   *entry;
+
+	foreach(entry, estate->es_range_table)
+	{
+		const RangeTblEntry *rte = lfirst(entry);
+		Relation	rel;
+		ListCell   *policy;
+
+		if (rte->rtekind != RTE_RELATION || check_enable_rls(rte->relid, InvalidOid, true) != RLS_ENABLED)
+			continue;
+		rel = relation_open(rte->relid, AccessShareLock);
+		foreach(policy, rel->rd_rsdesc != NULL ? rel->rd_rsdesc->policies : NIL)
+			found = found || ((RowSecurityPolicy *) lfirst(policy))->hassublinks;
+		relation_close(rel, AccessShareLock);
+	}
+	return found;
+}
+
+/* A policy's sub-select is always a subplan, and the executor begins those first.  The plan does not say whose one is. */
+static bool
+may_belong_to_policy(const EState *estate)
+{
+	return list_length(estate->es_subplanstates) < list_length(estate->es_plannedstmt->subplans) && has_policy_with_subselect(estate);
+}
+
+int64
+htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
+{
+	EState	   *estate = node->ss.ps.state;
+	int64		ms = htable_role_setting(&setting, mapping->relid);
+
+	if (ms == setting.default_value || mapping->as_of_option >= 0 ||
+		(htable_role_setting_passes_views(&setting, estate, compat_scan_user(node)) && !may_belong_to_policy(estate)))
+		return ms;
+	if (!IsParallelWorker())
+		ereport(WARNING,
+				(errmsg("parameter \"%s\" is ignored for foreign table \"%s\"", setting.name, mapping->relname),
+				 errdetail("The table is read by another role's view or rule, or by a sub-select under row security.")));
+	return setting.default_value;
+}
+
+bool
+htable_asof_forbids_workers(const EState *estate)
+{
+	if (setting.current->source <= PGC_S_DATABASE)
+		return false;
+	return setting.default_value != NO_MOMENT ||
+		(setting.current->value != NO_MOMENT && (!htable_role_setting_is_plain(&setting) || has_policy_with_subselect(estate)));
 }
 
 /* ---- execution ---- */
@@ -163,18 +204,24 @@ as_of_value(const HtableColumn *column, Datum value, Oid type)
 
 /* Without a condition: the foreign table's option, the setting, or the end of all times. */
 HtableAsOf
-htable_asof_declared(const HtableMapping *mapping)
+htable_asof_with_setting(const HtableMapping *mapping, int64 setting_ms)
 {
 	HtableAsOf	now = {PG_INT64_MAX, 0, false};
-	int64		ms = mapping->as_of_option;
+	int64		ms = mapping->as_of_option >= 0 ? mapping->as_of_option : setting_ms;
 
-	if (ms < 0)
-		ms = setting_moment();
+	if (ms == INVALID_MOMENT)
+		refuse_invalid_setting();
 	if (ms >= 0)
 		return as_of_ms(mapping->as_of, ms);
 	if (mapping->as_of != NULL)
 		now.shown = htable_instant_show(mapping->as_of->typid, PG_INT64_MAX);
 	return now;
+}
+
+HtableAsOf
+htable_asof_declared(const HtableMapping *mapping)
+{
+	return htable_asof_with_setting(mapping, htable_role_setting(&setting, mapping->relid));
 }
 
 bool
@@ -189,14 +236,14 @@ htable_asof_is_read(const HtableMapping *mapping, Datum value)
 
 /* The moment of this (re)scan; false: it is NULL, for which no row is read. */
 bool
-htable_asof_resolve(List *conds, const HtableMapping *mapping, const HtableValues *values,
+htable_asof_resolve(List *conds, const HtableMapping *mapping, int64 setting_ms, const HtableValues *values,
 					HtableAsOf *as_of)
 {
 	int			place;
 
 	if (conds == NIL)
 	{
-		*as_of = htable_asof_declared(mapping);
+		*as_of = htable_asof_with_setting(mapping, setting_ms);
 		return true;
 	}
 	place = intVal(llast((List *) linitial(conds)));

@@ -110,9 +110,16 @@ typedef struct HtableAsOf
 extern void htable_asof_init(void);
 extern HtableAsOf htable_asof_declared(const HtableMapping *mapping);
 
+/* Returns the setting for a scan that begins.  The scan keeps it as setting_ms, since another role may fetch its rows. */
+extern int64 htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping);
+extern HtableAsOf htable_asof_with_setting(const HtableMapping *mapping, int64 setting_ms);
+
+/* Might a worker read another moment than its leader?  It gets the setting's value, but not its origin or default. */
+extern bool htable_asof_forbids_workers(const EState *estate);
+
 /* Is it what the column shows without a condition?  Then it says nothing where it is written. */
 extern bool htable_asof_is_read(const HtableMapping *mapping, Datum value);
-extern bool htable_asof_resolve(List *conds, const HtableMapping *mapping,
+extern bool htable_asof_resolve(List *conds, const HtableMapping *mapping, int64 setting_ms,
 								const HtableValues *values, HtableAsOf *as_of);
 
 /* ---- pushdown.c: conditions and their values -> byte ranges, time range ---- */

@@ -191,7 +191,7 @@ explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
 static void
 explain_as_of(const HtableScan *scan, ExplainState *es)
 {
-	HtableAsOf	as_of = htable_asof_declared(scan->desc.mapping);
+	HtableAsOf	as_of = htable_asof_with_setting(scan->desc.mapping, scan->desc.as_of_setting);
 
 	if (htable_plan_item(&scan->desc, HTABLE_PRIVATE_AS_OF_CONDS) == NULL && as_of.given)
 		ExplainPropertyText("HBase As Of",

@@ -74,6 +74,8 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 	desc->node = node;
 	desc->mapping = mapping;
 	desc->private = plan->fdw_private;
+	if (htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS) == NULL)
+		desc->as_of_setting = htable_asof_setting(node, mapping);
 	/* A function that computes a key part may be parallel unsafe, and needs a subtransaction.  Gather then runs its plan itself. */
 	foreach(lc, htable_request_computed(desc))
 	{

@@ -84,7 +84,8 @@ row_marks_begin(HtableSource *source)
 	const HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
 	bool		locked = htable_plan_flag(desc, HTABLE_PRIVATE_LOCKED);
-	bool		waits = htable_writes_by_commit(desc->mapping) && desc->mapping->options->shape == HTABLE_SHAPE_ROW;
+	bool		waits = htable_writes_by_commit(desc->mapping, estate, compat_scan_user(desc->node)) &&
+		desc->mapping->options->shape == HTABLE_SHAPE_ROW;
 
 	marks->mapping = desc->mapping;
 	marks->estate = estate;

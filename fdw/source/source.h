@@ -95,6 +95,7 @@ typedef struct HtableScanDesc
 	HtableConnection *connection;	/* It is NULL while the stages begin, and under EXPLAIN without ANALYZE. */
 	HtablePending *pending;		/* The scan shows these changes of its transaction; NULL means that there are none. */
 	CommandId	command;		/* It shows those of the commands before this one. */
+	int64		as_of_setting;	/* Result of htable_asof_setting, unless a predicate gives the moment. */
 	HtableCounters counters;
 	bool		full_scan_warned;
 	struct HtableProbes *probes;	/* This belongs to skip.c. */

@@ -22,9 +22,22 @@ refuse_column(const HtableModify *modify, const HtableColumn *column)
 							"Column \"%s\" gives cells a TTL of their own.", column->name));
 }
 
+/* Has an owner other than the role put a trigger or rule on UPDATE of the relation? */
+static bool
+guards_updates(Relation rel, Oid role)
+{
+	const TriggerDesc *triggers = rel->trigdesc;
+	bool		guards = triggers != NULL && (triggers->trig_update_before_row || triggers->trig_update_after_row ||
+											  triggers->trig_update_before_statement || triggers->trig_update_after_statement);
+
+	for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
+		guards = guards || rel->rd_rules->rules[i]->event == CMD_UPDATE;
+	return guards && !has_privs_of_role(role, rel->rd_rel->relowner);
+}
+
 /*
  * Any role can choose the mode by the setting, and INSERT then overwrites rows.  Unless the table's options allow that,
- * the role must be allowed to update every row of the table that the statement names.
+ * the role must be allowed to update every row of the table that the statement names, and bypass no trigger or rule.
  */
 static void
 check_may_overwrite(const HtableModify *modify)
@@ -37,11 +50,12 @@ check_may_overwrite(const HtableModify *modify)
 		return;
 	for (int i = 0; i < lengthof(roles); i++)
 	{
-		if (pg_class_aclcheck(relid, roles[i], ACL_UPDATE) != ACLCHECK_OK || check_enable_rls(relid, roles[i], true) == RLS_ENABLED)
+		if (pg_class_aclcheck(relid, roles[i], ACL_UPDATE) != ACLCHECK_OK || check_enable_rls(relid, roles[i], true) == RLS_ENABLED ||
+			guards_updates(named->ri_RelationDesc, roles[i]) || guards_updates(modify->relinfo->ri_RelationDesc, roles[i]))
 			ereport(ERROR,
 					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					 errmsg("permission denied to load table \"%s\" in bulk", RelationGetRelationName(named->ri_RelationDesc)),
-					 errdetail("A bulk load overwrites rows, so it needs the privilege UPDATE without row security."),
+					 errdetail("A bulk load overwrites rows, so it needs the privilege UPDATE without row security, and must not bypass triggers or rules on UPDATE."),
 					 errhint("The owner can allow it by the foreign table's option \"insert_mode\" or \"write_mode\".")));
 	}
 }

@@ -17,7 +17,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 {
 	const HtableMapping *mapping = modify->mapping;
 
-	modify->mode = htable_write_mode(mapping);
+	modify->mode = htable_write_mode(mapping, modify->estate, modify->userid);
 	if (modify->mode == HTABLE_WRITE_BULK && !may_load)
 		modify->mode = HTABLE_WRITE_TRANSACTION;
 	if (explain_only)

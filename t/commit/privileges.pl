@@ -40,7 +40,8 @@ my %places = (
 	'an INSERT' => [ '23505', 'BEGIN', 'INSERT INTO flags VALUES (1)' ],
 	'the COMMIT of an INSERT' => [ '23505', 'INSERT INTO flags VALUES (1)' ],
 	'a conflict at COMMIT' => [ '40001', 'BEGIN', 'UPDATE flags SET flag = flag + 1', $outside, 'COMMIT' ],
-	'a conflict in mode through' => [ '40001', 'BEGIN', "SET LOCAL htable_fdw.write_mode = 'through'", 'UPDATE flags SET flag = flag + touch()' ]);
+	'a conflict in mode through' => [ '40001', 'BEGIN', "RESET ROLE; ALTER FOREIGN TABLE t OPTIONS (ADD write_mode 'through'); SET ROLE $role",
+		'UPDATE flags SET flag = flag + touch()' ]);
 
 for my $case ([ 0, 'no privilege' ], [ 0, 'UPDATE and SELECT on another column', 'GRANT UPDATE, SELECT (flag) ON t TO @' ],
 	[ 1, 'SELECT on the key', 'GRANT SELECT (k) ON t TO @' ], [ 1, 'SELECT on the table', 'GRANT SELECT ON t TO @' ],
