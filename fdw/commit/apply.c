@@ -126,7 +126,7 @@ settle_lost(HtableApply *apply, List *lost)
 		if (row->outcome == HTABLE_ROW_WRITTEN)
 			continue;
 		if (htable_session_now(connection) > since + htable_session_options(connection)->operation_timeout)
-			htable_host_raise(&apply->lost, htable_session_server_name(connection), apply->table_name);
+			htable_raise(connection, apply->table_name, &apply->lost);
 		row->lost_at = since;
 		row->outcome = HTABLE_ROW_SENT_AGAIN;
 	}

@@ -17,7 +17,7 @@ open_multirow(HtableConnection *connection, const char *table_name, rc_durabilit
 	rc_error	err;
 
 	if (rc_multirow_open(htable_session_client(connection), table, durability, &multirow, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	return multirow;
 }
 
@@ -42,7 +42,7 @@ ask(HtableConnection *connection, const char *table_name, rc_bytes key)
 	PG_END_TRY();
 	/* who may not call the endpoint has none; who gets no answer does not know */
 	if (status != RC_OK && (status == RC_OPERATION_TIMEOUT || err.java_class[0] == '\0'))
-		htable_host_raise(&err, htable_session_server_name(connection), table_name);
+		htable_raise(connection, table_name, &err);
 	return there;
 }
 
@@ -98,7 +98,7 @@ call(HtableApply *apply, rc_multirow *multirow, const rc_action *actions, int le
 	if (status != RC_OK)
 	{
 		htable_sender_refuse(apply->table_name, err);
-		htable_host_raise(err, htable_session_server_name(apply->connection), apply->table_name);
+		htable_raise(apply->connection, apply->table_name, err);
 	}
 	return outcome;
 }
@@ -130,7 +130,7 @@ write_region(HtableApply *apply, rc_multirow *multirow, const rc_action *actions
 	for (size_t i = 0; i < n && outcome != RC_FAILED; i++)
 		htable_row_set_outcome(next_row(apply, i), outcome);
 	if (outcome == RC_FAILED || (outcome == RC_UNKNOWN && err.status == RC_CONDITION_IGNORED))
-		htable_host_raise(&err, htable_session_server_name(apply->connection), apply->table_name);
+		htable_raise(apply->connection, apply->table_name, &err);
 	if (outcome == RC_UNKNOWN)
 		apply->lost = err;
 	return outcome == RC_APPLIED;

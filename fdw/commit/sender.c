@@ -151,8 +151,7 @@ open_writer(HtableSender *sender)
 
 	if (rc_writer_open(htable_session_client(sender->connection), table, &config,
 					   &sender->writer, &err) != RC_OK)
-		htable_host_raise(&err, htable_session_server_name(sender->connection),
-						  sender->table_name);
+		htable_raise(sender->connection, sender->table_name, &err);
 }
 
 HtableSender *
@@ -379,8 +378,7 @@ raise_failure(HtableSender *sender)
 	if (sender->not_taken)
 		htable_sender_refuse(sender->table_name, &sender->error);
 	if (sender->error.status != RC_OK)
-		htable_host_raise(&sender->error, htable_session_server_name(sender->connection),
-						  sender->table_name);
+		htable_raise(sender->connection, sender->table_name, &sender->error);
 	sender->refused->raise(sender->refused->ctx, sender->refused_number, sender->refused_row);
 	elog(ERROR, "a refused write was let pass");
 }
