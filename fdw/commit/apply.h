@@ -83,7 +83,7 @@ typedef struct HtableRowChange
 	HtableRowOutcome outcome;
 	int			refusals;
 	int64		lost_at;		/* Time of the first lost response, by the connection's clock. */
-	bool		overtaken;		/* After a lost response, another client may have deleted the row. */
+	bool		overtaken;		/* After a lost response, another client may have changed the row. */
 	bool		one_cell;		/* The row's region server tests one cell, and no filter. */
 	rc_row		current;		/* Visible cells of the last lookup. */
 	const rc_netrow *as_filtered;	/* `net` with the MOB references that filters see in place of values, or NULL. */

@@ -103,6 +103,22 @@ doubt_moved_rows(List *lost, const bool *done, bool together)
 	}
 }
 
+/* Has a column that the change writes or removes got another cell since its lookup? */
+static bool
+has_other_cell(const HtableRowChange *change, const rc_row *row)
+{
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		const rc_cell *cell = &row->cells[i];
+		const rc_cell *seen = rc_net_find_stored(&change->state.visible, cell->family, cell->qualifier);
+
+		if ((seen == NULL || seen->timestamp < cell->timestamp) &&
+			(rc_netrow_has_family(&change->net.emptied, cell->family) || rc_net_find_cell(&change->net, cell->family, cell->qualifier) != NULL))
+			return true;
+	}
+	return false;
+}
+
 typedef struct Comparison
 {
 	List	   *lost;
@@ -113,8 +129,12 @@ static void
 compare_row(void *ctx, int place, const rc_row *row)
 {
 	Comparison *comparison = ctx;
+	HtableRowChange *change = list_nth(comparison->lost, place);
 
-	comparison->done[place] = rc_netrow_is_done(&((HtableRowChange *) list_nth(comparison->lost, place))->net, row);
+	comparison->done[place] = rc_netrow_is_done(&change->net, row);
+	/* No guard keeps an old server from applying the change again, over what was written after its first attempt. */
+	if (change->one_cell && !comparison->done[place] && row != NULL && has_other_cell(change, row))
+		change->overtaken = true;
 }
 
 void
