@@ -95,8 +95,8 @@ typedef struct HtableApplyPolicy
 	bool		settles_lost;
 
 	/*
-	 * A change applies to the row as it is at the write, and takes its timestamps from each lookup.  Otherwise it
-	 * applies to the cells that its statement has read: it is a conflict if a deleted row has another cell by now,
+	 * A change applies to the row as it is at the write, and takes its timestamps from each lookup.  Otherwise a
+	 * DELETE applies to the cells that it has read: it is a conflict if a deleted row has another cell by now,
 	 * or if a deleted version is gone.
 	 */
 	bool		follows_row;

@@ -270,6 +270,27 @@ follow_row(const HtableApply *apply, HtableRowChange *row, const HtableRowState 
 						   show_key(row), by)));
 }
 
+/*
+ * A statement's DELETE conflicts with any new cell.  Its UPDATE takes timestamps above them, unless it has fixed its
+ * own.  It holds no lock, so losing against other writers does not use up its attempts.
+ */
+static void
+follow_cells(const HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
+{
+	bool		deletes = rc_netrow_has_any_family(&row->net.emptied);
+	bool		has_new = has_new_timestamp(row);
+	int64		by;
+
+	if (deletes ? has_new : rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by))
+		htable_apply_conflict(apply, row);
+	if (deletes)
+		return;
+	row->state = *state;
+	row->state.visible = row->current;
+	if (has_new)
+		row->refusals = 0;
+}
+
 /* Rows that only put cells are written even if HBase denies their lookup. */
 static void
 check_columns(HtableApply *apply, List *rows)
@@ -305,8 +326,8 @@ check_columns(HtableApply *apply, List *rows)
 			htable_apply_conflict(apply, row);
 		if (apply->policy->follows_row)
 			follow_row(apply, row, &states[foreach_current_index(lc)]);
-		else if (!row->unguarded && has_new_timestamp(row))
-			htable_apply_conflict(apply, row);
+		else if (!row->unguarded)
+			follow_cells(apply, row, &states[foreach_current_index(lc)]);
 	}
 }
 

@@ -105,6 +105,34 @@ htable_route_meets_other_parts(const HtableModify *modify)
 
 /* ---- changes ---- */
 
+static bool
+sets_unread_cell(const HtableMapping *mapping, const rc_netrow *net)
+{
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		HtableCompared cell = {net->cells[i].family, net->cells[i].qualifier};
+
+		if (mapping->has_marker && htable_name_compare(cell.family, cell.qualifier, mapping->marker_family, mapping->marker_qualifier) == 0)
+			continue;
+		if (net->ncompared == 0 || bsearch(&cell, net->compared, net->ncompared, sizeof(cell), htable_compared_compare) == NULL)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Could a concurrent cell survive or hide the change, although its conditions hold?  A statement that writes the
+ * table twice might meet its own cells.  On an old server the guard of an UPDATE would write each cell twice.
+ */
+static bool
+wants_guard(const HtableModify *modify, const HtableRowChange *change)
+{
+	if (modify->operation == CMD_INSERT || modify->mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice)
+		return false;
+	return modify->operation == CMD_DELETE ||
+		(sets_unread_cell(modify->mapping, &change->net) && !htable_route_tests_one_cell(modify, change->key));
+}
+
 void
 htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 {
@@ -120,8 +148,8 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 			htable_commit_saw(&change->state);
 		return;
 	}
-	/* Only a DELETE of whole rows has a guard, unless its own statement may write new cells into them first. */
-	change->unguarded = modify->operation != CMD_DELETE || mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice;
+	change->may_be_stale = true;
+	change->unguarded = !wants_guard(modify, change);
 	if (change->listener == NULL)
 		change->listener = &modify->listener;
 	htable_apply_add(modify->apply, change);

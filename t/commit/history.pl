@@ -60,7 +60,7 @@ my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $loss = $ENV{HTABLE_TEST_LOSS} // 0.05;
 my $tests_one_cell = release_is_before('2.3');
 my $pattern = $ENV{HTABLE_TEST_FORMS} || '.';
-my $allowed_races = $ENV{HTABLE_TEST_RACES} || '.';
+my $allowed_races = $ENV{HTABLE_TEST_RACES} || ($tests_one_cell ? '.' : 'INSERT');
 my @modes = split /,/, $ENV{HTABLE_TEST_MODES} || 'transaction,through';
 
 # A workload runs its share of the mode's transactions, with the forms that match its pattern.

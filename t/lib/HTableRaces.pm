@@ -7,7 +7,7 @@
 # hidden INSERT: HBase's conditions cannot see delete markers.  If the row is inserted and deleted
 # between the lookup and the write, that marker may hide the write.
 #
-# hidden UPDATE: the condition tests neither the value nor the timestamp of a column that is set but
+# hidden UPDATE, before HBase 2.3: the condition cannot test the timestamp of a column that is set but
 # not read.  A cell or marker that comes after the lookup may hide the write.  If the write is resent,
 # it may also replace a later value that has the same timestamp.
 package HTableRaces;
