@@ -42,6 +42,7 @@ typedef struct rc_net_compared
 	rc_bytes	qualifier;
 	rc_bytes	value;			/* data NULL: no cell */
 	int64_t		since;			/* cells from before, ms, count for none; 0: all count */
+	int64_t		timestamp;		/* of the cell that was read; 0: not known.  It is no part of the condition */
 } rc_net_compared;
 
 typedef struct rc_net_name

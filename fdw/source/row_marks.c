@@ -232,7 +232,10 @@ columns_of(const RowMarks *marks, const rc_row *row, int64 since, rc_net_compare
 		{
 			if (rc_bytes_equal(row->cells[j].qualifier, columns[i].qualifier) &&
 				rc_bytes_equal(row->cells[j].family, columns[i].family))
+			{
 				columns[kept].value = row->cells[j].value.len > 0 ? row->cells[j].value : htable_bytes_copy(row->cells[j].value);
+				columns[kept].timestamp = row->cells[j].timestamp;
+			}
 		}
 		kept++;
 	}

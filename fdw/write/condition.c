@@ -39,7 +39,7 @@ collect(const HtableTargetRel *target, const HtableStoredRow *row, HtableCompare
 			continue;
 		cell = htable_rowstore_cell(row, column->family, column->qualifier);
 		found[n++] = (HtableCompared) {column->family, column->qualifier,
-			cell != NULL ? cell->value : (rc_bytes) {NULL, 0}
+			cell != NULL ? cell->value : (rc_bytes) {NULL, 0},.timestamp = cell != NULL ? cell->timestamp : 0
 		};
 	}
 	for (int i = 0; i < row->ncells; i++)
@@ -47,7 +47,7 @@ collect(const HtableTargetRel *target, const HtableStoredRow *row, HtableCompare
 		const rc_cell *cell = &row->cells[i];
 
 		if (cell->value.data != NULL && (target->values || is_in_compared_map(target, cell->family, cell->qualifier)))
-			found[n++] = (HtableCompared) {cell->family, cell->qualifier, cell->value};
+			found[n++] = (HtableCompared) {cell->family, cell->qualifier, cell->value,.timestamp = cell->timestamp};
 	}
 	return n;
 }

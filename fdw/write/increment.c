@@ -228,7 +228,7 @@ put_sum(HtableIncrement *increment, HtableDirectKey *key, const rc_cell *cell)
 	HtableDirect *direct = &increment->direct;
 	rc_net_families families = htable_declared_families(direct->modify->mapping);
 	rc_net_cell sum = {cell->family, cell->qualifier, add_to(increment, cell, key), -1, htable_instant_now(), 0};
-	rc_net_compared compared = {cell->family, cell->qualifier, cell->value};
+	rc_net_compared compared = {cell->family, cell->qualifier, cell->value,.timestamp = cell->timestamp};
 	HtableRowChange change = {
 		.key = key->key,
 		.net = {.cells = &sum,.ncells = 1,.exists = &families,.nexists = 1,.compared = &compared,.ncompared = 1},

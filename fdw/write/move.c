@@ -83,7 +83,7 @@ rely_on_whole(const HtableModify *modify, const rc_row *stored, rc_netrow *chang
 		if (n > 0 && htable_name_compare(cell->family, cell->qualifier, known[n - 1].family, known[n - 1].qualifier) == 0)
 			continue;
 		known[n] = (rc_net_name) {cell->family, cell->qualifier};
-		compared[n++] = (rc_net_compared) {cell->family, cell->qualifier, cell->value};
+		compared[n++] = (rc_net_compared) {cell->family, cell->qualifier, cell->value,.timestamp = cell->timestamp};
 	}
 	scope->known = known;
 	scope->nknown = n;

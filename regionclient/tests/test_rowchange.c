@@ -48,9 +48,31 @@ is_empty(model m, int family)
 	return true;
 }
 
+/* What hides a write of the transaction's given time, by HBase's rules. */
+typedef struct obstacles
+{
+	bool		newer_cell[FAMILIES][COLUMNS];
+	bool		own_marker[FAMILIES][COLUMNS];	/* It hides only an upsert, which has no conditions. */
+} obstacles;
+
+static obstacles
+obstacles_of(const rc_row *stored, int64_t time)
+{
+	obstacles	found = {{{false}}, {{false}}};
+
+	for (int f = 0; f < FAMILIES && time >= 0; f++)
+		for (int q = 0; q < COLUMNS; q++)
+		{
+			const rc_cell *cell = rc_net_find_stored(stored, bytes(families[f]), bytes(qualifiers[q]));
+
+			found.newer_cell[f][q] = cell != NULL && (int64_t) cell->timestamp > time;
+		}
+	return found;
+}
+
 /* A random change of the row, whose conditions are what the model has; time: of its cells, -1: not given. */
 static rc_netrow
-random_change(model m, int64_t time)
+random_change(model m, int64_t time, obstacles *hiding)
 {
 	static rc_bytes emptied;
 	static rc_net_cell cells[FAMILIES * COLUMNS];
@@ -63,7 +85,7 @@ random_change(model m, int64_t time)
 		{
 			if (rand() % 4 == 0)
 				compared[change.ncompared++] = (rc_net_compared) {bytes(families[f]), bytes(qualifiers[q]),
-				m[f][q] != NULL ? bytes(m[f][q]) : (rc_bytes) {NULL, 0}, 0};
+				m[f][q] != NULL ? bytes(m[f][q]) : (rc_bytes) {NULL, 0}, 0, hiding->newer_cell[f][q] ? time + 1 : 0};
 		}
 	if (gone < FAMILIES)
 	{
@@ -73,6 +95,9 @@ random_change(model m, int64_t time)
 			change.emptied = (rc_net_families) {false, &emptied, 1};
 		emptied = bytes(families[gone]);
 		memset(m[gone], 0, sizeof(m[gone]));
+		memset(hiding->newer_cell[gone], 0, sizeof(hiding->newer_cell[gone]));
+		if (change.emptied.n > 0)
+			memset(hiding->own_marker[gone], 0, sizeof(hiding->own_marker[gone]));
 	}
 	for (int f = 0; f < FAMILIES; f++)
 		for (int q = 0; q < COLUMNS; q++)
@@ -81,7 +106,9 @@ random_change(model m, int64_t time)
 
 			if (rand() % 5 != 0)
 				continue;
-			m[f][q] = value;
+			hiding->own_marker[f][q] = time >= 0 && (value == NULL || (hiding->own_marker[f][q] && !rc_netrow_has_conditions(&change)));
+			if (!hiding->newer_cell[f][q])
+				m[f][q] = hiding->own_marker[f][q] ? NULL : value;
 			cells[change.ncells++] = (rc_net_cell) {bytes(families[f]), bytes(qualifiers[q]),
 			value != NULL ? bytes(value) : (rc_bytes) {NULL, 0}, time, 77, rand() % 3 == 0 ? 5000 : 0};
 		}
@@ -106,12 +133,14 @@ transaction(store *s, int64_t now)
 	int64_t		by;
 	model		m;
 	model		seen;
+	obstacles	hiding;
 
 	look(s, &stored, &marker);
 	model_of(&stored, m);
+	hiding = obstacles_of(&stored, given);
 	for (int i = rand() % 5; i >= 0; i--)
 	{
-		rc_netrow	change = random_change(m, given);
+		rc_netrow	change = random_change(m, given, &hiding);
 		rc_netrow	after;
 		rc_bytes	packed;
 
@@ -162,7 +191,7 @@ set(rc_net_cell *cell, rc_net_compared *compared, const char *from, const char *
 	static const rc_net_families any = {.all = true};
 
 	*cell = (rc_net_cell) {bytes("a"), bytes("p"), bytes(to), -1, 5, 0};
-	*compared = (rc_net_compared) {bytes("a"), bytes("p"), from != NULL ? bytes(from) : (rc_bytes) {NULL, 0}, 0};
+	*compared = (rc_net_compared) {bytes("a"), bytes("p"), from != NULL ? bytes(from) : (rc_bytes) {NULL, 0}, 0, 0};
 	return (rc_netrow) {.cells = cell,.ncells = 1,.compared = compared,.ncompared = 1,
 		.exists = &any,.nexists = 1};
 }
@@ -229,8 +258,8 @@ conditions_only_grow(void)
 	rc_row		both = {bytes("k"), cells, 2};
 	rc_net_families in_a = {false, &cells[0].family, 1};
 	rc_net_families in_b = {false, &cells[1].family, 1};
-	rc_net_compared is_1 = {bytes("a"), bytes("p"), bytes("1"), 0};
-	rc_net_compared other = {bytes("a"), bytes("p"), bytes("2"), 0};
+	rc_net_compared is_1 = {bytes("a"), bytes("p"), bytes("1"), 0, 0};
+	rc_net_compared other = {bytes("a"), bytes("p"), bytes("2"), 0, 0};
 	rc_net_name known = {bytes("a"), bytes("p")};
 	rc_net_scope whole = {.known = &known,.nknown = 1};
 	rc_net_cell own = {bytes("b"), bytes("q"), bytes("2"), -1, 5, 0};

@@ -122,7 +122,8 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		j += cmp >= 0;
 		/* A put that takes the place of a removal must cover the cell that was to go. */
 		after->exact |= cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
-		if (cmp > 0 || (cmp == 0 && (rc_netrow_has_conditions(change) || !prevails(old, new))))
+		if (cmp > 0 || (cmp == 0 && (rc_netrow_has_conditions(change) || rc_netrow_has_family(&change->emptied, old->family) ||
+									 !prevails(old, new))))
 			cells[after->ncells++] = *new;
 		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_take(change, old))
 		{

@@ -108,8 +108,12 @@ join_exists(const rc_host *host, const rc_netrow *before, const rc_netrow *chang
 static bool
 is_of_hbase(const rc_netrow *before, const rc_net_compared *column)
 {
-	return !net_is_covered(before, column->family) &&
-		rc_net_find_cell(before, column->family, column->qualifier) == NULL &&
+	const rc_net_cell *own = rc_net_find_cell(before, column->family, column->qualifier);
+
+	/* A newer stored cell shows in place of what was written with a given timestamp. */
+	bool		was_hidden = own != NULL && own->timestamp >= 0 && column->timestamp > own->timestamp;
+
+	return !net_is_covered(before, column->family) && (own == NULL || was_hidden) &&
 		!rc_net_versions_of_column(before, column->family, column->qualifier);
 }
 

@@ -56,6 +56,7 @@ put_conditions(rc_buf *out, const rc_netrow *net)
 	{
 		put_column(out, net->compared[i].family, net->compared[i].qualifier, net->compared[i].value);
 		rc_buf_put_u64(out, (uint64_t) net->compared[i].since);
+		rc_buf_put_u64(out, (uint64_t) net->compared[i].timestamp);
 	}
 	rc_buf_put_u32(out, (uint32_t) net->nscopes);
 	for (size_t i = 0; i < net->nscopes; i++)
@@ -206,12 +207,13 @@ take_conditions(const rc_host *host, rc_reader *in, rc_netrow *net)
 	net->exists = exists = net_take(host, net->nexists, sizeof(rc_net_families));
 	for (size_t i = 0; i < net->nexists && exists != NULL && good; i++)
 		good = take_families(host, in, &exists[i]);
-	net->ncompared = take_count(in, 20);
+	net->ncompared = take_count(in, 28);
 	net->compared = compared = net_take(host, net->ncompared, sizeof(rc_net_compared));
 	for (size_t i = 0; i < net->ncompared && compared != NULL; i++)
 	{
 		take_column(in, &compared[i].family, &compared[i].qualifier, &compared[i].value);
 		compared[i].since = (int64_t) rc_reader_u64(in);
+		compared[i].timestamp = (int64_t) rc_reader_u64(in);
 	}
 	net->nscopes = take_count(in, 20);
 	net->scopes = scopes = net_take(host, net->nscopes, sizeof(rc_net_scope));

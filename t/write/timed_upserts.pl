@@ -93,6 +93,10 @@ for my $mode (qw(through transaction bulk))
 	is(outcome($db, "SELECT m FROM m_$mode"), '{"own": "x", "newer": "x"}', "$mode: a map replaces only older members");
 }
 
+$db->do($_) for 'BEGIN', "INSERT INTO t_transaction (k, at, a) VALUES ('late', 1000, 'new')", "UPDATE t_transaction SET a = a || '!' WHERE k = 'late'";
+$t->htool(put($table, 'transactionlate', 'cf', 'a', 'concurrent', 3000));
+is(outcome($db, 'COMMIT'), 'SQLSTATE 40001', 'a stored cell that is read above an older upsert is a condition of COMMIT');
+
 $db->disconnect;
 $t->finish;
 done_testing();
