@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTablePlans qw(make_tables random_settings random_query random_write);
 use HTableTest qw(how_many);
+use JSON::PP qw(decode_json);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
@@ -40,6 +41,23 @@ sub explain_fault
 	return scalar grep { !$declared{$_} } $plan =~ /\$\d+/g;
 }
 
+sub has_gather_in_loop
+{
+	my ($node, $in_loop) = @_;
+	my $looping = $node->{'Node Type'} eq 'Nested Loop' ? qr/^(?:Inner|SubPlan)$/ : qr/^SubPlan$/;
+	return 1 if $in_loop && $node->{'Node Type'} =~ /^Gather/;
+	return scalar grep { has_gather_in_loop($_, $in_loop || scalar($_->{'Parent Relationship'} =~ $looping)) } @{ $node->{Plans} // [] };
+}
+
+# Where workers cost nothing, a plan may start them for each of 100 000 outer rows.  The leader then runs it alone.
+sub avoid_workers_in_loops
+{
+	my ($sql) = @_;
+	my $plan = $far->selectrow_array("EXPLAIN (FORMAT JSON, COSTS OFF) $sql");
+	$far->do('SET LOCAL max_parallel_workers = 0') if $plan =~ /Gather/ && has_gather_in_loop(decode_json($plan)->[0]{Plan}, 0);
+	return;
+}
+
 my %shapes = (
 	'lookup joins' => qr/HBase Lookup Join/,
 	'lookup joins over the partitions that a statement changes' => qr/HBase Lookup Join\).*\n.*\bw\.tableoid, w\.ctid.*\n\s*->  Append/,
@@ -59,6 +77,7 @@ for my $number (1 .. $statements)
 
 	$far->do("BEGIN; $settings");
 	$near->do('BEGIN');
+	if ($settings =~ /parallel_setup_cost = 0/) { avoid_workers_in_loops($_) for @steps }
 	my $plan = eval { join "\n", @{ $far->selectcol_arrayref("EXPLAIN ($options) $sql") } } // "failed: $@";
 	$fault->('explain', $plan) if explain_fault($plan);
 	$seen{$_} += $plan =~ $shapes{$_} for keys %shapes;
