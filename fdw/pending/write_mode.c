@@ -4,6 +4,8 @@
  */
 #include "pending.h"
 
+#include "miscadmin.h"
+#include "postmaster/bgworker.h"
 #include "utils/guc.h"
 
 /* The setting has this value, or an HtableWriteMode that replaces the option. */
@@ -20,15 +22,32 @@ static const struct config_enum_entry mode_settings[] = {
 static int	mode_setting = MODE_OF_OPTIONS;
 static HtableRoleSetting setting;
 
+/*
+ * Should another role's code take the caller's mode "transaction" in place of "through"?  Its writes are then rolled
+ * back with the caller's, unless the options ask for "through".  Even those cannot overtake buffered changes, and a
+ * mirror's worker must be able to roll a statement back and repeat it.
+ */
+static bool
+joins_transaction(const HtableMapping *mapping)
+{
+	return (MyBgworkerEntry != NULL && InSecurityRestrictedOperation()) ||
+		htable_pending_find(mapping->serverid, mapping->table_name) != NULL ||
+		(htable_option_given(GetForeignTable(mapping->relid)->options, "write_mode") == NULL &&
+		 htable_option_given(GetForeignServer(mapping->serverid)->options, "write_mode") == NULL);
+}
+
 HtableWriteMode
 htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid)
 {
-	/* What a trigger writes with the caller's privileges must be rolled back with the caller's statement. */
-	int			mode = htable_role_setting(&setting, mode_setting == HTABLE_WRITE_TRANSACTION ? InvalidOid : mapping->relid);
+	int			mode = htable_role_setting(&setting, mapping->relid);
 
 	if (mode != setting.default_value && !htable_role_setting_passes_views(&setting, estate, userid))
 		mode = setting.default_value;
-	return mode == MODE_OF_OPTIONS ? mapping->options->write_mode : mode;
+	if (mode == MODE_OF_OPTIONS)
+		mode = mapping->options->write_mode;
+	if (mode == HTABLE_WRITE_THROUGH && mode_setting == HTABLE_WRITE_TRANSACTION && joins_transaction(mapping))
+		return HTABLE_WRITE_TRANSACTION;
+	return mode;
 }
 
 bool

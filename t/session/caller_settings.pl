@@ -31,7 +31,7 @@ CREATE USER MAPPING FOR PUBLIC SERVER hbase; GRANT USAGE ON FOREIGN SERVER hbase
 SET ROLE $owner;
 CREATE FOREIGN TABLE hidden $foreign, write_mode 'transaction');
 CREATE FOREIGN TABLE open $foreign, write_mode 'transaction');
-CREATE FOREIGN TABLE direct $foreign);
+CREATE FOREIGN TABLE direct $foreign, write_mode 'through');
 CREATE FOREIGN TABLE guarded $foreign);
 CREATE TABLE secret AS SELECT 'past' AS v UNION SELECT 'present';
 CREATE VIEW of_hidden AS TABLE hidden;
@@ -122,7 +122,7 @@ is(outcome(1, $workers, as_definer("$past; CREATE TABLE copied AS SELECT v FROM 
 
 check("a trigger ignores the caller's as_of and mode: $_", 'present transaction through', $past, $bulk, "INSERT INTO fires VALUES ('$_')", $seen)
 	for 'at once', 'deferred';
-check('it takes its SET clause, and mode transaction', 'past transaction transaction', 'SET htable_fdw.write_mode = transaction',
+check('it takes its SET clause', 'past transaction through', 'SET htable_fdw.write_mode = transaction',
 	"INSERT INTO fires VALUES ('clause')", $seen);
 check("it takes the owner's settings", 'past bulk bulk', $as_owner, $past, $bulk, "INSERT INTO fires VALUES ('at once')", $seen);
 
@@ -131,6 +131,8 @@ check("it takes the owner's settings", 'past bulk bulk', $as_owner, $past, $bulk
 check("mode $_ applies to the caller's statements alone", "transaction through transaction $_ $_", "SET htable_fdw.write_mode = $_",
 	q{SELECT definers_mode('hidden'), definers_mode('direct'), mode_of('of_hidden'), mode_of('open'), mode_of('of_open')})
 	for qw(through transaction bulk);
+check('mode transaction reaches a definer where no option is set, or changes are buffered', 'transaction transaction', 'SET htable_fdw.write_mode = transaction',
+	q{SELECT definers_mode('guarded')}, 'BEGIN', "INSERT INTO open VALUES ('c', 'new')", q{SELECT definers_mode('direct')}, 'ROLLBACK');
 check('a definer chooses its mode by a SET clause', 'bulk transaction', 'SELECT loaders_mode()', q{SELECT definers_mode('hidden')});
 check("a definer's INSERT overwrites no row", '23505 present', $bulk, as_definer("INSERT INTO hidden VALUES ('a', 'new')"), 'SELECT v FROM open');
 check("a view's rows can be locked in the table's mode", 'present', 'SET htable_fdw.write_mode = through', 'SELECT v FROM of_hidden FOR UPDATE');
