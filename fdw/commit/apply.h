@@ -77,6 +77,7 @@ typedef struct HtableRowChange
 	uint64		number;
 	int64		since;			/* As in HtableStoredRow. */
 	uint64		group;			/* As in rc_action. */
+	size_t		row_marker;		/* Place from 1 of that cell in `net`, or 0.  Every UPDATE writes it, so it has no guard. */
 	uint32		sql_rows;		/* As rc_action.rows. */
 
 	/* The engine's own fields, which begin as zero. */
@@ -84,6 +85,7 @@ typedef struct HtableRowChange
 	int			refusals;
 	int64		lost_at;		/* Time of the first lost response, by the connection's clock. */
 	bool		overtaken;		/* After a lost response, another client may have changed the row. */
+	bool		contended;		/* Its guard has lost too often, so its cells are repeated at the server's time instead. */
 	bool		one_cell;		/* The row's region server tests one cell, and no filter. */
 	rc_row		current;		/* Visible cells of the last lookup. */
 	const rc_netrow *as_filtered;	/* `net` with the MOB references that filters see in place of values, or NULL. */

@@ -87,6 +87,23 @@ test_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
 	return check;
 }
 
+static const rc_netrow *
+without_row_marker(const HtableRowChange *row, const rc_netrow *net)
+{
+	rc_netrow  *rest = palloc(sizeof(rc_netrow));
+	rc_net_cell *cells = palloc_array(rc_net_cell, net->ncells);
+
+	*rest = *net;
+	rest->cells = cells;
+	rest->ncells = 0;
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		if (i + 1 != row->row_marker)
+			cells[rest->ncells++] = net->cells[i];
+	}
+	return rest;
+}
+
 /* A region server that tests one cell gets no guard, but for that of a row without cells. */
 static HtableCellCheck
 test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netrow *net, bool guarded)
@@ -94,6 +111,8 @@ test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netro
 	const rc_row *seen = &row->state.visible;
 	HtableCellCheck check = {.gap = NULL};
 
+	if (guarded && row->row_marker > 0)
+		net = without_row_marker(row, net);
 	if (row->one_cell && htable_condition_needs_row(net))
 		check = htable_cell_check_choose(net, &row->current);
 	else
@@ -124,7 +143,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	/* HBase compares a single column by its value, and only filters see references. */
 	if (row->as_filtered != NULL && action.condition.kind == RC_CONDITION_FILTER)
 		action.condition = test_change(apply, row, row->as_filtered, guarded).condition;
-	if (row->one_cell && guarded && row->current.ncells > 0 && row->net.nversions == 0)
+	if ((row->contended || (row->one_cell && guarded)) && row->current.ncells > 0 && row->net.nversions == 0)
 		htable_action_repeat_at_server_time(&action, &row->net, &row->current);
 	Assert(!row->one_cell || action.condition.kind != RC_CONDITION_FILTER);
 	return action;

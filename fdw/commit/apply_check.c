@@ -12,6 +12,7 @@
 
 /* A row that holds when it is looked up, yet is rejected each time, is sent this often. */
 #define MOST_TRIES	20
+#define MOST_GUARDED_TRIES	8
 
 /* ---- conflicts ---- */
 
@@ -272,23 +273,21 @@ follow_row(const HtableApply *apply, HtableRowChange *row, const HtableRowState 
 
 /*
  * A statement's DELETE conflicts with any new cell.  Its UPDATE takes timestamps above them, unless it has fixed its
- * own.  It holds no lock, so losing against other writers does not use up its attempts.
+ * own.  It holds no lock, and could lose against a counter for ever, so at last it does without the guard.
  */
 static void
 follow_cells(const HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
 {
 	bool		deletes = rc_netrow_has_any_family(&row->net.emptied);
-	bool		has_new = has_new_timestamp(row);
 	int64		by;
 
-	if (deletes ? has_new : rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by))
+	if (deletes ? has_new_timestamp(row) : rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by))
 		htable_apply_conflict(apply, row);
 	if (deletes)
 		return;
 	row->state = *state;
 	row->state.visible = row->current;
-	if (has_new)
-		row->refusals = 0;
+	row->unguarded = row->contended = row->refusals >= MOST_GUARDED_TRIES;
 }
 
 /* Rows that only put cells are written even if HBase denies their lookup. */

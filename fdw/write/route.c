@@ -106,13 +106,15 @@ htable_route_meets_other_parts(const HtableModify *modify)
 /* ---- changes ---- */
 
 static bool
-sets_unread_cell(const HtableMapping *mapping, const rc_netrow *net)
+sets_unread_cell(const HtableRowChange *change)
 {
+	const rc_netrow *net = &change->net;
+
 	for (size_t i = 0; i < net->ncells; i++)
 	{
 		HtableCompared cell = {net->cells[i].family, net->cells[i].qualifier};
 
-		if (mapping->has_marker && htable_name_compare(cell.family, cell.qualifier, mapping->marker_family, mapping->marker_qualifier) == 0)
+		if (i + 1 == change->row_marker)
 			continue;
 		if (net->ncompared == 0 || bsearch(&cell, net->compared, net->ncompared, sizeof(cell), htable_compared_compare) == NULL)
 			return true;
@@ -122,7 +124,8 @@ sets_unread_cell(const HtableMapping *mapping, const rc_netrow *net)
 
 /*
  * Could a concurrent cell survive or hide the change, although its conditions hold?  A statement that writes the
- * table twice might meet its own cells.  On an old server the guard of an UPDATE would write each cell twice.
+ * table twice might meet its own cells.  On an old server the guard of an UPDATE would write each cell twice,
+ * and that of very many columns needs the timestamps of whole families.
  */
 static bool
 wants_guard(const HtableModify *modify, const HtableRowChange *change)
@@ -130,13 +133,14 @@ wants_guard(const HtableModify *modify, const HtableRowChange *change)
 	if (modify->operation == CMD_INSERT || modify->mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice)
 		return false;
 	return modify->operation == CMD_DELETE ||
-		(sets_unread_cell(modify->mapping, &change->net) && !htable_route_tests_one_cell(modify, change->key));
+		(change->net.ncells <= HTABLE_GUARDED_COLUMNS && sets_unread_cell(change) && !htable_route_tests_one_cell(modify, change->key));
 }
 
 void
 htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 {
 	const HtableMapping *mapping = modify->mapping;
+	const rc_net_cell *marker;
 
 	Assert(modify->mode != HTABLE_WRITE_BULK);
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
@@ -148,6 +152,8 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 			htable_commit_saw(&change->state);
 		return;
 	}
+	marker = mapping->has_marker ? rc_net_find_cell(&change->net, mapping->marker_family, mapping->marker_qualifier) : NULL;
+	change->row_marker = marker != NULL && modify->sentinel.column == NULL ? marker - change->net.cells + 1 : 0;
 	change->may_be_stale = true;
 	change->unguarded = !wants_guard(modify, change);
 	if (change->listener == NULL)

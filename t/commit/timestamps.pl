@@ -3,11 +3,12 @@
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(set_switches);
-use HTableTest qw(put release_is_before);
+use HTableTest qw(put release_is_before wait_for);
 use HTableTwins qw(outcome);
 use Test::More;
 
@@ -117,6 +118,30 @@ is(outcome($db, "SELECT v FROM t WHERE k = 'twice'"), 'new', 'a delete marker th
 $db->do("INSERT INTO timed VALUES ('given', 'later', 1, 2000)");
 is(outcome($db, "INSERT INTO timed VALUES ('given', 'earlier', 1, 1000)") . ' ' . outcome($db, "SELECT v FROM t WHERE k = 'given'"), '1 later',
 	'an upsert with a timestamp of its own keeps it');
+
+# ---- mode through: a cell comes between the scan and the write ----
+
+SKIP:
+{
+	skip 'older region servers test no guard', 2 if release_is_before('2.3');
+	my $writer = $t->connect;
+	for my $try ([ 'v', 2 ], [ '_', 1 ])
+	{
+		my ($qualifier, $mutations) = @$try;
+		my $key = 'k' . ++$case;
+		$db->do($_) for "INSERT INTO t VALUES ('$key', 'old', 1)", 'SELECT pg_advisory_lock(1)';
+		$writer->do("SET htable_fdw.write_mode = 'through'");
+		my $update = $writer->prepare("EXPLAIN (ANALYZE, VERBOSE) UPDATE t SET v = 'new' || pg_advisory_xact_lock(1), n = 2 WHERE k = '$key'", { pg_async => PG_ASYNC });
+		$update->execute;
+		wait_for(60, sub { $db->selectrow_array("SELECT pg_blocking_pids($writer->{pg_pid}) <> '{}'") });
+		$t->htool(put($table, $key, 'cf', $qualifier, 'x', (time + 600) * 1000));
+		$db->do('SELECT pg_advisory_unlock(1)');
+		$update->pg_result;
+		my ($sent) = map { $_->[0] =~ /HBase Mutations: (\d+)/ } @{ $update->fetchall_arrayref };
+		is(outcome($db, "SELECT v FROM t WHERE k = '$key'") . " $sent", "new $mutations", "an UPDATE prevails over a concurrent cf:$qualifier with $mutations mutations");
+	}
+	$writer->disconnect;
+}
 
 # ---- calls ----
 
