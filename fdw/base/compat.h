@@ -518,6 +518,13 @@ compat_attribute_not_null(TupleDesc desc, int i)
 #endif
 }
 
+/* 18: check constraints may be NOT ENFORCED */
+#if PG_VERSION_NUM >= 180000
+#define compat_check_is_enforced(check) ((check)->ccenforced)
+#else
+#define compat_check_is_enforced(check) true
+#endif
+
 /* 18: generated columns that are computed when read, and stored nowhere */
 static inline bool
 compat_attribute_is_virtual(Form_pg_attribute att)

@@ -22,6 +22,19 @@ filter_columns(const HtableGet *get)
 	return encoded;
 }
 
+/* A list transforms a cell only by the arms that accept it. */
+static rc_bytes
+filter_other_values(rc_bytes qualifier)
+{
+	const rc_host *host = &htable_arena;
+	rc_filter  *others[] = {rc_filter_qualifier(host, RC_NOT_EQUAL, qualifier), rc_filter_key_only(host)};
+	rc_filter  *arms[] = {rc_filter_qualifier(host, RC_EQUAL, qualifier), rc_filter_list(host, true, others, 2)};
+	rc_bytes	encoded;
+
+	htable_arena_check(rc_filter_encode(rc_filter_list(host, false, arms, 2), &encoded) == RC_OK);
+	return encoded;
+}
+
 static void
 fill_read(const HtableGet *get, rc_read *read)
 {
@@ -46,10 +59,12 @@ fill_read(const HtableGet *get, rc_read *read)
 	read->scan_window = get->options->scan_window;
 	read->scan_concurrency = Max(get->options->scan_concurrency, 1);
 	read->whole = true;
-	read->small_rows = get->no_values;
+	read->small_rows = get->no_values && get->but_value_of == NULL;
 	read->ranges = ranges;
 	read->nranges = get->nkeys;
-	if (get->no_values)
+	if (get->no_values && get->but_value_of != NULL)
+		read->filter = filter_other_values(*get->but_value_of);
+	else if (get->no_values)
 		read->filter = get->nqualifiers > 0 ? filter_columns(get) : htable_fetch_no_values_filter(get->connection);
 	htable_releases_fit_read(get->connection, get->table_name, read);
 }

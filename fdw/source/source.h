@@ -355,6 +355,7 @@ typedef struct HtableGet
 	bool		raw;			/* Delete markers and the cells that they hide are read, too. */
 	int			max_versions;	/* 0 means 1. */
 	bool		no_values;
+	const rc_bytes *but_value_of;	/* With no_values and all columns: a qualifier that keeps its value, or NULL. */
 	bool		references;		/* This is as in rc_read. */
 	bool		cache_blocks;	/* Blocks are cached also if the keys are many. */
 	bool	   *denied;			/* This is as in HtableFetch. */

@@ -83,23 +83,20 @@ note_spellings(Check *check, rc_bytes key)
 
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
-		HtableCodec *codec = mapping->keys[i].column->codec;
 		int			place = mapping->keys[i].column->attnum - 1;
 		CheckedColumn *checked = &check->columns[place];
-		StringInfoData again;
+		rc_bytes	usual;
 		MemoryContext caller;
 
-		/* Other encodings have one writer's format, and may refuse to encode a value that they have read. */
-		if (codec->canonical || checked->reason != NULL || check->slot->tts_isnull[place] ||
-			(codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_BINARY))
+		if (checked->reason != NULL || check->slot->tts_isnull[place])
 			continue;
-		initStringInfo(&again);
-		codec->encode(codec, check->slot->tts_values[place], &again);
-		if (rc_bytes_equal(parts[i], (rc_bytes) {(const uint8_t *) again.data, again.len}))
+		usual = htable_keypart_usual_spelling(&mapping->keys[i], check->slot->tts_values[place], parts[i]);
+		if (rc_bytes_equal(parts[i], usual))
 			continue;
 		caller = MemoryContextSwitchTo(check->context);
 		checked->reason = psprintf("\"%s\" is valid, but an INSERT of its value writes \"%s\"",
-								   htable_show_bytes((const char *) parts[i].data, parts[i].len), htable_show_bytes(again.data, again.len));
+								   htable_show_bytes((const char *) parts[i].data, parts[i].len),
+								   htable_show_bytes((const char *) usual.data, usual.len));
 		checked->key = htable_bytes_datum(key);
 		checked->only_spelling = true;
 		MemoryContextSwitchTo(caller);

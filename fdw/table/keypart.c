@@ -236,6 +236,23 @@ htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc
 	return true;
 }
 
+rc_bytes
+htable_keypart_usual_spelling(const HtableKeyPart *part, Datum value, rc_bytes stored)
+{
+	HtableCodec *codec = part->column->codec;
+	StringInfoData out;
+
+	/* Other encodings have one writer's format, and may refuse to encode a value that they have read. */
+	if (codec->canonical || (codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_BINARY))
+		return stored;
+	initStringInfo(&out);
+	codec->encode(codec, value, &out);
+	if ((part->length > 0 && out.len > part->length) ||
+		(part->end == HTABLE_PART_TERMINATED && memmem(out.data, out.len, part->terminator.data, part->terminator.len) != NULL))
+		return stored;
+	return (rc_bytes) {(const uint8_t *) out.data, out.len};
+}
+
 /* ---- taking a key apart ---- */
 
 static bool

@@ -220,6 +220,9 @@ extern void htable_keypart_init(HtableKeyPart *part, const HtableMapping *mappin
 extern bool htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc_bytes *stored,
 							   StringInfo out, int *kept);
 
+/* Returns the bytes that INSERT writes for the value of a stored part, or `stored` if it can write no others. */
+extern rc_bytes htable_keypart_usual_spelling(const HtableKeyPart *part, Datum value, rc_bytes stored);
+
 /*
  * Takes the part and its terminator from the head of *rest; *value is what the codec decodes.  If it is not
  * there, this returns false and *bad, or raises 22P03.

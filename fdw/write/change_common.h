@@ -43,6 +43,7 @@ struct HtableChange
 	int64		shown_time;		/* This is that of the row that was sent last. */
 	bool		stamps;			/* Cells get their times here, and not at COMMIT. */
 	List	   *chosen;			/* These are the HtableChosenColumns so far. */
+	keymap_hash *twins;			/* Other spellings of the new keys, which no row may have; or NULL. */
 	keymap_hash *moved;			/* New keys of rows, or NULL.  A value is true while the key's own row has not moved away. */
 	HtableRows	rows;			/* This is the current batch; the next fields describe its rows. */
 	int			batch_size;

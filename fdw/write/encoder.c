@@ -233,6 +233,16 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 	return encoder;
 }
 
+void
+htable_encoder_set_cleared(HtableEncoder *encoder, AttrNumber attnum, bool cleared)
+{
+	for (int i = 0; i < encoder->ncells; i++)
+	{
+		if (encoder->cells[i]->attnum == attnum)
+			encoder->clears[i] = cleared;
+	}
+}
+
 static bool
 is_marker(const HtableMapping *mapping, const rc_cell *cell)
 {
@@ -267,6 +277,12 @@ encode_cell(const HtableEncoder *encoder, const HtableColumn *column, Datum valu
 	rc_cell    *cell = add_cell(rows, column->family, column->qualifier);
 	int			begin = rows->bytes.len;
 
+	/* Columns that show one cell must agree on its bytes. */
+	for (int i = 0; old != NULL && encoder->may_collide && i < encoder->ncells; i++)
+	{
+		if (encoder->cells[i] != column && same_cell(column->family, column->qualifier, encoder->cells[i]))
+			old = NULL;
+	}
 	if (old == NULL || old->value.data == NULL || !htable_codec_keep(column->codec, old->value, value, &rows->bytes))
 		column->codec->encode(column->codec, value, &rows->bytes);
 	cell->value = offset_view(rows, begin);

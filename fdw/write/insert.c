@@ -135,7 +135,7 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	}
 	insert->awaits = !applies(insert, "No Insert Buffer", buffer_obstacle(modify, on_conflict));
 	if (insert->upsert)
-		htable_upsert_check_columns(modify, named, returning);
+		htable_upsert_check_columns(modify, plan, named, returning);
 	else if (modify->mode == HTABLE_WRITE_TRANSACTION && mapping->options->shape == HTABLE_SHAPE_ROW)
 		insert->looks_later = applies(insert, "No Deferred Unique Check", deferral_obstacle(modify, on_conflict));
 	if (on_conflict != ONCONFLICT_NONE)
@@ -276,12 +276,13 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 {
 	HtableInsert *insert = modify->insert;
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
-	HtableRow  *row = htable_encode_row(insert->encoder, slot, &insert->rows);
-	bool		alone = insert->rows.nrows == 1;
+	bool		alone = insert->rows.nrows == 0;
+	HtableRow  *row;
 
-	check_cells(modify, row, slot);
-	if (insert->column_groups != NIL && (modify->mapping->options->shape == HTABLE_SHAPE_ROW || row->has_own_time))
+	if (insert->column_groups != NIL)
 		htable_upsert_check_groups(modify, slot);
+	row = htable_encode_row(insert->encoder, slot, &insert->rows);
+	check_cells(modify, row, slot);
 	htable_route_admit(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */

@@ -46,9 +46,9 @@ extern void htable_float_key_check(HtableModify *modify, TupleTableSlot *propose
 /* Returns the attribute numbers of the columns in which a NULL removes the stored cell. */
 extern Bitmapset *htable_upsert_named_columns(const HtableModify *modify);
 
-/* These raise 0A000 for an upsert, or one of its rows, that needs the value of a column which it keeps. */
-extern void htable_upsert_check_columns(HtableModify *modify, Bitmapset *named, List *returning);
-extern void htable_upsert_check_groups(const HtableModify *modify, const TupleTableSlot *slot);
+/* These raise 0A000 for an upsert, or its next row to be encoded, that needs the value of a column which it keeps. */
+extern void htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning);
+extern void htable_upsert_check_groups(const HtableModify *modify, TupleTableSlot *slot);
 
 /* ---- route.c ---- */
 

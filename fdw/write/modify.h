@@ -77,6 +77,9 @@ extern HtableEncoder *htable_encoder_make(const HtableMapping *mapping, Bitmapse
 /* Returns the row key that the slot's columns make, in the current memory context. */
 extern rc_bytes htable_encode_slot_key(const HtableMapping *mapping, TupleTableSlot *slot);
 
+/* Sets for the following rows whether a NULL in this cell's column removes the stored cell. */
+extern void htable_encoder_set_cleared(HtableEncoder *encoder, AttrNumber attnum, bool cleared);
+
 /*
  * Appends the slot's row, with its key.  Uses up the current memory context,
  * which the caller resets.  Errors: 23502, 22023, 22026, 22001, 22008 and those

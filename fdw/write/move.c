@@ -148,6 +148,29 @@ htable_move_came(const HtableModify *modify, rc_bytes key)
 	return entry != NULL && DatumGetBool(entry->value);
 }
 
+/* A key that keeps another program's spelling equals the one that INSERT writes. */
+static void
+reserve_twin(HtableModify *modify, const TupleTableSlot *slot, rc_bytes key)
+{
+	const HtableMapping *mapping = modify->mapping;
+	rc_bytes   *parts = htable_key_parts(mapping, key);
+	rc_bytes	twin;
+
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		int			place = mapping->keys[i].column->attnum - 1;
+
+		if (!slot->tts_isnull[place])
+			parts[i] = htable_keypart_usual_spelling(&mapping->keys[i], slot->tts_values[place], parts[i]);
+	}
+	twin = htable_key_of_slot(mapping, slot, parts);
+	if (rc_bytes_equal(twin, key))
+		return;
+	htable_route_lock(modify, twin, HTABLE_LOCKS_OF_INSERT);
+	if (!htable_keymap_add(&modify->change->twins, modify->estate->es_query_cxt, twin, 0))
+		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, mapping, twin);
+}
+
 void
 htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, HtableEncoder *encoder)
 {
@@ -178,6 +201,7 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	if (change.net.ncells == 0)
 		htable_modify_refuse_empty(modify->mapping);
 	htable_route_lock(modify, key, HTABLE_LOCKS_OF_DELETE);
+	reserve_twin(modify, slot, key);
 	there = read_whole(modify, key, HTABLE_NEWEST);
 	rely_on_whole(modify, &there.stored, &change.net);
 	if (!htable_keymap_add(&modify->change->moved, modify->estate->es_query_cxt, key, BoolGetDatum(there.alive.ncells > 0)))
@@ -196,6 +220,23 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	MemoryContextReset(modify->temp);
 }
 
+static void
+check_twins(HtableModify *modify)
+{
+	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
+	keymap_iterator iterator;
+	HtableKeyEntry *entry;
+
+	keymap_start_iterate(modify->change->twins, &iterator);
+	while ((entry = keymap_iterate(modify->change->twins, &iterator)) != NULL)
+	{
+		if (read_whole(modify, entry->key, HTABLE_NEWEST).alive.ncells > 0)
+			htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, entry->key);
+		MemoryContextReset(modify->temp);
+	}
+	MemoryContextSwitchTo(caller);
+}
+
 void
 htable_move_end(HtableModify *modify)
 {
@@ -210,5 +251,7 @@ htable_move_end(HtableModify *modify)
 		if (DatumGetBool(entry->value))
 			htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, entry->key);
 	}
-	modify->change->moved = NULL;
+	if (modify->change->twins != NULL)
+		check_twins(modify);
+	modify->change->moved = modify->change->twins = NULL;
 }

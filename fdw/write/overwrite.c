@@ -12,7 +12,7 @@
  * A row that HBase refuses is looked at: it may be missing, or have no such cell.  So are
  * rows whose cell goes, and in mode "transaction" all: what the statement counts must be
  * known before COMMIT.  Of their cells no values are read, unless there are conditions,
- * or the stored cell may have the same value in another spelling.
+ * except that of the column if it may have another spelling.
  */
 #include "change_common.h"
 #include "direct.h"
@@ -197,7 +197,8 @@ change_rest(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, 
 		else
 			unchanged[get.nkeys++] = keys[i];
 	}
-	get.no_values = direct->test == NULL && direct->column->codec->canonical;
+	get.no_values = direct->test == NULL;
+	get.but_value_of = direct->column->codec->canonical ? NULL : &direct->column->qualifier;
 	get.take = store_row;
 	get.ctx = wanted;
 	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);

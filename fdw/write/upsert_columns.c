@@ -18,10 +18,11 @@ typedef struct ColumnGroup
 {
 	const char *owner;			/* the constraint or generated column, for messages */
 	Bitmapset  *unnamed;		/* attribute numbers of the columns that the statement does not name */
-	bool		has_named;
+	bool		needs_all;		/* The statement names others of them, or uses the generated value. */
+	AttrNumber	generated;		/* Stored column that is computed from them and kept with them, or 0. */
 } ColumnGroup;
 
-/* Adds the columns with cells that an expression of the relation reads, also through virtual columns. */
+/* Adds the columns with cells that an expression of the relation reads, also through generated columns. */
 static Bitmapset *
 add_inputs(const HtableModify *modify, Node *expr, Bitmapset *attnos)
 {
@@ -34,7 +35,7 @@ add_inputs(const HtableModify *modify, Node *expr, Bitmapset *attnos)
 
 		if (!htable_returns_column(exprs, i + 1))
 			continue;
-		if (compat_attribute_is_virtual(TupleDescAttr(RelationGetDescr(rel), i)))
+		if (TupleDescAttr(RelationGetDescr(rel), i)->attgenerated != '\0')
 			attnos = add_inputs(modify, build_column_default(rel, i + 1), attnos);
 		else if (column != NULL && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP))
 			attnos = bms_add_member(attnos, i + 1);
@@ -46,26 +47,13 @@ Bitmapset *
 htable_upsert_named_columns(const HtableModify *modify)
 {
 	Bitmapset  *inserted = ExecGetInsertedCols(modify->relinfo, modify->estate);
-	Relation	rel = modify->relinfo->ri_RelationDesc;
-	TupleDesc	desc = RelationGetDescr(rel);
+	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
 	Bitmapset  *named = NULL;
-	Bitmapset  *omitted = NULL;
 
 	for (int i = 1; i <= desc->natts; i++)
 	{
-		if (bms_is_member(i - FirstLowInvalidHeapAttributeNumber, inserted))
+		if (bms_is_member(i - FirstLowInvalidHeapAttributeNumber, inserted) || TupleDescAttr(desc, i - 1)->attgenerated != '\0')
 			named = bms_add_member(named, i);
-		else if (!TupleDescAttr(desc, i - 1)->atthasdef)
-			omitted = bms_add_member(omitted, i);
-	}
-	for (int i = 1; i <= desc->natts; i++)
-	{
-		Bitmapset  *inputs;
-
-		if (TupleDescAttr(desc, i - 1)->attgenerated == '\0')
-			continue;
-		inputs = add_inputs(modify, build_column_default(rel, i), NULL);
-		named = inputs != NULL && bms_is_subset(inputs, omitted) ? bms_del_member(named, i) : bms_add_member(named, i);
 	}
 	return named;
 }
@@ -92,15 +80,14 @@ check_returning(const HtableModify *modify, Bitmapset *named, List *returning)
 }
 
 static void
-add_group(HtableModify *modify, const char *owner, Bitmapset *attnos, Bitmapset *named)
+add_group(HtableModify *modify, Node *expr, Bitmapset *named, ColumnGroup group)
 {
-	ColumnGroup *group;
+	Bitmapset  *inputs = add_inputs(modify, expr, NULL);
 
-	if (bms_membership(attnos) != BMS_MULTIPLE || bms_is_subset(attnos, named))
-		return;
-	group = palloc(sizeof(ColumnGroup));
-	*group = (ColumnGroup) {owner, bms_difference(attnos, named), bms_overlap(attnos, named)};
-	modify->insert->column_groups = lappend(modify->insert->column_groups, group);
+	group.unnamed = bms_difference(inputs, named);
+	group.needs_all |= bms_overlap(inputs, named);
+	if (!bms_is_empty(group.unnamed))
+		modify->insert->column_groups = lappend(modify->insert->column_groups, memcpy(palloc(sizeof(group)), &group, sizeof(group)));
 }
 
 static void
@@ -109,42 +96,62 @@ add_constraint(HtableModify *modify, const char *owner, List *conditions, Bitmap
 	ListCell   *lc;
 
 	foreach(lc, conditions)
-		add_group(modify, owner, add_inputs(modify, lfirst(lc), NULL), named);
+		add_group(modify, lfirst(lc), named, (ColumnGroup) {owner});
 }
 
 void
-htable_upsert_check_columns(HtableModify *modify, Bitmapset *named, List *returning)
+htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning)
 {
 	Relation	rel = modify->relinfo->ri_RelationDesc;
 	TupleDesc	desc = RelationGetDescr(rel);
+	List	   *check_options = modify->relinfo->ri_WithCheckOptions;
+	ListCell   *lc;
 
 	check_returning(modify, named, returning);
 	htable_singlecell_check_upsert(modify->mapping, named);
 	add_constraint(modify, "The partition constraint", RelationGetPartitionQual(rel), named);
+	/* PostgreSQL has translated these for a partition, but gives the target its own only later. */
+	if (check_options == NIL && plan != NULL && plan->operation == CMD_INSERT && plan->withCheckOptionLists != NIL)
+		check_options = linitial(plan->withCheckOptionLists);
+	foreach(lc, check_options)
+		add_constraint(modify, "A check option or policy", (List *) lfirst_node(WithCheckOption, lc)->qual, named);
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
-		add_constraint(modify, psprintf("Check constraint \"%s\"", desc->constr->check[i].ccname),
-					   make_ands_implicit(stringToNode(desc->constr->check[i].ccbin)), named);
+	{
+		const ConstrCheck *check = &desc->constr->check[i];
+
+		if (compat_check_is_enforced(check))
+			add_constraint(modify, psprintf("Check constraint \"%s\"", check->ccname), make_ands_implicit(stringToNode(check->ccbin)), named);
+	}
 	for (int i = 1; i <= desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i - 1);
-		bool		is_stored = att->attgenerated == ATTRIBUTE_GENERATED_STORED;
+		const HtableColumn *column = modify->mapping->columns[i - 1];
 
-		if (is_stored || (compat_attribute_is_virtual(att) && att->attnotnull))
-			add_group(modify, psprintf("Generated column \"%s\"", NameStr(att->attname)),
-					  add_inputs(modify, build_column_default(rel, i), is_stored ? bms_make_singleton(i) : NULL), named);
+		if (att->attgenerated == '\0' || (column == NULL && !att->attnotnull))
+			continue;
+		add_group(modify, build_column_default(rel, i), named, (ColumnGroup) {
+			.owner = psprintf("Generated column \"%s\"", NameStr(att->attname)),
+			.needs_all = column != NULL && (column->kind == HTABLE_COLUMN_MAP || htable_returns_column(returning, i)),
+			.generated = column != NULL ? i : 0
+		});
 	}
 }
 
 void
-htable_upsert_check_groups(const HtableModify *modify, const TupleTableSlot *slot)
+htable_upsert_check_groups(const HtableModify *modify, TupleTableSlot *slot)
 {
+	const HtableColumn *time = modify->mapping->timestamp;
 	ListCell   *lc;
 
+	slot_getallattrs(slot);
+	/* A version without a timestamp is a new one. */
+	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && (time == NULL || slot->tts_isnull[time->attnum - 1]))
+		return;
 	foreach(lc, modify->insert->column_groups)
 	{
 		const ColumnGroup *group = lfirst(lc);
 		const HtableColumn *kept = NULL;
-		bool		writes = group->has_named;
+		bool		writes = group->needs_all || (group->generated > 0 && !slot->tts_isnull[group->generated - 1]);
 
 		for (int attnum = -1; (attnum = bms_next_member(group->unnamed, attnum)) >= 0;)
 		{
@@ -159,5 +166,6 @@ htable_upsert_check_groups(const HtableModify *modify, const TupleTableSlot *slo
 					 errmsg("the statement must name column \"%s\" of foreign table \"%s\"", kept->name, modify->mapping->relname),
 					 errdetail("%s needs its value, but an upsert does not read the columns that it keeps.", group->owner),
 					 errhint("Name the column, or use UPDATE.")));
+		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
 	}
 }

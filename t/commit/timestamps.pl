@@ -125,9 +125,9 @@ SKIP:
 {
 	skip 'older region servers test no guard', 2 if release_is_before('2.3');
 	my $writer = $t->connect;
-	for my $try ([ 'v', 2 ], [ '_', 1 ])
+	for my $try ([ 'v', 3 ], [ '_', 1 ])
 	{
-		my ($qualifier, $mutations) = @$try;
+		my ($qualifier, $rpcs) = @$try;
 		my $key = 'k' . ++$case;
 		$db->do($_) for "INSERT INTO t VALUES ('$key', 'old', 1)", 'SELECT pg_advisory_lock(1)';
 		$writer->do("SET htable_fdw.write_mode = 'through'");
@@ -137,8 +137,8 @@ SKIP:
 		$t->htool(put($table, $key, 'cf', $qualifier, 'x', (time + 600) * 1000));
 		$db->do('SELECT pg_advisory_unlock(1)');
 		$update->pg_result;
-		my ($sent) = map { $_->[0] =~ /HBase Mutations: (\d+)/ } @{ $update->fetchall_arrayref };
-		is(outcome($db, "SELECT v FROM t WHERE k = '$key'") . " $sent", "new $mutations", "an UPDATE prevails over a concurrent cf:$qualifier with $mutations mutations");
+		my ($sent) = map { $_->[0] =~ /HBase RPCs: (\d+)/ } @{ $update->fetchall_arrayref };
+		is(outcome($db, "SELECT v FROM t WHERE k = '$key'") . " $sent", "new $rpcs", "an UPDATE prevails over a concurrent cf:$qualifier with $rpcs RPCs");
 	}
 	$writer->disconnect;
 }

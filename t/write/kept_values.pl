@@ -54,6 +54,11 @@ $t->htool(HTableTest::put($table, 'cells transactiona', 'cf', 'n', '9'));
 $db->do('COMMIT');
 is(outcome($db, 'SELECT n, v FROM bytes'), '8,mine', 'a value that is written back is written, and is no condition');
 
+$db->do($_) for "UPDATE bytes SET n = '008', v = repeat('x', 100000)", "ALTER SERVER hbase OPTIONS (ADD max_response_size '64kB')";
+is(outcome($db, "UPDATE typed SET n = 8 WHERE k = 'a'"), 1, 'an UPDATE of one column reads no other value');
+$db->do($_) for 'ALTER SERVER hbase OPTIONS (DROP max_response_size)', "ALTER FOREIGN TABLE typed ADD s text OPTIONS (column 'cf:n')";
+is(outcome($db, "UPDATE typed SET n = 8, s = '8'"), 1, 'two columns of one cell may respell it');
+
 # ---- row keys ----
 
 declare('bytes', "$key, v text", "key_prefix 'keys'");
@@ -68,6 +73,9 @@ for my $step ([ "a = 'watch'", 'watch#00720240108' ], [ "a = 'ring', n = 7, d = 
 	$db->do("UPDATE typed SET $step->[0]");
 	is(outcome($db, 'SELECT k FROM bytes'), $step->[1], "the other key parts keep their bytes: SET $step->[0]");
 }
+
+$db->do("INSERT INTO typed VALUES ('taken', 7, '2024-01-09', 'y')");
+is(outcome($db, "UPDATE typed SET a = 'taken' WHERE a = 'ring'"), 'SQLSTATE 23505', 'a key that keeps its spelling conflicts with the usual one');
 
 # ---- omitted columns ----
 
@@ -93,6 +101,13 @@ for my $mode (qw(through transaction bulk))
 		}
 	}
 }
+
+declare('partial', "$key, a int, b int, g int GENERATED ALWAYS AS (nullif(b, 0)) STORED", "key_prefix 'view', insert_mode 'upsert'");
+$db->do($_) for "INSERT INTO partial VALUES ('k', 1, 2)", 'CREATE VIEW ordered AS SELECT * FROM partial WHERE b IS NULL OR a < b WITH CHECK OPTION';
+is(outcome($db, "INSERT INTO ordered (k, a) VALUES ('k', 9)"), $refused, 'a check option needs the omitted column');
+is(outcome($db, "INSERT INTO partial (k, a) VALUES ('k', 0) RETURNING g"), $refused, 'so does RETURNING of a generated column');
+$db->do($_) for 'ALTER VIEW ordered ALTER b SET DEFAULT 0', "INSERT INTO ordered (k, a) VALUES ('k', -1)";
+is(outcome($db, 'TABLE partial'), 'k,-1,0,NULL', "a generated column follows a view's default");
 
 $db->disconnect;
 $t->finish;
