@@ -179,7 +179,7 @@ bool
 rc_netrow_writes(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
-		if (net->cells[i].value.data != NULL || !rc_netrow_has_family(&net->absent, net->cells[i].family))
+		if (net->cells[i].value.data != NULL || net->cells[i].timestamp >= 0 || !rc_netrow_has_family(&net->absent, net->cells[i].family))
 			return true;
 	return net->emptied.n > 0 || (net->emptied.all && !net->absent.all) || rc_net_versions_write(net);
 }
