@@ -87,6 +87,7 @@ test_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
 	return check;
 }
 
+/* An absent column may be written and deleted unseen, and then only the marker tells that the row has changed. */
 static const rc_netrow *
 without_row_marker(const HtableRowChange *row, const rc_netrow *net)
 {
@@ -98,6 +99,8 @@ without_row_marker(const HtableRowChange *row, const rc_netrow *net)
 	rest->ncells = 0;
 	for (size_t i = 0; i < net->ncells; i++)
 	{
+		if (rc_net_find_stored(&row->state.visible, net->cells[i].family, net->cells[i].qualifier) == NULL)
+			return net;
 		if (i + 1 != row->row_marker)
 			cells[rest->ncells++] = net->cells[i];
 	}
