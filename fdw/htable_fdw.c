@@ -79,7 +79,7 @@ htable_fdw_handler(PG_FUNCTION_ARGS)
 	routine->GetForeignModifyBatchSize = htableGetForeignModifyBatchSize;
 	routine->EndForeignModify = htableEndForeignModify;
 	routine->BeginForeignInsert = htableBeginForeignInsert;
-	routine->EndForeignInsert = htableEndForeignInsert;
+	routine->EndForeignInsert = htableEndForeignModify;
 	routine->ExplainForeignModify = htableExplainForeignModify;
 	routine->ExecForeignTruncate = htableExecForeignTruncate;
 	routine->GetForeignRowMarkType = htable_dispatch_row_mark;

@@ -33,7 +33,7 @@
 
 struct HtableSender
 {
-	HtableSender *next;			/* of this backend */
+	dlist_node	node;			/* in `senders`, while it has a writer */
 	MemoryContext owner;
 	HtableConnection *connection;
 	rc_writer  *writer;			/* NULL: ended */
@@ -41,11 +41,8 @@ struct HtableSender
 	char	   *table_name;
 	void	   *observed;		/* This is the observer's state; NULL means that there is no observer. */
 	struct HtableApply *engine;
-	int			nlisteners;
-	int			max_listeners;
-	const HtableListener **listeners;
+	List	   *listeners;
 	uint64		groups;			/* the last number given */
-	rc_writer_stats stats;		/* when it ended */
 	int64		heard_at;		/* the last result, by the host's clock */
 	bool		has_others;		/* its owner has written actions itself */
 	int64		settled_at;		/* when all markers are older than what follows, by the host's clock */
@@ -63,7 +60,7 @@ struct HtableSender
 
 const HtableWriteObserver *htable_write_observer = NULL;
 
-static HtableSender *senders = NULL;
+static dlist_head senders = DLIST_STATIC_INIT(senders);
 
 /* ---- owners ---- */
 
@@ -88,29 +85,20 @@ warn_of_leftovers(const HtableSender *sender)
 static void
 release(HtableSender *sender, bool cancelled)
 {
-	HtableSender **link = &senders;
+	rc_writer_stats stats;
 
-	while (*link != NULL && *link != sender)
-		link = &(*link)->next;
-	if (*link != NULL)
-		*link = sender->next;
-	if (sender->writer != NULL)
+	dlist_delete(&sender->node);
+	rc_writer_get_stats(sender->writer, &stats);
+	if (stats.applied + stats.unknown + stats.in_flight > 0 || sender->has_others)
 	{
-		rc_writer_get_stats(sender->writer, &sender->stats);
-		if (sender->stats.applied + sender->stats.unknown + sender->stats.in_flight > 0 || sender->has_others)
-		{
-			htable_session_has_written();
-			if (cancelled)
-				htable_sizes_forget(sender->connection, sender->table_name);
-			else
-				htable_session_leaves_rows();
-		}
-		rc_writer_close(sender->writer, cancelled);
-		sender->writer = NULL;
+		htable_session_has_written();
+		if (cancelled)
+			htable_sizes_forget(sender->connection, sender->table_name);
+		else
+			htable_session_leaves_rows();
 	}
-	if (sender->connection != NULL)
-		htable_session_release(sender->connection);
-	sender->connection = NULL;
+	rc_writer_close(sender->writer, cancelled);
+	sender->writer = NULL;
 }
 
 /* Reset of the query's memory: after htable_sender_end there is nothing left to do. */
@@ -119,12 +107,11 @@ release_failed(void *arg)
 {
 	HtableSender *sender = arg;
 
-	if (sender->connection == NULL)
+	if (sender->writer == NULL)
 		return;
 	/* PostgreSQL resets some contexts without holding interrupts. */
 	HOLD_INTERRUPTS();
-	if (sender->writer != NULL)
-		warn_of_leftovers(sender);
+	warn_of_leftovers(sender);
 	release(sender, true);
 	RESUME_INTERRUPTS();
 }
@@ -132,8 +119,12 @@ release_failed(void *arg)
 static HtableSender *
 find_sender(MemoryContext owner, HtableConnection *connection, const char *table_name, rc_durability durability)
 {
-	for (HtableSender *sender = senders; sender != NULL; sender = sender->next)
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &senders)
 	{
+		HtableSender *sender = dlist_container(HtableSender, node, iter.cur);
+
 		if (sender->owner == owner && sender->connection == connection &&
 			sender->durability == durability &&
 			strcmp(sender->table_name, table_name) == 0)
@@ -142,52 +133,24 @@ find_sender(MemoryContext owner, HtableConnection *connection, const char *table
 	return NULL;
 }
 
-static void
-open_writer(HtableSender *sender)
-{
-	rc_writer_config config = {.durability = sender->durability,.all_results = htable_write_observer != NULL};
-	rc_bytes	table = {(const uint8_t *) sender->table_name, strlen(sender->table_name)};
-	rc_error	err;
-
-	if (rc_writer_open(htable_session_client(sender->connection), table, &config,
-					   &sender->writer, &err) != RC_OK)
-		htable_raise(sender->connection, sender->table_name, &err);
-}
-
 HtableSender *
 htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *table_name, rc_durability durability)
 {
 	MemoryContext caller = MemoryContextSwitchTo(owner);
-	HtableConnection *connection = htable_session_acquire(serverid, userid);
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(serverid, userid));
 	HtableSender *sender = find_sender(owner, connection, table_name, durability);
 
-	if (sender != NULL)
-		htable_session_release(connection);
-	else
+	if (sender == NULL)
 	{
-		MemoryContextCallback *callback;
+		rc_writer_config config = {.durability = durability,.all_results = htable_write_observer != NULL};
+		rc_error	err;
 
-		PG_TRY();
-		{
-			sender = palloc0(sizeof(HtableSender));
-			callback = palloc0(sizeof(MemoryContextCallback));
-			sender->table_name = pstrdup(table_name);
-		}
-		PG_CATCH();
-		{
-			htable_session_release(connection);
-			PG_RE_THROW();
-		}
-		PG_END_TRY();
-		sender->owner = owner;
-		sender->connection = connection;
-		sender->durability = durability;
-		sender->next = senders;
-		senders = sender;
-		callback->func = release_failed;
-		callback->arg = sender;
-		MemoryContextRegisterResetCallback(owner, callback);
-		open_writer(sender);
+		sender = palloc(sizeof(HtableSender));
+		*sender = (HtableSender) {.owner = owner,.connection = connection,.durability = durability,.table_name = pstrdup(table_name)};
+		htable_at_reset(owner, release_failed, sender);
+		if (rc_writer_open(htable_session_client(connection), htable_text_bytes(sender->table_name), &config, &sender->writer, &err) != RC_OK)
+			htable_raise(connection, table_name, &err);
+		dlist_push_head(&senders, &sender->node);
 		if (htable_write_observer != NULL)
 			sender->observed = htable_write_observer->begin(sender->table_name, false);
 	}
@@ -222,10 +185,8 @@ htable_sender_connection(const HtableSender *sender)
 void
 htable_sender_get_stats(const HtableSender *sender, rc_writer_stats *stats)
 {
-	if (sender->writer != NULL)
-		rc_writer_get_stats(sender->writer, stats);
-	else
-		*stats = sender->stats;
+	Assert(sender->writer != NULL);
+	rc_writer_get_stats(sender->writer, stats);
 }
 
 /* ---- results ---- */
@@ -265,7 +226,7 @@ take_results(HtableSender *sender)
 
 	while ((result = rc_writer_next(sender->writer)) != NULL)
 	{
-		const HtableListener *listener = sender->listeners[result->tag / MAX_NUMBER];
+		const HtableListener *listener = list_nth(sender->listeners, (int) (result->tag / MAX_NUMBER));
 
 		sender->heard_at = htable_session_now(sender->connection);
 		if (sender->observed != NULL && (result->outcome == RC_APPLIED || result->outcome == RC_UNKNOWN))
@@ -438,23 +399,17 @@ settle(HtableSender *sender)
 static uint64
 place_of(HtableSender *sender, const HtableListener *listener)
 {
-	for (int i = sender->nlisteners - 1; i >= 0; i--)
+	MemoryContext caller;
+
+	for (int i = list_length(sender->listeners) - 1; i >= 0; i--)
 	{
-		if (sender->listeners[i] == listener)
+		if (list_nth(sender->listeners, i) == listener)
 			return (uint64) i;
 	}
-	if (sender->nlisteners == sender->max_listeners)
-	{
-		int			max = Max(2 * sender->max_listeners, 4);
-		const HtableListener **more = MemoryContextAlloc(sender->owner, max * sizeof(*more));
-
-		if (sender->nlisteners > 0)
-			memcpy(more, sender->listeners, sender->nlisteners * sizeof(*more));
-		sender->listeners = more;
-		sender->max_listeners = max;
-	}
-	sender->listeners[sender->nlisteners] = listener;
-	return (uint64) sender->nlisteners++;
+	caller = MemoryContextSwitchTo(sender->owner);
+	sender->listeners = lappend(sender->listeners, (void *) listener);
+	MemoryContextSwitchTo(caller);
+	return (uint64) list_length(sender->listeners) - 1;
 }
 
 void

@@ -115,7 +115,7 @@ extern void htable_sender_flush(HtableSender *sender);
  */
 extern void htable_sender_halt(HtableSender *sender);
 
-/* Returns the totals for EXPLAIN ANALYZE, also after the sender's end, as long as its owner lives. */
+/* Returns the totals so far of a sender that has not ended. */
 extern void htable_sender_get_stats(const HtableSender *sender, rc_writer_stats *stats);
 
 #endif							/* HTABLE_SENDER_H */

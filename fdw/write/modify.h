@@ -181,7 +181,6 @@ extern void htableBeginForeignModify(ModifyTableState *mtstate, ResultRelInfo *r
 									 List *private, int subplan_index, int eflags);
 extern void htableEndForeignModify(EState *estate, ResultRelInfo *relinfo);
 extern void htableBeginForeignInsert(ModifyTableState *mtstate, ResultRelInfo *relinfo);
-extern void htableEndForeignInsert(EState *estate, ResultRelInfo *relinfo);
 
 /*
  * Makes what a statement needs to write to the relation, in the current memory context, which must live as

@@ -219,20 +219,6 @@ modify_before(ModifyTableState *mtstate, ResultRelInfo *relinfo)
 	return relinfo[-1].ri_FdwState;
 }
 
-static void
-begin_change(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *planned, List *returning,
-			 bool explain_only)
-{
-	EState	   *estate = mtstate->ps.state;
-	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	const HtableModify *before = modify_before(mtstate, relinfo);
-	HtableModify *modify = htable_modify_begin(estate, relinfo, mtstate->operation, false, explain_only,
-											   before);
-
-	htable_change_begin(modify, outerPlan(mtstate->ps.plan), planned, returning, before);
-	MemoryContextSwitchTo(caller);
-}
-
 /*
  * Where the relation is in the plan's lists.  What core counts are those that were
  * not pruned when the statement began (from PostgreSQL 18 on).
@@ -260,15 +246,15 @@ htableBeginForeignModify(ModifyTableState *mtstate, ResultRelInfo *relinfo, List
 	ModifyTable *plan = (ModifyTable *) mtstate->ps.plan;
 	int			place = place_of(plan, relinfo->ri_RangeTableIndex);
 	List	   *returning = plan->returningLists == NIL ? NIL : list_nth(plan->returningLists, place);
+	const HtableModify *before = modify_before(mtstate, relinfo);
+	bool		explain_only = (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0;
 
-	if (mtstate->operation != CMD_INSERT)
-	{
-		begin_change(mtstate, relinfo, list_nth(plan->fdwPrivLists, place), returning,
-					 (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0);
-		return;
-	}
-	/* core has not put it into relinfo yet */
-	begin_insert(mtstate, relinfo, returning, (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0);
+	/* core has not put RETURNING into relinfo yet */
+	if (mtstate->operation == CMD_INSERT)
+		begin_insert(mtstate, relinfo, returning, explain_only);
+	else
+		htable_change_begin(htable_modify_begin(mtstate->ps.state, relinfo, mtstate->operation, false, explain_only, before),
+							outerPlan(plan), list_nth(plan->fdwPrivLists, place), returning, before);
 }
 
 /* COPY, and rows that come by way of a partitioned table. */
@@ -337,10 +323,4 @@ htableEndForeignModify(EState *estate, ResultRelInfo *relinfo)
 	htable_sizes_add(modify->apply->connection, modify->mapping->table_name,
 					 modify->mapping->relid, modify->added);
 	htable_apply_end(modify->apply);
-}
-
-void
-htableEndForeignInsert(EState *estate, ResultRelInfo *relinfo)
-{
-	htableEndForeignModify(estate, relinfo);
 }
