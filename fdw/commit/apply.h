@@ -77,6 +77,7 @@ typedef struct HtableRowChange
 	uint64		number;
 	int64		since;			/* As in HtableStoredRow. */
 	uint64		group;			/* As in rc_action. */
+	bool		sent_once;		/* A lost response is not answered by sending it again. */
 	size_t		row_marker;		/* Place from 1 of that cell in `net`, or 0.  Every UPDATE writes it, so guards avoid it. */
 	uint32		sql_rows;		/* As rc_action.rows. */
 

@@ -140,7 +140,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, &row->state.visible, row->state.newest_marker,
 										   htable_instant_now(), false, &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
-	action.resend = action.resend && !(apply->policy->settles_lost && htable_change_makes_row(row));
+	action.resend = action.resend && !row->sent_once && !(apply->policy->settles_lost && htable_change_makes_row(row));
 	guarded = needs_guard(row, &action);
 	action.condition = test_change(apply, row, &row->net, guarded).condition;
 	/* HBase compares a single column by its value, and only filters see references. */

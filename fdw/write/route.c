@@ -276,6 +276,8 @@ htable_route_insert(HtableModify *modify, int place, const HtableRowState *state
 	{
 		HtableRowChange change = htable_insert_change(modify, place, state);
 
+		/* By the time of a second attempt, others may have inserted and deleted the row at a later timestamp. */
+		change.sent_once = !modify->insert->upsert && !row->has_own_time;
 		htable_route_add(modify, &change, 1);
 	}
 }
