@@ -48,8 +48,17 @@ EXPECTED: dict[str, dict[str, str]] = {
         "INSERT INTO large_tuple_test (select 4": "HBase takes larger rows",
     },
     "aggregates": {"SELECT balk(hundred)": "asks whether workers ran"},
+    "inherit": {
+        "select conrelid::regclass, conname, contype, conkey,\n coninhcount, conislocal, connoinherit\n"
+        " from pg_constraint where contype in ('n','p')": "lists primary keys, which have become row keys",
+        "select conrelid::regclass, conname, contype, coninhcount, conislocal\n from pg_constraint\n"
+        " where conrelid::regclass::text in ('inh_parent', 'inh_child', 'inh_child2', 'inh_child3')": "likewise",
+    },
     "rules": {"select reltoastrelid, relkind": "shows what kind of relation it is"},
-    "subselect": {"select * from explain_sq_limit()": "shows the plan"},
+    "subselect": {
+        "select * from explain_sq_limit()": "shows the plan",
+        "SELECT * FROM (SELECT a FROM u1 UNION SELECT a FROM u2) s": "the plan decides which equal record UNION keeps",
+    },
     "transactions": {
         "DELETE FROM temptest": "what a temporary foreign table shows is not temporary",
         "UPDATE temptest SET a = 0 FROM writetest": "likewise",

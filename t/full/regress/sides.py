@@ -22,6 +22,7 @@ WANTS_TABLE = (
     rf"\btrigger {NAME} (?:before|after|instead)[^;]*? on ({NAME})",
     rf"\brule {NAME} as on \w+ to ({NAME})",
     rf"\bpolicy {NAME} on ({NAME})",
+    rf"\bcreate statistics [^;]*? from ({NAME})",
     rf"\blike ({NAME}) including",
     rf"\bcomment on (?:column|table) ({NAME})",
     rf"\b(?:partition of|attach partition) ({NAME})",

@@ -95,6 +95,8 @@ BEGIN
             WHERE a.attrelid = o AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum LOOP
     keyplace := CASE WHEN c.part IS NULL THEN 0 WHEN c.part = array_length(keys, 1) THEN 2 ELSE 1 END;
     opts := reg.column_options(c.atttypid, keyplace, c.attnum);
+    -- From PostgreSQL 18 on, NOT NULL is a constraint with a name, which is inherited or declared below.
+    c.attnotnull := c.attnotnull AND current_setting('server_version_num')::int < 180000;
     IF c.attislocal AND NOT r.relispartition THEN
       decl := format('%I %s OPTIONS (%s)', c.attname, c.typ, opts);
       IF c.attcollation <> c.typcollation THEN
@@ -131,6 +133,8 @@ BEGIN
     END IF;
   END LOOP;
 
+  SELECT concat_ws(', ', nullif(cols, ''), string_agg(format('CONSTRAINT %I %s', conname, pg_get_constraintdef(oid)), ', ' ORDER BY oid))
+    INTO cols FROM pg_constraint WHERE conrelid = o AND contype = 'n' AND conislocal;
   SELECT array_agg(format('ADD CONSTRAINT %I %s', conname, pg_get_constraintdef(oid)) ORDER BY oid) INTO checks
     FROM pg_constraint WHERE conrelid = o AND contype = 'c' AND conislocal;
   FOR s IN SELECT d.objid::regclass AS seq, a.attname FROM pg_depend d JOIN pg_attribute a ON a.attrelid = o AND a.attnum = d.refobjsubid
@@ -152,7 +156,7 @@ BEGIN
   opts := format('SERVER reg_hbase OPTIONS (table_name %L, family ''f'', row_marker ''f:_'', key_prefix %L)',
                  current_setting('reg.hbase') || no % current_setting('reg.pool')::int, current_setting('reg.run') || '/' || no || '#');
   IF r.relispartition THEN
-    EXECUTE format('CREATE FOREIGN TABLE %s PARTITION OF %s %s %s', base, parents, r.bound, opts);
+    EXECUTE format('CREATE FOREIGN TABLE %s PARTITION OF %s %s %s %s', base, parents, '(' || nullif(cols, '') || ')', r.bound, opts);
   ELSE
     EXECUTE format('CREATE FOREIGN TABLE %s (%s) %s %s', base, cols,
                    CASE WHEN parents IS NULL THEN '' ELSE format('INHERITS (%s)', parents) END, opts);
