@@ -44,6 +44,9 @@ htable_ignore_cells(void *ctx, int place, const rc_row *row)
  */
 extern rc_cell *htable_cells_copy(const rc_row *row, const rc_netrow *net);
 
+/* Is this column among the conditions of `net`, which may be NULL? */
+extern bool htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+
 /* Has the cell's value been left out?  The value was not empty then. */
 extern bool htable_cell_is_left_out(const rc_cell *cell);
 

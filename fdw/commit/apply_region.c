@@ -12,7 +12,7 @@
 static rc_multirow *
 open_multirow(HtableConnection *connection, const char *table_name, rc_durability durability)
 {
-	rc_bytes	table = {(const uint8_t *) table_name, strlen(table_name)};
+	rc_bytes	table = htable_text_bytes(table_name);
 	rc_multirow *multirow;
 	rc_error	err;
 

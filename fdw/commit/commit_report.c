@@ -108,17 +108,14 @@ htable_last_commit(PG_FUNCTION_ARGS)
 		return (Datum) 0;
 	for (const ReportedRow *row = context != NULL ? first : NULL; row != NULL; row = row->next)
 	{
-		bytea	   *key = palloc(VARHDRSZ + row->key_len);
 		Datum		values[4] = {CStringGetTextDatum(row->server), CStringGetTextDatum(htable_host_text(row->table)),
-		PointerGetDatum(key), CStringGetTextDatum(word_of(row->outcome))};
+		htable_bytes_datum(htable_bytes_view(row->key, row->key_len)), CStringGetTextDatum(word_of(row->outcome))};
 		bool		nulls[4] = {false};
 
 		if (row->relid != relid)
 			shows_key = htable_may_read_key_of(row->relid);
 		relid = row->relid;
 		nulls[2] = !shows_key;
-		SET_VARSIZE(key, VARHDRSZ + row->key_len);
-		memcpy(VARDATA(key), row->key, row->key_len);
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
 	}
 	return (Datum) 0;

@@ -31,10 +31,10 @@ typedef struct Lookup
 
 /* ---- copies ---- */
 
-static bool
-is_compared(const rc_netrow *net, const rc_cell *cell)
+bool
+htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 {
-	rc_net_compared column = {cell->family, cell->qualifier};
+	rc_net_compared column = {family, qualifier};
 
 	return net != NULL && net->ncompared > 0 &&
 		bsearch(&column, net->compared, net->ncompared, sizeof(column), htable_compared_compare) != NULL;
@@ -48,7 +48,7 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
-		bool		kept = cell->value.len <= LONGEST_KEPT || is_compared(net, cell);
+		bool		kept = cell->value.len <= LONGEST_KEPT || htable_change_compares(net, cell->family, cell->qualifier);
 
 		cells[i] = *cell;
 		cells[i].family = htable_bytes_copy(cell->family);

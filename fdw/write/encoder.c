@@ -30,6 +30,7 @@ struct HtableEncoder
 	int			ncells;
 	bool	   *clears;			/* by column: it is to be NULL where it is */
 	bool	   *nulls;			/* ... and whether it is, in the row under way */
+	Bitmapset  *shared;			/* Places in `cells` of columns that show one cell.  They must agree, so none keeps its bytes. */
 	List	   *singles;		/* HtableSingleCell *: cells that are several columns */
 	HtableColumn **maps;
 	bool	   *clears_map;
@@ -144,20 +145,28 @@ in_map(const HtableColumn *map, rc_bytes family, rc_bytes qualifier)
 	return rc_bytes_equal(family, map->family) && htable_map_has(map, qualifier);
 }
 
-/* Could two of the columns, or the marker, be one cell? */
-static bool
-may_collide(const HtableEncoder *encoder)
+static Bitmapset *
+find_shared(const HtableEncoder *encoder)
 {
-	const HtableMapping *mapping = encoder->mapping;
+	Bitmapset  *shared = NULL;
 
 	for (int i = 0; i < encoder->ncells; i++)
 	{
 		for (int j = 0; j < i; j++)
 		{
 			if (same_cell(encoder->cells[i]->family, encoder->cells[i]->qualifier, encoder->cells[j]))
-				return true;
+				shared = bms_add_member(bms_add_member(shared, i), j);
 		}
 	}
+	return shared;
+}
+
+/* Could a map have the cell of another column, or the marker? */
+static bool
+may_collide(const HtableEncoder *encoder)
+{
+	const HtableMapping *mapping = encoder->mapping;
+
 	for (int m = 0; m < encoder->nmaps; m++)
 	{
 		const HtableColumn *map = encoder->maps[m];
@@ -228,7 +237,8 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("foreign table \"%s\" has more than %d maps, which cannot be written",
 						mapping->relname, MAX_MAPS)));
-	encoder->may_collide = may_collide(encoder) ||
+	encoder->shared = find_shared(encoder);
+	encoder->may_collide = encoder->shared != NULL || may_collide(encoder) ||
 		(encoder->singles != NIL && encoder->nmaps + encoder->ncells > 0);
 	return encoder;
 }
@@ -277,12 +287,6 @@ encode_cell(const HtableEncoder *encoder, const HtableColumn *column, Datum valu
 	rc_cell    *cell = add_cell(rows, column->family, column->qualifier);
 	int			begin = rows->bytes.len;
 
-	/* Columns that show one cell must agree on its bytes. */
-	for (int i = 0; old != NULL && encoder->may_collide && i < encoder->ncells; i++)
-	{
-		if (encoder->cells[i] != column && same_cell(column->family, column->qualifier, encoder->cells[i]))
-			old = NULL;
-	}
 	if (old == NULL || old->value.data == NULL || !htable_codec_keep(column->codec, old->value, value, &rows->bytes))
 		column->codec->encode(column->codec, value, &rows->bytes);
 	cell->value = offset_view(rows, begin);
@@ -473,7 +477,8 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 		HtableColumn *column = encoder->cells[i];
 
 		encoder->nulls[i] = slot->tts_isnull[column->attnum - 1] ||
-			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1], stored, rows);
+			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1],
+						 stored == NULL || bms_is_member(i, encoder->shared) ? NULL : stored, rows);
 		if (encoder->nulls[i] && column->missing.data != NULL)
 			encode_null_over_missing(encoder, i, rows);
 	}

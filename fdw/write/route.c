@@ -112,11 +112,7 @@ sets_unread_cell(const HtableRowChange *change)
 
 	for (size_t i = 0; i < net->ncells; i++)
 	{
-		HtableCompared cell = {net->cells[i].family, net->cells[i].qualifier};
-
-		if (i + 1 == change->row_marker)
-			continue;
-		if (net->ncompared == 0 || bsearch(&cell, net->compared, net->ncompared, sizeof(cell), htable_compared_compare) == NULL)
+		if (i + 1 != change->row_marker && !htable_change_compares(net, net->cells[i].family, net->cells[i].qualifier))
 			return true;
 	}
 	return false;

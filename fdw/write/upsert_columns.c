@@ -10,6 +10,7 @@
 #include "access/sysattr.h"
 #include "executor/executor.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/partcache.h"
 
@@ -27,13 +28,20 @@ static Bitmapset *
 add_inputs(const HtableModify *modify, Node *expr, Bitmapset *attnos)
 {
 	Relation	rel = modify->relinfo->ri_RelationDesc;
-	List	   *exprs = list_make1(expr);
+	Bitmapset  *read = NULL;
+	List	   *vars = pull_var_clause(expr, PVC_RECURSE_PLACEHOLDERS);
+	ListCell   *lc;
 
+	foreach(lc, vars)
+	{
+		if (lfirst_node(Var, lc)->varattno >= 0)
+			read = bms_add_member(read, lfirst_node(Var, lc)->varattno);
+	}
 	for (int i = 0; i < modify->mapping->natts; i++)
 	{
 		const HtableColumn *column = modify->mapping->columns[i];
 
-		if (!htable_returns_column(exprs, i + 1))
+		if (!bms_is_member(i + 1, read) && !bms_is_member(InvalidAttrNumber, read))
 			continue;
 		if (TupleDescAttr(RelationGetDescr(rel), i)->attgenerated != '\0')
 			attnos = add_inputs(modify, build_column_default(rel, i + 1), attnos);
