@@ -4,7 +4,7 @@
  *
  * HBase is written before the local commit, because an error after the commit record is a PANIC.
  * So all that can fail belongs in before_commit.  Whatever at_end calls, and whatever the end of
- * a subtransaction calls, must not raise an error, wait, read a catalog or write to a file.
+ * a subtransaction calls, must not raise an error, wait or read a catalog.
  */
 #include "fdw/bulk/bulk.h"
 #include "fdw/move/table_move.h"
@@ -22,15 +22,20 @@ static bool is_writing = false;
 static void
 write_to_hbase(void)
 {
-	/* 1. Stage the files of bulk loads.  That takes longest, so it comes before the checks. */
+	HtableCommit *changes;
+
+	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
 	bool		has_loads = htable_bulk_stage_loads(htable_loads());
 
-	/* 2. Lock the changed rows, and check that they are as the transaction has read them. */
-	HtableCommit *changes = htable_commit_lock_and_check();
+	if (has_loads)
+		htable_bulk_record();
+	htable_journal_flush_wal();
 
+	/* 2. Lock the changed rows, and check that they are as the transaction has read them. */
+	changes = htable_commit_lock_and_check();
 	if (!has_loads && changes == NULL)
 		return;
-	htable_commit_forget();
+	htable_commit_report_reset();
 
 	/* 3. Run PostgreSQL's own check early.  From now on a conflicting transaction fails in place of this one. */
 	PreCommit_CheckForSerializationFailure();
@@ -39,11 +44,12 @@ write_to_hbase(void)
 	htable_commit_hold();
 	is_writing = true;
 
-	/* 5. Hand the staged files over, and write the rows. */
+	/* 5. Hand the staged files over, and write the rows.  Both save the journal's entry before they send anything. */
 	if (has_loads)
 		htable_bulk_hand_over();
 	if (changes != NULL)
 		htable_commit_write(changes);
+	htable_journal_written();
 	htable_commit_sent();
 
 	/* 6. Remove the staged files. */
@@ -57,6 +63,14 @@ write_to_hbase(void)
 static void
 before_commit(void)
 {
+	static bool has_collected = false;
+
+	/* With a preloaded library, the first process after a crash gets here while it starts. */
+	if (unlikely(!has_collected))
+	{
+		has_collected = true;
+		htable_journal_collect(false);
+	}
 	htable_session_before_end();
 	htable_move_complete();
 	if (htable_pending_next(NULL) == NULL && htable_loads() == NIL)
@@ -79,6 +93,7 @@ before_commit(void)
 static void
 at_end(bool committed)
 {
+	htable_journal_at_end(committed);
 	htable_session_at_end();
 	htable_move_at_end(committed);
 	htable_commit_release(committed);
@@ -113,6 +128,7 @@ warn_of_written_rows(void)
 {
 	if (is_writing)
 		htable_report_in_cleanup(WARNING,
+								 errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 								 errmsg("the transaction was rolled back after its changes had been written to HBase"),
 								 errdetail("They stay there."));
 	else

@@ -30,6 +30,7 @@
 #include "capability.h"
 #include "encode.h"
 #include "hfile_writer.h"
+#include "journal_format.h"
 #include "manage.h"
 #include "peer.h"
 #include "rowchange.h"

@@ -139,6 +139,10 @@ typedef struct rc_writer_config
 	size_t		window_bytes;	/* actions without an outcome; 8 MiB */
 	size_t		max_cell_size;	/* bytes of a whole cell; 10 MiB, as servers have it */
 	bool		all_results;	/* rc_writer_next gives the results of all actions, wanted or not. */
+
+	/* Asked before each call, unless it is NULL.  If it holds the call back, the host must interrupt the next wait. */
+	bool		(*may_send) (void *ctx);
+	void	   *ctx;
 } rc_writer_config;
 
 /*

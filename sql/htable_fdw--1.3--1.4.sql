@@ -3,4 +3,38 @@
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION htable_fdw UPDATE TO '1.4'" to load this file. \quit
 
--- Version 1.4 has the same objects as 1.3.
+CREATE FUNCTION htable_incomplete_commits(
+  OUT id bigint, OUT "time" timestamptz, OUT role text, OUT tables text[], OUT local_rolled_back boolean, OUT obstacle text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_incomplete_commits() IS 'transactions that may be written to HBase in part';
+
+CREATE VIEW htable_incomplete_commits AS SELECT * FROM htable_incomplete_commits();
+GRANT SELECT ON htable_incomplete_commits TO PUBLIC;
+COMMENT ON VIEW htable_incomplete_commits IS
+  'transactions that may be written to HBase in part: time, role, HBase tables, and whether local changes were rolled back';
+
+CREATE FUNCTION htable_commit_rows(id bigint,
+  OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text, OUT last_row_key bytea,
+  OUT acknowledged boolean, OUT operation text, OUT cell_names text[], OUT cell_values bytea[])
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_commit_rows(bigint) IS
+  'rows of an incomplete commit: written, not written or changed since';
+
+CREATE FUNCTION htable_commit_finish(id bigint,
+  OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text, OUT last_row_key bytea,
+  OUT acknowledged boolean, OUT operation text, OUT cell_names text[], OUT cell_values bytea[])
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_commit_finish(bigint) IS
+  'writes the missing rows of an incomplete commit, and returns those that it could not write';
+
+CREATE FUNCTION htable_commit_forget(id bigint)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_commit_forget(bigint) IS 'removes an incomplete commit from the journal';

@@ -9,6 +9,7 @@
  * then.  What the session knows of the table is forgotten in any case.
  */
 #include "ddl.h"
+#include "fdw/commit/journal.h"
 
 #include "access/relation.h"
 #include "catalog/pg_type.h"
@@ -94,6 +95,7 @@ htable_ddl_check_not_system(const char *table_name)
 static void
 change_and_forget(HtableConnection *connection, const char *name, const HtableTableChange *how, void *what)
 {
+	htable_wal_flush();
 	PG_TRY();
 	{
 		htable_master_change(connection, name, how, what);
@@ -105,6 +107,8 @@ change_and_forget(HtableConnection *connection, const char *name, const HtableTa
 	}
 	PG_END_TRY();
 	forget(connection, name);
+	if (how->removes_rows)
+		htable_journal_supersede(connection, name);
 }
 
 /* Changes a table, or the namespace "name:", on the server that argument 0 names. */
@@ -303,6 +307,7 @@ drop_table(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_erro
 
 static const HtableTableChange table_deletion = {
 	.run = drop_table,
+	.removes_rows = true,
 	.remains = {
 		[RC_STAGE_DISABLING] = "It has its rows, but may be disabled.",
 		[RC_STAGE_ASKED] = "HBase was asked to delete it, and may be doing so still.",

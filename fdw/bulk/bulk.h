@@ -36,9 +36,10 @@ extern void htable_bulk_add(HtableLoad *load, const HtableBulkRow *row);
 
 /*
  * The steps of COMMIT.  The first writes the HFiles of these HtableLoads, and returns whether any has rows.  Only then
- * do the others follow; the last removes the staged files.
+ * do the others follow; the second adds their key ranges to the journal, and the last removes the staged files.
  */
 extern bool htable_bulk_stage_loads(List *loads);
+extern void htable_bulk_record(void);
 extern void htable_bulk_hand_over(void);
 extern void htable_bulk_finish(void);
 

@@ -92,6 +92,55 @@ stage_load(HtableStaging *staging)
 	staging->may_tie = htable_bulk_may_tie(staging);
 }
 
+/* ---- the journal ---- */
+
+void
+htable_bulk_record(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, running->stagings)
+	{
+		HtableStaging *staging = lfirst(lc);
+		const HtableLoad *load = staging->load;
+		HtableWriter writer = {load->userid, list_length(load->relids) == 1 ? linitial_oid(load->relids) : InvalidOid};
+		rc_bytes   *keys = staging->recorded = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
+
+		staging->first_item = htable_journal_count();
+		for (; staging->nrecorded < staging->npieces; staging->nrecorded++, keys += 2)
+		{
+			keys[0] = htable_bytes_copy(staging->pieces[staging->nrecorded].first_row);
+			keys[1] = htable_bytes_copy(staging->pieces[staging->nrecorded].last_row);
+			htable_journal_add_range(htable_journal_target(staging->connection, load->serverid, load->table_name, &writer), keys[0], keys[1]);
+		}
+	}
+}
+
+static rc_journal_progress
+progress_of(const rc_bulk_piece *piece)
+{
+	if (piece->state == RC_BULK_LOADED)
+		return RC_JOURNAL_WRITTEN;
+	return piece->state == RC_BULK_SENT || piece->may_be_loaded ? RC_JOURNAL_UNKNOWN : RC_JOURNAL_NOT_WRITTEN;
+}
+
+/* A range has several pieces once it has been staged again. */
+static void
+mark_ranges(const HtableStaging *staging, bool has_outcomes)
+{
+	const rc_bytes *keys = staging->recorded;
+
+	for (int i = 0; i < staging->nrecorded; i++, keys += 2)
+	{
+		const rc_bulk_piece *piece = htable_bulk_piece_of(staging, keys[0]);
+		const rc_bulk_piece *last = htable_bulk_piece_of(staging, keys[1]);
+
+		while (piece < last && progress_of(piece) == progress_of(last))
+			piece++;
+		htable_journal_mark(staging->first_item + i, has_outcomes && piece == last ? progress_of(last) : RC_JOURNAL_UNKNOWN);
+	}
+}
+
 /* ---- handing over ---- */
 
 static int
@@ -167,7 +216,7 @@ tell_observer(const HtableStaging *staging)
 static const char *
 outcome_of(const rc_bulk_piece *piece)
 {
-	return piece->state == RC_BULK_LOADED ? "loaded" : piece->state == RC_BULK_SENT || piece->may_be_loaded ? "unknown" : "not loaded";
+	return progress_of(piece) == RC_JOURNAL_WRITTEN ? "loaded" : progress_of(piece) == RC_JOURNAL_UNKNOWN ? "unknown" : "not loaded";
 }
 
 static bool
@@ -215,7 +264,7 @@ describe_ranges(StringInfo out, const HtableStaging *staging)
 	return touched;
 }
 
-/* Returns what may have been written, or NULL if HBase is as it was. */
+/* Notes in the journal what may have been written, and returns it, or NULL if HBase is as it was. */
 static char *
 describe_outcome(const BulkCommit *commit)
 {
@@ -225,7 +274,10 @@ describe_outcome(const BulkCommit *commit)
 
 	initStringInfo(&detail);
 	foreach(lc, commit->stagings)
+	{
+		mark_ranges(lfirst(lc), true);
 		touched |= describe_ranges(&detail, lfirst(lc));
+	}
 	return touched ? detail.data : NULL;
 }
 
@@ -269,7 +321,8 @@ clean_up_at_exit(int code, Datum arg)
 	outcome = describe_outcome(commit);
 	if (outcome != NULL)
 		ereport(WARNING,
-				(errmsg("the bulk load was written to HBase in part"),
+				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+				 errmsg("the bulk load was written to HBase in part"),
 				 errdetail_internal("%sThe session ends.", outcome)));
 	clean_up(commit, HASTY_CLEANING_TIME);
 }
@@ -311,7 +364,11 @@ htable_bulk_hand_over(void)
 	{
 		HtableStaging *staging = lfirst(lc);
 
+		mark_ranges(staging, false);
+		if (staging->nrecorded > 0)
+			htable_journal_save();
 		hand_over(staging);
+		mark_ranges(staging, true);
 		htable_sizes_forget(staging->connection, staging->load->table_name);
 		if (staging->observed != NULL)
 			tell_observer(staging);
@@ -381,6 +438,7 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	{
 		if (htable_bulk_stage_loads(list_make1(load)))
 		{
+			htable_wal_flush();
 			htable_bulk_hand_over();
 			htable_bulk_finish();
 		}

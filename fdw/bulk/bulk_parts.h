@@ -80,6 +80,9 @@ typedef struct HtableStaging
 	int64		now;			/* This is the timestamp of cells that have none of their own. */
 	rc_bulk_piece *pieces;		/* These are in the order of their keys. */
 	int			npieces;
+	rc_bytes   *recorded;		/* First and last key of each of the journal's ranges, which are the original pieces. */
+	int			nrecorded;
+	int			first_item;		/* The journal's number of the first range. */
 	void	   *observed;		/* This is the state of the write observer, or NULL. */
 	bool		may_tie;		/* HBase may have cells with the columns and timestamps of the load's. */
 } HtableStaging;

@@ -292,7 +292,7 @@ HtableApply *
 htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *table_name, rc_durability durability,
 				   const HtableApplyPolicy *policy)
 {
-	HtableSender *sender = htable_sender_begin(owner, serverid, userid, table_name, durability);
+	HtableSender *sender = htable_sender_begin(owner, serverid, userid, table_name, durability, !policy->wal_is_flushed);
 	HtableApply **apply = htable_sender_engine(sender);
 
 	if (*apply == NULL)

@@ -74,6 +74,7 @@ typedef struct HtableRowChange
 	bool		state_is_complete;	/* The statement has read all that COMMIT would look up. */
 	bool		may_be_stale;	/* `state` is older than a lookup just before the write would be. */
 	bool		unguarded;		/* HBase does not test that the cells of `state` keep their timestamps. */
+	int64		stamped_at;		/* Time of a change that is written belatedly, beneath newer ones; otherwise 0. */
 
 	/* Only for a change that its statement sends. */
 	const HtableListener *listener; /* Receiver of a conflict, which gets `number`. */
@@ -106,6 +107,15 @@ typedef struct HtableApplyPolicy
 	 * or if a deleted version is gone.
 	 */
 	bool		follows_row;
+
+	/* The caller has flushed PostgreSQL's WAL since the changes were made. */
+	bool		wal_is_flushed;
+
+	/*
+	 * Replaces the lookup, unless it is NULL.  It returns the rows that are still to be sent, with their states, and
+	 * gives the others their outcomes.
+	 */
+	List	   *(*check) (struct HtableApply *apply, List *rows);
 } HtableApplyPolicy;
 
 /* The engine of one sender. */

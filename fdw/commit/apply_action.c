@@ -138,7 +138,8 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	bool		guarded;
 
 	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, &row->state.visible, row->state.newest_marker,
-										   htable_instant_now(), false, &mutations, &action.nmutations, &action.resend));
+										   row->stamped_at != 0 ? row->stamped_at : htable_instant_now(), row->stamped_at != 0,
+										   &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
 	action.resend = action.resend && !row->sent_once && !(apply->policy->settles_lost && htable_change_makes_row(row));
 	guarded = needs_guard(row, &action);
@@ -146,7 +147,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	/* HBase compares a single column by its value, and only filters see references. */
 	if (row->as_filtered != NULL && action.condition.kind == RC_CONDITION_FILTER)
 		action.condition = test_change(apply, row, row->as_filtered, guarded).condition;
-	if ((row->contended || (row->one_cell && guarded)) && row->current.ncells > 0 && row->net.nversions == 0)
+	if ((row->contended || (row->one_cell && guarded)) && row->current.ncells > 0 && row->net.nversions == 0 && row->stamped_at == 0)
 		htable_action_repeat_at_server_time(&action, &row->net, &row->current);
 	Assert(!row->one_cell || action.condition.kind != RC_CONDITION_FILTER);
 	return action;

@@ -354,9 +354,9 @@ compare_version(const void *a, const void *b)
 	return cmp != 0 ? cmp : cell->type != RC_CELL_PUT;
 }
 
-/* Returns the cell of a version, or NULL.  If it was overwritten, a raw row has the last value first. */
-static const rc_cell *
-find_version(const rc_row *row, const rc_net_version *version)
+/* If the version was overwritten, a raw row has the last value first. */
+const rc_cell *
+htable_find_version(const rc_row *row, const rc_net_version *version)
 {
 	const rc_cell *cell = bsearch(version, row->cells, row->ncells, sizeof(rc_cell), compare_version);
 
@@ -378,7 +378,7 @@ version_holds(const HtableApply *apply, const HtableHistory *history, const rc_r
 		return there || apply->policy->follows_row;
 	if (there != (version->seen.data != NULL))
 		return false;
-	return !there || rc_bytes_equal(find_version(raw, version)->value, version->seen);
+	return !there || rc_bytes_equal(htable_find_version(raw, version)->value, version->seen);
 }
 
 static void
@@ -436,7 +436,9 @@ check_rows(HtableApply *apply, List *rows, bool only_conditions)
 	List	   *with_versions = NIL;
 	ListCell   *lc;
 
-	foreach(lc, rows)
+	if (apply->policy->check != NULL)
+		rows = apply->policy->check(apply, rows);
+	foreach(lc, apply->policy->check == NULL ? rows : NIL)
 	{
 		HtableRowChange *row = lfirst(lc);
 
@@ -514,7 +516,7 @@ take_references(void *rows, int place, const rc_row *found)
 	for (size_t i = 0; i < net->nversions; i++)
 	{
 		versions[i] = net->versions[i];
-		versions[i].seen = reference_or(versions[i].seen, find_version(found, &versions[i]));
+		versions[i].seen = reference_or(versions[i].seen, htable_find_version(found, &versions[i]));
 	}
 	net->compared = columns;
 	net->versions = versions;
@@ -548,7 +550,8 @@ htable_apply_recheck(HtableApply *apply, List *refused)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		row->outcome = HTABLE_ROW_SENT;
+		if (row->outcome == HTABLE_ROW_REFUSED)
+			row->outcome = HTABLE_ROW_SENT;
 		if (row->listener != NULL)
 			htable_sender_retract(apply->sender, Max(row->sql_rows, 1));
 	}

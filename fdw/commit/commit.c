@@ -8,6 +8,7 @@
  */
 #include "commit_parts.h"
 
+#include "access/xact.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
@@ -18,7 +19,7 @@
  */
 #define MANY_ROWS		10000
 
-static const HtableApplyPolicy policy_of_commit = {.settles_lost = true,.follows_row = true};
+static const HtableApplyPolicy policy_of_commit = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true};
 
 /* The rows of one HBase table that one user writes with one durability. */
 typedef struct Part
@@ -28,6 +29,7 @@ typedef struct Part
 	HtableApply *apply;
 	bool		atomic;			/* rows of a region are written together */
 	List	   *rows;			/* HtableRowChanges of the batch, by their keys */
+	List	   *writes;			/* Those of them that are not only locked. */
 } Part;
 
 typedef struct HtableCommit
@@ -42,6 +44,11 @@ typedef struct HtableCommit
 	int64		nrows;			/* of all batches so far */
 	int64		written;		/* of those before this one */
 	int64		count[HTABLE_ROW_OUTCOMES]; /* of the batch, when it has failed */
+	enum
+	{
+		NOT_RECORDED, AS_ROWS, AS_RANGES
+	}			recorded;		/* In the journal, where a range stands for the writes of one part of a batch. */
+	int			first_item;		/* The journal's first item of the batch. */
 } Commit;
 
 /* ---- what is written ---- */
@@ -79,6 +86,8 @@ take_row(Commit *commit, const HtablePendingSeen *seen)
 
 	*row = (HtableRowChange) {seen->key, seen->writer->relid, seen->net, HTABLE_NO_STATE};
 	part->rows = lappend(part->rows, row);
+	if (rc_netrow_writes(&row->net))
+		part->writes = lappend(part->writes, row);
 	commit->nrows++;
 }
 
@@ -100,7 +109,7 @@ next_batch(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		((Part *) lfirst(lc))->rows = NIL;
+		((Part *) lfirst(lc))->rows = ((Part *) lfirst(lc))->writes = NIL;
 	if (commit->pending == NULL)
 		return false;
 	MemoryContextSwitchTo(commit->context);
@@ -144,19 +153,6 @@ compare_locks(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* These are the weakest modes that a statement takes for such a change. */
-static int
-modes_of(const rc_netrow *net)
-{
-	bool		inserts = rc_netrow_has_any_family(&net->absent) && net->nexists == 0;
-
-	if (inserts)
-		return HTABLE_LOCKS_OF_INSERT;
-	if (!rc_netrow_writes(net))
-		return net->ncompared > 0 ? HTABLE_LOCK_SHARE : HTABLE_LOCK_KEY_SHARE;
-	return rc_netrow_has_any_family(&net->emptied) ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
-}
-
 /*
  * To check and then write is not enough, for a COMMIT that is refused in its second row has
  * written its first.  Statements have locked most rows already.  The others are locked in an
@@ -177,12 +173,92 @@ lock_batch(const Commit *commit, bool at_once)
 		{
 			const HtableRowChange *row = list_nth(part->rows, i);
 
-			locks[n++] = (RowLock) {htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key), modes_of(&row->net)};
+			locks[n++] = (RowLock) {htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key), htable_change_lock_modes(&row->net)};
 		}
 	}
 	qsort(locks, n, sizeof(RowLock), compare_locks);
 	for (int i = 0; i < n; i++)
 		(at_once ? htable_rowlock_for_commit : htable_rowlock_acquire) (locks[i].row, locks[i].modes);
+}
+
+/* ---- the journal ---- */
+
+/* A single row is atomic, unless local changes or bulk loads go with it. */
+static bool
+needs_journal(const Commit *commit)
+{
+	int			writes = htable_journal_count() + TransactionIdIsValid(GetTopTransactionIdIfAny());
+	ListCell   *lc;
+
+	foreach(lc, commit->parts)
+		writes += list_length(((Part *) lfirst(lc))->writes);
+	return writes > 1 || !commit->at_once;
+}
+
+static bool
+record_part(const Commit *commit, const Part *part)
+{
+	rc_journal_item target = htable_journal_target(part->apply->connection, htable_pending_server(part->pending),
+												   part->apply->table_name, part->writer);
+	ListCell   *lc;
+
+	if (commit->recorded == AS_RANGES && part->writes != NIL)
+	{
+		const HtableRowChange *first = linitial(part->writes);
+		const HtableRowChange *last = llast(part->writes);
+
+		target.relation = first->relid == last->relid ? first->relid : InvalidOid;
+		htable_journal_add_range(target, first->key, last->key);
+		return true;
+	}
+	foreach(lc, part->writes)
+	{
+		if (!htable_journal_add_row(target, lfirst(lc)))
+			return false;
+	}
+	return true;
+}
+
+static void
+record_batch(Commit *commit)
+{
+	bool		fits = commit->at_once;
+	ListCell   *lc;
+
+	commit->recorded = AS_ROWS;
+	foreach(lc, commit->parts)
+		fits = fits && record_part(commit, lfirst(lc));
+	if (fits)
+		return;
+	commit->recorded = AS_RANGES;
+	foreach(lc, commit->parts)
+		record_part(commit, lfirst(lc));
+}
+
+/* Gives the batch's items the outcomes of their rows, or "unknown" before it is sent.  Returns the next batch's first item. */
+static int
+mark_batch(const Commit *commit, bool has_outcomes)
+{
+	int			item = commit->first_item;
+	ListCell   *lc;
+
+	foreach(lc, commit->recorded != NOT_RECORDED ? commit->parts : NIL)
+	{
+		const List *writes = ((Part *) lfirst(lc))->writes;
+		rc_journal_progress of_range = RC_JOURNAL_UNKNOWN;
+
+		for (int i = 0; i < list_length(writes); i++)
+		{
+			rc_journal_progress of_row = has_outcomes ? htable_row_progress(((HtableRowChange *) list_nth(writes, i))->outcome) : RC_JOURNAL_UNKNOWN;
+
+			of_range = i == 0 || of_row == of_range ? of_row : RC_JOURNAL_UNKNOWN;
+			if (commit->recorded == AS_ROWS)
+				htable_journal_mark(item++, of_row);
+		}
+		if (commit->recorded == AS_RANGES && writes != NIL)
+			htable_journal_mark(item++, of_range);
+	}
+	return item;
 }
 
 /* ---- failures: the sender has awaited all outcomes, unless somebody had lost patience ---- */
@@ -213,6 +289,9 @@ record_outcomes(Commit *commit)
 		}
 		htable_commit_remember(part->apply, part->rows, true);
 	}
+	if (commit->recorded == NOT_RECORDED)
+		record_batch(commit);
+	mark_batch(commit, true);
 }
 
 /* Something is written, or may be, and the rest is not: says so in place of the reason. */
@@ -236,7 +315,8 @@ raise_partly_written(const Commit *commit)
 					   (long long) written, (long long) unknown, (long long) (commit->nrows - written - unknown),
 					   commit->pending != NULL ? " and those behind them" : "", reason->message),
 			 commit->at_once ?
-			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() shows each row.") :
+			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() shows each row. "
+					 "The view htable_incomplete_commits keeps the transaction for htable_commit_finish().") :
 			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() ends with the batch that has failed. "
 					 "All rows before that batch were written, and none after it.")));
 }
@@ -247,11 +327,7 @@ raise_partly_written(const Commit *commit)
 static bool
 writes_by_region(const Part *part)
 {
-	int			writes = 0;
-
-	for (int i = 0; i < list_length(part->rows) && writes < 2; i++)
-		writes += rc_netrow_writes(&((HtableRowChange *) list_nth(part->rows, i))->net);
-	return writes > 1 && htable_apply_has_endpoint(part->apply, ((HtableRowChange *) linitial(part->rows))->key);
+	return list_length(part->writes) > 1 && htable_apply_has_endpoint(part->apply, ((HtableRowChange *) linitial(part->rows))->key);
 }
 
 static void
@@ -273,6 +349,8 @@ send_batch(Commit *commit)
 {
 	ListCell   *lc;
 
+	mark_batch(commit, false);
+	htable_journal_save();
 	foreach(lc, commit->parts)
 	{
 		const Part *part = lfirst(lc);
@@ -284,6 +362,7 @@ send_batch(Commit *commit)
 	foreach(lc, commit->parts)
 		htable_commit_remember(((Part *) lfirst(lc))->apply, ((Part *) lfirst(lc))->rows, false);
 	commit->written = commit->nrows;
+	commit->first_item = mark_batch(commit, true);
 }
 
 /* A cancel between two batches tells how far it came. */
@@ -292,7 +371,7 @@ let_cancel_in(const Commit *commit)
 {
 	if (ProcDiePending && commit->written > 0)
 		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
+				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("the transaction was written to HBase in part"),
 				 errdetail("The session ends. Rows written: %lld, and none of those behind them.", (long long) commit->written)));
 	htable_commit_let_in();
@@ -331,6 +410,8 @@ check_all(Commit *commit, bool at_once)
 	{
 		lock_batch(commit, at_once);
 		check_batch(commit, !at_once);
+		if (needs_journal(commit))
+			record_batch(commit);
 		if (at_once)
 			return;
 		CHECK_FOR_INTERRUPTS();
@@ -370,6 +451,7 @@ htable_commit_lock_and_check(void)
 	context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
 	commit = MemoryContextAllocZero(context, sizeof(Commit));
 	commit->context = context;
+	commit->first_item = htable_journal_count();
 	commit->at_once = count < MANY_ROWS;
 	commit->most = commit->at_once ? (int) count + 1 : MANY_ROWS;
 	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);

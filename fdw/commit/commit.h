@@ -10,13 +10,16 @@
 #ifndef HTABLE_COMMIT_H
 #define HTABLE_COMMIT_H
 
-#include "apply.h"
+#include "journal.h"
 
 /* ---- commit.c ---- */
 
 typedef struct HtableCommit HtableCommit;
 
-/* Locks the rows of the buffered changes, and checks their conditions.  Returns NULL if there are none.  Writes nothing. */
+/*
+ * Locks the rows of the buffered changes, and checks their conditions.  Returns NULL if there are none.
+ * Adds them to the journal's entry, unless a single row is all that the transaction changes.  Writes nothing.
+ */
 extern HtableCommit *htable_commit_lock_and_check(void);
 
 /* Writes the rows, while interrupts are held, and frees `commit`.  Raises 40003 if only some may have been written. */
@@ -39,7 +42,7 @@ extern void htable_commit_release(bool committed);
 /* ---- commit_report.c ---- */
 
 /* Empties what htable_last_commit() shows. */
-extern void htable_commit_forget(void);
+extern void htable_commit_report_reset(void);
 
 /* ---- commit_seen.c ---- */
 

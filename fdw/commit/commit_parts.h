@@ -20,6 +20,14 @@ htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
 		row->outcome = outcome == RC_APPLIED ? HTABLE_ROW_WRITTEN : HTABLE_ROW_UNKNOWN;
 }
 
+static inline rc_journal_progress
+htable_row_progress(HtableRowOutcome outcome)
+{
+	if (outcome == HTABLE_ROW_NOT_SENT || outcome == HTABLE_ROW_REFUSED)
+		return RC_JOURNAL_NOT_WRITTEN;
+	return outcome == HTABLE_ROW_WRITTEN ? RC_JOURNAL_WRITTEN : RC_JOURNAL_UNKNOWN;
+}
+
 /* Must the write fail, or be made again, if somebody writes between the lookup and it? */
 static inline bool
 htable_change_is_exact(const rc_netrow *net)
@@ -35,6 +43,19 @@ static inline bool
 htable_change_makes_row(const HtableRowChange *row)
 {
 	return row->state.visible.ncells == 0 && row->net.nexists == 0 && htable_change_is_exact(&row->net);
+}
+
+/* These are the weakest modes that a statement takes for such a change. */
+static inline int
+htable_change_lock_modes(const rc_netrow *net)
+{
+	bool		inserts = rc_netrow_has_any_family(&net->absent) && net->nexists == 0;
+
+	if (inserts)
+		return HTABLE_LOCKS_OF_INSERT;
+	if (!rc_netrow_writes(net))
+		return net->ncompared > 0 ? HTABLE_LOCK_SHARE : HTABLE_LOCK_KEY_SHARE;
+	return rc_netrow_has_any_family(&net->emptied) ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
 }
 
 /* ---- apply_action.c ---- */
@@ -54,6 +75,9 @@ extern bool htable_commit_take_seen(const HtableApply *apply, HtableRowChange *r
 
 /* Raises the error of the row's listener; without one 40001, or 23505 for a key that no statement has looked up. */
 extern void htable_apply_conflict(const HtableApply *apply, const HtableRowChange *row) pg_attribute_noreturn();
+
+/* Returns the cell of a version in a row with all versions, or NULL. */
+extern const rc_cell *htable_find_version(const rc_row *row, const rc_net_version *version);
 
 /* Returns a read of the visible cells that these changes concern.  The list is the context of its `take`. */
 extern HtableGet htable_apply_read_of(const HtableApply *apply, List *rows);

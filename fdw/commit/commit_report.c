@@ -34,23 +34,8 @@ static Oid	role;				/* that gave the COMMIT */
 
 PG_FUNCTION_INFO_V1(htable_last_commit);
 
-static const char *
-word_of(HtableRowOutcome outcome)
-{
-	switch (outcome)
-	{
-		case HTABLE_ROW_WRITTEN:
-			return "written";
-		case HTABLE_ROW_NOT_SENT:
-		case HTABLE_ROW_REFUSED:
-			return "not written";
-		default:
-			return "unknown";
-	}
-}
-
 void
-htable_commit_forget(void)
+htable_commit_report_reset(void)
 {
 	if (context == NULL)
 		context = AllocSetContextCreate(TopMemoryContext, "htable_fdw last COMMIT", ALLOCSET_DEFAULT_SIZES);
@@ -109,7 +94,7 @@ htable_last_commit(PG_FUNCTION_ARGS)
 	for (const ReportedRow *row = context != NULL ? first : NULL; row != NULL; row = row->next)
 	{
 		Datum		values[4] = {CStringGetTextDatum(row->server), CStringGetTextDatum(htable_host_text(row->table)),
-		htable_bytes_datum(htable_bytes_view(row->key, row->key_len)), CStringGetTextDatum(word_of(row->outcome))};
+		htable_bytes_datum(htable_bytes_view(row->key, row->key_len)), CStringGetTextDatum(htable_progress_word(htable_row_progress(row->outcome)))};
 		bool		nulls[4] = {false};
 
 		if (row->relid != relid)

@@ -15,6 +15,8 @@
 #include "sender.h"
 
 #include "miscadmin.h"
+#include "storage/ipc.h"
+#include "storage/latch.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
@@ -47,6 +49,9 @@ struct HtableSender
 	bool		has_others;		/* its owner has written actions itself */
 	int64		settled_at;		/* when all markers are older than what follows, by the host's clock */
 	uint64		retracted;		/* rows that were refused, and then sent again */
+	bool		flushes_wal;
+	bool		ahead_of_wal;	/* An action is newer than the last flush of PostgreSQL's WAL. */
+	bool		awaits_wal;		/* The writer holds an RPC back for that reason. */
 
 	/* the first thing that makes the statement fail */
 	bool		failed;
@@ -78,7 +83,8 @@ warn_of_leftovers(const HtableSender *sender)
 	snprintf(message, sizeof(message), "the failed statement has written to HBase table \"%s\"", sender->table_name);
 	snprintf(detail, sizeof(detail), "Rows written: %llu, unknown: %llu. They are not rolled back.",
 			 (unsigned long long) stats.applied, (unsigned long long) (stats.unknown + stats.in_flight));
-	htable_host_log(WARNING, message, detail);
+	/* When the session ends, no ERROR tells the client or the log that the outcome is unknown. */
+	htable_host_log(WARNING, proc_exit_inprogress ? ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN : 0, message, detail);
 }
 
 /* Ends the sender without waiting; raises nothing. */
@@ -133,8 +139,27 @@ find_sender(MemoryContext owner, HtableConnection *connection, const char *table
 	return NULL;
 }
 
+/* The writer's hook.  The flush may wait and raise, so it follows once the writer has returned. */
+static bool
+may_send(void *ctx)
+{
+	HtableSender *sender = ctx;
+
+	sender->awaits_wal = sender->ahead_of_wal;
+	if (sender->awaits_wal)
+		SetLatch(MyLatch);
+	return !sender->awaits_wal;
+}
+
+static void
+flush_wal(HtableSender *sender)
+{
+	htable_wal_flush();
+	sender->ahead_of_wal = sender->awaits_wal = false;
+}
+
 HtableSender *
-htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *table_name, rc_durability durability)
+htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *table_name, rc_durability durability, bool flushes_wal)
 {
 	MemoryContext caller = MemoryContextSwitchTo(owner);
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(serverid, userid));
@@ -142,11 +167,12 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 
 	if (sender == NULL)
 	{
-		rc_writer_config config = {.durability = durability,.all_results = htable_write_observer != NULL};
+		rc_writer_config config = {.durability = durability,.all_results = htable_write_observer != NULL,.may_send = may_send};
 		rc_error	err;
 
-		sender = palloc(sizeof(HtableSender));
+		config.ctx = sender = palloc(sizeof(HtableSender));
 		*sender = (HtableSender) {.owner = owner,.connection = connection,.durability = durability,.table_name = pstrdup(table_name)};
+		sender->flushes_wal = flushes_wal;
 		htable_at_reset(owner, release_failed, sender);
 		if (rc_writer_open(htable_session_client(connection), htable_text_bytes(sender->table_name), &config, &sender->writer, &err) != RC_OK)
 			htable_raise(connection, table_name, &err);
@@ -424,8 +450,14 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	note_markers(sender, action);
 	action->tag = place_of(sender, listener) * MAX_NUMBER + number;
 	htable_session_set_deadline(sender->connection);
-	while ((status = rc_writer_add(sender->writer, action, &err)) == RC_INTERRUPTED)
-		htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
+	sender->ahead_of_wal = sender->flushes_wal;
+	do
+	{
+		if (unlikely(sender->awaits_wal))
+			flush_wal(sender);
+		if ((status = rc_writer_add(sender->writer, action, &err)) == RC_INTERRUPTED)
+			htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
+	} while (status == RC_INTERRUPTED);
 	if (unlikely(status != RC_OK))
 	{
 		sender->not_taken = !sender->failed;
@@ -447,6 +479,8 @@ htable_sender_new_group(HtableSender *sender)
 void
 htable_sender_flush(HtableSender *sender)
 {
+	if (sender->ahead_of_wal)
+		flush_wal(sender);
 	await_all(sender);
 	if (sender->failed)
 		raise_failure(sender);

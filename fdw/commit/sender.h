@@ -63,9 +63,10 @@ extern const HtableWriteObserver *htable_write_observer;	/* NULL means that ther
 /*
  * Returns the sender of the query whose es_query_cxt is `owner`, and makes one without I/O if needed.  If the
  * query fails before htable_sender_end, the reset of `owner` releases it and warns of what stays written.
+ * With flushes_wal it calls htable_wal_flush between the making of an action and its RPC.
  */
 extern HtableSender *htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid,
-										 const char *table_name, rc_durability durability);
+										 const char *table_name, rc_durability durability, bool flushes_wal);
 
 /* Notes that an ERROR of the caller's own tells what stays written. */
 extern void htable_sender_told(HtableSender *sender);
@@ -117,5 +118,10 @@ extern void htable_sender_halt(HtableSender *sender);
 
 /* Returns the totals so far of a sender that has not ended. */
 extern void htable_sender_get_stats(const HtableSender *sender, rc_writer_stats *stats);
+
+/* ---- local_wal.c ---- */
+
+/* Makes the WAL of all sessions as durable as synchronous_commit asks.  Errors: those of interrupts. */
+extern void htable_wal_flush(void);
 
 #endif							/* HTABLE_SENDER_H */

@@ -294,7 +294,7 @@ log_call(const rc_call_report *report)
 	snprintf(detail, sizeof(detail), "%llu rows, %zu bytes sent, %zu bytes received%s%s%s.", (unsigned long long) report->rows,
 			 report->sent, report->received, region, report->error != NULL ? "; it failed: " : "",
 			 report->error != NULL ? report->error->message : "");
-	htable_host_log(LOG, message, detail);
+	htable_host_log(LOG, 0, message, detail);
 }
 
 /* The failure for which the read that is under way has another way; RC_OK if there is none. */

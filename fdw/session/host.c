@@ -96,14 +96,15 @@ host_now(void *ctx)
 }
 
 void
-htable_host_log(int elevel, char *message, char *detail)
+htable_host_log(int elevel, int sqlstate, char *message, char *detail)
 {
 	char	   *texts[] = {message, detail};
 
 	for (int i = 0; i < lengthof(texts); i++)
 		for (char *c = texts[i]; c != NULL && *c != '\0'; c++)
 			*c = IS_HIGHBIT_SET(*c) ? '?' : *c;
-	htable_report_in_cleanup(elevel, errmsg_internal("%s", message), detail != NULL ? errdetail_internal("%s", detail) : 0);
+	htable_report_in_cleanup(elevel, sqlstate != 0 ? errcode(sqlstate) : 0, errmsg_internal("%s", message),
+							 detail != NULL ? errdetail_internal("%s", detail) : 0);
 }
 
 static void
@@ -115,7 +116,7 @@ host_log(void *ctx, rc_log_level level, const char *message)
 	if (!message_level_is_interesting(elevel))
 		return;
 	snprintf(line, sizeof(line), "htable_fdw: %s", message);
-	htable_host_log(elevel, line, NULL);
+	htable_host_log(elevel, 0, line, NULL);
 }
 
 static bool

@@ -121,8 +121,8 @@ extern rc_bytes htable_host_filter_encode(rc_filter *filter, HtableHost *host);
 /* Room for a region's name and a server's error message. */
 #define HTABLE_LOG_LINE		2048
 
-/* Likewise for any text, whose other bytes it replaces in place.  The client logs by it.  `detail` may be NULL. */
-extern void htable_host_log(int elevel, char *message, char *detail);
+/* Likewise for any text, whose other bytes it replaces in place.  The client logs by it.  `sqlstate` may be 0, `detail` NULL. */
+extern void htable_host_log(int elevel, int sqlstate, char *message, char *detail);
 
 /* ---- raise.c: rc_error -> ereport ---- */
 
@@ -339,6 +339,7 @@ typedef struct HtableTableChange
 {
 	rc_status	(*run) (rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_error *err);
 	const char *remains[RC_STAGE_DONE + 1];
+	bool		removes_rows;
 } HtableTableChange;
 
 /* Errors are about the table, or the namespace "name:", and come with the WARNING. */

@@ -1,8 +1,8 @@
 /*
  * rowchange_pack.c
- *		Net changes as bytes, for memory and temporary files.
+ *		Net changes as bytes, for memory, temporary files and the commit journal.
  *
- * The bytes never outlive their transaction, so the format has no version.
+ * The bytes are part of the journal's format (journal_format.h), so they cannot change without a new version of that.
  */
 #include "rowchange_parts.h"
 

@@ -297,6 +297,11 @@ send_one(rc_writer *writer, write_target *target, int64_t now)
 	rc_link    *link;
 	rc_error	why;
 
+	if (writer->config.may_send != NULL && !writer->config.may_send(writer->config.ctx))
+	{
+		writer->due = true;
+		return false;
+	}
 	if (rc_link_get(writer->client, target->server->name.host, target->server->name.port, SERVICE, &link, &why) == RC_OK)
 		form = rc_write_form(rc_link_capabilities(link), lane->list.first, &needed);
 	else

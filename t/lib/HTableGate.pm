@@ -3,10 +3,11 @@
 #	$gate = HTableGate->new($host, \@region_servers, @others)	listens at these ports, on another loopback address
 #	$gate->hosts						the value of the server option "hosts" that leads through it
 #	$gate->run($db, $sql, $decide)		runs a statement, and returns its SQLSTATE and its error text
+#	$gate->watch(@methods)				stops the calls of these methods instead
 #	$gate->stop_listening($port)		refuses connections, as a dead server does
 #
 # It runs in the test's process, and only during run().  $decide gets the method, how many calls of that method have
-# come including this one, and the server's port.  If it returns 'request' or 'answer', that is lost as in HTableLossy.
+# come including this one, the server's port, and the request.  If it returns 'request' or 'answer', that is lost as in HTableLossy.
 package HTableGate;
 
 use strict;
@@ -26,17 +27,20 @@ sub new
 	my ($class, $host, $region_servers, @others) = @_;
 	my ($address, @listeners) = HTableLossy::_listen(@$region_servers, @others);    ## no critic (ProtectPrivateSubs)
 	return bless {
+		methods => 'BulkLoadHFile|PrepareBulkLoad|CleanupBulkLoad',
 		host => $host, address => $address, links => {}, select => IO::Select->new(@listeners),
 		region_servers => { map { $_ => 1 } @$region_servers }, listeners => { map { $_->sockport => $_ } @listeners }
 	}, $class;
 }
+
+sub watch { my ($self, @methods) = @_; return $self->{methods} = join '|', @methods }
 
 sub run
 {
 	my ($self, $db, $sql, $decide) = @_;
 	@$self{qw(decide counts)} = ($decide, {});
 	$db->do($sql, { pg_async => PG_ASYNC });
-	until ($db->pg_ready)
+	until (eval { $db->pg_ready } // 1)
 	{
 		for my $socket ($self->{select}->can_read(POLL))
 		{
@@ -68,8 +72,8 @@ sub _pass_requests    ## no critic (ProhibitUnusedPrivateSubroutines)
 	{
 		if ($link->{greeted}++)
 		{
-			my ($method) = substr($frame, 0, HTableLossy::HEADER_BYTES) =~ /(BulkLoadHFile|PrepareBulkLoad|CleanupBulkLoad)/;
-			my $verdict = $method && $self->{decide}->($method, ++$self->{counts}{$method}, $link->{client}->sockport);
+			my ($method) = substr($frame, 0, HTableLossy::HEADER_BYTES) =~ /($self->{methods})/;
+			my $verdict = $method && $self->{decide}->($method, ++$self->{counts}{$method}, $link->{client}->sockport, $frame);
 			$link->{cut} = $verdict if $verdict && $verdict =~ /^(?:request|answer)$/;
 			last if ($link->{cut} // '') eq 'request';
 			$link->{unanswered}++;

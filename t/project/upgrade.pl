@@ -23,7 +23,9 @@ SQL
 
 # Version 1.3 changes the event triggers of migrations and their function, adds to the objects of mirrors, adds
 # htable_move, htable_move_back and htable_split_keys, and changes nothing else of a complete 1.2.
-my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|htable_move(_back)?|htable_split_keys';
+# Version 1.4 adds the commit journal.
+my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|htable_move(_back)?|htable_split_keys'
+	. '|htable_incomplete_commits|htable_commit_(rows|finish|forget)';
 my $changed_in_1_3 = qr/htable_keep_|^table .*htable_mirror_list$|$added_in_1_3/;
 
 # The members of the extension with their definitions, comments and privileges, one to a line.

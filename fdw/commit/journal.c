@@ -1,0 +1,259 @@
+/*
+ * journal.c
+ *		Builds the journal entry of the running COMMIT, and follows its progress.
+ *
+ * The end of an entry is not synced.  After a power cut a complete COMMIT may therefore be reported as
+ * incomplete, unless its transaction ID proves otherwise; the reverse cannot happen.
+ */
+#include "journal.h"
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xloginsert.h"
+#include "catalog/pg_control.h"
+#include "miscadmin.h"
+#include "port/pg_crc32c.h"
+#include "utils/memutils.h"
+
+/* An entry is built in memory.  Rows beyond this size are recorded as key ranges. */
+#define MOST_ENTRY_BYTES	(64 * 1024 * 1024)
+
+/* The entry of this transaction, in TopTransactionContext. */
+static struct
+{
+	rc_journal_entry entry;		/* Its `data` is set once it has a trailer. */
+	rc_journal_entry without_rows;	/* Its sizes after the last range. */
+	StringInfoData bytes;
+	MemoryContext item_context;
+}			running;
+
+/* The next COMMIT tries the same slot first. */
+static HtableJournalSlot slot = {.fd = -1};
+
+/* ---- items ---- */
+
+static uint32
+cluster_of(const HtableConnection *connection)
+{
+	const HtableServerOptions *options = htable_session_options(connection);
+	const char *cluster = options->quorum != NULL ? options->quorum : options->bootstrap;
+	pg_crc32c	sum;
+
+	INIT_CRC32C(sum);
+	COMP_CRC32C(sum, cluster, strlen(cluster));
+	if (options->znode_parent != NULL)
+		COMP_CRC32C(sum, options->znode_parent, strlen(options->znode_parent));
+	FIN_CRC32C(sum);
+	return sum;
+}
+
+rc_journal_item
+htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name, const HtableWriter *writer)
+{
+	return (rc_journal_item) {serverid, cluster_of(connection), writer->userid, writer->relid, writer->durability, htable_text_bytes(table_name)};
+}
+
+int
+htable_journal_count(void)
+{
+	return (int) running.entry.nitems;
+}
+
+/* Switches to the memory for one item, and returns the caller's. */
+static MemoryContext
+begin_item(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+	Assert(running.entry.data == NULL);
+	if (running.item_context == NULL)
+	{
+		initStringInfo(&running.bytes);
+		running.item_context = AllocSetContextCreate(TopTransactionContext, "htable_fdw journal item", ALLOCSET_DEFAULT_SIZES);
+	}
+	MemoryContextReset(running.item_context);
+	MemoryContextSwitchTo(running.item_context);
+	return caller;
+}
+
+/* Leaves room for the trailer, so that marking raises nothing. */
+static void
+append_item(const rc_journal_item *item)
+{
+	rc_journal_entry *entry = &running.entry;
+	rc_bytes	packed;
+
+	htable_arena_check(rc_journal_pack_item(&htable_arena, item, &packed));
+	running.bytes.len = RC_JOURNAL_HEADER_SIZE + (int) entry->body_size;
+	enlargeStringInfo(&running.bytes, (int) (packed.len + rc_journal_trailer_size(entry) + 1));
+	appendBinaryStringInfo(&running.bytes, (const char *) packed.data, (int) packed.len);
+	entry->body_size += packed.len;
+	entry->nitems++;
+}
+
+void
+htable_journal_add_range(rc_journal_item target, rc_bytes first, rc_bytes last)
+{
+	MemoryContext caller = begin_item();
+
+	target.key = first;
+	target.last_key = last;
+	append_item(&target);
+	running.without_rows = running.entry;
+	MemoryContextSwitchTo(caller);
+}
+
+bool
+htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
+{
+	MemoryContext caller = begin_item();
+	const rc_row *seen = &row->state.visible;
+	rc_net_cell *cells = palloc_extended(sizeof(rc_net_cell) * seen->ncells, MCXT_ALLOC_HUGE);
+	rc_netrow	replaced = {.cells = cells};
+	bool		fits;
+
+	for (size_t i = 0; i < seen->ncells; i++)
+	{
+		const rc_cell *cell = &seen->cells[i];
+
+		if (rc_netrow_has_family(&row->net.emptied, cell->family) || rc_net_find_cell(&row->net, cell->family, cell->qualifier) != NULL)
+			cells[replaced.ncells++] = (rc_net_cell) {cell->family, cell->qualifier,.timestamp = (int64) cell->timestamp};
+	}
+	target.relation = row->relid;
+	target.key = row->key;
+	target.newest_marker = row->state.newest_marker;
+	htable_arena_check(rc_netrow_pack(&htable_arena, &row->net, &target.change) && rc_netrow_pack(&htable_arena, &replaced, &target.replaced));
+	fits = running.entry.body_size + target.change.len + target.replaced.len <= MOST_ENTRY_BYTES;
+	if (fits)
+		append_item(&target);
+	else
+	{
+		running.entry.nitems = running.without_rows.nitems;
+		running.entry.body_size = running.without_rows.body_size;
+	}
+	MemoryContextSwitchTo(caller);
+	return fits;
+}
+
+/* ---- progress ---- */
+
+static rc_journal_entry *
+complete_entry(void)
+{
+	rc_journal_entry *entry = &running.entry;
+
+	if (entry->data == NULL)
+	{
+		entry->data = (uint8 *) running.bytes.data;
+		entry->database = MyDatabaseId;
+		entry->role = GetUserId();
+		entry->xid = U64FromFullTransactionId(GetTopFullTransactionIdIfAny());
+		memset(rc_journal_trailer(entry), RC_JOURNAL_NOT_WRITTEN, entry->nitems);
+	}
+	return entry;
+}
+
+void
+htable_journal_mark(int item, rc_journal_progress progress)
+{
+	Assert(item < htable_journal_count());
+	rc_journal_trailer(complete_entry())[item] = progress;
+}
+
+/* The transaction's records may all precede its ID, as those of pruning do; so it adds one that has the ID. */
+void
+htable_journal_flush_wal(void)
+{
+	char		nothing = 0;
+
+	running.entry.xid_is_durable = synchronous_commit != SYNCHRONOUS_COMMIT_OFF && XactLastRecEnd != InvalidXLogRecPtr &&
+		TransactionIdIsValid(GetTopTransactionIdIfAny());
+	if (running.entry.xid_is_durable)
+	{
+		XLogBeginInsert();
+		XLogRegisterData(&nothing, sizeof(nothing));
+		(void) XLogInsert(RM_XLOG_ID, XLOG_NOOP);
+	}
+	htable_wal_flush();
+}
+
+void
+htable_journal_save(void)
+{
+	bool		sync = synchronous_commit != SYNCHRONOUS_COMMIT_OFF;
+
+	if (running.entry.time == 0)
+		running.entry.time = htable_instant_now();
+	if (running.entry.nitems > 0 &&
+		!(slot.fd < 0 ? htable_slot_store(&slot, complete_entry(), sync) : htable_slot_update(&slot, &running.entry, sync)))
+		htable_slot_raise();
+}
+
+/* If the file keeps its earlier progress, a lookup of the rows finds out the rest. */
+void
+htable_journal_written(void)
+{
+	Assert(htable_journal_all_are(&running.entry, RC_JOURNAL_WRITTEN));
+	if (slot.fd >= 0)
+		(void) htable_slot_update(&slot, &running.entry, false);
+}
+
+void
+htable_journal_at_end(bool committed)
+{
+	rc_journal_entry *entry = &running.entry;
+
+	if (!committed && entry->data != NULL && !htable_journal_all_are(entry, RC_JOURNAL_NOT_WRITTEN))
+	{
+		entry->rolled_back = entry->xid != 0;
+		/* A single row is recorded only when its outcome is unknown. */
+		if (slot.fd < 0 && !htable_slot_store(&slot, entry, false) && slot.fd >= 0)
+			htable_slot_clear(&slot);
+		htable_slot_keep(&slot, entry);
+	}
+	else if (slot.fd >= 0)
+		htable_slot_clear(&slot);
+	memset(&running, 0, sizeof(running));
+}
+
+/* ---- emptied tables ---- */
+
+static bool
+supersede_items(const HtableKeptEntry *kept, uint32 cluster, rc_bytes table)
+{
+	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
+	rc_journal_item item;
+	bool		found = false;
+
+	for (int i = 0; rc_journal_next_item(&body, &item); i++)
+	{
+		uint8	   *progress = &rc_journal_trailer(&kept->entry)[i];
+
+		if (item.cluster == cluster && rc_bytes_equal(item.table, table) && *progress < RC_JOURNAL_WRITTEN)
+		{
+			*progress = RC_JOURNAL_SUPERSEDED;
+			found = true;
+		}
+	}
+	return found;
+}
+
+void
+htable_journal_supersede(HtableConnection *connection, const char *table_name)
+{
+	int64	   *ids;
+	int			n = htable_journal_list(&ids);
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+
+	for (int i = 0; i < n; i++)
+	{
+		HtableKeptEntry *locked = NULL;
+
+		if (supersede_items(htable_journal_read(ids[i], false), cluster_of(connection), htable_text_bytes(table_name)))
+			locked = htable_journal_read(ids[i], true);
+		if (supersede_items(locked, cluster_of(connection), htable_text_bytes(table_name)))
+			htable_journal_update(locked);
+		MemoryContextReset(CurrentMemoryContext);
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}

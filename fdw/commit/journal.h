@@ -1,0 +1,121 @@
+/*
+ * journal.h
+ *		The commit journal: what a COMMIT is about to write, in files of the data directory.
+ *
+ * A running COMMIT has its entry in a slot, which is a file that is reused.  If it does not complete, the file is
+ * renamed and kept, by the abort or after a crash by the next session.  Only htable_commit_finish() ever writes a
+ * kept entry to HBase.  regionclient/journal_format.h defines the bytes.  A file calls only those above it here.
+ */
+#ifndef HTABLE_JOURNAL_H
+#define HTABLE_JOURNAL_H
+
+#include "apply.h"
+
+/* ---- journal_files.c ---- */
+
+typedef struct HtableJournalSlot
+{
+	int			fd;				/* The open and locked file, or -1. */
+	int			number;
+} HtableJournalSlot;
+
+/*
+ * These raise nothing, and return false with errno.  The first takes a free slot and writes the entry; the second
+ * writes its trailer again.
+ */
+extern bool htable_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool sync);
+extern bool htable_slot_update(const HtableJournalSlot *slot, const rc_journal_entry *entry, bool sync);
+extern void htable_slot_raise(void) pg_attribute_noreturn();
+
+/* These end the use of a slot, and raise nothing.  The second keeps its entry, and logs it with 40003. */
+extern void htable_slot_clear(HtableJournalSlot *slot);
+extern void htable_slot_keep(HtableJournalSlot *slot, const rc_journal_entry *entry);
+
+/* Have all items this progress? */
+extern bool htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progress);
+
+/* Keeps what crashes have left in slots.  Unless it is `required`, it neither waits nor fails for a file. */
+extern void htable_journal_collect(bool required);
+
+typedef struct HtableKeptEntry
+{
+	int64		id;
+	rc_journal_status status;
+	rc_journal_entry entry;
+	bool		is_finished;
+	bool		is_copy;		/* The data directory has been copied or restored since the entry was written. */
+} HtableKeptEntry;
+
+/* Returns the ids of the incomplete commits of all databases, oldest first, and their number. */
+extern int	htable_journal_list(int64 **ids);
+
+/* Reads an entry into the current memory context, or returns NULL.  for_update locks it until the transaction ends. */
+extern HtableKeptEntry *htable_journal_read(int64 id, bool for_update);
+
+/* These change a locked entry durably.  Once all its items are written, the first makes it a finished one. */
+extern void htable_journal_update(HtableKeptEntry *kept);
+extern void htable_journal_remove(const HtableKeptEntry *kept);
+
+/* ---- journal.c: the entry of the running COMMIT ---- */
+
+/* Returns an item that says where and as whom rows are written. */
+extern rc_journal_item htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name,
+											 const HtableWriter *writer);
+
+/* Returns the number that the next item gets. */
+extern int	htable_journal_count(void);
+
+/* These add an item, in memory.  The second returns false, and takes back all rows, if the entry gets too large. */
+extern void htable_journal_add_range(rc_journal_item target, rc_bytes first, rc_bytes last);
+extern bool htable_journal_add_row(rc_journal_item target, const HtableRowChange *row);
+
+/* Notes the progress of an item in memory.  After that no item can be added. */
+extern void htable_journal_mark(int item, rc_journal_progress progress);
+
+/* Calls htable_wal_flush, and makes sure that the transaction ID is not used again after a crash. */
+extern void htable_journal_flush_wal(void);
+
+/* Makes the entry and its progress durable, if it has items.  No item may be sent while the file says "not written". */
+extern void htable_journal_save(void);
+
+/* Notes that all items are written.  Raises nothing, like the next. */
+extern void htable_journal_written(void);
+
+/* Ends the entry, or keeps it if an item of an aborted transaction may be written. */
+extern void htable_journal_at_end(bool committed);
+
+/* Keeps incomplete commits from writing into an HBase table that has been truncated or dropped. */
+extern void htable_journal_supersede(HtableConnection *connection, const char *table_name);
+
+/* ---- journal_rows.c ---- */
+
+typedef struct HtableJournalRow
+{
+	HtableRowChange change;		/* First, since the engine's lists point to it.  A range has none. */
+	rc_journal_item item;
+	rc_netrow	replaced;
+	uint8	   *progress;		/* In the entry's trailer. */
+	rc_journal_progress outcome;	/* What HBase has now; superseded if another write has changed the row. */
+} HtableJournalRow;
+
+static inline const char *
+htable_progress_word(rc_journal_progress progress)
+{
+	return progress == RC_JOURNAL_WRITTEN ? "written" : progress == RC_JOURNAL_NOT_WRITTEN ? "not written" :
+		progress == RC_JOURNAL_SUPERSEDED ? "changed since" : "unknown";
+}
+
+static inline bool
+htable_journal_is_range(const rc_journal_item *item)
+{
+	return item->last_key.len > 0;
+}
+
+/* Returns an HtableJournalRow for each item, with the outcome that the entry alone gives. */
+extern List *htable_journal_rows(const HtableKeptEntry *kept);
+
+/* These set the outcomes by reading HBase.  The second also writes the rows that are not written. */
+extern void htable_journal_look_up(List *rows);
+extern void htable_journal_finish(HtableKeptEntry *kept, List *rows);
+
+#endif							/* HTABLE_JOURNAL_H */

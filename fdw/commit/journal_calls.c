@@ -1,0 +1,333 @@
+/*
+ * journal_calls.c
+ *		The view htable_incomplete_commits, the SQL functions on its entries, and their privileges.
+ *
+ * An entry belongs to the role that committed.  That role may have written through a view or another role's
+ * function, so it sees only what it could select, and finishes only what it could write itself.
+ */
+#include "journal.h"
+
+#include "access/xlog.h"
+#include "catalog/partition.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rls.h"
+#include "utils/tuplestore.h"
+
+PG_FUNCTION_INFO_V1(htable_incomplete_commits);
+PG_FUNCTION_INFO_V1(htable_commit_rows);
+PG_FUNCTION_INFO_V1(htable_commit_finish);
+PG_FUNCTION_INFO_V1(htable_commit_forget);
+
+/* What the current role may see of one foreign table. */
+typedef struct Visibility
+{
+	Oid			relid;
+	bool		shows_key;
+	const HtableMapping *mapping;	/* NULL if the foreign table is gone. */
+	Bitmapset  *unreadable;
+} Visibility;
+
+static Datum
+table_name_of(const rc_journal_item *item)
+{
+	return CStringGetTextDatum(htable_host_text(pnstrdup((const char *) item->table.data, item->table.len)));
+}
+
+/* Returns why htable_commit_finish() refuses the entry, or NULL. */
+static const char *
+obstacle_of(const HtableKeptEntry *kept)
+{
+	if (kept->status != RC_JOURNAL_OK)
+		return kept->status == RC_JOURNAL_OTHER_VERSION ? "The entry has the format of another release." : "The entry is damaged.";
+	return kept->is_copy ? "The data directory has been copied or restored since the entry was written." : NULL;
+}
+
+/* An entry whose header cannot be read shows in all databases. */
+static bool
+is_of_this_database(const HtableKeptEntry *kept)
+{
+	return kept != NULL && (kept->entry.database == MyDatabaseId || !OidIsValid(kept->entry.database));
+}
+
+/* ---- the view ---- */
+
+static void
+put_entry(const ReturnSetInfo *result, const HtableKeptEntry *kept)
+{
+	const rc_journal_entry *entry = &kept->entry;
+	const char *role = GetUserNameFromId(entry->role, true);
+	const char *obstacle = obstacle_of(kept);
+	ArrayBuildState *tables = initArrayResult(TEXTOID, CurrentMemoryContext, false);
+	rc_bytes	body = rc_journal_body(entry);
+	rc_journal_item item;
+	Datum		values[6] = {Int64GetDatum(kept->id), htable_instant_show(TIMESTAMPTZOID, entry->time), 0, 0, BoolGetDatum(entry->rolled_back)};
+	bool		nulls[6] = {false, entry->time == 0, role == NULL, entry->nitems == 0};
+
+	for (rc_bytes last = {0}; rc_journal_next_item(&body, &item); last = item.table)
+	{
+		if (!rc_bytes_equal(item.table, last))
+			accumArrayResult(tables, table_name_of(&item), false, TEXTOID, CurrentMemoryContext);
+		if (obstacle == NULL && htable_journal_is_range(&item))
+			obstacle = "The entry has key ranges in place of rows.";
+	}
+	values[2] = role != NULL ? CStringGetTextDatum(role) : 0;
+	values[3] = makeArrayResult(tables, CurrentMemoryContext);
+	nulls[4] = entry->time == 0 || (entry->xid != 0 && !entry->rolled_back);
+	values[5] = obstacle != NULL ? CStringGetTextDatum(obstacle) : 0;
+	nulls[5] = obstacle == NULL;
+	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+}
+
+Datum
+htable_incomplete_commits(PG_FUNCTION_ARGS)
+{
+	int64	   *ids;
+	int			n = htable_journal_list(&ids);
+	MemoryContext caller;
+
+	InitMaterializedSRF(fcinfo, 0);
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+	for (int i = 0; i < n; i++)
+	{
+		const HtableKeptEntry *kept = htable_journal_read(ids[i], false);
+
+		if (is_of_this_database(kept) && !kept->is_finished && htable_session_may_see(kept->entry.role))
+			put_entry((ReturnSetInfo *) fcinfo->resultinfo, kept);
+		MemoryContextReset(CurrentMemoryContext);
+		CHECK_FOR_INTERRUPTS();
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+	return (Datum) 0;
+}
+
+/* ---- rows ---- */
+
+static Visibility
+visibility_of(Oid relid)
+{
+	const HtableMapping *mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
+
+	return (Visibility) {relid, htable_may_read_key_of(relid), mapping, mapping != NULL ? htable_unreadable_columns(mapping) : NULL};
+}
+
+/* A change may have cells of other foreign tables, or that none declares.  Several columns may share one cell. */
+static bool
+shows_cell(const Visibility *visibility, rc_bytes family, rc_bytes qualifier)
+{
+	const HtableMapping *mapping = visibility->mapping;
+
+	for (int i = 0; mapping != NULL && i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || column->element != 0 || bms_is_member(i + 1, visibility->unreadable))
+			continue;
+		if ((column->kind == HTABLE_COLUMN_CELL && rc_bytes_equal(column->family, family) && rc_bytes_equal(column->qualifier, qualifier)) ||
+			(column->kind == HTABLE_COLUMN_MAP && rc_bytes_equal(column->family, family) && htable_map_has(column, qualifier)) ||
+			(column->kind == HTABLE_COLUMN_VALUE && visibility->unreadable == NULL && htable_mapping_reads_family(mapping, family)))
+			return true;
+	}
+	return superuser();
+}
+
+/* Sets the arrays of the names and the values of the cells that the role may see. */
+static void
+show_cells(const Visibility *visibility, const rc_netrow *net, Datum *arrays)
+{
+	ArrayBuildState *names = initArrayResult(TEXTOID, CurrentMemoryContext, false);
+	ArrayBuildState *values = initArrayResult(BYTEAOID, CurrentMemoryContext, false);
+
+	for (size_t i = 0; i < net->ncells + net->nversions; i++)
+	{
+		const rc_net_version *version = i < net->ncells ? NULL : &net->versions[i - net->ncells];
+		rc_net_cell cell = version == NULL ? net->cells[i] : (rc_net_cell) {version->family, version->qualifier, version->value, version->timestamp};
+		char	   *name;
+
+		if (!shows_cell(visibility, cell.family, cell.qualifier))
+			continue;
+		name = psprintf("%s:%s", htable_show_bytes((const char *) cell.family.data, cell.family.len),
+						TextDatumGetCString(DirectFunctionCall2(binary_encode, htable_bytes_datum(cell.qualifier), CStringGetTextDatum("escape"))));
+		accumArrayResult(names, CStringGetTextDatum(name), false, TEXTOID, CurrentMemoryContext);
+		accumArrayResult(values, cell.value.data != NULL ? htable_bytes_datum(cell.value) : 0, cell.value.data == NULL, BYTEAOID, CurrentMemoryContext);
+	}
+	arrays[0] = makeArrayResult(names, CurrentMemoryContext);
+	arrays[1] = makeArrayResult(values, CurrentMemoryContext);
+}
+
+/* Returns the privilege of the statement that a change amounts to.  An upsert counts as INSERT. */
+static AclMode
+operation_of(const rc_netrow *net)
+{
+	bool		needs_row = net->nexists > 0;
+	bool		has_values = net->ncells > 0;
+
+	for (size_t i = 0; i < net->ncompared; i++)
+		needs_row |= net->compared[i].value.data != NULL;
+	for (size_t i = 0; i < net->nversions; i++)
+	{
+		needs_row |= net->versions[i].seen.data != NULL;
+		has_values |= net->versions[i].value.data != NULL;
+	}
+	return !has_values ? ACL_DELETE : needs_row ? ACL_UPDATE : ACL_INSERT;
+}
+
+static void
+put_row(const ReturnSetInfo *result, const Visibility *visibility, const HtableJournalRow *row)
+{
+	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
+	bool		is_range = htable_journal_is_range(&row->item);
+	AclMode		operation = operation_of(&row->change.net);
+	Datum		values[9] = {
+		server != NULL ? CStringGetTextDatum(server->servername) : 0, table_name_of(&row->item), htable_bytes_datum(row->item.key),
+		CStringGetTextDatum(htable_progress_word(row->outcome)), htable_bytes_datum(row->item.last_key),
+		BoolGetDatum(*row->progress == RC_JOURNAL_WRITTEN),
+		CStringGetTextDatum(operation == ACL_DELETE ? "DELETE" : operation == ACL_UPDATE ? "UPDATE" : "INSERT")
+	};
+	bool		nulls[9] = {
+		server == NULL, false, !visibility->shows_key, false, !visibility->shows_key || !is_range,
+		*row->progress != RC_JOURNAL_WRITTEN && *row->progress != RC_JOURNAL_NOT_WRITTEN, is_range, is_range, is_range
+	};
+
+	show_cells(visibility, &row->change.net, &values[7]);
+	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+}
+
+static void
+put_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
+{
+	MemoryContext row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal row", ALLOCSET_DEFAULT_SIZES);
+	Visibility	visibility = visibility_of(InvalidOid);
+	ListCell   *lc;
+
+	InitMaterializedSRF(fcinfo, 0);
+	foreach(lc, rows)
+	{
+		const HtableJournalRow *row = lfirst(lc);
+		MemoryContext caller;
+
+		if (row->item.relation != visibility.relid)
+			visibility = visibility_of(row->item.relation);
+		caller = MemoryContextSwitchTo(row_context);
+		if (!only_missing || *row->progress != RC_JOURNAL_WRITTEN)
+			put_row((ReturnSetInfo *) fcinfo->resultinfo, &visibility, row);
+		MemoryContextReset(MemoryContextSwitchTo(caller));
+	}
+}
+
+/* ---- the functions ---- */
+
+static HtableKeptEntry *
+open_entry(int64 id, bool for_update)
+{
+	HtableKeptEntry *kept = htable_journal_read(id, for_update);
+
+	if (!is_of_this_database(kept))
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("incomplete commit %lld does not exist", (long long) id)));
+	if (!has_privs_of_role(GetUserId(), kept->entry.role))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for incomplete commit %lld", (long long) id),
+				 errdetail("It needs the privileges of the role that committed.")));
+	return kept;
+}
+
+static List *
+read_rows(const HtableKeptEntry *kept)
+{
+	if (kept->status != RC_JOURNAL_OK)
+		ereport(ERROR,
+				(errcode(kept->status == RC_JOURNAL_OTHER_VERSION ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_DATA_CORRUPTED),
+				 errmsg("cannot read incomplete commit %lld", (long long) kept->id),
+				 errdetail_internal("%s", obstacle_of(kept))));
+	return htable_journal_rows(kept);
+}
+
+static bool
+may_write(Oid relid, AclMode operation)
+{
+	ListCell   *lc;
+
+	foreach(lc, lcons_oid(relid, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL))
+	{
+		if (pg_class_aclcheck(lfirst_oid(lc), GetUserId(), operation) == ACLCHECK_OK && check_enable_rls(lfirst_oid(lc), InvalidOid, true) != RLS_ENABLED)
+			return true;
+	}
+	return false;
+}
+
+static void
+refuse_finish(const HtableKeptEntry *kept, int sqlstate, const char *reason)
+{
+	ereport(ERROR, (errcode(sqlstate), errmsg("cannot finish incomplete commit %lld", (long long) kept->id), errdetail_internal("%s", reason)));
+}
+
+/* The lock keeps TRUNCATE and htable_move_back() away, as that of a statement does. */
+static void
+check_writable(const HtableKeptEntry *kept, const HtableJournalRow *row)
+{
+	Oid			relid = row->item.relation;
+	const char *name;
+
+	if (htable_journal_is_range(&row->item) || *row->progress >= RC_JOURNAL_WRITTEN)
+		return;
+	LockRelationOid(relid, RowExclusiveLock);
+	name = get_rel_name(relid);
+	if (name != NULL && !htable_has_relation(relid))
+		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, psprintf("\"%s\" is no longer a foreign table of htable_fdw.", name));
+	if (!superuser() && (name == NULL || !may_write(relid, operation_of(&row->change.net))))
+		refuse_finish(kept, ERRCODE_INSUFFICIENT_PRIVILEGE, "It needs the INSERT, UPDATE or DELETE privilege for each missing row, or a superuser.");
+}
+
+Datum
+htable_commit_rows(PG_FUNCTION_ARGS)
+{
+	List	   *rows = read_rows(open_entry(PG_GETARG_INT64(0), false));
+
+	htable_journal_look_up(rows);
+	put_rows(fcinfo, rows, false);
+	return (Datum) 0;
+}
+
+Datum
+htable_commit_finish(PG_FUNCTION_ARGS)
+{
+	HtableKeptEntry *kept;
+	List	   *rows;
+	ListCell   *lc;
+
+	PreventCommandIfReadOnly("htable_commit_finish()");
+	kept = open_entry(PG_GETARG_INT64(0), true);
+	rows = read_rows(kept);
+	if (obstacle_of(kept) != NULL)
+		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, obstacle_of(kept));
+	foreach(lc, rows)
+		check_writable(kept, lfirst(lc));
+	htable_journal_finish(kept, rows);
+	if (kept->is_finished)
+		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"", (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
+	if (kept->entry.rolled_back)
+		ereport(NOTICE, (errmsg("the local changes of commit %lld stay rolled back", (long long) kept->id)));
+	put_rows(fcinfo, rows, true);
+	return (Datum) 0;
+}
+
+Datum
+htable_commit_forget(PG_FUNCTION_ARGS)
+{
+	const HtableKeptEntry *kept;
+
+	/* A standby has a journal of its own, and no other kind of transaction. */
+	if (!RecoveryInProgress())
+		PreventCommandIfReadOnly("htable_commit_forget()");
+	kept = open_entry(PG_GETARG_INT64(0), true);
+	htable_journal_remove(kept);
+	ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was dropped by role \"%s\"", (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
+	PG_RETURN_VOID();
+}

@@ -1,0 +1,506 @@
+/*
+ * journal_files.c
+ *		The files of the commit journal: slots of running COMMITs, and the entries that are kept.
+ *
+ * A slot is free if it begins with zeros.  Its COMMIT holds a file lock, which the kernel releases when the
+ * process dies; so a used slot without a lock is what a crash has left.  Overwriting a slot takes one sync,
+ * where creating a file would take two.
+ *
+ * All names begin with PG_TEMP_FILE_PREFIX, which pg_basebackup and pg_rewind omit in every directory,
+ * while a restart removes such files only from temporary directories.  Other copies differ in their origin.
+ */
+#include "journal.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "common/file_utils.h"
+#include "storage/fd.h"
+#include "storage/lock.h"
+#include "utils/builtins.h"
+#include "utils/xid8.h"
+
+#define DIRECTORY		"htable_journal"
+#define SLOT			PG_TEMP_FILE_PREFIX ".slot."
+#define INCOMPLETE		PG_TEMP_FILE_PREFIX ".incomplete."
+#define FINISHED		PG_TEMP_FILE_PREFIX ".finished."
+
+/* An id is a time in ms, multiplied by this, plus the slot's number.  So no two processes choose the same. */
+#define MOST_SLOTS		10000
+
+/* Bounds of the kept entries.  Beyond them the finished ones are dropped, and then the oldest. */
+#define MOST_ENTRIES	1000
+#define MOST_BYTES		((int64) 512 * 1024 * 1024)
+
+/* A finished entry stays readable for so many seconds, for the repair of local tables. */
+#define FINISHED_LIFE	SECS_PER_DAY
+
+/* A free slot keeps at most so many bytes allocated. */
+#define SLOT_BYTES		((off_t) 64 * 1024)
+
+/* The log shows so many keys of each table, and so many bytes of each key. */
+#define LOGGED_KEYS		10
+#define LOGGED_BYTES	64
+
+/* A class of advisory locks, on the id of an entry or on COLLECTING. */
+#define LOCK_CLASS		16
+#define COLLECTING		0
+
+typedef struct FilePath
+{
+	char		text[96];
+} FilePath;
+
+/* Names of one kind sort by their numbers. */
+static FilePath
+path_of(const char *kind, int64 number)
+{
+	FilePath	path;
+
+	snprintf(path.text, sizeof(path.text), DIRECTORY "/%s%018lld", kind, (long long) number);
+	return path;
+}
+
+/* Returns the number in a file's name, or -1 if it is of another kind. */
+static int64
+number_of(const char *kind, const char *name)
+{
+	char	   *end = NULL;
+	int64		number = strncmp(name, kind, strlen(kind)) == 0 ? strtoi64(name + strlen(kind), &end, 10) : -1;
+
+	return end != NULL && *end == '\0' ? number : -1;
+}
+
+static LOCKTAG
+lock_tag(int64 id)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (id >> 32), (uint32) id, LOCK_CLASS);
+	return tag;
+}
+
+/* ---- I/O that raises nothing ---- */
+
+static int
+open_file(FilePath path, int flags)
+{
+	return BasicOpenFile(path.text, O_RDWR | O_CLOEXEC | flags);
+}
+
+static void
+close_file(int fd)
+{
+	int			saved = errno;
+
+	if (fd >= 0)
+		close(fd);
+	errno = saved;
+}
+
+static bool
+sync_directory(const char *path)
+{
+	int			fd = BasicOpenFile(path, O_RDONLY | O_CLOEXEC);
+	bool		synced = fd >= 0 && (pg_fsync(fd) == 0 || errno == EINVAL);
+
+	close_file(fd);
+	return synced;
+}
+
+static bool
+write_at(int fd, const uint8 *data, size_t from, size_t size)
+{
+	/* A short write sets no errno. */
+	errno = ENOSPC;
+	return pwrite(fd, data + from, size, (off_t) from) == (ssize_t) size;
+}
+
+/* A copied file has another inode or birth time, and recovery from a snapshot of the volume renames a new backup label. */
+static uint64
+origin_of(int fd)
+{
+	struct statx file = {0};
+	struct stat label = {0};
+
+	if (statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &file) != 0 || (file.stx_mask & STATX_BTIME) == 0)
+		file.stx_btime = (struct statx_timestamp) {0};
+	(void) stat(BACKUP_LABEL_OLD, &label);
+	return file.stx_ino + ((uint64) (file.stx_btime.tv_sec + label.st_mtime) << 32) + file.stx_btime.tv_nsec;
+}
+
+static bool
+read_entry(int fd, HtableKeptEntry *kept)
+{
+	off_t		size = lseek(fd, 0, SEEK_END);
+	uint8	   *data = size >= 0 ? palloc_extended(size + RC_JOURNAL_HEADER_SIZE, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM) : NULL;
+
+	if (data == NULL || (size = pread(fd, data, size, 0)) < 0)
+		return false;
+	kept->status = rc_journal_parse(data, size, &kept->entry);
+	kept->is_copy = kept->entry.origin != origin_of(fd);
+	return true;
+}
+
+/* ---- slots ---- */
+
+static const uint8 free_header[RC_JOURNAL_HEADER_SIZE];
+
+static bool
+is_free(int fd)
+{
+	uint8		header[RC_JOURNAL_HEADER_SIZE];
+	ssize_t		size = pread(fd, header, sizeof(header), 0);
+
+	return size >= 0 && memcmp(header, free_header, size) == 0;
+}
+
+/* A used slot is not even tried, since a lock on it must mean that its COMMIT is running. */
+static bool
+claim_slot(HtableJournalSlot *slot)
+{
+	for (int tries = 0; tries < MOST_SLOTS; tries++)
+	{
+		int			fd = open_file(path_of(SLOT, slot->number), O_CREAT);
+
+		if (fd < 0 && errno == ENOENT && (MakePGDirectory(DIRECTORY) == 0 || errno == EEXIST))
+			fd = open_file(path_of(SLOT, slot->number), O_CREAT);
+		if (fd < 0)
+			return false;
+		errno = EWOULDBLOCK;
+		if (is_free(fd) && flock(fd, LOCK_EX | LOCK_NB) == 0 && is_free(fd))
+		{
+			slot->fd = fd;
+			/* A slot gets its first bytes only once its name is durable. */
+			return lseek(fd, 0, SEEK_END) > 0 || (sync_directory(DIRECTORY) && sync_directory("."));
+		}
+		close_file(fd);
+		if (errno != EWOULDBLOCK)
+			return false;
+		slot->number = tries;
+	}
+	return false;
+}
+
+/* The header comes last, so that the slot is still free if the process dies in between. */
+bool
+htable_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool sync)
+{
+	if (!claim_slot(slot))
+		return false;
+	entry->origin = origin_of(slot->fd);
+	rc_journal_seal_header(entry);
+	rc_journal_seal_trailer(entry);
+	return write_at(slot->fd, entry->data, RC_JOURNAL_HEADER_SIZE, entry->body_size + rc_journal_trailer_size(entry)) &&
+		write_at(slot->fd, entry->data, 0, RC_JOURNAL_HEADER_SIZE) && (!sync || pg_fdatasync(slot->fd) == 0);
+}
+
+bool
+htable_slot_update(const HtableJournalSlot *slot, const rc_journal_entry *entry, bool sync)
+{
+	rc_journal_seal_trailer(entry);
+	return write_at(slot->fd, entry->data, rc_journal_trailer(entry) - entry->data, rc_journal_trailer_size(entry)) &&
+		(!sync || pg_fdatasync(slot->fd) == 0);
+}
+
+void
+htable_slot_raise(void)
+{
+	ereport(ERROR, (errcode_for_file_access(), errmsg("could not access the commit journal in directory \"%s\": %m", DIRECTORY)));
+}
+
+static void
+log_failure(void)
+{
+	htable_report_in_cleanup(LOG_SERVER_ONLY, errcode_for_file_access(),
+							 errmsg("could not access the commit journal in directory \"%s\": %m", DIRECTORY));
+}
+
+void
+htable_slot_clear(HtableJournalSlot *slot)
+{
+	off_t		size = lseek(slot->fd, 0, SEEK_END);
+
+	if (size > 0 && (!write_at(slot->fd, free_header, 0, sizeof(free_header)) ? ftruncate(slot->fd, 0) != 0 :
+					 size > SLOT_BYTES && ftruncate(slot->fd, SLOT_BYTES) != 0))
+		log_failure();
+	close_file(slot->fd);
+	slot->fd = -1;
+}
+
+/* ---- keeping an entry, which happens in an abort ---- */
+
+static void
+append_quoted(char *line, const char *before, rc_bytes bytes, size_t most)
+{
+	strlcat(line, before, HTABLE_LOG_LINE);
+	strlcat(line, "\"", HTABLE_LOG_LINE);
+	for (size_t i = 0, at = strlen(line); i < Min(bytes.len, most) && at < HTABLE_LOG_LINE; i++)
+		at += snprintf(line + at, HTABLE_LOG_LINE - at, bytes.data[i] >= ' ' && bytes.data[i] <= '~' ? "%c" : "\\x%02x", bytes.data[i]);
+	strlcat(line, bytes.len > most ? "...\"" : "\"", HTABLE_LOG_LINE);
+}
+
+static void
+log_entry(int64 id, const rc_journal_entry *entry)
+{
+	char		line[HTABLE_LOG_LINE] = "";
+	rc_bytes	body = rc_journal_body(entry);
+	rc_bytes	table = {0};
+	rc_journal_item item;
+
+	for (int keys = 0; rc_journal_next_item(&body, &item); keys++)
+	{
+		if (!rc_bytes_equal(item.table, table))
+		{
+			append_quoted(line, table.len > 0 ? "; HBase table " : "HBase table ", item.table, item.table.len);
+			table = item.table;
+			keys = 0;
+		}
+		if (keys < LOGGED_KEYS)
+			append_quoted(line, keys > 0 ? ", " : ", keys ", item.key, LOGGED_BYTES);
+		if (keys < LOGGED_KEYS && htable_journal_is_range(&item))
+			append_quoted(line, " to ", item.last_key, LOGGED_BYTES);
+		if (keys == LOGGED_KEYS)
+			strlcat(line, " and more", sizeof(line));
+	}
+	htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN), errhidestmt(true),
+							 errmsg("commit %lld in database %u is incomplete", (long long) id, entry->database),
+							 errdetail_internal("%s.%s", entry->nitems > 0 ? line : "Its entry in the commit journal cannot be read",
+												entry->rolled_back ? " Its local changes were rolled back." : ""),
+							 errhint("See the view htable_incomplete_commits."));
+}
+
+/* Finished entries sort first.  This allocates by malloc, which raises nothing. */
+static void
+enforce_bounds(void)
+{
+	struct dirent **names = NULL;
+	int			entries = 0;
+	int64		bytes = 0;
+
+	for (int n = scandir(DIRECTORY, &names, NULL, versionsort); n-- > 0; free(names[n]))
+	{
+		int64		id = number_of(INCOMPLETE, names[n]->d_name);
+		FilePath	path = id >= 0 ? path_of(INCOMPLETE, id) : path_of(FINISHED, number_of(FINISHED, names[n]->d_name));
+		struct stat file;
+
+		if (stat(path.text, &file) != 0)
+			continue;
+		bytes += file.st_size;
+		if (++entries <= MOST_ENTRIES && bytes <= MOST_BYTES && (id >= 0 || time(NULL) - file.st_mtime < FINISHED_LIFE))
+			continue;
+		if (unlink(path.text) == 0 && id >= 0)
+			htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN), errhidestmt(true),
+									 errmsg("incomplete commit %lld was dropped, because the commit journal is full", (long long) id));
+	}
+	free(names);
+}
+
+/* The log comes first: a crash in between reports the entry twice rather than never. */
+void
+htable_slot_keep(HtableJournalSlot *slot, const rc_journal_entry *entry)
+{
+	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MOST_SLOTS + slot->number;
+
+	if (entry->nitems > 0 && (slot->fd < 0 || !htable_slot_update(slot, entry, true)))
+		log_failure();
+	while (access(path_of(INCOMPLETE, id).text, F_OK) == 0)
+		id += MOST_SLOTS;
+	log_entry(id, entry);
+	if (slot->fd >= 0 && (rename(path_of(SLOT, slot->number).text, path_of(INCOMPLETE, id).text) != 0 || !sync_directory(DIRECTORY)))
+		log_failure();
+	close_file(slot->fd);
+	slot->fd = -1;
+	enforce_bounds();
+}
+
+/* ---- after a crash ---- */
+
+bool
+htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progress)
+{
+	for (uint32 i = 0; i < entry->nitems; i++)
+	{
+		if (rc_journal_trailer(entry)[i] != progress)
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Did the COMMIT write nothing, or reach its end?  Otherwise sets rolled_back, unless the transaction is too old
+ * for PostgreSQL to know.  A transaction ID that was not durable may be that of a later transaction by now.
+ */
+static bool
+is_complete(rc_journal_entry *entry)
+{
+	LOCAL_FCINFO(call, 1);
+	bool		all_written = htable_journal_all_are(entry, RC_JOURNAL_WRITTEN);
+	Datum		status;
+
+	if (htable_journal_all_are(entry, RC_JOURNAL_NOT_WRITTEN))
+		return true;
+	if (entry->xid == 0)
+		return all_written;
+	if (entry->xid >= U64FromFullTransactionId(ReadNextFullTransactionId()) || !(entry->xid_is_durable || all_written))
+		entry->rolled_back = true;
+	if (entry->rolled_back)
+		return false;
+	InitFunctionCallInfoData(*call, NULL, 1, InvalidOid, NULL, NULL);
+	call->args[0] = (NullableDatum) {FullTransactionIdGetDatum(FullTransactionIdFromU64(entry->xid)), false};
+	status = pg_xact_status(call);
+	entry->rolled_back = !call->isnull && strcmp(TextDatumGetCString(status), "committed") != 0;
+	return !call->isnull && !entry->rolled_back;
+}
+
+/* The slot's COMMIT may end, or rename the file, until the lock is granted. */
+static bool
+lock_if_abandoned(const HtableJournalSlot *slot)
+{
+	struct stat opened;
+	struct stat named;
+
+	return !is_free(slot->fd) && flock(slot->fd, LOCK_EX | LOCK_NB) == 0 && !is_free(slot->fd) && fstat(slot->fd, &opened) == 0 &&
+		stat(path_of(SLOT, slot->number).text, &named) == 0 && opened.st_ino == named.st_ino;
+}
+
+static bool
+collect_slot(HtableJournalSlot *slot)
+{
+	HtableKeptEntry left;
+
+	if (slot->fd < 0)
+		return errno == ENOENT;
+	if (!lock_if_abandoned(slot))
+		return true;
+	if (!read_entry(slot->fd, &left))
+		return false;
+	if (left.status == RC_JOURNAL_OK && is_complete(&left.entry))
+		htable_slot_clear(slot);
+	else
+		htable_slot_keep(slot, &left.entry);
+	pfree(left.entry.data);
+	return true;
+}
+
+static int
+compare_numbers(const void *a, const void *b)
+{
+	return (*(const int64 *) a > *(const int64 *) b) - (*(const int64 *) a < *(const int64 *) b);
+}
+
+static int
+list_files(const char *kind, int elevel, int64 **numbers)
+{
+	StringInfo	found = makeStringInfo();
+	DIR		   *directory = AllocateDir(DIRECTORY);
+	const struct dirent *file;
+
+	while ((directory != NULL || errno != ENOENT) && (file = ReadDirExtended(directory, DIRECTORY, elevel)) != NULL)
+	{
+		int64		number = number_of(kind, file->d_name);
+
+		if (number >= 0)
+			appendBinaryStringInfo(found, (const char *) &number, sizeof(number));
+	}
+	FreeDir(directory);
+	*numbers = (int64 *) found->data;
+	qsort(*numbers, found->len / sizeof(int64), sizeof(int64), compare_numbers);
+	return found->len / (int) sizeof(int64);
+}
+
+static void
+collect_file(int number, bool required)
+{
+	HtableJournalSlot *slot = palloc(sizeof(HtableJournalSlot));
+
+	*slot = (HtableJournalSlot) {open_file(path_of(SLOT, number), 0), number};
+	PG_TRY();
+	{
+		if (!collect_slot(slot))
+			(required ? htable_slot_raise : log_failure) ();
+	}
+	PG_FINALLY();
+	{
+		close_file(slot->fd);
+	}
+	PG_END_TRY();
+}
+
+/* Only one process collects at a time, since another would take its lock on a slot for that of a running COMMIT. */
+void
+htable_journal_collect(bool required)
+{
+	LOCKTAG		tag = lock_tag(COLLECTING);
+	int64	   *numbers;
+	int			n = list_files(SLOT, required ? ERROR : LOG_SERVER_ONLY, &numbers);
+
+	if (required)
+		enforce_bounds();
+	if (n == 0 || LockAcquire(&tag, ExclusiveLock, false, !required) == LOCKACQUIRE_NOT_AVAIL)
+		return;
+	for (int i = 0; i < n; i++)
+		collect_file((int) numbers[i], required);
+	LockRelease(&tag, ExclusiveLock, false);
+}
+
+/* ---- kept entries ---- */
+
+static FilePath
+path_of_kept(const HtableKeptEntry *kept)
+{
+	return path_of(kept->is_finished ? FINISHED : INCOMPLETE, kept->id);
+}
+
+int
+htable_journal_list(int64 **ids)
+{
+	htable_journal_collect(true);
+	return list_files(INCOMPLETE, ERROR, ids);
+}
+
+HtableKeptEntry *
+htable_journal_read(int64 id, bool for_update)
+{
+	HtableKeptEntry *kept = palloc0(sizeof(HtableKeptEntry));
+	LOCKTAG		tag = lock_tag(id);
+	bool		is_read;
+	int			fd;
+
+	if (for_update)
+		(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	kept->id = id;
+	fd = open_file(path_of_kept(kept), 0);
+	kept->is_finished = fd < 0 && errno == ENOENT;
+	if (kept->is_finished)
+		fd = open_file(path_of_kept(kept), 0);
+	is_read = fd >= 0 && read_entry(fd, kept);
+	close_file(fd);
+	if (!is_read && errno != ENOENT)
+		htable_slot_raise();
+	return is_read ? kept : NULL;
+}
+
+void
+htable_journal_update(HtableKeptEntry *kept)
+{
+	FilePath	path = path_of_kept(kept);
+	HtableJournalSlot file = {open_file(path, 0)};
+	bool		updated = file.fd >= 0 && htable_slot_update(&file, &kept->entry, true);
+
+	close_file(file.fd);
+	kept->is_finished = htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN);
+	if (!updated || (kept->is_finished && (rename(path.text, path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY))))
+		htable_slot_raise();
+}
+
+void
+htable_journal_remove(const HtableKeptEntry *kept)
+{
+	if (unlink(path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY))
+		htable_slot_raise();
+}

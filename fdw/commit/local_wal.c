@@ -1,0 +1,61 @@
+/*
+ * local_wal.c
+ *		Keeps HBase from getting ahead of PostgreSQL's WAL.
+ *
+ * A row may hold what any session has logged but not flushed, such as a value of a sequence.  For a local
+ * row the commit record flushes all of that.  A write to HBase comes earlier, and may have no such record.
+ */
+#include "sender.h"
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "miscadmin.h"
+#include "replication/syncrep.h"
+#include "replication/walsender.h"
+
+/* The insert position of an empty page lies behind its header, which no flush reaches. */
+static XLogRecPtr
+end_of_last_record(void)
+{
+	XLogRecPtr	lsn = GetXLogInsertRecPtr();
+
+	if (lsn % XLOG_BLCKSZ == SizeOfXLogShortPHD || XLogSegmentOffset(lsn, wal_segment_size) == SizeOfXLogLongPHD)
+		lsn -= lsn % XLOG_BLCKSZ;
+	return lsn;
+}
+
+/* SyncRepWaitForLSN turns a cancel into a WARNING that the transaction has committed.  This one can still fail. */
+static void
+renew_cancel(void *arg)
+{
+	errdetail("Rows that wait for it are not sent to HBase.");
+	QueryCancelPending = true;
+}
+
+void
+htable_wal_flush(void)
+{
+	ErrorContextCallback callback = {error_context_stack, renew_cancel};
+	XLogRecPtr	lsn;
+	int			level;
+
+	if (synchronous_commit == SYNCHRONOUS_COMMIT_OFF || RecoveryInProgress())
+		return;
+	lsn = end_of_last_record();
+	XLogFlush(lsn);
+	if (!SyncRepRequested() || SyncRepStandbyNames == NULL || SyncRepStandbyNames[0] == '\0')
+		return;
+	level = NewGUCNestLevel();
+	if (!message_level_is_interesting(WARNING))
+		set_config_option("log_min_messages", "warning", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	HOLD_INTERRUPTS();
+	error_context_stack = &callback;
+	SyncRepWaitForLSN(lsn, false);
+	error_context_stack = callback.previous;
+	RESUME_INTERRUPTS();
+	AtEOXact_GUC(true, level);
+	/* The postmaster's death sets only ProcDiePending. */
+	InterruptPending = true;
+	CHECK_FOR_INTERRUPTS();
+}

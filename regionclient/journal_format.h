@@ -1,0 +1,100 @@
+/*
+ * journal_format.h
+ *		The bytes of a commit journal's entry, which records changes of rows before they are sent.  Public.
+ *
+ * An entry is a header, a body of items, and a trailer, each with a CRC-32.  Only the trailer changes
+ * once the entry is written.  Numbers are big-endian.  Every later release must read version 1.
+ *
+ * Nothing here does I/O, and only rc_journal_pack_item allocates.
+ */
+#ifndef REGIONCLIENT_JOURNAL_FORMAT_H
+#define REGIONCLIENT_JOURNAL_FORMAT_H
+
+#include "rowchange.h"
+
+#define RC_JOURNAL_HEADER_SIZE	57
+
+/* What the writer knows of an item.  The values are stored. */
+typedef enum rc_journal_progress
+{
+	RC_JOURNAL_NOT_WRITTEN = 0,
+	RC_JOURNAL_UNKNOWN = 1,
+	RC_JOURNAL_WRITTEN = 2,
+	RC_JOURNAL_SUPERSEDED = 3	/* Its table has been emptied since, which leaves no delete markers. */
+} rc_journal_progress;
+
+/* The change of one row, or a range of changed rows. */
+typedef struct rc_journal_item
+{
+	/* The host's identifiers of where and as whom it is written. */
+	uint32_t	server;
+	uint32_t	cluster;
+	uint32_t	user;
+	uint32_t	relation;
+
+	rc_durability durability;
+	rc_bytes	table;
+	rc_bytes	key;
+	rc_bytes	last_key;		/* End of a range, inclusive; empty for a row, which has the fields below. */
+	rc_bytes	change;			/* A packed rc_netrow. */
+	rc_bytes	replaced;		/* A packed rc_netrow with the names and timestamps of the cells that the change replaces. */
+	int64_t		newest_marker;	/* Of the row before the change, or -1. */
+} rc_journal_item;
+
+typedef struct rc_journal_entry
+{
+	uint8_t    *data;			/* All three parts. */
+	uint32_t	body_size;
+	uint32_t	nitems;
+	int64_t		time;			/* In ms since 1970. */
+
+	/* Fields whose meaning is the host's. */
+	uint32_t	database;
+	uint32_t	role;
+	uint64_t	origin;
+	uint64_t	xid;
+	bool		xid_is_durable;
+	bool		rolled_back;	/* Stored in the trailer. */
+} rc_journal_entry;
+
+typedef enum rc_journal_status
+{
+	RC_JOURNAL_OK,
+	RC_JOURNAL_BAD_BODY,		/* The header's fields are set, but the entry has no items. */
+	RC_JOURNAL_BAD_HEADER,
+	RC_JOURNAL_OTHER_VERSION
+} rc_journal_status;
+
+/* The trailer begins with one rc_journal_progress for each item. */
+static inline uint8_t *
+rc_journal_trailer(const rc_journal_entry *entry)
+{
+	return entry->data + RC_JOURNAL_HEADER_SIZE + entry->body_size;
+}
+
+static inline size_t
+rc_journal_trailer_size(const rc_journal_entry *entry)
+{
+	return (size_t) entry->nitems + sizeof(uint8_t) + sizeof(uint32_t);
+}
+
+static inline rc_bytes
+rc_journal_body(const rc_journal_entry *entry)
+{
+	return (rc_bytes) {entry->data + RC_JOURNAL_HEADER_SIZE, entry->body_size};
+}
+
+/* Makes the bytes of an item, which the caller appends to the body.  Returns false without memory. */
+extern bool rc_journal_pack_item(const rc_host *host, const rc_journal_item *item, rc_bytes *packed);
+
+/* Takes the first item off the rest of a body, into which the item points.  Returns false if there is none. */
+extern bool rc_journal_next_item(rc_bytes *body, rc_journal_item *item);
+
+/* These store the entry's fields and checksums in its data.  The header comes first, once the body is complete. */
+extern void rc_journal_seal_header(const rc_journal_entry *entry);
+extern void rc_journal_seal_trailer(const rc_journal_entry *entry);
+
+/* Parses an entry, which other bytes may follow.  A torn trailer is replaced in `data` by one that knows nothing. */
+extern rc_journal_status rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry);
+
+#endif							/* REGIONCLIENT_JOURNAL_FORMAT_H */

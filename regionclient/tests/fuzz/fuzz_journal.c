@@ -1,0 +1,56 @@
+/*
+ * fuzz_journal.c
+ *		An entry of the commit journal.  The input is also read as a body alone, since no mutation passes the checksums.
+ */
+#include "fuzz.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "regionclient/journal_format.h"
+
+/* Unpacked changes are never freed piece by piece. */
+static void *blocks[256];
+static size_t nblocks;
+
+static void *
+take(void *ctx, size_t size)
+{
+	(void) ctx;
+	return nblocks < sizeof(blocks) / sizeof(blocks[0]) ? blocks[nblocks++] = malloc(size) : NULL;
+}
+
+static size_t
+read_items(rc_bytes body)
+{
+	const rc_host host = {.alloc = take};
+	rc_journal_item item;
+	rc_netrow	net;
+	size_t		n = 0;
+
+	for (; rc_journal_next_item(&body, &item); n++)
+	{
+		if (rc_netrow_unpack(&host, item.change, &net))
+			must(net.ncells <= item.change.len);
+		while (nblocks > 0)
+			free(blocks[--nblocks]);
+	}
+	return n;
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	uint8_t    *copy = malloc(size + 1);
+	rc_journal_entry entry;
+
+	memcpy(copy, data, size);
+	if (rc_journal_parse(copy, size, &entry) == RC_JOURNAL_OK)
+		must(read_items(rc_journal_body(&entry)) == entry.nitems);
+	else
+		must(entry.nitems == 0);
+	if (size > RC_JOURNAL_HEADER_SIZE)
+		read_items((rc_bytes) {data + RC_JOURNAL_HEADER_SIZE, size - RC_JOURNAL_HEADER_SIZE});
+	free(copy);
+	return 0;
+}

@@ -1,0 +1,155 @@
+/*
+ * journal_format.c
+ *		Encodes and parses the entries of a commit journal.
+ *
+ * The trailer's checksum continues the header's, so a trailer that an earlier entry has left in the file is not valid.
+ */
+#include "regionclient/journal_format.h"
+
+#include <string.h>
+#include <zlib.h>
+
+#include "regionclient/base/bytes.h"
+
+#define MAGIC			0x48544A4C	/* "HTJL" */
+#define VERSION			1
+#define HEADER_SUM_AT	(RC_JOURNAL_HEADER_SIZE - sizeof(uint32_t))
+
+static uint32_t
+checksum(uint32_t before, const uint8_t *data, size_t size)
+{
+	return (uint32_t) crc32_z(before, data, size);
+}
+
+static uint32_t
+trailer_checksum(const rc_journal_entry *entry)
+{
+	return checksum(rc_load_u32(entry->data + HEADER_SUM_AT), rc_journal_trailer(entry), (size_t) entry->nitems + 1);
+}
+
+static uint8_t *
+store(uint8_t *at, uint64_t number, int width)
+{
+	while (width-- > 0)
+		*at++ = (uint8_t) (number >> 8 * width);
+	return at;
+}
+
+bool
+rc_journal_pack_item(const rc_host *host, const rc_journal_item *item, rc_bytes *packed)
+{
+	const rc_bytes strings[] = {item->table, item->key, item->last_key, item->change, item->replaced};
+	rc_buf		out;
+
+	rc_buf_init(&out, host);
+	rc_buf_put_u32(&out, item->server);
+	rc_buf_put_u32(&out, item->cluster);
+	rc_buf_put_u32(&out, item->user);
+	rc_buf_put_u32(&out, item->relation);
+	rc_buf_put_u8(&out, (uint8_t) item->durability);
+	rc_buf_put_u64(&out, (uint64_t) item->newest_marker);
+	for (size_t i = 0; i < sizeof(strings) / sizeof(strings[0]); i++)
+	{
+		rc_buf_put_varint(&out, strings[i].len);
+		rc_buf_put(&out, strings[i].data, strings[i].len);
+	}
+	*packed = rc_buf_bytes(&out);
+	return !out.failed;
+}
+
+bool
+rc_journal_next_item(rc_bytes *body, rc_journal_item *item)
+{
+	rc_reader	in;
+
+	rc_reader_init(&in, *body);
+	item->server = rc_reader_u32(&in);
+	item->cluster = rc_reader_u32(&in);
+	item->user = rc_reader_u32(&in);
+	item->relation = rc_reader_u32(&in);
+	item->durability = (rc_durability) rc_reader_u8(&in);
+	item->newest_marker = (int64_t) rc_reader_u64(&in);
+	item->table = rc_reader_delimited(&in);
+	item->key = rc_reader_delimited(&in);
+	item->last_key = rc_reader_delimited(&in);
+	item->change = rc_reader_delimited(&in);
+	item->replaced = rc_reader_delimited(&in);
+	if (!in.failed)
+		*body = rc_bytes_of(in.at, rc_reader_left(&in));
+	return !in.failed;
+}
+
+void
+rc_journal_seal_header(const rc_journal_entry *entry)
+{
+	uint8_t    *at = store(store(entry->data, MAGIC, 4), VERSION, 4);
+
+	at = store(at, (uint64_t) entry->time, 8);
+	at = store(at, entry->database, 4);
+	at = store(at, entry->role, 4);
+	at = store(at, entry->origin, 8);
+	at = store(at, entry->xid, 8);
+	at = store(at, entry->xid_is_durable, 1);
+	at = store(at, entry->nitems, 4);
+	at = store(at, entry->body_size, 4);
+	at = store(at, checksum(0, rc_journal_body(entry).data, entry->body_size), 4);
+	store(at, checksum(0, entry->data, HEADER_SUM_AT), 4);
+}
+
+void
+rc_journal_seal_trailer(const rc_journal_entry *entry)
+{
+	uint8_t    *at = store(rc_journal_trailer(entry) + entry->nitems, entry->rolled_back, 1);
+
+	store(at, trailer_checksum(entry), 4);
+}
+
+static bool
+body_is_valid(const rc_journal_entry *entry, size_t size, uint32_t sum)
+{
+	rc_bytes	body = rc_journal_body(entry);
+	rc_journal_item item;
+	uint32_t	n = 0;
+
+	if (entry->nitems > size || (uint64_t) RC_JOURNAL_HEADER_SIZE + body.len + rc_journal_trailer_size(entry) > size ||
+		checksum(0, body.data, body.len) != sum)
+		return false;
+	while (rc_journal_next_item(&body, &item))
+		n++;
+	return body.len == 0 && n == entry->nitems;
+}
+
+rc_journal_status
+rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
+{
+	uint8_t    *trailer;
+	rc_reader	in;
+
+	*entry = (rc_journal_entry) {.data = data};
+	rc_reader_init(&in, rc_bytes_of(data, size));
+	if (size < RC_JOURNAL_HEADER_SIZE || rc_reader_u32(&in) != MAGIC)
+		return RC_JOURNAL_BAD_HEADER;
+	if (rc_reader_u32(&in) != VERSION)
+		return RC_JOURNAL_OTHER_VERSION;
+	if (checksum(0, data, HEADER_SUM_AT) != rc_load_u32(data + HEADER_SUM_AT))
+		return RC_JOURNAL_BAD_HEADER;
+	entry->time = (int64_t) rc_reader_u64(&in);
+	entry->database = rc_reader_u32(&in);
+	entry->role = rc_reader_u32(&in);
+	entry->origin = rc_reader_u64(&in);
+	entry->xid = rc_reader_u64(&in);
+	entry->xid_is_durable = rc_reader_u8(&in) != 0;
+	entry->nitems = rc_reader_u32(&in);
+	entry->body_size = rc_reader_u32(&in);
+	if (!body_is_valid(entry, size, rc_reader_u32(&in)))
+	{
+		entry->nitems = entry->body_size = 0;
+		return RC_JOURNAL_BAD_BODY;
+	}
+	trailer = rc_journal_trailer(entry);
+	if (trailer_checksum(entry) == rc_load_u32(trailer + entry->nitems + 1))
+		entry->rolled_back = trailer[entry->nitems] != 0;
+	else
+		memset(trailer, RC_JOURNAL_UNKNOWN, entry->nitems);
+	return RC_JOURNAL_OK;
+}
