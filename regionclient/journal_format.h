@@ -20,7 +20,8 @@ typedef enum rc_journal_progress
 	RC_JOURNAL_NOT_WRITTEN = 0,
 	RC_JOURNAL_UNKNOWN = 1,
 	RC_JOURNAL_WRITTEN = 2,
-	RC_JOURNAL_SUPERSEDED = 3	/* Its table has been emptied since, which leaves no delete markers. */
+	RC_JOURNAL_SUPERSEDED = 3,	/* Its table has been emptied since, which leaves no delete markers. */
+	RC_JOURNAL_LOCKED = 4		/* The row has only conditions. */
 } rc_journal_progress;
 
 /* The change of one row, or a range of changed rows. */
@@ -54,7 +55,8 @@ typedef struct rc_journal_entry
 	uint64_t	origin;
 	uint64_t	xid;
 	bool		xid_is_durable;
-	bool		rolled_back;	/* Stored in the trailer. */
+	bool		rolled_back;	/* Stored in the trailer, like the next. */
+	int64_t		ended_at;		/* A time by which its writer had stopped, or 0. */
 } rc_journal_entry;
 
 typedef enum rc_journal_status
@@ -75,7 +77,7 @@ rc_journal_trailer(const rc_journal_entry *entry)
 static inline size_t
 rc_journal_trailer_size(const rc_journal_entry *entry)
 {
-	return (size_t) entry->nitems + sizeof(uint8_t) + sizeof(uint32_t);
+	return (size_t) entry->nitems + sizeof(uint8_t) + sizeof(int64_t) + sizeof(uint32_t);
 }
 
 static inline rc_bytes

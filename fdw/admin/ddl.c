@@ -95,10 +95,9 @@ htable_ddl_check_not_system(const char *table_name)
 static void
 change_and_forget(HtableConnection *connection, const char *name, const HtableTableChange *how, void *what)
 {
-	htable_wal_flush();
 	PG_TRY();
 	{
-		htable_master_change(connection, name, how, what);
+		htable_table_change(connection, name, how, what);
 	}
 	PG_CATCH();
 	{
@@ -107,8 +106,6 @@ change_and_forget(HtableConnection *connection, const char *name, const HtableTa
 	}
 	PG_END_TRY();
 	forget(connection, name);
-	if (how->removes_rows)
-		htable_journal_supersede(connection, name);
 }
 
 /* Changes a table, or the namespace "name:", on the server that argument 0 names. */

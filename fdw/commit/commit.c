@@ -187,12 +187,12 @@ lock_batch(const Commit *commit, bool at_once)
 static bool
 needs_journal(const Commit *commit)
 {
-	int			writes = htable_journal_count() + TransactionIdIsValid(GetTopTransactionIdIfAny());
+	int			writes = 0;
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
 		writes += list_length(((Part *) lfirst(lc))->writes);
-	return writes > 1 || !commit->at_once;
+	return writes > (htable_journal_count() > 0 || TransactionIdIsValid(GetTopTransactionIdIfAny()) ? 0 : 1) || !commit->at_once;
 }
 
 static bool
@@ -209,9 +209,8 @@ record_part(const Commit *commit, const Part *part)
 
 		target.relation = first->relid == last->relid ? first->relid : InvalidOid;
 		htable_journal_add_range(target, first->key, last->key);
-		return true;
 	}
-	foreach(lc, part->writes)
+	foreach(lc, commit->recorded == AS_ROWS ? part->rows : NIL)
 	{
 		if (!htable_journal_add_row(target, lfirst(lc)))
 			return false;
@@ -244,18 +243,19 @@ mark_batch(const Commit *commit, bool has_outcomes)
 
 	foreach(lc, commit->recorded != NOT_RECORDED ? commit->parts : NIL)
 	{
-		const List *writes = ((Part *) lfirst(lc))->writes;
+		const List *rows = commit->recorded == AS_ROWS ? ((Part *) lfirst(lc))->rows : ((Part *) lfirst(lc))->writes;
 		rc_journal_progress of_range = RC_JOURNAL_UNKNOWN;
 
-		for (int i = 0; i < list_length(writes); i++)
+		for (int i = 0; i < list_length(rows); i++)
 		{
-			rc_journal_progress of_row = has_outcomes ? htable_row_progress(((HtableRowChange *) list_nth(writes, i))->outcome) : RC_JOURNAL_UNKNOWN;
+			const HtableRowChange *row = list_nth(rows, i);
+			rc_journal_progress of_row = has_outcomes ? htable_row_progress(row->outcome) : RC_JOURNAL_UNKNOWN;
 
 			of_range = i == 0 || of_row == of_range ? of_row : RC_JOURNAL_UNKNOWN;
 			if (commit->recorded == AS_ROWS)
-				htable_journal_mark(item++, of_row);
+				htable_journal_mark(item++, rc_netrow_writes(&row->net) ? of_row : RC_JOURNAL_LOCKED);
 		}
-		if (commit->recorded == AS_RANGES && writes != NIL)
+		if (commit->recorded == AS_RANGES && rows != NIL)
 			htable_journal_mark(item++, of_range);
 	}
 	return item;
@@ -289,7 +289,7 @@ record_outcomes(Commit *commit)
 		}
 		htable_commit_remember(part->apply, part->rows, true);
 	}
-	if (commit->recorded == NOT_RECORDED)
+	if (htable_journal_count() == 0)
 		record_batch(commit);
 	mark_batch(commit, true);
 }

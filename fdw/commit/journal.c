@@ -238,22 +238,53 @@ supersede_items(const HtableKeptEntry *kept, uint32 cluster, rc_bytes table)
 	return found;
 }
 
-void
-htable_journal_supersede(HtableConnection *connection, const char *table_name)
+/* Returns the entries that it has changed, as they were before. */
+static List *
+supersede(uint32 cluster, rc_bytes table)
 {
 	int64	   *ids;
 	int			n = htable_journal_list(&ids);
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+	List	   *originals = NIL;
+	List	   *changed = NIL;
+	ListCell   *lc;
 
 	for (int i = 0; i < n; i++)
 	{
-		HtableKeptEntry *locked = NULL;
+		HtableKeptEntry *kept = htable_journal_read(ids[i], false);
+		bool		concerned = supersede_items(kept, cluster, table);
 
-		if (supersede_items(htable_journal_read(ids[i], false), cluster_of(connection), htable_text_bytes(table_name)))
-			locked = htable_journal_read(ids[i], true);
-		if (supersede_items(locked, cluster_of(connection), htable_text_bytes(table_name)))
-			htable_journal_update(locked);
-		MemoryContextReset(CurrentMemoryContext);
+		if (kept != NULL)
+			pfree(kept->entry.data);
+		if (!concerned || (kept = htable_journal_read(ids[i], true)) == NULL)
+			continue;
+		originals = lappend(originals, kept);
+		changed = lappend(changed, htable_journal_read(ids[i], true));
 	}
-	MemoryContextDelete(MemoryContextSwitchTo(caller));
+	foreach(lc, changed)
+	{
+		if (supersede_items(lfirst(lc), cluster, table))
+			htable_journal_update(lfirst(lc));
+	}
+	return originals;
+}
+
+/* The entries are marked first, since HBase completes the change even if this session fails meanwhile. */
+void
+htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what)
+{
+	List	   *volatile originals;
+
+	htable_wal_flush();
+	originals = change->removes_rows ? supersede(cluster_of(connection), htable_text_bytes(table_name)) : NIL;
+	PG_TRY();
+	{
+		htable_master_change(connection, table_name, change, what);
+	}
+	PG_CATCH();
+	{
+		for (int i = 0; i < list_length(originals) && !htable_session_transaction_has_written(); i++)
+			htable_journal_update(list_nth(originals, i));
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
 }

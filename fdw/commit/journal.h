@@ -29,9 +29,9 @@ extern void htable_slot_raise(void) pg_attribute_noreturn();
 
 /* These end the use of a slot, and raise nothing.  The second keeps its entry, and logs it with 40003. */
 extern void htable_slot_clear(HtableJournalSlot *slot);
-extern void htable_slot_keep(HtableJournalSlot *slot, const rc_journal_entry *entry);
+extern void htable_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry);
 
-/* Have all items this progress? */
+/* Have all items this progress, apart from rows that are only locked? */
 extern bool htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progress);
 
 /* Keeps what crashes have left in slots.  Unless it is `required`, it neither waits nor fails for a file. */
@@ -84,8 +84,8 @@ extern void htable_journal_written(void);
 /* Ends the entry, or keeps it if an item of an aborted transaction may be written. */
 extern void htable_journal_at_end(bool committed);
 
-/* Keeps incomplete commits from writing into an HBase table that has been truncated or dropped. */
-extern void htable_journal_supersede(HtableConnection *connection, const char *table_name);
+/* Calls htable_master_change once the WAL is flushed.  If that removes the rows, no incomplete commit can add any. */
+extern void htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what);
 
 /* ---- journal_rows.c ---- */
 
@@ -93,7 +93,9 @@ typedef struct HtableJournalRow
 {
 	HtableRowChange change;		/* First, since the engine's lists point to it.  A range has none. */
 	rc_journal_item item;
+	rc_netrow	recorded;		/* The whole change, of which `change` may leave cells out. */
 	rc_netrow	replaced;
+	int64		ended_at;
 	uint8	   *progress;		/* In the entry's trailer. */
 	rc_journal_progress outcome;	/* What HBase has now; superseded if another write has changed the row. */
 } HtableJournalRow;

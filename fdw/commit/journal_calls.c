@@ -3,7 +3,7 @@
  *		The view htable_incomplete_commits, the SQL functions on its entries, and their privileges.
  *
  * An entry belongs to the role that committed.  That role may have written through a view or another role's
- * function, so it sees only what it could select, and finishes only what it could write itself.
+ * function, so it sees only what it could select, and finishes only rows of tables that it may write.
  */
 #include "journal.h"
 
@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rls.h"
+#include "utils/syscache.h"
 #include "utils/tuplestore.h"
 
 PG_FUNCTION_INFO_V1(htable_incomplete_commits);
@@ -46,14 +47,16 @@ obstacle_of(const HtableKeptEntry *kept)
 {
 	if (kept->status != RC_JOURNAL_OK)
 		return kept->status == RC_JOURNAL_OTHER_VERSION ? "The entry has the format of another release." : "The entry is damaged.";
+	if (kept->entry.database != MyDatabaseId)
+		return "Its database has been dropped.";
 	return kept->is_copy ? "The data directory has been copied or restored since the entry was written." : NULL;
 }
 
-/* An entry whose header cannot be read shows in all databases. */
+/* An entry whose database is gone, or whose header cannot be read, shows in all databases. */
 static bool
 is_of_this_database(const HtableKeptEntry *kept)
 {
-	return kept != NULL && (kept->entry.database == MyDatabaseId || !OidIsValid(kept->entry.database));
+	return kept != NULL && (kept->entry.database == MyDatabaseId || !SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database)));
 }
 
 /* ---- the view ---- */
@@ -183,19 +186,19 @@ put_row(const ReturnSetInfo *result, const Visibility *visibility, const HtableJ
 {
 	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
 	bool		is_range = htable_journal_is_range(&row->item);
-	AclMode		operation = operation_of(&row->change.net);
+	AclMode		operation = operation_of(&row->recorded);
 	Datum		values[9] = {
 		server != NULL ? CStringGetTextDatum(server->servername) : 0, table_name_of(&row->item), htable_bytes_datum(row->item.key),
 		CStringGetTextDatum(htable_progress_word(row->outcome)), htable_bytes_datum(row->item.last_key),
 		BoolGetDatum(*row->progress == RC_JOURNAL_WRITTEN),
-		CStringGetTextDatum(operation == ACL_DELETE ? "DELETE" : operation == ACL_UPDATE ? "UPDATE" : "INSERT")
+		CStringGetTextDatum(*row->progress == RC_JOURNAL_LOCKED ? "SELECT" : operation == ACL_DELETE ? "DELETE" : operation == ACL_UPDATE ? "UPDATE" : "INSERT")
 	};
 	bool		nulls[9] = {
 		server == NULL, false, !visibility->shows_key, false, !visibility->shows_key || !is_range,
 		*row->progress != RC_JOURNAL_WRITTEN && *row->progress != RC_JOURNAL_NOT_WRITTEN, is_range, is_range, is_range
 	};
 
-	show_cells(visibility, &row->change.net, &values[7]);
+	show_cells(visibility, &row->recorded, &values[7]);
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
@@ -215,7 +218,7 @@ put_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 		if (row->item.relation != visibility.relid)
 			visibility = visibility_of(row->item.relation);
 		caller = MemoryContextSwitchTo(row_context);
-		if (!only_missing || *row->progress != RC_JOURNAL_WRITTEN)
+		if (row->outcome != RC_JOURNAL_LOCKED && (!only_missing || row->outcome != RC_JOURNAL_WRITTEN))
 			put_row((ReturnSetInfo *) fcinfo->resultinfo, &visibility, row);
 		MemoryContextReset(MemoryContextSwitchTo(caller));
 	}
@@ -241,9 +244,10 @@ open_entry(int64 id, bool for_update)
 static List *
 read_rows(const HtableKeptEntry *kept)
 {
-	if (kept->status != RC_JOURNAL_OK)
+	if (kept->status != RC_JOURNAL_OK || kept->entry.database != MyDatabaseId)
 		ereport(ERROR,
-				(errcode(kept->status == RC_JOURNAL_OTHER_VERSION ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_DATA_CORRUPTED),
+				(errcode(kept->status == RC_JOURNAL_OK ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE :
+						 kept->status == RC_JOURNAL_OTHER_VERSION ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_DATA_CORRUPTED),
 				 errmsg("cannot read incomplete commit %lld", (long long) kept->id),
 				 errdetail_internal("%s", obstacle_of(kept))));
 	return htable_journal_rows(kept);
@@ -281,7 +285,9 @@ check_writable(const HtableKeptEntry *kept, const HtableJournalRow *row)
 	name = get_rel_name(relid);
 	if (name != NULL && !htable_has_relation(relid))
 		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, psprintf("\"%s\" is no longer a foreign table of htable_fdw.", name));
-	if (!superuser() && (name == NULL || !may_write(relid, operation_of(&row->change.net))))
+	if (name != NULL && !htable_table_options(relid)->updatable)
+		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
+	if (!superuser() && (name == NULL || !may_write(relid, operation_of(&row->recorded))))
 		refuse_finish(kept, ERRCODE_INSUFFICIENT_PRIVILEGE, "It needs the INSERT, UPDATE or DELETE privilege for each missing row, or a superuser.");
 }
 
@@ -303,12 +309,15 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	ListCell   *lc;
 
 	PreventCommandIfReadOnly("htable_commit_finish()");
-	kept = open_entry(PG_GETARG_INT64(0), true);
+	kept = open_entry(PG_GETARG_INT64(0), false);
 	rows = read_rows(kept);
 	if (obstacle_of(kept) != NULL)
 		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, obstacle_of(kept));
 	foreach(lc, rows)
 		check_writable(kept, lfirst(lc));
+	/* TRUNCATE locks in the same order: its table, and then the entry. */
+	kept = open_entry(kept->id, true);
+	rows = read_rows(kept);
 	htable_journal_finish(kept, rows);
 	if (kept->is_finished)
 		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"", (long long) kept->id, GetUserNameFromId(GetUserId(), false))));

@@ -89,7 +89,7 @@ lock_tag(int64 id)
 static int
 open_file(FilePath path, int flags)
 {
-	return BasicOpenFile(path.text, O_RDWR | O_CLOEXEC | flags);
+	return BasicOpenFile(path.text, O_CLOEXEC | flags);
 }
 
 static void
@@ -165,10 +165,10 @@ claim_slot(HtableJournalSlot *slot)
 {
 	for (int tries = 0; tries < MOST_SLOTS; tries++)
 	{
-		int			fd = open_file(path_of(SLOT, slot->number), O_CREAT);
+		int			fd = open_file(path_of(SLOT, slot->number), O_RDWR | O_CREAT);
 
 		if (fd < 0 && errno == ENOENT && (MakePGDirectory(DIRECTORY) == 0 || errno == EEXIST))
-			fd = open_file(path_of(SLOT, slot->number), O_CREAT);
+			fd = open_file(path_of(SLOT, slot->number), O_RDWR | O_CREAT);
 		if (fd < 0)
 			return false;
 		errno = EWOULDBLOCK;
@@ -302,10 +302,11 @@ enforce_bounds(void)
 
 /* The log comes first: a crash in between reports the entry twice rather than never. */
 void
-htable_slot_keep(HtableJournalSlot *slot, const rc_journal_entry *entry)
+htable_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry)
 {
 	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MOST_SLOTS + slot->number;
 
+	entry->ended_at = htable_instant_now();
 	if (entry->nitems > 0 && (slot->fd < 0 || !htable_slot_update(slot, entry, true)))
 		log_failure();
 	while (access(path_of(INCOMPLETE, id).text, F_OK) == 0)
@@ -325,7 +326,7 @@ htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progre
 {
 	for (uint32 i = 0; i < entry->nitems; i++)
 	{
-		if (rc_journal_trailer(entry)[i] != progress)
+		if (rc_journal_trailer(entry)[i] != progress && rc_journal_trailer(entry)[i] != RC_JOURNAL_LOCKED)
 			return false;
 	}
 	return true;
@@ -418,7 +419,7 @@ collect_file(int number, bool required)
 {
 	HtableJournalSlot *slot = palloc(sizeof(HtableJournalSlot));
 
-	*slot = (HtableJournalSlot) {open_file(path_of(SLOT, number), 0), number};
+	*slot = (HtableJournalSlot) {open_file(path_of(SLOT, number), O_RDWR), number};
 	PG_TRY();
 	{
 		if (!collect_slot(slot))
@@ -474,10 +475,10 @@ htable_journal_read(int64 id, bool for_update)
 	if (for_update)
 		(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	kept->id = id;
-	fd = open_file(path_of_kept(kept), 0);
+	fd = open_file(path_of_kept(kept), O_RDONLY);
 	kept->is_finished = fd < 0 && errno == ENOENT;
 	if (kept->is_finished)
-		fd = open_file(path_of_kept(kept), 0);
+		fd = open_file(path_of_kept(kept), O_RDONLY);
 	is_read = fd >= 0 && read_entry(fd, kept);
 	close_file(fd);
 	if (!is_read && errno != ENOENT)
@@ -489,7 +490,7 @@ void
 htable_journal_update(HtableKeptEntry *kept)
 {
 	FilePath	path = path_of_kept(kept);
-	HtableJournalSlot file = {open_file(path, 0)};
+	HtableJournalSlot file = {open_file(path, O_RDWR)};
 	bool		updated = file.fd >= 0 && htable_slot_update(&file, &kept->entry, true);
 
 	close_file(file.fd);

@@ -8,8 +8,15 @@
  */
 #include "commit_parts.h"
 
+#include "access/xact.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
+
+/* The clocks of PostgreSQL and the region servers may differ by so many ms. */
+#define CLOCKS_DIFFER	1000
+
+/* From this age (ms) on, a deletion since the COMMIT may well have been compacted away. */
+#define OLD_ENTRY		((int64) SECS_PER_HOUR * 1000)
 
 /* ---- visible cells ---- */
 
@@ -21,21 +28,31 @@ replaced_time(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
 	return cell != NULL ? cell->timestamp : -1;
 }
 
-/* A cell that is set to its own value is written only if its timestamp has changed. */
+/*
+ * The values alone prove nothing: a cell may be set to its own value, and a later transaction may write the same
+ * ones.  So all cells must be new, and one must be from the time of the COMMIT.
+ */
 static bool
 is_written(const HtableJournalRow *row, const rc_row *stored)
 {
-	const rc_netrow *net = &row->change.net;
+	int64		latest = Max(row->ended_at + CLOCKS_DIFFER, row->item.newest_marker + 1);
+	int64		oldest = PG_INT64_MAX;
 
-	for (size_t i = 0; i < net->ncells; i++)
+	for (size_t i = 0; i < row->replaced.ncells; i++)
+		latest = Max(latest - 1, row->replaced.cells[i].timestamp) + 1;
+	for (size_t i = 0; i < row->recorded.ncells; i++)
 	{
-		const rc_net_cell *put = &net->cells[i];
+		const rc_net_cell *put = &row->recorded.cells[i];
 		const rc_cell *cell = rc_net_find_stored(stored, put->family, put->qualifier);
 
-		if (cell != NULL && (int64) cell->timestamp == replaced_time(row, put->family, put->qualifier) && (int64) cell->timestamp != put->timestamp)
+		if (cell == NULL || (int64) cell->timestamp == put->timestamp)
+			continue;
+		if ((int64) cell->timestamp == replaced_time(row, put->family, put->qualifier))
 			return false;
+		oldest = Min(oldest, (int64) cell->timestamp);
 	}
-	return rc_netrow_is_done(net, stored);
+	return rc_netrow_is_done(&row->recorded, stored) &&
+		(oldest == PG_INT64_MAX || oldest <= latest || row->ended_at == 0 || *row->progress == RC_JOURNAL_WRITTEN);
 }
 
 static bool
@@ -59,19 +76,40 @@ had_timestamp(const HtableJournalRow *row, const rc_cell *cell)
 	return found;
 }
 
+/* Leaves out the cells that have been rewritten with the same value, as the row marker is by every UPDATE. */
 static bool
-is_unchanged(const HtableJournalRow *row, const rc_row *stored)
+cells_are_unchanged(HtableJournalRow *row)
 {
-	const rc_netrow *net = &row->change.net;
-	const rc_row *newest = &row->change.current;
+	rc_netrow  *net = &row->change.net;
+	rc_net_cell *rest = palloc_extended(sizeof(rc_net_cell) * net->ncells, MCXT_ALLOC_HUGE);
+	size_t		n = 0;
 
 	for (size_t i = 0; i < net->ncells; i++)
 	{
-		const rc_cell *cell = rc_net_find_stored(newest, net->cells[i].family, net->cells[i].qualifier);
+		const rc_net_cell *put = &net->cells[i];
+		const rc_cell *cell = rc_net_find_stored(&row->change.current, put->family, put->qualifier);
+		int64		before = replaced_time(row, put->family, put->qualifier);
+		bool		same_value = cell != NULL && put->value.data != NULL && !htable_cell_is_left_out(cell) && rc_bytes_equal(cell->value, put->value);
 
-		if ((cell != NULL ? (int64) cell->timestamp : -1) != replaced_time(row, net->cells[i].family, net->cells[i].qualifier))
+		/* A cell with the put's own timestamp may have been overwritten unnoticed. */
+		if (cell != NULL && put->timestamp == before && !same_value && !htable_change_compares(net, put->family, put->qualifier))
+			return false;
+		if ((cell != NULL ? (int64) cell->timestamp : -1) == before)
+			rest[n++] = *put;
+		else if (before < 0 || !same_value)
 			return false;
 	}
+	net->cells = rest;
+	net->ncells = n;
+	return n > 0 || row->recorded.ncells == 0;
+}
+
+static bool
+is_unchanged(HtableJournalRow *row, const rc_row *stored)
+{
+	const rc_netrow *net = &row->recorded;
+	const rc_row *newest = &row->change.current;
+
 	for (size_t i = 0; i < newest->ncells; i++)
 	{
 		if (rc_netrow_has_family(&net->emptied, newest->cells[i].family) && !had_timestamp(row, &newest->cells[i]))
@@ -82,7 +120,7 @@ is_unchanged(const HtableJournalRow *row, const rc_row *stored)
 		if (!version_is_unchanged(&net->versions[i], stored))
 			return false;
 	}
-	return rc_netrow_holds(net, newest);
+	return rc_netrow_holds(net, newest) && cells_are_unchanged(row);
 }
 
 /* What the COMMIT itself has learned prevails: another client may have written the same values, or undone them. */
@@ -90,7 +128,7 @@ static void
 take_visible(void *rows, int place, const rc_row *stored)
 {
 	HtableJournalRow *row = list_nth(rows, place);
-	rc_cell    *cells = htable_cells_copy(stored, &row->change.net);
+	rc_cell    *cells = htable_cells_copy(stored, &row->recorded);
 	size_t		n = 0;
 
 	for (size_t i = 0; i < stored->ncells; i++)
@@ -99,7 +137,10 @@ take_visible(void *rows, int place, const rc_row *stored)
 			cells[n++] = cells[i];
 	}
 	row->change.state.visible = row->change.current = (rc_row) {row->item.key, cells, n};
-	if (*row->progress != RC_JOURNAL_NOT_WRITTEN && is_written(row, stored))
+	row->change.net = row->recorded;
+	if (*row->progress == RC_JOURNAL_LOCKED)
+		row->outcome = is_unchanged(row, stored) ? RC_JOURNAL_LOCKED : RC_JOURNAL_SUPERSEDED;
+	else if (*row->progress != RC_JOURNAL_NOT_WRITTEN && is_written(row, stored))
 		row->outcome = RC_JOURNAL_WRITTEN;
 	else if (*row->progress != RC_JOURNAL_WRITTEN && is_unchanged(row, stored))
 		row->outcome = RC_JOURNAL_NOT_WRITTEN;
@@ -126,7 +167,7 @@ static void
 take_markers(void *rows, int place, const rc_row *raw)
 {
 	HtableJournalRow *row = list_nth(rows, place);
-	const rc_netrow *net = &row->change.net;
+	const rc_netrow *net = &row->recorded;
 	HtableHistory *history = net->nversions > 0 ? htable_history_make(false) : NULL;
 	bool		deleted = false;
 
@@ -171,11 +212,12 @@ missing_rows(List *rows)
 static List *
 look_up(HtableApply *apply, List *rows)
 {
-	HtableGet	get = htable_apply_read_of(apply, rows);
+	HtableGet	get;
 
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < list_length(rows); i++)
 		take_visible(rows, i, &(rc_row) {.cells = &(rc_cell) {.type = RC_CELL_PUT}});
+	get = htable_apply_read_of(apply, rows);
 	get.take = take_visible;
 	htable_row_states(&get, 0, &apply->lookups);
 	get = htable_apply_read_of(apply, missing_rows(rows));
@@ -184,6 +226,46 @@ look_up(HtableApply *apply, List *rows)
 	get.take = take_markers;
 	htable_row_states(&get, 0, &apply->lookups);
 	return missing_rows(rows);
+}
+
+static void
+warn_if_old(const char *table_name, const List *missing)
+{
+	const ListCell *lc;
+
+	foreach(lc, missing)
+	{
+		const HtableJournalRow *row = lfirst(lc);
+
+		if (row->replaced.ncells > 0 || htable_instant_now() - row->change.stamped_at < OLD_ENTRY)
+			continue;
+		ereport(WARNING,
+				(errmsg("missing rows of HBase table \"%s\" may have been deleted since the incomplete commit", htable_host_text(table_name)),
+				 errdetail("The commit is more than an hour old, and a major compaction removes delete markers.")));
+		return;
+	}
+}
+
+/* The old row of a changed row key must stay if the new one cannot be written.  The entry does not say which these pairs are. */
+static List *
+without_moved_rows(List *missing, const List *rows)
+{
+	bool		lacks_new_row = false;
+	ListCell   *lc;
+
+	foreach(lc, rows)
+	{
+		const HtableJournalRow *row = lfirst(lc);
+
+		lacks_new_row |= row->outcome == RC_JOURNAL_SUPERSEDED && row->recorded.ncells > 0 &&
+			(rc_netrow_has_any_family(&row->recorded.absent) || rc_netrow_has_any_family(&row->recorded.emptied));
+	}
+	foreach(lc, lacks_new_row ? missing : NIL)
+	{
+		if (((HtableJournalRow *) lfirst(lc))->recorded.emptied.all)
+			missing = foreach_delete_current(missing, lc);
+	}
+	return missing;
 }
 
 static void
@@ -199,7 +281,8 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 		htable_rowlock_for_commit(htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
 	}
 	htable_apply_check(apply, rows, false);
-	missing = missing_rows(rows);
+	missing = without_moved_rows(missing_rows(rows), rows);
+	warn_if_old(apply->table_name, missing);
 	foreach(lc, missing)
 	{
 		HtableJournalRow *row = lfirst(lc);
@@ -214,28 +297,9 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 		HtableJournalRow *row = lfirst(lc);
 
 		if (row->change.outcome == HTABLE_ROW_WRITTEN)
-			*row->progress = RC_JOURNAL_WRITTEN;
+			row->outcome = *row->progress = RC_JOURNAL_WRITTEN;
 	}
 	htable_journal_update(kept);
-}
-
-/* Returns a connection that the current memory context holds, or NULL after reporting that there is none. */
-static HtableConnection *
-connect_to(const rc_journal_item *item, const char *table_name, int elevel)
-{
-	if (SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(item->server)) &&
-		SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) && htable_session_can_connect(item->server, item->user))
-	{
-		HtableConnection *connection = htable_session_hold(htable_session_acquire(item->server, item->user));
-
-		if (htable_journal_target(connection, item->server, table_name, &(HtableWriter) {item->user}).cluster == item->cluster)
-			return connection;
-	}
-	ereport(elevel,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot reach HBase table \"%s\" as the incomplete commit did", htable_host_text(table_name)),
-			 errdetail("Its role, user mapping or foreign server is gone, or the server's options name another cluster.")));
-	return NULL;
 }
 
 /* Without an entry the rows are only looked up. */
@@ -246,8 +310,16 @@ visit_table(HtableKeptEntry *kept, List *rows)
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal rows", ALLOCSET_DEFAULT_SIZES));
 	const rc_journal_item *item = &((HtableJournalRow *) linitial(rows))->item;
 	char	   *table_name = pnstrdup((const char *) item->table.data, item->table.len);
-	HtableConnection *connection = connect_to(item, table_name, kept != NULL ? ERROR : WARNING);
+	HtableConnection *connection = NULL;
 
+	if (SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(item->server)) &&
+		SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) && htable_session_can_connect(item->server, item->user))
+		connection = htable_session_hold(htable_session_acquire(item->server, item->user));
+	if (connection == NULL || htable_journal_target(connection, item->server, table_name, &(HtableWriter) {item->user}).cluster != item->cluster)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot reach HBase table \"%s\" as the incomplete commit did", htable_host_text(table_name)),
+				 errdetail("Its role, user mapping or foreign server is gone, or the server's options name another cluster.")));
 	if (kept != NULL)
 	{
 		HtableApply *apply = htable_apply_begin(CurrentMemoryContext, item->server, item->user, table_name, item->durability, &policy);
@@ -257,9 +329,41 @@ visit_table(HtableKeptEntry *kept, List *rows)
 		htable_apply_end(apply);
 		htable_sizes_forget(connection, table_name);
 	}
-	else if (connection != NULL)
-		look_up(&(HtableApply) {.connection = connection,.table_name = table_name}, rows);
+	else
+		warn_if_old(table_name, look_up(&(HtableApply) {.connection = connection,.table_name = table_name}, rows));
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
+/* The keys and values of a table that cannot be read are still needed for a repair by hand. */
+static void
+try_table(HtableKeptEntry *kept, List *rows)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+
+	BeginInternalSubTransaction(NULL);
+	PG_TRY();
+	{
+		visit_table(kept, rows);
+		ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		FlushErrorState();
+		RollbackAndReleaseCurrentSubTransaction();
+		CurrentResourceOwner = owner;
+		error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : WARNING;
+		ThrowErrorData(error);
+		for (int i = 0; i < list_length(rows); i++)
+			((HtableJournalRow *) list_nth(rows, i))->outcome = RC_JOURNAL_UNKNOWN;
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	CurrentResourceOwner = owner;
 }
 
 /* ---- all rows ---- */
@@ -270,9 +374,9 @@ has_same_target(const rc_journal_item *a, const rc_journal_item *b)
 	return a->server == b->server && a->user == b->user && a->durability == b->durability && rc_bytes_equal(a->table, b->table);
 }
 
-/* Tables come in the order in which the COMMIT has written them. */
+/* Visits the rows whose progress is in a set of bits, table by table in the order of the COMMIT. */
 static void
-visit_tables(HtableKeptEntry *kept, List *rows)
+visit_tables(HtableKeptEntry *kept, List *rows, int wanted, void (*visit) (HtableKeptEntry *kept, List *rows))
 {
 	List	   *of_table = NIL;
 	ListCell   *lc;
@@ -281,30 +385,37 @@ visit_tables(HtableKeptEntry *kept, List *rows)
 	{
 		HtableJournalRow *row = lfirst(lc);
 
-		if (htable_journal_is_range(&row->item) || *row->progress == RC_JOURNAL_SUPERSEDED ||
-			(kept != NULL && *row->progress == RC_JOURNAL_WRITTEN))
+		if (htable_journal_is_range(&row->item) || (wanted & 1 << *row->progress) == 0)
 			continue;
 		if (of_table != NIL && !has_same_target(&row->item, &((HtableJournalRow *) linitial(of_table))->item))
 		{
-			visit_table(kept, of_table);
+			visit(kept, of_table);
 			of_table = NIL;
 		}
 		of_table = lappend(of_table, row);
 	}
 	if (of_table != NIL)
-		visit_table(kept, of_table);
+		visit(kept, of_table);
 }
 
 void
 htable_journal_look_up(List *rows)
 {
-	visit_tables(NULL, rows);
+	visit_tables(NULL, rows, ~(1 << RC_JOURNAL_SUPERSEDED), try_table);
 }
 
+/* All writes rely on the rows that the transaction has only locked. */
 void
 htable_journal_finish(HtableKeptEntry *kept, List *rows)
 {
-	visit_tables(kept, rows);
+	bool		may_write = true;
+	ListCell   *lc;
+
+	if (!htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN))
+		visit_tables(kept, rows, 1 << RC_JOURNAL_LOCKED, visit_table);
+	foreach(lc, rows)
+		may_write &= *((HtableJournalRow *) lfirst(lc))->progress != RC_JOURNAL_LOCKED || ((HtableJournalRow *) lfirst(lc))->outcome == RC_JOURNAL_LOCKED;
+	visit_tables(may_write ? kept : NULL, rows, 1 << RC_JOURNAL_NOT_WRITTEN | 1 << RC_JOURNAL_UNKNOWN, visit_table);
 	htable_journal_update(kept);
 }
 
@@ -326,10 +437,14 @@ htable_journal_rows(const HtableKeptEntry *kept)
 		if (htable_journal_is_range(&row->item))
 			continue;
 		*change = (HtableRowChange) {row->item.key, row->item.relation,.state.newest_marker = row->item.newest_marker,.stamped_at = kept->entry.time};
-		htable_arena_check(rc_netrow_unpack(&htable_arena, row->item.change, &change->net) &&
+		htable_arena_check(rc_netrow_unpack(&htable_arena, row->item.change, &row->recorded) &&
 						   rc_netrow_unpack(&htable_arena, row->item.replaced, &row->replaced));
 		/* An upsert gets a guard, too. */
-		change->net.exact |= change->net.ncells > 0 || rc_netrow_has_any_family(&change->net.emptied);
+		row->recorded.exact |= row->recorded.ncells > 0 || rc_netrow_has_any_family(&row->recorded.emptied);
+		change->net = row->recorded;
+		row->ended_at = kept->entry.ended_at;
+		if (!rc_netrow_writes(&row->recorded))
+			row->outcome = *row->progress = RC_JOURNAL_LOCKED;
 	}
 	return rows;
 }

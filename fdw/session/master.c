@@ -212,17 +212,12 @@ truncate_table(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_
 	return rc_admin_truncate_table(admin, table, true, stage, err);
 }
 
-void
-htable_master_truncate(HtableConnection *connection, const char *table_name)
-{
-	static const HtableTableChange truncation = {
-		.run = truncate_table,
-		.remains = {
-			[RC_STAGE_DISABLING] = "It has its rows, but may be disabled.",
-			[RC_STAGE_ASKED] = "It may be empty, and may be disabled until HBase is done.",
-			[RC_STAGE_DONE] = "It is empty.",
-		},
-	};
-
-	htable_master_change(connection, table_name, &truncation, NULL);
-}
+const HtableTableChange htable_truncation = {
+	.run = truncate_table,
+	.removes_rows = true,
+	.remains = {
+		[RC_STAGE_DISABLING] = "It has its rows, but may be disabled.",
+		[RC_STAGE_ASKED] = "It may be empty, and may be disabled until HBase is done.",
+		[RC_STAGE_DONE] = "It is empty.",
+	},
+};

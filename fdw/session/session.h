@@ -346,8 +346,8 @@ typedef struct HtableTableChange
 extern void htable_master_change(HtableConnection *connection, const char *table_name,
 								 const HtableTableChange *change, void *what);
 
-/* Empties a table likewise, which keeps its regions. */
-extern void htable_master_truncate(HtableConnection *connection, const char *table_name);
+/* Empties a table, which keeps its regions. */
+extern const HtableTableChange htable_truncation;
 
 /* ---- secure.c: Kerberos and TLS ---- */
 

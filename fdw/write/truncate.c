@@ -56,11 +56,9 @@ truncate_all(HtableConnection *connection, Oid serverid, List *names)
 
 	foreach(lc, names)
 		htable_pending_refuse(serverid, strVal(lfirst(lc)), "truncate");
-	htable_wal_flush();
 	foreach(lc, names)
 	{
-		htable_master_truncate(connection, strVal(lfirst(lc)));
-		htable_journal_supersede(connection, strVal(lfirst(lc)));
+		htable_table_change(connection, strVal(lfirst(lc)), &htable_truncation, NULL);
 		htable_sizes_forget(connection, strVal(lfirst(lc)));
 		if (htable_write_observer != NULL)
 			htable_write_observer->truncated(strVal(lfirst(lc)));

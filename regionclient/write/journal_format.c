@@ -24,7 +24,7 @@ checksum(uint32_t before, const uint8_t *data, size_t size)
 static uint32_t
 trailer_checksum(const rc_journal_entry *entry)
 {
-	return checksum(rc_load_u32(entry->data + HEADER_SUM_AT), rc_journal_trailer(entry), (size_t) entry->nitems + 1);
+	return checksum(rc_load_u32(entry->data + HEADER_SUM_AT), rc_journal_trailer(entry), rc_journal_trailer_size(entry) - sizeof(uint32_t));
 }
 
 static uint8_t *
@@ -101,6 +101,7 @@ rc_journal_seal_trailer(const rc_journal_entry *entry)
 {
 	uint8_t    *at = store(rc_journal_trailer(entry) + entry->nitems, entry->rolled_back, 1);
 
+	at = store(at, (uint64_t) entry->ended_at, 8);
 	store(at, trailer_checksum(entry), 4);
 }
 
@@ -147,8 +148,11 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 		return RC_JOURNAL_BAD_BODY;
 	}
 	trailer = rc_journal_trailer(entry);
-	if (trailer_checksum(entry) == rc_load_u32(trailer + entry->nitems + 1))
+	if (trailer_checksum(entry) == rc_load_u32(trailer + rc_journal_trailer_size(entry) - sizeof(uint32_t)))
+	{
 		entry->rolled_back = trailer[entry->nitems] != 0;
+		entry->ended_at = (int64_t) rc_load_u64(trailer + entry->nitems + 1);
+	}
 	else
 		memset(trailer, RC_JOURNAL_UNKNOWN, entry->nitems);
 	return RC_JOURNAL_OK;

@@ -154,8 +154,10 @@ $t->htool(put($hbase{item}, 'deleted', 'cf', 'other', 'x'), put($hbase{item}, 'n
 	map { "delete\t$hbase{item}\t$_\t-\t-\t-" } qw(unknown version));
 $pg->run(q{INSERT INTO seen VALUES ('inserted')}, q{DELETE FROM seen WHERE k IN ('inserted', 'replaced')},
 	map { "UPDATE seen SET n = $_ WHERE k IN ('updated', 'upserted')" } 7, 1);
-is(rows('finish'), each_is('changed since', qw(deleted inserted replaced unknown updated upserted version)), 'rows with a newer cell or delete marker are returned');
-is(items(), '(deleted,1,old) (nulled,1,) (same,1,old) (target,1,old) (updated,1,old) (upserted,1,old)', '... and only the others are written');
+$pg->run(q{UPDATE seen SET n = 8 WHERE k = 'nulled'});
+is(rows('finish'), each_is('changed since', qw(deleted inserted)) . ', moved not written, ' . each_is('changed since', qw(replaced unknown updated upserted version)),
+	'rows with a newer cell or delete marker are returned, and a moved row whose new one may be among them');
+is(items(), '(deleted,1,old) (moved,1,old) (nulled,8,) (same,1,old) (target,1,old) (updated,1,old) (upserted,1,old)', '... and only the others are written');
 is(entries(), 1, '... and the entry stays');
 $id = entry('id');
 forget_all();
@@ -172,6 +174,15 @@ cut(q{INSERT INTO upserted VALUES ('a', 2, 'new'), ('b', 2, 'new'), ('c', 2, 'ne
 	});
 	is(items(), '(a,9,' . (HTableTest::release_is_before('2.3') ? 'new' : 'old') . ') (b,2,new)', 'a write between the lookup and the repair prevails');
 }
+
+begin_with(qw(a b));
+cut(q{UPDATE item SET n = n + 1 WHERE k = 'a'; SELECT * FROM item WHERE k = 'b' FOR SHARE; INSERT INTO item VALUES ('c')}, \&kill_backend);
+$pg->run(q{UPDATE seen SET n = 2 WHERE k = 'b'});
+is(rows('finish'), 'a not written, b changed since, c not written', 'nothing is written if a locked row has changed');
+$pg->run('SELECT pg_sleep(1.1)', q{UPDATE seen SET n = 3 - n}, q{ALTER FOREIGN TABLE item OPTIONS (ADD updatable 'off')});
+is(rows('finish'), '55000', '... or if the table is not updatable');
+$pg->run('ALTER FOREIGN TABLE item OPTIONS (DROP updatable)');
+is(rows('finish') . items(), 'a changed since(a,2,old) (b,1,old) (c,,)', "a later transaction's equal value is not taken for the missing write");
 
 # ---- single rows ----
 
@@ -231,6 +242,8 @@ is(rows('rows', $ranges), '10000 19999 written, 20000 29999 unknown, 30000 30500
 is(rows('finish', $ranges), '20000 29999 unknown, 30000 30500 not written', '... and htable_commit_finish returns the incomplete ones');
 
 cut(q{INSERT INTO item VALUES ('z')}, \&kill_backend);
+isnt($pg->refusal("SELECT htable_drop_table('direct', '$hbase{item}')"), 'no error', 'an enabled table is not dropped');
+is(rows('rows'), 'z not written', '... which leaves the entry as it was');
 $pg->run(q{ALTER FOREIGN TABLE seen OPTIONS (ADD truncatable 'on')}, 'TRUNCATE seen');
 is(rows('finish') . items(), 'z changed since', 'no row comes back after TRUNCATE');
 
@@ -247,6 +260,7 @@ sub write_entry
 
 forget_all();
 my $stored = "$FindBin::RealBin/../../regionclient/tests/fuzz/corpus/journal/format_1";
+copy("$pg->{home}/entry", $stored);
 my $bytes = do { open my $file, '<:raw', $stored or die "$stored: $!\n"; local $/; readline $file };
 write_entry(1, $bytes);
 is(rows('rows', $shown), 'deleted{}, inserted{cf:_,cf:n}{x,2}, moved{}, nulled{cf:_,cf:v}{x,NULL}, replaced{cf:_,cf:n}{x,2}, same{cf:_,cf:n}{x,1},'
