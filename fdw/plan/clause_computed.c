@@ -165,6 +165,13 @@ with_parameters(Node *node, const HtableMapping *mapping)
 	return (Node *) param;
 }
 
+/* This parses the bodies of SQL functions, and runs functions of constants. */
+static void *
+simplify(void *expr)
+{
+	return expression_planner(expr);
+}
+
 /* Returns the condition that computes the part, or NIL. */
 static List *
 computed_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColumn *column)
@@ -179,7 +186,9 @@ computed_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColum
 		expr = (Node *) ((CoerceToDomain *) expr)->arg;
 	if (expr == NULL || has_obstacle(expr, &inspection))
 		return NIL;
-	expr = (Node *) expression_planner((Expr *) expr);
+	expr = htable_computation_try(simplify, expr, inspection.is_built_in, NULL);
+	if (expr == NULL)
+		return NIL;
 	return htable_clause_cond(HTABLE_COND_COMPUTED, list_make4(makeInteger(column->part), inspection.sources, with_parameters(expr, mapping),
 															   makeBoolean(inspection.is_built_in)));
 }

@@ -234,6 +234,8 @@ compute_shape(HtableClauseContext *cx, const List *cond, PartShape *parts)
 		shape.estimate *= Max(source->estimate, 1);
 	}
 	shape.single = shape.single && shape.surely_fixed;
+	/* A user's function may leave the part uncomputed.  The rows that pass the recheck still have a single value. */
+	shape.surely_fixed = shape.surely_fixed && htable_computed_is_built_in(cond);
 	parts[part] = shape;
 }
 

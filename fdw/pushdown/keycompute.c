@@ -4,7 +4,8 @@
  *
  * The expression gets the values that the strings of those parts decode to.  These are the values that
  * a row with such a key was inserted with, whichever types the query has compared them with.  A value for
- * which the expression fails is in no row, since its INSERT would have failed too.
+ * which the expression fails is in no row, since its INSERT would have failed too.  But if it fails because
+ * the reader lacks something, such as the writer's search_path or privileges, the part is left uncomputed.
  */
 #include "pushdown.h"
 
@@ -44,9 +45,10 @@ htable_computation_end(HtableComputation *computation)
 }
 
 /* Returns the string of the computed part, or none if it cannot hold the value. */
-static HtableRangeSet *
-evaluate(const HtableComputation *computation)
+static void *
+evaluate(void *arg)
 {
+	const HtableComputation *computation = arg;
 	const HtableKeyPart *part = computation->part;
 	bool		isnull;
 	Datum		value = ExecEvalExpr(computation->expr, computation->econtext, &isnull);
@@ -67,26 +69,36 @@ rejects_value(int sqlerrcode)
 	return category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION || sqlerrcode == ERRCODE_RAISE_EXCEPTION;
 }
 
+/* Cancels, conflicts and failures of the server are never caught. */
+static bool
+ends_query(int sqlerrcode)
+{
+	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
+
+	return category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_TRANSACTION_ROLLBACK || category == ERRCODE_INSUFFICIENT_RESOURCES ||
+		category == ERRCODE_SYSTEM_ERROR || category == ERRCODE_INTERNAL_ERROR || sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
+}
+
 /*
  * Built-in functions leave nothing behind but memory when they reject a value.  Others need a subtransaction, so
  * their plan runs without workers.  Only if a parallel query has called this one does their error end it.
  */
-static HtableRangeSet *
-try_evaluate(const HtableComputation *computation)
+void *
+htable_computation_try(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
-	HtableRangeSet *volatile set = NULL;
+	void	   *volatile result = NULL;
 
-	if (!computation->is_built_in && IsInParallelMode())
-		return evaluate(computation);
-	if (!computation->is_built_in)
+	if (!is_built_in && IsInParallelMode())
+		return run(arg);
+	if (!is_built_in)
 		BeginInternalSubTransaction(NULL);
 	MemoryContextSwitchTo(caller);
 	PG_TRY();
 	{
-		set = evaluate(computation);
-		if (!computation->is_built_in)
+		result = run(arg);
+		if (!is_built_in)
 			ReleaseCurrentSubTransaction();
 	}
 	PG_CATCH();
@@ -96,18 +108,19 @@ try_evaluate(const HtableComputation *computation)
 		MemoryContextSwitchTo(caller);
 		error = CopyErrorData();
 		FlushErrorState();
-		if (!computation->is_built_in)
+		if (!is_built_in)
 			RollbackAndReleaseCurrentSubTransaction();
 		MemoryContextSwitchTo(caller);
 		CurrentResourceOwner = owner;
-		if (!rejects_value(error->sqlerrcode))
+		if (rejects_value(error->sqlerrcode))
+			result = if_rejected;
+		else if (is_built_in || ends_query(error->sqlerrcode))
 			ReThrowError(error);
-		set = htable_ranges_none();
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
 	CurrentResourceOwner = owner;
-	return set;
+	return result;
 }
 
 HtableRangeSet *
@@ -133,5 +146,5 @@ htable_computation_run(HtableComputation *computation, HtableRangeSet *const *se
 		if (!param->isnull && !htable_codec_decode_key(codec, bytes, &param->value, &bad))
 			return htable_ranges_none();
 	}
-	return try_evaluate(computation);
+	return htable_computation_try(evaluate, computation, computation->is_built_in, htable_ranges_none());
 }

@@ -292,6 +292,21 @@ $db->do("BEGIN; INSERT INTO far VALUES (22, 22)");
 is(outcome($db, 'SELECT n FROM far WHERE id IN (-1, 6, 22)'), '22; 6', 'its errors leave the transaction as it is');
 $db->do("COMMIT; DROP USER MAPPING FOR $owner SERVER hbase; DROP USER MAPPING FOR $reader SERVER hbase; DROP OWNED BY $owner, $reader; DROP ROLE $owner, $reader");
 
+$db->do('CREATE SCHEMA app; CREATE FUNCTION app.buckets() RETURNS int IMMUTABLE RETURN 4');
+for my $case ([ plpgsql => 'BEGIN RETURN $1 % buckets(); END' ], [ sql => 'SELECT $1 % buckets()' ])
+{
+	my ($language, $body) = @{$case};
+	$db->do("SET search_path = public, app; CREATE FUNCTION in_$language(int) RETURNS int IMMUTABLE LANGUAGE $language AS '$body'");
+	declare("id int, n int, bucket int GENERATED ALWAYS AS (in_$language(id)) STORED", 'bucket, id');
+	both('INSERT INTO {T} VALUES (1, 7), (2, 8), (3, 9)');
+	$db->do('RESET search_path');
+	is(outcome($db, 'SELECT n FROM far WHERE id IN (1, 2)'), '7; 8', "a function in $language may need the writer's search_path");
+	same($_, "... also in $_") for 'SELECT n FROM {T} WHERE id = 3 LIMIT 1', 'SELECT count(*) FROM {T} WHERE id = 2',
+		'SELECT n FROM (VALUES (1), (3)) v (id) JOIN {T} USING (id)';
+	both('DELETE FROM {T} WHERE id = 2');
+	same('SELECT n FROM {T}', '... and in DELETE');
+}
+
 $db->do('CREATE DOMAIN checked AS int CHECK (spread(VALUE) >= 0)');
 foreach my $case ([ 'int', 'id::checked % 4', '1', 'a cast to a domain' ], [ 'bytea', 'length(id::text)', q{'a'}, 'a cast that depends on settings' ])
 {
