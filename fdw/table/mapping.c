@@ -392,6 +392,22 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_att
 	return column;
 }
 
+/* RENAME COLUMN of version 1.3 gave virtual columns the option, with no colon or several.  That is ignored. */
+static void
+check_virtual_column(const HtableMapping *mapping, Form_pg_attribute att)
+{
+	DefElem    *option = htable_option_given(GetForeignColumnOptions(mapping->relid, att->attnum), "column");
+	const char *colon = option != NULL ? strchr(strVal(option->arg), ':') : NULL;
+
+	if (colon != NULL && strchr(colon + 1, ':') == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("virtual generated column \"%s\" of foreign table \"%s\" cannot be \"%s\"",
+						NameStr(att->attname), mapping->relname, strVal(option->arg)),
+				 errdetail("A virtual column is neither written to HBase nor read from it."),
+				 errhint("Declare the column STORED, or drop its options.")));
+}
+
 static void
 make_columns(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc desc, const HtableColumnType *types)
 {
@@ -402,6 +418,8 @@ make_columns(HtableMapping *mapping, const HtableTableOptions *table, TupleDesc 
 
 		if (types != NULL)
 			type = types[i];
+		if (!att->attisdropped && compat_attribute_is_virtual(att))
+			check_virtual_column(mapping, att);
 		if (att->attisdropped || compat_attribute_is_virtual(att) || !OidIsValid(type.typid))
 			continue;
 		mapping->columns[i] = make_column(mapping, table, att, type);
