@@ -38,3 +38,32 @@ RETURNS void
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 COMMENT ON FUNCTION htable_commit_forget(bigint) IS 'removes an incomplete commit from the journal';
+
+CREATE EVENT TRIGGER htable_accept_using ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE')
+  EXECUTE FUNCTION htable_keep_cells();
+COMMENT ON EVENT TRIGGER htable_accept_using IS
+  'foreign tables of htable_fdw accept ALTER COLUMN TYPE with a plain cast in USING';
+
+-- The tags of a trigger cannot be altered.  If an administrator has disabled it, both triggers are disabled.
+DO $update$
+DECLARE
+  is_disabled CONSTANT boolean := EXISTS (SELECT FROM pg_catalog.pg_event_trigger
+    WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D');
+BEGIN
+  DROP EVENT TRIGGER htable_keep_cells;
+  CREATE EVENT TRIGGER htable_keep_cells ON ddl_command_end
+    WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER TYPE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW', 'ALTER INDEX',
+                 'ALTER DOMAIN', 'CREATE VIEW')
+    EXECUTE FUNCTION htable_keep_cells();
+  IF is_disabled THEN
+    ALTER EVENT TRIGGER htable_keep_cells DISABLE;
+    ALTER EVENT TRIGGER htable_accept_using DISABLE;
+  ELSE
+    ALTER EVENT TRIGGER htable_keep_cells ENABLE ALWAYS;
+    ALTER EVENT TRIGGER htable_accept_using ENABLE ALWAYS;
+  END IF;
+END
+$update$;
+COMMENT ON EVENT TRIGGER htable_keep_cells IS
+  'ALTER TABLE keeps and verifies the data of foreign tables of htable_fdw';

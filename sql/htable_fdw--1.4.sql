@@ -431,7 +431,8 @@ COMMENT ON FUNCTION htable_keep_cells() IS
   'after ALTER TABLE, and after DROP with CASCADE: foreign tables show their rows as local tables would';
 
 CREATE EVENT TRIGGER htable_keep_cells ON ddl_command_end
-  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER TYPE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW', 'ALTER INDEX')
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER TYPE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW', 'ALTER INDEX',
+               'ALTER DOMAIN', 'CREATE VIEW')
   EXECUTE FUNCTION htable_keep_cells();
 ALTER EVENT TRIGGER htable_keep_cells ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_keep_cells IS
@@ -442,3 +443,10 @@ CREATE EVENT TRIGGER htable_keep_dropped_cells ON sql_drop
 ALTER EVENT TRIGGER htable_keep_dropped_cells ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_keep_dropped_cells IS
   'foreign tables of htable_fdw remember the cells of columns that CASCADE drops';
+
+CREATE EVENT TRIGGER htable_accept_using ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_accept_using ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_accept_using IS
+  'foreign tables of htable_fdw accept ALTER COLUMN TYPE with a plain cast in USING';

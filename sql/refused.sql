@@ -66,7 +66,7 @@ COPY (SELECT * FROM person ORDER BY id) TO STDOUT;
 SELECT id, name, count(*) FROM person GROUP BY id;
 SELECT id, name, count(*) FROM person GROUP BY id, name ORDER BY id;
 SELECT outcome('COPY person FROM ''/dev/null'' WITH (FREEZE)') ~ '^(55000|25000|0A000).*cannot perform COPY FREEZE' AS freeze_is_refused;
-SELECT split_part(outcome('ALTER TABLE person ALTER n TYPE text USING n::text'), E'\n', 1) AS type_using;
+SELECT split_part(outcome('ALTER TABLE person ALTER n TYPE text USING n + 1'), E'\n', 1) AS type_using;
 -- a trigger in place of the foreign key
 CREATE TABLE visit (person text);
 CREATE FUNCTION person_exists() RETURNS trigger LANGUAGE plpgsql AS $$

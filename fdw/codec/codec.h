@@ -222,4 +222,12 @@ extern const rc_host htable_codec_host;
 /* Raises 53200 for RC_NO_MEMORY. */
 extern void htable_codec_check_memory(rc_status status);
 
+/* ---- properties of types ---- */
+
+/* Does the type, or one that it is made of, pass the test? */
+extern bool htable_contains_type(Oid typid, bool (*test) (Oid typid));
+
+/* Does its text form follow lc_monetary, search_path or the catalogs? */
+extern bool htable_is_session_type(Oid typid);
+
 #endif							/* HTABLE_CODEC_H */

@@ -77,12 +77,6 @@ extern const HtableCodecKind *htable_postgres_text_kind(HtableCodecState *state)
 
 /* ---- codec.c ---- */
 
-/* Does the type, or one that it is made of, pass the test? */
-extern bool htable_contains_type(Oid typid, bool (*test) (Oid typid));
-
-/* Does its text form follow lc_monetary, search_path or the catalogs? */
-extern bool htable_is_session_type(Oid typid);
-
 /* Raises 22P05 if the value has a character that would come back from UTF-8 as another. */
 extern void htable_check_characters(HtableCodec *codec, Datum value);
 

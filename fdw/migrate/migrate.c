@@ -3,9 +3,10 @@
  *		The event triggers: which foreign tables a statement has affected, and in which order
  *		their changes are completed.
  *
- * The triggers run after the statement, under its locks.  A sub-command is passed over only
- * if it is known to be harmless.  After any other the table is compared with its earlier
- * state, so it does not matter which sub-command has made a constraint valid.
+ * Only USING is handled before the statement.  All else runs after it, under its locks.
+ * A sub-command is passed over only if it is known to be harmless.  After any other the table
+ * is compared with its earlier state, so it does not matter which sub-command has made a
+ * constraint valid.
  */
 #include "migrate.h"
 
@@ -34,10 +35,23 @@ is_of_wrapper(Oid relid)
 	return OidIsValid(GetForeignDataWrapper(server->fdwid)->fdwhandler) && htable_is_ours(GetFdwRoutineByRelId(relid));
 }
 
-static bool
-is_our_table(Oid relid)
+bool
+htable_migrate_is_our_table(Oid relid)
 {
 	return is_of_wrapper(relid) && !htable_is_file_table(relid);
+}
+
+bool
+htable_migrate_is_moved(Oid relid)
+{
+	return htable_migrate_is_our_table(relid) && htable_migrate_option(relid, 0, "local_definition") != NULL;
+}
+
+const char *
+htable_migrate_hint(Oid relid, const char *unless_moved)
+{
+	return !htable_migrate_is_moved(relid) ? unless_moved :
+		"For any change, you can call htable_move_back(), commit, repeat the statement, drop the HBase table, and call htable_move().";
 }
 
 List *
@@ -48,7 +62,7 @@ htable_migrate_tables_below(Oid relid)
 
 	foreach(lc, find_all_inheritors(relid, NoLock, NULL))
 	{
-		if (is_our_table(lfirst_oid(lc)))
+		if (htable_migrate_is_our_table(lfirst_oid(lc)))
 			found = lappend_oid(found, lfirst_oid(lc));
 	}
 	return found;
@@ -70,11 +84,11 @@ answer(uint64 row, int column)
 	return SPI_getbinval(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, column, &is_null);
 }
 
-/* Adds the foreign partitions of typed tables if the relation is their composite type. */
+/* Returns the relation and its descendants, and for a composite type its typed tables with theirs. */
 static List *
-tables_affected_by(Oid relid)
+relations_affected_by(Oid relid)
 {
-	List	   *found = htable_migrate_tables_below(relid);
+	List	   *found = find_all_inheritors(relid, NoLock, NULL);
 	List	   *typed = NIL;
 	ListCell   *lc;
 
@@ -84,7 +98,7 @@ tables_affected_by(Oid relid)
 	for (uint64 i = 0; i < SPI_processed; i++)
 		typed = lappend_oid(typed, DatumGetObjectId(answer(i, 1)));
 	foreach(lc, typed)
-		found = list_concat_unique_oid(found, htable_migrate_tables_below(lfirst_oid(lc)));
+		found = list_concat_unique_oid(found, find_all_inheritors(lfirst_oid(lc), NoLock, NULL));
 	return found;
 }
 
@@ -102,29 +116,52 @@ collected_commands(void)
 
 /* ---- RENAME ---- */
 
+/* ALTER FOREIGN TABLE makes a column show the cell or field of its new name, unless an option says what it shows. */
+static void
+warn_of_other_cell(const RenameStmt *stmt, Oid relid, AttrNumber attnum)
+{
+	if (htable_migrate_option(relid, attnum, "column") == NULL && htable_option_key_place(htable_migrate_option(relid, 0, "key"), stmt->newname) < 0)
+		ereport(WARNING,
+				(errmsg("column \"%s\" of foreign table \"%s\" no longer shows the %s \"%s\"",
+						stmt->newname, get_rel_name(relid), htable_is_file_table(relid) ? "field" : "cell", stmt->subname),
+				 errhint("To keep its values, rename it back, and then rename it with ALTER TABLE.")));
+}
+
 static void
 rename_column(const RenameStmt *stmt, Oid renamed)
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_affected_by(renamed))
+	foreach(lc, relations_affected_by(renamed))
 	{
 		Oid			relid = lfirst_oid(lc);
 		AttrNumber	attnum = get_attnum(relid, stmt->newname);
 
+		if (attnum <= 0 || !is_of_wrapper(relid))
+			continue;
 		htable_migrate_key_name(relid, stmt->subname, stmt->newname);
 
-		/* ALTER FOREIGN TABLE makes the column of the named table show the cell of its new name. */
-		if (attnum > 0 && !(relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE))
+		/* A virtual column has no cell. */
+		if (get_attgenerated(relid, attnum) != '\0' && get_attgenerated(relid, attnum) != ATTRIBUTE_GENERATED_STORED)
+			continue;
+		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE && !htable_migrate_is_moved(relid))
+			warn_of_other_cell(stmt, relid, attnum);
+		else if (htable_is_file_table(relid))
+			htable_migrate_renamed_field(relid, attnum, stmt->subname);
+		else
 			htable_migrate_renamed_column(relid, attnum, stmt->subname);
 	}
-	foreach(lc, find_all_inheritors(renamed, NoLock, NULL))
-	{
-		Oid			relid = lfirst_oid(lc);
+}
 
-		if (is_of_wrapper(relid) && htable_is_file_table(relid) && !(relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE))
-			htable_migrate_renamed_field(relid, get_attnum(relid, stmt->newname), stmt->subname);
-	}
+static void
+rename_table(const RenameStmt *stmt, Oid relid)
+{
+	if (stmt->renameType != OBJECT_FOREIGN_TABLE || htable_migrate_is_moved(relid))
+		htable_migrate_renamed_table(relid, stmt->relation->relname);
+	else if (htable_migrate_option(relid, 0, "table_name") == NULL)
+		ereport(WARNING,
+				(errmsg("foreign table \"%s\" no longer shows the HBase table \"%s\"", stmt->newname, stmt->relation->relname),
+				 errhint("To keep its rows, set its option \"table_name\".")));
 }
 
 static void
@@ -140,8 +177,9 @@ after_rename(const RenameStmt *stmt)
 		/* PostgreSQL lets ALTER VIEW rename a column, and ALTER INDEX a table. */
 		if ((stmt->renameType == OBJECT_COLUMN || stmt->renameType == OBJECT_ATTRIBUTE) && OidIsValid(renamed))
 			rename_column(stmt, renamed);
-		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX) && is_our_table(renamed))
-			htable_migrate_renamed_table(renamed, stmt->relation->relname);
+		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX || stmt->renameType == OBJECT_FOREIGN_TABLE) &&
+				 htable_migrate_is_our_table(renamed))
+			rename_table(stmt, renamed);
 	}
 }
 
@@ -256,12 +294,30 @@ added_column(const HtableMigration *migration, const ColumnDef *definition)
 	return attnum > 0 && !OidIsValid(migration->before[attnum - 1].typid) ? attnum : 0;
 }
 
-static void
-find_redeclared(HtableMigration *migration, const Alteration *alteration)
+bool
+htable_migrate_sets_options(const AlterTableStmt *stmt)
 {
 	ListCell   *lc;
 
-	migration->redeclares = alteration->stmt->objtype == OBJECT_FOREIGN_TABLE;
+	foreach(lc, stmt->cmds)
+	{
+		const AlterTableCmd *command = lfirst(lc);
+
+		if (command->subtype == AT_GenericOptions || command->subtype == AT_AlterColumnGenericOptions ||
+			(compat_adds_column(command) && castNode(ColumnDef, command->def)->fdwoptions != NIL))
+			return true;
+	}
+	return false;
+}
+
+/* No other program defines the bytes of a moved table, and tools such as pgAdmin always write ALTER FOREIGN TABLE. */
+static void
+find_redeclared(HtableMigration *migration, const Alteration *alteration)
+{
+	bool		is_moved = htable_migrate_is_moved(alteration->relid) || htable_migrate_is_moved(RelationGetRelid(migration->rel));
+	ListCell   *lc;
+
+	migration->redeclares = alteration->stmt->objtype == OBJECT_FOREIGN_TABLE && (!is_moved || htable_migrate_sets_options(alteration->stmt));
 	foreach(lc, alteration->stmt->cmds)
 	{
 		const AlterTableCmd *command = lfirst(lc);
@@ -349,6 +405,18 @@ check_altered_columns(HtableMigration *migration, const Alteration *alteration)
 		htable_migrate_expression(migration, lfirst_int(lc));
 }
 
+static void
+warn_of_new_references(const HtableMigration *migration)
+{
+	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
+	{
+		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
+
+		if (!att->attisdropped && att->atttypid != migration->before[i].typid)
+			htable_migrate_warn_of_references(att->attrelid, att->attnum);
+	}
+}
+
 /* The declaration is completed first, because the later steps read rows with it. */
 static void
 migrate_table(Oid relid, const Alteration *alteration)
@@ -366,6 +434,8 @@ migrate_table(Oid relid, const Alteration *alteration)
 	fill_added_columns(migration, alteration);
 	htable_migrate_nullable_columns(migration);
 	htable_migrate_constraints(migration);
+	if (htable_migrate_is_moved(relid))
+		warn_of_new_references(migration);
 	htable_migration_end(migration);
 }
 
@@ -384,13 +454,47 @@ after_alter(const AlterTableStmt *stmt, CommandId start)
 	}
 	if (OidIsValid(alteration.attached))
 		htable_migrate_partition(alteration.relid, alteration.attached);
-	else if (OidIsValid(alteration.relid) && alteration.recurses)
+	else if (OidIsValid(alteration.relid))
 	{
-		foreach(lc, tables_affected_by(alteration.relid))
-			migrate_table(lfirst_oid(lc), &alteration);
+		foreach(lc, alteration.recurses ? relations_affected_by(alteration.relid) : list_make1_oid(alteration.relid))
+		{
+			htable_migrate_row_type(lfirst_oid(lc), start);
+			if (htable_migrate_is_our_table(lfirst_oid(lc)))
+				migrate_table(lfirst_oid(lc), &alteration);
+		}
 	}
-	else if (is_our_table(alteration.relid))
-		migrate_table(alteration.relid, &alteration);
+}
+
+/* ---- enums, domains and views ---- */
+
+/* Can the statement change what the stored values of a type mean? */
+static bool
+changes_type(const Node *stmt)
+{
+	if (IsA(stmt, AlterEnumStmt))
+		return ((const AlterEnumStmt *) stmt)->oldVal != NULL;
+
+	/* The harmless subtypes are SET DEFAULT, DROP NOT NULL and DROP CONSTRAINT. */
+	if (IsA(stmt, AlterDomainStmt))
+		return strchr("TNX", ((const AlterDomainStmt *) stmt)->subtype) == NULL && !htable_migrate_is_restoring();
+	return IsA(stmt, ViewStmt) && ((const ViewStmt *) stmt)->replace;
+}
+
+static void
+after_type_change(const Node *stmt, CommandId start)
+{
+	const char *label = IsA(stmt, AlterEnumStmt) ? ((const AlterEnumStmt *) stmt)->oldVal : NULL;
+	ListCell   *lc;
+
+	foreach(lc, collected_commands())
+	{
+		const CollectedCommand *command = lfirst(lc);
+
+		if (command->type == SCT_Simple && IsA(stmt, ViewStmt))
+			htable_migrate_row_type(command->d.simple.address.objectId, start);
+		else if (command->type == SCT_Simple)
+			htable_migrate_stored_type(command->d.simple.address.objectId, label);
+	}
 }
 
 /* ---- DROP ... CASCADE ---- */
@@ -412,7 +516,8 @@ after_drop(CommandId start)
 	{
 		HtableMigration *migration;
 
-		if (!is_our_table(lfirst_oid(lc)))
+		htable_migrate_row_type(lfirst_oid(lc), start);
+		if (!htable_migrate_is_our_table(lfirst_oid(lc)))
 			continue;
 		migration = htable_migration_begin(lfirst_oid(lc), start);
 		htable_migrate_dropped_columns(migration);
@@ -436,7 +541,7 @@ may_matter(const EventTriggerData *event, bool is_drop)
 	if (is_drop)
 		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE && event->tag != CMDTAG_ALTER_TYPE;
 	if (!IsA(event->parsetree, AlterTableStmt))
-		return IsA(event->parsetree, RenameStmt);
+		return IsA(event->parsetree, RenameStmt) || changes_type(event->parsetree);
 	if (event->tag == CMDTAG_ALTER_INDEX)
 		return false;
 	foreach(lc, ((const AlterTableStmt *) event->parsetree)->cmds)
@@ -447,7 +552,7 @@ may_matter(const EventTriggerData *event, bool is_drop)
 	return false;
 }
 
-/* The function of the event triggers htable_keep_cells and htable_keep_dropped_cells. */
+/* The function of the event triggers htable_keep_cells, htable_keep_dropped_cells and htable_accept_using. */
 Datum
 htable_keep_cells(PG_FUNCTION_ARGS)
 {
@@ -459,6 +564,12 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
 				 errmsg("%s can only be called by an event trigger", "htable_keep_cells()")));
+	if (strcmp(event->event, "ddl_command_start") == 0)
+	{
+		if (IsA(event->parsetree, AlterTableStmt))
+			htable_migrate_using((AlterTableStmt *) event->parsetree);
+		PG_RETURN_NULL();
+	}
 	is_drop = strcmp(event->event, "sql_drop") == 0;
 	if (!may_matter(event, is_drop) || !ActiveSnapshotSet())
 		PG_RETURN_NULL();
@@ -470,8 +581,10 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 		after_drop(start);
 	else if (IsA(event->parsetree, RenameStmt))
 		after_rename((const RenameStmt *) event->parsetree);
-	else
+	else if (IsA(event->parsetree, AlterTableStmt))
 		after_alter((const AlterTableStmt *) event->parsetree, start);
+	else
+		after_type_change(event->parsetree, start);
 	SPI_finish();
 	PG_RETURN_NULL();
 }

@@ -29,7 +29,7 @@ typedef struct HtableDroppedColumn
 typedef struct HtableMigration
 {
 	Relation	rel;
-	bool		redeclares;		/* The statement is ALTER FOREIGN TABLE. */
+	bool		redeclares;		/* ALTER FOREIGN TABLE; for a moved table, only if it sets options. */
 	Bitmapset  *redeclared;		/* The statement sets the options of these columns. */
 
 	HtableColumnType *before;	/* Indexed by attnum - 1; added and dropped columns have no type. */
@@ -145,7 +145,36 @@ extern bool htable_migrate_set_missing(Oid relid, const HtableColumn *column, Da
 /* Verifies that the stored bytes of these columns mean the cast values.  Errors: 0A000, 42804, those of the casts. */
 extern void htable_migrate_types(HtableMigration *migration, List *attnos);
 
+/* ---- migrate_using.c ---- */
+
+/* Removes the USING clauses that only cast a foreign column, before the statement runs.  Errors: 42809 for all others. */
+extern void htable_migrate_using(AlterTableStmt *stmt);
+
+/* ---- migrate_stored_types.c ---- */
+
+/* Checks the columns that contain an altered type.  `label` is the one that an enum has lost.  Errors: 0A000, 23502, 23514. */
+extern void htable_migrate_stored_type(Oid typid, const char *label);
+
+/* The same for the row type of any relation, if its fields have changed since the command with this ID. */
+extern void htable_migrate_row_type(Oid relid, CommandId start);
+
+/* Does the partition of a value of this type depend on OIDs, which a restore changes? */
+extern bool htable_migrate_routes_by_oid(Oid typid, char strategy);
+
+/* Warns if the values of a moved table's column can refer to objects of the database. */
+extern void htable_migrate_warn_of_references(Oid relid, AttrNumber attnum);
+
 /* ---- migrate_constraints.c ---- */
+
+/* A subquery for the encoding and the default collation of the database.  It needs a safe search_path. */
+#define HTABLE_DATABASE_LOCALE \
+	"(SELECT concat_ws(' ', getdatabaseencoding(), datcollate, to_jsonb(db)->>'daticulocale', to_jsonb(db)->>'datlocale') " \
+	"FROM pg_database db WHERE datname = current_database())"
+
+extern bool htable_migrate_is_restoring(void);
+
+/* Returns an ancestor of a partition that has a key column of which `test` holds, or InvalidOid. */
+extern Oid	htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strategy));
 
 /* Verifies the NOT NULL and CHECK constraints that have become valid.  Errors: 23502, 23514. */
 extern void htable_migrate_constraints(HtableMigration *migration);
@@ -157,5 +186,15 @@ extern void htable_migrate_partition(Oid parent, Oid attached);
 
 /* Returns the OIDs of our foreign tables among a relation and its descendants. */
 extern List *htable_migrate_tables_below(Oid relid);
+
+/* Is the relation a foreign table on an HBase table or snapshot?  Has htable_move made it? */
+extern bool htable_migrate_is_our_table(Oid relid);
+extern bool htable_migrate_is_moved(Oid relid);
+
+/* Does the statement set options of a foreign table or its columns? */
+extern bool htable_migrate_sets_options(const AlterTableStmt *stmt);
+
+/* Returns the way around a refused migration: the given hint, or that for a moved table. */
+extern const char *htable_migrate_hint(Oid relid, const char *unless_moved);
 
 #endif							/* HTABLE_MIGRATE_H */

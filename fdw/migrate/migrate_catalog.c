@@ -15,6 +15,7 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/relation.h"
 #include "access/reloptions.h"
 #include "access/table.h"
 #include "access/xact.h"
@@ -107,7 +108,7 @@ htable_migration_begin(Oid relid, CommandId start)
 	HtableMigration *migration = palloc0(sizeof(HtableMigration));
 	Snapshot	before;
 
-	migration->rel = table_open(relid, AccessShareLock);
+	migration->rel = relation_open(relid, AccessShareLock);
 	migration->before = palloc0(sizeof(HtableColumnType) * Max(RelationGetNumberOfAttributes(migration->rel), 1));
 	migration->collations = palloc0(sizeof(Oid) * Max(RelationGetNumberOfAttributes(migration->rel), 1));
 	PushCopiedSnapshot(GetLatestSnapshot());
@@ -123,7 +124,7 @@ htable_migration_begin(Oid relid, CommandId start)
 void
 htable_migration_end(HtableMigration *migration)
 {
-	table_close(migration->rel, NoLock);
+	relation_close(migration->rel, NoLock);
 }
 
 /* ---- options ---- */

@@ -244,7 +244,8 @@ check_droppable(const HtableMigration *migration, const char *name, const char *
 				 errmsg("cannot drop column \"%s\" of foreign table \"%s\"", name, RelationGetRelationName(migration->rel)),
 				 is_key ? errdetail("The column is part of the row key, which HBase cannot change.") :
 				 errdetail("In shape \"versions\" the rows that have only this column's cell would disappear."),
-				 errhint("Copy the rows into a new table with INSERT ... SELECT. To declare the same bytes without the column, use ALTER FOREIGN TABLE.")));
+				 errhint("Copy the rows into a new table with INSERT ... SELECT. %s",
+						 htable_migrate_hint(RelationGetRelid(migration->rel), "To declare the same bytes without the column, use ALTER FOREIGN TABLE."))));
 }
 
 /* Does HBase say that the table lacks the family?  A column of such a family is dropped to repair the declaration. */
@@ -478,7 +479,8 @@ htable_migrate_check_unused(HtableMigration *migration, AttrNumber attnum)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
-	if (!compat_attribute_is_virtual(att) && has_unrecorded_drops(migration) &&
+	/* Columns that were dropped before a move have no cells. */
+	if (!compat_attribute_is_virtual(att) && !htable_migrate_is_moved(att->attrelid) && has_unrecorded_drops(migration) &&
 		htable_migrate_option(att->attrelid, attnum, "column") == NULL && htable_migration_has_cell(migration, attnum))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

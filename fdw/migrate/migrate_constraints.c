@@ -14,10 +14,12 @@
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "commands/tablecmds.h"
+#include "executor/spi.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "partitioning/partbounds.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/partcache.h"
 #include "utils/syscache.h"
 
@@ -42,8 +44,8 @@ typedef struct Verification
  * nor the user mappings need be there yet.  pg_dump and pg_restore make both of these
  * settings; migration tools often make the first one alone.
  */
-static bool
-is_restoring(void)
+bool
+htable_migrate_is_restoring(void)
 {
 	return !check_function_bodies && namespace_search_path[0] == '\0';
 }
@@ -170,7 +172,7 @@ htable_migrate_constraints(HtableMigration *migration)
 	List	   *conditions;
 	const Condition *violated;
 
-	if (migration->redeclares || is_restoring())
+	if (migration->redeclares || htable_migrate_is_restoring())
 		return;
 	conditions = new_not_nulls(migration);
 	htable_migration_constraints(migration, NULL, add_new_check, &conditions);
@@ -229,16 +231,76 @@ bound_of(Oid partition)
 	return stringToNode(TextDatumGetCString(SysCacheGetAttr(RELOID, tuple, Anum_pg_class_relpartbound, &is_null)));
 }
 
+Oid
+htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strategy))
+{
+	Oid			found = InvalidOid;
+	ListCell   *lc;
+
+	foreach(lc, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL)
+	{
+		Relation	ancestor = table_open(lfirst_oid(lc), AccessShareLock);
+		PartitionKey key = RelationGetPartitionKey(ancestor);
+
+		for (int i = 0; i < key->partnatts; i++)
+		{
+			if (test(key->parttypid[i], key->strategy))
+				found = lfirst_oid(lc);
+		}
+		table_close(ancestor, AccessShareLock);
+	}
+	return found;
+}
+
+static bool
+routes_by_locale(Oid typid, char strategy)
+{
+	return strategy != PARTITION_STRATEGY_LIST && htable_contains_type(typid, type_is_collatable);
+}
+
+/* Has the table been moved in a database with another encoding or collation?  The search_path must be that of a restore. */
+static bool
+was_moved_in_other_locale(Oid relid)
+{
+	const char *definition = htable_migrate_option(relid, 0, "local_definition");
+
+	return definition != NULL &&
+		SPI_execute(psprintf("SELECT WHERE substring(%s, '\"locale\": \"([^\"]*)') <> " HTABLE_DATABASE_LOCALE, quote_literal_cstr(definition)),
+					true, 0) == SPI_OK_SELECT && SPI_processed > 0;
+}
+
+/* A restore routes or verifies local rows again, but the rows in HBase stay in their partition. */
+static void
+check_bound_is_portable(Oid relid)
+{
+	bool		by_oid = OidIsValid(htable_migrate_find_partition_key(relid, htable_migrate_routes_by_oid));
+
+	if (htable_migrate_is_restoring() &&
+		(by_oid || (OidIsValid(htable_migrate_find_partition_key(relid, routes_by_locale)) && was_moved_in_other_locale(relid))))
+		ereport(WARNING,
+				(errmsg("rows of foreign table \"%s\" may violate its partition bound in this database", get_rel_name(relid)),
+				 errdetail("The bound depends on %s, which the restore has changed. Queries miss such rows.", by_oid ? "OIDs" : "the encoding or collation"),
+				 errhint("Detach the partition and attach it again, which verifies its rows.")));
+	else if (by_oid)
+		ereport(htable_migrate_is_moved(relid) ? ERROR : WARNING,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("the partition bound of foreign table \"%s\" would not hold after a restore", get_rel_name(relid)),
+				 errdetail("It depends on the OIDs of enum labels or other objects."),
+				 errhint("Partition by list instead.")));
+}
+
 void
 htable_migrate_partition(Oid parent, Oid attached)
 {
 	Oid			fallback = get_default_partition_oid(parent);
-	List	   *tables;
+	List	   *tables = htable_migrate_tables_below(attached);
 	Relation	rel;
+	ListCell   *lc;
 
-	if (is_restoring())
+	foreach(lc, tables)
+		check_bound_is_portable(lfirst_oid(lc));
+	if (htable_migrate_is_restoring())
 		return;
-	tables = htable_migrate_tables_below(attached);
 	if (tables != NIL)
 	{
 		rel = table_open(attached, NoLock);

@@ -8,7 +8,7 @@
  * and compared, which needs no knowledge of the encodings.  A row key must also be written
  * as before, or a later INSERT could store an equal key a second time.
  *
- * PostgreSQL itself refuses USING if a foreign table is affected.
+ * migrate_using.c has removed or refused any USING clause.
  */
 #include "migrate.h"
 
@@ -54,9 +54,10 @@ refuse(const Comparison *comparison, const Change *change)
 			 errdetail("The stored bytes of some %s value do not mean the same as type %s.",
 					   format_type_with_typemod(change->before->typid, change->before->typmod),
 					   format_type_with_typemod(column->typid, column->typmod)),
-			 errhint("%s " REDECLARE_HINT, column->kind == HTABLE_COLUMN_KEY ?
+			 errhint("%s %s", column->kind == HTABLE_COLUMN_KEY ?
 					 "Copy the rows into a new table with INSERT ... SELECT." :
-					 "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one.")));
+					 "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one.",
+					 htable_migrate_hint(comparison->after->relid, REDECLARE_HINT))));
 }
 
 /* ---- changes that need no scan ---- */
@@ -111,14 +112,14 @@ check_key_stays_unique(const Comparison *comparison, const Change *change)
 				 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"", after->name, comparison->after->relname),
 				 errdetail("Equal values of type %s may be different row keys, so the key would no longer be unique.",
 						   format_type_with_typemod(after->typid, after->typmod)),
-				 errhint(REDECLARE_HINT)));
+				 errhint("%s", htable_migrate_hint(comparison->after->relid, REDECLARE_HINT))));
 }
 
 /* ---- casts ---- */
 
 /* Returns the assignment cast that a local table would apply.  Errors: 42804. */
 static Expr *
-make_cast(const HtableColumn *before, const HtableColumn *after)
+make_cast(Oid relid, const HtableColumn *before, const HtableColumn *after)
 {
 	CaseTestExpr *operand = makeNode(CaseTestExpr);
 	Node	   *cast;
@@ -132,7 +133,7 @@ make_cast(const HtableColumn *before, const HtableColumn *after)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATATYPE_MISMATCH),
 				 errmsg("column \"%s\" cannot be cast automatically to type %s", after->name, format_type_be(after->typid)),
-				 errhint("Add a column of the new type, and fill it with UPDATE. " REDECLARE_HINT)));
+				 errhint("Add a column of the new type, and fill it with UPDATE. %s", htable_migrate_hint(relid, REDECLARE_HINT))));
 	assign_expr_collations(NULL, cast);
 	return (Expr *) cast;
 }
@@ -329,7 +330,7 @@ htable_migrate_types(HtableMigration *migration, List *attnos)
 			continue;
 		if (!keeps_all_values(comparison.after, change->before, change->after))
 		{
-			change->cast = ExecPrepareExpr(make_cast(change->before, change->after), estate);
+			change->cast = ExecPrepareExpr(make_cast(comparison.after->relid, change->before, change->after), estate);
 			comparison.changes = lappend(comparison.changes, change);
 		}
 		check_key_stays_unique(&comparison, change);

@@ -60,7 +60,8 @@ refuse_with_rows(const HtableMigration *migration, AttrNumber attnum, Obstacle o
 				 errmsg("cannot fill column \"%s\" in the existing rows of foreign table \"%s\"",
 						NameStr(htable_migration_attribute(migration, attnum)->attname), RelationGetRelationName(migration->rel)),
 				 errdetail_internal("%s", obstacles[obstacle].detail),
-				 errhint("%s", obstacles[obstacle].hint)));
+				 errhint("%s", obstacle != OBSTACLE_GENERATED ? obstacles[obstacle].hint :
+						 htable_migrate_hint(RelationGetRelid(migration->rel), obstacles[obstacle].hint))));
 }
 
 /* Handles a default that the existing rows do not get. */

@@ -23,10 +23,10 @@ SQL
 
 # Version 1.3 changes the event triggers of migrations and their function, adds to the objects of mirrors, adds
 # htable_move, htable_move_back and htable_split_keys, and changes nothing else of a complete 1.2.
-# Version 1.4 adds the commit journal.
+# Version 1.4 adds the commit journal and an event trigger.
 my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|htable_move(_back)?|htable_split_keys'
 	. '|htable_incomplete_commits|htable_commit_(rows|finish|forget)';
-my $changed_in_1_3 = qr/htable_keep_|^table .*htable_mirror_list$|$added_in_1_3/;
+my $changed_in_1_3 = qr/htable_keep_|htable_accept_using|^table .*htable_mirror_list$|$added_in_1_3/;
 
 # The members of the extension with their definitions, comments and privileges, one to a line.
 sub objects
@@ -119,7 +119,7 @@ my $before = objects($changed_in_1_3) . $db->selectrow_array($identities);
 $db->do('ALTER EXTENSION htable_fdw UPDATE');
 is(objects($changed_in_1_3) . $db->selectrow_array($identities), $before, 'an update changes nothing else in a complete 1.2, not even privileges and comments');
 my $triggers = q{SELECT string_agg(evtenabled::text, '') FROM pg_event_trigger};
-is($db->selectrow_array($triggers), 'AA', 'the event triggers fire on replicas too');
+is($db->selectrow_array($triggers), 'AAA', 'the event triggers fire on replicas too');
 $db->do('DROP EXTENSION htable_fdw');
 
 install('1.2', 'public');
@@ -128,7 +128,7 @@ $db->do("CREATE FOREIGN TABLE old (k text OPTIONS (column ':key'), n text) SERVE
 $db->do('ALTER TABLE old RENAME n TO m; ALTER TABLE old ADD n text');
 is_deeply([ $db->selectrow_array('SELECT m, n FROM old') ], [ 1, undef ], 'this library migrates tables before the update, too');
 $db->do('ALTER EVENT TRIGGER htable_keep_cells DISABLE; ALTER EXTENSION htable_fdw UPDATE');
-is($db->selectrow_array($triggers), 'DD', 'an update does not enable disabled event triggers');
+is($db->selectrow_array($triggers), 'DDD', 'an update does not enable disabled event triggers');
 $db->do('SET client_min_messages = warning; DROP EXTENSION htable_fdw CASCADE');
 
 for my $own ([ 'TABLE htable_mirror_queue', '(n int)', '42P07' ], [ 'VIEW htable_mirrors', 'AS SELECT 1', '42P07' ],
