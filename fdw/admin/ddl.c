@@ -131,11 +131,14 @@ change(FunctionCallInfo fcinfo, const HtableTableChange *how, void *what)
 
 /* Changes that wait for COMMIT were made for the table as it is. */
 static void
-refuse_while_waiting(FunctionCallInfo fcinfo, const char *action)
+refuse_while_waiting(FunctionCallInfo fcinfo, const char *action, bool may_lose_rows)
 {
 	Oid			serverid = get_foreign_server_oid(text_to_cstring(PG_GETARG_TEXT_PP(0)), false);
+	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 
-	htable_pending_refuse(serverid, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))), action);
+	htable_pending_refuse(serverid, table_name, action);
+	if (may_lose_rows)
+		htable_moved_back_refuse(table_name, false, action);
 }
 
 /* ---- namespaces ---- */
@@ -314,6 +317,7 @@ static const HtableTableChange table_deletion = {
 void
 htable_ddl_drop_table(HtableConnection *connection, const char *table_name, bool disable)
 {
+	htable_moved_back_refuse(table_name, false, "drop");
 	change_and_forget(connection, table_name, &table_deletion, &disable);
 }
 
@@ -327,7 +331,7 @@ htable_drop_table(PG_FUNCTION_ARGS)
 	bool		disable = PG_GETARG_BOOL(2);
 
 	htable_ddl_check_writable("htable_drop_table()");
-	refuse_while_waiting(fcinfo, "drop");
+	refuse_while_waiting(fcinfo, "drop", true);
 	change(fcinfo, &table_deletion, &disable);
 	PG_RETURN_VOID();
 }
@@ -395,7 +399,7 @@ htable_alter_family(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a column family that is dropped takes no attributes")));
-	refuse_while_waiting(fcinfo, "alter");
+	refuse_while_waiting(fcinfo, "alter", wanted.change != RC_FAMILY_ADD);
 	change(fcinfo, &table_alteration, &wanted);
 	PG_RETURN_VOID();
 }

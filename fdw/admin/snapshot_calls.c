@@ -117,6 +117,7 @@ Datum
 htable_drop_snapshot(PG_FUNCTION_ARGS)
 {
 	htable_ddl_check_writable("htable_drop_snapshot()");
+	htable_moved_back_refuse(htable_option_snapshot(text_to_cstring(PG_GETARG_TEXT_PP(1))), true, "drop");
 	give_order(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
 	PG_RETURN_VOID();
 }

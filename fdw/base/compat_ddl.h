@@ -9,6 +9,7 @@
 #include "catalog/catalog.h"
 #include "catalog/storage.h"
 #include "executor/nodeModifyTable.h"
+#include "storage/lock.h"
 #include "storage/smgr.h"
 
 /* 16: that children are altered, too, is no subtype of its own */
@@ -100,6 +101,20 @@ compat_let_relcache_discard(Relation rel)
 	rel->rd_newRelfilelocatorSubid = rel->rd_firstRelfilelocatorSubid = InvalidSubTransactionId;
 #else
 	rel->rd_newRelfilenodeSubid = rel->rd_firstRelfilenodeSubid = InvalidSubTransactionId;
+#endif
+}
+
+/* PostgreSQL does not expect a relation to change its kind.  Raise this only after t/move has passed with assertions. */
+#define COMPAT_MOVE_IS_TESTED (PG_VERSION_NUM < 200000)
+
+/* 17: the caller says whether stronger locks count. */
+static inline bool
+compat_lock_is_held(const LOCKTAG *tag, LOCKMODE mode)
+{
+#if PG_VERSION_NUM >= 170000
+	return LockHeldByMe(tag, mode, false);
+#else
+	return LockHeldByMe(tag, mode);
 #endif
 }
 

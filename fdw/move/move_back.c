@@ -8,12 +8,16 @@
  */
 #include "table_move.h"
 
+#include "access/genam.h"
 #include "access/heapam.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "catalog/index.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parse_utilcmd.h"
+#include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -171,7 +175,65 @@ insert_rows(const HtableTableMove *move, const Rows *rows)
 
 /* ---- indexes ---- */
 
-/* A local partition needs each index of its parent.  The table has no other index yet, so the new one is that without a parent. */
+/* The statement has the stored expressions.  Parsing their text would run the constraints of domains. */
+static IndexStmt *
+clone_index(const HtableTableMove *move, Oid parent_index)
+{
+	Relation	parent = table_open(IndexGetRelation(parent_index, false), AccessShareLock);
+	Relation	index = index_open(parent_index, AccessShareLock);
+	AttrMap    *map = make_attrmap(RelationGetNumberOfAttributes(parent));
+	IndexStmt  *stmt;
+
+	for (int i = 0; i < map->maplen; i++)
+		map->attnums[i] = get_attnum(move->relid, NameStr(TupleDescAttr(RelationGetDescr(parent), i)->attname));
+	stmt = generateClonedIndexStmt(makeRangeVar(get_namespace_name(get_rel_namespace(move->relid)), move->relname, -1), index, map, NULL);
+	/* The caller may lack CREATE on the parent's tablespace. */
+	stmt->tableSpace = NULL;
+	index_close(index, NoLock);
+	table_close(parent, NoLock);
+	return stmt;
+}
+
+/* The owner may lack CREATE on the schema.  PostgreSQL itself becomes the owner to evaluate the expressions. */
+static void
+create_index(const HtableTableMove *move, IndexStmt *stmt)
+{
+	PlannedStmt *plan = makeNode(PlannedStmt);
+	int			level = htable_move_use_path(move);
+
+	plan->commandType = CMD_UTILITY;
+	plan->utilityStmt = (Node *) stmt;
+	plan->stmt_location = -1;
+	htable_move_act_as_caller(move, true);
+	ProcessUtility(plan, "CREATE INDEX", false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+	htable_move_act_as_caller(move, false);
+	AtEOXact_GUC(false, level);
+	CommandCounterIncrement();
+}
+
+/*
+ * ALTER INDEX also validates a parent's index that a restore has left invalid.  But it simplifies the expressions as the
+ * current role, so it is used only if the table's owner may run it.
+ */
+static void
+attach_index(const HtableTableMove *move, Oid indexid, Oid parent_index)
+{
+	List	   *statement = htable_move_run(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', oid::regclass, %u::regclass) FROM pg_class "
+											"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') AND has_schema_privilege(relnamespace, 'USAGE')",
+											indexid, parent_index);
+	Relation	index;
+
+	if (statement != NIL)
+	{
+		htable_move_run_all(move, statement);
+		return;
+	}
+	index = index_open(indexid, AccessExclusiveLock);
+	IndexSetParentIndex(index, parent_index);
+	index_close(index, NoLock);
+}
+
+/* A local partition needs each index of its parent.  The new one is the only index that is neither unique nor attached. */
 static void
 create_partition_indexes(const HtableTableMove *move)
 {
@@ -180,15 +242,14 @@ create_partition_indexes(const HtableTableMove *move)
 	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
 								"WHERE inhrelid = $1 AND relkind = 'I' AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
 	{
-		const char *parent = lfirst(lc);
+		List	   *created;
 
-		htable_move_run_all(move, htable_move_run(move,
-												  "SELECT format('CREATE INDEX ON %%s %%s', $1::regclass, substr(pg_get_indexdef(indexrelid), "
-												  "length(format('CREATE INDEX %%I ON ONLY %%s ', relname, indrelid::regclass)) + 1)) "
-												  "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indexrelid = %s", parent));
-		htable_move_run_all(move, htable_move_run(move,
-												  "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', %s::regclass, indexrelid::regclass) "
-												  "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 AND NOT relispartition", parent));
+		create_index(move, clone_index(move, atooid(lfirst(lc))));
+		created = htable_move_run(move, "SELECT indexrelid FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+								  "WHERE indrelid = $1 AND NOT relispartition AND NOT indisunique");
+		if (list_length(created) != 1)
+			elog(ERROR, "could not identify the new index of table \"%s\"", move->relname);
+		attach_index(move, atooid(linitial(created)), atooid(lfirst(lc)));
 	}
 }
 
@@ -202,8 +263,18 @@ add_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, Li
 		return;
 	for (int i = 0; i < mapping->nkeys; i++)
 		nullable |= mapping->keys[i].nullable && !mapping->keys[i].column->not_null;
-	htable_move_run(move, "ALTER TABLE ONLY %s ADD %s (%s)", move->qualified, nullable ? "UNIQUE NULLS NOT DISTINCT" : "PRIMARY KEY",
-					htable_move_column_names(move->relid, key));
+	htable_move_add_key(move, key, !nullable);
+}
+
+/* The source may be dropped only when the local rows would survive a crash, also without synchronous_commit. */
+static void
+protect_source(const HtableMapping *mapping)
+{
+	if (!mapping->options->can->has_servers)
+		htable_moved_back_protect(htable_option_snapshot(htable_migrate_option(mapping->relid, 0, "snapshot")), true);
+	else if (!htable_move_is_uncommitted(mapping->relid, mapping->table_name))
+		htable_moved_back_protect(mapping->table_name, false);
+	ForceSyncCommit();
 }
 
 /* htable_move_back(foreign_table) */
@@ -221,6 +292,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 	htable_move_refuse(move, "back from HBase");
 	/* COMMIT would write these changes by a foreign table that no longer exists. */
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "move back");
+	protect_source(mapping);
 	for (int i = 0; i < mapping->nkeys; i++)
 		key = lappend_int(key, mapping->keys[i].column->attnum);
 
@@ -231,22 +303,17 @@ htable_move_back(PG_FUNCTION_ARGS)
 	read_rows(move, &rows);
 	AtEOXact_GUC(false, level);
 	htable_move_make_local(move->relid);
-	/* The owner may lack CREATE on the schema and tablespaces.  PostgreSQL itself builds indexes as the owner. */
-	htable_move_act_as_caller(move, true);
 	if (definition != NULL)
 		htable_move_restore_storage(move, definition);
-	htable_move_act_as_caller(move, false);
 	level = htable_move_use_path(move);
 	insert_rows(move, &rows);
 	AtEOXact_GUC(false, level);
 	tuplestore_end(rows.store);
-	htable_move_act_as_caller(move, true);
-	create_partition_indexes(move);
 	if (definition != NULL)
 		htable_move_restore_key(move, definition, key);
 	else
 		add_key_constraint(move, mapping, key);
-	htable_move_act_as_caller(move, false);
+	create_partition_indexes(move);
 	htable_move_run(move, "ANALYZE %s", move->qualified);
 	htable_move_leave(move);
 	PG_RETURN_VOID();

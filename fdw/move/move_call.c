@@ -53,6 +53,11 @@ htable_move_enter(Oid relid, const char *function)
 	HtableTableMove *move;
 	Relation	rel;
 
+	if (!COMPAT_MOVE_IS_TESTED)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s has not been tested with PostgreSQL %s", function, PG_MAJORVERSION),
+				 errhint("Upgrade htable_fdw, or copy the rows with INSERT ... SELECT.")));
 	htable_ddl_check_writable(function);
 	/* Only an owner may queue for the lock.  The table may have changed by the time that it is granted. */
 	check_owner(relid);

@@ -11,12 +11,16 @@
  *		generated_key			true if the move has added the key column
  *		nullable				the key columns that the move has made NOT NULL
  *		constraint				the constraint that the row key replaces: name, primary, columns, nulls_not_distinct,
- *								options, tablespace, clustered, comment and index_comment
+ *								options, tablespace, clustered, comment and index_comment.  A unique index without a
+ *								constraint has "index", the pg_index.indoption of its columns
+ *		locale					the encoding and collation of the database, which a restore compares with its own
  *
- * The owner can change the option, so its values are only ever used as quoted identifiers and literals.
+ * The owner can change the option, so its values are only ever used as quoted identifiers and literals.  The owner
+ * may lack CREATE on the schema and on tablespaces, so the statements that need it run as the caller, and no others.
  */
 #include "table_move.h"
 
+#include "access/table.h"
 #include "commands/defrem.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -25,7 +29,7 @@
 
 /* Turns a JSON array of storage parameters into the list that SET and WITH take, or into NULL. */
 #define PARAMETERS(prefix, array) \
-	"(SELECT string_agg(format('" prefix "%%I = %%L', split_part(o, '=', 1), substr(o, strpos(o, '=') + 1)), ', ' ORDER BY n) " \
+	"(SELECT string_agg(format('" prefix "%I = %L', split_part(o, '=', 1), substr(o, strpos(o, '=') + 1)), ', ' ORDER BY n) " \
 	"FROM jsonb_array_elements_text(" array ") WITH ORDINALITY AS p (o, n))"
 
 /* Turns a JSON array of places in the row key k into rows of column names, in the order of n. */
@@ -54,17 +58,18 @@ htable_move_describe(const HtableTableMove *move)
 									"'tablespace', " TABLESPACE_OF("t") ", "
 									"'replica_identity', CASE t.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' "
 									"  WHEN 'i' THEN (SELECT 'index' FROM pg_index WHERE indrelid = $1 AND indisreplident) END, "
+									"'locale', " HTABLE_DATABASE_LOCALE ", "
 									"'generated_key', nullif(cardinality(k) = 0, false), "
 									"'nullable', (SELECT array_agg(array_position(k, attnum) ORDER BY attnum) FROM pg_attribute "
 									"  WHERE attrelid = $1 AND attnum = ANY (k) AND NOT attnotnull), "
 									"'constraint', (SELECT jsonb_build_object("
-									"  'name', conname, 'primary', nullif(indisprimary, false), "
-									"  'columns', ARRAY(SELECT array_position(k, a) FROM unnest(conkey) AS a), "
+									"  'name', i.relname, 'primary', nullif(indisprimary, false), 'index', CASE WHEN c.oid IS NULL THEN indoption::int2[] END, "
+									"  'columns', ARRAY(SELECT array_position(k, a) FROM unnest(indkey) AS a), "
 									"  'nulls_not_distinct', nullif(indnullsnotdistinct, false), 'options', i.reloptions, "
 									"  'tablespace', " TABLESPACE_OF("i") ", 'clustered', nullif(indisclustered, false), "
 									"  'comment', obj_description(c.oid, 'pg_constraint'), 'index_comment', obj_description(i.oid, 'pg_class')) "
-									"  FROM pg_constraint c JOIN pg_index ON indexrelid = conindid JOIN pg_class i ON i.oid = conindid "
-									"  WHERE conrelid = $1 AND conindid = %u AND contype IN ('p', 'u')))) "
+									"  FROM pg_index JOIN pg_class i ON i.oid = indexrelid "
+									"  LEFT JOIN pg_constraint c ON conindid = i.oid AND contype IN ('p', 'u') WHERE i.oid = %u))) "
 									"FROM pg_class t, (SELECT %s) AS key (k) WHERE t.oid = $1",
 									move->key_index, key_array(move->key)));
 }
@@ -105,16 +110,55 @@ htable_move_usable_definition(const HtableTableMove *move, const char *definitio
 	return linitial(htable_move_run(move, "SELECT jsonb_set(%s::jsonb, '{constraint,name}', to_jsonb(%s::text))", literal, quote_literal_cstr(name)));
 }
 
+/* Runs the statements that these SQL expressions make of the definition d, its constraint c and the row key k. */
+static void
+restore(const HtableTableMove *move, const char *definition, List *key, bool as_caller, const char *expressions)
+{
+	List	   *statements = htable_move_run(move, "SELECT unnest(ARRAY[%s]) FROM pg_class, (SELECT %s::jsonb, %s) AS definition (d, k), "
+											 "LATERAL (SELECT d->'constraint', quote_ident(d->'constraint'->>'name'), "
+											 "  'ALTER TABLE ONLY ' || $1::regclass || ' ') AS parts (c, name, alter_table) WHERE oid = $1",
+											 expressions, quote_literal_cstr(definition), key_array(key));
+
+	htable_move_act_as_caller(move, as_caller);
+	htable_move_run_all(move, statements);
+	htable_move_act_as_caller(move, false);
+}
+
 void
 htable_move_restore_storage(const HtableTableMove *move, const char *definition)
 {
-	htable_move_run_all(move, htable_move_run(move,
-											  "SELECT 'ALTER TABLE ONLY ' || $1::regclass || ' ' || unnest(ARRAY["
-											  "'SET TABLESPACE ' || quote_ident(d->>'tablespace'), "
-											  "'SET (' || " PARAMETERS("", "d->'options'") " || ')', "
-											  "'SET (' || " PARAMETERS("toast.", "d->'toast_options'") " || ')']) "
-											  "FROM (SELECT %s::jsonb) AS definition (d)",
-											  quote_literal_cstr(definition)));
+	restore(move, definition, NIL, true, "alter_table || 'SET TABLESPACE ' || quote_ident(d->>'tablespace')");
+	restore(move, definition, NIL, false,
+			"alter_table || 'SET (' || " PARAMETERS("", "d->'options'") " || ')', "
+			"alter_table || 'SET (' || " PARAMETERS("toast.", "d->'toast_options'") " || ')'");
+}
+
+/* ADD PRIMARY KEY would do this as the caller, and simplify the owner's CHECK constraints to avoid a scan. */
+void
+htable_move_set_not_null(const HtableTableMove *move, List *key)
+{
+	ListCell   *lc;
+
+	foreach(lc, key)
+	{
+		Relation	rel = table_open(move->relid, NoLock);
+		bool		not_null = compat_attribute_not_null(RelationGetDescr(rel), lfirst_int(lc) - 1);
+
+		table_close(rel, NoLock);
+		if (!not_null)
+			htable_move_run(move, "ALTER TABLE ONLY %s ALTER %s SET NOT NULL", move->qualified, quote_identifier(get_attname(move->relid, lfirst_int(lc), false)));
+	}
+}
+
+void
+htable_move_add_key(const HtableTableMove *move, List *key, bool is_primary)
+{
+	if (is_primary)
+		htable_move_set_not_null(move, key);
+	htable_move_act_as_caller(move, true);
+	htable_move_run(move, "ALTER TABLE ONLY %s ADD %s (%s)", move->qualified, is_primary ? "PRIMARY KEY" : "UNIQUE NULLS NOT DISTINCT",
+					htable_move_column_names(move->relid, key));
+	htable_move_act_as_caller(move, false);
 }
 
 /* Returns true if the key column is as it was generated, and nothing else depends on it. */
@@ -148,7 +192,7 @@ remove_generated_key(const HtableTableMove *move, List *key)
 	ereport(NOTICE,
 			(errmsg("table \"%s\" keeps its generated key column %s as the primary key", move->relname, columns),
 			 errdetail("The column was changed, or other objects depend on it or on the table's row type.")));
-	htable_move_run(move, "ALTER TABLE ONLY %s ADD PRIMARY KEY (%s)", move->qualified, columns);
+	htable_move_add_key(move, key, true);
 }
 
 void
@@ -158,24 +202,26 @@ htable_move_restore_key(const HtableTableMove *move, const char *definition, Lis
 
 	if (htable_move_run(move, "SELECT 1 WHERE %s::jsonb ? 'generated_key'", literal) != NIL)
 		remove_generated_key(move, key);
-	htable_move_run_all(move, htable_move_run(move,
-											  "SELECT unnest(ARRAY["
-											  "alter_table || (SELECT string_agg(format('ALTER %%I DROP NOT NULL', attname), ', ') "
-											  "  FROM " KEY_COLUMNS("d->'nullable'") " WHERE attidentity = '' AND NOT EXISTS ("
-											  "    SELECT FROM pg_inherits JOIN pg_attribute up ON up.attrelid = inhparent "
-											  "    WHERE inhrelid = $1 AND up.attname = pg_attribute.attname AND up.attnotnull)), "
-											  "alter_table || 'ADD CONSTRAINT ' || name || CASE WHEN c ? 'primary' THEN ' PRIMARY KEY (' "
-											  "    WHEN c ? 'nulls_not_distinct' THEN ' UNIQUE NULLS NOT DISTINCT (' ELSE ' UNIQUE (' END "
-											  "  || (SELECT string_agg(quote_ident(attname), ', ' ORDER BY n) FROM " KEY_COLUMNS("c->'columns'") ") || ')' "
-											  "  || coalesce(' WITH (' || " PARAMETERS("", "c->'options'") " || ')', '') "
-											  "  || coalesce(' USING INDEX TABLESPACE ' || quote_ident(c->>'tablespace'), ''), "
-											  "CASE WHEN c ? 'clustered' THEN alter_table || 'CLUSTER ON ' || name END, "
-											  "alter_table || 'REPLICA IDENTITY ' || CASE d->>'replica_identity' WHEN 'full' THEN 'FULL' "
-											  "  WHEN 'nothing' THEN 'NOTHING' WHEN 'index' THEN 'USING INDEX ' || name END, "
-											  "'COMMENT ON CONSTRAINT ' || name || ' ON ' || $1::regclass || ' IS ' || quote_literal(c->>'comment'), "
-											  "'COMMENT ON INDEX ' || relnamespace::regnamespace || '.' || name || ' IS ' || quote_literal(c->>'index_comment')]) "
-											  "FROM pg_class, (SELECT %s::jsonb, %s) AS definition (d, k), "
-											  "LATERAL (SELECT d->'constraint', quote_ident(d->'constraint'->>'name'), "
-											  "  'ALTER TABLE ONLY ' || $1::regclass || ' ') AS parts (c, name, alter_table) WHERE oid = $1",
-											  literal, key_array(key)));
+	restore(move, definition, key, false,
+			"alter_table || (SELECT string_agg(format('ALTER %I DROP NOT NULL', attname), ', ') "
+			"  FROM " KEY_COLUMNS("d->'nullable'") " WHERE attidentity = '' AND NOT EXISTS ("
+			"    SELECT FROM pg_inherits JOIN pg_attribute up ON up.attrelid = inhparent "
+			"    WHERE inhrelid = $1 AND up.attname = pg_attribute.attname AND up.attnotnull))");
+	if (htable_move_run(move, "SELECT 1 WHERE %s::jsonb->'constraint' ? 'primary'", literal) != NIL)
+		htable_move_set_not_null(move, key);
+	restore(move, definition, key, true,
+			"(SELECT CASE WHEN c ? 'index' THEN 'CREATE UNIQUE INDEX ' || name || ' ON ' || $1::regclass || columns || nulls "
+			"    ELSE alter_table || 'ADD CONSTRAINT ' || name || CASE WHEN c ? 'primary' THEN ' PRIMARY KEY' ELSE ' UNIQUE' || nulls END || columns END "
+			"  FROM (SELECT CASE WHEN c ? 'nulls_not_distinct' THEN ' NULLS NOT DISTINCT' ELSE '' END, "
+			"    ' (' || string_agg(quote_ident(attname) || CASE c->'index'->>(n::int - 1) WHEN '1' THEN ' DESC NULLS LAST' "
+			"      WHEN '2' THEN ' NULLS FIRST' WHEN '3' THEN ' DESC' ELSE '' END, ', ' ORDER BY n) || ')' "
+			"    FROM " KEY_COLUMNS("c->'columns'") ") AS clauses (nulls, columns)) "
+			"|| coalesce(' WITH (' || " PARAMETERS("", "c->'options'") " || ')', '') "
+			"|| coalesce(CASE WHEN c ? 'index' THEN '' ELSE ' USING INDEX' END || ' TABLESPACE ' || quote_ident(c->>'tablespace'), '')");
+	restore(move, definition, key, false,
+			"CASE WHEN c ? 'clustered' THEN alter_table || 'CLUSTER ON ' || name END, "
+			"alter_table || 'REPLICA IDENTITY ' || CASE d->>'replica_identity' WHEN 'full' THEN 'FULL' "
+			"  WHEN 'nothing' THEN 'NOTHING' WHEN 'index' THEN 'USING INDEX ' || name END, "
+			"'COMMENT ON CONSTRAINT ' || name || ' ON ' || $1::regclass || ' IS ' || quote_literal(c->>'comment'), "
+			"'COMMENT ON INDEX ' || relnamespace::regnamespace || '.' || name || ' IS ' || quote_literal(c->>'index_comment')");
 }

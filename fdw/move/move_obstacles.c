@@ -4,6 +4,9 @@
  *
  * A moved table must have only what CREATE and ALTER FOREIGN TABLE accept, or its dump could not be restored.  Objects
  * that depend on the table are allowed only if their kind is known to work with a foreign table.
+ *
+ * Each obstacle comes with the statements that remove it, unless it needs another argument, role or transaction.  They
+ * are collected in an order in which they can run: foreign keys and dependent objects come before indexes.
  */
 #include "table_move.h"
 
@@ -12,11 +15,15 @@
 #include "access/table.h"
 #include "catalog/catalog.h"
 #include "parser/parsetree.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
 /* The relation and the partitioned tables or parents above it. */
 #define ANCESTORS \
 	"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits JOIN up ON inhrelid = up.oid) "
+
+/* The same without inheritance parents. */
+#define PARTITIONED	ANCESTORS ", whole AS (SELECT oid FROM up JOIN pg_class USING (oid) WHERE oid = $1 OR relkind = 'p') "
 
 /* This describes the dependent object of a row of pg_depend, and a view by its own name. */
 #define DEPENDENT \
@@ -25,68 +32,100 @@
 
 #define ON_TABLE	"refclassid = 'pg_class'::regclass AND refobjid = $1"
 
-/* Each of these queries returns sentences. */
-static const char *const in_both_directions[] = {
-	"SELECT 'It is temporary.' FROM pg_class WHERE oid = $1 AND relpersistence = 't'",
+/* The statement that drops the same object.  An earlier statement may have dropped it with a view. */
+#define DROP_DEPENDENT \
+	"(SELECT CASE WHEN type ~ 'view$' THEN format('DROP %s IF EXISTS %s CASCADE', upper(type), identity) " \
+	"  WHEN type IN ('function', 'procedure', 'rule', 'policy', 'trigger') THEN format('DROP %s IF EXISTS %s', upper(type), identity) END " \
+	"FROM (SELECT min(ev_class) FROM pg_rewrite r WHERE classid = r.tableoid AND r.oid = objid AND rulename = '_RETURN') AS v (view), " \
+	"pg_identify_object(CASE WHEN view IS NULL THEN classid ELSE 'pg_class'::regclass END, coalesce(view, objid), 0))"
 
-	"SELECT format('It belongs to %s.', pg_describe_object(refclassid, refobjid, 0)) FROM pg_depend "
+/* The statement that drops the index of a row of pg_index. */
+#define DROP_INDEX \
+	"coalesce((SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM pg_constraint " \
+	"WHERE conindid = indexrelid AND contype <> 'f'), 'DROP INDEX ' || indexrelid::regclass)"
+
+/* The statement that drops the trigger of a row of pg_trigger.  A partition's trigger is dropped where it was created. */
+#define DROP_TRIGGER \
+	"format('DROP TRIGGER IF EXISTS %I ON %s', tgname, coalesce((SELECT relid FROM pg_partition_ancestors(tgrelid) WITH ORDINALITY " \
+	"JOIN pg_trigger t ON t.tgrelid = relid AND t.tgname = pg_trigger.tgname AND t.tgparentid = 0 ORDER BY ordinality LIMIT 1), tgrelid::regclass))"
+
+#define ALTER_TABLE	"'ALTER TABLE ' || $1::regclass || "
+
+/* Each of these queries returns sentences, and the statements that remove these obstacles.  Either may be NULL. */
+static const char *const in_both_directions[] = {
+	"SELECT 'It is temporary.', NULL FROM pg_class WHERE oid = $1 AND relpersistence = 't'",
+
+	"SELECT format('It belongs to %s.', pg_describe_object(refclassid, refobjid, 0)), "
+	"format('ALTER EXTENSION %I DROP %s %s', extname, upper(type), identity) "
+	"FROM pg_depend JOIN pg_extension e ON e.oid = refobjid, pg_identify_object(classid, objid, 0) "
 	"WHERE classid = 'pg_class'::regclass AND objid = $1 AND deptype = 'e'",
 };
 
 static const char *const of_local_tables[] = {
-	"SELECT 'It is unlogged.' FROM pg_class WHERE oid = $1 AND relpersistence = 'u'",
+	"WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid) "
+	"UNION SELECT conparentid FROM keys JOIN pg_constraint USING (oid)) "
+	"SELECT NULL, format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM keys JOIN pg_constraint USING (oid) WHERE conparentid = 0",
 
-	"SELECT format('It is a table of type %s.', reloftype::regtype) FROM pg_class WHERE oid = $1 AND reloftype <> 0",
+	"SELECT 'It is unlogged.', " ALTER_TABLE "' SET LOGGED' FROM pg_class WHERE oid = $1 AND relpersistence = 'u'",
 
-	"SELECT format('It has the access method %I.', amname) FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE c.oid = $1 AND amname <> 'heap'",
+	"SELECT format('It is a table of type %s.', reloftype::regtype), " ALTER_TABLE "' NOT OF' FROM pg_class WHERE oid = $1 AND reloftype <> 0",
 
-	"SELECT 'It has row security.' FROM pg_class WHERE oid = $1 AND (relrowsecurity OR relforcerowsecurity)",
+	"SELECT format('It has the access method %I.', amname), " ALTER_TABLE "' SET ACCESS METHOD heap' "
+	"FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE c.oid = $1 AND amname <> 'heap'",
 
-	"SELECT format('It has the policy %I.', polname) FROM pg_policy WHERE polrelid = $1",
+	"SELECT 'It has row security.', " ALTER_TABLE "' DISABLE ROW LEVEL SECURITY, NO FORCE ROW LEVEL SECURITY' "
+	"FROM pg_class WHERE oid = $1 AND (relrowsecurity OR relforcerowsecurity)",
 
-	"SELECT format('It has the rule %I.', rulename) FROM pg_rewrite WHERE ev_class = $1",
+	"SELECT format('It has the policy %I.', polname), format('DROP POLICY %I ON %s', polname, $1::regclass) FROM pg_policy WHERE polrelid = $1",
 
-	"SELECT format('Column %I has a compression method.', attname) FROM pg_attribute "
-	"WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attcompression <> ''",
+	"SELECT format('It has the rule %I.', rulename), format('DROP RULE %I ON %s', rulename, $1::regclass) FROM pg_rewrite WHERE ev_class = $1",
 
-	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, confrelid::regclass) FROM pg_constraint "
+	"SELECT format('Column %I has a compression method.', attname), " ALTER_TABLE "format(' ALTER %I SET COMPRESSION default', attname) "
+	"FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attcompression <> ''",
+
+	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, confrelid::regclass), NULL FROM pg_constraint "
 	"WHERE contype = 'f' AND $1 IN (conrelid, confrelid)",
 
-	ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', indrelid::regclass, indexrelid::regclass) "
+	ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', indrelid::regclass, indexrelid::regclass), NULL "
 	"FROM pg_index JOIN pg_class c ON c.oid = indrelid WHERE indrelid IN (TABLE up) AND relkind = 'p' AND (indisunique OR indisexclusion)",
 
-	"SELECT format('It has the constraint trigger %I.', tgname) FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",
+	"SELECT format('It has the constraint trigger %I.', tgname), " DROP_TRIGGER " FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",
 
-	ANCESTORS "SELECT format('Trigger %I of table %s has a transition table.', tgname, tgrelid::regclass) FROM pg_trigger "
+	ANCESTORS "SELECT format('Trigger %I of table %s has a transition table.', tgname, tgrelid::regclass), " DROP_TRIGGER " FROM pg_trigger "
 	"WHERE tgrelid IN (TABLE up) AND num_nonnulls(tgoldtable, tgnewtable) > 0",
 
-	ANCESTORS "SELECT format('Publication %I includes it.', pubname) FROM pg_publication p WHERE EXISTS ("
-	"SELECT FROM pg_get_publication_tables(pubname::text) t JOIN pg_class c ON c.oid = t.relid "
-	"WHERE c.oid IN (TABLE up) AND (c.oid = $1 OR relkind = 'p'))",
+	PARTITIONED "SELECT format('Publication %I includes it.', pubname), CASE WHEN puballtables THEN format('DROP PUBLICATION %I', pubname) "
+	"ELSE format('ALTER PUBLICATION %I DROP ', pubname) || member END FROM pg_publication p LEFT JOIN ("
+	"  SELECT prpubid, 'TABLE ONLY ' || prrelid::regclass FROM pg_publication_rel WHERE prrelid IN (TABLE whole) UNION "
+	"  SELECT pnpubid, 'TABLES IN SCHEMA ' || pnnspid::regnamespace FROM pg_publication_namespace JOIN pg_class c ON relnamespace = pnnspid "
+	"  WHERE c.oid IN (TABLE whole)) AS m (oid, member) USING (oid) "
+	"WHERE EXISTS (SELECT FROM pg_get_publication_tables(pubname::text) t WHERE t.relid IN (TABLE whole))",
 
-	ANCESTORS "SELECT format('A subscription writes to table %s.', srrelid::regclass) FROM pg_subscription_rel JOIN pg_class c ON c.oid = srrelid "
-	"WHERE c.oid IN (TABLE up) AND (c.oid = $1 OR relkind = 'p')",
+	PARTITIONED "SELECT format('A subscription writes to table %s.', srrelid::regclass), format('DROP SUBSCRIPTION %I', subname) "
+	"FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid WHERE srrelid IN (TABLE whole)",
 
-	ANCESTORS "SELECT format('Its system column %I is used by %s.', attname, " DEPENDENT ") FROM pg_depend "
+	ANCESTORS "SELECT format('Its system column %I is used by %s.', attname, " DEPENDENT "), " DROP_DEPENDENT " FROM pg_depend "
 	"JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
 	"WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE up) AND refobjsubid < 0 AND attname <> 'tableoid'",
 
-	"SELECT format('Its constraint %I is needed by %s.', conname, " DEPENDENT ") FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
-	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid = $1 AND contype IN ('p', 'u') AND deptype = 'n'",
+	PARTITIONED "SELECT format('Its constraint %I is needed by %s.', conname, " DEPENDENT "), " DROP_DEPENDENT " "
+	"FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
+	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid IN (TABLE whole) AND contype IN ('p', 'u') AND deptype = 'n'",
 
-	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " DEPENDENT ") FROM pg_depend JOIN pg_index ON indexrelid = refobjid "
+	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " DEPENDENT "), " DROP_DEPENDENT " "
+	"FROM pg_depend JOIN pg_index ON indexrelid = refobjid "
 	"WHERE refclassid = 'pg_class'::regclass AND indrelid = $1 AND deptype = 'n' AND classid <> 'pg_constraint'::regclass",
 
-	"SELECT format('It is used by %s.', " DEPENDENT ") FROM pg_depend WHERE " ON_TABLE " AND classid::regclass <> ALL ("
+	"SELECT format('It is used by %s.', " DEPENDENT "), NULL FROM pg_depend WHERE " ON_TABLE " AND classid::regclass <> ALL ("
 	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, pg_trigger, pg_type}'::regclass[])",
 };
 
 /* A column that is added for the row key must change no other object. */
 static const char *const without_key[] = {
-	"SELECT 'It has no primary key, and a key column cannot be added to a partition or an inheritance parent. Give \"key\".' FROM pg_class "
+	"SELECT 'It has no primary key, and a key column cannot be added to a partition or an inheritance parent. Give \"key\".', NULL FROM pg_class "
 	"WHERE oid = $1 AND (relispartition OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1))",
 
-	"SELECT format('It has no primary key, and a key column would change its row type, which is used by %s. Give \"key\".', " DEPENDENT ") "
+	"SELECT format('It has no primary key, and a key column would change its row type, which is used by %s. Give \"key\".', " DEPENDENT "), NULL "
 	"FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n'",
 };
 
@@ -97,9 +136,19 @@ add(HtableTableMove *move, char *sentence)
 }
 
 static void
+add_remedies(HtableTableMove *move, List *statements)
+{
+	ListCell   *lc;
+
+	foreach(lc, statements)
+		move->remedies = list_append_unique(move->remedies, makeString(lfirst(lc)));
+}
+
+static void
 ask(HtableTableMove *move, const char *query)
 {
-	move->obstacles = list_concat(move->obstacles, htable_move_run(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s) ORDER BY 1", query));
+	move->obstacles = list_concat(move->obstacles, htable_move_run(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1", query));
+	add_remedies(move, htable_move_run(move, "SELECT r COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1", query));
 }
 
 static void
@@ -115,22 +164,84 @@ ask_all(HtableTableMove *move, const char *const *queries, int n)
 static void
 find_indexes(HtableTableMove *move)
 {
+	const char *keeps = move->drops_indexes ? "false" : "true";
+
 	ask(move, psprintf("SELECT format(CASE WHEN indisexclusion THEN 'It has the exclusion constraint %%I.' "
 					   "WHEN indisprimary THEN 'The row key cannot replace primary key %%I, which has other columns, has INCLUDE or is deferrable.' "
 					   "WHEN indisunique THEN 'It has the unique constraint or index %%I.' "
-					   "WHEN %s THEN 'It has the index %%I, which \"drop_indexes\" would drop.' END, relname) "
+					   "WHEN %s THEN 'It has the index %%I, which \"drop_indexes\" would drop.' END, relname), "
+					   "CASE WHEN NOT relispartition AND (indisunique OR indisexclusion OR %s) THEN %s END "
 					   "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 AND indexrelid <> %u "
 					   "AND NOT (relispartition AND (indisunique OR indisexclusion))",
-					   move->drops_indexes ? "false" : "true", move->key_index));
+					   keeps, keeps, DROP_INDEX, move->key_index));
+
+	/* The other partitions get the constraints that their parent loses. */
+	ask(move, ANCESTORS "SELECT NULL, " DROP_INDEX " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+		"WHERE indrelid IN (TABLE up) AND relkind = 'I' AND NOT relispartition AND (indisunique OR indisexclusion)");
+	ask(move, psprintf(ANCESTORS "SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s ADD %%s', conrelid::regclass, pg_get_constraintdef(oid)) "
+					   "  FROM pg_constraint WHERE conindid = relid AND contype <> 'f'), pg_get_indexdef(relid)) "
+					   "FROM pg_index parent, pg_partition_tree(parent.indexrelid) JOIN pg_index leaf ON leaf.indexrelid = relid "
+					   "WHERE parent.indrelid IN (TABLE up) AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
+					   "AND (leaf.indrelid <> $1 OR relid::oid = %u)", move->key_index));
+
+	/* Without its primary key the table would get a generated one. */
+	if (!OidIsValid(move->key_index) && htable_move_run(move, "SELECT 1 FROM pg_index WHERE indrelid = $1 AND indisprimary") != NIL)
+		add_remedies(move, list_make1(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)", move->qualified, htable_move_column_names(move->relid, move->key))));
 }
 
 /* Only the owner of a partitioned index may take a partition from it, or attach one. */
 static void
 find_parent_indexes(HtableTableMove *move)
 {
-	ask(move, psprintf("SELECT format('Its parent has the index %%s, which the caller does not own.', indexrelid::regclass) "
+	ask(move, psprintf("SELECT format('Its parent has the index %%s, which the caller does not own.', indexrelid::regclass), NULL "
 					   "FROM pg_inherits JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
 					   "WHERE inhrelid = $1 AND relkind = 'I' AND NOT pg_has_role(%u, relowner, 'USAGE')", move->caller));
+}
+
+/* ---- values ---- */
+
+/* The type of an inherited column is changed in the table that defines it. */
+static void
+add_type_remedy(HtableTableMove *move, AttrNumber attnum, const char *type)
+{
+	add_remedies(move, htable_move_run(move, ANCESTORS "SELECT format('ALTER TABLE %%s ALTER %%I TYPE %%s', attrelid::regclass, attname, %s) "
+									   "FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s AND attinhcount = 0",
+									   quote_literal_cstr(type), quote_literal_cstr(get_attname(move->relid, attnum, false))));
+}
+
+void
+htable_move_refuse_column(HtableTableMove *move, AttrNumber attnum, char *sentence)
+{
+	add(move, sentence);
+	add_type_remedy(move, attnum, "text COLLATE \"C\"");
+}
+
+/* vacuumlo deletes the large objects to which no local table refers. */
+static void
+find_large_objects(HtableTableMove *move)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_move_stored_columns(move->relid))
+	{
+		const char *name = quote_identifier(get_attname(move->relid, lfirst_int(lc), false));
+
+		if (getBaseType(get_atttype(move->relid, lfirst_int(lc))) != OIDOID ||
+			htable_move_run(move, "SELECT 1 FROM ONLY %s t JOIN pg_largeobject_metadata l ON l.oid = t.%s LIMIT 1", move->qualified, name) == NIL)
+			continue;
+		add(move, psprintf("Column %s refers to large objects, which vacuumlo would delete.", name));
+		add_type_remedy(move, lfirst_int(lc), psprintf("bytea USING lo_get(%s)", name));
+	}
+}
+
+static void
+find_unstable_bound(HtableTableMove *move)
+{
+	Oid			ancestor = htable_migrate_find_partition_key(move->relid, htable_migrate_routes_by_oid);
+
+	if (OidIsValid(ancestor))
+		ask(move, psprintf("SELECT format('Table %%s is partitioned by the OIDs of enum labels or other objects, which a restore changes.', %u::regclass), "
+						   "format('ALTER TABLE %%s DETACH PARTITION %%s', inhparent::regclass, $1::regclass) FROM pg_inherits WHERE inhrelid = $1", ancestor));
 }
 
 /* ---- stored queries ---- */
@@ -183,7 +294,7 @@ oids_of(List *strings)
 	return oids;
 }
 
-/* Returns the name and the tree of each stored query or expression that depends on one of the relations, in turns. */
+/* Returns the name, the tree and the DROP statement of each stored query or expression that depends on one of the relations, in turns. */
 static List *
 stored_trees(const HtableTableMove *move, const char *relations)
 {
@@ -192,9 +303,9 @@ stored_trees(const HtableTableMove *move, const char *relations)
 						   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) FROM pg_rewrite UNION ALL "
 						   "SELECT tableoid, oid, prosqlbody::text FROM pg_proc WHERE prosqlbody IS NOT NULL UNION ALL "
 						   "SELECT tableoid, oid, unnest(ARRAY[polqual::text, polwithcheck::text]) FROM pg_policy) "
-						   "SELECT unnest(ARRAY[name, tree]) FROM (SELECT " DEPENDENT " AS name, tree "
+						   "SELECT unnest(ARRAY[name, tree, remedy]) FROM (SELECT " DEPENDENT " AS name, tree, %s AS remedy "
 						   "FROM (SELECT DISTINCT classid, objid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid IN (%s)) AS d "
-						   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL ORDER BY 1) AS q", relations);
+						   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL ORDER BY 1) AS q", DROP_DEPENDENT, relations);
 }
 
 static List *
@@ -204,7 +315,7 @@ whole_row_users(const HtableTableMove *move)
 	List	   *rows = stored_trees(move, "$1");
 	List	   *names = NIL;
 
-	for (int i = 0; i + 1 < list_length(rows); i += 2)
+	for (int i = 0; i + 2 < list_length(rows); i += 3)
 	{
 		if (uses_whole_row(stringToNode(list_nth(rows, i + 1)), &row_type))
 			names = lappend(names, list_nth(rows, i));
@@ -227,10 +338,13 @@ find_queries(HtableTableMove *move)
 	List	   *rows = stored_trees(move, with_views);
 	ListCell   *lc;
 
-	for (int i = 0; i + 1 < list_length(rows); i += 2)
+	for (int i = 0; i + 2 < list_length(rows); i += 3)
 	{
 		if (needs_local_table(stringToNode(list_nth(rows, i + 1)), &sought))
+		{
 			add(move, psprintf("It is used with TABLESAMPLE or as the target of MERGE by %s.", (char *) list_nth(rows, i)));
+			add_remedies(move, list_make1(list_nth(rows, i + 2)));
+		}
 	}
 	foreach(lc, move->key == NIL ? whole_row_users(move) : NIL)
 		add(move, psprintf("It has no primary key, and a key column would change its whole rows, which are used by %s. Give \"key\".", (char *) lfirst(lc)));
@@ -239,9 +353,17 @@ find_queries(HtableTableMove *move)
 /* ---- all of them ---- */
 
 static void
+add_mirror(HtableTableMove *move, const HtableMirror *mirror, char *sentence)
+{
+	add(move, sentence);
+	add_remedies(move, htable_move_run(move, "SELECT format('SELECT %%s.htable_mirror_end(%%L)', extnamespace::regnamespace, %u::regclass) "
+									   "FROM pg_extension WHERE extname = 'htable_fdw'", mirror->local));
+}
+
+static void
 find_mirrors(HtableTableMove *move)
 {
-	List	   *tables = htable_move_run(move, ANCESTORS "SELECT oid FROM up JOIN pg_class USING (oid) WHERE oid = $1 OR relkind = 'p'");
+	List	   *tables = htable_move_run(move, PARTITIONED "TABLE whole");
 	ListCell   *lc;
 	ListCell   *table;
 
@@ -250,11 +372,11 @@ find_mirrors(HtableTableMove *move)
 		const HtableMirror *mirror = lfirst(lc);
 
 		if (mirror->foreign == move->relid)
-			add(move, psprintf("Mirror \"%s\" follows it.", get_rel_name(mirror->local)));
+			add_mirror(move, mirror, psprintf("Mirror \"%s\" follows it.", get_rel_name(mirror->local)));
 		foreach(table, tables)
 		{
 			if (mirror->local == atooid(lfirst(table)))
-				add(move, psprintf("Table \"%s\" is a mirror.", get_rel_name(mirror->local)));
+				add_mirror(move, mirror, psprintf("Table \"%s\" is a mirror.", get_rel_name(mirror->local)));
 		}
 	}
 }
@@ -277,14 +399,17 @@ htable_move_find_obstacles(HtableTableMove *move)
 		ask_all(move, without_key, lengthof(without_key));
 	/* The bit is TRIGGER_TYPE_TRUNCATE. */
 	if (!COMPAT_FOREIGN_TRUNCATE_TRIGGERS)
-		ask(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname) FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
+		ask(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname), " DROP_TRIGGER " FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
 	/* The children would get NOT NULL when a dump is restored. */
 	foreach(lc, move->key)
-		ask(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, and other tables inherit it.', attname) FROM pg_attribute "
+		ask(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, and other tables inherit it.', attname), "
+						   ALTER_TABLE "format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
 						   "WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
 	find_parent_indexes(move);
 	find_indexes(move);
 	find_queries(move);
+	find_unstable_bound(move);
+	find_large_objects(move);
 	find_mirrors(move);
 }
 
@@ -292,8 +417,9 @@ void
 htable_move_find_obstacles_back(HtableTableMove *move)
 {
 	ask_all(move, in_both_directions, lengthof(in_both_directions));
-	ask(move, psprintf("SELECT format('Its indexes need the privilege CREATE on schema %%s.', relnamespace::regnamespace) FROM pg_class "
-					   "WHERE oid = $1 AND NOT has_schema_privilege(%u, relnamespace, 'CREATE')", move->caller));
+	ask(move, psprintf("SELECT format('Its indexes need the privilege CREATE on schema %%s.', relnamespace::regnamespace), "
+					   "format('GRANT CREATE ON SCHEMA %%s TO %%s', relnamespace::regnamespace, %u::regrole) FROM pg_class "
+					   "WHERE oid = $1 AND NOT has_schema_privilege(%u, relnamespace, 'CREATE')", move->caller, move->caller));
 	find_parent_indexes(move);
 	find_mirrors(move);
 }
@@ -302,6 +428,7 @@ void
 htable_move_refuse(const HtableTableMove *move, const char *where)
 {
 	StringInfoData detail;
+	StringInfoData script;
 	ListCell   *lc;
 
 	if (move->obstacles == NIL)
@@ -309,8 +436,12 @@ htable_move_refuse(const HtableTableMove *move, const char *where)
 	initStringInfo(&detail);
 	foreach(lc, move->obstacles)
 		appendStringInfo(&detail, "%s%s", detail.len > 0 ? "\n" : "", (char *) lfirst(lc));
+	initStringInfo(&script);
+	foreach(lc, move->remedies)
+		appendStringInfo(&script, "\n%s;", strVal(lfirst(lc)));
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot move table \"%s\" %s", move->relname, where),
-			 errdetail_internal("%s", detail.data)));
+			 errdetail_internal("%s", detail.data),
+			 script.len > 0 ? errhint("If you can do without what they remove, run these statements first:%s", script.data) : 0));
 }

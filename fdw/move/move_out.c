@@ -18,6 +18,7 @@
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -60,30 +61,33 @@ read_key(const HtableTableMove *move, ArrayType *names)
 }
 
 static List *
-constraint_columns(const HtableTableMove *move, const char *condition)
+index_columns(const HtableTableMove *move, const char *condition)
 {
 	List	   *attnums = NIL;
 	ListCell   *lc;
 
-	foreach(lc, htable_move_run(move, "SELECT unnest(conkey) FROM pg_constraint WHERE conrelid = $1 AND contype IN ('p', 'u') AND %s", condition))
+	foreach(lc, htable_move_run(move, "SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index WHERE indrelid = $1 AND %s", condition))
 		attnums = lappend_int(attnums, atoi(lfirst(lc)));
 	return attnums;
 }
 
-/* The row key replaces one constraint that has the same columns, in any order.  The primary key is preferred. */
+/* The row key replaces one unique index with the same columns, in any order, and their own equality.  Constraints are preferred. */
 static void
 choose_key(HtableTableMove *move, ArrayType *names)
 {
 	ListCell   *lc;
 
-	move->key = names != NULL ? read_key(move, names) : constraint_columns(move, "contype = 'p'");
-	foreach(lc, htable_move_run(move, "SELECT conindid FROM pg_constraint JOIN pg_index ON indexrelid = conindid "
-								"WHERE conrelid = $1 AND contype IN ('p', 'u') AND NOT condeferrable AND NOT indisexclusion "
-								"AND indnatts = indnkeyatts ORDER BY contype, conname"))
+	move->key = names != NULL ? read_key(move, names) : index_columns(move, "indisprimary");
+	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_index LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
+								"WHERE indrelid = $1 AND indisunique AND indisvalid AND indimmediate AND NOT indisexclusion "
+								"AND indnatts = indnkeyatts AND indpred IS NULL AND NOT EXISTS ("
+								"  SELECT FROM unnest(indkey, indclass, indcollation) AS k (num, class, coll) JOIN pg_opclass o ON o.oid = class "
+								"  JOIN pg_attribute ON attrelid = $1 AND attnum = num WHERE NOT opcdefault OR coll <> attcollation) "
+								"ORDER BY contype, indexrelid::regclass::text"))
 	{
-		List	   *columns = constraint_columns(move, psprintf("conindid = %s", (char *) lfirst(lc)));
+		List	   *columns = index_columns(move, psprintf("indexrelid = %s", (char *) lfirst(lc)));
 
-		if (list_length(columns) == list_length(move->key) && list_difference_int(columns, move->key) == NIL)
+		if (list_length(columns) == list_length(move->key) && list_difference_int(move->key, columns) == NIL)
 		{
 			move->key_index = atooid(lfirst(lc));
 			return;
@@ -111,18 +115,8 @@ check_key(const HtableTableMove *move)
 {
 	const char *columns = htable_move_column_names(move->relid, move->key);
 	List	   *twice;
-	ListCell   *lc;
 
-	foreach(lc, move->key)
-	{
-		const char *name = quote_identifier(get_attname(move->relid, lfirst_int(lc), false));
-		Relation	rel = table_open(move->relid, NoLock);
-		bool		not_null = compat_attribute_not_null(RelationGetDescr(rel), lfirst_int(lc) - 1);
-
-		table_close(rel, NoLock);
-		if (!not_null)
-			htable_move_run(move, "ALTER TABLE ONLY %s ALTER %s SET NOT NULL", move->qualified, name);
-	}
+	htable_move_set_not_null(move, move->key);
 	if (OidIsValid(move->key_index))
 		return;
 	twice = htable_move_run(move, "SELECT ROW(%s) FROM ONLY %s GROUP BY %s HAVING count(*) > 1 LIMIT 1", columns, move->qualified, columns);
@@ -161,8 +155,8 @@ column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int 
 			PG_RE_THROW();
 		error = CopyErrorData();
 		FlushErrorState();
-		move->obstacles = lappend(move->obstacles, psprintf("Column %s: %s.%s%s", quote_identifier(NameStr(att->attname)), error->message,
-															error->detail != NULL ? " " : "", error->detail != NULL ? error->detail : ""));
+		htable_move_refuse_column(move, att->attnum, psprintf("Column %s: %s.%s%s", quote_identifier(NameStr(att->attname)), error->message,
+															  error->detail != NULL ? " " : "", error->detail != NULL ? error->detail : ""));
 	}
 	PG_END_TRY();
 	return options;
@@ -304,26 +298,24 @@ drop_indexes(const HtableTableMove *move)
 		index_close(index, NoLock);
 		htable_move_run_all(move, htable_move_run(move, "SELECT 'DROP INDEX ' || %u::regclass", indexid));
 	}
-	if (OidIsValid(move->key_index))
+	if (OidIsValid(move->key_index) && !OidIsValid(get_index_constraint(move->key_index)))
+		htable_move_run_all(move, htable_move_run(move, "SELECT 'DROP INDEX ' || %u::regclass", move->key_index));
+	else if (OidIsValid(move->key_index))
 		htable_move_run(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s", move->qualified, quote_identifier(get_rel_name(move->key_index)));
 }
 
 /* ---- the function ---- */
 
-/* A role's privileges on a foreign table are of no use without a user mapping. */
+/* Until COMMIT others take the table for a local one, so a change of its types must wait (htable_migrate_stored_type). */
 static void
-notice_unmapped_roles(const HtableTableMove *move, const char *server_name)
+lock_types(const HtableTableMove *move)
 {
-	List	   *roles = htable_move_run(move,
-										"SELECT string_agg(DISTINCT CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, ', ') FROM ("
-										"SELECT relacl FROM pg_class WHERE oid = $1 UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = $1) AS a (acl), "
-										"aclexplode(acl) WHERE NOT EXISTS (SELECT FROM pg_user_mappings WHERE srvid = %u AND umuser IN (0, grantee))",
-										get_foreign_server_oid(server_name, false));
+	ListCell   *lc;
 
-	if (roles != NIL)
-		ereport(WARNING,
-				(errmsg("roles with privileges on table \"%s\" have no user mapping for server \"%s\"", move->relname, server_name),
-				 errdetail("They cannot use the table until they have one: %s.", (char *) linitial(roles))));
+	foreach(lc, htable_move_run(move, "WITH RECURSIVE used (oid) AS (SELECT reltype FROM pg_class WHERE oid = $1 UNION "
+								"SELECT refobjid FROM used JOIN pg_type t USING (oid) JOIN pg_depend ON refclassid = t.tableoid "
+								"AND (classid, objid) IN ((t.tableoid, t.oid), ('pg_class'::regclass, typrelid))) TABLE used ORDER BY 1"))
+		LockDatabaseObject(TypeRelationId, atooid(lfirst(lc)), 0, ShareLock);
 }
 
 static void
@@ -406,6 +398,7 @@ htable_move(PG_FUNCTION_ARGS)
 	move->drops_indexes = PG_GETARG_BOOL(4);
 	check_kind(move);
 	check_server(move, server_name);
+	lock_types(move);
 	choose_key(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
 	htable_move_find_obstacles(move);
 	declare_columns(move, &trial);
@@ -415,7 +408,7 @@ htable_move(PG_FUNCTION_ARGS)
 	htable_session_own(connection);
 	move_table(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	htable_session_release_owned(connection);
-	notice_unmapped_roles(move, server_name);
+	htable_move_report(move);
 	htable_move_leave(move);
 	PG_RETURN_VOID();
 }

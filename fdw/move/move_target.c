@@ -199,6 +199,21 @@ htable_move_create(HtableConnection *connection, const HtableTableMove *move, co
 	htable_ddl_create_table(connection, table_name, marked_family(LOADING, attempt->identity), 1, split_keys);
 }
 
+bool
+htable_move_is_uncommitted(Oid relid, const char *table_name)
+{
+	ListCell   *lc;
+
+	foreach(lc, attempts)
+	{
+		const Attempt *attempt = lfirst(lc);
+
+		if (attempt->relid == relid && strcmp(attempt->table_name, table_name) == 0 && attempt->subtransaction >= GetCurrentSubTransactionId())
+			return true;
+	}
+	return false;
+}
+
 /* ---- COMMIT ---- */
 
 /* Does the relation still show the attempt's HBase table?  It may have been dropped, or moved back and out again. */

@@ -30,10 +30,11 @@ typedef struct HtableTableMove
 	int			settings;
 	char	   *search_path;	/* The functions of users run with this. */
 	List	   *obstacles;		/* Each sentence says why the table cannot be moved. */
+	List	   *remedies;		/* The statements that remove obstacles, as String nodes in the order of execution. */
 
 	/* Only htable_move has the following. */
 	List	   *key;			/* These are the numbers of the row key's columns.  It is NIL until one is generated. */
-	Oid			key_index;		/* The row key replaces the constraint of this index, unless it is InvalidOid. */
+	Oid			key_index;		/* The row key replaces this index and its constraint, unless it is InvalidOid. */
 	bool		drops_indexes;
 } HtableTableMove;
 
@@ -71,11 +72,19 @@ extern void htable_move_read_whole(Oid relid, bool whole);
 extern void htable_move_find_obstacles(HtableTableMove *move);
 extern void htable_move_find_obstacles_back(HtableTableMove *move);
 
+/* Adds an obstacle that lies in the type of a column. */
+extern void htable_move_refuse_column(HtableTableMove *move, AttrNumber attnum, char *sentence);
+
 /* Does a view, rule, policy or SQL function body use the whole rows of the table? */
 extern bool htable_move_has_whole_row_users(const HtableTableMove *move);
 
-/* Raises 0A000 with all obstacles, if there are any. */
+/* Raises 0A000 with all obstacles and their remedies, if there are any. */
 extern void htable_move_refuse(const HtableTableMove *move, const char *where);
+
+/* ---- move_report.c ---- */
+
+/* Tells what differs now that the table is a foreign one. */
+extern void htable_move_report(const HtableTableMove *move);
 
 /* ---- move_definition.c: the option local_definition ---- */
 
@@ -88,6 +97,12 @@ extern char *htable_move_usable_definition(const HtableTableMove *move, const ch
 /* Applies the option before the rows are inserted, and after that.  `key` has the numbers of the row key's columns. */
 extern void htable_move_restore_storage(const HtableTableMove *move, const char *definition);
 extern void htable_move_restore_key(const HtableTableMove *move, const char *definition, List *key);
+
+/* Makes these columns NOT NULL.  Errors: 23502. */
+extern void htable_move_set_not_null(const HtableTableMove *move, List *key);
+
+/* Adds a primary key or unique constraint with the default name. */
+extern void htable_move_add_key(const HtableTableMove *move, List *key, bool is_primary);
 
 /* ---- move_kind.c: the changes of the catalog ---- */
 
@@ -129,6 +144,9 @@ extern bool htable_move_claim(HtableConnection *connection, const char *table_na
 /* Creates the claimed table.  COMMIT marks it as complete. */
 extern void htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name,
 							   bool replaces, ArrayType *split_keys);
+
+/* Has the current subtransaction moved the relation to this table?  Its ROLLBACK then restores the local rows. */
+extern bool htable_move_is_uncommitted(Oid relid, const char *table_name);
 
 /* Marks the tables of the transaction's moves as complete. */
 extern void htable_move_complete(void);

@@ -275,4 +275,13 @@ extern int64 htable_pending_count(const HtablePending *pending);
 /* A key before this one (empty: the end), such that few rows are between; empty: the beginning. */
 extern rc_bytes htable_pending_bound(HtablePending *pending, rc_bytes key);
 
+/* ---- moved_back.c ---- */
+
+/* Protects an HBase table or a snapshot until the transaction ends.  The name is UTF-8. */
+extern void htable_moved_back_protect(const char *name, bool is_snapshot);
+
+/* These raise 55006 if any transaction of the database protects it, and if the current one does. */
+extern void htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action);
+extern void htable_moved_back_refuse_write(const char *table_name);
+
 #endif							/* HTABLE_PENDING_H */

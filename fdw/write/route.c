@@ -30,7 +30,10 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 		modify->command = htable_pending_command(modify->estate);
 	}
 	else
+	{
 		htable_pending_refuse(mapping->serverid, mapping->table_name, "write at once to");
+		htable_moved_back_refuse_write(mapping->table_name);
+	}
 	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid, mapping->table_name,
 									   mapping->options->durability, &policy_of_statement);
 }

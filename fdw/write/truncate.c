@@ -55,7 +55,10 @@ truncate_all(HtableConnection *connection, Oid serverid, List *names)
 	ListCell   *lc;
 
 	foreach(lc, names)
+	{
 		htable_pending_refuse(serverid, strVal(lfirst(lc)), "truncate");
+		htable_moved_back_refuse(strVal(lfirst(lc)), false, "truncate");
+	}
 	foreach(lc, names)
 	{
 		htable_table_change(connection, strVal(lfirst(lc)), &htable_truncation, NULL);

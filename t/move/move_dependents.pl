@@ -67,7 +67,7 @@ CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
 SQL
 @messages = ();
 works('SELECT ' . move('orders'), "event triggers and constraints have the caller's search_path");
-like("@messages", qr/have no user mapping.*: pg_monitor\./s, 'the move warns of roles that cannot use the table');
+like("@messages", qr/have no user mapping.* pg_monitor[.,]/s, 'the move warns of roles that cannot use the table');
 works('ALTER TABLE orders ADD price money; ALTER TABLE orders RENAME TO old_orders; CREATE TABLE orders (id int PRIMARY KEY)', 'a new column may have any type');
 $db->do(q{ALTER FOREIGN TABLE old_orders OPTIONS (SET local_definition '{"tablespace": "gone", "constraint": {"name": "orders_pkey", "primary": true, "columns": [1]}}')});
 $db->do("SET ROLE $role");

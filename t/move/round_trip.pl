@@ -185,7 +185,7 @@ sub obstacles
 {
 	my ($table) = @_;
 	my $state = state_of($db, "SELECT htable_move('$table', 'hbase', '$unused')");
-	return "$state\n" . ($db->errstr =~ s/.*?DETAIL:  //sr =~ s/\n*$/\n/r =~ s/pg_temp\w*\.//gr);
+	return "$state\n" . ($db->errstr =~ s/.*?DETAIL:  //sr =~ s/^HINT: .*//msr =~ s/\n*$/\n/r =~ s/pg_temp\w*\.//gr);
 }
 is(obstacles('hard'), <<'LIST', 'one error lists all that cannot stay');
 0A000

@@ -1,0 +1,63 @@
+/*
+ * move_report.c
+ *		The notices and warnings of a successful move: what no longer works as it did for the local table.
+ */
+#include "table_move.h"
+
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/*
+ * Privileges on a parent also reach the table, and a group's user mapping does not serve its members.  A predefined role
+ * is named only if it is a grantee.
+ */
+static void
+warn_of_unmapped_roles(const HtableTableMove *move, const ForeignServer *server)
+{
+	List	   *roles = htable_move_run(move,
+										"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits JOIN up ON inhrelid = up.oid) "
+										"SELECT string_agg(name, ', ' ORDER BY name) "
+										"FROM (SELECT oid, quote_ident(rolname) FROM pg_roles UNION ALL SELECT 0, 'PUBLIC') AS r (role, name) "
+										"WHERE NOT EXISTS (SELECT FROM pg_user_mappings WHERE srvid = %u AND umuser IN (0, role)) "
+										"AND EXISTS (SELECT FROM up JOIN pg_class USING (oid) WHERE role IN (SELECT grantee FROM aclexplode(relacl)) "
+										"  OR name !~ '^pg_' AND (has_any_column_privilege(role, oid, 'SELECT, INSERT, UPDATE') "
+										"    OR has_table_privilege(role, oid, 'DELETE, TRUNCATE')))", server->serverid);
+
+	if (roles != NIL)
+		ereport(WARNING,
+				(errmsg("roles with privileges on table \"%s\" have no user mapping for server \"%s\"", move->relname, server->servername),
+				 errdetail("They cannot use the table or its parents until they have one: %s.", (char *) linitial(roles)),
+				 errhint("Create a user mapping for each of them, or for PUBLIC.")));
+}
+
+static void
+warn_of_lost_order(const HtableTableMove *move, const HtableColumn *column)
+{
+	bool		by_type = column->codec->key_order == HTABLE_KEY_OPAQUE || column->codec->equality_only;
+
+	if (by_type || (OidIsValid(column->collation) && !compat_collate_is_c(column->collation)))
+		ereport(WARNING,
+				(errmsg("HBase does not sort key column \"%s\" of table \"%s\" as its %s does", column->name, move->relname, by_type ? "type" : "collation"),
+				 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key."),
+				 by_type ? 0 : get_rel_relispartition(move->relid) ?
+				 errhint("If byte order is acceptable, declare the column COLLATE \"C\" in the partitioned table.") :
+				 errhint("If byte order is acceptable, run: ALTER TABLE %s ALTER %s TYPE %s COLLATE \"C\";",
+						 move->qualified, quote_identifier(column->name), format_type_with_typemod(column->typid, column->typmod))));
+}
+
+void
+htable_move_report(const HtableTableMove *move)
+{
+	const HtableMapping *mapping = htable_mapping_make(move->relid);
+	ListCell   *lc;
+
+	ereport(NOTICE,
+			(errmsg("dumps and backups of PostgreSQL now omit the rows of table \"%s\"", move->relname),
+			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".", htable_host_text(mapping->table_name)),
+			 errhint("Back up the rows with htable_snapshot().")));
+	for (int i = 0; i < mapping->nkeys; i++)
+		warn_of_lost_order(move, mapping->keys[i].column);
+	foreach(lc, htable_move_stored_columns(move->relid))
+		htable_migrate_warn_of_references(move->relid, lfirst_int(lc));
+	warn_of_unmapped_roles(move, GetForeignServer(mapping->serverid));
+}

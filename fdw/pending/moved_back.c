@@ -1,0 +1,71 @@
+/*
+ * moved_back.c
+ *		Protects the source of an uncommitted htable_move_back, which is the only copy of the rows after a ROLLBACK.
+ *
+ * The protection is a lock, so it follows savepoints and PREPARE, and other sessions of the database see it.  It is on
+ * the name alone, since several foreign servers may lead to one cluster.
+ */
+#include "pending.h"
+
+#include "common/hashfn.h"
+#include "miscadmin.h"
+
+/* The class is that of move_target.c, which hashes names with the seed 0. */
+#define LOCK_CLASS		8
+#define TABLE_SEED		1
+#define SNAPSHOT_SEED	2
+
+/* False until the session first moves a table back, so that ordinary writes look up no lock. */
+static bool has_protected = false;
+
+static LOCKTAG
+tag_of(const char *name, bool is_snapshot)
+{
+	uint64		hash = hash_bytes_extended((const unsigned char *) name, (int) strlen(name), is_snapshot ? SNAPSHOT_SEED : TABLE_SEED);
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, LOCK_CLASS);
+	return tag;
+}
+
+static void
+refuse(const char *name, bool is_snapshot, const char *action)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_IN_USE),
+			 errmsg("cannot %s HBase %s \"%s\" because a move back from it waits for COMMIT",
+					action, is_snapshot ? "snapshot" : "table", htable_host_text(name)),
+			 errdetail("If that transaction failed, the rows would be lost."),
+			 errhint("Commit the move back first.")));
+}
+
+void
+htable_moved_back_protect(const char *name, bool is_snapshot)
+{
+	LOCKTAG		tag = tag_of(name, is_snapshot);
+
+	has_protected = true;
+	LockAcquire(&tag, ShareLock, false, false);
+}
+
+void
+htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action)
+{
+	LOCKTAG		tag = tag_of(name, is_snapshot);
+
+	if (compat_lock_is_held(&tag, ShareLock) || LockAcquire(&tag, RowExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+		refuse(name, is_snapshot, action);
+	LockRelease(&tag, RowExclusiveLock, false);
+}
+
+void
+htable_moved_back_refuse_write(const char *table_name)
+{
+	LOCKTAG		tag;
+
+	if (likely(!has_protected))
+		return;
+	tag = tag_of(table_name, false);
+	if (compat_lock_is_held(&tag, ShareLock))
+		refuse(table_name, false, "write at once to");
+}
