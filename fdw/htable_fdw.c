@@ -25,6 +25,7 @@ void
 _PG_init(void)
 {
 	htable_settings_init();
+	htable_read_only_init();
 	htable_asof_init();
 	htable_pending_init();
 	htable_write_mode_init();

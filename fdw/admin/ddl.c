@@ -37,8 +37,10 @@ htable_ddl_check_writable(const char *function)
 HtableConnection *
 htable_ddl_acquire(const char *server_name)
 {
-	HtableConnection *connection = htable_session_acquire(htable_server_for_use(server_name), GetUserId());
+	HtableConnection *connection;
 
+	htable_refuse_if_read_only("a change to HBase");
+	connection = htable_session_acquire(htable_server_for_use(server_name), GetUserId());
 	if (!htable_session_options(connection)->tables.updatable)
 	{
 		htable_session_release(connection);

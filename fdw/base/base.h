@@ -254,4 +254,12 @@ extern HtableRoleSetting htable_switch_insert_buffer;
 
 extern void htable_settings_init(void);
 
+/* ---- read_only.c ---- */
+
+extern void htable_read_only_init(void);
+extern bool htable_is_read_only(void);
+
+/* Raises 25006 if htable_fdw.read_only is on.  `what` completes "cannot execute": "INSERT", "htable_flush()". */
+extern void htable_refuse_if_read_only(const char *what);
+
 #endif							/* HTABLE_BASE_H */

@@ -47,6 +47,7 @@ begin_staging(HtableLoad *load)
 	rc_bytes	table = htable_text_bytes(load->table_name);
 	rc_error	err;
 
+	htable_refuse_if_read_only("a bulk load");
 	/* A trigger may have begun the load while another statement was changing the table. */
 	htable_pending_refuse_changes(load->serverid, load->table_name, "load in bulk into");
 	staging->load = load;

@@ -86,6 +86,7 @@ call(HtableApply *apply, rc_multirow *multirow, const rc_action *actions, int le
 	rc_outcome	outcome;
 	rc_status	status;
 
+	htable_refuse_if_read_only("a write to HBase");
 	htable_session_set_deadline(apply->connection);
 	while ((status = rc_multirow_write(multirow, actions + from, list_length(apply->rows) - from, least, n, &outcome,
 									   err)) == RC_INTERRUPTED)

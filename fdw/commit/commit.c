@@ -84,6 +84,8 @@ take_row(Commit *commit, const HtablePendingSeen *seen)
 	Part	   *part = find_part(commit, commit->pending, seen->writer);
 	HtableRowChange *row = palloc(sizeof(HtableRowChange));
 
+	if (rc_netrow_writes(&seen->net))
+		htable_refuse_if_read_only("COMMIT of changes to HBase");
 	*row = (HtableRowChange) {seen->key, seen->writer->relid, seen->net, HTABLE_NO_STATE};
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_writes(&row->net))

@@ -447,6 +447,7 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	rc_status	status;
 
 	Assert(number < MAX_NUMBER);
+	htable_refuse_if_read_only("a write to HBase");
 	note_markers(sender, action);
 	action->tag = place_of(sender, listener) * MAX_NUMBER + number;
 	htable_session_set_deadline(sender->connection);

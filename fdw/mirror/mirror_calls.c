@@ -188,6 +188,7 @@ htable_mirror(PG_FUNCTION_ARGS)
 	int64		rows;
 
 	htable_ddl_check_writable("htable_mirror()");
+	htable_refuse_if_read_only("htable_mirror()");
 	mapping = htable_mirror_rel_mapping(mirror.foreign);
 	mirror.serverid = mapping->serverid;
 	check_served();

@@ -117,6 +117,8 @@ try_order(Tending *t, Order order, rc_error *err)
 	Request		request = {t, order};
 	bool		hurries = t->added == NULL && order == ORDER_LIST;
 
+	if (order != ORDER_LIST)
+		htable_refuse_if_read_only("a change to the replication peer");
 	if (order == ORDER_REMOVE)
 		return remove_peer(t, err);
 	return htable_master_ask(t->connection, send_request, NULL, hurries ? MASTER_PATIENCE : 0, &request, err) == RC_OK;

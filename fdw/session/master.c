@@ -177,6 +177,7 @@ htable_master_change(HtableConnection *connection, const char *table_name,
 	rc_error	err;
 	rc_status	status;
 
+	htable_refuse_if_read_only("a change to HBase");
 	htable_session_set_deadline(connection);
 	status = rc_admin_open(htable_session_client(connection), 0, &admin, &err);
 	if (status != RC_OK)

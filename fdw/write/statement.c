@@ -138,10 +138,12 @@ uses_table(const HtableModify *modify, LOCKMODE mode)
 static void
 refuse_read_only(const EState *estate, CmdType operation)
 {
+	const char *command = operation == CMD_UPDATE ? "UPDATE" : "DELETE";
+
 	if (operation == CMD_INSERT)
-		PreventCommandIfReadOnly(estate->es_plannedstmt != NULL ? "INSERT" : "COPY FROM");
-	else
-		PreventCommandIfReadOnly(operation == CMD_UPDATE ? "UPDATE" : "DELETE");
+		command = estate->es_plannedstmt != NULL ? "INSERT" : "COPY FROM";
+	PreventCommandIfReadOnly(command);
+	htable_refuse_if_read_only(command);
 }
 
 HtableModify *

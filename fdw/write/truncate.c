@@ -13,6 +13,7 @@
 static void
 check_truncatable(Relation rel, const HtableTableOptions *options)
 {
+	htable_refuse_if_read_only("TRUNCATE");
 	if (!options->truncatable && options->can->writes)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -1,0 +1,58 @@
+/*
+ * read_only.c
+ *		The setting htable_fdw.read_only, which keeps a copy of a database from changing HBase.
+ *
+ * It is checked on each way out: a row that is sent, a staging directory, a
+ * connection for administration, a change by the master, an order about the peer.  Statements and COMMIT
+ * also check it first, to fail by their own name.  A process takes a reload only between commands,
+ * so the value is constant during a COMMIT and the cleanup of its staged files.
+ */
+#include "base.h"
+
+#include "miscadmin.h"
+#include "utils/guc.h"
+
+#define SETTING		"htable_fdw.read_only"
+
+static bool read_only = false;
+
+/*
+ * Until the library is loaded, any client can replace the configured value by a connection option.
+ * PostgreSQL then rejects that option and falls back to "off".  Such a session must not write.
+ */
+static bool has_lost_initial_value = false;
+static bool has_taken_initial_value = false;
+
+static bool
+note_source(bool *value, void **extra, GucSource source)
+{
+	has_taken_initial_value |= source > PGC_S_DEFAULT && source < PGC_S_INTERACTIVE;
+	return true;
+}
+
+void
+htable_read_only_init(void)
+{
+	const char *initial = IsUnderPostmaster && GetConfigOption(SETTING, true, false) != NULL ? GetConfigOptionResetString(SETTING) : NULL;
+	bool		has_initial_value = initial != NULL && initial[0] != '\0';
+
+	DefineCustomBoolVariable(SETTING, "Refuses every change to HBase and its storage.", NULL, &read_only, false, PGC_SUSET, 0,
+							 note_source, NULL, NULL);
+	has_lost_initial_value = has_initial_value && !has_taken_initial_value;
+}
+
+bool
+htable_is_read_only(void)
+{
+	return read_only || has_lost_initial_value;
+}
+
+void
+htable_refuse_if_read_only(const char *what)
+{
+	if (htable_is_read_only())
+		ereport(ERROR,
+				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+				 errmsg("cannot execute %s while \"%s\" is on", what, SETTING),
+				 read_only ? 0 : errdetail("The session began with a value that was rejected, which counts as \"on\".")));
+}
