@@ -69,6 +69,19 @@ extern const char *rc_peers_other_taker(const rc_peers *peers, const rc_feed *fe
 /* Returns the id of any peer but `except`, which may be NULL, that would get the feed, or NULL. */
 extern const char *rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except);
 
+/* A peer that sends to a sink.  The id lives as long as the list. */
+typedef struct rc_sink_peer
+{
+	const char *id;
+	rc_server_name sink;
+} rc_sink_peer;
+
+/* Returns the next such peer, or false.  *cursor begins at 0. */
+extern bool rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found);
+
+/* Would the peer with this id get the feed? */
+extern bool rc_peers_takes(const rc_peers *peers, const char *id, const rc_feed *feed);
+
 typedef enum rc_peer_change
 {
 	RC_PEER_ADD,
@@ -85,6 +98,14 @@ extern rc_status rc_admin_change_peer(rc_admin *admin, rc_peer_change change, co
 /* Writes the znodes by which region servers find the sink, or deletes them. */
 extern rc_status rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_error *err);
 
+/*
+ * Starts htable_quorum as the keeper of a number that an announced peer has in ZooKeeper.  The host sends a
+ * uint64_t over the socket *line: 0 to read the number, or its new value.  The answer is the number, or 0 if
+ * there is none.  After a failure, or with its parent, the program ends.  The timeout is in ms.
+ */
+extern rc_status rc_peer_start_keeper(const char *program, const char *quorum, const char *id, int timeout,
+									  pid_t *pid, int *line, rc_error *err);
+
 /* ----- the sink ----- */
 
 typedef struct rc_sink_config
@@ -97,6 +118,7 @@ typedef struct rc_sink_config
 	rc_protection protection;	/* the least that is accepted */
 	const char *tls_cert;		/* NULL: no TLS */
 	const char *tls_key;
+	const char *identity;		/* Sent to a caller that ends its output without a byte; may be NULL. */
 } rc_sink_config;
 
 /*

@@ -37,6 +37,8 @@ extern bool htable_mirror_init(void);
 /* Is this the database that has workers? */
 extern bool htable_mirror_is_served(void);
 
+extern bool htable_mirror_has_address(const rc_server_name *name);
+
 /* These return where region servers are to send, and how the sink listens there.  They may raise 55000. */
 extern rc_server_name htable_mirror_address(void);
 extern rc_sink_config htable_mirror_sink(const HtableServerOptions *options);
@@ -56,11 +58,15 @@ typedef enum HtableTrouble
 {
 	HTABLE_TROUBLE_SINK,		/* The sink does not listen. */
 	HTABLE_TROUBLE_QUEUE,
+	HTABLE_TROUBLE_POSITION,
+	HTABLE_TROUBLE_READ_ONLY,	/* The follower has htable_fdw.read_only. */
+	HTABLE_TROUBLE_TAKEN,		/* Another server has the peer. */
 	HTABLE_TROUBLE_DISABLED,	/* The peer is disabled or misconfigured.  With this and those above no change arrives. */
 	HTABLE_TROUBLE_CALLER,		/* The sink has turned away the last caller. */
 	HTABLE_TROUBLE_OUTBOX,
 	HTABLE_TROUBLE_SWEEP,
 	HTABLE_TROUBLE_PEER,
+	HTABLE_TROUBLE_ABANDONED,
 	HTABLE_TROUBLE_BACKLOG,
 	HTABLE_TROUBLE_POOL,		/* An apply worker could not be started. */
 	HTABLE_TROUBLES
@@ -91,6 +97,21 @@ extern void htable_worker_begin(HtableWorker worker);
  * socket is readable.
  */
 extern bool htable_worker_wait(long timeout, int fd);
+
+/* Reads so many bytes from a socket.  Returns fewer at its end, or at the deadline. */
+extern size_t htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline);
+
+/* Returns a random number that distinguishes this running server from its copies. */
+extern uint64 htable_worker_instance(void);
+
+/*
+ * After a start or a takeover the receiver and the follower check for missed changes, and note that here.
+ * A mirror is up to date only after a turn that began later than htable_worker_checked_at, which is DT_NOEND
+ * until both have checked.  The first mirror needs no check.
+ */
+extern void htable_worker_note_check(HtableWorker worker, bool found_gap);
+extern void htable_worker_need_checks(bool needed);
+extern TimestampTz htable_worker_checked_at(void);
 
 /*
  * Runs work in a transaction.  A role that the work assumes stays through COMMIT; afterwards the
@@ -253,6 +274,9 @@ extern bool htable_mirror_is_locked(const HtableMirror *mirror);
  */
 extern Relation htable_mirror_open_table(const char *name, int ncolumns, LOCKMODE mode);
 
+/* Is this the table htable_mirror_list? */
+extern bool htable_mirror_is_list(Oid table);
+
 /* Returns a table's owner, or InvalidOid if it has none or is gone. */
 extern Oid	htable_mirror_owner(Oid table);
 extern Oid	htable_mirror_primary_key(Relation table);
@@ -397,6 +421,33 @@ extern void htable_record_delete(void);
 /* Logs a warning if there is a peer although no workers will run. */
 extern void htable_record_warn(void);
 
+/* ---- mirror_position.c: how much the receiver has acknowledged ---- */
+
+#define HTABLE_POSITION_FILE	"htable_fdw.position"
+
+extern void htable_position_use(const HtablePeerRecord *record);
+extern void htable_position_stop(void);
+
+/*
+ * The first has all mirrors compared if the data directory lacks acknowledged changes.  The second does that too, and
+ * records that more changes were committed.  Both run transactions of their own, and return NULL or the error.
+ */
+extern char *htable_position_check(void);
+extern char *htable_position_advance(void);
+
+/* ---- mirror_probe.c: whose sink listens for a peer ---- */
+
+typedef enum HtableSinkOwner
+{
+	HTABLE_SINK_NONE,			/* Nothing answers, or the sink of another peer. */
+	HTABLE_SINK_UNKNOWN,		/* Something accepts connections, and tells no identity. */
+	HTABLE_SINK_OURS,
+	HTABLE_SINK_OTHER
+} HtableSinkOwner;
+
+extern char *htable_sink_identity(const char *peer);
+extern HtableSinkOwner htable_sink_probe(const rc_sink_peer *peer);
+
 /* ---- mirror_peer.c: HBase's side ---- */
 
 /* This is what the tending of the peer has found out about a mirror. */
@@ -418,7 +469,13 @@ extern void htable_peer_extend(List *mirrors, HtableMirror *added);
  */
 extern List *htable_peer_tend(List *mirrors, bool repairs, Oid *role);
 
-/* Removes the recorded peer, if any, and returns NULL or why it is still there.  It needs HTABLE_LOCK_PEER. */
+/* Is this server to leave the peer alone, since it is read-only or another server has the peer? */
+extern bool htable_peer_is_off_limits(void);
+
+/*
+ * Removes the recorded peer, if any, or only the record if another server has the peer.  Returns NULL, or why
+ * both are still there.  It needs HTABLE_LOCK_PEER.
+ */
 extern char *htable_peer_remove(void);
 
 /* ---- mirror_backlog.c: what HBase has yet to ship ---- */
@@ -435,6 +492,9 @@ extern void htable_backlog_look(List *mirrors, Oid role);
 extern const char *htable_mirror_state(const HtableMirror *mirror);
 
 /* ---- mirror_drop.c ---- */
+
+/* Raises 25006 in a read-only session if the follower would change the peer for the end of a mirror. */
+extern void htable_mirror_check_may_end(const char *what);
 
 /* Warns of, or refuses, the drop of an object of a system catalog. */
 extern void htable_mirror_before_drop(Oid class, Oid object);

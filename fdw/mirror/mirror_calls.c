@@ -202,6 +202,8 @@ htable_mirror(PG_FUNCTION_ARGS)
 		mirror.local = htable_mirror_rel_create(mapping, name);
 	mrel = check_fit(&mirror, is_new);
 
+	if (others == NIL)
+		htable_worker_need_checks(false);
 	htable_session_has_written();
 	htable_queue_hold(mirror.table_name);
 	htable_worker_start(HTABLE_FOLLOWER);
@@ -266,10 +268,11 @@ htable_mirror_end(PG_FUNCTION_ARGS)
 
 	htable_ddl_check_writable("htable_mirror_end()");
 	mirror = get_own(PG_GETARG_OID(0));
+	htable_mirror_check_may_end("htable_mirror_end()");
 	htable_mirror_delete(mirror);
 	/* this may be a copy of the server whose peer it is */
 	if (htable_mirror_whole() == NIL && !htable_mirror_is_served())
-		failure = psprintf("peer \"%s\" stays in HBase, since no workers run here; remove_peer in its shell removes it", mirror->peer);
+		failure = psprintf("peer \"%s\" stays in HBase, since no workers run here; unless this server is a copy, remove it in the HBase shell", mirror->peer);
 	else if (htable_mirror_whole() == NIL && !IsTransactionBlock())
 	{
 		htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);

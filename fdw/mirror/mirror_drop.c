@@ -14,6 +14,29 @@
 /* For a peer that is being removed DROP DATABASE waits as long as for sessions: so many times 100 ms. */
 #define DROP_LOOKS		50
 
+void
+htable_mirror_check_may_end(const char *what)
+{
+	if (htable_mirror_is_served() && !htable_peer_is_off_limits())
+		htable_refuse_if_read_only(what);
+}
+
+/* DROP EXTENSION may take the list of mirrors before their tables. */
+static void
+check_may_drop(Oid table)
+{
+	List	   *mirrors = htable_mirror_whole();
+	ListCell   *lc;
+
+	foreach(lc, mirrors)
+	{
+		const HtableMirror *mirror = lfirst(lc);
+
+		if (mirror->local == table || mirror->foreign == table || htable_mirror_is_list(table))
+			htable_mirror_check_may_end("DROP of a mirror");
+	}
+}
+
 static void
 warn_of_mirrors(Oid foreign)
 {
@@ -48,6 +71,8 @@ htable_mirror_before_drop(Oid class, Oid object)
 {
 	if (class == DatabaseRelationId && object == get_database_oid(htable_mirror_database, true))
 		refuse_with_peer();
+	if (class == RelationRelationId && htable_is_read_only())
+		check_may_drop(object);
 	if (class == RelationRelationId && get_rel_relkind(object) == RELKIND_FOREIGN_TABLE && htable_worker_runs(HTABLE_FOLLOWER))
 		warn_of_mirrors(object);
 }

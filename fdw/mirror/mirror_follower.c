@@ -150,6 +150,8 @@ retire(void)
 	htable_trouble_set(HTABLE_TROUBLE_PEER, NULL);
 	htable_trouble_set(HTABLE_TROUBLE_DISABLED, NULL);
 	htable_trouble_set(HTABLE_TROUBLE_BACKLOG, NULL);
+	htable_trouble_set(HTABLE_TROUBLE_TAKEN, NULL);
+	htable_trouble_set(HTABLE_TROUBLE_ABANDONED, NULL);
 	proc_exit(0);
 }
 
@@ -239,7 +241,20 @@ tend(Follower *follower)
 		if (htable_worker_attempt(store_news, news) == NULL)
 			news->known->truncations_seen = news->truncations_seen;
 	}
+	htable_worker_note_check(HTABLE_FOLLOWER, false);
 	follower->tend_at = Min(follower->tend_at, in_ms(TEND_PAUSE));
+}
+
+static void
+note_read_only(Follower *follower)
+{
+	if (!htable_is_read_only() && htable_trouble_get(HTABLE_TROUBLE_READ_ONLY) != NULL)
+	{
+		htable_worker_need_checks(true);
+		follower->tend_at = 0;
+	}
+	htable_trouble_set(HTABLE_TROUBLE_READ_ONLY, !htable_is_read_only() || hash_get_num_entries(follower->known) == 0 ? NULL :
+					   "no changes arrive while \"htable_fdw.read_only\" is on. HBase keeps its logs unless another server has the peer.");
 }
 
 static void
@@ -247,7 +262,9 @@ watch_backlog(void *arg)
 {
 	List	   *mirrors = htable_mirror_whole();
 
-	if (mirrors != NIL)
+	if (htable_peer_is_off_limits())
+		htable_trouble_set(HTABLE_TROUBLE_BACKLOG, NULL);
+	else if (mirrors != NIL)
 		htable_backlog_look(mirrors, ((Follower *) arg)->role);
 }
 
@@ -305,6 +322,7 @@ htable_follower_main(Datum arg)
 		MemoryContextReset(follower.round);
 		keep_receiver();
 		htable_worker_attempt(list_mirrors, &follower);
+		note_read_only(&follower);
 		if ((began = GetCurrentTimestamp()) >= follower.sweep_at)
 		{
 			htable_trouble_set(HTABLE_TROUBLE_SWEEP, htable_worker_attempt(sweep_queue, NULL));

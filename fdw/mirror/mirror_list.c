@@ -121,6 +121,14 @@ try_open_list(LOCKMODE mode)
 	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_COLUMNS_1_2 ? table : check_columns(table, LIST_COLUMNS);
 }
 
+bool
+htable_mirror_is_list(Oid table)
+{
+	const char *name = get_rel_name(table);
+
+	return name != NULL && strcmp(name, LIST_TABLE) == 0 && OidIsValid(getExtensionOfObject(RelationRelationId, table));
+}
+
 rc_bytes
 htable_mirror_bytes_of(Datum value)
 {

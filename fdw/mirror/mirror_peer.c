@@ -348,6 +348,64 @@ inspect_peer(Tending *t, List *mirrors)
 		want_table(t, lfirst(lc));
 }
 
+/* ---- other servers ---- */
+
+/* Something at our own address that tells no identity is no sink: it may be a proxy in front of ours. */
+static bool
+is_served_elsewhere(const rc_sink_peer *peer)
+{
+	HtableSinkOwner owner = htable_sink_probe(peer);
+
+	return owner == HTABLE_SINK_OTHER || (owner == HTABLE_SINK_UNKNOWN && !htable_mirror_has_address(&peer->sink));
+}
+
+/* Says which other server has our peer, or returns NULL.  After remove_peer it is for that server to add it again. */
+static char *
+why_taken(const Tending *t)
+{
+	static rc_server_name holder = {.port = 0};
+	rc_sink_peer ours = {t->peer.id, holder};
+	rc_sink_peer peer;
+
+	for (size_t cursor = 0; rc_peers_next_sink(t->peers, &cursor, &peer);)
+		if (strcmp(peer.id, ours.id) == 0)
+			ours = peer;
+	holder.port = 0;
+	if (ours.sink.port == 0 || !is_served_elsewhere(&ours))
+		return NULL;
+	holder = ours.sink;
+	return psprintf("peer \"%s\" sends its changes to another server, which still answers at %s:%u",
+					ours.id, htable_host_text(holder.host), holder.port);
+}
+
+/* A server that this one has replaced had our address, or one of our column families. */
+static bool
+may_be_predecessor(const Tending *t, const rc_sink_peer *peer)
+{
+	ListCell   *lc;
+
+	foreach(lc, t->feeds)
+		if (rc_peers_takes(t->peers, peer->id, &((Feed *) lfirst(lc))->feed))
+			return true;
+	return htable_mirror_has_address(&peer->sink);
+}
+
+/* Returns a warning of such servers' peers, or NULL.  They are not removed, since their servers may come back. */
+static char *
+find_abandoned(const Tending *t)
+{
+	StringInfoData out;
+	rc_sink_peer peer;
+
+	initStringInfo(&out);
+	for (size_t cursor = 0; rc_peers_next_sink(t->peers, &cursor, &peer);)
+		if (strcmp(peer.id, t->peer.id) != 0 && may_be_predecessor(t, &peer) && !is_served_elsewhere(&peer))
+			appendStringInfo(&out, "%speer \"%s\" seems abandoned: its server does not answer at %s:%u. If that server is gone, "
+							 "HBase keeps its logs until you run remove_peer '%s' in the HBase shell.",
+							 out.len > 0 ? " Also, " : "", peer.id, peer.sink.host, peer.sink.port, peer.id);
+	return out.len > 0 ? htable_host_text(out.data) : NULL;
+}
+
 /* ---- mending ---- */
 
 /* Has the name an address of this machine; with `loopback` one that no other machine reaches? */
@@ -530,25 +588,51 @@ void
 htable_peer_extend(List *mirrors, HtableMirror *added)
 {
 	Tending		t = {.added = added};
+	const char *trouble;
 
 	connect_as_any(&t, added, list_make1_oid(added->creator));
 	inspect_peer(&t, lappend(list_copy(mirrors), added));
+	if ((trouble = why_taken(&t)) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg_internal("%s", trouble),
+				 errhint("Stop that server, or end all mirrors here to get a new peer.")));
 	if (why_idle(&t) != NULL)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg_internal("%s", why_idle(&t))));
 	mend(&t);
 	note_source(&t, added);
+	if ((trouble = find_abandoned(&t)) != NULL)
+		ereport(WARNING, (errmsg_internal("%s", trouble)));
+}
+
+bool
+htable_peer_is_off_limits(void)
+{
+	return htable_trouble_get(HTABLE_TROUBLE_READ_ONLY) != NULL || htable_trouble_get(HTABLE_TROUBLE_TAKEN) != NULL;
 }
 
 List *
 htable_peer_tend(List *mirrors, bool repairs, Oid *role)
 {
 	Tending		t = {.added = NULL};
+	const char *taken;
 	ListCell   *lc;
 
 	connect_as_any(&t, linitial(mirrors), roles_of(mirrors));
 	*role = t.role;
 	inspect_peer(&t, mirrors);
+	taken = why_taken(&t);
+	if (taken == NULL && htable_trouble_get(HTABLE_TROUBLE_TAKEN) != NULL)
+		htable_worker_need_checks(true);
+	htable_trouble_set(HTABLE_TROUBLE_TAKEN, taken);
+	if (htable_peer_is_off_limits())
+	{
+		htable_trouble_set(HTABLE_TROUBLE_DISABLED, NULL);
+		htable_trouble_set(HTABLE_TROUBLE_ABANDONED, NULL);
+		return NIL;
+	}
 	htable_trouble_set(HTABLE_TROUBLE_DISABLED, why_idle(&t));
+	htable_trouble_set(HTABLE_TROUBLE_ABANDONED, find_abandoned(&t));
 	if (repairs)
 		mend(&t);
 	foreach(lc, t.findings)
@@ -556,27 +640,45 @@ htable_peer_tend(List *mirrors, bool repairs, Oid *role)
 	return t.findings;
 }
 
+static char *
+removal_failure(const HtablePeerRecord *record, const rc_error *err)
+{
+	return psprintf("could not remove peer \"%s\" from the HBase at %s (%s); remove_peer in its shell does, unless this server is a copy",
+					record->id, record->options.quorum, htable_host_text(err->message));
+}
+
 char *
 htable_peer_remove(void)
 {
 	HtablePeerRecord *record = htable_record_read();
 	Tending		t = {.added = NULL};
+	Request		listing = {&t, ORDER_LIST};
+	const char *taken;
 	rc_error	err;
 
 	if (record == NULL)
 		return NULL;
 	t.connection = htable_session_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options, (rc_config) {0}, ""));
 	t.peer.id = record->id;
+	if (htable_master_ask(t.connection, send_request, NULL, 0, &listing, &err) != RC_OK)
+		return removal_failure(record, &err);
+	htable_at_reset(CurrentMemoryContext, free_peers, t.peers);
+	taken = why_taken(&t);
+	if (taken == NULL && htable_is_read_only())
+		return psprintf("peer \"%s\" stays in HBase while \"htable_fdw.read_only\" is on; on a copy of another server delete the file \"%s\"",
+						record->id, HTABLE_PEER_FILE);
 
 	/*
-	 * Without a look whether it is there: the master may still be adding it.  Its znodes go
+	 * Even if it is not listed: the master may still be adding it.  Its znodes go
 	 * last, since a region server of HBase 3.0 ends itself over a peer that has none.
 	 */
-	if (!try_order(&t, ORDER_REMOVE, &err) || !try_order(&t, ORDER_WITHDRAW, &err))
-		return psprintf("could not remove peer \"%s\" from the HBase at %s (%s); remove_peer in its shell does",
-						record->id, record->options.quorum, htable_host_text(err.message));
+	if (taken == NULL && (!try_order(&t, ORDER_REMOVE, &err) || !try_order(&t, ORDER_WITHDRAW, &err)))
+		return removal_failure(record, &err);
 	htable_record_delete();
 	htable_worker_wake(HTABLE_RECEIVER);
-	ereport(LOG, (errmsg("htable_fdw has removed peer \"%s\" of HBase", record->id)));
+	if (taken != NULL)
+		ereport(LOG, (errmsg("%s, so it stays in HBase", taken)));
+	else
+		ereport(LOG, (errmsg("htable_fdw has removed peer \"%s\" of HBase", record->id)));
 	return NULL;
 }

@@ -2,7 +2,7 @@
  * mirror_receiver.c
  *		The worker that runs htable_sink, and commits the keys that it gets.
  *
- * It never asks HBase and touches no table of users, so region servers get their answers
+ * It asks only ZooKeeper and touches no table of users, so region servers get their answers
  * whatever holds up a mirror.  For the same reason it is the one that empties the outbox, and
  * that starts another apply worker when all are busy.  It runs as long as a peer is recorded.
  */
@@ -17,6 +17,12 @@
 
 /* ms between two looks at the record and the settings, and before a sink is started again. */
 #define LOOK_PAUSE		1000
+
+/* ms between two checks of the position while nothing arrives. */
+#define CHECK_PAUSE		5000
+
+/* HBase may never ship these, as after a bulk load, so they advance the position too. */
+static bool has_queued_own_writes = false;
 
 static pid_t sink = 0;			/* 0: none runs */
 static int	line = -1;
@@ -40,6 +46,13 @@ stop_sink(int code, Datum arg)
 	line = -1;
 }
 
+static void
+stop_programs(int code, Datum arg)
+{
+	stop_sink(code, arg);
+	htable_position_stop();
+}
+
 static const char *
 or_empty(const char *text)
 {
@@ -57,8 +70,16 @@ keep_sink(void *arg)
 
 	if (record == NULL)
 		return;
+	htable_position_use(record);
+	/* HBase would discard the changes that the sink acknowledges. */
+	if (htable_is_read_only())
+	{
+		stop_sink(0, 0);
+		return;
+	}
 	config = htable_mirror_sink(&record->options);
-	wanted = psprintf("%s %u %s %u %s %s %d %s %s", config.address.host, config.address.port,
+	config.identity = htable_sink_identity(record->id);
+	wanted = psprintf("%s %s %u %s %u %s %s %d %s %s", config.identity, config.address.host, config.address.port,
 					  config.listen.host, config.listen.port, or_empty(config.principal),
 					  or_empty(config.keytab), (int) config.protection, or_empty(config.tls_cert), or_empty(config.tls_key));
 	if (sink != 0 && strcmp(wanted, started_with) == 0)
@@ -75,18 +96,7 @@ keep_sink(void *arg)
 static bool
 receive(uint8_t *to, size_t len)
 {
-	for (size_t at = 0; at < len;)
-	{
-		ssize_t		n = recv(line, to + at, len - at, MSG_DONTWAIT);
-
-		if (n > 0)
-			at += n;
-		else if (n < 0 && (errno == EAGAIN || errno == EINTR))
-			htable_worker_wait(LOOK_PAUSE, line);
-		else
-			return false;
-	}
-	return true;
+	return htable_worker_receive(line, to, len, DT_NOEND) == len;
 }
 
 /* This is one message of the sink. */
@@ -126,22 +136,33 @@ store(void *arg)
 	htable_queue_add(shipment->changes, shipment->n);
 }
 
+/* Returns NULL if HBase may forget the shipment.  Its mirrors need not wait for ZooKeeper. */
+static const char *
+keep_shipment(Shipment *shipment)
+{
+	int64		queued_at = htable_outbox_clock();
+	const char *error = htable_worker_attempt(store, shipment);
+
+	if (error != NULL)
+		return error;
+	for (int i = 0; i < shipment->n; i++)
+	{
+		htable_schedule_poke(shipment->changes[i].table);
+		htable_outbox_note_shipped(&shipment->changes[i], queued_at);
+	}
+	return htable_position_advance();
+}
+
 static bool
 take_changes(rc_bytes message)
 {
 	Shipment	shipment = read_shipment(message);
-	int64		queued_at = htable_outbox_clock();
-	const char *error = htable_worker_attempt(store, &shipment);
+	const char *error = keep_shipment(&shipment);
 	uint8_t		kept = error == NULL;
 	bool		answered = send(line, &kept, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
 
 	htable_trouble_set(HTABLE_TROUBLE_QUEUE, kept ? NULL : psprintf("HBase must keep its changes: %s", error));
 	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
-	for (int i = 0; i < shipment.n && kept; i++)
-	{
-		htable_schedule_poke(shipment.changes[i].table);
-		htable_outbox_note_shipped(&shipment.changes[i], queued_at);
-	}
 	return answered;
 }
 
@@ -173,6 +194,27 @@ take_message(bool *listens)
 	return true;
 }
 
+/* ---- the position ---- */
+
+/* Another server's position keeps growing, so it is checked only once. */
+static void
+keep_position(void)
+{
+	static TimestampTz check_at = 0;
+	bool		has_checked = htable_worker_checked_at() != DT_NOEND;
+	bool		advances = has_checked && has_queued_own_writes;
+	const char *error = NULL;
+
+	if (GetCurrentTimestamp() < check_at && (!advances || htable_trouble_get(HTABLE_TROUBLE_POSITION) != NULL))
+		return;
+	if (!has_checked || !htable_peer_is_off_limits())
+		error = advances ? htable_position_advance() : htable_position_check();
+	if (advances && error == NULL)
+		has_queued_own_writes = false;
+	htable_trouble_set(HTABLE_TROUBLE_POSITION, error);
+	check_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), CHECK_PAUSE);
+}
+
 /* ---- the outbox ---- */
 
 static void
@@ -193,6 +235,7 @@ empty_outbox(void)
 	htable_trouble_set(HTABLE_TROUBLE_OUTBOX, error != NULL ? psprintf("could not queue the writes of this database: %s", error) : NULL);
 	if (error != NULL)
 		return true;
+	has_queued_own_writes |= pass.queued != NIL;
 	foreach(lc, pass.queued)
 		htable_schedule_poke(htable_text_bytes(strVal(lfirst(lc))));
 	if (request != 0 && pass.is_complete)
@@ -208,7 +251,7 @@ htable_receiver_main(Datum arg)
 	bool		is_emptied = true;
 
 	htable_worker_begin(HTABLE_RECEIVER);
-	before_shmem_exit(stop_sink, 0);
+	before_shmem_exit(stop_programs, 0);
 	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
 	htable_trouble_set(HTABLE_TROUBLE_QUEUE, NULL);
 	while (htable_record_exists())
@@ -229,6 +272,7 @@ htable_receiver_main(Datum arg)
 		}
 		if (!is_emptied)
 			is_emptied = empty_outbox();
+		keep_position();
 		if (htable_worker_flush_wanted() != 0 && htable_trouble_get(HTABLE_TROUBLE_OUTBOX) == NULL)
 			is_emptied = false;
 		pause = htable_schedule_supervise();

@@ -178,4 +178,5 @@ void
 htable_record_delete(void)
 {
 	durable_unlink(HTABLE_PEER_FILE, ERROR);
+	unlink(HTABLE_POSITION_FILE);
 }

@@ -129,6 +129,14 @@ htable_mirror_address(void)
 	return name;
 }
 
+bool
+htable_mirror_has_address(const rc_server_name *name)
+{
+	rc_server_name ours;
+
+	return parse_address(address, &ours) && ours.port == name->port && strcmp(ours.host, name->host) == 0;
+}
+
 static const char *
 either(const char *setting, const char *option)
 {

@@ -92,6 +92,17 @@ changes_arrive(const Status *status)
 	return runs(HTABLE_RECEIVER) && status->mirror->warning == NULL;
 }
 
+/* Has the mirror taken up what the workers found after the start?  Its row may be older than the turn that did. */
+static bool
+is_checked(const Status *status)
+{
+	const HtableMirror *latest = htable_mirror_find(status->mirror->local);
+
+	return !status->has_workers || latest == NULL ||
+		(Max(status->scheduled.progress.checked_at, latest->compared_at) >= htable_worker_checked_at() &&
+		 (status->mirror->comparing || !latest->comparing));
+}
+
 static const char *
 state_of(const Status *status)
 {
@@ -103,6 +114,8 @@ state_of(const Status *status)
 		return "blocked";
 	if (!changes_arrive(status) || status->scheduled.unshipped.cause != RC_BACKLOG_NONE || is_older(status->postponed.received, SHORT_WAIT) ||
 		is_older(status->oldest, Min(LAG_LIMIT, htable_mirror_warn_after * 1000)))
+		return "lagging";
+	if (!is_checked(status))
 		return "lagging";
 	if (status->failures != NIL)
 		return "incomplete";
@@ -142,7 +155,8 @@ warnings_of(const Status *status)
 
 	initStringInfo(&out);
 	if (status->has_workers && !runs(HTABLE_RECEIVER))
-		append_line(&out, psprintf("HBase keeps its logs, since no receiver runs. In HBase's shell remove_peer '%s' frees them.", mirror->peer));
+		append_line(&out, psprintf("HBase keeps its logs, since no receiver runs, unless this server is a copy and its original serves peer \"%s\".",
+								   mirror->peer));
 	for (int trouble = 0; trouble < HTABLE_TROUBLES && htable_mirror_is_served(); trouble++)
 		append_line(&out, htable_trouble_get(trouble));
 	append_line(&out, mirror->warning);

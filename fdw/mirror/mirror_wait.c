@@ -88,24 +88,25 @@ has_fresh_conflict(const Wait *wait, const List *failures)
 
 /* Only a turn finds out whether a changed declaration or a TRUNCATE of the local table calls for a comparison. */
 static bool
-has_had_turn(const Wait *wait)
+has_had_turn(const Wait *wait, TimestampTz checked_at)
 {
 	HtableScheduled scheduled = htable_schedule_read(wait->local);
 
-	return scheduled.progress.checked_at >= wait->began || (scheduled.is_blocked && htable_mirror_is_locked(get_mirror(wait->local)));
+	return scheduled.progress.checked_at >= Max(wait->began, checked_at) || (scheduled.is_blocked && htable_mirror_is_locked(get_mirror(wait->local)));
 }
 
 static bool
 has_arrived(Wait *wait)
 {
 	bool		is_flushed = htable_worker_has_flushed(wait->request);
-	bool		had_turn = has_had_turn(wait);
+	TimestampTz checked_at = htable_worker_checked_at();
+	bool		had_turn = has_had_turn(wait, checked_at);
 	const HtableMirror *mirror = get_mirror(wait->local);
 	List	   *failures;
 
-	if (!is_flushed)
+	if (!is_flushed || checked_at == DT_NOEND)
 		return false;
-	if (wait->flushed_at == 0)
+	if (wait->flushed_at <= checked_at)
 	{
 		wait->end = htable_queue_end(mirror);
 		wait->flushed_at = GetCurrentTimestamp();

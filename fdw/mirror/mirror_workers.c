@@ -9,11 +9,14 @@
  */
 #include "mirror.h"
 
+#include <sys/socket.h>
+
 #include "access/heapam.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
 #include "commands/sequence.h"
 #include "commands/trigger.h"
+#include "common/pg_prng.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -43,6 +46,8 @@ typedef struct Board
 	slock_t		lock;
 	Latch	   *workers[HTABLE_WORKERS];	/* NULL: it does not run */
 	bool		listens;
+	uint64		instance;
+	TimestampTz checked_at[HTABLE_WORKERS];
 	uint64		flush_requested;
 	uint64		flush_answered;
 	char		troubles[HTABLE_TROUBLES][TROUBLE_SIZE];
@@ -70,6 +75,44 @@ htable_mirror_attach_memory(void)
 		return;
 	memset(board, 0, sizeof(Board));
 	SpinLockInit(&board->lock);
+	board->instance = pg_prng_uint64(&pg_global_prng_state);
+	htable_worker_need_checks(true);
+}
+
+uint64
+htable_worker_instance(void)
+{
+	return board->instance;
+}
+
+void
+htable_worker_note_check(HtableWorker worker, bool found_gap)
+{
+	TimestampTz now = GetCurrentTimestamp();
+
+	SpinLockAcquire(&board->lock);
+	if (found_gap || board->checked_at[worker] == DT_NOEND)
+		board->checked_at[worker] = now;
+	SpinLockRelease(&board->lock);
+}
+
+void
+htable_worker_need_checks(bool needed)
+{
+	SpinLockAcquire(&board->lock);
+	board->checked_at[HTABLE_RECEIVER] = board->checked_at[HTABLE_FOLLOWER] = needed ? DT_NOEND : 0;
+	SpinLockRelease(&board->lock);
+}
+
+TimestampTz
+htable_worker_checked_at(void)
+{
+	TimestampTz latest;
+
+	SpinLockAcquire(&board->lock);
+	latest = Max(board->checked_at[HTABLE_RECEIVER], board->checked_at[HTABLE_FOLLOWER]);
+	SpinLockRelease(&board->lock);
+	return latest;
 }
 
 void
@@ -359,6 +402,25 @@ htable_worker_wait(long timeout, int fd)
 		ProcessConfigFile(PGC_SIGHUP);
 	}
 	return (events & WL_SOCKET_READABLE) != 0;
+}
+
+size_t
+htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline)
+{
+	size_t		at = 0;
+
+	while (at < len)
+	{
+		ssize_t		n = recv(fd, (char *) to + at, len - at, MSG_DONTWAIT);
+
+		if (n > 0)
+			at += n;
+		else if (n < 0 && (errno == EAGAIN || errno == EINTR) && GetCurrentTimestamp() < deadline)
+			htable_worker_wait(SINK_LOOK, fd);
+		else
+			break;
+	}
+	return at;
 }
 
 char *

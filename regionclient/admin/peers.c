@@ -25,8 +25,6 @@
 #include "regionclient/wire/replication.h"
 #include "regionclient/wire/tablename.h"
 
-#define ZNODES			"/htable_fdw/"
-
 /* ReplicationPeer, TableCF; pairs have fields 1 and 2 */
 #define PEER_CLUSTER	1
 #define PEER_DATA		3
@@ -133,7 +131,7 @@ put_cluster(rc_buf *out, const char *quorum)
 		if (*p != ' ')
 			rc_buf_put_u8(out, (uint8_t) *p);
 	}
-	rc_buf_put(out, ":" ZNODES, strlen(":" ZNODES));
+	rc_buf_put(out, ":" RC_PEER_ZNODES, strlen(":" RC_PEER_ZNODES));
 }
 
 static const char *
@@ -428,8 +426,8 @@ rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed)
 static bool
 is_sink(const peer_config *config)
 {
-	return (config->clusterkey != NULL && strstr(config->clusterkey, ":" ZNODES) != NULL) ||
-		strstr(find_note(config, CLUSTER_NOTE), ":" ZNODES) != NULL;
+	return (config->clusterkey != NULL && strstr(config->clusterkey, ":" RC_PEER_ZNODES) != NULL) ||
+		strstr(find_note(config, CLUSTER_NOTE), ":" RC_PEER_ZNODES) != NULL;
 }
 
 const char *
@@ -456,6 +454,32 @@ rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except)
 			return desc->id;
 	}
 	return NULL;
+}
+
+bool
+rc_peers_takes(const rc_peers *peers, const char *id, const rc_feed *feed)
+{
+	const peer_desc *desc = find_peer(peers, id);
+
+	return desc != NULL && takes(desc->config, feed);
+}
+
+bool
+rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found)
+{
+	while (*cursor < peers->list->n_peer_desc)
+	{
+		const peer_desc *desc = peers->list->peer_desc[(*cursor)++];
+		const char *note = find_note(desc->config, SINK_NOTE);
+		size_t		len = strcspn(note, ",");
+
+		if (!is_sink(desc->config) || note[len] != ',' || len >= sizeof(found->sink.host))
+			continue;
+		*found = (rc_sink_peer) {desc->id, {.port = (uint16_t) strtoul(note + len + 1, NULL, 10)}};
+		memcpy(found->sink.host, note, len);
+		return true;
+	}
+	return false;
 }
 
 /* ----- orders ----- */
@@ -519,7 +543,7 @@ rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_erro
 		if (admin->quorum == NULL)
 			return err->status;
 		admin->abandon = end_announcement;
-		snprintf(parent, sizeof(parent), ZNODES "%s", peer->id);
+		snprintf(parent, sizeof(parent), RC_PEER_ZNODES "%s", peer->id);
 		status = rc_quorum_announce(admin->quorum, parent, there ? name_sink(peer, sink) : "", err);
 	}
 	while (status == RC_OK && (status = rc_quorum_poll(admin->quorum, NULL, err)) == RC_AGAIN)

@@ -5,7 +5,8 @@
  *		htable_quorum QUORUM ZNODE_PARENT TIMEOUT_MS [SERVER]
  *
  * With SERVER it writes the znodes of a peer cluster whose master and only region server
- * it is, or deletes them if SERVER is empty.
+ * it is, or deletes them if SERVER is empty.  If SERVER is "position", it stays and serves
+ * that znode as rc_peer_start_keeper describes.
  *
  * Prints "<znode> <hex>" lines, or "error <kind> <text>", and "end".  Kinds:
  * unreachable (no member of the quorum answers), nohbase (no such znodes),
@@ -67,6 +68,9 @@ typedef struct znode
 	int			len;
 	char		data[MAX_ZNODE];
 } znode;
+
+/* The output consists of numbers, and only its end tells of a failure. */
+static bool is_keeper;
 
 static void
 session_changed(zhandle_t *zh, int type, int state, const char *path, void *ctx)
@@ -148,6 +152,8 @@ fail(const char *kind, const char *format,...)
 {
 	va_list		args;
 
+	if (is_keeper)
+		return;
 	printf("error %s ", kind);
 	va_start(args, format);
 	vprintf(format, args);
@@ -357,6 +363,20 @@ delete_children(zhandle_t *zh, const char *parent, const char *but)
 	return rc == ZNONODE ? ZOK : rc;
 }
 
+/* Only an announcement creates the position, so that a late keeper cannot revive the znodes of a removed peer. */
+static int
+make_position(zhandle_t *zh, const char *parent)
+{
+	char		path[PATH_SIZE];
+	int			rc;
+
+	snprintf(path, sizeof(path), "%s/" RC_PEER_POSITION, parent);
+	rc = zoo_exists(zh, path, 0, NULL);
+	if (rc == ZNONODE)
+		rc = zoo_create(zh, path, "0", 1, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0);
+	return rc == ZNODEEXISTS ? ZOK : rc;
+}
+
 static void
 write_znodes(question *q, const char *parent, const char *server)
 {
@@ -370,6 +390,8 @@ write_znodes(question *q, const char *parent, const char *server)
 		rc = there ? make_znode(q->zh, parent, "hbaseid", rc_bytes_cstr(RC_PEER_CLUSTER_ID)) : delete_children(q->zh, parent, "");
 	if (rc == ZOK && there)
 		rc = make_master(q->zh, parent, server);
+	if (rc == ZOK && there)
+		rc = make_position(q->zh, parent);
 	if (rc == ZOK)
 		rc = there ? make_znode(q->zh, servers, server, rc_bytes_cstr("")) : zoo_delete(q->zh, parent, -1);
 	say_goodbye(q);
@@ -378,6 +400,39 @@ write_znodes(question *q, const char *parent, const char *server)
 	else
 		fail(rc == ZCONNECTIONLOSS ? "unreachable" : "failed", "could not write the znodes under \"%s\": %s", parent, zerror(rc));
 	fflush(stdout);
+}
+
+static void
+synced(int rc, const char *value, const void *data)
+{
+	(void) rc;
+	(void) value;
+	(void) data;
+}
+
+/* The znode holds the number in decimal.  The parent bounds these waits. */
+static void
+keep_position(zhandle_t *zh, const char *parent)
+{
+	char		path[PATH_SIZE];
+	uint64_t	number;
+
+	alarm(0);
+	snprintf(path, sizeof(path), "%s/" RC_PEER_POSITION, parent);
+	/* This member of the quorum may lag behind the one that took the last write. */
+	if (zoo_async(zh, path, synced, NULL) != ZOK)
+		return;
+	while (fread(&number, sizeof(number), 1, stdin) == 1)
+	{
+		char		text[32] = "";
+		int			len = sizeof(text) - 1;
+		int			rc = number == 0 ? zoo_get(zh, path, 0, text, &len, NULL) :
+			zoo_set(zh, path, text, snprintf(text, sizeof(text), "%llu", (unsigned long long) number), -1);
+
+		number = rc == ZOK ? strtoull(text, NULL, 10) : 0;
+		if ((rc != ZOK && rc != ZNONODE) || write(STDOUT_FILENO, &number, sizeof(number)) != sizeof(number))
+			return;
+	}
 }
 
 /* Bounds what the library may do to the machine, and how long. */
@@ -418,6 +473,7 @@ main(int argc, char **argv)
 		fprintf(stderr, "usage: htable_quorum QUORUM ZNODE_PARENT TIMEOUT_MS [SERVER]\n");
 		return 2;
 	}
+	is_keeper = argc == 5 && strcmp(argv[4], RC_PEER_POSITION) == 0;
 	set_limits(timeout);
 	question_init(&q, timeout);
 	zoo_set_debug_level((ZooLogLevel) 0);
@@ -438,7 +494,9 @@ main(int argc, char **argv)
 		_exit(0);
 	}
 	q.zh = zh;
-	if (argc == 5)
+	if (is_keeper)
+		keep_position(zh, argv[2]);
+	else if (argc == 5)
 		write_znodes(&q, argv[2], argv[4]);
 	else
 		read_znodes(&q, zh, argv[1], argv[2]);

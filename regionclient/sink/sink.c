@@ -160,6 +160,7 @@ read_arguments(char *const *argv, rc_sink_config *config)
 		config->protection++;
 	config->tls_cert = given(argv[RC_SINK_CERT]);
 	config->tls_key = given(argv[RC_SINK_KEY]);
+	config->identity = argv[RC_SINK_IDENTITY];
 }
 
 static void
@@ -182,9 +183,9 @@ main(int argc, char **argv)
 	pthread_attr_t attributes;
 	rc_error	err;
 
-	if (argc != RC_SINK_ARGUMENTS)
+	if (argc != RC_SINK_ARGUMENTS && argc != RC_SINK_IDENTITY)
 	{
-		fprintf(stderr, "usage: htable_sink HOST PORT PRINCIPAL KEYTAB PROTECTION CERTIFICATE KEY ANNOUNCED_HOST ANNOUNCED_PORT\n");
+		fprintf(stderr, "usage: htable_sink HOST PORT PRINCIPAL KEYTAB PROTECTION CERTIFICATE KEY ANNOUNCED_HOST ANNOUNCED_PORT [IDENTITY]\n");
 		return 2;
 	}
 	read_arguments(argv, &config);

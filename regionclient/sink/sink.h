@@ -26,6 +26,7 @@ typedef enum rc_sink_argument
 	RC_SINK_KEY,
 	RC_SINK_ANNOUNCED_HOST,
 	RC_SINK_ANNOUNCED_PORT,
+	RC_SINK_IDENTITY,			/* A receiver of release 1.3 omits it. */
 	RC_SINK_ARGUMENTS
 } rc_sink_argument;
 

@@ -1,20 +1,41 @@
 /*
  * sink_start.c
- *		Starts htable_sink, with a socket to the caller as its input and output.
+ *		Starts htable_sink or the keeper of its position, with a socket to the caller as its input and output.
  */
 #include "sink.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "regionclient/base/helper.h"
+#include "regionclient/wire/peer_master.h"
 
 static char *
 argument(const char *value)
 {
 	return (char *) (value != NULL ? value : "");
+}
+
+static rc_status
+start(const rc_helper_run *run, pid_t *pid, int *line, rc_error *err)
+{
+	int			ends[2];
+	int			error;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return rc_error_set(err, RC_NO_DESCRIPTORS, "could not create a socket: %s", strerror(errno));
+	error = rc_helper_spawn(run, ends[1], ends[1], pid);
+	close(ends[1]);
+	if (error != 0)
+	{
+		close(ends[0]);
+		return rc_error_set(err, RC_HELPER_FAILED, "could not start \"%s\": %s", run->program, strerror(error));
+	}
+	*line = ends[0];
+	return RC_OK;
 }
 
 rc_status
@@ -32,23 +53,25 @@ rc_sink_start(const rc_sink_config *config, pid_t *pid, int *line, rc_error *err
 		[RC_SINK_CERT] = argument(config->tls_cert),
 		[RC_SINK_KEY] = argument(config->tls_key),
 		[RC_SINK_ANNOUNCED_HOST] = argument(config->address.host),
-		[RC_SINK_ANNOUNCED_PORT] = announced_port
+		[RC_SINK_ANNOUNCED_PORT] = announced_port,
+		[RC_SINK_IDENTITY] = argument(config->identity)
 	};
 	rc_helper_run run = {.program = config->program,.argv = argv};
-	int			ends[2];
-	int			error;
 
 	snprintf(port, sizeof(port), "%u", config->listen.port);
 	snprintf(announced_port, sizeof(announced_port), "%u", config->address.port);
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
-		return rc_error_set(err, RC_NO_DESCRIPTORS, "could not create a socket: %s", strerror(errno));
-	error = rc_helper_spawn(&run, ends[1], ends[1], pid);
-	close(ends[1]);
-	if (error != 0)
-	{
-		close(ends[0]);
-		return rc_error_set(err, RC_HELPER_FAILED, "could not start \"%s\": %s", config->program, strerror(error));
-	}
-	*line = ends[0];
-	return RC_OK;
+	return start(&run, pid, line, err);
+}
+
+rc_status
+rc_peer_start_keeper(const char *program, const char *quorum, const char *id, int timeout, pid_t *pid, int *line, rc_error *err)
+{
+	char		parent[PATH_MAX];
+	char		ms[16];
+	char	   *argv[] = {"htable_quorum", argument(quorum), parent, ms, RC_PEER_POSITION, NULL};
+	rc_helper_run run = {.program = program,.argv = argv};
+
+	snprintf(parent, sizeof(parent), RC_PEER_ZNODES "%s", id);
+	snprintf(ms, sizeof(ms), "%d", timeout);
+	return start(&run, pid, line, err);
 }

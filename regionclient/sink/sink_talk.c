@@ -10,6 +10,7 @@
  */
 #include "sink.h"
 
+#include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
@@ -106,6 +107,20 @@ set_timeout(int fd, int seconds)
 }
 
 /* ----- the beginning ----- */
+
+/* Waits for the first byte.  A caller that ends its output without one is told whose sink this is. */
+static bool
+caller_speaks(int fd)
+{
+	char		first;
+	ssize_t		n;
+
+	while ((n = recv(fd, &first, 1, MSG_PEEK)) < 0 && errno == EINTR)
+		;
+	if (n == 0 && config->identity != NULL)
+		send(fd, config->identity, strlen(config->identity), MSG_NOSIGNAL);
+	return n > 0;
+}
 
 static rc_status
 begin_tls(rc_transport **transport, rc_error *err)
@@ -226,7 +241,7 @@ rc_sink_talk(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
 	rc_buf_init(&t.out, &rc_host_standalone);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	set_timeout(fd, LOGIN_TIMEOUT);
-	status = greet(&t, err);
+	status = caller_speaks(fd) ? greet(&t, err) : RC_DISCONNECTED;
 	set_timeout(fd, IDLE_TIMEOUT);
 	while (status == RC_OK)
 		status = t.wants_master ? answer_as_master(&t, err) : answer_call(&t, keep, err);

@@ -16,6 +16,12 @@
 /* The name of a server includes the time of its start.  That of a sink never changes. */
 #define RC_PEER_START_CODE	1
 
+/* The znodes of a peer are below this path and its id. */
+#define RC_PEER_ZNODES		"/htable_fdw/"
+
+/* The znode of rc_peer_start_keeper, and the argument of htable_quorum that asks for it. */
+#define RC_PEER_POSITION	"position"
+
 /* Appends the contents of the znode "master", which name the sink. */
 extern void rc_peer_master_znode(rc_buf *out, const rc_server_name *sink);
 

@@ -102,6 +102,33 @@ sub standby
 	return $other;
 }
 
+# A base backup that runs as a server of its own.
+sub copy
+{
+	my ($self, %settings) = @_;
+	my $other = ref($self)->_make($self->{database});
+	$other->_program(qw(pg_basebackup -D data --no-sync --checkpoint=fast -p 5432 -h), $self->{home}) or die "no copy was made\n";
+	$other->_configure(%settings);
+	$other->start;
+	return $other;
+}
+
+# As a snapshot of the running server's volume.
+sub save
+{
+	my ($self) = @_;
+	$self->_program(qw(pg_basebackup -D saved --no-sync --checkpoint=fast -p 5432 -h), $self->{home}) or die "nothing was saved\n";
+	return;
+}
+
+# Returns the stopped server to that snapshot.  PG_VERSION keeps its inode.
+sub set_back
+{
+	my ($self) = @_;
+	$self->_program(qw(find data -type f ! -name PG_VERSION -delete)) && $self->_program(qw(cp -a saved/. data)) or die "nothing was restored\n";
+	return;
+}
+
 # After a kill the processes of the last one take a moment to end.
 sub start
 {

@@ -1,0 +1,179 @@
+/*
+ * mirror_position.c
+ *		Notices that the data directory has been set back, as by a snapshot of its volume.
+ *
+ * HBase never ships a change again that was acknowledged, and nothing within a restored directory tells
+ * of the restore.  So the receiver keeps a growing number, the position, in a file and in a znode of the
+ * peer.  It commits a shipment, advances the file, then the znode, and only then acknowledges.  A znode
+ * that is ahead of the file therefore means that changes may be missing.
+ *
+ * The file is not synced: if a power cut leaves it behind, that costs only a comparison.  Positions are
+ * times, so that two histories of one directory do not use the same ones.
+ */
+#include "mirror.h"
+
+#include <signal.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "port/pg_bswap.h"
+#include "storage/fd.h"
+
+/* ms that ZooKeeper has to answer.  A shipment needs up to four answers within RC_SINK_PATIENCE. */
+#define KEEPER_PATIENCE		4000
+
+static pid_t keeper = 0;		/* The htable_quorum that holds the session; 0 if none runs. */
+static int	line = -1;
+static char *quorum = NULL;
+static char *peer = NULL;
+
+/* ---- the znode ---- */
+
+void
+htable_position_stop(void)
+{
+	if (keeper == 0)
+		return;
+	kill(keeper, SIGKILL);
+	waitpid(keeper, NULL, 0);
+	close(line);
+	keeper = 0;
+}
+
+void
+htable_position_use(const HtablePeerRecord *record)
+{
+	if (peer != NULL && strcmp(peer, record->id) == 0 && strcmp(quorum, record->options.quorum) == 0)
+		return;
+	htable_position_stop();
+	quorum = MemoryContextStrdup(TopMemoryContext, record->options.quorum);
+	peer = MemoryContextStrdup(TopMemoryContext, record->id);
+}
+
+static bool
+try_keeper(uint64 request, uint64 *answer)
+{
+	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), KEEPER_PATIENCE);
+
+	if (send(line, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(request) &&
+		htable_worker_receive(line, answer, sizeof(*answer), deadline) == sizeof(*answer))
+		return true;
+	htable_position_stop();
+	return false;
+}
+
+/* Sets the znode, or reads it if `request` is 0.  An idle keeper may have lost its session, so a new one gets a try. */
+static uint64
+ask_keeper(uint64 request)
+{
+	uint64		answer = 0;
+	rc_error	err;
+
+	if (keeper != 0 && try_keeper(request, &answer))
+		return answer;
+	if (peer == NULL)
+		ereport(ERROR, (errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("could not read file \"%s\"", HTABLE_PEER_FILE)));
+	if (rc_peer_start_keeper(htable_install_path("htable_quorum"), quorum, peer, KEEPER_PATIENCE, &keeper, &line, &err) != RC_OK)
+		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg_internal("%s", err.message)));
+	if (!try_keeper(request, &answer))
+		ereport(ERROR,
+				(errcode(ERRCODE_CONNECTION_FAILURE),
+				 errmsg("could not access the position of peer \"%s\" in ZooKeeper at %s", peer, quorum)));
+	return answer;
+}
+
+/* ---- the file: eight bytes, big-endian ---- */
+
+static int
+open_file(void)
+{
+	int			fd = OpenTransientFile(HTABLE_POSITION_FILE, O_RDWR | O_CREAT | PG_BINARY);
+
+	if (fd < 0)
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not open file \"%s\": %m", HTABLE_POSITION_FILE)));
+	return fd;
+}
+
+/* A file without a position is behind every znode. */
+static uint64
+read_file(void)
+{
+	int			fd = open_file();
+	uint64		stored;
+
+	if (read(fd, &stored, sizeof(stored)) != sizeof(stored))
+		stored = 0;
+	CloseTransientFile(fd);
+	return pg_ntoh64(stored);
+}
+
+static void
+write_file(void *position)
+{
+	int			fd = open_file();
+	uint64		stored = pg_hton64(*(uint64 *) position);
+
+	errno = ENOSPC;				/* A short write sets none. */
+	if (write(fd, &stored, sizeof(stored)) != sizeof(stored) || CloseTransientFile(fd) != 0)
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", HTABLE_POSITION_FILE)));
+}
+
+/* ---- both ---- */
+
+/* If the znode is ahead, sets *ahead to it, and queues a comparison of all rows for each mirror. */
+static void
+find_gap(void *ahead)
+{
+	uint64		acknowledged = ask_keeper(0);
+	List	   *tables = NIL;
+	List	   *mirrors;
+	ListCell   *lc;
+
+	if (acknowledged <= read_file())
+		return;
+	set_config_option("synchronous_commit", "local", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
+	mirrors = htable_mirror_whole();
+	foreach(lc, mirrors)
+		tables = list_append_unique(tables, makeString(pstrdup(((HtableMirror *) lfirst(lc))->table_name)));
+	foreach(lc, tables)
+		htable_queue_add(&(rc_changes) {.table = htable_text_bytes(strVal(lfirst(lc))),.written = htable_instant_now()}, 1);
+	*(uint64 *) ahead = acknowledged;
+}
+
+char *
+htable_position_check(void)
+{
+	uint64		ahead = 0;
+	char	   *error = htable_worker_attempt(find_gap, &ahead);
+
+	if (error != NULL)
+		return error;
+	htable_worker_note_check(HTABLE_RECEIVER, ahead != 0);
+	if (ahead == 0)
+		return NULL;
+	ereport(LOG,
+			(errmsg("HBase has shipped changes that this data directory may lack, so all mirrors are compared"),
+			 errdetail("The directory was restored or copied, or another server has used peer \"%s\".", peer)));
+	return htable_worker_attempt(write_file, &ahead);
+}
+
+static void
+advance(void *arg)
+{
+	uint64		position = read_file() + 1;
+
+	htable_refuse_if_read_only("a change to the replication peer");
+	position = Max(position, (uint64) htable_instant_now());
+	write_file(&position);
+	ask_keeper(position);
+}
+
+/* A virtual machine may be set back with its running processes, so the check precedes each step. */
+char *
+htable_position_advance(void)
+{
+	char	   *error = htable_position_check();
+
+	return error != NULL ? error : htable_worker_attempt(advance, NULL);
+}

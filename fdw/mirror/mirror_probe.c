@@ -1,0 +1,99 @@
+/*
+ * mirror_probe.c
+ *		Finds out whose sink listens at the address of a peer.
+ *
+ * The address does not tell: a copy of the server may have the same setting, and our own sink may have several
+ * names.  So a sink sends its identity to a caller that hangs up without a byte: a hash of the peer's id, and a
+ * number of the running server.  Sinks before release 1.4 accept such a connection, and send nothing.
+ */
+#include "mirror.h"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/hashfn.h"
+
+/* ms for each address, which allow for one lost SYN; and between two looks at a connection that is being made. */
+#define PROBE_PATIENCE	1500
+#define CONNECT_PAUSE	2
+
+#define PEER_DIGITS		8
+#define IDENTITY_DIGITS	(PEER_DIGITS + 16)
+
+char *
+htable_sink_identity(const char *peer)
+{
+	return psprintf("%08x%016llx", hash_bytes((const unsigned char *) peer, (int) strlen(peer)), (unsigned long long) htable_worker_instance());
+}
+
+static bool
+connects(int fd, const struct addrinfo *address, TimestampTz deadline)
+{
+	while (connect(fd, address->ai_addr, address->ai_addrlen) != 0 && errno != EISCONN)
+	{
+		if ((errno != EINPROGRESS && errno != EALREADY && errno != EINTR) || GetCurrentTimestamp() >= deadline)
+			return false;
+		htable_worker_wait(CONNECT_PAUSE, -1);
+	}
+	return true;
+}
+
+static HtableSinkOwner
+ask_identity(int fd, const struct addrinfo *address, const char *ours)
+{
+	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), PROBE_PATIENCE);
+	char		identity[IDENTITY_DIGITS];
+
+	if (!connects(fd, address, deadline))
+		return HTABLE_SINK_NONE;
+	shutdown(fd, SHUT_WR);
+	if (htable_worker_receive(fd, identity, IDENTITY_DIGITS, deadline) != IDENTITY_DIGITS)
+		return HTABLE_SINK_UNKNOWN;
+	if (memcmp(identity, ours, PEER_DIGITS) != 0)
+		return HTABLE_SINK_NONE;
+	return memcmp(identity, ours, IDENTITY_DIGITS) == 0 ? HTABLE_SINK_OURS : HTABLE_SINK_OTHER;
+}
+
+static HtableSinkOwner
+probe_address(const struct addrinfo *address, const char *ours)
+{
+	int			fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	volatile HtableSinkOwner owner = HTABLE_SINK_NONE;
+
+	if (fd < 0 && errno == EAFNOSUPPORT)
+		return HTABLE_SINK_NONE;
+	if (fd < 0)
+		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not create a socket: %m")));
+	PG_TRY();
+	{
+		owner = ask_identity(fd, address, ours);
+	}
+	PG_FINALLY();
+	{
+		close(fd);
+	}
+	PG_END_TRY();
+	return owner;
+}
+
+static void
+free_addresses(void *addresses)
+{
+	freeaddrinfo(addresses);
+}
+
+HtableSinkOwner
+htable_sink_probe(const rc_sink_peer *peer)
+{
+	struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	struct addrinfo *found;
+	HtableSinkOwner owner = HTABLE_SINK_NONE;
+
+	if (getaddrinfo(peer->sink.host, psprintf("%u", peer->sink.port), &hints, &found) != 0)
+		return HTABLE_SINK_NONE;
+	htable_at_reset(CurrentMemoryContext, free_addresses, found);
+	for (const struct addrinfo *address = found; address != NULL && owner == HTABLE_SINK_NONE; address = address->ai_next)
+		owner = probe_address(address, htable_sink_identity(peer->id));
+	return owner;
+}
