@@ -309,6 +309,7 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	ListCell   *lc;
 
 	PreventCommandIfReadOnly("htable_commit_finish()");
+	htable_refuse_if_read_only("htable_commit_finish()");
 	kept = open_entry(PG_GETARG_INT64(0), false);
 	rows = read_rows(kept);
 	if (obstacle_of(kept) != NULL)

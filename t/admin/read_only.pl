@@ -58,14 +58,14 @@ my %changes = (
 	create_namespace => "'hbase', '$new'", drop_namespace => "'hbase', '$new'", create_table => qq{'hbase', '$new', '"a"'},
 	drop_table => "'hbase', '$table', true", alter_family => qq{'hbase', '$table', 'add', '"b"'}, split => "'hbase', '$table', 'm'",
 	flush => "'hbase', '$table'", compact => "'hbase', '$table'", snapshot => "'f', '$new'", drop_snapshot => "'hbase', '$new'",
-	move => "'l', 'hbase', '$new'", mirror => "'f', 'here'");
+	move => "'l', 'hbase', '$new'", mirror => "'f', 'here'", commit_finish => '1');
 my %reads = (
-	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit stat_servers mirrors mirror_errors)),
+	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit incomplete_commits stat_servers mirrors mirror_errors)),
 	(map { $_ => "'hbase'" } qw(disconnect list_tables servers)), (map { $_ => "'hbase', '$table'" } qw(describe regions)),
 	check_table => "'f'", split_keys => '2', move_back => "'m'");
 
-# These change only PostgreSQL.  mirror_copies.pl calls those of mirrors.
-my @local = qw(fdw_handler fdw_validator keep_cells stat_reset mirror_compare mirror_retry mirror_wait mirror_end);
+# These leave HBase as it is, and are not called here.  mirror_copies.pl calls those of mirrors.
+my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_rows commit_forget mirror_compare mirror_retry mirror_wait mirror_end);
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc WHERE starts_with(proname, 'htable_')") } ],
 	[ sort(keys %changes, keys %reads, @local) ], 'every function of the extension is in one of these lists');
