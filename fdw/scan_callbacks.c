@@ -5,6 +5,7 @@
  */
 #include "scan_callbacks.h"
 
+#include "fdw/base/release.h"
 #include "fdw/compute/compute.h"
 #include "fdw/files/files.h"
 #include "fdw/import/import.h"
@@ -70,13 +71,16 @@ ForeignScan *
 htable_dispatch_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
 					 Plan *outer_plan)
 {
-	return OidIsValid(relid) ? htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan) :
+	return OidIsValid(relid) ? htable_plan_add_release(htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan)) :
 		htable_compute_plan(path, tlist, outer_plan);
 }
 
 void
 htable_dispatch_begin(ForeignScanState *node, int eflags)
 {
+	/* Below a scan of aggregates is a scan of the table, which has been checked already. */
+	if (!computes(node))
+		htable_plan_check_release((const ForeignScan *) node->ss.ps.plan);
 	if (computes(node))
 		htable_compute_begin(node);
 	else if (shows_files(RelationGetRelid(node->ss.ss_currentRelation)))

@@ -4,15 +4,16 @@
  *		that have no registry of it.
  *
  * The first session that needs it makes it.  It stays until the server stops, or begins
- * anew after a crash.  A small file tells the others its number.  The file begins the
- * memory, too: so one that is old, cut short or of somebody else finds nothing, and is
- * written anew.  It is where extensions keep what goes with the server: backups and
- * standbys leave it out.
+ * anew after a crash.  Its handle is in an anchor: a few bytes of the main shared memory, where
+ * PostgreSQL leaves room for small allocations.
  *
- * Where the file cannot be written, or there is no memory, nothing is shared.  That is no
- * error.
+ * A small file has the handle, too, for releases before 1.4 and in case that room is used up.
+ * The file begins the memory: so one that is old, cut short or of somebody else finds nothing,
+ * and is written anew.  Backups and standbys leave it out.
+ *
+ * Releases share a segment if its name is the same, so a changed layout needs a new name.
  */
-#include "base.h"
+#include "release.h"
 
 #ifdef COMPAT_SEGMENTS_BY_FILE
 
@@ -25,6 +26,7 @@
 #include "storage/dsm.h"
 #include "storage/fd.h"
 #include "storage/lock.h"
+#include "storage/shmem.h"
 #include "utils/resowner.h"
 
 /* Who makes memory: a class of advisory locks beside those of rows (fdw/pending/locktable.c). */
@@ -82,12 +84,12 @@ static bool
 write_place(const char *name, const Place *place)
 {
 	char		path[MAXPGPATH];
-	char		aside[MAXPGPATH + 4];
+	char		aside[MAXPGPATH + 16];
 	int			fd;
 	bool		whole;
 
 	path_of(name, path);
-	snprintf(aside, sizeof(aside), "%s.new", path);
+	snprintf(aside, sizeof(aside), "%s.%d.new", path, MyProcPid);
 	(void) unlink(aside);
 	fd = OpenTransientFilePerm(aside, O_WRONLY | O_CREAT | O_EXCL | PG_BINARY, S_IRUSR | S_IWUSR);
 	if (fd < 0)
@@ -101,20 +103,36 @@ write_place(const char *name, const Place *place)
 
 /* ---- the memory ---- */
 
-/* NULL: there is none. */
-static dsm_segment *
-find(const char *name, Size size)
+/* A new anchor leads to no segment.  NULL: PostgreSQL's lock table has taken all spare memory. */
+static dsm_handle *
+get_anchor(const char *name, Size size)
 {
-	Place		place;
-	Place		wanted;
-	dsm_segment *segment;
+	MemoryContext context = CurrentMemoryContext;
+	dsm_handle *volatile anchor = NULL;
+	char		key[SHMEM_INDEX_KEYSIZE];
+	bool		found;
 
-	if (!read_place(name, &place))
-		return NULL;
-	wanted = make_place(name, size, (dsm_handle) place.handle);
-	if (memcmp(&place, &wanted, sizeof(Place)) != 0)
-		return NULL;
-	segment = dsm_attach((dsm_handle) place.handle);
+	snprintf(key, sizeof(key), "%s %zu", name, size);
+	PG_TRY();
+	{
+		anchor = ShmemInitStruct(key, sizeof(dsm_handle), &found);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	return anchor;
+}
+
+/* NULL: the handle belongs to no segment of this name and size, or this process has it already. */
+static dsm_segment *
+attach(const char *name, Size size, dsm_handle handle)
+{
+	Place		place = make_place(name, size, handle);
+	dsm_segment *segment = handle == DSM_HANDLE_INVALID || dsm_find_mapping(handle) != NULL ? NULL : dsm_attach(handle);
+
 	if (segment == NULL)
 		return NULL;
 	if (dsm_segment_map_length(segment) >= BEGINNING + size &&
@@ -124,8 +142,54 @@ find(const char *name, Size size)
 	return NULL;
 }
 
+/* NULL: there is none. */
 static dsm_segment *
-make(const char *name, Size size, void (*init) (void *ptr))
+find(const char *name, Size size, const dsm_handle *anchor)
+{
+	dsm_segment *segment = anchor != NULL ? attach(name, size, *anchor) : NULL;
+	Place		place;
+
+	if (segment == NULL && read_place(name, &place) && place.started == PgStartTime)
+		segment = attach(name, size, (dsm_handle) place.handle);
+	return segment;
+}
+
+/* Does the file lead to a segment, of any size, that this process does not use? */
+bool
+htable_segment_exists(const char *name)
+{
+	Place		place;
+	dsm_segment *segment;
+
+	if (!read_place(name, &place) || place.started != PgStartTime)
+		return false;
+	segment = attach(name, place.size, (dsm_handle) place.handle);
+	if (segment != NULL)
+		dsm_detach(segment);
+	return segment != NULL;
+}
+
+/* Lets the file lead to this segment, unless it leads to another.  False: it does not lead here. */
+static bool
+publish(const Place *place)
+{
+	Place		found;
+
+	if (read_place(place->name, &found) && memcmp(&found, place, sizeof(Place)) == 0)
+		return true;
+	return !htable_segment_exists(place->name) && write_place(place->name, place);
+}
+
+bool
+htable_segment_has_duplicate(const void *memory)
+{
+	const Place *place = (const Place *) ((const char *) memory - BEGINNING);
+
+	return !publish(place) && htable_segment_exists(place->name);
+}
+
+static dsm_segment *
+make(const char *name, Size size, void (*init) (void *ptr), bool has_anchor)
 {
 	dsm_segment *segment = dsm_create(BEGINNING + size, DSM_CREATE_NULL_IF_MAXSEGMENTS);
 	char	   *memory;
@@ -137,7 +201,7 @@ make(const char *name, Size size, void (*init) (void *ptr))
 	place = make_place(name, size, dsm_segment_handle(segment));
 	memcpy(memory, &place, sizeof(Place));
 	init(memory + BEGINNING);
-	if (!write_place(name, &place))
+	if (!publish(&place) && !has_anchor)
 	{
 		dsm_detach(segment);
 		return NULL;
@@ -156,14 +220,17 @@ attempt(const char *name, Size size, void (*init) (void *ptr))
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner caller = CurrentResourceOwner;
 	ResourceOwner owner = ResourceOwnerCreate(caller, "htable_fdw shared memory");
+	dsm_handle *volatile anchor = get_anchor(name, size);
 	dsm_segment *volatile segment = NULL;
 
 	CurrentResourceOwner = owner;
 	PG_TRY();
 	{
-		segment = find(name, size);
+		segment = find(name, size, anchor);
 		if (segment == NULL && init != NULL)
-			segment = make(name, size, init);
+			segment = make(name, size, init, anchor != NULL);
+		if (segment != NULL && anchor != NULL)
+			*anchor = dsm_segment_handle(segment);
 		if (segment != NULL)
 			dsm_pin_mapping(segment);
 	}
@@ -198,6 +265,45 @@ compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 		(void) LockRelease(&tag, ExclusiveLock, false);
 	}
 	return segment == NULL ? NULL : (char *) dsm_segment_address(segment) + BEGINNING;
+}
+
+#else
+
+static void
+init_nothing(void *memory)
+{
+}
+
+/*
+ * The registry cannot be asked for a name, but it refuses a second size.  If the name is free,
+ * this takes it, and a session of the old release fails instead when it connects to HBase.
+ */
+bool
+htable_segment_exists(const char *name)
+{
+	MemoryContext context = CurrentMemoryContext;
+	volatile bool exists = false;
+
+	PG_TRY();
+	{
+		(void) compat_shared_segment(name, 1, init_nothing);
+	}
+	PG_CATCH();
+	{
+		if (geterrcode() != ERRCODE_INTERNAL_ERROR)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(context);
+		FlushErrorState();
+		exists = true;
+	}
+	PG_END_TRY();
+	return exists;
+}
+
+bool
+htable_segment_has_duplicate(const void *memory)
+{
+	return false;
 }
 
 #endif

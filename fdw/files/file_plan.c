@@ -10,6 +10,7 @@
 #include <math.h>
 
 #include "access/table.h"
+#include "fdw/base/release.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
 #include "optimizer/prep.h"
@@ -246,5 +247,5 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 		if (by_name || (in_row && get_plan_rowmark(root->rowMarks, rel->relid) == NULL))
 			named = lappend_int(named, i);
 	}
-	return make_foreignscan(tlist, row_quals, rel->relid, NIL, list_make2(wanted, named), NIL, file_quals, outer_plan);
+	return htable_plan_add_release(make_foreignscan(tlist, row_quals, rel->relid, NIL, list_make2(wanted, named), NIL, file_quals, outer_plan));
 }

@@ -11,16 +11,34 @@
  * An entry counts only while its gate is held, as an xmax does while its transaction runs.
  * The end of a transaction therefore needs no access to the table, which could fail.
  * Upstream: src/backend/access/heap/README.tuplock.
+ *
+ * Sessions of all releases with the same PROTOCOL share the table.  Once a session is known
+ * to have locked rows in another way, no transaction may begin to lock until the server restarts.
  */
 #include "locktable.h"
 
+#include "fdw/base/release.h"
 #include "storage/lock.h"
 #include "utils/dsa.h"
 #include "utils/resowner.h"
 
 #define NAME			"htable_fdw_row_locks"
 
+/*
+ * Raise this when the structs below, HtableRowId, the modes or the tags change.  Release 1.3 has
+ * protocol 1, but does not record it: a later protocol must also retire NAME.
+ */
+#define PROTOCOL		1
+#define PROTOCOLS_MIXED 0
+
+/* A segment with the server's protocol as a pg_atomic_uint32.  It is the same in all later releases. */
+#define PROTOCOL_NAME	"htable_fdw_lock_protocol"
+
+/* Segments that only releases with other row locks create: 1.0 and 1.1 (from PostgreSQL 17 on), and 1.2. */
+static const char *const retired_names[] = {"htable_fdw", "htable_fdw_clusters"};
+
 /* Classes of advisory locks.  The SQL functions use 1 and 2. */
+#define CLASS_RETIRED	3		/* groups of rows before 1.3 */
 #define CLASS_QUEUE		4
 #define CLASS_GATE		5
 
@@ -51,7 +69,7 @@ typedef struct Holder
 /* What this backend has of the table. */
 static struct
 {
-	bool		unavailable;
+	pg_atomic_uint32 *protocol;
 	SharedState *shared;
 	dsa_area   *area;
 	dshash_table *rows;
@@ -102,25 +120,94 @@ attach_rows(SharedState *shared)
 	table.session = pg_atomic_add_fetch_u64(&shared->last_number, 1);
 }
 
-bool
+static void
+init_protocol(void *memory)
+{
+	pg_atomic_init_u32(memory, PROTOCOL);
+}
+
+static void *
+get_segment(const char *name, Size size, void (*init) (void *memory))
+{
+	void	   *memory = compat_shared_segment(name, size, init);
+
+	if (memory == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OUT_OF_MEMORY),
+				 errmsg("could not get shared memory for the row locks of HBase tables")));
+	return memory;
+}
+
+/* ---- other releases ---- */
+
+static void
+refuse_mixed_protocols(void)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot change or lock rows of HBase tables until PostgreSQL is restarted"),
+			 errdetail("Another version of htable_fdw has run since the server started, and might not share its row locks."),
+			 errhint("Restart PostgreSQL to complete the upgrade.")));
+}
+
+/* Finds sessions whose segments cannot be found, provided that they hold a row now. */
+static bool
+has_unknown_locks(void)
+{
+	LockData   *data = GetLockStatusData();
+	uint64		last_gate = pg_atomic_read_u64(&table.shared->last_number);
+
+	for (int i = 0; i < data->nelements; i++)
+	{
+		const LOCKTAG *tag = &data->locks[i].locktag;
+		uint64		number = (uint64) tag->locktag_field2 << 32 | tag->locktag_field3;
+
+		if (tag->locktag_type == LOCKTAG_ADVISORY && tag->locktag_field1 == InvalidOid &&
+			(tag->locktag_field4 == CLASS_RETIRED || (tag->locktag_field4 == CLASS_GATE && number > last_gate)))
+			return true;
+	}
+	return false;
+}
+
+/* PostgreSQL's lock table is searched only once in a session, because that blocks all its partitions. */
+static bool
+others_lock_elsewhere(void)
+{
+	for (int i = 0; i < lengthof(retired_names); i++)
+	{
+		if (htable_segment_exists(retired_names[i]))
+			return true;
+	}
+	return htable_segment_has_duplicate(table.shared) || (table.rows == NULL && has_unknown_locks());
+}
+
+void
 htable_locktable_attach(void)
 {
-	if (likely(table.rows != NULL) || table.unavailable)
-		return !table.unavailable;
+	if (table.protocol == NULL)
+		table.protocol = get_segment(PROTOCOL_NAME, sizeof(pg_atomic_uint32), init_protocol);
+	if (pg_atomic_read_u32(table.protocol) != PROTOCOL)
+		refuse_mixed_protocols();
 	if (table.shared == NULL)
-		table.shared = compat_shared_segment(NAME, sizeof(SharedState), init_shared);
-	if (table.shared == NULL)
+		table.shared = get_segment(NAME, sizeof(SharedState), init_shared);
+	if (others_lock_elsewhere())
 	{
-		table.unavailable = true;
-		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
-				 errmsg("this session cannot lock rows of HBase tables"),
-				 errdetail("It could not get shared memory. Its transactions fail at COMMIT where they would have waited.")));
-		return false;
+		pg_atomic_write_u32(table.protocol, PROTOCOLS_MIXED);
+		refuse_mixed_protocols();
 	}
+	if (table.rows != NULL)
+		return;
+#ifdef COMPAT_SEGMENTS_BY_FILE
+
+	/*
+	 * Here 1.0 and 1.1 have no segments, and the files of later releases may have been deleted.
+	 * So an old library is trusted only if the table is in use.  This refusal ends with its sessions.
+	 */
+	if (!table.shared->created && htable_other_library_is_loaded())
+		refuse_mixed_protocols();
+#endif
 	compat_lwlock_attach(&table.shared->lock, NAME);
 	attach_rows(table.shared);
-	return true;
 }
 
 /* ---- heavyweight locks ---- */

@@ -31,8 +31,8 @@ typedef enum HtableLockResult
 	HTABLE_LOCK_ADDED			/* granted by a new entry, which htable_locktable_remove must remove */
 } HtableLockResult;
 
-/* Must return true before any other function is called.  False: the server has no shared memory for the table. */
-extern bool htable_locktable_attach(void);
+/* Each transaction calls this first.  Errors: 53200; 55000 if sessions of another release do not share the table. */
+extern void htable_locktable_attach(void);
 
 /* Returns a new gate, which the current (sub)transaction holds until it aborts or closes the gate. */
 extern HtableGate htable_locktable_open_gate(void);

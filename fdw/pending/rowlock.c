@@ -41,6 +41,7 @@ static struct
 {
 	dlist_head	held;			/* LockGroup */
 	dlist_head	released;		/* groups whose entries are yet to be removed from the table */
+	bool		attached;		/* in this transaction, so that COMMIT is not refused between two batches */
 	bool		cleans_at_exit;
 }			groups = {DLIST_STATIC_INIT(groups.held), DLIST_STATIC_INIT(groups.released)};
 
@@ -83,6 +84,8 @@ htable_rowlock_release_from(int level)
 {
 	dlist_mutable_iter iter;
 
+	if (level == 0)
+		groups.attached = false;
 	dlist_foreach_modify(iter, &groups.held)
 	{
 		LockGroup  *group = dlist_container(LockGroup, node, iter.cur);
@@ -100,17 +103,17 @@ clean_at_exit(int code, Datum arg)
 	remove_released();
 }
 
-/* Afterwards all entries of this session in the table are held.  False: there is no table. */
-static bool
+/* Afterwards all entries of this session in the table are held. */
+static void
 prepare_table(void)
 {
-	if (!htable_locktable_attach())
-		return false;
+	if (!groups.attached)
+		htable_locktable_attach();
+	groups.attached = true;
 	if (!groups.cleans_at_exit)
 		before_shmem_exit(clean_at_exit, 0);
 	groups.cleans_at_exit = true;
 	remove_released();
-	return true;
 }
 
 static LockGroup *
@@ -214,34 +217,33 @@ acquire(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 void
 htable_rowlock_acquire(HtableRowId row, int modes)
 {
-	if (prepare_table())
-		(void) acquire(count_locked() < row_limit() ? get_group(NULL) : NULL, row, modes, false);
+	prepare_table();
+	(void) acquire(count_locked() < row_limit() ? get_group(NULL) : NULL, row, modes, false);
 }
 
 void
 htable_rowlock_check_limit(HtableRowId row, int modes)
 {
-	bool		has_table = prepare_table();
-
-	if (!has_table || (count_locked() >= row_limit() && !htable_locktable_holds(row, modes)))
+	prepare_table();
+	if (count_locked() >= row_limit() && !htable_locktable_holds(row, modes))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting",
-						has_table ? row_limit() : 0),
+				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting", row_limit()),
 				 errhint("Lock fewer rows in a transaction.")));
 }
 
 void
 htable_rowlock_for_commit(HtableRowId row, int modes)
 {
-	if (prepare_table())
-		(void) acquire(get_group(NULL), row, modes, false);
+	prepare_table();
+	(void) acquire(get_group(NULL), row, modes, false);
 }
 
 bool
 htable_rowlock_is_held(HtableRowId row, int modes)
 {
-	return prepare_table() && htable_locktable_holds(row, modes);
+	prepare_table();
+	return htable_locktable_holds(row, modes);
 }
 
 bool
@@ -249,8 +251,7 @@ htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wa
 {
 	LockGroup  *group;
 
-	if (!prepare_table())
-		return true;
+	prepare_table();
 	group = get_group(owner);
 	return acquire(group->nrows < row_limit() ? group : NULL, row, modes, no_wait);
 }

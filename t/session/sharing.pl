@@ -125,7 +125,7 @@ sub waits
 
 SKIP:
 {
-	skip 'PostgreSQL has a registry of shared memory', 10 unless $by_file;
+	skip 'PostgreSQL has a registry of shared memory', 9 unless $by_file;
 
 	my $file = 'pg_stat_tmp/htable_fdw_clusters_2.place';
 	my $shell = sub { $control->do("COPY (SELECT WHERE false) TO PROGRAM '$_[0]'") };
@@ -137,19 +137,32 @@ SKIP:
 		return "$found $reads";
 	};
 	is($asks->(), '1 0', 'a session finds what is shared');
-	is($control->selectrow_array("SELECT size < 100 FROM pg_stat_file('$file')"), 1, '... by a small file');
+	is($control->selectrow_array("SELECT size < 100 FROM pg_stat_file('$file')"), 1, 'a small file leads earlier releases there');
 	my %harm = ('is cut short' => "truncate -s 20 $file", 'is empty' => "truncate -s 0 $file", 'has other bytes' => "head -c 56 /dev/urandom > $file",
 		'cannot be read' => "chmod 0 $file", 'is gone' => "rm $file");
+	$shell->("cp $file $file.saved");
 	for my $how (sort keys %harm)
 	{
+		$shell->("rm -f $file && cp $file.saved $file");
 		$shell->($harm{$how});
-		is(join(',', $asks->(), $asks->()), '1 1,1 0', "where it $how, one session asks and writes it anew");
+		is(join(',', $asks->(), $asks->()), '1 0,1 0', "where it $how, sessions still share the location");
 	}
-	$shell->("rm $file && mkdir $file");
-	is(join(',', $asks->(), $asks->()), '1 1,1 1', 'where it cannot be written, each session asks');
-	$shell->("rmdir $file");
-	is(join(',', $asks->(), $asks->()), '1 1,1 0', '... until it can');
+	$shell->("rm -f $file && mkdir $file");
+	is(join(',', $asks->(), $asks->()), '1 0,1 0', '... also where it cannot be written');
+	$shell->("rmdir $file && mv $file.saved $file");
 	is($control->selectrow_array("SELECT count(*) FROM pg_ls_dir('pg_stat_tmp') AS name WHERE name LIKE '%.new'"), 0, 'nothing is left behind');
+}
+
+# ---- row locks need no file ----
+
+{
+	my @sessions = ($t->connect, $t->connect);
+	my $lock = 'SELECT count(*) FROM (SELECT FROM on_crowded FOR UPDATE SKIP LOCKED) AS locked';
+	$_->do("BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'") for @sessions;
+	is($sessions[0]->selectrow_array($lock), 1, 'a session locks a row');
+	$control->do("COPY (SELECT WHERE false) TO PROGRAM 'rm -f pg_stat_tmp/htable*lock*'");
+	is($sessions[1]->selectrow_array($lock), 0, 'it stays locked for a new session when the files in pg_stat_tmp are deleted');
+	$_->disconnect for @sessions;
 }
 
 $control->disconnect;

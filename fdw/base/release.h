@@ -1,0 +1,40 @@
+/*
+ * release.h
+ *		Processes of different releases on one server.
+ *
+ * A session keeps the library that it has loaded.  After an upgrade without a restart it meets
+ * newer processes in shared memory, and as its parallel workers.
+ */
+#ifndef HTABLE_RELEASE_H
+#define HTABLE_RELEASE_H
+
+#include "base.h"
+
+#include "nodes/plannodes.h"
+
+/* ---- release.c ---- */
+
+/* Appends the library's version to fdw_private, and returns the plan. */
+extern ForeignScan *htable_plan_add_release(ForeignScan *plan);
+
+/* Raises 55000 in a parallel worker whose leader has another version. */
+extern void htable_plan_check_release(const ForeignScan *plan);
+
+/* Has another session loaded another file of the library?  False if /proc does not tell. */
+extern bool htable_other_library_is_loaded(void);
+
+/* ---- segment.c ---- */
+
+/*
+ * Has a release created the segment of a name that this one no longer uses?  If so, the caller
+ * must raise an error, since an LWLock may still be held.
+ */
+extern bool htable_segment_exists(const char *name);
+
+/*
+ * Has another release created a second segment in place of this result of compat_shared_segment?
+ * If not, makes sure that other releases can find this one.
+ */
+extern bool htable_segment_has_duplicate(const void *memory);
+
+#endif							/* HTABLE_RELEASE_H */
