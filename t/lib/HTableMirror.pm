@@ -90,14 +90,35 @@ sub new
 	return $self;
 }
 
-# With an address of its own.  It has the log up to this moment, and gets no more.
+# Runs shell commands as the server's user, in its directory, with PGDATA and PGHOST set; whether all succeeded.
+sub shell
+{
+	my ($self, $commands) = @_;
+	return $self->_program('env', "PGDATA=$self->{home}/data", "PGHOST=$self->{home}", 'PGPORT=5432', 'sh', '-ec', $commands);
+}
+
+# A server with an address of its own, whose data directory these commands make.  It is not started.
+sub sibling
+{
+	my ($self, $commands, %settings) = @_;
+	my $other = ref($self)->_make($self->{database});
+	$other->shell($commands) or die "$commands failed:\n", $other->printed;
+	$other->_configure(%settings);
+	return $other;
+}
+
+sub base_backup
+{
+	my ($self, %settings) = @_;
+	return $self->sibling("pg_basebackup -D data --no-sync --checkpoint=fast -h $self->{home}", %settings);
+}
+
+# It has the log up to this moment, and gets no more.
 sub standby
 {
 	my ($self) = @_;
-	my $other = ref($self)->_make($self->{database});
-	$other->_program(qw(pg_basebackup -D data --no-sync --checkpoint=fast -p 5432 -h), $self->{home})
-		&& $other->_program(qw(touch data/standby.signal)) or die "no standby was made\n";
-	$other->_configure;
+	my $other = $self->base_backup;
+	$other->shell('touch data/standby.signal') or die "no standby was made\n";
 	$other->start;
 	return $other;
 }
@@ -152,6 +173,7 @@ sub _contents
 }
 
 sub logged { return _contents("$_[0]{home}/log") }
+sub printed { return _contents("$_[0]{home}/programs.log") }
 sub has_peer { return -e "$_[0]{home}/data/htable_fdw.peer" }
 sub listens { return defined IO::Socket::INET->new(PeerAddr => '127.0.0.1', PeerPort => $_[0]{port}) }
 

@@ -31,6 +31,8 @@ scripts_alone    servers,tools,htool  groups 1-alone and 1-alone-full of t/sched
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved
+mixed_releases   servers              sessions of earlier releases beside this one, and the upgrade
+recovery         servers              the recipes of docs/recovery.md
 postgres_files   servers              PostgreSQL's regression files
 isolation        servers              PostgreSQL's isolation specs
 storage          servers,tools        t/full/storage.pl on HDFS and S3
@@ -50,7 +52,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -124,6 +126,8 @@ suites_open_full() {
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
     suite_part move_programs suite_move_programs
+    suite_part mixed_releases suite_mixed_releases
+    suite_part recovery suite_recovery
     suite_part postgres_files suite_postgres_files
     suite_part isolation suite_isolation
     suite_part storage suite_storage
@@ -156,7 +160,7 @@ suites_full_named() {
     local name cluster=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -206,6 +210,8 @@ suite_fastavro() {
         test_left full/fastavro 0 1 $((SECONDS - begin))
     fi
 }
+
+suite_recovery() { tests_queue 1 full/recovery; }
 
 # pgbench comes with PostgreSQL.
 suite_move_programs() {

@@ -1,0 +1,211 @@
+# mixed_releases.pl - after an upgrade without a restart, sessions share their row locks or refuse to write.
+#
+# The test copies the sandbox's PostgreSQL tree, and replaces the extension's files in it as a
+# package does.  tools/sandbox/releases.sh builds the earlier releases.
+use strict;
+use warnings;
+
+use DBD::Pg qw(:async);
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use File::Temp;
+use HTableMirror;
+use HTableTest qw(sqlstate_of);
+use Test::More;
+
+plan skip_all => 'run it with ./sandbox test full/mixed_releases' unless $ENV{HTABLE_RELEASE_1_3};
+
+my $t = HTableTest->begin('mixed_releases');
+my $current = $t->connect->selectrow_array('SELECT htable_fdw_version()');
+my ($bin, $lib, $share) = split /\n/, qx("$ENV{PG_CONFIG}" --bindir --pkglibdir --sharedir);
+my ($tree) = $bin =~ m{^(.*/pgroot)/} or die "$bin is not in a sandbox\n";
+my $copy = File::Temp->newdir('htable_releases.XXXXXX', TMPDIR => 1);
+sub copied { return $copy . substr $_[0], length $tree }
+system('cp', '-a', "$tree/.", "$copy") == 0 or die "cp: $?\n";
+$ENV{PATH} = copied($bin) . ":$ENV{PATH}";
+
+sub install
+{
+	my ($version) = @_;
+	my $build = $ENV{ 'HTABLE_RELEASE_' . $version =~ tr/./_/r };
+	my %from = ($lib => $build ? "$build/lib" : $lib, "$share/extension" => ($build ? "$build/share" : $share) . '/extension');
+	system('cp', '--remove-destination', glob("'$from{$_}/htable_*'"), copied($_)) == 0 or die "cp: $?\n" for keys %from;
+	return;
+}
+
+my $table = $t->table('account');
+my $pg;
+
+sub begin_with
+{
+	my ($version, $preload) = @_;
+	$pg->finish if $pg;
+	install($version);
+	$pg = HTableMirror->new('app', shared_preload_libraries => $preload // '');
+	$t->make_server($pg->db, 'hbase', write_mode => 'transaction');
+	$t->htool("drop\t$table");
+	$pg->run(qq{SELECT htable_create_table('hbase', '$table', '"cf"', ARRAY['m']::bytea[])},
+		qq{CREATE FOREIGN TABLE account (k text OPTIONS (column ':key') COLLATE "C", n int)
+			SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')},
+		"INSERT INTO account VALUES ('a', 0), ('z', 0)");
+	return;
+}
+
+# A session that has loaded the library of this version, and nothing more.
+sub session_of
+{
+	my ($version) = @_;
+	install($version);
+	my $db = $pg->session;
+	$db->selectrow_array('SELECT htable_fdw_version()') eq $version or die "the session has not loaded $version\n";
+	return $db;
+}
+
+sub restart { $pg->stop; return $pg->start }
+sub state_of { my ($db, $sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) }
+sub delete_files { return unlink glob "$pg->{home}/data/pg_stat_tmp/htable*" }
+
+my $row = "SELECT FROM account WHERE k = 'a'";
+my $lock = "$row FOR UPDATE NOWAIT";
+
+# The result of a statement while another session's is not yet committed.
+sub beside
+{
+	my ($holder, $held, $db, $sql) = @_;
+	$holder->do("BEGIN; $held");
+	my $state = state_of($db, $sql);
+	$holder->do('ROLLBACK');
+	return $state;
+}
+
+# A line for each mode that is held, with an X for each mode that must wait.
+sub conflicts
+{
+	my ($holder, $db) = @_;
+	my @modes = map { "$row FOR $_ NOWAIT" } 'KEY SHARE', 'SHARE', 'NO KEY UPDATE', 'UPDATE';
+	return join ' ', map { my $held = $_; join '', map { beside($holder, $held, $db, $_) =~ s/55P03/X/r || '-' } @modes } @modes;
+}
+
+sub updates_extension
+{
+	my ($when) = @_;
+	my $db = $pg->session;
+	$db->do('ALTER EXTENSION htable_fdw UPDATE');
+	return is_deeply($db->selectrow_arrayref("SELECT htable_fdw_version(), extversion FROM pg_extension WHERE extname = 'htable_fdw'"),
+		[ $current, $current ], "the extension is updated $when");
+}
+
+sub in_worker
+{
+	my ($db) = @_;
+	my $setting = $db->{pg_server_version} < 160000 ? 'force_parallel_mode' : 'debug_parallel_query';
+	return state_of($db, "SET LOCAL $setting = on; TABLE account");
+}
+
+subtest 'sessions of 1.3 share their row locks' => sub {
+	begin_with('1.3');
+	my @sessions = map { session_of($_) } ('1.3', $current) x 2;
+	my ($old, $new) = @sessions;
+	for my $when ('before', 'after')
+	{
+		updates_extension('beside old sessions') if $when eq 'after';
+		is(conflicts($old, $new), '---X --XX -XXX XXXX', "$when the update, a new session sees an old one's locks");
+		is(conflicts($new, $old), '---X --XX -XXX XXXX', '... and the reverse');
+	}
+	my $insert = "INSERT INTO account VALUES ('b', 0)";
+	is(beside($old, $insert, $new, "SET LOCAL lock_timeout = 50; $insert; $row"), '55P03', 'an INSERT waits for the same key');
+
+	$_->do(q{DO $$BEGIN FOR i IN 1 .. 100 LOOP UPDATE account SET n = n - 1 WHERE k = 'a'; UPDATE account SET n = n + 1 WHERE k = 'z';
+		COMMIT; END LOOP; END$$}, { pg_async => PG_ASYNC }) for @sessions;
+	is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } @sessions), '', 'no concurrent transfer fails');
+	is($pg->value('SELECT array_agg(n ORDER BY k)::text FROM account'), '{-400,400}', '... or is lost');
+
+	is($new->selectrow_array('SELECT sum(registry_reads) FROM htable_get_connections()'), 0, "the cluster's location is shared");
+	is_deeply($old->selectall_arrayref('SELECT s::text FROM htable_stat_servers s'),
+		$new->selectall_arrayref('SELECT s::text FROM htable_stat_servers s'), 'so are the statistics');
+	is(in_worker($old), '55000', "a new parallel worker refuses an old session's plan");
+	is(in_worker($new), '', "... and runs a new session's");
+
+	delete_files();
+	is(beside($old, $lock, session_of($current), $lock), '55P03', 'a new session finds the locks without the files');
+	is(beside($new, $lock, session_of('1.3'), $lock), '55P03', '... and writes the file again for old ones');
+	restart();
+	$new = session_of($current);
+	$new->do($lock);
+	is(beside($new, $lock, session_of('1.3'), $lock), '55P03', 'the new release may create the table');
+};
+
+subtest 'a second lock table of 1.3 is noticed' => sub {
+	plan skip_all => 'PostgreSQL has a registry of shared memory' if $pg->db->{pg_server_version} >= 170000;
+	my $new = session_of($current);
+	$new->do($lock);
+	delete_files();
+	session_of('1.3')->do($lock);
+	is(state_of($new, $lock), '55000', 'if it is created later');
+
+	restart();
+	my $old = session_of('1.3');
+	$old->do($lock);
+	delete_files();
+	is(state_of(session_of($current), $lock), '55000', 'if it was there first');
+	is(beside($old, $lock, session_of($current), $lock), '55000', '... also while it holds a row');
+};
+
+subtest 'a preloaded 1.3 works until the restart' => sub {
+	begin_with('1.3', 'htable_fdw');
+	$pg->run("SELECT htable_mirror('account', 'account_here')");
+	install($current);
+	is($pg->session->selectrow_array('SELECT htable_fdw_version()'), '1.3', 'new sessions have the old library');
+	is(beside($pg->db, $lock, $pg->session, $lock), '55P03', 'they share their locks');
+	$pg->crash('sink');
+	$t->htool(HTableTest::put($table, 'a', 'cf', 'n', '1'));
+	ok($pg->follows('account', 'account_here'), 'the mirror follows through the new htable_sink');
+	restart();
+	$pg->run('UPDATE account SET n = 2');
+	ok($pg->follows('account', 'account_here'), '... after the restart');
+	updates_extension('after the restart');
+	$pg->run('UPDATE account SET n = 3');
+	ok($pg->follows('account', 'account_here'), 'the mirror still follows');
+};
+
+subtest 'after 1.2, writes need a restart' => sub {
+	begin_with('1.2');
+	my $old = $pg->db;
+	my $new = session_of($current);
+	is(state_of($new, $_), '55000', "refused beside an idle old session: $_")
+		for $lock, "INSERT INTO account VALUES ('b', 1)", 'UPDATE account SET n = 1', "DELETE FROM account WHERE k = 'a'",
+		"INSERT INTO account VALUES ('a', 1) ON CONFLICT (k) DO UPDATE SET n = 1";
+	is($new->selectrow_array('SELECT array_agg(n)::text FROM account'), '{0,0}', 'the session reads, and has written nothing');
+	is(state_of($old, 'UPDATE account SET n = 2'), '', 'the old session writes');
+	is(in_worker($old), '55000', '... but gets no new parallel worker');
+	$t->make_server($old, 'secured', tls => 'on');
+	is(state_of($old, "SELECT htable_list_tables('secured')"), '55000', '... nor the new library for TLS');
+	updates_extension('before the restart');
+	delete_files();
+	is(state_of(session_of($current), $lock), '55000', 'neither that nor deleting files ends the refusal');
+
+	restart();
+	$new = session_of($current);
+	is(state_of($new, 'UPDATE account SET n = 3'), '', 'the restart does');
+	$old = session_of('1.2');
+	isnt(state_of($old, $lock) . state_of($new, $lock), '', 'if an old session connects to HBase later, one of the two is refused');
+};
+
+subtest 'after 1.1 likewise' => sub {
+	begin_with('1.1');
+	is(state_of(session_of($current), $lock), '55000', 'refused beside an idle old session');
+	restart();
+	updates_extension('after the restart');
+	is(state_of($pg->db, $lock), '', 'rows can be locked');
+};
+
+subtest "row locks work after PostgreSQL's lock table has taken the spare memory" => sub {
+	restart();
+	is(state_of($pg->db, 'SELECT count(pg_advisory_xact_lock(i)) FROM generate_series(1, 1000000) i'), '53200', 'it overflows');
+	is(beside($pg->session, $lock, $pg->session, $lock), '55P03', 'sessions share their locks');
+};
+
+$pg->finish;
+$t->finish;
+done_testing();

@@ -1,0 +1,205 @@
+# recovery.pl - the recipes of docs/recovery.md work on real copies of a server.
+#
+# The blocks run as printed.  Those of "After a crash" belong to the tests of the commit journal.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableMirror qw(eventually);
+use HTableTest;
+use Test::More;
+
+my $t = HTableTest->begin('recovery', bare => 1);
+
+# The blocks of each section, as shell commands.
+my (%recipes, %unused);
+{
+	open my $file, '<', "$FindBin::RealBin/../../docs/recovery.md" or die "recovery.md: $!\n";
+	my (undef, %sections) = split /^## (.*)\n/m, do { local $/; readline $file };
+	delete $sections{'After a crash'};
+	while (my ($title, $text) = each %sections)
+	{
+		while ($text =~ /^ *```(\w*)\n(.*?)^ *```\n/msg)
+		{
+			my $number = push @{ $recipes{$title} }, $1 eq 'sql' ? "psql -X -v ON_ERROR_STOP=1 app <<'END'\n$2END\n" : $2;
+			$unused{"$title $number"} = 1;
+		}
+	}
+}
+
+sub try_recipe
+{
+	my ($pg, $title, $number) = @_;
+	delete $unused{"$title $number"};
+	return $pg->shell($recipes{$title}[ $number - 1 ] // die "no block $number in $title\n");
+}
+
+sub follow
+{
+	my ($pg, $title, $number) = @_;
+	$number //= 1;
+	return ok(try_recipe($pg, $title, $number), "$title: block $number runs") || diag($pg->printed);
+}
+
+my $initdb = 'initdb -U postgres --auth=trust --locale=C.UTF-8 --no-sync';
+my @tables = ('orders', '"Sales"."Item"', 'event');
+my $mirror = "SELECT htable_mirror('orders', 'orders_here')";
+my $invalid = 'SELECT count(*) FROM pg_index WHERE NOT indisvalid';
+
+# More rows than a sequence logs ahead.
+sub add_rows { return $_[0]->run(map { "INSERT INTO $_ (n) SELECT generate_series(1, 50)" } @tables) }
+sub inserts { my ($pg) = @_; return join ' ', map { substr $pg->refusal("INSERT INTO $_ (n) VALUES (0)") =~ s/no error/ok/r, 0, 5 } @tables }
+sub orders { return $_[0]->value('SELECT array_agg(o ORDER BY id)::text FROM orders o') }
+sub await_primary { my ($pg) = @_; return eventually(sub { $pg->value('SELECT NOT pg_is_in_recovery()') }) }
+
+sub advance_sequences
+{
+	my ($pg) = @_;
+	is(inserts($pg), '23505 23505 23505', 'the sequences are behind HBase');
+	follow($pg, 'Sequences');
+	return is(inserts($pg), 'ok ok ok', 'INSERT works again');
+}
+
+sub rebuild
+{
+	my ($pg) = @_;
+	follow($pg, 'Statistics and indexes');
+	is($pg->value("SELECT count(*) FROM pg_stats WHERE attname = 'n' AND tablename IN ('orders', 'Item', 'event', 'event_old')"),
+		4, 'foreign tables and their parent have statistics');
+	is($pg->value("SELECT indisvalid FROM pg_index WHERE indexrelid = 'event_n'::regclass"), 1, "the parent's index is valid");
+	$pg->run($mirror, 'UPDATE orders SET n = n + 1');
+	return ok($pg->follows('orders', 'orders_here'), 'the recreated mirror follows');
+}
+
+sub end_mirror
+{
+	my ($pg) = @_;
+	$pg->run("SELECT htable_mirror_end('orders_here')");
+	return eventually(sub { !$pg->has_peer });
+}
+
+# A server that has been replaced must not start again to remove the peer.
+sub discard
+{
+	my ($pg) = @_;
+	$pg->stop('immediate');
+	return $pg->shell('rm -rf data');
+}
+
+my $primary = HTableMirror->new('app', wal_keep_size => '256MB');
+$t->make_server($primary->db, 'hbase');
+$primary->run('CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int)',
+	'CREATE SCHEMA "Sales"', 'CREATE SEQUENCE "Sales"."Number"',
+	q{CREATE TABLE "Sales"."Item" (id bigint PRIMARY KEY DEFAULT nextval('"Sales"."Number"'), n int)},
+	'CREATE TABLE event (id serial, n int) PARTITION BY RANGE (id)', 'CREATE INDEX event_n ON event (n)',
+	'CREATE TABLE event_old PARTITION OF event FOR VALUES FROM (0) TO (100000)', 'CREATE TABLE event_new PARTITION OF event DEFAULT',
+	'CREATE TABLE note (said text)');
+add_rows($primary);
+for my $moved (@tables[ 0, 1 ], 'event_old')
+{
+	my $name = $t->table($moved =~ s/\W//gr);
+	$t->htool("drop\t$name");
+	$primary->run("SELECT htable_move('$moved', 'hbase', table_name => '$name', key => '{id}', drop_indexes => true)");
+}
+$primary->run($mirror);
+
+subtest 'a staging copy leaves production alone' => sub {
+	my $before = orders($primary);
+	my $copy = $primary->base_backup;
+	follow($copy, 'Staging copies');
+	$copy->start;
+	is(orders($copy), $before, 'it reads HBase');
+	like($copy->refusal($_), qr/^25006/, "refused: $_") for 'UPDATE orders SET n = 0', 'DELETE FROM event';
+	follow($copy, 'Staging copies', 2);
+	is($copy->refusal('UPDATE orders SET n = 0'), 'no error', 'the local table can be changed');
+	is(orders($primary), $before, "production's rows are unchanged");
+	add_rows($primary);
+	ok($primary->follows('orders', 'orders_here') && !$copy->listens, 'production keeps its mirror');
+	discard($copy);
+};
+
+subtest 'a standby that lags takes over' => sub {
+	my $standby = $primary->standby;
+	add_rows($primary);
+	$primary->stop('immediate');
+	$standby->run('SELECT pg_promote()');
+	advance_sequences($standby);
+	follow($primary, 'Staging copies');
+	$primary->start;
+	is(inserts($primary), '25006 25006 25006', 'the old primary starts read-only');
+	ok($standby->follows('orders', 'orders_here'), 'the mirror follows');
+	discard($primary);
+	$primary = $standby;
+};
+
+subtest 'point-in-time recovery' => sub {
+	my $copy = $primary->base_backup(restore_command => "cp $primary->{home}/data/pg_wal/%f %p",
+		recovery_target_name => 'target', recovery_target_action => 'promote');
+	$primary->run("INSERT INTO note VALUES ('kept')", "SELECT pg_create_restore_point('target')", "INSERT INTO note VALUES ('lost')");
+	add_rows($primary);
+	$primary->run('SELECT pg_switch_wal()');
+	follow($copy, 'Staging copies');
+	$copy->shell('touch data/recovery.signal');
+	$copy->start;
+	await_primary($copy);
+	is($copy->value('SELECT array_agg(said)::text FROM note'), '{kept}', 'local tables are rewound');
+	is(orders($copy), orders($primary), 'foreign tables are not');
+	discard($primary);
+	$primary = $copy;
+	follow($primary, 'Sequences');
+	follow($primary, 'Point-in-time recovery');
+	is(inserts($primary), 'ok ok ok', 'INSERT works again');
+	ok($primary->follows('orders', 'orders_here'), 'the mirror follows');
+};
+
+subtest 'a dump is restored' => sub {
+	follow($primary, 'Restoring a dump');
+	my $other = $primary->sibling("$initdb; cp $primary->{home}/app.dump .");
+	add_rows($primary);
+	end_mirror($primary);
+	discard($primary);
+	$primary = $other;
+	$primary->start;
+	follow($primary, 'Restoring a dump', 2);
+	advance_sequences($primary);
+	is($primary->value($invalid), 1, "the parent's index is invalid");
+	rebuild($primary);
+};
+
+subtest 'a dump with foreign data revives no rows' => sub {
+	my $other = $primary->sibling("$initdb; pg_dump -h $primary->{home} -Fc -f app.dump --include-foreign-data=hbase app",
+		shared_preload_libraries => '');
+	$primary->run('DELETE FROM orders');
+	$other->start;
+	ok(!try_recipe($other, 'Restoring a dump', 2), 'pg_restore reports errors');
+	is($other->value('SELECT count(*) FROM orders'), 0, 'the rows stay deleted');
+	is($other->value('SELECT said FROM note'), 'kept', 'local tables are restored');
+	discard($other);
+};
+
+subtest 'no sequence is set back' => sub {
+	add_rows($primary);
+	$primary->run("SELECT setval('orders_id_seq', 5000)");
+	follow($primary, 'Sequences');
+	cmp_ok($primary->value("SELECT nextval('orders_id_seq')"), '>', 5000, 'one that is ahead stays ahead');
+};
+
+subtest 'pg_upgrade' => sub {
+	my $before = orders($primary);
+	end_mirror($primary);
+	$primary->stop;
+	my $other = $primary->sibling($initdb);
+	ok($other->shell(qq{pg_upgrade --no-sync -b "\$(pg_config --bindir)" -d $primary->{home}/data -D data}), 'it runs') or diag($other->printed);
+	$primary = $other;
+	$primary->start;
+	is(orders($primary), $before, 'the rows are there');
+	is(inserts($primary), 'ok ok ok', 'INSERT works');
+	rebuild($primary);
+};
+
+is(join(', ', sort keys %unused), '', 'every recipe has run');
+$primary->finish;
+$t->finish;
+done_testing();

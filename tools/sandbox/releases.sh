@@ -1,0 +1,45 @@
+# releases.sh - builds of earlier releases from the git history, for t/full/mixed_releases.pl.
+#
+# The cache has one directory for each commit and PostgreSQL, which is complete or absent.
+# Its lib/ and share/extension/ hold what `make install` installs.
+
+# Each version with its commit.  1.2 is the last that locks rows in PostgreSQL's lock table.
+RELEASES='1.1:060b973c756066c9bda47da31e27ab23f33e7d2f
+    1.2:b20d6ce78aeaf6f9f9ec7b56ee1eeea839e8199f
+    1.3:06ada1ce3f191200695c2236f123d3946cf58398'
+
+release_dir() { echo "$CACHE/release-${1:0:8}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"; }
+
+# release_ensure COMMIT.  Optimization would only prolong the build.
+release_ensure() {
+    local dir new log=$LOGS/release.log
+    dir=$(release_dir "$1")
+    if [ -d "$dir" ]; then return; fi
+    git -C "$ROOT" cat-file -e "$1" 2>/dev/null || die "commit $1 is missing: this test needs a clone with the whole history"
+    say "building commit ${1:0:8} into $dir"
+    mkdir -p "$CACHE" || die "cannot write in $CACHE"
+    new=$(mktemp -d "$dir.XXXXXX")
+    if ! { git -C "$ROOT" archive --prefix=source/ "$1" | tar -x -C "$new" &&
+        make -C "$new/source" -j"$(nproc)" install "PG_CONFIG=$PG_CONFIG" COPT='-O0 -g0' "DESTDIR=$new/root" &&
+        mv "$new/root$("$PG_CONFIG" --pkglibdir)" "$new/lib" &&
+        mv "$new/root$("$PG_CONFIG" --sharedir)" "$new/share"; } >"$log" 2>&1 9>&-; then
+        rm -rf "$new"
+        die "the build failed; log: $log"
+    fi
+    rm -rf "$new/source" "$new/root"
+    mv -T "$new" "$dir" 2>/dev/null || rm -rf "$new"    # another call was first
+}
+
+# Names each build to the test, as HTABLE_RELEASE_1_3.
+suite_mixed_releases() (
+    begin=$SECONDS
+    for release in $RELEASES; do
+        version=${release%:*}
+        if ! (release_ensure "${release#*:}"); then
+            test_left full/mixed_releases 0 1 $((SECONDS - begin))
+            return
+        fi
+        export "HTABLE_RELEASE_${version/./_}=$(release_dir "${release#*:}")"
+    done
+    tests_queue 1 full/mixed_releases
+)
