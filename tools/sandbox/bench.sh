@@ -15,7 +15,7 @@ bench_settings() {
     if [ -n "${HTABLE_SECURE:-}" ]; then HTABLE_PHOENIX=''; fi
     for argument in "$@"; do
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
-        case $argument in --no-phoenix | --instructions | --scale-out) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
+        case $argument in --no-phoenix | --commits | --instructions | --scale-out) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
     HTABLE_SANDBOX=${HTABLE_SANDBOX%-bench*}$suffix
     export HTABLE_SANDBOX HTABLE_PHOENIX
@@ -51,6 +51,11 @@ bench_main() {
     if [ "${1:-}" = --storage ]; then
         HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage up
         eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
+    fi
+    if [ "${1:-}" = --commits ]; then
+        local OPTIMIZATION=-O2 commit=${RELEASES##*1.3:}
+        release_ensure "${commit:0:40}"
+        HTABLE_RELEASE_1_3=$(release_dir "$commit") exec "$ROOT/bench/commits" "${@:2}"
     fi
     case ${1:-} in --mirror | --snapshot | --storage | --files | --bulk | --keys | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"

@@ -1,4 +1,4 @@
-# releases.sh - builds of earlier releases from the git history, for t/full/mixed_releases.pl.
+# releases.sh - builds of earlier releases from the git history, for t/full/mixed_releases.pl and bench/commits.
 #
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
@@ -8,9 +8,9 @@ RELEASES='1.1:060b973c756066c9bda47da31e27ab23f33e7d2f
     1.2:b20d6ce78aeaf6f9f9ec7b56ee1eeea839e8199f
     1.3:06ada1ce3f191200695c2236f123d3946cf58398'
 
-release_dir() { echo "$CACHE/release-${1:0:8}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"; }
+release_dir() { echo "$CACHE/release-${1:0:8}${OPTIMIZATION:-}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"; }
 
-# release_ensure COMMIT.  Optimization would only prolong the build.
+# release_ensure COMMIT.  Only the benchmark sets OPTIMIZATION, which prolongs the build.
 release_ensure() {
     local dir new log=$LOGS/release.log
     dir=$(release_dir "$1")
@@ -20,7 +20,7 @@ release_ensure() {
     mkdir -p "$CACHE" || die "cannot write in $CACHE"
     new=$(mktemp -d "$dir.XXXXXX")
     if ! { git -C "$ROOT" archive --prefix=source/ "$1" | tar -x -C "$new" &&
-        make -C "$new/source" -j"$(nproc)" install "PG_CONFIG=$PG_CONFIG" COPT='-O0 -g0' "DESTDIR=$new/root" &&
+        make -C "$new/source" -j"$(nproc)" install "PG_CONFIG=$PG_CONFIG" "COPT=${OPTIMIZATION:--O0} -g0" "DESTDIR=$new/root" &&
         mv "$new/root$("$PG_CONFIG" --pkglibdir)" "$new/lib" &&
         mv "$new/root$("$PG_CONFIG" --sharedir)" "$new/share"; } >"$log" 2>&1 9>&-; then
         rm -rf "$new"
