@@ -246,21 +246,19 @@ warn_if_old(const char *table_name, const List *missing)
 	}
 }
 
-/* The old row of a changed row key must stay if the new one cannot be written.  The entry does not say which these pairs are. */
+/*
+ * The old and the new row of a changed row key must not be written without each other.  Both empty all families,
+ * but the entry does not say which of them are pairs.
+ */
 static List *
 without_moved_rows(List *missing, const List *rows)
 {
-	bool		lacks_new_row = false;
+	bool		lacks_half = false;
 	ListCell   *lc;
 
 	foreach(lc, rows)
-	{
-		const HtableJournalRow *row = lfirst(lc);
-
-		lacks_new_row |= row->outcome == RC_JOURNAL_SUPERSEDED && row->recorded.ncells > 0 &&
-			(rc_netrow_has_any_family(&row->recorded.absent) || rc_netrow_has_any_family(&row->recorded.emptied));
-	}
-	foreach(lc, lacks_new_row ? missing : NIL)
+		lacks_half |= ((HtableJournalRow *) lfirst(lc))->outcome == RC_JOURNAL_SUPERSEDED && ((HtableJournalRow *) lfirst(lc))->recorded.emptied.all;
+	foreach(lc, lacks_half ? missing : NIL)
 	{
 		if (((HtableJournalRow *) lfirst(lc))->recorded.emptied.all)
 			missing = foreach_delete_current(missing, lc);

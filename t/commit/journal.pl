@@ -155,9 +155,8 @@ $t->htool(put($hbase{item}, 'deleted', 'cf', 'other', 'x'), put($hbase{item}, 'n
 $pg->run(q{INSERT INTO seen VALUES ('inserted')}, q{DELETE FROM seen WHERE k IN ('inserted', 'replaced')},
 	map { "UPDATE seen SET n = $_ WHERE k IN ('updated', 'upserted')" } 7, 1);
 $pg->run(q{UPDATE seen SET n = 8 WHERE k = 'nulled'});
-is(rows('finish'), each_is('changed since', qw(deleted inserted)) . ', moved not written, ' . each_is('changed since', qw(replaced unknown updated upserted version)),
-	'rows with a newer cell or delete marker are returned, and a moved row whose new one may be among them');
-is(items(), '(deleted,1,old) (moved,1,old) (nulled,8,) (same,1,old) (target,1,old) (updated,1,old) (upserted,1,old)', '... and only the others are written');
+is(rows('finish'), each_is('changed since', qw(deleted inserted replaced unknown updated upserted version)), 'rows with a newer cell or delete marker are returned');
+is(items(), '(deleted,1,old) (nulled,8,) (same,1,old) (target,1,old) (updated,1,old) (upserted,1,old)', '... and only the others are written');
 is(entries(), 1, '... and the entry stays');
 $id = entry('id');
 forget_all();
@@ -183,6 +182,11 @@ $pg->run('SELECT pg_sleep(1.1)', q{UPDATE seen SET n = 3 - n}, q{ALTER FOREIGN T
 is(rows('finish'), '55000', '... or if the table is not updatable');
 $pg->run('ALTER FOREIGN TABLE item OPTIONS (DROP updatable)');
 is(rows('finish') . items(), 'a changed since(a,2,old) (b,1,old) (c,,)', "a later transaction's equal value is not taken for the missing write");
+
+begin_with('a');
+cut(q{UPDATE item SET k = 'b'}, \&kill_backend);
+$pg->run(q{INSERT INTO seen VALUES ('b')});
+is(rows('finish') . items(), 'a not written, b changed since(a,1,old) (b,,)', 'a row stays if its new key has been taken');
 
 # ---- single rows ----
 
@@ -260,7 +264,6 @@ sub write_entry
 
 forget_all();
 my $stored = "$FindBin::RealBin/../../regionclient/tests/fuzz/corpus/journal/format_1";
-copy("$pg->{home}/entry", $stored);
 my $bytes = do { open my $file, '<:raw', $stored or die "$stored: $!\n"; local $/; readline $file };
 write_entry(1, $bytes);
 is(rows('rows', $shown), 'deleted{}, inserted{cf:_,cf:n}{x,2}, moved{}, nulled{cf:_,cf:v}{x,NULL}, replaced{cf:_,cf:n}{x,2}, same{cf:_,cf:n}{x,1},'
