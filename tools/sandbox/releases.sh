@@ -4,8 +4,8 @@
 # Its lib/ and share/extension/ hold what `make install` installs.
 
 # Each version with its commit.  1.2 is the last that locks rows in PostgreSQL's lock table.
-RELEASES='1.1:060b973c756066c9bda47da31e27ab23f33e7d2f
-    1.2:b20d6ce78aeaf6f9f9ec7b56ee1eeea839e8199f
+RELEASES='1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
+    1.2:e9a22fe0216b25858579cf56d12c553c8bd65d2d
     1.3:06ada1ce3f191200695c2236f123d3946cf58398'
 
 release_dir() { echo "$CACHE/release-${1:0:8}${OPTIMIZATION:-}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"; }
