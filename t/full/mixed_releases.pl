@@ -42,7 +42,7 @@ sub begin_with
 	my ($version, $preload) = @_;
 	$pg->finish if $pg;
 	install($version);
-	$pg = HTableMirror->new('app', shared_preload_libraries => $preload // '');
+	$pg = HTableMirror->new('app', shared_preload_libraries => $preload // '', lock_timeout => '30s');
 	$t->make_server($pg->db, 'hbase', write_mode => 'transaction');
 	$t->htool("drop\t$table");
 	$pg->run(qq{SELECT htable_create_table('hbase', '$table', '"cf"', ARRAY['m']::bytea[])},

@@ -158,7 +158,7 @@ SKIP:
 {
 	my @sessions = ($t->connect, $t->connect);
 	my $lock = 'SELECT count(*) FROM (SELECT FROM on_crowded FOR UPDATE SKIP LOCKED) AS locked';
-	$_->do("BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'") for @sessions;
+	$_->do("BEGIN; SET LOCAL lock_timeout = '20s'; SET LOCAL htable_fdw.write_mode = 'transaction'") for @sessions;
 	is($sessions[0]->selectrow_array($lock), 1, 'a session locks a row');
 	$control->do("COPY (SELECT WHERE false) TO PROGRAM 'rm -f pg_stat_tmp/htable*lock*'");
 	is($sessions[1]->selectrow_array($lock), 0, 'it stays locked for a new session when the files in pg_stat_tmp are deleted');
