@@ -187,6 +187,7 @@ subtest 'no sequence is set back' => sub {
 };
 
 subtest 'pg_upgrade' => sub {
+	is($primary->value('SELECT count(*) FROM htable_incomplete_commits'), 0, 'the journal is empty');
 	my $before = orders($primary);
 	end_mirror($primary);
 	$primary->stop;
