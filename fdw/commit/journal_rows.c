@@ -18,6 +18,8 @@
 /* From this age (ms) on, a deletion since the COMMIT may well have been compacted away. */
 #define OLD_ENTRY		((int64) SECS_PER_HOUR * 1000)
 
+#define UNFINISHED		(1 << RC_JOURNAL_NOT_WRITTEN | 1 << RC_JOURNAL_UNKNOWN)
+
 /* ---- visible cells ---- */
 
 static int64
@@ -402,6 +404,33 @@ htable_journal_look_up(List *rows)
 	visit_tables(NULL, rows, ~(1 << RC_JOURNAL_SUPERSEDED), try_table);
 }
 
+/* The halves of a changed row key may have different writers, so all are looked up before the first is written. */
+static List *
+check_moved_rows(List *rows)
+{
+	List	   *moved = NIL;
+	bool		old_is_absent = false;
+	bool		new_is_missing = false;
+	ListCell   *lc;
+
+	foreach(lc, rows)
+		moved = ((HtableJournalRow *) lfirst(lc))->recorded.emptied.all ? lappend(moved, lfirst(lc)) : moved;
+	visit_tables(NULL, moved, UNFINISHED, visit_table);
+	foreach(lc, without_moved_rows(list_copy(moved), moved))
+	{
+		const HtableJournalRow *row = lfirst(lc);
+
+		old_is_absent |= row->recorded.ncells == 0 && row->outcome == RC_JOURNAL_WRITTEN && *row->progress == RC_JOURNAL_UNKNOWN;
+		new_is_missing |= row->recorded.ncells > 0 && row->outcome == RC_JOURNAL_NOT_WRITTEN;
+	}
+	/* A later DELETE leaves the very markers that the COMMIT would have written. */
+	if (old_is_absent && new_is_missing)
+		ereport(WARNING,
+				(errmsg("a row is written under its new key, and it is not known who deleted it under its old key"),
+				 errhint("If a later transaction has deleted or moved the row, delete it again.")));
+	return without_moved_rows(list_copy(rows), moved);
+}
+
 /* All writes rely on the rows that the transaction has only locked. */
 void
 htable_journal_finish(HtableKeptEntry *kept, List *rows)
@@ -413,7 +442,7 @@ htable_journal_finish(HtableKeptEntry *kept, List *rows)
 		visit_tables(kept, rows, 1 << RC_JOURNAL_LOCKED, visit_table);
 	foreach(lc, rows)
 		may_write &= *((HtableJournalRow *) lfirst(lc))->progress != RC_JOURNAL_LOCKED || ((HtableJournalRow *) lfirst(lc))->outcome == RC_JOURNAL_LOCKED;
-	visit_tables(may_write ? kept : NULL, rows, 1 << RC_JOURNAL_NOT_WRITTEN | 1 << RC_JOURNAL_UNKNOWN, visit_table);
+	visit_tables(may_write ? kept : NULL, may_write ? check_moved_rows(rows) : rows, UNFINISHED, visit_table);
 	htable_journal_update(kept);
 }
 

@@ -184,9 +184,15 @@ $pg->run('ALTER FOREIGN TABLE item OPTIONS (DROP updatable)');
 is(rows('finish') . items(), 'a changed since(a,2,old) (b,1,old) (c,,)', "a later transaction's equal value is not taken for the missing write");
 
 begin_with('a');
-cut(q{UPDATE item SET k = 'b'}, \&kill_backend);
+$pg->run('GRANT ALL ON item TO stranger');
+cut(q{UPDATE item SET k = 'b'; SET ROLE stranger; UPDATE item SET n = 2}, \&kill_backend);
 $pg->run(q{INSERT INTO seen VALUES ('b')});
 is(rows('finish') . items(), 'a not written, b changed since(a,1,old) (b,,)', 'a row stays if its new key has been taken');
+
+begin_with('a');
+cut(q{UPDATE item SET k = 'b'}, \&kill_backend);
+$pg->run('DELETE FROM seen');
+like(rows('finish') . items() . $pg->logged, qr/^\(b,1,old\).*not known who deleted it/s, 'a row that is under neither key is written with a warning');
 
 # ---- single rows ----
 
