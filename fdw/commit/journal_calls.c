@@ -115,8 +115,10 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 static Visibility
 visibility_of(Oid relid)
 {
-	const HtableMapping *mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
+	const HtableMapping *mapping;
 
+	LockRelationOid(relid, AccessShareLock);
+	mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
 	return (Visibility) {relid, htable_may_read_key_of(relid), mapping, mapping != NULL ? htable_unreadable_columns(mapping) : NULL};
 }
 

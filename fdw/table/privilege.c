@@ -10,6 +10,7 @@
 #include "table.h"
 
 #include "catalog/partition.h"
+#include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/rls.h"
 #include "utils/syscache.h"
@@ -77,6 +78,7 @@ htable_may_read_key_of(Oid relid)
 		return superuser();
 	if (may_read(relid, NULL))
 		return true;
+	LockRelationOid(relid, AccessShareLock);
 	mapping = get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_try(relid) : NULL;
 	return mapping != NULL && htable_may_read_key(mapping);
 }
