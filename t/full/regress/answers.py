@@ -22,7 +22,8 @@ NOT_SHARED = re.compile("drop cascades to|other objects|(existing rows of|skippe
 REFUSED = {
     "42P10": "no unique or exclusion constraint matching",
     "42704": 'constraint ".*" (for table|of relation) ".*" does not exist',
-    "42809": "not a table|is a foreign table|(index|policy|copy|attach|lock|ALTER action|referenced) .*"
+    "42809": "not a table|cannot apply USING|"
+    "is a foreign table|(index|policy|copy|attach|lock|ALTER action|referenced) .*"
     "|cannot create unique index|cannot have rules",
     "42803": "must appear in the GROUP BY clause",
     "42703": r'column "?(\w+\.)?(ctid|xmin|xmax|cmin|cmax|tableoid)"? does not exist',
