@@ -74,6 +74,7 @@ typedef struct rc_sink_peer
 {
 	const char *id;
 	rc_server_name sink;
+	bool		tells_identity; /* The sink is known to be of release 1.4 or later. */
 } rc_sink_peer;
 
 /* Returns the next such peer, or false.  *cursor begins at 0. */

@@ -359,23 +359,32 @@ is_served_elsewhere(const rc_sink_peer *peer)
 	return owner == HTABLE_SINK_OTHER || (owner == HTABLE_SINK_UNKNOWN && !htable_mirror_has_address(&peer->sink));
 }
 
+/* Returns our peer as HBase lists it, or else `unlisted`. */
+static rc_sink_peer
+listed_peer(const Tending *t, rc_sink_peer unlisted)
+{
+	rc_sink_peer peer;
+
+	for (size_t cursor = 0; rc_peers_next_sink(t->peers, &cursor, &peer);)
+		if (strcmp(peer.id, t->peer.id) == 0)
+			return peer;
+	unlisted.id = t->peer.id;
+	return unlisted;
+}
+
 /* Says which other server has our peer, or returns NULL.  After remove_peer it is for that server to add it again. */
 static char *
 why_taken(const Tending *t)
 {
-	static rc_server_name holder = {.port = 0};
-	rc_sink_peer ours = {t->peer.id, holder};
-	rc_sink_peer peer;
+	static rc_sink_peer holder = {0};
+	rc_sink_peer ours = listed_peer(t, holder);
 
-	for (size_t cursor = 0; rc_peers_next_sink(t->peers, &cursor, &peer);)
-		if (strcmp(peer.id, ours.id) == 0)
-			ours = peer;
-	holder.port = 0;
+	holder.sink.port = 0;
 	if (ours.sink.port == 0 || !is_served_elsewhere(&ours))
 		return NULL;
-	holder = ours.sink;
+	holder = (rc_sink_peer) {NULL, ours.sink, ours.tells_identity};
 	return psprintf("peer \"%s\" sends its changes to another server, which still answers at %s:%u",
-					ours.id, htable_host_text(holder.host), holder.port);
+					ours.id, htable_host_text(ours.sink.host), ours.sink.port);
 }
 
 /* A server that this one has replaced had our address, or one of our column families. */
@@ -498,7 +507,7 @@ mend(Tending *t)
 {
 	static const HtableTableChange scoping = {.run = set_scope};
 	static TimestampTz announced = 0;
-	bool		differ = mark_feeds(t);
+	bool		differ = mark_feeds(t) || !listed_peer(t, (rc_sink_peer) {0}).tells_identity;
 	ListCell   *lc;
 
 	if (differ)

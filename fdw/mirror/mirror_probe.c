@@ -40,23 +40,25 @@ connects(int fd, const struct addrinfo *address, TimestampTz deadline)
 }
 
 static HtableSinkOwner
-ask_identity(int fd, const struct addrinfo *address, const char *ours)
+ask_identity(int fd, const struct addrinfo *address, const rc_sink_peer *peer)
 {
+	const char *ours = htable_sink_identity(peer->id);
 	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), PROBE_PATIENCE);
 	char		identity[IDENTITY_DIGITS];
 
 	if (!connects(fd, address, deadline))
 		return HTABLE_SINK_NONE;
 	shutdown(fd, SHUT_WR);
+	/* A proxy hangs up if its sink is gone.  Silence may be a sink that is only slow. */
 	if (htable_worker_receive(fd, identity, IDENTITY_DIGITS, deadline) != IDENTITY_DIGITS)
-		return HTABLE_SINK_UNKNOWN;
+		return peer->tells_identity && GetCurrentTimestamp() < deadline ? HTABLE_SINK_NONE : HTABLE_SINK_UNKNOWN;
 	if (memcmp(identity, ours, PEER_DIGITS) != 0)
 		return HTABLE_SINK_NONE;
 	return memcmp(identity, ours, IDENTITY_DIGITS) == 0 ? HTABLE_SINK_OURS : HTABLE_SINK_OTHER;
 }
 
 static HtableSinkOwner
-probe_address(const struct addrinfo *address, const char *ours)
+probe_address(const struct addrinfo *address, const rc_sink_peer *peer)
 {
 	int			fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	volatile HtableSinkOwner owner = HTABLE_SINK_NONE;
@@ -67,7 +69,7 @@ probe_address(const struct addrinfo *address, const char *ours)
 		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not create a socket: %m")));
 	PG_TRY();
 	{
-		owner = ask_identity(fd, address, ours);
+		owner = ask_identity(fd, address, peer);
 	}
 	PG_FINALLY();
 	{
@@ -94,6 +96,6 @@ htable_sink_probe(const rc_sink_peer *peer)
 		return HTABLE_SINK_NONE;
 	htable_at_reset(CurrentMemoryContext, free_addresses, found);
 	for (const struct addrinfo *address = found; address != NULL && owner == HTABLE_SINK_NONE; address = address->ai_next)
-		owner = probe_address(address, htable_sink_identity(peer->id));
+		owner = probe_address(address, peer);
 	return owner;
 }

@@ -48,6 +48,9 @@
 #define CLUSTER_NOTE	"cluster"
 #define SECURITY_NOTE	"security"
 
+/* The sink that tells its identity.  It is named, since the note survives an update by an earlier release. */
+#define IDENTITY_NOTE	"identifies"
+
 /* HBase's shell calls the cluster key so. */
 #define CLUSTER_KEY_NAME	"CLUSTER_KEY"
 
@@ -207,6 +210,7 @@ put_notes(rc_buf *out, const char *quorum, const rc_peer *peer)
 	rc_field_end(out, begin);
 	put_pair(out, PEER_DATA, SECURITY_NOTE, name_security(peer, value));
 	put_pair(out, PEER_DATA, SINK_NOTE, name_sink(peer, value));
+	put_pair(out, PEER_DATA, IDENTITY_NOTE, name_sink(peer, value));
 	for (size_t i = 0; i < peer->nfeeds; i++)
 	{
 		snprintf(value, sizeof(value), "%" PRIu64, peer->feeds[i].mark);
@@ -475,8 +479,9 @@ rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found)
 
 		if (!is_sink(desc->config) || note[len] != ',' || len >= sizeof(found->sink.host))
 			continue;
-		*found = (rc_sink_peer) {desc->id, {.port = (uint16_t) strtoul(note + len + 1, NULL, 10)}};
+		*found = (rc_sink_peer) {.id = desc->id,.sink = {.port = (uint16_t) strtoul(note + len + 1, NULL, 10)}};
 		memcpy(found->sink.host, note, len);
+		found->tells_identity = strcmp(find_note(desc->config, IDENTITY_NOTE), note) == 0;
 		return true;
 	}
 	return false;

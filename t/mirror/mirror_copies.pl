@@ -7,6 +7,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableMirror qw(eventually free_port);
 use HTableTest qw(put);
+use IO::Socket::INET;
 use Test::More;
 
 my $t = HTableTest->begin('mirror_copies', bare => 1);
@@ -71,7 +72,12 @@ my $successor = $pg->copy;
 $successor->awaited('l', 'warning', qr/answers/);
 change();
 $pg->follows('f', 'l');
+$successor->stop;
 $pg->stop;
+my $proxy = eventually(sub { IO::Socket::INET->new(LocalAddr => $address, Listen => 99, ReuseAddr => 1, Blocking => 0) }) or die "listen: $!\n";
+$successor->start;
+ok(eventually(sub { 1 while $proxy->accept; orders($successor) }), 'a proxy that hangs up is not taken for a server');
+close $proxy;
 is($successor->awaited('l', 'state', qr/following/) . $successor->differences('f', 'l'), 'following0', 'a copy takes over from a server that has stopped');
 $pg->start;
 like($pg->awaited('l', 'warning', qr/answers/), qr/:$successor->{port}/, '... which leaves it the peer when it is back');
