@@ -30,11 +30,23 @@ note_source(bool *value, void **extra, GucSource source)
 	return true;
 }
 
+/* Has the session begun with a value?  An empty one looks like none, but a new default does not replace it. */
+static bool
+placeholder_has_initial_value(void)
+{
+	const char *initial = GetConfigOptionResetString(SETTING);
+
+	if (initial == NULL || initial[0] != '\0')
+		return initial != NULL;
+	/* Only this action is allowed in parallel mode. */
+	(void) set_config_option(SETTING, "off", PGC_SUSET, PGC_S_DEFAULT, GUC_ACTION_SAVE, true, ERROR, false);
+	return GetConfigOptionResetString(SETTING)[0] == '\0';
+}
+
 void
 htable_read_only_init(void)
 {
-	const char *initial = IsUnderPostmaster && GetConfigOption(SETTING, true, false) != NULL ? GetConfigOptionResetString(SETTING) : NULL;
-	bool		has_initial_value = initial != NULL && initial[0] != '\0';
+	bool		has_initial_value = IsUnderPostmaster && GetConfigOption(SETTING, true, false) != NULL && placeholder_has_initial_value();
 
 	DefineCustomBoolVariable(SETTING, "Refuses every change to HBase and its storage.", NULL, &read_only, false, PGC_SUSET, 0,
 							 note_source, NULL, NULL);
