@@ -2,6 +2,7 @@
  * htable_fdw.c
  *		Module magic, settings, and the table of callbacks: wiring only.
  */
+#include "fdw/base/release.h"
 #include "fdw/compute/compute.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
@@ -26,6 +27,7 @@ _PG_init(void)
 {
 	htable_settings_init();
 	htable_read_only_init();
+	htable_release_init();
 	htable_asof_init();
 	htable_pending_init();
 	htable_write_mode_init();

@@ -7,10 +7,16 @@
  */
 #include "release.h"
 
+#include <sys/mman.h>
+#include <unistd.h>
+
 #include "access/parallel.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "storage/procarray.h"
+
+/* The name of an empty mapping in each process that records its lock protocol.  Later releases must keep it. */
+#define MARKER		"htable_fdw_records_protocol"
 
 ForeignScan *
 htable_plan_add_release(ForeignScan *plan)
@@ -35,22 +41,38 @@ htable_plan_check_release(const ForeignScan *plan)
 				 errhint("Reconnect, or restart PostgreSQL.")));
 }
 
+/* Shared memory may not exist yet.  After a failure the process merely counts as an old one. */
+void
+htable_release_init(void)
+{
+#if defined(COMPAT_SEGMENTS_BY_FILE) && defined(MFD_CLOEXEC)
+	int			fd = memfd_create(MARKER, MFD_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	(void) mmap(NULL, 1, PROT_NONE, MAP_PRIVATE, fd, 0);
+	close(fd);
+#endif
+}
+
 /* Returns the inode of the library that a process has mapped, or 0.  See proc_pid_maps(5). */
 static unsigned long long
-library_inode(int pid)
+library_inode(int pid, bool *has_marker)
 {
 	char		line[2 * MAXPGPATH];
 	unsigned long long inode = 0;
 	FILE	   *maps;
 
+	*has_marker = false;
 	snprintf(line, sizeof(line), "/proc/%d/maps", pid);
 	maps = AllocateFile(line, "r");
 	if (maps == NULL)
 		return 0;
 	while (fgets(line, sizeof(line), maps) != NULL)
 	{
-		if (strstr(line, "/htable_fdw.so") != NULL && sscanf(line, "%*s %*s %*s %*s %llu", &inode) == 1)
-			break;
+		*has_marker |= strstr(line, MARKER) != NULL;
+		if (inode == 0 && strstr(line, "/htable_fdw.so") != NULL)
+			(void) sscanf(line, "%*s %*s %*s %*s %llu", &inode);
 	}
 	FreeFile(maps);
 	return inode;
@@ -59,7 +81,8 @@ library_inode(int pid)
 bool
 htable_other_library_is_loaded(void)
 {
-	unsigned long long own = library_inode(MyProcPid);
+	bool		has_marker;
+	unsigned long long own = library_inode(MyProcPid, &has_marker);
 	DIR		   *processes = own != 0 ? AllocateDir("/proc") : NULL;
 	const struct dirent *entry;
 	bool		found = false;
@@ -69,9 +92,9 @@ htable_other_library_is_loaded(void)
 	while (!found && (entry = ReadDirExtended(processes, "/proc", DEBUG1)) != NULL)
 	{
 		int			pid = atoi(entry->d_name);
-		unsigned long long inode = IsBackendPid(pid) ? library_inode(pid) : 0;
+		unsigned long long inode = IsBackendPid(pid) ? library_inode(pid, &has_marker) : 0;
 
-		found = inode != 0 && inode != own;
+		found = inode != 0 && inode != own && !has_marker;
 	}
 	FreeDir(processes);
 	return found;

@@ -20,7 +20,10 @@ extern ForeignScan *htable_plan_add_release(ForeignScan *plan);
 /* Raises 55000 in a parallel worker whose leader has another version. */
 extern void htable_plan_check_release(const ForeignScan *plan);
 
-/* Has another session loaded another file of the library?  False if /proc does not tell. */
+/* Lets other sessions see that this process has release 1.4 or later. */
+extern void htable_release_init(void);
+
+/* Has another session loaded a library that may be older than 1.4?  False if /proc does not tell. */
 extern bool htable_other_library_is_loaded(void);
 
 /* ---- segment.c ---- */

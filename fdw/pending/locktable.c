@@ -204,7 +204,11 @@ htable_locktable_attach(void)
 	 * So an old library is trusted only if the table is in use.  This refusal ends with its sessions.
 	 */
 	if (!table.shared->created && htable_other_library_is_loaded())
-		refuse_mixed_protocols();
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot change or lock rows of HBase tables while a session has an older htable_fdw"),
+				 errdetail("That version might not share its row locks."),
+				 errhint("Reconnect the sessions that began before the upgrade, or restart PostgreSQL.")));
 #endif
 	compat_lwlock_attach(&table.shared->lock, NAME);
 	attach_rows(table.shared);

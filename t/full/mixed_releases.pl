@@ -152,6 +152,19 @@ subtest 'a second lock table of 1.3 is noticed' => sub {
 	is(beside($old, $lock, session_of($current), $lock), '55000', '... also while it holds a row');
 };
 
+subtest 'an idle session, before any row was locked' => sub {
+	restart();
+	my @sessions = map { session_of($current) } 1 .. 2;
+	is(state_of($_, $lock), '', 'reinstalling this release stops no session') for reverse @sessions;
+	return if $pg->db->{pg_server_version} >= 170000;
+
+	restart();
+	my ($old, $new) = map { session_of($_) } '1.3', $current;
+	like(state_of($new, $lock) . $new->errstr, qr/^55000.*Reconnect/s, 'one of 1.3 must reconnect');
+	$old->disconnect;
+	ok(HTableMirror::eventually(sub { state_of($new, $lock) eq '' }), '... which is enough');
+};
+
 subtest 'a preloaded 1.3 works until the restart' => sub {
 	begin_with('1.3', 'htable_fdw');
 	$pg->run("SELECT htable_mirror('account', 'account_here')");
