@@ -406,6 +406,18 @@ check_altered_columns(HtableMigration *migration, const Alteration *alteration)
 }
 
 static void
+lock_new_types(const HtableMigration *migration)
+{
+	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
+	{
+		Oid			typid = htable_migration_attribute(migration, i + 1)->atttypid;
+
+		if (typid != migration->before[i].typid)
+			htable_migrate_lock_type(typid);
+	}
+}
+
+static void
 warn_of_new_references(const HtableMigration *migration)
 {
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
@@ -423,6 +435,8 @@ migrate_table(Oid relid, const Alteration *alteration)
 {
 	HtableMigration *migration = htable_migration_begin(relid, alteration->start);
 
+	if (htable_migrate_is_moved(relid))
+		lock_new_types(migration);
 	find_redeclared(migration, alteration);
 	htable_migrate_dropped_columns(migration);
 

@@ -158,6 +158,9 @@ extern void htable_migrate_stored_type(Oid typid, const char *label);
 /* The same for the row type of any relation, if its fields have changed since the command with this ID. */
 extern void htable_migrate_row_type(Oid relid, CommandId start);
 
+/* Makes changes of a type and its parts wait for this transaction, whose new use of them they cannot see yet. */
+extern void htable_migrate_lock_type(Oid typid);
+
 /* Does the partition of a value of this type depend on OIDs, which a restore changes? */
 extern bool htable_migrate_routes_by_oid(Oid typid, char strategy);
 

@@ -20,6 +20,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 /* The characters that can surround a label in the text of an array, a range or a composite value. */
 #define DELIMITERS	"{}()[],\"\\"
@@ -41,6 +42,7 @@ typedef struct TypeChange
 	/* The state of the search in one column. */
 	const Use  *use;
 	Oid			read_as;
+	bool		is_in_missing;	/* The option "missing" has an affected value. */
 	FmgrInfo	domain_input;
 	void	   *domain_cache;
 } TypeChange;
@@ -180,14 +182,41 @@ column_is_affected(TypeChange *change, Relation rel)
 	if (column == NULL)
 		return search.mapping == NULL;
 	change->read_as = column->typid;
-	if (column->missing.data != NULL && !htable_codec_is_null(column->codec, column->missing) &&
+	change->is_in_missing = column->missing.data != NULL && !htable_codec_is_null(column->codec, column->missing) &&
 		column->codec->decode(column->codec, (const char *) column->missing.data, column->missing.len, &missing, NULL) &&
-		value_is_affected(change, missing, false))
-		return true;
-	return htable_migrate_find_row(rel, &search);
+		value_is_affected(change, missing, false);
+	return change->is_in_missing || htable_migrate_find_row(rel, &search);
 }
 
 /* ---- the changes ---- */
+
+void
+htable_migrate_lock_type(Oid typid)
+{
+	Oid			relid;
+
+	if (typid < FirstNormalObjectId)
+		return;
+	check_stack_depth();
+	LockDatabaseObject(TypeRelationId, typid, 0, ShareLock);
+	htable_migrate_lock_type(GetSysCacheOid1(TYPEOID, Anum_pg_type_typbasetype, ObjectIdGetDatum(typid)));
+	htable_migrate_lock_type(get_element_type(typid));
+	htable_migrate_lock_type(get_range_subtype(typid));
+	htable_migrate_lock_type(get_multirange_range(typid));
+	relid = get_typ_typrelid(typid);
+	for (AttrNumber attnum = 1; SearchSysCacheExists2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(attnum)); attnum++)
+		htable_migrate_lock_type(get_atttype(relid, attnum));
+}
+
+static const char *
+remedy(const TypeChange *change)
+{
+	if (change->label == NULL)
+		return "Copy the values into a column of a new type.";
+	if (change->is_in_missing)
+		return "Add the new label with ADD VALUE, and UPDATE all rows. Then DROP NOT NULL removes the column's option \"missing\", and you can SET NOT NULL again.";
+	return "Add the new label with ADD VALUE, and UPDATE the rows.";
+}
 
 static const char *
 consequence(const TypeChange *change)
@@ -221,8 +250,10 @@ check_use(TypeChange *change, const Use *use)
 				 errmsg("cannot alter type %s because column \"%s\" of foreign table \"%s\" stores its values",
 						format_type_be(change->typid), column, RelationGetRelationName(rel)),
 				 errdetail_internal("%s", consequence(change)),
-				 errhint("%s %s", change->label != NULL ? "Add the new label with ADD VALUE, and UPDATE the rows." :
-						 "Copy the values into a column of a new type.", htable_migrate_hint(use->relid, ""))));
+				 errhint("%s %s", remedy(change), htable_migrate_hint(use->relid, ""))));
+	/* A row type may have new fields. */
+	if (htable_migrate_is_moved(use->relid) && get_typtype(change->typid) == TYPTYPE_COMPOSITE)
+		htable_migrate_lock_type(change->typid);
 	table_close(rel, NoLock);
 }
 
@@ -232,7 +263,7 @@ htable_migrate_stored_type(Oid typid, const char *label)
 	TypeChange	change = {typid, label, get_typtype(typid) == TYPTYPE_DOMAIN};
 	ListCell   *lc;
 
-	/* This waits for the moves of tables that contain the type. */
+	/* This waits for the callers of htable_migrate_lock_type. */
 	LockDatabaseObject(TypeRelationId, typid, 0, RowExclusiveLock);
 	fmgr_info(F_DOMAIN_IN, &change.domain_input);
 	foreach(lc, add_uses(NIL, typid, false))
@@ -267,7 +298,11 @@ htable_migrate_row_type(Oid relid, CommandId start)
 	HtableMigration *migration;
 	bool		differs;
 
-	if (!OidIsValid(typid) || !has_dependents(typid))
+	if (!OidIsValid(typid))
+		return;
+	/* The first dependent may not be committed yet. */
+	LockDatabaseObject(TypeRelationId, typid, 0, RowExclusiveLock);
+	if (!has_dependents(typid))
 		return;
 	migration = htable_migration_begin(relid, start);
 	differs = migration->dropped != NIL;

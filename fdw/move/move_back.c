@@ -213,13 +213,14 @@ create_index(const HtableTableMove *move, IndexStmt *stmt)
 
 /*
  * ALTER INDEX also validates a parent's index that a restore has left invalid.  But it simplifies the expressions as the
- * current role, so it is used only if the table's owner may run it.
+ * current role, so it is used only if the table's owner may run it.  It also asserts that the indexes above are invalid.
  */
 static void
 attach_index(const HtableTableMove *move, Oid indexid, Oid parent_index)
 {
 	List	   *statement = htable_move_run(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', oid::regclass, %u::regclass) FROM pg_class "
-											"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') AND has_schema_privilege(relnamespace, 'USAGE')",
+											"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') AND has_schema_privilege(relnamespace, 'USAGE') "
+											"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
 											indexid, parent_index);
 	Relation	index;
 

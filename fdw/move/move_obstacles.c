@@ -76,9 +76,9 @@ static const char *const of_local_tables[] = {
 	"SELECT 'It has row security.', " ALTER_TABLE "' DISABLE ROW LEVEL SECURITY, NO FORCE ROW LEVEL SECURITY' "
 	"FROM pg_class WHERE oid = $1 AND (relrowsecurity OR relforcerowsecurity)",
 
-	"SELECT format('It has the policy %I.', polname), format('DROP POLICY %I ON %s', polname, $1::regclass) FROM pg_policy WHERE polrelid = $1",
+	"SELECT format('It has the policy %I.', polname), format('DROP POLICY IF EXISTS %I ON %s', polname, $1::regclass) FROM pg_policy WHERE polrelid = $1",
 
-	"SELECT format('It has the rule %I.', rulename), format('DROP RULE %I ON %s', rulename, $1::regclass) FROM pg_rewrite WHERE ev_class = $1",
+	"SELECT format('It has the rule %I.', rulename), format('DROP RULE IF EXISTS %I ON %s', rulename, $1::regclass) FROM pg_rewrite WHERE ev_class = $1",
 
 	"SELECT format('Column %I has a compression method.', attname), " ALTER_TABLE "format(' ALTER %I SET COMPRESSION default', attname) "
 	"FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attcompression <> ''",
@@ -160,11 +160,27 @@ ask_all(HtableTableMove *move, const char *const *queries, int n)
 
 /* ---- indexes ---- */
 
+/* Reports and returns a unique index whose columns could be the row key, or returns InvalidOid. */
+static Oid
+propose_key(HtableTableMove *move)
+{
+	List	   *found = htable_move_run(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexprs IS NULL AND " HTABLE_MOVE_INDEX_FITS_KEY
+										"AND indnatts = (SELECT count(*) FROM pg_attribute WHERE attrelid = $1 AND attnum = ANY (indkey) AND attnotnull) ORDER BY 1");
+
+	if (found == NIL)
+		return InvalidOid;
+	ask(move, psprintf("SELECT format('It has the unique constraint or index %%s, which the row key replaces if you give key => %%L.', indexrelid::regclass, "
+					   "ARRAY(SELECT attname FROM unnest(indkey) WITH ORDINALITY AS k (num, n) JOIN pg_attribute ON attrelid = $1 AND attnum = num ORDER BY n)), "
+					   "NULL FROM pg_index WHERE indexrelid = %s", (char *) linitial(found)));
+	return atooid(linitial(found));
+}
+
 /* The partitions of a unique index are reported with their parent. */
 static void
 find_indexes(HtableTableMove *move)
 {
 	const char *keeps = move->drops_indexes ? "false" : "true";
+	Oid			key_index = move->key == NIL ? propose_key(move) : move->key_index;
 
 	ask(move, psprintf("SELECT format(CASE WHEN indisexclusion THEN 'It has the exclusion constraint %%I.' "
 					   "WHEN indisprimary THEN 'The row key cannot replace primary key %%I, which has other columns, has INCLUDE or is deferrable.' "
@@ -173,16 +189,19 @@ find_indexes(HtableTableMove *move)
 					   "CASE WHEN NOT relispartition AND (indisunique OR indisexclusion OR %s) THEN %s END "
 					   "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 AND indexrelid <> %u "
 					   "AND NOT (relispartition AND (indisunique OR indisexclusion))",
-					   keeps, keeps, DROP_INDEX, move->key_index));
+					   keeps, keeps, DROP_INDEX, key_index));
 
 	/* The other partitions get the constraints that their parent loses. */
 	ask(move, ANCESTORS "SELECT NULL, " DROP_INDEX " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
 		"WHERE indrelid IN (TABLE up) AND relkind = 'I' AND NOT relispartition AND (indisunique OR indisexclusion)");
-	ask(move, psprintf(ANCESTORS "SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s ADD %%s', conrelid::regclass, pg_get_constraintdef(oid)) "
+	ask(move, psprintf(ANCESTORS "SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s ADD CONSTRAINT %%I %%s', conrelid::regclass, conname, pg_get_constraintdef(oid)) "
 					   "  FROM pg_constraint WHERE conindid = relid AND contype <> 'f'), pg_get_indexdef(relid)) "
+					   "|| (SELECT concat(CASE WHEN leaf.indisreplident THEN format('; ALTER TABLE %%s REPLICA IDENTITY USING INDEX %%I', leaf.indrelid::regclass, relname) END, "
+					   "  CASE WHEN leaf.indisclustered THEN format('; ALTER TABLE %%s CLUSTER ON %%I', leaf.indrelid::regclass, relname) END) "
+					   "  FROM pg_class WHERE oid = relid) "
 					   "FROM pg_index parent, pg_partition_tree(parent.indexrelid) JOIN pg_index leaf ON leaf.indexrelid = relid "
 					   "WHERE parent.indrelid IN (TABLE up) AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
-					   "AND (leaf.indrelid <> $1 OR relid::oid = %u)", move->key_index));
+					   "AND (leaf.indrelid <> $1 OR relid::oid = %u)", key_index));
 
 	/* Without its primary key the table would get a generated one. */
 	if (!OidIsValid(move->key_index) && htable_move_run(move, "SELECT 1 FROM pg_index WHERE indrelid = $1 AND indisprimary") != NIL)
@@ -200,20 +219,27 @@ find_parent_indexes(HtableTableMove *move)
 
 /* ---- values ---- */
 
-/* The type of an inherited column is changed in the table that defines it. */
+/* An inherited column is changed in the table that defines it.  No view may use it, there or below. */
 static void
-add_type_remedy(HtableTableMove *move, AttrNumber attnum, const char *type)
+add_column_remedy(HtableTableMove *move, AttrNumber attnum, const char *action)
 {
-	add_remedies(move, htable_move_run(move, ANCESTORS "SELECT format('ALTER TABLE %%s ALTER %%I TYPE %%s', attrelid::regclass, attname, %s) "
+	const char *name = quote_literal_cstr(get_attname(move->relid, attnum, false));
+
+	ask(move, psprintf(ANCESTORS ", down (oid) AS (SELECT attrelid FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s "
+					   "UNION SELECT inhrelid FROM pg_inherits JOIN down ON inhparent = down.oid) "
+					   "SELECT NULL, %s FROM pg_depend JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
+					   "WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE down) AND attname = %s AND classid <> 'pg_trigger'::regclass",
+					   name, DROP_DEPENDENT, name));
+	add_remedies(move, htable_move_run(move, ANCESTORS "SELECT format('ALTER TABLE %%s ALTER %%I %%s', attrelid::regclass, attname, %s) "
 									   "FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s AND attinhcount = 0",
-									   quote_literal_cstr(type), quote_literal_cstr(get_attname(move->relid, attnum, false))));
+									   quote_literal_cstr(action), name));
 }
 
 void
 htable_move_refuse_column(HtableTableMove *move, AttrNumber attnum, char *sentence)
 {
 	add(move, sentence);
-	add_type_remedy(move, attnum, "text COLLATE \"C\"");
+	add_column_remedy(move, attnum, "TYPE text COLLATE \"C\"");
 }
 
 /* vacuumlo deletes the large objects to which no local table refers. */
@@ -230,7 +256,8 @@ find_large_objects(HtableTableMove *move)
 			htable_move_run(move, "SELECT 1 FROM ONLY %s t JOIN pg_largeobject_metadata l ON l.oid = t.%s LIMIT 1", move->qualified, name) == NIL)
 			continue;
 		add(move, psprintf("Column %s refers to large objects, which vacuumlo would delete.", name));
-		add_type_remedy(move, lfirst_int(lc), psprintf("bytea USING lo_get(%s)", name));
+		add_column_remedy(move, lfirst_int(lc), "DROP DEFAULT");
+		add_column_remedy(move, lfirst_int(lc), psprintf("TYPE bytea USING CASE %s WHEN 0 THEN '' ELSE lo_get(%s) END", name, name));
 	}
 }
 
@@ -240,7 +267,8 @@ find_unstable_bound(HtableTableMove *move)
 	Oid			ancestor = htable_migrate_find_partition_key(move->relid, htable_migrate_routes_by_oid);
 
 	if (OidIsValid(ancestor))
-		ask(move, psprintf("SELECT format('Table %%s is partitioned by the OIDs of enum labels or other objects, which a restore changes.', %u::regclass), "
+		ask(move, psprintf("SELECT format('Table %%s is partitioned by the OIDs of enum labels or other objects, which a restore changes. "
+						   "After DETACH PARTITION that table no longer shows or accepts the rows of this partition.', %u::regclass), "
 						   "format('ALTER TABLE %%s DETACH PARTITION %%s', inhparent::regclass, $1::regclass) FROM pg_inherits WHERE inhrelid = $1", ancestor));
 }
 

@@ -18,7 +18,6 @@
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "nodes/makefuncs.h"
-#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -79,10 +78,7 @@ choose_key(HtableTableMove *move, ArrayType *names)
 
 	move->key = names != NULL ? read_key(move, names) : index_columns(move, "indisprimary");
 	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_index LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
-								"WHERE indrelid = $1 AND indisunique AND indisvalid AND indimmediate AND NOT indisexclusion "
-								"AND indnatts = indnkeyatts AND indpred IS NULL AND NOT EXISTS ("
-								"  SELECT FROM unnest(indkey, indclass, indcollation) AS k (num, class, coll) JOIN pg_opclass o ON o.oid = class "
-								"  JOIN pg_attribute ON attrelid = $1 AND attnum = num WHERE NOT opcdefault OR coll <> attcollation) "
+								"WHERE indrelid = $1 AND " HTABLE_MOVE_INDEX_FITS_KEY
 								"ORDER BY contype, indexrelid::regclass::text"))
 	{
 		List	   *columns = index_columns(move, psprintf("indexrelid = %s", (char *) lfirst(lc)));
@@ -306,18 +302,6 @@ drop_indexes(const HtableTableMove *move)
 
 /* ---- the function ---- */
 
-/* Until COMMIT others take the table for a local one, so a change of its types must wait (htable_migrate_stored_type). */
-static void
-lock_types(const HtableTableMove *move)
-{
-	ListCell   *lc;
-
-	foreach(lc, htable_move_run(move, "WITH RECURSIVE used (oid) AS (SELECT reltype FROM pg_class WHERE oid = $1 UNION "
-								"SELECT refobjid FROM used JOIN pg_type t USING (oid) JOIN pg_depend ON refclassid = t.tableoid "
-								"AND (classid, objid) IN ((t.tableoid, t.oid), ('pg_class'::regclass, typrelid))) TABLE used ORDER BY 1"))
-		LockDatabaseObject(TypeRelationId, atooid(lfirst(lc)), 0, ShareLock);
-}
-
 static void
 move_table(HtableTableMove *move, HtableConnection *connection, const char *given_name)
 {
@@ -398,7 +382,7 @@ htable_move(PG_FUNCTION_ARGS)
 	move->drops_indexes = PG_GETARG_BOOL(4);
 	check_kind(move);
 	check_server(move, server_name);
-	lock_types(move);
+	htable_migrate_lock_type(get_rel_type_id(move->relid));
 	choose_key(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
 	htable_move_find_obstacles(move);
 	declare_columns(move, &trial);

@@ -38,6 +38,13 @@ typedef struct HtableTableMove
 	bool		drops_indexes;
 } HtableTableMove;
 
+/* The condition on a row of pg_index under which a row key of the same columns can replace the index. */
+#define HTABLE_MOVE_INDEX_FITS_KEY \
+	"indisunique AND indisvalid AND indimmediate AND NOT indisexclusion " \
+	"AND indnatts = indnkeyatts AND indpred IS NULL AND NOT EXISTS (" \
+	"  SELECT FROM unnest(indkey, indclass, indcollation) AS k (num, class, coll) JOIN pg_opclass o ON o.oid = class " \
+	"  JOIN pg_attribute ON attrelid = $1 AND attnum = num WHERE NOT opcdefault OR coll <> attcollation) "
+
 /* ---- move_call.c: what both functions do alike ---- */
 
 /*

@@ -11,7 +11,7 @@ use Test::More;
 
 my $t = HTableTest->begin('move_dependents');
 my $db = $t->connect;
-my %hbase = map { $_ => $t->table($_) } qw(planned event orders keyless twice);
+my %hbase = map { $_ => $t->table($_) } qw(planned event orders keyless twice leaf);
 $t->htool(map { "drop\t$_" } values %hbase);
 my @messages;
 local $SIG{__WARN__} = sub { push @messages, @_ };
@@ -84,6 +84,11 @@ works('BEGIN; SELECT ' . move('twice') . "; SET LOCAL quote_all_identifiers = on
 is(value($db, q{SELECT attname FROM pg_attribute WHERE attrelid = 'twice'::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum}), 'a rowid',
 	'... and the first generated key is gone');
 like(value($db, q{SELECT ftoptions::text FROM pg_foreign_table WHERE ftrelid = 'twice'::regclass}), qr/generated_key/, '... so the key is a new one');
+
+$db->do('CREATE TABLE top (id int NOT NULL) PARTITION BY LIST (id); CREATE TABLE middle PARTITION OF top DEFAULT PARTITION BY LIST (id);'
+	. ' CREATE TABLE leaf PARTITION OF middle DEFAULT; CREATE INDEX deep ON top (id)');
+$db->do("SELECT $_") for move('leaf', q{key => '{id}', drop_indexes => true}), q{htable_move_back('leaf')};
+is(value($db, q{SELECT indisvalid FROM pg_partition_tree('deep') JOIN pg_index ON indexrelid = relid}), '1 1 1', 'a subpartition rejoins a valid index');
 
 $db->disconnect;
 done_testing;

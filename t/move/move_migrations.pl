@@ -98,6 +98,25 @@ ALTER DOMAIN amount ADD CHECK (VALUE > 5); ALTER TYPE pair RENAME TO couple;
 SQL
 is(value($db, 'SELECT typed FROM typed ORDER BY id'), $rows, '... and keep the rows');
 
+state_of($db, q{ALTER TYPE state RENAME VALUE 'missing' TO 'z'});
+like($db->errstr, qr/HINT: .*DROP NOT NULL/, 'a label in the option "missing" has its own hint');
+is(trial(q{ALTER TABLE typed ALTER late DROP NOT NULL; ALTER TABLE typed ALTER late SET NOT NULL; ALTER TYPE state RENAME VALUE 'missing' TO 'z'}),
+	q{}, '... which works');
+
+$db->do(q{CREATE TYPE phase AS ENUM ('new'); CREATE TYPE grade AS ENUM ('new'); CREATE TYPE spot AS (x int, y int)});
+for my $case (
+	[ q{ALTER TABLE typed ADD phases phase[] NOT NULL DEFAULT '{new}'}, q{phase RENAME VALUE 'new' TO 'x'} ],
+	[ 'ALTER TABLE typed ADD spot spot; UPDATE typed SET spot = (1, 2)', 'spot DROP ATTRIBUTE x, ADD ATTRIBUTE z int' ],
+	[ q{ALTER TYPE unused ADD ATTRIBUTE g grade; UPDATE typed SET u = '(1,2,new)'}, q{grade RENAME VALUE 'new' TO 'x'} ])
+{
+	my ($use, $change) = @$case;
+	$db->do("BEGIN; $use");
+	$other->do("ALTER TYPE $change", { pg_async => PG_ASYNC });
+	wait_for(60, sub { $other->pg_ready || value($t->{guard}, "SELECT 1 WHERE pg_blocking_pids($other->{pg_pid}) <> '{}'") });
+	$db->do('COMMIT');
+	is(sqlstate_of($other, sub { $other->pg_result }), '0A000', "ALTER TYPE $change waits for an uncommitted use");
+}
+
 # ---- tables that no move has made ----
 
 $db->do(q{CREATE FOREIGN TABLE declared (k text, s state, v text OPTIONS (column 'v')) SERVER hbase OPTIONS (family 'd', key 'k')});

@@ -98,6 +98,8 @@ $db->do(q{CREATE TYPE kind AS ENUM ('a'); CREATE TABLE indexed (a int NOT NULL, 
 is(trial("CREATE UNIQUE INDEX ON indexed $_; " . move('indexed', q{'{a,b}'})), '0A000', "the row key does not replace an index $_")
 	for '(a, a)', '(a, b) WHERE a > 0', '(abs(a), b)', '(a) INCLUDE (b)';
 $db->do('CREATE UNIQUE INDEX once ON indexed (b DESC, a NULLS FIRST) NULLS NOT DISTINCT WITH (fillfactor = 70); ALTER TABLE indexed REPLICA IDENTITY USING INDEX once');
+state_of($db, "SELECT htable_move('indexed', 'hbase', '$hbase{indexed}')");
+like($db->errstr, qr/key => '\{b,a\}'(?!.*DROP)/s, 'a unique index that could be the key is proposed, and not dropped');
 my $before = dump_of($t);
 $db->do(move('indexed', q{'{a,b}'}));
 is(trial('CREATE TABLE p (LIKE indexed) PARTITION BY HASH (b); ALTER TABLE p ATTACH PARTITION indexed FOR VALUES WITH (modulus 1, remainder 0)'),
@@ -125,11 +127,13 @@ SQL
 CREATE TABLE top (id int PRIMARY KEY, v int, UNIQUE (id, v)) PARTITION BY LIST (id); CREATE UNIQUE INDEX ON top (v, id);
 CREATE TABLE middle PARTITION OF top DEFAULT PARTITION BY LIST (id); CREATE TABLE "A b" PARTITION OF middle DEFAULT;
 CREATE TABLE sibling PARTITION OF top FOR VALUES IN (1); CREATE TABLE referring (id int REFERENCES top);
+ALTER INDEX sibling_pkey RENAME TO own; ALTER TABLE sibling REPLICA IDENTITY USING INDEX own, CLUSTER ON own;
 CREATE CONSTRAINT TRIGGER late AFTER INSERT ON top FOR EACH ROW $fire; CREATE TRIGGER batch AFTER INSERT ON top REFERENCING NEW TABLE AS n $fire;
 CREATE VIEW grouped AS SELECT id, v FROM top GROUP BY id; CREATE PUBLICATION news FOR TABLE top
 SQL
 	'a typed table' => 'CREATE TYPE pair AS (a interval); CREATE UNLOGGED TABLE "A b" OF pair (PRIMARY KEY (a) DEFERRABLE)',
-	'large objects' => q{CREATE DOMAIN lo AS oid; CREATE TABLE "A b" (id int PRIMARY KEY, body lo); INSERT INTO "A b" VALUES (1, lo_from_bytea(0, 'x'))},
+	'large objects' => q{CREATE DOMAIN lo AS oid; CREATE TABLE "A b" (id int PRIMARY KEY, body lo NOT NULL DEFAULT 0);
+		INSERT INTO "A b" VALUES (1, lo_from_bytea(0, 'x')), (2, 0); CREATE VIEW bodies AS TABLE "A b"},
 	'a hash partition on enums' => <<'SQL');
 CREATE TABLE top (id int, k kind[]) PARTITION BY HASH (k);
 CREATE TABLE middle PARTITION OF top FOR VALUES WITH (modulus 1, remainder 0) PARTITION BY LIST (id);
@@ -144,8 +148,11 @@ for my $name (sort keys %schemas)
 	is(state_of($db, $call), '0A000', "$name: the move is refused");
 	my ($script) = $db->errstr =~ /^HINT: [^\n]*\n(.*)/ms;
 	note $db->errstr;
+	like($db->errstr, qr/no longer shows/, '... with the consequence of DETACH') if $name =~ /hash/;
 	$db->do("ROLLBACK TO s; $script");
 	is(value($db, q{SELECT count(*) FROM pg_index WHERE indrelid = 'sibling'::regclass}), 3, '... its sibling stays unique') if $name eq 'a partition';
+	is(value($db, q{SELECT indisreplident, indisclustered FROM pg_index WHERE indexrelid = 'own'::regclass}), '1 1', '... and keeps its replica identity')
+		if $name eq 'a partition';
 	is(value($db, q{SELECT indisprimary FROM pg_index WHERE indrelid = '"A b"'::regclass}), 1, '... the statements of the hint leave a primary key');
 	is(state_of($db, $call), '42P07', '... and no obstacle') or diag $db->errstr;
 	$db->do('ROLLBACK');
