@@ -69,6 +69,8 @@ sub rebuild
 	is($pg->value("SELECT count(*) FROM pg_stats WHERE attname = 'n' AND tablename IN ('orders', 'Item', 'event', 'event_old')"),
 		4, 'foreign tables and their parent have statistics');
 	is($pg->value("SELECT indisvalid FROM pg_index WHERE indexrelid = 'event_n'::regclass"), 1, "the parent's index is valid");
+	is($pg->value("SELECT obj_description(pg_partition_root('own'), 'pg_class') FROM pg_index WHERE indexrelid = 'own'::regclass AND indisclustered"),
+		'kept', '... with its comment, and the name and CLUSTER mark of its partition');
 	$pg->run($mirror, 'UPDATE orders SET n = n + 1');
 	return ok($pg->follows('orders', 'orders_here'), 'the recreated mirror follows');
 }
@@ -92,9 +94,11 @@ my $primary = HTableMirror->new('app', wal_keep_size => '256MB');
 $t->make_server($primary->db, 'hbase');
 $primary->run('CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int)',
 	'CREATE SCHEMA "Sales"', 'CREATE SEQUENCE "Sales"."Number"',
-	q{CREATE TABLE "Sales"."Item" (id bigint PRIMARY KEY DEFAULT nextval('"Sales"."Number"'), n int)},
+	q{CREATE DOMAIN item_id AS numeric(18) DEFAULT nextval('"Sales"."Number"')}, 'CREATE TABLE "Sales"."Item" (id item_id PRIMARY KEY, n int)',
 	'CREATE TABLE event (id serial, n int) PARTITION BY RANGE (id)', 'CREATE INDEX event_n ON event (n)',
 	'CREATE TABLE event_old PARTITION OF event FOR VALUES FROM (0) TO (100000)', 'CREATE TABLE event_new PARTITION OF event DEFAULT',
+	'ALTER SEQUENCE event_id_seq OWNED BY NONE', 'ALTER INDEX event_new_n_idx RENAME TO own', 'ALTER TABLE event_new CLUSTER ON own',
+	"COMMENT ON INDEX event_n IS 'kept'",
 	'CREATE TABLE note (said text)');
 add_rows($primary);
 for my $moved (@tables[ 0, 1 ], 'event_old')
