@@ -8,7 +8,7 @@
 #include "bulk_parts.h"
 
 #include "catalog/pg_authid.h"
-#include "fdw/import/phoenix_catalogue.h"
+#include "fdw/phoenix/phoenix.h"
 #include "utils/builtins.h"
 
 /* TableDescriptorBuilder names the attributes of coprocessors so. */

@@ -99,17 +99,6 @@ name_of_type(int32 id)
 	}
 }
 
-static const rc_phoenix_info *
-type_of(const HtablePhoenixColumn *column, bool *is_array)
-{
-	const rc_phoenix_info *info = rc_phoenix_by_id(column->type_id, is_array);
-
-	/* as Phoenix takes it */
-	if (info != NULL && info->type == RC_PHOENIX_BINARY && column->size < 0)
-		info = rc_phoenix_info_of(RC_PHOENIX_VARBINARY);
-	return info;
-}
-
 /* The type in SQL. */
 static char *
 sql_type(const HtablePhoenixColumn *column, const rc_phoenix_info *info)
@@ -136,7 +125,7 @@ static char *
 default_of(const HtablePhoenixColumn *column, rc_bytes *bytes)
 {
 	bool		is_array;
-	const rc_phoenix_info *info = type_of(column, &is_array);
+	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
 	Oid			typid;
 	int32		typmod;
 
@@ -255,7 +244,7 @@ refusal(const Declarer *declarer, const HtablePhoenixColumn *column)
 
 	if (column->broken != NULL)
 		return column->broken;
-	info = type_of(column, &is_array);
+	info = htable_phoenix_type_of(column, &is_array);
 	if (info == NULL)
 		return psprintf("its type, %s, is not supported", name_of_type(column->type_id));
 	if (info->type == RC_PHOENIX_BINARY && (column->size < 1 || column->size > MAX_BINARY))
@@ -291,7 +280,7 @@ declare_column(Declarer *declarer, const HtablePhoenixColumn *column)
 	StringInfo	sql = &declarer->sql;
 	char	   *name = choose_name(declarer, column);
 	bool		is_array;
-	const rc_phoenix_info *info = type_of(column, &is_array);
+	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
 	rc_bytes	missing;
 	const char *literal = default_of(column, &missing);
 
@@ -355,28 +344,6 @@ declare_columns(Declarer *declarer)
 }
 
 /* ---- tables ---- */
-
-/* Keys with a variable, descending part: those of Phoenix before 4.5 have other bytes. */
-static bool
-has_old_key(const HtablePhoenixTable *table)
-{
-	ListCell   *lc;
-
-	if (table->separates_by_order)
-		return false;
-	foreach(lc, table->columns)
-	{
-		const HtablePhoenixColumn *column = lfirst(lc);
-		bool		is_array;
-		const rc_phoenix_info *info = type_of(column, &is_array);
-
-		if (column->family == NULL && column->descending && info != NULL &&
-			(is_array || (info->width == 0 && info->type != RC_PHOENIX_CHAR &&
-						  info->type != RC_PHOENIX_BINARY)))
-			return true;
-	}
-	return false;
-}
 
 /* Why a write from here would leave Phoenix with something wrong, or NULL. */
 static const char *
@@ -524,7 +491,7 @@ import_table(HtableImport *import, HtableCatalogue *catalogue, HtablePhoenixTabl
 		skip_view(declarer.what, table);
 	else if (htable_check_table_name(table->hbase_name, &ignored) != NULL)
 		htable_import_skip(declarer.what, psprintf("HBase can have no table \"%s\"", table->hbase_name));
-	else if (has_old_key(table))
+	else if (htable_phoenix_has_old_key(table))
 		htable_import_skip(declarer.what, "its row key has the form of Phoenix before 4.5");
 	else
 		declare_table(&declarer, name);

@@ -34,16 +34,6 @@ htable_import_clip(const char *name, int room)
 }
 
 char *
-htable_import_text(rc_bytes bytes)
-{
-	HtableBadValue bad = {0};
-	Size		len;
-	const char *text = htable_text_to_server((const char *) bytes.data, bytes.len, &len, &bad);
-
-	return text ? pnstrdup(text, len) : htable_show_bytes((const char *) bytes.data, bytes.len);
-}
-
-char *
 htable_import_name(HtableImport *import, const char *name, const char *what)
 {
 	char	   *chosen = htable_import_case(import->options->name_case, name);

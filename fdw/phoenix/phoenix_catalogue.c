@@ -9,14 +9,20 @@
  * behind the last that is not empty.  What a row says wrongly is remembered in
  * `broken`, never an error: other tables are as good as before.
  */
-#include "import.h"
-#include "import.h"
+#include "phoenix_catalogue.h"
 
+#include "common/hashfn.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
 /* Phoenix's catalogue without and with schemas that are namespaces of HBase. */
 static const char *const catalogue_names[] = {"SYSTEM.CATALOG", "SYSTEM:CATALOG"};
+
+/* Since Phoenix 5.1 these have the links from tables to their views, in rows like the catalog's. */
+static const char *const child_link_names[] = {"SYSTEM.CHILD_LINK", "SYSTEM:CHILD_LINK"};
+
+/* With more views than this, one scan of the catalog replaces the RPCs for each. */
+#define MAX_SINGLE_VIEWS	16
 
 /* Phoenix's family where none is named, and that of the catalogue. */
 #define DEFAULT_FAMILY	"0"
@@ -34,6 +40,7 @@ static const char *const catalogue_names[] = {"SYSTEM.CATALOG", "SYSTEM:CATALOG"
 #define LINK_INDEX			1
 #define LINK_PHYSICAL		2	/* from a view to the table under all views */
 #define LINK_PARENT			3	/* from a view to the view that it is made of */
+#define LINK_CHILD			4
 #define LINK_EXCLUDED		5	/* a column of the parent's that a view dropped */
 #define LINK_TRANSFORMING	7
 
@@ -56,6 +63,8 @@ struct HtableCatalogue
 	HtableConnection *connection;
 	const char *table_name;
 	List	   *tables;			/* those of htable_catalogue_schema, and parents from elsewhere */
+	List	   *all;			/* All tables in key order, once the whole catalog has been read. */
+	rc_error   *failure;		/* NULL if failures are raised. */
 };
 
 /* Where rows are collected. */
@@ -63,14 +72,22 @@ typedef struct Collector
 {
 	List	   *tables;
 	HtablePhoenixTable *current;	/* the last one */
-	rc_bytes	schema;			/* its names in the catalogue */
-	rc_bytes	name;
 	HtableConnection *connection;
 	rc_scanner *scanner;		/* closed on every way out */
 	rc_status	status;			/* how it ended */
 } Collector;
 
 /* ---- cells ---- */
+
+char *
+htable_import_text(rc_bytes bytes)
+{
+	HtableBadValue bad = {0};
+	Size		len;
+	const char *text = htable_text_to_server((const char *) bytes.data, bytes.len, &len, &bad);
+
+	return text ? pnstrdup(text, len) : htable_show_bytes((const char *) bytes.data, bytes.len);
+}
 
 /* An empty value is NULL in Phoenix: as good as none. */
 static bool
@@ -120,7 +137,41 @@ get_flag(const rc_row *row, const char *qualifier)
 	return find_cell(row, qualifier, &value) && value.data[0] == 1;
 }
 
+static char
+get_letter(const rc_row *row, const char *qualifier)
+{
+	rc_bytes	value;
+
+	return find_cell(row, qualifier, &value) ? value.data[0] : 0;
+}
+
 /* ---- rows ---- */
+
+static rc_bytes *
+make_key(rc_bytes tenant, rc_bytes schema, rc_bytes name)
+{
+	rc_bytes   *key = palloc(sizeof(rc_bytes));
+	uint8_t    *data = palloc0(tenant.len + schema.len + name.len + 2);
+
+	memcpy(data, tenant.data, tenant.len);
+	memcpy(data + tenant.len + 1, schema.data, schema.len);
+	memcpy(data + tenant.len + schema.len + 2, name.data, name.len);
+	*key = (rc_bytes) {data, tenant.len + schema.len + name.len + 2};
+	return key;
+}
+
+/* The name is "schema.name", "schema:name" or "name". */
+static rc_bytes *
+key_of_full_name(rc_bytes tenant, rc_bytes name)
+{
+	const uint8_t *end = memchr(name.data, ':', name.len);
+
+	if (end == NULL)
+		end = memchr(name.data, '.', name.len);
+	if (end == NULL)
+		return make_key(tenant, htable_text_bytes(""), name);
+	return make_key(tenant, (rc_bytes) {name.data, end - name.data}, (rc_bytes) {end + 1, name.data + name.len - end - 1});
+}
 
 static void
 take_table(HtablePhoenixTable *table, const rc_row *row)
@@ -143,6 +194,14 @@ take_table(HtablePhoenixTable *table, const rc_row *row)
 	table->separates_by_order = get_flag(row, "ROW_KEY_ORDER_OPTIMIZABLE");
 	table->transactional = get_flag(row, "TRANSACTIONAL") ||
 		get_number(row, "TRANSACTION_PROVIDER", RC_PHOENIX_TINYINT, 0, broken) != 0;
+	table->multi_tenant = get_flag(row, "MULTI_TENANT");
+	table->immutable = get_flag(row, "IMMUTABLE_ROWS");
+	table->wal_disabled = get_flag(row, "DISABLE_WAL");
+	table->index_type = get_number(row, "INDEX_TYPE", RC_PHOENIX_UNSIGNED_TINYINT, HTABLE_PHOENIX_GLOBAL, broken);
+	table->index_state = get_letter(row, "INDEX_STATE");
+	table->is_partial = get_text(row, "INDEX_WHERE") != NULL;
+	table->is_eventual = get_letter(row, "INDEX_CONSISTENCY") != 0 && get_letter(row, "INDEX_CONSISTENCY") != 's';
+	table->awaits_rebuild = get_number(row, "INDEX_DISABLE_TIMESTAMP", RC_PHOENIX_BIGINT, 0, broken) != 0;
 	table->ttl = get_text(row, "TTL");
 	/* -1: it is where other programs look for it */
 	if (table->ttl != NULL && strcmp(table->ttl, "-1") == 0)
@@ -155,12 +214,15 @@ take_table(HtablePhoenixTable *table, const rc_row *row)
 
 /* A row that names another table in the place of the family. */
 static void
-take_link(HtablePhoenixTable *table, const rc_row *row, char *other)
+take_link(HtablePhoenixTable *table, const rc_row *row, const rc_bytes *key)
 {
+	char	   *other = htable_import_text(key[KEY_FAMILY]);
+
 	switch (get_number(row, "LINK_TYPE", RC_PHOENIX_UNSIGNED_TINYINT, 0, &table->broken))
 	{
 		case LINK_INDEX:
 			table->indexes = lappend(table->indexes, other);
+			table->index_keys = lappend(table->index_keys, make_key(key[KEY_TENANT], key[KEY_SCHEMA], key[KEY_FAMILY]));
 			break;
 		case LINK_PHYSICAL:
 			if (table->parent == NULL)
@@ -203,6 +265,9 @@ take_column(HtablePhoenixTable *table, const rc_row *row, const rc_bytes *key)
 	column->default_value = get_text(row, "COLUMN_DEF");
 	column->qualifier = htable_bytes_copy(find_cell(row, "COLUMN_QUALIFIER", &qualifier) ?
 										  qualifier : key[KEY_COLUMN]);
+	for (size_t i = 0; i < row->ncells; i++)
+		if (rc_bytes_equal(row->cells[i].qualifier, htable_text_bytes("DATA_TYPE")))
+			column->created = row->cells[i].timestamp;
 	if (column->broken == NULL && column->type_id == PG_INT32_MIN)
 		column->broken = "DATA_TYPE is missing";
 	table->columns = lappend(table->columns, column);
@@ -224,28 +289,42 @@ split_key(rc_bytes key, rc_bytes *parts)
 	return key.len == 0 && parts[KEY_TABLE].len > 0;
 }
 
+static uint64
+digest_row(uint64 digest, const rc_row *row)
+{
+	digest = hash_bytes_extended(row->key.data, row->key.len, digest);
+	for (const rc_cell *cell = row->cells; cell < row->cells + row->ncells; cell++)
+		digest = hash_bytes_extended(cell->value.data, cell->value.len, digest + cell->timestamp);
+	return digest;
+}
+
 static void
 take_row(Collector *collector, const rc_row *row)
 {
 	HtablePhoenixTable *table = collector->current;
 	rc_bytes	key[KEY_PARTS];
+	rc_bytes	header = row->key;
+	const char *ignored;
 
 	if (!split_key(row->key, key) || rc_bytes_equal(key[KEY_TABLE], htable_text_bytes(SCHEMA_ROW)))
 		return;
-	if (table == NULL || !rc_bytes_equal(collector->name, key[KEY_TABLE]) ||
-		!rc_bytes_equal(collector->schema, key[KEY_SCHEMA]))
+	header.len = key[KEY_TABLE].data + key[KEY_TABLE].len - header.data;
+	if (table == NULL || !rc_bytes_equal(table->key, header))
 	{
 		table = collector->current = palloc0(sizeof(HtablePhoenixTable));
 		table->schema = htable_import_text(key[KEY_SCHEMA]);
 		table->name = htable_import_text(key[KEY_TABLE]);
-		collector->schema = htable_bytes_copy(key[KEY_SCHEMA]);
-		collector->name = htable_bytes_copy(key[KEY_TABLE]);
+		table->key = htable_bytes_copy(header);
 		collector->tables = lappend(collector->tables, table);
 	}
-	if (key[KEY_COLUMN].len > 0)
+	table->digest = digest_row(table->digest, row);
+	/* Such a link has the view's tenant in the place of the column. */
+	if (get_number(row, "LINK_TYPE", RC_PHOENIX_UNSIGNED_TINYINT, 0, &ignored) == LINK_CHILD)
+		table->view_keys = lappend(table->view_keys, key_of_full_name(key[KEY_COLUMN], key[KEY_FAMILY]));
+	else if (key[KEY_COLUMN].len > 0)
 		take_column(table, row, key);
 	else if (key[KEY_FAMILY].len > 0)
-		take_link(table, row, htable_import_text(key[KEY_FAMILY]));
+		take_link(table, row, key);
 	else
 		take_table(table, row);
 }
@@ -288,21 +367,27 @@ collect(Collector *collector, const rc_read *read, rc_error *err)
 	return collector->status;
 }
 
-/* The row with a key, and all whose keys go on with a zero byte. */
+/* The row with a key, and all whose keys go on with a zero byte.  NULL reads all rows. */
 static List *
-read_tables(HtableCatalogue *catalogue, const StringInfoData *start, const rc_column *columns,
+read_tables(HtableCatalogue *catalogue, const rc_bytes *start, const rc_column *columns,
 			int ncolumns)
 {
 	Collector	collector = {.connection = catalogue->connection};
-	rc_range	range = {.start_inclusive = true};
+	rc_range	range = {.start_inclusive = true, .start = htable_text_bytes(""), .stop = htable_text_bytes("")};
 	rc_read		read = {0};
 	rc_error	err;
-	char	   *stop = palloc(start->len + 1);
 
-	memcpy(stop, start->data, start->len);
-	stop[start->len] = 1;
-	range.start = (rc_bytes) {(const uint8_t *) start->data, start->len};
-	range.stop = (rc_bytes) {(const uint8_t *) stop, start->len + 1};
+	if (catalogue->failure != NULL && catalogue->failure->status != RC_OK)
+		return NIL;
+	if (start != NULL)
+	{
+		uint8_t    *stop = palloc(start->len + 1);
+
+		memcpy(stop, start->data, start->len);
+		stop[start->len] = 1;
+		range.start = *start;
+		range.stop = (rc_bytes) {stop, start->len + 1};
+	}
 	read.table = htable_text_bytes(catalogue->table_name);
 	read.columns = columns;
 	read.ncolumns = ncolumns;
@@ -311,9 +396,12 @@ read_tables(HtableCatalogue *catalogue, const StringInfoData *start, const rc_co
 	read.ranges = &range;
 	read.nranges = 1;
 	read.whole = true;
-	if (collect(&collector, &read, &err) != RC_OK)
+	if (collect(&collector, &read, &err) == RC_OK)
+		return collector.tables;
+	if (catalogue->failure == NULL)
 		htable_raise(catalogue->connection, catalogue->table_name, &err);
-	return collector.tables;
+	*catalogue->failure = err;
+	return NIL;
 }
 
 /* Does HBase have this table, for the user?  Reads one row of it. */
@@ -336,7 +424,6 @@ try_table(HtableConnection *connection, const char *table_name, rc_error *err)
 HtableCatalogue *
 htable_catalogue_open(HtableConnection *connection, rc_error *err)
 {
-	HtableCatalogue *catalogue;
 	rc_status	status = RC_OK;
 	int			i;
 
@@ -350,20 +437,35 @@ htable_catalogue_open(HtableConnection *connection, rc_error *err)
 		return NULL;
 	if (status != RC_OK)
 		htable_raise(connection, catalogue_names[i], err);
-	catalogue = palloc0(sizeof(HtableCatalogue));
+	return htable_catalogue_attach(connection, i > 0, NULL);
+}
+
+const char *
+htable_catalogue_name(bool in_namespace)
+{
+	return catalogue_names[in_namespace];
+}
+
+HtableCatalogue *
+htable_catalogue_attach(HtableConnection *connection, bool in_namespace, rc_error *failure)
+{
+	HtableCatalogue *catalogue = palloc0(sizeof(HtableCatalogue));
+
 	catalogue->connection = connection;
-	catalogue->table_name = catalogue_names[i];
+	catalogue->table_name = catalogue_names[in_namespace];
+	catalogue->failure = failure;
+	if (failure != NULL)
+		failure->status = RC_OK;
 	return catalogue;
 }
 
-/* Appends a name and the zero byte before it. */
-static void
-append_part(StringInfo key, const char *name)
+static rc_bytes *
+key_of_schema(rc_bytes schema)
 {
-	rc_bytes	bytes = htable_mapping_name(name);
+	rc_bytes   *key = make_key(htable_text_bytes(""), schema, htable_text_bytes(""));
 
-	appendStringInfoChar(key, '\0');
-	appendBinaryStringInfo(key, (const char *) bytes.data, bytes.len);
+	key->len--;
+	return key;
 }
 
 static int
@@ -385,13 +487,9 @@ complete(HtablePhoenixTable *table)
 List *
 htable_catalogue_schema(HtableCatalogue *catalogue, const char *schema)
 {
-	StringInfoData key;
-	List	   *tables;
+	List	   *tables = read_tables(catalogue, key_of_schema(htable_mapping_name(schema)), NULL, 0);
 	ListCell   *lc;
 
-	initStringInfo(&key);
-	append_part(&key, schema);
-	tables = read_tables(catalogue, &key, NULL, 0);
 	foreach(lc, tables)
 		complete(lfirst(lc));
 	catalogue->tables = list_concat(catalogue->tables, tables);
@@ -405,11 +503,10 @@ htable_catalogue_names(HtableCatalogue *catalogue)
 		"IS_NAMESPACE_MAPPED", "PHYSICAL_TABLE_NAME", "TABLE_TYPE", "VIEW_TYPE"
 	};
 	rc_column	columns[lengthof(wanted)];
-	StringInfoData key;
+	rc_bytes	key = htable_text_bytes("");
 
 	for (int i = 0; i < lengthof(wanted); i++)
 		columns[i] = (rc_column) {htable_text_bytes(DEFAULT_FAMILY), htable_text_bytes(wanted[i]), false};
-	initStringInfo(&key);
 	return read_tables(catalogue, &key, columns, lengthof(columns));
 }
 
@@ -417,23 +514,26 @@ htable_catalogue_names(HtableCatalogue *catalogue)
 
 static bool resolve(HtableCatalogue *catalogue, HtablePhoenixTable *table, int depth);
 
-static HtablePhoenixTable *
-find_table(HtableCatalogue *catalogue, const char *schema, const char *name)
+static int
+compare_key(const void *key, const void *cell)
 {
-	StringInfoData key;
+	return htable_bytes_compare(*(const rc_bytes *) key, ((HtablePhoenixTable *) lfirst((const ListCell *) cell))->key);
+}
+
+HtablePhoenixTable *
+htable_catalogue_find(HtableCatalogue *catalogue, rc_bytes key)
+{
 	List	   *tables;
 	ListCell   *lc;
 
 	foreach(lc, catalogue->tables)
+		if (compare_key(&key, lc) == 0)
+			return lfirst(lc);
+	if (catalogue->all != NIL)
 	{
-		HtablePhoenixTable *table = lfirst(lc);
-
-		if (strcmp(table->name, name) == 0 && strcmp(table->schema, schema) == 0)
-			return table;
+		lc = bsearch(&key, list_head(catalogue->all), list_length(catalogue->all), sizeof(ListCell), compare_key);
+		return lc != NULL ? lfirst(lc) : NULL;
 	}
-	initStringInfo(&key);
-	append_part(&key, schema);
-	append_part(&key, name);
 	tables = read_tables(catalogue, &key, NULL, 0);
 	if (tables == NIL)
 		return NULL;
@@ -442,17 +542,15 @@ find_table(HtableCatalogue *catalogue, const char *schema, const char *name)
 	return linitial(tables);
 }
 
-/* "schema.name", "schema:name" or "name". */
+/* The parent of a tenant's view belongs to the same tenant, or to none. */
 static HtablePhoenixTable *
-find_parent(HtableCatalogue *catalogue, const char *full_name)
+find_parent(HtableCatalogue *catalogue, const HtablePhoenixTable *view)
 {
-	Size		schema = strcspn(full_name, ":");
+	rc_bytes	tenant = htable_text_bytes((const char *) view->key.data);
+	rc_bytes	name = htable_mapping_name(view->parent);
+	HtablePhoenixTable *parent = htable_catalogue_find(catalogue, *key_of_full_name(htable_text_bytes(""), name));
 
-	if (full_name[schema] == '\0')
-		schema = strcspn(full_name, ".");
-	if (full_name[schema] == '\0')
-		return find_table(catalogue, "", full_name);
-	return find_table(catalogue, pnstrdup(full_name, schema), full_name + schema + 1);
+	return parent != NULL || tenant.len == 0 ? parent : htable_catalogue_find(catalogue, *key_of_full_name(tenant, name));
 }
 
 static bool
@@ -544,7 +642,7 @@ inherit(HtableCatalogue *catalogue, HtablePhoenixTable *view, int depth)
 	HtablePhoenixTable *parent = NULL;
 
 	if (view->parent != NULL && depth < MAX_PARENTS)
-		parent = find_parent(catalogue, view->parent);
+		parent = find_parent(catalogue, view);
 	if (parent == NULL)
 		view->broken = "the table that it is made of is missing";
 	else if (!resolve(catalogue, parent, depth + 1))
@@ -584,4 +682,144 @@ htable_catalogue_hbase_name(const HtablePhoenixTable *table)
 	if (table->schema[0] == '\0')
 		return pstrdup(name);
 	return psprintf("%s%c%s", table->schema, table->namespace_mapped ? ':' : '.', name);
+}
+
+char *
+htable_catalogue_full_name(const HtablePhoenixTable *table)
+{
+	return table->schema[0] != '\0' ? psprintf("%s.%s", table->schema, table->name) : table->name;
+}
+
+/* ---- from an HBase table to its table and views ---- */
+
+bool
+htable_catalogue_is_stored_in(const HtablePhoenixTable *table, const char *table_name)
+{
+	return table != NULL && (table->kind == HTABLE_PHOENIX_TABLE || table->view_type == HTABLE_PHOENIX_MAPPED) &&
+		strcmp(htable_catalogue_hbase_name(table), table_name) == 0;
+}
+
+/* PHYSICAL_TABLE_NAME comes first, since the target of a transformation stays in the catalog under its own name too. */
+static HtablePhoenixTable *
+find_in_schema(HtableCatalogue *catalogue, const char *table_name, rc_bytes schema, const char *name, char **moved_to)
+{
+	rc_column	column = {htable_text_bytes(DEFAULT_FAMILY), htable_text_bytes("PHYSICAL_TABLE_NAME"), false};
+	HtablePhoenixTable *table;
+	HtablePhoenixTable unmoved;
+	ListCell   *lc;
+
+	foreach(lc, read_tables(catalogue, key_of_schema(schema), &column, 1))
+	{
+		table = lfirst(lc);
+		if (table->physical_name == NULL || strcmp(table->physical_name, name) != 0)
+			continue;
+		table = htable_catalogue_find(catalogue, table->key);
+		if (htable_catalogue_is_stored_in(table, table_name))
+			return table;
+	}
+	table = htable_catalogue_find(catalogue, *make_key(htable_text_bytes(""), schema, htable_text_bytes(name)));
+	if (table == NULL || htable_catalogue_is_stored_in(table, table_name))
+		return table;
+	unmoved = *table;
+	unmoved.physical_name = NULL;
+	if (htable_catalogue_is_stored_in(&unmoved, table_name))
+		*moved_to = htable_catalogue_hbase_name(table);
+	return NULL;
+}
+
+/* Quoted names may contain separators, so each is tried as the end of the schema. */
+HtablePhoenixTable *
+htable_catalogue_stored_in(HtableCatalogue *catalogue, const char *table_name, char **moved_to)
+{
+	HtablePhoenixTable *table = NULL;
+
+	for (const char *end = strpbrk(table_name, ":."); end != NULL && table == NULL; end = strchr(end + 1, '.'))
+		table = find_in_schema(catalogue, table_name, (rc_bytes) {(const uint8_t *) table_name, end - table_name}, end + 1, moved_to);
+	return table != NULL ? table : find_in_schema(catalogue, table_name, htable_text_bytes(""), table_name, moved_to);
+}
+
+/* Links may outlive their views, whose names may be used again. */
+static bool
+is_view_of(HtableCatalogue *catalogue, HtablePhoenixTable *view, const HtablePhoenixTable *table)
+{
+	if (view == NULL || view->kind != HTABLE_PHOENIX_VIEW || view->parent == NULL || rc_bytes_equal(view->key, table->key))
+		return false;
+	resolve(catalogue, view, 0);
+	return view->hbase_name != NULL && strcmp(view->hbase_name, table->hbase_name) == 0;
+}
+
+static List *
+scan_for_views(HtableCatalogue *catalogue, const HtablePhoenixTable *table)
+{
+	List	   *views = NIL;
+	ListCell   *lc;
+
+	catalogue->all = read_tables(catalogue, NULL, NULL, 0);
+	foreach(lc, catalogue->all)
+		complete(lfirst(lc));
+	foreach(lc, catalogue->all)
+		if (is_view_of(catalogue, lfirst(lc), table))
+			views = lappend(views, lfirst(lc));
+	return views;
+}
+
+List *
+htable_catalogue_views(HtableCatalogue *catalogue, HtablePhoenixTable *table)
+{
+	rc_error	failure = {.status = RC_OK};
+	HtableCatalogue links = {.connection = catalogue->connection,.failure = &failure};
+	List	   *found = list_make1(table);
+
+	links.table_name = child_link_names[catalogue->table_name != catalogue_names[0]];
+	for (int i = 0; i < list_length(found); i++)
+	{
+		List	   *rows = read_tables(&links, &((HtablePhoenixTable *) list_nth(found, i))->key, NULL, 0);
+		List	   *keys = rows != NIL ? ((HtablePhoenixTable *) linitial(rows))->view_keys : NIL;
+		ListCell   *lc;
+
+		if (failure.status != RC_OK || list_length(found) + list_length(keys) > MAX_SINGLE_VIEWS)
+			return scan_for_views(catalogue, table);
+		foreach(lc, keys)
+		{
+			HtablePhoenixTable *view = htable_catalogue_find(catalogue, *(rc_bytes *) lfirst(lc));
+
+			if (is_view_of(catalogue, view, table))
+				found = list_append_unique_ptr(found, view);
+		}
+	}
+	return list_delete_first(found);
+}
+
+/* ---- types ---- */
+
+const rc_phoenix_info *
+htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array)
+{
+	const rc_phoenix_info *info = rc_phoenix_by_id(column->type_id, is_array);
+
+	/* as Phoenix takes it */
+	if (info != NULL && info->type == RC_PHOENIX_BINARY && column->size < 0)
+		info = rc_phoenix_info_of(RC_PHOENIX_VARBINARY);
+	return info;
+}
+
+bool
+htable_phoenix_has_old_key(const HtablePhoenixTable *table)
+{
+	ListCell   *lc;
+
+	if (table->separates_by_order)
+		return false;
+	foreach(lc, table->columns)
+	{
+		const HtablePhoenixColumn *column = lfirst(lc);
+		bool		is_array;
+		const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
+
+		if (column->family == NULL && column->descending && info != NULL &&
+			(is_array || (info->width == 0 && info->type != RC_PHOENIX_CHAR &&
+						  info->type != RC_PHOENIX_BINARY)))
+			return true;
+	}
+	return false;
 }

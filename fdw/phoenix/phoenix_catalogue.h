@@ -2,18 +2,24 @@
  * phoenix_catalogue.h
  *		What Apache Phoenix's catalogue, SYSTEM.CATALOG, says of its tables.
  *
- * For IMPORT FOREIGN SCHEMA.  All is palloc'd, names are text of the database.
+ * All is palloc'd, names are text of the database.
  */
 #ifndef HTABLE_CATALOGUE_H
 #define HTABLE_CATALOGUE_H
 
-#include "fdw/plan/plan.h"
+#include "fdw/session/session.h"
+
 /* TABLE_TYPE; 0 where the catalogue has rows of a table but not its own. */
 #define HTABLE_PHOENIX_TABLE	'u'
 #define HTABLE_PHOENIX_VIEW		'v'
 
 /* VIEW_TYPE of a view that describes a table which Phoenix did not make. */
 #define HTABLE_PHOENIX_MAPPED	1
+
+/* Values of INDEX_TYPE. */
+#define HTABLE_PHOENIX_GLOBAL		1
+#define HTABLE_PHOENIX_LOCAL		2
+#define HTABLE_PHOENIX_UNCOVERED	3
 
 /* IMMUTABLE_STORAGE_SCHEME where all columns of a family are in one cell. */
 #define HTABLE_PHOENIX_ONE_CELL	2
@@ -32,11 +38,14 @@ typedef struct HtablePhoenixColumn
 	bool		descending;
 	bool		row_timestamp;	/* its value is the time of the row's cells */
 	char	   *default_value;	/* what a row without the cell has; NULL: NULL */
+	int64		created;		/* Timestamp of its DATA_TYPE. */
 	const char *broken;			/* why its row in the catalogue makes no sense, or NULL */
 } HtablePhoenixColumn;
 
 typedef struct HtablePhoenixTable
 {
+	rc_bytes	key;			/* Row key of its header in the catalog. */
+	uint64		digest;			/* Hash of all its rows there. */
 	char	   *schema;			/* "" for none */
 	char	   *name;
 	char		kind;			/* TABLE_TYPE */
@@ -50,12 +59,22 @@ typedef struct HtablePhoenixTable
 	bool		namespace_mapped;	/* HBase's namespace is the schema */
 	bool		separates_by_order;	/* ROW_KEY_ORDER_OPTIMIZABLE */
 	bool		transactional;
+	bool		multi_tenant;
+	bool		immutable;
+	bool		wal_disabled;
+	int			index_type;		/* This and the next four describe an index. */
+	char		index_state;
+	bool		is_partial;
+	bool		is_eventual;
+	bool		awaits_rebuild; /* INDEX_DISABLE_TIMESTAMP is set. */
 	char	   *ttl;			/* TTL (from Phoenix 5.3 on): seconds, or a condition; NULL: HBase has it */
 	bool		keeps_ended;	/* rows older than that show until HBase removes them */
 	bool		view_ttl;		/* a view's rows end by a TTL of its own (before 5.3) */
 	bool		transforming;	/* Phoenix writes it into another table, too */
 	char	   *parent;			/* of a view: "schema.name"; NULL: none */
 	List	   *indexes;		/* names */
+	List	   *index_keys;		/* Catalog keys (rc_bytes) of its own indexes. */
+	List	   *view_keys;		/* Those of its views, in SYSTEM.CHILD_LINK. */
 	List	   *columns;		/* HtablePhoenixColumn, in their order */
 	List	   *excluded;		/* likewise: the parent's columns that a view dropped */
 	const char *broken;			/* why its rows make no sense, or NULL */
@@ -93,5 +112,49 @@ extern bool htable_catalogue_resolve(HtableCatalogue *catalogue, HtablePhoenixTa
 
 /* The HBase table that a table, an index or a mapped view is. */
 extern char *htable_catalogue_hbase_name(const HtablePhoenixTable *table);
+
+/* Returns the name with its schema. */
+extern char *htable_catalogue_full_name(const HtablePhoenixTable *table);
+
+/*
+ * Opens SYSTEM.CATALOG or SYSTEM:CATALOG without I/O.  Its reads raise no errors of HBase: the first failure is
+ * stored in *failure, and later reads find nothing.
+ */
+extern HtableCatalogue *htable_catalogue_attach(HtableConnection *connection, bool in_namespace, rc_error *failure);
+extern const char *htable_catalogue_name(bool in_namespace);
+
+/* Returns the table with this catalog key, or NULL. */
+extern HtablePhoenixTable *htable_catalogue_find(HtableCatalogue *catalogue, rc_bytes key);
+
+/*
+ * Returns the table or mapped view that is stored in an HBase table, or NULL.  If Phoenix has moved the table of that
+ * name elsewhere, *moved_to gets the new HBase name.
+ */
+extern HtablePhoenixTable *htable_catalogue_stored_in(HtableCatalogue *catalogue, const char *table_name, char **moved_to);
+extern bool htable_catalogue_is_stored_in(const HtablePhoenixTable *table, const char *table_name);
+
+/* Returns the resolved views of a resolved table, of all tenants, schemas and depths. */
+extern List *htable_catalogue_views(HtableCatalogue *catalogue, HtablePhoenixTable *table);
+
+/* Returns NULL for an unknown type. */
+extern const rc_phoenix_info *htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array);
+
+/* Does the row key have a descending part of variable length in the form of Phoenix before 4.5? */
+extern bool htable_phoenix_has_old_key(const HtablePhoenixTable *table);
+
+/* Returns UTF-8 bytes as text of the database, or with escapes if they are no text here. */
+extern char *htable_import_text(rc_bytes bytes);
+
+/* ---- phoenix_default.c ---- */
+
+/* Does the column have a default other than NULL? */
+extern bool htable_phoenix_has_default(const HtablePhoenixColumn *column);
+
+/*
+ * Returns the column's default in the text form of its SQL type, and in *bytes as a cell would hold it.
+ * It returns NULL unless the default is a literal that the type holds exactly.
+ */
+extern char *htable_phoenix_default(const HtablePhoenixColumn *column, const rc_phoenix_info *info, Oid typid, int32 typmod,
+									rc_bytes *bytes);
 
 #endif							/* HTABLE_CATALOGUE_H */

@@ -9,7 +9,7 @@
  * DATE '2020-01-02 03:04:05.678' or ARRAY[1,2].  Only these literals are taken, each for the types
  * that hold it without a conversion of Phoenix's own.
  */
-#include "import.h"
+#include "phoenix_catalogue.h"
 
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"

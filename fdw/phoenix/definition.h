@@ -1,0 +1,36 @@
+/*
+ * definition.h
+ *		What the cache of definitions shares with the files that fill and use it.
+ */
+#ifndef HTABLE_PHOENIX_DEFINITION_H
+#define HTABLE_PHOENIX_DEFINITION_H
+
+#include "phoenix.h"
+
+/* ---- definition.c ---- */
+
+/* What a connection knows of an HBase table. */
+typedef struct HtablePhoenixEntry
+{
+	char	   *table_name;		/* First, for htable_cache_enter. */
+	const HtablePhoenixDefinition *definition;
+	const char *moved_to;		/* Without a definition: the HBase table that Phoenix uses instead, or NULL. */
+	rc_error	failure;		/* RC_OK, or why the catalog is missing, disabled or forbidden. */
+	bool		in_namespace;	/* The catalog was last found as SYSTEM:CATALOG. */
+	int64		valid_until;	/* By htable_session_now(), as is the next. */
+	int64		ask_master_at;
+	uint64		digest;			/* Of all that the definition was made of. */
+	MemoryContext context;		/* Holds definition and moved_to. */
+	MemoryContextCallback at_close;
+} HtablePhoenixEntry;
+
+/* Returns the table's entry, refreshed if it has expired.  Raises an error if the catalog is unreachable. */
+extern const HtablePhoenixEntry *htable_phoenix_entry(HtableConnection *connection, const char *table_name);
+
+/* ---- index_definition.c ---- */
+
+/* Describes the resolved index `own` of `parent`, which is the definition's table or one of its views. */
+extern HtablePhoenixIndex *htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
+														 const HtablePhoenixTable *own);
+
+#endif							/* HTABLE_PHOENIX_DEFINITION_H */

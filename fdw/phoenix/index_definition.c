@@ -1,0 +1,171 @@
+/*
+ * index_definition.c
+ *		Matches the columns of a Phoenix index with its table's, and decides whether it can be read and maintained.
+ *
+ * Both decisions are allow-lists: an unknown type or state is an obstacle.
+ */
+#include "definition.h"
+
+#include "common/hashfn.h"
+
+#define CDC_PREFIX		"PHOENIX_CDC_INDEX"
+
+/* Letters of INDEX_STATE (PIndexState, IndexMaintainer.sendIndexMaintainer). */
+#define STATE_ACTIVE		'a'
+#define STATES_MAINTAINED	"abi"
+#define STATES_IGNORED		"xcp"
+
+static bool
+has_state(const HtablePhoenixTable *own, const char *states)
+{
+	return own->index_state != 0 && strchr(states, own->index_state) != NULL;
+}
+
+/* An index calls a column "family:NAME", or ":NAME" if it is in the table's row key. */
+static const HtablePhoenixColumn *
+find_table_column(const HtablePhoenixTable *table, const char *name)
+{
+	ListCell   *lc;
+
+	foreach(lc, table->columns)
+	{
+		const HtablePhoenixColumn *column = lfirst(lc);
+		const char *family = column->family != NULL ? column->family : "";
+		size_t		len = strlen(family);
+
+		if (strncmp(name, family, len) == 0 && name[len] == ':' && strcmp(name + len + 1, column->name) == 0)
+			return column;
+	}
+	return NULL;
+}
+
+static const char *
+kind_obstacle(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent, const HtablePhoenixTable *own)
+{
+	if (parent->kind == HTABLE_PHOENIX_VIEW)
+		return psprintf("It is an index of the view \"%s\".", htable_catalogue_full_name(parent));
+	if (own->index_type == HTABLE_PHOENIX_LOCAL)
+		return "It is a local index.";
+	if (own->broken != NULL || parent->broken != NULL)
+		return psprintf("Its description in Phoenix's catalog is broken: %s.", own->broken != NULL ? own->broken : parent->broken);
+	if (own->index_type != HTABLE_PHOENIX_GLOBAL && own->index_type != HTABLE_PHOENIX_UNCOVERED)
+		return "It is of an unknown type.";
+	if (strncmp(own->name, CDC_PREFIX, strlen(CDC_PREFIX)) == 0)
+		return "It serves change data capture.";
+	if (own->is_partial)
+		return "It is a partial index.";
+	if (own->is_eventual)
+		return "It is only eventually consistent.";
+	if (parent->transactional || own->transactional)
+		return "Its table is transactional.";
+	if (parent->transforming || own->transforming)
+		return "Apache Phoenix is copying it or its table into another table.";
+	if (parent->immutable)
+		return "Its table is immutable.";
+	if (parent->storage >= HTABLE_PHOENIX_ONE_CELL || own->storage >= HTABLE_PHOENIX_ONE_CELL)
+		return "It or its table stores several columns in one cell.";
+	if (htable_phoenix_has_old_key(parent) || htable_phoenix_has_old_key(own))
+		return "Its row key or its table's has the form of Phoenix before 4.5.";
+	if (definition->has_old_indexer)
+		return "Its table has the old coprocessor Indexer.";
+	return NULL;
+}
+
+static bool
+is_scalar(const HtablePhoenixColumn *column)
+{
+	bool		is_array;
+
+	return column->broken == NULL && htable_phoenix_type_of(column, &is_array) != NULL && !is_array;
+}
+
+static const char *
+column_obstacle(const HtablePhoenixIndex *index, const HtablePhoenixTable *parent)
+{
+	int			missing_parts = 0;
+	ListCell   *lc;
+
+	foreach(lc, parent->columns)
+		missing_parts += ((HtablePhoenixColumn *) lfirst(lc))->family == NULL;
+	foreach(lc, index->key)
+	{
+		const HtablePhoenixIndexColumn *column = lfirst(lc);
+
+		if (column->of_table == NULL)
+			return "It is an index on an expression.";
+		if (!is_scalar(column->own) || !is_scalar(column->of_table))
+			return psprintf("Column \"%s\" of its key is an array or has an unsupported type.", column->of_table->name);
+		if (column->of_table->family != NULL && column->of_table->default_value != NULL)
+			return psprintf("Column \"%s\" of its key has a default.", column->of_table->name);
+		missing_parts -= column->of_table->family == NULL;
+	}
+	foreach(lc, index->covered)
+	{
+		const HtablePhoenixIndexColumn *column = lfirst(lc);
+
+		if (column->of_table == NULL || column->of_table->family == NULL || column->own->broken != NULL)
+			return psprintf("It covers the unknown column \"%s\".", column->own->name);
+	}
+	return missing_parts != 0 ? "It lacks a part of the table's row key." : NULL;
+}
+
+static uint64
+hash_text(uint64 hash, const char *text)
+{
+	return text == NULL ? hash : hash_bytes_extended((const unsigned char *) text, strlen(text), hash);
+}
+
+/* The time of creation tells a recreated index from its predecessor. */
+static uint64
+hash_column(uint64 hash, const HtablePhoenixColumn *column)
+{
+	int64		numbers[] = {column->type_id, column->size, column->digits, column->key_part, column->not_null, column->descending, column->created};
+
+	hash = hash_bytes_extended((const unsigned char *) numbers, sizeof(numbers), hash_text(hash, column->family));
+	return hash_bytes_extended(column->qualifier.data, column->qualifier.len, hash);
+}
+
+static uint64
+hash_table(uint64 hash, const HtablePhoenixTable *table)
+{
+	int			numbers[] = {table->salt_buckets, table->qualifier_bytes, table->storage, table->multi_tenant, table->index_type};
+
+	hash = hash_text(hash_text(hash, table->hbase_name), table->marker_family);
+	return hash_bytes_extended((const unsigned char *) numbers, sizeof(numbers), hash);
+}
+
+HtablePhoenixIndex *
+htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent, const HtablePhoenixTable *own)
+{
+	HtablePhoenixIndex *index = palloc0(sizeof(HtablePhoenixIndex));
+	const char *obstacle = kind_obstacle(definition, parent, own);
+	ListCell   *lc;
+
+	index->name = htable_catalogue_full_name(own);
+	index->table = own;
+	index->is_uncovered = own->index_type == HTABLE_PHOENIX_UNCOVERED;
+	index->is_maintained = !has_state(own, STATES_IGNORED);
+	index->fingerprint = hash_table(hash_table(0, parent), own);
+	foreach(lc, own->columns)
+	{
+		HtablePhoenixIndexColumn *column = palloc(sizeof(HtablePhoenixIndexColumn));
+
+		column->own = lfirst(lc);
+		column->of_table = find_table_column(parent, column->own->name);
+		if (column->own->family == NULL)
+			index->key = lappend(index->key, column);
+		else
+			index->covered = lappend(index->covered, column);
+		index->fingerprint = hash_column(index->fingerprint, column->own);
+		if (column->of_table != NULL)
+			index->fingerprint = hash_column(index->fingerprint, column->of_table);
+	}
+	if (obstacle == NULL)
+		obstacle = column_obstacle(index, parent);
+	if (obstacle == NULL && !has_state(own, STATES_MAINTAINED STATES_IGNORED))
+		obstacle = "It is in a transitional or unknown state.";
+	index->write_obstacle = index->read_obstacle = obstacle;
+	if (obstacle == NULL && (own->index_state != STATE_ACTIVE || own->awaits_rebuild))
+		index->read_obstacle = "It is not active.";
+	return index;
+}
