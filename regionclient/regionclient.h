@@ -33,6 +33,7 @@
 #include "journal_format.h"
 #include "manage.h"
 #include "peer.h"
+#include "phoenix_index.h"
 #include "rowchange.h"
 #include "security.h"
 #include "snapshot.h"

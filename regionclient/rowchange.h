@@ -14,6 +14,9 @@
 
 #include "write.h"
 
+/* The clocks of the host and the region servers may differ by so many ms. */
+#define RC_CLOCKS_DIFFER	1000
+
 /*
  * What a column has after the change.  With a timestamp of its own it follows HBase's rules: a newer
  * version stays visible, and without a value it is a delete marker of that time.

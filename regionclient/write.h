@@ -129,6 +129,15 @@ typedef enum rc_durability		/* values as on the wire */
 	RC_DURABILITY_FSYNC_WAL = 4
 } rc_durability;
 
+/* The host's last word on each call that writes, also on a repeated one.  It must outlive its users. */
+typedef struct rc_write_gate
+{
+	/* If this holds the call back, the host must interrupt the next wait. */
+	bool		(*may_send) (void *ctx);
+	void	   *ctx;
+	const rc_bytes *attributes; /* Encoded attributes, which all mutations of the call get as they are then. */
+} rc_write_gate;
+
 /* How a writer sends; 0 stands for the default of each number. */
 typedef struct rc_writer_config
 {
@@ -139,10 +148,7 @@ typedef struct rc_writer_config
 	size_t		window_bytes;	/* actions without an outcome; 8 MiB */
 	size_t		max_cell_size;	/* bytes of a whole cell; 10 MiB, as servers have it */
 	bool		all_results;	/* rc_writer_next gives the results of all actions, wanted or not. */
-
-	/* Asked before each call, unless it is NULL.  If it holds the call back, the host must interrupt the next wait. */
-	bool		(*may_send) (void *ctx);
-	void	   *ctx;
+	const rc_write_gate *gate;	/* NULL means that there is none. */
 } rc_writer_config;
 
 /*
@@ -231,6 +237,7 @@ typedef struct rc_multirow rc_multirow;
 /* Makes it; no I/O.  Copies what it is given. */
 extern rc_status rc_multirow_open(rc_client *client, rc_bytes table, rc_durability durability,
 								  rc_multirow **multirow, rc_error *err);
+extern void rc_multirow_set_gate(rc_multirow *multirow, const rc_write_gate *gate);
 
 /*
  * Does the region of the key have the endpoint?

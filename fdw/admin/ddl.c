@@ -402,6 +402,15 @@ htable_alter_family(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a column family that is dropped takes no attributes")));
 	refuse_while_waiting(fcinfo, "alter", wanted.change != RC_FAMILY_ADD);
+	if (wanted.change == RC_FAMILY_DROP)
+	{
+		HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+		htable_session_own(connection);
+		htable_index_refuse_bypass(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))),
+								   "It would keep the values of the dropped family.");
+		htable_session_release_owned(connection);
+	}
 	change(fcinfo, &table_alteration, &wanted);
 	PG_RETURN_VOID();
 }

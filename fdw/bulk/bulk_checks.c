@@ -93,35 +93,16 @@ htable_bulk_family(const rc_table_desc *desc, rc_bytes name)
 
 /* ---- Phoenix ---- */
 
-/* Views of any schema may have indexes on the table. */
 static void
 check_phoenix(HtableConnection *connection, const char *table_name)
 {
+	const HtablePhoenixDefinition *definition = htable_index_refuse_bypass(connection, table_name, "A bulk load would bypass it.");
 	rc_error	err;
-	HtableCatalogue *catalogue = htable_catalogue_open(connection, &err);
-	List	   *schemas = NIL;
-	ListCell   *lc;
 
-	if (catalogue == NULL)
+	if (definition == NULL && htable_catalogue_open(connection, &err) == NULL)
 		htable_bulk_refuse(table_name, "It belongs to Apache Phoenix, whose catalog cannot be read to see whether it has indexes.", NULL);
-	foreach(lc, htable_catalogue_names(catalogue))
-		schemas = list_append_unique(schemas, makeString(((HtablePhoenixTable *) lfirst(lc))->schema));
-	foreach(lc, schemas)
-	{
-		List	   *tables = htable_catalogue_schema(catalogue, strVal(lfirst(lc)));
-		ListCell   *each;
-
-		foreach(each, tables)
-		{
-			HtablePhoenixTable *table = lfirst(each);
-
-			if ((table->indexes != NIL || table->transactional) && htable_catalogue_resolve(catalogue, table) &&
-				strcmp(htable_mapping_table_name(table->hbase_name), table_name) == 0)
-				htable_bulk_refuse(table_name, table->transactional ? "Apache Phoenix writes it by transactions." :
-								   psprintf("Apache Phoenix keeps the index \"%s\" on it, which would miss the rows.", (char *) linitial(table->indexes)),
-								   "Use Phoenix's own bulk loader.");
-		}
-	}
+	if (definition != NULL && definition->table->transactional)
+		htable_bulk_refuse(table_name, "Apache Phoenix writes it by transactions.", "Use Phoenix's own bulk loader.");
 }
 
 /* ---- the table ---- */
@@ -135,8 +116,8 @@ is_endpoint(const char *coprocessor)
 		strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.Export") != NULL;
 }
 
-static void
-check_table(HtableConnection *connection, const char *table_name, const rc_table_desc *desc)
+void
+htable_bulk_check_table(HtableConnection *connection, const char *table_name, const rc_table_desc *desc)
 {
 	bool		is_of_phoenix = false;
 
@@ -218,7 +199,7 @@ htable_bulk_describe(HtableConnection *connection, const HtableLoad *load)
 
 	if (desc == NULL)
 		htable_raise(connection, load->table_name, &err);
-	check_table(connection, load->table_name, desc);
+	htable_bulk_check_table(connection, load->table_name, desc);
 	foreach(lc, load->families)
 		check_family(connection, load, htable_bulk_family(desc, *(rc_bytes *) lfirst(lc)));
 	return desc;

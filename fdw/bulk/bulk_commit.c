@@ -171,6 +171,8 @@ hand_over(HtableStaging *staging)
 		rc_error	err;
 		rc_status	status;
 
+		/* Phoenix may have created an index while the files were being staged. */
+		htable_bulk_check_table(staging->connection, staging->load->table_name, staging->desc);
 		htable_session_set_deadline(staging->connection);
 		htable_session_set_deadline(staging->storage->connection);
 		do

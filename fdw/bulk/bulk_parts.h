@@ -21,6 +21,9 @@ extern Oid	htable_bulk_storage(HtableConnection *connection);
 extern const rc_table_desc *htable_bulk_describe(HtableConnection *connection, const HtableLoad *load);
 extern const rc_family_desc *htable_bulk_family(const rc_table_desc *desc, rc_bytes name);
 
+/* The part of those checks that concerns the table as a whole.  It reads only Phoenix's catalog. */
+extern void htable_bulk_check_table(HtableConnection *connection, const char *table_name, const rc_table_desc *desc);
+
 /* Returns the place of a family among the load's, to which it is added if it is new. */
 extern int	htable_bulk_family_place(HtableLoad *load, rc_bytes name);
 

@@ -262,16 +262,18 @@ apply_refused(HtableApply *apply)
 }
 
 void
-htable_apply_add(HtableApply *apply, const HtableRowChange *row)
+htable_apply_add(HtableApply *apply, HtableRowChange *row)
 {
-	rc_action	action = htable_apply_action(apply, row);
-
-	/* Every server tests a single cell exactly, so only a change with a filter may need another attempt. */
-	bool		retains = action.condition.kind == RC_CONDITION_FILTER;
+	rc_action	action;
+	bool		retains;
 
 	Assert(row->listener != NULL && !apply->policy->settles_lost && !apply->policy->follows_row);
+	htable_apply_await_past(apply, row);
+	action = htable_apply_action(apply, row);
 	if (action.nmutations == 0)
 		return;
+	/* Every server tests a single cell exactly, so only a change with a filter may need another attempt. */
+	retains = action.condition.kind == RC_CONDITION_FILTER;
 	action.want_result = retains;
 	htable_sender_send(apply->sender, retains ? &apply->stream_listener : row->listener,
 					   retains ? retain(apply, row) : row->number, &action);
@@ -299,7 +301,7 @@ htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *ta
 	{
 		*apply = MemoryContextAlloc(owner, sizeof(HtableApply));
 		**apply = (HtableApply) {
-			policy, sender, htable_sender_connection(sender), table_name, durability, owner,
+			policy, sender, htable_sender_connection(sender), table_name, durability, owner, htable_sender_phoenix(sender),
 			.window_listener = {*apply,.applied = row_applied,.refused = row_refused,.lost = row_lost,.has_older_form = true},
 			.stream_listener = {*apply,.applied = streamed_result,.refused = streamed_refused,.has_older_form = true}
 		};

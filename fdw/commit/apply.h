@@ -88,6 +88,7 @@ typedef struct HtableRowChange
 	/* The engine's own fields, which begin as zero. */
 	HtableRowOutcome outcome;
 	int			refusals;
+	int64		deleted_at;		/* Least timestamp of the markers that delete a row of Phoenix. */
 	int64		lost_at;		/* Time of the first lost response, by the connection's clock. */
 	bool		overtaken;		/* After a lost response, another client may have changed the row. */
 	bool		contended;		/* Its guard has lost too often, so its cells are repeated at the server's time instead. */
@@ -127,6 +128,7 @@ typedef struct HtableApply
 	const char *table_name;
 	rc_durability durability;
 	MemoryContext context;
+	HtableIndexWrites *phoenix; /* The sender's. */
 	int			references;
 	rc_scanner_stats lookups;
 
@@ -149,7 +151,7 @@ extern HtableApply *htable_apply_begin(MemoryContext owner, Oid serverid, Oid us
 extern void htable_apply_end(HtableApply *apply);
 
 /* Sends a statement's change without waiting for its outcome.  Errors: those of earlier changes. */
-extern void htable_apply_add(HtableApply *apply, const HtableRowChange *row);
+extern void htable_apply_add(HtableApply *apply, HtableRowChange *row);
 
 /* Waits until all of these changes are applied, as htable_sender_flush does. */
 extern void htable_apply_flush(HtableApply *apply);
@@ -159,5 +161,10 @@ extern void htable_apply_flush(HtableApply *apply);
  * written atomically.  After an error their outcomes tell what became of them.
  */
 extern void htable_apply_rows(HtableApply *apply, List *rows, bool by_region);
+
+/* ---- apply_phoenix.c ---- */
+
+/* In a table of Phoenix, lets a change that empties families empty all.  Returns whether these are more than before. */
+extern bool htable_apply_whole_row(const HtableApply *apply, rc_netrow *net);
 
 #endif							/* HTABLE_APPLY_H */

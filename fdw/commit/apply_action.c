@@ -141,6 +141,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 										   row->stamped_at != 0 ? row->stamped_at : htable_instant_now(), row->stamped_at != 0,
 										   &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
+	htable_apply_phoenix_form(apply, row, &action, mutations);
 	action.resend = action.resend && !row->sent_once && !(apply->policy->settles_lost && htable_change_makes_row(row));
 	guarded = needs_guard(row, &action);
 	action.condition = test_change(apply, row, &row->net, guarded).condition;

@@ -16,6 +16,9 @@ first_marker_sent(const HtableApply *apply, const HtableRowChange *row)
 {
 	rc_action	action = htable_apply_action(apply, row);
 
+	/* With an index of Phoenix, the region server has replaced the timestamp that would identify it. */
+	if (apply->phoenix->index != NULL)
+		return NULL;
 	if (action.nmutations == 0 || action.mutations[0].kind != RC_DELETE || action.mutations[0].cells[0].type == RC_CELL_DELETE)
 		return NULL;
 	return &action.mutations[0].cells[0];

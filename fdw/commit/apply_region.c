@@ -95,6 +95,7 @@ call(HtableApply *apply, rc_multirow *multirow, const rc_action *actions, int le
 		replace_outcomes(apply, *n, HTABLE_ROW_SENT, HTABLE_ROW_UNKNOWN);
 		htable_sender_heed_interrupts(apply->connection, begun);
 		replace_outcomes(apply, *n, HTABLE_ROW_UNKNOWN, HTABLE_ROW_SENT);
+		htable_sender_open_gate(apply->sender);
 	}
 	if (status != RC_OK)
 	{
@@ -165,6 +166,7 @@ htable_apply_regions(HtableApply *apply)
 		return true;
 	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw actions", ALLOCSET_DEFAULT_SIZES));
 	multirow = open_multirow(apply->connection, apply->table_name, apply->durability);
+	rc_multirow_set_gate(multirow, htable_sender_gate(apply->sender));
 	PG_TRY();
 	{
 		write_regions(apply, multirow);

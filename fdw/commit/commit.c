@@ -29,6 +29,7 @@ typedef struct Part
 	HtableApply *apply;
 	bool		atomic;			/* rows of a region are written together */
 	List	   *rows;			/* HtableRowChanges of the batch, by their keys */
+	List	   *checked;		/* OIDs of the foreign tables that are compared with Phoenix's catalog. */
 	List	   *writes;			/* Those of them that are not only locked. */
 } Part;
 
@@ -78,6 +79,18 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 	return part;
 }
 
+/* Phoenix may have changed the table since the statement, which may also have been the foreign table's last. */
+static void
+consult_phoenix(const Commit *commit, Part *part, Oid relid)
+{
+	MemoryContext caller = MemoryContextSwitchTo(commit->context);
+	const HtableMapping *mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
+
+	htable_index_writes_begin(part->apply->phoenix, mapping != NULL && strcmp(mapping->table_name, part->apply->table_name) == 0 ? mapping : NULL);
+	part->checked = lappend_oid(part->checked, relid);
+	MemoryContextSwitchTo(caller);
+}
+
 static void
 take_row(Commit *commit, const HtablePendingSeen *seen)
 {
@@ -87,6 +100,11 @@ take_row(Commit *commit, const HtablePendingSeen *seen)
 	if (rc_netrow_writes(&seen->net))
 		htable_refuse_if_read_only("COMMIT of changes to HBase");
 	*row = (HtableRowChange) {seen->key, seen->writer->relid, seen->net, HTABLE_NO_STATE};
+	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_writes(&row->net) && !list_member_oid(part->checked, row->relid))
+		consult_phoenix(commit, part, row->relid);
+	htable_apply_check_times(part->apply, &row->net);
+	if (htable_apply_whole_row(part->apply, &row->net))
+		htable_commit_unsee();
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_writes(&row->net))
 		part->writes = lappend(part->writes, row);

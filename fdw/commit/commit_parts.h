@@ -58,6 +58,17 @@ htable_change_lock_modes(const rc_netrow *net)
 	return rc_netrow_has_any_family(&net->emptied) ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
 }
 
+/* ---- apply_phoenix.c: these do nothing unless Phoenix has the table ---- */
+
+/* Waits until the region server's time is enough for the change of an indexed row.  Errors: 55000, 0A000. */
+extern void htable_apply_await_past(const HtableApply *apply, HtableRowChange *row);
+
+/* Rewrites the delete markers of an action, whose mutations these are. */
+extern void htable_apply_phoenix_form(const HtableApply *apply, const HtableRowChange *row, rc_action *action, rc_mutation *mutations);
+
+/* Raises 0A000 if the table is indexed, and a buffered change has timestamps or TTLs. */
+extern void htable_apply_check_times(const HtableApply *apply, const rc_netrow *net);
+
 /* ---- apply_action.c ---- */
 
 /* Returns the action for a change, in the current memory context.  It has no mutations if nothing is to be done. */

@@ -12,9 +12,6 @@
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
-/* The clocks of PostgreSQL and the region servers may differ by so many ms. */
-#define CLOCKS_DIFFER	1000
-
 /* From this age (ms) on, a deletion since the COMMIT may well have been compacted away. */
 #define OLD_ENTRY		((int64) SECS_PER_HOUR * 1000)
 
@@ -37,7 +34,7 @@ replaced_time(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
 static bool
 is_written(const HtableJournalRow *row, const rc_row *stored)
 {
-	int64		latest = Max(row->ended_at + CLOCKS_DIFFER, row->item.newest_marker + 1);
+	int64		latest = Max(row->ended_at + RC_CLOCKS_DIFFER, row->item.newest_marker + 1);
 	int64		oldest = PG_INT64_MAX;
 
 	for (size_t i = 0; i < row->replaced.ncells; i++)
@@ -278,6 +275,7 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 	{
 		const HtableRowChange *row = lfirst(lc);
 
+		htable_apply_check_times(apply, &row->net);
 		htable_rowlock_for_commit(htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
 	}
 	htable_apply_check(apply, rows, false);
@@ -323,8 +321,11 @@ visit_table(HtableKeptEntry *kept, List *rows)
 	if (kept != NULL)
 	{
 		HtableApply *apply = htable_apply_begin(CurrentMemoryContext, item->server, item->user, table_name, item->durability, &policy);
+		const HtableMapping *mapping = htable_has_relation(item->relation) ? htable_mapping_try(item->relation) : NULL;
 
 		htable_pending_refuse(item->server, table_name, "finish a commit to");
+		if (mapping == NULL || htable_phoenix_concerns(mapping))
+			htable_index_writes_begin(apply->phoenix, mapping);
 		write_missing(kept, apply, rows);
 		htable_apply_end(apply);
 		htable_sizes_forget(connection, table_name);

@@ -51,7 +51,9 @@ struct HtableSender
 	uint64		retracted;		/* rows that were refused, and then sent again */
 	bool		flushes_wal;
 	bool		ahead_of_wal;	/* An action is newer than the last flush of PostgreSQL's WAL. */
-	bool		awaits_wal;		/* The writer holds an RPC back for that reason. */
+	HtableIndexWrites phoenix;
+	rc_write_gate gate;
+	bool		is_held;		/* The gate has held an RPC back. */
 
 	/* the first thing that makes the statement fail */
 	bool		failed;
@@ -139,23 +141,40 @@ find_sender(MemoryContext owner, HtableConnection *connection, const char *table
 	return NULL;
 }
 
-/* The writer's hook.  The flush may wait and raise, so it follows once the writer has returned. */
+/* The writer's hook.  Opening the gate may wait and raise, so that follows once the writer has returned. */
 static bool
 may_send(void *ctx)
 {
 	HtableSender *sender = ctx;
 
-	sender->awaits_wal = sender->ahead_of_wal;
-	if (sender->awaits_wal)
+	sender->is_held = sender->ahead_of_wal || htable_index_writes_expired(&sender->phoenix);
+	if (sender->is_held)
 		SetLatch(MyLatch);
-	return !sender->awaits_wal;
+	return !sender->is_held;
 }
 
-static void
-flush_wal(HtableSender *sender)
+void
+htable_sender_open_gate(HtableSender *sender)
 {
-	htable_wal_flush();
-	sender->ahead_of_wal = sender->awaits_wal = false;
+	if (likely(!sender->is_held))
+		return;
+	if (sender->ahead_of_wal)
+		htable_wal_flush();
+	if (htable_index_writes_expired(&sender->phoenix))
+		htable_index_writes_renew(&sender->phoenix);
+	sender->ahead_of_wal = sender->is_held = false;
+}
+
+const rc_write_gate *
+htable_sender_gate(const HtableSender *sender)
+{
+	return &sender->gate;
+}
+
+HtableIndexWrites *
+htable_sender_phoenix(HtableSender *sender)
+{
+	return &sender->phoenix;
 }
 
 HtableSender *
@@ -167,12 +186,15 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 
 	if (sender == NULL)
 	{
-		rc_writer_config config = {.durability = durability,.all_results = htable_write_observer != NULL,.may_send = may_send};
+		rc_writer_config config = {.durability = durability,.all_results = htable_write_observer != NULL};
 		rc_error	err;
 
-		config.ctx = sender = palloc(sizeof(HtableSender));
+		sender = palloc(sizeof(HtableSender));
 		*sender = (HtableSender) {.owner = owner,.connection = connection,.durability = durability,.table_name = pstrdup(table_name)};
 		sender->flushes_wal = flushes_wal;
+		sender->phoenix = (HtableIndexWrites) {owner, connection, sender->table_name};
+		sender->gate = (rc_write_gate) {may_send, sender, &sender->phoenix.attributes};
+		config.gate = &sender->gate;
 		htable_at_reset(owner, release_failed, sender);
 		if (rc_writer_open(htable_session_client(connection), htable_text_bytes(sender->table_name), &config, &sender->writer, &err) != RC_OK)
 			htable_raise(connection, table_name, &err);
@@ -306,6 +328,7 @@ await_all(HtableSender *sender)
 	{
 		take_results(sender);
 		htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
+		htable_sender_open_gate(sender);
 	}
 	take_results(sender);
 	if (status != RC_OK)
@@ -340,6 +363,7 @@ htable_sender_halt(HtableSender *sender)
 	rc_writer_stats stats;
 
 	rc_writer_halt(sender->writer);
+	sender->is_held = false;
 	await_all(sender);
 	rc_writer_get_stats(sender->writer, &stats);
 	if (stats.unknown + stats.in_flight > 0)
@@ -454,8 +478,7 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	sender->ahead_of_wal = sender->flushes_wal;
 	do
 	{
-		if (unlikely(sender->awaits_wal))
-			flush_wal(sender);
+		htable_sender_open_gate(sender);
 		if ((status = rc_writer_add(sender->writer, action, &err)) == RC_INTERRUPTED)
 			htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
 	} while (status == RC_INTERRUPTED);
@@ -480,8 +503,8 @@ htable_sender_new_group(HtableSender *sender)
 void
 htable_sender_flush(HtableSender *sender)
 {
-	if (sender->ahead_of_wal)
-		flush_wal(sender);
+	sender->is_held |= sender->ahead_of_wal;
+	htable_sender_open_gate(sender);
 	await_all(sender);
 	if (sender->failed)
 		raise_failure(sender);

@@ -5,6 +5,7 @@
 #ifndef HTABLE_SENDER_H
 #define HTABLE_SENDER_H
 
+#include "fdw/phoenix/index_writes.h"
 #include "fdw/statistics/statistics.h"
 
 /*
@@ -76,6 +77,13 @@ extern void htable_sender_retract(HtableSender *sender, uint64 rows);
 
 /* Returns where the sender keeps its engine (apply.h). */
 extern struct HtableApply **htable_sender_engine(HtableSender *sender);
+
+/* Returns what its RPCs need for Phoenix's indexes. */
+extern HtableIndexWrites *htable_sender_phoenix(HtableSender *sender);
+
+/* For RPCs that its owner sends itself.  After each interrupted wait, the second does what the gate has asked for. */
+extern const rc_write_gate *htable_sender_gate(const HtableSender *sender);
+extern void htable_sender_open_gate(HtableSender *sender);
 
 /* Releases a sender that has been flushed. */
 extern void htable_sender_end(HtableSender *sender);

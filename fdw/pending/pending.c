@@ -83,6 +83,12 @@ htable_pending_server(const HtablePending *pending)
 	return pending->serverid;
 }
 
+bool
+htable_pending_is_of_phoenix(const HtablePending *pending)
+{
+	return pending->of_phoenix;
+}
+
 const char *
 htable_pending_table(const HtablePending *pending)
 {
@@ -441,6 +447,7 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 		htable_arena_check(rc_netrow_unpack(&htable_arena, (rc_bytes) {(const uint8_t *) (row->newest + 1), row->newest->len}, &before));
 	htable_arena_check(rc_netrow_add(&htable_arena, row != NULL && row->newest != NULL ? &before : NULL, change, &after));
 	htable_arena_check(rc_netrow_pack(&htable_arena, &after, &packed));
+	pending->of_phoenix |= writer->of_phoenix;
 	writing = keep_writing(pending, writer);
 	caller = MemoryContextSwitchTo(xact.rows_context);
 	if (row == NULL)

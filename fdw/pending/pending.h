@@ -185,6 +185,7 @@ typedef struct HtableWriter
 	Oid			relid;
 	rc_durability durability;
 	bool		only_locks;		/* the row is relied on, and not changed */
+	bool		of_phoenix;		/* Phoenix's catalog is consulted for the foreign table. */
 } HtableWriter;
 
 /* The changes of one HBase table. */
@@ -207,6 +208,7 @@ extern HtablePending *htable_pending_find(Oid serverid, const char *table_name);
 /* All tables, in the order in which they were first changed; NULL: the first, no more. */
 extern HtablePending *htable_pending_next(HtablePending *after);
 extern Oid	htable_pending_server(const HtablePending *pending);
+extern bool htable_pending_is_of_phoenix(const HtablePending *pending);
 extern const char *htable_pending_table(const HtablePending *pending);
 
 /* These raise 55006 if changes of the table wait, which `action` would pass over.  Only the first counts bulk loads. */

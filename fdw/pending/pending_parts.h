@@ -43,6 +43,7 @@ struct HtablePending
 {
 	HtablePending *next;
 	Oid			serverid;
+	bool		of_phoenix;		/* As in any of its HtableWriters. */
 	char	   *table_name;
 	List	   *writings;		/* These are HtableWriting. */
 	List	   *runs;			/* These are HtableRun, oldest first. */

@@ -39,7 +39,9 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	direct->slot = node->ss.ss_ScanTupleSlot;
 	direct->sign = intVal(list_nth(planned, HTABLE_DIRECT_SIGN));
 	direct->sets_tag = boolVal(list_nth(planned, HTABLE_DIRECT_SET_TAG));
-	direct->tries_blindly = direct->modify->mode == HTABLE_WRITE_THROUGH;
+	/* Phoenix does not index an Increment, and would index a Put that a cell of the future hides. */
+	direct->tries_blindly = direct->modify->mode == HTABLE_WRITE_THROUGH &&
+		(direct->modify->apply == NULL || direct->modify->apply->phoenix->index == NULL);
 	direct->listener = (HtableListener) {.ctx = direct,.refused = key_refused,.applied = direct->way->applied,.has_older_form = true};
 	direct->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw keys of rows to change",
 											ALLOCSET_DEFAULT_SIZES);
@@ -106,6 +108,8 @@ send_blindly(HtableDirect *direct)
 
 	if (!direct->way->blind_action(direct, &action))
 		return;
+	if (direct->sign != 0)
+		htable_index_writes_forbid(direct->modify->apply->phoenix, "The index was created while the statement was incrementing cells.");
 	for (int i = 0; i < direct->nkeys; i++)
 	{
 		action.row = direct->keys[i].key;

@@ -85,6 +85,8 @@ htable_expiry_check(HtableModify *modify, const HtableRows *rows)
 
 	for (int i = 0; i < rows->nrows; i++)
 	{
+		if (rows->rows[i].timestamp >= 0 || rows->rows[i].ttl > 0)
+			htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
 		if (rows->rows[i].timestamp < 0)
 			continue;
 		if (clock < 0)

@@ -310,7 +310,7 @@ htable_upserts_find_removed(HtableModify *modify, const int *order, int n, Htabl
 	htable_apply_flush(modify->apply);
 	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, take_removed, &upserts);
 	for (int i = 0; i < n; i++)
-		states[order[i]].newest_marker = found[i].newest_marker;
+		states[order[i]] = (HtableRowState) {states[order[i]].visible, found[i].newest_marker, found[i].newest};
 }
 
 /* Only the row itself tells which members of a map go, and whether a row of NULLs leaves a cell. */

@@ -276,7 +276,8 @@ extern bool htable_returns_column(List *returning, AttrNumber attnum);
 
 /*
  * Raises 55000 if one of these fixed rows has expired; call it before any is sent.  Where a family keeps the
- * newest versions in any case, rows of shapes versions and cells pass.
+ * newest versions in any case, rows of shapes versions and cells pass.  Raises 0A000 for any timestamp
+ * or TTL in a table with an index of Phoenix.
  */
 extern void htable_expiry_check(HtableModify *modify, const HtableRows *rows);
 

@@ -36,6 +36,8 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	}
 	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid, mapping->table_name,
 									   mapping->options->durability, &policy_of_statement);
+	if (htable_phoenix_concerns(mapping))
+		htable_index_writes_begin(modify->apply->phoenix, mapping);
 }
 
 void
@@ -135,22 +137,52 @@ wants_guard(const HtableModify *modify, const HtableRowChange *change)
 		(change->net.ncells <= HTABLE_GUARDED_COLUMNS && sets_unread_cell(change) && !htable_route_tests_one_cell(modify, change->key));
 }
 
+/* The statement has read only the declared families.  It takes the cells of the others as they are now. */
+static void
+look_up_other_families(const HtableModify *modify, HtableRowChange *change)
+{
+	HtableGet	get = htable_modify_lookup(modify, &change->key, 1);
+	const rc_row *declared = &change->state.visible;
+	const rc_row *found;
+	rc_cell    *cells;
+	size_t		n = 0;
+
+	get.families = change->net.emptied.names;
+	get.nfamilies = (int) change->net.emptied.n;
+	found = &htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups)->visible;
+	cells = palloc_extended(sizeof(rc_cell) * (declared->ncells + found->ncells), MCXT_ALLOC_HUGE);
+	for (int i = 0; i < get.nfamilies; i++)
+	{
+		const rc_row *from = htable_mapping_reads_family(modify->mapping, get.families[i]) ? declared : found;
+
+		for (size_t j = 0; j < from->ncells; j++)
+		{
+			if (rc_bytes_equal(from->cells[j].family, get.families[i]))
+				cells[n++] = from->cells[j];
+		}
+	}
+	change->state.visible = (rc_row) {change->key, cells, n};
+}
+
 void
 htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 {
 	const HtableMapping *mapping = modify->mapping;
 	const rc_net_cell *marker;
+	bool		empties_more = htable_apply_whole_row(modify->apply, &change->net);
 
 	Assert(modify->mode != HTABLE_WRITE_BULK);
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
 	{
-		HtableWriter writer = {modify->userid, mapping->relid, mapping->options->durability};
+		HtableWriter writer = {modify->userid, mapping->relid, mapping->options->durability,.of_phoenix = modify->apply->phoenix->valid_until != 0};
 
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key, &change->net, added);
-		if (change->state_is_complete)
+		if (change->state_is_complete && !empties_more)
 			htable_commit_saw(&change->state);
 		return;
 	}
+	if (empties_more)
+		look_up_other_families(modify, change);
 	marker = mapping->has_marker ? rc_net_find_cell(&change->net, mapping->marker_family, mapping->marker_qualifier) : NULL;
 	change->row_marker = marker != NULL && modify->sentinel.column == NULL ? marker - change->net.cells + 1 : 0;
 	change->may_be_stale = true;
@@ -224,12 +256,14 @@ htable_route_admit(const HtableModify *modify, const HtableRow *row)
 
 /*
  * A marker carries the timestamp of the cell that it deletes, since one of the current time would hide the puts of the
- * same millisecond.  A row with a timestamp of its own needs no lookup for that, nor does a bulk load.
+ * same millisecond.  A row with a timestamp of its own needs no lookup for that, nor does a bulk load.  In a
+ * table with an index of Phoenix, a cell of the future would hide a put that the index shows.
  */
 bool
 htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
 {
-	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 || row->ncells == 0;
+	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 || row->ncells == 0 ||
+		(modify->mode == HTABLE_WRITE_THROUGH && modify->apply->phoenix->index != NULL);
 }
 
 void
@@ -264,12 +298,14 @@ htable_route_insert(HtableModify *modify, int place, const HtableRowState *state
 	bool		at_once = modify->mode == HTABLE_WRITE_THROUGH;
 	bool		removes = state->visible.ncells > 0 || (row->nnulls > 0 && row->has_own_time);
 
+	if (modify->insert->stamps)
+		htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
 	/* Otherwise COMMIT or the region server chooses the timestamp. */
 	if (modify->insert->stamps || (at_once && state->newest_marker >= 0))
 		htable_insert_stamp(modify, row, state->newest_marker);
 	if (modify->mode == HTABLE_WRITE_BULK)
 		htable_load_row(modify, row, NULL, 0);
-	else if (at_once && modify->insert->upsert && !removes)
+	else if (at_once && modify->insert->upsert && !removes && modify->apply->phoenix->index == NULL)
 		send_put(modify, row);
 	else
 	{

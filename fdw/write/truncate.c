@@ -59,6 +59,7 @@ truncate_all(HtableConnection *connection, Oid serverid, List *names)
 	{
 		htable_pending_refuse(serverid, strVal(lfirst(lc)), "truncate");
 		htable_moved_back_refuse(strVal(lfirst(lc)), false, "truncate");
+		htable_index_refuse_bypass(connection, strVal(lfirst(lc)), "TRUNCATE would leave its entries.");
 	}
 	foreach(lc, names)
 	{

@@ -401,7 +401,10 @@ change_row(HtableModify *modify, int place, int64 marker)
 	htable_net_make(change->encoders[place], row, stored->cells, stored->nputs, &update.net);
 	htable_update_check_visible(modify, &update.net, &there, marker);
 	if (change->shows_time)
+	{
+		htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
 		stamp_now(change, place, &update.net, &there, marker);
+	}
 	htable_route_add_read(modify, stored, &update, 0);
 }
 

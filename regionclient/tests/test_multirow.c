@@ -166,7 +166,7 @@ message(void)
 	bool		held;
 
 	rc_buf_init(&out, &test_host);
-	rc_mutate_rows_put(&out, rc_bytes_cstr("R"), &action, 1, RC_DURABILITY_SKIP_WAL);
+	rc_mutate_rows_put(&out, rc_bytes_cstr("R"), &action, 1, RC_DURABILITY_SKIP_WAL, NULL);
 	ok(rc_bytes_equal(rc_bytes_of(out.data, out.len), golden_hex(
 		"0a05 0801 120152"
 		"125e 0a0172"

@@ -120,7 +120,7 @@ multi(void)
 	rc_action_put_mutations(&mutations, &action, RC_DURABILITY_USE_DEFAULT, 0);
 	rc_action_put_condition(&condition, &action);
 	begin = rc_region_action_begin(&packed, rc_bytes_cstr(REGION), true);
-	rc_region_action_put(&packed, rc_bytes_of(mutations.data, mutations.len), &index);
+	rc_region_action_put(&packed, rc_bytes_of(mutations.data, mutations.len), NULL, &index);
 	rc_region_action_end(&packed, begin, rc_bytes_of(condition.data, condition.len));
 	ok(index == 1 && sends("Multi with a condition", "Multi", 16, &packed, &action),
 	   "a Multi with a condition is as captured");

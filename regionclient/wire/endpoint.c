@@ -32,10 +32,10 @@
 #define ROWS_PROCESSED		1	/* since HBase 2.4.4 */
 
 static void
-put_rows(rc_buf *out, const rc_action *actions, size_t n, rc_durability durability)
+put_rows(rc_buf *out, const rc_action *actions, size_t n, rc_durability durability, const rc_write_gate *gate)
 {
 	for (size_t i = 0; i < n; i++)
-		rc_action_put_whole(out, ROWS_MUTATION, &actions[i], durability);
+		rc_action_put_whole(out, ROWS_MUTATION, &actions[i], durability, gate);
 	for (size_t i = 0; i < n; i++)
 	{
 		size_t		begin;
@@ -73,11 +73,11 @@ rc_endpoint_end(rc_buf *out, const rc_endpoint_call *call)
 }
 
 void
-rc_mutate_rows_put(rc_buf *out, rc_bytes region, const rc_action *actions, size_t n, rc_durability durability)
+rc_mutate_rows_put(rc_buf *out, rc_bytes region, const rc_action *actions, size_t n, rc_durability durability, const rc_write_gate *gate)
 {
 	rc_endpoint_call call = rc_endpoint_begin(out, region, actions[0].row, "MultiRowMutationService", "MutateRows");
 
-	put_rows(out, actions, n, durability);
+	put_rows(out, actions, n, durability, gate);
 	rc_endpoint_end(out, &call);
 }
 

@@ -31,7 +31,7 @@ extern bool rc_endpoint_answer(rc_bytes message, rc_bytes *answer);
  * one of both.
  */
 extern void rc_mutate_rows_put(rc_buf *out, rc_bytes region, const rc_action *actions, size_t n,
-							   rc_durability durability);
+							   rc_durability durability, const rc_write_gate *gate);
 
 /*
  * Reads its answer, and returns false if that is malformed.  *tested is false if the server does

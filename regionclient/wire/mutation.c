@@ -219,8 +219,8 @@ rc_action_write_cells(const rc_action *action, uint8_t *to)
 
 /* ----- mutations ----- */
 
-static void
-put_attribute(rc_buf *out, const char *name, const void *value, size_t len)
+void
+rc_mutation_put_attribute(rc_buf *out, const char *name, const void *value, size_t len)
 {
 	size_t		begin = rc_field_begin(out, MUTATION_ATTRIBUTE);
 
@@ -257,10 +257,10 @@ put_attributes(rc_buf *out, const rc_mutation *mutation, bool want_result)
 	if (mutation->ttl > 0)
 	{
 		rc_store_u64(ttl, (uint64_t) bounded_ttl(mutation));
-		put_attribute(out, ATTRIBUTE_TTL, ttl, sizeof(ttl));
+		rc_mutation_put_attribute(out, ATTRIBUTE_TTL, ttl, sizeof(ttl));
 	}
 	if (mutation->kind == RC_INCREMENT && !want_result)
-		put_attribute(out, ATTRIBUTE_RESULTS, &no, 1);
+		rc_mutation_put_attribute(out, ATTRIBUTE_RESULTS, &no, 1);
 }
 
 static uint64_t
@@ -328,7 +328,7 @@ put_column(rc_buf *out, rc_mutation_kind kind, const rc_cell *cell)
 
 static void
 put_whole(rc_buf *out, uint32_t number, const rc_action *action, const rc_mutation *m, rc_durability durability,
-		  uint64_t nonce)
+		  uint64_t nonce, const rc_write_gate *gate)
 {
 	size_t		begin = rc_field_begin(out, number);
 
@@ -341,14 +341,16 @@ put_whole(rc_buf *out, uint32_t number, const rc_action *action, const rc_mutati
 		rc_field_put_varint(out, MUTATION_DURABILITY, durability);
 	if (nonce != 0)
 		rc_field_put_varint(out, MUTATION_NONCE, nonce);
+	if (gate != NULL)
+		rc_buf_put(out, gate->attributes->data, gate->attributes->len);
 	rc_field_end(out, begin);
 }
 
 void
-rc_action_put_whole(rc_buf *out, uint32_t number, const rc_action *action, rc_durability durability)
+rc_action_put_whole(rc_buf *out, uint32_t number, const rc_action *action, rc_durability durability, const rc_write_gate *gate)
 {
 	for (size_t i = 0; i < action->nmutations; i++)
-		put_whole(out, number, action, &action->mutations[i], durability, 0);
+		put_whole(out, number, action, &action->mutations[i], durability, 0, gate);
 }
 
 /* ----- conditions ----- */
@@ -454,20 +456,23 @@ rc_region_action_begin(rc_buf *out, rc_bytes region, bool atomic)
 }
 
 void
-rc_region_action_put(rc_buf *out, rc_bytes mutations, uint32_t *index)
+rc_region_action_put(rc_buf *out, rc_bytes mutations, const rc_write_gate *gate, uint32_t *index)
 {
+	rc_bytes	attributes = gate != NULL ? *gate->attributes : rc_bytes_of(NULL, 0);
 	rc_reader	r;
 
 	rc_reader_init(&r, mutations);
 	while (rc_reader_left(&r) > 0)
 	{
-		const uint8_t *from = r.at;
+		rc_bytes	mutation = rc_reader_delimited(&r);
 		size_t		action = rc_field_begin(out, REGION_ACTION_ACTION);
 
-		rc_reader_delimited(&r);
 		rc_field_put_varint(out, ACTION_INDEX, (*index)++);
 		rc_buf_put_varint(out, ACTION_MUTATION << 3 | RC_FIELD_BYTES);
-		rc_buf_put(out, from, (size_t) (r.at - from));
+		rc_buf_put_varint(out, mutation.len + attributes.len);
+		rc_buf_put(out, mutation.data, mutation.len);
+		if (attributes.len > 0)
+			rc_buf_put(out, attributes.data, attributes.len);
 		rc_field_end(out, action);
 	}
 }
@@ -478,7 +483,7 @@ rc_region_action_put_whole(rc_buf *out, const rc_action *action, uint64_t nonce)
 	size_t		begin = rc_field_begin(out, REGION_ACTION_ACTION);
 
 	rc_field_put_varint(out, ACTION_INDEX, 0);
-	put_whole(out, ACTION_MUTATION, action, action->mutations, RC_DURABILITY_USE_DEFAULT, nonce);
+	put_whole(out, ACTION_MUTATION, action, action->mutations, RC_DURABILITY_USE_DEFAULT, nonce, NULL);
 	rc_field_end(out, begin);
 }
 

@@ -17,6 +17,15 @@
 /* MultiRequest.condition is the only place of a condition before HBase 2.4.  It holds for one RegionAction. */
 #define RC_MULTI_CONDITION			3
 
+static inline bool
+rc_gate_holds(const rc_write_gate *gate)
+{
+	return gate != NULL && !gate->may_send(gate->ctx);
+}
+
+/* Appends an attribute to a MutationProto. */
+extern void rc_mutation_put_attribute(rc_buf *out, const char *name, const void *value, size_t len);
+
 /* RC_OK, or why HBase would not take it: RC_INVALID, RC_TOO_LARGE. */
 extern rc_status rc_action_check(const rc_action *action, size_t max_cell_size, rc_error *err);
 
@@ -37,7 +46,8 @@ extern void rc_action_put_mutations(rc_buf *out, const rc_action *action,
  * The same, each as a field of that number, with its cells in the message: what an
  * endpoint is sent.  Increments cannot be sent so.
  */
-extern void rc_action_put_whole(rc_buf *out, uint32_t number, const rc_action *action, rc_durability durability);
+extern void rc_action_put_whole(rc_buf *out, uint32_t number, const rc_action *action, rc_durability durability,
+								const rc_write_gate *gate);
 
 /* Appends its condition as a Condition; nothing when it has none. */
 extern void rc_action_put_condition(rc_buf *out, const rc_action *action);
@@ -48,7 +58,7 @@ extern void rc_action_put_condition(rc_buf *out, const rc_action *action);
  * after the other, numbered from *index on.
  */
 extern size_t rc_region_action_begin(rc_buf *out, rc_bytes region, bool atomic);
-extern void rc_region_action_put(rc_buf *out, rc_bytes mutations, uint32_t *index);
+extern void rc_region_action_put(rc_buf *out, rc_bytes mutations, const rc_write_gate *gate, uint32_t *index);
 extern void rc_region_action_end(rc_buf *out, size_t begin, rc_bytes condition);
 
 /* In place of rc_region_action_put, appends the only mutation of an action with its cells in the message. */

@@ -28,6 +28,7 @@ struct rc_multirow
 	rc_client  *client;
 	rc_buf		table;
 	rc_durability durability;
+	const rc_write_gate *gate;
 	bool		interrupted;	/* the last call was */
 	rc_retry	retry;
 	rc_locate	locate;
@@ -136,7 +137,7 @@ put_question(rc_multirow *m, rc_bytes row)
 	rc_action	question = {.row = row,.condition = {.kind = RC_CONDITION_FILTER}};
 
 	if (filter != NULL && rc_filter_encode(filter, &question.condition.filter) == RC_OK)
-		rc_mutate_rows_put(&m->message, m->region->name, &question, 1, m->durability);
+		rc_mutate_rows_put(&m->message, m->region->name, &question, 1, m->durability, NULL);
 	else
 		m->message.failed = true;
 	rc_filter_free(filter);
@@ -172,7 +173,7 @@ send_call(rc_multirow *m, const rc_action *actions, rc_error *err)
 	if (m->probes)
 		put_question(m, actions[0].row);
 	else
-		rc_mutate_rows_put(&m->message, m->region->name, actions, m->n, m->durability);
+		rc_mutate_rows_put(&m->message, m->region->name, actions, m->n, m->durability, m->gate);
 	if (m->message.failed)
 		return rc_no_memory(err);
 	request.packed = rc_bytes_of(m->message.data, m->message.len);
@@ -212,6 +213,8 @@ begin_call(rc_multirow *m, const rc_action *actions, size_t n, rc_error *err)
 		if (status != RC_OK)
 			return status;
 		m->n = count_taken(m->region, actions, n);
+		if (rc_gate_holds(m->gate))
+			return RC_AGAIN;
 		if (!needs_call(m, actions) || send_call(m, actions, &why) == RC_OK)
 			return RC_OK;
 		end_call(m, &why);
@@ -309,6 +312,12 @@ run(rc_multirow *m, const rc_action *actions, size_t n, bool *lost, bool *held, 
 }
 
 /* ----- what is asked, what is written ----- */
+
+void
+rc_multirow_set_gate(rc_multirow *multirow, const rc_write_gate *gate)
+{
+	multirow->gate = gate;
+}
 
 rc_status
 rc_multirow_ask(rc_multirow *multirow, rc_bytes key, bool *there, rc_error *err)

@@ -14,9 +14,6 @@
 
 #include <string.h>
 
-/* What the clocks of HBase's servers and this machine may differ by (ms). */
-#define CLOCKS_DIFFER	1000
-
 /* ----- families ----- */
 
 bool
@@ -444,8 +441,8 @@ stamp(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, bool given)
 
 	for (size_t i = 0; i < n; i++)
 	{
-		given = given || covered[i] >= now - CLOCKS_DIFFER;
-		if (covered[i] >= common && covered[i] <= now + CLOCKS_DIFFER)
+		given = given || covered[i] >= now - RC_CLOCKS_DIFFER;
+		if (covered[i] >= common && covered[i] <= now + RC_CLOCKS_DIFFER)
 			common = covered[i] + 1;
 	}
 	for (size_t i = 0; i < n; i++)

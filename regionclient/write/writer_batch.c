@@ -174,7 +174,7 @@ put_request(rc_writer *writer, const write_batch *batch)
 
 		for (size_t j = 0; j < part->n; j++)
 		{
-			rc_region_action_put(out, actions[j]->mutations, &index);
+			rc_region_action_put(out, actions[j]->mutations, writer->config.gate, &index);
 			nonces |= actions[j]->nonce;
 		}
 		rc_region_action_end(out, begin, part->atomic && !batch->single ? actions[0]->condition : rc_bytes_of(NULL, 0));
@@ -297,7 +297,7 @@ send_one(rc_writer *writer, write_target *target, int64_t now)
 	rc_link    *link;
 	rc_error	why;
 
-	if (writer->config.may_send != NULL && !writer->config.may_send(writer->config.ctx))
+	if (rc_gate_holds(writer->config.gate))
 	{
 		writer->due = true;
 		return false;

@@ -1,0 +1,152 @@
+/*
+ * apply_phoenix.c
+ *		The form that changes take in a table of Apache Phoenix.
+ *
+ * Phoenix builds an index by replaying the history of each row, in which only markers for all families at one
+ * timestamp are a deletion.  Once a table has an index, the region server replaces all timestamps of an action
+ * by its own time.  A family's marker would then hide the puts beside it, and a cell of the future the whole
+ * change.  Actions have the same form with and without an index, since one may appear before they are sent.
+ *
+ * Upstream: IndexRegionObserver.setTimestamps, GlobalIndexRegionScanner.prepareIndexMutationsForRebuild.
+ */
+#include "commit_parts.h"
+
+/* Returns these families and those of Phoenix's definition. */
+static rc_net_families
+with_all_families(const HtablePhoenixDefinition *definition, const rc_net_families *some)
+{
+	rc_bytes   *names = palloc(sizeof(rc_bytes) * (some->n + definition->nfamilies));
+	size_t		n = 0;
+
+	for (; n < some->n; n++)
+		names[n] = some->names[n];
+	for (int i = 0; i < definition->nfamilies; i++)
+	{
+		if (!rc_netrow_has_family(some, definition->families[i]))
+			names[n++] = definition->families[i];
+	}
+	qsort(names, n, sizeof(rc_bytes), htable_bytes_order);
+	return (rc_net_families) {false, names, n};
+}
+
+bool
+htable_apply_whole_row(const HtableApply *apply, rc_netrow *net)
+{
+	size_t		before = net->emptied.n;
+
+	if (htable_index_writes_by_row(apply->phoenix) && before > 0 && !net->emptied.all)
+		net->emptied = with_all_families(apply->phoenix->definition, &net->emptied);
+	return net->emptied.n > before;
+}
+
+void
+htable_apply_await_past(const HtableApply *apply, HtableRowChange *row)
+{
+	int64		newest = Max(row->state.newest, row->state.newest_marker);
+	int64		now;
+
+	if (!htable_index_writes_by_row(apply->phoenix) || !rc_netrow_writes(&row->net))
+		return;
+	now = htable_instant_now();
+	row->deleted_at = (row->stamped_at != 0 ? row->stamped_at : now) - RC_CLOCKS_DIFFER - 1;
+	if (apply->phoenix->index == NULL)
+		return;
+	if (!htable_servers_can(apply->connection, apply->table_name, RC_CAN_BATCH_CONDITIONS, &row->key, 1)[0])
+		htable_index_writes_forbid(apply->phoenix, "That needs HBase 2.4 or later.");
+	for (size_t i = 0; i < row->state.visible.ncells; i++)
+		newest = Max(newest, (int64) row->state.visible.cells[i].timestamp);
+	if (newest > now + 2 * RC_CLOCKS_DIFFER)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at", apply->table_name),
+				 errdetail("It has a cell or delete marker at " INT64_FORMAT " ms, and with Phoenix index \"%s\" a change gets the region server's time.",
+						   newest, apply->phoenix->index)));
+	if (newest >= now)
+		htable_host_pause(htable_session_host(apply->connection), htable_session_now(apply->connection) + newest - now + 2);
+}
+
+/* An index that is being built looks only for recent changes, so the markers are as late as they can be without hiding a later put. */
+static rc_mutation
+delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutation *by_family)
+{
+	rc_bytes   *marked = palloc(sizeof(rc_bytes) * by_family->ncells);
+	rc_net_families families = {false, marked, 0};
+	uint64		time = (uint64) row->deleted_at;
+	rc_cell    *markers;
+
+	for (size_t i = 0; i < by_family->ncells; i++)
+	{
+		if (!rc_netrow_has_family(&families, by_family->cells[i].family))
+			marked[families.n++] = by_family->cells[i].family;
+		time = Max(time, by_family->cells[i].timestamp);
+	}
+	families = with_all_families(apply->phoenix->definition, &families);
+	markers = palloc(sizeof(rc_cell) * families.n);
+	for (size_t i = 0; i < families.n; i++)
+		markers[i] = (rc_cell) {.family = families.names[i],.timestamp = time,.type = RC_CELL_DELETE_FAMILY};
+	return (rc_mutation) {RC_DELETE, markers, families.n};
+}
+
+static rc_mutation
+delete_other_columns(const HtableRowChange *row, const rc_mutation *by_family)
+{
+	const rc_row *stored = &row->state.visible;
+	rc_cell    *markers = palloc_extended(sizeof(rc_cell) * (by_family->ncells + stored->ncells), MCXT_ALLOC_HUGE);
+	size_t		n = 0;
+
+	for (size_t i = 0; i < by_family->ncells; i++)
+	{
+		if (by_family->cells[i].type != RC_CELL_DELETE_FAMILY)
+			markers[n++] = by_family->cells[i];
+	}
+	for (size_t i = 0; i < stored->ncells; i++)
+	{
+		const rc_cell *old = &stored->cells[i];
+		const rc_net_cell *new = rc_net_find_cell(&row->net, old->family, old->qualifier);
+
+		if (rc_netrow_has_family(&row->net.emptied, old->family) && (new == NULL || new->value.data == NULL))
+			markers[n++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.timestamp = old->timestamp,.type = RC_CELL_DELETE_COLUMN};
+	}
+	return (rc_mutation) {RC_DELETE, markers, n};
+}
+
+/* An old version would outlive a put with a TTL.  Such a change is refused if an index appears. */
+static bool
+has_ttl(const rc_action *action)
+{
+	for (size_t i = 0; i < action->nmutations; i++)
+	{
+		if (action->mutations[i].ttl > 0)
+			return true;
+	}
+	return false;
+}
+
+void
+htable_apply_phoenix_form(const HtableApply *apply, const HtableRowChange *row, rc_action *action, rc_mutation *mutations)
+{
+	if (!htable_index_writes_by_row(apply->phoenix))
+		return;
+	/* A second attempt would get a later timestamp. */
+	action->resend &= apply->phoenix->index == NULL;
+	if (!rc_netrow_has_any_family(&row->net.emptied) || row->net.nversions > 0 || action->nmutations == 0 ||
+		mutations[0].kind != RC_DELETE || has_ttl(action))
+		return;
+	mutations[0] = action->nmutations == 1 ? delete_row(apply, row, mutations) : delete_other_columns(row, mutations);
+	if (mutations[0].ncells == 0)
+	{
+		action->mutations++;
+		action->nmutations--;
+	}
+}
+
+void
+htable_apply_check_times(const HtableApply *apply, const rc_netrow *net)
+{
+	bool		has_times = net->nversions > 0;
+
+	for (size_t i = 0; i < net->ncells && apply->phoenix->valid_until != 0; i++)
+		has_times |= net->cells[i].timestamp >= 0 || net->cells[i].ttl > 0;
+	if (has_times)
+		htable_index_writes_forbid(apply->phoenix, HTABLE_INDEX_SETS_TIMES);
+}

@@ -1,0 +1,173 @@
+/*
+ * index_writes.c
+ *		Turns the definition of a table into the attributes of its mutations, or refuses to write it.
+ *
+ * All of it comes from the catalog and nothing from options, since the region server writes into the tables that
+ * the attributes name with its own permissions.
+ */
+#include "index_writes.h"
+
+static void
+refuse(const char *table_name, const char *index, const char *obstacle)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot maintain Phoenix index \"%s\" of HBase table \"%s\"", index, htable_host_text(table_name)),
+			 errdetail_internal("%s", obstacle),
+			 errhint("Make this change in Phoenix, or run ALTER INDEX ... DISABLE there before it, and REBUILD afterwards.")));
+}
+
+/* `own` is the same column in the key or the cell that it is listed for. */
+static rc_phoenix_column
+describe_column(const HtablePhoenixColumn *column, const HtablePhoenixColumn *own)
+{
+	bool		is_array;
+	const rc_phoenix_info *info = rc_phoenix_by_id(column->type_id, &is_array);
+
+	/* A covered column may have any type, since only its bytes are copied. */
+	return (rc_phoenix_column) {
+		info == NULL || (info->type == RC_PHOENIX_BINARY && column->size < 0) ? RC_PHOENIX_VARBINARY : info->type,
+		column->size, column->digits, !column->not_null, own->descending, column->family == NULL ? column->key_part : 0,
+		htable_mapping_name(column->family != NULL ? column->family : ""), column->qualifier,
+		htable_mapping_name(own->family != NULL ? own->family : ""), own->qualifier
+	};
+}
+
+static rc_phoenix_column *
+describe_columns(const List *of_index)
+{
+	rc_phoenix_column *columns = palloc(sizeof(rc_phoenix_column) * list_length(of_index));
+	const ListCell *lc;
+
+	foreach(lc, of_index)
+	{
+		const HtablePhoenixIndexColumn *column = lfirst(lc);
+
+		columns[foreach_current_index(lc)] = describe_column(column->of_table, column->own);
+	}
+	return columns;
+}
+
+static rc_phoenix_layout
+describe_table(const HtablePhoenixTable *table)
+{
+	rc_phoenix_column *key = palloc(sizeof(rc_phoenix_column) * list_length(table->columns));
+	List	   *families = NIL;
+	size_t		nkey = 0;
+	ListCell   *lc;
+
+	foreach(lc, table->columns)
+	{
+		const HtablePhoenixColumn *column = lfirst(lc);
+
+		if (column->family == NULL)
+			key[nkey++] = describe_column(column, column);
+		else
+			families = list_append_unique(families, makeString(column->family));
+	}
+	return (rc_phoenix_layout) {
+		.hbase_name = htable_mapping_name(table->hbase_name),.marker_family = htable_mapping_name(table->marker_family),
+		.salt_buckets = table->salt_buckets,.qualifier_bytes = table->qualifier_bytes,.nfamilies = list_length(families),
+		.separates_by_order = table->separates_by_order,.multi_tenant = table->multi_tenant,.wal_disabled = table->wal_disabled,
+		.key = key,.nkey = nkey
+	};
+}
+
+static void
+make_attributes(HtableIndexWrites *writes, const List *indexes)
+{
+	rc_phoenix_layout *layouts = palloc(sizeof(rc_phoenix_layout) * list_length(indexes));
+	rc_phoenix_layout table = describe_table(writes->definition->table);
+	rc_host		host = htable_memory_host(writes->context);
+	const ListCell *lc;
+
+	foreach(lc, indexes)
+	{
+		const HtablePhoenixIndex *index = lfirst(lc);
+		rc_phoenix_layout *layout = &layouts[foreach_current_index(lc)];
+
+		*layout = describe_table(index->table);
+		if (Max(layout->nkey, table.nkey) >= RC_PHOENIX_MOST_PARTS)
+			refuse(writes->table_name, index->name, "Its row key has too many parts.");
+		layout->name = htable_mapping_name(index->name);
+		layout->uncovered = index->is_uncovered;
+		layout->key = describe_columns(index->key);
+		layout->covered = describe_columns(index->covered);
+		layout->ncovered = list_length(index->covered);
+	}
+	if (!rc_phoenix_index_attributes(&host, &table, layouts, list_length(indexes), &writes->attributes))
+		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
+}
+
+/* Returns the indexes that writes must maintain, unless they or the writes have an obstacle. */
+static List *
+maintained_indexes(const HtablePhoenixDefinition *definition, const char *table_name, const char *obstacle)
+{
+	List	   *maintained = NIL;
+	ListCell   *lc;
+
+	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	{
+		HtablePhoenixIndex *index = lfirst(lc);
+
+		if (!index->is_maintained)
+			continue;
+		if (obstacle != NULL || index->write_obstacle != NULL)
+			refuse(table_name, index->name, obstacle != NULL ? obstacle : index->write_obstacle);
+		maintained = lappend(maintained, index);
+	}
+	return maintained;
+}
+
+void
+htable_index_writes_renew(HtableIndexWrites *writes)
+{
+	const HtablePhoenixDefinition *before = writes->definition;
+	List	   *maintained;
+	ListCell   *lc;
+
+	writes->definition = htable_phoenix_definition(writes->connection, writes->table_name, &writes->valid_until);
+	if (writes->definition == before)
+		return;
+	foreach(lc, writes->mappings)
+		htable_phoenix_check(writes->connection, lfirst(lc), true);
+	maintained = maintained_indexes(writes->definition, writes->table_name, writes->obstacle);
+	writes->index = maintained != NIL ? ((HtablePhoenixIndex *) linitial(maintained))->name : NULL;
+	writes->attributes = (rc_bytes) {NULL, 0};
+	if (maintained != NIL)
+		make_attributes(writes, maintained);
+}
+
+void
+htable_index_writes_begin(HtableIndexWrites *writes, const HtableMapping *mapping)
+{
+	MemoryContext caller = MemoryContextSwitchTo(writes->context);
+
+	if (mapping != NULL)
+		htable_phoenix_check(writes->connection, mapping, true);
+	htable_index_writes_renew(writes);
+	if (mapping != NULL)
+		writes->mappings = lappend(writes->mappings, (HtableMapping *) mapping);
+	if (mapping != NULL && mapping->options->shape != HTABLE_SHAPE_ROW)
+		htable_index_writes_forbid(writes, "Only foreign tables of shape \"row\" can maintain an index.");
+	MemoryContextSwitchTo(caller);
+}
+
+void
+htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle)
+{
+	writes->obstacle = obstacle;
+	if (writes->index != NULL)
+		refuse(writes->table_name, writes->index, obstacle);
+}
+
+const HtablePhoenixDefinition *
+htable_index_refuse_bypass(HtableConnection *connection, const char *table_name, const char *obstacle)
+{
+	const HtablePhoenixDefinition *definition;
+
+	htable_phoenix_forget(connection, table_name);
+	definition = htable_phoenix_definition(connection, table_name, NULL);
+	maintained_indexes(definition, table_name, obstacle);
+	return definition;
+}

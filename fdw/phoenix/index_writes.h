@@ -1,0 +1,54 @@
+/*
+ * index_writes.h
+ *		What the writes of one statement or COMMIT to a table need, so that Phoenix's indexes stay complete.
+ *
+ * CREATE INDEX catches up with writers that do not know the index for only five seconds.  So the attributes
+ * are not part of an action: the sender renews them before each RPC, however long its rows have waited.
+ */
+#ifndef HTABLE_INDEX_WRITES_H
+#define HTABLE_INDEX_WRITES_H
+
+#include "phoenix.h"
+
+/* Its owner sets the first three fields, and zeroes the rest. */
+typedef struct HtableIndexWrites
+{
+	MemoryContext context;
+	HtableConnection *connection;
+	const char *table_name;
+	List	   *mappings;		/* The declarations that are checked whenever the definition changes. */
+	int64		valid_until;	/* By the connection's clock; 0 as long as the catalog is not consulted. */
+	const HtablePhoenixDefinition *definition;
+	const char *index;			/* Name of one of the maintained indexes, or NULL without any. */
+	rc_bytes	attributes;
+	const char *obstacle;		/* Why these writes could maintain no index, or NULL. */
+} HtableIndexWrites;
+
+/* Begins to consult the catalog.  The mapping may be NULL, and must live as long.  Errors: as of the next. */
+extern void htable_index_writes_begin(HtableIndexWrites *writes, const HtableMapping *mapping);
+
+/* Brings the fields up to date.  Errors: 0A000 for an index that would become stale, and those of htable_phoenix_check. */
+extern void htable_index_writes_renew(HtableIndexWrites *writes);
+
+static inline bool
+htable_index_writes_expired(const HtableIndexWrites *writes)
+{
+	return writes->valid_until != 0 && htable_session_now(writes->connection) >= writes->valid_until;
+}
+
+/* Is it a table whose rows Phoenix writes and deletes as a whole? */
+static inline bool
+htable_index_writes_by_row(const HtableIndexWrites *writes)
+{
+	return writes->definition != NULL && !writes->definition->table->mapped;
+}
+
+/* Raises 0A000 with this sentence if the table has a maintained index, now or at a later renewal. */
+extern void htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle);
+
+#define HTABLE_INDEX_SETS_TIMES	"Phoenix chooses the timestamps of an indexed table, so \":timestamp\" and \":ttl\" cannot be set or returned."
+
+/* Raises 0A000 likewise for an operation that bypasses all indexes, by the definition of this moment, which it returns. */
+extern const HtablePhoenixDefinition *htable_index_refuse_bypass(HtableConnection *connection, const char *table_name, const char *obstacle);
+
+#endif							/* HTABLE_INDEX_WRITES_H */
