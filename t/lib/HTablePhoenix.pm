@@ -4,6 +4,7 @@
 #	my $phoenix = HTablePhoenix->new;
 #	$phoenix->run($sql, @parameters)	rows as array references; dies on errors
 #	$phoenix->refusal($sql)				the message of a statement that fails, or ''
+#	$phoenix->verify_index($schema, $table, $index)		IndexTool's counts: {valid, invalid, missing}
 #
 # A value is undef, or [parameter, literal]: as tools/java/PhoenixSql.java takes it,
 # and as SQL of PostgreSQL.
@@ -28,7 +29,7 @@ sub new
 {
 	my ($class, @properties) = @_;
 	my $pid = IPC::Open2::open2(my $out, my $in, 'java', '-Xmx512m', split(' ', $ENV{JAVA_OPTS} // ''),
-		'-cp', $ENV{HBASE_CLASSPATH}, 'HTool', 'phoenix', @properties);
+		'-cp', "$ENV{HBASE_CLASSPATH}:$ENV{HTABLE_CLASSES}/last", 'HTool', 'phoenix', @properties);
 	binmode $_ for $in, $out;
 	return bless { pid => $pid, in => $in, out => $out }, $class;
 }
@@ -61,6 +62,21 @@ sub refusal
 {
 	my ($self, $sql) = @_;
 	return ($self->_ask($sql))[1];
+}
+
+# Phoenix's IndexTool derives the entries from the history of the table's rows, and compares them with the index.
+# It counts entries older than the lookback age apart; they are included here.
+sub verify_index
+{
+	my ($self, $schema, $table, $index) = @_;
+	my %counts;
+	for my $counter (@{ $self->run('!verify', $schema, $table, $index) })
+	{
+		my ($kind) = $counter->[0] =~ /^BEFORE_REBUILD_(?:BEYOND_MAXLOOKBACK_)?(VALID|INVALID|MISSING)_INDEX_ROW_COUNT$/ or next;
+		$counts{ lc $kind } += $counter->[1];
+	}
+	die "IndexTool did not count the entries of $index\n" if keys %counts != 3;
+	return \%counts;
 }
 
 sub finish

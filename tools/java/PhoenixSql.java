@@ -26,6 +26,8 @@ import java.util.Properties;
  * in braces with commas between, NULL as "~".  Then comes "ok", or "error" and the message.
  * Arguments are properties of the connection, name=value.
  *
+ * The statement "!verify", with a schema, a table and an index behind tabs, runs {@link PhoenixIndexCheck}.
+ *
  * Needs Phoenix on the class path when it runs, not when it is compiled.
  */
 final class PhoenixSql {
@@ -43,7 +45,10 @@ final class PhoenixSql {
                  new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             connection.setAutoCommit(true);
             for (String line; (line = in.readLine()) != null;) {
-                System.out.println(answer(connection, line.split("\t", -1)));
+                String[] words = line.split("\t", -1);
+                System.out.println(words[0].equals("!verify")
+                    ? PhoenixIndexCheck.counters(properties, words[1], words[2], words[3]) + "ok"
+                    : answer(connection, words));
                 System.out.flush();
             }
         }

@@ -39,7 +39,7 @@ storage          servers,tools        t/full/storage.pl on HDFS and S3
 PARTS
     for name in $(full_cluster_parts); do echo "$name servers t/full/$name.pl on the cluster"; done
     cat <<'PARTS'
-phoenix          -                    t/full/phoenix.pl on an HBase with Apache Phoenix
+phoenix          -                    t/full/phoenix{,_catalog,_reads,_writes,_concurrent}.pl on an HBase with Apache Phoenix
 rights           -                    t/full/rights.pl on an HBase with ACLs and no Kerberos
 kerberos         -                    t/full/kerberos.pl on an HBase with Kerberos and no ACLs
 bulk_cluster     -                    t/full/bulk_cluster.pl on a cluster that can read S3
@@ -52,7 +52,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -157,13 +157,15 @@ suite_cluster_parts() {
 }
 
 suites_full_named() {
-    local name cluster=()
+    local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
     done
+    if [ ${#phoenix[@]} != 0 ]; then suite_phoenix "${phoenix[@]}"; fi
     if [ ${#cluster[@]} != 0 ]; then suite_cluster "${cluster[@]}"; fi
 }
 
@@ -303,7 +305,7 @@ suite_steps() {
 }
 
 # suite_own NAME SETTING...: t/full/NAME.pl in a sandbox of its own, with these settings.
-# OWN_PART=cluster: on its cluster.
+# OWN_PART=cluster: on its cluster.  OWN_SCRIPTS names the scripts, if there are others.
 suite_own() (
     name=$1
     log=$(test_log "full/$1")
@@ -314,7 +316,7 @@ suite_own() (
     # An interrupted run may have left servers up, with an older build.
     if own down >"$log" 2>&1 && own ${OWN_PART:+"$OWN_PART"} up rebuild >>"$log" 2>&1; then
         eval "$(own ${OWN_PART:+"$OWN_PART"} env)"
-        test_run "full/$name"
+        for script in ${OWN_SCRIPTS:-$name}; do test_run "full/$script"; done
     else
         test_left "full/$name" 0 1 0
     fi
@@ -324,7 +326,8 @@ suite_own() (
 # Phoenix takes over every table that it sees, and its indexes want a log that their
 # classes write.
 suite_phoenix() {
-    suite_own phoenix HTABLE_PHOENIX=1 HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec
+    OWN_SCRIPTS=${*:-phoenix phoenix_catalog phoenix_reads phoenix_writes phoenix_concurrent} \
+        suite_own phoenix HTABLE_PHOENIX=1 HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec
 }
 
 # With HBase's own pause, a server that was quiet for a minute sleeps longer than the test waits.
