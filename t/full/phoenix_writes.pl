@@ -52,7 +52,7 @@ my @indexable = map { "C$_" } grep { $types[$_] !~ /BINARY/ } 0 .. $#types;
 my ($varbinary) = grep { $types[$_] eq 'VARBINARY' } 0 .. $#types;
 my $cells = join ', ', map { ($_ % 3 ? '' : 'B.') . "C$_ $types[$_]" } 0 .. $#types;
 my @layouts = (
-	[ 'PLAIN', ['BIGINT'], 'K0', '', '(' . join(', ', map { $_ . pick('', ' DESC') } @indexable) . ") INCLUDE (C0, C$varbinary)" ],
+	[ 'PLAIN', ['BIGINT'], 'K0', '', '(' . join(', ', map { $_ . pick('', ' DESC') } @indexable) . ") INCLUDE (C1, C$varbinary)" ],
 	[ 'SALTED', [ 'CHAR(4)', 'VARCHAR', 'TIMESTAMP', 'DECIMAL' ], 'K0 DESC, K1, K2 DESC, K3', 'SALT_BUCKETS=3, COLUMN_ENCODED_BYTES=0',
 		'(K1 DESC, C5, K2) INCLUDE (C3, C4) SALT_BUCKETS=2' ],
 	[ 'TENANT', [ 'VARCHAR', 'BINARY(3)', 'VARCHAR' ], 'K0, K1, K2 DESC', "MULTI_TENANT=true, SALT_BUCKETS=2, DEFAULT_COLUMN_FAMILY='q'", '(C3 DESC, K2)' ],
