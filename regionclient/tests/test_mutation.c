@@ -261,6 +261,30 @@ results(void)
 	ok(!rc_result_cell_next(&r, &cell) && r.failed, "... unless it is cut");
 }
 
+/* F.T (K INTEGER PRIMARY KEY, N BIGINT, S VARCHAR) has the index F.I (N) INCLUDE (S). */
+static void
+phoenix_index(void)
+{
+	rc_bytes	family = rc_bytes_cstr("0");
+	rc_phoenix_column key[] = {
+		{RC_PHOENIX_BIGINT, -1, -1,.nullable = true,.family = family,.qualifier = rc_bytes_cstr("\x80\x0b")},
+		{RC_PHOENIX_INTEGER, -1, -1,.key_part = 1}
+	};
+	rc_phoenix_column covered = {.family = family,.qualifier = rc_bytes_cstr("\x80\x0c"),.index_family = family,.index_qualifier = key[0].qualifier};
+	rc_phoenix_layout table = {.marker_family = family,.qualifier_bytes = 2,.nfamilies = 1,.separates_by_order = true,.key = key + 1,.nkey = 1};
+	rc_phoenix_layout index = {rc_bytes_cstr("F.I"), rc_bytes_cstr("F.I"), family,.qualifier_bytes = 2,.separates_by_order = true,
+	.key = key,.nkey = 2,.covered = &covered,.ncovered = 1};
+	rc_bytes	made;
+
+	ok(rc_phoenix_index_attributes(&test_host, &table, &index, 1, &made) &&
+	   rc_bytes_equal(made, golden_hex("2a13 0a0749647855554944 12080000000000000000 2a7a 0a0a49647850726f746f4d44 126c"
+									   "01 01ff 0401 66 0800 1000 32070a01301202800c 3a070a01301202800b 4000 4a03462e49"
+									   "5001 5a0130 62070a013010001801 6a08021102013002800b 720400008200 7801 800100 880140"
+									   "900100 a00102 a80101 b80101 c201055441424c45 ca0103462e49 d00102 d80101 e00100")),
+	   "the attributes of an indexed table are those that Phoenix accepts");
+	test_host.free(test_host.ctx, (void *) made.data);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -272,6 +296,7 @@ main(int argc, char **argv)
 	answer();
 	conditions();
 	attributes();
+	phoenix_index();
 	lengths();
 	results();
 	ok(test_host_live == 0, "nothing is left behind");
