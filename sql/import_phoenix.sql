@@ -46,12 +46,12 @@ SELECT * FROM phx.key_only ORDER BY a;
 SELECT * FROM phx.tenants WHERE t = 'acme';
 SELECT * FROM phx.mapped;
 
--- what Phoenix keeps indexes on is read-only, and the error says why
-SELECT outcome('INSERT INTO phx.indexed VALUES (''b'', ''c'', 1)');
-SELECT outcome('UPDATE phx.indexed SET w = 2');
-SELECT outcome('DELETE FROM phx.indexed');
-SELECT outcome('TRUNCATE phx.indexed');
-SELECT is_insertable_into FROM information_schema.tables WHERE table_schema = 'phx' AND table_name IN ('indexed', 'tenants') ORDER BY table_name;
+-- A table with a ROW_TIMESTAMP is read-only, and the error says why.  Indexes leave a table writable.
+SELECT outcome('INSERT INTO phx.by_time VALUES (''b'', now(), ''c'')');
+SELECT outcome('UPDATE phx.by_time SET v = ''d''');
+SELECT outcome('DELETE FROM phx.by_time');
+SELECT outcome('TRUNCATE phx.by_time');
+SELECT table_name, is_insertable_into FROM information_schema.tables WHERE table_schema = 'phx' AND table_name IN ('by_time', 'indexed') ORDER BY 1;
 INSERT INTO phx.tenants VALUES ('acme', 2, 'two');
 SELECT * FROM phx.tenants ORDER BY t, k;
 DELETE FROM phx.tenants WHERE k = 2;
@@ -98,7 +98,7 @@ SELECT outcome('IMPORT FOREIGN SCHEMA nothing FROM SERVER hb_import INTO broken 
 SELECT outcome('IMPORT FOREIGN SCHEMA regress FROM SERVER hb_import INTO broken OPTIONS (source ''phoenix'', shape ''cells'')');
 SELECT outcome('IMPORT FOREIGN SCHEMA regress FROM SERVER hb_import INTO broken OPTIONS (source ''hive'')');
 SELECT outcome('IMPORT FOREIGN SCHEMA regress FROM SERVER hb_import INTO broken OPTIONS (case ''upper'')');
-SELECT outcome('ALTER FOREIGN TABLE phx.indexed OPTIONS (SET read_only_reason '''')');
+SELECT outcome('ALTER FOREIGN TABLE phx.by_time OPTIONS (SET read_only_reason '''')');
 \t off
 
 SET client_min_messages = warning;

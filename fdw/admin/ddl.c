@@ -9,6 +9,7 @@
  * then.  What the session knows of the table is forgotten in any case.
  */
 #include "ddl.h"
+#include "fdw/phoenix/phoenix.h"
 #include "fdw/commit/journal.h"
 
 #include "access/relation.h"
@@ -78,6 +79,7 @@ forget(HtableConnection *connection, const char *table_name)
 	while ((sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
 		rc_client_forget_table(htable_session_client(sibling), name);
+		htable_phoenix_forget(sibling, table_name);
 		htable_families_forget(sibling, table_name);
 	}
 	htable_sizes_forget(connection, table_name);

@@ -3,9 +3,7 @@
  *		Tables and views of Apache Phoenix's as foreign tables.
  *
  * What is declared shows just what Phoenix shows; a column, or a table, of which
- * that cannot be said is left out with a notice that says why.  Tables that
- * Phoenix keeps something else of, as indexes, are declared read-only: a row
- * written from here would not be in there.
+ * that cannot be said is left out with a notice that says why.
  */
 #include "import.h"
 #include "sample.h"
@@ -17,9 +15,6 @@
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/numeric.h"
-
-/* The counter of a family's first column, where a cell holds all of them. */
-#define FIRST_COUNTER	11
 
 /* varchar(n) and char(n) have no greater n. */
 #define MAX_LENGTH		10485760
@@ -195,7 +190,6 @@ place_of(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
 {
 	StringInfoData options;
 	char	   *cell;
-	unsigned int counter = 0;
 
 	if (column->family == NULL)
 		return pstrdup("column ':key'");
@@ -205,20 +199,14 @@ place_of(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
 	else
 	{
 		cell = psprintf("%s:1", column->family);
-		for (Size i = 0; i < column->qualifier.len; i++)
-			counter = counter << 8 | column->qualifier.data[i];
-		/* one and two bytes have the first bit turned around */
-		if (column->qualifier.len <= 2)
-			counter ^= 0x80 << (column->qualifier.len - 1) * 8;
-		if (column->qualifier.len != table->qualifier_bytes || counter < FIRST_COUNTER ||
-			counter > PG_INT16_MAX)
+		if (htable_phoenix_element(table, column) == 0)
 			return NULL;
 	}
 	if (htable_option_refuses_column(cell) != NULL)
 		return NULL;
 	appendStringInfo(&options, "column %s", quote_literal_cstr(cell));
 	if (table->storage == HTABLE_PHOENIX_ONE_CELL)
-		appendStringInfo(&options, ", element '%u'", counter - FIRST_COUNTER + 1);
+		appendStringInfo(&options, ", element '%d'", htable_phoenix_element(table, column));
 	return options.data;
 }
 
@@ -349,11 +337,8 @@ declare_columns(Declarer *declarer)
 static const char *
 read_only_reason(const HtablePhoenixTable *table)
 {
-	StringInfoData names;
 	ListCell   *lc;
 
-	if (table->transactional)
-		return "Apache Phoenix writes to it in transactions.";
 	if (table->marks_otherwise)
 		return "Apache Phoenix does not count the rows of this view as rows of the table under it.";
 	if (table->transforming)
@@ -365,12 +350,7 @@ read_only_reason(const HtablePhoenixTable *table)
 		if (column->row_timestamp)
 			return psprintf("Apache Phoenix gives the cells of a row the time in column \"%s\".", column->name);
 	}
-	if (table->indexes == NIL)
-		return NULL;
-	initStringInfo(&names);
-	foreach(lc, table->indexes)
-		appendStringInfo(&names, "%s\"%s\"", names.len > 0 ? ", " : "", (char *) lfirst(lc));
-	return psprintf("Apache Phoenix keeps indexes on it, which would miss what is written here: %s.", names.data);
+	return NULL;
 }
 
 /* ---- rows that end ---- */
@@ -381,7 +361,7 @@ table_ttl(const Declarer *declarer)
 {
 	const char *table_name = declarer->table->hbase_name;
 	rc_error	err;
-	const HtableFamilies *families = htable_families_learn(declarer->import->connection, table_name, 0, &err);
+	const HtableFamilies *families = htable_families_now(declarer->import->connection, table_name, 0, &err);
 
 	if (families == NULL && err.status != RC_ACCESS_DENIED && err.status != RC_TABLE_MISSING)
 		htable_raise(declarer->import->connection, table_name, &err);
@@ -399,21 +379,17 @@ static int
 row_ttl(const Declarer *declarer)
 {
 	const HtablePhoenixTable *table = declarer->table;
-	bool		is_view = table->kind == HTABLE_PHOENIX_VIEW;
-	char	   *end;
-	long		seconds;
+	bool		is_view = table->kind == HTABLE_PHOENIX_VIEW && (table->ttl != NULL || table->view_ttl);
+	int			seconds = htable_phoenix_ttl(table);
 
-	if (table->keeps_ended)
-		return 0;
-	if (table->ttl == NULL && !table->view_ttl)
+	if (seconds == HTABLE_PHOENIX_TTL_IN_HBASE)
 		return table_ttl(declarer);
-	seconds = table->ttl != NULL ? strtol(table->ttl, &end, 10) : 0;
-	if (!is_view && table->ttl != NULL && *end == '\0' && seconds >= 0 && seconds <= FOREVER)
-		return seconds == FOREVER ? 0 : (int) seconds;
+	if (seconds != HTABLE_PHOENIX_TTL_OTHER)
+		return seconds;
 	ereport(NOTICE,
 			(errmsg("left out the TTL of %s", declarer->what),
 			 is_view ? errdetail("It is the view's own. Rows that have ended by it show until HBase removes them.")
-			 : errdetail("It is a condition, %s. Rows that have ended by it show until HBase removes them.", table->ttl)));
+			 : errdetail("It is a condition, %s. Rows that have ended by it show until HBase removes them.", table->base->ttl)));
 	return 0;
 }
 
@@ -461,6 +437,7 @@ declare_table(Declarer *declarer, const char *name)
 	append_options(declarer, name, &sql);
 	appendStringInfoChar(&sql, ')');
 	htable_import_add(import, name, sql.data);
+	htable_phoenix_forget(import->connection, declarer->table->hbase_name);
 }
 
 /* A foreign table shows all rows of the table under the view. */
@@ -487,6 +464,8 @@ import_table(HtableImport *import, HtableCatalogue *catalogue, HtablePhoenixTabl
 		return;
 	if (!htable_catalogue_resolve(catalogue, table))
 		htable_import_skip(declarer.what, psprintf("its description in Phoenix's catalog is broken: %s", table->broken));
+	else if (table->transactional)
+		htable_import_skip(declarer.what, "it is transactional, so only Phoenix knows which rows are committed");
 	else if (table->condition != NULL)
 		skip_view(declarer.what, table);
 	else if (htable_check_table_name(table->hbase_name, &ignored) != NULL)

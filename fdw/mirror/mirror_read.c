@@ -7,6 +7,7 @@
  * subtransaction.  After an error a new one goes on with the next row.
  */
 #include "mirror_rows.h"
+#include "fdw/phoenix/phoenix.h"
 
 #include "lib/qunique.h"
 #include "miscadmin.h"
@@ -88,6 +89,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 
 	reader->connection = connection;
 	htable_at_reset(CurrentMemoryContext, abandon_reader, reader);
+	htable_phoenix_check(connection, mapping, false);
 	htable_rights_check(connection, mapping, false);
 	htable_unplanned_read(connection, reader->decoder, &read);
 	/* With row_ttl the marker's versions decide whether a row exists. */

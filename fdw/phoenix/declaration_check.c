@@ -1,34 +1,160 @@
 /*
  * declaration_check.c
- *		Compares the declaration of a foreign table with Phoenix's current definition.
+ *		Refuses reads and writes through a declaration that does not fit Phoenix's current definition.
+ *
+ * No refusal rests on a cached definition, since the declaration may be newer than that.
  */
 #include "definition.h"
 
-#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
+/* Returns why Phoenix would misread what is written from here, or NULL. */
+static const char *
+write_refusal(const HtablePhoenixTable *table, const HtableMapping *mapping)
+{
+	ListCell   *lc;
+
+	if (table->broken != NULL)
+		return psprintf("Its description in Phoenix's catalog is broken: %s.", table->broken);
+	if (table->transforming)
+		return "Apache Phoenix is copying it into another table.";
+	foreach(lc, table->columns)
+	{
+		const HtablePhoenixColumn *column = lfirst(lc);
+
+		if (column->row_timestamp && mapping->timestamp == NULL)
+			return psprintf("Apache Phoenix gives the cells of a row the time in column \"%s\".", column->name);
+	}
+	return NULL;
+}
+
+/* Remembers declarations that fit, since a join may begin a scan for each row. */
+static const char *
+find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const HtableMapping *mapping, bool writes)
+{
+	uint64		hash = htable_phoenix_hash_declaration(mapping) + writes;
+	const char *difference;
+	MemoryContext caller;
+	ListCell   *lc;
+
+	foreach(lc, entry->fitting)
+		if (*(uint64 *) lfirst(lc) == hash)
+			return NULL;
+	difference = htable_phoenix_difference(htable_catalogue_attach(connection, entry->in_namespace, NULL), entry->definition, mapping, writes);
+	if (difference != NULL)
+		return difference;
+	caller = MemoryContextSwitchTo(htable_session_context(connection));
+	entry->fitting = lappend(entry->fitting, memcpy(palloc(sizeof(hash)), &hash, sizeof(hash)));
+	MemoryContextSwitchTo(caller);
+	return NULL;
+}
+
+typedef struct Verdict
+{
+	const char *difference;		/* At most one of this and the next is set. */
+	const char *write_refusal;
+	const char *hint;			/* NULL advises a new import. */
+} Verdict;
+
+static Verdict
+judge(HtableConnection *connection, HtablePhoenixEntry *entry, const HtableMapping *mapping, bool writes, int64 time_to)
+{
+	const HtablePhoenixTable *table = entry->definition != NULL ? entry->definition->table : NULL;
+	Verdict		verdict = {0};
+
+	if (entry->failure.status != RC_OK)
+		return verdict;
+	if (table == NULL)
+	{
+		if (entry->moved_to != NULL)
+			verdict.difference = psprintf("Phoenix now stores the table in HBase table \"%s\".", entry->moved_to);
+	}
+	else if (table->transactional && (writes || mapping->options->shape == HTABLE_SHAPE_ROW))
+	{
+		verdict.difference = "The table is transactional, so only Phoenix knows which rows are committed.";
+		verdict.hint = "Use the table through Apache Phoenix.";
+	}
+	else
+	{
+		if (table->broken == NULL && time_to > table->changed)
+			verdict.difference = find_difference(connection, entry, mapping, writes);
+		if (writes && verdict.difference == NULL)
+			verdict.write_refusal = write_refusal(table, mapping);
+	}
+	return verdict;
+}
+
+static HtablePhoenixEntry *
+check(HtableConnection *connection, const HtableMapping *mapping, bool writes, int64 time_to)
+{
+	HtablePhoenixEntry *entry = htable_phoenix_entry(connection, mapping->table_name, writes);
+	Verdict		verdict = judge(connection, entry, mapping, writes, time_to);
+
+	if (verdict.difference == NULL && verdict.write_refusal == NULL)
+		return entry;
+	htable_phoenix_forget(connection, mapping->table_name);
+	entry = htable_phoenix_entry(connection, mapping->table_name, true);
+	verdict = judge(connection, entry, mapping, writes, time_to);
+	if (verdict.difference != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("foreign table \"%s\" does not match Apache Phoenix's definition of \"%s\"", mapping->relname, mapping->table_name),
+				 errdetail_internal("%s", verdict.difference),
+				 verdict.hint != NULL ? errhint("%s", verdict.hint) :
+				 errhint("Drop the foreign table and import it again, or correct it with ALTER FOREIGN TABLE.")));
+	if (verdict.write_refusal != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot change Apache Phoenix's table \"%s\"", mapping->table_name),
+				 errdetail_internal("%s", verdict.write_refusal)));
+	return entry;
+}
+
+/* Each warning is given once in a session. */
+static void
+warn_of_unchecked_write(const HtablePhoenixEntry *entry, const HtableMapping *mapping)
+{
+	static bool warned_of_catalog = false;
+	static bool warned_of_ttl = false;
+	const HtablePhoenixDefinition *definition = entry->definition;
+
+	if (entry->failure.status == RC_ACCESS_DENIED && !warned_of_catalog)
+	{
+		warned_of_catalog = true;
+		ereport(WARNING,
+				(errmsg("cannot check foreign table \"%s\" against Apache Phoenix's catalog", mapping->relname),
+				 errdetail("If Phoenix has indexes on the table, they miss these changes."),
+				 errhint("Grant the HBase user read permission on \"%s\".", htable_catalogue_name(entry->in_namespace))));
+	}
+	if (definition != NULL && mapping->row_ttl > 0 && definition->hbase_ttl < 0 && !warned_of_ttl &&
+		htable_phoenix_ttl(definition->table) == HTABLE_PHOENIX_TTL_IN_HBASE)
+	{
+		warned_of_ttl = true;
+		ereport(WARNING,
+				(errmsg("cannot check the option \"row_ttl\" of foreign table \"%s\"", mapping->relname),
+				 errdetail("The table descriptor cannot be read. If Phoenix has a longer TTL, INSERT can overwrite living rows."),
+				 errhint("The HBase user needs the permission ADMIN or CREATE on the table.")));
+	}
+}
 
 const HtablePhoenixDefinition *
 htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping, bool writes)
 {
-	return htable_phoenix_concerns(mapping) ? htable_phoenix_definition(connection, mapping->table_name, NULL) : NULL;
+	const HtablePhoenixEntry *entry;
+
+	if (!htable_phoenix_concerns(mapping))
+		return NULL;
+	entry = check(connection, mapping, writes, !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
+	if (writes && entry->failure.status == RC_TABLE_DISABLED)
+		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
+	if (writes)
+		warn_of_unchecked_write(entry, mapping);
+	return entry->failure.status == RC_OK ? entry->definition : NULL;
 }
 
-const HtablePhoenixColumn *
-htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const HtableMapping *mapping, const HtableColumn *column)
+void
+htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to)
 {
-	ListCell   *lc;
-
-	if (column->codec == NULL || column->codec->encoding != HTABLE_ENCODING_PHOENIX || column->element != 0)
-		return NULL;
-	foreach(lc, definition->table->columns)
-	{
-		const HtablePhoenixColumn *theirs = lfirst(lc);
-		bool		is_array;
-		const rc_phoenix_info *info = htable_phoenix_type_of(theirs, &is_array);
-
-		if (theirs->family == NULL ? column->kind == HTABLE_COLUMN_KEY && theirs->key_part == column->part + 1 :
-			column->kind == HTABLE_COLUMN_CELL && rc_bytes_equal(column->qualifier, theirs->qualifier) &&
-			rc_bytes_equal(column->family, htable_mapping_name(theirs->family)))
-			return info != NULL && info->type == column->codec->phoenix_type ? theirs : NULL;
-	}
-	return NULL;
+	if (htable_phoenix_concerns(mapping))
+		check(connection, mapping, false, time_to);
 }

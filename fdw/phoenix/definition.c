@@ -20,6 +20,7 @@
 #define MASTER_TIMEOUT		2000
 #define MASTER_PAUSE		30000
 
+#define PHOENIX_PACKAGE		"org.apache.phoenix."
 #define OLD_INDEXER			"org.apache.phoenix.hbase.index.Indexer|"
 
 /* One reading of the catalog. */
@@ -34,14 +35,35 @@ typedef struct Reading
 
 /* ---- reading ---- */
 
-/* Without an answer, what was known of the coprocessor stays. */
+static bool
+has_coprocessor(const rc_table_desc *desc, const char *name)
+{
+	for (const rc_attribute *attribute = desc->attributes; attribute < desc->attributes + desc->nattributes; attribute++)
+		if (attribute->value.len > 0 && strstr(pnstrdup((const char *) attribute->value.data, attribute->value.len), name) != NULL)
+			return true;
+	return false;
+}
+
+/* A table that provably lacks Phoenix's coprocessors does not depend on the catalog being available. */
+static bool
+is_plain_table(HtableConnection *connection, const HtablePhoenixEntry *entry)
+{
+	rc_error	err;
+	rc_table_desc *desc = entry->definition == NULL ? htable_master_try_families(connection, entry->table_name, 0, &err) : NULL;
+	bool		is_plain = desc != NULL && !has_coprocessor(desc, PHOENIX_PACKAGE);
+
+	rc_table_desc_free(desc);
+	return is_plain;
+}
+
+/* Without an answer, the last one holds. */
 static void
 read_descriptor(HtableConnection *connection, HtablePhoenixEntry *entry, HtablePhoenixDefinition *definition)
 {
 	rc_table_desc *desc;
 	rc_error	err;
 
-	definition->hbase_ttl = -1;
+	definition->hbase_ttl = entry->definition != NULL ? entry->definition->hbase_ttl : -1;
 	definition->has_old_indexer = entry->definition != NULL && entry->definition->has_old_indexer;
 	if (htable_session_now(connection) < entry->ask_master_at)
 		return;
@@ -53,10 +75,7 @@ read_descriptor(HtableConnection *connection, HtablePhoenixEntry *entry, HtableP
 		return;
 	}
 	definition->hbase_ttl = desc->nfamilies == 0 || desc->families[0].ttl == RC_TTL_FOREVER ? 0 : desc->families[0].ttl;
-	definition->has_old_indexer = false;
-	for (const rc_attribute *attribute = desc->attributes; attribute < desc->attributes + desc->nattributes; attribute++)
-		if (attribute->value.len > 0 && strstr(pnstrdup((const char *) attribute->value.data, attribute->value.len), OLD_INDEXER) != NULL)
-			definition->has_old_indexer = true;
+	definition->has_old_indexer = has_coprocessor(desc, OLD_INDEXER);
 	rc_table_desc_free(desc);
 }
 
@@ -130,11 +149,13 @@ read_definition(HtableConnection *connection, HtablePhoenixEntry *entry)
 		table = htable_catalogue_find(reading.catalogue, entry->definition->table->key);
 	if (!htable_catalogue_is_stored_in(table, entry->table_name))
 		table = htable_catalogue_stored_in(reading.catalogue, entry->table_name, &reading.moved_to);
+	if (table == NULL && htable_session_options(connection)->auth == HTABLE_AUTH_KERBEROS)
+		htable_catalogue_check_visible(reading.catalogue);
 	if (table == NULL)
 		return reading;
 	definition = reading.definition = palloc0(sizeof(HtablePhoenixDefinition));
 	definition->table = table;
-	if (htable_catalogue_resolve(reading.catalogue, table))
+	if (htable_catalogue_resolve(reading.catalogue, table) && entry->with_views)
 		definition->views = htable_catalogue_views(reading.catalogue, table);
 	read_descriptor(connection, entry, definition);
 	reading.digest = hash_combine64(definition->hbase_ttl, definition->has_old_indexer);
@@ -193,20 +214,30 @@ refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 		reading = read_definition(connection, entry);
 	MemoryContextSwitchTo(caller);
 	status = entry->failure.status;
-	if (status != RC_OK && status != RC_TABLE_MISSING && status != RC_TABLE_DISABLED && status != RC_ACCESS_DENIED)
-		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
-	if (reading.definition != NULL && entry->definition != NULL && reading.digest == entry->digest)
+	if (status != RC_OK && status != RC_TABLE_MISSING && status != RC_ACCESS_DENIED)
+	{
+		if (is_plain_table(connection, entry))
+			status = entry->failure.status = RC_OK;
+		else if (status != RC_TABLE_DISABLED)
+			htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
+	}
+	list_free_deep(entry->fitting);
+	entry->fitting = NIL;
+	if (status == RC_TABLE_DISABLED || (reading.definition != NULL && entry->definition != NULL && reading.digest == entry->digest))
 		MemoryContextDelete(context);
 	else
 		store(connection, entry, &reading, context);
 	entry->valid_until = htable_session_now(connection) + (status == RC_TABLE_MISSING ? LIFETIME_WITHOUT_CATALOG : LIFETIME);
 }
 
-const HtablePhoenixEntry *
-htable_phoenix_entry(HtableConnection *connection, const char *table_name)
+HtablePhoenixEntry *
+htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool with_views)
 {
 	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name, sizeof(HtablePhoenixEntry));
 
+	if (with_views && !entry->with_views && entry->definition != NULL)
+		entry->valid_until = 0;
+	entry->with_views |= with_views;
 	if (htable_session_now(connection) >= entry->valid_until)
 		refresh(connection, entry);
 	return entry;
@@ -215,7 +246,7 @@ htable_phoenix_entry(HtableConnection *connection, const char *table_name)
 const HtablePhoenixDefinition *
 htable_phoenix_definition(HtableConnection *connection, const char *table_name, int64 *valid_until)
 {
-	const HtablePhoenixEntry *entry = htable_phoenix_entry(connection, table_name);
+	const HtablePhoenixEntry *entry = htable_phoenix_entry(connection, table_name, true);
 
 	if (entry->failure.status == RC_TABLE_DISABLED)
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
@@ -234,16 +265,20 @@ htable_phoenix_forget(HtableConnection *connection, const char *table_name)
 }
 
 bool
+htable_phoenix_has_its_marker(const HtableMapping *mapping)
+{
+	return mapping->has_marker && (rc_bytes_equal(mapping->marker_qualifier, htable_text_bytes("_0")) ||
+								   rc_bytes_equal(mapping->marker_qualifier, (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4}));
+}
+
+bool
 htable_phoenix_concerns(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 
 	if (options->can->kind != HTABLE_SOURCE_SERVERS)
 		return false;
-	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0)
-		return true;
-	if (mapping->has_marker && (rc_bytes_equal(mapping->marker_qualifier, htable_text_bytes("_0")) ||
-								rc_bytes_equal(mapping->marker_qualifier, (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4})))
+	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 || htable_phoenix_has_its_marker(mapping))
 		return true;
 	for (int i = 0; i < mapping->nfamilies; i++)
 		if (rc_bytes_equal(mapping->families[i], htable_text_bytes("0")))

@@ -17,6 +17,8 @@ typedef struct HtablePhoenixEntry
 	const char *moved_to;		/* Without a definition: the HBase table that Phoenix uses instead, or NULL. */
 	rc_error	failure;		/* RC_OK, or why the catalog is missing, disabled or forbidden. */
 	bool		in_namespace;	/* The catalog was last found as SYSTEM:CATALOG. */
+	bool		with_views;		/* Somebody has needed the views, which may be thousands. */
+	List	   *fitting;		/* Hashes (uint64) of the declarations that were found to fit since the last refresh. */
 	int64		valid_until;	/* By htable_session_now(), as is the next. */
 	int64		ask_master_at;
 	uint64		digest;			/* Of all that the definition was made of. */
@@ -25,7 +27,19 @@ typedef struct HtablePhoenixEntry
 } HtablePhoenixEntry;
 
 /* Returns the table's entry, refreshed if it has expired.  Raises an error if the catalog is unreachable. */
-extern const HtablePhoenixEntry *htable_phoenix_entry(HtableConnection *connection, const char *table_name);
+extern HtablePhoenixEntry *htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool with_views);
+
+/* Is the declared row marker one that Phoenix writes? */
+extern bool htable_phoenix_has_its_marker(const HtableMapping *mapping);
+
+/* ---- difference.c ---- */
+
+/* Returns a sentence that says how the declaration contradicts the definition, or NULL. */
+extern const char *htable_phoenix_difference(HtableCatalogue *catalogue, const HtablePhoenixDefinition *definition,
+											 const HtableMapping *mapping, bool writes);
+
+/* Returns a hash of all that the function above uses of a declaration. */
+extern uint64 htable_phoenix_hash_declaration(const HtableMapping *mapping);
 
 /* ---- index_definition.c ---- */
 

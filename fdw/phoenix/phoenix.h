@@ -60,9 +60,15 @@ extern void htable_phoenix_forget(HtableConnection *connection, const char *tabl
 /*
  * Returns the definition of a foreign table that Phoenix concerns, or NULL.  Raises 55000 if the declaration does
  * not fit it.  With `writes` it also refuses tables that cannot be written for other reasons than their indexes,
- * and warns once in a session if the catalog cannot be read.  Runs no code of users.
+ * and warns once in a session if the catalog cannot be read.  Runs no code of users.  Without `writes` the result
+ * may lack what belongs to views, and is NULL while the catalog is disabled.
  */
 extern const HtablePhoenixDefinition *htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping, bool writes);
+
+/* Checks a read of the cells before `time_to` in ms.  An older declaration may read the time before a change. */
+extern void htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to);
+
+/* ---- difference.c ---- */
 
 /* Returns the column of the base table that a key or cell column shows with Phoenix's own encoding, or NULL. */
 extern const HtablePhoenixColumn *htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const HtableMapping *mapping,

@@ -64,6 +64,7 @@ struct HtableCatalogue
 	const char *table_name;
 	List	   *tables;			/* those of htable_catalogue_schema, and parents from elsewhere */
 	List	   *all;			/* All tables in key order, once the whole catalog has been read. */
+	bool		is_raw;			/* Reads include deleted rows. */
 	rc_error   *failure;		/* NULL if failures are raised. */
 };
 
@@ -74,6 +75,7 @@ typedef struct Collector
 	HtablePhoenixTable *current;	/* the last one */
 	HtableConnection *connection;
 	rc_scanner *scanner;		/* closed on every way out */
+	bool		has_rows;
 	rc_status	status;			/* how it ended */
 } Collector;
 
@@ -289,13 +291,15 @@ split_key(rc_bytes key, rc_bytes *parts)
 	return key.len == 0 && parts[KEY_TABLE].len > 0;
 }
 
-static uint64
-digest_row(uint64 digest, const rc_row *row)
+static void
+digest_row(HtablePhoenixTable *table, const rc_row *row)
 {
-	digest = hash_bytes_extended(row->key.data, row->key.len, digest);
+	table->digest = hash_bytes_extended(row->key.data, row->key.len, table->digest);
 	for (const rc_cell *cell = row->cells; cell < row->cells + row->ncells; cell++)
-		digest = hash_bytes_extended(cell->value.data, cell->value.len, digest + cell->timestamp);
-	return digest;
+	{
+		table->digest = hash_bytes_extended(cell->value.data, cell->value.len, table->digest + cell->timestamp);
+		table->changed = Max(table->changed, (int64) cell->timestamp);
+	}
 }
 
 static void
@@ -317,7 +321,7 @@ take_row(Collector *collector, const rc_row *row)
 		table->key = htable_bytes_copy(header);
 		collector->tables = lappend(collector->tables, table);
 	}
-	table->digest = digest_row(table->digest, row);
+	digest_row(table, row);
 	/* Such a link has the view's tenant in the place of the column. */
 	if (get_number(row, "LINK_TYPE", RC_PHOENIX_UNSIGNED_TINYINT, 0, &ignored) == LINK_CHILD)
 		table->view_keys = lappend(table->view_keys, key_of_full_name(key[KEY_COLUMN], key[KEY_FAMILY]));
@@ -345,6 +349,7 @@ take_rows(Collector *collector, const rc_read *read, rc_error *err)
 		status = htable_host_next_row(collector->scanner, &row, err);
 		if (status != RC_OK || row == NULL)
 			break;
+		collector->has_rows = true;
 		take_row(collector, row);
 	}
 	collector->status = status;
@@ -355,14 +360,17 @@ collect(Collector *collector, const rc_read *read, rc_error *err)
 {
 	PG_TRY();
 	{
+		htable_activity_expect(RC_ACCESS_DENIED);
 		take_rows(collector, read, err);
 	}
 	PG_CATCH();
 	{
+		htable_activity_expect(RC_OK);
 		rc_scanner_close(collector->scanner, true);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	htable_activity_expect(RC_OK);
 	rc_scanner_close(collector->scanner, false);
 	return collector->status;
 }
@@ -396,6 +404,7 @@ read_tables(HtableCatalogue *catalogue, const rc_bytes *start, const rc_column *
 	read.ranges = &range;
 	read.nranges = 1;
 	read.whole = true;
+	read.raw = catalogue->is_raw;
 	if (collect(&collector, &read, &err) == RC_OK)
 		return collector.tables;
 	if (catalogue->failure == NULL)
@@ -406,7 +415,7 @@ read_tables(HtableCatalogue *catalogue, const rc_bytes *start, const rc_column *
 
 /* Does HBase have this table, for the user?  Reads one row of it. */
 static rc_status
-try_table(HtableConnection *connection, const char *table_name, rc_error *err)
+try_table(HtableConnection *connection, const char *table_name, bool needs_row, rc_error *err)
 {
 	Collector	collector = {.connection = connection};
 	rc_range	range = {.start_inclusive = true, .start = htable_text_bytes(""), .stop = htable_text_bytes("")};
@@ -418,7 +427,19 @@ try_table(HtableConnection *connection, const char *table_name, rc_error *err)
 	read.ranges = &range;
 	read.nranges = 1;
 	read.limit = 1;
-	return collect(&collector, &read, err);
+	if (collect(&collector, &read, err) != RC_OK || collector.has_rows || !needs_row)
+		return collector.status;
+	*err = (rc_error) {.status = RC_ACCESS_DENIED};
+	return err->status;
+}
+
+void
+htable_catalogue_check_visible(HtableCatalogue *catalogue)
+{
+	rc_error	err;
+
+	if (catalogue->failure->status == RC_OK && try_table(catalogue->connection, catalogue->table_name, true, &err) != RC_OK)
+		*catalogue->failure = err;
 }
 
 HtableCatalogue *
@@ -429,7 +450,7 @@ htable_catalogue_open(HtableConnection *connection, rc_error *err)
 
 	for (i = 0; i < lengthof(catalogue_names); i++)
 	{
-		status = try_table(connection, catalogue_names[i], err);
+		status = try_table(connection, catalogue_names[i], false, err);
 		if (status != RC_TABLE_MISSING)
 			break;
 	}
@@ -605,6 +626,7 @@ take_over(HtablePhoenixTable *view, const HtablePhoenixTable *parent)
 	view->transforming = view->transforming || parent->transforming;
 	if (view->condition == NULL)
 		view->condition = parent->condition;
+	view->base = parent->base;
 	view->mapped = parent->mapped;
 	view->hbase_name = parent->hbase_name;
 	view->marker_family = parent->marker_family;
@@ -657,6 +679,7 @@ resolve(HtableCatalogue *catalogue, HtablePhoenixTable *table, int depth)
 {
 	if (table->resolved || table->broken != NULL)
 		return table->broken == NULL;
+	table->base = table;
 	table->mapped = table->view_type == HTABLE_PHOENIX_MAPPED;
 	table->marker_family = table->mapped ? NULL : first_family(table);
 	table->hbase_name = htable_catalogue_hbase_name(table);
@@ -688,6 +711,15 @@ char *
 htable_catalogue_full_name(const HtablePhoenixTable *table)
 {
 	return table->schema[0] != '\0' ? psprintf("%s.%s", table->schema, table->name) : table->name;
+}
+
+bool
+htable_catalogue_had_column(HtableCatalogue *catalogue, const HtablePhoenixTable *table, rc_bytes family, rc_bytes name)
+{
+	HtableCatalogue raw = *catalogue;
+
+	raw.is_raw = true;
+	return read_tables(&raw, make_key(table->key, name, family), NULL, 0) != NIL;
 }
 
 /* ---- from an HBase table to its table and views ---- */
@@ -788,38 +820,4 @@ htable_catalogue_views(HtableCatalogue *catalogue, HtablePhoenixTable *table)
 		}
 	}
 	return list_delete_first(found);
-}
-
-/* ---- types ---- */
-
-const rc_phoenix_info *
-htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array)
-{
-	const rc_phoenix_info *info = rc_phoenix_by_id(column->type_id, is_array);
-
-	/* as Phoenix takes it */
-	if (info != NULL && info->type == RC_PHOENIX_BINARY && column->size < 0)
-		info = rc_phoenix_info_of(RC_PHOENIX_VARBINARY);
-	return info;
-}
-
-bool
-htable_phoenix_has_old_key(const HtablePhoenixTable *table)
-{
-	ListCell   *lc;
-
-	if (table->separates_by_order)
-		return false;
-	foreach(lc, table->columns)
-	{
-		const HtablePhoenixColumn *column = lfirst(lc);
-		bool		is_array;
-		const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
-
-		if (column->family == NULL && column->descending && info != NULL &&
-			(is_array || (info->width == 0 && info->type != RC_PHOENIX_CHAR &&
-						  info->type != RC_PHOENIX_BINARY)))
-			return true;
-	}
-	return false;
 }

@@ -45,6 +45,7 @@ typedef struct HtablePhoenixColumn
 typedef struct HtablePhoenixTable
 {
 	rc_bytes	key;			/* Row key of its header in the catalog. */
+	int64		changed;		/* Newest timestamp of its rows there. */
 	uint64		digest;			/* Hash of all its rows there. */
 	char	   *schema;			/* "" for none */
 	char	   *name;
@@ -81,6 +82,7 @@ typedef struct HtablePhoenixTable
 
 	/* since htable_catalogue_resolve */
 	bool		resolved;
+	const struct HtablePhoenixTable *base;	/* The table under a view, or itself. */
 	bool		mapped;			/* Phoenix did not make the HBase table */
 	char	   *hbase_name;		/* as the option table_name wants it */
 	const char *marker_family;	/* of the cell that every row has; NULL: there is none */
@@ -136,14 +138,32 @@ extern bool htable_catalogue_is_stored_in(const HtablePhoenixTable *table, const
 /* Returns the resolved views of a resolved table, of all tenants, schemas and depths. */
 extern List *htable_catalogue_views(HtableCatalogue *catalogue, HtablePhoenixTable *table);
 
+/* Does the catalog still have a trace of this column?  The delete markers last until a major compaction. */
+extern bool htable_catalogue_had_column(HtableCatalogue *catalogue, const HtablePhoenixTable *table, rc_bytes family, rc_bytes name);
+
+/* Sets the failure RC_ACCESS_DENIED if the catalog looks empty, as it does where HBase's ACLs filter cells. */
+extern void htable_catalogue_check_visible(HtableCatalogue *catalogue);
+
+/* Returns UTF-8 bytes as text of the database, or with escapes if they are no text here. */
+extern char *htable_import_text(rc_bytes bytes);
+
+/* ---- layout.c ---- */
+
 /* Returns NULL for an unknown type. */
 extern const rc_phoenix_info *htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array);
 
 /* Does the row key have a descending part of variable length in the form of Phoenix before 4.5? */
 extern bool htable_phoenix_has_old_key(const HtablePhoenixTable *table);
 
-/* Returns UTF-8 bytes as text of the database, or with escapes if they are no text here. */
-extern char *htable_import_text(rc_bytes bytes);
+/* Returns the column's position from 1 in the cell that holds its whole family, or 0 if its number is malformed. */
+extern int	htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColumn *column);
+
+/* Results of the next function besides seconds. */
+#define HTABLE_PHOENIX_TTL_IN_HBASE	(-1)
+#define HTABLE_PHOENIX_TTL_OTHER	(-2)	/* A condition, or a view's own. */
+
+/* Returns how long the rows of a resolved table live; 0 means forever. */
+extern int	htable_phoenix_ttl(const HtablePhoenixTable *table);
 
 /* ---- phoenix_default.c ---- */
 

@@ -4,6 +4,7 @@
  *		right sides have this time.
  */
 #include "source.h"
+#include "fdw/phoenix/phoenix.h"
 #include "fdw/decode/target.h"
 
 #include "executor/executor.h"
@@ -128,6 +129,8 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 		request->by_time = request->feed->by_time;
 		return;
 	}
+	/* An outdated type can make a request look empty. */
+	htable_phoenix_check_read(desc->connection, mapping, request->as_of.time_to > 0 ? request->as_of.time_to : PG_INT64_MAX);
 	if (!is_given)
 		request->ranges = htable_pushdown_ranges(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS), mapping, &request->values);
 	/* Probes that have found nothing were reads, too. */

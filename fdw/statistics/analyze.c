@@ -11,6 +11,7 @@
  * changed are left out of that sample.  They get one of their own, and the two are merged.
  */
 #include "sampled.h"
+#include "fdw/phoenix/phoenix.h"
 #include "spread.h"
 
 #include <math.h>
@@ -515,6 +516,7 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 	sample.connection = htable_source_methods(decoder->mapping)->connect(decoder->mapping, relation->rd_rel->relowner);
 	htable_session_own(sample.connection);
 	htable_unplanned_read(sample.connection, decoder, &sample.read);
+	htable_phoenix_check_read(sample.connection, decoder->mapping, decoder->as_of.time_to);
 	htable_rights_check(sample.connection, decoder->mapping, false);
 	htable_past_check(sample.connection, decoder->mapping, &decoder->as_of);
 	if (decoder->mapping->options->can->has_index)

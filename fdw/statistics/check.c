@@ -8,6 +8,7 @@
  * its other columns.
  */
 #include "statistics.h"
+#include "fdw/phoenix/phoenix.h"
 
 #include "access/table.h"
 #include "catalog/pg_class.h"
@@ -189,6 +190,7 @@ read_rows(Check *check)
 	rc_error	err;
 	int			n;
 
+	htable_phoenix_check_read(connection, check->decoder->mapping, check->decoder->as_of.time_to);
 	htable_rights_check(connection, check->decoder->mapping, false);
 	htable_past_check(connection, check->decoder->mapping, &check->decoder->as_of);
 	htable_unplanned_read(connection, check->decoder, &read);

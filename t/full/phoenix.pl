@@ -382,12 +382,8 @@ my ($salted) = grep { $_->{name} eq 'SALTED' } @tables;
 same_rows($db, $phoenix, { %$salted, columns => [ @{ $salted->{columns} }, [ 'MORE', 'VARCHAR', '' ] ] },
 	'a view shows the rows of its table, with what it adds', view => 'SALTED_ALL');
 
-for my $sql ("INSERT INTO indexed VALUES ('b', 'c')", "UPDATE indexed SET v = 'c'", 'DELETE FROM indexed')
-{
-	my $state = HTableTest::sqlstate_of($db, sub { $db->do($sql) });
-	is($state, '0A000', "refused where Phoenix keeps an index: $sql");
-	like($db->errstr, qr/Apache Phoenix keeps indexes on it.*"BY_V"/, '... with the reason');
-}
+is($db->selectrow_array(q{SELECT is_insertable_into FROM information_schema.tables WHERE table_name = 'indexed'}), 'YES',
+	'the import leaves an indexed table writable');
 
 $phoenix->finish;
 $db->disconnect;

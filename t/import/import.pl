@@ -1,5 +1,6 @@
 # import.pl - an import reads of each table no more than its sample, however large
-# the tables are, and finds Phoenix's catalogue by either of its names.
+# the tables are, and finds Phoenix's catalogue by either of its names.  Reads notice
+# when the catalog contradicts a declaration.
 use strict;
 use warnings;
 
@@ -51,6 +52,70 @@ $t->htool(@commands);
 $t->htool("drop\tSYSTEM.CATALOG", "namespace\tSYSTEM", map { s/SYSTEM\.CATALOG/SYSTEM:CATALOG/r } @catalogue);
 $db->do("IMPORT FOREIGN SCHEMA regress LIMIT TO (names) FROM SERVER $HTableTest::SERVER INTO public OPTIONS (case 'lower')");
 is($db->selectrow_array('SELECT lower FROM names'), 'lower', "the catalogue is found in Phoenix's own namespace");
+
+# ---- declarations and the catalog ----
+
+$db->do("IMPORT FOREIGN SCHEMA $_ FROM SERVER $HTableTest::SERVER INTO public OPTIONS (case 'lower', source 'phoenix')")
+	for 'regress EXCEPT (names, "NAMES")', 'regress_mapped', '"default"';
+
+# Returns the SQLSTATE and message of a statement, or ''.  What it changes is rolled back.
+sub failure
+{
+	my ($sql) = @_;
+	$db->do('BEGIN');
+	my $failure = eval { $db->do($sql); '' } // $db->state . ' ' . $db->errstr;
+	$db->do('ROLLBACK');
+	return $failure;
+}
+
+is(failure("TABLE $_"), '', "the imported table $_ fits") for qw(orders orders_less orders_most types one_cell defaults mapped t regress_no_schema);
+for (
+	[ orders => q{OPTIONS (SET salt_buckets '5')}, qr/4 salt buckets/ ],
+	[ orders => 'OPTIONS (DROP salt_buckets)', qr/4 salt buckets/ ],
+	[ orders => q{ALTER at OPTIONS (DROP "order")}, qr/Key column "at".*TIMESTAMP DESC/ ],
+	[ orders => q{OPTIONS (SET row_marker '0:_0')}, qr/row marker/ ],
+	[ orders => q{ALTER name OPTIONS (SET column '0:\x80\x20')}, qr/replaced its column "NAME"/ ],
+	[ orders => q{ADD gone text OPTIONS (column '0:\x80\x20')}, qr/"gone" was dropped/ ],
+	[ one_cell => q{ALTER w OPTIONS (SET element '3')}, qr/replaced its column "W"/ ],
+	[ defaults => q{ALTER w OPTIONS (phoenix_type 'UNSIGNED_INT')}, qr/has the type INTEGER/ ],
+	[ defaults => q{ALTER v OPTIONS (SET missing '\x80\x00\x00\x06')}, qr/the default 5/ ],
+	[ names => q{OPTIONS (SET row_ttl '5s')}, qr/a TTL of 2147483646 s/ ],
+	[ names => 'OPTIONS (DROP row_ttl)', qr/"row_ttl" is not set/ ],
+	[ t => q{OPTIONS (row_ttl '5s')}, qr/no TTL/ ],
+	[ regress_no_schema => q{OPTIONS (row_ttl '5s')}, qr/no TTL/ ],
+	[ names => q{OPTIONS (SET row_ttl '2147483647')} ],
+	[ names => q{ADD dynamic integer OPTIONS (column '0:DY')} ],
+	[ orders => 'OPTIONS (DROP row_marker)' ],
+	[ orders => 'RENAME name TO title' ],
+	[ orders => 'DROP amount' ])
+{
+	my ($table, $change, $detail) = @$_;
+	like(failure("TABLE $table; ALTER FOREIGN TABLE $table $change; TABLE $table"), $detail ? qr/^55000 .*$detail/s : qr/^$/,
+		"$table " . ($detail ? 'is refused' : 'is read') . " after $change");
+}
+
+# A refresh of this table reads its rows of the catalog and its descriptor, at most once a second.
+{
+	my $reader = $t->connect;
+	my $read = sub { $reader->selectrow_array(q{SELECT (SELECT w FROM defaults WHERE k = 'a'), (SELECT rpcs FROM htable_get_connections())}) };
+	my ($start, $before) = (HTableTest::now_ms(), ($read->())[1]);
+	my $after;
+	$after = ($read->())[1] for 1 .. 50;
+	cmp_ok($after - $before, '<=', 50 + 2 * int((HTableTest::now_ms() - $start + 1) / 1000), 'a warm statement makes no RPC for the check');
+	$reader->disconnect;
+}
+
+$t->htool("put\tSYSTEM:CATALOG\t\\x00REGRESS\\x00TENANTS\t0\tTRANSACTIONAL\t-\t\\x01",
+	"put\tSYSTEM:CATALOG\t\\x00REGRESS\\x00DEFAULTS\t0\tPHYSICAL_TABLE_NAME\t-\tKEY_ONLY");
+like(HTableTest::wait_for(30, sub { failure('TABLE defaults') }), qr/^55000 .*"REGRESS.KEY_ONLY"/s, 'an open session notices that a table has moved');
+like(failure('TABLE key_only'), qr/^55000 .*column "K"/s, 'a table is found by its physical name');
+like(failure($_), qr/^55000 .*transactional/s, "a transactional table is refused: $_")
+	for 'TABLE tenants', 'SELECT count(*) FROM tenants', 'ANALYZE tenants', q{SELECT htable_check_table('tenants')};
+like(failure("DROP FOREIGN TABLE tenants; IMPORT FOREIGN SCHEMA regress LIMIT TO (tenants) FROM SERVER $HTableTest::SERVER INTO public"
+	. " OPTIONS (case 'lower'); TABLE tenants"), qr/^42P01/, '... and is not imported');
+
+$t->htool("disable\tSYSTEM:CATALOG");
+is(failure('TABLE indexed'), '', 'tables are read while the catalog is disabled');
 $t->htool("drop\tSYSTEM:CATALOG", @catalogue);
 
 $db->disconnect;

@@ -1,0 +1,73 @@
+/*
+ * layout.c
+ *		Derives from Phoenix's catalog how rows are stored, for the import and for the check of declarations.
+ */
+#include "phoenix_catalogue.h"
+
+/* The counter of a family's first column, where a cell holds all of them. */
+#define FIRST_COUNTER	11
+
+const rc_phoenix_info *
+htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array)
+{
+	const rc_phoenix_info *info = rc_phoenix_by_id(column->type_id, is_array);
+
+	/* Phoenix treats BINARY without a length as VARBINARY. */
+	if (info != NULL && info->type == RC_PHOENIX_BINARY && column->size < 0)
+		info = rc_phoenix_info_of(RC_PHOENIX_VARBINARY);
+	return info;
+}
+
+bool
+htable_phoenix_has_old_key(const HtablePhoenixTable *table)
+{
+	ListCell   *lc;
+
+	if (table->separates_by_order)
+		return false;
+	foreach(lc, table->columns)
+	{
+		const HtablePhoenixColumn *column = lfirst(lc);
+		bool		is_array;
+		const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
+
+		if (column->family == NULL && column->descending && info != NULL &&
+			(is_array || (info->width == 0 && info->type != RC_PHOENIX_CHAR &&
+						  info->type != RC_PHOENIX_BINARY)))
+			return true;
+	}
+	return false;
+}
+
+int
+htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
+{
+	unsigned int counter = 0;
+
+	for (Size i = 0; i < column->qualifier.len; i++)
+		counter = counter << 8 | column->qualifier.data[i];
+	/* Numbers of one and two bytes have their first bit inverted. */
+	if (column->qualifier.len <= 2)
+		counter ^= 0x80 << (column->qualifier.len - 1) * 8;
+	if (column->qualifier.len != table->qualifier_bytes || counter < FIRST_COUNTER || counter > PG_INT16_MAX)
+		return 0;
+	return counter - FIRST_COUNTER + 1;
+}
+
+int
+htable_phoenix_ttl(const HtablePhoenixTable *table)
+{
+	char	   *end;
+	long		seconds;
+
+	if (table->keeps_ended)
+		return 0;
+	if (table->ttl == NULL && !table->view_ttl)
+		return table->base != table ? htable_phoenix_ttl(table->base) : HTABLE_PHOENIX_TTL_IN_HBASE;
+	if (table->kind == HTABLE_PHOENIX_VIEW || table->ttl == NULL)
+		return HTABLE_PHOENIX_TTL_OTHER;
+	seconds = strtol(table->ttl, &end, 10);
+	if (*end != '\0' || seconds < 0 || seconds > RC_TTL_FOREVER)
+		return HTABLE_PHOENIX_TTL_OTHER;
+	return seconds == RC_TTL_FOREVER ? 0 : (int) seconds;
+}
