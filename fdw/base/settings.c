@@ -21,6 +21,7 @@ bool		htable_enable_overlap = true;
 bool		htable_enable_any_order = true;
 bool		htable_enable_range_filter = true;
 bool		htable_enable_skip_scan = true;
+bool		htable_enable_index = true;
 bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
 bool		htable_enable_early_lock = true;
@@ -100,6 +101,9 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_skip_scan",
 				  "Finds the values of leading row key parts, so that predicates on later parts give key ranges.",
 				  &htable_enable_skip_scan);
+	define_switch("htable_fdw.enable_index",
+				  "Finds rows by secondary indexes.",
+				  &htable_enable_index);
 	define_role_switch("htable_fdw.enable_computed_key",
 					   "Computes row key parts that are generated columns from predicates on other parts.",
 					   &htable_switch_computed_key, &computed_key, check_computed_key, assign_computed_key);

@@ -174,6 +174,7 @@ typedef struct HtableTableOptions
 	int			salt_buckets;	/* 0 means that keys are not salted. */
 	char	   *row_marker;		/* It has the form "family:qualifier". */
 	int			row_ttl;		/* This is in seconds; 0 means no limit. */
+	char	   *indexes;		/* A list of identifiers, or NULL. */
 	bool		cache_blocks;
 	Size		scan_window;
 	int			scan_concurrency;

@@ -386,6 +386,13 @@ htable_check_key(const char *value, const char **must)
 }
 
 const char *
+htable_check_indexes(const char *value, const char **must)
+{
+	*must = "a list of foreign table names separated by commas";
+	return htable_option_key_names(value) == NIL ? "Write the names as in SQL, without their schema." : NULL;
+}
+
+const char *
 htable_check_row_marker(const char *value, const char **must)
 {
 	const char *colon = strchr(value, ':');

@@ -20,6 +20,10 @@
 #define MASTER_TIMEOUT		2000
 #define MASTER_PAUSE		30000
 
+/* The planner treats the catalog likewise. */
+#define PLAN_PATIENCE		2000
+#define PLAN_PAUSE			10000
+
 #define PHOENIX_PACKAGE		"org.apache.phoenix."
 #define OLD_INDEXER			"org.apache.phoenix.hbase.index.Indexer|"
 
@@ -140,7 +144,7 @@ add_table(Reading *reading, const HtablePhoenixTable *table)
 static Reading
 read_definition(HtableConnection *connection, HtablePhoenixEntry *entry)
 {
-	Reading		reading = {.catalogue = htable_catalogue_attach(connection, entry->in_namespace, &entry->failure)};
+	Reading		reading = {.catalogue = htable_catalogue_attach(connection, entry->in_namespace, entry->patience, &entry->failure)};
 	HtablePhoenixDefinition *definition;
 	HtablePhoenixTable *table = NULL;
 	ListCell   *lc;
@@ -196,7 +200,8 @@ store(HtableConnection *connection, HtablePhoenixEntry *entry, const Reading *re
 	entry->digest = reading->digest;
 }
 
-static void
+/* Returns false if the catalog is unreachable. */
+static bool
 refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw Phoenix definition", ALLOCSET_SMALL_SIZES);
@@ -219,7 +224,7 @@ refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 		if (is_plain_table(connection, entry))
 			status = entry->failure.status = RC_OK;
 		else if (status != RC_TABLE_DISABLED)
-			htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
+			return false;
 	}
 	list_free_deep(entry->fitting);
 	entry->fitting = NIL;
@@ -228,6 +233,7 @@ refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 	else
 		store(connection, entry, &reading, context);
 	entry->valid_until = htable_session_now(connection) + (status == RC_TABLE_MISSING ? LIFETIME_WITHOUT_CATALOG : LIFETIME);
+	return true;
 }
 
 HtablePhoenixEntry *
@@ -238,8 +244,9 @@ htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool 
 	if (with_views && !entry->with_views && entry->definition != NULL)
 		entry->valid_until = 0;
 	entry->with_views |= with_views;
-	if (htable_session_now(connection) >= entry->valid_until)
-		refresh(connection, entry);
+	entry->patience = 0;
+	if (htable_session_now(connection) >= entry->valid_until && !refresh(connection, entry))
+		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
 	return entry;
 }
 
@@ -252,6 +259,19 @@ htable_phoenix_definition(HtableConnection *connection, const char *table_name, 
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
 	if (valid_until != NULL)
 		*valid_until = Max(entry->valid_until, htable_session_now(connection) + 1);
+	return entry->definition;
+}
+
+/* An expired definition will do, since a scan checks its index.  The entry named "" holds the pause for all tables. */
+const HtablePhoenixDefinition *
+htable_phoenix_definition_to_plan(HtableConnection *connection, const char *table_name)
+{
+	HtablePhoenixEntry *pause = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, "", sizeof(HtablePhoenixEntry));
+	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name, sizeof(HtablePhoenixEntry));
+
+	entry->patience = PLAN_PATIENCE;
+	if (htable_session_now(connection) >= Max(entry->valid_until, pause->valid_until) && !refresh(connection, entry))
+		pause->valid_until = htable_session_now(connection) + PLAN_PAUSE;
 	return entry->definition;
 }
 

@@ -60,14 +60,20 @@ kind_obstacle(const HtablePhoenixDefinition *definition, const HtablePhoenixTabl
 		return "Its table is transactional.";
 	if (parent->transforming || own->transforming)
 		return "Apache Phoenix is copying it or its table into another table.";
-	if (parent->immutable)
-		return "Its table is immutable.";
-	if (parent->storage >= HTABLE_PHOENIX_ONE_CELL || own->storage >= HTABLE_PHOENIX_ONE_CELL)
-		return "It or its table stores several columns in one cell.";
 	if (htable_phoenix_has_old_key(parent) || htable_phoenix_has_old_key(own))
 		return "Its row key or its table's has the form of Phoenix before 4.5.";
 	if (definition->has_old_indexer)
 		return "Its table has the old coprocessor Indexer.";
+	return NULL;
+}
+
+static const char *
+storage_obstacle(const HtablePhoenixTable *parent, const HtablePhoenixTable *own)
+{
+	if (parent->immutable)
+		return "Its table is immutable.";
+	if (parent->storage >= HTABLE_PHOENIX_ONE_CELL || own->storage >= HTABLE_PHOENIX_ONE_CELL)
+		return "It or its table stores several columns in one cell.";
 	return NULL;
 }
 
@@ -162,6 +168,9 @@ htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const H
 	}
 	if (obstacle == NULL)
 		obstacle = column_obstacle(index, parent);
+	index->is_opt_in = obstacle == NULL && parent->immutable && own->index_state == STATE_ACTIVE && !own->awaits_rebuild;
+	if (obstacle == NULL)
+		obstacle = storage_obstacle(parent, own);
 	if (obstacle == NULL && !has_state(own, STATES_MAINTAINED STATES_IGNORED))
 		obstacle = "It is in a transitional or unknown state.";
 	index->write_obstacle = index->read_obstacle = obstacle;

@@ -25,6 +25,7 @@ typedef struct HtablePhoenixIndex
 	bool		is_maintained;	/* Phoenix's own clients update it in its present state, or that state is unknown. */
 	const char *write_obstacle; /* A sentence that says why writes from here cannot update it, or NULL. */
 	const char *read_obstacle;	/* A sentence that says why it may lack the entry of a row, or NULL. */
+	bool		is_opt_in;		/* The only read obstacle is that overwritten rows of an immutable table lack entries. */
 	uint64		fingerprint;	/* Of its layout and identity; equal in all sessions. */
 } HtablePhoenixIndex;
 
@@ -51,6 +52,9 @@ extern bool htable_phoenix_concerns(const HtableMapping *mapping);
  */
 extern const HtablePhoenixDefinition *htable_phoenix_definition(HtableConnection *connection, const char *table_name,
 																int64 *valid_until);
+
+/* Does the same for the planner: it waits only briefly, and in place of an error returns what it knew before. */
+extern const HtablePhoenixDefinition *htable_phoenix_definition_to_plan(HtableConnection *connection, const char *table_name);
 
 /* Makes the next call read the catalog.  Raises nothing. */
 extern void htable_phoenix_forget(HtableConnection *connection, const char *table_name);

@@ -66,6 +66,7 @@ struct HtableCatalogue
 	List	   *all;			/* All tables in key order, once the whole catalog has been read. */
 	bool		is_raw;			/* Reads include deleted rows. */
 	rc_error   *failure;		/* NULL if failures are raised. */
+	int			patience;		/* As in rc_read. */
 };
 
 /* Where rows are collected. */
@@ -405,6 +406,7 @@ read_tables(HtableCatalogue *catalogue, const rc_bytes *start, const rc_column *
 	read.nranges = 1;
 	read.whole = true;
 	read.raw = catalogue->is_raw;
+	read.patience = catalogue->patience;
 	if (collect(&collector, &read, &err) == RC_OK)
 		return collector.tables;
 	if (catalogue->failure == NULL)
@@ -458,7 +460,7 @@ htable_catalogue_open(HtableConnection *connection, rc_error *err)
 		return NULL;
 	if (status != RC_OK)
 		htable_raise(connection, catalogue_names[i], err);
-	return htable_catalogue_attach(connection, i > 0, NULL);
+	return htable_catalogue_attach(connection, i > 0, 0, NULL);
 }
 
 const char *
@@ -468,13 +470,14 @@ htable_catalogue_name(bool in_namespace)
 }
 
 HtableCatalogue *
-htable_catalogue_attach(HtableConnection *connection, bool in_namespace, rc_error *failure)
+htable_catalogue_attach(HtableConnection *connection, bool in_namespace, int patience, rc_error *failure)
 {
 	HtableCatalogue *catalogue = palloc0(sizeof(HtableCatalogue));
 
 	catalogue->connection = connection;
 	catalogue->table_name = catalogue_names[in_namespace];
 	catalogue->failure = failure;
+	catalogue->patience = patience;
 	if (failure != NULL)
 		failure->status = RC_OK;
 	return catalogue;
@@ -799,7 +802,7 @@ List *
 htable_catalogue_views(HtableCatalogue *catalogue, HtablePhoenixTable *table)
 {
 	rc_error	failure = {.status = RC_OK};
-	HtableCatalogue links = {.connection = catalogue->connection,.failure = &failure};
+	HtableCatalogue links = {.connection = catalogue->connection,.failure = &failure,.patience = catalogue->patience};
 	List	   *found = list_make1(table);
 
 	links.table_name = child_link_names[catalogue->table_name != catalogue_names[0]];

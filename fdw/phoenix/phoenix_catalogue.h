@@ -122,7 +122,7 @@ extern char *htable_catalogue_full_name(const HtablePhoenixTable *table);
  * Opens SYSTEM.CATALOG or SYSTEM:CATALOG without I/O.  Its reads raise no errors of HBase: the first failure is
  * stored in *failure, and later reads find nothing.
  */
-extern HtableCatalogue *htable_catalogue_attach(HtableConnection *connection, bool in_namespace, rc_error *failure);
+extern HtableCatalogue *htable_catalogue_attach(HtableConnection *connection, bool in_namespace, int patience, rc_error *failure);
 extern const char *htable_catalogue_name(bool in_namespace);
 
 /* Returns the table with this catalog key, or NULL. */

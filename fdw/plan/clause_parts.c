@@ -424,7 +424,7 @@ begin_shapes(HtableClauseContext *cx, List *conds)
 
 	sort_out(cx, conds, parts, &ignored[0], &ignored[1]);
 	cx->computed = NIL;
-	foreach(cond, info->computable)
+	foreach(cond, cx->mapping == info->mapping ? info->computable : NIL)
 	{
 		bool		is_of_use = !parts[htable_computed_part(lfirst(cond))].surely_fixed;
 
@@ -625,7 +625,7 @@ classify_one(HtableClauseContext *cx, RestrictInfo *rinfo)
 }
 
 static void
-classify_all(HtableClauseContext *cx, HtableClauses *result)
+classify_all(HtableClauseContext *cx, HtableClauses *result, bool may_skip)
 {
 	int			n = list_length(result->rinfos);
 	HtableClause *alone = palloc(sizeof(HtableClause) * Max(n, 1));
@@ -640,7 +640,7 @@ classify_all(HtableClauseContext *cx, HtableClauses *result)
 	while (settle(cx, result, n))
 		;
 	result->leaves_parts = true;
-	if (((HtableRelInfo *) cx->rel->fdw_private)->may_skip)
+	if (may_skip)
 		choose_skip(cx, result, alone);
 
 	/* once more, without the right sides of what was left out */
@@ -675,8 +675,20 @@ htable_clauses_classify(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 	}
 	result = palloc0(sizeof(HtableClauses));
 	result->rinfos = list_copy(rinfos);
-	classify_all(&cx, result);
+	classify_all(&cx, result, info->may_skip);
 	result->exprs = cx.exprs;
 	info->classified = lappend(info->classified, result);
+	return result;
+}
+
+const HtableClauses *
+htable_clauses_for_index(PlannerInfo *root, RelOptInfo *rel, HtableMapping *entries, List *rinfos)
+{
+	HtableClauseContext cx = {root, rel, entries, NIL};
+	HtableClauses *result = palloc0(sizeof(HtableClauses));
+
+	result->rinfos = rinfos;
+	classify_all(&cx, result, false);
+	result->exprs = cx.exprs;
 	return result;
 }

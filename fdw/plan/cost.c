@@ -188,6 +188,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 		info->classified = NIL;
 		info->restrictions = *htable_clauses_classify(root, rel, rel->baserestrictinfo);
 	}
+	htable_index_plan_begin(root, rel);
 }
 
 double
@@ -295,6 +296,26 @@ htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 				 double *rows, Cost *startup, Cost *total)
 {
 	cost_of_each(root, rel, param_info, 1, rows, startup, total);
+}
+
+/* All entries are read before the first row.  The outer rows of a lookup join share only the calls. */
+void
+htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, const HtableMapping *index,
+					   double entries, double *rows, Cost *startup, Cost *total)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	const HtableCapabilities *can = info->mapping->options->can;
+	int			more_buckets = Max(index->options->salt_buckets - 1, 0);
+	Cost		search = entries * (can->row_read_cost + can->cell_read_cost + can->cell_send_cost) + can->key_cost * more_buckets;
+	QualCost	quals;
+
+	cost_qual_eval(&quals, list_concat_copy(param_info != NULL ? param_info->ppi_clauses : NIL, rel->baserestrictinfo), root);
+	*rows = param_info != NULL ? Min(param_info->ppi_rows, entries) : rel->rows;
+	*startup = 2 * can->call_cost + BUCKET_COST * more_buckets + quals.startup + rel->reltarget->cost.startup;
+	*total = *startup + search + entries * (can->key_cost + info->row.read + quals.per_tuple) +
+		*rows * (info->row.send + cpu_tuple_cost + rel->reltarget->cost.per_tuple);
+	if (param_info == NULL)
+		*startup += search;
 }
 
 Cost

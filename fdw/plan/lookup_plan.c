@@ -18,14 +18,14 @@ htable_lookup_path(const ForeignPath *path, HtableLookupPlan *lookup)
 	ForeignPath *copy = makeNode(ForeignPath);
 
 	memcpy(copy, path, sizeof(ForeignPath));
-	copy->fdw_private = list_make2(linitial(path->fdw_private), lookup);
+	copy->fdw_private = lappend(list_copy(path->fdw_private), lookup);
 	return copy;
 }
 
 HtableLookupPlan *
 htable_lookup_of_path(const ForeignPath *path)
 {
-	return list_length(path->fdw_private) > 1 ? lsecond(path->fdw_private) : NULL;
+	return list_length(path->fdw_private) > 2 ? lthird(path->fdw_private) : NULL;
 }
 
 bool

@@ -11,11 +11,14 @@
  * functions, sub-selects and outer columns of nested loops are one case.
  *
  * A clause that HBase keeps exactly leaves the plan, and is in fdw_recheck_quals
- * for EvalPlanQual.  Only conditions on the row key make parameterised paths: a
+ * for EvalPlanQual.  Only conditions on the row key or an index make parameterised paths: a
  * filter does not keep region servers from reading the table once for each outer
  * row.
+ *
+ * The private list of a path has its direction, its HtableIndexUse or NULL, and perhaps its HtableLookupPlan.
  */
 #include "plan.h"
+#include "fdw/source/index.h"
 
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
@@ -153,7 +156,7 @@ add_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
 		price_order(rel, rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys,
 										  required_outer);
-	path->fdw_private = list_make1(makeBoolean(reversed));
+	path->fdw_private = list_make2(makeBoolean(reversed), NULL);
 	if (!scan_is_parallel_safe(root, rel) || (param_info == NULL && repeats_much(root, rel)))
 		path->path.parallel_safe = false;
 	add_path(rel, (Path *) path);
@@ -177,10 +180,30 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 	if (pathkeys != NIL)
 		price_order(rel, rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys, NULL);
-	path->fdw_private = list_make1(makeBoolean(reversed));
+	path->fdw_private = list_make2(makeBoolean(reversed), NULL);
 	path->path.parallel_aware = true;
 	path->path.parallel_workers = workers;
 	add_partial_path(rel, (Path *) path);
+}
+
+/* Offers a scan by a secondary index.  `for_join` asks for one that uses a clause with the outer relations. */
+static void
+add_index_path(PlannerInfo *root, RelOptInfo *rel, Relids outer, bool for_join)
+{
+	ParamPathInfo *param_info = for_join ? get_baserel_parampathinfo(root, rel, outer) : NULL;
+	HtableIndexUse *use = htable_index_choose(root, rel, for_join ? param_info->ppi_clauses : NIL);
+	ForeignPath *path;
+	double		rows;
+	Cost		startup;
+	Cost		total;
+
+	if (use == NULL)
+		return;
+	htable_cost_index_scan(root, rel, param_info, use->index->entries, use->entries, &rows, &startup, &total);
+	path = compat_create_foreignscan_path(root, rel, rows, startup, total, NIL, outer);
+	path->fdw_private = list_make2(makeBoolean(false), use);
+	path->path.parallel_safe = path->path.parallel_safe && scan_is_parallel_safe(root, rel);
+	add_path(rel, (Path *) path);
 }
 
 static void
@@ -246,6 +269,24 @@ add_outer(RelOptInfo *rel, RestrictInfo *rinfo, List *outers)
 	return lappend(outers, outer);
 }
 
+/* Does the same for the implied equalities of the key columns of the table or of an index. */
+static List *
+add_outers_of_key(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, List *outers)
+{
+	ListCell   *lc;
+
+	for (int i = 0; rel->has_eclass_joins && i < mapping->nkeys; i++)
+	{
+		List	   *clauses = generate_implied_equalities_for_column(root, rel, member_is_part,
+																	 mapping->keys[i].column,
+																	 rel->lateral_referencers);
+
+		foreach(lc, clauses)
+			outers = add_outer(rel, lfirst_node(RestrictInfo, lc), outers);
+	}
+	return outers;
+}
+
 /* Paths by the rows of other relations: of each clause's, and of all together. */
 static void
 add_parameterised_paths(PlannerInfo *root, RelOptInfo *rel)
@@ -258,16 +299,10 @@ add_parameterised_paths(PlannerInfo *root, RelOptInfo *rel)
 
 	foreach(lc, rel->joininfo)
 		outers = add_outer(rel, lfirst_node(RestrictInfo, lc), outers);
-	for (int i = 0; rel->has_eclass_joins && i < mapping->nkeys; i++)
-	{
-		List	   *clauses = generate_implied_equalities_for_column(root, rel, member_is_part,
-																	 mapping->keys[i].column,
-																	 rel->lateral_referencers);
-
-		foreach(lc, clauses)
-			outers = add_outer(rel, lfirst_node(RestrictInfo, lc), outers);
-	}
-	if (mapping->nkeys > 1)
+	outers = add_outers_of_key(root, rel, mapping, outers);
+	foreach(lc, info->indexes)
+		outers = add_outers_of_key(root, rel, ((HtableIndex *) lfirst(lc))->entries, outers);
+	if (mapping->nkeys > 1 || info->indexes != NIL)
 	{
 		foreach(lc, outers)
 			all = bms_union(all, lfirst(lc));
@@ -285,6 +320,7 @@ add_parameterised_paths(PlannerInfo *root, RelOptInfo *rel)
 
 		if (param_info != NULL)
 			add_scan_path(root, rel, NIL, false, param_info->ppi_req_outer, param_info);
+		add_index_path(root, rel, lfirst(lc), true);
 	}
 }
 
@@ -296,6 +332,7 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	List	   *order = htable_order_for_joins(root, rel, info->mapping, &reversed);
 
 	add_unparameterised_paths(root, rel, NIL, false);
+	add_index_path(root, rel, rel->lateral_relids, false);
 	add_parameterised_paths(root, rel);
 	/* A Merge Append would run the scans of such partitions beside each other. */
 	if (IS_OTHER_REL(rel) && info->has_changing_hash)
@@ -558,6 +595,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	HtableRelInfo *info = rel->fdw_private;
 	HtableClauseContext cx = {root, rel, info->mapping, NIL};
 	HtableLookupPlan *lookup = htable_lookup_of_path(path);
+	const HtableIndexUse *index = lsecond(path->fdw_private);
 	bool		whole = lookup != NULL ||
 		(htable_takes_whole(root) && !(path->path.pathkeys != NIL && may_be_merged_for_page(root, rel)));
 	bool		locked = htable_target_is_locked(root, rel->relid);
@@ -582,6 +620,9 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	 * length may pass, and must then be the error they are without the test.
 	 */
 	deciding = list_concat_copy(division.local, division.tested);
+	/* A lookup join places each row by its indexed columns. */
+	if (index != NULL && lookup != NULL)
+		deciding = list_concat(deciding, extract_actual_clauses(index->rinfos, false));
 	wanted = htable_columns_wanted(root, rel, deciding);
 	uses = locked ? NIL : htable_mapuse_find(root, rel, info->mapping, clauses);
 	htable_map_use(info->mapping, uses);
@@ -597,7 +638,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	{
 		rule = htable_target_wants_times_only(target, wanted, info->mapping)
 			? HTABLE_MARKER_TIMES : HTABLE_MARKER_FAMILIES;
-		if (!division.points && path->path.param_info == NULL && division.conds[HTABLE_TARGET_TIME] == NIL)
+		if (!division.points && index == NULL && path->path.param_info == NULL && division.conds[HTABLE_TARGET_TIME] == NIL)
 			items[HTABLE_PRIVATE_PREFILTER] = htable_columns_prefilter(root, rel, division.local, deciding);
 	}
 
@@ -623,7 +664,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
 	items[HTABLE_PRIVATE_SPOOL] = division.spool;
-	items[HTABLE_PRIVATE_SKIP] = division.skip;
+	items[HTABLE_PRIVATE_SKIP] = index == NULL ? division.skip : NIL;
+	items[HTABLE_PRIVATE_INDEX] = index != NULL ? htable_index_plan(index, info->mapping, &cx.exprs) : NIL;
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)

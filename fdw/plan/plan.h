@@ -90,6 +90,9 @@ typedef struct HtableClauses
 /* Classifies each set of a relation's clauses once, so the result may have them in another order. */
 extern const HtableClauses *htable_clauses_classify(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
+/* Classifies clauses for the key of a secondary index. */
+extern const HtableClauses *htable_clauses_for_index(PlannerInfo *root, RelOptInfo *rel, HtableMapping *entries, List *rinfos);
+
 /* ---- clause_computed.c: parts of the key that are generated columns of other parts ---- */
 
 /* Returns a condition HTABLE_COND_COMPUTED for each part that a scan can compute. */
@@ -144,6 +147,7 @@ typedef struct HtableRelInfo
 	HtableClauses restrictions; /* These are the clauses of baserestrictinfo, in its order. */
 	List	   *classified;		/* This has the HtableClauses of all sets of clauses so far. */
 	List	   *computable;		/* This is the result of htable_computed_find. */
+	List	   *indexes;		/* The HtableIndexes that may be read. */
 	bool		may_skip;		/* Size and row costs are known, so a skip scan can be priced. */
 	bool		by_keys;		/* They fix the row keys. */
 	bool		has_rows;		/* rel->rows is what they leave. */
@@ -167,6 +171,10 @@ extern void htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid reli
 /* Prices the scan by the restrictions of the relation, and by those of param_info unless it is NULL. */
 extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 							 double *rows, Cost *startup, Cost *total);
+
+/* Does the same for a scan by so many entries of an index. */
+extern void htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, const HtableMapping *index,
+								   double entries, double *rows, Cost *startup, Cost *total);
 
 /* These return the rows in the key ranges that the clauses leave, and those of them that pass the filter. */
 extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);
@@ -203,6 +211,26 @@ extern int	htable_cost_cell_bytes(const HtableMapping *mapping, const HtableColu
 
 /* Returns the bytes of a row's first cell.  Before ANALYZE they are those of the whole row, or 0 if that is unknown. */
 extern double htable_cost_first_cell_bytes(const HtableRelInfo *info);
+
+/* ---- index_plan.c: scans that find their rows by a secondary index ---- */
+
+typedef struct HtableIndexUse
+{
+	const struct HtableIndex *index;
+	const HtableClauses *classified;
+	List	   *rinfos;			/* The clauses that narrow the index's ranges, and their conditions. */
+	List	   *conds;
+	double		entries;		/* Estimated entries in these ranges. */
+} HtableIndexUse;
+
+/* Sets HtableRelInfo.indexes.  Before ANALYZE it may lower rel->rows. */
+extern void htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel);
+
+/* Returns the best use of an index for the restrictions and the join clauses, of which it must use one; or NULL. */
+extern HtableIndexUse *htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses);
+
+/* Returns HTABLE_PRIVATE_INDEX, and appends the right sides to *exprs. */
+extern List *htable_index_plan(const HtableIndexUse *use, const HtableMapping *table, List **exprs);
 
 /* ---- rowcost.c: what one row costs, and which conditions are worth a filter ---- */
 

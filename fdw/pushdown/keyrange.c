@@ -444,3 +444,15 @@ htable_ranges_behind(HtableBytes head, const HtableRangeSet *set, bool open)
 		add_behind(keys, head, &set->ranges[i], open);
 	return keys;
 }
+
+bool
+htable_ranges_contain(const HtableRangeSet *set, HtableBytes key)
+{
+	int			n = HTABLE_COUNT_BELOW(set->ranges, set->nranges, HtableRange, lower, key, true);
+	HtableRange point = {key, key, true, true, true};
+
+	/* A range that begins just behind the key may follow one that ends with it. */
+	if (n > 0 && lower_compare(&set->ranges[n - 1], &point) > 0)
+		n--;
+	return n > 0 && upper_compare(&set->ranges[n - 1], &point) >= 0;
+}

@@ -52,6 +52,7 @@ extern HtableRangeSet *htable_ranges_union(List *sets);
 extern bool htable_ranges_same(const HtableRangeSet *a, const HtableRangeSet *b);
 extern bool htable_range_is_point(const HtableRange *range);
 extern bool htable_ranges_are_points(const HtableRangeSet *set);
+extern bool htable_ranges_contain(const HtableRangeSet *set, HtableBytes key);
 
 /* Returns the upper bound of the last range, of which there must be one.  It is empty if there is no bound. */
 extern HtableBytes htable_ranges_end(const HtableRangeSet *set);

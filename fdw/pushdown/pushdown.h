@@ -98,6 +98,11 @@ extern size_t htable_phoenix_cut(const HtableKeyPart *part, size_t cut, HtableBy
 extern HtableRangeSet *htable_phoenix_behind(const HtableKeyPart *part, HtableBytes head,
 											 size_t cut, const HtableRangeSet *set);
 
+/* ---- keyrange_widened.c: parts of Phoenix's index keys that have another type than their column ---- */
+
+/* Returns at least the strings of a part with `narrow` for whose values the comparison holds. */
+extern HtableRangeSet *htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type);
+
 /* ---- asof.c: as of which moment a scan reads ---- */
 
 typedef struct HtableAsOf

@@ -42,6 +42,8 @@ compare_ranges(const HtableKeyPart *part, HtableCompare op, Datum value, Oid typ
 	HtableKeyOrder order = part->column->codec->key_order;
 	HtableRangeSet *set;
 
+	if (part->narrow != NULL)
+		return htable_widened_compare(part, op, value, type);
 	value = htable_pushdown_own(part->column, &op, value, type);
 	if (order == HTABLE_KEY_BYTES)
 		set = htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value));

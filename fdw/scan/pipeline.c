@@ -9,7 +9,7 @@ static bool
 may_spool(const HtableScanDesc *desc)
 {
 	return htable_enable_keep_rows && htable_plan_item(desc, HTABLE_PRIVATE_TARGET) == NULL &&
-		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL &&
+		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL && htable_plan_item(desc, HTABLE_PRIVATE_INDEX) == NULL &&
 		!desc->node->ss.ps.plan->parallel_aware && desc->node->ss.ps.state->es_epq_active == NULL;
 }
 
@@ -26,7 +26,9 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 	HtableSource *top = htable_source_make(&htable_source_methods(desc->mapping)->scan, desc, NULL);
 
 	/* These stages get a request with its read. */
-	if (may_take_two_steps(desc))
+	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL)
+		top = htable_source_make(&htable_index_stage, desc, top);
+	else if (may_take_two_steps(desc))
 		top = htable_source_make(&htable_two_step_stage, desc, top);
 	if (!runs)
 		return top;

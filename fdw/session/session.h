@@ -211,6 +211,7 @@ typedef enum HtableCacheKind
 {
 	HTABLE_CACHE_FAMILIES,		/* tablefamilies.c */
 	HTABLE_CACHE_ENDPOINTS,		/* endpoints.c */
+	HTABLE_CACHE_INDEXES,		/* index.c */
 	HTABLE_CACHE_SIZES,			/* sizes.c */
 	HTABLE_CACHE_SIZING,		/* sizes.c: one entry for the whole cluster, named "" */
 	HTABLE_CACHE_PHOENIX,		/* definition.c */

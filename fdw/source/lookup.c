@@ -6,10 +6,14 @@
  * for it alone.  What the union of these ranges has is decoded and kept, sorted by
  * key, and each outer row gets the rows in its ranges.
  *
+ * With a secondary index the ranges are the index's, and a row's values say where it belongs among them.
+ * So that also works for uncommitted rows, and if the table is scanned after all.
+ *
  * When that would not fit into the memory of a hash table, fewer outer rows are taken; the rows of one
  * are not kept at all, but read as they are wanted.
  */
 #include "lookup.h"
+#include "index.h"
 
 #include "executor/executor.h"
 #include "executor/nodeHash.h"
@@ -117,9 +121,9 @@ keep_ranges(const HtableRangeSet *set)
 	return copy;
 }
 
-/* Returns the union of the ranges of the outer rows that are read for.  It overwrites their values. */
+/* Returns the union of the table's or the index's ranges of the outer rows that are read for.  It overwrites their values. */
 static HtableRangeSet *
-batch_ranges(Lookup *lookup, const HtableValues *values, bool *gave_up)
+batch_ranges(Lookup *lookup, const HtableValues *values, bool of_index, bool *gave_up)
 {
 	HtableScanDesc *desc = lookup->source.desc;
 	const HtableAhead *ahead = lookup->ahead;
@@ -140,7 +144,8 @@ batch_ranges(Lookup *lookup, const HtableValues *values, bool *gave_up)
 			values->nulls[lfirst_int(lc)] = ahead->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
-		set = htable_skip_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), gave_up);
+		set = of_index ? htable_index_ranges(desc, values) :
+			htable_skip_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), gave_up);
 		MemoryContextSwitchTo(lookup->context);
 		lookup->ranges[row - lookup->from] = keep_ranges(set);
 		MemoryContextReset(lookup->row_context);
@@ -218,6 +223,15 @@ is_too_much(const Lookup *lookup)
 		MemoryContextMemAllocated(lookup->context, true) > get_hash_memory_limit();
 }
 
+/* Finds where the row in the slot lies among the ranges of the outer rows; false: in none of them. */
+static bool
+find_position(const HtableScanDesc *desc, const HtableRequest *request, const rc_row *row, rc_bytes *key)
+{
+	*key = htable_salt_skip(desc->mapping, row->key);
+	return desc->index == NULL ||
+		(htable_index_position(desc, desc->node->ss.ss_ScanTupleSlot, key) && htable_ranges_contain(request->entries, *key));
+}
+
 /* Reads for so many outer rows from the current one on; false: there is too much of it. */
 static bool
 read_for(Lookup *lookup, int n)
@@ -233,21 +247,26 @@ read_for(Lookup *lookup, int n)
 	lookup->batch = lookup->ahead->batch;
 	lookup->from = lookup->ahead->current;
 	lookup->to = lookup->from + n;
-	request.ranges = batch_ranges(lookup, &request.values, &request.gave_up);
+	request.ranges = batch_ranges(lookup, &request.values, false, &request.gave_up);
+	if (desc->index != NULL)
+		request.entries = batch_ranges(lookup, &request.values, true, NULL);
 	for (bool more = htable_source_open(lookup->source.input, &request); more && fits;)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(lookup->row_context);
+		rc_bytes	key;
 
 		more = htable_source_next(lookup->source.input, &row);
-		MemoryContextSwitchTo(lookup->context);
-		if (more)
-			keep_row(lookup, htable_salt_skip(desc->mapping, row.cells->key), desc->node->ss.ss_ScanTupleSlot);
+		if (more && find_position(desc, &request, row.cells, &key))
+		{
+			MemoryContextSwitchTo(lookup->context);
+			keep_row(lookup, key, desc->node->ss.ss_ScanTupleSlot);
+		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(lookup->row_context);
 		fits = !more || !is_too_much(lookup);
 	}
 	htable_source_each(lookup->source.input, close, HTABLE_CLOSE_RUN);
-	if (!fits)
+	if (!fits || request.has_too_many)
 	{
 		lookup->to = lookup->from;
 		return false;

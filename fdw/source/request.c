@@ -74,8 +74,8 @@ limit_of(const HtableScanDesc *desc, const HtableValues *values)
 }
 
 /* A limit ends a scan early unless a filter leaves rows out. */
-static void
-guard_full_scan(HtableScanDesc *desc, const HtableRequest *request)
+void
+htable_request_guard(HtableScanDesc *desc, const HtableRequest *request)
 {
 	HtableMapping *mapping = desc->mapping;
 	bool		refuse = mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR;
@@ -122,6 +122,7 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
 	bool		is_given = request->ranges != NULL;
+	bool		by_index = htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL;
 
 	if (request->feed != NULL)
 	{
@@ -139,12 +140,13 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 		check_read(desc, request);
 		if (!is_given)
 			request->ranges = htable_skip_ranges(desc, &request->values, request->ranges, &request->gave_up);
-		guard_full_scan(desc, request);
+		if (!by_index)
+			htable_request_guard(desc, request);
 	}
 	request->is_empty = request->is_empty || request->ranges->nranges == 0;
 	request->nranges = request->is_empty ? request->ranges->nranges : htable_salt_count(mapping, request->ranges);
 	/* Single keys need not be found by time, since the node tests their rows. */
-	request->by_time = mapping->options->shape == HTABLE_SHAPE_ROW && request->time_from > 0 &&
+	request->by_time = mapping->options->shape == HTABLE_SHAPE_ROW && request->time_from > 0 && !by_index &&
 		!htable_ranges_are_points(request->ranges);
 }
 

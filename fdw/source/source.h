@@ -57,6 +57,7 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_SPOOL,		/* The scan may run again over many rows; float8 Consts by HtableSpoolEstimate follow. */
 	HTABLE_PRIVATE_PREFILTER,	/* A first read has this HtableMarkerRule and these columns. */
 	HTABLE_PRIVATE_SKIP,		/* More conditions narrow the key ranges, as HtableSkipPrivate says. */
+	HTABLE_PRIVATE_INDEX,		/* A secondary index gives the row keys, as HtableIndexPrivate says. */
 	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join, as HtableLookupPrivate says. */
 } HtablePrivate;
 
@@ -83,7 +84,7 @@ typedef struct HtableCounters
 	uint64		probes;			/* A skip scan has made so many reads of one key. */
 } HtableCounters;
 
-/* All stages of a scan share this description.  They change nothing in it but the last three fields. */
+/* All stages of a scan share this description.  They change nothing in it but the last four fields. */
 typedef struct HtableScanDesc
 {
 	ForeignScanState *node;
@@ -99,6 +100,7 @@ typedef struct HtableScanDesc
 	HtableCounters counters;
 	bool		full_scan_warned;
 	struct HtableProbes *probes;	/* This belongs to skip.c. */
+	struct HtableIndex *index;	/* This belongs to index_stage.c. */
 } HtableScanDesc;
 
 static inline void *
@@ -133,6 +135,8 @@ typedef struct HtableRequest
 	HtableValues values;
 	HtableRangeSet *ranges;		/* The keys are without their salt.  It is NULL if there is a feed. */
 	HtableRangeFeed *feed;
+	HtableRangeSet *entries;	/* Ranges of the index's keys, if they are not those of `values`; else NULL. */
+	bool		has_too_many;	/* An answer: these have more entries than work_mem holds, so nothing was opened. */
 	bool		gave_up;		/* A skip scan that has found the given ranges has left some of all keys whole. */
 	bool		takes_all;		/* All rows are taken, whatever the plan expects. */
 
@@ -161,6 +165,9 @@ extern List *htable_request_computed(const HtableScanDesc *desc);
 
 /* Applies the values to the plan's conditions.  It warns or raises if such a read is not allowed. */
 extern void htable_request_resolve(HtableScanDesc *desc, HtableRequest *request);
+
+/* Warns or raises if the option full_scan objects to the request.  A scan by an index calls it if it falls back. */
+extern void htable_request_guard(HtableScanDesc *desc, const HtableRequest *request);
 
 /* Returns the ranges of a resolved request with their salt, unless the buckets are merged. */
 extern HtableRangeSet *htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request);
@@ -236,7 +243,7 @@ struct HtableSource
 
 /* Only pipeline.c names the stages. */
 extern const HtableSourceOps htable_lookup_stage, htable_decode_stage, htable_spool_stage, htable_read_stage,
-			htable_open_scan_stage, htable_row_mark_stage, htable_overlay_stage, htable_two_step_stage;
+			htable_open_scan_stage, htable_row_mark_stage, htable_overlay_stage, htable_index_stage, htable_two_step_stage;
 
 /* Makes a stage on top of `input`, in the query's memory context. */
 extern HtableSource *htable_source_make(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSource *input);

@@ -206,6 +206,13 @@ htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc
 		appendBinaryStringInfo(out, (const char *) codec->null_form.data, codec->null_form.len);
 	if (!part->nullable && (isnull || (out->len == begin && htable_codec_empty_is_null(codec))))
 		return false;
+	htable_keypart_end(part, out, begin, kept);
+	return true;
+}
+
+void
+htable_keypart_end(const HtableKeyPart *part, StringInfo out, int begin, int *kept)
+{
 	switch (part->end)
 	{
 		case HTABLE_PART_REST:
@@ -227,13 +234,12 @@ htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc
 			break;
 		case HTABLE_PART_PHOENIX:
 			htable_phoenix_end_part(part, out, begin, kept);
-			return true;
+			return;
 	}
 	if (part->terminator.len > 0)
 		appendBinaryStringInfo(out, (const char *) part->terminator.data, part->terminator.len);
 	if (out->len > begin)
 		*kept = out->len;
-	return true;
 }
 
 rc_bytes

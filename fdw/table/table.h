@@ -82,6 +82,7 @@ typedef struct HtableKeyPart
 	bool		last;
 	bool		may_be_empty;	/* It may add no bytes, as a NULL of Phoenix or an empty rest of the key. */
 	bool		cuts;			/* Keys may end here, since all parts behind it may be empty. */
+	HtableColumn *narrow;		/* In an index: the fixed-width column that this DECIMAL or VARCHAR stands for, or NULL. */
 } HtableKeyPart;
 
 typedef struct HtableMapping
@@ -219,6 +220,9 @@ extern void htable_keypart_init(HtableKeyPart *part, const HtableMapping *mappin
  */
 extern bool htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc_bytes *stored,
 							   StringInfo out, int *kept);
+
+/* Does the same for a part whose bytes are in `out` from `begin` on. */
+extern void htable_keypart_end(const HtableKeyPart *part, StringInfo out, int begin, int *kept);
 
 /* Returns the bytes that INSERT writes for the value of a stored part, or `stored` if it can write no others. */
 extern rc_bytes htable_keypart_usual_spelling(const HtableKeyPart *part, Datum value, rc_bytes stored);

@@ -4,6 +4,7 @@
  *		store, on their way to mutations.
  */
 #include "change_common.h"
+#include "fdw/source/index.h"
 
 #include "access/htup_details.h"
 #include "access/sysattr.h"
@@ -73,6 +74,7 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 	modify->insert = NULL;
 	modify->listener = (HtableListener) {.ctx = modify,.raise = raise_refused};
 	change->target = htable_target_make(modify->mapping, planned);
+	htable_indexes_check_write(modify->mapping, modify->userid, change->target->operation, change->target->written);
 	change->families = htable_declared_families(modify->mapping);
 	if (below != NULL)
 	{

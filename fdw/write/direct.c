@@ -4,6 +4,7 @@
  *		keys, has their rows changed, and tells which were there.
  */
 #include "direct.h"
+#include "fdw/source/index.h"
 
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -34,6 +35,7 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	direct->modify = htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE, false,
 										 (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0, NULL);
 	direct->column = scan->desc.mapping->columns[intVal(list_nth(planned, HTABLE_DIRECT_ATTNO)) - 1];
+	htable_indexes_check_write(scan->desc.mapping, direct->modify->userid, CMD_UPDATE, bms_make_singleton(direct->column->attnum));
 	direct->expr = list_nth(scan->desc.exprs, intVal(list_nth(planned, HTABLE_DIRECT_PLACE)));
 	direct->econtext = node->ss.ps.ps_ExprContext;
 	direct->slot = node->ss.ss_ScanTupleSlot;

@@ -9,6 +9,7 @@
  * takes an empty cell for none.
  */
 #include "direct.h"
+#include "fdw/source/index.h"
 #include "insert_common.h"
 
 #include "executor/executor.h"
@@ -160,6 +161,8 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->userid = compat_result_user(relinfo, estate);
 	modify->mapping = htable_mapping_make(RelationGetRelid(relinfo->ri_RelationDesc));
 	modify->sentinel = find_sentinel(modify->mapping);
+	if (operation == CMD_INSERT)
+		htable_indexes_check_write(modify->mapping, modify->userid, operation, NULL);
 	modify->policy = operation == CMD_INSERT ? WCO_RLS_INSERT_CHECK : WCO_RLS_UPDATE_CHECK;
 	modify->tables = before != NULL ? before->tables : tables_of(estate);
 	modify->has_triggers = before != NULL ? before->has_triggers : htable_statement_has_triggers(estate);

@@ -1,0 +1,98 @@
+/*
+ * keyrange_widened.c
+ *		Byte ranges of the parts of Phoenix's index keys that have another type than their column.
+ *
+ * A key part of fixed width cannot be NULL, so an index stores CHAR as VARCHAR, and integers, booleans and times as
+ * DECIMAL (IndexUtil.getIndexColumnDataType).  A comparison is first solved for the column's own type, which settles
+ * casts, rounding and time zones.  Its bounds are then translated.
+ */
+#include "pushdown.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/numeric.h"
+
+static HtableRangeSet *
+compare_number(const HtableKeyPart *part, HtableCompare op, int64 number)
+{
+	Datum		value = NumericGetDatum(int64_to_numeric(number));
+
+	if (part->column->codec->key_order == HTABLE_KEY_BYTES)
+		return htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value));
+	return htable_pushdown_compare(part->column, op, value, NUMERICOID);
+}
+
+/* Times count in milliseconds, and a TIMESTAMP has its nanoseconds as a fraction. */
+static int64
+number_of(const HtableCodec *codec, HtableBytes bound, bool is_upper)
+{
+	int64_t		number;
+	int32_t		nanos;
+
+	if (codec->width <= sizeof(int64) && rc_phoenix_get_integer(codec->phoenix_type, bound, &number))
+		return number;
+	if (!rc_phoenix_get_timestamp(codec->phoenix_type, bound, &number, &nanos))
+		elog(ERROR, "malformed bound of an indexed column");
+	return number + (is_upper && number < PG_INT64_MAX);
+}
+
+static HtableRangeSet *
+number_ranges(const HtableKeyPart *part, const HtableRange *range)
+{
+	return htable_ranges_intersect(compare_number(part, HTABLE_GE, number_of(part->narrow->codec, range->lower, false)),
+								   compare_number(part, HTABLE_LE, number_of(part->narrow->codec, range->upper, true)));
+}
+
+static HtableRangeSet *
+boolean_ranges(const HtableKeyPart *part, const HtableRangeSet *set)
+{
+	List	   *sets = NIL;
+
+	for (uint8_t truth = 0; truth <= 1; truth++)
+	{
+		if (htable_ranges_intersect(set, htable_ranges_point((HtableBytes) {&truth, 1}))->nranges > 0)
+			sets = lappend(sets, compare_number(part, HTABLE_EQ, truth));
+	}
+	return htable_ranges_union(sets);
+}
+
+static HtableRangeSet *
+compare_text(const HtableKeyPart *part, HtableCompare op, HtableBytes text)
+{
+	text = htable_bytes_copy(text);
+	if (part->column->codec->descending)
+		rc_ordered_flip((uint8_t *) text.data, text.len);
+	return htable_phoenix_compare(part, op, text);
+}
+
+/* Region servers keep the padding of a CHAR, but a client that builds the index drops it; blanks alone are NULL then. */
+static HtableRangeSet *
+char_ranges(const HtableKeyPart *part, const HtableRange *range)
+{
+	HtableBytes trimmed = range->lower;
+	HtableRangeSet *set;
+
+	while (trimmed.len > 0 && trimmed.data[trimmed.len - 1] == ' ')
+		trimmed.len--;
+	if (htable_range_is_point(range))
+		set = htable_ranges_union(list_make2(compare_text(part, HTABLE_EQ, range->lower),
+											 trimmed.len > 0 ? compare_text(part, HTABLE_EQ, trimmed) : htable_ranges_none()));
+	else
+		set = htable_ranges_intersect(compare_text(part, HTABLE_GE, trimmed),
+									  range->has_upper ? compare_text(part, HTABLE_LE, range->upper) : htable_ranges_all());
+	return trimmed.len > 0 ? set : htable_ranges_union(list_make2(set, htable_phoenix_null(part, true)));
+}
+
+HtableRangeSet *
+htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type)
+{
+	rc_phoenix_type narrow = part->narrow->codec->phoenix_type;
+	const HtableRangeSet *set = htable_pushdown_compare(part->narrow, op, value, type);
+	List	   *sets = NIL;
+
+	if (narrow == RC_PHOENIX_BOOLEAN)
+		return boolean_ranges(part, set);
+	for (int i = 0; i < set->nranges; i++)
+		sets = lappend(sets, narrow == RC_PHOENIX_CHAR ? char_ranges(part, &set->ranges[i]) : number_ranges(part, &set->ranges[i]));
+	return htable_ranges_union(sets);
+}

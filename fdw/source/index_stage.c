@@ -1,0 +1,303 @@
+/*
+ * index_stage.c
+ *		The stage that narrows a read to the row keys that a secondary index lists.
+ *
+ * It collects all candidates first, since a row may have several entries, and the overlay needs key order.  The read
+ * keeps all its predicates, so whatever goes wrong with the index, the request can be passed on unchanged.
+ *
+ * A row that changes meanwhile may move its entry from the unread part of the ranges to the part that has been read.
+ * A raw scan still finds the deleted entry, unless a major compaction has removed it.  Phoenix's mark for unverified
+ * entries is ignored, since after a failed write the only right entry has it.
+ */
+#include "index.h"
+
+#include "lib/qunique.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/plancache.h"
+
+/* In ms.  It covers HBase's tolerance for clocks (hbase.master.maxclockskew), and a write that is slow to delete its old entry. */
+#define RECENTLY	60000
+
+typedef struct IndexStage
+{
+	HtableSource source;
+	const char *fallback;		/* Why a run has scanned the table, or NULL. */
+	bool		is_lost;		/* Later runs need not try the index. */
+
+	/* These belong to a run. */
+	HtableFetch fetch;
+	bool		input_is_open;
+	rc_range   *keys;
+	size_t		nkeys;
+	size_t		capacity;
+	Size		bytes;
+} IndexStage;
+
+static const char too_many[] = "The row keys exceed work_mem.";
+
+static void *
+planned(const HtableScanDesc *desc, HtableIndexPrivate place)
+{
+	return list_nth(htable_plan_item(desc, HTABLE_PRIVATE_INDEX), place);
+}
+
+static void
+index_begin(HtableSource *source)
+{
+	source->desc->index = htable_index_restore(source->desc->mapping, htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX));
+}
+
+/* ---- ranges of entries ---- */
+
+HtableRangeSet *
+htable_index_ranges(const HtableScanDesc *desc, const HtableValues *values)
+{
+	int			first = intVal(planned(desc, HTABLE_INDEX_FIRST_EXPR));
+	HtableValues own = {values->n - first, values->values + first, values->nulls + first, values->types + first};
+
+	return htable_pushdown_ranges(planned(desc, HTABLE_INDEX_CONDS), desc->index->entries, &own);
+}
+
+/* The position is where a search for the row's own values would begin. */
+bool
+htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position)
+{
+	const HtableMapping *entries = desc->index->entries;
+	Bitmapset  *used = htable_pushdown_parts(planned(desc, HTABLE_INDEX_CONDS));
+	HtableValues values = {entries->natts, slot->tts_values, slot->tts_isnull, palloc_array(Oid, entries->natts)};
+	List	   *conds = NIL;
+	const HtableRangeSet *set;
+
+	for (int i = 0; bms_is_member(i, used); i++)
+	{
+		int			place = entries->keys[i].column->attnum - 1;
+		List	   *cond = values.nulls[place] && entries->keys[i].nullable ? list_make1(makeInteger(HTABLE_COND_NULL)) :
+			list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ), makeInteger(place));
+
+		values.types[place] = getBaseType(desc->mapping->columns[place]->typid);
+		conds = lappend(conds, list_make3(makeInteger(HTABLE_COND_PART), makeInteger(i), cond));
+	}
+	set = htable_pushdown_ranges(conds, entries, &values);
+	if (set->nranges == 0)
+		return false;
+	/* A blank CHAR also has the range of NULL, which comes first. */
+	*position = set->ranges[set->nranges - 1].lower;
+	if (!set->ranges[set->nranges - 1].lower_inclusive)
+		*position = htable_bytes_join(*position, (rc_bytes) {(const uint8_t *) "", 1});
+	return true;
+}
+
+/* ---- candidates ---- */
+
+static void
+open_entries(IndexStage *stage, const HtableRequest *request, const HtableRangeSet *ranges)
+{
+	HtableScanDesc *desc = stage->source.desc;
+	const HtableMapping *entries = desc->index->entries;
+	rc_read		read = {
+		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),.nranges = ranges->nranges,
+		.raw = request->entries != NULL || !boolVal(planned(desc, HTABLE_INDEX_IS_FIXED)),.time_to = PG_INT64_MAX,.max_versions = 1,
+		.cache_blocks = true,.filter_ranges = request->read.filter_ranges,.whole = true,.any_order = true,.small_rows = true,
+		.scan_window = request->read.scan_window,.scan_concurrency = request->read.scan_concurrency,.fetch_bytes = request->read.fetch_bytes
+	};
+
+	htable_columnset_families(&read, entries);
+	read.filter = read.raw ? htable_fetch_no_values_filter(desc->connection) : htable_fetch_key_filter(desc->connection);
+	stage->fetch = (HtableFetch) {desc->connection, entries->table_name, &desc->counters.stats};
+	htable_fetch_open(&stage->fetch, &read);
+}
+
+/* Do markers from before this time hide all cells of the entry?  A family's markers precede its cells. */
+static bool
+was_deleted_before(const rc_row *entry, int64 time)
+{
+	const rc_cell *marker = NULL;
+
+	for (const rc_cell *cell = entry->cells; cell < entry->cells + entry->ncells; cell++)
+	{
+		if (marker != NULL && rc_bytes_equal(marker->family, cell->family) && cell->timestamp <= marker->timestamp)
+			continue;
+		if (cell->type != RC_CELL_DELETE_FAMILY || (int64) cell->timestamp >= time)
+			return false;
+		marker = cell;
+	}
+	return true;
+}
+
+/* Returns false if work_mem is used up. */
+static bool
+add_key(IndexStage *stage, rc_bytes key)
+{
+	if (stage->nkeys == stage->capacity)
+	{
+		stage->capacity *= 2;
+		stage->keys = repalloc_huge(stage->keys, sizeof(rc_range) * stage->capacity);
+	}
+	key = htable_bytes_copy(key);
+	stage->keys[stage->nkeys++] = (rc_range) {key, key, true, true};
+	stage->bytes += HTABLE_CANDIDATE_BYTES + key.len;
+	return stage->bytes <= Min((Size) work_mem * 1024, MaxAllocSize);
+}
+
+/* Cached plans are made anew, since they may scan the table many times, or could use another index. */
+static const char *
+lose_index(IndexStage *stage, const char *reason)
+{
+	stage->is_lost = true;
+	ResetPlanCache();
+	return reason;
+}
+
+static const char *
+after_failure(IndexStage *stage, const rc_error *err)
+{
+	const HtableScanDesc *desc = stage->source.desc;
+
+	if (err->status != RC_TABLE_MISSING && err->status != RC_NAMESPACE_MISSING && err->status != RC_TABLE_DISABLED &&
+		err->status != RC_FAMILY_MISSING && err->status != RC_ACCESS_DENIED)
+		htable_raise(desc->connection, desc->index->entries->table_name, err);
+	htable_index_avoid(desc->connection, desc->mapping, desc->index);
+	return lose_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
+					  "The index is missing or disabled in HBase.");
+}
+
+/* Adds the row keys of the open scanner's entries.  Returns why they are not all, or NULL. */
+static const char *
+take_entries(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext scratch)
+{
+	const HtableScanDesc *desc = stage->source.desc;
+	/* An application's delete marker may have the timestamp of the cells that it hides. */
+	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - RECENTLY;
+	const rc_row *entry;
+	StringInfoData buffer;
+	rc_error	err;
+
+	initStringInfo(&buffer);
+	htable_session_set_deadline(desc->connection);
+	while (htable_host_next_row(stage->fetch.scanner, &entry, &err) == RC_OK)
+	{
+		MemoryContext caller;
+		rc_bytes	key;
+		bool		is_valid;
+
+		CHECK_FOR_INTERRUPTS();
+		if (entry == NULL)
+			return NULL;
+		if (was_deleted_before(entry, since))
+			continue;
+		caller = MemoryContextSwitchTo(scratch);
+		is_valid = htable_index_row_key(desc->index, desc->mapping, entry->key, &buffer);
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(scratch);
+		key = (rc_bytes) {(const uint8_t *) buffer.data, buffer.len};
+		if (!is_valid)
+			return "An entry of the index is malformed.";
+		if (htable_ranges_contain(wanted, htable_salt_skip(desc->mapping, key)) && !add_key(stage, key))
+			return too_many;
+	}
+	return after_failure(stage, &err);
+}
+
+/* Returns why the table must be scanned, or NULL. */
+static const char *
+check_index(IndexStage *stage)
+{
+	const HtableScanDesc *desc = stage->source.desc;
+	const char *obstacle;
+
+	if (stage->is_lost)
+		return stage->fallback;
+	obstacle = desc->index == NULL ? "The index has changed." : htable_index_obstacle(desc->connection, desc->mapping, desc->index);
+	return obstacle != NULL ? lose_index(stage, obstacle) : NULL;
+}
+
+/* Fills stage->keys, or returns why the table must be scanned. */
+static const char *
+find_keys(IndexStage *stage, const HtableRequest *request)
+{
+	const HtableScanDesc *desc = stage->source.desc;
+	const HtableRangeSet *ranges;
+	const char *obstacle;
+
+	if (!htable_enable_index)
+		return "\"htable_fdw.enable_index\" is off.";
+	if (request->as_of.time_to != PG_INT64_MAX)
+		return "The table is read as of a moment.";
+	if ((obstacle = check_index(stage)) != NULL)
+		return obstacle;
+	ranges = htable_salt_ranges(desc->index->entries, request->entries != NULL ? request->entries : htable_index_ranges(desc, &request->values));
+	stage->nkeys = stage->bytes = 0;
+	stage->capacity = 16;
+	stage->keys = palloc_array(rc_range, stage->capacity);
+	if (ranges->nranges == 0)
+		return NULL;
+	open_entries(stage, request, ranges);
+	obstacle = take_entries(stage, request->ranges, AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry", ALLOCSET_SMALL_SIZES));
+	htable_fetch_close(&stage->fetch, false);
+	/* A rebuild may have emptied the index meanwhile. */
+	return obstacle != NULL ? obstacle : check_index(stage);
+}
+
+/* ---- the stage ---- */
+
+/* It returns true also without candidates, since the overlay may have rows. */
+static bool
+index_open(HtableSource *source, HtableRequest *request)
+{
+	IndexStage *stage = (IndexStage *) source;
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	const char *obstacle = find_keys(stage, request);
+	rc_read    *read = &request->read;
+
+	MemoryContextSwitchTo(caller);
+	if (obstacle != NULL)
+	{
+		MemoryContextDelete(context);
+		request->has_too_many = obstacle == too_many && request->entries != NULL;
+		if (request->has_too_many)
+			return false;
+		stage->fallback = obstacle;
+		htable_request_guard(source->desc, request);
+	}
+	else
+	{
+		qsort(stage->keys, stage->nkeys, sizeof(rc_range), htable_bytes_order);
+		read->ranges = stage->keys;
+		read->nranges = qunique(stage->keys, stage->nkeys, sizeof(rc_range), htable_bytes_order);
+		read->cache_blocks = read->cache_blocks || read->nranges <= HTABLE_SHORT_READ;
+		request->nranges = (int) read->nranges;
+	}
+	stage->input_is_open = read->nranges > 0 && htable_source_open(source->input, request);
+	return true;
+}
+
+static bool
+index_next(HtableSource *source, HtableSourceRow *row)
+{
+	return ((IndexStage *) source)->input_is_open && htable_source_next(source->input, row);
+}
+
+static void
+index_close(HtableSource *source, HtableClose how)
+{
+	htable_fetch_close(&((IndexStage *) source)->fetch, how == HTABLE_CLOSE_ABORT);
+}
+
+static void
+index_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+{
+	const char *fallback = ((IndexStage *) source)->fallback;
+
+	if (part != HTABLE_EXPLAIN_QUALS)
+		return;
+	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key", strVal(planned(source->desc, HTABLE_INDEX_NAME))), es);
+	if (fallback != NULL)
+		ExplainPropertyText("Index Not Used", fallback, es);
+}
+
+const HtableSourceOps htable_index_stage = {
+	sizeof(IndexStage),.begin = index_begin,.open = index_open,.next = index_next,.close = index_close,.explain = index_explain
+};
