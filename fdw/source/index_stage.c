@@ -44,7 +44,7 @@ planned(const HtableScanDesc *desc, HtableIndexPrivate place)
 }
 
 static void
-index_begin(HtableSource *source)
+index_stage_begin(HtableSource *source)
 {
 	source->desc->index = htable_index_restore(source->desc->mapping, htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX));
 }
@@ -244,7 +244,7 @@ find_keys(IndexStage *stage, const HtableRequest *request)
 
 /* It returns true also without candidates, since the overlay may have rows. */
 static bool
-index_open(HtableSource *source, HtableRequest *request)
+index_stage_open(HtableSource *source, HtableRequest *request)
 {
 	IndexStage *stage = (IndexStage *) source;
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates", ALLOCSET_DEFAULT_SIZES);
@@ -275,19 +275,19 @@ index_open(HtableSource *source, HtableRequest *request)
 }
 
 static bool
-index_next(HtableSource *source, HtableSourceRow *row)
+index_stage_next(HtableSource *source, HtableSourceRow *row)
 {
 	return ((IndexStage *) source)->input_is_open && htable_source_next(source->input, row);
 }
 
 static void
-index_close(HtableSource *source, HtableClose how)
+index_stage_close(HtableSource *source, HtableClose how)
 {
 	htable_fetch_close(&((IndexStage *) source)->fetch, how == HTABLE_CLOSE_ABORT);
 }
 
 static void
-index_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+index_stage_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
 {
 	const char *fallback = ((IndexStage *) source)->fallback;
 
@@ -299,5 +299,6 @@ index_explain(HtableSource *source, HtableExplainPart part, const HtableCounters
 }
 
 const HtableSourceOps htable_index_stage = {
-	sizeof(IndexStage),.begin = index_begin,.open = index_open,.next = index_next,.close = index_close,.explain = index_explain
+	sizeof(IndexStage),.begin = index_stage_begin,.open = index_stage_open,.next = index_stage_next,
+	.close = index_stage_close,.explain = index_stage_explain
 };
