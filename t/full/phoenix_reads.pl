@@ -1,0 +1,234 @@
+# phoenix_reads.pl - scans by Apache Phoenix's indexes give the rows of a local table, whatever becomes of the index.
+#
+# Runs in a sandbox whose HBase has Phoenix (tools/sandbox/suites-full.sh).
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTablePhoenix qw(random_value pick);
+use HTableTest qw(escape put);
+use HTableTwins qw(outcome);
+use Test::More;
+use Time::HiRes ();
+
+my $ROWS = 120;
+my $QUERIES = 30;    # for each index
+my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_228;
+srand $seed;
+diag("HTABLE_TEST_SEED=$seed");
+
+my $t = HTableTest->begin('phoenix_reads');
+my $db = $t->connect;
+my $phoenix = HTablePhoenix->new('phoenix.index.population.wait.time=0');
+
+# Without estimates the tables seem large, so an index is worth it.
+$db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0', q{SET timezone = 'Asia/Jakarta'},
+	q{ALTER SERVER hbase OPTIONS (use_remote_estimate 'off', write_mode 'transaction')};
+
+sub catalog_expires { return Time::HiRes::sleep(1.1) }
+sub far { my ($sql) = @_; return $sql =~ s/\{T\}/far/gr }
+sub near { my ($sql) = @_; return $sql =~ s/\{T\}/near/gr }
+sub plan_of { my ($sql) = @_; return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . far($sql)) } }
+
+# Returns the index, why it was not used, or 'scan'.
+sub search_of
+{
+	my ($sql) = @_;
+	my $plan = plan_of($sql);
+	return $plan =~ /Index Not Used: (.*)/ ? $1 : $plan =~ /found by index (?:TAPREAD\.)?(\w+)/ ? $1 : 'scan';
+}
+
+sub create_table
+{
+	my ($name, $definition) = @_;
+	$phoenix->run($_) for "DROP TABLE IF EXISTS TAPREAD.$name", "CREATE TABLE TAPREAD.$name $definition";
+	$db->do($_) for 'DROP FOREIGN TABLE IF EXISTS far',
+		qq{IMPORT FOREIGN SCHEMA "TAPREAD" LIMIT TO ($name) FROM SERVER hbase INTO public OPTIONS (case 'lower')}, "ALTER TABLE $name RENAME TO far";
+	return;
+}
+
+sub copy_rows { catalog_expires(); return $db->do('DROP TABLE IF EXISTS near; CREATE TABLE near AS TABLE far') }
+
+# ---- random predicates ----
+
+my %type = map { ('C_' . s/\W+/_/gr => $_) } grep { !/BINARY/ } HTablePhoenix::types();
+my @cells = sort keys %type;
+my @usable = grep { !/FLOAT|DOUBLE/ } @cells;
+%type = (%type, K => 'INTEGER', TENANT => 'VARCHAR', KT => 'TIMESTAMP', KV => 'VARCHAR', KD => 'DECIMAL', KC => 'CHAR(4)', KB => 'BINARY(3)', KF => 'DOUBLE');
+
+# Few values, so that predicates meet them.
+my %pool;
+$pool{$_} = [ map { random_value($_) } ($type{$_}) x ($_ eq 'TENANT' ? 2 : $_ eq 'K' ? $ROWS : 7) ] for sort keys %type;
+push @{ $pool{C_CHAR_4_} }, [ 's ', q{' '} ], [ 'sa\x01', q{E'a\x01'} ], [ 'sa', q{'a'} ];
+push @{ $pool{C_BIGINT} }, map { [ "i$_", "'$_'::int8" ] } qw(9223372036854775807 -9223372036854775808 100 -100 -101);
+
+sub literal
+{
+	my ($column) = @_;
+	my $literal = (rand() < 0.85 ? pick(@{ $pool{$column} }) : random_value($type{$column}))->[1];
+	return $literal =~ s/::text$//r if rand() < 0.85;
+	return $type{$column} =~ /INT|LONG|DECIMAL/ ? pick("$literal + 0.5", "$literal\::float8", '1e30') :
+		$type{$column} =~ /DATE|TIME/ ? pick("$literal\::date", "$literal\::timestamp", q{'infinity'}, "$literal + '1 us'") : "(SELECT $literal)";
+}
+
+sub equality
+{
+	my ($c) = @_;
+	return pick(("$c = " . literal($c)) x 3, "$c IN (" . join(', ', map { literal($c) } 1 .. 3) . ')', "($c IS NULL OR $c = " . literal($c) . ')');
+}
+
+sub predicate
+{
+	my ($c) = @_;
+	return "$c LIKE left(" . literal($c) . q{, 1) || '%'} if $type{$c} =~ /VARCHAR/ && rand() < 0.2;
+	my ($above, $below) = map { "$c $_" . pick(q{ }, '= ') . literal($c) } qw(> <);
+	return pick(equality($c), equality($c), ("$above AND $below") x 2, $above, $below, "$c IS " . pick('NULL', 'NOT NULL'));
+}
+
+sub random_query
+{
+	my @columns = @_;
+	my @fixed = @columns[ 0 .. int rand @columns ];
+	my $final = pop @fixed;
+	return 'SELECT * FROM {T} WHERE ' . join ' AND ', (map { equality($_) } @fixed), predicate($final) if rand() < 0.8;
+	return 'SELECT o.k, t.k FROM (SELECT * FROM near ORDER BY near::text LIMIT 8) AS o LEFT JOIN {T} AS t ON '
+		. join ' AND ', (map { "t.$_ = o.$_" } @fixed), "t.$final " . pick(qw(= = < >=)) . " o.$final";
+}
+
+sub upsert_rows
+{
+	my ($name, @columns) = @_;
+	$phoenix->run("UPSERT INTO TAPREAD.$name (" . join(', ', @columns) . ') VALUES (' . join(', ', ('?') x @columns) . ')',
+		map { /^(?:C_|KV|KD)/ && rand() < 0.2 ? 'n' : pick(@{ $pool{$_} })->[0] } @columns) for 1 .. $ROWS / 2;
+	return;
+}
+
+sub compare
+{
+	my ($name, $index, @columns) = @_;
+	my ($used, @wrong) = (0);
+	for my $sql (map { random_query(@columns) } 1 .. $QUERIES)
+	{
+		my $expected = outcome($db, near($sql));
+		for my $switch (qw(off on))
+		{
+			$db->do("SET htable_fdw.enable_index = $switch");
+			push @wrong, "$switch: $sql" if outcome($db, far($sql)) ne $expected;
+		}
+		my $search = search_of($sql);
+		push @wrong, "$search $sql" if $search =~ / /;
+		$used++ if $search eq $index;
+	}
+	is(join("\n", @wrong), q{}, "$name: rows equal a local table's");
+	return $used;
+}
+
+# Half of the rows precede the indexes, and the import does, too.
+sub try_table
+{
+	my ($name, $key, $options, @indexes) = @_;
+	my @keys = $key =~ /\b(?!DESC)(\w+)/g;
+	my @tenant = grep { $_ eq 'TENANT' } @keys;
+	create_table($name, '(' . join(', ', map { "$_ $type{$_}" . (/^(?:C_|KV|KD)/ ? q{} : ' NOT NULL') } @keys, @cells) . " CONSTRAINT PK PRIMARY KEY ($key)) $options");
+	upsert_rows($name, @keys, @cells);
+	$phoenix->run('CREATE ' . ($_ % 3 == 1 ? 'UNCOVERED' : q{}) . " INDEX $name$_ ON TAPREAD.$name $indexes[$_]") for 0 .. $#indexes;
+	upsert_rows($name, @keys, @cells);
+	copy_rows();
+	my @used;
+	for my $state (qw(committed uncommitted))
+	{
+		if ($state eq 'uncommitted')
+		{
+			my $values = join ', ', map { "$_ = " . pick(@{ $pool{$_} })->[1] } @cells;
+			$db->do('BEGIN');
+			$db->do("UPDATE $_ SET $values WHERE k % 5 = 0; DELETE FROM $_ WHERE k % 5 = 1; UPDATE $_ SET k = k # 4096 WHERE k % 5 = 2") for qw(far near);
+		}
+		$used[$_] += compare("$name $indexes[$_], $state", "$name$_", @tenant, ($indexes[$_] =~ s/\).*//r) =~ /\b(?!DESC)(\w+)/g) for 0 .. $#indexes;
+	}
+	$db->do('ROLLBACK');
+	is(join(q{ }, map { $indexes[$_] } grep { !$used[$_] } 0 .. $#indexes), q{}, "$name: each index was used");
+	$phoenix->run("DROP TABLE TAPREAD.$name");
+	return;
+}
+
+# Each type leads an index in one order, and follows in the other.  Phoenix allows ten indexes on a table.
+my @descends = map { int rand 2 } @usable;
+my @pairs = map { "($usable[$_]" . ($descends[$_] ? ' DESC' : q{}) . ", $usable[$_ - 1]" . ($descends[ $_ - 1 ] ? q{} : ' DESC') . ')' } 0 .. $#usable;
+try_table('PLAIN', 'K', q{}, splice @pairs, 0, 10);
+try_table('TENANTS', 'TENANT, K DESC, KV', 'MULTI_TENANT=true, COLUMN_ENCODED_BYTES=0', @pairs);
+try_table('SALTED', 'KT DESC, K, KV DESC, KD', 'SALT_BUCKETS=2', '(C_INTEGER, C_DOUBLE) INCLUDE (C_DATE)', '(C_CHAR_4_) SALT_BUCKETS=0', '(KV, KT)', '(KD DESC, C_VARCHAR)');
+try_table('FIXED', 'K, KC DESC, KB, KF, KV DESC', q{}, '(KC, KF DESC) SALT_BUCKETS=2', '(C_TIMESTAMP DESC)', '(KB DESC, C_DECIMAL)');
+
+# ---- what becomes of an index ----
+
+sub same
+{
+	my ($sql, $search, $name) = @_;
+	return is_deeply([ outcome($db, far($sql)), search_of($sql) ], [ outcome($db, near($sql)), $search ], $name);
+}
+
+my $one = 'SELECT * FROM {T} WHERE customer = 7';
+create_table('ORDERS', '(ID BIGINT PRIMARY KEY, CUSTOMER INTEGER, TOTAL INTEGER) TTL=100000');
+$db->do('INSERT INTO far SELECT i, i % 100, i FROM generate_series(1, 1000) AS i');
+$phoenix->run('CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER) INCLUDE (TOTAL)');
+copy_rows();
+like(plan_of($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries');
+same($_, 'C', $_) for 'UPDATE {T} SET customer = 8 WHERE customer = 9', 'DELETE FROM {T} WHERE customer = 10', 'SELECT * FROM {T} WHERE customer IN (8, 9, 10)';
+
+sub entry { my ($id) = @_; return pack 'CCCNN', 0xC1, $id + 1, 0, 0x8000_0000, $id }
+$t->htool(put('TAPREAD.C', entry(7), '0', "\0\0\0\0", "\2"), "delete\tTAPREAD.C\t" . escape(entry(50)) . "\t-\t-\t-", "flush\tTAPREAD.C");
+same($one, 'C', 'an unverified entry is a candidate');
+is(outcome($db, 'SELECT count(*) FROM far WHERE customer = 50'), 9, 'an entry is deleted, as if it had moved behind the scan');
+same('SELECT * FROM {T} WHERE customer BETWEEN 49 AND 51', 'C', 'a range still finds its row');
+
+$db->do(q{BEGIN; CREATE FOREIGN TABLE by_customer (customer numeric, id bigint NOT NULL) SERVER hbase}
+	. q{ OPTIONS (table_name 'TAPREAD.C', key 'customer, id', encoding 'phoenix', family '0'); ALTER FOREIGN TABLE far OPTIONS (indexes 'by_customer')});
+$db->do("INSERT INTO $_ VALUES (0, 7)") for qw(far near);
+same($one, 'by_customer', 'the option may name an index of Phoenix, and the table stays writable');
+$db->do('ROLLBACK');
+
+my $id = 2000;
+my @cached = ($one, 'SELECT * FROM generate_series(5, 8) AS c JOIN {T} ON customer = c');
+
+# Each plan has a session of its own, since the first that misses its index discards the others.
+sub under_cached_plans
+{
+	my ($name, $search, @statements) = @_;
+	my @sessions = map { $t->connect } @cached;
+	$sessions[$_]->do('PREPARE cached AS ' . far($cached[$_])) for 0 .. $#cached;
+	like(outcome($_, 'EXPLAIN ANALYZE EXECUTE cached'), qr/found by index/, "$name: the plan has the index") for @sessions;
+	$phoenix->run($_) for @statements, 'UPSERT INTO TAPREAD.ORDERS VALUES (' . ++$id . ', 7, 0)';
+	copy_rows();
+	is(outcome($sessions[$_], 'EXECUTE cached'), outcome($db, near($cached[$_])), "$name: it gives all rows") for 0 .. $#cached;
+	$_->disconnect for @sessions;
+	return same($one, $search, "$name: so does a new plan");
+}
+
+under_cached_plans('disabled', 'scan', 'ALTER INDEX C ON TAPREAD.ORDERS DISABLE');
+$phoenix->run('ALTER INDEX C ON TAPREAD.ORDERS REBUILD');
+under_cached_plans('recreated', 'C', 'DROP INDEX C ON TAPREAD.ORDERS', 'CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER DESC, TOTAL)');
+$t->htool("disable\tTAPREAD.C");
+is(outcome($db, far($one)), outcome($db, near($one)), 'an index that HBase refuses to read means a scan');
+$t->htool("enable\tTAPREAD.C");
+under_cached_plans('dropped', 'scan', 'DROP INDEX C ON TAPREAD.ORDERS');
+
+$phoenix->run($_) for 'CREATE INDEX PART ON TAPREAD.ORDERS (CUSTOMER) WHERE TOTAL > 500', 'CREATE INDEX FUNC ON TAPREAD.ORDERS (CUSTOMER + 1)',
+	'CREATE INDEX UNBUILT ON TAPREAD.ORDERS (CUSTOMER) ASYNC';
+catalog_expires();
+same($one, 'scan', 'partial, functional and unbuilt indexes are not used');
+$phoenix->run('DROP TABLE TAPREAD.ORDERS');
+
+create_table('EVENTS', '(ID BIGINT PRIMARY KEY, CUSTOMER INTEGER) IMMUTABLE_ROWS=true');
+$phoenix->run($_) for 'CREATE INDEX E ON TAPREAD.EVENTS (CUSTOMER)', map { "UPSERT INTO TAPREAD.EVENTS VALUES ($_, $_)" } 6 .. 8;
+copy_rows();
+same($one, 'scan', 'nor is the index of an immutable table');
+$db->do(q{CREATE FOREIGN TABLE e (k bytea) SERVER hbase OPTIONS (table_name 'TAPREAD.E', key 'k'); ALTER FOREIGN TABLE far OPTIONS (indexes 'e')});
+same($one, 'e', 'unless the option names it');
+$phoenix->run('DROP TABLE TAPREAD.EVENTS');
+
+$phoenix->finish;
+$db->disconnect;
+$t->finish;
+done_testing();
