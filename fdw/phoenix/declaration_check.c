@@ -40,7 +40,7 @@ find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const H
 	foreach(lc, entry->fitting)
 		if (*(uint64 *) lfirst(lc) == hash)
 			return NULL;
-	difference = htable_phoenix_difference(htable_catalogue_attach(connection, entry->in_namespace, NULL), entry->definition, mapping, writes);
+	difference = htable_phoenix_difference(htable_catalogue_attach(connection, entry->in_namespace, 0, NULL), entry->definition, mapping, writes);
 	if (difference != NULL)
 		return difference;
 	caller = MemoryContextSwitchTo(htable_session_context(connection));

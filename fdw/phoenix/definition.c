@@ -9,6 +9,7 @@
 
 #include "common/hashfn.h"
 #include "utils/memutils.h"
+#include "utils/plancache.h"
 
 /* In ms.  CREATE INDEX catches up with unaware writers for five seconds (phoenix.index.population.wait.time). */
 #define LIFETIME			1000
@@ -186,6 +187,9 @@ retire(void *arg)
 static void
 store(HtableConnection *connection, HtablePhoenixEntry *entry, const Reading *reading, MemoryContext context)
 {
+	/* Cached plans may lack an index that is new, or active again. */
+	if (entry->is_in_plans && reading->definition != NULL && reading->definition->indexes != NIL)
+		ResetPlanCache();
 	if (entry->context != NULL)
 		retire(entry);
 	else
@@ -272,7 +276,8 @@ htable_phoenix_definition_to_plan(HtableConnection *connection, const char *tabl
 	entry->patience = PLAN_PATIENCE;
 	if (htable_session_now(connection) >= Max(entry->valid_until, pause->valid_until) && !refresh(connection, entry))
 		pause->valid_until = htable_session_now(connection) + PLAN_PAUSE;
-	return entry->definition;
+	entry->is_in_plans = true;
+	return entry->failure.status == RC_TABLE_DISABLED ? NULL : entry->definition;
 }
 
 void

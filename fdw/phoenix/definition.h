@@ -21,6 +21,7 @@ typedef struct HtablePhoenixEntry
 	List	   *fitting;		/* Hashes (uint64) of the declarations that were found to fit since the last refresh. */
 	int64		valid_until;	/* By htable_session_now(), as is the next. */
 	int64		ask_master_at;
+	bool		is_in_plans;	/* The planner has asked for the definition. */
 	int			patience;		/* Of the refresh under way, as in rc_read. */
 	uint64		digest;			/* Of all that the definition was made of. */
 	MemoryContext context;		/* Holds definition and moved_to. */

@@ -267,7 +267,7 @@ may_read_all(HtableConnection *connection, const HtableMapping *table, const Hta
 static bool
 is_active(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
-	const HtablePhoenixDefinition *definition = htable_phoenix_definition(connection, table->table_name, NULL);
+	const HtablePhoenixDefinition *definition = htable_phoenix_check(connection, table, false);
 	ListCell   *lc;
 
 	foreach(lc, definition != NULL ? definition->indexes : NIL)
@@ -287,8 +287,7 @@ is_left_by_phoenix(HtableConnection *connection, const HtableMapping *table, con
 {
 	const HtablePhoenixDefinition *own;
 
-	if (!htable_phoenix_concerns(table) || !htable_phoenix_concerns(index->entries) ||
-		htable_phoenix_definition(connection, table->table_name, NULL) == NULL)
+	if (!htable_phoenix_concerns(index->entries) || htable_phoenix_check(connection, table, false) == NULL)
 		return false;
 	own = htable_phoenix_definition(connection, index->entries->table_name, NULL);
 	return own == NULL || (own->table->kind != HTABLE_PHOENIX_TABLE && own->table->kind != HTABLE_PHOENIX_VIEW);

@@ -99,7 +99,7 @@ find_indexed(const HtableMapping *table, const HtablePhoenixDefinition *definiti
 		const HtableColumn *column = table->columns[i];
 
 		if (column == NULL || column->codec == NULL || column->missing.data != NULL || column->codec->descending != theirs->descending ||
-			(theirs->family != NULL && !rc_bytes_equal(column->qualifier, theirs->qualifier)))
+			(theirs->family != NULL && column->element == 0 && !rc_bytes_equal(column->qualifier, theirs->qualifier)))
 			continue;
 		if (htable_phoenix_column_of(definition, table, column) == theirs &&
 			(column->codec->phoenix_type == type || (column->kind == HTABLE_COLUMN_CELL && can_widen(column, type))))

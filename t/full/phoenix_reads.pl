@@ -207,7 +207,11 @@ sub under_cached_plans
 }
 
 under_cached_plans('disabled', 'scan', 'ALTER INDEX C ON TAPREAD.ORDERS DISABLE');
+$db->do('PREPARE kept AS ' . far($one) . '; EXECUTE kept');
 $phoenix->run('ALTER INDEX C ON TAPREAD.ORDERS REBUILD');
+catalog_expires();
+$db->do('EXECUTE kept');
+is(search_of('EXECUTE kept'), 'C', 'a cached plan takes the rebuilt index up');
 under_cached_plans('recreated', 'C', 'DROP INDEX C ON TAPREAD.ORDERS', 'CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER DESC, TOTAL)');
 $t->htool("disable\tTAPREAD.C");
 is(outcome($db, far($one)), outcome($db, near($one)), 'an index that HBase refuses to read means a scan');

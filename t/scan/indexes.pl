@@ -111,7 +111,7 @@ my %unfit = (
 	q{ALTER FOREIGN TABLE by_customer OPTIONS (SET key 'customer')} => 'lacks the table');
 for my $change (sort keys %unfit)
 {
-	$db->do('EXECUTE one_far');
+	$db->do('DISCARD PLANS; EXECUTE one_far');
 	rolled_back($change, sub {
 		my $warnings = q{};
 		local $db->{PrintWarn} = 1;
