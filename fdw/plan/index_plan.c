@@ -79,9 +79,8 @@ estimate_entries(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 	return clamp_row_est(part * Min(rel->tuples, ROWS_OF_VALUE * DEFAULT_NUM_DISTINCT));
 }
 
-/* Returns NULL unless the index is narrowed by one of the `wanted` clauses. */
-static HtableIndexUse *
-try_index(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, List *rinfos, List *wanted)
+HtableIndexUse *
+htable_index_use(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, List *rinfos, List *wanted)
 {
 	HtableIndexUse *use = palloc0(sizeof(HtableIndexUse));
 	bool		gains = false;
@@ -96,10 +95,7 @@ try_index(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, List *ri
 		use->conds = lappend(use->conds, use->classified->clauses[i].cond);
 		gains = gains || list_member_ptr(wanted, list_nth(rinfos, i));
 	}
-	if (!gains || may_miss_nulls(rel, use))
-		return NULL;
-	use->entries = estimate_entries(root, rel, use->rinfos);
-	return use->entries * HTABLE_CANDIDATE_BYTES <= work_mem * 1024.0 ? use : NULL;
+	return gains && !may_miss_nulls(rel, use) ? use : NULL;
 }
 
 /* Returns the clauses that the table's own key ranges leave to an index; none if these are single keys, or of the past. */
@@ -137,9 +133,12 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 		wanted = list_difference_ptr(wanted, rel->baserestrictinfo);
 	foreach(lc, info->indexes)
 	{
-		HtableIndexUse *use = try_index(root, rel, lfirst(lc), rinfos, wanted);
+		HtableIndexUse *use = htable_index_use(root, rel, lfirst(lc), rinfos, wanted);
 
-		if (use != NULL && (best == NULL || use->entries < best->entries))
+		if (use == NULL)
+			continue;
+		use->entries = estimate_entries(root, rel, use->rinfos);
+		if (use->entries * HTABLE_CANDIDATE_BYTES <= work_mem * 1024.0 && (best == NULL || use->entries < best->entries))
 			best = use;
 	}
 	return best;

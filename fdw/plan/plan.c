@@ -15,7 +15,7 @@
  * filter does not keep region servers from reading the table once for each outer
  * row.
  *
- * The private list of a path has its direction, its HtableIndexUse or NULL, and perhaps its HtableLookupPlan.
+ * The private list of a path has its direction, its HtableIndex or NULL, and perhaps its HtableLookupPlan.
  */
 #include "plan.h"
 #include "fdw/source/index.h"
@@ -201,7 +201,7 @@ add_index_path(PlannerInfo *root, RelOptInfo *rel, Relids outer, bool for_join)
 		return;
 	htable_cost_index_scan(root, rel, param_info, use->index->entries, use->entries, &rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, NIL, outer);
-	path->fdw_private = list_make2(makeBoolean(false), use);
+	path->fdw_private = list_make2(makeBoolean(false), (void *) use->index);
 	path->path.parallel_safe = path->path.parallel_safe && scan_is_parallel_safe(root, rel);
 	add_path(rel, (Path *) path);
 }
@@ -595,7 +595,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	HtableRelInfo *info = rel->fdw_private;
 	HtableClauseContext cx = {root, rel, info->mapping, NIL};
 	HtableLookupPlan *lookup = htable_lookup_of_path(path);
-	const HtableIndexUse *index = lsecond(path->fdw_private);
+	/* A partitionwise join has translated the path's clauses since it was made. */
+	const HtableIndexUse *index = lsecond(path->fdw_private) != NULL ? htable_index_use(root, rel, lsecond(path->fdw_private), clauses, clauses) : NULL;
 	bool		whole = lookup != NULL ||
 		(htable_takes_whole(root) && !(path->path.pathkeys != NIL && may_be_merged_for_page(root, rel)));
 	bool		locked = htable_target_is_locked(root, rel->relid);
@@ -663,7 +664,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
-	items[HTABLE_PRIVATE_SPOOL] = division.spool;
+	items[HTABLE_PRIVATE_SPOOL] = index == NULL || division.skip == NIL ? division.spool : NIL;
 	items[HTABLE_PRIVATE_SKIP] = index == NULL ? division.skip : NIL;
 	items[HTABLE_PRIVATE_INDEX] = index != NULL ? htable_index_plan(index, info->mapping, &cx.exprs) : NIL;
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);

@@ -226,6 +226,9 @@ typedef struct HtableIndexUse
 /* Sets HtableRelInfo.indexes.  Before ANALYZE it may lower rel->rows. */
 extern void htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel);
 
+/* Returns the use of an index for these clauses, without an estimate; NULL unless one of the `wanted` narrows it. */
+extern HtableIndexUse *htable_index_use(PlannerInfo *root, RelOptInfo *rel, const struct HtableIndex *index, List *rinfos, List *wanted);
+
 /* Returns the best use of an index for the restrictions and the join clauses, of which it must use one; or NULL. */
 extern HtableIndexUse *htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses);
 

@@ -65,22 +65,12 @@ compare_text(const HtableKeyPart *part, HtableCompare op, HtableBytes text)
 	return htable_phoenix_compare(part, op, text);
 }
 
-/* Region servers keep the padding of a CHAR, but a client that builds the index drops it; blanks alone are NULL then. */
+/* A CHAR keeps its padding. */
 static HtableRangeSet *
 char_ranges(const HtableKeyPart *part, const HtableRange *range)
 {
-	HtableBytes trimmed = range->lower;
-	HtableRangeSet *set;
-
-	while (trimmed.len > 0 && trimmed.data[trimmed.len - 1] == ' ')
-		trimmed.len--;
-	if (htable_range_is_point(range))
-		set = htable_ranges_union(list_make2(compare_text(part, HTABLE_EQ, range->lower),
-											 trimmed.len > 0 ? compare_text(part, HTABLE_EQ, trimmed) : htable_ranges_none()));
-	else
-		set = htable_ranges_intersect(compare_text(part, HTABLE_GE, trimmed),
-									  range->has_upper ? compare_text(part, HTABLE_LE, range->upper) : htable_ranges_all());
-	return trimmed.len > 0 ? set : htable_ranges_union(list_make2(set, htable_phoenix_null(part, true)));
+	return htable_ranges_intersect(compare_text(part, HTABLE_GE, range->lower),
+								   range->has_upper ? compare_text(part, HTABLE_LE, range->upper) : htable_ranges_all());
 }
 
 HtableRangeSet *

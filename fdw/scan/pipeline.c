@@ -8,8 +8,12 @@
 static bool
 may_spool(const HtableScanDesc *desc)
 {
+	/* The rows for all runs are read without the index, which must be allowed and priced. */
+	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL &&
+		(desc->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW || htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NULL))
+		return false;
 	return htable_enable_keep_rows && htable_plan_item(desc, HTABLE_PRIVATE_TARGET) == NULL &&
-		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL && htable_plan_item(desc, HTABLE_PRIVATE_INDEX) == NULL &&
+		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL &&
 		!desc->node->ss.ps.plan->parallel_aware && desc->node->ss.ps.state->es_epq_active == NULL;
 }
 

@@ -23,6 +23,7 @@ typedef struct HtableIndex
 	List	   *layout;			/* Plain nodes for all that a plan relies on. */
 	HtableMapping *entries;		/* The index's row key, under the attribute numbers of the table. */
 	int		   *parts;			/* For each part of the table's key, its place in the index's. */
+	bool		is_lost;		/* All further runs of this scan read the table. */
 } HtableIndex;
 
 typedef enum HtableIndexPrivate

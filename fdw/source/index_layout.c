@@ -48,7 +48,7 @@ widen(HtableKeyPart *part, const HtableColumn *of_table)
 	/* Unlike a key, the cell of a CHAR may have control characters. */
 	set_codec(part->narrow, base, type, codec->width, false, base != BPCHAROID);
 	part->column->typid = base;
-	part->column->codec->canonical &= part->narrow->codec->canonical && base != BPCHAROID;
+	part->column->codec->canonical &= part->narrow->codec->canonical;
 }
 
 /* Floats would need the decimal digits that Java chooses. */
@@ -98,7 +98,7 @@ find_indexed(const HtableMapping *table, const HtablePhoenixDefinition *definiti
 	{
 		const HtableColumn *column = table->columns[i];
 
-		if (column == NULL || column->codec == NULL || column->missing.data != NULL || column->codec->descending != theirs->descending ||
+		if (column == NULL || column->codec == NULL || column->missing.data != NULL ||
 			(theirs->family != NULL && column->element == 0 && !rc_bytes_equal(column->qualifier, theirs->qualifier)))
 			continue;
 		if (htable_phoenix_column_of(definition, table, column) == theirs &&
@@ -115,8 +115,6 @@ htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefin
 	int			nkeys = 0;
 	ListCell   *lc;
 
-	if (table->key_prefix.len > 0 || table->options->salt_buckets != definition->table->salt_buckets)
-		return NIL;
 	foreach(lc, index->key)
 	{
 		const HtablePhoenixIndexColumn *part = lfirst(lc);

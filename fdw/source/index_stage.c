@@ -24,7 +24,6 @@ typedef struct IndexStage
 {
 	HtableSource source;
 	const char *fallback;		/* Why a run has scanned the table, or NULL. */
-	bool		is_lost;		/* Later runs need not try the index. */
 
 	/* These belong to a run. */
 	HtableFetch fetch;
@@ -82,9 +81,8 @@ htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc
 	set = htable_pushdown_ranges(conds, entries, &values);
 	if (set->nranges == 0)
 		return false;
-	/* A blank CHAR also has the range of NULL, which comes first. */
-	*position = set->ranges[set->nranges - 1].lower;
-	if (!set->ranges[set->nranges - 1].lower_inclusive)
+	*position = set->ranges[0].lower;
+	if (!set->ranges[0].lower_inclusive)
 		*position = htable_bytes_join(*position, (rc_bytes) {(const uint8_t *) "", 1});
 	return true;
 }
@@ -141,12 +139,14 @@ add_key(IndexStage *stage, rc_bytes key)
 	return stage->bytes <= Min((Size) work_mem * 1024, MaxAllocSize);
 }
 
-/* Cached plans are made anew, since they may scan the table many times, or could use another index. */
+/* `replans` discards cached plans, which may now scan the table many times, or could use another index. */
 static const char *
-lose_index(IndexStage *stage, const char *reason)
+lose_index(IndexStage *stage, const char *reason, bool replans)
 {
-	stage->is_lost = true;
-	ResetPlanCache();
+	if (stage->source.desc->index != NULL)
+		stage->source.desc->index->is_lost = true;
+	if (replans)
+		ResetPlanCache();
 	return reason;
 }
 
@@ -160,7 +160,7 @@ after_failure(IndexStage *stage, const rc_error *err)
 		htable_raise(desc->connection, desc->index->entries->table_name, err);
 	htable_index_avoid(desc->connection, desc->mapping, desc->index);
 	return lose_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
-					  "The index is missing or disabled in HBase.");
+					  "The index is missing or disabled in HBase.", true);
 }
 
 /* Adds the row keys of the open scanner's entries.  Returns why they are not all, or NULL. */
@@ -207,10 +207,10 @@ check_index(IndexStage *stage)
 	const HtableScanDesc *desc = stage->source.desc;
 	const char *obstacle;
 
-	if (stage->is_lost)
+	if (desc->index != NULL && desc->index->is_lost)
 		return stage->fallback;
 	obstacle = desc->index == NULL ? "The index has changed." : htable_index_obstacle(desc->connection, desc->mapping, desc->index);
-	return obstacle != NULL ? lose_index(stage, obstacle) : NULL;
+	return obstacle != NULL ? lose_index(stage, obstacle, true) : NULL;
 }
 
 /* Fills stage->keys, or returns why the table must be scanned. */
@@ -221,10 +221,12 @@ find_keys(IndexStage *stage, const HtableRequest *request)
 	const HtableRangeSet *ranges;
 	const char *obstacle;
 
+	if (request->takes_all)
+		return "One scan has read the rows for all executions.";
 	if (!htable_enable_index)
-		return "\"htable_fdw.enable_index\" is off.";
+		return lose_index(stage, "\"htable_fdw.enable_index\" is off.", false);
 	if (request->as_of.time_to != PG_INT64_MAX)
-		return "The table is read as of a moment.";
+		return lose_index(stage, "The table is read as of a moment.", false);
 	if ((obstacle = check_index(stage)) != NULL)
 		return obstacle;
 	ranges = htable_salt_ranges(desc->index->entries, request->entries != NULL ? request->entries : htable_index_ranges(desc, &request->values));

@@ -18,6 +18,7 @@
  * after they have taken the time for it, and for no longer than that.
  */
 #include "spool.h"
+#include "index.h"
 #include "rowindex.h"
 #include "fdw/decode/shape_row.h"
 
@@ -95,8 +96,9 @@ static double
 estimate(const Spool *spool, HtableSpoolEstimate what)
 {
 	List	   *estimates = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_SPOOL);
+	const HtableIndex *index = spool->source.desc->index;
 
-	if (estimates == NIL)
+	if (estimates == NIL || (what == HTABLE_SPOOL_RUN_COST && index != NULL && !index->is_lost))
 		return what == HTABLE_SPOOL_BYTES ? 0 : plan_of(spool)->scan.plan.total_cost;
 	return DatumGetFloat8(list_nth_node(Const, estimates, what)->constvalue);
 }
@@ -146,12 +148,15 @@ find_fixed_params(Spool *spool)
 	const HtableScanDesc *desc = spool->source.desc;
 	List	   *limit = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
 	Bitmapset  *tested = NULL;
+	List	   *index = htable_plan_item(desc, HTABLE_PRIVATE_INDEX);
+	/* The right sides of a secondary index come last, and the kept rows are read without it. */
+	int			nexprs = index != NIL ? intVal(list_nth(index, HTABLE_INDEX_FIRST_EXPR)) : list_length(plan_of(spool)->fdw_exprs);
 
 	spool->expected = estimate(spool, HTABLE_SPOOL_COPY_COST) * HTABLE_COST_US;
 	/* in shape cells such conditions choose cells, not rows */
 	if (desc->mapping->options->shape == HTABLE_SHAPE_ROW)
 		tested = htable_filterplan_places(htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS));
-	for (int i = 0; i < list_length(plan_of(spool)->fdw_exprs); i++)
+	for (int i = 0; i < nexprs; i++)
 	{
 		if (!bms_is_member(i, tested) && !list_member_int(limit, i) &&
 			find_params(list_nth(plan_of(spool)->fdw_exprs, i), &spool->fixed))

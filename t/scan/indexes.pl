@@ -76,6 +76,22 @@ rolled_back('CREATE TABLE parent (note text, name text COLLATE "C", customer int
 		. q{ ALTER TABLE parent ATTACH PARTITION far DEFAULT},
 	sub { is(search_of($_ =~ s/\{T\}/parent/r), 'by_customer', "a partition uses its index: $_") for $one, $join });
 
+rolled_back("CREATE TABLE p ($columns) PARTITION BY LIST (note); ALTER TABLE p ATTACH PARTITION far FOR VALUES IN ('x');"
+		. q{ CREATE TABLE q (note text, c int) PARTITION BY LIST (note); CREATE TABLE qx PARTITION OF q FOR VALUES IN ('x');}
+		. q{ CREATE TABLE py PARTITION OF p FOR VALUES IN ('y'); CREATE TABLE qy PARTITION OF q FOR VALUES IN ('y');}
+		. q{ INSERT INTO q VALUES ('x', 7), ('x', 8); INSERT INTO q SELECT 'y', generate_series(1, 9999); ANALYZE q; SET enable_partitionwise_join = on}, sub {
+	my $sql = 'SELECT count(*) FROM q JOIN p ON p.note = q.note AND customer = c';
+	is(search_of($sql) . outcome($db, $sql), 'by_customer20', 'also in a partitionwise join');
+});
+same('SELECT sum((SELECT sum(id) FROM {T} WHERE customer = c)) FROM generate_series(101, 2000) AS c', 'One scan has read the rows for all executions.');
+rolled_back(q{SET max_parallel_workers_per_gather = 1; SELECT set_config(name, 'on', true) FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query')},
+	sub { same($_, 'by_customer', "in a worker: $_") for $one, $join });
+rolled_back(q{ALTER FOREIGN TABLE far OPTIONS (async_capable 'on')}, sub {
+	my $sql = 'SELECT * FROM (TABLE {T} UNION ALL TABLE {T}) AS u WHERE customer = 7';
+	like(plan_of($sql), qr/Async Foreign Scan/, 'a scan by an index may be asynchronous');
+	same($sql, 'by_customer');
+});
+
 my $other = $t->connect;
 $db->do('BEGIN; DECLARE locking CURSOR FOR SELECT id FROM far WHERE customer = 200 ORDER BY id FOR UPDATE; FETCH locking');
 $other->do("UPDATE $_ SET customer = NULL WHERE id > 500 AND customer = 200; UPDATE $_ SET note = 'y' WHERE id = 500") for qw(plain near);

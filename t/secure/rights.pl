@@ -48,6 +48,16 @@ sub rows
 	return $rows;
 }
 
+# ---- entries of an index that cannot be seen ----
+
+my $index = $t->table('index');
+$t->htool("create\t$index\ta;b", "grant\tclara\t$index\ta\t-\tR", put($index, 'oldk1', 'a', 'q', 'v'), put($index, 'oldk2', 'b', 'q', 'v'));
+$db->do($_) for 'BEGIN', q{ALTER FOREIGN TABLE both_families OPTIONS (indexes 'by_y', use_remote_estimate 'off')},
+	"CREATE FOREIGN TABLE by_y (y text OPTIONS (column ':key', length '3'), k text) SERVER hbase OPTIONS (table_name '$index', key 'y, k')";
+is(rows(q{SELECT count(*) FROM both_families WHERE y = 'old'}), 2, 'who may read an index gets the rows that it lists');
+is($db->selectrow_array(q{SET ROLE tap_rights_clara; SELECT count(*) FROM both_families WHERE y = 'old'}), 3, 'who sees a part of it scans the table');
+$db->do('ROLLBACK');
+
 # ---- rows that cannot be seen ----
 
 for my $mode (qw(through transaction))
