@@ -174,6 +174,7 @@ create_table('ORDERS', '(ID BIGINT PRIMARY KEY, CUSTOMER INTEGER, TOTAL INTEGER)
 $db->do('INSERT INTO far SELECT i, i % 100, i FROM generate_series(1, 1000) AS i');
 $phoenix->run('CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER) INCLUDE (TOTAL)');
 copy_rows();
+plan_of($one);    # The regions of an earlier run may be cached.
 like(plan_of($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries');
 same($_, 'C', $_) for 'UPDATE {T} SET customer = 8 WHERE customer = 9', 'DELETE FROM {T} WHERE customer = 10', 'SELECT * FROM {T} WHERE customer IN (8, 9, 10)';
 

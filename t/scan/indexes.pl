@@ -53,6 +53,7 @@ my $join = 'SELECT c, t.* FROM wanted LEFT JOIN {T} AS t ON customer = c';
 
 # ---- reading ----
 
+plan_of($one);    # The regions of an earlier run may be cached.
 like(plan_of($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries, before ANALYZE');
 like(plan_of($join), qr/HBase RPCs: \d\n/, 'a join looks its rows up in batches');
 $db->do('INSERT INTO by_customer VALUES (8, 7), (7, 8), (9999, 7)');
