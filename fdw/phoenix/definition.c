@@ -210,6 +210,7 @@ refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw Phoenix definition", ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
+	int64		begun = htable_session_now(connection);
 	Reading		reading = read_definition(connection, entry);
 	rc_status	status;
 
@@ -220,6 +221,9 @@ refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 	}
 	/* DDL between the reads of a table and of its index looks like an obstacle, so a new one is confirmed. */
 	if (reading.has_obstacle && reading.digest != entry->digest)
+		reading = read_definition(connection, entry);
+	/* After a long wait for a later RPC, the table's links are too old for a writer. */
+	if (reading.definition != NULL && entry->with_views && htable_session_now(connection) - begun > MASTER_TIMEOUT)
 		reading = read_definition(connection, entry);
 	MemoryContextSwitchTo(caller);
 	status = entry->failure.status;

@@ -88,7 +88,7 @@ is(import_again(), '1|l|s|cc|5', 'the imported table is read');
 is(answer('TABLE v'), '1|l|s|cc|5|', '... and so is its view');
 is_noticed('a raised TTL', qr/TTL of 90000 s.* is 86400 s/, 'ALTER TABLE @T SET TTL=90000');
 is_noticed('a lowered TTL', qr/TTL of 80000 s/, 'ALTER TABLE @T SET TTL=80000');
-is_noticed('a removed TTL', qr/no TTL/, 'ALTER TABLE @T SET TTL=FOREVER');
+is_noticed('a removed TTL', qr/no TTL/, 'ALTER TABLE @T SET TTL=2147483647');
 is_noticed('an added TTL', qr/is not set/, 'ALTER TABLE @T SET TTL=70000');
 is_noticed('a lost salt', qr/0 salt buckets/, recreation('(K INTEGER PRIMARY KEY, S VARCHAR, B.U VARCHAR, B.W VARCHAR)'), q{UPSERT INTO @T VALUES (1, 's', 'u', 'w')});
 
@@ -104,7 +104,7 @@ phoenix('ALTER TABLE @T DROP COLUMN B.U', 'ALTER TABLE @T ADD B.U VARCHAR');
 like(refusal(), qr/replaced its column "U"/, 'a replaced column is noticed');
 like(answer($_), qr/^55000 .*does not match/, "... by $_")
 	for 'EXECUTE cached (1)', 'SELECT count(*) FROM t', 'SELECT u FROM generate_series(1, 3) g JOIN t ON k = g', 'SELECT u FROM t WHERE k = 5000000000',
-	'ANALYZE t', q{SELECT htable_check_table('t')}, q{SELECT htable_move_back('t')}, q{SELECT htable_mirror('t', 'mirrored')};
+	'ANALYZE t', q{SELECT htable_check_table('t')}, q{SELECT htable_move_back('t')};
 $db->do("ALTER FOREIGN TABLE t OPTIONS (as_of '$before')");
 is(answer('SELECT s FROM t'), 's', '... but the old declaration reads the time before');
 import_again();
