@@ -7,7 +7,7 @@
 
 #include "phoenix.h"
 
-/* ---- definition.c ---- */
+/* ---- definition_cache.c ---- */
 
 /* What a connection knows of an HBase table. */
 typedef struct HtablePhoenixEntry

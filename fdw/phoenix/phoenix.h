@@ -7,7 +7,7 @@
 
 #include "phoenix_catalogue.h"
 
-/* ---- definition.c ---- */
+/* ---- definition_cache.c ---- */
 
 typedef struct HtablePhoenixIndexColumn
 {

@@ -214,7 +214,7 @@ typedef enum HtableCacheKind
 	HTABLE_CACHE_INDEXES,		/* index.c */
 	HTABLE_CACHE_SIZES,			/* sizes.c */
 	HTABLE_CACHE_SIZING,		/* sizes.c: one entry for the whole cluster, named "" */
-	HTABLE_CACHE_PHOENIX,		/* definition.c */
+	HTABLE_CACHE_PHOENIX,		/* definition_cache.c */
 	HTABLE_CACHE_KINDS
 } HtableCacheKind;
 

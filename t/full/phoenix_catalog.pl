@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableMirror;
 use HTablePhoenix;
 use HTableTest qw(wait_for);
 use Test::More;
@@ -99,12 +100,18 @@ $db = $t->connect;
 is(answer('TABLE t'), '1|s|u|w', 'an added column is harmless, even with the name of a renamed one');
 
 $db->do('SET plan_cache_mode = force_generic_plan; PREPARE cached (int) AS SELECT u FROM t WHERE k = $1; EXECUTE cached (1)');
+my $pg = HTableMirror->new('phoenix_catalog');
+$t->make_server($pg->db, $server);
+$pg->run('IMPORT FOREIGN SCHEMA ' . SCHEMA . " FROM SERVER $server INTO public OPTIONS (case 'lower')");
 my $before = answer('SELECT clock_timestamp()');
 phoenix('ALTER TABLE @T DROP COLUMN B.U', 'ALTER TABLE @T ADD B.U VARCHAR');
 like(refusal(), qr/replaced its column "U"/, 'a replaced column is noticed');
 like(answer($_), qr/^55000 .*does not match/, "... by $_")
 	for 'EXECUTE cached (1)', 'SELECT count(*) FROM t', 'SELECT u FROM generate_series(1, 3) g JOIN t ON k = g', 'SELECT u FROM t WHERE k = 5000000000',
-	'ANALYZE t', q{SELECT htable_check_table('t')}, q{SELECT htable_move_back('t')};
+	'ANALYZE t', q{SELECT htable_check_table('t')}, q{SELECT htable_move_back('t')},
+	'INSERT INTO t VALUES (2)', q{UPDATE t SET u = 'x'}, 'DELETE FROM t WHERE k = 1';
+like($pg->refusal(q{SELECT htable_mirror('t', 'mirrored')}), qr/^55000 .*does not match/, '... by a mirror');
+undef $pg;
 $db->do("ALTER FOREIGN TABLE t OPTIONS (as_of '$before')");
 is(answer('SELECT s FROM t'), 's', '... but the old declaration reads the time before');
 import_again();

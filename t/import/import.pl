@@ -114,8 +114,15 @@ like(failure($_), qr/^55000 .*transactional/s, "a transactional table is refused
 like(failure("DROP FOREIGN TABLE tenants; IMPORT FOREIGN SCHEMA regress LIMIT TO (tenants) FROM SERVER $HTableTest::SERVER INTO public"
 	. " OPTIONS (case 'lower'); TABLE tenants"), qr/^42P01/, '... and is not imported');
 
+like(failure(q{INSERT INTO t VALUES ('z')}), qr/^0A000 .*TV_W/s, q{the index of a view is found without SYSTEM.CHILD_LINK});
+like(failure(q{ALTER FOREIGN TABLE by_time OPTIONS (DROP updatable, DROP read_only_reason); DELETE FROM by_time}), qr/^0A000 .*column "D"/s,
+	'a table with a ROW_TIMESTAMP is not written');
+
+$db->do('TABLE indexed');
 $t->htool("disable\tSYSTEM:CATALOG");
+sleep 2;
 is(failure('TABLE indexed'), '', 'tables are read while the catalog is disabled');
+like(failure(q{INSERT INTO indexed VALUES ('b')}), qr/^55000 .*disabled/, '... but not written');
 $t->htool("drop\tSYSTEM:CATALOG", @catalogue);
 
 $db->disconnect;

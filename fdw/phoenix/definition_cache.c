@@ -1,5 +1,5 @@
 /*
- * definition.c
+ * definition_cache.c
  *		Caches for each connection what Phoenix's catalog says of an HBase table.
  *
  * Neither the table descriptor nor the table's header row changes with CREATE INDEX, so a refresh reads the rows of
