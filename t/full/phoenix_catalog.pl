@@ -111,7 +111,7 @@ like(answer($_), qr/^55000 .*does not match/, "... by $_")
 	'ANALYZE t', q{SELECT htable_check_table('t')}, q{SELECT htable_move_back('t')},
 	'INSERT INTO t VALUES (2)', q{UPDATE t SET u = 'x'}, 'DELETE FROM t WHERE k = 1';
 like($pg->refusal(q{SELECT htable_mirror('t', 'mirrored')}), qr/^55000 .*does not match/, '... by a mirror');
-undef $pg;
+$pg->finish;
 $db->do("ALTER FOREIGN TABLE t OPTIONS (as_of '$before')");
 is(answer('SELECT s FROM t'), 's', '... but the old declaration reads the time before');
 import_again();

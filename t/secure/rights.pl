@@ -91,6 +91,21 @@ is(as('clara', 'BEGIN', "DELETE FROM person WHERE k = 'p1'", "SET LOCAL ROLE tap
 is(as('alice', 'BEGIN', "UPDATE person SET name = 'Eva' WHERE k = 'p1'", "UPDATE ages SET age = 33 WHERE k = 'p1'", 'COMMIT'), '', 'two who both may change a row do');
 is(rows('SELECT * FROM person ORDER BY k'), 'p1,Eva,33', '... and nothing else is written');
 
+# Clara and Alice have no permission on Phoenix's catalog.
+{
+	my @warnings;
+	local $SIG{__WARN__} = sub { push @warnings, grep { /Phoenix's catalog/ } @_ };
+	local $db->{PrintWarn} = 1;
+	$t->htool("create\tSYSTEM.CATALOG\t0", put('SYSTEM.CATALOG', "\0\0OTHER", '0', 'TABLE_TYPE', 'u'));
+	$db->do($_) for 'SET client_min_messages = warning',
+		"CREATE FOREIGN TABLE encoded (k text OPTIONS (column ':key'), name text) SERVER hbase OPTIONS (table_name '$table', family 'a', encoding 'phoenix')",
+		"GRANT ALL ON encoded TO $roles";
+	is(as('clara', 'TABLE encoded') . as('admin', "INSERT INTO encoded VALUES ('e0', 'x')") . @warnings, '0',
+		"reads without Phoenix's catalog and writes with it give no warning");
+	is(as('alice', map { "INSERT INTO encoded VALUES ('e$_', 'x')" } 1, 2) . @warnings, '1', 'writes without it succeed, with one warning');
+	$t->htool("drop\tSYSTEM.CATALOG");
+}
+
 $db->do('RESET ALL');
 $db->do("DROP OWNED BY $roles CASCADE");
 $db->do("DROP ROLE $roles");
