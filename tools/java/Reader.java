@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.hadoop.hbase.Cell;
 import org.apache.hadoop.hbase.HRegionLocation;
+import org.apache.hadoop.hbase.RegionMetrics;
+import org.apache.hadoop.hbase.ServerName;
 import org.apache.hadoop.hbase.TableName;
+import org.apache.hadoop.hbase.client.Admin;
 import org.apache.hadoop.hbase.client.Connection;
 import org.apache.hadoop.hbase.client.Get;
 import org.apache.hadoop.hbase.client.RegionLocator;
@@ -74,6 +77,19 @@ final class Reader {
                     + "\t" + region.getServerName());
             }
         }
+        out.flush();
+    }
+
+    void examined(TableName name) throws IOException {
+        long rows = 0;
+        try (Admin admin = connection.getAdmin()) {
+            for (ServerName server : admin.getRegionServers()) {
+                for (RegionMetrics region : admin.getRegionMetrics(server, name)) {
+                    rows += region.getReadRequestCount() + region.getFilteredReadRequestCount();
+                }
+            }
+        }
+        out.println(rows);
         out.flush();
     }
 

@@ -44,6 +44,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * dump-gets TABLE                                  as dump, by a Get of each row that a raw scan finds
  * regions   TABLE                                  start key, end key, server
  * count     TABLE
+ * examined  TABLE                                  the rows that its open regions have returned or filtered out
  * snapshot  TABLE NAME                             in place of one of that name
  * restore   TABLE NAME                             of a disabled table; one that is not there becomes a clone
  * export    NAME FOLDER                            by ExportSnapshot
@@ -185,6 +186,7 @@ final class Script implements Closeable {
             case "dump-gets": reader.dumpByGets(table(word)); break;
             case "regions": reader.regions(table(word)); break;
             case "count": reader.count(table(word)); break;
+            case "examined": reader.examined(table(word)); break;
             case "snapshot": snapshots.take(table(word), word[2]); break;
             case "restore": snapshots.restore(table(word), word[2]); break;
             case "export": snapshots.export(word[1], word[2]); break;

@@ -17,6 +17,11 @@ bench_settings() {
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
         case $argument in --no-phoenix | --commits | --instructions | --scale-out) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
+    # Indexes need Phoenix's WAL codec, which the other benchmarks shall not pay for.
+    if [[ " $* " == *' --indexes '* ]]; then
+        suffix=-bench-indexes
+        export HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec
+    fi
     HTABLE_SANDBOX=${HTABLE_SANDBOX%-bench*}$suffix
     export HTABLE_SANDBOX HTABLE_PHOENIX
     export HTABLE_HOST=localhost HTABLE_HEAP=${HTABLE_HEAP:-$BENCH_HEAP}
@@ -57,7 +62,7 @@ bench_main() {
         release_ensure "${commit:0:40}"
         HTABLE_RELEASE_1_3=$(release_dir "$commit") exec "$ROOT/bench/commits" "${@:2}"
     fi
-    case ${1:-} in --mirror | --snapshot | --storage | --files | --bulk | --keys | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
+    case ${1:-} in --mirror | --snapshot | --storage | --files | --bulk | --keys | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
 }
 
