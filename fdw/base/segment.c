@@ -257,11 +257,16 @@ compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 	if (segment == NULL)
 	{
 		LOCKTAG		tag;
+		LOCKTAG		among_workers;
 
 		/* of those who come at once one makes it */
 		SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, hash_bytes((const unsigned char *) name, (int) strlen(name)), LOCK_SEGMENT);
 		(void) LockAcquire(&tag, ExclusiveLock, false, false);
+		/* Parallel workers share their query's advisory locks, but exclude each other by this kind. */
+		SET_LOCKTAG_RELATION_EXTEND(among_workers, InvalidOid, InvalidOid);
+		(void) LockAcquire(&among_workers, ExclusiveLock, false, false);
 		segment = attempt(name, size, init);
+		(void) LockRelease(&among_workers, ExclusiveLock, false);
 		(void) LockRelease(&tag, ExclusiveLock, false);
 	}
 	return segment == NULL ? NULL : (char *) dsm_segment_address(segment) + BEGINNING;
