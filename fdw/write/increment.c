@@ -222,8 +222,25 @@ add_to(const HtableIncrement *increment, const rc_cell *cell, HtableDirectKey *k
 	return (rc_bytes) {(uint8_t *) bytes.data, bytes.len};
 }
 
+/* Phoenix stamps all index entries with the time of a write, and takes them for invalid unless the row marker has it too. */
 static void
-put_sum(HtableIncrement *increment, HtableDirectKey *key, const rc_cell *cell)
+renew_marker(const HtableMapping *mapping, const rc_row *row, const rc_cell *cell, HtableRowChange *change)
+{
+	const rc_cell *marker = mapping->has_marker ? rc_net_find_stored(row, mapping->marker_family, mapping->marker_qualifier) : NULL;
+	rc_net_cell *both;
+
+	if (marker == NULL || marker == cell)
+		return;
+	both = palloc(sizeof(rc_net_cell) * 2);
+	both[cell > marker] = change->net.cells[0];
+	both[marker > cell] = (rc_net_cell) {marker->family, marker->qualifier, marker->value, -1, change->net.cells[0].shown, 0};
+	change->net.cells = both;
+	change->net.ncells = 2;
+	change->state.visible = *row;
+}
+
+static void
+put_sum(HtableIncrement *increment, HtableDirectKey *key, const rc_row *row, const rc_cell *cell)
 {
 	HtableDirect *direct = &increment->direct;
 	rc_net_families families = htable_declared_families(direct->modify->mapping);
@@ -241,6 +258,8 @@ put_sum(HtableIncrement *increment, HtableDirectKey *key, const rc_cell *cell)
 	/* A sum in place of an Increment gets the server's time, as those of concurrent Increments do. */
 	if (increment->unset || !direct->tries_blindly)
 		change.state.visible = (rc_row) {key->key, cell, 1};
+	if (!direct->tries_blindly && htable_index_writes_by_row(direct->modify->apply->phoenix))
+		renew_marker(direct->modify->mapping, row, cell, &change);
 	htable_route_add(direct->modify, &change, 0);
 }
 
@@ -264,7 +283,7 @@ put_sums(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int
 		if (rest[i]->isnull)
 			htable_direct_check_null(direct);
 		if (has_value)
-			put_sum(increment, rest[i], cell);
+			put_sum(increment, rest[i], &rows[i], cell);
 	}
 }
 
