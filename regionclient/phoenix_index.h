@@ -46,7 +46,11 @@ typedef struct rc_phoenix_layout
 	size_t		ncovered;
 } rc_phoenix_layout;
 
-/* Makes the attributes for rc_write_gate in the host's memory.  Returns false if there is none. */
+/* Makes Phoenix's description of these indexes in the host's memory.  Returns false if there is none. */
+extern bool rc_phoenix_index_metadata(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
+									  size_t nindexes, rc_bytes *made);
+
+/* Likewise makes the attributes for rc_write_gate, which contain it. */
 extern bool rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
 										size_t nindexes, rc_bytes *attributes);
 

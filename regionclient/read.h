@@ -165,6 +165,12 @@ typedef struct rc_read
 
 	/* Then rc_probes does not fail, but ends that range and counts it as skipped. */
 	bool		skips_silent;
+
+	/*
+	 * Empty, or rc_phoenix_index_metadata of one index.  Phoenix's coprocessor then writes the entries for the
+	 * history of the rows, and returns counts in their place.  No range may be a point.  It is not copied.
+	 */
+	rc_bytes	rebuilds_index;
 } rc_read;
 
 /*

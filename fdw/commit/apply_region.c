@@ -146,7 +146,11 @@ write_regions(HtableApply *apply, rc_multirow *multirow)
 	rc_action  *actions = palloc(sizeof(rc_action) * n);
 
 	for (int i = apply->next_in_region; i < n; i++)
+	{
 		actions[i] = htable_apply_action(apply, list_nth(apply->rows, i));
+		if (apply->phoenix->definition != NULL)
+			htable_index_writes_note(apply->phoenix, actions[i].row);
+	}
 	while (apply->next_in_region < n)
 	{
 		if (next_row(apply, 0)->outcome == HTABLE_ROW_WRITTEN)

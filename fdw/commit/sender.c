@@ -333,6 +333,8 @@ await_all(HtableSender *sender)
 	take_results(sender);
 	if (status != RC_OK)
 		fail(sender, &err);
+	if (sender->phoenix.unconfirmed != NIL)
+		htable_index_writes_catch_up(&sender->phoenix);
 }
 
 /* An action's outcome is not known: what is known of all. */
@@ -473,6 +475,8 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	Assert(number < MAX_NUMBER);
 	htable_refuse_if_read_only("a write to HBase");
 	note_markers(sender, action);
+	if (sender->phoenix.definition != NULL)
+		htable_index_writes_note(&sender->phoenix, action->row);
 	action->tag = place_of(sender, listener) * MAX_NUMBER + number;
 	htable_session_set_deadline(sender->connection);
 	sender->ahead_of_wal = sender->flushes_wal;

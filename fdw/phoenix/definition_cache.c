@@ -11,7 +11,7 @@
 #include "utils/memutils.h"
 #include "utils/plancache.h"
 
-/* In ms.  CREATE INDEX catches up with unaware writers for five seconds (phoenix.index.population.wait.time). */
+/* In ms.  Writers make up for an index that has appeared meanwhile (index_catch_up.c). */
 #define LIFETIME			1000
 
 /* Phoenix takes longer than this to set up its catalog. */

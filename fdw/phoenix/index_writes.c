@@ -73,6 +73,34 @@ describe_table(const HtablePhoenixTable *table)
 	};
 }
 
+static rc_phoenix_layout
+describe_index(const HtablePhoenixIndex *index, const rc_phoenix_layout *table, const char *table_name)
+{
+	rc_phoenix_layout layout = describe_table(index->table);
+
+	if (Max(layout.nkey, table->nkey) >= RC_PHOENIX_MOST_PARTS)
+		refuse(table_name, index->name, "Its row key has too many parts.");
+	layout.name = htable_mapping_name(index->name);
+	layout.uncovered = index->is_uncovered;
+	layout.key = describe_columns(index->key);
+	layout.covered = describe_columns(index->covered);
+	layout.ncovered = list_length(index->covered);
+	return layout;
+}
+
+rc_bytes
+htable_index_metadata(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
+{
+	rc_phoenix_layout table = describe_table(definition->table);
+	rc_phoenix_layout layout = describe_index(index, &table, definition->table->hbase_name);
+	rc_host		host = htable_memory_host(CurrentMemoryContext);
+	rc_bytes	metadata;
+
+	if (!rc_phoenix_index_metadata(&host, &table, &layout, 1, &metadata))
+		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
+	return metadata;
+}
+
 static void
 make_attributes(HtableIndexWrites *writes, const List *indexes)
 {
@@ -82,19 +110,7 @@ make_attributes(HtableIndexWrites *writes, const List *indexes)
 	const ListCell *lc;
 
 	foreach(lc, indexes)
-	{
-		const HtablePhoenixIndex *index = lfirst(lc);
-		rc_phoenix_layout *layout = &layouts[foreach_current_index(lc)];
-
-		*layout = describe_table(index->table);
-		if (Max(layout->nkey, table.nkey) >= RC_PHOENIX_MOST_PARTS)
-			refuse(writes->table_name, index->name, "Its row key has too many parts.");
-		layout->name = htable_mapping_name(index->name);
-		layout->uncovered = index->is_uncovered;
-		layout->key = describe_columns(index->key);
-		layout->covered = describe_columns(index->covered);
-		layout->ncovered = list_length(index->covered);
-	}
+		layouts[foreach_current_index(lc)] = describe_index(lfirst(lc), &table, writes->table_name);
 	if (!rc_phoenix_index_attributes(&host, &table, layouts, list_length(indexes), &writes->attributes))
 		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
 }
@@ -129,6 +145,9 @@ htable_index_writes_renew(HtableIndexWrites *writes)
 	writes->definition = htable_phoenix_definition(writes->connection, writes->table_name, &writes->valid_until);
 	if (writes->definition == before)
 		return;
+	/* A list grows in the memory context that it began in. */
+	if (writes->used != NIL)
+		writes->used = lappend(writes->used, (HtablePhoenixDefinition *) writes->definition);
 	foreach(lc, writes->mappings)
 		htable_phoenix_check(writes->connection, lfirst(lc), true);
 	maintained = maintained_indexes(writes->definition, writes->table_name, writes->obstacle);

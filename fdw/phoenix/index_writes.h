@@ -2,7 +2,7 @@
  * index_writes.h
  *		What the writes of one statement or COMMIT to a table need, so that Phoenix's indexes stay complete.
  *
- * CREATE INDEX catches up with writers that do not know the index for only five seconds.  So the attributes
+ * Indexes come and go while a statement runs, and the attributes of a dropped one fail a write.  So they
  * are not part of an action: the sender renews them before each RPC, however long its rows have waited.
  */
 #ifndef HTABLE_INDEX_WRITES_H
@@ -22,6 +22,9 @@ typedef struct HtableIndexWrites
 	const char *index;			/* Name of one of the maintained indexes, or NULL without any. */
 	rc_bytes	attributes;
 	const char *obstacle;		/* Why these writes could maintain no index, or NULL. */
+	MemoryContext notes;		/* Holds the next two; NULL until a row is noted. */
+	List	   *used;			/* The definitions by which the unconfirmed rows may have been sent. */
+	List	   *unconfirmed;	/* rc_ranges, which include their ends, of the rows that may lack a new index's entries. */
 } HtableIndexWrites;
 
 /* Begins to consult the catalog.  The mapping may be NULL, and must live as long.  Errors: as of the next. */
@@ -50,5 +53,16 @@ extern void htable_index_writes_forbid(HtableIndexWrites *writes, const char *ob
 
 /* Raises 0A000 likewise for an operation that bypasses all indexes, by the definition of this moment, which it returns. */
 extern const HtablePhoenixDefinition *htable_index_refuse_bypass(HtableConnection *connection, const char *table_name, const char *obstacle);
+
+/* Returns rc_read.rebuilds_index for an index without a write_obstacle. */
+extern rc_bytes htable_index_metadata(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index);
+
+/* ---- index_catch_up.c ---- */
+
+/* Is called before a row is sent, if there is a definition. */
+extern void htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key);
+
+/* Once those rows have their outcomes, adds them to indexes that have appeared meanwhile, or warns.  Takes an RPC. */
+extern void htable_index_writes_catch_up(HtableIndexWrites *writes);
 
 #endif							/* HTABLE_INDEX_WRITES_H */

@@ -271,18 +271,36 @@ copy_filter(rc_readspec *spec, rc_bytes filter, rc_error *err)
 	return spec->filter != NULL ? RC_OK : rc_error_set(err, RC_INVALID, "malformed filter");
 }
 
-/* An attribute that is on: Bytes.toBytes(true) under this name. */
 static void
-set_flag(rc_readspec *spec, const char *name)
+set_attribute(rc_readspec *spec, const char *name, rc_bytes value)
 {
-	static uint8_t on[] = {0xFF};
 	Htable__Wire__NameBytesPair *flag = &spec->flags[spec->nattributes];
 
 	htable__wire__name_bytes_pair__init(flag);
 	flag->name = (char *) name;
 	flag->has_value = true;
-	flag->value = rc_binary_data(rc_bytes_of(on, sizeof(on)));
+	flag->value = rc_binary_data(value);
 	spec->attributes[spec->nattributes++] = flag;
+}
+
+/* An attribute that is on: Bytes.toBytes(true) under this name. */
+static void
+set_flag(rc_readspec *spec, const char *name)
+{
+	set_attribute(spec, name, rc_bytes_cstr("\xFF"));
+}
+
+/* Upstream: Phoenix's ServerBuildIndexCompiler and BaseScannerRegionObserverConstants. */
+static void
+set_rebuild(rc_readspec *spec, rc_bytes metadata)
+{
+	spec->gets_counts = true;
+	set_attribute(spec, "IdxProtoMD", metadata);
+	set_flag(spec, "_UngroupedAgg");
+	set_flag(spec, "_RebuildIndexes");
+	set_flag(spec, "_IndexRebuildPaging");
+	set_flag(spec, "_SKIP_REGION_BOUNDARY_CHECK");
+	set_flag(spec, "_ScanServerValidRowKey");
 }
 
 static void
@@ -338,6 +356,8 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 		set_flag(spec, "_raw_");
 	if (read->references)
 		set_flag(spec, "hbase.mob.scan.raw");
+	if (read->rebuilds_index.len > 0)
+		set_rebuild(spec, read->rebuilds_index);
 	htable__wire__time_range__init(&spec->time_range);
 	spec->has_time_range = read->time_from > 0 || read->time_to < INT64_MAX;
 	spec->time_range.has_from = spec->time_range.has_to = true;
@@ -382,7 +402,7 @@ rc_readspec_wants(const rc_readspec *spec, rc_bytes family)
 	for (size_t i = 0; i < spec->ncolumns; i++)
 		if (rc_bytes_equal(rc_bytes_of(spec->columns[i]->family.data, spec->columns[i]->family.len), family))
 			return true;
-	return spec->ncolumns == 0;
+	return spec->ncolumns == 0 || spec->gets_counts;
 }
 
 bool

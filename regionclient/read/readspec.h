@@ -52,8 +52,9 @@ typedef struct rc_readspec
 	bool		cache_blocks;
 	int			patience;
 	bool		is_raw;			/* delete markers are wanted */
-	Htable__Wire__NameBytesPair flags[2];	/* attributes that are set */
-	Htable__Wire__NameBytesPair *attributes[2];
+	bool		gets_counts;	/* A coprocessor returns cells of its own. */
+	Htable__Wire__NameBytesPair flags[8];	/* attributes that are set */
+	Htable__Wire__NameBytesPair *attributes[8];
 	size_t		nattributes;
 
 	struct rc_memory *memory;	/* all of the above */

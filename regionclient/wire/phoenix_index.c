@@ -218,11 +218,9 @@ put_maintainer(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_lay
 }
 
 bool
-rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
-							size_t nindexes, rc_bytes *attributes)
+rc_phoenix_index_metadata(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
+						  size_t nindexes, rc_bytes *made)
 {
-	/* The key of a cache in the server, which is not consulted if the metadata comes along. */
-	static const uint8_t cache_id[8];
 	rc_buf		metadata;
 	rc_buf		out;
 	bool		failed = false;
@@ -238,10 +236,31 @@ rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table,
 		failed |= out.failed;
 		rc_buf_reset(&out);
 	}
+	failed |= metadata.failed;
+	rc_buf_free(&out);
+	if (failed)
+		rc_buf_free(&metadata);
+	*made = rc_buf_bytes(&metadata);
+	return !failed;
+}
+
+bool
+rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
+							size_t nindexes, rc_bytes *attributes)
+{
+	/* The key of a cache in the server, which is not consulted if the metadata comes along. */
+	static const uint8_t cache_id[8];
+	rc_bytes	metadata;
+	rc_buf		out;
+	bool		failed;
+
+	if (!rc_phoenix_index_metadata(host, table, indexes, nindexes, &metadata))
+		return false;
+	rc_buf_init(&out, host);
 	rc_mutation_put_attribute(&out, "IdxUUID", cache_id, sizeof(cache_id));
 	rc_mutation_put_attribute(&out, "IdxProtoMD", metadata.data, metadata.len);
-	failed |= metadata.failed || out.failed;
-	rc_buf_free(&metadata);
+	failed = out.failed;
+	host->free(host->ctx, (void *) metadata.data);
 	if (failed)
 		rc_buf_free(&out);
 	*attributes = rc_buf_bytes(&out);

@@ -1,0 +1,244 @@
+/*
+ * index_catch_up.c
+ *		Adds rows that were just written to an index that their writer did not know yet.
+ *
+ * Phoenix builds an index from the cells that are older than the beginning of the build.  Its second pass, five
+ * seconds later, has the same bound.  So no check before a write is enough, but one after it is: an index that the
+ * catalog lacks even then will be built from the written cells.  For any other, the region server is made to replay
+ * the history of the rows.  That keeps their timestamps, so it commutes with the build and with other writers.
+ *
+ * Upstream: MetaDataClient.buildIndex, IndexRebuildRegionScanner.
+ */
+#include "index_writes.h"
+
+#include "definition.h"
+#include "utils/memutils.h"
+
+/* Each range costs a scanner, for which Phoenix opens a connection.  Further keys widen the nearest range before them. */
+#define MOST_RANGES		100
+
+/* ---- the rows ---- */
+
+/* Returns how many of the sorted ranges begin at or before the key. */
+static int
+ranges_up_to(const List *ranges, rc_bytes key)
+{
+	int			low = 0;
+
+	for (int high = list_length(ranges); low < high;)
+	{
+		int			middle = (low + high) / 2;
+
+		if (htable_bytes_compare(((rc_range *) list_nth(ranges, middle))->start, key) <= 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+void
+htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key)
+{
+	int			n = ranges_up_to(writes->unconfirmed, key);
+	rc_range   *range = writes->unconfirmed != NIL ? list_nth(writes->unconfirmed, Max(n - 1, 0)) : NULL;
+	MemoryContext caller;
+
+	if (n > 0 && htable_bytes_compare(key, range->stop) <= 0)
+		return;
+	if (writes->notes == NULL)
+		writes->notes = AllocSetContextCreate(writes->context, "htable_fdw unconfirmed rows", ALLOCSET_SMALL_SIZES);
+	caller = MemoryContextSwitchTo(writes->notes);
+	if (writes->used == NIL)
+		writes->used = list_make1((HtablePhoenixDefinition *) writes->definition);
+	if (list_length(writes->unconfirmed) < MOST_RANGES)
+	{
+		range = palloc(sizeof(rc_range));
+		*range = (rc_range) {htable_bytes_copy(key), htable_bytes_copy(key), true, true};
+		writes->unconfirmed = list_insert_nth(writes->unconfirmed, n, range);
+	}
+	else
+	{
+		rc_bytes   *end = n > 0 ? &range->stop : &range->start;
+
+		pfree((void *) end->data);
+		*end = htable_bytes_copy(key);
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+/* ---- the catalog ---- */
+
+static bool
+is_unchanged(HtableCatalogue *catalogue, const HtablePhoenixTable *known)
+{
+	const HtablePhoenixTable *now = known->key.len > 0 ? htable_catalogue_find(catalogue, known->key) : NULL;
+
+	return now != NULL && now->digest == known->digest;
+}
+
+/* CREATE INDEX adds a link to the table's rows, and ALTER INDEX ... REBUILD changes only those of the index. */
+static bool
+is_current(const HtableIndexWrites *writes, rc_error *failure)
+{
+	const HtablePhoenixEntry *entry = htable_cache_find(writes->connection, HTABLE_CACHE_PHOENIX, writes->table_name);
+	HtableCatalogue *catalogue;
+	ListCell   *lc;
+
+	if (entry == NULL || writes->definition == NULL)
+		return false;
+	catalogue = htable_catalogue_attach(writes->connection, entry->in_namespace, 0, failure);
+	foreach(lc, writes->definition->indexes)
+	{
+		const HtablePhoenixIndex *index = lfirst(lc);
+
+		if (!index->is_maintained && !is_unchanged(catalogue, index->table))
+			return false;
+	}
+	return is_unchanged(catalogue, writes->definition->table);
+}
+
+static bool
+maintains(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *wanted)
+{
+	ListCell   *lc;
+
+	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	{
+		const HtablePhoenixIndex *index = lfirst(lc);
+
+		if (index->is_maintained && index->fingerprint == wanted->fingerprint)
+			return true;
+	}
+	return false;
+}
+
+static bool
+was_missed(const List *used, const HtablePhoenixIndex *index)
+{
+	const ListCell *lc;
+
+	foreach(lc, index->is_maintained ? used : NIL)
+	{
+		if (!maintains(lfirst(lc), index))
+			return true;
+	}
+	return false;
+}
+
+/* ---- the replay ---- */
+
+/* It has the columns of Phoenix's own build, so that both make the same entries. */
+static rc_read
+rebuilding_read(const char *table_name, const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
+{
+	const HtablePhoenixTable *table = definition->table;
+	List	   *of_index = list_concat_copy(index->key, index->covered);
+	rc_column  *columns = palloc0(sizeof(rc_column) * (list_length(of_index) + 1));
+	size_t		n = 1;
+	ListCell   *lc;
+
+	columns[0].family = htable_mapping_name(table->marker_family);
+	columns[0].qualifier = table->qualifier_bytes > 0 ? (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4} : htable_text_bytes("_0");
+	foreach(lc, of_index)
+	{
+		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;
+
+		if (column->family != NULL)
+			columns[n++] = (rc_column) {htable_mapping_name(column->family), column->qualifier};
+	}
+	return (rc_read) {htable_text_bytes(table_name), columns, n,.time_to = INT64_MAX,.rebuilds_index = htable_index_metadata(definition, index)};
+}
+
+static pg_noinline void
+drain(HtableConnection *connection, rc_scanner *scanner, rc_error *err)
+{
+	const rc_row *row;
+
+	do
+		htable_session_set_deadline(connection);
+	while ((err->status = htable_host_next_row(scanner, &row, err)) == RC_OK && row != NULL);
+}
+
+static bool
+replay(const HtableIndexWrites *writes, rc_read read, rc_range range, rc_error *err)
+{
+	rc_scanner *scanner;
+
+	read.ranges = &range;
+	read.nranges = 1;
+	/* A point would become a Get, which the coprocessor does not see. */
+	range.stop = (rc_bytes) {memcpy(palloc0(range.stop.len + 1), range.stop.data, range.stop.len), range.stop.len + 1};
+	if (rc_scanner_open(htable_session_client(writes->connection), &read, &scanner, err) != RC_OK)
+		return false;
+	PG_TRY();
+	{
+		drain(writes->connection, scanner, err);
+	}
+	PG_FINALLY();
+	{
+		rc_scanner_close(scanner, true);
+	}
+	PG_END_TRY();
+	return err->status == RC_OK;
+}
+
+/* The rows stay written, so an error would mislead. */
+static void
+warn(const HtableIndexWrites *writes, const HtablePhoenixIndex *index, const char *reason)
+{
+	ereport(WARNING,
+			(errmsg("a new Phoenix index of HBase table \"%s\" may lack the changes just written", htable_host_text(writes->table_name)),
+			 errdetail_internal("%s", reason),
+			 index != NULL ? errhint("Rebuild index \"%s\" in Phoenix.", index->name) : errhint("If an index was just created, rebuild it in Phoenix.")));
+}
+
+static void
+add_rows(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
+{
+	rc_read		read = rebuilding_read(writes->table_name, definition, index);
+	rc_error	err;
+	ListCell   *lc;
+
+	foreach(lc, writes->unconfirmed)
+	{
+		if (!replay(writes, read, *(rc_range *) lfirst(lc), &err))
+		{
+			warn(writes, index, htable_host_text(err.message));
+			return;
+		}
+	}
+}
+
+void
+htable_index_writes_catch_up(HtableIndexWrites *writes)
+{
+	MemoryContext caller = MemoryContextSwitchTo(writes->notes);
+	const HtablePhoenixDefinition *definition = writes->definition;
+	rc_error	failure = {.status = RC_OK};
+	ListCell   *lc;
+
+	if (!is_current(writes, &failure))
+	{
+		htable_phoenix_forget(writes->connection, writes->table_name);
+		writes->valid_until = htable_session_now(writes->connection);
+		if (failure.status != RC_OK)
+			warn(writes, NULL, htable_host_text(failure.message));
+		else
+			definition = htable_phoenix_definition(writes->connection, writes->table_name, NULL);
+	}
+	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	{
+		const HtablePhoenixIndex *index = lfirst(lc);
+
+		if (!was_missed(writes->used, index))
+			continue;
+		if (index->write_obstacle != NULL)
+			warn(writes, index, index->write_obstacle);
+		else
+			add_rows(writes, definition, index);
+	}
+	writes->used = writes->unconfirmed = NIL;
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(writes->notes);
+}
