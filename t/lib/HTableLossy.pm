@@ -1,6 +1,7 @@
 # HTableLossy - a proxy on loopback that now and then loses a request to the region server, or its answer.
 #
 #	$proxy = HTableLossy->new($seed, $loss)	$loss is the share of writing calls that are cut
+#	HTableLossy->new($seed, $loss, @servers)	for a cluster: each host:port, first the region server whose calls are cut
 #	$proxy->hosts							the value of the server option "hosts" that leads through it
 #	$proxy->lost							the writing calls cut since it was last asked: [request or answer, now_ms]
 #	$proxy->finish							ends it
@@ -45,9 +46,10 @@ sub _listen
 
 sub new
 {
-	my ($class, $seed, $loss) = @_;
-	my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-	my ($address, @listeners) = _listen($port, map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+	my ($class, $seed, $loss, @servers) = @_;
+	@servers = @ENV{qw(HTABLE_RS_ADDRESS HTABLE_MASTER_ADDRESS HTABLE_QUORUM)} if !@servers;
+	my ($host, $port) = split /:/, $servers[0];
+	my ($address, @listeners) = _listen(map { /:(\d+)$/ } @servers);
 	socketpair my $control, my $inner, AF_UNIX, SOCK_STREAM, PF_UNSPEC or die "socketpair: $!\n";
 	my $self = bless { host => $host, port => $port, address => $address, loss => $loss, control => $control }, $class;
 	$self->{pid} = fork // die "fork: $!\n";

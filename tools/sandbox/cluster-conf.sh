@@ -64,6 +64,9 @@ cluster_conf_write() {
     done
     cp "$HBASE_CONF_FROM/log4j.properties" "$conf/"
     s3a_configure "$conf"
+    if [ -n "${HTABLE_PHOENIX_NAMESPACES:-}" ]; then
+        secure_property phoenix.schema.isNamespaceMappingEnabled true | secure_add "$conf/hbase-site.xml"
+    fi
     case $conf in
         */master*|*/rs*|*/client/*) secure_configure "$conf" ;;
         */namenode/conf) cluster_namenode_properties | secure_add "$conf/core-site.xml" ;;

@@ -40,6 +40,8 @@ PARTS
     for name in $(full_cluster_parts); do echo "$name servers t/full/$name.pl on the cluster"; done
     cat <<'PARTS'
 phoenix          -                    t/full/phoenix{,_catalog,_reads,_writes,_concurrent}.pl on an HBase with Apache Phoenix
+phoenix_cluster  -                    t/full/phoenix_cluster.pl on a cluster with Phoenix and namespace mapping
+phoenix_kerberos -                    t/full/phoenix_kerberos.pl on an HBase with Phoenix, Kerberos and ACLs
 rights           -                    t/full/rights.pl on an HBase with ACLs and no Kerberos
 kerberos         -                    t/full/kerberos.pl on an HBase with Kerberos and no ACLs
 bulk_cluster     -                    t/full/bulk_cluster.pl on a cluster that can read S3
@@ -52,7 +54,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -134,11 +136,13 @@ suites_open_full() {
     suite_cluster_parts
     suite_part bulk_cluster suite_bulk_cluster
     lanes_wait
+    suite_part phoenix_cluster suite_phoenix_cluster
     suite_part mirror_chaos suite_mirror_chaos      # alone: it wants the last change within 10 s
 }
 
 suite_beside() {
     suite_part phoenix suite_phoenix
+    suite_part phoenix_kerberos suite_phoenix_kerberos
     suite_part rights suite_rights
     suite_part kerberos suite_kerberos
     suite_part bulk_kerberos suite_bulk_kerberos
@@ -160,7 +164,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
@@ -325,10 +329,12 @@ suite_own() (
 
 # Phoenix takes over every table that it sees, and its indexes want a log that their
 # classes write.
+PHOENIX_SETTINGS=(HTABLE_PHOENIX=1 HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec)
 suite_phoenix() {
-    OWN_SCRIPTS=${*:-phoenix phoenix_catalog phoenix_reads phoenix_writes phoenix_concurrent} \
-        suite_own phoenix HTABLE_PHOENIX=1 HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec
+    OWN_SCRIPTS=${*:-phoenix phoenix_catalog phoenix_reads phoenix_writes phoenix_concurrent} suite_own phoenix "${PHOENIX_SETTINGS[@]}"
 }
+suite_phoenix_cluster() { OWN_PART=cluster suite_own phoenix_cluster HTABLE_PHOENIX=1 HTABLE_PHOENIX_NAMESPACES=1; }
+suite_phoenix_kerberos() { suite_own phoenix_kerberos "${PHOENIX_SETTINGS[@]}" HTABLE_SECURE=1; }
 
 # With HBase's own pause, a server that was quiet for a minute sleeps longer than the test waits.
 suite_mirror_chaos() { OWN_PART=cluster suite_own mirror_chaos HTABLE_PHOENIX=1 HTABLE_LOG_PAUSE=100; }
