@@ -65,13 +65,24 @@ htable_apply_await_past(const HtableApply *apply, HtableRowChange *row)
 		htable_host_pause(htable_session_host(apply->connection), htable_session_now(apply->connection) + newest - now + 2);
 }
 
+/* A marker at the time of a cell would erase it from the history, but not from an index that is just being built of it. */
+static uint64
+after_all_cells(const HtableRowChange *row)
+{
+	uint64		newest = (uint64) Max(row->state.newest, 0);
+
+	for (size_t i = 0; i < row->state.visible.ncells; i++)
+		newest = Max(newest, row->state.visible.cells[i].timestamp);
+	return Min(newest + 1, (uint64) RC_TIMESTAMP_LATEST - 1);
+}
+
 /* An index that is being built looks only for recent changes, so the markers are as late as they can be without hiding a later put. */
 static rc_mutation
 delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutation *by_family)
 {
 	rc_bytes   *marked = palloc(sizeof(rc_bytes) * by_family->ncells);
 	rc_net_families families = {false, marked, 0};
-	uint64		time = (uint64) row->deleted_at;
+	uint64		time = Max((uint64) row->deleted_at, after_all_cells(row));
 	rc_cell    *markers;
 
 	for (size_t i = 0; i < by_family->ncells; i++)
@@ -91,6 +102,7 @@ static rc_mutation
 delete_other_columns(const HtableRowChange *row, const rc_mutation *by_family)
 {
 	const rc_row *stored = &row->state.visible;
+	uint64		time = after_all_cells(row);
 	rc_cell    *markers = palloc_extended(sizeof(rc_cell) * (by_family->ncells + stored->ncells), MCXT_ALLOC_HUGE);
 	size_t		n = 0;
 
@@ -105,7 +117,7 @@ delete_other_columns(const HtableRowChange *row, const rc_mutation *by_family)
 		const rc_net_cell *new = rc_net_find_cell(&row->net, old->family, old->qualifier);
 
 		if (rc_netrow_has_family(&row->net.emptied, old->family) && (new == NULL || new->value.data == NULL))
-			markers[n++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.timestamp = old->timestamp,.type = RC_CELL_DELETE_COLUMN};
+			markers[n++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.timestamp = time,.type = RC_CELL_DELETE_COLUMN};
 	}
 	return (rc_mutation) {RC_DELETE, markers, n};
 }
