@@ -9,6 +9,9 @@ CREATE TABLE IF NOT EXISTS "member" (
     "cf"."name" VARCHAR, "cf"."city" VARCHAR, "cf"."born" UNSIGNED_INT, "cf"."email" VARCHAR
 ) COLUMN_ENCODED_BYTES = 0;
 
+-- PostgreSQL finds this index by itself, reads through it, and maintains it.
+CREATE INDEX IF NOT EXISTS "member_by_name" ON "member" ("name");
+
 DROP VIEW IF EXISTS "loan";
 CREATE VIEW "loan" (
     "member" VARCHAR NOT NULL, "at" UNSIGNED_DATE NOT NULL,

@@ -20,8 +20,6 @@ COMMENT ON FOREIGN TABLE library.loan IS
 @foreignKey (member) references library.member (id)|@fieldName borrower|@foreignFieldName loans
 @omit create,update,delete,all
 Books that were borrowed.';
--- HBase gives the time of a row.
-COMMENT ON COLUMN library.member.changed IS '@omit create,update';
 
 -- Its own role, with no more than the page needs.
 SELECT 'CREATE ROLE library_web LOGIN' WHERE to_regrole('library_web') IS NULL \gexec

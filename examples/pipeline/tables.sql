@@ -22,14 +22,13 @@ SELECT htable_create_table('library', wanted.name, wanted.families)
 
 CREATE SCHEMA library;
 
--- Who a member is now.
+-- Who a member is now.  Phoenix's index (phoenix.sql) serves columns in encoding phoenix.
 CREATE FOREIGN TABLE library.member (
-    id      text OPTIONS (column ':key') COLLATE "C" NOT NULL,
-    name    text,
+    id      text OPTIONS (column ':key', encoding 'phoenix') COLLATE "C" NOT NULL,
+    name    text OPTIONS (encoding 'phoenix'),
     city    text,
     born    int OPTIONS (encoding 'binary'),
     email   text,
-    changed timestamptz OPTIONS (column ':timestamp'),
     CONSTRAINT member_id CHECK (id ~ '^[a-z]{3}-[0-9]{4}$'),
     CONSTRAINT member_born CHECK (born BETWEEN 1900 AND 2100)
 ) SERVER library OPTIONS (table_name 'member', family 'cf', row_marker 'cf:_0');

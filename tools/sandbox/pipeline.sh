@@ -167,6 +167,7 @@ pipeline_load() {
     pipeline_sql -v quorum="$HTABLE_QUORUM" -f "$PIPELINE/tables.sql" >/dev/null
     # What is there from the last time goes; the tables stay, because Phoenix remembers them.
     if [ "$(pipeline_value 'SELECT EXISTS (SELECT id FROM library.member)')" = t ]; then
+        echo 'DROP INDEX IF EXISTS "member_by_name" ON "member"' | pipeline_java HTool phoenix >/dev/null
         pipeline_sql -c "ALTER SERVER library OPTIONS (ADD truncatable 'on')" \
             -c 'TRUNCATE library.member, library.loan' -c 'ALTER SERVER library OPTIONS (DROP truncatable)'
     fi
@@ -185,7 +186,7 @@ pipeline_load() {
 }
 
 pipeline_phoenix() {
-    local out=$LOGS/phoenix.log
+    local out=$LOGS/phoenix.log by_name="SELECT id, city FROM library.member WHERE name = 'Mélati Kusuma'"
     eval "$(cluster_show_env)"
     # it writes in the encoding of the locale, which may be ASCII
     LC_ALL=C.UTF-8 pipeline_java org.apache.phoenix.util.PhoenixRuntime "$HTABLE_QUORUM" "$PIPELINE/phoenix.sql" >"$out" 2>&1 ||
@@ -198,6 +199,8 @@ pipeline_phoenix() {
     pipeline_is "SQL reads the row that Phoenix wrote" \
         "$(pipeline_value "SELECT id, name, city, born, email FROM library.member WHERE id = 'jkt-0001'")" \
         'jkt-0001|Mélati Kusuma|Jakarta|1991|'
+    pipeline_is "SQL finds that member by name" "$(pipeline_value "$by_name")" 'jkt-0001|Jakarta'
+    pipeline_is "it uses Phoenix's index" "$(pipeline_value "EXPLAIN $by_name" | grep -o member_by_name | sort -u)" member_by_name
 }
 
 pipeline_thin() {
@@ -244,10 +247,11 @@ pipeline_members_sql() {
 }
 
 # It writes other bytes than those of ASCII as \xNN, and no value as ~.
-pipeline_members_thick() {
-    printf '%b\n' "$(echo 'SELECT "id", "name", "city", "born", "email" FROM "member" ORDER BY "id"' |
-        pipeline_java HTool phoenix | grep -vx ok | tr -d '~')"
-}
+pipeline_thick() { printf '%b\n' "$(pipeline_java HTool phoenix <<<"$1" | grep -vx ok | tr -d '~')"; }
+
+pipeline_members_thick() { pipeline_thick 'SELECT "id", "name", "city", "born", "email" FROM "member" ORDER BY "id"'; }
+
+pipeline_members_indexed() { pipeline_thick 'SELECT ":id", "cf:name" FROM "member_by_name" ORDER BY ":id"'; }
 
 pipeline_members_thin() { queryserver_python "$PIPELINE/thin.py" "$(queryserver_url)"; }
 
@@ -269,6 +273,7 @@ pipeline_same() {
         "$(printf '%s\t%s\n' jkt-0001 'Mélati Kusuma' jkt-0002 'Désirée Śrī' jkt-0003 'Śrī' jkt-0005 'Noël Śrī')"
     pipeline_lines_are "Phoenix's thick client has the same rows as SQL" "$(pipeline_members_thick)" "$wanted"
     pipeline_lines_are "Phoenix's thin client has the same rows as SQL" "$(pipeline_members_thin)" "$wanted"
+    pipeline_lines_are "Phoenix's index has the same names as SQL" "$(pipeline_members_indexed)" "$(cut -f 1,2 <<<"$wanted")"
     pipeline_lines_are "GraphQL has the same rows as SQL" "$(pipeline_members_graphql)" "$wanted"
     pipeline_lines_are "the page has the same rows as SQL" "$(pipeline_members_page)" "$(cut -f 1-4 <<<"$wanted")"
 }
