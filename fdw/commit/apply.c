@@ -268,7 +268,7 @@ htable_apply_add(HtableApply *apply, HtableRowChange *row)
 	bool		retains;
 
 	Assert(row->listener != NULL && !apply->policy->settles_lost && !apply->policy->follows_row);
-	htable_apply_await_past(apply, row);
+	htable_apply_phoenix_prepare(apply, row);
 	action = htable_apply_action(apply, row);
 	if (action.nmutations == 0)
 		return;

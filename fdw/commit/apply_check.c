@@ -453,7 +453,7 @@ check_rows(HtableApply *apply, List *rows, bool only_conditions)
 	in_batches(apply, with_versions, check_versions);
 	foreach(lc, rows)
 	{
-		htable_apply_await_past(apply, lfirst(lc));
+		htable_apply_phoenix_prepare(apply, lfirst(lc));
 		htable_cell_check_allow(apply->connection, apply->table_name, htable_apply_gap(apply, lfirst(lc)));
 	}
 }

@@ -60,8 +60,8 @@ htable_change_lock_modes(const rc_netrow *net)
 
 /* ---- apply_phoenix.c: these do nothing unless Phoenix has the table ---- */
 
-/* Waits until the region server's time is enough for the change of an indexed row.  Errors: 55000, 0A000. */
-extern void htable_apply_await_past(const HtableApply *apply, HtableRowChange *row);
+/* Checks that a change can be indexed, and waits until the region server's time is late enough for it. */
+extern void htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row);
 
 /* Rewrites the delete markers of an action, whose mutations these are. */
 extern void htable_apply_phoenix_form(const HtableApply *apply, const HtableRowChange *row, rc_action *action, rc_mutation *mutations);

@@ -300,6 +300,17 @@ htable_phoenix_has_its_marker(const HtableMapping *mapping)
 								   rc_bytes_equal(mapping->marker_qualifier, (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4}));
 }
 
+/* Phoenix stores unquoted names in upper case. */
+static bool
+is_upper_case(const char *name)
+{
+	bool		has_letter = false;
+
+	for (; *name != '\0' && (*name < 'a' || *name > 'z'); name++)
+		has_letter |= *name >= 'A' && *name <= 'Z';
+	return has_letter && *name == '\0';
+}
+
 bool
 htable_phoenix_concerns(const HtableMapping *mapping)
 {
@@ -307,7 +318,8 @@ htable_phoenix_concerns(const HtableMapping *mapping)
 
 	if (options->can->kind != HTABLE_SOURCE_SERVERS)
 		return false;
-	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 || htable_phoenix_has_its_marker(mapping))
+	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 || htable_phoenix_has_its_marker(mapping) ||
+		is_upper_case(mapping->table_name))
 		return true;
 	for (int i = 0; i < mapping->nfamilies; i++)
 		if (rc_bytes_equal(mapping->families[i], htable_text_bytes("0")))

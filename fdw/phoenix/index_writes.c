@@ -7,6 +7,11 @@
  */
 #include "index_writes.h"
 
+#include <math.h>
+
+/* The server locates an entry by a key of hbase:meta, which has the table's name and 16 more bytes, and fits a short. */
+#define LONGEST_ENTRY	(PG_INT16_MAX - 16)
+
 static void
 refuse(const char *table_name, const char *index, const char *obstacle)
 {
@@ -115,9 +120,9 @@ make_attributes(HtableIndexWrites *writes, const List *indexes)
 		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
 }
 
-/* Returns the indexes that writes must maintain, unless they or the writes have an obstacle. */
+/* Returns the indexes that writes must maintain, unless they or the writes have an obstacle.  A retry reads the catalog again. */
 static List *
-maintained_indexes(const HtablePhoenixDefinition *definition, const char *table_name, const char *obstacle)
+maintained_indexes(HtableConnection *connection, const HtablePhoenixDefinition *definition, const char *table_name, const char *obstacle)
 {
 	List	   *maintained = NIL;
 	ListCell   *lc;
@@ -129,7 +134,10 @@ maintained_indexes(const HtablePhoenixDefinition *definition, const char *table_
 		if (!index->is_maintained)
 			continue;
 		if (obstacle != NULL || index->write_obstacle != NULL)
+		{
+			htable_phoenix_forget(connection, table_name);
 			refuse(table_name, index->name, obstacle != NULL ? obstacle : index->write_obstacle);
+		}
 		maintained = lappend(maintained, index);
 	}
 	return maintained;
@@ -150,7 +158,7 @@ htable_index_writes_renew(HtableIndexWrites *writes)
 		writes->used = lappend(writes->used, (HtablePhoenixDefinition *) writes->definition);
 	foreach(lc, writes->mappings)
 		htable_phoenix_check(writes->connection, lfirst(lc), true);
-	maintained = maintained_indexes(writes->definition, writes->table_name, writes->obstacle);
+	maintained = maintained_indexes(writes->connection, writes->definition, writes->table_name, writes->obstacle);
 	writes->index = maintained != NIL ? ((HtablePhoenixIndex *) linitial(maintained))->name : NULL;
 	writes->attributes = (rc_bytes) {NULL, 0};
 	if (maintained != NIL)
@@ -177,7 +185,61 @@ htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle)
 {
 	writes->obstacle = obstacle;
 	if (writes->index != NULL)
-		refuse(writes->table_name, writes->index, obstacle);
+		maintained_indexes(writes->connection, writes->definition, writes->table_name, obstacle);
+}
+
+/* A nullable number becomes a DECIMAL in an index, and a CHAR keeps its padding. */
+static void
+check_value(const HtablePhoenixIndex *index, const HtablePhoenixColumn *column, rc_bytes value)
+{
+	bool		is_array;
+	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
+	int			width = info->type == RC_PHOENIX_CHAR || info->type == RC_PHOENIX_BINARY ? column->size : info->width;
+	double		number;
+
+	if (width > 0 && value.len != width)
+		ereport(ERROR,
+				(errcode(ERRCODE_STRING_DATA_LENGTH_MISMATCH),
+				 errmsg("Phoenix index \"%s\" needs %d bytes in column \"%s\"", index->name, width, column->name)));
+	if (info->type >= RC_PHOENIX_FLOAT && info->type <= RC_PHOENIX_UNSIGNED_DOUBLE && !column->not_null &&
+		rc_phoenix_get_real(info->type, value, &number) && !isfinite(number))
+		ereport(ERROR,
+				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				 errmsg("Phoenix index \"%s\" cannot hold NaN or infinity in column \"%s\"", index->name, column->name)));
+}
+
+static void
+check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *change)
+{
+	size_t		length = strlen(index->table->hbase_name) + key.len + 1;
+	ListCell   *lc;
+
+	foreach(lc, index->key)
+	{
+		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;
+		const rc_net_cell *cell = column->family != NULL ? rc_net_find_cell(change, htable_mapping_name(column->family), column->qualifier) : NULL;
+
+		if (cell != NULL && cell->value.len > 0)
+			check_value(index, column, cell->value);
+		length += cell != NULL ? cell->value.len + 1 : 1;
+	}
+	if (length > LONGEST_ENTRY && change->ncells > 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("row is too long for Phoenix index \"%s\"", index->name),
+				 errdetail("Its key and its indexed values must fit into one row key of HBase.")));
+}
+
+void
+htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change)
+{
+	ListCell   *lc;
+
+	foreach(lc, writes->index != NULL ? writes->definition->indexes : NIL)
+	{
+		if (((HtablePhoenixIndex *) lfirst(lc))->is_maintained)
+			check_entry(lfirst(lc), key, change);
+	}
 }
 
 const HtablePhoenixDefinition *
@@ -187,6 +249,6 @@ htable_index_refuse_bypass(HtableConnection *connection, const char *table_name,
 
 	htable_phoenix_forget(connection, table_name);
 	definition = htable_phoenix_definition(connection, table_name, NULL);
-	maintained_indexes(definition, table_name, obstacle);
+	maintained_indexes(connection, definition, table_name, obstacle);
 	return definition;
 }

@@ -49,6 +49,9 @@ htable_index_writes_by_row(const HtableIndexWrites *writes)
 /* Raises 0A000 with this sentence if the table has a maintained index, now or at a later renewal. */
 extern void htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle);
 
+/* Raises 22003, 22026 or 54000 for new values of which the region server could not make the right entry. */
+extern void htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change);
+
 #define HTABLE_INDEX_SETS_TIMES	"Phoenix chooses the timestamps of an indexed table, so \":timestamp\" and \":ttl\" cannot be set or returned."
 
 /* Raises 0A000 likewise for an operation that bypasses all indexes, by the definition of this moment, which it returns. */

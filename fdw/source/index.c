@@ -113,6 +113,22 @@ resolve_name(const HtableMapping *table, const char *name, const HtablePhoenixDe
 	return named;
 }
 
+/* A second column or a map may show the same cell. */
+static bool
+may_change(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
+{
+	for (int i = 0; i < table->natts && column->kind == HTABLE_COLUMN_CELL; i++)
+	{
+		const HtableColumn *other = bms_is_member(i + 1, written) ? table->columns[i] : NULL;
+
+		if (other != NULL && rc_bytes_equal(other->family, column->family) &&
+			(other->kind == HTABLE_COLUMN_MAP ? htable_map_has(other, column->qualifier) :
+			 rc_bytes_equal(other->qualifier, column->qualifier) && (other->element == column->element || other->element * column->element == 0)))
+			return true;
+	}
+	return bms_is_member(column->attnum, written);
+}
+
 void
 htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType operation, const Bitmapset *written)
 {
@@ -139,7 +155,7 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 			reason = "The statement inserts rows.";
 		for (int i = 0; named.of_application != NULL && i < table->natts && reason == NULL; i++)
 		{
-			if (named.of_application->entries->columns[i] != NULL && bms_is_member(i + 1, written))
+			if (named.of_application->entries->columns[i] != NULL && may_change(table, table->columns[i], written))
 				reason = psprintf("The statement or a trigger may change column \"%s\".", table->columns[i]->name);
 		}
 		if (reason != NULL)

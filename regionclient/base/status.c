@@ -264,6 +264,8 @@ rc_status_from_java(rc_bytes java_class, rc_bytes message, bool do_not_retry)
 	if (rc_bytes_contain(name, "IndexWriteFailureException") || starts_with(message, "At least one index write failed") ||
 		starts_with(message, "One of the previous concurrent mutations has not completed"))
 		return RC_REGION_BUSY;
+	if (rc_bytes_equal(name, rc_bytes_cstr("IndexBuildingFailureException")))
+		return RC_SERVER_FINAL;
 	/* ServerRpcConnection: the same class as for a table that may not be read */
 	if (rc_bytes_equal(name, rc_bytes_cstr("AccessDeniedException")) && !foreign)
 	{

@@ -176,6 +176,17 @@ sleep CACHE_SECONDS;
 is(at_write($other, 'DELETE FROM gated; INSERT INTO gated VALUES (3, 1), (4, 1)', sub { }) . indexed(), '3|1|~ 4|1|~', 'rows that are written together are indexed');
 is(at_write($other, 'UPDATE gated SET n = n + 1', sub { theirs('DROP INDEX T_I ON @T'); return }) . theirs('SELECT SUM(N) FROM @T'), '4', '... and survive DROP INDEX');
 
+# ---- values and declarations ----
+
+make_table('V', '(K VARCHAR PRIMARY KEY, F.D DOUBLE, F.S VARCHAR, F.C CHAR(4)) COLUMN_ENCODED_BYTES=0', 'CREATE INDEX V_I ON @V (S, D, C)');
+$db->do(in_schema(q{CREATE FOREIGN TABLE bare (k text OPTIONS (column ':key'), s text OPTIONS (column 'F:S'), c text OPTIONS (column 'F:C')) SERVER hbase OPTIONS (table_name '@V')}));
+for ([ 22003, q{v (k, d) VALUES ('b', 'NaN')} ], [ 54000, q{v (k, s) VALUES ('b', repeat('x', 32760))} ], [ 22026, q{bare (k, c) VALUES ('b', 'q')} ])
+{
+	like(outcome("INSERT INTO v VALUES ('a'); INSERT INTO $_->[1]") . theirs('SELECT COUNT(*) FROM @V'), qr/^$_->[0].*V_I.*0$/s, "nothing is written with $_->[1]");
+}
+$db->do($_) for q{INSERT INTO v VALUES ('a', 1, repeat('x', 32700)), ('b', 1, 'old')}, q{UPDATE bare SET s = 'new'; DELETE FROM bare WHERE k = 'b'};
+is(theirs('SELECT K, S FROM @V'), 'a|new', 'a declaration in encoding text maintains the index');
+
 # ---- other kinds of indexes ----
 
 make_table('R', '(K INTEGER PRIMARY KEY, S VARCHAR, N INTEGER DEFAULT 7)', 'CREATE VIEW @RV AS SELECT * FROM @R');
@@ -187,7 +198,6 @@ for ('INDEX R_I ON @R (UPPER(S))', 'INDEX R_I ON @R (N)', q{INDEX R_I ON @R (S) 
 	like(in_mode(pick(@modes), q{INSERT INTO r VALUES (1, 'a')}) . theirs('SELECT COUNT(*) FROM @R'), qr/^0A000.*R_I.*0$/s, "a write is refused with $_");
 	theirs(/LOCAL/ ? "ALTER INDEX R_I ON $table DISABLE" : "DROP INDEX R_I ON $table");
 }
-sleep CACHE_SECONDS;
 is(outcome(q{INSERT INTO r VALUES (1, 'a')}) . theirs('ALTER INDEX R_I ON @R REBUILD', q{SELECT K FROM @R WHERE S = 'a'}), '1', 'the recipe of the hint works');
 make_table('FIXED', '(K INTEGER PRIMARY KEY, S VARCHAR) IMMUTABLE_ROWS=true', 'CREATE INDEX FIXED_I ON @FIXED (S)');
 like(outcome(q{INSERT INTO fixed VALUES (1, 'a')}), qr/^0A000.*FIXED_I/s, 'a write to an indexed immutable table is refused');

@@ -146,6 +146,11 @@ is(outcome($db, q{ALTER FOREIGN TABLE far OPTIONS (SET indexes 'a,,b')}), 'SQLST
 
 # ---- writing ----
 
+for my $alias (q{jsonb OPTIONS (column 'f:')}, q{bytea OPTIONS (column 'f:name')})
+{
+	is(sqlstate_of($db, sub { $db->do("ALTER FOREIGN TABLE far ADD alias $alias; UPDATE far SET alias = '{}' WHERE id = 1") }), '0A000',
+		"an indexed cell cannot be changed by another column: $alias");
+}
 is(sqlstate_of($db, sub { $db->do($_) }), '0A000', "a row would lack its entry: $_") for 'INSERT INTO far VALUES (0, 1)',
 	'UPDATE far SET customer = 1 WHERE id = 2', q{UPDATE far SET name = name || 'a'}, 'UPDATE far SET id = 0 WHERE id = 2',
 	q{INSERT INTO far VALUES (1) ON CONFLICT (id) DO UPDATE SET note = 'y'};
