@@ -7,7 +7,7 @@
 CREATE TABLE IF NOT EXISTS "member" (
     "id" VARCHAR PRIMARY KEY,
     "cf"."name" VARCHAR, "cf"."city" VARCHAR, "cf"."born" UNSIGNED_INT, "cf"."email" VARCHAR
-) COLUMN_ENCODED_BYTES = 0;
+) COLUMN_ENCODED_BYTES = 0, DEFAULT_COLUMN_FAMILY = 'cf';    -- Otherwise Phoenix 5.2 cannot index a family in lower case.
 
 -- PostgreSQL finds this index by itself, reads through it, and maintains it.
 CREATE INDEX IF NOT EXISTS "member_by_name" ON "member" ("name");
