@@ -199,8 +199,12 @@ pipeline_phoenix() {
     pipeline_is "SQL reads the row that Phoenix wrote" \
         "$(pipeline_value "SELECT id, name, city, born, email FROM library.member WHERE id = 'jkt-0001'")" \
         'jkt-0001|Mélati Kusuma|Jakarta|1991|'
+    # The sample is so small that a scan is cheaper.
+    pipeline_sql -c "INSERT INTO library.member (id, name) SELECT 'tmp-' || n, 'Guest ' || n FROM generate_series(1000, 2999) AS n" \
+        -c 'ANALYZE library.member'
     pipeline_is "SQL finds that member by name" "$(pipeline_value "$by_name")" 'jkt-0001|Jakarta'
     pipeline_is "it uses Phoenix's index" "$(pipeline_value "EXPLAIN $by_name" | grep -o member_by_name | sort -u)" member_by_name
+    pipeline_sql -c "DELETE FROM library.member WHERE id LIKE 'tmp-%'"
 }
 
 pipeline_thin() {
