@@ -99,18 +99,24 @@ delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutati
 	return (rc_mutation) {RC_DELETE, markers, families.n};
 }
 
+/* Another column's cell of the future must not carry the markers along, where they would hide later puts. */
 static rc_mutation
-delete_other_columns(const HtableRowChange *row, const rc_mutation *by_family)
+delete_columns(const HtableRowChange *row, const rc_mutation *by_family)
 {
 	const rc_row *stored = &row->state.visible;
-	uint64		time = after_all_cells(row);
+	uint64		time = Min(after_all_cells(row), (uint64) row->deleted_at + 2 * RC_CLOCKS_DIFFER);
 	rc_cell    *markers = palloc_extended(sizeof(rc_cell) * (by_family->ncells + stored->ncells), MCXT_ALLOC_HUGE);
 	size_t		n = 0;
 
 	for (size_t i = 0; i < by_family->ncells; i++)
 	{
-		if (by_family->cells[i].type != RC_CELL_DELETE_FAMILY)
-			markers[n++] = by_family->cells[i];
+		rc_cell		marker = by_family->cells[i];
+
+		if (marker.type == RC_CELL_DELETE_FAMILY)
+			continue;
+		if (rc_net_find_cell(&row->net, marker.family, marker.qualifier)->timestamp < 0)
+			marker.timestamp = Max(marker.timestamp, time);
+		markers[n++] = marker;
 	}
 	for (size_t i = 0; i < stored->ncells; i++)
 	{
@@ -118,7 +124,7 @@ delete_other_columns(const HtableRowChange *row, const rc_mutation *by_family)
 		const rc_net_cell *new = rc_net_find_cell(&row->net, old->family, old->qualifier);
 
 		if (rc_netrow_has_family(&row->net.emptied, old->family) && (new == NULL || new->value.data == NULL))
-			markers[n++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.timestamp = time,.type = RC_CELL_DELETE_COLUMN};
+			markers[n++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.timestamp = Max(old->timestamp, time),.type = RC_CELL_DELETE_COLUMN};
 	}
 	return (rc_mutation) {RC_DELETE, markers, n};
 }
@@ -142,10 +148,10 @@ htable_apply_phoenix_form(const HtableApply *apply, const HtableRowChange *row, 
 		return;
 	/* A second attempt would get a later timestamp. */
 	action->resend &= apply->phoenix->index == NULL;
-	if (!rc_netrow_has_any_family(&row->net.emptied) || row->net.nversions > 0 || action->nmutations == 0 ||
-		mutations[0].kind != RC_DELETE || has_ttl(action))
+	if (row->net.nversions > 0 || action->nmutations == 0 || mutations[0].kind != RC_DELETE || has_ttl(action))
 		return;
-	mutations[0] = action->nmutations == 1 ? delete_row(apply, row, mutations) : delete_other_columns(row, mutations);
+	mutations[0] = action->nmutations == 1 && rc_netrow_has_any_family(&row->net.emptied) ? delete_row(apply, row, mutations) :
+		delete_columns(row, mutations);
 	if (mutations[0].ncells == 0)
 	{
 		action->mutations++;

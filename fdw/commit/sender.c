@@ -53,6 +53,7 @@ struct HtableSender
 	bool		ahead_of_wal;	/* An action is newer than the last flush of PostgreSQL's WAL. */
 	HtableIndexWrites phoenix;
 	rc_write_gate gate;
+	bool		has_lost;		/* An action without a response may yet be applied. */
 	bool		is_held;		/* The gate has held an RPC back. */
 
 	/* the first thing that makes the statement fail */
@@ -289,6 +290,7 @@ take_results(HtableSender *sender)
 				take_refusal(sender, listener, result);
 				break;
 			case RC_UNKNOWN:
+				sender->has_lost = true;
 				if (listener->lost == NULL || !listener->lost(listener->ctx, result->tag & (MAX_NUMBER - 1), result->error))
 					fail(sender, result->error);
 				break;
@@ -334,7 +336,7 @@ await_all(HtableSender *sender)
 	if (status != RC_OK)
 		fail(sender, &err);
 	if (sender->phoenix.unconfirmed != NIL)
-		htable_index_writes_catch_up(&sender->phoenix);
+		htable_index_writes_catch_up(&sender->phoenix, sender->has_lost);
 }
 
 /* An action's outcome is not known: what is known of all. */

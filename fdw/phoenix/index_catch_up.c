@@ -12,6 +12,7 @@
 #include "index_writes.h"
 
 #include "definition.h"
+#include "miscadmin.h"
 #include "utils/memutils.h"
 
 /* Each range costs a scanner, for which Phoenix opens a connection.  Further keys widen the nearest range before them. */
@@ -150,14 +151,17 @@ rebuilding_read(const char *table_name, const HtablePhoenixDefinition *definitio
 	return (rc_read) {htable_text_bytes(table_name), columns, n,.time_to = INT64_MAX,.rebuilds_index = htable_index_metadata(definition, index)};
 }
 
+/* A cancel ends it with a status, since COMMIT holds interrupts, and the user must learn of the index in any case. */
 static pg_noinline void
 drain(HtableConnection *connection, rc_scanner *scanner, rc_error *err)
 {
 	const rc_row *row;
 
 	do
+	{
 		htable_session_set_deadline(connection);
-	while ((err->status = htable_host_next_row(scanner, &row, err)) == RC_OK && row != NULL);
+		err->status = rc_scanner_next(scanner, &row, err);
+	} while (err->status == RC_OK ? row != NULL : err->status == RC_INTERRUPTED && !QueryCancelPending && !ProcDiePending);
 }
 
 static bool
@@ -211,7 +215,7 @@ add_rows(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definit
 }
 
 void
-htable_index_writes_catch_up(HtableIndexWrites *writes)
+htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 {
 	MemoryContext caller = MemoryContextSwitchTo(writes->notes);
 	const HtablePhoenixDefinition *definition = writes->definition;
@@ -238,7 +242,9 @@ htable_index_writes_catch_up(HtableIndexWrites *writes)
 		else
 			add_rows(writes, definition, index);
 	}
-	writes->used = writes->unconfirmed = NIL;
 	MemoryContextSwitchTo(caller);
+	if (may_arrive_later)
+		return;
+	writes->used = writes->unconfirmed = NIL;
 	MemoryContextReset(writes->notes);
 }

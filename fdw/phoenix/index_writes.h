@@ -65,7 +65,10 @@ extern rc_bytes htable_index_metadata(const HtablePhoenixDefinition *definition,
 /* Is called before a row is sent, if there is a definition. */
 extern void htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key);
 
-/* Once those rows have their outcomes, adds them to indexes that have appeared meanwhile, or warns.  Takes an RPC. */
-extern void htable_index_writes_catch_up(HtableIndexWrites *writes);
+/*
+ * Once those rows have their outcomes, adds them to indexes that have appeared meanwhile, or warns.  Takes an RPC.
+ * With may_arrive_later the next call covers them again.
+ */
+extern void htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later);
 
 #endif							/* HTABLE_INDEX_WRITES_H */

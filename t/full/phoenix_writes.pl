@@ -171,9 +171,10 @@ at_write($slow, q{DELETE FROM gated; INSERT INTO gated VALUES (3, 4), (5, 5)}, s
 is(at_write($db, 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits WHERE obstacle IS NULL', sub { }) . indexed(), '3|4|~ 5|5|~', 'htable_commit_finish maintains the index');
 is(at_write($db, 'UPDATE gated SET n = n + 1', sub { theirs('DROP INDEX T_I ON @T'); return }) . theirs('SELECT SUM(N) FROM @T'), '11', 'a write survives DROP INDEX');
 my $built;
-$gate->run($db, q{DELETE FROM gated WHERE k = 3; UPDATE gated SET n = 7; INSERT INTO gated VALUES (6, 6, 'late')},
+$db->do($_) for 'INSERT INTO t VALUES (7, 1)', q{UPDATE t SET s = 'b' WHERE k = 7};
+$gate->run($db, q{DELETE FROM gated WHERE k = 3; UPDATE gated SET n = nullif(7, k); INSERT INTO gated VALUES (6, 6, 'late')},
 	sub { theirs($create) if $_[3] =~ /late/ && !$built++; return });
-is(indexed(), '5|7|~ 6|6|late', 'rows that arrive after an index was built are added to it');
+is(indexed(), '5|7|~ 6|6|late 7|~|b', 'rows that arrive after an index was built are added to it');
 $t->htool(in_schema("load\t\@T\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint"));
 sleep CACHE_SECONDS;
 is(at_write($other, 'DELETE FROM gated; INSERT INTO gated VALUES (3, 1), (4, 1)', sub { }) . indexed(), '3|1|~ 4|1|~', 'rows that are written together are indexed');
