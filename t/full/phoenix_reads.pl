@@ -141,7 +141,8 @@ sub try_table
 	{
 		if ($state eq 'uncommitted')
 		{
-			my $values = join ', ', map { "$_ = " . pick(@{ $pool{$_} })->[1] } @cells;
+			# Phoenix keeps no trailing zeros, which the local table would show.
+			my $values = join ', ', map { "$_ = " . (/DECIMAL/ ? 'trim_scale' : q{}) . '(' . pick(@{ $pool{$_} })->[1] . ')' } @cells;
 			$db->do('BEGIN');
 			$db->do("UPDATE $_ SET $values WHERE k % 5 = 0; DELETE FROM $_ WHERE k % 5 = 1; UPDATE $_ SET k = k # 4096 WHERE k % 5 = 2") for qw(far near);
 		}
