@@ -171,7 +171,7 @@ cut(q{INSERT INTO upserted VALUES ('a', 2, 'new'), ('b', 2, 'new'), ('c', 2, 'ne
 		$t->htool(put($hbase{item}, 'a', 'cf', 'n', 9), "delete\t$hbase{item}\tc\t-\t-\t-") if $_[3] =~ /new/ && !$raced++;
 		return;
 	});
-	is(items(), '(a,9,' . (HTableTest::release_is_before('2.3') ? 'new' : 'old') . ') (b,2,new)', 'a write between the lookup and the repair prevails');
+	is(items(), '(a,9,old) (b,2,new)', 'a write between the lookup and the repair prevails');
 }
 
 begin_with(qw(a b));
