@@ -171,6 +171,9 @@ typedef struct rc_read
 	 * history of the rows, and returns counts in their place.  No range may be a point.  It is not copied.
 	 */
 	rc_bytes	rebuilds_index;
+
+	/* The scan names a client version, without which Phoenix logs a warning for each read of its catalog. */
+	bool		of_phoenix_catalog;
 } rc_read;
 
 /*

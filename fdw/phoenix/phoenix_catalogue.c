@@ -383,7 +383,7 @@ read_tables(HtableCatalogue *catalogue, const rc_bytes *start, const rc_column *
 {
 	Collector	collector = {.connection = catalogue->connection};
 	rc_range	range = {.start_inclusive = true, .start = htable_text_bytes(""), .stop = htable_text_bytes("")};
-	rc_read		read = {0};
+	rc_read		read = {.of_phoenix_catalog = true};
 	rc_error	err;
 
 	if (catalogue->failure != NULL && catalogue->failure->status != RC_OK)
@@ -421,7 +421,7 @@ try_table(HtableConnection *connection, const char *table_name, bool needs_row, 
 {
 	Collector	collector = {.connection = connection};
 	rc_range	range = {.start_inclusive = true, .start = htable_text_bytes(""), .stop = htable_text_bytes("")};
-	rc_read		read = {0};
+	rc_read		read = {.of_phoenix_catalog = true};
 
 	read.table = htable_text_bytes(table_name);
 	read.time_to = PG_INT64_MAX;

@@ -358,6 +358,8 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 		set_flag(spec, "hbase.mob.scan.raw");
 	if (read->rebuilds_index.len > 0)
 		set_rebuild(spec, read->rebuilds_index);
+	else if (read->of_phoenix_catalog)	/* ScanUtil.UNKNOWN_CLIENT_VERSION, which the server assumes anyway */
+		set_attribute(spec, "_ClientVersion", rc_bytes_of("\0\4\4\0", 4));
 	htable__wire__time_range__init(&spec->time_range);
 	spec->has_time_range = read->time_from > 0 || read->time_to < INT64_MAX;
 	spec->time_range.has_from = spec->time_range.has_to = true;
