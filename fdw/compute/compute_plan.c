@@ -65,6 +65,18 @@ has_large_numbers(const HtableMapping *mapping, const HtableColumn *column)
 	return found;
 }
 
+/* Is the argument of count a constant or a key column that is never NULL?  HBase must be able to validate such a column. */
+static bool
+counts_every_row(const Aggref *aggref, const HtableMapping *mapping, const HtableColumn *column)
+{
+	const Expr *arg = linitial_node(TargetEntry, aggref->args)->expr;
+
+	if (IsA(arg, Const))
+		return !((const Const *) arg)->constisnull;
+	return column != NULL && column->kind == HTABLE_COLUMN_KEY && !mapping->keys[column->part].nullable &&
+		htable_validation_key_pattern(mapping, bms_make_singleton(column->part)) != NULL;
+}
+
 /* Is it one that HBase computes, and which? */
 static bool
 match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping, HtableComputeKind *kind, int *attnum)
@@ -75,7 +87,7 @@ match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
 	if (aggref->aggdistinct != NIL || aggref->aggorder != NIL || aggref->aggfilter != NULL || aggref->agglevelsup > 0)
 		return false;
 	*kind = HTABLE_COMPUTE_ROWS;
-	if (aggref->aggfnoid == F_COUNT_)
+	if (aggref->aggfnoid == F_COUNT_ || (aggref->aggfnoid == F_COUNT_ANY && counts_every_row(aggref, mapping, column)))
 		return true;
 	if (column == NULL || !htable_validation_is_possible(column))
 		return false;
