@@ -117,6 +117,7 @@ typedef struct rc_read
 	void	   *more_ctx;
 	bool		reversed;		/* ranges, and rows in them, from last to first */
 	uint64_t	limit;			/* rows to deliver in all, 0 = no limit */
+	uint32_t	store_limit;	/* A server may omit a row's cells beyond so many of each family; 0 = no limit. */
 	uint64_t	most_cells;		/* of files, for samples: it ends after so many, seen or not; 0 = no limit */
 
 	/*

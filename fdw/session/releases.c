@@ -50,6 +50,14 @@ first_keys(const rc_range *ranges, size_t n)
 	return keys;
 }
 
+bool
+htable_releases_filter_exactly(HtableConnection *connection, const char *table_name, const rc_read *read)
+{
+	int			n = Max((int) read->nranges, 1);
+
+	return memchr(htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS, first_keys(read->ranges, read->nranges), n), false, n) == NULL;
+}
+
 /*
  * With a filter, HBase 2.0, 2.1 and early 2.2 end each column of a raw read after as many versions
  * as the family keeps (ScanQueryMatcher.getTrackers).  No probe tells those releases from the later 2.2.
@@ -57,19 +65,11 @@ first_keys(const rc_range *ranges, size_t n)
 void
 htable_releases_fit_read(HtableConnection *connection, const char *table_name, rc_read *read)
 {
-	int			n = Max((int) read->nranges, 1);
-	const bool *present;
-
-	if (!read->raw || read->max_versions == 1 || (read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)))
+	if (!read->raw || read->max_versions == 1 || (read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)) ||
+		htable_releases_filter_exactly(connection, table_name, read))
 		return;
-	present = htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS, first_keys(read->ranges, read->nranges), n);
-	for (int i = 0; i < n; i++)
-	{
-		if (present[i])
-			continue;
-		read->filter = (rc_bytes) {NULL, 0};
-		read->filter_ranges = false;
-	}
+	read->filter = (rc_bytes) {NULL, 0};
+	read->filter_ranges = false;
 }
 
 /* ---- the report ---- */

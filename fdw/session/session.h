@@ -284,6 +284,9 @@ extern bool *htable_servers_can(HtableConnection *connection, const char *table_
  */
 extern void htable_releases_fit_read(HtableConnection *connection, const char *table_name, rc_read *read);
 
+/* Do the ranges of a read begin on servers of HBase 2.3 or later, whose filters have no known faults? */
+extern bool htable_releases_filter_exactly(HtableConnection *connection, const char *table_name, const rc_read *read);
+
 /* Tells in NOTICEs what the master lacks, and the region servers where these ranges begin. */
 extern void htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n);
 

@@ -46,6 +46,20 @@ is_short(const HtableScanDesc *desc, const HtableRequest *request)
 		(request->limit > 0 && request->limit <= HTABLE_SHORT_READ && request->test == NULL);
 }
 
+/* In shape cells, the LIMIT also bounds the cells of each row, if every cell that HBase sends is returned. */
+static void
+limit_cells(const HtableScanDesc *desc, HtableRequest *request)
+{
+	const HtableTableOptions *options = desc->mapping->options;
+
+	if (options->shape != HTABLE_SHAPE_CELLS || !options->can->has_servers || htable_plan_item(desc, HTABLE_PRIVATE_LIMIT) == NULL ||
+		request->limit == 0 || request->limit > PG_INT32_MAX || list_length(request->sent_conds) < list_length(request->conds))
+		return;
+	/* Older servers may send cells that fail the test (htable_filterplan_keeps_cell). */
+	if (request->test == NULL || htable_releases_filter_exactly(desc->connection, desc->mapping->table_name, &request->read))
+		request->read.store_limit = (uint32) request->limit;
+}
+
 static bool
 read_open(HtableSource *source, HtableRequest *request)
 {
@@ -58,6 +72,7 @@ read_open(HtableSource *source, HtableRequest *request)
 	htable_request_fill_read(desc, request, stage->checks_mob);
 	fill_ranges(desc, request);
 	htable_releases_fit_read(desc->connection, desc->mapping->table_name, &request->read);
+	limit_cells(desc, request);
 	request->read.cache_blocks = request->read.cache_blocks || is_short(desc, request);
 	return htable_source_open(source->input, request);
 }

@@ -125,6 +125,8 @@ fill_get(const rc_multi *multi, Htable__Wire__Get *get, const get_key *k)
 	get->time_range = spec->has_time_range ? (Htable__Wire__TimeRange *) &spec->time_range : NULL;
 	get->has_max_versions = true;
 	get->max_versions = spec->max_versions;
+	get->has_store_limit = spec->store_limit > 0;
+	get->store_limit = spec->store_limit;
 	get->has_cache_blocks = true;
 	get->cache_blocks = spec->cache_blocks;
 	/* as for scans: rows whole */

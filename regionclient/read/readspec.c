@@ -332,6 +332,7 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	spec->more_ctx = read->more_ctx;
 	spec->reversed = read->reversed;
 	spec->limit = read->limit;
+	spec->store_limit = read->store_limit;
 	spec->whole = read->whole;
 	spec->dense = read->dense;
 	spec->any_order = read->any_order;

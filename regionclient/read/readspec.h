@@ -49,6 +49,7 @@ typedef struct rc_readspec
 	Htable__Wire__TimeRange time_range;
 	bool		has_time_range;
 	uint32_t	max_versions;
+	uint32_t	store_limit;
 	bool		cache_blocks;
 	int			patience;
 	bool		is_raw;			/* delete markers are wanted */

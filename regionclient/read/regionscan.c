@@ -217,6 +217,8 @@ fill_scan(const rc_regionscan *scan, Htable__Wire__Scan *message, const rc_place
 	message->time_range = spec->has_time_range ? (Htable__Wire__TimeRange *) &spec->time_range : NULL;
 	message->has_max_versions = true;
 	message->max_versions = spec->max_versions;
+	message->has_store_limit = spec->store_limit > 0;
+	message->store_limit = spec->store_limit;
 	message->has_cache_blocks = true;
 	message->cache_blocks = spec->cache_blocks;
 	message->has_max_result_size = true;
