@@ -22,7 +22,7 @@ CREATE FOREIGN TABLE h (
   ts timestamptz OPTIONS (column ':timestamp'),
   v text
 ) SERVER explained_hbase OPTIONS (table_name 'regress_versions', family 'cf', shape 'versions');
-CREATE FOREIGN TABLE d (id text OPTIONS (column ':key'), n int) SERVER explained_hbase OPTIONS (table_name 'regress_scan', family 'cf');
+CREATE FOREIGN TABLE d (id text OPTIONS (column ':key') COLLATE "und-x-icu", n int) SERVER explained_hbase OPTIONS (table_name 'regress_scan', family 'cf');
 
 EXPLAIN (COSTS OFF) SELECT * FROM f;
 EXPLAIN (COSTS OFF) SELECT * FROM f WHERE id = 'a';
@@ -62,7 +62,7 @@ RESET htable_fdw.enable_key_order;
 -- reasons, one for each kind of clause
 SELECT c AS condition, clauses('SELECT * FROM f WHERE ' || c) FROM unnest(ARRAY[
   'id = ''a''', 'id <> ''a''', 'n = 1', 'id = s', 'id = random()::text', 'id ~ ''a''', 'id = ALL (''{a}'')', 'id IS NULL', 'id IS NOT NULL', 'id COLLATE "en_US.utf8" > ''a''',
-  'id > ''a'' COLLATE "default"', 'id::bytea = ''a''', 'id LIKE s', 'id LIKE ''a_''', 'id ILIKE ''a''', 'id = ''a'' OR n = 1', 'NOT id = ''a''', 'id IN (SELECT s FROM f)', 'now() > ''2000-01-01''',
+  'id > ''a'' COLLATE "und-x-icu"', 'id::bytea = ''a''', 'id LIKE s', 'id LIKE ''a_''', 'id ILIKE ''a''', 'id = ''a'' OR n = 1', 'NOT id = ''a''', 'id IN (SELECT s FROM f)', 'now() > ''2000-01-01''',
   'true', 'n > 1 AND id > ''a''']) AS c
 WHERE c NOT LIKE '%en_US%' OR EXISTS (SELECT FROM pg_collation WHERE collname = 'en_US.utf8');
 

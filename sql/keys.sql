@@ -61,7 +61,7 @@ EXECUTE pa ('{7,-5,2147483648,NULL,-9223372036854775808}');
 EXECUTE pa ('{}');
 SELECT clauses('EXECUTE p8 (1)'), clauses('EXECUTE pn (1, 1)'), clauses('EXECUTE pa (NULL)');
 RESET plan_cache_mode;
--- byte order is not the order of numbers: no order is claimed, no LIMIT sent
+-- Negative numbers come first, although their bytes come last.
 SELECT k FROM f4 ORDER BY k;
 SELECT k FROM f4 ORDER BY k DESC LIMIT 3;
 EXPLAIN (COSTS OFF) SELECT k FROM f4 ORDER BY k LIMIT 3;

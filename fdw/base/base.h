@@ -150,6 +150,11 @@ extern char *htable_explain_expression(ForeignScanState *node, ExplainState *es,
 /* Returns the palloc'd path of a program or library that is installed in this library's directory. */
 extern char *htable_install_path(const char *name);
 
+/* ---- collation.c ---- */
+
+/* Is the collation verified to sort strings by their bytes? */
+extern bool htable_collation_is_bytewise(Oid collation);
+
 /* ---- instant.c: moments, in ms since 1970 ---- */
 
 /* Times from HTABLE_FIRST_INFINITE_MS on do not fit into timestamptz, and are shown as infinity. */

@@ -35,7 +35,7 @@ warn_of_lost_order(const HtableTableMove *move, const HtableColumn *column)
 {
 	bool		by_type = column->codec->key_order == HTABLE_KEY_OPAQUE || column->codec->equality_only;
 
-	if (by_type || (OidIsValid(column->collation) && !compat_collate_is_c(column->collation)))
+	if (by_type || (OidIsValid(column->collation) && !htable_collation_is_bytewise(column->collation)))
 		ereport(WARNING,
 				(errmsg("HBase does not sort key column \"%s\" of table \"%s\" as its %s does", column->name, move->relname, by_type ? "type" : "collation"),
 				 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key."),

@@ -19,6 +19,7 @@
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/restrictinfo.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
@@ -42,6 +43,15 @@ classify_compare(HtableClauseContext *cx, const HtableComparison *c)
 	return htable_clause_key_compare(cx, c);
 }
 
+static bool
+is_plain_bytea_key(HtableOperand operand)
+{
+	const HtableColumn *column = operand.column;
+
+	return operand.type == BYTEAOID && column->kind == HTABLE_COLUMN_KEY && getBaseType(column->typid) == BYTEAOID &&
+		column->codec->key_order == HTABLE_KEY_BYTES;
+}
+
 /* text LIKE pattern, ^@ prefix, starts_with(text, prefix): safe under any deterministic collation. */
 static HtableClause
 classify_prefix(HtableClauseContext *cx, Node *left, Node *right, Oid collation, bool is_like)
@@ -58,9 +68,9 @@ classify_prefix(HtableClauseContext *cx, Node *left, Node *right, Oid collation,
 	if (htable_clause_is_tested(operand.column) &&
 		(refusal = htable_filterplan_refusal(operand.column)) != NULL)
 		return htable_clause_local(refusal);
-	if (operand.type != TEXTOID || operand.trimmed || operand.column->kind == HTABLE_COLUMN_TIMESTAMP)
+	if ((operand.type != TEXTOID && !is_plain_bytea_key(operand)) || operand.trimmed || operand.column->kind == HTABLE_COLUMN_TIMESTAMP)
 		return htable_clause_local("the operator is no range of keys");
-	if ((refusal = htable_operand_collation_refusal(TEXTOID, collation, HTABLE_LT, true)) != NULL)
+	if ((refusal = htable_operand_collation_refusal(operand.type, collation, HTABLE_LT, true)) != NULL)
 		return htable_clause_local(refusal);
 
 	if (is_like && !htable_operand_pattern_is_exact(right))
@@ -68,6 +78,35 @@ classify_prefix(HtableClauseContext *cx, Node *left, Node *right, Oid collation,
 	if (htable_clause_is_tested(operand.column))
 		return htable_clause_cell_prefix(cx, operand.column, state, right, is_like);
 	return htable_clause_key_prefix(cx, operand.column, state, right, is_like);
+}
+
+/* text ~ '^prefix...'.  As for a B-tree, the pattern must be a constant. */
+static HtableClause
+classify_regex(HtableClauseContext *cx, Node *left, Node *right, Oid collation)
+{
+	const Const *pattern = (Const *) right;
+	HtableComparison c;
+	HtableClause clause;
+	const char *refusal = htable_operand_collation_refusal(TEXTOID, collation, HTABLE_EQ, true);
+	char	   *prefix = NULL;
+	bool		is_whole;
+
+	if (htable_operand_match(cx, left).column == NULL)
+		return htable_clause_local(htable_clause_not_ours);
+	if (refusal != NULL)
+		return htable_clause_local(refusal);
+	if (IsA(pattern, Const) && !pattern->constisnull)
+		prefix = regexp_fixed_prefix(DatumGetTextPP(pattern->constvalue), false, collation, &is_whole);
+	if (prefix == NULL)
+		return htable_clause_local("the regular expression is no constant that begins with ^ and a literal");
+	right = (Node *) makeConst(TEXTOID, -1, collation, -1, CStringGetTextDatum(prefix), false, false);
+	if (is_whole && htable_comparison_make(cx, left, right, TextEqualOperator, collation, &c) == NULL)
+		clause = classify_compare(cx, &c);
+	else
+		clause = classify_prefix(cx, left, right, collation, false);
+	if (clause.state == HTABLE_CLAUSE_EXACT && strcmp(TextDatumGetCString(pattern->constvalue), psprintf("^%s", prefix)) != 0)
+		clause.state = HTABLE_CLAUSE_SUPERSET;
+	return clause;
 }
 
 /* map ? 'key': whether there is such a cell, whatever is in it. */
@@ -105,8 +144,14 @@ classify_op(HtableClauseContext *cx, OpExpr *op)
 	code = get_opcode(op->opno);
 	if (code == F_JSONB_EXISTS)
 		return classify_exists(cx, (Node *) op);
-	if (code == F_TEXTLIKE || code == F_STARTS_WITH)
-		return classify_prefix(cx, left, right, op->inputcollid, code == F_TEXTLIKE);
+	if (code == F_TEXTLIKE || code == F_BYTEALIKE || code == F_STARTS_WITH)
+		return classify_prefix(cx, left, right, op->inputcollid, code != F_STARTS_WITH);
+	if (code == F_TEXTREGEXEQ)
+		return classify_regex(cx, left, right, op->inputcollid);
+	if (htable_truncated_column(cx, left) != NULL)
+		return htable_clause_truncated(cx, left, op->opno, right);
+	if (htable_truncated_column(cx, right) != NULL)
+		return htable_clause_truncated(cx, right, get_commutator(op->opno), left);
 
 	refusal = htable_comparison_make(cx, left, right, op->opno, op->inputcollid, &c);
 	return refusal != NULL ? htable_clause_local(refusal) : classify_compare(cx, &c);
@@ -119,6 +164,8 @@ classify_array(HtableClauseContext *cx, ScalarArrayOpExpr *op)
 	HtableComparison c = {.right = lsecond(op->args),.is_array = true,.all = !op->useOr};
 	const char *refusal = htable_comparison_complete(cx, operand, op->opno, op->inputcollid, &c);
 
+	if (op->useOr && htable_truncated_column(cx, linitial(op->args)) != NULL)
+		return htable_clause_truncated(cx, linitial(op->args), op->opno, lsecond(op->args));
 	return refusal != NULL ? htable_clause_local(refusal) : classify_compare(cx, &c);
 }
 
@@ -260,6 +307,8 @@ classify(HtableClauseContext *cx, Node *clause)
 				if (func->funcid == F_STARTS_WITH)
 					return classify_prefix(cx, linitial(func->args), lsecond(func->args),
 										   func->inputcollid, false);
+				if (func->funcid == F_REGEXP_LIKE_TEXT_TEXT)
+					return classify_regex(cx, linitial(func->args), lsecond(func->args), func->inputcollid);
 				break;
 			}
 		case T_BoolExpr:

@@ -111,6 +111,14 @@ extern HtableClause htable_clause_key_row(HtableClauseContext *cx, RowCompareExp
 /* AND or OR of conditions on the key; those on one part make one condition on it. */
 extern List *htable_clause_key_join(HtableCondTag tag, List *conds);
 
+/* ---- clause_truncated.c ---- */
+
+/* Returns the key column that the expression casts to date or passes to date_trunc, or NULL. */
+extern HtableColumn *htable_truncated_column(HtableClauseContext *cx, Node *node);
+
+/* Classifies the comparison of such an expression with a value, or with any element of an array. */
+extern HtableClause htable_clause_truncated(HtableClauseContext *cx, Node *left, Oid opno, Node *right);
+
 /* ---- clause_skip.c ---- */
 
 /* Returns the number of distinct values of a key part. */

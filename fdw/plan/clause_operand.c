@@ -305,7 +305,7 @@ htable_operand_collation_refusal(Oid operand_type, Oid collation, HtableCompare 
 		return NULL;
 	if (GetDatabaseEncoding() != PG_UTF8)
 		return "the database encoding is not UTF8";
-	if (!by_bytes && !compat_collate_is_c(collation))
+	if (!by_bytes && !htable_collation_is_bytewise(collation))
 		return "the collation is not \"C\"";
 	return NULL;
 }
@@ -420,13 +420,13 @@ bool
 htable_operand_pattern_is_exact(Node *pattern)
 {
 	Const	   *constant = (Const *) pattern;
-	char	   *literal;
+	bytea	   *literal;
 	bool		ended = false;
 
 	if (!IsA(pattern, Const) || constant->constisnull)
 		return false;
-	literal = TextDatumGetCString(constant->constvalue);
-	for (char *p = literal; *p != '\0'; p++)
+	literal = DatumGetByteaPP(constant->constvalue);
+	for (const char *p = VARDATA_ANY(literal), *end = p + VARSIZE_ANY_EXHDR(literal); p < end; p++)
 	{
 		if (*p == '\\' || *p == '_' || (ended && *p != '%'))
 			return false;

@@ -167,6 +167,9 @@ shape_of_part(HtableClauseContext *cx, const HtableKeyPart *part, List *cond)
 					: either_shape(shape, other);
 			}
 			return shape;
+		case HTABLE_COND_TRUNCATED:
+			shape.ranges = INFINITY;
+			return shape;
 		case HTABLE_COND_NULL:
 			shape.fixed = shape.surely_fixed = shape.has_null = true;
 			return shape;

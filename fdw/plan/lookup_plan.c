@@ -25,7 +25,7 @@ htable_lookup_path(const ForeignPath *path, HtableLookupPlan *lookup)
 HtableLookupPlan *
 htable_lookup_of_path(const ForeignPath *path)
 {
-	return list_length(path->fdw_private) > 2 ? lthird(path->fdw_private) : NULL;
+	return list_length(path->fdw_private) > 3 ? lfourth(path->fdw_private) : NULL;
 }
 
 bool

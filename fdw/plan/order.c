@@ -7,6 +7,7 @@
  * all in the direction of the scan or all against it.  A part that has one
  * value in all rows sorts as one likes.  Where two strings are one value (0.0
  * and -0.0), what follows starts anew with the second: nothing follows there.
+ * A signed part is put in order by reading it in pieces (source/seek.c).
  * Only hbase:meta has another order, that of tables and their regions.
  *
  * HBase sends the cells of a row by family, by qualifier and from the newest to
@@ -22,8 +23,8 @@
 #include "utils/typcache.h"
 
 /* May the order of the keys be relied on at all? */
-static bool
-is_ordered(const HtableMapping *mapping)
+bool
+htable_order_is_usable(const HtableMapping *mapping)
 {
 	return htable_enable_key_order && strcmp(mapping->table_name, "hbase:meta") != 0;
 }
@@ -49,7 +50,7 @@ htable_order_pathkey_is_column(PathKey *pathkey, RelOptInfo *rel, const HtableCo
 	if (pathkey->pk_opfamily != entry->btree_opf &&
 		pathkey->pk_opfamily != lookup_type_cache(TEXTOID, TYPECACHE_BTREE_OPFAMILY)->btree_opf)
 		return false;
-	if (ec->ec_has_volatile || (is_text && !compat_collate_is_c(ec->ec_collation)))
+	if (ec->ec_has_volatile || (is_text && !htable_collation_is_bytewise(ec->ec_collation)))
 		return false;
 	foreach(lc, compat_eclass_members(ec, rel))
 	{
@@ -87,9 +88,9 @@ part_gives_order(const HtableKeyPart *part)
 		case HTABLE_KEY_ORDERED_INTEGER:
 		case HTABLE_KEY_ORDERED_FLOAT:
 		case HTABLE_KEY_BLANKS:
+		case HTABLE_KEY_SIGNED:
 			return part->keeps_order;
 		case HTABLE_KEY_OPAQUE:
-		case HTABLE_KEY_SIGNED:
 		case HTABLE_KEY_FLOAT:
 		case HTABLE_KEY_BOOL:
 		case HTABLE_KEY_ORDERED_BLOB:
@@ -97,6 +98,12 @@ part_gives_order(const HtableKeyPart *part)
 			break;
 	}
 	return false;
+}
+
+static bool
+is_signed(const HtableKeyPart *part)
+{
+	return part->column->codec->key_order == HTABLE_KEY_SIGNED;
 }
 
 static bool
@@ -191,25 +198,27 @@ extend_by_cells(RelOptInfo *rel, const HtableMapping *mapping, List *wanted, int
  * ordered too; in shape versions the timestamps of a key come newest first, in
  * shape cells its cells in their order.
  */
-List *
-htable_order_of_query(PlannerInfo *root, RelOptInfo *rel, HtableMapping *mapping,
-					  const bool *single, bool *reversed)
+static List *
+match_order(PlannerInfo *root, RelOptInfo *rel, List *wanted, const bool *single, bool may_probe, HtableScanOrder *order)
 {
-	List	   *wanted = root->query_pathkeys;
+	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	int			n = 0;
 	int			i;
 
-	*reversed = false;
-	if (wanted == NIL || !is_ordered(mapping))
+	if (wanted == NIL || !htable_order_is_usable(mapping))
 		return NIL;
 	for (i = 0; i < mapping->nkeys && n < list_length(wanted); i++)
 	{
 		const HtableKeyPart *part = &mapping->keys[i];
 
-		if (pathkey_is_part(list_nth(wanted, n), rel, part, n, reversed))
+		if (is_signed(part) && !single[i] && n > 0 && !may_probe)
+			break;
+		if (pathkey_is_part(list_nth(wanted, n), rel, part, n, &order->reversed))
 			n++;
 		else if (!single[i])
 			break;
+		if (is_signed(part) && !single[i])
+			order->signed_parts = lappend_int(order->signed_parts, i);
 		if (!part->column->codec->canonical && !single[i])
 			return list_copy_head(wanted, n);
 	}
@@ -232,12 +241,21 @@ htable_order_of_query(PlannerInfo *root, RelOptInfo *rel, HtableMapping *mapping
 	return list_copy_head(wanted, n);
 }
 
+HtableScanOrder
+htable_order_find(PlannerInfo *root, RelOptInfo *rel, List *wanted, const bool *single, bool may_probe)
+{
+	HtableScanOrder order = {0};
+
+	order.pathkeys = match_order(root, rel, wanted, single, may_probe, &order);
+	return order;
+}
+
 /* Do the part's bytes sort as ORDER BY sorts its column by default, in one direction or the other? */
 static bool
 part_has_default_order(const HtableKeyPart *part, const TypeCacheEntry *entry)
 {
 	return part_gives_order(part) && !part->nullable &&
-		(!type_is_collatable(entry->type_id) || compat_collate_is_c(part->column->collation));
+		(!type_is_collatable(entry->type_id) || htable_collation_is_bytewise(part->column->collation));
 }
 
 /* The type's own ascending order, with nulls last, as a merge join wants it. */
@@ -247,7 +265,7 @@ part_merges(const HtableKeyPart *part, const TypeCacheEntry *entry)
 	const HtableColumn *column = part->column;
 
 	/* the planner compares others through a cast */
-	return part_has_default_order(part, entry) && getBaseType(column->typid) == column->typid && column->typid != VARCHAROID;
+	return part_has_default_order(part, entry) && !is_signed(part) && getBaseType(column->typid) == column->typid && column->typid != VARCHAROID;
 }
 
 List *
@@ -257,7 +275,7 @@ htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *
 	List	   *order = NIL;
 
 	*reversed = false;
-	if (!is_ordered(mapping) || !(rel->has_eclass_joins || rel->joininfo != NIL))
+	if (!htable_order_is_usable(mapping) || !(rel->has_eclass_joins || rel->joininfo != NIL))
 		return NIL;
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
@@ -282,12 +300,12 @@ htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *
 	return truncate_useless_pathkeys(root, rel, order);
 }
 
-List *
+HtableScanOrder
 htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, const bool *single, bool reversed)
 {
 	List	   *order = NIL;
 
-	for (int i = 0; i < mapping->nkeys && is_ordered(mapping); i++)
+	for (int i = 0; i < mapping->nkeys && htable_order_is_usable(mapping); i++)
 	{
 		const HtableKeyPart *part = &mapping->keys[i];
 		const HtableColumn *column = part->column;
@@ -303,5 +321,5 @@ htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *ma
 		if (!column->codec->canonical)
 			break;
 	}
-	return order;
+	return htable_order_find(root, rel, order, single, false);
 }

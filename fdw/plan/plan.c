@@ -15,7 +15,8 @@
  * filter does not keep region servers from reading the table once for each outer
  * row.
  *
- * The private list of a path has its direction, its HtableIndex or NULL, and perhaps its HtableLookupPlan.
+ * The private list of a path has its direction, its HtableIndex or NULL, its HTABLE_PRIVATE_SEEK, and perhaps its
+ * HtableLookupPlan.
  */
 #include "plan.h"
 #include "fdw/source/index.h"
@@ -61,6 +62,20 @@ passes_rows_on(const Query *query)
 {
 	return !query->hasAggs && !query->hasWindowFuncs && query->groupClause == NIL && query->groupingSets == NIL &&
 		query->distinctClause == NIL;
+}
+
+/* Has the query a LIMIT, and no clause on the relation but those that key ranges decide? */
+static bool
+is_page_of_keys(PlannerInfo *root, RelOptInfo *rel)
+{
+	const HtableClause *clauses = ((HtableRelInfo *) rel->fdw_private)->restrictions.clauses;
+
+	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
+	{
+		if (clauses[i].state != HTABLE_CLAUSE_EXACT || clauses[i].target != HTABLE_TARGET_KEY)
+			return false;
+	}
+	return root->parse->limitCount != NULL && is_all_of_query(root, rel) && passes_rows_on(root->parse);
 }
 
 static bool
@@ -142,9 +157,9 @@ price_order(RelOptInfo *rel, double rows, Cost *startup, Cost *total)
 	*total += order_surcharge(rel, rows, *total) + seeks;
 }
 
-static void
-add_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
-			  Relids required_outer, ParamPathInfo *param_info)
+static ForeignPath *
+make_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
+			   Relids required_outer, ParamPathInfo *param_info)
 {
 	ForeignPath *path;
 	double		rows;
@@ -156,10 +171,10 @@ add_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
 		price_order(rel, rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys,
 										  required_outer);
-	path->fdw_private = list_make2(makeBoolean(reversed), NULL);
+	path->fdw_private = list_make3(makeBoolean(reversed), NULL, NIL);
 	if (!scan_is_parallel_safe(root, rel) || (param_info == NULL && repeats_much(root, rel)))
 		path->path.parallel_safe = false;
-	add_path(rel, (Path *) path);
+	return path;
 }
 
 /* The same, shared by several processes; Gather or Gather Merge is put above it. */
@@ -180,7 +195,7 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 	if (pathkeys != NIL)
 		price_order(rel, rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys, NULL);
-	path->fdw_private = list_make2(makeBoolean(reversed), NULL);
+	path->fdw_private = list_make3(makeBoolean(reversed), NULL, NIL);
 	path->path.parallel_aware = true;
 	path->path.parallel_workers = workers;
 	add_partial_path(rel, (Path *) path);
@@ -201,18 +216,42 @@ add_index_path(PlannerInfo *root, RelOptInfo *rel, Relids outer, bool for_join)
 		return;
 	htable_cost_index_scan(root, rel, param_info, use->index->entries, use->entries, &rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, NIL, outer);
-	path->fdw_private = list_make2(makeBoolean(false), (void *) use->index);
+	path->fdw_private = list_make3(makeBoolean(false), (void *) use->index, NIL);
 	path->path.parallel_safe = path->path.parallel_safe && scan_is_parallel_safe(root, rel);
 	add_path(rel, (Path *) path);
 }
 
 static void
-add_unparameterised_paths(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed)
+add_unparameterised_paths(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder order)
 {
-	if (reversed && !((HtableRelInfo *) rel->fdw_private)->mapping->options->can->reverse)
+	ForeignPath *path;
+
+	if (order.reversed && !((HtableRelInfo *) rel->fdw_private)->mapping->options->can->reverse)
 		return;
-	add_scan_path(root, rel, pathkeys, reversed, rel->lateral_relids, NULL);
-	add_shared_path(root, rel, pathkeys, reversed);
+	path = make_scan_path(root, rel, order.pathkeys, order.reversed, rel->lateral_relids, NULL);
+	if (order.signed_parts != NIL)
+		htable_seek_for_order(root, path, order.signed_parts);
+	add_path(rel, (Path *) path);
+	if (order.signed_parts == NIL)
+		add_shared_path(root, rel, order.pathkeys, order.reversed);
+}
+
+/* Offers a scan for the first row of each group.  It has the query's order unless it needs the other direction. */
+static void
+add_distinct_path(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder order)
+{
+	bool		can_reverse = ((HtableRelInfo *) rel->fdw_private)->mapping->options->can->reverse;
+	HtableScanOrder within;
+	int			nparts = is_all_of_query(root, rel) ? htable_distinct_parts(root, rel, &within) : 0;
+	ForeignPath *path;
+
+	if (nparts == 0 || (within.reversed && !can_reverse))
+		return;
+	if (order.reversed != within.reversed && (within.pathkeys != NIL || !can_reverse))
+		order = (HtableScanOrder) {.reversed = within.reversed};
+	path = make_scan_path(root, rel, order.pathkeys, order.reversed, NULL, NULL);
+	htable_seek_for_distinct(root, path, order.signed_parts, within.signed_parts, nparts);
+	add_path(rel, (Path *) path);
 }
 
 static bool
@@ -319,7 +358,7 @@ add_parameterised_paths(PlannerInfo *root, RelOptInfo *rel)
 		ParamPathInfo *param_info = parameterise(root, rel, lfirst(lc));
 
 		if (param_info != NULL)
-			add_scan_path(root, rel, NIL, false, param_info->ppi_req_outer, param_info);
+			add_path(rel, (Path *) make_scan_path(root, rel, NIL, false, param_info->ppi_req_outer, param_info));
 		add_index_path(root, rel, lfirst(lc), true);
 	}
 }
@@ -328,28 +367,37 @@ void
 htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	HtableRelInfo *info = rel->fdw_private;
-	bool		reversed;
-	List	   *order = htable_order_for_joins(root, rel, info->mapping, &reversed);
+	HtableScanOrder order = {0};
 
-	add_unparameterised_paths(root, rel, NIL, false);
+	add_unparameterised_paths(root, rel, order);
 	add_index_path(root, rel, rel->lateral_relids, false);
 	add_parameterised_paths(root, rel);
 	/* A Merge Append would run the scans of such partitions beside each other. */
 	if (IS_OTHER_REL(rel) && info->has_changing_hash)
 		return;
-	if (order != NIL)
-		add_unparameterised_paths(root, rel, order, reversed);
-	order = htable_order_of_query(root, rel, info->mapping, info->restrictions.single, &reversed);
-	if (order != NIL)
-		add_unparameterised_paths(root, rel, order, reversed);
+	order.pathkeys = htable_order_for_joins(root, rel, info->mapping, &order.reversed);
+	if (order.pathkeys != NIL)
+		add_unparameterised_paths(root, rel, order);
+	order = htable_order_find(root, rel, root->query_pathkeys, info->restrictions.single, false);
+	if (order.pathkeys != NIL)
+		add_unparameterised_paths(root, rel, order);
+	add_distinct_path(root, rel, order);
+	/* Only a LIMIT bounds the number of probes, whatever the statistics say. */
+	if (is_page_of_keys(root, rel))
+	{
+		HtableScanOrder longer = htable_order_find(root, rel, root->query_pathkeys, info->restrictions.single, true);
+
+		if (list_length(longer.pathkeys) > list_length(order.pathkeys) && list_length(longer.pathkeys) == list_length(root->query_pathkeys))
+			add_unparameterised_paths(root, rel, longer);
+	}
 	/* An order that nobody has asked for can be described only for a relation that the query names. */
 	if (root->query_pathkeys != NIL || IS_OTHER_REL(rel) || !may_be_merged_for_page(root, rel))
 		return;
 	for (int backward = 0; backward < 2; backward++)
 	{
 		order = htable_order_of_keys(root, rel, info->mapping, info->restrictions.single, backward);
-		if (order != NIL)
-			add_unparameterised_paths(root, rel, order, backward);
+		if (order.pathkeys != NIL)
+			add_unparameterised_paths(root, rel, order);
 	}
 }
 
@@ -401,19 +449,12 @@ static bool
 reads_page(PlannerInfo *root, const LimitPath *limit)
 {
 	Path	   *path = limit->subpath;
-	const HtableClause *clauses;
 
 	if (IsA(path, ProjectionPath))
 		path = ((ProjectionPath *) path)->subpath;
 	if (!IsA(path, ForeignPath) || !htable_is_ours(path->parent->fdwroutine) || !limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
 		return false;
-	clauses = ((HtableRelInfo *) path->parent->fdw_private)->restrictions.clauses;
-	for (int i = 0; i < list_length(path->parent->baserestrictinfo); i++)
-	{
-		if (clauses[i].state != HTABLE_CLAUSE_EXACT || clauses[i].target != HTABLE_TARGET_KEY)
-			return false;
-	}
-	return true;
+	return is_page_of_keys(root, path->parent);
 }
 
 /*
@@ -581,7 +622,7 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 		division->local_reasons = lappend(division->local_reasons,
 										  makeString(clause.state == HTABLE_CLAUSE_SUPERSET
 													 ? psprintf("%s, superset, checked again", clause.reason)
-													 : psprintf("local, %s", clause.reason)));
+													 : psprintf(HTABLE_REASON_LOCAL "%s", clause.reason)));
 	}
 	/* These are in the order of HtableSkipPrivate. */
 	if (result->skip != NULL)
@@ -597,8 +638,10 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	HtableLookupPlan *lookup = htable_lookup_of_path(path);
 	/* A partitionwise join has translated the path's clauses since it was made. */
 	const HtableIndexUse *index = lsecond(path->fdw_private) != NULL ? htable_index_use(root, rel, lsecond(path->fdw_private), clauses, clauses) : NULL;
+	List	   *seek = lookup == NULL ? lthird(path->fdw_private) : NIL;
+	bool		is_distinct = seek != NIL && intVal(list_nth(seek, HTABLE_SEEK_DISTINCT)) > 0;
 	bool		whole = lookup != NULL ||
-		(htable_takes_whole(root) && !(path->path.pathkeys != NIL && may_be_merged_for_page(root, rel)));
+		(!is_distinct && htable_takes_whole(root) && !(path->path.pathkeys != NIL && may_be_merged_for_page(root, rel)));
 	bool		locked = htable_target_is_locked(root, rel->relid);
 	Division	division;
 	List	   *deciding;
@@ -660,12 +703,13 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_MAP_MEMBERS] = htable_map_members(info->mapping);
 	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole);
 	items[HTABLE_PRIVATE_ANY_ORDER] = makeBoolean(whole && htable_enable_any_order && path->path.pathkeys == NIL);
-	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && path->path.pathkeys != NIL);
+	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && (path->path.pathkeys != NIL || is_distinct));
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
 	items[HTABLE_PRIVATE_SPOOL] = index == NULL || division.skip == NIL ? division.spool : NIL;
 	items[HTABLE_PRIVATE_SKIP] = index == NULL ? division.skip : NIL;
+	items[HTABLE_PRIVATE_SEEK] = seek;
 	items[HTABLE_PRIVATE_INDEX] = index != NULL ? htable_index_plan(index, info->mapping, &cx.exprs) : NIL;
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);

@@ -105,10 +105,21 @@ extern bool htable_asof_clause(HtableClauseContext *cx, Node *clause, HtableClau
 
 /* ---- order.c: the order that a scan gives for free ---- */
 
-/* Returns the leading part of the query's order that is the order of the keys, in either direction. */
-extern List *htable_order_of_query(PlannerInfo *root, RelOptInfo *rel,
-								   HtableMapping *mapping, const bool *single,
-								   bool *reversed);
+/* Do scans of the table return its row keys in the order of their bytes? */
+extern bool htable_order_is_usable(const HtableMapping *mapping);
+
+typedef struct HtableScanOrder
+{
+	List	   *pathkeys;
+	bool		reversed;
+	List	   *signed_parts;	/* IntList for HTABLE_SEEK_SIGNED. */
+} HtableScanOrder;
+
+/*
+ * Returns the leading part of the wanted order that a scan can give, in either direction.  Without `may_probe`, it ends
+ * before a signed part that follows a part with several values.
+ */
+extern HtableScanOrder htable_order_find(PlannerInfo *root, RelOptInfo *rel, List *wanted, const bool *single, bool may_probe);
 
 /* Is this sort key the column, compared in the way its bytes are? */
 extern bool htable_order_pathkey_is_column(PathKey *pathkey, RelOptInfo *rel,
@@ -119,8 +130,20 @@ extern List *htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel,
 									const HtableMapping *mapping, bool *reversed);
 
 /* Returns the order that a scan in one direction has, whether or not the query asks for it. */
-extern List *htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, const bool *single,
-								  bool reversed);
+extern HtableScanOrder htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping, const bool *single,
+										bool reversed);
+
+/* ---- seek_plan.c: paths that read their key ranges in pieces ---- */
+
+/*
+ * Returns the number of leading key parts whose groups the query needs one row of, or 0.  The relation must be all that
+ * the query reads.  *within is the order in which that row comes first.
+ */
+extern int	htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within);
+
+/* These turn the path of a plain scan into one that seeks, with its cost. */
+extern void htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts);
+extern void htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, List *within, int nparts);
 
 /* ---- selectivity.c: which part of a table's rows clauses let through ---- */
 

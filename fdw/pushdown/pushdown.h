@@ -27,6 +27,7 @@ typedef enum HtableCondTag
 	HTABLE_COND_ANY,			/* HtableCompare, place of an array in fdw_exprs */
 	HTABLE_COND_PREFIX,			/* place of the prefix */
 	HTABLE_COND_LIKE,			/* place of the pattern */
+	HTABLE_COND_TRUNCATED,		/* HtableCompare, expression of the part, its time zone or "", place of a value or array */
 	HTABLE_COND_NOTHING,		/* never true */
 	HTABLE_COND_PART,			/* part of the key, condition on it alone */
 	HTABLE_COND_NULL,			/* the part is the null of OrderedBytes */
@@ -103,6 +104,14 @@ extern HtableRangeSet *htable_phoenix_behind(const HtableKeyPart *part, HtableBy
 /* Returns at least the strings of a part with `narrow` for whose values the comparison holds. */
 extern HtableRangeSet *htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type);
 
+/* ---- keyrange_truncated.c: predicates on a truncated date or timestamp ---- */
+
+/*
+ * Finds a value of the column's type such that all values that meet an HTABLE_COND_TRUNCATED are at or after it, or
+ * with `upper` before it.  Returns false if there is no such bound.
+ */
+extern bool htable_truncated_bound(const HtableColumn *column, const List *cond, Datum value, Oid type, bool upper, Datum *bound);
+
 /* ---- asof.c: as of which moment a scan reads ---- */
 
 typedef struct HtableAsOf
@@ -167,6 +176,9 @@ extern HtableRangeSet *htable_pushdown_ranges(List *conds, const HtableMapping *
 /* Does the same for the keys whose first parts are those of `key`.  Returns NULL if it lacks them. */
 extern HtableRangeSet *htable_pushdown_ranges_behind(List *conds, const HtableMapping *mapping, const HtableValues *values,
 													 HtableBytes key, int nparts);
+
+/* Returns the range of all keys with the same first parts as this key, or NULL if the key lacks them. */
+extern HtableRangeSet *htable_pushdown_head(const HtableMapping *mapping, HtableBytes key, int nparts);
 
 /* Returns the bytes that follow a string of the part in a key.  The strings of a terminated part hold their terminator. */
 static inline HtableBytes

@@ -18,6 +18,7 @@
 
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 
 /* Of one scan. */
 typedef struct Scope
@@ -70,6 +71,33 @@ any_ranges(const HtableKeyPart *part, HtableCompare op, Datum array)
 	{
 		if (!nulls[i])
 			sets = lappend(sets, compare_ranges(part, op, elements[i], type));
+	}
+	return htable_ranges_union(sets);
+}
+
+/* The ranges of an HTABLE_COND_TRUNCATED, for a value or for each element of an array. */
+static HtableRangeSet *
+truncated_ranges(const HtableKeyPart *part, const List *cond, Datum value, Oid type)
+{
+	Datum	   *elements = &value;
+	bool	   *nulls = NULL;
+	int			n = type_is_array_domain(type) ? htable_pushdown_elements(value, &type, &elements, &nulls) : 1;
+	List	   *sets = NIL;
+
+	for (int i = 0; i < n; i++)
+	{
+		HtableRangeSet *set = htable_ranges_all();
+		Datum		bound;
+
+		CHECK_FOR_INTERRUPTS();
+		if (nulls != NULL && nulls[i])
+			continue;
+		for (int upper = 0; upper < 2; upper++)
+		{
+			if (htable_truncated_bound(part->column, cond, elements[i], type, upper, &bound))
+				set = htable_ranges_intersect(set, compare_ranges(part, upper ? HTABLE_LT : HTABLE_GE, bound, getBaseType(part->column->typid)));
+		}
+		sets = lappend(sets, set);
 	}
 	return htable_ranges_union(sets);
 }
@@ -155,6 +183,7 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 		case HTABLE_COND_ANY:
 		case HTABLE_COND_PREFIX:
 		case HTABLE_COND_LIKE:
+		case HTABLE_COND_TRUNCATED:
 			break;
 		default:
 			elog(ERROR, "a condition of another kind was pushed as a range of keys");
@@ -166,6 +195,8 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 		return prefix_ranges(part, values->values[place]);
 	if (tag == HTABLE_COND_LIKE)
 		return like_ranges(part, values->values[place]);
+	if (tag == HTABLE_COND_TRUNCATED)
+		return truncated_ranges(part, cond, values->values[place], values->types[place]);
 	if (tag == HTABLE_COND_ANY)
 		return any_ranges(part, intVal(lsecond(cond)), values->values[place]);
 	return compare_ranges(part, intVal(lsecond(cond)), values->values[place], values->types[place]);
@@ -448,6 +479,14 @@ HtableRangeSet *
 htable_pushdown_ranges(List *conds, const HtableMapping *mapping, const HtableValues *values)
 {
 	return htable_pushdown_ranges_behind(conds, mapping, values, mapping->key_prefix, 0);
+}
+
+HtableRangeSet *
+htable_pushdown_head(const HtableMapping *mapping, HtableBytes key, int nparts)
+{
+	HtableRangeSet *set = key.len >= mapping->key_prefix.len ? htable_pushdown_ranges_behind(NIL, mapping, NULL, key, nparts) : NULL;
+
+	return set != NULL && set->nranges == 1 && htable_ranges_contain(set, key) ? set : NULL;
 }
 
 bool

@@ -231,6 +231,11 @@ explain_parts(const HtableScanDesc *desc, ExplainState *es)
 		append_part(&out, desc->mapping, lfirst_int(lc));
 	if (out.len > 0)
 		ExplainPropertyText("HBase Skip Scan", out.data, es);
+	resetStringInfo(&out);
+	for (int i = 0; i < htable_plan_distinct_parts(desc); i++)
+		append_part(&out, desc->mapping, i);
+	if (out.len > 0)
+		ExplainPropertyText("HBase Distinct", out.data, es);
 }
 
 static void

@@ -13,7 +13,7 @@ may_spool(const HtableScanDesc *desc)
 		(desc->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW || htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NULL))
 		return false;
 	return htable_enable_keep_rows && htable_plan_item(desc, HTABLE_PRIVATE_TARGET) == NULL &&
-		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL &&
+		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL && htable_plan_distinct_parts(desc) == 0 &&
 		!desc->node->ss.ps.plan->parallel_aware && desc->node->ss.ps.state->es_epq_active == NULL;
 }
 
@@ -44,6 +44,8 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 
 	/* These get a resolved request. */
 	top = htable_source_make(&htable_read_stage, desc, top);
+	if (htable_plan_item(desc, HTABLE_PRIVATE_SEEK) != NULL)
+		top = htable_source_make(&htable_seek_stage, desc, top);
 	if (may_spool(desc))
 		top = htable_source_make(&htable_spool_stage, desc, top);
 

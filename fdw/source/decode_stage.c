@@ -10,6 +10,7 @@ typedef struct DecodeStage
 {
 	HtableSource source;
 	bool		reports;		/* In a parallel scan, the leader warns of the bad values of all processes. */
+	bool		is_distinct;	/* The input asks for HtableSourceRow.has_passed. */
 } DecodeStage;
 
 static bool
@@ -19,6 +20,7 @@ decode_open(HtableSource *source, HtableRequest *request)
 
 	htable_request_resolve(source->desc, request);
 	((DecodeStage *) source)->reports = request->feed == NULL;
+	((DecodeStage *) source)->is_distinct = htable_plan_distinct_parts(source->desc) > 0;
 	decoder->as_of = request->as_of;
 	decoder->cell_test = request->test;
 	decoder->has_more = false;
@@ -26,10 +28,10 @@ decode_open(HtableSource *source, HtableRequest *request)
 }
 
 static bool
-passes_pushed_quals(ForeignScanState *node)
+passes(ForeignScanState *node, ExprState *quals)
 {
 	node->ss.ps.ps_ExprContext->ecxt_scantuple = node->ss.ss_ScanTupleSlot;
-	return ExecQual(node->fdw_recheck_quals, node->ss.ps.ps_ExprContext);
+	return ExecQual(quals, node->ss.ps.ps_ExprContext);
 }
 
 static bool
@@ -46,8 +48,12 @@ decode_next(HtableSource *source, HtableSourceRow *row)
 				break;
 			htable_decoder_load(decoder, row->cells);
 		}
-		if (htable_decoder_next(decoder, node->ss.ss_ScanTupleSlot) && (likely(!row->recheck) || passes_pushed_quals(node)))
+		if (htable_decoder_next(decoder, node->ss.ss_ScanTupleSlot) && (likely(!row->recheck) || passes(node, node->fdw_recheck_quals)))
+		{
+			if (unlikely(((DecodeStage *) source)->is_distinct))
+				row->has_passed = row->has_passed || passes(node, node->ss.ps.qual);
 			return true;
+		}
 	}
 	if (row->awaited == NULL && ((DecodeStage *) source)->reports)
 		htable_decoder_report(decoder);

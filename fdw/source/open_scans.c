@@ -19,6 +19,7 @@ typedef struct OpenScan
 	HtableSource source;
 	dlist_node	link;
 	const HtableRangeSet *ranges;	/* It is NULL unless the scan is in the list. */
+	const HtableRangeSet *later;	/* As in HtableRequest. */
 	const rc_row *row;			/* The scan has come to this row; NULL means that it has not given one. */
 	bool		told_of_insert;
 } OpenScan;
@@ -55,6 +56,7 @@ open_scan_open(HtableSource *source, HtableRequest *request)
 		return false;
 	/* A parallel scan has no ranges, but nothing can insert while it runs. */
 	scan->ranges = request->ranges;
+	scan->later = request->later;
 	scan->row = NULL;
 	if (scan->ranges != NULL)
 		dlist_push_head(&open_scans, &scan->link);
@@ -94,6 +96,8 @@ lies_ahead(const OpenScan *scan, rc_bytes key, bool is_new)
 	rc_bytes	at;
 	int			cmp;
 
+	if (scan->later != NULL && htable_ranges_contain(scan->later, unsalted))
+		return true;
 	if (htable_ranges_intersect(scan->ranges, htable_ranges_point(unsalted))->nranges == 0)
 		return false;
 	if (scan->row == NULL)

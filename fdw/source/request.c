@@ -8,6 +8,7 @@
 #include "fdw/decode/target.h"
 
 #include "executor/executor.h"
+#include "optimizer/optimizer.h"
 
 HtableValues
 htable_request_values(const HtableScanDesc *desc)
@@ -73,22 +74,46 @@ limit_of(const HtableScanDesc *desc, const HtableValues *values)
 	return sum;
 }
 
+/* Returns why a qual on the first key column gives no key range, or NULL if there is no such qual. */
+static const char *
+unused_key_qual(const HtableScanDesc *desc)
+{
+	const Scan *plan = (Scan *) desc->node->ss.ps.plan;
+	ListCell   *qual;
+	ListCell   *reason;
+
+	forboth(qual, plan->plan.qual, reason, htable_plan_item(desc, HTABLE_PRIVATE_LOCAL_REASONS))
+	{
+		Bitmapset  *columns = NULL;
+
+		pull_varattnos(lfirst(qual), plan->scanrelid, &columns);
+		if (bms_is_member(desc->mapping->keys[0].column->attnum - FirstLowInvalidHeapAttributeNumber, columns) &&
+			strncmp(strVal(lfirst(reason)), HTABLE_REASON_LOCAL, strlen(HTABLE_REASON_LOCAL)) == 0)
+			return strVal(lfirst(reason)) + strlen(HTABLE_REASON_LOCAL);
+	}
+	return NULL;
+}
+
 /* A limit ends a scan early unless a filter leaves rows out. */
 void
 htable_request_guard(HtableScanDesc *desc, const HtableRequest *request)
 {
 	HtableMapping *mapping = desc->mapping;
 	bool		refuse = mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR;
+	const char *reason;
 
 	if (mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW || (request->limit > 0 && request->test == NULL) ||
 		desc->full_scan_warned || !(request->gave_up || htable_pushdown_is_all(request->ranges, mapping)))
 		return;
 	desc->full_scan_warned = true;
+	reason = mapping->nkeys > 0 ? unused_key_qual(desc) : NULL;
 	ereport(refuse ? ERROR : WARNING,
 			(errcode(refuse ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
 			 errmsg(refuse ? "full scan of HBase table \"%s\" is not allowed"
 					: "full scan of HBase table \"%s\"", mapping->table_name),
 			 mapping->nkeys == 0 ? 0
+			 : reason != NULL ? errhint("The condition on key column \"%s\" of foreign table \"%s\" gives no key range: %s.",
+										mapping->keys[0].column->name, mapping->relname, reason)
 			 : errhint("Restrict key column \"%s\" of foreign table \"%s\", or change the option \"full_scan\".",
 					   mapping->keys[0].column->name, mapping->relname)));
 }

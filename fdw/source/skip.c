@@ -177,15 +177,6 @@ keep(Search *search, HtableRangeSet *set)
 	search->nranges += set->nranges;
 }
 
-/* Returns the range of all keys with the same first parts as this key, or NULL if the key is bad. */
-static const HtableRange *
-head_of(const Search *search, HtableBytes key, int nparts)
-{
-	HtableRangeSet *set = htable_pushdown_ranges_behind(NIL, search->desc->mapping, search->values, key, nparts);
-
-	return set != NULL && set->nranges == 1 && htable_ranges_intersect(set, htable_ranges_point(key))->nranges > 0 ? set->ranges : NULL;
-}
-
 /* Keeps those of the keys that may match, by each head that they have at this level. */
 static void
 narrow(Search *search, HtableRangeSet *keys, int level)
@@ -201,6 +192,7 @@ narrow(Search *search, HtableRangeSet *keys, int level)
 	while (keys->nranges > 0 && !search->gave_up)
 	{
 		HtableBytes key;
+		const HtableRangeSet *same;
 		const HtableRange *head;
 
 		CHECK_FOR_INTERRUPTS();
@@ -208,10 +200,11 @@ narrow(Search *search, HtableRangeSet *keys, int level)
 		key = search->gave_up ? (HtableBytes) {NULL, 0} : first_key(search, keys);
 		if (key.len == 0)
 			break;
-		head = head_of(search, key, nparts);
-		search->gave_up = head == NULL;
-		if (head == NULL)
+		same = htable_pushdown_head(search->desc->mapping, key, nparts);
+		search->gave_up = same == NULL;
+		if (same == NULL)
 			break;
+		head = same->ranges;
 		if (search->desc->pending != NULL)
 			keep(search, htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_LT, head->lower)));
 		narrow(search, htable_ranges_intersect(keys, htable_pushdown_ranges_behind(search->conds, search->desc->mapping, search->values, key, nparts)),

@@ -57,11 +57,15 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_SPOOL,		/* The scan may run again over many rows; float8 Consts by HtableSpoolEstimate follow. */
 	HTABLE_PRIVATE_PREFILTER,	/* A first read has this HtableMarkerRule and these columns. */
 	HTABLE_PRIVATE_SKIP,		/* More conditions narrow the key ranges, as HtableSkipPrivate says. */
+	HTABLE_PRIVATE_SEEK,		/* The key ranges are read in pieces, as HtableSeekPrivate says. */
 	HTABLE_PRIVATE_INDEX,		/* A secondary index gives the row keys, as HtableIndexPrivate says. */
 	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join, as HtableLookupPrivate says. */
 } HtablePrivate;
 
 #define HTABLE_PRIVATES		(HTABLE_PRIVATE_LOOKUP + 1)
+
+/* Start of an item of HTABLE_PRIVATE_LOCAL_REASONS whose qual does not narrow the scan. */
+#define HTABLE_REASON_LOCAL	"local, "
 
 typedef enum HtableSpoolEstimate
 {
@@ -76,6 +80,14 @@ typedef enum HtableSkipPrivate
 	HTABLE_SKIP_LEVELS,			/* An IntList has the parts whose values the scan looks for; it may be empty. */
 	HTABLE_SKIP_BUDGET			/* An Integer has the most values that are worth it. */
 } HtableSkipPrivate;
+
+typedef enum HtableSeekPrivate
+{
+	HTABLE_SEEK_SIGNED,			/* IntList of the signed key parts that are read in the order of their values. */
+	HTABLE_SEEK_PROMISED,		/* Integer: how many of these the plan's order relies on. */
+	HTABLE_SEEK_DISTINCT,		/* Integer: how many leading parts form groups of which one row is enough, or 0. */
+	HTABLE_SEEK_BUDGET			/* Integer: the number of reads after which the remaining rows are all read. */
+} HtableSeekPrivate;
 
 typedef struct HtableCounters
 {
@@ -115,6 +127,14 @@ htable_plan_flag(const HtableScanDesc *desc, HtablePrivate place)
 	return boolVal(htable_plan_item(desc, place));
 }
 
+static inline int
+htable_plan_distinct_parts(const HtableScanDesc *desc)
+{
+	const List *seek = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
+
+	return seek != NIL ? intVal(list_nth(seek, HTABLE_SEEK_DISTINCT)) : 0;
+}
+
 /* ---- request.c: what one run of a scan asks for ---- */
 
 /* A process of a parallel scan gets its key ranges from this, one at a time. */
@@ -134,6 +154,7 @@ typedef struct HtableRequest
 	/* htable_request_resolve evaluates the first two unless they are set. */
 	HtableValues values;
 	HtableRangeSet *ranges;		/* The keys are without their salt.  It is NULL if there is a feed. */
+	HtableRangeSet *later;		/* Ranges that this run reads by further requests, or NULL. */
 	HtableRangeFeed *feed;
 	HtableRangeSet *entries;	/* Ranges of the index's keys, if they are not those of `values`; else NULL. */
 	bool		has_too_many;	/* An answer: these have more entries than work_mem holds, so nothing was opened. */
@@ -191,6 +212,7 @@ typedef struct HtableSourceRow
 	HtableSource *awaited;		/* This source has given that answer. */
 	const rc_row *cells;		/* They are valid until the next call.  Above the decode stage, the node's slot has the row. */
 	bool		recheck;		/* Nothing has tested the pushed-down quals on this row. */
+	bool		has_passed;		/* For DISTINCT: the previous row has passed all quals. */
 } HtableSourceRow;
 
 typedef enum HtableClose
@@ -242,7 +264,7 @@ struct HtableSource
 };
 
 /* Only pipeline.c names the stages. */
-extern const HtableSourceOps htable_lookup_stage, htable_decode_stage, htable_spool_stage, htable_read_stage,
+extern const HtableSourceOps htable_lookup_stage, htable_decode_stage, htable_spool_stage, htable_seek_stage, htable_read_stage,
 			htable_open_scan_stage, htable_row_mark_stage, htable_overlay_stage, htable_index_stage, htable_two_step_stage;
 
 /* Makes a stage on top of `input`, in the query's memory context. */

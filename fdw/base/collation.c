@@ -1,0 +1,76 @@
+/*
+ * collation.c
+ *		Finds out whether a collation sorts strings by their bytes, which in UTF-8 is by code point.
+ *
+ * PostgreSQL knows that of "C" and of its built-in collations.  The name C.UTF-8 proves nothing: before glibc 2.35,
+ * distributions defined that locale by rules that misplace some characters.  For a locale without rules, glibc's
+ * strcoll is strcmp (string/strcoll_l.c).
+ */
+#include "base.h"
+
+#include <langinfo.h>
+#include <locale.h>
+
+#include "catalog/pg_collation.h"
+#include "catalog/pg_database.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/syscache.h"
+
+/* Returns the C library's locale of a database or collation, or NULL if it has another provider. */
+static char *
+libc_locale(int cache, Oid oid, AttrNumber provider_attno, AttrNumber locale_attno)
+{
+	HeapTuple	tuple = SearchSysCache1(cache, ObjectIdGetDatum(oid));
+	char	   *name = NULL;
+	bool		isnull;
+	Datum		locale;
+
+	if (!HeapTupleIsValid(tuple))
+		return NULL;
+	locale = SysCacheGetAttr(cache, tuple, locale_attno, &isnull);
+	if (!isnull && DatumGetChar(SysCacheGetAttr(cache, tuple, provider_attno, &isnull)) == COLLPROVIDER_LIBC)
+		name = TextDatumGetCString(locale);
+	ReleaseSysCache(tuple);
+	return name;
+}
+
+/* Loading a locale opens files, so the last answer is cached. */
+static bool
+has_no_rules(const char *name)
+{
+	static bool answer = false;
+#ifdef __GLIBC__
+	static char cached_name[NAMEDATALEN];
+	locale_t	locale;
+	union
+	{
+		char	   *string;
+		unsigned int number;
+	}			rules;
+
+	if (strcmp(name, cached_name) == 0)
+		return answer;
+	locale = newlocale(LC_COLLATE_MASK, name, (locale_t) 0);
+	if (locale == (locale_t) 0)
+		return false;
+	rules.string = nl_langinfo_l(_NL_COLLATE_NRULES, locale);
+	answer = rules.number == 0;
+	freelocale(locale);
+	strlcpy(cached_name, name, sizeof(cached_name));
+#endif
+	return answer;
+}
+
+bool
+htable_collation_is_bytewise(Oid collation)
+{
+	const char *name;
+
+	if (compat_collate_is_c(collation))
+		return true;
+	name = collation == DEFAULT_COLLATION_OID ?
+		libc_locale(DATABASEOID, MyDatabaseId, Anum_pg_database_datlocprovider, Anum_pg_database_datcollate) :
+		libc_locale(COLLOID, collation, Anum_pg_collation_collprovider, Anum_pg_collation_collcollate);
+	return name != NULL && strncmp(name, "C.", 2) == 0 && has_no_rules(name);
+}

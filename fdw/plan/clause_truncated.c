@@ -1,0 +1,119 @@
+/*
+ * clause_truncated.c
+ *		Recognizes predicates on a truncated key part, such as at::date = '2024-01-20' and those with date_trunc.
+ *
+ * keyrange_truncated.c makes their ranges.  It needs an expression that never decreases as the column grows, except
+ * where one known time zone changes its offset.  So a timestamptz may be converted only once.
+ */
+#include "clause_common.h"
+
+#include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+
+static bool
+is_constant(const Node *node)
+{
+	return IsA(node, Const) && !((const Const *) node)->constisnull;
+}
+
+/* Abbreviations take precedence over zones of the same name, and may have transitions of their own. */
+static bool
+is_zone_name(const char *name)
+{
+	return (strchr(name, '/') != NULL || pg_strcasecmp(name, "UTC") == 0) && pg_tzset(name) != NULL;
+}
+
+/* Returns the argument that an allowed function truncates or converts, or NULL.  Sets *zone if the call names one. */
+static Node *
+truncated_argument(const FuncExpr *call, char **zone)
+{
+	int			place = 1;
+	int			zone_place = -1;
+
+	switch (call->funcid)
+	{
+		case F_DATE_TIMESTAMP:
+		case F_DATE_TIMESTAMPTZ:
+		case F_TIMESTAMP_DATE:
+		case F_TIMESTAMPTZ_DATE:
+			place = 0;
+			break;
+		case F_DATE_TRUNC_TEXT_TIMESTAMP:
+		case F_DATE_TRUNC_TEXT_TIMESTAMPTZ:
+			break;
+		case F_DATE_TRUNC_TEXT_TIMESTAMPTZ_TEXT:
+			zone_place = 2;
+			break;
+		case F_TIMEZONE_TEXT_TIMESTAMPTZ:
+			zone_place = 0;
+			break;
+		default:
+			return NULL;
+	}
+	for (int i = 0; i < list_length(call->args); i++)
+	{
+		if (i != place && !is_constant(list_nth(call->args, i)))
+			return NULL;
+	}
+	if (zone_place >= 0)
+		*zone = TextDatumGetCString(list_nth_node(Const, call->args, zone_place)->constvalue);
+	return zone_place < 0 || is_zone_name(*zone) ? list_nth(call->args, place) : NULL;
+}
+
+static HtableColumn *
+match(HtableClauseContext *cx, Node *node, char **zone)
+{
+	HtableColumn *column;
+	int			conversions = 0;
+
+	*zone = "";
+	if (!IsA(node, FuncExpr))
+		return NULL;
+	while (IsA(node, FuncExpr))
+	{
+		node = truncated_argument((FuncExpr *) node, zone);
+		if (node == NULL)
+			return NULL;
+		conversions += exprType(node) == TIMESTAMPTZOID;
+	}
+	column = htable_operand_match(cx, node).column;
+	return conversions <= 1 && column != NULL && column->kind == HTABLE_COLUMN_KEY &&
+		getBaseType(column->typid) == getBaseType(exprType(node)) ? column : NULL;
+}
+
+HtableColumn *
+htable_truncated_column(HtableClauseContext *cx, Node *node)
+{
+	char	   *zone;
+
+	return match(cx, node, &zone);
+}
+
+HtableClause
+htable_clause_truncated(HtableClauseContext *cx, Node *left, Oid opno, Node *right)
+{
+	char	   *zone;
+	const HtableColumn *column = match(cx, left, &zone);
+	const char *refusal = htable_clause_column_refusal(cx, column);
+	HtableCompare compare;
+	bool		by_bytes;
+	Oid			ltype;
+	Oid			rtype;
+	List	   *cond;
+
+	if (refusal != NULL || (refusal = htable_operand_right_refusal(cx, right)) != NULL)
+		return htable_clause_local(refusal);
+	if (column->codec->equality_only || !htable_operand_compare(opno, exprType(left), &by_bytes, &compare))
+		return htable_clause_local("the operator is no range of keys");
+	/* This comparison would convert the left side again, and times in a gap of the zone would be out of order. */
+	op_input_types(opno, &ltype, &rtype);
+	if (ltype == TIMESTAMPOID && rtype == TIMESTAMPTZOID)
+		return htable_clause_local("a timestamp without time zone is compared with a timestamp with time zone");
+	cond = htable_clause_cond(HTABLE_COND_TRUNCATED,
+							  list_make4(makeInteger(compare), copyObject(left), makeString(zone), htable_operand_place(cx, (Expr *) right)));
+	return htable_clause_pushed(HTABLE_CLAUSE_SUPERSET, HTABLE_TARGET_KEY,
+								htable_clause_cond(HTABLE_COND_PART, list_make2(makeInteger(column->part), cond)));
+}

@@ -1,0 +1,182 @@
+/*
+ * seek_plan.c
+ *		Plans scans that read their key ranges in pieces (source/seek.c): for the order of signed parts, and for DISTINCT.
+ *
+ * A path for DISTINCT returns fewer rows than its relation has.  That is right only if the relation is all that the
+ * query reads, and the result depends on no row but the first of each group.
+ */
+#include "plan.h"
+
+#include "nodes/makefuncs.h"
+#include "optimizer/clauses.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/restrictinfo.h"
+#include "utils/selfuncs.h"
+
+/*
+ * The first groups, which take a few dozen milliseconds at most, are priced like this many rows each.  Groups grow after
+ * ANALYZE while their number stays, and a seek spares the region servers the whole group.
+ */
+#define CHEAP_GROUPS		DEFAULT_NUM_DISTINCT
+#define CHEAP_GROUP_ROWS	4
+
+/* The budget allows for so many times the expected reads, and for so many more. */
+#define TOLERANCE			2
+#define SPARE_READS			16
+
+/* It also allows for reads that cost this share of reading all rows. */
+#define TRIAL_SHARE			0.25
+
+/* ---- which queries need one row of each group ---- */
+
+/* Returns the expressions that decide the result of a query that ignores duplicates, or NIL. */
+static List *
+deciding_exprs(PlannerInfo *root)
+{
+	const Query *query = root->parse;
+	List	   *all = list_make2(root->processed_tlist, query->havingQual);
+	ListCell   *lc;
+
+	if (query->commandType != CMD_SELECT || root->rowMarks != NIL || query->hasWindowFuncs || query->hasTargetSRFs ||
+		query->groupingSets != NIL || (!query->hasAggs && query->groupClause == NIL && query->distinctClause == NIL) ||
+		contain_volatile_functions((Node *) all) || contain_subplans((Node *) all))
+		return NIL;
+	if (!query->hasAggs && query->groupClause == NIL)
+		return get_sortgrouplist_exprs(query->distinctClause, root->processed_tlist);
+	foreach(lc, pull_var_clause((Node *) all, PVC_INCLUDE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
+	{
+		if (!IsA(lfirst(lc), Var) && !(IsA(lfirst(lc), Aggref) && lfirst_node(Aggref, lc)->aggdistinct != NIL))
+			return NIL;
+	}
+	return all;
+}
+
+/* Returns the key part that a column of the query is in this relation, which may be a partition, or -1. */
+static int
+key_part_of(PlannerInfo *root, const RelOptInfo *rel, const Node *node)
+{
+	const RelOptInfo *top = IS_OTHER_REL(rel) ? find_base_rel(root, bms_singleton_member(rel->top_parent_relids)) : rel;
+	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
+	ListCell   *above;
+	ListCell   *here;
+
+	forboth(above, top->reltarget->exprs, here, rel->reltarget->exprs)
+	{
+		const Var  *var = lfirst(here);
+
+		if (equal(lfirst(above), node) && IsA(var, Var) && var->varno == (int) rel->relid && var->varattno > 0 &&
+			mapping->columns[var->varattno - 1]->kind == HTABLE_COLUMN_KEY)
+			return mapping->columns[var->varattno - 1]->part;
+	}
+	return -1;
+}
+
+int
+htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	int			nkeys = info->mapping->nkeys;
+	List	   *wanted = NIL;
+	int			nparts = 0;
+	Node	   *quals;
+	bool	   *single;
+	ListCell   *lc;
+
+	if (!htable_enable_skip_scan || nkeys < 2 || info->by_keys || rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
+		return 0;
+	foreach(lc, pull_var_clause((Node *) deciding_exprs(root), PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
+	{
+		int			part = key_part_of(root, rel, lfirst(lc));
+
+		nparts = part < 0 ? nkeys : Max(nparts, part + 1);
+	}
+	/* The scan evaluates its quals twice. */
+	quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
+	if (nparts == 0 || nparts == nkeys || contain_volatile_functions(quals) || contain_subplans(quals))
+		return 0;
+	if (!root->parse->hasAggs && root->parse->groupClause == NIL && root->parse->hasDistinctOn)
+		wanted = list_difference_ptr(root->sort_pathkeys, root->distinct_pathkeys);
+	single = palloc_array(bool, nkeys);
+	for (int i = 0; i < nkeys; i++)
+		single[i] = i < nparts || info->restrictions.single[i];
+	*within = htable_order_find(root, rel, wanted, single, true);
+	return list_length(within->pathkeys) == list_length(wanted) ? nparts : 0;
+}
+
+/* ---- costs ---- */
+
+/* Estimates the number of distinct values of the first parts among the rows that the scan reads. */
+static double
+count_groups(PlannerInfo *root, RelOptInfo *rel, int nparts)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	List	   *vars = NIL;
+
+	for (int i = 0; i < nparts; i++)
+	{
+		const HtableColumn *column = info->mapping->keys[i].column;
+
+		if (!info->restrictions.single[i])
+			vars = lappend(vars, makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0));
+	}
+	if (vars == NIL)
+		return 1;
+	/* Key ranges select whole groups, so their share of the rows is their share of the groups. */
+	return clamp_row_est(estimate_num_groups(root, vars, rel->tuples, NULL, NULL) *
+						 (info->restrictions.skip != NULL || info->restrictions.single[0] ? 1 :
+						  Min(htable_cost_rows_read(root, rel, &info->restrictions) / Max(rel->tuples, 1), 1)));
+}
+
+static Cost
+read_cost(const Path *path)
+{
+	const HtableTableOptions *options = ((HtableRelInfo *) path->parent->fdw_private)->mapping->options;
+
+	return options->can->call_cost * Max(options->salt_buckets, 1);
+}
+
+/* Returns the cost of the groups after the first, each of which takes so many reads. */
+static Cost
+groups_cost(const Path *path, double groups, int reads)
+{
+	const HtableRelInfo *info = path->parent->fdw_private;
+	double		cheap = info->mapping->options->can->seeks_slowly ? 0 : Min(groups - 1, CHEAP_GROUPS);
+
+	return cheap * CHEAP_GROUP_ROWS * Max(info->mapping->options->salt_buckets, 1) * (info->row.read + info->row.send) +
+		(groups - 1 - cheap) * reads * read_cost(path);
+}
+
+/* The arguments are in the order of HtableSeekPrivate. */
+static void
+set_seek(ForeignPath *path, List *signed_parts, int promised, int nparts, double budget)
+{
+	lthird(path->fdw_private) = list_make4(signed_parts, makeInteger(promised), makeInteger(nparts), makeInteger((int) Min(budget, PG_INT32_MAX)));
+}
+
+void
+htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
+{
+	/* The second half of a head takes another read.  A LIMIT is worth that, since a sort has no bound if the estimate is low. */
+	if (root->parse->limitCount == NULL)
+		path->path.total_cost += read_cost(&path->path);
+	/* Each further head takes a probe and two reads. */
+	path->path.total_cost += groups_cost(&path->path, count_groups(root, path->path.parent, llast_int(signed_parts)), 3);
+	set_seek(path, signed_parts, list_length(signed_parts), 0, 0);
+}
+
+void
+htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, List *within, int nparts)
+{
+	RelOptInfo *rel = path->path.parent;
+	const HtableRelInfo *info = rel->fdw_private;
+	double		groups = count_groups(root, rel, nparts);
+	int			reads = 1 + 2 * list_length(within);
+	Cost		startup = read_cost(&path->path) + (info->restrictions.skip != NULL ? info->restrictions.skip->cost : 0);
+	Cost		all_rows = path->path.total_cost - startup;
+
+	set_seek(path, list_union_int(promised, within), list_length(promised), nparts,
+			 Max(TOLERANCE * groups * reads + SPARE_READS, TRIAL_SHARE * all_rows / read_cost(&path->path)));
+	path->path.startup_cost = startup;
+	path->path.total_cost = startup + groups_cost(&path->path, groups, reads) + all_rows * Min(groups / path->path.rows, 1);
+	path->path.rows = Min(path->path.rows, groups);
+}
