@@ -395,6 +395,7 @@ Datum
 htable_alter_family(PG_FUNCTION_ARGS)
 {
 	FamilyChange wanted;
+	HtableTableChange how = table_alteration;
 
 	htable_ddl_check_writable("htable_alter_family()");
 	wanted.change = read_action(text_to_cstring(PG_GETARG_TEXT_PP(2)));
@@ -413,7 +414,8 @@ htable_alter_family(PG_FUNCTION_ARGS)
 								   "It would keep the values of the dropped family.");
 		htable_session_release_owned(connection);
 	}
-	change(fcinfo, &table_alteration, &wanted);
+	how.removes_rows = wanted.change == RC_FAMILY_DROP;
+	change(fcinfo, &how, &wanted);
 	PG_RETURN_VOID();
 }
 

@@ -256,6 +256,9 @@ isnt($pg->refusal("SELECT htable_drop_table('direct', '$hbase{item}')"), 'no err
 is(rows('rows'), 'z not written', '... which leaves the entry as it was');
 $pg->run(q{ALTER FOREIGN TABLE seen OPTIONS (ADD truncatable 'on')}, 'TRUNCATE seen');
 is(rows('finish') . items(), 'z changed since', 'no row comes back after TRUNCATE');
+cut(q{INSERT INTO item VALUES ('y')}, \&kill_backend);
+$pg->run(map { "SELECT htable_alter_family('direct', '$hbase{item}', $_)" } q{'add', 'other'}, q{'drop', 'cf'}, q{'add', 'cf'});
+is(rows('finish') . items(), 'y changed since', '... or after its family was dropped');
 
 # ---- the files ----
 
