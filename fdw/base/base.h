@@ -150,6 +150,14 @@ extern char *htable_explain_expression(ForeignScanState *node, ExplainState *es,
 /* Returns the palloc'd path of a program or library that is installed in this library's directory. */
 extern char *htable_install_path(const char *name);
 
+/* ---- attempt.c ---- */
+
+/*
+ * Returns the error that `run` raises, or NULL.  The subtransaction is also rolled back if `run` returns false.
+ * Without one, `run` must hold no resource but memory.
+ */
+extern ErrorData *htable_attempt(bool (*run) (void *), void *arg, bool in_subtransaction);
+
 /* ---- collation.c ---- */
 
 /* Is the collation verified to sort strings by their bytes? */

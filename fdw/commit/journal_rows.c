@@ -335,36 +335,26 @@ visit_table(HtableKeptEntry *kept, List *rows)
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
 
+static bool
+read_table(void *rows)
+{
+	visit_table(NULL, rows);
+	return true;
+}
+
 /* The keys and values of a table that cannot be read are still needed for a repair by hand. */
 static void
 try_table(HtableKeptEntry *kept, List *rows)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
+	ErrorData  *error = htable_attempt(read_table, rows, true);
 
-	BeginInternalSubTransaction(NULL);
-	PG_TRY();
-	{
-		visit_table(kept, rows);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-		CurrentResourceOwner = owner;
-		error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : WARNING;
-		ThrowErrorData(error);
-		for (int i = 0; i < list_length(rows); i++)
-			((HtableJournalRow *) list_nth(rows, i))->outcome = RC_JOURNAL_UNKNOWN;
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(caller);
-	CurrentResourceOwner = owner;
+	Assert(kept == NULL);
+	if (error == NULL)
+		return;
+	error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : WARNING;
+	ThrowErrorData(error);
+	for (int i = 0; i < list_length(rows); i++)
+		((HtableJournalRow *) list_nth(rows, i))->outcome = RC_JOURNAL_UNKNOWN;
 }
 
 /* ---- all rows ---- */

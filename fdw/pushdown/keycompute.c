@@ -79,6 +79,22 @@ ends_query(int sqlerrcode)
 		category == ERRCODE_SYSTEM_ERROR || category == ERRCODE_INTERNAL_ERROR || sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
+typedef struct Call
+{
+	void	   *(*run) (void *);
+	void	   *arg;
+	void	   *result;
+} Call;
+
+static bool
+make_call(void *arg)
+{
+	Call	   *call = arg;
+
+	call->result = call->run(call->arg);
+	return true;
+}
+
 /*
  * Built-in functions leave nothing behind but memory when they reject a value.  Others need a subtransaction, so
  * their plan runs without workers.  Only if a parallel query has called this one does their error end it.
@@ -86,41 +102,19 @@ ends_query(int sqlerrcode)
 void *
 htable_computation_try(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	void	   *volatile result = NULL;
+	Call		call = {run, arg};
+	ErrorData  *error;
 
 	if (!is_built_in && IsInParallelMode())
 		return run(arg);
-	if (!is_built_in)
-		BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(caller);
-	PG_TRY();
-	{
-		result = run(arg);
-		if (!is_built_in)
-			ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		FlushErrorState();
-		if (!is_built_in)
-			RollbackAndReleaseCurrentSubTransaction();
-		MemoryContextSwitchTo(caller);
-		CurrentResourceOwner = owner;
-		if (rejects_value(error->sqlerrcode))
-			result = if_rejected;
-		else if (is_built_in || ends_query(error->sqlerrcode))
-			ReThrowError(error);
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(caller);
-	CurrentResourceOwner = owner;
-	return result;
+	error = htable_attempt(make_call, &call, !is_built_in);
+	if (error == NULL)
+		return call.result;
+	if (rejects_value(error->sqlerrcode))
+		return if_rejected;
+	if (is_built_in || ends_query(error->sqlerrcode))
+		ReThrowError(error);
+	return NULL;
 }
 
 HtableRangeSet *
