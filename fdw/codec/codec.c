@@ -143,6 +143,9 @@ refuse_type(Oid typid, HtableEncoding encoding, const char *column_name)
 		detail = "HBase defines no bytes for dates: some programs store days in 4 bytes, others milliseconds in 8.";
 		hint = "Declare the column as integer or timestamp, or use encoding \"text\".";
 	}
+	if ((base == DATEOID || base == TIMEOID) && encoding == HTABLE_ENCODING_BINARY)
+		hint = base == DATEOID ? "Set the option \"format\" to \"epoch_days\" or \"epoch_milliseconds\"." :
+			"Set the option \"format\" to \"epoch_milliseconds\", or use encoding \"text\".";
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_INVALID_DATA_TYPE),
 			 errmsg("column \"%s\" of type %s cannot have encoding \"%s\"",
@@ -171,9 +174,10 @@ static void
 adjust_properties(HtableCodecState *state)
 {
 	HtableCodec *codec = &state->codec;
-	bool		keeps_digits = codec->encoding == HTABLE_ENCODING_PHOENIX || codec->encoding == HTABLE_ENCODING_POSTGRES;
+	bool		keeps_digits = codec->encoding == HTABLE_ENCODING_PHOENIX || codec->encoding == HTABLE_ENCODING_POSTGRES || codec->format != NULL;
 
-	if (codec->encoding == HTABLE_ENCODING_POSTGRES && codec->canonical && (state->base_type == BPCHAROID || type_is_enum(state->base_type)))
+	if ((codec->encoding == HTABLE_ENCODING_POSTGRES || codec->format != NULL) && codec->canonical &&
+		(state->base_type == BPCHAROID || type_is_enum(state->base_type)))
 		adjust_string(codec);
 	switch (state->base_type)
 	{
@@ -304,6 +308,33 @@ set_descending(HtableCodecState *state)
 	codec->encode_bound = bound_descending;
 }
 
+/* ---- the option "null" ---- */
+
+static void
+encode_not_null(HtableCodec *codec, Datum value, StringInfo out)
+{
+	int			begin = out->len;
+
+	((HtableCodecState *) codec)->encode_unchecked(codec, value, out);
+	if (htable_codec_is_null(codec, htable_bytes_view(out->data + begin, out->len - begin)))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("value would be read back as NULL"),
+				 errdetail("Its bytes \"%s\" are those of the option \"null\".", htable_show_bytes(out->data + begin, out->len - begin))));
+}
+
+/* Hive has the same NULL for the elements of an array. */
+static void
+declare_null(HtableCodecState *state, rc_bytes bytes)
+{
+	state->codec.null_form = bytes;
+	state->codec.declares_null = true;
+	state->encode_unchecked = state->codec.encode;
+	state->codec.encode = encode_not_null;
+	if (state->element != NULL && state->codec.encoding == HTABLE_ENCODING_HIVE)
+		declare_null((HtableCodecState *) state->element, bytes);
+}
+
 /* ---- making one ---- */
 
 static const HtableCodecKind *
@@ -311,6 +342,8 @@ kind_of(HtableCodecState *state, const HtableColumnOptions *options, const char 
 {
 	bool		is_byte = state->base_type == INT2OID && options->length == 1;
 
+	if (options->format != NULL)
+		return htable_format_kind(state, options, column_name);
 	switch (options->encoding)
 	{
 		case HTABLE_ENCODING_TEXT:
@@ -445,6 +478,8 @@ htable_codec_make(const HtableColumnOptions *options, Oid typid, int32 typmod,
 	codec->descending = descending;
 	if (descending && state->element == NULL)
 		set_descending(state);
+	if (options->null != NULL)
+		declare_null(state, htable_option_bytes(options->null));
 	adjust_properties(state);
 	codec->never_empty = is_never_empty(state);
 	set_io_functions(state, !OidIsValid(kind->typid));

@@ -38,6 +38,7 @@ typedef struct HtableBadValue
 } HtableBadValue;
 
 typedef struct HtableCodec HtableCodec;
+typedef struct HtableCounting HtableCounting;
 
 struct HtableCodec
 {
@@ -47,15 +48,18 @@ struct HtableCodec
 	bool		canonical;		/* one value, one byte string: equality may go to the server */
 	HtableKeyOrder key_order;
 	bool		descending;		/* keys sort the other way round */
-	bool		equality_only;	/* HTABLE_KEY_BYTES holds for "=" alone, since the bytes sort in another order. */
+	bool		equality_only;	/* key_order holds for "=" alone, since the bytes sort in another order. */
 	bool		is_offset;		/* HTABLE_KEY_ORDERED_INTEGER has the bytes of codec_offset.c. */
 	bool		is_unsigned;
 	int			width;			/* bytes of every value, or 0 when it varies */
 	rc_phoenix_type phoenix_type;	/* encoding "phoenix" */
 	bool		rough;			/* ranges, and equality unless canonical, take in more than they say */
+	const char *format;			/* The option, or NULL. */
+	const HtableCounting *counting; /* Set for integers, dates and times with a format. */
 
 	/* The bytes that stand for NULL, which decode does not take; data NULL: none do */
 	rc_bytes	null_form;
+	bool		declares_null;	/* null_form is the option "null". */
 	bool		never_empty;	/* every value has bytes */
 
 	/*
@@ -122,12 +126,27 @@ htable_codec_empty_is_null(const HtableCodec *codec)
 	return codec->null_form.data != NULL && codec->null_form.len == 0;
 }
 
-/* Are the bytes those of Bytes.toBytes(long), which HBase can add up? */
+/* Are the bytes those of Bytes.toBytes(long), which HBase can add up?  It must not take NULL for a number. */
 static inline bool
 htable_codec_is_java_long(const HtableCodec *codec)
 {
-	return codec->encoding == HTABLE_ENCODING_BINARY && codec->key_order == HTABLE_KEY_SIGNED && codec->width == sizeof(int64);
+	return codec->encoding == HTABLE_ENCODING_BINARY && codec->key_order == HTABLE_KEY_SIGNED && codec->width == sizeof(int64) &&
+		codec->null_form.len != sizeof(int64);
 }
+
+/* ---- codec_format.c: values as counts of units ---- */
+
+/* Returns the microseconds of one count; 1 for integers. */
+extern int64 htable_format_unit(const HtableCodec *codec);
+
+/* Narrows an inclusive range to the counts that the format holds.  Returns false if none is left. */
+extern bool htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *upper);
+
+/* Writes such a count in ascending order, and returns its length.  `out` has HTABLE_SPELLING_SIZE bytes. */
+extern int	htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out);
+
+/* Do two codecs of one type have the same format, or both none? */
+extern bool htable_same_format(const HtableCodec *a, const HtableCodec *b);
 
 /* ---- codec_offset.c and codec_postgres.c: what pushdown must know of their numbers ---- */
 

@@ -43,7 +43,7 @@ encode_string(HtableCodec *codec, Datum value, StringInfo out)
 	int			begin = out->len;
 
 	htable_encode_text(codec, value, out);
-	if (out->len - begin == 2 && memcmp(out->data + begin, "\\N", 2) == 0)
+	if (!codec->declares_null && out->len - begin == 2 && memcmp(out->data + begin, "\\N", 2) == 0)
 		refuse_value(codec, ERRCODE_INVALID_PARAMETER_VALUE, "\\N", "Hive reads it as NULL.");
 }
 
@@ -185,7 +185,7 @@ encode_array(HtableCodec *codec, Datum value, StringInfo out)
 			appendStringInfoChar(out, SEPARATOR);
 		at = out->len;
 		if (nulls[i])
-			appendStringInfoString(out, "\\N");
+			appendBinaryStringInfo(out, (const char *) element->null_form.data, element->null_form.len);
 		else
 			element->encode(element, values[i], out);
 		if (memchr(out->data + at, SEPARATOR, out->len - at) != NULL)

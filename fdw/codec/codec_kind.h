@@ -36,6 +36,7 @@ typedef struct HtableCodecState
 	HtableDecode decode_ascending;	/* descending order: of the bytes turned around */
 	HtableEncode encode_ascending;
 	HtableEncode bound_ascending;
+	HtableEncode encode_unchecked;	/* option "null": may give its bytes */
 	HtableDecode decode_base;	/* domains: of the base type */
 	bool		in_key;			/* the column is a part of the row key */
 	HtableCodec *element;		/* arrays: of what they hold; see codec_json.c */
@@ -74,6 +75,17 @@ extern const HtableCodecKind *htable_binary_offset_kind(HtableCodecState *state,
 /* The second has the types that the first leaves to it.  They set the codec's own fields. */
 extern const HtableCodecKind *htable_postgres_kind(HtableCodecState *state);
 extern const HtableCodecKind *htable_postgres_text_kind(HtableCodecState *state);
+
+/* ---- codec_format.c and codec_canonical.c ---- */
+
+/* Returns the kind for the option "format", and sets the codec's own fields.  Errors: 22023. */
+extern const HtableCodecKind *htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name);
+
+/* Makes the encoding's kind canonical.  Returns why it cannot, or NULL. */
+extern const char *htable_canonical_kind(HtableCodecState *state, HtableCodecKind *kind);
+
+/* Reports bytes in another spelling (22P02, 22007). */
+extern bool htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
 
 /* ---- codec.c ---- */
 

@@ -426,6 +426,8 @@ htable_pattern_of_value(const HtableColumn *column, const char *guard)
 	if (codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_BINARY &&
 		codec->encoding != HTABLE_ENCODING_PHOENIX && codec->encoding != HTABLE_ENCODING_POSTGRES)
 		return NULL;
+	if (codec->format != NULL)
+		return NULL;
 	if (codec->typid == TEXTOID || codec->typid == VARCHAROID)
 		known = put_string(&pattern, codec->typmod, guard);
 	else if (codec->encoding == HTABLE_ENCODING_POSTGRES)

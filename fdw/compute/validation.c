@@ -11,6 +11,16 @@
 /* Eight bytes from -HTABLE_SUMMAND_LIMIT on and below HTABLE_SUMMAND_LIMIT. */
 #define SMALL_NUMBER	"(?:\\x00{4}|\\xFF{4}).{4}"
 
+static char *
+literal(rc_bytes bytes)
+{
+	StringInfo	out = makeStringInfo();
+
+	for (size_t i = 0; i < bytes.len; i++)
+		appendStringInfo(out, "\\x%02X", bytes.data[i]);
+	return out->data;
+}
+
 /* ---- cells ---- */
 
 bool
@@ -32,26 +42,20 @@ htable_validation_cell_filter(const HtableColumn *column, bool sum, HtableHost *
 {
 	const char *value = sum ? SMALL_NUMBER : htable_pattern_of_value(column, "");
 
+	if (column->codec->null_form.len > 0)
+		value = psprintf("%s|%s", value, literal(column->codec->null_form));
 	return filter_of_cell(column, psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""), false, host);
 }
 
 rc_bytes
 htable_not_null_filter(const HtableColumn *column, HtableHost *host)
 {
+	if (column->codec->null_form.len > 0)
+		return filter_of_cell(column, psprintf("^%s\\z", literal(column->codec->null_form)), false, host);
 	return htable_codec_empty_is_null(column->codec) ? filter_of_cell(column, "^.", true, host) : (rc_bytes) {NULL, 0};
 }
 
 /* ---- row keys ---- */
-
-static char *
-literal(rc_bytes bytes)
-{
-	StringInfo	out = makeStringInfo();
-
-	for (size_t i = 0; i < bytes.len; i++)
-		appendStringInfo(out, "\\x%02X", bytes.data[i]);
-	return out->data;
-}
 
 /* The bytes of a part of varying length, at none of which `end` begins.  NULL: there is no pattern. */
 static char *

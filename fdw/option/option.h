@@ -45,6 +45,41 @@ typedef struct HtableCapabilities
 
 extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capabilities, htable_remote_snapshot_capabilities;
 
+/* ---- option_format.c ---- */
+
+/* Longest value of the column option "format"; an ISO time needs half of it. */
+#define HTABLE_FORMAT_MAX		64
+
+/* Room for a value in any format.  Only the fraction has more digits than its keyword has letters. */
+#define HTABLE_SPELLING_SIZE	(HTABLE_FORMAT_MAX + 6)
+
+typedef enum HtableDateField
+{
+	HTABLE_DATE_YEAR, HTABLE_DATE_MONTH, HTABLE_DATE_DAY, HTABLE_DATE_HOUR, HTABLE_DATE_MINUTE, HTABLE_DATE_SECOND,
+	HTABLE_DATE_FRACTION, HTABLE_DATE_FIELDS
+} HtableDateField;
+
+typedef struct HtableFormat
+{
+	enum
+	{
+		HTABLE_SPELL_CANONICAL, HTABLE_SPELL_DIGITS, HTABLE_SPELL_EPOCH, HTABLE_SPELL_PATTERN
+	}			kind;
+	int64		unit;			/* Microseconds in one step of an epoch format. */
+	int			width;			/* Bytes of the zeros or the pattern. */
+
+	/* Patterns only: */
+	char		text[HTABLE_SPELLING_SIZE]; /* A value with zeros in all fields. */
+	int			offsets[HTABLE_DATE_FIELDS];
+	int			digits[HTABLE_DATE_FIELDS]; /* 0 for absent fields. */
+	int			first;			/* The coarsest and the finest field. */
+	int			last;
+	bool		is_unordered;	/* A field precedes a coarser one. */
+} HtableFormat;
+
+/* Parses the option.  Returns why it is malformed, or NULL. */
+extern const char *htable_option_format(const char *value, HtableFormat *format);
+
 /* ---- option_resolved.c ---- */
 
 typedef enum HtableShape
@@ -65,6 +100,13 @@ typedef enum HtableEncoding
 	HTABLE_ENCODING_JSON,
 	HTABLE_ENCODING_POSTGRES	/* This keeps every value of PostgreSQL's types. */
 } HtableEncoding;
+
+/* Does the encoding define bytes for NULL that the option "null" cannot replace? */
+static inline bool
+htable_encoding_fixes_null(HtableEncoding encoding)
+{
+	return encoding == HTABLE_ENCODING_ORDERED || encoding == HTABLE_ENCODING_PHOENIX || encoding == HTABLE_ENCODING_JSON;
+}
 
 /* The encodings "binary", "ordered" and "phoenix" have a sort order of their own. */
 typedef enum HtableOrder
@@ -184,6 +226,7 @@ typedef struct HtableTableOptions
 	bool		use_remote_estimate;
 	Size		analyze_size;
 	HtableMapEncoding map_encoding;
+	char	   *null;			/* It has escapes. */
 	HtableOnBad on_bad_value;
 	HtableOnBad on_bad_key;
 	int			parallel_workers;	/* It is -1 if it is not given. */
@@ -267,6 +310,8 @@ typedef struct HtableColumnOptions
 	char	   *terminator;		/* This and `missing` have escapes. */
 	HtableOnBad on_bad_value;
 	char	   *missing;
+	char	   *format;
+	char	   *null;			/* It has escapes. */
 	bool		force_null;		/* Only columns of CSV files have this and the next. */
 	bool		force_not_null;
 } HtableColumnOptions;

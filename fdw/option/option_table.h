@@ -88,6 +88,10 @@ extern const char *htable_check_phoenix_type(const char *value, const char **mus
 extern const char *htable_check_bytes(const char *value, const char **must);
 extern const char *htable_check_value(const char *value, const char **must);
 
+/* ---- option_format.c ---- */
+
+extern const char *htable_check_format(const char *value, const char **must);
+
 /* ---- option_storage.c ---- */
 
 extern const char *htable_check_storage(const char *value, const char **must);

@@ -195,6 +195,12 @@ htable_option_check_together(Oid context, List *given)
 		reason = psprintf("\"phoenix_type\" has no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "unsigned") && !word_has_encoding(word))
 		reason = psprintf("\"unsigned\" has no meaning for \"%s\"", word);
+	else if (htable_option_given(given, "format") && !word_has_encoding(word))
+		reason = psprintf("\"format\" has no meaning for \"%s\"", word);
+	else if (htable_option_given(given, "null") && (!word_has_encoding(word) || strcmp(word, ":key") == 0))
+		reason = psprintf("\"null\" has no meaning for \"%s\"", word);
+	else if (table.null != NULL && htable_encoding_fixes_null(table.encoding))
+		reason = "\"null\" has no meaning with an \"encoding\" that has its own NULL";
 	else if (htable_option_given(given, "element") && (word[0] == ':' || word_is_map(word)))
 		reason = psprintf("\"element\" has no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "missing") && (word[0] == ':' || word_is_map(word)))
@@ -204,7 +210,7 @@ htable_option_check_together(Oid context, List *given)
 	else if (htable_option_given(given, "missing") && htable_option_given(given, "element"))
 		reason = "\"missing\" and \"element\" exclude each other";
 	else if (htable_option_given(given, "length") && strcmp(word, ":key") != 0 &&
-			 !htable_option_given(given, "phoenix_type") && !htable_option_given(given, "unsigned") &&
+			 !htable_option_given(given, "phoenix_type") && !htable_option_given(given, "unsigned") && !htable_option_given(given, "format") &&
 			 strcmp(defGetString(htable_option_given(given, "length")), "1") != 0)
 		reason = "\"length\" needs \"column\" to be \":key\"";
 	else if (htable_option_given(given, "terminator") && strcmp(word, ":key") != 0)

@@ -337,6 +337,7 @@ compare_types(HtableComparison *c, HtableOperand operand, Oid opno, Oid collatio
 	Oid			ltype;
 	Oid			rtype;
 	Oid			base = getBaseType(c->column->typid);
+	bool		equality_only = c->column->codec != NULL && c->column->codec->equality_only;
 
 	op_input_types(opno, &ltype, &rtype);
 	if (rtype == ANYENUMOID)
@@ -351,9 +352,9 @@ compare_types(HtableComparison *c, HtableOperand operand, Oid opno, Oid collatio
 	c->about = operand.rounded || (rtype == TIMESTAMPTZOID && (base == TIMESTAMPOID || base == DATEOID)) ||
 		(rtype == TIMESTAMPOID && base == DATEOID && c->column->codec->key_order == HTABLE_KEY_BYTES);
 	if (operand.trimmed != c->wider || !type_fits(operand.column, operand.type, rtype) ||
-		(c->about && (c->is_array || c->differs)))
+		(c->about && (c->is_array || c->differs || equality_only)))
 		c->refusal = htable_operand_types_refusal(c->column, rtype);
-	else if (c->compare != HTABLE_EQ && c->column->codec != NULL && c->column->codec->equality_only)
+	else if (c->compare != HTABLE_EQ && equality_only)
 		c->refusal = "the column's bytes do not sort as its values do";
 	else
 		c->refusal = htable_operand_collation_refusal(operand.type, collation, c->compare, by_bytes);

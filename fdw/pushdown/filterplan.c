@@ -98,11 +98,12 @@ htable_filterplan_compare_state(const HtableColumn *column, bool equality)
 HtableClauseState
 htable_filterplan_null_state(const HtableColumn *column, bool is_null)
 {
-	bool		may_be_null = column->codec->null_form.len > 0 || column->element > 0 ||
+	bool		may_be_null = (column->codec->null_form.len > 0 && !column->codec->declares_null) || column->element > 0 ||
 		(column->on_bad != HTABLE_ON_BAD_ERROR && !decodes_always(column)) || column->may_be_dead;
 
+	/* a MOB family may show the filter a stand-in for the bytes of NULL */
 	if (!may_be_null)
-		return HTABLE_CLAUSE_EXACT;
+		return column->codec->null_form.len > 0 ? HTABLE_CLAUSE_SUPERSET : HTABLE_CLAUSE_EXACT;
 	/* a cell that is read as NULL is there all the same */
 	return is_null ? HTABLE_CLAUSE_LOCAL : HTABLE_CLAUSE_SUPERSET;
 }
@@ -125,6 +126,8 @@ test_value_exists(const HtableColumn *column)
 		return test_make(TEST_EVERYTHING, NULL);
 	if (htable_codec_empty_is_null(column->codec))
 		return test_compare(column, RC_GREATER, column->codec->null_form);
+	if (column->codec->declares_null)
+		return test_compare(column, RC_NOT_EQUAL, column->codec->null_form);
 	return test_make(TEST_EXISTS, column);
 }
 
@@ -302,7 +305,7 @@ test_is_null(const HtableColumn *column)
 {
 	HtableTest *missing = test_make(TEST_MISSING, column);
 
-	if (!htable_codec_empty_is_null(column->codec))
+	if (!htable_codec_empty_is_null(column->codec) && !column->codec->declares_null)
 		return missing;
 	return test_join(TEST_ONE, list_make2(missing,
 										  test_compare(column, RC_EQUAL, column->codec->null_form)));
@@ -424,6 +427,25 @@ eval_comparison(List *cond, const HtableColumn *column, const HtableValues *valu
 	}
 }
 
+/* Does a row pass whose only cell has these bytes? */
+static bool
+accepts_bytes(const HtableColumn *column, const HtableTest *test, rc_bytes bytes)
+{
+	rc_cell		cell = {.family = column->family,.qualifier = column->qualifier,.value = bytes};
+	rc_row		row = {.cells = &cell,.ncells = 1};
+
+	return htable_filterplan_accepts(test, &row, 0);
+}
+
+/* Keeps the bytes of the option `null` from passing a comparison, unless NULL passes, as with <> ALL ('{}'). */
+static HtableTest *
+test_without_null(const HtableColumn *column, HtableTest *test)
+{
+	if (!column->codec->declares_null || test->kind == TEST_EVERYTHING || !accepts_bytes(column, test, column->codec->null_form))
+		return test;
+	return test_join(TEST_ALL, list_make2(test_value_exists(column), test));
+}
+
 /* A condition on the column's cell, or on its absence. */
 static HtableTest *
 eval_cell(List *cond, const HtableColumn *column, const HtableValues *values)
@@ -431,20 +453,18 @@ eval_cell(List *cond, const HtableColumn *column, const HtableValues *values)
 	HtableCondTag tag = intVal(linitial(cond));
 
 	if (tag == HTABLE_COND_CELL_NULL)
-		return test_is_null(column);
+		return column->codec->null_form.len > 0 ? test_or_stand_in(column, test_is_null(column)) : test_is_null(column);
 	if (tag == HTABLE_COND_CELL_NOT_NULL)
 		return test_value_exists(column);
-	return test_or_stand_in(column, eval_comparison(cond, column, values));
+	return test_or_stand_in(column, test_without_null(column, eval_comparison(cond, column, values)));
 }
 
 /* Rows that lack the cell pass as if they had what the option `missing` says. */
 static HtableTest *
 test_with_missing(const HtableColumn *column, HtableTest *test)
 {
-	rc_cell		cell = {.family = column->family,.qualifier = column->qualifier,.value = column->missing};
-	rc_row		row = {.cells = &cell,.ncells = 1};
 	rc_row		without = {.ncells = 0};
-	bool		passes = htable_filterplan_accepts(test, &row, 0);
+	bool		passes = accepts_bytes(column, test, column->missing);
 
 	if (passes == htable_filterplan_accepts(test, &without, 0))
 		return test;

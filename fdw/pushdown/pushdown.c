@@ -239,6 +239,8 @@ bound_of(Datum value, Oid type, Oid column_type, int64 unit, HtableCompare op)
 		case TIMESTAMPOID:
 			return column_type == TIMESTAMPTZOID ? converted_bound(value, false, column_type, unit)
 				: timestamp_bound(DatumGetTimestamp(value), unit);
+		case TIMEOID:
+			return (IntegerBound) {DatumGetTimeADT(value) / unit, DatumGetTimeADT(value) % unit == 0, 0};
 		case DATEOID:
 			return column_type == DATEOID ? date_bound(DatumGetDateADT(value))
 				: converted_bound(value, true, column_type, unit);
@@ -462,6 +464,36 @@ ordered_float_ranges(const HtableColumn *key, HtableCompare op, double value)
 	return ordered_between(key, first, last, codec->width);
 }
 
+/* ---- the option "format" ---- */
+
+static HtableRangeSet *
+counts_between(const HtableColumn *column, int64 lower, int64 upper)
+{
+	uint8_t		first[HTABLE_SPELLING_SIZE];
+	uint8_t		last[HTABLE_SPELLING_SIZE];
+
+	if (!htable_format_clip(column->codec, &lower, &upper))
+		return htable_ranges_none();
+	htable_format_put(column->codec, lower, first);
+	return ordered_between(column, first, last, htable_format_put(column->codec, upper, last));
+}
+
+static HtableRangeSet *
+format_ranges(const HtableColumn *column, HtableCompare op, Datum value, Oid type)
+{
+	IntegerBound b = bound_of(value, type, getBaseType(column->typid), htable_format_unit(column->codec), op);
+	int64		lower;
+	int64		upper;
+
+	if (op != HTABLE_EQ && column->codec->equality_only)
+		elog(ERROR, "a range was pushed on a column without order");
+	if (!integer_interval(b, op, PG_INT64_MIN, PG_INT64_MAX, &lower, &upper))
+		return htable_ranges_none();
+	if (column->codec->key_order == HTABLE_KEY_SIGNED && lower < 0 && upper >= 0)
+		return htable_ranges_union(list_make2(counts_between(column, lower, -1), counts_between(column, 0, upper)));
+	return counts_between(column, lower, upper);
+}
+
 /* ---- OrderedBytes ---- */
 
 /*
@@ -641,6 +673,8 @@ blank_ranges(const HtableColumn *column, HtableCompare op, Datum value)
 HtableRangeSet *
 htable_pushdown_compare(const HtableColumn *column, HtableCompare op, Datum value, Oid type)
 {
+	if (column->codec->counting != NULL)
+		return format_ranges(column, op, value, type);
 	switch (column->codec->key_order)
 	{
 		case HTABLE_KEY_SIGNED:

@@ -50,6 +50,9 @@ compare_ranges(const HtableKeyPart *part, HtableCompare op, Datum value, Oid typ
 		set = htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value));
 	else
 		set = htable_pushdown_compare(part->column, op, value, type);
+	/* A format of varying width gives at most one string, which still lacks what ends the part. */
+	if (part->column->codec->counting != NULL && part->column->codec->width == 0 && set->nranges > 0)
+		return htable_ranges_part_compare(part, op, set->ranges[0].lower);
 	if (op != HTABLE_EQ || htable_ranges_are_points(set) || !htable_keypart_equality_fixes(part))
 		return set;
 	/* the plan relies on single strings: rows would come that conditions on later parts leave out */

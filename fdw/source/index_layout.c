@@ -207,7 +207,7 @@ static bool
 have_same_bytes(const HtableCodec *a, const HtableCodec *b)
 {
 	return a->encoding == b->encoding && a->phoenix_type == b->phoenix_type && a->width == b->width && a->is_unsigned == b->is_unsigned &&
-		a->is_offset == b->is_offset && (a->descending == b->descending || a->encoding == HTABLE_ENCODING_PHOENIX);
+		a->is_offset == b->is_offset && htable_same_format(a, b) && (a->descending == b->descending || a->encoding == HTABLE_ENCODING_PHOENIX);
 }
 
 /* Gives the part the attribute number of its namesake.  Returns why it cannot, or NULL. */

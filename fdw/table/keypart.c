@@ -145,8 +145,8 @@ htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 	/* the row key itself is never NULL, a part of it may be */
 	part->nullable = ordered && mapping->nkeys > 1 && !column->not_null;
 	part->may_be_empty = part->end == HTABLE_PART_REST && !codec->never_empty;
-	part->keeps_order = part->end != HTABLE_PART_TERMINATED ? !codec->equality_only :
-		part->terminator.data[0] == 0 && (is_string(column) || part->terminator.len == 1);
+	part->keeps_order = !codec->equality_only &&
+		(part->end != HTABLE_PART_TERMINATED || (part->terminator.data[0] == 0 && (is_string(column) || part->terminator.len == 1)));
 }
 
 /* ---- making a key ---- */

@@ -302,6 +302,8 @@ check_encoding(const HtableMapping *mapping, const HtableColumn *column,
 		reason = "\"length_prefix\" needs \"encoding\" to be \"text\" or \"binary\"";
 	else if (options->phoenix_type != NULL && !phoenix)
 		reason = "\"phoenix_type\" needs \"encoding\" to be \"phoenix\"";
+	else if (options->null != NULL && htable_encoding_fixes_null(options->encoding))
+		reason = "\"null\" needs an \"encoding\" without its own NULL";
 	else if (options->element > 0 && !phoenix)
 		reason = "\"element\" needs \"encoding\" to be \"phoenix\"";
 	if (reason != NULL)
@@ -380,6 +382,8 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_att
 	/* names are UTF-8, whatever the encoding of values is */
 	if (column->kind == HTABLE_COLUMN_FAMILY || column->kind == HTABLE_COLUMN_QUALIFIER)
 		options->encoding = HTABLE_ENCODING_TEXT;
+	else if (options->null == NULL && column->kind != HTABLE_COLUMN_KEY && !htable_encoding_fixes_null(options->encoding))
+		options->null = table->null;
 	column->codec = htable_codec_make(options, column->typid, column->typmod, column->name);
 	/* The validator lets it pass for numbers of one byte, and beside the option "unsigned". */
 	if (options->length > 0 && column->kind != HTABLE_COLUMN_KEY && column->codec->width != options->length &&

@@ -450,18 +450,34 @@ refuse_null(const HtableEncoder *encoder, const HtableColumn *column)
 					 quote_identifier(column->name))));
 }
 
+static rc_bytes
+append_null(const HtableColumn *column, HtableRows *rows)
+{
+	int			begin = rows->bytes.len;
+
+	appendBinaryStringInfo(&rows->bytes, (const char *) column->codec->null_form.data, column->codec->null_form.len);
+	return offset_view(rows, begin);
+}
+
 /*
- * Encoding "phoenix" has another NULL, the empty cell, which Phoenix also writes for a column with a
- * default.  An upsert that does not name the column must not overwrite its value with it.
+ * NULL is a cell with the option "null", unless another column may give this cell a value.  In encoding "phoenix" it is
+ * the empty cell if the column has a default.  An upsert that does not name the column must not overwrite its value.
  */
 static void
-encode_null_over_missing(HtableEncoder *encoder, int i, HtableRows *rows)
+encode_null(HtableEncoder *encoder, int i, HtableRows *rows)
 {
 	const HtableColumn *column = encoder->cells[i];
+	bool		may_write = !column->not_null && (!encoder->overwrites || encoder->clears[i]);
 
-	if (!htable_codec_empty_is_null(column->codec) || column->not_null || (encoder->overwrites && !encoder->clears[i]))
-		refuse_null(encoder, column);
-	add_cell(rows, column->family, column->qualifier)->value = offset_view(rows, rows->bytes.len);
+	if (column->missing.data != NULL)
+	{
+		if (!may_write || !(column->codec->declares_null || htable_codec_empty_is_null(column->codec)))
+			refuse_null(encoder, column);
+	}
+	else if (!column->codec->declares_null || !may_write || encoder->may_collide || encoder->mapping->options->shape != HTABLE_SHAPE_ROW ||
+			 is_marker(encoder->mapping, &(rc_cell) {.family = column->family,.qualifier = column->qualifier}))
+		return;
+	add_cell(rows, column->family, column->qualifier)->value = append_null(column, rows);
 	encoder->nulls[i] = false;
 }
 
@@ -479,8 +495,8 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 		encoder->nulls[i] = slot->tts_isnull[column->attnum - 1] ||
 			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1],
 						 stored == NULL || bms_is_member(i, encoder->shared) ? NULL : stored, rows);
-		if (encoder->nulls[i] && column->missing.data != NULL)
-			encode_null_over_missing(encoder, i, rows);
+		if (encoder->nulls[i])
+			encode_null(encoder, i, rows);
 	}
 	foreach(lc, encoder->singles)
 		encode_single(encoder, lfirst(lc), slot, stored, rows);
@@ -550,6 +566,7 @@ static bool
 encode_value(const HtableMapping *mapping, TupleTableSlot *slot, HtableRows *rows, rc_bytes *value)
 {
 	const HtableColumn *first = NULL;
+	const HtableColumn *nullable = NULL;
 
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -557,6 +574,8 @@ encode_value(const HtableMapping *mapping, TupleTableSlot *slot, HtableRows *row
 		int			begin = rows->bytes.len;
 		rc_bytes	bytes;
 
+		if (column != NULL && column->kind == HTABLE_COLUMN_VALUE && column->codec->declares_null)
+			nullable = column;
 		if (column == NULL || column->kind != HTABLE_COLUMN_VALUE || !is_given(column, slot))
 			continue;
 		column->codec->encode(column->codec, slot->tts_values[i], &rows->bytes);
@@ -573,7 +592,9 @@ encode_value(const HtableMapping *mapping, TupleTableSlot *slot, HtableRows *row
 		if (first == NULL)
 			first = column;
 	}
-	return first != NULL;
+	if (first == NULL && nullable != NULL)
+		*value = append_null(nullable, rows);
+	return first != NULL || nullable != NULL;
 }
 
 const char *

@@ -112,10 +112,11 @@ make_condition(HtableIncrement *increment, HtableHost *host)
 	rc_bytes	least = bytes_of(PG_INT64_MIN, first);
 	rc_bytes	bound;
 	rc_filter  *arms[2];
-	rc_filter  *both[2];
+	rc_filter  *all[3];
+	const HtableCodec *codec = increment->direct.column->codec;
 	int			n = 0;
 
-	if (increment->direct.column->codec->encoding == HTABLE_ENCODING_PHOENIX)
+	if (codec->encoding == HTABLE_ENCODING_PHOENIX)
 		arms[n++] = phoenix_range(increment, hooks, bounds);
 	else if (increment->wraps)
 		arms[n++] = rc_filter_column_value(hooks, family, qualifier, RC_GREATER_OR_EQUAL, least, true);
@@ -137,9 +138,12 @@ make_condition(HtableIncrement *increment, HtableHost *host)
 	}
 	else
 		arms[n++] = rc_filter_column_exists(hooks, family, qualifier, true);
-	both[0] = n == 1 ? arms[0] : rc_filter_list(hooks, false, arms, n);
-	both[1] = rc_filter_column_stand_in(hooks, family, qualifier, false);
-	return (rc_condition) {RC_CONDITION_FILTER,.filter = htable_host_filter_encode(rc_filter_list(hooks, true, both, 2), host)};
+	all[0] = n == 1 ? arms[0] : rc_filter_list(hooks, false, arms, n);
+	all[1] = rc_filter_column_stand_in(hooks, family, qualifier, false);
+	n = 2;
+	if (codec->declares_null)
+		all[n++] = rc_filter_column_value(hooks, family, qualifier, RC_NOT_EQUAL, codec->null_form, true);
+	return (rc_condition) {RC_CONDITION_FILTER,.filter = htable_host_filter_encode(rc_filter_list(hooks, true, all, n), host)};
 }
 
 /* ---- k ---- */
@@ -202,7 +206,7 @@ make_increment(HtableDirect *direct, rc_action *action)
 	return true;
 }
 
-/* Sets the key's sum and returns its bytes, or none for NULL.  The codec refuses an unsigned number below zero. */
+/* Sets the key's sum and returns its bytes, or those of NULL.  The codec refuses an unsigned number below zero. */
 static rc_bytes
 add_to(const HtableIncrement *increment, const rc_cell *cell, HtableDirectKey *key)
 {
@@ -213,7 +217,7 @@ add_to(const HtableIncrement *increment, const rc_cell *cell, HtableDirectKey *k
 	/* bytes of another length are an error, with or without a look */
 	codec->decode(codec, (const char *) cell->value.data, cell->value.len, &value, NULL);
 	if (increment->unset)
-		return (rc_bytes) {NULL, 0};
+		return codec->declares_null ? codec->null_form : (rc_bytes) {NULL, 0};
 	if (increment->wraps ? pg_sub_s64_overflow(DatumGetInt64(value), PG_INT64_MIN, &key->number) :
 		pg_add_s64_overflow(DatumGetInt64(value), increment->amount, &key->number))
 		raise_range();
@@ -276,7 +280,7 @@ put_sums(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int
 
 		if (rows[i].ncells == 0)
 			continue;
-		if (has_value && increment->unset && rows[i].ncells == 1)
+		if (has_value && increment->unset && rows[i].ncells == 1 && !direct->column->codec->declares_null)
 			htable_modify_refuse_emptied(direct->modify->mapping);
 		rest[i]->state = HTABLE_KEY_DONE;
 		rest[i]->isnull = !has_value || increment->unset;

@@ -140,7 +140,8 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 		insert->looks_later = applies(insert, "No Deferred Unique Check", deferral_obstacle(modify, on_conflict));
 	if (on_conflict != ONCONFLICT_NONE)
 		insert->float_keys = htable_float_key_columns(mapping);
-	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? named : NULL, true);
+	/* An upsert of DEFAULT VALUES names no column, and the empty set would mean a new row. */
+	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? bms_add_member(bms_copy(named), InvalidAttrNumber) : NULL, true);
 	modify->listener = htable_insert_listener(modify);
 	htable_rows_init(&insert->rows);
 	if (modify->postpones)

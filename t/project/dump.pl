@@ -97,8 +97,8 @@ $t->make_server($db, 'other_way', bootstrap => '127.0.0.1:16020', auth => 'kerbe
 	tls => 'on', tls_ca => '/no/ca.pem', tls_cert => '/no/cert.pem', tls_key => '/no/key.pem');
 $db->do(<<"SQL");
 CREATE FOREIGN TABLE in_parts (a text OPTIONS (column ':key', length '4') COLLATE "C", b text OPTIONS (column ':key', terminator '#') COLLATE "C",
-	c int OPTIONS (column ':key', encoding 'binary'), name text OPTIONS (missing 'nobody'))
-SERVER other_way OPTIONS (table_name '$table', family 'cf', key_prefix 'u#', indexes 'designed')
+	c int OPTIONS (column ':key', format '000'), name text OPTIONS (missing 'nobody', null 'null'))
+SERVER other_way OPTIONS (table_name '$table', family 'cf', key_prefix 'u#', null '', indexes 'designed')
 SQL
 $db->do(<<"SQL");
 CREATE FOREIGN TABLE designed (name text, "the host" text OPTIONS (column ':key', length_prefix 'varint'), metric int OPTIONS (column ':key', unsigned 'true', length '3'))

@@ -1,0 +1,436 @@
+/*
+ * codec_format.c
+ *		The option "format": one spelling for each value.
+ *
+ * An integer, date or time is a count of units between two limits.  Pushdown solves a comparison for counts, so it
+ * never has to spell an operand that the format cannot hold.  Dates and timestamps count from 1970 in UTC, except that
+ * microseconds count from 2000 (see htable_phoenix_unit).  Times count from midnight.
+ *
+ * Bytes are parsed leniently, and accepted only if their count is spelled in just this way.  Nothing is rounded.
+ */
+#include "codec_kind.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/date.h"
+#include "utils/datetime.h"
+
+#define EPOCH_SHIFT_US	(HTABLE_EPOCH_SHIFT_MS * 1000)
+
+/* An int64 holds every number of so many decimal digits. */
+#define SAFE_DIGITS		18
+
+/* A Unix time in a row key has as many digits as this one, in 2020. */
+#define USUAL_TIME_US	(INT64CONST(1600000000) * USECS_PER_SEC)
+
+struct HtableCounting
+{
+	HtableFormat format;		/* Its width is 0 for plain decimal numbers. */
+	Oid			type;
+	bool		is_binary;
+	bool		trims_fraction; /* The pattern's fraction has no trailing zeros. */
+	int64		unit;			/* Microseconds; the coarser of the format's unit and the type's. */
+	int64		scale;			/* The stored number is the count times this. */
+	int64		origin;			/* Count of the Datum 0. */
+	int64		per_count;		/* Difference of the Datums of successive counts. */
+	int64		least;
+	int64		greatest;
+};
+
+static bool
+is_integer(Oid type)
+{
+	return type == INT2OID || type == INT4OID || type == INT8OID;
+}
+
+static int64
+power_of_ten(int exponent)
+{
+	return exponent == 0 ? 1 : 10 * power_of_ten(exponent - 1);
+}
+
+/* ---- counts <-> bytes ---- */
+
+static void
+put_digits(char *out, int digits, int64 number)
+{
+	for (; digits > 0; number /= 10)
+		out[--digits] = (char) ('0' + number % 10);
+}
+
+/* Garbage and overflow give some number, which is spelled differently. */
+static uint64
+get_digits(const char *data, Size digits)
+{
+	uint64		number = 0;
+
+	for (Size i = 0; i < digits; i++)
+		number = number * 10 + (data[i] & 0x0F);
+	return number;
+}
+
+static void
+split_count(const HtableCounting *counting, int64 count, int *fields)
+{
+	int64		us = (count - counting->origin) * counting->unit;
+	int64		day = counting->type == TIMEOID ? 0 : us / USECS_PER_DAY - (us % USECS_PER_DAY < 0);
+
+	j2date((int) day + POSTGRES_EPOCH_JDATE, &fields[HTABLE_DATE_YEAR], &fields[HTABLE_DATE_MONTH], &fields[HTABLE_DATE_DAY]);
+	dt2time(us - day * USECS_PER_DAY, &fields[HTABLE_DATE_HOUR], &fields[HTABLE_DATE_MINUTE], &fields[HTABLE_DATE_SECOND],
+			&fields[HTABLE_DATE_FRACTION]);
+	fields[HTABLE_DATE_FRACTION] /= counting->format.unit;
+}
+
+static int
+put_pattern(const HtableCounting *counting, int64 count, char *out)
+{
+	const HtableFormat *format = &counting->format;
+	int			fields[HTABLE_DATE_FIELDS];
+	int			end = format->offsets[HTABLE_DATE_FRACTION] + format->digits[HTABLE_DATE_FRACTION];
+	int			kept = end;
+
+	split_count(counting, count, fields);
+	memcpy(out, format->text, format->width);
+	for (int i = format->first; i <= format->last; i++)
+		put_digits(out + format->offsets[i], format->digits[i], fields[i]);
+	if (!counting->trims_fraction)
+		return format->width;
+	while (out[kept - 1] == '0')
+		kept--;
+	kept -= out[kept - 1] == '.';
+	memmove(out + kept, out + end, format->width - end);
+	return format->width - (end - kept);
+}
+
+static int64
+get_pattern(const HtableCounting *counting, const char *data, Size len)
+{
+	const HtableFormat *format = &counting->format;
+	int			fields[HTABLE_DATE_FIELDS] = {2000, 1, 1};
+	int			lacking = format->width - (int) Min(len, format->width);
+	int64		day;
+
+	for (int i = format->first; i <= format->last; i++)
+	{
+		int			trimmed = i == HTABLE_DATE_FRACTION ? Min(lacking, format->digits[i]) : 0;
+
+		if (format->offsets[i] + format->digits[i] - trimmed <= len)
+			fields[i] = (int) (get_digits(data + format->offsets[i], format->digits[i] - trimmed) * power_of_ten(trimmed));
+	}
+	day = date2j(fields[HTABLE_DATE_YEAR], fields[HTABLE_DATE_MONTH], fields[HTABLE_DATE_DAY]) - POSTGRES_EPOCH_JDATE;
+	return (day * USECS_PER_DAY + fields[HTABLE_DATE_HOUR] * USECS_PER_HOUR + fields[HTABLE_DATE_MINUTE] * USECS_PER_MINUTE +
+			fields[HTABLE_DATE_SECOND] * USECS_PER_SEC + fields[HTABLE_DATE_FRACTION] * format->unit) / counting->unit + counting->origin;
+}
+
+int
+htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
+{
+	const HtableCounting *counting = codec->counting;
+
+	if (counting->format.kind == HTABLE_SPELL_PATTERN)
+		return put_pattern(counting, count, (char *) out);
+	if (codec->width == 0)
+		return pg_lltoa(count * counting->scale, (char *) out);
+	if (counting->is_binary)
+		htable_offset_put(codec, count * counting->scale, out);
+	else
+		put_digits((char *) out, codec->width, count * counting->scale);
+	if (codec->key_order == HTABLE_KEY_SIGNED)
+		out[0] ^= 0x80;
+	return codec->width;
+}
+
+/* Binary data must have the codec's width. */
+static int64
+get_count(const HtableCodec *codec, const char *data, Size len)
+{
+	const HtableCounting *counting = codec->counting;
+	char		bytes[sizeof(int64)];
+	int64		number;
+
+	if (counting->format.kind == HTABLE_SPELL_PATTERN)
+		return get_pattern(counting, data, len);
+	if (!counting->is_binary)
+		return (int64) (len > 0 && data[0] == '-' ? 0 - get_digits(data + 1, len - 1) : get_digits(data, len)) / counting->scale;
+	memcpy(bytes, data, len);
+	if (codec->key_order == HTABLE_KEY_SIGNED)
+		bytes[0] ^= 0x80;
+	htable_offset_get(codec, bytes, len, &number, NULL);
+	return number / counting->scale;
+}
+
+/* A pattern without DD counts days too, but holds only the first of each month or year. */
+static bool
+is_skipped(const HtableCounting *counting, int64 count)
+{
+	int			fields[HTABLE_DATE_FIELDS];
+
+	if (counting->format.kind != HTABLE_SPELL_PATTERN || counting->format.last >= HTABLE_DATE_DAY)
+		return false;
+	split_count(counting, count, fields);
+	return fields[HTABLE_DATE_DAY] > 1 || (counting->format.last == HTABLE_DATE_YEAR && fields[HTABLE_DATE_MONTH] > 1);
+}
+
+int64
+htable_format_unit(const HtableCodec *codec)
+{
+	return codec->counting->unit;
+}
+
+bool
+htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *upper)
+{
+	*lower = Max(*lower, codec->counting->least);
+	*upper = Min(*upper, codec->counting->greatest);
+	while (*lower <= *upper && is_skipped(codec->counting, *lower))
+		(*lower)++;
+	return *lower <= *upper;
+}
+
+/* ---- values <-> bytes ---- */
+
+bool
+htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
+{
+	const HtableCounting *counting = codec->counting;
+	bool		is_time = counting != NULL && !is_integer(counting->type);
+	bool		has_digits = is_time && counting->format.kind == HTABLE_SPELL_EPOCH && !counting->is_binary && codec->width > 0;
+
+	return htable_bad_value(bad, is_time ? ERRCODE_INVALID_DATETIME_FORMAT : ERRCODE_INVALID_TEXT_REPRESENTATION,
+							"\"%s\" is not a value of type %s in format \"%s\"%s", htable_show_bytes(data, len),
+							format_type_with_typemod(codec->typid, codec->typmod), codec->format,
+							has_digits ? psprintf(" with %d digits", codec->width) : "");
+}
+
+static Datum
+value_of(const HtableCounting *counting, int64 count)
+{
+	int64		number = (count - counting->origin) * counting->per_count;
+
+	if (counting->type == INT2OID)
+		return Int16GetDatum((int16) number);
+	return counting->type == INT4OID || counting->type == DATEOID ? Int32GetDatum((int32) number) : Int64GetDatum(number);
+}
+
+static bool
+decode_count(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	const HtableCounting *counting = codec->counting;
+	uint8_t		spelled[HTABLE_SPELLING_SIZE];
+	int64		count;
+
+	if (counting->is_binary && len != codec->width)
+		return htable_bad_length(bad, len, codec->width);
+	count = get_count(codec, data, len);
+	if (count < counting->least || count > counting->greatest ||
+		htable_format_put(codec, count, spelled) != len || memcmp(spelled, data, len) != 0)
+		return htable_format_mismatch(codec, data, len, bad);
+	*value = value_of(counting, count);
+	return true;
+}
+
+static void
+refuse_value(HtableCodec *codec, Datum value, bool is_in_range)
+{
+	const HtableCounting *counting = codec->counting;
+	char	   *shown = OutputFunctionCall(&codec->typoutput, value);
+	char	   *least = OutputFunctionCall(&codec->typoutput, value_of(counting, counting->least));
+	char	   *greatest = OutputFunctionCall(&codec->typoutput, value_of(counting, counting->greatest));
+
+	ereport(ERROR,
+			(errcode(is_integer(counting->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE : ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+			 errmsg("value \"%s\" cannot be written in format \"%s\"", shown, codec->format),
+			 is_in_range ? errdetail("The value is more precise than the format.")
+			 : errdetail("The column holds values from %s to %s.", least, greatest),
+			 is_in_range ? errhint("Use date_trunc, or declare a precision, as in timestamptz(3).") : 0));
+}
+
+static void
+encode_count(HtableCodec *codec, Datum value, StringInfo out)
+{
+	const HtableCounting *counting = codec->counting;
+	Oid			type = counting->type;
+	int64		number = type == INT2OID ? DatumGetInt16(value) : type == INT4OID || type == DATEOID ? DatumGetInt32(value) : DatumGetInt64(value);
+	int64		count = number / counting->per_count + counting->origin;
+	bool		is_in_range = count >= counting->least && count <= counting->greatest;
+	uint8_t		spelled[HTABLE_SPELLING_SIZE];
+
+	if (!is_in_range || number % counting->per_count != 0 || is_skipped(counting, count))
+		refuse_value(codec, value, is_in_range);
+	appendBinaryStringInfo(out, (char *) spelled, htable_format_put(codec, count, spelled));
+}
+
+/* ---- the declaration ---- */
+
+/* Replaces "canonical" by the format that the encoding writes. */
+static void
+resolve_canonical(HtableCounting *counting, const HtableCodecState *state, HtableEncoding encoding)
+{
+	Oid			type = counting->type;
+
+	if (is_integer(type))
+		counting->format.kind = HTABLE_SPELL_DIGITS;
+	else if (type == DATEOID)
+		htable_option_format("YYYY-MM-DD", &counting->format);
+	else
+	{
+		counting->trims_fraction = state->base_typmod != 0;
+		htable_option_format(psprintf("%sHH24:MI:SS%s%s", type == TIMEOID ? "" : "YYYY-MM-DD ", counting->trims_fraction ? ".US" : "",
+									  type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT ? "+00" : ""), &counting->format);
+	}
+}
+
+/* Sets the unit, and the limits of the type. */
+static void
+set_unit(HtableCounting *counting, const HtableCodec *codec)
+{
+	static const int64 units[] = {USECS_PER_DAY, USECS_PER_DAY, USECS_PER_DAY, USECS_PER_HOUR, USECS_PER_MINUTE, USECS_PER_SEC, USECS_PER_SEC};
+	HtableFormat *format = &counting->format;
+	Oid			type = counting->type;
+
+	if (format->kind == HTABLE_SPELL_PATTERN)
+		format->unit = units[format->last] / power_of_ten(format->digits[HTABLE_DATE_FRACTION]);
+	counting->unit = type == DATEOID ? USECS_PER_DAY : Max(format->unit, htable_precision_step(codec));
+	counting->scale = counting->unit / format->unit;
+	counting->per_count = type == DATEOID ? 1 : counting->unit;
+	counting->origin = type == TIMEOID || counting->unit == 1 ? 0 : EPOCH_SHIFT_US / counting->unit;
+	if (is_integer(type))
+	{
+		counting->greatest = type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
+		counting->least = -counting->greatest - 1;
+	}
+	else if (type == TIMEOID)
+		counting->greatest = USECS_PER_DAY / counting->unit;
+	else if (format->kind == HTABLE_SPELL_PATTERN)
+	{
+		counting->least = (date2j(1, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / counting->unit + counting->origin;
+		counting->greatest = (date2j(10000, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / counting->unit + counting->origin - 1;
+	}
+	else
+	{
+		counting->least = MIN_TIMESTAMP / counting->unit + counting->origin;
+		counting->greatest = (type == DATEOID ? DATE_END_JULIAN - POSTGRES_EPOCH_JDATE : END_TIMESTAMP / counting->unit) + counting->origin - 1;
+	}
+}
+
+/* Narrows the limits to those of the stored numbers. */
+static void
+limit_numbers(HtableCounting *counting, int64 least, int64 greatest)
+{
+	counting->least = Max(counting->least, least / counting->scale + (least % counting->scale > 0));
+	counting->greatest = Min(counting->greatest, greatest / counting->scale);
+}
+
+/* This and the next functions return why the column cannot have the format, or NULL. */
+static const char *
+set_binary_width(HtableCounting *counting, HtableCodec *codec, const HtableColumnOptions *options)
+{
+	bool		fits_int = counting->type == TIMEOID || counting->format.unit == USECS_PER_DAY;
+	int64		least;
+	int64		greatest;
+
+	codec->width = counting->format.width = options->length > 0 ? options->length : fits_int ? sizeof(int32) : sizeof(int64);
+	codec->is_unsigned = options->is_unsigned;
+	codec->is_offset = options->is_unsigned || options->order == HTABLE_ORDER_DESC;
+	if (codec->width > sizeof(int64) - options->is_unsigned)
+		return "Its \"length\" must be at most 8, or 7 with \"unsigned\".";
+	htable_offset_limits(codec, &least, &greatest);
+	limit_numbers(counting, least, greatest);
+	return NULL;
+}
+
+/* Decimal numbers sort only if they have one width, so a Unix time in a row key must have the usual one. */
+static const char *
+set_decimal_width(HtableCounting *counting, const HtableCodecState *state, const HtableColumnOptions *options)
+{
+	HtableFormat *format = &counting->format;
+	char		digits[MAXINT8LEN + 1];
+	int64		least = 0;
+
+	if (format->kind == HTABLE_SPELL_EPOCH && options->length > 0)
+		format->width = options->length;
+	else if (format->kind == HTABLE_SPELL_EPOCH && state->in_key && counting->type != TIMEOID && options->length_prefix == HTABLE_PREFIX_NONE)
+	{
+		format->width = pg_lltoa(USUAL_TIME_US / format->unit, digits);
+		least = power_of_ten(format->width - 1);
+	}
+	if (format->width > HTABLE_FORMAT_MAX)
+		return psprintf("Its \"length\" must be at most %d.", HTABLE_FORMAT_MAX);
+	if (format->width > 0)
+		limit_numbers(counting, least, format->width > SAFE_DIGITS ? PG_INT64_MAX : power_of_ten(format->width) - 1);
+	return NULL;
+}
+
+static const char *
+counting_kind(HtableCodecState *state, HtableCounting *counting, const HtableColumnOptions *options, HtableCodecKind *kind)
+{
+	HtableCodec *codec = &state->codec;
+	const HtableFormat *format = &counting->format;
+	const char *reason = NULL;
+
+	set_unit(counting, codec);
+	if (format->kind == HTABLE_SPELL_PATTERN && (format->first == HTABLE_DATE_HOUR) != (counting->type == TIMEOID))
+		return "A date or timestamp needs YYYY in its pattern, and a time cannot have it.";
+	if (counting->type == TIMEOID && format->unit == USECS_PER_DAY)
+		return "A time has no days.";
+	if (format->kind != HTABLE_SPELL_PATTERN)
+		reason = counting->is_binary ? set_binary_width(counting, codec, options) : set_decimal_width(counting, state, options);
+	*kind = (HtableCodecKind) {counting->type, decode_count, encode_count, true, HTABLE_KEY_ORDERED_INTEGER, counting->trims_fraction ? 0 : format->width};
+	if (counting->is_binary && !codec->is_offset)
+		kind->key_order = HTABLE_KEY_SIGNED;
+	codec->equality_only = kind->width == 0 || format->is_unordered;
+	codec->counting = counting;
+	return reason;
+}
+
+static const char *
+choose_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name, HtableCodecKind *kind)
+{
+	HtableCounting *counting = palloc0(sizeof(HtableCounting));
+	HtableFormat *format = &counting->format;
+	HtableEncoding encoding = options->encoding;
+	Oid			type = state->base_type;
+	bool		is_time = type == DATEOID || type == TIMEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID;
+
+	htable_option_format(options->format, format);
+	counting->type = type;
+	counting->is_binary = encoding == HTABLE_ENCODING_BINARY || encoding == HTABLE_ENCODING_HIVE_BINARY;
+	if (encoding != HTABLE_ENCODING_TEXT && encoding != HTABLE_ENCODING_HIVE &&
+		(format->kind != HTABLE_SPELL_EPOCH || (!counting->is_binary && encoding != HTABLE_ENCODING_JSON)))
+		return psprintf("Encoding \"%s\" has its own bytes. If the column is stored as text, give it encoding \"text\".", htable_encoding_name(encoding));
+	if (format->kind == HTABLE_SPELL_CANONICAL && !is_time && !is_integer(type))
+	{
+		const HtableCodecKind *of_hive = encoding == HTABLE_ENCODING_HIVE ? htable_hive_kind(state, column_name) : NULL;
+
+		*kind = of_hive != NULL ? *of_hive : *htable_text_kind(type);
+		return htable_canonical_kind(state, kind);
+	}
+	if (format->kind == HTABLE_SPELL_CANONICAL)
+		resolve_canonical(counting, state, encoding);
+	if (format->kind == HTABLE_SPELL_DIGITS && !is_integer(type))
+		return "This format is for smallint, integer and bigint.";
+	if (format->kind != HTABLE_SPELL_DIGITS && !is_time)
+		return "This format is for date, time and timestamps.";
+	return counting_kind(state, counting, options, kind);
+}
+
+const HtableCodecKind *
+htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name)
+{
+	HtableCodecKind *kind = palloc(sizeof(HtableCodecKind));
+	const char *reason = choose_kind(state, options, column_name, kind);
+
+	if (reason != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("column \"%s\" of type %s cannot have format \"%s\"", column_name, format_type_be(state->base_type), options->format),
+				 errdetail_internal("%s", reason)));
+	state->codec.format = pstrdup(options->format);
+	return kind;
+}
+
+bool
+htable_same_format(const HtableCodec *a, const HtableCodec *b)
+{
+	return a->format == NULL || b->format == NULL ? a->format == b->format : strcmp(a->format, b->format) == 0 && a->typmod == b->typmod;
+}

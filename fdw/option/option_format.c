@@ -1,0 +1,125 @@
+/*
+ * option_format.c
+ *		Parses the column option "format".
+ *
+ * Date patterns are the subset of to_char's that has a fixed width and depends on no locale.  Unlike to_char,
+ * this refuses letters outside double quotes, which are mostly the notation of Java.
+ */
+#include "option_table.h"
+
+#include "common/string.h"
+#include "datatype/timestamp.h"
+
+static const struct
+{
+	const char *name;
+	HtableDateField field;
+	int			digits;
+}			keywords[] = {
+	{"YYYY", HTABLE_DATE_YEAR, 4}, {"MM", HTABLE_DATE_MONTH, 2}, {"DD", HTABLE_DATE_DAY, 2},
+	{"HH24", HTABLE_DATE_HOUR, 2}, {"MI", HTABLE_DATE_MINUTE, 2}, {"SS", HTABLE_DATE_SECOND, 2},
+	{"MS", HTABLE_DATE_FRACTION, 3}, {"US", HTABLE_DATE_FRACTION, 6},
+	{"FF1", HTABLE_DATE_FRACTION, 1}, {"FF2", HTABLE_DATE_FRACTION, 2}, {"FF3", HTABLE_DATE_FRACTION, 3},
+	{"FF4", HTABLE_DATE_FRACTION, 4}, {"FF5", HTABLE_DATE_FRACTION, 5}, {"FF6", HTABLE_DATE_FRACTION, 6},
+};
+
+/* Takes the keyword at *rest.  This and the next functions return what is wrong, or NULL. */
+static const char *
+take_field(const char **rest, HtableFormat *format)
+{
+	for (int i = 0; i < lengthof(keywords); i++)
+	{
+		HtableDateField field = keywords[i].field;
+
+		if (pg_strncasecmp(*rest, keywords[i].name, strlen(keywords[i].name)) != 0)
+			continue;
+		if (format->digits[field] > 0)
+			return psprintf("\"%s\" repeats a field. Minutes are MI, and milliseconds MS.", keywords[i].name);
+		format->offsets[field] = format->width;
+		format->digits[field] = keywords[i].digits;
+		memset(format->text + format->width, '0', keywords[i].digits);
+		format->width += keywords[i].digits;
+		*rest += strlen(keywords[i].name);
+		return NULL;
+	}
+	return psprintf("\"%s\" begins with none of YYYY, MM, DD, HH24, MI, SS, MS, US and FF1 to FF6. Other letters need double quotes.", *rest);
+}
+
+static const char *
+check_fields(HtableFormat *format)
+{
+	int			field = format->digits[HTABLE_DATE_YEAR] > 0 ? HTABLE_DATE_YEAR : HTABLE_DATE_HOUR;
+
+	format->first = format->last = field;
+	while (++field < HTABLE_DATE_FIELDS && format->digits[field] > 0)
+	{
+		format->is_unordered |= format->offsets[field] < format->offsets[field - 1];
+		format->last = field;
+	}
+	for (field = 0; field < HTABLE_DATE_FIELDS; field++)
+	{
+		if ((format->digits[field] > 0) != (field >= format->first && field <= format->last))
+			return "A pattern needs every field from YYYY, or from HH24, down to its finest one.";
+	}
+	return NULL;
+}
+
+static const char *
+parse_pattern(const char *rest, HtableFormat *format)
+{
+	bool		quoted = false;
+	const char *reason;
+
+	format->kind = HTABLE_SPELL_PATTERN;
+	while (*rest != '\0')
+	{
+		if (*rest == '"')
+		{
+			quoted = !quoted;
+			rest++;
+		}
+		else if (quoted || !isalpha((unsigned char) *rest))
+		{
+			rest += rest[0] == '\\' && (quoted ? rest[1] != '\0' : rest[1] == '"');
+			format->text[format->width++] = *rest++;
+		}
+		else if ((reason = take_field(&rest, format)) != NULL)
+			return reason;
+	}
+	return quoted ? "A double quote is not closed." : check_fields(format);
+}
+
+const char *
+htable_option_format(const char *value, HtableFormat *format)
+{
+	Size		len = strlen(value);
+
+	*format = (HtableFormat) {.kind = HTABLE_SPELL_EPOCH,.unit = 1};
+	if (len == 0 || len > HTABLE_FORMAT_MAX || !pg_is_ascii(value))
+		return psprintf("It must have 1 to %d ASCII characters.", HTABLE_FORMAT_MAX);
+	if (pg_strcasecmp(value, "canonical") == 0)
+		format->kind = HTABLE_SPELL_CANONICAL;
+	else if (pg_strcasecmp(value, "epoch_days") == 0)
+		format->unit = USECS_PER_DAY;
+	else if (pg_strcasecmp(value, "epoch_seconds") == 0)
+		format->unit = USECS_PER_SEC;
+	else if (pg_strcasecmp(value, "epoch_milliseconds") == 0)
+		format->unit = USECS_PER_SEC / 1000;
+	else if (strspn(value, "0") == len)
+	{
+		format->kind = HTABLE_SPELL_DIGITS;
+		format->width = (int) len;
+	}
+	else
+		return parse_pattern(value, format);
+	return NULL;
+}
+
+const char *
+htable_check_format(const char *value, const char **must)
+{
+	HtableFormat ignored;
+
+	*must = "\"canonical\", zeros, a date pattern, \"epoch_days\", \"epoch_seconds\" or \"epoch_milliseconds\"";
+	return htable_option_format(value, &ignored);
+}
