@@ -8,6 +8,8 @@
  */
 #include "compute.h"
 
+#include "catalog/pg_type.h"
+
 /* Eight bytes from -HTABLE_SUMMAND_LIMIT on and below HTABLE_SUMMAND_LIMIT. */
 #define SMALL_NUMBER	"(?:\\x00{4}|\\xFF{4}).{4}"
 
@@ -26,6 +28,9 @@ literal(rc_bytes bytes)
 bool
 htable_validation_is_possible(const HtableColumn *column)
 {
+	/* A MOB family's stand-in for the bytes of NULL would pass for a bytea. */
+	if (column->typid == BYTEAOID && column->kind == HTABLE_COLUMN_CELL && column->codec->null_form.len > 0)
+		return false;
 	return column->kind == HTABLE_COLUMN_CELL && column->element == 0 && column->missing.data == NULL && column->qualifier.len > 0 &&
 		htable_pattern_of_value(column, "") != NULL;
 }

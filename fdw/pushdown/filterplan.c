@@ -383,6 +383,18 @@ test_or_stand_in(const HtableColumn *column, HtableTest *test)
 	return test_join(TEST_ONE, tests);
 }
 
+/* The stand-in for the bytes of NULL has their length, which need not be that of the column's values. */
+static const HtableColumn *
+with_width_of_null(const HtableColumn *column)
+{
+	HtableColumn *copy = palloc(sizeof(HtableColumn));
+
+	*copy = *column;
+	copy->codec = htable_codec_copy(column->codec);
+	copy->codec->width = (int) column->codec->null_form.len;
+	return copy;
+}
+
 /* ---- conditions ---- */
 
 static HtableTest *eval_cond(List *cond, const HtableMapping *mapping, const HtableValues *values);
@@ -453,7 +465,7 @@ eval_cell(List *cond, const HtableColumn *column, const HtableValues *values)
 	HtableCondTag tag = intVal(linitial(cond));
 
 	if (tag == HTABLE_COND_CELL_NULL)
-		return column->codec->null_form.len > 0 ? test_or_stand_in(column, test_is_null(column)) : test_is_null(column);
+		return column->codec->null_form.len > 0 ? test_or_stand_in(with_width_of_null(column), test_is_null(column)) : test_is_null(column);
 	if (tag == HTABLE_COND_CELL_NOT_NULL)
 		return test_value_exists(column);
 	return test_or_stand_in(column, test_without_null(column, eval_comparison(cond, column, values)));
