@@ -46,6 +46,11 @@ $pg->run("INSERT INTO raw VALUES ('numbers:0010', 'ten')", "SELECT htable_mirror
 is($pg->value("SELECT htable_mirror_compare('numbers_here')") . ' ' . rows_of('numbers_here'), '1 9=nine 10=ten 100=later',
 	'a comparison deletes only what HBase has in no spelling');
 
+$pg->run("CREATE FOREIGN TABLE padded (k int OPTIONS (column ':key', format '000'), v int) SERVER hbase"
+	. " OPTIONS (table_name '$table', family 'a', key_prefix 'padded:', null '')", 'INSERT INTO padded VALUES (7, 1), (8, 2)', "SELECT htable_mirror('padded', 'padded_here')");
+$pg->run("INSERT INTO raw VALUES ('padded:007', '')", "DELETE FROM raw WHERE k = 'padded:008'", "SELECT htable_mirror_wait('padded_here')");
+is(rows_of('padded_here'), '7', 'a mirror follows the options format and null');
+
 declare('decimals', 'numeric', 'v text');
 $pg->run("INSERT INTO raw VALUES ('decimals:1.0', 'first')", "SELECT htable_mirror('decimals', 'decimals_here')");
 $pg->in_one_batch('decimals_here', "INSERT INTO raw VALUES ('decimals:1.00', 'x')", "DELETE FROM raw WHERE k = 'decimals:1.00'");

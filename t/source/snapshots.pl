@@ -61,6 +61,8 @@ is(join("\n", differing('SELECT k, v FROM TABLE ORDER BY k')), '', '... as in HB
 my $mob = $t->table('mob');
 $t->htool("create\t$mob\ta,IS_MOB=true,MOB_THRESHOLD=5", "put\t$mob\tr\ta\tlong\t1\tlong value", "put\t$mob\tr\ta\tshort\t1\tx");
 take($mob);
+declare($mob, "$key, long text", "family 'a', null 'long value'");
+is($db->selectrow_array('SELECT k FROM kept WHERE long IS NULL'), 'r', 'the option null applies to a snapshot');
 declare($mob, "$key, long text, short text", "family 'a'");
 for ([ 'on', 'short', 'x 1' ], [ 'on', 'long', 'long value 2' ], [ 'off', 'short', 'x 2' ])
 {
