@@ -104,12 +104,13 @@ sub differences
 	for (1 .. $rounds)
 	{
 		my ($x, $y) = map { pick(@$values) } 1, 2;
-		my $where = pick('', "d = 'a' AND ") . random_predicate(pick(qw(k k v)), pick(@operands));
+		my $column = pick(qw(k k v), $x =~ /stamp/ ? ('k::date', "date_trunc('hour', k)") : ());
+		my $where = pick('', "d = 'a' AND ") . random_predicate($column, pick(@operands));
 		my $write = pick("UPDATE %s SET v = $y WHERE k = $x AND d = 'a'", "UPDATE %s SET v = $y WHERE $where", "DELETE FROM %s WHERE k = $x AND d = 'a'",
 			"INSERT INTO %s (d, k, v) VALUES ('a', $x, $y) ON CONFLICT ($key) DO UPDATE SET v = excluded.v",
 			"MERGE INTO above_%s t USING (VALUES ('a', $x, $y)) s (d, k, v) ON " . join(' AND ', map { "t.$_ = s.$_" } split /, /, $key)
 				. ' WHEN MATCHED THEN UPDATE SET v = s.v WHEN NOT MATCHED THEN INSERT (d, k, v) VALUES (s.d, s.k, s.v)');
-		for my $sql ("SELECT d, k, v FROM %s WHERE $where", pick($write,
+		for my $sql ("SELECT d, k, v FROM %s WHERE $where", pick($write, $write, "SELECT DISTINCT k FROM %s WHERE $where",
 			"SELECT ARRAY(SELECT k FROM %s WHERE $where ORDER BY k " . pick(qw(ASC DESC)) . ' LIMIT 3)::text',
 			"SELECT k, v FROM (VALUES ($x), ($y)) s (x) JOIN %s ON k = x AND d = 'a'"))
 		{
@@ -138,7 +139,7 @@ for my $case (@cases)
 		$db->do("DROP TABLE IF EXISTS above_$_; CREATE TABLE above_$_ (LIKE $_) PARTITION BY LIST (d); ALTER TABLE above_$_ ATTACH PARTITION $_ DEFAULT") for qw(typed twin);
 		is_deeply([ map { rows_sent("SELECT * FROM typed WHERE $device $_") } "k = $values[0]", @ranges ],
 			[ map { outcome($db, "SELECT count(*) FROM twin WHERE $device $_") } "k = $values[0]", @ranges ], "$type $format ($key): only matching rows are sent");
-		is(rows_sent("SELECT * FROM typed WHERE $device true ORDER BY k LIMIT 1"), 1, '... in their order') if $sorts && $format !~ /binary/;
+		is(rows_sent("SELECT * FROM typed WHERE $device true ORDER BY k LIMIT 1"), 1, '... in their order') if $sorts;
 		is(differences($key, \@values, [ @values, cast($type, @$unfit) ], other_operands($type)), '', '... and results equal those of a local table');
 	}
 	$prefix++;
