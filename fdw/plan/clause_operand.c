@@ -26,7 +26,7 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-const char	htable_clause_not_ours[] = "no condition on the row key or a cell";
+const char	htable_clause_not_ours[] = HTABLE_REASON_NO_COLUMN;
 
 static const char *const target_names[] = {
 	[HTABLE_TARGET_KEY] = "key range",

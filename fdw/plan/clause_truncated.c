@@ -3,7 +3,7 @@
  *		Recognizes predicates on a truncated key part, such as at::date = '2024-01-20' and those with date_trunc.
  *
  * keyrange_truncated.c makes their ranges.  It needs an expression that never decreases as the column grows, except
- * where one known time zone changes its offset.  So a timestamptz may be converted only once.
+ * where one known time zone changes its offset.  So a timestamptz may be converted only once, unless it is a midnight.
  */
 #include "clause_common.h"
 
@@ -63,6 +63,23 @@ truncated_argument(const FuncExpr *call, char **zone)
 	return zone_place < 0 || is_zone_name(*zone) ? list_nth(call->args, place) : NULL;
 }
 
+/* Is it date_trunc to a day or more in the session's zone?  Another conversion keeps the order of such midnights. */
+static bool
+is_midnight(const Node *node)
+{
+	static const char *const units[] = {"day", "week", "month", "quarter", "year"};
+	const FuncExpr *call = (const FuncExpr *) node;
+
+	if (!IsA(node, FuncExpr) || call->funcid != F_DATE_TRUNC_TEXT_TIMESTAMPTZ || !is_constant(linitial(call->args)))
+		return false;
+	for (int i = 0; i < lengthof(units); i++)
+	{
+		if (pg_strcasecmp(TextDatumGetCString(linitial_node(Const, call->args)->constvalue), units[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
 static HtableColumn *
 match(HtableClauseContext *cx, Node *node, char **zone)
 {
@@ -77,7 +94,7 @@ match(HtableClauseContext *cx, Node *node, char **zone)
 		node = truncated_argument((FuncExpr *) node, zone);
 		if (node == NULL)
 			return NULL;
-		conversions += exprType(node) == TIMESTAMPTZOID;
+		conversions += exprType(node) == TIMESTAMPTZOID && !(**zone == '\0' && is_midnight(node));
 	}
 	column = htable_operand_match(cx, node).column;
 	return conversions <= 1 && column != NULL && column->kind == HTABLE_COLUMN_KEY &&

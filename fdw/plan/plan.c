@@ -382,7 +382,7 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	if (order.pathkeys != NIL)
 		add_unparameterised_paths(root, rel, order);
 	add_distinct_path(root, rel, order);
-	/* Only a LIMIT bounds the number of probes, whatever the statistics say. */
+	/* Probes pay only for a page.  For all rows, an incremental sort is faster. */
 	if (is_page_of_keys(root, rel))
 	{
 		HtableScanOrder longer = htable_order_find(root, rel, root->query_pathkeys, info->restrictions.single, true);

@@ -159,8 +159,9 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 	/* The second half of a head takes another read.  A LIMIT is worth that, since a sort has no bound if the estimate is low. */
 	if (root->parse->limitCount == NULL)
 		path->path.total_cost += read_cost(&path->path);
-	/* Each further head takes a probe and two reads. */
-	path->path.total_cost += groups_cost(&path->path, count_groups(root, path->path.parent, llast_int(signed_parts)), 3);
+	/* Probes may read each row a second time. */
+	if (count_groups(root, path->path.parent, llast_int(signed_parts)) > 1)
+		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
 	set_seek(path, signed_parts, list_length(signed_parts), 0, 0);
 }
 

@@ -89,7 +89,8 @@ unused_key_qual(const HtableScanDesc *desc)
 		pull_varattnos(lfirst(qual), plan->scanrelid, &columns);
 		if (bms_is_member(desc->mapping->keys[0].column->attnum - FirstLowInvalidHeapAttributeNumber, columns) &&
 			strncmp(strVal(lfirst(reason)), HTABLE_REASON_LOCAL, strlen(HTABLE_REASON_LOCAL)) == 0)
-			return strVal(lfirst(reason)) + strlen(HTABLE_REASON_LOCAL);
+			return strstr(strVal(lfirst(reason)), HTABLE_REASON_NO_COLUMN) != NULL ? "the column is inside an expression" :
+				strVal(lfirst(reason)) + strlen(HTABLE_REASON_LOCAL);
 	}
 	return NULL;
 }
@@ -112,7 +113,7 @@ htable_request_guard(HtableScanDesc *desc, const HtableRequest *request)
 			 errmsg(refuse ? "full scan of HBase table \"%s\" is not allowed"
 					: "full scan of HBase table \"%s\"", mapping->table_name),
 			 mapping->nkeys == 0 ? 0
-			 : reason != NULL ? errhint("The condition on key column \"%s\" of foreign table \"%s\" gives no key range: %s.",
+			 : reason != NULL ? errhint("The condition on key column \"%s\" of foreign table \"%s\" gives no key range: %s. Change it, or the option \"full_scan\".",
 										mapping->keys[0].column->name, mapping->relname, reason)
 			 : errhint("Restrict key column \"%s\" of foreign table \"%s\", or change the option \"full_scan\".",
 					   mapping->keys[0].column->name, mapping->relname)));

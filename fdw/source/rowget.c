@@ -116,11 +116,10 @@ typedef struct AskedRow
 } AskedRow;
 
 /* A copy whose cells' names lie side by side, as those of rows that are read. */
-static void
-copy_row(void *ctx, int place, const rc_row *row)
+void
+htable_row_copy_cells(rc_row *copy, const rc_row *row)
 {
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * row->ncells, MCXT_ALLOC_HUGE);
-	rc_row	   *copy = ((AskedRow *) ctx)[place].row;
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{
@@ -140,6 +139,12 @@ copy_row(void *ctx, int place, const rc_row *row)
 	}
 	copy->cells = cells;
 	copy->ncells = row->ncells;
+}
+
+static void
+copy_row(void *ctx, int place, const rc_row *row)
+{
+	htable_row_copy_cells(((AskedRow *) ctx)[place].row, row);
 }
 
 /* Without single versions a net change needs no more than the shape shows.  The option row_ttl needs those of the marker. */

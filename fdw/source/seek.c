@@ -3,7 +3,8 @@
  *		The stage that reads the key ranges of a run in pieces: for the order of signed key parts, and for DISTINCT.
  *
  * Among keys with the same leading parts (a head), negative numbers in two's complement follow the others.  So the keys
- * of each head are read in two pieces.  If the ranges do not tell the head, a probe reads one row for it.
+ * of each head are read in two pieces.  If the ranges do not tell the head, a probe reads some rows for it.  The
+ * heads that it reads completely are sorted in memory, so small heads take no reads of their own.
  *
  * DISTINCT needs only the first row of each group of keys that passes the quals.  The stage reads a few rows at a time,
  * and drops the rest of a group as soon as one has passed.  PostgreSQL still removes duplicates, so the stage may give
@@ -19,6 +20,9 @@
 /* While no row of a group passes, each read takes twice as many rows, up to this number. */
 #define MOST_BATCH		8192
 
+/* A probe reads at most so many rows, and no more than fit into work_mem. */
+#define MOST_PROBED		1000
+
 /* The input asks HBase for one more row for each uncommitted change.  So many rows take as long as a read. */
 #define ROWS_PER_READ	100
 
@@ -28,6 +32,13 @@ typedef struct Piece
 	HtableRangeSet *keys;		/* One range, or none. */
 	int			level;			/* Number of signed parts whose head and sign are the same in all these keys. */
 } Piece;
+
+typedef struct ProbedRow
+{
+	HtableBytes sort_key;		/* The key without its salt, and with the sign bits inverted. */
+	rc_row		row;
+	bool		recheck;
+} ProbedRow;
 
 typedef struct Seek
 {
@@ -42,6 +53,9 @@ typedef struct Seek
 	MemoryContext contexts[2];	/* The first has the pieces and the current read.  They swap before each read. */
 	Piece	   *pieces;			/* A stack, whose top is read next. */
 	int			npieces;
+
+	ProbedRow  *probed;			/* Rows that come before all pieces, in ascending order. */
+	int			nprobed;
 
 	bool		is_open;		/* The input reads the top piece. */
 	int64		batch;			/* For DISTINCT: the limit of a read. */
@@ -106,17 +120,60 @@ open_input(Seek *seek, HtableRangeSet *ranges, int64 limit)
 
 /* ---- the order of signed parts ---- */
 
-/* Sets *key to the first key of the ranges in the direction of the scan.  Returns false if they have no row. */
-static bool
-probe(Seek *seek, HtableRangeSet *ranges, HtableBytes *key)
+/* The place of a bad key does not matter, since it is never returned. */
+static HtableBytes
+sort_key_of(const Seek *seek, HtableBytes key)
 {
-	HtableSourceRow row = {0};
-	bool		found = open_input(seek, ranges, 1) && htable_source_next(seek->source.input, &row);
+	const HtableMapping *mapping = seek->source.desc->mapping;
+	HtableBytes copy = htable_bytes_copy(key);
+	HtableBytes rest = {copy.data + mapping->key_prefix.len, copy.len - mapping->key_prefix.len};
+	HtableBytes value;
+	HtableBadValue bad;
 
-	if (found)
-		*key = htable_bytes_copy(htable_salt_skip(seek->source.desc->mapping, row.cells->key));
+	for (int i = 0; i < mapping->nkeys && htable_keypart_take(&mapping->keys[i], &rest, &value, &bad); i++)
+	{
+		if (value.len > 0 && list_member_int(seek->signed_parts, i))
+			((uint8_t *) value.data)[0] ^= 0x80;
+	}
+	return copy;
+}
+
+/*
+ * Reads the first rows of the ranges, and keeps those of complete heads.  Returns false if it has read all rows.
+ * Otherwise *key is the last key, whose head is still to be read.
+ */
+static bool
+probe(Seek *seek, HtableRangeSet *ranges, int nparts, HtableBytes *key)
+{
+	const HtableMapping *mapping = seek->source.desc->mapping;
+	int64		wanted = seek->request.limit > 0 ? Max(seek->request.limit - seek->given, 1) : MOST_PROBED;
+	int			most = seek->group_parts > 0 ? 1 : (int) Min(wanted, MOST_PROBED);
+	HtableSourceRow row = {0};
+	bool		has_more = open_input(seek, ranges, most);
+	const HtableRangeSet *head;
+	int			n = 0;
+
+	seek->probed = palloc_array(ProbedRow, most);
+	while (has_more && (has_more = htable_source_next(seek->source.input, &row)))
+	{
+		ProbedRow  *probed = &seek->probed[n++];
+
+		htable_row_copy_cells(&probed->row, row.cells);
+		probed->row.key = htable_bytes_copy(row.cells->key);
+		probed->recheck = row.recheck;
+		*key = htable_salt_skip(mapping, probed->row.key);
+		probed->sort_key = sort_key_of(seek, *key);
+		if (n == most || MemoryContextMemAllocated(CurrentMemoryContext, false) / 1024 > (Size) work_mem)
+			break;
+	}
 	htable_source_each(seek->source.input, close, HTABLE_CLOSE_RUN);
-	return found;
+	head = has_more ? htable_pushdown_head(mapping, *key, nparts) : NULL;
+	n -= has_more;
+	while (head != NULL && n > 0 && htable_ranges_contain(head, htable_salt_skip(mapping, seek->probed[n - 1].row.key)))
+		n--;
+	qsort(seek->probed, n, sizeof(ProbedRow), htable_bytes_order);
+	seek->nprobed = n;
+	return has_more;
 }
 
 /* Returns the head of all keys in the range that is read first, or NULL if they may have several. */
@@ -140,11 +197,12 @@ split(Seek *seek, HtableRangeSet *ranges)
 	static const uint8_t sign_bit[] = {0x80};
 	Piece		whole = *top(seek);
 	int			nparts = list_nth_int(seek->signed_parts, whole.level);
-	HtableRangeSet *head = known_head(seek, ranges, nparts);
+	/* A long list of small heads is read faster by probes. */
+	HtableRangeSet *head = nparts == 0 || seek->group_parts > 0 || ranges->nranges <= 2 ? known_head(seek, ranges, nparts) : NULL;
 	HtableBytes key = {NULL, 0};
 	HtableBytes least_negative;
 
-	if (head == NULL && !probe(seek, ranges, &key))
+	if (head == NULL && !probe(seek, ranges, nparts, &key))
 	{
 		seek->npieces--;
 		return;
@@ -199,13 +257,13 @@ end_batch(Seek *seek, bool has_passed)
 
 /* ---- the stage ---- */
 
-/* Opens the input for the next piece.  Returns false if none is left. */
+/* Opens the input for the next piece.  Returns false if none is left, or if probed rows come first. */
 static bool
 open_piece(Seek *seek)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
-	while (!seek->is_open && seek->npieces > 0)
+	while (!seek->is_open && seek->nprobed == 0 && seek->npieces > 0)
 	{
 		HtableRangeSet *ranges;
 
@@ -252,6 +310,21 @@ seek_open(HtableSource *source, HtableRequest *request)
 }
 
 static bool
+next_probed(Seek *seek, HtableSourceRow *row)
+{
+	const ProbedRow *probed;
+
+	if (seek->nprobed == 0)
+		return false;
+	seek->nprobed--;
+	probed = seek->reversed ? &seek->probed[seek->nprobed] : seek->probed++;
+	row->cells = &probed->row;
+	row->recheck = probed->recheck;
+	seek->given += !row->recheck;
+	return true;
+}
+
+static bool
 seek_next(HtableSource *source, HtableSourceRow *row)
 {
 	Seek	   *seek = (Seek *) source;
@@ -273,7 +346,7 @@ seek_next(HtableSource *source, HtableSourceRow *row)
 		seek->is_open = false;
 		seek->npieces--;
 	}
-	return false;
+	return next_probed(seek, row);
 }
 
 const HtableSourceOps htable_seek_stage = {sizeof(Seek),.open = seek_open,.next = seek_next};

@@ -67,6 +67,9 @@ typedef enum HtablePrivate
 /* Start of an item of HTABLE_PRIVATE_LOCAL_REASONS whose qual does not narrow the scan. */
 #define HTABLE_REASON_LOCAL	"local, "
 
+/* The reason of a qual that compares no bare column. */
+#define HTABLE_REASON_NO_COLUMN	"no condition on the row key or a cell"
+
 typedef enum HtableSpoolEstimate
 {
 	HTABLE_SPOOL_RUN_COST,		/* Fetching the rows of one run costs this. */
@@ -397,6 +400,9 @@ typedef struct HtableGet
 
 /* Adds what it costs to *total.  It leaves garbage in the current memory context. */
 extern void htable_rows_get(const HtableGet *get, rc_scanner_stats *total);
+
+/* Gives a row copies of another's cells, in the current memory context. */
+extern void htable_row_copy_cells(rc_row *copy, const rc_row *row);
 
 /* Reads rows and applies their net changes, which may be NULL.  A row without cells does not exist. */
 extern rc_row *htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,

@@ -109,7 +109,7 @@ foreach my $columns (q{d text [terminator '#'], at timestamptz []}, q{d text [le
 		'SELECT count(DISTINCT d) FROM {T}', map { "SELECT DISTINCT ON (d) * FROM {T} ORDER BY d, at $_" } qw(ASC DESC);
 	needs(2, 'skip_scan', q{SELECT DISTINCT ON (d) * FROM {T} WHERE d IN ('1', '7') ORDER BY d, at DESC});
 	needs(1, 'key_order', "SELECT $_(at) FROM {T} WHERE d = '1'") for qw(min max);
-	needs(23, 'key_range', "SELECT * FROM {T} WHERE d = '1' AND $_ = '2024-03-31' ORDER BY at") for 'at::date', q{date_trunc('day', at)}, q{(at AT TIME ZONE 'UTC')::date};
+	needs(23, 'key_range', "SELECT * FROM {T} WHERE d = '1' AND $_ = '2024-03-31' ORDER BY at") for 'at::date', q{date_trunc('day', at)}, q{date_trunc('day', at)::date}, q{(at AT TIME ZONE 'UTC')::date};
 	needs(1, 'key_range', q{SELECT * FROM {T} WHERE d = '1' AND date_trunc('hour', at) = '2024-03-31 03:00'});
 }
 needs(10, 'key_order', "SELECT * FROM {T} $_ LIMIT 10") for 'ORDER BY d, at', 'ORDER BY d DESC, at DESC', q{WHERE (d, at) > (-1, '2024-04-02') ORDER BY d, at};
@@ -132,6 +132,9 @@ $db->do('ALTER FOREIGN TABLE far ALTER a SET (n_distinct = 3); ANALYZE far');
 my $latest = 'SELECT DISTINCT ON (a) * FROM {T} ORDER BY a, b';
 all_same('DISTINCT is right if it finds far more groups than expected', $latest, 'SELECT DISTINCT a FROM {T} ORDER BY a DESC');
 ok(plan_of($latest) =~ /HBase Distinct: a/ && sent('RPCs', $latest) < 100, '... and stops seeking');
+my @pages = map { "SELECT * FROM {T} ORDER BY a $_, b $_ LIMIT 301" } qw(ASC DESC);
+all_same('pages of many small heads are in order', @pages);
+ok(plan_of($_) !~ /Sort/ && sent('RPCs', $_) < 12 && rows_sent($_) <= 612, '... and take few RPCs') for @pages;
 
 declare('a int [], b int []', 'SELECT a, b FROM generate_series(-1, 1) a, generate_series(-20, 20) b', q{});
 $db->do(q{INSERT INTO raw SELECT k, 'abcd' FROM unnest(ARRAY['\x00', '\x00000001', '\x80', '\xffffffff80']::bytea[]) k});
