@@ -47,8 +47,10 @@ htable_dispatch_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber
 List *
 htable_dispatch_import(ImportForeignSchemaStmt *statement, Oid serverid)
 {
-	return htable_option_given(statement->options, "path") != NULL ? htable_files_import(statement, serverid) :
-		htableImportForeignSchema(statement, serverid);
+	if (htable_option_given(statement->options, "path") == NULL)
+		return htableImportForeignSchema(statement, serverid);
+	htable_import_report_unmatched(statement, list_make1(statement->remote_schema));
+	return htable_files_import(statement, serverid);
 }
 
 /* A scan of a foreign table has a place in the range table, and a scan of aggregates has none. */

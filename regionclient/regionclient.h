@@ -28,6 +28,7 @@
 #include "avro.h"
 #include "bulkload.h"
 #include "capability.h"
+#include "classify.h"
 #include "encode.h"
 #include "hfile_writer.h"
 #include "journal_format.h"

@@ -88,6 +88,11 @@ is_taken(const HtableDeclaration *declaration, const char *name, int before)
 	if (strcmp(name, KEY_NAME) == 0 || SystemAttributeByName(name) != NULL ||
 		(declaration->shape == HTABLE_SHAPE_VERSIONS && strcmp(name, TIMESTAMP_NAME) == 0))
 		return true;
+	for (int i = 0; i < list_length(declaration->maps); i++)
+	{
+		if (strcmp(((HtableDeclaredMap *) list_nth(declaration->maps, i))->name, name) == 0)
+			return true;
+	}
 	for (int i = 0; i < before; i++)
 	{
 		const char *other = declaration->columns[i].name;
@@ -152,8 +157,11 @@ is_marker(const HtableSampledColumn *column)
 {
 	const HtableEvidence *evidence = &column->evidence;
 
-	if (evidence->max_length != 1 || evidence->header != HTABLE_MARKER_VALUE)
-		return false;
+	for (int64 i = 0; i < evidence->values; i++)
+	{
+		if (evidence->seen[i].len != 1 || evidence->seen[i].data[0] != HTABLE_MARKER_VALUE)
+			return false;
+	}
 	for (int i = 0; i < lengthof(marker_names); i++)
 	{
 		if (rc_bytes_equal(column->name.qualifier, marker_names[i]))
@@ -204,7 +212,7 @@ lone_marker(const HtableDeclaration *declaration)
 static void
 leave_out_markers(HtableDeclaration *declaration)
 {
-	declaration->marker = lone_marker(declaration);
+	declaration->marker = declaration->maps == NIL ? lone_marker(declaration) : NULL;
 	for (int i = 0; i < declaration->ncolumns; i++)
 	{
 		HtableDeclaredColumn *column = &declaration->columns[i];
@@ -260,10 +268,10 @@ leave_out_surplus(HtableDeclaration *declaration)
 		if (declaration->columns[i].left_out == NULL)
 			kept[n++] = &declaration->columns[i];
 	}
-	if (n <= MAX_CELLS)
+	if (n <= MAX_CELLS - list_length(declaration->maps))
 		return;
 	qsort(kept, n, sizeof(*kept), compare_frequency);
-	for (int i = MAX_CELLS; i < n; i++)
+	for (int i = Max(MAX_CELLS - list_length(declaration->maps), 0); i < n; i++)
 		kept[i]->left_out = "a foreign table cannot have more columns";
 }
 
@@ -294,6 +302,90 @@ common_family(const HtableDeclaration *declaration)
 	return common;
 }
 
+/* ---- maps ---- */
+
+/* A family is named as it is, but for the names of other columns. */
+static char *
+map_name(const HtableDeclaration *declaration, const char *family)
+{
+	char	   *plain = htable_import_case(declaration->name_case, family);
+	char	   *name = htable_import_clip(plain, 0);
+
+	for (int n = 1; is_taken(declaration, name, 0); n++)
+	{
+		const char *suffix = n == 1 ? "_map" : psprintf("_map_%d", n);
+
+		name = psprintf("%s%s", htable_import_clip(plain, strlen(suffix)), suffix);
+	}
+	return name;
+}
+
+static void
+add_map(HtableDeclaration *declaration, rc_bytes family, rc_bytes prefix)
+{
+	HtableDeclaredMap *map = palloc0(sizeof(HtableDeclaredMap));
+	ListCell   *lc;
+
+	if (to_server(family) == NULL)
+	{
+		ereport(NOTICE,
+				(errmsg("left out a column family whose name is not text: \"%s\"",
+						htable_show_bytes((const char *) family.data, family.len))));
+		return;
+	}
+	map->name = map_name(declaration, to_server(family));
+	map->cells = (HtableCellName) {family, prefix};
+	foreach(lc, htable_family_columns(declaration->sample, family, prefix))
+		htable_evidence_merge(&map->evidence, &((HtableSampledColumn *) lfirst(lc))->evidence);
+	htable_evidence_classify(&map->evidence, htable_text_bytes("count"));
+	/* Maps show no other types than counters, and have no option "null". */
+	if (map->evidence.class.type != RC_VALUE_INT64 || map->evidence.class.form != RC_FORM_BINARY || map->evidence.class.null != NULL)
+		map->evidence.class = (rc_value_class) {.form = map->evidence.text ? RC_FORM_TEXT : RC_FORM_BINARY};
+	declaration->maps = lappend(declaration->maps, map);
+}
+
+static bool
+have_text_qualifiers(List *columns)
+{
+	ListCell   *lc;
+
+	foreach(lc, columns)
+		if (to_server(((HtableSampledColumn *) lfirst(lc))->name.qualifier) == NULL)
+			return false;
+	return true;
+}
+
+/* Adds a family's columns, or its map, or both. */
+static void
+add_family(HtableDeclaration *declaration, const HtableSampledFamily *family, const HtableImportOptions *options)
+{
+	List	   *columns = htable_family_columns(declaration->sample, family->name, htable_text_bytes(""));
+	List	   *data = NIL;
+	int			next = 0;
+	ListCell   *lc;
+
+	if (options->columns == HTABLE_IMPORT_MAPS)
+	{
+		add_map(declaration, family->name, htable_text_bytes(""));
+		return;
+	}
+	if (options->detects_maps && have_text_qualifiers(columns))
+		data = htable_data_columns(declaration->sample, family);
+	if (data != NIL)
+		add_map(declaration, family->name, htable_data_prefix(declaration->sample, family, data));
+	foreach(lc, columns)
+	{
+		const HtableSampledColumn *column = lfirst(lc);
+
+		if (declaration->shape == HTABLE_SHAPE_CELLS)
+			htable_evidence_merge(&declaration->values, &column->evidence);
+		else if (next < list_length(data) && list_nth(data, next) == column)
+			next++;
+		else
+			declaration->columns[declaration->ncolumns++] = (HtableDeclaredColumn) {column,.left_out = refusal(&column->name)};
+	}
+}
+
 HtableDeclaration *
 htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 {
@@ -303,16 +395,13 @@ htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 	declaration->shape = options->shape;
 	declaration->name_case = options->name_case;
 	declaration->types = options->types;
-	declaration->ncolumns = sample->ncolumns;
 	declaration->columns = palloc0(Max(sample->ncolumns, 1) * sizeof(HtableDeclaredColumn));
-	for (int i = 0; i < sample->ncolumns; i++)
-	{
-		declaration->columns[i].sampled = sample->columns[i];
-		declaration->columns[i].left_out = refusal(&sample->columns[i]->name);
-	}
+	for (int i = 0; i < list_length(sample->families); i++)
+		add_family(declaration, list_nth(sample->families, i), options);
+	htable_evidence_classify(&declaration->values, htable_text_bytes(""));
 	leave_out_markers(declaration);
 	leave_out_surplus(declaration);
-	for (int i = 0; i < sample->ncolumns; i++)
+	for (int i = 0; i < declaration->ncolumns; i++)
 	{
 		if (declaration->columns[i].left_out != NULL)
 			declaration->nleft_out++;
@@ -326,102 +415,24 @@ htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 	return declaration;
 }
 
-/* ---- maps ---- */
-
-static HtableDeclaredFamily *
-find_family(const HtableDeclaration *declaration, rc_bytes name)
-{
-	ListCell   *lc;
-
-	foreach(lc, declaration->families)
-	{
-		HtableDeclaredFamily *family = lfirst(lc);
-
-		if (htable_bytes_compare(family->name, name) == 0)
-			return family;
-	}
-	return NULL;
-}
-
-static HtableDeclaredFamily *
-add_family(HtableDeclaration *declaration, rc_bytes name)
-{
-	HtableDeclaredFamily *family = palloc0(sizeof(HtableDeclaredFamily));
-	uint8	   *copy = palloc(name.len);
-
-	memcpy(copy, name.data, name.len);
-	family->name.data = copy;
-	family->name.len = name.len;
-	declaration->families = lappend(declaration->families, family);
-	return family;
-}
-
-static int
-compare_families(const ListCell *a, const ListCell *b)
-{
-	return htable_bytes_compare(((HtableDeclaredFamily *) lfirst(a))->name,
-								((HtableDeclaredFamily *) lfirst(b))->name);
-}
-
-void
-htable_declare_maps(HtableDeclaration *declaration, const rc_table_desc *desc)
-{
-	const HtableSample *sample = declaration->sample;
-
-	for (int i = 0; i < sample->ncolumns; i++)
-	{
-		const HtableSampledColumn *column = sample->columns[i];
-		HtableDeclaredFamily *family = find_family(declaration, column->name.family);
-
-		if (family == NULL)
-		{
-			family = add_family(declaration, column->name.family);
-			family->text = true;
-		}
-		family->text = family->text && column->evidence.text;
-	}
-	for (size_t i = 0; desc != NULL && i < desc->nfamilies; i++)
-	{
-		if (find_family(declaration, desc->families[i].name) == NULL)
-			add_family(declaration, desc->families[i].name);
-	}
-	list_sort(declaration->families, compare_families);
-}
-
-/* A family is named as it is, but for the names of other columns. */
-static char *
-map_name(const HtableDeclaration *declaration, const char *family)
-{
-	char	   *name = htable_import_clip(htable_import_case(declaration->name_case, family), 0);
-
-	return is_taken(declaration, name, 0) ? psprintf("%s_map", htable_import_clip(name, strlen("_map"))) : name;
-}
+/* ---- SQL ---- */
 
 static void
 append_maps(StringInfo sql, const HtableDeclaration *declaration)
 {
 	ListCell   *lc;
 
-	foreach(lc, declaration->families)
+	foreach(lc, declaration->maps)
 	{
-		const HtableDeclaredFamily *family = lfirst(lc);
-		char	   *name = to_server(family->name);
+		const HtableDeclaredMap *map = lfirst(lc);
+		const char *prefix = map->cells.qualifier.len > 0 ? psprintf("%s*", htable_declare_qualifier(map->cells.qualifier)) : "";
+		bool		has_counters = declaration->types == HTABLE_TYPES_DETECT && map->evidence.class.type == RC_VALUE_INT64;
 
-		if (name == NULL)
-		{
-			ereport(NOTICE,
-					(errmsg("left out a column family whose name is not text: \"%s\"",
-							htable_show_bytes((const char *) family->name.data, family->name.len))));
-			continue;
-		}
-		appendStringInfo(sql, ",\n  %s jsonb OPTIONS (column %s%s)",
-						 quote_identifier(map_name(declaration, name)),
-						 quote_literal_cstr(psprintf("%s:", name)),
-						 family->text ? "" : ", map_encoding 'hex'");
+		appendStringInfo(sql, ",\n  %s jsonb OPTIONS (column %s%s)", quote_identifier(map->name),
+						 quote_literal_cstr(psprintf("%s:%s", to_server(map->cells.family), prefix)),
+						 map->evidence.text ? "" : has_counters ? ", map_encoding 'bigint'" : ", map_encoding 'hex'");
 	}
 }
-
-/* ---- SQL ---- */
 
 char *
 htable_declare_key(const HtableDeclaration *declaration)
@@ -430,9 +441,15 @@ htable_declare_key(const HtableDeclaration *declaration)
 	HtableGuess guess = {"text", ""};
 
 	/* digits are text here: as numbers they would have no ranges */
-	if (!key->text || key->values == 0)
+	if (!key->text || declaration->types == HTABLE_TYPES_DETECT)
 		guess = htable_guess(key, declaration->types);
-	return psprintf(KEY_NAME " %s OPTIONS (column ':key'%s)%s NOT NULL", guess.type, guess.options,
+	return htable_declare_key_part(KEY_NAME, guess);
+}
+
+char *
+htable_declare_key_part(const char *name, HtableGuess guess)
+{
+	return psprintf("%s %s OPTIONS (column ':key'%s)%s NOT NULL", name, guess.type, guess.options,
 					strcmp(guess.type, "text") == 0 ? " COLLATE pg_catalog.\"C\"" : "");
 }
 
@@ -459,15 +476,12 @@ append_columns(StringInfo sql, const HtableDeclaration *declaration)
 	}
 }
 
-/* Is everything of one kind that was seen text, and was there something? */
 static const char *
-type_of_all(const HtableSample *sample, bool qualifiers)
+type_of_qualifiers(const HtableSample *sample)
 {
 	for (int i = 0; i < sample->ncolumns; i++)
 	{
-		const HtableSampledColumn *column = sample->columns[i];
-
-		if (qualifiers ? to_server(column->name.qualifier) == NULL : !column->evidence.text)
+		if (to_server(sample->columns[i]->name.qualifier) == NULL)
 			return "bytea";
 	}
 	return sample->ncolumns > 0 ? "text" : "bytea";
@@ -475,13 +489,15 @@ type_of_all(const HtableSample *sample, bool qualifiers)
 
 /* What a cell is made of. */
 static void
-append_cell_parts(StringInfo sql, const HtableSample *sample)
+append_cell_parts(StringInfo sql, const HtableDeclaration *declaration)
 {
+	HtableGuess value = htable_guess(&declaration->values, declaration->types == HTABLE_TYPES_DETECT ? HTABLE_TYPES_DETECT : HTABLE_TYPES_SAFE);
+
 	appendStringInfo(sql, ",\n  family text OPTIONS (column ':family') COLLATE pg_catalog.\"C\""
 					 ",\n  qualifier %s OPTIONS (column ':qualifier')"
 					 ",\n  \"" TIMESTAMP_NAME "\" timestamp with time zone OPTIONS (column ':timestamp')"
-					 ",\n  value %s OPTIONS (column ':value')",
-					 type_of_all(sample, true), type_of_all(sample, false));
+					 ",\n  value %s OPTIONS (column ':value'%s)",
+					 type_of_qualifiers(declaration->sample), value.type, value.options);
 }
 
 static const char *
@@ -503,7 +519,6 @@ htable_declare_table(const HtableDeclaration *declaration, const char *name,
 					 const char *table_name, const char *snapshot, const char *server_name)
 {
 	HtableShape shape = declaration->shape;
-	bool		by_name = shape != HTABLE_SHAPE_CELLS && declaration->families == NIL;
 	StringInfoData sql;
 
 	initStringInfo(&sql);
@@ -512,19 +527,17 @@ htable_declare_table(const HtableDeclaration *declaration, const char *name,
 	if (shape == HTABLE_SHAPE_VERSIONS)
 		appendStringInfoString(&sql, ",\n  \"" TIMESTAMP_NAME "\" timestamp with time zone OPTIONS (column ':timestamp')");
 	if (shape == HTABLE_SHAPE_CELLS)
-		append_cell_parts(&sql, declaration->sample);
-	else if (by_name)
-		append_columns(&sql, declaration);
-	else
-		append_maps(&sql, declaration);
+		append_cell_parts(&sql, declaration);
+	append_columns(&sql, declaration);
+	append_maps(&sql, declaration);
 	appendStringInfo(&sql, "\n) SERVER %s OPTIONS (table_name %s", quote_identifier(server_name),
 					 quote_literal_cstr(table_name));
 	if (snapshot != NULL)
 		appendStringInfo(&sql, ", snapshot %s", quote_literal_cstr(snapshot));
-	if (by_name && declaration->common != NULL)
+	if (declaration->common != NULL)
 		appendStringInfo(&sql, ", family %s", quote_literal_cstr(to_server(declaration->common->family)));
 	/* who writes a row without it would write one that others do not see */
-	if (by_name && shape == HTABLE_SHAPE_ROW && declaration->row_marker != NULL)
+	if (shape == HTABLE_SHAPE_ROW && declaration->row_marker != NULL)
 		appendStringInfo(&sql, ", row_marker %s",
 						 quote_literal_cstr(psprintf("%s:%s", to_server(declaration->row_marker->family),
 													 htable_declare_qualifier(declaration->row_marker->qualifier))));

@@ -2,52 +2,204 @@
  * guess.c
  *		From what was seen of a column to its type.
  *
- * Text where every value is text, else bytea, whose bytes a user may give a
- * better type once he knows it: that cannot fail on what was seen, and shows
- * nothing that is not there.  Integers are taken for such only where the user
- * has asked for guesses.  They do not fail on what was seen either, but four
- * bytes may still be something else.
+ * rc_classify judges the bytes.  This file adds what only the database knows, and says how much of the
+ * result each value of the option "types" uses.
  */
 #include "import.h"
 #include "sample.h"
 
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "port/pg_bitutils.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
 /* One value proves little. */
 #define ENOUGH_VALUES	2
 
-static const HtableGuess as_text = {"text", ""};
-static const HtableGuess as_bytes = {"bytea", ""};
+/* The default of "null-string-literal" in Flink's HBase connector. */
+#define FLINK_NULL		"null"
 
-/* Integers of OrderedBytes have a first byte of their own, and its complement. */
-static const struct
+/* ---- evidence ---- */
+
+void
+htable_evidence_add(HtableEvidence *evidence, rc_bytes value)
 {
-	uint8		header;
-	Size		length;
-	HtableGuess guess;
-}			ordered[] = {
-	{RC_ORDERED_INT16, 3, {"smallint", ", encoding 'ordered'"}},
-	{RC_ORDERED_INT32, 5, {"integer", ", encoding 'ordered'"}},
-	{RC_ORDERED_INT64, 9, {"bigint", ", encoding 'ordered'"}},
-	{(uint8) ~RC_ORDERED_INT16, 3, {"smallint", ", encoding 'ordered', \"order\" 'desc'"}},
-	{(uint8) ~RC_ORDERED_INT32, 5, {"integer", ", encoding 'ordered', \"order\" 'desc'"}},
-	{(uint8) ~RC_ORDERED_INT64, 9, {"bigint", ", encoding 'ordered', \"order\" 'desc'"}},
-};
+	if (evidence->values == 0)
+	{
+		evidence->seen = palloc(sizeof(rc_bytes));
+		evidence->min_length = value.len;
+	}
+	else if (evidence->values == pg_nextpower2_64(evidence->values))
+		evidence->seen = repalloc(evidence->seen, 2 * evidence->values * sizeof(rc_bytes));
+	evidence->seen[evidence->values++] = value;
+	evidence->min_length = Min(evidence->min_length, value.len);
+	evidence->max_length = Max(evidence->max_length, value.len);
+}
+
+void
+htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence *other)
+{
+	for (int64 i = 0; i < other->values; i++)
+		htable_evidence_add(evidence, other->seen[i]);
+}
+
+static bool
+is_null(const HtableEvidence *evidence, rc_bytes value)
+{
+	return evidence->class.null != NULL && rc_bytes_equal(value, htable_text_bytes(evidence->class.null));
+}
+
+static bool
+all_decode(const HtableEvidence *evidence, Oid type)
+{
+	const HtableColumnOptions options = {.encoding = HTABLE_ENCODING_TEXT};
+	HtableCodec *codec = htable_codec_make(&options, type, -1, "");
+	HtableBadValue bad;
+	Datum		ignored;
+
+	for (const rc_bytes *value = evidence->seen; value < evidence->seen + evidence->values; value++)
+		if (!is_null(evidence, *value) && !codec->decode(codec, (const char *) value->data, value->len, &ignored, &bad))
+			return false;
+	return true;
+}
+
+static void
+forget_type(HtableEvidence *evidence)
+{
+	evidence->class = (rc_value_class) {.form = evidence->text ? RC_FORM_TEXT : RC_FORM_BINARY};
+}
+
+void
+htable_evidence_classify(HtableEvidence *evidence, rc_bytes name)
+{
+	Size		size = evidence->values * sizeof(rc_bytes);
+	MemoryContext caller;
+
+	CHECK_FOR_INTERRUPTS();
+	if (evidence->values == 0)
+		return;
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw classifier", ALLOCSET_DEFAULT_SIZES));
+	evidence->class = rc_classify(memcpy(palloc(size), evidence->seen, size), evidence->values, name);
+	evidence->text = evidence->class.form == RC_FORM_TEXT && all_decode(evidence, TEXTOID);
+	if ((evidence->class.form == RC_FORM_TEXT && !evidence->text) ||
+		(evidence->class.type == RC_VALUE_JSON && !all_decode(evidence, JSONOID)) ||
+		(evidence->class.type != RC_VALUE_UNKNOWN && evidence->values < ENOUGH_VALUES))
+		forget_type(evidence);
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
+void
+htable_evidence_classify_key(HtableEvidence *evidence, const char *name)
+{
+	const rc_value_class *class = &evidence->class;
+
+	htable_evidence_classify(evidence, htable_text_bytes(name));
+	if (class->null != NULL || class->type == RC_VALUE_DECIMAL || class->type == RC_VALUE_BOOLEAN ||
+		(evidence->text && class->format[0] == '\0'))
+		forget_type(evidence);
+}
+
+void
+htable_evidence_find_null_strings(HtableSample *sample)
+{
+	bool		is_from_flink = false;
+
+	for (int i = 0; i < sample->ncolumns; i++)
+		is_from_flink |= !sample->columns[i]->evidence.text && sample->columns[i]->evidence.class.null != NULL;
+	for (int i = 0; i < sample->ncolumns && is_from_flink; i++)
+	{
+		HtableEvidence *evidence = &sample->columns[i]->evidence;
+
+		for (int64 k = 0; k < evidence->values && evidence->text && evidence->class.null == NULL; k++)
+			if (rc_bytes_equal(evidence->seen[k], htable_text_bytes(FLINK_NULL)))
+				evidence->class.null = FLINK_NULL;
+	}
+}
+
+/* ---- types ---- */
+
+static HtableGuess
+guess_of_class(const rc_value_class *class)
+{
+	StringInfoData options;
+
+	initStringInfo(&options);
+	if (class->type != RC_VALUE_UNKNOWN && class->form != RC_FORM_TEXT)
+		appendStringInfo(&options, ", encoding '%s'", class->form == RC_FORM_BINARY ? "binary" : "ordered");
+	if (class->form == RC_FORM_ORDERED_DESCENDING)
+		appendStringInfoString(&options, ", \"order\" 'desc'");
+	if (class->format[0] != '\0')
+		appendStringInfo(&options, ", format %s", quote_literal_cstr(class->format));
+	if (class->null != NULL)
+		appendStringInfo(&options, ", null %s", quote_literal_cstr(htable_declare_bytes(htable_text_bytes(class->null))));
+	/* With this precision, now() can be written. */
+	if (class->is_epoch || strstr(class->format, ".MS") != NULL)
+		return (HtableGuess) {psprintf("%s(3)", rc_class_sql_type(class)), options.data};
+	return (HtableGuess) {rc_class_sql_type(class), options.data};
+}
 
 HtableGuess
 htable_guess(const HtableEvidence *evidence, HtableImportTypes types)
 {
-	bool		one_length = evidence->min_length == evidence->max_length;
+	const rc_value_class *class = &evidence->class;
+	bool		is_long = class->type == RC_VALUE_INT64 || class->is_epoch || strcmp(class->format, "YYYYMMDD") == 0;
 
-	if (types == HTABLE_TYPES_GUESS && evidence->values >= ENOUGH_VALUES)
+	if (types == HTABLE_TYPES_DETECT)
+		return guess_of_class(class);
+	if (types == HTABLE_TYPES_GUESS && class->null == NULL)
 	{
-		if (evidence->integers)
-			return (HtableGuess) {"bigint", ""};
-		for (int i = 0; i < lengthof(ordered) && one_length && !evidence->text; i++)
-		{
-			if (evidence->header == ordered[i].header && evidence->min_length == ordered[i].length)
-				return ordered[i].guess;
-		}
-		if (evidence->small && one_length && !evidence->text)
-			return (HtableGuess) {evidence->min_length == 4 ? "integer" : "bigint", ", encoding 'binary'"};
+		if (is_long && evidence->text)
+			return (HtableGuess) {"bigint", ", format 'canonical'"};
+		if (is_long || class->type == RC_VALUE_INT32 || (class->type == RC_VALUE_INT16 && class->form != RC_FORM_BINARY))
+			return guess_of_class(&(rc_value_class) {is_long ? RC_VALUE_INT64 : class->type, class->form});
 	}
-	return evidence->text && evidence->values > 0 ? as_text : as_bytes;
+	return (HtableGuess) {evidence->text ? "text" : "bytea", ""};
+}
+
+/* ---- in words ---- */
+
+char *
+htable_sample_words(const HtableEvidence *evidence, const char *noun)
+{
+	HtableGuess guess = guess_of_class(&evidence->class);
+	bool		is_typed = evidence->class.type != RC_VALUE_UNKNOWN || evidence->class.null != NULL;
+	StringInfoData words;
+
+	initStringInfo(&words);
+	appendStringInfo(&words, INT64_FORMAT " %s%s", evidence->values, noun, evidence->values == 1 ? "" : "s");
+	if (evidence->values == 0)
+		return words.data;
+	if (evidence->min_length != evidence->max_length)
+		appendStringInfo(&words, " of %zu to %zu bytes", evidence->min_length, evidence->max_length);
+	else
+		appendStringInfo(&words, " of %zu byte%s", evidence->min_length, evidence->min_length == 1 ? "" : "s");
+	appendStringInfoString(&words, evidence->text ? ", text" : ", not text");
+	if (is_typed)
+		appendStringInfo(&words, ": %s%s", guess.type, guess.options);
+	if (evidence->class.doubt != NULL)
+		appendStringInfo(&words, "%s %s", is_typed ? "; or" : ":", evidence->class.doubt);
+	return words.data;
+}
+
+char *
+htable_evidence_example(const HtableEvidence *evidence)
+{
+	const rc_value_class *class = &evidence->class;
+	const HtableColumnOptions options = {.encoding = HTABLE_ENCODING_BINARY};
+	rc_bytes	value = evidence->seen[evidence->values / 2];
+	HtableCodec *codec;
+	Datum		datum;
+	Oid			output;
+	bool		ignored;
+
+	for (int64 i = 0; i < evidence->values && is_null(evidence, value); i++)
+		value = evidence->seen[i];
+	if (class->type == RC_VALUE_UNKNOWN || class->form != RC_FORM_BINARY)
+		return psprintf("\"%s\"", htable_show_bytes((const char *) value.data, value.len));
+	codec = htable_codec_make(&options, DatumGetObjectId(DirectFunctionCall1(regtypein, CStringGetDatum(rc_class_sql_type(class)))), -1, "");
+	codec->decode(codec, (const char *) value.data, value.len, &datum, NULL);
+	getTypeOutputInfo(codec->typid, &output, &ignored);
+	return OidOutputFunctionCall(output, datum);
 }

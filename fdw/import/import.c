@@ -4,13 +4,8 @@
  *		Apache Phoenix's, or the table of a snapshot.
  *
  * Where Phoenix keeps a catalogue, that says what its tables are; all others are
- * sampled.  PostgreSQL runs nothing but the CREATE FOREIGN TABLE commands that
- * come from here, so what a column's type was decided by cannot be left as its
- * comment: htable_describe() shows it.  Tables that cannot be declared are
- * passed over with a notice: one of them must not keep all others out.
- *
- * A hook into utility commands could add such comments, but would concern every
- * command of the session.
+ * sampled.  Tables that cannot be declared are passed over with a notice: one of
+ * them must not keep all others out.
  */
 #include "import.h"
 #include "sample.h"
@@ -79,14 +74,45 @@ words_of(rc_status status)
 	}
 }
 
-/* Declares each family as a map, also those of which the sample has no cell, if HBase tells them. */
-static void
-declare_maps(HtableImport *import, HtableDeclaration *declaration, const char *table_name)
+static bool
+has_map(const HtableDeclaration *declaration, rc_bytes family)
 {
-	rc_table_desc *desc = htable_master_describe_if_allowed(import->connection, table_name);
+	ListCell   *lc;
 
-	htable_declare_maps(declaration, desc);
-	rc_table_desc_free(desc);
+	foreach(lc, declaration->maps)
+		if (rc_bytes_equal(((HtableDeclaredMap *) lfirst(lc))->cells.family, family))
+			return true;
+	return false;
+}
+
+/* Names the families whose cells the foreign table may not show. */
+static void
+report_families(const HtableDeclaration *declaration, const char *what)
+{
+	const HtableSample *sample = declaration->sample;
+	ListCell   *lc;
+
+	if (sample->may_lack_families)
+		ereport(NOTICE,
+				(errmsg("%s may have column families that the sample lacks", what),
+				 errdetail("HBase lists them only for users with the permission ADMIN or CREATE.")));
+	foreach(lc, sample->families)
+	{
+		const HtableSampledFamily *family = lfirst(lc);
+		const char *name = htable_show_bytes((const char *) family->name.data, family->name.len);
+
+		if (has_map(declaration, family->name))
+			continue;
+		if (family->rows == 0)
+			ereport(NOTICE,
+					(errmsg("left out column family \"%s\" of %s: it has no readable cells", name, what),
+					 errhint("Add its columns when it has some. Until then, queries and DELETE ignore the family.")));
+		else if (htable_data_columns(sample, family) != NIL)
+			ereport(NOTICE,
+					(errmsg("the qualifiers in column family \"%s\" of %s seem to be data", name, what),
+					 errdetail("Only the sampled ones are declared."),
+					 errhint("Import with shape 'cells', or with columns 'maps' if the qualifiers are text.")));
+	}
 }
 
 /* The name of a table inside its namespace. */
@@ -106,6 +132,7 @@ import_sampled(HtableImport *import, const char *table_name)
 	char	   *name = htable_import_name(import, local_name(table_name), what);
 	HtableSample *sample;
 	HtableDeclaration *declaration;
+	char	   *command;
 	rc_error	err;
 
 	if (name == NULL)
@@ -117,18 +144,20 @@ import_sampled(HtableImport *import, const char *table_name)
 		return;
 	}
 	declaration = htable_declare(sample, import->options);
-	if (import->options->columns == HTABLE_IMPORT_MAPS)
-		declare_maps(import, declaration, table_name);
-	else if (import->options->shape != HTABLE_SHAPE_CELLS)
+	if (import->options->shape != HTABLE_SHAPE_CELLS)
 	{
-		if (sample->rows == 0)
+		if (sample->rows == 0 && declaration->maps == NIL)
 			ereport(NOTICE,
 					(errmsg("%s has no rows: only its key is declared", what)));
+		else
+			report_families(declaration, what);
 		report_left_out(declaration, table_name);
 	}
-	htable_import_add(import, name,
-					  htable_declare_table(declaration, name, table_name, import->snapshot,
-										   htable_session_server_name(import->connection)));
+	command = htable_declare_table(declaration, name, table_name, import->snapshot, htable_session_server_name(import->connection));
+	if (import->options->types == HTABLE_TYPES_DETECT)
+		htable_report_detected(declaration, htable_import_create(import, name, command));
+	else
+		htable_import_add(import, name, command);
 }
 
 /* ---- whose tables they are ---- */
@@ -374,5 +403,6 @@ htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 	else
 		import_schema(import);
 	htable_session_release_owned(import->connection);
+	htable_import_report_unmatched(stmt, import->offered);
 	return import->commands;
 }

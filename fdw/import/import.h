@@ -19,6 +19,7 @@ typedef struct HtableImport
 	MemoryContext context;		/* of the result */
 	List	   *commands;
 	List	   *names;			/* of the foreign tables so far */
+	List	   *offered;		/* all names that LIMIT TO and EXCEPT were compared with */
 } HtableImport;
 
 /* ---- import.c ---- */
@@ -41,6 +42,12 @@ extern char *htable_import_name(HtableImport *import, const char *name, const ch
 
 /* Adds a foreign table of that name to the result. */
 extern void htable_import_add(HtableImport *import, const char *name, const char *command);
+
+/* Creates the table at once instead.  PostgreSQL would run the command too late for comments to be added. */
+extern Oid	htable_import_create(HtableImport *import, const char *name, const char *command);
+
+/* Raises a notice for each name of LIMIT TO or EXCEPT that is not among these strings. */
+extern void htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offered);
 
 /* "skipped <what>: <reason>". */
 extern void htable_import_skip(const char *what, const char *reason);

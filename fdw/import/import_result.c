@@ -5,7 +5,11 @@
  */
 #include "import.h"
 
+#include "access/xact.h"
+#include "catalog/namespace.h"
 #include "parser/scansup.h"
+#include "tcop/utility.h"
+#include "utils/builtins.h"
 
 static bool
 is_taken(const HtableImport *import, const char *name)
@@ -37,10 +41,14 @@ char *
 htable_import_name(HtableImport *import, const char *name, const char *what)
 {
 	char	   *chosen = htable_import_case(import->options->name_case, name);
+	MemoryContext caller;
 
 	/* of two that differ by their case only, one keeps it */
 	if (is_taken(import, chosen))
 		chosen = pstrdup(name);
+	caller = MemoryContextSwitchTo(import->context);
+	import->offered = lappend(import->offered, pstrdup(chosen));
+	MemoryContextSwitchTo(caller);
 	if (!IsImportableForeignTable(chosen, import->stmt))
 		return NULL;
 	if (is_taken(import, chosen))
@@ -62,6 +70,62 @@ htable_import_add(HtableImport *import, const char *name, const char *command)
 	import->commands = lappend(import->commands, pstrdup(command));
 	import->names = lappend(import->names, pstrdup(name));
 	MemoryContextSwitchTo(caller);
+}
+
+Oid
+htable_import_create(HtableImport *import, const char *name, const char *command)
+{
+	RawStmt    *parsed = linitial_node(RawStmt, pg_parse_query(command));
+	RangeVar   *table = castNode(CreateForeignTableStmt, parsed->stmt)->base.relation;
+	PlannedStmt *plan = makeNode(PlannedStmt);
+
+	htable_import_add(import, name, command);
+	import->commands = list_delete_last(import->commands);
+	table->schemaname = import->stmt->local_schema;
+	plan->commandType = CMD_UTILITY;
+	plan->utilityStmt = parsed->stmt;
+	ProcessUtility(plan, command, true, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
+	CommandCounterIncrement();
+	return RangeVarGetRelid(table, NoLock, false);
+}
+
+/* Returns the name itself if it is offered, else one that differs by case or by a namespace or schema, else NULL. */
+static const char *
+closest_name(const char *name, List *offered)
+{
+	const char *separator = strpbrk(name, ":.");
+	const char *closest = NULL;
+	ListCell   *lc;
+
+	foreach(lc, offered)
+	{
+		if (strcmp(lfirst(lc), name) == 0)
+			return name;
+		if (pg_strcasecmp(lfirst(lc), name) == 0 || (separator != NULL && pg_strcasecmp(lfirst(lc), separator + 1) == 0))
+			closest = lfirst(lc);
+	}
+	return closest;
+}
+
+void
+htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offered)
+{
+	ListCell   *lc;
+
+	foreach(lc, stmt->table_list)
+	{
+		const char *name = lfirst_node(RangeVar, lc)->relname;
+		const char *closest = closest_name(name, offered);
+
+		if (closest == name)
+			continue;
+		ereport(NOTICE,
+				(errmsg("\"%s\" in %s matches no table of remote schema \"%s\"", name,
+						stmt->list_type == FDW_IMPORT_SCHEMA_EXCEPT ? "EXCEPT" : "LIMIT TO", stmt->remote_schema),
+				 closest != NULL ? errhint("Perhaps you meant %s.", quote_identifier(closest)) :
+				 strchr(name, ':') != NULL ? errhint("Give the namespace as the remote schema, and the table without it.") :
+				 list_length(offered) == 1 ? errhint("Its only table is %s.", quote_identifier(linitial(offered))) : 0));
+	}
 }
 
 void

@@ -2,34 +2,29 @@
  * sample.c
  *		A bounded sample of the rows of an HBase table.
  *
- * HBase knows no columns, so whoever wants to declare some has to look at rows.
- * Some regions, spread evenly over the table, are read from their beginnings,
- * each for its share of the rows.  What is kept of a column is evidence, not
- * values: how many cells there were, how long, and whether all of them were
- * text.
- *
- * Reading rows needs no further rights.  Descriptors of tables HBase shows only
- * to those who may alter them, so nothing here depends on them.
+ * The key space is cut where ANALYZE would read, and the ranges are read in rounds, so that those with more
+ * rows make up for the others.  A family that few of these rows have is sampled again by itself.  The same
+ * table gives the same sample.
  */
+#include "fdw/statistics/spread.h"
 #include "import.h"
 #include "sample.h"
 
 #include "common/hashfn.h"
 #include "miscadmin.h"
-#include "utils/builtins.h"
-#include "utils/memutils.h"
 
-/* Regions that are read; each costs a call or two. */
-#define SAMPLE_REGIONS	10
+/* Ranges that are read, each by at least one call; fewer of a snapshot, whose storage may seek slowly. */
+#define SAMPLE_RANGES	200
+#define SNAPSHOT_RANGES	32
 
-/* Regions that are looked up to choose those from. */
-#define SAMPLE_LISTED	1000
+/* Rows of the first round, which shows how large rows are. */
+#define FIRST_ROWS		8
 
 /* Bytes after which a sample is large enough, whatever rows were asked for. */
-#define SAMPLE_BYTES	((int64) 16 * 1024 * 1024)
+#define SAMPLE_BYTES	(16.0 * 1024 * 1024)
 
-/* Text of more bytes is not taken for an integer: -9223372036854775808. */
-#define INTEGER_LENGTH	20
+/* Cells that are read of a family in one row; more than a foreign table can have columns. */
+#define FAMILY_CELLS	2048
 
 #define SH_PREFIX		found
 #define SH_ELEMENT_TYPE HtableSampledColumn
@@ -47,128 +42,106 @@
 #define SH_DEFINE
 #include "lib/simplehash.h"
 
-/* A sample being taken; its client objects are closed on every way out. */
+/* The part of a key range that has not been read. */
+typedef struct Unread
+{
+	rc_range	range;
+	uint64		rows;			/* in the current round */
+} Unread;
+
 typedef struct Sampler
 {
 	HtableConnection *connection;
-	const char *table_name;
-	rc_regionwalk *walk;
-	rc_scanner *scanner;
+	HtableMapping mapping;		/* only what the functions of statistics need */
+	bool		is_snapshot;
 	HtableSample *sample;
 	found_hash *found;
-	MemoryContext row_context;	/* reset after each row */
-	int64		bytes;
-	int			nstarts;
-	rc_bytes   *starts;			/* keys where reading begins, ascending */
+	rc_scanner_stats stats;
+	rc_error   *err;
+
+	/* The current pass, over all families or one */
+	rc_read		read;
+	List	   *round;			/* the Unread of each range of the read */
+	int			rows;
+	double		bytes;
 } Sampler;
 
 /* ---- evidence ---- */
 
-static bool
-is_text(rc_bytes value)
+static HtableSampledFamily *
+family_of(HtableSample *sample, rc_bytes name)
 {
-	HtableBadValue bad = {0};
-	Size		ignored;
+	HtableSampledFamily *family;
+	int			i;
 
-	return htable_text_to_server((const char *) value.data, value.len, &ignored, &bad) != NULL;
-}
-
-/* A text that bigint would write as it is. */
-static bool
-is_integer(rc_bytes value)
-{
-	char		text[INTEGER_LENGTH + 1];
-	Size		sign = value.len > 0 && value.data[0] == '-';
-
-	if (value.len == sign || value.len > INTEGER_LENGTH)
-		return false;
-	for (Size i = sign; i < value.len; i++)
+	for (i = 0; i < list_length(sample->families); i++)
 	{
-		if (value.data[i] < '0' || value.data[i] > '9')
-			return false;
+		family = list_nth(sample->families, i);
+		if (rc_bytes_equal(family->name, name))
+			return family;
+		if (htable_bytes_compare(family->name, name) > 0)
+			break;
 	}
-	if (value.data[sign] == '0' && value.len > 1)
-		return false;
-	memcpy(text, value.data, value.len);
-	text[value.len] = '\0';
-	errno = 0;
-	(void) strtoll(text, NULL, 10);
-	return errno == 0;
-}
-
-/*
- * Four bytes whose first one is that of a small number's sign, or eight whose
- * first two are.  Floats that begin so are next to zero, huge or none.
- */
-static bool
-is_small(rc_bytes value)
-{
-	if (value.len != 4 && value.len != 8)
-		return false;
-	return (value.data[0] == 0x00 || value.data[0] == 0xFF) &&
-		(value.len == 4 || value.data[1] == value.data[0]);
+	family = palloc0(sizeof(HtableSampledFamily));
+	family->name = htable_bytes_copy(name);
+	sample->families = list_insert_nth(sample->families, i, family);
+	return family;
 }
 
 static void
-add_evidence(HtableEvidence *evidence, rc_bytes value)
+add_cell(Sampler *sampler, const HtableSampledFamily *family, const rc_cell *cell)
 {
-	uint8		header = value.len > 0 ? value.data[0] : 0;
-
-	if (evidence->values++ == 0)
-	{
-		evidence->min_length = evidence->max_length = value.len;
-		evidence->text = evidence->integers = evidence->small = true;
-		evidence->header = header;
-	}
-	evidence->min_length = Min(evidence->min_length, value.len);
-	evidence->max_length = Max(evidence->max_length, value.len);
-	evidence->text = evidence->text && is_text(value);
-	evidence->integers = evidence->integers && evidence->text && is_integer(value);
-	evidence->small = evidence->small && is_small(value);
-	if (evidence->header != header)
-		evidence->header = 0;
-}
-
-static rc_bytes
-copy_bytes(MemoryContext context, rc_bytes bytes)
-{
-	uint8	   *copy = MemoryContextAlloc(context, Max(bytes.len, 1));
-
-	if (bytes.len > 0)
-		memcpy(copy, bytes.data, bytes.len);
-	return (rc_bytes) {copy, bytes.len};
-}
-
-static void
-add_cell(Sampler *sampler, const rc_cell *cell)
-{
-	HtableCellName name = {cell->family, cell->qualifier};
-	HtableSampledColumn *column;
 	bool		known;
+	HtableSampledColumn *column = found_insert(sampler->found, (HtableCellName) {family->name, cell->qualifier}, &known);
 
-	column = found_insert(sampler->found, name, &known);
 	if (!known)
 	{
 		/* the key was a view into the row */
-		column->name.family = copy_bytes(sampler->found->ctx, cell->family);
-		column->name.qualifier = copy_bytes(sampler->found->ctx, cell->qualifier);
+		column->name.qualifier = htable_bytes_copy(cell->qualifier);
 		memset(&column->evidence, 0, sizeof(column->evidence));
 	}
-	add_evidence(&column->evidence, cell->value);
-	sampler->bytes += cell->row.len + cell->family.len + cell->qualifier.len + cell->value.len;
+	htable_evidence_add(&column->evidence, htable_bytes_copy(cell->value));
 }
 
 static void
 add_row(Sampler *sampler, const rc_row *row)
 {
-	MemoryContext caller = MemoryContextSwitchTo(sampler->row_context);
+	htable_evidence_add(&sampler->sample->key, htable_bytes_copy(row->key));
+	for (size_t i = 0; i < row->ncells;)
+	{
+		HtableSampledFamily *family = family_of(sampler->sample, row->cells[i].family);
+		size_t		first = i;
 
-	sampler->sample->rows++;
-	add_evidence(&sampler->sample->key, row->key);
-	for (size_t i = 0; i < row->ncells; i++)
-		add_cell(sampler, &row->cells[i]);
-	MemoryContextSwitchTo(caller);
-	MemoryContextReset(sampler->row_context);
+		for (; i < row->ncells && rc_bytes_equal(row->cells[i].family, family->name); i++)
+			if (i - first < sampler->read.store_limit)
+				add_cell(sampler, family, &row->cells[i]);
+		family->rows++;
+		family->is_cut |= i - first >= sampler->read.store_limit;
+	}
+}
+
+static int
+compare_keys(const void *a, const void *b)
+{
+	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
+}
+
+static bool
+take_row(void *arg, size_t range, const rc_row *row)
+{
+	Sampler    *sampler = arg;
+	HtableSample *sample = sampler->sample;
+	Unread	   *unread = list_nth(sampler->round, (int) range);
+
+	unread->range.start = htable_bytes_copy(row->key);
+	unread->range.start_inclusive = false;
+	unread->rows++;
+	/* The pass over all families may have had this row. */
+	if (sample->rows == 0 || bsearch(&row->key, sample->key.seen, sample->rows, sizeof(rc_bytes), compare_keys) == NULL)
+		add_row(sampler, row);
+	sampler->rows++;
+	sampler->bytes += htable_probe_bytes(row);
+	return sampler->bytes < SAMPLE_BYTES;
 }
 
 static int
@@ -196,195 +169,227 @@ sort_columns(Sampler *sampler)
 		qsort(sample->columns, sample->ncolumns, sizeof(*sample->columns), compare_columns);
 }
 
+/* ---- where to read ---- */
+
+static rc_read
+read_of_keys(const Sampler *sampler)
+{
+	rc_filter  *filters[] = {rc_filter_first_key_only(&htable_codec_host), rc_filter_key_only(&htable_codec_host)};
+	rc_filter  *both = rc_filter_list(&htable_codec_host, true, filters, lengthof(filters));
+	rc_read		read = sampler->read;
+
+	htable_codec_check_memory(both != NULL ? rc_filter_encode(both, &read.filter) : RC_NO_MEMORY);
+	return read;
+}
+
+static void
+cut_last_range(List **ranges, rc_bytes key)
+{
+	Unread	   *last = llast(*ranges);
+	Unread	   *next;
+
+	if (htable_bytes_compare(key, last->range.start) <= 0)
+		return;
+	next = palloc(sizeof(Unread));
+	*next = *last;
+	last->range.stop = next->range.start = key;
+	*ranges = lappend(*ranges, next);
+}
+
+static void
+cut_by_index(Sampler *sampler, List **ranges, int wanted)
+{
+	const HtableRange *all = htable_ranges_prefix(sampler->mapping.key_prefix)->ranges;
+	HtableRangeEstimate index = htable_source_methods(&sampler->mapping)->estimate(sampler->connection, &sampler->mapping, all, wanted, wanted);
+
+	for (int i = 1; i < index.nkeys; i++)
+		cut_last_range(ranges, index.keys[i]);
+}
+
+static void
+cut_by_probes(Sampler *sampler, List **ranges, int wanted)
+{
+	HtableRegionSizes regions = htable_probe_regions_or_all(sampler->connection, &sampler->mapping);
+	rc_read		keys = read_of_keys(sampler);
+	pg_prng_state random;
+	HtableSpread spread = {sampler->connection, sampler->mapping.table_name, &keys, &sampler->stats, SAMPLE_BYTES, &random};
+	rc_range   *places;
+	int			n;
+
+	pg_prng_seed(&random, 0);
+	htable_spread_look(&spread, &sampler->mapping, regions.regions, regions.n, wanted / 2);
+	/* The first and the last row are added to these. */
+	places = htable_spread_ranges(&spread, Max(wanted - 2, 0), &n);
+	for (int i = 1; i < n; i++)
+		cut_last_range(ranges, places[i].start);
+}
+
+static bool
+count_row(void *count, size_t range, const rc_row *row)
+{
+	++*(int *) count;
+	return true;
+}
+
+/* Returns ranges that cover all keys, or NIL and an error.  Rows that will all be read need only one. */
+static List *
+choose_ranges(Sampler *sampler, int rows)
+{
+	Unread	   *all = palloc0(sizeof(Unread));
+	List	   *ranges = list_make1(all);
+	rc_read		keys = read_of_keys(sampler);
+	int			count = 0;
+
+	all->range = (rc_range) {htable_text_bytes(""), htable_text_bytes(""), true, false};
+	keys.ranges = &all->range;
+	keys.nranges = 1;
+	keys.limit = Min(rows, FIRST_ROWS) + 1;
+	if (sampler->is_snapshot)
+		cut_by_index(sampler, &ranges, Min(rows, SNAPSHOT_RANGES));
+	else if (htable_probe_rows(sampler->connection, &keys, count_row, &count, &sampler->stats, sampler->err) != RC_OK)
+		return NIL;
+	else if (count == keys.limit)
+		cut_by_probes(sampler, &ranges, Min(rows, SAMPLE_RANGES));
+	return ranges;
+}
+
 /* ---- reading ---- */
 
-/* Chooses where to read: regions at equal distances of those listed. */
+/* Reads at most so many rows from ranges at equal distances, and removes the ranges that have ended. */
 static rc_status
-choose_starts(Sampler *sampler, int rows, rc_error *err)
+read_round(Sampler *sampler, List **unread, int rows)
 {
-	rc_bytes   *listed = palloc(SAMPLE_LISTED * sizeof(rc_bytes));
-	int			n = 0;
-	rc_status	status;
+	int			n = Min(rows, list_length(*unread));
+	rc_range   *ranges = palloc(n * sizeof(rc_range));
+	rc_read		read = sampler->read;
+	rc_status	status = RC_OK;
+	ListCell   *lc;
 
-	status = rc_regionwalk_open(htable_session_client(sampler->connection), htable_text_bytes(sampler->table_name),
-								&sampler->walk, err);
-	while (status == RC_OK && n < SAMPLE_LISTED)
+	sampler->round = NIL;
+	for (int i = 0; i < n; i++)
 	{
-		const rc_bytes *start;
+		Unread	   *chosen = list_nth(*unread, i * (list_length(*unread) - 1) / Max(n - 1, 1));
 
-		status = htable_host_next_region(sampler->walk, &start, err);
-		if (status != RC_OK || start == NULL)
-			break;
-		listed[n++] = copy_bytes(CurrentMemoryContext, *start);
+		chosen->rows = 0;
+		ranges[i] = chosen->range;
+		sampler->round = lappend(sampler->round, chosen);
 	}
-	if (status != RC_OK)
-		return status;
-	sampler->nstarts = Min(Min(n, SAMPLE_REGIONS), rows);
-	sampler->starts = palloc(sampler->nstarts * sizeof(rc_bytes));
-	for (int i = 0; i < sampler->nstarts; i++)
-		sampler->starts[i] = listed[(int64) i * n / sampler->nstarts];
+	read.ranges = ranges;
+	read.nranges = n;
+	read.limit = rows / n;
+	if (sampler->is_snapshot)
+		htable_files_rows(sampler->connection, &read, take_row, sampler, &sampler->stats);
+	else
+		status = htable_probe_rows(sampler->connection, &read, take_row, sampler, &sampler->stats, sampler->err);
+	foreach(lc, sampler->round)
+		if (status == RC_OK && sampler->bytes < SAMPLE_BYTES && ((Unread *) lfirst(lc))->rows < read.limit)
+			*unread = list_delete_ptr(*unread, lfirst(lc));
+	return status;
+}
+
+/* Samples the families of sampler->read. */
+static rc_status
+read_pass(Sampler *sampler, int rows, bool *is_complete)
+{
+	List	   *unread = choose_ranges(sampler, rows);
+
+	if (unread == NIL)
+		return sampler->err->status;
+	sampler->rows = 0;
+	sampler->bytes = 0;
+	while (unread != NIL && sampler->rows < rows && sampler->bytes < SAMPLE_BYTES)
+	{
+		double		affordable = sampler->rows == 0 ? FIRST_ROWS : (SAMPLE_BYTES / sampler->bytes - 1) * sampler->rows + 1;
+		rc_status	status = read_round(sampler, &unread, (int) Min(affordable, rows - sampler->rows));
+
+		if (status == RC_TOO_LARGE && sampler->read.store_limit > 1)
+			sampler->read.store_limit /= 2;
+		else if (status != RC_OK)
+			return status;
+	}
+	*is_complete = unread == NIL;
 	return RC_OK;
 }
 
-/* Reads the first rows from the i-th start on, not beyond the next. */
+/* HBase keeps each family in its own files, so a rare one is found without reading the others. */
 static rc_status
-read_from(Sampler *sampler, int i, int rows, rc_error *err)
+read_rare_families(Sampler *sampler)
 {
-	rc_range	range = {.start_inclusive = true};
-	rc_read		read = {0};
-	const rc_row *row;
-	rc_status	status;
+	int			rows = (int) (sampler->sample->rows + 1) / 2;
+	ListCell   *lc;
 
-	range.start = sampler->starts[i];
-	if (i + 1 < sampler->nstarts)
-		range.stop = sampler->starts[i + 1];
-	else
-		range.stop = (rc_bytes) {(const uint8_t *) "", 0};
-	read.table = htable_text_bytes(sampler->table_name);
-	read.time_to = PG_INT64_MAX;
-	read.max_versions = 1;
-	read.ranges = &range;
-	read.nranges = 1;
-	read.limit = rows;
-	status = rc_scanner_open(htable_session_client(sampler->connection), &read, &sampler->scanner, err);
-	while (status == RC_OK && sampler->bytes < SAMPLE_BYTES)
+	foreach(lc, sampler->sample->families)
 	{
-		status = htable_host_next_row(sampler->scanner, &row, err);
-		if (status != RC_OK || row == NULL)
-			break;
-		add_row(sampler, row);
+		HtableSampledFamily *family = lfirst(lc);
+		rc_column	column = {family->name,.any_qualifier = true};
+		rc_status	status;
+		bool		ignored;
+
+		if (family->rows * 2 >= rows)
+			continue;
+		sampler->read.columns = &column;
+		sampler->mapping.families = &family->name;
+		sampler->read.ncolumns = sampler->mapping.nfamilies = 1;
+		status = read_pass(sampler, rows, &ignored);
+		sampler->read.columns = NULL;
+		if (status != RC_OK && status != RC_ACCESS_DENIED)
+			return status;
 	}
-	if (status == RC_OK)
-	{
-		rc_scanner_close(sampler->scanner, false);
-		sampler->scanner = NULL;
-	}
-	return status;
+	return RC_OK;
+}
+
+/* HBase shows a table's descriptor only to those who may alter it. */
+static void
+list_families(Sampler *sampler)
+{
+	rc_table_desc *desc = htable_master_describe_if_allowed(sampler->connection, sampler->mapping.table_name);
+
+	sampler->sample->may_lack_families = desc == NULL && !sampler->sample->is_complete;
+	for (size_t i = 0; desc != NULL && i < desc->nfamilies; i++)
+		if (!sampler->is_snapshot || rc_snapshot_obstacle(&desc->families[i]) == NULL)
+			family_of(sampler->sample, desc->families[i].name);
+	rc_table_desc_free(desc);
 }
 
 static rc_status
-take(Sampler *sampler, int rows, rc_error *err)
+take(Sampler *sampler, int rows)
 {
-	rc_status	status = choose_starts(sampler, rows, err);
-	int			left = rows;
+	HtableSample *sample = sampler->sample;
+	rc_status	status = read_pass(sampler, rows, &sample->is_complete);
 
-	/* what one region does not have, the following ones may */
-	for (int i = 0; status == RC_OK && i < sampler->nstarts && left > 0; i++)
-	{
-		int64		before = sampler->sample->rows;
-		int			regions = sampler->nstarts - i;
-
-		status = read_from(sampler, i, (left + regions - 1) / regions, err);
-		left -= (int) (sampler->sample->rows - before);
-	}
-	return status;
-}
-
-/* Is the table's state the reason, so that others may be sampled? */
-static bool
-is_about_table(rc_status status)
-{
-	return status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED || status == RC_ACCESS_DENIED;
+	if (status != RC_OK)
+		return status;
+	sample->rows = sample->key.values;
+	if (sample->rows > 0)
+		qsort(sample->key.seen, sample->rows, sizeof(rc_bytes), compare_keys);
+	list_families(sampler);
+	return sample->is_complete ? RC_OK : read_rare_families(sampler);
 }
 
 HtableSample *
 htable_sample_make(HtableConnection *connection, const char *table_name, int rows, rc_error *err)
 {
-	Sampler    *sampler = palloc0(sizeof(Sampler));
-	rc_status	status = RC_OK;
+	HtableSample *sample = palloc0(sizeof(HtableSample));
+	bool		is_snapshot = rc_client_snapshot(htable_session_client(connection)) != NULL;
+	HtableTableOptions options = {.can = is_snapshot ? &htable_snapshot_capabilities : &htable_server_capabilities};
+	Sampler		sampler = {
+		.connection = connection,.is_snapshot = is_snapshot,.sample = sample,.err = err,
+		.mapping = {.table_name = pstrdup(table_name),.options = &options,.key_prefix = htable_text_bytes("")},
+		.found = found_create(CurrentMemoryContext, 64, NULL),
+		.read = {htable_text_bytes(table_name),.time_to = PG_INT64_MAX,.max_versions = 1,.store_limit = FAMILY_CELLS}
+	};
+	rc_status	status;
 
-	sampler->connection = connection;
-	sampler->table_name = table_name;
-	sampler->sample = palloc0(sizeof(HtableSample));
-	sampler->found = found_create(CurrentMemoryContext, 64, NULL);
-	sampler->row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw sample",
-												 ALLOCSET_DEFAULT_SIZES);
 	htable_session_set_deadline(connection);
-	PG_TRY();
-	{
-		status = take(sampler, rows, err);
-		if (status != RC_OK && !is_about_table(status))
-			htable_raise(connection, table_name, err);
-	}
-	PG_FINALLY();
-	{
-		rc_regionwalk_close(sampler->walk);
-		rc_scanner_close(sampler->scanner, true);
-	}
-	PG_END_TRY();
+	status = take(&sampler, rows);
+	if (status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED || status == RC_ACCESS_DENIED)
+		return NULL;
 	if (status != RC_OK)
-		return NULL;
-	sort_columns(sampler);
-	return sampler->sample;
-}
-
-/* ---- in words ---- */
-
-/* What bytes of one length that are not text may be. */
-static const char *
-guess_of_length(Size length)
-{
-	switch (length)
-	{
-		case 1:
-			return "binary boolean?";
-		case 2:
-			return "binary smallint?";
-		case 4:
-			return "binary integer or real?";
-		case 8:
-			return "binary bigint, double precision or timestamp?";
-		case 16:
-			return "binary uuid?";
-		default:
-			return NULL;
-	}
-}
-
-/* What the first byte of each value announces when all are the same, and the lengths fit. */
-static const char *
-guess_ordered(const HtableEvidence *evidence)
-{
-	bool		descending;
-	const char *name = evidence->header ? rc_ordered_name(evidence->header, &descending) : NULL;
-
-	/* one value proves little */
-	if (name == NULL || evidence->values < 2)
-		return NULL;
-	return psprintf("ordered %s%s?", name, descending ? ", descending" : "");
-}
-
-/* "1 byte", "3 to 5 bytes" */
-static char *
-lengths(const HtableEvidence *evidence)
-{
-	if (evidence->min_length != evidence->max_length)
-		return psprintf("%zu to %zu bytes", evidence->min_length, evidence->max_length);
-	return psprintf("%zu byte%s", evidence->min_length, evidence->min_length == 1 ? "" : "s");
-}
-
-char *
-htable_sample_words(const HtableEvidence *evidence, const char *noun)
-{
-	StringInfoData words;
-	const char *ordered = guess_ordered(evidence);
-	const char *fixed = NULL;
-
-	initStringInfo(&words);
-	appendStringInfo(&words, INT64_FORMAT " %s%s", evidence->values, noun, evidence->values == 1 ? "" : "s");
-	if (evidence->values == 0)
-		return words.data;
-	appendStringInfo(&words, " of %s", lengths(evidence));
-	if (evidence->min_length == evidence->max_length)
-		fixed = guess_of_length(evidence->min_length);
-	if (evidence->text)
-		appendStringInfoString(&words, evidence->integers ? ", integers written as text" : ", text");
-	else
-	{
-		appendStringInfoString(&words, ", not text");
-		if (fixed != NULL || ordered != NULL)
-			appendStringInfo(&words, ": %s%s%s", fixed ? fixed : "", fixed && ordered ? " " : "",
-							 ordered ? ordered : "");
-	}
-	return words.data;
+		htable_raise(connection, table_name, err);
+	sort_columns(&sampler);
+	htable_evidence_classify_key(&sample->key, "");
+	for (int i = 0; i < sample->ncolumns; i++)
+		htable_evidence_classify(&sample->columns[i]->evidence, sample->columns[i]->name.qualifier);
+	htable_evidence_find_null_strings(sample);
+	return sample;
 }

@@ -19,9 +19,8 @@ typedef struct HtableEvidence
 	Size		min_length;
 	Size		max_length;
 	bool		text;			/* all are UTF-8 that this database can hold */
-	bool		integers;		/* all are text, and integers as bigint writes them */
-	bool		small;			/* all are as long as integer or bigint, and far from their bounds */
-	uint8		header;			/* the first byte of each; 0: they differ, or there is none */
+	rc_bytes   *seen;
+	rc_value_class class;
 } HtableEvidence;
 
 typedef struct HtableCellName
@@ -38,9 +37,19 @@ typedef struct HtableSampledColumn
 	char		status;			/* likewise */
 } HtableSampledColumn;
 
+typedef struct HtableSampledFamily
+{
+	rc_bytes	name;
+	int64		rows;
+	bool		is_cut;			/* A row had more cells than were read. */
+} HtableSampledFamily;
+
 typedef struct HtableSample
 {
-	int64		rows;
+	int64		rows;			/* without those of which only a rare family was read */
+	bool		is_complete;	/* The table has no other rows. */
+	bool		may_lack_families;
+	List	   *families;		/* HtableSampledFamily by name, also those without rows */
 	HtableEvidence key;
 	int			ncolumns;
 	HtableSampledColumn **columns;	/* by family and qualifier */
@@ -54,10 +63,24 @@ typedef struct HtableSample
 extern HtableSample *htable_sample_make(HtableConnection *connection, const char *table_name,
 										int rows, rc_error *err);
 
+/* ---- guess.c: from evidence to a type ---- */
+
+/* These add values without copying their bytes. */
+extern void htable_evidence_add(HtableEvidence *evidence, rc_bytes value);
+extern void htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence *other);
+
+/* These set `text` and `class`.  A key gets only a type by which a Get can look it up. */
+extern void htable_evidence_classify(HtableEvidence *evidence, rc_bytes name);
+extern void htable_evidence_classify_key(HtableEvidence *evidence, const char *name);
+
+/* Takes the string "null" for NULL if binary columns have empty cells, since Flink writes both. */
+extern void htable_evidence_find_null_strings(HtableSample *sample);
+
+/* Returns one of the values, of which there must be some, for a message. */
+extern char *htable_evidence_example(const HtableEvidence *evidence);
+
 /* In words, as "12 cells of 4 bytes, not text: binary integer or real?"; `noun` is singular. */
 extern char *htable_sample_words(const HtableEvidence *evidence, const char *noun);
-
-/* ---- guess.c: from evidence to a type ---- */
 
 typedef struct HtableGuess
 {
@@ -65,8 +88,17 @@ typedef struct HtableGuess
 	const char *options;		/* what else the column needs, each with a comma before it */
 } HtableGuess;
 
-/* text or bytea; with `types` 'guess' also integers, where all that was seen are some. */
+/* text or bytea; with `types` 'guess' also integers; with 'detect' any type. */
 extern HtableGuess htable_guess(const HtableEvidence *evidence, HtableImportTypes types);
+
+/* ---- detect_maps.c: qualifiers that are data ---- */
+
+/* These return HtableSampledColumns in order: those with a prefix, and those whose qualifiers are data. */
+extern List *htable_family_columns(const HtableSample *sample, rc_bytes family, rc_bytes prefix);
+extern List *htable_data_columns(const HtableSample *sample, const HtableSampledFamily *family);
+
+/* Returns a prefix that tells the latter from the family's other columns, or an empty one. */
+extern rc_bytes htable_data_prefix(const HtableSample *sample, const HtableSampledFamily *family, List *data);
 
 /* ---- declare.c: from a sample to columns ---- */
 
@@ -77,12 +109,12 @@ typedef struct HtableDeclaredColumn
 	const char *left_out;		/* why */
 } HtableDeclaredColumn;
 
-/* A family as a map. */
-typedef struct HtableDeclaredFamily
+typedef struct HtableDeclaredMap
 {
-	rc_bytes	name;
-	bool		text;			/* all values seen are text, and there were some */
-} HtableDeclaredFamily;
+	char	   *name;
+	HtableCellName cells;		/* The qualifier is a prefix. */
+	HtableEvidence evidence;
+} HtableDeclaredMap;
 
 typedef struct HtableDeclaration
 {
@@ -96,17 +128,16 @@ typedef struct HtableDeclaration
 	const HtableCellName *common;	/* a cell of the family that most columns are in; NULL: none */
 	const HtableCellName *marker;	/* all that rows have besides their key; NULL: there is more, or nothing */
 	const HtableCellName *row_marker;	/* a marker that all rows of the sample have; NULL: none */
-	List	   *families;		/* HtableDeclaredFamily: declared as maps in place of the columns */
+	List	   *maps;			/* HtableDeclaredMap; their members are not among the columns */
+	HtableEvidence values;		/* all cells, in shape cells */
 } HtableDeclaration;
 
 extern HtableDeclaration *htable_declare(const HtableSample *sample,
 										 const HtableImportOptions *options);
 
-/* Declares families as maps: those of the sample, and of the descriptor unless it is NULL. */
-extern void htable_declare_maps(HtableDeclaration *declaration, const rc_table_desc *desc);
-
 /* `"name" type OPTIONS (...)`, of the key and of a column that is not left out, for any table. */
 extern char *htable_declare_key(const HtableDeclaration *declaration);
+extern char *htable_declare_key_part(const char *name, HtableGuess guess);
 extern char *htable_declare_column(const HtableDeclaration *declaration, int i);
 
 /* The whole CREATE FOREIGN TABLE command.  snapshot may be NULL. */
@@ -119,5 +150,10 @@ extern char *htable_declare_qualifier(rc_bytes qualifier);
 
 /* "family:qualifier" as it may stand in a message. */
 extern char *htable_declare_cell_name(const HtableCellName *name);
+
+/* ---- detect_report.c ---- */
+
+/* Comments on the columns of the new foreign table, and shows examples in a notice. */
+extern void htable_report_detected(const HtableDeclaration *declaration, Oid relid);
 
 #endif							/* HTABLE_SAMPLE_H */

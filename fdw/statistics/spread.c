@@ -28,8 +28,6 @@
 
 #include <math.h>
 
-#include "common/pg_prng.h"
-
 /* Spans; more regions than that are taken together. */
 #define MAX_SPANS		256
 
@@ -342,7 +340,7 @@ random_key(HtableSpread *spread, int i, bool beyond, HtableBytes *key)
 		return !beyond && segment->n > 0;
 	}
 	initStringInfo(&buf);
-	htable_keyspace_key(spread->space, keys, pg_prng_double(&pg_global_prng_state), &buf);
+	htable_keyspace_key(spread->space, keys, pg_prng_double(spread->random), &buf);
 	*key = (HtableBytes) {(uint8_t *) buf.data, buf.len};
 	if (htable_bytes_compare(*key, keys.lower) <= 0)
 		*key = keys.lower;
@@ -436,7 +434,7 @@ choose_places(HtableSpread *spread, int wanted, bool beyond, int *n)
 		wanted -= found;
 	}
 	for (int i = 0; i < wanted; i++)
-		draws[i] = pg_prng_double(&pg_global_prng_state) * spread->weight;
+		draws[i] = pg_prng_double(spread->random) * spread->weight;
 	qsort(draws, wanted, sizeof(double), compare_doubles);
 	for (int i = 0; i < spread->nsegments; i++)
 	{
@@ -572,6 +570,8 @@ htable_spread_look(HtableSpread *spread, const HtableMapping *mapping,
 {
 	int			places;
 
+	if (spread->random == NULL)
+		spread->random = &pg_global_prng_state;
 	spread->space = palloc0(sizeof(HtableKeySpace));
 	read_some(spread, mapping);
 	make_spans(spread, mapping, regions, nregions);

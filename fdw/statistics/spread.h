@@ -6,6 +6,9 @@
 #define HTABLE_SPREAD_H
 
 #include "statistics.h"
+
+#include "common/pg_prng.h"
+
 /* This is a region, or a run of regions. */
 typedef struct HtableSpan
 {
@@ -40,6 +43,7 @@ typedef struct HtableSpread
 	const rc_read *read;		/* It asks for all that is wanted, without ranges and limit. */
 	rc_scanner_stats *stats;
 	double		budget;			/* So many bytes may be read. */
+	pg_prng_state *random;		/* NULL for the session's generator */
 
 	/* htable_spread_look finds these. */
 	bool		crowded;		/* Rows are closer to each other than to random keys. */

@@ -1,0 +1,36 @@
+/*
+ * value_hint.c
+ *		Suggests a declaration for bytes that do not decode.
+ */
+#include "decoder.h"
+
+#include "catalog/pg_type.h"
+
+void
+htable_hint_at_declaration(const HtableColumn *column, rc_bytes value)
+{
+	const HtableCodec *codec = column->codec;
+	bool		is_binary = codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_HIVE_BINARY;
+	bool		is_string = codec->typid == TEXTOID || codec->typid == VARCHAROID || codec->typid == BPCHAROID;
+	bool		has_wrong_length = geterrcode() == ERRCODE_INVALID_BINARY_REPRESENTATION;
+	rc_bytes	scratch = value;
+	rc_value_class found = rc_classify(&scratch, 1, htable_text_bytes(column->name));
+
+	/* Nobody chooses the other encodings by mistake, and their errors say more. */
+	if (is_binary ? !has_wrong_length && !is_string : codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_HIVE)
+		return;
+	if (column->kind != HTABLE_COLUMN_KEY && (value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
+		errhint("If such a cell means NULL, add the option null '%s' to the column or table.", value.len == 0 ? "" : "null");
+	else if (found.form == RC_FORM_TEXT)
+	{
+		if (is_binary && !is_string)
+			errhint("The bytes look like type %s with encoding 'text'.", rc_class_sql_type(&found));
+	}
+	else if (found.type != RC_VALUE_UNKNOWN)
+		errhint("The bytes look like type %s with encoding '%s'%s.", rc_class_sql_type(&found),
+				found.form == RC_FORM_BINARY ? "binary" : "ordered", found.form == RC_FORM_ORDERED_DESCENDING ? " and \"order\" 'desc'" : "");
+	else if (!is_binary && found.doubt != NULL)
+		errhint("The bytes are not text, and may need encoding 'binary'. htable_describe() suggests a type.");
+	else
+		errhint("Type bytea reads any bytes. htable_describe() suggests a type.");
+}

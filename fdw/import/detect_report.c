@@ -1,0 +1,137 @@
+/*
+ * detect_report.c
+ *		Tells what types 'detect' has found: evidence in comments, and examples in a notice.
+ *
+ * Every role can read comments, so they contain no values.
+ */
+#include "import.h"
+#include "sample.h"
+
+#include "catalog/pg_class.h"
+#include "commands/comment.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/* Columns that the notice shows. */
+#define SHOWN_COLUMNS	50
+
+/* A key with more delimiters is rather a path or a sentence. */
+#define MAX_KEY_PARTS	8
+
+/* Those that also occur inside values come last. */
+static const uint8 delimiters[] = {0x00, 0x01, 0x02, 0x1F, '#', '|', '^', '~', ';', ',', '\t', '_', ':', '/', '-'};
+
+typedef struct Report
+{
+	Oid			relid;
+	int			columns;
+	StringInfoData lines;
+} Report;
+
+/* Returns the number of parts if all keys have the same, and all parts are text; otherwise 0. */
+static int
+split_keys(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
+{
+	int			n = 0;
+
+	for (const rc_bytes *key = keys->seen; key < keys->seen + keys->values; key++)
+	{
+		n = 0;
+		for (size_t start = 0, at = 0; at <= key->len; at++)
+		{
+			if (at < key->len && key->data[at] != delimiter)
+				continue;
+			if (n == MAX_KEY_PARTS || at == start)
+				return 0;
+			htable_evidence_add(&parts[n++], (rc_bytes) {key->data + start, at - start});
+			start = at + 1;
+		}
+		if (n == 1 || parts[n - 1].values != parts[0].values || (n < MAX_KEY_PARTS && parts[n].values > 0))
+			return 0;
+	}
+	for (int i = 0; i < n; i++)
+	{
+		/* A key part that can be a time usually is one, and the user decides. */
+		htable_evidence_classify_key(&parts[i], "time");
+		if (!parts[i].text)
+			return 0;
+	}
+	return n;
+}
+
+/* Returns the columns of a delimited key, or NULL. */
+static char *
+propose_key_parts(const HtableEvidence *keys)
+{
+	for (int d = 0; d < lengthof(delimiters) && keys->class.type == RC_VALUE_UNKNOWN; d++)
+	{
+		HtableEvidence parts[MAX_KEY_PARTS] = {{0}};
+		int			n = split_keys(keys, delimiters[d], parts);
+		char	   *terminator = quote_literal_cstr(htable_declare_bytes((rc_bytes) {&delimiters[d], 1}));
+		StringInfoData sql;
+
+		if (n == 0)
+			continue;
+		initStringInfo(&sql);
+		for (int i = 0; i < n; i++)
+		{
+			HtableGuess guess = htable_guess(&parts[i], HTABLE_TYPES_DETECT);
+
+			if (i < n - 1)
+				guess.options = psprintf("%s, terminator %s", guess.options, terminator);
+			appendStringInfo(&sql, "%s\n%s", i > 0 ? "," : "", htable_declare_key_part(psprintf("key%d", i + 1), guess));
+		}
+		return sql.data;
+	}
+	return NULL;
+}
+
+static void
+report_column(Report *report, const char *name, const HtableEvidence *evidence, const char *noun)
+{
+	AttrNumber	attnum = get_attnum(report->relid, name);
+	const rc_value_class *class = &evidence->class;
+
+	CreateComments(report->relid, RelationRelationId, attnum, psprintf("sampled %s", htable_sample_words(evidence, noun)));
+	if (evidence->values == 0 || ++report->columns > SHOWN_COLUMNS)
+		return;
+	appendStringInfo(&report->lines, "%s%s %s: %s", report->columns > 1 ? "\n" : "", quote_identifier(name),
+					 format_type_be(get_atttype(report->relid, attnum)), htable_evidence_example(evidence));
+	if (class->doubt != NULL)
+		appendStringInfo(&report->lines, " (%s)", class->doubt);
+	if (class->null != NULL)
+		appendStringInfo(&report->lines, " (\"%s\" is NULL)", class->null);
+	if (evidence->text && class->format[0] == '\0' && (class->type == RC_VALUE_INSTANT || class->type == RC_VALUE_LOCAL_TIME))
+		appendStringInfoString(&report->lines, " (no single format; new values are written in PostgreSQL's)");
+}
+
+void
+htable_report_detected(const HtableDeclaration *declaration, Oid relid)
+{
+	const HtableEvidence *keys = &declaration->sample->key;
+	char	   *parts = propose_key_parts(keys);
+	Report		report = {relid};
+	ListCell   *lc;
+
+	initStringInfo(&report.lines);
+	report_column(&report, get_attname(relid, 1, false), keys, "key");
+	if (declaration->shape == HTABLE_SHAPE_CELLS)
+		report_column(&report, "value", &declaration->values, "cell");
+	for (int i = 0; i < declaration->ncolumns; i++)
+		if (declaration->columns[i].name != NULL)
+			report_column(&report, declaration->columns[i].name, &declaration->columns[i].sampled->evidence, "cell");
+	foreach(lc, declaration->maps)
+	{
+		const HtableDeclaredMap *map = lfirst(lc);
+
+		report_column(&report, map->name, &map->evidence, "member");
+	}
+	if (report.columns > SHOWN_COLUMNS)
+		appendStringInfoString(&report.lines, "\n...");
+	if (keys->values > 0)
+		ereport(NOTICE,
+				(errmsg("detected the types of foreign table \"%s\" from %s", get_rel_name(relid),
+						declaration->sample->is_complete ? "all rows" : "a sample"),
+				 errdetail_internal("%s", report.lines.data),
+				 parts != NULL ? errhint("The row key seems to have parts. To query them, declare these columns in its place:%s", parts) : 0));
+}

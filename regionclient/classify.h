@@ -1,0 +1,51 @@
+/*
+ * classify.h
+ *		Infers from the values of a column how they were written.  Public.
+ */
+#ifndef REGIONCLIENT_CLASSIFY_H
+#define REGIONCLIENT_CLASSIFY_H
+
+#include "host.h"
+
+typedef enum rc_value_type
+{
+	RC_VALUE_UNKNOWN,			/* plain text or bytes, or ambiguous */
+	RC_VALUE_BOOLEAN,
+	RC_VALUE_INT16,
+	RC_VALUE_INT32,
+	RC_VALUE_INT64,
+	RC_VALUE_FLOAT,
+	RC_VALUE_DOUBLE,
+	RC_VALUE_DECIMAL,
+	RC_VALUE_UUID,
+	RC_VALUE_JSON,				/* by its brackets only; the caller must parse it */
+	RC_VALUE_DATE,
+	RC_VALUE_LOCAL_TIME,
+	RC_VALUE_INSTANT
+} rc_value_type;
+
+typedef enum rc_value_form
+{
+	RC_FORM_BINARY,
+	RC_FORM_TEXT,				/* UTF-8 without control characters other than tabs and line ends */
+	RC_FORM_ORDERED,
+	RC_FORM_ORDERED_DESCENDING
+} rc_value_form;
+
+typedef struct rc_value_class
+{
+	rc_value_type type;
+	rc_value_form form;
+	bool		is_epoch;		/* The instants are stored as 64-bit integers of milliseconds. */
+	char		format[48];		/* the only spelling of text, as the option "format" names it; or "" */
+	const char *null;			/* the string that stands for NULL among values of a known type, or NULL */
+	const char *doubt;			/* what else the values may be, in words without data; or NULL */
+} rc_value_class;
+
+/* Classifies n values, and overwrites the array.  The column's name, which may be empty, decides between readings that all fit. */
+extern rc_value_class rc_classify(rc_bytes *values, size_t n, rc_bytes name);
+
+/* Returns the name of the type in SQL. */
+extern const char *rc_class_sql_type(const rc_value_class *found);
+
+#endif							/* REGIONCLIENT_CLASSIFY_H */

@@ -1,0 +1,228 @@
+/*
+ * classify.c
+ *		Infers from the values of a column how they were written.
+ *
+ * A wrong type is worse than none.  So a type must fit every value, and its rivals must be implausible.
+ * Only distinct values count as evidence.  Nothing is allocated, so a host may call this while it reports an error.
+ */
+#include "classifier.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Epoch milliseconds of 1973, 2000 and 2100. */
+#define EARLIEST_MS	INT64_C(100000000000)
+#define RECENT_MS	INT64_C(946684800000)
+#define LATEST_MS	INT64_C(4102444800000)
+#define DAY_MS		86400000
+
+/* So many whole seconds are no accident. */
+#define ENOUGH_SECONDS	8
+
+/* ---- names ---- */
+
+#define LONGEST_WORD	16
+
+static const char *const name_words[] = {
+	[RC_NAME_TIME] = " at on ts tm dt time timestamp stamp date datetime day epoch millis ms when since until created updated modified"
+	" deleted expires expiry seen login start started end ended joined registered born ctime mtime createtime updatetime ",
+	[RC_NAME_NUMBER] = " id uid key no nr num number seq serial ref by count total sum amount balance price cents size bytes"
+	" offset duration elapsed ns nanos us micros ",
+	[RC_NAME_CODE] = " zip zipcode postal postcode postalcode plz phone telephone tel mobile fax msisdn imei imsi ssn isbn ean upc"
+	" gtin barcode pin sku "
+};
+
+static bool
+is_upper(uint8_t c)
+{
+	return c >= 'A' && c <= 'Z';
+}
+
+static bool
+is_letter(uint8_t c)
+{
+	return is_upper(c & ~0x20);
+}
+
+/* The last known word of snake_case or camelCase decides, but "phone_number" is a code. */
+static rc_name_kind
+kind_of_name(rc_bytes name, bool *is_version)
+{
+	rc_name_kind kind = RC_NAME_NEUTRAL;
+
+	for (size_t at = 0; at < name.len;)
+	{
+		char		word[LONGEST_WORD + 3] = " ";
+		size_t		len = 1;
+
+		while (at < name.len && len <= LONGEST_WORD && is_letter(name.data[at]) &&
+			   (len == 1 || !is_upper(name.data[at]) || is_upper(name.data[at - 1])))
+			word[len++] = (char) (name.data[at++] | 0x20);
+		at += len == 1;
+		word[len] = ' ';
+		*is_version |= strstr(" version ver release firmware ", word) != NULL;
+		for (rc_name_kind k = RC_NAME_TIME; k <= RC_NAME_CODE; k++)
+			if (strstr(name_words[k], word) != NULL && !(kind == RC_NAME_CODE && k == RC_NAME_NUMBER))
+				kind = k;
+	}
+	return kind;
+}
+
+/* ---- sets of values ---- */
+
+size_t
+rc_values_count(const rc_value_set *set, bool (*test) (rc_bytes))
+{
+	size_t		count = 0;
+
+	for (size_t i = 0; i < set->n; i++)
+		count += test(set->values[i]);
+	return count;
+}
+
+bool
+rc_values_all(const rc_value_set *set, bool (*test) (rc_bytes))
+{
+	for (size_t i = 0; i < set->n; i++)
+		if (!test(set->values[i]))
+			return false;
+	return true;
+}
+
+static int
+compare_values(const void *a, const void *b)
+{
+	return rc_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
+}
+
+static rc_value_set
+distinct_values(rc_bytes *values, size_t n)
+{
+	rc_value_set set = {.values = values};
+
+	qsort(values, n, sizeof(rc_bytes), compare_values);
+	for (size_t i = 0; i < n; i++)
+		if (set.n == 0 || !rc_bytes_equal(values[i], values[set.n - 1]))
+			values[set.n++] = values[i];
+	return set;
+}
+
+/* Removes the first of the usual spellings of NULL that the set has, and returns it. */
+static const char *
+remove_null(rc_value_set *set, bool is_text)
+{
+	static const char *const spellings[] = {"", "null", "\\N"};
+
+	for (size_t i = 0; i < (is_text ? sizeof(spellings) / sizeof(*spellings) : 1); i++)
+	{
+		rc_bytes	null = {(const uint8_t *) spellings[i], strlen(spellings[i])};
+		rc_bytes   *at = bsearch(&null, set->values, set->n, sizeof(rc_bytes), compare_values);
+
+		if (at == NULL)
+			continue;
+		set->n--;
+		memmove(at, at + 1, (size_t) (set->values + set->n - at) * sizeof(rc_bytes));
+		return spellings[i];
+	}
+	return NULL;
+}
+
+/* The limits of the second byte are those of RFC 3629, section 4. */
+static bool
+is_text(rc_bytes value)
+{
+	for (size_t at = 0; at < value.len;)
+	{
+		uint8_t		c = value.data[at++];
+		uint8_t		low = c == 0xE0 ? 0xA0 : c == 0xF0 ? 0x90 : 0x80;
+		uint8_t		high = c == 0xED ? 0x9F : c == 0xF4 ? 0x8F : 0xBF;
+
+		if ((c < ' ' && c != '\t' && c != '\n' && c != '\r') || (c >= 0x7F && c < 0xC2) || c > 0xF4)
+			return false;
+		for (int more = (c >= 0xC2) + (c >= 0xE0) + (c >= 0xF0); more > 0; more--, at++, low = 0x80, high = 0xBF)
+			if (at == value.len || value.data[at] < low || value.data[at] > high)
+				return false;
+	}
+	return true;
+}
+
+/* ---- classes ---- */
+
+/* Identifiers may lie in the range of times, so a time needs a name that says so, or whole seconds over days. */
+void
+rc_classify_longs(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_class *found)
+{
+	int64_t		least = INT64_MAX;
+	int64_t		greatest = INT64_MIN;
+	bool		whole_seconds = set->n >= ENOUGH_SECONDS;
+
+	for (size_t i = 0; i < set->n; i++)
+	{
+		int64_t		number = read(set->values[i]);
+
+		least = number < least ? number : least;
+		greatest = number > greatest ? number : greatest;
+		whole_seconds &= number % 1000 == 0;
+	}
+	found->type = RC_VALUE_INT64;
+	if (least < (set->name == RC_NAME_TIME ? EARLIEST_MS : RECENT_MS) || greatest >= LATEST_MS)
+		return;
+	found->is_epoch = set->name == RC_NAME_TIME || (set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS);
+	if (found->is_epoch)
+		found->type = RC_VALUE_INSTANT;
+	else
+		found->doubt = "epoch milliseconds?";
+}
+
+rc_value_class
+rc_classify(rc_bytes *values, size_t n, rc_bytes name)
+{
+	rc_value_class found = {0};
+	rc_value_set set;
+	const char *null;
+	bool		is_version = false;
+
+	if (n == 0)
+		return found;
+	set = distinct_values(values, n);
+	set.name = kind_of_name(name, &is_version);
+	found.form = rc_values_all(&set, is_text) ? RC_FORM_TEXT : RC_FORM_BINARY;
+	null = remove_null(&set, found.form == RC_FORM_TEXT);
+	if (set.n == 0)
+		return found;
+	set.width = values[0].len;
+	for (size_t i = 1; i < set.n; i++)
+		if (values[i].len != set.width)
+			set.width = 0;
+	if (found.form == RC_FORM_TEXT)
+		rc_classify_text(&set, &found);
+	else
+		rc_classify_binary(&set, &found);
+	if (is_version && found.form == RC_FORM_TEXT && found.type == RC_VALUE_DECIMAL)
+		return (rc_value_class) {.form = RC_FORM_TEXT,.doubt = "versions or numbers?"};
+	if (found.type != RC_VALUE_UNKNOWN)
+		found.null = null;
+	return found;
+}
+
+const char *
+rc_class_sql_type(const rc_value_class *found)
+{
+	static const char *const names[] = {
+		[RC_VALUE_UNKNOWN] = "bytea",
+		[RC_VALUE_BOOLEAN] = "boolean",
+		[RC_VALUE_INT16] = "smallint",
+		[RC_VALUE_INT32] = "integer",
+		[RC_VALUE_INT64] = "bigint",
+		[RC_VALUE_FLOAT] = "real",
+		[RC_VALUE_DOUBLE] = "double precision",
+		[RC_VALUE_DECIMAL] = "numeric",
+		[RC_VALUE_UUID] = "uuid",
+		[RC_VALUE_JSON] = "json",
+		[RC_VALUE_DATE] = "date",
+		[RC_VALUE_LOCAL_TIME] = "timestamp",
+		[RC_VALUE_INSTANT] = "timestamptz"
+	};
+
+	return found->type == RC_VALUE_UNKNOWN && found->form == RC_FORM_TEXT ? "text" : names[found->type];
+}

@@ -1,0 +1,411 @@
+/*
+ * classify_binary.c
+ *		Recognizes what HBase's Bytes and OrderedBytes write.
+ *
+ * Any 4 or 8 bytes are both an integer and a floating-point number.  But everyday integers are absurd as
+ * floating-point numbers, and the reverse, except for 32-bit integers around a billion.
+ */
+#include "classifier.h"
+
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Distinct values that rule out an accident: if each has a chance of a few percent, and if it has a fair one. */
+#define FEW_VALUES		4
+#define MANY_VALUES		24
+
+/* Bytes.toBytes(BigDecimal) begins with the scale.  The limits cover new BigDecimal(double). */
+#define SCALE_BYTES		4
+#define LEAST_SCALE		(-20)
+#define GREATEST_SCALE	80
+#define LONGEST_DECIMAL	40
+
+/* The bits of a float grow by this when it doubles. */
+#define FLOAT_OCTAVE	(INT64_C(1) << (FLT_MANT_DIG - 1))
+
+/* Doubles whose bits are closer than this agree in six digits, and are rather a sequence of integers. */
+#define DOUBLE_SPREAD	(INT64_C(1) << 32)
+
+/* The square of a Kolmogorov-Smirnov statistic that uniform values exceed once in 100 000 samples. */
+#define UNEVEN			6.0
+
+/* ---- single values ---- */
+
+static int64_t
+integer_of(rc_bytes value)
+{
+	uint64_t	bits = value.data[0] & 0x80 ? UINT64_MAX : 0;
+
+	for (size_t i = 0; i < value.len; i++)
+		bits = bits << 8 | value.data[i];
+	return (int64_t) bits;
+}
+
+static double
+magnitude_of(rc_bytes value)
+{
+	float		single;
+	double		number = 0;
+
+	if (rc_binary_get_float(value, &single))
+		return fabs(single);
+	rc_binary_get_double(value, &number);
+	return fabs(number);
+}
+
+static bool
+is_zero(rc_bytes value)
+{
+	for (size_t i = 0; i < value.len; i++)
+		if (value.data[i] != 0)
+			return false;
+	return true;
+}
+
+static bool
+is_small_integer(rc_bytes value)
+{
+	return value.data[0] == 0x00 || value.data[0] == 0xFF;
+}
+
+static bool
+is_boolean(rc_bytes value)
+{
+	return value.len == 1 && is_small_integer(value);
+}
+
+/* As a float it would be below 1e-19 or -1e19. */
+static bool
+is_moderate_integer(rc_bytes value)
+{
+	return value.data[0] < 0x20 || value.data[0] >= 0xE0;
+}
+
+/* MIN_VALUE, MAX_VALUE, or a long that was subtracted from MAX_VALUE. */
+static bool
+is_integer_limit(rc_bytes value)
+{
+	return (value.data[0] == 0x7F && value.data[1] == 0xFF) ||
+		(value.data[0] == 0x80 && is_zero((rc_bytes) {value.data + 1, value.len - 1}));
+}
+
+/* An eighth of all hashes lie here, and hardly any number. */
+static bool
+is_hugely_negative(rc_bytes value)
+{
+	return value.data[0] >= 0x80 && value.data[0] < 0xA0 && !is_integer_limit(value);
+}
+
+/* Epoch seconds from 2014 on. */
+static bool
+is_recent_second(rc_bytes value)
+{
+	return value.len == 4 && (is_zero(value) || integer_of(value) >= 1400000000);
+}
+
+static bool
+is_everyday_float(rc_bytes value)
+{
+	double		number = magnitude_of(value);
+
+	return value.len == 4 ? number > 1e-9 && number < 1e12 : number > 1e-30 && number < 1e30;
+}
+
+/* A zero, an infinity, MAX_VALUE or Java's NaN. */
+static bool
+is_special_float(rc_bytes value)
+{
+	double		number = magnitude_of(value);
+
+	if (isnan(number))
+		return value.data[1] == (value.len == 4 ? 0xC0 : 0xF8) && is_zero((rc_bytes) {value.data + 2, value.len - 2});
+	return number == 0 || number >= (value.len == 4 ? FLT_MAX : DBL_MAX);
+}
+
+static bool
+has_digits(rc_bytes value, int digits)
+{
+	double		number = magnitude_of(value);
+	char		text[32];
+
+	if (is_small_integer(value) || is_special_float(value))
+		return false;
+	snprintf(text, sizeof(text), "%.*e", digits - 1, number);
+	return (value.len == 4 ? strtof(text, NULL) : strtod(text, NULL)) == number;
+}
+
+/* At most one in 3000 random values is such a short decimal fraction. */
+static bool
+is_very_round(rc_bytes value)
+{
+	return has_digits(value, value.len == 4 ? 4 : 12);
+}
+
+/* About one in 30 is. */
+static bool
+is_round(rc_bytes value)
+{
+	return has_digits(value, value.len == 4 ? 6 : 14);
+}
+
+/* A word that is padded with zero bytes, or has a letter of Latin-1. */
+static bool
+is_word(rc_bytes value)
+{
+	size_t		len = value.len;
+	size_t		foreign = 0;
+
+	while (len > 0 && value.data[len - 1] == 0)
+		len--;
+	for (size_t i = 0; i < len; i++)
+	{
+		uint8_t		c = value.data[i];
+
+		if (c >= 0xC0 && i > 0 && len == value.len)
+			foreign++;
+		else if (!((c | 0x20) >= 'a' && (c | 0x20) <= 'z') && !(c >= '0' && c <= '9') && c != '-' && c != '_')
+			return false;
+	}
+	return len >= 3 && foreign <= 1;
+}
+
+static int64_t
+scale_of(rc_bytes value)
+{
+	return integer_of((rc_bytes) {value.data, SCALE_BYTES});
+}
+
+/* BigInteger.toByteArray writes no redundant sign byte. */
+static bool
+is_decimal(rc_bytes value)
+{
+	if (value.len <= SCALE_BYTES || value.len > LONGEST_DECIMAL || scale_of(value) < LEAST_SCALE || scale_of(value) > GREATEST_SCALE)
+		return false;
+	return value.len == SCALE_BYTES + 1 || value.data[SCALE_BYTES] != (value.data[SCALE_BYTES + 1] & 0x80 ? 0xFF : 0x00);
+}
+
+static bool
+is_integer_and_string(rc_bytes value)
+{
+	for (size_t i = SCALE_BYTES; i < value.len; i++)
+		if (value.data[i] < ' ' || value.data[i] > '~')
+			return false;
+	return value.len > SCALE_BYTES + 1;
+}
+
+static bool
+has_length_prefix(rc_bytes value)
+{
+	return scale_of(value) == (int64_t) value.len - SCALE_BYTES;
+}
+
+static bool
+is_integer_pair(rc_bytes value)
+{
+	return value.data[0] == 0 && value.data[4] == 0;
+}
+
+/* The version and the variant of RFC 9562. */
+static bool
+is_uuid(rc_bytes value)
+{
+	return value.len == 16 && value.data[6] >= 0x10 && value.data[6] < 0x90 && (value.data[8] & 0xC0) == 0x80;
+}
+
+/* ---- sets ---- */
+
+static bool
+share_prefix(const rc_value_set *set, size_t len)
+{
+	return rc_bytes_equal((rc_bytes) {set->values[0].data, len}, (rc_bytes) {set->values[set->n - 1].data, len});
+}
+
+/* Returns the everyday floats of the more frequent sign, which are adjacent in the set. */
+static rc_value_set
+floats_of_one_sign(const rc_value_set *set)
+{
+	rc_value_set runs[2] = {{0}};
+
+	for (size_t i = 0; i < set->n; i++)
+	{
+		rc_value_set *run = &runs[set->values[i].data[0] >> 7];
+
+		if (is_everyday_float(set->values[i]) && run->n++ == 0)
+			run->values = &set->values[i];
+	}
+	return runs[runs[1].n > runs[0].n];
+}
+
+/* Integers fill their range evenly.  The bits of measurements crowd into the last few octaves of theirs. */
+static bool
+are_measurements(const rc_value_set *set)
+{
+	rc_value_set run = floats_of_one_sign(set);
+	int64_t		first = integer_of(run.values[0]);
+	int64_t		last = integer_of(run.values[run.n - 1]);
+
+	if (set->width == 8)
+		return set->n >= FEW_VALUES && last - first > DOUBLE_SPREAD;
+	if (set->name == RC_NAME_TIME || last - first < FLOAT_OCTAVE || last - integer_of(run.values[run.n / 2]) > 6 * FLOAT_OCTAVE)
+		return false;
+	/* A wide gap in the middle separates blocks of identifiers or addresses. */
+	for (size_t i = run.n / 8 + 1; i < run.n - run.n / 8; i++)
+		if (integer_of(run.values[i]) - integer_of(run.values[i - 1]) > (last - first) / 4)
+			return false;
+	for (size_t i = 0; i < run.n; i++)
+	{
+		double		distance = (double) (integer_of(run.values[i]) - first) / (double) (last - first) - (double) i / (double) run.n;
+
+		if (distance * distance * (double) run.n > UNEVEN)
+			return true;
+	}
+	return false;
+}
+
+static bool
+are_floats(const rc_value_set *set)
+{
+	size_t		everyday = rc_values_count(set, is_everyday_float);
+	size_t		others = set->n - everyday - rc_values_count(set, is_special_float);
+
+	/* Outliers may be huge or tiny, but a small integer means that the column mixes types. */
+	for (size_t i = 0; i < set->n; i++)
+		if (is_small_integer(set->values[i]) && !is_special_float(set->values[i]))
+			return false;
+	if (everyday == 0 || others * MANY_VALUES > everyday)
+		return false;
+	/* 2.0 alone may be the integer 2^30 or 2^62. */
+	if (everyday == 1 && magnitude_of(floats_of_one_sign(set).values[0]) == 2)
+		return false;
+	if (rc_values_count(set, is_very_round) >= everyday || (everyday >= FEW_VALUES && rc_values_count(set, is_round) * 4 >= everyday * 3))
+		return true;
+	return rc_values_count(set, is_word) * 2 < set->n && are_measurements(set);
+}
+
+static bool
+are_integers(const rc_value_set *set)
+{
+	size_t		n = set->n - rc_values_count(set, is_integer_limit);
+	size_t		moderate = rc_values_count(set, is_moderate_integer);
+	uint8_t		first = set->values[0].data[0];
+
+	if (set->width > 2 && rc_values_all(set, is_special_float))
+		return false;
+	if (rc_values_count(set, is_small_integer) == n)
+		return true;
+	/* Protobuf records begin with these tags, and private IPv4 addresses with the second. */
+	if (share_prefix(set, 1) && (first == 0x08 || first == 0x0A))
+		return false;
+	if (set->width == 2)
+		return moderate > 0;
+	if (n < FEW_VALUES || rc_values_count(set, is_hugely_negative) > 0 ||
+		rc_values_count(set, is_round) * 2 > n || rc_values_count(set, is_word) * 2 > n)
+		return false;
+	if (moderate == n)
+		return true;
+	/* Large integers pass through the range of floats, without a preference for it. */
+	return n >= MANY_VALUES && (moderate * 8 >= n || rc_values_all(set, is_recent_second)) &&
+		rc_values_count(set, is_everyday_float) * 3 <= (n - moderate) * 2;
+}
+
+static bool
+are_decimals(const rc_value_set *set)
+{
+	if (!rc_values_all(set, is_decimal) || rc_values_count(set, is_integer_and_string) * 4 > set->n * 3)
+		return false;
+	if (!share_prefix(set, SCALE_BYTES))
+		return set->width < 8 && !rc_values_all(set, has_length_prefix);
+	/* A zero byte and a schema's number begin the records of Confluent's serializers. */
+	return scale_of(set->values[0]) != 0 || (set->width != 8 && !share_prefix(set, SCALE_BYTES + 1));
+}
+
+static bool
+classify_ordered(const rc_value_set *set, rc_value_class *found)
+{
+	static const struct
+	{
+		uint8_t		header;
+		size_t		width;
+		rc_value_type type;
+	}			kinds[] = {
+		{RC_ORDERED_INT16, 3, RC_VALUE_INT16}, {RC_ORDERED_INT32, 5, RC_VALUE_INT32}, {RC_ORDERED_INT64, 9, RC_VALUE_INT64},
+		{RC_ORDERED_FLOAT, 5, RC_VALUE_FLOAT}, {RC_ORDERED_DOUBLE, 9, RC_VALUE_DOUBLE}
+	};
+	uint8_t		header = set->values[0].data[0];
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+	{
+		if (set->width != kinds[i].width || !share_prefix(set, 1) || (header != kinds[i].header && header + kinds[i].header != 0xFF))
+			continue;
+		found->type = kinds[i].type;
+		found->form = header == kinds[i].header ? RC_FORM_ORDERED : RC_FORM_ORDERED_DESCENDING;
+		return true;
+	}
+	return false;
+}
+
+static bool
+is_ordered(rc_bytes value)
+{
+	bool		descending;
+
+	return rc_ordered_name(value.data[0], &descending) != NULL && rc_ordered_length(value, descending) == value.len;
+}
+
+static const char *
+candidates(const rc_value_set *set)
+{
+	switch (set->width)
+	{
+		case 1:
+			return "binary boolean?";
+		case 2:
+			return "binary smallint?";
+		case 4:
+			return "binary integer or real?";
+		case 8:
+			return "binary bigint, double precision or timestamp?";
+		case 16:
+			return "binary uuid?";
+		default:
+			return set->n > 1 && rc_values_all(set, is_ordered) ? "encoding ordered?" : NULL;
+	}
+}
+
+static void
+classify_eight_bytes(const rc_value_set *set, rc_value_class *found)
+{
+	if (are_decimals(set))
+		found->doubt = "binary bigint or numeric?";
+	else if (rc_values_all(set, is_integer_pair) && scale_of(set->values[set->n - 1]) > 0 && scale_of(set->values[set->n / 2]) > 0)
+		found->doubt = "binary bigint, or two integers?";
+	else if (are_floats(set))
+		found->type = RC_VALUE_DOUBLE;
+	else if (are_integers(set))
+		rc_classify_longs(set, integer_of, found);
+}
+
+void
+rc_classify_binary(const rc_value_set *set, rc_value_class *found)
+{
+	if (classify_ordered(set, found))
+		return;
+	if (rc_values_all(set, is_zero))
+		found->type = RC_VALUE_UNKNOWN;
+	else if (rc_values_all(set, is_boolean))
+		found->type = RC_VALUE_BOOLEAN;
+	else if (set->width == 2 && are_integers(set))
+		found->type = RC_VALUE_INT16;
+	else if (set->width == 4)
+		found->type = are_floats(set) ? RC_VALUE_FLOAT : are_integers(set) ? RC_VALUE_INT32 : RC_VALUE_UNKNOWN;
+	else if (set->width == 8)
+		classify_eight_bytes(set, found);
+	else if (set->n >= FEW_VALUES && rc_values_all(set, is_uuid) && !share_prefix(set, 7))
+		found->type = RC_VALUE_UUID;
+	else if (are_decimals(set))
+		found->type = RC_VALUE_DECIMAL;
+	if (found->type == RC_VALUE_UNKNOWN && found->doubt == NULL)
+		found->doubt = candidates(set);
+}

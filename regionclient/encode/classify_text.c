@@ -1,0 +1,328 @@
+/*
+ * classify_text.c
+ *		Recognizes numbers, times, UUIDs and JSON in text.
+ *
+ * If all values have one spelling, the class names it.  A value outside the sample that has another one,
+ * such as a leading zero, then fails instead of losing it.
+ */
+#include "classifier.h"
+
+#include <errno.h>
+#include <float.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Longer text is not taken for a number. */
+#define LONGEST_NUMBER	80
+
+/* Postal codes and longer numbers of one width may have a leading zero elsewhere. */
+#define SHORTEST_CODE	5
+
+/* PostgreSQL keeps microseconds, and offsets of up to 15 hours. */
+#define SECOND_DIGITS	6
+#define OFFSET_HOURS	15
+
+/* ---- scanning: each function consumes what it matches ---- */
+
+static bool
+take(rc_bytes *rest, const char *word)
+{
+	size_t		len = strlen(word);
+
+	if (rest->len < len || memcmp(rest->data, word, len) != 0)
+		return false;
+	*rest = (rc_bytes) {rest->data + len, rest->len - len};
+	return true;
+}
+
+static size_t
+take_any(rc_bytes *rest, const char *characters)
+{
+	size_t		n = 0;
+
+	while (n < rest->len && strchr(characters, rest->data[n]) != NULL)
+		n++;
+	*rest = (rc_bytes) {rest->data + n, rest->len - n};
+	return n;
+}
+
+static size_t
+take_digits(rc_bytes *rest)
+{
+	return take_any(rest, "0123456789");
+}
+
+/* Returns a number of exactly so many digits, or -1. */
+static int
+take_field(rc_bytes *rest, int digits, int greatest)
+{
+	int			number = 0;
+
+	for (; digits > 0; digits--, rest->data++, rest->len--)
+	{
+		if (rest->len == 0 || rest->data[0] < '0' || rest->data[0] > '9')
+			return -1;
+		number = number * 10 + rest->data[0] - '0';
+	}
+	return number <= greatest ? number : -1;
+}
+
+static bool
+is_word(rc_bytes value, const char *word)
+{
+	return take(&value, word) && value.len == 0;
+}
+
+static void
+conclude(rc_value_class *found, rc_value_type type, const char *format)
+{
+	found->type = type;
+	snprintf(found->format, sizeof(found->format), "%s", format);
+}
+
+/* ---- numbers ---- */
+
+/* Takes a number without leading zeros, and returns its scale, or -1. */
+static int
+take_decimal(rc_bytes *rest)
+{
+	size_t		scale;
+
+	take(rest, "-");
+	if (rest->len >= LONGEST_NUMBER || (!take(rest, "0") && take_digits(rest) == 0))
+		return -1;
+	if (!take(rest, "."))
+		return 0;
+	scale = take_digits(rest);
+	return scale > 0 ? (int) scale : -1;
+}
+
+static int
+scale_of(rc_bytes value)
+{
+	return take_decimal(&value);
+}
+
+/* The type numeric has no negative zero. */
+static bool
+is_decimal(rc_bytes value)
+{
+	rc_bytes	zero = value;
+
+	return take_decimal(&value) >= 0 && value.len == 0 && !(take(&zero, "-") && take_any(&zero, "0.") > 0 && zero.len == 0);
+}
+
+static bool
+has_fraction(rc_bytes value)
+{
+	return scale_of(value) > 0;
+}
+
+static int64_t
+integer_of(rc_bytes value)
+{
+	char		text[LONGEST_NUMBER + 1] = "";
+
+	memcpy(text, value.data, value.len);
+	return strtoll(text, NULL, 10);
+}
+
+static bool
+is_long(rc_bytes value)
+{
+	if (!is_decimal(value) || has_fraction(value))
+		return false;
+	errno = 0;
+	(void) integer_of(value);
+	return errno == 0;
+}
+
+/* The result of Double.toString, all of whose digits a double keeps. */
+static bool
+is_java_double(rc_bytes value)
+{
+	char		text[LONGEST_NUMBER + 1] = "";
+	char		again[LONGEST_NUMBER];
+	rc_bytes	rest = value;
+	int			digits = 0;
+
+	if (is_word(value, "NaN") || is_word(value, "Infinity") || is_word(value, "-Infinity"))
+		return true;
+	if (take_decimal(&rest) <= 0)
+		return false;
+	for (const uint8_t *c = value.data; c < rest.data; c++)
+		digits += *c >= (digits > 0 ? '0' : '1');
+	if ((take(&rest, "E") && take_decimal(&rest) != 0) || rest.len > 0 || digits > DBL_DIG + 2)
+		return false;
+	memcpy(text, value.data, value.len);
+	errno = 0;
+	snprintf(again, sizeof(again), "%.*g", digits, strtod(text, NULL));
+	return errno == 0 && strtold(again, NULL) == strtold(text, NULL);
+}
+
+/* Versions have both 1.9 and 1.10, whereas numbers have one scale or no trailing zeros. */
+static bool
+may_be_versions(const rc_value_set *set)
+{
+	bool		scales_differ = false;
+	bool		has_trailing_zero = false;
+
+	for (const rc_bytes *value = set->values; value < set->values + set->n; value++)
+	{
+		if (value->data[0] == '-')
+			return false;
+		scales_differ |= scale_of(*value) == 1;
+		has_trailing_zero |= scale_of(*value) > 1 && value->data[value->len - 1] == '0';
+	}
+	return scales_differ && has_trailing_zero;
+}
+
+static void
+classify_numbers(const rc_value_set *set, rc_value_class *found)
+{
+	bool		fills_width = set->width >= SHORTEST_CODE && set->values[0].data[0] == '1' && set->values[set->n - 1].data[0] == '9';
+	bool		are_longs = rc_values_all(set, is_long);
+
+	if (set->name == RC_NAME_CODE || (are_longs ? fills_width && set->name != RC_NAME_NUMBER : rc_values_count(set, has_fraction) == 0))
+		found->doubt = "codes or numbers?";
+	else if (are_longs)
+	{
+		rc_classify_longs(set, integer_of, found);
+		conclude(found, found->type, found->is_epoch ? "epoch_milliseconds" : "canonical");
+	}
+	else if (may_be_versions(set))
+		found->doubt = "versions or numbers?";
+	else
+		conclude(found, RC_VALUE_DECIMAL, "canonical");
+}
+
+/* ---- times ---- */
+
+static bool
+take_date(rc_bytes *rest, const char *separator)
+{
+	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+	int			year = take_field(rest, 4, 9999);
+	int			month = take(rest, separator) ? take_field(rest, 2, 12) : -1;
+	bool		is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+
+	return year > 0 && month > 0 && take(rest, separator) && take_field(rest, 2, days[month - 1] + (month == 2 && is_leap)) > 0;
+}
+
+static bool
+is_date(rc_bytes value)
+{
+	return take_date(&value, "-") && value.len == 0;
+}
+
+static bool
+is_compact_date(rc_bytes value)
+{
+	rc_bytes	century = value;
+
+	return (take(&century, "19") || take(&century, "20")) && take_date(&value, "") && value.len == 0;
+}
+
+/* Takes what follows the sign of a zone's offset. */
+static bool
+take_offset(rc_bytes *rest)
+{
+	if (take_field(rest, 2, OFFSET_HOURS) < 0)
+		return false;
+	return (!take(rest, ":") && rest->len == 0) || take_field(rest, 2, 59) >= 0;
+}
+
+/* Classifies one time of ISO 8601.  Java omits seconds that are zero. */
+static rc_value_class
+class_of_time(rc_bytes rest)
+{
+	rc_value_class found = {.form = RC_FORM_TEXT};
+	bool		has_t;
+	bool		has_seconds;
+	bool		has_z;
+	bool		has_offset;
+	size_t		digits = 0;
+
+	if (!take_date(&rest, "-"))
+		return found;
+	has_t = take(&rest, "T");
+	if (!(has_t || take(&rest, " ")) || take_field(&rest, 2, 23) < 0 || !take(&rest, ":") || take_field(&rest, 2, 59) < 0)
+		return found;
+	has_seconds = take(&rest, ":");
+	if (has_seconds && (take_field(&rest, 2, 59) < 0 || (take(&rest, ".") && (digits = take_digits(&rest)) == 0)))
+		return found;
+	has_z = take(&rest, "Z");
+	has_offset = !has_z && (take(&rest, "+") || take(&rest, "-"));
+	if ((has_offset && !take_offset(&rest)) || rest.len > 0)
+		return found;
+	if (digits > SECOND_DIGITS)
+		return (rc_value_class) {.form = RC_FORM_TEXT,.doubt = "times with nanoseconds?"};
+	found.type = has_z || has_offset ? RC_VALUE_INSTANT : RC_VALUE_LOCAL_TIME;
+	if (!has_offset && digits % 3 == 0)
+		snprintf(found.format, sizeof(found.format), "YYYY-MM-DD%sHH24:MI%s%s%s", has_t ? "\"T\"" : " ", has_seconds ? ":SS" : "",
+				 digits == 0 ? "" : digits == 3 ? ".MS" : ".US", has_z ? "\"Z\"" : "");
+	return found;
+}
+
+static void
+classify_times(const rc_value_set *set, rc_value_class *found)
+{
+	*found = class_of_time(set->values[0]);
+	for (size_t i = 1; i < set->n && found->type != RC_VALUE_UNKNOWN; i++)
+	{
+		rc_value_class other = class_of_time(set->values[i]);
+
+		if (other.type != found->type)
+			*found = (rc_value_class) {.form = RC_FORM_TEXT,.doubt = other.doubt};
+		else if (strcmp(other.format, found->format) != 0)
+			found->format[0] = '\0';
+	}
+}
+
+/* ---- others ---- */
+
+static bool
+is_boolean(rc_bytes value)
+{
+	return is_word(value, "true") || is_word(value, "false");
+}
+
+static bool
+is_uuid(rc_bytes value)
+{
+	static const size_t groups[] = {8, 4, 4, 4, 12};
+
+	for (size_t i = 0; i < sizeof(groups) / sizeof(*groups); i++)
+		if ((i > 0 && !take(&value, "-")) || take_any(&value, "0123456789abcdef") != groups[i])
+			return false;
+	return value.len == 0;
+}
+
+static bool
+has_brackets(rc_bytes value)
+{
+	take_any(&value, " \t\r\n");
+	return take(&value, "{") || take(&value, "[");
+}
+
+void
+rc_classify_text(const rc_value_set *set, rc_value_class *found)
+{
+	if (rc_values_all(set, is_boolean))
+		conclude(found, RC_VALUE_BOOLEAN, "canonical");
+	else if (rc_values_all(set, is_uuid))
+		conclude(found, RC_VALUE_UUID, "canonical");
+	else if (rc_values_all(set, has_brackets))
+		conclude(found, RC_VALUE_JSON, "");
+	else if (rc_values_all(set, is_date))
+		conclude(found, RC_VALUE_DATE, "YYYY-MM-DD");
+	else if (set->name == RC_NAME_TIME && rc_values_all(set, is_compact_date))
+		conclude(found, RC_VALUE_DATE, "YYYYMMDD");
+	else if (rc_values_all(set, is_decimal))
+		classify_numbers(set, found);
+	else if (rc_values_all(set, is_java_double) && rc_values_count(set, has_fraction) > 0)
+		conclude(found, RC_VALUE_DOUBLE, "");
+	else
+		classify_times(set, found);
+}
