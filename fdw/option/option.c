@@ -70,6 +70,7 @@ static const struct config_enum_entry case_choices[] = {
 static const struct config_enum_entry types_choices[] = {
 	{"safe", HTABLE_TYPES_SAFE},
 	{"guess", HTABLE_TYPES_GUESS},
+	{"detect", HTABLE_TYPES_DETECT},
 	{NULL}
 };
 
@@ -166,6 +167,7 @@ static const struct config_enum_entry durability_choices[] = {
 static const struct config_enum_entry map_encoding_choices[] = {
 	{"text", HTABLE_MAP_TEXT},
 	{"hex", HTABLE_MAP_HEX},
+	{"bigint", HTABLE_MAP_BIGINT},
 	{NULL}
 };
 
@@ -400,7 +402,7 @@ static const HtableOption rows[] = {
 	{ForeignTableRelationId, "cache_blocks", HTABLE_OPTION_BOOLEAN, "off", IN_TABLE(cache_blocks),
 	"Lets long scans fill the region servers' block cache, as short reads do."},
 	{ForeignTableRelationId, "map_encoding", HTABLE_OPTION_CHOICE, "text", IN_TABLE(map_encoding),
-		"Whether maps show cells as text or as hexadecimal bytes.",
+		"Whether maps show cells as text, hexadecimal bytes or counters.",
 	.choices = map_encoding_choices},
 	{ForeignTableRelationId, "null", HTABLE_OPTION_STRING, NULL, IN_TABLE(null),
 		"The bytes of a cell that mean NULL. They do not apply to row keys and maps. \\xNN is a byte.",
@@ -483,10 +485,10 @@ static const HtableOption rows[] = {
 		"Whether table and column names are converted to lower case.",
 	.choices = case_choices},
 	{HTABLE_IMPORT_CONTEXT, "sample_rows", HTABLE_OPTION_INTEGER, "100", IN_IMPORT(sample_rows),
-		"The number of rows per table that are sampled to find its columns.",
+		"The number of rows per table that are sampled to find its columns; with types detect, 10000.",
 	.min = 1, .max = MAX_SAMPLE_ROWS},
 	{HTABLE_IMPORT_CONTEXT, "types", HTABLE_OPTION_CHOICE, "safe", IN_IMPORT(types),
-		"With safe, sampled columns are text or bytea. With guess, they are integers if all sampled values look like integers.",
+		"With safe, sampled columns are text or bytea. With guess, they may be integers. With detect, they may have any type.",
 	.choices = types_choices},
 	{HTABLE_IMPORT_CONTEXT, "shape", HTABLE_OPTION_CHOICE, "row", IN_IMPORT(shape),
 		"The shape of the foreign tables.",

@@ -192,7 +192,8 @@ typedef enum HtableOnBad
 typedef enum HtableMapEncoding
 {
 	HTABLE_MAP_TEXT,			/* They are the cells' text. */
-	HTABLE_MAP_HEX				/* They are the cells' bytes in hexadecimal. */
+	HTABLE_MAP_HEX,				/* They are the cells' bytes in hexadecimal. */
+	HTABLE_MAP_BIGINT			/* They are counters. */
 } HtableMapEncoding;
 
 /*
@@ -342,8 +343,12 @@ typedef enum HtableImportCase
 typedef enum HtableImportTypes
 {
 	HTABLE_TYPES_SAFE,			/* They are text or bytea. */
-	HTABLE_TYPES_GUESS			/* They may be integers, too. */
+	HTABLE_TYPES_GUESS,			/* They may be integers, too. */
+	HTABLE_TYPES_DETECT			/* They have any type that the sample shows. */
 } HtableImportTypes;
+
+/* A type needs a larger sample than a name does, since one rare value refutes it. */
+#define HTABLE_DETECT_ROWS	10000
 
 /* These are the options of IMPORT FOREIGN SCHEMA. */
 typedef struct HtableImportOptions
@@ -354,6 +359,7 @@ typedef struct HtableImportOptions
 	int			sample_rows;
 	HtableShape shape;
 	HtableImportColumns columns;
+	bool		detects_maps;
 } HtableImportOptions;
 
 /* This may raise HV00D, 22023 or 42710. */

@@ -6,7 +6,7 @@
  * Keys are qualifiers as text; values are JSON strings of the cells' text, or of
  * their bytes in hexadecimal as bytea shows them.  A cell that is no text is a
  * bad value: an error, or null.  A qualifier that is none cannot be a key: an
- * error, or left out.
+ * error, or left out.  Counters are JSON numbers.
  */
 #include "table.h"
 
@@ -22,6 +22,7 @@
 typedef struct MapWriter
 {
 	bool		is_jsonb;
+	bool		has_numbers;
 	CompatJsonbState jsonb;
 	StringInfoData json;
 } MapWriter;
@@ -43,6 +44,18 @@ hex_of(rc_bytes bytes, Size *len)
 	return hex;
 }
 
+/* Returns the digits of a counter, or NULL and *bad. */
+static char *
+digits_of(rc_bytes bytes, HtableBadValue *bad)
+{
+	int64_t		number;
+
+	if (rc_binary_get_int64(bytes, &number))
+		return psprintf(INT64_FORMAT, (int64) number);
+	htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, "invalid length %zu: expected 8 bytes", bytes.len);
+	return NULL;
+}
+
 static void
 json_string(StringInfo out, const char *string, Size len)
 {
@@ -53,10 +66,11 @@ json_string(StringInfo out, const char *string, Size len)
 }
 
 static void
-writer_begin(MapWriter *writer, Oid typid)
+writer_begin(MapWriter *writer, const HtableColumn *column)
 {
 	memset(writer, 0, sizeof(*writer));
-	writer->is_jsonb = typid == JSONBOID;
+	writer->is_jsonb = column->typid == JSONBOID;
+	writer->has_numbers = column->map_encoding == HTABLE_MAP_BIGINT;
 	if (writer->is_jsonb)
 		compat_jsonb_push(&writer->jsonb, WJB_BEGIN_OBJECT, NULL);
 	else
@@ -81,6 +95,8 @@ writer_add(MapWriter *writer, const char *key, Size key_len, const char *value, 
 		item.type = value != NULL ? jbvString : jbvNull;
 		item.val.string.val = unconstify(char *, value);
 		item.val.string.len = (int) value_len;
+		if (value != NULL && writer->has_numbers)
+			item = (JsonbValue) {.type = jbvNumeric,.val.numeric = int64_to_numeric(pg_strtoint64(value))};
 		compat_jsonb_push(&writer->jsonb, WJB_VALUE, &item);
 		return;
 	}
@@ -88,10 +104,10 @@ writer_add(MapWriter *writer, const char *key, Size key_len, const char *value, 
 		appendStringInfoString(&writer->json, ", ");
 	json_string(&writer->json, key, key_len);
 	appendStringInfoString(&writer->json, ": ");
-	if (value != NULL)
+	if (value != NULL && !writer->has_numbers)
 		json_string(&writer->json, value, value_len);
 	else
-		appendStringInfoString(&writer->json, "null");
+		appendStringInfoString(&writer->json, value != NULL ? value : "null");
 }
 
 static Datum
@@ -122,6 +138,8 @@ add_cell(MapWriter *writer, const HtableColumn *column, const rc_cell *cell)
 		return false;
 	if (column->map_encoding == HTABLE_MAP_HEX)
 		value = hex_of(cell->value, &value_len);
+	else if (column->map_encoding == HTABLE_MAP_BIGINT)
+		value = digits_of(cell->value, let_pass);
 	else
 		value = htable_text_to_server((const char *) cell->value.data, cell->value.len,
 									  &value_len, let_pass);
@@ -160,7 +178,7 @@ htable_map_decode(const HtableColumn *column, const rc_row *row, Datum *value, i
 		if (!belongs(column, &row->cells[i]))
 			continue;
 		if (!found)
-			writer_begin(&writer, column->typid);
+			writer_begin(&writer, column);
 		found = true;
 		if (!add_cell(&writer, column, &row->cells[i]))
 			(*bad)++;
@@ -234,6 +252,20 @@ append_hex(StringInfo out, const HtableColumn *column, const JsonbValue *string)
 	out->len += (int) hex_decode(hex + 2, len - 2, out->data + out->len);
 }
 
+/* A fraction is refused, not rounded. */
+static void
+append_counter(StringInfo out, const HtableColumn *column, const JsonbValue *item)
+{
+	uint8_t		bytes[sizeof(int64)];
+
+	if (item->type != jbvNumeric)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("members of column \"%s\" must be integers or null", column->name)));
+	rc_binary_put_int64(bytes, pg_strtoint64(numeric_normalize(item->val.numeric)));
+	appendBinaryStringInfo(out, (char *) bytes, sizeof(bytes));
+}
+
 bool
 htable_map_next(HtableMapReader *reader, StringInfo qualifier, StringInfo value)
 {
@@ -258,7 +290,7 @@ htable_map_next(HtableMapReader *reader, StringInfo qualifier, StringInfo value)
 							   htable_show_bytes((const char *) column->qualifier.data,
 												 column->qualifier.len))));
 		JsonbIteratorNext(&reader->iterator, &item, true);
-		if (item.type == jbvString)
+		if (item.type == jbvString || (item.type != jbvNull && column->map_encoding == HTABLE_MAP_BIGINT))
 			break;
 		if (item.type != jbvNull)
 			ereport(ERROR,
@@ -269,6 +301,8 @@ htable_map_next(HtableMapReader *reader, StringInfo qualifier, StringInfo value)
 	}
 	if (column->map_encoding == HTABLE_MAP_HEX)
 		append_hex(value, column, &item);
+	else if (column->map_encoding == HTABLE_MAP_BIGINT)
+		append_counter(value, column, &item);
 	else
 		append_utf8(value, &item);
 	return true;

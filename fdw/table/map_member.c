@@ -73,6 +73,8 @@ htable_map_member(HtableMapping *mapping, const HtableColumn *map, const char *k
 			member->on_bad = HTABLE_ON_BAD_ERROR;
 			member->codec->key_order = HTABLE_KEY_OPAQUE;
 		}
+		else if (map->map_encoding == HTABLE_MAP_BIGINT)
+			member->codec->key_order = HTABLE_KEY_OPAQUE;
 		mapping->columns = repalloc(mapping->columns,
 									sizeof(HtableColumn *) * (mapping->natts + mapping->nmembers));
 		mapping->columns[member->attnum - 1] = member;
