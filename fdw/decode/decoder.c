@@ -146,6 +146,7 @@ decode_context(void *arg)
 				   decoder->decoding->name, decoder->mapping->relname, key.data);
 	else
 		errcontext("foreign table \"%s\", row key \"%s\"", decoder->mapping->relname, key.data);
+	htable_hint_at_declaration(decoder);
 }
 
 /* Raises the current error again without its text, if that may quote a value that the role must not see. */

@@ -55,6 +55,7 @@ typedef struct HtableDecoder
 	rc_row		key_only;		/* `row` points here if only a key is decoded. */
 	bool		has_more;		/* It may give another SQL row. */
 	const HtableColumn *decoding;	/* An error concerns this column. */
+	rc_bytes	decoded;		/* It concerns these bytes, unless the column is a map. */
 	const uint8_t *opened;		/* This cell of several Phoenix columns is in open_cell. */
 	rc_phoenix_row open_cell;
 
@@ -104,5 +105,8 @@ extern bool htable_decode_key(HtableDecoder *decoder, rc_bytes key, TupleTableSl
 
 /* Warns of the bad values and keys that were counted, and starts to count anew. */
 extern void htable_decoder_report(HtableDecoder *decoder);
+
+/* Adds a hint to the error that is being reported, if the bytes suggest another declaration. */
+extern void htable_hint_at_declaration(const HtableDecoder *decoder);
 
 #endif							/* HTABLE_DECODER_H */

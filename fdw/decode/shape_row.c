@@ -100,6 +100,7 @@ htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted *wanted, con
 		return;
 	}
 	decoder->decoding = column;
+	decoder->decoded = value;
 	if (unlikely(column->element > 0) && !take_element(decoder, column, &value))
 	{
 		decoder->decoding = NULL;
@@ -122,6 +123,7 @@ decode_part(HtableDecoder *decoder, int i, rc_bytes *rest, TupleTableSlot *slot,
 	rc_bytes	bytes;
 
 	decoder->decoding = column;
+	decoder->decoded = *rest;
 	if (likely(part->end == HTABLE_PART_REST))
 	{
 		bytes = *rest;

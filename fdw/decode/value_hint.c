@@ -6,8 +6,8 @@
 
 #include "catalog/pg_type.h"
 
-void
-htable_hint_at_declaration(const HtableColumn *column, rc_bytes value)
+static void
+hint_at_type(const HtableColumn *column, rc_bytes value)
 {
 	const HtableCodec *codec = column->codec;
 	bool		is_binary = codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_HIVE_BINARY;
@@ -33,4 +33,20 @@ htable_hint_at_declaration(const HtableColumn *column, rc_bytes value)
 		errhint("The bytes are not text, and may need encoding 'binary'. htable_describe() suggests a type.");
 	else
 		errhint("Type bytea reads any bytes. htable_describe() suggests a type.");
+}
+
+void
+htable_hint_at_declaration(const HtableDecoder *decoder)
+{
+	const HtableColumn *column = decoder->decoding;
+
+	/* A role that must not see the value learns nothing about it. */
+	if (column == NULL || ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION ||
+		(column->kind == HTABLE_COLUMN_KEY ? decoder->withholds_key : bms_is_member(column->attnum, decoder->unreadable)))
+		return;
+	if (column->kind == HTABLE_COLUMN_MAP)
+		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. Qualifiers that are not text need shape 'cells'.");
+	else if (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE || column->kind == HTABLE_COLUMN_QUALIFIER ||
+			 (column->kind == HTABLE_COLUMN_KEY && column == decoder->mapping->keys[decoder->mapping->nkeys - 1].column))
+		hint_at_type(column, decoder->decoded);
 }

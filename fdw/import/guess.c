@@ -18,6 +18,9 @@
 /* One value proves little. */
 #define ENOUGH_VALUES	2
 
+/* In a key, the format epoch_milliseconds has a fixed width. */
+#define EPOCH_KEY_DIGITS	13
+
 /* The default of "null-string-literal" in Flink's HBase connector. */
 #define FLINK_NULL		"null"
 
@@ -97,7 +100,7 @@ htable_evidence_classify_key(HtableEvidence *evidence, const char *name)
 
 	htable_evidence_classify(evidence, htable_text_bytes(name));
 	if (class->null != NULL || class->type == RC_VALUE_DECIMAL || class->type == RC_VALUE_BOOLEAN ||
-		(evidence->text && class->format[0] == '\0'))
+		(evidence->text && (class->format[0] == '\0' || (class->is_epoch && evidence->min_length != EPOCH_KEY_DIGITS))))
 		forget_type(evidence);
 }
 

@@ -5,6 +5,7 @@
 #ifndef RC_CLASSIFIER_H
 #define RC_CLASSIFIER_H
 
+#include "regionclient/base/bytes.h"
 #include "regionclient/regionclient.h"
 
 /* What a column's name suggests. */

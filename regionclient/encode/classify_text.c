@@ -194,7 +194,7 @@ classify_numbers(const rc_value_set *set, rc_value_class *found)
 	else if (may_be_versions(set))
 		found->doubt = "versions or numbers?";
 	else
-		conclude(found, RC_VALUE_DECIMAL, "canonical");
+		conclude(found, RC_VALUE_DECIMAL, "");
 }
 
 /* ---- times ---- */
@@ -265,6 +265,15 @@ class_of_time(rc_bytes rest)
 	return found;
 }
 
+/* Hive spells local times as PostgreSQL does: with a space, and without trailing zeros in the fraction. */
+static bool
+is_canonical_time(rc_bytes value)
+{
+	size_t		whole = strlen("2000-01-01 00:00:00");
+
+	return memchr(value.data, ' ', value.len) != NULL && (value.len == whole || (value.len > whole && value.data[value.len - 1] != '0'));
+}
+
 static void
 classify_times(const rc_value_set *set, rc_value_class *found)
 {
@@ -278,6 +287,8 @@ classify_times(const rc_value_set *set, rc_value_class *found)
 		else if (strcmp(other.format, found->format) != 0)
 			found->format[0] = '\0';
 	}
+	if (found->type == RC_VALUE_LOCAL_TIME && found->format[0] == '\0' && rc_values_all(set, is_canonical_time))
+		conclude(found, RC_VALUE_LOCAL_TIME, "canonical");
 }
 
 /* ---- others ---- */
