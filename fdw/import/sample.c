@@ -183,17 +183,23 @@ read_of_keys(const Sampler *sampler)
 }
 
 static void
-cut_last_range(List **ranges, rc_bytes key)
+cut_range(List **ranges, rc_bytes key)
 {
-	Unread	   *last = llast(*ranges);
-	Unread	   *next;
+	for (int i = list_length(*ranges) - 1; i >= 0; i--)
+	{
+		Unread	   *lower = list_nth(*ranges, i);
+		int			order = htable_bytes_compare(key, lower->range.start);
 
-	if (htable_bytes_compare(key, last->range.start) <= 0)
-		return;
-	next = palloc(sizeof(Unread));
-	*next = *last;
-	last->range.stop = next->range.start = key;
-	*ranges = lappend(*ranges, next);
+		if (order > 0)
+		{
+			Unread	   *upper = memcpy(palloc(sizeof(Unread)), lower, sizeof(Unread));
+
+			lower->range.stop = upper->range.start = key;
+			*ranges = list_insert_nth(*ranges, i + 1, upper);
+		}
+		if (order >= 0)
+			return;
+	}
 }
 
 static void
@@ -203,7 +209,7 @@ cut_by_index(Sampler *sampler, List **ranges, int wanted)
 	HtableRangeEstimate index = htable_source_methods(&sampler->mapping)->estimate(sampler->connection, &sampler->mapping, all, wanted, wanted);
 
 	for (int i = 1; i < index.nkeys; i++)
-		cut_last_range(ranges, index.keys[i]);
+		cut_range(ranges, index.keys[i]);
 }
 
 static void
@@ -218,10 +224,14 @@ cut_by_probes(Sampler *sampler, List **ranges, int wanted)
 
 	pg_prng_seed(&random, 0);
 	htable_spread_look(&spread, &sampler->mapping, regions.regions, regions.n, wanted / 2);
-	/* The first and the last row are added to these. */
-	places = htable_spread_ranges(&spread, Max(wanted - 2, 0), &n);
+	/* Small regions may hold other kinds of rows, so some are read whatever their size. */
+	n = Min(spread.nspans, (wanted + 1) / 2);
 	for (int i = 1; i < n; i++)
-		cut_last_range(ranges, places[i].start);
+		cut_range(ranges, spread.spans[i * spread.nspans / n].range.start);
+	/* The first and the last row are added to these. */
+	places = htable_spread_ranges(&spread, Max(wanted - n - 1, 0), &n);
+	for (int i = 1; i < n; i++)
+		cut_range(ranges, places[i].start);
 }
 
 static bool

@@ -1,4 +1,4 @@
-# manual.pl - the SQL of the README, the tutorial and the monitoring page runs, and gives the output shown.
+# manual.pl - the SQL of the README, the tutorial and some other pages runs, and gives the output shown.
 #
 # A page's `sql` blocks run in one psql session.  If a `text` block follows directly, it is the
 # whole output.  Other blocks must raise neither an error nor a warning.
@@ -68,6 +68,8 @@ $pg->run('CREATE DATABASE readme');
 check_page('README.md', 'readme');
 is($pg->session('readme')->selectrow_array('SELECT count(*) FROM people'), 4000, "the README's import declares the existing table");
 check_page('docs/monitoring.md', 'readme');
+$pg->run('CREATE DATABASE app');
+check_page('docs/import.md', 'app');
 check_page('docs/tutorial.md', 'tutorial');
 $t->htool("drop\tbook");
 

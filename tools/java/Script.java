@@ -29,6 +29,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * delete    TABLE ROW FAMILY|- QUALIFIER|- TS|-    row, family or all versions of a column
  * delete-version TABLE ROW FAMILY QUALIFIER|- TS|-   exactly one version of a column (TS "-": the newest) or family
  * fill      TABLE FAMILY TS FROM BEHIND KEY COLUMN...   a row for each number n, see fill()
+ * random    TABLE SEED                             writes and prints typed values, see RandomTable
  * flush     TABLE
  * uncache   TABLE                                  takes its blocks out of the block cache, and tells how many
  * compact   TABLE                                  major, and waits
@@ -165,6 +166,7 @@ final class Script implements Closeable {
         }
         switch (word[0]) {
             case "namespace": tables.namespace(word[1]); break;
+            case "random": new RandomTable(Long.parseLong(word[2])).write(writer, table(word), out); break;
             case "load": tables.load(table(word), word[2], true); break;
             case "unload": tables.load(table(word), word[2], false); break;
             case "uncache": out.println(tables.uncache(table(word))); break;
