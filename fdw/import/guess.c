@@ -186,6 +186,12 @@ htable_sample_words(const HtableEvidence *evidence, const char *noun)
 	return words.data;
 }
 
+static bool
+is_zero(rc_bytes value)
+{
+	return value.len == 0 || (value.data[0] == 0 && memcmp(value.data, value.data + 1, value.len - 1) == 0);
+}
+
 char *
 htable_evidence_example(const HtableEvidence *evidence)
 {
@@ -197,8 +203,9 @@ htable_evidence_example(const HtableEvidence *evidence)
 	Oid			output;
 	bool		ignored;
 
-	for (int64 i = 0; i < evidence->values && is_null(evidence, value); i++)
-		value = evidence->seen[i];
+	for (int64 i = 0; i < evidence->values && (is_null(evidence, value) || is_zero(value)); i++)
+		if (!is_null(evidence, evidence->seen[i]))
+			value = evidence->seen[i];
 	if (class->type == RC_VALUE_UNKNOWN || class->form != RC_FORM_BINARY)
 		return psprintf("\"%s\"", htable_show_bytes((const char *) value.data, value.len));
 	codec = htable_codec_make(&options, DatumGetObjectId(DirectFunctionCall1(regtypein, CStringGetDatum(rc_class_sql_type(class)))), -1, "");

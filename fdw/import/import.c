@@ -321,6 +321,7 @@ import_others(HtableImport *import, const Remote *remote)
 				IsImportableForeignTable(local_name(lfirst(lc)), import->stmt))
 			{
 				schemas = list_append_unique(schemas, makeString(owner->schema));
+				import->offered = lappend(import->offered, pstrdup(local_name(lfirst(lc))));
 				elsewhere++;
 			}
 			continue;

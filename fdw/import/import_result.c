@@ -47,7 +47,7 @@ htable_import_name(HtableImport *import, const char *name, const char *what)
 	if (is_taken(import, chosen))
 		chosen = pstrdup(name);
 	caller = MemoryContextSwitchTo(import->context);
-	import->offered = lappend(import->offered, pstrdup(chosen));
+	import->offered = lappend(import->offered, htable_import_clip(chosen, 0));
 	MemoryContextSwitchTo(caller);
 	if (!IsImportableForeignTable(chosen, import->stmt))
 		return NULL;

@@ -14,7 +14,7 @@
 #include "miscadmin.h"
 
 /* Ranges that are read, each by at least one call; fewer of a snapshot, whose storage may seek slowly. */
-#define SAMPLE_RANGES	200
+#define SAMPLE_RANGES	500
 #define SNAPSHOT_RANGES	32
 
 /* Rows of the first round, which shows how large rows are. */

@@ -254,6 +254,9 @@ are_measurements(const rc_value_set *set)
 	for (size_t i = run.n / 8 + 1; i < run.n - run.n / 8; i++)
 		if (integer_of(run.values[i]) - integer_of(run.values[i - 1]) > (last - first) / 4)
 			return false;
+	/* Integers of both signs would not avoid the neighborhood of zero. */
+	if (set->n >= MANY_VALUES && run.n * 4 <= set->n * 3)
+		return true;
 	for (size_t i = 0; i < run.n; i++)
 	{
 		double		distance = (double) (integer_of(run.values[i]) - first) / (double) (last - first) - (double) i / (double) run.n;
@@ -379,7 +382,7 @@ classify_eight_bytes(const rc_value_set *set, rc_value_class *found)
 {
 	if (are_decimals(set))
 		found->doubt = "binary bigint or numeric?";
-	else if (rc_values_all(set, is_integer_pair) && scale_of(set->values[set->n - 1]) > 0 && scale_of(set->values[set->n / 2]) > 0)
+	else if (set->name != RC_NAME_TIME && rc_values_all(set, is_integer_pair) && scale_of(set->values[set->n / 2]) > 0)
 		found->doubt = "binary bigint, or two integers?";
 	else if (are_floats(set))
 		found->type = RC_VALUE_DOUBLE;

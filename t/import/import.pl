@@ -14,6 +14,7 @@ use constant TABLES => 6;
 use constant ROWS => 3000;
 use constant SAMPLE => 20;
 use constant ROW_BYTES => 200;			# at most, as HBase sends a row of these
+use constant PROBE_BYTES => 450;		# eight keys, to find a row's place
 
 my $t = HTableTest->begin('import');
 my $db = $t->connect;
@@ -37,8 +38,8 @@ $db->do("DROP FOREIGN TABLE $_") for @tables;
 my ($rpcs, $bytes) = sent();
 $db->do($import);
 my ($more_rpcs, $more_bytes) = sent();
-cmp_ok($more_bytes - $bytes, '<', TABLES * SAMPLE * ROW_BYTES, 'of each table no more is sent than its sample');
-cmp_ok($more_rpcs - $rpcs, '<=', TABLES * 2 * 3 + 2, 'by at most two calls for each of its regions');
+cmp_ok($more_bytes - $bytes, '<', TABLES * SAMPLE * (ROW_BYTES + PROBE_BYTES), 'of each table no more is sent than its sample and the keys that place it');
+cmp_ok($more_rpcs - $rpcs, '<=', TABLES * 2 * (3 + SAMPLE) + 2, 'by at most two calls for each of its regions and sampled rows');
 
 # ---- the other name of the catalogue ----
 
