@@ -63,7 +63,7 @@ add_column(HtableTargetRel *target, const HtableColumn *column)
 
 	if (!cell.compared && !cell.written)
 		return;
-	cell.keeps_spelling = cell.written && column->kind == HTABLE_COLUMN_CELL && !column->codec->canonical;
+	cell.keeps_spelling = cell.written && column->kind == HTABLE_COLUMN_CELL && (!column->codec->canonical || column->codec->null_form.len > 0);
 	if (column->kind == HTABLE_COLUMN_CELL)
 		target->cells[target->ncells++] = cell;
 	else if (column->kind == HTABLE_COLUMN_MAP)

@@ -10,6 +10,7 @@
 #include "insert_common.h"
 
 #include "access/sysattr.h"
+#include "catalog/pg_type.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
@@ -123,4 +124,75 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 		return "SET changes a part of the partition key.";
 	/* Whether another part has deleted or updated a row decides if it may be upserted. */
 	return htable_route_meets_other_parts(modify) ? "The statement has a data-modifying WITH." : NULL;
+}
+
+/* ---- cells that keep their bytes ---- */
+
+bool
+htable_write_may_respell(const HtableColumn *column)
+{
+	const HtableCodec *codec = column->codec;
+
+	/* No other program writes encoding "postgres".  Equal floating-point numbers with other bits are not the very same value. */
+	return column->kind == HTABLE_COLUMN_CELL && !codec->canonical && codec->encoding != HTABLE_ENCODING_POSTGRES &&
+		codec->key_order != HTABLE_KEY_FLOAT && codec->key_order != HTABLE_KEY_ORDERED_FLOAT &&
+		(codec->encoding == HTABLE_ENCODING_JSON || (codec->typid != VARCHAROID && codec->typid != TEXTOID));
+}
+
+List *
+htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *set)
+{
+	List	   *columns = NIL;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		HtableColumn *column = mapping->columns[i];
+		bool		keeps = column != NULL && bms_is_member(i + 1, set) && htable_write_may_respell(column);
+
+		/* Two columns of one cell must agree on its bytes, as in encoder.c. */
+		for (int j = 0; j < mapping->natts && keeps; j++)
+			keeps = j == i || mapping->columns[j] == NULL || !bms_is_member(j + 1, set) ||
+				!rc_bytes_equal(mapping->columns[j]->family, column->family) || !rc_bytes_equal(mapping->columns[j]->qualifier, column->qualifier);
+		if (keeps)
+			columns = lappend(columns, column);
+	}
+	return columns;
+}
+
+static void
+keep_spelling(const HtableColumn *column, HtableRow *row, const rc_row *stored)
+{
+	const rc_cell *old = rc_net_find_stored(stored, column->family, column->qualifier);
+	int			place = old != NULL ? htable_row_find(row, column->family, column->qualifier) : -1;
+	rc_bytes   *bytes = place >= 0 && place < row->ncells ? &row->cells[place].value : NULL;
+	HtableBadValue bad;
+	StringInfoData kept;
+	Datum		value;
+
+	if (bytes == NULL || rc_bytes_equal(*bytes, old->value) || htable_codec_is_null(column->codec, *bytes) ||
+		!column->codec->decode(column->codec, (const char *) bytes->data, bytes->len, &value, &bad))
+		return;
+	initStringInfo(&kept);
+	if (htable_codec_keep(column->codec, old->value, value, &kept))
+		*bytes = old->value;
+	pfree(kept.data);
+}
+
+/* The read needs neither a lock nor a condition: whatever happens meanwhile, the bytes mean the proposed value. */
+void
+htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int n)
+{
+	HtableInsert *insert = modify->insert;
+	rc_bytes   *keys = palloc_array(rc_bytes, n);
+	const rc_row *stored;
+	ListCell   *lc;
+
+	for (int i = 0; i < n; i++)
+		keys[i] = insert->rows.rows[places[i]].key;
+	stored = htable_modify_read(modify, keys, n);
+	for (int i = 0; i < n; i++)
+	{
+		foreach(lc, insert->spelled)
+			keep_spelling(lfirst(lc), &insert->rows.rows[places[i]], &stored[i]);
+	}
 }

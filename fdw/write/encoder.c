@@ -462,19 +462,22 @@ append_null(const HtableColumn *column, HtableRows *rows)
 /*
  * NULL is a cell with the option "null", unless another column may give this cell a value.  In encoding "phoenix" it is
  * the empty cell if the column has a default.  An upsert that does not name the column must not overwrite its value.
+ * A stored NULL, such as Hive's \N, stays.
  */
 static void
-encode_null(HtableEncoder *encoder, int i, HtableRows *rows)
+encode_null(HtableEncoder *encoder, int i, const HtableStoredRow *stored, HtableRows *rows)
 {
 	const HtableColumn *column = encoder->cells[i];
+	const rc_cell *old = stored != NULL ? htable_rowstore_cell(stored, column->family, column->qualifier) : NULL;
+	bool		is_cell = column->codec->declares_null || (old != NULL && old->value.len > 0 && htable_codec_is_null(column->codec, old->value));
 	bool		may_write = !column->not_null && (!encoder->overwrites || encoder->clears[i]);
 
 	if (column->missing.data != NULL)
 	{
-		if (!may_write || !(column->codec->declares_null || htable_codec_empty_is_null(column->codec)))
+		if (!may_write || !(is_cell || htable_codec_empty_is_null(column->codec)))
 			refuse_null(encoder, column);
 	}
-	else if (!column->codec->declares_null || !may_write || encoder->may_collide || encoder->mapping->options->shape != HTABLE_SHAPE_ROW ||
+	else if (!is_cell || !may_write || encoder->may_collide || encoder->mapping->options->shape != HTABLE_SHAPE_ROW ||
 			 is_marker(encoder->mapping, &(rc_cell) {.family = column->family,.qualifier = column->qualifier}))
 		return;
 	add_cell(rows, column->family, column->qualifier)->value = append_null(column, rows);
@@ -496,7 +499,7 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1],
 						 stored == NULL || bms_is_member(i, encoder->shared) ? NULL : stored, rows);
 		if (encoder->nulls[i])
-			encode_null(encoder, i, rows);
+			encode_null(encoder, i, stored, rows);
 	}
 	foreach(lc, encoder->singles)
 		encode_single(encoder, lfirst(lc), slot, stored, rows);

@@ -131,6 +131,7 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	{
 		named = htable_conflict_set_columns(modify, plan);
 		insert->once = insert->upsert = true;
+		insert->spelled = htable_blind_upsert_spelled_columns(mapping, named);
 		insert->lock_modes = htable_conflict_lock_modes(mapping, named);
 	}
 	insert->awaits = !applies(insert, "No Insert Buffer", buffer_obstacle(modify, on_conflict));
@@ -287,7 +288,7 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	htable_route_admit(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */
-	if (insert->upsert && alone && !insert->awaits && !htable_route_needs_state(modify, row) &&
+	if (insert->upsert && alone && !insert->awaits && insert->spelled == NIL && !htable_route_needs_state(modify, row) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW)
 	{
 		htable_rows_fix(&insert->rows);

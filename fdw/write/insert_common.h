@@ -19,6 +19,7 @@ struct HtableInsert
 	bool		awaits;			/* each row has its outcome before the next one comes */
 	bool		stamps;			/* RETURNING shows the timestamp */
 	HtableConflict *conflict;	/* ON CONFLICT DO UPDATE; NULL: there is none, or it needs no look */
+	List	   *spelled;		/* A blind upsert reads these columns, to keep their spelling. */
 	bool		once;			/* ... then: a key may come once */
 	int			lock_modes;		/* ... and its row is locked so */
 	bool		looks_later;	/* COMMIT finds out which rows are there */
@@ -78,6 +79,12 @@ extern void htable_route_insert_parts(HtableModify *modify, const int *places, i
 
 /* Returns why ON CONFLICT DO UPDATE might leave another row than insert_mode "upsert", or NULL. */
 extern const char *htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState *state, List *returning);
+
+/* Returns the columns of SET whose stored cells may have another spelling. */
+extern List *htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *set);
+
+/* Reads the rows at these places, and gives the cells whose values stay their stored bytes. */
+extern void htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int n);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 

@@ -366,6 +366,8 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 		needs_state = htable_route_needs_state(modify, &rows->rows[i]);
 	if (needs_state)
 		htable_rights_check(modify->apply->connection, modify->mapping, true);
+	if (modify->insert->spelled != NIL)
+		htable_blind_upsert_keep_spellings(modify, order, n);
 	while (n > 0)
 	{
 		int			nround = 0;
@@ -379,7 +381,9 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 			else
 				round[nround++] = order[i];
 		}
-		htable_route_look_up_upserts(modify, round, nround, states);
+		/* Rows that were gathered only for their spellings need no second lookup. */
+		if (needs_state || modify->insert->awaits || modify->insert->spelled == NIL)
+			htable_route_look_up_upserts(modify, round, nround, states);
 		for (int i = 0; i < nround; i++)
 		{
 			htable_upsert_row(modify, round[i], &states[round[i]]);

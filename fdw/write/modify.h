@@ -322,4 +322,9 @@ extern int	htableGetForeignModifyBatchSize(ResultRelInfo *relinfo);
 /* Call this after htable_insert_begin.  It may raise 0A000. */
 extern void htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *returning);
 
+/* ---- blind_upsert.c ---- */
+
+/* Could writing the column without reading it replace another program's spelling of the same value? */
+extern bool htable_write_may_respell(const HtableColumn *column);
+
 #endif							/* HTABLE_MODIFY_H */

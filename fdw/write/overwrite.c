@@ -94,7 +94,7 @@ make_put(HtableDirect *direct, rc_action *action)
 	rc_mutation *put;
 
 	if (((HtableOverwrite *) direct)->isnull || (direct->test != NULL && !htable_filterplan_names_values(direct->test)) ||
-		!encode(direct, &put))
+		htable_write_may_respell(direct->column) || !encode(direct, &put))
 		return false;
 	action->mutations = put;
 	action->condition = condition_of(direct, put);
@@ -165,7 +165,7 @@ change_again(Wanted *wanted, const rc_netrow *net)
 
 	/* where the cell may go, another must be left */
 	if (((HtableOverwrite *) direct)->isnull || htable_codec_empty_is_null(direct->column->codec) || direct->test != NULL ||
-		!says_there(modify->mapping, net))
+		htable_write_may_respell(direct->column) || !says_there(modify->mapping, net))
 		store_row(wanted, 0, htable_modify_read(modify, &wanted->key->key, 1));
 	else
 	{
@@ -198,7 +198,8 @@ change_rest(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, 
 			unchanged[get.nkeys++] = keys[i];
 	}
 	get.no_values = direct->test == NULL;
-	get.but_value_of = direct->column->codec->canonical ? NULL : &direct->column->qualifier;
+	get.but_value_of = direct->column->codec->canonical && !(((HtableOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
+		NULL : &direct->column->qualifier;
 	get.take = store_row;
 	get.ctx = wanted;
 	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);

@@ -10,6 +10,8 @@
 #include "executor/executor.h"
 #include "optimizer/optimizer.h"
 
+#define MARKER_HINT	"With the option \"row_marker\" of the foreign table, INSERT and UPDATE add a cell to each row that they write. Other clients see that cell."
+
 /* ---- may it? ---- */
 
 /* Why the declaration lets nothing be written, and what may be done about it; NULL: it does. */
@@ -100,7 +102,7 @@ htable_modify_refuse_empty(const HtableMapping *mapping)
 			(errcode(ERRCODE_NOT_NULL_VIOLATION),
 			 errmsg("row of foreign table \"%s\" has no value besides its key", mapping->relname),
 			 errdetail("HBase has no rows without cells."),
-			 errhint("The option \"row_marker\" of the foreign table gives each row a cell.")));
+			 errhint(MARKER_HINT)));
 }
 
 void
@@ -136,7 +138,7 @@ htable_modify_refuse_emptied(const HtableMapping *mapping)
 			(errcode(ERRCODE_NOT_NULL_VIOLATION),
 			 errmsg("row of foreign table \"%s\" would have no value besides its key", mapping->relname),
 			 errdetail("HBase has no rows without cells."),
-			 errhint("The option \"row_marker\" of the foreign table gives each row a cell.")));
+			 errhint(MARKER_HINT)));
 }
 
 void

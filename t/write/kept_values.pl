@@ -34,9 +34,12 @@ for my $mode (qw(through transaction))
 	my $options = "key_prefix 'cells $mode', write_mode '$mode'";
 	my $given = qq{flag = true, n = 7, at = '$time', doc = '{"a": 2, "b": 1}'};
 	my @statements = ("UPDATE typed SET flag = flag, n = n, at = at, doc = doc, v = 'new'", "UPDATE typed SET $given, v = 'new' WHERE k = 'a'",
-		"UPDATE typed SET $given, v = s.v FROM (VALUES ('a', 'new'), ('b', 'new')) AS s (k, v) WHERE typed.k = s.k");
+		"UPDATE typed SET $given, v = s.v FROM (VALUES ('a', 'new'), ('b', 'new')) AS s (k, v) WHERE typed.k = s.k",
+		"UPDATE typed SET flag = true WHERE k = 'a'; UPDATE typed SET v = 'new'", "UPDATE typed SET v = 'new'; UPDATE typed SET at = '$time' WHERE k = 'a'",
+		"INSERT INTO typed (k, flag, n, at, v) VALUES ('a', true, 7, '$time', 'new') ON CONFLICT (k) DO UPDATE SET "
+			. join(', ', map { "$_ = EXCLUDED.$_" } qw(flag n at v)));
 	push @statements, "INSERT INTO typed (k) VALUES ('a') ON CONFLICT (k) DO UPDATE SET $given, v = 'new'",
-		"UPDATE typed SET flag = true WHERE k = 'a'; UPDATE typed SET v = 'new'", "UPDATE typed SET $given, v = 'new', k = 'b'; UPDATE typed SET k = 'a'"
+		"UPDATE typed SET $given, v = 'new', k = 'b'; UPDATE typed SET k = 'a'"
 		if $mode eq 'transaction';
 	declare('bytes', "$key, flag text, n text, at text, doc text, v text", $options);
 	declare('typed', "$key, flag boolean, n int, at timestamptz, doc jsonb, v text", $options);
@@ -58,6 +61,15 @@ $db->do($_) for "UPDATE bytes SET n = '008', v = repeat('x', 100000)", "ALTER SE
 is(outcome($db, "UPDATE typed SET n = 8 WHERE k = 'a'"), 1, 'an UPDATE of one column reads no other value');
 $db->do($_) for 'ALTER SERVER hbase OPTIONS (DROP max_response_size)', "ALTER FOREIGN TABLE typed ADD s text OPTIONS (column 'cf:n')";
 is(outcome($db, "UPDATE typed SET n = 8, s = '8'"), 1, 'two columns of one cell may respell it');
+
+declare('bytes', "$key, v text", "key_prefix 'null'");
+declare('typed', "$key, v text", "key_prefix 'null', encoding 'hive'");
+$db->do(q{INSERT INTO bytes VALUES ('a', '\N')});
+for my $set ('v = v', 'v = NULL', "v = NULL WHERE k = 'a'")
+{
+	$db->do("UPDATE typed SET $set");
+	is(outcome($db, 'SELECT v FROM bytes'), '\N', "a stored NULL keeps its bytes: $set");
+}
 
 # ---- row keys ----
 
