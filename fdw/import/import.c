@@ -240,7 +240,8 @@ find_remote(HtableImport *import, Remote *remote)
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_SCHEMA_NOT_FOUND),
 			 errmsg("HBase namespace \"%s\" does not exist", schema),
-			 remote->catalogue ? errdetail("Apache Phoenix has no tables in such a schema either.") : 0));
+			 remote->catalogue ? errdetail("Apache Phoenix has no tables in such a schema either.") : 0,
+			 errhint("Names are case sensitive; tables without a namespace are in \"default\". htable_list_tables() shows them all.")));
 }
 
 /* Indexes of views are in an HBase table that the catalogue does not know, _IDX_<table>. */
