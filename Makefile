@@ -50,6 +50,8 @@ UNIT_HELPERS = $(filter-out $(UNIT_SRCS) $(UNIT_PROGRAMS), \
 # Without an HBase, as for packagers, those that need none.
 REGRESS = $(if $(HTABLE_QUORUM),--schedule=$(srcdir)/sql/schedule,options snapshot)
 REGRESS_OPTS = --inputdir=$(srcdir) --load-extension=htable_fdw $(EXTRA_REGRESS_OPTS)
+# These notices depend on the locale and on preloading; t/migrate/setup_messages.pl tests them.
+installcheck: export PGOPTIONS += -c htable_fdw.ddl_notices=off
 
 EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUORUM) $(TICKET) $(SINK) $(SECURE) $(HTTP) build-unit build-fuzz \
 		.built-for $(foreach room,fdw fdw/* regionclient regionclient/*,$(wildcard $(room)/*.[od]))

@@ -5,6 +5,7 @@
 #include "fdw/base/release.h"
 #include "fdw/compute/compute.h"
 #include "fdw/join/join.h"
+#include "fdw/migrate/migrate.h"
 #include "fdw/mirror/mirror.h"
 #include "fdw/plan/merge.h"
 #include "fdw/source/row_marks.h"
@@ -31,6 +32,7 @@ _PG_init(void)
 	htable_asof_init();
 	htable_pending_init();
 	htable_write_mode_init();
+	htable_migrate_init();
 	htable_ahead_init();
 	htable_merge_source_init();
 	if (htable_mirror_init())

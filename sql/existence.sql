@@ -37,7 +37,7 @@ DO $$ BEGIN EXECUTE (
   SELECT format('CREATE TABLE lwide AS SELECT l.*, %s FROM l', string_agg(format('%s AS w%s', CASE i WHEN 20 THEN 'CASE id WHEN ''r12'' THEN ''wide'' END' ELSE 'NULL::text' END, i), ', '))
     FROM generate_series(1, 40) AS i);
 END $$;
--- the same again with a mark that every row of family a is said to have: r07, r09 and on break the promise
+-- the same again with a mark that r07, r09 and later rows lack
 DO $$ BEGIN EXECUTE (
   SELECT format('CREATE FOREIGN TABLE marked (id text OPTIONS (column '':key'') COLLATE "C", x text OPTIONS (column ''a:x''), %s) SERVER existence_hbase OPTIONS (table_name ''regress_exist'', row_marker ''a:mark'')',
     string_agg(format('w%s text OPTIONS (column ''a:w%s'')', i, i), ', ')) FROM generate_series(1, 40) AS i);
@@ -114,7 +114,7 @@ SELECT a AS aggregates, differences('SELECT ' || a || ' FROM f', 'SELECT ' || a 
 FROM unnest(ARRAY['count(x)', 'min(x), max(x)', 'count(x), count(*)', 'count(x), count(z)', 'count(DISTINCT x)', 'count(x) FILTER (WHERE z IS NULL)', 'sum(coalesce(length(x), 1))',
     'count(x || y)', 'array_agg(x ORDER BY x)', 'string_agg(x, '','' ORDER BY x)', 'count(x), 1 + count(id)']) AS a;
 
--- NOT NULL and row_marker are promises: rows that break them are seen or not, as the plan finds them
+-- rows without the row_marker are seen; those that break NOT NULL are seen or not, as the plan finds them
 SELECT count(*) FROM narrow;
 SELECT count(*), shown('SELECT count(*) FROM marked', 'Row Existence'), shown('SELECT count(*) FROM marked', 'HBase Columns') FROM marked;
 SELECT id, x FROM marked;

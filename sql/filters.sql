@@ -29,7 +29,7 @@ CREATE FOREIGN TABLE few (
   t text OPTIONS (column 'b:t') COLLATE "C", n int OPTIONS (column 'a:n', encoding 'text')
 ) SERVER filters_hbase OPTIONS (table_name 'regress_filters', encoding 'binary');
 DO $$ BEGIN EXECUTE (
-  SELECT format('CREATE FOREIGN TABLE wide (id text OPTIONS (column '':key'') COLLATE "C", i4 int4 OPTIONS (column ''a:i4''), f8 float8 OPTIONS (column ''a:f8''), bo bool OPTIONS (column ''b:bo''), t text OPTIONS (column ''b:t'') COLLATE "C", n int OPTIONS (column ''a:n'', encoding ''text''), %s) SERVER filters_hbase OPTIONS (table_name ''regress_filters'', encoding ''binary'', row_marker ''a:mark'')',
+  SELECT format('CREATE FOREIGN TABLE wide (id text OPTIONS (column '':key'') COLLATE "C", i4 int4 OPTIONS (column ''a:i4''), f8 float8 OPTIONS (column ''a:f8''), bo bool OPTIONS (column ''b:bo''), t text OPTIONS (column ''b:t'') COLLATE "C", n int OPTIONS (column ''a:n'', encoding ''text''), %s) SERVER filters_hbase OPTIONS (table_name ''regress_filters'', encoding ''binary'', row_marker ''a:mark'', local_definition ''{}'')',
     string_agg(format('w%s text OPTIONS (column ''%s:w%s'')', i, CASE i % 2 WHEN 0 THEN 'a' ELSE 'b' END, i), ', ')) FROM generate_series(1, 40) AS i);
 END $$;
 CREATE VIEW marked AS SELECT * FROM wide WHERE id NOT IN ('r05', 'r17', 'r30');

@@ -54,7 +54,7 @@ BEGIN
   DROP EVENT TRIGGER htable_keep_cells;
   CREATE EVENT TRIGGER htable_keep_cells ON ddl_command_end
     WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER TYPE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW', 'ALTER INDEX',
-                 'ALTER DOMAIN', 'CREATE VIEW')
+                 'ALTER DOMAIN', 'CREATE VIEW', 'CREATE FOREIGN TABLE', 'CREATE SERVER')
     EXECUTE FUNCTION htable_keep_cells();
   IF is_disabled THEN
     ALTER EVENT TRIGGER htable_keep_cells DISABLE;

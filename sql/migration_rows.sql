@@ -87,7 +87,7 @@ DO $$ BEGIN
   RAISE NOTICE 'the first SET NOT NULL has passed';
   ALTER TABLE t ALTER s SET NOT NULL;
 END $$;
--- declarations are not verified
+-- only ALTER TABLE verifies a new declaration
 BEGIN;
 ALTER FOREIGN TABLE t ALTER s SET NOT NULL, ADD CHECK (false);
 ALTER TABLE t ALTER unset SET NOT NULL, ALTER unset OPTIONS (ADD encoding 'binary');

@@ -29,8 +29,9 @@ htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key)
 static const char *
 show_key(const HtableRowChange *row)
 {
-	return htable_may_read_key_of(row->relid) ? htable_show_bytes((const char *) row->key.data, row->key.len) :
-		HTABLE_KEY_WITHHELD;
+	return htable_may_read_key_of(row->relid) ?
+		psprintf("\"%s\"%s", htable_show_bytes((const char *) row->key.data, row->key.len), htable_key_literal(row->key)) :
+		"\"" HTABLE_KEY_WITHHELD "\"";
 }
 
 /* A type of users may run their code when a key is decoded; that of an enum does not. */
@@ -58,7 +59,7 @@ raise_duplicate(const char *table_name, const HtableRowChange *row)
 	ereport(ERROR,
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
 			 errmsg("duplicate row key in HBase table \"%s\"", table_name),
-			 errdetail("Key \"%s\" already exists.", show_key(row)),
+			 errdetail("Key %s already exists.", show_key(row)),
 			 rel != NULL ? errtable(rel) : 0));
 }
 
@@ -77,7 +78,7 @@ htable_apply_conflict(const HtableApply *apply, const HtableRowChange *row)
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("could not commit changes of HBase table \"%s\" due to concurrent update", table_name),
-			 errdetail("The row with key \"%s\" was changed after the transaction had read or written it.", show_key(row)),
+			 errdetail("The row with key %s was changed after the transaction had read or written it.", show_key(row)),
 			 errhint("The transaction may succeed if it is run again.")));
 }
 
@@ -267,7 +268,7 @@ follow_row(const HtableApply *apply, HtableRowChange *row, const HtableRowState 
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at", apply->table_name),
-				 errdetail("The row with key \"%s\" has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
+				 errdetail("The row with key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
 						   show_key(row), by)));
 }
 

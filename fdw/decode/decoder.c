@@ -142,10 +142,10 @@ decode_context(void *arg)
 	if (bytes.len > 100)
 		appendStringInfoString(&key, "...");
 	if (decoder->decoding != NULL)
-		errcontext("column \"%s\" of foreign table \"%s\", row key \"%s\"",
-				   decoder->decoding->name, decoder->mapping->relname, key.data);
+		errcontext("column \"%s\" of foreign table \"%s\", row key \"%s\"%s",
+				   decoder->decoding->name, decoder->mapping->relname, key.data, htable_key_literal(bytes));
 	else
-		errcontext("foreign table \"%s\", row key \"%s\"", decoder->mapping->relname, key.data);
+		errcontext("foreign table \"%s\", row key \"%s\"%s", decoder->mapping->relname, key.data, htable_key_literal(bytes));
 	htable_hint_at_declaration(decoder);
 }
 

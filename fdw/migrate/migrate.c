@@ -234,8 +234,6 @@ is_harmless(const AlterTableCmd *command)
 		case AT_DropOf:
 		case AT_DetachPartition:
 		case AT_DetachPartitionFinalize:
-		case AT_GenericOptions: /* Options are declarations. */
-		case AT_AlterColumnGenericOptions:
 			return true;
 		default:
 			return false;
@@ -448,6 +446,11 @@ migrate_table(Oid relid, const Alteration *alteration)
 	fill_added_columns(migration, alteration);
 	htable_migrate_nullable_columns(migration);
 	htable_migrate_constraints(migration);
+	/* Children do not inherit a change of options. */
+	if (relid == alteration->relid)
+		htable_migrate_options(migration, alteration->stmt);
+	if (relid == alteration->relid || !htable_migrate_sets_options(alteration->stmt))
+		htable_migrate_tell_of_changes(migration, alteration->stmt);
 	if (htable_migrate_is_moved(relid))
 		warn_of_new_references(migration);
 	htable_migration_end(migration);
@@ -511,6 +514,31 @@ after_type_change(const Node *stmt, CommandId start)
 	}
 }
 
+/* ---- CREATE ---- */
+
+static bool
+is_creation(const Node *stmt)
+{
+	return IsA(stmt, CreateForeignTableStmt) || IsA(stmt, CreateForeignServerStmt);
+}
+
+static void
+after_create(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, collected_commands())
+	{
+		const CollectedCommand *command = lfirst(lc);
+		Oid			created = command->type == SCT_Simple ? command->d.simple.address.objectId : InvalidOid;
+
+		if (OidIsValid(created) && IsA(command->parsetree, CreateForeignServerStmt))
+			htable_migrate_tell_of_new_server(created);
+		else if (OidIsValid(created) && IsA(command->parsetree, CreateForeignTableStmt) && htable_migrate_is_our_table(created))
+			htable_migrate_tell_of_new_table(created);
+	}
+}
+
 /* ---- DROP ... CASCADE ---- */
 
 /* A column is dropped with its type, its collation, or a function that computes it. */
@@ -554,6 +582,8 @@ may_matter(const EventTriggerData *event, bool is_drop)
 		return ((const DropStmt *) event->parsetree)->behavior == DROP_CASCADE;
 	if (is_drop)
 		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE && event->tag != CMDTAG_ALTER_TYPE;
+	if (is_creation(event->parsetree))
+		return htable_migrate_gives_notices();
 	if (!IsA(event->parsetree, AlterTableStmt))
 		return IsA(event->parsetree, RenameStmt) || changes_type(event->parsetree);
 	if (event->tag == CMDTAG_ALTER_INDEX)
@@ -593,6 +623,8 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 	SPI_connect();
 	if (is_drop)
 		after_drop(start);
+	else if (is_creation(event->parsetree))
+		after_create();
 	else if (IsA(event->parsetree, RenameStmt))
 		after_rename((const RenameStmt *) event->parsetree);
 	else if (IsA(event->parsetree, AlterTableStmt))

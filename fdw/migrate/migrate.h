@@ -13,7 +13,7 @@
 #ifndef HTABLE_MIGRATE_H
 #define HTABLE_MIGRATE_H
 
-#include "fdw/statistics/statistics.h"
+#include "fdw/statistics/audit.h"
 
 #include "nodes/parsenodes.h"
 
@@ -80,6 +80,7 @@ typedef struct HtableRowSearch
 	/* A slot is NULL if its mapping skips the row.  Without this function every row matches. */
 	bool		(*matches) (void *arg, TupleTableSlot *slot, TupleTableSlot *earlier);
 	void	   *arg;
+	HtableAudit *audit;			/* If it is not NULL, a row matches once the audit has failed. */
 } HtableRowSearch;
 
 /* Does a row match?  Raises the errors of a scan. */
@@ -95,6 +96,8 @@ extern bool htable_migration_lacks_cell(const HtableMigration *migration, AttrNu
 
 /* Does some row have the column's cell? */
 extern bool htable_migration_has_cell(const HtableMigration *migration, AttrNumber attnum);
+
+extern Oid	htable_migrate_reading_user(Relation rel, Oid serverid);
 
 /* Returns the connection with which a migration reads the table, or NULL if no user mapping allows one. */
 extern HtableConnection *htable_migrate_try_connect(Relation rel);
@@ -184,6 +187,28 @@ extern void htable_migrate_constraints(HtableMigration *migration);
 
 /* Verifies the bounds of an attached partition and of the default partition.  Errors: 23514. */
 extern void htable_migrate_partition(Oid parent, Oid attached);
+
+/* ---- migrate_options.c ---- */
+
+/* Verifies the rows against the options that the statement has changed.  Errors: 23502, 23514, those of decoding. */
+extern void htable_migrate_options(HtableMigration *migration, const AlterTableStmt *stmt);
+
+/* Does the statement add, set or drop one of these options of the table?  Commas separate the names. */
+extern bool htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names);
+
+extern void htable_migrate_tell_unverified(Relation rel, const char *what);
+
+/* ---- migrate_notices.c ---- */
+
+extern void htable_migrate_init(void);
+extern bool htable_migrate_gives_notices(void);
+
+/* Returns NULL for an invalid declaration, whatever its error: a later statement may complete it. */
+extern HtableMapping *htable_migrate_valid_mapping(Oid relid);
+
+extern void htable_migrate_tell_of_new_server(Oid serverid);
+extern void htable_migrate_tell_of_new_table(Oid relid);
+extern void htable_migrate_tell_of_changes(const HtableMigration *migration, const AlterTableStmt *stmt);
 
 /* ---- migrate.c ---- */
 

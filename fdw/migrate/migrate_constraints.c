@@ -134,7 +134,7 @@ new_not_nulls(const HtableMigration *migration)
 		NullTest   *test;
 
 		if (att->attisdropped || !compat_attribute_not_null(desc, i) || migration->before[i].not_null ||
-			htable_migration_trusts(migration, att->attnum))
+			bms_is_member(att->attnum, migration->redeclared))
 			continue;
 
 		/* The option `missing` gives every row of a new column a value. */
@@ -172,10 +172,15 @@ htable_migrate_constraints(HtableMigration *migration)
 	List	   *conditions;
 	const Condition *violated;
 
-	if (migration->redeclares || htable_migrate_is_restoring())
+	if (htable_migrate_is_restoring())
 		return;
 	conditions = new_not_nulls(migration);
 	htable_migration_constraints(migration, NULL, add_new_check, &conditions);
+	if (migration->redeclares && conditions != NIL)
+	{
+		htable_migrate_tell_unverified(rel, ((Condition *) linitial(conditions))->name != NULL ? "its new check constraint" : "its new NOT NULL constraint");
+		return;
+	}
 	violated = conditions != NIL ? find_violation(rel, htable_migration_mapping(migration), conditions) : NULL;
 	if (violated != NULL && violated->name != NULL)
 		ereport(ERROR,

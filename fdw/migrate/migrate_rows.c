@@ -28,8 +28,8 @@ typedef struct Reader
 /* ---- the connection ---- */
 
 /* An administrator without a user mapping borrows that of the table's owner, as ANALYZE does. */
-static Oid
-reading_user(Relation rel, Oid serverid)
+Oid
+htable_migrate_reading_user(Relation rel, Oid serverid)
 {
 	Oid			owner = rel->rd_rel->relowner;
 
@@ -40,7 +40,7 @@ HtableConnection *
 htable_migrate_try_connect(Relation rel)
 {
 	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(rel));
-	Oid			userid = reading_user(rel, serverid);
+	Oid			userid = htable_migrate_reading_user(rel, serverid);
 
 	return htable_session_can_connect(serverid, userid) ? htable_session_acquire(serverid, userid) : NULL;
 }
@@ -75,7 +75,9 @@ row_matches(const Reader *reader, const rc_row *row)
 
 		if (slot == NULL && earlier == NULL)
 			break;
-		found = search->matches == NULL || search->matches(search->arg, slot, earlier);
+		if (search->audit != NULL)
+			htable_audit_row(search->audit, row, slot, NULL);
+		found = search->audit != NULL ? search->audit->has_failed : search->matches == NULL || search->matches(search->arg, slot, earlier);
 	} while (!found);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(reader->row_context);
@@ -133,7 +135,7 @@ find_stored_row(Reader *reader)
 
 	htable_rights_check(reader->fetch.connection, mapping, false);
 	htable_unplanned_read(reader->fetch.connection, decoder, &read);
-	if (needs_few_cells(decoder))
+	if (reader->search->audit == NULL && needs_few_cells(decoder))
 		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FILTER, decoder->attnos, 0, NULL,
 							  htable_session_host(reader->fetch.connection));
 	for (const rc_row *row = first_row(&reader->fetch, &read); row != NULL; row = htable_fetch_next(&reader->fetch))
@@ -189,7 +191,7 @@ run_search(Reader *reader)
 	HtableFetch *fetch = &reader->fetch;
 	volatile bool found = false;
 
-	fetch->connection = htable_source_methods(mapping)->connect(mapping, reading_user(reader->rel, mapping->serverid));
+	fetch->connection = htable_source_methods(mapping)->connect(mapping, htable_migrate_reading_user(reader->rel, mapping->serverid));
 	PG_TRY();
 	{
 		found = find_stored_row(reader) || (reader->pending != NULL && find_changed_row(reader));

@@ -394,7 +394,7 @@ static const HtableOption rows[] = {
 		"The number of buckets, if row keys begin with a salt byte as in Apache Phoenix.",
 	.min = 1, .max = MAX_BUCKETS},
 	{ForeignTableRelationId, "row_marker", HTABLE_OPTION_STRING, NULL, IN_TABLE(row_marker),
-		"A cell that every row has, as family:qualifier. INSERT writes it. It speeds up reading few columns, and protects concurrent inserts of one key. \\xNN is a byte.",
+		"A cell that INSERT and UPDATE write into each row, as family:qualifier. It allows rows with only a key, and protects concurrent inserts of one key. \\xNN is a byte.",
 	.check = htable_check_row_marker},
 	{ForeignTableRelationId, "row_ttl", HTABLE_OPTION_SECONDS, NULL, IN_TABLE(row_ttl),
 		"How long a row lives after its row_marker was last written, as in Apache Phoenix. By default only HBase's TTL of cells applies.",

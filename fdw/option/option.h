@@ -387,6 +387,9 @@ extern int	htable_option_key_place(const char *value, const char *name);
 /* Returns the bytes that an option writes with escapes (\xNN, \\), in UTF-8. */
 extern rc_bytes htable_option_bytes(const char *value);
 
+/* If a column's cell is in Hive's notation, returns how to declare it, as "with OPTIONS (...)".  Otherwise it returns NULL. */
+extern const char *htable_option_from_hive(const char *mapping);
+
 /* Returns the comma-separated entries of an option as strings that keep their escapes.  The value may be NULL. */
 extern List *htable_option_entries(const char *value);
 

@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 
 #include "mb/pg_wchar.h"
+#include "utils/builtins.h"
 #include "utils/varlena.h"
 
 #define MAX_PORT		65535
@@ -31,6 +32,14 @@ is_numeric_address(const char *address)
 
 	return inet_pton(AF_INET, address, &ignored) == 1 ||
 		inet_pton(AF_INET6, address, &ignored) == 1;
+}
+
+static char *
+trimmed(char *text)
+{
+	for (Size len = strlen(text); len > 0 && strchr(HTABLE_LIST_SPACE, text[len - 1]) != NULL; len--)
+		text[len - 1] = '\0';
+	return text + strspn(text, HTABLE_LIST_SPACE);
 }
 
 /* Why a member of a list of servers is malformed, or NULL. */
@@ -74,7 +83,7 @@ htable_check_servers(const char *value, const char **must)
 	*must = "a list of \"host[:port]\" separated by commas";
 	while (next != NULL)
 	{
-		char	   *member = strsep(&next, ",");
+		char	   *member = trimmed(strsep(&next, ","));
 		const char *reason = check_member(member);
 
 		if (reason != NULL)
@@ -92,7 +101,7 @@ htable_check_hosts(const char *value, const char **must)
 	*must = "a list of \"name=address\" separated by commas";
 	while (next != NULL)
 	{
-		char	   *entry = strsep(&next, ",");
+		char	   *entry = trimmed(strsep(&next, ","));
 		char	   *address = strchr(entry, '=');
 
 		if (address == NULL || !is_host_name(entry, address - entry))
@@ -416,6 +425,35 @@ htable_check_as_of(const char *value, const char **must)
 	return htable_instant_parse(value, &ms);
 }
 
+/* Hive's HBaseSerDe accepts any prefix of "binary" and "string", and "-" for the table's default. */
+static bool
+is_hive_storage(const char *word, const char *name)
+{
+	return word[0] != '\0' && strncmp(word, name, strlen(word)) == 0;
+}
+
+const char *
+htable_option_from_hive(const char *mapping)
+{
+	char	   *cell = pstrdup(mapping);
+	char	   *mark = strrchr(cell, '#');
+
+	/* A map has the form "#keys:values". */
+	const char *storage = mark == NULL ? "" : strchr(mark, ':') != NULL ? strchr(mark, ':') + 1 : mark + 1;
+	bool		is_binary = is_hive_storage(storage, "binary");
+	bool		has_storage = mark != cell && (is_binary || is_hive_storage(storage, "string") || is_hive_storage(storage, "-"));
+	Size		len = has_storage ? (Size) (mark - cell) : strlen(cell);
+	bool		is_prefix = len > 2 && strncmp(cell + len - 2, ".*", 2) == 0;
+
+	if (!has_storage && !is_prefix)
+		return NULL;
+	cell[is_prefix ? len - 2 : len] = '\0';
+	if (is_prefix || cell[len - 1] == ':')
+		return psprintf("as jsonb with OPTIONS (column %s%s)", quote_literal_cstr(is_prefix ? psprintf("%s*", cell) : cell),
+						is_binary ? ", map_encoding 'hex'" : "");
+	return psprintf("with OPTIONS (column %s, encoding '%s')", quote_literal_cstr(cell), is_binary ? "hive_binary" : "hive");
+}
+
 const char *
 htable_check_column(const char *value, const char **must)
 {
@@ -438,6 +476,8 @@ htable_check_column(const char *value, const char **must)
 		}
 		if (htable_file_special(value) >= 0)
 			return NULL;
+		if (strncmp(value, ":key#", strlen(":key#")) == 0 && htable_option_from_hive(value) != NULL)
+			return psprintf("\"%s\" is Hive's notation. Declare the column %s.", value, htable_option_from_hive(value));
 		return psprintf("\"%s\" is not supported. Tables of files have \":file\", \":size\", \":modified\", \":number\", \":line\", \":record\" and \":error\".", value);
 	}
 	if (colon != NULL)

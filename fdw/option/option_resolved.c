@@ -45,6 +45,19 @@ resolve_login(const ForeignServer *server, List *mapping, const HtableServerOpti
 				 errhint("A superuser must set the options \"keytab\" and \"principal\" of the server, or of the role's user mapping.")));
 }
 
+static char *
+without_space(const char *list)
+{
+	char	   *out = list != NULL ? palloc0(strlen(list) + 1) : NULL;
+
+	for (Size n = 0; list != NULL && *list != '\0'; list++)
+	{
+		if (strchr(HTABLE_LIST_SPACE, *list) == NULL)
+			out[n++] = *list;
+	}
+	return out;
+}
+
 static HtableServerOptions *
 options_of(const ForeignServer *server)
 {
@@ -52,6 +65,9 @@ options_of(const ForeignServer *server)
 
 	options->server_name = server->servername;
 	htable_option_resolve(ForeignServerRelationId, server->options, options);
+	options->quorum = without_space(options->quorum);
+	options->bootstrap = without_space(options->bootstrap);
+	options->hosts = without_space(options->hosts);
 	return options;
 }
 
@@ -141,6 +157,12 @@ htable_server_options(Oid serverid, Oid userid)
 				 errmsg("foreign server \"%s\" only reads snapshots and files", server->servername),
 				 errdetail("It has the option \"storage\" in place of a cluster."),
 				 errhint("Its foreign tables need the option \"snapshot\" or \"path\".")));
+	if (!htable_has_user_mapping(serverid, userid))
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				 errmsg("user mapping not found for user \"%s\", server \"%s\"", GetUserNameFromId(userid, false), server->servername),
+				 errhint("Use CREATE USER MAPPING FOR %s SERVER %s. A mapping FOR PUBLIC serves all roles.",
+						 quote_identifier(GetUserNameFromId(userid, false)), quote_identifier(server->servername))));
 	mapping = GetUserMapping(userid, serverid);
 	htable_option_resolve(UserMappingRelationId, mapping->options, options);
 	if (options->quorum == NULL && options->bootstrap == NULL)

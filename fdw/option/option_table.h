@@ -147,4 +147,7 @@ extern void htable_option_parse(const HtableOption *option, const char *value, v
  */
 extern void htable_option_resolve(Oid context, List *given, void *result);
 
+/* These may surround the members of quorum, bootstrap and hosts, as in hbase-site.xml. */
+#define HTABLE_LIST_SPACE	" \t\r\n"
+
 #endif							/* HTABLE_OPTION_TABLE_H */

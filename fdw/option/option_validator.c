@@ -14,6 +14,7 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/formatting.h"
 #include "utils/tuplestore.h"
 
 /* What the contexts are called, in messages and by htable_fdw_options(). */
@@ -37,11 +38,47 @@ PG_FUNCTION_INFO_V1(htable_fdw_options);
 
 /* ---- the validator ---- */
 
+/* Returns the remedy for a name from hbase-site.xml, Hive, Flink or another wrapper, or NULL. */
+static const char *
+hint_for_foreign_name(Oid context, const char *name)
+{
+	static const struct
+	{
+		Oid			context;
+		const char *names;		/* Each stands between spaces. */
+		const char *hint;
+	}			known[] = {
+		{ForeignServerRelationId, " host hostname hostaddr address server servers url zk zookeeper zookeeper_quorum zookeeper.quorum hbase.zookeeper.quorum ",
+		"Name the ZooKeeper servers in the option \"quorum\", as in quorum 'zk1:2181,zk2:2181'."},
+		{ForeignServerRelationId, " port clientport client_port hbase.zookeeper.property.clientport ",
+		"Append ZooKeeper's port to each host in the option \"quorum\", as in quorum 'zk1:2181,zk2:2181'."},
+		{ForeignServerRelationId, " znode zookeeper.znode.parent ", "Use the option \"znode_parent\"."},
+		{ForeignServerRelationId, " master masters hbase.masters hbase.client.bootstrap.servers ", "Use the option \"bootstrap\"."},
+		{ForeignServerRelationId, " hbase.security.authentication ", "Use the option \"auth\"."},
+		{ForeignServerRelationId, " hbase.rpc.protection ", "Use the option \"protection\"."},
+		{ForeignServerRelationId, " hbase.regionserver.kerberos.principal ", "Use the option \"service_principal\"."},
+		{ForeignServerRelationId, " hbase.master.kerberos.principal ", "Use the option \"master_principal\"."},
+		{ForeignTableRelationId, " table namespace schema schema_name hbase.table.name ", "Use the option \"table_name\", as in table_name 'namespace:table'."},
+		{ForeignTableRelationId, " cf column_family ", "Use the option \"family\"."},
+		{ForeignTableRelationId, " mapping hbase.columns.mapping ", "Give each column the option \"column\", as in column ':key' or column 'family:qualifier'."},
+		{AttributeRelationId, " column_name qualifier rowkey row_key ", "Use the option \"column\", as in column ':key' or column 'family:qualifier'."},
+	};
+	const char *word = psprintf(" %s ", asc_tolower(name, strlen(name)));
+
+	for (int i = 0; i < lengthof(known); i++)
+	{
+		if (known[i].context == context && strstr(known[i].names, word) != NULL)
+			return known[i].hint;
+	}
+	return NULL;
+}
+
 /* Unknown here: name the closest match, or all that is valid here. */
 static void
 reject_option(Oid context, const char *name)
 {
 	const char *belongs = NULL;
+	const char *remedy = hint_for_foreign_name(context, name);
 	const char *closest;
 	ClosestMatchState match;
 	StringInfoData valid;
@@ -67,6 +104,7 @@ reject_option(Oid context, const char *name)
 			(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 			 errmsg("invalid option \"%s\"", name),
 			 belongs ? errdetail("It is an option of %s.", belongs) : 0,
+			 remedy ? errhint("%s", remedy) :
 			 closest ? errhint("Perhaps you meant the option \"%s\".", closest) :
 			 valid.len > 0 ? errhint("Valid options in this context are: %s.", valid.data) :
 			 errhint("There are no valid options in this context.")));

@@ -272,7 +272,7 @@ rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bi
 	if (query_needs_cells(root, rel, mapping))
 		return HTABLE_MARKER_AGGREGATE;
 	*marker_attno = not_null_column(mapping, wanted);
-	return mapping->has_marker || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
+	return htable_marker_is_trusted(mapping) || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
 }
 
 /*
@@ -323,11 +323,11 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	}
 	if (!mapping->options->can->filters)
 		return rule_without_filters(root, rel, clauses, wanted, marker_attno);
-	if (nwanted == 0 && mapping->nfamilies <= 1 && !mapping->has_marker)
+	if (nwanted == 0 && mapping->nfamilies <= 1 && !htable_marker_is_trusted(mapping))
 		return first_cell_rule(info);
 
 	*marker_attno = not_null_column(mapping, wanted);
-	has_marker = mapping->has_marker || *marker_attno != 0;
+	has_marker = htable_marker_is_trusted(mapping) || *marker_attno != 0;
 	if (nwanted == 1 || unwanted_bytes > WIDE_ROW_BYTES || nunwanted * info->tests >= IDLE_TESTS)
 	{
 		if (nwanted > 0 && clause_needs_cell(mapping, rel->relid, clauses, wanted))

@@ -279,6 +279,14 @@ hint_of(rc_status status)
 			return "The server options \"rpc_timeout\" and \"operation_timeout\" set how long a storage server is waited for.";
 		case RC_STORAGE_LOGIN:
 			return "For S3, check the user mapping's \"credentials_file\" and the server option \"region\". For HDFS, check \"auth\" and \"principal\", and hadoop.proxyuser.* of the NameNodes.";
+		case RC_CONNECT_FAILED:
+			return "PostgreSQL must reach each HBase server by the name and port that it publishes. If the server is running, map its name to a reachable address with the server option \"hosts\".";
+		case RC_TABLE_MISSING:
+			return "htable_list_tables() shows the tables, and htable_create_table() creates one. Names are case sensitive; the option \"table_name\" takes \"table\" or \"namespace:table\".";
+		case RC_NAMESPACE_MISSING:
+			return "htable_list_tables() shows the tables with their namespaces. Names are case sensitive; tables without a namespace are in \"default\".";
+		case RC_FAMILY_MISSING:
+			return "htable_describe() shows the table's column families. Names are case sensitive; check the options \"family\" and \"column\".";
 		case RC_NO_HBASE:
 			return "Check the server option \"znode_parent\", and that HBase is running.";
 		case RC_NO_ZOOKEEPER:
@@ -324,6 +332,14 @@ hint_of(rc_status status)
 	}
 }
 
+/* An error that ends the retries keeps only the words of its cause, here those of link.c and address.c. */
+static bool
+is_unreachable(const rc_error *err)
+{
+	return (err->status == RC_OPERATION_TIMEOUT || err->status == RC_MASTER_UNAVAILABLE) &&
+		(strstr(err->message, " at address ") != NULL || strstr(err->message, "could not resolve host name") != NULL);
+}
+
 /* Does the message of this status leave nothing to add? */
 static bool
 says_all(rc_status status)
@@ -360,7 +376,7 @@ void
 htable_host_raise(const rc_error *err, const char *server_name, const char *table_name)
 {
 	StringInfoData detail;
-	const char *hint = hint_of(err->status);
+	const char *hint = hint_of(is_unreachable(err) ? RC_CONNECT_FAILED : err->status);
 	bool		repeats = (err->java_class[0] == '\0' || err->status == RC_NAMESPACE_MISSING ||
 						   err->status == RC_NAMESPACE_EXISTS ||
 						   err->status == RC_TABLE_EXISTS) && says_all(err->status);

@@ -72,6 +72,17 @@ extern void htable_indexes_check_write(const HtableMapping *table, Oid userid, C
 /* Returns the ranges of the index's keys, without their salt, for these values of fdw_exprs. */
 extern HtableRangeSet *htable_index_ranges(const HtableScanDesc *desc, const HtableValues *values);
 
+/* Returns them for equality of these leading parts with the slot's values. */
+extern HtableRangeSet *htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table, const Bitmapset *used, const TupleTableSlot *slot);
+
+/* Does a scan read the table instead, if reading the index fails so? */
+static inline bool
+htable_index_is_unreadable(rc_status status)
+{
+	return status == RC_TABLE_MISSING || status == RC_NAMESPACE_MISSING || status == RC_TABLE_DISABLED ||
+		status == RC_FAMILY_MISSING || status == RC_ACCESS_DENIED;
+}
+
 /* Finds a string that lies in these ranges for all values that the slot's row matches.  False: it matches none. */
 extern bool htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position);
 

@@ -59,15 +59,12 @@ htable_index_ranges(const HtableScanDesc *desc, const HtableValues *values)
 	return htable_pushdown_ranges(planned(desc, HTABLE_INDEX_CONDS), desc->index->entries, &own);
 }
 
-/* The position is where a search for the row's own values would begin. */
-bool
-htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position)
+HtableRangeSet *
+htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table, const Bitmapset *used, const TupleTableSlot *slot)
 {
-	const HtableMapping *entries = desc->index->entries;
-	Bitmapset  *used = htable_pushdown_parts(planned(desc, HTABLE_INDEX_CONDS));
+	const HtableMapping *entries = index->entries;
 	HtableValues values = {entries->natts, slot->tts_values, slot->tts_isnull, palloc_array(Oid, entries->natts)};
 	List	   *conds = NIL;
-	const HtableRangeSet *set;
 
 	for (int i = 0; bms_is_member(i, used); i++)
 	{
@@ -75,10 +72,19 @@ htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc
 		List	   *cond = values.nulls[place] && entries->keys[i].nullable ? list_make1(makeInteger(HTABLE_COND_NULL)) :
 			list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ), makeInteger(place));
 
-		values.types[place] = getBaseType(desc->mapping->columns[place]->typid);
+		values.types[place] = getBaseType(table->columns[place]->typid);
 		conds = lappend(conds, list_make3(makeInteger(HTABLE_COND_PART), makeInteger(i), cond));
 	}
-	set = htable_pushdown_ranges(conds, entries, &values);
+	return htable_pushdown_ranges(conds, entries, &values);
+}
+
+/* The position is where a search for the row's own values would begin. */
+bool
+htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position)
+{
+	Bitmapset  *used = htable_pushdown_parts(planned(desc, HTABLE_INDEX_CONDS));
+	const HtableRangeSet *set = htable_index_ranges_of_row(desc->index, desc->mapping, used, slot);
+
 	if (set->nranges == 0)
 		return false;
 	*position = set->ranges[0].lower;
@@ -155,8 +161,7 @@ after_failure(IndexStage *stage, const rc_error *err)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 
-	if (err->status != RC_TABLE_MISSING && err->status != RC_NAMESPACE_MISSING && err->status != RC_TABLE_DISABLED &&
-		err->status != RC_FAMILY_MISSING && err->status != RC_ACCESS_DENIED)
+	if (!htable_index_is_unreadable(err->status))
 		htable_raise(desc->connection, desc->index->entries->table_name, err);
 	htable_index_avoid(desc->connection, desc->mapping, desc->index);
 	return lose_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :

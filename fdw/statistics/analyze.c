@@ -10,6 +10,7 @@
  * Rows are decoded as scans do it, with the same errors.  Rows that the transaction has
  * changed are left out of that sample.  They get one of their own, and the two are merged.
  */
+#include "audit.h"
 #include "sampled.h"
 #include "fdw/phoenix/phoenix.h"
 #include "spread.h"
@@ -55,6 +56,7 @@ typedef struct Sample
 	Relation	relation;
 	HtableConnection *connection;
 	HtableDecoder *decoder;
+	HtableAudit *audit;
 	TupleTableSlot *slot;
 	HtableSampledRow *rows;
 	int			target;
@@ -106,6 +108,7 @@ decode_row(Sample *sample, const rc_row *row, TakeSlot take)
 	htable_decoder_load(sample->decoder, row);
 	while (htable_decoder_next(sample->decoder, sample->slot))
 	{
+		htable_audit_row(sample->audit, row, sample->slot, NULL);
 		MemoryContextSwitchTo(caller);
 		take(sample, n++);
 		MemoryContextSwitchTo(sample->row_context);
@@ -519,13 +522,18 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 	htable_phoenix_check_read(sample.connection, decoder->mapping, decoder->as_of.time_to);
 	htable_rights_check(sample.connection, decoder->mapping, false);
 	htable_past_check(sample.connection, decoder->mapping, &decoder->as_of);
+	sample.audit = htable_audit_begin(relation, decoder->mapping);
+	if (decoder->as_of.time_to == PG_INT64_MAX)
+		htable_audit_add_indexes(sample.audit, sample.connection, relation->rd_rel->relowner, false);
 	if (decoder->mapping->options->can->has_index)
 		sample_files(&sample, total);
 	else
 		sample_table(&sample, total);
 	if (pending != NULL)
 		add_changed_rows(&sample, pending, total);
+	htable_audit_flush(sample.audit);
 	htable_session_release_owned(sample.connection);
+	htable_audit_end(sample.audit, WARNING);
 	htable_sampled_finish(sample.rows, sample.n, rows);
 	*dead = 0;
 	ExecDropSingleTupleTableSlot(sample.slot);

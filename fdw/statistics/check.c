@@ -7,7 +7,7 @@
  * say.  A row whose key is bad is decoded once more without it, for the sake of
  * its other columns.
  */
-#include "statistics.h"
+#include "audit.h"
 #include "fdw/phoenix/phoenix.h"
 
 #include "access/table.h"
@@ -19,6 +19,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/tuplestore.h"
+#include "utils/varlena.h"
 
 #define CHECK_COLUMNS	6
 
@@ -27,6 +28,12 @@
 
 /* Bytes after which a sample is large enough, whatever rows were asked for. */
 #define CHECK_BYTES		(64.0 * 1024 * 1024)
+
+/* At least so many rows are searched for the cell that an absent column may mean. */
+#define SIMILAR_ROWS	1000
+
+/* Names are similar if they differ in at most one of so many characters. */
+#define SIMILAR_RATIO	4
 
 PG_FUNCTION_INFO_V1(htable_check_table);
 
@@ -38,13 +45,14 @@ typedef struct CheckedColumn
 	bool		bad_here;		/* in the row of SQL at hand */
 	char	   *reason;			/* of the first bad one; NULL: there is none */
 	Datum		key;			/* ... and its row key */
-	bool		only_spelling;	/* `reason` is of a valid key part, and gives way to a bad one. */
+	int			distance;		/* If `reason` names a similar cell, how much it differs. */
 } CheckedColumn;
 
 typedef struct Check
 {
 	HtableConnection *connection;
 	HtableDecoder *decoder;
+	HtableAudit *audit;
 	TupleTableSlot *slot;
 	CheckedColumn *columns;		/* [attnum - 1] */
 	int			sample_rows;	/* 0: all */
@@ -60,48 +68,19 @@ static void
 note_bad(void *arg, const HtableColumn *column, const HtableBadValue *bad)
 {
 	Check	   *check = arg;
-	CheckedColumn *checked = &check->columns[column->attnum - 1];
+	/* A wrong salt belongs to no column, and counts for the first part. */
+	CheckedColumn *checked = &check->columns[(column != NULL ? column : check->decoder->mapping->keys[0].column)->attnum - 1];
 	MemoryContext caller;
 	rc_bytes	key = check->decoder->row->key;
 
 	checked->bad_here = true;
-	if (checked->reason != NULL && !checked->only_spelling)
+	if (checked->reason != NULL)
 		return;
-	checked->only_spelling = false;
 	caller = MemoryContextSwitchTo(check->context);
 	checked->reason = bad == NULL ? pstrdup("a qualifier or value is no text") :
 		psprintf("%s: %s", unpack_sql_state(bad->sqlerrcode), bad->message);
 	checked->key = htable_bytes_datum(key);
 	MemoryContextSwitchTo(caller);
-}
-
-/* Notes the first value of each key part that INSERT would store under another row key. */
-static void
-note_spellings(Check *check, rc_bytes key)
-{
-	const HtableMapping *mapping = check->decoder->mapping;
-	const rc_bytes *parts = htable_key_parts(mapping, key);
-
-	for (int i = 0; i < mapping->nkeys; i++)
-	{
-		int			place = mapping->keys[i].column->attnum - 1;
-		CheckedColumn *checked = &check->columns[place];
-		rc_bytes	usual;
-		MemoryContext caller;
-
-		if (checked->reason != NULL || check->slot->tts_isnull[place])
-			continue;
-		usual = htable_keypart_usual_spelling(&mapping->keys[i], check->slot->tts_values[place], parts[i]);
-		if (rc_bytes_equal(parts[i], usual))
-			continue;
-		caller = MemoryContextSwitchTo(check->context);
-		checked->reason = psprintf("\"%s\" is valid, but an INSERT of its value writes \"%s\"",
-								   htable_show_bytes((const char *) parts[i].data, parts[i].len),
-								   htable_show_bytes((const char *) usual.data, usual.len));
-		checked->key = htable_bytes_datum(key);
-		checked->only_spelling = true;
-		MemoryContextSwitchTo(caller);
-	}
 }
 
 static void
@@ -123,19 +102,23 @@ check_slots(Check *check, const rc_row *row, bool with_key)
 	HtableDecoder *decoder = check->decoder;
 	int64		bad_keys = decoder->bad_keys;
 
-	decoder->want_key = with_key;
+	decoder->want_key = with_key && decoder->mapping->nkeys > 0;
 	htable_decoder_load(decoder, row);
 	while (htable_decoder_next(decoder, check->slot))
 	{
-		if (with_key)
-			note_spellings(check, row->key);
+		Bitmapset  *unknown = NULL;
+
 		for (int i = 0; i < decoder->mapping->natts; i++)
 		{
 			const HtableColumn *column = decoder->mapping->columns[i];
+			bool		is_decoded = column != NULL && (with_key || column->kind != HTABLE_COLUMN_KEY);
 
-			if (column != NULL && (with_key || column->kind != HTABLE_COLUMN_KEY))
+			if (column != NULL && (!is_decoded || check->columns[i].bad_here))
+				unknown = bms_add_member(unknown, i + 1);
+			if (is_decoded)
 				count(&check->columns[i], check->slot->tts_isnull[i]);
 		}
+		htable_audit_row(check->audit, row, check->slot, unknown);
 	}
 	return decoder->bad_keys == bad_keys;
 }
@@ -165,6 +148,136 @@ check_row(void *arg, size_t range, const rc_row *row)
 	return check->sample_rows == 0 || check->bytes <= CHECK_BYTES;
 }
 
+static void
+run_read(Check *check, const rc_read *read, HtableProbeRow take)
+{
+	const HtableMapping *mapping = check->decoder->mapping;
+	rc_scanner_stats stats = {0};
+	rc_error	err;
+
+	check->bytes = 0;
+	if (!mapping->options->can->has_servers)
+		htable_files_rows(check->connection, read, take, check, &stats);
+	else if (htable_probe_rows(check->connection, read, take, check, &stats, &err) != RC_OK)
+		htable_raise(check->connection, mapping->table_name, &err);
+}
+
+/* ---- columns that are always absent ---- */
+
+static bool
+is_always_absent(const Check *check, int i)
+{
+	const HtableColumn *column = check->decoder->mapping->columns[i];
+
+	return column != NULL && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP) && column->element == 0 &&
+		check->columns[i].good + check->columns[i].bad == 0;
+}
+
+/* Returns the letters and digits of a qualifier in lower case, up to Hive's "#". */
+static char *
+folded(rc_bytes name)
+{
+	char	   *out = palloc0(NAMEDATALEN);
+
+	for (size_t i = 0, n = 0; i < name.len && n < NAMEDATALEN - 1 && name.data[i] != '#'; i++)
+	{
+		if (!IS_HIGHBIT_SET(name.data[i]) && isalnum(name.data[i]))
+			out[n++] = pg_ascii_tolower(name.data[i]);
+	}
+	return out;
+}
+
+/* Returns the edit distance of the qualifiers, or -1 if they are not similar. */
+static int
+distance_of(const HtableColumn *column, const rc_cell *cell)
+{
+	const char *declared = folded(column->qualifier);
+	const char *stored = folded(cell->qualifier);
+	int			len = strlen(declared);
+	int			distance;
+
+	if (len == 0)
+		return -1;
+	if (column->kind == HTABLE_COLUMN_MAP)
+		return strncmp(declared, stored, len) == 0 ? 0 : -1;
+	distance = varstr_levenshtein(declared, len, stored, strlen(stored), 1, 1, 1, true);
+	return distance <= len / SIMILAR_RATIO ? distance : -1;
+}
+
+static bool
+is_declared(const HtableMapping *mapping, const rc_cell *cell)
+{
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column != NULL && column->kind == HTABLE_COLUMN_CELL && rc_bytes_equal(column->qualifier, cell->qualifier) &&
+			rc_bytes_equal(column->family, cell->family))
+			return true;
+	}
+	return false;
+}
+
+static void
+note_if_similar(Check *check, int i, const rc_row *row, const rc_cell *cell)
+{
+	const HtableMapping *mapping = check->decoder->mapping;
+	CheckedColumn *checked = &check->columns[i];
+	MemoryContext caller = MemoryContextSwitchTo(check->row_context);
+	int			distance = distance_of(mapping->columns[i], cell);
+
+	MemoryContextSwitchTo(check->context);
+	if (distance >= 0 && (checked->reason == NULL || distance < checked->distance) && !is_declared(mapping, cell))
+	{
+		checked->distance = distance;
+		checked->key = htable_bytes_datum(row->key);
+		checked->reason = psprintf("always absent, but rows have the cell \"%s:%s\": check the option \"column\"",
+								   htable_show_bytes((const char *) cell->family.data, cell->family.len),
+								   htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len));
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(check->row_context);
+}
+
+static bool
+find_similar(void *arg, size_t range, const rc_row *row)
+{
+	Check	   *check = arg;
+
+	for (int i = 0; i < check->decoder->mapping->natts; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		for (size_t c = 0; c < row->ncells && is_always_absent(check, i); c++)
+			note_if_similar(check, i, row, &row->cells[c]);
+	}
+	check->bytes += htable_probe_bytes(row);
+	return check->bytes <= CHECK_BYTES;
+}
+
+/* The second read has all families, since the family may be the mistake. */
+static void
+explain_absent_columns(Check *check, rc_read *read)
+{
+	const HtableMapping *mapping = check->decoder->mapping;
+	bool		any = false;
+
+	for (int i = 0; i < mapping->natts; i++)
+		any |= is_always_absent(check, i);
+	if (!any)
+		return;
+	read->ncolumns = 0;
+	read->max_versions = 1;
+	read->limit = (Max(check->sample_rows, SIMILAR_ROWS) + read->nranges - 1) / read->nranges;
+	if (mapping->options->can->filters)
+		read->filter = htable_fetch_no_values_filter(check->connection);
+	run_read(check, read, find_similar);
+	for (int i = 0; i < mapping->natts && mapping->nkeys == 0; i++)
+	{
+		if (is_always_absent(check, i) && check->columns[i].absent > 0 && check->columns[i].reason == NULL)
+			check->columns[i].reason = pstrdup("always absent: if it is the row key, set the option \"column\" to \":key\"");
+	}
+}
+
 /* ---- the table ---- */
 
 /* The keys of the foreign table in regions at equal distances, or in all of them. */
@@ -185,9 +298,7 @@ static void
 read_rows(Check *check)
 {
 	HtableConnection *connection = check->connection;
-	rc_scanner_stats stats = {0};
 	rc_read		read = {0};
-	rc_error	err;
 	int			n;
 
 	htable_phoenix_check_read(connection, check->decoder->mapping, check->decoder->as_of.time_to);
@@ -197,14 +308,59 @@ read_rows(Check *check)
 	read.ranges = choose_ranges(check, &n);
 	read.nranges = n;
 	read.limit = (check->sample_rows + n - 1) / n;
-	if (!check->decoder->mapping->options->can->has_servers)
+	if (check->decoder->mapping->options->can->has_servers)
+		htable_releases_report(connection, check->decoder->mapping->table_name, read.ranges, n);
+	if (check->decoder->as_of.time_to == PG_INT64_MAX)
+		htable_audit_add_indexes(check->audit, connection, GetUserId(), true);
+	run_read(check, &read, check_row);
+	htable_audit_flush(check->audit);
+	explain_absent_columns(check, &read);
+}
+
+static void
+put_result(ReturnSetInfo *result, const char *name, const CheckedColumn *counts)
+{
+	bool		nulls[CHECK_COLUMNS] = {name == NULL, false, false, false, counts->reason == NULL, DatumGetPointer(counts->key) == NULL};
+	Datum		values[CHECK_COLUMNS] = {
+		name == NULL ? (Datum) 0 : CStringGetTextDatum(name), Int64GetDatum(counts->good), Int64GetDatum(counts->absent),
+		Int64GetDatum(counts->bad), counts->reason == NULL ? (Datum) 0 : CStringGetTextDatum(counts->reason), counts->key
+	};
+
+	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+}
+
+/* A violated assumption gets a row without a column name.  Another spelling is valid, and only a remark on its column. */
+static void
+put_results(Check *check, ReturnSetInfo *result)
+{
+	const HtableMapping *mapping = check->decoder->mapping;
+	ListCell   *lc;
+
+	foreach(lc, check->audit->assumptions)
 	{
-		htable_files_rows(connection, &read, check_row, check, &stats);
-		return;
+		const HtableAssumption *assumption = lfirst(lc);
+		CheckedColumn *column = assumption->example != NULL ? &check->columns[assumption->column->attnum - 1] : NULL;
+
+		if (column != NULL && column->reason == NULL)
+		{
+			column->reason = pstrdup(assumption->example);
+			column->key = htable_bytes_datum(assumption->key);
+		}
+		else if (column == NULL && assumption->violations > 0)
+		{
+			CheckedColumn counts = {
+				.good = assumption->tested - assumption->violations,.bad = assumption->violations,
+				.reason = psprintf("rows contradict %s", assumption->subject),.key = htable_bytes_datum(assumption->key)
+			};
+
+			put_result(result, NULL, &counts);
+		}
 	}
-	htable_releases_report(connection, check->decoder->mapping->table_name, read.ranges, n);
-	if (htable_probe_rows(connection, &read, check_row, check, &stats, &err) != RC_OK)
-		htable_raise(connection, check->decoder->mapping->table_name, &err);
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL)
+			put_result(result, mapping->columns[i]->name, &check->columns[i]);
+	}
 }
 
 static void
@@ -221,6 +377,7 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 			mapping->columns[i]->on_bad = HTABLE_ON_BAD_NULL;
 	}
 	check->decoder = htable_unplanned_make(mapping);
+	check->audit = htable_audit_begin(relation, mapping);
 	check->decoder->note_bad = note_bad;
 	check->decoder->note_arg = check;
 	check->slot = MakeSingleTupleTableSlot(RelationGetDescr(relation), &TTSOpsVirtual);
@@ -234,23 +391,8 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 	read_rows(check);
 	htable_session_release_owned(check->connection);
 	ExecDropSingleTupleTableSlot(check->slot);
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		const CheckedColumn *column = &check->columns[i];
-		Datum		values[CHECK_COLUMNS];
-		bool		nulls[CHECK_COLUMNS] = {false};
-
-		if (mapping->columns[i] == NULL)
-			continue;
-		values[0] = CStringGetTextDatum(mapping->columns[i]->name);
-		values[1] = Int64GetDatum(column->good);
-		values[2] = Int64GetDatum(column->absent);
-		values[3] = Int64GetDatum(column->bad);
-		nulls[4] = nulls[5] = column->reason == NULL;
-		values[4] = nulls[4] ? (Datum) 0 : CStringGetTextDatum(column->reason);
-		values[5] = column->key;
-		tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
-	}
+	put_results(check, result);
+	htable_audit_end(check->audit, WARNING);
 }
 
 static bool
@@ -260,10 +402,10 @@ is_loaded_by(const char *libraries)
 }
 
 /* Upserts need the library before their plan is made, and the first statement of a session may be one. */
-static void
-tell_of_upserts(const HtableTableOptions *options)
+void
+htable_tell_of_preloading(void)
 {
-	if (!options->updatable || options->shape != HTABLE_SHAPE_ROW || is_loaded_by(shared_preload_libraries_string) ||
+	if (is_loaded_by(shared_preload_libraries_string) ||
 		is_loaded_by(session_preload_libraries_string) || is_loaded_by(local_preload_libraries_string))
 		return;
 	ereport(NOTICE,
@@ -299,6 +441,7 @@ Datum
 htable_check_table(PG_FUNCTION_ARGS)
 {
 	int			sample_rows = PG_ARGISNULL(1) ? 0 : PG_GETARG_INT32(1);
+	const HtableTableOptions *options;
 	Relation	relation;
 
 	if (PG_ARGISNULL(0))
@@ -312,7 +455,9 @@ htable_check_table(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	relation = open_table(PG_GETARG_OID(0));
 	check_table(relation, sample_rows, (ReturnSetInfo *) fcinfo->resultinfo);
-	tell_of_upserts(htable_table_options(RelationGetRelid(relation)));
+	options = htable_table_options(RelationGetRelid(relation));
+	if (options->updatable && options->shape == HTABLE_SHAPE_ROW)
+		htable_tell_of_preloading();
 	table_close(relation, AccessShareLock);
 	return (Datum) 0;
 }

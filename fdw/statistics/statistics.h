@@ -207,6 +207,14 @@ extern double htable_changed_bytes(const HtableMapping *mapping);
 /* Returns the rows that the transaction has inserted, less those that it has deleted or that reltuples includes. */
 extern double htable_changed_rows(const HtableMapping *mapping, double reltuples);
 
+/* ---- audit.c and check.c ---- */
+
+/* May a query rely on each row having the cell of row_marker? */
+extern bool htable_marker_is_trusted(const HtableMapping *mapping);
+
+/* Gives a notice unless sessions preload the library. */
+extern void htable_tell_of_preloading(void);
+
 /* ---- analyze.c ---- */
 
 extern bool htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire,

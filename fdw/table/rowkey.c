@@ -6,10 +6,14 @@
  */
 #include "table.h"
 
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
 /* HConstants.MAX_ROW_LENGTH */
 #define MAX_KEY			32767
+
+/* Messages cut longer keys, and a part of a literal is useless. */
+#define MAX_LITERAL		100
 
 static void
 refuse_null_key(const HtableMapping *mapping, const HtableColumn *column)
@@ -123,6 +127,20 @@ htable_key_show(const HtableMapping *mapping, rc_bytes key)
 		show_value(&values, part->column, parts[i], part->nullable);
 	}
 	return psprintf("(%s)=(%s)", names.data, values.data);
+}
+
+const char *
+htable_key_literal(rc_bytes key)
+{
+	size_t		plain = 0;
+	char		hex[2 * MAX_LITERAL + 1];
+
+	while (plain < key.len && key.data[plain] >= ' ' && key.data[plain] <= '~' && key.data[plain] != '\\')
+		plain++;
+	if (plain == key.len || key.len > MAX_LITERAL)
+		return "";
+	hex[hex_encode((const char *) key.data, key.len, hex)] = '\0';
+	return psprintf(" (bytea '\\x%s')", hex);
 }
 
 /* ---- the salt in front ---- */

@@ -207,6 +207,9 @@ extern rc_bytes htable_key_of_slot(const HtableMapping *mapping, const TupleTabl
 /* Returns the key for messages as its columns show it, such as "(id, d)=(7, x)", or HTABLE_KEY_WITHHELD. */
 extern char *htable_key_show(const HtableMapping *mapping, rc_bytes key);
 
+/* Returns " (bytea '\x...')" to follow a key that a message shows with escapes, and otherwise "". */
+extern const char *htable_key_literal(rc_bytes key);
+
 /* ---- keypart.c: where the parts of a row key end ---- */
 
 /* Completes a part from its column's options, or raises 22023.  The last one may be the rest of the key. */

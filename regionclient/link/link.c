@@ -13,6 +13,7 @@
 #include "link.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -40,6 +41,19 @@ static void link_ready(rc_source *source, uint32_t events);
 
 /* ----- connecting ----- */
 
+/* Names the address that was tried last, since the server's name may resolve to an unexpected one. */
+static void
+set_connect_error(const rc_link *link, int error, rc_error *err)
+{
+	const rc_address *tried = link->address_at > 0 ? &link->addresses.address[link->address_at - 1] : NULL;
+	char		text[INET6_ADDRSTRLEN];
+
+	if (tried != NULL && getnameinfo((const struct sockaddr *) &tried->sa, tried->len, text, sizeof(text), NULL, 0, NI_NUMERICHOST) == 0)
+		rc_error_set(err, RC_CONNECT_FAILED, "%s at address %s", strerror(error), text);
+	else
+		rc_error_set(err, RC_CONNECT_FAILED, "%s", strerror(error));
+}
+
 /* Remembers a server that let a connect time out, so that not every call waits for it. */
 static void
 link_unreachable(rc_link *link, int error)
@@ -47,7 +61,7 @@ link_unreachable(rc_link *link, int error)
 	rc_error	err;
 	rc_trouble *t;
 
-	rc_error_set(&err, RC_CONNECT_FAILED, "%s", strerror(error));
+	set_connect_error(link, error, &err);
 	snprintf(err.server, sizeof(err.server), "%s", link->name);
 	err.elapsed = rc_client_now(link->client) - link->connect_started;
 	if (error == ETIMEDOUT && (t = rc_trouble_get(link->client, link->name)) != NULL)
@@ -521,7 +535,7 @@ rc_link_tick(rc_link *link, int64_t now)
 		if (link->queued)
 			rc_error_set(&err, RC_RPC_TIMEOUT, NONE_BECAME_FREE);
 		else if (link->state == LINK_CONNECTING)
-			rc_error_set(&err, RC_CONNECT_FAILED, "%s", strerror(ETIMEDOUT));
+			set_connect_error(link, ETIMEDOUT, &err);
 		else if (link->state == LINK_LOGIN)
 			rc_login_late(link, &err);
 		else

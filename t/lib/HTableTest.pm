@@ -23,7 +23,7 @@ use Test::More;
 use Time::HiRes ();
 
 our @EXPORT_OK = qw(
-	escape put quote_copy sqlstate_of now_ms wait_for how_many release_is_before release_is_alpha
+	escape put quote_copy sqlstate_of messages_of now_ms wait_for how_many release_is_before release_is_alpha
 	explain_text explain_values memory_kb descriptors child_processes keep_server_log
 );
 
@@ -280,6 +280,16 @@ sub sqlstate_of
 	local $@;
 	return '' if eval { $code->(); 1 };
 	return $db->state || "no SQLSTATE: $@";
+}
+
+# Runs a statement, and returns its notices, warnings and error in full.
+sub messages_of
+{
+	my ($db, $sql) = @_;
+	my $text = '';
+	local $SIG{__WARN__} = sub { $text .= shift };
+	local $db->{PrintWarn} = 1;
+	return eval { $db->do($sql); 1 } ? $text : $text . $db->errstr;
 }
 
 sub explain_text

@@ -2,7 +2,7 @@
 #
 # Random sparse rows over two declared families and one that is not declared,
 # read through foreign tables of 1 to 30 columns, with and without a NOT NULL
-# column and the option row_marker.  Every projection must give the same keys.
+# column and the row_marker of a moved table.  Every projection must give the same keys.
 # HTABLE_TEST_SEED changes the rows and the projections.
 use strict;
 use warnings;
@@ -199,7 +199,7 @@ my $all = [ sort keys %cells ];
 for my $number (1, 4, 15, 30)
 {
 	my @some = (shuffle @places)[ 0 .. $number - 1 ];
-	check_projections(declare($marked, \@some, row_marker => 'a:m'), \@some, $all, "row_marker, $number columns")
+	check_projections(declare($marked, \@some, row_marker => 'a:m', local_definition => '{}'), \@some, $all, "row_marker, $number columns")
 		if grep { /^a/ } @some;
 	check_projections(declare($marked, [ @some, 'a:m' ], not_null => 'a:m'), [ @some, 'a:m' ], $all, "NOT NULL, $number columns");
 	check_clauses(declare($marked, [ @some, 'a:m' ], not_null => 'a:m'), \@some, $all, "NOT NULL, $number columns");

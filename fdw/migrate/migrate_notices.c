@@ -1,0 +1,176 @@
+/*
+ * migrate_notices.c
+ *		Notices for declarations that are valid, but probably not what their author wants.
+ *
+ * They need only the catalog, so CREATE works without HBase.  Each concerns what the statement itself declares.
+ */
+#include "migrate.h"
+
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "mb/pg_wchar.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+
+static bool ddl_notices = true;
+
+void
+htable_migrate_init(void)
+{
+	DefineCustomBoolVariable("htable_fdw.ddl_notices", "Gives advice on the declarations of foreign servers and tables.",
+							 NULL, &ddl_notices, true, PGC_USERSET, 0, NULL, NULL, NULL);
+}
+
+bool
+htable_migrate_gives_notices(void)
+{
+	return ddl_notices && !htable_migrate_is_restoring();
+}
+
+static void *
+read_mapping(void *relid)
+{
+	return htable_mapping_read(*(Oid *) relid);
+}
+
+HtableMapping *
+htable_migrate_valid_mapping(Oid relid)
+{
+	return htable_computation_try(read_mapping, &relid, false, NULL);
+}
+
+/* ---- row keys ---- */
+
+static bool
+is_searchable(const HtableCodec *codec)
+{
+	return codec->key_order != HTABLE_KEY_OPAQUE && codec->key_order != HTABLE_KEY_BOOL;
+}
+
+/* Returns the codec that the column would have with format 'canonical', or raises an error. */
+static void *
+make_canonical_codec(void *arg)
+{
+	const HtableColumn *column = arg;
+	HtableColumnOptions options = {.encoding = column->codec->encoding,.format = "canonical"};
+
+	return htable_codec_make(&options, column->typid, column->typmod, column->name);
+}
+
+static void
+tell_of_opaque_part(const HtableMapping *mapping, HtableColumn *column)
+{
+	const HtableCodec *canonical = htable_computation_try(make_canonical_codec, column, false, NULL);
+
+	ereport(NOTICE,
+			(errmsg("key column \"%s\" of foreign table \"%s\" cannot be looked up", column->name, mapping->relname),
+			 errdetail("A value of type %s has several spellings in encoding \"%s\", so predicates on the column do not narrow a scan.",
+					   format_type_be(column->typid), htable_encoding_name(column->codec->encoding)),
+			 canonical != NULL && is_searchable(canonical) ?
+			 errhint("Give the column the option format 'canonical', or the format of the existing keys, such as '00000' or 'YYYYMMDD'. Keys made by Bytes.toBytes() of a number need encoding 'binary'.") :
+			 errhint("Declare existing keys as text or bytea. In a new table, use encoding 'postgres'.")));
+}
+
+static void
+tell_of_key_part(const HtableMapping *mapping, HtableColumn *column)
+{
+	bool		is_deterministic = !OidIsValid(column->collation) || get_collation_isdeterministic(column->collation);
+
+	if (!is_searchable(column->codec))
+		tell_of_opaque_part(mapping, column);
+	else if (!is_deterministic ||
+			 (OidIsValid(column->collation) && !column->generated && !column->codec->equality_only &&
+			  GetDatabaseEncoding() == PG_UTF8 && !compat_collate_is_c(column->collation)))
+		ereport(NOTICE,
+				(errmsg("HBase does not sort key column \"%s\" of foreign table \"%s\" as its collation does", column->name, mapping->relname),
+				 is_deterministic ? errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key.") :
+				 errdetail("With a nondeterministic collation, not even equality can use the row key."),
+				 errhint("If byte order is acceptable, declare the column COLLATE \"C\".")));
+}
+
+/* ---- the notation of hbase.columns.mapping ---- */
+
+static void
+tell_of_hive_notation(Oid relid, AttrNumber attnum)
+{
+	const char *name = get_attname(relid, attnum, false);
+	const char *option = htable_migrate_option(relid, attnum, "column");
+	const char *declaration = htable_option_from_hive(option != NULL ? option : name);
+
+	if (declaration != NULL)
+		ereport(NOTICE,
+				(errmsg("column \"%s\" of foreign table \"%s\" seems to use Hive's notation \"%s\"", name, get_rel_name(relid), option != NULL ? option : name),
+				 errdetail("Here \"#\" and \".\" are characters of the qualifier, so the column does not show Hive's cells."),
+				 errhint("Declare the column %s.", declaration)));
+}
+
+/* ---- statements ---- */
+
+static void
+tell_of_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
+{
+	const HtableMapping *mapping = htable_migrate_valid_mapping(relid);
+
+	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
+		tell_of_hive_notation(relid, attnum);
+	if (mapping == NULL)
+		return;
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		if (whole_key || bms_is_member(mapping->keys[i].column->attnum, attnos))
+			tell_of_key_part(mapping, mapping->keys[i].column);
+	}
+	if (whole_key && mapping->nkeys == 0)
+		ereport(NOTICE,
+				(errmsg("foreign table \"%s\" has no column for the row key", mapping->relname),
+				 errdetail("Its rows can be neither looked up nor written."),
+				 errhint("Declare the key column with OPTIONS (column ':key').")));
+}
+
+void
+htable_migrate_tell_of_new_table(Oid relid)
+{
+	Bitmapset  *attnos = NULL;
+
+	for (AttrNumber attnum = 1; get_attname(relid, attnum, true) != NULL; attnum++)
+		attnos = bms_add_member(attnos, attnum);
+	tell_of_columns(relid, attnos, true);
+}
+
+void
+htable_migrate_tell_of_changes(const HtableMigration *migration, const AlterTableStmt *stmt)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+	Bitmapset  *attnos = bms_copy(migration->redeclared);
+	bool		whole_key = htable_migrate_sets_option(stmt, "key, encoding");
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
+	{
+		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
+
+		if (!att->attisdropped && (att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i]))
+			attnos = bms_add_member(attnos, i + 1);
+	}
+	if (htable_migrate_gives_notices() && (whole_key || !bms_is_empty(attnos)))
+		tell_of_columns(relid, attnos, whole_key);
+}
+
+void
+htable_migrate_tell_of_new_server(Oid serverid)
+{
+	const ForeignServer *server = GetForeignServer(serverid);
+	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
+	const char *updatable = htable_migrate_value(server->options, "updatable");
+	bool		writes = true;
+
+	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)) || htable_server_has_storage(serverid) ||
+		(updatable != NULL && parse_bool(updatable, &writes) && !writes))
+		return;
+	if (htable_option_given(server->options, "write_mode") == NULL)
+		ereport(NOTICE,
+				(errmsg("ROLLBACK will not undo writes to foreign server \"%s\"", server->servername),
+				 errdetail("In the default write_mode \"through\", each statement changes HBase at once."),
+				 errhint("ALTER SERVER %s OPTIONS (ADD write_mode 'transaction');", quote_identifier(server->servername))));
+	htable_tell_of_preloading();
+}

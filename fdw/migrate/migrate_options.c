@@ -1,0 +1,135 @@
+/*
+ * migrate_options.c
+ *		Verifies the rows after a change of options, or says that ALTER FOREIGN TABLE has not.
+ *
+ * Only what the statement touches is verified, so that a declaration can be corrected column by column.
+ */
+#include "migrate.h"
+
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/* The parts of a declaration that a statement has touched. */
+typedef struct Scope
+{
+	Bitmapset  *attnos;
+	bool		marker;
+	bool		indexes;
+} Scope;
+
+bool
+htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names)
+{
+	ListCell   *lc;
+	ListCell   *option;
+
+	foreach(lc, stmt->cmds)
+	{
+		const AlterTableCmd *command = lfirst(lc);
+
+		foreach(option, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
+		{
+			if (htable_option_key_place(names, lfirst_node(DefElem, option)->defname) >= 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* The other options of a table change neither which rows it has nor their values. */
+static Scope
+find_scope(const HtableMigration *migration, const HtableMapping *mapping, const AlterTableStmt *stmt)
+{
+	bool		all = htable_migrate_sets_option(stmt, "table_name, snapshot, family, extra_families, key_prefix, shape, max_versions, as_of, raw, "
+												 "row_ttl, encoding, map_encoding, null, on_bad_value, key");
+	bool		key = htable_migrate_sets_option(stmt, "salt_buckets, on_bad_key");
+	Scope		scope = {NULL, all || htable_migrate_sets_option(stmt, "row_marker, local_definition"), htable_migrate_sets_option(stmt, "indexes")};
+
+	for (int i = 0; i < mapping->nkeys; i++)
+		key |= bms_is_member(mapping->keys[i].column->attnum, migration->redeclared);
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		/* The rows get the cell of an added column only afterwards; migrate_values.c warns of that. */
+		bool		is_redeclared = bms_is_member(i + 1, migration->redeclared) && OidIsValid(migration->before[i].typid);
+
+		if (mapping->columns[i] != NULL && (all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))
+			scope.attnos = bms_add_member(scope.attnos, i + 1);
+	}
+	scope.marker = scope.marker && htable_marker_is_trusted(mapping);
+	scope.indexes = scope.indexes && mapping->options->indexes != NULL;
+	return scope;
+}
+
+/* Drops the assumptions outside the scope, and returns the columns to decode. */
+static List *
+narrow_audit(HtableAudit *audit, const Scope *scope)
+{
+	Bitmapset  *attnos = scope->attnos;
+	List	   *list = NIL;
+	ListCell   *lc;
+
+	foreach(lc, audit->assumptions)
+	{
+		const HtableAssumption *assumption = lfirst(lc);
+
+		if (bms_overlap(assumption->attnos, scope->attnos) || (assumption->kind == HTABLE_ASSUME_MARKER && scope->marker) ||
+			(assumption->kind == HTABLE_ASSUME_INDEX && scope->indexes))
+			attnos = bms_union(attnos, assumption->attnos);
+		else
+			audit->assumptions = foreach_delete_current(audit->assumptions, lc);
+	}
+	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
+		list = lappend_int(list, attnum);
+	return list;
+}
+
+/* Returns false if no user mapping allows a connection. */
+static bool
+verify(Relation rel, HtableMapping *mapping, const Scope *scope)
+{
+	Oid			userid = htable_migrate_reading_user(rel, mapping->serverid);
+	HtableRowSearch search = {.mapping = mapping};
+	HtableConnection *connection;
+
+	if (mapping->options->can->has_servers && !htable_session_can_connect(mapping->serverid, userid))
+		return false;
+	connection = htable_source_methods(mapping)->connect(mapping, userid);
+	htable_session_own(connection);
+	search.audit = htable_audit_begin(rel, mapping);
+	htable_audit_add_indexes(search.audit, connection, userid, false);
+	search.attnos = narrow_audit(search.audit, scope);
+	htable_migrate_find_row(rel, &search);
+	htable_audit_flush(search.audit);
+	htable_session_release_owned(connection);
+	htable_audit_end(search.audit, ERROR);
+	return true;
+}
+
+void
+htable_migrate_tell_unverified(Relation rel, const char *what)
+{
+	const char *name = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), RelationGetRelationName(rel));
+
+	if (htable_migrate_gives_notices())
+		ereport(NOTICE,
+				(errmsg("the rows of foreign table \"%s\" were not verified against %s", RelationGetRelationName(rel), what),
+				 errdetail("Queries can miss rows that contradict the declaration."),
+				 errhint("Run SELECT * FROM htable_check_table(%s, NULL).", quote_literal_cstr(name))));
+}
+
+void
+htable_migrate_options(HtableMigration *migration, const AlterTableStmt *stmt)
+{
+	HtableMapping *mapping;
+	Scope		scope;
+
+	if (htable_migrate_is_restoring() || !htable_migrate_sets_options(stmt) ||
+		(mapping = htable_migrate_valid_mapping(RelationGetRelid(migration->rel))) == NULL)
+		return;
+	scope = find_scope(migration, mapping, stmt);
+	if (scope.attnos == NULL && !scope.marker && !scope.indexes)
+		return;
+	if (migration->redeclares || !verify(migration->rel, mapping, &scope))
+		htable_migrate_tell_unverified(migration->rel, scope.attnos != NULL ? "its new options" :
+									   scope.marker ? "the option \"row_marker\"" : "the option \"indexes\"");
+}

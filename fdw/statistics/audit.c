@@ -1,0 +1,339 @@
+/*
+ * audit.c
+ *		Lists what a foreign table's declaration assumes of its rows, and tests them.
+ *
+ * Expressions are the owner's code, so they run as the owner.  Their errors do not end the statement, since ANALYZE
+ * of a local table evaluates no constraint.
+ */
+#include "audit.h"
+#include "fdw/phoenix/definition.h"
+
+#include "access/sysattr.h"
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_coerce.h"
+#include "rewrite/rewriteHandler.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/partcache.h"
+#include "utils/typcache.h"
+
+#define CONSTRAINT_HINT	"Drop the constraint, or correct these rows."
+
+/* ---- the assumptions ---- */
+
+/* Only the tables of Phoenix and moved tables are known to have no writer that omits the marker.  row_ttl needs it anyway. */
+bool
+htable_marker_is_trusted(const HtableMapping *mapping)
+{
+	const HtableTableOptions *options = mapping->options;
+
+	return mapping->has_marker && options->shape == HTABLE_SHAPE_ROW &&
+		(mapping->row_ttl > 0 || options->local_definition != NULL ||
+		 (options->encoding == HTABLE_ENCODING_PHOENIX && htable_phoenix_has_its_marker(mapping)));
+}
+
+HtableAssumption *
+htable_audit_add(HtableAudit *audit, HtableAssumptionKind kind, const char *subject, const char *hint)
+{
+	HtableAssumption *assumption = palloc(sizeof(HtableAssumption));
+
+	*assumption = (HtableAssumption) {.kind = kind,.subject = subject,.hint = hint};
+	audit->assumptions = lappend(audit->assumptions, assumption);
+	return assumption;
+}
+
+static void
+set_column(HtableAssumption *assumption, const HtableColumn *column)
+{
+	assumption->column = column;
+	assumption->attnos = bms_add_member(assumption->attnos, column->attnum);
+}
+
+static HtableAssumption *
+add_condition(HtableAudit *audit, Expr *condition, const char *subject, const char *hint)
+{
+	HtableAssumption *assumption = htable_audit_add(audit, HTABLE_ASSUME_CONDITION, subject, hint);
+	Bitmapset  *offsets = NULL;
+
+	assumption->condition = (Expr *) compat_expand_virtual_columns((Node *) condition, audit->rel);
+	pull_varattnos((Node *) assumption->condition, 1, &offsets);
+	for (int attnum = 1; attnum <= audit->mapping->natts; attnum++)
+	{
+		if (bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, offsets) ||
+			bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, offsets))
+			assumption->attnos = bms_add_member(assumption->attnos, attnum);
+	}
+	return assumption;
+}
+
+static Expr *
+null_test(void *arg, NullTestType type)
+{
+	NullTest   *test = makeNode(NullTest);
+
+	test->arg = arg;
+	test->nulltesttype = type;
+	test->location = -1;
+	return (Expr *) test;
+}
+
+/* The decoder checks a domain only where there is a cell.  The cast of NULL raises an error if the domain forbids it. */
+static void
+add_domain(HtableAudit *audit, const HtableColumn *column, Var *var)
+{
+	int32		typmod = column->typmod;
+	Oid			base = getBaseTypeAndTypmod(column->typid, &typmod);
+	Node	   *cast = coerce_to_domain((Node *) makeNullConst(base, typmod, column->collation), base, typmod, column->typid,
+										COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1, false);
+
+	set_column(add_condition(audit, make_orclause(list_make2(null_test(var, IS_NOT_NULL), null_test(cast, IS_NULL))),
+							 psprintf("the not-null constraint of domain %s in column \"%s\"", format_type_be(column->typid), column->name),
+							 "Give the column a type that allows NULL, or correct these rows."), column);
+}
+
+static void
+add_generated_part(HtableAudit *audit, const HtableColumn *column, Var *var)
+{
+	Oid			equals = lookup_type_cache(column->typid, TYPECACHE_EQ_OPR)->eq_opr;
+	Expr	   *differs;
+
+	if (!OidIsValid(equals))
+		return;
+	differs = make_opclause(equals, BOOLOID, false, (Expr *) var, (Expr *) build_column_default(audit->rel, column->attnum),
+							InvalidOid, column->collation);
+	NodeSetTag(differs, T_DistinctExpr);
+	set_column(add_condition(audit, make_notclause(differs), psprintf("the generation expression of key column \"%s\"", column->name),
+							 "Correct the expression, or remove it with ALTER COLUMN ... DROP EXPRESSION."), column);
+}
+
+static void
+add_column(HtableAudit *audit, Form_pg_attribute att)
+{
+	const HtableColumn *column = audit->mapping->columns[att->attnum - 1];
+	Var		   *var = makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
+	bool		not_null = compat_attribute_not_null(RelationGetDescr(audit->rel), att->attnum - 1);
+	const char *constraint = psprintf("the NOT NULL constraint of column \"%s\"", NameStr(att->attname));
+
+	if (column == NULL)
+	{
+		if (not_null)
+			add_condition(audit, null_test(var, IS_NOT_NULL), constraint, CONSTRAINT_HINT);
+		return;
+	}
+	if (not_null && column->kind != HTABLE_COLUMN_KEY)
+		set_column(htable_audit_add(audit, HTABLE_ASSUME_NOT_NULL, constraint, CONSTRAINT_HINT), column);
+	else if (!not_null && get_typtype(column->typid) == TYPTYPE_DOMAIN)
+		add_domain(audit, column, var);
+	if (column->kind != HTABLE_COLUMN_KEY)
+		return;
+	if (column->generated)
+		add_generated_part(audit, column, var);
+	if (!column->codec->canonical)
+		set_column(htable_audit_add(audit, HTABLE_ASSUME_SPELLING, psprintf("the spelling of key column \"%s\"", column->name),
+									"Declare the stored spelling with the option \"format\", or use a type that keeps it, such as text or bytea."), column);
+}
+
+HtableAudit *
+htable_audit_begin(Relation rel, const HtableMapping *mapping)
+{
+	HtableAudit *audit = palloc(sizeof(HtableAudit));
+	TupleDesc	desc = RelationGetDescr(rel);
+	List	   *bound = RelationGetPartitionQual(rel);
+
+	*audit = (HtableAudit) {.rel = rel,.mapping = mapping,.estate = CreateExecutorState()};
+	audit->batch_context = AllocSetContextCreate(audit->estate->es_query_cxt, "htable_fdw expected entries", ALLOCSET_DEFAULT_SIZES);
+	if (htable_marker_is_trusted(mapping) && (mapping->row_ttl > 0 || htable_mapping_reads_family(mapping, mapping->marker_family)))
+		htable_audit_add(audit, HTABLE_ASSUME_MARKER, "the option \"row_marker\"",
+						 psprintf("Drop the option, or write the cell \"%s\" into these rows.", mapping->options->row_marker));
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (!TupleDescAttr(desc, i)->attisdropped)
+			add_column(audit, TupleDescAttr(desc, i));
+	}
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
+	{
+		const ConstrCheck *check = &desc->constr->check[i];
+
+		if (check->ccvalid)
+			add_condition(audit, stringToNode(check->ccbin), psprintf("check constraint \"%s\"", check->ccname), CONSTRAINT_HINT);
+	}
+	if (bound != NIL)
+		add_condition(audit, make_ands_explicit(bound), "the partition constraint",
+					  "Attach the partition with a bound that fits, or move these rows.");
+	return audit;
+}
+
+/* ---- one row ---- */
+
+typedef struct Trial
+{
+	HtableAudit *audit;
+	HtableAssumption *assumption;
+	TupleTableSlot *slot;
+	bool		holds;
+	StringInfoData bytes;
+} Trial;
+
+/* It runs in a subtransaction, whose abort restores the user and the settings. */
+static void *
+evaluate(void *arg)
+{
+	Trial	   *trial = arg;
+	HtableAssumption *assumption = trial->assumption;
+	ExprContext *econtext = GetPerTupleExprContext(trial->audit->estate);
+	Oid			owner = trial->audit->rel->rd_rel->relowner;
+	int			level = NewGUCNestLevel();
+	Oid			user;
+	int			security;
+
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(owner, security | SECURITY_RESTRICTED_OPERATION);
+	if (user != owner)
+		set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	if (assumption->state == NULL)
+		assumption->state = ExecPrepareExpr(assumption->condition, trial->audit->estate);
+	ResetExprContext(econtext);
+	econtext->ecxt_scantuple = trial->slot;
+	trial->holds = ExecCheck(assumption->state, econtext);
+	AtEOXact_GUC(false, level);
+	SetUserIdAndSecContext(user, security);
+	return trial;
+}
+
+/* An error about the value is a violation, since INSERT would refuse the row. */
+static bool
+condition_holds(Trial *trial)
+{
+	char		rejected;
+	void	   *outcome = htable_computation_try(evaluate, trial, false, &rejected);
+
+	trial->assumption->is_abandoned = outcome != trial;
+	return outcome == NULL || trial->holds;
+}
+
+static void *
+encode_part(void *arg)
+{
+	Trial	   *trial = arg;
+	const HtableColumn *column = trial->assumption->column;
+
+	initStringInfo(&trial->bytes);
+	column->codec->encode(column->codec, trial->slot->tts_values[column->attnum - 1], &trial->bytes);
+	return trial;
+}
+
+/* A value that cannot be written gets no second row key. */
+static bool
+spelling_holds(Trial *trial, rc_bytes key)
+{
+	HtableAssumption *assumption = trial->assumption;
+	rc_bytes	stored = htable_key_parts(trial->audit->mapping, key)[assumption->column->part];
+
+	if (trial->slot->tts_isnull[assumption->column->attnum - 1] || htable_computation_try(encode_part, trial, false, NULL) == NULL ||
+		rc_bytes_equal(stored, (rc_bytes) {(const uint8_t *) trial->bytes.data, trial->bytes.len}))
+		return true;
+	if (assumption->example == NULL)
+		assumption->example = MemoryContextStrdup(trial->audit->estate->es_query_cxt,
+												  psprintf("\"%s\" is valid, but an INSERT of its value writes \"%s\"",
+														   htable_show_bytes((const char *) stored.data, stored.len),
+														   htable_show_bytes(trial->bytes.data, trial->bytes.len)));
+	return false;
+}
+
+static bool
+holds(Trial *trial, const rc_row *row)
+{
+	const HtableMapping *mapping = trial->audit->mapping;
+
+	switch (trial->assumption->kind)
+	{
+		case HTABLE_ASSUME_MARKER:
+			return rc_net_find_stored(row, mapping->marker_family, mapping->marker_qualifier) != NULL;
+		case HTABLE_ASSUME_NOT_NULL:
+			return !trial->slot->tts_isnull[trial->assumption->column->attnum - 1];
+		case HTABLE_ASSUME_CONDITION:
+			return condition_holds(trial);
+		case HTABLE_ASSUME_SPELLING:
+			return spelling_holds(trial, row->key);
+		case HTABLE_ASSUME_INDEX:
+			htable_audit_expect_entry(trial->audit, trial->assumption, row->key, trial->slot);
+			return true;
+	}
+	pg_unreachable();
+}
+
+void
+htable_audit_note_violation(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key)
+{
+	MemoryContext caller = MemoryContextSwitchTo(audit->estate->es_query_cxt);
+
+	if (assumption->violations++ == 0)
+		assumption->key = htable_bytes_copy(key);
+	audit->has_failed |= assumption->kind != HTABLE_ASSUME_SPELLING;
+	MemoryContextSwitchTo(caller);
+}
+
+void
+htable_audit_row(HtableAudit *audit, const rc_row *row, TupleTableSlot *slot, const Bitmapset *unknown)
+{
+	ListCell   *lc;
+
+	slot->tts_tableOid = RelationGetRelid(audit->rel);
+	foreach(lc, audit->assumptions)
+	{
+		HtableAssumption *assumption = lfirst(lc);
+		Trial		trial = {audit, assumption, slot};
+
+		if (assumption->is_abandoned || bms_overlap(assumption->attnos, unknown))
+			continue;
+		assumption->tested++;
+		if (!holds(&trial, row))
+			htable_audit_note_violation(audit, assumption, row->key);
+	}
+}
+
+/* ---- the report ---- */
+
+/* ANALYZE runs as the owner, also for a caller who may not read the table.  So these messages show no key. */
+static void
+report(const HtableAudit *audit, const HtableAssumption *assumption, int elevel)
+{
+	ereport(elevel,
+			(errcode(elevel < ERROR ? ERRCODE_WARNING :
+					 assumption->kind == HTABLE_ASSUME_NOT_NULL || assumption->kind == HTABLE_ASSUME_MARKER ?
+					 ERRCODE_NOT_NULL_VIOLATION : ERRCODE_CHECK_VIOLATION),
+			 errmsg("rows of foreign table \"%s\" contradict %s", audit->mapping->relname, assumption->subject),
+			 errdetail("%s %s", assumption->kind == HTABLE_ASSUME_SPELLING ?
+					   "INSERT and ON CONFLICT do not find such rows, and add a second row with an equal key." : "Queries can miss such rows.",
+					   elevel < ERROR ? "htable_check_table() shows the key of one." :
+					   "ALTER FOREIGN TABLE skips this verification; htable_check_table() then shows the key of one."),
+			 errhint("%s", assumption->hint),
+			 errtable(audit->rel)));
+}
+
+void
+htable_audit_end(HtableAudit *audit, int elevel)
+{
+	ListCell   *lc;
+
+	foreach(lc, audit->assumptions)
+	{
+		const HtableAssumption *assumption = lfirst(lc);
+
+		if (assumption->violations == 0 && assumption->is_abandoned)
+			ereport(NOTICE,
+					(errmsg("could not verify %s of foreign table \"%s\"", assumption->subject, audit->mapping->relname),
+					 assumption->index != NULL ? errdetail("The index cannot be read.") :
+					 errdetail("Its expression raised an error. A function may need its own search_path.")));
+		else if (assumption->violations > 0 && assumption->kind != HTABLE_ASSUME_SPELLING)
+			report(audit, assumption, elevel);
+		else if (assumption->violations > 0 && audit->mapping->options->updatable)
+			report(audit, assumption, WARNING);
+	}
+	FreeExecutorState(audit->estate);
+}
