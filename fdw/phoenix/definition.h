@@ -31,9 +31,6 @@ typedef struct HtablePhoenixEntry
 /* Returns the table's entry, refreshed if it has expired.  Raises an error if the catalog is unreachable. */
 extern HtablePhoenixEntry *htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool with_views);
 
-/* Is the declared row marker one that Phoenix writes? */
-extern bool htable_phoenix_has_its_marker(const HtableMapping *mapping);
-
 /* ---- difference.c ---- */
 
 /* Returns a sentence that says how the declaration contradicts the definition, or NULL. */

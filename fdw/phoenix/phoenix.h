@@ -43,6 +43,9 @@ typedef struct HtablePhoenixDefinition
 /* Does the declaration suggest a live table of Phoenix?  Only then is the catalog consulted.  Takes no I/O. */
 extern bool htable_phoenix_concerns(const HtableMapping *mapping);
 
+/* Is the declared row marker one that Phoenix writes? */
+extern bool htable_phoenix_has_its_marker(const HtableMapping *mapping);
+
 /*
  * Returns the definition of an HBase table, which is at most about a second old, or NULL if the cluster has no
  * catalog, the catalog lacks the table, or the user may not read it.  The result lives until the transaction ends,

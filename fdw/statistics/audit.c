@@ -6,7 +6,6 @@
  * of a local table evaluates no constraint.
  */
 #include "audit.h"
-#include "fdw/phoenix/definition.h"
 
 #include "access/sysattr.h"
 #include "catalog/pg_type.h"
