@@ -162,9 +162,10 @@ htable_migrate_tell_of_new_server(Oid serverid)
 	const ForeignServer *server = GetForeignServer(serverid);
 	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
 	const char *updatable = htable_migrate_value(server->options, "updatable");
+	bool		names_cluster = htable_option_given(server->options, "quorum") != NULL || htable_option_given(server->options, "bootstrap") != NULL;
 	bool		writes = true;
 
-	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)) || htable_server_has_storage(serverid) ||
+	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)) || !names_cluster ||
 		(updatable != NULL && parse_bool(updatable, &writes) && !writes))
 		return;
 	if (htable_option_given(server->options, "write_mode") == NULL)
