@@ -49,8 +49,8 @@ fill_read(const HtableGet *get, rc_read *read)
 	for (int i = 0; i < get->nkeys; i++)
 		ranges[i] = (rc_range) {get->keys[i], get->keys[i], true, true};
 	read->table = htable_text_bytes(get->table_name);
-	read->columns = columns;
-	read->ncolumns = get->nfamilies;
+	read->columns = get->ncolumns > 0 ? get->columns : columns;
+	read->ncolumns = get->ncolumns > 0 ? get->ncolumns : get->nfamilies;
 	read->time_to = INT64_MAX;
 	read->max_versions = Max(get->max_versions, 1);
 	read->raw = get->raw;

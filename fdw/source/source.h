@@ -380,6 +380,8 @@ typedef struct HtableGet
 	const char *table_name;
 	const rc_bytes *families;	/* Without any, all are read. */
 	int			nfamilies;
+	const rc_column *columns;	/* If there are any, only these are read. */
+	int			ncolumns;
 	const rc_bytes *qualifiers; /* With no_values, only these columns and the delete markers of families are read. */
 	int			nqualifiers;
 	const rc_bytes *keys;		/* They ascend, and none comes twice. */

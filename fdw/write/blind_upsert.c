@@ -174,25 +174,51 @@ keep_spelling(const HtableColumn *column, HtableRow *row, const rc_row *stored)
 		return;
 	initStringInfo(&kept);
 	if (htable_codec_keep(column->codec, old->value, value, &kept))
-		*bytes = old->value;
+		*bytes = htable_bytes_copy(old->value);
 	pfree(kept.data);
 }
 
-/* The read needs neither a lock nor a condition: whatever happens meanwhile, the bytes mean the proposed value. */
+typedef struct Proposed
+{
+	const HtableInsert *insert;
+	const int  *places;
+} Proposed;
+
+static void
+keep_spellings(void *ctx, int i, const rc_row *stored)
+{
+	const Proposed *proposed = ctx;
+	ListCell   *lc;
+
+	foreach(lc, proposed->insert->spelled)
+		keep_spelling(lfirst(lc), &proposed->insert->rows.rows[proposed->places[i]], stored);
+}
+
+/*
+ * The read needs neither a lock nor a condition: whatever happens meanwhile, the bytes mean the proposed value.
+ * An HBase user who may not read writes without it.
+ */
 void
 htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int n)
 {
-	HtableInsert *insert = modify->insert;
+	const HtableInsert *insert = modify->insert;
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
-	const rc_row *stored;
+	int		   *distinct = palloc_array(int, n);
+	rc_column  *columns = palloc_array(rc_column, list_length(insert->spelled));
+	bool		denied = false;
+	HtableGet	get = {
+		.connection = modify->apply->connection,.table_name = modify->mapping->table_name,.columns = columns,.keys = keys,
+		.denied = &denied,.options = modify->mapping->options,.take = keep_spellings,.ctx = &(Proposed) {insert, distinct}
+	};
 	ListCell   *lc;
 
-	for (int i = 0; i < n; i++)
-		keys[i] = insert->rows.rows[places[i]].key;
-	stored = htable_modify_read(modify, keys, n);
+	foreach(lc, insert->spelled)
+		columns[get.ncolumns++] = (rc_column) {((HtableColumn *) lfirst(lc))->family, ((HtableColumn *) lfirst(lc))->qualifier};
 	for (int i = 0; i < n; i++)
 	{
-		foreach(lc, insert->spelled)
-			keep_spelling(lfirst(lc), &insert->rows.rows[places[i]], &stored[i]);
+		distinct[get.nkeys] = places[i];
+		keys[get.nkeys] = insert->rows.rows[places[i]].key;
+		get.nkeys += i == 0 || !rc_bytes_equal(keys[get.nkeys], keys[get.nkeys - 1]);
 	}
+	htable_rows_get(&get, &modify->apply->lookups);
 }

@@ -83,7 +83,7 @@ extern const char *htable_blind_upsert_obstacle(const HtableModify *modify, cons
 /* Returns the columns of SET whose stored cells may have another spelling. */
 extern List *htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *set);
 
-/* Reads the rows at these places, and gives the cells whose values stay their stored bytes. */
+/* Reads the rows at these places, whose keys ascend, and gives the cells whose values stay their stored bytes. */
 extern void htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int n);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
