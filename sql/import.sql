@@ -126,7 +126,9 @@ IMPORT FOREIGN SCHEMA "default" LIMIT TO (regress_scan) FROM SERVER import_hbase
 SELECT * FROM declared('by_default');
 SELECT count(*) FROM by_default.regress_scan;
 -- and HBase's own
+SET client_min_messages = warning;  -- Other tests decide which of its families are empty.
 IMPORT FOREIGN SCHEMA hbase LIMIT TO (meta) FROM SERVER import_hbase INTO by_default;
+RESET client_min_messages;
 SELECT count(*) > 10 FROM by_default.meta;
 
 -- without ZooKeeper, which is the only way before HBase 2.3
