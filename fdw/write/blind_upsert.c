@@ -205,6 +205,7 @@ htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int 
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
 	int		   *distinct = palloc_array(int, n);
 	rc_column  *columns = palloc_array(rc_column, list_length(insert->spelled));
+	HtablePending *pending = htable_pending_find(modify->mapping->serverid, modify->mapping->table_name);
 	bool		denied = false;
 	HtableGet	get = {
 		.connection = modify->apply->connection,.table_name = modify->mapping->table_name,.columns = columns,.keys = keys,
@@ -218,7 +219,10 @@ htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int 
 	{
 		distinct[get.nkeys] = places[i];
 		keys[get.nkeys] = insert->rows.rows[places[i]].key;
-		get.nkeys += i == 0 || !rc_bytes_equal(keys[get.nkeys], keys[get.nkeys - 1]);
+		/* What HBase has of a row that the transaction has changed may be deleted or overwritten. */
+		if (pending != NULL && htable_pending_has(pending, keys[get.nkeys], HTABLE_NEWEST))
+			continue;
+		get.nkeys += get.nkeys == 0 || !rc_bytes_equal(keys[get.nkeys], keys[get.nkeys - 1]);
 	}
 	htable_rows_get(&get, &modify->apply->lookups);
 }

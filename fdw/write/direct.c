@@ -257,7 +257,8 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 	initStringInfo(&column);
 	htable_append_column(&column, direct->column->family, direct->column->qualifier);
 	ExplainPropertyText("HBase Mutation",
-						direct->tries_blindly ? psprintf("%s if %s has a value", direct->way->mutation, column.data) : "Put after a look", es);
+						direct->tries_blindly && (direct->sign != 0 || !htable_write_may_respell(direct->column)) ?
+						psprintf("%s if %s has a value", direct->way->mutation, column.data) : "Put after a look", es);
 	if (!es->analyze || !es->verbose || direct->modify->apply == NULL)
 		return;
 	htable_sender_get_stats(direct->modify->apply->sender, &stats);

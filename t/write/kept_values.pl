@@ -71,6 +71,12 @@ for my $set ('v = v', 'v = NULL', "v = NULL WHERE k = 'a'")
 	is(outcome($db, 'SELECT v FROM bytes'), '\N', "a stored NULL keeps its bytes: $set");
 }
 
+declare('bytes', "$key, v text", "key_prefix 'deleted'");
+declare('typed', "$key, v numeric(5,1)", "key_prefix 'deleted', write_mode 'transaction'");
+$db->do($_) for q{INSERT INTO bytes VALUES ('a', '1.04')},
+	q{DELETE FROM typed; INSERT INTO typed VALUES ('a', 1) ON CONFLICT (k) DO UPDATE SET v = EXCLUDED.v};
+is(outcome($db, 'SELECT v FROM bytes'), '1.0', 'an upsert does not bring back the bytes of a deleted row');
+
 # ---- row keys ----
 
 declare('bytes', "$key, v text", "key_prefix 'keys'");
