@@ -36,6 +36,25 @@ htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names)
 	return false;
 }
 
+/* Has a family none but redeclared columns?  It may be new, and add rows. */
+static bool
+may_have_new_family(const HtableMigration *migration, const HtableMapping *mapping)
+{
+	for (int f = 0; f < mapping->nfamilies && mapping->nfamilies > 1; f++)
+	{
+		Bitmapset  *members = NULL;
+
+		for (int i = 0; i < mapping->natts; i++)
+		{
+			if (mapping->columns[i] != NULL && rc_bytes_equal(mapping->columns[i]->family, mapping->families[f]))
+				members = bms_add_member(members, i + 1);
+		}
+		if (members != NULL && bms_is_subset(members, migration->redeclared))
+			return true;
+	}
+	return false;
+}
+
 /* The other options of a table change neither which rows it has nor their values. */
 static Scope
 find_scope(const HtableMigration *migration, const HtableMapping *mapping, const AlterTableStmt *stmt)
@@ -43,14 +62,15 @@ find_scope(const HtableMigration *migration, const HtableMapping *mapping, const
 	bool		all = htable_migrate_sets_option(stmt, "table_name, snapshot, family, extra_families, key_prefix, shape, max_versions, as_of, raw, "
 												 "row_ttl, encoding, map_encoding, null, on_bad_value, key");
 	bool		key = htable_migrate_sets_option(stmt, "salt_buckets, on_bad_key");
-	Scope		scope = {NULL, all || htable_migrate_sets_option(stmt, "row_marker, local_definition"), htable_migrate_sets_option(stmt, "indexes")};
+	bool		adds_rows = may_have_new_family(migration, mapping);
+	Scope		scope = {NULL, all || adds_rows || htable_migrate_sets_option(stmt, "row_marker, local_definition"), htable_migrate_sets_option(stmt, "indexes")};
 
 	for (int i = 0; i < mapping->nkeys; i++)
 		key |= bms_is_member(mapping->keys[i].column->attnum, migration->redeclared);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		/* The rows get the cell of an added column only afterwards; migrate_values.c warns of that. */
-		bool		is_redeclared = bms_is_member(i + 1, migration->redeclared) && OidIsValid(migration->before[i].typid);
+		bool		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->redeclared)) && OidIsValid(migration->before[i].typid);
 
 		if (mapping->columns[i] != NULL && (all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))
 			scope.attnos = bms_add_member(scope.attnos, i + 1);
@@ -123,9 +143,14 @@ htable_migrate_options(HtableMigration *migration, const AlterTableStmt *stmt)
 	HtableMapping *mapping;
 	Scope		scope;
 
-	if (htable_migrate_is_restoring() || !htable_migrate_sets_options(stmt) ||
-		(mapping = htable_migrate_valid_mapping(RelationGetRelid(migration->rel))) == NULL)
+	if (htable_migrate_is_restoring() || !htable_migrate_sets_options(stmt))
 		return;
+	mapping = htable_migrate_valid_mapping(RelationGetRelid(migration->rel));
+	if (mapping == NULL)
+	{
+		htable_migrate_tell_unverified(migration->rel, "its new options, since the declaration is not valid yet");
+		return;
+	}
 	scope = find_scope(migration, mapping, stmt);
 	if (scope.attnos == NULL && !scope.marker && !scope.indexes)
 		return;

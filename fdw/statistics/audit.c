@@ -325,7 +325,7 @@ htable_audit_end(HtableAudit *audit, int elevel)
 		const HtableAssumption *assumption = lfirst(lc);
 
 		if (assumption->violations == 0 && assumption->is_abandoned)
-			ereport(NOTICE,
+			ereport(WARNING,
 					(errmsg("could not verify %s of foreign table \"%s\"", assumption->subject, audit->mapping->relname),
 					 assumption->index != NULL ? errdetail("The index cannot be read.") :
 					 errdetail("Its expression raised an error. A function may need its own search_path.")));

@@ -90,7 +90,12 @@ $t->htool(put($index, 'y|b#02', 'cf', '_', 'x'));
 is(messages_of($db, "ALTER TABLE t OPTIONS (ADD indexes 'by_v'), ADD CHECK (v = 'x') NOT VALID; ANALYZE t"), '', 'a true declaration gets no message');
 is(outcome($db, "SELECT count(*) FROM ($findings) f"), 0, '... and no finding');
 $db->do("ALTER FOREIGN TABLE by_v OPTIONS (SET table_name '${index}_gone')");
-like(messages_of($db, 'ANALYZE t'), qr/^NOTICE: +could not verify index/, 'a missing index does not fail ANALYZE');
+like(messages_of($db, 'ANALYZE t'), qr/^WARNING: +could not verify index/, 'a missing index does not fail ANALYZE');
+
+declare("$key, note text OPTIONS (column 'other:note') NOT NULL, w text OPTIONS (column 'other:w')");
+is(outcome($db, "ALTER TABLE t $_"), 'SQLSTATE 23502', "the rows of a new family are verified: $_")
+	for "ALTER w OPTIONS (SET column 'cf:v')", "ADD v text OPTIONS (column 'cf:v')";
+like(messages_of($db, "ALTER TABLE t OPTIONS (ADD encoding 'binary'), ADD j jsonb OPTIONS (column 'other:j')"), qr/not verified/, 'an invalid declaration is not verified, and says so');
 
 # ---- the owner's code ----
 
