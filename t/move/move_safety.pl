@@ -38,7 +38,7 @@ GRANT USAGE ON FOREIGN SERVER hbase TO $owner;
 CREATE USER MAPPING FOR $owner SERVER hbase;
 CREATE FUNCTION tell(text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''runs as %'', current_user; RETURN true; END';
 CREATE DOMAIN tag AS text CHECK (tell(VALUE));
-CREATE COLLATION other_order (locale = 'C.utf8');
+CREATE COLLATION other_order FROM "und-x-icu";
 CREATE TABLE event (gone int, id text COLLATE other_order, tags tag[]) PARTITION BY RANGE (id);
 ALTER TABLE event DROP gone;
 CREATE INDEX by_tag ON event (id) WHERE tags @> '{a}' AND tell('index');
