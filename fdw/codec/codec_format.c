@@ -242,7 +242,8 @@ refuse_value(HtableCodec *codec, Datum value, bool is_in_range)
 			 errmsg("value \"%s\" cannot be written in format \"%s\"", shown, codec->format),
 			 is_in_range ? errdetail("The value is more precise than the format.")
 			 : errdetail("The column holds values from %s to %s.", least, greatest),
-			 is_in_range ? errhint("Use date_trunc, or declare a precision, as in timestamptz(3).") : 0));
+			 is_in_range ? errhint("Use date_trunc, or declare a precision, as in timestamptz(%d).",
+								   counting->per_count >= USECS_PER_SEC ? 0 : 3) : 0));
 }
 
 static void
@@ -424,7 +425,8 @@ htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, 
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("column \"%s\" of type %s cannot have format \"%s\"", column_name, format_type_be(state->base_type), options->format),
-				 errdetail_internal("%s", reason)));
+				 errdetail_internal("%s", reason),
+				 errhint("Change the option, or remove it with ALTER COLUMN ... OPTIONS (DROP format).")));
 	state->codec.format = pstrdup(options->format);
 	return kind;
 }

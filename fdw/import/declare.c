@@ -514,6 +514,35 @@ shape_option(HtableShape shape)
 	}
 }
 
+/* Setting a map replaces all cells with its prefix.  If a column is among them, the owner must allow writes. */
+static void
+forbid_shared_writes(StringInfo sql, const HtableDeclaration *declaration, const char *name)
+{
+	ListCell   *lc;
+
+	foreach(lc, declaration->maps)
+	{
+		const HtableDeclaredMap *map = lfirst(lc);
+		List	   *members = htable_family_columns(declaration->sample, map->cells.family, map->cells.qualifier);
+
+		for (int i = 0; i < declaration->ncolumns; i++)
+		{
+			const HtableDeclaredColumn *column = &declaration->columns[i];
+			const char *reason;
+
+			if (column->left_out != NULL || !list_member_ptr(members, column->sampled))
+				continue;
+			reason = psprintf("Map \"%s\" includes the cell of column \"%s\", which setting the map would replace.", map->name, column->name);
+			appendStringInfo(sql, ", updatable 'off', read_only_reason %s", quote_literal_cstr(reason));
+			ereport(NOTICE,
+					(errmsg("foreign table \"%s\" is read-only", name),
+					 errdetail_internal("%s", reason),
+					 errhint("Drop either the map or the columns that it includes, and then the options \"updatable\" and \"read_only_reason\".")));
+			return;
+		}
+	}
+}
+
 char *
 htable_declare_table(const HtableDeclaration *declaration, const char *name,
 					 const char *table_name, const char *snapshot, const char *server_name)
@@ -541,6 +570,7 @@ htable_declare_table(const HtableDeclaration *declaration, const char *name,
 		appendStringInfo(&sql, ", row_marker %s",
 						 quote_literal_cstr(psprintf("%s:%s", to_server(declaration->row_marker->family),
 													 htable_declare_qualifier(declaration->row_marker->qualifier))));
+	forbid_shared_writes(&sql, declaration, name);
 	appendStringInfo(&sql, "%s)", shape_option(shape));
 	return sql.data;
 }

@@ -111,13 +111,19 @@ htable_evidence_find_null_strings(HtableSample *sample)
 
 	for (int i = 0; i < sample->ncolumns; i++)
 		is_from_flink |= !sample->columns[i]->evidence.text && sample->columns[i]->evidence.class.null != NULL;
-	for (int i = 0; i < sample->ncolumns && is_from_flink; i++)
+	for (int i = 0; i < sample->ncolumns; i++)
 	{
 		HtableEvidence *evidence = &sample->columns[i]->evidence;
 
 		for (int64 k = 0; k < evidence->values && evidence->text && evidence->class.null == NULL; k++)
-			if (rc_bytes_equal(evidence->seen[k], htable_text_bytes(FLINK_NULL)))
+		{
+			if (!rc_bytes_equal(evidence->seen[k], htable_text_bytes(FLINK_NULL)))
+				continue;
+			if (is_from_flink)
 				evidence->class.null = FLINK_NULL;
+			else
+				evidence->class.doubt = "the option null, as for Flink?";
+		}
 	}
 }
 

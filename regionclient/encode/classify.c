@@ -167,7 +167,7 @@ rc_classify_longs(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_
 	found->type = RC_VALUE_INT64;
 	if (least < (set->name == RC_NAME_TIME ? EARLIEST_MS : RECENT_MS) || greatest >= LATEST_MS)
 		return;
-	found->is_epoch = set->name == RC_NAME_TIME || (set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS);
+	found->is_epoch = (set->name == RC_NAME_TIME && greatest >= RECENT_MS) || (set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS);
 	if (found->is_epoch)
 		found->type = RC_VALUE_INSTANT;
 	else

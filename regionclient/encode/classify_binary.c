@@ -324,6 +324,19 @@ are_decimals(const rc_value_set *set)
 	return scale_of(set->values[0]) != 0 || (set->width != 8 && !share_prefix(set, SCALE_BYTES + 1));
 }
 
+/* The headers of these are the digits 0 and 1, which programs also put before a plain integer. */
+static bool
+is_ordered_float(rc_bytes value)
+{
+	uint8_t		bits[sizeof(double)];
+	rc_bytes	plain = {bits, value.len - 1};
+
+	/* Descending order only changes the sign that comes out. */
+	for (size_t i = 0; i < plain.len; i++)
+		bits[i] = value.data[1] & 0x80 ? value.data[i + 1] : (uint8_t) ~value.data[i + 1];
+	return is_everyday_float(plain) || (is_special_float(plain) && !isnan(magnitude_of(plain)));
+}
+
 static bool
 classify_ordered(const rc_value_set *set, rc_value_class *found)
 {
@@ -342,6 +355,8 @@ classify_ordered(const rc_value_set *set, rc_value_class *found)
 	{
 		if (set->width != kinds[i].width || !share_prefix(set, 1) || (header != kinds[i].header && header + kinds[i].header != 0xFF))
 			continue;
+		if ((kinds[i].type == RC_VALUE_FLOAT || kinds[i].type == RC_VALUE_DOUBLE) && !rc_values_all(set, is_ordered_float))
+			return false;
 		found->type = kinds[i].type;
 		found->form = header == kinds[i].header ? RC_FORM_ORDERED : RC_FORM_ORDERED_DESCENDING;
 		return true;

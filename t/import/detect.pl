@@ -51,6 +51,8 @@ my @columns = (
 	[ padded => 'bytea', sub { pack 'a8', (qw(Anna Bert Cleo Dora Emil))[ $_ % 5 ] } ],
 	[ protobuf => 'bytea', sub { "\x08" . chr } ],
 	[ prefixed => 'bytea', sub { pack 'N/a', 'x' x (1 + $_ % 9) } ],
+	[ tagged => 'bytea', sub { '1' . pack 'q>', $_ } ],
+	[ cpu_time => 'int8', sub { pack 'q>', 200_000_000_000 + $_ * 5_000_000_011 } ],
 	[ limits => 'int4', sub { pack 'l>', (-2**31, 2**31 - 1, -1, 7)[ $_ % 4 ] } ],
 	[ flink => 'int4', sub { $_ % 2 ? '' : pack 'N', $_ } ],
 	[ remark => 'text', sub { $_ % 2 ? 'null' : 'secret' } ],
@@ -115,6 +117,8 @@ $t->htool(map {
 like(imported($maps), qr/family "days" .* seem to be data/, 'a plain import names qualifiers that are data');
 imported($maps, "types 'detect'");
 is(value("SELECT * FROM $maps WHERE days->>'20240102' = '-2'"), 'k2|n|o|{"20240102": -2}|{"d_20240102": 2}|{"c": "x", "owner": "o"}', 'they become maps');
+like(said("UPDATE $maps SET tags = NULL"), qr/ERROR.*includes the cell of column "owner"/s, 'a map that would erase a column is not written');
+said("ALTER FOREIGN TABLE $maps DROP tags, OPTIONS (DROP updatable, DROP read_only_reason)");
 is(said(qq{UPDATE $maps SET days = days || '{"z": 9223372036854775807}', owner = 'p' WHERE id = 'k2'}), '', 'a counter is written');
 is(value("SELECT days->'z', owner FROM $maps WHERE days->>'z' LIKE '92%'"), '9223372036854775807|p', '... and read');
 like(said(qq{UPDATE $maps SET days = '{"z": $_}' WHERE id = 'k2'}), qr/^22/, "$_ is no counter") for '1.5', '"1"', '1e19';
