@@ -57,7 +57,7 @@ for my $case (
 	my ($subject, $state, @declaration) = @$case;
 	my $alter = "TABLE public.t OPTIONS (SET table_name '$table')";
 	declare(@declaration);
-	like(messages_of($db, 'ANALYZE t'), qr/^WARNING: .* contradict .*\Q$subject/, "ANALYZE warns: $subject");
+	like(messages_of($db, 'ANALYZE t') =~ s/public\.//r, qr/^WARNING: .* contradict .*\Q$subject/, "ANALYZE warns: $subject");
 	is(outcome($db, $findings), '1,b#02', '... htable_check_table finds the row');
 	is(messages_of($db, "ALTER TABLE t OPTIONS (ADD cache_blocks 'on')"), '', '... an unrelated option verifies nothing');
 	is(messages_of($db, "ALTER TABLE t OPTIONS (SET table_name '$empty')"), '', '... an empty table passes');
