@@ -81,7 +81,7 @@ tell_of_key_part(const HtableMapping *mapping, HtableColumn *column)
 		tell_of_opaque_part(mapping, column);
 	else if (!is_deterministic ||
 			 (OidIsValid(column->collation) && !column->generated && !column->codec->equality_only &&
-			  GetDatabaseEncoding() == PG_UTF8 && !compat_collate_is_c(column->collation)))
+			  GetDatabaseEncoding() == PG_UTF8 && !htable_collation_is_bytewise(column->collation)))
 		ereport(NOTICE,
 				(errmsg("HBase does not sort key column \"%s\" of foreign table \"%s\" as its collation does", column->name, mapping->relname),
 				 is_deterministic ? errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key.") :

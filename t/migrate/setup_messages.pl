@@ -73,6 +73,7 @@ is(said($decimal, "ALTER TABLE t $_"), '', "... but not after $_") for 'ADD w te
 is(said($_, $decimal), '', "... nor after $_") for 'SET htable_fdw.ddl_notices = off', q{SET check_function_bodies = off; SELECT set_config('search_path', '', true)};
 is(said(table(qq{k int OPTIONS (column ':key', $_)})), '', "... nor with $_") for "format 'canonical'", "encoding 'binary'";
 like(said(table('k text')), qr/column ':key'/, 'a table without a key');
+is(said(table(q{k text OPTIONS (column ':key') COLLATE "C.utf8"})), '', 'a collation with byte order gets no notice');
 SKIP:
 {
 	skip 'PostgreSQL has no ICU', 1 unless $t->{guard}->selectrow_array("SELECT count(*) FROM pg_collation WHERE collname = 'en-x-icu'");
