@@ -61,7 +61,7 @@ sub start_writer
 }
 
 my @ends = (
-	[ 'kill -9 of a backend', sub { kill KILL => $pg->db->{pg_pid} } ],
+	[ 'kill -9 of a backend', sub { $pg->crash($pg->db->{pg_pid}) } ],
 	[ 'an immediate stop', sub { $pg->stop('immediate'); $pg->start } ],
 	[ 'a fast stop', sub { $pg->stop('fast'); $pg->start } ],
 	[ 'kill -9 of the postmaster', sub { $pg->crash('postmaster') } ]);

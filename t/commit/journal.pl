@@ -64,14 +64,7 @@ sub begin_with
 	return $pg->run('DELETE FROM seen', map { "INSERT INTO seen VALUES ('$_', 1, 'old')" } @keys);
 }
 
-sub kill_backend
-{
-	my ($pid) = @_;
-	my $session = $pg->db;
-	kill KILL => $pid;
-	return eventually(sub { !$session->ping });
-}
-
+sub kill_backend { my ($pid) = @_; return $pg->crash($pid) }
 sub terminate { my ($pid) = @_; return $pg->run("SELECT pg_terminate_backend($pid, 60000)") }
 
 # Ends the session at the first write behind the proxy for which the SQL condition `when` holds.  That write is lost.

@@ -186,14 +186,15 @@ sub pid_of
 	return (map { _contents($_) =~ /^(\d+) \(htable_sink\) [^Z] $receiver / } glob '/proc/[0-9]*/stat')[0] // 0;
 }
 
-# kill -9, and what an operator would do then.
+# kill -9 of a part or a pid, and what an operator would do then.  Only the end of another session shows that the
+# postmaster has noticed it; a session that began earlier would be ended too.
 sub crash
 {
 	my ($self, $part) = @_;
-	my $pid = eventually(sub { $self->pid_of($part) }) or die "no $part runs\n";
-	my $session = $self->db;
+	my $pid = $part =~ /^\d+$/ ? $part : eventually(sub { $self->pid_of($part) }) or die "no $part runs\n";
+	my @sessions = ($self->db, $self->session);
 	kill KILL => $pid;
-	eventually(sub { $part eq 'sink' ? !kill(0 => $pid) : !$session->ping });
+	eventually(sub { $part eq 'sink' ? !kill(0 => $pid) : !grep { $_->ping } @sessions });
 	$self->start if $part eq 'postmaster';
 	return;
 }
