@@ -23,10 +23,11 @@ static void
 write_to_hbase(void)
 {
 	HtableCommit *changes;
+	bool		has_loads;
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
-	bool		has_loads = htable_bulk_stage_loads(htable_loads());
-
+	htable_load_lock_for_commit();
+	has_loads = htable_bulk_stage_loads(htable_loads());
 	if (has_loads)
 		htable_bulk_record();
 	htable_journal_flush_wal();

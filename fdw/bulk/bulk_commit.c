@@ -87,8 +87,7 @@ stage_load(HtableStaging *staging)
 	ereport(LOG_SERVER_ONLY,
 			(errmsg("bulk load of HBase table \"%s\" stages its files in \"%s\"", htable_host_text(staging->load->table_name),
 					htable_host_text(rc_bulkload_directory(staging->files)))));
-	/* A delete marker of the present millisecond must not hide the load. */
-	staging->now = htable_instant_now() + 1;
+	htable_bulk_choose_time(staging);
 	htable_bulk_stage_files(staging);
 	staging->may_tie = htable_bulk_may_tie(staging);
 }
@@ -418,14 +417,8 @@ htable_bulk_finish(void)
 
 	running = NULL;
 	clean_up(commit, CLEANING_TIME);
-	/* The clock must pass the load's time, or the next write could be older. */
 	foreach(lc, commit->stagings)
-	{
-		HtableStaging *staging = lfirst(lc);
-
-		if (htable_instant_now() <= staging->now)
-			htable_host_pause(htable_session_host(staging->connection), htable_session_now(staging->connection) + 2);
-	}
+		htable_bulk_outwait_time(lfirst(lc));
 	MemoryContextDelete(commit->context);
 }
 
@@ -437,6 +430,7 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	if (load == NULL)
 		return;
 	htable_session_has_written();
+	htable_load_lock(table_name, true);
 	PG_TRY();
 	{
 		if (htable_bulk_stage_loads(list_make1(load)))

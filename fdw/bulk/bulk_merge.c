@@ -74,6 +74,7 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 	const HtableBulkChange *last_put = NULL;	/* It has the load's time, and has not been removed. */
 	const HtableBulkChange *blind = NULL;
 	int64		newest = -1;
+	int			first = cells->n;
 
 	for (const HtableBulkChange *change = column->changes; change < column->changes + column->n; change++)
 	{
@@ -99,7 +100,10 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 		}
 	}
 	if (blind != NULL)
+	{
 		emit(cells, blind, RC_CELL_DELETE_COLUMN, column->now - 1);
+		cells->items[first].is_optional = cells->n == first + 1;
+	}
 	if (last_put != NULL)
 		emit(cells, last_put, RC_CELL_PUT, column->now);
 }

@@ -38,6 +38,7 @@ typedef struct HtableBulkChange
 	rc_cell		cell;
 	int			family;
 	int			order;			/* The changes of a row were made in this order. */
+	bool		is_optional;	/* A merged delete marker that matters only if HBase has the row. */
 } HtableBulkChange;
 
 typedef struct HtableBulkChanges
@@ -101,10 +102,23 @@ extern HtableBulkSort *htable_bulk_sort(const HtableStaging *staging, rc_bulk_st
 /* Returns the merged cells of the next key, which are valid until the next call.  At the end it frees the sort and returns NULL. */
 extern const HtableBulkChanges *htable_bulk_sorted_row(HtableBulkSort *sort, rc_bytes *key);
 
-/* ---- bulk_verify.c ---- */
+/* ---- bulk_probe.c ---- */
+
+/* Passes each row of a read to `take`.  Without columns it reads the load's families. */
+extern rc_status htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void *ctx, const rc_row *row),
+								  void *ctx, rc_error *err);
+
+/* Sets a timestamp above all earlier writes.  The second waits until the clock of every region server has passed it. */
+extern void htable_bulk_choose_time(HtableStaging *staging);
+extern void htable_bulk_outwait_time(const HtableStaging *staging);
+
+/* Finds the first key in a range that has cells or markers; it is empty without one.  Returns false if the search fails. */
+extern bool htable_bulk_first_stored(const HtableStaging *staging, rc_range range, rc_bytes *key);
 
 /* Returns false if HBase surely has no cell with a timestamp that the load's rows have given. */
 extern bool htable_bulk_may_tie(const HtableStaging *staging);
+
+/* ---- bulk_verify.c ---- */
 
 /* Marks the loaded pieces in which an older value has won as to be staged again. */
 extern void htable_bulk_verify(HtableStaging *staging);

@@ -95,6 +95,7 @@ htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 	if (unlikely(row->userid != load->userid) && htable_temp_length(load->rows) > 0)
 		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
 	load->userid = row->userid;
+	load->needs_time |= row->timestamp < 0;
 	if (row->timestamp >= 0)
 	{
 		load->earliest = Min(load->earliest, row->timestamp);

@@ -10,6 +10,9 @@
 /* A region server may copy a piece while its caller waits, so a region's rows are also cut at this size. */
 #define LARGEST_PIECE	(UINT64CONST(1024) * 1024 * 1024)
 
+/* A search for stored rows costs about as much as so many delete markers, which are written between two in a piece. */
+#define MARKERS_PER_SEARCH	5000
+
 typedef struct FamilyFile
 {
 	rc_hfile_writer *writer;	/* It is NULL until the piece has a cell of the family. */
@@ -24,6 +27,7 @@ typedef struct Stage
 	rc_regionwalk *walk;
 	MemoryContextCallback at_end;
 	List	   *pieces;			/* These are the new rc_bulk_piece. */
+	bool		search_failed;
 
 	/* This is the piece that is being written. */
 	FamilyFile *families;
@@ -32,6 +36,8 @@ typedef struct Stage
 	rc_bytes	region_end;
 	const rc_bulk_piece *replaced;
 	uint64		size;
+	rc_bytes	next_stored;	/* HBase has no row from the last search up to this key, or if it is empty, to the region's end. */
+	int			until_search;	/* Optional markers that may be written before the next search. */
 } Stage;
 
 void
@@ -74,6 +80,7 @@ begin_piece(Stage *stage, rc_bytes key, const rc_bulk_piece *replaced)
 	stage->families = palloc0(list_length(stage->staging->load->families) * sizeof(FamilyFile));
 	stage->replaced = replaced;
 	stage->size = 0;
+	stage->until_search = 0;
 	MemoryContextSwitchTo(caller);
 }
 
@@ -131,12 +138,34 @@ end_piece(Stage *stage)
 	stage->first_row.len = 0;
 }
 
+/* Can the row do without its optional markers?  One that has nothing else keeps them, so that its piece has a file. */
+static bool
+omits_markers(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
+{
+	int			n = 0;
+
+	for (int i = 0; i < cells->n; i++)
+		n += cells->items[i].is_optional;
+	if (n == 0 || n == cells->n || stage->search_failed)
+		return false;
+	if (stage->until_search <= 0)
+	{
+		stage->search_failed = !htable_bulk_first_stored(stage->staging, (rc_range) {key, stage->region_end, true, false}, &stage->next_stored);
+		stage->until_search = MARKERS_PER_SEARCH;
+	}
+	if (!stage->search_failed && (stage->next_stored.len == 0 || htable_bytes_compare(key, stage->next_stored) < 0))
+		return true;
+	stage->until_search -= n;
+	return false;
+}
+
 static void
 write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
 	HtableStaging *staging = stage->staging;
 	const rc_bulk_piece *replaced = staging->npieces > 0 ? htable_bulk_piece_of(staging, key) : NULL;
 	MemoryContext caller;
+	bool		omits;
 	rc_error	err;
 
 	if (stage->first_row.len > 0 && (stage->size >= LARGEST_PIECE || replaced != stage->replaced ||
@@ -145,10 +174,13 @@ write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 	if (stage->first_row.len == 0)
 		begin_piece(stage, key, replaced);
 	caller = MemoryContextSwitchTo(stage->piece_context);
+	omits = omits_markers(stage, key, cells);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
 	{
 		FamilyFile *family = &stage->families[cell->family];
 
+		if (omits && cell->is_optional)
+			continue;
 		if (unlikely(family->writer == NULL))
 		{
 			rc_bytes   *name = list_nth(staging->load->families, cell->family);

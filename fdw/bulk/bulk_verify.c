@@ -8,88 +8,66 @@
  */
 #include "bulk_parts.h"
 
-#include "fdw/source/source.h"
-
-/* The search for cells of the load's times may read a whole table in vain, so it is given up after so many ms. */
-#define SEARCH_TIME		1000
+#include "lib/qunique.h"
 
 /* Rows are read back in batches of at most so many rows or bytes. */
 #define BATCH_ROWS		2000
 #define BATCH_BYTES		(4 * 1024 * 1024)
 
-/* These are a row's Puts that have their own timestamps, in HBase's order. */
+/* Each Get names all columns of its batch, unless that makes more than so many names for a loaded cell. */
+#define NAMES_PER_CELL	8
+
+/* A Put that has its own timestamp. */
 typedef struct Expected
 {
-	rc_cell    *cells;
-	int			n;
+	rc_bytes	key;
+	rc_cell		cell;
 } Expected;
 
 typedef struct Batch
 {
 	HtableStaging *staging;
-	rc_bytes	keys[BATCH_ROWS];
-	Expected	expected[BATCH_ROWS];
+	Expected   *cells;
 	int			n;
+	int			room;
+	int			nrows;
 	Size		bytes;
 } Batch;
-
-bool
-htable_bulk_may_tie(const HtableStaging *staging)
-{
-	const HtableLoad *load = staging->load;
-	rc_range	range = {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
-	rc_read		read = {
-		.table = htable_text_bytes(load->table_name),.time_from = load->earliest,.time_to = load->latest + 1,
-		.max_versions = 1,.ranges = &range,.nranges = 1,.limit = 1
-	};
-	rc_scanner *scanner;
-	const rc_row *row = NULL;
-	volatile rc_status status;
-	rc_error	err;
-
-	if (load->latest < 0)
-		return false;
-	htable_session_hurry(staging->connection, SEARCH_TIME);
-	if (rc_scanner_open(htable_session_client(staging->connection), &read, &scanner, &err) != RC_OK)
-		htable_bulk_raise(staging, &err);
-	PG_TRY();
-	{
-		status = htable_host_next_row(scanner, &row, &err);
-	}
-	PG_FINALLY();
-	{
-		rc_scanner_close(scanner, false);
-	}
-	PG_END_TRY();
-	if (status == RC_ACCESS_DENIED)
-		htable_bulk_raise(staging, &err);
-	return status != RC_OK || row != NULL;
-}
 
 static int
 compare_cells(const void *x, const void *y)
 {
-	const rc_cell *a = x;
-	const rc_cell *b = y;
-	int			cmp = htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
+	const rc_cell *a = &((const Expected *) x)->cell;
+	const rc_cell *b = &((const Expected *) y)->cell;
+	int			cmp = htable_bytes_order(x, y);
 
+	cmp = cmp != 0 ? cmp : htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
 	return cmp != 0 ? cmp : (a->timestamp < b->timestamp) - (a->timestamp > b->timestamp);
+}
+
+static int
+compare_columns(const void *x, const void *y)
+{
+	const rc_column *a = x;
+	const rc_column *b = y;
+
+	return htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
 }
 
 /* A cell that is not found is hidden by a delete marker or by newer versions, as it would be after an upsert. */
 static void
-take_row(void *ctx, int place, const rc_row *row)
+take_row(void *ctx, const rc_row *row)
 {
 	Batch	   *batch = ctx;
-	const Expected *expected = &batch->expected[place];
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{
-		const rc_cell *loaded = bsearch(&row->cells[i], expected->cells, expected->n, sizeof(rc_cell), compare_cells);
+		Expected	found = {row->key, row->cells[i]};
+		const Expected *loaded = bsearch(&found, batch->cells, batch->n, sizeof(Expected), compare_cells);
 
-		if (loaded != NULL && !rc_bytes_equal(loaded->value, row->cells[i].value))
+		if (loaded != NULL && !rc_bytes_equal(loaded->cell.value, found.cell.value))
 		{
-			rc_bulk_piece *piece = htable_bulk_piece_of(batch->staging, batch->keys[place]);
+			rc_bulk_piece *piece = htable_bulk_piece_of(batch->staging, row->key);
 
 			piece->state = RC_BULK_RESTAGE;
 			piece->may_be_loaded = true;
@@ -98,47 +76,71 @@ take_row(void *ctx, int place, const rc_row *row)
 	}
 }
 
+/* Reads the rows, columns and span of time of n sorted cells, in halves if a row is too large for one response. */
 static void
-read_batch(Batch *batch)
+read_cells(Batch *batch, const Expected *cells, int n)
 {
 	const HtableStaging *staging = batch->staging;
-	rc_bytes   *families = palloc(list_length(staging->load->families) * sizeof(rc_bytes));
-	rc_scanner_stats ignored = {0};
-	HtableGet	get = {
-		.connection = staging->connection,.table_name = staging->load->table_name,
-		.families = families,.nfamilies = list_length(staging->load->families),.keys = batch->keys,.nkeys = batch->n,
-		.max_versions = RC_ALL_VERSIONS,.options = &htable_session_options(staging->connection)->tables,.take = take_row,.ctx = batch
+	const HtableTableOptions *options = &htable_session_options(staging->connection)->tables;
+	rc_range   *ranges = palloc(batch->nrows * sizeof(rc_range));
+	rc_column  *columns = palloc_extended(n * sizeof(rc_column), MCXT_ALLOC_HUGE);
+	rc_read		read = {
+		.columns = columns,.ranges = ranges,.time_from = PG_INT64_MAX,.max_versions = RC_ALL_VERSIONS,.whole = true,
+		.scan_window = options->scan_window,.scan_concurrency = Max(options->scan_concurrency, 1)
 	};
+	rc_status	status;
+	rc_error	err;
 
-	for (int i = 0; i < get.nfamilies; i++)
-		families[i] = *(rc_bytes *) list_nth(staging->load->families, i);
-	qsort(families, get.nfamilies, sizeof(rc_bytes), htable_bytes_order);
-	if (batch->n > 0)
-		htable_rows_get(&get, &ignored);
-	batch->n = batch->bytes = 0;
+	for (int i = 0; i < n; i++)
+	{
+		if (i == 0 || !rc_bytes_equal(cells[i - 1].key, cells[i].key))
+			ranges[read.nranges++] = (rc_range) {cells[i].key, cells[i].key, true, true};
+		columns[i] = (rc_column) {cells[i].cell.family, cells[i].cell.qualifier};
+		read.time_from = Min(read.time_from, (int64) cells[i].cell.timestamp);
+		read.time_to = Max(read.time_to, (int64) cells[i].cell.timestamp + 1);
+	}
+	qsort(columns, n, sizeof(rc_column), compare_columns);
+	read.ncolumns = qunique(columns, n, sizeof(rc_column), compare_columns);
+	if (read.ncolumns * read.nranges > (size_t) n * NAMES_PER_CELL)
+		read.ncolumns = 0;
+	htable_session_set_deadline(staging->connection);
+	status = htable_bulk_scan(staging, &read, take_row, batch, &err);
+	pfree(ranges);
+	pfree(columns);
+	if ((status == RC_TOO_LARGE || status == RC_REQUEST_TOO_LARGE) && n > 1)
+	{
+		read_cells(batch, cells, n / 2);
+		read_cells(batch, cells + n / 2, n - n / 2);
+	}
+	else if (status != RC_OK)
+		htable_bulk_raise(staging, &err);
 }
 
 static void
 expect_row(Batch *batch, rc_bytes key, const HtableBulkChanges *cells)
 {
-	Expected	expected = {palloc_extended(cells->n * sizeof(rc_cell), MCXT_ALLOC_HUGE), 0};
+	int			first = batch->n;
 
+	if (batch->n + cells->n > batch->room)
+	{
+		batch->room = 2 * batch->n + cells->n;
+		batch->cells = repalloc_huge(batch->cells, batch->room * sizeof(Expected));
+	}
+	key = htable_bytes_copy(key);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
 	{
 		if (cell->cell.type != RC_CELL_PUT || cell->cell.timestamp == batch->staging->now)
 			continue;
-		expected.cells[expected.n++] = (rc_cell) {
+		batch->cells[batch->n].key = key;
+		batch->cells[batch->n++].cell = (rc_cell) {
 			.family = *(rc_bytes *) list_nth(batch->staging->load->families, cell->family),
 			.qualifier = htable_bytes_copy(cell->cell.qualifier),.value = htable_bytes_copy(cell->cell.value),.timestamp = cell->cell.timestamp
 		};
-		batch->bytes += cell->cell.qualifier.len + cell->cell.value.len;
+		batch->bytes += cell->cell.qualifier.len + cell->cell.value.len + sizeof(Expected);
 	}
-	batch->bytes += key.len + cells->n * sizeof(rc_cell);
-	if (expected.n == 0)
-		return;
-	qsort(expected.cells, expected.n, sizeof(rc_cell), compare_cells);
-	batch->keys[batch->n] = htable_bytes_copy(key);
-	batch->expected[batch->n++] = expected;
+	batch->bytes += key.len;
+	batch->nrows++;
+	qsort(batch->cells + first, batch->n - first, sizeof(Expected), compare_cells);
 }
 
 void
@@ -153,15 +155,18 @@ htable_bulk_verify(HtableStaging *staging)
 	rc_bytes	key;
 
 	batch->staging = staging;
+	batch->cells = palloc(sizeof(Expected));
 	do
 	{
 		cells = htable_bulk_sorted_row(sort, &key);
 		MemoryContextSwitchTo(batch_context);
 		if (cells != NULL)
 			expect_row(batch, key, cells);
-		if (cells == NULL || batch->n == BATCH_ROWS || batch->bytes >= BATCH_BYTES)
+		if (cells == NULL || batch->nrows == BATCH_ROWS || batch->bytes >= BATCH_BYTES)
 		{
-			read_batch(batch);
+			if (batch->n > 0)
+				read_cells(batch, batch->cells, batch->n);
+			batch->n = batch->nrows = batch->bytes = 0;
 			MemoryContextReset(batch_context);
 		}
 		MemoryContextSwitchTo(context);

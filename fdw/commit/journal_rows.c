@@ -324,10 +324,12 @@ visit_table(HtableKeptEntry *kept, List *rows)
 		const HtableMapping *mapping = htable_has_relation(item->relation) ? htable_mapping_try(item->relation) : NULL;
 
 		htable_pending_refuse(item->server, table_name, "finish a commit to");
+		htable_load_lock(table_name, false);
 		if (mapping == NULL || htable_phoenix_concerns(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
 		write_missing(kept, apply, rows);
 		htable_apply_end(apply);
+		htable_load_unlock(table_name);
 		htable_sizes_forget(connection, table_name);
 	}
 	else

@@ -93,6 +93,7 @@ typedef struct HtableLoad
 	uint64		sequence;		/* So many rows have been added, including those that were rolled back. */
 	int64		earliest;		/* The timestamps that rows have given lie between this and the next, which is -1 without any. */
 	int64		latest;
+	bool		needs_time;		/* A row has given no timestamp. */
 	HtableTempFile *rows;
 	List	   *savepoints;		/* These are private to waiting_loads.c. */
 } HtableLoad;
@@ -276,6 +277,17 @@ extern int64 htable_pending_count(const HtablePending *pending);
 
 /* A key before this one (empty: the end), such that few rows are between; empty: the beginning. */
 extern rc_bytes htable_pending_bound(HtablePending *pending, rc_bytes key);
+
+/* ---- load_lock.c ---- */
+
+/* Locks an HBase table for a bulk load, or against those of others, until the transaction ends.  Errors: 40P01, 55P03, 57014. */
+extern void htable_load_lock(const char *table_name, bool is_load);
+
+/* Releases a lock of the second kind early, in the subtransaction that has taken it. */
+extern void htable_load_unlock(const char *table_name);
+
+/* Locks the tables of the transaction's loads and changes, in an order that all COMMITs share. */
+extern void htable_load_lock_for_commit(void);
 
 /* ---- moved_back.c ---- */
 

@@ -56,7 +56,7 @@ htableEndDirectModify(ForeignScanState *node)
 
 	if (scan == NULL || scan->direct == NULL || scan->direct->modify->apply == NULL)
 		return;
-	htable_apply_end(scan->direct->modify->apply);
+	htable_route_end(scan->direct->modify);
 	htableEndForeignScan(node);
 }
 

@@ -205,6 +205,7 @@ extern bool htable_statement_has_triggers(EState *estate);
 
 /* Chooses the route of a statement.  It raises 55006 if changes of the table wait, and the statement's would not. */
 extern void htable_route_begin(HtableModify *modify, bool may_load, bool explain_only);
+extern void htable_route_end(HtableModify *modify);
 
 /* Returns the mode for EXPLAIN. */
 extern const char *htable_route_shown(const HtableModify *modify);

@@ -3,14 +3,14 @@
  *		The ways of changes to HBase: a statement applies them at once, or COMMIT applies or loads them.
  *
  * Statements make the same changes in every write mode, and pass them here.  Mode "transaction"
- * locks their rows and buffers them.  Mode "through" takes no locks, and hands them to the engine.
+ * locks their rows and buffers them.  Mode "through" takes no row locks, and hands them to the engine.
  */
 #include "change_common.h"
 #include "fdw/source/open_scans.h"
 
 static const HtableApplyPolicy policy_of_statement = {.settles_lost = false,.follows_row = false};
 
-/* ---- begin ---- */
+/* ---- begin and end ---- */
 
 void
 htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
@@ -27,17 +27,29 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	else if (modify->mode == HTABLE_WRITE_TRANSACTION)
 	{
 		htable_loads_refuse(mapping->serverid, mapping->table_name, "change");
+		/* A statement that read the rows before a committing load would only fail at its own COMMIT. */
+		htable_load_lock(mapping->table_name, false);
+		htable_load_unlock(mapping->table_name);
 		modify->command = htable_pending_command(modify->estate);
 	}
 	else
 	{
 		htable_pending_refuse(mapping->serverid, mapping->table_name, "write at once to");
 		htable_moved_back_refuse_write(mapping->table_name);
+		htable_load_lock(mapping->table_name, false);
 	}
 	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid, mapping->table_name,
 									   mapping->options->durability, &policy_of_statement);
 	if (htable_phoenix_concerns(mapping))
 		htable_index_writes_begin(modify->apply->phoenix, mapping);
+}
+
+void
+htable_route_end(HtableModify *modify)
+{
+	htable_apply_end(modify->apply);
+	if (modify->mode == HTABLE_WRITE_THROUGH)
+		htable_load_unlock(modify->mapping->table_name);
 }
 
 void

@@ -327,5 +327,5 @@ htableEndForeignModify(EState *estate, ResultRelInfo *relinfo)
 		htable_change_end(modify);
 	htable_sizes_add(modify->apply->connection, modify->mapping->table_name,
 					 modify->mapping->relid, modify->added);
-	htable_apply_end(modify->apply);
+	htable_route_end(modify);
 }

@@ -47,7 +47,6 @@
 #define COMPARATOR			"org.apache.hadoop.hbase.KeyValue$KVComparator"
 
 /* Bytes.toBytes(boolean) */
-#define JAVA_TRUE			0xFF
 #define JAVA_FALSE			0x00
 
 struct rc_hfile_writer
@@ -539,7 +538,8 @@ put_file_info(const rc_hfile_writer *writer, rc_buf *out)
 	put_number(out, "DELETE_FAMILY_COUNT", writer->family_markers, sizeof(int64_t));
 	put_number(out, "EARLIEST_PUT_TS", writer->earliest_put, sizeof(int64_t));
 	put_number(out, "EXCLUDE_FROM_MINOR_COMPACTION", JAVA_FALSE, 1);
-	put_number(out, "MAJOR_COMPACTION_KEY", JAVA_TRUE, 1);
+	/* Otherwise periodic major compactions would skip a store with only this file, and keep its markers and codec. */
+	put_number(out, "MAJOR_COMPACTION_KEY", JAVA_FALSE, 1);
 	put_pair(out, "TIMERANGE", rc_bytes_of(time_range, sizeof(time_range)));
 	put_number(out, "hfile.AVG_KEY_LEN", writer->key_bytes / writer->ncells, sizeof(int32_t));
 	put_number(out, "hfile.AVG_VALUE_LEN", writer->value_bytes / writer->ncells, sizeof(int32_t));

@@ -2,7 +2,6 @@
 use strict;
 use warnings;
 
-use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
@@ -142,18 +141,35 @@ is(state_of("$bulk CREATE FUNCTION counted() RETURNS bigint LANGUAGE plpgsql PAR
 	INSERT INTO small VALUES ('c', '1'); SELECT set_config(name, 'on', true) FROM pg_settings WHERE name ~ '^(force|debug)_parallel_'; SELECT counted()"),
 	'55006', 'no parallel worker reads past a load that waits');
 
-# A load into a region that another one is flushing gets no sequence number.
-$db->do("CREATE FOREIGN TABLE tied (k text OPTIONS (column ':key') COLLATE \"C\", v text, $at) SERVER hbase
-	OPTIONS (table_name '$small', family 'cf', key_prefix 't', insert_mode 'upsert')");
-my @loaders = map { $t->connect } 1, 2;
-for my $round (1, 2)
+# ---- wide and sparse rows ----
+
+$t->make_server($db, 'narrow', max_response_size => '1MB', fetch_bytes => '256kB');
+HTableBulk::use_staging($db, 'narrow');
+$db->do("CREATE FOREIGN TABLE wide_$_ ($shapes{cells}[0]) SERVER $_ OPTIONS (table_name '$loaded', shape 'cells', key_prefix 'w', write_mode 'bulk')") for qw(narrow hbase);
+for ([ columns => "'q' || i" ], [ versions => "'q'" ])
 {
-	$db->do("INSERT INTO tied SELECT i, repeat('x', 200), 5 FROM generate_series(0, 30000) i");
-	$loaders[$_]->do("$bulk INSERT INTO tied VALUES ('$_', 'new', 5); COMMIT", { pg_async => PG_ASYNC }) for 0, 1;
-	$_->pg_result for @loaders;
-	is(value("SELECT v FROM tied WHERE k IN ('0', '1')"), 'new new', 'a load replaces a cell of its timestamp, also while the region is flushed');
+	my ($key, $qualifier) = @$_;
+	my $insert = "INSERT INTO wide_narrow SELECT '$key', i, 'a', $qualifier, repeat('%s', 4000) FROM generate_series(%s) i";
+	$db->do(sprintf $insert, @$_) for [ a => '1, 600' ], [ b => '1, 600' ], [ c => '1, 600, 599' ], [ d => '7, 7' ];
+	is(value("SELECT left(x, 1), count(*) FROM wide_hbase WHERE k = '$key' GROUP BY 1 ORDER BY 1"), 'b 597 c 2 d 1', "cells are loaded into a row whose $key exceed max_response_size");
 }
-$_->disconnect for @loaders;
+
+my %sparse = map { $_ => $t->table("sparse_$_") } qw(bulk through);
+my $columns = join ', ', map { "c$_ int" } 1 .. 50;
+$db->do("CREATE TABLE sparse (k int, $columns); INSERT INTO sparse (k, c1, c7) SELECT i, i, i FROM generate_series(1000, 3999) i");
+my %size;
+for my $mode (keys %sparse)
+{
+	$t->htool("create\t$sparse{$mode}\tcf\t2500");
+	$db->do("CREATE FOREIGN TABLE sparse_$mode (k int OPTIONS (column ':key'), $columns) SERVER hbase
+		OPTIONS (table_name '$sparse{$mode}', family 'cf', row_marker 'cf:_', insert_mode 'upsert', write_mode '$mode'); INSERT INTO sparse_$mode TABLE sparse");
+	$t->htool("flush\t$sparse{$mode}");
+	$size{$mode} += -s for glob HTableBulk::root() . "/data/default/$sparse{$mode}/*/cf/*";
+}
+cmp_ok($size{bulk}, '<=', 1.5 * $size{through}, "sparse rows take $size{bulk} bytes in an empty table, and $size{through} by upserts");
+$db->do('INSERT INTO sparse_bulk (k, c2) SELECT i, i FROM generate_series(4100, 6999, 250) i');
+$db->do('UPDATE sparse SET k = k + 3000; INSERT INTO sparse_bulk TABLE sparse');
+is(value('SELECT count(*), count(c2) FROM sparse_bulk'), '6000 0', '... and NULLs remove the cells of rows between empty ranges');
 
 # ---- refusals ----
 

@@ -200,7 +200,7 @@ final class HFiles {
             Bytes.toLong(info.get(HStoreFile.EARLIEST_PUT_TS)) != earliestPut,
             Bytes.toLong(info.get(HStoreFile.DELETE_FAMILY_COUNT)) != familyMarkers,
             Bytes.toLong(info.get(HStoreFile.BULKLOAD_TIME_KEY)) != reader.getFileContext().getFileCreateTime(),
-            !Bytes.toBoolean(info.get(HStoreFile.MAJOR_COMPACTION_KEY)),
+            Bytes.toBoolean(info.get(HStoreFile.MAJOR_COMPACTION_KEY)),
             Bytes.toBoolean(info.get(HStoreFile.EXCLUDE_FROM_MINOR_COMPACTION_KEY)),
             lastBloomKey != null && !CellUtil.matchingRows(cells.get(cells.size() - 1), lastBloomKey)));
         facts.put("bloom", lastBloomKey == null ? "NONE" : Bytes.toString(info.get(HStoreFile.BLOOM_FILTER_TYPE_KEY)));

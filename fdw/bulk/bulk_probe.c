@@ -1,0 +1,122 @@
+/*
+ * bulk_probe.c
+ *		Asks what the table has already, so that a load can omit a pause, delete markers or its verification.
+ *
+ * A search that fails counts as one that has found something.
+ */
+#include "bulk_parts.h"
+
+#include "fdw/source/source.h"
+
+/* A search may read a whole table in vain, so it is given up after so many ms. */
+#define SEARCH_TIME		1000
+
+rc_status
+htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void *ctx, const rc_row *row), void *ctx, rc_error *err)
+{
+	List	   *families = staging->load->families;
+	rc_scanner *scanner;
+	volatile rc_status status;
+
+	if (read->ncolumns == 0)
+	{
+		rc_column  *columns = palloc(list_length(families) * sizeof(rc_column));
+
+		for (int i = 0; i < list_length(families); i++)
+			columns[read->ncolumns++] = (rc_column) {*(rc_bytes *) list_nth(families, i),.any_qualifier = true};
+		qsort(columns, read->ncolumns, sizeof(rc_column), htable_bytes_order);
+		read->columns = columns;
+	}
+	read->table = htable_text_bytes(staging->load->table_name);
+	if (rc_scanner_open(htable_session_client(staging->connection), read, &scanner, err) != RC_OK)
+		htable_bulk_raise(staging, err);
+	PG_TRY();
+	{
+		const rc_row *row;
+
+		while ((status = htable_host_next_row(scanner, &row, err)) == RC_OK && row != NULL)
+			take(ctx, row);
+	}
+	PG_FINALLY();
+	{
+		rc_scanner_close(scanner, false);
+	}
+	PG_END_TRY();
+	return status;
+}
+
+static void
+take_key(void *key, const rc_row *row)
+{
+	*(rc_bytes *) key = htable_bytes_copy(row->key);
+}
+
+/* Finds the first row with a cell or delete marker from time `from` up to, but not including, `to`. */
+static rc_status
+search(const HtableStaging *staging, rc_range range, int64 from, int64 to, rc_bytes *key, rc_error *err)
+{
+	rc_read		read = {
+		.filter = htable_fetch_key_filter(staging->connection),.time_from = from,.time_to = to,
+		.max_versions = 1,.raw = true,.ranges = &range,.nranges = 1,.limit = 1
+	};
+	rc_status	status;
+
+	key->len = 0;
+	htable_session_hurry(staging->connection, SEARCH_TIME);
+	status = htable_bulk_scan(staging, &read, take_key, key, err);
+	htable_session_set_deadline(staging->connection);
+	return status;
+}
+
+bool
+htable_bulk_first_stored(const HtableStaging *staging, rc_range range, rc_bytes *key)
+{
+	rc_error	err;
+
+	return search(staging, range, 0, PG_INT64_MAX, key, &err) == RC_OK;
+}
+
+bool
+htable_bulk_may_tie(const HtableStaging *staging)
+{
+	rc_range	range = {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
+	rc_bytes	key;
+	rc_status	status;
+	rc_error	err;
+
+	if (staging->load->latest < 0)
+		return false;
+	status = search(staging, range, staging->load->earliest, staging->load->latest + 1, &key, &err);
+	if (status == RC_ACCESS_DENIED)
+		htable_bulk_raise(staging, &err);
+	return status != RC_OK || key.len > 0;
+}
+
+/* ---- the load's timestamp ---- */
+
+void
+htable_bulk_outwait_time(const HtableStaging *staging)
+{
+	int64		left = RC_CLOCKS_DIFFER + 2 - Max(htable_instant_now() - staging->now, -1);
+
+	if (staging->load->needs_time)
+		htable_host_pause(htable_session_host(staging->connection), htable_session_now(staging->connection) + left);
+}
+
+/* A region server whose clock is ahead may have given an earlier write a timestamp of the next second. */
+void
+htable_bulk_choose_time(HtableStaging *staging)
+{
+	rc_range	all = {.start_inclusive = true};
+	rc_bytes	key;
+	rc_error	err;
+
+	/* A delete marker of the present millisecond must not hide the load. */
+	staging->now = htable_instant_now() + 1;
+	if (staging->load->needs_time &&
+		(search(staging, all, staging->now, staging->now + RC_CLOCKS_DIFFER, &key, &err) != RC_OK || key.len > 0))
+	{
+		htable_bulk_outwait_time(staging);
+		staging->now = htable_instant_now() + 1;
+	}
+}

@@ -1,0 +1,107 @@
+# bulk_order.pl - a bulk load comes wholly before or after each other write, also if clocks differ.
+use strict;
+use warnings;
+
+use DBD::Pg qw(:async);
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableBulk;
+use HTableGate;
+use HTableSkewed;
+use HTableTest qw(sqlstate_of wait_for);
+use Test::More;
+
+my $t = HTableTest->begin('bulk_order');
+my ($db, $reader, $early) = map { $t->connect } 1 .. 3;
+my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
+my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $table = $t->table('t');
+$t->htool("create\t$table\tcf");
+
+sub declare
+{
+	my ($session, $server) = @_;
+	my $columns = q{k text OPTIONS (column ':key') COLLATE "C", n bigint OPTIONS (encoding 'binary'), s text};
+	my $options = "SERVER $server OPTIONS (table_name '$table', family 'cf', insert_mode 'upsert', truncatable 'on', write_mode";
+	HTableBulk::use_staging($session, $server);
+	$session->do("CREATE FOREIGN TABLE ${server}_$_ ($columns) $options '$_')") for qw(bulk through transaction);
+	return $session->do("CREATE FOREIGN TABLE ${server}_timed ($columns, at bigint OPTIONS (column ':timestamp')) $options 'bulk')");
+}
+
+sub row { return scalar $reader->selectrow_array("SELECT (n, s)::text FROM hbase_through WHERE k = '$_[0]'") }
+sub is_blocked { my ($session) = @_; return wait_for(60, sub { $reader->selectrow_array("SELECT pg_blocking_pids($session->{pg_pid}) <> '{}'") }) }
+
+$t->make_server($db, 'gated', hosts => $gate->hosts);
+declare($db, $_) for qw(hbase gated);
+
+# ---- writers of the same server ----
+
+my %writes = (
+	update => [ "UPDATE hbase_transaction SET n = n + 1 WHERE k = 'update'", '(101,loaded)' ],
+	increment => [ "UPDATE hbase_through SET n = n + 1 WHERE k = 'increment'", '(101,loaded)' ],
+	upsert => [ "INSERT INTO hbase_through VALUES ('upsert', 2, NULL)", '(2,)' ],
+	delete => [ "DELETE FROM hbase_through WHERE k = 'delete'", undef ],
+	load => [ "INSERT INTO hbase_bulk VALUES ('load', 2, NULL)", '(2,)' ]);
+my $keys = "unnest('{early," . join(',', keys %writes) . "}'::text[])";
+my %writers = map { $_ => $t->connect } keys %writes;
+$early->do("BEGIN; INSERT INTO hbase_through SELECT $keys, 1, 'old'; UPDATE hbase_transaction SET n = n + 1 WHERE k = 'early'");
+my ($state) = $gate->run($db, "INSERT INTO gated_bulk SELECT $keys, 100, 'loaded'", sub {
+	return if $_[0] ne 'BulkLoadHFile' || $_[1] > 1;
+	$early->do('COMMIT', { pg_async => PG_ASYNC });
+	ok(is_blocked($early), "the COMMIT of an earlier change waits for a load's COMMIT");
+	$writers{$_}->do($writes{$_}[0], { pg_async => PG_ASYNC }) for keys %writes;
+	ok(is_blocked($writers{$_}), "... as does this: $_") for sort keys %writes;
+	is(sqlstate_of($reader, sub { $reader->do('SET LOCAL lock_timeout = 10; TRUNCATE hbase_through') }), '55P03', '... and TRUNCATE, until lock_timeout');
+	is(row('early'), '(1,old)', '... but no reader');
+	return;
+});
+is($state, '', 'a load does not wait for an idle transaction that has written');
+is(sqlstate_of($early, sub { $early->pg_result }) . row('early'), '40001(100,loaded)', '... which fails if it relied on a replaced value');
+$_->pg_result for values %writers;
+is(row($_), $writes{$_}[1], "the waiting $_ follows the load") for sort keys %writes;
+
+$gate->watch(qw(Mutate Multi));
+$gate->run($db, "UPDATE gated_through SET s = s || '!' WHERE k = 'early'", sub {
+	return if $early->{pg_async_status};
+	$early->do("INSERT INTO hbase_bulk VALUES ('early', 3, NULL)", { pg_async => PG_ASYNC });
+	return ok(is_blocked($early), 'a load waits for a statement that is writing');
+});
+$early->pg_result;
+is(row('early'), '(3,)', '... and follows it');
+
+# ---- another PostgreSQL server ----
+
+my $pg = HTableSkewed->new;
+$pg->start(0);
+my $far = $pg->session;
+$far->do('CREATE EXTENSION htable_fdw');
+$t->make_server($far, 'hbase');
+declare($far, 'hbase');
+
+# A load into a region that another one is flushing gets no sequence number.
+my @loaders = ($early, $far);
+for my $round (1, 2)
+{
+	$db->do("SET LOCAL htable_fdw.write_mode = 'through'; INSERT INTO hbase_timed (k, s, at) SELECT i, repeat('x', 200), 5 FROM generate_series(0, 30000) i");
+	$loaders[$_]->do("INSERT INTO hbase_timed (k, s, at) VALUES ('$_', 'new', 5)", { pg_async => PG_ASYNC }) for 0, 1;
+	$_->pg_result for @loaders;
+	is(row(0) . row(1), '(,new)(,new)', 'a load replaces a cell of its timestamp, also while the region is flushed');
+}
+$far->disconnect;
+
+for my $ms (-950, 950)
+{
+	$pg->start($ms);
+	my $skewed = $pg->session;
+	$skewed->do($_) for "INSERT INTO hbase_through VALUES ('put$ms', 1, 'old')", "INSERT INTO hbase_bulk VALUES ('put$ms', 2, NULL)";
+	is(row("put$ms"), '(2,)', "with a clock $ms ms ahead, a load replaces the previous write");
+	$skewed->do($_) for "INSERT INTO hbase_through VALUES ('gone$ms', 1, 'old')", "DELETE FROM hbase_through WHERE k = 'gone$ms'",
+		"INSERT INTO hbase_bulk VALUES ('gone$ms', 2, 'loaded')", "INSERT INTO hbase_through (k, n) VALUES ('gone$ms', 3)";
+	is(row("gone$ms"), '(3,loaded)', '... and lies between the previous DELETE and the next upsert');
+	$skewed->disconnect;
+}
+
+$_->disconnect for $db, $reader, $early, values %writers;
+$t->finish;
+done_testing();
