@@ -13,7 +13,7 @@ RUN apt-get update \
  && apt-get install -y --no-install-recommends build-essential \
       postgresql-server-dev-${PG_MAJOR} libzookeeper-mt-dev libkrb5-dev libssl-dev libcurl4-openssl-dev \
       libicu-dev libprotobuf-c-dev protobuf-c-compiler \
-      liblz4-dev libmd-dev libsnappy-dev libzstd-dev zlib1g-dev \
+      libbz2-dev liblz4-dev liblzma-dev libmd-dev libsnappy-dev libzstd-dev zlib1g-dev \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY Makefile htable_fdw.control ./
@@ -47,6 +47,6 @@ CMD ["sh", "-c", "tools/sandbox/hbase-conf.sh /data/conf /data/hbase && exec too
 FROM postgres:${PG_MAJOR}-bookworm
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates libprotobuf-c1 libzookeeper-mt2 \
-      libcurl4 libgssapi-krb5-2 libkrb5-3 libssl3 liblz4-1 libmd0 libsnappy1v5 libzstd1 zlib1g \
+      libcurl4 libgssapi-krb5-2 libkrb5-3 libssl3 libbz2-1.0 liblz4-1 liblzma5 libmd0 libsnappy1v5 libzstd1 zlib1g \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=build /out /

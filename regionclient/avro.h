@@ -134,10 +134,11 @@ extern void rc_avro_file_close(rc_avro_file *file);
 
 /*
  * These take bytes from the front of *input: first the header, and then one block after the other.  They return
- * RC_AGAIN when they have taken all and need more.  Any other failure is final:
+ * RC_AGAIN when they have taken all and need more.  A slow codec pauses with RC_INTERRUPTED: keep the input, and call
+ * again.  Any other failure is final:
  *
  *	RC_PROTOCOL			The file does not begin as Avro does.
- *	RC_UNSUPPORTED		The codec is none of null, deflate, snappy and zstandard.
+ *	RC_UNSUPPORTED		The codec is none of null, deflate, snappy, zstandard, bzip2 and xz.
  *	RC_FILE_TOO_LARGE	The header or the block is above the limit.
  *	RC_FILE_DAMAGED, and the statuses of rc_avro_schema_parse.
  */

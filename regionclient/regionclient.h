@@ -29,6 +29,7 @@
 #include "bulkload.h"
 #include "capability.h"
 #include "classify.h"
+#include "decompress.h"
 #include "encode.h"
 #include "hfile_writer.h"
 #include "journal_format.h"

@@ -100,8 +100,8 @@ extern rc_transfer *rc_file_stat(rc_file *file);
 /* Reads exactly so many bytes, at least one.  A shorter file is RC_FILE_DAMAGED. */
 extern rc_transfer *rc_file_read(rc_file *file, uint64_t offset, size_t len, uint8_t *to);
 
-/* Reads the first so many bytes, or all of a shorter file. */
-extern rc_transfer *rc_file_read_head(rc_file *file, size_t len, uint8_t *to);
+/* Reads so many bytes, or up to the end of the file.  An offset other than 0 must lie before that. */
+extern rc_transfer *rc_file_read_at_most(rc_file *file, uint64_t offset, size_t len, uint8_t *to);
 
 /* Lists a directory.  S3 has no directories, so there a missing one is empty. */
 extern rc_transfer *rc_file_list(rc_file *directory);

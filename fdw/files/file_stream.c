@@ -1,34 +1,21 @@
 /*
  * file_stream.c
- *		Reads a file from beginning to end, and decompresses it if it begins as gzip or zstd does.
+ *		Reads a file from beginning to end, and decompresses it.
  *
  * The next piece of a remote file is requested before the current one is used.  Only a file that is as it was listed
- * reaches its end without an error, so one that is being written or replaced is never taken in part.
+ * reaches its end without an error, so one that is being written or replaced is not taken in part, unless its
+ * writer has flushed nothing beyond the listed size.
  */
 #include "files.h"
 
-#include <zlib.h>
-#include <zstd.h>
-
-#include "common/string.h"
+#include "fdw/codec/codec.h"
 
 /* Local pieces fit the processor's cache.  WebHDFS and S3 have a high cost for each request. */
 #define LOCAL_PIECE		(256 * 1024)
 #define REMOTE_PIECE	(4 * 1024 * 1024)
 
-/* So many bytes are decompressed at a time, and handed out between two checks for interrupts. */
+/* So many bytes are handed out between two checks for interrupts. */
 #define PLAIN_PIECE		(128 * 1024)
-
-/* This is added to zlib's bits of the window. */
-#define GZIP_HEADER		16
-
-typedef enum Compression
-{
-	COMPRESSION_UNKNOWN,		/* Nothing has been read yet. */
-	COMPRESSION_NONE,
-	COMPRESSION_GZIP,
-	COMPRESSION_ZSTD
-} Compression;
 
 struct HtableFileStream
 {
@@ -43,11 +30,9 @@ struct HtableFileStream
 	bool		ended;
 	rc_bytes	stored;			/* These bytes of the file have not been taken yet. */
 
-	Compression compression;
-	bool		between_frames;	/* Compressed data may end here. */
-	uint8	   *plain;
-	z_stream	gzip;
-	ZSTD_DStream *zstd;
+	rc_compression compression;
+	rc_decompressor *decompressor;
+	rc_bytes	plain;			/* These bytes have not been handed out yet. */
 };
 
 /* ---- stored bytes ---- */
@@ -58,17 +43,17 @@ is_one_piece(const HtableFileStream *stream)
 	return stream->entry->size < stream->piece;
 }
 
-/* One byte beyond the size of a small file tells whether it has grown. */
+/* One byte beyond the listed size tells whether the file has grown.  The status of a file that is open in HDFS does not. */
 static void
 request_piece(HtableFileStream *stream)
 {
 	rc_file    *file = stream->handle->file;
 	uint64		left = stream->entry->size - stream->received;
 
-	if (is_one_piece(stream))
-		htable_file_begin(stream->handle, rc_file_read_head(file, left + 1, stream->buffers[0]));
+	if (is_one_piece(stream) || (left > 0 && left <= stream->piece))
+		htable_file_begin(stream->handle, rc_file_read_at_most(file, stream->received, left + 1, stream->buffers[0]));
 	else
-		htable_file_begin(stream->handle, left > 0 ? rc_file_read(file, stream->received, Min(left, stream->piece), stream->buffers[0]) : rc_file_stat(file));
+		htable_file_begin(stream->handle, left > 0 ? rc_file_read(file, stream->received, stream->piece, stream->buffers[0]) : rc_file_stat(file));
 	if (stream->storage->local_root == NULL)
 		rc_storage_poll(htable_session_client(stream->storage->connection));
 }
@@ -114,7 +99,7 @@ receive_piece(HtableFileStream *stream)
 	len = rc_transfer_received(stream->handle->transfer);
 	stream->ended = is_one_piece(stream) || len == 0;
 	stream->received += len;
-	if (stream->ended && stream->received != stream->entry->size)
+	if (stream->received > stream->entry->size || (stream->ended && stream->received < stream->entry->size))
 		refuse_changed(stream);
 	stream->stored = (rc_bytes) {filled, len};
 	stream->buffers[0] = stream->buffers[1];
@@ -124,127 +109,70 @@ receive_piece(HtableFileStream *stream)
 	return len > 0;
 }
 
-static void
-take_stored(HtableFileStream *stream, Size len)
+static rc_bytes
+hand_out(rc_bytes *from)
 {
-	stream->stored = (rc_bytes) {stream->stored.data + len, stream->stored.len - len};
+	rc_bytes	bytes = {from->data, Min(from->len, PLAIN_PIECE)};
+
+	*from = (rc_bytes) {from->data + bytes.len, from->len - bytes.len};
+	return bytes;
 }
 
 /* ---- compression ---- */
 
-static bool
-begins_with(rc_bytes bytes, const char *magic)
-{
-	return bytes.len >= strlen(magic) && memcmp(bytes.data, magic, strlen(magic)) == 0;
-}
-
-/* The libraries allocate by malloc.  This may run in an abort. */
+/* zstd allocates by malloc.  This may run in an abort. */
 static void
 stream_at_end(void *arg)
 {
 	HtableFileStream *stream = arg;
 
-	if (stream->compression == COMPRESSION_GZIP)
-		inflateEnd(&stream->gzip);
-	ZSTD_freeDStream(stream->zstd);
-}
-
-/* The frames that zstd skips, which pzstd writes first, have sixteen magic numbers (RFC 8878). */
-static Compression
-compression_of(rc_bytes head, const char *path)
-{
-	if (begins_with(head, "\x1f\x8b"))
-		return COMPRESSION_GZIP;
-	if (begins_with(head, "\x28\xb5\x2f\xfd") ||
-		(head.len >= 4 && (head.data[0] & 0xF0) == 0x50 && memcmp(head.data + 1, "\x2a\x4d\x18", 3) == 0))
-		return COMPRESSION_ZSTD;
-	if (head.len < 4 && (pg_str_endswith(path, ".gz") || pg_str_endswith(path, ".zst")))
-		htable_file_cut_short("It is too short to be compressed.");
-	return COMPRESSION_NONE;
+	rc_decompressor_close(stream->decompressor);
 }
 
 static void
 choose_compression(HtableFileStream *stream)
 {
+	rc_host		host = htable_memory_host(stream->context);
+
 	receive_piece(stream);
-	stream->compression = compression_of(stream->stored, stream->entry->path);
-	if (stream->compression == COMPRESSION_NONE)
+	stream->compression = htable_file_compression(stream->stored, stream->entry->path);
+	if (stream->compression == RC_COMPRESSION_NONE)
 		return;
-	stream->plain = MemoryContextAlloc(stream->context, PLAIN_PIECE);
 	htable_at_reset(stream->context, stream_at_end, stream);
-	if (stream->compression == COMPRESSION_GZIP ? inflateInit2(&stream->gzip, MAX_WBITS + GZIP_HEADER) != Z_OK :
-		(stream->zstd = ZSTD_createDStream()) == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OUT_OF_MEMORY),
-				 errmsg("out of memory")));
+	stream->decompressor = rc_decompressor_open(&host, stream->compression, stream->storage->record_limit);
+	if (stream->decompressor == NULL)
+		htable_codec_check_memory(RC_NO_MEMORY);
 }
 
 static void
-refuse_damaged(const char *format, const char *reason)
+refuse_compressed(const HtableFileStream *stream, const rc_error *err)
 {
+	bool		too_large = err->status == RC_FILE_TOO_LARGE;
+
+	htable_codec_check_memory(err->status);
 	ereport(ERROR,
-			(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-			 errmsg("could not decompress the file by %s: %s", format, reason)));
-}
-
-/* A file may have several members, and zeros behind the last. */
-static Size
-gunzip_some(HtableFileStream *stream)
-{
-	z_stream   *z = &stream->gzip;
-	int			result;
-
-	while (stream->between_frames && stream->stored.len > 0 && stream->stored.data[0] == 0)
-		take_stored(stream, 1);
-	if (stream->between_frames && stream->stored.len == 0)
-		return 0;
-	z->next_in = unconstify(uint8 *, stream->stored.data);
-	z->avail_in = stream->stored.len;
-	z->next_out = stream->plain;
-	z->avail_out = PLAIN_PIECE;
-	result = inflate(z, Z_NO_FLUSH);
-	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
-		refuse_damaged("gzip", z->msg != NULL ? z->msg : zError(result));
-	take_stored(stream, stream->stored.len - z->avail_in);
-	stream->between_frames = result == Z_STREAM_END;
-	if (stream->between_frames)
-		inflateReset(z);
-	return PLAIN_PIECE - z->avail_out;
-}
-
-static Size
-unzstd_some(HtableFileStream *stream)
-{
-	ZSTD_inBuffer in = {stream->stored.data, stream->stored.len, 0};
-	ZSTD_outBuffer out = {stream->plain, PLAIN_PIECE, 0};
-	size_t		result;
-
-	if (stream->between_frames && stream->stored.len == 0)
-		return 0;
-	result = ZSTD_decompressStream(stream->zstd, &out, &in);
-	if (ZSTD_isError(result))
-		refuse_damaged("zstd", ZSTD_getErrorName(result));
-	take_stored(stream, in.pos);
-	stream->between_frames = result == 0;
-	return out.pos;
+			(errcode(too_large ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_BAD_COPY_FILE_FORMAT),
+			 errmsg("could not decompress the file by %s: %s", rc_compression_name(stream->compression), err->message),
+			 too_large ? errhint("If Hadoop's codec wrote the file, raise the server's option \"max_response_size\".") : 0));
 }
 
 static rc_bytes
 decompress(HtableFileStream *stream)
 {
-	for (;;)
-	{
-		Size		len = stream->compression == COMPRESSION_GZIP ? gunzip_some(stream) : unzstd_some(stream);
+	rc_error	err;
 
-		if (len > 0)
-			return (rc_bytes) {stream->plain, len};
+	while (stream->plain.len == 0)
+	{
 		CHECK_FOR_INTERRUPTS();
-		if (stream->stored.len > 0 || receive_piece(stream))
+		if (rc_decompressor_step(stream->decompressor, &stream->stored, &stream->plain, &err) != RC_OK)
+			refuse_compressed(stream, &err);
+		if (stream->plain.len > 0 || stream->stored.len > 0 || receive_piece(stream))
 			continue;
-		if (!stream->between_frames)
+		if (!rc_decompressor_may_end(stream->decompressor))
 			htable_file_cut_short("Its compressed data has no end.");
-		return (rc_bytes) {stream->plain, 0};
+		break;
 	}
+	return hand_out(&stream->plain);
 }
 
 /* ---- the interface ---- */
@@ -258,9 +186,9 @@ htable_stream_open(HtableFileStorage *storage, const HtableFileEntry *entry)
 	stream->entry = entry;
 	stream->context = CurrentMemoryContext;
 	stream->piece = storage->local_root != NULL ? LOCAL_PIECE : REMOTE_PIECE;
-	stream->buffers[0] = palloc(is_one_piece(stream) ? entry->size + 1 : stream->piece);
+	stream->buffers[0] = palloc(is_one_piece(stream) ? entry->size + 1 : stream->piece + 1);
 	/* A local transfer runs only when it is awaited, so it needs no buffer of its own. */
-	stream->buffers[1] = is_one_piece(stream) || storage->local_root != NULL ? stream->buffers[0] : palloc(stream->piece);
+	stream->buffers[1] = is_one_piece(stream) || storage->local_root != NULL ? stream->buffers[0] : palloc(stream->piece + 1);
 	stream->handle = htable_file_open(storage, entry->path);
 	htable_session_set_deadline(storage->connection);
 	request_piece(stream);
@@ -270,20 +198,16 @@ htable_stream_open(HtableFileStorage *storage, const HtableFileEntry *entry)
 rc_bytes
 htable_stream_next(HtableFileStream *stream)
 {
-	rc_bytes	bytes;
-
 	CHECK_FOR_INTERRUPTS();
 	if (stream->storage->local_root == NULL)
 		rc_storage_poll(htable_session_client(stream->storage->connection));
-	if (stream->compression == COMPRESSION_UNKNOWN)
+	if (stream->received == 0)
 		choose_compression(stream);
-	if (stream->compression != COMPRESSION_NONE)
+	if (stream->compression != RC_COMPRESSION_NONE)
 		return decompress(stream);
 	if (stream->stored.len == 0)
 		receive_piece(stream);
-	bytes = (rc_bytes) {stream->stored.data, Min(stream->stored.len, PLAIN_PIECE)};
-	take_stored(stream, bytes.len);
-	return bytes;
+	return hand_out(&stream->stored);
 }
 
 uint64
@@ -296,29 +220,4 @@ void
 htable_stream_close(HtableFileStream *stream)
 {
 	htable_file_close(stream->handle);
-}
-
-void
-htable_stream_refuse_binary(rc_bytes head)
-{
-	static const struct
-	{
-		const char *magic;
-		const char *name;
-		const char *hint;
-	}			known[] = {
-		{"Obj\x01", "Avro", "Set the option \"format\" to \"avro\", or choose the files by a pattern in \"path\"."},
-		{"PAR1\x15", "Parquet", "Convert it to Avro, JSON or CSV."},
-		{"PK\x03\x04", "ZIP", "Unpack it. Save a spreadsheet as CSV."},
-		{"\xd0\xcf\x11\xe0", "Microsoft Office", "Save it as CSV."},
-		{"BZh91AY&SY", "bzip2", "Only gzip and zstd are decompressed."},
-		{"\xfd" "7zXZ", "xz", "Only gzip and zstd are decompressed."},
-		{"\x04\x22\x4d\x18", "LZ4", "Only gzip and zstd are decompressed."}
-	};
-
-	for (int i = 0; i < lengthof(known); i++)
-	{
-		if (begins_with(head, known[i].magic))
-			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, known[i].hint, psprintf("file has the format of %s", known[i].name));
-	}
 }

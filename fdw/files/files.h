@@ -224,6 +224,11 @@ extern rc_bytes htable_stream_next(HtableFileStream *stream);
 extern uint64 htable_stream_position(const HtableFileStream *stream);
 extern void htable_stream_close(HtableFileStream *stream);
 
+/* ---- file_magic.c ---- */
+
+/* Returns the compression of a file that begins so.  It raises an error for a codec that is not read. */
+extern rc_compression htable_file_compression(rc_bytes head, const char *path);
+
 /* Raises 22P04 if a file that begins with these bytes has a known format other than text. */
 extern void htable_stream_refuse_binary(rc_bytes head);
 

@@ -52,7 +52,7 @@ raise_fault(rc_status status, const char *fault)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg_internal("%s", fault),
-				 errhint("Write the file with the codec null, deflate, snappy or zstandard.")));
+				 errhint("Write the file with the codec null, deflate, snappy, zstandard, bzip2 or xz.")));
 	if (status == RC_TOO_LARGE)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
@@ -211,8 +211,11 @@ next_block(HtableFileRead *read, AvroReader *reader)
 	rc_error	err;
 
 	CHECK_FOR_INTERRUPTS();
-	while ((status = rc_avro_file_block(reader->file, &reader->input, &block, &err)) == RC_AGAIN)
+	while ((status = rc_avro_file_block(reader->file, &reader->input, &block, &err)) == RC_AGAIN || status == RC_INTERRUPTED)
 	{
+		CHECK_FOR_INTERRUPTS();
+		if (status == RC_INTERRUPTED)
+			continue;
 		reader->input = htable_stream_next(read->stream);
 		if (reader->input.len > 0)
 			continue;

@@ -411,6 +411,18 @@ typedef enum HtableFileFormat
 	HTABLE_FORMAT_LIST			/* Each file is one row. */
 } HtableFileFormat;
 
+#define HTABLE_CONVERSION_HINT	"Convert it to Avro, JSON or CSV, for example with Spark."
+
+typedef struct HtableCodecSuffix
+{
+	const char *suffix;
+	rc_compression compression; /* RC_COMPRESSION_NONE if the codec is not read */
+	const char *name;			/* name of a codec that is not read */
+} HtableCodecSuffix;
+
+/* Returns the codec that the end of a file name stands for, or NULL. */
+extern const HtableCodecSuffix *htable_codec_suffix(const char *path);
+
 typedef enum HtableFileHeader
 {
 	HTABLE_HEADER_OFF,			/* Fields match columns by their position. */

@@ -97,13 +97,32 @@ htable_file_special(const char *word)
 
 /* ---- tables ---- */
 
+const HtableCodecSuffix *
+htable_codec_suffix(const char *path)
+{
+	static const HtableCodecSuffix known[] = {
+		{".gz", RC_COMPRESSION_GZIP}, {".zst", RC_COMPRESSION_ZSTD}, {".deflate", RC_COMPRESSION_DEFLATE},
+		{".snappy", RC_COMPRESSION_SNAPPY}, {".bz2", RC_COMPRESSION_BZIP2},
+		{".lz4",.name = "LZ4"}, {".lzo",.name = "LZO"}, {".lzo_deflate",.name = "LZO"},
+		{".xz",.name = "xz"}, {".lzma",.name = "LZMA"}, {".br",.name = "Brotli"}
+	};
+	const char *dot = strrchr(path, '.');
+
+	for (int i = 0; dot != NULL && i < lengthof(known); i++)
+	{
+		if (pg_strcasecmp(dot, known[i].suffix) == 0)
+			return &known[i];
+	}
+	return NULL;
+}
+
 /* Returns the extension of a file name without that of its compression, such as ".csv", or "". */
 static const char *
 extension_of(const char *path)
 {
 	const char *dot = strrchr(path, '.');
 
-	if (dot != NULL && (pg_strcasecmp(dot, ".gz") == 0 || pg_strcasecmp(dot, ".zst") == 0))
+	if (htable_codec_suffix(path) != NULL)
 		dot = strrchr(pnstrdup(path, dot - path), '.');
 	return dot != NULL && strchr(dot, '/') == NULL ? dot : "";
 }
@@ -115,12 +134,19 @@ format_of(const char *extension)
 		{".jsonl", HTABLE_FORMAT_JSONL}, {".ndjson", HTABLE_FORMAT_JSONL}, {".json", HTABLE_FORMAT_JSON},
 		{".avro", HTABLE_FORMAT_AVRO}, {".csv", HTABLE_FORMAT_CSV}, {".tsv", HTABLE_FORMAT_CSV}
 	};
+	const char *unread = pg_strcasecmp(extension, ".parquet") == 0 ? "Parquet" : pg_strcasecmp(extension, ".orc") == 0 ? "ORC" :
+		pg_strcasecmp(extension, ".seq") == 0 ? "SequenceFile" : NULL;
 
 	for (int i = 0; i < lengthof(known); i++)
 	{
 		if (pg_strcasecmp(extension, known[i].name) == 0)
 			return known[i].val;
 	}
+	if (unread != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
+				 errmsg("the format %s is not supported", unread),
+				 errhint(HTABLE_CONVERSION_HINT)));
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 			 errmsg("\"path\" needs \"format\" unless it ends in .jsonl, .ndjson, .json, .avro, .csv or .tsv")));

@@ -2,7 +2,7 @@
  * avro_codecs.c
  *		Decompresses the blocks of Avro files.
  *
- * A block does not state its plain size, so the buffer doubles up to the limit.  No state of a library outlives a call.
+ * A block does not state its plain size, so the buffer doubles up to the limit.  Only the host's memory outlives a call.
  *
  * Upstream: the sections "Required Codecs" and "Optional Codecs" of the specification.
  */
@@ -131,6 +131,44 @@ decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 	}
 }
 
+static rc_status
+decompress_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *out, rc_error *err)
+{
+	const char *name = rc_compression_name(codec->in_steps);
+	rc_bytes	plain;
+
+	if (codec->decompressor == NULL && (codec->decompressor = rc_decompressor_open(out->host, codec->in_steps, limit)) == NULL)
+		return rc_no_memory(err);
+	if (rc_decompressor_step(codec->decompressor, in, &plain, err) != RC_OK)
+		return rc_error_set(err, err->status, "could not decompress a block by %s: %s", name, err->message);
+	if (plain.len > limit - out->len)
+		return too_large(limit, err);
+	if (rc_buf_reserve(out, plain.len) == NULL)
+		return rc_no_memory(err);
+	rc_buf_put(out, plain.data, plain.len);
+	if (plain.len > 0 || in->len > 0)
+		return RC_INTERRUPTED;
+	return rc_decompressor_may_end(codec->decompressor) ? RC_OK : malformed(name, err);
+}
+
+rc_status
+rc_avro_codec_run(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *out, rc_error *err)
+{
+	rc_status	status;
+
+	if (codec->at_once == NULL && codec->in_steps == RC_COMPRESSION_NONE)
+		return RC_OK;
+	if (codec->decompressor == NULL)
+		rc_buf_reset(out);
+	status = codec->at_once != NULL ? codec->at_once(*data, limit, out, err) : decompress_step(codec, data, limit, out, err);
+	if (status == RC_INTERRUPTED)
+		return status;
+	rc_decompressor_close(codec->decompressor);
+	codec->decompressor = NULL;
+	*data = rc_buf_bytes(out);
+	return status;
+}
+
 rc_status
 rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err)
 {
@@ -139,7 +177,8 @@ rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err)
 		const char *name;
 		rc_avro_codec codec;
 	}			codecs[] = {
-		{"null", NULL}, {"deflate", decompress_deflate}, {"snappy", decompress_snappy}, {"zstandard", decompress_zstandard}
+		{"null", {.at_once = NULL}}, {"deflate", {.at_once = decompress_deflate}}, {"snappy", {.at_once = decompress_snappy}},
+		{"zstandard", {.at_once = decompress_zstandard}}, {"bzip2", {.in_steps = RC_COMPRESSION_BZIP2}}, {"xz", {.in_steps = RC_COMPRESSION_XZ}}
 	};
 
 	for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)

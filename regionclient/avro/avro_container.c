@@ -54,6 +54,7 @@ struct rc_avro_file
 	}			entry;
 
 	rc_avro_schema *schema;
+	rc_bytes	block_data;		/* what the codec has not taken of the current block */
 	rc_avro_codec codec;
 	uint8_t		sync[SYNC_SIZE];
 	int64_t		count;
@@ -80,6 +81,7 @@ rc_avro_file_close(rc_avro_file *file)
 		return;
 	rc_avro_schema_free(file->schema);
 	rc_buf_free(&file->gathered);
+	rc_decompressor_close(file->codec.decompressor);
 	rc_buf_free(&file->plain);
 	file->host->free(file->host->ctx, file);
 }
@@ -268,21 +270,16 @@ rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **ro
 /* ---- blocks ---- */
 
 static rc_status
-use_block(rc_avro_file *file, rc_bytes run, rc_avro_block *block, rc_error *err)
+use_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
 {
-	block->count = file->count;
-	block->data = take(&run, file->run_size);
-	if (memcmp(run.data, file->sync, SYNC_SIZE) != 0)
-		return damaged(err, "a block does not end with the sync marker of the file");
-	if (file->codec != NULL && (block->count > 0 || block->data.len > 0))
-	{
-		rc_status	status;
+	rc_status	status = RC_OK;
 
-		rc_buf_reset(&file->plain);
-		if ((status = file->codec(block->data, file->limit, &file->plain, err)) != RC_OK)
-			return status;
-		block->data = rc_buf_bytes(&file->plain);
-	}
+	if (file->count > 0 || file->run_size > 0)
+		status = rc_avro_codec_run(&file->codec, &file->block_data, file->limit, &file->plain, err);
+	if (status != RC_OK)
+		return status;
+	block->count = file->count;
+	block->data = file->block_data;
 	if (block->count < 0)
 		return damaged(err, "a block has a negative count of records");
 	if (block->count > (int64_t) block->data.len + RC_AVRO_MOST_EMPTY)
@@ -297,6 +294,8 @@ rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc
 	rc_status	status;
 	rc_bytes	run;
 
+	if (file->codec.decompressor != NULL)
+		return use_block(file, block, err);
 	if (file->state == AT_BLOCK_COUNT)
 	{
 		if ((status = take_number(file, input, &file->count, err)) != RC_OK)
@@ -306,5 +305,10 @@ rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc
 	if (file->state == AT_BLOCK_SIZE && (status = take_size(file, input, err)) != RC_OK)
 		return status;
 	status = take_run(file, input, file->run_size + SYNC_SIZE, &run, err);
-	return status == RC_OK ? use_block(file, run, block, err) : status;
+	if (status != RC_OK)
+		return status;
+	file->block_data = take(&run, file->run_size);
+	if (memcmp(run.data, file->sync, SYNC_SIZE) != 0)
+		return damaged(err, "a block does not end with the sync marker of the file");
+	return use_block(file, block, err);
 }

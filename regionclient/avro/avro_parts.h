@@ -46,10 +46,21 @@ extern rc_status rc_avro_error_naming(rc_error *err, rc_status status, const cha
 
 /* ---- avro_codecs.c ---- */
 
-/* Decompresses a block into `out`, which is empty.  Statuses: RC_FILE_DAMAGED, RC_FILE_TOO_LARGE, RC_NO_MEMORY. */
-typedef rc_status (*rc_avro_codec) (rc_bytes in, size_t limit, rc_buf *out, rc_error *err);
+/* Fast codecs decompress a block in one call, and slow ones in steps.  "null" has neither. */
+typedef struct rc_avro_codec
+{
+	rc_status	(*at_once) (rc_bytes in, size_t limit, rc_buf *out, rc_error *err);
+	rc_compression in_steps;
+	rc_decompressor *decompressor;	/* NULL between blocks */
+} rc_avro_codec;
 
-/* Finds a codec by its name; that of "null" is NULL.  Status: RC_UNSUPPORTED. */
+/*
+ * Replaces *data by its plain bytes, which may lie in `out`.  After RC_INTERRUPTED the same call goes on.
+ * Other statuses: RC_FILE_DAMAGED, RC_FILE_TOO_LARGE, RC_NO_MEMORY.
+ */
+extern rc_status rc_avro_codec_run(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *out, rc_error *err);
+
+/* Finds a codec by its name.  Status: RC_UNSUPPORTED. */
 extern rc_status rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err);
 
 #endif							/* RC_AVRO_PARTS_H */

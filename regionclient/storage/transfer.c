@@ -389,9 +389,9 @@ rc_file_read(rc_file *file, uint64_t offset, size_t len, uint8_t *to)
 }
 
 rc_transfer *
-rc_file_read_head(rc_file *file, size_t len, uint8_t *to)
+rc_file_read_at_most(rc_file *file, uint64_t offset, size_t len, uint8_t *to)
 {
-	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_READ,.len = len,.to = to,.may_be_short = true});
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_READ,.offset = offset,.len = len,.to = to,.may_be_short = true});
 }
 
 rc_transfer *

@@ -140,7 +140,7 @@ request_files(rc_snapshot *snapshot, rc_error *err)
 	uint64_t	size;
 
 	if (loading->reads[DESCRIPTION] == NULL && (rc_buf_reserve(&loading->head, most) == NULL ||
-												(loading->reads[DESCRIPTION] = rc_file_read_head(loading->files[DESCRIPTION], most, loading->head.data)) == NULL))
+												(loading->reads[DESCRIPTION] = rc_file_read_at_most(loading->files[DESCRIPTION], 0, most, loading->head.data)) == NULL))
 		return rc_no_memory(err);
 	status = rc_transfer_await(loading->stats[MANIFEST], err);
 	if (status != RC_OK)

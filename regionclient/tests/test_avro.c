@@ -171,7 +171,7 @@ test_codecs(void)
 	len = ZSTD_compress(packed, sizeof(packed), plain, PLAIN_SIZE, 1);
 	test_codec("zstandard", packed, len);
 	ok(read_block("zstandard", packed, len - 1, PLAIN_SIZE) == RC_FILE_DAMAGED, "zstandard: the frame must end");
-	ok(read_block("xz", "", 0, PLAIN_SIZE) == RC_UNSUPPORTED, "another codec is refused");
+	ok(read_block("lz4", "", 0, PLAIN_SIZE) == RC_UNSUPPORTED, "another codec is refused");
 }
 
 int

@@ -44,7 +44,7 @@ $avro->declare('ambiguous.avro', 'id int, name text');
 like($avro->answer, qr/^\w{5} ERROR.*"name"/, 'a column that matches two fields in another letter case is an error');
 is($avro->answer('SELECT id FROM t'), 1, '... if the query needs it');
 $avro->declare('bzip2.avro', 'value int');
-like($avro->answer, qr/^0A000 .*"bzip2"/, 'another codec is refused by its name');
+is($avro->answer, 1, 'the codec bzip2 is read');
 
 # ---- files that no library would write ----
 

@@ -20,6 +20,8 @@ packages_missing() {
     has_header curl/curl.h || echo libcurl4-openssl-dev
     has_header lz4.h || echo liblz4-dev
     has_header md5.h || echo libmd-dev
+    has_header bzlib.h || echo libbz2-dev
+    has_header lzma.h || echo liblzma-dev
     has_header snappy-c.h || echo libsnappy-dev
     has_header zstd.h || echo libzstd-dev
     has_header zlib.h || echo zlib1g-dev

@@ -105,8 +105,11 @@ read_file(rc_bytes whole, size_t piece_size)
 		rc_bytes	input = piece;
 
 		seen.status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) : RC_OK;
-		while (seen.status == RC_OK && (seen.status = rc_avro_file_block(file, &input, &block, &err)) == RC_OK)
-			read_records(root, &block, &seen);
+		while (seen.status == RC_OK || seen.status == RC_INTERRUPTED)
+		{
+			if ((seen.status = rc_avro_file_block(file, &input, &block, &err)) == RC_OK)
+				read_records(root, &block, &seen);
+		}
 		must(seen.status != RC_AGAIN || input.len == 0);
 		golden_free(piece);
 	}

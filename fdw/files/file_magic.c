@@ -1,0 +1,124 @@
+/*
+ * file_magic.c
+ *		Recognizes a file's compression, and names the formats that are not read.
+ *
+ * The content decides, since downloads are often decompressed but keep their names.  A suffix, or a magic number that
+ * could begin a text, counts only if the file does not look like text.
+ */
+#include "files.h"
+
+/* Compressed data almost surely has a control character among so many bytes. */
+#define SAMPLE_SIZE		256
+
+/* POSIX's ustar header has its magic here. */
+#define TAR_MAGIC_AT	257
+
+#define CODEC_HINT		"Only gzip, zstd, bzip2, and Hadoop's deflate and snappy are decompressed."
+
+static bool
+has_at(rc_bytes bytes, Size at, const char *magic)
+{
+	return bytes.len >= at + strlen(magic) && memcmp(bytes.data + at, magic, strlen(magic)) == 0;
+}
+
+/* The other control characters serve as delimiters.  UTF-16 and Avro have zero bytes, but are read. */
+static bool
+looks_unreadable(rc_bytes head)
+{
+	if (has_at(head, 0, "\xFF\xFE") || has_at(head, 0, "\xFE\xFF") || has_at(head, 0, "Obj\x01"))
+		return false;
+	for (Size i = 0; i < Min(head.len, SAMPLE_SIZE); i++)
+	{
+		if (head.data[i] == 0 || (head.data[i] > '\r' && head.data[i] < 0x1A))
+			return true;
+	}
+	return false;
+}
+
+/* The frames that zstd skips, which pzstd writes first, have sixteen magic numbers (RFC 8878). */
+static rc_compression
+compression_by_magic(rc_bytes head)
+{
+	if (has_at(head, 0, "\x1f\x8b"))
+		return RC_COMPRESSION_GZIP;
+	if (has_at(head, 0, "\x28\xb5\x2f\xfd") || (has_at(head, 1, "\x2a\x4d\x18") && (head.data[0] & 0xF0) == 0x50))
+		return RC_COMPRESSION_ZSTD;
+	/* A block or the end of the stream follows bzip2's header. */
+	if (has_at(head, 0, "BZh") && (has_at(head, 4, "1AY&SY") || has_at(head, 4, "\x17\x72\x45\x38\x50\x90")))
+		return RC_COMPRESSION_BZIP2;
+	return has_at(head, 0, "\x78\x9c") && looks_unreadable(head) ? RC_COMPRESSION_DEFLATE : RC_COMPRESSION_NONE;
+}
+
+/* The header has the method 8, and is a multiple of 31 (RFC 1950). */
+static bool
+has_zlib_header(rc_bytes head)
+{
+	return head.len >= 2 && (head.data[0] & 0x8F) == 8 && (head.data[1] & 0x20) == 0 && (head.data[0] << 8 | head.data[1]) % 31 == 0;
+}
+
+static void
+refuse_format(const char *name, const char *hint)
+{
+	htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, hint, psprintf("file has the format of %s", name));
+}
+
+rc_compression
+htable_file_compression(rc_bytes head, const char *path)
+{
+	const HtableCodecSuffix *suffix = htable_codec_suffix(path);
+	rc_compression compression = compression_by_magic(head);
+
+	if (compression != RC_COMPRESSION_NONE || suffix == NULL)
+		return compression;
+	compression = suffix->compression;
+	if (head.len < 4 && compression != RC_COMPRESSION_NONE)
+		htable_file_cut_short("It is too short to be compressed.");
+	if ((compression == RC_COMPRESSION_DEFLATE && has_zlib_header(head)) || (compression == RC_COMPRESSION_BZIP2 && has_at(head, 0, "BZh")))
+		return compression;
+	if (compression == RC_COMPRESSION_GZIP || compression == RC_COMPRESSION_ZSTD || !looks_unreadable(head))
+		return RC_COMPRESSION_NONE;
+	htable_stream_refuse_binary(head);
+	if (compression == RC_COMPRESSION_NONE)
+		refuse_format(suffix->name, CODEC_HINT);
+	return compression;
+}
+
+void
+htable_stream_refuse_binary(rc_bytes head)
+{
+	static const struct
+	{
+		const char *magic;
+		const char *name;
+		const char *hint;
+		bool		may_be_text;
+		Size		at;
+	}			known[] = {
+		{"Obj\x01", "Avro", "Set the option \"format\" to \"avro\", or choose the files by a pattern in \"path\"."},
+		{"PAR1\x15", "Parquet", HTABLE_CONVERSION_HINT},
+		{"PAR1", "Parquet", HTABLE_CONVERSION_HINT, true},
+		{"PARE", "Parquet", HTABLE_CONVERSION_HINT, true},
+		{"ORC", "ORC", HTABLE_CONVERSION_HINT, true},
+		{"RCF\x01", "RCFile", HTABLE_CONVERSION_HINT, true},
+		{"ARROW1", "Arrow", HTABLE_CONVERSION_HINT, true},
+		{"SEQ\x06", "SequenceFile", "Convert it with \"hadoop fs -text\". Flume writes text with hdfs.fileType = DataStream.", true},
+		{"PK\x03\x04", "ZIP", "Unpack it. Save a spreadsheet as CSV."},
+		{"7z\xbc\xaf\x27\x1c", "7-Zip", "Unpack it."},
+		{"ustar", "tar", "Unpack it.", true, TAR_MAGIC_AT},
+		{"\xd0\xcf\x11\xe0", "Microsoft Office", "Save it as CSV."},
+		{"\xfd" "7zXZ", "xz", CODEC_HINT},
+		{"\x04\x22\x4d\x18", "LZ4", CODEC_HINT},
+		{"\x89LZO", "LZO", CODEC_HINT, true},
+		{"\x82SNAPPY", "snappy-java", CODEC_HINT, true},
+		{"sNaPpY", "framed Snappy", CODEC_HINT, true, 4}
+	};
+	rc_compression inner = compression_by_magic(head);
+
+	if (inner != RC_COMPRESSION_NONE)
+		refuse_format(rc_compression_name(inner), "It is compressed twice. Decompress it once.");
+	for (int i = 0; i < lengthof(known); i++)
+	{
+		if (has_at(head, known[i].at, known[i].magic) && (!known[i].may_be_text || looks_unreadable(head)))
+			refuse_format(known[i].name, known[i].hint);
+	}
+}

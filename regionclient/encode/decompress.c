@@ -1,0 +1,316 @@
+/*
+ * decompress.c
+ *		Puts the libraries for gzip, deflate, zstd, bzip2, xz and Snappy behind one interface.
+ *
+ * Streams may follow each other, as in files that were joined or appended to.  Hadoop's Snappy has neither a checksum
+ * nor an end mark, so each of its blocks counts as a stream.
+ * Upstream: Hadoop's DecompressorStream and BlockCompressorStream.
+ */
+#include "regionclient/base/bytes.h"
+
+#include <bzlib.h>
+#include <lzma.h>
+#include <snappy-c.h>
+#include <zlib.h>
+#include <zstd.h>
+
+/* A step takes and gives at most so many bytes, so that the host can check for interrupts. */
+#define STEP_SIZE		((size_t) 128 * 1024)
+
+/* This is added to zlib's bits of the window. */
+#define GZIP_HEADER		16
+
+/* xz's highest preset needs 65 MB.  zstd's library has the same limit by default. */
+#define XZ_MOST_MEMORY	((uint64_t) 128 * 1024 * 1024)
+
+/* A block of Snappy is its plain length, and chunks that each begin with their stored length. */
+#define LENGTH_SIZE		4
+
+struct rc_decompressor
+{
+	rc_host		host;
+	rc_compression compression;
+	bool		between_streams;
+	rc_buf		plain;
+
+	z_stream	zlib;
+	ZSTD_DStream *zstd;
+	bz_stream	bzip2;
+	lzma_stream xz;
+	lzma_allocator xz_allocator;
+
+	/* Snappy has these. */
+	size_t		limit;
+	rc_buf		gathered;		/* the beginning of a length or chunk */
+	size_t		block_left;		/* plain bytes that the block's further chunks must give */
+	size_t		chunk_size;		/* 0 if a length comes next */
+};
+
+static void
+skip(rc_bytes *input, size_t len)
+{
+	if (len > 0)
+		*input = rc_bytes_of(input->data + len, input->len - len);
+}
+
+static rc_status
+damaged(const char *reason, rc_error *err)
+{
+	return rc_error_set(err, RC_FILE_DAMAGED, "%s", reason);
+}
+
+/* ----- the libraries' memory ----- */
+
+static void *
+allocate(void *opaque, size_t count, size_t size)
+{
+	const rc_host *host = opaque;
+
+	return host->alloc(host->ctx, count * size);
+}
+
+static void *
+allocate_for_zlib(void *opaque, uInt count, uInt size)
+{
+	return allocate(opaque, count, size);
+}
+
+static void *
+allocate_for_bzip2(void *opaque, int count, int size)
+{
+	return allocate(opaque, (size_t) count, (size_t) size);
+}
+
+static void
+release(void *opaque, void *memory)
+{
+	const rc_host *host = opaque;
+
+	if (memory != NULL)
+		host->free(host->ctx, memory);
+}
+
+/* ----- the steps ----- */
+
+static rc_status
+step_zlib(rc_decompressor *d, rc_bytes *input, rc_error *err)
+{
+	z_stream   *z = &d->zlib;
+	int			result;
+
+	if (z->state == NULL && inflateInit2(z, MAX_WBITS + (d->compression == RC_COMPRESSION_GZIP ? GZIP_HEADER : 0)) != Z_OK)
+		return rc_no_memory(err);
+	z->next_in = (Bytef *) input->data;
+	z->avail_in = (uInt) input->len;
+	z->next_out = d->plain.data;
+	z->avail_out = STEP_SIZE;
+	result = inflate(z, Z_NO_FLUSH);
+	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
+		return result == Z_MEM_ERROR ? rc_no_memory(err) : damaged(z->msg != NULL ? z->msg : zError(result), err);
+	skip(input, input->len - z->avail_in);
+	d->plain.len = STEP_SIZE - z->avail_out;
+	d->between_streams = result == Z_STREAM_END;
+	if (d->between_streams)
+		inflateReset(z);
+	return RC_OK;
+}
+
+static rc_status
+step_zstd(rc_decompressor *d, rc_bytes *input, rc_error *err)
+{
+	ZSTD_inBuffer in = {input->data, input->len, 0};
+	ZSTD_outBuffer out = {d->plain.data, STEP_SIZE, 0};
+	size_t		result;
+
+	if (d->zstd == NULL && (d->zstd = ZSTD_createDStream()) == NULL)
+		return rc_no_memory(err);
+	result = ZSTD_decompressStream(d->zstd, &out, &in);
+	if (ZSTD_isError(result))
+		return damaged(ZSTD_getErrorName(result), err);
+	skip(input, in.pos);
+	d->plain.len = out.pos;
+	d->between_streams = result == 0;
+	return RC_OK;
+}
+
+static rc_status
+step_bzip2(rc_decompressor *d, rc_bytes *input, rc_error *err)
+{
+	bz_stream  *bz = &d->bzip2;
+	int			result;
+
+	if (bz->state == NULL && BZ2_bzDecompressInit(bz, 0, 0) != BZ_OK)
+		return rc_no_memory(err);
+	bz->next_in = (char *) input->data;
+	bz->avail_in = (unsigned) input->len;
+	bz->next_out = (char *) d->plain.data;
+	bz->avail_out = STEP_SIZE;
+	result = BZ2_bzDecompress(bz);
+	if (result != BZ_OK && result != BZ_STREAM_END)
+		return result == BZ_MEM_ERROR ? rc_no_memory(err) : damaged("invalid data or checksum", err);
+	skip(input, input->len - bz->avail_in);
+	d->plain.len = STEP_SIZE - bz->avail_out;
+	d->between_streams = result == BZ_STREAM_END;
+	if (d->between_streams)
+		BZ2_bzDecompressEnd(bz);
+	return RC_OK;
+}
+
+static rc_status
+step_xz(rc_decompressor *d, rc_bytes *input, rc_error *err)
+{
+	lzma_stream *xz = &d->xz;
+	lzma_ret	result;
+
+	if ((xz->internal == NULL || d->between_streams) && lzma_stream_decoder(xz, XZ_MOST_MEMORY, 0) != LZMA_OK)
+		return rc_no_memory(err);
+	xz->next_in = input->data;
+	xz->avail_in = input->len;
+	xz->next_out = d->plain.data;
+	xz->avail_out = STEP_SIZE;
+	result = lzma_code(xz, LZMA_RUN);
+	if (result == LZMA_MEM_ERROR)
+		return rc_no_memory(err);
+	if (result != LZMA_OK && result != LZMA_STREAM_END && result != LZMA_BUF_ERROR)
+		return damaged(result == LZMA_MEMLIMIT_ERROR ? "the dictionary is too large" : "invalid data or checksum", err);
+	skip(input, input->len - xz->avail_in);
+	d->plain.len = STEP_SIZE - xz->avail_out;
+	d->between_streams = result == LZMA_STREAM_END;
+	return RC_OK;
+}
+
+static rc_status
+chunk_too_large(const rc_decompressor *d, rc_error *err)
+{
+	return rc_error_set(err, RC_FILE_TOO_LARGE, "a chunk has more than %zu bytes", d->limit);
+}
+
+static rc_status
+take_snappy_length(rc_decompressor *d, size_t length, rc_error *err)
+{
+	if (d->block_left == 0)
+		d->block_left = length;
+	else if (length == 0 || length > snappy_max_compressed_length(d->block_left))
+		return damaged("invalid length of a chunk", err);
+	else
+		d->chunk_size = length;
+	return d->chunk_size > d->limit ? chunk_too_large(d, err) : RC_OK;
+}
+
+static rc_status
+take_snappy_chunk(rc_decompressor *d, rc_error *err)
+{
+	const char *chunk = (const char *) d->gathered.data;
+	size_t		len;
+
+	if (snappy_uncompressed_length(chunk, d->chunk_size, &len) != SNAPPY_OK || len > d->block_left)
+		return damaged("a chunk does not fit its block", err);
+	if (len > d->limit)
+		return chunk_too_large(d, err);
+	if (rc_buf_reserve(&d->plain, len) == NULL)
+		return rc_no_memory(err);
+	if (snappy_uncompress(chunk, d->chunk_size, (char *) d->plain.data, &len) != SNAPPY_OK)
+		return damaged("invalid data", err);
+	d->plain.len = len;
+	d->block_left -= len;
+	d->chunk_size = 0;
+	return RC_OK;
+}
+
+static rc_status
+step_snappy(rc_decompressor *d, rc_bytes *input, rc_error *err)
+{
+	size_t		missing = (d->chunk_size > 0 ? d->chunk_size : LENGTH_SIZE) - d->gathered.len;
+	size_t		taken = rc_min(missing, input->len);
+	rc_status	status;
+
+	rc_buf_put(&d->gathered, input->data, taken);
+	if (d->gathered.failed)
+		return rc_no_memory(err);
+	skip(input, taken);
+	d->between_streams = false;
+	if (taken < missing)
+		return RC_OK;
+	status = d->chunk_size > 0 ? take_snappy_chunk(d, err) : take_snappy_length(d, rc_load_u32(d->gathered.data), err);
+	d->gathered.len = 0;
+	d->between_streams = d->block_left == 0;
+	return status;
+}
+
+/* ----- the interface ----- */
+
+static const struct
+{
+	const char *name;
+	rc_status	(*step) (rc_decompressor *d, rc_bytes *input, rc_error *err);
+	bool		padded;			/* Zeros may follow a stream. */
+}			formats[] = {
+	[RC_COMPRESSION_GZIP] = {"gzip", step_zlib, true},
+	[RC_COMPRESSION_DEFLATE] = {"deflate", step_zlib, false},
+	[RC_COMPRESSION_ZSTD] = {"zstd", step_zstd, false},
+	[RC_COMPRESSION_BZIP2] = {"bzip2", step_bzip2, false},
+	[RC_COMPRESSION_XZ] = {"xz", step_xz, true},
+	[RC_COMPRESSION_SNAPPY] = {"snappy", step_snappy, false}
+};
+
+const char *
+rc_compression_name(rc_compression compression)
+{
+	return formats[compression].name;
+}
+
+rc_decompressor *
+rc_decompressor_open(const rc_host *host, rc_compression compression, size_t limit)
+{
+	rc_decompressor *d = host->alloc(host->ctx, sizeof(rc_decompressor));
+
+	if (d == NULL)
+		return NULL;
+	*d = (rc_decompressor) {
+		.host = *host,.compression = compression,.limit = limit,.plain.host = &d->host,.gathered.host = &d->host,
+		.zlib = {.zalloc = allocate_for_zlib,.zfree = release,.opaque = &d->host},
+		.bzip2 = {.bzalloc = allocate_for_bzip2,.bzfree = release,.opaque = &d->host},
+		.xz.allocator = &d->xz_allocator,.xz_allocator = {allocate, release, &d->host}
+	};
+	return d;
+}
+
+/* Each library accepts a stream that was never begun. */
+void
+rc_decompressor_close(rc_decompressor *d)
+{
+	if (d == NULL)
+		return;
+	inflateEnd(&d->zlib);
+	ZSTD_freeDStream(d->zstd);
+	BZ2_bzDecompressEnd(&d->bzip2);
+	lzma_end(&d->xz);
+	rc_buf_free(&d->plain);
+	rc_buf_free(&d->gathered);
+	release(&d->host, d);
+}
+
+rc_status
+rc_decompressor_step(rc_decompressor *d, rc_bytes *input, rc_bytes *plain, rc_error *err)
+{
+	size_t		offered = rc_min(input->len, STEP_SIZE);
+	rc_bytes	front = rc_bytes_of(input->data, offered);
+	rc_status	status = RC_OK;
+
+	d->plain.len = 0;
+	if (rc_buf_reserve(&d->plain, STEP_SIZE) == NULL)
+		return rc_no_memory(err);
+	while (d->between_streams && formats[d->compression].padded && front.len > 0 && front.data[0] == 0)
+		skip(&front, 1);
+	if (!d->between_streams || front.len > 0)
+		status = formats[d->compression].step(d, &front, err);
+	skip(input, offered - front.len);
+	*plain = rc_buf_bytes(&d->plain);
+	return status;
+}
+
+bool
+rc_decompressor_may_end(const rc_decompressor *d)
+{
+	return d->between_streams;
+}
