@@ -29,7 +29,9 @@ typedef struct rc_storage_config
 	const char *url;
 	const char *endpoint;		/* S3 is at http[s]://host[:port].  NULL means Amazon's server of the region. */
 	const char *region;			/* NULL means us-east-1. */
-	const char *credentials_file;	/* Without it, requests to S3 are not signed. */
+	bool		bucket_in_host; /* The bucket's name goes before the endpoint's host, not into the path. */
+	const char *headers;		/* S3 gets these, too: "name: value, ...". */
+	const char *credentials_file;	/* Without it, requests to S3 are not signed.  It may name a program, which is run. */
 	const char *profile;		/* NULL means "default". */
 	const char *proxy;			/* It has the form of an endpoint. */
 	const char *tls_ca;
@@ -41,6 +43,7 @@ typedef struct rc_storage_config
 /* These return a sentence that says why the URL is malformed, or NULL.  The sentence never quotes the URL. */
 extern const char *rc_storage_check_url(const char *url, rc_storage_kind *kind, bool *tls);
 extern const char *rc_storage_check_endpoint(const char *url, bool *tls);
+extern const char *rc_storage_check_headers(const char *text);
 
 /* Makes the client read its credentials again. */
 extern void rc_storage_renew(rc_client *client);
@@ -106,7 +109,7 @@ extern rc_transfer *rc_file_read_at_most(rc_file *file, uint64_t offset, size_t 
 /* Lists a directory.  S3 has no directories, so there a missing one is empty. */
 extern rc_transfer *rc_file_list(rc_file *directory);
 
-/* Creates or replaces a file, with its directories.  Readers see all of it or nothing. */
+/* Creates or replaces a file, with its directories.  In HDFS a part of it is visible until the transfer has succeeded. */
 extern rc_transfer *rc_file_write(rc_file *file, uint64_t size, rc_file_source source, void *ctx);
 
 /* Deletes a file or an empty directory.  It is no error if there is none. */

@@ -3,7 +3,7 @@
 
 usage: fake_storage.py DIRECTORY [CERTIFICATE KEY]
 
-It prints its port, and ends when its standard input does.  It only reads, takes any bucket for the directory, checks
+It prints its port, and ends when its standard input does.  It takes any bucket for the directory, checks
 no credentials, and answers requests to a proxy itself.  Each line of standard input is answered by one line:
 
     fault KIND COUNT PATTERN    the next COUNT requests that match the regular expression get the fault
@@ -41,6 +41,7 @@ class State:
     root: Path
     datanode: str = ''
     delay: float = 0
+    uploads: dict[Path, dict[int, bytes]] = field(default_factory=dict)
     faults: list[Fault] = field(default_factory=list)
     log: list[str] = field(default_factory=list)
     lock: threading.Lock = field(default_factory=threading.Lock)
@@ -66,6 +67,9 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
     def reply(self, code: int, body: str = '', headers: dict[str, str] | None = None) -> None:
+        if self.fault == 'lost':
+            self.close_connection = True
+            return
         self.send_response(code)
         for name, value in {'Content-Length': str(len(body.encode())), **(headers or {})}.items():
             self.send_header(name, value)
@@ -92,6 +96,8 @@ class Handler(BaseHTTPRequestHandler):
             self.refuse(403, 'AccessControlException', 'AccessDenied', 'Permission denied')
         elif self.fault == 'expired':
             self.refuse(400, 'InvalidToken', 'ExpiredToken', 'The provided token has expired.')
+        elif self.fault == 'late':
+            self.refuse(200, '', 'ServiceUnavailable', 'Please try again.')
         elif self.fault == 'echo':
             secrets = f'{self.headers["x-amz-security-token"]} {self.headers["Authorization"]}'
             self.refuse(400, 'SecurityException', 'InvalidToken', secrets)
@@ -139,7 +145,8 @@ class Handler(BaseHTTPRequestHandler):
         about = file.stat()
         offset = int(parameters.get('offset', 0))
         if parameters['op'] == 'GETFILESTATUS':
-            status = {'type': 'FILE', 'length': about.st_size, 'modificationTime': about.st_mtime_ns // 1000}
+            size = about.st_size - (self.fault == 'open')
+            status = {'type': 'FILE', 'length': size, 'modificationTime': about.st_mtime_ns // 1000}
             self.reply(200, json.dumps({'FileStatus': status}))
         elif offset >= about.st_size > 0:
             self.refuse(403, 'IOException', '', f'Offset={offset} out of the range [0, {about.st_size})')
@@ -163,6 +170,49 @@ class Handler(BaseHTTPRequestHandler):
             self.serve_hdfs(file, url.path, url.query)
         else:
             self.serve_s3(file)
+
+    def change(self, file: Path, query: dict[str, list[str]], content: bytes) -> None:
+        uploads, answer = self.state.uploads, '{"boolean": true}' if self.is_hdfs else ''
+        if 'uploads' in query:
+            uploads[file] = {}
+            answer = '<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>'
+        elif 'partNumber' in query:
+            uploads[file][int(query['partNumber'][0])] = content
+        elif self.command == 'POST':
+            file.write_bytes(b''.join(uploads.pop(file).values()))
+            answer = '<CompleteMultipartUploadResult></CompleteMultipartUploadResult>'
+        elif query.get('op') == ['MKDIRS']:
+            file.mkdir(exist_ok=True)
+        elif self.command == 'PUT':
+            file.write_bytes(content)
+        elif file.is_dir():
+            file.rmdir()
+        else:
+            file.unlink(missing_ok=True)
+        self.reply(200, answer, {'ETag': '"1"'})
+
+    def do_PUT(self) -> None:
+        url = urlsplit(self.path)
+        query = parse_qs(url.query, keep_blank_values=True)
+        content = self.rfile.read(int(self.headers['Content-Length'] or 0))
+        self.is_hdfs = url.path.startswith((NAMENODE, DATANODE))
+        self.fault = self.state.take_fault(f'{self.command} {self.path} {self.headers["Authorization"]}')
+        if self.plays_fault():
+            return
+        file = self.state.root / unquote(url.path.split('/', 3 if self.is_hdfs else 2)[-1])
+        is_outside = '..' in file.parts or not file.is_relative_to(self.state.root)
+        if is_outside or ('uploadId' in query and file not in self.state.uploads):
+            self.refuse(404, 'FileNotFoundException', 'NoSuchUpload', 'It does not exist')
+        elif url.path.startswith(NAMENODE) and query['op'] == ['CREATE']:
+            self.reply(307, headers={'Location': self.state.datanode + self.path.replace(NAMENODE, DATANODE)})
+        else:
+            self.change(file, query, content)
+
+    def do_POST(self) -> None:
+        self.do_PUT()
+
+    def do_DELETE(self) -> None:
+        self.do_PUT()
 
 
 class Server(ThreadingHTTPServer):

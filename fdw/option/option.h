@@ -252,9 +252,11 @@ typedef struct HtableServerOptions
 	char	   *quorum;			/* One of this and the next two is given. */
 	char	   *bootstrap;
 	char	   *storage;		/* This is a URL. */
-	char	   *endpoint;		/* This and the next four are as in rc_storage_config. */
+	char	   *endpoint;		/* This and the next six are as in rc_storage_config. */
 	char	   *region;
 	char	   *proxy;
+	char	   *s3_headers;
+	bool		bucket_in_host;
 	char	   *credentials_file;
 	char	   *profile;
 	char	   *znode_parent;

@@ -68,6 +68,13 @@ htable_check_region(const char *value, const char **must)
 }
 
 const char *
+htable_check_s3_headers(const char *value, const char **must)
+{
+	*must = "a list such as \"x-amz-server-side-encryption: aws:kms, x-amz-request-payer: requester\"";
+	return rc_storage_check_headers(value);
+}
+
+const char *
 htable_check_profile(const char *value, const char **must)
 {
 	*must = "the name of a profile in the credentials file";
@@ -133,7 +140,7 @@ const char *
 htable_storage_conflict(List *given, const HtableServerOptions *server)
 {
 	static const char *const of_remote[] = {"hosts", "connect_timeout", "rpc_timeout", "operation_timeout", "keep_connections", "proxy", NULL};
-	static const char *const of_s3[] = {"endpoint", "region", NULL};
+	static const char *const of_s3[] = {"endpoint", "region", "s3_headers", NULL};
 	rc_storage_kind kind = server->storage != NULL ? htable_storage_kind(server->storage) : RC_STORAGE_LOCAL;
 	const char *name = htable_option_first_given(given, of_clusters);
 
@@ -141,6 +148,8 @@ htable_storage_conflict(List *given, const HtableServerOptions *server)
 		return psprintf("\"%s\" has no meaning with \"storage\"", name);
 	if (kind != RC_STORAGE_S3 && (name = htable_option_first_given(given, of_s3)) != NULL)
 		return psprintf("\"%s\" needs \"storage\" to be in S3", name);
+	if (server->endpoint == NULL && htable_option_given(given, "bucket_in_host") != NULL)
+		return "\"bucket_in_host\" needs \"endpoint\"";
 	if (server->bulk_url != NULL && server->bulk_storage == NULL)
 		return "\"bulk_url\" needs \"bulk_storage\"";
 	if (server->storage == NULL)

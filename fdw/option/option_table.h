@@ -96,6 +96,7 @@ extern const char *htable_check_format(const char *value, const char **must);
 
 extern const char *htable_check_storage(const char *value, const char **must);
 extern const char *htable_check_endpoint(const char *value, const char **must);
+extern const char *htable_check_s3_headers(const char *value, const char **must);
 extern const char *htable_check_region(const char *value, const char **must);
 extern const char *htable_check_profile(const char *value, const char **must);
 extern const char *htable_check_bulk_storage(const char *value, const char **must);

@@ -35,6 +35,8 @@ htable_storage_config(const HtableServerOptions *options)
 		.url = remote ? pg_server_to_any(options->storage, (int) strlen(options->storage), PG_UTF8) : options->storage,
 		.endpoint = options->endpoint,
 		.region = options->region,
+		.bucket_in_host = options->bucket_in_host,
+		.headers = options->s3_headers,
 		.credentials_file = options->credentials_file,
 		.profile = options->profile,
 		.proxy = options->proxy,

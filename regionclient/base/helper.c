@@ -43,11 +43,24 @@
 #define MAX_DYING		16
 static pid_t dying[MAX_DYING];
 
+/* Takes the remains of a program and of the children in its group; false if one of them lives on. */
+static bool
+reap_group(pid_t pid, int *wstatus)
+{
+	int			status;
+	pid_t		done;
+
+	while ((done = waitpid(-pid, &status, WNOHANG)) > 0)
+		if (done == pid && wstatus != NULL)
+			*wstatus = status;
+	return done < 0;
+}
+
 static void
 reap_dying(void)
 {
 	for (int i = 0; i < MAX_DYING; i++)
-		if (dying[i] > 0 && waitpid(dying[i], NULL, WNOHANG) != 0)
+		if (dying[i] > 0 && reap_group(dying[i], NULL))
 			dying[i] = 0;
 }
 
@@ -76,15 +89,12 @@ reap(rc_helper *helper)
 	for (int i = 0; i <= DEATH_MS * 10; i++)
 	{
 		static const struct timespec tenth_ms = {0, 100000};
-		pid_t		done = waitpid(pid, &wstatus, WNOHANG);
 
-		if (done == pid)
+		if (reap_group(pid, &wstatus))
 			return wstatus;
-		if (done < 0 && errno != EINTR)
-			return 0;			/* the host takes the remains of all its children */
 		nanosleep(&tenth_ms, NULL);
 	}
-	kill(pid, SIGKILL);
+	kill(-pid, SIGKILL);
 	remember_dying(pid);
 	return -1;
 }
@@ -93,7 +103,7 @@ static void
 end_process(rc_helper *helper)
 {
 	if (helper->pid > 0)
-		kill(helper->pid, SIGKILL);
+		kill(-helper->pid, SIGKILL);
 	reap(helper);
 }
 

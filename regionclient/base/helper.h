@@ -3,8 +3,8 @@
  *		Runs a program that finds something out and ends: its output comes through a
  *		pipe in the client's epoll set, so nobody waits for it but rc_host.wait.
  *
- * The programs are htable_quorum and htable_ticket.  Each prints lines, the last
- * of which is "end".
+ * The programs are htable_quorum, htable_ticket and the shell of a credential_process.
+ * Each prints lines, the last of which is "end".
  */
 #ifndef RC_HELPER_H
 #define RC_HELPER_H

@@ -81,14 +81,9 @@ rc_hdfs_token_need(rc_transfer *transfer, rc_error *err)
 }
 
 void
-rc_hdfs_token_relax(rc_storage *storage)
+rc_hdfs_token_stop(rc_storage *storage)
 {
-	const rc_transfer *own = storage->hdfs.token_transfer;
-
-	for (const rc_transfer *transfer = storage->running; transfer != NULL; transfer = transfer->next)
-		if (transfer != own && transfer->awaited)
-			return;
-	if (own != NULL)
+	if (storage->hdfs.token_transfer != NULL)
 		close_token_transfer(&storage->hdfs);
 }
 

@@ -219,6 +219,8 @@ rc_local_run(rc_transfer *transfer, rc_error *err)
 			return list_directory(transfer, err);
 		case RC_FILE_WRITE:
 			return write_file(transfer, err);
+		case RC_FILE_MAKE_DIRECTORY:
+			return mkdir(transfer->file->name, 0700) == 0 && chmod(transfer->file->name, transfer->file->mode) == 0 ? RC_OK : failure(err);
 		default:
 			rc_local_close(transfer->file);
 			return remove(transfer->file->name) == 0 || errno == ENOENT ? RC_OK : failure(err);

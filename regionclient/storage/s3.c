@@ -48,11 +48,19 @@ address_object(rc_transfer *transfer, const char *path)
 	const rc_storage *storage = transfer->file->storage;
 	rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	bucket = storage->url.bucket;
-	bool		in_host = storage->config.endpoint == NULL && strspn((const char *) bucket.data, "abcdefghijklmnopqrstuvwxyz0123456789-") >= bucket.len;
+	bool		in_host = storage->config.endpoint != NULL ? storage->config.bucket_in_host :
+		strspn((const char *) bucket.data, "abcdefghijklmnopqrstuvwxyz0123456789-") >= bucket.len;
 	const char *rest;
 
 	if (storage->config.endpoint != NULL)
-		rc_url_parse_origin(storage->config.endpoint, &exchange->origin, &rest);
+	{
+		rc_origin	endpoint;
+
+		rc_url_parse_origin(storage->config.endpoint, &endpoint, &rest);
+		exchange->origin = endpoint;
+		if (in_host)
+			snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s.%.250s", RC_TEXT(bucket), endpoint.host);
+	}
 	else
 	{
 		exchange->origin = (rc_origin) {.port = 443,.tls = true};
@@ -123,6 +131,7 @@ prepare(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	rc_exchange *exchange = &transfer->exchange;
+	rc_status	status;
 
 	rc_exchange_reset(transfer);
 	address_object(transfer, transfer->operation == RC_FILE_LIST ? "" : transfer->file->path);
@@ -134,12 +143,17 @@ prepare(rc_transfer *transfer, rc_error *err)
 		exchange->method = "DELETE";
 	else
 		request_range(transfer);
+	if (storage->config.headers != NULL)
+		rc_s3_add_headers(exchange, storage->config.headers, transfer->operation == RC_FILE_WRITE && transfer->phase == RC_WRITE_BEGINS);
 	if (transfer->parts.failed || transfer->cursor.failed || exchange->target.failed)
 		return rc_no_memory(err);
 	if (storage->config.credentials_file == NULL)
 		return RC_OK;
 	if (rc_s3_keys_load(storage, err) != RC_OK)
 		return err->status;
+	if (storage->keys.command.len > 0 && (status = rc_s3_program_need(transfer, err)) != RC_OK)
+		return status;
+	transfer->token_number = storage->program_answers;
 	rc_s3_sign(exchange, &storage->keys, region_of(storage), time(NULL));
 	return RC_OK;
 }
@@ -211,13 +225,41 @@ status_of_error(rc_bytes name, int code)
 		{"InvalidAccessKeyId", RC_STORAGE_LOGIN}, {"SignatureDoesNotMatch", RC_STORAGE_LOGIN}, {"ExpiredToken", RC_STORAGE_LOGIN},
 		{"InvalidToken", RC_STORAGE_LOGIN}, {"RequestTimeTooSkewed", RC_STORAGE_LOGIN}, {"AuthorizationHeaderMalformed", RC_STORAGE_LOGIN},
 		{"SlowDown", RC_STORAGE_BUSY}, {"RequestTimeout", RC_STORAGE_FAILED}, {"InternalError", RC_STORAGE_FAILED},
+		{"TokenRefreshRequired", RC_STORAGE_LOGIN}, {"KMS.ThrottlingException", RC_STORAGE_BUSY}, {"OperationAborted", RC_STORAGE_FAILED},
+		{"IncompleteBody", RC_STORAGE_FAILED}, {"AccessDenied", RC_FILE_FORBIDDEN},
 		{"InvalidObjectState", RC_FILE_UNREADABLE}, {"PermanentRedirect", RC_FILE_UNREADABLE}
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 		if (rc_bytes_equal(name, rc_bytes_cstr(known[i].name)))
 			return known[i].status;
-	return rc_exchange_status(code);
+	return code / 100 == 2 ? RC_STORAGE_FAILED : rc_exchange_status(code);
+}
+
+/* A statement may outlast its keys, and the file or the program may have new ones by now. */
+static bool
+renews_keys(rc_transfer *transfer, rc_bytes error)
+{
+	rc_storage *storage = transfer->file->storage;
+	bool		outdated = rc_bytes_contain(error, "ExpiredToken") || rc_bytes_contain(error, "TokenRefreshRequired") ||
+		rc_bytes_contain(error, "InvalidAccessKeyId");
+
+	if (transfer->token_number == storage->program_answers)
+		storage->keys.renew_at = 0;
+	storage->keys.current = false;
+	return outdated && transfer->refused_logins++ == 0;
+}
+
+/* S3 forgets an upload that it has completed, so a completion whose response was lost may not be repeatable. */
+static bool
+restarts_upload(rc_transfer *transfer, rc_bytes error)
+{
+	if (transfer->phase != RC_WRITE_PUBLISHES || transfer->restarted || !rc_bytes_contain(error, "NoSuchUpload"))
+		return false;
+	transfer->restarted = true;
+	transfer->phase = RC_WRITE_BEGINS;
+	transfer->written = transfer->furthest = transfer->parts.len = transfer->cursor.len = 0;
+	return true;
 }
 
 /* The other elements of an error repeat the request, with its credentials. */
@@ -229,6 +271,7 @@ take_error(rc_transfer *transfer, rc_error *err)
 	rc_bytes	name = {NULL, 0};
 	rc_bytes	error;
 	rc_bytes	message;
+	rc_status	status;
 
 	if (rc_xml_find(rc_buf_bytes(&exchange->body), "Error", &error) && rc_xml_find(error, "Code", &name))
 		rc_text_append_bytes(&words, name);
@@ -239,11 +282,10 @@ take_error(rc_transfer *transfer, rc_error *err)
 		rc_text_append(&words, ": ");
 		rc_xml_text(message, &words);
 	}
-	if (!rc_bytes_equal(name, rc_bytes_cstr("ExpiredToken")) || transfer->grave_failures > 0)
-		return rc_exchange_error(transfer, status_of_error(name, exchange->code), &words, err);
-	/* A scan may outlast its temporary keys, and the file may have new ones by now. */
-	transfer->file->storage->keys.current = false;
-	return rc_exchange_error(transfer, RC_STORAGE_FAILED, &words, err);
+	status = status_of_error(name, exchange->code);
+	if (status == RC_STORAGE_LOGIN ? renews_keys(transfer, name) : restarts_upload(transfer, name))
+		status = RC_STORAGE_FAILED;
+	return rc_exchange_error(transfer, status, &words, err);
 }
 
 static rc_status
@@ -281,12 +323,13 @@ conclude(rc_transfer *transfer, rc_error *err)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	body = rc_buf_bytes(&exchange->body);
+	rc_bytes	error;
 
 	if (exchange->code == 416 && (transfer->operation == RC_FILE_STAT || transfer->operation == RC_FILE_READ))
 		return take_empty_range(transfer, err);
 	if (exchange->code == 404 && strcmp(exchange->method, "DELETE") == 0)
 		return RC_OK;
-	if (exchange->code / 100 != 2)
+	if (exchange->code / 100 != 2 || (transfer->operation == RC_FILE_WRITE && rc_xml_find(body, "Error", &error)))
 		return take_error(transfer, err);
 	switch (transfer->operation)
 	{

@@ -2,8 +2,8 @@
  * s3_keys.c
  *		Reads the keys for S3 from a file in the format of AWS's shared credentials file.
  *
- * Nothing else is ever consulted: neither the environment, nor the metadata of an instance, nor a program that
- * the file names.  Messages quote nothing of the file.
+ * Neither the environment nor the metadata of an instance is ever consulted.  A profile without keys may name a
+ * program, which s3_program.c runs.  Messages quote nothing of the file.
  */
 #include "storage_parts.h"
 
@@ -44,6 +44,11 @@ take_setting(rc_s3_keys *keys, rc_bytes line)
 	rc_bytes	rest;
 	size_t		len = 0;
 
+	if (is_name(name, "credential_process"))
+	{
+		keys->command.len = 0;
+		rc_text_append_bytes(&keys->command, trim(sign + 1, line.data + line.len));
+	}
 	if (key == NULL)
 		return true;
 	value = trim(sign + 1, line.data + line.len);
@@ -53,6 +58,16 @@ take_setting(rc_s3_keys *keys, rc_bytes line)
 	key->len = 0;
 	rc_text_append_bytes(key, rc_bytes_of(value.data, len));
 	return rest.len == 0 || rest.data[0] == '#' || rest.data[0] == ';';
+}
+
+/* AWS's config file, where credential_process usually is, has sections of the form "profile NAME". */
+static bool
+is_section(rc_bytes title, const char *profile)
+{
+	rc_reader	r;
+
+	rc_reader_init(&r, title);
+	return rc_bytes_equal(title, rc_bytes_cstr(profile)) || (rc_reader_take(&r, "profile ") && rc_bytes_equal(trim(r.at, r.end), rc_bytes_cstr(profile)));
 }
 
 bool
@@ -70,12 +85,15 @@ rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile)
 		const uint8_t *bracket = line.len > 0 && line.data[0] == '[' ? memchr(line.data, ']', line.len) : NULL;
 
 		if (bracket != NULL)
-			inside = rc_bytes_equal(trim(line.data + 1, bracket), rc_bytes_cstr(profile));
+			inside = is_section(trim(line.data + 1, bracket), profile);
 		else if (inside && !take_setting(keys, line))
 			return false;
 		at = line_end != NULL ? line_end + 1 : end;
 	}
-	return keys->id.len > 0 && keys->secret.len > 0 && !keys->session.failed;
+	if (keys->id.len == 0)
+		return keys->command.len > 0;
+	keys->command.len = 0;
+	return keys->secret.len > 0 && !keys->session.failed;
 }
 
 static void
@@ -92,18 +110,21 @@ rc_s3_keys_free(rc_s3_keys *keys)
 	erase(&keys->id);
 	erase(&keys->secret);
 	erase(&keys->session);
+	erase(&keys->command);
+	keys->renew_at = 0;
 	keys->current = false;
 }
 
-/* Returns why the file cannot be read, or NULL. */
+/* Returns why the file cannot be read, or NULL.  It is protected if only root and this user can change it. */
 static const char *
-read_text(int fd, rc_buf *text)
+read_text(int fd, rc_buf *text, bool *is_protected)
 {
 	struct stat about;
 	ssize_t		n = 1;
 
 	if (fd < 0 || fstat(fd, &about) != 0)
 		return strerror(errno);
+	*is_protected = (about.st_uid == 0 || about.st_uid == geteuid()) && (about.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 	if (!S_ISREG(about.st_mode) || (size_t) about.st_size > MOST_FILE_SIZE)
 		return "it is not a regular file of at most 1 MB";
 	if (rc_buf_reserve(text, (size_t) about.st_size + 1) == NULL)
@@ -113,27 +134,48 @@ read_text(int fd, rc_buf *text)
 	return n < 0 ? strerror(errno) : NULL;
 }
 
+/* The keys of a program stay while its command is the same.  *read is left with what is no longer needed. */
+static void
+adopt_keys(rc_storage *storage, rc_s3_keys *read)
+{
+	rc_s3_keys	old = storage->keys;
+
+	if (read->command.len == 0 || !rc_bytes_equal(rc_buf_bytes(&read->command), rc_buf_bytes(&old.command)))
+	{
+		rc_s3_program_stop(storage);
+		storage->keys = *read;
+		*read = old;
+	}
+	storage->keys.current = true;
+}
+
 rc_status
 rc_s3_keys_load(rc_storage *storage, rc_error *err)
 {
 	const char *path = storage->config.credentials_file;
 	const char *profile = storage->config.profile != NULL ? storage->config.profile : DEFAULT_PROFILE;
 	rc_buf		text = {.host = &storage->client->host};
+	rc_s3_keys	keys = {.id = text,.secret = text,.session = text,.command = text};
+	bool		is_protected = false;
 	const char *reason;
 	int			fd;
 
 	if (storage->keys.current)
 		return RC_OK;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	reason = read_text(fd, &text);
+	reason = read_text(fd, &text, &is_protected);
 	if (fd >= 0)
 		close(fd);
-	storage->keys.current = reason == NULL && rc_s3_keys_parse(&storage->keys, rc_buf_bytes(&text), profile);
-	erase(&text);
 	if (reason != NULL)
-		return rc_error_set(err, RC_STORAGE_LOGIN, "could not read credentials file \"%s\": %s", path, reason);
-	if (!storage->keys.current)
-		return rc_error_set(err, RC_STORAGE_LOGIN, "credentials file \"%s\" has no valid aws_access_key_id and aws_secret_access_key in profile \"%s\"",
-							path, profile);
-	return RC_OK;
+		rc_error_set(err, RC_STORAGE_LOGIN, "could not read credentials file \"%s\": %s", path, reason);
+	else if (!rc_s3_keys_parse(&keys, rc_buf_bytes(&text), profile))
+		rc_error_set(err, RC_STORAGE_LOGIN, "credentials file \"%s\" has no valid aws_access_key_id and aws_secret_access_key, "
+					 "or credential_process, in profile \"%s\"", path, profile);
+	else if (keys.command.len > 0 && !is_protected)
+		rc_error_set(err, RC_STORAGE_LOGIN, "credentials file \"%s\" has a credential_process, so only root or the server's user may own and write it", path);
+	else
+		adopt_keys(storage, &keys);
+	erase(&text);
+	rc_s3_keys_free(&keys);
+	return storage->keys.current ? RC_OK : RC_STORAGE_LOGIN;
 }

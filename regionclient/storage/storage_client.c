@@ -18,12 +18,18 @@ rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *
 		return rc_no_memory(err);
 	storage->client = client;
 	storage->config = *config;
-	storage->hdfs.token = storage->keys.id = storage->keys.secret = storage->keys.session = empty;
+	storage->hdfs.token = storage->keys.id = storage->keys.secret = storage->keys.session = storage->keys.command = empty;
+	rc_helper_init(&storage->program, client, "credential_process");
 	reason = rc_url_parse_storage(config->url, &storage->url);
 	if (reason == NULL && config->endpoint != NULL)
 		reason = rc_storage_check_endpoint(config->endpoint, &tls);
 	if (reason == NULL && config->proxy != NULL)
 		reason = rc_storage_check_endpoint(config->proxy, &tls);
+	if (reason == NULL && config->headers != NULL)
+		reason = rc_storage_check_headers(config->headers);
+	if (reason == NULL && config->bucket_in_host && config->endpoint != NULL &&
+		storage->url.bucket.len + strlen(config->endpoint) >= sizeof(storage->url.origins[0].host))
+		reason = "The bucket and the endpoint are too long for a host name.";
 	if (reason != NULL)
 		return rc_error_set(err, RC_INVALID, "%s", reason);
 	if (storage->url.kind != RC_STORAGE_LOCAL)
@@ -34,13 +40,23 @@ rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *
 }
 
 void
+rc_storage_relax(rc_storage *storage)
+{
+	for (const rc_transfer *transfer = storage->running; transfer != NULL; transfer = transfer->next)
+		if (transfer != storage->hdfs.token_transfer && transfer->awaited)
+			return;
+	rc_hdfs_token_stop(storage);
+	rc_s3_program_stop(storage);
+}
+
+void
 rc_storage_destroy(rc_client *client)
 {
 	rc_storage *storage = client->storage;
 
 	if (storage == NULL)
 		return;
-	rc_hdfs_token_relax(storage);
+	rc_storage_relax(storage);
 	rc_file_close(storage->hdfs.root);
 	if (storage->http != NULL)
 		storage->config.http->close(storage->http);

@@ -10,6 +10,7 @@
 #define RC_STORAGE_PARTS_H
 
 #include "http_library.h"
+#include "regionclient/base/helper.h"
 #include "regionclient/wire/listing.h"
 
 /* ----- storage_url.c ----- */
@@ -57,6 +58,7 @@ typedef enum rc_operation
 	RC_FILE_LIST,
 	RC_FILE_WRITE,
 	RC_FILE_DELETE,
+	RC_FILE_MAKE_DIRECTORY,		/* It gets the mode of the rc_file.  S3 has no directories. */
 	RC_FILE_GET_TOKEN,			/* This and the next concern a delegation token of HDFS. */
 	RC_FILE_CANCEL_TOKEN
 } rc_operation;
@@ -86,6 +88,8 @@ typedef struct rc_s3_keys
 	rc_buf		id;
 	rc_buf		secret;
 	rc_buf		session;
+	rc_buf		command;		/* credential_process; empty if the file has keys */
+	int64_t		renew_at;		/* The command's keys are used until then, in seconds since 1970. */
 } rc_s3_keys;
 
 typedef struct rc_hdfs_state
@@ -111,6 +115,9 @@ typedef struct rc_storage
 	rc_resolved resolved[RC_RESOLVED_HOSTS];
 	rc_hdfs_state hdfs;
 	rc_s3_keys	keys;
+	rc_helper	program;		/* runs keys.command */
+	bool		program_started;	/* Its answer has not been taken yet. */
+	uint64_t	program_answers;
 } rc_storage;
 
 struct rc_file
@@ -180,11 +187,12 @@ struct rc_transfer
 	rc_file_source source;
 	void	   *source_ctx;
 	rc_write_phase phase;
+	bool		restarted;		/* An upload in parts has been begun again. */
 	rc_buf		parts;			/* This is the XML of the parts that S3 has taken, or a buffer. */
 
 	rc_listing	listing;
 	size_t		listed;			/* The earlier pages had so many entries. */
-	rc_buf		cursor;			/* This is the key of the next page, the id of an upload, or a temporary path. */
+	rc_buf		cursor;			/* This is the key of the next page, the id of an upload, or the path being written. */
 
 	/* Remote transfers are retried. */
 	bool		awaited;
@@ -193,10 +201,11 @@ struct rc_transfer
 	int64_t		wake;			/* There is no new attempt before this time. */
 	int			failures;		/* This counts them since the last progress. */
 	int			grave_failures;
+	int			refused_logins;
 	size_t		namenode;
 	char		excluded[256];	/* The NameNode is asked not to choose the DataNode at this address. */
 	unsigned	ticket_run;
-	uint64_t	token_number;	/* The last request had this token. */
+	uint64_t	token_number;	/* The last request had this token, or this answer of the program. */
 	rc_exchange exchange;
 };
 
@@ -230,6 +239,9 @@ extern void rc_storage_destroy(rc_client *client);
 extern int64_t rc_storage_next_tick(const rc_client *client);
 extern int64_t rc_storage_idle_since(const rc_client *client);
 extern bool rc_storage_close_idle(rc_client *client);
+
+/* Stops asking for a token or for keys if no transfer waits for them. */
+extern void rc_storage_relax(rc_storage *storage);
 
 /* ----- transfer.c ----- */
 
@@ -278,12 +290,29 @@ extern rc_status rc_hdfs_token_need(rc_transfer *transfer, rc_error *err);
 /* Adds the header that authenticates a request by Kerberos. */
 extern rc_status rc_hdfs_token_negotiate(rc_transfer *transfer, rc_error *err);
 
-/* Ends the request for a token if no transfer waits for it. */
-extern void rc_hdfs_token_relax(rc_storage *storage);
+/* Ends the request for a token, if there is one. */
+extern void rc_hdfs_token_stop(rc_storage *storage);
+
+/* ----- s3_headers.c ----- */
+
+/* Returns whether the text can be a signed header's value as it is. */
+extern bool rc_s3_is_word(rc_bytes text);
+
+/* The text has passed rc_storage_check_headers. */
+extern void rc_s3_add_headers(rc_exchange *exchange, const char *text, bool creates);
+
+/* ----- s3_program.c ----- */
+
+/* Returns RC_OK once the storage has unexpired keys from its command, and RC_AGAIN until then. */
+extern rc_status rc_s3_program_need(rc_transfer *transfer, rc_error *err);
+extern void rc_s3_program_stop(rc_storage *storage);
+
+/* Returns what is wrong with a program's output, or NULL.  The time is in seconds since 1970. */
+extern const char *rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now);
 
 /* ----- s3_keys.c, s3_signature.c ----- */
 
-/* Reads a profile of a credentials file from its text.  It returns false if that lacks a key or is malformed. */
+/* Reads a profile of a credentials file from its text.  It returns false if that has neither keys nor a command, or is malformed. */
 extern bool rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile);
 extern rc_status rc_s3_keys_load(rc_storage *storage, rc_error *err);
 extern void rc_s3_keys_free(rc_s3_keys *keys);

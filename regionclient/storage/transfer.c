@@ -50,6 +50,7 @@ describe_failure(const rc_transfer *transfer, rc_error *err)
 {
 	static const char *const attempts[] = {
 		[RC_FILE_STAT] = "read file",[RC_FILE_READ] = "read file",[RC_FILE_LIST] = "list directory",[RC_FILE_WRITE] = "write file",
+		[RC_FILE_MAKE_DIRECTORY] = "create directory",
 		[RC_FILE_DELETE] = "delete file",[RC_FILE_GET_TOKEN] = "get a delegation token for",[RC_FILE_CANCEL_TOKEN] = "cancel the delegation token for"
 	};
 	const char *name = transfer->file->name;
@@ -93,7 +94,7 @@ void
 rc_transfer_progress(rc_transfer *transfer)
 {
 	transfer->progress_at = transfer->heard_at = rc_client_now(storage_of(transfer)->client);
-	transfer->failures = transfer->grave_failures = 0;
+	transfer->failures = transfer->grave_failures = transfer->refused_logins = 0;
 }
 
 /* Each NameNode is tried once without a pause, and a single server twice. */
@@ -150,7 +151,9 @@ give_up(rc_transfer *transfer, int64_t now)
 	rc_error   *err = &transfer->error;
 	long long	waited = now - transfer->progress_at;
 
-	if (transfer->failures == 0)
+	if (storage_of(transfer)->program_started)
+		rc_error_set(err, RC_STORAGE_LOGIN, "credential_process gave no answer in time");
+	else if (transfer->failures == 0)
 		rc_error_set(err, RC_STORAGE_BUSY, "no response in %lld ms", waited);
 	else
 		rc_error_set(err, err->status, "%s (retried for %lld ms)", err->message, waited);
@@ -444,7 +447,7 @@ rc_transfer_abandon(rc_transfer *transfer)
 		return;
 	transfer->phase = RC_WRITE_CLEANS_UP;
 	transfer->awaited = transfer->exchange.redirected = false;
-	transfer->wake = transfer->failures = transfer->grave_failures = 0;
+	transfer->wake = transfer->failures = transfer->grave_failures = transfer->refused_logins = 0;
 	start_running(transfer);
 }
 
@@ -462,5 +465,5 @@ rc_transfer_close(rc_transfer *transfer)
 	rc_buf_free(&transfer->parts);
 	rc_buf_free(&transfer->cursor);
 	rc_client_free(storage->client, transfer);
-	rc_hdfs_token_relax(storage);
+	rc_storage_relax(storage);
 }

@@ -2,8 +2,8 @@
  * webhdfs.c
  *		The requests of WebHDFS for each operation, and what its responses mean.
  *
- * A NameNode redirects reads and uploads to a DataNode; HttpFS answers them itself.  An upload that breaks
- * leaves a short file that looks whole, so a file is written under another name and then renamed.
+ * A NameNode redirects reads and uploads to a DataNode; HttpFS answers them itself.  Each request can be repeated
+ * if its response is lost.  RENAME could not, so a file is written under its own name.
  * Upstream: the WebHDFS REST API of Apache Hadoop; NamenodeWebHdfsMethods, ExceptionHandler.
  */
 #include "storage_parts.h"
@@ -39,8 +39,7 @@ static void
 begin_request(rc_transfer *transfer, const char *method, const char *operation)
 {
 	rc_exchange *exchange = &transfer->exchange;
-	rc_bytes	path = is_of_token(transfer) ? rc_bytes_cstr("/") :
-		transfer->operation == RC_FILE_WRITE ? rc_buf_bytes(&transfer->cursor) : rc_bytes_cstr(transfer->file->path);
+	rc_bytes	path = rc_bytes_cstr(is_of_token(transfer) ? "/" : transfer->file->path);
 
 	exchange->method = method;
 	exchange->has_body = strcmp(method, "PUT") == 0;
@@ -53,14 +52,9 @@ static void
 request_write(rc_transfer *transfer)
 {
 	if (transfer->cursor.len == 0)
-		rc_text_append(&transfer->cursor, "%s.%08x._COPYING_", transfer->file->path, rc_client_random(transfer->file->storage->client));
+		rc_text_append(&transfer->cursor, "%s", transfer->file->path);
 	if (transfer->phase == RC_WRITE_CLEANS_UP)
 		begin_request(transfer, "DELETE", "DELETE");
-	else if (transfer->phase == RC_WRITE_PUBLISHES)
-	{
-		begin_request(transfer, "PUT", "RENAME&renameoptions=OVERWRITE");
-		add_parameter(&transfer->exchange, "destination", rc_bytes_cstr(transfer->file->path));
-	}
 	else
 	{
 		begin_request(transfer, "PUT", "CREATE&overwrite=true");
@@ -93,6 +87,10 @@ request_operation(rc_transfer *transfer)
 			break;
 		case RC_FILE_DELETE:
 			begin_request(transfer, "DELETE", "DELETE");
+			break;
+		case RC_FILE_MAKE_DIRECTORY:
+			begin_request(transfer, "PUT", "MKDIRS");
+			rc_text_append(&exchange->target, "&permission=%o", (unsigned) transfer->file->mode);
 			break;
 		case RC_FILE_GET_TOKEN:
 			begin_request(transfer, "GET", "GETDELEGATIONTOKEN");
@@ -242,7 +240,7 @@ take_exception(rc_transfer *transfer, rc_error *err)
 	if (status == RC_STORAGE_LOGIN && transfer->exchange.code == 401 && !rc_login_by_kerberos(storage->client))
 		rc_text_append(&words, "%sthe server requires authentication", words.len > 0 ? ": " : "");
 	rc_exchange_error(transfer, status, &words, err);
-	if (status != RC_STORAGE_LOGIN || !rc_login_by_kerberos(storage->client) || is_of_token(transfer) || transfer->grave_failures >= 2)
+	if (status != RC_STORAGE_LOGIN || !rc_login_by_kerberos(storage->client) || is_of_token(transfer) || transfer->refused_logins++ >= 2)
 		return status;
 	/* The token may have expired, or may not have reached a NameNode that has just become active. */
 	if (transfer->token_number == storage->hdfs.token_number)
@@ -282,21 +280,19 @@ take_bytes(rc_transfer *transfer, rc_error *err)
 static rc_status
 take_write(rc_transfer *transfer, bool redirected, rc_error *err)
 {
-	rc_bytes	done;
-
 	if (uploads(transfer) && !redirected)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server does not say where to send the content");
-	if (uploads(transfer))
-	{
-		transfer->phase = RC_WRITE_PUBLISHES;
-		rc_transfer_progress(transfer);
-		return RC_AGAIN;
-	}
-	/* HttpFS ignores the option of RENAME, and so does not replace a file. */
-	if (transfer->phase == RC_WRITE_PUBLISHES && rc_json_find(rc_buf_bytes(&transfer->exchange.body), "boolean", &done) &&
-		!rc_bytes_equal(done, rc_bytes_cstr("true")))
-		return rc_error_set(err, RC_FILE_UNREADABLE, "the server did not rename the upload");
 	return RC_OK;
+}
+
+static rc_status
+take_boolean(rc_transfer *transfer, rc_error *err)
+{
+	rc_bytes	done;
+
+	if (!rc_json_find(rc_buf_bytes(&transfer->exchange.body), "boolean", &done))
+		return malformed(err);
+	return rc_bytes_equal(done, rc_bytes_cstr("true")) ? RC_OK : rc_error_set(err, RC_FILE_UNREADABLE, "the server refuses without a reason");
 }
 
 static rc_status
@@ -338,6 +334,8 @@ conclude(rc_transfer *transfer, rc_error *err)
 			return rc_transfer_take_page(transfer, rc_listing_webhdfs(&transfer->listing, rc_buf_bytes(&exchange->body), &exchange->text), err);
 		case RC_FILE_WRITE:
 			return take_write(transfer, redirected, err);
+		case RC_FILE_MAKE_DIRECTORY:
+			return take_boolean(transfer, err);
 		case RC_FILE_GET_TOKEN:
 			return take_token(transfer, err);
 		default:

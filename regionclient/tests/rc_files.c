@@ -110,6 +110,7 @@ take_option(const char *name, const char *value)
 		const char *name;
 		const char **value;
 	}			options[] = {
+		{"--headers", &storage.headers},
 		{"--endpoint", &storage.endpoint}, {"--credentials", &storage.credentials_file}, {"--tls-ca", &storage.tls_ca}, {"--user", &config.user},
 		{"--keytab", &security.keytab}, {"--principal", &security.principal}, {"--ticket-program", &security.ticket_program}
 	};

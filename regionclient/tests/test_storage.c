@@ -32,7 +32,7 @@ test_signature(void)
 {
 	static const char file[] = "\xEF\xBB\xBF# A comment.\n[other]\naws_session_token = no\n[ default ]\r\nregion = x\nAWS_ACCESS_KEY_ID=AKIAIOSFODNN7EXAMPLE\r\n"
 		"aws_secret_access_key = wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY ; A comment.";
-	rc_s3_keys	keys = {false, empty, empty, empty};
+	rc_s3_keys	keys = {.id = empty,.secret = empty,.session = empty,.command = empty};
 	rc_exchange exchange = {.method = "GET",.origin = {"examplebucket.s3.amazonaws.com", 443, true},.target = empty,.headers = empty};
 
 	ok(!rc_s3_keys_parse(&keys, rc_bytes_cstr(file), "other"), "a profile without keys is refused");

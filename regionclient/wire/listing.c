@@ -160,6 +160,24 @@ parse_time(rc_bytes text, int64_t *ms)
 	return true;
 }
 
+bool
+rc_listing_iso_time(rc_bytes text, int64_t *ms)
+{
+	size_t		zone = text.len - strlen("+00:00");
+	uint64_t	hours;
+	uint64_t	minutes;
+	char		local[48];
+
+	if (zone >= sizeof(local) - 1 || (text.data[zone] != '+' && text.data[zone] != '-'))
+		return parse_time(text, ms);
+	snprintf(local, sizeof(local), "%.*sZ", (int) zone, (const char *) text.data);
+	if (!parse_time(rc_bytes_cstr(local), ms) || !rc_text_number(rc_bytes_of(text.data + zone + 1, 2), &hours) ||
+		!rc_text_number(rc_bytes_of(text.data + zone + 4, 2), &minutes))
+		return false;
+	*ms += (int64_t) (hours * 60 + minutes) * (text.data[zone] == '+' ? -60000 : 60000);
+	return true;
+}
+
 int64_t
 rc_listing_http_time(const char *text)
 {

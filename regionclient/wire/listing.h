@@ -30,6 +30,9 @@ extern bool rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, r
 /* Reads a FileStatus of WebHDFS, except for its name. */
 extern bool rc_listing_webhdfs_status(rc_bytes status, rc_file_entry *entry);
 
+/* Reads a time of RFC 3339, which ends in "Z" or an offset, in ms since 1970. */
+extern bool rc_listing_iso_time(rc_bytes text, int64_t *ms);
+
 /* Returns a time of the form "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110) in ms since 1970, or 0 if it is malformed. */
 extern int64_t rc_listing_http_time(const char *text);
 

@@ -14,7 +14,6 @@
 #include <stdio.h>
 #include <strings.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 
 #include "regionclient/link/login.h"
 #include "regionclient/storage/storage_parts.h"
@@ -42,13 +41,25 @@ is_text(rc_bytes bytes, const char *text)
 	return rc_bytes_equal(bytes, rc_bytes_cstr(text));
 }
 
-/* With Kerberos, the delegation token makes the region server act as the owner of the files in HDFS. */
+/* HttpFS issues tokens of its own, which NameNodes refuse.  Unlike theirs, these name no service. */
+static bool
+has_gateway_token(const rc_bulkload *load)
+{
+	rc_buf		decoded = {.host = &load->cluster->host};
+	rc_hadoop_token token;
+	bool		found = rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token) && token.service.len == 0;
+
+	rc_buf_free(&decoded);
+	return found;
+}
+
+/* With Kerberos, a NameNode's token makes the region server act as the owner of the files.  Without one it acts as itself. */
 static bool
 has_other_owner(const rc_bulkload *load)
 {
 	if (storage_url(load)->kind != RC_STORAGE_HDFS)
 		return storage_url(load)->kind == RC_STORAGE_LOCAL;
-	return !rc_login_by_kerberos(load->storage) && strcmp(load->storage->config.user, load->cluster->config.user) != 0;
+	return rc_login_by_kerberos(load->storage) ? has_gateway_token(load) : strcmp(load->storage->config.user, load->cluster->config.user) != 0;
 }
 
 /* ----- names ----- */
@@ -119,22 +130,29 @@ refuse_directory(const rc_bulkload *load, const char *reason, rc_error *err)
 	return rc_error_set(err, RC_INVALID, "HBase's staging directory \"%s\" %s the storage \"%.150s\"", directory, reason, load->storage->storage->config.url);
 }
 
-/* An upload would make the directory in a file system that is not HBase's.  S3 has no directories to look for. */
+/*
+ * Makes the load's own directory, or looks for HBase's.  An upload would make the first with a mode that lets others in,
+ * and the second in a file system that is not HBase's.  S3 has no directories.
+ */
 static rc_status
-check_presence(rc_bulkload *load, rc_error *err)
+ensure_directory(rc_bulkload *load, rc_error *err)
 {
+	bool		is_own = load->url.len > 0;
 	rc_status	status;
 
 	if (storage_url(load)->kind == RC_STORAGE_S3)
 		return RC_OK;
 	if (load->file == NULL && (load->file = rc_file_open(load->storage, (const char *) load->path.data, NULL)) == NULL)
 		return rc_no_memory(err);
-	if (load->transfer == NULL && (load->transfer = rc_file_list(load->file)) == NULL)
+	load->file->mode = HIDDEN_DIRECTORY_MODE;
+	if (load->transfer == NULL)
+		load->transfer = is_own ? rc_transfer_begin(load->file, &(rc_transfer) {.operation = RC_FILE_MAKE_DIRECTORY}) : rc_file_list(load->file);
+	if (load->transfer == NULL)
 		return rc_no_memory(err);
 	status = rc_transfer_await(load->transfer, err);
 	if (status != RC_INTERRUPTED)
 		rc_bulk_close_file(load);
-	return status == RC_FILE_MISSING ? refuse_directory(load, "does not exist in", err) : status;
+	return status == RC_FILE_MISSING && !is_own ? refuse_directory(load, "does not exist in", err) : status;
 }
 
 static rc_status
@@ -147,15 +165,13 @@ use_staging_directory(rc_bulkload *load, rc_error *err)
 	if (!rc_hadoop_url_parse(rc_buf_bytes(&load->bulk_token), &url) || !lies_below(&url, storage_url(load)))
 		return refuse_directory(load, "does not lie below", err);
 	rc_text_append_bytes(&load->path, rc_bytes_of(url.path.data + skipped, url.path.len - skipped));
-	return load->directory.failed || load->path.failed ? rc_no_memory(err) : check_presence(load, err);
+	return load->directory.failed || load->path.failed ? rc_no_memory(err) : ensure_directory(load, err);
 }
 
-/* A local directory is made here, because an upload would leave its mode to the umask. */
 static rc_status
 use_own_directory(rc_bulkload *load, rc_error *err)
 {
 	char		name[RC_BULK_RANDOM_SIZE];
-	rc_file    *directory;
 	rc_status	status = make_random_name(name, err);
 
 	if (status != RC_OK)
@@ -163,20 +179,14 @@ use_own_directory(rc_bulkload *load, rc_error *err)
 	/* Hadoop's tools, and tables of files, skip a name that begins with an underscore. */
 	rc_text_append(&load->path, "_htable_bulk_%s", name);
 	rc_text_append(&load->directory, "%s/_htable_bulk_%s", (const char *) load->url.data, name);
-	if (load->path.failed || load->directory.failed || (directory = rc_file_open(load->storage, (const char *) load->path.data, NULL)) == NULL)
-		return rc_no_memory(err);
-	if (storage_url(load)->kind == RC_STORAGE_LOCAL && (mkdir(directory->name, 0700) != 0 || chmod(directory->name, HIDDEN_DIRECTORY_MODE) != 0))
-		status = rc_error_set(err, errno == ENOENT ? RC_FILE_MISSING : errno == EACCES ? RC_FILE_FORBIDDEN : RC_FILE_UNREADABLE,
-							  "could not create directory \"%s\": %s", directory->name, strerror(errno));
-	rc_file_close(directory);
-	return status;
+	return load->path.failed || load->directory.failed ? rc_no_memory(err) : ensure_directory(load, err);
 }
 
 rc_status
 rc_bulk_choose_directory(rc_bulkload *load, rc_error *err)
 {
 	if (load->prefix[0] != '\0')
-		return load->transfer != NULL ? check_presence(load, err) : RC_OK;
+		return load->transfer != NULL ? ensure_directory(load, err) : RC_OK;
 	if (make_random_name(load->prefix, err) != RC_OK)
 		return err->status;
 	return load->url.len > 0 ? use_own_directory(load, err) : use_staging_directory(load, err);
@@ -236,7 +246,8 @@ end_request(rc_bulkload *load, rc_error *err)
 	rc_hadoop_token token;
 	rc_hadoop_url url;
 	rc_bytes	name;
-	bool		has_token = rc_storage_has_token(load->storage) && rc_hadoop_url_parse(rc_buf_bytes(&load->directory), &url) && is_text(url.scheme, "hdfs");
+	bool		has_token = rc_storage_has_token(load->storage) && !has_gateway_token(load) &&
+		rc_hadoop_url_parse(rc_buf_bytes(&load->directory), &url) && is_text(url.scheme, "hdfs");
 	bool		good = !has_token || rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token);
 	bool		lacks_memory;
 
@@ -246,7 +257,7 @@ end_request(rc_bulkload *load, rc_error *err)
 		if (is_nameservice(url.authority, storage_url(load), &name))
 			rc_text_append(&service, NAMESERVICE_PREFIX "%.*s", RC_TEXT(name));
 		else
-			rc_text_append_bytes(&service, token.service.len > 0 ? token.service : url.authority);
+			rc_text_append_bytes(&service, token.service);
 		token.service = rc_buf_bytes(&service);
 	}
 	/* A file outside of the staging directory may be in another encryption zone, and only its owner can change its mode. */

@@ -108,10 +108,12 @@ loads('a load goes through a local directory');
 webhdfs('PUT', '/tmp/bulk?op=MKDIRS&permission=777');
 use_storage("hdfs://127.0.0.1:$port{namenode}/tmp/bulk", "storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/tmp/bulk'", "user 'loader'");
 $outside = sub { names_in('/tmp/bulk') };
-loads('a load goes through another directory of HDFS');
+loads('a load goes through another directory of HDFS',
+	sub { like(webhdfs('GET', '/tmp/bulk?op=LISTSTATUS'), qr/"permission":"711"/, 'other users can neither list nor replace staged files') });
 
 my $bucket = $ENV{HTABLE_S3_BUCKET} // BAIL_OUT('the cluster cannot read S3: run ./sandbox test full/bulk_cluster');
-use_storage("s3a://$bucket/bulk", "storage 's3://$bucket/bulk', endpoint '$ENV{HTABLE_S3_ENDPOINT}'", "credentials_file '$ENV{HTABLE_S3_CREDENTIALS}'");
+use_storage("s3a://$bucket/bulk", "storage 's3://$bucket/bulk', endpoint '$ENV{HTABLE_S3_ENDPOINT}', s3_headers 'x-amz-tagging: a=b, x-amz-request-payer: requester'",
+	"credentials_file '$ENV{HTABLE_S3_CREDENTIALS}'");
 $db->do("CREATE SERVER bucket FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 's3://$bucket', endpoint '$ENV{HTABLE_S3_ENDPOINT}')");
 $db->do("CREATE USER MAPPING FOR CURRENT_USER SERVER bucket OPTIONS (credentials_file '$ENV{HTABLE_S3_CREDENTIALS}')");
 $db->do("CREATE FOREIGN TABLE objects (file text OPTIONS (column ':file')) SERVER bucket OPTIONS (path 'bulk/_*/*', format 'list')");

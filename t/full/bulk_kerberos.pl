@@ -7,6 +7,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use File::Temp qw(tempdir);
 use HTableHandOver;
+use HTableHttpFS;
 use HTableTest qw(sqlstate_of);
 use Test::More;
 
@@ -55,6 +56,15 @@ loads('a load goes through another directory of HDFS');
 $db->do("ALTER SERVER as_alice OPTIONS (SET bulk_storage 'local', SET bulk_url 'file://$directory')");
 loads('a load goes through a local directory, for which there is no token');
 loads('the same session loads again');
+
+my $httpfs = HTableHttpFS->start;
+$db->do("ALTER SERVER $_->[0] OPTIONS (SET storage '" . $httpfs->url . "$_->[1]', DROP tls_ca)") for [ lake => '/' ], [ scratch => '/tmp' ];
+$db->do("ALTER SERVER as_alice OPTIONS (SET bulk_storage 'scratch', SET bulk_url 'hdfs://sandbox/tmp')");
+loads('a load goes through HttpFS, whose tokens the NameNodes do not know');
+$db->do("ALTER SERVER as_alice OPTIONS (SET bulk_storage 'lake', DROP bulk_url)");
+loads('a load goes through HttpFS into the staging directory');
+$db->do('SELECT htable_disconnect_all()');
+undef $httpfs;
 
 $db->disconnect;
 $t->finish;

@@ -114,7 +114,7 @@ SERVER $HTableTest::SERVER OPTIONS (table_name '$table', encoding 'phoenix', sal
 SQL
 $db->do("CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file:///no/folder')");
 $db->do("CREATE SERVER bucket FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 's3://bucket/hbase', endpoint 'http://127.0.0.1:1', region 'eu-west-1',"
-	. " proxy 'http://127.0.0.1:2')");
+	. " proxy 'http://127.0.0.1:2', bucket_in_host 'on', s3_headers 'x-amz-request-payer: requester')");
 $db->do("CREATE USER MAPPING FOR PUBLIC SERVER bucket OPTIONS (credentials_file '/no/credentials', profile 'reader')");
 $db->do("CREATE FOREIGN TABLE of_monday (name text) SERVER files OPTIONS (family 'cf', snapshot 'monday')");
 $db->do(<<'SQL');

@@ -22,6 +22,24 @@ s3a_ensure() {
     mv -T "$new" "$(s3a_dir)" 2>/dev/null || rm -rf "$new"
 }
 
+# The version is that of Hadoop in the default HBase's jars, which have all else that HttpFS needs.
+HTTPFS_ARTIFACTS=(org.apache.hadoop:hadoop-hdfs-httpfs:3.4.2 com.googlecode.json-simple:json-simple:1.1.1)
+
+httpfs_dir() { echo "$CACHE/jars-httpfs-${HTTPFS_ARTIFACTS[0]##*:}"; }
+
+httpfs_ensure() {
+    local new artifact log=$LOGS/maven-httpfs.log
+    [ ! -d "$(httpfs_dir)" ] || return 0
+    new=$(mktemp -d "$CACHE/httpfs.XXXXXX")
+    for artifact in "${HTTPFS_ARTIFACTS[@]}"; do
+        if ! mvn -B -f "$JARS_POM" dependency:copy "-Dartifact=$artifact" "-DoutputDirectory=$new" >"$log" 2>&1 9>&-; then
+            rm -rf "$new"
+            die "Maven could not fetch HttpFS ($(jars_reason "$log")); log: $log"
+        fi
+    done
+    mv -T "$new" "$(httpfs_dir)" 2>/dev/null || rm -rf "$new"
+}
+
 # storage_for_hbase SERVER: starts it unless it runs.  The caller holds the sandbox's lock.
 storage_for_hbase() {
     if "$1_running"; then return; fi
@@ -53,6 +71,7 @@ s3a_class_path() { if [ -n "${HTABLE_S3A:-}" ]; then echo ":$(s3a_dir)/*"; fi; }
 # root_in_hdfs_configure CONFDIR DATADIR: starts HDFS with an empty /hbase, and makes HBase use it.
 root_in_hdfs_configure() {
     [ -n "${HTABLE_ROOT_IN_HDFS:-}" ] || return 0
+    httpfs_ensure
     storage_for_hbase hdfs
     rm -rf "$2"
     mkdir -p "$2"
@@ -64,5 +83,5 @@ root_in_hdfs_configure() {
 # NAME=value lines for `sandbox env` and `sandbox cluster env`.
 storage_for_hbase_env() {
     if [ -n "${HTABLE_S3A:-}" ]; then s3_env; fi
-    if [ -n "${HTABLE_ROOT_IN_HDFS:-}" ]; then hdfs_env; fi
+    if [ -n "${HTABLE_ROOT_IN_HDFS:-}" ]; then hdfs_env; echo "HTABLE_HTTPFS_JARS=$(httpfs_dir)"; fi
 }

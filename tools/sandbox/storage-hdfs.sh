@@ -93,6 +93,7 @@ hdfs_wait() {
 # Prints the variables of Kerberos too, without which a client cannot log in.
 hdfs_env() {
     echo "HTABLE_HDFS=$(hdfs_url)"
+    echo "HTABLE_HDFS_CONF=$HDFS_HOME/conf"
     echo "HTABLE_HDFS_LOG=$(storage_log hdfs)"
     secure_env
 }

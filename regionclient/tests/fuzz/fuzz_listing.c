@@ -22,9 +22,9 @@ static void
 check_keys(rc_bytes text)
 {
 	rc_buf		empty = {.host = &rc_host_standalone};
-	rc_s3_keys	keys = {false, empty, empty, empty};
+	rc_s3_keys	keys = {.id = empty,.secret = empty,.session = empty,.command = empty};
 
-	if (rc_s3_keys_parse(&keys, text, "default"))
+	if ((rc_s3_keys_parse(&keys, text, "default") && keys.command.len == 0) || rc_s3_program_parse(&keys, text, 0) == NULL)
 		must(strcspn((const char *) keys.id.data, " \r\n") == keys.id.len &&
 			 (keys.session.len == 0 || strcspn((const char *) keys.session.data, " \r\n") == keys.session.len));
 	rc_s3_keys_free(&keys);
@@ -37,6 +37,7 @@ check_urls(const char *text)
 	rc_origin	origin;
 	const char *rest;
 
+	rc_storage_check_headers(text);
 	if (rc_url_parse_storage(text, &url) == NULL)
 		must(url.path.len == 0 || (url.path.data[0] == '/' && url.path.data[url.path.len - 1] != '/'));
 	if (rc_url_parse_origin(text, &origin, &rest) == NULL)

@@ -1,0 +1,97 @@
+/*
+ * s3_headers.c
+ *		Reads the list of further headers for S3, and adds those to a request that it may have.
+ *
+ * S3 refuses a property of an object in any request but the one that creates it.  Headers that carry a secret or change
+ * the meaning of a request, such as a customer's key or the source of a copy, are not allowed.
+ * Upstream: PutObject and CreateMultipartUpload in the API reference of Amazon S3.
+ */
+#include "storage_parts.h"
+
+#include <strings.h>
+
+static const struct
+{
+	const char *name;
+	bool		in_every_request;
+}			allowed[] = {
+	{"x-amz-acl", false},
+	{"x-amz-expected-bucket-owner", true},
+	{"x-amz-request-payer", true},
+	{"x-amz-server-side-encryption", false},
+	{"x-amz-server-side-encryption-aws-kms-key-id", false},
+	{"x-amz-server-side-encryption-bucket-key-enabled", false},
+	{"x-amz-server-side-encryption-context", false},
+	{"x-amz-storage-class", false},
+	{"x-amz-tagging", false}
+};
+
+#define NALLOWED	(sizeof(allowed) / sizeof(allowed[0]))
+#define BLANKS		" \t\r\n"
+
+bool
+rc_s3_is_word(rc_bytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.data[i] <= ' ' || text.data[i] >= 0x7F)
+			return false;
+	return true;
+}
+
+/* Moves behind a word and the blanks around it. */
+static rc_bytes
+take_word(const char **at, const char *ends)
+{
+	const char *word = *at + strspn(*at, BLANKS);
+	size_t		len = strcspn(word, ends);
+
+	*at = word + len + strspn(word + len, BLANKS);
+	return rc_bytes_of(word, len);
+}
+
+static const char *
+parse_headers(const char *at, rc_bytes values[NALLOWED])
+{
+	do
+	{
+		rc_bytes	name = take_word(&at, ":," BLANKS);
+		size_t		i = 0;
+
+		if (*at++ != ':')
+			return "A header has no colon.";
+		while (i < NALLOWED && (strlen(allowed[i].name) != name.len || strncasecmp(allowed[i].name, (const char *) name.data, name.len) != 0))
+			i++;
+		if (i == NALLOWED)
+			return "Only the x-amz- headers for server-side-encryption without a customer's key, acl, storage-class, tagging, "
+				"request-payer and expected-bucket-owner are allowed.";
+		if (values[i].len > 0)
+			return "A header is given twice.";
+		values[i] = take_word(&at, "," BLANKS);
+		if (values[i].len == 0 || !rc_s3_is_word(values[i]) || (*at != ',' && *at != '\0'))
+			return "A value must be printable ASCII without blanks.";
+	} while (*at++ == ',');
+	return NULL;
+}
+
+const char *
+rc_storage_check_headers(const char *text)
+{
+	rc_bytes	values[NALLOWED] = {{NULL, 0}};
+
+	return parse_headers(text, values);
+}
+
+void
+rc_s3_add_headers(rc_exchange *exchange, const char *text, bool creates)
+{
+	rc_bytes	values[NALLOWED] = {{NULL, 0}};
+
+	parse_headers(text, values);
+	for (size_t i = 0; i < NALLOWED; i++)
+	{
+		if (values[i].len == 0 || !(creates || allowed[i].in_every_request))
+			continue;
+		rc_text_append(&exchange->headers, "%s: %.*s", allowed[i].name, RC_TEXT(values[i]));
+		rc_buf_put_u8(&exchange->headers, '\0');
+	}
+}

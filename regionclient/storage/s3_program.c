@@ -1,0 +1,128 @@
+/*
+ * s3_program.c
+ *		Gets the keys for S3 from the program that a profile names in credential_process.
+ *
+ * The program runs only while a transfer is awaited.  Its keys are kept until shortly before they expire, or until S3
+ * refuses them.  Messages quote neither the command nor its output, since both may have secrets.
+ * Upstream: "Process credential provider" in the AWS SDKs and Tools Reference Guide.
+ */
+#include "storage_parts.h"
+
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <time.h>
+
+#include "regionclient/wire/markup.h"
+
+/* A session token has a few kB. */
+#define MOST_OUTPUT		((size_t) 64 * 1024)
+
+/* Keys are replaced so many seconds before they expire, or after half of a shorter life. */
+#define RENEWAL_MARGIN	300
+
+/* The shell adds the exit code, and the line that ends a helper's answer. */
+#define SHELL			"/bin/sh"
+#define SCRIPT			SHELL " -c \"$0\"; printf '\\n%03d\\nend\\n' $?"
+#define TRAILER_SIZE	(sizeof("\n000\nend\n") - 1)
+
+static bool
+find_member(rc_bytes answer, const char *name, rc_bytes *value)
+{
+	return rc_json_find(answer, name, value) && !rc_bytes_equal(*value, rc_bytes_cstr("null"));
+}
+
+/* An absent key stays empty. */
+static bool
+take_key(rc_bytes answer, const char *name, rc_buf *key)
+{
+	rc_bytes	value;
+
+	key->len = 0;
+	if (find_member(answer, name, &value) && !rc_json_string(value, key))
+		return false;
+	rc_text_append_bytes(key, rc_bytes_cstr(""));
+	return !key->failed && rc_s3_is_word(rc_buf_bytes(key));
+}
+
+const char *
+rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now)
+{
+	rc_bytes	value;
+	int64_t		expires = INT64_MAX;
+
+	if (!find_member(answer, "Version", &value) || !rc_bytes_equal(value, rc_bytes_cstr("1")))
+		return "no JSON object with \"Version\": 1";
+	if (!take_key(answer, "AccessKeyId", &keys->id) || !take_key(answer, "SecretAccessKey", &keys->secret) ||
+		!take_key(answer, "SessionToken", &keys->session) || keys->id.len == 0 || keys->secret.len == 0)
+		return "no valid AccessKeyId, SecretAccessKey or SessionToken";
+	if (find_member(answer, "Expiration", &value) && (value.len < 2 || !rc_listing_iso_time(rc_bytes_of(value.data + 1, value.len - 2), &expires)))
+		return "an Expiration that is not a time of RFC 3339";
+	expires /= 1000;
+	if (expires <= now)
+		return "keys that have expired";
+	keys->renew_at = expires - (int64_t) rc_min(RENEWAL_MARGIN, (uint64_t) (expires - now) / 2);
+	return NULL;
+}
+
+static rc_status
+start_program(rc_storage *storage, rc_error *err)
+{
+	const rc_config *config = &storage->client->config;
+	char	   *argv[] = {"sh", "-c", SCRIPT, (char *) storage->keys.command.data, NULL};
+	rc_helper_run run = {
+		.program = SHELL,.argv = argv,.timeout = (int64_t) rc_min(config->rpc_timeout, config->operation_timeout),.max_output = MOST_OUTPUT
+	};
+
+	/* Its orphans must not go to process 1.  In a container that is the postmaster, which takes a killed child for a crash. */
+	prctl(PR_SET_CHILD_SUBREAPER, 1L);
+	storage->program_started = rc_helper_begin(&storage->program, &run, err) == RC_OK;
+	return storage->program_started ? RC_OK : err->status;
+}
+
+static rc_status
+take_answer(rc_storage *storage, const char *output, rc_error *err)
+{
+	size_t		len = strlen(output) - rc_min(strlen(output), TRAILER_SIZE);
+	long		code = output[len] == '\n' ? strtol(output + len, NULL, 10) : 0;
+	const char *fault;
+
+	if (code != 0)
+		return rc_error_set(err, RC_STORAGE_LOGIN, "credential_process ended with exit code %ld", code);
+	if ((fault = rc_s3_program_parse(&storage->keys, rc_bytes_of(output, len), time(NULL))) != NULL)
+		return rc_error_set(err, RC_STORAGE_LOGIN, "credential_process printed %s", fault);
+	storage->program_answers++;
+	return RC_OK;
+}
+
+rc_status
+rc_s3_program_need(rc_transfer *transfer, rc_error *err)
+{
+	rc_storage *storage = transfer->file->storage;
+	char	   *output;
+	rc_status	status;
+
+	if (time(NULL) < storage->keys.renew_at)
+		return RC_OK;
+	if (!transfer->awaited)
+		return RC_AGAIN;
+	if (!storage->program_started && start_program(storage, err) != RC_OK)
+		return err->status;
+	rc_helper_tick(&storage->program, rc_client_now(storage->client));
+	status = rc_helper_poll(&storage->program, RC_WAIT_STORAGE, &output, err);
+	if (status == RC_AGAIN)
+		return status;
+	if (status == RC_OK)
+		status = take_answer(storage, output, err);
+	else if (status != RC_NO_MEMORY)
+		status = err->status = RC_STORAGE_LOGIN;
+	rc_s3_program_stop(storage);
+	return status;
+}
+
+void
+rc_s3_program_stop(rc_storage *storage)
+{
+	rc_helper_stop(&storage->program);
+	rc_helper_forget(&storage->program);
+	storage->program_started = false;
+}
