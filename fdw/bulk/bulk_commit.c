@@ -41,7 +41,7 @@ staging_at_end(void *arg)
 }
 
 static HtableStaging *
-begin_staging(HtableLoad *load)
+begin_staging(HtableLoad *load, bool is_trial)
 {
 	HtableStaging *staging = palloc0(sizeof(HtableStaging));
 	rc_bytes	table = htable_text_bytes(load->table_name);
@@ -54,8 +54,8 @@ begin_staging(HtableLoad *load)
 	staging->connection = htable_session_acquire(load->serverid, load->userid);
 	htable_session_hold(staging->connection);
 	staging->storage = htable_file_storage(htable_bulk_storage(staging->connection), load->userid);
-	staging->desc = htable_bulk_describe(staging->connection, load);
-	if (htable_write_observer != NULL)
+	staging->desc = is_trial ? NULL : htable_bulk_describe(staging->connection, load);
+	if (htable_write_observer != NULL && !is_trial)
 		staging->observed = htable_write_observer->begin(load->table_name, true);
 	htable_at_reset(CurrentMemoryContext, staging_at_end, staging);
 	if (rc_bulkload_open(htable_session_client(staging->connection), htable_session_client(staging->storage->connection), table,
@@ -66,7 +66,7 @@ begin_staging(HtableLoad *load)
 
 /* HBase does not list its staging directories to users, so the log names one that a crash would leave. */
 static void
-stage_load(HtableStaging *staging)
+prepare_directory(HtableStaging *staging)
 {
 	rc_error	err;
 	rc_status	status;
@@ -87,9 +87,30 @@ stage_load(HtableStaging *staging)
 	ereport(LOG_SERVER_ONLY,
 			(errmsg("bulk load of HBase table \"%s\" stages its files in \"%s\"", htable_host_text(staging->load->table_name),
 					htable_host_text(rc_bulkload_directory(staging->files)))));
+}
+
+static void
+stage_load(HtableStaging *staging)
+{
+	prepare_directory(staging);
 	htable_bulk_choose_time(staging);
 	htable_bulk_stage_files(staging);
 	staging->may_tie = htable_bulk_may_tie(staging);
+}
+
+/* Only an upload shows whether the storage may be written. */
+static void
+stage_empty_file(HtableStaging *staging)
+{
+	uint64_t	number;
+	rc_error	err;
+	rc_status	status;
+
+	prepare_directory(staging);
+	while ((status = rc_bulkload_upload(staging->files, 0, NULL, NULL, &number, &err)) == RC_INTERRUPTED)
+		CHECK_FOR_INTERRUPTS();
+	if (status != RC_OK)
+		htable_bulk_raise(staging, &err);
 }
 
 /* ---- the journal ---- */
@@ -378,15 +399,34 @@ htable_bulk_hand_over(void)
 	MemoryContextSwitchTo(caller);
 }
 
-bool
-htable_bulk_stage_loads(List *loads)
+static void
+stage_all(List *loads, bool is_trial)
 {
 	static bool cleans_at_exit = false;
-	List	   *filled = NIL;
 	MemoryContext caller;
 	ListCell   *lc;
 
 	Assert(running == NULL);
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES));
+	running = palloc0(sizeof(BulkCommit));
+	running->context = CurrentMemoryContext;
+	foreach(lc, loads)
+		running->stagings = lappend(running->stagings, begin_staging(lfirst(lc), is_trial));
+	/* This runs before the callbacks that the connections have registered. */
+	if (!cleans_at_exit)
+		before_shmem_exit(clean_up_at_exit, (Datum) 0);
+	cleans_at_exit = true;
+	foreach(lc, running->stagings)
+		(is_trial ? stage_empty_file : stage_load) (lfirst(lc));
+	MemoryContextSwitchTo(caller);
+}
+
+bool
+htable_bulk_stage_loads(List *loads)
+{
+	List	   *filled = NIL;
+	ListCell   *lc;
+
 	foreach(lc, loads)
 	{
 		if (htable_temp_length(((HtableLoad *) lfirst(lc))->rows) > 0)
@@ -394,18 +434,7 @@ htable_bulk_stage_loads(List *loads)
 	}
 	if (filled == NIL)
 		return false;
-	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES));
-	running = palloc0(sizeof(BulkCommit));
-	running->context = CurrentMemoryContext;
-	foreach(lc, filled)
-		running->stagings = lappend(running->stagings, begin_staging(lfirst(lc)));
-	/* This runs before the callbacks that the connections have registered. */
-	if (!cleans_at_exit)
-		before_shmem_exit(clean_up_at_exit, (Datum) 0);
-	cleans_at_exit = true;
-	foreach(lc, running->stagings)
-		stage_load(lfirst(lc));
-	MemoryContextSwitchTo(caller);
+	stage_all(filled, false);
 	return true;
 }
 
@@ -420,6 +449,21 @@ htable_bulk_finish(void)
 	foreach(lc, commit->stagings)
 		htable_bulk_outwait_time(lfirst(lc));
 	MemoryContextDelete(commit->context);
+}
+
+void
+htable_bulk_try_storage(HtableLoad *load)
+{
+	PG_TRY();
+	{
+		stage_all(list_make1(load), true);
+		htable_bulk_finish();
+	}
+	PG_CATCH();
+	{
+		htable_bulk_fail();
+	}
+	PG_END_TRY();
 }
 
 void

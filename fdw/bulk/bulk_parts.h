@@ -27,6 +27,11 @@ extern void htable_bulk_check_table(HtableConnection *connection, const char *ta
 /* Returns the place of a family among the load's, to which it is added if it is new. */
 extern int	htable_bulk_family_place(HtableLoad *load, rc_bytes name);
 
+/* ---- bulk_commit.c ---- */
+
+/* Raises the errors of the storage that COMMIT would.  It leaves nothing staged, since a rollback could not remove it. */
+extern void htable_bulk_try_storage(HtableLoad *load);
+
 /* ---- bulk_rows.c ---- */
 
 /* A kind of change beside HBase's types of cells.  It removes a version that an earlier row of the load has put. */

@@ -95,6 +95,8 @@ htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 	if (unlikely(row->userid != load->userid) && htable_temp_length(load->rows) > 0)
 		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
 	load->userid = row->userid;
+	if (unlikely(load->sequence == 0))
+		htable_bulk_try_storage(load);
 	load->needs_time |= row->timestamp < 0;
 	if (row->timestamp >= 0)
 	{

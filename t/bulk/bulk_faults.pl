@@ -7,6 +7,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use File::Temp qw(tempdir);
 use HTableBulk;
+use HTableFakeStorage;
 use HTableGate;
 use HTableHandOver;
 use HTableTest qw(wait_for);
@@ -54,7 +55,7 @@ sub cancel
 survives('a load survives a lost answer', at_call('BulkLoadHFile', 2, sub { 'answer' }));
 cmp_ok($gate->calls('BulkLoadHFile'), '>', 4, '... by handing the files over again');
 survives('a load survives a lost request, and a lost answer of the cleanup',
-	sub { $_[1] > 1 ? undef : { BulkLoadHFile => 'request', CleanupBulkLoad => 'answer' }->{ $_[0] } });
+	sub { +{ 'BulkLoadHFile 1' => 'request', 'CleanupBulkLoad 2' => 'answer' }->{"@_[0, 1]"} });
 survives('a load survives that a region is reopened', at_call('BulkLoadHFile', 1, sub { $t->htool("move\t$table\tk350") }));
 
 survives('a load survives a split after its files were staged', at_call('BulkLoadHFile', 1, sub { $t->htool("split\t$table\tk350") }));
@@ -69,9 +70,12 @@ is(leftovers(), '', '... and nothing stays staged');
 survives('the same rows can be loaded again', sub { }, $load);
 
 my $unwanted = "INSERT INTO loaded VALUES ('k000', 'unwanted', 0)";
-($state) = $gate->run($db, $unwanted, at_call('PrepareBulkLoad', 1, \&cancel));
-is($state, '57014', 'a cancel while HBase makes the staging directory is an ordinary one');
-is(leftovers(), '', '... and that directory is removed');
+for my $call (1, 2)    # The first row makes the first call, and COMMIT the second.
+{
+	($state) = $gate->run($db, $unwanted, at_call('PrepareBulkLoad', $call, \&cancel));
+	is($state, '57014', 'a cancel while HBase makes the staging directory is an ordinary one');
+	is(leftovers(), '', '... and that directory is removed');
+}
 
 $db->do("ALTER SERVER staging OPTIONS (SET storage 'file://$outside')");
 ($state, $error) = $gate->run($db, $unwanted, sub { });
@@ -86,6 +90,18 @@ is(leftovers(), '', '... and removed');
 
 $db->do("ALTER SERVER gated OPTIONS (SET bulk_url 'file://$outside')");
 survives('files outside of the staging directory survive a lost answer', at_call('BulkLoadHFile', 1, sub { 'answer' }));
+
+umask 0;    # The fake has no owners, and HBase demands that the role may write the files.
+my $fake = HTableFakeStorage->start($outside);
+$db->do('ALTER SERVER staging OPTIONS (SET ' . $fake->options('hdfs') . ')');
+$fake->command('fault', 'lost', 3, $_) for 'MKDIRS', 'datanode.*CREATE', 'DELETE';
+survives('a load survives lost responses of HDFS', sub { });
+like(($fake->requests)[0], qr/op=MKDIRS&permission=711/, '... where it begins with a directory that others cannot list');
+$fake->command('fault', 'denied', 1, 'CREATE');
+is(($gate->run($db, "BEGIN; $unwanted", sub { }))[0], '42501', 'a storage that may not be written fails the first row, not COMMIT');
+$db->do('ROLLBACK');
+($state) = $gate->run($db, "BEGIN; $unwanted; ROLLBACK", sub { });
+is($state . leftovers(), '', '... and a rollback leaves nothing staged');
 
 $db->do("ALTER SERVER gated OPTIONS (ADD operation_timeout '1000')");
 ($state, $error) = $gate->run($db, $unwanted, sub { $_[0] eq 'BulkLoadHFile' ? 'request' : undef });
