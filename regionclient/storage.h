@@ -109,6 +109,14 @@ extern rc_transfer *rc_file_read_at_most(rc_file *file, uint64_t offset, size_t 
 /* Lists a directory.  S3 has no directories, so there a missing one is empty. */
 extern rc_transfer *rc_file_list(rc_file *directory);
 
+/*
+ * Lists one page of all keys below a directory of S3, behind the path `after` unless that is empty.  The entries are in
+ * the server's order, and their names are paths.  The second function makes the finished transfer fetch the next page
+ * in their place, or returns false after the last.
+ */
+extern rc_transfer *rc_file_list_flat(rc_file *directory, const char *after);
+extern bool rc_transfer_next_page(rc_transfer *transfer);
+
 /* Creates or replaces a file, with its directories.  In HDFS a part of it is visible until the transfer has succeeded. */
 extern rc_transfer *rc_file_write(rc_file *file, uint64_t size, rc_file_source source, void *ctx);
 
@@ -130,7 +138,7 @@ extern size_t rc_transfer_received(const rc_transfer *transfer);
 
 typedef struct rc_file_entry
 {
-	const char *name;			/* It has no slash. */
+	const char *name;			/* It has no slash.  In S3, "a//b" has a directory with an empty name. */
 	bool		is_directory;
 	uint64_t	size;			/* This and the next are 0 for a directory. */
 	int64_t		modified;		/* This is in ms since 1970. */

@@ -144,7 +144,9 @@ take_body(void *ctx, rc_bytes data)
 		rc_text_append_bytes(&exchange->body, data);
 		if (exchange->body.failed)
 			return refuse(exchange, RC_NO_MEMORY, "out of memory");
-		return exchange->body.len <= MOST_BODY || refuse(exchange, RC_STORAGE_PROTOCOL, "the response is too large");
+		return exchange->body.len <= MOST_BODY ||
+			(transfer->unpaged && exchange->body.len <= transfer->file->storage->client->config.max_response_size) ||
+			refuse(exchange, RC_STORAGE_PROTOCOL, "the response is too large");
 	}
 	if (data.len > transfer->len - transfer->received)
 		return refuse(exchange, RC_STORAGE_PROTOCOL, "the server sends more bytes than were requested");

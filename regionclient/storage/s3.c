@@ -36,7 +36,7 @@ part_size(const rc_transfer *transfer)
 static void
 append_prefix(rc_buf *out, const rc_file *directory)
 {
-	rc_text_append(out, "%s%s", directory->path + 1, directory->path[1] != '\0' ? "/" : "");
+	rc_text_append(out, "%s%s", directory->path + 1, directory->path[strlen(directory->path) - 1] != '/' ? "/" : "");
 }
 
 /* ----- requests ----- */
@@ -90,10 +90,17 @@ request_page(rc_transfer *transfer)
 
 	rc_text_append(&exchange->target, "?%s", transfer->cursor.len > 0 ? "continuation-token=" : "");
 	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->cursor), false);
-	rc_text_append(&exchange->target, "%sdelimiter=%%2F&encoding-type=url&list-type=2&prefix=", transfer->cursor.len > 0 ? "&" : "");
+	rc_text_append(&exchange->target, "%s%sencoding-type=url&list-type=2&prefix=", transfer->cursor.len > 0 ? "&" : "",
+				   transfer->listing.is_flat ? "" : "delimiter=%2F&");
 	rc_buf_reset(&transfer->parts);
 	append_prefix(&transfer->parts, transfer->file);
 	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->parts), false);
+	if (transfer->listing.is_flat && transfer->after[0] != '\0' && transfer->cursor.len == 0)
+	{
+		rc_text_append(&exchange->target, "&start-after=");
+		rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->parts), false);
+		rc_url_append_encoded(&exchange->target, rc_bytes_cstr(transfer->after), false);
+	}
 }
 
 static void

@@ -99,6 +99,7 @@ typedef struct rc_hdfs_state
 	uint64_t	token_number;	/* So many tokens have been issued. */
 	struct rc_transfer *token_transfer;
 	rc_file    *root;			/* The transfers of tokens belong to this. */
+	bool		lacks_pages;	/* The server has refused LISTSTATUS_BATCH. */
 } rc_hdfs_state;
 
 typedef struct rc_storage
@@ -191,6 +192,8 @@ struct rc_transfer
 	rc_buf		parts;			/* This is the XML of the parts that S3 has taken, or a buffer. */
 
 	rc_listing	listing;
+	const char *after;			/* A flat listing begins behind this path, which the caller owns. */
+	bool		unpaged;		/* The request was LISTSTATUS. */
 	size_t		listed;			/* The earlier pages had so many entries. */
 	rc_buf		cursor;			/* This is the key of the next page, the id of an upload, or the path being written. */
 

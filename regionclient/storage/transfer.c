@@ -73,7 +73,7 @@ finish(rc_transfer *transfer, rc_status status)
 	stop_running(transfer);
 	if (status == RC_OK && transfer->listing.entries.failed)
 		status = rc_no_memory(err);
-	if (status == RC_OK && !rc_listing_sort(&transfer->listing))
+	if (status == RC_OK && !transfer->listing.is_flat && !rc_listing_sort(&transfer->listing))
 		status = rc_error_set(err, RC_STORAGE_PROTOCOL, "the listing has a name twice");
 	transfer->status = status;
 	if (status != RC_OK)
@@ -194,7 +194,7 @@ rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err)
 	transfer->listed = entries;
 	transfer->cursor.len = 0;
 	rc_text_append_bytes(&transfer->cursor, rc_buf_bytes(next));
-	return next->len > 0 ? RC_AGAIN : RC_OK;
+	return next->len > 0 && !(transfer->listing.is_flat && entries > 0) ? RC_AGAIN : RC_OK;
 }
 
 static bool
@@ -401,6 +401,23 @@ rc_transfer *
 rc_file_list(rc_file *directory)
 {
 	return rc_transfer_begin(directory, &(rc_transfer) {.operation = RC_FILE_LIST});
+}
+
+rc_transfer *
+rc_file_list_flat(rc_file *directory, const char *after)
+{
+	return rc_transfer_begin(directory, &(rc_transfer) {.operation = RC_FILE_LIST,.listing.is_flat = true,.after = after});
+}
+
+bool
+rc_transfer_next_page(rc_transfer *transfer)
+{
+	if (transfer->cursor.len == 0)
+		return false;
+	rc_listing_free(&transfer->listing);
+	transfer->listed = transfer->listing.bytes = 0;
+	start_running(transfer);
+	return true;
 }
 
 rc_transfer *

@@ -78,7 +78,8 @@ request_operation(rc_transfer *transfer)
 			rc_text_append(&exchange->target, "&offset=%" PRIu64 "&length=%zu", transfer->offset + transfer->received, transfer->len - transfer->received);
 			break;
 		case RC_FILE_LIST:
-			begin_request(transfer, "GET", "LISTSTATUS_BATCH");
+			transfer->unpaged = transfer->file->storage->hdfs.lacks_pages && transfer->cursor.len == 0;
+			begin_request(transfer, "GET", transfer->unpaged ? "LISTSTATUS" : "LISTSTATUS_BATCH");
 			if (transfer->cursor.len > 0)
 				add_parameter(exchange, "startAfter", rc_buf_bytes(&transfer->cursor));
 			break;
@@ -320,6 +321,13 @@ conclude(rc_transfer *transfer, rc_error *err)
 		return follow_redirect(transfer, err);
 	if (exchange->code == 404 && strcmp(exchange->method, "DELETE") == 0)
 		return RC_OK;
+	/* The routers of a federation, and Hadoop before 2.8, have only LISTSTATUS. */
+	if (exchange->code == 400 && transfer->operation == RC_FILE_LIST && !transfer->unpaged && transfer->cursor.len == 0 &&
+		(rc_bytes_contain(rc_buf_bytes(&exchange->body), "LISTSTATUS_BATCH") || rc_bytes_contain(rc_buf_bytes(&exchange->body), "UnsupportedOperation")))
+	{
+		transfer->file->storage->hdfs.lacks_pages = true;
+		return RC_AGAIN;
+	}
 	if (exchange->code / 100 != 2)
 		return take_exception(transfer, err);
 	exchange->redirected = false;

@@ -3,7 +3,7 @@
  *		Pages of listings -> entries of a directory.
  *
  * A page must say whether it is the last, so that a listing never ends early without an error.
- * Upstream: LISTSTATUS_BATCH of the WebHDFS REST API; ListObjectsV2 of Amazon S3.
+ * Upstream: LISTSTATUS_BATCH and LISTSTATUS of the WebHDFS REST API; ListObjectsV2 of Amazon S3.
  */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE				/* timegm */
@@ -22,7 +22,7 @@ rc_listing_add(rc_listing *listing, rc_bytes name, rc_file_entry entry)
 	const rc_host *host = listing->entries.host;
 	char	   *copy;
 
-	if (name.len == 0 || memchr(name.data, '/', name.len) != NULL || memchr(name.data, '\0', name.len) != NULL)
+	if ((!listing->is_flat && memchr(name.data, '/', name.len) != NULL) || memchr(name.data, '\0', name.len) != NULL)
 		return false;
 	if (rc_buf_reserve(&listing->entries, sizeof(entry)) == NULL || (copy = host->alloc(host->ctx, name.len + 1)) == NULL)
 	{
@@ -109,11 +109,13 @@ rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
 {
 	rc_bytes	value;
 	rc_reader	items;
-	uint64_t	remaining;
+	uint64_t	remaining = 0;
 
 	rc_buf_reset(next);
-	if (!rc_json_find(page, "DirectoryListing", &page) || !find_number(page, "remainingEntries", &remaining) ||
-		!rc_json_find(page, "partialListing.FileStatuses.FileStatus", &value) || !rc_json_items(value, &items))
+	if (rc_json_find(page, "DirectoryListing", &value) &&
+		(!find_number(value, "remainingEntries", &remaining) || !rc_json_find(value, "partialListing", &page)))
+		return false;
+	if (!rc_json_find(page, "FileStatuses.FileStatus", &value) || !rc_json_items(value, &items))
 		return false;
 	while (rc_json_next_item(&items, &value))
 	{
@@ -127,7 +129,7 @@ rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
 		/* A file is listed as its own only entry, without a name. */
 		if (next->len == 0 && !entry.is_directory && remaining == 0 && listing->entries.len == 0)
 			return !rc_json_next_item(&items, &value) && !items.failed;
-		if (!rc_listing_add(listing, rc_buf_bytes(next), entry))
+		if (next->len == 0 || !rc_listing_add(listing, rc_buf_bytes(next), entry))
 			return false;
 	}
 	if (remaining == 0)
@@ -221,6 +223,8 @@ add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encode
 	rc_file_entry entry = {.is_directory = is_directory};
 	rc_bytes	text;
 
+	if (is_directory && listing->is_flat)
+		return false;
 	rc_buf_reset(key);
 	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_text(text, key) || (encoded && !decode_key(key)))
 		return false;
@@ -233,7 +237,7 @@ add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encode
 		return false;
 	text = rc_bytes_of(key->data + prefix.len, key->len - prefix.len - is_directory);
 	/* Hadoop marks a directory by an object whose key is the prefix itself. */
-	return text.len == 0 || rc_listing_add(listing, text, entry);
+	return (text.len == 0 && !is_directory) || rc_listing_add(listing, text, entry);
 }
 
 bool

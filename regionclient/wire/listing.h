@@ -11,9 +11,10 @@ typedef struct rc_listing
 {
 	rc_buf		entries;		/* These are rc_file_entry, which own their names.  It has `failed` without memory. */
 	size_t		bytes;			/* The entries and names take so much memory. */
+	bool		is_flat;		/* The names are paths. */
 } rc_listing;
 
-/* Adds an entry with a copy of the name.  It returns false if that is empty, or has a slash or a zero byte. */
+/* Adds an entry with a copy of the name.  It returns false if that has a zero byte or an unexpected slash. */
 extern bool rc_listing_add(rc_listing *listing, rc_bytes name, rc_file_entry entry);
 
 /* Sorts the entries.  It returns false if one is there twice. */

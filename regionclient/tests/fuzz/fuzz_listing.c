@@ -13,7 +13,8 @@ check_listing(rc_listing *listing, bool well_formed)
 	bool		sorted = well_formed && rc_listing_sort(listing);
 
 	for (size_t i = 0; i < RC_COUNT(listing->entries, rc_file_entry); i++)
-		must(entries[i].name[0] != '\0' && strchr(entries[i].name, '/') == NULL && (!sorted || i == 0 || strcmp(entries[i - 1].name, entries[i].name) <= 0));
+		must((entries[i].name[0] != '\0' || entries[i].is_directory) && (listing->is_flat || strchr(entries[i].name, '/') == NULL) &&
+			 (!sorted || i == 0 || strcmp(entries[i - 1].name, entries[i].name) <= 0));
 	rc_listing_free(listing);
 }
 
@@ -52,6 +53,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_listing	listing = {.entries = buffer};
 
 	check_listing(&listing, rc_listing_webhdfs(&listing, text, &buffer));
+	check_listing(&listing, rc_listing_s3(&listing, text, rc_bytes_cstr("p/"), &buffer));
+	listing.is_flat = true;
 	check_listing(&listing, rc_listing_s3(&listing, text, rc_bytes_cstr("p/"), &buffer));
 	check_keys(text);
 	rc_buf_reset(&buffer);
