@@ -146,7 +146,7 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_file_cache",
 				  "Keeps the manifests, indexes and size estimates of snapshots between statements.", &htable_enable_file_cache);
 	define_switch("htable_fdw.enable_file_filter",
-				  "Skips landing files whose name, size or time fails a predicate.", &htable_enable_file_filter);
+				  "Skips landing files whose name, size, time or partition directory fails a predicate.", &htable_enable_file_filter);
 	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the size of the rows that a process caches for repeated scans.",
 							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT, -1, INT_MAX, PGC_USERSET,
 							GUC_UNIT_KB, NULL, NULL, NULL);

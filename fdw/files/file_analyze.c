@@ -5,7 +5,7 @@
  * Files are read in random order until the server's analyze_size is used up.  Each gives only its beginning, so that
  * the sample comes from many of them.
  */
-#include "files.h"
+#include "partitions.h"
 
 #include <math.h>
 
@@ -99,7 +99,7 @@ sample_rows(Relation rel, int elevel, HeapTuple *result, int wanted, double *tot
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableFileTable *table = htable_file_table(rel);
 	HtableFileStorage *storage = htable_file_storage(table->serverid, rel->rd_rel->relowner);
-	List	   *files = htable_file_list(storage, table->options->path, NULL);
+	List	   *files = htable_file_search(&(HtableFileSearch) {storage, table});
 	HtableFileRows *rows = htable_file_rows(table, storage);
 	Size		budget = htable_session_options(storage->connection)->tables.analyze_size;
 	uint64		share = total_size(files) <= budget ? PG_UINT64_MAX : budget / Min(list_length(files), SAMPLED_FILES);
@@ -129,7 +129,7 @@ htable_files_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *p
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableFileTable *table = htable_file_table(rel);
-	double		bytes = total_size(htable_file_list(htable_file_storage(table->serverid, rel->rd_rel->relowner), table->options->path, NULL));
+	double		bytes = total_size(htable_file_search(&(HtableFileSearch) {htable_file_storage(table->serverid, rel->rd_rel->relowner), table}));
 
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);

@@ -4,7 +4,7 @@
  *
  * The name of the remote schema becomes the table's.  A column gets a type that holds all values that were seen.
  */
-#include "files.h"
+#include "partitions.h"
 
 #include "catalog/pg_collation.h"
 #include "catalog/pg_type.h"
@@ -174,6 +174,73 @@ sample_json(Import *import, HtableFileRows *rows, int wanted)
 	return n;
 }
 
+/* ---- partition directories ---- */
+
+/* Months and hours have a leading zero.  Longer numbers with one are codes, and "1.10" may be a version. */
+static Oid
+type_of_partition(Import *import, const HtablePartition *partition)
+{
+	const char *text = (const char *) partition->value.data;
+	const char *digits = text + (text[0] == '-');
+	Size		len = strlen(digits);
+
+	if (partition->is_null)
+		return InvalidOid;
+	if (len > 0 && len <= 18 && strspn(digits, "0123456789") == len && (digits[0] != '0' || len <= 2))
+		return INT8OID;
+	if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
+		return BOOLOID;
+	return strspn(text, "0123456789-+:. TZ") == partition->value.len ? type_of_string(import, htable_text_bytes(psprintf("\"%s\"", text))) : TEXTOID;
+}
+
+static const HtableFileField *
+field_in_any_case(List *fields, rc_bytes name)
+{
+	ListCell   *lc;
+
+	foreach(lc, fields)
+	{
+		if (htable_same_but_for_case(((HtableFileField *) lfirst(lc))->name, name))
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
+/* Appends a column for each name of directories that no field has.  Its type holds the values of all directories. */
+static void
+add_partitions(Import *import, List *files)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw path", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	List	   *of_records = import->fields;
+	ListCell   *file;
+	ListCell   *lc;
+
+	import->fields = NIL;
+	foreach(file, files)
+	{
+		CHECK_FOR_INTERRUPTS();
+		foreach(lc, htable_partitions_of(((HtableFileEntry *) lfirst(file))->path))
+		{
+			const HtablePartition *partition = lfirst(lc);
+			const HtableFileField *known = field_in_any_case(import->fields, partition->name);
+
+			if (known != NULL || field_in_any_case(of_records, partition->name) == NULL)
+				add_field(import, (HtableFileField) {known != NULL ? known->name : partition->name, type_of_partition(import, partition), -1});
+		}
+		MemoryContextReset(context);
+	}
+	foreach(lc, import->fields)
+	{
+		HtableFileField *field = lfirst(lc);
+
+		field->typid = OidIsValid(field->typid) ? field->typid : TEXTOID;
+	}
+	import->fields = of_records != NIL ? list_concat(of_records, import->fields) : NIL;
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+}
+
 /* ---- files ---- */
 
 static void
@@ -217,6 +284,7 @@ sample_files(Import *import)
 			left -= sample_json(import, rows, Max(1, left / Max(1, Min(n, SAMPLED_FILES) - i)));
 	}
 	htable_file_rows_open(rows, NULL, 0, 0);
+	add_partitions(import, files);
 }
 
 static void
@@ -239,6 +307,7 @@ read_schema_file(Import *import)
 		error_context_stack = callback.previous;
 		htable_stream_close(read.stream);
 	}
+	add_partitions(import, htable_file_search(&(HtableFileSearch) {import->storage, &import->table,.missing_ok = true}));
 }
 
 /* ---- the declaration ---- */

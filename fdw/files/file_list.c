@@ -3,13 +3,16 @@
  *		Finds the files that a path stands for.
  *
  * Each part of a path is a name or a pattern, and "**" stands for any number of directories.  A directory stands for
- * all files below it.  Names that Hadoop's jobs ignore are left out, unless the path spells out their beginning.
+ * all files below it.  Work files and markers are left out, unless the path spells out what marks them.
+ *
+ * In S3 the search reads ahead: a flat listing yields many directories with each request.  It stops when a page ends in
+ * a directory that the search would not enter, and begins again at the next one that is needed.
  *
  * A statement lists each directory once.  Otherwise a file that arrives meanwhile could be noted as loaded by one of
  * its scans, and be missed by another.  Another role or server lists it again, for its own permissions, but sees only
  * the names that the first has seen.
  */
-#include "files.h"
+#include "partitions.h"
 
 #include <fnmatch.h>
 
@@ -20,12 +23,19 @@
 /* Symbolic links can form a loop, and a server can invent directories without an end. */
 #define MOST_DEPTH		64
 
+/* Braces multiply: this is more than a path for each hour of a year. */
+#define MOST_ALTERNATIVES	10000
+
+/* After so many remote listings, an estimate takes the remaining directories to be like their siblings. */
+#define SAMPLED_LISTINGS	3
+
 typedef struct Directory
 {
 	const char *key;			/* It has the server, the role and the path, or for the first listing the URL. */
 	bool		exists;
 	rc_file_entry *entries;
 	size_t		n;
+	Size		bytes;			/* The memory of its entries, while a flat listing collects them. */
 } Directory;
 
 /* This holds the directories that a running statement has listed. */
@@ -41,11 +51,21 @@ static dlist_head statements = DLIST_STATIC_INIT(statements);
 typedef struct Search
 {
 	HtableFileStorage *storage;
+	const HtableFileSearch *request;
 	HTAB	   *directories;
 	MemoryContext context;		/* The directories are kept in this. */
 	int64		until;			/* A brief search ends at this time of the connection's clock.  Others have INT64_MAX. */
 	bool		gave_up;
+	int			listings;
 	List	   *files;
+	double		count;			/* This and the next include what an estimate has extrapolated. */
+	double		bytes;
+
+	/* For reading ahead. */
+	const char *top;			/* The directory that the path begins with. */
+	char	  **parts;			/* The rest of the path. */
+	const char *stop;			/* The last flat listing ended early, at this path. */
+	bool		needs_delimiter;
 } Search;
 
 /* ---- directories ---- */
@@ -131,7 +151,11 @@ await(Search *search, HtableFileHandle *handle, rc_status expected, rc_status al
 static int
 compare_entries(const void *a, const void *b)
 {
-	return strcmp(((const rc_file_entry *) a)->name, ((const rc_file_entry *) b)->name);
+	const rc_file_entry *x = a;
+	const rc_file_entry *y = b;
+	int			order = strcmp(x->name, y->name);
+
+	return order != 0 ? order : x->is_directory - y->is_directory;
 }
 
 static void
@@ -156,44 +180,68 @@ agree_with_first(Search *search, const char *url, Directory *directory)
 	directory->n = kept;
 }
 
-/* In S3 only a bucket can be missing, which is an error. */
-static void
-read_directory(Search *search, const char *path, Directory *directory)
+static char *
+key_of(const Search *search, const char *path)
 {
-	HtableFileHandle *handle = htable_file_open(search->storage, path);
-
-	htable_file_begin(handle, rc_file_list(handle->file));
-	directory->exists = await(search, handle, RC_OK, is_in_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
-	if (directory->exists)
-	{
-		const rc_file_entry *entries = rc_transfer_entries(handle->transfer, &directory->n);
-
-		directory->entries = MemoryContextAllocHuge(search->context, directory->n * sizeof(rc_file_entry));
-		for (size_t i = 0; i < directory->n; i++)
-		{
-			directory->entries[i] = entries[i];
-			directory->entries[i].name = MemoryContextStrdup(search->context, entries[i].name);
-		}
-	}
-	agree_with_first(search, rc_file_name(handle->file), directory);
-	htable_file_close(handle);
+	return psprintf("%u %u %s", search->storage->serverid, search->storage->userid, path);
 }
 
 static const Directory *
-list_directory(Search *search, const char *path)
+known_directory(const Search *search, const char *path)
 {
-	Directory	fresh = {psprintf("%u %u %s", search->storage->serverid, search->storage->userid, path)};
-	Directory  *directory = hash_search(search->directories, &fresh.key, HASH_FIND, NULL);
+	char	   *key = key_of(search, path);
+	const Directory *directory = hash_search(search->directories, &key, HASH_FIND, NULL);
 
-	if (directory != NULL)
-		return directory;
-	CHECK_FOR_INTERRUPTS();
-	search->gave_up |= htable_session_now(search->storage->connection) >= search->until;
-	if (!search->gave_up)
-		read_directory(search, path, &fresh);
-	fresh.key = MemoryContextStrdup(search->context, fresh.key);
+	pfree(key);
+	return directory;
+}
+
+/* Only in S3 is the last slash significant. */
+static HtableFileHandle *
+open_directory(Search *search, const char *path)
+{
+	return htable_file_open(search->storage, is_in_s3(search) || path[0] == '\0' ? path : pnstrdup(path, strlen(path) - 1));
+}
+
+/* Stores a copy of the entries for the statement. */
+static const Directory *
+keep_directory(Search *search, const char *path, bool exists, const rc_file_entry *entries, size_t n)
+{
+	HtableFileHandle *handle = htable_file_open(search->storage, path);
+	Directory	fresh = {MemoryContextStrdup(search->context, key_of(search, path)), exists, NULL, n};
+	Directory  *directory;
+
+	fresh.entries = MemoryContextAllocHuge(search->context, n * sizeof(rc_file_entry));
+	for (size_t i = 0; i < n; i++)
+	{
+		fresh.entries[i] = entries[i];
+		fresh.entries[i].name = MemoryContextStrdup(search->context, entries[i].name);
+	}
+	qsort(fresh.entries, n, sizeof(rc_file_entry), compare_entries);
+	agree_with_first(search, psprintf("%s%s", rc_file_name(handle->file), pg_str_endswith(rc_file_name(handle->file), "/") ? "" : "/"), &fresh);
+	htable_file_close(handle);
 	directory = hash_search(search->directories, &fresh.key, HASH_ENTER, NULL);
 	*directory = fresh;
+	return directory;
+}
+
+/* In S3 only a bucket can be missing, which is an error. */
+static const Directory *
+read_directory(Search *search, const char *path)
+{
+	HtableFileHandle *handle = open_directory(search, path);
+	const rc_file_entry *entries = NULL;
+	const Directory *directory;
+	size_t		n = 0;
+	bool		exists;
+
+	search->listings++;
+	htable_file_begin(handle, rc_file_list(handle->file));
+	exists = await(search, handle, RC_OK, is_in_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
+	if (exists)
+		entries = rc_transfer_entries(handle->transfer, &n);
+	directory = keep_directory(search, path, exists, entries, n);
+	htable_file_close(handle);
 	return directory;
 }
 
@@ -205,90 +253,309 @@ is_pattern(const char *part)
 	return strpbrk(part, "*?[\\") != NULL;
 }
 
-/* Hadoop's shell gives this ending to a file that it is still writing. */
 static bool
-matches(const char *pattern, const char *name)
+is_any_depth(char **parts)
 {
-	locale_t	unicode = htable_unicode_locale();
+	return *parts != NULL && strcmp(*parts, "**") == 0;
+}
+
+static bool
+begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool
+is_declared_partition(const Search *search, const char *name)
+{
+	const HtableFileTable *table = search->request->table;
+	List	   *partitions = htable_partitions_of(psprintf("%s/", name));
+
+	for (int i = 0; table != NULL && i < table->nfields; i++)
+	{
+		if (htable_partition_find(table, i, partitions, NULL) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Hadoop's shell and Flume give the first two endings to unfinished files, and EMRFS marks directories by the third. */
+static bool
+is_hidden(const Search *search, const char *pattern, const char *name, bool is_directory)
+{
+	static const char *const endings[] = {"._COPYING_", ".tmp", "_$folder$"};
+
+	/* Kafka Connect keeps uncommitted records in "+tmp". */
+	if ((name[0] == '.' || name[0] == '_' || strcmp(name, "+tmp") == 0) && pattern[0] != name[0])
+		return !is_directory || !is_declared_partition(search, name);
+	for (int i = 0; i < (is_directory ? 1 : lengthof(endings)); i++)
+	{
+		if (pg_str_endswith(name, endings[i]) && strstr(pattern, endings[i]) == NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Returns the parts that remain behind an entry, or NULL if it does not match.  Two slashes in a key of S3 count as one. */
+static char **
+match(const Search *search, char **parts, const char *name, bool is_directory)
+{
+	const char *pattern = *parts != NULL ? *parts : "*";
 	locale_t	before;
 	bool		matched;
 
-	if (((name[0] == '.' || name[0] == '_') && pattern[0] != name[0]) || pg_str_endswith(name, "._COPYING_"))
-		return false;
-	before = uselocale(unicode);
+	if (name[0] == '\0')
+		return parts;
+	if (is_hidden(search, pattern, name, is_directory))
+		return NULL;
+	before = uselocale(htable_unicode_locale());
 	matched = fnmatch(pattern, name, 0) == 0;
 	uselocale(before);
-	return matched;
+	return !matched ? NULL : *parts == NULL || is_any_depth(parts) ? parts : parts + 1;
 }
 
-static char *
-join(const char *directory, const char *name)
+/* Returns whether the parts lead into the directory of a relative path. */
+static bool
+leads_to(const Search *search, char **parts, const char *path)
 {
-	return directory[0] != '\0' ? psprintf("%s/%s", directory, name) : pstrdup(name);
+	for (const char *slash; parts != NULL && (slash = strchr(path, '/')) != NULL; path = slash + 1)
+		parts = match(search, parts, pnstrdup(path, slash - path), true);
+	return parts != NULL;
+}
+
+static bool
+is_admitted(const Search *search, const char *directory)
+{
+	return search->request->admits == NULL || search->request->admits(search->request->arg, directory);
+}
+
+static void
+check_depth(const char *path, int depth)
+{
+	if (depth > MOST_DEPTH)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("directory \"%s\" is more than %d levels deep", htable_host_text(path), MOST_DEPTH)));
+}
+
+/* ---- reading ahead in S3 ---- */
+
+/*
+ * Adds the entry of the first `len` bytes of a path to its directory, and a new directory to its parent.  A server that
+ * returns to a directory which the previous key has left does not sort its keys.
+ */
+static void
+collect(Search *search, HTAB *tree, const char *previous, const char *path, Size len, rc_file_entry entry)
+{
+	Size		start = len;
+	char	   *key;
+	Directory  *directory;
+	bool		found;
+
+	check_stack_depth();
+	while (start > 0 && path[start - 1] != '/')
+		start--;
+	key = pnstrdup(path, start);
+	directory = hash_search(tree, &key, HASH_ENTER, &found);
+	search->needs_delimiter |= found && !begins_with(previous, key);
+	if (found)
+		pfree(key);
+	else
+		*directory = (Directory) {key, true, palloc(sizeof(rc_file_entry))};
+	if (!found && start > 0)
+		collect(search, tree, previous, path, start - 1, (rc_file_entry) {.is_directory = true});
+	/* An object whose key ends with a slash only marks its directory. */
+	if (start == len && !entry.is_directory)
+		return;
+	directory->bytes += sizeof(entry) + len - start + 1;
+	if (directory->bytes > search->storage->record_limit)
+		htable_file_too_large(&(HtableFileRead) {.storage = search->storage},
+							  psprintf("listing of directory \"%s%s\"", htable_host_text(search->top), htable_host_text(directory->key)));
+	if (directory->n > 0 && (directory->n & (directory->n - 1)) == 0)
+		directory->entries = repalloc_huge(directory->entries, 2 * directory->n * sizeof(rc_file_entry));
+	entry.name = pnstrdup(path + start, len - start);
+	directory->entries[directory->n++] = entry;
+}
+
+/* Returns the path at which it has stopped, or NULL at the end of the keys.  Paths are relative to search->top. */
+static const char *
+collect_pages(Search *search, HTAB *tree, MemoryContext context, const char *from)
+{
+	HtableFileHandle *handle = open_directory(search, search->top);
+	bool		is_sample = search->until != PG_INT64_MAX || search->request->enough > 0;
+	const char *last = from;
+	rc_status	status;
+
+	search->listings++;
+	htable_file_begin(handle, rc_file_list_flat(handle->file, from));
+	/* A bucket's policy may demand a delimiter. */
+	while ((status = await(search, handle, RC_OK, RC_FILE_FORBIDDEN)) == RC_OK)
+	{
+		size_t		n;
+		const rc_file_entry *entries = rc_transfer_entries(handle->transfer, &n);
+		MemoryContext caller = MemoryContextSwitchTo(context);
+		bool		goes_on;
+
+		for (size_t i = 0; i < n; i++)
+			collect(search, tree, i > 0 ? entries[i - 1].name : last, entries[i].name, strlen(entries[i].name), entries[i]);
+		MemoryContextSwitchTo(caller);
+		CHECK_FOR_INTERRUPTS();
+		last = n > 0 ? pstrdup(entries[n - 1].name) : last;
+		goes_on = !is_sample && !search->needs_delimiter && leads_to(search, search->parts, last) &&
+			is_admitted(search, psprintf("%s%s", search->top, last));
+		if (!rc_transfer_next_page(handle->transfer))
+			last = NULL;
+		if (last == NULL || !goes_on)
+			break;
+	}
+	search->needs_delimiter |= status == RC_FILE_FORBIDDEN;
+	htable_file_close(handle);
+	return last;
+}
+
+/* The keys of a directory are adjacent, so it is complete unless the listing has begun or stopped within it. */
+static void
+read_ahead(Search *search, const char *from)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw keys", ALLOCSET_DEFAULT_SIZES);
+	HTAB	   *tree = make_directories(context);
+	MemoryContext caller;
+	HASH_SEQ_STATUS scan;
+	Directory  *directory;
+
+	search->stop = collect_pages(search, tree, context, from);
+	caller = MemoryContextSwitchTo(context);
+	hash_seq_init(&scan, tree);
+	while ((directory = hash_seq_search(&scan)) != NULL)
+	{
+		const char *path = psprintf("%s%s", search->top, directory->key);
+
+		if (!search->needs_delimiter && (strcmp(from, directory->key) == 0 || !begins_with(from, directory->key)) &&
+			(search->stop == NULL || !begins_with(search->stop, directory->key)) && known_directory(search, path) == NULL)
+			keep_directory(search, path, true, directory->entries, directory->n);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+}
+
+/* ---- searching ---- */
+
+static const Directory *
+list_directory(Search *search, const char *path)
+{
+	static const Directory unlisted;
+	const char *below = path + strlen(search->top);
+	const Directory *directory = known_directory(search, path);
+
+	if (directory != NULL)
+		return directory;
+	search->gave_up |= htable_session_now(search->storage->connection) >= search->until;
+	if (!search->gave_up && is_in_s3(search) && !search->needs_delimiter && (search->stop == NULL || !begins_with(search->stop, below)))
+		read_ahead(search, below);
+	if ((directory = known_directory(search, path)) != NULL)
+		return directory;
+	return search->gave_up ? &unlisted : read_directory(search, path);
 }
 
 static void
 add_file(Search *search, const char *path, uint64 size, int64 modified)
 {
-	HtableFileEntry *file = palloc(sizeof(HtableFileEntry));
+	HtableFileEntry *file;
 
+	if (search->request->enough > 0 && (size == 0 || htable_partitions_of(path) == NIL))
+		return;
+	file = palloc(sizeof(HtableFileEntry));
 	*file = (HtableFileEntry) {path, size, modified};
 	search->files = lappend(search->files, file);
+	search->count++;
+	search->bytes += size;
+}
+
+/* Returns whether a search that needs only a sample leaves a directory out. */
+static bool
+has_sample(const Search *search, const char *path)
+{
+	if (search->request->enough > 0)
+		return search->count >= search->request->enough;
+	return search->until != PG_INT64_MAX && search->storage->local_root == NULL && search->count > 0 &&
+		search->listings >= SAMPLED_LISTINGS && known_directory(search, path) == NULL;
 }
 
 static void search_below(Search *search, const char *path, char **parts, int depth);
 
-/* Follows an entry that has matched a part.  `parts` are those behind it. */
 static void
-follow(Search *search, const char *directory, const rc_file_entry *entry, char **parts, int depth)
+search_subdirectories(Search *search, const char *path, const Directory *directory, char **parts, int depth)
 {
-	if (entry->is_directory)
-		search_below(search, join(directory, entry->name), parts, depth + 1);
-	else if (*parts == NULL)
-		add_file(search, join(directory, entry->name), entry->size, entry->modified);
+	double		count = search->count;
+	double		bytes = search->bytes;
+	int			entered = 0;
+	int			omitted = 0;
+
+	for (size_t i = 0; i < directory->n && !search->gave_up; i++)
+	{
+		char	  **rest = directory->entries[i].is_directory ? match(search, parts, directory->entries[i].name, true) : NULL;
+		const char *below = rest != NULL ? psprintf("%s%s/", path, directory->entries[i].name) : NULL;
+
+		CHECK_FOR_INTERRUPTS();
+		if (below == NULL || !is_admitted(search, below))
+			continue;
+		if (entered > 0 && has_sample(search, below))
+			omitted++;
+		else
+		{
+			search_below(search, below, rest, depth + 1);
+			entered++;
+		}
+	}
+	search->count += (search->count - count) * omitted / Max(entered, 1);
+	search->bytes += (search->bytes - bytes) * omitted / Max(entered, 1);
 }
 
 /* `parts` ends with NULL. */
 static void
 search_below(Search *search, const char *path, char **parts, int depth)
 {
-	bool		any_depth = *parts != NULL && strcmp(*parts, "**") == 0;
 	const Directory *directory;
 
-	if (depth > MOST_DEPTH)
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("directory \"%s\" is more than %d levels deep", htable_host_text(path), MOST_DEPTH)));
-	if (any_depth)
+	CHECK_FOR_INTERRUPTS();
+	check_depth(path, depth);
+	if (is_any_depth(parts))
 		search_below(search, path, parts + 1, depth);
-	if (any_depth && parts[1] == NULL)
+	if (is_any_depth(parts) && parts[1] == NULL)
 		return;
-	/* A role may be allowed to list a directory, but not those above it. */
-	if (*parts != NULL && !is_pattern(*parts) && parts[1] != NULL)
+	/* A role may be allowed to list a directory, but not those above it.  In S3 it has listed search->top. */
+	if (*parts != NULL && !is_pattern(*parts) && parts[1] != NULL && (!is_in_s3(search) || search->needs_delimiter))
 	{
-		search_below(search, join(path, *parts), parts + 1, depth + 1);
+		path = psprintf("%s%s/", path, *parts);
+		if (is_admitted(search, path))
+			search_below(search, path, parts + 1, depth + 1);
 		return;
 	}
 	directory = list_directory(search, path);
-	for (size_t i = 0; i < directory->n; i++)
+	search_subdirectories(search, path, directory, parts, depth);
+	for (size_t i = 0; i < directory->n && (*parts == NULL || parts[1] == NULL); i++)
 	{
-		if (matches(*parts == NULL ? "*" : *parts, directory->entries[i].name))
-			follow(search, path, &directory->entries[i], *parts == NULL || any_depth ? parts : parts + 1, depth);
+		const rc_file_entry *entry = &directory->entries[i];
+
+		if (!entry->is_directory && match(search, parts, entry->name, false) != NULL)
+			add_file(search, psprintf("%s%s", path, entry->name), entry->size, entry->modified);
 	}
 }
 
 /* Returns the parts of a path without those that are "." or empty, and NULL behind them. */
 static char **
-split_path(const char *path, bool *has_pattern)
+split_path(const char *path)
 {
 	char	  **parts = palloc0((strlen(path) + 1) * sizeof(char *));
 	int			n = 0;
 
-	*has_pattern = is_pattern(path);
 	for (const char *at = path; *at != '\0'; at += strspn(at, "/"))
 	{
 		Size		len = strcspn(at, "/");
 
+		/* Braces can spell what the option's check refuses. */
+		if (len == 0 || (len == 2 && begins_with(at, "..")))
+			htable_file_fault(NULL, ERRCODE_INVALID_PARAMETER_VALUE, NULL, psprintf("path \"%s\" leads out of the storage", htable_host_text(path)));
 		if (len != 1 || *at != '.')
 			parts[n++] = pnstrdup(at, len);
 		at += len;
@@ -344,26 +611,76 @@ sorted_once(List *files)
 	return result;
 }
 
-/* A pattern may match nothing, but a name without one must exist. */
+/* Returns the first comma or closing brace that is not nested or escaped, or the end of the text. */
+static const char *
+end_of_alternative(const char *at)
+{
+	for (int depth = 0; *at != '\0' && (depth > 0 || (*at != ',' && *at != '}')); at++)
+	{
+		depth += (*at == '{') - (*at == '}');
+		at += at[0] == '\\' && at[1] != '\0';
+	}
+	return at;
+}
+
+/* Appends the paths that Hadoop's "{a,b}" stands for.  A brace without a partner is an ordinary character. */
+static List *
+expand_braces(List *paths, const char *path)
+{
+	check_stack_depth();
+	for (const char *open = path; *open != '\0'; open += open[0] == '\\' && open[1] != '\0' ? 2 : 1)
+	{
+		const char *close = open;
+
+		if (*open != '{')
+			continue;
+		do
+			close = end_of_alternative(close + 1);
+		while (*close == ',');
+		if (*close != '}')
+			continue;
+		for (const char *at = open + 1; at <= close; at = end_of_alternative(at) + 1)
+			paths = expand_braces(paths, psprintf("%.*s%.*s%s", (int) (open - path), path, (int) (end_of_alternative(at) - at), at, close + 1));
+		return paths;
+	}
+	if (list_length(paths) >= MOST_ALTERNATIVES)
+		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL, psprintf("braces in a path have more than %d alternatives", MOST_ALTERNATIVES));
+	return lappend(paths, pstrdup(path));
+}
+
+static void
+search_alternative(Search *search, const char *path)
+{
+	bool		has_pattern = is_pattern(path);
+	const char *top = "";
+
+	for (search->parts = split_path(path); *search->parts != NULL && !is_pattern(*search->parts); search->parts++)
+		top = psprintf("%s%s/", top, *search->parts);
+	search->top = top;
+	search->stop = NULL;
+	if (!has_pattern && top[0] != '\0' && !pg_str_endswith(path, "/") && find_file(search, pnstrdup(top, strlen(top) - 1)) == RC_OK)
+		return;
+	if (is_admitted(search, top))
+		search_below(search, top, search->parts, 0);
+}
+
+/* A pattern may match nothing, but a name without one must exist.  Braces also match themselves. */
 static List *
 search_path(Search *search, const char *path)
 {
-	bool		has_pattern;
-	char	  **parts = split_path(path, &has_pattern);
-	const char *name = "";
+	List	   *alternatives = expand_braces(NIL, path);
+	bool		has_braces = strcmp(linitial(alternatives), path) != 0;
 
-	for (; !has_pattern && *parts != NULL; parts++)
-		name = join(name, *parts);
-	if (!has_pattern && name[0] != '\0' && !pg_str_endswith(path, "/") && find_file(search, name) == RC_OK)
-		return search->files;
-	search_below(search, name, parts, 0);
-	if (search->files != NIL || search->until != PG_INT64_MAX)
+	search_alternative(search, path);
+	for (int i = 0; has_braces && i < list_length(alternatives) && !search->gave_up; i++)
+		search_alternative(search, list_nth(alternatives, i));
+	if (search->files != NIL || search->request->missing_ok || search->until != PG_INT64_MAX)
 		return sorted_once(search->files);
 	if (!is_in_s3(search) && find_file(search, "") != RC_FILE_DAMAGED)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_FILE),
 				 errmsg("the storage of foreign server \"%s\" does not exist, or is no directory", htable_session_server_name(search->storage->connection))));
-	if (!has_pattern && is_missing(search, name, path))
+	if (!is_pattern(path) && !has_braces && is_missing(search, search->top, path))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_FILE),
 				 errmsg("file or directory \"%s\" does not exist in the storage of foreign server \"%s\"", htable_host_text(path),
@@ -372,21 +689,41 @@ search_path(Search *search, const char *path)
 	return NIL;
 }
 
+static Search
+make_search(const HtableFileSearch *request)
+{
+	Search		search = {request->storage, request,.until = PG_INT64_MAX};
+
+	search.context = request->statement != NULL ? request->statement->es_query_cxt : CurrentMemoryContext;
+	search.directories = request->statement != NULL ? directories_of(request->statement) : make_directories(search.context);
+	return search;
+}
+
 List *
 htable_file_list(HtableFileStorage *storage, const char *path, EState *statement)
 {
-	Search		search = {storage,.until = PG_INT64_MAX};
+	HtableFileSearch request = {storage,.statement = statement};
+	Search		search = make_search(&request);
 
-	search.context = statement != NULL ? statement->es_query_cxt : CurrentMemoryContext;
-	search.directories = statement != NULL ? directories_of(statement) : make_directories(search.context);
 	return search_path(&search, path);
 }
 
-bool
-htable_file_list_briefly(HtableFileStorage *storage, const char *path, int timeout, List **files)
+List *
+htable_file_search(const HtableFileSearch *request)
 {
-	Search		search = {storage, make_directories(CurrentMemoryContext), CurrentMemoryContext, htable_session_now(storage->connection) + timeout};
+	Search		search = make_search(request);
 
-	*files = search_path(&search, path);
+	return search_path(&search, request->table->options->path);
+}
+
+bool
+htable_file_estimate(const HtableFileSearch *request, int timeout, double *files, double *bytes)
+{
+	Search		search = make_search(request);
+
+	search.until = htable_session_now(search.storage->connection) + timeout;
+	search_path(&search, request->table->options->path);
+	*files = search.count;
+	*bytes = search.bytes;
 	return !search.gave_up;
 }

@@ -3,14 +3,17 @@
  *		Plans scans of files.
  *
  * Quals that depend only on a file's name, size and time become the plan's fdw_recheck_quals.  The scan tests them
- * once for each file, before it opens it, and PostgreSQL tests them in EvalPlanQual.
+ * once for each file, before it opens it, and PostgreSQL tests them in EvalPlanQual.  Its fdw_exprs are copies of
+ * the other quals that may prune partition directories.
  */
-#include "files.h"
+#include "partitions.h"
 
 #include <math.h>
 
 #include "access/table.h"
 #include "fdw/base/release.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
 #include "optimizer/prep.h"
@@ -73,28 +76,86 @@ htable_files_are_parallel_safe(PlannerInfo *root, Oid relid)
 	return safe;
 }
 
-/* Errors of the storage are left to the scan, which may never run. */
-static void
-measure_files(FilesPlan *plan, Oid userid)
+/* A second copy of a sub-select could give another result.  *context says whether executor parameters are refused, too. */
+static bool
+hinders_pruning(Node *node, void *context)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	const HtableServerOptions *server = htable_storage_options(plan->table->serverid, userid);
-	List	   *files = NIL;
+	if (node == NULL)
+		return false;
+	if (IsA(node, SubPlan) || IsA(node, AlternativeSubPlan) || IsA(node, PlaceHolderVar) ||
+		(IsA(node, Param) && ((Param *) node)->paramkind != PARAM_EXTERN && *(bool *) context))
+		return true;
+	return expression_tree_walker(node, hinders_pruning, context);
+}
+
+static bool
+may_prune(RelOptInfo *rel, RestrictInfo *qual, bool without_parameters)
+{
+	return htable_enable_file_filter && !qual->pseudoconstant &&
+		!hinders_pruning((Node *) qual->clause, &without_parameters) && !contain_volatile_functions((Node *) qual->clause) &&
+		restriction_is_securely_promotable(qual, rel);
+}
+
+static bool
+has_parameter(Node *node, void *context)
+{
+	return node != NULL && (IsA(node, Param) || expression_tree_walker(node, has_parameter, context));
+}
+
+/* Returns an expression for each qual, which is TRUE unless it can prune now.  Privileges are still unchecked, so it must be leakproof. */
+static List *
+quals_for_planning(PlannerInfo *root, RelOptInfo *rel)
+{
+	List	   *exprs = NIL;
 	ListCell   *lc;
 
+	foreach(lc, rel->baserestrictinfo)
+	{
+		RestrictInfo *qual = lfirst(lc);
+		Node	   *expr = may_prune(rel, qual, true) && bms_equal(qual->clause_relids, rel->relids) ?
+			estimate_expression_value(root, (Node *) qual->clause) : NULL;
+
+		exprs = lappend(exprs, expr == NULL || has_parameter(expr, NULL) || contain_leaked_vars(expr) ? makeBoolConst(true, false) : expr);
+	}
+	fix_opfuncids((Node *) exprs);
+	return exprs;
+}
+
+/* Returns the quals that the estimate does not reflect.  Errors of the storage are left to the scan, which may never run. */
+static List *
+measure_files(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+{
+	FilesPlan  *plan = rel->fdw_private;
+	HtableFileTable *table = plan->table;
+	Oid			userid = OidIsValid(rel->userid) ? rel->userid : GetUserId();
+	List	   *quals = quals_for_planning(root, rel);
+	EState	   *estate = CreateExecutorState();
+	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	const HtableServerOptions *server = htable_storage_options(table->serverid, userid);
+	HtablePruner *pruner;
+	List	   *remaining = NIL;
+	ListCell   *lc;
+
+	table->rel = table_open(relid, NoLock);
+	pruner = htable_pruner(table, quals, rel->relid, CreateExprContext(estate));
+	table_close(table->rel, NoLock);
+	table->rel = NULL;
 	plan->is_remote = htable_storage_kind(server->storage) != RC_STORAGE_LOCAL;
 	if (!server->tables.use_remote_estimate ||
-		!htable_file_list_briefly(htable_file_storage(plan->table->serverid, userid), plan->table->options->path, LISTING_TIMEOUT, &files))
+		!htable_file_estimate(&(HtableFileSearch) {htable_file_storage(table->serverid, userid), table, NULL, htable_pruner_admits, pruner},
+							  LISTING_TIMEOUT, &plan->files, &plan->bytes))
 	{
-		plan->files = UNKNOWN_FILES;
-		plan->bytes = UNKNOWN_FILES * UNKNOWN_BYTES;
+		plan->files += UNKNOWN_FILES;
+		plan->bytes += UNKNOWN_FILES * UNKNOWN_BYTES;
 	}
-	foreach(lc, files)
-		plan->bytes += ((HtableFileEntry *) lfirst(lc))->size;
-	plan->files += list_length(files);
 	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(context);
+	foreach(lc, rel->baserestrictinfo)
+	{
+		if (!htable_pruner_has_decided(pruner, foreach_current_index(lc)))
+			remaining = lappend(remaining, lfirst(lc));
+	}
+	FreeExecutorState(estate);
+	return remaining;
 }
 
 /* Without statistics, a record is taken to be as wide as its columns, and in JSON as their names, too. */
@@ -117,6 +178,7 @@ htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	FilesPlan  *plan = palloc0(sizeof(FilesPlan));
 	HtableFileTable *table = plan->table = read_table(relid);
+	List	   *quals;
 
 	rel->fdwroutine = &htable_file_routine;
 	rel->fdw_private = plan;
@@ -125,7 +187,7 @@ htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 		if (table->specials[i].kind <= HTABLE_COLUMN_MODIFIED)
 			plan->described = bms_add_member(plan->described, table->specials[i].index + 1 - FirstLowInvalidHeapAttributeNumber);
 	}
-	measure_files(plan, OidIsValid(rel->userid) ? rel->userid : GetUserId());
+	quals = measure_files(root, rel, relid);
 	if (table->options->format == HTABLE_FORMAT_LIST)
 		rel->tuples = plan->files;
 	else if (rel->tuples > 0 && rel->pages > 0)
@@ -133,7 +195,7 @@ htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	else
 		rel->tuples = plan->bytes / guess_record_size(table);
 	rel->tuples = clamp_row_est(rel->tuples);
-	rel->rows = clamp_row_est(rel->tuples * clauselist_selectivity(root, rel->baserestrictinfo, 0, JOIN_INNER, NULL));
+	rel->rows = clamp_row_est(rel->tuples * clauselist_selectivity(root, quals, 0, JOIN_INNER, NULL));
 	rel->rel_parallel_workers = table->options->parallel_workers;
 }
 
@@ -220,6 +282,7 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 {
 	List	   *file_quals = NIL;
 	List	   *row_quals = NIL;
+	List	   *pruning_quals = NIL;
 	List	   *wanted = NIL;
 	List	   *named = NIL;
 	Bitmapset  *columns = NULL;
@@ -235,6 +298,9 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 			file_quals = lappend(file_quals, qual->clause);
 		else if (!qual->pseudoconstant)
 			row_quals = lappend(row_quals, qual->clause);
+		/* Workers share one list of files for all runs, and a subquery's parameters may change between them. */
+		if (!is_file_qual(rel, qual) && may_prune(rel, qual, path->path.parallel_aware && root->query_level > 1))
+			pruning_quals = lappend(pruning_quals, copyObject(qual->clause));
 	}
 	for (int i = 0; i < rel->max_attr; i++)
 	{
@@ -247,5 +313,5 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 		if (by_name || (in_row && get_plan_rowmark(root->rowMarks, rel->relid) == NULL))
 			named = lappend_int(named, i);
 	}
-	return htable_plan_add_release(make_foreignscan(tlist, row_quals, rel->relid, NIL, list_make2(wanted, named), NIL, file_quals, outer_plan));
+	return htable_plan_add_release(make_foreignscan(tlist, row_quals, rel->relid, pruning_quals, list_make2(wanted, named), NIL, file_quals, outer_plan));
 }

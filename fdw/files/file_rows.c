@@ -4,7 +4,7 @@
  *
  * Each error names the file, the record and the column in its context.
  */
-#include "files.h"
+#include "partitions.h"
 
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"
@@ -190,7 +190,7 @@ set_specials(HtableFileRead *read)
 static bool
 may_refuse_null(const HtableFileColumn *column)
 {
-	return column->wanted && (column->not_null || column->type->codec->typid != column->type->base);
+	return column->wanted && (column->not_null || column->is_generated || column->type->codec->typid != column->type->base);
 }
 
 /* The planner relies on NOT NULL, so a row that breaks it is an error whatever on_bad_value says. */
@@ -202,6 +202,9 @@ check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
 		if (!read->nulls[columns[i].index] || !may_refuse_null(&columns[i]))
 			continue;
 		read->column = &columns[i];
+		if (columns[i].is_generated && !read->in_record[columns[i].index] && read->error == NULL)
+			htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Compute the value in a view. A plain column shows the partition directory of its name.",
+							  psprintf("stored generated column \"%s\" cannot be computed in a table of files", columns[i].name));
 		if (columns[i].not_null)
 			htable_file_fault(NULL, ERRCODE_NOT_NULL_VIOLATION, read->error != NULL ? psprintf("The record is bad: %s.", read->error) : NULL,
 							  psprintf("null value in column \"%s\" violates not-null constraint", columns[i].name));
@@ -225,6 +228,7 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 	rows->reader = format == HTABLE_FORMAT_LIST ? NULL : format == HTABLE_FORMAT_AVRO ? &htable_avro_reader :
 		format == HTABLE_FORMAT_CSV ? &htable_csv_reader : &htable_json_reader;
 	rows->natts = table->rel != NULL ? RelationGetDescr(table->rel)->natts : 0;
+	rows->read.in_record = palloc(rows->natts * sizeof(bool));
 	rows->described = palloc(rows->natts * sizeof(Datum));
 	rows->described_nulls = palloc(rows->natts * sizeof(bool));
 	for (int i = 0; i < table->nfields; i++)
@@ -255,6 +259,7 @@ htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int pl
 	rows->count = count;
 	caller = MemoryContextSwitchTo(read->context);
 	htable_file_rows_describe(rows, entry, rows->described, rows->described_nulls);
+	htable_partitions_open(read);
 	if (rows->reader != NULL)
 	{
 		read->stream = htable_stream_open(read->storage, entry);
@@ -295,10 +300,13 @@ htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls)
 		return false;
 	read->values = memcpy(values, rows->described, rows->natts * sizeof(Datum));
 	read->nulls = memcpy(nulls, rows->described_nulls, rows->natts * sizeof(bool));
+	memset(read->in_record, false, rows->natts * sizeof(bool));
 	read->error = NULL;
 	read->column = NULL;
 	error_context_stack = &callback;
 	found = read_record(rows);
+	if (found && read->supplies != NIL)
+		htable_partitions_supply(read);
 	if (found)
 		set_specials(read);
 	if (found && rows->checks_nulls)

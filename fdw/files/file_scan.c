@@ -2,10 +2,10 @@
  * file_scan.c
  *		Runs scans of files.
  *
- * A scan lists its files once, also if it is run again.  In a parallel scan the leader lists them, and each process
- * claims the next file when it has finished one.
+ * A scan lists its files once, also if it is run again, unless new parameters choose other partitions.  In a parallel
+ * scan the leader lists them, and each process claims the next file when it has finished one.
  */
-#include "files.h"
+#include "partitions.h"
 
 #include "nodes/makefuncs.h"
 #include "port/atomics.h"
@@ -24,6 +24,7 @@ typedef struct SharedFiles
 {
 	pg_atomic_uint32 claimed;
 	pg_atomic_uint64 counters[COUNTERS];	/* These count what workers have done. */
+	bool		prunes[MaxHeapAttributeNumber]; /* By place in table->fields. */
 	int			n;
 	HtableFileEntry entries[FLEXIBLE_ARRAY_MEMBER];
 } SharedFiles;
@@ -34,6 +35,9 @@ typedef struct FileScan
 	HtableFileTable *table;
 	HtableFileStorage *storage; /* It is NULL until the files are needed. */
 	HtableFileRows *rows;
+	HtablePruner *pruner;
+	MemoryContext files_context;
+	bool		has_files;
 	List	   *files;
 	int			claimed;
 	SharedFiles *shared;		/* It is NULL unless the scan is parallel and its shared memory exists. */
@@ -94,15 +98,24 @@ static void
 start(ForeignScanState *node)
 {
 	FileScan   *scan = node->fdw_state;
+	ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
 	MemoryContext caller;
 
-	if (scan->rows != NULL)
+	if (scan->has_files)
 		return;
 	caller = MemoryContextSwitchTo(scan->context);
-	scan->storage = htable_file_storage(scan->table->serverid, compat_scan_user(node));
+	if (scan->rows == NULL)
+	{
+		scan->storage = htable_file_storage(scan->table->serverid, compat_scan_user(node));
+		scan->rows = htable_file_rows(scan->table, scan->storage);
+		scan->pruner = htable_pruner(scan->table, plan->fdw_exprs, plan->scan.scanrelid, CreateExprContext(node->ss.ps.state));
+		scan->files_context = AllocSetContextCreate(scan->context, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
+	}
+	MemoryContextReset(scan->files_context);
+	MemoryContextSwitchTo(scan->files_context);
 	if (scan->shared == NULL)
-		scan->files = htable_file_list(scan->storage, scan->table->options->path, node->ss.ps.state);
-	scan->rows = htable_file_rows(scan->table, scan->storage);
+		scan->files = htable_pruner_list(scan->pruner, scan->storage);
+	scan->has_files = true;
 	MemoryContextSwitchTo(caller);
 }
 
@@ -180,7 +193,7 @@ files_iterate(ForeignScanState *node)
 	FileScan   *scan = node->fdw_state;
 	TupleTableSlot *slot = ExecClearTuple(node->ss.ss_ScanTupleSlot);
 
-	if (unlikely(scan->rows == NULL))
+	if (unlikely(!scan->has_files))
 		start(node);
 	while (unlikely(!htable_file_rows_next(scan->rows, slot->tts_values, slot->tts_isnull)))
 	{
@@ -197,6 +210,8 @@ files_rescan(ForeignScanState *node)
 
 	close_file(scan);
 	scan->claimed = 0;
+	if (scan->has_files && node->ss.ps.chgParam != NULL && !node->ss.ps.plan->parallel_aware && htable_pruner_has_tested(scan->pruner))
+		scan->has_files = false;
 }
 
 static void
@@ -235,6 +250,8 @@ files_share(ForeignScanState *node, ParallelContext *context, void *memory)
 	pg_atomic_init_u32(&shared->claimed, 0);
 	for (int i = 0; i < COUNTERS; i++)
 		pg_atomic_init_u64(&shared->counters[i], 0);
+	for (int i = 0; i < scan->table->nfields; i++)
+		shared->prunes[i] = scan->table->fields[i].prunes;
 	shared->n = 0;
 	foreach(lc, scan->files)
 	{
@@ -262,6 +279,8 @@ files_join(ForeignScanState *node, shm_toc *toc, void *memory)
 	const char *paths = (const char *) &shared->entries[shared->n];
 	HtableFileEntry *entries = palloc_extended(shared->n * sizeof(HtableFileEntry), MCXT_ALLOC_HUGE);
 
+	for (int i = 0; i < scan->table->nfields; i++)
+		scan->table->fields[i].prunes = shared->prunes[i];
 	for (int i = 0; i < shared->n; i++)
 	{
 		entries[i] = shared->entries[i];
@@ -289,6 +308,20 @@ files_shutdown(ForeignScanState *node)
 /* ---- EXPLAIN ---- */
 
 static void
+explain_pruning(const HtableFileTable *table, ExplainState *es)
+{
+	List	   *names = NIL;
+
+	for (int i = 0; i < table->nfields; i++)
+	{
+		if (table->fields[i].prunes)
+			names = lappend(names, pstrdup(table->fields[i].name));
+	}
+	if (names != NIL)
+		ExplainPropertyList("Directories Pruned By", names, es);
+}
+
+static void
 files_explain(ForeignScanState *node, ExplainState *es)
 {
 	FileScan   *scan = node->fdw_state;
@@ -302,6 +335,7 @@ files_explain(ForeignScanState *node, ExplainState *es)
 	if (!es->analyze)
 		return;
 	close_file(scan);
+	explain_pruning(scan->table, es);
 	ExplainPropertyUInteger("Files Read", NULL, scan->counters[FILES_READ], es);
 	ExplainPropertyUInteger("Files Skipped", NULL, scan->counters[FILES_SKIPPED], es);
 	ExplainPropertyUInteger("File Bytes", NULL, scan->counters[BYTES_READ], es);

@@ -5,6 +5,7 @@
 #include "files.h"
 
 #include "catalog/pg_type.h"
+#include "common/string.h"
 #include "utils/builtins.h"
 
 static void
@@ -69,9 +70,11 @@ add_column(HtableFileTable *table, Form_pg_attribute att)
 	column.kind = column_kind(table, &column);
 	column.tolerant = column.options->on_bad_value == HTABLE_ON_BAD_NULL;
 	column.not_null = compat_attribute_not_null(RelationGetDescr(table->rel), column.index);
+	column.is_generated = att->attgenerated != '\0';
 	table->tolerates |= column.tolerant;
-	if (table->options->format == HTABLE_FORMAT_LIST && column.kind > HTABLE_COLUMN_MODIFIED)
-		refuse_column(table, &column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE, "The format \"list\" has only \":file\", \":size\" and \":modified\".");
+	if (table->options->format == HTABLE_FORMAT_LIST && column.kind > HTABLE_COLUMN_MODIFIED &&
+		(column.options->column == NULL || !pg_str_endswith(column.options->column, "=")))
+		refuse_column(table, &column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE, "The format \"list\" has only \":file\", \":size\", \":modified\", and partitions such as \"dt=\".");
 	if (column.kind == HTABLE_COLUMN_FIELD)
 	{
 		table->field_names[table->nfields] = column.options->column != NULL ? htable_option_bytes(column.options->column) :

@@ -134,6 +134,8 @@ typedef struct HtableFileColumn
 	bool		wanted;			/* The query needs its values. */
 	bool		tolerant;		/* A bad value becomes NULL. */
 	bool		not_null;
+	bool		is_generated;
+	bool		prunes;			/* The scan has skipped directories by its values. */
 } HtableFileColumn;
 
 typedef struct HtableFileTable
@@ -207,9 +209,6 @@ typedef struct HtableFileEntry
  */
 extern List *htable_file_list(HtableFileStorage *storage, const char *path, EState *statement);
 
-/* Lists for at most so many ms, and raises no error of the storage.  It returns false if the list is incomplete. */
-extern bool htable_file_list_briefly(HtableFileStorage *storage, const char *path, int timeout, List **files);
-
 /* ---- file_stream.c: the bytes of a file, decompressed ---- */
 
 typedef struct HtableFileStream HtableFileStream;
@@ -245,6 +244,11 @@ typedef struct HtableFileRead
 	void	   *kept;			/* The reader may keep something here from file to file, in scan_context. */
 	MemoryContext scan_context;
 
+	/* For partition directories. */
+	bool	   *in_path;		/* By place in table->fields: a directory has the column's name. */
+	bool	   *in_record;		/* By place in a slot: the record has the wanted column's field, even if it is null. */
+	List	   *supplies;
+
 	/* Errors name these.  The reader counts the records, and sets the line if the format has lines. */
 	int64		number;
 	int64		line;
@@ -279,6 +283,7 @@ static inline HtableBadValue *
 htable_file_converts(HtableFileRead *read, const HtableFileColumn *column, HtableBadValue *room)
 {
 	read->column = column;
+	read->in_record[column->index] = true;
 	return column->tolerant ? room : NULL;
 }
 
