@@ -5,7 +5,7 @@
  * COPY's parser splits a record into its fields.  It gets one well-formed record at a time, because it accepts only
  * one kind of line end, cannot go on behind a bad record, and lets a stray quote swallow the lines up to the next.
  */
-#include "files.h"
+#include "partitions.h"
 
 #include "commands/copy.h"
 #include "commands/copyfrom_internal.h"
@@ -28,6 +28,7 @@ typedef struct CsvReader
 	rc_bytes	header;
 	int			nfields;		/* Each record has so many, or any number if this is -1. */
 	int		   *sources;
+	bool		has_positions;	/* A record has shown whether partition columns have fields. */
 } CsvReader;
 
 /* COPY's callback has no argument.  These bytes and a line end have not been given to it yet. */
@@ -340,14 +341,12 @@ match_header(HtableFileRead *read, CsvReader *reader)
 }
 
 static bool
-is_in_order(const HtableFileTable *table, const CsvReader *reader)
+is_in_order(const HtableFileRead *read, const CsvReader *reader)
 {
-	for (int i = 0; i < table->nfields; i++)
-	{
-		if (reader->sources[i] != i)
-			return false;
-	}
-	return reader->nfields == table->nfields;
+	Size		size = read->table->nfields * sizeof(int);
+	int		   *positions = palloc(size);
+
+	return htable_partitions_number_fields(read, reader->nfields, positions) == reader->nfields && memcmp(positions, reader->sources, size) == 0;
 }
 
 static void
@@ -362,7 +361,7 @@ read_header(HtableFileRead *read, CsvReader *reader)
 		refuse_header(read, reader, "has a stray quote");
 	if (match_header(read, reader) == 0 && table->nfields > 0)
 		refuse_header(read, reader, "names none of the table's columns");
-	if (reader->options->header == HTABLE_HEADER_MATCH && !is_in_order(table, reader))
+	if (reader->options->header == HTABLE_HEADER_MATCH && !is_in_order(read, reader))
 		htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "With the option header 'on', fields match columns in any order.",
 						  psprintf("header \"%s\" does not name the table's columns in their order", htable_file_show(read->record)));
 }
@@ -431,14 +430,16 @@ refuse_count(HtableFileRead *read, const CsvReader *reader, int n)
 
 /* A header that the options do not announce would otherwise be a row. */
 static bool
-names_all_columns(const HtableFileTable *table, char **fields)
+names_all_columns(const HtableFileTable *table, const CsvReader *reader, char **fields)
 {
 	for (int i = 0; i < table->nfields; i++)
 	{
-		if (fields[i] == NULL || !htable_same_but_for_case(htable_text_bytes(fields[i]), table->field_names[i]))
+		int			source = reader->sources[i];
+
+		if (source >= 0 && (fields[source] == NULL || !htable_same_but_for_case(htable_text_bytes(fields[source]), table->field_names[i])))
 			return false;
 	}
-	return table->nfields > 1;
+	return reader->nfields > 1;
 }
 
 static void
@@ -458,12 +459,22 @@ set_fields(HtableFileRead *read, const CsvReader *reader, char **fields)
 		if (unlikely(field == NULL ? column->options->force_not_null && source >= 0 :
 					 column->options->force_null && strcmp(field, reader->options->null) == 0))
 			field = field == NULL ? reader->options->null : NULL;
+		read->in_record[column->index] = source >= 0;
 		if (!column->wanted || (field == NULL && source != HTABLE_FIELD_AMBIGUOUS))
 			continue;
 		bad = htable_file_converts(read, column, &room);
 		htable_file_converted(read, source >= 0 ? htable_file_value(column->type, htable_text_bytes(field), HTABLE_SPELLED_BY_ANYONE, &value, bad) :
 							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
 	}
+}
+
+static bool
+fits(HtableFileRead *read, CsvReader *reader, int n)
+{
+	if (unlikely(!reader->has_positions) && reader->header.len == 0 && reader->nfields >= 0)
+		reader->nfields = htable_partitions_number_fields(read, n, reader->sources);
+	reader->has_positions |= n == reader->nfields;
+	return n == reader->nfields || reader->nfields < 0;
 }
 
 static bool
@@ -480,9 +491,9 @@ csv_next(HtableFileRead *read, void *state)
 		refuse_stray_quote(read, reader);
 	else if (unlikely(reader->nfields > 1 && rc_bytes_equal(read->record, reader->header)))
 		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, NULL, "record repeats the header");
-	else if (unlikely((n = split_record(read, reader, &fields)) != reader->nfields && reader->nfields >= 0))
+	else if (unlikely(!fits(read, reader, n = split_record(read, reader, &fields))))
 		refuse_count(read, reader, n);
-	else if (unlikely(read->number == 1 && reader->header.len == 0 && names_all_columns(read->table, fields)))
+	else if (unlikely(read->number == 1 && reader->header.len == 0 && names_all_columns(read->table, reader, fields)))
 		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'on'.", "record has the names of the table's columns");
 	else
 		set_fields(read, reader, fields);
