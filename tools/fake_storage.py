@@ -9,11 +9,16 @@ no credentials, and answers requests to a proxy itself.  Each line of standard i
     fault KIND COUNT PATTERN    the next COUNT requests that match the regular expression get the fault
     delay MS                    every request waits so long before its response
     datanode URL                WebHDFS redirects to this server
+    upstream HOST:PORT          requests are passed on to this server, so that they can be counted
+    page KEYS                   a listing of S3 has at most so many keys
     heal                        ends all faults
     log                         prints the requests since the last time, separated by tabs
+
+In S3, a directory called "(empty)" stands for an empty part of a key.
 """
 
 import json
+import os
 import re
 import socket
 import ssl
@@ -21,9 +26,10 @@ import sys
 import threading
 import time
 from dataclasses import dataclass, field
+from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from urllib.parse import parse_qs, unquote, urlsplit
+from urllib.parse import parse_qs, parse_qsl, quote_plus, unquote, urlsplit
 
 NAMENODE = '/webhdfs/v1'
 DATANODE = '/datanode/v1'
@@ -40,6 +46,8 @@ class Fault:
 class State:
     root: Path
     datanode: str = ''
+    upstream: str = ''
+    page: int = 1000
     delay: float = 0
     uploads: dict[Path, dict[int, bytes]] = field(default_factory=dict)
     faults: list[Fault] = field(default_factory=list)
@@ -54,6 +62,12 @@ class State:
                     fault.count -= 1
                     return fault.kind
         return ''
+
+
+def hdfs_status(file: Path) -> dict[str, object]:
+    about = file.stat()
+    return {'pathSuffix': file.name, 'type': 'DIRECTORY' if file.is_dir() else 'FILE', 'length': about.st_size,
+            'modificationTime': about.st_mtime_ns // 1000}
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -94,6 +108,8 @@ class Handler(BaseHTTPRequestHandler):
             self.refuse(403, 'StandbyException', 'SlowDown', 'READ is not supported in state standby')
         elif self.fault == 'denied':
             self.refuse(403, 'AccessControlException', 'AccessDenied', 'Permission denied')
+        elif self.fault == 'router':
+            self.refuse(400, 'UnsupportedOperationException', '', 'op=LISTSTATUS_BATCH is not supported')
         elif self.fault == 'expired':
             self.refuse(400, 'InvalidToken', 'ExpiredToken', 'The provided token has expired.')
         elif self.fault == 'late':
@@ -146,14 +162,53 @@ class Handler(BaseHTTPRequestHandler):
         offset = int(parameters.get('offset', 0))
         if parameters['op'] == 'GETFILESTATUS':
             size = about.st_size - (self.fault == 'open')
-            status = {'type': 'FILE', 'length': size, 'modificationTime': about.st_mtime_ns // 1000}
-            self.reply(200, json.dumps({'FileStatus': status}))
+            self.reply(200, json.dumps({'FileStatus': {**hdfs_status(file), 'length': size}}))
         elif offset >= about.st_size > 0:
             self.refuse(403, 'IOException', '', f'Offset={offset} out of the range [0, {about.st_size})')
         elif path.startswith(NAMENODE) or self.fault == 'redirect':
             self.reply(307, headers={'Location': f'{self.state.datanode}{DATANODE}{path.split("/v1", 1)[1]}?{query}'})
         else:
             self.send_bytes(file, offset, min(int(parameters['length']), about.st_size - offset))
+
+    def list_s3(self, query: dict[str, str]) -> None:
+        prefix = query.get('prefix', '')
+        after = query.get('continuation-token', query.get('start-after', ''))
+        paths = {}
+        for directory, _, names in os.walk(f'{self.state.root}/{prefix.partition("/")[0]}'.rstrip('/')):
+            for path in (f'{directory}/{name}' for name in names):
+                key = path.removeprefix(f'{self.state.root}/').replace('(empty)', '')
+                end = key.find('/', len(prefix)) + 1 if 'delimiter' in query else 0
+                if key.startswith(prefix):
+                    paths[key[:end] or key] = '' if end else path
+        keys = sorted(key for key in paths if key > after)
+        if self.fault == 'unsorted':
+            keys.sort(key=lambda key: key[::-1])
+        page = keys[:self.state.page]
+        body = f'<EncodingType>url</EncodingType><IsTruncated>{str(page != keys).lower()}</IsTruncated>'
+        if page != keys:
+            body += f'<NextContinuationToken>{page[-1]}</NextContinuationToken>'
+        for key in page:
+            if paths[key]:
+                body += (f'<Contents><Key>{quote_plus(key)}</Key><Size>{os.path.getsize(paths[key])}</Size>'
+                         '<LastModified>2020-01-01T00:00:00Z</LastModified></Contents>')
+            else:
+                body += f'<CommonPrefixes><Prefix>{quote_plus(key)}</Prefix></CommonPrefixes>'
+        self.reply(200, f'<ListBucketResult>{body}</ListBucketResult>')
+
+    def list_hdfs(self, directory: Path, operation: str) -> None:
+        page = {'FileStatuses': {'FileStatus': [hdfs_status(file) for file in directory.iterdir()]}}
+        self.reply(200, json.dumps({
+            'GETFILESTATUS': {'FileStatus': hdfs_status(directory)},
+            'LISTSTATUS': page,
+            'LISTSTATUS_BATCH': {'DirectoryListing': {'partialListing': page, 'remainingEntries': 0}}}[operation]))
+
+    def pass_on(self) -> None:
+        connection = HTTPConnection(self.state.upstream)
+        connection.request('GET', self.path, headers=dict(self.headers))
+        response = connection.getresponse()
+        headers = {name: value for name, value in response.getheaders() if name != 'Transfer-Encoding'}
+        self.reply(response.status, response.read().decode(), headers)
+        connection.close()
 
     def do_GET(self) -> None:
         url = urlsplit(self.path)
@@ -163,8 +218,16 @@ class Handler(BaseHTTPRequestHandler):
         time.sleep(self.state.delay)
         if self.plays_fault():
             return
-        file = self.state.root / unquote(url.path.split('/', 3 if self.is_hdfs else 2)[-1])
-        if '..' in file.parts or not file.is_relative_to(self.state.root) or not file.is_file():
+        file = self.state.root / unquote(url.path.replace('//', '/(empty)/').split('/', 3 if self.is_hdfs else 2)[-1])
+        query = dict(parse_qsl(url.query))
+        is_inside = '..' not in file.parts and file.is_relative_to(self.state.root)
+        if self.state.upstream:
+            self.pass_on()
+        elif 'list-type' in query and not query.get('prefix', '').startswith('..'):
+            self.list_s3(query)
+        elif is_inside and self.is_hdfs and file.is_dir():
+            self.list_hdfs(file, query['op'])
+        elif not is_inside or not file.is_file():
             self.refuse(404, 'FileNotFoundException', 'NoSuchKey', 'File does not exist')
         elif self.is_hdfs:
             self.serve_hdfs(file, url.path, url.query)
@@ -232,6 +295,10 @@ def obey(state: State, words: list[str]) -> str:
             state.delay = float(words[1]) / 1000
         elif words[0] == 'datanode':
             state.datanode = words[1]
+        elif words[0] == 'upstream':
+            state.upstream = words[1]
+        elif words[0] == 'page':
+            state.page = int(words[1])
         elif words[0] == 'heal':
             state.faults.clear()
         else:

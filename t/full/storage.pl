@@ -8,10 +8,12 @@ use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableFakeStorage;
 use HTableFiles;
 use HTableLanding;
 use HTableSnapshots;
 use HTableTest qw(sqlstate_of wait_for);
+use HTableYear;
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -122,6 +124,25 @@ for my $kind (sort keys %servers)
 			$lake->outcome("SELECT file, size, age(now(), at) BETWEEN '-1 min' AND '1 h', count(*), sum(id) FROM arrived GROUP BY 1, 2, 3 ORDER BY 1") =~ s/^(58P01).*/$1/r;
 		} qw(lake files);
 		is($remote, $local, "$kind: path $path has the records of the local files");
+	}
+}
+
+# ---- listing requests ----
+
+if (!$secure)
+{
+	my $relay = HTableFakeStorage->start($lake->directory);
+	$relay->command('upstream', $ENV{HTABLE_S3_ENDPOINT} =~ s{^http://}{}r);
+	my $relayed = 0;
+	my %listings = (
+		s3 => sub { return $relayed += grep { /list-type/ } $relay->requests },
+		hdfs => sub { local (@ARGV, $/) = $ENV{HTABLE_HDFS_LOG}; return scalar(() = <> =~ /cmd=listStatus/g) });
+	HTableYear::put($lake, 'days');
+	for my $kind (sort keys %servers)
+	{
+		storage('put', $kind, $lake->directory . '/days', 'back up/days');
+		$snapshots->use_storage(map { s/\Q$ENV{HTABLE_S3_ENDPOINT}\E/'http:\/\/' . $relay->address/er } @{ $servers{$kind} });
+		HTableYear::check($lake, 'days', $kind, 'files', $listings{$kind});
 	}
 }
 
