@@ -2,8 +2,13 @@
 --
 -- Wants :storage, webhdfs://namenode:port/directory, and :staging, a URL like it that contains HBase's root
 -- directory.  The role needs pg_read_server_files and pg_write_server_files to declare them.
+-- The files of each day are in a directory such as day=2025-06-01.  With :since, earlier days are not listed.
 -- Loading again writes the same cells at the same times again, and changes nothing.
 \set ON_ERROR_STOP on
+\if :{?since}
+\else
+    \set since -infinity
+\endif
 SET client_min_messages = warning;
 DROP SCHEMA IF EXISTS landing CASCADE;
 DROP SERVER IF EXISTS landing, staging CASCADE;
@@ -17,15 +22,16 @@ CREATE DOMAIN landing.year AS int CONSTRAINT "1900 to 2100" CHECK (VALUE BETWEEN
 CREATE TYPE landing.address AS (city text);
 CREATE FOREIGN TABLE landing.member (
     id landing.card, name text, born landing.year, email text, address landing.address, updated timestamptz,
+    day     date,
     number  int  OPTIONS (column ':number'),
     line    int  OPTIONS (column ':line'),
     record  text OPTIONS (column ':record'),
     problem text OPTIONS (column ':error')
-) SERVER landing OPTIONS (path 'members.jsonl', on_bad_value 'null');
+) SERVER landing OPTIONS (path 'day=*/members.jsonl', on_bad_value 'null');
 
 -- An Avro file has its schema in it and is whole or broken, so nothing is sorted out there.
-CREATE FOREIGN TABLE landing.loan (member text, at timestamptz, days int, book jsonb)
-    SERVER landing OPTIONS (path 'loans.avro');
+CREATE FOREIGN TABLE landing.loan (member text, at timestamptz, days int, book jsonb, day date)
+    SERVER landing OPTIONS (path 'day=*/loans.avro');
 
 -- What people typed, as it is compared: plain blanks and none around it, accents as part of
 -- their letters.  An empty text says nothing, as in Phoenix.
@@ -36,7 +42,7 @@ LANGUAGE sql IMMUTABLE RETURN nullif(btrim(normalize(replace(typed, E'\u00A0', '
 -- so a file that is cut short loads nothing.
 BEGIN;
 SET LOCAL htable_fdw.write_mode = 'bulk';
-CREATE TABLE landing.member_read AS TABLE landing.member;
+CREATE TABLE landing.member_read AS SELECT * FROM landing.member WHERE day >= :'since';
 UPDATE landing.member_read SET problem = CASE WHEN id IS NULL THEN 'no id' ELSE 'no time' END
  WHERE problem IS NULL AND (id IS NULL OR updated IS NULL);
 
@@ -47,7 +53,7 @@ INSERT INTO library.member_history (id, at, name, city, born, email)
       FROM landing.member_read WHERE problem IS NULL;
 
 INSERT INTO library.loan (member, at, title, author, days)
-    SELECT member, at, book ->> 'title', book ->> 'author', days FROM landing.loan;
+    SELECT member, at, book ->> 'title', book ->> 'author', days FROM landing.loan WHERE day >= :'since';
 COMMIT;
 
-SELECT number, line, problem, left(record, 60) AS record FROM landing.member_read WHERE problem IS NOT NULL ORDER BY number;
+SELECT day, number, line, problem, left(record, 60) AS record FROM landing.member_read WHERE problem IS NOT NULL ORDER BY day, number;

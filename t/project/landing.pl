@@ -52,8 +52,9 @@ sub psql
 # ---- the sample, in tables of HBase that are the test's own ----
 
 system("$example/landing/make", $dir) == 0 or die "the sample was not made\n";
+my @days = glob "$dir/day=*";
 system('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', $ENV{HBASE_CLASSPATH}, 'HTool', 'avro',
-	"$example/landing/loans.avsc", "$dir/loans.jsonl", "$dir/loans.avro") == 0 or die "Avro was not written\n";
+	"$example/landing/loans.avsc", "$days[0]/loans.jsonl", "$days[0]/loans.avro") == 0 or die "Avro was not written\n";
 my $tables = content("$example/tables.sql", ':raw');
 $tables =~ s/'(member|loan)'/"'" . $t->table($1) . "'"/ge;
 content("$dir/tables.sql", ':raw', $tables);
@@ -71,13 +72,15 @@ sub renumbered
 	return $text =~ s/\b(bdo|jog|sub)-(\d{4})\b/sprintf '%s-%04d', $1, $2 + $by/ger;
 }
 
+sub run_load { return psql(@_, '-v', "storage=file://$dir", '-v', 'staging=file://' . HTableBulk::root(), '-f', "$example/load.sql") }
+
 # Loads members.jsonl with this text: (what psql says, whether it failed).
 sub load
 {
 	my ($text, $encoding) = @_;
 	$loads++;
-	content("$dir/members.jsonl", ':raw', encode($encoding // 'UTF-8', renumbered($text, CARDS * $loads)));
-	return psql('-v', "storage=file://$dir", '-v', 'staging=file://' . HTableBulk::root(), '-f', "$example/load.sql");
+	content("$days[0]/members.jsonl", ':raw', encode($encoding // 'UTF-8', renumbered($text, CARDS * $loads)));
+	return run_load();
 }
 
 # What the last load has written.
@@ -95,12 +98,19 @@ sub bad_lines
 	return $db->selectrow_array("SELECT string_agg(${column}::text, ' ' ORDER BY number) FROM landing.member_read WHERE problem IS NOT NULL");
 }
 
-my $clean = content("$dir/members.jsonl", ':encoding(UTF-8)');
+run_load('-v', 'since=2025-06-02');
+is($db->selectrow_array("SELECT string_agg(DISTINCT day::text, ' ') FROM landing.member_read"), '2025-06-02 2025-06-03', 'a load can begin at a day');
+run_load();
+my $of_all_days = rows();
+
+my $clean = join '', map { content("$_/members.jsonl", ':encoding(UTF-8)') } @days;
+unlink map { "$_/members.jsonl" } @days;
 my @lines = split /\n/, $clean;
 ($said, $failed) = load($clean);
 my $rows = rows();
 ok(!$failed && $rows =~ /^\(bdo-0002,"2024[^"]*","Kartika Wibowo",Bandung,1983,/m, 'the clean file is loaded') or diag($said);
 is(bad_lines(), '101 102 301 302', '... without its bad lines');
+ok($rows eq $of_all_days, '... and gives the rows of the daily files');
 
 # ---- the same records ----
 

@@ -146,12 +146,14 @@ pipeline_build() {
 }
 
 pipeline_land() {
-    local dir=$SANDBOX/landing file
-    mkdir -p "$dir"
+    local dir=$SANDBOX/landing day file
+    rm -rf "$dir"
     "$PIPELINE/landing/make" "$dir"
-    rm -f "$dir/loans.avro"
-    pipeline_java HTool avro "$PIPELINE/landing/loans.avsc" "$dir/loans.jsonl" "$dir/loans.avro"
-    for file in members.jsonl loans.avro; do
+    for day in "$dir"/day=*; do
+        pipeline_java HTool avro "$PIPELINE/landing/loans.avsc" "$day/loans.jsonl" "$day/loans.avro"
+    done
+    for file in "$dir"/day=*/{members.jsonl,loans.avro}; do
+        file=${file#"$dir/"}
         # The superuser writes the file, and everybody may read it.
         curl -sSf -L -T "$dir/$file" "$(pipeline_webhdfs)/$file?op=CREATE&overwrite=true&user.name=$(cluster_user namenode)"
         pipeline_is "HDFS gives back $file as it was" \
@@ -175,11 +177,11 @@ pipeline_load() {
     pipeline_is "every member of the landing file is there" \
         "$(pipeline_value 'SELECT count(*), count(email), min(born), max(born) FROM library.member')" '360|276|1940|2009'
     pipeline_is "bad lines are told, and only they are left out" \
-        "$(pipeline_value 'SELECT string_agg(line::text, $$ $$ ORDER BY number) FROM landing.member_read WHERE problem IS NOT NULL')" \
-        '101 102 301 302'
+        "$(pipeline_value 'SELECT string_agg(extract(day FROM day) || $$:$$ || line, $$ $$ ORDER BY day, number) FROM landing.member_read WHERE problem IS NOT NULL')" \
+        '1:101 1:102 2:64 2:65'
     pipeline_is "names outside of ASCII come through Avro and HBase" \
         "$(pipeline_value "SELECT count(*) FROM library.loan WHERE author = '夏目 漱石' AND title = '吾輩は猫である'")" \
-        "$(grep -c '夏目 漱石' "$SANDBOX/landing/loans.jsonl")"
+        "$(cat "$SANDBOX"/landing/day=*/loans.jsonl | grep -c '夏目 漱石')"
     once=$(pipeline_value "$sum")
     pipeline_sql -v storage="$(pipeline_hdfs)/landing" -v staging="$(pipeline_hdfs)/hbase" -f "$PIPELINE/load.sql" >/dev/null
     pipeline_is "loading again changes nothing" "$(pipeline_value "$sum")" "$once"
