@@ -30,6 +30,7 @@ scripts_long     servers,tools,htool  group 2-full of t/schedule
 scripts_alone    servers,tools,htool  groups 1-alone and 1-alone-full of t/schedule
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
+spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved
 mixed_releases   servers              sessions of earlier releases beside this one, and the upgrade
 recovery         servers              the recipes of docs/recovery.md
@@ -54,7 +55,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|spark|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -127,6 +128,7 @@ suites_open_full() {
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
+    suite_part spark suite_spark
     suite_part move_programs suite_move_programs
     suite_part mixed_releases suite_mixed_releases
     suite_part recovery suite_recovery
@@ -164,7 +166,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/spark|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
@@ -214,6 +216,34 @@ suite_fastavro() {
         TEST_PYTHON=$(venv_python "$needs") tests_queue 1 full/fastavro
     else
         test_left full/fastavro 0 1 $((SECONDS - begin))
+    fi
+}
+
+# spark_avro_ensure VERSION DIRECTORY: fetches Spark's module for Avro, which pyspark lacks.
+spark_avro_ensure() {
+    local new log=$LOGS/maven-spark.log
+    [ ! -d "$2" ] || return 0
+    new=$(mktemp -d "$2.XXXXXX")
+    if ! mvn -B dependency:copy "-Dartifact=org.apache.spark:spark-avro_2.12:$1" "-DoutputDirectory=$new" >"$log" 2>&1 9>&-; then
+        rm -rf "$new"
+        die "Maven could not fetch spark-avro ($(jars_reason "$log")); log: $log"
+    fi
+    mv -T "$new" "$2" 2>/dev/null || rm -rf "$new"
+}
+
+spark_packages_missing() {
+    command -v mvn >/dev/null || echo maven
+    venv_packages_missing
+}
+
+suite_spark() {
+    local needs=$ROOT/t/full/spark-requirements.txt begin=$SECONDS version
+    version=$(sed -n 's/^pyspark==//p' "$needs")
+    PACKAGES_ALSO=spark_packages_missing packages_ensure
+    if (venv_ensure "$needs" && spark_avro_ensure "$version" "$CACHE/spark-avro-$version"); then
+        TEST_PYTHON=$(venv_python "$needs") TEST_SPARK_AVRO=$CACHE/spark-avro-$version tests_queue 1 full/spark
+    else
+        test_left full/spark 0 1 $((SECONDS - begin))
     fi
 }
 
