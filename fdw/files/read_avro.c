@@ -132,7 +132,8 @@ make_layout(HtableFileRead *read, const rc_avro_type *record)
 
 /* ---- the header and the blocks ---- */
 
-static void
+/* Returns false if the file is empty, as Hive leaves the part of a task without rows. */
+static bool
 read_header(HtableFileRead *read, AvroReader *reader)
 {
 	rc_status	status = RC_AGAIN;
@@ -142,8 +143,10 @@ read_header(HtableFileRead *read, AvroReader *reader)
 	{
 		rc_bytes	piece = reader->input = htable_stream_next(read->stream);
 
+		if (piece.len == 0 && first)
+			return false;
 		if (piece.len == 0)
-			htable_file_cut_short(first ? "The file is empty, but an Avro file has a header." : "The file ends inside the Avro header.");
+			htable_file_cut_short("The file ends inside the Avro header.");
 		status = rc_avro_file_header(reader->file, &reader->input, &reader->root, &err);
 		if (status == RC_PROTOCOL && first)
 			htable_stream_refuse_binary(piece);
@@ -152,6 +155,7 @@ read_header(HtableFileRead *read, AvroReader *reader)
 		htable_file_too_large(read, "Avro header");
 	if (status != RC_OK)
 		raise_fault(status, err.message);
+	return true;
 }
 
 static int
@@ -187,7 +191,8 @@ avro_begin(HtableFileRead *read)
 	reader->file = rc_avro_file_open(&reader->host, read->storage->record_limit);
 	if (reader->file == NULL)
 		raise_fault(RC_NO_MEMORY, "");
-	read_header(read, reader);
+	if (!read_header(read, reader))
+		return reader;
 	reader->shown = shown_type(reader->root);
 	if (reader->shown->kind == RC_AVRO_UNION)
 		check_branches(reader->shown);
@@ -285,7 +290,7 @@ avro_next(HtableFileRead *read, void *state)
 
 	while (unlikely(reader->records_left == 0))
 	{
-		if (!next_block(read, reader))
+		if (reader->root == NULL || !next_block(read, reader))
 			return false;
 	}
 	CHECK_FOR_INTERRUPTS();
@@ -364,7 +369,7 @@ List *
 htable_avro_file_fields(HtableFileRead *read)
 {
 	AvroReader *reader = avro_begin(read);
-	List	   *fields = fields_of(reader->shown);
+	List	   *fields = reader->root != NULL ? fields_of(reader->shown) : NIL;
 
 	rc_avro_file_close(reader->file);
 	return fields;

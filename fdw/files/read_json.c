@@ -155,8 +155,6 @@ json_begin(HtableFileRead *read)
 
 	reader->text = htable_text_open(read);
 	reader->layout = choose_layout(reader->text, prefers_lines);
-	if (!prefers_lines && *reader->text->at == '\0')
-		htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "With the format \"jsonl\", an empty file has no rows.", "file is cut short: it is empty");
 	htable_json_parts_init(&reader->members);
 	reader->shape_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw JSON names", ALLOCSET_SMALL_SIZES);
 	reader->nshape = -1;

@@ -73,7 +73,7 @@ is(read_file('a.jsonl', encode('cp1252', $lines), "encoding 'win1252'"), $rows, 
 is(read_file('a.jsonl', utf8_of(BOM . $lines), "encoding 'win1252'"), $rows, '... which a mark overrules');
 is(read_file('a.jsonl.gz', gz(utf8_of("$objects[0]\n")) . gz(utf8_of("$objects[1]\n$objects[2]")) . "\0\0"), $rows, 'gzip of several members');
 is(read_file('a.json.zst', zst(utf8_of($array))), $rows, 'zstd');
-is(read_file('a.jsonl', ''), '', 'an empty file of JSON lines has no rows');
+is(read_file("a.$_", ''), '', "an empty file a.$_ has no rows") for qw(jsonl json csv avro);
 is(read_file('a.json', ' [ ] '), '', '... nor has an empty array');
 
 $db->do('CREATE TYPE place AS (city text, zip int[])');
@@ -189,7 +189,7 @@ sub readable_cuts
 
 sub ends_of { my ($bytes, $end) = @_; my @at; push @at, pos $bytes while $bytes =~ /$end/g; return @at }
 
-is(readable_cuts('a.json', utf8_of($array)), '', 'each cut of an array is an error, also where bad values are tolerated');
+is(readable_cuts('a.json', utf8_of($array)), '0', 'each cut of an array is an error, also where bad values are tolerated');
 is(readable_cuts('a.jsonl', utf8_of($lines)), join(' ', 0, grep { $_ < length utf8_of($lines) } map { ($_ - 1, $_) } ends_of(utf8_of($lines), "\n")),
 	'... and each of JSON lines within a line');
 is(readable_cuts('a.csv.gz', gz(utf8_of($csv))), '', '... and each of gzip');

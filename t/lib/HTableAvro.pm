@@ -165,12 +165,12 @@ sub check_cuts
 {
 	my ($self, $codec) = @_;
 	my $whole = $self->get("small/$codec.avro");
-	my @counts = (0, 2, 70);
+	my @counts = (0, 0, 2, 70);
 	my @wrong;
 	for my $size (0 .. length $whole)
 	{
 		my $cut = substr $whole, 0, $size;
-		my $expected = substr($cut, -SYNC_SIZE) eq substr($whole, -SYNC_SIZE) ? shift @counts : '22P04 ';
+		my $expected = $size == 0 || substr($cut, -SYNC_SIZE) eq substr($whole, -SYNC_SIZE) ? shift @counts : '22P04 ';
 		$self->put('one.avro', $cut);
 		my $answer = $self->answer('SELECT count(*) FROM t');
 		push @wrong, "$size bytes: $answer" if $answer =~ s/(?<= ).*//sr ne $expected;
