@@ -58,6 +58,14 @@ typedef enum rc_avro_logical
 	RC_AVRO_DURATION
 } rc_avro_logical;
 
+/* The calendar of dates and timestamps.  The hybrid one of java.util is Julian before 1582-10-15. */
+typedef enum rc_avro_calendar
+{
+	RC_AVRO_GREGORIAN,
+	RC_AVRO_HYBRID_UTC,
+	RC_AVRO_HYBRID_LOCAL		/* The writer's time zone is another one, or unknown. */
+} rc_avro_calendar;
+
 /* The types of a recursive schema form cycles. */
 typedef struct rc_avro_type
 {
@@ -70,6 +78,7 @@ typedef struct rc_avro_type
 	int32_t		count;			/* This counts the fields, symbols or branches.  An array or a map has one part. */
 	rc_bytes   *names;			/* These name the fields or symbols.  They need not be valid UTF-8. */
 	const struct rc_avro_type **parts;
+	const rc_avro_calendar *calendar;	/* Calendar that the file's header declares; NULL without a logical type. */
 } rc_avro_type;
 
 typedef struct rc_avro_schema rc_avro_schema;
@@ -78,6 +87,9 @@ typedef struct rc_avro_schema rc_avro_schema;
 extern rc_status rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err);
 extern const rc_avro_type *rc_avro_schema_root(const rc_avro_schema *schema);
 extern void rc_avro_schema_free(rc_avro_schema *schema);
+
+/* Returns the names of the fields, at any depth, that have aliases or a default other than null. */
+extern const rc_bytes *rc_avro_schema_evolved(const rc_avro_schema *schema, size_t *count);
 
 /* ---- avro_decode.c ---- */
 

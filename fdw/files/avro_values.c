@@ -32,11 +32,42 @@ out_of_range(const char *type, int64 number, HtableBadValue *bad)
 							number, type);
 }
 
+/* Returns the Gregorian day with the year, month and day that a day has in the hybrid calendar.  Both count from 2000. */
+static int64
+rebase_day(int64 day)
+{
+	/* Years begin in March here, and count from 4801 BC.  Four have 1461 days, and five months have 153. */
+	int64		count = day + POSTGRES_EPOCH_JDATE + 32082;
+	int			year = (int) ((4 * count + 3) / 1461);
+	int			in_year = (int) (count - INT64CONST(1461) * year / 4);
+	int			month = (5 * in_year + 2) / 153;
+
+	if (!IS_VALID_DATE(day) || day + POSTGRES_EPOCH_JDATE >= date2j(1582, 10, 15))
+		return day;
+	return date2j(year - 4800 + month / 10, (month + 2) % 12 + 1, in_year - (153 * month + 2) / 5 + 1) - POSTGRES_EPOCH_JDATE;
+}
+
+/* Before 1900, java.util also has other offsets for time zones than java.time. */
+static bool
+rebase_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
+{
+	int64		day = *timestamp / USECS_PER_DAY - (*timestamp % USECS_PER_DAY < 0);
+
+	if (*value->type->calendar == RC_AVRO_HYBRID_LOCAL && day + POSTGRES_EPOCH_JDATE < date2j(1900, 1, 1))
+		return htable_file_fault(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
+								 "Write the file with spark.sql.avro.datetimeRebaseModeInWrite=CORRECTED, or declare the column as bigint.",
+								 "Avro timestamp before 1900 is in a legacy calendar that depends on the writer's time zone");
+	*timestamp += (rebase_day(day) - day) * USECS_PER_DAY;
+	return true;
+}
+
 static bool
 date_of(const rc_avro_value *value, DateADT *date, HtableBadValue *bad)
 {
 	int64		days = value->integer - EPOCH_SHIFT_DAYS;
 
+	if (*value->type->calendar != RC_AVRO_GREGORIAN)
+		days = rebase_day(days);
 	*date = (DateADT) days;
 	return IS_VALID_DATE(days) || out_of_range("date", value->integer, bad);
 }
@@ -71,7 +102,7 @@ timestamp_of(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *b
 	if (pg_sub_s64_overflow(number, HTABLE_EPOCH_SHIFT_MS * (in_ms ? 1 : 1000), timestamp) ||
 		pg_mul_s64_overflow(*timestamp, in_ms ? 1000 : 1, timestamp) || !IS_VALID_TIMESTAMP(*timestamp))
 		return out_of_range("timestamp", value->integer, bad);
-	return true;
+	return *value->type->calendar == RC_AVRO_GREGORIAN || value->type->logical != RC_AVRO_TIMESTAMP || rebase_timestamp(value, timestamp, bad);
 }
 
 /* A duration is three unsigned little-endian numbers of 32 bits: months, days and milliseconds. */

@@ -8,6 +8,9 @@
 
 #include <wctype.h>
 
+/* A message lists so many names. */
+#define MOST_LISTED		30
+
 locale_t
 htable_unicode_locale(void)
 {
@@ -97,4 +100,17 @@ htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad)
 {
 	return htable_file_fault(bad, ERRCODE_AMBIGUOUS_COLUMN, "Give the field's exact name in the column's option \"column\".",
 							 psprintf("field \"%s\" is ambiguous, because several names differ from it only in letter case", htable_file_show(wanted)));
+}
+
+char *
+htable_fields_show(const rc_bytes *names, int n)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	for (int i = 0; i < Min(n, MOST_LISTED); i++)
+		appendStringInfo(&out, "%s\"%s\"", i > 0 ? ", " : "", htable_file_show(names[i]));
+	if (n > MOST_LISTED)
+		appendStringInfo(&out, " and %d more", n - MOST_LISTED);
+	return out.data;
 }

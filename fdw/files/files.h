@@ -29,6 +29,9 @@ extern bool htable_same_but_for_case(rc_bytes a, rc_bytes b);
 /* Sets sources[i] to the place of wanted[i] among the names that are present, or to one of the two values above. */
 extern void htable_fields_match(const rc_bytes *wanted, int nwanted, const rc_bytes *present, int npresent, int *sources);
 
+/* Returns a list of names for a message. */
+extern char *htable_fields_show(const rc_bytes *names, int n);
+
 /* Reports HTABLE_FIELD_AMBIGUOUS as htable_file_fault does. */
 extern bool htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad);
 

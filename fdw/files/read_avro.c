@@ -375,6 +375,20 @@ htable_avro_file_fields(HtableFileRead *read)
 	return fields;
 }
 
+static void
+warn_of_evolution(const rc_avro_schema *schema)
+{
+	size_t		count;
+	const rc_bytes *names = rc_avro_schema_evolved(schema, &count);
+
+	if (count > 0)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("aliases and defaults of the Avro schema are not applied"),
+				 errdetail("These fields are NULL in files that lack them: %s.", htable_fields_show(names, (int) count)),
+				 errhint("Add a column for each former name, and use coalesce in the query.")));
+}
+
 List *
 htable_avro_schema_fields(rc_bytes text)
 {
@@ -386,6 +400,7 @@ htable_avro_schema_fields(rc_bytes text)
 	if (rc_avro_schema_parse(&host, text, &schema, &err) != RC_OK)
 		raise_fault(err.status, err.message);
 	fields = fields_of(shown_type(rc_avro_schema_root(schema)));
+	warn_of_evolution(schema);
 	rc_avro_schema_free(schema);
 	return fields;
 }

@@ -13,8 +13,6 @@
 #define MAGIC			"Obj\x01"
 #define MAGIC_SIZE		4
 #define SYNC_SIZE		16
-#define SCHEMA_KEY		"avro.schema"
-#define CODEC_KEY		"avro.codec"
 
 /* zlib counts bytes in 32 bits. */
 #define MOST_LIMIT		((size_t) INT32_MAX)
@@ -34,6 +32,25 @@ typedef enum file_state
 	AT_BLOCK					/* This is the data with the sync marker behind it. */
 } file_state;
 
+typedef enum entry_kind
+{
+	SCHEMA_ENTRY,
+	CODEC_ENTRY,
+	SPARK_VERSION_ENTRY,
+	SPARK_LEGACY_ENTRY,
+	SPARK_ZONE_ENTRY,
+	HIVE_PROLEPTIC_ENTRY,
+	HIVE_ZONE_ENTRY,
+	OTHER_ENTRY
+} entry_kind;
+
+/* The keys of the specification, of Spark's AvroOutputWriter, and of Hive's AvroSerDe. */
+static const char *const entry_keys[OTHER_ENTRY] = {
+	"avro.schema", "avro.codec",
+	"org.apache.spark.version", "org.apache.spark.legacyDateTime", "org.apache.spark.timeZone",
+	"writer.proleptic", "writer.time.zone"
+};
+
 struct rc_avro_file
 {
 	const rc_host *host;
@@ -48,10 +65,9 @@ struct rc_avro_file
 
 	size_t		header_size;
 	uint64_t	entries_left;
-	enum
-	{
-		OTHER_ENTRY, SCHEMA_ENTRY, CODEC_ENTRY
-	}			entry;
+	entry_kind	entry;
+	bool		is_hybrid;
+	bool		is_utc;
 
 	rc_avro_schema *schema;
 	rc_bytes	block_data;		/* what the codec has not taken of the current block */
@@ -197,10 +213,35 @@ take_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	return RC_OK;
 }
 
+static entry_kind
+entry_of(rc_bytes key)
+{
+	entry_kind	entry = SCHEMA_ENTRY;
+
+	while (entry < OTHER_ENTRY && !rc_bytes_equal(key, rc_bytes_cstr(entry_keys[entry])))
+		entry++;
+	return entry;
+}
+
+/* Spark 2 has only the hybrid calendar. */
+static void
+note_calendar(rc_avro_file *file, rc_bytes value)
+{
+	static const char *const utc[] = {"UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z", "+00:00", NULL};
+
+	if (file->entry == SPARK_LEGACY_ENTRY ||
+		(file->entry == SPARK_VERSION_ENTRY && value.len >= 2 && memcmp(value.data, "2.", 2) == 0) ||
+		(file->entry == HIVE_PROLEPTIC_ENTRY && rc_bytes_equal(value, rc_bytes_cstr("false"))))
+		file->is_hybrid = true;
+	for (int i = 0; utc[i] != NULL && (file->entry == SPARK_ZONE_ENTRY || file->entry == HIVE_ZONE_ENTRY); i++)
+		file->is_utc |= rc_bytes_equal(value, rc_bytes_cstr(utc[i]));
+}
+
 static rc_status
 use_value(rc_avro_file *file, rc_bytes value, rc_error *err)
 {
 	file->state = --file->entries_left > 0 ? AT_KEY_SIZE : AT_ENTRY_COUNT;
+	note_calendar(file, value);
 	if (file->entry == CODEC_ENTRY)
 		return rc_avro_codec_find(value, &file->codec, err);
 	if (file->entry != SCHEMA_ENTRY)
@@ -221,8 +262,7 @@ take_header_run(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	if (file->state == AT_VALUE)
 		return use_value(file, run, err);
 	if (file->state == AT_KEY)
-		file->entry = rc_bytes_equal(run, rc_bytes_cstr(SCHEMA_KEY)) ? SCHEMA_ENTRY :
-			rc_bytes_equal(run, rc_bytes_cstr(CODEC_KEY)) ? CODEC_ENTRY : OTHER_ENTRY;
+		file->entry = entry_of(run);
 	else if (file->schema == NULL)
 		return damaged(err, "the header has no schema");
 	else
@@ -263,6 +303,8 @@ rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **ro
 		if (status != RC_OK)
 			return status;
 	}
+	if (file->is_hybrid)
+		rc_avro_schema_set_calendar(file->schema, file->is_utc ? RC_AVRO_HYBRID_UTC : RC_AVRO_HYBRID_LOCAL);
 	*root = rc_avro_schema_root(file->schema);
 	return RC_OK;
 }

@@ -16,6 +16,10 @@ rc_avro_unzigzag(uint64_t bits)
 	return (int64_t) ((bits >> 1) ^ (0 - (bits & 1)));
 }
 
+/* ---- avro_schema.c ---- */
+
+extern void rc_avro_schema_set_calendar(rc_avro_schema *schema, rc_avro_calendar calendar);
+
 /* ---- avro_tree.c: the JSON of a schema ---- */
 
 typedef enum rc_avro_node_kind

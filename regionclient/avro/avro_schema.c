@@ -31,6 +31,8 @@ struct rc_avro_schema
 	allocation *last;
 	rc_buf		strings;
 	const rc_avro_type *root;
+	rc_avro_calendar calendar;
+	rc_buf		evolved;		/* Array of rc_bytes for rc_avro_schema_evolved. */
 };
 
 typedef struct full_name
@@ -286,6 +288,16 @@ parse_attribute(schema_parser *p, const rc_avro_node *object, const char *name, 
 }
 
 static bool
+is_evolved(const rc_avro_node *field)
+{
+	const rc_avro_node *aliases = rc_avro_tree_member(field, "aliases");
+	const rc_avro_node *value = rc_avro_tree_member(field, "default");
+
+	return (aliases != NULL && aliases->count > 0) ||
+		(value != NULL && !(value->kind == RC_AVRO_NODE_WORD && rc_bytes_equal(value->text, rc_bytes_cstr("null"))));
+}
+
+static bool
 parse_fields(schema_parser *p, const rc_avro_node *object, rc_avro_type *type, rc_bytes space)
 {
 	const rc_avro_node *field = required(p, object, "fields", RC_AVRO_NODE_ARRAY);
@@ -300,6 +312,8 @@ parse_fields(schema_parser *p, const rc_avro_node *object, rc_avro_type *type, r
 		if (name == NULL || (type->parts[i] = parse_attribute(p, field, "type", space)) == NULL)
 			return false;
 		type->names[i] = name->text;
+		if (is_evolved(field))
+			rc_buf_put(&p->schema->evolved, &name->text, sizeof(rc_bytes));
 	}
 	return true;
 }
@@ -360,6 +374,8 @@ parse_object(schema_parser *p, const rc_avro_node *object, rc_bytes space)
 	if (!parse_attributes(p, object, type, space))
 		return NULL;
 	take_logical_type(object, type);
+	if (type->logical != RC_AVRO_PLAIN)
+		type->calendar = &p->schema->calendar;
 	return type;
 }
 
@@ -413,11 +429,14 @@ rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema
 		return rc_no_memory(err);
 	*p.schema = (rc_avro_schema) {.host = host};
 	rc_buf_init(&p.schema->strings, host);
+	rc_buf_init(&p.schema->evolved, host);
 	rc_buf_init(&nodes, host);
 	p.status = rc_avro_tree_parse(text, &nodes, &p.schema->strings, err);
 	if (p.status == RC_OK)
 		p.schema->root = parse_type(&p, RC_ITEMS(nodes, rc_avro_node), rc_bytes_of(NULL, 0));
 	rc_buf_free(&nodes);
+	if (p.status == RC_OK && p.schema->evolved.failed)
+		p.status = rc_no_memory(err);
 	if (p.status == RC_OK)
 		*schema = p.schema;
 	else
@@ -429,6 +448,19 @@ const rc_avro_type *
 rc_avro_schema_root(const rc_avro_schema *schema)
 {
 	return schema->root;
+}
+
+const rc_bytes *
+rc_avro_schema_evolved(const rc_avro_schema *schema, size_t *count)
+{
+	*count = schema->evolved.len / sizeof(rc_bytes);
+	return RC_ITEMS(schema->evolved, rc_bytes);
+}
+
+void
+rc_avro_schema_set_calendar(rc_avro_schema *schema, rc_avro_calendar calendar)
+{
+	schema->calendar = calendar;
 }
 
 void
@@ -443,6 +475,7 @@ rc_avro_schema_free(rc_avro_schema *schema)
 		schema->last = last->previous;
 		schema->host->free(schema->host->ctx, last);
 	}
+	rc_buf_free(&schema->evolved);
 	rc_buf_free(&schema->strings);
 	schema->host->free(schema->host->ctx, schema);
 }
