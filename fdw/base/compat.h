@@ -500,13 +500,6 @@ compat_finish_tuple_desc(TupleDesc desc)
 #endif
 }
 
-/* 19: COPY's vectorized parser asks for input beyond the end of a line.  The caller includes copyfrom_internal.h. */
-#if PG_VERSION_NUM >= 190000
-#define COMPAT_COPY_NO_READ_AHEAD(copy)	((copy)->simd_enabled = false)
-#else
-#define COMPAT_COPY_NO_READ_AHEAD(copy)	((void) 0)
-#endif
-
 /* 18: a NOT NULL that is NOT VALID promises nothing yet */
 static inline bool
 compat_attribute_not_null(TupleDesc desc, int i)

@@ -377,7 +377,7 @@ convert_record(HtableFileType *type, const rc_avro_value *value, Size limit, Nul
 
 	for (int i = 0; i < record->count; i++)
 		rc_avro_read(&cursor, record->parts[i], &fields[i]);
-	htable_fields_match(type->part_names, natts, record->names, record->count, sources);
+	htable_fields_match(type->index, record->names, record->count, sources);
 	for (int i = 0; i < natts; i++)
 	{
 		NullableDatum converted = {0, true};

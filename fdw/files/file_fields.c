@@ -8,8 +8,22 @@
 
 #include <wctype.h>
 
+#include "common/hashfn.h"
+#include "port/pg_bitutils.h"
+
 /* A message lists so many names. */
 #define MOST_LISTED		30
+
+/* With so many slots for each name, a lookup rarely needs a second probe. */
+#define SLOTS_PER_NAME	16
+
+typedef struct HtableWantedName
+{
+	rc_bytes	name;
+	uint32		hash;
+	int			next;			/* Next name of the group, or -1. */
+	int			inexact;		/* In a group's first name: the record's field in another case, as in `sources`. */
+} HtableWantedName;
 
 locale_t
 htable_unicode_locale(void)
@@ -53,46 +67,124 @@ htable_same_but_for_case(rc_bytes a, rc_bytes b)
 	return a.len == b.len;
 }
 
-/* Of a name that is there twice the last counts, as in jsonb. */
-static int
-find_same(rc_bytes name, const rc_bytes *names, int n)
+/* Hashes a name without regard to letter case, which in ASCII is the bit 0x20. */
+static inline uint32
+hash_name(rc_bytes name)
 {
-	while (--n >= 0 && !rc_bytes_equal(name, names[n]))
-		;
-	return n >= 0 ? n : HTABLE_FIELD_ABSENT;
+	uint32		hash = 0;
+	Size		i = 0;
+
+	for (; i < name.len && !IS_HIGHBIT_SET(name.data[i]); i++)
+		hash = hash * 129 + (name.data[i] | 0x20);
+	for (rc_bytes rest = {name.data + i, name.len - i}; rest.len > 0;)
+		hash = hash * 129 + (fold(take_character(&rest)) | 0x20);
+	return murmurhash32(hash);
 }
 
-static int
-find_in_other_case(rc_bytes name, const rc_bytes *wanted, int nwanted, const rc_bytes *present, int npresent)
+/* Returns the slot of a name's group, or the free one that it would get. */
+static inline int *
+find_slot(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
 {
-	int			found = HTABLE_FIELD_ABSENT;
-
-	for (int i = 0; i < npresent; i++)
+	for (uint32 i = hash;; i++)
 	{
-		if (!htable_same_but_for_case(name, present[i]) || find_same(present[i], wanted, nwanted) >= 0)
+		int		   *slot = &index->slots[i & index->mask];
+
+		if (*slot < 0 || (index->wanted[*slot].hash == hash &&
+						  (rc_bytes_equal(name, index->wanted[*slot].name) || htable_same_but_for_case(name, index->wanted[*slot].name))))
+			return slot;
+	}
+}
+
+HtableFieldIndex *
+htable_fields_index(const rc_bytes *wanted, int n)
+{
+	HtableFieldIndex *index = palloc0(sizeof(HtableFieldIndex));
+	uint32		nslots = pg_nextpower2_32(Max(n, 1) * SLOTS_PER_NAME);
+
+	index->n = n;
+	index->wanted = palloc(n * sizeof(HtableWantedName));
+	index->slots = memset(palloc(nslots * sizeof(int)), -1, nslots * sizeof(int));
+	index->mask = nslots - 1;
+	index->inexact = palloc(n * sizeof(int));
+	index->had = palloc0(n * sizeof(bool));
+	for (int i = 0; i < n; i++)
+	{
+		uint32		hash = hash_name(wanted[i]);
+		int		   *slot = find_slot(index, wanted[i], hash);
+
+		index->wanted[i] = (HtableWantedName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT};
+		*slot = i;
+	}
+	return index;
+}
+
+static inline void
+set_source(HtableFieldIndex *index, int *sources, int place, int source)
+{
+	sources[place] = source;
+	index->has_match = true;
+	if (unlikely(!index->had[place]))
+		htable_census_had(index, place);
+}
+
+/* Gives the field in another case to the names of a group that have no exact one. */
+static void
+match_inexact(HtableFieldIndex *index, int group, int *sources)
+{
+	HtableWantedName *wanted = index->wanted;
+	int			source = wanted[group].inexact;
+
+	wanted[group].inexact = HTABLE_FIELD_ABSENT;
+	for (int i = group, rival = -1; i >= 0; i = wanted[i].next)
+	{
+		if (sources[i] >= 0)
 			continue;
-		if (found >= 0 && !rc_bytes_equal(present[found], present[i]))
-			return HTABLE_FIELD_AMBIGUOUS;
-		found = i;
+		if (rival >= 0 && !rc_bytes_equal(wanted[rival].name, wanted[i].name))
+			source = HTABLE_FIELD_AMBIGUOUS;
+		rival = i;
 	}
-	for (int i = 0; i < nwanted && found >= 0; i++)
+	for (int i = group; i >= 0; i = wanted[i].next)
 	{
-		if (!rc_bytes_equal(name, wanted[i]) && htable_same_but_for_case(name, wanted[i]) && find_same(wanted[i], present, npresent) < 0)
-			return HTABLE_FIELD_AMBIGUOUS;
+		if (sources[i] < 0)
+			set_source(index, sources, i, source);
 	}
-	return found;
 }
 
+/* Of a name that is there twice the last counts, as in jsonb. */
 void
-htable_fields_match(const rc_bytes *wanted, int nwanted, const rc_bytes *present, int npresent, int *sources)
+htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int npresent, int *sources)
 {
-	for (int i = 0; i < nwanted; i++)
+	HtableWantedName *wanted = index->wanted;
+	int			ninexact = 0;
+
+	CHECK_FOR_INTERRUPTS();
+	index->has_records = true;
+	for (int i = 0, n = index->n; i < n; i++)
+		sources[i] = HTABLE_FIELD_ABSENT;
+	for (int field = 0; field < npresent && index->n > 0; field++)
 	{
-		CHECK_FOR_INTERRUPTS();
-		sources[i] = find_same(wanted[i], present, npresent);
-		if (sources[i] < 0)
-			sources[i] = find_in_other_case(wanted[i], wanted, nwanted, present, npresent);
+		uint32		hash = hash_name(present[field]);
+		int			group = *find_slot(index, present[field], hash);
+		bool		is_exact = false;
+		int			rival;
+
+		for (int i = group; i >= 0; i = wanted[i].next)
+		{
+			if (!rc_bytes_equal(present[field], wanted[i].name))
+				continue;
+			set_source(index, sources, i, field);
+			is_exact = true;
+		}
+		if (group < 0)
+			htable_census_unused(index, present[field], hash);
+		if (group < 0 || is_exact || (rival = wanted[group].inexact) == HTABLE_FIELD_AMBIGUOUS)
+			continue;
+		if (rival == HTABLE_FIELD_ABSENT)
+			index->inexact[ninexact++] = group;
+		wanted[group].inexact = rival < 0 || rc_bytes_equal(present[rival], present[field]) ? field : HTABLE_FIELD_AMBIGUOUS;
 	}
+	for (int i = 0; i < ninexact; i++)
+		match_inexact(index, index->inexact[i], sources);
 }
 
 bool

@@ -1,6 +1,6 @@
 /*
  * file_import.c
- *		Declares a table of files for IMPORT FOREIGN SCHEMA, from the schemas of Avro or from a sample of JSON.
+ *		Declares a table of files for IMPORT FOREIGN SCHEMA, from the schemas of Avro or from a sample of JSON or CSV.
  *
  * The name of the remote schema becomes the table's.  A column gets a type that holds all values that were seen.
  */
@@ -11,9 +11,13 @@
 #include "commands/defrem.h"
 #include "utils/builtins.h"
 #include "utils/formatting.h"
+#include "utils/numeric.h"
 
 /* The records of a sample come from at most so many files, unless these are short. */
 #define SAMPLED_FILES	10
+
+/* Type of a CSV field such as 1.234, whose point may separate thousands.  It is text unless another value decides. */
+#define DOUBTFUL_NUMBER	UNKNOWNOID
 
 typedef struct Import
 {
@@ -30,7 +34,7 @@ typedef struct Import
 static int
 rank_of_number(Oid typid)
 {
-	return typid == INT4OID ? 1 : typid == INT8OID ? 2 : typid == NUMERICOID ? 3 : 0;
+	return typid == INT4OID ? 1 : typid == INT8OID ? 2 : typid == DOUBTFUL_NUMBER ? 3 : typid == NUMERICOID ? 4 : 0;
 }
 
 static bool
@@ -105,9 +109,8 @@ begins_in_form(rc_bytes text, const char *form)
 
 /* Only the forms of ISO 8601 are taken for times, and only if they are valid. */
 static Oid
-type_of_string(Import *import, rc_bytes json)
+type_of_string(Import *import, rc_bytes text)
 {
-	rc_bytes	text = {json.data + 1, json.len - 2};
 	Oid			typid = TIMESTAMPOID;
 	NullableDatum ignored;
 	HtableBadValue bad;
@@ -121,7 +124,7 @@ type_of_string(Import *import, rc_bytes json)
 		if (strchr("0123456789:.", text.data[i]) == NULL)
 			typid = TIMESTAMPTZOID;
 	}
-	return htable_json_value(htable_file_type(typid, -1, import->table.options, ""), json, &ignored, &bad) ? typid : TEXTOID;
+	return htable_file_value(htable_file_type(typid, -1, import->table.options, ""), text, HTABLE_SPELLED_BY_ANYONE, &ignored, &bad) ? typid : TEXTOID;
 }
 
 /* A bigint has room for 18 digits of any value. */
@@ -139,15 +142,125 @@ type_of_json(Import *import, rc_bytes json)
 		case '[':
 			return JSONBOID;
 		case '"':
-			return type_of_string(import, json);
+			return type_of_string(import, (rc_bytes) {json.data + 1, json.len - 2});
 		default:
 			return json.len <= 18 && strspn((const char *) json.data, "-0123456789") >= json.len ? INT8OID : NUMERICOID;
 	}
 }
 
+static void
+add_members(Import *import, rc_bytes object)
+{
+	HtableJsonParts members;
+	bool		ignored;
+
+	htable_json_parts_init(&members);
+	htable_json_split(object, &members, &ignored, NULL);
+	for (int i = 0; i < members.n; i++)
+		add_field(import, (HtableFileField) {members.names[i], type_of_json(import, members.values[i]), -1});
+}
+
+/* ---- CSV ---- */
+
+#define DIGITS	"0123456789"
+
+/* A leading zero or plus marks a code, and so does "12E3".  "E+" marks a number that a spreadsheet has rounded. */
+static Oid
+type_of_number(const char *text, char separator)
+{
+	const char *at = text + (text[0] == '-');
+	Size		whole = strspn(at, DIGITS);
+	Size		fraction = at[whole] == separator ? strspn(at + whole + 1, DIGITS) : 0;
+	const char *rest = at + whole + (fraction > 0) + fraction;
+
+	if (whole == 0 || (at[0] == '0' && whole > 1) || whole + fraction > NUMERIC_MAX_PRECISION)
+		return TEXTOID;
+	if (fraction > 0 && (rest[0] == 'e' || rest[0] == 'E'))
+	{
+		rest += rest[1] == '-' || (rest[0] == 'e' && rest[1] == '+') ? 2 : 1;
+		return rest[0] != '\0' && strlen(rest) <= 3 && rest[strspn(rest, DIGITS)] == '\0' ? NUMERICOID : TEXTOID;
+	}
+	if (rest[0] != '\0')
+		return TEXTOID;
+	if (fraction == 0)
+		return whole <= 18 ? INT8OID : NUMERICOID;
+	return fraction == 3 && whole <= 3 && at[0] != '0' ? DOUBTFUL_NUMBER : NUMERICOID;
+}
+
+static Oid
+type_of_csv(Import *import, rc_bytes field)
+{
+	char	   *text;
+	Oid			typid;
+
+	if (field.len == 0)
+		return InvalidOid;
+	text = pnstrdup((const char *) field.data, field.len);
+	if (pg_strcasecmp(text, "true") == 0 || pg_strcasecmp(text, "false") == 0)
+		return BOOLOID;
+	if ((typid = type_of_number(text, import->table.options->decimal_separator[0])) != TEXTOID)
+		return typid;
+	/* A timestamp would round nanoseconds. */
+	return strchr(text, '.') != NULL && strspn(strchr(text, '.') + 1, DIGITS) > MAX_TIMESTAMP_PRECISION ? TEXTOID : type_of_string(import, field);
+}
+
+static bool
+is_given(const Import *import, const char *option)
+{
+	ListCell   *lc;
+
+	foreach(lc, import->options->of_table)
+	{
+		if (strcmp(lfirst_node(DefElem, lc)->defname, option) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* No declared column can contradict wrong options here, so the first record is checked for their signs. */
+static void
+check_first_record(Import *import, const HtableFileRead *read, const rc_bytes *fields)
+{
+	const char *path = htable_host_text(read->entry->path);
+
+	for (const char *c = ",;\t|\x01"; *c != '\0' && read->ntexts == 1 && fields[0].len > 0; c++)
+	{
+		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !is_given(import, "delimiter"))
+			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option \"delimiter\".",
+							  psprintf("file \"%s\" begins with the single field \"%s\"", path, htable_file_show(fields[0])));
+	}
+	for (int i = 0; i < Min(read->ntexts, MaxHeapAttributeNumber) && read->names != NULL; i++)
+	{
+		if (fields[i].len > 0 && type_of_csv(import, fields[i]) != TEXTOID && !is_given(import, "header"))
+			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'off', or header 'on' if this is a name.",
+							  psprintf("header of file \"%s\" has the value \"%s\"", path, htable_file_show(fields[i])));
+		for (int j = 0; j < i && fields[i].len > 0; j++)
+		{
+			if (rc_bytes_equal(fields[i], fields[j]))
+				htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN, "With the options header 'off' and skip_lines '1', fields match columns by position.",
+								  psprintf("header of file \"%s\" has the name \"%s\" twice", path, htable_file_show(fields[i])));
+		}
+	}
+}
+
+static void
+add_csv_fields(Import *import, const HtableFileRead *read, bool is_first, bool has_values)
+{
+	if (is_first && (read->names != NULL || has_values))
+		check_first_record(import, read, read->names != NULL ? read->names : read->texts);
+	for (int i = 0; i < read->ntexts; i++)
+	{
+		rc_bytes	name = read->names != NULL ? read->names[i] : htable_text_bytes(psprintf("column%d", i + 1));
+
+		add_field(import, (HtableFileField) {name, has_values ? type_of_csv(import, read->texts[i]) : InvalidOid, -1});
+	}
+}
+
+/* ---- samples of text ---- */
+
 /* Returns how many records were read. */
 static int
-sample_json(Import *import, HtableFileRows *rows, int wanted)
+sample_text(Import *import, HtableFileRows *rows, int wanted)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -159,16 +272,15 @@ sample_json(Import *import, HtableFileRows *rows, int wanted)
 	for (; n < wanted && htable_file_rows_next(rows, &no_values, &no_nulls); n++)
 	{
 		const HtableFileRead *read = htable_file_rows_read(rows, &position);
-		HtableJsonParts members;
-		bool		ignored;
 
-		htable_json_parts_init(&members);
-		if (read->error == NULL && read->record.data[0] == '{')
-			htable_json_split(read->record, &members, &ignored, NULL);
-		for (int i = 0; i < members.n; i++)
-			add_field(import, (HtableFileField) {members.names[i], type_of_json(import, members.values[i]), -1});
+		if (import->table.options->format == HTABLE_FORMAT_CSV)
+			add_csv_fields(import, read, n == 0, read->error == NULL);
+		else if (read->error == NULL && read->record.data[0] == '{')
+			add_members(import, read->record);
 		MemoryContextReset(context);
 	}
+	if (n == 0 && import->table.options->format == HTABLE_FORMAT_CSV)
+		add_csv_fields(import, htable_file_rows_read(rows, &position), true, false);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	return n;
@@ -190,7 +302,7 @@ type_of_partition(Import *import, const HtablePartition *partition)
 		return INT8OID;
 	if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
 		return BOOLOID;
-	return strspn(text, "0123456789-+:. TZ") == partition->value.len ? type_of_string(import, htable_text_bytes(psprintf("\"%s\"", text))) : TEXTOID;
+	return strspn(text, "0123456789-+:. TZ") == partition->value.len ? type_of_string(import, partition->value) : TEXTOID;
 }
 
 static const HtableFileField *
@@ -278,10 +390,10 @@ sample_files(Import *import)
 		if (import->table.options->format == HTABLE_FORMAT_AVRO)
 		{
 			sample_avro(import, rows);
-			left--;
+			left -= import->fields != NIL;
 		}
 		else
-			left -= sample_json(import, rows, Max(1, left / Max(1, Min(n, SAMPLED_FILES) - i)));
+			left -= sample_text(import, rows, Max(1, left / Max(1, Min(n, SAMPLED_FILES) - i)));
 	}
 	htable_file_rows_open(rows, NULL, 0, 0);
 	add_partitions(import, files);
@@ -360,6 +472,14 @@ escaped_name(const char *name)
 	return out.data;
 }
 
+static Oid
+column_type(const Import *import, Oid found)
+{
+	if (OidIsValid(found) && found != DOUBTFUL_NUMBER)
+		return found;
+	return import->table.options->format == HTABLE_FORMAT_CSV ? TEXTOID : JSONBOID;
+}
+
 static void
 append_columns(StringInfo sql, const Import *import)
 {
@@ -381,7 +501,7 @@ append_columns(StringInfo sql, const Import *import)
 		text = pnstrdup(text, len);
 		name = column_name(import, text, taken);
 		appendStringInfo(sql, "%s%s %s", taken != NIL ? ", " : "", quote_identifier(name),
-						 format_type_extended(OidIsValid(field->typid) ? field->typid : JSONBOID, field->typmod,
+						 format_type_extended(column_type(import, field->typid), field->typmod,
 											  FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
 		if (strcmp(name, text) != 0)
 			appendStringInfo(sql, " OPTIONS (column %s)", quote_literal_cstr(escaped_name(text)));
@@ -411,12 +531,8 @@ declaration(const Import *import, const ImportForeignSchemaStmt *statement)
 static void
 find_fields(Import *import, Oid serverid)
 {
-	HtableFileFormat format = import->table.options->format;
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 
-	if (format == HTABLE_FORMAT_CSV && import->options->schema_file == NULL)
-		htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Use CREATE FOREIGN TABLE, or the option \"schema_file\".",
-						  "CSV files cannot be imported, because they do not tell the types of their fields");
 	import->context = MemoryContextSwitchTo(context);
 	import->storage = htable_file_storage(serverid, GetUserId());
 	if (import->options->schema_file != NULL)

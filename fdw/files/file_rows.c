@@ -17,6 +17,8 @@ struct HtableFileRows
 	HtableFileRead read;
 	const HtableFileReader *reader; /* It is NULL for the format "list". */
 	void	   *state;
+	HtableFileCensus *census;
+	bool		is_at_end;		/* Whether the open file has no more records. */
 	int			natts;
 	Datum	   *described;		/* This and the next are a row that has only the columns of the file itself. */
 	bool	   *described_nulls;
@@ -224,6 +226,8 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 	rows->read.table = table;
 	rows->read.storage = storage;
 	rows->read.scan_context = CurrentMemoryContext;
+	rows->read.index = htable_fields_index(table->field_names, table->nfields);
+	rows->census = htable_census(table, rows->read.index);
 	rows->read.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw file", ALLOCSET_DEFAULT_SIZES);
 	rows->reader = format == HTABLE_FORMAT_LIST ? NULL : format == HTABLE_FORMAT_AVRO ? &htable_avro_reader :
 		format == HTABLE_FORMAT_CSV ? &htable_csv_reader : &htable_json_reader;
@@ -238,6 +242,20 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 	return rows;
 }
 
+/* A column that a directory fills needs no field.  If all columns are such, any file matches. */
+static void
+note_partitions(HtableFileRead *read)
+{
+	read->index->has_match = true;
+	for (int i = 0; i < read->table->nfields; i++)
+	{
+		if (read->in_path[i])
+			htable_census_had(read->index, i);
+		else
+			read->index->has_match = false;
+	}
+}
+
 void
 htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int place, int count)
 {
@@ -248,6 +266,7 @@ htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int pl
 	{
 		rows->bytes_before += htable_stream_position(read->stream);
 		htable_stream_close(read->stream);
+		htable_census_end_file(rows->census, rows->is_at_end);
 	}
 	MemoryContextReset(read->context);
 	read->entry = entry;
@@ -260,6 +279,7 @@ htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int pl
 	caller = MemoryContextSwitchTo(read->context);
 	htable_file_rows_describe(rows, entry, rows->described, rows->described_nulls);
 	htable_partitions_open(read);
+	note_partitions(read);
 	if (rows->reader != NULL)
 	{
 		read->stream = htable_stream_open(read->storage, entry);
@@ -286,7 +306,10 @@ read_record(HtableFileRows *rows)
 	}
 	if (unlikely(htable_stream_position(read->stream) >= rows->next_title))
 		show_progress(rows);
-	return rows->reader->next(read, rows->state);
+	rows->is_at_end = !rows->reader->next(read, rows->state);
+	if (unlikely(rows->is_at_end))
+		htable_census_check_file(read->index);
+	return !rows->is_at_end;
 }
 
 bool
@@ -325,12 +348,17 @@ htable_file_rows_read(const HtableFileRows *rows, uint64 *position)
 	return &rows->read;
 }
 
+HtableFileCensus *
+htable_file_rows_census(const HtableFileRows *rows)
+{
+	return rows->census;
+}
+
 void
 htable_file_rows_end(HtableFileRows *rows)
 {
 	htable_file_rows_open(rows, NULL, 0, 0);
-	if (rows->reader != NULL && rows->reader->end != NULL)
-		rows->reader->end(&rows->read);
+	htable_census_report(rows->census);
 	htable_progress_show(NULL);
 	if (rows->tolerated > 0 && !rows->read.table->shows_errors)
 		ereport(WARNING,

@@ -19,12 +19,13 @@ typedef enum Counter
 	COUNTERS
 } Counter;
 
-/* The entries are followed by their paths. */
+/* The entries are followed by their paths, and these by the census. */
 typedef struct SharedFiles
 {
 	pg_atomic_uint32 claimed;
 	pg_atomic_uint64 counters[COUNTERS];	/* These count what workers have done. */
 	bool		prunes[MaxHeapAttributeNumber]; /* By place in table->fields. */
+	Size		census_offset;
 	int			n;
 	HtableFileEntry entries[FLEXIBLE_ARRAY_MEMBER];
 } SharedFiles;
@@ -93,6 +94,13 @@ htable_files_begin(ForeignScanState *node, int eflags)
 	}
 }
 
+static void
+share_census(FileScan *scan)
+{
+	if (scan->rows != NULL)
+		htable_census_share(htable_file_rows_census(scan->rows), scan->shared != NULL ? (char *) scan->shared + scan->shared->census_offset : NULL);
+}
+
 /* A worker has got its files from the leader. */
 static void
 start(ForeignScanState *node)
@@ -116,6 +124,7 @@ start(ForeignScanState *node)
 	if (scan->shared == NULL)
 		scan->files = htable_pruner_list(scan->pruner, scan->storage);
 	scan->has_files = true;
+	share_census(scan);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -236,7 +245,7 @@ files_estimate_shared(ForeignScanState *node, ParallelContext *context)
 	start(node);
 	foreach(lc, scan->files)
 		size += sizeof(HtableFileEntry) + strlen(((HtableFileEntry *) lfirst(lc))->path) + 1;
-	return size;
+	return MAXALIGN(size) + htable_census_size(htable_file_rows_census(scan->rows));
 }
 
 static void
@@ -260,6 +269,8 @@ files_share(ForeignScanState *node, ParallelContext *context, void *memory)
 		shared->entries[shared->n++] = (HtableFileEntry) {NULL, entry->size, entry->modified};
 		paths = stpcpy(paths, entry->path) + 1;
 	}
+	shared->census_offset = MAXALIGN(paths - (char *) shared);
+	share_census(scan);
 }
 
 static void
@@ -268,6 +279,7 @@ files_share_again(ForeignScanState *node, ParallelContext *context, void *memory
 	FileScan   *scan = node->fdw_state;
 
 	scan->shared = memory;
+	share_census(scan);
 	pg_atomic_write_u32(&scan->shared->claimed, 0);
 }
 
@@ -302,6 +314,7 @@ files_shutdown(ForeignScanState *node)
 	for (int i = 0; i < COUNTERS && !IsParallelWorker(); i++)
 		scan->counters[i] += pg_atomic_exchange_u64(&scan->shared->counters[i], 0);
 	scan->shared = NULL;
+	share_census(scan);
 	scan->claimed = list_length(scan->files);
 }
 

@@ -19,6 +19,10 @@
 /* A bigint has fewer digits than this. */
 #define MOST_DIGITS		20
 
+/* Spreadsheets round whole numbers of so many digits, and double precision those of more than the next. */
+#define SPREADSHEET_DIGITS	12
+#define DOUBLE_DIGITS		16
+
 /* ---- faults ---- */
 
 bool
@@ -103,6 +107,15 @@ make_attributes(HtableFileType *type, const char *column_name)
 		if (!att->attisdropped)
 			type->parts[i] = htable_file_type(att->atttypid, att->atttypmod, type->options, column_name);
 	}
+	type->index = htable_fields_index(type->part_names, type->desc->natts);
+}
+
+static Oid
+inner_type(Oid base)
+{
+	Oid			inner = type_is_range(base) ? get_range_subtype(base) : type_is_multirange(base) ? get_multirange_range(base) : get_element_type(base);
+
+	return OidIsValid(inner) ? inner_type(getBaseType(inner)) : base;
 }
 
 HtableFileType *
@@ -116,6 +129,9 @@ htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options, cons
 	type->base = getBaseTypeAndTypmod(typid, &type->base_typmod);
 	type->kind = kind_of(type->base);
 	type->options = options;
+	type->inner = inner_type(type->base);
+	if (type->base == TIMESTAMPOID)
+		type->with_zone = htable_file_type(TIMESTAMPTZOID, type->base_typmod, options, column_name)->codec;
 	if (type->kind == HTABLE_FILE_COMPOSITE)
 		make_attributes(type, column_name);
 	if (type->kind == HTABLE_FILE_ARRAY)
@@ -199,6 +215,17 @@ parse_exponent(rc_bytes text, int64 *exponent)
 	return true;
 }
 
+/* Returns whether a number of so many places, of which fewer digits are written, has probably lost the others. */
+static bool
+is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
+{
+	if (places <= (int64) digits || places >= MOST_DIGITS)
+		return false;
+	if (spelling != HTABLE_SPELLED_BY_ANYONE)
+		return places > DOUBLE_DIGITS && digits > 2;
+	return places >= SPREADSHEET_DIGITS || (digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
+}
+
 /* Rewrites 1961.0 or 1.961e3 as 1961.  Text that is no number stays, for the codec to refuse. */
 static bool
 make_whole(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
@@ -221,6 +248,9 @@ make_whole(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, 
 	initStringInfo(&out);
 	appendStringInfoString(&out, text->data[0] == '-' ? "-0" : "0");
 	places = (int64) whole + exponent;
+	if (is_rounded(*text, spelling, whole + fraction, places))
+		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have been rounded",
+					  "Write the number with all its digits, or declare the column as numeric.", bad);
 	for (int64 i = 0; i < Max((int64) (whole + fraction), Min(places, (int64) (whole + fraction) + MOST_DIGITS)); i++)
 	{
 		char		digit = i < whole ? text->data[sign + i] : i < whole + fraction ? text->data[sign + i + 1] : '0';
@@ -385,10 +415,67 @@ read_plain_date(const HtableFileType *type, rc_bytes text, Datum *value)
 
 	if (year < 1 || month < 1 || month > MONTHS_PER_YEAR || day < 1 || day > day_tab[isleap(year)][month - 1] || type->base_typmod >= 0)
 		return false;
-	if ((time = text.len == 10 ? 0 : plain_time(text)) < 0)
+	if ((time = text.len == 10 ? 0 : plain_time(text)) < 0 || (time > 0 && type->base == DATEOID))
 		return false;
 	days = date2j(year, month, day) - POSTGRES_EPOCH_JDATE;
 	*value = type->base == DATEOID ? DateADTGetDatum(days) : TimestampGetDatum(days * USECS_PER_DAY + time);
+	return true;
+}
+
+/* Returns whether a field of ParseDateTime in a time of day is a zone other than UTC. */
+static bool
+is_other_zone(const char *field, int ftype)
+{
+	if (ftype == DTK_TZ)
+		return strpbrk(field, "123456789") != NULL;
+	return (ftype == DTK_STRING || ftype == DTK_DATE) && strstr(" am pm t z zulu utc gmt allballs ", psprintf(" %s ", field)) == NULL;
+}
+
+/* Returns what the input function of a type drops from a text that it has accepted, or NULL. */
+static const char *
+dropped_part(Oid base, rc_bytes text)
+{
+	char		work[MAXDATELEN + MAXDATEFIELDS];
+	char	   *field[MAXDATEFIELDS];
+	int			ftype[MAXDATEFIELDS];
+	int			n;
+	int			dtype;
+	int			zone;
+	struct pg_tm tm;
+	fsec_t		fsec;
+	bool		follows_time = false;
+
+	if (ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype, MAXDATEFIELDS, &n) != 0 || n < 2)
+		return NULL;
+	if (base == DATEOID)
+		return compat_decode_date_time(field, ftype, n, &dtype, &tm, &fsec, &zone) == 0 && dtype == DTK_DATE &&
+			(tm.tm_hour != 0 || tm.tm_min != 0 || tm.tm_sec != 0 || fsec != 0) ? "has a time of day" : NULL;
+	if (base != TIMESTAMPOID && ftype[0] == DTK_DATE)
+		return "has a date";
+	for (int i = 0; i < n && base != TIMETZOID; i++)
+	{
+		if (follows_time && strcmp(field[i], "bc") != 0 && is_other_zone(field[i], ftype[i]))
+			return "has a time zone";
+		follows_time |= ftype[i] == DTK_TIME;
+	}
+	return NULL;
+}
+
+/* Refuses a valid value, or the text form of an array or range, of which the type keeps only a part. */
+static bool
+check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	for (Size from = 0, i = 0; i <= text.len; i++)
+	{
+		const char *why;
+
+		if (i < text.len && (type->inner == type->base || strchr("{}[](),\"\\", text.data[i]) == NULL))
+			continue;
+		if ((why = dropped_part(type->inner, (rc_bytes) {text.data + from, i - from})) != NULL)
+			return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, why,
+						  "Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.", bad);
+		from = i + 1;
+	}
 	return true;
 }
 
@@ -419,13 +506,34 @@ normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, H
 	}
 }
 
+/* Hive's text and Spark's JSON have binary values in base64.  Only its padding tells it from other text. */
+static void
+doubt_base64(HtableFileType *type, rc_bytes text)
+{
+	if (type->has_warned || text.len == 0 || text.len % 4 != 0 || text.data[text.len - 1] != '=')
+		return;
+	for (Size i = 0; i < text.len - 2; i++)
+	{
+		if (!isalnum(text.data[i]) && text.data[i] != '+' && text.data[i] != '/')
+			return;
+	}
+	type->has_warned = true;
+	ereport(WARNING,
+			(errcode(ERRCODE_WARNING),
+			 errmsg("value \"%s\" looks like base64, which is not decoded", htable_file_show(text)),
+			 errhint("Declare the column as text, and use decode(value, 'base64').")));
+}
+
 /* A blank text is no value of any type but a string's or bytea, so it means that there is none. */
 bool
 htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value, HtableBadValue *bad)
 {
 	value->isnull = false;
 	if (type->kind == HTABLE_FILE_BYTEA)
+	{
+		doubt_base64(type, text);
 		return htable_codec_input(type->codec, text, &value->value, bad);
+	}
 	if (type->kind != HTABLE_FILE_STRING)
 	{
 		rc_bytes	bare = trimmed(text);
@@ -441,6 +549,12 @@ htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, 
 			return htable_codec_check_domain(type->codec, value->value, bad);
 		if (!normalize(type, &text, spelling, bad))
 			return false;
+		/* The input of timestamp would drop a zone.  This converts to UTC. */
+		if (type->with_zone != NULL)
+			return type->with_zone->decode(type->with_zone, (const char *) text.data, text.len, &value->value, bad) &&
+				htable_codec_check_domain(type->codec, value->value, bad);
+		if (type->inner == DATEOID || type->inner == TIMESTAMPOID || type->inner == TIMEOID || type->inner == TIMETZOID)
+			return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad) && check_nothing_dropped(type, text, bad);
 	}
 	return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad);
 }

@@ -26,8 +26,34 @@
 extern locale_t htable_unicode_locale(void);
 extern bool htable_same_but_for_case(rc_bytes a, rc_bytes b);
 
-/* Sets sources[i] to the place of wanted[i] among the names that are present, or to one of the two values above. */
-extern void htable_fields_match(const rc_bytes *wanted, int nwanted, const rc_bytes *present, int npresent, int *sources);
+/* A scan remembers the names of at most so many fields that no column shows. */
+#define HTABLE_MOST_UNUSED		1024
+
+typedef struct HtableFileCensus HtableFileCensus;
+
+/* Hash table of the names that columns or attributes want.  Names that are equal but for letter case form a group. */
+typedef struct HtableFieldIndex
+{
+	int			n;
+	struct HtableWantedName *wanted;
+	int		   *slots;			/* First name of each group, or -1. */
+	uint32		mask;
+	int		   *inexact;		/* Groups for which the current record has a name in another case. */
+
+	/* Facts about the open file, for file_census.c. */
+	HtableFileCensus *census;
+	int			first_tally;
+	bool		has_records;
+	bool		has_match;
+	bool		has_unused;
+	bool	   *had;
+	uint32		unused[HTABLE_MOST_UNUSED / 32];
+} HtableFieldIndex;
+
+extern HtableFieldIndex *htable_fields_index(const rc_bytes *wanted, int n);
+
+/* Sets sources[i] to the place of wanted[i] among the names that are present, or to HTABLE_FIELD_ABSENT or _AMBIGUOUS. */
+extern void htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int npresent, int *sources);
 
 /* Returns a list of names for a message. */
 extern char *htable_fields_show(const rc_bytes *names, int n);
@@ -63,6 +89,11 @@ typedef struct HtableFileType
 	struct HtableFileType **parts;
 	rc_bytes   *part_names;
 	TupleDesc	desc;
+	HtableFieldIndex *index;
+
+	HtableCodec *with_zone;		/* Codec of timestamptz if the base type is timestamp; otherwise NULL. */
+	Oid			inner;			/* Base type of the elements of an array, or of the bounds of a range or multirange. */
+	bool		has_warned;
 } HtableFileType;
 
 /* This says who has spelled a value, and so whether the options for people's spelling apply. */
@@ -162,6 +193,25 @@ extern HtableFileTable *htable_file_table(Relation rel);
 /* Narrows the wanted columns to these places in a slot, unless ":error" is among them.  The query names some of them. */
 extern void htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named);
 
+/* ---- file_census.c: columns whose fields the records lack ---- */
+
+extern HtableFileCensus *htable_census(const HtableFileTable *table, HtableFieldIndex *index);
+
+/* These note that the open file has a value for a wanted name, or a field that nothing wants. */
+extern void htable_census_had(HtableFieldIndex *index, int place);
+extern void htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash);
+
+/* Raises 22P04 if the open file has had fields, but none for a column. */
+extern void htable_census_check_file(const HtableFieldIndex *index);
+
+/* `is_whole` tells that the file was read to its end. */
+extern void htable_census_end_file(HtableFileCensus *census, bool is_whole);
+extern void htable_census_report(const HtableFileCensus *census);
+
+/* Goes on in so many bytes of shared memory, or with NULL in private memory.  Only the leader takes the facts along. */
+extern Size htable_census_size(const HtableFileCensus *census);
+extern void htable_census_share(HtableFileCensus *census, void *memory);
+
 /* ---- file_storage.c: the connection, and waiting for its transfers ---- */
 
 typedef struct HtableFileStorage
@@ -244,8 +294,15 @@ typedef struct HtableFileRead
 	const HtableFileEntry *entry;
 	HtableFileStream *stream;
 	MemoryContext context;		/* It ends with the file. */
-	void	   *kept;			/* The reader may keep something here from file to file, in scan_context. */
 	MemoryContext scan_context;
+	HtableFieldIndex *index;	/* Index of table->field_names. */
+	bool		doubted_quotes; /* Whether the scan has warned that the option "quote" may be missing. */
+	bool		doubted_null;
+
+	/* The CSV record for IMPORT FOREIGN SCHEMA.  `names` is NULL without a header; a NULL field has no data. */
+	int			ntexts;
+	rc_bytes   *names;
+	rc_bytes   *texts;
 
 	/* For partition directories. */
 	bool	   *in_path;		/* By place in table->fields: a directory has the column's name. */
@@ -274,9 +331,6 @@ typedef struct HtableFileReader
 	 * context ends with the row.
 	 */
 	bool		(*next) (HtableFileRead *read, void *state);
-
-	/* Frees read->kept after the last file.  It may be NULL, and is not called after an error. */
-	void		(*end) (HtableFileRead *read);
 } HtableFileReader;
 
 extern const HtableFileReader htable_json_reader, htable_csv_reader, htable_avro_reader;
@@ -331,7 +385,9 @@ extern bool htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nul
 /* Returns the file that is being read, and how many of its stored bytes have been taken. */
 extern const HtableFileRead *htable_file_rows_read(const HtableFileRows *rows, uint64 *position);
 
-/* Closes the file, and warns if bad values were read as NULL unseen. */
+extern HtableFileCensus *htable_file_rows_census(const HtableFileRows *rows);
+
+/* Closes the file, and warns if bad values or absent fields were read as NULL unseen. */
 extern void htable_file_rows_end(HtableFileRows *rows);
 
 /* ---- file_text.c: the text of a file ---- */

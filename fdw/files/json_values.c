@@ -271,7 +271,7 @@ make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
 
 	if (!split(json, &members, bad))
 		return false;
-	htable_fields_match(type->part_names, natts, members.names, members.n, sources);
+	htable_fields_match(type->index, members.names, members.n, sources);
 	for (int i = 0; i < natts; i++)
 	{
 		NullableDatum value = {0, true};

@@ -113,7 +113,7 @@ make_layout(HtableFileRead *read, const rc_avro_type *record)
 	layout->next_column = palloc(table->nfields * sizeof(int));
 	for (int i = 0; i < record->count; i++)
 		layout->first_column[i] = NO_COLUMN;
-	htable_fields_match(table->field_names, table->nfields, record->names, record->count, sources);
+	htable_fields_match(read->index, record->names, record->count, sources);
 	for (int i = table->nfields - 1; i >= 0; i--)
 	{
 		if (!table->fields[i].wanted || sources[i] == HTABLE_FIELD_ABSENT)
@@ -304,14 +304,18 @@ avro_next(HtableFileRead *read, void *state)
 	if (likely(record.type->kind == RC_AVRO_RECORD))
 	{
 		if (unlikely(reader->layouts[record.branch] == NULL))
+		{
 			reader->layouts[record.branch] = make_layout(read, record.type);
+			if (record.type == reader->shown)
+				htable_census_check_file(read->index);
+		}
 		read_fields(read, &reader->cursor, record.type, reader->layouts[record.branch]);
 	}
 	check_block_end(reader);
 	return true;
 }
 
-const HtableFileReader htable_avro_reader = {avro_begin, avro_next, NULL};
+const HtableFileReader htable_avro_reader = {avro_begin, avro_next};
 
 /* ---- fields for IMPORT FOREIGN SCHEMA ---- */
 

@@ -2,26 +2,26 @@
  * read_csv.c
  *		Reads the records of CSV files.
  *
- * COPY's parser splits a record into its fields.  It gets one well-formed record at a time, because it accepts only
- * one kind of line end, cannot go on behind a bad record, and lets a stray quote swallow the lines up to the next.
+ * Well-formed records have the fields that COPY would find.  Its parser is not used, because it accepts only one kind
+ * of line end, cannot go on behind a bad record, and lets a stray quote swallow the lines up to the next.
+ *
+ * Text without quoting follows Hive's LazySimpleSerDe.
  */
 #include "partitions.h"
-
-#include "commands/copy.h"
-#include "commands/copyfrom_internal.h"
-#include "nodes/makefuncs.h"
-#include "parser/parse_node.h"
 
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 /* So many lines are searched for the header if the first is none. */
 #define MOST_TITLE_LINES	20
 
+/* A header has at most so many fields, which take 16 bytes each however short they are. */
+#define MOST_FIELDS			(1 << 22)
+
 typedef struct CsvReader
 {
 	HtableFileText *text;
 	const HtableFileOptions *options;
-	char		unquoted_ends[4];	/* These are the quote and the line ends. */
+	char		unquoted_ends[4];	/* These are the line ends, and the quote or else the escape. */
 	char		quoted_ends[3];		/* These are the quote and the escape. */
 	const char *stray;			/* This says what is wrong with the quotes of the record, or is NULL. */
 	bool		is_last;		/* The file ends right behind the record. */
@@ -29,10 +29,10 @@ typedef struct CsvReader
 	int			nfields;		/* Each record has so many, or any number if this is -1. */
 	int		   *sources;
 	bool		has_positions;	/* A record has shown whether partition columns have fields. */
+	rc_bytes   *fields;			/* The first `nfields` fields of the record.  A NULL has no data. */
+	rc_bytes	null;
+	bool		may_be_unquoted;	/* Whether the file may be Hive's text although the options have a quote. */
 } CsvReader;
-
-/* COPY's callback has no argument.  These bytes and a line end have not been given to it yet. */
-static rc_bytes offered;
 
 /* ---- finding records ---- */
 
@@ -86,7 +86,30 @@ pass_quoted(const CsvReader *reader, Size offset)
 	}
 }
 
-/* Returns the length of the next record.  One with a stray quote ends with its line. */
+static int
+count_character(const char *at, Size len, char c)
+{
+	int			n = 0;
+
+	for (Size i = 0; i < len; i++)
+		n += at[i] == c;
+	return n;
+}
+
+static int	split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int room);
+
+/* Returns whether a record of several lines has the wrong number of fields, while its first line alone has the right one. */
+static bool
+swallows_lines(const CsvReader *reader, Size len)
+{
+	const char *at = reader->text->at;
+	Size		first = strcspn(at, "\r\n");
+
+	return first < len && count_character(at, first, reader->options->delimiter[0]) + 1 == reader->nfields &&
+		split_fields(reader, (rc_bytes) {(const uint8 *) at, len}, NULL, 0) != reader->nfields;
+}
+
+/* Returns the length of the next record.  One with a stray quote ends with its first line. */
 static Size
 measure_record(CsvReader *reader, bool *has_quotes)
 {
@@ -95,19 +118,24 @@ measure_record(CsvReader *reader, bool *has_quotes)
 
 	reader->stray = NULL;
 	*has_quotes = false;
-	for (;;)
+	while (reader->stray == NULL)
 	{
 		offset = htable_text_find(text, offset, reader->unquoted_ends);
-		if (likely(text->at[offset] != reader->options->quote[0]))
-			return offset;
+		if (likely(text->at[offset] != reader->unquoted_ends[2] || text->at[offset] == '\0'))
+			break;
 		*has_quotes = true;
-		if (!begins_field(reader, offset))
+		if (reader->options->quote[0] == '\0')
+			offset += htable_text_peek(text, offset + 1) != '\0' ? 2 : 1;
+		else if (begins_field(reader, offset))
+			reader->stray = ends_field(reader, offset = pass_quoted(reader, offset)) ? NULL : "record has text behind the end of a quoted field";
+		else if (reader->options->quote_is_given)
+			offset++;
+		else
 			reader->stray = "record has a quote within an unquoted field";
-		else if (!ends_field(reader, offset = pass_quoted(reader, offset)))
-			reader->stray = "record has text behind the end of a quoted field";
-		if (reader->stray != NULL)
-			return htable_text_find(text, offset, "\r\n");
 	}
+	if (*has_quotes && reader->stray == NULL && swallows_lines(reader, offset))
+		reader->stray = "record has a field that does not end in its line";
+	return reader->stray != NULL ? htable_text_find(text, 0, "\r\n") : offset;
 }
 
 static bool
@@ -148,78 +176,85 @@ find_record(HtableFileRead *read, CsvReader *reader)
 		else
 			read->record = htable_text_take_line(text, len, &ended);
 		reader->is_last = !ended;
-	} while (is_blank_line(reader, read->record));
+	} while (is_blank_line(reader, read->record) && !(reader->nfields == 1 && reader->options->quote[0] == '\0'));
 	return true;
 }
 
-/* ---- COPY's parser ---- */
+/* ---- splitting records ---- */
 
-static int
-offer_record(void *to, int least, int most)
+/* This and the next copy the content of a field to *out, advance that, and return the end of the field. */
+static const char *
+copy_quoted(const CsvReader *reader, const char *at, const char *end, char **out)
 {
-	int			len = (int) Min(offered.len, most);
+	char		quote = reader->options->quote[0];
+	char		escape = reader->options->escape[0];
+	char	   *to = *out;
 
-	if (offered.data == NULL)
-		return 0;
-	memcpy(to, offered.data, len);
-	offered = (rc_bytes) {offered.data + len, offered.len - len};
-	if (len < most)
+	while (at < end && is_padding(reader, *at) && *at != quote)
+		*to++ = *at++;
+	if (at < end && *at == quote)
 	{
-		((char *) to)[len++] = '\n';
-		offered.data = NULL;
+		for (at++; at < end; *to++ = *at++)
+		{
+			if (*at == escape && at + 1 < end && (at[1] == quote || at[1] == escape))
+				at++;
+			else if (*at == quote)
+				break;
+		}
+		at += at < end;
 	}
-	return len;
+	for (char delimiter = reader->options->delimiter[0]; at < end && *at != delimiter;)
+		*to++ = *at++;
+	*out = to;
+	return at;
 }
 
-static DefElem *
-copy_option(char *name, const char *value)
+static const char *
+copy_escaped(const CsvReader *reader, const char *at, const char *end, char **out)
 {
-	return makeDefElem(name, (Node *) makeString(pstrdup(value)), -1);
+	for (; at < end && *at != reader->options->delimiter[0]; at++)
+	{
+		bool		is_escaped = *at == reader->options->escape[0] && at + 1 < end;
+
+		at += is_escaped;
+		*(*out)++ = is_escaped && *at == 'n' ? '\n' : is_escaped && *at == 'r' ? '\r' : *at;
+	}
+	return at;
 }
 
-/* With the encoding SQL_ASCII it converts nothing, so the fields remain UTF-8. */
-static CopyFromState
-begin_copy(const HtableFileRead *read)
-{
-	const HtableFileOptions *options = read->table->options;
-	MemoryContext caller = MemoryContextSwitchTo(read->scan_context);
-	List	   *given = list_make5(copy_option("format", "csv"), copy_option("encoding", "SQL_ASCII"), copy_option("delimiter", options->delimiter),
-								   copy_option("quote", options->quote), copy_option("escape", options->escape));
-	CopyFromState copy = BeginCopyFrom(make_parsestate(NULL), read->table->rel, NULL, NULL, false, offer_record, NIL,
-									   lappend(given, copy_option("null", options->null)));
-
-	COMPAT_COPY_NO_READ_AHEAD(copy);
-	MemoryContextSwitchTo(caller);
-	return copy;
-}
-
-static void
-csv_end(HtableFileRead *read)
-{
-	if (read->kept != NULL)
-		EndCopyFrom(read->kept);
-	read->kept = NULL;
-}
-
-/* Returns the number of fields, of which those that equal the null string are NULL. */
+/* Returns the number of fields, and stores the first `room` of them. */
 static int
-split_record(HtableFileRead *read, const CsvReader *reader, char ***fields)
+split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int room)
 {
+	const char *at = (const char *) record.data;
+	const char *end = at + record.len;
+	char	   *out = memchr(at, reader->unquoted_ends[2], record.len) != NULL ? palloc(record.len) : NULL;
 	int			n = 0;
 
-	if (read->table->nfields == 0)
-		return 0;
-	offered = read->record;
-	/* Before PostgreSQL 18, COPY takes this line for the end of its data unless it is quoted. */
-	if (unlikely(offered.len == 2 && memcmp(offered.data, "\\.", 2) == 0))
+	for (const char *next; at <= end; at = next + 1, n++)
 	{
-		*fields = palloc(sizeof(char *));
-		(*fields)[0] = strcmp(reader->options->null, "\\.") == 0 ? NULL : "\\.";
-		return 1;
+		const char *content = out;
+		rc_bytes	raw;
+
+		if (out != NULL)
+			next = reader->options->quote[0] != '\0' ? copy_quoted(reader, at, end, &out) : copy_escaped(reader, at, end, &out);
+		else if ((next = memchr(at, reader->options->delimiter[0], end - at)) == NULL)
+			next = end;
+		raw = (rc_bytes) {(const uint8 *) at, next - at};
+		if (n < room)
+			fields[n] = rc_bytes_equal(raw, reader->null) ? (rc_bytes) {NULL, 0} : out != NULL ? (rc_bytes) {(const uint8 *) content, out - content} : raw;
 	}
-	if (!NextCopyFromRawFields(read->kept, fields, &n))
-		elog(ERROR, "the parser of COPY has ended before the file");
 	return n;
+}
+
+/* Makes the current record's number of fields that of the file. */
+static void
+fix_count(HtableFileRead *read, CsvReader *reader)
+{
+	read->ntexts = reader->nfields = split_fields(reader, read->record, NULL, 0);
+	if (reader->nfields > MOST_FIELDS)
+		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL, psprintf("record has more than %d fields", MOST_FIELDS));
+	read->texts = reader->fields = MemoryContextAlloc(read->context, reader->nfields * sizeof(rc_bytes));
 }
 
 /* ---- the header ---- */
@@ -254,12 +289,14 @@ try_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *
 	return parts;
 }
 
-static const char usual_delimiters[] = ",;\t|";
+static const char usual_delimiters[] = ",;\t|\x01";
+
+#define HIVE_HINT	"For Hive's text, set the options header 'off', delimiter E'\\x01' and null '\\N'."
 
 static char *
 show_delimiter(char delimiter)
 {
-	return delimiter == '\t' ? "E'\\t'" : psprintf("'%c'", delimiter);
+	return delimiter == '\t' ? "E'\\t'" : delimiter == '\x01' ? "E'\\x01'" : psprintf("'%c'", delimiter);
 }
 
 /* Looks for the line and the delimiter that give the most names of columns. */
@@ -272,6 +309,7 @@ header_hint(HtableFileRead *read, CsvReader *reader)
 	int64		best_number = 0;
 	char		best_delimiter = own;
 	int			best = 0;
+	bool		has_ctrl_a = memchr(line.data, '\x01', line.len) != NULL;
 	bool		ended = true;
 
 	for (int i = 0; i < MOST_TITLE_LINES; i++)
@@ -298,6 +336,8 @@ header_hint(HtableFileRead *read, CsvReader *reader)
 		return psprintf("The header is in line " INT64_FORMAT ". Set the option skip_lines '" INT64_FORMAT "'.", best_number, best_number - 1);
 	if (best_delimiter != own)
 		return psprintf("Set the option delimiter %s.", show_delimiter(best_delimiter));
+	if (has_ctrl_a)
+		return HIVE_HINT;
 	return "If the file has no header, set the option header 'off'. If its names differ from the columns', give them in the columns' option \"column\".";
 }
 
@@ -314,19 +354,20 @@ static int
 match_header(HtableFileRead *read, CsvReader *reader)
 {
 	const HtableFileTable *table = read->table;
-	char	  **fields = NULL;
-	int			n = split_record(read, reader, &fields);
-	rc_bytes   *names = palloc(n * sizeof(rc_bytes));
+	rc_bytes   *names;
 	int			known = 0;
 
-	for (int i = 0; i < n; i++)
+	fix_count(read, reader);
+	read->names = names = palloc(reader->nfields * sizeof(rc_bytes));
+	split_fields(reader, reader->header, names, reader->nfields);
+	for (int i = 0; i < reader->nfields; i++)
 	{
-		const char *name = fields[i] != NULL ? fields[i] : reader->options->null;
+		rc_bytes	name = names[i].data != NULL ? names[i] : reader->null;
 
-		names[i] = bare_name(name, strlen(name), ' ');
+		names[i] = bare_name((const char *) name.data, name.len, ' ');
 	}
-	reader->nfields = n;
-	htable_fields_match(table->field_names, table->nfields, names, n, reader->sources);
+	htable_fields_match(read->index, names, reader->nfields, reader->sources);
+	read->index->has_records = false;
 	for (int i = 0; i < table->nfields; i++)
 	{
 		known += reader->sources[i] != HTABLE_FIELD_ABSENT;
@@ -349,6 +390,13 @@ is_in_order(const HtableFileRead *read, const CsvReader *reader)
 	return htable_partitions_number_fields(read, reader->nfields, positions) == reader->nfields && memcmp(positions, reader->sources, size) == 0;
 }
 
+/* A table without fields shows any record, whereas the sample of an import needs them. */
+static bool
+needs_fields(const HtableFileTable *table)
+{
+	return table->nfields > 0 || table->rel == NULL;
+}
+
 static void
 read_header(HtableFileRead *read, CsvReader *reader)
 {
@@ -359,9 +407,13 @@ read_header(HtableFileRead *read, CsvReader *reader)
 	reader->header = htable_bytes_copy(read->record);
 	if (reader->stray != NULL)
 		refuse_header(read, reader, "has a stray quote");
-	if (match_header(read, reader) == 0 && table->nfields > 0)
+	if (memchr(reader->header.data, reader->options->quote[0], reader->header.len) != NULL)
+		reader->may_be_unquoted = false;
+	if (!needs_fields(table))
+		return;
+	if (match_header(read, reader) == 0 && !read->index->has_match && table->nfields > 0)
 		refuse_header(read, reader, "names none of the table's columns");
-	if (reader->options->header == HTABLE_HEADER_MATCH && !is_in_order(read, reader))
+	if (reader->options->header == HTABLE_HEADER_MATCH && table->rel != NULL && !is_in_order(read, reader))
 		htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "With the option header 'on', fields match columns in any order.",
 						  psprintf("header \"%s\" does not name the table's columns in their order", htable_file_show(read->record)));
 }
@@ -371,14 +423,19 @@ csv_begin(HtableFileRead *read)
 {
 	CsvReader  *reader = palloc0(sizeof(CsvReader));
 	const HtableFileTable *table = read->table;
+	const HtableFileOptions *options = table->options;
 
-	if (read->kept == NULL && table->nfields > 0)
-		read->kept = begin_copy(read);
-	reader->options = table->options;
+	read->ntexts = 0;
+	read->names = NULL;
+	reader->options = options;
+	reader->null = htable_text_bytes(options->null);
+	reader->may_be_unquoted = !options->quote_is_given && options->escape[0] == '"' &&
+		(strchr("\t\x01", options->delimiter[0]) != NULL || strcmp(options->null, "\\N") == 0);
 	reader->text = htable_text_open(read);
-	snprintf(reader->unquoted_ends, sizeof(reader->unquoted_ends), "%c\r\n", table->options->quote[0]);
+	snprintf(reader->unquoted_ends, sizeof(reader->unquoted_ends), "\r\n%s", options->quote[0] != '\0' ? options->quote : options->escape);
 	snprintf(reader->quoted_ends, sizeof(reader->quoted_ends), "%c%c", table->options->quote[0], table->options->escape[0]);
-	reader->nfields = table->nfields > 0 ? table->nfields : -1;
+	reader->nfields = table->nfields > 0 && options->header == HTABLE_HEADER_OFF ? table->nfields : -1;
+	reader->fields = palloc(table->nfields * sizeof(rc_bytes));
 	reader->sources = palloc(table->nfields * sizeof(int));
 	for (int i = 0; i < table->nfields; i++)
 		reader->sources[i] = i;
@@ -393,6 +450,8 @@ csv_begin(HtableFileRead *read)
 static const char *
 delimiter_hint(const HtableFileRead *read, const CsvReader *reader)
 {
+	if (reader->header.len == 0 && reader->options->delimiter[0] != '\x01' && memchr(read->record.data, '\x01', read->record.len) != NULL)
+		return HIVE_HINT;
 	for (const char *delimiter = usual_delimiters; *delimiter != '\0' && reader->nfields > 1; delimiter++)
 	{
 		int			ignored;
@@ -409,7 +468,8 @@ refuse_stray_quote(HtableFileRead *read, const CsvReader *reader)
 	const char *hint = delimiter_hint(read, reader);
 
 	htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT,
-						   hint != NULL ? hint : "If quotes are written as \\\", set the option escape '\\'. If fields are never quoted, set the option quote E'\\x01'.",
+						   hint != NULL ? hint : "If quotes are written as \\\", set the option escape '\\'. If fields are never quoted, set the option quote ''. "
+						   "If only some are, set the option quote '\"'.",
 						   reader->stray);
 }
 
@@ -425,25 +485,100 @@ refuse_count(HtableFileRead *read, const CsvReader *reader, int n)
 	else if (hint == NULL && n > reader->nfields)
 		hint = "A field that contains the delimiter, such as a number with a decimal comma, must be quoted.";
 	htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, hint,
-						   psprintf("record has %d field%s, but the %s has %d", n, n == 1 ? "" : "s", reader->header.len > 0 ? "header" : "table", reader->nfields));
+						   psprintf("record has %d field%s, but the %s has %d", n, n == 1 ? "" : "s",
+									reader->header.len > 0 ? "header" : read->ntexts > 0 ? "first record" : "table", reader->nfields));
 }
 
 /* A header that the options do not announce would otherwise be a row. */
 static bool
-names_all_columns(const HtableFileTable *table, const CsvReader *reader, char **fields)
+names_all_columns(const HtableFileTable *table, const CsvReader *reader)
 {
 	for (int i = 0; i < table->nfields; i++)
 	{
 		int			source = reader->sources[i];
 
-		if (source >= 0 && (fields[source] == NULL || !htable_same_but_for_case(htable_text_bytes(fields[source]), table->field_names[i])))
+		if (source >= 0 && !htable_same_but_for_case(reader->fields[source], table->field_names[i]))
 			return false;
 	}
-	return reader->nfields > 1;
+	return reader->nfields > 1 && table->nfields > 0;
 }
 
 static void
-set_fields(HtableFileRead *read, const CsvReader *reader, char **fields)
+doubt_null(HtableFileRead *read)
+{
+	if (!read->doubted_null && !read->table->options->null_is_given)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("field \\N is not read as NULL"),
+				 errhint("Set the option null '\\N' if it means NULL, as in Hive's text, and otherwise null ''.")));
+	read->doubted_null = true;
+}
+
+/* Warns of quotes that a writer of CSV would not need, or that seem to enclose other records. */
+static void
+doubt_quotes(HtableFileRead *read, const CsvReader *reader)
+{
+	const char *at = (const char *) read->record.data;
+	const char *end = at + read->record.len;
+
+	while (!read->doubted_quotes && (at = memchr(at, '"', end - at)) != NULL)
+	{
+		char	   *content = palloc(end - at + 1);
+		char	   *out = content;
+
+		at = copy_quoted(reader, at, end, &out);
+		*out = '\0';
+		/* Spreadsheets, which write a header, quote a comma with any delimiter. */
+		if (strchr(content, reader->options->delimiter[0]) != NULL)
+			read->doubted_quotes = strpbrk(content, "\r\n") != NULL;
+		else
+			read->doubted_quotes = out > content && strpbrk(content, reader->header.len > 0 ? "\"\r\n," : reader->nfields > 1 ? "\"\r\n" : "\"") == NULL;
+		if (read->doubted_quotes)
+			ereport(WARNING,
+					(errcode(ERRCODE_WARNING),
+					 errmsg("quotes that may be data were removed from field \"%s\"", htable_file_show(htable_text_bytes(content))),
+					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, and otherwise quote '\"'.")));
+		pfree(content);
+	}
+}
+
+/*
+ * Hive adds a column without rewriting older files, so all records of an unquoted file may lack the last fields.  A
+ * single short record is rather a title, or a value with a line end.
+ */
+static bool
+is_older_file(HtableFileRead *read, CsvReader *reader, int n)
+{
+	Size		len;
+
+	if (reader->options->quote[0] != '\0' || n >= reader->nfields || reader->is_last || (n == 1 && delimiter_hint(read, reader) != NULL))
+		return false;
+	read->record = htable_bytes_copy(read->record);
+	len = htable_text_find(reader->text, 0, "\r\n");
+	return len == 0 || split_fields(reader, (rc_bytes) {(const uint8 *) reader->text->at, len}, NULL, 0) == n;
+}
+
+/* Matches fields to columns at the first good record of a file without a header. */
+static void
+match_by_position(HtableFileRead *read, CsvReader *reader)
+{
+	int			n = split_fields(reader, read->record, NULL, 0);
+
+	reader->nfields = htable_partitions_number_fields(read, n, reader->sources);
+	if (read->table->rel == NULL || (read->number == 1 && is_older_file(read, reader, n)))
+		fix_count(read, reader);
+	reader->has_positions = n == reader->nfields;
+	for (int i = 0; i < read->table->nfields; i++)
+	{
+		if (reader->sources[i] >= reader->nfields)
+			reader->sources[i] = HTABLE_FIELD_ABSENT;
+		else if (reader->sources[i] >= 0)
+			htable_census_had(read->index, i);
+	}
+}
+
+static void
+set_fields(HtableFileRead *read, const CsvReader *reader)
 {
 	const HtableFileTable *table = read->table;
 
@@ -451,53 +586,50 @@ set_fields(HtableFileRead *read, const CsvReader *reader, char **fields)
 	{
 		const HtableFileColumn *column = &table->fields[i];
 		int			source = reader->sources[i];
-		const char *field = source >= 0 ? fields[source] : NULL;
+		rc_bytes	field = source >= 0 ? reader->fields[source] : (rc_bytes) {NULL, 0};
 		HtableBadValue room;
 		HtableBadValue *bad;
 		NullableDatum value;
 
-		if (unlikely(field == NULL ? column->options->force_not_null && source >= 0 :
-					 column->options->force_null && strcmp(field, reader->options->null) == 0))
-			field = field == NULL ? reader->options->null : NULL;
+		if (unlikely(field.data == NULL ? column->options->force_not_null && source >= 0 :
+					 column->options->force_null && rc_bytes_equal(field, reader->null)))
+			field = field.data == NULL ? reader->null : (rc_bytes) {NULL, 0};
 		read->in_record[column->index] = source >= 0;
-		if (!column->wanted || (field == NULL && source != HTABLE_FIELD_AMBIGUOUS))
+		if (!column->wanted || (field.data == NULL && source != HTABLE_FIELD_AMBIGUOUS))
 			continue;
+		if (unlikely(field.len == 2 && memcmp(field.data, "\\N", 2) == 0))
+			doubt_null(read);
 		bad = htable_file_converts(read, column, &room);
-		htable_file_converted(read, source >= 0 ? htable_file_value(column->type, htable_text_bytes(field), HTABLE_SPELLED_BY_ANYONE, &value, bad) :
+		htable_file_converted(read, source >= 0 ? htable_file_value(column->type, field, HTABLE_SPELLED_BY_ANYONE, &value, bad) :
 							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
 	}
-}
-
-static bool
-fits(HtableFileRead *read, CsvReader *reader, int n)
-{
-	if (unlikely(!reader->has_positions) && reader->header.len == 0 && reader->nfields >= 0)
-		reader->nfields = htable_partitions_number_fields(read, n, reader->sources);
-	reader->has_positions |= n == reader->nfields;
-	return n == reader->nfields || reader->nfields < 0;
 }
 
 static bool
 csv_next(HtableFileRead *read, void *state)
 {
 	CsvReader  *reader = state;
-	char	  **fields = NULL;
 	int			n;
 
 	read->number++;
 	if (!find_record(read, reader))
 		return false;
+	read->index->has_records = true;
+	if (unlikely(reader->header.len == 0 && !reader->has_positions) && reader->stray == NULL && needs_fields(read->table))
+		match_by_position(read, reader);
+	if (unlikely(reader->may_be_unquoted) && reader->stray == NULL && reader->nfields >= 0)
+		doubt_quotes(read, reader);
 	if (unlikely(reader->stray != NULL))
 		refuse_stray_quote(read, reader);
 	else if (unlikely(reader->nfields > 1 && rc_bytes_equal(read->record, reader->header)))
 		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, NULL, "record repeats the header");
-	else if (unlikely(!fits(read, reader, n = split_record(read, reader, &fields))))
+	else if (unlikely(reader->nfields >= 0 && (n = split_fields(reader, read->record, reader->fields, reader->nfields)) != reader->nfields))
 		refuse_count(read, reader, n);
-	else if (unlikely(read->number == 1 && reader->header.len == 0 && names_all_columns(read->table, reader, fields)))
+	else if (unlikely(read->number == 1 && reader->header.len == 0 && names_all_columns(read->table, reader)))
 		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'on'.", "record has the names of the table's columns");
 	else
-		set_fields(read, reader, fields);
+		set_fields(read, reader);
 	return true;
 }
 
-const HtableFileReader htable_csv_reader = {csv_begin, csv_next, csv_end};
+const HtableFileReader htable_csv_reader = {csv_begin, csv_next};

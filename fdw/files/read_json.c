@@ -24,13 +24,8 @@ typedef struct JsonReader
 	HtableFileText *text;
 	Layout		layout;
 	bool		in_array;
-	bool		has_one_record;
+	bool		is_joined;		/* Whether another object follows in the line of the last record. */
 	HtableJsonParts members;
-
-	/* Most records have the members of the one before, so the match of these names is kept. */
-	MemoryContext shape_context;
-	rc_bytes   *shape;
-	int			nshape;
 	int		   *sources;
 } JsonReader;
 
@@ -82,6 +77,14 @@ pass_string(HtableFileText *text, Size offset, bool *whole)
 	return offset + (*whole || text->at[offset] == '\\');
 }
 
+static bool
+may_begin_value(const HtableFileText *text, Size offset)
+{
+	while (offset > 0 && is_space(text->at[offset - 1]))
+		offset--;
+	return offset == 0 || strchr(":,[", text->at[offset - 1]) != NULL;
+}
+
 /* Returns the length of the value that the text begins with, by its brackets alone.  The parser checks the rest. */
 static Size
 measure_value(HtableFileText *text, bool in_one_line, bool *whole)
@@ -102,6 +105,7 @@ measure_value(HtableFileText *text, bool in_one_line, bool *whole)
 			offset = pass_string(text, offset, whole);
 		else if ((*whole = c != '\0' && !is_space(c)))
 		{
+			*whole = c != '{' || may_begin_value(text, offset);
 			depth += c == '{' || c == '[' ? 1 : -1;
 			offset++;
 		}
@@ -156,8 +160,6 @@ json_begin(HtableFileRead *read)
 	reader->text = htable_text_open(read);
 	reader->layout = choose_layout(reader->text, prefers_lines);
 	htable_json_parts_init(&reader->members);
-	reader->shape_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw JSON names", ALLOCSET_SMALL_SIZES);
-	reader->nshape = -1;
 	reader->sources = palloc(read->table->nfields * sizeof(int));
 	return reader;
 }
@@ -200,94 +202,76 @@ find_item(HtableFileRead *read, JsonReader *reader)
 	}
 }
 
-/* *is_last tells that the file ends right behind the record. */
+/*
+ * Takes a valid object that shares its line with the next one, or with the format "json" has several lines.  Firehose
+ * joins records as their producers send them.  It takes nothing if it returns false.
+ */
 static bool
-find_record(HtableFileRead *read, JsonReader *reader, bool *is_last)
+take_joined(HtableFileRead *read, JsonReader *reader)
+{
+	HtableFileText *text = reader->text;
+	bool		whole = false;
+	Size		len = text->at[0] == '{' ? measure_value(text, read->table->options->format == HTABLE_FORMAT_JSONL, &whole) : 0;
+	Size		next = len;
+	HtableBadValue bad;
+	bool		ignored;
+
+	while (htable_text_peek(text, next) == ' ' || text->at[next] == '\t')
+		next++;
+	reader->is_joined = whole && (text->at[next] == '{' || strncmp(text->at + next, BYTE_ORDER_MARK, 3) == 0);
+	if (!whole || (!reader->is_joined && strchr("\r\n", text->at[next]) == NULL) ||
+		!htable_json_split((rc_bytes) {(const uint8 *) text->at, len}, &reader->members, &ignored, &bad))
+		return false;
+	read->record = htable_text_take(text, len);
+	return true;
+}
+
+/* Takes the record that the layout suggests, and returns whether the file ends right behind it. */
+static bool
+take_record(HtableFileRead *read, JsonReader *reader)
 {
 	HtableFileText *text = reader->text;
 	bool		whole;
-	Size		len;
 
-	if (reader->layout == LAYOUT_ARRAY ? !find_item(read, reader) : skip_space(text) == '\0')
-		return false;
-	read->number++;
-	read->line = text->line;
-	len = reader->layout == LAYOUT_LINES ? htable_text_find(text, 0, "\r\n") : measure_value(text, false, &whole);
-	if (unlikely(read->number == 1))
-		reader->has_one_record = htable_text_peek(text, pass_space(text, len)) == '\0';
 	if (reader->layout == LAYOUT_LINES)
 	{
-		read->record = htable_text_take_line(text, len, &whole);
-		*is_last = !whole;
+		read->record = htable_text_take_line(text, htable_text_find(text, 0, "\r\n"), &whole);
 		while (is_space(read->record.data[read->record.len - 1]))
 			read->record.len--;
-		return true;
+		return !whole;
 	}
-	read->record = htable_text_take(text, len);
-	*is_last = !whole && text->at == text->end;
-	return true;
+	read->record = htable_text_take(text, measure_value(text, false, &whole));
+	return !whole && text->at == text->end;
+}
+
+/* Takes the next record, and finds its members as htable_json_split does. */
+static bool
+split_record(HtableFileRead *read, JsonReader *reader, bool *is_last, bool *ends_early, HtableBadValue *bad)
+{
+	if (unlikely(reader->is_joined) && take_joined(read, reader))
+		return true;
+	*is_last = take_record(read, reader);
+	if (likely(htable_json_split(read->record, &reader->members, ends_early, bad)))
+		return true;
+	if (reader->layout != LAYOUT_LINES)
+		return false;
+	/* No text has been read since the line was taken, so it can be put back. */
+	reader->text->at = (char *) read->record.data;
+	reader->text->line = read->line;
+	if (take_joined(read, reader))
+		return true;
+	take_record(read, reader);
+	return false;
 }
 
 /* ---- fields ---- */
-
-static bool
-has_last_shape(const JsonReader *reader)
-{
-	if (reader->members.n != reader->nshape)
-		return false;
-	for (int i = 0; i < reader->nshape; i++)
-	{
-		if (!rc_bytes_equal(reader->members.names[i], reader->shape[i]))
-			return false;
-	}
-	return true;
-}
-
-static void
-match_members(const HtableFileTable *table, JsonReader *reader)
-{
-	const HtableJsonParts *members = &reader->members;
-	MemoryContext caller = MemoryContextSwitchTo(reader->shape_context);
-
-	MemoryContextReset(reader->shape_context);
-	htable_fields_match(table->field_names, table->nfields, members->names, members->n, reader->sources);
-	reader->shape = palloc(members->n * sizeof(rc_bytes));
-	for (int i = 0; i < members->n; i++)
-		reader->shape[i] = htable_bytes_copy(members->names[i]);
-	reader->nshape = members->n;
-	MemoryContextSwitchTo(caller);
-}
-
-/* A response of the form {"data": [{...}, ...]} would otherwise be one row of NULLs. */
-static void
-refuse_wrapper(const HtableFileTable *table, const JsonReader *reader)
-{
-	for (int i = 0; i < table->nfields; i++)
-	{
-		if (reader->sources[i] != HTABLE_FIELD_ABSENT)
-			return;
-	}
-	for (int i = 0; i < reader->members.n && table->nfields > 0; i++)
-	{
-		const char *value = (const char *) reader->members.values[i].data;
-		char	   *name = htable_file_show(reader->members.names[i]);
-
-		if (value[0] == '[' && value[1 + strspn(value + 1, " \t\r\n")] == '{')
-			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
-							  psprintf("Declare a column \"%s\" of type jsonb, and expand it by jsonb_to_recordset.", name),
-							  psprintf("record has none of the table's fields, but an array \"%s\" of objects", name));
-	}
-}
 
 static void
 set_fields(HtableFileRead *read, JsonReader *reader)
 {
 	const HtableFileTable *table = read->table;
 
-	if (!has_last_shape(reader))
-		match_members(table, reader);
-	if (unlikely(reader->has_one_record))
-		refuse_wrapper(table, reader);
+	htable_fields_match(read->index, reader->members.names, reader->members.n, reader->sources);
 	for (int i = 0; i < table->nfields; i++)
 	{
 		const HtableFileColumn *column = &table->fields[i];
@@ -312,9 +296,11 @@ json_next(HtableFileRead *read, void *state)
 	bool		is_last;
 	bool		ends_early;
 
-	if (!find_record(read, reader, &is_last))
+	if (reader->layout == LAYOUT_ARRAY ? !find_item(read, reader) : skip_space(reader->text) == '\0')
 		return false;
-	if (unlikely(!htable_json_split(read->record, &reader->members, &ends_early, &bad)))
+	read->number++;
+	read->line = reader->text->line;
+	if (unlikely(!split_record(read, reader, &is_last, &ends_early, &bad)))
 	{
 		if (is_last && ends_early && read->record.data[0] == '{')
 			htable_file_cut_short("Its last record has no end.");

@@ -453,8 +453,10 @@ typedef struct HtableFileOptions
 	int			skip_lines;
 	HtableFileHeader header;
 	char	   *delimiter;
-	char	   *quote;
+	char	   *quote;			/* It is empty if fields are never quoted. */
 	char	   *escape;
+	bool		quote_is_given;
+	bool		null_is_given;
 	char	   *null;			/* It is in UTF-8. */
 	char	   *decimal_separator;
 	HtableDateOrder date_order;

@@ -69,6 +69,12 @@ htable_check_character(const char *value, const char **must)
 }
 
 const char *
+htable_check_quote(const char *value, const char **must)
+{
+	return value[0] == '\0' ? NULL : htable_check_character(value, must);
+}
+
+const char *
 htable_check_null(const char *value, const char **must)
 {
 	*must = "a string within one line";
@@ -170,7 +176,9 @@ conflict_of(List *given, const HtableFileOptions *options)
 		return psprintf("\"%s\" has no meaning with \"format\" \"list\"", name);
 	if (options->delimiter[0] == options->quote[0])
 		return "\"delimiter\" and \"quote\" must differ";
-	if (strchr(options->null, options->delimiter[0]) != NULL || strchr(options->null, options->quote[0]) != NULL)
+	if (options->quote[0] == '\0' && options->delimiter[0] == options->escape[0])
+		return "\"delimiter\" and \"escape\" must differ";
+	if (strchr(options->null, options->delimiter[0]) != NULL || strpbrk(options->null, options->quote) != NULL)
 		return "\"null\" must contain neither \"delimiter\" nor \"quote\"";
 	return NULL;
 }
@@ -179,6 +187,13 @@ static char *
 in_utf8(char *value)
 {
 	return value != NULL ? pg_server_to_any(value, (int) strlen(value), PG_UTF8) : NULL;
+}
+
+/* These are the defaults of Hive's LazySimpleSerDe, which never quotes. */
+static bool
+is_hive_text(const HtableFileOptions *options)
+{
+	return options->delimiter[0] == '\x01' && options->header == HTABLE_HEADER_OFF && strcmp(options->null, "\\N") == 0 && options->escape == NULL;
 }
 
 HtableFileOptions *
@@ -196,6 +211,10 @@ htable_file_options(List *given)
 		options->format = format_of(extension);
 	if (options->delimiter == NULL)
 		options->delimiter = pg_strcasecmp(extension, ".tsv") == 0 ? "\t" : ",";
+	options->quote_is_given = htable_option_given(given, "quote") != NULL;
+	options->null_is_given = htable_option_given(given, "null") != NULL;
+	if (!options->quote_is_given && is_hive_text(options))
+		options->quote = "";
 	if (options->escape == NULL)
 		options->escape = options->quote;
 	options->charset = charset_of(options->encoding);

@@ -115,6 +115,7 @@ extern const char *htable_snapshot_conflict(List *given);
 extern const char *htable_check_pattern(const char *value, const char **must);
 extern const char *htable_check_charset(const char *value, const char **must);
 extern const char *htable_check_character(const char *value, const char **must);
+extern const char *htable_check_quote(const char *value, const char **must);
 extern const char *htable_check_null(const char *value, const char **must);
 extern const char *htable_check_decimal_separator(const char *value, const char **must);
 

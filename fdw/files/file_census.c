@@ -1,0 +1,250 @@
+/*
+ * file_census.c
+ *		Warns of columns, and attributes of composite types, that were NULL because the records lacked their fields.
+ *
+ * A field may be optional, so a name is reported only if no record had it, or if it seems to have been renamed: a file
+ * lacked it, and had an unused field that no file had beside it.
+ *
+ * Each HtableFieldIndex gathers the facts of the open file.  They are then added to a tally, which has no pointers and
+ * only gains bits, so that the processes of a parallel scan can share it without locks.
+ */
+#include "files.h"
+
+#include "port/atomics.h"
+
+#define WORDS			(HTABLE_MOST_UNUSED / 32)
+
+/* An unused field is ignored if so many slots are taken, so that records with endless names stay cheap. */
+#define MOST_PROBES		16
+
+typedef struct UnusedField
+{
+	pg_atomic_uint32 hash;		/* 0 in a free slot. */
+	char		name[NAMEDATALEN];
+} UnusedField;
+
+typedef struct NameTally
+{
+	pg_atomic_uint32 had;		/* Whether a record had the field. */
+	pg_atomic_uint32 lacked;	/* Whether a file lacked it. */
+	pg_atomic_uint32 beside[WORDS]; /* Unused fields of the files that had it. */
+	pg_atomic_uint32 instead[WORDS];	/* Unused fields of the others. */
+} NameTally;
+
+typedef struct Tally
+{
+	UnusedField unused[HTABLE_MOST_UNUSED];
+	NameTally	names[FLEXIBLE_ARRAY_MEMBER];
+} Tally;
+
+struct HtableFileCensus
+{
+	const HtableFileTable *table;
+	List	   *indexes;
+	List	   *labels;			/* Name for messages of each NameTally; NULL if the query does not need it. */
+	Tally	   *own;
+	Tally	   *tally;			/* `own`, or the shared one. */
+};
+
+/* ---- setup ---- */
+
+static void
+add_index(HtableFileCensus *census, HtableFieldIndex *index)
+{
+	index->census = census;
+	index->first_tally = list_length(census->labels);
+	census->indexes = lappend(census->indexes, index);
+}
+
+static void
+add_attributes(HtableFileCensus *census, const HtableFileType *type, const char *label)
+{
+	check_stack_depth();
+	while (type->kind == HTABLE_FILE_ARRAY)
+		type = type->parts[0];
+	if (type->kind != HTABLE_FILE_COMPOSITE)
+		return;
+	add_index(census, type->index);
+	for (int i = 0; i < type->desc->natts; i++)
+		census->labels = lappend(census->labels, type->parts[i] != NULL ? psprintf("%s.%s", label, NameStr(TupleDescAttr(type->desc, i)->attname)) : NULL);
+	for (int i = 0; i < type->desc->natts; i++)
+	{
+		if (type->parts[i] != NULL)
+			add_attributes(census, type->parts[i], list_nth(census->labels, type->index->first_tally + i));
+	}
+}
+
+Size
+htable_census_size(const HtableFileCensus *census)
+{
+	return MAXALIGN(sizeof(Tally) + list_length(census->labels) * sizeof(NameTally));
+}
+
+HtableFileCensus *
+htable_census(const HtableFileTable *table, HtableFieldIndex *index)
+{
+	HtableFileCensus *census = palloc0(sizeof(HtableFileCensus));
+
+	census->table = table;
+	add_index(census, index);
+	for (int i = 0; i < table->nfields; i++)
+		census->labels = lappend(census->labels, table->fields[i].wanted ? pstrdup(table->fields[i].name) : NULL);
+	for (int i = 0; i < table->nfields; i++)
+		add_attributes(census, table->fields[i].type, table->fields[i].name);
+	census->tally = census->own = palloc0(htable_census_size(census));
+	return census;
+}
+
+void
+htable_census_share(HtableFileCensus *census, void *memory)
+{
+	Tally	   *to = memory != NULL ? memory : census->own;
+
+	if (!IsParallelWorker() && to != census->tally)
+		memcpy(to, census->tally, htable_census_size(census));
+	census->tally = to;
+}
+
+/* ---- gathering ---- */
+
+void
+htable_census_had(HtableFieldIndex *index, int place)
+{
+	index->had[place] = true;
+	if (index->census != NULL)
+		pg_atomic_write_u32(&index->census->tally->names[index->first_tally + place].had, true);
+}
+
+void
+htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash)
+{
+	hash = Max(hash, 1);
+	index->has_unused = true;
+	for (uint32 i = 0; i < MOST_PROBES && index->census != NULL; i++)
+	{
+		uint32		slot = (hash + i) % HTABLE_MOST_UNUSED;
+		UnusedField *field = &index->census->tally->unused[slot];
+		uint32		found = pg_atomic_read_u32(&field->hash);
+
+		if (found == 0 && pg_atomic_compare_exchange_u32(&field->hash, &found, hash) && name.len > 0)
+			memcpy(field->name, name.data, Min(name.len, pg_encoding_mbcliplen(PG_UTF8, (const char *) name.data, (int) name.len, NAMEDATALEN - 1)));
+		if (found == 0 || found == hash)
+		{
+			index->unused[slot / 32] |= 1U << slot % 32;
+			return;
+		}
+	}
+}
+
+void
+htable_census_end_file(HtableFileCensus *census, bool is_whole)
+{
+	ListCell   *lc;
+
+	foreach(lc, census->indexes)
+	{
+		HtableFieldIndex *index = lfirst(lc);
+
+		for (int i = 0; i < index->n && index->has_records; i++)
+		{
+			NameTally  *name = &census->tally->names[index->first_tally + i];
+
+			if (!index->had[i] && (is_whole || index->has_unused))
+				pg_atomic_write_u32(&name->lacked, true);
+			for (int word = 0; word < WORDS && index->has_unused; word++)
+			{
+				if (index->unused[word] != 0)
+					pg_atomic_fetch_or_u32(index->had[i] ? &name->beside[word] : &name->instead[word], index->unused[word]);
+			}
+		}
+		index->has_records = index->has_match = index->has_unused = false;
+		memset(index->had, false, index->n * sizeof(bool));
+		memset(index->unused, 0, sizeof(index->unused));
+	}
+}
+
+/* ---- reporting ---- */
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return strcmp((const char *) ((const rc_bytes *) a)->data, (const char *) ((const rc_bytes *) b)->data);
+}
+
+static char *
+show_unused(const HtableFileCensus *census, const uint32 *slots)
+{
+	rc_bytes   *names = palloc(HTABLE_MOST_UNUSED * sizeof(rc_bytes));
+	int			n = 0;
+
+	for (int slot = 0; slot < HTABLE_MOST_UNUSED; slot++)
+	{
+		if (slots[slot / 32] & 1U << slot % 32)
+			names[n++] = htable_text_bytes(pstrdup(census->tally->unused[slot].name));
+	}
+	qsort(names, n, sizeof(rc_bytes), compare_names);
+	return htable_fields_show(names, n);
+}
+
+void
+htable_census_check_file(const HtableFieldIndex *index)
+{
+	if (index->n > 0 && index->has_unused && !index->has_match)
+		ereport(ERROR,
+				(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				 errmsg("file has none of the table's columns"),
+				 errdetail("Its fields are %s.", show_unused(index->census, index->unused)),
+				 errhint("Give the fields' names in the columns' option \"column\". "
+						 "If a field is an array of the records, declare it as jsonb, and expand it by jsonb_to_recordset.")));
+}
+
+/* Warns of the names that some records had, or of those that none had. */
+static void
+warn_of_absent(const HtableFileCensus *census, bool had)
+{
+	const char *table = RelationGetRelationName(census->table->rel);
+	uint32		slots[WORDS] = {0};
+	StringInfoData columns;
+	char	   *unused;
+	int			n = 0;
+
+	initStringInfo(&columns);
+	for (int i = 0; i < list_length(census->labels); i++)
+	{
+		NameTally  *name = &census->tally->names[i];
+		const char *label = list_nth(census->labels, i);
+		bool		is_reported = !had;
+
+		if (label == NULL || !pg_atomic_read_u32(&name->lacked) || pg_atomic_read_u32(&name->had) != had)
+			continue;
+		for (int word = 0; word < WORDS; word++)
+		{
+			uint32		only_instead = pg_atomic_read_u32(&name->instead[word]) & ~pg_atomic_read_u32(&name->beside[word]);
+
+			slots[word] |= only_instead;
+			is_reported |= only_instead != 0;
+		}
+		if (is_reported)
+			appendStringInfo(&columns, "%s\"%s\"", n++ > 0 ? ", " : "", label);
+	}
+	if (n == 0)
+		return;
+	unused = show_unused(census, slots);
+	ereport(WARNING,
+			(errcode(ERRCODE_WARNING),
+			 had ? errmsg_plural("some files had no field for column %s of foreign table \"%s\"",
+								 "some files had no field for columns %s of foreign table \"%s\"", n, columns.data, table) :
+			 errmsg_plural("no record had a field for column %s of foreign table \"%s\"",
+						   "no record had a field for columns %s of foreign table \"%s\"", n, columns.data, table),
+			 unused[0] != '\0' ? errdetail("The values were read as NULL. These fields were not used: %s.", unused) :
+			 errdetail("The values were read as NULL."),
+			 had ? errhint("If a field was renamed, declare a column for each name, and use coalesce.") :
+			 unused[0] != '\0' ? errhint("Give a field's name in the column's option \"column\".") : 0));
+}
+
+void
+htable_census_report(const HtableFileCensus *census)
+{
+	warn_of_absent(census, false);
+	warn_of_absent(census, true);
+}
