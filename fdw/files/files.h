@@ -92,7 +92,7 @@ typedef struct HtableFileType
 	HtableFieldIndex *index;
 
 	HtableCodec *with_zone;		/* Codec of timestamptz if the base type is timestamp; otherwise NULL. */
-	Oid			inner;			/* Base type of the elements of an array, or of the bounds of a range or multirange. */
+	Oid			inner;			/* Base type of the elements of an array, or of the bounds of a range; else `base`. */
 	bool		has_warned;
 } HtableFileType;
 

@@ -304,12 +304,10 @@ avro_next(HtableFileRead *read, void *state)
 	if (likely(record.type->kind == RC_AVRO_RECORD))
 	{
 		if (unlikely(reader->layouts[record.branch] == NULL))
-		{
 			reader->layouts[record.branch] = make_layout(read, record.type);
-			if (record.type == reader->shown)
-				htable_census_check_file(read->index);
-		}
 		read_fields(read, &reader->cursor, record.type, reader->layouts[record.branch]);
+		if (unlikely(read->number == 1) && record.type == reader->shown)
+			htable_census_check_file(read->index);
 	}
 	check_block_end(reader);
 	return true;
