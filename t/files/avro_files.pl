@@ -64,8 +64,8 @@ sub block { my ($count, $data) = @_; return long($count) . sized($data) . SYNC }
 
 sub header
 {
-	my ($schema, $codec) = @_;
-	return "Obj\x01" . long(2) . join('', map { sized($_) } 'avro.schema', $schema, 'avro.codec', $codec // 'null') . long(0) . SYNC;
+	my ($schema, $codec, @more) = @_;
+	return "Obj\x01" . long(2 + @more / 2) . join('', map { sized($_) } 'avro.schema', $schema, @more, 'avro.codec', $codec // 'null') . long(0) . SYNC;
 }
 
 sub logical { my ($type, $name, $more) = @_; return qq({"type": "$type", "logicalType": "$name") . ($more ? ", $more}" : '}') }
@@ -108,7 +108,8 @@ for my $case (
 	[ '"bytes"', sized('12'), 'int', qr/^22P03 / ],
 	[ $millis, long(1500), 'bigint', '1500' ],
 	[ $millis, long(1500), 'timestamp(0)', '1970-01-01 00:00:01' ],
-	[ $millis, long(-1), 'date', '1969-12-31' ],
+	[ $millis, long(-86400000), 'date', '1969-12-31' ],
+	[ $millis, long(-1), 'date', qr/^22007 .*time of day/ ],
 	[ $millis, long(1500), 'text', '1970-01-01 00:00:01.5+00' ],
 	[ $millis, long(9224318016000000), 'timestamptz', qr/^22008 / ],
 	[ $millis, long(-4611686018427387904), 'jsonb', qr/^22008 / ],
@@ -196,6 +197,24 @@ $avro->declare('one.avro', 'b text[], p moment');
 is($avro->answer('SELECT b::text || p::text FROM t'), '{abc}(5,)', 'elements and attributes convert as columns do');
 $avro->put('one.avro', header(qq([$nested, "r"])));
 like($avro->answer, qr/^22P04 .*twice/, 'a union that has a record twice is refused');
+
+$avro->put('one.avro', header('"int"') . block(1, long(1)));
+like($avro->answer, qr/^22P04 .*none of the table's columns/, 'a file without any column is an error');
+
+# ---- the legacy calendar ----
+
+my @legacy = ('org.apache.spark.legacyDateTime', '', 'org.apache.spark.timeZone');
+$avro->declare('one.avro', 'value text');
+for my $mark ([ @legacy, 'Asia/Jakarta' ], [ 'org.apache.spark.version', '2.4.8' ], [ 'writer.proleptic', 'false' ])
+{
+	$avro->put('one.avro', header(logical('int', 'date'), 'null', @$mark) . block(3, long(-719164) . long(-141428) . long(-141427)));
+	is($avro->answer, "0001-01-01\n1582-10-04\n1582-10-15", "dates are rebased with $mark->[0]");
+}
+for my $case ([ 'UTC', qr/^0001-01-01 00:00:01\+00$/ ], [ 'Asia/Jakarta', qr/^22008 .*legacy calendar/ ])
+{
+	$avro->put('one.avro', header($millis, 'null', @legacy, $case->[0]) . block(1, long(-719164 * 86400000 + 1000)));
+	like($avro->answer, $case->[1], "an old timestamp of $case->[0] is not shifted");
+}
 
 # ---- memory ----
 

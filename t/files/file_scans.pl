@@ -220,7 +220,7 @@ is($lake->outcome('SELECT id, id_2, n, "a:b", xmin_2 FROM arrived'), "1|~|1|1|s\
 $lake->put('s.avsc', '{"type": "record", "name": "r", "fields": [{"name": "id", "type": ["null", "int"]}, {"name": "d", "type": {"type": "int", "logicalType": "date"}}]}');
 is(imported("path 'later/*.avro', schema_file 's.avsc'"), 'id integer, d date', 'a schema of Avro declares a table before files have arrived');
 is(imported("path 'days', format 'list'"), 'file text, size bigint, modified timestamp with time zone', 'a listing is declared');
-is(imported($_->[1]), $_->[0], "import refuses $_->[1]") for [ '0A000', "path '*.csv'" ], [ 'HV00R', "path 'none/*.json'" ], [ 'HV00D', "path '*.json', shape 'row'" ];
+is(imported($_->[1]), $_->[0], "import refuses $_->[1]") for [ 'HV00R', "path 'none/*.csv'" ], [ 'HV00R', "path 'none/*.json'" ], [ 'HV00D', "path '*.json', shape 'row'" ];
 
 $db->disconnect;
 $t->finish;

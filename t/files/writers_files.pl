@@ -1,0 +1,114 @@
+# writers_files.pl - files as Hadoop's writers leave them lose nothing in silence, and IMPORT declares CSV.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableLanding;
+use HTableTest;
+use Test::More;
+
+my $t = HTableTest->begin('writers_files');
+my $db = $t->connect;
+my $lake = HTableLanding->new($db);
+$db->do("SET timezone = 'UTC'; SET client_min_messages = warning; CREATE TYPE place AS (city text, zip int)");
+
+# Returns the rows or the error, and then the warnings, in one line.
+sub told
+{
+	my ($query) = @_;
+	my @warnings;
+	local $SIG{__WARN__} = sub { push @warnings, @_ };
+	local $db->{PrintWarn} = 1;
+	my $outcome = $lake->outcome($query);
+	return "$outcome @warnings" =~ s/\s+/ /gr =~ s/ \z//r;
+}
+
+sub check
+{
+	my ($what, $path, $bytes, $columns, $options, $expected, $query) = @_;
+	$lake->put($path, $bytes) if defined $bytes;
+	$lake->declare($columns, "path '$path'" . ($options ? ", $options" : ''));
+	return ref $expected ? like(told($query), $expected, $what) : is(told($query), $expected, $what);
+}
+
+# ---- names ----
+
+my $two = 'id int, t text';
+check('a column without a field gets a warning', $_->[0], $_->[1], $two, '', qr/^1\|~ WARNING: no record .*column "t" .*not used: "Title"/)
+	for [ 'a.csv', "id,Title\n1,a\n" ], [ 'a.json', '{"id":1,"Title":"a"}' ];
+is(told('SELECT id FROM arrived'), '1', '... if the query needs it');
+check('... and so does an attribute', 'a.json', '{"p":{"town":"x","zip":1}}', 'p place', '', qr/WARNING.*"p.city".*"town"/);
+check('an optional field gets none', 'a.json', '{"id":1,"x":1}{"t":null}', $two, '', '1|~ ~|~');
+check('... nor a partition column', 't=a/a.csv', "id,x\n1,2\n", $_->[0], '', $_->[1]) for [ $two, '1|a' ], [ 't text', 'a' ];
+check('a file without any column is an error', $_, '{"x":1}{"y":2}', $two, '', qr/^22P04 .*none of.*"x", "y"/) for 'a.json', 't=a/a.json';
+$lake->put("many/$_.csv", "id,x\n1,2\n") for 1 .. 20;
+$lake->put('many/new.csv', "id,x,t\n1,2,a\n");
+$db->do('SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET parallel_leader_participation = off');
+for my $workers ("parallel_workers '0'", "parallel_workers '2'")
+{
+	my $query = 'SELECT count(t) FROM arrived';
+	$lake->put('many/renamed.csv', '');
+	check("an added field gets no warning, $workers", 'many/*.csv', undef, $two, $workers, '1', $query);
+	$lake->put('many/renamed.csv', "id,x,title\n1,2,a\n");
+	like(told($query), qr/^1 WARNING: some files .*not used: "title"\.(?!.*WARNING)/, '... and a renamed one gets one');
+}
+like(told('EXPLAIN SELECT count(t) FROM arrived'), qr/Parallel Foreign Scan/, '... which the workers have found together');
+
+# ---- quotes ----
+
+my $hive = q(header 'off', delimiter E'\x01', null '\N');
+check("Hive's text keeps its quotes", 'a.csv', qq(1\x01"Live\n2\x01\\N\n3\x0112"\n4\x01"a"\n), $two, $hive, '1|"Live 2|~ 3|12" 4|"a"');
+check('... and its empty strings', 'a.csv', "a\n\nb\n", 't text', $hive, '3', 'SELECT count(t) FROM arrived');
+check('... and may have escapes', 'a.csv', "1,a\\,b\\\\\n", $two, q(header 'off', quote '', escape '\'), '1|a,b\\');
+check('... and lack an added column', 'd=5/a.csv', "1\x01a\n2\x01b\n", "$two, n int, d int", $hive, qr/^1\|a\|~\|5 2\|b\|~\|5 WARNING.*column "n"/);
+check('... but not in single records', 'a.csv', "1\n2\x01b\n", $two, $hive, qr/^22P04 .*has 1 field/);
+check('... and a hint names its options', 'a.csv', "1\x01a\n", $two, $_, qr/^22P04 .*For Hive's text/) for '', "header 'off'";
+check('doubtful quotes get a warning', 'a.tsv', $_, $two, "header 'off'", qr/WARNING: quotes.*quote ''/) for qq(1\t"a"\n), qq(1\t"a\n2\tb"\n);
+check('... and so does \N', 'a.tsv', "1\t\\N\n", $two, "header 'off'", qr/WARNING.*not read as NULL/);
+check('... and base64', 'a.json', '{"b":"YQ=="}', 'b bytea', '', qr/WARNING.*base64/);
+check('a given quote may stand in unquoted fields', 'a.csv', qq(id,t\n1,"a, b"\n2,5" disk\n), $two, q(quote '"'), '1|a, b 2|5" disk');
+check('an open quote spoils only its line', 'a.csv', qq(id,t\n1,"open\n2,b\n$_\n4,d\n), $two, "on_bad_value 'null'", qr/^~\|~ 2\|b \S+ 4\|d WARNING/)
+	for '3,"c"', '3,c",x';
+
+# ---- JSON ----
+
+check('joined objects are read in any line', "a.$_", qq({"id":1}\n{"id":2}{"id":3} {"id":4}\n{"id":5}), "id int, l int OPTIONS (column ':line')", '',
+	'1|1 2|2 3|2 4|2 5|3') for qw(json jsonl);
+check('... also those of several lines', 'a.json', qq({"id":1}\n{\n"id":2}{"id":\n3}), 'id int', '', '1 2 3');
+check('... and beside a bad line', 'a.json', qq({"id":1}\n{"id":\n{"id":2}{"id":3}\n), 'id int', "on_bad_value 'null'", qr/^1 ~ 2 3 WARNING/);
+
+# ---- values ----
+
+check("$_->[1] as $_->[0]", 'a.csv', qq(v\n"$_->[1]"\n), "v $_->[0]", '', $_->[2]) for
+	[ 'timestamp', '2026-01-01T10:00:00+07:00', '2026-01-01 03:00:00' ], [ 'date', '2026-01-01T00:00:00+07', '2026-01-01' ],
+	[ 'date', '2026-01-01T23:30:00', qr/^22007 .*time of day/ ], [ 'date[]', '{2026-01-01 10:00}', qr/^22007 .*time of day/ ],
+	[ 'tsrange', '[2026-01-01 10:00+07,)', qr/^22007 .*time zone/ ], [ 'time', '10:00+07', qr/^22007 .*time zone/ ],
+	[ 'time', '2026-01-01 10:00', qr/^22007 .*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
+	[ 'bigint', '3.17101E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1.0E7', '10000000' ];
+
+# ---- import ----
+
+sub imported
+{
+	my ($bytes, $options) = @_;
+	$lake->put('i.csv', $bytes);
+	$db->do('DROP FOREIGN TABLE IF EXISTS arrived');
+	return told("IMPORT FOREIGN SCHEMA arrived FROM SERVER lake INTO public OPTIONS (path 'i.csv'" . ($options ? ", $options" : '') . ');'
+		. " TABLE arrived; SELECT attname, atttypid::regtype FROM pg_attribute WHERE attrelid = 'arrived'::regclass AND attnum > 0 ORDER BY attnum");
+}
+
+is(imported("id,Order Date,zip,n,k,e,b,none\n1,2026-01-02,01234,1.234,1.234,3.1E+15,true,\n-2,,12345,1.5,7,1,FALSE,\n"),
+	'id|bigint Order Date|date zip|text n|numeric k|text e|text b|boolean none|text', 'CSV gets a type only where its values leave no doubt');
+is(imported("a,b\n"), 'a|text b|text', 'a header suffices');
+is(imported("1\x01a\n\\N\x01b\n", $hive), 'column1|bigint column2|text', 'fields without a header are numbered');
+like(imported($_->[0]), $_->[1], 'signs of wrong options are errors') for [ "a;b\n1;2\n", qr/^22P04 .*delimiter/ ], [ "1,a\n", qr/^22P04 .*header 'off'/ ],
+	[ "a,a\n", qr/^42702 / ];
+$lake->put('r.avsc', '{"type":"record","name":"r","fields":[{"name":"a","type":"int","aliases":["x"]},{"name":"b","type":"int","default":1},'
+	. '{"name":"c","type":["null","int"],"default":null}]}');
+like(imported('', "schema_file 'r.avsc'"), qr/WARNING: aliases and defaults.*: "a", "b"\./, 'aliases and defaults get a warning');
+
+$db->disconnect;
+$t->finish;
+done_testing();
