@@ -25,8 +25,12 @@ write_to_hbase(void)
 	HtableCommit *changes;
 	bool		has_loads;
 
-	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
+	/* A load must not keep writers out of its table while it waits for one of their rows. */
+	if (htable_loads() != NIL)
+		htable_commit_lock();
 	htable_load_lock_for_commit();
+
+	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
 	has_loads = htable_bulk_stage_loads(htable_loads());
 	if (has_loads)
 		htable_bulk_record();

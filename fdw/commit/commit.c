@@ -458,10 +458,9 @@ add_sizes(const Commit *commit)
 	}
 }
 
-HtableCommit *
-htable_commit_lock_and_check(void)
+static Commit *
+make_commit(void)
 {
-	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context;
 	Commit	   *commit;
 	int64		count = 0;
@@ -475,6 +474,38 @@ htable_commit_lock_and_check(void)
 	commit->at_once = count < MANY_ROWS;
 	commit->most = commit->at_once ? (int) count + 1 : MANY_ROWS;
 	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
+	return commit;
+}
+
+static void
+end_commit(Commit *commit, MemoryContext caller)
+{
+	ListCell   *lc;
+
+	foreach(lc, commit->parts)
+		htable_apply_end(((Part *) lfirst(lc))->apply);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(commit->context);
+}
+
+void
+htable_commit_lock(void)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	Commit	   *commit = make_commit();
+
+	begin_batches(commit);
+	while (next_batch(commit))
+		lock_batch(commit, commit->at_once);
+	end_commit(commit, caller);
+}
+
+HtableCommit *
+htable_commit_lock_and_check(void)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	Commit	   *commit = make_commit();
+
 	check_all(commit, commit->at_once);
 	MemoryContextSwitchTo(caller);
 	return commit->parts != NIL ? commit : NULL;
@@ -484,12 +515,8 @@ void
 htable_commit_write(HtableCommit *commit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
-	ListCell   *lc;
 
 	send_all(commit, commit->at_once);
 	add_sizes(commit);
-	foreach(lc, commit->parts)
-		htable_apply_end(((Part *) lfirst(lc))->apply);
-	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(commit->context);
+	end_commit(commit, caller);
 }

@@ -22,6 +22,9 @@ typedef struct HtableCommit HtableCommit;
  */
 extern HtableCommit *htable_commit_lock_and_check(void);
 
+/* Only locks them. */
+extern void htable_commit_lock(void);
+
 /* Writes the rows, while interrupts are held, and frees `commit`.  Raises 40003 if only some may have been written. */
 extern void htable_commit_write(HtableCommit *commit);
 

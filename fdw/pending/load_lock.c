@@ -22,15 +22,24 @@ tag_of(const char *table_name)
 	return tag;
 }
 
+static void
+name_table(void *table_name)
+{
+	errcontext("ordering bulk loads and other writes of HBase table \"%s\"", htable_host_text(table_name));
+}
+
 /* The lock belongs to the subtransaction, since a statement may begin and end under different resource owners. */
 void
 htable_load_lock(const char *table_name, bool is_load)
 {
 	LOCKTAG		tag = tag_of(table_name);
 	ResourceOwner caller = CurrentResourceOwner;
+	ErrorContextCallback context = {error_context_stack, name_table, unconstify(char *, table_name)};
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
+	error_context_stack = &context;
 	LockAcquire(&tag, is_load ? ExclusiveLock : RowExclusiveLock, false, false);
+	error_context_stack = context.previous;
 	CurrentResourceOwner = caller;
 }
 
@@ -43,6 +52,14 @@ htable_load_unlock(const char *table_name)
 	CurrentResourceOwner = CurTransactionResourceOwner;
 	LockRelease(&tag, RowExclusiveLock, false);
 	CurrentResourceOwner = caller;
+}
+
+bool
+htable_load_is_waiting(const char *table_name)
+{
+	LOCKTAG		tag = tag_of(table_name);
+
+	return LockHasWaiters(&tag, RowExclusiveLock, false);
 }
 
 static int

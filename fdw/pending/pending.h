@@ -286,6 +286,9 @@ extern void htable_load_lock(const char *table_name, bool is_load);
 /* Releases a lock of the second kind early, in the subtransaction that has taken it. */
 extern void htable_load_unlock(const char *table_name);
 
+/* Does a load wait for such a lock, which the caller holds? */
+extern bool htable_load_is_waiting(const char *table_name);
+
 /* Locks the tables of the transaction's loads and changes, in an order that all COMMITs share. */
 extern void htable_load_lock_for_commit(void);
 

@@ -165,6 +165,8 @@ typedef struct HtableModify
 	double		added;			/* The statement adds so many rows to the table, or removes them. */
 	List	   *tables;			/* statement.c lists the statement's tables here. */
 	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
+	bool		excludes_loads; /* The statement holds the lock against bulk loads. */
+	int64		yields_at;		/* When it next looks for a waiting load, by the connection's clock. */
 	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */
 	HtablePostponed *postponed; /* The rows that wait for its end, or NULL if rows are written as they come. */
 	bool		writes_twice;	/* Another part of it writes to the table, too. */
@@ -206,6 +208,9 @@ extern bool htable_statement_has_triggers(EState *estate);
 /* Chooses the route of a statement.  It raises 55006 if changes of the table wait, and the statement's would not. */
 extern void htable_route_begin(HtableModify *modify, bool may_load, bool explain_only);
 extern void htable_route_end(HtableModify *modify);
+
+/* INSERT calls this before it looks rows up or sends them.  It waits for bulk loads, also for those that wait for it. */
+extern void htable_route_exclude_loads(HtableModify *modify);
 
 /* Returns the mode for EXPLAIN. */
 extern const char *htable_route_shown(const HtableModify *modify);

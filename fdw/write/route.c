@@ -8,6 +8,9 @@
 #include "change_common.h"
 #include "fdw/source/open_scans.h"
 
+/* A statement looks for a waiting bulk load at most once in so many ms. */
+#define YIELD_INTERVAL	10
+
 static const HtableApplyPolicy policy_of_statement = {.settles_lost = false,.follows_row = false};
 
 /* ---- begin and end ---- */
@@ -36,19 +39,40 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	{
 		htable_pending_refuse(mapping->serverid, mapping->table_name, "write at once to");
 		htable_moved_back_refuse_write(mapping->table_name);
-		htable_load_lock(mapping->table_name, false);
 	}
 	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid, mapping->table_name,
 									   mapping->options->durability, &policy_of_statement);
 	if (htable_phoenix_concerns(mapping))
 		htable_index_writes_begin(modify->apply->phoenix, mapping);
+	if (modify->operation != CMD_INSERT)
+		htable_route_exclude_loads(modify);
+}
+
+/* A COPY may run for ever, and all writers would queue behind the load that waits for it. */
+void
+htable_route_exclude_loads(HtableModify *modify)
+{
+	const char *table_name = modify->mapping->table_name;
+
+	if (modify->mode != HTABLE_WRITE_THROUGH || htable_session_now(modify->apply->connection) < modify->yields_at)
+		return;
+	if (modify->excludes_loads && htable_load_is_waiting(table_name))
+	{
+		htable_apply_flush(modify->apply);
+		htable_load_unlock(table_name);
+		modify->excludes_loads = false;
+	}
+	if (!modify->excludes_loads)
+		htable_load_lock(table_name, false);
+	modify->excludes_loads = true;
+	modify->yields_at = htable_session_now(modify->apply->connection) + YIELD_INTERVAL;
 }
 
 void
 htable_route_end(HtableModify *modify)
 {
 	htable_apply_end(modify->apply);
-	if (modify->mode == HTABLE_WRITE_THROUGH)
+	if (modify->excludes_loads)
 		htable_load_unlock(modify->mapping->table_name);
 }
 

@@ -70,6 +70,28 @@ $gate->run($db, "UPDATE gated_through SET s = s || '!' WHERE k = 'early'", sub {
 $early->pg_result;
 is(row('early'), '(3,)', '... and follows it');
 
+my ($stream, $second) = @writers{qw(upsert load)};
+$reader->do('SELECT pg_advisory_lock(1), pg_advisory_lock(2), pg_advisory_lock(3)');
+$stream->do("INSERT INTO hbase_through SELECT 'stream', i, pg_advisory_xact_lock(i)::text || pg_sleep(0.02) FROM generate_series(1, 3) i", { pg_async => PG_ASYNC });
+my $load = "SET LOCAL lock_timeout = '60s'; INSERT INTO hbase_timed VALUES ('beside', 1, 's', 5)";
+is(is_blocked($stream) && sqlstate_of($early, sub { $early->do($load) }), '', 'a load does not wait for an INSERT that has no row yet');
+$reader->do('SELECT pg_advisory_unlock(1)');
+wait_for(60, sub { $reader->selectrow_array("SELECT count(*) FROM pg_locks WHERE pid = $stream->{pg_pid} AND objid = 2") });
+$early->do($load, { pg_async => PG_ASYNC });
+$reader->do('SELECT pg_advisory_unlock(2)') if is_blocked($early);
+is(sqlstate_of($early, sub { $early->pg_result }), '', '... and one that has begun to write gives way before its end');
+$reader->do('SELECT pg_advisory_unlock_all()');
+$stream->pg_result;
+
+my $beside = $t->table('beside');
+$t->htool("create\t$beside\tcf");
+$db->do("CREATE FOREIGN TABLE beside (k text OPTIONS (column ':key'), n int) SERVER hbase
+	OPTIONS (table_name '$beside', family 'cf', insert_mode 'upsert', write_mode 'transaction'); INSERT INTO beside VALUES ('k', 1)");
+$second->do('BEGIN; UPDATE beside SET n = 2');
+$early->do("$load; INSERT INTO beside VALUES ('k', 3)", { pg_async => PG_ASYNC });
+is(is_blocked($early) && sqlstate_of($second, sub { $second->do("INSERT INTO hbase_transaction VALUES ('beside', 2); COMMIT") })
+	. sqlstate_of($early, sub { $early->pg_result }), '', 'a COMMIT that waits for a row does not lock the table that it loads');
+
 # ---- another PostgreSQL server ----
 
 my $pg = HTableSkewed->new;
