@@ -39,3 +39,61 @@ htable_attempt(bool (*run) (void *), void *arg, bool in_subtransaction)
 	CurrentResourceOwner = owner;
 	return error;
 }
+
+/* ---- expressions that may reject a value ---- */
+
+static bool
+rejects_value(int sqlerrcode)
+{
+	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
+
+	return category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION || sqlerrcode == ERRCODE_RAISE_EXCEPTION;
+}
+
+/* Cancels, conflicts and failures of the server are never caught. */
+static bool
+ends_query(int sqlerrcode)
+{
+	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
+
+	return category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_TRANSACTION_ROLLBACK || category == ERRCODE_INSUFFICIENT_RESOURCES ||
+		category == ERRCODE_SYSTEM_ERROR || category == ERRCODE_INTERNAL_ERROR || sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
+}
+
+typedef struct Call
+{
+	void	   *(*run) (void *);
+	void	   *arg;
+	void	   *result;
+} Call;
+
+static bool
+make_call(void *arg)
+{
+	Call	   *call = arg;
+
+	call->result = call->run(call->arg);
+	return true;
+}
+
+/*
+ * Built-in functions leave nothing behind but memory when they reject a value.  Others need a subtransaction, so
+ * in a parallel query their error ends it.
+ */
+void *
+htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
+{
+	Call		call = {run, arg};
+	ErrorData  *error;
+
+	if (!is_built_in && IsInParallelMode())
+		return run(arg);
+	error = htable_attempt(make_call, &call, !is_built_in);
+	if (error == NULL)
+		return call.result;
+	if (rejects_value(error->sqlerrcode))
+		return if_rejected;
+	if (is_built_in || ends_query(error->sqlerrcode))
+		ReThrowError(error);
+	return NULL;
+}

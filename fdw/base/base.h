@@ -158,6 +158,9 @@ extern char *htable_install_path(const char *name);
  */
 extern ErrorData *htable_attempt(bool (*run) (void *), void *arg, bool in_subtransaction);
 
+/* Calls `run`, which evaluates an expression.  Returns `if_rejected` if that rejects a value, and NULL if this session cannot run it. */
+extern void *htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected);
+
 /* ---- collation.c ---- */
 
 /* Is the collation verified to sort strings by their bytes? */

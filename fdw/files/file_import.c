@@ -347,6 +347,7 @@ add_partitions(Import *import, List *files)
 		HtableFileField *field = lfirst(lc);
 
 		field->typid = OidIsValid(field->typid) ? field->typid : TEXTOID;
+		field->is_partition = true;
 	}
 	import->fields = of_records != NIL ? list_concat(of_records, import->fields) : NIL;
 	MemoryContextSwitchTo(caller);
@@ -503,6 +504,7 @@ append_columns(StringInfo sql, const Import *import)
 		appendStringInfo(sql, "%s%s %s", taken != NIL ? ", " : "", quote_identifier(name),
 						 format_type_extended(column_type(import, field->typid), field->typmod,
 											  FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
+		text = field->is_partition ? psprintf("%s=", text) : text;
 		if (strcmp(name, text) != 0)
 			appendStringInfo(sql, " OPTIONS (column %s)", quote_literal_cstr(escaped_name(text)));
 		taken = lappend(taken, name);

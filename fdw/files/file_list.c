@@ -265,29 +265,15 @@ begins_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static bool
-is_declared_partition(const Search *search, const char *name)
-{
-	const HtableFileTable *table = search->request->table;
-	List	   *partitions = htable_partitions_of(psprintf("%s/", name));
-
-	for (int i = 0; table != NULL && i < table->nfields; i++)
-	{
-		if (htable_partition_find(table, i, partitions, NULL) != NULL)
-			return true;
-	}
-	return false;
-}
-
 /* Hadoop's shell and Flume give the first two endings to unfinished files, and EMRFS marks directories by the third. */
 static bool
-is_hidden(const Search *search, const char *pattern, const char *name, bool is_directory)
+is_hidden(const char *pattern, const char *name, bool is_directory)
 {
 	static const char *const endings[] = {"._COPYING_", ".tmp", "_$folder$"};
 
-	/* Kafka Connect keeps uncommitted records in "+tmp". */
+	/* Kafka Connect keeps uncommitted records in "+tmp".  As in Spark, a partition's name may begin with "_". */
 	if ((name[0] == '.' || name[0] == '_' || strcmp(name, "+tmp") == 0) && pattern[0] != name[0])
-		return !is_directory || !is_declared_partition(search, name);
+		return !is_directory || name[0] != '_' || strchr(name, '=') == NULL;
 	for (int i = 0; i < (is_directory ? 1 : lengthof(endings)); i++)
 	{
 		if (pg_str_endswith(name, endings[i]) && strstr(pattern, endings[i]) == NULL)
@@ -298,7 +284,7 @@ is_hidden(const Search *search, const char *pattern, const char *name, bool is_d
 
 /* Returns the parts that remain behind an entry, or NULL if it does not match.  Two slashes in a key of S3 count as one. */
 static char **
-match(const Search *search, char **parts, const char *name, bool is_directory)
+match(char **parts, const char *name, bool is_directory)
 {
 	const char *pattern = *parts != NULL ? *parts : "*";
 	locale_t	before;
@@ -306,7 +292,7 @@ match(const Search *search, char **parts, const char *name, bool is_directory)
 
 	if (name[0] == '\0')
 		return parts;
-	if (is_hidden(search, pattern, name, is_directory))
+	if (is_hidden(pattern, name, is_directory))
 		return NULL;
 	before = uselocale(htable_unicode_locale());
 	matched = fnmatch(pattern, name, 0) == 0;
@@ -316,10 +302,10 @@ match(const Search *search, char **parts, const char *name, bool is_directory)
 
 /* Returns whether the parts lead into the directory of a relative path. */
 static bool
-leads_to(const Search *search, char **parts, const char *path)
+leads_to(char **parts, const char *path)
 {
 	for (const char *slash; parts != NULL && (slash = strchr(path, '/')) != NULL; path = slash + 1)
-		parts = match(search, parts, pnstrdup(path, slash - path), true);
+		parts = match(parts, pnstrdup(path, slash - path), true);
 	return parts != NULL;
 }
 
@@ -401,7 +387,7 @@ collect_pages(Search *search, HTAB *tree, MemoryContext context, const char *fro
 		MemoryContextSwitchTo(caller);
 		CHECK_FOR_INTERRUPTS();
 		last = n > 0 ? pstrdup(entries[n - 1].name) : last;
-		goes_on = !is_sample && !search->needs_delimiter && leads_to(search, search->parts, last) &&
+		goes_on = !is_sample && !search->needs_delimiter && leads_to(search->parts, last) &&
 			is_admitted(search, psprintf("%s%s", search->top, last));
 		if (!rc_transfer_next_page(handle->transfer))
 			last = NULL;
@@ -493,7 +479,7 @@ search_subdirectories(Search *search, const char *path, const Directory *directo
 
 	for (size_t i = 0; i < directory->n && !search->gave_up; i++)
 	{
-		char	  **rest = directory->entries[i].is_directory ? match(search, parts, directory->entries[i].name, true) : NULL;
+		char	  **rest = directory->entries[i].is_directory ? match(parts, directory->entries[i].name, true) : NULL;
 		const char *below = rest != NULL ? psprintf("%s%s/", path, directory->entries[i].name) : NULL;
 
 		CHECK_FOR_INTERRUPTS();
@@ -537,7 +523,7 @@ search_below(Search *search, const char *path, char **parts, int depth)
 	{
 		const rc_file_entry *entry = &directory->entries[i];
 
-		if (!entry->is_directory && match(search, parts, entry->name, false) != NULL)
+		if (!entry->is_directory && match(parts, entry->name, false) != NULL)
 			add_file(search, psprintf("%s%s", path, entry->name), entry->size, entry->modified);
 	}
 }

@@ -8,11 +8,14 @@
  */
 #include "partitions.h"
 
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/pg_type.h"
+#include "executor/nodeSubplan.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 
-/* The sample is the beginning of one file.  So many are tried, since Spark's first part is often empty. */
+/* The sample is the beginning of one file.  So many are tried, the largest first, since parts are often empty. */
 #define SAMPLED_RECORDS		100
 #define SAMPLED_FILES		4
 
@@ -29,7 +32,9 @@ typedef struct Condition
 	Expr	   *expr;
 	List	   *arguments;		/* The Conditions of AND or OR. */
 	Bitmapset  *columns;		/* Attribute numbers, offset as by pull_varattnos. */
+	Bitmapset  *parameters;		/* Those of kind PARAM_EXEC. */
 	ExprState  *state;			/* NULL until it is needed. */
+	ExprContext *econtext;
 	bool		was_decided;
 } Condition;
 
@@ -74,6 +79,14 @@ succeeds(bool (*run) (void *), void *arg)
 
 /* ---- quals ---- */
 
+static bool
+find_parameters(Node *node, Bitmapset **found)
+{
+	if (node != NULL && IsA(node, Param) && ((Param *) node)->paramkind == PARAM_EXEC)
+		*found = bms_add_member(*found, ((Param *) node)->paramid);
+	return expression_tree_walker(node, find_parameters, found);
+}
+
 static List *
 make_conditions(List *exprs, Index varno)
 {
@@ -87,6 +100,7 @@ make_conditions(List *exprs, Index varno)
 
 		condition->expr = lfirst(lc);
 		pull_varattnos(lfirst(lc), varno, &condition->columns);
+		find_parameters(lfirst(lc), &condition->parameters);
 		if (is_andclause(condition->expr) || is_orclause(condition->expr))
 			condition->arguments = make_conditions(((BoolExpr *) condition->expr)->args, varno);
 		conditions = lappend(conditions, condition);
@@ -122,9 +136,33 @@ htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *eco
 	return pruner;
 }
 
+static bool
+is_user_function(Oid function, void *ignored)
+{
+	return function >= FirstNormalObjectId;
+}
+
+static bool
+runs_user_code(Node *node, void *ignored)
+{
+	return node != NULL &&
+		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_user_function, NULL) || expression_tree_walker(node, runs_user_code, NULL));
+}
+
+static void *
+evaluate(void *arg)
+{
+	Condition  *condition = arg;
+
+	return makeBoolean(ExecQual(condition->state, condition->econtext));
+}
+
+/* A qual that rejects a value decides nothing, since another qual may exclude the directory's rows first. */
 static Verdict
 judge(HtablePruner *pruner, Condition *condition, const Bitmapset *known)
 {
+	Boolean    *holds;
+
 	check_stack_depth();
 	if (condition->arguments != NIL)
 	{
@@ -146,9 +184,14 @@ judge(HtablePruner *pruner, Condition *condition, const Bitmapset *known)
 		MemoryContext caller = MemoryContextSwitchTo(pruner->context);
 
 		condition->state = ExecInitQual(list_make1(condition->expr), NULL);
+		condition->econtext = pruner->econtext;
 		MemoryContextSwitchTo(caller);
 	}
-	return ExecQual(condition->state, pruner->econtext) ? HOLDS : FAILS;
+	/* An InitPlan keeps resources, so it must not begin in a subtransaction. */
+	if (pruner->econtext->ecxt_param_exec_vals != NULL)
+		ExecSetParamPlanMulti(condition->parameters, pruner->econtext);
+	holds = htable_attempt_value(evaluate, condition, IsInParallelMode() && !runs_user_code((Node *) condition->expr, NULL), NULL);
+	return holds == NULL ? UNKNOWN : boolVal(holds) ? HOLDS : FAILS;
 }
 
 static bool
@@ -295,12 +338,24 @@ read_sample(void *arg)
 	return true;
 }
 
+static int
+larger_first(const ListCell *a, const ListCell *b)
+{
+	const HtableFileEntry *x = lfirst(a);
+	const HtableFileEntry *y = lfirst(b);
+
+	return x->size != y->size ? (x->size < y->size) - (x->size > y->size) : strcmp(x->path, y->path);
+}
+
 static void
 sample_files(HtablePruner *pruner, List *files)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw sample", ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
+	MemoryContext caller;
 
+	files = unsampled_columns(pruner, NULL) != NIL ? list_copy(files) : NIL;
+	list_sort(files, larger_first);
+	caller = MemoryContextSwitchTo(context);
 	for (int i = 0, tried = 0; i < list_length(files) && tried < SAMPLED_FILES; i++)
 	{
 		pruner->file = list_nth(files, i);
@@ -339,6 +394,9 @@ htable_pruner_list(HtablePruner *pruner, HtableFileStorage *storage)
 	sample_files(pruner, files);
 	if (unsampled_columns(pruner, NULL) != NIL && succeeds(find_candidates, pruner))
 		sample_files(pruner, pruner->candidates);
+	/* Without a sampled record, any file may have the field. */
+	foreach(lc, unsampled_columns(pruner, NULL))
+		((PruningColumn *) lfirst(lc))->is_in_records = true;
 	foreach(lc, pruner->columns)
 	{
 		const PruningColumn *column = lfirst(lc);

@@ -434,6 +434,7 @@ typedef struct HtableFileField
 	rc_bytes	name;
 	Oid			typid;			/* It is InvalidOid if all values are null. */
 	int32		typmod;
+	bool		is_partition;
 } HtableFileField;
 
 /* These return the HtableFileField that suits each field: of the schema in a file's header, or of a schema's text. */

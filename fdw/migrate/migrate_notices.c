@@ -37,7 +37,7 @@ read_mapping(void *relid)
 HtableMapping *
 htable_migrate_valid_mapping(Oid relid)
 {
-	return htable_computation_try(read_mapping, &relid, false, NULL);
+	return htable_attempt_value(read_mapping, &relid, false, NULL);
 }
 
 /* ---- row keys ---- */
@@ -61,7 +61,7 @@ make_canonical_codec(void *arg)
 static void
 tell_of_opaque_part(const HtableMapping *mapping, HtableColumn *column)
 {
-	const HtableCodec *canonical = htable_computation_try(make_canonical_codec, column, false, NULL);
+	const HtableCodec *canonical = htable_attempt_value(make_canonical_codec, column, false, NULL);
 
 	ereport(NOTICE,
 			(errmsg("key column \"%s\" of foreign table \"%s\" cannot be looked up", column->name, mapping->relname),

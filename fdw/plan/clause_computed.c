@@ -186,7 +186,7 @@ computed_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColum
 		expr = (Node *) ((CoerceToDomain *) expr)->arg;
 	if (expr == NULL || has_obstacle(expr, &inspection))
 		return NIL;
-	expr = htable_computation_try(simplify, expr, inspection.is_built_in, NULL);
+	expr = htable_attempt_value(simplify, expr, inspection.is_built_in, NULL);
 	if (expr == NULL)
 		return NIL;
 	return htable_clause_cond(HTABLE_COND_COMPUTED, list_make4(makeInteger(column->part), inspection.sources, with_parameters(expr, mapping),

@@ -218,9 +218,6 @@ typedef struct HtableComputation HtableComputation;
 extern HtableComputation *htable_computation_begin(const HtableMapping *mapping, List *cond);
 extern void htable_computation_end(HtableComputation *computation);
 
-/* Calls `run`, which uses a part's expression.  Returns `if_rejected` if that rejects a value, and NULL if this session cannot run it. */
-extern void *htable_computation_try(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected);
-
 /* Returns the strings of the part, or NULL if they are unknown.  The set of each source must be a single string. */
 extern HtableRangeSet *htable_computation_run(HtableComputation *computation, HtableRangeSet *const *sets);
 

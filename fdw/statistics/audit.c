@@ -209,7 +209,7 @@ static bool
 condition_holds(Trial *trial)
 {
 	char		rejected;
-	void	   *outcome = htable_computation_try(evaluate, trial, false, &rejected);
+	void	   *outcome = htable_attempt_value(evaluate, trial, false, &rejected);
 
 	trial->assumption->is_abandoned = outcome != trial;
 	return outcome == NULL || trial->holds;
@@ -233,7 +233,7 @@ spelling_holds(Trial *trial, rc_bytes key)
 	HtableAssumption *assumption = trial->assumption;
 	rc_bytes	stored = htable_key_parts(trial->audit->mapping, key)[assumption->column->part];
 
-	if (trial->slot->tts_isnull[assumption->column->attnum - 1] || htable_computation_try(encode_part, trial, false, NULL) == NULL ||
+	if (trial->slot->tts_isnull[assumption->column->attnum - 1] || htable_attempt_value(encode_part, trial, false, NULL) == NULL ||
 		rc_bytes_equal(stored, (rc_bytes) {(const uint8_t *) trial->bytes.data, trial->bytes.len}))
 		return true;
 	if (assumption->example == NULL)

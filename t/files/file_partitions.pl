@@ -49,7 +49,13 @@ for my $path ('texts/V=x=y', 'texts/V=x=y/part', 'texts/V=x=y/p*')
 	is(rows() . ids("other = 'z'"), '5|x=y', "the literal part of $path is a partition");
 }
 table('underscore', '_v int', '_v=1', '_w=2', '_temporary/_v=3');
-is(rows(), '1|1', 'a declared partition may begin with an underscore');
+is(rows(), '1|1 2|~', 'a partition may begin with an underscore, whether or not it is declared');
+table('casts', 'code text, kind text', 'code=12/kind=num', 'code=3/kind=num', 'code=abc/kind=txt');
+prunes("SELECT id FROM arrived WHERE kind = 'num' AND code::int > (SELECT count(*) + 5 FROM pg_am WHERE false)", 1);
+$lake->put("headers/dt=1/part$_", "id,dt\n") for 1 .. 5;
+$lake->put('headers/dt=2/part', "id,dt\n2,1\n");
+$lake->declare('id int, dt int', "path 'headers', format 'csv'");
+is(ids('dt = 1'), 2, 'files without records do not prove that a field is absent');
 is("@warnings", '', 'partition columns cause no warning');
 table('twice', 'v int', 'v=1/v=2');
 like(rows(), qr/^42702 /, 'two values in one path are refused');
@@ -79,7 +85,7 @@ $lake->put('books/year=2026/part', qq({"id": 4, "year": 2026}\n));
 $lake->declare("id int, year int, landed int OPTIONS (column 'year=')", "path 'books', format 'jsonl'");
 is(rows(), '1|1961|2025 2|~|2025 3|2026|2025 4|2026|2026', 'a field overrides its directory, which "year=" shows');
 prunes("SELECT id FROM arrived WHERE $_->[0]", $_->[1]) for [ 'year = 1961', 2 ], [ 'year = 2026', 2 ], [ 'year IS NULL', 2 ], [ 'landed = 2026', 1 ];
-$lake->put('books/year=2025/a', qq({"id": 5}\n));
+$lake->put('books/year=2025/a', qq({"id": 5}\n) x 20);
 like(ids('year = 2025'), qr/^42702 .*differs/, 'a field that contradicts the pruning is an error');
 $lake->put('books/year=2025/a', qq({"id": 5, "year": 1}\n{"id": 6}\n));
 @warnings = ();
