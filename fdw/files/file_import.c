@@ -26,6 +26,7 @@ typedef struct Import
 	HtableFileTable table;		/* It has no columns. */
 	MemoryContext context;
 	List	   *fields;			/* These are HtableFileField, in the order in which they were first seen. */
+	int			last_found;		/* Records mostly keep that order, so a search begins behind this place. */
 } Import;
 
 /* ---- types ---- */
@@ -62,11 +63,11 @@ add_field(Import *import, HtableFileField found)
 {
 	MemoryContext caller;
 	HtableFileField *field;
-	ListCell   *lc;
 
-	foreach(lc, import->fields)
+	for (int i = 0; i < list_length(import->fields); i++)
 	{
-		field = lfirst(lc);
+		import->last_found = (import->last_found + 1) % list_length(import->fields);
+		field = list_nth(import->fields, import->last_found);
 		if (!rc_bytes_equal(field->name, found.name))
 			continue;
 		if (OidIsValid(found.typid))
@@ -226,7 +227,8 @@ check_first_record(Import *import, const HtableFileRead *read, const rc_bytes *f
 	for (const char *c = ",;\t|\x01"; *c != '\0' && read->ntexts == 1 && fields[0].len > 0; c++)
 	{
 		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !is_given(import, "delimiter"))
-			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option \"delimiter\".",
+			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
+							  memchr(fields[0].data, '\x01', fields[0].len) != NULL ? HTABLE_HIVE_HINT : "Set the option \"delimiter\".",
 							  psprintf("file \"%s\" begins with the single field \"%s\"", path, htable_file_show(fields[0])));
 	}
 	for (int i = 0; i < Min(read->ntexts, MaxHeapAttributeNumber) && read->names != NULL; i++)

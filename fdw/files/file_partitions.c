@@ -198,6 +198,18 @@ report_conflict(int elevel, const Supply *supply, const char *detail)
 			 errhint("With the option column '%s=', the column shows only the directory.", name)));
 }
 
+/* Without a header, a field for a partition column may as well be one that the table does not declare. */
+static void
+doubt_position(HtableFileRead *read, Supply supply, Form_pg_attribute att, NullableDatum own)
+{
+	if (read->doubted_position || read->table->options->format != HTABLE_FORMAT_CSV || read->table->options->header != HTABLE_HEADER_OFF)
+		return;
+	supply.is_good = htable_partition_value(supply.column->type, supply.partition, &supply.value, &supply.bad);
+	read->doubted_position = !agrees(&supply, att, own);
+	if (read->doubted_position)
+		report_conflict(WARNING, &supply, "The file has no header, so the field was matched by its position.");
+}
+
 static void
 supply_column(HtableFileRead *read, Supply *supply)
 {
@@ -211,6 +223,8 @@ supply_column(HtableFileRead *read, Supply *supply)
 		convert(read, supply);
 	if (has_own && column->prunes && !agrees(supply, att, own))
 		report_conflict(ERROR, supply, "Directories were skipped by this column, because other records lack the field. htable_fdw.enable_file_filter turns that off.");
+	if (has_own && supply->first_own.isnull)
+		doubt_position(read, *supply, att, own);
 	if (supply->first_own.isnull && !own.isnull)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(read->context);

@@ -23,6 +23,9 @@
 #define SPREADSHEET_DIGITS	12
 #define DOUBLE_DIGITS		16
 
+/* printf's %g, which awk uses, rounds to so many digits. */
+#define PRINTF_DIGITS		6
+
 /* ---- faults ---- */
 
 bool
@@ -106,16 +109,18 @@ make_attributes(HtableFileType *type, const char *column_name)
 		type->part_names[i] = htable_text_bytes(pg_server_to_any(NameStr(att->attname), (int) strlen(NameStr(att->attname)), PG_UTF8));
 		if (!att->attisdropped)
 			type->parts[i] = htable_file_type(att->atttypid, att->atttypmod, type->options, column_name);
+		type->may_drop |= !att->attisdropped && type->parts[i]->may_drop;
 	}
 	type->index = htable_fields_index(type->part_names, type->desc->natts);
 }
 
+/* Returns the type of an array's elements or of a range's bounds, or InvalidOid. */
 static Oid
-inner_type(Oid base)
+element_type(const HtableFileType *type)
 {
-	Oid			inner = type_is_range(base) ? get_range_subtype(base) : type_is_multirange(base) ? get_multirange_range(base) : get_element_type(base);
-
-	return OidIsValid(inner) ? inner_type(getBaseType(inner)) : base;
+	if (type->kind == HTABLE_FILE_ARRAY)
+		return get_element_type(type->base);
+	return get_range_subtype(type_is_multirange(type->base) ? get_multirange_range(type->base) : type->base);
 }
 
 HtableFileType *
@@ -129,15 +134,16 @@ htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options, cons
 	type->base = getBaseTypeAndTypmod(typid, &type->base_typmod);
 	type->kind = kind_of(type->base);
 	type->options = options;
-	type->inner = inner_type(type->base);
-	if (type->base == TIMESTAMPOID)
-		type->with_zone = htable_file_type(TIMESTAMPTZOID, type->base_typmod, options, column_name)->codec;
+	type->may_drop = type->base == DATEOID || type->base == TIMESTAMPOID || type->base == TIMEOID || type->base == TIMETZOID;
+	if (type->base == TIMESTAMPOID || type->base == TIMEOID)
+		type->with_zone = htable_file_type(type->base == TIMEOID ? TIMETZOID : TIMESTAMPTZOID, type->base_typmod, options, column_name)->codec;
 	if (type->kind == HTABLE_FILE_COMPOSITE)
 		make_attributes(type, column_name);
-	if (type->kind == HTABLE_FILE_ARRAY)
+	if (OidIsValid(element_type(type)))
 	{
 		type->parts = palloc(sizeof(HtableFileType *));
-		type->parts[0] = htable_file_type(get_element_type(type->base), type->base_typmod, options, column_name);
+		type->parts[0] = htable_file_type(element_type(type), type->base_typmod, options, column_name);
+		type->may_drop = type->parts[0]->may_drop;
 	}
 	return type;
 }
@@ -221,9 +227,10 @@ is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
 {
 	if (places <= (int64) digits || places >= MOST_DIGITS)
 		return false;
-	if (spelling != HTABLE_SPELLED_BY_ANYONE)
+	/* Java writes all digits of a double precision value, and no plus sign. */
+	if (spelling != HTABLE_SPELLED_BY_ANYONE || memchr(text.data + 1, '+', text.len - 1) == NULL)
 		return places > DOUBLE_DIGITS && digits > 2;
-	return places >= SPREADSHEET_DIGITS || (digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
+	return places >= SPREADSHEET_DIGITS || digits == PRINTF_DIGITS || (digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
 }
 
 /* Rewrites 1961.0 or 1.961e3 as 1961.  Text that is no number stays, for the codec to refuse. */
@@ -422,18 +429,24 @@ read_plain_date(const HtableFileType *type, rc_bytes text, Datum *value)
 	return true;
 }
 
-/* Returns whether a field of ParseDateTime in a time of day is a zone other than UTC. */
+/* Returns whether the text of a time or a timestamp has a zone other than UTC. */
 static bool
-is_other_zone(const char *field, int ftype)
+has_other_zone(const HtableFileType *type, rc_bytes text)
 {
-	if (ftype == DTK_TZ)
-		return strpbrk(field, "123456789") != NULL;
-	return (ftype == DTK_STRING || ftype == DTK_DATE) && strstr(" am pm t z zulu utc gmt allballs ", psprintf(" %s ", field)) == NULL;
+	HtableBadValue ignored;
+	Datum		with;
+	Datum		without;
+
+	if (!type->with_zone->decode(type->with_zone, (const char *) text.data, text.len, &with, &ignored))
+		return false;
+	if (type->base == TIMEOID)
+		return DatumGetTimeTzADTP(with)->zone != 0;
+	return type->codec->decode(type->codec, (const char *) text.data, text.len, &without, &ignored) && DatumGetTimestamp(without) != DatumGetTimestampTz(with);
 }
 
 /* Returns what the input function of a type drops from a text that it has accepted, or NULL. */
 static const char *
-dropped_part(Oid base, rc_bytes text)
+dropped_part(const HtableFileType *type, rc_bytes text)
 {
 	char		work[MAXDATELEN + MAXDATEFIELDS];
 	char	   *field[MAXDATEFIELDS];
@@ -443,38 +456,64 @@ dropped_part(Oid base, rc_bytes text)
 	int			zone;
 	struct pg_tm tm;
 	fsec_t		fsec;
-	bool		follows_time = false;
 
+	if (type->with_zone != NULL && has_other_zone(type, text))
+		return "has a time zone";
 	if (ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype, MAXDATEFIELDS, &n) != 0 || n < 2)
 		return NULL;
-	if (base == DATEOID)
+	if (type->base == DATEOID)
 		return compat_decode_date_time(field, ftype, n, &dtype, &tm, &fsec, &zone) == 0 && dtype == DTK_DATE &&
 			(tm.tm_hour != 0 || tm.tm_min != 0 || tm.tm_sec != 0 || fsec != 0) ? "has a time of day" : NULL;
-	if (base != TIMESTAMPOID && ftype[0] == DTK_DATE)
-		return "has a date";
-	for (int i = 0; i < n && base != TIMETZOID; i++)
-	{
-		if (follows_time && strcmp(field[i], "bc") != 0 && is_other_zone(field[i], ftype[i]))
-			return "has a time zone";
-		follows_time |= ftype[i] == DTK_TIME;
-	}
-	return NULL;
+	return type->base != TIMESTAMPOID && ftype[0] == DTK_DATE ? "has a date" : NULL;
 }
 
-/* Refuses a valid value, or the text form of an array or range, of which the type keeps only a part. */
+/* Takes the next part of the text form of an array, range or composite value, without its quotes, and its separator. */
+static rc_bytes
+take_part(rc_bytes text, Size *at, const char *separators, uint8 *out)
+{
+	Size		len = 0;
+
+	for (bool quoted = false; *at < text.len && (quoted || strchr(separators, text.data[*at]) == NULL); (*at)++)
+	{
+		uint8		c = text.data[*at];
+
+		if (*at + 1 < text.len && (c == '\\' || (quoted && c == '"' && text.data[*at + 1] == '"')))
+			out[len++] = text.data[++*at];
+		else if (c == '"')
+			quoted = !quoted;
+		else
+			out[len++] = c;
+	}
+	(*at)++;
+	return trimmed((rc_bytes) {out, len});
+}
+
+/* Refuses the text of a valid value if the type keeps only some of it. */
 static bool
 check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
-	for (Size from = 0, i = 0; i <= text.len; i++)
-	{
-		const char *why;
+	bool		is_composite = type->kind == HTABLE_FILE_COMPOSITE;
+	const char *separators = is_composite ? ",)" : type->kind == HTABLE_FILE_ARRAY ? "{}," : "{}[](),";
+	uint8	   *room;
+	Size		at = is_composite;
 
-		if (i < text.len && (type->inner == type->base || strchr("{}[](),\"\\", text.data[i]) == NULL))
-			continue;
-		if ((why = dropped_part(type->inner, (rc_bytes) {text.data + from, i - from})) != NULL)
-			return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, why,
-						  "Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.", bad);
-		from = i + 1;
+	if (type->parts == NULL)
+	{
+		const char *why = dropped_part(type, text);
+
+		return why == NULL || refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, why,
+									 "Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.", bad);
+	}
+	room = palloc(text.len);
+	/* An array may begin with its bounds. */
+	if (type->kind == HTABLE_FILE_ARRAY)
+		take_part(text, &at, "{", room);
+	for (int i = 0; at < text.len && (!is_composite || i < type->desc->natts); i += is_composite)
+	{
+		rc_bytes	part = type->parts[i] != NULL ? take_part(text, &at, separators, room) : (rc_bytes) {NULL, 0};
+
+		if (part.len > 0 && type->parts[i]->may_drop && !check_nothing_dropped(type->parts[i], part, bad))
+			return false;
 	}
 	return true;
 }
@@ -550,10 +589,10 @@ htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, 
 		if (!normalize(type, &text, spelling, bad))
 			return false;
 		/* The input of timestamp would drop a zone.  This converts to UTC. */
-		if (type->with_zone != NULL)
+		if (type->base == TIMESTAMPOID)
 			return type->with_zone->decode(type->with_zone, (const char *) text.data, text.len, &value->value, bad) &&
 				htable_codec_check_domain(type->codec, value->value, bad);
-		if (type->inner == DATEOID || type->inner == TIMESTAMPOID || type->inner == TIMEOID || type->inner == TIMETZOID)
+		if (type->may_drop)
 			return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad) && check_nothing_dropped(type, text, bad);
 	}
 	return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad);

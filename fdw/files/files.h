@@ -91,8 +91,8 @@ typedef struct HtableFileType
 	TupleDesc	desc;
 	HtableFieldIndex *index;
 
-	HtableCodec *with_zone;		/* Codec of timestamptz if the base type is timestamp; otherwise NULL. */
-	Oid			inner;			/* Base type of the elements of an array, or of the bounds of a range; else `base`. */
+	HtableCodec *with_zone;		/* For time and timestamp, the codec of the type with a zone; otherwise NULL. */
+	bool		may_drop;		/* Whether the input function may drop a date, a time or a zone, also of a part. */
 	bool		has_warned;
 } HtableFileType;
 
@@ -192,6 +192,8 @@ extern HtableFileTable *htable_file_table(Relation rel);
 
 /* Narrows the wanted columns to these places in a slot, unless ":error" is among them.  The query names some of them. */
 extern void htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named);
+
+#define HTABLE_HIVE_HINT	"For Hive's text, set the options header 'off', delimiter E'\\x01' and null '\\N'."
 
 /* ---- file_census.c: columns whose fields the records lack ---- */
 
@@ -298,6 +300,7 @@ typedef struct HtableFileRead
 	HtableFieldIndex *index;	/* Index of table->field_names. */
 	bool		doubted_quotes; /* Whether the scan has warned that the option "quote" may be missing. */
 	bool		doubted_null;
+	bool		doubted_position;
 
 	/* The CSV record for IMPORT FOREIGN SCHEMA.  `names` is NULL without a header; a NULL field has no data. */
 	int			ntexts;

@@ -14,6 +14,9 @@
 /* So many lines are searched for the header if the first is none. */
 #define MOST_TITLE_LINES	20
 
+/* So many lines must lack the last fields, unless the file has fewer, before it counts as older than its table. */
+#define OLDER_LINES			20
+
 /* A header has at most so many fields, which take 16 bytes each however short they are. */
 #define MOST_FIELDS			(1 << 22)
 
@@ -27,6 +30,7 @@ typedef struct CsvReader
 	bool		is_last;		/* The file ends right behind the record. */
 	rc_bytes	header;
 	int			nfields;		/* Each record has so many, or any number if this is -1. */
+	int			with_partitions;	/* Until `has_positions`, a record may also have so many. */
 	int		   *sources;
 	bool		has_positions;	/* A record has shown whether partition columns have fields. */
 	rc_bytes   *fields;			/* The first `nfields` fields of the record.  A NULL has no data. */
@@ -98,23 +102,33 @@ count_character(const char *at, Size len, char c)
 
 static int	split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int room);
 
-/* Returns whether a record of several lines has the wrong number of fields, while its first line alone has the right one. */
+/* Returns whether a record has the wrong number of fields, while each of its first two lines has the right one. */
 static bool
 swallows_lines(const CsvReader *reader, Size len)
 {
 	const char *at = reader->text->at;
-	Size		first = strcspn(at, "\r\n");
+	Size		from = 0;
+	int			n;
 
-	return first < len && count_character(at, first, reader->options->delimiter[0]) + 1 == reader->nfields &&
-		split_fields(reader, (rc_bytes) {(const uint8 *) at, len}, NULL, 0) != reader->nfields;
+	for (int i = 0; i < 2; i++)
+	{
+		Size		line = strcspn(at + from, "\r\n");
+
+		if ((i == 0 && line >= len) || count_character(at + from, line, reader->options->delimiter[0]) + 1 != reader->nfields)
+			return false;
+		from += line + strspn(at + from + line, "\r\n");
+	}
+	n = split_fields(reader, (rc_bytes) {(const uint8 *) at, len}, NULL, 0);
+	return n != reader->nfields && (reader->has_positions || n != reader->with_partitions);
 }
 
-/* Returns the length of the next record.  One with a stray quote ends with its first line. */
+/* Returns the length of the next record.  One with a stray quote ends with the line of that quote. */
 static Size
 measure_record(CsvReader *reader, bool *has_quotes)
 {
 	HtableFileText *text = reader->text;
 	Size		offset = 0;
+	Size		quote = 0;
 
 	reader->stray = NULL;
 	*has_quotes = false;
@@ -124,6 +138,7 @@ measure_record(CsvReader *reader, bool *has_quotes)
 		if (likely(text->at[offset] != reader->unquoted_ends[2] || text->at[offset] == '\0'))
 			break;
 		*has_quotes = true;
+		quote = offset;
 		if (reader->options->quote[0] == '\0')
 			offset += htable_text_peek(text, offset + 1) != '\0' ? 2 : 1;
 		else if (begins_field(reader, offset))
@@ -134,8 +149,11 @@ measure_record(CsvReader *reader, bool *has_quotes)
 			reader->stray = "record has a quote within an unquoted field";
 	}
 	if (*has_quotes && reader->stray == NULL && swallows_lines(reader, offset))
+	{
 		reader->stray = "record has a field that does not end in its line";
-	return reader->stray != NULL ? htable_text_find(text, 0, "\r\n") : offset;
+		quote = 0;
+	}
+	return reader->stray != NULL ? htable_text_find(text, quote, "\r\n") : offset;
 }
 
 static bool
@@ -291,8 +309,6 @@ try_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *
 
 static const char usual_delimiters[] = ",;\t|\x01";
 
-#define HIVE_HINT	"For Hive's text, set the options header 'off', delimiter E'\\x01' and null '\\N'."
-
 static char *
 show_delimiter(char delimiter)
 {
@@ -337,7 +353,7 @@ header_hint(HtableFileRead *read, CsvReader *reader)
 	if (best_delimiter != own)
 		return psprintf("Set the option delimiter %s.", show_delimiter(best_delimiter));
 	if (has_ctrl_a)
-		return HIVE_HINT;
+		return HTABLE_HIVE_HINT;
 	return "If the file has no header, set the option header 'off'. If its names differ from the columns', give them in the columns' option \"column\".";
 }
 
@@ -418,6 +434,70 @@ read_header(HtableFileRead *read, CsvReader *reader)
 						  psprintf("header \"%s\" does not name the table's columns in their order", htable_file_show(read->record)));
 }
 
+/* ---- files without a header ---- */
+
+/*
+ * Hive adds a column without rewriting older files, so all records of an unquoted file may lack the last fields.
+ * Returns their number of fields, or 0.  Single short lines are rather a title, or a value with a line end.
+ */
+static int
+count_older_fields(CsvReader *reader)
+{
+	HtableFileText *text = reader->text;
+	int			common = ~0;	/* A bit for each usual delimiter that all lines have. */
+	int			n = 0;
+	Size		from = 0;
+
+	for (int lines = 0; lines < OLDER_LINES;)
+	{
+		Size		end = htable_text_find(text, from, "\r\n");
+		rc_bytes	line = {(const uint8 *) text->at + from, end - from};
+		int			before = n;
+
+		from = end + 1;
+		if (text->at[end] == '\0')
+			break;
+		if (is_blank_line(reader, line))
+			continue;
+		n = split_fields(reader, line, NULL, 0);
+		if (n >= reader->nfields || (lines++ > 0 && n != before))
+			return 0;
+		for (int i = 0; usual_delimiters[i] != '\0'; i++)
+			common &= ~((memchr(line.data, usual_delimiters[i], line.len) == NULL) << i);
+	}
+	return n == 1 && (common & ((1 << strlen(usual_delimiters)) - 1)) != 0 ? 0 : n;
+}
+
+/* Matches the columns to a record of n fields. */
+static void
+set_positions(HtableFileRead *read, CsvReader *reader, int n, bool is_older)
+{
+	reader->nfields = htable_partitions_number_fields(read, n, reader->sources);
+	if (is_older)
+		read->ntexts = reader->nfields = n;
+	else if (read->table->rel == NULL)
+		fix_count(read, reader);
+	reader->has_positions = n == reader->nfields;
+	for (int i = 0; i < read->table->nfields; i++)
+	{
+		if (reader->sources[i] >= reader->nfields)
+			reader->sources[i] = HTABLE_FIELD_ABSENT;
+		else if (reader->sources[i] >= 0)
+			htable_census_had(read->index, i);
+	}
+}
+
+static void
+begin_positions(HtableFileRead *read, CsvReader *reader)
+{
+	int			n;
+
+	reader->with_partitions = htable_partitions_number_fields(read, INT_MAX, reader->sources);
+	reader->nfields = htable_partitions_number_fields(read, 0, reader->sources);
+	if (reader->options->quote[0] == '\0' && (n = count_older_fields(reader)) > 0)
+		set_positions(read, reader, n, true);
+}
+
 static void *
 csv_begin(HtableFileRead *read)
 {
@@ -429,18 +509,20 @@ csv_begin(HtableFileRead *read)
 	read->names = NULL;
 	reader->options = options;
 	reader->null = htable_text_bytes(options->null);
-	reader->may_be_unquoted = !options->quote_is_given && options->escape[0] == '"' &&
-		(strchr("\t\x01", options->delimiter[0]) != NULL || strcmp(options->null, "\\N") == 0);
+	reader->may_be_unquoted = !options->quote_is_given && options->quote[0] == '"' &&
+		((options->escape[0] == '"' && strchr("\t\x01", options->delimiter[0]) != NULL) || strcmp(options->null, "\\N") == 0);
 	reader->text = htable_text_open(read);
 	snprintf(reader->unquoted_ends, sizeof(reader->unquoted_ends), "\r\n%s", options->quote[0] != '\0' ? options->quote : options->escape);
 	snprintf(reader->quoted_ends, sizeof(reader->quoted_ends), "%c%c", table->options->quote[0], table->options->escape[0]);
-	reader->nfields = table->nfields > 0 && options->header == HTABLE_HEADER_OFF ? table->nfields : -1;
+	reader->nfields = -1;
 	reader->fields = palloc(table->nfields * sizeof(rc_bytes));
 	reader->sources = palloc(table->nfields * sizeof(int));
 	for (int i = 0; i < table->nfields; i++)
 		reader->sources[i] = i;
 	if (table->options->header != HTABLE_HEADER_OFF)
 		read_header(read, reader);
+	else if (table->nfields > 0)
+		begin_positions(read, reader);
 	return reader;
 }
 
@@ -451,7 +533,7 @@ static const char *
 delimiter_hint(const HtableFileRead *read, const CsvReader *reader)
 {
 	if (reader->header.len == 0 && reader->options->delimiter[0] != '\x01' && memchr(read->record.data, '\x01', read->record.len) != NULL)
-		return HIVE_HINT;
+		return HTABLE_HIVE_HINT;
 	for (const char *delimiter = usual_delimiters; *delimiter != '\0' && reader->nfields > 1; delimiter++)
 	{
 		int			ignored;
@@ -482,7 +564,7 @@ refuse_count(HtableFileRead *read, const CsvReader *reader, int n)
 		htable_file_cut_short("Its last record lacks fields.");
 	if (hint == NULL && read->number == 1 && (n < reader->nfields || reader->nfields == 1))
 		hint = "The option \"skip_lines\" passes over a title.";
-	else if (hint == NULL && n > reader->nfields)
+	else if (hint == NULL && n > reader->nfields && reader->options->quote[0] != '\0')
 		hint = "A field that contains the delimiter, such as a number with a decimal comma, must be quoted.";
 	htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, hint,
 						   psprintf("record has %d field%s, but the %s has %d", n, n == 1 ? "" : "s",
@@ -542,41 +624,6 @@ doubt_quotes(HtableFileRead *read, const CsvReader *reader)
 	}
 }
 
-/*
- * Hive adds a column without rewriting older files, so all records of an unquoted file may lack the last fields.  A
- * single short record is rather a title, or a value with a line end.
- */
-static bool
-is_older_file(HtableFileRead *read, CsvReader *reader, int n)
-{
-	Size		len;
-
-	if (reader->options->quote[0] != '\0' || n >= reader->nfields || reader->is_last || (n == 1 && delimiter_hint(read, reader) != NULL))
-		return false;
-	read->record = htable_bytes_copy(read->record);
-	len = htable_text_find(reader->text, 0, "\r\n");
-	return len == 0 || split_fields(reader, (rc_bytes) {(const uint8 *) reader->text->at, len}, NULL, 0) == n;
-}
-
-/* Matches fields to columns at the first good record of a file without a header. */
-static void
-match_by_position(HtableFileRead *read, CsvReader *reader)
-{
-	int			n = split_fields(reader, read->record, NULL, 0);
-
-	reader->nfields = htable_partitions_number_fields(read, n, reader->sources);
-	if (read->table->rel == NULL || (read->number == 1 && is_older_file(read, reader, n)))
-		fix_count(read, reader);
-	reader->has_positions = n == reader->nfields;
-	for (int i = 0; i < read->table->nfields; i++)
-	{
-		if (reader->sources[i] >= reader->nfields)
-			reader->sources[i] = HTABLE_FIELD_ABSENT;
-		else if (reader->sources[i] >= 0)
-			htable_census_had(read->index, i);
-	}
-}
-
 static void
 set_fields(HtableFileRead *read, const CsvReader *reader)
 {
@@ -616,7 +663,7 @@ csv_next(HtableFileRead *read, void *state)
 		return false;
 	read->index->has_records = true;
 	if (unlikely(reader->header.len == 0 && !reader->has_positions) && reader->stray == NULL && needs_fields(read->table))
-		match_by_position(read, reader);
+		set_positions(read, reader, split_fields(reader, read->record, NULL, 0), false);
 	if (unlikely(reader->may_be_unquoted) && reader->stray == NULL && reader->nfields >= 0)
 		doubt_quotes(read, reader);
 	if (unlikely(reader->stray != NULL))

@@ -25,6 +25,7 @@ typedef struct JsonReader
 	Layout		layout;
 	bool		in_array;
 	bool		is_joined;		/* Whether another object follows in the line of the last record. */
+	int64		broken_until;	/* Lines before this one were part of a long invalid object, and are not joined again. */
 	HtableJsonParts members;
 	int		   *sources;
 } JsonReader;
@@ -211,7 +212,8 @@ take_joined(HtableFileRead *read, JsonReader *reader)
 {
 	HtableFileText *text = reader->text;
 	bool		whole = false;
-	Size		len = text->at[0] == '{' ? measure_value(text, read->table->options->format == HTABLE_FORMAT_JSONL, &whole) : 0;
+	bool		in_one_line = read->table->options->format == HTABLE_FORMAT_JSONL || text->line < reader->broken_until;
+	Size		len = text->at[0] == '{' ? measure_value(text, in_one_line, &whole) : 0;
 	Size		next = len;
 	HtableBadValue bad;
 	bool		ignored;
@@ -221,7 +223,11 @@ take_joined(HtableFileRead *read, JsonReader *reader)
 	reader->is_joined = whole && (text->at[next] == '{' || strncmp(text->at + next, BYTE_ORDER_MARK, 3) == 0);
 	if (!whole || (!reader->is_joined && strchr("\r\n", text->at[next]) == NULL) ||
 		!htable_json_split((rc_bytes) {(const uint8 *) text->at, len}, &reader->members, &ignored, &bad))
+	{
+		for (Size i = 0; i < len && len > SHORT_LINE; i++)
+			reader->broken_until = Max(reader->broken_until, text->line) + (text->at[i] == '\n');
 		return false;
+	}
 	read->record = htable_text_take(text, len);
 	return true;
 }

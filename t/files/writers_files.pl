@@ -71,6 +71,20 @@ check('... and base64', 'a.json', '{"b":"YQ=="}', 'b bytea', '', qr/WARNING.*bas
 check('a given quote may stand in unquoted fields', 'a.csv', qq(id,t\n1,"a, b"\n2,5" disk\n), $two, q(quote '"'), '1|a, b 2|5" disk');
 check('an open quote spoils only its line', 'a.csv', qq(id,t\n1,"open\n2,b\n$_\n4,d\n), $two, "on_bad_value 'null'", qr/^~\|~ 2\|b \S+ 4\|d WARNING/)
 	for '3,"c"', '3,c",x';
+check('a stray quote does not make rows of the lines of earlier fields', 'a.csv', qq(id,t,u\n1,"note\n7,x,y\nend",5" disk\n2,b,c\n), "$two, u text",
+	"on_bad_value 'null'", qr/^~\|~\|~ 2\|b\|c WARNING/);
+check('... nor does a surplus field', 'a.csv', qq(id,t\n1,"a\nb\n",x\n2,b\n), $two, "on_bad_value 'null'", qr/^~\|~ 2\|b WARNING/);
+check("Hive's text with an escape gets the warning of quotes", 'a.csv', qq(1\x01"a"\n), $two, "$hive, escape '\\'", qr/WARNING: quotes/);
+
+# ---- positions ----
+
+check('a first record may have several lines in a partition', 'd=5/a.csv', qq(1,"a,b\nc"\n2,x\n), "$two, d int", "header 'off'", '1|a,b c|5 2|x|5');
+check("leading empty strings are rows, beside $_", 'd=5/a.csv', "\n\na\n\n", "t text, $_", $hive, '4', 'SELECT count(t) FROM arrived') for 'd int', 'n int';
+check('a value with a line end does not make an older file', 'a.csv', "1\x01a\nb\x01c\n2\x01b\x01c\n", "$two, u text", "$hive, on_bad_value 'null'",
+	qr/^~\|~\|~ ~\|~\|~ 2\|b\|c WARNING/);
+check('... nor does another delimiter', 'a.csv', "2\tc\n3\te\n", 'id text, t text, u text', $hive, qr/^22P04 .*has 1 field/);
+check("a field that replaces a partition's value gets a warning", 'd=5/a.csv', "1\x01a\x019\n", "$two, d int", $hive, qr/^1\|a\|9 WARNING.*by its position/);
+check('... unless it is equal', 'd=5/a.csv', "1\x01a\x015\n", "$two, d int", $hive, '1|a|5');
 
 # ---- JSON ----
 
@@ -81,12 +95,17 @@ check('... and beside a bad line', 'a.json', qq({"id":1}\n{"id":\n{"id":2}{"id":
 
 # ---- values ----
 
+$db->do("SET timezone = 'Asia/Jakarta'; CREATE TYPE stay AS (day date, gone int, until timestamp); ALTER TYPE stay DROP ATTRIBUTE gone");
 check("$_->[1] as $_->[0]", 'a.csv', qq(v\n"$_->[1]"\n), "v $_->[0]", '', $_->[2]) for
 	[ 'timestamp', '2026-01-01T10:00:00+07:00', '2026-01-01 03:00:00' ], [ 'date', '2026-01-01T00:00:00+07', '2026-01-01' ],
 	[ 'date', '2026-01-01T23:30:00', qr/^22007 .*time of day/ ], [ 'date[]', '{2026-01-01 10:00}', qr/^22007 .*time of day/ ],
 	[ 'tsrange', '[2026-01-01 10:00+07,)', qr/^22007 .*time zone/ ], [ 'time', '10:00+07', qr/^22007 .*time zone/ ],
 	[ 'time', '2026-01-01 10:00', qr/^22007 .*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
-	[ 'bigint', '3.17101E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1.0E7', '10000000' ];
+	[ 'bigint', '3.17101E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1.0E11', '100000000000' ],
+	[ 'bigint', '1.23457e+09', qr/^22P02 .*rounded/ ], [ 'time', '100000+07', qr/^22007 .*time zone/ ], [ 'time', '10:00 Etc/UTC', '10:00:00' ],
+	[ 'timestamp[]', '{20260101T100000+07}', qr/^22007 .*time zone/ ], [ 'date[]', '{""Jan 1, 2026 10:00""}', qr/^22007 .*time of day/ ],
+	[ 'stay', '(2026-01-01 10:00,)', qr/^22007 .*time of day/ ], [ 'stay[]', '{""(,2026-01-01 10:00+07)""}', qr/^22007 .*time zone/ ],
+	[ 'stay', '(2026-01-01,2026-01-01 10:00 AD)', '(2026-01-01,"2026-01-01 10:00:00")' ];
 
 # ---- import ----
 
@@ -104,7 +123,7 @@ is(imported("id,Order Date,zip,n,k,e,b,none\n1,2026-01-02,01234,1.234,1.234,3.1E
 is(imported("a,b\n"), 'a|text b|text', 'a header suffices');
 is(imported("1\x01a\n\\N\x01b\n", $hive), 'column1|bigint column2|text', 'fields without a header are numbered');
 like(imported($_->[0]), $_->[1], 'signs of wrong options are errors') for [ "a;b\n1;2\n", qr/^22P04 .*delimiter/ ], [ "1,a\n", qr/^22P04 .*header 'off'/ ],
-	[ "a,a\n", qr/^42702 / ];
+	[ "a,a\n", qr/^42702 / ], [ "1\x01a\n", qr/For Hive's text/ ];
 $lake->put('r.avsc', '{"type":"record","name":"r","fields":[{"name":"a","type":"int","aliases":["x"]},{"name":"b","type":"int","default":1},'
 	. '{"name":"c","type":["null","int"],"default":null}]}');
 like(imported('', "schema_file 'r.avsc'"), qr/WARNING: aliases and defaults.*: "a", "b"\./, 'aliases and defaults get a warning');
