@@ -65,6 +65,34 @@ typedef struct rc_condition
 } rc_condition;
 
 /*
+ * Whether an action goes with others of its region into one call of HBase's MultiRowMutationEndpoint, which applies all
+ * or none.  Such an action has no Increment and no group.  Unlike checkAndMutate, the endpoint does not raise the time
+ * of a Put to that of a tested cell.  Without the endpoint, or if it would ignore conditions, each action goes alone.
+ */
+typedef enum rc_joining
+{
+	RC_JOIN_NEVER,
+	RC_JOIN_FOR_SPEED,			/* If the call is refused, each action is sent again alone. */
+
+	/*
+	 * The actions of a region share their outcome, up to the limits below, and the first RC_FAILED halts the writer.
+	 * Between two flushes all actions must be of this kind, with ascending keys.  They may lack mutations; such a one
+	 * counts as applied, untested, unless it shares a call with a mutation.
+	 */
+	RC_JOIN_ATOMICALLY
+} rc_joining;
+
+#define RC_JOINT_ROWS	5000
+#define RC_JOINT_BYTES	((size_t) 8 * 1024 * 1024)
+
+typedef enum rc_endpoint_state
+{
+	RC_ENDPOINT_UNKNOWN,
+	RC_ENDPOINT_PRESENT,
+	RC_ENDPOINT_ABSENT
+} rc_endpoint_state;
+
+/*
  * What is done to one row, as a whole or not at all.  Several mutations are
  * applied in their order at one moment (RowMutations), so that a Put survives
  * the marker before it.
@@ -93,6 +121,7 @@ typedef struct rc_action
 	 * looks at.  0: it needs its place.
 	 */
 	uint64_t	group;
+	rc_joining	joining;
 	uint32_t	rows;			/* how many it counts for in rc_writer_stats; 0: one */
 	bool		want_result;	/* rc_writer_next gives its result also when it was applied */
 	uint64_t	tag;			/* the caller's, comes back with the result */
@@ -116,6 +145,7 @@ typedef struct rc_result
 	const rc_error *error;		/* of RC_FAILED and RC_UNKNOWN, else NULL */
 	const rc_cell *cells;		/* what an Increment made of its cells, when RC_APPLIED */
 	size_t		ncells;
+	uint64_t	joint_call;		/* Number of the endpoint's call that last carried the action, or 0. */
 	bool		was_wanted;		/* The action has had want_result. */
 	bool		too_old;		/* It has failed because a server of HBase 2 lacks what it needs. */
 } rc_result;
@@ -149,6 +179,7 @@ typedef struct rc_writer_config
 	size_t		max_cell_size;	/* bytes of a whole cell; 10 MiB, as servers have it */
 	bool		all_results;	/* rc_writer_next gives the results of all actions, wanted or not. */
 	const rc_write_gate *gate;	/* NULL means that there is none. */
+	rc_endpoint_state endpoint; /* What the host knows of the table.  The writer asks when it first could join actions. */
 } rc_writer_config;
 
 /*
@@ -212,6 +243,12 @@ extern const rc_result *rc_writer_next(rc_writer *writer);
  */
 extern rc_status rc_writer_flush(rc_writer *writer, rc_error *err);
 
+/* Begins a flush, and returns once all remaining actions are in flight. */
+extern rc_status rc_writer_push(rc_writer *writer, rc_error *err);
+
+/* Returns what is known of the table's endpoint by now. */
+extern rc_endpoint_state rc_writer_endpoint(const rc_writer *writer);
+
 /*
  * Nothing is sent any more: actions that wait are RC_NOT_SENT, or RC_UNKNOWN
  * when they were sent before; those in flight get their outcomes by a flush.
@@ -227,42 +264,5 @@ extern void rc_writer_get_stats(const rc_writer *writer, rc_writer_stats *stats)
  * NULL is allowed.
  */
 extern void rc_writer_close(rc_writer *writer, bool cancelled);
-
-/*
- * Changes rows of one region together: all of them, if the conditions of all hold,
- * or none.  The table needs HBase's endpoint MultiRowMutationEndpoint.
- */
-typedef struct rc_multirow rc_multirow;
-
-/* Makes it; no I/O.  Copies what it is given. */
-extern rc_status rc_multirow_open(rc_client *client, rc_bytes table, rc_durability durability,
-								  rc_multirow **multirow, rc_error *err);
-extern void rc_multirow_set_gate(rc_multirow *multirow, const rc_write_gate *gate);
-
-/*
- * Does the region of the key have the endpoint?
- * RC_INTERRUPTED: call again with the same.
- */
-extern rc_status rc_multirow_ask(rc_multirow *multirow, rc_bytes key, bool *there, rc_error *err);
-
-/*
- * Changes the rows that lie in the region of the first one, up to RC_MULTIROW_ROWS
- * and RC_MULTIROW_BYTES.  The actions have ascending keys, no Increments, and may have
- * a condition only.  RC_OK: *outcome is that of the first *taken of them, which
- * is RC_APPLIED or RC_REFUSED, or RC_FAILED or RC_UNKNOWN, of which err says why; or
- * RC_NOT_SENT: they are fewer than `least`, so that a writer may be the better way.
- * The error RC_TOO_OLD means that the endpoint of their server would ignore conditions.
- * RC_INTERRUPTED: call again with the same; *taken: so many are on their way.  Other
- * statuses: nothing was sent.  All n actions are checked first, so a call for the rest of the
- * same array must find their mutations unchanged.
- */
-#define RC_MULTIROW_ROWS	5000
-#define RC_MULTIROW_BYTES	((size_t) 8 * 1024 * 1024)
-
-extern rc_status rc_multirow_write(rc_multirow *multirow, const rc_action *actions, size_t n,
-								   size_t least, size_t *taken, rc_outcome *outcome, rc_error *err);
-
-/* Frees it without waiting; NULL is allowed. */
-extern void rc_multirow_close(rc_multirow *multirow);
 
 #endif							/* REGIONCLIENT_WRITE_H */

@@ -26,6 +26,7 @@ bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
 bool		htable_enable_early_lock = true;
 bool		htable_enable_single_row_commit = true;
+bool		htable_enable_joint_writes = true;
 bool		htable_enable_lookup_join = true;
 bool		htable_enable_aggregate = true;
 bool		htable_enable_keep_rows = true;
@@ -131,6 +132,9 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_single_row_commit",
 				  "Commits a change of one row without reading the row again.",
 				  &htable_enable_single_row_commit);
+	define_switch("htable_fdw.enable_joint_writes",
+				  "Lets statements in mode through write several rows by one call of HBase's endpoint.",
+				  &htable_enable_joint_writes);
 	define_switch("htable_fdw.enable_lookup_join",
 				  "Looks up the keys of a join in batches.", &htable_enable_lookup_join);
 	define_switch("htable_fdw.enable_aggregate",

@@ -4,7 +4,7 @@
  *
  * HBase may reject a change although what it relies on still holds: its guard has met a new
  * timestamp, its filter has seen a MOB reference, or its region server tests no filter.
- * htable_apply_rows is the loop that finds this out and tries again.  COMMIT passes it whole batches.
+ * htable_apply_finish is the loop that finds this out and tries again.  COMMIT passes it whole batches.
  * A statement streams its changes instead, and only those that are rejected enter the loop.
  */
 #include "commit_parts.h"
@@ -14,6 +14,9 @@
 /* Bounds of the pause before the lookup of a row whose response was lost (ms).  It doubles with each attempt. */
 #define FIRST_PAUSE		10
 #define LAST_PAUSE		2000
+
+/* A statement sends so many rows singly, so that a small one never asks for the endpoint. */
+#define FEW_ROWS		64
 
 /* A streamed change in one allocation.  The bytes of its key, its net change and its cells' names follow. */
 typedef struct RetainedChange
@@ -41,19 +44,21 @@ static bool
 row_refused(void *apply, uint64 number, const rc_result *result)
 {
 	row_of(apply, number)->one_cell |= result->too_old;
+	row_of(apply, number)->joint_call = result->joint_call;
 	htable_row_set_outcome(row_of(apply, number), RC_REFUSED);
 	return true;
 }
 
 /* A row that was written without its condition would look as it should, so no lookup can settle that. */
 static bool
-row_lost(void *ctx, uint64 number, const rc_error *error)
+row_lost(void *ctx, uint64 number, const rc_result *result)
 {
 	HtableApply *apply = ctx;
 
 	htable_row_set_outcome(row_of(apply, number), RC_UNKNOWN);
-	apply->lost = *error;
-	return apply->policy->settles_lost && error->status != RC_CONDITION_IGNORED;
+	row_of(apply, number)->joint_call = result->joint_call;
+	apply->lost = *result->error;
+	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED;
 }
 
 static List *
@@ -74,10 +79,12 @@ rows_with_outcome(const HtableApply *apply, HtableRowOutcome one, HtableRowOutco
 
 /* ---- the retry loop ---- */
 
-/* Sends the rows that are due, each as an action of its own, and waits for their outcomes. */
 static void
-send_singly(HtableApply *apply)
+send_due(HtableApply *apply)
 {
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	bool		joins = apply->by_region && htable_sender_may_join(apply->sender);
 	ListCell   *lc;
 
 	foreach(lc, apply->rows)
@@ -88,12 +95,14 @@ send_singly(HtableApply *apply)
 		if (row->outcome != HTABLE_ROW_SENT && row->outcome != HTABLE_ROW_SENT_AGAIN)
 			continue;
 		action = htable_apply_action(apply, row);
-		if (action.nmutations > 0)
+		action.joining = joins ? RC_JOIN_ATOMICALLY : RC_JOIN_NEVER;
+		if (action.nmutations > 0 || joins)
 			htable_sender_send(apply->sender, &apply->window_listener, foreach_current_index(lc), &action);
 		else
 			row->outcome = HTABLE_ROW_WRITTEN;
+		MemoryContextReset(context);
 	}
-	htable_sender_flush(apply->sender);
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
 
 /*
@@ -112,7 +121,7 @@ settle_lost(HtableApply *apply, List *lost)
 	since = since != 0 ? since : now;
 	htable_sender_heed_interrupts(connection, since);
 	htable_host_pause(htable_session_host(connection), now + Min(FIRST_PAUSE + now - since, LAST_PAUSE));
-	htable_apply_find_written(apply, lost, apply->next_in_region < list_length(apply->rows));
+	htable_apply_find_written(apply, lost);
 	foreach(lc, lost)
 	{
 		HtableRowChange *row = lfirst(lc);
@@ -133,39 +142,38 @@ settle_lost(HtableApply *apply, List *lost)
 }
 
 void
-htable_apply_rows(HtableApply *apply, List *rows, bool by_region)
+htable_apply_start(HtableApply *apply, List *rows, bool by_region)
 {
 	Assert(apply->rows == NIL);
 	apply->rows = rows;
-	apply->next_in_region = by_region ? 0 : list_length(rows);
+	apply->by_region = by_region;
+	send_due(apply);
+}
+
+void
+htable_apply_finish(HtableApply *apply)
+{
 	for (;;)
 	{
-		List	   *lost = rows_with_outcome(apply, HTABLE_ROW_UNKNOWN, HTABLE_ROW_REFUSED_AGAIN);
-		List	   *refused = rows_with_outcome(apply, HTABLE_ROW_REFUSED, HTABLE_ROW_REFUSED);
+		List	   *lost;
+		List	   *refused;
 
+		htable_sender_flush(apply->sender);
+		lost = rows_with_outcome(apply, HTABLE_ROW_UNKNOWN, HTABLE_ROW_REFUSED_AGAIN);
+		refused = rows_with_outcome(apply, HTABLE_ROW_REFUSED, HTABLE_ROW_REFUSED);
 		if (lost != NIL)
 			settle_lost(apply, lost);
 		else if (refused != NIL)
 			htable_apply_recheck(apply, refused);
-		else if (rows_with_outcome(apply, HTABLE_ROW_SENT, HTABLE_ROW_SENT_AGAIN) == NIL)
+		else
 			break;
-		if (htable_apply_regions(apply))
-			send_singly(apply);
+		send_due(apply);
 	}
+	Assert(rows_with_outcome(apply, HTABLE_ROW_SENT, HTABLE_ROW_SENT_AGAIN) == NIL);
 	apply->rows = NIL;
 }
 
 /* ---- streamed changes ---- */
-
-static rc_bytes
-copy_to(char **at, rc_bytes bytes)
-{
-	rc_bytes	copy = {(const uint8_t *) *at, bytes.len};
-
-	if (bytes.len > 0)
-		*at = mempcpy(*at, bytes.data, bytes.len);
-	return copy;
-}
 
 /* The writer's window bounds the number of these copies.  Mutations need no value of the state's cells. */
 static RetainedChange *
@@ -183,14 +191,14 @@ copy_change(MemoryContext context, const HtableRowChange *row)
 	copy = MemoryContextAllocHuge(context, size + packed.len);
 	at = (char *) &copy->cells[seen->ncells];
 	copy->row = *row;
-	copy->row.key = copy_to(&at, row->key);
+	copy->row.key = htable_bytes_place(&at, row->key);
 	copy->row.state.visible = (rc_row) {copy->row.key, copy->cells, seen->ncells};
-	copy->packed = copy_to(&at, packed);
+	copy->packed = htable_bytes_place(&at, packed);
 	for (size_t i = 0; i < seen->ncells; i++)
 	{
 		copy->cells[i] = (rc_cell) {.timestamp = seen->cells[i].timestamp,.type = seen->cells[i].type};
-		copy->cells[i].family = copy_to(&at, seen->cells[i].family);
-		copy->cells[i].qualifier = copy_to(&at, seen->cells[i].qualifier);
+		copy->cells[i].family = htable_bytes_place(&at, seen->cells[i].family);
+		copy->cells[i].qualifier = htable_bytes_place(&at, seen->cells[i].qualifier);
 	}
 	return copy;
 }
@@ -254,11 +262,19 @@ apply_refused(HtableApply *apply)
 			htable_arena_check(rc_netrow_unpack(&htable_arena, copy->packed, &copy->row.net));
 			copy->row.outcome = HTABLE_ROW_REFUSED;
 		}
-		htable_apply_rows(apply, refused, false);
+		htable_apply_recheck(apply, refused);
+		htable_apply_start(apply, refused, false);
+		htable_apply_finish(apply);
 		list_free_deep(refused);
 		MemoryContextSwitchTo(caller);
 		MemoryContextDelete(context);
 	}
+}
+
+bool
+htable_apply_joins(const HtableApply *apply)
+{
+	return apply->streamed >= FEW_ROWS && htable_enable_joint_writes && apply->phoenix->definition == NULL && htable_sender_may_join(apply->sender);
 }
 
 void
@@ -272,6 +288,9 @@ htable_apply_add(HtableApply *apply, HtableRowChange *row)
 	action = htable_apply_action(apply, row);
 	if (action.nmutations == 0)
 		return;
+	if (!htable_apply_joins(apply))
+		action.joining = RC_JOIN_NEVER;
+	apply->streamed++;
 	/* Every server tests a single cell exactly, so only a change with a filter may need another attempt. */
 	retains = action.condition.kind == RC_CONDITION_FILTER;
 	action.want_result = retains;

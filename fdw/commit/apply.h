@@ -89,6 +89,8 @@ typedef struct HtableRowChange
 	HtableRowOutcome outcome;
 	int			refusals;
 	int64		deleted_at;		/* Least timestamp of the markers that delete a row of Phoenix. */
+	uint64		joint_call;		/* As in rc_result. */
+	const HtableRowState *found;	/* Result of a lookup that has yet to be checked, or NULL. */
 	int64		lost_at;		/* Time of the first lost response, by the connection's clock. */
 	bool		overtaken;		/* After a lost response, another client may have changed the row. */
 	bool		contended;		/* Its guard has lost too often, so its cells are repeated at the server's time instead. */
@@ -132,11 +134,13 @@ typedef struct HtableApply
 	int			references;
 	rc_scanner_stats lookups;
 
-	/* The window of htable_apply_rows. */
+	/* The window of htable_apply_start. */
 	List	   *rows;			/* HtableRowChanges, by the numbers of their actions. */
-	int			next_in_region; /* First of them that apply_region.c has not finished with. */
+	bool		by_region;
 	rc_error	lost;			/* Why the last response was lost. */
 	HtableListener window_listener;
+
+	int64		streamed;		/* Number of changes that htable_apply_add has sent. */
 
 	/* Copies of the changes of htable_apply_add that may need another attempt. */
 	List	   *in_flight;		/* By the numbers of their actions. */
@@ -153,14 +157,18 @@ extern void htable_apply_end(HtableApply *apply);
 /* Sends a statement's change without waiting for its outcome.  Errors: those of earlier changes. */
 extern void htable_apply_add(HtableApply *apply, HtableRowChange *row);
 
+/* May the next change share a call of the endpoint with others?  An UPDATE then needs a guard. */
+extern bool htable_apply_joins(const HtableApply *apply);
+
 /* Waits until all of these changes are applied, as htable_sender_flush does. */
 extern void htable_apply_flush(HtableApply *apply);
 
 /*
- * Applies a list of changes, and waits for them.  With by_region their keys ascend, and the rows of each region are
- * written atomically.  After an error their outcomes tell what became of them.
+ * These send a list of changes, and wait for them.  With by_region their keys ascend, and the rows of each region are
+ * written atomically if the table has the endpoint.  After an error their outcomes tell what became of them.
  */
-extern void htable_apply_rows(HtableApply *apply, List *rows, bool by_region);
+extern void htable_apply_start(HtableApply *apply, List *rows, bool by_region);
+extern void htable_apply_finish(HtableApply *apply);
 
 /* ---- apply_phoenix.c ---- */
 

@@ -130,6 +130,17 @@ htable_apply_gap(const HtableApply *apply, const HtableRowChange *row)
 	return row->one_cell && htable_apply_action(apply, row).nmutations > 0 ? test_change(apply, row, &row->net, false).gap : NULL;
 }
 
+/*
+ * Has the endpoint the same result as checkAndMutate, which raises the server's time to that of the tested cell?  That is
+ * so if there is no such cell, or a guard proves that its timestamp is the one that was read.
+ */
+static bool
+joins_exactly(const HtableRowChange *row, const rc_action *action, bool guarded)
+{
+	return row->group == 0 && row->net.nversions == 0 &&
+		(action->condition.kind == RC_CONDITION_ABSENT || (guarded && action->condition.kind == RC_CONDITION_FILTER));
+}
+
 rc_action
 htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 {
@@ -150,6 +161,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 		action.condition = test_change(apply, row, row->as_filtered, guarded).condition;
 	if ((row->contended || (row->one_cell && guarded)) && row->current.ncells > 0 && row->net.nversions == 0 && row->stamped_at == 0)
 		htable_action_repeat_at_server_time(&action, &row->net, &row->current);
+	action.joining = joins_exactly(row, &action, guarded) ? RC_JOIN_FOR_SPEED : RC_JOIN_NEVER;
 	Assert(!row->one_cell || action.condition.kind != RC_CONDITION_FILTER);
 	return action;
 }

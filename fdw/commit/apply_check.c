@@ -293,17 +293,19 @@ follow_cells(const HtableApply *apply, HtableRowChange *row, const HtableRowStat
 
 /* Rows that only put cells are written even if HBase denies their lookup. */
 static void
-check_columns(HtableApply *apply, List *rows)
+look_up_columns(HtableApply *apply, List *rows, bool is_optional)
 {
 	HtableGet	get = htable_apply_read_of(apply, rows);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
+	bool		failed = false;
 	HtableRowState *states;
 	ListCell   *lc;
 
 	get.raw = get.no_values = true;
 	get.max_versions = 1;
 	get.denied = &denied;
+	get.failed = is_optional ? &failed : NULL;
 	get.take = take_current;
 	foreach(lc, rows)
 	{
@@ -317,17 +319,48 @@ check_columns(HtableApply *apply, List *rows)
 			get.denied = NULL;
 	}
 	states = htable_row_states(&get, earliest, &apply->lookups);
-	foreach(lc, rows)
+	foreach(lc, failed ? NIL : rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
 		row->unguarded |= denied;
+		row->found = &states[foreach_current_index(lc)];
+	}
+}
+
+void
+htable_apply_look_ahead(HtableApply *apply, List *rows)
+{
+	look_up_columns(apply, rows, true);
+}
+
+/* An early lookup may lack the values that a server needs which tests one cell. */
+static void
+check_columns(HtableApply *apply, List *rows)
+{
+	List	   *unread = NIL;
+	ListCell   *lc;
+
+	foreach(lc, rows)
+	{
+		HtableRowChange *row = lfirst(lc);
+
+		if (row->found == NULL || row->one_cell)
+			unread = lappend(unread, row);
+	}
+	if (unread != NIL)
+		look_up_columns(apply, unread, false);
+	foreach(lc, rows)
+	{
+		HtableRowChange *row = lfirst(lc);
+
 		if (!rc_netrow_holds(&row->net, &row->current))
 			htable_apply_conflict(apply, row);
 		if (apply->policy->follows_row)
-			follow_row(apply, row, &states[foreach_current_index(lc)]);
+			follow_row(apply, row, row->found);
 		else if (!row->unguarded)
-			follow_cells(apply, row, &states[foreach_current_index(lc)]);
+			follow_cells(apply, row, row->found);
+		row->found = NULL;
 	}
 }
 
@@ -422,15 +455,6 @@ check_versions(HtableApply *apply, List *rows)
 /* ---- before COMMIT sends ---- */
 
 static void
-in_batches(HtableApply *apply, List *rows, void (*check) (HtableApply *apply, List *batch))
-{
-	int			size = htable_session_batch_rows(apply->connection);
-
-	for (int from = 0; from < list_length(rows); from += size)
-		check(apply, list_truncate(list_copy_tail(rows, from), size));
-}
-
-static void
 check_rows(HtableApply *apply, List *rows, bool only_conditions)
 {
 	List	   *with_columns = NIL;
@@ -450,8 +474,9 @@ check_rows(HtableApply *apply, List *rows, bool only_conditions)
 		if (row->net.nversions > 0 && (apply->policy->follows_row || row->net.nexists == 0))
 			with_versions = lappend(with_versions, row);
 	}
-	in_batches(apply, with_columns, check_columns);
-	in_batches(apply, with_versions, check_versions);
+	check_columns(apply, with_columns);
+	if (with_versions != NIL)
+		check_versions(apply, with_versions);
 	foreach(lc, rows)
 	{
 		htable_apply_phoenix_prepare(apply, lfirst(lc));

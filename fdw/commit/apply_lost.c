@@ -88,13 +88,13 @@ puts_cells(const rc_netrow *net)
  * markers; its copy would then undo that DELETE.  Only cells that were put with it prove otherwise.
  */
 static void
-doubt_moved_rows(List *lost, const bool *done, bool together)
+doubt_moved_rows(List *lost, const bool *done)
 {
 	ListCell   *lc;
 
 	foreach(lc, lost)
 	{
-		if (together && done[foreach_current_index(lc)] && puts_cells(&((HtableRowChange *) lfirst(lc))->net))
+		if (done[foreach_current_index(lc)] && puts_cells(&((HtableRowChange *) lfirst(lc))->net))
 			return;
 	}
 	foreach(lc, lost)
@@ -140,30 +140,62 @@ compare_row(void *ctx, int place, const rc_row *row)
 		change->overtaken = true;
 }
 
+/* Decides on rows that were sent to be written all or none. */
+static void
+conclude(List *rows, const bool *done)
+{
+	bool		all = true;
+	ListCell   *lc;
+
+	doubt_moved_rows(rows, done);
+	foreach(lc, rows)
+		all = all && done[foreach_current_index(lc)] && !((HtableRowChange *) lfirst(lc))->overtaken;
+	foreach(lc, rows)
+	{
+		HtableRowChange *row = lfirst(lc);
+
+		row->may_be_stale = true;
+		if (all)
+			row->outcome = HTABLE_ROW_WRITTEN;
+	}
+}
+
+static uint64
+call_of(const ListCell *row)
+{
+	return ((const HtableRowChange *) lfirst(row))->joint_call;
+}
+
+static int
+compare_calls(const ListCell *a, const ListCell *b)
+{
+	return (call_of(a) > call_of(b)) - (call_of(a) < call_of(b));
+}
+
 void
-htable_apply_find_written(HtableApply *apply, List *lost, bool together)
+htable_apply_find_written(HtableApply *apply, List *lost)
 {
 	int			n = list_length(lost);
 	Comparison	comparison = {lost, palloc(sizeof(bool) * n)};
-	HtableGet	get = htable_apply_read_of(apply, lost);
-	bool		all = true;
+	List	   *together = NIL;
+	HtableGet	get;
+	ListCell   *lc;
 
+	list_sort(lost, compare_calls);
+	get = htable_apply_read_of(apply, lost);
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < n; i++)
 		compare_row(&comparison, i, NULL);
 	get.take = compare_row;
 	get.ctx = &comparison;
 	htable_row_states(&get, 0, &apply->lookups);
-	doubt_moved_rows(lost, comparison.done, together);
 	find_overtaken(apply, lost, comparison.done);
-	for (int i = 0; i < n; i++)
-		all = all && comparison.done[i] && !((HtableRowChange *) list_nth(lost, i))->overtaken;
-	for (int i = 0; i < n; i++)
+	foreach(lc, lost)
 	{
-		HtableRowChange *row = list_nth(lost, i);
-
-		row->may_be_stale = true;
-		if (together ? all : comparison.done[i] && !row->overtaken)
-			row->outcome = HTABLE_ROW_WRITTEN;
+		together = lappend(together, lfirst(lc));
+		if (call_of(lc) != 0 && lnext(lost, lc) != NULL && call_of(lnext(lost, lc)) == call_of(lc))
+			continue;
+		conclude(together, comparison.done + foreach_current_index(lc) + 1 - list_length(together));
+		together = NIL;
 	}
 }

@@ -19,6 +19,11 @@
  */
 #define MANY_ROWS		10000
 
+/* So many rows are looked up early, beside a batch of at most so many bytes.  They are read again after so many ms. */
+#define AHEAD_ROWS		4000
+#define AHEAD_BYTES		(24 * 1024 * 1024)
+#define AHEAD_MS		1000
+
 static const HtableApplyPolicy policy_of_commit = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true};
 
 /* The rows of one HBase table that one user writes with one durability. */
@@ -27,16 +32,27 @@ typedef struct Part
 	HtablePending *pending;
 	const HtableWriter *writer;
 	HtableApply *apply;
-	bool		atomic;			/* rows of a region are written together */
 	List	   *rows;			/* HtableRowChanges of the batch, by their keys */
 	List	   *checked;		/* OIDs of the foreign tables that are compared with Phoenix's catalog. */
 	List	   *writes;			/* Those of them that are not only locked. */
 } Part;
 
+/* Consecutive changes of one HBase table. */
+typedef struct Rows
+{
+	HtablePendingSeen *seen;
+	HtableRowChange *changes;
+	int			n;
+	bool		are_last;
+} Rows;
+
 typedef struct HtableCommit
 {
 	MemoryContext context;
 	MemoryContext batch_context;
+	MemoryContext next_context; /* That of the next batch. */
+	Rows		ahead;			/* Its first rows, if they have been looked up early. */
+	TimestampTz looked_at;
 	List	   *parts;			/* in the order in which tables were first changed */
 	bool		at_once;		/* all rows fit into one batch */
 	int			most;			/* rows of a batch */
@@ -91,15 +107,27 @@ consult_phoenix(const Commit *commit, Part *part, Oid relid)
 	MemoryContextSwitchTo(caller);
 }
 
-static void
-take_row(Commit *commit, const HtablePendingSeen *seen)
+/* Reads the current table's next rows into the current memory context. */
+static Rows
+read_rows(const Commit *commit, int most)
 {
-	Part	   *part = find_part(commit, commit->pending, seen->writer);
-	HtableRowChange *row = palloc(sizeof(HtableRowChange));
+	Rows		rows = {palloc(sizeof(HtablePendingSeen) * most)};
 
-	if (rc_netrow_writes(&seen->net))
+	rows.n = htable_pending_walk(commit->pending, commit->from, commit->from.len == 0, HTABLE_NEWEST, most, rows.seen);
+	rows.are_last = rows.n < most;
+	rows.changes = palloc(sizeof(HtableRowChange) * rows.n);
+	for (int i = 0; i < rows.n; i++)
+		rows.changes[i] = (HtableRowChange) {rows.seen[i].key, rows.seen[i].writer->relid, rows.seen[i].net, HTABLE_NO_STATE};
+	return rows;
+}
+
+static void
+take_row(Commit *commit, const HtableWriter *writer, HtableRowChange *row)
+{
+	Part	   *part = find_part(commit, commit->pending, writer);
+
+	if (rc_netrow_writes(&row->net))
 		htable_refuse_if_read_only("COMMIT of changes to HBase");
-	*row = (HtableRowChange) {seen->key, seen->writer->relid, seen->net, HTABLE_NO_STATE};
 	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_writes(&row->net) && !list_member_oid(part->checked, row->relid))
 		consult_phoenix(commit, part, row->relid);
 	htable_apply_check_times(part->apply, &row->net);
@@ -123,8 +151,7 @@ begin_batches(Commit *commit)
 static bool
 next_batch(Commit *commit)
 {
-	HtablePendingSeen *seen;
-	rc_bytes	from;
+	MemoryContext previous = commit->batch_context;
 	int			n = 0;
 	ListCell   *lc;
 
@@ -132,27 +159,27 @@ next_batch(Commit *commit)
 		((Part *) lfirst(lc))->rows = ((Part *) lfirst(lc))->writes = NIL;
 	if (commit->pending == NULL)
 		return false;
-	MemoryContextSwitchTo(commit->context);
-	from = htable_bytes_copy(commit->from);
-	MemoryContextReset(commit->batch_context);
-	MemoryContextSwitchTo(commit->batch_context);
-	seen = palloc_extended(sizeof(HtablePendingSeen) * commit->most, MCXT_ALLOC_HUGE);
+	MemoryContextSwitchTo(commit->batch_context = commit->next_context);
+	commit->from = htable_bytes_copy(commit->from);
+	MemoryContextReset(commit->next_context = previous);
 	while (commit->pending != NULL && n < commit->most)
 	{
-		int			some = htable_pending_walk(commit->pending, from, from.len == 0, HTABLE_NEWEST, commit->most - n, seen);
+		bool		is_ahead = commit->ahead.n > 0 && !TimestampDifferenceExceeds(commit->looked_at, GetCurrentTimestamp(), AHEAD_MS);
+		Rows		rows = is_ahead ? commit->ahead : read_rows(commit, commit->most - n);
 
-		for (int i = 0; i < some; i++)
-			take_row(commit, &seen[i]);
-		n += some;
-		if (n == commit->most)
-			from = seen[some - 1].key;
+		commit->ahead.n = 0;
+		for (int i = 0; i < rows.n; i++)
+			take_row(commit, rows.seen[i].writer, &rows.changes[i]);
+		pfree(rows.seen);
+		n += rows.n;
+		if (!rows.are_last)
+			commit->from = rows.changes[rows.n - 1].key;
 		else
 		{
 			commit->pending = htable_pending_next(commit->pending);
-			from = (rc_bytes) {(const uint8_t *) "", 0};
+			commit->from = (rc_bytes) {(const uint8_t *) "", 0};
 		}
 	}
-	commit->from = from;
 	return true;
 }
 
@@ -343,13 +370,6 @@ raise_partly_written(const Commit *commit)
 
 /* ---- batches ---- */
 
-/* A row alone is atomic as it is. */
-static bool
-writes_by_region(const Part *part)
-{
-	return list_length(part->writes) > 1 && htable_apply_has_endpoint(part->apply, ((HtableRowChange *) linitial(part->rows))->key);
-}
-
 static void
 check_batch(const Commit *commit, bool only_conditions)
 {
@@ -360,8 +380,33 @@ check_batch(const Commit *commit, bool only_conditions)
 		Part	   *part = lfirst(lc);
 
 		htable_apply_check(part->apply, part->rows, only_conditions);
-		part->atomic = writes_by_region(part);
 	}
+}
+
+/*
+ * Looks up the next batch's rows of the same table while the last RPCs of this one are in flight.  Conflicts are raised
+ * only in their turn.  In a table of Phoenix, what must be read depends on the catalog at that time.
+ */
+static void
+look_ahead(Commit *commit, const Part *part)
+{
+	MemoryContext caller;
+	List	   *rows = NIL;
+
+	if (!htable_enable_overlap || part->pending != commit->pending || part->rows == NIL || commit->ahead.n > 0 ||
+		htable_pending_is_of_phoenix(part->pending) || MemoryContextMemAllocated(commit->batch_context, true) > AHEAD_BYTES)
+		return;
+	htable_sender_push(part->apply->sender);
+	caller = MemoryContextSwitchTo(commit->next_context);
+	commit->ahead = read_rows(commit, AHEAD_ROWS);
+	for (int i = 0; i < commit->ahead.n; i++)
+	{
+		if (commit->ahead.seen[i].writer->userid == part->writer->userid && commit->ahead.changes[i].net.nversions == 0)
+			rows = lappend(rows, &commit->ahead.changes[i]);
+	}
+	htable_apply_look_ahead(part->apply, rows);
+	commit->looked_at = GetCurrentTimestamp();
+	MemoryContextSwitchTo(caller);
 }
 
 static void
@@ -377,7 +422,10 @@ send_batch(Commit *commit)
 
 		for (int i = 0; i < list_length(part->rows); i++)
 			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
-		htable_apply_rows(part->apply, part->rows, part->atomic);
+		/* A row alone is atomic as it is. */
+		htable_apply_start(part->apply, part->rows, list_length(part->writes) > 1);
+		look_ahead(commit, part);
+		htable_apply_finish(part->apply);
 	}
 	foreach(lc, commit->parts)
 		htable_commit_remember(((Part *) lfirst(lc))->apply, ((Part *) lfirst(lc))->rows, false);
@@ -474,6 +522,7 @@ make_commit(void)
 	commit->at_once = count < MANY_ROWS;
 	commit->most = commit->at_once ? (int) count + 1 : MANY_ROWS;
 	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
+	commit->next_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
 	return commit;
 }
 

@@ -9,6 +9,17 @@
 
 #include "utils/timeout.h"
 
+/* Copies bytes to *at, and advances that. */
+static inline rc_bytes
+htable_bytes_place(char **at, rc_bytes bytes)
+{
+	rc_bytes	copy = {(const uint8_t *) *at, bytes.len};
+
+	if (bytes.len > 0)
+		*at = mempcpy(*at, bytes.data, bytes.len);
+	return copy;
+}
+
 /* Records what HBase has answered.  A row that is rejected after a lost response may have been written the first time. */
 static inline void
 htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
@@ -102,27 +113,13 @@ extern void htable_apply_check(HtableApply *apply, List *rows, bool only_conditi
 /* Does the same for rejected rows, and makes them due again. */
 extern void htable_apply_recheck(HtableApply *apply, List *refused);
 
+/* Makes the lookup of htable_apply_check early, and sets `found`.  If HBase fails or hesitates, it does nothing. */
+extern void htable_apply_look_ahead(HtableApply *apply, List *rows);
+
 /* ---- apply_lost.c ---- */
 
-/*
- * Marks the rows as written that are as their changes leave them, and sets `overtaken`.  With `together` they were
- * sent to be written all or none.
- */
-extern void htable_apply_find_written(HtableApply *apply, List *lost, bool together);
-
-/* ---- apply_region.c ---- */
-
-/*
- * Can rows of this table that lie in one region be written atomically?  HBase is asked now
- * and then, in the region of the key.  Errors: those of HBase where it does not answer.
- */
-extern bool htable_apply_has_endpoint(const HtableApply *apply, rc_bytes key);
-
-/*
- * Writes the window's rows from next_in_region on, region after region.  Returns false at the first region whose rows
- * are rejected or get no response.  Rows stay due if they are alone in their region, or its server cannot do it.
- */
-extern bool htable_apply_regions(HtableApply *apply);
+/* Marks the rows as written that are as their changes leave them, and sets `overtaken`.  It sorts the list. */
+extern void htable_apply_find_written(HtableApply *apply, List *lost);
 
 /* ---- commit_report.c ---- */
 

@@ -289,7 +289,8 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 		*row->progress = RC_JOURNAL_UNKNOWN;
 	}
 	htable_journal_update(kept);
-	htable_apply_rows(apply, missing, false);
+	htable_apply_start(apply, missing, false);
+	htable_apply_finish(apply);
 	foreach(lc, rows)
 	{
 		HtableJournalRow *row = lfirst(lc);

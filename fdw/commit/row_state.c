@@ -7,7 +7,7 @@
  * usually decides.  A row is read once more where it does not: as HBase shows it, if a marker hides
  * a single version; with all versions, if a cell without a qualifier may conceal a family's marker.
  */
-#include "apply.h"
+#include "commit_parts.h"
 
 /* A value of more bytes is copied only if it is compared. */
 #define LONGEST_KEPT	256
@@ -40,20 +40,35 @@ htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier
 		bsearch(&column, net->compared, net->ncompared, sizeof(column), htable_compared_compare) != NULL;
 }
 
+static bool
+keeps_value(const rc_cell *cell, const rc_netrow *net)
+{
+	return cell->value.len <= LONGEST_KEPT || htable_change_compares(net, cell->family, cell->qualifier);
+}
+
 rc_cell *
 htable_cells_copy(const rc_row *row, const rc_netrow *net)
 {
-	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * row->ncells, MCXT_ALLOC_HUGE);
+	Size		size = 0;
+	rc_cell    *cells;
+	char	   *at;
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
-		bool		kept = cell->value.len <= LONGEST_KEPT || htable_change_compares(net, cell->family, cell->qualifier);
+
+		size += sizeof(rc_cell) + cell->family.len + cell->qualifier.len + (keeps_value(cell, net) ? cell->value.len : 0);
+	}
+	cells = palloc_extended(size, MCXT_ALLOC_HUGE);
+	at = (char *) (cells + row->ncells);
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		const rc_cell *cell = &row->cells[i];
 
 		cells[i] = *cell;
-		cells[i].family = htable_bytes_copy(cell->family);
-		cells[i].qualifier = htable_bytes_copy(cell->qualifier);
-		cells[i].value = kept ? htable_bytes_copy(cell->value) : (rc_bytes) {left_out, sizeof(left_out)};
+		cells[i].family = htable_bytes_place(&at, cell->family);
+		cells[i].qualifier = htable_bytes_place(&at, cell->qualifier);
+		cells[i].value = keeps_value(cell, net) ? htable_bytes_place(&at, cell->value) : (rc_bytes) {left_out, sizeof(left_out)};
 	}
 	return cells;
 }
@@ -109,6 +124,7 @@ take_raw(Lookup *lookup, int place, const rc_row *raw)
 		lookup->unclear = lappend_int(lookup->unclear, place);
 	else
 		take_cells(lookup, place, &visible);
+	pfree(unconstify(rc_cell *, visible.cells));
 }
 
 /* ---- reads ---- */

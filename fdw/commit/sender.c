@@ -46,7 +46,7 @@ struct HtableSender
 	List	   *listeners;
 	uint64		groups;			/* the last number given */
 	int64		heard_at;		/* the last result, by the host's clock */
-	bool		has_others;		/* its owner has written actions itself */
+	rc_endpoint_state endpoint; /* What the session knows. */
 	int64		settled_at;		/* when all markers are older than what follows, by the host's clock */
 	uint64		retracted;		/* rows that were refused, and then sent again */
 	bool		flushes_wal;
@@ -98,7 +98,7 @@ release(HtableSender *sender, bool cancelled)
 
 	dlist_delete(&sender->node);
 	rc_writer_get_stats(sender->writer, &stats);
-	if (stats.applied + stats.unknown + stats.in_flight > 0 || sender->has_others)
+	if (stats.applied + stats.unknown + stats.in_flight > 0)
 	{
 		htable_session_has_written();
 		if (cancelled)
@@ -154,8 +154,8 @@ may_send(void *ctx)
 	return !sender->is_held;
 }
 
-void
-htable_sender_open_gate(HtableSender *sender)
+static void
+open_gate(HtableSender *sender)
 {
 	if (likely(!sender->is_held))
 		return;
@@ -166,10 +166,10 @@ htable_sender_open_gate(HtableSender *sender)
 	sender->ahead_of_wal = sender->is_held = false;
 }
 
-const rc_write_gate *
-htable_sender_gate(const HtableSender *sender)
+bool
+htable_sender_may_join(const HtableSender *sender)
 {
-	return &sender->gate;
+	return rc_writer_endpoint(sender->writer) != RC_ENDPOINT_ABSENT;
 }
 
 HtableIndexWrites *
@@ -189,6 +189,7 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 	{
 		rc_writer_config config = {.durability = durability,.all_results = htable_write_observer != NULL};
 		rc_error	err;
+		bool		has_endpoint;
 
 		sender = palloc(sizeof(HtableSender));
 		*sender = (HtableSender) {.owner = owner,.connection = connection,.durability = durability,.table_name = pstrdup(table_name)};
@@ -196,6 +197,8 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 		sender->phoenix = (HtableIndexWrites) {owner, connection, sender->table_name};
 		sender->gate = (rc_write_gate) {may_send, sender, &sender->phoenix.attributes};
 		config.gate = &sender->gate;
+		if (htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ROWS, &has_endpoint))
+			config.endpoint = sender->endpoint = has_endpoint ? RC_ENDPOINT_PRESENT : RC_ENDPOINT_ABSENT;
 		htable_at_reset(owner, release_failed, sender);
 		if (rc_writer_open(htable_session_client(connection), htable_text_bytes(sender->table_name), &config, &sender->writer, &err) != RC_OK)
 			htable_raise(connection, table_name, &err);
@@ -291,7 +294,7 @@ take_results(HtableSender *sender)
 				break;
 			case RC_UNKNOWN:
 				sender->has_lost = true;
-				if (listener->lost == NULL || !listener->lost(listener->ctx, result->tag & (MAX_NUMBER - 1), result->error))
+				if (listener->lost == NULL || !listener->lost(listener->ctx, result->tag & (MAX_NUMBER - 1), result))
 					fail(sender, result->error);
 				break;
 			case RC_FAILED:
@@ -317,24 +320,36 @@ htable_sender_heed_interrupts(HtableConnection *connection, int64 heard_at)
 	CHECK_FOR_INTERRUPTS();
 }
 
-/* Waits for the outcomes of all actions; results are taken. */
+/* Runs rc_writer_flush or rc_writer_push; results are taken. */
 static void
-await_all(HtableSender *sender)
+await(HtableSender *sender, rc_status (*step) (rc_writer *writer, rc_error *err))
 {
 	int64		began = htable_session_now(sender->connection);
 	rc_error	err;
 	rc_status	status;
 
 	htable_session_set_deadline(sender->connection);
-	while ((status = rc_writer_flush(sender->writer, &err)) == RC_INTERRUPTED)
+	while ((status = step(sender->writer, &err)) == RC_INTERRUPTED)
 	{
 		take_results(sender);
 		htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
-		htable_sender_open_gate(sender);
+		open_gate(sender);
 	}
 	take_results(sender);
 	if (status != RC_OK)
 		fail(sender, &err);
+}
+
+/* Waits for the outcomes of all actions. */
+static void
+await_all(HtableSender *sender)
+{
+	await(sender, rc_writer_flush);
+	if (sender->endpoint != rc_writer_endpoint(sender->writer))
+	{
+		sender->endpoint = rc_writer_endpoint(sender->writer);
+		htable_endpoint_learn(sender->connection, sender->table_name, HTABLE_ENDPOINT_ROWS, sender->endpoint == RC_ENDPOINT_PRESENT);
+	}
 	if (sender->phoenix.unconfirmed != NIL)
 		htable_index_writes_catch_up(&sender->phoenix, sender->has_lost);
 }
@@ -374,8 +389,8 @@ htable_sender_halt(HtableSender *sender)
 		raise_unknown(sender, &stats);
 }
 
-void
-htable_sender_refuse(const char *table_name, const rc_error *err)
+static void
+refuse_action(const char *table_name, const rc_error *err)
 {
 	if (err->status == RC_TOO_LARGE || err->status == RC_INVALID)
 		ereport(ERROR,
@@ -391,7 +406,7 @@ raise_failure(HtableSender *sender)
 {
 	htable_sender_halt(sender);
 	if (sender->not_taken)
-		htable_sender_refuse(sender->table_name, &sender->error);
+		refuse_action(sender->table_name, &sender->error);
 	if (sender->error.status != RC_OK)
 		htable_raise(sender->connection, sender->table_name, &sender->error);
 	sender->refused->raise(sender->refused->ctx, sender->refused_number, sender->refused_row);
@@ -428,17 +443,6 @@ note_markers(HtableSender *sender, const rc_action *action)
 {
 	if (has_fresh_marker(action))
 		sender->settled_at = htable_session_now(sender->connection) + SETTLE_MS;
-}
-
-void
-htable_sender_wrote(HtableSender *sender, const rc_action *action)
-{
-	if (action->nmutations == 0)
-		return;
-	sender->has_others = true;
-	if (sender->observed != NULL)
-		htable_write_observer->wrote(sender->observed, action->row, true);
-	note_markers(sender, action);
 }
 
 static void
@@ -484,16 +488,16 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	sender->ahead_of_wal = sender->flushes_wal;
 	do
 	{
-		htable_sender_open_gate(sender);
+		open_gate(sender);
 		if ((status = rc_writer_add(sender->writer, action, &err)) == RC_INTERRUPTED)
 			htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
 	} while (status == RC_INTERRUPTED);
+	take_results(sender);
 	if (unlikely(status != RC_OK))
 	{
 		sender->not_taken = !sender->failed;
 		fail(sender, &err);
 	}
-	take_results(sender);
 	if (unlikely(sender->failed))
 		raise_failure(sender);
 	if (sender->observed != NULL)
@@ -507,10 +511,16 @@ htable_sender_new_group(HtableSender *sender)
 }
 
 void
+htable_sender_push(HtableSender *sender)
+{
+	await(sender, rc_writer_push);
+}
+
+void
 htable_sender_flush(HtableSender *sender)
 {
 	sender->is_held |= sender->ahead_of_wal;
-	htable_sender_open_gate(sender);
+	open_gate(sender);
 	await_all(sender);
 	if (sender->failed)
 		raise_failure(sender);

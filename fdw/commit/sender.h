@@ -30,7 +30,7 @@ typedef struct HtableListener
 	 * Nobody knows whether the action was applied.  If this returns true, its maker will find out.  Otherwise,
 	 * and without this function, the statement fails.  It may not raise.
 	 */
-	bool		(*lost) (void *ctx, uint64 number, const rc_error *error);
+	bool		(*lost) (void *ctx, uint64 number, const rc_result *result);
 
 	/* Takes the result of an action that wanted one (rc_action.want_result).  It may not raise. */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
@@ -81,9 +81,8 @@ extern struct HtableApply **htable_sender_engine(HtableSender *sender);
 /* Returns what its RPCs need for Phoenix's indexes. */
 extern HtableIndexWrites *htable_sender_phoenix(HtableSender *sender);
 
-/* For RPCs that its owner sends itself.  After each interrupted wait, the second does what the gate has asked for. */
-extern const rc_write_gate *htable_sender_gate(const HtableSender *sender);
-extern void htable_sender_open_gate(HtableSender *sender);
+/* Returns false once the table is known to lack the endpoint that writes several rows of a region. */
+extern bool htable_sender_may_join(const HtableSender *sender);
 
 /* Releases a sender that has been flushed. */
 extern void htable_sender_end(HtableSender *sender);
@@ -96,12 +95,6 @@ extern HtableConnection *htable_sender_connection(const HtableSender *sender);
  */
 extern void htable_sender_send(HtableSender *sender, const HtableListener *listener,
 							   uint64 number, rc_action *action);
-
-/* Raises why an action was not taken, if it is about the action itself. */
-extern void htable_sender_refuse(const char *table_name, const rc_error *err);
-
-/* The caller has written the action itself: htable_sender_flush waits for its delete markers, too. */
-extern void htable_sender_wrote(HtableSender *sender, const rc_action *action);
 
 /*
  * Lets interrupts in during a wait.  Where they are held, since a cancel would leave a part written, one still
@@ -117,6 +110,9 @@ extern uint64 htable_sender_new_group(HtableSender *sender);
  * markers among them are older than whatever is put next.
  */
 extern void htable_sender_flush(HtableSender *sender);
+
+/* Waits until every action is at least in flight.  htable_sender_flush must follow. */
+extern void htable_sender_push(HtableSender *sender);
 
 /*
  * Call this before raising an ERROR about rows that HBase has.  Nothing further is sent, and what was sent

@@ -170,7 +170,8 @@ wants_guard(const HtableModify *modify, const HtableRowChange *change)
 	if (modify->operation == CMD_INSERT || modify->mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice)
 		return false;
 	return modify->operation == CMD_DELETE ||
-		(change->net.ncells <= HTABLE_GUARDED_COLUMNS && sets_unread_cell(change) && !htable_route_tests_one_cell(modify, change->key));
+		(change->net.ncells <= HTABLE_GUARDED_COLUMNS && (sets_unread_cell(change) || htable_apply_joins(modify->apply)) &&
+		 !htable_route_tests_one_cell(modify, change->key));
 }
 
 /* The statement has read only the declared families.  It takes the cells of the others as they are now. */

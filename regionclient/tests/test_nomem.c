@@ -254,35 +254,34 @@ attempt_write(void)
 
 /* Rows that are written together, region by region, after the question for the endpoint. */
 static rc_status
-write_together(rc_multirow *multirow, rc_error *err)
+write_together(rc_writer *writer)
 {
-	static char keys[20][8];
-	one			ones[20];
-	rc_action	actions[20];
-	size_t		taken;
-	rc_outcome	outcome;
-	bool		there;
-	rc_status	status = rc_multirow_ask(multirow, rc_bytes_cstr("r0000"), &there, err);
+	written		w = {0};
+	rc_status	status = RC_OK;
+	rc_error	err;
 
-	for (int i = 0; i < 20; i++)
+	for (int i = 0; i < 20 && status == RC_OK; i++)
 	{
-		snprintf(keys[i], sizeof(keys[i]), "r%04d", i * 10);
-		actions[i] = *one_absent(&ones[i], keys[i], "v");
+		char		key[16];
+		one			o;
+
+		snprintf(key, sizeof(key), "r%04d", i * 10);
+		one_absent(&o, key, "v")->joining = RC_JOIN_ATOMICALLY;
+		status = write_add(&w, writer, &o.action);
 	}
-	for (size_t done = 0; status == RC_OK && done < 20; done += taken)
-	{
-		status = rc_multirow_write(multirow, &actions[done], 20 - done, 1, &taken, &outcome, err);
-		if (status == RC_OK && outcome != RC_APPLIED)
-			status = outcome == RC_REFUSED ? RC_PROTOCOL : err->status;
-	}
-	return status == RC_OK && !there ? RC_PROTOCOL : status;
+	if (status == RC_OK)
+		status = rc_writer_flush(writer, &err);
+	write_take(&w, writer);
+	if (w.status != RC_OK || status != RC_OK)
+		return w.status != RC_OK ? w.status : status;
+	return w.stats.applied == 20 && rc_writer_endpoint(writer) == RC_ENDPOINT_PRESENT ? RC_OK : RC_PROTOCOL;
 }
 
 static rc_status
 attempt_together(void)
 {
 	rc_client  *client;
-	rc_multirow *multirow;
+	rc_writer  *writer;
 	rc_error	err;
 	rc_status	status;
 
@@ -292,10 +291,10 @@ attempt_together(void)
 	status = rc_client_open(&server.host, &server.config, &client, &err);
 	if (status != RC_OK)
 		return status;
-	status = rc_multirow_open(client, rc_bytes_cstr("t"), RC_DURABILITY_USE_DEFAULT, &multirow, &err);
+	status = rc_writer_open(client, rc_bytes_cstr("t"), &(rc_writer_config) {0}, &writer, &err);
 	if (status == RC_OK)
-		status = write_together(multirow, &err);
-	rc_multirow_close(multirow);
+		status = write_together(writer);
+	rc_writer_close(writer, false);
 	rc_client_close(client);
 	return status;
 }

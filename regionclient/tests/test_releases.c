@@ -255,22 +255,25 @@ queries(void)
 static void
 endpoint(int release)
 {
-	one			rows[2];
-	rc_action	actions[2] = {*one_absent(&rows[0], "r0000", "new"), *one_absent(&rows[1], "r0001", "new")};
-	rc_multirow *multirow;
-	rc_outcome	outcome;
-	size_t		taken;
+	bool		is_old = release < FAKE_RELEASE(2, 4, 4);
 
 	begin_release(release, 1);
 	server.endpoint = true;
 	fake_store_put("r0001", "f:q", "old", 3);
-	rc_multirow_open(client, rc_bytes_cstr("t"), RC_DURABILITY_USE_DEFAULT, &multirow, &err);
-	for (int i = 0; i < 2; i++)
-		ok(rc_multirow_write(multirow, actions, 2, 2, &taken, &outcome, &err) == RC_OK && !fake_store_has("r0000") &&
-		   (release < FAKE_RELEASE(2, 4, 4) ? outcome == RC_FAILED && err.status == RC_TOO_OLD : outcome == RC_REFUSED),
-		   "%d: an endpoint writes no rows whose condition does not hold", release);
-	ok(server.count[FAKE_ENDPOINT] == (release < FAKE_RELEASE(2, 4, 4) ? 1 : 3), "... and is asked about that once");
-	rc_multirow_close(multirow);
+	for (int round = 0; round < 2; round++)
+	{
+		for (int i = 0; i < 2; i++)
+		{
+			one			o;
+
+			one_absent(&o, i == 0 ? "r0000" : "r0001", "new")->joining = RC_JOIN_ATOMICALLY;
+			write_add(&w, writer, &o.action);
+		}
+		write_flush(&w, writer);
+		ok(fake_write_is("r0001", "f:q", "old") && fake_store_has("r0000") == is_old,
+		   "%d: no row is written whose condition does not hold, and with a new endpoint no other", release);
+	}
+	ok(server.count[FAKE_ENDPOINT] == (is_old ? 1 : 3), "... which is asked about that once");
 	end();
 }
 

@@ -31,23 +31,6 @@
 #define PAIR_VALUE			2
 #define ROWS_PROCESSED		1	/* since HBase 2.4.4 */
 
-static void
-put_rows(rc_buf *out, const rc_action *actions, size_t n, rc_durability durability, const rc_write_gate *gate)
-{
-	for (size_t i = 0; i < n; i++)
-		rc_action_put_whole(out, ROWS_MUTATION, &actions[i], durability, gate);
-	for (size_t i = 0; i < n; i++)
-	{
-		size_t		begin;
-
-		if (actions[i].condition.kind == RC_CONDITION_NONE)
-			continue;
-		begin = rc_field_begin(out, ROWS_CONDITION);
-		rc_action_put_condition(out, &actions[i]);
-		rc_field_end(out, begin);
-	}
-}
-
 rc_endpoint_call
 rc_endpoint_begin(rc_buf *out, rc_bytes region, rc_bytes row, const char *service, const char *method)
 {
@@ -72,12 +55,28 @@ rc_endpoint_end(rc_buf *out, const rc_endpoint_call *call)
 	rc_field_end(out, call->call);
 }
 
-void
-rc_mutate_rows_put(rc_buf *out, rc_bytes region, const rc_action *actions, size_t n, rc_durability durability, const rc_write_gate *gate)
+rc_endpoint_call
+rc_mutate_rows_begin(rc_buf *out, rc_bytes region, rc_bytes row)
 {
-	rc_endpoint_call call = rc_endpoint_begin(out, region, actions[0].row, "MultiRowMutationService", "MutateRows");
+	return rc_endpoint_begin(out, region, row, "MultiRowMutationService", "MutateRows");
+}
 
-	put_rows(out, actions, n, durability, gate);
+void
+rc_mutate_rows_put(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition, const rc_write_gate *gate)
+{
+	rc_mutations_put_whole(out, ROWS_MUTATION, mutations, cells, gate);
+	if (condition.len > 0)
+		rc_field_put_bytes(out, ROWS_CONDITION, condition);
+}
+
+void
+rc_mutate_rows_question(rc_buf *out, rc_bytes region, const rc_action *action)
+{
+	rc_endpoint_call call = rc_mutate_rows_begin(out, region, action->row);
+	size_t		begin = rc_field_begin(out, ROWS_CONDITION);
+
+	rc_action_put_condition(out, action);
+	rc_field_end(out, begin);
 	rc_endpoint_end(out, &call);
 }
 

@@ -26,12 +26,14 @@ extern void rc_endpoint_end(rc_buf *out, const rc_endpoint_call *call);
 extern bool rc_endpoint_answer(rc_bytes message, rc_bytes *answer);
 
 /*
- * Appends a CoprocessorServiceRequest for MultiRowMutationService.MutateRows: the
- * mutations of all actions, under the conditions of all.  An action may have only
- * one of both.
+ * Begins a call of MultiRowMutationService.MutateRows, and adds an action to it, whose parts are
+ * encoded as for a Multi (mutation.h) and may be empty.
  */
-extern void rc_mutate_rows_put(rc_buf *out, rc_bytes region, const rc_action *actions, size_t n,
-							   rc_durability durability, const rc_write_gate *gate);
+extern rc_endpoint_call rc_mutate_rows_begin(rc_buf *out, rc_bytes region, rc_bytes row);
+extern void rc_mutate_rows_put(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition, const rc_write_gate *gate);
+
+/* Appends a whole call with only the action's condition. */
+extern void rc_mutate_rows_question(rc_buf *out, rc_bytes region, const rc_action *action);
 
 /*
  * Reads its answer, and returns false if that is malformed.  *tested is false if the server does

@@ -168,7 +168,7 @@ rc_action_check(const rc_action *action, size_t max_cell_size, rc_error *err)
 
 	if (action->row.len == 0 || action->row.len > MAX_ROW)
 		return rc_error_set(err, RC_INVALID, "a row key has 1 to %d bytes", MAX_ROW);
-	if (action->nmutations == 0)
+	if (action->nmutations == 0 && action->joining != RC_JOIN_ATOMICALLY)
 		return invalid(err, "an action without mutations");
 	for (size_t i = 0; i < action->nmutations; i++)
 	{
@@ -327,8 +327,7 @@ put_column(rc_buf *out, rc_mutation_kind kind, const rc_cell *cell)
 }
 
 static void
-put_whole(rc_buf *out, uint32_t number, const rc_action *action, const rc_mutation *m, rc_durability durability,
-		  uint64_t nonce, const rc_write_gate *gate)
+put_whole(rc_buf *out, uint32_t number, const rc_action *action, const rc_mutation *m, uint64_t nonce)
 {
 	size_t		begin = rc_field_begin(out, number);
 
@@ -337,20 +336,37 @@ put_whole(rc_buf *out, uint32_t number, const rc_action *action, const rc_mutati
 	for (size_t j = 0; j < m->ncells; j++)
 		put_column(out, m->kind, &m->cells[j]);
 	put_attributes(out, m, action->want_result);
-	if (durability != RC_DURABILITY_USE_DEFAULT)
-		rc_field_put_varint(out, MUTATION_DURABILITY, durability);
 	if (nonce != 0)
 		rc_field_put_varint(out, MUTATION_NONCE, nonce);
-	if (gate != NULL)
-		rc_buf_put(out, gate->attributes->data, gate->attributes->len);
 	rc_field_end(out, begin);
 }
 
+/* The number of cells is the last field of a Put or Delete.  The cells take its place. */
 void
-rc_action_put_whole(rc_buf *out, uint32_t number, const rc_action *action, rc_durability durability, const rc_write_gate *gate)
+rc_mutations_put_whole(rc_buf *out, uint32_t number, rc_bytes mutations, rc_bytes cells, const rc_write_gate *gate)
 {
-	for (size_t i = 0; i < action->nmutations; i++)
-		put_whole(out, number, action, &action->mutations[i], durability, 0, gate);
+	rc_reader	all;
+
+	rc_reader_init(&all, mutations);
+	while (rc_reader_left(&all) > 0)
+	{
+		rc_bytes	mutation = rc_reader_delimited(&all);
+		size_t		begin = rc_field_begin(out, number);
+		size_t		kept = 0;
+		rc_reader	fields;
+		rc_field	field = {0};
+		rc_cell		cell;
+
+		rc_reader_init(&fields, mutation);
+		while (rc_field_next(&fields, &field) && field.number != MUTATION_CELL_COUNT)
+			kept = mutation.len - rc_reader_left(&fields);
+		rc_buf_put(out, mutation.data, kept);
+		for (uint64_t i = 0; i < field.value && rc_cell_read(&cells, &cell); i++)
+			put_column(out, cell.type == RC_CELL_PUT ? RC_PUT : RC_DELETE, &cell);
+		if (gate != NULL)
+			rc_buf_put(out, gate->attributes->data, gate->attributes->len);
+		rc_field_end(out, begin);
+	}
 }
 
 /* ----- conditions ----- */
@@ -483,7 +499,7 @@ rc_region_action_put_whole(rc_buf *out, const rc_action *action, uint64_t nonce)
 	size_t		begin = rc_field_begin(out, REGION_ACTION_ACTION);
 
 	rc_field_put_varint(out, ACTION_INDEX, 0);
-	put_whole(out, ACTION_MUTATION, action, action->mutations, RC_DURABILITY_USE_DEFAULT, nonce, NULL);
+	put_whole(out, ACTION_MUTATION, action, action->mutations, nonce);
 	rc_field_end(out, begin);
 }
 

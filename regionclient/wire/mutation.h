@@ -43,11 +43,10 @@ extern void rc_action_put_mutations(rc_buf *out, const rc_action *action,
 									rc_durability durability, uint64_t nonce);
 
 /*
- * The same, each as a field of that number, with its cells in the message: what an
+ * Appends such mutations, each as a field of that number, with its cells in the message: what an
  * endpoint is sent.  Increments cannot be sent so.
  */
-extern void rc_action_put_whole(rc_buf *out, uint32_t number, const rc_action *action, rc_durability durability,
-								const rc_write_gate *gate);
+extern void rc_mutations_put_whole(rc_buf *out, uint32_t number, rc_bytes mutations, rc_bytes cells, const rc_write_gate *gate);
 
 /* Appends its condition as a Condition; nothing when it has none. */
 extern void rc_action_put_condition(rc_buf *out, const rc_action *action);

@@ -32,6 +32,9 @@
 /* hbase.rpc.rows.warning.threshold: servers warn above, and may refuse. */
 #define MOST_ACTIONS	5000
 
+/* Actions that wait for a flush may fill so many windows. */
+#define ATOMIC_WINDOWS	2
+
 /* Arrivals are looked at whenever so many bytes were added. */
 #define POLL_BYTES		((size_t) 64 * 1024)
 
@@ -82,6 +85,8 @@ advance(rc_writer *writer, write_push push)
 		rc_write_take_answers(writer);
 		rc_write_wake(writer);
 		rc_write_locate(writer);
+		if (writer->must_halt && !writer->halted)
+			rc_writer_halt(writer);
 	} while (rc_write_send(writer, push));
 }
 
@@ -185,7 +190,7 @@ measure(rc_writer *writer, const rc_action *action, action_sizes *sizes, rc_erro
 	sizes->ncells = rc_action_cells(action, &sizes->cells);
 	sizes->nresults = results_wanted(action);
 	sizes->total = sizeof(write_action) + sizes->nresults * (sizeof(rc_cell) + RC_AMOUNT) +
-		sizes->cells + out->len;
+		sizes->cells + out->len + (action->nmutations == 0 ? action->row.len : 0);
 	/* a frame must hold it */
 	if (sizes->cells > RC_MAX_REQUEST / 2)
 		return rc_error_set(err, RC_TOO_LARGE, "the cells of a row exceed %zu bytes", RC_MAX_REQUEST / 2);
@@ -206,16 +211,16 @@ carve(uint8_t **at, size_t size)
 static write_action *
 pack(rc_writer *writer, const rc_action *action, const action_sizes *sizes)
 {
-	rc_host    *host = &writer->client->host;
-	write_action *new = host->alloc(host->ctx, sizes->total);
+	write_action *new = rc_write_action_alloc(writer, sizes->total);
 	uint8_t    *at = (uint8_t *) (new + 1);
 
 	if (new == NULL)
 		return NULL;
-	memset(new, 0, sizeof(*new));
 	new->size = sizes->total;
 	new->tag = action->tag;
 	new->group = action->group;
+	new->joining = action->joining;
+	new->joint_bytes = sizes->cells + action->condition.filter.len + action->condition.value.len;
 	new->nrows = action->rows > 0 ? action->rows : 1;
 	new->conditional = action->condition.kind != RC_CONDITION_NONE;
 	new->filtered = action->condition.kind == RC_CONDITION_FILTER;
@@ -232,10 +237,11 @@ pack(rc_writer *writer, const rc_action *action, const action_sizes *sizes)
 	new->amounts = carve(&at, sizes->nresults * RC_AMOUNT);
 	new->cells = rc_bytes_of(carve(&at, sizes->cells), sizes->cells);
 	rc_action_write_cells(action, (uint8_t *) new->cells.data);
-	memcpy(at, writer->scratch.data, sizes->mutations + sizes->condition);
+	if (writer->scratch.len > 0)
+		memcpy(at, writer->scratch.data, writer->scratch.len);
 	new->mutations = rc_bytes_of(carve(&at, sizes->mutations), sizes->mutations);
-	new->condition = rc_bytes_of(at, sizes->condition);
-	new->row = rc_bytes_of(new->cells.data + CELL_ROW_AT, action->row.len);
+	new->condition = rc_bytes_of(carve(&at, sizes->condition), sizes->condition);
+	new->row = rc_bytes_of(action->nmutations > 0 ? new->cells.data + CELL_ROW_AT : memcpy(at, action->row.data, action->row.len), action->row.len);
 	return new;
 }
 
@@ -253,7 +259,7 @@ enter_row(rc_writer *writer, write_action *action, rc_error *err)
 			before = rc_write_rows_find(&writer->rows, action->row, action->hash);
 		if (!entered || (before == NULL && !rc_write_rows_put(writer, action)))
 		{
-			rc_client_free(writer->client, action);
+			rc_write_action_release(writer, action);
 			return no_memory(err);
 		}
 	}
@@ -298,6 +304,15 @@ make_room(rc_writer *writer, size_t size, rc_error *err)
 	return status;
 }
 
+/* Atomic actions wait for a flush, so room for them is made by one, between two calls of the endpoint. */
+static rc_status
+make_atomic_room(rc_writer *writer, rc_bytes row, rc_error *err)
+{
+	if (writer->is_flushing || (writer->open_bytes > ATOMIC_WINDOWS * writer->config.window_bytes && rc_write_joint_begins(writer, row)))
+		return rc_writer_flush(writer, err);
+	return RC_OK;
+}
+
 static rc_status
 add(rc_writer *writer, const rc_action *action, rc_error *err)
 {
@@ -306,14 +321,16 @@ add(rc_writer *writer, const rc_action *action, rc_error *err)
 	size_t		cells;
 	rc_status	status;
 
-	if (writer->halted)
-		return rc_error_set(err, RC_INVALID, "the writer is halted");
 	status = rc_action_check(action, writer->config.max_cell_size, err);
-	if (status == RC_OK)
+	if (status == RC_OK && !writer->halted)
 	{
 		rc_action_cells(action, &cells);
-		status = make_room(writer, sizeof(write_action) + cells, err);
+		writer->is_atomic = action->joining == RC_JOIN_ATOMICALLY;
+		status = writer->is_atomic && writer->config.endpoint != RC_ENDPOINT_ABSENT ? make_atomic_room(writer, action->row, err) :
+			make_room(writer, sizeof(write_action) + cells, err);
 	}
+	if (status == RC_OK && writer->halted)
+		status = rc_error_set(err, RC_INVALID, "the writer is halted");
 	if (status == RC_OK)
 		status = measure(writer, action, &sizes, err);
 	if (status != RC_OK)
@@ -347,6 +364,7 @@ rc_writer_next(rc_writer *writer)
 	if (action == NULL)
 		return NULL;
 	memset(result, 0, sizeof(*result));
+	result->joint_call = action->joint_call;
 	result->too_old = action->too_old;
 	result->was_wanted = action->want_result;
 	result->tag = action->tag;
@@ -362,24 +380,44 @@ rc_writer_next(rc_writer *writer)
 	return result;
 }
 
-rc_status
-rc_writer_flush(rc_writer *writer, rc_error *err)
+static rc_status
+flush(rc_writer *writer, bool awaits_answers, rc_error *err)
 {
 	rc_status	status = RC_OK;
 
 	drop_given(writer);
 	resume(writer);
+	writer->is_flushing = true;
 	for (;;)
 	{
 		advance(writer, PUSH_ALL);
-		if (writer->open == 0)
+		if (writer->open == (awaits_answers ? 0 : writer->stats.in_flight))
 			break;
 		status = wait(writer, err);
 		if (status != RC_OK)
 			break;
 	}
+	writer->is_flushing = writer->open > 0;
 	leave(writer);
 	return status;
+}
+
+rc_status
+rc_writer_flush(rc_writer *writer, rc_error *err)
+{
+	return flush(writer, true, err);
+}
+
+rc_status
+rc_writer_push(rc_writer *writer, rc_error *err)
+{
+	return flush(writer, false, err);
+}
+
+rc_endpoint_state
+rc_writer_endpoint(const rc_writer *writer)
+{
+	return writer->config.endpoint;
 }
 
 /* Ends an action that will not be sent. */

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "regionclient/wire/cells.h"
+#include "regionclient/wire/endpoint.h"
 #include "regionclient/wire/mutation.h"
 #include "regionclient/base/status.h"
 
@@ -354,15 +355,14 @@ take_loads(rc_writer *writer, rc_bytes message)
 
 /* ----- answers ----- */
 
-/* Too much for one request: goes on in halves. */
+/* Has the actions of a batch that was not applied sent again at once; those of the endpoint's, each alone. */
 static void
-shrink(rc_writer *writer, write_batch *batch)
+put_back(rc_writer *writer, write_batch *batch)
 {
-	writer->config.batch_actions = (batch->n + 1) / 2;
-	writer->config.batch_bytes = (batch->bytes + 1) / 2;
 	writer->stats.retries++;
 	for (size_t i = 0; i < batch->n; i++)
 	{
+		batch->actions[i]->joining = RC_JOIN_NEVER;
 		rc_write_expose(writer, batch->actions[i], false);
 		if (writer->halted)
 			rc_write_finish(writer, batch->actions[i],
@@ -380,9 +380,21 @@ batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool un
 	write_target *target = batch->target;
 
 	untouched |= rc_status_lookup(why->status)->untouched;
-	if (why->status == RC_REQUEST_TOO_LARGE && batch->n > 1)
+	if (batch->joint && why->status == RC_NO_SUCH_SERVICE)
+		writer->config.endpoint = RC_ENDPOINT_ABSENT;
+	/* A final error may concern only the endpoint, or one of the rows. */
+	if (batch->joint && untouched && rc_status_lookup(why->status)->action == RC_SURFACE &&
+		write_joining(writer, batch->actions[0]) != RC_JOIN_ATOMICALLY)
 	{
-		shrink(writer, batch);
+		put_back(writer, batch);
+		return;
+	}
+	/* Too much for one request: goes on in halves. */
+	if (why->status == RC_REQUEST_TOO_LARGE && batch->n > 1 && !batch->joint)
+	{
+		writer->config.batch_actions = (batch->n + 1) / 2;
+		writer->config.batch_bytes = (batch->bytes + 1) / 2;
+		put_back(writer, batch);
 		return;
 	}
 	for (size_t i = 0; i < batch->nparts; i++)
@@ -400,24 +412,53 @@ batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool un
 }
 
 static void
+disbelieve(rc_writer *writer, write_batch *batch, rc_status status, const char *what, write_failures *failures)
+{
+	const rc_server_name *server = &batch->target->server->name;
+	rc_error	err;
+
+	for (size_t i = 0; i < batch->n; i++)
+		unknown(writer, batch->actions[i], status, what, failures);
+	rc_error_set(&err, status, "%s", what);
+	rc_link_blame(writer->client, server->host, server->port, &err);
+}
+
+static void
+joint_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
+{
+	bool		tested;
+	bool		held;
+
+	if (!rc_mutate_rows_answer(batch->call->response.message, &tested, &held))
+		disbelieve(writer, batch, RC_PROTOCOL, "malformed answer about rows that are written together", failures);
+	else if (!tested)
+		disbelieve(writer, batch, RC_CONDITION_IGNORED, "answer about rows that are written together does not say whether their conditions held", failures);
+	else if (!held && batch->actions[0]->joining == RC_JOIN_FOR_SPEED)
+		put_back(writer, batch);
+	else
+	{
+		for (size_t i = 0; i < batch->n; i++)
+			rc_write_finish(writer, batch->actions[i], held ? RC_APPLIED : RC_REFUSED, NULL);
+	}
+}
+
+static void
 batch_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
 {
 	write_target *target = batch->target;
-	rc_error	err;
 
 	if (target->most_calls < writer->config.in_flight)
 		target->most_calls++;
-	if (read_answer(writer, batch, failures))
+	if (batch->joint)
+		joint_answered(writer, batch, failures);
+	else if (read_answer(writer, batch, failures))
 	{
 		take_loads(writer, batch->call->response.message);
 		for (size_t i = 0; i < batch->nparts; i++)
 			conclude_part(writer, batch, &batch->parts[i], failures);
-		return;
 	}
-	for (size_t i = 0; i < batch->n; i++)
-		unknown(writer, batch->actions[i], RC_PROTOCOL, "malformed response to Multi", failures);
-	rc_error_set(&err, RC_PROTOCOL, "malformed response to Multi");
-	rc_link_blame(writer->client, target->server->name.host, target->server->name.port, &err);
+	else
+		disbelieve(writer, batch, RC_PROTOCOL, "malformed response to Multi", failures);
 }
 
 static void
@@ -427,8 +468,7 @@ take_batch(rc_writer *writer, write_batch *batch)
 	uint64_t	applied = writer->stats.applied;
 
 	writer->answer++;
-	batch->target->single_calls -= batch->single;
-	batch->target->calls -= !batch->single;
+	batch->target->load -= batch->weight;
 	for (size_t i = 0; i < batch->n; i++)
 	{
 		batch->actions[i]->said = SAID_NOTHING;

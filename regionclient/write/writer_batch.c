@@ -16,6 +16,16 @@
 
 #define LEAST_ATOMIC	16
 
+/*
+ * A handler waits for the WAL after each atomic action, and only concurrent handlers share a sync.  So while a full
+ * batch of these waits, it is sent in so many calls of less weight.
+ */
+#define ATOMIC_CALLS	4
+
+/* A call of the endpoint weighs as much as a batch from so many rows on, and at least a quarter of one. */
+#define HEAVY_ROWS		256
+#define LEAST_WEIGHT	(WRITE_BATCH_WEIGHT / 4)
+
 /* While the window is full, batches that are not are sent until so small a part of it is in flight. */
 #define FLYING_PART		3
 
@@ -53,7 +63,7 @@ batch_get(rc_writer *writer, size_t n)
 	}
 	batch->n = batch->nparts = batch->bytes = batch->flying_bytes = 0;
 	batch->call = NULL;
-	batch->single = false;
+	batch->single = batch->joint = false;
 	return batch;
 }
 
@@ -79,34 +89,40 @@ typedef struct room
 	size_t		actions;
 	size_t		atomic;
 	size_t		bytes;
-	const rc_capabilities *can; /* NULL means that the batch will not be sent, and takes actions of any form. */
+	const rc_capabilities *can; /* As in rc_write_form. */
 } room;
 
 static bool
 fits(const room *left, const write_batch *batch, const write_action *action)
 {
-	rc_capability ignored;
-
 	if (batch->n == 0)
 		return true;
-	if (left->can != NULL && rc_write_form(left->can, action, &ignored) != FORM_BATCH)
-		return false;
 	return left->actions > 0 && write_wire_bytes(action) <= left->bytes &&
 		(left->atomic > 0 || !write_is_atomic(action));
 }
 
 /* Takes actions of one lane into the batch: plain ones in front of the others. */
 static void
-take_lane(write_batch *batch, write_lane *lane, room *left)
+take_lane(rc_writer *writer, write_batch *batch, write_lane *lane, room *left)
 {
 	size_t		first = batch->n;
 	size_t		plain = 0;
 
 	while (lane->list.first != NULL && fits(left, batch, lane->list.first))
 	{
-		write_action *action = rc_write_lane_take(lane);
+		write_action *action = lane->list.first;
 		bool		atomic = write_is_atomic(action);
+		rc_capability ignored;
+		write_form	form = batch->n > 0 ? rc_write_form(writer, left->can, lane, &ignored) : FORM_BATCH;
 
+		if (form != FORM_BATCH && form != FORM_NEEDLESS)
+			break;
+		rc_write_lane_take(lane);
+		if (form == FORM_NEEDLESS)
+		{
+			rc_write_finish(writer, action, RC_APPLIED, NULL);
+			continue;
+		}
 		left->actions--;
 		left->bytes -= smaller(left->bytes, write_wire_bytes(action));
 		left->atomic -= atomic && left->atomic > 0;
@@ -124,6 +140,28 @@ take_lane(write_batch *batch, write_lane *lane, room *left)
 		add_part(batch, lane->region, i, 1, true);
 }
 
+static write_action *
+take_one(write_lane *lane)
+{
+	write_action *action = rc_write_lane_take(lane);
+
+	if (lane->list.first == NULL)
+		rc_write_lane_unready(lane);
+	return action;
+}
+
+/* Makes the first n actions of a lane the batch's only part. */
+static void
+take_part(write_batch *batch, write_lane *lane, size_t n)
+{
+	for (; batch->n < n; batch->n++)
+	{
+		batch->actions[batch->n] = take_one(lane);
+		batch->bytes += write_wire_bytes(batch->actions[batch->n]);
+	}
+	add_part(batch, lane->region, 0, n, false);
+}
+
 /* How many atomic actions a batch takes: all that may be sent now get their share. */
 static size_t
 atomic_share(const write_target *target)
@@ -131,7 +169,9 @@ atomic_share(const write_target *target)
 	size_t		calls = (size_t) write_free_calls(target);
 	size_t		share = (target->atomic + calls - 1) / calls;
 
-	return share < LEAST_ATOMIC ? LEAST_ATOMIC : smaller(share, WRITE_MOST_ATOMIC);
+	if (target->atomic >= WRITE_MOST_ATOMIC)
+		return WRITE_MOST_ATOMIC / ATOMIC_CALLS;
+	return share < LEAST_ATOMIC ? LEAST_ATOMIC : share;
 }
 
 /* Fills a batch from the lanes that do not rest, of which there is one. */
@@ -148,10 +188,11 @@ fill(rc_writer *writer, write_batch *batch, const rc_capabilities *can, int64_t 
 		next = lane->next_ready;
 		if (lane->wake > now)
 			continue;
-		take_lane(batch, lane, &left);
-		if (lane->list.first != NULL)
+		take_lane(writer, batch, lane, &left);
+		if (lane->list.first == NULL)
+			rc_write_lane_unready(lane);
+		else if (left.atomic == 0 || write_joining(writer, lane->list.first) == RC_JOIN_NEVER)
 			break;
-		rc_write_lane_unready(lane);
 	}
 }
 
@@ -164,7 +205,6 @@ put_request(rc_writer *writer, const write_batch *batch)
 	rc_buf	   *out = &writer->scratch;
 	bool		nonces = false;
 
-	rc_buf_reset(out);
 	for (size_t i = 0; i < batch->nparts; i++)
 	{
 		const write_part *part = &batch->parts[i];
@@ -200,17 +240,18 @@ send_batch(rc_writer *writer, write_batch *batch, rc_link *link)
 {
 	rc_request	request = {0};
 
-	put_request(writer, batch);
+	rc_buf_reset(&writer->scratch);
+	(batch->joint ? rc_write_joint_request : put_request) (writer, batch);
 	if (writer->scratch.failed)
 		return rc_error_set(&batch->send_error, RC_NO_MEMORY, "out of memory");
 	for (size_t i = 0; i < batch->n; i++)
 		batch->blocks[i] = batch->actions[i]->cells;
-	request.method = "Multi";
+	request.method = batch->joint ? "ExecService" : "Multi";
 	request.kind = RC_WAIT_WRITE;
 	request.region = batch->parts[0].region->name;
 	request.packed = rc_bytes_of(writer->scratch.data, writer->scratch.len);
 	request.cells = batch->blocks;
-	request.ncells = batch->n;
+	request.ncells = batch->joint ? 0 : batch->n;
 	request.once = true;
 	request.deadline = rc_client_deadline(writer->client, writer->sent_at);
 	return rc_link_send(link, &request, rc_write_call_expires(writer->client), &batch->call, &batch->send_error);
@@ -226,6 +267,8 @@ batch_sent(rc_writer *writer, write_batch *batch)
 			write_action *action = batch->actions[batch->parts[i].first + j];
 
 			batch->flying_bytes += action->size;
+			action->joint_call = batch->joint ? writer->stats.rpcs + 1 : 0;
+			action->resend &= !batch->joint || action->joining != RC_JOIN_ATOMICALLY;
 			rc_write_expose(writer, action, true);
 			if (action->doubtful)
 				continue;
@@ -247,6 +290,7 @@ batch_begin(rc_writer *writer, write_lane *lane, size_t n)
 	if (batch != NULL)
 	{
 		batch->target = lane->target;
+		batch->weight = WRITE_BATCH_WEIGHT;
 		batch->next = writer->flying;
 		writer->flying = batch;
 		return batch;
@@ -259,17 +303,34 @@ batch_begin(rc_writer *writer, write_lane *lane, size_t n)
 
 /* Sends a batch that begins with the lane.  Without a connection, it fails with `why` instead. */
 static void
-send_from(rc_writer *writer, write_lane *lane, rc_link *link, bool single, const rc_error *why, int64_t now)
+send_from(rc_writer *writer, write_lane *lane, rc_link *link, write_form form, const rc_error *why, int64_t now)
 {
 	write_target *target = lane->target;
-	write_batch *batch = batch_begin(writer, lane, single ? 1 : smaller(target->n, writer->config.batch_actions));
+	bool		writes = form != FORM_NEEDLESS;
+	size_t		n = form == FORM_JOINT ? rc_write_joint_count(writer, lane, &writes) :
+		form == FORM_BATCH ? smaller(target->n, writer->config.batch_actions) : 1;
+	write_batch *batch;
 
-	if (batch == NULL)
+	if (!writes)
+	{
+		while (n-- > 0)
+			rc_write_finish(writer, take_one(lane), RC_APPLIED, NULL);
 		return;
-	batch->single = single;
-	fill(writer, batch, link != NULL ? rc_link_capabilities(link) : NULL, now);
-	target->single_calls += single;
-	target->calls += !single;
+	}
+	if ((batch = batch_begin(writer, lane, n)) == NULL)
+		return;
+	batch->single = form == FORM_SINGLE;
+	batch->joint = form == FORM_JOINT;
+	if (batch->joint)
+		take_part(batch, lane, n);
+	else
+		fill(writer, batch, link != NULL ? rc_link_capabilities(link) : NULL, now);
+	if (form != FORM_BATCH)
+		batch->weight = batch->single ? 1 : LEAST_WEIGHT + (int) smaller(n, HEAVY_ROWS) * (WRITE_BATCH_WEIGHT - LEAST_WEIGHT) / HEAVY_ROWS;
+	else if (batch->n <= WRITE_MOST_ATOMIC / ATOMIC_CALLS && target->atomic + batch->n >= WRITE_MOST_ATOMIC &&
+			 batch->bytes <= writer->config.batch_bytes / ATOMIC_CALLS)
+		batch->weight /= ATOMIC_CALLS;
+	target->load += batch->weight;
 	if (link == NULL)
 		batch->send_error = *why;
 	else if (send_batch(writer, batch, link) == RC_OK)
@@ -292,32 +353,27 @@ static bool
 send_one(rc_writer *writer, write_target *target, int64_t now)
 {
 	write_lane *lane = first_awake(target, now);
-	write_form	form = FORM_BATCH;
+	write_form	form;
 	rc_capability needed;
 	rc_link    *link;
 	rc_error	why;
 
+	if (writer->must_halt || write_is_gathering(writer))
+		return false;
 	if (rc_gate_holds(writer->config.gate))
 	{
 		writer->due = true;
 		return false;
 	}
-	if (rc_link_get(writer->client, target->server->name.host, target->server->name.port, SERVICE, &link, &why) == RC_OK)
-		form = rc_write_form(rc_link_capabilities(link), lane->list.first, &needed);
-	else
+	if (rc_link_get(writer->client, target->server->name.host, target->server->name.port, SERVICE, &link, &why) != RC_OK)
 		link = NULL;
+	form = rc_write_form(writer, link != NULL ? rc_link_capabilities(link) : NULL, lane, &needed);
 	if (form == FORM_UNKNOWN)
 		return rc_write_probe(writer, link, lane, needed);
 	if (form == FORM_NONE)
-	{
-		write_action *action = rc_write_lane_take(lane);
-
-		if (lane->list.first == NULL)
-			rc_write_lane_unready(lane);
-		rc_write_too_old(writer, target, action, needed);
-	}
+		rc_write_too_old(writer, target, take_one(lane), needed);
 	else
-		send_from(writer, lane, link, form == FORM_SINGLE, &why, now);
+		send_from(writer, lane, link, form, &why, now);
 	return true;
 }
 
@@ -385,7 +441,6 @@ rc_write_probe_failed(rc_writer *writer, write_target *target, const rc_region *
 
 	for (write_lane *lane = target->ready; lane != NULL; lane = next)
 	{
-		room		all = {SIZE_MAX, SIZE_MAX, SIZE_MAX, NULL};
 		write_batch *batch;
 
 		next = lane->next_ready;
@@ -394,10 +449,9 @@ rc_write_probe_failed(rc_writer *writer, write_target *target, const rc_region *
 		batch = batch_begin(writer, lane, lane->list.n);
 		if (batch == NULL)
 			continue;
-		take_lane(batch, lane, &all);
-		rc_write_lane_unready(lane);
+		take_part(batch, lane, lane->list.n);
 		batch->send_error = *why;
-		target->calls++;
+		target->load += batch->weight;
 	}
 }
 

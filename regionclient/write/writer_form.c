@@ -22,9 +22,21 @@ form_if(const rc_capabilities *can, rc_capability capability, write_form form, r
 }
 
 write_form
-rc_write_form(const rc_capabilities *can, const write_action *action, rc_capability *needed)
+rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_lane *lane, rc_capability *needed)
 {
-	if (!action->conditional && !(action->increments && write_is_atomic(action)))
+	const write_action *action = lane->list.first;
+
+	/* An action that is alone in its region shares a Multi with those of other regions. */
+	if (write_joining(writer, action) != RC_JOIN_NEVER && write_joining(writer, action->next) != RC_JOIN_NEVER)
+	{
+		write_form	form = can != NULL ? form_if(can, RC_CAN_ENDPOINT_CONDITIONS, FORM_JOINT, needed) : FORM_JOINT;
+
+		if (form != FORM_NONE)
+			return can != NULL && writer->config.endpoint == RC_ENDPOINT_UNKNOWN ? FORM_UNKNOWN : form;
+	}
+	if (action->nmutations == 0)
+		return FORM_NEEDLESS;
+	if (can == NULL || (!action->conditional && !(action->increments && write_is_atomic(action))))
 		return FORM_BATCH;
 	if (rc_capabilities_lack(can, RC_CAN_HBASE_2))
 		return form_if(can, RC_CAN_HBASE_2, FORM_NONE, needed);
@@ -43,11 +55,15 @@ rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capa
 	rc_bytes	cells = lane->list.first->cells;
 	rc_cell		first;
 	rc_error	why;
+	rc_status	status;
 
 	(void) rc_cell_read(&cells, &first);
-	if (rc_detect_send(link, needed, lane->region, &first, rc_write_call_expires(writer->client),
-					   rc_client_deadline(writer->client, rc_client_now(writer->client)), &target->probe,
-					   &why) != RC_OK)
+	if (needed == RC_CAN_ENDPOINT_CONDITIONS)
+		status = rc_write_joint_probe(writer, link, lane, &why);
+	else
+		status = rc_detect_send(link, needed, lane->region, &first, rc_write_call_expires(writer->client),
+								rc_client_deadline(writer->client, rc_client_now(writer->client)), &target->probe, &why);
+	if (status != RC_OK)
 	{
 		rc_write_probe_failed(writer, target, lane->region, &why);
 		return true;
@@ -67,7 +83,7 @@ rc_write_take_probes(rc_writer *writer)
 
 		if (probe == NULL || !probe->done)
 			continue;
-		if (probe->status != RC_OK)
+		if (probe->probe == RC_CAN_ENDPOINT_CONDITIONS ? !rc_write_joint_probed(writer, probe) : probe->status != RC_OK)
 		{
 			rc_link_blame(writer->client, target->server->name.host, target->server->name.port, &probe->error);
 			rc_write_probe_failed(writer, target, target->probed, &probe->error);

@@ -65,9 +65,8 @@ rank(const rc_writer *writer, rc_bytes key)
 	return low;
 }
 
-/* The lane of the key's region; NULL when there is none. */
-static write_lane *
-lane_find(rc_writer *writer, rc_bytes key)
+write_lane *
+rc_write_lane_find(rc_writer *writer, rc_bytes key)
 {
 	size_t		n;
 
@@ -109,7 +108,7 @@ lane_put(rc_writer *writer, write_lane *lane, write_action *action)
 		*target->ready_end = lane;
 		target->ready_end = &lane->next_ready;
 	}
-	writer->due |= write_free_calls(target) > 0 && rc_write_is_full(writer, target);
+	writer->due |= write_free_calls(target) > 0 && rc_write_is_full(writer, target) && !write_is_gathering(writer);
 }
 
 write_action *
@@ -263,7 +262,7 @@ rc_write_place(rc_writer *writer, write_action *action)
 	/* what has failed may have to look at the table first: rc_locate_step */
 	if (action->retry == NULL)
 	{
-		lane = lane_find(writer, action->row);
+		lane = rc_write_lane_find(writer, action->row);
 		if (lane == NULL)
 		{
 			rc_region  *region = rc_regions_at(writer->client->regions, writer->table, action->row);

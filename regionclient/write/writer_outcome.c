@@ -237,7 +237,7 @@ rc_write_action_free(rc_writer *writer, write_action *action)
 	retry_drop(writer, &action->retry);
 	rc_write_error_set(writer, &action->why, NULL);
 	rc_write_error_set(writer, &action->said_why, NULL);
-	rc_client_free(writer->client, action);
+	rc_write_action_release(writer, action);
 }
 
 void
@@ -246,6 +246,7 @@ rc_write_finish(rc_writer *writer, write_action *action, rc_outcome outcome, wri
 	if (outcome == RC_APPLIED && action->retry != NULL)
 		rc_retry_progress(&action->retry->retry);
 	rc_write_error_set(writer, &action->why, outcome == RC_FAILED || outcome == RC_UNKNOWN ? why : NULL);
+	writer->must_halt |= outcome == RC_FAILED && !action->too_old && write_joining(writer, action) == RC_JOIN_ATOMICALLY;
 	action->doubtful = false;
 	rc_write_expose(writer, action, false);
 	action->outcome = outcome;

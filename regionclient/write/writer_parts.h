@@ -7,7 +7,8 @@
  * behind that; else it is placed (lanes): into the lane of its region, or
  * among those whose region is to be located.  Each server is a target, whose
  * lanes are emptied into batches, one Multi each (batch), in a form that the
- * server understands (form).  An answer, or the lack of one (answer), gives each
+ * server understands (form), or one call of the endpoint (joint).
+ * An answer, or the lack of one (answer), gives each
  * action its outcome or sends it to rest until it is tried again (outcome).
  *
  * Invariants:
@@ -70,8 +71,16 @@ typedef enum write_said
 	SAID_NONSENSE				/* twice, or what cannot be */
 } write_said;
 
+/* Memory that several actions share, which follow this header. */
+typedef struct write_block
+{
+	size_t		refs;
+	size_t		used;
+} write_block;
+
 struct write_action
 {
+	write_block *block;			/* NULL if the action is an allocation of its own. */
 	write_action *next;			/* in a list */
 	write_error *said_why;		/* of SAID_FAILED; NULL: no memory for it */
 	write_list	held;			/* actions of the same row, behind this one */
@@ -85,6 +94,9 @@ struct write_action
 	write_target *sent_to;		/* of a doubtful one: where, and which opening of the region */
 	uint64_t	sent_seqnum;
 	uint64_t	tag;
+	uint64_t	joint_call;		/* as in rc_result */
+	size_t		joint_bytes;	/* What counts against RC_JOINT_BYTES. */
+	rc_joining	joining;
 	rc_outcome	outcome;
 	write_said	said;
 	bool		said_of_region;	/* ... and of all that its region was sent */
@@ -134,8 +146,7 @@ struct write_target
 	size_t		n;				/* actions in them */
 	size_t		bytes;
 	size_t		atomic;			/* actions that are RegionActions of their own */
-	int			calls;			/* in flight */
-	int			single_calls;	/* These are in flight besides, each with one conditional action. */
+	int			load;			/* Sum of the weights of the batches in flight. */
 	int			most_calls;		/* shrinks when the server has too much to do */
 	int64_t		wake;
 	bool		awaits_probe;	/* Nothing can be sent before a probe of the connection has ended. */
@@ -160,6 +171,8 @@ typedef struct write_batch
 	rc_call    *call;			/* NULL: send_error says why */
 	rc_error	send_error;
 	bool		single;			/* It has one action, whose condition is that of the whole Multi. */
+	bool		joint;			/* It is a call of the endpoint instead, with one part. */
+	int			weight;			/* Its share of the target's load. */
 	size_t		cap;
 	size_t		n;
 	size_t		bytes;
@@ -202,9 +215,14 @@ struct rc_writer
 	uint64_t	nonce;			/* the last one given */
 	rc_retry	retry;			/* of look-ups for actions that never failed */
 	bool		halted;
+	bool		is_atomic;		/* The last action that was added has RC_JOIN_ATOMICALLY, and so have all. */
+	bool		must_halt;		/* An action has failed that was to be applied atomically with others. */
+	bool		is_flushing;	/* No action will be added before all have their outcomes. */
+	bool		is_asking;		/* A probe in flight is to tell whether the table has the endpoint. */
 	int64_t		left_at;		/* when answers and clocks were last looked at */
 	size_t		unpolled;		/* bytes added since arrivals were looked at */
 
+	write_block *block;			/* The one that is being filled, or NULL. */
 	write_rows	rows;
 	size_t		open;			/* actions without an outcome, by their rows */
 	size_t		open_bytes;
@@ -243,14 +261,14 @@ write_is_atomic(const write_action *action)
 	return action->conditional || action->nmutations > 1;
 }
 
-/* So many Multis of a single action may be in flight in place of one batch. */
-#define WRITE_SINGLE_CALLS		8
+/* The weight of a batch.  A Multi of a single action weighs 1. */
+#define WRITE_BATCH_WEIGHT		8
 
 /* Returns how many more batches the server may be sent now, which may be negative. */
 static inline int
 write_free_calls(const write_target *target)
 {
-	return target->most_calls - target->calls - target->single_calls / WRITE_SINGLE_CALLS;
+	return target->most_calls - target->load / WRITE_BATCH_WEIGHT;
 }
 
 /* What it adds to a request, about. */
@@ -325,6 +343,9 @@ extern bool rc_write_rows_enter_all(rc_writer *writer);
 /* Does what waits for the server make a batch? */
 extern bool rc_write_is_full(const rc_writer *writer, const write_target *target);
 
+/* Returns the lane of the key's region, or NULL. */
+extern write_lane *rc_write_lane_find(rc_writer *writer, rc_bytes key);
+
 /* Into its lane, or among those to be located. */
 extern void rc_write_place(rc_writer *writer, write_action *action);
 
@@ -379,12 +400,17 @@ typedef enum write_form
 {
 	FORM_BATCH,					/* The action may share a Multi with others. */
 	FORM_SINGLE,				/* It needs a Multi of its own, which carries its condition. */
+	FORM_JOINT,					/* It goes to the endpoint, with those behind it. */
+	FORM_NEEDLESS,				/* It has nothing to write. */
 	FORM_UNKNOWN,				/* The server must be probed first. */
 	FORM_NONE					/* The server cannot apply it as it is meant. */
 } write_form;
 
-/* Returns how an action can be sent to a server.  *needed is what is unknown or absent. */
-extern write_form rc_write_form(const rc_capabilities *can, const write_action *action, rc_capability *needed);
+/*
+ * Returns how the first action of a lane can be sent to a server.  *needed is what is unknown or absent.  Without
+ * `can` the batch will only fail, and the result tells which actions fail together.
+ */
+extern write_form rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_lane *lane, rc_capability *needed);
 
 /* Has the server probed for the first action of the lane.  False means that the target must wait now. */
 extern bool rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capability needed);
@@ -395,6 +421,40 @@ extern void rc_write_take_probes(rc_writer *writer);
 /* Ends an action of FORM_NONE without sending it. */
 extern void rc_write_too_old(rc_writer *writer, const write_target *target, write_action *action,
 							 rc_capability needed);
+
+/* ----- calls of the endpoint: writer_joint.c ----- */
+
+static inline rc_joining
+write_joining(const rc_writer *writer, const write_action *action)
+{
+	return action == NULL || action->doubtful || writer->config.endpoint == RC_ENDPOINT_ABSENT ? RC_JOIN_NEVER : action->joining;
+}
+
+/* May a lane still lack some of the actions that must be applied together? */
+static inline bool
+write_is_gathering(const rc_writer *writer)
+{
+	return writer->is_atomic && writer->config.endpoint != RC_ENDPOINT_ABSENT && (!writer->is_flushing || writer->unplaced.first != NULL);
+}
+
+/* These allocate an action of so many bytes, with a zeroed struct, and release it.  The first may return NULL. */
+extern write_action *rc_write_action_alloc(rc_writer *writer, size_t size);
+extern void rc_write_action_release(rc_writer *writer, write_action *action);
+
+/* Returns how many of the lane's actions make the next call, and whether any of them has a mutation. */
+extern size_t rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes);
+
+/* Would an atomic action for this row begin another call than those that wait? */
+extern bool rc_write_joint_begins(rc_writer *writer, rc_bytes row);
+
+/* Appends the batch's request to the writer's scratch. */
+extern void rc_write_joint_request(rc_writer *writer, const write_batch *batch);
+
+/* Sends the probe of RC_CAN_ENDPOINT_CONDITIONS as the target's, unless another server's is awaited. */
+extern rc_status rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_error *err);
+
+/* Takes in such a probe.  Returns false if it has failed without telling whether there is an endpoint. */
+extern bool rc_write_joint_probed(rc_writer *writer, const rc_call *probe);
 
 /* ----- answers: writer_answer.c ----- */
 

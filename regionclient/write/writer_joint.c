@@ -1,0 +1,183 @@
+/*
+ * writer_joint.c
+ *		Joins the actions of one region into a call of HBase's MultiRowMutationEndpoint.
+ *
+ * Actions that must be atomic are sent only during a flush, while none is being located.  So a lane then has all of its
+ * region's.  They also fail, rest and are located anew together.
+ *
+ * Endpoints of old servers ignore conditions, and write regardless.  So each connection first asks for the result of
+ * a condition that never holds, with nothing to be written.  The first such probe also tells whether the table has the
+ * endpoint.
+ * Upstream: MultiRowMutationEndpoint, RSRpcServices.execService.
+ */
+#include "writer_parts.h"
+
+#include <string.h>
+
+#include "regionclient/base/status.h"
+#include "regionclient/wire/endpoint.h"
+#include "regionclient/wire/mutation.h"
+
+/* A call locks all its rows, and one false condition wastes it.  So one that need not be atomic has at most so many. */
+#define ROWS_FOR_SPEED	1000
+
+#define BLOCK_BYTES		((size_t) 64 * 1024)
+
+/* ----- memory ----- */
+
+/* Many actions that wait for one flush share blocks, since a host may round small allocations up and keep them for good. */
+write_action *
+rc_write_action_alloc(rc_writer *writer, size_t size)
+{
+	const rc_host *host = &writer->client->host;
+	write_action *action;
+
+	size += -size % _Alignof(write_action);
+	if (!write_is_gathering(writer) || writer->open_bytes < BLOCK_BYTES || size > BLOCK_BYTES / 8)
+	{
+		action = host->alloc(host->ctx, size);
+		return action != NULL ? memset(action, 0, sizeof(*action)) : NULL;
+	}
+	if (writer->block == NULL || writer->block->used + size > BLOCK_BYTES)
+		writer->block = rc_client_alloc(writer->client, sizeof(write_block) + BLOCK_BYTES);
+	if (writer->block == NULL)
+		return NULL;
+	action = (write_action *) ((char *) (writer->block + 1) + writer->block->used);
+	action->block = writer->block;
+	writer->block->used += size;
+	writer->block->refs++;
+	return action;
+}
+
+void
+rc_write_action_release(rc_writer *writer, write_action *action)
+{
+	write_block *block = action->block;
+
+	if (block == NULL)
+		rc_client_free(writer->client, action);
+	else if (--block->refs == 0)
+	{
+		if (writer->block == block)
+			writer->block = NULL;
+		rc_client_free(writer->client, block);
+	}
+}
+
+/* ----- calls ----- */
+
+size_t
+rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes)
+{
+	rc_joining	joining = lane->list.first->joining;
+	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_ROWS : ROWS_FOR_SPEED;
+	size_t		most_bytes = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_BYTES : writer->config.batch_bytes;
+	size_t		bytes = 0;
+	size_t		n = 0;
+
+	*writes = false;
+	for (const write_action *action = lane->list.first; write_joining(writer, action) == joining && n < most; action = action->next)
+	{
+		bytes += action->joint_bytes;
+		if (n > 0 && bytes > most_bytes)
+			break;
+		*writes |= action->nmutations > 0;
+		n++;
+	}
+	return n;
+}
+
+bool
+rc_write_joint_begins(rc_writer *writer, rc_bytes row)
+{
+	const write_lane *lane = rc_write_lane_find(writer, row);
+	bool		writes;
+
+	if (writer->unplaced.first != NULL)
+		return false;
+	return lane == NULL || lane->list.n == 0 || lane->list.n >= RC_JOINT_ROWS ||
+		(lane->list.bytes > RC_JOINT_BYTES && rc_write_joint_count(writer, lane, &writes) < lane->list.n);
+}
+
+void
+rc_write_joint_request(rc_writer *writer, const write_batch *batch)
+{
+	rc_endpoint_call call = rc_mutate_rows_begin(&writer->scratch, batch->parts[0].region->name, batch->actions[0]->row);
+
+	for (size_t i = 0; i < batch->n; i++)
+	{
+		const write_action *action = batch->actions[i];
+
+		rc_mutate_rows_put(&writer->scratch, action->mutations, action->cells, action->condition, writer->config.gate);
+	}
+	rc_endpoint_end(&writer->scratch, &call);
+}
+
+/* ----- the probe ----- */
+
+/* No cell is of a family without a name. */
+static void
+put_question(rc_writer *writer, const write_lane *lane)
+{
+	rc_filter  *filter = rc_filter_family(&writer->client->host, RC_EQUAL, rc_bytes_of(NULL, 0));
+	rc_action	question = {.row = lane->list.first->row,.condition = {.kind = RC_CONDITION_FILTER}};
+
+	rc_buf_reset(&writer->scratch);
+	if (filter != NULL && rc_filter_encode(filter, &question.condition.filter) == RC_OK)
+		rc_mutate_rows_question(&writer->scratch, lane->region->name, &question);
+	else
+		writer->scratch.failed = true;
+	rc_filter_free(filter);
+	rc_client_free(writer->client, (void *) question.condition.filter.data);
+}
+
+/* Anything but a refusal of that condition means that conditions are not tested. */
+static void
+record_answer(rc_link *link, rc_call *call)
+{
+	bool		tested;
+	bool		held;
+
+	if (call->status == RC_OK)
+		rc_capabilities_set(rc_link_capabilities(link), RC_CAN_ENDPOINT_CONDITIONS,
+							rc_mutate_rows_answer(call->response.message, &tested, &held) && tested && !held);
+}
+
+rc_status
+rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_error *err)
+{
+	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_WRITE,.region = lane->region->name};
+	rc_call   **probe = &lane->target->probe;
+	rc_status	status;
+
+	if (writer->is_asking)
+		return RC_OK;
+	put_question(writer, lane);
+	if (writer->scratch.failed)
+		return rc_no_memory(err);
+	request.packed = rc_buf_bytes(&writer->scratch);
+	request.deadline = rc_client_deadline(writer->client, writer->sent_at);
+	status = rc_link_send(link, &request, rc_write_call_expires(writer->client), probe, err);
+	if (status != RC_OK)
+		return status;
+	(*probe)->probe = RC_CAN_ENDPOINT_CONDITIONS;
+	(*probe)->on_done = record_answer;
+	writer->is_asking = writer->config.endpoint == RC_ENDPOINT_UNKNOWN;
+	return RC_OK;
+}
+
+/* A user who may not call the endpoint has none. */
+bool
+rc_write_joint_probed(rc_writer *writer, const rc_call *probe)
+{
+	writer->is_asking = false;
+	if (probe->status == RC_OK && writer->config.endpoint == RC_ENDPOINT_UNKNOWN)
+		writer->config.endpoint = RC_ENDPOINT_PRESENT;
+	if (probe->status == RC_OK)
+		return true;
+	if (probe->error.java_class[0] == '\0' || rc_status_lookup(probe->status)->action != RC_SURFACE ||
+		(writer->config.endpoint == RC_ENDPOINT_PRESENT && probe->status != RC_NO_SUCH_SERVICE))
+		return false;
+	writer->config.endpoint = RC_ENDPOINT_ABSENT;
+	return true;
+}
