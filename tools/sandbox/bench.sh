@@ -36,6 +36,7 @@ bench_main() {
         *) [ -z "$HTABLE_PHOENIX" ] ||
             die "Phoenix is fetched for HBase 2.6 only: add --no-phoenix" ;;
     esac
+    if [ "${1:-}" = --writes ]; then bench_writes "${@:2}"; fi
     wanted="$(jars_dir) $HTABLE_HEAP"
     if hbase_alive && [ "$(state_get bench_hbase)" != "$wanted" ]; then
         with_lock hbase_stop
@@ -70,6 +71,14 @@ bench_main() {
 bench_scale_out() {
     with_lock extension_alone
     PG_CONFIG=$(pgroot_config) PG_OS_USER=$(pg_os_user) exec "$ROOT/bench/scale-out" "$@"
+}
+
+# What a write costs depends on the WAL, so this one runs on the cluster, with HDFS.
+bench_writes() {
+    with_lock cluster_up_locked
+    eval "$(cluster_show_env)"
+    say "the servers stay up; ./sandbox down --all stops them"
+    exec "$ROOT/bench/writes" "$@"
 }
 
 extension_alone() {
