@@ -247,12 +247,18 @@ typedef struct rc_family_spec
  * Makes a table whose regions begin at the split keys, which must be sorted,
  * unlike each other and not empty; returns when all regions are open.
  * RC_TABLE_EXISTS, RC_NAMESPACE_MISSING, RC_ACCESS_DENIED; RC_BAD_SCHEMA: HBase
- * does not take an attribute.
+ * does not take an attribute.  `coprocessor` is NULL, or as in the next function.
  */
 extern rc_status rc_admin_create_table(rc_admin *admin, rc_bytes table,
 									   const rc_family_spec *families, size_t nfamilies,
 									   const rc_bytes *split_keys, size_t nsplit_keys,
-									   rc_stage *stage, rc_error *err);
+									   const char *coprocessor, rc_stage *stage, rc_error *err);
+
+/*
+ * Adds a coprocessor to a table or removes it, which reopens its regions unless there is nothing to do.  A region
+ * server that lacks the class aborts.
+ */
+extern rc_status rc_admin_set_coprocessor(rc_admin *admin, rc_bytes table, const char *class, bool enabled, rc_stage *stage, rc_error *err);
 
 /*
  * Makes a namespace, and deletes one.  RC_NAMESPACE_EXISTS, RC_NAMESPACE_MISSING,

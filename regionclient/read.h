@@ -373,6 +373,9 @@ extern rc_filter *rc_filter_list(const rc_host *host, bool must_pass_all,
 
 /* *encoded is memory of the host's alloc, to be freed by the caller. */
 extern rc_status rc_filter_encode(const rc_filter *filter, rc_bytes *encoded);
+
+/* The same for a class without arguments. */
+extern rc_status rc_filter_encode_class(const rc_host *host, const char *java_class, rc_bytes *encoded);
 extern void rc_filter_free(rc_filter *filter);
 
 #endif							/* REGIONCLIENT_READ_H */

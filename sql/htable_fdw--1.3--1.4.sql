@@ -67,3 +67,11 @@ END
 $update$;
 COMMENT ON EVENT TRIGGER htable_keep_cells IS
   'ALTER TABLE keeps and verifies the data of foreign tables of htable_fdw';
+
+CREATE FUNCTION htable_set_endpoint(server_name text, table_name text, endpoint text, enabled boolean DEFAULT true)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_set_endpoint(text, text, text, boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_set_endpoint(text, text, text, boolean) IS
+  'adds the coprocessor endpoint multirow or aggregate to an HBase table, or removes it; not rolled back';

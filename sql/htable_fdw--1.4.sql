@@ -234,6 +234,14 @@ REVOKE ALL ON FUNCTION htable_drop_table(text, text, boolean) FROM PUBLIC;
 COMMENT ON FUNCTION htable_drop_table(text, text, boolean) IS
   'deletes a table of HBase that is disabled, or that may be disabled for it; not rolled back';
 
+CREATE FUNCTION htable_set_endpoint(server_name text, table_name text, endpoint text, enabled boolean DEFAULT true)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_set_endpoint(text, text, text, boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_set_endpoint(text, text, text, boolean) IS
+  'adds the coprocessor endpoint multirow or aggregate to an HBase table, or removes it; not rolled back';
+
 CREATE FUNCTION htable_alter_family(
   server_name text, table_name text, action text, family text, attributes jsonb DEFAULT '{}')
 RETURNS void

@@ -22,6 +22,7 @@
 PG_FUNCTION_INFO_V1(htable_create_namespace);
 PG_FUNCTION_INFO_V1(htable_drop_namespace);
 PG_FUNCTION_INFO_V1(htable_create_table);
+PG_FUNCTION_INFO_V1(htable_set_endpoint);
 PG_FUNCTION_INFO_V1(htable_drop_table);
 PG_FUNCTION_INFO_V1(htable_alter_family);
 PG_FUNCTION_INFO_V1(htable_split);
@@ -81,6 +82,8 @@ forget(HtableConnection *connection, const char *table_name)
 		rc_client_forget_table(htable_session_client(sibling), name);
 		htable_phoenix_forget(sibling, table_name);
 		htable_families_forget(sibling, table_name);
+		for (HtableEndpointKind kind = 0; kind < HTABLE_ENDPOINT_KINDS; kind++)
+			htable_endpoint_forget(sibling, table_name, kind);
 	}
 	htable_sizes_forget(connection, table_name);
 }
@@ -217,15 +220,21 @@ typedef struct NewTable
 	int			nfamilies;
 	rc_bytes   *split_keys;
 	int			nsplit_keys;
+	const char *endpoint;		/* Its class, or NULL. */
+	bool		may_lack_endpoint;
 } NewTable;
 
 static rc_status
 create_table(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_error *err)
 {
 	NewTable   *new = what;
+	rc_status	status = rc_admin_create_table(admin, table, new->families, new->nfamilies,
+											   new->split_keys, new->nsplit_keys, new->endpoint, stage, err);
 
-	return rc_admin_create_table(admin, table, new->families, new->nfamilies,
-								 new->split_keys, new->nsplit_keys, stage, err);
+	if (new->endpoint == NULL || !new->may_lack_endpoint || (status != RC_BAD_SCHEMA && status != RC_ACCESS_DENIED) || *stage != RC_STAGE_UNTOUCHED)
+		return status;
+	new->endpoint = NULL;
+	return create_table(admin, table, what, stage, err);
 }
 
 static rc_bytes
@@ -282,10 +291,22 @@ static const HtableTableChange table_creation = {
 void
 htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc_family_spec *families, int nfamilies, ArrayType *split_keys)
 {
-	NewTable	new = {families, nfamilies};
+	NewTable	new = {families, nfamilies,.may_lack_endpoint = true};
 
+	new.endpoint = htable_endpoints_reveal_cells(connection) ? NULL : HTABLE_ROWS_CLASS;
 	read_split_keys(split_keys, &new);
 	change_and_forget(connection, table_name, &table_creation, &new);
+}
+
+/* Checks an endpoint that the table of the first two arguments has got. */
+static void
+review_endpoint(FunctionCallInfo fcinfo, const char *class)
+{
+	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+	htable_session_own(connection);
+	htable_endpoint_review(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))), class);
+	htable_session_release_owned(connection);
 }
 
 /*
@@ -294,12 +315,14 @@ htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc
 Datum
 htable_create_table(PG_FUNCTION_ARGS)
 {
-	NewTable	new;
+	NewTable	new = {0};
 
 	htable_ddl_check_writable("htable_create_table()");
-	new.families = htable_family_read_all(PG_GETARG_JSONB_P(2), &new.nfamilies);
+	new.families = htable_family_read_all(htable_endpoint_take(PG_GETARG_JSONB_P(2), &new.endpoint), &new.nfamilies);
 	read_split_keys(PG_GETARG_ARRAYTYPE_P(3), &new);
 	change(fcinfo, &table_creation, &new);
+	if (new.endpoint != NULL)
+		review_endpoint(fcinfo, new.endpoint);
 	PG_RETURN_VOID();
 }
 
@@ -416,6 +439,47 @@ htable_alter_family(PG_FUNCTION_ARGS)
 	}
 	how.removes_rows = wanted.change == RC_FAMILY_DROP;
 	change(fcinfo, &how, &wanted);
+	PG_RETURN_VOID();
+}
+
+/* ---- endpoints ---- */
+
+typedef struct EndpointChange
+{
+	const char *class;
+	bool		enabled;
+} EndpointChange;
+
+static rc_status
+set_endpoint(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_error *err)
+{
+	return rc_admin_set_coprocessor(admin, table, ((EndpointChange *) what)->class, ((EndpointChange *) what)->enabled, stage, err);
+}
+
+/*
+ * htable_set_endpoint(server_name, table_name, endpoint, enabled).
+ */
+Datum
+htable_set_endpoint(PG_FUNCTION_ARGS)
+{
+	static const HtableTableChange setting = {
+		.run = set_endpoint,
+		.remains = {[RC_STAGE_ASKED] = "HBase was asked to change its coprocessors, and may be doing so still."},
+	};
+	EndpointChange wanted = {htable_endpoint_class(text_to_cstring(PG_GETARG_TEXT_PP(2))), PG_GETARG_BOOL(3)};
+
+	htable_ddl_check_writable("htable_set_endpoint()");
+	if (wanted.enabled)
+	{
+		HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+		htable_session_own(connection);
+		htable_endpoint_require_class(connection, wanted.class);
+		htable_session_release_owned(connection);
+	}
+	change(fcinfo, &setting, &wanted);
+	if (wanted.enabled)
+		review_endpoint(fcinfo, wanted.class);
 	PG_RETURN_VOID();
 }
 

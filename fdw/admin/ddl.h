@@ -45,4 +45,21 @@ extern void htable_ddl_change_family(HtableConnection *connection, const char *t
 
 extern PGDLLEXPORT Datum htable_split_keys(PG_FUNCTION_ARGS);
 
+/* ---- endpoint_checks.c ---- */
+
+/* Returns the Java class of "multirow" or "aggregate".  Errors: 22023. */
+extern const char *htable_endpoint_class(const char *name);
+
+/* Returns the argument "families" without ":multirow", and sets *class if that asks for the endpoint. */
+extern Jsonb *htable_endpoint_take(Jsonb *families, const char **class);
+
+/* Raises 55000 unless every live region server is shown to have the class. */
+extern void htable_endpoint_require_class(HtableConnection *connection, const char *class);
+
+/* Does HBase check permissions or labels, which the reads of an endpoint ignore?  In doubt it does. */
+extern bool htable_endpoints_reveal_cells(HtableConnection *connection);
+
+/* Warns of that, and of an endpoint that has no effect. */
+extern void htable_endpoint_review(HtableConnection *connection, const char *table_name, const char *class);
+
 #endif							/* HTABLE_DDL_H */

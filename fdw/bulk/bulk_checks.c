@@ -111,8 +111,8 @@ check_phoenix(HtableConnection *connection, const char *table_name)
 static bool
 is_endpoint(const char *coprocessor)
 {
-	return strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint") != NULL ||
-		strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.AggregateImplementation") != NULL ||
+	return strstr(coprocessor, HTABLE_ROWS_CLASS) != NULL ||
+		strstr(coprocessor, HTABLE_AGGREGATE_CLASS) != NULL ||
 		strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.Export") != NULL;
 }
 

@@ -104,12 +104,6 @@ htable_regions_enabled_at(HtableConnection *connection, const char *table_name)
 
 /* ---- truncate_region ---- */
 
-static void
-close_fetch(void *fetch)
-{
-	htable_fetch_close(fetch, false);
-}
-
 /* Scans the sequence numbers with which a table's regions were opened from a time on, the newest of each first. */
 static HtableFetch *
 scan_openings(HtableConnection *connection, const char *table_name, int64 from)
@@ -120,12 +114,8 @@ scan_openings(HtableConnection *connection, const char *table_name, int64 from)
 		.table = htable_text_bytes(META_TABLE),.columns = &column,.ncolumns = 1,.time_from = Max(from, 0),.time_to = PG_INT64_MAX,
 		.max_versions = RC_ALL_VERSIONS,.cache_blocks = true,.ranges = range,.nranges = 1,.patience = META_PATIENCE
 	};
-	HtableFetch *fetch = palloc(sizeof(HtableFetch));
 
-	*fetch = (HtableFetch) {connection, META_TABLE};
-	htable_at_reset(CurrentMemoryContext, close_fetch, fetch);
-	htable_fetch_open(fetch, &read);
-	return fetch;
+	return htable_fetch_make(connection, META_TABLE, &read);
 }
 
 static uint64

@@ -262,6 +262,12 @@ typedef enum HtableEndpointKind
 	HTABLE_ENDPOINT_KINDS
 } HtableEndpointKind;
 
+#define HTABLE_ROWS_CLASS		"org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint"
+#define HTABLE_AGGREGATE_CLASS	"org.apache.hadoop.hbase.coprocessor.AggregateImplementation"
+
+/* Asks the table's first region.  Returns true only if the user surely cannot call HTABLE_ENDPOINT_ROWS there. */
+extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name);
+
 /* Has somebody found out lately?  Otherwise *there is what was so before. */
 extern bool htable_endpoint_is_known(HtableConnection *connection, const char *table_name, HtableEndpointKind kind,
 									 bool *there);

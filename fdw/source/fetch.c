@@ -57,6 +57,23 @@ htable_fetch_open(HtableFetch *fetch, const rc_read *read)
 		htable_raise(fetch->connection, fetch->table_name, &err);
 }
 
+static void
+close_fetch(void *fetch)
+{
+	htable_fetch_close(fetch, false);
+}
+
+HtableFetch *
+htable_fetch_make(HtableConnection *connection, const char *table_name, const rc_read *read)
+{
+	HtableFetch *fetch = palloc(sizeof(HtableFetch));
+
+	*fetch = (HtableFetch) {connection, table_name};
+	htable_at_reset(CurrentMemoryContext, close_fetch, fetch);
+	htable_fetch_open(fetch, read);
+	return fetch;
+}
+
 /* The table lacks a family of the read, and that was foreseen: reads what is left of it. */
 static void
 read_otherwise(HtableFetch *fetch)

@@ -349,6 +349,9 @@ typedef struct HtableFetch
 
 /* Opening does no I/O.  A row is valid until the next call, and NULL is the end.  Closing never waits or raises. */
 extern void htable_fetch_open(HtableFetch *fetch, const rc_read *read);
+
+/* Returns an open fetch, which is closed with the current memory context at the latest. */
+extern HtableFetch *htable_fetch_make(HtableConnection *connection, const char *table_name, const rc_read *read);
 extern const rc_row *htable_fetch_next(HtableFetch *fetch);
 extern void htable_fetch_close(HtableFetch *fetch, bool cancelled);
 extern void htable_stats_add(rc_scanner_stats *total, const rc_scanner_stats *stats);

@@ -295,6 +295,21 @@ choose_ranges(const Check *check, int *n)
 }
 
 static void
+suggest_endpoint(HtableConnection *connection, const HtableMapping *mapping)
+{
+	rc_bytes	key = htable_bytes_view("", 1);
+	const char *table_name = htable_host_text(mapping->table_name);
+
+	if (mapping->options->write_mode != HTABLE_WRITE_THROUGH && mapping->options->updatable && htable_endpoint_is_missing(connection, mapping->table_name) &&
+		htable_servers_can(connection, mapping->table_name, RC_CAN_BATCH_CONDITIONS, &key, 1)[0])
+		ereport(NOTICE,
+				(errmsg("COMMIT writes the rows of HBase table \"%s\" one by one", table_name),
+				 errdetail("With HBase's MultiRowMutationEndpoint it writes those of a region atomically, and faster."),
+				 errhint("SELECT htable_set_endpoint(%s, %s, 'multirow');", quote_literal_cstr(htable_session_server_name(connection)),
+						 quote_literal_cstr(table_name))));
+}
+
+static void
 read_rows(Check *check)
 {
 	HtableConnection *connection = check->connection;
@@ -309,7 +324,10 @@ read_rows(Check *check)
 	read.nranges = n;
 	read.limit = (check->sample_rows + n - 1) / n;
 	if (check->decoder->mapping->options->can->has_servers)
+	{
 		htable_releases_report(connection, check->decoder->mapping->table_name, read.ranges, n);
+		suggest_endpoint(connection, check->decoder->mapping);
+	}
 	if (check->decoder->as_of.time_to == PG_INT64_MAX)
 		htable_audit_add_indexes(check->audit, connection, GetUserId(), true);
 	run_read(check, &read, check_row);

@@ -95,7 +95,7 @@ rc_admin_drop_namespace(rc_admin *admin, rc_bytes name, rc_stage *stage, rc_erro
 rc_status
 rc_admin_create_table(rc_admin *admin, rc_bytes table, const rc_family_spec *families,
 					  size_t nfamilies, const rc_bytes *split_keys, size_t nsplit_keys,
-					  rc_stage *stage, rc_error *err)
+					  const char *coprocessor, rc_stage *stage, rc_error *err)
 {
 	Htable__Wire__CreateTableRequest request = HTABLE__WIRE__CREATE_TABLE_REQUEST__INIT;
 	rc_question q = {.method = "CreateTable",.param = &request.base};
@@ -105,6 +105,8 @@ rc_admin_create_table(rc_admin *admin, rc_bytes table, const rc_family_spec *fam
 	*stage = admin->stage;
 	rc_buf_reset(&admin->built);
 	rc_schema_put_table(&admin->built, table, families, nfamilies);
+	if (coprocessor != NULL)
+		rc_schema_put_coprocessor(&admin->built, rc_bytes_cstr(""), coprocessor, true, &(bool) {false});
 	request.split_keys = rc_client_alloc(admin->client, (nsplit_keys + 1) * sizeof(ProtobufCBinaryData));
 	if (admin->built.failed || request.split_keys == NULL)
 	{
@@ -159,12 +161,13 @@ prepare_family(rc_admin *admin, rc_bytes table, rc_family_change change,
 	return admin->built.failed ? rc_no_memory(err) : RC_OK;
 }
 
+/* Sends admin->built.  A ModifyTableRequest has the same fields as those for families. */
 static rc_status
-ask_family(rc_admin *admin, rc_bytes table, rc_family_change change, rc_error *err)
+ask_change(rc_admin *admin, rc_bytes table, const char *method, rc_stage *stage, rc_error *err)
 {
 	Htable__Wire__FamilyRequest request = HTABLE__WIRE__FAMILY_REQUEST__INIT;
 	Htable__Wire__TableName name;
-	rc_question q = {.method = family_methods[change],.param = &request.base};
+	rc_question q = {.method = method,.param = &request.base};
 
 	rc_table_name_set(&name, table);
 	request.table_name = &name;
@@ -172,7 +175,7 @@ ask_family(rc_admin *admin, rc_bytes table, rc_family_change change, rc_error *e
 	request.has_nonce_group = request.has_nonce = true;
 	request.nonce_group = admin->nonce_group;
 	request.nonce = admin->nonce;
-	return rc_admin_run(admin, &q, err);
+	return run(admin, &q, RC_BAD_SCHEMA, stage, err);
 }
 
 rc_status
@@ -194,9 +197,33 @@ rc_admin_change_family(rc_admin *admin, rc_bytes table, rc_family_change change,
 			return status;
 		rc_admin_go_on(admin, ADMIN_CHANGE);
 	}
-	status = ask_family(admin, table, change, err);
+	return ask_change(admin, table, family_methods[change], stage, err);
+}
+
+/* ----- coprocessors ----- */
+
+rc_status
+rc_admin_set_coprocessor(rc_admin *admin, rc_bytes table, const char *class, bool enabled, rc_stage *stage, rc_error *err)
+{
+	begin(admin, ADMIN_DESCRIPTOR);
 	*stage = admin->stage;
-	return refusal(status, RC_BAD_SCHEMA, err);
+	if (admin->phase == ADMIN_DESCRIPTOR)
+	{
+		rc_status	status = rc_admin_ask_descriptor(admin, table, err);
+		bool		had = enabled;
+		rc_bytes	old = {NULL, 0};
+
+		if (status != RC_OK)
+			return rc_admin_unanswered(admin, status);
+		status = rc_descriptor_schema(table, admin->call->response.message, &old, err);
+		if (status == RC_OK && !rc_schema_put_coprocessor(&admin->built, old, class, enabled, &had))
+			status = rc_error_set(err, RC_PROTOCOL, "malformed answer of the master");
+		status = rc_admin_answered(admin, admin->built.failed ? rc_no_memory(err) : status, had == enabled ? ADMIN_IDLE : ADMIN_CHANGE, err);
+		if (status != RC_OK || had == enabled)
+			return status;
+		rc_admin_go_on(admin, ADMIN_CHANGE);
+	}
+	return ask_change(admin, table, "ModifyTable", stage, err);
 }
 
 /* ----- regions ----- */

@@ -197,7 +197,7 @@ create(void)
 	rc_bytes	splits[] = {rc_bytes_cstr("b"), rc_bytes_cstr("c")};
 	rc_status	status;
 
-	while ((status = rc_admin_create_table(admin, t, &family, 1, splits, 2, &stage, &err)) == RC_INTERRUPTED)
+	while ((status = rc_admin_create_table(admin, t, &family, 1, splits, 2, NULL, &stage, &err)) == RC_INTERRUPTED)
 		interrupts++;
 	return status;
 }
@@ -237,11 +237,11 @@ interrupted_creation(void)
 	begin(1);
 	server.procedure_runs = 1000000;
 	server.interrupt_every = 1;
-	ok(rc_admin_create_table(admin, t, &family, 1, NULL, 0, &stage, &err) == RC_INTERRUPTED &&
+	ok(rc_admin_create_table(admin, t, &family, 1, NULL, 0, NULL, &stage, &err) == RC_INTERRUPTED &&
 	   stage == RC_STAGE_UNTOUCHED, "who gives up before the master is found has asked for nothing");
 	server.interrupt_every = 2;
 	while (strstr(asked, "CP") == NULL)
-		rc_admin_create_table(admin, t, &family, 1, NULL, 0, &stage, &err);
+		rc_admin_create_table(admin, t, &family, 1, NULL, 0, NULL, &stage, &err);
 	ok(stage == RC_STAGE_ASKED, "... and who gives up later is told that HBase goes on");
 	end();
 }

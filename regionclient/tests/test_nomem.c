@@ -123,7 +123,7 @@ change_all(rc_admin *admin, rc_error *err)
 	rc_bytes	key = rc_bytes_cstr("r0033");
 	rc_server_list *servers = NULL;
 	rc_stage	stage;
-	rc_status	status = rc_admin_create_table(admin, table, &family, 1, &key, 1, &stage, err);
+	rc_status	status = rc_admin_create_table(admin, table, &family, 1, &key, 1, NULL, &stage, err);
 
 	if (status == RC_OK)
 		status = rc_admin_change_family(admin, table, RC_FAMILY_ALTER, &family, &stage, err);

@@ -280,8 +280,8 @@ block_alloc(const rc_host *host, size_t limit, size_t size, rc_error *err)
 }
 
 /* The one schema of an answer, which must be the table's. */
-static rc_status
-only_schema(rc_bytes table, rc_bytes message, rc_bytes *schema, rc_error *err)
+rc_status
+rc_descriptor_schema(rc_bytes table, rc_bytes message, rc_bytes *schema, rc_error *err)
 {
 	size_t		tables;
 
@@ -304,7 +304,7 @@ rc_descriptor_parse(const rc_host *host, size_t limit, rc_bytes table, rc_bytes 
 	uint8_t    *bytes;
 
 	*desc = NULL;
-	if (only_schema(table, message, &schema, err) != RC_OK)
+	if (rc_descriptor_schema(table, message, &schema, err) != RC_OK)
 		return err->status;
 	if (!count_schema(schema, false, &n))
 		return malformed(err);
@@ -345,7 +345,7 @@ rc_descriptor_find_family(rc_bytes table, rc_bytes message, rc_bytes family, rc_
 
 	*schema = rc_bytes_of(NULL, 0);
 	*nfamilies = 0;
-	if (only_schema(table, message, &whole, err) != RC_OK)
+	if (rc_descriptor_schema(table, message, &whole, err) != RC_OK)
 		return err->status;
 	rc_reader_init(&r, whole);
 	while (rc_field_next(&r, &f))

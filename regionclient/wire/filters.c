@@ -9,6 +9,7 @@
  * org.apache.hadoop.hbase.filter, Filter.proto, Comparator.proto.
  */
 #include "filters.h"
+#include "field.h"
 
 #include <string.h>
 
@@ -571,6 +572,20 @@ rc_filter_encode(const rc_filter *filter, rc_bytes *encoded)
 	else
 		rc_buf_free(&out);
 	return status;
+}
+
+rc_status
+rc_filter_encode_class(const rc_host *host, const char *java_class, rc_bytes *encoded)
+{
+	rc_buf		out;
+
+	rc_buf_init(&out, host);
+	rc_field_put_bytes(&out, 1, rc_bytes_cstr(java_class));
+	*encoded = rc_buf_bytes(&out);
+	if (!out.failed)
+		return RC_OK;
+	rc_buf_free(&out);
+	return RC_NO_MEMORY;
 }
 
 /* ----- ranges of row keys ----- */

@@ -9,10 +9,19 @@
  */
 #include "schema.h"
 
+#include <ctype.h>
+#include <stdio.h>
+#include <strings.h>
+
 #include "field.h"
 
 #define TABLE_NAME		1
+#define TABLE_ATTRIBUTE	2
 #define TABLE_FAMILY	3
+#define TABLE_SETTING	4
+
+/* An attribute with this name and a number has the value "jar|class|priority|arguments". */
+#define COPROCESSOR		"coprocessor$"
 
 #define FAMILY_NAME			1
 #define FAMILY_ATTRIBUTE	2
@@ -94,4 +103,49 @@ rc_schema_put_table(rc_buf *out, rc_bytes table, const rc_family_spec *families,
 		rc_schema_put_family(out, &families[i], rc_bytes_of(NULL, 0));
 		rc_field_end(out, begin);
 	}
+}
+
+static bool
+names_class(rc_bytes value, const char *class)
+{
+	const uint8_t *bar = value.len > 0 ? memchr(value.data, '|', value.len) : NULL;
+	size_t		at = bar != NULL ? (size_t) (bar - value.data) + 1 : value.len;
+	size_t		len = strlen(class);
+
+	while (at < value.len && isspace(value.data[at]))
+		at++;
+	return value.len - at > len && memcmp(value.data + at, class, len) == 0 && (value.data[at + len] == '|' || isspace(value.data[at + len]));
+}
+
+bool
+rc_schema_put_coprocessor(rc_buf *out, rc_bytes old, const char *class, bool enabled, bool *had)
+{
+	size_t		prefix = strlen(COPROCESSOR);
+	uint64_t	highest = 0;
+	char		name[64];
+	char		value[256];
+	rc_reader	r;
+	rc_field	f;
+
+	*had = false;
+	rc_reader_init(&r, old);
+	for (const uint8_t *begin = r.at; rc_field_next(&r, &f); begin = r.at)
+	{
+		rc_attribute pair;
+		uint64_t	number = 0;
+		bool		is_coprocessor = (f.number == TABLE_ATTRIBUTE || f.number == TABLE_SETTING) && rc_field_is(&r, &f, RC_FIELD_BYTES) &&
+			rc_field_find_bytes(f.bytes, 1, &pair.name) && rc_field_find_bytes(f.bytes, 2, &pair.value) &&
+			pair.name.len > prefix && strncasecmp((const char *) pair.name.data, COPROCESSOR, prefix) == 0 &&
+			rc_text_number(rc_bytes_of(pair.name.data + prefix, pair.name.len - prefix), &number);
+
+		highest = is_coprocessor && number > highest ? number : highest;
+		if (is_coprocessor && names_class(pair.value, class))
+			*had = true;
+		else
+			rc_buf_put(out, begin, (size_t) (r.at - begin));
+	}
+	snprintf(name, sizeof(name), COPROCESSOR "%llu", (unsigned long long) highest + 1);
+	snprintf(value, sizeof(value), "|%s||", class);
+	put_pairs(out, TABLE_ATTRIBUTE, &(rc_attribute) {rc_bytes_cstr(name), rc_bytes_cstr(value)}, enabled);
+	return !r.failed;
 }

@@ -21,4 +21,10 @@ extern void rc_schema_put_table(rc_buf *out, rc_bytes table, const rc_family_spe
  */
 extern bool rc_schema_put_family(rc_buf *out, const rc_family_spec *family, rc_bytes old);
 
+/*
+ * Appends the fields of the TableSchema `old`, which may be empty, with or without a coprocessor of the servers' class
+ * path.  *had tells whether it was there.  False: `old` is malformed.
+ */
+extern bool rc_schema_put_coprocessor(rc_buf *out, rc_bytes old, const char *class, bool enabled, bool *had);
+
 #endif							/* RC_SCHEMA_H */

@@ -58,7 +58,7 @@ my %changes = (
 	create_namespace => "'hbase', '$new'", drop_namespace => "'hbase', '$new'", create_table => qq{'hbase', '$new', '"a"'},
 	drop_table => "'hbase', '$table', true", alter_family => qq{'hbase', '$table', 'add', '"b"'}, split => "'hbase', '$table', 'm'",
 	flush => "'hbase', '$table'", compact => "'hbase', '$table'", snapshot => "'f', '$new'", drop_snapshot => "'hbase', '$new'",
-	move => "'l', 'hbase', '$new'", mirror => "'f', 'here'", commit_finish => '1');
+	move => "'l', 'hbase', '$new'", mirror => "'f', 'here'", commit_finish => '1', set_endpoint => "'hbase', '$table', 'multirow'");
 my %reads = (
 	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit incomplete_commits stat_servers mirrors mirror_errors)),
 	(map { $_ => "'hbase'" } qw(disconnect list_tables servers)), (map { $_ => "'hbase', '$table'" } qw(describe regions)),

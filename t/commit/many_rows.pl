@@ -64,7 +64,8 @@ SKIP:
 		like(counts(), qr/\b1x7$/, '... which stays');
 	}
 	$area++;
-	$gate->run($db, 'RESET ALL; ' . insert('through', 50), sub { });
+	$db->do('RESET htable_fdw.enable_joint_writes');
+	$gate->run($db, insert('through', 50), sub { });
 	is($gate->calls('ExecService') . ' ' . counts(), '0 50x1', 'a small statement does not use the endpoint');
 }
 

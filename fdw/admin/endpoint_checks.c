@@ -1,0 +1,174 @@
+/*
+ * endpoint_checks.c
+ *		Decides whether a table can safely get one of HBase's own coprocessor endpoints.
+ *
+ * A region server aborts when it opens a region whose coprocessor it cannot load, and the region then moves on to the
+ * next.  The master tests only its own class path, and may be told not to.
+ * Upstream: RegionCoprocessorHost.loadTableCoprocessors, TableDescriptorChecker, ProtobufUtil.toFilter.
+ */
+#include "ddl.h"
+
+#include "fdw/source/source.h"
+
+#include "utils/builtins.h"
+
+#define META_TABLE		"hbase:meta"
+
+/* No column family can have this name. */
+#define MULTIROW_KEY	":multirow"
+
+/* A region gets so many ms to answer a probe. */
+#define PROBE_PATIENCE	5000
+
+/* ---- arguments ---- */
+
+const char *
+htable_endpoint_class(const char *name)
+{
+	if (pg_strcasecmp(name, "multirow") == 0)
+		return HTABLE_ROWS_CLASS;
+	if (pg_strcasecmp(name, "aggregate") != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"%s\" must be one of: %s", "endpoint", "multirow, aggregate")));
+	return HTABLE_AGGREGATE_CLASS;
+}
+
+Jsonb *
+htable_endpoint_take(Jsonb *families, const char **class)
+{
+	Datum		key = CStringGetTextDatum(MULTIROW_KEY);
+	JsonbValue	value = {.type = jbvBool,.val.boolean = true};
+
+	if (JB_ROOT_IS_SCALAR(families) || !DatumGetBool(DirectFunctionCall2(jsonb_exists, JsonbPGetDatum(families), key)))
+		return families;
+	if (JB_ROOT_IS_OBJECT(families))
+		getKeyJsonValueFromContainer(&families->root, MULTIROW_KEY, strlen(MULTIROW_KEY), &value);
+	if (value.type != jbvBool)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"%s\" must be one of: %s", MULTIROW_KEY, "true, false")));
+	*class = value.val.boolean ? HTABLE_ROWS_CLASS : NULL;
+	return DatumGetJsonbP(DirectFunctionCall2(jsonb_delete, JsonbPGetDatum(families), key));
+}
+
+/* ---- the class paths of region servers ---- */
+
+static void
+refuse_class(const char *class, const char *detail)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot enable coprocessor \"%s\"", class),
+			 errdetail_internal("%s", detail),
+			 errhint("A region server without HBase's jar hbase-endpoint would abort.")));
+}
+
+static HtableFetch *
+open_fetch(HtableConnection *connection, const char *table_name, rc_read read)
+{
+	read.table = htable_text_bytes(table_name);
+	read.time_to = PG_INT64_MAX;
+	read.max_versions = read.nranges = 1;
+	return htable_fetch_make(connection, table_name, &read);
+}
+
+/*
+ * Names the class as the filter of a Get, which fails before it reads anything.  Returns the server, as "host:port",
+ * if the exception shows that it has loaded the class.
+ */
+static String *
+probe(HtableConnection *connection, const char *table_name, rc_bytes key, const char *class)
+{
+	rc_range	range = {key, key, true, true};
+	HtableFetch *fetch;
+	rc_bytes	filter;
+	const rc_row *row;
+	rc_error	err = {0};
+
+	htable_arena_check(rc_filter_encode_class(&htable_arena, class, &filter) == RC_OK);
+	fetch = open_fetch(connection, table_name, (rc_read) {.filter = filter,.ranges = &range,.patience = PROBE_PATIENCE});
+	(void) htable_host_next_row(fetch->scanner, &row, &err);
+	htable_fetch_close(fetch, false);
+	if (strstr(err.message, "ClassNotFoundException") != NULL || strstr(err.message, "NoClassDefFoundError") != NULL)
+		refuse_class(class, psprintf("Region server %s does not have the class.", htable_host_text(err.server)));
+	return makeString(strstr(err.message, "NoSuchMethodException") != NULL ? pstrdup(err.server) : "");
+}
+
+/* The name of a region is "table,start key,id". */
+static String *
+probe_region(HtableConnection *connection, rc_bytes name, const char *class)
+{
+	const uint8 *first = memchr(name.data, ',', name.len);
+	const uint8 *last = memrchr(name.data, ',', name.len);
+
+	if (first == last)
+		return makeString("");
+	return probe(connection, pnstrdup((const char *) name.data, first - name.data),
+				 last > first + 1 ? htable_bytes_copy((rc_bytes) {first + 1, last - first - 1}) : htable_bytes_view("", 1), class);
+}
+
+static List *
+live_servers(HtableConnection *connection)
+{
+	rc_server_list *list = htable_master_servers(connection);
+	List	   *names = NIL;
+
+	for (const rc_server_view *server = list->servers; server < list->servers + list->n; server++)
+	{
+		if (server->role == RC_SERVER_REGION)
+			names = lappend(names, makeString(psprintf("%s:%u", server->name.host, server->name.port)));
+	}
+	return names;
+}
+
+void
+htable_endpoint_require_class(HtableConnection *connection, const char *class)
+{
+	rc_column	columns[] = {{htable_text_bytes("info"), htable_text_bytes("server")}, {htable_text_bytes("info"), htable_text_bytes("state")}};
+	rc_range	all = {.start_inclusive = true};
+	HtableFetch *regions;
+	List	   *unproven;
+
+	/* This one is in the server's own jar, and hbase:meta has it. */
+	if (strcmp(class, HTABLE_ROWS_CLASS) == 0)
+		return;
+	unproven = live_servers(connection);
+	regions = open_fetch(connection, META_TABLE, (rc_read) {.columns = columns,.ncolumns = lengthof(columns),.ranges = &all});
+	for (const rc_row *row; unproven != NIL && (row = htable_fetch_next(regions)) != NULL;)
+	{
+		if (row->ncells == lengthof(columns) && rc_bytes_equal(row->cells[1].value, htable_text_bytes("OPEN")) &&
+			list_member(unproven, makeString(pnstrdup((const char *) row->cells[0].value.data, row->cells[0].value.len))))
+			unproven = list_delete(unproven, probe_region(connection, row->key, class));
+	}
+	htable_fetch_close(regions, false);
+	if (unproven != NIL)
+		unproven = list_delete(unproven, probe(connection, META_TABLE, htable_text_bytes(META_TABLE), class));
+	if (unproven != NIL)
+		refuse_class(class, psprintf("Region server %s cannot be asked for the class, since no region of it answers.",
+									 htable_host_text(strVal(linitial(unproven)))));
+}
+
+/* ---- effects ---- */
+
+bool
+htable_endpoints_reveal_cells(HtableConnection *connection)
+{
+	bool		hides;
+	rc_error	err;
+
+	return !htable_master_hides_cells(connection, 0, &hides, &err) || hides;
+}
+
+void
+htable_endpoint_review(HtableConnection *connection, const char *table_name, const char *class)
+{
+	if (htable_endpoints_reveal_cells(connection))
+		ereport(WARNING,
+				(errmsg("through the endpoint, HBase users can learn values of table \"%s\" that they may not read", htable_host_text(table_name)),
+				 errhint("Turn on HBase's setting hbase.security.exec.permission.checks, and grant the permission X only to readers.")));
+	if (strcmp(class, HTABLE_ROWS_CLASS) == 0 && htable_endpoint_is_missing(connection, table_name))
+		ereport(WARNING,
+				(errmsg("the endpoint of HBase table \"%s\" cannot be called", htable_host_text(table_name)),
+				 errdetail("The region servers load no coprocessors of tables, or the HBase user lacks the permission X.")));
+}
