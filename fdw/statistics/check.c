@@ -305,7 +305,8 @@ suggest_endpoint(HtableConnection *connection, const HtableMapping *mapping)
 		ereport(NOTICE,
 				(errmsg("COMMIT writes the rows of HBase table \"%s\" one by one", table_name),
 				 errdetail("With HBase's MultiRowMutationEndpoint it writes those of a region atomically, and faster."),
-				 errhint("SELECT htable_set_endpoint(%s, %s, 'multirow');", quote_literal_cstr(htable_session_server_name(connection)),
+				 errhint("Run SELECT htable_set_endpoint(%s, %s, 'multirow'). If HBase checks permissions, see that function's warnings.",
+						 quote_literal_cstr(htable_session_server_name(connection)),
 						 quote_literal_cstr(table_name))));
 }
 

@@ -39,6 +39,7 @@ record_answer(rc_link *link, rc_call *call)
 		rc_server  *server = rc_server_find(call->client, call->server.host, call->server.port);
 
 		server->probed = *can;
+		server->unpaced = 0;
 		server->probed_at = ++server->client->marks;
 		return;
 	}

@@ -26,6 +26,7 @@ struct rc_server
 	int64_t		skipped_after;
 	rc_capabilities probed;		/* The last probe of any of its connections has left this. */
 	uint64_t	probed_at;		/* That probe has taken a new rc_client.marks; 0 means that there was none. */
+	size_t		unpaced;		/* Bytes of conditional actions that were sent since that probe. */
 	uint64_t	mark;			/* Whoever counts distinct servers puts a new rc_client.marks here. */
 	int			tally;			/* This belongs to whoever has put the mark. */
 };

@@ -26,6 +26,12 @@
 #define HEAVY_ROWS		256
 #define LEAST_WEIGHT	(WRITE_BATCH_WEIGHT / 4)
 
+/*
+ * A server whose memstores are full makes writes wait, but not calls of the endpoint, nor the single conditional
+ * mutations of a Multi.  These could exhaust its heap.  So after so many bytes of them a probe is sent, which does wait.
+ */
+#define PACED_BYTES		((size_t) 8 * 1024 * 1024)
+
 /* While the window is full, batches that are not are sent until so small a part of it is in flight. */
 #define FLYING_PART		3
 
@@ -267,6 +273,8 @@ batch_sent(rc_writer *writer, write_batch *batch)
 			write_action *action = batch->actions[batch->parts[i].first + j];
 
 			batch->flying_bytes += action->size;
+			if (batch->joint || (action->conditional && !batch->single))
+				batch->target->server->unpaced += write_wire_bytes(action);
 			action->joint_call = batch->joint ? writer->stats.rpcs + 1 : 0;
 			action->resend &= !batch->joint || action->joining != RC_JOIN_ATOMICALLY;
 			rc_write_expose(writer, action, true);
@@ -358,7 +366,7 @@ send_one(rc_writer *writer, write_target *target, int64_t now)
 	rc_link    *link;
 	rc_error	why;
 
-	if (writer->must_halt || write_is_gathering(writer))
+	if (writer->must_halt || write_is_gathering(writer) || rc_write_joint_lacks_rows(writer, lane))
 		return false;
 	if (rc_gate_holds(writer->config.gate))
 	{
@@ -370,6 +378,8 @@ send_one(rc_writer *writer, write_target *target, int64_t now)
 	form = rc_write_form(writer, link != NULL ? rc_link_capabilities(link) : NULL, lane, &needed);
 	if (form == FORM_UNKNOWN)
 		return rc_write_probe(writer, link, lane, needed);
+	if (link != NULL && target->server->unpaced >= PACED_BYTES)
+		return rc_write_probe(writer, link, lane, RC_CAN_BATCH_CONDITIONS);
 	if (form == FORM_NONE)
 		rc_write_too_old(writer, target, take_one(lane), needed);
 	else

@@ -99,6 +99,26 @@ rc_write_joint_begins(rc_writer *writer, rc_bytes row)
 		(lane->list.bytes > RC_JOINT_BYTES && rc_write_joint_count(writer, lane, &writes) < lane->list.n);
 }
 
+bool
+rc_write_joint_lacks_rows(const rc_writer *writer, const write_lane *lane)
+{
+	if (lane->list.last->retry == NULL || write_joining(writer, lane->list.first) != RC_JOIN_ATOMICALLY)
+		return false;
+	for (const write_batch *batch = writer->flying; batch != NULL; batch = batch->next)
+	{
+		for (size_t i = 0; i < batch->n; i++)
+			if (rc_region_holds(lane->region, batch->actions[i]->row))
+				return true;
+	}
+	for (const write_retry *retry = writer->retries; retry != NULL; retry = retry->next)
+	{
+		for (const write_action *action = retry->resting.first; action != NULL; action = action->next)
+			if (rc_region_holds(lane->region, action->row))
+				return true;
+	}
+	return false;
+}
+
 void
 rc_write_joint_request(rc_writer *writer, const write_batch *batch)
 {

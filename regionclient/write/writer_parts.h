@@ -447,6 +447,9 @@ extern size_t rc_write_joint_count(const rc_writer *writer, const write_lane *la
 /* Would an atomic action for this row begin another call than those that wait? */
 extern bool rc_write_joint_begins(rc_writer *writer, rc_bytes row);
 
+/* Are atomic actions of the lane's region still in flight to a region that it was merged from, or do they rest? */
+extern bool rc_write_joint_lacks_rows(const rc_writer *writer, const write_lane *lane);
+
 /* Appends the batch's request to the writer's scratch. */
 extern void rc_write_joint_request(rc_writer *writer, const write_batch *batch);
 

@@ -50,6 +50,9 @@ SKIP:
 		'regions are written concurrently, so a late conflict in the first leaves the others written');
 	is(counts(), '99x2 200x3 1x9', '... and all of its own rows as they were');
 
+	is(disturbed("UPDATE buffered SET n = n + 1 WHERE k < '110200'", 50, sub { $t->htool("merge\t$table\t110000"); writes(170, 8, $future)->() }) =~ s/ .*//sr
+		. ' ' . counts(), '40001 99x2 199x3 1x8 1x9', 'the rows of regions that are merged meanwhile are written together, or not at all');
+
 	for my $switch (qw(on off))
 	{
 		$area++;
@@ -67,6 +70,14 @@ SKIP:
 	$db->do('RESET htable_fdw.enable_joint_writes');
 	$gate->run($db, insert('through', 50), sub { });
 	is($gate->calls('ExecService') . ' ' . counts(), '0 50x1', 'a small statement does not use the endpoint');
+
+	$area++;
+	my $probes = 0;
+	$db->do('ALTER FOREIGN TABLE buffered ADD t text');
+	$gate->run($db, insert('buffered', 1000) =~ s/i, 1/i, 1, repeat('x', 30000)/r, sub { $probes += $_[0] eq 'Multi' && length $_[3] < 200; return });
+	cmp_ok($probes, '>=', 2, 'a large COMMIT sends empty writes, which a region server with full memstores delays');
+	$gate->run($db, 'DELETE FROM buffered ' . here(), sub { });
+	$db->do('ALTER FOREIGN TABLE buffered DROP t');
 }
 
 for my $switch (qw(on off))

@@ -45,7 +45,7 @@ sub told
 {
 	my $new = $t->connect;
 	my $said = '';
-	local $SIG{__WARN__} = sub { $said .= join '', grep { !/before HBase/ } @_ };
+	local $SIG{__WARN__} = sub { $said .= join '', grep { !/before HBase|one by one/ } @_ };
 	$new->{PrintWarn} = 1;
 	$new->do(q{SELECT htable_check_table('counter')});
 	$new->disconnect;
