@@ -520,9 +520,11 @@ make_commit(void)
 	commit->context = context;
 	commit->first_item = htable_journal_count();
 	commit->at_once = count < MANY_ROWS;
+	if (!commit->at_once)
+		htable_pending_make_room(AHEAD_BYTES);
 	commit->most = commit->at_once ? (int) count + 1 : MANY_ROWS;
-	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
-	commit->next_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", ALLOCSET_DEFAULT_SIZES);
+	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
+	commit->next_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
 	return commit;
 }
 

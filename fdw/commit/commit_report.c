@@ -38,7 +38,7 @@ void
 htable_commit_report_reset(void)
 {
 	if (context == NULL)
-		context = AllocSetContextCreate(TopMemoryContext, "htable_fdw last COMMIT", ALLOCSET_DEFAULT_SIZES);
+		context = AllocSetContextCreate(TopMemoryContext, "htable_fdw last COMMIT", HTABLE_MANY_ROWS_SIZES);
 	MemoryContextReset(context);
 	first = NULL;
 	last = &first;

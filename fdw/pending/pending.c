@@ -286,6 +286,15 @@ freeze(void)
 	MemoryContextSwitchTo(caller);
 }
 
+void
+htable_pending_make_room(Size bytes)
+{
+	Size		used = MemoryContextMemAllocated(xact.rows_context, true);
+
+	if (used > bytes && used + bytes > (Size) pending_memory * 1024)
+		freeze();
+}
+
 bool
 htable_pending_aborted(CommandId command)
 {
@@ -420,7 +429,7 @@ make_contexts(void)
 	if (xact.context != NULL)
 		return;
 	xact.context = AllocSetContextCreate(TopTransactionContext, "htable_fdw changes that wait", ALLOCSET_DEFAULT_SIZES);
-	xact.rows_context = AllocSetContextCreate(TopTransactionContext, "htable_fdw changes in memory", ALLOCSET_DEFAULT_SIZES);
+	xact.rows_context = AllocSetContextCreate(TopTransactionContext, "htable_fdw changes in memory", HTABLE_MANY_ROWS_SIZES);
 }
 
 void

@@ -13,6 +13,9 @@
 
 #include "utils/resowner.h"
 
+/* Sizes of the memory contexts that a large transaction fills in turn.  malloc can reuse small blocks without gaps. */
+#define HTABLE_MANY_ROWS_SIZES	ALLOCSET_DEFAULT_MINSIZE, ALLOCSET_DEFAULT_INITSIZE, 64 * 1024
+
 /* ---- arena.c: memory for regionclient's functions without I/O ---- */
 
 /* Allocates in the current memory context, which frees all of it; errors are raised. */
@@ -274,6 +277,9 @@ extern int	htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclu
 
 /* At most so many rows are there. */
 extern int64 htable_pending_count(const HtablePending *pending);
+
+/* Moves the changes to disk if they take more than so many bytes, and leave fewer of htable_fdw.pending_memory. */
+extern void htable_pending_make_room(Size bytes);
 
 /* A key before this one (empty: the end), such that few rows are between; empty: the beginning. */
 extern rc_bytes htable_pending_bound(HtablePending *pending, rc_bytes key);
