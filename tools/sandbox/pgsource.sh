@@ -10,7 +10,7 @@ PGSOURCE_SUITES='trixie sid'
 PGSOURCE_EARLY=experimental     # betas and release candidates: asked for what the others lack
 PGSOURCE_KEYRING=/usr/share/keyrings/debian-archive-keyring.gpg
 PGSOURCE_NEED_MB=2000
-PGSOURCE_CONTRIB='auto_explain citext dblink pg_trgm'   # the modules that tests use
+PGSOURCE_CONTRIB='auto_explain citext dblink pg_trgm postgres_fdw'   # the modules that tests use
 
 # The beginning of the names of builds in the cache.
 pgsource_kind() { if with_assertions; then echo pg-assert; else echo pg; fi; }
