@@ -87,12 +87,12 @@ for my $layout ('days', $ENV{HTABLE_TEST_ALL} ? 'months' : ())
 # ---- the manual's recipe ----
 
 my ($declarations, $load) = do { local (@ARGV, $/) = "$FindBin::RealBin/../../docs/files.md"; <> } =~ /# Loading only new.*?```sql\n(.*?)(WITH.*?)```/s;
-$lake->declare("nama text, umur int, file text OPTIONS (column ':file')", "path 'landing', format 'jsonl'");
-$db->do('CREATE TABLE person (nama text, umur int);' . $declarations =~ s/\.avro//r);
+$lake->declare("id text, nama text, umur int, file text OPTIONS (column ':file')", "path 'landing', format 'jsonl'");
+$db->do('CREATE TABLE person (id text, nama text, umur int);' . $declarations =~ s/\.avro//r);
 for ([ 'new', 1, 100, 1 ], [ 'unchanged', 1, 100, 0 ], [ 'longer', 10, 100, 1 ], [ 'newer', 20, 200, 1 ])
 {
 	my ($what, $age, $time, $rows) = @$_;
-	utime $time, $time, $lake->directory . '/' . $lake->put('landing/day/000000_0', qq({"nama": "a", "umur": $age}\n));
+	utime $time, $time, $lake->directory . '/' . $lake->put('landing/day/000000_0', qq({"id": "p1", "nama": "a", "umur": $age}\n));
 	is(0 + $db->do($load), $rows, "the recipe loads $rows rows of a file that is $what");
 }
 
