@@ -1,78 +1,196 @@
-# manual.pl - the SQL of the README, the tutorial and some other pages runs, and gives the output shown.
+# manual.pl - the SQL of the README and of every page of docs/ runs, and gives the output shown.
 #
-# A page's `sql` blocks run in one psql session.  If a `text` block follows directly, it is the
+# A page's `sql` blocks run in one psql session, in an emptied database.  It has the extension and the
+# server "hbase", unless the page creates the extension.  If a `text` block follows directly, it is the
 # whole output.  Other blocks must raise neither an error nor a warning.
+#
+# manual/PAGE.sql makes what the page takes for granted.  Its part after "-- before: TEXT" runs before
+# the block with that text, and that after "-- at the end" last.  A column "holds" must be one true value.
 use strict;
 use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use Cwd qw(abs_path);
+use File::Find qw(find);
+use File::Path qw(make_path);
 use File::Temp;
-use HTableMirror;
-use HTableTest;
+use HTableBulk ();
+use HTableFakeStorage;
+use HTableMirror qw(eventually);
+use HTableTest qw(release_is_before);
 use Test::More;
 
 plan skip_all => 'the statements do not log in by Kerberos' if $ENV{HTABLE_KEYTABS};
 
-my $root = "$FindBin::RealBin/../..";
+my $root = abs_path("$FindBin::RealBin/../..");
+my $fixtures = "$FindBin::RealBin/manual";
 my $t = HTableTest->begin('manual', bare => 1);
-my $pg = HTableMirror->new('tutorial');
+my $pg = HTableMirror->new('app');
+my $files = File::Temp->newdir;
+my $storage = HTableFakeStorage->start($files);
 
-# This loads the table as `./sandbox demo` does, and replaces the one that the demo has left.
-sub load_people
+# The blocks that do not run here: for each page, a text in the block and the reason.
+my %NOT_RUN = ();
+$NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
+	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
+
+# The HBase tables that a page expects, with the family "d", and those that it creates.
+my %EXPECTS = (indexes => ['by_customer'], phoenix => ['shop:ORDERS'], schemas => [qw(sale visitor reading point trace)], writing => ['person']);
+my %CREATES = (README => ['book'], operations => [qw(person reading)], schemas => [qw(orders iot:reading event_2023)], writing => ['account']);
+
+# How a page's blocks, in $_, are changed before they run.
+my %ADAPT = (
+	clients => sub { s/'with_htable'/'app'/ },
+	# The sandbox's HBase keeps its files locally.
+	loads => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
+	# The sandbox's older servers lack the codec.
+	operations => sub { s/SNAPPY/GZ/ if release_is_before('2.5') },
+	# This HBase has no Kerberos; t/secure/ logs in with these options.
+	security => sub { s/,\s*(?:auth|keytab|principal) '[^']*'//g },
+	snapshots => sub {
+		s{///backup/hbase}{//$files/snapshot};
+		s/, ttl => '[^']*'// if release_is_before('2.3');
+	},
+	# One block shows only columns.
+	tables => sub { s/\A( +\w+ +jsonb .*)/CREATE FOREIGN TABLE maps (\n$1) SERVER hbase;\n/s },
+);
+
+# Replaces the addresses of the examples by those of this test's servers.
+sub adapt
 {
-	return system('java', '-Xmx384m', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', $ENV{HBASE_CLASSPATH},
-		'HTool', 'people', "$root/examples/data", 'people') == 0 || die "the table people was not loaded\n";
+	(my $name, local $_) = @_;
+	my $address = $storage->address;
+	$ADAPT{$name}->() if $ADAPT{$name};
+	s/\bquorum '[^']*'/quorum :'quorum'/g;
+	s/\bhost '[^']*'/host :'HOST', port :'PORT'/g;
+	s{webhdfs://\K[^/']*}{$address}g;
+	s{storage 's3://[^']*'\K}{, endpoint 'http://$address'}g;
+	return $_;
 }
 
-# Returns the line number, the statements and the output shown of each block.
+sub text_of
+{
+	my ($path) = @_;
+	open my $file, '<', $path or die "$path: $!\n";
+	local $/;
+	return scalar readline $file;
+}
+
+sub write_file
+{
+	my ($path, @text) = @_;
+	open my $file, '>', $path or die "$path: $!\n";
+	print {$file} @text;
+	return close($file) || die "$path: $!\n";
+}
+
+sub run_htool
+{
+	my @arguments = @_;
+	return system('java', '-Xmx384m', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', $ENV{HBASE_CLASSPATH}, 'HTool', @arguments) == 0
+		|| die "HTool @arguments failed\n";
+}
+
+sub make_files
+{
+	my $landing = "$files/data/landing";
+	make_path("$landing/day");
+	write_file("$landing/new.jsonl", qq({"id": "p2", "nama": "Budi", "umur": 41}\n));
+	run_htool('avro', "$fixtures/person.avsc", "$landing/new.jsonl", "$landing/day/new.avro");
+	return system('sh', '-c', 'cp -R "$0" "$1" && chmod -R a+rX "$1"', "$root/examples/snapshot", "$files") == 0 || die "no snapshot was copied\n";
+}
+
+# Returns the place, the statements and the output shown of each block, also of indented ones.
 sub blocks_of
 {
 	my ($page) = @_;
-	open my $file, '<', "$root/$page" or die "$page: $!\n";
-	my $text = do { local $/; readline $file };
+	my $text = text_of("$root/$page");
 	my @blocks;
-	while ($text =~ /^```sql\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?/msg)
+	while ($text =~ /^([ \t>]*)(```+|~~~+) *(\w*)[^\n]*\n(.*?)^\1\2(?=\n\n\1```text\n(.*?)^\1```|)/msg)
 	{
-		push @blocks, { sql => $1, shown => $2, line => 1 + substr($text, 0, $-[0]) =~ tr/\n// };
+		my ($indent, $language, $sql, $shown) = ($1, $3, $4, $5);
+		my $place = "$page:" . (1 + substr($text, 0, $-[0]) =~ tr/\n//);
+		s/^$indent//mg for grep { defined } $sql, $shown;
+		if ($language =~ /sql/i) { push @blocks, { place => $place, sql => $sql, shown => $shown } }
+		elsif ($sql =~ /\A\s*(?:ALTER|BEGIN|CREATE|DELETE|IMPORT|INSERT|MERGE|SELECT|SET|UPDATE|WITH)\b.*;/s) { fail("$place is marked as sql") }
 	}
 	return @blocks;
+}
+
+sub position_of
+{
+	my ($name, $text, @blocks) = @_;
+	my @found = grep { index($blocks[$_]{sql}, $text) >= 0 } 0 .. $#blocks;
+	return @found == 1 ? $found[0] : die "$name: " . @found . " blocks have \"$text\"\n";
+}
+
+# Returns the blocks that run, among the parts of the fixture.
+sub steps_of
+{
+	my ($name, @steps) = @_;
+	$_->{sql} = adapt($name, $_->{sql}) for @steps;
+	for my $part (-e "$fixtures/$name.sql" ? split /^(?=-- before: |-- at the end)/m, text_of("$fixtures/$name.sql") : ())
+	{
+		my $position = $part =~ /\A-- before: (.*)/ ? position_of($name, "$1", @steps) : $part =~ /\A-- at the end/ ? @steps : 0;
+		splice @steps, $position, 0, { place => "manual/$name.sql", sql => $part };
+	}
+	for my $text (sort keys %{ $NOT_RUN{$name} // {} })
+	{
+		my $block = splice @steps, position_of($name, $text, @steps), 1;
+		Test::More->builder->skip("$block->{place}: $NOT_RUN{$name}{$text}");
+	}
+	return @steps;
+}
+
+sub prepare
+{
+	my ($name, @steps) = @_;
+	$pg->run('DROP EXTENSION IF EXISTS htable_fdw CASCADE', 'DROP SCHEMA public CASCADE', 'CREATE SCHEMA public', 'GRANT USAGE ON SCHEMA public TO PUBLIC');
+	eventually(sub { !$pg->has_peer }) or die "the peer of a mirror stays\n";
+	$t->htool((map { "drop\t$_" } @{ $CREATES{$name} // [] }), map { "create\t$_\td" } @{ $EXPECTS{$name} // [] });
+	return if grep { $_->{sql} =~ /^CREATE EXTENSION .*htable_fdw/m } @steps;
+	$pg->run('CREATE EXTENSION htable_fdw');
+	$t->make_server($pg->db, 'hbase', write_mode => 'transaction');
+	return $pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase');
 }
 
 sub tidy { return $_[0] =~ s/ +$//mgr =~ s/\n+\z//r }
 
 sub check_page
 {
-	my ($page, $database) = @_;
-	my @blocks = blocks_of($page) or return fail("$page has statements");
-	my $script = File::Temp->new;
-	print {$script} map { ($_->{sql} =~ s/'zk1:[^']*'/:'quorum'/r, "\\echo END OF BLOCK\n") } @blocks;
-	close $script or die "$script: $!\n";
-	open my $psql, '-|', 'sh', '-c', 'exec psql "$@" <"$0" 2>&1', "$script", qw(-Xq -U postgres -p 5432),
-		'-h', "$pg->{home}", '-d', $database, '-v', "quorum=$ENV{HTABLE_QUORUM}" or die "psql: $!\n";
+	my ($page) = @_;
+	my $name = $page =~ s{^docs/|\.md$}{}gr;
+	my @steps = steps_of($name, blocks_of($page)) or return;
+	prepare($name, @steps);
+	# The semicolon sends a statement that lacks its own.
+	write_file("$files/script", "\\cd '$fixtures'\n", map { "$_->{sql};\n\\echo END OF BLOCK\n" } @steps);
+	open my $psql, '-|', 'sh', '-c', 'exec psql "$@" <"$0" 2>&1', "$files/script", qw(-Xq -U postgres -p 5432 -d app),
+		'-h', "$pg->{home}", '-v', "quorum=$ENV{HTABLE_QUORUM}", '-v', "page=$name/" or die "psql: $!\n";
 	my @outputs = split /^END OF BLOCK\n/m, do { local $/; readline $psql }, -1;
-	ok(close($psql) && @outputs == @blocks + 1, "the session of $page reaches its end");
-	for my $block (@blocks)
+	ok(close($psql) && @outputs == @steps + 1, "the session of $page reaches its end");
+	for my $step (@steps)
 	{
-		my $output = shift(@outputs) // '';
-		if (defined $block->{shown}) { is(tidy($output), tidy($block->{shown}), "$page:$block->{line} gives the output shown") }
-		else { unlike($output, qr/^(?:ERROR|WARNING):/m, "$page:$block->{line} runs") }
+		my $output = tidy(shift(@outputs) // '');
+		if (defined $step->{shown}) { is($output, tidy($step->{shown}), "$step->{place} gives the output shown") }
+		else { unlike($output, qr/^(?:psql:\S* )?(?:ERROR:|WARNING:|error:|invalid command)|^ holds\n-+\n(?! t\n\(1 row)/m, "$step->{place} runs") }
 	}
 	return;
 }
 
-$t->htool("drop\tbook");
-load_people();
-$pg->run('CREATE DATABASE readme');
-check_page('README.md', 'readme');
-is($pg->session('readme')->selectrow_array('SELECT count(*) FROM people'), 4000, "the README's import declares the existing table");
-check_page('docs/monitoring.md', 'readme');
-$pg->run('CREATE DATABASE app');
-check_page('docs/import.md', 'app');
-check_page('docs/tutorial.md', 'tutorial');
-$t->htool("drop\tbook");
+my @pages = ('README.md');
+find(sub { push @pages, $File::Find::name =~ s{^\Q$root/}{}r if /\.md$/ }, "$root/docs");
+
+make_files();
+# This loads the table as `./sandbox demo` does, and replaces the one that the demo has left.
+run_htool('people', "$root/examples/data", 'people');
+# "shop" stands in for a schema of Phoenix, whose catalog belongs to sql/import_phoenix.
+$t->htool("namespace\tshop", "namespace\tiot", "drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
+check_page($_) for sort @pages;
 
 $pg->finish;
+my %tables = map { $_ => 1 } 'manual_rows', map { @$_ } values %EXPECTS, values %CREATES;
+$t->htool("drop-snapshot\tmonday", map { "drop\t$_" } sort keys %tables);
 $t->finish;
 done_testing();

@@ -1,0 +1,2 @@
+-- at the end
+SELECT count(*) = 4000 AS holds FROM people;

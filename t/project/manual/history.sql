@@ -1,0 +1,2 @@
+\i person.sql
+ALTER FOREIGN TABLE person OPTIONS (ADD past_reads 'allow');

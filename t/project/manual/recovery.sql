@@ -1,0 +1,3 @@
+-- t/full/recovery.pl and t/commit/crashes.pl run this page after real restores and crashes.
+\i person.sql
+CREATE FOREIGN TABLE orders (id text, note text) SERVER hbase OPTIONS (table_name 'manual_rows', key_prefix 'orders', family 'd', key 'id');
