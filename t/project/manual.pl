@@ -173,6 +173,8 @@ sub check_page
 	for my $step (@steps)
 	{
 		my $output = tidy(shift(@outputs) // '');
+		# htable_check_table tells what an older release lacks.
+		$output =~ s/^NOTICE: .* before HBase 2\..*\nDETAIL: .*\n//mg if release_is_before('2.4.4');
 		if (defined $step->{shown}) { is($output, tidy($step->{shown}), "$step->{place} gives the output shown") }
 		else { unlike($output, qr/^(?:psql:\S* )?(?:ERROR:|WARNING:|error:|invalid command)|^ holds\n-+\n(?! t\n\(1 row)/m, "$step->{place} runs") }
 	}
