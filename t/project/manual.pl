@@ -134,7 +134,7 @@ sub steps_of
 	for my $part (-e "$fixtures/$name.sql" ? split /^(?=-- before: |-- at the end)/m, text_of("$fixtures/$name.sql") : ())
 	{
 		my $position = $part =~ /\A-- before: (.*)/ ? position_of($name, "$1", @steps) : $part =~ /\A-- at the end/ ? @steps : 0;
-		splice @steps, $position, 0, { place => "manual/$name.sql", sql => $part };
+		splice @steps, $position, 0, { place => "manual/$name.sql", sql => $part =~ s/\A-- before: .*//r };
 	}
 	for my $text (sort keys %{ $NOT_RUN{$name} // {} })
 	{
