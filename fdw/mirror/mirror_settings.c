@@ -72,7 +72,7 @@ htable_mirror_init(void)
 		return false;
 	DefineCustomStringVariable("htable_fdw.mirror_database", "The database that may have mirrors.", NULL,
 							   &htable_mirror_database, "", PGC_POSTMASTER, GUC_IS_NAME, NULL, NULL, NULL);
-	define_text("htable_fdw.mirror_address", "Where region servers reach this machine, as host:port.", &address, check_address);
+	define_text("htable_fdw.mirror_address", "Where region servers reach this machine, as host:port with a name or an IPv4 address.", &address, check_address);
 	define_text("htable_fdw.mirror_listen", "The address on which PostgreSQL listens for region servers, if that differs.", &listen_address, check_address);
 	define_text("htable_fdw.mirror_principal", "The principal to which region servers log in.", &principal, NULL);
 	define_text("htable_fdw.mirror_keytab", "The keytab file of the mirrors' principal.", &keytab, NULL);

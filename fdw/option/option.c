@@ -325,7 +325,7 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "truncatable", HTABLE_OPTION_BOOLEAN, "off", INHERITED(truncatable),
 	"Allows TRUNCATE, which permanently empties all families of the HBase table."},
 	{ForeignServerRelationId, "write_mode", HTABLE_OPTION_CHOICE, "through", INHERITED(write_mode),
-		"When changes are written. With transaction, COMMIT writes them and ROLLBACK discards them. With through, each statement writes them permanently, which is faster. With bulk, COMMIT loads the rows of INSERT and COPY as HFiles.",
+		"When changes are written. With transaction, COMMIT writes them and ROLLBACK discards them. With through, each statement writes them permanently. With bulk, COMMIT loads the rows of INSERT and COPY as HFiles.",
 	.choices = write_mode_choices},
 	{ForeignServerRelationId, "bulk_storage", HTABLE_OPTION_STRING, NULL, IN_SERVER(bulk_storage),
 		"For write_mode bulk, the foreign server in whose storage HFiles are staged. Requires the role pg_write_server_files.",
