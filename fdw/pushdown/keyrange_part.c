@@ -16,8 +16,8 @@
  */
 #include "pushdown.h"
 
-/* So many single strings beside a range, before a wider range takes them all in. */
-#define MAX_BESIDE	32
+/* So many single strings beside a range, before a wider range takes them all in.  A bound has up to one for each byte. */
+#define MAX_BESIDE	256
 
 static HtableBytes
 head_of(HtableBytes b, size_t len)
@@ -115,10 +115,40 @@ before_bound(const HtableKeyPart *part, HtableBytes bound)
 	return n > MAX_BESIDE ? htable_ranges_compare(HTABLE_LE, last) : htable_ranges_union(sets);
 }
 
+/* Returns where the first terminator begins in a string that has one. */
+static size_t
+value_length(const HtableKeyPart *part, HtableBytes s)
+{
+	return (const uint8_t *) memmem(s.data, s.len, part->terminator.data, part->terminator.len) - s.data;
+}
+
+/*
+ * Returns the strings from a bound on, without those of the values that it begins with, and unless `inclusive`
+ * without its own.  So the ranges on both sides of a bound have no key in common.
+ */
+static HtableRangeSet *
+from_bound(const HtableKeyPart *part, HtableBytes bound, bool inclusive)
+{
+	HtableRangeSet *set = htable_ranges_compare(HTABLE_GE, bound);
+
+	for (size_t len = 0; len < bound.len + !inclusive && set->nranges <= MAX_BESIDE; len++)
+	{
+		HtableBytes s;
+
+		if (htable_bytes_compare(part->terminator, (HtableBytes) {bound.data + len, bound.len - len}) < 0)
+			continue;
+		s = htable_bytes_join(head_of(bound, len), part->terminator);
+		if (value_length(part, s) == len)
+			set = htable_ranges_intersect(set, htable_ranges_union(list_make2(htable_ranges_compare(HTABLE_LT, s),
+																			  htable_ranges_compare(HTABLE_GT, s))));
+	}
+	return set;
+}
+
 /*
  * A terminator that sorts below all bytes of values keeps their order.  With
- * any other, values up to a bound are found as before_bound says; those behind
- * it have strings behind it, as have some that are before it.  (A superset.)
+ * any other, values up to a bound are found as before_bound says, and those behind
+ * it as from_bound does.  (A superset, where MAX_BESIDE is exceeded.)
  *
  * A value b that holds a terminator is in no key.  Values are on the same side
  * of b as of its head up to and with the first terminator, since none begins
@@ -129,7 +159,7 @@ compare_terminated(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
 {
 	HtableBytes t = part->terminator;
 	HtableBytes s = htable_bytes_join(b, t);
-	size_t		first = (const uint8_t *) memmem(s.data, s.len, t.data, t.len) - s.data;
+	size_t		first = value_length(part, s);
 	bool		possible = first == b.len;	/* else it ends sooner: no key has it */
 	HtableBytes bound = first + t.len <= b.len ? head_of(b, first + t.len) : b;
 	HtableRangeSet *before;
@@ -139,7 +169,7 @@ compare_terminated(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
 	if (part->keeps_order)
 		return possible ? htable_ranges_compare(op, s) : htable_ranges_compare(with_head(op), bound);
 	if (op == HTABLE_GE || op == HTABLE_GT)
-		return htable_ranges_compare(HTABLE_GE, bound);
+		return from_bound(part, bound, op == HTABLE_GE);
 	before = before_bound(part, bound);
 	if (op == HTABLE_LE && possible)
 		before = htable_ranges_union(list_make2(before, htable_ranges_point(s)));
