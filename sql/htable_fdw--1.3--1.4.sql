@@ -75,3 +75,10 @@ LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_set_endpoint(text, text, text, boolean) FROM PUBLIC;
 COMMENT ON FUNCTION htable_set_endpoint(text, text, text, boolean) IS
   'adds the coprocessor endpoint multirow or aggregate to an HBase table, or removes it; not rolled back';
+
+CREATE FUNCTION htable_key_ranges(foreign_table regclass, n integer)
+RETURNS SETOF text
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION htable_key_ranges(regclass, integer) IS
+  'up to n predicates on the row key that divide a foreign table into parts of similar size';

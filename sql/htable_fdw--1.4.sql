@@ -157,6 +157,13 @@ REVOKE ALL ON FUNCTION htable_check_table(regclass, integer) FROM PUBLIC;
 COMMENT ON FUNCTION htable_check_table(regclass, integer) IS
   'how many values of each column of a foreign table decode as declared, with an example of those that do not';
 
+CREATE FUNCTION htable_key_ranges(foreign_table regclass, n integer)
+RETURNS SETOF text
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION htable_key_ranges(regclass, integer) IS
+  'up to n predicates on the row key that divide a foreign table into parts of similar size';
+
 CREATE FUNCTION htable_list_tables(
   server_name text, namespace text DEFAULT NULL,
   OUT table_name text, OUT enabled boolean)

@@ -62,7 +62,7 @@ my %changes = (
 my %reads = (
 	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit incomplete_commits stat_servers mirrors mirror_errors)),
 	(map { $_ => "'hbase'" } qw(disconnect list_tables servers)), (map { $_ => "'hbase', '$table'" } qw(describe regions)),
-	check_table => "'f'", split_keys => '2', move_back => "'m'");
+	check_table => "'f'", key_ranges => "'f', 2", split_keys => '2', move_back => "'m'");
 
 # These leave HBase as it is, and are not called here.  mirror_copies.pl calls those of mirrors.
 my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_rows commit_forget mirror_compare mirror_retry mirror_wait mirror_end);

@@ -52,6 +52,10 @@ expects('TABLE prefixed', ROWS_OF_REGION, '... and those of a key prefix');
 ($c) = expects('TABLE thin', 5 * REGIONS, '... and those of nearly empty regions');
 ok($c->{meta} <= 4 && $c->{connects} <= 16 && $c->{sizes} + $c->{calls} <= 30, '... by as few calls') or diag(explain($c));
 
+$c = $sim->count(sub { $db->selectcol_arrayref(q{SELECT htable_key_ranges('big', 6)}) });
+is(join(q{ }, map { />= '(\d{5})/ ? sprintf '%.0f', $1 / 500 : () } @{ $c->{result} }), '1 2 3 4 5', 'key ranges divide the regions evenly') or diag(explain($c));
+cmp_ok($c->{calls}, '<', 200, '... without a scan');
+
 # ---- shared ----
 
 my $role = "BEGIN; CREATE ROLE guest_$$; SET ROLE guest_$$";

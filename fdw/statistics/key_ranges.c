@@ -1,0 +1,339 @@
+/*
+ * key_ranges.c
+ *		htable_key_ranges(): SQL predicates that divide a foreign table into parts of similar size.
+ *
+ * A sample of keys is sorted by the values of their parts, ascending with NULL first, and cut at equal distances.
+ * Each predicate selects the values from one cut up to the next.  So every possible row satisfies exactly one,
+ * whatever the sample and the regions are.  Salt, signs and descending parts are left to pushdown.
+ *
+ * Other sessions and servers run the predicates, so their text is independent of settings.
+ */
+#include "key_sample.h"
+
+#include "access/htup_details.h"
+#include "access/relation.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_type.h"
+#include "funcapi.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/tuplestore.h"
+#include "utils/typcache.h"
+
+/* A range with more than so many times its share is not of similar size. */
+#define MOST_SHARES		2.0
+
+PG_FUNCTION_INFO_V1(htable_key_ranges);
+
+/* Under these settings, output functions write what any session reads as the same value. */
+static const char *const output_settings[][2] = {
+	{"datestyle", "ISO, YMD"},
+	{"timezone", "UTC"},
+	{"extra_float_digits", "3"},
+	{"bytea_output", "hex"},
+};
+
+/* A key part that the predicates may compare. */
+typedef struct RangePart
+{
+	AttrNumber	attnum;
+	TypeCacheEntry *type;		/* Base type. */
+	const char *operand;		/* Column in SQL, with a collation if it needs one. */
+	bool		by_pattern_ops; /* It is compared by ~<~ and its kin. */
+	bool		nullable;
+} RangePart;
+
+typedef struct Division
+{
+	TupleDesc	desc;
+	RangePart  *parts;			/* Leading parts of the key. */
+	int			nparts;
+	const char *obstacle;		/* Sentence that says why the others are unusable; NULL if there are none. */
+} Division;
+
+/* A range begins at these values of the leading parts.  The last of them is never NULL. */
+typedef struct Cut
+{
+	HeapTuple	row;			/* NULL at either end of the table. */
+	int			nparts;
+} Cut;
+
+/* ---- the usable parts ---- */
+
+/* Returns why comparisons of a part give no key ranges once the earlier parts are fixed, or NULL. */
+static const char *
+part_obstacle(const HtableMapping *mapping, int i)
+{
+	const HtableColumn *column = mapping->keys[i].column;
+	HtableKeyOrder order = column->codec->key_order;
+
+	if (i > 0 && !htable_keypart_equality_fixes(&mapping->keys[i - 1]))
+		return psprintf("Key column \"%s\" follows a column whose values have several encoded forms.", column->name);
+	if (mapping->keys[i].end == HTABLE_PART_PREFIXED)
+		return psprintf("Key column \"%s\" begins with its length, so its bytes do not sort as its values do.", column->name);
+	if (order == HTABLE_KEY_OPAQUE || order == HTABLE_KEY_BOOL || order == HTABLE_KEY_ORDERED_BLOB || column->codec->equality_only)
+		return psprintf("The bytes of key column \"%s\", of type %s in encoding \"%s\", do not sort as its values do.", column->name,
+						format_type_with_typemod(column->typid, column->typmod), htable_encoding_name(column->codec->encoding));
+	if (OidIsValid(column->collation) && GetDatabaseEncoding() != PG_UTF8)
+		return psprintf("Ranges of key column \"%s\" need the database encoding UTF8.", column->name);
+	if (htable_is_session_type(getBaseType(column->typid)))
+		return psprintf("Constants for key column \"%s\", of type %s, depend on the session's settings.", column->name, format_type_be(column->typid));
+	return NULL;
+}
+
+/*
+ * Strings are compared by their bytes, since a collation of the same name may differ on another server.  The
+ * operators of text_pattern_ops are preferred to COLLATE, which postgres_fdw does not send.
+ */
+static RangePart
+make_part(const HtableKeyPart *key, bool has_children)
+{
+	const HtableColumn *column = key->column;
+	Oid			type = getBaseType(column->typid);
+	RangePart	part = {
+		.attnum = column->attnum,
+		.type = lookup_type_cache(type == VARCHAROID ? TEXTOID : type, TYPECACHE_CMP_PROC_FINFO),
+		.operand = quote_identifier(column->name),
+		.nullable = key->nullable || has_children
+	};
+
+	if (OidIsValid(column->collation) && column->collation != C_COLLATION_OID)
+	{
+		part.by_pattern_ops = part.type->type_id == TEXTOID && get_collation_isdeterministic(column->collation);
+		if (!part.by_pattern_ops)
+			part.operand = psprintf("%s COLLATE \"C\"", part.operand);
+	}
+	return part;
+}
+
+/* Raises 42501 unless the role may read the key, and 0A000 if no part is usable. */
+static Division
+begin_division(Relation relation, const HtableMapping *mapping)
+{
+	Division	division = {RelationGetDescr(relation), palloc_array(RangePart, mapping->nkeys)};
+
+	if (!htable_may_read_key(mapping))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for the row key of foreign table \"%s\"", mapping->relname),
+				 errdetail("Key ranges show row keys, so they need SELECT on all key columns, without row-level security.")));
+	for (int i = 0; i < mapping->nkeys && (division.obstacle = part_obstacle(mapping, i)) == NULL; i++)
+		division.parts[division.nparts++] = make_part(&mapping->keys[i], relation->rd_rel->relhassubclass);
+	if (division.nparts == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot divide foreign table \"%s\" into key ranges", mapping->relname),
+				 errdetail_internal("%s", mapping->nkeys > 0 ? division.obstacle : "It has no key column."),
+				 errhint("Divide a foreign table that declares the whole row key as one column of type bytea in encoding \"binary\".")));
+	return division;
+}
+
+/* ---- predicates ---- */
+
+/*
+ * Quotes UTF-8 as one line of ASCII, which depends neither on client_encoding, nor on
+ * standard_conforming_strings and backslash_quote.
+ */
+static char *
+quote_portably(const char *string)
+{
+	StringInfo	out = makeStringInfo();
+
+	for (const unsigned char *at = (const unsigned char *) string; *at != '\0'; at += pg_utf_mblen(at))
+	{
+		pg_wchar	code = utf8_to_unicode(at);
+
+		if (code == '\'' || code == '\\')
+			appendStringInfoChar(out, (char) code);
+		appendStringInfo(out, code >= ' ' && code <= '~' ? "%c" : code <= PG_UINT16_MAX ? "\\u%04X" : "\\U%08X", code);
+	}
+	return psprintf("%s'%s'", strchr(out->data, '\\') != NULL ? "E" : "", out->data);
+}
+
+static char *
+comparison(const RangePart *part, const char *operator, Datum value)
+{
+	Oid			output;
+	bool		is_varlena;
+
+	getTypeOutputInfo(part->type->type_id, &output, &is_varlena);
+	if (part->by_pattern_ops && strcmp(operator, "=") != 0)
+		operator = psprintf("~%s~", operator);
+	return psprintf("%s %s %s::%s", part->operand, operator, quote_portably(OidOutputFunctionCall(output, value)),
+					format_type_with_typemod(part->type->type_id, -1));
+}
+
+/* Returns the condition that the parts from the i-th on are below the cut, or that they are not.  An OR is in parentheses. */
+static char *
+side_of_cut(const Division *division, Cut cut, int i, bool below)
+{
+	const RangePart *part = &division->parts[i];
+	bool		isnull;
+	Datum		value = heap_getattr(cut.row, part->attnum, division->desc, &isnull);
+	const char *rest = i + 1 < cut.nparts ? side_of_cut(division, cut, i + 1, below) : NULL;
+	bool		takes_nulls = below && part->nullable;
+	char	   *condition;
+
+	if (isnull)
+	{
+		condition = psprintf("%s IS NULL AND %s", part->operand, rest);
+		return below ? condition : psprintf("(%s IS NOT NULL OR %s)", part->operand, condition);
+	}
+	condition = comparison(part, below ? "<" : rest != NULL ? ">" : ">=", value);
+	if (takes_nulls)
+		condition = psprintf("%s IS NULL OR %s", part->operand, condition);
+	if (rest != NULL)
+		condition = psprintf("%s OR %s AND %s", condition, comparison(part, "=", value), rest);
+	return takes_nulls || rest != NULL ? psprintf("(%s)", condition) : condition;
+}
+
+static void
+put_range(const Division *division, Cut from, Cut to, ReturnSetInfo *result)
+{
+	const char *lower = from.row != NULL ? side_of_cut(division, from, 0, false) : NULL;
+	const char *upper = to.row != NULL ? side_of_cut(division, to, 0, true) : NULL;
+	Datum		predicate;
+	bool		isnull = false;
+
+	if (lower != NULL && upper != NULL)
+		predicate = CStringGetTextDatum(psprintf("%s AND %s", lower, upper));
+	else
+		predicate = CStringGetTextDatum(lower != NULL ? lower : upper != NULL ? upper : "true");
+	tuplestore_putvalues(result->setResult, result->setDesc, &predicate, &isnull);
+}
+
+/* ---- cuts ---- */
+
+/* Compares two HeapTuples.  The magnitude of the result is the number of parts that it takes to tell them apart. */
+static int
+compare_rows(const void *a, const void *b, void *arg)
+{
+	const Division *division = arg;
+
+	CHECK_FOR_INTERRUPTS();
+	for (int i = 0; i < division->nparts; i++)
+	{
+		const RangePart *part = &division->parts[i];
+		bool		x_is_null;
+		bool		y_is_null;
+		Datum		x = heap_getattr(*(const HeapTuple *) a, part->attnum, division->desc, &x_is_null);
+		Datum		y = heap_getattr(*(const HeapTuple *) b, part->attnum, division->desc, &y_is_null);
+		int			order = x_is_null || y_is_null ? (int) y_is_null - (int) x_is_null :
+			DatumGetInt32(FunctionCall2Coll(&part->type->cmp_proc_finfo, C_COLLATION_OID, x, y));
+
+		if (order != 0)
+			return order < 0 ? -(i + 1) : i + 1;
+	}
+	return 0;
+}
+
+/* Returns a sorted sample of rows, in which the usable parts are set. */
+static HeapTuple *
+sample_rows(Division *division, HtableMapping *mapping, int n, int *nrows)
+{
+	TupleTableSlot *slot = MakeSingleTupleTableSlot(division->desc, &TTSOpsVirtual);
+	List	   *attnos = NIL;
+	HtableDecoder *decoder;
+	rc_bytes   *keys;
+	int			nkeys;
+	HeapTuple  *rows;
+
+	for (int i = 0; i < division->nparts; i++)
+		attnos = lappend_int(attnos, division->parts[i].attnum);
+	decoder = htable_unplanned_make_of(mapping, attnos);
+	keys = htable_key_sample(decoder, n, &nkeys);
+	rows = palloc_array(HeapTuple, nkeys);
+	*nrows = 0;
+	for (int i = 0; i < nkeys; i++)
+	{
+		if (htable_decode_key(decoder, keys[i], slot))
+			rows[(*nrows)++] = ExecCopySlotHeapTuple(slot);
+	}
+	ExecDropSingleTupleTableSlot(slot);
+	qsort_arg(rows, *nrows, sizeof(HeapTuple), compare_rows, division);
+	return rows;
+}
+
+/*
+ * Cuts the sorted sample into at most n ranges.  A run of equal rows begins a new range if most of it lies beyond
+ * the share of the current one.  Returns the length of the longest run.
+ */
+static int
+put_ranges(Division *division, HeapTuple *rows, int nrows, int n, ReturnSetInfo *result)
+{
+	Cut			from = {NULL};
+	int			first = 0;
+	int			longest = 0;
+
+	for (int run = 0, end; run < nrows; run = end)
+	{
+		for (end = run + 1; end < nrows && compare_rows(&rows[run], &rows[end], division) == 0;)
+			end++;
+		longest = Max(longest, end - run);
+		if (run > first && (run + end) / 2.0 - first > (double) (nrows - first) / n)
+		{
+			Cut			to = {rows[run], compare_rows(&rows[run], &rows[run - 1], division)};
+
+			put_range(division, from, to, result);
+			from = to;
+			first = run;
+			n--;
+		}
+	}
+	put_range(division, from, (Cut) {NULL}, result);
+	return longest;
+}
+
+static void
+divide(Relation relation, int n, ReturnSetInfo *result)
+{
+	HtableMapping *mapping = htable_mapping_make(RelationGetRelid(relation));
+	Division	division = begin_division(relation, mapping);
+	int			nrows = 0;
+	HeapTuple  *rows = n > 1 ? sample_rows(&division, mapping, n, &nrows) : NULL;
+	int			level = NewGUCNestLevel();
+	int			longest;
+
+	for (size_t i = 0; i < lengthof(output_settings); i++)
+		set_config_option(output_settings[i][0], output_settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	longest = put_ranges(&division, rows, nrows, n, result);
+	AtEOXact_GUC(true, level);
+	if (division.obstacle != NULL && longest > 1 && longest >= MOST_SHARES * nrows / n)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("about %.0f%% of the rows of foreign table \"%s\" cannot be divided further",
+						100.0 * longest / nrows, RelationGetRelationName(relation)),
+				 errdetail_internal("%s", division.obstacle)));
+}
+
+Datum
+htable_key_ranges(PG_FUNCTION_ARGS)
+{
+	Relation	relation;
+
+	/* A strict function would return no predicates, and a report over them no rows. */
+	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
+		ereport(ERROR,
+				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				 errmsg("\"%s\" must not be null", PG_ARGISNULL(0) ? "foreign_table" : "n")));
+	if (PG_GETARG_INT32(1) < 1)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"%s\" must be greater than 0", "n")));
+	relation = try_relation_open(PG_GETARG_OID(0), AccessShareLock);
+	if (relation == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_TABLE),
+				 errmsg("relation with OID %u does not exist", PG_GETARG_OID(0))));
+	if (!htable_has_relation(RelationGetRelid(relation)))
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is not a foreign table over HBase", RelationGetRelationName(relation)),
+				 relation->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? errhint("Divide each of its foreign partitions.") : 0));
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	divide(relation, PG_GETARG_INT32(1), (ReturnSetInfo *) fcinfo->resultinfo);
+	relation_close(relation, NoLock);
+	return (Datum) 0;
+}

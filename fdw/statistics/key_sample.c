@@ -1,0 +1,235 @@
+/*
+ * key_sample.c
+ *		Finds row keys with equal amounts of data between them, however the keys are distributed.
+ *
+ * ANALYZE guesses keys, and so misses a crowd of rows behind one prefix, such as those of a large tenant.
+ * Here nothing is guessed: the sizes come from the index of a snapshot, from the regions if they are
+ * small enough, or else from a scan of the keys.
+ */
+#include "key_sample.h"
+#include "fdw/phoenix/phoenix.h"
+
+#include "miscadmin.h"
+
+/* Room for keys, which bounds the memory.  These numbers are even, so that a full sample can be halved. */
+#define KEYS_PER_RANGE		64
+#define LEAST_KEYS			4096
+#define MOST_KEYS			65536
+
+/* Without a scan, so many places are read for each range and salt bucket. */
+#define PLACES_PER_RANGE	16
+
+/* Bytes of a place in a snapshot (HConstants.DEFAULT_BLOCKSIZE), and the places that make 1 GB. */
+#define BLOCK_BYTES			65536.0
+#define MOST_BLOCKS			16384
+
+/* Sizes of regions include deleted cells and other families, so a table of up to so many times analyze_size is scanned. */
+#define SCANNED_SIZES		128
+
+/* Whole regions will do if each range gets at least so many of each bucket.  None then exceeds 1.5 shares. */
+#define REGIONS_PER_RANGE	2
+
+/* At most so many servers are asked for the sizes of a batch of regions; the others' count as average. */
+#define SIZING_SERVERS		256
+
+typedef struct KeySample
+{
+	const HtableMapping *mapping;
+	HtableConnection *connection;
+	rc_read		read;
+	rc_scanner_stats stats;
+	double	   *run_bytes;		/* Size of each range of the read, if these are runs of regions. */
+
+	rc_bytes   *keys;			/* The i-th has the weight i * stride before it. */
+	int			nkeys;
+	int			room;
+	double		stride;
+	double		weight;			/* Sum over all keys that were offered. */
+} KeySample;
+
+static void
+halve(KeySample *sample)
+{
+	sample->nkeys /= 2;
+	sample->stride *= 2;
+	for (int i = 0; i < sample->nkeys; i++)
+	{
+		pfree((void *) sample->keys[2 * i + 1].data);
+		sample->keys[i] = sample->keys[2 * i];
+	}
+}
+
+static void
+offer(KeySample *sample, rc_bytes key, double weight)
+{
+	CHECK_FOR_INTERRUPTS();
+	sample->weight += weight;
+	while (sample->nkeys * sample->stride < sample->weight)
+	{
+		if (sample->nkeys == sample->room)
+			halve(sample);
+		sample->keys[sample->nkeys++] = htable_bytes_copy(key);
+	}
+}
+
+/* Returns the row's weight, which in shapes versions and cells is the number of its cells. */
+static int
+offer_row(void *arg, const rc_row *row)
+{
+	KeySample  *sample = arg;
+	int			weight = sample->mapping->options->shape == HTABLE_SHAPE_ROW ? 1 : (int) row->ncells;
+
+	offer(sample, row->key, weight);
+	return weight;
+}
+
+/* ---- by regions ---- */
+
+/* Returns every HtableRegion with keys of the foreign table, or NIL if HBase does not tell their sizes. */
+static List *
+list_regions(const KeySample *sample)
+{
+	rc_sizing_request request = {sample->read.table,.servers = SIZING_SERVERS,.patience = HTABLE_ANALYZE_PATIENCE};
+	List	   *regions = NIL;
+
+	htable_probe_own_keys(sample->mapping, &request);
+	for (;;)
+	{
+		HtableRegionSizes batch;
+		rc_error	err;
+		bool		is_last;
+
+		htable_session_set_deadline(sample->connection);
+		if (htable_probe_regions(sample->connection, &request, &batch, &err) != RC_OK || batch.listed == 0)
+			return NIL;
+		/* What follows the listed regions is only a sample, so the next batch begins with the last of them. */
+		is_last = batch.listed == batch.n || htable_bytes_compare(batch.regions[batch.listed - 1].start, request.start) <= 0;
+		for (int i = 0; i < (is_last ? batch.n : batch.listed - 1); i++)
+			regions = lappend(regions, &batch.regions[i]);
+		if (is_last)
+			return regions;
+		request.start = batch.regions[batch.listed - 1].start;
+	}
+}
+
+static bool
+offer_run(void *arg, size_t range, const rc_row *row)
+{
+	KeySample  *sample = arg;
+
+	offer(sample, row->key, sample->run_bytes[range]);
+	return true;
+}
+
+/* Joins the regions to runs of at least so many bytes, and lets the first key of each stand for it. */
+static void
+sample_runs(KeySample *sample, List *regions, double least_bytes)
+{
+	rc_range   *ranges = palloc_array(rc_range, list_length(regions));
+	HtableRegion run = {0};
+	rc_error	err;
+	ListCell   *lc;
+
+	sample->run_bytes = palloc_array(double, list_length(regions));
+	foreach(lc, regions)
+	{
+		const HtableRegion *region = lfirst(lc);
+
+		run.end = region->end;
+		run.bytes += region->bytes;
+		if (run.bytes < least_bytes && lnext(regions, lc) != NULL)
+			continue;
+		if (htable_probe_range(sample->mapping, &run, &ranges[sample->read.nranges]))
+			sample->run_bytes[sample->read.nranges++] = run.bytes;
+		run = (HtableRegion) {.start = region->end};
+	}
+	sample->read.ranges = ranges;
+	sample->read.limit = 1;
+	if (htable_probe_rows(sample->connection, &sample->read, offer_run, sample, &sample->stats, &err) != RC_OK)
+		htable_raise(sample->connection, sample->mapping->table_name, &err);
+}
+
+/* Returns false if the table is small, or its regions are too large for so many pieces. */
+static bool
+sample_regions(KeySample *sample, double pieces)
+{
+	List	   *regions = list_regions(sample);
+	double		total = 0;
+	double		largest = 0;
+	ListCell   *lc;
+
+	foreach(lc, regions)
+	{
+		const HtableRegion *region = lfirst(lc);
+
+		total += region->least;
+		largest = Max(largest, region->most);
+	}
+	if (total <= (double) SCANNED_SIZES * sample->mapping->options->analyze_size || largest * REGIONS_PER_RANGE > total / pieces)
+		return false;
+	sample_runs(sample, regions, total / pieces / PLACES_PER_RANGE);
+	return true;
+}
+
+/* ---- by all keys ---- */
+
+static void
+scan_keys(KeySample *sample)
+{
+	const HtableMapping *mapping = sample->mapping;
+	HtableFetch *volatile fetch = palloc_object(HtableFetch);
+
+	*fetch = (HtableFetch) {sample->connection, mapping->table_name};
+	sample->read.ranges = htable_fetch_ranges(htable_ranges_prefix(mapping->key_prefix));
+	sample->read.nranges = 1;
+	sample->read.whole = sample->read.any_order = true;
+	sample->read.cache_blocks = false;
+	sample->read.scan_window = mapping->options->scan_window;
+	sample->read.scan_concurrency = mapping->options->scan_concurrency;
+	PG_TRY();
+	{
+		htable_fetch_open(fetch, &sample->read);
+		for (const rc_row *row; (row = htable_fetch_next(fetch)) != NULL;)
+			offer_row(sample, row);
+		htable_fetch_close(fetch, false);
+	}
+	PG_FINALLY();
+	{
+		htable_fetch_close(fetch, true);
+	}
+	PG_END_TRY();
+}
+
+static void
+sample_servers(KeySample *sample, const HtableDecoder *decoder, double pieces)
+{
+	bool		one_cell_suffices = sample->mapping->options->shape == HTABLE_SHAPE_ROW && sample->mapping->row_ttl == 0;
+
+	htable_unplanned_read(sample->connection, decoder, &sample->read);
+	if (sample->read.filter.len == 0)
+		sample->read.filter = one_cell_suffices ? htable_fetch_key_filter(sample->connection) : htable_fetch_no_values_filter(sample->connection);
+	if (!sample_regions(sample, pieces))
+		scan_keys(sample);
+}
+
+rc_bytes *
+htable_key_sample(const HtableDecoder *decoder, int n, int *nkeys)
+{
+	const HtableMapping *mapping = decoder->mapping;
+	double		pieces = (double) n * Max(mapping->options->salt_buckets, 1);
+	double		file_bytes = Max(Min(pieces * PLACES_PER_RANGE, MOST_BLOCKS) * BLOCK_BYTES, mapping->options->analyze_size);
+	KeySample	sample = {mapping,.stride = 1,.room = (int) Min(Max((int64) n * KEYS_PER_RANGE, LEAST_KEYS), MOST_KEYS)};
+
+	sample.keys = palloc_array(rc_bytes, sample.room);
+	sample.connection = htable_source_methods(mapping)->connect(mapping, GetUserId());
+	htable_session_own(sample.connection);
+	htable_phoenix_check_read(sample.connection, mapping, decoder->as_of.time_to);
+	htable_rights_check(sample.connection, mapping, false);
+	if (mapping->options->can->has_index)
+		htable_files_sample(sample.connection, decoder, file_bytes, offer_row, &sample, &sample.stats);
+	else
+		sample_servers(&sample, decoder, pieces);
+	htable_session_release_owned(sample.connection);
+	*nkeys = sample.nkeys;
+	return sample.keys;
+}
