@@ -80,7 +80,7 @@ sub stop
 sub session
 {
 	my ($self) = @_;
-	return DBI->connect("dbi:Pg:dbname=postgres;host=$self->{home};port=5432", 'postgres', '',
+	return DBI->connect("dbi:Pg:dbname=postgres;host=$self->{home};port=$self->{settings}{port}", 'postgres', '',
 		{ RaiseError => 1, PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0 });
 }
 

@@ -31,6 +31,7 @@ scripts_alone    servers,tools,htool  groups 1-alone and 1-alone-full of t/sched
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
+scale_out        servers              examples/scale-out on three PostgreSQL servers, by postgres_fdw and Spark
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved
 mixed_releases   servers              sessions of earlier releases beside this one, and the upgrade
 recovery         servers              the recipes of docs/recovery.md
@@ -55,7 +56,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|spark|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|spark|scale_out|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -129,6 +130,7 @@ suites_open_full() {
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
     suite_part spark suite_spark
+    suite_part scale_out suite_scale_out
     suite_part move_programs suite_move_programs
     suite_part mixed_releases suite_mixed_releases
     suite_part recovery suite_recovery
@@ -166,7 +168,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/spark|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/spark|full/scale_out|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
@@ -244,6 +246,23 @@ suite_spark() {
         TEST_PYTHON=$(venv_python "$needs") TEST_SPARK_AVRO=$CACHE/spark-avro-$version tests_queue 1 full/spark
     else
         test_left full/spark 0 1 $((SECONDS - begin))
+    fi
+}
+
+JDBC_JAR=/usr/share/java/postgresql.jar
+
+scale_out_packages_missing() {
+    [ -e "$JDBC_JAR" ] || echo libpostgresql-jdbc-java
+    venv_packages_missing
+}
+
+suite_scale_out() {
+    local needs=$ROOT/t/full/spark-requirements.txt begin=$SECONDS
+    PACKAGES_ALSO=scale_out_packages_missing packages_ensure
+    if (venv_ensure "$needs"); then
+        TEST_PYTHON=$(venv_python "$needs") TEST_JDBC_JAR=$JDBC_JAR tests_queue 1 full/scale_out
+    else
+        test_left full/scale_out 0 1 $((SECONDS - begin))
     fi
 }
 
