@@ -16,6 +16,7 @@ use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 use Bench::Compare;
+use Bench::Headlines;
 use Bench::Limits;
 use Bench::Plot;
 use Bench::Report;
@@ -74,6 +75,10 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 	local $Bench::Limits::regressions = 0;
 	is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
 		'the published page shows the recorded figures with the current limits');
+	my @sources = (text_of('../../README.md'), decode_json(text_of('latest.json')), text_of('writes.md'));
+	is(Bench::Headlines::readme(@sources), $sources[0], '... and so does the README');
+	local $Bench::Limits::LIMIT{'full scan / Java, loopback'} = 'at most 0.01';
+	like(Bench::Headlines::readme(@sources), qr/^\| full scan \| [\d.]+ \(beyond limit 0\.01\)/m, '... which marks a figure beyond its limit');
 }
 
 %Bench::Limits::LIMIT = ('q / Java, loopback' => 'at most 0.5', 'growth, loopback' => 'at most 4.6', rate => 'at least 100');

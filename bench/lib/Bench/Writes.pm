@@ -44,6 +44,8 @@ sub declare
 			. " score float8 OPTIONS (encoding 'binary')) SERVER near"
 			. " OPTIONS (table_name '@{[TABLE]}', family 'cf', insert_mode '$mode')");
 	}
+	$db->do(q{CREATE FOREIGN TABLE w_recommended (id text OPTIONS (column ':key') COLLATE "C", name text, age int, city text, score float8)}
+		. " SERVER near OPTIONS (table_name '@{[TABLE]}', family 'cf', write_mode 'transaction', encoding 'postgres', row_marker 'cf:_')");
 }
 
 # The sides: this machine's htable_fdw, and JVMs of their own.
@@ -67,13 +69,13 @@ sub empty
 # After it: what is in the table.
 sub contents
 {
-	my ($side, $name) = @_;
+	my ($side, $name, $table) = @_;
 	my (undef, $answer) = $name eq 'phoenix' ? $side->{phoenix}->perform('1 scan')
-		: $side->{fdw}->perform({ sql => 'SELECT count(name), sum(age), max(city), sum(score) FROM w_upsert' });
+		: $side->{fdw}->perform({ sql => 'SELECT count(name), sum(age), max(city), sum(score) FROM ' . ($table // 'w_upsert') });
 	return $answer;
 }
 
-my @NAMES = ('COPY, upsert mode', 'COPY, insert mode');
+my @NAMES = ('COPY, upsert mode', 'COPY, insert mode', 'COPY, recommended configuration');
 
 sub names { return @NAMES }
 
@@ -88,6 +90,15 @@ sub comparisons
 				phoenix => "1 upsert $file->{all}" ] },
 		{ name => $NAMES[1], %both,
 			sides => [ fdw => { copy => "COPY w_insert FROM '$file->{some}'" },
+				java => "1 insert $file->{some} @{[IN_FLIGHT]}" ] },
+		{ name => $NAMES[2], %both,
+			before => sub {
+				my ($side, $name) = @_;
+				empty($side, $name, $regions);
+				$side->{fdw}->db->do("SELECT public.htable_set_endpoint('near', '@{[TABLE]}', 'multirow')") if $name eq 'fdw';
+			},
+			answer => sub { contents(@_, $_[1] eq 'fdw' ? 'w_recommended' : ()) },
+			sides => [ fdw => { copy => "COPY w_recommended FROM '$file->{some}'" },
 				java => "1 insert $file->{some} @{[IN_FLIGHT]}" ] });
 }
 
