@@ -39,7 +39,10 @@ has_many_absent_columns(const rc_netrow *net)
 	return n > FEW_ABSENT_COLUMNS;
 }
 
-/* The other changes are left to the region server's clock, and their own conditions are enough. */
+/*
+ * Even a put at the region server's time is hidden by a concurrent cell with a later timestamp.  If a lookup finds such
+ * a cell, the put gets a timestamp.  So what goes on rejecting one without is a cell that the user cannot see.
+ */
 static bool
 needs_guard(const HtableRowChange *row, const rc_action *action)
 {
@@ -47,6 +50,8 @@ needs_guard(const HtableRowChange *row, const rc_action *action)
 
 	if (action->nmutations == 0 || row->unguarded || !htable_change_is_exact(net))
 		return false;
+	if (net->ncells > 0 && !rc_netrow_has_any_family(&net->absent) && row->refusals < HTABLE_GUARDED_TRIES)
+		return true;
 	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) || has_many_absent_columns(net);
 }
 

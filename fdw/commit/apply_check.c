@@ -12,7 +12,6 @@
 
 /* A row that holds when it is looked up, yet is rejected each time, is sent this often. */
 #define MOST_TRIES	20
-#define MOST_GUARDED_TRIES	8
 
 /* ---- conflicts ---- */
 
@@ -288,7 +287,7 @@ follow_cells(const HtableApply *apply, HtableRowChange *row, const HtableRowStat
 		return;
 	row->state = *state;
 	row->state.visible = row->current;
-	row->unguarded = row->contended = row->refusals >= MOST_GUARDED_TRIES;
+	row->unguarded = row->contended = row->refusals >= HTABLE_GUARDED_TRIES;
 }
 
 /* Rows that only put cells are written even if HBase denies their lookup. */

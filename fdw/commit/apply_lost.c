@@ -135,8 +135,12 @@ compare_row(void *ctx, int place, const rc_row *row)
 	HtableRowChange *change = list_nth(comparison->lost, place);
 
 	comparison->done[place] = rc_netrow_is_done(&change->net, row);
-	/* No guard keeps an old server from applying the change again, over what was written after its first attempt. */
-	if (change->one_cell && !comparison->done[place] && row != NULL && has_other_cell(change, row))
+
+	/*
+	 * No guard keeps an old server from applying the change again, over what was written after its first attempt.
+	 * Any server would insert a row again that is deleted after this lookup.
+	 */
+	if ((change->one_cell || htable_change_makes_row(change)) && !comparison->done[place] && row != NULL && has_other_cell(change, row))
 		change->overtaken = true;
 }
 

@@ -9,6 +9,9 @@
 
 #include "utils/timeout.h"
 
+/* After so many rejections, a change that can do without its guard is sent without it. */
+#define HTABLE_GUARDED_TRIES	8
+
 /* Copies bytes to *at, and advances that. */
 static inline rc_bytes
 htable_bytes_place(char **at, rc_bytes bytes)

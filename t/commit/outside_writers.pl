@@ -1,0 +1,65 @@
+# outside_writers.pl - what another program writes between a lookup of COMMIT and its write neither hides that write nor is undone by it.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableGate;
+use HTableTest qw(put release_is_before);
+use HTableTwins qw(outcome);
+use Test::More;
+
+my $t = HTableTest->begin('outside_writers');
+my ($db, $other) = map { $t->connect } 1, 2;
+my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
+my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $future = (time + 3600) * 1000;
+my $upsert = q{INSERT INTO t VALUES %s ON CONFLICT (k) DO UPDATE SET a = EXCLUDED.a, b = EXCLUDED.b};
+my ($one, $two) = (q{('@', 'mine', 'mine')}, q{('@', 'mine', 'mine'), ('@+', 'x', 'x')});
+my $case = 0;
+$t->make_server($db, 'gated', hosts => $gate->hosts);
+$db->do(q{LOAD 'htable_fdw'});
+$gate->watch(qw(ExecService Multi Mutate Get Scan));
+
+for my $kind (qw(plain atomic))
+{
+	my $table = $t->table($kind);
+	$t->htool("create\t$table\tcf", $kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
+	$db->do(qq{CREATE FOREIGN TABLE $_->[0] (k text OPTIONS (column ':key') COLLATE "C", a text, b text) SERVER $_->[1]
+		OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', write_mode 'transaction')}) for [qw(t gated)], [qw(seen hbase)];
+
+	# The rows are absent or old, so COMMIT at first leaves the timestamp to the region server.
+	my @forms = map { ([ absent => $_ ], [ old => $_ ]) } map { sprintf $upsert, $_ } $one, $two;
+	for my $form (@forms, [ old => q{UPDATE t SET a = 'mine', b = 'mine' WHERE k IN ('@', '@+')} ])
+	{
+		my ($state, $sql) = @{$form};
+		next if $state eq 'old' && release_is_before('2.3');
+		my ($key, $writes) = ('k' . ++$case, 0);
+		$t->htool(map { (put($table, $key, 'cf', $_, 'x', 1000), put($table, "$key+", 'cf', $_, 'x', 1000)) } qw(_ a b)) if $state eq 'old';
+		my ($error) = $gate->run($db, $sql =~ s/@/$key/gr, sub {
+			$t->htool(map { put($table, $key, 'cf', $_, 'theirs', $future) } 'a', $state eq 'absent' ? '_' : ()) if $_[3] =~ /mine/ && !$writes++;
+			return;
+		});
+		is($error . outcome($other, "SELECT a, b FROM seen WHERE k = '$key'") . " $writes", 'mine,mine 2',
+			"$kind table, $state row: a concurrent cell of the future does not hide $sql");
+	}
+
+	# The row is changed before COMMIT looks it up, and deleted before any second attempt arrives.
+	for my $sql ("INSERT INTO t VALUES $one", sprintf $upsert, $one)
+	{
+		my ($key, $writes, $changed) = ('k' . ++$case, 0, 0);
+		my ($error) = $gate->run($db, $sql =~ s/@/$key/gr, sub {
+			return 'answer' if $_[3] =~ /mine/ && !$writes++;
+			$t->htool(put($table, $key, 'cf', 'a', 'theirs')) if $writes && !$changed++;
+			$t->htool("delete\t$table\t$key\t-\t-\t-") if $writes > 1;
+			return;
+		});
+		is("$error $writes", '40003 1', "$kind table: a lost response and a later change do not repeat $sql");
+	}
+	$db->do('DROP FOREIGN TABLE t, seen');
+}
+
+$_->disconnect for $db, $other;
+$t->finish;
+done_testing();
