@@ -98,6 +98,7 @@ test_left() {
 test_show() {
     [ -f "$1" ] || return 0
     grep -E '^ *not ok |FAILED|[Ee]rror:|ERROR: |Assertion|AddressSanitizer' "$1" | sed -n '1,20p' >&2 || true
+    awk '/^not ok / && !/# TODO/ && !failed { failed = 1; next } failed { if (!/^#/ || ++shown > 40) exit; print }' "$1" >&2
     say "--- end of $1"
     tail -n 15 "$1" >&2 || true
 }
