@@ -17,7 +17,8 @@
 #include "pushdown.h"
 
 /* So many single strings beside a range, before a wider range takes them all in.  A bound has up to one for each byte. */
-#define MAX_BESIDE	256
+#define MAX_BESIDE			32
+#define MAX_BESIDE_TIGHT	256
 
 static HtableBytes
 head_of(HtableBytes b, size_t len)
@@ -93,7 +94,7 @@ compare_padded(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
  * it, or taken in up to the last of them.
  */
 static HtableRangeSet *
-before_bound(const HtableKeyPart *part, HtableBytes bound)
+before_bound(const HtableKeyPart *part, HtableBytes bound, int most)
 {
 	List	   *sets = list_make1(htable_ranges_compare(HTABLE_LT, bound));
 	HtableBytes last = bound;
@@ -109,10 +110,10 @@ before_bound(const HtableKeyPart *part, HtableBytes bound)
 		s = htable_bytes_join(head_of(bound, len), part->terminator);
 		if (n == 0 || htable_bytes_compare(s, last) > 0)
 			last = s;
-		if (n++ < MAX_BESIDE)
+		if (n++ < most)
 			sets = lappend(sets, htable_ranges_point(s));
 	}
-	return n > MAX_BESIDE ? htable_ranges_compare(HTABLE_LE, last) : htable_ranges_union(sets);
+	return n > most ? htable_ranges_compare(HTABLE_LE, last) : htable_ranges_union(sets);
 }
 
 /* Returns where the first terminator begins in a string that has one. */
@@ -130,14 +131,16 @@ static HtableRangeSet *
 from_bound(const HtableKeyPart *part, HtableBytes bound, bool inclusive)
 {
 	HtableRangeSet *set = htable_ranges_compare(HTABLE_GE, bound);
+	int			n = 0;
 
-	for (size_t len = 0; len < bound.len + !inclusive && set->nranges <= MAX_BESIDE; len++)
+	for (size_t len = 0; len < bound.len + !inclusive && n < MAX_BESIDE_TIGHT; len++)
 	{
 		HtableBytes s;
 
 		if (htable_bytes_compare(part->terminator, (HtableBytes) {bound.data + len, bound.len - len}) < 0)
 			continue;
 		s = htable_bytes_join(head_of(bound, len), part->terminator);
+		n++;
 		if (value_length(part, s) == len)
 			set = htable_ranges_intersect(set, htable_ranges_union(list_make2(htable_ranges_compare(HTABLE_LT, s),
 																			  htable_ranges_compare(HTABLE_GT, s))));
@@ -148,14 +151,14 @@ from_bound(const HtableKeyPart *part, HtableBytes bound, bool inclusive)
 /*
  * A terminator that sorts below all bytes of values keeps their order.  With
  * any other, values up to a bound are found as before_bound says, and those behind
- * it as from_bound does.  (A superset, where MAX_BESIDE is exceeded.)
+ * it have strings behind it, as have some that are before it.  (A superset.)
  *
  * A value b that holds a terminator is in no key.  Values are on the same side
  * of b as of its head up to and with the first terminator, since none begins
  * with that.
  */
 static HtableRangeSet *
-compare_terminated(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
+compare_terminated(const HtableKeyPart *part, HtableCompare op, HtableBytes b, bool tight)
 {
 	HtableBytes t = part->terminator;
 	HtableBytes s = htable_bytes_join(b, t);
@@ -169,8 +172,8 @@ compare_terminated(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
 	if (part->keeps_order)
 		return possible ? htable_ranges_compare(op, s) : htable_ranges_compare(with_head(op), bound);
 	if (op == HTABLE_GE || op == HTABLE_GT)
-		return from_bound(part, bound, op == HTABLE_GE);
-	before = before_bound(part, bound);
+		return tight ? from_bound(part, bound, op == HTABLE_GE) : htable_ranges_compare(HTABLE_GE, bound);
+	before = before_bound(part, bound, tight ? MAX_BESIDE_TIGHT : MAX_BESIDE);
 	if (op == HTABLE_LE && possible)
 		before = htable_ranges_union(list_make2(before, htable_ranges_point(s)));
 	return before;
@@ -187,7 +190,7 @@ equal_prefixed(const HtableKeyPart *part, HtableBytes b)
 }
 
 HtableRangeSet *
-htable_ranges_part_compare(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
+htable_ranges_part_compare(const HtableKeyPart *part, HtableCompare op, HtableBytes b, bool tight)
 {
 	switch (part->end)
 	{
@@ -198,7 +201,7 @@ htable_ranges_part_compare(const HtableKeyPart *part, HtableCompare op, HtableBy
 		case HTABLE_PART_PADDED:
 			return compare_padded(part, op, b);
 		case HTABLE_PART_TERMINATED:
-			return compare_terminated(part, op, b);
+			return compare_terminated(part, op, b, tight);
 		case HTABLE_PART_PHOENIX:
 			return htable_phoenix_compare(part, op, b);
 		case HTABLE_PART_PREFIXED:

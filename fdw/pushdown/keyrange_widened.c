@@ -18,7 +18,7 @@ compare_number(const HtableKeyPart *part, HtableCompare op, int64 number)
 	Datum		value = NumericGetDatum(int64_to_numeric(number));
 
 	if (part->column->codec->key_order == HTABLE_KEY_BYTES)
-		return htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value));
+		return htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value), false);
 	return htable_pushdown_compare(part->column, op, value, NUMERICOID);
 }
 

@@ -68,6 +68,7 @@ typedef struct HtableValues
 	Datum	   *values;
 	bool	   *nulls;
 	Oid		   *types;
+	bool		tight;			/* A bound of a terminated key part may take a range for each of its bytes. */
 } HtableValues;
 
 /* ---- keyrange_part.c: byte ranges of the parts of a key ---- */
@@ -78,7 +79,7 @@ typedef struct HtableValues
  * bytes are the value's own.
  */
 extern HtableRangeSet *htable_ranges_part_compare(const HtableKeyPart *part, HtableCompare op,
-												  HtableBytes b);
+												  HtableBytes b, bool tight);
 extern HtableRangeSet *htable_ranges_part_prefix(const HtableKeyPart *part, HtableBytes prefix);
 
 /* ---- keyrange_phoenix.c: the same of parts that end by Phoenix's separators ---- */
@@ -168,6 +169,9 @@ extern bool htable_pushdown_times(List *conds, const HtableColumn *timestamp,
 
 /* More ranges than these are not made of lists on several parts: later ones are left. */
 #define HTABLE_KEY_RANGES_MAX	10000
+
+/* Do the conditions compare so few single values that their bounds may be tight? */
+extern bool htable_pushdown_has_few_values(const List *conds, const HtableMapping *mapping);
 
 /* Keys for which every condition of the list may hold. */
 extern HtableRangeSet *htable_pushdown_ranges(List *conds, const HtableMapping *mapping,

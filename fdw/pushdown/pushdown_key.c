@@ -38,7 +38,7 @@ both_ends(const HtableRange *range)
 }
 
 static HtableRangeSet *
-compare_ranges(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type)
+compare_ranges(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type, bool tight)
 {
 	HtableKeyOrder order = part->column->codec->key_order;
 	HtableRangeSet *set;
@@ -47,12 +47,12 @@ compare_ranges(const HtableKeyPart *part, HtableCompare op, Datum value, Oid typ
 		return htable_widened_compare(part, op, value, type);
 	value = htable_pushdown_own(part->column, &op, value, type);
 	if (order == HTABLE_KEY_BYTES)
-		set = htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value));
+		set = htable_ranges_part_compare(part, op, htable_pushdown_bytes(part->column, value), tight);
 	else
 		set = htable_pushdown_compare(part->column, op, value, type);
 	/* A format of varying width gives at most one string, which still lacks what ends the part. */
 	if (part->column->codec->counting != NULL && part->column->codec->width == 0 && set->nranges > 0)
-		return htable_ranges_part_compare(part, op, set->ranges[0].lower);
+		return htable_ranges_part_compare(part, op, set->ranges[0].lower, tight);
 	if (op != HTABLE_EQ || htable_ranges_are_points(set) || !htable_keypart_equality_fixes(part))
 		return set;
 	/* the plan relies on single strings: rows would come that conditions on later parts leave out */
@@ -72,8 +72,9 @@ any_ranges(const HtableKeyPart *part, HtableCompare op, Datum array)
 
 	for (int i = 0; i < n; i++)
 	{
+		CHECK_FOR_INTERRUPTS();
 		if (!nulls[i])
-			sets = lappend(sets, compare_ranges(part, op, elements[i], type));
+			sets = lappend(sets, compare_ranges(part, op, elements[i], type, false));
 	}
 	return htable_ranges_union(sets);
 }
@@ -98,7 +99,7 @@ truncated_ranges(const HtableKeyPart *part, const List *cond, Datum value, Oid t
 		for (int upper = 0; upper < 2; upper++)
 		{
 			if (htable_truncated_bound(part->column, cond, elements[i], type, upper, &bound))
-				set = htable_ranges_intersect(set, compare_ranges(part, upper ? HTABLE_LT : HTABLE_GE, bound, getBaseType(part->column->typid)));
+				set = htable_ranges_intersect(set, compare_ranges(part, upper ? HTABLE_LT : HTABLE_GE, bound, getBaseType(part->column->typid), false));
 		}
 		sets = lappend(sets, set);
 	}
@@ -128,7 +129,7 @@ like_ranges(const HtableKeyPart *part, Datum value)
 	literal = htable_pushdown_like_head(value, &head);
 	value = PointerGetDatum(cstring_to_text_with_len(head.data, head.len));
 	if (literal)
-		return compare_ranges(part, HTABLE_EQ, value, part->column->typid);
+		return compare_ranges(part, HTABLE_EQ, value, part->column->typid, false);
 	return prefix_ranges(part, value);
 }
 
@@ -202,7 +203,7 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 		return truncated_ranges(part, cond, values->values[place], values->types[place]);
 	if (tag == HTABLE_COND_ANY)
 		return any_ranges(part, intVal(lsecond(cond)), values->values[place]);
-	return compare_ranges(part, intVal(lsecond(cond)), values->values[place], values->types[place]);
+	return compare_ranges(part, intVal(lsecond(cond)), values->values[place], values->types[place], values->tight);
 }
 
 /* ---- all parts ---- */
@@ -496,6 +497,34 @@ bool
 htable_pushdown_is_all(const HtableRangeSet *set, const HtableMapping *mapping)
 {
 	return htable_ranges_same(set, htable_ranges_keys(htable_ranges_prefix(mapping->key_prefix)));
+}
+
+/* Counts the values of the conditions from the given one on.  One that may have a list counts as the limit of ranges. */
+static double
+count_values(const List *conds, int first)
+{
+	double		n = 0;
+
+	for (int i = first; i < list_length(conds); i++)
+	{
+		const List *cond = list_nth(conds, i);
+		HtableCondTag tag = intVal(linitial(cond));
+
+		if (tag == HTABLE_COND_PART || tag == HTABLE_COND_AND || tag == HTABLE_COND_OR)
+			n += count_values(cond, tag == HTABLE_COND_PART ? 2 : 1);
+		else if (tag == HTABLE_COND_COMPARE || tag == HTABLE_COND_PREFIX || tag == HTABLE_COND_LIKE)
+			n++;
+		else if (tag != HTABLE_COND_NULL && tag != HTABLE_COND_NOT_NULL && tag != HTABLE_COND_NOTHING && tag != HTABLE_COND_COMPUTED)
+			n += HTABLE_KEY_RANGES_MAX;
+	}
+	return n;
+}
+
+/* Each end of a range over all parts compares each part twice. */
+bool
+htable_pushdown_has_few_values(const List *conds, const HtableMapping *mapping)
+{
+	return count_values(conds, 0) <= 4 * mapping->nkeys;
 }
 
 Bitmapset *

@@ -14,7 +14,7 @@ HtableValues
 htable_request_values(const HtableScanDesc *desc)
 {
 	ExprContext *econtext = desc->node->ss.ps.ps_ExprContext;
-	HtableValues values;
+	HtableValues values = {0};
 	ListCell   *lc;
 	int			i = 0;
 
@@ -142,6 +142,17 @@ check_read(HtableScanDesc *desc, const HtableRequest *request)
 	htable_past_check(desc->connection, mapping, &request->as_of);
 }
 
+/* Tight bounds cost too much if outer rows or lists multiply their ranges. */
+static HtableRangeSet *
+ranges_of_conditions(const HtableScanDesc *desc, HtableValues values)
+{
+	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
+	const Plan *plan = desc->node->ss.ps.plan;
+
+	values.tight = (plan->parallel_aware || bms_is_empty(plan->extParam)) && htable_pushdown_has_few_values(conds, desc->mapping);
+	return htable_pushdown_ranges(conds, desc->mapping, &values);
+}
+
 /* In a parallel scan, the leader has resolved the ranges and checked the read for all processes. */
 static void
 resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
@@ -159,7 +170,7 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 	/* An outdated type can make a request look empty. */
 	htable_phoenix_check_read(desc->connection, mapping, request->as_of.time_to > 0 ? request->as_of.time_to : PG_INT64_MAX);
 	if (!is_given)
-		request->ranges = htable_pushdown_ranges(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS), mapping, &request->values);
+		request->ranges = ranges_of_conditions(desc, request->values);
 	/* Probes that have found nothing were reads, too. */
 	if (!request->is_empty && (request->ranges->nranges > 0 || (is_given && htable_plan_item(desc, HTABLE_PRIVATE_SKIP) != NULL)))
 	{

@@ -23,7 +23,7 @@
 #include "utils/typcache.h"
 
 /* A range with more than so many times its share is not of similar size. */
-#define MOST_SHARES		2.0
+#define MOST_SHARES		1.5
 
 PG_FUNCTION_INFO_V1(htable_key_ranges);
 

@@ -23,7 +23,7 @@
 #define BLOCK_BYTES			65536.0
 #define MOST_BLOCKS			16384
 
-/* Sizes of regions include deleted cells and other families, so a table of up to so many times analyze_size is scanned. */
+/* Sizes of regions include deleted cells, so a table of up to so many times analyze_size is scanned. */
 #define SCANNED_SIZES		128
 
 /* Whole regions will do if each range gets at least so many of each bucket.  None then exceeds 1.5 shares. */
@@ -149,7 +149,17 @@ sample_runs(KeySample *sample, List *regions, double least_bytes)
 		htable_raise(sample->connection, sample->mapping->table_name, &err);
 }
 
-/* Returns false if the table is small, or its regions are too large for so many pieces. */
+static bool
+declares_all_families(const KeySample *sample)
+{
+	rc_net_families declared = htable_declared_families(sample->mapping);
+	rc_error	err;
+	const HtableFamilies *families = htable_families_now(sample->connection, sample->mapping->table_name, HTABLE_ANALYZE_PATIENCE, &err);
+
+	return declared.all || (families != NULL && (size_t) families->n == declared.n);
+}
+
+/* Returns false if the table is small, its regions are too large for so many pieces, or their sizes include other families. */
 static bool
 sample_regions(KeySample *sample, double pieces)
 {
@@ -165,7 +175,8 @@ sample_regions(KeySample *sample, double pieces)
 		total += region->least;
 		largest = Max(largest, region->most);
 	}
-	if (total <= (double) SCANNED_SIZES * sample->mapping->options->analyze_size || largest * REGIONS_PER_RANGE > total / pieces)
+	if (total <= (double) SCANNED_SIZES * sample->mapping->options->analyze_size || largest * REGIONS_PER_RANGE > total / pieces ||
+		!declares_all_families(sample))
 		return false;
 	sample_runs(sample, regions, total / pieces / PLACES_PER_RANGE);
 	return true;

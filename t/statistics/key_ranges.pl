@@ -220,6 +220,10 @@ declare('far', 'k int, n int', "table_name '$salted', encoding 'binary', key 'k'
 $db->do('INSERT INTO far SELECT i * abs(i), i FROM generate_series(-2000, 7999) AS i');
 cmp_ok(max(sizes('far', 8)), '<', 1300, 'ranges are of similar size if there are more keys than the sample holds');
 
+declare('far', q{a int, b text OPTIONS (column ':key', terminator '|') COLLATE "C", c int, n int}, "table_name '$table', key_prefix 'lists#', encoding 'binary', key 'a, b, c'");
+$db->do(q{INSERT INTO far SELECT a, repeat(b, 40), 1, 1 FROM generate_series(1, 400) AS a, unnest(ARRAY['a', 'c']) AS b});
+is(rows_sent('far', 'a IN (' . join(', ', 1 .. 400) . q{) AND b >= repeat('b', 40)}), 400, 'a long bound of a terminated part still applies beside a list');
+
 # ---- refusals ----
 
 for my $kind (@unsorted)
@@ -232,6 +236,7 @@ like(failure(q{'far', 2}) . $db->errstr, qr/^0A000.*no key column/s, 'so is a ta
 declare('far', q{a int, b int OPTIONS (encoding 'text'), n int}, $plain =~ s/plain#/text#/r);
 $db->do('INSERT INTO far TABLE plain');
 like(messages_of($db, q{SELECT htable_key_ranges('far', 4)}), qr/WARNING: +about 91%.*column "b"/s, 'a later part that prevents similar sizes gets a warning');
+like(messages_of($db, q{SELECT htable_key_ranges('far', 2)}), qr/WARNING: +about 91%/, '... also for two ranges');
 declare('far', 'k text', q{table_name 'tap_key_ranges_missing', key 'k'});
 my %states = (q{'plain', 0} => '22023', q{'plain', NULL} => '22004', 'NULL, 2' => '22004', q{'near', 2} => '42809',
 	q{'remote.far', 2} => '42809', '1, 2' => '42P01', q{'far', 2} => 'HV00R');

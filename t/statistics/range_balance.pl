@@ -62,6 +62,10 @@ for my $design (@designs)
 	{
 		$db->do(q{ALTER FOREIGN TABLE live OPTIONS (analyze_size '64kB')});
 		cmp_ok(check_ranges('live', 'many regions of different sizes'), '<', ROWS, '... the keys are not scanned');
+		$db->do("SELECT htable_alter_family('hbase', '$table', 'add', 'sparse'); ALTER FOREIGN TABLE live OPTIONS (SET family 'sparse')");
+		$db->do(q{INSERT INTO live SELECT CASE WHEN i % 10 > 0 THEN 'ff' ELSE '' END || md5(i::text), 'v' FROM generate_series(1, 2000) AS i});
+		is(max(map { $db->selectrow_array("SELECT count(*) FROM live WHERE $_") } @{ $db->selectcol_arrayref(q{SELECT htable_key_ranges('live', 4)}) }),
+			500, '... unless the sizes include an undeclared family');
 	}
 	$t->htool("drop\t$table");
 }
