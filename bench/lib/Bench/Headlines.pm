@@ -39,7 +39,7 @@ sub exact_writes
 {
 	my ($page) = @_;
 	my ($line) = $page =~ /^\| transaction with the endpoint (.*)/m or die "the results lack writes with the endpoint\n";
-	my ($insert, $update, undef, $delete) = $line =~ /\| ([\d.]+)/g;
+	my ($insert, $update, undef, $delete) = map { s/ \(limit .*//r =~ s/\*\*regression\*\*:/beyond/r } $line =~ /\| ([^|]+) /g;
 	return "In mode `transaction` with the endpoint, a large INSERT takes $insert, UPDATE $update and DELETE $delete"
 		. " [times as long as plain Puts](bench/results/writes.md).\n";
 }
