@@ -223,7 +223,8 @@ supply_column(HtableFileRead *read, Supply *supply)
 		convert(read, supply);
 	if (has_own && column->prunes && !agrees(supply, att, own))
 		report_conflict(ERROR, supply, "Directories were skipped by this column, because other records lack the field. htable_fdw.enable_file_filter turns that off.");
-	if (has_own && supply->first_own.isnull)
+	/* The file's first value has been tested already. */
+	if (has_own && (supply->first_own.isnull || own.isnull || !datum_image_eq(own.value, supply->first_own.value, att->attbyval, att->attlen)))
 		doubt_position(read, *supply, att, own);
 	if (supply->first_own.isnull && !own.isnull)
 	{

@@ -230,7 +230,8 @@ is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
 	/* Java writes all digits of a double precision value, and no plus sign. */
 	if (spelling != HTABLE_SPELLED_BY_ANYONE || memchr(text.data + 1, '+', text.len - 1) == NULL)
 		return places > DOUBLE_DIGITS && digits > 2;
-	return places >= SPREADSHEET_DIGITS || digits == PRINTF_DIGITS || (digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
+	return places >= SPREADSHEET_DIGITS || (digits > 2 && digits <= PRINTF_DIGITS && places > PRINTF_DIGITS) ||
+		(digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
 }
 
 /* Rewrites 1961.0 or 1.961e3 as 1961.  Text that is no number stays, for the codec to refuse. */
@@ -459,12 +460,13 @@ dropped_part(const HtableFileType *type, rc_bytes text)
 
 	if (type->with_zone != NULL && has_other_zone(type, text))
 		return "has a time zone";
-	if (ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype, MAXDATEFIELDS, &n) != 0 || n < 2)
+	if (type->base == TIMESTAMPOID ||
+		ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype, MAXDATEFIELDS, &n) != 0 || n < 2)
 		return NULL;
 	if (type->base == DATEOID)
 		return compat_decode_date_time(field, ftype, n, &dtype, &tm, &fsec, &zone) == 0 && dtype == DTK_DATE &&
 			(tm.tm_hour != 0 || tm.tm_min != 0 || tm.tm_sec != 0 || fsec != 0) ? "has a time of day" : NULL;
-	return type->base != TIMESTAMPOID && ftype[0] == DTK_DATE ? "has a date" : NULL;
+	return ftype[0] == DTK_DATE ? "has a date" : NULL;
 }
 
 /* Takes the next part of the text form of an array, range or composite value, without its quotes, and its separator. */

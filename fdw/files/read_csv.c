@@ -517,8 +517,6 @@ csv_begin(HtableFileRead *read)
 	reader->nfields = -1;
 	reader->fields = palloc(table->nfields * sizeof(rc_bytes));
 	reader->sources = palloc(table->nfields * sizeof(int));
-	for (int i = 0; i < table->nfields; i++)
-		reader->sources[i] = i;
 	if (table->options->header != HTABLE_HEADER_OFF)
 		read_header(read, reader);
 	else if (table->nfields > 0)

@@ -225,7 +225,7 @@ take_joined(HtableFileRead *read, JsonReader *reader)
 		!htable_json_split((rc_bytes) {(const uint8 *) text->at, len}, &reader->members, &ignored, &bad))
 	{
 		for (Size i = 0; i < len && len > SHORT_LINE; i++)
-			reader->broken_until = Max(reader->broken_until, text->line) + (text->at[i] == '\n');
+			reader->broken_until = Max(reader->broken_until, text->line) + (text->at[i] == '\n' || (text->at[i] == '\r' && text->at[i + 1] != '\n'));
 		return false;
 	}
 	read->record = htable_text_take(text, len);

@@ -84,6 +84,7 @@ check('a value with a line end does not make an older file', 'a.csv', "1\x01a\nb
 	qr/^~\|~\|~ ~\|~\|~ 2\|b\|c WARNING/);
 check('... nor does another delimiter', 'a.csv', "2\tc\n3\te\n", 'id text, t text, u text', $hive, qr/^22P04 .*has 1 field/);
 check("a field that replaces a partition's value gets a warning", 'd=5/a.csv', "1\x01a\x019\n", "$two, d int", $hive, qr/^1\|a\|9 WARNING.*by its position/);
+check('... also after an equal one', 'd=5/a.csv', "1\x01a\x015\n2\x01b\x019\n", "$two, d int", $hive, qr/^1\|a\|5 2\|b\|9 WARNING.*by its position/);
 check('... unless it is equal', 'd=5/a.csv', "1\x01a\x015\n", "$two, d int", $hive, '1|a|5');
 
 # ---- JSON ----
@@ -102,6 +103,7 @@ check("$_->[1] as $_->[0]", 'a.csv', qq(v\n"$_->[1]"\n), "v $_->[0]", '', $_->[2
 	[ 'tsrange', '[2026-01-01 10:00+07,)', qr/^22007 .*time zone/ ], [ 'time', '10:00+07', qr/^22007 .*time zone/ ],
 	[ 'time', '2026-01-01 10:00', qr/^22007 .*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
 	[ 'bigint', '3.17101E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1.0E11', '100000000000' ],
+	[ 'bigint', '1.2346e+09', qr/^22P02 .*rounded/ ],
 	[ 'bigint', '1.23457e+09', qr/^22P02 .*rounded/ ], [ 'time', '100000+07', qr/^22007 .*time zone/ ], [ 'time', '10:00 Etc/UTC', '10:00:00' ],
 	[ 'timestamp[]', '{20260101T100000+07}', qr/^22007 .*time zone/ ], [ 'date[]', '{""Jan 1, 2026 10:00""}', qr/^22007 .*time of day/ ],
 	[ 'stay', '(2026-01-01 10:00,)', qr/^22007 .*time of day/ ], [ 'stay[]', '{""(,2026-01-01 10:00+07)""}', qr/^22007 .*time zone/ ],
