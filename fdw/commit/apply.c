@@ -61,6 +61,21 @@ row_lost(void *ctx, uint64 number, const rc_result *result)
 	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED;
 }
 
+/* Except through the endpoint, a guard needs the permission to read, which an upsert can do without. */
+static bool
+row_denied(void *ctx, uint64 number)
+{
+	HtableApply *apply = ctx;
+	HtableRowChange *row = row_of(apply, number);
+
+	if (row->unguarded || !row->net.exact || rc_netrow_has_conditions(&row->net) || row->stamped_at != 0 ||
+		(apply->by_region && htable_sender_may_join(apply->sender)))
+		return false;
+	row->unguarded = true;
+	htable_row_set_outcome(row, RC_REFUSED);
+	return true;
+}
+
 static List *
 rows_with_outcome(const HtableApply *apply, HtableRowOutcome one, HtableRowOutcome other)
 {
@@ -321,7 +336,7 @@ htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *ta
 		*apply = MemoryContextAlloc(owner, sizeof(HtableApply));
 		**apply = (HtableApply) {
 			policy, sender, htable_sender_connection(sender), table_name, durability, owner, htable_sender_phoenix(sender),
-			.window_listener = {*apply,.applied = row_applied,.refused = row_refused,.lost = row_lost,.has_older_form = true},
+			.window_listener = {*apply,.applied = row_applied,.refused = row_refused,.lost = row_lost,.denied = row_denied,.has_older_form = true},
 			.stream_listener = {*apply,.applied = streamed_result,.refused = streamed_refused,.has_older_form = true}
 		};
 	}

@@ -75,6 +75,7 @@ typedef struct HtableRowChange
 	bool		may_be_stale;	/* `state` is older than a lookup just before the write would be. */
 	bool		unguarded;		/* HBase does not test that the cells of `state` keep their timestamps. */
 	int64		stamped_at;		/* Time of a change that is written belatedly, beneath newer ones; otherwise 0. */
+	const rc_net_name *sentinel;	/* As in HtableWriter, or NULL. */
 
 	/* Only for a change that its statement sends. */
 	const HtableListener *listener; /* Receiver of a conflict, which gets `number`. */
@@ -88,6 +89,7 @@ typedef struct HtableRowChange
 	/* The engine's own fields, which begin as zero. */
 	HtableRowOutcome outcome;
 	int			refusals;
+	int			vain_refusals;	/* Those after which the lookup found none of the rejected rows changed. */
 	int64		deleted_at;		/* Least timestamp of the markers that delete a row of Phoenix. */
 	uint64		joint_call;		/* As in rc_result. */
 	const HtableRowState *found;	/* Result of a lookup that has yet to be checked, or NULL. */
@@ -132,6 +134,7 @@ typedef struct HtableApply
 	MemoryContext context;
 	HtableIndexWrites *phoenix; /* The sender's. */
 	int			references;
+	bool		saw_change;		/* A lookup after a rejection has found a row changed. */
 	rc_scanner_stats lookups;
 
 	/* The window of htable_apply_start. */

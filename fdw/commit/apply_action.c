@@ -40,8 +40,8 @@ has_many_absent_columns(const rc_netrow *net)
 }
 
 /*
- * Even a put at the region server's time is hidden by a concurrent cell with a later timestamp.  If a lookup finds such
- * a cell, the put gets a timestamp.  So what goes on rejecting one without is a cell that the user cannot see.
+ * Even a put at the region server's time is hidden by a concurrent cell with a later timestamp.  But if lookups
+ * never find what rejects its guard, that is a cell which the user cannot see.
  */
 static bool
 needs_guard(const HtableRowChange *row, const rc_action *action)
@@ -50,7 +50,7 @@ needs_guard(const HtableRowChange *row, const rc_action *action)
 
 	if (action->nmutations == 0 || row->unguarded || !htable_change_is_exact(net))
 		return false;
-	if (net->ncells > 0 && !rc_netrow_has_any_family(&net->absent) && row->refusals < HTABLE_GUARDED_TRIES)
+	if (net->ncells > 0 && !rc_netrow_has_any_family(&net->absent) && row->vain_refusals < HTABLE_GUARDED_TRIES)
 		return true;
 	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) || has_many_absent_columns(net);
 }
@@ -125,6 +125,13 @@ test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netro
 		check = htable_cell_check_choose(net, &row->current);
 	else
 		check.condition = htable_condition_of_change(net, seen, guarded && (!row->one_cell || seen->ncells == 0));
+	/* The guard of an absent row tests one column, and only the sentinel is in every concurrent insert. */
+	if (check.condition.kind == RC_CONDITION_ABSENT && net->ncompared == 0 && row->sentinel != NULL && row->sentinel->family.len > 0 &&
+		rc_net_find_cell(net, row->sentinel->family, row->sentinel->qualifier) != NULL)
+	{
+		check.condition.family = row->sentinel->family;
+		check.condition.qualifier = row->sentinel->qualifier;
+	}
 	htable_condition_limit(&check.condition, row->since);
 	return check.condition.kind == RC_CONDITION_NONE && net->nversions > 0 ? test_versions(apply, net, row->one_cell) : check;
 }

@@ -248,14 +248,16 @@ has_new_timestamp(const HtableRowChange *row)
 
 /* Takes the state of the lookup, and raises 55000 if it would hide what the change writes. */
 static void
-follow_row(const HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
+follow_row(HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
 {
 	const rc_netrow *net = &row->net;
+	bool		is_unchanged = row->refusals > 0 && state->newest_marker == row->state.newest_marker &&
+		row->current.ncells == row->state.visible.ncells && !has_new_timestamp(row);
 	int64		by;
 
+	apply->saw_change |= !is_unchanged;
 	/* Only cells that the user cannot see make a guard reject an unchanged row so often. */
-	if (row->refusals == MOST_TRIES - 1 && !relies_on_row(net) && state->newest_marker == row->state.newest_marker &&
-		row->current.ncells == row->state.visible.ncells && !has_new_timestamp(row))
+	if (row->refusals == MOST_TRIES - 1 && !relies_on_row(net) && is_unchanged)
 		row->unguarded = true;
 	row->state = *state;
 	row->state.visible = row->current;
@@ -573,11 +575,13 @@ htable_apply_recheck(HtableApply *apply, List *refused)
 	get.references = true;
 	get.take = take_references;
 	htable_row_states(&get, 0, &apply->lookups);
+	apply->saw_change = false;
 	check_rows(apply, refused, false);
 	foreach(lc, refused)
 	{
 		HtableRowChange *row = lfirst(lc);
 
+		row->vain_refusals += !apply->saw_change;
 		if (row->outcome == HTABLE_ROW_REFUSED)
 			row->outcome = HTABLE_ROW_SENT;
 		if (row->listener != NULL)

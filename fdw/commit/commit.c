@@ -117,7 +117,7 @@ read_rows(const Commit *commit, int most)
 	rows.are_last = rows.n < most;
 	rows.changes = palloc(sizeof(HtableRowChange) * rows.n);
 	for (int i = 0; i < rows.n; i++)
-		rows.changes[i] = (HtableRowChange) {rows.seen[i].key, rows.seen[i].writer->relid, rows.seen[i].net, HTABLE_NO_STATE};
+		rows.changes[i] = (HtableRowChange) {rows.seen[i].key, rows.seen[i].writer->relid, rows.seen[i].net, HTABLE_NO_STATE,.sentinel = &rows.seen[i].writer->sentinel};
 	return rows;
 }
 

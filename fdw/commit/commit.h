@@ -125,7 +125,7 @@ extern rc_filter *htable_filter_list(bool must_pass_all, const List *filters);
 typedef struct HtableGuard
 {
 	List	   *filters;		/* rc_filter that drop the whole row or nothing */
-	List	   *present;		/* rc_bytes: the families in which they demand a cell */
+	List	   *present;		/* rc_net_cell: the written columns in which they demand a cell */
 } HtableGuard;
 
 /*

@@ -148,7 +148,7 @@ is_implied(const rc_net_families *families, const rc_netrow *net, const HtableGu
 	}
 	foreach(lc, guard->present)
 	{
-		if (rc_netrow_has_family(families, *(const rc_bytes *) lfirst(lc)))
+		if (rc_netrow_has_family(families, ((const rc_net_cell *) lfirst(lc))->family))
 			return true;
 	}
 	return false;
@@ -219,6 +219,13 @@ condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, i
 	if (filters == NIL && unproven == NULL && n > 0)
 		return htable_condition_columns_are(columns, n);
 	filters = lappend(add_columns(filters, columns, n), rc_filter_columns_after(host, 0));
+	/* checkAndMutate raises the server's time to that of the first cell that passes, so that must not be an unrelated one. */
+	if (guard.present != NIL && unproven == NULL && n < MANY_CELLS)
+	{
+		const rc_net_cell *cell = linitial(guard.present);
+
+		filters = lappend(filters, rc_filter_of_one_time(host, cell->family, cell->qualifier));
+	}
 	return all_must_pass(unproven != NULL ? add_families(filters, unproven) : filters);
 }
 

@@ -125,7 +125,7 @@ guard_columns(HtableGuard *guard, const Family *family, int64 since)
 			tests = lappend(tests, rc_filter_timestamps(host, &times[i], 1));
 			guard->filters = lappend(guard->filters,
 									 rc_filter_column_exists(host, family->name, family->written[i].qualifier, true));
-			guard->present = lappend(guard->present, (void *) &family->written[i].family);
+			guard->present = lappend(guard->present, (void *) &family->written[i]);
 		}
 		guard->filters = lappend(guard->filters, every_cell_of(family->name, tests));
 	}

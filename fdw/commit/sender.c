@@ -300,7 +300,8 @@ take_results(HtableSender *sender)
 			case RC_FAILED:
 				if (result->too_old && listener->has_older_form)
 					take_refusal(sender, listener, result);
-				else
+				else if (result->error->status != RC_ACCESS_DENIED || listener->denied == NULL ||
+						 !listener->denied(listener->ctx, result->tag & (MAX_NUMBER - 1)))
 					fail(sender, result->error);
 				break;
 			case RC_NOT_SENT:

@@ -32,6 +32,9 @@ typedef struct HtableListener
 	 */
 	bool		(*lost) (void *ctx, uint64 number, const rc_result *result);
 
+	/* HBase has denied the action.  Returns whether the statement goes on; NULL means that it fails. */
+	bool		(*denied) (void *ctx, uint64 number);
+
 	/* Takes the result of an action that wanted one (rc_action.want_result).  It may not raise. */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
 

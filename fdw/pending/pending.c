@@ -384,6 +384,8 @@ keep_writing(HtablePending *pending, const HtableWriter *writer)
 	caller = MemoryContextSwitchTo(xact.context);
 	writing = palloc0(sizeof(HtableWriting));
 	writing->writer = *writer;
+	if (writer->sentinel.family.len > 0)
+		writing->writer.sentinel = (rc_net_name) {htable_bytes_copy(writer->sentinel.family), htable_bytes_copy(writer->sentinel.qualifier)};
 	writing->place = list_length(pending->writings);
 	pending->writings = lappend(pending->writings, writing);
 	MemoryContextSwitchTo(caller);

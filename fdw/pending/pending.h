@@ -190,6 +190,7 @@ typedef struct HtableWriter
 	rc_durability durability;
 	bool		only_locks;		/* the row is relied on, and not changed */
 	bool		of_phoenix;		/* Phoenix's catalog is consulted for the foreign table. */
+	rc_net_name sentinel;		/* Column that every row has; its family is empty if there is none. */
 } HtableWriter;
 
 /* The changes of one HBase table. */

@@ -213,6 +213,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 	{
 		HtableWriter writer = {modify->userid, mapping->relid, mapping->options->durability,.of_phoenix = modify->apply->phoenix->valid_until != 0};
 
+		writer.sentinel = (rc_net_name) {modify->sentinel.family, modify->sentinel.qualifier};
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key, &change->net, added);
 		if (change->state_is_complete && !empties_more)
 			htable_commit_saw(&change->state);

@@ -22,12 +22,21 @@ $t->make_server($db, 'gated', hosts => $gate->hosts);
 $db->do(q{LOAD 'htable_fdw'});
 $gate->watch(qw(ExecService Multi Mutate Get Scan));
 
+# Writes two rows with old timestamps, and returns the first key.  The second has a "+" appended.
+sub old_rows
+{
+	my ($table) = @_;
+	my $key = 'k' . ++$case;
+	$t->htool(map { (put($table, $key, 'cf', $_, 'x', 1000), put($table, "$key+", 'cf', $_, 'x', 1000)) } qw(a b z));
+	return $key;
+}
+
 for my $kind (qw(plain atomic))
 {
 	my $table = $t->table($kind);
 	$t->htool("create\t$table\tcf", $kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
 	$db->do(qq{CREATE FOREIGN TABLE $_->[0] (k text OPTIONS (column ':key') COLLATE "C", a text, b text) SERVER $_->[1]
-		OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', write_mode 'transaction')}) for [qw(t gated)], [qw(seen hbase)];
+		OPTIONS (table_name '$table', family 'cf', row_marker 'cf:z', write_mode 'transaction')}) for [qw(t gated)], [qw(seen hbase)];
 
 	# The rows are absent or old, so COMMIT at first leaves the timestamp to the region server.
 	my @forms = map { ([ absent => $_ ], [ old => $_ ]) } map { sprintf $upsert, $_ } $one, $two;
@@ -35,14 +44,33 @@ for my $kind (qw(plain atomic))
 	{
 		my ($state, $sql) = @{$form};
 		next if $state eq 'old' && release_is_before('2.3');
-		my ($key, $writes) = ('k' . ++$case, 0);
-		$t->htool(map { (put($table, $key, 'cf', $_, 'x', 1000), put($table, "$key+", 'cf', $_, 'x', 1000)) } qw(_ a b)) if $state eq 'old';
+		my ($key, $writes) = ($state eq 'old' ? old_rows($table) : 'k' . ++$case, 0);
 		my ($error) = $gate->run($db, $sql =~ s/@/$key/gr, sub {
-			$t->htool(map { put($table, $key, 'cf', $_, 'theirs', $future) } 'a', $state eq 'absent' ? '_' : ()) if $_[3] =~ /mine/ && !$writes++;
+			$t->htool(map { put($table, $key, 'cf', $_, 'theirs', $future) } 'b', $state eq 'absent' ? 'z' : ()) if $_[3] =~ /mine/ && !$writes++;
 			return;
 		});
 		is($error . outcome($other, "SELECT a, b FROM seen WHERE k = '$key'") . " $writes", 'mine,mine 2',
 			"$kind table, $state row: a concurrent cell of the future does not hide $sql");
+	}
+
+	# Column A is the first of its row.
+	for my $sql (release_is_before('2.3') ? () : (sprintf($upsert, $one), map { "UPDATE t SET a = a || 'y' WHERE k $_" } q{= '@'}, q{IN ('@', '@+')}))
+	{
+		my $key = old_rows($table);
+		$t->htool(put($table, $key, 'cf', 'A', 'unrelated', $future));
+		my ($error) = $gate->run($db, $sql =~ s/@/$key/gr, sub { });
+		$t->htool(put($table, $key, 'cf', 'a', 'later', $future - 1));
+		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key'"), 'later', "$kind table: another column's timestamp is not taken by $sql");
+	}
+
+	if ($kind eq 'atomic' && !release_is_before('2.4.4'))
+	{
+		my ($key, $writes) = (old_rows($table), 0);
+		my ($error) = $gate->run($db, "UPDATE t SET a = 'mine' WHERE k IN ('$key', '$key+')", sub {
+			$t->htool(put($table, $writes < 12 ? $key : "$key+", 'cf', 'a', 'theirs', $future + $writes)) if $_[3] =~ /mine/ && ++$writes <= 12;
+			return;
+		});
+		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key+'") . " $writes", 'mine 13', 'a row keeps its guard however often its neighbor is changed');
 	}
 
 	# The row is changed before COMMIT looks it up, and deleted before any second attempt arrives.

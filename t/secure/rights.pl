@@ -75,6 +75,14 @@ is(as('alice', "INSERT INTO both_families (k, x, y) VALUES ('k1', NULL, 'new')")
 is(as('dora', "INSERT INTO both_families VALUES ('k2', 'dora', 'dora')"), '', 'who may read nothing overwrites, too');
 is(as('dora', "INSERT INTO both_families (k, y) VALUES ('k3', 'dora') ON CONFLICT (k) DO UPDATE SET y = EXCLUDED.y"), '', '... also by ON CONFLICT');
 is(rows('SELECT * FROM both_families ORDER BY k'), 'k1,,new; k2,dora,dora; k3,,dora', '... and the rows are written');
+for my $rows (q{('k8', 'new', 'new')}, q{('k8', 'two', 'two'), ('k9', 'two', 'two')})
+{
+	$db->do(q{ALTER FOREIGN TABLE both_families OPTIONS (ADD row_marker 'b:_')});
+	my $upsert = "INSERT INTO both_families VALUES $rows ON CONFLICT (k) DO UPDATE SET x = EXCLUDED.x, y = EXCLUDED.y";
+	is(as('alice', $upsert) . '/' . as('clara', $upsert), '/42501', "who may write $rows, and read only a part, upserts");
+	is(rows(q{DELETE FROM both_families WHERE k > 'k7' RETURNING *}), $rows =~ /k9/ ? 'k8,two,two; k9,two,two' : 'k8,new,new', '... and all is written');
+	$db->do('ALTER FOREIGN TABLE both_families OPTIONS (DROP row_marker)');
+}
 
 # ---- rows that two change in one transaction ----
 
