@@ -230,7 +230,7 @@ is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
 	/* Java writes all digits of a double precision value, and no plus sign. */
 	if (spelling != HTABLE_SPELLED_BY_ANYONE || memchr(text.data + 1, '+', text.len - 1) == NULL)
 		return places > DOUBLE_DIGITS && digits > 2;
-	return places >= SPREADSHEET_DIGITS || (digits > 2 && digits <= PRINTF_DIGITS && places > PRINTF_DIGITS) ||
+	return places >= SPREADSHEET_DIGITS || digits == PRINTF_DIGITS || digits == PRINTF_DIGITS - 1 ||
 		(digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
 }
 

@@ -103,7 +103,7 @@ check("$_->[1] as $_->[0]", 'a.csv', qq(v\n"$_->[1]"\n), "v $_->[0]", '', $_->[2
 	[ 'tsrange', '[2026-01-01 10:00+07,)', qr/^22007 .*time zone/ ], [ 'time', '10:00+07', qr/^22007 .*time zone/ ],
 	[ 'time', '2026-01-01 10:00', qr/^22007 .*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
 	[ 'bigint', '3.17101E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1.0E11', '100000000000' ],
-	[ 'bigint', '1.2346e+09', qr/^22P02 .*rounded/ ],
+	[ 'bigint', '1.2346e+09', qr/^22P02 .*rounded/ ], [ 'bigint', '1.25e+08', '125000000' ],
 	[ 'bigint', '1.23457e+09', qr/^22P02 .*rounded/ ], [ 'time', '100000+07', qr/^22007 .*time zone/ ], [ 'time', '10:00 Etc/UTC', '10:00:00' ],
 	[ 'timestamp[]', '{20260101T100000+07}', qr/^22007 .*time zone/ ], [ 'date[]', '{""Jan 1, 2026 10:00""}', qr/^22007 .*time of day/ ],
 	[ 'stay', '(2026-01-01 10:00,)', qr/^22007 .*time of day/ ], [ 'stay[]', '{""(,2026-01-01 10:00+07)""}', qr/^22007 .*time zone/ ],
