@@ -142,14 +142,14 @@ check_read(HtableScanDesc *desc, const HtableRequest *request)
 	htable_past_check(desc->connection, mapping, &request->as_of);
 }
 
-/* Tight bounds cost too much if outer rows or lists multiply their ranges. */
+/* Tight bounds cost too much if rescans or lists multiply their ranges. */
 static HtableRangeSet *
-ranges_of_conditions(const HtableScanDesc *desc, HtableValues values)
+ranges_of_conditions(HtableScanDesc *desc, HtableValues values)
 {
 	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
-	const Plan *plan = desc->node->ss.ps.plan;
 
-	values.tight = (plan->parallel_aware || bms_is_empty(plan->extParam)) && htable_pushdown_has_few_values(conds, desc->mapping);
+	values.tight = !desc->is_rescan && htable_pushdown_has_few_values(conds, desc->mapping);
+	desc->is_rescan = true;
 	return htable_pushdown_ranges(conds, desc->mapping, &values);
 }
 

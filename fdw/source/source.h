@@ -114,6 +114,7 @@ typedef struct HtableScanDesc
 	int64		as_of_setting;	/* Result of htable_asof_setting, unless a predicate gives the moment. */
 	HtableCounters counters;
 	bool		full_scan_warned;
+	bool		is_rescan;		/* Its key conditions have been evaluated before. */
 	struct HtableProbes *probes;	/* This belongs to skip.c. */
 	struct HtableIndex *index;	/* This belongs to index_stage.c. */
 } HtableScanDesc;

@@ -149,6 +149,7 @@ sample_runs(KeySample *sample, List *regions, double least_bytes)
 		htable_raise(sample->connection, sample->mapping->table_name, &err);
 }
 
+/* This is assumed for a user to whom the master does not describe the table, since a scan could take hours. */
 static bool
 declares_all_families(const KeySample *sample)
 {
@@ -156,7 +157,7 @@ declares_all_families(const KeySample *sample)
 	rc_error	err;
 	const HtableFamilies *families = htable_families_now(sample->connection, sample->mapping->table_name, HTABLE_ANALYZE_PATIENCE, &err);
 
-	return declared.all || (families != NULL && (size_t) families->n == declared.n);
+	return declared.all || families == NULL || (size_t) families->n == declared.n;
 }
 
 /* Returns false if the table is small, its regions are too large for so many pieces, or their sizes include other families. */
