@@ -204,6 +204,9 @@ doubt_position(HtableFileRead *read, Supply supply, Form_pg_attribute att, Nulla
 {
 	if (read->doubted_position || read->table->options->format != HTABLE_FORMAT_CSV || read->table->options->header != HTABLE_HEADER_OFF)
 		return;
+	/* The file's first value has been tested already. */
+	if (!supply.first_own.isnull && !own.isnull && datum_image_eq(own.value, supply.first_own.value, att->attbyval, att->attlen))
+		return;
 	supply.is_good = htable_partition_value(supply.column->type, supply.partition, &supply.value, &supply.bad);
 	read->doubted_position = !agrees(&supply, att, own);
 	if (read->doubted_position)
@@ -223,8 +226,7 @@ supply_column(HtableFileRead *read, Supply *supply)
 		convert(read, supply);
 	if (has_own && column->prunes && !agrees(supply, att, own))
 		report_conflict(ERROR, supply, "Directories were skipped by this column, because other records lack the field. htable_fdw.enable_file_filter turns that off.");
-	/* The file's first value has been tested already. */
-	if (has_own && (supply->first_own.isnull || own.isnull || !datum_image_eq(own.value, supply->first_own.value, att->attbyval, att->attlen)))
+	if (has_own)
 		doubt_position(read, *supply, att, own);
 	if (supply->first_own.isnull && !own.isnull)
 	{

@@ -25,8 +25,8 @@ typedef struct Text
 
 /* ---- faults ---- */
 
-static int64
-count_lines(const char *at, const char *end)
+int64
+htable_text_count_lines(const char *at, const char *end)
 {
 	int64		lines = 0;
 
@@ -50,7 +50,7 @@ refuse_bytes(Text *text)
 	const uint8 *bytes = (const uint8 *) text->raw.data;
 	HtableFileRead *read = text->read;
 
-	read->line = text->text.line + count_lines(text->text.at, text->text.end);
+	read->line = text->text.line + htable_text_count_lines(text->text.at, text->text.end);
 	if (text->charset < 0 && text->stream_ended && text->raw.len < 4 && (text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
 		htable_file_cut_short("It ends within a character.");
 	if (text->charset == PG_UTF8 && text->stream_ended && text->raw.len < pg_utf_mblen(bytes) && (text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
@@ -229,7 +229,7 @@ htable_text_take(HtableFileText *text, Size len)
 	if (len > 0 && text->at[len - 1] == '\r')
 		htable_text_peek(text, len);
 	taken = (rc_bytes) {(const uint8 *) text->at, len};
-	text->line += count_lines(text->at, text->at + len);
+	text->line += htable_text_count_lines(text->at, text->at + len);
 	text->at += len;
 	return taken;
 }

@@ -430,6 +430,9 @@ extern rc_bytes htable_text_take(HtableFileText *text, Size len);
 /* Does the same for bytes without a line end, and also takes the one that follows.  *ended tells that there is one. */
 extern rc_bytes htable_text_take_line(HtableFileText *text, Size len, bool *ended);
 
+/* Counts the line ends before `end`, whose byte must be readable. */
+extern int64 htable_text_count_lines(const char *at, const char *end);
+
 /* ---- read_avro.c, for IMPORT FOREIGN SCHEMA ---- */
 
 typedef struct HtableFileField

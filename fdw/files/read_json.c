@@ -224,8 +224,8 @@ take_joined(HtableFileRead *read, JsonReader *reader)
 	if (!whole || (!reader->is_joined && strchr("\r\n", text->at[next]) == NULL) ||
 		!htable_json_split((rc_bytes) {(const uint8 *) text->at, len}, &reader->members, &ignored, &bad))
 	{
-		for (Size i = 0; i < len && len > SHORT_LINE; i++)
-			reader->broken_until = Max(reader->broken_until, text->line) + (text->at[i] == '\n' || (text->at[i] == '\r' && text->at[i + 1] != '\n'));
+		if (len > SHORT_LINE)
+			reader->broken_until = Max(reader->broken_until, text->line) + htable_text_count_lines(text->at, text->at + len);
 		return false;
 	}
 	read->record = htable_text_take(text, len);
