@@ -59,8 +59,9 @@ bench_main() {
         eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
     fi
     if [ "${1:-}" = --commits ]; then
-        local OPTIMIZATION=-O2 commit=${RELEASES##*1.3:}
-        release_ensure "${commit:0:40}"
+        local OPTIMIZATION=-O2 commit
+        commit=$(release_commit 1.3)
+        release_ensure "$commit"
         HTABLE_RELEASE_1_3=$(release_dir "$commit") exec "$ROOT/bench/commits" "${@:2}"
     fi
     case ${1:-} in --mirror | --snapshot | --storage | --files | --bulk | --keys | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac

@@ -3,10 +3,31 @@
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
 
-# Each version with its commit.  1.2 is the last that locks rows in PostgreSQL's lock table.
+# Each version with its commit, oldest first: previous.sh runs the tests of the last.
+# 1.2 is the last that locks rows in PostgreSQL's lock table.
 RELEASES='1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
     1.2:e9a22fe0216b25858579cf56d12c553c8bd65d2d
-    1.3:06ada1ce3f191200695c2236f123d3946cf58398'
+    1.3:06ada1ce3f191200695c2236f123d3946cf58398
+    1.4:8431b67f0cf8ccc7f4a2edd2f8348e68cc9f7452'
+
+release_last() {
+    local last=${RELEASES##*[[:space:]]}
+    echo "${last%:*}"
+}
+
+# release_commit VERSION
+release_commit() {
+    local release
+    for release in $RELEASES; do
+        if [ "${release%:*}" = "$1" ]; then echo "${release#*:}"; return; fi
+    done
+    die "there is no release $1: see tools/sandbox/releases.sh"
+}
+
+# release_need COMMIT
+release_need() {
+    git -C "$ROOT" cat-file -e "$1" 2>/dev/null || die "commit $1 is missing: this test needs a clone with the whole history"
+}
 
 release_dir() { echo "$CACHE/release-${1:0:8}${OPTIMIZATION:-}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"; }
 
@@ -15,7 +36,7 @@ release_ensure() {
     local dir new log=$LOGS/release.log
     dir=$(release_dir "$1")
     if [ -d "$dir" ]; then return; fi
-    git -C "$ROOT" cat-file -e "$1" 2>/dev/null || die "commit $1 is missing: this test needs a clone with the whole history"
+    release_need "$1"
     say "building commit ${1:0:8} into $dir"
     mkdir -p "$CACHE" || die "cannot write in $CACHE"
     new=$(mktemp -d "$dir.XXXXXX")
