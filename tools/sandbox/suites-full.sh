@@ -28,6 +28,7 @@ scripts_fake     servers,tools,htool  group 2-fake of t/schedule
 scripts_waiting  servers,tools,htool  groups 3 and 1 of t/schedule
 scripts_long     servers,tools,htool  group 2-full of t/schedule
 scripts_alone    servers,tools,htool  groups 1-alone and 1-alone-full of t/schedule
+previous_release servers,tools        the last release's SQL tests and scripts, against today's library
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
@@ -126,6 +127,8 @@ full_set_up() {
 
 # After all else.  Two lanes: what Phoenix is part of, and packages, need no cluster of ours.
 suites_open_full() {
+    . "$ROOT/tools/sandbox/previous.sh"
+    suite_part previous_release suite_previous_release      # alone: its scripts want answers in time
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro

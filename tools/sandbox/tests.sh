@@ -16,6 +16,7 @@
 
 TESTS_LONGEST=10
 TESTS_TIMES=$LOGS/times         # A part of --full has a file of its own while it runs.
+TESTS_PROGRAM=test_program      # The function that runs a test and prints its TAP.
 
 tests_begin() { : >"$TESTS_TIMES"; }
 
@@ -113,7 +114,7 @@ test_run() {
     local name=$1 log code=0 begin=$SECONDS failed
     if test_is_skipped "$name"; then return; fi
     log=$(test_log "$name")
-    (cd "$ROOT" && test_program "$name") >"$log" 2>&1 </dev/null || code=$?
+    (cd "$ROOT" && "$TESTS_PROGRAM" "$name") >"$log" 2>&1 </dev/null || code=$?
     failed=$(tap_failed "$log")
     if [ "$failed" = 0 ] && { [ "$code" != 0 ] || ! grep -qE '^1\.\.' "$log"; }; then
         echo "not ok 0 - $name ended with $code before its plan was met" >>"$log"

@@ -1,0 +1,159 @@
+# previous.sh - `sandbox test --full previous_release`: a release's own tests against today's library.
+#
+#	HTABLE_PREVIOUS_RELEASE   which version of RELEASES (releases.sh); the last by default
+#	HTABLE_PREVIOUS_TESTS     only these, such as 'sql/scan joins'; sql/ stands for all SQL tests
+#
+# The release supplies the tests with all that they read: expected results, fixtures, t/lib, the
+# manual, the fake servers and the Java client.  The working tree supplies all that is compiled
+# from C.  tools/sandbox/differences compares each result with t/previous/VERSION.txt.
+#
+# All SQL tests and all groups of the release's t/schedule run, at the size and with the seeds of a
+# default run, so that the checks have the same names each time.  These tests are left out:
+#
+#   - Unit tests, and group 2-lint of either schedule.  They examine the release's sources and
+#     never reach today's library.
+#   - t/full, t/secure and t/clients.  Each needs servers or packages of its own, and together they
+#     would double the full run.
+#
+# In logs/previous-VERSION/, NAME.out is a test's output and test-NAME.log its verdict.
+
+# A subshell, in which ROOT becomes the release's tree, so that the functions of suites.sh and
+# tests.sh find its tests.
+# shellcheck disable=SC2034
+suite_previous_release() (
+    version=${HTABLE_PREVIOUS_RELEASE:-$(release_last)}
+    commit=$(release_commit "$version")
+    tree=$(pg_home)/previous-$version
+    times=$TESTS_TIMES
+    PREVIOUS_JUDGE=("$ROOT/tools/sandbox/differences" "$ROOT/t/previous/$version.txt")
+    PREVIOUS_LEFT_OUT=$(tests_of_repository)
+    previous_extract "$commit" "$tree"
+
+    ROOT=$tree
+    LOGS=$LOGS/previous-$version
+    TESTS_TIMES=$LOGS/times
+    TESTS_PROGRAM=previous_program
+    PREVIOUS_LEFT_OUT+=" $(tests_of_repository)"
+    LANES=()
+    unset HTABLE_TEST_ALL HTABLE_TEST_SEED
+    trap suites_stop EXIT
+    trap 'exit 130' INT TERM
+    mkdir -p "$LOGS"
+    tests_begin
+
+    # shellcheck disable=SC2046
+    "${PREVIOUS_JUDGE[@]}" validate $(previous_names) || die "the list of differences is not valid"
+    previous_java "$version"
+    if [ -n "${HTABLE_PREVIOUS_TESTS:-}" ]; then previous_named; else previous_all; fi
+    previous_report_unused
+    sed 's|\t\([^\t]*\)$|\tprevious/\1|' "$TESTS_TIMES" >>"$times"
+)
+
+# previous_extract COMMIT TREE: where PostgreSQL's user can read it.  Only the means to build and to
+# find the servers are replaced: scripts call make for their programs, and must get today's.
+previous_extract() {
+    local tree=$2 program
+    release_need "$1"
+    rm -rf "$tree"
+    mkdir -p "$tree"
+    git -C "$ROOT" archive "$1" | tar -x -C "$tree"
+    cp "$ROOT/Makefile" "$tree/Makefile"
+    printf '%s\n' 'installcheck: ; $(MAKE) -f Makefile $@' 'build-unit/% regionclient/htable_%: ; @test -x $@' >"$tree/GNUmakefile"
+    printf '#!/usr/bin/env bash\nexec %q "$@"\n' "$ROOT/sandbox" >"$tree/sandbox"
+    chmod -R a+rX "$tree"
+    for program in build-unit regionclient/htable_{quorum,ticket,sink}; do
+        ln -s "$ROOT/$program" "$tree/$program"
+    done
+}
+
+# previous_java VERSION: the release's Java client, which holds some of its expectations.
+previous_java() {
+    JAVA_CLASSES=$SANDBOX/classes-$1
+    java_build
+    eval "$(java_env | print_exports)"
+}
+
+previous_sql_names() { schedule_of | tr ' ' '\n' | sed '/^test:$/d; s|^|sql/|'; }
+
+# previous_without NAMES: filters lines by their first word.
+previous_without() { awk -v out=" $1 " '!index(out, " " $1 " ")'; }
+
+previous_names() {
+    previous_sql_names
+    awk '/^[a-z]/ { print $1 }' "$ROOT/t/schedule" | previous_without "$PREVIOUS_LEFT_OUT"
+}
+
+# The order of suites_open.
+previous_all() {
+    # shellcheck disable=SC2046
+    lane sql previous_sql $(previous_sql_names)
+    htool_serve
+    previous_group 2
+    lanes_wait
+    lane fakes previous_group 2-fake
+    previous_group 3
+    previous_group 1
+    lanes_wait
+    previous_group 2-full
+    # shellcheck disable=SC2046
+    tests_queue 1 $(scripts_late | tr ' ' '\n' | grep -xFf <(previous_names))
+    previous_group 1-alone
+    previous_group 1-alone-full
+}
+
+previous_group() {
+    # shellcheck disable=SC2046
+    tests_queue "${1%%-*}" $(tests_of_group "$1" | previous_without "$PREVIOUS_LEFT_OUT $(scripts_late)")
+}
+
+previous_named() {
+    local name sql=() scripts=()
+    for name in $HTABLE_PREVIOUS_TESTS; do
+        if [ "$name" = sql/ ]; then
+            mapfile -t -O ${#sql[@]} sql < <(previous_sql_names)
+        elif ! previous_names | grep -xF -- "$name" >/dev/null; then
+            die "the release has no test $name, or it is left out"
+        elif [[ $name == sql/* ]]; then
+            sql+=("$name")
+        else
+            scripts+=("$name")
+        fi
+    done
+    if [ ${#sql[@]} != 0 ]; then previous_sql "${sql[@]}"; fi
+    tests_queue 1 "${scripts[@]}"
+}
+
+# previous_sql NAME...: pg_regress only produces the results.  A test without one fails later.
+previous_sql() {
+    local name names=("${@#sql/}") results
+    results=$(pg_home)/regress-sql/results
+    rm -rf "$results"
+    if [ $# = "$(previous_sql_names | wc -l)" ]; then suite_fixtures; else suite_fixtures "${names[@]}"; fi
+    TESTS_TIMES=/dev/null suite_regress_open "$(schedule_of "${names[@]}")" 2>"$LOGS/regress.log"
+    for name in "${names[@]}"; do
+        rm -f "$(previous_output "sql/$name")"
+        if [ -f "$results/$name.out" ]; then cp "$results/$name.out" "$(previous_output "sql/$name")"; fi
+    done
+    tests_queue 1 "$@"
+}
+
+previous_output() { echo "$LOGS/${1//\//-}.out"; }
+
+# previous_program NAME: takes the place of test_program, and prints the verdict as TAP.
+previous_program() {
+    local output code=0
+    output=$(previous_output "$1")
+    if [[ $1 == sql/* ]]; then
+        exec "${PREVIOUS_JUDGE[@]}" sql "$1" "$ROOT/expected/${1#sql/}.out" "$output"
+    fi
+    (test_program "$1") >"$output" 2>&1 || code=$?
+    exec "${PREVIOUS_JUDGE[@]}" script "$1" "$output" "$code"
+}
+
+# An unused entry does not fail the run, since other versions of PostgreSQL or HBase may need it.
+previous_report_unused() {
+    local name
+    while IFS=$'\t' read -r _ _ _ name; do
+        sed -n "s|^# UNUSED |  $name: listed, but no longer different: |p" "$(test_log "$name")" >&2 || true
+    done <"$TESTS_TIMES"
+}
