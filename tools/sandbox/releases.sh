@@ -1,4 +1,4 @@
-# releases.sh - builds of earlier releases from the git history, for t/full/mixed_releases.pl and bench/commits.
+# releases.sh - the earlier releases, and their builds from the git history for t/full/mixed_releases.pl and bench/commits.
 #
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
