@@ -29,6 +29,8 @@ typedef struct HtableBulkRow
 	int			ncells;
 	const rc_cell *nulls;		/* These columns shall have no cell. */
 	int			nnulls;
+	const rc_cell *kept;		/* These columns must have no cell, or one with this value, which means NULL. */
+	int			nkept;
 } HtableBulkRow;
 
 /* This uses the current memory context.  Errors: 22023 for the key, 54000 for a cell, and those of htable_bulk_begin. */

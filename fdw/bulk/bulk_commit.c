@@ -89,13 +89,30 @@ prepare_directory(HtableStaging *staging)
 					htable_host_text(rc_bulkload_directory(staging->files)))));
 }
 
+static int
+count_pieces(const HtableStaging *staging, rc_bulk_state state)
+{
+	int			n = 0;
+
+	for (int i = 0; i < staging->npieces; i++)
+		n += staging->pieces[i].state == state;
+	return n;
+}
+
 static void
 stage_load(HtableStaging *staging)
 {
+	const HtableLoad *load = staging->load;
+
 	prepare_directory(staging);
 	htable_bulk_choose_time(staging);
 	htable_bulk_stage_files(staging);
-	staging->may_tie = htable_bulk_may_tie(staging);
+	staging->may_tie = load->latest >= 0 && htable_bulk_may_meet(staging, load->earliest, load->latest + 1);
+	if ((staging->has_type[HTABLE_BULK_TIMED_NULL] && staging->may_tie) ||
+		(staging->has_type[HTABLE_BULK_KEPT] && htable_bulk_may_meet(staging, 0, PG_INT64_MAX)))
+		htable_bulk_verify(staging, RC_BULK_STAGED);
+	if (count_pieces(staging, RC_BULK_RESTAGE) > 0)
+		htable_bulk_stage_files(staging);
 }
 
 /* Only an upload shows whether the storage may be written. */
@@ -164,16 +181,6 @@ mark_ranges(const HtableStaging *staging, bool has_outcomes)
 
 /* ---- handing over ---- */
 
-static int
-count_pieces(const HtableStaging *staging, rc_bulk_state state)
-{
-	int			n = 0;
-
-	for (int i = 0; i < staging->npieces; i++)
-		n += staging->pieces[i].state == state;
-	return n;
-}
-
 static void
 show_hand_over(const HtableStaging *staging)
 {
@@ -203,7 +210,7 @@ hand_over(HtableStaging *staging)
 		if (status != RC_OK)
 			htable_bulk_raise(staging, &err);
 		if (staging->may_tie && count_pieces(staging, RC_BULK_RESTAGE) == 0)
-			htable_bulk_verify(staging);
+			htable_bulk_verify(staging, RC_BULK_LOADED);
 		if (count_pieces(staging, RC_BULK_RESTAGE) == 0)
 			return;
 		rounds = count_pieces(staging, RC_BULK_LOADED) > loaded ? 0 : rounds;

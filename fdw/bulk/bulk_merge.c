@@ -64,9 +64,20 @@ emit(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type, int64
 	cell->cell.timestamp = timestamp;
 }
 
+void
+htable_bulk_refuse_kept(const HtableLoad *load, rc_bytes family, rc_bytes qualifier)
+{
+	htable_bulk_refuse(load->table_name,
+					   psprintf("A row would keep its value in \"%s:%s\", which a constraint, policy or generated column needs.",
+								htable_show_bytes((const char *) family.data, family.len),
+								htable_show_bytes((const char *) qualifier.data, qualifier.len)),
+					   "Name the column, or use UPDATE.");
+}
+
 /*
  * A NULL without a timestamp gets a marker just before the load's time, and one for the newest earlier Put that has
- * its own.  Earlier Puts of the load's time are simply left out.
+ * its own.  Earlier Puts of the load's time are simply left out.  A NULL with a timestamp gets a marker just before
+ * that, so that a later value of the same time is visible.
  */
 static void
 merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *cells)
@@ -83,12 +94,20 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 
 		if (type == RC_CELL_PUT && has_load_time(change))
 			last_put = change;
+		else if (type == HTABLE_BULK_KEPT && has_load_time(change))
+		{
+			if (last_put != NULL || newest >= 0)
+				htable_bulk_refuse_kept(load, *(rc_bytes *) list_nth(load->families, change->family), change->cell.qualifier);
+			if (blind == NULL)
+				emit(cells, change, type, timestamp);
+		}
 		else if (has_load_time(change))
 		{
 			if (newest >= 0)
 				emit(cells, change, RC_CELL_DELETE_COLUMN, newest);
 			blind = change;
 			last_put = NULL;
+			newest = -1;
 		}
 		else
 		{
@@ -97,6 +116,8 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 								   "Give all rows a timestamp, or none.");
 			newest = type == RC_CELL_PUT ? Max(newest, timestamp) : newest;
 			emit(cells, change, type, timestamp);
+			if (type == HTABLE_BULK_TIMED_NULL && timestamp > 0)
+				emit(cells, change, RC_CELL_DELETE_COLUMN, timestamp - 1);
 		}
 	}
 	if (blind != NULL)
@@ -108,9 +129,9 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 		emit(cells, last_put, RC_CELL_PUT, column->now);
 }
 
-/* A removal of a version becomes a marker if a Put of its time came before it.  These are the cells of one time. */
+/* A NULL becomes a marker if a Put of its time came before it.  These are the cells of one time. */
 static void
-resolve_removals(HtableBulkChange *cells, int n)
+resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
 {
 	int			first_put = INT_MAX;
 
@@ -121,15 +142,17 @@ resolve_removals(HtableBulkChange *cells, int n)
 	}
 	for (int i = 0; i < n; i++)
 	{
-		if (cells[i].cell.type == HTABLE_BULK_REMOVE_VERSION && cells[i].order > first_put)
-			cells[i].cell.type = RC_CELL_DELETE;
+		if (cells[i].cell.type == HTABLE_BULK_KEPT && cells[i].order > first_put)
+			htable_bulk_refuse_kept(load, *(rc_bytes *) list_nth(load->families, cells[i].family), cells[i].cell.qualifier);
+		if (cells[i].cell.type < RC_CELL_PUT && cells[i].order > first_put)
+			cells[i].cell.type = cells[i].cell.type == HTABLE_BULK_TIMED_NULL ? RC_CELL_DELETE_COLUMN : RC_CELL_DELETE;
 	}
 	qsort(cells, n, sizeof(HtableBulkChange), compare_cells);
 }
 
 /* Sorts the cells of one column, and leaves of each time and type one.  It returns how many are left. */
 static int
-settle_column(HtableBulkChange *cells, int n)
+settle_column(const HtableLoad *load, HtableBulkChange *cells, int n)
 {
 	int			kept = 0;
 
@@ -138,7 +161,7 @@ settle_column(HtableBulkChange *cells, int n)
 	{
 		for (to = from + 1; to < n && cells[to].cell.timestamp == cells[from].cell.timestamp;)
 			to++;
-		resolve_removals(cells + from, to - from);
+		resolve_removals(load, cells + from, to - from);
 	}
 	for (int i = 0; i < n; i++)
 	{
@@ -164,7 +187,7 @@ htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes,
 			column.n++;
 		merge_column(load, &column, cells);
 		if (cells->n > first + 1 || (cells->n > first && cells->items[first].cell.type == HTABLE_BULK_REMOVE_VERSION))
-			cells->n = first + settle_column(cells->items + first, cells->n - first);
+			cells->n = first + settle_column(load, cells->items + first, cells->n - first);
 		from += column.n;
 	}
 }

@@ -34,8 +34,10 @@ extern void htable_bulk_try_storage(HtableLoad *load);
 
 /* ---- bulk_rows.c ---- */
 
-/* A kind of change beside HBase's types of cells.  It removes a version that an earlier row of the load has put. */
-#define HTABLE_BULK_REMOVE_VERSION	2
+/* Kinds of changes beside HBase's types of cells, all less than RC_CELL_PUT.  No file has them. */
+#define HTABLE_BULK_KEPT			1	/* One of HtableBulkRow.kept; in a version it has that timestamp. */
+#define HTABLE_BULK_REMOVE_VERSION	2	/* Removes a version that an earlier row of the load has put. */
+#define HTABLE_BULK_TIMED_NULL		3	/* Becomes a marker if the load or HBase has a cell of exactly its time. */
 
 /* This changes one column of a row.  The cell's row and family are not set, and RC_TIMESTAMP_LATEST is the load's time. */
 typedef struct HtableBulkChange
@@ -73,7 +75,13 @@ extern void htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes);
 
 /* ---- bulk_merge.c ---- */
 
-/* Turns all changes of one row into the cells of its files, by family and in HBase's order.  It may raise 0A000. */
+/* Raises 0A000 for a kept column that has a value. */
+extern void htable_bulk_refuse_kept(const HtableLoad *load, rc_bytes family, rc_bytes qualifier);
+
+/*
+ * Turns all changes of one row into the cells of its files, by family and in HBase's order.  Kept columns and timed
+ * NULLs stay among them where they depend on HBase's cells.  It may raise 0A000.
+ */
 extern void htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells);
 
 /* ---- bulk_sort.c ---- */
@@ -94,6 +102,7 @@ typedef struct HtableStaging
 	int			first_item;		/* The journal's number of the first range. */
 	void	   *observed;		/* This is the state of the write observer, or NULL. */
 	bool		may_tie;		/* HBase may have cells with the columns and timestamps of the load's. */
+	bool		has_type[PG_UINT8_MAX + 1]; /* The merged rows have changes of these types. */
 } HtableStaging;
 
 /* Returns the piece that a key of the load lies in. */
@@ -117,16 +126,16 @@ extern rc_status htable_bulk_scan(const HtableStaging *staging, rc_read *read, v
 extern void htable_bulk_choose_time(HtableStaging *staging);
 extern void htable_bulk_outwait_time(const HtableStaging *staging);
 
-/* Finds the first key in a range that has cells or markers; it is empty without one.  Returns false if the search fails. */
-extern bool htable_bulk_first_stored(const HtableStaging *staging, rc_range range, rc_bytes *key);
+/* Finds the first key with a cell or marker from time `from` up to, but not including, `to`.  It is empty without one. */
+extern rc_status htable_bulk_search(const HtableStaging *staging, rc_range range, int64 from, int64 to, rc_bytes *key, rc_error *err);
 
-/* Returns false if HBase surely has no cell with a timestamp that the load's rows have given. */
-extern bool htable_bulk_may_tie(const HtableStaging *staging);
+/* Returns false if HBase surely has no such cell among the staged keys, or before the first are staged, in the table. */
+extern bool htable_bulk_may_meet(const HtableStaging *staging, int64 from, int64 to);
 
 /* ---- bulk_verify.c ---- */
 
-/* Marks the loaded pieces in which an older value has won as to be staged again. */
-extern void htable_bulk_verify(HtableStaging *staging);
+/* Compares the pieces in this state, staged or loaded, with HBase, and marks those that must be staged again. */
+extern void htable_bulk_verify(HtableStaging *staging, rc_bulk_state state);
 
 /* ---- bulk_stage.c ---- */
 

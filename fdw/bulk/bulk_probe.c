@@ -51,9 +51,8 @@ take_key(void *key, const rc_row *row)
 	*(rc_bytes *) key = htable_bytes_copy(row->key);
 }
 
-/* Finds the first row with a cell or delete marker from time `from` up to, but not including, `to`. */
-static rc_status
-search(const HtableStaging *staging, rc_range range, int64 from, int64 to, rc_bytes *key, rc_error *err)
+rc_status
+htable_bulk_search(const HtableStaging *staging, rc_range range, int64 from, int64 to, rc_bytes *key, rc_error *err)
 {
 	rc_read		read = {
 		.filter = htable_fetch_key_filter(staging->connection),.time_from = from,.time_to = to,
@@ -69,25 +68,15 @@ search(const HtableStaging *staging, rc_range range, int64 from, int64 to, rc_by
 }
 
 bool
-htable_bulk_first_stored(const HtableStaging *staging, rc_range range, rc_bytes *key)
+htable_bulk_may_meet(const HtableStaging *staging, int64 from, int64 to)
 {
-	rc_error	err;
-
-	return search(staging, range, 0, PG_INT64_MAX, key, &err) == RC_OK;
-}
-
-bool
-htable_bulk_may_tie(const HtableStaging *staging)
-{
-	rc_range	range = {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
+	rc_range	range = staging->npieces == 0 ? (rc_range) {.start_inclusive = true} :
+		(rc_range) {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
 	rc_bytes	key;
-	rc_status	status;
 	rc_error	err;
+	rc_status	status = htable_bulk_search(staging, range, from, to, &key, &err);
 
-	if (staging->load->latest < 0)
-		return false;
-	status = search(staging, range, staging->load->earliest, staging->load->latest + 1, &key, &err);
-	if (status == RC_ACCESS_DENIED)
+	if (status == RC_ACCESS_DENIED && staging->npieces > 0)
 		htable_bulk_raise(staging, &err);
 	return status != RC_OK || key.len > 0;
 }
@@ -107,14 +96,9 @@ htable_bulk_outwait_time(const HtableStaging *staging)
 void
 htable_bulk_choose_time(HtableStaging *staging)
 {
-	rc_range	all = {.start_inclusive = true};
-	rc_bytes	key;
-	rc_error	err;
-
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
-	if (staging->load->needs_time &&
-		(search(staging, all, staging->now, staging->now + RC_CLOCKS_DIFFER, &key, &err) != RC_OK || key.len > 0))
+	if (staging->load->needs_time && htable_bulk_may_meet(staging, staging->now, staging->now + RC_CLOCKS_DIFFER))
 	{
 		htable_bulk_outwait_time(staging);
 		staging->now = htable_instant_now() + 1;

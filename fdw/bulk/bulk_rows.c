@@ -60,7 +60,7 @@ append_key(StringInfo out, rc_bytes key)
 static void
 append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cell, uint8 type, int64 timestamp)
 {
-	StoredChange change = {cell->qualifier.len, type == RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_place(load, cell->family), type, timestamp >= 0};
+	StoredChange change = {cell->qualifier.len, type <= RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_place(load, cell->family), type, timestamp >= 0};
 	Size		size = CELL_OVERHEAD + key.len + cell->family.len + change.qualifier_len + change.value_len;
 	char	   *at;
 
@@ -84,7 +84,7 @@ append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cel
 void
 htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 {
-	uint8		removal = row->is_version ? HTABLE_BULK_REMOVE_VERSION : RC_CELL_DELETE_COLUMN;
+	uint8		removal = row->is_version ? HTABLE_BULK_REMOVE_VERSION : HTABLE_BULK_TIMED_NULL;
 	uint64		number = pg_hton64(load->sequence);
 	StringInfoData out;
 
@@ -109,8 +109,10 @@ htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 	appendBinaryStringInfo(&out, (const char *) &number, sizeof(number));
 	for (int i = 0; i < row->nmarkers; i++)
 		append_change(&out, load, row->key, &row->markers[i], row->markers[i].type, (int64) row->markers[i].timestamp);
+	for (int i = 0; i < row->nkept; i++)
+		append_change(&out, load, row->key, &row->kept[i], HTABLE_BULK_KEPT, row->is_version ? row->timestamp : -1);
 	for (int i = 0; i < row->nnulls; i++)
-		append_change(&out, load, row->key, &row->nulls[i], removal, row->timestamp);
+		append_change(&out, load, row->key, &row->nulls[i], row->timestamp < 0 ? RC_CELL_DELETE_COLUMN : removal, row->timestamp);
 	for (int i = 0; i < row->ncells; i++)
 		append_change(&out, load, row->key, &row->cells[i], RC_CELL_PUT, row->timestamp);
 	SET_VARSIZE(out.data, out.len);

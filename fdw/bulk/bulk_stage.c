@@ -150,7 +150,8 @@ omits_markers(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 		return false;
 	if (stage->until_search <= 0)
 	{
-		stage->search_failed = !htable_bulk_first_stored(stage->staging, (rc_range) {key, stage->region_end, true, false}, &stage->next_stored);
+		stage->search_failed = htable_bulk_search(stage->staging, (rc_range) {key, stage->region_end, true, false}, 0, PG_INT64_MAX,
+												  &stage->next_stored, &(rc_error) {0}) != RC_OK;
 		stage->until_search = MARKERS_PER_SEARCH;
 	}
 	if (!stage->search_failed && (stage->next_stored.len == 0 || htable_bytes_compare(key, stage->next_stored) < 0))
@@ -179,7 +180,8 @@ write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 	{
 		FamilyFile *family = &stage->families[cell->family];
 
-		if (omits && cell->is_optional)
+		staging->has_type[cell->cell.type] = true;
+		if ((omits && cell->is_optional) || cell->cell.type < RC_CELL_PUT)
 			continue;
 		if (unlikely(family->writer == NULL))
 		{

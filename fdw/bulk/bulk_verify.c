@@ -1,9 +1,12 @@
 /*
  * bulk_verify.c
- *		Finds loaded cells that have lost against an older value with the same timestamp.
+ *		Compares a load with the cells that HBase has, before and after it is handed over.
  *
- * Of such cells the one in the file with the higher sequence number wins.  A region that is being flushed gives a loaded
- * file none, and its server still reports success.  So rows that have their own timestamps are read back.
+ * Before, a kept column must have no value, and a cell with the very timestamp of a NULL gets a marker.
+ *
+ * Afterwards, a loaded cell may have lost against an older value with the same timestamp.  Of such cells the one in the
+ * file with the higher sequence number wins.  A region that is being flushed gives a loaded file none, and its server
+ * still reports success.  So rows that have their own timestamps are read back.
  * Upstream: HRegion.bulkLoadHFiles, for FlushResult.Result.CANNOT_FLUSH.
  */
 #include "bulk_parts.h"
@@ -17,7 +20,7 @@
 /* Each Get names all columns of its batch, unless that makes more than so many names for a loaded cell. */
 #define NAMES_PER_CELL	8
 
-/* A Put that has its own timestamp. */
+/* A Put that has its own timestamp, a timed NULL, or a kept column. */
 typedef struct Expected
 {
 	rc_bytes	key;
@@ -27,6 +30,7 @@ typedef struct Expected
 typedef struct Batch
 {
 	HtableStaging *staging;
+	bool		is_loaded;
 	Expected   *cells;
 	int			n;
 	int			room;
@@ -54,25 +58,31 @@ compare_columns(const void *x, const void *y)
 	return htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
 }
 
-/* A cell that is not found is hidden by a delete marker or by newer versions, as it would be after an upsert. */
+/* A loaded cell that is not found is hidden by a delete marker or by newer versions, as it would be after an upsert. */
 static void
 take_row(void *ctx, const rc_row *row)
 {
 	Batch	   *batch = ctx;
+	HtableLoad *load = batch->staging->load;
+	rc_bulk_piece *piece = htable_bulk_piece_of(batch->staging, row->key);
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		Expected	found = {row->key, row->cells[i]};
-		const Expected *loaded = bsearch(&found, batch->cells, batch->n, sizeof(Expected), compare_cells);
+		Expected	column = {row->key, {.family = found.cell.family,.qualifier = found.cell.qualifier,.timestamp = RC_TIMESTAMP_LATEST}};
+		const Expected *tied = bsearch(&found, batch->cells, batch->n, sizeof(Expected), compare_cells);
+		const Expected *kept = tied != NULL && tied->cell.type == HTABLE_BULK_KEPT ? tied :
+			bsearch(&column, batch->cells, batch->n, sizeof(Expected), compare_cells);
 
-		if (loaded != NULL && !rc_bytes_equal(loaded->cell.value, found.cell.value))
-		{
-			rc_bulk_piece *piece = htable_bulk_piece_of(batch->staging, row->key);
-
-			piece->state = RC_BULK_RESTAGE;
-			piece->may_be_loaded = true;
-			return;
-		}
+		if (kept != NULL && (kept->cell.value.len == 0 || !rc_bytes_equal(kept->cell.value, found.cell.value)))
+			htable_bulk_refuse_kept(load, kept->cell.family, kept->cell.qualifier);
+		if (tied == NULL || tied == kept || (batch->is_loaded && rc_bytes_equal(tied->cell.value, found.cell.value)))
+			continue;
+		found.cell.type = RC_CELL_DELETE_COLUMN;
+		if (!batch->is_loaded)
+			htable_bulk_add(load, &(HtableBulkRow) {load->userid, row->key, found.cell.timestamp,.markers = &found.cell,.nmarkers = 1});
+		piece->state = RC_BULK_RESTAGE;
+		piece->may_be_loaded = batch->is_loaded;
 	}
 }
 
@@ -93,11 +103,13 @@ read_cells(Batch *batch, const Expected *cells, int n)
 
 	for (int i = 0; i < n; i++)
 	{
+		bool		any_time = cells[i].cell.timestamp == RC_TIMESTAMP_LATEST;
+
 		if (i == 0 || !rc_bytes_equal(cells[i - 1].key, cells[i].key))
 			ranges[read.nranges++] = (rc_range) {cells[i].key, cells[i].key, true, true};
 		columns[i] = (rc_column) {cells[i].cell.family, cells[i].cell.qualifier};
-		read.time_from = Min(read.time_from, (int64) cells[i].cell.timestamp);
-		read.time_to = Max(read.time_to, (int64) cells[i].cell.timestamp + 1);
+		read.time_from = Min(read.time_from, any_time ? 0 : (int64) cells[i].cell.timestamp);
+		read.time_to = Max(read.time_to, any_time ? PG_INT64_MAX : (int64) cells[i].cell.timestamp + 1);
 	}
 	qsort(columns, n, sizeof(rc_column), compare_columns);
 	read.ncolumns = qunique(columns, n, sizeof(rc_column), compare_columns);
@@ -129,11 +141,11 @@ expect_row(Batch *batch, rc_bytes key, const HtableBulkChanges *cells)
 	key = htable_bytes_copy(key);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
 	{
-		if (cell->cell.type != RC_CELL_PUT || cell->cell.timestamp == batch->staging->now)
+		if (batch->is_loaded ? cell->cell.type != RC_CELL_PUT || cell->cell.timestamp == batch->staging->now : cell->cell.type >= RC_CELL_PUT)
 			continue;
 		batch->cells[batch->n].key = key;
 		batch->cells[batch->n++].cell = (rc_cell) {
-			.family = *(rc_bytes *) list_nth(batch->staging->load->families, cell->family),
+			.family = *(rc_bytes *) list_nth(batch->staging->load->families, cell->family),.type = cell->cell.type,
 			.qualifier = htable_bytes_copy(cell->cell.qualifier),.value = htable_bytes_copy(cell->cell.value),.timestamp = cell->cell.timestamp
 		};
 		batch->bytes += cell->cell.qualifier.len + cell->cell.value.len + sizeof(Expected);
@@ -144,17 +156,18 @@ expect_row(Batch *batch, rc_bytes key, const HtableBulkChanges *cells)
 }
 
 void
-htable_bulk_verify(HtableStaging *staging)
+htable_bulk_verify(HtableStaging *staging, rc_bulk_state state)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk verification", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext batch_context = AllocSetContextCreate(context, "htable_fdw rows read back", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableBulkSort *sort = htable_bulk_sort(staging, RC_BULK_LOADED, "verifying");
+	HtableBulkSort *sort = htable_bulk_sort(staging, state, "verifying");
 	Batch	   *batch = palloc0(sizeof(Batch));
 	const HtableBulkChanges *cells;
 	rc_bytes	key;
 
 	batch->staging = staging;
+	batch->is_loaded = state == RC_BULK_LOADED;
 	batch->cells = palloc(sizeof(Expected));
 	do
 	{

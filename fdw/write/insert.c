@@ -280,17 +280,16 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	HtableInsert *insert = modify->insert;
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 	bool		alone = insert->rows.nrows == 0;
-	HtableRow  *row;
+	Bitmapset  *assumed_nulls = insert->column_groups != NIL ? htable_upsert_assumed_nulls(modify, slot) : NULL;
+	HtableRow  *row = htable_encode_row(insert->encoder, slot, &insert->rows);
 
-	if (insert->column_groups != NIL)
-		htable_upsert_check_groups(modify, slot);
-	row = htable_encode_row(insert->encoder, slot, &insert->rows);
+	row->assumed_nulls = assumed_nulls;
 	check_cells(modify, row, slot);
 	htable_route_admit(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */
 	if (insert->upsert && alone && !insert->awaits && insert->spelled == NIL && !htable_route_needs_state(modify, row) &&
-		modify->mapping->options->shape == HTABLE_SHAPE_ROW)
+		modify->mapping->options->shape == HTABLE_SHAPE_ROW && !insert->reads_kept)
 	{
 		htable_route_exclude_loads(modify);
 		htable_rows_fix(&insert->rows);

@@ -24,7 +24,8 @@ struct HtableInsert
 	int			lock_modes;		/* ... and its row is locked so */
 	bool		looks_later;	/* COMMIT finds out which rows are there */
 	List	   *float_keys;		/* with ON CONFLICT: the floating-point columns of the key */
-	List	   *column_groups;	/* columns that an upsert may only write together (upsert_columns.c) */
+	List	   *column_groups;	/* columns that constraints and generation expressions connect (upsert_columns.c) */
+	bool		reads_kept;		/* The statement tests assumed NULLs.  A bulk load leaves all but maps to COMMIT. */
 	HtableEncoder *encoder;
 	HtableRows	rows;			/* the batch under way */
 	bool	   *lost;			/* by row of the batch: it was there, and is skipped */
@@ -47,9 +48,15 @@ extern void htable_float_key_check(HtableModify *modify, TupleTableSlot *propose
 /* Returns the attribute numbers of the columns in which a NULL removes the stored cell. */
 extern Bitmapset *htable_upsert_named_columns(const HtableModify *modify);
 
-/* These raise 0A000 for an upsert, or its next row to be encoded, that needs the value of a column which it keeps. */
+/* Raises 0A000 for an upsert that could use the value of a column which it keeps. */
 extern void htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning);
-extern void htable_upsert_check_groups(const HtableModify *modify, TupleTableSlot *slot);
+
+/* Returns HtableRow.assumed_nulls of the next row to be encoded. */
+extern Bitmapset *htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot);
+
+/* The first raises 0A000, by the second, if the stored row has a value in one of them.  Otherwise it sets row->compared. */
+extern void htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_row *stored);
+extern void htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, const HtableColumn *kept);
 
 /* ---- route.c ---- */
 

@@ -2,8 +2,8 @@
  * insert_load.c
  *		Gives the rows of INSERT and COPY to a bulk load.
  *
- * A row removes its NULL columns by delete markers of its own timestamp, or else of the load's.  So no row of
- * shape "row" is looked up.
+ * COMMIT finds out which markers a row's NULLs need, and tests the NULLs that it has assumed.  So rows of shape "row"
+ * are not looked up here.
  */
 #include "insert_common.h"
 
@@ -106,6 +106,7 @@ htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 void
 htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
 {
+	rc_cell    *kept = row->assumed_nulls != NULL ? palloc(sizeof(rc_cell) * bms_num_members(row->assumed_nulls)) : NULL;
 	HtableBulkRow bulk = {
 		.userid = modify->userid,
 		.key = row->key,
@@ -113,8 +114,16 @@ htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *delet
 		.is_version = modify->mapping->options->shape != HTABLE_SHAPE_ROW,
 		.markers = deletes,.nmarkers = ndeletes,
 		.cells = row->cells,.ncells = row->ncells,
-		.nulls = row->cells + row->ncells,.nnulls = row->nnulls
+		.nulls = row->cells + row->ncells,.nnulls = row->nnulls,
+		.kept = kept
 	};
 
+	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
+	{
+		const HtableColumn *column = modify->mapping->columns[attnum - 1];
+
+		if (column->kind == HTABLE_COLUMN_CELL)
+			kept[bulk.nkept++] = (rc_cell) {.family = column->family,.qualifier = column->qualifier,.value = column->codec->null_form};
+	}
 	htable_bulk_add(modify->load, &bulk);
 }

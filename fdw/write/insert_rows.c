@@ -102,6 +102,12 @@ htable_insert_change(HtableModify *modify, int place, const HtableRowState *stat
 
 	change.net.exact = insert->once || (insert->stamps && !row->has_own_time);
 	htable_net_make(insert->encoder, row, state->visible.cells, insert->upsert ? (int) state->visible.ncells : 0, &change.net);
+	/* COMMIT verifies the NULLs that an upsert has assumed, unless timestamps decide which cells count. */
+	if (modify->mode == HTABLE_WRITE_TRANSACTION && !row->has_own_time && mapping->row_ttl == 0)
+	{
+		change.net.compared = row->compared;
+		change.net.ncompared = row->ncompared;
+	}
 	if (insert->upsert)
 		return change;
 	/* The only cells that an inserted row can meet are those of one that has ended by row_ttl. */
@@ -364,7 +370,7 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 
 	for (int i = 0; i < n && !needs_state; i++)
 		needs_state = htable_route_needs_state(modify, &rows->rows[i]);
-	if (needs_state)
+	if (needs_state || modify->insert->reads_kept)
 		htable_rights_check(modify->apply->connection, modify->mapping, true);
 	if (modify->insert->spelled != NIL)
 		htable_blind_upsert_keep_spellings(modify, order, n);
@@ -381,8 +387,18 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 			else
 				round[nround++] = order[i];
 		}
-		/* Rows that were gathered only for their spellings need no second lookup. */
-		if (needs_state || modify->insert->awaits || modify->insert->spelled == NIL)
+		if (modify->insert->reads_kept)
+		{
+			htable_apply_flush(modify->apply);
+			read_rows(modify, round, nround, states);
+			for (int i = 0; i < nround; i++)
+			{
+				htable_upsert_check_stored(modify, &rows->rows[round[i]], &states[round[i]].visible);
+				states[round[i]] = HTABLE_NO_STATE;
+			}
+		}
+		/* Rows that were gathered only for their spellings or assumed NULLs need no second lookup. */
+		if (needs_state || modify->insert->awaits)
 			htable_route_look_up_upserts(modify, round, nround, states);
 		for (int i = 0; i < nround; i++)
 		{

@@ -136,6 +136,20 @@ check_kept(HtableModify *modify, const HtableHistory *history, const HtableRow *
 	}
 }
 
+/* The history has no values, and finds no members of a map, so for that the version must be the newest. */
+static void
+check_assumed_nulls(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
+{
+	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
+	{
+		const HtableColumn *column = modify->mapping->columns[attnum - 1];
+
+		if (column->kind == HTABLE_COLUMN_MAP ? htable_history_newest(history) >= row->timestamp :
+			htable_history_shows(history, column->family, column->qualifier, row->timestamp))
+			htable_upsert_refuse_kept(modify, row, column);
+	}
+}
+
 /* Mode upsert: of the row's nulls those that have a cell of its time. */
 static void
 collect_deletes(HtableHistory *history, const HtableRow *row, Decision *decision)
@@ -187,6 +201,7 @@ decide(HtableModify *modify, Whole *whole, int place, int64 common, Decision *de
 	}
 	else
 	{
+		check_assumed_nulls(modify, whole->history, row);
 		if (insert->upsert)
 			collect_deletes(whole->history, row, decision);
 		check_hidden(modify, whole->history, place);
@@ -345,7 +360,7 @@ find_wholes(const HtableRows *rows, const int *order, int n, Whole *wholes)
 }
 
 /*
- * In mode upsert only what removes cells must know what is there, what has expired
+ * In mode upsert only what removes cells or assumes NULLs must know what is there, what has expired
  * and may be kept, and what needs its timestamp now: for RETURNING, or to be buffered.
  */
 static bool
@@ -360,7 +375,7 @@ needs_look(HtableModify *modify, const Whole *whole)
 	{
 		const HtableRow *row = &insert->rows.rows[whole->places[i]];
 
-		needed = row->nnulls > 0 || (modify->mode == HTABLE_WRITE_TRANSACTION && row->timestamp < 0) ||
+		needed = row->nnulls > 0 || insert->reads_kept || (modify->mode == HTABLE_WRITE_TRANSACTION && row->timestamp < 0) ||
 			htable_expiry_versions_kept(modify, row, row->cells[0].family) != INT_MAX;
 	}
 	return needed;

@@ -37,6 +37,9 @@ typedef struct HtableRow
 	bool		has_own_time;	/* The user has given `timestamp`; the statement has not chosen it. */
 	int64		ttl;			/* This is in ms; 0 means no limit. */
 	uint64		replaced;		/* With bit n, the encoder's map n shows no other cells afterwards. */
+	Bitmapset  *assumed_nulls;	/* Columns that an upsert keeps, and that a constraint or generated column took for NULL. */
+	HtableCompared *compared;	/* Their cells as they were read. */
+	size_t		ncompared;
 	int			first_cell;		/* This counts until the rows are fixed. */
 	int		   *order;			/* htable_row_find sorts the places of the cells by column here, when it first needs them. */
 } HtableRow;

@@ -3,21 +3,22 @@
  *		The columns that an upsert writes, and those that it keeps.
  *
  * An upsert keeps the cell of a column that the statement does not name, unless a default or a trigger gives it
- * a value.  PostgreSQL sees NULL there, so nothing that is computed from such a column may count.
+ * a value.  PostgreSQL sees NULL there, so what is computed from such a column is right only if the stored row is
+ * NULL there too, as a new row is.
  */
 #include "insert_common.h"
 
 #include "access/sysattr.h"
 #include "executor/executor.h"
+#include "lib/qunique.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/partcache.h"
 
-/* Columns that a constraint or a generation expression connects.  An upsert must write all of them, or none. */
+/* Columns that a constraint or generation expression connects.  If an upsert writes one, those that it keeps must be NULL. */
 typedef struct ColumnGroup
 {
-	const char *owner;			/* the constraint or generated column, for messages */
 	Bitmapset  *unnamed;		/* attribute numbers of the columns that the statement does not name */
 	bool		needs_all;		/* The statement names others of them, or uses the generated value. */
 	AttrNumber	generated;		/* Stored column that is computed from them and kept with them, or 0. */
@@ -99,12 +100,12 @@ add_group(HtableModify *modify, Node *expr, Bitmapset *named, ColumnGroup group)
 }
 
 static void
-add_constraint(HtableModify *modify, const char *owner, List *conditions, Bitmapset *named)
+add_constraint(HtableModify *modify, List *conditions, Bitmapset *named)
 {
 	ListCell   *lc;
 
 	foreach(lc, conditions)
-		add_group(modify, lfirst(lc), named, (ColumnGroup) {owner});
+		add_group(modify, lfirst(lc), named, (ColumnGroup) {0});
 }
 
 void
@@ -117,18 +118,16 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 
 	check_returning(modify, named, returning);
 	htable_singlecell_check_upsert(modify->mapping, named);
-	add_constraint(modify, "The partition constraint", RelationGetPartitionQual(rel), named);
+	add_constraint(modify, RelationGetPartitionQual(rel), named);
 	/* PostgreSQL has translated these for a partition, but gives the target its own only later. */
 	if (check_options == NIL && plan != NULL && plan->operation == CMD_INSERT && plan->withCheckOptionLists != NIL)
 		check_options = linitial(plan->withCheckOptionLists);
 	foreach(lc, check_options)
-		add_constraint(modify, "A check option or policy", (List *) lfirst_node(WithCheckOption, lc)->qual, named);
+		add_constraint(modify, (List *) lfirst_node(WithCheckOption, lc)->qual, named);
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
-		const ConstrCheck *check = &desc->constr->check[i];
-
-		if (compat_check_is_enforced(check))
-			add_constraint(modify, psprintf("Check constraint \"%s\"", check->ccname), make_ands_implicit(stringToNode(check->ccbin)), named);
+		if (compat_check_is_enforced(&desc->constr->check[i]))
+			add_constraint(modify, make_ands_implicit(stringToNode(desc->constr->check[i].ccbin)), named);
 	}
 	for (int i = 1; i <= desc->natts; i++)
 	{
@@ -138,42 +137,71 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 		if (att->attgenerated == '\0' || (column == NULL && !att->attnotnull))
 			continue;
 		add_group(modify, build_column_default(rel, i), named, (ColumnGroup) {
-			.owner = psprintf("Generated column \"%s\"", NameStr(att->attname)),
 			.needs_all = column != NULL && (column->kind == HTABLE_COLUMN_MAP || htable_returns_column(returning, i)),
 			.generated = column != NULL ? i : 0
 		});
 	}
 }
 
-void
-htable_upsert_check_groups(const HtableModify *modify, TupleTableSlot *slot)
+Bitmapset *
+htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 {
 	const HtableColumn *time = modify->mapping->timestamp;
+	Bitmapset  *assumed = NULL;
 	ListCell   *lc;
 
 	slot_getallattrs(slot);
 	/* A version without a timestamp is a new one. */
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && (time == NULL || slot->tts_isnull[time->attnum - 1]))
-		return;
+		return NULL;
 	foreach(lc, modify->insert->column_groups)
 	{
 		const ColumnGroup *group = lfirst(lc);
-		const HtableColumn *kept = NULL;
 		bool		writes = group->needs_all || (group->generated > 0 && !slot->tts_isnull[group->generated - 1]);
 
 		for (int attnum = -1; (attnum = bms_next_member(group->unnamed, attnum)) >= 0;)
+			writes |= !slot->tts_isnull[attnum - 1];
+		for (int attnum = -1; writes && (attnum = bms_next_member(group->unnamed, attnum)) >= 0;)
 		{
 			if (!slot->tts_isnull[attnum - 1])
-				writes = true;
-			else if (kept == NULL)
-				kept = modify->mapping->columns[attnum - 1];
+				continue;
+			assumed = bms_add_member(assumed, attnum);
+			modify->insert->reads_kept |= modify->mode != HTABLE_WRITE_BULK || modify->mapping->columns[attnum - 1]->kind == HTABLE_COLUMN_MAP;
 		}
-		if (writes && kept != NULL)
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("the statement must name column \"%s\" of foreign table \"%s\"", kept->name, modify->mapping->relname),
-					 errdetail("%s needs its value, but an upsert does not read the columns that it keeps.", group->owner),
-					 errhint("Name the column, or use UPDATE.")));
 		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
 	}
+	return assumed;
+}
+
+void
+htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, const HtableColumn *kept)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("the statement must name column \"%s\" of foreign table \"%s\"", kept->name, modify->mapping->relname),
+			 errdetail("An upsert would keep its value for key %s, which a constraint, policy or generated column needs.",
+					   htable_key_show(modify->mapping, row->key)),
+			 errhint("Name the column, or use UPDATE.")));
+}
+
+void
+htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_row *stored)
+{
+	row->compared = palloc(sizeof(HtableCompared) * bms_num_members(row->assumed_nulls));
+	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
+	{
+		const HtableColumn *column = modify->mapping->columns[attnum - 1];
+		const rc_cell *cell = rc_net_find_stored(stored, column->family, column->qualifier);
+
+		for (size_t i = 0; column->kind == HTABLE_COLUMN_MAP && i < stored->ncells; i++)
+		{
+			if (rc_bytes_equal(stored->cells[i].family, column->family) && htable_map_has(column, stored->cells[i].qualifier))
+				htable_upsert_refuse_kept(modify, row, column);
+		}
+		if (cell != NULL && !htable_codec_is_null(column->codec, cell->value))
+			htable_upsert_refuse_kept(modify, row, column);
+		row->compared[row->ncompared++] = (HtableCompared) {column->family, column->qualifier, cell != NULL ? cell->value : (rc_bytes) {NULL, 0}};
+	}
+	qsort(row->compared, row->ncompared, sizeof(HtableCompared), htable_compared_compare);
+	row->ncompared = qunique(row->compared, row->ncompared, sizeof(HtableCompared), htable_compared_compare);
 }

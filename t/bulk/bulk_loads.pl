@@ -171,6 +171,65 @@ $db->do('INSERT INTO sparse_bulk (k, c2) SELECT i, i FROM generate_series(4100, 
 $db->do('UPDATE sparse SET k = k + 3000; INSERT INTO sparse_bulk TABLE sparse');
 is(value('SELECT count(*), count(c2) FROM sparse_bulk'), '6000 0', '... and NULLs remove the cells of rows between empty ranges');
 
+# ---- omitted columns, and NULLs with a timestamp ----
+
+my $omits = $t->table('omits');
+$t->htool("create\t$omits\tcf,VERSIONS=10;m\tbulk1", "compactions\t$omits\toff");
+my $prefix = 0;
+
+# Declares the table "omits" over new keys.
+sub declare_omits
+{
+	my ($mode, $definition, $options) = @_;
+	return $db->do("SET LOCAL client_min_messages = error; DROP FOREIGN TABLE IF EXISTS omits CASCADE;
+		CREATE FOREIGN TABLE omits (k text OPTIONS (column ':key') COLLATE \"C\", $definition) SERVER hbase OPTIONS (table_name '$omits', family 'cf',
+		key_prefix '$mode" . ++$prefix . "/', insert_mode 'upsert', write_mode '$mode', " . ($options // "row_marker 'cf:_'") . ')');
+}
+
+sub attempt { return state_of($_[0]) || 'ok' }
+
+for my $mode (qw(through transaction bulk))
+{
+	for ([ 'a CHECK', 'b int, CHECK (a <= b)', 'omits' ], [ 'a generated column', 'b int, g int GENERATED ALWAYS AS (a + coalesce(b, 0)) STORED', 'omits' ],
+		[ 'a check option', 'b int', 'ordered' ], [ 'a cell for NULL', q{b int OPTIONS ("null" 'none'), CHECK (a <= b)}, 'omits' ])
+	{
+		my ($what, $more, $target) = @$_;
+		declare_omits($mode, "a int, $more");
+		$db->do("CREATE VIEW ordered AS SELECT * FROM omits WHERE b IS NULL OR a <= b WITH CHECK OPTION; INSERT INTO omits VALUES ('full', 1, 2), ('null', 1, NULL)");
+		is(join(' ', map { attempt("INSERT INTO $target (k, a) VALUES $_") } "('a', 5), ('null', 6), ('z', 7), ('a', 8)", "('full', 9)")
+			. ' ' . value('SELECT k, a, b FROM omits ORDER BY k'), 'ok 0A000 a 8 ~ full 1 2 null 6 ~ z 7 ~', "$mode: with $what, only a row that has the omitted column is refused");
+	}
+	declare_omits($mode, 'a int, b int, CHECK (a <= b)');
+	my ($with, $without, $omitting) = map { "INSERT INTO omits $_;" } "VALUES ('k', 1, 2)", "VALUES ('k', 1, NULL)", "(k, a) VALUES ('k', 9)";
+	is(attempt("BEGIN; $with $omitting COMMIT"), '0A000', "$mode: ... also if its own transaction has written that");
+	is(attempt($with) . attempt("BEGIN; $with $without $omitting COMMIT") . value('TABLE omits'), 'okokk 9 ~', '... but not if it has removed it');
+	if ($mode ne 'through')
+	{
+		my $rival = $t->connect;
+		$db->do("BEGIN; $omitting");
+		$rival->do("SET htable_fdw.write_mode = through; $with");
+		is(attempt('COMMIT') . ' ' . value('TABLE omits'), ($mode eq 'bulk' ? '0A000' : '40001') . ' k 1 2', '... and COMMIT fails if another session has');
+		$rival->disconnect;
+	}
+
+	declare_omits($mode, "a int, m jsonb OPTIONS (column 'm:'), CHECK (m IS NULL OR a > 0)");
+	$db->do(q{SET LOCAL htable_fdw.write_mode = through; INSERT INTO omits VALUES ('full', 1, '{"x": "y"}')});
+	is(join(' ', map { attempt("INSERT INTO omits (k, a) VALUES ('$_', 0)") } qw(new full)), 'ok 0A000', "$mode: an omitted map must have no member");
+
+	declare_omits($mode, "$at, a int, b int, CHECK (a <= b)", "shape 'versions'");
+	$db->do("INSERT INTO omits VALUES ('k', 5, 1, 2)");
+	is(join(' ', map { attempt("BEGIN; INSERT INTO omits VALUES ('k', 7, 1, 2); INSERT INTO omits (k, at, a) VALUES ('k', $_, 9); COMMIT") } 4 .. 7), 'ok 0A000 ok 0A000',
+		"$mode: of versions, only the one with that timestamp counts");
+}
+
+declare_omits('bulk', "$at, a int, b int");
+sub load_b { return $db->do('INSERT INTO omits VALUES ' . join ', ', map { "('$_->[0]', $_->[1], 0, $_->[2])" } @_) }
+load_b([ 'apart', 10, 'NULL' ], [ 'together', 10, 'NULL' ], [ 'together', 10, 55 ], [ 'zero', 0, 'NULL' ], [ 'late', 10, 'NULL' ],
+	[ 'corrected', 10, 1 ], [ 'older', 9, 1 ], [ 'newer', 11, 1 ], [ 'undone', 10, 1 ], [ 'undone', 10, 'NULL' ]);
+load_b([ 'apart', 10, 55 ], [ 'zero', 0, 55 ], [ 'late', 9, 1 ], map { [ $_, 10, 'NULL' ] } qw(corrected older newer));
+is(value('SELECT k, b FROM omits ORDER BY k'), 'apart 55 corrected ~ late ~ newer 1 older ~ together 55 undone ~ zero 55',
+	'a NULL removes the values up to its timestamp, but not a later one with that timestamp');
+
 # ---- refusals ----
 
 sub refusal
