@@ -92,13 +92,24 @@ htable_bulk_outwait_time(const HtableStaging *staging)
 		htable_host_pause(htable_session_host(staging->connection), htable_session_now(staging->connection) + left);
 }
 
-/* A region server whose clock is ahead may have given an earlier write a timestamp of the next second. */
+/*
+ * A region server whose clock is ahead may have given an earlier write a timestamp of the next second.  A time that every
+ * clock has passed saves the wait, but time travel would find the load before it happened.
+ */
 void
 htable_bulk_choose_time(HtableStaging *staging)
 {
+	const HtableLoad *load = staging->load;
+	int64		passed = htable_instant_now() - RC_CLOCKS_DIFFER - 2;
+	bool		has_history = false;
+
+	for (int i = 0; i < list_length(load->families); i++)
+		has_history |= htable_bulk_family(staging->desc, *(rc_bytes *) list_nth(load->families, i))->max_versions > 1;
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
-	if (staging->load->needs_time && htable_bulk_may_meet(staging, staging->now, staging->now + RC_CLOCKS_DIFFER))
+	if (load->needs_time && !has_history && load->latest < passed && !htable_bulk_may_meet(staging, passed, staging->now + RC_CLOCKS_DIFFER))
+		staging->now = passed;
+	else if (load->needs_time && htable_bulk_may_meet(staging, staging->now, staging->now + RC_CLOCKS_DIFFER))
 	{
 		htable_bulk_outwait_time(staging);
 		staging->now = htable_instant_now() + 1;

@@ -121,8 +121,30 @@ for my $ms (-950, 950)
 	$skewed->do($_) for "INSERT INTO hbase_through VALUES ('gone$ms', 1, 'old')", "DELETE FROM hbase_through WHERE k = 'gone$ms'",
 		"INSERT INTO hbase_bulk VALUES ('gone$ms', 2, 'loaded')", "INSERT INTO hbase_through (k, n) VALUES ('gone$ms', 3)";
 	is(row("gone$ms"), '(3,loaded)', '... and lies between the previous DELETE and the next upsert');
+	sleep 3;
+	$skewed->do($_) for "INSERT INTO hbase_bulk VALUES ('idle$ms', 1, 'first')", "INSERT INTO hbase_bulk (k, n) VALUES ('idle$ms', 2)",
+		"INSERT INTO hbase_through (k, s) VALUES ('idle$ms', 'last')";
+	is(row("idle$ms"), '(2,last)', '... also in a table that was idle');
 	$skewed->disconnect;
 }
+
+# ---- the load's timestamp ----
+
+# COMMIT ends only when the timestamp is a second old.
+for ([ 'cf', 1, 'a load into an idle table takes a time that every clock has passed, and so does not wait' ],
+	[ 'cf,VERSIONS=2', 0, '... unless its versions serve time travel' ])
+{
+	my ($family, $is_earlier, $promise) = @$_;
+	my $idle = $t->table("idle$is_earlier");
+	$t->htool("create\t$idle\t$family");
+	$db->do("CREATE FOREIGN TABLE idle$is_earlier (k text OPTIONS (column ':key'), at timestamptz OPTIONS (column ':timestamp'), n int, m int) SERVER hbase
+		OPTIONS (table_name '$idle', family 'cf', write_mode 'bulk'); BEGIN; INSERT INTO idle$is_earlier (k, n) VALUES ('k', 1)");
+	my $before = $db->selectrow_array('SELECT clock_timestamp()');
+	$db->do('COMMIT');
+	is($db->selectrow_array("SELECT at < '$before' FROM idle$is_earlier"), $is_earlier, $promise);
+}
+$db->do("INSERT INTO idle1 (k, at, m) VALUES ('mixed', date_trunc('milliseconds', clock_timestamp()), 1), ('mixed', NULL, 2)");
+is($db->selectrow_array("SELECT m FROM idle1 WHERE k = 'mixed'"), 2, "... or a row's own timestamp would prevail over a later row");
 
 $_->disconnect for $db, $reader, $early, values %writers;
 $t->finish;
