@@ -36,8 +36,8 @@ extern PlannedStmt *htable_merge_plan(planner_hook_type next_planner, COMPAT_PLA
 
 /* ---- merge_values.c: the expressions of the actions ---- */
 
-/* Fills in set and where.  Returns false if the UPDATE reads a value of the source that is not inserted. */
-extern bool htable_merge_translate_update(HtableMerge *merge);
+/* Fills in set and where.  Returns NULL, or the obstacle that the UPDATE reads a value of the source that is not inserted. */
+extern const char *htable_merge_translate_update(HtableMerge *merge);
 
 /* After that: takes the values out of the INSERT that must not be computed for all rows.  Returns NULL, or why it cannot. */
 extern const char *htable_merge_defer_values(HtableMerge *merge);

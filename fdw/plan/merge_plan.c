@@ -194,6 +194,7 @@ static const char *
 form_obstacle(HtableMerge *merge)
 {
 	const Query *query = merge->query;
+	const char *obstacle;
 
 	if (!htable_enable_merge_as_upsert)
 		return "The setting \"htable_fdw.enable_merge_as_upsert\" is off.";
@@ -211,8 +212,8 @@ form_obstacle(HtableMerge *merge)
 		return "Triggers may change what it inserts.";
 	if (with_writes_target_first(merge))
 		return "It reads the result of a WITH query that writes to its target.";
-	if (!htable_merge_translate_update(merge))
-		return "The UPDATE takes something from the source that is not inserted.";
+	if ((obstacle = htable_merge_translate_update(merge)) != NULL)
+		return obstacle;
 	/* RETURNING of an INSERT knows the source and the new row, and nothing else. */
 	if (compat_names_action((Node *) query->returningList, NULL))
 		return "It returns merge_action().";

@@ -18,6 +18,7 @@
 #include "access/transam.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_coerce.h"
@@ -238,6 +239,7 @@ typedef struct Translation
 	HtableMerge *merge;
 	bool		assigns;		/* the current expression is computed for every row that is updated, and for no other */
 	bool		lost;			/* a value of the source is not inserted */
+	bool		is_cast;		/* ... or only after a cast that may change it */
 } Translation;
 
 static Node *
@@ -257,12 +259,15 @@ excluded_column(Translation *translation, const TargetEntry *inserted)
 static Node *
 find_inserted(Translation *translation, Node *node)
 {
+	List	   *integers = list_make3_oid(INT2OID, INT4OID, INT8OID);
 	Node	   *found = NULL;
 	const ListCell *lc;
 
 	foreach(lc, translation->merge->insert->targetList)
 	{
 		const TargetEntry *entry = lfirst_node(TargetEntry, lc);
+		bool		is_cast = IsA(node, Var) && equal(strip_implicit_coercions((Node *) entry->expr), node);
+		Oid			type = exprType((Node *) entry->expr);
 		Node	   *column = NULL;
 
 		/* Each call of a volatile function has a value of its own. */
@@ -273,6 +278,12 @@ find_inserted(Translation *translation, Node *node)
 		else if (IsA(entry->expr, RelabelType) && equal(((RelabelType *) entry->expr)->arg, node))
 			column = (Node *) makeRelabelType((Expr *) excluded_column(translation, entry), exprType(node), exprTypmod(node),
 											  exprCollation(node), COERCE_IMPLICIT_CAST);
+		/* These casts keep an integer or fail, so casting back gives the source's value. */
+		else if (is_cast && list_member_oid(integers, exprType(node)) &&
+				 (list_member_oid(integers, getBaseType(type)) || (type == NUMERICOID && exprTypmod((Node *) entry->expr) < 0)))
+			column = coerce_to_target_type(NULL, excluded_column(translation, entry), type, exprType(node), -1,
+										   COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
+		translation->is_cast |= is_cast && column == NULL;
 		if (found == NULL)
 			found = column;
 	}
@@ -325,7 +336,7 @@ translate_target(Translation *translation, TargetEntry *target)
 	return result;
 }
 
-bool
+const char *
 htable_merge_translate_update(HtableMerge *merge)
 {
 	Translation translation = {.merge = merge};
@@ -337,5 +348,6 @@ htable_merge_translate_update(HtableMerge *merge)
 		merge->set = lappend(merge->set, translate_target(&translation, lfirst_node(TargetEntry, lc)));
 	if (merge->where == NULL)
 		merge->needed = bms_add_members(merge->needed, merge->assigned);
-	return !translation.lost;
+	return !translation.lost ? NULL : !translation.is_cast ? "The UPDATE takes something from the source that is not inserted." :
+		"The UPDATE takes something from the source that is not inserted, or only after a cast. Give it its column's type in the source.";
 }

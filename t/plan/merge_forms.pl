@@ -93,6 +93,18 @@ like(join("\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . merge
 	qr/Custom Scan \(HBase Merge Source\).*actual.* rows=3/, 'EXPLAIN shows the node that tests the keys');
 $db->do('ROLLBACK');
 
+# ---- casts of source values ----
+
+for ([ 'bigint', 'int' ], [ 'int', 'smallint' ], [ 'int', 'bigint' ], [ 'numeric', 'bigint' ], [ 'small', 'smallint' ])
+{
+	my ($column, $source) = @$_;
+	same("the UPDATE may read a $source that is inserted as $column", table(columns => "k int NOT NULL, n $column", encoding => 'text'),
+		merge(using => "(SELECT k, (n + 7)::$source AS n FROM source) AS s", when => 'AND s.n > 0', set => 'n = t.n + s.n / 2'));
+}
+refused("a cast from $_->[1] to $_->[0] may round, and is named", table(columns => "k int NOT NULL, n $_->[0]", encoding => 'text'),
+	merge(using => "(SELECT k, n::$_->[1] FROM source) AS s", set => 'n = t.n + s.n'), 'after a cast')
+	for [ 'int', 'numeric' ], [ 'real', 'int' ], [ 'numeric(5,-1)', 'int' ];
+
 # ---- volatile functions ----
 
 my $uuids = table(columns => 'k int NOT NULL, n int, a uuid, b uuid', show => 'SELECT k, a = b, a IS NULL FROM t');
