@@ -220,8 +220,8 @@ extern int64 htable_role_setting(const HtableRoleSetting *setting, Oid relid);
 /* Does the current value apply to a table that the statement uses as userid, who may own a view or rule? */
 extern bool htable_role_setting_passes_views(const HtableRoleSetting *setting, EState *estate, Oid userid);
 
-/* Is the value the session's, and no trigger running?  A parallel worker assumes both. */
-extern bool htable_role_setting_is_plain(const HtableRoleSetting *setting);
+/* Returns the number of running triggers. */
+extern int	htable_trigger_depth(void);
 
 /* ---- settings.c: switches that users have, all on unless set otherwise ---- */
 

@@ -28,8 +28,8 @@ switched_role(void)
 	return InLocalUserIdChange() || InSecurityRestrictedOperation() ? GetUserId() : InvalidOid;
 }
 
-static int
-trigger_depth(void)
+int
+htable_trigger_depth(void)
 {
 	LOCAL_FCINFO(call, 0);
 
@@ -56,7 +56,7 @@ htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra,
 	if (source == PGC_S_SESSION && is_defined && !InitializingParallelWorker)
 	{
 		new->role = switched_role();
-		new->trigger_depth = trigger_depth();
+		new->trigger_depth = htable_trigger_depth();
 	}
 	else if (source <= PGC_S_DATABASE && rank >= setting->default_source && !only_validates)
 	{
@@ -131,12 +131,12 @@ htable_role_setting_defined(HtableRoleSetting *setting, const char *name)
 	HtableRoleValue *current = setting->current;
 
 	setting->name = name;
-	if (current->source != PGC_S_SESSION || InitializingParallelWorker || (!OidIsValid(switched_role()) && trigger_depth() == 0))
+	if (current->source != PGC_S_SESSION || InitializingParallelWorker || (!OidIsValid(switched_role()) && htable_trigger_depth() == 0))
 		return;
 	if (!InSecurityRestrictedOperation() && running_function_sets(switched_role(), name))
 	{
 		current->role = switched_role();
-		current->trigger_depth = trigger_depth();
+		current->trigger_depth = htable_trigger_depth();
 	}
 	else
 		current->origin_unknown = true;
@@ -179,7 +179,7 @@ htable_role_setting(const HtableRoleSetting *setting, Oid relid)
 		return current->value;
 	role = setting_role(current);
 	if (has_privs_of_role(role, GetUserId()) &&
-		(!OidIsValid(relid) || trigger_depth() <= current->trigger_depth ||
+		(!OidIsValid(relid) || htable_trigger_depth() <= current->trigger_depth ||
 		 has_privs_of_role(role, GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid)))))
 		return current->value;
 	if (current->origin_unknown)
@@ -197,10 +197,4 @@ htable_role_setting_passes_views(const HtableRoleSetting *setting, EState *estat
 	Oid			role = setting_role(setting->current);
 
 	return has_privs_of_role(role, userid) || could_run(role, estate);
-}
-
-bool
-htable_role_setting_is_plain(const HtableRoleSetting *setting)
-{
-	return !OidIsValid(setting->current->role) && trigger_depth() == 0;
 }

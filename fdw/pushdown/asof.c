@@ -125,24 +125,28 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 {
 	EState	   *estate = node->ss.ps.state;
 	int64		ms = htable_role_setting(&setting, mapping->relid);
+	/* A trigger is expected to read the present. */
+	bool		is_withheld = ms != setting.current->value && htable_trigger_depth() <= setting.current->trigger_depth;
 
-	if (ms == setting.default_value || mapping->as_of_option >= 0 ||
-		(htable_role_setting_passes_views(&setting, estate, compat_scan_user(node)) && !may_belong_to_policy(estate)))
+	if ((ms == setting.default_value && !is_withheld) || mapping->as_of_option >= 0 ||
+		(!is_withheld && htable_role_setting_passes_views(&setting, estate, compat_scan_user(node)) && !may_belong_to_policy(estate)))
 		return ms;
 	if (!IsParallelWorker())
 		ereport(WARNING,
 				(errmsg("parameter \"%s\" is ignored for foreign table \"%s\"", setting.name, mapping->relname),
+				 is_withheld ? errdetail("The table is read by another role's function or materialized view.") :
 				 errdetail("The table is read by another role's view or rule, or by a sub-select under row security.")));
 	return setting.default_value;
 }
 
+/* A parallel worker assumes that the value is the session's, and that no trigger is running. */
 bool
 htable_asof_forbids_workers(const EState *estate)
 {
 	if (setting.current->source <= PGC_S_DATABASE)
 		return false;
 	return setting.default_value != NO_MOMENT ||
-		(setting.current->value != NO_MOMENT && (!htable_role_setting_is_plain(&setting) || has_policy_with_subselect(estate)));
+		(setting.current->value != NO_MOMENT && (OidIsValid(setting.current->role) || htable_trigger_depth() > 0 || has_policy_with_subselect(estate)));
 }
 
 /* ---- execution ---- */

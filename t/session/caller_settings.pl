@@ -100,6 +100,7 @@ my $workers = 'SET ' . $db->selectrow_array(q{SELECT name FROM pg_settings WHERE
 # ---- as_of ----
 
 check("as_of applies to the caller's query, and not to a definer's", 'present past', $past, 'SELECT definer_reads()', 'SELECT v FROM open');
+like($warnings, qr/ignored for foreign table "hidden".*another role's function/s, '... which warns');
 check("a function's SET clause applies to that function alone", 'past present', $past, 'SELECT reads_past()', 'SELECT definer_reads()');
 check('a caller gains nothing by naming such a function', 'present', $past,
 	q{CREATE FUNCTION pg_temp.reads_past() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN definer_reads(); END'}, 'SELECT pg_temp.reads_past()');
@@ -111,7 +112,9 @@ like($warnings, qr/ignored for foreign table "hidden"/, '... and warns otherwise
 check('a policy reads the present, beside a join that reads the past', 'present past', $past, 'SELECT p.v, o.v FROM policed p, open o');
 check('a rule reads the present', 'present', $past, 'INSERT INTO ruled VALUES (1)', $seen);
 check("so does a definer's refresh", 'present', $past, as_definer('REFRESH MATERIALIZED VIEW stored'), 'SELECT v FROM stored');
+like($warnings, qr/ignored for foreign table "hidden"/, '... with a warning');
 check("the owner's refresh takes the setting", 'past', $as_owner, $past, 'REFRESH MATERIALIZED VIEW stored', 'SELECT v FROM stored');
+is($warnings, '', '... without one');
 check("a definer's cursor ignores the role that fetches", 'present', 'BEGIN', as_definer('DECLARE c CURSOR FOR SELECT v FROM hidden'), $past, 'FETCH c');
 check('parallel workers follow the same rules', 'present past present present past', $workers, $past, 'SELECT definer_reads()', 'SELECT reads_past()',
 	map { "SELECT v FROM $_" } qw(of_hidden policed open));
@@ -122,6 +125,7 @@ is(outcome(1, $workers, as_definer("$past; CREATE TABLE copied AS SELECT v FROM 
 
 check("a trigger ignores the caller's as_of and mode: $_", 'present transaction through', $past, $bulk, "INSERT INTO fires VALUES ('$_')", $seen)
 	for 'at once', 'deferred';
+unlike($warnings, qr/ignored for foreign table/, '... and does not warn for each row');
 check('it takes its SET clause', 'past transaction through', 'SET htable_fdw.write_mode = transaction',
 	"INSERT INTO fires VALUES ('clause')", $seen);
 check("it takes the owner's settings", 'past bulk bulk', $as_owner, $past, $bulk, "INSERT INTO fires VALUES ('at once')", $seen);
