@@ -315,7 +315,8 @@ find_redeclared(HtableMigration *migration, const Alteration *alteration)
 	bool		is_moved = htable_migrate_is_moved(alteration->relid) || htable_migrate_is_moved(RelationGetRelid(migration->rel));
 	ListCell   *lc;
 
-	migration->redeclares = alteration->stmt->objtype == OBJECT_FOREIGN_TABLE && (!is_moved || htable_migrate_sets_options(alteration->stmt));
+	migration->may_leave_rows = alteration->stmt->objtype == OBJECT_FOREIGN_TABLE;
+	migration->redeclares = migration->may_leave_rows && (!is_moved || htable_migrate_sets_options(alteration->stmt));
 	foreach(lc, alteration->stmt->cmds)
 	{
 		const AlterTableCmd *command = lfirst(lc);

@@ -30,6 +30,7 @@ typedef struct HtableMigration
 {
 	Relation	rel;
 	bool		redeclares;		/* ALTER FOREIGN TABLE; for a moved table, only if it sets options. */
+	bool		may_leave_rows; /* ALTER FOREIGN TABLE: existing rows need not get the values of columns. */
 	Bitmapset  *redeclared;		/* The statement sets the options of these columns. */
 
 	HtableColumnType *before;	/* Indexed by attnum - 1; added and dropped columns have no type. */

@@ -60,8 +60,7 @@ refuse_with_rows(const HtableMigration *migration, AttrNumber attnum, Obstacle o
 				 errmsg("cannot fill column \"%s\" in the existing rows of foreign table \"%s\"",
 						NameStr(htable_migration_attribute(migration, attnum)->attname), RelationGetRelationName(migration->rel)),
 				 errdetail_internal("%s", obstacles[obstacle].detail),
-				 errhint("%s", obstacle != OBSTACLE_GENERATED ? obstacles[obstacle].hint :
-						 htable_migrate_hint(RelationGetRelid(migration->rel), obstacles[obstacle].hint))));
+				 errhint("%s", obstacles[obstacle].hint)));
 }
 
 /* Handles a default that the existing rows do not get. */
@@ -71,7 +70,7 @@ cannot_fill(const HtableMigration *migration, AttrNumber attnum, Obstacle obstac
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *relname = RelationGetRelationName(migration->rel);
 
-	if (!migration->redeclares)
+	if (!migration->may_leave_rows)
 		refuse_with_rows(migration, attnum, obstacle);
 	else if (obstacle == OBSTACLE_NULLABLE)
 		ereport(NOTICE,
@@ -204,8 +203,12 @@ htable_migrate_expression(HtableMigration *migration, AttrNumber attnum)
 	/* A virtual column has new values at once, so its NOT NULL constraint is verified again. */
 	if (compat_attribute_is_virtual(htable_migration_attribute(migration, attnum)))
 		migration->before[attnum - 1].not_null = false;
-	else
+	else if (!migration->may_leave_rows)
 		refuse_with_rows(migration, attnum, OBSTACLE_GENERATED);
+	else
+		ereport(NOTICE,
+				(errmsg("existing rows keep their values in column \"%s\"", NameStr(htable_migration_attribute(migration, attnum)->attname)),
+				 errhint("UPDATE a column that the expression uses.")));
 }
 
 void

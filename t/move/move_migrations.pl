@@ -44,12 +44,21 @@ is(value($other, 'SELECT count(*) FROM htable_get_connections()'), 0, 'ADD COLUM
 $db->do('ALTER FOREIGN TABLE item RENAME note TO remark; ALTER FOREIGN TABLE item RENAME id TO k');
 is(value($db, 'SELECT k, remark FROM item ORDER BY k'), '1 abc 2 b', 'RENAME keeps the values');
 my %states = (
-	'ALTER n TYPE float4' => '0A000', 'ALTER n SET NOT NULL' => '23502', 'ADD CHECK (n < 0)' => '23514', 'DROP k' => '0A000', 'ADD x int DEFAULT 1' => '0A000',
+	'ALTER n TYPE float4' => '0A000', 'ALTER n SET NOT NULL' => '23502', 'ADD CHECK (n < 0)' => '23514', 'DROP k' => '0A000',
 	q{ALTER n TYPE bytea, ALTER n OPTIONS (SET encoding 'binary')} => q{}, q{ADD CHECK (n < 0), OPTIONS (ADD truncatable 'true')} => q{},
 	'ALTER remark TYPE text USING remark' => q{}, 'ALTER remark TYPE varchar(2) USING remark::varchar(2)' => '22001',
 	'ALTER remark TYPE text USING upper(remark)' => '42809', 'ALTER remark TYPE text USING n::text' => '42809',
 	'ALTER remark TYPE varchar USING remark::varchar(1)' => '42809', 'ALTER n TYPE bigint USING n::bigint' => '0A000');
 is(trial("ALTER FOREIGN TABLE item $_"), $states{$_}, "$_: " . ($states{$_} || 'works')) for sort keys %states;
+for ([ 'GENERATED ALWAYS AS (k * 2) STORED', 'k = k', '2 4' ], [ 'DEFAULT 1', 'x = DEFAULT', '1 1' ], [ 'DEFAULT 3 + 0 * random()', 'x = DEFAULT', '3 3' ])
+{
+	my ($definition, $set, $filled) = @$_;
+	is(trial("ALTER TABLE item ADD x int $definition"), '0A000', "ALTER TABLE cannot fill a column with $definition");
+	like(said("SET LOCAL client_min_messages = notice; ALTER FOREIGN TABLE item ADD x int $definition"), qr/existing rows/, '... but ALTER FOREIGN TABLE adds it with a notice');
+	$db->do("UPDATE item SET $set");
+	is(value($db, 'SELECT x FROM item ORDER BY k'), $filled, '... and UPDATE fills it');
+	$db->do('ALTER TABLE item DROP x');
+}
 $db->do('ALTER FOREIGN TABLE item DROP n; ALTER FOREIGN TABLE item ADD n int');
 $t->connect->do('ALTER TABLE item ALTER remark TYPE text USING remark::text');
 is(value($db, 'SELECT n, remark, pg_typeof(remark) FROM item WHERE k = 1'), '~ abc text', 'dropped values stay away, and a new session accepts a cast in USING');
