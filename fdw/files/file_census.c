@@ -187,15 +187,16 @@ show_unused(const HtableFileCensus *census, const uint32 *slots)
 }
 
 void
-htable_census_check_file(const HtableFieldIndex *index)
+htable_census_check_file(HtableFieldIndex *index)
 {
 	if (index->n > 0 && index->has_unused && !index->has_match)
-		ereport(ERROR,
+		ereport(index->census->table->tolerates ? WARNING : ERROR,
 				(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				 errmsg("file has none of the table's columns"),
 				 errdetail("Its fields are %s.", show_unused(index->census, index->unused)),
 				 errhint("Give the fields' names in the columns' option \"column\". "
 						 "If a field is an array of the records, declare it as jsonb, and expand it by jsonb_to_recordset.")));
+	index->has_match = true;
 }
 
 /* Warns of the names that some records had, or of those that none had. */

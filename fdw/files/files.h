@@ -193,7 +193,7 @@ extern HtableFileTable *htable_file_table(Relation rel);
 /* Narrows the wanted columns to these places in a slot, unless ":error" is among them.  The query names some of them. */
 extern void htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named);
 
-#define HTABLE_HIVE_HINT	"For Hive's text, set the options header 'off', delimiter E'\\x01' and null '\\N'."
+#define HTABLE_HIVE_HINT	"For Hive's text, set the options header 'off', delimiter E'\\x01', null '\\N' and quote ''."
 
 /* ---- file_census.c: columns whose fields the records lack ---- */
 
@@ -203,8 +203,8 @@ extern HtableFileCensus *htable_census(const HtableFileTable *table, HtableField
 extern void htable_census_had(HtableFieldIndex *index, int place);
 extern void htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash);
 
-/* Raises 22P04 if the open file has had fields, but none for a column. */
-extern void htable_census_check_file(const HtableFieldIndex *index);
+/* Raises 22P04 if the open file has had fields, but none for a column.  A table that tolerates bad values warns, once. */
+extern void htable_census_check_file(HtableFieldIndex *index);
 
 /* `is_whole` tells that the file was read to its end. */
 extern void htable_census_end_file(HtableFileCensus *census, bool is_whole);

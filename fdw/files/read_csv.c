@@ -25,7 +25,7 @@ typedef struct CsvReader
 	HtableFileText *text;
 	const HtableFileOptions *options;
 	char		unquoted_ends[4];	/* These are the line ends, and the quote or else the escape. */
-	char		quoted_ends[3];		/* These are the quote and the escape. */
+	char		quoted_ends[4];		/* These are the quote and the escape, and in what may be Hive's text the delimiter. */
 	const char *stray;			/* This says what is wrong with the quotes of the record, or is NULL. */
 	bool		is_last;		/* The file ends right behind the record. */
 	rc_bytes	header;
@@ -66,7 +66,7 @@ ends_field(const CsvReader *reader, Size offset)
 	return c == reader->options->delimiter[0] || c == '\r' || c == '\n' || c == '\0';
 }
 
-/* Returns the offset behind the quote that ends a quoted field. */
+/* Returns the offset behind the quote that ends a quoted field.  In what may be Hive's text, one without an end is empty. */
 static Size
 pass_quoted(const CsvReader *reader, Size offset)
 {
@@ -74,13 +74,16 @@ pass_quoted(const CsvReader *reader, Size offset)
 	char		quote = reader->options->quote[0];
 	char		escape = reader->options->escape[0];
 
-	for (offset++;;)
+	for (Size begin = offset++;;)
 	{
 		char		c;
 		char		next;
 
 		offset = htable_text_find(text, offset, reader->quoted_ends);
-		if ((c = text->at[offset]) == '\0')
+		c = text->at[offset];
+		if (reader->options->may_be_hive && c != quote && (c == '\0' || memchr(text->at + begin, '\n', offset - begin) != NULL))
+			return begin;
+		if (c == '\0')
 			htable_file_cut_short("A quoted field has no end.");
 		next = htable_text_peek(text, ++offset);
 		if (c == escape && (next == quote || next == escape))
@@ -102,7 +105,7 @@ count_character(const char *at, Size len, char c)
 
 static int	split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int room);
 
-/* Returns whether a record has the wrong number of fields, while each of its first two lines has the right one. */
+/* Returns whether a record has the wrong number of fields, while its first two lines, or in Hive's text one, have the right one. */
 static bool
 swallows_lines(const CsvReader *reader, Size len)
 {
@@ -110,7 +113,7 @@ swallows_lines(const CsvReader *reader, Size len)
 	Size		from = 0;
 	int			n;
 
-	for (int i = 0; i < 2; i++)
+	for (int i = reader->options->may_be_hive; i < 2; i++)
 	{
 		Size		line = strcspn(at + from, "\r\n");
 
@@ -153,6 +156,13 @@ measure_record(CsvReader *reader, bool *has_quotes)
 		reader->stray = "record has a field that does not end in its line";
 		quote = 0;
 	}
+	/* Quotes that no writer of CSV would set show that the file is Hive's text, in which they are data. */
+	if (reader->stray != NULL && reader->options->may_be_hive)
+	{
+		reader->unquoted_ends[2] = '\0';
+		reader->may_be_unquoted = false;
+		return measure_record(reader, has_quotes);
+	}
 	return reader->stray != NULL ? htable_text_find(text, quote, "\r\n") : offset;
 }
 
@@ -194,7 +204,7 @@ find_record(HtableFileRead *read, CsvReader *reader)
 		else
 			read->record = htable_text_take_line(text, len, &ended);
 		reader->is_last = !ended;
-	} while (is_blank_line(reader, read->record) && !(reader->nfields == 1 && reader->options->quote[0] == '\0'));
+	} while (is_blank_line(reader, read->record) && !(reader->nfields == 1 && (reader->options->quote[0] == '\0' || reader->options->may_be_hive)));
 	return true;
 }
 
@@ -459,7 +469,7 @@ count_older_fields(CsvReader *reader)
 			break;
 		if (is_blank_line(reader, line))
 			continue;
-		n = split_fields(reader, line, NULL, 0);
+		n = reader->options->may_be_hive ? count_character((const char *) line.data, line.len, '\x01') + 1 : split_fields(reader, line, NULL, 0);
 		if (n >= reader->nfields || (lines++ > 0 && n != before))
 			return 0;
 		for (int i = 0; usual_delimiters[i] != '\0'; i++)
@@ -494,7 +504,7 @@ begin_positions(HtableFileRead *read, CsvReader *reader)
 
 	reader->with_partitions = htable_partitions_number_fields(read, INT_MAX, reader->sources);
 	reader->nfields = htable_partitions_number_fields(read, 0, reader->sources);
-	if (reader->options->quote[0] == '\0' && (n = count_older_fields(reader)) > 0)
+	if ((reader->options->quote[0] == '\0' || reader->options->may_be_hive) && (n = count_older_fields(reader)) > 0)
 		set_positions(read, reader, n, true);
 }
 
@@ -513,7 +523,7 @@ csv_begin(HtableFileRead *read)
 		((options->escape[0] == '"' && strchr("\t\x01", options->delimiter[0]) != NULL) || strcmp(options->null, "\\N") == 0);
 	reader->text = htable_text_open(read);
 	snprintf(reader->unquoted_ends, sizeof(reader->unquoted_ends), "\r\n%s", options->quote[0] != '\0' ? options->quote : options->escape);
-	snprintf(reader->quoted_ends, sizeof(reader->quoted_ends), "%c%c", table->options->quote[0], table->options->escape[0]);
+	snprintf(reader->quoted_ends, sizeof(reader->quoted_ends), "%c%c%s", options->quote[0], options->escape[0], options->may_be_hive ? "\x01" : "");
 	reader->nfields = -1;
 	reader->fields = palloc(table->nfields * sizeof(rc_bytes));
 	reader->sources = palloc(table->nfields * sizeof(int));
@@ -612,7 +622,7 @@ doubt_quotes(HtableFileRead *read, const CsvReader *reader)
 		if (strchr(content, reader->options->delimiter[0]) != NULL)
 			read->doubted_quotes = strpbrk(content, "\r\n") != NULL;
 		else
-			read->doubted_quotes = out > content && strpbrk(content, reader->header.len > 0 ? "\"\r\n," : reader->nfields > 1 ? "\"\r\n" : "\"") == NULL;
+			read->doubted_quotes = (out > content || reader->options->may_be_hive) && strpbrk(content, reader->header.len > 0 ? "\"\r\n," : reader->nfields > 1 ? "\"\r\n" : "\"") == NULL;
 		if (read->doubted_quotes)
 			ereport(WARNING,
 					(errcode(ERRCODE_WARNING),

@@ -456,6 +456,7 @@ typedef struct HtableFileOptions
 	char	   *quote;			/* It is empty if fields are never quoted. */
 	char	   *escape;
 	bool		quote_is_given;
+	bool		may_be_hive;	/* These are the defaults of Hive's LazySimpleSerDe, which never quotes, but COPY may have. */
 	bool		null_is_given;
 	char	   *null;			/* It is in UTF-8. */
 	char	   *decimal_separator;

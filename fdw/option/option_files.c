@@ -189,13 +189,6 @@ in_utf8(char *value)
 	return value != NULL ? pg_server_to_any(value, (int) strlen(value), PG_UTF8) : NULL;
 }
 
-/* These are the defaults of Hive's LazySimpleSerDe, which never quotes. */
-static bool
-is_hive_text(const HtableFileOptions *options)
-{
-	return options->delimiter[0] == '\x01' && options->header == HTABLE_HEADER_OFF && strcmp(options->null, "\\N") == 0 && options->escape == NULL;
-}
-
 HtableFileOptions *
 htable_file_options(List *given)
 {
@@ -213,8 +206,8 @@ htable_file_options(List *given)
 		options->delimiter = pg_strcasecmp(extension, ".tsv") == 0 ? "\t" : ",";
 	options->quote_is_given = htable_option_given(given, "quote") != NULL;
 	options->null_is_given = htable_option_given(given, "null") != NULL;
-	if (!options->quote_is_given && is_hive_text(options))
-		options->quote = "";
+	options->may_be_hive = !options->quote_is_given && options->escape == NULL && options->delimiter[0] == '\x01' &&
+		options->header == HTABLE_HEADER_OFF && strcmp(options->null, "\\N") == 0;
 	if (options->escape == NULL)
 		options->escape = options->quote;
 	options->charset = charset_of(options->encoding);

@@ -200,6 +200,8 @@ like($avro->answer, qr/^22P04 .*twice/, 'a union that has a record twice is refu
 
 $avro->put('one.avro', header('"int"') . block(1, long(1)));
 like($avro->answer, qr/^22P04 .*none of the table's columns/, 'a file without any column is an error');
+$avro->declare('one.avro', "b text OPTIONS (on_bad_value 'null')");
+is($avro->answer('SELECT count(*) FROM t'), 1, '... unless bad values are tolerated');
 
 # ---- the legacy calendar ----
 

@@ -43,6 +43,10 @@ check('... and so does an attribute', 'a.json', '{"p":{"town":"x","zip":1}}', 'p
 check('an optional field gets none', 'a.json', '{"id":1,"x":1}{"t":null}', $two, '', '1|~ ~|~');
 check('... nor a partition column', 't=a/a.csv', "id,x\n1,2\n", $_->[0], '', $_->[1]) for [ $two, '1|a' ], [ 't text', 'a' ];
 check('a file without any column is an error', $_, '{"x":1}{"y":2}', $two, '', qr/^22P04 .*none of.*"x", "y"/) for 'a.json', 't=a/a.json';
+$lake->put('beats/1.json', '{"id":1,"t":"a"}');
+$lake->put('beats/2.json', '{"beat":true}');
+check('... or a warning if bad values are tolerated', 'beats/*.json', undef, @$_, qr/^1\|a WARNING: file has none of.*"beat"/, 'SELECT id, t FROM arrived WHERE id > 0')
+	for [ $two, "on_bad_value 'null'" ], [ "id int OPTIONS (on_bad_value 'null'), t text", '' ];
 $lake->put("many/$_.csv", "id,x\n1,2\n") for 1 .. 20;
 $lake->put('many/new.csv', "id,x,t\n1,2,a\n");
 $db->do('SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET parallel_leader_participation = off');
@@ -60,7 +64,13 @@ like(told('EXPLAIN SELECT count(t) FROM arrived'), qr/Parallel Foreign Scan/, '.
 
 my $hive = q(header 'off', delimiter E'\x01', null '\N');
 check("Hive's text keeps its quotes", 'a.csv', qq(1\x01"Live\n2\x01\\N\n3\x0112"\n4\x01"a"\n), $two, $hive, '1|"Live 2|~ 3|12" 4|"a"');
-check('... and its empty strings', 'a.csv', "a\n\nb\n", 't text', $hive, '3', 'SELECT count(t) FROM arrived');
+check('... also at the ends of fields', 'a.csv', qq(1\x01"a\x01b"\n2\x01"c\x01d\n), "$two, u text", $hive, '1|"a|b" 2|"c|d');
+check('... and in its last line', 'a.csv', qq(1\x01"a), $two, $hive, '1|"a');
+check('... or warns if they could be those of CSV', 'a.csv', qq(1\x01$_\n), $two, $hive, qr/WARNING: quotes.*quote ''/) for '"a"', '""';
+check('... unless an option decides', 'a.csv', qq(1\x01"a"\n2\x01"5"" disk"\n), $two, "$hive, quote ''", '1|"a" 2|"5"" disk"');
+check("COPY's CSV with Hive's delimiter and NULL loses its quotes", 'a.csv', qq(1\x01"5"" disk"\n2\x01\\N\n3\x01"a\nb"\n4\x01"c\x01d"\n), $two, $hive,
+	'1|5" disk 2|~ 3|a/b 4|c^d', q{SELECT id, translate(t, E'\n\x01', '/^') FROM arrived});
+check("Hive's text keeps its empty strings", 'a.csv', "a\n\nb\n", 't text', $hive, '3', 'SELECT count(t) FROM arrived');
 check('... and may have escapes', 'a.csv', "1,a\\,b\\\\\n", $two, q(header 'off', quote '', escape '\'), '1|a,b\\');
 check('... and lack an added column', 'd=5/a.csv', "1\x01a\n2\x01b\n", "$two, n int, d int", $hive, qr/^1\|a\|~\|5 2\|b\|~\|5 WARNING.*column "n"/);
 check('... but not in single records', 'a.csv', "1\n2\x01b\n", $two, $hive, qr/^22P04 .*has 1 field/);
