@@ -57,14 +57,8 @@ htable_ddl_acquire(const char *server_name)
 HtableMapping *
 htable_ddl_readable(Oid foreign)
 {
-	Relation	relation = try_relation_open(foreign, AccessShareLock);
+	Relation	relation = htable_open_relation(foreign);
 
-	if (relation == NULL)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", foreign)));
-	if (!htable_has_relation(foreign))
-		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is not a foreign table of htable_fdw", RelationGetRelationName(relation))));
 	if (pg_class_aclcheck(foreign, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, RelationGetRelationName(relation));
 	relation_close(relation, NoLock);

@@ -10,7 +10,7 @@
 #include "audit.h"
 #include "fdw/phoenix/phoenix.h"
 
-#include "access/table.h"
+#include "access/relation.h"
 #include "catalog/pg_class.h"
 #include "commands/dbcommands.h"
 #include "executor/tuptable.h"
@@ -434,20 +434,18 @@ htable_tell_of_preloading(void)
 					 quote_identifier(get_database_name(MyDatabaseId)))));
 }
 
-/* Opens a foreign table of this wrapper that the user may read.  Errors: 42809, 42501. */
-static Relation
-open_table(Oid relid)
+Relation
+htable_open_relation(Oid relid)
 {
-	Relation	relation = table_open(relid, AccessShareLock);
-	AclResult	acl = pg_class_aclcheck(relid, GetUserId(), ACL_SELECT);
+	Relation	relation = try_relation_open(relid, AccessShareLock);
 
-	if (acl != ACLCHECK_OK)
-		aclcheck_error(acl, get_relkind_objtype(relation->rd_rel->relkind), RelationGetRelationName(relation));
+	if (relation == NULL)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", relid)));
 	if (!htable_has_relation(relid))
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is not a foreign table over HBase", RelationGetRelationName(relation))));
-	htable_loads_refuse(GetForeignServerIdByRelId(relid), htable_table_options(relid)->table_name, "check");
+				 errmsg("\"%s\" is not a foreign table over HBase", RelationGetRelationName(relation)),
+				 relation->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? errhint("Name each of its foreign partitions.") : 0));
 	return relation;
 }
 
@@ -459,6 +457,7 @@ open_table(Oid relid)
 Datum
 htable_check_table(PG_FUNCTION_ARGS)
 {
+	Oid			relid = PG_GETARG_OID(0);
 	int			sample_rows = PG_ARGISNULL(1) ? 0 : PG_GETARG_INT32(1);
 	const HtableTableOptions *options;
 	Relation	relation;
@@ -472,11 +471,14 @@ htable_check_table(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" must be greater than 0", "sample_rows")));
 	InitMaterializedSRF(fcinfo, 0);
-	relation = open_table(PG_GETARG_OID(0));
+	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, get_relkind_objtype(get_rel_relkind(relid)), get_rel_name(relid));
+	relation = htable_open_relation(relid);
+	options = htable_table_options(relid);
+	htable_loads_refuse(GetForeignServerIdByRelId(relid), options->table_name, "check");
 	check_table(relation, sample_rows, (ReturnSetInfo *) fcinfo->resultinfo);
-	options = htable_table_options(RelationGetRelid(relation));
 	if (options->updatable && options->shape == HTABLE_SHAPE_ROW)
 		htable_tell_of_preloading();
-	table_close(relation, AccessShareLock);
+	relation_close(relation, AccessShareLock);
 	return (Datum) 0;
 }

@@ -322,16 +322,7 @@ htable_key_ranges(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" must be greater than 0", "n")));
-	relation = try_relation_open(PG_GETARG_OID(0), AccessShareLock);
-	if (relation == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("relation with OID %u does not exist", PG_GETARG_OID(0))));
-	if (!htable_has_relation(RelationGetRelid(relation)))
-		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is not a foreign table over HBase", RelationGetRelationName(relation)),
-				 relation->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? errhint("Divide each of its foreign partitions.") : 0));
+	relation = htable_open_relation(PG_GETARG_OID(0));
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	divide(relation, PG_GETARG_INT32(1), (ReturnSetInfo *) fcinfo->resultinfo);
 	relation_close(relation, NoLock);

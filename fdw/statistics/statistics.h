@@ -212,6 +212,9 @@ extern double htable_changed_rows(const HtableMapping *mapping, double reltuples
 /* May a query rely on each row having the cell of row_marker? */
 extern bool htable_marker_is_trusted(const HtableMapping *mapping);
 
+/* Opens the argument of an SQL function, which must be a foreign table over HBase.  Errors: 42P01, 42809. */
+extern Relation htable_open_relation(Oid relid);
+
 /* Gives a notice unless sessions preload the library. */
 extern void htable_tell_of_preloading(void);
 
