@@ -142,6 +142,16 @@ refuse_while_waiting(FunctionCallInfo fcinfo, const char *action, bool may_lose_
 		htable_moved_back_refuse(table_name, false, action);
 }
 
+static void
+refuse_with_index(FunctionCallInfo fcinfo, const char *obstacle)
+{
+	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+	htable_session_own(connection);
+	htable_index_refuse_bypass(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))), obstacle);
+	htable_session_release_owned(connection);
+}
+
 /* ---- namespaces ---- */
 
 /* Argument 1 is the namespace's name. */
@@ -353,6 +363,7 @@ htable_drop_table(PG_FUNCTION_ARGS)
 
 	htable_ddl_check_writable("htable_drop_table()");
 	refuse_while_waiting(fcinfo, "drop", true);
+	refuse_with_index(fcinfo, "It would keep the rows of the dropped table.");
 	change(fcinfo, &table_deletion, &disable);
 	PG_RETURN_VOID();
 }
@@ -423,13 +434,11 @@ htable_alter_family(PG_FUNCTION_ARGS)
 				 errmsg("a column family that is dropped takes no attributes")));
 	refuse_while_waiting(fcinfo, "alter", wanted.change != RC_FAMILY_ADD);
 	if (wanted.change == RC_FAMILY_DROP)
+		refuse_with_index(fcinfo, "It would keep the values of the dropped family.");
+	for (size_t i = 0; i < wanted.family->nattributes && wanted.change == RC_FAMILY_ALTER; i++)
 	{
-		HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
-
-		htable_session_own(connection);
-		htable_index_refuse_bypass(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))),
-								   "It would keep the values of the dropped family.");
-		htable_session_release_owned(connection);
+		if (rc_bytes_equal(wanted.family->attributes[i].name, htable_text_bytes("TTL")))
+			refuse_with_index(fcinfo, "Its entries would expire at another time than their rows.");
 	}
 	how.removes_rows = wanted.change == RC_FAMILY_DROP;
 	change(fcinfo, &how, &wanted);

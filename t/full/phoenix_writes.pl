@@ -135,6 +135,8 @@ for my $mode (@modes)
 }
 like(in_mode('bulk', 'INSERT INTO upserted VALUES (7, 7)'), qr/^0A000.*T_I/, 'so is a bulk load');
 like(outcome(in_schema(q{SELECT htable_alter_family('hbase', '@T', 'drop', 'B')})), qr/^0A000.*T_I/, '... and the removal of a family');
+like(outcome(in_schema(q{SELECT htable_alter_family('hbase', '@T', 'alter', 'B', '{"ttl": 3600}')})), qr/^0A000.*T_I/, '... or a change of its TTL');
+like(outcome(in_schema(q{SELECT htable_drop_table('hbase', '@T', disable => true)})), qr/^0A000.*T_I/, '... and the removal of the table');
 is(outcome('UPDATE t SET k = 3 - k') . indexed(), '1|2|b 2|6|a', 'rows swap their keys');
 is_valid('T', 'T_I', 'the index is valid');
 
