@@ -17,7 +17,7 @@ static const struct
 	[RC_CAN_FILTER_CONDITIONS] = {"2.3", false, "a write that tests several cells"},
 	[RC_CAN_BATCH_CONDITIONS] = {"2.4", false, "an Increment with a condition or other mutations"},
 	[RC_CAN_ATOMIC_NONCES] = {"2.4.4", false, "sending a conditional Increment again"},
-	[RC_CAN_ENDPOINT_CONDITIONS] = {"2.4.4", false, "writing several rows atomically"},
+	[RC_CAN_ENDPOINT_CONDITIONS] = {"2.4.5", false, "writing several rows atomically"},
 	[RC_CAN_PEER_PROCEDURES] = {"2.1", true, "waiting for the change of a replication peer"},
 	[RC_CAN_STOP_STARTING_PEERS] = {"2.4.13", true, "changing a replication peer twice without a pause"},
 	[RC_CAN_TELL_PERMISSIONS] = {"2.2", false, "asking the master for permissions"},

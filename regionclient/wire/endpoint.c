@@ -29,7 +29,7 @@
 /* CoprocessorServiceResponse, NameBytesPair, MutateRowsResponse */
 #define RESPONSE_VALUE		2
 #define PAIR_VALUE			2
-#define ROWS_PROCESSED		1	/* since HBase 2.4.4 */
+#define ROWS_PROCESSED		1	/* since HBase 2.4.5 */
 
 rc_endpoint_call
 rc_endpoint_begin(rc_buf *out, rc_bytes region, rc_bytes row, const char *service, const char *method)
