@@ -25,9 +25,8 @@ write_to_hbase(void)
 	HtableCommit *changes;
 	bool		has_loads;
 
-	/* A load must not keep writers out of its table while it waits for one of their rows. */
-	if (htable_loads() != NIL)
-		htable_commit_lock();
+	/* Rows are locked before tables, so that a load does not keep writers out of its table while it waits for one of their rows. */
+	changes = htable_pending_next(NULL) != NULL ? htable_commit_lock() : NULL;
 	htable_load_lock_for_commit();
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
@@ -36,8 +35,9 @@ write_to_hbase(void)
 		htable_bulk_record();
 	htable_journal_flush_wal();
 
-	/* 2. Lock the changed rows, and check that they are as the transaction has read them. */
-	changes = htable_commit_lock_and_check();
+	/* 2. Check that the changed rows are as the transaction has read them. */
+	if (changes != NULL)
+		htable_commit_check(changes);
 	if (!has_loads && changes == NULL)
 		return;
 	htable_commit_report_reset();

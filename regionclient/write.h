@@ -243,9 +243,6 @@ extern const rc_result *rc_writer_next(rc_writer *writer);
  */
 extern rc_status rc_writer_flush(rc_writer *writer, rc_error *err);
 
-/* Begins a flush, and returns once all remaining actions are in flight. */
-extern rc_status rc_writer_push(rc_writer *writer, rc_error *err);
-
 /* Returns what is known of the table's endpoint by now. */
 extern rc_endpoint_state rc_writer_endpoint(const rc_writer *writer);
 

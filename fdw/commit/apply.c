@@ -15,9 +15,6 @@
 #define FIRST_PAUSE		10
 #define LAST_PAUSE		2000
 
-/* A statement sends so many rows singly, so that a small one never asks for the endpoint. */
-#define FEW_ROWS		64
-
 /* A streamed change in one allocation.  The bytes of its key, its net change and its cells' names follow. */
 typedef struct RetainedChange
 {
@@ -284,12 +281,6 @@ apply_refused(HtableApply *apply)
 		MemoryContextSwitchTo(caller);
 		MemoryContextDelete(context);
 	}
-}
-
-bool
-htable_apply_joins(const HtableApply *apply)
-{
-	return apply->streamed >= FEW_ROWS && htable_enable_joint_writes && apply->phoenix->definition == NULL && htable_sender_may_join(apply->sender);
 }
 
 void

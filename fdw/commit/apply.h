@@ -52,6 +52,9 @@ extern bool htable_cell_is_left_out(const rc_cell *cell);
 
 /* ---- apply.c ---- */
 
+/* A statement sends so many rows singly, so that a small one never asks for the endpoint. */
+#define HTABLE_FEW_ROWS	64
+
 typedef enum HtableRowOutcome
 {
 	HTABLE_ROW_NOT_SENT,		/* Not sent, or failed. */
@@ -76,6 +79,7 @@ typedef struct HtableRowChange
 	bool		unguarded;		/* HBase does not test that the cells of `state` keep their timestamps. */
 	int64		stamped_at;		/* Time of a change that is written belatedly, beneath newer ones; otherwise 0. */
 	const rc_net_name *sentinel;	/* As in HtableWriter, or NULL. */
+	size_t		row_marker;		/* Place from 1 of that cell in `net`, or 0.  Every UPDATE writes it, so guards avoid it. */
 
 	/* Only for a change that its statement sends. */
 	const HtableListener *listener; /* Receiver of a conflict, which gets `number`. */
@@ -83,19 +87,17 @@ typedef struct HtableRowChange
 	int64		since;			/* As in HtableStoredRow. */
 	uint64		group;			/* As in rc_action. */
 	bool		sent_once;		/* A lost response is not answered by sending it again. */
-	size_t		row_marker;		/* Place from 1 of that cell in `net`, or 0.  Every UPDATE writes it, so guards avoid it. */
 	uint32		sql_rows;		/* As rc_action.rows. */
 
 	/* The engine's own fields, which begin as zero. */
 	HtableRowOutcome outcome;
 	int			refusals;
-	int			vain_refusals;	/* Those after which the lookup found none of the rejected rows changed. */
 	int64		deleted_at;		/* Least timestamp of the markers that delete a row of Phoenix. */
 	uint64		joint_call;		/* As in rc_result. */
-	const HtableRowState *found;	/* Result of a lookup that has yet to be checked, or NULL. */
 	int64		lost_at;		/* Time of the first lost response, by the connection's clock. */
 	bool		overtaken;		/* After a lost response, another client may have changed the row. */
-	bool		contended;		/* Its guard has lost too often, so its cells are repeated at the server's time instead. */
+	bool		contended;		/* Its guard has lost too often, so its markers are repeated at the server's time instead. */
+	bool		overwritten;	/* Another client has written one of its columns meanwhile, so then its puts are, too. */
 	bool		one_cell;		/* The row's region server tests one cell, and no filter. */
 	rc_row		current;		/* Visible cells of the last lookup. */
 	const rc_netrow *as_filtered;	/* `net` with the MOB references that filters see in place of values, or NULL. */
@@ -152,6 +154,15 @@ typedef struct HtableApply
 	HtableListener stream_listener;
 } HtableApply;
 
+/* Sets row_marker, if the change writes that column. */
+static inline void
+htable_change_find_marker(HtableRowChange *row, rc_bytes family, rc_bytes qualifier)
+{
+	const rc_net_cell *marker = rc_net_find_cell(&row->net, family, qualifier);
+
+	row->row_marker = marker != NULL ? marker - row->net.cells + 1 : 0;
+}
+
 /* Returns the engine of the sender that htable_sender_begin returns.  The last htable_apply_end flushes it. */
 extern HtableApply *htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *table_name,
 									   rc_durability durability, const HtableApplyPolicy *policy);
@@ -161,7 +172,12 @@ extern void htable_apply_end(HtableApply *apply);
 extern void htable_apply_add(HtableApply *apply, HtableRowChange *row);
 
 /* May the next change share a call of the endpoint with others?  An UPDATE then needs a guard. */
-extern bool htable_apply_joins(const HtableApply *apply);
+static inline bool
+htable_apply_joins(const HtableApply *apply)
+{
+	return apply->streamed >= HTABLE_FEW_ROWS && htable_enable_joint_writes && apply->phoenix->definition == NULL &&
+		htable_sender_may_join(apply->sender);
+}
 
 /* Waits until all of these changes are applied, as htable_sender_flush does. */
 extern void htable_apply_flush(HtableApply *apply);

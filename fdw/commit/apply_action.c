@@ -5,7 +5,8 @@
  * One rule gives timestamps to all changes, whichever statement made them: a put lies above
  * every cell and delete marker that could hide it.  If those are older than clocks may differ,
  * the region server's time is enough; otherwise rc_netrow_mutations chooses one.  That rests on
- * what was read of the row, so a guard makes sure that it is still so (guard.c).
+ * what was read of the row, so a guard makes sure that it is still so (guard.c).  A put at the
+ * region server's time needs none after a lookup: what hides it might as well have come later.
  */
 #include "commit_parts.h"
 
@@ -39,20 +40,27 @@ has_many_absent_columns(const rc_netrow *net)
 	return n > FEW_ABSENT_COLUMNS;
 }
 
-/*
- * Even a put at the region server's time is hidden by a concurrent cell with a later timestamp.  But if lookups
- * never find what rejects its guard, that is a cell which the user cannot see.
- */
+/* checkAndMutate would give the timestamp of such a cell to the puts, if it passed their condition. */
 static bool
-needs_guard(const HtableRowChange *row, const rc_action *action)
+has_future_cell(const rc_row *seen, int64 now)
+{
+	for (size_t i = 0; i < seen->ncells; i++)
+	{
+		if ((int64) seen->cells[i].timestamp > now)
+			return true;
+	}
+	return false;
+}
+
+static bool
+needs_guard(const HtableRowChange *row, const rc_action *action, int64 now)
 {
 	const rc_netrow *net = &row->net;
 
 	if (action->nmutations == 0 || row->unguarded || !htable_change_is_exact(net))
 		return false;
-	if (net->ncells > 0 && !rc_netrow_has_any_family(&net->absent) && row->vain_refusals < HTABLE_GUARDED_TRIES)
-		return true;
-	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) || has_many_absent_columns(net);
+	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) || has_many_absent_columns(net) ||
+		has_future_cell(&row->state.visible, now);
 }
 
 /* HBase tests one time range, so this is the condition on the newest timestamp at which versions are compared. */
@@ -92,54 +100,63 @@ test_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
 	return check;
 }
 
-/* An absent column may be written and deleted unseen, and then only the marker tells that the row has changed. */
-static const rc_netrow *
-without_row_marker(const HtableRowChange *row, const rc_netrow *net)
+const rc_netrow *
+htable_change_without_marker(const HtableRowChange *row)
 {
-	rc_netrow  *rest = palloc(sizeof(rc_netrow));
-	rc_net_cell *cells = palloc_array(rc_net_cell, net->ncells);
+	const rc_net_cell *marker = row->row_marker > 0 ? &row->net.cells[row->row_marker - 1] : NULL;
+	rc_netrow  *rest;
+	rc_net_cell *cells;
 
-	*rest = *net;
-	rest->cells = cells;
-	rest->ncells = 0;
-	for (size_t i = 0; i < net->ncells; i++)
-	{
-		if (rc_net_find_stored(&row->state.visible, net->cells[i].family, net->cells[i].qualifier) == NULL)
-			return net;
-		if (i + 1 != row->row_marker)
-			cells[rest->ncells++] = net->cells[i];
-	}
+	if (marker == NULL || rc_net_find_stored(&row->state.visible, marker->family, marker->qualifier) == NULL)
+		return &row->net;
+	rest = palloc(sizeof(rc_netrow));
+	*rest = row->net;
+	rest->cells = cells = palloc_extended(sizeof(rc_net_cell) * rest->ncells--, MCXT_ALLOC_HUGE);
+	for (size_t i = 0; i < rest->ncells; i++)
+		cells[i] = row->net.cells[i + (i + 1 >= row->row_marker)];
 	return rest;
 }
 
-/* A region server that tests one cell gets no guard, but for that of a row without cells. */
-static HtableCellCheck
-test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netrow *net, bool guarded)
+/* An absent column may be written and deleted unseen, and then only the row marker tells that a put could be hidden. */
+static const rc_netrow *
+guarded_part(const HtableRowChange *row)
 {
-	const rc_row *seen = &row->state.visible;
+	for (size_t i = 0; i < row->net.ncells; i++)
+	{
+		const rc_net_cell *cell = &row->net.cells[i];
+
+		if (cell->value.data != NULL && rc_net_find_stored(&row->state.visible, cell->family, cell->qualifier) == NULL)
+			return &row->net;
+	}
+	return htable_change_without_marker(row);
+}
+
+/*
+ * A region server that tests one cell gets no guard, but for that of a row without cells.  `values` has the values
+ * that are compared.
+ */
+static HtableCellCheck
+test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netrow *values, HtableConditionForm form)
+{
+	rc_netrow	net = form.guarded ? *guarded_part(row) : row->net;
 	HtableCellCheck check = {.gap = NULL};
 
-	if (guarded && row->row_marker > 0)
-		net = without_row_marker(row, net);
-	if (row->one_cell && htable_condition_needs_row(net))
-		check = htable_cell_check_choose(net, &row->current);
+	net.compared = values->compared;
+	net.versions = values->versions;
+	form.guarded &= !row->one_cell || form.stored->ncells == 0;
+	if (row->one_cell && htable_condition_needs_row(&net))
+		check = htable_cell_check_choose(&net, &row->current);
 	else
-		check.condition = htable_condition_of_change(net, seen, guarded && (!row->one_cell || seen->ncells == 0));
-	/* The guard of an absent row tests one column, and only the sentinel is in every concurrent insert. */
-	if (check.condition.kind == RC_CONDITION_ABSENT && net->ncompared == 0 && row->sentinel != NULL && row->sentinel->family.len > 0 &&
-		rc_net_find_cell(net, row->sentinel->family, row->sentinel->qualifier) != NULL)
-	{
-		check.condition.family = row->sentinel->family;
-		check.condition.qualifier = row->sentinel->qualifier;
-	}
+		check.condition = htable_condition_of_change(&net, &form);
 	htable_condition_limit(&check.condition, row->since);
-	return check.condition.kind == RC_CONDITION_NONE && net->nversions > 0 ? test_versions(apply, net, row->one_cell) : check;
+	return check.condition.kind == RC_CONDITION_NONE && net.nversions > 0 ? test_versions(apply, &net, row->one_cell) : check;
 }
 
 const char *
 htable_apply_gap(const HtableApply *apply, const HtableRowChange *row)
 {
-	return row->one_cell && htable_apply_action(apply, row).nmutations > 0 ? test_change(apply, row, &row->net, false).gap : NULL;
+	return row->one_cell && htable_apply_action(apply, row).nmutations > 0 ?
+		test_change(apply, row, &row->net, (HtableConditionForm) {&row->state.visible}).gap : NULL;
 }
 
 /*
@@ -153,27 +170,64 @@ joins_exactly(const HtableRowChange *row, const rc_action *action, bool guarded)
 		(action->condition.kind == RC_CONDITION_ABSENT || (guarded && action->condition.kind == RC_CONDITION_FILTER));
 }
 
+/*
+ * Statements hold no row locks, so on a hot row an exact guard would lose most races.  If an action only puts cells
+ * at one chosen timestamp, this returns it, and otherwise 0.
+ */
+static int64
+time_on_hot_row(const HtableApply *apply, const HtableRowChange *row, const rc_action *action)
+{
+	const rc_mutation *put = action->mutations;
+	bool		is_hot = false;
+
+	if (apply->policy->follows_row || action->nmutations != 1 || put->kind != RC_PUT || put->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST)
+		return 0;
+	for (size_t i = 0; i < put->ncells; i++)
+	{
+		const rc_cell *old = rc_net_find_stored(&row->state.visible, put->cells[i].family, put->cells[i].qualifier);
+
+		if (put->cells[i].timestamp != put->cells[0].timestamp)
+			return 0;
+		is_hot |= old != NULL && put->cells[i].timestamp - old->timestamp <= HTABLE_HOT_MS;
+	}
+	return is_hot ? (int64) put->cells[0].timestamp : 0;
+}
+
+/* The endpoint copies no timestamps.  It gets nearly all rows of a large write, but none that is alone in its region. */
+static bool
+may_copy_time(const HtableApply *apply, const HtableRowChange *row, const rc_action *action, int64 now)
+{
+	const rc_mutation *last = action->nmutations > 0 ? &action->mutations[action->nmutations - 1] : NULL;
+	bool		is_large = apply->by_region ? list_length(apply->rows) >= HTABLE_FEW_ROWS : apply->rows == NIL && htable_apply_joins(apply);
+
+	return last != NULL && last->kind == RC_PUT && last->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST &&
+		(!is_large || !htable_sender_may_join(apply->sender) || has_future_cell(&row->state.visible, now));
+}
+
 rc_action
 htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 {
 	rc_action	action = {.row = row->key,.group = row->group,.rows = row->sql_rows,.want_result = true};
 	rc_mutation *mutations;
-	bool		guarded;
+	int64		now = row->stamped_at != 0 ? row->stamped_at : htable_instant_now();
+	HtableConditionForm form = {&row->state.visible,.sentinel = row->sentinel};
 
-	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, &row->state.visible, row->state.newest_marker,
-										   row->stamped_at != 0 ? row->stamped_at : htable_instant_now(), row->stamped_at != 0,
+	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, form.stored, row->state.newest_marker, now, row->stamped_at != 0,
 										   &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
 	htable_apply_phoenix_form(apply, row, &action, mutations);
-	action.resend = action.resend && !row->sent_once && !(apply->policy->settles_lost && htable_change_makes_row(row));
-	guarded = needs_guard(row, &action);
-	action.condition = test_change(apply, row, &row->net, guarded).condition;
+	form.guarded = needs_guard(row, &action, now);
+	form.put_at = form.guarded ? time_on_hot_row(apply, row, &action) : 0;
+	form.copies_time = may_copy_time(apply, row, &action, now);
+	/* A guard that accepts the action's own timestamp would let a second attempt undo a later write of that timestamp. */
+	action.resend = action.resend && form.put_at == 0 && !row->sent_once && !(apply->policy->settles_lost && htable_change_makes_row(row));
+	action.condition = test_change(apply, row, &row->net, form).condition;
 	/* HBase compares a single column by its value, and only filters see references. */
 	if (row->as_filtered != NULL && action.condition.kind == RC_CONDITION_FILTER)
-		action.condition = test_change(apply, row, row->as_filtered, guarded).condition;
-	if ((row->contended || (row->one_cell && guarded)) && row->current.ncells > 0 && row->net.nversions == 0 && row->stamped_at == 0)
-		htable_action_repeat_at_server_time(&action, &row->net, &row->current);
-	action.joining = joins_exactly(row, &action, guarded) ? RC_JOIN_FOR_SPEED : RC_JOIN_NEVER;
+		action.condition = test_change(apply, row, row->as_filtered, form).condition;
+	if ((row->contended || (row->one_cell && form.guarded)) && row->current.ncells > 0 && row->net.nversions == 0 && row->stamped_at == 0)
+		htable_action_repeat_at_server_time(&action, &row->net, &row->current, row->one_cell || row->overwritten);
+	action.joining = joins_exactly(row, &action, form.guarded) ? RC_JOIN_FOR_SPEED : RC_JOIN_NEVER;
 	Assert(!row->one_cell || action.condition.kind != RC_CONDITION_FILTER);
 	return action;
 }

@@ -13,6 +13,9 @@
 /* A row that holds when it is looked up, yet is rejected each time, is sent this often. */
 #define MOST_TRIES	20
 
+/* After so many rejections, a change that can do without its guard is sent without it. */
+#define GUARDED_TRIES	8
+
 /* ---- conflicts ---- */
 
 void
@@ -246,67 +249,62 @@ has_new_timestamp(const HtableRowChange *row)
 	return false;
 }
 
-/* Takes the state of the lookup, and raises 55000 if it would hide what the change writes. */
+bool
+htable_has_other_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row)
+{
+	for (size_t i = 0; i < row->ncells; i++)
+	{
+		const rc_cell *cell = &row->cells[i];
+		const rc_cell *seen = rc_net_find_stored(&change->state.visible, cell->family, cell->qualifier);
+
+		if ((seen == NULL || seen->timestamp < cell->timestamp) &&
+			(rc_netrow_has_family(&net->emptied, cell->family) || rc_net_find_cell(net, cell->family, cell->qualifier) != NULL))
+			return true;
+	}
+	return false;
+}
+
+/* Takes the state of a lookup, and raises an error if it would hide what the change writes. */
 static void
 follow_row(HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
 {
-	const rc_netrow *net = &row->net;
-	bool		is_unchanged = row->refusals > 0 && state->newest_marker == row->state.newest_marker &&
-		row->current.ncells == row->state.visible.ncells && !has_new_timestamp(row);
 	int64		by;
 
-	apply->saw_change |= !is_unchanged;
-	/* Only cells that the user cannot see make a guard reject an unchanged row so often. */
-	if (row->refusals == MOST_TRIES - 1 && !relies_on_row(net) && is_unchanged)
-		row->unguarded = true;
+	if (row->refusals > 0)
+	{
+		apply->saw_change |= state->newest_marker != row->state.newest_marker || row->current.ncells != row->state.visible.ncells ||
+			has_new_timestamp(row);
+		row->overwritten |= htable_has_other_cell(row, htable_change_without_marker(row), &row->current);
+	}
 	row->state = *state;
 	row->state.visible = row->current;
-	row->may_be_stale = false;
-	/* An upsert with a timestamp of its own writes a version, which need not be the newest. */
-	if (earliest_given(net) < PG_INT64_MAX && !relies_on_row(net) && !net->exact)
+	row->may_be_stale &= !apply->policy->follows_row;
+	/* A newer row marker does no harm. */
+	if (!rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by) ||
+		!rc_netrow_is_hidden(htable_change_without_marker(row), &row->current, state->newest_marker, &by))
 		return;
-	if (rc_netrow_is_hidden(net, &row->current, state->newest_marker, &by))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at", apply->table_name),
-				 errdetail("The row with key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
-						   show_key(row), by)));
-}
-
-/*
- * A statement's DELETE conflicts with any new cell.  Its UPDATE takes timestamps above them, unless it has fixed its
- * own.  It holds no lock, and could lose against a counter for ever, so at last it does without the guard.
- */
-static void
-follow_cells(const HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
-{
-	bool		deletes = rc_netrow_has_any_family(&row->net.emptied);
-	int64		by;
-
-	if (deletes ? has_new_timestamp(row) : rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by))
+	if (!apply->policy->follows_row)
 		htable_apply_conflict(apply, row);
-	if (deletes)
-		return;
-	row->state = *state;
-	row->state.visible = row->current;
-	row->unguarded = row->contended = row->refusals >= HTABLE_GUARDED_TRIES;
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at", apply->table_name),
+			 errdetail("The row with key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
+					   show_key(row), by)));
 }
 
-/* Rows that only put cells are written even if HBase denies their lookup. */
+/* Rows that only put cells are written even if HBase denies their lookup.  A statement's DELETE conflicts with any new cell. */
 static void
-look_up_columns(HtableApply *apply, List *rows, bool is_optional)
+check_columns(HtableApply *apply, List *rows)
 {
 	HtableGet	get = htable_apply_read_of(apply, rows);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
-	bool		failed = false;
 	HtableRowState *states;
 	ListCell   *lc;
 
 	get.raw = get.no_values = true;
 	get.max_versions = 1;
 	get.denied = &denied;
-	get.failed = is_optional ? &failed : NULL;
 	get.take = take_current;
 	foreach(lc, rows)
 	{
@@ -320,48 +318,16 @@ look_up_columns(HtableApply *apply, List *rows, bool is_optional)
 			get.denied = NULL;
 	}
 	states = htable_row_states(&get, earliest, &apply->lookups);
-	foreach(lc, failed ? NIL : rows)
+	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
+		bool		deletes_as_read = !apply->policy->follows_row && rc_netrow_has_any_family(&row->net.emptied);
 
 		row->unguarded |= denied;
-		row->found = &states[foreach_current_index(lc)];
-	}
-}
-
-void
-htable_apply_look_ahead(HtableApply *apply, List *rows)
-{
-	look_up_columns(apply, rows, true);
-}
-
-/* An early lookup may lack the values that a server needs which tests one cell. */
-static void
-check_columns(HtableApply *apply, List *rows)
-{
-	List	   *unread = NIL;
-	ListCell   *lc;
-
-	foreach(lc, rows)
-	{
-		HtableRowChange *row = lfirst(lc);
-
-		if (row->found == NULL || row->one_cell)
-			unread = lappend(unread, row);
-	}
-	if (unread != NIL)
-		look_up_columns(apply, unread, false);
-	foreach(lc, rows)
-	{
-		HtableRowChange *row = lfirst(lc);
-
-		if (!rc_netrow_holds(&row->net, &row->current))
+		if (!rc_netrow_holds(&row->net, &row->current) || (deletes_as_read && !row->unguarded && has_new_timestamp(row)))
 			htable_apply_conflict(apply, row);
-		if (apply->policy->follows_row)
-			follow_row(apply, row, row->found);
-		else if (!row->unguarded)
-			follow_cells(apply, row, row->found);
-		row->found = NULL;
+		if (apply->policy->follows_row || (!deletes_as_read && !row->unguarded))
+			follow_row(apply, row, &states[foreach_current_index(lc)]);
 	}
 }
 
@@ -456,7 +422,7 @@ check_versions(HtableApply *apply, List *rows)
 /* ---- before COMMIT sends ---- */
 
 static void
-check_rows(HtableApply *apply, List *rows, bool only_conditions)
+check_rows(HtableApply *apply, List *rows)
 {
 	List	   *with_columns = NIL;
 	List	   *with_versions = NIL;
@@ -468,14 +434,14 @@ check_rows(HtableApply *apply, List *rows, bool only_conditions)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if ((relies_on_row(&row->net) || (row->net.ncells > 0 && !only_conditions)) &&
-			(row->refusals > 0 || !htable_commit_take_seen(apply, row)))
+		if ((relies_on_row(&row->net) || row->net.ncells > 0) && (row->refusals > 0 || !htable_commit_take_seen(apply, row)))
 			with_columns = lappend(with_columns, row);
 		/* A statement's DELETE of versions that compares none relies only on the row. */
 		if (row->net.nversions > 0 && (apply->policy->follows_row || row->net.nexists == 0))
 			with_versions = lappend(with_versions, row);
 	}
-	check_columns(apply, with_columns);
+	if (with_columns != NIL)
+		check_columns(apply, with_columns);
 	if (with_versions != NIL)
 		check_versions(apply, with_versions);
 	foreach(lc, rows)
@@ -511,10 +477,10 @@ find_old_servers(const HtableApply *apply, List *rows)
 }
 
 void
-htable_apply_check(HtableApply *apply, List *rows, bool only_conditions)
+htable_apply_check(HtableApply *apply, List *rows)
 {
 	find_old_servers(apply, rows);
-	check_rows(apply, rows, only_conditions);
+	check_rows(apply, rows);
 }
 
 /* ---- after HBase has rejected a change ---- */
@@ -553,6 +519,17 @@ take_references(void *rows, int place, const rc_row *found)
 	row->as_filtered = net;
 }
 
+/*
+ * A guard could lose against a busy writer for ever, although the change's conditions hold.  If the lookup finds no
+ * row changed, it loses against cells that the user cannot see, and those must not be deleted or left behind.
+ */
+static bool
+gives_guard_up(const HtableApply *apply, const HtableRowChange *row)
+{
+	return row->refusals >= GUARDED_TRIES && !row->unguarded && row->stamped_at == 0 &&
+		(apply->saw_change || (!rc_netrow_has_any_family(&row->net.emptied) && row->net.nscopes == 0));
+}
+
 void
 htable_apply_recheck(HtableApply *apply, List *refused)
 {
@@ -576,12 +553,13 @@ htable_apply_recheck(HtableApply *apply, List *refused)
 	get.take = take_references;
 	htable_row_states(&get, 0, &apply->lookups);
 	apply->saw_change = false;
-	check_rows(apply, refused, false);
+	check_rows(apply, refused);
 	foreach(lc, refused)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		row->vain_refusals += !apply->saw_change;
+		if (gives_guard_up(apply, row))
+			row->unguarded = row->contended = true;
 		if (row->outcome == HTABLE_ROW_REFUSED)
 			row->outcome = HTABLE_ROW_SENT;
 		if (row->listener != NULL)

@@ -106,22 +106,6 @@ doubt_moved_rows(List *lost, const bool *done)
 	}
 }
 
-/* Has a column that the change writes or removes got another cell since its lookup? */
-static bool
-has_other_cell(const HtableRowChange *change, const rc_row *row)
-{
-	for (size_t i = 0; i < row->ncells; i++)
-	{
-		const rc_cell *cell = &row->cells[i];
-		const rc_cell *seen = rc_net_find_stored(&change->state.visible, cell->family, cell->qualifier);
-
-		if ((seen == NULL || seen->timestamp < cell->timestamp) &&
-			(rc_netrow_has_family(&change->net.emptied, cell->family) || rc_net_find_cell(&change->net, cell->family, cell->qualifier) != NULL))
-			return true;
-	}
-	return false;
-}
-
 typedef struct Comparison
 {
 	List	   *lost;
@@ -137,10 +121,11 @@ compare_row(void *ctx, int place, const rc_row *row)
 	comparison->done[place] = rc_netrow_is_done(&change->net, row);
 
 	/*
-	 * No guard keeps an old server from applying the change again, over what was written after its first attempt.
+	 * Without a guard, as on an old server, the change would be applied again, over what was written after its first attempt.
 	 * Any server would insert a row again that is deleted after this lookup.
 	 */
-	if ((change->one_cell || htable_change_makes_row(change)) && !comparison->done[place] && row != NULL && has_other_cell(change, row))
+	if ((change->one_cell || change->contended || htable_change_makes_row(change)) && !comparison->done[place] && row != NULL &&
+		htable_has_other_cell(change, &change->net, row))
 		change->overtaken = true;
 }
 

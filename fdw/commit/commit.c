@@ -2,9 +2,9 @@
  * commit.c
  *		COMMIT writes the changes that wait.
  *
- * It first looks whether anything that the transaction relied on has changed; what
- * fails until then leaves HBase as it is.  Then it sends, each row under its
- * conditions again, which makes them exact.  fdw/transaction.c calls both steps.
+ * It locks the rows, and looks up whether anything that the transaction relied on has
+ * changed; what fails until then leaves HBase as it is.  Then it sends, each row under its
+ * conditions again, which makes them exact.  fdw/transaction.c calls the three steps.
  */
 #include "commit_parts.h"
 
@@ -12,17 +12,17 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/*
- * So many rows are written as a whole: all are looked at before the first is sent, and
- * are locked.  More are looked at, and then looked at again and sent, batch by batch; they
- * are locked only up to the limit of a transaction.
- */
+/* Fewer rows stay in memory during all three steps.  More are read in batches of this size, once for each step. */
 #define MANY_ROWS		10000
 
-/* So many rows are looked up early, beside a batch of at most so many bytes.  They are read again after so many ms. */
-#define AHEAD_ROWS		4000
-#define AHEAD_BYTES		(24 * 1024 * 1024)
-#define AHEAD_MS		1000
+/* So many rows are locked, which takes 20 MB of shared memory.  For the others COMMIT only waits. */
+#define MOST_LOCKS		200000
+
+/* Memory for a batch and its states, besides the buffered changes. */
+#define BATCH_BYTES		(24 * 1024 * 1024)
+
+/* The states of the lookup are written to their temporary file only beyond this size. */
+#define STATE_BYTES		(4 * 1024 * 1024)
 
 static const HtableApplyPolicy policy_of_commit = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true};
 
@@ -37,22 +37,12 @@ typedef struct Part
 	List	   *writes;			/* Those of them that are not only locked. */
 } Part;
 
-/* Consecutive changes of one HBase table. */
-typedef struct Rows
-{
-	HtablePendingSeen *seen;
-	HtableRowChange *changes;
-	int			n;
-	bool		are_last;
-} Rows;
-
 typedef struct HtableCommit
 {
 	MemoryContext context;
 	MemoryContext batch_context;
-	MemoryContext next_context; /* That of the next batch. */
-	Rows		ahead;			/* Its first rows, if they have been looked up early. */
-	TimestampTz looked_at;
+	HtableTempFile *states;		/* What the lookup has found, unless all rows fit into one batch. */
+	uint64		states_read;	/* So many of its bytes have been read again. */
 	List	   *parts;			/* in the order in which tables were first changed */
 	bool		at_once;		/* all rows fit into one batch */
 	int			most;			/* rows of a batch */
@@ -107,25 +97,15 @@ consult_phoenix(const Commit *commit, Part *part, Oid relid)
 	MemoryContextSwitchTo(caller);
 }
 
-/* Reads the current table's next rows into the current memory context. */
-static Rows
-read_rows(const Commit *commit, int most)
-{
-	Rows		rows = {palloc(sizeof(HtablePendingSeen) * most)};
-
-	rows.n = htable_pending_walk(commit->pending, commit->from, commit->from.len == 0, HTABLE_NEWEST, most, rows.seen);
-	rows.are_last = rows.n < most;
-	rows.changes = palloc(sizeof(HtableRowChange) * rows.n);
-	for (int i = 0; i < rows.n; i++)
-		rows.changes[i] = (HtableRowChange) {rows.seen[i].key, rows.seen[i].writer->relid, rows.seen[i].net, HTABLE_NO_STATE,.sentinel = &rows.seen[i].writer->sentinel};
-	return rows;
-}
-
 static void
-take_row(Commit *commit, const HtableWriter *writer, HtableRowChange *row)
+take_row(Commit *commit, const HtablePendingSeen *seen, HtableRowChange *row)
 {
+	const HtableWriter *writer = seen->writer;
 	Part	   *part = find_part(commit, commit->pending, writer);
 
+	*row = (HtableRowChange) {seen->key, writer->relid, seen->net, HTABLE_NO_STATE,.sentinel = &writer->sentinel};
+	if (writer->has_marker)
+		htable_change_find_marker(row, writer->sentinel.family, writer->sentinel.qualifier);
 	if (rc_netrow_writes(&row->net))
 		htable_refuse_if_read_only("COMMIT of changes to HBase");
 	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_writes(&row->net) && !list_member_oid(part->checked, row->relid))
@@ -151,7 +131,6 @@ begin_batches(Commit *commit)
 static bool
 next_batch(Commit *commit)
 {
-	MemoryContext previous = commit->batch_context;
 	int			n = 0;
 	ListCell   *lc;
 
@@ -159,21 +138,23 @@ next_batch(Commit *commit)
 		((Part *) lfirst(lc))->rows = ((Part *) lfirst(lc))->writes = NIL;
 	if (commit->pending == NULL)
 		return false;
-	MemoryContextSwitchTo(commit->batch_context = commit->next_context);
+	MemoryContextSwitchTo(commit->context);
 	commit->from = htable_bytes_copy(commit->from);
-	MemoryContextReset(commit->next_context = previous);
+	MemoryContextReset(commit->batch_context);
+	MemoryContextSwitchTo(commit->batch_context);
 	while (commit->pending != NULL && n < commit->most)
 	{
-		bool		is_ahead = commit->ahead.n > 0 && !TimestampDifferenceExceeds(commit->looked_at, GetCurrentTimestamp(), AHEAD_MS);
-		Rows		rows = is_ahead ? commit->ahead : read_rows(commit, commit->most - n);
+		int			most = commit->most - n;
+		HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * most);
+		int			found = htable_pending_walk(commit->pending, commit->from, commit->from.len == 0, HTABLE_NEWEST, most, seen);
+		HtableRowChange *rows = palloc(sizeof(HtableRowChange) * found);
 
-		commit->ahead.n = 0;
-		for (int i = 0; i < rows.n; i++)
-			take_row(commit, rows.seen[i].writer, &rows.changes[i]);
-		pfree(rows.seen);
-		n += rows.n;
-		if (!rows.are_last)
-			commit->from = rows.changes[rows.n - 1].key;
+		for (int i = 0; i < found; i++)
+			take_row(commit, &seen[i], &rows[i]);
+		pfree(seen);
+		n += found;
+		if (found == most)
+			commit->from = rows[found - 1].key;
 		else
 		{
 			commit->pending = htable_pending_next(commit->pending);
@@ -206,26 +187,36 @@ compare_locks(const void *a, const void *b)
  * order that all COMMITs have.
  */
 static void
-lock_batch(const Commit *commit, bool at_once)
+lock_rows(Commit *commit, int64 count)
 {
-	RowLock    *locks = palloc_extended(sizeof(RowLock) * commit->most, MCXT_ALLOC_HUGE);
+	RowLock    *locks = MemoryContextAlloc(commit->context, sizeof(RowLock) * Min(count, MOST_LOCKS));
 	int			n = 0;
 	ListCell   *lc;
 
-	foreach(lc, commit->parts)
+	begin_batches(commit);
+	while (commit->pending != NULL && next_batch(commit))
 	{
-		const Part *part = lfirst(lc);
-
-		for (int i = 0; i < list_length(part->rows); i++)
+		foreach(lc, commit->parts)
 		{
-			const HtableRowChange *row = list_nth(part->rows, i);
+			const Part *part = lfirst(lc);
 
-			locks[n++] = (RowLock) {htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key), htable_change_lock_modes(&row->net)};
+			for (int i = 0; i < list_length(part->rows); i++)
+			{
+				const HtableRowChange *row = list_nth(part->rows, i);
+				RowLock		lock = {htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key), htable_change_lock_modes(&row->net)};
+
+				if (n < MOST_LOCKS)
+					locks[n++] = lock;
+				else
+					htable_rowlock_acquire(lock.row, lock.modes);
+			}
 		}
+		CHECK_FOR_INTERRUPTS();
 	}
 	qsort(locks, n, sizeof(RowLock), compare_locks);
 	for (int i = 0; i < n; i++)
-		(at_once ? htable_rowlock_for_commit : htable_rowlock_acquire) (locks[i].row, locks[i].modes);
+		htable_rowlock_for_commit(locks[i].row, locks[i].modes);
+	pfree(locks);
 }
 
 /* ---- the journal ---- */
@@ -370,8 +361,9 @@ raise_partly_written(const Commit *commit)
 
 /* ---- batches ---- */
 
+/* Looks the rows up.  Those of a large transaction will have left memory before they are sent. */
 static void
-check_batch(const Commit *commit, bool only_conditions)
+check_batch(Commit *commit)
 {
 	ListCell   *lc;
 
@@ -379,34 +371,19 @@ check_batch(const Commit *commit, bool only_conditions)
 	{
 		Part	   *part = lfirst(lc);
 
-		htable_apply_check(part->apply, part->rows, only_conditions);
+		htable_apply_check(part->apply, part->rows);
+		if (commit->states != NULL)
+			htable_states_store(commit->states, part->writes);
 	}
 }
 
-/*
- * Looks up the next batch's rows of the same table while the last RPCs of this one are in flight.  Conflicts are raised
- * only in their turn.  In a table of Phoenix, what must be read depends on the catalog at that time.
- */
 static void
-look_ahead(Commit *commit, const Part *part)
+restore_batch(Commit *commit)
 {
-	MemoryContext caller;
-	List	   *rows = NIL;
+	ListCell   *lc;
 
-	if (!htable_enable_overlap || part->pending != commit->pending || part->rows == NIL || commit->ahead.n > 0 ||
-		htable_pending_is_of_phoenix(part->pending) || MemoryContextMemAllocated(commit->batch_context, true) > AHEAD_BYTES)
-		return;
-	htable_sender_push(part->apply->sender);
-	caller = MemoryContextSwitchTo(commit->next_context);
-	commit->ahead = read_rows(commit, AHEAD_ROWS);
-	for (int i = 0; i < commit->ahead.n; i++)
-	{
-		if (commit->ahead.seen[i].writer->userid == part->writer->userid && commit->ahead.changes[i].net.nversions == 0)
-			rows = lappend(rows, &commit->ahead.changes[i]);
-	}
-	htable_apply_look_ahead(part->apply, rows);
-	commit->looked_at = GetCurrentTimestamp();
-	MemoryContextSwitchTo(caller);
+	foreach(lc, commit->parts)
+		htable_states_load(commit->states, &commit->states_read, ((Part *) lfirst(lc))->apply, ((Part *) lfirst(lc))->writes);
 }
 
 static void
@@ -424,7 +401,6 @@ send_batch(Commit *commit)
 			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
 		/* A row alone is atomic as it is. */
 		htable_apply_start(part->apply, part->rows, list_length(part->writes) > 1);
-		look_ahead(commit, part);
 		htable_apply_finish(part->apply);
 	}
 	foreach(lc, commit->parts)
@@ -445,18 +421,17 @@ let_cancel_in(const Commit *commit)
 	htable_commit_let_in();
 }
 
-/* The batch under way has been looked at. */
 static void
-send_all(Commit *commit, bool at_once)
+send_all(Commit *commit)
 {
 	PG_TRY();
 	{
-		if (at_once)
+		if (commit->at_once)
 			send_batch(commit);
-		while (!at_once && next_batch(commit))
+		while (!commit->at_once && next_batch(commit))
 		{
 			let_cancel_in(commit);
-			check_batch(commit, false);
+			restore_batch(commit);
 			send_batch(commit);
 		}
 	}
@@ -467,24 +442,6 @@ send_all(Commit *commit, bool at_once)
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
-}
-
-/* Looks at all rows, of which so many are there at most. */
-static void
-check_all(Commit *commit, bool at_once)
-{
-	begin_batches(commit);
-	while (next_batch(commit))
-	{
-		lock_batch(commit, at_once);
-		check_batch(commit, !at_once);
-		if (needs_journal(commit))
-			record_batch(commit);
-		if (at_once)
-			return;
-		CHECK_FOR_INTERRUPTS();
-	}
-	begin_batches(commit);
 }
 
 /* For the planner: rows that have come and gone. */
@@ -506,68 +463,66 @@ add_sizes(const Commit *commit)
 	}
 }
 
-static Commit *
-make_commit(void)
+/* ---- the three steps ---- */
+
+HtableCommit *
+htable_commit_lock(void)
 {
-	MemoryContext context;
-	Commit	   *commit;
+	MemoryContext caller = CurrentMemoryContext;
+	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
+	Commit	   *commit = MemoryContextAllocZero(context, sizeof(Commit));
 	int64		count = 0;
 
 	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
 		count += htable_pending_count(pending);
-	context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
-	commit = MemoryContextAllocZero(context, sizeof(Commit));
 	commit->context = context;
-	commit->first_item = htable_journal_count();
 	commit->at_once = count < MANY_ROWS;
 	if (!commit->at_once)
-		htable_pending_make_room(AHEAD_BYTES);
+		htable_pending_make_room(BATCH_BYTES);
 	commit->most = commit->at_once ? (int) count + 1 : MANY_ROWS;
 	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
-	commit->next_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
-	return commit;
-}
-
-static void
-end_commit(Commit *commit, MemoryContext caller)
-{
-	ListCell   *lc;
-
-	foreach(lc, commit->parts)
-		htable_apply_end(((Part *) lfirst(lc))->apply);
+	lock_rows(commit, count);
 	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(commit->context);
+	return commit->parts != NIL ? commit : NULL;
 }
 
 void
-htable_commit_lock(void)
+htable_commit_check(HtableCommit *commit)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	Commit	   *commit = make_commit();
+	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 
-	begin_batches(commit);
-	while (next_batch(commit))
-		lock_batch(commit, commit->at_once);
-	end_commit(commit, caller);
-}
-
-HtableCommit *
-htable_commit_lock_and_check(void)
-{
-	MemoryContext caller = CurrentMemoryContext;
-	Commit	   *commit = make_commit();
-
-	check_all(commit, commit->at_once);
+	commit->first_item = htable_journal_count();
+	if (!commit->at_once)
+	{
+		commit->states = htable_temp_open(TopTransactionResourceOwner, STATE_BYTES);
+		begin_batches(commit);
+		(void) next_batch(commit);
+	}
+	MemoryContextSwitchTo(commit->batch_context);
+	do
+	{
+		check_batch(commit);
+		if (needs_journal(commit))
+			record_batch(commit);
+		CHECK_FOR_INTERRUPTS();
+	} while (!commit->at_once && next_batch(commit));
+	if (!commit->at_once)
+		begin_batches(commit);
 	MemoryContextSwitchTo(caller);
-	return commit->parts != NIL ? commit : NULL;
 }
 
 void
 htable_commit_write(HtableCommit *commit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
+	ListCell   *lc;
 
-	send_all(commit, commit->at_once);
+	send_all(commit);
 	add_sizes(commit);
-	end_commit(commit, caller);
+	foreach(lc, commit->parts)
+		htable_apply_end(((Part *) lfirst(lc))->apply);
+	if (commit->states != NULL)
+		htable_temp_close(commit->states);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(commit->context);
 }

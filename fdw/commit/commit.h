@@ -16,14 +16,14 @@
 
 typedef struct HtableCommit HtableCommit;
 
-/*
- * Locks the rows of the buffered changes, and checks their conditions.  Returns NULL if there are none.
- * Adds them to the journal's entry, unless a single row is all that the transaction changes.  Writes nothing.
- */
-extern HtableCommit *htable_commit_lock_and_check(void);
+/* Locks the rows of the buffered changes.  Returns NULL if there are none. */
+extern HtableCommit *htable_commit_lock(void);
 
-/* Only locks them. */
-extern void htable_commit_lock(void);
+/*
+ * Checks their conditions, and all else that could make their writes fail.  Adds them to the journal's entry, unless
+ * a single row is all that the transaction changes.  Writes nothing.
+ */
+extern void htable_commit_check(HtableCommit *commit);
 
 /* Writes the rows, while interrupts are held, and frees `commit`.  Raises 40003 if only some may have been written. */
 extern void htable_commit_write(HtableCommit *commit);
@@ -76,8 +76,18 @@ extern bool htable_change_alters(const rc_netrow *net, const rc_cell *cell);
 /* Do the conditions of a change demand that the row is there? */
 extern bool htable_condition_needs_row(const rc_netrow *net);
 
-/* That the conditions of a change hold, and if it is guarded, its guard.  stored: what was read of the row. */
-extern rc_condition htable_condition_of_change(const rc_netrow *net, const rc_row *stored, bool guarded);
+/* What the condition of a change depends on, besides the change. */
+typedef struct HtableConditionForm
+{
+	const rc_row *stored;		/* What was read of the row. */
+	bool		guarded;
+	int64		put_at;			/* Timestamp of the puts, up to which a guard accepts new cells; 0 accepts none. */
+	bool		copies_time;	/* checkAndMutate may give the puts the timestamp of the first cell that passes the condition. */
+	const rc_net_name *sentinel;	/* As in HtableWriter, or NULL. */
+} HtableConditionForm;
+
+/* That the conditions of a change hold, and if it is guarded, its guard. */
+extern rc_condition htable_condition_of_change(const rc_netrow *net, const HtableConditionForm *form);
 
 /* Cells that are not of the row do not count for the condition. */
 static inline void
@@ -112,12 +122,15 @@ extern void htable_cell_check_allow(HtableConnection *connection, const char *ta
  * Adds to the action of a change the mutations that cover cells which are written after `stored`
  * was read.  The change must have no versions.  The action's condition may get stricter.
  */
-extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored);
+extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored, bool with_puts);
 
 /* ---- guard.c: that the cells which a change removes or overwrites keep their timestamps ---- */
 
 /* A guard names at most this many columns of a family, since HBase tests each cell against each name. */
 #define HTABLE_GUARDED_COLUMNS	64
+
+/* A row is hot if it was written within so many ms.  A guard can list each timestamp since then. */
+#define HTABLE_HOT_MS	250
 
 /* Joins one or more rc_filter. */
 extern rc_filter *htable_filter_list(bool must_pass_all, const List *filters);
@@ -129,10 +142,10 @@ typedef struct HtableGuard
 } HtableGuard;
 
 /*
- * stored must have every timestamp of the families that the change empties or has scopes in,
+ * form->stored must have every timestamp of the families that the change empties or has scopes in,
  * and the cells that it overwrites.  Cells before `since` do not count.
  */
-extern HtableGuard htable_guard_make(const rc_netrow *net, const rc_row *stored, int64 since);
+extern HtableGuard htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 since);
 
 /* ---- cell_history.c: versions and delete markers of a row, by column and time ---- */
 

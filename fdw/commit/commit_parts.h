@@ -9,9 +9,6 @@
 
 #include "utils/timeout.h"
 
-/* After so many rejections, a change that can do without its guard is sent without it. */
-#define HTABLE_GUARDED_TRIES	8
-
 /* Copies bytes to *at, and advances that. */
 static inline rc_bytes
 htable_bytes_place(char **at, rc_bytes bytes)
@@ -85,6 +82,9 @@ extern void htable_apply_check_times(const HtableApply *apply, const rc_netrow *
 
 /* ---- apply_action.c ---- */
 
+/* Returns the change without its row marker, unless the row lacks that cell. */
+extern const rc_netrow *htable_change_without_marker(const HtableRowChange *row);
+
 /* Returns the action for a change, in the current memory context.  It has no mutations if nothing is to be done. */
 extern rc_action htable_apply_action(const HtableApply *apply, const HtableRowChange *row);
 
@@ -104,25 +104,33 @@ extern void htable_apply_conflict(const HtableApply *apply, const HtableRowChang
 /* Returns the cell of a version in a row with all versions, or NULL. */
 extern const rc_cell *htable_find_version(const rc_row *row, const rc_net_version *version);
 
+/* Has a column that `net` writes or removes another cell in the row than the change's state has? */
+extern bool htable_has_other_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row);
+
 /* Returns a read of the visible cells that these changes concern.  The list is the context of its `take`. */
 extern HtableGet htable_apply_read_of(const HtableApply *apply, List *rows);
 
 /*
- * Looks up the states of the rows; with only_conditions, of those that can fail.  Errors: those of
- * htable_apply_conflict, 55000 if a given timestamp is hidden, 0A000 if a region server is too old for a condition.
+ * Looks up the states of the rows.  Errors: those of htable_apply_conflict, 55000 if a given timestamp is
+ * hidden, 0A000 if a region server is too old for a condition.
  */
-extern void htable_apply_check(HtableApply *apply, List *rows, bool only_conditions);
+extern void htable_apply_check(HtableApply *apply, List *rows);
 
 /* Does the same for rejected rows, and makes them due again. */
 extern void htable_apply_recheck(HtableApply *apply, List *refused);
-
-/* Makes the lookup of htable_apply_check early, and sets `found`.  If HBase fails or hesitates, it does nothing. */
-extern void htable_apply_look_ahead(HtableApply *apply, List *rows);
 
 /* ---- apply_lost.c ---- */
 
 /* Marks the rows as written that are as their changes leave them, and sets `overtaken`.  It sorts the list. */
 extern void htable_apply_find_written(HtableApply *apply, List *lost);
+
+/* ---- commit_states.c ---- */
+
+/* Appends the states of rows that have been looked up. */
+extern void htable_states_store(HtableTempFile *file, const List *rows);
+
+/* Gives the same rows their states again, and advances the offset.  Errors: as of htable_apply_check. */
+extern void htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, const List *rows);
 
 /* ---- commit_report.c ---- */
 

@@ -167,9 +167,9 @@ find_witness(const rc_net_families *families, const rc_row *stored, int64 since)
 	return NULL;
 }
 
-/* A row without a cell passes no filter, so only one of its columns can be tested. */
+/* A row without a cell passes no filter, so only one column can be tested.  Every concurrent insert has the sentinel. */
 static rc_condition
-condition_of_absent(const rc_netrow *net, bool guarded)
+condition_of_absent(const rc_netrow *net, const HtableConditionForm *form)
 {
 	rc_condition condition = {.kind = RC_CONDITION_ABSENT};
 
@@ -179,14 +179,32 @@ condition_of_absent(const rc_netrow *net, bool guarded)
 		condition.qualifier = net->compared[0].qualifier;
 		htable_condition_limit(&condition, net->compared[0].since);
 	}
-	else if (guarded && net->ncells > 0)
+	else if (form->guarded && net->ncells > 0)
 	{
-		condition.family = net->cells[0].family;
-		condition.qualifier = net->cells[0].qualifier;
+		const rc_net_cell *sentinel = form->sentinel != NULL ? rc_net_find_cell(net, form->sentinel->family, form->sentinel->qualifier) : NULL;
+
+		condition.family = (sentinel != NULL ? sentinel : net->cells)->family;
+		condition.qualifier = (sentinel != NULL ? sentinel : net->cells)->qualifier;
 	}
 	else
 		condition.kind = RC_CONDITION_NONE;
 	return condition;
+}
+
+/* Appends a filter that drops the cells of other timestamps than that of a column which must have a cell, if there is one. */
+static List *
+add_one_time(List *filters, const HtableGuard *guard, const HtableCompared *columns, int n)
+{
+	const rc_net_cell *cell = guard->present != NIL ? linitial(guard->present) : NULL;
+
+	if (cell != NULL)
+		return lappend(filters, rc_filter_of_one_time(host, cell->family, cell->qualifier));
+	for (int i = 0; i < n; i++)
+	{
+		if (columns[i].value.data != NULL)
+			return lappend(filters, rc_filter_of_one_time(host, columns[i].family, columns[i].qualifier));
+	}
+	return filters;
 }
 
 /*
@@ -194,11 +212,11 @@ condition_of_absent(const rc_netrow *net, bool guarded)
  * statement has kept none, the filter drops the other families instead.
  */
 static rc_condition
-condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, int64 since)
+condition_of_present(const rc_netrow *net, const HtableConditionForm *form, int64 since)
 {
-	HtableGuard guard = guarded ? htable_guard_make(net, stored, since) : (HtableGuard) {NIL, NIL};
+	HtableGuard guard = form->guarded ? htable_guard_make(net, form, since) : (HtableGuard) {NIL, NIL};
 	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * Max(net->ncompared, 1), MCXT_ALLOC_HUGE);
-	int			n = choose_columns(net, since, guarded, columns);
+	int			n = choose_columns(net, since, form->guarded, columns);
 	const rc_net_families *unproven = NULL;
 	List	   *filters = guard.filters;
 
@@ -210,7 +228,7 @@ condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, i
 
 		if (is_implied(&net->exists[i], net, &guard))
 			continue;
-		witness = find_witness(&net->exists[i], stored, since);
+		witness = find_witness(&net->exists[i], form->stored, since);
 		if (witness != NULL)
 			filters = lappend(filters, rc_filter_column_exists(host, witness->family, witness->qualifier, true));
 		else
@@ -219,13 +237,8 @@ condition_of_present(const rc_netrow *net, const rc_row *stored, bool guarded, i
 	if (filters == NIL && unproven == NULL && n > 0)
 		return htable_condition_columns_are(columns, n);
 	filters = lappend(add_columns(filters, columns, n), rc_filter_columns_after(host, 0));
-	/* checkAndMutate raises the server's time to that of the first cell that passes, so that must not be an unrelated one. */
-	if (guard.present != NIL && unproven == NULL && n < MANY_CELLS)
-	{
-		const rc_net_cell *cell = linitial(guard.present);
-
-		filters = lappend(filters, rc_filter_of_one_time(host, cell->family, cell->qualifier));
-	}
+	if (form->copies_time && unproven == NULL && n < MANY_CELLS)
+		filters = add_one_time(filters, &guard, columns, n);
 	return all_must_pass(unproven != NULL ? add_families(filters, unproven) : filters);
 }
 
@@ -241,7 +254,7 @@ htable_condition_needs_row(const rc_netrow *net)
 }
 
 rc_condition
-htable_condition_of_change(const rc_netrow *net, const rc_row *stored, bool guarded)
+htable_condition_of_change(const rc_netrow *net, const HtableConditionForm *form)
 {
 	static const rc_net_families any = {.all = true};
 	int64		since = net->ncompared > 0 ? PG_INT64_MAX : 0;
@@ -249,9 +262,9 @@ htable_condition_of_change(const rc_netrow *net, const rc_row *stored, bool guar
 
 	for (size_t i = 0; i < net->ncompared; i++)
 		since = Min(since, net->compared[i].since);
-	if (!htable_condition_needs_row(net) && !(guarded && find_witness(&any, stored, since) != NULL))
-		return condition_of_absent(net, guarded);
-	condition = condition_of_present(net, stored, guarded, since);
+	if (!htable_condition_needs_row(net) && !(form->guarded && find_witness(&any, form->stored, since) != NULL))
+		return condition_of_absent(net, form);
+	condition = condition_of_present(net, form, since);
 	htable_condition_limit(&condition, since);
 	return condition;
 }

@@ -95,12 +95,24 @@ find_times(const Family *family, int64 since)
 	return times;
 }
 
+/* Accepts the timestamp that was read.  On a hot row it also accepts all later ones that cannot hide the put. */
+static rc_filter *
+accept_times(int64 seen, int64 put_at)
+{
+	int64		times[HTABLE_HOT_MS + 1];
+	int			n = put_at > seen && put_at - seen <= HTABLE_HOT_MS ? (int) (put_at - seen) + 1 : 1;
+
+	for (int i = 0; i < n; i++)
+		times[i] = seen + i;
+	return rc_filter_timestamps(host, times, n);
+}
+
 /*
  * Columns with the same timestamp share a filter.  One of them must still be there, or a delete
  * marker might hide the put.
  */
 static void
-guard_columns(HtableGuard *guard, const Family *family, int64 since)
+guard_columns(HtableGuard *guard, const Family *family, int64 since, int64 put_at)
 {
 	int64	   *times = find_times(family, since);
 	bool	   *done = palloc0(sizeof(bool) * family->nwritten);
@@ -122,7 +134,7 @@ guard_columns(HtableGuard *guard, const Family *family, int64 since)
 		tests = list_make1(htable_filter_list(true, others));
 		if (times[i] >= 0)
 		{
-			tests = lappend(tests, rc_filter_timestamps(host, &times[i], 1));
+			tests = lappend(tests, accept_times(times[i], put_at));
 			guard->filters = lappend(guard->filters,
 									 rc_filter_column_exists(host, family->name, family->written[i].qualifier, true));
 			guard->present = lappend(guard->present, (void *) &family->written[i]);
@@ -192,21 +204,21 @@ has_scope_in(const rc_netrow *net, rc_bytes family)
 }
 
 HtableGuard
-htable_guard_make(const rc_netrow *net, const rc_row *stored, int64 since)
+htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 since)
 {
 	HtableGuard guard = {NIL, NIL};
-	List	   *names = list_families(net, stored);
+	List	   *names = list_families(net, form->stored);
 	const ListCell *lc;
 
 	foreach(lc, names)
 	{
-		Family		family = find_family(net, stored, *(const rc_bytes *) lfirst(lc));
+		Family		family = find_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
 		bool		in_scope = has_scope_in(net, family.name);
 
 		if (in_scope || rc_netrow_has_family(&net->emptied, family.name) || family.nwritten > HTABLE_GUARDED_COLUMNS)
 			guard.filters = lappend(guard.filters, guard_family(&family));
 		else if (family.nwritten > 0)
-			guard_columns(&guard, &family, since);
+			guard_columns(&guard, &family, since, form->put_at);
 		if (in_scope && family.nstored > 0 && family.nstored <= HTABLE_GUARDED_COLUMNS)
 			guard.filters = lappend(guard.filters, forbid_new_columns(&family));
 	}

@@ -321,16 +321,16 @@ htable_sender_heed_interrupts(HtableConnection *connection, int64 heard_at)
 	CHECK_FOR_INTERRUPTS();
 }
 
-/* Runs rc_writer_flush or rc_writer_push; results are taken. */
+/* Waits for the outcomes of all actions. */
 static void
-await(HtableSender *sender, rc_status (*step) (rc_writer *writer, rc_error *err))
+await_all(HtableSender *sender)
 {
 	int64		began = htable_session_now(sender->connection);
 	rc_error	err;
 	rc_status	status;
 
 	htable_session_set_deadline(sender->connection);
-	while ((status = step(sender->writer, &err)) == RC_INTERRUPTED)
+	while ((status = rc_writer_flush(sender->writer, &err)) == RC_INTERRUPTED)
 	{
 		take_results(sender);
 		htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
@@ -339,13 +339,6 @@ await(HtableSender *sender, rc_status (*step) (rc_writer *writer, rc_error *err)
 	take_results(sender);
 	if (status != RC_OK)
 		fail(sender, &err);
-}
-
-/* Waits for the outcomes of all actions. */
-static void
-await_all(HtableSender *sender)
-{
-	await(sender, rc_writer_flush);
 	if (sender->endpoint != rc_writer_endpoint(sender->writer))
 	{
 		sender->endpoint = rc_writer_endpoint(sender->writer);
@@ -509,12 +502,6 @@ uint64
 htable_sender_new_group(HtableSender *sender)
 {
 	return ++sender->groups;
-}
-
-void
-htable_sender_push(HtableSender *sender)
-{
-	await(sender, rc_writer_push);
 }
 
 void

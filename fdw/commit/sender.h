@@ -114,9 +114,6 @@ extern uint64 htable_sender_new_group(HtableSender *sender);
  */
 extern void htable_sender_flush(HtableSender *sender);
 
-/* Waits until every action is at least in flight.  htable_sender_flush must follow. */
-extern void htable_sender_push(HtableSender *sender);
-
 /*
  * Call this before raising an ERROR about rows that HBase has.  Nothing further is sent, and what was sent
  * gets its outcome, so that it is known what stays written.  It raises 40003 if an outcome is unknown.

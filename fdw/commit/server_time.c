@@ -1,6 +1,7 @@
 /*
  * server_time.c
- *		Replaces the guard (guard.c) on region servers before HBase 2.3, which cannot test one.
+ *		Replaces the guard (guard.c) on region servers before HBase 2.3, which cannot test one,
+ *		and on rows that are written so often that it keeps losing.
  *
  * Another program may write a cell between the lookup of a row and its change.  That cell would
  * outlast a delete marker, or hide a put, whose timestamp was chosen by the lookup.  So such
@@ -133,14 +134,14 @@ repeat_markers(const rc_mutation *markers, const rc_condition *condition, const 
 }
 
 void
-htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored)
+htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored, bool with_puts)
 {
 	rc_mutation *all = palloc(sizeof(rc_mutation) * 2 * action->nmutations);
 	size_t		n = action->nmutations;
 	bool		repeats_puts;
 
 	compare_witness(&action->condition, net, stored);
-	repeats_puts = may_be_hidden(action, net, stored);
+	repeats_puts = with_puts && may_be_hidden(action, net, stored);
 	memcpy(all, action->mutations, sizeof(rc_mutation) * n);
 	for (size_t i = 0; i < action->nmutations; i++)
 	{

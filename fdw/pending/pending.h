@@ -191,6 +191,7 @@ typedef struct HtableWriter
 	bool		only_locks;		/* the row is relied on, and not changed */
 	bool		of_phoenix;		/* Phoenix's catalog is consulted for the foreign table. */
 	rc_net_name sentinel;		/* Column that every row has; its family is empty if there is none. */
+	bool		has_marker;		/* That column is a row marker which no column of the foreign table shows. */
 } HtableWriter;
 
 /* The changes of one HBase table. */

@@ -205,7 +205,7 @@ void
 htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 {
 	const HtableMapping *mapping = modify->mapping;
-	const rc_net_cell *marker;
+	bool		has_marker = mapping->has_marker && modify->sentinel.column == NULL;
 	bool		empties_more = htable_apply_whole_row(modify->apply, &change->net);
 
 	Assert(modify->mode != HTABLE_WRITE_BULK);
@@ -214,6 +214,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		HtableWriter writer = {modify->userid, mapping->relid, mapping->options->durability,.of_phoenix = modify->apply->phoenix->valid_until != 0};
 
 		writer.sentinel = (rc_net_name) {modify->sentinel.family, modify->sentinel.qualifier};
+		writer.has_marker = has_marker;
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key, &change->net, added);
 		if (change->state_is_complete && !empties_more)
 			htable_commit_saw(&change->state);
@@ -221,8 +222,8 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 	}
 	if (empties_more)
 		look_up_other_families(modify, change);
-	marker = mapping->has_marker ? rc_net_find_cell(&change->net, mapping->marker_family, mapping->marker_qualifier) : NULL;
-	change->row_marker = marker != NULL && modify->sentinel.column == NULL ? marker - change->net.cells + 1 : 0;
+	if (has_marker)
+		htable_change_find_marker(change, mapping->marker_family, mapping->marker_qualifier);
 	change->may_be_stale = true;
 	change->unguarded = !wants_guard(modify, change);
 	if (change->listener == NULL)

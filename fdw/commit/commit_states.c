@@ -1,0 +1,115 @@
+/*
+ * commit_states.c
+ *		Keeps what a large COMMIT has looked up in a temporary file, until the rows are sent.
+ *
+ * Mutations and guards need only the names and timestamps of cells.  If a row changes meanwhile, HBase
+ * rejects it by its condition, and the engine looks it up again.
+ */
+#include "commit_parts.h"
+
+/* A row's state in the file.  Its cells follow, each with its family and qualifier. */
+typedef struct StoredState
+{
+	int64		newest_marker;
+	int64		newest;
+	uint32		ncells;
+	uint16		unguarded;		/* These two are as wide as leaves no padding. */
+	uint16		one_cell;
+} StoredState;
+
+typedef struct StoredCell
+{
+	uint64		timestamp;
+	uint32		family_len;
+	uint32		qualifier_len;
+} StoredCell;
+
+void
+htable_states_store(HtableTempFile *file, const List *rows)
+{
+	StringInfoData out;
+	const ListCell *lc;
+
+	if (rows == NIL)
+		return;
+	initStringInfo(&out);
+	foreach(lc, rows)
+	{
+		const HtableRowChange *row = lfirst(lc);
+		const rc_row *seen = &row->state.visible;
+		StoredState state = {row->state.newest_marker, row->state.newest, seen->ncells, row->unguarded, row->one_cell};
+
+		appendBinaryStringInfo(&out, (const char *) &state, sizeof(state));
+		for (const rc_cell *cell = seen->cells; cell < seen->cells + seen->ncells; cell++)
+		{
+			appendBinaryStringInfo(&out, (const char *) &(StoredCell) {cell->timestamp, cell->family.len, cell->qualifier.len}, sizeof(StoredCell));
+			appendBinaryStringInfo(&out, (const char *) cell->family.data, (int) cell->family.len);
+			appendBinaryStringInfo(&out, (const char *) cell->qualifier.data, (int) cell->qualifier.len);
+		}
+	}
+	htable_temp_append(file, &out.len, sizeof(out.len));
+	htable_temp_append(file, out.data, out.len);
+}
+
+static void
+read_bytes(HtableTempFile *file, uint64 *offset, void *to, size_t len)
+{
+	if (!htable_temp_read(file, *offset, to, len))
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read from the temporary file of COMMIT: %m")));
+	*offset += len;
+}
+
+/*
+ * HBase does not test all that these rows rely on: single versions, several cells on an old server, or the absence
+ * of a row without a sentinel.  In a table of Phoenix, what must be read depends on the catalog of this moment.
+ */
+static bool
+needs_second_lookup(const HtableApply *apply, const HtableRowChange *row)
+{
+	const rc_netrow *net = &row->net;
+
+	return net->nversions > 0 || row->one_cell || apply->phoenix->valid_until != 0 ||
+		(rc_netrow_has_any_family(&net->absent) && (net->ncompared != 1 || htable_condition_needs_row(net)));
+}
+
+void
+htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, const List *rows)
+{
+	List	   *again = NIL;
+	const ListCell *lc;
+	uint8	   *at;
+	int			len;
+
+	if (rows == NIL)
+		return;
+	read_bytes(file, offset, &len, sizeof(len));
+	read_bytes(file, offset, at = palloc(len), len);
+	foreach(lc, rows)
+	{
+		HtableRowChange *row = lfirst(lc);
+		StoredState state;
+		rc_cell    *cells;
+
+		memcpy(&state, at, sizeof(state));
+		at += sizeof(state);
+		cells = palloc_extended(sizeof(rc_cell) * state.ncells, MCXT_ALLOC_HUGE);
+		for (uint32 i = 0; i < state.ncells; i++)
+		{
+			StoredCell	cell;
+
+			memcpy(&cell, at, sizeof(cell));
+			at += sizeof(cell);
+			cells[i] = (rc_cell) {
+				.family = {at, cell.family_len},.qualifier = {at + cell.family_len, cell.qualifier_len},.timestamp = cell.timestamp,.type = RC_CELL_PUT
+			};
+			at += cell.family_len + cell.qualifier_len;
+		}
+		row->state = (HtableRowState) {{row->key, cells, state.ncells}, state.newest_marker, state.newest};
+		row->unguarded = state.unguarded;
+		row->one_cell = state.one_cell;
+		if (needs_second_lookup(apply, row))
+			again = lappend(again, row);
+	}
+	if (again != NIL)
+		htable_apply_check(apply, again);
+}
