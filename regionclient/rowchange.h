@@ -19,7 +19,7 @@
 
 /*
  * What a column has after the change.  With a timestamp of its own it follows HBase's rules: a newer
- * version stays visible, and without a value it is a delete marker of that time.
+ * version stays visible, and without a value it removes the versions up to that time.
  */
 typedef struct rc_net_cell
 {
@@ -27,9 +27,12 @@ typedef struct rc_net_cell
 	rc_bytes	qualifier;
 	rc_bytes	value;			/* data NULL: no cell */
 	int64_t		timestamp;		/* given by who wrote it; -1: the time when it is written */
-	int64_t		shown;			/* the time that readers see meanwhile */
+	int64_t		shown;			/* the time that readers see meanwhile, or RC_MAY_BE_HIDDEN */
 	int64_t		ttl;			/* ms; 0: none */
 } rc_net_cell;
+
+/* rc_netrow_add marks so the cells that an upsert writes with their own timestamp.  They need not become the newest. */
+#define RC_MAY_BE_HIDDEN	(-1)
 
 typedef struct rc_net_families
 {
@@ -176,7 +179,8 @@ extern bool rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *vi
 /*
  * The mutations that make the row of what HBase has (NULL: nothing is known of it,
  * and the change has no conditions).  newest_marker: of rc_netrow_visible.  now: ms
- * since 1970.  Delete markers carry the given time, or that of what they delete; what is put gets
+ * since 1970.  Delete markers carry the time of what they delete, or a given one, which is lowered by 1 ms
+ * if HBase is known to have only older cells: a value of that time can then still follow.  What is put gets
  * the server's time, or one given here where the server's might lie below a marker
  * or cell that is there, or where the caller wants to know it.  *resend: as in rc_action.
  */

@@ -230,6 +230,9 @@ extern rc_status rc_writer_open(rc_client *client, rc_bytes table, const rc_writ
  */
 extern rc_status rc_writer_add(rc_writer *writer, const rc_action *action, rc_error *err);
 
+/* Returns the RC_INVALID or RC_TOO_LARGE that rc_writer_add would, or RC_OK. */
+extern rc_status rc_writer_check(const rc_writer *writer, const rc_action *action, rc_error *err);
+
 /*
  * The next result that is there, without waiting; NULL: none now.  Valid until
  * the next call on the writer.  Given are all results but those of actions

@@ -16,6 +16,9 @@
 /* After so many rejections, a change that can do without its guard is sent without it. */
 #define GUARDED_TRIES	8
 
+/* A change with fewer bytes is within all limits of the writer. */
+#define SMALL_CHANGE	(1024 * 1024)
+
 /* ---- conflicts ---- */
 
 void
@@ -216,12 +219,21 @@ htable_apply_read_of(const HtableApply *apply, List *rows)
 
 /* ---- columns ---- */
 
-static void
-take_current(void *rows, int place, const rc_row *visible)
+/* The context of a lookup. */
+typedef struct Check
 {
-	HtableRowChange *row = list_nth(rows, place);
+	const HtableApply *apply;
+	List	   *rows;
+} Check;
+
+static void
+take_current(void *ctx, int place, const rc_row *visible)
+{
+	const Check *check = ctx;
+	HtableRowChange *row = list_nth(check->rows, place);
 	rc_cell    *cells = htable_cells_copy(visible, &row->net);
 
+	(void) htable_index_writes_check_row(check->apply->phoenix, row->key, &row->net, visible);
 	row->current.cells = cells;
 	for (size_t i = 0; i < visible->ncells; i++)
 	{
@@ -306,6 +318,7 @@ check_columns(HtableApply *apply, List *rows)
 	get.max_versions = 1;
 	get.denied = &denied;
 	get.take = take_current;
+	get.ctx = &(Check) {apply, rows};
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
@@ -316,6 +329,11 @@ check_columns(HtableApply *apply, List *rows)
 			get.no_values = false;
 		if (relies_on_row(&row->net))
 			get.denied = NULL;
+		if (htable_index_writes_check_row(apply->phoenix, row->key, &row->net, NULL))
+		{
+			get.no_values = false;
+			get.nfamilies = 0;
+		}
 	}
 	states = htable_row_states(&get, earliest, &apply->lookups);
 	foreach(lc, rows)
@@ -476,11 +494,31 @@ find_old_servers(const HtableApply *apply, List *rows)
 		((HtableRowChange *) lfirst(lc))->one_cell = !filters[foreach_current_index(lc)];
 }
 
+/* The writer would refuse a row that is too large only when others have been sent. */
+static void
+check_size(const HtableApply *apply, const HtableRowChange *row)
+{
+	const rc_netrow *net = &row->net;
+	size_t		bytes = (net->ncells + net->nversions) * row->key.len;
+	rc_action	action;
+
+	for (size_t i = 0; i < net->ncells; i++)
+		bytes += net->cells[i].qualifier.len + net->cells[i].value.len;
+	for (size_t i = 0; i < net->nversions; i++)
+		bytes += net->versions[i].qualifier.len + net->versions[i].value.len + net->versions[i].seen.len;
+	for (size_t i = 0; i < net->ncompared; i++)
+		bytes += net->compared[i].value.len;
+	if (bytes >= SMALL_CHANGE && (action = htable_apply_action(apply, row)).nmutations > 0)
+		htable_sender_check(apply->sender, &action, psprintf("The change of the row with key %s has %zu bytes.", show_key(row), bytes));
+}
+
 void
 htable_apply_check(HtableApply *apply, List *rows)
 {
 	find_old_servers(apply, rows);
 	check_rows(apply, rows);
+	for (int i = 0; i < list_length(rows); i++)
+		check_size(apply, list_nth(rows, i));
 }
 
 /* ---- after HBase has rejected a change ---- */

@@ -51,7 +51,7 @@ htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row)
 	row->deleted_at = (row->stamped_at != 0 ? row->stamped_at : now) - RC_CLOCKS_DIFFER - 1;
 	if (apply->phoenix->index == NULL)
 		return;
-	htable_index_writes_check_row(apply->phoenix, row->key, &row->net);
+	(void) htable_index_writes_check_row(apply->phoenix, row->key, &row->net, NULL);
 	if (!htable_servers_can(apply->connection, apply->table_name, RC_CAN_BATCH_CONDITIONS, &row->key, 1)[0])
 		htable_index_writes_forbid(apply->phoenix, "That needs HBase 2.4 or later.");
 	for (size_t i = 0; i < row->state.visible.ncells; i++)

@@ -44,6 +44,7 @@ typedef struct HtableCommit
 	HtableTempFile *states;		/* What the lookup has found, unless all rows fit into one batch. */
 	uint64		states_read;	/* So many of its bytes have been read again. */
 	List	   *parts;			/* in the order in which tables were first changed */
+	const Part *first_writer;	/* The first of them that writes.  Only bulk loads come before it. */
 	bool		at_once;		/* all rows fit into one batch */
 	int			most;			/* rows of a batch */
 	HtablePending *pending;		/* where the next batch begins */
@@ -184,7 +185,7 @@ compare_locks(const void *a, const void *b)
 /*
  * To check and then write is not enough, for a COMMIT that is refused in its second row has
  * written its first.  Statements have locked most rows already.  The others are locked in an
- * order that all COMMITs have.
+ * order that all COMMITs have.  A large one only reserves them, so that it frees their memory at once.
  */
 static void
 lock_rows(Commit *commit, int64 count)
@@ -215,7 +216,7 @@ lock_rows(Commit *commit, int64 count)
 	}
 	qsort(locks, n, sizeof(RowLock), compare_locks);
 	for (int i = 0; i < n; i++)
-		htable_rowlock_for_commit(locks[i].row, locks[i].modes);
+		htable_rowlock_for_commit(commit->at_once ? NULL : commit, locks[i].row, locks[i].modes);
 	pfree(locks);
 }
 
@@ -361,6 +362,40 @@ raise_partly_written(const Commit *commit)
 
 /* ---- batches ---- */
 
+/*
+ * A table that is read-only, or that the user may not write, would fail only after those before it are written.  The
+ * probe also needs the permission to read the column, which an upsert can do without.
+ */
+static void
+check_writable(const HtableApply *apply, const HtableRowChange *row)
+{
+	const rc_netrow *net = &row->net;
+	const rc_cell *old = row->state.visible.cells;
+	bool		denied = false;
+	bool		ignored;
+	rc_column	column;
+	rc_error	why;
+
+	if (htable_endpoint_is_known(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, &ignored) ||
+		net->ncells + net->nversions + row->state.visible.ncells == 0)
+		return;
+	column = net->ncells > 0 ? (rc_column) {net->cells->family, net->cells->qualifier} :
+		net->nversions > 0 ? (rc_column) {net->versions->family, net->versions->qualifier} : (rc_column) {old->family, old->qualifier};
+	if (htable_write_is_refused(apply->connection, apply->table_name, row->key, column, &why))
+	{
+		HtableGet	get = htable_apply_read_of(apply, list_make1((void *) row));
+
+		get.columns = &column;
+		get.ncolumns = 1;
+		get.denied = &denied;
+		get.take = htable_ignore_cells;
+		htable_rows_get(&get, NULL);
+		if (!denied)
+			htable_raise(apply->connection, apply->table_name, &why);
+	}
+	htable_endpoint_learn(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, true);
+}
+
 /* Looks the rows up.  Those of a large transaction will have left memory before they are sent. */
 static void
 check_batch(Commit *commit)
@@ -372,6 +407,10 @@ check_batch(Commit *commit)
 		Part	   *part = lfirst(lc);
 
 		htable_apply_check(part->apply, part->rows);
+		if (part->writes != NIL && commit->first_writer == NULL)
+			commit->first_writer = part;
+		if (part->writes != NIL && (part != commit->first_writer || commit->first_item > 0))
+			check_writable(part->apply, linitial(part->writes));
 		if (commit->states != NULL)
 			htable_states_store(commit->states, part->writes);
 	}
@@ -402,6 +441,8 @@ send_batch(Commit *commit)
 		/* A row alone is atomic as it is. */
 		htable_apply_start(part->apply, part->rows, list_length(part->writes) > 1);
 		htable_apply_finish(part->apply);
+		if (part->writes != NIL)
+			htable_endpoint_learn(part->apply->connection, part->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 	}
 	foreach(lc, commit->parts)
 		htable_commit_remember(((Part *) lfirst(lc))->apply, ((Part *) lfirst(lc))->rows, false);
@@ -523,6 +564,7 @@ htable_commit_write(HtableCommit *commit)
 		htable_apply_end(((Part *) lfirst(lc))->apply);
 	if (commit->states != NULL)
 		htable_temp_close(commit->states);
+	htable_rowlock_end_reservation(commit);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(commit->context);
 }

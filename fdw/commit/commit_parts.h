@@ -112,7 +112,7 @@ extern HtableGet htable_apply_read_of(const HtableApply *apply, List *rows);
 
 /*
  * Looks up the states of the rows.  Errors: those of htable_apply_conflict, 55000 if a given timestamp is
- * hidden, 0A000 if a region server is too old for a condition.
+ * hidden, 0A000 if a region server is too old for a condition, 54000 if a row or an index entry is too large.
  */
 extern void htable_apply_check(HtableApply *apply, List *rows);
 

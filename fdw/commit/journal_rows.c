@@ -276,7 +276,7 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 		const HtableRowChange *row = lfirst(lc);
 
 		htable_apply_check_times(apply, &row->net);
-		htable_rowlock_for_commit(htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
+		htable_rowlock_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
 	}
 	htable_apply_check(apply, rows);
 	missing = without_moved_rows(missing_rows(rows), rows);

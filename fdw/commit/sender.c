@@ -384,14 +384,23 @@ htable_sender_halt(HtableSender *sender)
 }
 
 static void
-refuse_action(const char *table_name, const rc_error *err)
+refuse_action(const char *table_name, const rc_error *err, const char *row)
 {
 	if (err->status == RC_TOO_LARGE || err->status == RC_INVALID)
 		ereport(ERROR,
 				(errcode(err->status == RC_TOO_LARGE ? ERRCODE_PROGRAM_LIMIT_EXCEEDED
 						 : ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("HBase table \"%s\" cannot take a row", table_name),
-				 errdetail_internal("%s", htable_host_text(err->message))));
+				 errdetail_internal("%s%s%s", htable_host_text(err->message), row != NULL ? "\n" : "", row != NULL ? row : "")));
+}
+
+void
+htable_sender_check(const HtableSender *sender, const rc_action *action, const char *row)
+{
+	rc_error	err;
+
+	if (rc_writer_check(sender->writer, action, &err) != RC_OK)
+		refuse_action(sender->table_name, &err, row);
 }
 
 /* Ends a statement some action of which was refused or failed, or was not taken. */
@@ -400,7 +409,7 @@ raise_failure(HtableSender *sender)
 {
 	htable_sender_halt(sender);
 	if (sender->not_taken)
-		refuse_action(sender->table_name, &sender->error);
+		refuse_action(sender->table_name, &sender->error, NULL);
 	if (sender->error.status != RC_OK)
 		htable_raise(sender->connection, sender->table_name, &sender->error);
 	sender->refused->raise(sender->refused->ctx, sender->refused_number, sender->refused_row);

@@ -99,6 +99,9 @@ extern HtableConnection *htable_sender_connection(const HtableSender *sender);
 extern void htable_sender_send(HtableSender *sender, const HtableListener *listener,
 							   uint64 number, rc_action *action);
 
+/* Raises the 54000 or 22023 with which htable_sender_send would refuse the action.  `row` is a sentence for the detail. */
+extern void htable_sender_check(const HtableSender *sender, const rc_action *action, const char *row);
+
 /*
  * Lets interrupts in during a wait.  Where they are held, since a cancel would leave a part written, one still
  * ends a wait in which nothing has come for a while after heard_at (ms of the connection's clock).

@@ -163,8 +163,8 @@ extern void htable_rowlock_acquire(HtableRowId row, int modes);
 /* Raises 54000 if the limit would keep this row from being locked. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);
 
-/* Locks a row whatever the limit is.  The caller bounds the number of rows. */
-extern void htable_rowlock_for_commit(HtableRowId row, int modes);
+/* Locks a row, or with an owner reserves it, whatever the limit is.  The caller bounds the number of rows. */
+extern void htable_rowlock_for_commit(const void *owner, HtableRowId row, int modes);
 
 /*
  * Locks a row until the owner, which may be any address, ends its reservation in the same

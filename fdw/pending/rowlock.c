@@ -233,10 +233,10 @@ htable_rowlock_check_limit(HtableRowId row, int modes)
 }
 
 void
-htable_rowlock_for_commit(HtableRowId row, int modes)
+htable_rowlock_for_commit(const void *owner, HtableRowId row, int modes)
 {
 	prepare_table();
-	(void) acquire(get_group(NULL), row, modes, false);
+	(void) acquire(get_group(owner), row, modes, false);
 }
 
 bool

@@ -208,38 +208,48 @@ check_value(const HtablePhoenixIndex *index, const HtablePhoenixColumn *column, 
 				 errmsg("Phoenix index \"%s\" cannot hold NaN or infinity in column \"%s\"", index->name, column->name)));
 }
 
-static void
-check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *change)
+static bool
+check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *change, const rc_row *stored)
 {
 	size_t		length = strlen(index->table->hbase_name) + key.len + 1;
+	bool		sets_some = false;
+	bool		keeps_some = false;
 	ListCell   *lc;
 
 	foreach(lc, index->key)
 	{
 		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;
-		const rc_net_cell *cell = column->family != NULL ? rc_net_find_cell(change, htable_mapping_name(column->family), column->qualifier) : NULL;
+		rc_bytes	family = htable_mapping_name(column->family != NULL ? column->family : "");
+		const rc_net_cell *cell = rc_net_find_cell(change, family, column->qualifier);
+		bool		keeps = column->family != NULL && cell == NULL && !rc_netrow_covers(change, &(rc_net_families) {false, &family, 1});
+		const rc_cell *kept = keeps ? rc_net_find_stored(stored, family, column->qualifier) : NULL;
 
 		if (cell != NULL && cell->value.len > 0)
 			check_value(index, column, cell->value);
-		length += cell != NULL ? cell->value.len + 1 : 1;
+		length += (cell != NULL ? cell->value.len : kept != NULL ? kept->value.len : 0) + 1;
+		sets_some |= cell != NULL;
+		keeps_some |= keeps;
 	}
 	if (length > LONGEST_ENTRY && change->ncells > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("row is too long for Phoenix index \"%s\"", index->name),
 				 errdetail("Its key and its indexed values must fit into one row key of HBase.")));
+	return sets_some && keeps_some;
 }
 
-void
-htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change)
+bool
+htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change, const rc_row *stored)
 {
+	bool		needs_row = false;
 	ListCell   *lc;
 
 	foreach(lc, writes->index != NULL ? writes->definition->indexes : NIL)
 	{
 		if (((HtablePhoenixIndex *) lfirst(lc))->is_maintained)
-			check_entry(lfirst(lc), key, change);
+			needs_row |= check_entry(lfirst(lc), key, change, stored);
 	}
+	return needs_row;
 }
 
 const HtablePhoenixDefinition *

@@ -49,8 +49,11 @@ htable_index_writes_by_row(const HtableIndexWrites *writes)
 /* Raises 0A000 with this sentence if the table has a maintained index, now or at a later renewal. */
 extern void htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle);
 
-/* Raises 22003, 22026 or 54000 for new values of which the region server could not make the right entry. */
-extern void htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change);
+/*
+ * Raises 22003, 22026 or 54000 for new values of which the region server could not make the right entry.  Returns whether
+ * a changed entry also has values that the row keeps.  They count if `stored`, which may be NULL, has them.
+ */
+extern bool htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change, const rc_row *stored);
 
 #define HTABLE_INDEX_SETS_TIMES	"Phoenix chooses the timestamps of an indexed table, so \":timestamp\" and \":ttl\" cannot be set or returned."
 

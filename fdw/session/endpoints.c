@@ -1,7 +1,7 @@
 /*
  * endpoints.c
- *		Which of HBase's own coprocessor endpoints a table has, as far as a connection
- *		has found out.
+ *		Which of HBase's own coprocessor endpoints a table has, and whether it accepts
+ *		writes, as far as a connection has found out.
  *
  * Nothing tells of one that comes or goes, so it is asked for again after a while.
  */
@@ -56,11 +56,12 @@ htable_endpoint_forget(HtableConnection *connection, const char *table_name, Hta
 	find_endpoint(connection, table_name, kind)->until = 0;
 }
 
-/* For two neighboring actions without mutations, a writer sends only its probe. */
-bool
-htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
+/* Sends actions that change nothing, and sets *failure to the error of one that fails.  Returns what is known of the endpoint. */
+static rc_endpoint_state
+probe(HtableConnection *connection, const char *table_name, const rc_action *actions, int n, rc_error *failure)
 {
-	volatile bool is_missing = false;
+	volatile rc_endpoint_state endpoint = RC_ENDPOINT_UNKNOWN;
+	const rc_result *result;
 	rc_writer  *writer;
 	rc_error	err;
 
@@ -69,16 +70,44 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
 		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
-		for (size_t len = 1; len <= 2; len++)
-			(void) rc_writer_add(writer, &(rc_action) {{(const uint8_t *) "\0", len},.joining = RC_JOIN_ATOMICALLY}, &err);
+		for (int i = 0; i < n; i++)
+			(void) rc_writer_add(writer, &actions[i], &err);
 		while (rc_writer_flush(writer, &err) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
-		is_missing = rc_writer_endpoint(writer) == RC_ENDPOINT_ABSENT;
+		if ((result = rc_writer_next(writer)) != NULL && result->outcome == RC_FAILED)
+			*failure = *result->error;
+		endpoint = rc_writer_endpoint(writer);
 	}
 	PG_FINALLY();
 	{
 		rc_writer_close(writer, false);
 	}
 	PG_END_TRY();
-	return is_missing;
+	return endpoint;
+}
+
+/* For two neighboring actions without mutations, a writer sends only its own probe. */
+bool
+htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
+{
+	const uint8_t *zeros = (const uint8_t *) "\0";
+	const rc_action actions[] = {{{zeros, 1},.joining = RC_JOIN_ATOMICALLY}, {{zeros, 2},.joining = RC_JOIN_ATOMICALLY}};
+	rc_error	ignored;
+
+	return probe(connection, table_name, actions, lengthof(actions), &ignored) == RC_ENDPOINT_ABSENT;
+}
+
+/* HRegion.checkAndMutate tests READONLY and the permissions before the condition, whose time range holds no cell. */
+bool
+htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column, rc_error *why)
+{
+	rc_cell		marker = {.family = column.family,.qualifier = column.qualifier,.type = RC_CELL_DELETE};
+	rc_action	action = {key, &(rc_mutation) {RC_DELETE, &marker, 1}, 1};
+
+	action.condition = (rc_condition) {
+		.kind = RC_CONDITION_PRESENT,.family = column.family,.qualifier = column.qualifier,.time_from = PG_INT64_MAX - 1,.time_to = PG_INT64_MAX - 1
+	};
+	why->status = RC_OK;
+	(void) probe(connection, table_name, &action, 1, why);
+	return why->status != RC_OK;
 }

@@ -259,6 +259,7 @@ typedef enum HtableEndpointKind
 {
 	HTABLE_ENDPOINT_ROWS,		/* This is MultiRowMutationService. */
 	HTABLE_ENDPOINT_AGGREGATE,	/* This is AggregateService. */
+	HTABLE_ENDPOINT_WRITES,		/* This is HBase's own service for mutations, which a table may refuse. */
 	HTABLE_ENDPOINT_KINDS
 } HtableEndpointKind;
 
@@ -267,6 +268,9 @@ typedef enum HtableEndpointKind
 
 /* Asks the table's first region.  Returns true only if the user surely cannot call HTABLE_ENDPOINT_ROWS there. */
 extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name);
+
+/* Asks a row's region, without changing it.  Returns true if it refuses conditional writes of the column. */
+extern bool htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column, rc_error *why);
 
 /* Has somebody found out lately?  Otherwise *there is what was so before. */
 extern bool htable_endpoint_is_known(HtableConnection *connection, const char *table_name, HtableEndpointKind kind,

@@ -141,11 +141,6 @@ step(HtableFetch *fetch, bool no_wait, const rc_row **row)
 			*fetch->denied = true;
 			break;
 		}
-		else if (status != RC_INTERRUPTED && fetch->failed != NULL)
-		{
-			*fetch->failed = true;
-			break;
-		}
 		else if (status != RC_INTERRUPTED)
 			htable_raise(fetch->connection, fetch->table_name, &err);
 		CHECK_FOR_INTERRUPTS();

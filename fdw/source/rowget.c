@@ -4,9 +4,6 @@
  */
 #include "source.h"
 
-/* A read that may fail waits so many ms for a region. */
-#define OPTIONAL_PATIENCE	1000
-
 /* A raw read cannot name columns, so a filter chooses them.  The markers of a family have no qualifier. */
 static rc_bytes
 filter_columns(const HtableGet *get)
@@ -62,7 +59,6 @@ fill_read(const HtableGet *get, rc_read *read)
 	read->scan_window = get->options->scan_window;
 	read->scan_concurrency = Max(get->options->scan_concurrency, 1);
 	read->whole = true;
-	read->patience = get->failed != NULL ? OPTIONAL_PATIENCE : 0;
 	read->filter_ranges = htable_enable_range_filter;
 	read->small_rows = get->no_values && get->but_value_of == NULL;
 	read->ranges = ranges;
@@ -93,7 +89,7 @@ take_rows(const HtableGet *get, HtableFetch *fetch)
 void
 htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 {
-	HtableFetch fetch = {get->connection, get->table_name, total, get->denied, get->failed};
+	HtableFetch fetch = {get->connection, get->table_name, total, get->denied};
 	rc_read		read = {0};
 
 	if (get->nkeys == 0)

@@ -337,7 +337,6 @@ typedef struct HtableFetch
 	const char *table_name;
 	rc_scanner_stats *total;	/* Each scanner adds its counters when it is closed; may be NULL. */
 	bool	   *denied;			/* If it is not NULL, a lack of privileges in HBase sets it and ends the rows. */
-	bool	   *failed;			/* The same for every other failure. */
 
 	rc_scanner *scanner;
 	const rc_read *otherwise;	/* This is read if the table lacks a family of the read; NULL makes that an error. */
@@ -398,7 +397,6 @@ typedef struct HtableGet
 	bool		references;		/* This is as in rc_read. */
 	bool		cache_blocks;	/* Blocks are cached also if the keys are many. */
 	bool	   *denied;			/* This is as in HtableFetch. */
-	bool	   *failed;			/* The same; the read then also gives up on a region after a second. */
 	const HtableTableOptions *options;	/* They say how much is read at a time. */
 
 	/* Takes each row that exists, with the place of its key. */

@@ -12,7 +12,8 @@
  * A row that HBase refuses is looked at: it may be missing, or have no such cell.  So are
  * rows whose cell goes, and in mode "transaction" all: what the statement counts must be
  * known before COMMIT.  Of their cells no values are read, unless there are conditions,
- * except that of the column if it may have another spelling.
+ * except that of the column if it may have another spelling.  The Put then follows that
+ * lookup, unless the row keeps its spelling.
  */
 #include "change_common.h"
 #include "direct.h"
@@ -24,6 +25,7 @@ typedef struct HtableOverwrite
 	HtableDirect direct;
 	Datum		value;
 	bool		isnull;
+	rc_action	put;			/* The Put that follows the first lookup; otherwise it has no mutations. */
 } HtableOverwrite;
 
 /* ---- rows that are changed without a look ---- */
@@ -91,14 +93,16 @@ encode(const HtableDirect *direct, rc_mutation **put)
 static bool
 make_put(HtableDirect *direct, rc_action *action)
 {
+	HtableOverwrite *overwrite = (HtableOverwrite *) direct;
 	rc_mutation *put;
 
-	if (((HtableOverwrite *) direct)->isnull || (direct->test != NULL && !htable_filterplan_names_values(direct->test)) ||
-		htable_write_may_respell(direct->column) || !encode(direct, &put))
+	if (overwrite->isnull || (direct->test != NULL && !htable_filterplan_names_values(direct->test)) || !encode(direct, &put))
 		return false;
 	action->mutations = put;
 	action->condition = condition_of(direct, put);
-	return true;
+	if (htable_write_may_respell(direct->column))
+		overwrite->put = *action;
+	return overwrite->put.mutations == NULL;
 }
 
 /* ---- rows that are changed after a lookup ---- */
@@ -137,6 +141,38 @@ change_stored(const Wanted *wanted, const HtableRowState *state)
 	if (((HtableOverwrite *) direct)->isnull)
 		htable_direct_check_null(direct);
 	htable_update_seen(direct->modify, direct->slot, &wanted->place, state != NULL ? state->newest_marker : -1, state != NULL);
+}
+
+/*
+ * Sends the Put if the row has the column's cell, and no other spelling of the value.  Whatever happens meanwhile, the
+ * bytes mean that value.  Returns false if the row must be changed by what was read.
+ */
+static bool
+put_stored(const Wanted *wanted)
+{
+	HtableOverwrite *overwrite = (HtableOverwrite *) wanted->direct;
+	HtableDirect *direct = wanted->direct;
+	const HtableColumn *column = direct->column;
+	const rc_mutation *put = overwrite->put.mutations;
+	HtableStoredRow stored;
+	const rc_cell *old;
+	const rc_cell *new;
+	StringInfoData kept;
+
+	if (put == NULL || !ItemPointerIsValid(&wanted->place))
+		return false;
+	stored = htable_rowstore_get(direct->modify->change->store, &wanted->place);
+	old = htable_rowstore_cell(&stored, column->family, column->qualifier);
+	new = rc_net_find_stored(&(rc_row) {.cells = put->cells,.ncells = put->ncells}, column->family, column->qualifier);
+	if (old == NULL)
+		return false;
+	initStringInfo(&kept);
+	if (!rc_bytes_equal(old->value, new->value) && htable_codec_keep(column->codec, old->value, overwrite->value, &kept))
+		return false;
+	pfree(kept.data);
+	overwrite->put.row = wanted->key->key;
+	htable_sender_send(direct->modify->apply->sender, &direct->listener, wanted->key - direct->keys, &overwrite->put);
+	return true;
 }
 
 /* Does the change, or what COMMIT will look at, say that the row is there? */
@@ -204,7 +240,11 @@ change_rest(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, 
 	get.ctx = wanted;
 	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);
 	for (int i = 0; i < get.nkeys; i++)
-		change_stored(&wanted[i], &states[i]);
+	{
+		if (!put_stored(&wanted[i]))
+			change_stored(&wanted[i], &states[i]);
+	}
+	((HtableOverwrite *) direct)->put.mutations = NULL;
 	htable_rowstore_end(modify->change->store);
 }
 

@@ -146,6 +146,7 @@ htable_route_meets_other_parts(const HtableModify *modify)
 
 /* ---- changes ---- */
 
+/* A cell with a timestamp of its own is a version, which a concurrent one may follow. */
 static bool
 sets_unread_cell(const HtableRowChange *change)
 {
@@ -153,7 +154,7 @@ sets_unread_cell(const HtableRowChange *change)
 
 	for (size_t i = 0; i < net->ncells; i++)
 	{
-		if (i + 1 != change->row_marker && !htable_change_compares(net, net->cells[i].family, net->cells[i].qualifier))
+		if (i + 1 != change->row_marker && net->cells[i].timestamp < 0 && !htable_change_compares(net, net->cells[i].family, net->cells[i].qualifier))
 			return true;
 	}
 	return false;

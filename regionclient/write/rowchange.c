@@ -83,12 +83,12 @@ shown_time(const rc_netrow *change)
 	return time;
 }
 
-/* Would HBase still show what an earlier change has left in a column?  At one timestamp a marker hides a put. */
+/* Would HBase still show what an earlier change has left in a column?  At one timestamp the later change wins. */
 static bool
 prevails(const rc_net_cell *old, const rc_net_cell *new)
 {
 	if (old->value.data == NULL)
-		return new->timestamp >= 0 && (old->timestamp < 0 ? new->value.data == NULL : old->timestamp >= new->timestamp);
+		return new->timestamp >= 0 && (old->timestamp < 0 ? new->value.data == NULL : old->timestamp > new->timestamp);
 	return net_is_older(new, net_time_of(old));
 }
 
@@ -101,6 +101,7 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 {
 	rc_net_cell *cells = net_take(host, before->ncells + change->ncells, sizeof(rc_net_cell));
 	int64_t		time = shown_time(change);
+	bool		is_blind = !change->exact && !rc_netrow_has_conditions(change) && !rc_netrow_has_any_family(&change->emptied);
 	size_t		i = 0;
 	size_t		j = 0;
 
@@ -115,17 +116,25 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		int			cmp = i == before->ncells ? 1 : j == change->ncells ? -1 :
 			net_compare(old->family, old->qualifier, new->family, new->qualifier);
 
+		/* A put that takes the place of a removal must cover the cell that was to go. */
+		bool		must_cover = cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
+
 		i += cmp <= 0;
 		j += cmp >= 0;
-		/* A put that takes the place of a removal must cover the cell that was to go. */
-		after->exact |= cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
+		after->exact |= must_cover;
 		if (cmp > 0 || (cmp == 0 && (rc_netrow_has_conditions(change) || rc_netrow_has_family(&change->emptied, old->family) ||
 									 !prevails(old, new))))
-			cells[after->ncells++] = *new;
+		{
+			cells[after->ncells] = *new;
+			must_cover |= cmp == 0 && old->shown != RC_MAY_BE_HIDDEN;
+			if (is_blind && new->timestamp >= 0 && !must_cover && !rc_netrow_has_family(&before->emptied, new->family))
+				cells[after->ncells].shown = RC_MAY_BE_HIDDEN;
+			after->ncells++;
+		}
 		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_take(change, old))
 		{
 			cells[after->ncells] = *old;
-			if (time > old->shown && !rc_net_versions_above(before, old))
+			if (old->timestamp < 0 && time > old->shown && !rc_net_versions_above(before, old))
 				cells[after->ncells].shown = time;
 			after->ncells++;
 		}
@@ -366,10 +375,15 @@ make_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
 	for (size_t i = 0; i < net->ncells; i++)
 	{
 		const rc_net_cell *new = &net->cells[i];
+		const rc_cell *old;
+		int64_t		time;
 
-		if (new->value.data == NULL && new->timestamp >= 0)
-			markers[n++] = (rc_cell) {.family = new->family,.qualifier = new->qualifier,
-			.timestamp = (uint64_t) new->timestamp,.type = RC_CELL_DELETE_COLUMN};
+		if (new->value.data != NULL || new->timestamp < 0)
+			continue;
+		old = rc_net_find_stored(stored, new->family, new->qualifier);
+		time = stored == NULL || (old != NULL && (int64_t) old->timestamp >= new->timestamp) ? new->timestamp : new->timestamp - 1;
+		if (time >= 0)
+			markers[n++] = (rc_cell) {.family = new->family,.qualifier = new->qualifier,.timestamp = (uint64_t) time,.type = RC_CELL_DELETE_COLUMN};
 	}
 	return n;
 }
@@ -419,7 +433,7 @@ rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_m
 		if (emptied && (i == 0 || !rc_bytes_equal(cell->family, net->cells[i - 1].family)))
 			gone = family_time(stored, cell->family);
 		old = emptied ? NULL : rc_net_find_stored(stored, cell->family, cell->qualifier);
-		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) || rc_net_versions_above(net, cell))
+		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) || cell->shown == RC_MAY_BE_HIDDEN || rc_net_versions_above(net, cell))
 			continue;
 		*by = old != NULL ? (int64_t) old->timestamp : newest_marker;
 		if (emptied && gone > *by)

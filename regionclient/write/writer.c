@@ -191,9 +191,6 @@ measure(rc_writer *writer, const rc_action *action, action_sizes *sizes, rc_erro
 	sizes->nresults = results_wanted(action);
 	sizes->total = sizeof(write_action) + sizes->nresults * (sizeof(rc_cell) + RC_AMOUNT) +
 		sizes->cells + out->len + (action->nmutations == 0 ? action->row.len : 0);
-	/* a frame must hold it */
-	if (sizes->cells > RC_MAX_REQUEST / 2)
-		return rc_error_set(err, RC_TOO_LARGE, "the cells of a row exceed %zu bytes", RC_MAX_REQUEST / 2);
 	return RC_OK;
 }
 
@@ -313,6 +310,28 @@ make_atomic_room(rc_writer *writer, rc_bytes row, rc_error *err)
 	return RC_OK;
 }
 
+/* A frame must hold the action. */
+static rc_status
+check(const rc_writer *writer, const rc_action *action, size_t *cells, rc_error *err)
+{
+	rc_status	status = rc_action_check(action, writer->config.max_cell_size, err);
+
+	if (status != RC_OK)
+		return status;
+	rc_action_cells(action, cells);
+	if (*cells > RC_MAX_REQUEST / 2)
+		return rc_error_set(err, RC_TOO_LARGE, "the cells of a row exceed %zu bytes", RC_MAX_REQUEST / 2);
+	if (*cells + action->condition.filter.len > RC_MAX_REQUEST)
+		return rc_error_set(err, RC_TOO_LARGE, "the cells and the condition of a row exceed %zu bytes", RC_MAX_REQUEST);
+	return RC_OK;
+}
+
+rc_status
+rc_writer_check(const rc_writer *writer, const rc_action *action, rc_error *err)
+{
+	return check(writer, action, &(size_t) {0}, err);
+}
+
 static rc_status
 add(rc_writer *writer, const rc_action *action, rc_error *err)
 {
@@ -321,10 +340,9 @@ add(rc_writer *writer, const rc_action *action, rc_error *err)
 	size_t		cells;
 	rc_status	status;
 
-	status = rc_action_check(action, writer->config.max_cell_size, err);
+	status = check(writer, action, &cells, err);
 	if (status == RC_OK && !writer->halted)
 	{
-		rc_action_cells(action, &cells);
 		writer->is_atomic = action->joining == RC_JOIN_ATOMICALLY;
 		status = writer->is_atomic && writer->config.endpoint != RC_ENDPOINT_ABSENT ? make_atomic_room(writer, action->row, err) :
 			make_room(writer, sizeof(write_action) + cells, err);
@@ -380,8 +398,8 @@ rc_writer_next(rc_writer *writer)
 	return result;
 }
 
-static rc_status
-flush(rc_writer *writer, bool awaits_answers, rc_error *err)
+rc_status
+rc_writer_flush(rc_writer *writer, rc_error *err)
 {
 	rc_status	status = RC_OK;
 
@@ -391,7 +409,7 @@ flush(rc_writer *writer, bool awaits_answers, rc_error *err)
 	for (;;)
 	{
 		advance(writer, PUSH_ALL);
-		if (writer->open == (awaits_answers ? 0 : writer->stats.in_flight))
+		if (writer->open == 0)
 			break;
 		status = wait(writer, err);
 		if (status != RC_OK)
@@ -400,18 +418,6 @@ flush(rc_writer *writer, bool awaits_answers, rc_error *err)
 	writer->is_flushing = writer->open > 0;
 	leave(writer);
 	return status;
-}
-
-rc_status
-rc_writer_flush(rc_writer *writer, rc_error *err)
-{
-	return flush(writer, true, err);
-}
-
-rc_status
-rc_writer_push(rc_writer *writer, rc_error *err)
-{
-	return flush(writer, false, err);
 }
 
 rc_endpoint_state
