@@ -74,7 +74,7 @@ before_commit(void)
 	if (unlikely(!has_collected))
 	{
 		has_collected = true;
-		htable_journal_collect(false);
+		htable_journal_collect();
 	}
 	htable_session_before_end();
 	htable_move_complete();

@@ -24,6 +24,14 @@ typedef enum rc_journal_progress
 	RC_JOURNAL_LOCKED = 4		/* The row has only conditions. */
 } rc_journal_progress;
 
+/* Whether the host has looked the unknown items up after their writer's end.  The values are stored; release 1.4 has only the first. */
+typedef enum rc_journal_lookup
+{
+	RC_JOURNAL_LOOKUP_NONE = 0,
+	RC_JOURNAL_LOOKUP_DUE = 1,
+	RC_JOURNAL_LOOKUP_DONE = 2
+} rc_journal_lookup;
+
 /* The change of one row, or a range of changed rows. */
 typedef struct rc_journal_item
 {
@@ -55,7 +63,8 @@ typedef struct rc_journal_entry
 	uint64_t	origin;
 	uint64_t	xid;
 	bool		xid_is_durable;
-	bool		rolled_back;	/* Stored in the trailer, like the next. */
+	bool		rolled_back;	/* Stored in the trailer, like the next two. */
+	rc_journal_lookup lookup;
 	int64_t		ended_at;		/* A time by which its writer had stopped, or 0. */
 } rc_journal_entry;
 

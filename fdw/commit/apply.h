@@ -19,6 +19,7 @@ typedef struct HtableRowState
 	rc_row		visible;		/* Newest version of each column that is not deleted. */
 	int64		newest_marker;	/* Newest timestamp of a delete marker, or -1. */
 	int64		newest;			/* Newest timestamp of any cell or marker, or -1. */
+	bool		denied;			/* HBase has denied the lookup, so the row may have any cells. */
 } HtableRowState;
 
 /* State of a row of which HBase has nothing, or of which nothing is known. */

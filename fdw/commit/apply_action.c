@@ -212,8 +212,8 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	int64		now = row->stamped_at != 0 ? row->stamped_at : htable_instant_now();
 	HtableConditionForm form = {&row->state.visible,.sentinel = row->sentinel};
 
-	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, form.stored, row->state.newest_marker, now, row->stamped_at != 0,
-										   &mutations, &action.nmutations, &action.resend));
+	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, row->state.denied ? NULL : form.stored, row->state.newest_marker,
+										   now, row->stamped_at != 0, &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
 	htable_apply_phoenix_form(apply, row, &action, mutations);
 	form.guarded = needs_guard(row, &action, now);

@@ -183,6 +183,15 @@ add_concerned(const rc_netrow *net, Names *families, Names *qualifiers)
 	add_families(families, &net->emptied);
 }
 
+bool
+htable_change_uses_family(const rc_netrow *net, rc_bytes family)
+{
+	Names		families = {.n = 0};
+
+	add_concerned(net, &families, &(Names) {.all = true});
+	return rc_netrow_has_family(&(rc_net_families) {families.all, families.names, families.n}, family);
+}
+
 HtableGet
 htable_apply_read_of(const HtableApply *apply, List *rows)
 {

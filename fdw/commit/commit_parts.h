@@ -107,6 +107,9 @@ extern const rc_cell *htable_find_version(const rc_row *row, const rc_net_versio
 /* Has a column that `net` writes or removes another cell in the row than the change's state has? */
 extern bool htable_has_other_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row);
 
+/* Does the change write this family, or rely on it? */
+extern bool htable_change_uses_family(const rc_netrow *net, rc_bytes family);
+
 /* Returns a read of the visible cells that these changes concern.  The list is the context of its `take`. */
 extern HtableGet htable_apply_read_of(const HtableApply *apply, List *rows);
 

@@ -13,7 +13,7 @@ typedef struct StoredState
 	int64		newest_marker;
 	int64		newest;
 	uint32		ncells;
-	uint16		unguarded;		/* These two are as wide as leaves no padding. */
+	uint16		denied;			/* These two are as wide as leaves no padding. */
 	uint16		one_cell;
 } StoredState;
 
@@ -37,7 +37,7 @@ htable_states_store(HtableTempFile *file, const List *rows)
 	{
 		const HtableRowChange *row = lfirst(lc);
 		const rc_row *seen = &row->state.visible;
-		StoredState state = {row->state.newest_marker, row->state.newest, seen->ncells, row->unguarded, row->one_cell};
+		StoredState state = {row->state.newest_marker, row->state.newest, seen->ncells, row->state.denied, row->one_cell};
 
 		appendBinaryStringInfo(&out, (const char *) &state, sizeof(state));
 		for (const rc_cell *cell = seen->cells; cell < seen->cells + seen->ncells; cell++)
@@ -104,8 +104,8 @@ htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, con
 			};
 			at += cell.family_len + cell.qualifier_len;
 		}
-		row->state = (HtableRowState) {{row->key, cells, state.ncells}, state.newest_marker, state.newest};
-		row->unguarded = state.unguarded;
+		row->state = (HtableRowState) {{row->key, cells, state.ncells}, state.newest_marker, state.newest, state.denied};
+		row->unguarded = state.denied;
 		row->one_cell = state.one_cell;
 		if (needs_second_lookup(apply, row))
 			again = lappend(again, row);

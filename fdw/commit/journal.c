@@ -13,6 +13,7 @@
 #include "catalog/pg_control.h"
 #include "miscadmin.h"
 #include "port/pg_crc32c.h"
+#include "storage/ipc.h"
 #include "utils/memutils.h"
 
 /* An entry is built in memory.  Rows beyond this size are recorded as key ranges. */
@@ -209,82 +210,9 @@ htable_journal_at_end(bool committed)
 		/* A single row is recorded only when its outcome is unknown. */
 		if (slot.fd < 0 && !htable_slot_store(&slot, entry, false) && slot.fd >= 0)
 			htable_slot_clear(&slot);
-		htable_slot_keep(&slot, entry);
+		htable_slot_keep(&slot, entry, proc_exit_inprogress);
 	}
 	else if (slot.fd >= 0)
 		htable_slot_clear(&slot);
 	memset(&running, 0, sizeof(running));
-}
-
-/* ---- emptied tables ---- */
-
-static bool
-supersede_items(const HtableKeptEntry *kept, uint32 cluster, rc_bytes table)
-{
-	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
-	rc_journal_item item;
-	bool		found = false;
-
-	for (int i = 0; rc_journal_next_item(&body, &item); i++)
-	{
-		uint8	   *progress = &rc_journal_trailer(&kept->entry)[i];
-
-		if (item.cluster == cluster && rc_bytes_equal(item.table, table) && *progress < RC_JOURNAL_WRITTEN)
-		{
-			*progress = RC_JOURNAL_SUPERSEDED;
-			found = true;
-		}
-	}
-	return found;
-}
-
-/* Returns the entries that it has changed, as they were before. */
-static List *
-supersede(uint32 cluster, rc_bytes table)
-{
-	int64	   *ids;
-	int			n = htable_journal_list(&ids);
-	List	   *originals = NIL;
-	List	   *changed = NIL;
-	ListCell   *lc;
-
-	for (int i = 0; i < n; i++)
-	{
-		HtableKeptEntry *kept = htable_journal_read(ids[i], false);
-		bool		concerned = supersede_items(kept, cluster, table);
-
-		if (kept != NULL)
-			pfree(kept->entry.data);
-		if (!concerned || (kept = htable_journal_read(ids[i], true)) == NULL)
-			continue;
-		originals = lappend(originals, kept);
-		changed = lappend(changed, htable_journal_read(ids[i], true));
-	}
-	foreach(lc, changed)
-	{
-		if (supersede_items(lfirst(lc), cluster, table))
-			htable_journal_update(lfirst(lc));
-	}
-	return originals;
-}
-
-/* The entries are marked first, since HBase completes the change even if this session fails meanwhile. */
-void
-htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what)
-{
-	List	   *volatile originals;
-
-	htable_wal_flush();
-	originals = change->removes_rows ? supersede(cluster_of(connection), htable_text_bytes(table_name)) : NIL;
-	PG_TRY();
-	{
-		htable_master_change(connection, table_name, change, what);
-	}
-	PG_CATCH();
-	{
-		for (int i = 0; i < list_length(originals) && !htable_session_transaction_has_written(); i++)
-			htable_journal_update(list_nth(originals, i));
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
 }

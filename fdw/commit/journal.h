@@ -27,15 +27,18 @@ extern bool htable_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, 
 extern bool htable_slot_update(const HtableJournalSlot *slot, const rc_journal_entry *entry, bool sync);
 extern void htable_slot_raise(void) pg_attribute_noreturn();
 
-/* These end the use of a slot, and raise nothing.  The second keeps its entry, and logs it with 40003. */
+/*
+ * These end the use of a slot, and raise nothing.  The second keeps its entry, and logs it with 40003.  Once its writer's
+ * process is gone, HBase begins none of its RPCs any more, so a lookup becomes due.
+ */
 extern void htable_slot_clear(HtableJournalSlot *slot);
-extern void htable_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry);
+extern void htable_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone);
 
 /* Have all items this progress, apart from rows that are only locked? */
 extern bool htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progress);
 
-/* Keeps what crashes have left in slots.  Unless it is `required`, it neither waits nor fails for a file. */
-extern void htable_journal_collect(bool required);
+/* Keeps what crashes have left in slots, unless another process does so.  It logs the errors of files. */
+extern void htable_journal_collect(void);
 
 typedef struct HtableKeptEntry
 {
@@ -46,14 +49,15 @@ typedef struct HtableKeptEntry
 	bool		is_copy;		/* The data directory has been copied or restored since the entry was written. */
 } HtableKeptEntry;
 
-/* Returns the ids of the incomplete commits of all databases, oldest first, and their number. */
-extern int	htable_journal_list(int64 **ids);
+/* Returns the ids of the incomplete commits of all databases, oldest first, and their number.  Errors of files get elevel. */
+extern int	htable_journal_list(int elevel, int64 **ids);
 
 /* Reads an entry into the current memory context, or returns NULL.  for_update locks it until the transaction ends. */
 extern HtableKeptEntry *htable_journal_read(int64 id, bool for_update);
 
-/* These change a locked entry durably.  Once all its items are written, the first makes it a finished one. */
-extern void htable_journal_update(HtableKeptEntry *kept);
+/* These change a locked entry durably.  The second also makes it a finished one if all its items are written. */
+extern void htable_journal_update(const HtableKeptEntry *kept);
+extern void htable_journal_conclude(HtableKeptEntry *kept);
 extern void htable_journal_remove(const HtableKeptEntry *kept);
 
 /* ---- journal.c: the entry of the running COMMIT ---- */
@@ -84,9 +88,6 @@ extern void htable_journal_written(void);
 /* Ends the entry, or keeps it if an item of an aborted transaction may be written. */
 extern void htable_journal_at_end(bool committed);
 
-/* Calls htable_master_change once the WAL is flushed.  If that removes the rows, no incomplete commit can add any. */
-extern void htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what);
-
 /* ---- journal_rows.c ---- */
 
 typedef struct HtableJournalRow
@@ -96,6 +97,7 @@ typedef struct HtableJournalRow
 	rc_netrow	recorded;		/* The whole change, of which `change` may leave cells out. */
 	rc_netrow	replaced;
 	int64		ended_at;
+	bool		was_looked_up;	/* A lookup has stored its progress, and not its COMMIT. */
 	uint8	   *progress;		/* In the entry's trailer. */
 	rc_journal_progress outcome;	/* What HBase has now; superseded if another write has changed the row. */
 } HtableJournalRow;
@@ -116,8 +118,18 @@ htable_journal_is_range(const rc_journal_item *item)
 /* Returns an HtableJournalRow for each item, with the outcome that the entry alone gives. */
 extern List *htable_journal_rows(const HtableKeptEntry *kept);
 
-/* These set the outcomes by reading HBase.  The second also writes the rows that are not written. */
-extern void htable_journal_look_up(List *rows);
+/* Sets the outcomes by reading HBase.  Rows of a table that cannot be read get a message of this level, and are unknown. */
+extern void htable_journal_look_up(List *rows, int elevel);
+
+/* Sets the outcomes, too, and writes the rows that are not written, unless that would leave a part of an unwritten transaction. */
 extern void htable_journal_finish(HtableKeptEntry *kept, List *rows);
+
+/* ---- journal_tables.c ---- */
+
+/* Stores the outcomes of the entries that a crash has left with rows of this table, before a write can obscure them. */
+extern void htable_journal_before_write(Oid serverid, Oid userid, const char *table_name);
+
+/* Calls htable_master_change once the WAL is flushed.  If that removes the rows, no incomplete commit can add any. */
+extern void htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what);
 
 #endif							/* HTABLE_JOURNAL_H */

@@ -92,7 +92,7 @@ Datum
 htable_incomplete_commits(PG_FUNCTION_ARGS)
 {
 	int64	   *ids;
-	int			n = htable_journal_list(&ids);
+	int			n = htable_journal_list(ERROR, &ids);
 	MemoryContext caller;
 
 	InitMaterializedSRF(fcinfo, 0);
@@ -291,6 +291,7 @@ check_writable(const HtableKeptEntry *kept, const HtableJournalRow *row)
 		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
 	if (!superuser() && (name == NULL || !may_write(relid, operation_of(&row->recorded))))
 		refuse_finish(kept, ERRCODE_INSUFFICIENT_PRIVILEGE, "It needs the INSERT, UPDATE or DELETE privilege for each missing row, or a superuser.");
+	htable_journal_before_write(row->item.server, row->item.user, pnstrdup((const char *) row->item.table.data, row->item.table.len));
 }
 
 Datum
@@ -298,7 +299,7 @@ htable_commit_rows(PG_FUNCTION_ARGS)
 {
 	List	   *rows = read_rows(open_entry(PG_GETARG_INT64(0), false));
 
-	htable_journal_look_up(rows);
+	htable_journal_look_up(rows, WARNING);
 	put_rows(fcinfo, rows, false);
 	return (Datum) 0;
 }

@@ -302,11 +302,12 @@ enforce_bounds(void)
 
 /* The log comes first: a crash in between reports the entry twice rather than never. */
 void
-htable_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry)
+htable_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone)
 {
 	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MOST_SLOTS + slot->number;
 
 	entry->ended_at = htable_instant_now();
+	entry->lookup = writer_is_gone ? RC_JOURNAL_LOOKUP_DUE : RC_JOURNAL_LOOKUP_NONE;
 	if (entry->nitems > 0 && (slot->fd < 0 || !htable_slot_update(slot, entry, true)))
 		log_failure();
 	while (access(path_of(INCOMPLETE, id).text, F_OK) == 0)
@@ -383,7 +384,7 @@ collect_slot(HtableJournalSlot *slot)
 	if (left.status == RC_JOURNAL_OK && is_complete(&left.entry))
 		htable_slot_clear(slot);
 	else
-		htable_slot_keep(slot, &left.entry);
+		htable_slot_keep(slot, &left.entry, true);
 	pfree(left.entry.data);
 	return true;
 }
@@ -415,7 +416,7 @@ list_files(const char *kind, int elevel, int64 **numbers)
 }
 
 static void
-collect_file(int number, bool required)
+collect_file(int number, int elevel)
 {
 	HtableJournalSlot *slot = palloc(sizeof(HtableJournalSlot));
 
@@ -423,7 +424,7 @@ collect_file(int number, bool required)
 	PG_TRY();
 	{
 		if (!collect_slot(slot))
-			(required ? htable_slot_raise : log_failure) ();
+			(elevel == ERROR ? htable_slot_raise : log_failure) ();
 	}
 	PG_FINALLY();
 	{
@@ -433,20 +434,24 @@ collect_file(int number, bool required)
 }
 
 /* Only one process collects at a time, since another would take its lock on a slot for that of a running COMMIT. */
-void
-htable_journal_collect(bool required)
+static void
+collect(int elevel, bool waits)
 {
 	LOCKTAG		tag = lock_tag(COLLECTING);
 	int64	   *numbers;
-	int			n = list_files(SLOT, required ? ERROR : LOG_SERVER_ONLY, &numbers);
+	int			n = list_files(SLOT, elevel, &numbers);
 
-	if (required)
-		enforce_bounds();
-	if (n == 0 || LockAcquire(&tag, ExclusiveLock, false, !required) == LOCKACQUIRE_NOT_AVAIL)
+	if (n == 0 || LockAcquire(&tag, ExclusiveLock, false, !waits) == LOCKACQUIRE_NOT_AVAIL)
 		return;
 	for (int i = 0; i < n; i++)
-		collect_file((int) numbers[i], required);
+		collect_file((int) numbers[i], elevel);
 	LockRelease(&tag, ExclusiveLock, false);
+}
+
+void
+htable_journal_collect(void)
+{
+	collect(LOG_SERVER_ONLY, false);
 }
 
 /* ---- kept entries ---- */
@@ -458,10 +463,12 @@ path_of_kept(const HtableKeptEntry *kept)
 }
 
 int
-htable_journal_list(int64 **ids)
+htable_journal_list(int elevel, int64 **ids)
 {
-	htable_journal_collect(true);
-	return list_files(INCOMPLETE, ERROR, ids);
+	if (elevel == ERROR)
+		enforce_bounds();
+	collect(elevel, true);
+	return list_files(INCOMPLETE, elevel, ids);
 }
 
 HtableKeptEntry *
@@ -487,15 +494,24 @@ htable_journal_read(int64 id, bool for_update)
 }
 
 void
-htable_journal_update(HtableKeptEntry *kept)
+htable_journal_update(const HtableKeptEntry *kept)
 {
-	FilePath	path = path_of_kept(kept);
-	HtableJournalSlot file = {open_file(path, O_RDWR)};
+	HtableJournalSlot file = {open_file(path_of_kept(kept), O_RDWR)};
 	bool		updated = file.fd >= 0 && htable_slot_update(&file, &kept->entry, true);
 
 	close_file(file.fd);
+	if (!updated)
+		htable_slot_raise();
+}
+
+void
+htable_journal_conclude(HtableKeptEntry *kept)
+{
+	FilePath	path = path_of_kept(kept);
+
+	htable_journal_update(kept);
 	kept->is_finished = htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN);
-	if (!updated || (kept->is_finished && (rename(path.text, path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY))))
+	if (kept->is_finished && (rename(path.text, path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY)))
 		htable_slot_raise();
 }
 

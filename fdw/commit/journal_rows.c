@@ -17,6 +17,15 @@
 
 #define UNFINISHED		(1 << RC_JOURNAL_NOT_WRITTEN | 1 << RC_JOURNAL_UNKNOWN)
 
+/* What is done with the rows of each table. */
+typedef struct Visit
+{
+	HtableKeptEntry *kept;		/* NULL if they are only looked up, and not locked and checked. */
+	bool		writes;
+	int			elevel;			/* Level of the message about a table that cannot be read. */
+	List	   *rows;
+} Visit;
+
 /* ---- visible cells ---- */
 
 static int64
@@ -29,12 +38,14 @@ replaced_time(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
 
 /*
  * The values alone prove nothing: a cell may be set to its own value, and a later transaction may write the same
- * ones.  So all cells must be new, and one must be from the time of the COMMIT.
+ * ones.  So all cells must be new, and one must be from the time of the COMMIT.  A lookup may have
+ * missed an RPC that HBase was still applying, whose cells are then older than the entry's end.
  */
 static bool
 is_written(const HtableJournalRow *row, const rc_row *stored)
 {
-	int64		latest = Max(row->ended_at + RC_CLOCKS_DIFFER, row->item.newest_marker + 1);
+	bool		was_missing = *row->progress == RC_JOURNAL_NOT_WRITTEN;
+	int64		latest = Max(row->ended_at + (was_missing ? 0 : RC_CLOCKS_DIFFER), row->item.newest_marker + 1);
 	int64		oldest = PG_INT64_MAX;
 
 	for (size_t i = 0; i < row->replaced.ncells; i++)
@@ -50,7 +61,7 @@ is_written(const HtableJournalRow *row, const rc_row *stored)
 			return false;
 		oldest = Min(oldest, (int64) cell->timestamp);
 	}
-	return rc_netrow_is_done(&row->recorded, stored) &&
+	return rc_netrow_is_done(&row->recorded, stored) && (!was_missing || (row->was_looked_up && oldest != PG_INT64_MAX)) &&
 		(oldest == PG_INT64_MAX || oldest <= latest || row->ended_at == 0 || *row->progress == RC_JOURNAL_WRITTEN);
 }
 
@@ -139,7 +150,7 @@ take_visible(void *rows, int place, const rc_row *stored)
 	row->change.net = row->recorded;
 	if (*row->progress == RC_JOURNAL_LOCKED)
 		row->outcome = is_unchanged(row, stored) ? RC_JOURNAL_LOCKED : RC_JOURNAL_SUPERSEDED;
-	else if (*row->progress != RC_JOURNAL_NOT_WRITTEN && is_written(row, stored))
+	else if (is_written(row, stored))
 		row->outcome = RC_JOURNAL_WRITTEN;
 	else if (*row->progress != RC_JOURNAL_WRITTEN && is_unchanged(row, stored))
 		row->outcome = RC_JOURNAL_NOT_WRITTEN;
@@ -266,9 +277,8 @@ without_moved_rows(List *missing, const List *rows)
 }
 
 static void
-write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
+lock_and_check(HtableApply *apply, List *rows)
 {
-	List	   *missing;
 	ListCell   *lc;
 
 	foreach(lc, rows)
@@ -279,7 +289,14 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 		htable_rowlock_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
 	}
 	htable_apply_check(apply, rows);
-	missing = without_moved_rows(missing_rows(rows), rows);
+}
+
+static void
+write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
+{
+	List	   *missing = without_moved_rows(missing_rows(rows), rows);
+	ListCell   *lc;
+
 	warn_if_old(apply->table_name, missing);
 	foreach(lc, missing)
 	{
@@ -301,11 +318,12 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 	htable_journal_update(kept);
 }
 
-/* Without an entry the rows are only looked up. */
-static void
-visit_table(HtableKeptEntry *kept, List *rows)
+static bool
+visit_table(void *arg)
 {
 	static const HtableApplyPolicy policy = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true,.check = look_up};
+	const Visit *visit = arg;
+	List	   *rows = visit->rows;
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal rows", ALLOCSET_DEFAULT_SIZES));
 	const rc_journal_item *item = &((HtableJournalRow *) linitial(rows))->item;
 	char	   *table_name = pnstrdup((const char *) item->table.data, item->table.len);
@@ -319,7 +337,7 @@ visit_table(HtableKeptEntry *kept, List *rows)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot reach HBase table \"%s\" as the incomplete commit did", htable_host_text(table_name)),
 				 errdetail("Its role, user mapping or foreign server is gone, or the server's options name another cluster.")));
-	if (kept != NULL)
+	if (visit->kept != NULL)
 	{
 		HtableApply *apply = htable_apply_begin(CurrentMemoryContext, item->server, item->user, table_name, item->durability, &policy);
 		const HtableMapping *mapping = htable_has_relation(item->relation) ? htable_mapping_try(item->relation) : NULL;
@@ -328,36 +346,33 @@ visit_table(HtableKeptEntry *kept, List *rows)
 		htable_load_lock(table_name, false);
 		if (mapping == NULL || htable_phoenix_concerns(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
-		write_missing(kept, apply, rows);
+		lock_and_check(apply, rows);
+		if (visit->writes)
+			write_missing(visit->kept, apply, rows);
 		htable_apply_end(apply);
 		htable_load_unlock(table_name);
 		htable_sizes_forget(connection, table_name);
 	}
-	else
-		warn_if_old(table_name, look_up(&(HtableApply) {.connection = connection,.table_name = table_name}, rows));
+	else if (look_up(&(HtableApply) {.connection = connection,.table_name = table_name}, rows) != NIL && visit->elevel >= WARNING)
+		warn_if_old(table_name, missing_rows(rows));
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
-}
-
-static bool
-read_table(void *rows)
-{
-	visit_table(NULL, rows);
 	return true;
 }
 
 /* The keys and values of a table that cannot be read are still needed for a repair by hand. */
 static void
-try_table(HtableKeptEntry *kept, List *rows)
+try_table(Visit *visit)
 {
-	ErrorData  *error = htable_attempt(read_table, rows, true);
+	ErrorData  *error;
 
-	Assert(kept == NULL);
-	if (error == NULL)
+	if (visit->elevel == ERROR)
+		(void) visit_table(visit);
+	if (visit->elevel == ERROR || (error = htable_attempt(visit_table, visit, true)) == NULL)
 		return;
-	error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : WARNING;
+	error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : visit->elevel;
 	ThrowErrorData(error);
-	for (int i = 0; i < list_length(rows); i++)
-		((HtableJournalRow *) list_nth(rows, i))->outcome = RC_JOURNAL_UNKNOWN;
+	for (int i = 0; i < list_length(visit->rows); i++)
+		((HtableJournalRow *) list_nth(visit->rows, i))->outcome = RC_JOURNAL_UNKNOWN;
 }
 
 /* ---- all rows ---- */
@@ -370,9 +385,8 @@ has_same_target(const rc_journal_item *a, const rc_journal_item *b)
 
 /* Visits the rows whose progress is in a set of bits, table by table in the order of the COMMIT. */
 static void
-visit_tables(HtableKeptEntry *kept, List *rows, int wanted, void (*visit) (HtableKeptEntry *kept, List *rows))
+visit_tables(List *rows, int wanted, Visit visit)
 {
-	List	   *of_table = NIL;
 	ListCell   *lc;
 
 	foreach(lc, rows)
@@ -381,21 +395,21 @@ visit_tables(HtableKeptEntry *kept, List *rows, int wanted, void (*visit) (Htabl
 
 		if (htable_journal_is_range(&row->item) || (wanted & 1 << *row->progress) == 0)
 			continue;
-		if (of_table != NIL && !has_same_target(&row->item, &((HtableJournalRow *) linitial(of_table))->item))
+		if (visit.rows != NIL && !has_same_target(&row->item, &((HtableJournalRow *) linitial(visit.rows))->item))
 		{
-			visit(kept, of_table);
-			of_table = NIL;
+			try_table(&visit);
+			visit.rows = NIL;
 		}
-		of_table = lappend(of_table, row);
+		visit.rows = lappend(visit.rows, row);
 	}
-	if (of_table != NIL)
-		visit(kept, of_table);
+	if (visit.rows != NIL)
+		try_table(&visit);
 }
 
 void
-htable_journal_look_up(List *rows)
+htable_journal_look_up(List *rows, int elevel)
 {
-	visit_tables(NULL, rows, ~(1 << RC_JOURNAL_SUPERSEDED), try_table);
+	visit_tables(rows, ~(1 << RC_JOURNAL_SUPERSEDED), (Visit) {.elevel = elevel});
 }
 
 /* The halves of a changed row key may have different writers, so all are looked up before the first is written. */
@@ -409,7 +423,7 @@ check_moved_rows(List *rows)
 
 	foreach(lc, rows)
 		moved = ((HtableJournalRow *) lfirst(lc))->recorded.emptied.all ? lappend(moved, lfirst(lc)) : moved;
-	visit_tables(NULL, moved, UNFINISHED, visit_table);
+	visit_tables(moved, UNFINISHED, (Visit) {.elevel = ERROR});
 	foreach(lc, without_moved_rows(list_copy(moved), moved))
 	{
 		const HtableJournalRow *row = lfirst(lc);
@@ -425,19 +439,42 @@ check_moved_rows(List *rows)
 	return without_moved_rows(list_copy(rows), moved);
 }
 
-/* All writes rely on the rows that the transaction has only locked. */
+/* Returns a bit for each outcome of the rows that are only locked, or of the others. */
+static int
+outcomes_of(const List *rows, bool of_locked)
+{
+	int			outcomes = 0;
+	const ListCell *lc;
+
+	foreach(lc, rows)
+	{
+		const HtableJournalRow *row = lfirst(lc);
+
+		/* A range that is not written cannot be finished. */
+		if ((*row->progress == RC_JOURNAL_LOCKED) == of_locked)
+			outcomes |= 1 << (htable_journal_is_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN ? RC_JOURNAL_SUPERSEDED : row->outcome);
+	}
+	return outcomes;
+}
+
+/*
+ * All writes rely on the rows that the transaction has only locked.  If none of its rows is known to be written, they
+ * also rely on each other, so all are locked and checked before the first is sent, as by COMMIT.
+ */
 void
 htable_journal_finish(HtableKeptEntry *kept, List *rows)
 {
-	bool		may_write = true;
-	ListCell   *lc;
+	const int	written = 1 << RC_JOURNAL_WRITTEN;
+	const int	changed = 1 << RC_JOURNAL_SUPERSEDED;
+	Visit		check = {kept, false, ERROR};
 
 	if (!htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN))
-		visit_tables(kept, rows, 1 << RC_JOURNAL_LOCKED, visit_table);
-	foreach(lc, rows)
-		may_write &= *((HtableJournalRow *) lfirst(lc))->progress != RC_JOURNAL_LOCKED || ((HtableJournalRow *) lfirst(lc))->outcome == RC_JOURNAL_LOCKED;
-	visit_tables(may_write ? kept : NULL, may_write ? check_moved_rows(rows) : rows, UNFINISHED, visit_table);
-	htable_journal_update(kept);
+		visit_tables(rows, 1 << RC_JOURNAL_LOCKED | (outcomes_of(rows, false) & written ? 0 : UNFINISHED), check);
+	if (outcomes_of(rows, true) & changed || (outcomes_of(rows, false) & (written | changed)) == changed)
+		visit_tables(rows, UNFINISHED, (Visit) {.elevel = ERROR});
+	else
+		visit_tables(check_moved_rows(rows), UNFINISHED, (Visit) {kept, true, ERROR});
+	htable_journal_conclude(kept);
 }
 
 List *
@@ -464,6 +501,7 @@ htable_journal_rows(const HtableKeptEntry *kept)
 		row->recorded.exact |= row->recorded.ncells > 0 || rc_netrow_has_any_family(&row->recorded.emptied);
 		change->net = row->recorded;
 		row->ended_at = kept->entry.ended_at;
+		row->was_looked_up = kept->entry.lookup == RC_JOURNAL_LOOKUP_DONE;
 		if (!rc_netrow_writes(&row->recorded))
 			row->outcome = *row->progress = RC_JOURNAL_LOCKED;
 	}

@@ -194,5 +194,7 @@ htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats)
 	read_places(&lookup, places, get->raw, get->max_versions, get->raw && get->max_versions <= 1 ? take_raw : take_cells);
 	read_places(&lookup, lookup.assumed, true, RC_ALL_VERSIONS, take_timestamps);
 	read_places(&lookup, lookup.unclear, false, 1, take_cells);
+	for (int i = 0; i < get->nkeys && get->denied != NULL; i++)
+		lookup.states[i].denied = *get->denied;
 	return lookup.states;
 }

@@ -97,7 +97,7 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
 	return probe(connection, table_name, actions, lengthof(actions), &ignored) == RC_ENDPOINT_ABSENT;
 }
 
-/* HRegion.checkAndMutate tests READONLY and the permissions before the condition, whose time range holds no cell. */
+/* HRegion.checkAndMutate tests READONLY and the permissions before the condition, which no cell fulfills. */
 bool
 htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column, rc_error *why)
 {
@@ -105,7 +105,8 @@ htable_write_is_refused(HtableConnection *connection, const char *table_name, rc
 	rc_action	action = {key, &(rc_mutation) {RC_DELETE, &marker, 1}, 1};
 
 	action.condition = (rc_condition) {
-		.kind = RC_CONDITION_PRESENT,.family = column.family,.qualifier = column.qualifier,.time_from = PG_INT64_MAX - 1,.time_to = PG_INT64_MAX - 1
+		.kind = RC_CONDITION_COMPARE,.op = RC_EQUAL,.family = column.family,.qualifier = column.qualifier,
+		.value = htable_text_bytes("may this be written?"),.time_from = PG_INT64_MAX - 1,.time_to = PG_INT64_MAX
 	};
 	why->status = RC_OK;
 	(void) probe(connection, table_name, &action, 1, why);

@@ -430,6 +430,12 @@ htable_session_host(HtableConnection *connection)
 	return connection->host;
 }
 
+Oid
+htable_session_server(const HtableConnection *connection)
+{
+	return connection->serverid;
+}
+
 const char *
 htable_session_server_name(HtableConnection *connection)
 {

@@ -190,6 +190,7 @@ extern const char *htable_session_user(const HtableConnection *connection);
 extern rc_client *htable_session_client(HtableConnection *connection);
 extern HtableHost *htable_session_host(HtableConnection *connection);
 extern const char *htable_session_server_name(HtableConnection *connection);
+extern Oid	htable_session_server(const HtableConnection *connection);
 extern int	htable_session_connect_timeout(const HtableConnection *connection);	/* This is in ms. */
 extern void htable_session_set_deadline(HtableConnection *connection);
 
@@ -355,6 +356,7 @@ typedef struct HtableTableChange
 	rc_status	(*run) (rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_error *err);
 	const char *remains[RC_STAGE_DONE + 1];
 	bool		removes_rows;
+	rc_bytes	family;			/* If it is not empty, only the cells of this family are removed. */
 } HtableTableChange;
 
 /* Errors are about the table, or the namespace "name:", and come with the WARNING. */

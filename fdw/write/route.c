@@ -25,6 +25,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 		modify->mode = HTABLE_WRITE_TRANSACTION;
 	if (explain_only)
 		return;
+	htable_journal_before_write(mapping->serverid, modify->userid, mapping->table_name);
 	if (modify->mode == HTABLE_WRITE_BULK)
 		htable_pending_refuse_changes(mapping->serverid, mapping->table_name, "load in bulk into");
 	else if (modify->mode == HTABLE_WRITE_TRANSACTION)

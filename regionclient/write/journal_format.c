@@ -99,7 +99,7 @@ rc_journal_seal_header(const rc_journal_entry *entry)
 void
 rc_journal_seal_trailer(const rc_journal_entry *entry)
 {
-	uint8_t    *at = store(rc_journal_trailer(entry) + entry->nitems, entry->rolled_back, 1);
+	uint8_t    *at = store(rc_journal_trailer(entry) + entry->nitems, entry->lookup << 1 | entry->rolled_back, 1);
 
 	at = store(at, (uint64_t) entry->ended_at, 8);
 	store(at, trailer_checksum(entry), 4);
@@ -150,7 +150,8 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 	trailer = rc_journal_trailer(entry);
 	if (trailer_checksum(entry) == rc_load_u32(trailer + rc_journal_trailer_size(entry) - sizeof(uint32_t)))
 	{
-		entry->rolled_back = trailer[entry->nitems] != 0;
+		entry->rolled_back = trailer[entry->nitems] & 1;
+		entry->lookup = (rc_journal_lookup) (trailer[entry->nitems] >> 1 & 3);
 		entry->ended_at = (int64_t) rc_load_u64(trailer + entry->nitems + 1);
 	}
 	else

@@ -1,0 +1,231 @@
+/*
+ * journal_tables.c
+ *		Updates the incomplete commits before this server changes one of their tables.
+ *
+ * Once a row has been written again, HBase no longer tells whether an interrupted COMMIT had written it.  And once
+ * a table has been emptied, its rows look as if that COMMIT could still add its own.
+ */
+#include "commit_parts.h"
+
+#include "miscadmin.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+
+/* ---- tables that are written after a crash ---- */
+
+/* A table of an entry whose lookup is due. */
+typedef struct DueTable
+{
+	int64		id;
+	char		name[FLEXIBLE_ARRAY_MEMBER];
+} DueTable;
+
+/* A crash ends all backends, so each lists the entries only once.  The list is in TopMemoryContext. */
+static List *due_tables = NIL;
+static bool has_listed = false;
+
+/* A write that waits for the lookup of an entry. */
+typedef struct Write
+{
+	Oid			serverid;
+	Oid			userid;
+	const char *table_name;
+	int64		id;
+} Write;
+
+static bool
+note_tables(void *write)
+{
+	const HtableKeptEntry *kept = htable_journal_read(((Write *) write)->id, false);
+	rc_bytes	body = kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ? rc_journal_body(&kept->entry) : htable_text_bytes("");
+	rc_journal_item item;
+
+	MemoryContextSwitchTo(TopMemoryContext);
+	for (rc_bytes last = {0}; rc_journal_next_item(&body, &item); last = item.table)
+	{
+		DueTable   *due;
+
+		if (rc_bytes_equal(item.table, last))
+			continue;
+		due = palloc0(sizeof(DueTable) + item.table.len + 1);
+		due->id = kept->id;
+		memcpy(due->name, item.table.data, item.table.len);
+		due_tables = lappend(due_tables, due);
+	}
+	return true;
+}
+
+/*
+ * The entry's foreign server may be gone, or belong to another database, so the writer's stands in for it.
+ * A row that somebody has changed already stays unknown.
+ */
+static bool
+store_outcomes(void *arg)
+{
+	const Write *write = arg;
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(write->serverid, write->userid));
+	uint32		cluster = htable_journal_target(connection, write->serverid, write->table_name, &(HtableWriter) {write->userid}).cluster;
+	HtableKeptEntry *kept = htable_journal_read(write->id, true);
+	List	   *unknown = NIL;
+	bool		has_all = true;
+	ListCell   *lc;
+
+	foreach(lc, kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ? htable_journal_rows(kept) : NIL)
+	{
+		HtableJournalRow *row = lfirst(lc);
+		rc_journal_item *item = &row->item;
+
+		if (*row->progress != RC_JOURNAL_UNKNOWN || htable_journal_is_range(item))
+			continue;
+		if (item->cluster == cluster)
+		{
+			item->server = write->serverid;
+			if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) || !htable_session_can_connect(item->server, item->user))
+				item->user = write->userid;
+		}
+		unknown = lappend(unknown, row);
+	}
+	htable_journal_look_up(unknown, LOG_SERVER_ONLY);
+	foreach(lc, unknown)
+	{
+		HtableJournalRow *row = lfirst(lc);
+
+		has_all &= row->outcome != RC_JOURNAL_UNKNOWN;
+		if (row->outcome != RC_JOURNAL_SUPERSEDED)
+			*row->progress = row->outcome;
+	}
+	if (kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE)
+	{
+		kept->entry.lookup = has_all ? RC_JOURNAL_LOOKUP_DONE : RC_JOURNAL_LOOKUP_DUE;
+		htable_journal_update(kept);
+	}
+	/* The rollback of the subtransaction releases the entry's lock. */
+	return false;
+}
+
+/* A journal that cannot be read must not stop all writers, so only the errors that end a wait are raised. */
+static void
+attempt(bool (*step) (void *), Write *write)
+{
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+	ErrorData  *error = htable_attempt(step, write, true);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_QUERY_CANCELED && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+		error->elevel = LOG_SERVER_ONLY;
+	if (error != NULL)
+		ThrowErrorData(error);
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
+void
+htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
+{
+	Write		write = {serverid, userid, table_name};
+	int64	   *ids;
+	ListCell   *lc;
+
+	for (int n = has_listed ? 0 : htable_journal_list(LOG_SERVER_ONLY, &ids); n-- > 0;)
+	{
+		write.id = ids[n];
+		attempt(note_tables, &write);
+	}
+	has_listed = true;
+	foreach(lc, due_tables)
+	{
+		DueTable   *due = lfirst(lc);
+
+		if (strcmp(due->name, table_name) != 0)
+			continue;
+		write.id = due->id;
+		attempt(store_outcomes, &write);
+		due_tables = foreach_delete_current(due_tables, lc);
+		pfree(due);
+	}
+}
+
+/* ---- emptied tables ---- */
+
+static bool
+uses_family(const rc_journal_item *item, rc_bytes family)
+{
+	rc_netrow	net;
+
+	return family.len == 0 || htable_journal_is_range(item) || !rc_netrow_unpack(&htable_arena, item->change, &net) ||
+		htable_change_uses_family(&net, family);
+}
+
+/* `emptied` names the cluster and the table.  An empty family stands for all. */
+static bool
+supersede_items(const HtableKeptEntry *kept, const rc_journal_item *emptied, rc_bytes family)
+{
+	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
+	rc_journal_item item;
+	bool		found = false;
+
+	for (int i = 0; rc_journal_next_item(&body, &item); i++)
+	{
+		uint8	   *progress = &rc_journal_trailer(&kept->entry)[i];
+
+		if (item.cluster == emptied->cluster && rc_bytes_equal(item.table, emptied->table) && *progress < RC_JOURNAL_WRITTEN &&
+			uses_family(&item, family))
+		{
+			*progress = RC_JOURNAL_SUPERSEDED;
+			found = true;
+		}
+	}
+	return found;
+}
+
+/* Returns the entries that it has changed, as they were before. */
+static List *
+supersede(const rc_journal_item *emptied, rc_bytes family)
+{
+	int64	   *ids;
+	int			n = htable_journal_list(ERROR, &ids);
+	List	   *originals = NIL;
+	List	   *changed = NIL;
+	ListCell   *lc;
+
+	for (int i = 0; i < n; i++)
+	{
+		HtableKeptEntry *kept = htable_journal_read(ids[i], false);
+		bool		concerned = supersede_items(kept, emptied, family);
+
+		if (kept != NULL)
+			pfree(kept->entry.data);
+		if (!concerned || (kept = htable_journal_read(ids[i], true)) == NULL)
+			continue;
+		originals = lappend(originals, kept);
+		changed = lappend(changed, htable_journal_read(ids[i], true));
+	}
+	foreach(lc, changed)
+	{
+		if (supersede_items(lfirst(lc), emptied, family))
+			htable_journal_update(lfirst(lc));
+	}
+	return originals;
+}
+
+/* The entries are marked first, since HBase completes the change even if this session fails meanwhile. */
+void
+htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what)
+{
+	rc_journal_item emptied = htable_journal_target(connection, InvalidOid, table_name, &(HtableWriter) {InvalidOid});
+	List	   *volatile originals;
+
+	if (change->removes_rows)
+		htable_journal_before_write(htable_session_server(connection), GetUserId(), table_name);
+	htable_wal_flush();
+	originals = change->removes_rows ? supersede(&emptied, change->family) : NIL;
+	PG_TRY();
+	{
+		htable_master_change(connection, table_name, change, what);
+	}
+	PG_CATCH();
+	{
+		for (int i = 0; i < list_length(originals) && !htable_session_transaction_has_written(); i++)
+			htable_journal_update(list_nth(originals, i));
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+}
