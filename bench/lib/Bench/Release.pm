@@ -1,0 +1,29 @@
+# Release.pm - a PostgreSQL of a benchmark's own, with fsync on, that runs this tree's library or that of a release.
+package Bench::Release;
+use strict;
+use warnings;
+
+use HTableMirror;
+
+# Returns an HTableMirror with the database "app" and the foreign server "hbase".  The sandbox has built the release.
+sub server
+{
+	my ($release) = @_;
+	my $pg = HTableMirror->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off');
+	my $library = 'htable_fdw';
+	if ($release)
+	{
+		my $built = $ENV{ 'HTABLE_RELEASE_' . $release =~ tr/./_/r };
+		system("cp -r '$built/lib' '$pg->{home}/lib' && chmod -R a+rX '$pg->{home}/lib'") == 0 or die "release $release is not built\n";
+		$library = "$pg->{home}/lib/htable_fdw";
+		$pg->run("UPDATE pg_proc SET probin = '$library' WHERE probin ~ 'htable_fdw'");
+	}
+	$pg->run("ALTER DATABASE app SET session_preload_libraries = '$library'");
+	$pg->db->disconnect;
+	die "the server does not run release $release\n" if $release && $pg->value('SELECT htable_fdw_version()') ne $release;
+	$pg->run("CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}', write_mode 'transaction')",
+		'CREATE USER MAPPING FOR PUBLIC SERVER hbase');
+	return $pg;
+}
+
+1;
