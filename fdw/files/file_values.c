@@ -8,6 +8,7 @@
  */
 #include "files.h"
 
+#include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -445,7 +446,7 @@ has_other_zone(const HtableFileType *type, rc_bytes text)
 	return type->codec->decode(type->codec, (const char *) text.data, text.len, &without, &ignored) && DatumGetTimestamp(without) != DatumGetTimestampTz(with);
 }
 
-/* Returns what the input function of a type drops from a text that it has accepted, or NULL. */
+/* Returns which of a date and a time of day the input function of a type drops from a text that it has accepted, or NULL. */
 static const char *
 dropped_part(const HtableFileType *type, rc_bytes text)
 {
@@ -458,8 +459,6 @@ dropped_part(const HtableFileType *type, rc_bytes text)
 	struct pg_tm tm;
 	fsec_t		fsec;
 
-	if (type->with_zone != NULL && has_other_zone(type, text))
-		return "has a time zone";
 	if (type->base == TIMESTAMPOID ||
 		ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype, MAXDATEFIELDS, &n) != 0 || n < 2)
 		return NULL;
@@ -490,7 +489,24 @@ take_part(rc_bytes text, Size *at, const char *separators, uint8 *out)
 	return trimmed((rc_bytes) {out, len});
 }
 
-/* Refuses the text of a valid value if the type keeps only some of it. */
+/* A dropped time zone makes a value wrong, so it is refused.  Other dropped parts raise one warning in each statement. */
+static bool
+check_dropped_part(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	static const char *const hint = "Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.";
+	static TimestampTz warned_in = 0;
+	const char *why;
+
+	if (type->with_zone != NULL && has_other_zone(type, text))
+		return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a time zone", hint, bad);
+	if (warned_in == GetCurrentStatementStartTimestamp() || (why = dropped_part(type, text)) == NULL)
+		return true;
+	warned_in = GetCurrentStatementStartTimestamp();
+	ereport(WARNING, (errmsg("value \"%s\" %s, which type %s drops", htable_file_show(text), why, format_type_be(type->base)), errhint("%s", hint)));
+	return true;
+}
+
+/* Checks the text of a valid value, of which the type may keep only some. */
 static bool
 check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
@@ -500,12 +516,7 @@ check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue 
 	Size		at = is_composite;
 
 	if (type->parts == NULL)
-	{
-		const char *why = dropped_part(type, text);
-
-		return why == NULL || refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, why,
-									 "Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.", bad);
-	}
+		return check_dropped_part(type, text, bad);
 	room = palloc(text.len);
 	/* An array may begin with its bounds. */
 	if (type->kind == HTABLE_FILE_ARRAY)

@@ -160,7 +160,7 @@ htable_guess(const HtableEvidence *evidence, HtableImportTypes types)
 	if (types == HTABLE_TYPES_GUESS && class->null == NULL)
 	{
 		if (is_long && evidence->text)
-			return (HtableGuess) {"bigint", ", format 'canonical'"};
+			return (HtableGuess) {"bigint", ""};
 		if (is_long || class->type == RC_VALUE_INT32 || (class->type == RC_VALUE_INT16 && class->form != RC_FORM_BINARY))
 			return guess_of_class(&(rc_value_class) {is_long ? RC_VALUE_INT64 : class->type, class->form});
 	}

@@ -109,7 +109,7 @@ for my $case (
 	[ $millis, long(1500), 'bigint', '1500' ],
 	[ $millis, long(1500), 'timestamp(0)', '1970-01-01 00:00:01' ],
 	[ $millis, long(-86400000), 'date', '1969-12-31' ],
-	[ $millis, long(-1), 'date', qr/^22007 .*time of day/ ],
+	[ $millis, long(-1), 'date', '1969-12-31' ],
 	[ $millis, long(1500), 'text', '1970-01-01 00:00:01.5+00' ],
 	[ $millis, long(9224318016000000), 'timestamptz', qr/^22008 / ],
 	[ $millis, long(-4611686018427387904), 'jsonb', qr/^22008 / ],

@@ -92,7 +92,7 @@ my @moments = map {
 read_file('a.csv', join('', "m\n", map { "$_\n" } @moments, '2024-02-29', '2024-01-01 24:00:00'), '',
 	join ', ', 'm text', map { qq("$_" $_ OPTIONS (column 'm', on_bad_value 'null')) } qw(date timestamp timestamptz timestamptz(1)));
 is($lake->outcome(q(SET timezone = 'UTC'; SELECT m FROM arrived WHERE ("date", "timestamp", "timestamptz", "timestamptz(1)")
-	IS DISTINCT FROM (CASE WHEN m::date = m::timestamp THEN m::date END, m::timestamptz::timestamp, m::timestamptz, m::timestamptz(1)))),
+	IS DISTINCT FROM (m::date, m::timestamptz::timestamp, m::timestamptz, m::timestamptz(1)))),
 	'', "random dates and times equal those of PostgreSQL's input functions");
 like(read_file('a.csv', "day\n$_\n"), qr/^2200[78] /, "$_ is no date") for '2023-02-29', '0000-01-01', '2024-13-01', '2024-01-01T25:00:00';
 

@@ -109,14 +109,14 @@ check('... and beside a bad line', 'a.json', qq({"id":1}\n{"id":\n{"id":2}{"id":
 $db->do("SET timezone = 'Asia/Jakarta'; CREATE TYPE stay AS (day date, gone int, until timestamp); ALTER TYPE stay DROP ATTRIBUTE gone");
 check("$_->[1] as $_->[0]", 'a.csv', qq(v\n"$_->[1]"\n), "v $_->[0]", '', $_->[2]) for
 	[ 'timestamp', '2026-01-01T10:00:00+07:00', '2026-01-01 03:00:00' ], [ 'date', '2026-01-01T00:00:00+07', '2026-01-01' ],
-	[ 'date', '2026-01-01T23:30:00', qr/^22007 .*time of day/ ], [ 'date[]', '{2026-01-01 10:00}', qr/^22007 .*time of day/ ],
+	[ 'date', '2026-01-01T23:30:00', qr/^\W?2026-01-01\W* WARNING.*time of day/ ], [ 'date[]', '{2026-01-01 10:00}', qr/^\W?2026-01-01\W* WARNING.*time of day/ ],
 	[ 'tsrange', '[2026-01-01 10:00+07,)', qr/^22007 .*time zone/ ], [ 'time', '10:00+07', qr/^22007 .*time zone/ ],
-	[ 'time', '2026-01-01 10:00', qr/^22007 .*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
+	[ 'time', '2026-01-01 10:00', qr/^10:00:00 WARNING.*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
 	[ 'bigint', '3.17101E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1.0E11', '100000000000' ],
 	[ 'bigint', '1.2346e+09', qr/^22P02 .*rounded/ ], [ 'bigint', '1.25e+08', '125000000' ],
 	[ 'bigint', '1.23457e+09', qr/^22P02 .*rounded/ ], [ 'time', '100000+07', qr/^22007 .*time zone/ ], [ 'time', '10:00 Etc/UTC', '10:00:00' ],
-	[ 'timestamp[]', '{20260101T100000+07}', qr/^22007 .*time zone/ ], [ 'date[]', '{""Jan 1, 2026 10:00""}', qr/^22007 .*time of day/ ],
-	[ 'stay', '(2026-01-01 10:00,)', qr/^22007 .*time of day/ ], [ 'stay[]', '{""(,2026-01-01 10:00+07)""}', qr/^22007 .*time zone/ ],
+	[ 'timestamp[]', '{20260101T100000+07}', qr/^22007 .*time zone/ ], [ 'date[]', '{""Jan 1, 2026 10:00""}', qr/^\W?2026-01-01\W* WARNING.*time of day/ ],
+	[ 'stay', '(2026-01-01 10:00,)', qr/^\W?2026-01-01\W* WARNING.*time of day/ ], [ 'stay[]', '{""(,2026-01-01 10:00+07)""}', qr/^22007 .*time zone/ ],
 	[ 'stay', '(2026-01-01,2026-01-01 10:00 AD)', '(2026-01-01,"2026-01-01 10:00:00")' ];
 
 # ---- import ----
