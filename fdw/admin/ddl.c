@@ -441,6 +441,7 @@ htable_alter_family(PG_FUNCTION_ARGS)
 			refuse_with_index(fcinfo, "Its entries would expire at another time than their rows.");
 	}
 	how.removes_rows = wanted.change == RC_FAMILY_DROP;
+	how.family = wanted.family->name;
 	change(fcinfo, &how, &wanted);
 	PG_RETURN_VOID();
 }

@@ -428,7 +428,7 @@ check_moved_rows(List *rows)
 	{
 		const HtableJournalRow *row = lfirst(lc);
 
-		old_is_absent |= row->recorded.ncells == 0 && row->outcome == RC_JOURNAL_WRITTEN && *row->progress == RC_JOURNAL_UNKNOWN;
+		old_is_absent |= row->recorded.ncells == 0 && row->outcome == RC_JOURNAL_WRITTEN && (*row->progress == RC_JOURNAL_UNKNOWN || row->was_looked_up);
 		new_is_missing |= row->recorded.ncells > 0 && row->outcome == RC_JOURNAL_NOT_WRITTEN;
 	}
 	/* A later DELETE leaves the very markers that the COMMIT would have written. */

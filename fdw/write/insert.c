@@ -288,7 +288,7 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	htable_route_admit(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */
-	if (insert->upsert && alone && !insert->awaits && insert->spelled == NIL && !htable_route_needs_state(modify, row) &&
+	if (insert->upsert && alone && !insert->awaits && insert->spelled == NIL && !htable_route_wants_state(modify, row) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW && !insert->reads_kept)
 	{
 		htable_route_exclude_loads(modify);

@@ -72,6 +72,9 @@ extern void htable_route_admit(const HtableModify *modify, const HtableRow *row)
 /* Does it depend on the stored row which cells this upsert removes? */
 extern bool htable_route_needs_state(const HtableModify *modify, const HtableRow *row);
 
+/* Is it looked up at least if HBase allows that? */
+extern bool htable_route_wants_state(const HtableModify *modify, const HtableRow *row);
+
 /* Finds what the mode must know to upsert these rows of the batch, whose keys differ.  `states` is by place. */
 extern void htable_route_look_up_upserts(HtableModify *modify, const int *order, int n, HtableRowState *states);
 

@@ -140,7 +140,10 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
 	HtableGet	get = htable_modify_lookup(modify, keys, n);
 	int64		earliest = PG_INT64_MAX;
+	bool		denied = false;
 
+	/* An HBase user who may not read writes upserts without the lookup, unless they need it. */
+	get.denied = modify->insert != NULL && modify->insert->upsert && !modify->insert->stamps ? &denied : NULL;
 	for (int i = 0; i < n; i++)
 	{
 		const HtableRow *row = &rows->rows[places != NULL ? places[i] : i];
@@ -148,6 +151,8 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 		keys[i] = row->key;
 		if (row->has_own_time)
 			earliest = Min(earliest, row->timestamp);
+		if (get.denied != NULL && htable_route_needs_state(modify, row))
+			get.denied = NULL;
 	}
 	get.take = take;
 	get.ctx = ctx;
@@ -316,7 +321,7 @@ htable_upserts_find_removed(HtableModify *modify, const int *order, int n, Htabl
 	htable_apply_flush(modify->apply);
 	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, take_removed, &upserts);
 	for (int i = 0; i < n; i++)
-		states[order[i]] = (HtableRowState) {states[order[i]].visible, found[i].newest_marker, found[i].newest};
+		states[order[i]] = (HtableRowState) {states[order[i]].visible, found[i].newest_marker, found[i].newest, found[i].denied};
 }
 
 /* Only the row itself tells which members of a map go, and whether a row of NULLs leaves a cell. */
@@ -366,10 +371,14 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 	HtableRowState *states = palloc(sizeof(HtableRowState) * n);
 	int		   *round = palloc(sizeof(int) * n);
 	bool		needs_state = false;
+	bool		looks_up = modify->insert->awaits;
 	bool		deletes = false;
 
 	for (int i = 0; i < n && !needs_state; i++)
+	{
 		needs_state = htable_route_needs_state(modify, &rows->rows[i]);
+		looks_up |= htable_route_wants_state(modify, &rows->rows[i]);
+	}
 	if (needs_state || modify->insert->reads_kept)
 		htable_rights_check(modify->apply->connection, modify->mapping, true);
 	if (modify->insert->spelled != NIL)
@@ -398,7 +407,7 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 			}
 		}
 		/* Rows that were gathered only for their spellings or assumed NULLs need no second lookup. */
-		if (needs_state || modify->insert->awaits)
+		if (looks_up)
 			htable_route_look_up_upserts(modify, round, nround, states);
 		for (int i = 0; i < nround; i++)
 		{

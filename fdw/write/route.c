@@ -297,7 +297,7 @@ htable_route_admit(const HtableModify *modify, const HtableRow *row)
 
 /*
  * A marker carries the timestamp of the cell that it deletes, since one of the current time would hide the puts of the
- * same millisecond.  A row with a timestamp of its own needs no lookup for that, nor does a bulk load.  In a
+ * same millisecond.  A row with a timestamp of its own can do without a lookup, like a bulk load.  In a
  * table with an index of Phoenix, a cell of the future would hide a put that the index shows.
  */
 bool
@@ -305,6 +305,13 @@ htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
 {
 	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 || row->ncells == 0 ||
 		(modify->mode == HTABLE_WRITE_THROUGH && modify->apply->phoenix->index != NULL);
+}
+
+/* Without a lookup, the marker of a NULL with a timestamp would hide a later value of that timestamp. */
+bool
+htable_route_wants_state(const HtableModify *modify, const HtableRow *row)
+{
+	return htable_route_needs_state(modify, row) || (row->nnulls > 0 && modify->mode == HTABLE_WRITE_THROUGH);
 }
 
 void

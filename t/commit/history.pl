@@ -263,7 +263,7 @@ sub check_round
 
 	# Only COMMIT takes a row that looks right as written.
 	$_->{cut} = $_->{lost_calls} for $workload->{mode} eq 'transaction' ? @history : ();
-	my @found = anomalies(\@history, atomic => $table eq 'atomic' && !release_is_before('2.4.4'));
+	my @found = anomalies(\@history, atomic => $table eq 'atomic' && !release_is_before('2.4.5'));
 	for my $race (@{ $workload->{races} // [] })
 	{
 		my $before = @found or last;

@@ -185,11 +185,50 @@ is(rows('finish') . items(), 'a not written, b changed since(a,1,old) (b,,)', 'a
 begin_with('a');
 cut(q{UPDATE item SET k = 'b'}, \&kill_backend);
 $pg->run('DELETE FROM seen');
-like(rows('finish') . items() . $pg->logged, qr/^\(b,1,old\).*not known who deleted it/s, 'a row that is under neither key is written with a warning');
+is(rows('finish') . items(), 'a changed since, b not written', 'a row that has been deleted under its old key is not written under its new one');
+begin_with('a');
+cut(q{UPDATE item SET k = 'b'}, \&kill_backend);
+$t->htool("delete\t$hbase{item}\ta\t-\t-\t-");
+like(rows('finish') . items() . $pg->logged, qr/^\(b,1,old\).*not known who deleted it/s, '... but after another program has deleted it, with a warning');
+
+# ---- writers that resume ----
+
+my $is_recorded = q{EXISTS (SELECT FROM pg_ls_dir('htable_journal') f WHERE f ~ 'slot' AND pg_read_binary_file('htable_journal/' || f, 0, 4) = 'HTJL')};
+my $told = q{SELECT string_agg(concat_ws(' ', outcome, acknowledged), ', ') FROM htable_commit_rows(} . "$newest)";
+$pg->run('CREATE DATABASE neighbor');
+$pg->session('neighbor')->do('CREATE EXTENSION htable_fdw');
+$t->make_server($pg->session('neighbor'), 'hbase');
+$pg->session('neighbor')->do("CREATE FOREIGN TABLE seen ($columns) SERVER hbase OPTIONS (table_name '$hbase{item}', family 'cf')");
+for ([ app => 'transaction' ], [ app => 'through' ], [ neighbor => 'through' ])
+{
+	my ($database, $mode) = @$_;
+	begin_with('a');
+	cut(q{UPDATE item SET n = n + 1}, \&kill_backend);
+	$pg->session($database)->do("SET htable_fdw.write_mode = $mode; UPDATE seen SET n = n + 1");
+	$pg->run("DELETE FROM head WHERE k = '$round'");
+	is(through_gate("SELECT set_config('test.result', ($told), false)") . $pg->value('SHOW test.result'), 'changed since t, changed since f',
+		"the outcomes are stored before database $database writes the table in mode $mode");
+}
+$pg->run('DROP DATABASE neighbor WITH (FORCE)');
+
+for ([ 'a statement', sub { $pg->run(q{UPDATE seen SET n = 7 WHERE k = 'b'}) } ], [ 'another program', sub { $t->htool(put($hbase{item}, 'b', 'cf', 'n', 7)) } ])
+{
+	begin_with(qw(a b));
+	cut('UPDATE item SET n = n + 1', \&kill_backend, when => $is_recorded);
+	$_->[1]->();
+	is(rows('finish') . items(), 'a not written, b changed since(a,1,old) (b,7,old)', "a transaction of which nothing is written stays so after $_->[0] has changed a row");
+}
+
+# The cell stands for an RPC that HBase was still applying during the lookup.
+begin_with(qw(a b));
+cut(q{UPDATE item SET n = n + 1}, \&kill_backend);
+$pg->run(q{INSERT INTO seen VALUES ('c')});
+my $time = $pg->value("SELECT (extract(epoch FROM time) * 1000)::bigint FROM htable_incomplete_commits");
+$t->htool(put($hbase{item}, 'a', 'cf', 'n', 2, $time + 1), put($hbase{item}, 'a', 'cf', '_', 'x', $time + 1));
+is(rows('rows') . rows('finish') . entries(), 'a written, b not written0', 'a write that arrives after the lookup is still recognized');
 
 # ---- single rows ----
 
-my $is_recorded = q{EXISTS (SELECT FROM pg_ls_dir('htable_journal') f WHERE f ~ 'slot' AND pg_read_binary_file('htable_journal/' || f, 0, 4) = 'HTJL')};
 for ([ q{DELETE FROM item WHERE k = 'a'}, '' ], [ q{UPDATE item SET n = 2 WHERE k = 'a'}, '(a,2,old)' ], [ q{UPDATE item SET v = v || n}, '(a,1,old1)' ])
 {
 	begin_with('a');
@@ -249,6 +288,9 @@ isnt($pg->refusal("SELECT htable_drop_table('direct', '$hbase{item}')"), 'no err
 is(rows('rows'), 'z not written', '... which leaves the entry as it was');
 $pg->run(q{ALTER FOREIGN TABLE seen OPTIONS (ADD truncatable 'on')}, 'TRUNCATE seen');
 is(rows('finish') . items(), 'z changed since', 'no row comes back after TRUNCATE');
+cut(q{INSERT INTO item VALUES ('x')}, \&kill_backend);
+$pg->run(map { "SELECT htable_alter_family('direct', '$hbase{item}', '$_', 'unused')" } qw(add drop));
+is(rows('finish') . items(), '(x,,)', 'the drop of another family does not concern a row');
 cut(q{INSERT INTO item VALUES ('y')}, \&kill_backend);
 $pg->run(map { "SELECT htable_alter_family('direct', '$hbase{item}', $_)" } q{'add', 'other'}, q{'drop', 'cf'}, q{'add', 'cf'});
 is(rows('finish') . items(), 'y changed since', '... or after its family was dropped');

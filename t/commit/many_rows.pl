@@ -1,4 +1,4 @@
-# many_rows.pl - concurrent regions, early lookups, scans and joint calls change no outcome of a write of many rows.
+# many_rows.pl - concurrent regions, stored lookups, scans and joint calls change no outcome of a write of many rows.
 use strict;
 use warnings;
 
@@ -42,7 +42,7 @@ sub writes { my ($row, $value, $time) = @_; return sub { $t->htool(map { put($ta
 
 SKIP:
 {
-	skip 'the endpoint tests conditions from HBase 2.4.4 on', 1 if HTableTest::release_is_before('2.4.4');
+	skip 'the endpoint tests conditions from HBase 2.4.5 on', 1 if HTableTest::release_is_before('2.4.5');
 	$area++;
 	is(disturbed(insert('buffered', 300), 150, sub { 'answer' }) . counts(), ' 300x1', 'a COMMIT settles the lost responses of several regions');
 	is(disturbed('UPDATE buffered SET n = n + 1', 150, sub { 'request' }) . counts(), ' 300x2', '... also if only some of them are written');
@@ -83,15 +83,43 @@ SKIP:
 for my $switch (qw(on off))
 {
 	$area += 2;
-	$db->do("SET htable_fdw.enable_range_filter = $switch; SET htable_fdw.enable_overlap = $switch");
+	$db->do("SET htable_fdw.enable_range_filter = $switch");
 	$t->htool(map { ("delete\t$table\t@{[ key($_) ]}\tcf\t-\t$future", "delete\t$table\t@{[ key($_ + 1) ]}\tcf\tn\t$future") } 0, 777, 10_000, 14_050);
 	my ($state) = $gate->run($db, insert('buffered', 14_100), sub { });
-	is($state . counts(), '14100x1', "with scans and early lookups $switch, COMMIT writes above delete markers in every batch");
+	is($state . counts(), '14100x1', "with scans $switch, COMMIT writes above delete markers in every batch");
 	is($gate->calls('Scan') > 10, $switch eq 'on', '... and the switch decides on scans');
 	like(disturbed('UPDATE buffered SET n = n + 1 ' . here(), 5, writes(10_500, 9, $future)), qr/^40003 .*written: 10000, unknown: 0.*concurrent update/s,
 		'... a conflict in the second batch is raised after the first');
 	is(counts(), '4099x1 10000x2 1x9', '... which is written whole');
 }
+
+# Only reads name a key without the value that is written.
+$db->do(q{SET htable_fdw.enable_range_filter = off; LOAD 'htable_fdw'; ALTER FOREIGN TABLE buffered ADD t text});
+$area += 2;
+for ([ INSERT => 'first', '' ], [ 'a blind upsert' => 'second', 'ON CONFLICT (k) DO UPDATE SET t = EXCLUDED.t' ])
+{
+	my ($name, $value, $conflict) = @$_;
+	my ($key, $reads, $conditions) = (key(10_007), 0, 0);
+	$db->do('SELECT pg_sleep(1.1)') if $conflict;
+	my ($state) = $gate->run($db, insert('buffered (k, t)', 10_100) =~ s/i, 1/i, '$value'/r . " $conflict", sub {
+		$reads += $_[3] =~ /$key/ && $_[3] !~ /$value/;
+		$conditions += $_[3] =~ /$value/ && $_[3] =~ /Comparator|Filter/;
+		return;
+	});
+	is("$state $reads", ' 1', "a large COMMIT of $name looks each row up once");
+	is($conditions, 0, '... and sends old rows without a condition') if $conflict;
+}
+
+# An upsert locks nothing before COMMIT.
+$area += 2;
+$db->do(q{ALTER FOREIGN TABLE buffered OPTIONS (ADD insert_mode 'upsert')});
+$other->do('INSERT INTO seen VALUES (' . key(10_050) . ', 1)');
+my $waited;
+$gate->run($db, insert('buffered (k, n)', 10_100), sub {
+	$waited //= HTableTest::sqlstate_of($other, sub { $other->do("SELECT FROM seen WHERE k = '@{[ key(10_050) ]}' FOR UPDATE NOWAIT") }) if $_[0] eq 'Multi';
+	return;
+});
+is($waited, '55P03', 'a large COMMIT has locked the rows of its later batches before it looks one up');
 
 $_->disconnect for $db, $other;
 $t->finish;

@@ -63,7 +63,7 @@ for my $kind (qw(plain atomic))
 		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key'"), 'later', "$kind table: another column's timestamp is not taken by $sql");
 	}
 
-	if ($kind eq 'atomic' && !release_is_before('2.4.4'))
+	if ($kind eq 'atomic' && !release_is_before('2.4.5'))
 	{
 		my ($key, $writes) = (old_rows($table), 0);
 		my ($error) = $gate->run($db, "UPDATE t SET a = 'mine' WHERE k IN ('$key', '$key+')", sub {

@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use File::Temp;
+use HTableGate;
 use HTableMirror;
 use HTableTest qw(sqlstate_of);
 use Test::More;
@@ -102,6 +103,32 @@ sub in_worker
 	my $setting = $db->{pg_server_version} < 160000 ? 'force_parallel_mode' : 'debug_parallel_query';
 	return state_of($db, "SET LOCAL $setting = on; TABLE account");
 }
+
+subtest 'entries of the journal of 1.4 are listed and finished' => sub {
+	begin_with('1.4');
+	my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
+	my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+	$gate->watch('Multi');
+	$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
+	$pg->run(qq{CREATE FOREIGN TABLE gated (k text OPTIONS (column ':key') COLLATE "C", n int) SERVER gated OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
+
+	# The old release keeps the first entry itself, and leaves the second in its slot.
+	for my $key (qw(a z))
+	{
+		my ($db, $crashed) = $pg->session;
+		$pg->run('TABLE htable_incomplete_commits');
+		$gate->run($db, "UPDATE account SET n = n + 1 WHERE k = '$key'; INSERT INTO gated VALUES ('${key}2', 4711)", sub {
+			return if $_[3] !~ /4711/;
+			install($current) if $key eq 'z';
+			$pg->crash($db->{pg_pid}) if !$crashed++;
+			return 'request';
+		});
+	}
+	updates_extension('after the crashes');
+	is($pg->value('SELECT count(*) FROM htable_incomplete_commits WHERE obstacle IS NULL'), 2, 'both entries are listed');
+	is(($gate->run($pg->db, 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits', sub { }))[0]
+		. $pg->value(q{SELECT (SELECT count(*) FROM htable_incomplete_commits) || string_agg(' ' || n, '' ORDER BY k) FROM account}), '0 1 4711 1 4711', '... and finished');
+};
 
 subtest 'sessions of 1.3 share their row locks' => sub {
 	begin_with('1.3');

@@ -190,6 +190,10 @@ for ([ 22003, q{v (k, d) VALUES ('b', 'NaN')} ], [ 54000, q{v (k, s) VALUES ('b'
 {
 	like(outcome("INSERT INTO v VALUES ('a'); INSERT INTO $_->[1]") . theirs('SELECT COUNT(*) FROM @V'), qr/^$_->[0].*V_I.*0$/s, "nothing is written with $_->[1]");
 }
+make_table('L', '(K VARCHAR PRIMARY KEY, A VARCHAR, B VARCHAR) SPLIT ON (\'m\')', 'CREATE INDEX L_I ON @L (A, B)');
+outcome(q{INSERT INTO l VALUES ('a', 'x', 'x'), ('z', repeat('x', 20000), 'x')});
+like(outcome(q{UPDATE l SET b = repeat('y', 20000)}) . theirs(q{SELECT COUNT(*) FROM @L WHERE B = 'x'}), qr/^54000.*L_I.*2$/s,
+	'nothing is written if an entry is too long with the value that its row keeps');
 $db->do($_) for q{INSERT INTO v VALUES ('a', 1, repeat('x', 32700)), ('b', 1, 'old')}, q{UPDATE bare SET s = 'new'; DELETE FROM bare WHERE k = 'b'};
 is(theirs('SELECT K, S FROM @V'), 'a|new', 'a declaration in encoding text maintains the index');
 

@@ -84,6 +84,20 @@ for my $rows (q{('k8', 'new', 'new')}, q{('k8', 'two', 'two'), ('k9', 'two', 'tw
 	$db->do('ALTER FOREIGN TABLE both_families OPTIONS (DROP row_marker)');
 }
 
+my $open = $t->table('open');
+$t->htool("create\t$open\ta", map { "grant\t$_\t$open\t-\t-\tRW" } qw(clara dora));
+$db->do(qq{CREATE FOREIGN TABLE open (k text OPTIONS (column ':key'), at bigint OPTIONS (column ':timestamp'), x text, y text) SERVER hbase
+	OPTIONS (table_name '$open', family 'a'); GRANT ALL ON open TO $roles; ALTER FOREIGN TABLE both_families ADD at bigint OPTIONS (column ':timestamp')});
+my $two_tables = q{INSERT INTO open (k, x) VALUES ('@', 'x'); INSERT INTO both_families (k, y) VALUES ('k8', 'two')};
+is(as('clara', $two_tables =~ s/@/clara/r) . rows('SELECT k FROM open'), '42501', 'who may not write the second table of a transaction does not write the first');
+is(as('dora', $two_tables =~ s/@/dora/r) . rows('SELECT k FROM open'), 'dora', '... unlike who may write it, and not read it');
+for my $mode (qw(through transaction))
+{
+	$db->do("SET htable_fdw.write_mode = '$mode'");
+	is(as('dora', map { "INSERT INTO both_families (k, x, y, at) VALUES ('t$mode', 'x', $_, 1000)" } q{'old'}, 'NULL') . rows("SELECT y IS NULL FROM both_families WHERE k = 't$mode'"),
+		1, "$mode: who may read nothing writes a NULL with a timestamp");
+}
+
 # ---- rows that two change in one transaction ----
 
 $db->do($_) for "SET htable_fdw.write_mode = 'transaction'", 'SET ROLE tap_rights_admin', 'DELETE FROM person', "INSERT INTO person VALUES ('p1', 'Ana', 30)",

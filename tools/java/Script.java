@@ -50,6 +50,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * restore   TABLE NAME                             of a disabled table; one that is not there becomes a clone
  * export    NAME FOLDER                            by ExportSnapshot
  * compactions TABLE on|off
+ * read-only TABLE on|off
  * bulk-file TABLE FAMILY PATH                              loads a copy of a store file
  * bulk      TABLE FAMILY [ROW QUALIFIER TS VALUE TAG]...   loads a file; a tag is its type and bytes, or empty
  * check-hfile PATH...                              runs HBase's HFile tool with its checks; prints each path and its number of cells
@@ -169,6 +170,7 @@ final class Script implements Closeable {
             case "random": new RandomTable(Long.parseLong(word[2])).write(writer, table(word), out); break;
             case "load": tables.load(table(word), word[2], true); break;
             case "unload": tables.load(table(word), word[2], false); break;
+            case "read-only": tables.readOnly(table(word), word[2].equals("on")); break;
             case "uncache": out.println(tables.uncache(table(word))); break;
             case "compact": tables.compact(table(word)); break;
             case "split": tables.split(table(word), Escapes.bytes(word[2])); break;

@@ -79,6 +79,10 @@ final class Tables {
         admin.modifyTable(table.build());
     }
 
+    void readOnly(TableName name, boolean on) throws IOException {
+        admin.modifyTable(TableDescriptorBuilder.newBuilder(admin.getDescriptor(name)).setReadOnly(on).build());
+    }
+
     private static ColumnFamilyDescriptor family(String[] words) {
         ColumnFamilyDescriptorBuilder family =
             ColumnFamilyDescriptorBuilder.newBuilder(Bytes.toBytes(words[0]));

@@ -1,0 +1,59 @@
+# early_failures.pl - whatever the client can know of a write that HBase will not take fails COMMIT before anything is written.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableTest qw(sqlstate_of);
+use HTableTwins qw(outcome);
+use Test::More;
+
+my $t = HTableTest->begin('early_failures');
+my $db = $t->connect;
+my %table = map { $_ => $t->table($_) } qw(first second);
+my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
+my $large = q{repeat('x', 11000000)};
+$t->htool(map { "create\t$_\tcf" } values %table);
+$db->do("CREATE FOREIGN TABLE $_->[0] ($key, $_->[2]) SERVER hbase OPTIONS (table_name '$table{$_->[1]}', write_mode 'transaction', $_->[3])") for
+	[ qw(first first), 'v text', "family 'cf'" ],
+	[ qw(second second), "v text, m jsonb OPTIONS (column 'cf:m*')", "family 'cf', row_marker 'cf:_'" ],
+	[ qw(upserted second), 'v text', "family 'cf', insert_mode 'upsert'" ],
+	[ qw(misspelled second), 'v text', "family 'fc', insert_mode 'upsert'" ],
+	[ qw(version second), "at bigint OPTIONS (column ':timestamp'), v text", "family 'cf', shape 'versions'" ];
+$db->do(q{INSERT INTO second VALUES ('old', 'x')});
+
+# Runs SQL in a new session, after a write to the first table.  Returns its error, and how many rows both tables have.
+sub after_first
+{
+	my ($sql) = @_;
+	my $session = $t->connect;
+	my $state = sqlstate_of($session, sub { $session->do("INSERT INTO first VALUES ('a', 'x'); $sql") });
+	my $error = $state ? $session->errstr : '';
+	$session->disconnect;
+	return "$state " . outcome($db, 'SELECT (SELECT count(*) FROM first), count(*) FROM second') . " $error";
+}
+
+sub many { my ($into, $value) = @_; return "INSERT INTO $into SELECT i, $value FROM generate_series(10000, 22000) i" }
+
+like(after_first($_), qr/^54000 0,1 .*cell is larger.*key "\w+".* has 1100\d{4} bytes/s, 'a cell is too large in ' . s/\Q$large\E/.../r) for
+	"INSERT INTO second VALUES ('new', $large)", "UPDATE second SET v = $large", "UPDATE second SET m = jsonb_build_object('m1', $large)",
+	"INSERT INTO version VALUES ('new', 5, $large)", map { many($_, "CASE i WHEN 21000 THEN $large ELSE 'x' END") } qw(second upserted);
+like(after_first(many('misspelled', q{'x'})), qr/^HV005 0,1 /, 'a column family is missing');
+
+$t->htool("read-only\t$table{second}\ton");
+like(after_first($_), qr/^(?!40003)\w{5} 0,1 .*read only/s, "the second table is read-only for $_") for
+	q{INSERT INTO upserted VALUES ('new', 'x')}, 'DELETE FROM second', many('second', q{'x'});
+like(after_first('SELECT FROM second FOR UPDATE'), qr/^ 1,1 /, '... but its rows can be locked');
+$t->htool("read-only\t$table{second}\toff");
+$db->do('DELETE FROM first');
+
+like(after_first("INSERT INTO second VALUES ('new', $large); UPDATE second SET v = 'x'"), qr/^ 1,2 /, 'a large value that is replaced before COMMIT is no error');
+
+my $calls = 'SELECT sum(rpcs) FROM htable_get_connections()';
+my @rpcs = map { my $before = outcome($db, $calls); $db->do($_); outcome($db, $calls) - $before } map { "UPDATE $_ SET v = v" } qw(first second), 'first SET v = v; UPDATE second';
+cmp_ok($rpcs[2], '<=', $rpcs[0] + $rpcs[1] + 1, 'a session does not probe a table that it has just written');
+
+$db->disconnect;
+$t->finish;
+done_testing();
