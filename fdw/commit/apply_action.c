@@ -13,6 +13,9 @@
 /* So many columns that had no cell are tested one by one; a guard tests more of them at less cost. */
 #define FEW_ABSENT_COLUMNS	16
 
+/* Beside the RPC of so many rows, their conditions cost little. */
+#define CHEAP_CONDITIONS	8
+
 /* Does the change remove cells, or put them at a time that is not the region server's? */
 static bool
 depends_on_timestamps(const rc_netrow *net, const rc_action *action)
@@ -52,13 +55,19 @@ has_future_cell(const rc_row *seen, int64 now)
 	return false;
 }
 
+/*
+ * An upsert of an absent row could be hidden by a conditional insert with a future timestamp, which no order of the
+ * two explains.  But a guard would make a load of new rows several times slower.
+ */
 static bool
-needs_guard(const HtableRowChange *row, const rc_action *action, int64 now)
+needs_guard(const HtableApply *apply, const HtableRowChange *row, const rc_action *action, int64 now)
 {
 	const rc_netrow *net = &row->net;
 
 	if (action->nmutations == 0 || row->unguarded || !htable_change_is_exact(net))
 		return false;
+	if (htable_change_makes_row(row) && !rc_netrow_has_any_family(&net->absent) && list_length(apply->rows) <= CHEAP_CONDITIONS)
+		return true;
 	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) || has_many_absent_columns(net) ||
 		has_future_cell(&row->state.visible, now);
 }
@@ -216,7 +225,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 										   now, row->stamped_at != 0, &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
 	htable_apply_phoenix_form(apply, row, &action, mutations);
-	form.guarded = needs_guard(row, &action, now);
+	form.guarded = needs_guard(apply, row, &action, now);
 	form.put_at = form.guarded ? time_on_hot_row(apply, row, &action) : 0;
 	form.copies_time = may_copy_time(apply, row, &action, now);
 	/* A guard that accepts the action's own timestamp would let a second attempt undo a later write of that timestamp. */

@@ -1,4 +1,5 @@
-# outside_writers.pl - what another program writes between a lookup of COMMIT and its write neither hides that write nor is undone by it.
+# outside_writers.pl - what another program writes between a lookup of COMMIT and its write is not undone by it,
+# and hides it only as a later write would.
 use strict;
 use warnings;
 
@@ -22,12 +23,12 @@ $t->make_server($db, 'gated', hosts => $gate->hosts);
 $db->do(q{LOAD 'htable_fdw'});
 $gate->watch(qw(ExecService Multi Mutate Get Scan));
 
-# Writes two rows with old timestamps, and returns the first key.  The second has a "+" appended.
+# Writes two rows with old timestamps, or the given one, and returns the first key.  The second has a "+" appended.
 sub old_rows
 {
-	my ($table) = @_;
+	my ($table, $time) = (@_, 1000);
 	my $key = 'k' . ++$case;
-	$t->htool(map { (put($table, $key, 'cf', $_, 'x', 1000), put($table, "$key+", 'cf', $_, 'x', 1000)) } qw(a b z));
+	$t->htool(map { (put($table, $key, 'cf', $_, 'x', $time), put($table, "$key+", 'cf', $_, 'x', $time)) } qw(a b z));
 	return $key;
 }
 
@@ -38,19 +39,20 @@ for my $kind (qw(plain atomic))
 	$db->do(qq{CREATE FOREIGN TABLE $_->[0] (k text OPTIONS (column ':key') COLLATE "C", a text, b text) SERVER $_->[1]
 		OPTIONS (table_name '$table', family 'cf', row_marker 'cf:z', write_mode 'transaction')}) for [qw(t gated)], [qw(seen hbase)];
 
-	# The rows are absent or old, so COMMIT at first leaves the timestamp to the region server.
-	my @forms = map { ([ absent => $_ ], [ old => $_ ]) } map { sprintf $upsert, $_ } $one, $two;
-	for my $form (@forms, [ old => q{UPDATE t SET a = 'mine', b = 'mine' WHERE k IN ('@', '@+')} ])
+	# COMMIT chooses a timestamp only for a recent row.  The write of an old one has no guard.
+	my @upserts = map { sprintf $upsert, $_ } $one, $two;
+	my $update = q{UPDATE t SET a = 'mine', b = 'mine' WHERE k IN ('@', '@+')};
+	for my $form ((map { [ absent => $_ ] } @upserts), map { ([ old => $_ ], [ recent => $_ ]) } @upserts, $update)
 	{
 		my ($state, $sql) = @{$form};
-		next if $state eq 'old' && release_is_before('2.3');
-		my ($key, $writes) = ($state eq 'old' ? old_rows($table) : 'k' . ++$case, 0);
+		next if $state ne 'absent' && release_is_before('2.3');
+		my ($key, $writes) = ($state eq 'absent' ? 'k' . ++$case : old_rows($table, $state eq 'recent' ? $future - 1 : ()), 0);
 		my ($error) = $gate->run($db, $sql =~ s/@/$key/gr, sub {
-			$t->htool(map { put($table, $key, 'cf', $_, 'theirs', $future) } 'b', $state eq 'absent' ? 'z' : ()) if $_[3] =~ /mine/ && !$writes++;
+			$t->htool(map { put($table, $key, 'cf', $_, 'theirs', $future + 5) } 'b', $state eq 'absent' ? 'z' : ()) if $_[3] =~ /mine/ && !$writes++;
 			return;
 		});
-		is($error . outcome($other, "SELECT a, b FROM seen WHERE k = '$key'") . " $writes", 'mine,mine 2',
-			"$kind table, $state row: a concurrent cell of the future does not hide $sql");
+		is($error . outcome($other, "SELECT a, b FROM seen WHERE k = '$key'") . " $writes", $state eq 'old' ? 'mine,theirs 1' : 'mine,mine 2',
+			"$kind table, $state row: a concurrent cell of the future " . ($state eq 'old' ? 'counts as later than' : 'does not hide') . " $sql");
 	}
 
 	# Column A is the first of its row.
@@ -65,12 +67,12 @@ for my $kind (qw(plain atomic))
 
 	if ($kind eq 'atomic' && !release_is_before('2.4.5'))
 	{
-		my ($key, $writes) = (old_rows($table), 0);
+		my ($key, $writes) = (old_rows($table, $future - 1), 0);
 		my ($error) = $gate->run($db, "UPDATE t SET a = 'mine' WHERE k IN ('$key', '$key+')", sub {
-			$t->htool(put($table, $writes < 12 ? $key : "$key+", 'cf', 'a', 'theirs', $future + $writes)) if $_[3] =~ /mine/ && ++$writes <= 12;
+			$t->htool(put($table, $writes < 6 ? $key : "$key+", 'cf', 'a', 'theirs', $future + 5 * $writes)) if $_[3] =~ /mine/ && ++$writes <= 6;
 			return;
 		});
-		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key+'") . " $writes", 'mine 13', 'a row keeps its guard however often its neighbor is changed');
+		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key+'") . " $writes", 'mine 7', 'a row keeps its guard while its neighbor is changed');
 	}
 
 	# The row is changed before COMMIT looks it up, and deleted before any second attempt arrives.

@@ -36,7 +36,7 @@ bench_main() {
         *) [ -z "$HTABLE_PHOENIX" ] ||
             die "Phoenix is fetched for HBase 2.6 only: add --no-phoenix" ;;
     esac
-    if [ "${1:-}" = --writes ]; then bench_writes "${@:2}"; fi
+    case ${1:-} in --writes | --release-writes) bench_writes "$@" ;; esac
     wanted="$(jars_dir) $HTABLE_HEAP"
     if hbase_alive && [ "$(state_get bench_hbase)" != "$wanted" ]; then
         with_lock hbase_stop
@@ -59,10 +59,8 @@ bench_main() {
         eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
     fi
     if [ "${1:-}" = --commits ]; then
-        local OPTIMIZATION=-O2 commit
-        commit=$(release_commit 1.3)
-        release_ensure "$commit"
-        HTABLE_RELEASE_1_3=$(release_dir "$commit") exec "$ROOT/bench/commits" "${@:2}"
+        bench_release
+        exec "$ROOT/bench/commits" "${@:2}"
     fi
     case ${1:-} in --mirror | --snapshot | --storage | --files | --bulk | --keys | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
@@ -74,12 +72,22 @@ bench_scale_out() {
     PG_CONFIG=$(pgroot_config) PG_OS_USER=$(pg_os_user) exec "$ROOT/bench/scale-out" "$@"
 }
 
-# What a write costs depends on the WAL, so this one runs on the cluster, with HDFS.
+# Builds release 1.3, with which some benchmarks compare.
+bench_release() {
+    local OPTIMIZATION=-O2 commit
+    commit=$(release_commit 1.3)
+    release_ensure "$commit"
+    HTABLE_RELEASE_1_3=$(release_dir "$commit")
+    export HTABLE_RELEASE_1_3
+}
+
+# What a write costs depends on the WAL, so these run on the cluster, with HDFS.
 bench_writes() {
     with_lock cluster_up_locked
     eval "$(cluster_show_env)"
+    if [ "$1" = --release-writes ]; then bench_release; fi
     say "the servers stay up; ./sandbox down --all stops them"
-    exec "$ROOT/bench/writes" "$@"
+    exec "$ROOT/bench/${1#--}" "${@:2}"
 }
 
 extension_alone() {
