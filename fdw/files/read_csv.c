@@ -174,6 +174,13 @@ is_blank_line(const CsvReader *reader, rc_bytes line)
 	return line.len == 0;
 }
 
+/* Has a line of what may be Hive's text a field that begins with a quote, and an odd number of quotes? */
+static bool
+opens_quote(rc_bytes line)
+{
+	return count_character((const char *) line.data, line.len, '"') % 2 == 1 && (line.data[0] == '"' || memmem(line.data, line.len, "\x01\"", 2) != NULL);
+}
+
 static bool
 find_record(HtableFileRead *read, CsvReader *reader)
 {
@@ -183,6 +190,7 @@ find_record(HtableFileRead *read, CsvReader *reader)
 	{
 		bool		has_quotes;
 		bool		ended;
+		bool		may_be_csv = reader->options->may_be_hive && reader->unquoted_ends[2] != '\0';
 		Size		len;
 
 		if (htable_text_peek(text, 0) == BYTE_ORDER_MARK[0] && strncmp(text->at, BYTE_ORDER_MARK, 3) == 0)
@@ -204,6 +212,10 @@ find_record(HtableFileRead *read, CsvReader *reader)
 		else
 			read->record = htable_text_take_line(text, len, &ended);
 		reader->is_last = !ended;
+		if (unlikely(may_be_csv && reader->unquoted_ends[2] == '\0') && !read->doubted_quotes && (read->doubted_quotes = opens_quote(read->record)))
+			ereport(WARNING,
+					(errmsg("a quote that may open a field of several lines is read as data"),
+					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, and otherwise quote '\"'.")));
 	} while (is_blank_line(reader, read->record) && !(reader->nfields == 1 && (reader->options->quote[0] == '\0' || reader->options->may_be_hive)));
 	return true;
 }
@@ -470,7 +482,7 @@ count_older_fields(CsvReader *reader)
 		if (is_blank_line(reader, line))
 			continue;
 		n = reader->options->may_be_hive ? count_character((const char *) line.data, line.len, '\x01') + 1 : split_fields(reader, line, NULL, 0);
-		if (n >= reader->nfields || (lines++ > 0 && n != before))
+		if (n >= reader->nfields || (lines++ > 0 && n != before) || (reader->options->may_be_hive && opens_quote(line)))
 			return 0;
 		for (int i = 0; usual_delimiters[i] != '\0'; i++)
 			common &= ~((memchr(line.data, usual_delimiters[i], line.len) == NULL) << i);

@@ -63,13 +63,16 @@ like(told('EXPLAIN SELECT count(t) FROM arrived'), qr/Parallel Foreign Scan/, '.
 # ---- quotes ----
 
 my $hive = q(header 'off', delimiter E'\x01', null '\N');
-check("Hive's text keeps its quotes", 'a.csv', qq(1\x01"Live\n2\x01\\N\n3\x0112"\n4\x01"a"\n), $two, $hive, '1|"Live 2|~ 3|12" 4|"a"');
+check("Hive's text keeps its quotes", 'a.csv', qq(1\x01"Live\n2\x01\\N\n3\x0112"\n4\x01"a"\n), $two, $hive,
+	qr/^1\|"Live 2\|~ 3\|12" 4\|"a" WARNING: a quote that may open/);
+check('... without a warning if no field can span lines', 'a.csv', qq(1\x01"Live" now\n2\x0112"\n3\x01"a\n), $two, $hive, '1|"Live" now 2|12" 3|"a');
 check('... also at the ends of fields', 'a.csv', qq(1\x01"a\x01b"\n2\x01"c\x01d\n), "$two, u text", $hive, '1|"a|b" 2|"c|d');
-check('... and in its last line', 'a.csv', qq(1\x01"a), $two, $hive, '1|"a');
+check('... and in its last line', 'a.csv', qq(1\x01"a), $two, $hive, qr/^1\|"a WARNING: a quote that may open/);
 check('... or warns if they could be those of CSV', 'a.csv', qq(1\x01$_\n), $two, $hive, qr/WARNING: quotes.*quote ''/) for '"a"', '""';
 check('... unless an option decides', 'a.csv', qq(1\x01"a"\n2\x01"5"" disk"\n), $two, "$hive, quote ''", '1|"a" 2|"5"" disk"');
 check("COPY's CSV with Hive's delimiter and NULL loses its quotes", 'a.csv', qq(1\x01"5"" disk"\n2\x01\\N\n3\x01"a\nb"\n4\x01"c\x01d"\n), $two, $hive,
 	'1|5" disk 2|~ 3|a/b 4|c^d', q{SELECT id, translate(t, E'\n\x01', '/^') FROM arrived});
+check('... also if each record has two lines', 'a.csv', qq(1\x01"a\nb"\x01c\n) x 3, "$two, u text", $hive, '3', 'SELECT count(u) FROM arrived');
 check("Hive's text keeps its empty strings", 'a.csv', "a\n\nb\n", 't text', $hive, '3', 'SELECT count(t) FROM arrived');
 check('... and may have escapes', 'a.csv', "1,a\\,b\\\\\n", $two, q(header 'off', quote '', escape '\'), '1|a,b\\');
 check('... and lack an added column', 'd=5/a.csv', "1\x01a\n2\x01b\n", "$two, n int, d int", $hive, qr/^1\|a\|~\|5 2\|b\|~\|5 WARNING.*column "n"/);
