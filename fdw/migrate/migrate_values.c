@@ -70,7 +70,7 @@ cannot_fill(const HtableMigration *migration, AttrNumber attnum, Obstacle obstac
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *relname = RelationGetRelationName(migration->rel);
 
-	if (!migration->may_leave_rows)
+	if (!migration->redeclares && (!migration->may_leave_rows || att->attnotnull))
 		refuse_with_rows(migration, attnum, obstacle);
 	else if (obstacle == OBSTACLE_NULLABLE)
 		ereport(NOTICE,

@@ -59,6 +59,7 @@ for ([ 'GENERATED ALWAYS AS (k * 2) STORED', 'k = k', '2 4' ], [ 'DEFAULT 1', 'x
 	is(value($db, 'SELECT x FROM item ORDER BY k'), $filled, '... and UPDATE fills it');
 	$db->do('ALTER TABLE item DROP x');
 }
+is(trial('ALTER FOREIGN TABLE item ADD x int NOT NULL DEFAULT 3 + 0 * random()'), '0A000', 'a NOT NULL column is not left without values');
 $db->do('ALTER FOREIGN TABLE item DROP n; ALTER FOREIGN TABLE item ADD n int');
 $t->connect->do('ALTER TABLE item ALTER remark TYPE text USING remark::text');
 is(value($db, 'SELECT n, remark, pg_typeof(remark) FROM item WHERE k = 1'), '~ abc text', 'dropped values stay away, and a new session accepts a cast in USING');
