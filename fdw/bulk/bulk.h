@@ -29,7 +29,7 @@ typedef struct HtableBulkRow
 	int			ncells;
 	const rc_cell *nulls;		/* These columns shall have no cell. */
 	int			nnulls;
-	const rc_cell *kept;		/* These columns must have no cell, or one with this value, which means NULL. */
+	const rc_cell *kept;		/* These columns must have no cell, or one that means NULL: the value without its first byte. */
 	int			nkept;
 } HtableBulkRow;
 

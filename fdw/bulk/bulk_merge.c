@@ -65,12 +65,14 @@ emit(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type, int64
 }
 
 void
-htable_bulk_refuse_kept(const HtableLoad *load, rc_bytes family, rc_bytes qualifier)
+htable_bulk_check_kept(const HtableLoad *load, rc_bytes family, const rc_cell *kept, rc_bytes value)
 {
+	if (kept->value.len > 0 && rc_bytes_equal((rc_bytes) {kept->value.data + 1, kept->value.len - 1}, value))
+		return;
 	htable_bulk_refuse(load->table_name,
 					   psprintf("A row would keep its value in \"%s:%s\", which a constraint, policy or generated column needs.",
 								htable_show_bytes((const char *) family.data, family.len),
-								htable_show_bytes((const char *) qualifier.data, qualifier.len)),
+								htable_show_bytes((const char *) kept->qualifier.data, kept->qualifier.len)),
 					   "Name the column, or use UPDATE.");
 }
 
@@ -84,6 +86,7 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 {
 	const HtableBulkChange *last_put = NULL;	/* It has the load's time, and has not been removed. */
 	const HtableBulkChange *blind = NULL;
+	const HtableBulkChange *newest_put = NULL;	/* Of those with their own timestamp, which is `newest`. */
 	int64		newest = -1;
 	int			first = cells->n;
 
@@ -97,8 +100,9 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 		else if (type == HTABLE_BULK_KEPT && has_load_time(change))
 		{
 			if (last_put != NULL || newest >= 0)
-				htable_bulk_refuse_kept(load, *(rc_bytes *) list_nth(load->families, change->family), change->cell.qualifier);
-			if (blind == NULL)
+				htable_bulk_check_kept(load, *(rc_bytes *) list_nth(load->families, change->family), &change->cell,
+									   (last_put != NULL ? last_put : newest_put)->cell.value);
+			if (blind == NULL && last_put == NULL)
 				emit(cells, change, type, timestamp);
 		}
 		else if (has_load_time(change))
@@ -114,6 +118,7 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 			if (type == RC_CELL_PUT && blind != NULL && timestamp <= column->now)
 				htable_bulk_refuse(load->table_name, "A row without a timestamp sets a column to NULL, and a later row of that key writes it at an earlier time.",
 								   "Give all rows a timestamp, or none.");
+			newest_put = type == RC_CELL_PUT && timestamp >= newest ? change : newest_put;
 			newest = type == RC_CELL_PUT ? Max(newest, timestamp) : newest;
 			emit(cells, change, type, timestamp);
 			if (type == HTABLE_BULK_TIMED_NULL && timestamp > 0)
@@ -129,11 +134,12 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 		emit(cells, last_put, RC_CELL_PUT, column->now);
 }
 
-/* A NULL becomes a marker if a Put of its time came before it.  These are the cells of one time. */
+/* A NULL becomes a marker if a Put of its time came before it.  These are the cells of one time, with the latest Put first. */
 static void
 resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
 {
 	int			first_put = INT_MAX;
+	const HtableBulkChange *put = cells;	/* The last one before a kept column. */
 
 	for (int i = 0; i < n; i++)
 	{
@@ -143,7 +149,11 @@ resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
 	for (int i = 0; i < n; i++)
 	{
 		if (cells[i].cell.type == HTABLE_BULK_KEPT && cells[i].order > first_put)
-			htable_bulk_refuse_kept(load, *(rc_bytes *) list_nth(load->families, cells[i].family), cells[i].cell.qualifier);
+		{
+			while (put->cell.type != RC_CELL_PUT || put->order > cells[i].order)
+				put++;
+			htable_bulk_check_kept(load, *(rc_bytes *) list_nth(load->families, cells[i].family), &cells[i].cell, put->cell.value);
+		}
 		if (cells[i].cell.type < RC_CELL_PUT && cells[i].order > first_put)
 			cells[i].cell.type = cells[i].cell.type == HTABLE_BULK_TIMED_NULL ? RC_CELL_DELETE_COLUMN : RC_CELL_DELETE;
 	}

@@ -75,8 +75,8 @@ extern void htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes);
 
 /* ---- bulk_merge.c ---- */
 
-/* Raises 0A000 for a kept column that has a value. */
-extern void htable_bulk_refuse_kept(const HtableLoad *load, rc_bytes family, rc_bytes qualifier);
+/* Raises 0A000 unless this value of a kept column means NULL. */
+extern void htable_bulk_check_kept(const HtableLoad *load, rc_bytes family, const rc_cell *kept, rc_bytes value);
 
 /*
  * Turns all changes of one row into the cells of its files, by family and in HBase's order.  Kept columns and timed

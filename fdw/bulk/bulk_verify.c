@@ -73,9 +73,10 @@ take_row(void *ctx, const rc_row *row)
 		const Expected *tied = bsearch(&found, batch->cells, batch->n, sizeof(Expected), compare_cells);
 		const Expected *kept = tied != NULL && tied->cell.type == HTABLE_BULK_KEPT ? tied :
 			bsearch(&column, batch->cells, batch->n, sizeof(Expected), compare_cells);
+		bool		is_newest = i == 0 || htable_name_compare(found.cell.family, found.cell.qualifier, row->cells[i - 1].family, row->cells[i - 1].qualifier) != 0;
 
-		if (kept != NULL && (kept->cell.value.len == 0 || !rc_bytes_equal(kept->cell.value, found.cell.value)))
-			htable_bulk_refuse_kept(load, kept->cell.family, kept->cell.qualifier);
+		if (kept != NULL && (kept == tied || is_newest))
+			htable_bulk_check_kept(load, kept->cell.family, &kept->cell, found.cell.value);
 		if (tied == NULL || tied == kept || (batch->is_loaded && rc_bytes_equal(tied->cell.value, found.cell.value)))
 			continue;
 		found.cell.type = RC_CELL_DELETE_COLUMN;

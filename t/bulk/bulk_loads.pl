@@ -216,6 +216,29 @@ for my $mode (qw(through transaction bulk))
 	$db->do(q{SET LOCAL htable_fdw.write_mode = through; INSERT INTO omits VALUES ('full', 1, '{"x": "y"}')});
 	is(join(' ', map { attempt("INSERT INTO omits (k, a) VALUES ('$_', 0)") } qw(new full)), 'ok 0A000', "$mode: an omitted map must have no member");
 
+	for my $null ('', 'none')
+	{
+		declare_omits($mode, qq{a int, b int OPTIONS ("null" '$null'), CHECK (a <= b)});
+		is(attempt($without) . attempt($omitting) . attempt("BEGIN; $without $omitting COMMIT"), 'okokok', "$mode: a cell '$null' that means NULL may be omitted");
+	}
+
+	declare_omits($mode, "$at, a int, b int, CHECK (a <= b)");
+	$db->do("INSERT INTO omits $_") for "(k, at, a) VALUES ('k', 1000, 9)", "VALUES ('k', 500, 1, 2)";
+	is(value('SELECT a, b FROM omits'), '9 ~', "$mode: an older row that arrives later does not fill an omitted column");
+
+	for ($mode ne 'transaction' ? () : ([ "$at, a int, b int, CHECK (a <= b)", "(k, at, a) VALUES ('k', 1000, 9)", "(k, a, b) VALUES ('k', 1, 2)" ],
+		[ 'a int, b int, CHECK (a <= b)', "(k, a) VALUES ('k', 9)", "VALUES ('k', 1, 2)", "row_marker 'cf:_', row_ttl '3600'" ],
+		[ "a int, m jsonb OPTIONS (column 'm:'), CHECK (m IS NULL OR a > 0)", "(k, a) VALUES ('k', 0)", q{VALUES ('k', 1, '{"x": "y"}')} ]))
+	{
+		my ($definition, $ours, $theirs, $options) = @$_;
+		my $rival = $t->connect;
+		declare_omits($mode, $definition, $options);
+		$db->do("BEGIN; INSERT INTO omits $ours");
+		$rival->do("INSERT INTO omits $theirs");
+		is(attempt('COMMIT') . attempt("INSERT INTO omits $ours" =~ s/'k'/'new'/r), '40001ok', "COMMIT verifies the omitted column of $definition");
+		$rival->disconnect;
+	}
+
 	declare_omits($mode, "$at, a int, b int, CHECK (a <= b)", "shape 'versions'");
 	$db->do("INSERT INTO omits VALUES ('k', 5, 1, 2)");
 	is(join(' ', map { attempt("BEGIN; INSERT INTO omits VALUES ('k', 7, 1, 2); INSERT INTO omits (k, at, a) VALUES ('k', $_, 9); COMMIT") } 4 .. 7), 'ok 0A000 ok 0A000',
