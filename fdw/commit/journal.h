@@ -13,6 +13,8 @@
 
 /* ---- journal_files.c ---- */
 
+#define HTABLE_JOURNAL_DIRECTORY	"htable_journal"
+
 typedef struct HtableJournalSlot
 {
 	int			fd;				/* The open and locked file, or -1. */

@@ -24,7 +24,7 @@
 #include "utils/builtins.h"
 #include "utils/xid8.h"
 
-#define DIRECTORY		"htable_journal"
+#define DIRECTORY		HTABLE_JOURNAL_DIRECTORY
 #define SLOT			PG_TEMP_FILE_PREFIX ".slot."
 #define INCOMPLETE		PG_TEMP_FILE_PREFIX ".incomplete."
 #define FINISHED		PG_TEMP_FILE_PREFIX ".finished."

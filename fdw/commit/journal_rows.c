@@ -439,22 +439,49 @@ check_moved_rows(List *rows)
 	return without_moved_rows(list_copy(rows), moved);
 }
 
-/* Returns a bit for each outcome of the rows that are only locked, or of the others. */
-static int
-outcomes_of(const List *rows, bool of_locked)
+/*
+ * Does the row show that the COMMIT has changed something?  A change without effect looks written from the beginning,
+ * and a later DELETE leaves the very markers that the COMMIT would have written.
+ */
+static bool
+shows_effect(const HtableJournalRow *row)
 {
-	int			outcomes = 0;
-	const ListCell *lc;
+	bool		was_acknowledged = *row->progress == RC_JOURNAL_WRITTEN && !row->was_looked_up;
+	bool		has_effect = htable_journal_is_range(&row->item) || row->recorded.nversions > 0 ||
+		(was_acknowledged && row->recorded.ncells == 0 && row->replaced.ncells > 0);
 
-	foreach(lc, rows)
+	for (size_t i = 0; i < row->recorded.ncells; i++)
 	{
-		const HtableJournalRow *row = lfirst(lc);
+		const rc_net_cell *cell = &row->recorded.cells[i];
+		int64		before = replaced_time(row, cell->family, cell->qualifier);
 
-		/* A range that is not written cannot be finished. */
-		if ((*row->progress == RC_JOURNAL_LOCKED) == of_locked)
-			outcomes |= 1 << (htable_journal_is_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN ? RC_JOURNAL_SUPERSEDED : row->outcome);
+		has_effect |= cell->value.data != NULL ? cell->timestamp < 0 || cell->timestamp > before : was_acknowledged && before >= 0;
 	}
-	return outcomes;
+	return has_effect && row->outcome == RC_JOURNAL_WRITTEN;
+}
+
+/* Is the row one that cannot be written any more?  Nor can a range that is not written. */
+static bool
+is_lost(const HtableJournalRow *row)
+{
+	return row->outcome == RC_JOURNAL_SUPERSEDED || (htable_journal_is_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN);
+}
+
+static bool
+is_lost_lock(const HtableJournalRow *row)
+{
+	return *row->progress == RC_JOURNAL_LOCKED && is_lost(row);
+}
+
+static bool
+any_row(const List *rows, bool (*test) (const HtableJournalRow *))
+{
+	for (int i = 0; i < list_length(rows); i++)
+	{
+		if (test(list_nth(rows, i)))
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -464,13 +491,9 @@ outcomes_of(const List *rows, bool of_locked)
 void
 htable_journal_finish(HtableKeptEntry *kept, List *rows)
 {
-	const int	written = 1 << RC_JOURNAL_WRITTEN;
-	const int	changed = 1 << RC_JOURNAL_SUPERSEDED;
-	Visit		check = {kept, false, ERROR};
-
 	if (!htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN))
-		visit_tables(rows, 1 << RC_JOURNAL_LOCKED | (outcomes_of(rows, false) & written ? 0 : UNFINISHED), check);
-	if (outcomes_of(rows, true) & changed || (outcomes_of(rows, false) & (written | changed)) == changed)
+		visit_tables(rows, 1 << RC_JOURNAL_LOCKED | (any_row(rows, shows_effect) ? 0 : UNFINISHED), (Visit) {kept, false, ERROR});
+	if (any_row(rows, is_lost_lock) || (any_row(rows, is_lost) && !any_row(rows, shows_effect)))
 		visit_tables(rows, UNFINISHED, (Visit) {.elevel = ERROR});
 	else
 		visit_tables(check_moved_rows(rows), UNFINISHED, (Visit) {kept, true, ERROR});

@@ -7,6 +7,8 @@
  */
 #include "commit_parts.h"
 
+#include <sys/stat.h>
+
 #include "miscadmin.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
@@ -20,9 +22,9 @@ typedef struct DueTable
 	char		name[FLEXIBLE_ARRAY_MEMBER];
 } DueTable;
 
-/* A crash ends all backends, so each lists the entries only once.  The list is in TopMemoryContext. */
+/* The list is in TopMemoryContext, and is made anew when the journal's directory has another modification time. */
 static List *due_tables = NIL;
-static bool has_listed = false;
+static struct timespec listed_at;
 
 /* A write that waits for the lookup of an entry. */
 typedef struct Write
@@ -122,14 +124,22 @@ htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
 {
 	Write		write = {serverid, userid, table_name};
 	int64	   *ids;
+	struct stat directory;
 	ListCell   *lc;
 
-	for (int n = has_listed ? 0 : htable_journal_list(LOG_SERVER_ONLY, &ids); n-- > 0;)
+	if (stat(HTABLE_JOURNAL_DIRECTORY, &directory) != 0)
+		return;
+	if (directory.st_mtim.tv_sec != listed_at.tv_sec || directory.st_mtim.tv_nsec != listed_at.tv_nsec)
 	{
-		write.id = ids[n];
-		attempt(note_tables, &write);
+		list_free_deep(due_tables);
+		due_tables = NIL;
+		for (int n = htable_journal_list(LOG_SERVER_ONLY, &ids); n-- > 0;)
+		{
+			write.id = ids[n];
+			attempt(note_tables, &write);
+		}
+		listed_at = directory.st_mtim;
 	}
-	has_listed = true;
 	foreach(lc, due_tables)
 	{
 		DueTable   *due = lfirst(lc);

@@ -219,6 +219,19 @@ for ([ 'a statement', sub { $pg->run(q{UPDATE seen SET n = 7 WHERE k = 'b'}) } ]
 	is(rows('finish') . items(), 'a not written, b changed since(a,1,old) (b,7,old)', "a transaction of which nothing is written stays so after $_->[0] has changed a row");
 }
 
+$pg->run("CREATE FOREIGN TABLE bare ($columns, ts bigint OPTIONS (column ':timestamp')) SERVER gated OPTIONS (table_name '$hbase{item}', family 'cf', insert_mode 'upsert')");
+for ([ q{UPDATE bare SET v = NULL WHERE k = 'c'}, \&kill_backend ], [ q{INSERT INTO bare (k, n, ts) VALUES ('c', 1, 5)}, \&kill_backend ],
+	[ q{DELETE FROM item WHERE k = 'c'}, \&terminate, q{DELETE FROM seen WHERE k = 'c';} ])
+{
+	my ($change, $end, $later) = @$_;
+	begin_with(qw(a b));
+	$t->htool("flush\t$hbase{item}", "compact\t$hbase{item}", put($hbase{item}, 'c', 'cf', 'n', 1, 5));
+	cut("UPDATE item SET n = n + 1 WHERE k < 'c'; $change", $end, when => $is_recorded);
+	$pg->run(($later // '') . q{UPDATE seen SET n = 7 WHERE k = 'b'});
+	like(rows('finish') . items(), qr/^a not written, b changed since.*\(a,1,old\)/, "... also if a row looks written: $change");
+}
+is(rows('rows', 'acknowledged::text'), 'false, false, false', 'a session that has written before stores the outcomes of a terminated one');
+
 # The cell stands for an RPC that HBase was still applying during the lookup.
 begin_with(qw(a b));
 cut(q{UPDATE item SET n = n + 1}, \&kill_backend);
