@@ -226,6 +226,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	action.mutations = mutations;
 	htable_apply_phoenix_form(apply, row, &action, mutations);
 	form.guarded = needs_guard(apply, row, &action, now);
+	form.tests_scopes = row->contended && row->net.nscopes > 0;
 	form.put_at = form.guarded ? time_on_hot_row(apply, row, &action) : 0;
 	form.copies_time = may_copy_time(apply, row, &action, now);
 	/* A guard that accepts the action's own timestamp would let a second attempt undo a later write of that timestamp. */

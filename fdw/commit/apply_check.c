@@ -568,13 +568,13 @@ take_references(void *rows, int place, const rc_row *found)
 
 /*
  * A guard could lose against a busy writer for ever, although the change's conditions hold.  If the lookup finds no
- * row changed, it loses against cells that the user cannot see, and those must not be deleted or left behind.
+ * row changed, it loses against cells that the user cannot see, and those must not be deleted.
  */
 static bool
 gives_guard_up(const HtableApply *apply, const HtableRowChange *row)
 {
 	return row->refusals >= GUARDED_TRIES && !row->unguarded && row->stamped_at == 0 &&
-		(apply->saw_change || (!rc_netrow_has_any_family(&row->net.emptied) && row->net.nscopes == 0));
+		(apply->saw_change || !rc_netrow_has_any_family(&row->net.emptied));
 }
 
 void

@@ -81,6 +81,7 @@ typedef struct HtableConditionForm
 {
 	const rc_row *stored;		/* What was read of the row. */
 	bool		guarded;
+	bool		tests_scopes;	/* Without a guard, the parts that were read completely must still have no new column. */
 	int64		put_at;			/* Timestamp of the puts, up to which a guard accepts new cells; 0 accepts none. */
 	bool		copies_time;	/* checkAndMutate may give the puts the timestamp of the first cell that passes the condition. */
 	const rc_net_name *sentinel;	/* As in HtableWriter, or NULL. */

@@ -214,7 +214,7 @@ add_one_time(List *filters, const HtableGuard *guard, const HtableCompared *colu
 static rc_condition
 condition_of_present(const rc_netrow *net, const HtableConditionForm *form, int64 since)
 {
-	HtableGuard guard = form->guarded ? htable_guard_make(net, form, since) : (HtableGuard) {NIL, NIL};
+	HtableGuard guard = form->guarded || form->tests_scopes ? htable_guard_make(net, form, since) : (HtableGuard) {NIL, NIL};
 	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * Max(net->ncompared, 1), MCXT_ALLOC_HUGE);
 	int			n = choose_columns(net, since, form->guarded, columns);
 	const rc_net_families *unproven = NULL;

@@ -214,12 +214,14 @@ htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 s
 	{
 		Family		family = find_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
 		bool		in_scope = has_scope_in(net, family.name);
+		bool		names_columns = in_scope && family.nstored > 0 && family.nstored <= HTABLE_GUARDED_COLUMNS;
+		bool		as_whole = in_scope || rc_netrow_has_family(&net->emptied, family.name) || family.nwritten > HTABLE_GUARDED_COLUMNS;
 
-		if (in_scope || rc_netrow_has_family(&net->emptied, family.name) || family.nwritten > HTABLE_GUARDED_COLUMNS)
+		if (form->guarded ? as_whole : in_scope && !names_columns)
 			guard.filters = lappend(guard.filters, guard_family(&family));
-		else if (family.nwritten > 0)
+		else if (form->guarded && family.nwritten > 0)
 			guard_columns(&guard, &family, since, form->put_at);
-		if (in_scope && family.nstored > 0 && family.nstored <= HTABLE_GUARDED_COLUMNS)
+		if (names_columns)
 			guard.filters = lappend(guard.filters, forbid_new_columns(&family));
 	}
 	if (net->emptied.all && names != NIL)

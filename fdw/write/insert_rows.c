@@ -100,14 +100,11 @@ htable_insert_change(HtableModify *modify, int place, const HtableRowState *stat
 	HtableRowChange change = {row->key,.state = *state,.number = place};
 	rc_net_compared *sentinel;
 
+	/* COMMIT verifies the NULLs that an upsert has assumed. */
+	if (modify->mode == HTABLE_WRITE_TRANSACTION && row->assumed != NULL)
+		change.net = *row->assumed;
 	change.net.exact = insert->once || (insert->stamps && !row->has_own_time);
 	htable_net_make(insert->encoder, row, state->visible.cells, insert->upsert ? (int) state->visible.ncells : 0, &change.net);
-	/* COMMIT verifies the NULLs that an upsert has assumed, unless timestamps decide which cells count. */
-	if (modify->mode == HTABLE_WRITE_TRANSACTION && !row->has_own_time && mapping->row_ttl == 0)
-	{
-		change.net.compared = row->compared;
-		change.net.ncompared = row->ncompared;
-	}
 	if (insert->upsert)
 		return change;
 	/* The only cells that an inserted row can meet are those of one that has ended by row_ttl. */

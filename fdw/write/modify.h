@@ -38,8 +38,7 @@ typedef struct HtableRow
 	int64		ttl;			/* This is in ms; 0 means no limit. */
 	uint64		replaced;		/* With bit n, the encoder's map n shows no other cells afterwards. */
 	Bitmapset  *assumed_nulls;	/* Columns that an upsert keeps, and that a constraint or generated column took for NULL. */
-	HtableCompared *compared;	/* Their cells as they were read. */
-	size_t		ncompared;
+	rc_netrow  *assumed;		/* The conditions that they are NULL, once the row has been read. */
 	int			first_cell;		/* This counts until the rows are fixed. */
 	int		   *order;			/* htable_row_find sorts the places of the cells by column here, when it first needs them. */
 } HtableRow;

@@ -4,9 +4,11 @@
  *
  * An upsert keeps the cell of a column that the statement does not name, unless a default or a trigger gives it
  * a value.  PostgreSQL sees NULL there, so what is computed from such a column is right only if the stored row is
- * NULL there too, as a new row is.
+ * NULL there too, as a new row is.  A row with a timestamp also writes that NULL, or the value of an older row
+ * that arrives later would show through.
  */
 #include "insert_common.h"
+#include "fdw/source/row_marks.h"
 
 #include "access/sysattr.h"
 #include "executor/executor.h"
@@ -148,11 +150,13 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 {
 	const HtableColumn *time = modify->mapping->timestamp;
 	Bitmapset  *assumed = NULL;
+	bool		is_timed;
 	ListCell   *lc;
 
 	slot_getallattrs(slot);
+	is_timed = time != NULL && !slot->tts_isnull[time->attnum - 1];
 	/* A version without a timestamp is a new one. */
-	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && (time == NULL || slot->tts_isnull[time->attnum - 1]))
+	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && !is_timed)
 		return NULL;
 	foreach(lc, modify->insert->column_groups)
 	{
@@ -169,6 +173,11 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 			modify->insert->reads_kept |= modify->mode != HTABLE_WRITE_BULK || modify->mapping->columns[attnum - 1]->kind == HTABLE_COLUMN_MAP;
 		}
 		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
+	}
+	foreach(lc, modify->mapping->options->shape == HTABLE_SHAPE_ROW ? modify->insert->column_groups : NIL)
+	{
+		for (int attnum = -1; (attnum = bms_next_member(((ColumnGroup *) lfirst(lc))->unnamed, attnum)) >= 0;)
+			htable_encoder_set_cleared(modify->insert->encoder, attnum, is_timed && bms_is_member(attnum, assumed));
 	}
 	return assumed;
 }
@@ -187,21 +196,24 @@ htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, cons
 void
 htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_row *stored)
 {
-	row->compared = palloc(sizeof(HtableCompared) * bms_num_members(row->assumed_nulls));
+	int64		since = modify->mapping->row_ttl > 0 ? Max(htable_row_now(PG_INT64_MAX) - modify->mapping->row_ttl, 0) : 0;
+	HtableCompared *compared = palloc(sizeof(HtableCompared) * bms_num_members(row->assumed_nulls));
+	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * bms_num_members(row->assumed_nulls));
+	rc_netrow  *assumed = row->assumed = palloc(sizeof(rc_netrow));
+
+	*assumed = (rc_netrow) {.compared = compared,.scopes = scopes};
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{
 		const HtableColumn *column = modify->mapping->columns[attnum - 1];
 		const rc_cell *cell = rc_net_find_stored(stored, column->family, column->qualifier);
 
-		for (size_t i = 0; column->kind == HTABLE_COLUMN_MAP && i < stored->ncells; i++)
-		{
-			if (rc_bytes_equal(stored->cells[i].family, column->family) && htable_map_has(column, stored->cells[i].qualifier))
-				htable_upsert_refuse_kept(modify, row, column);
-		}
-		if (cell != NULL && !htable_codec_is_null(column->codec, cell->value))
+		if (column->kind == HTABLE_COLUMN_MAP)
+			scopes[assumed->nscopes++] = htable_map_scope(column, stored->cells, (int) stored->ncells, since);
+		else
+			compared[assumed->ncompared++] = (HtableCompared) {column->family, column->qualifier, cell != NULL ? cell->value : (rc_bytes) {NULL, 0}, since};
+		if (column->kind == HTABLE_COLUMN_MAP ? scopes[assumed->nscopes - 1].nknown > 0 : cell != NULL && !htable_codec_is_null(column->codec, cell->value))
 			htable_upsert_refuse_kept(modify, row, column);
-		row->compared[row->ncompared++] = (HtableCompared) {column->family, column->qualifier, cell != NULL ? cell->value : (rc_bytes) {NULL, 0}};
 	}
-	qsort(row->compared, row->ncompared, sizeof(HtableCompared), htable_compared_compare);
-	row->ncompared = qunique(row->compared, row->ncompared, sizeof(HtableCompared), htable_compared_compare);
+	qsort(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
+	assumed->ncompared = qunique(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
 }

@@ -101,7 +101,8 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 {
 	rc_net_cell *cells = net_take(host, before->ncells + change->ncells, sizeof(rc_net_cell));
 	int64_t		time = shown_time(change);
-	bool		is_blind = !change->exact && !rc_netrow_has_conditions(change) && !rc_netrow_has_any_family(&change->emptied);
+	bool		knows_row = change->nexists > 0 || rc_netrow_has_any_family(&change->absent);
+	bool		is_upsert = !change->exact && !knows_row && !rc_netrow_has_any_family(&change->emptied);
 	size_t		i = 0;
 	size_t		j = 0;
 
@@ -122,12 +123,11 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		i += cmp <= 0;
 		j += cmp >= 0;
 		after->exact |= must_cover;
-		if (cmp > 0 || (cmp == 0 && (rc_netrow_has_conditions(change) || rc_netrow_has_family(&change->emptied, old->family) ||
-									 !prevails(old, new))))
+		if (cmp > 0 || (cmp == 0 && (knows_row || rc_netrow_has_family(&change->emptied, old->family) || !prevails(old, new))))
 		{
 			cells[after->ncells] = *new;
 			must_cover |= cmp == 0 && old->shown != RC_MAY_BE_HIDDEN;
-			if (is_blind && new->timestamp >= 0 && !must_cover && !rc_netrow_has_family(&before->emptied, new->family))
+			if (is_upsert && new->timestamp >= 0 && !must_cover && !rc_netrow_has_family(&before->emptied, new->family))
 				cells[after->ncells].shown = RC_MAY_BE_HIDDEN;
 			after->ncells++;
 		}

@@ -49,7 +49,7 @@ for my $kind (qw(plain atomic))
 		[ 't', "$columns, $time", 'gated', "row_marker 'cf:_', write_mode 'transaction'" ],
 		[ 'through', "$columns, $time", 'gated', "row_marker 'cf:_'" ],
 		[ 'seen', $columns, 'hbase', "row_marker 'cf:_'" ],
-		[ 'stream', "$key, $time, other text, n int, a text", 'hbase', "row_marker 'cf:_', insert_mode 'upsert'" ],
+		[ 'stream', "$key, $time, other text, m9 text, n int, a text", 'hbase', "row_marker 'cf:_', insert_mode 'upsert'" ],
 		[ 'history', "$key, $time, n int, a text, b text", 'hbase', "shape 'versions'" ];
 
 	my $neighbor = q{SELECT pg_sleep(0.002); INSERT INTO stream (k, other) VALUES ('@', random())};
@@ -62,6 +62,7 @@ for my $kind (qw(plain atomic))
 		[ q{UPDATE t SET b = 'new' WHERE k = '@' RETURNING at}, 9, "1,old,new,$map" ],
 		[ q{UPDATE t SET m = '{"m2": "new"}' WHERE k = '@'}, 9, '1,old,NULL,{"m2": "new"}' ],
 		[ q{DELETE FROM t WHERE k = '@'}, 9 ],
+		[ q{DELETE FROM t WHERE k = '@' RETURNING m}, 9 ],
 		[ q{DELETE FROM t WHERE k = '@'; INSERT INTO t (k, n) VALUES ('@', 5)}, 9, '5,NULL,NULL,NULL' ])
 	{
 		my ($sql, $most_attempts, $row) = @$_;
@@ -69,6 +70,16 @@ for my $kind (qw(plain atomic))
 		is($state . $rows =~ s/\{\}/NULL/gr, join('; ', '0,old,NULL,NULL', $row // ()), "$kind table: a writer of another column does not fail $sql");
 		ok($attempts >= 1 && $attempts <= $most_attempts, "... which takes at most $most_attempts attempts") or diag $attempts;
 		is(versions($hot, 'b'), 'new', '... and stores its value once') if $sql =~ /SET b/;
+	}
+
+	# The neighbor rewrites a value, and adds a member to the map when COMMIT has given up on timestamps.
+	for my $sql (q{UPDATE t SET k = k || '+' WHERE k = '@'}, q[DELETE FROM t WHERE k = '@' AND m <> '{}'])
+	{
+		$other->do('CREATE TEMP SEQUENCE attempt');
+		my ($state, undef, $rows) = disturbed($sql, q{SELECT pg_sleep(0.002); INSERT INTO stream (k, n) VALUES ('@', 1);
+			INSERT INTO stream (k, m9) SELECT '@', 'theirs' WHERE nextval('attempt') = 9});
+		like("$state $rows", qr/^4000[13] .*"m9": "theirs"/, "$kind table: a new column is never lost by $sql");
+		$other->do('DROP SEQUENCE attempt');
 	}
 	is((disturbed("$first; UPDATE t SET n = n + 1 WHERE k = '\@'", q{INSERT INTO stream (k, n) VALUES ('@', 7)}))[0], '40003',
 		"$kind table: a writer of a column that was read is still a conflict");

@@ -9,7 +9,7 @@ use HTableMirror;
 sub server
 {
 	my ($release) = @_;
-	my $pg = HTableMirror->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off');
+	my $pg = HTableMirror->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off', client_min_messages => 'error');
 	my $library = 'htable_fdw';
 	if ($release)
 	{
