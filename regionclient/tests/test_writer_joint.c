@@ -132,9 +132,11 @@ goes_by_regions(void)
 	begin_wide(4, RC_JOIN_ATOMICALLY);
 	actions[2].nmutations = actions[3].nmutations = 0;
 	add_all();
-	ok(rc_writer_push(writer, &err) == RC_OK, "calls are sent without waiting for their answers");
-	write_take(&w, writer);
-	ok(w.stats.in_flight == 6 && w.stats.rpcs == 3, "... to all regions at a time, but for one where nothing is to be changed");
+	server.interrupt_every = 2;
+	while (w.stats.in_flight == 0 && rc_writer_flush(writer, &err) == RC_INTERRUPTED)
+		write_take(&w, writer);
+	server.interrupt_every = 0;
+	ok(w.stats.in_flight == 6 && w.stats.rpcs == 3, "calls go to all regions at a time, but for one where nothing is to be changed");
 	write_flush(&w, writer);
 	ok(w.outcomes[RC_APPLIED] == ROWS && there() == 6, "... and a flush takes the answers");
 	end();
