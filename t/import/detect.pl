@@ -81,9 +81,11 @@ is(value("SELECT count(*), count(*) FILTER (WHERE description ~ 'secret|2024|170
 my ($parts) = $notice =~ /in its place:(.*NOT NULL)/s;
 said("CREATE FOREIGN TABLE parts ($parts, quantity int) SERVER hbase OPTIONS (table_name '$typed', family 'cf')");
 is(value(q{SELECT quantity FROM parts WHERE key1 = 'u7' AND key2 = date '2024-01-08'}), 7, 'the proposed key parts work');
+said("ALTER FOREIGN TABLE $typed RENAME TO detected");
 imported($typed, "types 'guess'");
 $t->htool(cell($typed, 'u1#20240108', 'cf:quantity', '02134'));
-like(said("SELECT quantity FROM $typed"), qr/^22P02/, 'a leading zero outside the sample is not lost');
+like(said('SELECT quantity FROM detected'), qr/^22P02/, 'a leading zero outside the sample is not lost');
+is(value("SELECT count(*) FROM $typed WHERE quantity = 2134"), 1, '... and a guessed integer is found in any spelling');
 
 # ---- hints ----
 
