@@ -283,8 +283,10 @@ lock_and_check(HtableApply *apply, List *rows)
 
 	foreach(lc, rows)
 	{
-		const HtableRowChange *row = lfirst(lc);
+		HtableRowChange *row = lfirst(lc);
 
+		/* An earlier lookup may have left a shorter change, whose memory is gone. */
+		row->net = ((HtableJournalRow *) lfirst(lc))->recorded;
 		htable_apply_check_times(apply, &row->net);
 		htable_rowlock_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
 	}
