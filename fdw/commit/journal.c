@@ -33,8 +33,8 @@ static HtableJournalSlot slot = {.fd = -1};
 
 /* ---- items ---- */
 
-static uint32
-cluster_of(const HtableConnection *connection)
+uint32
+htable_journal_cluster(const HtableConnection *connection)
 {
 	const HtableServerOptions *options = htable_session_options(connection);
 	const char *cluster = options->quorum != NULL ? options->quorum : options->bootstrap;
@@ -51,7 +51,7 @@ cluster_of(const HtableConnection *connection)
 rc_journal_item
 htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name, const HtableWriter *writer)
 {
-	return (rc_journal_item) {serverid, cluster_of(connection), writer->userid, writer->relid, writer->durability, htable_text_bytes(table_name)};
+	return (rc_journal_item) {serverid, htable_journal_cluster(connection), writer->userid, writer->relid, writer->durability, htable_text_bytes(table_name)};
 }
 
 int

@@ -64,6 +64,9 @@ extern void htable_journal_remove(const HtableKeptEntry *kept);
 
 /* ---- journal.c: the entry of the running COMMIT ---- */
 
+/* Returns the checksum by which items name the cluster of a connection. */
+extern uint32 htable_journal_cluster(const HtableConnection *connection);
+
 /* Returns an item that says where and as whom rows are written. */
 extern rc_journal_item htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name,
 											 const HtableWriter *writer);

@@ -334,7 +334,7 @@ visit_table(void *arg)
 	if (SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(item->server)) &&
 		SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) && htable_session_can_connect(item->server, item->user))
 		connection = htable_session_hold(htable_session_acquire(item->server, item->user));
-	if (connection == NULL || htable_journal_target(connection, item->server, table_name, &(HtableWriter) {item->user}).cluster != item->cluster)
+	if (connection == NULL || htable_journal_cluster(connection) != item->cluster)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot reach HBase table \"%s\" as the incomplete commit did", htable_host_text(table_name)),
@@ -368,8 +368,12 @@ try_table(Visit *visit)
 	ErrorData  *error;
 
 	if (visit->elevel == ERROR)
+	{
 		(void) visit_table(visit);
-	if (visit->elevel == ERROR || (error = htable_attempt(visit_table, visit, true)) == NULL)
+		return;
+	}
+	error = htable_attempt(visit_table, visit, true);
+	if (error == NULL)
 		return;
 	error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : visit->elevel;
 	ThrowErrorData(error);

@@ -31,7 +31,6 @@ typedef struct Write
 {
 	Oid			serverid;
 	Oid			userid;
-	const char *table_name;
 	int64		id;
 } Write;
 
@@ -66,13 +65,15 @@ store_outcomes(void *arg)
 {
 	const Write *write = arg;
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(write->serverid, write->userid));
-	uint32		cluster = htable_journal_target(connection, write->serverid, write->table_name, &(HtableWriter) {write->userid}).cluster;
+	uint32		cluster = htable_journal_cluster(connection);
 	HtableKeptEntry *kept = htable_journal_read(write->id, true);
 	List	   *unknown = NIL;
 	bool		has_all = true;
 	ListCell   *lc;
 
-	foreach(lc, kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ? htable_journal_rows(kept) : NIL)
+	if (kept == NULL || kept->entry.lookup != RC_JOURNAL_LOOKUP_DUE)
+		return false;
+	foreach(lc, htable_journal_rows(kept))
 	{
 		HtableJournalRow *row = lfirst(lc);
 		rc_journal_item *item = &row->item;
@@ -96,11 +97,8 @@ store_outcomes(void *arg)
 		if (row->outcome != RC_JOURNAL_SUPERSEDED)
 			*row->progress = row->outcome;
 	}
-	if (kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE)
-	{
-		kept->entry.lookup = has_all ? RC_JOURNAL_LOOKUP_DONE : RC_JOURNAL_LOOKUP_DUE;
-		htable_journal_update(kept);
-	}
+	kept->entry.lookup = has_all ? RC_JOURNAL_LOOKUP_DONE : RC_JOURNAL_LOOKUP_DUE;
+	htable_journal_update(kept);
 	/* The rollback of the subtransaction releases the entry's lock. */
 	return false;
 }
@@ -122,7 +120,7 @@ attempt(bool (*step) (void *), Write *write)
 void
 htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
 {
-	Write		write = {serverid, userid, table_name};
+	Write		write = {serverid, userid};
 	int64	   *ids;
 	struct stat directory;
 	ListCell   *lc;
@@ -220,7 +218,7 @@ supersede(const rc_journal_item *emptied, rc_bytes family)
 void
 htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what)
 {
-	rc_journal_item emptied = htable_journal_target(connection, InvalidOid, table_name, &(HtableWriter) {InvalidOid});
+	rc_journal_item emptied = {.cluster = htable_journal_cluster(connection),.table = htable_text_bytes(table_name)};
 	List	   *volatile originals;
 
 	if (change->removes_rows)
