@@ -121,17 +121,20 @@ htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *delet
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{
 		const HtableColumn *column = modify->mapping->columns[attnum - 1];
-		StringInfoData form;
+		rc_bytes	value = htable_text_bytes("");
 
 		if (column->kind != HTABLE_COLUMN_CELL)
 			continue;
-		initStringInfo(&form);
 		if (column->codec->null_form.data != NULL)
 		{
+			StringInfoData form;
+
+			initStringInfo(&form);
 			appendStringInfoChar(&form, '=');
 			appendBinaryStringInfo(&form, (const char *) column->codec->null_form.data, (int) column->codec->null_form.len);
+			value = htable_bytes_view(form.data, form.len);
 		}
-		kept[bulk.nkept++] = (rc_cell) {.family = column->family,.qualifier = column->qualifier,.value = htable_bytes_view(form.data, form.len)};
+		kept[bulk.nkept++] = (rc_cell) {.family = column->family,.qualifier = column->qualifier,.value = value};
 	}
 	htable_bulk_add(modify->load, &bulk);
 }
