@@ -5,6 +5,7 @@
  * Unless the library is preloaded, the planner loads it when it first meets a foreign table.
  * planner_hook is then not called for that statement, but all later hooks are.
  */
+#include "fdw/commit/commit.h"
 #include "fdw/files/files.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
@@ -27,6 +28,7 @@ static struct
 	create_upper_paths_hook_type upper_paths;
 	ExecutorStart_hook_type executor_start;
 	ExecutorRun_hook_type executor_run;
+	ExecutorEnd_hook_type executor_end;
 	object_access_hook_type object_access;
 	shmem_request_hook_type shmem_request;
 	shmem_startup_hook_type shmem_startup;
@@ -106,6 +108,13 @@ on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
 		htable_row_marks_release(queryDesc->estate);
 }
 
+static void
+on_executor_end(QueryDesc *queryDesc)
+{
+	htable_local_note_query(queryDesc->estate);
+	next.executor_end(queryDesc);
+}
+
 void
 htable_hooks_install(void)
 {
@@ -119,6 +128,8 @@ htable_hooks_install(void)
 	ExecutorStart_hook = on_executor_start;
 	next.executor_run = ExecutorRun_hook != NULL ? ExecutorRun_hook : standard_ExecutorRun;
 	ExecutorRun_hook = on_executor_run;
+	next.executor_end = ExecutorEnd_hook != NULL ? ExecutorEnd_hook : standard_ExecutorEnd;
+	ExecutorEnd_hook = on_executor_end;
 }
 
 /* ---- mirrors ---- */

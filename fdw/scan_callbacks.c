@@ -6,6 +6,7 @@
 #include "scan_callbacks.h"
 
 #include "fdw/base/release.h"
+#include "fdw/commit/commit.h"
 #include "fdw/compute/compute.h"
 #include "fdw/files/files.h"
 #include "fdw/import/import.h"
@@ -41,7 +42,10 @@ htable_dispatch_row_mark(RangeTblEntry *rte, LockClauseStrength strength)
 bool
 htable_dispatch_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages)
 {
-	return shows_files(RelationGetRelid(rel)) ? htable_files_analyze(rel, sample, pages) : htableAnalyzeForeignTable(rel, sample, pages);
+	if (shows_files(RelationGetRelid(rel)))
+		return htable_files_analyze(rel, sample, pages);
+	htable_journal_before_read(htable_mapping_make(RelationGetRelid(rel)));
+	return htableAnalyzeForeignTable(rel, sample, pages);
 }
 
 List *
@@ -88,7 +92,11 @@ htable_dispatch_begin(ForeignScanState *node, int eflags)
 	else if (shows_files(RelationGetRelid(node->ss.ss_currentRelation)))
 		htable_files_begin(node, eflags);
 	else
+	{
 		htableBeginForeignScan(node, eflags);
+		if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+			htable_journal_before_read(((HtableScan *) node->fdw_state)->desc.mapping);
+	}
 }
 
 TupleTableSlot *

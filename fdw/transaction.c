@@ -27,7 +27,7 @@ write_to_hbase(void)
 
 	/* Rows are locked before tables, so that a load does not keep writers out of its table while it waits for one of their rows. */
 	changes = htable_pending_next(NULL) != NULL ? htable_commit_lock() : NULL;
-	htable_load_lock_for_commit();
+	htable_table_lock_for_commit();
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
 	has_loads = htable_bulk_stage_loads(htable_loads());
@@ -99,6 +99,7 @@ static void
 at_end(bool committed)
 {
 	htable_journal_at_end(committed);
+	htable_local_at_end();
 	htable_session_at_end();
 	htable_move_at_end(committed);
 	htable_commit_release(committed);

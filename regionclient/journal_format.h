@@ -63,7 +63,8 @@ typedef struct rc_journal_entry
 	uint64_t	origin;
 	uint64_t	xid;
 	bool		xid_is_durable;
-	bool		rolled_back;	/* Stored in the trailer, like the next two. */
+	bool		rolled_back;	/* Stored in the trailer, like the next three. */
+	bool		finishes_itself;	/* Release 1.4 never sets it. */
 	rc_journal_lookup lookup;
 	int64_t		ended_at;		/* A time by which its writer had stopped, or 0. */
 } rc_journal_entry;

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <wctype.h>
 
+#include "fdw/commit/commit.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -107,6 +108,7 @@ htable_snapshot(PG_FUNCTION_ARGS)
 	htable_ddl_check_not_system(mapping->table_name);
 	check_new_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "take a snapshot of");
+	htable_journal_before_read(mapping);
 	give_order(GetForeignServer(mapping->serverid)->servername, mapping->table_name, text_to_cstring(PG_GETARG_TEXT_PP(1)),
 			   PG_ARGISNULL(2) ? 0 : seconds_of(PG_GETARG_DATUM(2)));
 	PG_RETURN_VOID();

@@ -26,6 +26,7 @@ bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
 bool		htable_enable_early_lock = true;
 bool		htable_enable_single_row_commit = true;
+bool		htable_enable_exclusive = true;
 bool		htable_enable_joint_writes = true;
 bool		htable_enable_lookup_join = true;
 bool		htable_enable_aggregate = true;
@@ -132,6 +133,8 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_single_row_commit",
 				  "Commits a change of one row without reading the row again.",
 				  &htable_enable_single_row_commit);
+	define_switch("htable_fdw.enable_exclusive",
+				  "Lets COMMIT write exclusive tables without conditions.", &htable_enable_exclusive);
 	define_switch("htable_fdw.enable_joint_writes",
 				  "Lets statements in mode through write several rows by one call of HBase's endpoint.",
 				  &htable_enable_joint_writes);

@@ -481,7 +481,7 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	if (load == NULL)
 		return;
 	htable_session_has_written();
-	htable_load_lock(table_name, true);
+	htable_table_lock(table_name, true);
 	PG_TRY();
 	{
 		if (htable_bulk_stage_loads(list_make1(load)))

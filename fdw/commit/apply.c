@@ -46,7 +46,10 @@ row_refused(void *apply, uint64 number, const rc_result *result)
 	return true;
 }
 
-/* A row that was written without its condition would look as it should, so no lookup can settle that. */
+/*
+ * A row that was written without its condition would look as it should, so no lookup can settle that.  The writer
+ * has repeated a plain change for all of operation_timeout.
+ */
 static bool
 row_lost(void *ctx, uint64 number, const rc_result *result)
 {
@@ -55,7 +58,8 @@ row_lost(void *ctx, uint64 number, const rc_result *result)
 	htable_row_set_outcome(row_of(apply, number), RC_UNKNOWN);
 	row_of(apply, number)->joint_call = result->joint_call;
 	apply->lost = *result->error;
-	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED;
+	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED &&
+		!htable_change_is_plain(apply, row_of(apply, number));
 }
 
 /* Except through the endpoint, a guard needs the permission to read, which an upsert can do without. */
@@ -65,7 +69,7 @@ row_denied(void *ctx, uint64 number)
 	HtableApply *apply = ctx;
 	HtableRowChange *row = row_of(apply, number);
 
-	if (row->unguarded || !row->net.exact || rc_netrow_has_conditions(&row->net) || row->stamped_at != 0 ||
+	if (row->unguarded || !row->net.exact || rc_netrow_has_conditions(&row->net) || row->stamped_at != 0 || apply->exclusive_at != 0 ||
 		(apply->by_region && htable_sender_may_join(apply->sender)))
 		return false;
 	row->unguarded = true;
@@ -108,7 +112,7 @@ send_due(HtableApply *apply)
 			continue;
 		action = htable_apply_action(apply, row);
 		action.joining = joins ? RC_JOIN_ATOMICALLY : RC_JOIN_NEVER;
-		if (action.nmutations > 0 || joins)
+		if (action.nmutations > 0 || (joins && apply->exclusive_at == 0))
 			htable_sender_send(apply->sender, &apply->window_listener, foreach_current_index(lc), &action);
 		else
 			row->outcome = HTABLE_ROW_WRITTEN;
@@ -141,6 +145,12 @@ settle_lost(HtableApply *apply, List *lost)
 		/* Another client has changed the row, either before this change was written or after it. */
 		if (row->outcome == HTABLE_ROW_REFUSED_AGAIN || row->overtaken)
 		{
+			/* The locks of an exclusive table leave only the former.  But a late INSERT could succeed after a DELETE. */
+			if (apply->exclusive_at != 0 && !row->overwritten && !htable_change_makes_row(row))
+			{
+				row->outcome = HTABLE_ROW_REFUSED;
+				continue;
+			}
 			htable_sender_halt(apply->sender);
 			htable_apply_conflict(apply, row);
 		}

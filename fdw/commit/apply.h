@@ -137,6 +137,7 @@ typedef struct HtableApply
 	MemoryContext context;
 	HtableIndexWrites *phoenix; /* The sender's. */
 	int			references;
+	int64		exclusive_at;	/* For an exclusive table, the COMMIT's time, which all puts get or exceed; otherwise 0. */
 	bool		saw_change;		/* A lookup after a rejection has found a row changed. */
 	rc_scanner_stats lookups;
 

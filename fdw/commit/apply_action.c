@@ -164,7 +164,7 @@ test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netro
 const char *
 htable_apply_gap(const HtableApply *apply, const HtableRowChange *row)
 {
-	return row->one_cell && htable_apply_action(apply, row).nmutations > 0 ?
+	return row->one_cell && !htable_change_is_plain(apply, row) && htable_apply_action(apply, row).nmutations > 0 ?
 		test_change(apply, row, &row->net, (HtableConditionForm) {&row->state.visible}).gap : NULL;
 }
 
@@ -218,13 +218,16 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 {
 	rc_action	action = {.row = row->key,.group = row->group,.rows = row->sql_rows,.want_result = true};
 	rc_mutation *mutations;
-	int64		now = row->stamped_at != 0 ? row->stamped_at : htable_instant_now();
+	int64		stamped_at = row->stamped_at != 0 ? row->stamped_at : apply->exclusive_at;
+	int64		now = stamped_at != 0 ? stamped_at : htable_instant_now();
 	HtableConditionForm form = {&row->state.visible,.sentinel = row->sentinel};
 
 	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, row->state.denied ? NULL : form.stored, row->state.newest_marker,
-										   now, row->stamped_at != 0, &mutations, &action.nmutations, &action.resend));
+										   now, stamped_at != 0, &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
 	htable_apply_phoenix_form(apply, row, &action, mutations);
+	if (htable_change_is_plain(apply, row))
+		return action;
 	form.guarded = needs_guard(apply, row, &action, now);
 	form.tests_scopes = row->contended && row->net.nscopes > 0;
 	form.put_at = form.guarded ? time_on_hot_row(apply, row, &action) : 0;

@@ -524,7 +524,8 @@ check_size(const HtableApply *apply, const HtableRowChange *row)
 void
 htable_apply_check(HtableApply *apply, List *rows)
 {
-	find_old_servers(apply, rows);
+	if (apply->exclusive_at == 0 || htable_pending_changes() == 1)
+		find_old_servers(apply, rows);
 	check_rows(apply, rows);
 	for (int i = 0; i < list_length(rows); i++)
 		check_size(apply, list_nth(rows, i));

@@ -106,8 +106,29 @@ doubt_moved_rows(List *lost, const bool *done)
 	}
 }
 
+/* In an exclusive table the timestamps of the puts are known, and tell them from another writer's equal values. */
+static bool
+has_own_timestamps(const HtableApply *apply, HtableRowChange *change, const rc_row *row)
+{
+	rc_action	action = htable_apply_action(apply, change);
+	bool		has_all = true;
+
+	for (const rc_mutation *put = action.mutations; put < action.mutations + action.nmutations; put++)
+	{
+		for (size_t i = 0; i < put->ncells && put->kind == RC_PUT; i++)
+		{
+			const rc_cell *cell = rc_net_find_stored(row, put->cells[i].family, put->cells[i].qualifier);
+
+			has_all &= cell != NULL && cell->timestamp == put->cells[i].timestamp;
+			change->overwritten |= cell != NULL && cell->timestamp > put->cells[i].timestamp;
+		}
+	}
+	return has_all;
+}
+
 typedef struct Comparison
 {
+	const HtableApply *apply;
 	List	   *lost;
 	bool	   *done;			/* For each row: is it as its change leaves it? */
 } Comparison;
@@ -118,7 +139,8 @@ compare_row(void *ctx, int place, const rc_row *row)
 	Comparison *comparison = ctx;
 	HtableRowChange *change = list_nth(comparison->lost, place);
 
-	comparison->done[place] = rc_netrow_is_done(&change->net, row);
+	comparison->done[place] = (comparison->apply->exclusive_at == 0 || has_own_timestamps(comparison->apply, change, row)) &&
+		rc_netrow_is_done(&change->net, row);
 
 	/*
 	 * Without a guard, as on an old server, the change would be applied again, over what was written after its first attempt.
@@ -131,12 +153,13 @@ compare_row(void *ctx, int place, const rc_row *row)
 
 /* Decides on rows that were sent to be written all or none. */
 static void
-conclude(List *rows, const bool *done)
+conclude(const HtableApply *apply, List *rows, const bool *done)
 {
 	bool		all = true;
 	ListCell   *lc;
 
-	doubt_moved_rows(rows, done);
+	if (apply->exclusive_at == 0)
+		doubt_moved_rows(rows, done);
 	foreach(lc, rows)
 		all = all && done[foreach_current_index(lc)] && !((HtableRowChange *) lfirst(lc))->overtaken;
 	foreach(lc, rows)
@@ -165,7 +188,7 @@ void
 htable_apply_find_written(HtableApply *apply, List *lost)
 {
 	int			n = list_length(lost);
-	Comparison	comparison = {lost, palloc(sizeof(bool) * n)};
+	Comparison	comparison = {apply, lost, palloc(sizeof(bool) * n)};
 	List	   *together = NIL;
 	HtableGet	get;
 	ListCell   *lc;
@@ -184,7 +207,7 @@ htable_apply_find_written(HtableApply *apply, List *lost)
 		together = lappend(together, lfirst(lc));
 		if (call_of(lc) != 0 && lnext(lost, lc) != NULL && call_of(lnext(lost, lc)) == call_of(lc))
 			continue;
-		conclude(together, comparison.done + foreach_current_index(lc) + 1 - list_length(together));
+		conclude(apply, together, comparison.done + foreach_current_index(lc) + 1 - list_length(together));
 		together = NIL;
 	}
 }

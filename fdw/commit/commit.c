@@ -4,7 +4,8 @@
  *
  * It locks the rows, and looks up whether anything that the transaction relied on has
  * changed; what fails until then leaves HBase as it is.  Then it sends, each row under its
- * conditions again, which makes them exact.  fdw/transaction.c calls the three steps.
+ * conditions again, which makes them exact; in an exclusive table the locks do (exclusive.c).
+ * fdw/transaction.c calls the three steps.
  */
 #include "commit_parts.h"
 
@@ -14,9 +15,6 @@
 
 /* Fewer rows stay in memory during all three steps.  More are read in batches of this size, once for each step. */
 #define MANY_ROWS		10000
-
-/* So many rows are locked, which takes 20 MB of shared memory.  For the others COMMIT only waits. */
-#define MOST_LOCKS		200000
 
 /* Memory for a batch and its states, besides the buffered changes. */
 #define BATCH_BYTES		(24 * 1024 * 1024)
@@ -46,6 +44,7 @@ typedef struct HtableCommit
 	List	   *parts;			/* in the order in which tables were first changed */
 	const Part *first_writer;	/* The first of them that writes.  Only bulk loads come before it. */
 	bool		at_once;		/* all rows fit into one batch */
+	bool		has_local_changes;	/* A crash would lose more than its writes to HBase. */
 	int			most;			/* rows of a batch */
 	HtablePending *pending;		/* where the next batch begins */
 	rc_bytes	from;
@@ -60,6 +59,18 @@ typedef struct HtableCommit
 } Commit;
 
 /* ---- what is written ---- */
+
+static void
+check_exclusive(const Part *part)
+{
+	const char *obstacle = htable_exclusive_obstacle(part->apply->connection, part->apply->table_name,
+													 htable_pending_is_of_phoenix(part->pending), htable_pending_total() > 1);
+
+	if (obstacle == NULL)
+		return;
+	ereport(DEBUG1, (errmsg_internal("htable_fdw: COMMIT writes an exclusive table under conditions"), errdetail_internal("%s", obstacle)));
+	htable_pending_require_conditions(part->pending);
+}
 
 static Part *
 find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
@@ -81,6 +92,8 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 	part->writer = writer;
 	part->apply = htable_apply_begin(commit->context, htable_pending_server(pending), writer->userid,
 									 htable_pending_table(pending), writer->durability, &policy_of_commit);
+	if (writer->is_exclusive && (commit->parts == NIL || ((Part *) llast(commit->parts))->pending != pending))
+		check_exclusive(part);
 	commit->parts = lappend(commit->parts, part);
 	MemoryContextSwitchTo(caller);
 	return part;
@@ -171,26 +184,30 @@ typedef struct RowLock
 {
 	HtableRowId row;
 	int			modes;
+	bool		in_all_clusters;	/* This second lock on a row of an exclusive table serves other spellings of "quorum". */
 } RowLock;
 
+/* Only COMMITs take the second locks, and they take them last, so these cause no deadlock. */
 static int
 compare_locks(const void *a, const void *b)
 {
-	HtableRowId x = ((const RowLock *) a)->row;
-	HtableRowId y = ((const RowLock *) b)->row;
+	const RowLock *x = a;
+	const RowLock *y = b;
 
-	return (x > y) - (x < y);
+	return x->in_all_clusters != y->in_all_clusters ? x->in_all_clusters - y->in_all_clusters : (x->row > y->row) - (x->row < y->row);
 }
 
 /*
  * To check and then write is not enough, for a COMMIT that is refused in its second row has
  * written its first.  Statements have locked most rows already.  The others are locked in an
  * order that all COMMITs have.  A large one only reserves them, so that it frees their memory at once.
+ * Beyond its limit COMMIT only waits for rows, and then locks an exclusive table as a whole.
  */
 static void
 lock_rows(Commit *commit, int64 count)
 {
-	RowLock    *locks = MemoryContextAlloc(commit->context, sizeof(RowLock) * Min(count, MOST_LOCKS));
+	int64		most = count <= HTABLE_COMMIT_LOCKS ? 2 * count : HTABLE_COMMIT_LOCKS;
+	RowLock    *locks = MemoryContextAlloc(commit->context, sizeof(RowLock) * most);
 	int			n = 0;
 	ListCell   *lc;
 
@@ -200,16 +217,21 @@ lock_rows(Commit *commit, int64 count)
 		foreach(lc, commit->parts)
 		{
 			const Part *part = lfirst(lc);
+			bool		is_exclusive = htable_pending_is_exclusive(part->pending);
 
 			for (int i = 0; i < list_length(part->rows); i++)
 			{
 				const HtableRowChange *row = list_nth(part->rows, i);
 				RowLock		lock = {htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key), htable_change_lock_modes(&row->net)};
 
-				if (n < MOST_LOCKS)
-					locks[n++] = lock;
-				else
+				if (count > HTABLE_COMMIT_LOCKS && (is_exclusive || n == most))
+				{
 					htable_rowlock_acquire(lock.row, lock.modes);
+					continue;
+				}
+				locks[n++] = lock;
+				if (is_exclusive)
+					locks[n++] = (RowLock) {htable_rowlock_id(NULL, part->apply->table_name, row->key), lock.modes, true};
 			}
 		}
 		CHECK_FOR_INTERRUPTS();
@@ -218,6 +240,27 @@ lock_rows(Commit *commit, int64 count)
 	for (int i = 0; i < n; i++)
 		htable_rowlock_for_commit(commit->at_once ? NULL : commit, locks[i].row, locks[i].modes);
 	pfree(locks);
+}
+
+/* Reads the clock for the exclusive tables.  It must follow all locks and precede the lookup. */
+static void
+begin_exclusive(Commit *commit)
+{
+	int64		now = htable_instant_now();
+	int			exclusive = 0;
+	ListCell   *lc;
+
+	foreach(lc, commit->parts)
+	{
+		const Part *part = lfirst(lc);
+
+		part->apply->exclusive_at = htable_pending_is_exclusive(part->pending) ? now : 0;
+		exclusive += part->apply->exclusive_at != 0;
+	}
+	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_local_has_changes() :
+		TransactionIdIsValid(GetTopTransactionIdIfAny());
+	if (exclusive > 0)
+		htable_journal_note_exclusive(now, exclusive == list_length(commit->parts) && !commit->has_local_changes);
 }
 
 /* ---- the journal ---- */
@@ -231,7 +274,7 @@ needs_journal(const Commit *commit)
 
 	foreach(lc, commit->parts)
 		writes += list_length(((Part *) lfirst(lc))->writes);
-	return writes > (htable_journal_count() > 0 || TransactionIdIsValid(GetTopTransactionIdIfAny()) ? 0 : 1) || !commit->at_once;
+	return writes > (htable_journal_count() > 0 || commit->has_local_changes ? 0 : 1) || !commit->at_once;
 }
 
 static bool
@@ -512,10 +555,8 @@ htable_commit_lock(void)
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
 	Commit	   *commit = MemoryContextAllocZero(context, sizeof(Commit));
-	int64		count = 0;
+	int64		count = htable_pending_total();
 
-	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
-		count += htable_pending_count(pending);
 	commit->context = context;
 	commit->at_once = count < MANY_ROWS;
 	if (!commit->at_once)
@@ -533,6 +574,7 @@ htable_commit_check(HtableCommit *commit)
 	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 
 	commit->first_item = htable_journal_count();
+	begin_exclusive(commit);
 	if (!commit->at_once)
 	{
 		commit->states = htable_temp_open(TopTransactionResourceOwner, STATE_BYTES);

@@ -4,13 +4,19 @@
  *		have waited for it.
  *
  * COMMIT first looks whether the rows are as the transaction has read them.  HBase then
- * tests it again, row by row, by the conditions of the writes.  Read apply.h first, then
- * apply.c and commit.c.  What only these files share is in commit_parts.h.
+ * tests it again, row by row, by the conditions of the writes, unless the table is exclusive.
+ * Read apply.h first, then apply.c and commit.c.  What only these files share is in commit_parts.h.
  */
 #ifndef HTABLE_COMMIT_H
 #define HTABLE_COMMIT_H
 
 #include "journal.h"
+
+/* ---- exclusive.c ---- */
+
+/* Returns why COMMIT must use conditions although a foreign table is declared exclusive, or NULL. */
+extern const char *htable_exclusive_obstacle(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix,
+											 bool has_several_rows);
 
 /* ---- commit.c ---- */
 
@@ -50,7 +56,7 @@ extern void htable_commit_report_reset(void);
 /* ---- commit_seen.c ---- */
 
 /* Notes what the statement has read of the row that it has just changed: all that decides on times and markers. */
-extern void htable_commit_saw(const HtableRowState *state);
+extern void htable_commit_saw(const HtableRowState *state, uint64 epoch);
 
 /* Forgets that at the end of the transaction. */
 extern void htable_commit_unsee(void);

@@ -56,6 +56,13 @@ htable_change_makes_row(const HtableRowChange *row)
 	return row->state.visible.ncells == 0 && row->net.nexists == 0 && htable_change_is_exact(&row->net);
 }
 
+/* Is the change sent without a condition?  In an exclusive table, only a single row without a lookup has one. */
+static inline bool
+htable_change_is_plain(const HtableApply *apply, const HtableRowChange *row)
+{
+	return apply->exclusive_at != 0 && !row->may_be_stale;
+}
+
 /* These are the weakest modes that a statement takes for such a change. */
 static inline int
 htable_change_lock_modes(const rc_netrow *net)

@@ -18,9 +18,10 @@
 /* The state that the transaction's first change rests on, and when it was read; 0 if there is none. */
 static HtableRowState seen;
 static TimestampTz seen_at = 0;
+static uint64 seen_in_epoch;	/* Of an exclusive table, or 0. */
 
 void
-htable_commit_saw(const HtableRowState *state)
+htable_commit_saw(const HtableRowState *state, uint64 epoch)
 {
 	MemoryContext caller;
 
@@ -30,6 +31,7 @@ htable_commit_saw(const HtableRowState *state)
 	seen = *state;
 	seen.visible = (rc_row) {.cells = htable_cells_copy(&state->visible, NULL),.ncells = state->visible.ncells};
 	seen_at = GetCurrentTimestamp();
+	seen_in_epoch = epoch;
 	MemoryContextSwitchTo(caller);
 }
 
@@ -61,7 +63,9 @@ may_be_hidden(const HtableApply *apply, const HtableRowChange *row)
 		if ((int64) row->state.visible.cells[i].timestamp > now)
 			return true;
 	}
-	return htable_change_makes_row(row) && row->state.newest_marker >= 0 &&
+	if (!htable_change_makes_row(row) || row->state.newest_marker < 0)
+		return false;
+	return apply->exclusive_at != 0 ? row->state.newest_marker >= now - RC_CLOCKS_DIFFER :
 		htable_apply_action(apply, row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
 }
 
@@ -77,6 +81,8 @@ single_row_obstacle(const HtableApply *apply, const HtableRowChange *row)
 		return "The statement has not read all cells and delete markers that could hide its change.";
 	if (row->one_cell)
 		return "The region server tests only one cell.";
+	if (apply->exclusive_at != 0 && (seen_in_epoch == 0 || seen_in_epoch != htable_table_epoch(apply->table_name)))
+		return "A writer without the option \"exclusive\" has run since the row was read.";
 	if (TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS))
 		return "The row was read more than a second ago.";
 	if (net->nscopes > 0 || net->nversions > 0 || net->ncells > HTABLE_GUARDED_COLUMNS)

@@ -107,7 +107,7 @@ htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, con
 		row->state = (HtableRowState) {{row->key, cells, state.ncells}, state.newest_marker, state.newest, state.denied};
 		row->unguarded = state.denied;
 		row->one_cell = state.one_cell;
-		if (needs_second_lookup(apply, row))
+		if (apply->exclusive_at == 0 && needs_second_lookup(apply, row))
 			again = lappend(again, row);
 	}
 	if (again != NIL)

@@ -14,6 +14,7 @@
 #include "miscadmin.h"
 #include "port/pg_crc32c.h"
 #include "storage/ipc.h"
+#include "storage/pmsignal.h"
 #include "utils/memutils.h"
 
 /* An entry is built in memory.  Rows beyond this size are recorded as key ranges. */
@@ -26,6 +27,7 @@ static struct
 	rc_journal_entry without_rows;	/* Its sizes after the last range. */
 	StringInfoData bytes;
 	MemoryContext item_context;
+	bool		only_exclusive; /* Apart from bulk loads, the transaction has changed only exclusive tables. */
 }			running;
 
 /* The next COMMIT tries the same slot first. */
@@ -52,6 +54,13 @@ rc_journal_item
 htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name, const HtableWriter *writer)
 {
 	return (rc_journal_item) {serverid, htable_journal_cluster(connection), writer->userid, writer->relid, writer->durability, htable_text_bytes(table_name)};
+}
+
+void
+htable_journal_note_exclusive(int64 time, bool alone)
+{
+	running.entry.time = time;
+	running.only_exclusive = alone;
 }
 
 int
@@ -148,7 +157,8 @@ complete_entry(void)
 		entry->data = (uint8 *) running.bytes.data;
 		entry->database = MyDatabaseId;
 		entry->role = GetUserId();
-		entry->xid = U64FromFullTransactionId(GetTopFullTransactionIdIfAny());
+		entry->xid = running.only_exclusive ? 0 : U64FromFullTransactionId(GetTopFullTransactionIdIfAny());
+		entry->finishes_itself = running.only_exclusive && running.without_rows.nitems == 0;
 		memset(rc_journal_trailer(entry), RC_JOURNAL_NOT_WRITTEN, entry->nitems);
 	}
 	return entry;
@@ -207,6 +217,8 @@ htable_journal_at_end(bool committed)
 	if (!committed && entry->data != NULL && !htable_journal_all_are(entry, RC_JOURNAL_NOT_WRITTEN))
 	{
 		entry->rolled_back = entry->xid != 0;
+		/* Other sessions go on with the rows as they are, unless the postmaster's death ends them all. */
+		entry->finishes_itself &= proc_exit_inprogress && IsUnderPostmaster && !PostmasterIsAliveInternal();
 		/* A single row is recorded only when its outcome is unknown. */
 		if (slot.fd < 0 && !htable_slot_store(&slot, entry, false) && slot.fd >= 0)
 			htable_slot_clear(&slot);

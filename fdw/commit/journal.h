@@ -3,13 +3,23 @@
  *		The commit journal: what a COMMIT is about to write, in files of the data directory.
  *
  * A running COMMIT has its entry in a slot, which is a file that is reused.  If it does not complete, the file is
- * renamed and kept, by the abort or after a crash by the next session.  Only htable_commit_finish() ever writes a
- * kept entry to HBase.  regionclient/journal_format.h defines the bytes.  A file calls only those above it here.
+ * renamed and kept, by the abort or after a crash by the next session.  Only htable_commit_finish() and
+ * journal_resume.c write a kept entry to HBase.  regionclient/journal_format.h defines the bytes.  A file calls only those above it here.
  */
 #ifndef HTABLE_JOURNAL_H
 #define HTABLE_JOURNAL_H
 
 #include "apply.h"
+
+/* ---- local_changes.c ---- */
+
+/* These take note of a statement that has run: the first before its executor ends, the second for each target of a COPY. */
+extern void htable_local_note_query(const EState *estate);
+extern void htable_local_note_copy(const EState *estate);
+
+/* May the committing transaction have changed more than foreign tables and sequences? */
+extern bool htable_local_has_changes(void);
+extern void htable_local_at_end(void);
 
 /* ---- journal_files.c ---- */
 
@@ -71,6 +81,9 @@ extern uint32 htable_journal_cluster(const HtableConnection *connection);
 extern rc_journal_item htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name,
 											 const HtableWriter *writer);
 
+/* Gives the entry the time of its exclusive tables.  `alone` says that the transaction has no other rows, also no local ones. */
+extern void htable_journal_note_exclusive(int64 time, bool alone);
+
 /* Returns the number that the next item gets. */
 extern int	htable_journal_count(void);
 
@@ -129,9 +142,20 @@ extern void htable_journal_look_up(List *rows, int elevel);
 /* Sets the outcomes, too, and writes the rows that are not written, unless that would leave a part of an unwritten transaction. */
 extern void htable_journal_finish(HtableKeptEntry *kept, List *rows);
 
+/* ---- journal_resume.c ---- */
+
+/* Must the entry, which may be NULL, be finished before its tables are used? */
+extern bool htable_journal_is_resumable(const HtableKeptEntry *kept);
+
+/* Finishes such an entry, or waits for the session that does.  Errors: those of HBase, and 55000. */
+extern void htable_journal_resume(int64 id);
+
 /* ---- journal_tables.c ---- */
 
-/* Stores the outcomes of the entries that a crash has left with rows of this table, before a write can obscure them. */
+/* Resumes the entries with rows of this table. */
+extern void htable_journal_before_read(const HtableMapping *mapping);
+
+/* Does the same, and stores the outcomes of the other entries that a crash has left, before a write can obscure them. */
 extern void htable_journal_before_write(Oid serverid, Oid userid, const char *table_name);
 
 /* Calls htable_master_change once the WAL is flushed.  If that removes the rows, no incomplete commit can add any. */

@@ -290,6 +290,7 @@ lock_and_check(HtableApply *apply, List *rows)
 		htable_apply_check_times(apply, &row->net);
 		htable_rowlock_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
 	}
+	htable_table_lock(apply->table_name, false);
 	htable_apply_check(apply, rows);
 }
 
@@ -345,14 +346,18 @@ visit_table(void *arg)
 		const HtableMapping *mapping = htable_has_relation(item->relation) ? htable_mapping_try(item->relation) : NULL;
 
 		htable_pending_refuse(item->server, table_name, "finish a commit to");
-		htable_load_lock(table_name, false);
+		if (visit->kept->entry.finishes_itself)
+		{
+			apply->exclusive_at = visit->kept->entry.time;
+			htable_sender_disown(apply->sender);
+		}
 		if (mapping == NULL || htable_phoenix_concerns(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
 		lock_and_check(apply, rows);
 		if (visit->writes)
 			write_missing(visit->kept, apply, rows);
 		htable_apply_end(apply);
-		htable_load_unlock(table_name);
+		htable_table_unlock(table_name);
 		htable_sizes_forget(connection, table_name);
 	}
 	else if (look_up(&(HtableApply) {.connection = connection,.table_name = table_name}, rows) != NIL && visit->elevel >= WARNING)
@@ -420,7 +425,7 @@ htable_journal_look_up(List *rows, int elevel)
 
 /* The halves of a changed row key may have different writers, so all are looked up before the first is written. */
 static List *
-check_moved_rows(List *rows)
+check_moved_rows(List *rows, bool is_exclusive)
 {
 	List	   *moved = NIL;
 	bool		old_is_absent = false;
@@ -438,7 +443,7 @@ check_moved_rows(List *rows)
 		new_is_missing |= row->recorded.ncells > 0 && row->outcome == RC_JOURNAL_NOT_WRITTEN;
 	}
 	/* A later DELETE leaves the very markers that the COMMIT would have written. */
-	if (old_is_absent && new_is_missing)
+	if (old_is_absent && new_is_missing && !is_exclusive)
 		ereport(WARNING,
 				(errmsg("a row is written under its new key, and it is not known who deleted it under its old key"),
 				 errhint("If a later transaction has deleted or moved the row, delete it again.")));
@@ -502,7 +507,7 @@ htable_journal_finish(HtableKeptEntry *kept, List *rows)
 	if (any_row(rows, is_lost_lock) || (any_row(rows, is_lost) && !any_row(rows, shows_effect)))
 		visit_tables(rows, UNFINISHED, (Visit) {.elevel = ERROR});
 	else
-		visit_tables(check_moved_rows(rows), UNFINISHED, (Visit) {kept, true, ERROR});
+		visit_tables(check_moved_rows(rows, kept->entry.finishes_itself), UNFINISHED, (Visit) {kept, true, ERROR});
 	htable_journal_conclude(kept);
 }
 

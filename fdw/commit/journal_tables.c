@@ -1,6 +1,6 @@
 /*
  * journal_tables.c
- *		Updates the incomplete commits before this server changes one of their tables.
+ *		Updates the incomplete commits before this server uses one of their tables.
  *
  * Once a row has been written again, HBase no longer tells whether an interrupted COMMIT had written it.  And once
  * a table has been emptied, its rows look as if that COMMIT could still add its own.
@@ -9,22 +9,29 @@
 
 #include <sys/stat.h>
 
+#include "access/xact.h"
+#include "access/xlog.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
-/* ---- tables that are written after a crash ---- */
+/* ---- tables that are used after a crash ---- */
 
 /* A table of an entry whose lookup is due. */
 typedef struct DueTable
 {
 	int64		id;
+	bool		is_resumable;
+	bool		has_warned;		/* This session has said that it cannot resume the entry. */
 	char		name[FLEXIBLE_ARRAY_MEMBER];
 } DueTable;
 
 /* The list is in TopMemoryContext, and is made anew when the journal's directory has another modification time. */
 static List *due_tables = NIL;
 static struct timespec listed_at;
+
+/* Only a crash makes resumable entries, so a process that has found none need not look again. */
+static bool may_have_resumable = true;
 
 /* A write that waits for the lookup of an entry. */
 typedef struct Write
@@ -39,6 +46,7 @@ note_tables(void *write)
 {
 	const HtableKeptEntry *kept = htable_journal_read(((Write *) write)->id, false);
 	rc_bytes	body = kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ? rc_journal_body(&kept->entry) : htable_text_bytes("");
+	bool		is_resumable = htable_journal_is_resumable(kept);
 	rc_journal_item item;
 
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -50,6 +58,7 @@ note_tables(void *write)
 			continue;
 		due = palloc0(sizeof(DueTable) + item.table.len + 1);
 		due->id = kept->id;
+		due->is_resumable = is_resumable;
 		memcpy(due->name, item.table.data, item.table.len);
 		due_tables = lappend(due_tables, due);
 	}
@@ -71,7 +80,7 @@ store_outcomes(void *arg)
 	bool		has_all = true;
 	ListCell   *lc;
 
-	if (kept == NULL || kept->entry.lookup != RC_JOURNAL_LOOKUP_DUE)
+	if (kept == NULL || kept->is_finished || kept->entry.lookup != RC_JOURNAL_LOOKUP_DUE)
 		return false;
 	foreach(lc, htable_journal_rows(kept))
 	{
@@ -108,7 +117,7 @@ static void
 attempt(bool (*step) (void *), Write *write)
 {
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
-	ErrorData  *error = htable_attempt(step, write, true);
+	ErrorData  *error = htable_attempt(step, write, !IsInParallelMode());
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_QUERY_CANCELED && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
 		error->elevel = LOG_SERVER_ONLY;
@@ -117,32 +126,71 @@ attempt(bool (*step) (void *), Write *write)
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
 
-void
-htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
+static void
+list_due_tables(void)
 {
-	Write		write = {serverid, userid};
+	struct stat directory = {0};
 	int64	   *ids;
-	struct stat directory;
-	ListCell   *lc;
 
 	if (stat(HTABLE_JOURNAL_DIRECTORY, &directory) != 0)
-		return;
-	if (directory.st_mtim.tv_sec != listed_at.tv_sec || directory.st_mtim.tv_nsec != listed_at.tv_nsec)
+		may_have_resumable = false;
+	else if (directory.st_mtim.tv_sec != listed_at.tv_sec || directory.st_mtim.tv_nsec != listed_at.tv_nsec)
 	{
 		list_free_deep(due_tables);
 		due_tables = NIL;
 		for (int n = htable_journal_list(LOG_SERVER_ONLY, &ids); n-- > 0;)
-		{
-			write.id = ids[n];
-			attempt(note_tables, &write);
-		}
+			attempt(note_tables, &(Write) {.id = ids[n]});
 		listed_at = directory.st_mtim;
+		may_have_resumable = false;
+		for (int i = 0; i < list_length(due_tables); i++)
+			may_have_resumable |= ((DueTable *) list_nth(due_tables, i))->is_resumable;
 	}
+}
+
+static void
+resume_entries(const char *table_name)
+{
+	ListCell   *lc;
+
+	list_due_tables();
 	foreach(lc, due_tables)
 	{
 		DueTable   *due = lfirst(lc);
 
-		if (strcmp(due->name, table_name) != 0)
+		if (!due->is_resumable || strcmp(due->name, table_name) != 0)
+			continue;
+		if (!htable_is_read_only() && !RecoveryInProgress())
+		{
+			htable_journal_resume(due->id);
+			due->is_resumable = false;
+		}
+		else if (!due->has_warned)
+			ereport(WARNING,
+					(errmsg("HBase table \"%s\" may lack rows of incomplete commit %lld", htable_host_text(table_name), (long long) due->id),
+					 errdetail("A session that may not change HBase does not finish it.")));
+		due->has_warned = true;
+	}
+}
+
+void
+htable_journal_before_read(const HtableMapping *mapping)
+{
+	if (unlikely(may_have_resumable) && mapping->options->can->kind == HTABLE_SOURCE_SERVERS)
+		resume_entries(mapping->table_name);
+}
+
+void
+htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
+{
+	Write		write = {serverid, userid};
+	ListCell   *lc;
+
+	resume_entries(table_name);
+	foreach(lc, due_tables)
+	{
+		DueTable   *due = lfirst(lc);
+
+		if (due->is_resumable || strcmp(due->name, table_name) != 0)
 			continue;
 		write.id = due->id;
 		attempt(store_outcomes, &write);

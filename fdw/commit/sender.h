@@ -75,6 +75,9 @@ extern HtableSender *htable_sender_begin(MemoryContext owner, Oid serverid, Oid 
 /* Notes that an ERROR of the caller's own tells what stays written. */
 extern void htable_sender_told(HtableSender *sender);
 
+/* Notes that its writes are those of another transaction, which concern neither ROLLBACK nor PREPARE of this one. */
+extern void htable_sender_disown(HtableSender *sender);
+
 /* Notes that refused rows are sent again, so that no message counts them twice. */
 extern void htable_sender_retract(HtableSender *sender, uint64 rows);
 

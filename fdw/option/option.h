@@ -240,6 +240,7 @@ typedef struct HtableTableOptions
 	bool		bulk_skips_peers;
 	HtableInsertMode insert_mode;
 	HtableUniqueCheck unique_check;
+	bool		exclusive;
 	rc_durability durability;
 	int			batch_size;		/* This counts rows.  It is 0 if it is not given. */
 	const HtableCapabilities *can;	/* The options above choose the source. */

@@ -114,7 +114,7 @@ htable_option_first_given(List *given, const char *const *names)
 static const char *const of_clusters[] = {
 	"quorum", "bootstrap", "znode_parent", "tls", "master_principal", "protection", "fetch_bytes", "scan_window", "scan_concurrency",
 	"cache_blocks", "partial_reads", "async_capable", "updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode",
-	"unique_check", "durability", "batch_size", "weak_write_check", "bulk_storage", "bulk_url", "bulk_skips_peers", NULL
+	"unique_check", "exclusive", "durability", "batch_size", "weak_write_check", "bulk_storage", "bulk_url", "bulk_skips_peers", NULL
 };
 
 static bool

@@ -89,6 +89,18 @@ htable_pending_is_of_phoenix(const HtablePending *pending)
 	return pending->of_phoenix;
 }
 
+bool
+htable_pending_is_exclusive(const HtablePending *pending)
+{
+	return pending->is_exclusive;
+}
+
+void
+htable_pending_require_conditions(HtablePending *pending)
+{
+	pending->is_exclusive = false;
+}
+
 const char *
 htable_pending_table(const HtablePending *pending)
 {
@@ -136,6 +148,7 @@ make_table(Oid serverid, const char *table_name)
 	HtablePending **last = &xact.tables;
 
 	pending->serverid = serverid;
+	pending->is_exclusive = true;
 	pending->table_name = pstrdup(table_name);
 	MemoryContextSwitchTo(caller);
 	begin_rows(pending);
@@ -459,6 +472,7 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 	htable_arena_check(rc_netrow_add(&htable_arena, row != NULL && row->newest != NULL ? &before : NULL, change, &after));
 	htable_arena_check(rc_netrow_pack(&htable_arena, &after, &packed));
 	pending->of_phoenix |= writer->of_phoenix;
+	pending->is_exclusive &= writer->is_exclusive;
 	writing = keep_writing(pending, writer);
 	caller = MemoryContextSwitchTo(xact.rows_context);
 	if (row == NULL)

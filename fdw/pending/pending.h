@@ -61,6 +61,9 @@ extern HtableWriteMode htable_write_mode(const HtableMapping *mapping, EState *e
 /* Do changes of the table wait for COMMIT? */
 extern bool htable_writes_by_commit(const HtableMapping *mapping, EState *estate, Oid userid);
 
+/* Returns why COMMIT must write the rows of this foreign table under conditions, or NULL. */
+extern const char *htable_exclusive_declaration_obstacle(const HtableMapping *mapping);
+
 /* ---- temp_file.c: a temporary file that is appended to ---- */
 
 typedef struct HtableTempFile HtableTempFile;
@@ -152,6 +155,7 @@ extern void htable_rowlock_at_subcommit(int level);
 /* Gives up the locks of a nesting level that ends, and of deeper ones. */
 extern void htable_rowlock_release_from(int level);
 
+/* Without a connection, this names the row in all clusters, and so for all spellings of "quorum". */
 extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key);
 
 /*
@@ -162,6 +166,9 @@ extern void htable_rowlock_acquire(HtableRowId row, int modes);
 
 /* Raises 54000 if the limit would keep this row from being locked. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);
+
+/* COMMIT locks at most so many rows.  These take 20 MB of shared memory, and twice that in exclusive tables. */
+#define HTABLE_COMMIT_LOCKS	200000
 
 /* Locks a row, or with an owner reserves it, whatever the limit is.  The caller bounds the number of rows. */
 extern void htable_rowlock_for_commit(const void *owner, HtableRowId row, int modes);
@@ -190,6 +197,7 @@ typedef struct HtableWriter
 	rc_durability durability;
 	bool		only_locks;		/* the row is relied on, and not changed */
 	bool		of_phoenix;		/* Phoenix's catalog is consulted for the foreign table. */
+	bool		is_exclusive;	/* The foreign table has no htable_exclusive_declaration_obstacle. */
 	rc_net_name sentinel;		/* Column that every row has; its family is empty if there is none. */
 	bool		has_marker;		/* That column is a row marker which no column of the foreign table shows. */
 } HtableWriter;
@@ -216,6 +224,10 @@ extern HtablePending *htable_pending_next(HtablePending *after);
 extern Oid	htable_pending_server(const HtablePending *pending);
 extern bool htable_pending_is_of_phoenix(const HtablePending *pending);
 extern const char *htable_pending_table(const HtablePending *pending);
+
+/* Does COMMIT write the table without conditions?  That holds if all its writers are exclusive, until the second function is called. */
+extern bool htable_pending_is_exclusive(const HtablePending *pending);
+extern void htable_pending_require_conditions(HtablePending *pending);
 
 /* These raise 55006 if changes of the table wait, which `action` would pass over.  Only the first counts bulk loads. */
 extern void htable_pending_refuse(Oid serverid, const char *table_name, const char *action);
@@ -277,8 +289,9 @@ typedef struct HtablePendingSeen
 extern int	htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before,
 								int most, HtablePendingSeen *seen);
 
-/* At most so many rows are there. */
+/* At most so many rows are there, and in all tables. */
 extern int64 htable_pending_count(const HtablePending *pending);
+extern int64 htable_pending_total(void);
 
 /* Moves the changes to disk if they take more than so many bytes, and leave fewer of htable_fdw.pending_memory. */
 extern void htable_pending_make_room(Size bytes);
@@ -286,19 +299,25 @@ extern void htable_pending_make_room(Size bytes);
 /* A key before this one (empty: the end), such that few rows are between; empty: the beginning. */
 extern rc_bytes htable_pending_bound(HtablePending *pending, rc_bytes key);
 
-/* ---- load_lock.c ---- */
+/* ---- table_lock.c ---- */
 
-/* Locks an HBase table for a bulk load, or against those of others, until the transaction ends.  Errors: 40P01, 55P03, 57014. */
-extern void htable_load_lock(const char *table_name, bool is_load);
+/* Locks an HBase table for a bulk load, or for writes under conditions, until the transaction ends.  Errors: 40P01, 55P03, 57014. */
+extern void htable_table_lock(const char *table_name, bool is_load);
 
 /* Releases a lock of the second kind early, in the subtransaction that has taken it. */
-extern void htable_load_unlock(const char *table_name);
+extern void htable_table_unlock(const char *table_name);
 
-/* Does a load wait for such a lock, which the caller holds? */
-extern bool htable_load_is_waiting(const char *table_name);
+/* Does a load or a COMMIT wait for such a lock, which the caller holds? */
+extern bool htable_table_has_waiters(const char *table_name);
+
+/* Returns a number that changes whenever a writer begins that a COMMIT to an exclusive table would wait for; 0 is unknown. */
+extern uint64 htable_table_epoch(const char *table_name);
+
+/* Waits for the Exclusive locks on a table.  Returns its epoch if that is wanted and no such writer runs, and otherwise 0. */
+extern uint64 htable_table_await_loads(const char *table_name, bool wants_epoch);
 
 /* Locks the tables of the transaction's loads and changes, in an order that all COMMITs share. */
-extern void htable_load_lock_for_commit(void);
+extern void htable_table_lock_for_commit(void);
 
 /* ---- moved_back.c ---- */
 

@@ -44,6 +44,7 @@ struct HtablePending
 	HtablePending *next;
 	Oid			serverid;
 	bool		of_phoenix;		/* As in any of its HtableWriters. */
+	bool		is_exclusive;	/* As in all of them, unless COMMIT has found an obstacle. */
 	char	   *table_name;
 	List	   *writings;		/* These are HtableWriting. */
 	List	   *runs;			/* These are HtableRun, oldest first. */

@@ -295,6 +295,16 @@ htable_pending_count(const HtablePending *pending)
 	return pending->nrows + pending->nfrozen;
 }
 
+int64
+htable_pending_total(void)
+{
+	int64		count = 0;
+
+	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = pending->next)
+		count += htable_pending_count(pending);
+	return count;
+}
+
 rc_bytes
 htable_pending_bound(HtablePending *pending, rc_bytes key)
 {

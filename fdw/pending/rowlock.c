@@ -167,8 +167,8 @@ make_room(LockGroup *group)
 HtableRowId
 htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key)
 {
-	const HtableServerOptions *options = htable_session_options(connection);
-	const char *cluster = options->quorum != NULL ? options->quorum : options->bootstrap;
+	const HtableServerOptions *options = connection != NULL ? htable_session_options(connection) : NULL;
+	const char *cluster = options == NULL ? "" : options->quorum != NULL ? options->quorum : options->bootstrap;
 	uint64		hash = hash_bytes_extended((const unsigned char *) cluster, (int) strlen(cluster), 0);
 
 	hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), hash);

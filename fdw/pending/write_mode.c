@@ -56,6 +56,16 @@ htable_writes_by_commit(const HtableMapping *mapping, EState *estate, Oid userid
 	return htable_write_mode(mapping, estate, userid) != HTABLE_WRITE_THROUGH;
 }
 
+const char *
+htable_exclusive_declaration_obstacle(const HtableMapping *mapping)
+{
+	if (!mapping->options->exclusive)
+		return "The option \"exclusive\" is off.";
+	if (!htable_enable_exclusive)
+		return "\"htable_fdw.enable_exclusive\" is off.";
+	return mapping->options->shape != HTABLE_SHAPE_ROW ? "The table does not have shape \"row\"." : NULL;
+}
+
 static bool
 check_setting(int *value, void **extra, GucSource source)
 {

@@ -281,6 +281,7 @@ add_conditions(const RowMarks *marks, const rc_row *row, int64 since, const rc_n
 	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(marks->decoder->nmaps, 1));
 	rc_netrow	change = {.exists = &families,.nexists = 1,.compared = columns,.scopes = scopes};
 
+	writer.is_exclusive = htable_exclusive_declaration_obstacle(mapping) == NULL;
 	if (marks->mark->markType != ROW_MARK_KEYSHARE)
 	{
 		change.ncompared = n;

@@ -253,7 +253,7 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 	htable_explain_pushed(node, es);
 	if (es->verbose)
 		ExplainPropertyText("HBase Table", scan->desc.mapping->table_name, es);
-	ExplainPropertyText("Write Mode", htable_route_shown(direct->modify), es);
+	htable_route_explain(direct->modify, es);
 	initStringInfo(&column);
 	htable_append_column(&column, direct->column->family, direct->column->qualifier);
 	ExplainPropertyText("HBase Mutation",

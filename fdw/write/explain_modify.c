@@ -123,7 +123,7 @@ htableExplainForeignModify(ModifyTableState *mtstate, ResultRelInfo *relinfo, Li
 
 	if (es->verbose)
 		ExplainPropertyText("HBase Table", modify->mapping->table_name, es);
-	ExplainPropertyText("Write Mode", htable_route_shown(modify), es);
+	htable_route_explain(modify, es);
 	if (modify->insert != NULL)
 		explain_insert(modify, es);
 	else

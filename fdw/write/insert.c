@@ -226,7 +226,7 @@ send_batch(HtableModify *modify)
 	if (n == 0)
 		return;
 	caller = MemoryContextSwitchTo(modify->temp);
-	htable_route_exclude_loads(modify);
+	htable_route_lock_table(modify);
 	order = close_batch(modify);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW)
 		htable_insert_versions(modify, order, n);
@@ -291,7 +291,7 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 	if (insert->upsert && alone && !insert->awaits && insert->spelled == NIL && !htable_route_wants_state(modify, row) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW && !insert->reads_kept)
 	{
-		htable_route_exclude_loads(modify);
+		htable_route_lock_table(modify);
 		htable_rows_fix(&insert->rows);
 		htable_expiry_check(modify, &insert->rows);
 		htable_upsert_row(modify, 0, &HTABLE_NO_STATE);
@@ -398,7 +398,7 @@ hold_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 
 		for (int i = 0; i < n; i++)
 			htable_encode_row(insert->encoder, slots[i], &insert->rows);
-		htable_route_exclude_loads(modify);
+		htable_route_lock_table(modify);
 		order = close_batch(modify);
 		htable_insert_find_conflicts(modify, order, n, palloc(sizeof(HtableRowState) * n));
 	}

@@ -167,8 +167,10 @@ typedef struct HtableModify
 	double		added;			/* The statement adds so many rows to the table, or removes them. */
 	List	   *tables;			/* statement.c lists the statement's tables here. */
 	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
-	bool		excludes_loads; /* The statement holds the lock against bulk loads. */
-	int64		yields_at;		/* When it next looks for a waiting load, by the connection's clock. */
+	bool		locks_table;	/* The statement holds the lock of the HBase table. */
+	int64		yields_at;		/* When it next looks for those who wait for that lock, by the connection's clock. */
+	bool		is_exclusive;	/* As in HtableWriter. */
+	uint64		epoch;			/* Result of htable_table_await_loads before the statement's first read. */
 	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */
 	HtablePostponed *postponed; /* The rows that wait for its end, or NULL if rows are written as they come. */
 	bool		writes_twice;	/* Another part of it writes to the table, too. */
@@ -211,11 +213,11 @@ extern bool htable_statement_has_triggers(EState *estate);
 extern void htable_route_begin(HtableModify *modify, bool may_load, bool explain_only);
 extern void htable_route_end(HtableModify *modify);
 
-/* INSERT calls this before it looks rows up or sends them.  It waits for bulk loads, also for those that wait for it. */
-extern void htable_route_exclude_loads(HtableModify *modify);
+/* INSERT calls this before it looks rows up or sends them.  It lets those go first that wait for its lock. */
+extern void htable_route_lock_table(HtableModify *modify);
 
-/* Returns the mode for EXPLAIN. */
-extern const char *htable_route_shown(const HtableModify *modify);
+/* Shows the write mode in EXPLAIN. */
+extern void htable_route_explain(const HtableModify *modify, ExplainState *es);
 
 /* Notes that the statement might read what it writes, which in mode "through" postpones its writes. */
 extern void htable_route_rereads(HtableModify *modify);

@@ -8,7 +8,7 @@
 #include "change_common.h"
 #include "fdw/source/open_scans.h"
 
-/* A statement looks for a waiting bulk load at most once in so many ms. */
+/* A statement looks for those who wait for its table lock at most once in so many ms. */
 #define YIELD_INTERVAL	10
 
 static const HtableApplyPolicy policy_of_statement = {.settles_lost = false,.follows_row = false};
@@ -23,6 +23,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	modify->mode = htable_write_mode(mapping, modify->estate, modify->userid);
 	if (modify->mode == HTABLE_WRITE_BULK && !may_load)
 		modify->mode = HTABLE_WRITE_TRANSACTION;
+	modify->is_exclusive = htable_exclusive_declaration_obstacle(mapping) == NULL;
 	if (explain_only)
 		return;
 	htable_journal_before_write(mapping->serverid, modify->userid, mapping->table_name);
@@ -32,8 +33,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	{
 		htable_loads_refuse(mapping->serverid, mapping->table_name, "change");
 		/* A statement that read the rows before a committing load would only fail at its own COMMIT. */
-		htable_load_lock(mapping->table_name, false);
-		htable_load_unlock(mapping->table_name);
+		modify->epoch = htable_table_await_loads(mapping->table_name, modify->is_exclusive);
 		modify->command = htable_pending_command(modify->estate);
 	}
 	else
@@ -46,26 +46,26 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	if (htable_phoenix_concerns(mapping))
 		htable_index_writes_begin(modify->apply->phoenix, mapping);
 	if (modify->operation != CMD_INSERT)
-		htable_route_exclude_loads(modify);
+		htable_route_lock_table(modify);
 }
 
-/* A COPY may run for ever, and all writers would queue behind the load that waits for it. */
+/* A COPY may run for ever, and all writers would queue behind the load or COMMIT that waits for it. */
 void
-htable_route_exclude_loads(HtableModify *modify)
+htable_route_lock_table(HtableModify *modify)
 {
 	const char *table_name = modify->mapping->table_name;
 
 	if (modify->mode != HTABLE_WRITE_THROUGH || htable_session_now(modify->apply->connection) < modify->yields_at)
 		return;
-	if (modify->excludes_loads && htable_load_is_waiting(table_name))
+	if (modify->locks_table && htable_table_has_waiters(table_name))
 	{
 		htable_apply_flush(modify->apply);
-		htable_load_unlock(table_name);
-		modify->excludes_loads = false;
+		htable_table_unlock(table_name);
+		modify->locks_table = false;
 	}
-	if (!modify->excludes_loads)
-		htable_load_lock(table_name, false);
-	modify->excludes_loads = true;
+	if (!modify->locks_table)
+		htable_table_lock(table_name, false);
+	modify->locks_table = true;
 	modify->yields_at = htable_session_now(modify->apply->connection) + YIELD_INTERVAL;
 }
 
@@ -73,8 +73,10 @@ void
 htable_route_end(HtableModify *modify)
 {
 	htable_apply_end(modify->apply);
-	if (modify->excludes_loads)
-		htable_load_unlock(modify->mapping->table_name);
+	if (modify->estate->es_plannedstmt == NULL)
+		htable_local_note_copy(modify->estate);
+	if (modify->locks_table)
+		htable_table_unlock(modify->mapping->table_name);
 }
 
 void
@@ -83,12 +85,30 @@ htable_route_rereads(HtableModify *modify)
 	modify->postpones = modify->mode == HTABLE_WRITE_THROUGH;
 }
 
-const char *
-htable_route_shown(const HtableModify *modify)
+static const char *
+exclusive_obstacle(const HtableModify *modify)
 {
+	const HtableMapping *mapping = modify->mapping;
+	const char *obstacle = modify->mode != HTABLE_WRITE_TRANSACTION ? "The write mode is not \"transaction\"." :
+		htable_exclusive_declaration_obstacle(mapping);
+
+	if (obstacle != NULL || !htable_session_can_connect(mapping->serverid, modify->userid))
+		return obstacle;
+	return htable_exclusive_obstacle(htable_session_hold(htable_session_acquire(mapping->serverid, modify->userid)),
+									 mapping->table_name, htable_phoenix_concerns(mapping), true);
+}
+
+void
+htable_route_explain(const HtableModify *modify, ExplainState *es)
+{
+	const char *obstacle = exclusive_obstacle(modify);
+	const char *mode = modify->mode == HTABLE_WRITE_BULK ? "bulk" : obstacle == NULL ? "transaction, exclusive" : "transaction";
+
 	if (modify->mode == HTABLE_WRITE_THROUGH)
-		return modify->postpones ? "through, when the statement ends" : "through";
-	return modify->mode == HTABLE_WRITE_BULK ? "bulk" : "transaction";
+		mode = modify->postpones ? "through, when the statement ends" : "through";
+	ExplainPropertyText("Write Mode", mode, es);
+	if (es->verbose && modify->mapping->options->exclusive && obstacle != NULL)
+		ExplainPropertyText("No Exclusive Write", obstacle, es);
 }
 
 /* ---- row locks ---- */
@@ -217,9 +237,10 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 
 		writer.sentinel = (rc_net_name) {modify->sentinel.family, modify->sentinel.qualifier};
 		writer.has_marker = has_marker;
+		writer.is_exclusive = modify->is_exclusive;
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key, &change->net, added);
 		if (change->state_is_complete && !empties_more)
-			htable_commit_saw(&change->state);
+			htable_commit_saw(&change->state, modify->epoch);
 		return;
 	}
 	if (empties_more)

@@ -60,12 +60,12 @@ truncate_all(HtableConnection *connection, Oid serverid, List *names)
 		htable_pending_refuse(serverid, strVal(lfirst(lc)), "truncate");
 		htable_moved_back_refuse(strVal(lfirst(lc)), false, "truncate");
 		htable_index_refuse_bypass(connection, strVal(lfirst(lc)), "TRUNCATE would leave its entries.");
-		htable_load_lock(strVal(lfirst(lc)), false);
+		htable_table_lock(strVal(lfirst(lc)), false);
 	}
 	foreach(lc, names)
 	{
 		htable_table_change(connection, strVal(lfirst(lc)), &htable_truncation, NULL);
-		htable_load_unlock(strVal(lfirst(lc)));
+		htable_table_unlock(strVal(lfirst(lc)));
 		htable_sizes_forget(connection, strVal(lfirst(lc)));
 		if (htable_write_observer != NULL)
 			htable_write_observer->truncated(strVal(lfirst(lc)));

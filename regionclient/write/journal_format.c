@@ -99,7 +99,7 @@ rc_journal_seal_header(const rc_journal_entry *entry)
 void
 rc_journal_seal_trailer(const rc_journal_entry *entry)
 {
-	uint8_t    *at = store(rc_journal_trailer(entry) + entry->nitems, entry->lookup << 1 | entry->rolled_back, 1);
+	uint8_t    *at = store(rc_journal_trailer(entry) + entry->nitems, entry->finishes_itself << 3 | entry->lookup << 1 | entry->rolled_back, 1);
 
 	at = store(at, (uint64_t) entry->ended_at, 8);
 	store(at, trailer_checksum(entry), 4);
@@ -152,6 +152,7 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 	{
 		entry->rolled_back = trailer[entry->nitems] & 1;
 		entry->lookup = (rc_journal_lookup) (trailer[entry->nitems] >> 1 & 3);
+		entry->finishes_itself = trailer[entry->nitems] >> 3 & 1;
 		entry->ended_at = (int64_t) rc_load_u64(trailer + entry->nitems + 1);
 	}
 	else

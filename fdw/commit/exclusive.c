@@ -1,0 +1,72 @@
+/*
+ * exclusive.c
+ *		Decides whether COMMIT writes a table without conditions, as the option "exclusive" allows.
+ *
+ * COMMIT locks the rows and the table, reads the clock, and looks the rows up.  No writer of this server can change
+ * them from then on, so HBase need not test them again.  All cells get explicit timestamps, at that time or just above
+ * the row's own.  A write then has the same effect however often and however late it arrives.
+ *
+ * htable_exclusive_declaration_obstacle has the cases that a statement can decide without the cluster.
+ */
+#include "commit_parts.h"
+
+/* The master has so many ms to describe the table's families. */
+#define FAMILIES_TIMEOUT_MS	1000
+
+/* Under that setting a delete marker hides only what was written before it, and so not a late duplicate. */
+static bool
+has_new_version_behavior(HtableConnection *connection, const char *table_name)
+{
+	rc_error	ignored;
+	const HtableFamilies *known = htable_families_learn(connection, table_name, FAMILIES_TIMEOUT_MS, &ignored);
+
+	for (int i = 0; known != NULL && i < known->n; i++)
+	{
+		for (size_t j = 0; j < known->families[i].nattributes; j++)
+		{
+			const rc_attribute *attribute = &known->families[i].attributes[j];
+
+			if (rc_bytes_equal(attribute->name, htable_text_bytes("NEW_VERSION_BEHAVIOR")) &&
+				pg_strcasecmp(pnstrdup((const char *) attribute->value.data, attribute->value.len), "true") == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Both lookups would precede both writes, so neither write would notice the other. */
+static bool
+has_second_server(Oid serverid, const char *table_name)
+{
+	ListCell   *lc;
+
+	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
+	{
+		if (htable_pending_server(pending) != serverid && strcmp(htable_pending_table(pending), table_name) == 0)
+			return true;
+	}
+	foreach(lc, htable_loads())
+	{
+		if (strcmp(((HtableLoad *) lfirst(lc))->table_name, table_name) == 0)
+			return true;
+	}
+	return false;
+}
+
+const char *
+htable_exclusive_obstacle(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix, bool has_several_rows)
+{
+	Oid			serverid = htable_session_server(connection);
+	const HtablePending *pending = htable_pending_find(serverid, table_name);
+
+	if (pending != NULL && !htable_pending_is_exclusive(pending))
+		return "The transaction also changes or locks rows of the HBase table without this shortcut.";
+	if (has_second_server(serverid, table_name))
+		return "The transaction also writes an HBase table of this name through another foreign server, or in bulk.";
+	if (may_be_of_phoenix && htable_phoenix_definition(connection, table_name, NULL) != NULL)
+		return "Phoenix has the table, and its indexes replace timestamps.";
+	/* A single row is spared the master's RPCs, since conditions would not stop its late INSERT either. */
+	if (has_several_rows && has_new_version_behavior(connection, table_name))
+		return "A column family has NEW_VERSION_BEHAVIOR, which depends on the order of writes.";
+	return NULL;
+}

@@ -1,0 +1,121 @@
+/*
+ * journal_resume.c
+ *		Finishes a COMMIT to exclusive tables that a crash has interrupted, for the first statement that needs it.
+ *
+ * All sessions are new after a crash, and each comes here before it uses one of the entry's tables.  So the lock on
+ * the entry keeps all readers and writers out.  The entry names foreign servers and user mappings of its own database,
+ * so a session of another database starts a background worker there.
+ */
+#include "journal.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "postmaster/bgworker.h"
+#include "tcop/tcopprot.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+
+/* Class of the advisory lock that lets only one session at a time start a worker. */
+#define LOCK_CLASS		17
+
+PGDLLEXPORT void htable_finisher_main(Datum database);
+
+bool
+htable_journal_is_resumable(const HtableKeptEntry *kept)
+{
+	return kept != NULL && kept->entry.finishes_itself && !kept->is_finished && !kept->is_copy &&
+		SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database));
+}
+
+/* Returns false, so that the rollback of the subtransaction releases the locks of the entry and its rows. */
+static bool
+finish_here(void *id)
+{
+	HtableKeptEntry *kept = htable_journal_read(*(int64 *) id, true);
+
+	if (!htable_journal_is_resumable(kept))
+		return false;
+	htable_journal_finish(kept, htable_journal_rows(kept));
+	if (kept->is_finished)
+	{
+		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished automatically", (long long) kept->id), errhidestmt(true)));
+		return false;
+	}
+	kept->entry.finishes_itself = false;
+	htable_journal_update(kept);
+	ereport(WARNING,
+			(errmsg("could not finish incomplete commit %lld automatically", (long long) kept->id),
+			 errdetail("Some of its rows have been changed since."),
+			 errhint("See the view htable_incomplete_commits.")));
+	return false;
+}
+
+void
+htable_finisher_main(Datum database)
+{
+	int64		id;
+
+	memcpy(&id, MyBgworkerEntry->bgw_extra, sizeof(id));
+	pqsignal(SIGTERM, die);
+	BackgroundWorkerUnblockSignals();
+	BackgroundWorkerInitializeConnectionByOid(DatumGetObjectId(database), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
+	SetCurrentStatementStartTimestamp();
+	StartTransactionCommand();
+	(void) finish_here(&id);
+	CommitTransactionCommand();
+}
+
+static void
+finish_in_worker(const HtableKeptEntry *kept)
+{
+	BackgroundWorker worker = {
+		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,.bgw_library_name = "htable_fdw",
+		.bgw_function_name = "htable_finisher_main",.bgw_main_arg = ObjectIdGetDatum(kept->entry.database),.bgw_notify_pid = MyProcPid
+	};
+	BackgroundWorkerHandle *handle = NULL;
+	LOCKTAG		tag;
+
+	memcpy(worker.bgw_extra, &kept->id, sizeof(kept->id));
+	SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, 0, LOCK_CLASS);
+	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)) && RegisterDynamicBackgroundWorker(&worker, &handle))
+		(void) WaitForBackgroundWorkerShutdown(handle);
+	LockRelease(&tag, ExclusiveLock, false);
+	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("could not finish incomplete commit %lld of database %u", (long long) kept->id, kept->entry.database),
+				 handle != NULL ? errdetail("The server log has the error of its background worker.") :
+				 errdetail("That needs one of \"max_worker_processes\", and none is free."),
+				 errhint("Run htable_commit_finish() or htable_commit_forget() in that database.")));
+}
+
+static void
+name_entry(void *id)
+{
+	errcontext("finishing commit %lld, which a crash has interrupted", (long long) *(int64 *) id);
+}
+
+/* Parallel mode allows no subtransaction. */
+void
+htable_journal_resume(int64 id)
+{
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+	const HtableKeptEntry *kept = htable_journal_read(id, false);
+	ErrorContextCallback context = {error_context_stack, name_entry, &id};
+	ErrorData  *error = NULL;
+
+	error_context_stack = &context;
+	if (htable_journal_is_resumable(kept) && (kept->entry.database != MyDatabaseId || IsInParallelMode()))
+		finish_in_worker(kept);
+	else if (htable_journal_is_resumable(kept))
+		error = htable_attempt(finish_here, &id, true);
+	error_context_stack = context.previous;
+	if (error != NULL)
+	{
+		error->hint = psprintf("To use the table without the missing rows, run: SELECT htable_commit_forget(%lld);", (long long) id);
+		ReThrowError(error);
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
