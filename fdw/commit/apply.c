@@ -46,10 +46,7 @@ row_refused(void *apply, uint64 number, const rc_result *result)
 	return true;
 }
 
-/*
- * A row that was written without its condition would look as it should, so no lookup can settle that.  The writer
- * has repeated a plain change for all of operation_timeout.
- */
+/* A row that was written without its condition would look as it should, so no lookup can settle that. */
 static bool
 row_lost(void *ctx, uint64 number, const rc_result *result)
 {
@@ -58,8 +55,7 @@ row_lost(void *ctx, uint64 number, const rc_result *result)
 	htable_row_set_outcome(row_of(apply, number), RC_UNKNOWN);
 	row_of(apply, number)->joint_call = result->joint_call;
 	apply->lost = *result->error;
-	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED &&
-		!htable_change_is_plain(apply, row_of(apply, number));
+	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED;
 }
 
 /* Except through the endpoint, a guard needs the permission to read, which an upsert can do without. */
@@ -124,6 +120,7 @@ send_due(HtableApply *apply)
 /*
  * Looks up the rows whose response was lost.  A row that is as it should be is written, and the others become due
  * again.  A lookup never proves that a row was not written, since the RPC may still wait in a server's queue.
+ * Plain changes need no lookup, since they may be applied twice.
  */
 static void
 settle_lost(HtableApply *apply, List *lost)
@@ -137,7 +134,8 @@ settle_lost(HtableApply *apply, List *lost)
 	since = since != 0 ? since : now;
 	htable_sender_heed_interrupts(connection, since);
 	htable_host_pause(htable_session_host(connection), now + Min(FIRST_PAUSE + now - since, LAST_PAUSE));
-	htable_apply_find_written(apply, lost);
+	if (!htable_change_is_plain(apply, linitial(lost)))
+		htable_apply_find_written(apply, lost);
 	foreach(lc, lost)
 	{
 		HtableRowChange *row = lfirst(lc);

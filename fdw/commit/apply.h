@@ -27,7 +27,7 @@ typedef struct HtableRowState
 
 /*
  * Returns the state of each key of `get`, in the current memory context.  The keys may repeat and have any order.
- * A raw read of one version gives exact states; `earliest` is the least timestamp that the user has given to a write
+ * A raw read gives exact states unless it takes all versions; `earliest` is the least timestamp that the user has given to a write
  * of these rows.  Of any other read, the cells are those that HBase returns.  If get->take is set, it receives the
  * cells in place of the state.
  */

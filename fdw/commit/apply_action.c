@@ -227,7 +227,11 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	action.mutations = mutations;
 	htable_apply_phoenix_form(apply, row, &action, mutations);
 	if (htable_change_is_plain(apply, row))
+	{
+		/* The engine sends it again, which the writer cannot do for a call of the endpoint. */
+		action.resend = false;
 		return action;
+	}
 	form.guarded = needs_guard(apply, row, &action, now);
 	form.tests_scopes = row->contended && row->net.nscopes > 0;
 	form.put_at = form.guarded ? time_on_hot_row(apply, row, &action) : 0;

@@ -19,6 +19,9 @@
 /* A change with fewer bytes is within all limits of the writer. */
 #define SMALL_CHANGE	(1024 * 1024)
 
+/* A large DELETE looks up so many versions, since HBase takes longer to skip a few than to send their timestamps. */
+#define VERSIONS_OF_DELETE	4
+
 /* ---- conflicts ---- */
 
 void
@@ -324,7 +327,7 @@ check_columns(HtableApply *apply, List *rows)
 	ListCell   *lc;
 
 	get.raw = get.no_values = true;
-	get.max_versions = 1;
+	get.max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_FEW_ROWS ? VERSIONS_OF_DELETE : 1;
 	get.denied = &denied;
 	get.take = take_current;
 	get.ctx = &(Check) {apply, rows};
@@ -336,6 +339,8 @@ check_columns(HtableApply *apply, List *rows)
 		earliest = Min(earliest, earliest_given(&row->net));
 		if (compares_values(&row->net) || (row->one_cell && row->net.nexists > 0))
 			get.no_values = false;
+		if (!get.no_values || row->net.ncells > 0)
+			get.max_versions = 1;
 		if (relies_on_row(&row->net))
 			get.denied = NULL;
 		if (htable_index_writes_check_row(apply->phoenix, row->key, &row->net, NULL))

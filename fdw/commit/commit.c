@@ -16,6 +16,9 @@
 /* Fewer rows stay in memory during all three steps.  More are read in batches of this size, once for each step. */
 #define MANY_ROWS		10000
 
+/* The first step takes so many rows at a time, which stay in the processor's cache. */
+#define ROWS_TO_LOCK	200
+
 /* Memory for a batch and its states, besides the buffered changes. */
 #define BATCH_BYTES		(24 * 1024 * 1024)
 
@@ -188,14 +191,18 @@ typedef struct RowLock
 } RowLock;
 
 /* Only COMMITs take the second locks, and they take them last, so these cause no deadlock. */
-static int
-compare_locks(const void *a, const void *b)
+static inline int
+compare_locks(const RowLock *x, const RowLock *y)
 {
-	const RowLock *x = a;
-	const RowLock *y = b;
-
 	return x->in_all_clusters != y->in_all_clusters ? x->in_all_clusters - y->in_all_clusters : (x->row > y->row) - (x->row < y->row);
 }
+
+#define ST_SORT sort_locks
+#define ST_ELEMENT_TYPE RowLock
+#define ST_COMPARE(a, b) compare_locks(a, b)
+#define ST_SCOPE static
+#define ST_DEFINE
+#include "lib/sort_template.h"
 
 /*
  * To check and then write is not enough, for a COMMIT that is refused in its second row has
@@ -236,7 +243,7 @@ lock_rows(Commit *commit, int64 count)
 		}
 		CHECK_FOR_INTERRUPTS();
 	}
-	qsort(locks, n, sizeof(RowLock), compare_locks);
+	sort_locks(locks, n);
 	for (int i = 0; i < n; i++)
 		htable_rowlock_for_commit(commit->at_once ? NULL : commit, locks[i].row, locks[i].modes);
 	pfree(locks);
@@ -559,11 +566,11 @@ htable_commit_lock(void)
 
 	commit->context = context;
 	commit->at_once = count < MANY_ROWS;
-	if (!commit->at_once)
-		htable_pending_make_room(BATCH_BYTES);
-	commit->most = commit->at_once ? (int) count + 1 : MANY_ROWS;
-	commit->batch_context = AllocSetContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
+	htable_pending_seal(commit->at_once ? 0 : BATCH_BYTES);
+	commit->most = commit->at_once ? (int) count + 1 : ROWS_TO_LOCK;
+	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
 	lock_rows(commit, count);
+	commit->most = commit->at_once ? commit->most : MANY_ROWS;
 	MemoryContextSwitchTo(caller);
 	return commit->parts != NIL ? commit : NULL;
 }

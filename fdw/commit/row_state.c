@@ -191,7 +191,7 @@ htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats)
 		places = lappend_int(places, i);
 	}
 	qsort_arg(list_head(places), get->nkeys, sizeof(ListCell), compare_places, (void *) get->keys);
-	read_places(&lookup, places, get->raw, get->max_versions, get->raw && get->max_versions <= 1 ? take_raw : take_cells);
+	read_places(&lookup, places, get->raw, get->max_versions, get->raw && get->max_versions != RC_ALL_VERSIONS ? take_raw : take_cells);
 	read_places(&lookup, lookup.assumed, true, RC_ALL_VERSIONS, take_timestamps);
 	read_places(&lookup, lookup.unclear, false, 1, take_cells);
 	for (int i = 0; i < get->nkeys && get->denied != NULL; i++)

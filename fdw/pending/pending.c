@@ -300,12 +300,14 @@ freeze(void)
 }
 
 void
-htable_pending_make_room(Size bytes)
+htable_pending_seal(Size room)
 {
 	Size		used = MemoryContextMemAllocated(xact.rows_context, true);
 
-	if (used > bytes && used + bytes > (Size) pending_memory * 1024)
+	if (room > 0 && used > room && used + room > (Size) pending_memory * 1024)
 		freeze();
+	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
+		pending->is_sealed = true;
 }
 
 bool
@@ -444,7 +446,7 @@ make_contexts(void)
 	if (xact.context != NULL)
 		return;
 	xact.context = AllocSetContextCreate(TopTransactionContext, "htable_fdw changes that wait", ALLOCSET_DEFAULT_SIZES);
-	xact.rows_context = AllocSetContextCreate(TopTransactionContext, "htable_fdw changes in memory", HTABLE_MANY_ROWS_SIZES);
+	xact.rows_context = GenerationContextCreate(TopTransactionContext, "htable_fdw changes in memory", HTABLE_MANY_ROWS_SIZES);
 }
 
 void
@@ -471,6 +473,7 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 		htable_arena_check(rc_netrow_unpack(&htable_arena, (rc_bytes) {(const uint8_t *) (row->newest + 1), row->newest->len}, &before));
 	htable_arena_check(rc_netrow_add(&htable_arena, row != NULL && row->newest != NULL ? &before : NULL, change, &after));
 	htable_arena_check(rc_netrow_pack(&htable_arena, &after, &packed));
+	Assert(!pending->is_sealed);
 	pending->of_phoenix |= writer->of_phoenix;
 	pending->is_exclusive &= writer->is_exclusive;
 	writing = keep_writing(pending, writer);

@@ -293,8 +293,11 @@ extern int	htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclu
 extern int64 htable_pending_count(const HtablePending *pending);
 extern int64 htable_pending_total(void);
 
-/* Moves the changes to disk if they take more than so many bytes, and leave fewer of htable_fdw.pending_memory. */
-extern void htable_pending_make_room(Size bytes);
+/*
+ * Ends the changes, so that reads need not copy them any more.  They go to disk first if they take more than
+ * `room` bytes, and leave fewer of htable_fdw.pending_memory.
+ */
+extern void htable_pending_seal(Size room);
 
 /* A key before this one (empty: the end), such that few rows are between; empty: the beginning. */
 extern rc_bytes htable_pending_bound(HtablePending *pending, rc_bytes key);

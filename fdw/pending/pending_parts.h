@@ -45,6 +45,7 @@ struct HtablePending
 	Oid			serverid;
 	bool		of_phoenix;		/* As in any of its HtableWriters. */
 	bool		is_exclusive;	/* As in all of them, unless COMMIT has found an obstacle. */
+	bool		is_sealed;		/* The rows in memory stay there, unchanged. */
 	char	   *table_name;
 	List	   *writings;		/* These are HtableWriting. */
 	List	   *runs;			/* These are HtableRun, oldest first. */

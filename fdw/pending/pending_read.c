@@ -80,13 +80,16 @@ add_frozen(const HtablePending *pending, Sum *sum, rc_bytes data, CommandId befo
 }
 
 static void
-add_row(Sum *sum, const HtablePendingRow *row, CommandId before)
+add_row(const HtablePending *pending, Sum *sum, const HtablePendingRow *row, CommandId before)
 {
 	const HtableVersion *version = visible(row, before);
+	rc_bytes	packed;
 
+	if (version == NULL)
+		return;
+	packed = (rc_bytes) {(const uint8_t *) (version + 1), version->len};
 	/* a copy: the row may go to a run while it is read */
-	if (version != NULL)
-		add_up(sum, htable_bytes_copy((rc_bytes) {(const uint8_t *) (version + 1), version->len}), &version->writing->writer);
+	add_up(sum, pending->is_sealed ? packed : htable_bytes_copy(packed), &version->writing->writer);
 }
 
 /* The record of the key. */
@@ -207,7 +210,7 @@ htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before,
 		if (find_record(lfirst(lc), key, &record))
 			add_frozen(pending, &sum, record.data, before);
 	}
-	add_row(&sum, htable_pending_row(pending, key), before);
+	add_row(pending, &sum, htable_pending_row(pending, key), before);
 	*net = sum.net;
 	return sum.found;
 }
@@ -282,7 +285,7 @@ htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, Comma
 			htable_run_advance(lfirst(lc));
 		}
 		if (place < pending->nrows && rc_bytes_equal(pending->rows[place]->key, key))
-			add_row(&sum, pending->rows[place++], before);
+			add_row(pending, &sum, pending->rows[place++], before);
 		if (sum.found && (inclusive || !rc_bytes_equal(key, from)))
 			seen[n++] = (HtablePendingSeen) {key, sum.net, sum.writer};
 	}

@@ -80,50 +80,6 @@ rc_buf_reserve(rc_buf *buf, size_t more)
 }
 
 void
-rc_buf_put(rc_buf *buf, const void *data, size_t len)
-{
-	uint8_t    *to = rc_buf_reserve(buf, len);
-
-	if (to == NULL || len == 0)
-		return;
-	memcpy(to, data, len);
-	buf->len += len;
-}
-
-void
-rc_buf_put_u8(rc_buf *buf, uint8_t v)
-{
-	rc_buf_put(buf, &v, 1);
-}
-
-void
-rc_buf_put_u16(rc_buf *buf, uint16_t v)
-{
-	uint8_t		b[2];
-
-	rc_store_u16(b, v);
-	rc_buf_put(buf, b, sizeof(b));
-}
-
-void
-rc_buf_put_u32(rc_buf *buf, uint32_t v)
-{
-	uint8_t		b[4];
-
-	rc_store_u32(b, v);
-	rc_buf_put(buf, b, sizeof(b));
-}
-
-void
-rc_buf_put_u64(rc_buf *buf, uint64_t v)
-{
-	uint8_t		b[8];
-
-	rc_store_u64(b, v);
-	rc_buf_put(buf, b, sizeof(b));
-}
-
-void
 rc_buf_put_varint(rc_buf *buf, uint64_t v)
 {
 	uint8_t		b[MAX_VARINT];
@@ -164,61 +120,6 @@ rc_reader_init(rc_reader *r, rc_bytes in)
 	r->at = in.data;
 	r->end = in.len > 0 ? in.data + in.len : in.data;
 	r->failed = false;
-}
-
-size_t
-rc_reader_left(const rc_reader *r)
-{
-	return (size_t) (r->end - r->at);
-}
-
-/* The next len bytes, or an empty view and failed. */
-rc_bytes
-rc_reader_bytes(rc_reader *r, size_t len)
-{
-	rc_bytes	view = {r->at, 0};
-
-	if (r->failed || len > rc_reader_left(r))
-	{
-		r->failed = true;
-		return view;
-	}
-	if (len > 0)
-		r->at += len;
-	view.len = len;
-	return view;
-}
-
-uint8_t
-rc_reader_u8(rc_reader *r)
-{
-	rc_bytes	b = rc_reader_bytes(r, 1);
-
-	return b.len == 1 ? b.data[0] : 0;
-}
-
-uint16_t
-rc_reader_u16(rc_reader *r)
-{
-	rc_bytes	b = rc_reader_bytes(r, 2);
-
-	return b.len == 2 ? rc_load_u16(b.data) : 0;
-}
-
-uint32_t
-rc_reader_u32(rc_reader *r)
-{
-	rc_bytes	b = rc_reader_bytes(r, 4);
-
-	return b.len == 4 ? rc_load_u32(b.data) : 0;
-}
-
-uint64_t
-rc_reader_u64(rc_reader *r)
-{
-	rc_bytes	b = rc_reader_bytes(r, 8);
-
-	return b.len == 8 ? rc_load_u64(b.data) : 0;
 }
 
 /* Bits beyond the 64th are thrown away, as protobuf does. */

@@ -85,12 +85,51 @@ extern void rc_buf_init(rc_buf *buf, const rc_host *host);
 extern void rc_buf_reset(rc_buf *buf);	/* len = 0, keeps memory, clears failed */
 extern void rc_buf_free(rc_buf *buf);
 extern uint8_t *rc_buf_reserve(rc_buf *buf, size_t more);	/* room for `more`, len unchanged; NULL on failure */
-extern void rc_buf_put(rc_buf *buf, const void *data, size_t len);
-extern void rc_buf_put_u8(rc_buf *buf, uint8_t v);
-extern void rc_buf_put_u16(rc_buf *buf, uint16_t v);
-extern void rc_buf_put_u32(rc_buf *buf, uint32_t v);
-extern void rc_buf_put_u64(rc_buf *buf, uint64_t v);
 extern void rc_buf_put_varint(rc_buf *buf, uint64_t v);
+
+static inline void
+rc_buf_put(rc_buf *buf, const void *data, size_t len)
+{
+	uint8_t    *to = !buf->failed && len < buf->cap - buf->len ? buf->data + buf->len : rc_buf_reserve(buf, len);
+
+	if (to == NULL || len == 0)
+		return;
+	memcpy(to, data, len);
+	buf->len += len;
+}
+
+static inline void
+rc_buf_put_u8(rc_buf *buf, uint8_t v)
+{
+	rc_buf_put(buf, &v, 1);
+}
+
+static inline void
+rc_buf_put_u16(rc_buf *buf, uint16_t v)
+{
+	uint8_t		b[2];
+
+	rc_store_u16(b, v);
+	rc_buf_put(buf, b, sizeof(b));
+}
+
+static inline void
+rc_buf_put_u32(rc_buf *buf, uint32_t v)
+{
+	uint8_t		b[4];
+
+	rc_store_u32(b, v);
+	rc_buf_put(buf, b, sizeof(b));
+}
+
+static inline void
+rc_buf_put_u64(rc_buf *buf, uint64_t v)
+{
+	uint8_t		b[8];
+
+	rc_store_u64(b, v);
+	rc_buf_put(buf, b, sizeof(b));
+}
 
 /*
  * Makes an array in host memory, which has room for `cap` items, hold at least n.  Returns false, and
@@ -110,14 +149,63 @@ typedef struct rc_reader
 } rc_reader;
 
 extern void rc_reader_init(rc_reader *r, rc_bytes in);
-extern size_t rc_reader_left(const rc_reader *r);
-extern uint8_t rc_reader_u8(rc_reader *r);
-extern uint16_t rc_reader_u16(rc_reader *r);
-extern uint32_t rc_reader_u32(rc_reader *r);
-extern uint64_t rc_reader_u64(rc_reader *r);
 extern uint64_t rc_reader_varint(rc_reader *r); /* at most 10 bytes */
-extern rc_bytes rc_reader_bytes(rc_reader *r, size_t len);
 extern rc_bytes rc_reader_delimited(rc_reader *r);	/* varint length, then so many bytes */
+
+static inline size_t
+rc_reader_left(const rc_reader *r)
+{
+	return (size_t) (r->end - r->at);
+}
+
+/* The next len bytes, or an empty view and failed. */
+static inline rc_bytes
+rc_reader_bytes(rc_reader *r, size_t len)
+{
+	rc_bytes	view = {r->at, 0};
+
+	if (r->failed || len > rc_reader_left(r))
+	{
+		r->failed = true;
+		return view;
+	}
+	if (len > 0)
+		r->at += len;
+	view.len = len;
+	return view;
+}
+
+static inline uint8_t
+rc_reader_u8(rc_reader *r)
+{
+	rc_bytes	b = rc_reader_bytes(r, 1);
+
+	return b.len == 1 ? b.data[0] : 0;
+}
+
+static inline uint16_t
+rc_reader_u16(rc_reader *r)
+{
+	rc_bytes	b = rc_reader_bytes(r, 2);
+
+	return b.len == 2 ? rc_load_u16(b.data) : 0;
+}
+
+static inline uint32_t
+rc_reader_u32(rc_reader *r)
+{
+	rc_bytes	b = rc_reader_bytes(r, 4);
+
+	return b.len == 4 ? rc_load_u32(b.data) : 0;
+}
+
+static inline uint64_t
+rc_reader_u64(rc_reader *r)
+{
+	rc_bytes	b = rc_reader_bytes(r, 8);
+
+	return b.len == 8 ? rc_load_u64(b.data) : 0;
+}
 
 /* Passes over the word if it comes next. */
 static inline bool
@@ -174,8 +262,9 @@ rc_bytes_compare(rc_bytes a, rc_bytes b)
 		}
 		return (x > y) - (x < y);
 	}
+	/* The first byte decides between most names of columns, and is the whole name of most families. */
 	if (len > 0)
-		cmp = memcmp(a.data, b.data, len);
+		cmp = a.data[0] != b.data[0] || len == 1 ? a.data[0] - b.data[0] : memcmp(a.data, b.data, len);
 	return cmp != 0 ? cmp : (a.len > b.len) - (a.len < b.len);
 }
 

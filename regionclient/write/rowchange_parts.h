@@ -10,10 +10,13 @@
 #include "regionclient/regionclient.h"
 #include "regionclient/base/bytes.h"
 
+/* Returns an array, or NULL without memory.  Most arrays of a change are empty, and these take none. */
 static inline void *
 net_take(const rc_host *host, size_t n, size_t size)
 {
-	return host->alloc(host->ctx, n * size + 1);
+	static const max_align_t nothing;
+
+	return n == 0 ? (void *) &nothing : host->alloc(host->ctx, n * size);
 }
 
 static inline int
