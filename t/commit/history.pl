@@ -11,7 +11,10 @@
 # Each round belongs to a workload, which has one write mode.  In mode "through" a transaction is a
 # single statement, and the anomalies that HTableRaces explains are counted apart.
 #
-#	HTABLE_TEST_MODES			the write modes: 'through', 'transaction', or both with a comma
+# The workload "exclusive" has that option on its tables, and no Java client.  In each round some of
+# its sessions are one of this server's other writers instead, and no race is excused.
+#
+#	HTABLE_TEST_MODES			some of 'transaction,through,exclusive'
 #	HTABLE_TEST_TRANSACTIONS	how many transactions the SQL sessions run at least, in each mode
 #	HTABLE_TEST_SEED			chooses the statements; their timing differs from run to run
 #	HTABLE_TEST_FORMS			a pattern for the forms that run, such as 'locked_|insert'
@@ -55,18 +58,20 @@ plan skip_all => 'the proxy cannot tell the calls of a secured HBase apart' if $
 
 my @KINDS = ('lost change', 'aborted change seen', 'half row', 'duplicate key', 'half transaction');
 
-my %transactions = (transaction => how_many('HTABLE_TEST_TRANSACTIONS', 600, 20_000), through => how_many('HTABLE_TEST_TRANSACTIONS', 400, 20_000));
+my %transactions = (transaction => how_many('HTABLE_TEST_TRANSACTIONS', 600, 20_000), through => how_many('HTABLE_TEST_TRANSACTIONS', 400, 20_000),
+	exclusive => how_many('HTABLE_TEST_TRANSACTIONS', 600, 10_000));
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $loss = $ENV{HTABLE_TEST_LOSS} // 0.05;
 my $tests_one_cell = release_is_before('2.3');
 my $pattern = $ENV{HTABLE_TEST_FORMS} || '.';
 my $allowed_races = $ENV{HTABLE_TEST_RACES} || ($tests_one_cell ? '.' : 'INSERT');
-my @modes = split /,/, $ENV{HTABLE_TEST_MODES} || 'transaction,through';
+my @modes = split /,/, $ENV{HTABLE_TEST_MODES} || 'transaction,through,exclusive';
 
 # A workload runs its share of the mode's transactions, with the forms that match its pattern.
 # "events" must happen in it, besides its forms, and if it has any, so must lost calls.
 my %WORKLOADS = (
 	transaction => [ { name => 'transaction', share => 1, forms => qr/./, events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
+	exclusive => [ { name => 'exclusive', share => 1, forms => qr/./, events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
 	through => [
 		{ name => 'through', share => 0.8, forms => qr/^(?!blind_)/, events => [ '40001', '23505' ], races => [ grep { /$allowed_races/ } @RACES ] },
 
@@ -75,12 +80,20 @@ my %WORKLOADS = (
 		{ name => 'through, blind', share => 0.2, forms => qr/^(?:blind_|read_|java_update)/, events => [], without_nulls => 1 },
 	],
 );
+
+# The sessions of an exclusive round that are other writers.  Two in mode "through" would race with each other.
+my @OTHER_WRITERS = (
+	[ { mode => 'through', forms => [ grep { /$pattern/ && !/^blind_/ } sql_forms('through') ] } ],
+	[ ({ mode => 'transaction' }) x 2 ],
+	[ ({ mode => 'transaction', database => 'spelled' }) x 3 ]);
+my %EXCLUSIVE_SESSION = (mode => 'transaction', database => 'exclusive');
+
 my @workloads;
 for my $mode (@modes)
 {
 	for my $workload (@{ $WORKLOADS{$mode} // BAIL_OUT("there is no write mode $mode") })
 	{
-		my ($sql, $java) = map { [ grep { /$pattern/ && /$workload->{forms}/ } @$_ ] } [ sql_forms($mode) ], [ java_forms() ];
+		my ($sql, $java) = map { [ grep { /$pattern/ && /$workload->{forms}/ } @$_ ] } [ sql_forms($mode =~ s/exclusive/transaction/r) ], [ $mode eq 'exclusive' ? () : java_forms() ];
 		push @workloads, { %$workload, mode => $mode, sql_forms => $sql, java_forms => $java, map { $_ => {} } qw(outcomes happened anomalies unexpected) }
 			if any { !/^read_/ } @$sql;
 	}
@@ -118,13 +131,13 @@ sub ask_java
 # MERGE takes no foreign table, so each HBase table is also the only partition of a parent.
 sub declare_tables
 {
-	my ($db) = @_;
+	my ($db, $options, $quorum) = @_;
 	$db->do('CREATE EXTENSION htable_fdw');
-	$t->make_server($db, 'hbase', hosts => $proxy->hosts);
+	$t->make_server($db, 'hbase', hosts => $proxy->hosts, quorum => $quorum);
 	for my $name (sort keys %tables)
 	{
 		my $columns = q{(k text OPTIONS (column ':key') COLLATE "C", id text, g text, a text, b text, c text, n bigint OPTIONS (encoding 'binary'))};
-		$db->do("CREATE FOREIGN TABLE $_ $columns SERVER hbase OPTIONS (table_name '$tables{$name}', family 'cf', row_marker 'cf:_')")
+		$db->do("CREATE FOREIGN TABLE $_ $columns SERVER hbase OPTIONS (table_name '$tables{$name}', family 'cf', row_marker 'cf:_'$options)")
 			for $name, "${name}_part", "${name}_upsert";
 		$db->do("ALTER FOREIGN TABLE ${name}_upsert OPTIONS (insert_mode 'upsert')");
 		$db->do("CREATE TABLE ${name}_parent (LIKE $name) PARTITION BY RANGE (k)");
@@ -178,6 +191,8 @@ sub run_round
 		HTableStatements->new(table => $table, keys => \@keys, number => $_[0], name => $round . chr(ord('A') + $_[0]), %$workload{without_nulls});
 	};
 	my $is_weak = $tests_one_cell && $table eq 'atomic' && $mode eq 'transaction';
+	my @sessions = $mode ne 'exclusive' ? ({ mode => $mode }) x SESSIONS
+		: (@{ $OTHER_WRITERS[ $workload->{rounds} % @OTHER_WRITERS ] }, (\%EXCLUSIVE_SESSION) x SESSIONS);
 	$pg->session->do(sprintf q{ALTER SERVER hbase OPTIONS (SET weak_write_check '%s')}, $is_weak ? 'on' : 'off') if $tests_one_cell;
 	my $seed_of = sub { ($seed * 7919 + $round * 10 + $_[0]) % 2**31 };
 
@@ -188,17 +203,29 @@ sub run_round
 	pipe my $ended, my $running or die "pipe: $!\n";
 	my @clients = map {
 		my $number = $_;
-		in_background($seed_of->($number), sub { run_sql($pg->session, $maker->($number), $sql_forms, $count, $mode) });
+		my ($database, $forms, $write_mode) = @{ $sessions[$number] }{qw(database forms mode)};
+		in_background($seed_of->($number), sub {
+			map { +{ %$_, database => $database, mode => $write_mode } }
+				run_sql($pg->session($database // ()), $maker->($number), $forms // $sql_forms, $count, $write_mode);
+		});
 	} 0 .. SESSIONS - 1;
 	close $running;
 	push @clients, in_background($seed_of->(9), sub {
 		run_java(sub { ask_java($table, @_) }, $maker->(9), $java_forms, $skew, sub { !IO::Select->new($ended)->can_read(0) });
-	}) if !$is_weak;
+	}) if !$is_weak && $mode ne 'exclusive';
 	my @history = map { $_->() } @clients;
-	return @history, map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1, $mode);
+	return @history, map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1, 'transaction');
 }
 
 # ---- what has happened ----
+
+# If a single new row is lost while another spelling of "quorum" inserts its key, the request could still succeed after a DELETE.
+sub is_contested_insert
+{
+	my ($transaction) = @_;
+	return keys %{ $transaction->{rows} } == 1 && $transaction->{message} =~ /The reason: could not commit .* due to concurrent update/
+		&& any { $_->{do} =~ /^(?:insert|upsert)$/ } map { @{ $_->{steps} // [] } } @{ $transaction->{statements} };
+}
 
 sub count
 {
@@ -208,9 +235,11 @@ sub count
 	my $is_sql = $transaction->{who} ne 'Java';
 	if ($is_sql ? !$transaction->{is_extra} : $statements->[0]{steps})
 	{
-		$outcomes->{ $is_sql ? 'SQL' : 'Java' }{ $outcome . ($error ? " $error" : '') }++;
+		$outcomes->{ !$is_sql ? 'Java' : $transaction->{database} ? 'exclusive SQL' : 'SQL' }{ $outcome . ($error ? " $error" : '') }++;
 		$happened->{ $error // 'ROLLBACK' }++ if $is_sql && $outcome ne 'committed';
 	}
+	push @{ $workload->{unknown} }, join "\n", map { $_->{text} . ($_->{message} // '') } @$statements
+		if $transaction->{database} && $outcome eq 'unknown' && !is_contested_insert($transaction);
 	for my $statement (@$statements)
 	{
 		$unexpected->{ $statement->{error} } //= "$statement->{text}\n$statement->{message}"
@@ -262,7 +291,7 @@ sub check_round
 	}
 
 	# Only COMMIT takes a row that looks right as written.
-	$_->{cut} = $_->{lost_calls} for $workload->{mode} eq 'transaction' ? @history : ();
+	$_->{cut} = $_->{lost_calls} for grep { ($_->{mode} // '') eq 'transaction' } @history;
 	my @found = anomalies(\@history, atomic => $table eq 'atomic' && !release_is_before('2.4.5'));
 	for my $race (@{ $workload->{races} // [] })
 	{
@@ -278,7 +307,13 @@ sub check_round
 for my $skew (@skews)
 {
 	$pg->start($skew);
-	declare_tables($pg->session) if !$round;
+	if (!$round)
+	{
+		$pg->session->do("CREATE DATABASE $_") for qw(exclusive spelled);
+		declare_tables($pg->session, '');
+		declare_tables($pg->session('exclusive'), ", exclusive 'true'");
+		declare_tables($pg->session('spelled'), ", exclusive 'true'", "$ENV{HTABLE_QUORUM},$ENV{HTABLE_QUORUM}");
+	}
 	check_skew($pg->session, $skew);
 	for my $workload (@workloads)
 	{
@@ -307,6 +342,7 @@ for my $workload (@workloads)
 		is(scalar @found, 0, "$name: no $kind") or diag join "\n", @found[ 0 .. min($#found, SHOWN - 1) ];
 	}
 	is(join("\n", values %{ $workload->{unexpected} }), '', "$name: statements fail only by conflicts, deadlocks, duplicate keys and unknown outcomes");
+	is(join("\n\n", @{ $workload->{unknown} // [] }), '', "$name: a lost call leaves no outcome unknown") if $name eq 'exclusive';
 	is(join(', ', too_rare($workload)), '', "$name: each form has taken effect, and each kind of failure has happened");
 }
 

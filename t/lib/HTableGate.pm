@@ -4,6 +4,7 @@
 #	$gate->hosts						the value of the server option "hosts" that leads through it
 #	$gate->run($db, $sql, $decide)		runs a statement, and returns its SQLSTATE and its error text
 #	$gate->watch(@methods)				stops the calls of these methods instead
+#	$gate->deliver_lost_request			passes the last lost request on after all, and waits for its response
 #	$gate->stop_listening($port)		refuses connections, as a dead server does
 #
 # It runs in the test's process, and only during run().  $decide gets the method, how many calls of that method have
@@ -18,6 +19,7 @@ use parent 'HTableLossy';
 use DBD::Pg qw(:async);
 use HTableTest qw(sqlstate_of);
 use IO::Select;
+use IO::Socket::INET;
 
 # The end of the statement is looked for after so many seconds.
 use constant POLL => 0.01;
@@ -55,6 +57,15 @@ sub run
 # Returns how many calls of a method the last statement has made.
 sub calls { return $_[0]{counts}{ $_[1] } // 0 }
 
+sub deliver_lost_request
+{
+	my ($self) = @_;
+	my ($port, $bytes) = @{ delete $self->{lost_request} };
+	my $server = IO::Socket::INET->new(PeerAddr => $self->{host}, PeerPort => $port) or die "the server is gone: $!\n";
+	print {$server} $bytes;
+	return sysread($server, my $response, 65_536) || die "the late request has no response\n";
+}
+
 sub stop_listening
 {
 	my ($self, $port) = @_;
@@ -70,12 +81,17 @@ sub _pass_requests    ## no critic (ProhibitUnusedPrivateSubroutines)
 	my ($self, $link) = @_;
 	while (!$link->{cut} && (my ($frame) = HTableLossy::_first_frame($link->{requests}, $link->{greeted} ? 0 : HTableLossy::PREAMBLE_BYTES)))    ## no critic (ProtectPrivateSubs)
 	{
+		$link->{header} //= $frame;
 		if ($link->{greeted}++)
 		{
 			my ($method) = substr($frame, 0, HTableLossy::HEADER_BYTES) =~ /($self->{methods})/;
 			my $verdict = $method && $self->{decide}->($method, ++$self->{counts}{$method}, $link->{client}->sockport, $frame);
 			$link->{cut} = $verdict if $verdict && $verdict =~ /^(?:request|answer)$/;
-			last if ($link->{cut} // '') eq 'request';
+			if (($link->{cut} // '') eq 'request')
+			{
+				$self->{lost_request} = [ $link->{client}->sockport, $link->{header} . $frame ];
+				last;
+			}
 			$link->{unanswered}++;
 		}
 		print { $link->{server} } substr $link->{requests}, 0, length $frame, '';

@@ -2,7 +2,7 @@
 #
 #	$pg = HTableSkewed->new(%settings)	made in a temporary directory, and not yet started
 #	$pg->start($ms)						starts or restarts it with its clock so far ahead
-#	$pg->session						a DBI handle, by a Unix socket
+#	$pg->session($database)				a DBI handle, by a Unix socket
 #	$pg->single_user($sql)				runs a statement of each line without the server; returns the output
 #
 # libfaketime shifts the wall clock and leaves the monotonic clock alone.  The server and its
@@ -79,8 +79,8 @@ sub stop
 
 sub session
 {
-	my ($self) = @_;
-	return DBI->connect("dbi:Pg:dbname=postgres;host=$self->{home};port=$self->{settings}{port}", 'postgres', '',
+	my ($self, $database) = (@_, 'postgres');
+	return DBI->connect("dbi:Pg:dbname=$database;host=$self->{home};port=$self->{settings}{port}", 'postgres', '',
 		{ RaiseError => 1, PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0 });
 }
 

@@ -9,6 +9,8 @@
 #	$t->htool_send / htool_wait	the same in two steps, for work in the background
 #	$t->table($name)			an HBase table name of this file; dropped at its end
 #
+# With HTABLE_TEST_EXCLUSIVE, each foreign table that the test declares gets the option "exclusive".
+#
 # Values are Perl byte strings everywhere; escape() makes them arguments of HTool.
 package HTableTest;
 
@@ -76,6 +78,21 @@ sub make_server
 	my $list = join ', ', map { "$_ " . $db->quote($options{$_}) } sort keys %options;
 	$db->do("CREATE SERVER $name FOREIGN DATA WRAPPER htable_fdw OPTIONS ($list)");
 	$db->do("CREATE USER MAPPING FOR CURRENT_USER SERVER $name");
+	_make_tables_exclusive($db) if $ENV{HTABLE_TEST_EXCLUSIVE};
+}
+
+sub _make_tables_exclusive
+{
+	my ($db) = @_;
+	return if $db->selectrow_array(q{SELECT true FROM pg_event_trigger WHERE evtname = 'make_exclusive'});
+	return $db->do(<<'SQL');
+CREATE FUNCTION public.make_exclusive() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
+BEGIN
+	UPDATE pg_catalog.pg_foreign_table SET ftoptions = ftoptions || 'exclusive=true'::text
+	WHERE ftrelid IN (SELECT objid FROM pg_event_trigger_ddl_commands()) AND coalesce(ftoptions::text, '') !~ '[{,]"?(exclusive|path|snapshot)=';
+END $$;
+CREATE EVENT TRIGGER make_exclusive ON ddl_command_end WHEN TAG IN ('CREATE FOREIGN TABLE') EXECUTE FUNCTION public.make_exclusive()
+SQL
 }
 
 sub connect
