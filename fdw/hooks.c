@@ -67,6 +67,7 @@ static void
 on_executor_start(QueryDesc *queryDesc, int flags)
 {
 	htable_move_check_plan(queryDesc->plannedstmt);
+	htable_local_before_query();
 	next.executor_start(queryDesc, flags);
 	if (queryDesc->planstate != NULL)
 		htable_plan_note_root(queryDesc->planstate);
@@ -111,13 +112,14 @@ on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
 static void
 on_executor_end(QueryDesc *queryDesc)
 {
-	htable_local_note_query(queryDesc->estate);
+	htable_local_after_query(queryDesc->estate);
 	next.executor_end(queryDesc);
 }
 
 void
 htable_hooks_install(void)
 {
+	htable_before_unplanned_read = htable_journal_before_read;
 	next.planner = planner_hook != NULL ? planner_hook : standard_planner;
 	planner_hook = on_planner;
 	next.join_paths = set_join_pathlist_hook;

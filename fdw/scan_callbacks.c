@@ -42,10 +42,7 @@ htable_dispatch_row_mark(RangeTblEntry *rte, LockClauseStrength strength)
 bool
 htable_dispatch_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages)
 {
-	if (shows_files(RelationGetRelid(rel)))
-		return htable_files_analyze(rel, sample, pages);
-	htable_journal_before_read(htable_mapping_make(RelationGetRelid(rel)));
-	return htableAnalyzeForeignTable(rel, sample, pages);
+	return shows_files(RelationGetRelid(rel)) ? htable_files_analyze(rel, sample, pages) : htableAnalyzeForeignTable(rel, sample, pages);
 }
 
 List *

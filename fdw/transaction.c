@@ -204,6 +204,7 @@ on_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId pare
 void
 htable_transaction_init(void)
 {
+	htable_local_init();
 	RegisterXactCallback(on_transaction, NULL);
 	RegisterSubXactCallback(on_subtransaction, NULL);
 }

@@ -9,12 +9,13 @@ SELECT count(*) AS without_words FROM htable_fdw_options() WHERE description = '
 -- the page of options says the same (tools/gen-options)
 \set page `cat "$PG_ABS_SRCDIR/docs/options.md"`
 SELECT context, option AS not_on_the_page FROM htable_fdw_options()
- WHERE strpos(:'page', format('| `%s` | %s | %s | %s |', option,
+ WHERE CASE WHEN description = 'Overrides the server''s option.' THEN strpos(substring(:'page' FROM 'can override(.*)options: end'), format('`%s`', option))
+       ELSE strpos(:'page', format('| `%s` | %s | %s | %s |', option,
               type || coalesce(' (' || unit || ')', ''),
               coalesce('`' || default_value || '`', ''),
-              description || CASE WHEN superuser_only THEN ' Superusers only.' ELSE '' END)) = 0;
+              description || CASE WHEN superuser_only THEN ' Superusers only.' ELSE '' END)) END = 0;
 SELECT count(*) = (SELECT count(*) FROM htable_fdw_options()) AS page_has_no_others
-  FROM regexp_matches(substring(:'page' FROM 'options: begin(.*)options: end'), '^\| `', 'gn');
+  FROM regexp_matches(substring(:'page' FROM 'options: begin(.*)options: end'), '^(\| )?`|(?<=^`.*), `', 'gn');
 
 -- the wrapper itself has no options
 ALTER FOREIGN DATA WRAPPER htable_fdw OPTIONS (ADD quorum 'zk1');

@@ -211,8 +211,9 @@ compare_locks(const RowLock *x, const RowLock *y)
  * Beyond its limit COMMIT only waits for rows, and then locks an exclusive table as a whole.
  */
 static void
-lock_rows(Commit *commit, int64 count)
+lock_rows(Commit *commit)
 {
+	int64		count = htable_pending_total();
 	int64		most = count <= HTABLE_COMMIT_LOCKS ? 2 * count : HTABLE_COMMIT_LOCKS;
 	RowLock    *locks = MemoryContextAlloc(commit->context, sizeof(RowLock) * most);
 	int			n = 0;
@@ -247,6 +248,16 @@ lock_rows(Commit *commit, int64 count)
 	for (int i = 0; i < n; i++)
 		htable_rowlock_for_commit(commit->at_once ? NULL : commit, locks[i].row, locks[i].modes);
 	pfree(locks);
+}
+
+/* Takes the first batch for the lookup.  Only the first step has counted exactly: the buffer also counts rolled-back rows. */
+static void
+choose_batches(Commit *commit)
+{
+	commit->at_once = commit->nrows < MANY_ROWS;
+	commit->most = MANY_ROWS;
+	begin_batches(commit);
+	(void) next_batch(commit);
 }
 
 /* Reads the clock for the exclusive tables.  It must follow all locks and precede the lookup. */
@@ -569,8 +580,9 @@ htable_commit_lock(void)
 	htable_pending_seal(commit->at_once ? 0 : BATCH_BYTES);
 	commit->most = commit->at_once ? (int) count + 1 : ROWS_TO_LOCK;
 	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
-	lock_rows(commit, count);
-	commit->most = commit->at_once ? commit->most : MANY_ROWS;
+	lock_rows(commit);
+	if (!commit->at_once)
+		choose_batches(commit);
 	MemoryContextSwitchTo(caller);
 	return commit->parts != NIL ? commit : NULL;
 }
@@ -583,11 +595,7 @@ htable_commit_check(HtableCommit *commit)
 	commit->first_item = htable_journal_count();
 	begin_exclusive(commit);
 	if (!commit->at_once)
-	{
 		commit->states = htable_temp_open(TopTransactionResourceOwner, STATE_BYTES);
-		begin_batches(commit);
-		(void) next_batch(commit);
-	}
 	MemoryContextSwitchTo(commit->batch_context);
 	do
 	{

@@ -4,7 +4,7 @@
  *
  * COMMIT locks the rows and the table, reads the clock, and looks the rows up.  No writer of this server can change
  * them from then on, so HBase need not test them again.  All cells get explicit timestamps, at that time or just above
- * the row's own.  A write then has the same effect however often and however late it arrives.
+ * the row's own.  Once a write has been applied, it has no further effect, however late it arrives again.
  *
  * htable_exclusive_declaration_obstacle has the cases that a statement can decide without the cluster.
  */

@@ -13,11 +13,12 @@
 
 /* ---- local_changes.c ---- */
 
-/* These take note of a statement that has run: the first before its executor ends, the second for each target of a COPY. */
-extern void htable_local_note_query(const EState *estate);
-extern void htable_local_note_copy(const EState *estate);
+/* These are called when the library is loaded, before a query or COPY starts, and before a query ends. */
+extern void htable_local_init(void);
+extern void htable_local_before_query(void);
+extern void htable_local_after_query(const EState *estate);
 
-/* May the committing transaction have changed more than foreign tables and sequences? */
+/* May the committing transaction have changed more than HBase's tables and sequences? */
 extern bool htable_local_has_changes(void);
 extern void htable_local_at_end(void);
 

@@ -340,6 +340,12 @@ htable_commit_forget(PG_FUNCTION_ARGS)
 	if (!RecoveryInProgress())
 		PreventCommandIfReadOnly("htable_commit_forget()");
 	kept = open_entry(PG_GETARG_INT64(0), true);
+	/* The caller has seen the entry unfinished, and would repeat its transaction. */
+	if (kept->is_finished && kept->entry.finishes_itself)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("commit %lld has finished itself meanwhile", (long long) kept->id),
+				 errhint("All its rows are written. Do not repeat the transaction.")));
 	htable_journal_remove(kept);
 	ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was dropped by role \"%s\"", (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
 	PG_RETURN_VOID();

@@ -112,10 +112,10 @@ htable_journal_resume(int64 id)
 	else if (htable_journal_is_resumable(kept))
 		error = htable_attempt(finish_here, &id, true);
 	error_context_stack = context.previous;
+	if (error != NULL && error->sqlerrcode != ERRCODE_QUERY_CANCELED && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+		error->hint = psprintf("%s%sEach statement tries again. If the commit can never be finished, htable_commit_forget(%lld) gives up its missing rows.",
+							   error->hint != NULL ? error->hint : "", error->hint != NULL ? " " : "", (long long) id);
 	if (error != NULL)
-	{
-		error->hint = psprintf("To use the table without the missing rows, run: SELECT htable_commit_forget(%lld);", (long long) id);
 		ReThrowError(error);
-	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }

@@ -1,66 +1,116 @@
 /*
  * local_changes.c
- *		Tells whether a transaction has changed anything that PostgreSQL would roll back.
+ *		Tells whether a transaction has changed anything besides this extension's tables and sequences.
  *
- * A transaction ID does not prove that, since nextval() takes one whenever it logs its sequence.  But every change
- * uses a command ID, which nextval() does not.  So this file counts the statements that have used one, and have
- * written only foreign tables.  Any other command ID counts as a local change, also one of a failed statement.
+ * A transaction ID does not prove that, since nextval() takes one whenever it logs its sequence.  Only the
+ * transaction's WAL records tell.  The targets of statements are noted as well: that spares most transactions
+ * the reading, and other foreign-data wrappers write no WAL.
  */
 #include "journal.h"
 
+#include "access/heapam_xlog.h"
 #include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xlogutils.h"
 #include "utils/rel.h"
 
-/* What the statements of this transaction have done. */
+/* The WAL's position is taken at most once in so many ms, since all writers contend for its lock. */
+#define POSITION_INTERVAL_MS	10
+
+/* If more WAL has been written during the transaction, it is not read, and counts as a local change. */
+#define MOST_WAL_BYTES	(64 * 1024 * 1024)
+
 static struct
 {
-	CommandId	foreign_commands;
-	bool		wrote_local_table;
-	CommandId	last_copy;		/* Command ID at the end of the last COPY, plus 1. */
-}			statements;
+	XLogRecPtr	before_xid;		/* No record of the transaction's ID comes before this position. */
+	TimestampTz taken_at;
+	bool		wrote_other_table;
+}			local;
 
-/* The relations that rows were routed to are closed already, and none of them is partitioned. */
-static void
-count_statement(const EState *estate)
-{
-	ListCell   *lc;
-
-	statements.foreign_commands++;
-	foreach(lc, estate->es_opened_result_relations)
-		statements.wrote_local_table |= ((ResultRelInfo *) lfirst(lc))->ri_RelationDesc->rd_rel->relkind == RELKIND_RELATION;
-	foreach(lc, estate->es_tuple_routing_result_relations)
-		statements.wrote_local_table |= ((ResultRelInfo *) lfirst(lc))->ri_FdwRoutine == NULL;
-}
-
-/* The cases are those in which standard_ExecutorStart takes a command ID. */
 void
-htable_local_note_query(const EState *estate)
+htable_local_init(void)
 {
-	const PlannedStmt *plan = estate->es_plannedstmt;
-
-	if (plan->commandType != CMD_SELECT || plan->rowMarks != NIL || plan->hasModifyingCTE)
-		count_statement(estate);
+	if (!IsTransactionState())
+		return;
+	local.wrote_other_table = GetCurrentCommandId(false) != FirstCommandId;
+	htable_local_before_query();
 }
 
 void
-htable_local_note_copy(const EState *estate)
+htable_local_before_query(void)
 {
-	if (statements.last_copy != GetCurrentCommandId(false) + 1)
-		count_statement(estate);
-	statements.last_copy = GetCurrentCommandId(false) + 1;
+	TimestampTz now = Max(GetCurrentStatementStartTimestamp(), GetCurrentTransactionStartTimestamp());
+
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()) || !TimestampDifferenceExceeds(local.taken_at, now, POSITION_INTERVAL_MS) ||
+		RecoveryInProgress())
+		return;
+	local.before_xid = GetXLogInsertRecPtr();
+	local.taken_at = now;
+}
+
+/* Partitioned tables and views pass their rows on. */
+static bool
+has_other_table(const List *targets)
+{
+	const ListCell *lc;
+
+	foreach(lc, targets)
+	{
+		const ResultRelInfo *target = lfirst(lc);
+
+		if (target->ri_FdwRoutine != NULL ? !htable_is_ours(target->ri_FdwRoutine) : target->ri_RelationDesc->rd_rel->relkind == RELKIND_RELATION)
+			return true;
+	}
+	return false;
+}
+
+void
+htable_local_after_query(const EState *estate)
+{
+	local.wrote_other_table |= has_other_table(estate->es_opened_result_relations) || has_other_table(estate->es_tuple_routing_result_relations);
+}
+
+/* Mere reading prunes pages and logs their hint bits. */
+static bool
+is_own_change(const XLogRecord *record)
+{
+	return TransactionIdIsCurrentTransactionId(record->xl_xid) && record->xl_rmid != RM_SEQ_ID && record->xl_rmid != RM_XLOG_ID &&
+		(record->xl_rmid != RM_HEAP2_ID || (record->xl_info & XLOG_HEAP_OPMASK) == XLOG_HEAP2_MULTI_INSERT);
+}
+
+/* WAL before the last checkpoint may have been removed. */
+static bool
+has_logged_changes(void)
+{
+	XLogReaderRoutine routine = {read_local_xlog_page, wal_segment_open, wal_segment_close};
+	XLogReaderState *reader;
+	bool		found;
+	char	   *ignored;
+
+	if (local.before_xid < GetRedoRecPtr() || XactLastRecEnd - local.before_xid > MOST_WAL_BYTES ||
+		(reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, NULL)) == NULL)
+		return true;
+	XLogFlush(XactLastRecEnd);
+	XLogBeginRead(reader, local.before_xid);
+	do
+	{
+		const XLogRecord *record = XLogReadRecord(reader, &ignored);
+
+		found = record == NULL || is_own_change(record);
+	} while (!found && reader->EndRecPtr < XactLastRecEnd);
+	XLogReaderFree(reader);
+	return found;
 }
 
 bool
 htable_local_has_changes(void)
 {
-	if (!TransactionIdIsValid(GetTopTransactionIdIfAny()))
-		return false;
-	CommandCounterIncrement();
-	return statements.wrote_local_table || GetCurrentCommandId(false) != statements.foreign_commands;
+	return local.wrote_other_table ||
+		(TransactionIdIsValid(GetTopTransactionIdIfAny()) && XactLastRecEnd > local.before_xid && has_logged_changes());
 }
 
 void
 htable_local_at_end(void)
 {
-	memset(&statements, 0, sizeof(statements));
+	local.wrote_other_table = false;
 }

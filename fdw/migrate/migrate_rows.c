@@ -8,7 +8,6 @@
  * only.  An HBase table that does not exist yet has no rows.
  */
 #include "migrate.h"
-#include "fdw/commit/commit.h"
 
 #include "catalog/pg_type.h"
 
@@ -134,7 +133,6 @@ find_stored_row(Reader *reader)
 		.scan_concurrency = mapping->options->scan_concurrency
 	};
 
-	htable_journal_before_read(mapping);
 	htable_rights_check(reader->fetch.connection, mapping, false);
 	htable_unplanned_read(reader->fetch.connection, decoder, &read);
 	if (reader->search->audit == NULL && needs_few_cells(decoder))

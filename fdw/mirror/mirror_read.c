@@ -7,7 +7,6 @@
  * subtransaction.  After an error a new one goes on with the next row.
  */
 #include "mirror_rows.h"
-#include "fdw/commit/commit.h"
 #include "fdw/phoenix/phoenix.h"
 
 #include "lib/qunique.h"
@@ -90,7 +89,6 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 
 	reader->connection = connection;
 	htable_at_reset(CurrentMemoryContext, abandon_reader, reader);
-	htable_journal_before_read(mapping);
 	htable_phoenix_check(connection, mapping, false);
 	htable_rights_check(connection, mapping, false);
 	htable_unplanned_read(connection, reader->decoder, &read);

@@ -55,9 +55,10 @@ htable_move_report(const HtableTableMove *move)
 			(errmsg("dumps and backups of PostgreSQL now omit the rows of table \"%s\"", move->relname),
 			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".", htable_host_text(mapping->table_name)),
 			 errhint("Back up the rows with htable_snapshot().")));
-	ereport(NOTICE,
-			(errmsg("the option \"exclusive\" would make writes to table \"%s\" faster", move->relname),
-			 errhint("If only this PostgreSQL server writes the HBase table, run: ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
+	if (htable_migrate_gives_notices())
+		ereport(NOTICE,
+				(errmsg("the option \"exclusive\" would make writes to table \"%s\" faster", move->relname),
+				 errhint("If only this PostgreSQL server writes the HBase table, run: ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
 	for (int i = 0; i < mapping->nkeys; i++)
 		warn_of_lost_order(move, mapping->keys[i].column);
 	foreach(lc, htable_move_stored_columns(move->relid))

@@ -163,6 +163,9 @@ extern void htable_sizes_add(HtableConnection *connection, const char *table_nam
 extern HtableDecoder *htable_unplanned_make(HtableMapping *mapping);
 extern HtableDecoder *htable_unplanned_make_of(HtableMapping *mapping, List *attnos);	/* It decodes just these columns. */
 
+/* The next function calls this first, which finishes interrupted COMMITs. */
+extern void (*htable_before_unplanned_read) (const HtableMapping *mapping);
+
 /* Fills in a read of all that the foreign table has of each row. */
 extern void htable_unplanned_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
 

@@ -5,6 +5,8 @@
  */
 #include "statistics.h"
 
+void		(*htable_before_unplanned_read) (const HtableMapping *mapping);
+
 HtableDecoder *
 htable_unplanned_make(HtableMapping *mapping)
 {
@@ -33,6 +35,7 @@ htable_unplanned_read(HtableConnection *connection, const HtableDecoder *decoder
 	const HtableMapping *mapping = decoder->mapping;
 	HtableHost *host = htable_session_host(connection);
 
+	htable_before_unplanned_read(mapping);
 	read->table = htable_text_bytes(mapping->table_name);
 	read->time_to = decoder->as_of.time_to;
 	read->max_versions = mapping->max_versions;

@@ -26,6 +26,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	modify->is_exclusive = htable_exclusive_declaration_obstacle(mapping) == NULL;
 	if (explain_only)
 		return;
+	htable_local_before_query();
 	htable_journal_before_write(mapping->serverid, modify->userid, mapping->table_name);
 	if (modify->mode == HTABLE_WRITE_BULK)
 		htable_pending_refuse_changes(mapping->serverid, mapping->table_name, "load in bulk into");
@@ -73,8 +74,6 @@ void
 htable_route_end(HtableModify *modify)
 {
 	htable_apply_end(modify->apply);
-	if (modify->estate->es_plannedstmt == NULL)
-		htable_local_note_copy(modify->estate);
 	if (modify->locks_table)
 		htable_table_unlock(modify->mapping->table_name);
 }

@@ -18,6 +18,10 @@ use constant ROWS => 5;
 use constant LIMIT_MS => 900;			# operation_timeout
 use constant HANG_MS => 3 * LIMIT_MS + 3000;
 
+# COMMIT repeats a write of an exclusive table with the same timestamps.  It first waits a second for the master, which the fake lacks.
+use constant MOST_WRITES => $ENV{HTABLE_TEST_EXCLUSIVE} ? 2 : 1;
+use constant CANCEL_AFTER => $ENV{HTABLE_TEST_EXCLUSIVE} ? 1.5 : 0.5;
+
 my $t = HTableTest->begin('commitfaults');
 my $db = $t->connect;
 my $liar = HTableLiar->new($t);
@@ -71,7 +75,7 @@ sub check
 		my @stored = values %{ { $liar->stored } };
 		my $there = grep { $statement->{made}->($_) } @stored;
 		my ($most) = sort { $b <=> $a } map { $_->[0] } @stored;
-		ok($got =~ /^(?:$expected)$/ && (!defined $made || $there == $made) && ($most // 0) <= 1 && ($got ne '40003' || told($statement)),
+		ok($got =~ /^(?:$expected)$/ && (!defined $made || $there == $made) && ($most // 0) <= MOST_WRITES && ($got ne '40003' || told($statement)),
 			"$of, $name: $got; $there rows are so, written " . ($most // 0) . ' times at most') or diag($error);
 		$db->do('ROLLBACK');
 		$liar->store(ROWS, 1, $statement->{there} ? ROWS : 0);
@@ -106,14 +110,14 @@ sub check_cancel
 	$db->do("ALTER SERVER fake OPTIONS (SET operation_timeout '60s')");
 	$liar->store(ROWS, 1, 0);
 	$liar->fault('cut', -1);
-	# half a second after COMMIT has begun, however long the statements before it take
+	# soon after COMMIT has begun, however long the statements before it take
 	$other->do("SET statement_timeout = '60s'");
 	$other->do(<<"SQL", { pg_async => 1 });
 DO 'BEGIN
   WHILE NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $db->{pg_pid} AND state = ''active'' AND query ILIKE ''commit%'') LOOP
     PERFORM pg_sleep(0.01), pg_stat_clear_snapshot();
   END LOOP;
-  PERFORM pg_sleep(0.5);
+  PERFORM pg_sleep(@{[CANCEL_AFTER]});
   PERFORM pg_cancel_backend($db->{pg_pid});
 END'
 SQL

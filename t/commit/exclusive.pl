@@ -293,6 +293,21 @@ for my $count (12_000, how_many('HTABLE_TEST_BEYOND_LOCKS', 0, 1) ? 200_001 : ()
 	is(outcome($other, 'DELETE FROM spelled') . ' ' . outcome($other, 'SELECT count(*) FROM spelled'), "$count 0", '... and a DELETE removes all their versions');
 }
 
+# The buffer counts rows that were rolled back until it spills, which happens here at COMMIT.
+if (how_many('HTABLE_TEST_BEYOND_LOCKS', 0, 1))
+{
+	my $has_waited;
+	run(q{BEGIN; INSERT INTO t SELECT to_char(i, 'FM000000'), i, 'large' FROM generate_series(1, 199990) i;
+		SAVEPOINT s; INSERT INTO t SELECT 'gone' || i FROM generate_series(1, 20) i; ROLLBACK TO s});
+	$gate->run($db, 'COMMIT', sub {
+		return if $_[3] !~ /large/ || defined $has_waited;
+		start($other, q{INSERT INTO spelled VALUES ('199990', 0)});
+		$has_waited = waits_for($other, $db) // 0;
+		return;
+	});
+	is("$has_waited " . result($other), '1 23505', 'a COMMIT near the limit of row locks has either those or the whole table');
+}
+
 $_->disconnect for $db, $other, $watcher, $neighbor;
 $t->{guard}->do('DROP DATABASE tap_exclusive_neighbor WITH (FORCE)');
 $t->finish;

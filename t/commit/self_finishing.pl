@@ -33,6 +33,8 @@ $pg->run('CREATE TABLE audit (n int)', 'CREATE SEQUENCE ids', 'CREATE DATABASE n
 	'CREATE USER MAPPING FOR reader SERVER direct', 'GRANT SELECT ON debit TO reader',
 	'CREATE TABLE parent (LIKE debit) PARTITION BY LIST (k)', q{CREATE TABLE here PARTITION OF parent FOR VALUES IN ('here')},
 	q{CREATE FUNCTION nested() RETURNS bigint PARALLEL SAFE STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT count(*) FROM debit); END'});
+$pg->run('CREATE EXTENSION postgres_fdw', "CREATE SERVER own FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '$pg->{home}', port '5432', dbname 'app')",
+	'CREATE USER MAPPING FOR postgres SERVER own', "CREATE FOREIGN TABLE remote (n int) SERVER own OPTIONS (table_name 'audit')");
 declare($pg->db, qw(part debit direct on));
 $pg->run('ALTER TABLE parent ATTACH PARTITION part DEFAULT');
 $pg->session('neighbor')->do('CREATE EXTENSION htable_fdw');
@@ -71,16 +73,19 @@ sub cut
 
 cut('');
 is(entries() . ' ' . stored(), '1 99 100', 'a crash leaves half of a transfer');
+my $id = $pg->value('SELECT id FROM htable_incomplete_commits');
 is(through_gate('EXPLAIN TABLE debit') . entries(), ' 1', 'EXPLAIN does not finish it');
 is(through_gate('BEGIN READ ONLY; SET LOCAL ROLE reader; TABLE debit') . stored(), ' 99 101', 'the first reader of either table does, even with no privilege on the other');
 is(messages_of($pg->db, "PREPARE TRANSACTION 'reader'") . messages_of($pg->db, "ROLLBACK PREPARED 'reader'"), '', '... and has not written anything itself');
 is(entries(), 0, '... and the entry leaves the view');
+like($pg->refusal("SELECT htable_commit_forget($id)"), qr/^55000 .*has finished itself/, '... so that it is too late to forget and repeat it');
 like($pg->logged, qr/commit (\d+) in database \d+ is incomplete.*will finish it.*commit \1 was finished automatically/s, '... and the log says so');
 
 my $parallel = $pg->db->{pg_server_version} < 160000 ? 'force_parallel_mode' : 'debug_parallel_query';
 for ([ 'a writer', q{UPDATE credit SET n = n + 10 WHERE k = '#'}, '99 111' ],
 	[ 'a writer in mode through', q{SET LOCAL htable_fdw.write_mode = through; UPDATE shared_credit SET n = n + 10 WHERE k = '#'}, '99 111' ],
 	[ 'ANALYZE', 'ANALYZE debit', '99 101' ],
+	[ 'a data check', q{SELECT htable_check_table('debit')}, '99 101' ],
 	[ 'the verification of a constraint', 'BEGIN; ALTER TABLE debit ADD CHECK (n > 0); ROLLBACK', '99 101' ],
 	[ 'a parallel worker', "SET LOCAL $parallel = on; SELECT nested()", '99 101' ],
 	[ 'another database with another spelling of quorum', q{UPDATE theirs SET n = n + 10 WHERE k = '#'}, '99 111', 'neighbor' ])
@@ -99,6 +104,10 @@ cut(q{UPDATE credit SET k = 'moved' WHERE k = 'new'; DELETE FROM credit WHERE k 
 is(through_gate(q{SELECT set_config('test.rows', string_agg(c::text, ' ' ORDER BY k), false) FROM credit c WHERE k IN ('1', '2', 'new', 'moved')})
 	. $pg->value('SHOW test.rows'), ' (2,111,) (moved,1,)', 'inserted, moved, deleted and nulled rows are finished');
 
+cut(q{SET LOCAL htable_fdw.pending_memory = '64kB'; SAVEPOINT s; INSERT INTO debit SELECT 'gone' || i FROM generate_series(1, 10000) i;
+	SAVEPOINT t; UPDATE debit SET n = 1 WHERE k = 'gone1'; ROLLBACK TO s});
+is(through_gate('TABLE debit') . stored(), ' 99 101', 'rows that were rolled back do not make a COMMIT too large for that');
+
 # ---- what counts as a local change ----
 
 my $draw = q{SELECT count(nextval('ids')) FROM generate_series(1, 40)};
@@ -109,10 +118,12 @@ for ([ 'a local row', 'INSERT INTO audit VALUES (1)' ],
 	[ 'a row of a local partition', q{INSERT INTO parent VALUES ('here'), ('there')} ],
 	[ 'a local row in WITH', q{WITH a AS (INSERT INTO audit VALUES (1)) DELETE FROM debit WHERE k = 'none'} ],
 	[ 'DDL', q{COMMENT ON TABLE audit IS 'changed'} ],
-	[ 'a large object', q{UPDATE debit SET note = lo_from_bytea(0, 'x') WHERE k = '1'} ])
+	[ 'a large object', q{UPDATE debit SET note = lo_create(0) WHERE k = '1'} ],
+	[ 'a logical message', q{SELECT pg_logical_emit_message(true, 'outbox', 'paid')} ],
+	[ 'a row of postgres_fdw', 'INSERT INTO remote VALUES (1)' ])
 {
 	cut($_->[1]);
-	is(through_gate('TABLE debit') . stored() . ' ' . $pg->value('SELECT local_rolled_back FROM htable_incomplete_commits'), ' 99 100 1', "a transaction with $_->[0] stays");
+	is(through_gate('TABLE debit') . stored() . ' ' . entries(), ' 99 100 1', "a transaction with $_->[0] stays");
 }
 
 # ---- other entries that stay ----

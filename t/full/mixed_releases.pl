@@ -130,6 +130,29 @@ subtest 'entries of the journal of 1.4 are listed and finished' => sub {
 		. $pg->value(q{SELECT (SELECT count(*) FROM htable_incomplete_commits) || string_agg(' ' || n, '' ORDER BY k) FROM account}), '0 1 4711 1 4711', '... and finished');
 };
 
+subtest 'sessions of 1.4 lose no update against an exclusive table' => sub {
+	begin_with('1.4');
+	my @sessions = map { session_of($_) } '1.4', '1.4', $current, $current;
+	$sessions[-1]->do(q{ALTER FOREIGN TABLE account OPTIONS (exclusive 'true')});
+	$sessions[0]->do('SET htable_fdw.write_mode = through');
+	$_->do($row) for @sessions;
+
+	# The old sessions have a row each, so that they conflict only with the new ones.
+	my @keys = (q{'a'}, q{'z'}, q{'a', 'z'});
+	$sessions[$_]->do("DO \$\$BEGIN FOR i IN 1 .. 200 LOOP LOOP BEGIN UPDATE account SET n = n + 1 WHERE k IN ($keys[$_]); EXIT;"
+		. ' EXCEPTION WHEN serialization_failure THEN END; END LOOP; COMMIT; END LOOP; END$$', { pg_async => PG_ASYNC }) for 0, 1;
+	my $added = 0;
+	for my $round (1 .. 200)
+	{
+		my $state = state_of($sessions[ 2 + $round % 2 ], "UPDATE account SET n = n + 1 WHERE k IN ($keys[2])");
+		$state =~ /^(?:|40001)$/ or die "a COMMIT has ended with $state\n";
+		$added += $state eq '';
+	}
+	is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } @sessions[ 0, 1 ]), '', 'old sessions write a table that has the option');
+	cmp_ok($added, '>', 0, '... beside new ones');
+	is($pg->value('SELECT array_agg(n - 200)::text FROM account'), "{$added,$added}", '... and every addition counts');
+};
+
 subtest 'sessions of 1.3 share their row locks' => sub {
 	begin_with('1.3');
 	my @sessions = map { session_of($_) } ('1.3', $current) x 2;

@@ -29,6 +29,7 @@ scripts_waiting  servers,tools,htool  groups 3 and 1 of t/schedule
 scripts_long     servers,tools,htool  group 2-full of t/schedule
 scripts_alone    servers,tools,htool  groups 1-alone and 1-alone-full of t/schedule
 previous_release servers,tools        the last release's SQL tests and scripts, against today's library
+exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
@@ -129,6 +130,7 @@ full_set_up() {
 suites_open_full() {
     . "$ROOT/tools/sandbox/previous.sh"
     suite_part previous_release suite_previous_release      # alone: its scripts want answers in time
+    suite_part exclusive_writes suite_exclusive_writes
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
@@ -267,6 +269,14 @@ suite_scale_out() {
     else
         test_left full/scale_out 0 1 $((SECONDS - begin))
     fi
+}
+
+# The scripts that are left out count conditions, disturb them by other programs, or repair a crash by hand.
+suite_exclusive_writes() {
+    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 commit/{alike,atomic,commitfaults,early_failures,local_wal,privileges,reliance,timestamps,transactions} \
+        write/{dml,insert,kept_values,moves,shortcuts,timed_upserts,upserting,upserts} pending/{lockmodes,locks,temp_space} \
+        bulk/{bulk_loads,bulk_order} migrate/migrations plan/{merge_forms,unique_keys}
+    HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 commit/combinations write/unanswered
 }
 
 suite_recovery() { tests_queue 1 full/recovery; }
