@@ -235,7 +235,8 @@ sub count
 	my $is_sql = $transaction->{who} ne 'Java';
 	if ($is_sql ? !$transaction->{is_extra} : $statements->[0]{steps})
 	{
-		$outcomes->{ !$is_sql ? 'Java' : $transaction->{database} ? 'exclusive SQL' : 'SQL' }{ $outcome . ($error ? " $error" : '') }++;
+		my $kind = $workload->{mode} eq 'exclusive' ? $transaction->{database} // "shared, mode $transaction->{mode}," : 'SQL';
+		$outcomes->{ $is_sql ? $kind : 'Java' }{ $outcome . ($error ? " $error" : '') }++;
 		$happened->{ $error // 'ROLLBACK' }++ if $is_sql && $outcome ne 'committed';
 	}
 	push @{ $workload->{unknown} }, join "\n", map { $_->{text} . ($_->{message} // '') } @$statements
