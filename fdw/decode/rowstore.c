@@ -130,6 +130,13 @@ htable_rowstore_end(HtableRowStore *store)
 		htable_bytelog_end(&store->log);
 }
 
+void
+htable_rowstore_reuse(HtableRowStore *store)
+{
+	resetStringInfo(&store->log.tail);
+	store->begun = -1;
+}
+
 /* ---- places ---- */
 
 static ItemPointerData

@@ -35,6 +35,9 @@ extern HtableRowStore *htable_rowstore_find(MemoryContext owner, Index rti, bool
 /* Closes the file of a store, which may be NULL.  Nothing may be asked of it afterwards. */
 extern void htable_rowstore_end(HtableRowStore *store);
 
+/* Says that no place so far is needed any more, so that later rows take their memory. */
+extern void htable_rowstore_reuse(HtableRowStore *store);
+
 /* These begin a row, add its cells, and return its place.  A value whose data is NULL is not stored. */
 extern void htable_rowstore_begin(HtableRowStore *store, rc_bytes key);
 extern void htable_rowstore_add(HtableRowStore *store, rc_bytes family, rc_bytes qualifier,

@@ -202,6 +202,7 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
 		htable_conflict_refuse_second(modify, key);
 	if (row->ncells == 0)
 		return false;
+	htable_rowstore_reuse(conflict->decoder->store);
 	if (!htable_decode_row(conflict->decoder, row, conflict->existing))
 		elog(ERROR, "a row key was encoded that does not decode");
 	conflict->existing->tts_tableOid = modify->mapping->relid;
