@@ -38,9 +38,9 @@ sub line
 sub exact_writes
 {
 	my ($page) = @_;
-	my ($line) = $page =~ /^\| transaction with the endpoint (.*)/m or die "the results lack writes with the endpoint\n";
+	my ($line) = $page =~ /^\| exclusive (\|.*)/m or die "the results lack writes to an exclusive table\n";
 	my ($insert, $update, undef, $delete) = map { s/ \(limit .*//r =~ s/\*\*regression\*\*:/beyond/r } $line =~ /\| ([^|]+) /g;
-	return "In mode `transaction` with the endpoint, a large INSERT takes $insert, UPDATE $update and DELETE $delete"
+	return "In a transaction on an [exclusive table](docs/writing.md#exclusive-tables), a large INSERT takes $insert, UPDATE $update and DELETE $delete"
 		. " [times as long as plain Puts](bench/results/writes.md).\n";
 }
 
