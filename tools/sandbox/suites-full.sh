@@ -273,10 +273,10 @@ suite_scale_out() {
 
 # The scripts that are left out count conditions, disturb them by other programs, or repair a crash by hand.
 suite_exclusive_writes() {
-    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 commit/{alike,atomic,commitfaults,early_failures,local_wal,privileges,reliance,timestamps,transactions} \
-        write/{dml,insert,kept_values,moves,shortcuts,timed_upserts,upserting,upserts} pending/{lockmodes,locks,temp_space} \
-        bulk/{bulk_loads,bulk_order} migrate/migrations plan/{merge_forms,unique_keys}
-    HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 commit/combinations write/unanswered
+    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 transactions upserting bulk_loads commitfaults bulk_order insert dml alike atomic \
+        early_failures local_wal privileges reliance timestamps kept_values moves shortcuts timed_upserts upserts \
+        lockmodes locks temp_space migrations merge_forms unique_keys
+    HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 combinations unanswered
 }
 
 suite_recovery() { tests_queue 1 full/recovery; }
