@@ -11,6 +11,7 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
+#include "storage/lmgr.h"
 #include "tcop/tcopprot.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
@@ -27,12 +28,17 @@ htable_journal_is_resumable(const HtableKeptEntry *kept)
 		SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database));
 }
 
-/* Returns false, so that the rollback of the subtransaction releases the locks of the entry and its rows. */
+/* Returns false, so that the rollback of the subtransaction releases its locks.  As for ALTER TABLE, the entry's comes last. */
 static bool
 finish_here(void *id)
 {
-	HtableKeptEntry *kept = htable_journal_read(*(int64 *) id, true);
+	HtableKeptEntry *kept = htable_journal_read(*(int64 *) id, false);
+	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
+	rc_journal_item item;
 
+	while (rc_journal_next_item(&body, &item))
+		LockRelationOid(item.relation, AccessShareLock);
+	kept = htable_journal_read(*(int64 *) id, true);
 	if (!htable_journal_is_resumable(kept))
 		return false;
 	htable_journal_finish(kept, htable_journal_rows(kept));

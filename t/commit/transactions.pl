@@ -278,9 +278,14 @@ SKIP:
 	my $many = $t->table('many');
 	$t->htool("create\t$many\tcf");
 	declare('many', $columns, table_name => $many, insert_mode => 'upsert');
-	$db->do($_) for 'BEGIN', "INSERT INTO many SELECT i, 'x' FROM generate_series(1, 115000) i", "INSERT INTO many VALUES ('too large', repeat('x', 11000000))";
+
+	# The lookup cannot foresee that the transaction inserts a key through two foreign servers.
+	$t->make_server($db, 'second', write_mode => 'transaction');
+	$db->do("CREATE FOREIGN TABLE again ($columns) SERVER second OPTIONS (table_name '$many', family 'cf', row_marker 'cf:_')");
+	$db->do("ALTER FOREIGN TABLE many OPTIONS (row_marker 'cf:_')");
+	$db->do($_) for 'BEGIN', "INSERT INTO many SELECT i, 'x' FROM generate_series(1, 115000) i", "INSERT INTO again VALUES ('1', 'y')";
 	is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40003', 'a COMMIT fails after more than 100 000 rows');
-	is($db->selectrow_array("SELECT outcome FROM htable_last_commit() WHERE row_key = 'too large'"), 'not written', '... and lists the row that has failed');
+	is($db->selectrow_array("SELECT outcome FROM htable_last_commit() AS c (server) WHERE server = 'second'"), 'not written', '... and lists the row that has failed');
 }
 
 # ---- many regions, many partitions ----
