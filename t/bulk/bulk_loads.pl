@@ -66,12 +66,27 @@ my %values = (
 	map { $_ => sub { pick('NULL', "''", "'v" . int(rand 1e6) . "'", "repeat('w', 3000)") } } qw(x y w));
 my %columns = (plain => 'k x? y? z? w?', timed => 'k at x? y? z?', versions => 'k at x y? z?', salted => 'n s x? z?', cells => 'k at f q x');
 
+# A value with the timestamp of an earlier NULL is visible after a load, but after upserts only if that NULL met no
+# later cell.  So such a row gets the next free timestamp.  timed_upserts.pl tests the ties that both modes promise.
+my %has_null;
+
+sub random_row
+{
+	my ($shape, @names) = @_;
+	my @row = map { $_ eq 'x' && $shape =~ /versions|cells/ ? "'v" . int(rand 1e6) . "'" : $values{$_}->($shape) } @names;
+	if ($shape eq 'timed')
+	{
+		$row[1]++ while $has_null{"@row[0, 1]"};
+		$has_null{"@row[0, 1]"} = grep { $_ eq 'NULL' } @row;
+	}
+	return '(' . join(', ', @row) . ')';
+}
+
 sub random_insert
 {
 	my $shape = pick(sort keys %columns);
 	my @names = map { /(\w+)(\?)?/ && !($2 && rand() < 0.3) ? $1 : () } split ' ', $columns{$shape};
-	my $row = sub { '(' . join(', ', map { $_ eq 'x' && $shape =~ /versions|cells/ ? "'v" . int(rand 1e6) . "'" : $values{$_}->($shape) } @names) . ')' };
-	return "INSERT INTO $shape (" . join(', ', @names) . ') VALUES ' . join ', ', map { $row->() } 0 .. pick(0, 3, 150);
+	return "INSERT INTO $shape (" . join(', ', @names) . ') VALUES ' . join ', ', map { random_row($shape, @names) } 0 .. pick(0, 3, 150);
 }
 
 for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 3, 30))
