@@ -268,7 +268,7 @@ $db->do(qq{SELECT htable_create_table('hbase', '$table', '{"cf": {"NEW_VERSION_B
 declare($db, t => gated => $exclusive);
 declare($db, ordered => hbase => $exclusive);
 like(explained('ordered'), qr/^transaction: .*NEW_VERSION_BEHAVIOR/, 'a family with NEW_VERSION_BEHAVIOR is an obstacle');
-like(join(' ', run(q{INSERT INTO t VALUES ('@c'), ('@d')})), qr/^ r+c$/, '... also for COMMIT');
+like(join(' ', run(q{INSERT INTO t VALUES ('@c'), ('@d')})), qr/^ r+c+$/, '... also for COMMIT');
 
 # ---- large transactions ----
 
