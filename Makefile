@@ -135,7 +135,7 @@ uninstall-beside:
 	rm -f $(addprefix '$(DESTDIR)$(pkglibdir)'/,htable_quorum htable_ticket htable_sink $(SECURE) $(HTTP))
 
 # Unit tests of regionclient: no server, no PostgreSQL.  Each prints TAP.
-UNIT_CFLAGS = -std=gnu11 -Wall -Wextra -Wshadow -g -I.
+UNIT_CFLAGS = -std=gnu11 -Wall -Wextra -Wshadow -g -I. -DRC_ASSERTIONS
 # -Og compiles in a third of the time of -O1.
 ASAN_CFLAGS = -Og -g1 -fPIC -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer
 UNIT_NAMES = $(notdir $(UNIT_SRCS:.c=))

@@ -11,6 +11,17 @@
 
 #include "regionclient/regionclient.h"
 
+/*
+ * States an invariant of the library.  Unit tests, fuzz targets and the sandbox of --assert define RC_ASSERTIONS.  A
+ * production build never evaluates the condition, since one abort() makes PostgreSQL restart all its sessions.
+ */
+#ifdef RC_ASSERTIONS
+#include <assert.h>
+#define RC_ASSERT(condition)	assert(condition)
+#else
+#define RC_ASSERT(condition)	((void) sizeof(!(condition)))
+#endif
+
 /* A growing buffer in host memory. */
 typedef struct rc_buf
 {

@@ -5,7 +5,7 @@
 # shellcheck disable=SC2034
 ASSERT_CONFIGURE=(--enable-cassert 'CFLAGS=-O1 -g1' 'CPPFLAGS=-DCOPY_PARSE_PLAN_TREES -DWRITE_READ_PARSE_PLAN_TREES')
 # shellcheck disable=SC2034
-ASSERT_CFLAGS=-fsanitize=undefined
+ASSERT_CFLAGS='-fsanitize=undefined -DRC_ASSERTIONS'
 
 # assert_link_sources DIRECTORY: a tree of links to the sources.  The instrumented objects are
 # built there, so that alternating with an ordinary sandbox rebuilds nothing.
