@@ -15,14 +15,12 @@ typedef struct Reader
 {
 	Relation	rel;
 	const HtableRowSearch *search;
-	HtableFetch fetch;
-	HtableDecoder *decoder;
+	HtableUnplanned *table;
 	TupleTableSlot *slot;
 	HtableDecoder *earlier_decoder;	/* It is NULL unless the search has an earlier mapping. */
 	TupleTableSlot *earlier_slot;
 	HtablePending *pending;		/* It is NULL if no changes wait. */
-	MemoryContext row_context;
-	bool		found_changed;	/* A row with such changes matches. */
+	bool		found;			/* A row matches. */
 } Reader;
 
 /* ---- the connection ---- */
@@ -61,16 +59,16 @@ static bool
 row_matches(const Reader *reader, const rc_row *row)
 {
 	const HtableRowSearch *search = reader->search;
-	MemoryContext caller = MemoryContextSwitchTo(reader->row_context);
+	MemoryContext caller = MemoryContextSwitchTo(reader->table->row_context);
 	bool		found = false;
 
 	CHECK_FOR_INTERRUPTS();
-	htable_decoder_load(reader->decoder, row);
+	htable_decoder_load(reader->table->decoder, row);
 	if (reader->earlier_decoder != NULL)
 		htable_decoder_load(reader->earlier_decoder, row);
 	do
 	{
-		TupleTableSlot *slot = next_slot(reader, reader->decoder, reader->slot);
+		TupleTableSlot *slot = next_slot(reader, reader->table->decoder, reader->slot);
 		TupleTableSlot *earlier = next_slot(reader, reader->earlier_decoder, reader->earlier_slot);
 
 		if (slot == NULL && earlier == NULL)
@@ -80,7 +78,7 @@ row_matches(const Reader *reader, const rc_row *row)
 		found = search->audit != NULL ? search->audit->has_failed : search->matches == NULL || search->matches(search->arg, slot, earlier);
 	} while (!found);
 	MemoryContextSwitchTo(caller);
-	MemoryContextReset(reader->row_context);
+	MemoryContextReset(reader->table->row_context);
 	return found;
 }
 
@@ -88,15 +86,15 @@ row_matches(const Reader *reader, const rc_row *row)
 
 /* Returns the first row, or NULL if there is none or the HBase table does not exist. */
 static const rc_row *
-first_row(HtableFetch *fetch, const rc_read *read)
+first_row(HtableUnplanned *table)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	const rc_row *volatile row = NULL;
 
 	PG_TRY();
 	{
-		htable_fetch_open(fetch, read);
-		row = htable_fetch_next(fetch);
+		htable_unplanned_scan(table);
+		row = htable_fetch_next(&table->fetch);
 	}
 	PG_CATCH();
 	{
@@ -122,23 +120,13 @@ needs_few_cells(const HtableDecoder *decoder)
 static bool
 find_stored_row(Reader *reader)
 {
-	HtableDecoder *decoder = reader->decoder;
-	const HtableMapping *mapping = decoder->mapping;
-	const HtableRangeSet *ranges = htable_ranges_prefix(mapping->key_prefix);
-	rc_read		read = {
-		.ranges = htable_fetch_ranges(ranges),
-		.nranges = ranges->nranges,
-		.any_order = true,
-		.scan_window = mapping->options->scan_window,
-		.scan_concurrency = mapping->options->scan_concurrency
-	};
+	HtableUnplanned *table = reader->table;
 
-	htable_rights_check(reader->fetch.connection, mapping, false);
-	htable_unplanned_read(reader->fetch.connection, decoder, &read);
-	if (reader->search->audit == NULL && needs_few_cells(decoder))
-		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FILTER, decoder->attnos, 0, NULL,
-							  htable_session_host(reader->fetch.connection));
-	for (const rc_row *row = first_row(&reader->fetch, &read); row != NULL; row = htable_fetch_next(&reader->fetch))
+	table->read.any_order = true;
+	if (reader->search->audit == NULL && needs_few_cells(table->decoder))
+		htable_columnset_fill(&table->read, table->mapping, HTABLE_MARKER_FILTER, table->decoder->attnos, 0, NULL,
+							  htable_session_host(table->connection));
+	for (const rc_row *row = first_row(table); row != NULL; row = htable_fetch_next(&table->fetch))
 	{
 		bool		is_changed = reader->pending != NULL && htable_pending_has(reader->pending, row->key, HTABLE_NEWEST);
 
@@ -153,28 +141,17 @@ take_changed_row(void *arg, const rc_row *row)
 {
 	Reader	   *reader = arg;
 
-	reader->found_changed = row_matches(reader, row);
-	return !reader->found_changed;
+	reader->found = row_matches(reader, row);
+	return !reader->found;
 }
 
-static bool
-find_changed_row(Reader *reader)
-{
-	htable_changed_walk(reader->fetch.connection, reader->decoder->mapping, reader->pending, 1, take_changed_row, reader, reader->fetch.total);
-	return reader->found_changed;
-}
-
-/* Unlike htable_unplanned_make_of, this ignores the setting htable_fdw.as_of. */
+/* Unlike htable_unplanned_decoder, this ignores the setting htable_fdw.as_of. */
 static HtableDecoder *
 make_decoder(HtableMapping *mapping, List *attnos)
 {
 	HtableDecoder *decoder = htable_decoder_make(mapping, attnos, NIL);
 
-	decoder->as_of.time_to = PG_INT64_MAX;
-	if (mapping->as_of_option >= 0)
-		decoder->as_of = htable_asof_declared(mapping);
-	else if (mapping->as_of != NULL)
-		decoder->as_of.shown = htable_instant_show(mapping->as_of->typid, PG_INT64_MAX);
+	decoder->as_of = htable_asof_with_setting(mapping, -1);
 	return decoder;
 }
 
@@ -184,27 +161,10 @@ search_context(void *relname)
 	errcontext("verifying the rows of foreign table \"%s\"", (const char *) relname);
 }
 
-static bool
-run_search(Reader *reader)
-{
-	const HtableMapping *mapping = reader->search->mapping;
-	HtableFetch *fetch = &reader->fetch;
-	volatile bool found = false;
-
-	fetch->connection = htable_source_methods(mapping)->connect(mapping, htable_migrate_reading_user(reader->rel, mapping->serverid));
-	PG_TRY();
-	{
-		found = find_stored_row(reader) || (reader->pending != NULL && find_changed_row(reader));
-	}
-	PG_FINALLY();
-	{
-		htable_fetch_close(fetch, true);
-		htable_session_release(fetch->connection);
-	}
-	PG_END_TRY();
-	return found;
-}
-
+/*
+ * ALTER TABLE is how a user corrects a declaration that differs from Phoenix's catalog, and how the option as_of is
+ * set, so both checks are left to queries.
+ */
 bool
 htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
 {
@@ -212,27 +172,27 @@ htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
 	ErrorContextCallback callback = {error_context_stack, search_context, mapping->relname};
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(caller, "htable_fdw verification", ALLOCSET_DEFAULT_SIZES);
-	rc_scanner_stats ignored = {0};
-	Reader		reader = {.rel = rel,.search = search,.fetch = {.table_name = mapping->table_name,.total = &ignored}};
-	bool		found;
+	Reader		reader = {.rel = rel,.search = search};
 
 	MemoryContextSwitchTo(context);
-	reader.row_context = AllocSetContextCreate(context, "htable_fdw verified row", ALLOCSET_DEFAULT_SIZES);
-	reader.decoder = make_decoder(mapping, search->attnos);
+	error_context_stack = &callback;
+	reader.table = htable_unplanned_open(make_decoder(mapping, search->attnos),
+										 htable_migrate_reading_user(rel, mapping->serverid), "verify the rows of",
+										 HTABLE_WAIVE_PHOENIX | HTABLE_WAIVE_RETENTION);
 	reader.earlier_decoder = search->earlier != NULL ? make_decoder(search->earlier, search->attnos) : NULL;
 	reader.slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	reader.earlier_slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
-	htable_loads_refuse(mapping->serverid, mapping->table_name, "verify the rows of");
 	if (mapping->as_of_option < 0 && !mapping->options->raw)
 		reader.pending = htable_pending_find(mapping->serverid, mapping->table_name);
-	error_context_stack = &callback;
-	found = run_search(&reader);
+	reader.found = find_stored_row(&reader);
+	if (!reader.found && reader.pending != NULL)
+		htable_changed_walk(reader.table, reader.pending, 1, take_changed_row, &reader);
 	error_context_stack = callback.previous;
 	ExecDropSingleTupleTableSlot(reader.slot);
 	ExecDropSingleTupleTableSlot(reader.earlier_slot);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
-	return found;
+	return reader.found;
 }
 
 /* ---- common searches ---- */

@@ -7,7 +7,6 @@
  * subtransaction.  After an error a new one goes on with the next row.
  */
 #include "mirror_rows.h"
-#include "fdw/phoenix/phoenix.h"
 
 #include "lib/qunique.h"
 #include "miscadmin.h"
@@ -39,18 +38,9 @@ htable_mirror_raise(const HtableMirrorRel *mrel, const rc_error *failure)
 }
 
 static void
-abandon_reader(void *reader)
-{
-	if (((HtableReader *) reader)->scanner != NULL)
-		rc_scanner_close(((HtableReader *) reader)->scanner, true);
-}
-
-static void
 close_reader(HtableReader *reader)
 {
-	if (reader->scanner != NULL)
-		rc_scanner_close(reader->scanner, false);
-	reader->scanner = NULL;
+	htable_fetch_close(&reader->table->fetch, false);
 	htable_decoder_report(reader->decoder);
 }
 
@@ -61,7 +51,7 @@ make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth
 
 	reader->mrel = mrel;
 	reader->attnos = depth == HTABLE_READ_ROWS ? mrel->attnos : list_truncate(list_copy(mrel->attnos), mrel->keys->natts);
-	reader->decoder = htable_unplanned_make_of(mapping, reader->attnos);
+	reader->decoder = htable_unplanned_decoder(mapping, reader->attnos);
 	reader->slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(mrel->foreign)), &TTSOpsVirtual);
 	reader->values = palloc(sizeof(Datum) * mrel->columns->natts);
 	reader->nulls = palloc(sizeof(bool) * mrel->columns->natts);
@@ -73,30 +63,23 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 {
 	const HtableMapping *mapping = mrel->mapping;
 	HtableReader *reader = make_reader(mrel, mrel->mapping, depth);
-	HtableConnection *connection = htable_session_hold(htable_session_acquire(mapping->serverid, GetUserId()));
-	rc_read		read = {
-		.ranges = htable_fetch_ranges(ranges),
-		.nranges = ranges->nranges,
-		.limit = limit,
-		.whole = true,
-		.any_order = any_order,
-		.filter_ranges = htable_enable_range_filter,
-		.scan_window = mapping->options->scan_window,
-		.scan_concurrency = mapping->options->scan_concurrency,
-		.patience = mrel->patience * READ_PATIENCE
-	};
-	rc_error	err;
+	HtableUnplanned *table;
 
-	reader->connection = connection;
-	htable_at_reset(CurrentMemoryContext, abandon_reader, reader);
-	htable_phoenix_check(connection, mapping, false);
-	htable_rights_check(connection, mapping, false);
-	htable_unplanned_read(connection, reader->decoder, &read);
+	/* A mirror shows committed rows, and gets those of a waiting bulk load at COMMIT. */
+	table = reader->table = htable_unplanned_open(reader->decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS);
+	table->read.ranges = htable_fetch_ranges(ranges);
+	table->read.nranges = ranges->nranges;
+	table->read.limit = limit;
+	table->read.whole = true;
+	table->read.any_order = any_order;
+	table->read.filter_ranges = htable_enable_range_filter;
+	table->read.patience = mrel->patience * READ_PATIENCE;
 	/* With row_ttl the marker's versions decide whether a row exists. */
 	if (depth != HTABLE_READ_ROWS && mapping->row_ttl == 0)
-		htable_columnset_fill(&read, mapping, HTABLE_MARKER_FIRST_KEY, reader->decoder->attnos, 0, NULL, htable_session_host(connection));
-	if (ranges->nranges > 0 && rc_scanner_open(htable_session_client(connection), &read, &reader->scanner, &err) != RC_OK)
-		htable_mirror_raise(mrel, &err);
+		htable_columnset_fill(&table->read, mapping, HTABLE_MARKER_FIRST_KEY, reader->decoder->attnos, 0, NULL,
+							  htable_session_host(table->connection));
+	if (ranges->nranges > 0)
+		htable_unplanned_scan(table);
 	return reader;
 }
 
@@ -110,12 +93,13 @@ may_concern_a_part(rc_status status)
 const rc_row *
 htable_reader_next(HtableReader *reader)
 {
+	rc_scanner *scanner = reader->table->fetch.scanner;
 	const rc_row *row = NULL;
 	rc_status	status = RC_OK;
 
 	CHECK_FOR_INTERRUPTS();
-	htable_session_set_deadline(reader->connection);
-	while (reader->scanner != NULL && (status = rc_scanner_next(reader->scanner, &row, &reader->failure)) == RC_INTERRUPTED)
+	htable_session_set_deadline(reader->table->connection);
+	while (scanner != NULL && (status = rc_scanner_next(scanner, &row, &reader->failure)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	reader->failure.status = status;
 	if (status != RC_OK && (reader->mrel->patience == 0 || !may_concern_a_part(status)))
@@ -254,7 +238,7 @@ htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, in
 	}
 	if (pass.reader->failure.status != RC_OK)
 		pass.batch.failure = memcpy(palloc(sizeof(rc_error)), &pass.reader->failure, sizeof(rc_error));
-	pass.batch.is_complete = pass.reader->scanner == NULL && pass.batch.failure == NULL &&
+	pass.batch.is_complete = pass.reader->table->fetch.scanner == NULL && pass.batch.failure == NULL &&
 		(limit == 0 || list_length(pass.batch.rows) < limit);
 	close_reader(pass.reader);
 	end_pass(&pass);

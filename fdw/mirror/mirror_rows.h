@@ -107,9 +107,8 @@ typedef struct HtableMirrorRow
 typedef struct HtableReader
 {
 	const HtableMirrorRel *mrel;
-	HtableConnection *connection;
 	HtableDecoder *decoder;
-	rc_scanner *scanner;		/* NULL means that it has ended. */
+	HtableUnplanned *table;		/* The open read; NULL if the reader only converts keys. */
 	rc_error	failure;		/* A worker's read has ended with this; the status is RC_OK otherwise. */
 	List	   *attnos;			/* These first ones of mrel->attnos are decoded. */
 	TupleTableSlot *slot;

@@ -3,7 +3,7 @@
  *		Works out what one run of a scan asks for: the plan's conditions, with the values that their
  *		right sides have this time.
  */
-#include "source.h"
+#include "unplanned.h"
 #include "fdw/phoenix/phoenix.h"
 #include "fdw/decode/target.h"
 
@@ -138,8 +138,8 @@ check_read(HtableScanDesc *desc, const HtableRequest *request)
 				 errmsg(target != NULL && target->operation == CMD_SELECT ? "rows read with as_of from foreign table \"%s\" cannot be locked"
 						: "rows read with as_of from foreign table \"%s\" cannot be changed", mapping->relname),
 				 errdetail("The statement reads the table as of a moment.")));
-	htable_rights_check(desc->connection, mapping, false);
-	htable_past_check(desc->connection, mapping, &request->as_of);
+	/* Phoenix's catalog has been checked before the key ranges were built. */
+	htable_check_read(desc->connection, mapping, &request->as_of, HTABLE_WAIVE_PHOENIX);
 }
 
 /* Tight bounds cost too much if rescans or lists multiply their ranges. */

@@ -12,7 +12,6 @@
  */
 #include "audit.h"
 #include "sampled.h"
-#include "fdw/phoenix/phoenix.h"
 #include "spread.h"
 
 #include <math.h>
@@ -20,7 +19,6 @@
 #include "access/htup_details.h"
 #include "common/pg_prng.h"
 #include "executor/tuptable.h"
-#include "utils/memutils.h"
 #include "utils/sampling.h"
 
 /* The part of a table that is read unless the whole is. */
@@ -54,16 +52,12 @@ typedef struct Sample
 {
 	/* what is wanted */
 	Relation	relation;
-	HtableConnection *connection;
-	HtableDecoder *decoder;
+	HtableUnplanned *table;
 	HtableAudit *audit;
 	TupleTableSlot *slot;
 	HtableSampledRow *rows;
 	int			target;
-	rc_read		read;
-	rc_scanner_stats stats;
 	Size		budget;			/* bytes */
-	MemoryContext row_context;	/* of the values of one row */
 	const HtablePending *hidden;	/* rows that these changes concern are left out; NULL if there are none */
 
 	/* what there is */
@@ -104,17 +98,17 @@ decode_row(Sample *sample, const rc_row *row, TakeSlot take)
 
 	if (sample->hidden != NULL && htable_pending_has(sample->hidden, row->key, HTABLE_NEWEST))
 		return 0;
-	caller = MemoryContextSwitchTo(sample->row_context);
-	htable_decoder_load(sample->decoder, row);
-	while (htable_decoder_next(sample->decoder, sample->slot))
+	caller = MemoryContextSwitchTo(sample->table->row_context);
+	htable_decoder_load(sample->table->decoder, row);
+	while (htable_decoder_next(sample->table->decoder, sample->slot))
 	{
 		htable_audit_row(sample->audit, row, sample->slot, NULL);
 		MemoryContextSwitchTo(caller);
 		take(sample, n++);
-		MemoryContextSwitchTo(sample->row_context);
+		MemoryContextSwitchTo(sample->table->row_context);
 	}
 	MemoryContextSwitchTo(caller);
-	MemoryContextReset(sample->row_context);
+	MemoryContextReset(sample->table->row_context);
 	return n;
 }
 
@@ -127,7 +121,7 @@ keep(Sample *sample, int place)
 		sample->n++;
 	sample->rows[place].tuple = heap_form_tuple(RelationGetDescr(sample->relation), sample->slot->tts_values,
 												sample->slot->tts_isnull);
-	sample->rows[place].key = htable_bytes_copy(sample->decoder->row->key);
+	sample->rows[place].key = htable_bytes_copy(sample->table->decoder->row->key);
 }
 
 static void
@@ -183,15 +177,10 @@ take_whole_row(void *arg, size_t range, const rc_row *row)
 static void
 read_ranges(Sample *sample, rc_range *ranges, int n, HtableProbeRow take)
 {
-	HtableConnection *connection = sample->connection;
-	rc_error	err;
-
-	if (n == 0)
-		return;
-	sample->read.ranges = ranges;
-	sample->read.nranges = n;
-	if (htable_probe_rows(connection, &sample->read, take, sample, &sample->stats, &err) != RC_OK)
-		htable_raise(connection, sample->decoder->mapping->table_name, &err);
+	sample->table->read.ranges = ranges;
+	sample->table->read.nranges = n;
+	if (n > 0)
+		htable_probe_table(sample->table, take, sample);
 }
 
 /*
@@ -206,14 +195,13 @@ read_whole(Sample *sample)
 	double		rows = FIRST_ROWS;
 	rc_range	range;
 
-	begin_taking_any(sample);
 	initStringInfo(&sample->last_key);
-	if (!htable_probe_range(sample->decoder->mapping, &all, &range))
+	if (!htable_probe_range(sample->table->mapping, &all, &range))
 		return true;
 	while (rows >= 1)
 	{
 		sample->step_end = sample->keys + floor(rows);
-		sample->read.limit = (uint64) rows;
+		sample->table->read.limit = (uint64) rows;
 		read_ranges(sample, &range, 1, take_whole_row);
 		rows = (sample->budget - sample->bytes) / (sample->bytes / Max(sample->keys, 1));
 		if (sample->bytes <= sample->budget && sample->keys < sample->step_end)
@@ -335,19 +323,19 @@ refuse_if_lacking(const Sample *sample, double missing)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONNECTION_FAILURE),
 				 errmsg("could not sample HBase table \"%s\", because too many of its regions do not answer",
-						sample->decoder->mapping->table_name),
+						sample->table->mapping->table_name),
 				 errhint("The view htable_stat_servers shows the errors of each region server.")));
 }
 
 static void
 warn_of_skipped(const Sample *sample)
 {
-	unsigned long skipped = (unsigned long) sample->stats.skipped;
+	unsigned long skipped = (unsigned long) sample->table->stats.skipped;
 
 	if (skipped > 0)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
-				 errmsg("the sample of HBase table \"%s\" lacks regions that do not answer", sample->decoder->mapping->table_name),
+				 errmsg("the sample of HBase table \"%s\" lacks regions that do not answer", sample->table->mapping->table_name),
 				 errdetail_plural("%lu key range was skipped.", "%lu key ranges were skipped.", skipped, skipped),
 				 errhint("Run ANALYZE again when all region servers are available.")));
 }
@@ -356,7 +344,7 @@ warn_of_skipped(const Sample *sample)
 static void
 read_places(Sample *sample, const HtableRegion *regions, int nregions, double bytes, double *keys)
 {
-	HtableDecoder *decoder = sample->decoder;
+	HtableDecoder *decoder = sample->table->decoder;
 	HtableSpread spread = {0};
 	bool		by_keys = decoder->mapping->nkeys > 1 && decoder->mapping->row_ttl == 0;
 	double		row_bytes;
@@ -366,10 +354,10 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	int			places;
 	int			n;
 
-	spread.connection = sample->connection;
+	spread.connection = sample->table->connection;
 	spread.table_name = decoder->mapping->table_name;
-	spread.read = &sample->read;
-	spread.stats = &sample->stats;
+	spread.read = &sample->table->read;
+	spread.stats = &sample->table->stats;
 	spread.budget = LOOK_SHARE * sample->budget;
 	htable_spread_look(&spread, decoder->mapping, regions, nregions, LOOK_PLACES);
 	refuse_if_lacking(sample, spread.missing);
@@ -386,10 +374,10 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	ranges = htable_spread_ranges(&spread, (int) Max(Min(places, sample->target * 0.95 - 2), 1), &n);
 	if (by_keys)
 		ranges = htable_composite_sample_keys(&spread, ranges, &n);
-	sample->read.limit = sample->rows_each;
-	skipped = sample->stats.skipped;
+	sample->table->read.limit = sample->rows_each;
+	skipped = sample->table->stats.skipped;
 	read_ranges(sample, ranges, n, take_place);
-	refuse_if_lacking(sample, (double) (sample->stats.skipped - skipped) / Max(n, 1));
+	refuse_if_lacking(sample, (double) (sample->table->stats.skipped - skipped) / Max(n, 1));
 	warn_of_skipped(sample);
 	if (decoder->mapping->options->shape != HTABLE_SHAPE_ROW)
 		thin_out(sample);
@@ -407,13 +395,6 @@ take_file_row(void *sample, const rc_row *row)
 	return sql_rows;
 }
 
-static void
-sample_files(Sample *sample, double *total)
-{
-	begin_taking_any(sample);
-	*total = htable_files_sample(sample->connection, sample->decoder, sample->decoder->mapping->options->analyze_size, take_file_row, sample, &sample->stats);
-}
-
 /* ---- rows that the transaction has changed ---- */
 
 static bool
@@ -429,7 +410,7 @@ static void
 add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 {
 	Sample		changed = *sample;
-	double		keys = htable_changed_count(sample->decoder->mapping, pending);
+	double		keys = htable_changed_count(sample->table->mapping, pending);
 	double		chosen;
 	double		rows;
 
@@ -438,11 +419,11 @@ add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 	changed.n = 0;
 	changed.sql_rows = 0;
 	begin_taking_any(&changed);
-	chosen = htable_changed_walk(sample->connection, sample->decoder->mapping, pending, sample->target / Max(keys, 1), take_changed_row, &changed, &sample->stats);
+	chosen = htable_changed_walk(sample->table, pending, sample->target / Max(keys, 1), take_changed_row, &changed);
 	rows = changed.sql_rows * keys / Max(chosen, 1);
 	sample->n = htable_sampled_merge(sample->rows, sample->n, *total, changed.rows, changed.n, rows, sample->target);
 	*total += rows;
-	htable_pending_note_analyzed(pending, sample->decoder->mapping->relid, (float4) *total);
+	htable_pending_note_analyzed(pending, sample->table->mapping->relid, (float4) *total);
 }
 
 /* ---- the callbacks ---- */
@@ -463,13 +444,13 @@ sum_bytes(const HtableRegion *regions, int n, double *least, double *bytes, doub
 static void
 sample_table(Sample *sample, double *total)
 {
-	HtableMapping *mapping = sample->decoder->mapping;
+	const HtableMapping *mapping = sample->table->mapping;
 	double		limit = mapping->options->analyze_size;
 	double		least;
 	double		bytes;
 	double		most;
 	double		keys;
-	HtableRegionSizes all = htable_probe_regions_or_all(sample->connection, mapping);
+	HtableRegionSizes all = htable_probe_regions_or_all(sample->table->connection, mapping);
 	HtableRegion *regions = all.regions;
 	int			nregions = all.n;
 
@@ -487,52 +468,35 @@ sample_table(Sample *sample, double *total)
 	if (least > limit)
 		limit = mapping->options->analyze_size;
 	sample->budget = Min(limit, Max(PART * bytes, LEAST_BUDGET));
-	sample->read.skips_silent = all.servers >= HTABLE_MANY_SERVERS;
-	sample->read.patience = sample->read.skips_silent ? HTABLE_ANALYZE_PATIENCE : 0;
+	sample->table->read.skips_silent = all.servers >= HTABLE_MANY_SERVERS;
+	sample->table->read.patience = sample->table->read.skips_silent ? HTABLE_ANALYZE_PATIENCE : 0;
 	read_places(sample, regions, nregions, bytes, &keys);
 	*total = sample->keys > 0 ? keys * sample->sql_rows / sample->keys : 0;
-}
-
-static void
-init_sample(Sample *sample, Relation relation, int target)
-{
-	sample->relation = relation;
-	sample->rows = palloc_extended(sizeof(HtableSampledRow) * target, MCXT_ALLOC_HUGE);
-	sample->target = target;
-	sample->decoder = htable_unplanned_make(htable_mapping_make(RelationGetRelid(relation)));
-	sample->slot = MakeSingleTupleTableSlot(RelationGetDescr(relation), &TTSOpsVirtual);
-	sample->row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw sampled row",
-												ALLOCSET_DEFAULT_SIZES);
 }
 
 static int
 acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double *total, double *dead)
 {
-	Sample		sample = {0};
-	HtableDecoder *decoder;
-	HtablePending *pending;
+	Oid			owner = relation->rd_rel->relowner;
+	HtableMapping *mapping = htable_mapping_make(RelationGetRelid(relation));
+	HtableDecoder *decoder = htable_unplanned_decoder(mapping, htable_stored_attnos(mapping));
+	HtableUnplanned *table = htable_unplanned_open(decoder, owner, "analyze", 0);
+	HtablePending *pending = htable_changed_find(mapping);
+	Sample		sample = {.relation = relation,.table = table,.target = target,.hidden = pending};
 
-	init_sample(&sample, relation, target);
-	decoder = sample.decoder;
-	htable_loads_refuse(decoder->mapping->serverid, decoder->mapping->table_name, "analyze");
-	sample.hidden = pending = htable_changed_find(decoder->mapping);
-	sample.connection = htable_source_methods(decoder->mapping)->connect(decoder->mapping, relation->rd_rel->relowner);
-	htable_session_own(sample.connection);
-	htable_unplanned_read(sample.connection, decoder, &sample.read);
-	htable_phoenix_check_read(sample.connection, decoder->mapping, decoder->as_of.time_to);
-	htable_rights_check(sample.connection, decoder->mapping, false);
-	htable_past_check(sample.connection, decoder->mapping, &decoder->as_of);
-	sample.audit = htable_audit_begin(relation, decoder->mapping);
+	sample.rows = palloc_extended(sizeof(HtableSampledRow) * target, MCXT_ALLOC_HUGE);
+	sample.slot = MakeSingleTupleTableSlot(RelationGetDescr(relation), &TTSOpsVirtual);
+	sample.audit = htable_audit_begin(relation, mapping);
 	if (decoder->as_of.time_to == PG_INT64_MAX)
-		htable_audit_add_indexes(sample.audit, sample.connection, relation->rd_rel->relowner, false);
-	if (decoder->mapping->options->can->has_index)
-		sample_files(&sample, total);
+		htable_audit_add_indexes(sample.audit, table->connection, owner, false);
+	begin_taking_any(&sample);
+	if (mapping->options->can->has_index)
+		*total = htable_files_sample(table, mapping->options->analyze_size, take_file_row, &sample);
 	else
 		sample_table(&sample, total);
 	if (pending != NULL)
 		add_changed_rows(&sample, pending, total);
 	htable_audit_flush(sample.audit);
-	htable_session_release_owned(sample.connection);
 	htable_audit_end(sample.audit, WARNING);
 	htable_sampled_finish(sample.rows, sample.n, rows);
 	*dead = 0;
@@ -540,8 +504,9 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 	htable_decoder_report(decoder);
 	ereport(elevel,
 			(errmsg("\"%s\": read %.0f bytes of HBase table \"%s\" in %.0f calls; %d rows in sample, %.0f estimated total rows",
-					RelationGetRelationName(relation), (double) sample.stats.bytes,
-					decoder->mapping->table_name, (double) sample.stats.rpcs, sample.n, *total)));
+					RelationGetRelationName(relation), (double) table->stats.bytes,
+					mapping->table_name, (double) table->stats.rpcs, sample.n, *total)));
+	htable_unplanned_close(table);
 	return sample.n;
 }
 

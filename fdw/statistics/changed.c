@@ -49,8 +49,7 @@ next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last,
 }
 
 double
-htable_changed_walk(HtableConnection *connection, const HtableMapping *mapping, HtablePending *pending, double chance,
-					HtableChangedRow take, void *arg, rc_scanner_stats *stats)
+htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chance, HtableChangedRow take, void *arg)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed rows", ALLOCSET_DEFAULT_SIZES);
 	StringInfo	last = makeStringInfo();
@@ -61,7 +60,7 @@ htable_changed_walk(HtableConnection *connection, const HtableMapping *mapping, 
 	{
 		MemoryContext caller = MemoryContextSwitchTo(context);
 		rc_bytes   *keys = palloc_array(rc_bytes, BATCH);
-		int			n = next_keys(mapping, pending, last, keys);
+		int			n = next_keys(table->mapping, pending, last, keys);
 		int			nchosen = 0;
 		const rc_row *rows;
 
@@ -70,7 +69,8 @@ htable_changed_walk(HtableConnection *connection, const HtableMapping *mapping, 
 			if (pg_prng_double(&pg_global_prng_state) < chance)
 				keys[nchosen++] = keys[i];
 		}
-		rows = htable_rows_seen(connection, mapping, pending, HTABLE_NEWEST, keys, nchosen, stats);
+		rows = htable_rows_seen(table->connection, table->mapping, pending, HTABLE_NEWEST, keys, nchosen,
+								&table->stats);
 		MemoryContextSwitchTo(caller);
 		goes_on = n > 0;
 		for (int i = 0; i < nchosen && goes_on; i++)

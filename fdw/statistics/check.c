@@ -8,7 +8,6 @@
  * its other columns.
  */
 #include "audit.h"
-#include "fdw/phoenix/phoenix.h"
 
 #include "access/relation.h"
 #include "catalog/pg_class.h"
@@ -50,15 +49,13 @@ typedef struct CheckedColumn
 
 typedef struct Check
 {
-	HtableConnection *connection;
-	HtableDecoder *decoder;
+	HtableUnplanned *table;
 	HtableAudit *audit;
 	TupleTableSlot *slot;
 	CheckedColumn *columns;		/* [attnum - 1] */
 	int			sample_rows;	/* 0: all */
 	double		bytes;
 	MemoryContext context;		/* of what is kept */
-	MemoryContext row_context;
 } Check;
 
 /* ---- rows ---- */
@@ -69,9 +66,9 @@ note_bad(void *arg, const HtableColumn *column, const HtableBadValue *bad)
 {
 	Check	   *check = arg;
 	/* A wrong salt belongs to no column, and counts for the first part. */
-	CheckedColumn *checked = &check->columns[(column != NULL ? column : check->decoder->mapping->keys[0].column)->attnum - 1];
+	CheckedColumn *checked = &check->columns[(column != NULL ? column : check->table->mapping->keys[0].column)->attnum - 1];
 	MemoryContext caller;
-	rc_bytes	key = check->decoder->row->key;
+	rc_bytes	key = check->table->decoder->row->key;
 
 	checked->bad_here = true;
 	if (checked->reason != NULL)
@@ -99,7 +96,7 @@ count(CheckedColumn *checked, bool absent)
 static bool
 check_slots(Check *check, const rc_row *row, bool with_key)
 {
-	HtableDecoder *decoder = check->decoder;
+	HtableDecoder *decoder = check->table->decoder;
 	int64		bad_keys = decoder->bad_keys;
 
 	decoder->want_key = with_key && decoder->mapping->nkeys > 0;
@@ -127,8 +124,8 @@ static bool
 check_row(void *arg, size_t range, const rc_row *row)
 {
 	Check	   *check = arg;
-	HtableMapping *mapping = check->decoder->mapping;
-	MemoryContext caller = MemoryContextSwitchTo(check->row_context);
+	const HtableMapping *mapping = check->table->mapping;
+	MemoryContext caller = MemoryContextSwitchTo(check->table->row_context);
 
 	if (!check_slots(check, row, true))
 	{
@@ -143,23 +140,9 @@ check_row(void *arg, size_t range, const rc_row *row)
 		check_slots(check, row, false);
 	}
 	MemoryContextSwitchTo(caller);
-	MemoryContextReset(check->row_context);
+	MemoryContextReset(check->table->row_context);
 	check->bytes += htable_probe_bytes(row);
 	return check->sample_rows == 0 || check->bytes <= CHECK_BYTES;
-}
-
-static void
-run_read(Check *check, const rc_read *read, HtableProbeRow take)
-{
-	const HtableMapping *mapping = check->decoder->mapping;
-	rc_scanner_stats stats = {0};
-	rc_error	err;
-
-	check->bytes = 0;
-	if (!mapping->options->can->has_servers)
-		htable_files_rows(check->connection, read, take, check, &stats);
-	else if (htable_probe_rows(check->connection, read, take, check, &stats, &err) != RC_OK)
-		htable_raise(check->connection, mapping->table_name, &err);
 }
 
 /* ---- columns that are always absent ---- */
@@ -167,7 +150,7 @@ run_read(Check *check, const rc_read *read, HtableProbeRow take)
 static bool
 is_always_absent(const Check *check, int i)
 {
-	const HtableColumn *column = check->decoder->mapping->columns[i];
+	const HtableColumn *column = check->table->mapping->columns[i];
 
 	return column != NULL && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP) && column->element == 0 &&
 		check->columns[i].good + check->columns[i].bad == 0;
@@ -221,9 +204,9 @@ is_declared(const HtableMapping *mapping, const rc_cell *cell)
 static void
 note_if_similar(Check *check, int i, const rc_row *row, const rc_cell *cell)
 {
-	const HtableMapping *mapping = check->decoder->mapping;
+	const HtableMapping *mapping = check->table->mapping;
 	CheckedColumn *checked = &check->columns[i];
-	MemoryContext caller = MemoryContextSwitchTo(check->row_context);
+	MemoryContext caller = MemoryContextSwitchTo(check->table->row_context);
 	int			distance = distance_of(mapping->columns[i], cell);
 
 	MemoryContextSwitchTo(check->context);
@@ -236,7 +219,7 @@ note_if_similar(Check *check, int i, const rc_row *row, const rc_cell *cell)
 								   htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len));
 	}
 	MemoryContextSwitchTo(caller);
-	MemoryContextReset(check->row_context);
+	MemoryContextReset(check->table->row_context);
 }
 
 static bool
@@ -244,7 +227,7 @@ find_similar(void *arg, size_t range, const rc_row *row)
 {
 	Check	   *check = arg;
 
-	for (int i = 0; i < check->decoder->mapping->natts; i++)
+	for (int i = 0; i < check->table->mapping->natts; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		for (size_t c = 0; c < row->ncells && is_always_absent(check, i); c++)
@@ -256,9 +239,10 @@ find_similar(void *arg, size_t range, const rc_row *row)
 
 /* The second read has all families, since the family may be the mistake. */
 static void
-explain_absent_columns(Check *check, rc_read *read)
+explain_absent_columns(Check *check)
 {
-	const HtableMapping *mapping = check->decoder->mapping;
+	rc_read    *read = &check->table->read;
+	const HtableMapping *mapping = check->table->mapping;
 	bool		any = false;
 
 	for (int i = 0; i < mapping->natts; i++)
@@ -269,8 +253,9 @@ explain_absent_columns(Check *check, rc_read *read)
 	read->max_versions = 1;
 	read->limit = (Max(check->sample_rows, SIMILAR_ROWS) + read->nranges - 1) / read->nranges;
 	if (mapping->options->can->filters)
-		read->filter = htable_fetch_no_values_filter(check->connection);
-	run_read(check, read, find_similar);
+		read->filter = htable_fetch_no_values_filter(check->table->connection);
+	check->bytes = 0;
+	htable_probe_table(check->table, find_similar, check);
 	for (int i = 0; i < mapping->natts && mapping->nkeys == 0; i++)
 	{
 		if (is_always_absent(check, i) && check->columns[i].absent > 0 && check->columns[i].reason == NULL)
@@ -280,18 +265,23 @@ explain_absent_columns(Check *check, rc_read *read)
 
 /* ---- the table ---- */
 
-/* The keys of the foreign table in regions at equal distances, or in all of them. */
-static rc_range *
-choose_ranges(const Check *check, int *n)
+/* Restricts the read to regions at equal distances, and to the rows of the sample. */
+static void
+choose_ranges(const Check *check)
 {
-	const HtableMapping *mapping = check->decoder->mapping;
-	HtableRangeSet *regions = htable_pieces_make(check->connection, mapping, htable_ranges_prefix(mapping->key_prefix), 0, 1);
+	HtableUnplanned *table = check->table;
+	HtableRangeSet *keys = htable_ranges_prefix(table->mapping->key_prefix);
+	HtableRangeSet *regions = htable_pieces_make(table->connection, table->mapping, keys, 0, 1);
 	rc_range   *ranges = htable_fetch_ranges(regions);
+	int			n = regions->nranges;
 
-	*n = check->sample_rows == 0 ? regions->nranges : Min(Min(regions->nranges, CHECK_REGIONS), check->sample_rows);
-	for (int i = 0; i < *n; i++)
-		ranges[i] = ranges[(int64) i * regions->nranges / *n];
-	return ranges;
+	if (check->sample_rows > 0)
+		n = Min(Min(n, CHECK_REGIONS), check->sample_rows);
+	for (int i = 0; i < n; i++)
+		ranges[i] = ranges[(int64) i * regions->nranges / n];
+	table->read.ranges = ranges;
+	table->read.nranges = n;
+	table->read.limit = (check->sample_rows + n - 1) / n;
 }
 
 static void
@@ -313,27 +303,19 @@ suggest_endpoint(HtableConnection *connection, const HtableMapping *mapping)
 static void
 read_rows(Check *check)
 {
-	HtableConnection *connection = check->connection;
-	rc_read		read = {0};
-	int			n;
+	HtableUnplanned *table = check->table;
 
-	htable_phoenix_check_read(connection, check->decoder->mapping, check->decoder->as_of.time_to);
-	htable_rights_check(connection, check->decoder->mapping, false);
-	htable_past_check(connection, check->decoder->mapping, &check->decoder->as_of);
-	htable_unplanned_read(connection, check->decoder, &read);
-	read.ranges = choose_ranges(check, &n);
-	read.nranges = n;
-	read.limit = (check->sample_rows + n - 1) / n;
-	if (check->decoder->mapping->options->can->has_servers)
+	choose_ranges(check);
+	if (table->mapping->options->can->has_servers)
 	{
-		htable_releases_report(connection, check->decoder->mapping->table_name, read.ranges, n);
-		suggest_endpoint(connection, check->decoder->mapping);
+		htable_releases_report(table->connection, table->mapping->table_name, table->read.ranges, table->read.nranges);
+		suggest_endpoint(table->connection, table->mapping);
 	}
-	if (check->decoder->as_of.time_to == PG_INT64_MAX)
-		htable_audit_add_indexes(check->audit, connection, GetUserId(), true);
-	run_read(check, &read, check_row);
+	if (table->decoder->as_of.time_to == PG_INT64_MAX)
+		htable_audit_add_indexes(check->audit, table->connection, GetUserId(), true);
+	htable_probe_table(table, check_row, check);
 	htable_audit_flush(check->audit);
-	explain_absent_columns(check, &read);
+	explain_absent_columns(check);
 }
 
 static void
@@ -352,7 +334,7 @@ put_result(ReturnSetInfo *result, const char *name, const CheckedColumn *counts)
 static void
 put_results(Check *check, ReturnSetInfo *result)
 {
-	const HtableMapping *mapping = check->decoder->mapping;
+	const HtableMapping *mapping = check->table->mapping;
 	ListCell   *lc;
 
 	foreach(lc, check->audit->assumptions)
@@ -395,23 +377,20 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 		if (mapping->columns[i] != NULL)
 			mapping->columns[i]->on_bad = HTABLE_ON_BAD_NULL;
 	}
-	check->decoder = htable_unplanned_make(mapping);
+	check->table = htable_unplanned_open(htable_unplanned_decoder(mapping, htable_stored_attnos(mapping)), GetUserId(),
+										 "check", 0);
 	check->audit = htable_audit_begin(relation, mapping);
-	check->decoder->note_bad = note_bad;
-	check->decoder->note_arg = check;
+	check->table->decoder->note_bad = note_bad;
+	check->table->decoder->note_arg = check;
 	check->slot = MakeSingleTupleTableSlot(RelationGetDescr(relation), &TTSOpsVirtual);
 	check->columns = palloc0(sizeof(CheckedColumn) * Max(mapping->natts, 1));
 	check->sample_rows = sample_rows;
 	check->context = CurrentMemoryContext;
-	check->row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw checked row",
-											   ALLOCSET_DEFAULT_SIZES);
-	check->connection = htable_source_methods(mapping)->connect(mapping, GetUserId());
-	htable_session_own(check->connection);
 	read_rows(check);
-	htable_session_release_owned(check->connection);
 	ExecDropSingleTupleTableSlot(check->slot);
 	put_results(check, result);
 	htable_audit_end(check->audit, WARNING);
+	htable_unplanned_close(check->table);
 }
 
 static bool
@@ -475,7 +454,6 @@ htable_check_table(PG_FUNCTION_ARGS)
 		aclcheck_error(ACLCHECK_NO_PRIV, get_relkind_objtype(get_rel_relkind(relid)), get_rel_name(relid));
 	relation = htable_open_relation(relid);
 	options = htable_table_options(relid);
-	htable_loads_refuse(GetForeignServerIdByRelId(relid), options->table_name, "check");
 	check_table(relation, sample_rows, (ReturnSetInfo *) fcinfo->resultinfo);
 	if (options->updatable && options->shape == HTABLE_SHAPE_ROW)
 		htable_tell_of_preloading();

@@ -93,7 +93,7 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 	double		density = 0;	/* rows of a cell, added up over the parts that were seen */
 	int			seen = 0;
 
-	htable_unplanned_read(sampler->connection, sampler->decoder, &read);
+	htable_unplanned_fill(sampler->connection, sampler->decoder, &read);
 	for (int i = 0, next; i < parts; i = next)
 	{
 		uint64		before = sampler->stats->cells;
@@ -124,12 +124,11 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 }
 
 double
-htable_files_sample(HtableConnection *connection, const HtableDecoder *decoder, double budget,
-					int (*take) (void *arg, const rc_row *row), void *arg, rc_scanner_stats *stats)
+htable_files_sample(HtableUnplanned *table, double budget, int (*take) (void *arg, const rc_row *row), void *arg)
 {
 	int			parts = (int) Max(budget / SAMPLE_BYTES, 1);
-	HtableRangeEstimate index = estimate_table(connection, decoder->mapping, SAMPLE_REGIONS, parts);
-	Sampler		sampler = {connection, decoder, take, arg, stats};
+	HtableRangeEstimate index = estimate_table(table->connection, table->mapping, SAMPLE_REGIONS, parts);
+	Sampler		sampler = {table->connection, table->decoder, take, arg, &table->stats};
 
 	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget : budget / index.weight.bytes * index.weight.cells / parts, false);
 }
@@ -168,7 +167,7 @@ hash_declaration(const HtableMapping *mapping)
 static KeptSize *
 measure(HtableConnection *connection, const HtableMapping *mapping)
 {
-	HtableDecoder *decoder = htable_unplanned_make_of(unconstify(HtableMapping *, mapping), NIL);
+	HtableDecoder *decoder = htable_unplanned_decoder(unconstify(HtableMapping *, mapping), NIL);
 	HtableRangeEstimate index = estimate_table(connection, mapping, PLAN_REGIONS, PLAN_PLACES);
 	rc_scanner_stats stats = {0};
 	Sampler		sampler = {connection, decoder, count_row, decoder->mapping, &stats};

@@ -242,7 +242,7 @@ sample_rows(Division *division, HtableMapping *mapping, int n, int *nrows)
 
 	for (int i = 0; i < division->nparts; i++)
 		attnos = lappend_int(attnos, division->parts[i].attnum);
-	decoder = htable_unplanned_make_of(mapping, attnos);
+	decoder = htable_unplanned_decoder(mapping, attnos);
 	keys = htable_key_sample(decoder, n, &nkeys);
 	rows = palloc_array(HeapTuple, nkeys);
 	*nrows = 0;

@@ -7,7 +7,6 @@
  * small enough, or else from a scan of the keys.
  */
 #include "key_sample.h"
-#include "fdw/phoenix/phoenix.h"
 
 #include "miscadmin.h"
 
@@ -34,10 +33,7 @@
 
 typedef struct KeySample
 {
-	const HtableMapping *mapping;
-	HtableConnection *connection;
-	rc_read		read;
-	rc_scanner_stats stats;
+	HtableUnplanned *table;
 	double	   *run_bytes;		/* Size of each range of the read, if these are runs of regions. */
 
 	rc_bytes   *keys;			/* The i-th has the weight i * stride before it. */
@@ -77,7 +73,7 @@ static int
 offer_row(void *arg, const rc_row *row)
 {
 	KeySample  *sample = arg;
-	int			weight = sample->mapping->options->shape == HTABLE_SHAPE_ROW ? 1 : (int) row->ncells;
+	int			weight = sample->table->mapping->options->shape == HTABLE_SHAPE_ROW ? 1 : (int) row->ncells;
 
 	offer(sample, row->key, weight);
 	return weight;
@@ -89,18 +85,18 @@ offer_row(void *arg, const rc_row *row)
 static List *
 list_regions(const KeySample *sample)
 {
-	rc_sizing_request request = {sample->read.table,.servers = SIZING_SERVERS,.patience = HTABLE_ANALYZE_PATIENCE};
+	rc_sizing_request request = {sample->table->read.table,.servers = SIZING_SERVERS,.patience = HTABLE_ANALYZE_PATIENCE};
 	List	   *regions = NIL;
 
-	htable_probe_own_keys(sample->mapping, &request);
+	htable_probe_own_keys(sample->table->mapping, &request);
 	for (;;)
 	{
 		HtableRegionSizes batch;
 		rc_error	err;
 		bool		is_last;
 
-		htable_session_set_deadline(sample->connection);
-		if (htable_probe_regions(sample->connection, &request, &batch, &err) != RC_OK || batch.listed == 0)
+		htable_session_set_deadline(sample->table->connection);
+		if (htable_probe_regions(sample->table->connection, &request, &batch, &err) != RC_OK || batch.listed == 0)
 			return NIL;
 		/* What follows the listed regions is only a sample, so the next batch begins with the last of them. */
 		is_last = batch.listed == batch.n || htable_bytes_compare(batch.regions[batch.listed - 1].start, request.start) <= 0;
@@ -127,10 +123,10 @@ sample_runs(KeySample *sample, List *regions, double least_bytes)
 {
 	rc_range   *ranges = palloc_array(rc_range, list_length(regions));
 	HtableRegion run = {0};
-	rc_error	err;
 	ListCell   *lc;
 
 	sample->run_bytes = palloc_array(double, list_length(regions));
+	sample->table->read.nranges = 0;
 	foreach(lc, regions)
 	{
 		const HtableRegion *region = lfirst(lc);
@@ -139,23 +135,22 @@ sample_runs(KeySample *sample, List *regions, double least_bytes)
 		run.bytes += region->bytes;
 		if (run.bytes < least_bytes && lnext(regions, lc) != NULL)
 			continue;
-		if (htable_probe_range(sample->mapping, &run, &ranges[sample->read.nranges]))
-			sample->run_bytes[sample->read.nranges++] = run.bytes;
+		if (htable_probe_range(sample->table->mapping, &run, &ranges[sample->table->read.nranges]))
+			sample->run_bytes[sample->table->read.nranges++] = run.bytes;
 		run = (HtableRegion) {.start = region->end};
 	}
-	sample->read.ranges = ranges;
-	sample->read.limit = 1;
-	if (htable_probe_rows(sample->connection, &sample->read, offer_run, sample, &sample->stats, &err) != RC_OK)
-		htable_raise(sample->connection, sample->mapping->table_name, &err);
+	sample->table->read.ranges = ranges;
+	sample->table->read.limit = 1;
+	htable_probe_table(sample->table, offer_run, sample);
 }
 
 /* This is assumed for a user to whom the master does not describe the table, since a scan could take hours. */
 static bool
 declares_all_families(const KeySample *sample)
 {
-	rc_net_families declared = htable_declared_families(sample->mapping);
+	rc_net_families declared = htable_declared_families(sample->table->mapping);
 	rc_error	err;
-	const HtableFamilies *families = htable_families_now(sample->connection, sample->mapping->table_name, HTABLE_ANALYZE_PATIENCE, &err);
+	const HtableFamilies *families = htable_families_now(sample->table->connection, sample->table->mapping->table_name, HTABLE_ANALYZE_PATIENCE, &err);
 
 	return declared.all || families == NULL || (size_t) families->n == declared.n;
 }
@@ -176,7 +171,7 @@ sample_regions(KeySample *sample, double pieces)
 		total += region->least;
 		largest = Max(largest, region->most);
 	}
-	if (total <= (double) SCANNED_SIZES * sample->mapping->options->analyze_size || largest * REGIONS_PER_RANGE > total / pieces ||
+	if (total <= (double) SCANNED_SIZES * sample->table->mapping->options->analyze_size || largest * REGIONS_PER_RANGE > total / pieces ||
 		!declares_all_families(sample))
 		return false;
 	sample_runs(sample, regions, total / pieces / PLACES_PER_RANGE);
@@ -186,62 +181,39 @@ sample_regions(KeySample *sample, double pieces)
 /* ---- by all keys ---- */
 
 static void
-scan_keys(KeySample *sample)
+sample_servers(KeySample *sample, double pieces)
 {
-	const HtableMapping *mapping = sample->mapping;
-	HtableFetch *volatile fetch = palloc_object(HtableFetch);
+	HtableUnplanned *table = sample->table;
+	bool		one_cell_suffices = table->mapping->options->shape == HTABLE_SHAPE_ROW && table->mapping->row_ttl == 0;
 
-	*fetch = (HtableFetch) {sample->connection, mapping->table_name};
-	sample->read.ranges = htable_fetch_ranges(htable_ranges_prefix(mapping->key_prefix));
-	sample->read.nranges = 1;
-	sample->read.whole = sample->read.any_order = true;
-	sample->read.cache_blocks = false;
-	sample->read.scan_window = mapping->options->scan_window;
-	sample->read.scan_concurrency = mapping->options->scan_concurrency;
-	PG_TRY();
-	{
-		htable_fetch_open(fetch, &sample->read);
-		for (const rc_row *row; (row = htable_fetch_next(fetch)) != NULL;)
-			offer_row(sample, row);
-		htable_fetch_close(fetch, false);
-	}
-	PG_FINALLY();
-	{
-		htable_fetch_close(fetch, true);
-	}
-	PG_END_TRY();
-}
-
-static void
-sample_servers(KeySample *sample, const HtableDecoder *decoder, double pieces)
-{
-	bool		one_cell_suffices = sample->mapping->options->shape == HTABLE_SHAPE_ROW && sample->mapping->row_ttl == 0;
-
-	htable_unplanned_read(sample->connection, decoder, &sample->read);
-	if (sample->read.filter.len == 0)
-		sample->read.filter = one_cell_suffices ? htable_fetch_key_filter(sample->connection) : htable_fetch_no_values_filter(sample->connection);
-	if (!sample_regions(sample, pieces))
-		scan_keys(sample);
+	if (table->read.filter.len == 0)
+		table->read.filter = one_cell_suffices ? htable_fetch_key_filter(table->connection) :
+			htable_fetch_no_values_filter(table->connection);
+	if (sample_regions(sample, pieces))
+		return;
+	table->read.whole = table->read.any_order = true;
+	table->read.cache_blocks = false;
+	htable_unplanned_scan(table);
+	for (const rc_row *row; (row = htable_fetch_next(&table->fetch)) != NULL;)
+		offer_row(sample, row);
 }
 
 rc_bytes *
-htable_key_sample(const HtableDecoder *decoder, int n, int *nkeys)
+htable_key_sample(HtableDecoder *decoder, int n, int *nkeys)
 {
 	const HtableMapping *mapping = decoder->mapping;
 	double		pieces = (double) n * Max(mapping->options->salt_buckets, 1);
 	double		file_bytes = Max(Min(pieces * PLACES_PER_RANGE, MOST_BLOCKS) * BLOCK_BYTES, mapping->options->analyze_size);
-	KeySample	sample = {mapping,.stride = 1,.room = (int) Min(Max((int64) n * KEYS_PER_RANGE, LEAST_KEYS), MOST_KEYS)};
+	KeySample	sample = {.stride = 1,.room = (int) Min(Max((int64) n * KEYS_PER_RANGE, LEAST_KEYS), MOST_KEYS)};
 
+	/* The ranges cover all keys whatever the sample is, so rows that it lacks only make them less even. */
+	sample.table = htable_unplanned_open(decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS | HTABLE_WAIVE_RETENTION);
 	sample.keys = palloc_array(rc_bytes, sample.room);
-	sample.connection = htable_source_methods(mapping)->connect(mapping, GetUserId());
-	htable_session_own(sample.connection);
-	htable_phoenix_check_read(sample.connection, mapping, decoder->as_of.time_to);
-	htable_rights_check(sample.connection, mapping, false);
 	if (mapping->options->can->has_index)
-		htable_files_sample(sample.connection, decoder, file_bytes, offer_row, &sample, &sample.stats);
+		htable_files_sample(sample.table, file_bytes, offer_row, &sample);
 	else
-		sample_servers(&sample, decoder, pieces);
-	htable_session_release_owned(sample.connection);
+		sample_servers(&sample, pieces);
+	htable_unplanned_close(sample.table);
 	*nkeys = sample.nkeys;
 	return sample.keys;
 }

@@ -11,6 +11,6 @@
  * Reads enough committed keys to divide the decoder's table into n ranges, as the current user.  They are in
  * no order, and one that stands for much data is repeated.
  */
-extern rc_bytes *htable_key_sample(const HtableDecoder *decoder, int n, int *nkeys);
+extern rc_bytes *htable_key_sample(HtableDecoder *decoder, int n, int *nkeys);
 
 #endif							/* HTABLE_KEY_SAMPLE_H */

@@ -10,6 +10,7 @@
 
 #include "fdw/pushdown/keyspace.h"
 #include "fdw/scan/scan.h"
+#include "fdw/source/unplanned.h"
 
 /* HBase stores about so many bytes with each value, for lengths, family, qualifier and timestamp. */
 #define HTABLE_CELL_OVERHEAD_BYTES 40
@@ -63,6 +64,9 @@ typedef bool (*HtableProbeRow) (void *arg, size_t range, const rc_row *row);
 extern rc_status htable_probe_rows(HtableConnection *connection, const rc_read *read,
 								   HtableProbeRow take, void *arg, rc_scanner_stats *stats,
 								   rc_error *err);
+
+/* Does the same for an open read of any source, and raises its errors. */
+extern void htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg);
 
 /* These return a row's bytes as HBase stores them, and its SQL rows in the mapping's shape. */
 extern double htable_probe_bytes(const rc_row *row);
@@ -158,17 +162,6 @@ extern void htable_sizes_forget(HtableConnection *connection, const char *table_
 /* Notes that the foreign table has so many rows more, or less. */
 extern void htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid, double rows);
 
-/* ---- unplanned.c: reads without a plan ---- */
-
-extern HtableDecoder *htable_unplanned_make(HtableMapping *mapping);
-extern HtableDecoder *htable_unplanned_make_of(HtableMapping *mapping, List *attnos);	/* It decodes just these columns. */
-
-/* The next function calls this first, which finishes interrupted COMMITs. */
-extern void (*htable_before_unplanned_read) (const HtableMapping *mapping);
-
-/* Fills in a read of all that the foreign table has of each row. */
-extern void htable_unplanned_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
-
 /* ---- filestats.c: sources with an index, whose errors are raised ---- */
 
 /* Works as htable_probe_rows does, but on one range at a time. */
@@ -183,8 +176,8 @@ extern double htable_files_bytes(HtableConnection *connection, const HtableMappi
  * Gives rows of about so many bytes to `take`, which returns the number of SQL rows of each.  They are all
  * rows, or blocks at equal distances.  It returns how many SQL rows the foreign table has.
  */
-extern double htable_files_sample(HtableConnection *connection, const HtableDecoder *decoder, double budget,
-								  int (*take) (void *arg, const rc_row *row), void *arg, rc_scanner_stats *stats);
+extern double htable_files_sample(HtableUnplanned *table, double budget, int (*take) (void *arg, const rc_row *row),
+								  void *arg);
 
 /* ---- changed.c: what the transaction's own changes mean for statistics ---- */
 
@@ -198,8 +191,8 @@ typedef bool (*HtableChangedRow) (void *arg, const rc_row *row);
  * Chooses each changed row of the foreign table with a chance, and gives it to `take` as the transaction sees
  * it, unless it is deleted.  Returns the number of rows that were chosen.
  */
-extern double htable_changed_walk(HtableConnection *connection, const HtableMapping *mapping, HtablePending *pending,
-								  double chance, HtableChangedRow take, void *arg, rc_scanner_stats *stats);
+extern double htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chance, HtableChangedRow take,
+								  void *arg);
 
 /* Returns the number of changed rows of the foreign table, among those of its HBase table. */
 extern double htable_changed_count(const HtableMapping *mapping, HtablePending *pending);

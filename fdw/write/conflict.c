@@ -135,7 +135,7 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 	modify->insert->conflict = conflict;
 	if (modify->apply == NULL)
 		return;
-	conflict->decoder = htable_unplanned_make(modify->mapping);
+	conflict->decoder = htable_unplanned_decoder(modify->mapping, htable_stored_attnos(modify->mapping));
 	conflict->decoder->target = update->change->target;
 	conflict->decoder->store = update->change->store;
 	conflict->context = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows that conflict", ALLOCSET_DEFAULT_SIZES);

@@ -133,6 +133,10 @@ is(value($both), 'a 1 ax 7 b 6 o 5 z 2 zx 2', 'a load may read its table, UPDATE
 is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); $_"), '55006', "refused while a load waits: $_")
 	for 'TABLE small', 'SELECT count(*) FROM small', 'ANALYZE small', 'DELETE FROM small', "$usual INSERT INTO small VALUES ('d', '1')",
 	"SET LOCAL htable_fdw.write_mode = 'through'; INSERT INTO small VALUES ('d', '1')", "SELECT htable_drop_table('hbase', '$small', true)";
+is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); $_"), '55006', "... and $_")
+	for "SELECT htable_check_table('small')", 'ALTER TABLE small ALTER v SET NOT NULL';
+is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); SELECT htable_key_ranges('small', 2)"), '',
+	'... but not a key sample, whose ranges cover all keys anyway');
 is(state_of("BEGIN; DELETE FROM small; $bulk INSERT INTO small VALUES ('c', '1')"), '55006', '... and a load while other changes of the table wait');
 is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); PREPARE TRANSACTION 'x'"), '0A000', '... and PREPARE TRANSACTION');
 is(state_of("$bulk SAVEPOINT s; INSERT INTO small VALUES ('c', '1'); ROLLBACK TO s; TABLE small; COMMIT"), '', 'a load that was rolled back is in nobody\'s way');
