@@ -130,6 +130,17 @@ extern void htable_at_reset(MemoryContext context, MemoryContextCallbackFunction
 /* Returns a copy as a bytea in the current memory context. */
 extern Datum htable_bytes_datum(rc_bytes bytes);
 
+/* ---- lists.c ---- */
+
+/* Returns the members of a set as an integer list, in ascending order. */
+extern List *htable_columns_list(const Bitmapset *set);
+
+/* Does a list of C strings contain the name? */
+extern bool htable_list_has_name(const List *names, const char *name);
+
+/* Is the name in the list, or that of a system column? */
+extern bool htable_column_name_is_taken(const List *names, const char *name);
+
 /* ---- plan_tree.c ---- */
 
 /* Remembers the top node of a statement whose executor has been started. */

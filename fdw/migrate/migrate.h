@@ -58,10 +58,6 @@ htable_migration_attribute(const HtableMigration *migration, AttrNumber attnum)
 extern HtableMigration *htable_migration_begin(Oid relid, CommandId start);
 extern void htable_migration_end(HtableMigration *migration);
 
-/* Calls `visit` for each pg_constraint row of the table.  A NULL snapshot shows the present. */
-extern void htable_migration_constraints(HtableMigration *migration, Snapshot snapshot,
-										 void (*visit) (HtableMigration *, HeapTuple, void *), void *arg);
-
 /* Returns the value of an option in a list, or NULL. */
 extern const char *htable_migrate_value(List *options, const char *name);
 

@@ -39,7 +39,7 @@
 /* Visits the rows of a catalog whose column, the first of the index, is the table's OID. */
 static void
 scan_catalog(HtableMigration *migration, Oid catalog, Oid index, AttrNumber column, Snapshot snapshot,
-			 void (*visit) (HtableMigration *, HeapTuple, void *), void *arg)
+			 void (*visit) (HtableMigration *, HeapTuple))
 {
 	Relation	rel = table_open(catalog, AccessShareLock);
 	ScanKeyData key;
@@ -49,21 +49,13 @@ scan_catalog(HtableMigration *migration, Oid catalog, Oid index, AttrNumber colu
 	ScanKeyInit(&key, column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(RelationGetRelid(migration->rel)));
 	scan = systable_beginscan(rel, index, true, snapshot, 1, &key);
 	while ((tuple = systable_getnext(scan)) != NULL)
-		visit(migration, tuple, arg);
+		visit(migration, tuple);
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 }
 
-void
-htable_migration_constraints(HtableMigration *migration, Snapshot snapshot,
-							 void (*visit) (HtableMigration *, HeapTuple, void *), void *arg)
-{
-	scan_catalog(migration, ConstraintRelationId, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid,
-				 snapshot, visit, arg);
-}
-
 static void
-note_attribute(HtableMigration *migration, HeapTuple tuple, void *unused)
+note_attribute(HtableMigration *migration, HeapTuple tuple)
 {
 	Form_pg_attribute att = (Form_pg_attribute) GETSTRUCT(tuple);
 	HtableDroppedColumn *dropped;
@@ -87,7 +79,7 @@ note_attribute(HtableMigration *migration, HeapTuple tuple, void *unused)
 }
 
 static void
-note_constraint(HtableMigration *migration, HeapTuple tuple, void *unused)
+note_constraint(HtableMigration *migration, HeapTuple tuple)
 {
 	Form_pg_constraint constraint = (Form_pg_constraint) GETSTRUCT(tuple);
 
@@ -115,8 +107,9 @@ htable_migration_begin(Oid relid, CommandId start)
 	before = GetActiveSnapshot();
 	before->curcid = start;
 	scan_catalog(migration, AttributeRelationId, AttributeRelidNumIndexId, Anum_pg_attribute_attrelid,
-				 before, note_attribute, NULL);
-	htable_migration_constraints(migration, before, note_constraint, NULL);
+				 before, note_attribute);
+	scan_catalog(migration, ConstraintRelationId, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid,
+				 before, note_constraint);
 	PopActiveSnapshot();
 	return migration;
 }

@@ -8,7 +8,6 @@
 #include "migrate.h"
 
 #include "access/htup_details.h"
-#include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
@@ -23,20 +22,11 @@
 #include "utils/partcache.h"
 #include "utils/syscache.h"
 
-/* A condition that no row may violate. */
-typedef struct Condition
-{
-	Node	   *expression;
-	const char *name;			/* The name of a CHECK constraint, or NULL. */
-	AttrNumber	attnum;			/* The column of a NOT NULL constraint, or 0. */
-	ExprState  *state;
-} Condition;
-
 typedef struct Verification
 {
-	List	   *conditions;
-	ExprContext *econtext;
-	const Condition *violated;
+	List	   *constraints;
+	EState	   *estate;
+	const HtableConstraint *violated;
 } Verification;
 
 /*
@@ -50,138 +40,71 @@ htable_migrate_is_restoring(void)
 	return !check_function_bodies && namespace_search_path[0] == '\0';
 }
 
-static Condition *
-make_condition(Relation rel, Node *expression, const char *name, AttrNumber attnum)
-{
-	Condition  *condition = palloc(sizeof(Condition));
-
-	*condition = (Condition) {compat_expand_virtual_columns(expression, rel), name, attnum, NULL};
-	return condition;
-}
-
-/* Adds the columns that an expression reads. */
-static Bitmapset *
-add_columns(Bitmapset *attnos, Node *expression, Relation rel)
-{
-	Bitmapset  *offsets = NULL;
-
-	pull_varattnos(expression, 1, &offsets);
-	for (int attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
-	{
-		if (bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, offsets) ||
-			bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, offsets))
-			attnos = bms_add_member(attnos, attnum);
-	}
-	return attnos;
-}
-
 static bool
 violates(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
 	Verification *verification = arg;
-	ListCell   *lc;
 
-	ResetExprContext(verification->econtext);
-	verification->econtext->ecxt_scantuple = slot;
-	foreach(lc, verification->conditions)
-	{
-		const Condition *condition = lfirst(lc);
-
-		if (!ExecCheck(condition->state, verification->econtext))
-		{
-			verification->violated = condition;
-			return true;
-		}
-	}
-	return false;
+	verification->violated = htable_constraints_test(verification->constraints, verification->estate, slot);
+	return verification->violated != NULL;
 }
 
-/* Returns a condition that some row violates, or NULL.  One scan tests them all. */
-static const Condition *
-find_violation(Relation rel, HtableMapping *mapping, List *conditions)
+/* Returns a constraint that some row violates, or NULL.  One scan tests them all. */
+static const HtableConstraint *
+find_violation(Relation rel, HtableMapping *mapping, List *constraints)
 {
-	EState	   *estate = CreateExecutorState();
-	Verification verification = {conditions, GetPerTupleExprContext(estate), NULL};
+	Verification verification = {constraints, CreateExecutorState()};
 	HtableRowSearch search = {.mapping = mapping,.matches = violates,.arg = &verification};
-	Bitmapset  *attnos = NULL;
-	ListCell   *lc;
 
-	foreach(lc, conditions)
-	{
-		Condition  *condition = lfirst(lc);
-
-		condition->state = ExecPrepareExpr((Expr *) condition->expression, estate);
-		attnos = add_columns(attnos, condition->expression, rel);
-	}
-	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
-		search.attnos = lappend_int(search.attnos, attnum);
+	search.attnos = htable_constraints_prepare(constraints, verification.estate);
 	htable_migrate_find_row(rel, &search);
-	FreeExecutorState(estate);
+	FreeExecutorState(verification.estate);
 	return verification.violated;
 }
 
 /* ---- NOT NULL and CHECK ---- */
 
-static List *
-new_not_nulls(const HtableMigration *migration)
+/* Has the statement made the constraint valid, without redeclaring its columns? */
+static bool
+needs_verification(const HtableMigration *migration, const HtableConstraint *constraint)
 {
-	TupleDesc	desc = RelationGetDescr(migration->rel);
-	List	   *conditions = NIL;
+	Oid			relid = RelationGetRelid(migration->rel);
+	const HtableColumnType *before;
 
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute att = TupleDescAttr(desc, i);
-		NullTest   *test;
-
-		if (att->attisdropped || !compat_attribute_not_null(desc, i) || migration->before[i].not_null ||
-			bms_is_member(att->attnum, migration->redeclared))
-			continue;
-
-		/* The option `missing` gives every row of a new column a value. */
-		if (!OidIsValid(migration->before[i].typid) && htable_migrate_option(att->attrelid, att->attnum, "missing") != NULL)
-			continue;
-		test = makeNode(NullTest);
-		test->arg = (Expr *) makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
-		test->nulltesttype = IS_NOT_NULL;
-		test->location = -1;
-		conditions = lappend(conditions, make_condition(migration->rel, (Node *) test, NULL, att->attnum));
-	}
-	return conditions;
-}
-
-static void
-add_new_check(HtableMigration *migration, HeapTuple tuple, void *arg)
-{
-	Form_pg_constraint constraint = (Form_pg_constraint) GETSTRUCT(tuple);
-	List	  **conditions = arg;
-	bool		is_null;
-	Node	   *expression;
-
-	if (constraint->contype != CONSTRAINT_CHECK || !constraint->convalidated ||
-		list_member_oid(migration->valid_checks, constraint->oid))
-		return;
-	expression = stringToNode(TextDatumGetCString(SysCacheGetAttr(CONSTROID, tuple, Anum_pg_constraint_conbin, &is_null)));
-	if (!bms_overlap(add_columns(NULL, expression, migration->rel), migration->redeclared))
-		*conditions = lappend(*conditions, make_condition(migration->rel, expression, pstrdup(NameStr(constraint->conname)), 0));
+	if (constraint->name != NULL)
+		return !bms_overlap(constraint->attnos, migration->redeclared) &&
+			!list_member_oid(migration->valid_checks, get_relation_constraint_oid(relid, constraint->name, false));
+	before = &migration->before[constraint->attnum - 1];
+	if (before->not_null || bms_is_member(constraint->attnum, migration->redeclared))
+		return false;
+	/* The option `missing` gives every row of a new column a value. */
+	return OidIsValid(before->typid) || htable_migrate_option(relid, constraint->attnum, "missing") == NULL;
 }
 
 void
 htable_migrate_constraints(HtableMigration *migration)
 {
 	Relation	rel = migration->rel;
-	List	   *conditions;
-	const Condition *violated;
+	List	   *constraints = NIL;
+	const HtableConstraint *violated;
+	ListCell   *lc;
 
 	if (htable_migrate_is_restoring())
 		return;
-	conditions = new_not_nulls(migration);
-	htable_migration_constraints(migration, NULL, add_new_check, &conditions);
-	if (migration->redeclares && conditions != NIL)
+	foreach(lc, htable_constraints_list(rel))
 	{
-		htable_migrate_tell_unverified(rel, ((Condition *) linitial(conditions))->name != NULL ? "its new check constraint" : "its new NOT NULL constraint");
+		if (needs_verification(migration, lfirst(lc)))
+			constraints = lappend(constraints, lfirst(lc));
+	}
+	if (constraints == NIL)
+		return;
+	if (migration->redeclares)
+	{
+		htable_migrate_tell_unverified(rel, ((HtableConstraint *) linitial(constraints))->name != NULL ?
+									   "its new check constraint" : "its new NOT NULL constraint");
 		return;
 	}
-	violated = conditions != NIL ? find_violation(rel, htable_migration_mapping(migration), conditions) : NULL;
+	violated = find_violation(rel, htable_migration_mapping(migration), constraints);
 	if (violated != NULL && violated->name != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_CHECK_VIOLATION),
@@ -211,9 +134,10 @@ verify_bound(List *tables, List *bound, Relation ancestor, bool is_default)
 	{
 		Relation	rel = table_open(lfirst_oid(lc), AccessShareLock);
 		List	   *mapped = map_partition_varattnos(bound, 1, rel, ancestor);
+		HtableConstraint *constraint = htable_constraint_make(rel, linitial(mapped), NULL);
 
 		if (!PartConstraintImpliedByRelConstraint(rel, mapped) &&
-			find_violation(rel, htable_mapping_make(lfirst_oid(lc)), list_make1(make_condition(rel, linitial(mapped), NULL, 0))) != NULL)
+			find_violation(rel, htable_mapping_make(lfirst_oid(lc)), list_make1(constraint)) != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_CHECK_VIOLATION),
 					 is_default ?

@@ -85,7 +85,6 @@ static List *
 narrow_audit(HtableAudit *audit, const Scope *scope)
 {
 	Bitmapset  *attnos = scope->attnos;
-	List	   *list = NIL;
 	ListCell   *lc;
 
 	foreach(lc, audit->assumptions)
@@ -98,9 +97,7 @@ narrow_audit(HtableAudit *audit, const Scope *scope)
 		else
 			audit->assumptions = foreach_delete_current(audit->assumptions, lc);
 	}
-	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
-		list = lappend_int(list, attnum);
-	return list;
+	return htable_columns_list(attnos);
 }
 
 /* Returns false if no user mapping allows a connection. */

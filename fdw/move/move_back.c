@@ -15,13 +15,11 @@
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "nodes/makefuncs.h"
-#include "optimizer/optimizer.h"
 #include "parser/parse_utilcmd.h"
 #include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
 #include "utils/snapmgr.h"
 #include "utils/tuplestore.h"
 
@@ -36,13 +34,6 @@ typedef struct Rows
 	TupleDesc	desc;
 	Tuplestorestate *store;
 } Rows;
-
-typedef struct Check
-{
-	ExprState  *state;
-	int			sqlstate;
-	const char *name;			/* The message names the constraint by this. */
-} Check;
 
 /* ---- reading ---- */
 
@@ -71,66 +62,20 @@ read_rows(const HtableTableMove *move, Rows *rows)
 	SPI_cursor_close(cursor);
 }
 
-/* ---- constraints ---- */
-
-static List *
-add_check(List *checks, Relation rel, EState *estate, Node *expression, int sqlstate, const char *name)
-{
-	Check	   *check = palloc(sizeof(Check));
-
-	*check = (Check) {ExecPrepareExpr((Expr *) compat_expand_virtual_columns(expression, rel), estate), sqlstate, name};
-	return lappend(checks, check);
-}
-
-static List *
-prepare_checks(Relation rel, EState *estate)
-{
-	TupleDesc	desc = RelationGetDescr(rel);
-	List	   *checks = NIL;
-
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute att = TupleDescAttr(desc, i);
-		NullTest   *test;
-
-		if (att->attisdropped || !compat_attribute_not_null(desc, i))
-			continue;
-		test = makeNode(NullTest);
-		test->arg = (Expr *) makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
-		test->nulltesttype = IS_NOT_NULL;
-		test->location = -1;
-		checks = add_check(checks, rel, estate, (Node *) test, ERRCODE_NOT_NULL_VIOLATION,
-						   psprintf("the not-null constraint of column \"%s\"", NameStr(att->attname)));
-	}
-	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
-	{
-		const ConstrCheck *check = &desc->constr->check[i];
-
-		if (check->ccvalid)
-			checks = add_check(checks, rel, estate, stringToNode(check->ccbin), ERRCODE_CHECK_VIOLATION, psprintf("check constraint \"%s\"", check->ccname));
-	}
-	if (rel->rd_rel->relispartition)
-		checks = add_check(checks, rel, estate, (Node *) make_ands_explicit(RelationGetPartitionQual(rel)), ERRCODE_CHECK_VIOLATION, "the partition constraint");
-	return checks;
-}
+/* ---- writing ---- */
 
 static void
-check_row(Relation rel, List *checks, ExprContext *econtext)
+refuse_row(Relation rel, const HtableConstraint *violated)
 {
-	ListCell   *lc;
+	const char *subject = violated->subject;
 
-	foreach(lc, checks)
-	{
-		const Check *check = lfirst(lc);
-
-		if (!ExecCheck(check->state, econtext))
-			ereport(ERROR,
-					(errcode(check->sqlstate),
-					 errmsg("a row of foreign table \"%s\" violates %s", RelationGetRelationName(rel), check->name)));
-	}
+	if (violated->attnum != 0)
+		subject = psprintf("the not-null constraint of column \"%s\"",
+						   get_attname(RelationGetRelid(rel), violated->attnum, false));
+	ereport(ERROR,
+			(errcode(violated->attnum != 0 ? ERRCODE_NOT_NULL_VIOLATION : ERRCODE_CHECK_VIOLATION),
+			 errmsg("a row of foreign table \"%s\" violates %s", RelationGetRelationName(rel), subject)));
 }
-
-/* ---- writing ---- */
 
 static void
 insert_rows(const HtableTableMove *move, const Rows *rows)
@@ -142,13 +87,17 @@ insert_rows(const HtableTableMove *move, const Rows *rows)
 	TupleTableSlot *stored = MakeSingleTupleTableSlot(rows->desc, &TTSOpsMinimalTuple);
 	TupleTableSlot *slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	BulkInsertState bulk = GetBulkInsertState();
-	List	   *checks = prepare_checks(rel, estate);
+	List	   *constraints = htable_constraints_list(rel);
+	HtableConstraint *bound = htable_constraint_bound(rel);
 	CommandId	command = GetCurrentCommandId(true);
 
-	econtext->ecxt_scantuple = slot;
+	if (bound != NULL)
+		constraints = lappend(constraints, bound);
+	htable_constraints_prepare(constraints, estate);
 	while (tuplestore_gettupleslot(rows->store, true, false, stored))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
+		const HtableConstraint *violated;
 
 		CHECK_FOR_INTERRUPTS();
 		slot_getallattrs(stored);
@@ -159,10 +108,10 @@ insert_rows(const HtableTableMove *move, const Rows *rows)
 			slot->tts_isnull[list_nth_int(rows->attnums, i) - 1] = stored->tts_isnull[i];
 		}
 		slot->tts_tableOid = move->relid;
-		check_row(rel, checks, econtext);
+		if ((violated = htable_constraints_test(constraints, estate, slot)) != NULL)
+			refuse_row(rel, violated);
 		table_tuple_insert(rel, slot, command, options, bulk);
 		MemoryContextSwitchTo(caller);
-		ResetExprContext(econtext);
 	}
 	FreeBulkInsertState(bulk);
 	table_finish_bulk_insert(rel, options);

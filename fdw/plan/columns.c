@@ -108,17 +108,6 @@ htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses)
 	return columns_of(((HtableRelInfo *) rel->fdw_private)->mapping, offsets);
 }
 
-List *
-htable_columns_list(const Bitmapset *set)
-{
-	List	   *list = NIL;
-	int			member = -1;
-
-	while ((member = bms_next_member(set, member)) >= 0)
-		list = lappend_int(list, member);
-	return list;
-}
-
 /*
  * To save a projection PostgreSQL may offer all columns of the table.  Those that are not
  * read are NULL, and EXPLAIN would show them as if they were.

@@ -6,6 +6,7 @@
  * the matching entries will do.
  */
 #include "plan.h"
+#include "fdw/statistics/constraints.h"
 #include "fdw/source/index.h"
 
 #include "miscadmin.h"
@@ -29,11 +30,9 @@ narrows_key(const HtableClause *clause)
 static bool
 rejects_null(const RelOptInfo *rel, const HtableColumn *column, List *rinfos)
 {
-	NullTest   *test = makeNode(NullTest);
+	Var		   *var = makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0);
+	Expr	   *test = htable_null_test(var, IS_NOT_NULL);
 
-	test->arg = (Expr *) makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0);
-	test->nulltesttype = IS_NOT_NULL;
-	test->location = -1;
 	return predicate_implied_by(list_make1(test), extract_actual_clauses(rinfos, false), false);
 }
 

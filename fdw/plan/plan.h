@@ -268,9 +268,8 @@ extern double htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel);
 
 /* ---- columns.c: which columns a scan decodes, and how it sees every row ---- */
 
-/* These return the columns of the target list and of the clauses, and such a set as a list of integers. */
+/* Returns the columns of the target list and of the clauses. */
 extern Bitmapset *htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses);
-extern List *htable_columns_list(const Bitmapset *set);
 
 /* Returns the target list without the columns that nobody wants. */
 extern List *htable_columns_shown(const Path *path, List *tlist);

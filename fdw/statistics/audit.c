@@ -7,18 +7,14 @@
  */
 #include "audit.h"
 
-#include "access/sysattr.h"
 #include "catalog/pg_type.h"
-#include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
-#include "optimizer/optimizer.h"
 #include "parser/parse_coerce.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
 #include "utils/typcache.h"
 
 #define CONSTRAINT_HINT	"Drop the constraint, or correct these rows."
@@ -54,31 +50,13 @@ set_column(HtableAssumption *assumption, const HtableColumn *column)
 }
 
 static HtableAssumption *
-add_condition(HtableAudit *audit, Expr *condition, const char *subject, const char *hint)
+add_constraint(HtableAudit *audit, HtableConstraint *constraint, const char *hint)
 {
-	HtableAssumption *assumption = htable_audit_add(audit, HTABLE_ASSUME_CONDITION, subject, hint);
-	Bitmapset  *offsets = NULL;
+	HtableAssumption *assumption = htable_audit_add(audit, HTABLE_ASSUME_CONDITION, constraint->subject, hint);
 
-	assumption->condition = (Expr *) compat_expand_virtual_columns((Node *) condition, audit->rel);
-	pull_varattnos((Node *) assumption->condition, 1, &offsets);
-	for (int attnum = 1; attnum <= audit->mapping->natts; attnum++)
-	{
-		if (bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, offsets) ||
-			bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, offsets))
-			assumption->attnos = bms_add_member(assumption->attnos, attnum);
-	}
+	assumption->constraint = constraint;
+	assumption->attnos = bms_copy(constraint->attnos);
 	return assumption;
-}
-
-static Expr *
-null_test(void *arg, NullTestType type)
-{
-	NullTest   *test = makeNode(NullTest);
-
-	test->arg = arg;
-	test->nulltesttype = type;
-	test->location = -1;
-	return (Expr *) test;
 }
 
 /* The decoder checks a domain only where there is a cell.  The cast of NULL raises an error if the domain forbids it. */
@@ -89,16 +67,19 @@ add_domain(HtableAudit *audit, const HtableColumn *column, Var *var)
 	Oid			base = getBaseTypeAndTypmod(column->typid, &typmod);
 	Node	   *cast = coerce_to_domain((Node *) makeNullConst(base, typmod, column->collation), base, typmod, column->typid,
 										COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1, false);
+	Expr	   *allowed = make_orclause(list_make2(htable_null_test(var, IS_NOT_NULL), htable_null_test(cast, IS_NULL)));
+	char	   *subject = psprintf("the not-null constraint of domain %s in column \"%s\"",
+								   format_type_be(column->typid), column->name);
 
-	set_column(add_condition(audit, make_orclause(list_make2(null_test(var, IS_NOT_NULL), null_test(cast, IS_NULL))),
-							 psprintf("the not-null constraint of domain %s in column \"%s\"", format_type_be(column->typid), column->name),
-							 "Give the column a type that allows NULL, or correct these rows."), column);
+	set_column(add_constraint(audit, htable_constraint_make(audit->rel, allowed, subject),
+							  "Give the column a type that allows NULL, or correct these rows."), column);
 }
 
 static void
 add_generated_part(HtableAudit *audit, const HtableColumn *column, Var *var)
 {
 	Oid			equals = lookup_type_cache(column->typid, TYPECACHE_EQ_OPR)->eq_opr;
+	char	   *subject = psprintf("the generation expression of key column \"%s\"", column->name);
 	Expr	   *differs;
 
 	if (!OidIsValid(equals))
@@ -106,8 +87,8 @@ add_generated_part(HtableAudit *audit, const HtableColumn *column, Var *var)
 	differs = make_opclause(equals, BOOLOID, false, (Expr *) var, (Expr *) build_column_default(audit->rel, column->attnum),
 							InvalidOid, column->collation);
 	NodeSetTag(differs, T_DistinctExpr);
-	set_column(add_condition(audit, make_notclause(differs), psprintf("the generation expression of key column \"%s\"", column->name),
-							 "Correct the expression, or remove it with ALTER COLUMN ... DROP EXPRESSION."), column);
+	set_column(add_constraint(audit, htable_constraint_make(audit->rel, make_notclause(differs), subject),
+							  "Correct the expression, or remove it with ALTER COLUMN ... DROP EXPRESSION."), column);
 }
 
 static void
@@ -115,18 +96,17 @@ add_column(HtableAudit *audit, Form_pg_attribute att)
 {
 	const HtableColumn *column = audit->mapping->columns[att->attnum - 1];
 	Var		   *var = makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
-	bool		not_null = compat_attribute_not_null(RelationGetDescr(audit->rel), att->attnum - 1);
-	const char *constraint = psprintf("the NOT NULL constraint of column \"%s\"", NameStr(att->attname));
+	HtableConstraint *not_null = htable_constraint_not_null(audit->rel, att->attnum);
 
 	if (column == NULL)
 	{
-		if (not_null)
-			add_condition(audit, null_test(var, IS_NOT_NULL), constraint, CONSTRAINT_HINT);
+		if (not_null != NULL)
+			add_constraint(audit, not_null, CONSTRAINT_HINT);
 		return;
 	}
-	if (not_null && column->kind != HTABLE_COLUMN_KEY)
-		set_column(htable_audit_add(audit, HTABLE_ASSUME_NOT_NULL, constraint, CONSTRAINT_HINT), column);
-	else if (!not_null && get_typtype(column->typid) == TYPTYPE_DOMAIN)
+	if (not_null != NULL && column->kind != HTABLE_COLUMN_KEY)
+		set_column(htable_audit_add(audit, HTABLE_ASSUME_NOT_NULL, not_null->subject, CONSTRAINT_HINT), column);
+	else if (not_null == NULL && get_typtype(column->typid) == TYPTYPE_DOMAIN)
 		add_domain(audit, column, var);
 	if (column->kind != HTABLE_COLUMN_KEY)
 		return;
@@ -142,7 +122,8 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 {
 	HtableAudit *audit = palloc(sizeof(HtableAudit));
 	TupleDesc	desc = RelationGetDescr(rel);
-	List	   *bound = RelationGetPartitionQual(rel);
+	HtableConstraint *bound = htable_constraint_bound(rel);
+	ListCell   *lc;
 
 	*audit = (HtableAudit) {.rel = rel,.mapping = mapping,.estate = CreateExecutorState()};
 	audit->batch_context = AllocSetContextCreate(audit->estate->es_query_cxt, "htable_fdw expected entries", ALLOCSET_DEFAULT_SIZES);
@@ -154,16 +135,13 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 		if (!TupleDescAttr(desc, i)->attisdropped)
 			add_column(audit, TupleDescAttr(desc, i));
 	}
-	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
+	foreach(lc, htable_constraints_list(rel))
 	{
-		const ConstrCheck *check = &desc->constr->check[i];
-
-		if (check->ccvalid)
-			add_condition(audit, stringToNode(check->ccbin), psprintf("check constraint \"%s\"", check->ccname), CONSTRAINT_HINT);
+		if (((HtableConstraint *) lfirst(lc))->name != NULL)
+			add_constraint(audit, lfirst(lc), CONSTRAINT_HINT);
 	}
-	if (bound != NIL)
-		add_condition(audit, make_ands_explicit(bound), "the partition constraint",
-					  "Attach the partition with a bound that fits, or move these rows.");
+	if (bound != NULL)
+		add_constraint(audit, bound, "Attach the partition with a bound that fits, or move these rows.");
 	return audit;
 }
 
@@ -183,8 +161,7 @@ static void *
 evaluate(void *arg)
 {
 	Trial	   *trial = arg;
-	HtableAssumption *assumption = trial->assumption;
-	ExprContext *econtext = GetPerTupleExprContext(trial->audit->estate);
+	List	   *constraints = list_make1(trial->assumption->constraint);
 	Oid			owner = trial->audit->rel->rd_rel->relowner;
 	int			level = NewGUCNestLevel();
 	Oid			user;
@@ -194,11 +171,9 @@ evaluate(void *arg)
 	SetUserIdAndSecContext(owner, security | SECURITY_RESTRICTED_OPERATION);
 	if (user != owner)
 		set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
-	if (assumption->state == NULL)
-		assumption->state = ExecPrepareExpr(assumption->condition, trial->audit->estate);
-	ResetExprContext(econtext);
-	econtext->ecxt_scantuple = trial->slot;
-	trial->holds = ExecCheck(assumption->state, econtext);
+	if (trial->assumption->constraint->state == NULL)
+		htable_constraints_prepare(constraints, trial->audit->estate);
+	trial->holds = htable_constraints_test(constraints, trial->audit->estate, trial->slot) == NULL;
 	AtEOXact_GUC(false, level);
 	SetUserIdAndSecContext(user, security);
 	return trial;

@@ -9,6 +9,7 @@
 #ifndef HTABLE_AUDIT_H
 #define HTABLE_AUDIT_H
 
+#include "constraints.h"
 #include "statistics.h"
 #include "fdw/source/index.h"
 
@@ -28,8 +29,7 @@ typedef struct HtableAssumption
 	const char *hint;
 	Bitmapset  *attnos;			/* The columns that it depends on. */
 	const HtableColumn *column; /* The column that it is about, or NULL. */
-	Expr	   *condition;
-	ExprState  *state;
+	HtableConstraint *constraint;
 	HtableIndex *index;
 	List	   *unconfirmed;	/* Rows whose entries are yet to be looked up. */
 	bool		is_abandoned;	/* The condition has raised an error, or the index cannot be read. */

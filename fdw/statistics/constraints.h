@@ -1,0 +1,44 @@
+/*
+ * constraints.h
+ *		Tests rows against a relation's NOT NULL constraints, CHECK constraints and partition bound.
+ *
+ * PostgreSQL verifies none of them for a foreign table.  Audits, migrations and htable_move_back do, each with its own
+ * messages.
+ */
+#ifndef HTABLE_CONSTRAINTS_H
+#define HTABLE_CONSTRAINTS_H
+
+#include "fdw/base/base.h"
+
+#include "executor/executor.h"
+
+/* A condition for which no row may be false. */
+typedef struct HtableConstraint
+{
+	Expr	   *condition;		/* Its virtual generated columns are expanded. */
+	Bitmapset  *attnos;			/* The columns that the condition reads. */
+	const char *subject;		/* A noun phrase for messages. */
+	const char *name;			/* The name of a CHECK constraint, or NULL. */
+	AttrNumber	attnum;			/* The column of a NOT NULL constraint, or 0. */
+	ExprState  *state;
+} HtableConstraint;
+
+extern HtableConstraint *htable_constraint_make(Relation rel, Expr *condition, const char *subject);
+extern Expr *htable_null_test(void *arg, NullTestType type);
+
+/* Returns the valid NOT NULL constraint of a column, or NULL if it has none. */
+extern HtableConstraint *htable_constraint_not_null(Relation rel, AttrNumber attnum);
+
+/* Returns the partition constraint, or NULL if there is none. */
+extern HtableConstraint *htable_constraint_bound(Relation rel);
+
+/* Lists the valid NOT NULL constraints, and then the valid CHECK constraints. */
+extern List *htable_constraints_list(Relation rel);
+
+/* Prepares the constraints for evaluation, and returns the numbers of the columns that they read. */
+extern List *htable_constraints_prepare(List *constraints, EState *estate);
+
+/* Returns the first of the prepared constraints that the row violates, or NULL. */
+extern const HtableConstraint *htable_constraints_test(List *constraints, EState *estate, TupleTableSlot *slot);
+
+#endif							/* HTABLE_CONSTRAINTS_H */
