@@ -427,25 +427,6 @@ read_schema_file(Import *import)
 
 /* ---- the declaration ---- */
 
-static bool
-is_taken(const char *name, List *taken)
-{
-	static const char *const system[] = {"tableoid", "cmax", "xmax", "cmin", "xmin", "ctid"};
-	ListCell   *lc;
-
-	for (int i = 0; i < lengthof(system); i++)
-	{
-		if (strcmp(name, system[i]) == 0)
-			return true;
-	}
-	foreach(lc, taken)
-	{
-		if (strcmp(name, lfirst(lc)) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* A name that is too long, or is there already, is cut and numbered. */
 static char *
 column_name(const Import *import, const char *field, List *taken)
@@ -453,7 +434,7 @@ column_name(const Import *import, const char *field, List *taken)
 	char	   *whole = import->options->name_case == HTABLE_CASE_LOWER ? str_tolower(field, strlen(field), DEFAULT_COLLATION_OID) : pstrdup(field);
 	char	   *name = pnstrdup(whole, pg_mbcliplen(whole, (int) strlen(whole), NAMEDATALEN - 1));
 
-	for (int i = 2; is_taken(name, taken); i++)
+	for (int i = 2; htable_column_name_is_taken(taken, name); i++)
 		name = psprintf("%.*s_%d", pg_mbcliplen(whole, (int) strlen(whole), NAMEDATALEN - 8), whole, i);
 	return name;
 }

@@ -11,7 +11,6 @@
 #include "sample.h"
 
 #include "access/htup_details.h"
-#include "catalog/heap.h"
 #include "nodes/pg_list.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
@@ -82,27 +81,6 @@ refusal(const HtableCellName *name)
 	return htable_option_refuses_column(psprintf("%s:%s", family, htable_declare_qualifier(name->qualifier)));
 }
 
-static bool
-is_taken(const HtableDeclaration *declaration, const char *name, int before)
-{
-	if (strcmp(name, KEY_NAME) == 0 || SystemAttributeByName(name) != NULL ||
-		(declaration->shape == HTABLE_SHAPE_VERSIONS && strcmp(name, TIMESTAMP_NAME) == 0))
-		return true;
-	for (int i = 0; i < list_length(declaration->maps); i++)
-	{
-		if (strcmp(((HtableDeclaredMap *) list_nth(declaration->maps, i))->name, name) == 0)
-			return true;
-	}
-	for (int i = 0; i < before; i++)
-	{
-		const char *other = declaration->columns[i].name;
-
-		if (other != NULL && strcmp(other, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* Do other families have this qualifier too? */
 static bool
 is_ambiguous(const HtableDeclaration *declaration, int i)
@@ -128,18 +106,11 @@ choose_name(const HtableDeclaration *declaration, int i)
 	char	   *name = htable_import_clip(qualifier, 0);
 	char	   *full;
 
-	if (!is_ambiguous(declaration, i) && !is_taken(declaration, name, i))
+	if (!is_ambiguous(declaration, i) && !htable_column_name_is_taken(declaration->names, name))
 		return name;
 	full = psprintf("%s_%s", htable_import_case(declaration->name_case, to_server(cell->family)),
 					qualifier);
-	name = htable_import_clip(full, 0);
-	for (int n = 2; is_taken(declaration, name, i); n++)
-	{
-		char	   *number = psprintf("_%d", n);
-
-		name = psprintf("%s%s", htable_import_clip(full, strlen(number)), number);
-	}
-	return name;
+	return htable_import_column_name(declaration->names, full, "");
 }
 
 /* ---- row markers ---- */
@@ -304,22 +275,6 @@ common_family(const HtableDeclaration *declaration)
 
 /* ---- maps ---- */
 
-/* A family is named as it is, but for the names of other columns. */
-static char *
-map_name(const HtableDeclaration *declaration, const char *family)
-{
-	char	   *plain = htable_import_case(declaration->name_case, family);
-	char	   *name = htable_import_clip(plain, 0);
-
-	for (int n = 1; is_taken(declaration, name, 0); n++)
-	{
-		const char *suffix = n == 1 ? "_map" : psprintf("_map_%d", n);
-
-		name = psprintf("%s%s", htable_import_clip(plain, strlen(suffix)), suffix);
-	}
-	return name;
-}
-
 static void
 add_map(HtableDeclaration *declaration, rc_bytes family, rc_bytes prefix)
 {
@@ -333,7 +288,9 @@ add_map(HtableDeclaration *declaration, rc_bytes family, rc_bytes prefix)
 						htable_show_bytes((const char *) family.data, family.len))));
 		return;
 	}
-	map->name = map_name(declaration, to_server(family));
+	map->name = htable_import_column_name(declaration->names,
+										  htable_import_case(declaration->name_case, to_server(family)), "_map");
+	declaration->names = lappend(declaration->names, map->name);
 	map->cells = (HtableCellName) {family, prefix};
 	foreach(lc, htable_family_columns(declaration->sample, family, prefix))
 		htable_evidence_merge(&map->evidence, &((HtableSampledColumn *) lfirst(lc))->evidence);
@@ -395,6 +352,9 @@ htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 	declaration->shape = options->shape;
 	declaration->name_case = options->name_case;
 	declaration->types = options->types;
+	declaration->names = list_make1(KEY_NAME);
+	if (options->shape == HTABLE_SHAPE_VERSIONS)
+		declaration->names = lappend(declaration->names, TIMESTAMP_NAME);
 	declaration->columns = palloc0(Max(sample->ncolumns, 1) * sizeof(HtableDeclaredColumn));
 	for (int i = 0; i < list_length(sample->families); i++)
 		add_family(declaration, list_nth(sample->families, i), options);
@@ -406,7 +366,10 @@ htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 		if (declaration->columns[i].left_out != NULL)
 			declaration->nleft_out++;
 		else
+		{
 			declaration->columns[i].name = choose_name(declaration, i);
+			declaration->names = lappend(declaration->names, declaration->columns[i].name);
+		}
 	}
 	declaration->common = common_family(declaration);
 	if (declaration->common == NULL)

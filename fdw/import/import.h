@@ -34,6 +34,9 @@ extern char *htable_import_case(HtableImportCase name_case, const char *name);
 /* Cuts a name to what PostgreSQL can hold, less `room` bytes. */
 extern char *htable_import_clip(const char *name, int room);
 
+/* Returns the wanted name if it is free; else it appends the suffix, and then a number if that is not enough. */
+extern char *htable_import_column_name(const List *taken, const char *wanted, const char *suffix);
+
 /*
  * What the foreign table for a table is called, or NULL: it is not wanted, or
  * cannot be (and a notice said so).  `what` is the table as messages name it.

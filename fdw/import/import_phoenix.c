@@ -9,7 +9,6 @@
 #include "sample.h"
 
 #include "access/htup_details.h"
-#include "catalog/heap.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -132,19 +131,6 @@ default_of(const HtablePhoenixColumn *column, rc_bytes *bytes)
 
 /* ---- names ---- */
 
-static bool
-is_taken(const Declarer *declarer, const char *name)
-{
-	ListCell   *lc;
-
-	foreach(lc, declarer->names)
-	{
-		if (strcmp(lfirst(lc), name) == 0)
-			return true;
-	}
-	return SystemAttributeByName(name) != NULL;
-}
-
 /* Do several families have a column of this name? */
 static bool
 is_ambiguous(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
@@ -171,15 +157,8 @@ choose_name(const Declarer *declarer, const HtablePhoenixColumn *column)
 	if (column->family != NULL && is_ambiguous(declarer->table, column))
 		full = psprintf("%s_%s", column->family, column->name);
 	name = htable_import_clip(htable_import_case(name_case, full), 0);
-	if (is_taken(declarer, name))
-		name = htable_import_clip(full, 0);
-	for (int n = 2; is_taken(declarer, name); n++)
-	{
-		char	   *number = psprintf("_%d", n);
-
-		name = psprintf("%s%s", htable_import_clip(full, strlen(number)), number);
-	}
-	return name;
+	return htable_column_name_is_taken(declarer->names, name) ?
+		htable_import_column_name(declarer->names, full, "") : name;
 }
 
 /* ---- columns ---- */

@@ -11,19 +11,6 @@
 #include "tcop/utility.h"
 #include "utils/builtins.h"
 
-static bool
-is_taken(const HtableImport *import, const char *name)
-{
-	ListCell   *lc;
-
-	foreach(lc, import->names)
-	{
-		if (strcmp(lfirst(lc), name) == 0)
-			return true;
-	}
-	return false;
-}
-
 char *
 htable_import_case(HtableImportCase name_case, const char *name)
 {
@@ -38,20 +25,34 @@ htable_import_clip(const char *name, int room)
 }
 
 char *
+htable_import_column_name(const List *taken, const char *wanted, const char *suffix)
+{
+	char	   *name = htable_import_clip(wanted, 0);
+
+	for (int n = suffix[0] != '\0' ? 1 : 2; htable_column_name_is_taken(taken, name); n++)
+	{
+		const char *end = n == 1 ? suffix : psprintf("%s_%d", suffix, n);
+
+		name = psprintf("%s%s", htable_import_clip(wanted, strlen(end)), end);
+	}
+	return name;
+}
+
+char *
 htable_import_name(HtableImport *import, const char *name, const char *what)
 {
 	char	   *chosen = htable_import_case(import->options->name_case, name);
 	MemoryContext caller;
 
 	/* of two that differ by their case only, one keeps it */
-	if (is_taken(import, chosen))
+	if (htable_list_has_name(import->names, chosen))
 		chosen = pstrdup(name);
 	caller = MemoryContextSwitchTo(import->context);
 	import->offered = lappend(import->offered, htable_import_clip(chosen, 0));
 	MemoryContextSwitchTo(caller);
 	if (!IsImportableForeignTable(chosen, import->stmt))
 		return NULL;
-	if (is_taken(import, chosen))
+	if (htable_list_has_name(import->names, chosen))
 		htable_import_skip(what, psprintf("another table is called \"%s\" already", chosen));
 	else if (strlen(chosen) >= NAMEDATALEN)
 		htable_import_skip(what, psprintf("its name is longer than %d bytes", NAMEDATALEN - 1));

@@ -129,6 +129,7 @@ typedef struct HtableDeclaration
 	const HtableCellName *marker;	/* all that rows have besides their key; NULL: there is more, or nothing */
 	const HtableCellName *row_marker;	/* a marker that all rows of the sample have; NULL: none */
 	List	   *maps;			/* HtableDeclaredMap; their members are not among the columns */
+	List	   *names;			/* The column names that have been chosen. */
 	HtableEvidence values;		/* all cells, in shape cells */
 } HtableDeclaration;
 
