@@ -381,6 +381,23 @@ is_unknown_name(const HtableCodecState *state, int sqlerrcode)
 		 sqlerrcode == ERRCODE_UNDEFINED_OBJECT || sqlerrcode == ERRCODE_UNDEFINED_SCHEMA);
 }
 
+typedef struct GuardedCall
+{
+	RaisingCall function;
+	HtableCodecState *state;
+	char	   *string;
+	Datum	   *value;
+} GuardedCall;
+
+static bool
+make_call(void *arg)
+{
+	const GuardedCall *call = arg;
+
+	call->function(call->state, call->string, call->value);
+	return true;
+}
+
 /*
  * Runs a call in a subtransaction, so that its data errors become *bad.  In
  * parallel mode there are no subtransactions: there the error is raised.
@@ -389,44 +406,18 @@ static bool
 call_guarded(RaisingCall call, HtableCodecState *state, char *string, Datum *value,
 			 HtableBadValue *bad)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	volatile bool good = true;
+	GuardedCall guarded = {call, state, string, value};
+	ErrorData  *error;
 
 	if (IsInParallelMode())
-	{
-		call(state, string, value);
+		return make_call(&guarded);
+	if ((error = htable_attempt(make_call, &guarded, true)) == NULL)
 		return true;
-	}
-
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(caller);
-	PG_TRY();
-	{
-		call(state, string, value);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-		MemoryContextSwitchTo(caller);
-		CurrentResourceOwner = owner;
-
-		if (!is_data_error(error->sqlerrcode) && !is_unknown_name(state, error->sqlerrcode))
-			ReThrowError(error);
-		bad->sqlerrcode = error->sqlerrcode;
-		bad->message = error->message;
-		good = false;
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(caller);
-	CurrentResourceOwner = owner;
-	return good;
+	if (!is_data_error(error->sqlerrcode) && !is_unknown_name(state, error->sqlerrcode))
+		ReThrowError(error);
+	bad->sqlerrcode = error->sqlerrcode;
+	bad->message = error->message;
+	return false;
 }
 
 static void

@@ -14,14 +14,12 @@
 
 #include "fdw/plan/plan.h"
 
-#include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "parser/parse_coerce.h"
 #include "parser/parse_collate.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
-#include "utils/resowner.h"
 
 #define REDECLARE_HINT	"To read the same bytes as the new type, use ALTER FOREIGN TABLE."
 
@@ -164,39 +162,33 @@ convert_missing(const Comparison *comparison, const Change *change)
 	return !is_null && htable_migrate_set_missing(comparison->after->relid, change->after, value);
 }
 
-/* The same, but returns false also if the new type does not accept the value. */
+typedef struct Conversion
+{
+	const Comparison *comparison;
+	const Change *change;
+	bool		succeeded;
+} Conversion;
+
+static bool
+run_conversion(void *arg)
+{
+	Conversion *conversion = arg;
+
+	conversion->succeeded = convert_missing(conversion->comparison, conversion->change);
+	return true;
+}
+
+/* Works as convert_missing, but returns false also if the new type does not accept the value. */
 static bool
 try_convert_missing(const Comparison *comparison, const Change *change)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	volatile bool converted = false;
+	Conversion	conversion = {comparison, change, false};
+	ErrorData  *error = htable_attempt(run_conversion, &conversion, true);
 
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(caller);
-	PG_TRY();
-	{
-		converted = convert_missing(comparison, change);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-		int			category;
-
-		MemoryContextSwitchTo(caller);
-		error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-		category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
-		CurrentResourceOwner = owner;
-		if (category != ERRCODE_DATA_EXCEPTION && category != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
-			ReThrowError(error);
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(caller);
-	CurrentResourceOwner = owner;
-	return converted;
+	if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
+		ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
+		ReThrowError(error);
+	return conversion.succeeded;
 }
 
 /*
