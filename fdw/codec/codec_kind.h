@@ -46,6 +46,32 @@ typedef struct HtableCodecState
 	bool		reads_clock;	/* its text form takes words like 'now' */
 } HtableCodecState;
 
+/*
+ * Defines decode_<name> and encode_<name> for numbers of a fixed width in bytes.  `Kind` is the type's name in
+ * PostgreSQL's conversions of Datums, such as Int16.  `get` and `put` are the functions of regionclient for the C type
+ * `type`.  `bad_bytes` is the result of the decoder for bytes that `get` rejects, and may use its parameters.
+ */
+#define HTABLE_DEFINE_NUMBER(name, Kind, type, width, get, put, bad_bytes) \
+	static bool \
+	decode_##name(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad) \
+	{ \
+		type		number; \
+		\
+		if (unlikely(!get(htable_bytes_view(data, len), &number))) \
+			return bad_bytes; \
+		*value = Kind##GetDatum(number); \
+		return true; \
+	} \
+	\
+	static void \
+	encode_##name(HtableCodec *codec, Datum value, StringInfo out) \
+	{ \
+		uint8_t		buf[width]; \
+		\
+		put(buf, DatumGet##Kind(value)); \
+		appendBinaryStringInfo(out, (char *) buf, sizeof(buf)); \
+	}
+
 /* The kind for a base type; NULL: the encoding does not define the type. */
 extern const HtableCodecKind *htable_text_kind(Oid typid);
 extern const HtableCodecKind *htable_binary_kind(Oid typid);

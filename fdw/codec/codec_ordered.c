@@ -48,111 +48,16 @@ bad_ordered(HtableCodec *codec, const char *data, Size len, const char *expected
 
 /* ---- numbers ---- */
 
-static bool
-decode_int2(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	int16_t		number;
-
-	if (unlikely(!rc_ordered_get_int16(htable_bytes_view(data, len), &number)))
-		return bad_ordered(codec, data, len, "int16", bad);
-	*value = Int16GetDatum(number);
-	return true;
-}
-
-static bool
-decode_int4(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	int32_t		number;
-
-	if (unlikely(!rc_ordered_get_int32(htable_bytes_view(data, len), &number)))
-		return bad_ordered(codec, data, len, "int32", bad);
-	*value = Int32GetDatum(number);
-	return true;
-}
-
-static bool
-decode_int8(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	int64_t		number;
-
-	if (unlikely(!rc_ordered_get_int64(htable_bytes_view(data, len), &number)))
-		return bad_ordered(codec, data, len, "int64", bad);
-	*value = Int64GetDatum(number);
-	return true;
-}
-
-static bool
-decode_float4(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	float		number;
-
-	if (unlikely(!rc_ordered_get_float(htable_bytes_view(data, len), &number)))
-		return bad_ordered(codec, data, len, "float32", bad);
-	*value = Float4GetDatum(number);
-	return true;
-}
-
-static bool
-decode_float8(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	double		number;
-
-	if (unlikely(!rc_ordered_get_double(htable_bytes_view(data, len), &number)))
-		return bad_ordered(codec, data, len, "float64", bad);
-	*value = Float8GetDatum(number);
-	return true;
-}
-
-static void
-encode_int2(HtableCodec *codec, Datum value, StringInfo out)
-{
-	uint8_t		buf[3];
-
-	rc_ordered_put_int16(buf, DatumGetInt16(value));
-	appendBinaryStringInfo(out, (char *) buf, sizeof(buf));
-}
-
-static void
-encode_int4(HtableCodec *codec, Datum value, StringInfo out)
-{
-	uint8_t		buf[5];
-
-	rc_ordered_put_int32(buf, DatumGetInt32(value));
-	appendBinaryStringInfo(out, (char *) buf, sizeof(buf));
-}
-
-static void
-append_int8(StringInfo out, int64 number)
-{
-	uint8_t		buf[9];
-
-	rc_ordered_put_int64(buf, number);
-	appendBinaryStringInfo(out, (char *) buf, sizeof(buf));
-}
-
-static void
-encode_int8(HtableCodec *codec, Datum value, StringInfo out)
-{
-	append_int8(out, DatumGetInt64(value));
-}
-
-static void
-encode_float4(HtableCodec *codec, Datum value, StringInfo out)
-{
-	uint8_t		buf[5];
-
-	rc_ordered_put_float(buf, DatumGetFloat4(value));
-	appendBinaryStringInfo(out, (char *) buf, sizeof(buf));
-}
-
-static void
-encode_float8(HtableCodec *codec, Datum value, StringInfo out)
-{
-	uint8_t		buf[9];
-
-	rc_ordered_put_double(buf, DatumGetFloat8(value));
-	appendBinaryStringInfo(out, (char *) buf, sizeof(buf));
-}
+HTABLE_DEFINE_NUMBER(int2, Int16, int16_t, 3, rc_ordered_get_int16, rc_ordered_put_int16,
+					 bad_ordered(codec, data, len, "int16", bad))
+HTABLE_DEFINE_NUMBER(int4, Int32, int32_t, 5, rc_ordered_get_int32, rc_ordered_put_int32,
+					 bad_ordered(codec, data, len, "int32", bad))
+HTABLE_DEFINE_NUMBER(int8, Int64, int64_t, 9, rc_ordered_get_int64, rc_ordered_put_int64,
+					 bad_ordered(codec, data, len, "int64", bad))
+HTABLE_DEFINE_NUMBER(float4, Float4, float, 5, rc_ordered_get_float, rc_ordered_put_float,
+					 bad_ordered(codec, data, len, "float32", bad))
+HTABLE_DEFINE_NUMBER(float8, Float8, double, 9, rc_ordered_get_double, rc_ordered_put_double,
+					 bad_ordered(codec, data, len, "float64", bad))
 
 static bool
 decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
@@ -237,7 +142,7 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 static void
 encode_timestamp(HtableCodec *codec, Datum value, StringInfo out)
 {
-	append_int8(out, htable_timestamp_to_ms(codec, value));
+	encode_int8(codec, Int64GetDatum(htable_timestamp_to_ms(codec, value)), out);
 }
 
 /* ---- strings and blobs ---- */
