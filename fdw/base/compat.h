@@ -28,7 +28,6 @@
 #include "optimizer/paths.h"
 #include "parser/parse_type.h"
 #include "rewrite/rewriteHandler.h"
-#include "storage/buffile.h"
 #include "storage/latch.h"
 #include "storage/lwlock.h"
 #include "catalog/pg_foreign_server.h"
@@ -640,20 +639,6 @@ compat_json_lexer(const char *json, Size len)
 	return makeJsonLexContextCstringLen(NULL, json, len, PG_UTF8, false);
 #else
 	return makeJsonLexContextCstringLen(unconstify(char *, json), len, PG_UTF8, false);
-#endif
-}
-
-/* 16: reading a temporary file to the last byte asked for, or an error */
-static inline void
-compat_buffile_read(BufFile *file, void *into, size_t len)
-{
-#if PG_VERSION_NUM >= 160000
-	BufFileReadExact(file, into, len);
-#else
-	if (BufFileRead(file, into, len) != len)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not read from temporary file: %m")));
 #endif
 }
 

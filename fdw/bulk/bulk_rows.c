@@ -149,7 +149,7 @@ need_bytes(HtableBulkReader *reader, Size wanted)
 	buffer->len = (int) left;
 	more = Max(wanted - left, Min(READ_SIZE, htable_temp_length(reader->file) - reader->offset));
 	enlargeStringInfo(buffer, (int) more);
-	if (!htable_temp_read(reader->file, reader->offset, (uint8 *) buffer->data + left, more))
+	if (!htable_temp_try_read(reader->file, reader->offset, (uint8 *) buffer->data + left, more))
 		ereport(ERROR,
 				(errcode(ERRCODE_IO_ERROR),
 				 errmsg("could not read the rows of a bulk load from their temporary file")));

@@ -106,7 +106,7 @@ upload(Stage *stage, FamilyFile *family)
 	check(stage, rc_hfile_writer_finish(family->writer, &err), &err);
 	drain(stage, family);
 	htable_session_set_deadline(staging->storage->connection);
-	while ((status = rc_bulkload_upload(staging->files, htable_temp_length(family->file), htable_temp_read, family->file, &number, &err)) == RC_INTERRUPTED)
+	while ((status = rc_bulkload_upload(staging->files, htable_temp_length(family->file), htable_temp_try_read, family->file, &number, &err)) == RC_INTERRUPTED)
 		htable_bulk_heed_interrupts();
 	check(stage, status, &err);
 	htable_temp_close(family->file);

@@ -54,8 +54,7 @@ htable_states_store(HtableTempFile *file, const List *rows)
 static void
 read_bytes(HtableTempFile *file, uint64 *offset, void *to, size_t len)
 {
-	if (!htable_temp_read(file, *offset, to, len))
-		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read from the temporary file of COMMIT: %m")));
+	htable_temp_read(file, *offset, to, len);
 	*offset += len;
 }
 

@@ -10,7 +10,7 @@
  * might give other bytes for 007 or 7.0.
  */
 #include "rowstore.h"
-#include "bytelog.h"
+#include "fdw/pending/temp_file.h"
 
 #include "common/hashfn.h"
 #include "utils/memutils.h"
@@ -46,8 +46,8 @@ struct HtableRowStore
 	MemoryContext owner;
 	Index		rti;
 	MemoryContext context;
-	HtableByteLog log;
-	int			begun;			/* where in the tail the row under way begins */
+	HtableTempFile *log;
+	int			begun;			/* where in the buffer the row under way begins */
 	int			ncells;			/* of it */
 	came_hash  *came;
 };
@@ -102,7 +102,7 @@ make_store(MemoryContext owner, Index rti)
 	store->rti = rti;
 	store->context = context;
 	store->begun = -1;
-	htable_bytelog_init(&store->log);
+	store->log = htable_temp_open(CurrentResourceOwner, HTABLE_TEMP_WORK_MEM);
 	callback->func = forget_store;
 	callback->arg = store;
 	MemoryContextRegisterResetCallback(context, callback);
@@ -127,13 +127,13 @@ void
 htable_rowstore_end(HtableRowStore *store)
 {
 	if (store != NULL)
-		htable_bytelog_end(&store->log);
+		htable_temp_remove(store->log);
 }
 
 void
 htable_rowstore_reuse(HtableRowStore *store)
 {
-	resetStringInfo(&store->log.tail);
+	resetStringInfo(&store->log->buffer);
 	store->begun = -1;
 }
 
@@ -168,11 +168,11 @@ htable_rowstore_begin(HtableRowStore *store, rc_bytes key)
 
 	/* what an error left half done */
 	if (store->begun >= 0)
-		store->log.tail.len = store->begun;
-	store->begun = store->log.tail.len;
+		store->log->buffer.len = store->begun;
+	store->begun = store->log->buffer.len;
 	store->ncells = 0;
-	appendBinaryStringInfo(&store->log.tail, (const char *) &head, sizeof(head));
-	appendBinaryStringInfo(&store->log.tail, (const char *) key.data, key.len);
+	appendBinaryStringInfo(&store->log->buffer, (const char *) &head, sizeof(head));
+	appendBinaryStringInfo(&store->log->buffer, (const char *) key.data, key.len);
 }
 
 void
@@ -182,12 +182,12 @@ htable_rowstore_add(HtableRowStore *store, rc_bytes family, rc_bytes qualifier, 
 	CellHead	head = {timestamp, (uint32) family.len, (uint32) qualifier.len,
 	value.data == NULL ? -1 : (int32) value.len, type};
 
-	appendBinaryStringInfo(&store->log.tail, (const char *) &head, sizeof(head));
-	appendBinaryStringInfo(&store->log.tail, (const char *) family.data, family.len);
+	appendBinaryStringInfo(&store->log->buffer, (const char *) &head, sizeof(head));
+	appendBinaryStringInfo(&store->log->buffer, (const char *) family.data, family.len);
 	if (qualifier.len > 0)
-		appendBinaryStringInfo(&store->log.tail, (const char *) qualifier.data, qualifier.len);
+		appendBinaryStringInfo(&store->log->buffer, (const char *) qualifier.data, qualifier.len);
 	if (value.data != NULL)
-		appendBinaryStringInfo(&store->log.tail, (const char *) value.data, value.len);
+		appendBinaryStringInfo(&store->log->buffer, (const char *) value.data, value.len);
 	store->ncells++;
 }
 
@@ -195,17 +195,17 @@ ItemPointerData
 htable_rowstore_finish(HtableRowStore *store, int64 others, int64 since)
 {
 	int			begun = store->begun;
-	ItemPointerData place = show_place(store->log.in_file + begun);
+	ItemPointerData place = show_place(store->log->stored + begun);
 	RecordHead	head;
 
-	memcpy(&head, store->log.tail.data + begun, sizeof(head));
-	head.len = store->log.tail.len - begun;
+	memcpy(&head, store->log->buffer.data + begun, sizeof(head));
+	head.len = store->log->buffer.len - begun;
 	head.ncells = store->ncells;
 	head.others = others;
 	head.since = since;
-	memcpy(store->log.tail.data + begun, &head, sizeof(head));
+	memcpy(store->log->buffer.data + begun, &head, sizeof(head));
 	store->begun = -1;
-	htable_bytelog_settle(&store->log);
+	htable_temp_spill(store->log);
 	return place;
 }
 
@@ -229,9 +229,9 @@ htable_rowstore_get(HtableRowStore *store, const ItemPointerData *shown)
 	char	   *record;
 	const char *at;
 
-	htable_bytelog_read(&store->log, place, &head, sizeof(head));
+	htable_temp_read(store->log, place, &head, sizeof(head));
 	record = palloc(head.len);
-	htable_bytelog_read(&store->log, place, record, head.len);
+	htable_temp_read(store->log, place, record, head.len);
 	at = record + sizeof(head);
 	row.key = take_bytes(&at, head.key_len);
 	row.others = head.others;
@@ -272,10 +272,10 @@ identity_of(HtableRowStore *store, uint64 place, bool by_key)
 	char	   *bytes;
 	Size		len;
 
-	htable_bytelog_read(&store->log, place, &head, sizeof(head));
+	htable_temp_read(store->log, place, &head, sizeof(head));
 	len = by_key ? head.key_len : head.len - sizeof(head);
 	bytes = palloc(Max(len, 1));
-	htable_bytelog_read(&store->log, place + sizeof(head), bytes, len);
+	htable_temp_read(store->log, place + sizeof(head), bytes, len);
 	return (rc_bytes) {(uint8_t *) bytes, len};
 }
 

@@ -9,6 +9,7 @@
 #ifndef HTABLE_PENDING_H
 #define HTABLE_PENDING_H
 
+#include "temp_file.h"
 #include "fdw/pushdown/pushdown.h"
 
 #include "utils/resowner.h"
@@ -63,27 +64,6 @@ extern bool htable_writes_by_commit(const HtableMapping *mapping, EState *estate
 
 /* Returns why COMMIT must write the rows of this foreign table under conditions, or NULL. */
 extern const char *htable_exclusive_declaration_obstacle(const HtableMapping *mapping);
-
-/* ---- temp_file.c: a temporary file that is appended to ---- */
-
-typedef struct HtableTempFile HtableTempFile;
-
-/* Buffer size for small appends.  A load into a thousand partitions has as many files. */
-#define HTABLE_TEMP_BUFFER	(32 * 1024)
-
-/* The file lives in the current memory context.  It is removed when it is closed, or when its owner aborts. */
-extern HtableTempFile *htable_temp_open(ResourceOwner owner, Size buffer_size);
-extern void htable_temp_close(HtableTempFile *file);
-extern uint64 htable_temp_length(const HtableTempFile *file);
-
-/* After an error the bytes before these are intact. */
-extern void htable_temp_append(HtableTempFile *file, const void *data, Size len);
-
-/* Removes the bytes behind a length.  This and the next raise no error. */
-extern void htable_temp_cut(HtableTempFile *file, uint64 length);
-
-/* This is an rc_file_source, whose context is the file. */
-extern bool htable_temp_read(void *file, uint64_t offset, uint8_t *to, size_t len);
 
 /* ---- waiting_loads.c: the rows of bulk loads, which wait for COMMIT ---- */
 

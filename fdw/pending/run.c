@@ -150,10 +150,7 @@ read_block(HtableRun *run, int block)
 	run->block = -1;
 	resetStringInfo(&run->buffer);
 	enlargeStringInfo(&run->buffer, (int) (end - begin));
-	if (!htable_temp_read(run->file, begin, (uint8_t *) run->buffer.data, end - begin))
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not read from a temporary file of changes: %m")));
+	htable_temp_read(run->file, begin, run->buffer.data, end - begin);
 	run->buffer.len = (int) (end - begin);
 	run->block = block;
 	run->at = 0;

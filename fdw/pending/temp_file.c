@@ -1,32 +1,52 @@
 /*
  * temp_file.c
- *		A temporary file that is appended to.
+ *		A temporary file that is appended to, and created only when its buffer overflows.
  *
  * Unlike a BufFile it stays usable after a failed write, can be cut in an abort, and can be read and closed
  * without an ERROR.
  */
-#include "pending.h"
+#include "temp_file.h"
 
 #include "commands/tablespace.h"
-#include "storage/fd.h"
-
-struct HtableTempFile
-{
-	File		file;
-	uint64		stored;			/* So many bytes are in the file.  Those of the buffer follow. */
-	Size		buffered;
-	Size		buffer_size;
-	char		buffer[FLEXIBLE_ARRAY_MEMBER];
-};
+#include "utils/wait_event.h"
 
 HtableTempFile *
 htable_temp_open(ResourceOwner owner, Size buffer_size)
 {
-	HtableTempFile *file = palloc(offsetof(HtableTempFile, buffer) + buffer_size);
+	HtableTempFile *file = palloc(sizeof(HtableTempFile));
+
+	*file = (HtableTempFile) {.owner = owner,.file = -1,.buffer_size = buffer_size};
+	initStringInfo(&file->buffer);
+	return file;
+}
+
+void
+htable_temp_remove(HtableTempFile *file)
+{
+	if (file->file >= 0)
+		FileClose(file->file);
+	file->file = -1;
+}
+
+void
+htable_temp_close(HtableTempFile *file)
+{
+	htable_temp_remove(file);
+	if (file->block != NULL)
+		pfree(file->block);
+	pfree(file->buffer.data);
+	pfree(file);
+}
+
+static void
+create_file(HtableTempFile *file)
+{
 	ResourceOwner caller = CurrentResourceOwner;
 
+	if (file->block == NULL)
+		file->block = MemoryContextAlloc(GetMemoryChunkContext(file), BLCKSZ);
 	PrepareTempTablespaces();
-	CurrentResourceOwner = owner;
+	CurrentResourceOwner = file->owner;
 	PG_TRY();
 	{
 		file->file = OpenTemporaryFile(false);
@@ -36,30 +56,17 @@ htable_temp_open(ResourceOwner owner, Size buffer_size)
 		CurrentResourceOwner = caller;
 	}
 	PG_END_TRY();
-	file->stored = file->buffered = 0;
-	file->buffer_size = buffer_size;
-	return file;
-}
-
-void
-htable_temp_close(HtableTempFile *file)
-{
-	FileClose(file->file);
-	pfree(file);
-}
-
-uint64
-htable_temp_length(const HtableTempFile *file)
-{
-	return file->stored + file->buffered;
 }
 
 static void
 store(HtableTempFile *file, const char *data, Size len)
 {
+	if (file->file < 0)
+		create_file(file);
 	for (Size done = 0; done < len;)
 	{
-		int			n = FileWrite(file->file, unconstify(char *, data) + done, (int) (len - done), (off_t) (file->stored + done), WAIT_EVENT_BUFFILE_WRITE);
+		int			n = FileWrite(file->file, unconstify(char *, data) + done, (int) (len - done),
+								  (off_t) (file->stored + done), WAIT_EVENT_BUFFILE_WRITE);
 
 		if (n <= 0)
 			ereport(ERROR,
@@ -70,34 +77,65 @@ store(HtableTempFile *file, const char *data, Size len)
 	file->stored += len;
 }
 
+static void
+store_buffer(HtableTempFile *file)
+{
+	store(file, file->buffer.data, file->buffer.len);
+	resetStringInfo(&file->buffer);
+}
+
+void
+htable_temp_spill(HtableTempFile *file)
+{
+	if ((Size) file->buffer.len >= file->buffer_size)
+		store_buffer(file);
+}
+
 void
 htable_temp_append(HtableTempFile *file, const void *data, Size len)
 {
-	if (unlikely(file->buffered + len > file->buffer_size))
-	{
-		store(file, file->buffer, file->buffered);
-		file->buffered = 0;
-	}
-	if (len > file->buffer_size)
+	if (unlikely(file->buffer.len + len >= file->buffer_size))
+		store_buffer(file);
+	if (len >= file->buffer_size)
 		store(file, data, len);
 	else if (len > 0)
-	{
-		memcpy(file->buffer + file->buffered, data, len);
-		file->buffered += len;
-	}
+		appendBinaryStringInfoNT(&file->buffer, data, (int) len);
 }
 
 void
 htable_temp_cut(HtableTempFile *file, uint64 length)
 {
+	Assert(length <= htable_temp_length(file));
 	file->stored = Min(file->stored, length);
-	file->buffered = length - file->stored;
+	file->buffer.len = (int) (length - file->stored);
+	file->block_len = 0;
 	/* If this fails, the space only stays in use. */
-	(void) FileTruncate(file->file, (off_t) file->stored, WAIT_EVENT_BUFFILE_TRUNCATE);
+	if (file->file >= 0)
+		(void) FileTruncate(file->file, (off_t) file->stored, WAIT_EVENT_BUFFILE_TRUNCATE);
+}
+
+/* Reads some of the stored bytes from an offset on.  Returns their number, which is not positive after a failure. */
+static int
+read_stored(HtableTempFile *file, uint64 offset, char *to, Size len)
+{
+	uint64		left = file->stored - offset;
+	int			n;
+
+	if (len >= BLCKSZ)
+		return FileRead(file->file, to, (int) Min(Min(len, left), MaxAllocSize), (off_t) offset, WAIT_EVENT_BUFFILE_READ);
+	if (offset < file->block_offset || offset >= file->block_offset + file->block_len)
+	{
+		n = FileRead(file->file, file->block, (int) Min(BLCKSZ, left), (off_t) offset, WAIT_EVENT_BUFFILE_READ);
+		file->block_offset = offset;
+		file->block_len = Max(n, 0);
+	}
+	n = (int) Min(len, file->block_offset + file->block_len - offset);
+	memcpy(to, file->block + (offset - file->block_offset), n);
+	return n;
 }
 
 bool
-htable_temp_read(void *ctx, uint64_t offset, uint8_t *to, size_t len)
+htable_temp_try_read(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 {
 	HtableTempFile *file = ctx;
 
@@ -105,7 +143,7 @@ htable_temp_read(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 		return false;
 	while (len > 0 && offset < file->stored)
 	{
-		int			n = FileRead(file->file, (char *) to, (int) Min(Min(len, file->stored - offset), MaxAllocSize), (off_t) offset, WAIT_EVENT_BUFFILE_READ);
+		int			n = read_stored(file, offset, (char *) to, len);
 
 		if (n <= 0)
 			return false;
@@ -114,6 +152,13 @@ htable_temp_read(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 		len -= n;
 	}
 	if (len > 0)
-		memcpy(to, file->buffer + (offset - file->stored), len);
+		memcpy(to, file->buffer.data + (offset - file->stored), len);
 	return true;
+}
+
+void
+htable_temp_read(HtableTempFile *file, uint64 offset, void *to, Size len)
+{
+	if (!htable_temp_try_read(file, offset, to, len))
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read from temporary file: %m")));
 }

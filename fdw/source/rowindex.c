@@ -7,7 +7,7 @@
  * the same first bits begin, so the rows of one value take one seek.
  */
 #include "rowindex.h"
-#include "fdw/decode/bytelog.h"
+#include "fdw/pending/temp_file.h"
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -55,7 +55,7 @@ struct HtableRowIndex
 	uint64		nrows;
 	uint64		bytes;
 	size_t		most_cells;		/* of a row */
-	HtableByteLog log;
+	HtableTempFile *log;
 	int			bits;
 	uint64	   *directory;
 
@@ -84,7 +84,7 @@ cursor_at(HtableRowIndex *index, uint32 hash, uint64 place)
 	for (; cursor.place < index->bytes; cursor.place += cursor.head.len)
 	{
 		CHECK_FOR_INTERRUPTS();
-		htable_bytelog_read(&index->log, cursor.place, &cursor.head, sizeof(RowHead));
+		htable_temp_read(index->log, cursor.place, &cursor.head, sizeof(RowHead));
 		cursor.has_row = pg_ntoh32(cursor.head.hash) == hash;
 		if (pg_ntoh32(cursor.head.hash) >= hash)
 			break;
@@ -106,7 +106,7 @@ read_row(HtableRowIndex *index, const Cursor *cursor)
 {
 	const uint8_t *at = (const uint8_t *) index->record.data;
 
-	htable_bytelog_read(&index->log, cursor->place + sizeof(RowHead), index->record.data, cursor->head.len - sizeof(RowHead));
+	htable_temp_read(index->log, cursor->place + sizeof(RowHead), index->record.data, cursor->head.len - sizeof(RowHead));
 	index->row = (rc_row) {{at, cursor->head.key_len}, index->cells, cursor->head.ncells};
 	at += cursor->head.key_len;
 	for (size_t i = 0; i < index->row.ncells; i++)
@@ -149,7 +149,7 @@ htable_rowindex_make(void)
 
 	index->sort = tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid,
 										false, work_mem, NULL, TUPLESORT_NONE);
-	htable_bytelog_init(&index->log);
+	index->log = htable_temp_open(CurrentResourceOwner, HTABLE_TEMP_WORK_MEM);
 	initStringInfo(&index->record);
 	return index;
 }
@@ -200,8 +200,8 @@ htable_rowindex_finish(HtableRowIndex *index)
 	Datum		sorted;
 
 	index->bits = Min(pg_leftmost_one_pos64(most), MOST_BITS);
-	index->directory = MemoryContextAlloc(index->log.context, sizeof(uint64) << index->bits);
-	index->cells = MemoryContextAllocHuge(index->log.context, sizeof(rc_cell) * index->most_cells);
+	index->directory = MemoryContextAlloc(GetMemoryChunkContext(index), sizeof(uint64) << index->bits);
+	index->cells = MemoryContextAllocHuge(GetMemoryChunkContext(index), sizeof(rc_cell) * index->most_cells);
 	tuplesort_performsort(index->sort);
 	while (compat_sorted_datum(index->sort, &sorted))
 	{
@@ -209,9 +209,8 @@ htable_rowindex_finish(HtableRowIndex *index)
 
 		CHECK_FOR_INTERRUPTS();
 		while (bucket <= bucket_of(index, pg_ntoh32(head->hash)))
-			index->directory[bucket++] = htable_bytelog_size(&index->log);
-		append(&index->log.tail, head, head->len);
-		htable_bytelog_settle(&index->log);
+			index->directory[bucket++] = htable_temp_length(index->log);
+		htable_temp_append(index->log, head, head->len);
 		pfree(DatumGetPointer(sorted));
 	}
 	while (bucket < UINT64CONST(1) << index->bits)
@@ -226,5 +225,5 @@ htable_rowindex_end(HtableRowIndex *index)
 {
 	if (index->sort != NULL)
 		tuplesort_end(index->sort);
-	htable_bytelog_end(&index->log);
+	htable_temp_remove(index->log);
 }

@@ -7,13 +7,12 @@
  * what the statement has written before it.
  */
 #include "change_common.h"
-#include "fdw/decode/bytelog.h"
 
 #include "executor/executor.h"
 
 struct HtablePostponed
 {
-	HtableByteLog log;
+	HtableTempFile *log;
 	uint64		next;			/* Place of the next record to read. */
 	TupleTableSlot *slot;
 };
@@ -32,7 +31,7 @@ htable_postpone_begin(HtableModify *modify)
 	MemoryContext caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
 
 	modify->postponed = palloc0(sizeof(HtablePostponed));
-	htable_bytelog_init(&modify->postponed->log);
+	modify->postponed->log = htable_temp_open(CurrentResourceOwner, HTABLE_TEMP_WORK_MEM);
 	modify->postponed->slot = MakeSingleTupleTableSlot(RelationGetDescr(modify->relinfo->ri_RelationDesc), &TTSOpsMinimalTuple);
 	MemoryContextSwitchTo(caller);
 }
@@ -40,25 +39,24 @@ htable_postpone_begin(HtableModify *modify)
 void
 htable_postpone_row(HtableModify *modify, const HtablePostponedRow *row)
 {
-	StringInfo	out = &modify->postponed->log.tail;
+	HtableTempFile *log = modify->postponed->log;
 	MinimalTuple tuple = row->slot != NULL ? ExecCopySlotMinimalTuple(row->slot) : NULL;
 	RecordHead	head = {tuple != NULL ? tuple->t_len : 0, bms_num_members(row->attnos), row->place};
 
-	appendBinaryStringInfo(out, (char *) &head, sizeof(head));
+	htable_temp_append(log, &head, sizeof(head));
 	for (int attno = -1; (attno = bms_next_member(row->attnos, attno)) >= 0;)
-		appendBinaryStringInfo(out, (char *) &attno, sizeof(attno));
+		htable_temp_append(log, &attno, sizeof(attno));
 	if (tuple != NULL)
 	{
-		appendBinaryStringInfo(out, (char *) tuple, tuple->t_len);
+		htable_temp_append(log, tuple, tuple->t_len);
 		pfree(tuple);
 	}
-	htable_bytelog_settle(&modify->postponed->log);
 }
 
 static void *
 read_next(HtablePostponed *postponed, void *into, Size len)
 {
-	htable_bytelog_read(&postponed->log, postponed->next, into, len);
+	htable_temp_read(postponed->log, postponed->next, into, len);
 	postponed->next += len;
 	return into;
 }
@@ -71,7 +69,7 @@ htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modif
 	if (postponed == NULL)
 		return;
 	modify->postponed = NULL;
-	while (postponed->next < htable_bytelog_size(&postponed->log))
+	while (postponed->next < htable_temp_length(postponed->log))
 	{
 		HtablePostponedRow row = {NULL};
 		RecordHead	head;
@@ -87,7 +85,7 @@ htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modif
 		bms_free(row.attnos);
 	}
 	ExecDropSingleTupleTableSlot(postponed->slot);
-	htable_bytelog_end(&postponed->log);
+	htable_temp_remove(postponed->log);
 }
 
 /*
