@@ -23,51 +23,6 @@ PG_FUNCTION_INFO_V1(htable_keep_cells);
 
 /* ---- tables ---- */
 
-/* Unlike htable_has_relation, this accepts a foreign table whose wrapper has no handler. */
-static bool
-is_of_wrapper(Oid relid)
-{
-	const ForeignServer *server;
-
-	if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE)
-		return false;
-	server = GetForeignServer(GetForeignServerIdByRelId(relid));
-	return OidIsValid(GetForeignDataWrapper(server->fdwid)->fdwhandler) && htable_is_ours(GetFdwRoutineByRelId(relid));
-}
-
-bool
-htable_migrate_is_our_table(Oid relid)
-{
-	return is_of_wrapper(relid) && !htable_is_file_table(relid);
-}
-
-bool
-htable_migrate_is_moved(Oid relid)
-{
-	return htable_migrate_is_our_table(relid) && htable_migrate_option(relid, 0, "local_definition") != NULL;
-}
-
-const char *
-htable_migrate_hint(Oid relid, const char *unless_moved)
-{
-	return !htable_migrate_is_moved(relid) ? unless_moved :
-		"For any change, you can call htable_move_back(), commit, repeat the statement, drop the HBase table, and call htable_move().";
-}
-
-List *
-htable_migrate_tables_below(Oid relid)
-{
-	List	   *found = NIL;
-	ListCell   *lc;
-
-	foreach(lc, find_all_inheritors(relid, NoLock, NULL))
-	{
-		if (htable_migrate_is_our_table(lfirst_oid(lc)))
-			found = lappend_oid(found, lfirst_oid(lc));
-	}
-	return found;
-}
-
 /* Runs a query on the catalog or on a function for event triggers; the rows are in SPI_tuptable. */
 static void
 ask_postgres(const char *query)
@@ -137,7 +92,7 @@ rename_column(const RenameStmt *stmt, Oid renamed)
 		Oid			relid = lfirst_oid(lc);
 		AttrNumber	attnum = get_attnum(relid, stmt->newname);
 
-		if (attnum <= 0 || !is_of_wrapper(relid))
+		if (attnum <= 0 || !htable_migrate_is_of_wrapper(relid))
 			continue;
 		htable_migrate_key_name(relid, stmt->subname, stmt->newname);
 
@@ -290,22 +245,6 @@ added_column(const HtableMigration *migration, const ColumnDef *definition)
 	AttrNumber	attnum = get_attnum(RelationGetRelid(migration->rel), definition->colname);
 
 	return attnum > 0 && !OidIsValid(migration->before[attnum - 1].typid) ? attnum : 0;
-}
-
-bool
-htable_migrate_sets_options(const AlterTableStmt *stmt)
-{
-	ListCell   *lc;
-
-	foreach(lc, stmt->cmds)
-	{
-		const AlterTableCmd *command = lfirst(lc);
-
-		if (command->subtype == AT_GenericOptions || command->subtype == AT_AlterColumnGenericOptions ||
-			(compat_adds_column(command) && castNode(ColumnDef, command->def)->fdwoptions != NIL))
-			return true;
-	}
-	return false;
 }
 
 /* No other program defines the bytes of a moved table, and tools such as pgAdmin always write ALTER FOREIGN TABLE. */

@@ -54,6 +54,22 @@ htable_migration_attribute(const HtableMigration *migration, AttrNumber attnum)
 
 /* ---- migrate_catalog.c ---- */
 
+/* Returns the OIDs of our foreign tables among a relation and its descendants. */
+extern List *htable_migrate_tables_below(Oid relid);
+
+/* Is the relation a foreign table of this wrapper?  Unlike htable_has_relation, it accepts a wrapper without handler. */
+extern bool htable_migrate_is_of_wrapper(Oid relid);
+
+/* Is the relation a foreign table on an HBase table or snapshot?  Has htable_move made it? */
+extern bool htable_migrate_is_our_table(Oid relid);
+extern bool htable_migrate_is_moved(Oid relid);
+
+/* Does the statement set options of a foreign table or its columns? */
+extern bool htable_migrate_sets_options(const AlterTableStmt *stmt);
+
+/* Returns the way around a refused migration: the given hint, or that for a moved table. */
+extern const char *htable_migrate_hint(Oid relid, const char *unless_moved);
+
 /* Opens the table and reads what it was before the command with this ID. */
 extern HtableMigration *htable_migration_begin(Oid relid, CommandId start);
 extern void htable_migration_end(HtableMigration *migration);
@@ -206,20 +222,5 @@ extern HtableMapping *htable_migrate_valid_mapping(Oid relid);
 extern void htable_migrate_tell_of_new_server(Oid serverid);
 extern void htable_migrate_tell_of_new_table(Oid relid);
 extern void htable_migrate_tell_of_changes(const HtableMigration *migration, const AlterTableStmt *stmt);
-
-/* ---- migrate.c ---- */
-
-/* Returns the OIDs of our foreign tables among a relation and its descendants. */
-extern List *htable_migrate_tables_below(Oid relid);
-
-/* Is the relation a foreign table on an HBase table or snapshot?  Has htable_move made it? */
-extern bool htable_migrate_is_our_table(Oid relid);
-extern bool htable_migrate_is_moved(Oid relid);
-
-/* Does the statement set options of a foreign table or its columns? */
-extern bool htable_migrate_sets_options(const AlterTableStmt *stmt);
-
-/* Returns the way around a refused migration: the given hint, or that for a moved table. */
-extern const char *htable_migrate_hint(Oid relid, const char *unless_moved);
 
 #endif							/* HTABLE_MIGRATE_H */

@@ -1,6 +1,6 @@
 /*
  * migrate_catalog.c
- *		Reads what a foreign table was before a statement, and changes its options.
+ *		Recognizes the foreign tables of a migration, reads what they were before a statement, and changes their options.
  *
  * The earlier state is still in the catalog: a snapshot with the command ID of the
  * statement's start sees the row versions that the statement has replaced.  The snapshot is
@@ -22,6 +22,7 @@
 #include "catalog/indexing.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_foreign_table.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "utils/array.h"
@@ -33,6 +34,68 @@
 
 /* The contype of a NOT NULL constraint; the catalog has them since PostgreSQL 18. */
 #define NOT_NULL_CONSTRAINT 'n'
+
+/* ---- tables ---- */
+
+bool
+htable_migrate_is_of_wrapper(Oid relid)
+{
+	const ForeignServer *server;
+
+	if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE)
+		return false;
+	server = GetForeignServer(GetForeignServerIdByRelId(relid));
+	return OidIsValid(GetForeignDataWrapper(server->fdwid)->fdwhandler) && htable_is_ours(GetFdwRoutineByRelId(relid));
+}
+
+bool
+htable_migrate_is_our_table(Oid relid)
+{
+	return htable_migrate_is_of_wrapper(relid) && !htable_is_file_table(relid);
+}
+
+bool
+htable_migrate_is_moved(Oid relid)
+{
+	return htable_migrate_is_our_table(relid) && htable_migrate_option(relid, 0, "local_definition") != NULL;
+}
+
+const char *
+htable_migrate_hint(Oid relid, const char *unless_moved)
+{
+	return !htable_migrate_is_moved(relid) ? unless_moved :
+		"For any change, you can call htable_move_back(), commit, repeat the statement, drop the HBase table, and call htable_move().";
+}
+
+List *
+htable_migrate_tables_below(Oid relid)
+{
+	List	   *found = NIL;
+	ListCell   *lc;
+
+	foreach(lc, find_all_inheritors(relid, NoLock, NULL))
+	{
+		if (htable_migrate_is_our_table(lfirst_oid(lc)))
+			found = lappend_oid(found, lfirst_oid(lc));
+	}
+	return found;
+}
+
+bool
+htable_migrate_sets_options(const AlterTableStmt *stmt)
+{
+	ListCell   *lc;
+
+	foreach(lc, stmt->cmds)
+	{
+		const AlterTableCmd *command = lfirst(lc);
+
+		if (command->subtype == AT_GenericOptions || command->subtype == AT_AlterColumnGenericOptions ||
+			(compat_adds_column(command) && castNode(ColumnDef, command->def)->fdwoptions != NIL))
+			return true;
+	}
+	return false;
+}
 
 /* ---- the earlier state ---- */
 
