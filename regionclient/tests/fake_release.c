@@ -72,7 +72,8 @@ fake_refuses_call(fake_server *server, fake_request *request)
 {
 	if (!is_unreadable(server, request))
 		return false;
-	fake_fail(request, JAVA("DoNotRetryIOException"), "127.0.0.1 is unable to read call parameter from client 127.0.0.1");
+	fake_fail(request, JAVA("DoNotRetryIOException"),
+			  "127.0.0.1 is unable to read call parameter from client 127.0.0.1");
 	return true;
 }
 
@@ -132,7 +133,8 @@ answer_probe(const fake_server *server, const fake_request *request, rc_buf *mes
 	if (has_condition && fake_is_before(server, 2, 3, 0) && server->read_only)
 		put_region_exception(message, JAVA("DoNotRetryIOException"), "region is read only");
 	else if (has_condition && fake_is_before(server, 2, 3, 0))
-		put_region_exception(message, JAVA("regionserver.NoSuchColumnFamilyException"), "Column family  does not exist");
+		put_region_exception(message, JAVA("regionserver.NoSuchColumnFamilyException"),
+							 "Column family  does not exist");
 	else if (has_condition)
 		put_region_exception(message, JAVA("DoNotRetryIOException"), "java.lang.reflect.InvocationTargetException");
 	else
@@ -167,7 +169,9 @@ fake_serve_probe(fake_server *server, fake_request *request)
 
 /* ----- permissions ----- */
 
-/* Appends HasUserPermissionsResponse for the Permissions in the field of that number.  Returns whether all are granted. */
+/*
+ * Appends HasUserPermissionsResponse for the Permissions in the field of that number.  Returns whether all are granted.
+ */
 static bool
 check_permissions(const fake_server *server, rc_bytes request, uint32_t number, rc_buf *answer)
 {
@@ -179,7 +183,8 @@ check_permissions(const fake_server *server, rc_bytes request, uint32_t number, 
 	while (rc_field_next(&r, &f))
 	{
 		rc_bytes	family = fake_field(fake_field(f.bytes, 4, NULL), 2, NULL);
-		bool		granted = server->denied_family == NULL || !rc_bytes_equal(family, rc_bytes_cstr(server->denied_family));
+		bool		granted = server->denied_family == NULL ||
+			!rc_bytes_equal(family, rc_bytes_cstr(server->denied_family));
 
 		if (f.number != number)
 			continue;
@@ -196,7 +201,8 @@ fake_serve_permissions(fake_server *server, fake_request *request)
 	rc_bytes	call = fake_field(request->param, 2, NULL);
 	rc_buf		answer;
 
-	if (!of_master && (request->kind != FAKE_ENDPOINT || !rc_bytes_equal(fake_field(call, 3, NULL), rc_bytes_cstr("CheckPermissions"))))
+	if (!of_master && (request->kind != FAKE_ENDPOINT ||
+					   !rc_bytes_equal(fake_field(call, 3, NULL), rc_bytes_cstr("CheckPermissions"))))
 		return false;
 	fake_buf(&answer);
 	if (of_master)

@@ -208,7 +208,8 @@ extern void fake_serve_chore(fake_server *server, fake_request *request);
 extern int	fake_region_find(const fake_server *server, const ProtobufCBinaryData *name);	/* -1: not served */
 extern void fake_serve_endpoint(fake_server *server, fake_request *request);
 extern void fake_serve_sizes(fake_server *server, fake_request *request);
-extern bool fake_is_before(const fake_server *server, int major, int minor, int patch);	/* of the server that is asked */
+/* of the server that is asked */
+extern bool fake_is_before(const fake_server *server, int major, int minor, int patch);
 extern bool fake_refuses_call(fake_server *server, fake_request *request);	/* True means that it has answered. */
 extern bool fake_is_probe(rc_bytes param);
 extern void fake_serve_probe(fake_server *server, fake_request *request);

@@ -67,8 +67,8 @@ print_listing(rc_file *file)
 	const rc_file_entry *entries = status == RC_OK ? rc_transfer_entries(transfer, &n) : NULL;
 
 	for (size_t i = 0; i < n; i++)
-		printf("%s%s\t%llu\t%lld\n", entries[i].name, entries[i].is_directory ? "/" : "", (unsigned long long) entries[i].size,
-			   (long long) entries[i].modified);
+		printf("%s%s\t%llu\t%lld\n", entries[i].name, entries[i].is_directory ? "/" : "",
+			   (unsigned long long) entries[i].size, (long long) entries[i].modified);
 	rc_transfer_close(transfer);
 	return status;
 }
@@ -111,8 +111,9 @@ take_option(const char *name, const char *value)
 		const char **value;
 	}			options[] = {
 		{"--headers", &storage.headers},
-		{"--endpoint", &storage.endpoint}, {"--credentials", &storage.credentials_file}, {"--tls-ca", &storage.tls_ca}, {"--user", &config.user},
-		{"--keytab", &security.keytab}, {"--principal", &security.principal}, {"--ticket-program", &security.ticket_program}
+		{"--endpoint", &storage.endpoint}, {"--credentials", &storage.credentials_file}, {"--tls-ca", &storage.tls_ca},
+		{"--user", &config.user}, {"--keytab", &security.keytab}, {"--principal", &security.principal},
+		{"--ticket-program", &security.ticket_program}
 	};
 
 	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)

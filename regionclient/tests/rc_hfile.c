@@ -4,7 +4,8 @@
  *
  * usage: rc_hfile CELLS HFILE [ATTRIBUTE=VALUE...]
  *
- * CELLS is a file of sorted cells of one family, in the format of KeyValueCodec.  The attributes are those of the family.
+ * CELLS is a file of sorted cells of one family, in the format of KeyValueCodec.  The attributes are those
+ * of the family.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,7 +82,9 @@ main(int argc, char **argv)
 
 		if (sign == NULL)
 			fail("an attribute has no value");
-		attributes[family.nattributes++] = (rc_attribute) {rc_bytes_of(argv[i], (size_t) (sign - argv[i])), rc_bytes_cstr(sign + 1)};
+		attributes[family.nattributes++] = (rc_attribute) {
+			rc_bytes_of(argv[i], (size_t) (sign - argv[i])), rc_bytes_cstr(sign + 1)
+		};
 	}
 	read_file(argv[1], &cells);
 	if ((file = fopen(argv[2], "wb")) == NULL)

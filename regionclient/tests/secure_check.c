@@ -331,7 +331,8 @@ signed_only(void)
 	open_up(&p, RC_PROTECTION_PRIVACY);
 	wrap(&p, "one", 3, false, &one);
 	say_unit(&p, one.value, one.length);
-	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "a unit that is only signed, where it should be encrypted: %s", p.err.message);
+	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "a unit that is only signed, where it should be encrypted: %s",
+	   p.err.message);
 	close_pair(&p);
 	gss_release_buffer(&minor, &one);
 }
@@ -361,7 +362,8 @@ sending(void)
 		uint8_t		len[4];
 
 		while (total < sizeof(bytes) &&
-			   (status = p.ours->ops->send(p.ours, rc_bytes_of(bytes + total, sizeof(bytes) - total), &sent, &p.err)) == RC_OK)
+			   (status = p.ours->ops->send(p.ours, rc_bytes_of(bytes + total, sizeof(bytes) - total),
+										   &sent, &p.err)) == RC_OK)
 			total += sent;
 		if (status != RC_OK && status != RC_AGAIN)
 			bail_out("%s", p.err.message);
@@ -378,7 +380,8 @@ sending(void)
 			if (n > 0)
 				in.length += (size_t) n;
 			else if (total < sizeof(bytes) &&
-					 p.ours->ops->send(p.ours, rc_bytes_of(bytes + total, sizeof(bytes) - total), &sent, &p.err) == RC_OK)
+					 p.ours->ops->send(p.ours, rc_bytes_of(bytes + total, sizeof(bytes) - total), &sent,
+									   &p.err) == RC_OK)
 				total += sent;
 		}
 		if (gss_unwrap(&minor, p.context, &in, &out, NULL, NULL) != GSS_S_COMPLETE ||

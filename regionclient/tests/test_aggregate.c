@@ -136,7 +136,9 @@ take(void *ctx, int64_t value)
 static rc_status
 run(rc_aggregate_kind kind, const rc_range *ranges, size_t nranges)
 {
-	rc_read		read = {.table = rc_bytes_cstr("t"),.ranges = ranges,.nranges = nranges,.time_to = INT64_MAX,.scan_concurrency = 2};
+	rc_read		read = {
+		.table = rc_bytes_cstr("t"),.ranges = ranges,.nranges = nranges,.time_to = INT64_MAX,.scan_concurrency = 2
+	};
 	rc_aggregate *aggregate;
 	rc_status	status = rc_aggregate_open(client, &read, kind, take, NULL, &aggregate, &error);
 
@@ -182,7 +184,8 @@ counts_rows(void)
 	begin(4);
 	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == ROWS, "all rows are counted");
 	ok(stats.rpcs == 4, "... by one call a region");
-	ok(run(RC_AGGREGATE_ROWS, some, 2) == RC_OK && sum == 11 + 39, "rows of ranges are counted, with their ends or without");
+	ok(run(RC_AGGREGATE_ROWS, some, 2) == RC_OK && sum == 11 + 39,
+	   "rows of ranges are counted, with their ends or without");
 	ok(run(RC_AGGREGATE_SUM, &all, 1) == RC_OK && sum == ROWS * (ROWS - 1) / 2, "numbers are summed");
 	server.interrupt_every = 2;
 	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == ROWS && interrupts > 0, "... also with interruptions");
@@ -197,7 +200,8 @@ gives_up_in_time(void)
 	begin(3);
 	fail_at = 2;
 	failure = SILENCE;
-	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_RPC_TIMEOUT && stats.retries == 1, "a call without an answer in time is the end");
+	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_RPC_TIMEOUT && stats.retries == 1,
+	   "a call without an answer in time is the end");
 	end();
 }
 

@@ -13,7 +13,8 @@
 
 #define SYNC		"0123456789abcdef"
 #define PLAIN_SIZE	300000
-#define NAMED		"{'type':'record','name':'a.r','fields':[{'name':'x','type':{'type':'fixed','name':'f','size':1}}," \
+#define NAMED \
+	"{'type':'record','name':'a.r','fields':[{'name':'x','type':{'type':'fixed','name':'f','size':1}}," \
 	"{'name':'y','type':{'type':'fixed','name':'f','namespace':'b','size':2}},{'name':'z','type':['f','b.f','r']}]}"
 
 /* The host fails when this has been counted down to 0. */
@@ -46,14 +47,16 @@ parse(const char *text)
 	for (size_t i = 0; i < len; i++)
 		json[i] = text[i] == '\'' ? '"' : text[i];
 	rc_avro_schema_free(schema);
-	return rc_avro_schema_parse(&host, rc_bytes_of(json, len), &schema, &err) == RC_OK ? rc_avro_schema_root(schema) : NULL;
+	return rc_avro_schema_parse(&host, rc_bytes_of(json, len), &schema, &err) == RC_OK ?
+		rc_avro_schema_root(schema) : NULL;
 }
 
 static void
 test_schemas(void)
 {
 	static const char *const invalid[] = {
-		"", "'int' x", "{'type':'int',}", "{1:2}", "7", "'r'", "[['int']]", "{'type':'array'}", "{'type':'fixed','name':'f','size':-1}",
+		"", "'int' x", "{'type':'int',}", "{1:2}", "7", "'r'", "[['int']]", "{'type':'array'}",
+		"{'type':'fixed','name':'f','size':-1}",
 		"{'type':'enum','name':'e','symbols':[[]]}", "{'type':'record','name':'r','fields':[1]}", "'int' /*",
 		"[{'type':'fixed','name':'f','size':1},{'type':'fixed','name':'f','size':2}]"
 	};
@@ -61,8 +64,10 @@ test_schemas(void)
 	const rc_avro_type **branches = root->parts[2]->parts;
 	int			failures = 0;
 
-	ok(branches[0]->size == 1 && branches[1]->size == 2 && branches[2] == root, "names are resolved in their namespaces");
-	ok(parse("{'type':'fixed','name':'f','size':4,'logicalType':'decimal','precision':9}")->logical == RC_AVRO_DECIMAL &&
+	ok(branches[0]->size == 1 && branches[1]->size == 2 && branches[2] == root,
+	   "names are resolved in their namespaces");
+	ok(parse("{'type':'fixed','name':'f','size':4,'logicalType':'decimal','precision':9}")->logical ==
+	   RC_AVRO_DECIMAL &&
 	   parse("{'type':'fixed','name':'f','size':4,'logicalType':'decimal','precision':10}")->logical == RC_AVRO_PLAIN &&
 	   parse("{'type':'fixed','name':'f','size':4,'logicalType':'uuid'}")->logical == RC_AVRO_PLAIN,
 	   "an invalid logical type falls back to the underlying type");
@@ -92,13 +97,17 @@ test_values(void)
 {
 	ok(DECODE("'long'", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01") == RC_OK &&
 	   DECODE("'long'", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02") == RC_FILE_DAMAGED, "a long has 64 bits");
-	ok(DECODE("'int'", "\xff\xff\xff\xff\x0f") == RC_OK && DECODE("'int'", "\x80\x80\x80\x80\x10") == RC_FILE_DAMAGED, "an int has 32 bits");
+	ok(DECODE("'int'", "\xff\xff\xff\xff\x0f") == RC_OK && DECODE("'int'", "\x80\x80\x80\x80\x10") == RC_FILE_DAMAGED,
+	   "an int has 32 bits");
 	ok(DECODE("'boolean'", "\x02") == RC_FILE_DAMAGED, "a boolean is 0 or 1");
-	ok(DECODE("'string'", "\x01") == RC_FILE_DAMAGED && DECODE("'string'", "\x04x") == RC_FILE_DAMAGED, "a string lies within its block");
-	ok(DECODE("{'type':'enum','name':'e','symbols':['a']}", "\x02") == RC_FILE_DAMAGED, "an enum is one of its symbols");
+	ok(DECODE("'string'", "\x01") == RC_FILE_DAMAGED && DECODE("'string'", "\x04x") == RC_FILE_DAMAGED,
+	   "a string lies within its block");
+	ok(DECODE("{'type':'enum','name':'e','symbols':['a']}", "\x02") == RC_FILE_DAMAGED,
+	   "an enum is one of its symbols");
 	ok(DECODE("{'type':'array','items':'int'}", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x00") == RC_FILE_DAMAGED,
 	   "the least long is no count of items");
-	ok(DECODE("{'type':'record','name':'r','fields':[{'name':'x','type':'r'}]}", "") == RC_TOO_LARGE, "a record that contains itself ends");
+	ok(DECODE("{'type':'record','name':'r','fields':[{'name':'x','type':'r'}]}", "") == RC_TOO_LARGE,
+	   "a record that contains itself ends");
 }
 
 static void
@@ -131,7 +140,8 @@ read_block(const char *codec, const void *data, size_t len, size_t limit)
 	{
 		rc_bytes	input = rc_bytes_of(bytes.data + i, 1);
 
-		status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) : rc_avro_file_block(file, &input, &block, &err);
+		status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) :
+			rc_avro_file_block(file, &input, &block, &err);
 	}
 	if (status == RC_OK && (block.count != PLAIN_SIZE || block.data.len != PLAIN_SIZE || !rc_avro_file_may_end(file)))
 		status = RC_INVALID;

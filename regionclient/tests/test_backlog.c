@@ -105,7 +105,8 @@ after(int seconds)
 		rc_field_put_bytes(&out, 1, rc_bytes_cstr("org.apache.hadoop.hbase.master.procedure.ServerCrashProcedure"));
 		rc_field_put_varint(&out, 6, cluster.crash_runs ? 3 : 6);
 		rc_field_end(&out, procedure);
-		if (rc_backlog_wants_procedures(watch) && rc_backlog_take_procedures(watch, rc_bytes_of(out.data, out.len), &err) != RC_OK)
+		if (rc_backlog_wants_procedures(watch) &&
+			rc_backlog_take_procedures(watch, rc_bytes_of(out.data, out.len), &err) != RC_OK)
 			ok(false, "procedures are taken");
 		rc_buf_free(&out);
 	}
@@ -138,7 +139,8 @@ test_unread_writes(void)
 	cluster.writes += 2;
 	ok(after(3).cause == RC_BACKLOG_NONE, "a write has one report's time to be shipped");
 	backlog = after(21);
-	ok(backlog.cause == RC_BACKLOG_UNREAD && backlog.rows == 2 && backlog.age == 21000, "writes count while a quiet server sleeps");
+	ok(backlog.cause == RC_BACKLOG_UNREAD && backlog.rows == 2 && backlog.age == 21000,
+	   "writes count while a quiet server sleeps");
 	cluster.shipped_at = STARTED + now - PERIOD;
 	ok(after(3).cause == RC_BACKLOG_NONE, "... until it ships");
 	cluster.other_writes += 5;
@@ -147,7 +149,8 @@ test_unread_writes(void)
 	cluster.writes += 50;
 	ok(after(9).cause == RC_BACKLOG_NONE, "nor does the count that a region brings along");
 	cluster.writes++;
-	ok(after(6).cause == RC_BACKLOG_UNREAD && after(60).cause == RC_BACKLOG_NONE, "a write that is not in the WAL stops counting");
+	ok(after(6).cause == RC_BACKLOG_UNREAD && after(60).cause == RC_BACKLOG_NONE,
+	   "a write that is not in the WAL stops counting");
 
 	begin(false);
 	for (int i = 0; i < 30; i++, cluster.writes++)
@@ -164,11 +167,13 @@ test_lag(void)
 	cluster.lag = STARTED;
 	ok(after(3).cause == RC_BACKLOG_NONE, "a lag that began before the server does not");
 	cluster.shipped_age = 30000;
-	ok(after(9).cause == RC_BACKLOG_NONE, "nor does the age of what it has shipped, which may be that of an earlier stall");
+	ok(after(9).cause == RC_BACKLOG_NONE,
+	   "nor does the age of what it has shipped, which may be that of an earlier stall");
 
 	cluster.logs = 1;
 	cluster.lag = 90000;
-	ok(after(3).cause == RC_BACKLOG_NONE && after(0).unsent_age == 0, "nor does the idle time that HBase 2.0 reports as lag");
+	ok(after(3).cause == RC_BACKLOG_NONE && after(0).unsent_age == 0,
+	   "nor does the idle time that HBase 2.0 reports as lag");
 	cluster.shipped_age = 89000;
 	ok(after(3).age == 89000, "... unless it keeps trying to ship");
 	cluster.shipped_age = 10;
@@ -189,7 +194,8 @@ test_dead_server(void)
 	cluster.is_mute = false;
 	cluster.started++;
 	cluster.crash_runs = true;
-	ok(after(90).cause == RC_BACKLOG_DEAD && after(0).age == 120000, "a dead server's WAL counts while the master's procedure runs");
+	ok(after(90).cause == RC_BACKLOG_DEAD && after(0).age == 120000,
+	   "a dead server's WAL counts while the master's procedure runs");
 	cluster.crash_runs = false;
 	after(3);
 	cluster.recovers = true;
@@ -199,7 +205,8 @@ test_dead_server(void)
 
 	cluster.is_old = true;
 	cluster.started++;
-	ok(after(60).cause == RC_BACKLOG_DEAD && after(30).cause == RC_BACKLOG_NONE, "before HBase 2.5 it counts until the longest failover has passed");
+	ok(after(60).cause == RC_BACKLOG_DEAD && after(30).cause == RC_BACKLOG_NONE,
+	   "before HBase 2.5 it counts until the longest failover has passed");
 
 	begin(true);
 	cluster.crash_runs = true;

@@ -74,16 +74,23 @@ give_zeros(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 static rc_status
 begin(const char *directory, const char *own_url)
 {
-	static const char *const keys[REGIONS][2] = {{"r0000", "r0019"}, {"r0020", "r0039"}, {"r0040", "r0059"}, {"r0060", "r0079"}};
+	static const char *const keys[REGIONS][2] = {
+		{"r0000", "r0019"}, {"r0020", "r0039"}, {"r0040", "r0059"}, {"r0060", "r0079"}
+	};
 	rc_storage_config files = {.url = url};
-	rc_config	config = {.user = "u",.storage = &files,.connect_timeout = 1000,.rpc_timeout = 1000,.operation_timeout = 1000,.max_response_size = 1 << 20};
+	rc_config	config = {
+		.user = "u",.storage = &files,.connect_timeout = 1000,.rpc_timeout = 1000,.operation_timeout = 1000,
+		.max_response_size = 1 << 20
+	};
 
 	snprintf(token, sizeof(token), "file:%s%s", root, directory);
 	fake_start(&server, 80, REGIONS);
 	server.hook = serve_bulk;
 	loads = cleanups = 0;
 	for (int i = 0; i < MANY; i++)
-		pieces[i] = (rc_bulk_piece) {rc_bytes_cstr(keys[i % REGIONS][0]), rc_bytes_cstr(keys[i % REGIONS][1]), &file, 1, RC_BULK_STAGED, false};
+		pieces[i] = (rc_bulk_piece) {
+			rc_bytes_cstr(keys[i % REGIONS][0]), rc_bytes_cstr(keys[i % REGIONS][1]), &file, 1, RC_BULK_STAGED, false
+		};
 	client = check_open(&server);
 	if (rc_client_open(&rc_host_standalone, &config, &storage, &error) != RC_OK ||
 		rc_bulkload_open(client, storage, rc_bytes_cstr("t"), own_url, &load, &error) != RC_OK)
@@ -94,7 +101,8 @@ begin(const char *directory, const char *own_url)
 static void
 stage(void (*answer) (fake_request *request))
 {
-	if (begin("/staging/x", url) != RC_OK || rc_bulkload_upload(load, 10, give_zeros, NULL, &file.number, &error) != RC_OK)
+	if (begin("/staging/x", url) != RC_OK ||
+		rc_bulkload_upload(load, 10, give_zeros, NULL, &file.number, &error) != RC_OK)
 		bail_out("the file cannot be staged: %s", error.message);
 	answer_load = answer;
 }
@@ -124,10 +132,12 @@ test_directories(void)
 {
 	struct stat about;
 
-	ok(begin("/../etc", NULL) == RC_PROTOCOL, "a staging directory that leads out of the storage is a protocol violation");
+	ok(begin("/../etc", NULL) == RC_PROTOCOL,
+	   "a staging directory that leads out of the storage is a protocol violation");
 	end();
 	ok(cleanups == 0, "... and is not removed");
-	ok(begin("x/staging", NULL) == RC_INVALID && strstr(error.message, token) != NULL, "one beside the storage is refused by name");
+	ok(begin("x/staging", NULL) == RC_INVALID && strstr(error.message, token) != NULL,
+	   "one beside the storage is refused by name");
 	end();
 	ok(cleanups == 1, "... and is removed");
 	ok(begin("/missing", NULL) == RC_INVALID, "one that the storage lacks is refused");
@@ -177,16 +187,19 @@ static void
 test_refusals(void)
 {
 	stage(refuse);
-	ok(hand_over(1) == RC_LOAD_REFUSED && pieces[0].state == RC_BULK_STAGED && !pieces[0].may_be_loaded, "a region that stays open and refuses a file ends the load");
+	ok(hand_over(1) == RC_LOAD_REFUSED && pieces[0].state == RC_BULK_STAGED && !pieces[0].may_be_loaded,
+	   "a region that stays open and refuses a file ends the load");
 	end();
 	stage(refuse_and_reopen);
-	ok(hand_over(1) == RC_OK && pieces[0].state == RC_BULK_RESTAGE && pieces[0].may_be_loaded, "one that was closing gets new files");
+	ok(hand_over(1) == RC_OK && pieces[0].state == RC_BULK_RESTAGE && pieces[0].may_be_loaded,
+	   "one that was closing gets new files");
 	end();
 	stage(refuse_and_split);
 	ok(hand_over(1) == RC_OK && pieces[0].state == RC_BULK_RESTAGE && loads == 1, "one that was splitting does, too");
 	end();
 	stage(be_busy_at_first);
-	ok(hand_over(REGIONS) == RC_OK && pieces[REGIONS - 1].state == RC_BULK_LOADED && loads == 10 + REGIONS, "a busy server gets the same files again");
+	ok(hand_over(REGIONS) == RC_OK && pieces[REGIONS - 1].state == RC_BULK_LOADED && loads == 10 + REGIONS,
+	   "a busy server gets the same files again");
 	end();
 }
 
@@ -197,12 +210,14 @@ test_limits(void)
 
 	stage(be_silent);
 	began = server.clock;
-	ok(hand_over(MANY) != RC_OK && loads == 4 && pieces[0].may_be_loaded, "a silent server gets two calls at a time, until the load fails");
+	ok(hand_over(MANY) != RC_OK && loads == 4 && pieces[0].may_be_loaded,
+	   "a silent server gets two calls at a time, until the load fails");
 	ok(server.clock - began >= server.config.operation_timeout, "... and a call may take longer than rpc_timeout");
 	end();
 	stage(NULL);
 	server.interrupt_every = 7;
-	ok(hand_over(MANY) == RC_OK && loads == MANY && pieces[MANY - 1].state == RC_BULK_LOADED, "each of many pieces is sent once, despite interrupts");
+	ok(hand_over(MANY) == RC_OK && loads == MANY && pieces[MANY - 1].state == RC_BULK_LOADED,
+	   "each of many pieces is sent once, despite interrupts");
 	end();
 }
 
@@ -212,8 +227,10 @@ test_tokens(void)
 	rc_buf		memory = {.host = &rc_host_standalone};
 	rc_hadoop_token parts;
 
-	ok(rc_hadoop_token_decode(rc_bytes_cstr("jwJpZAL7_wFrAXM"), &memory, &parts) && rc_bytes_equal(parts.identifier, rc_bytes_cstr("id")) &&
-	   rc_bytes_equal(parts.password, rc_bytes_cstr("\xfb\xff")) && rc_bytes_equal(parts.service, rc_bytes_cstr("s")), "a delegation token is decoded");
+	ok(rc_hadoop_token_decode(rc_bytes_cstr("jwJpZAL7_wFrAXM"), &memory, &parts) &&
+	   rc_bytes_equal(parts.identifier, rc_bytes_cstr("id")) &&
+	   rc_bytes_equal(parts.password, rc_bytes_cstr("\xfb\xff")) && rc_bytes_equal(parts.service, rc_bytes_cstr("s")),
+	   "a delegation token is decoded");
 	ok(!rc_hadoop_token_decode(rc_bytes_cstr("jwJpZAL7_wFrAQ"), &memory, &parts), "one that is cut short is not");
 	rc_buf_free(&memory);
 }

@@ -1,6 +1,7 @@
 /*
  * test_hfile_writer.c
- *		The reader of snapshots finds in a written HFile the cells that it was given; and what HBase could not read is refused.
+ *		The reader of snapshots finds in a written HFile the cells that it was given; and what HBase could not
+ *		read is refused.
  *
  * t/regionclient/written_hfiles.pl has HBase's own classes read such files.
  */
@@ -38,7 +39,10 @@ static void *(*test_realloc) (void *ctx, void *block, size_t size);
 
 /* ----- writing ----- */
 
-/* Rows differ only in their last bytes.  A row has a marker, a Put of the same time, and another column.  The cell is valid until the next call. */
+/*
+ * Rows differ only in their last bytes.  A row has a marker, a Put of the same time, and another column.
+ * The cell is valid until the next call.
+ */
 static rc_cell
 cell_of(const form *f, size_t n)
 {
@@ -64,7 +68,9 @@ open_writer(const form *f, rc_hfile_writer **writer)
 		{rc_bytes_cstr("BLOCKSIZE"), rc_bytes_cstr(f->block_size)},
 		{rc_bytes_cstr("BLOOMFILTER"), rc_bytes_cstr(f->bloom_filter)},
 	};
-	rc_family_desc family = {.name = rc_bytes_cstr("f"),.attributes = attributes,.nattributes = sizeof(attributes) / sizeof(attributes[0])};
+	rc_family_desc family = {
+		.name = rc_bytes_cstr("f"),.attributes = attributes,.nattributes = sizeof(attributes) / sizeof(attributes[0])
+	};
 
 	return rc_hfile_writer_open(&test_host, &family, NOW, writer, &err);
 }
@@ -133,7 +139,8 @@ static bool
 has_rows(rc_hfile *file, const form *f, size_t first, size_t count)
 {
 	rc_range	range = {.start = cell_of(f, first * CELLS_PER_ROW).row,.start_inclusive = true};
-	bool		good = rc_cursor_aim(file, &range, false, true, &err) == RC_OK && rc_cursor_seek(file, &range, &err) == RC_OK;
+	bool		good = rc_cursor_aim(file, &range, false, true, &err) == RC_OK &&
+		rc_cursor_seek(file, &range, &err) == RC_OK;
 	bool		may_have;
 
 	for (size_t number = first; good && number < first + count; number++)
@@ -159,7 +166,8 @@ read_back(const form *f, rc_hfile_facts *facts)
 	bool		good;
 
 	snprintf(url, sizeof(url), "file://%s", root);
-	if (rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = url}}, &config.storage, &err) != RC_OK)
+	if (rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = url}},
+					   &config.storage, &err) != RC_OK)
 		bail_out("%s", err.message);
 	snapshot = rc_snapshot_create(&rc_host_standalone, &config, 1 << 24);
 	snapshot->manifest = rc_manifest_create(rc_store_cache_of(config.storage), "s");
@@ -169,7 +177,8 @@ read_back(const form *f, rc_hfile_facts *facts)
 	rc_buf_put(&snapshot->manifest->regions, &(rc_storeregion) {.nfiles = 1}, sizeof(rc_storeregion));
 	if (rc_selection_make(snapshot, &read, &selection, &err) != RC_OK)
 		bail_out("%s", err.message);
-	good = rc_selection_files(selection, 0, &stats, &file, &coverage, &err) == RC_OK && file != NULL && has_rows(file, f, 0, f->rows);
+	good = rc_selection_files(selection, 0, &stats, &file, &coverage, &err) == RC_OK && file != NULL &&
+		has_rows(file, f, 0, f->rows);
 	for (size_t number = 0; good && number < f->rows; number += 1 + f->rows / 10)
 		good = has_rows(file, f, number, 1);
 	*facts = good ? file->facts : (rc_hfile_facts) {0};
@@ -201,28 +210,40 @@ test_forms(void)
 	{
 		const char *name;
 		uint64_t	codec;
-	}			codecs[] = {{"NONE", CODEC_NONE}, {"GZ", CODEC_GZ}, {"snappy", CODEC_SNAPPY}, {"LZ4", CODEC_LZ4}, {"ZSTD", CODEC_GZ}, {"LZO", CODEC_GZ}};
+	}			codecs[] = {
+		{"NONE", CODEC_NONE}, {"GZ", CODEC_GZ}, {"snappy", CODEC_SNAPPY}, {"LZ4", CODEC_LZ4}, {"ZSTD", CODEC_GZ},
+		{"LZO", CODEC_GZ}
+	};
 	rc_hfile_facts facts;
 
 	for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)
 	{
 		const char *name = codecs[i].name;
 
-		ok(round_trip(&(form) {name, "NONE", "700", "ROW", 200, 7, 40}, &facts) && facts.codec == codecs[i].codec, "%s: plain cells are read back", name);
+		ok(round_trip(&(form) {name, "NONE", "700", "ROW", 200, 7, 40}, &facts) && facts.codec == codecs[i].codec,
+		   "%s: plain cells are read back", name);
 		ok(round_trip(&(form) {name, "DIFF", "700", "ROW", 200, 7, 200}, &facts), "... and encoded ones");
-		ok(round_trip(&(form) {name, "FAST_DIFF", "", "ROW", 1, 4, LONGEST_VALUE}, &facts), "... and values of several chunks");
+		ok(round_trip(&(form) {name, "FAST_DIFF", "", "ROW", 1, 4, LONGEST_VALUE}, &facts),
+		   "... and values of several chunks");
 	}
-	ok(round_trip(&(form) {"", "", "many", "NONE", 9, 5, 9}, &facts) && facts.bloom_offset == 0 && facts.nlevels == 1, "a family may have no Bloom filter");
-	ok(facts.oldest == NOW && facts.newest == NOW + 4001 && facts.written_for_bulk == NOW, "the file info has the time range and the time of writing");
-	ok(round_trip(&(form) {"", "", "1", "", 2000, 6, 1}, &facts) && facts.nlevels == 2 && facts.bloom_offset != 0, "many blocks get leaf index blocks");
-	ok(round_trip(&(form) {"LZ4", "PREFIX", "1", "", 40, MAX_ROW, 1}, &facts) && facts.nlevels == 3, "the longest rows get intermediate index blocks");
-	ok(round_trip(&(form) {"", "", "99999999999999999999", "", 109400, 5, 0}, &facts), "a Bloom filter of two chunks passes every row");
+	ok(round_trip(&(form) {"", "", "many", "NONE", 9, 5, 9}, &facts) && facts.bloom_offset == 0 && facts.nlevels == 1,
+	   "a family may have no Bloom filter");
+	ok(facts.oldest == NOW && facts.newest == NOW + 4001 && facts.written_for_bulk == NOW,
+	   "the file info has the time range and the time of writing");
+	ok(round_trip(&(form) {"", "", "1", "", 2000, 6, 1}, &facts) && facts.nlevels == 2 && facts.bloom_offset != 0,
+	   "many blocks get leaf index blocks");
+	ok(round_trip(&(form) {"LZ4", "PREFIX", "1", "", 40, MAX_ROW, 1}, &facts) && facts.nlevels == 3,
+	   "the longest rows get intermediate index blocks");
+	ok(round_trip(&(form) {"", "", "99999999999999999999", "", 109400, 5, 0}, &facts),
+	   "a Bloom filter of two chunks passes every row");
 }
 
 static rc_status
 add(rc_hfile_writer *writer, const char *row, const char *qualifier, uint64_t timestamp, uint8_t type)
 {
-	return rc_hfile_writer_add(writer, rc_bytes_cstr(row), &(rc_cell) {.qualifier = rc_bytes_cstr(qualifier),.timestamp = timestamp,.type = type}, &err);
+	return rc_hfile_writer_add(writer, rc_bytes_cstr(row),
+							   &(rc_cell) {.qualifier = rc_bytes_cstr(qualifier),.timestamp = timestamp,.type = type},
+							   &err);
 }
 
 static void
@@ -231,25 +252,33 @@ test_refusals(void)
 	rc_cell		huge = {.value = {noise, (size_t) 1 << 31},.type = RC_CELL_PUT};
 	rc_hfile_writer *w;
 
-	ok(rc_hfile_writer_open(&test_host, &(rc_family_desc) {.name = {noise, MAX_FAMILY + 1}}, NOW, &w, &err) == RC_INVALID && w == NULL,
+	ok(rc_hfile_writer_open(&test_host, &(rc_family_desc) {.name = {noise, MAX_FAMILY + 1}}, NOW, &w,
+							&err) == RC_INVALID && w == NULL,
 	   "a family's name may be too long");
 	open_writer(&(form) {"", "", "", "", 0, 0, 0}, &w);
 	ok(rc_hfile_writer_finish(w, &err) == RC_INVALID, "a file without cells is refused");
 	ok(add(w, "", "q", 5, RC_CELL_PUT) == RC_INVALID, "an empty row is refused");
-	ok(rc_hfile_writer_add(w, rc_bytes_of(noise, MAX_ROW + 1), &(rc_cell) {.type = RC_CELL_PUT}, &err) == RC_INVALID, "... and one that is too long");
-	ok(add(w, "r", "q", INT64_MAX, RC_CELL_PUT) == RC_INVALID && add(w, "r", "q", UINT64_MAX, RC_CELL_PUT) == RC_INVALID,
+	ok(rc_hfile_writer_add(w, rc_bytes_of(noise, MAX_ROW + 1), &(rc_cell) {.type = RC_CELL_PUT}, &err) == RC_INVALID,
+	   "... and one that is too long");
+	ok(add(w, "r", "q", INT64_MAX, RC_CELL_PUT) == RC_INVALID &&
+	   add(w, "r", "q", UINT64_MAX, RC_CELL_PUT) == RC_INVALID,
 	   "... and the latest timestamp, and negative ones");
 	ok(add(w, "r", "q", 5, 0) == RC_INVALID, "... and an unknown type");
-	ok(rc_hfile_writer_add(w, rc_bytes_cstr("r"), &huge, &err) == RC_TOO_LARGE, "... and a cell that no block can hold");
+	ok(rc_hfile_writer_add(w, rc_bytes_cstr("r"), &huge, &err) == RC_TOO_LARGE,
+	   "... and a cell that no block can hold");
 	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_OK, "a refusal leaves the writer usable");
 	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_INVALID, "the same key is refused");
-	ok(add(w, "rq", "z", 1, RC_CELL_PUT) == RC_INVALID && add(w, "r", "z", 1, RC_CELL_PUT) == RC_INVALID, "... and an earlier row");
-	ok(add(w, "rr", "qp", 1, RC_CELL_PUT) == RC_INVALID && add(w, "rr", "q", 1, RC_CELL_PUT) == RC_INVALID, "... and an earlier qualifier");
+	ok(add(w, "rq", "z", 1, RC_CELL_PUT) == RC_INVALID && add(w, "r", "z", 1, RC_CELL_PUT) == RC_INVALID,
+	   "... and an earlier row");
+	ok(add(w, "rr", "qp", 1, RC_CELL_PUT) == RC_INVALID && add(w, "rr", "q", 1, RC_CELL_PUT) == RC_INVALID,
+	   "... and an earlier qualifier");
 	ok(add(w, "rr", "qq", 6, RC_CELL_PUT) == RC_INVALID, "... and a newer version");
 	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE_COLUMN) == RC_INVALID, "... and a higher type");
-	ok(add(w, "rr", "qq", 5, RC_CELL_PUT) == RC_OK && add(w, "rr", "qq", 4, RC_CELL_DELETE) == RC_OK && add(w, "rr", "\x80", 9, RC_CELL_PUT) == RC_OK &&
+	ok(add(w, "rr", "qq", 5, RC_CELL_PUT) == RC_OK && add(w, "rr", "qq", 4, RC_CELL_DELETE) == RC_OK &&
+	   add(w, "rr", "\x80", 9, RC_CELL_PUT) == RC_OK &&
 	   add(w, "\x80", "", 9, RC_CELL_PUT) == RC_OK, "types and timestamps descend, and bytes are unsigned");
-	ok(rc_hfile_writer_finish(w, &err) == RC_OK && add(w, "\xFF", "", 1, RC_CELL_PUT) == RC_INVALID && rc_hfile_writer_finish(w, &err) == RC_INVALID,
+	ok(rc_hfile_writer_finish(w, &err) == RC_OK && add(w, "\xFF", "", 1, RC_CELL_PUT) == RC_INVALID &&
+	   rc_hfile_writer_finish(w, &err) == RC_INVALID,
 	   "a finished file takes nothing more");
 	rc_hfile_writer_close(w);
 }
@@ -292,7 +321,8 @@ test_steady_memory(void)
 	rc_buf		bytes = {.host = &rc_host_standalone};
 
 	largest_buffer = 0;
-	ok(write_cells(&(form) {"", "", "1000", "", 30000, 8, 100}, 1, &bytes) == RC_OK && largest_buffer <= 256 * 1024 && bytes.len > 20 * largest_buffer,
+	ok(write_cells(&(form) {"", "", "1000", "", 30000, 8, 100}, 1, &bytes) == RC_OK && largest_buffer <= 256 * 1024 &&
+	   bytes.len > 20 * largest_buffer,
 	   "buffers do not grow with the file: the largest has %zu bytes, the file %zu", largest_buffer, bytes.len);
 	rc_buf_free(&bytes);
 }

@@ -284,7 +284,8 @@ one_login(void)
 	client = check_open(&server);
 	check_scan(&c, client, &read, 0, -1);
 	ok(c.status == RC_OK && c.rows == 100 && c.in_order, "rows come after a login: %s", c.err.message);
-	ok(runs(asked, sizeof(asked)) == 1 && strcmp(asked, "hbase/127.0.0.1") == 0, "one ticket is fetched once (%s)", asked);
+	ok(runs(asked, sizeof(asked)) == 1 && strcmp(asked, "hbase/127.0.0.1") == 0,
+	   "one ticket is fetched once (%s)", asked);
 	ok(strcmp(last_principal, "hbase/127.0.0.1@R") == 0, "the server is asked for by the name that HBase publishes");
 	ok(rc_client_describe_link(client, 0, &state) && state.kerberos && state.ticket_end > time(NULL) + 3000 &&
 	   !rc_client_describe_link(client, 9, &state), "connections can be described");
@@ -333,8 +334,8 @@ refused(void)
 	client = check_open(&server);
 	refusals = 1;
 	check_scan(&c, client, &read, 0, -1);
-	ok(c.status == RC_LOGIN_REFUSED && c.err.server[0] != 0, "a login that is refused with a new ticket is an error: %s",
-	   c.err.message);
+	ok(c.status == RC_LOGIN_REFUSED && c.err.server[0] != 0,
+	   "a login that is refused with a new ticket is an error: %s", c.err.message);
 	check_scan(&c, client, &read, 0, -1);
 	ok(c.status == RC_OK, "... and the client is of use after that");
 	server.clock += 60000;
@@ -366,33 +367,38 @@ shared_logins(void)
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == RC_OK && shared.generation == 1, "a client tells the others of its tickets (%s)", c.err.message);
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && c.rows == 100 && runs(asked, sizeof(asked)) == 1, "... and the next one asks nobody (%s)", c.err.message);
+	ok(c.status == RC_OK && c.rows == 100 && runs(asked, sizeof(asked)) == 1, "... and the next one asks nobody (%s)",
+	   c.err.message);
 	refusals = 1;
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 2 && shared.generation == 2,
 	   "tickets of another client that are refused are replaced, for all (%s)", c.err.message);
-	strcpy(strstr(shared.text, "hbase/"), "hbase/elsewhere hbase/elsewhere@R 1 9999999999\nlogin 1 9999999999\ncredential 6162\n");
+	strcpy(strstr(shared.text, "hbase/"),
+		   "hbase/elsewhere hbase/elsewhere@R 1 9999999999\nlogin 1 9999999999\ncredential 6162\n");
 	shared.generation++;
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 3 && strncmp(asked, "again", 5) == 0 && strstr(asked, "elsewhere") != NULL,
+	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 3 && strncmp(asked, "again", 5) == 0 &&
+	   strstr(asked, "elsewhere") != NULL,
 	   "one more ticket costs no login, and is added to theirs (%s, %s)", c.err.message, asked);
 	shared.text[0] = '\0';
 	shared.pending_looks = 5;
 	before = server.clock;
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 4 && shared.pending_looks == 0, "a client waits while another one asks (%s, %d ms)",
-	   c.err.message, (int) (server.clock - before));
+	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 4 && shared.pending_looks == 0,
+	   "a client waits while another one asks (%s, %d ms)", c.err.message, (int) (server.clock - before));
 	shared.text[0] = '\0';
 	shared.pending_looks = -1;
 	before = server.clock;
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 5 && server.clock - before <= 2 * server.config.connect_timeout,
+	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 5 &&
+	   server.clock - before <= 2 * server.config.connect_timeout,
 	   "... but not for ever (%s, %d ms)", c.err.message, (int) (server.clock - before));
 	shared.text[0] = '\0';
 	shared.pending_looks = shared.given_up = 0;
 	write_script("echo error kdc Cannot contact any KDC; echo end");
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_NO_KDC && shared.given_up > 0 && shared.text[0] == '\0', "who gets nothing lets others try (%s)", c.err.message);
+	ok(c.status == RC_NO_KDC && shared.given_up > 0 && shared.text[0] == '\0', "who gets nothing lets others try (%s)",
+	   c.err.message);
 	fake_stop(&server);
 }
 
@@ -404,7 +410,8 @@ clock_off(void)
 
 	begin();
 	write_script("now=$(($(date +%s) + 900)); until=$((now + 3600))\n"
-				 "echo login $now $until; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R $now $until; echo credential 6162; echo end\n");
+				 "echo login $now $until; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R $now $until; "
+				 "echo credential 6162; echo end\n");
 	refusals = 1;
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == RC_LOGIN_REFUSED && strstr(c.err.message, "s behind the KDC's") != NULL,
@@ -453,10 +460,12 @@ early_login(void)
 	   "the KDC and ZooKeeper are asked at the same time (%s, %s)", c.err.message, asked);
 	before_quorum("sleep 1.2");
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && strcmp(asked, "hbase/127.0.0.1") == 0, "... also when ZooKeeper takes its time: %s", c.err.message);
+	ok(c.status == RC_OK && strcmp(asked, "hbase/127.0.0.1") == 0, "... also when ZooKeeper takes its time: %s",
+	   c.err.message);
 	before_quorum("exit 1");
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status != RC_OK && waitpid(-1, NULL, WNOHANG) < 0, "... and nothing waits for it when it fails: %s", c.err.message);
+	ok(c.status != RC_OK && waitpid(-1, NULL, WNOHANG) < 0, "... and nothing waits for it when it fails: %s",
+	   c.err.message);
 	unlink(logged_in);
 	fake_stop(&server);
 }
@@ -473,7 +482,8 @@ failure(const char *name, const char *text, rc_status status)
 	before = server.clock;
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == status && logins == 0, "%s: %s (%s)", name, rc_status_name(c.status), c.err.message);
-	ok(server.clock - before <= server.config.connect_timeout + 1000, "... in time (%d ms)", (int) (server.clock - before));
+	ok(server.clock - before <= server.config.connect_timeout + 1000, "... in time (%d ms)",
+	   (int) (server.clock - before));
 	fake_stop(&server);
 }
 
@@ -494,13 +504,15 @@ main(void)
 	failure("a bad keytab", "echo error keytab Key table entry not found; echo end", RC_BAD_KEYTAB);
 	failure("a clock that is off", "echo error clock Clock skew too great; echo end", RC_BAD_CLOCK);
 	failure("an unknown server",
-			"echo login 1 9999999999; echo missing hbase/127.0.0.1 service Server not found; echo credential 6162; echo end",
+			"echo login 1 9999999999; echo missing hbase/127.0.0.1 service Server not found; "
+			"echo credential 6162; echo end",
 			RC_NO_SERVICE_PRINCIPAL);
 	failure("an answer without tickets", "echo end", RC_HELPER_FAILED);
 	failure("tickets that are no bytes", "echo credential xyz; echo end", RC_HELPER_FAILED);
 	failure("no answer", "exit 3", RC_HELPER_FAILED);
 	failure("a ticket that has ended",
-			"echo login 1 2; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R 1 2; echo credential 6162; echo end", RC_NO_TICKET);
+			"echo login 1 2; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R 1 2; echo credential 6162; echo end",
+			RC_NO_TICKET);
 	ok(credentials == 0, "nothing of any ticket is left");
 	unlink(script);
 	unlink(log_file);

@@ -76,8 +76,10 @@ test_answers(void)
 
 	ok(answer(call_of("GetClusterStatus", 0)) == RC_OK && has_written(status),
 	   "the status has the cluster's id, and the sink as master and only region server");
-	ok(answer(call_of("ListDecommissionedRegionServers", 0)) == RC_OK && has_written("00000004 020807 00"), "no server is decommissioned");
-	ok(answer(call_of("IsMasterRunning", 0)) == RC_OK && has_written("00000006 020807 020801"), "the master says that it runs");
+	ok(answer(call_of("ListDecommissionedRegionServers", 0)) == RC_OK && has_written("00000004 020807 00"),
+	   "no server is decommissioned");
+	ok(answer(call_of("IsMasterRunning", 0)) == RC_OK && has_written("00000006 020807 020801"),
+	   "the master says that it runs");
 	do
 		test_host_fail(n++);
 	while (answer(call_of("GetClusterStatus", 0)) == RC_NO_MEMORY);
@@ -100,7 +102,8 @@ test_refusals(void)
 	for (size_t len = 0; len < call.len; len++)
 		refused &= is_refused(rc_bytes_of(call.data, len));
 	ok(refused, "a call that is cut anywhere is refused");
-	ok(rc_replication_call(call, &id, &out, &err) == RC_PROTOCOL, "the region server does not serve the master's methods");
+	ok(rc_replication_call(call, &id, &out, &err) == RC_PROTOCOL,
+	   "the region server does not serve the master's methods");
 }
 
 static void
@@ -108,13 +111,16 @@ test_finding(void)
 {
 	rc_server_name found;
 
-	ok(rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0d" "MasterService")), "a connection to MasterService is for the master");
-	ok(!rc_peer_master_is_wanted(golden_line("replication", '=', 0)) && !rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0b" "HbckService")),
+	ok(rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0d" "MasterService")),
+	   "a connection to MasterService is for the master");
+	ok(!rc_peer_master_is_wanted(golden_line("replication", '=', 0)) &&
+	   !rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0b" "HbckService")),
 	   "one to another service is not");
 	ok(!rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0d" "MasterService\x1a")), "nor is one with a malformed header");
 	rc_buf_reset(&out);
 	rc_peer_master_znode(&out, &sink);
-	ok(has_written("50425546 0a0b" SINK_HEX) && rc_quorum_parse_master(rc_bytes_of(out.data, out.len), &found, &err) == RC_OK &&
+	ok(has_written("50425546 0a0b" SINK_HEX) &&
+	   rc_quorum_parse_master(rc_bytes_of(out.data, out.len), &found, &err) == RC_OK &&
 	   rc_server_name_equal(&found, &sink), "the znode names the sink as that of a real master does");
 }
 

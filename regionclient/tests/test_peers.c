@@ -95,7 +95,8 @@ take_field(const rc_field *f)
 		set_setting((pair) {name, value});
 	else if (f->type == RC_FIELD_VARINT)
 		rc_field_put_varint(&master.rest, f->number, f->value);
-	else if (f->number != PEER_CLUSTER && !(master.drops_notes && (strcmp(name, "cluster") == 0 || strcmp(name, "security") == 0)))
+	else if (f->number != PEER_CLUSTER &&
+			 !(master.drops_notes && (strcmp(name, "cluster") == 0 || strcmp(name, "security") == 0)))
 		rc_field_put_bytes(&master.rest, f->number, f->bytes);
 }
 
@@ -264,7 +265,8 @@ test_own_changes(void)
 	changed.tls = false;
 	ok(is_seen_as(&changed, "unfit"), "... or no TLS");
 	add_under(&changed, TLS, "true");
-	ok(is_seen_as(&changed, TLS) && is_seen_as(&secure_peer, "fits"), "a peer is kept when we come to want what the master has set");
+	ok(is_seen_as(&changed, TLS) && is_seen_as(&secure_peer, "fits"),
+	   "a peer is kept when we come to want what the master has set");
 }
 
 static void
@@ -293,7 +295,8 @@ test_cluster_key(void)
 	ok(is_seen_as(&open_peer, "fits") && strcmp(master.key, "zk1:2181,zk2:2182:/htable_fdw/p") == 0,
 	   "the cluster key has nothing that the master would trim");
 	master.rewritten_key = "hbase+zk://zk1:2181,zk2:2182/htable_fdw/p";
-	ok(is_seen_as(&open_peer, "CLUSTER_KEY"), "a key that the master has rewritten is reported, and the peer still fits");
+	ok(is_seen_as(&open_peer, "CLUSTER_KEY"),
+	   "a key that the master has rewritten is reported, and the peer still fits");
 	peers = list();
 	ok(rc_peers_other_taker(peers, &feed) == NULL, "... and is not taken for the peer of another cluster");
 	rc_peers_free(peers);
@@ -308,7 +311,8 @@ test_registry_class(void)
 	fake_set_release(&server, FAKE_RELEASE(2, 2, 7));
 	connect_by("zk1");
 	add_under(&open_peer, REGISTRY, "Other");
-	ok(is_seen_as(&open_peer, "fits"), "before HBase 2.3 a registry that the master has set does not make a peer unfit");
+	ok(is_seen_as(&open_peer, "fits"),
+	   "before HBase 2.3 a registry that the master has set does not make a peer unfit");
 	master.drops_notes = true;
 	add_under(&open_peer, REGISTRY, "ZKConnectionRegistry");
 	ok(is_seen_as(&open_peer, "unfit"), "... but that of release 1.2 does");

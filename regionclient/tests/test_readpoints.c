@@ -26,7 +26,9 @@ tell_point(fake_server *asked_server, fake_request *asked)
 static rc_changes
 change_of(const fake_region *region, const char *key, uint64_t sequence)
 {
-	return (rc_changes) {rc_bytes_cstr("t"), rc_bytes_of(region->name, strlen(region->name) - 1), sequence, 0, 1, rc_bytes_cstr(key)};
+	return (rc_changes) {
+		rc_bytes_cstr("t"), rc_bytes_of(region->name, strlen(region->name) - 1), sequence, 0, 1, rc_bytes_cstr(key)
+	};
 }
 
 /* `wanted` has a letter for each change: visible, not yet, or silent. */

@@ -68,12 +68,15 @@ conditions_hold(int release)
 	insert_rows(200);
 	ok(outcomes(195, 5, 0, 0) && fake_write_is(key(0), "f:q", "v") && fake_written.unconditional == 0,
 	   "... each row is written under its condition: %s", shown());
-	one_put(&o, "a", "made")->condition = (rc_condition) {RC_CONDITION_PRESENT, o.cell.family, o.cell.qualifier, 0, {0}, {0}, 0, 0};
+	one_put(&o, "a", "made")->condition = (rc_condition) {
+		RC_CONDITION_PRESENT, o.cell.family, o.cell.qualifier, 0, {0}, {0}, 0, 0
+	};
 	write_add(&w, writer, &o.action);
 	o.action.row = rc_bytes_cstr(key(1));
 	write_add(&w, writer, &o.action);
 	write_flush(&w, writer);
-	ok(!fake_store_has("a") && fake_write_is(key(1), "f:q", "made"), "... \"has a value\" holds only where the cell is");
+	ok(!fake_store_has("a") && fake_write_is(key(1), "f:q", "made"),
+	   "... \"has a value\" holds only where the cell is");
 	fake_store_put("b", "f:q", "", 0);
 	o.action.condition.kind = RC_CONDITION_EMPTY;
 	for (const char *row = "a\0b\0r0002\0"; *row != '\0'; row += strlen(row) + 1)
@@ -103,12 +106,14 @@ filters_and_counters(int release)
 		write_add(&w, writer, under_filter(one_put(&o, key(0), "v")));
 		write_flush(&w, writer);
 	}
-	ok(filters ? outcomes(2, 0, 0, 0) : outcomes(0, 0, 2, 0) && w.status == RC_TOO_OLD && strstr(w.message, "HBase 2.3") &&
+	ok(filters ? outcomes(2, 0, 0, 0) :
+	   outcomes(0, 0, 2, 0) && w.status == RC_TOO_OLD && strstr(w.message, "HBase 2.3") &&
 	   fake_written.delivered == 0, "%d: a filter is tested, or refused unsent with the release: %s", release, shown());
 	ok(server.count[FAKE_PROBE] == (counters ? 1 : 2), "... which takes a second probe before 2.4");
 	write_add(&w, writer, under_filter(one_increment(&o, key(0), 5)));
 	write_flush(&w, writer);
-	ok(counters ? fake_write_number(key(0), "f:n") == 105 : fake_write_number(key(0), "f:n") == 100 && strstr(w.message, "HBase 2.4"),
+	ok(counters ? fake_write_number(key(0), "f:n") == 105 :
+	   fake_write_number(key(0), "f:n") == 100 && strstr(w.message, "HBase 2.4"),
 	   "... an Increment under a condition adds, or is refused with the release: %s", shown());
 	end();
 }
@@ -135,7 +140,8 @@ ignored_condition(void)
 	begin(1);
 	fault(FAULT_NO_PROCESSED, 1);
 	insert_rows(1);
-	ok(outcomes(0, 0, 0, 1) && w.status == RC_CONDITION_IGNORED, "an answer that is silent on the condition is no lost one: %s", shown());
+	ok(outcomes(0, 0, 0, 1) && w.status == RC_CONDITION_IGNORED,
+	   "an answer that is silent on the condition is no lost one: %s", shown());
 	end();
 }
 
@@ -166,7 +172,8 @@ regions_move(int first, int second)
 	server.hook = move_midway;
 	server.interrupt_every = 7;
 	insert_rows(200);
-	ok(outcomes(180, 20, 0, 0) && count_rows(200, &most) == 200 && most == 1 && fake_written.unconditional == 0 && writes_before_move < 0,
+	ok(outcomes(180, 20, 0, 0) && count_rows(200, &most) == 200 && most == 1 && fake_written.unconditional == 0 &&
+	   writes_before_move < 0,
 	   "regions that swap between %d and %d are written once, under their conditions: %s", first, second, shown());
 	end();
 }
@@ -209,7 +216,8 @@ probes_fail(void)
 	server.hook = fail_probes;
 	server.step = 3000;
 	insert_rows(200);
-	ok(outcomes(0, 0, 200, 0) && fake_written.delivered == 0, "... and without an answer the rows have surely failed: %s", shown());
+	ok(outcomes(0, 0, 200, 0) && fake_written.delivered == 0,
+	   "... and without an answer the rows have surely failed: %s", shown());
 	end();
 }
 
@@ -240,7 +248,8 @@ queries(void)
 	server.hook = fail_probes;
 	server.step = 3;
 	server.interrupt_every = 3;
-	ok(query(RC_CAN_FILTER_CONDITIONS, present) == RC_OK && present[0] && !present[1], "a query tells the servers of its keys apart");
+	ok(query(RC_CAN_FILTER_CONDITIONS, present) == RC_OK && present[0] && !present[1],
+	   "a query tells the servers of its keys apart");
 	probes = server.count[FAKE_PROBE];
 	ok(query(RC_CAN_BATCH_CONDITIONS, present) == RC_OK && !present[0] && !present[1], "... for each capability");
 	insert_rows(200);
@@ -296,7 +305,8 @@ change_has(bool in_description, uint32_t number)
 	rc_bytes	message = rc_bytes_of(server.change, server.change_len);
 	rc_field	f;
 
-	return rc_field_find(in_description ? fake_field(message, 1, NULL) : message, number, RC_FIELD_VARINT, &f) && f.number != 0;
+	return rc_field_find(in_description ? fake_field(message, 1, NULL) : message, number, RC_FIELD_VARINT, &f) &&
+		f.number != 0;
 }
 
 static void
@@ -312,15 +322,19 @@ master(int release)
 	rc_status	status;
 
 	ok(rc_admin_take_snapshot(admin, table, "s", 0, &err) == RC_OK && !change_has(true, 8) &&
-	   change_has(false, 3) == (release >= HBASE_2_6), "%d: a snapshot is requested with the fields that the master knows", release);
+	   change_has(false, 3) == (release >= HBASE_2_6),
+	   "%d: a snapshot is requested with the fields that the master knows", release);
 	server.change_len = 0;
 	status = rc_admin_take_snapshot(admin, table, "s", 60, &err);
 	ok(release >= HBASE_2_3 ? status == RC_OK && change_has(true, 8) :
-	   status == RC_TOO_OLD && strstr(err.message, "HBase 2.3") && server.change_len == 0, "... and its ttl is sent or refused");
+	   status == RC_TOO_OLD && strstr(err.message, "HBase 2.3") && server.change_len == 0,
+	   "... and its ttl is sent or refused");
 	began = server.clock;
-	ok(rc_admin_change_peer(admin, RC_PEER_ADD, &peer, &err) == RC_OK && (server.clock - began >= 2000) == (release < HBASE_2_6),
+	ok(rc_admin_change_peer(admin, RC_PEER_ADD, &peer, &err) == RC_OK &&
+	   (server.clock - began >= 2000) == (release < HBASE_2_6),
 	   "... a peer is added, and older region servers get time to start it");
-	ok(rc_admin_may(admin, table, false, columns, 2, may, &err) == RC_OK && may[0] && may[1], "... permissions are told");
+	ok(rc_admin_may(admin, table, false, columns, 2, may, &err) == RC_OK && may[0] && may[1],
+	   "... permissions are told");
 	server.denied_family = "f";
 	server.interrupt_every = 2;
 	while ((status = rc_admin_may(admin, table, false, columns, 2, may, &err)) == RC_INTERRUPTED)
@@ -329,7 +343,8 @@ master(int release)
 	ok(status == RC_OK && !may[0] && may[1], "... also where one is missing");
 	ok(server.count[FAKE_ENDPOINT] == (release < HBASE_2_2 ? 4 : 0), "... by a region only if the master cannot");
 	server.table_state = -1;
-	ok(rc_admin_describe_table(admin, table, &desc, &err) == RC_TABLE_MISSING, "... and a missing table is told as such");
+	ok(rc_admin_describe_table(admin, table, &desc, &err) == RC_TABLE_MISSING,
+	   "... and a missing table is told as such");
 	rc_admin_close(admin);
 	end();
 }
@@ -342,7 +357,8 @@ small_regions(void)
 
 	begin_release(HBASE_2_4_9, 1);
 	rc_sizing_open(client, &(rc_sizing_request) {.table = rc_bytes_cstr("t"),.servers = 8}, &sizing, &err);
-	ok(rc_sizing_read(sizing, &sizes, &err) == RC_OK && sizes->regions[0].stored_mb == 1, "a region with files of 0 MB is not empty");
+	ok(rc_sizing_read(sizing, &sizes, &err) == RC_OK && sizes->regions[0].stored_mb == 1,
+	   "a region with files of 0 MB is not empty");
 	rc_sizing_close(sizing);
 	end();
 }
@@ -359,11 +375,14 @@ version_has(const char *version, rc_capability capability)
 static void
 versions(void)
 {
-	ok(version_has("2.4.17.7.1.9.0-387", RC_CAN_SNAPSHOT_TTL) && !version_has("2.2.3.7.1.7.0-551", RC_CAN_SNAPSHOT_TTL) &&
-	   version_has("2.1.0-cdh6.3.2", RC_CAN_PEER_PROCEDURES), "a vendor's version counts as the release that it begins with");
+	ok(version_has("2.4.17.7.1.9.0-387", RC_CAN_SNAPSHOT_TTL) &&
+	   !version_has("2.2.3.7.1.7.0-551", RC_CAN_SNAPSHOT_TTL) && version_has("2.1.0-cdh6.3.2", RC_CAN_PEER_PROCEDURES),
+	   "a vendor's version counts as the release that it begins with");
 	ok(version_has("3.0.0-alpha-4", RC_CAN_SNAPSHOT_NONCES) && version_has("2.10.0", RC_CAN_SNAPSHOT_NONCES) &&
-	   version_has("2.4.13", RC_CAN_STOP_STARTING_PEERS) && !version_has("2.4.9", RC_CAN_STOP_STARTING_PEERS), "releases compare as numbers");
-	ok(version_has("", RC_CAN_HBASE_2) && version_has("1x", RC_CAN_HBASE_2) && !version_has("Unknown", RC_CAN_SNAPSHOT_TTL),
+	   version_has("2.4.13", RC_CAN_STOP_STARTING_PEERS) && !version_has("2.4.9", RC_CAN_STOP_STARTING_PEERS),
+	   "releases compare as numbers");
+	ok(version_has("", RC_CAN_HBASE_2) && version_has("1x", RC_CAN_HBASE_2) &&
+	   !version_has("Unknown", RC_CAN_SNAPSHOT_TTL),
 	   "an unknown version gets what HBase 2.0 knows");
 	ok(!version_has("0.98.24", RC_CAN_HBASE_2) && !version_has("1.7.1", RC_CAN_HBASE_2), "older ones are not HBase 2");
 }
@@ -389,11 +408,13 @@ hbase_1(int release)
 
 	put_rows(1, false);
 	write_flush(&w, writer);
-	ok(w.status == RC_TOO_OLD && strstr(w.message, "HBase 1.x") && fake_written.delivered == 0, "%d: no region is located: %s", release, shown());
+	ok(w.status == RC_TOO_OLD && strstr(w.message, "HBase 1.x") && fake_written.delivered == 0,
+	   "%d: no region is located: %s", release, shown());
 	server.table_state = -1;
 	ok(is_refused_by_name(query(RC_CAN_FILTER_CONDITIONS, present)), "... nor is a table called missing");
 	ok(is_refused_by_name(rc_admin_describe_table(admin, table, &desc, &err)), "... an unknown method is explained");
-	ok(is_refused_by_name(rc_admin_create_namespace(admin, table, &stage, &err)) && stage == RC_STAGE_UNTOUCHED, "... nothing is changed");
+	ok(is_refused_by_name(rc_admin_create_namespace(admin, table, &stage, &err)) && stage == RC_STAGE_UNTOUCHED,
+	   "... nothing is changed");
 	rc_tablestates_open(client, &states, &err);
 	ok(is_refused_by_name(rc_tablestates_next(states, &state, &err)), "... and no tables are listed");
 	rc_tablestates_close(states);

@@ -28,9 +28,11 @@ changes_of(rc_bytes frame)
 	shown[0] = '\0';
 	rc_buf_init(&out, &test_host);
 	status = rc_replication_call(exact, &id, &out, &err);
-	for (rc_bytes rest = rc_bytes_of(out.data, out.len); status == RC_OK && rc_changes_next(&rest, &c); fputs(";", text))
+	for (rc_bytes rest = rc_bytes_of(out.data, out.len); status == RC_OK && rc_changes_next(&rest, &c);
+		 fputs(";", text))
 	{
-		fprintf(text, "%.*s %.*s %d %u:", (int) c.table.len, c.table.data, (int) c.region.len, c.region.data, (int) c.sequence, c.nkeys);
+		fprintf(text, "%.*s %.*s %d %u:", (int) c.table.len, c.table.data, (int) c.region.len, c.region.data,
+				(int) c.sequence, c.nkeys);
 		for (int i = 0; i < 3 && rc_changes_key(&c.keys, &key); i++)
 			fprintf(text, " %.*s", (int) key.len, key.data);
 	}
@@ -86,7 +88,8 @@ test_captured(void)
 	bool		refused = true;
 	long		n = 0;
 
-	ok(rc_replication_greeting(golden_line("replication", '=', 0), &err) == RC_OK, "a region server's greeting is taken");
+	ok(rc_replication_greeting(golden_line("replication", '=', 0), &err) == RC_OK,
+	   "a region server's greeting is taken");
 	ok(rc_replication_greeting(rc_bytes_cstr("\x12\x0d" "ClientService"), &err) == RC_PROTOCOL, "a client's is not");
 	ok(strstr(changes_of(call), " 2: r1 r2;") != NULL, "a region server's call gives each of its rows once");
 	for (size_t len = 0; len < call.len; len++)
@@ -95,7 +98,8 @@ test_captured(void)
 	do
 		test_host_fail(n++);
 	while (strcmp(changes_of(call), "RC_NO_MEMORY") == 0);
-	ok(n > 1 && strstr(shown, " 2: r1 r2;") != NULL && test_host_live == 0, "without memory a call is refused, not shortened");
+	ok(n > 1 && strstr(shown, " 2: r1 r2;") != NULL && test_host_live == 0,
+	   "without memory a call is refused, not shortened");
 	test_host_fail(-1);
 }
 
@@ -113,7 +117,8 @@ test_entries(void)
 	ok(call_gives(method, ""), "markers change no row");
 	add_entry("A", 3, "loaded", "METAFAMILY", 1);
 	add_entry("B", 4, "loaded", "f", 1);
-	ok(call_gives(method, "t A 3 0: loaded;t B 4 1: loaded;"), "the mark of a bulk load is handed on with a key of its region");
+	ok(call_gives(method, "t A 3 0: loaded;t B 4 1: loaded;"),
+	   "the mark of a bulk load is handed on with a key of its region");
 	for (int i = 0; i <= RC_CHANGES_ROWS; i++)
 		add_entry("A", 1, "k", "f", 1);
 	ok(call_gives(method, "t A 1 10000: k k k;t A 1 1: k;"), "many rows come in parts");

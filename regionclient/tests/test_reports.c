@@ -29,7 +29,8 @@ call_over(void *ctx, const rc_call_report *report)
 	told.final += report->error != NULL && !report->again;
 	told.rows += report->rows;
 	told.received += report->received;
-	told.odd |= report->server->port != server.port || report->method == NULL || report->sent == 0 || report->waited < 0;
+	told.odd |= report->server->port != server.port || report->method == NULL || report->sent == 0 ||
+		report->waited < 0;
 }
 
 static void
@@ -60,7 +61,8 @@ reading(void)
 	fake_start(&server, 100, 4);
 	client = open_watched();
 	check_scan(&c, client, &read, 0, -1);
-	ok(c.status == RC_OK && told.rows == 100, "the host is told of all rows of a scan (%llu)", (unsigned long long) told.rows);
+	ok(c.status == RC_OK && told.rows == 100, "the host is told of all rows of a scan (%llu)",
+	   (unsigned long long) told.rows);
 	ok(told.calls == (int) c.client_stats.rpcs, "... and of each call once (%d)", told.calls);
 	ok(told.received > 0 && told.received <= c.client_stats.bytes_received, "... with its bytes");
 	ok(told.up == 1 && told.down == 0, "... and of the connection");

@@ -58,13 +58,16 @@ actions(void)
 	bool		may = false;
 
 	answer = rc_bytes_of("\x08\x01", 2);
-	ok(rc_admin_may(admin, rc_bytes_of("t", 1), false, &column, 1, &may, &err) == RC_OK && may, "who may read a family may");
+	ok(rc_admin_may(admin, rc_bytes_of("t", 1), false, &column, 1, &may, &err) == RC_OK && may,
+	   "who may read a family may");
 	ok(param.data[param.len - 1] == 0, "... for which the master was asked");
 	answer = rc_bytes_of("\x08\x00", 2);
-	ok(rc_admin_may(admin, rc_bytes_of("t", 1), true, &column, 1, &may, &err) == RC_OK && !may, "who may not write it may not");
+	ok(rc_admin_may(admin, rc_bytes_of("t", 1), true, &column, 1, &may, &err) == RC_OK && !may,
+	   "who may not write it may not");
 	ok(param.data[param.len - 1] == 1, "... for which it was asked, too");
 	answer = rc_bytes_of("\x08\x01\x08\x01", 4);
-	ok(rc_admin_may(admin, rc_bytes_of("t", 1), true, &column, 1, &may, &err) == RC_PROTOCOL, "an answer to more than was asked is none");
+	ok(rc_admin_may(admin, rc_bytes_of("t", 1), true, &column, 1, &may, &err) == RC_PROTOCOL,
+	   "an answer to more than was asked is none");
 }
 
 int

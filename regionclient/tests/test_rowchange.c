@@ -201,7 +201,9 @@ set(rc_net_cell *cell, rc_net_compared *compared, const char *from, const char *
 static void
 conditions(void)
 {
-	rc_cell		cell = {.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3};
+	rc_cell		cell = {
+		.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3
+	};
 	rc_row		stored = {bytes("k"), &cell, 1};
 	rc_bytes	family = bytes("a");
 	rc_net_families in_a = {false, &family, 1};
@@ -281,10 +283,12 @@ conditions_only_grow(void)
 	ok(rc_netrow_holds(&net, &only_a), "... unless the cell was too old for one of the readers");
 
 	net = sum_of(&(rc_netrow) {.exists = &in_a,.nexists = 1}, &(rc_netrow) {.exists = &in_b,.nexists = 1});
-	ok(rc_netrow_holds(&net, &both) && !rc_netrow_holds(&net, &only_a), "the row must be there in each set of families");
+	ok(rc_netrow_holds(&net, &both) && !rc_netrow_holds(&net, &only_a),
+	   "the row must be there in each set of families");
 
 	net = sum_of(&reads_1, &copies);
-	ok(rc_netrow_holds(&net, &only_a) && !rc_netrow_holds(&net, &both), "a row that was read completely must have no new column");
+	ok(rc_netrow_holds(&net, &only_a) && !rc_netrow_holds(&net, &both),
+	   "a row that was read completely must have no new column");
 	net = sum_of(&(rc_netrow) {.cells = &own,.ncells = 1}, &copies);
 	ok(rc_netrow_holds(&net, &both), "... except one that the transaction had overwritten before");
 	arena_reset();
@@ -294,7 +298,9 @@ conditions_only_grow(void)
 static void
 given_times(void)
 {
-	rc_cell		cell = {.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3};
+	rc_cell		cell = {
+		.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3
+	};
 	rc_row		stored = {bytes("k"), &cell, 1};
 	rc_net_cell new = {bytes("a"), bytes("p"), bytes("2"), 3, 5, 0};
 	rc_netrow	net = {.cells = &new,.ncells = 1};
@@ -305,7 +311,8 @@ given_times(void)
 	ok(rc_netrow_is_hidden(&net, &stored, -1, &by) && by == 3, "... and not at an earlier one");
 	new.timestamp = 3;
 	net.emptied.all = true;
-	ok(rc_netrow_is_hidden(&net, &stored, -1, &by) && by == 3, "the marker of a row that goes hides what is put at its time");
+	ok(rc_netrow_is_hidden(&net, &stored, -1, &by) && by == 3,
+	   "the marker of a row that goes hides what is put at its time");
 	new.timestamp = 4;
 	ok(!rc_netrow_is_hidden(&net, &stored, -1, &by) && rc_netrow_is_hidden(&net, &stored, 4, &by),
 	   "... and so do markers that are there");

@@ -189,8 +189,10 @@ change_column(transaction *t, int f, int q)
 {
 	const char *value = rand() % 3 == 0 ? NULL : values[rand() % VALUES];
 
-	t->cell = (rc_net_cell) {bytes(families[f]), bytes(qualifiers[q]), value != NULL ? bytes(value) : (rc_bytes) {NULL, 0},
-	-1, t->clock++, 0};
+	t->cell = (rc_net_cell) {
+		bytes(families[f]), bytes(qualifiers[q]), value != NULL ? bytes(value) : (rc_bytes) {NULL, 0},
+		-1, t->clock++, 0
+	};
 	t->change = (rc_netrow) {.cells = &t->cell,.ncells = 1};
 	if (value == NULL)
 	{
@@ -203,7 +205,8 @@ change_column(transaction *t, int f, int q)
 		find(&t->m, f, q, t->cell.shown)->of_column = true;
 		/* all have one time, but those below a version that came later */
 		for (int i = 0; i < t->m.n; i++)
-			if (t->m.versions[i].of_column && find(&t->m, t->m.versions[i].family, t->m.versions[i].qualifier, -1) == &t->m.versions[i])
+			if (t->m.versions[i].of_column &&
+				find(&t->m, t->m.versions[i].family, t->m.versions[i].qualifier, -1) == &t->m.versions[i])
 				t->m.versions[i].time = t->cell.shown;
 	}
 }
@@ -238,7 +241,8 @@ run(store *s, int64_t *now)
 		for (int f = 0; f < FAMILIES; f++)
 			for (int q = 0; q < COLUMNS; q++)
 				for (int v = 0; v < VALUES; v++)
-					if (same(stored.cells[i].family, bytes(families[f])) && same(stored.cells[i].qualifier, bytes(qualifiers[q])) &&
+					if (same(stored.cells[i].family, bytes(families[f])) &&
+						same(stored.cells[i].qualifier, bytes(qualifiers[q])) &&
 						same(stored.cells[i].value, bytes(values[v])))
 						put(&t.m, f, q, (int64_t) stored.cells[i].timestamp, values[v]);
 	for (int i = rand() % 6; i >= 0; i--)

@@ -41,7 +41,8 @@ answers(void)
 		if (parse(refusal, cut, &answer, &err) != RC_AGAIN)
 			break;
 	ok(cut == sizeof(refusal) - 1, "a refusal that is cut anywhere is waited for (%zu)", cut);
-	ok(PARSE("\0\0\0\0\377\377\377\250", &answer, &err) == RC_NO_KERBEROS, "a server without Kerberos: %s", err.message);
+	ok(PARSE("\0\0\0\0\377\377\377\250", &answer, &err) == RC_NO_KERBEROS, "a server without Kerberos: %s",
+	   err.message);
 	ok(PARSE("\0\0\0\0\177\377\377\377", &answer, &err) == RC_PROTOCOL, "a token of 2 GB is not waited for");
 	ok(PARSE("\0\0\0\1\177\377\377\377", &answer, &err) == RC_PROTOCOL, "... nor a reason");
 	ok(PARSE("\0\0\0\7\0\0\0\0", &answer, &err) == RC_PROTOCOL, "another status is refused");
@@ -56,7 +57,8 @@ layers(void)
 	ok(rc_sasl_parse_layers(rc_bytes_of("\7\1\0\0", 4), &offer, &err) == RC_OK && offer.layers == 7 &&
 	   offer.max_size == 65536, "an offer of all protections");
 	ok(rc_sasl_parse_layers(rc_bytes_of("\7\1\0", 3), &offer, &err) == RC_PROTOCOL &&
-	   rc_sasl_parse_layers(rc_bytes_of("\7\1\0\0\0", 5), &offer, &err) == RC_PROTOCOL, "an offer of another length is refused");
+	   rc_sasl_parse_layers(rc_bytes_of("\7\1\0\0\0", 5), &offer, &err) == RC_PROTOCOL,
+	   "an offer of another length is refused");
 }
 
 static void
@@ -67,8 +69,10 @@ units(void)
 
 	ok(rc_sasl_unit(rc_bytes_of("\0\0\1", 3), 1000, &len, &err) == RC_AGAIN, "a length that is cut is waited for");
 	ok(rc_sasl_unit(rc_bytes_of("\0\0\1\0", 4), 1000, &len, &err) == RC_OK && len == 256, "a length");
-	ok(rc_sasl_unit(rc_bytes_of("\0\0\4\0", 4), 1000, &len, &err) == RC_TOO_LARGE, "a unit above the limit: %s", err.message);
-	ok(rc_sasl_unit(rc_bytes_of("\377\0\0\0", 4), 1000, &len, &err) == RC_PROTOCOL, "a negative length: %s", err.message);
+	ok(rc_sasl_unit(rc_bytes_of("\0\0\4\0", 4), 1000, &len, &err) == RC_TOO_LARGE, "a unit above the limit: %s",
+	   err.message);
+	ok(rc_sasl_unit(rc_bytes_of("\377\0\0\0", 4), 1000, &len, &err) == RC_PROTOCOL, "a negative length: %s",
+	   err.message);
 }
 
 int

@@ -111,7 +111,8 @@ port_at(rc_client *client, const char *table, int number)
 	rc_shared_location found;
 	char		text[700];
 
-	return rc_shared_cache_find(client, rc_bytes_cstr(table), key(number, text), false, &found) ? found.location.server.port : 0;
+	return rc_shared_cache_find(client, rc_bytes_cstr(table), key(number, text), false, &found) ?
+		found.location.server.port : 0;
 }
 
 /* ----- against a model ----- */
@@ -147,7 +148,8 @@ change_at_random(rc_client *client)
 
 	if (rand() % 5 == 0 && regions[from].port != 0)
 	{
-		rc_shared_cache_evict(client, make(&m, tables[table], regions[from].from, regions[from].to, regions[from].port, 1));
+		rc_shared_cache_evict(client,
+							  make(&m, tables[table], regions[from].from, regions[from].to, regions[from].port, 1));
 		model_remove(regions, from);
 		return;
 	}
@@ -190,7 +192,8 @@ random_changes(size_t size, bool may_lack, const char *name)
 		for (int i = 0; i < 500; i++)
 			change_at_random(client);
 		for (int i = 0; i < 3 * KEYS; i++)
-			good = good && agrees(client, i / KEYS, i % KEYS, false, may_lack) && agrees(client, i / KEYS, i % KEYS, true, may_lack);
+			good = good && agrees(client, i / KEYS, i % KEYS, false, may_lack) &&
+				agrees(client, i / KEYS, i % KEYS, true, may_lack);
 	}
 	ok(good, "%s", name);
 	rc_client_close(client);
@@ -217,8 +220,10 @@ full_cache(bool descending)
 	}
 	for (int i = 0; i < KEYS; i++)
 		known += port_at(client, "second", i);
-	ok(port_at(client, "used", 1) == 1 && port_at(client, "unused", 1) == 0, "a full cache drops what was used longest ago");
-	ok(known > KEYS * 3 / 4, "regions in %s order fill their pages (%d)", descending ? "descending" : "ascending", known);
+	ok(port_at(client, "used", 1) == 1 && port_at(client, "unused", 1) == 0,
+	   "a full cache drops what was used longest ago");
+	ok(known > KEYS * 3 / 4, "regions in %s order fill their pages (%d)",
+	   descending ? "descending" : "ascending", known);
 	rc_client_close(client);
 }
 
@@ -236,7 +241,8 @@ between_clients(void)
 	begin(RC_SHARED_CACHE_LEAST);
 	rc_region_unref(rc_regions_learn(one->regions, make(&m, "t", 1, 2, 7, 5), true));
 	region = rc_regions_at(other->regions, t, m.location.start);
-	ok(region != NULL && region->server->name.port == 7 && region->seqnum == 5, "a client finds what another has learned");
+	ok(region != NULL && region->server->name.port == 7 && region->seqnum == 5,
+	   "a client finds what another has learned");
 	ok(port_at(stranger, "t", 1) == 0, "one of another cluster does not");
 	insert(one, "t", 1, 2, 8, 4);
 	ok(port_at(other, "t", 1) == 7, "the greater seqnum wins");
@@ -246,7 +252,8 @@ between_clients(void)
 	insert(one, "t", 2, 3, 7, 5);
 	insert(one, "t", 3, 4, 9, 5);
 	rc_server_doubt(region->server);
-	ok(port_at(one, "t", 1) == 0 && port_at(one, "t", 2) == 0 && port_at(one, "t", 3) == 9, "a doubt hides the regions of one server");
+	ok(port_at(one, "t", 1) == 0 && port_at(one, "t", 2) == 0 && port_at(one, "t", 3) == 9,
+	   "a doubt hides the regions of one server");
 	insert(one, "t", 2, 3, 7, 5);
 	ok(port_at(other, "t", 1) == 0 && port_at(other, "t", 2) == 7, "... until each is confirmed");
 	insert(one, "u", 3, 4, 9, 5);
@@ -266,7 +273,8 @@ between_clients(void)
 int
 main(void)
 {
-	random_changes(1024 * 1024, false, "the cache holds exactly the regions that were inserted and not replaced or evicted");
+	random_changes(1024 * 1024, false,
+				   "the cache holds exactly the regions that were inserted and not replaced or evicted");
 	random_changes(RC_SHARED_CACHE_LEAST, true, "one that is too small holds no others");
 	full_cache(false);
 	full_cache(true);

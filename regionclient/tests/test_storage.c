@@ -1,6 +1,7 @@
 /*
  * test_storage.c
- *		URLs, credentials files and listings are read as their formats mean them, and requests are signed as AWS documents it.
+ *		URLs, credentials files and listings are read as their formats mean them, and requests are signed as
+ *		AWS documents it.
  */
 #include "golden.h"
 #include "tap.h"
@@ -15,31 +16,41 @@ static void
 test_urls(void)
 {
 	static const char *const malformed[] = {
-		"hdfs://a/b", "file://a", "webhdfs:///b", "webhdfs://a:0/", "webhdfs://a:65536", "webhdfs://a,/b", "webhdfs://u:p@a/b", "webhdfs://a?b",
-		"webhdfs://[a/", "webhdfs://a/b/../c", "webhdfs://a/b//c", "webhdfs://a,b,c,d,e,f,g,h,i", "s3://", "s3://key:secret@b/c", "s3://b/./c"
+		"hdfs://a/b", "file://a", "webhdfs:///b", "webhdfs://a:0/", "webhdfs://a:65536", "webhdfs://a,/b",
+		"webhdfs://u:p@a/b", "webhdfs://a?b", "webhdfs://[a/", "webhdfs://a/b/../c", "webhdfs://a/b//c",
+		"webhdfs://a,b,c,d,e,f,g,h,i", "s3://", "s3://key:secret@b/c", "s3://b/./c"
 	};
 	rc_storage_url url;
 
-	ok(rc_url_parse_storage("swebhdfs://a,[::1]:2/b c/", &url) == NULL && url.norigins == 2 && url.origins[0].port == 9871 && url.origins[0].tls &&
-	   strcmp(url.origins[1].host, "::1") == 0 && url.origins[1].port == 2 && rc_bytes_equal(url.path, rc_bytes_cstr("/b c")), "a URL lists NameNodes");
+	ok(rc_url_parse_storage("swebhdfs://a,[::1]:2/b c/", &url) == NULL && url.norigins == 2 &&
+	   url.origins[0].port == 9871 && url.origins[0].tls && strcmp(url.origins[1].host, "::1") == 0 &&
+	   url.origins[1].port == 2 && rc_bytes_equal(url.path, rc_bytes_cstr("/b c")), "a URL lists NameNodes");
 	for (size_t i = 0; i < sizeof(malformed) / sizeof(malformed[0]); i++)
 		ok(rc_url_parse_storage(malformed[i], &url) != NULL, "%s is refused", malformed[i]);
 }
 
-/* This is the example "GET Bucket (List Objects)" of the documentation of Signature Version 4 for S3, with its made-up keys. */
+/*
+ * This is the example "GET Bucket (List Objects)" of the documentation of Signature Version 4 for S3, with
+ * its made-up keys.
+ */
 static void
 test_signature(void)
 {
-	static const char file[] = "\xEF\xBB\xBF# A comment.\n[other]\naws_session_token = no\n[ default ]\r\nregion = x\nAWS_ACCESS_KEY_ID=AKIAIOSFODNN7EXAMPLE\r\n"
+	static const char file[] = "\xEF\xBB\xBF# A comment.\n[other]\naws_session_token = no\n[ default ]\r\n"
+		"region = x\nAWS_ACCESS_KEY_ID=AKIAIOSFODNN7EXAMPLE\r\n"
 		"aws_secret_access_key = wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY ; A comment.";
 	rc_s3_keys	keys = {.id = empty,.secret = empty,.session = empty,.command = empty};
-	rc_exchange exchange = {.method = "GET",.origin = {"examplebucket.s3.amazonaws.com", 443, true},.target = empty,.headers = empty};
+	rc_exchange exchange = {
+		.method = "GET",.origin = {"examplebucket.s3.amazonaws.com", 443, true},.target = empty,.headers = empty
+	};
 
 	ok(!rc_s3_keys_parse(&keys, rc_bytes_cstr(file), "other"), "a profile without keys is refused");
-	ok(rc_s3_keys_parse(&keys, rc_bytes_cstr(file), "default") && keys.session.len == 0, "a profile has only its own keys");
+	ok(rc_s3_keys_parse(&keys, rc_bytes_cstr(file), "default") && keys.session.len == 0,
+	   "a profile has only its own keys");
 	rc_text_append(&exchange.target, "/?max-keys=2&prefix=J");
 	rc_s3_sign(&exchange, &keys, "us-east-1", 1369353600);
-	ok(rc_bytes_contain(rc_buf_bytes(&exchange.headers), "Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"),
+	ok(rc_bytes_contain(rc_buf_bytes(&exchange.headers),
+						"Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"),
 	   "a request gets the signature that AWS documents");
 	rc_buf_free(&exchange.target);
 	rc_buf_free(&exchange.headers);
@@ -53,13 +64,14 @@ parse_page(bool of_s3, rc_bytes page)
 	static char text[200];
 	rc_listing	listing = {.entries = empty};
 	rc_buf		next = empty;
-	bool		good = of_s3 ? rc_listing_s3(&listing, page, rc_bytes_cstr("p/"), &next) : rc_listing_webhdfs(&listing, page, &next);
+	bool		good = of_s3 ? rc_listing_s3(&listing, page, rc_bytes_cstr("p/"), &next) :
+		rc_listing_webhdfs(&listing, page, &next);
 	const rc_file_entry *entries = RC_ITEMS(listing.entries, rc_file_entry);
 
 	text[0] = '\0';
 	if (good && RC_COUNT(listing.entries, rc_file_entry) == 2)
-		snprintf(text, sizeof(text), "%s %llu %lld, %s%s, %.*s", entries[0].name, (unsigned long long) entries[0].size, (long long) entries[0].modified,
-				 entries[1].name, entries[1].is_directory ? "/" : "", RC_TEXT(next));
+		snprintf(text, sizeof(text), "%s %llu %lld, %s%s, %.*s", entries[0].name, (unsigned long long) entries[0].size,
+				 (long long) entries[0].modified, entries[1].name, entries[1].is_directory ? "/" : "", RC_TEXT(next));
 	else if (good)
 		snprintf(text, sizeof(text), "other entries");
 	rc_listing_free(&listing);

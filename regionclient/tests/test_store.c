@@ -76,7 +76,10 @@ scan_all(void)
 	rc_config	of_files = {.storage = &(rc_storage_config) {.url = url}};
 	rc_snapshot_config snapshot = {.name = "kinds",.crc32c = crc32c,.uses_cache = true};
 	rc_config	config = {.snapshot = &snapshot,.max_response_size = 1 << 20};
-	rc_read		read = {.table = rc_bytes_cstr("kinds"),.time_to = INT64_MAX,.max_versions = RC_ALL_VERSIONS,.raw = true,.ranges = &all,.nranges = 1};
+	rc_read		read = {
+		.table = rc_bytes_cstr("kinds"),.time_to = INT64_MAX,.max_versions = RC_ALL_VERSIONS,.raw = true,
+		.ranges = &all,.nranges = 1
+	};
 	rc_client  *client = NULL;
 	rc_scanner *scanner;
 	const rc_row *row;
@@ -144,7 +147,8 @@ test_damage(const char *path, const char *named, int rounds)
 	}
 	put_file(path, &bytes, bytes.len);
 	rc_buf_free(&bytes);
-	ok(wrong == 0 && noticed > 0, "%s: %d of %d wrong bits and cuts are errors, the rest is harmless", strrchr(path, '/') + 1, noticed, rounds);
+	ok(wrong == 0 && noticed > 0, "%s: %d of %d wrong bits and cuts are errors, the rest is harmless",
+	   strrchr(path, '/') + 1, noticed, rounds);
 }
 
 /* more: a field for the trailer's message, of which the last with a number counts. */
@@ -159,7 +163,8 @@ test_refusal(const char *path, rc_bytes more, uint8_t version, const char *reaso
 	*length += more.len;
 	bytes.data[bytes.len - 1] = version;
 	put_file(path, &bytes, bytes.len);
-	ok(scan_all() == 0 && err.status == RC_UNSUPPORTED && strstr(err.message, reason) != NULL, "a file is refused with the reason: %s", reason);
+	ok(scan_all() == 0 && err.status == RC_UNSUPPORTED && strstr(err.message, reason) != NULL,
+	   "a file is refused with the reason: %s", reason);
 	put_file(path, &before, before.len);
 	rc_buf_free(&before);
 	rc_buf_free(&bytes);
@@ -187,7 +192,8 @@ test_frame(void)
 	uint8_t		plain[6];
 	rc_bytes	in = rc_bytes_of(frame, ZSTD_compress(frame, sizeof(frame), "cells", 5, 1));
 
-	ok(rc_inflate(6, in, plain, 5) && memcmp(plain, "cells", 5) == 0, "ZSTD is read as Hadoop's native codec writes it");
+	ok(rc_inflate(6, in, plain, 5) && memcmp(plain, "cells", 5) == 0,
+	   "ZSTD is read as Hadoop's native codec writes it");
 	ok(!rc_inflate(6, in, plain, 4) && !rc_inflate(6, in, plain, 6), "... only with the length that the block names");
 }
 

@@ -24,7 +24,8 @@ begin(int nregions)
 	fake_start(&server, 80, nregions);
 	fake_write_reset();
 	server.endpoint = true;
-	client = write_open(&server, &(rc_writer_config) {.batch_actions = 1,.window_bytes = 1,.all_results = true}, &writer);
+	client = write_open(&server, &(rc_writer_config) {.batch_actions = 1,.window_bytes = 1,.all_results = true},
+						&writer);
 	for (int i = 0; i < ROWS; i++)
 	{
 		snprintf(keys[i], sizeof(keys[i]), "r%04d", i * 10);
@@ -100,10 +101,12 @@ finds_endpoint(void)
 	fake_store_put("r0050", "f:q", "old", 3);
 	ok(writes(ROWS, RC_REFUSED) && rc_writer_endpoint(writer) == RC_ENDPOINT_PRESENT, "the endpoint is found");
 	server.endpoint = false;
-	ok(writes(ROWS - 1, RC_APPLIED) && rc_writer_endpoint(writer) == RC_ENDPOINT_ABSENT, "... and rows are written alone once it is gone");
+	ok(writes(ROWS - 1, RC_APPLIED) && rc_writer_endpoint(writer) == RC_ENDPOINT_ABSENT,
+	   "... and rows are written alone once it is gone");
 	end();
 	begin_wide(ROWS, RC_JOIN_ATOMICALLY);
-	ok(writes(ROWS, RC_APPLIED) && server.count[FAKE_ENDPOINT] == 0 && w.stats.rpcs == 1, "rows that are alone in their regions share a Multi");
+	ok(writes(ROWS, RC_APPLIED) && server.count[FAKE_ENDPOINT] == 0 && w.stats.rpcs == 1,
+	   "rows that are alone in their regions share a Multi");
 	end();
 }
 
@@ -112,13 +115,15 @@ writes_all_or_none(void)
 {
 	begin(1);
 	ok(writes(ROWS, RC_APPLIED) && there() == ROWS, "all rows of a region are written");
-	ok(server.count[FAKE_ENDPOINT] == 2, "... by one call, after the connection has asked whether conditions are tested");
+	ok(server.count[FAKE_ENDPOINT] == 2,
+	   "... by one call, after the connection has asked whether conditions are tested");
 	end();
 	begin(1);
 	fake_store_put("r0050", "f:q", "old", 3);
 	ok(writes(ROWS, RC_REFUSED) && there() == 0, "none is, if the condition of one does not hold");
 	actions[5].nmutations = 0;
-	ok(writes(ROWS, RC_REFUSED) && there() == 0, "... also of one that is not to be changed, and although the window is full");
+	ok(writes(ROWS, RC_REFUSED) && there() == 0,
+	   "... also of one that is not to be changed, and although the window is full");
 	fake_set_regions(&server, 2, 2);
 	ok(writes(4, RC_REFUSED) && there() == 4, "after a split that holds for each new region");
 	end();
@@ -136,7 +141,8 @@ goes_by_regions(void)
 	while (w.stats.in_flight == 0 && rc_writer_flush(writer, &err) == RC_INTERRUPTED)
 		write_take(&w, writer);
 	server.interrupt_every = 0;
-	ok(w.stats.in_flight == 6 && w.stats.rpcs == 3, "calls go to all regions at a time, but for one where nothing is to be changed");
+	ok(w.stats.in_flight == 6 && w.stats.rpcs == 3,
+	   "calls go to all regions at a time, but for one where nothing is to be changed");
 	write_flush(&w, writer);
 	ok(w.outcomes[RC_APPLIED] == ROWS && there() == 6, "... and a flush takes the answers");
 	end();
@@ -147,7 +153,8 @@ joins_for_speed(void)
 {
 	begin_wide(2, RC_JOIN_FOR_SPEED);
 	fake_store_put("r0050", "f:q", "old", 3);
-	ok(writes(1, RC_REFUSED) && there() == ROWS - 1 && server.count[FAKE_ENDPOINT] == 1 + 2, "rows that are joined for speed keep their own outcomes");
+	ok(writes(1, RC_REFUSED) && there() == ROWS - 1 && server.count[FAKE_ENDPOINT] == 1 + 2,
+	   "rows that are joined for speed keep their own outcomes");
 	end();
 	begin_wide(1, RC_JOIN_FOR_SPEED);
 	throw_once("org.apache.hadoop.hbase.security.AccessDeniedException");
@@ -162,7 +169,8 @@ loses_answers(void)
 	fake_written.fault = FAULT_CUT_APPLIED;
 	fake_written.times = 1;
 	actions[0].resend = true;
-	ok(writes(ROWS, RC_UNKNOWN) && there() == ROWS && w.stats.rpcs == 1, "without an answer all rows are unknown, and none is sent again");
+	ok(writes(ROWS, RC_UNKNOWN) && there() == ROWS && w.stats.rpcs == 1,
+	   "without an answer all rows are unknown, and none is sent again");
 	end();
 	begin(1);
 	throw_once("org.apache.hadoop.hbase.RegionTooBusyException");
@@ -174,7 +182,8 @@ loses_answers(void)
 	end();
 	begin(1);
 	server.interrupt_every = 2;
-	ok(writes(ROWS, RC_APPLIED) && w.interrupts > 0 && server.count[FAKE_ENDPOINT] == 1 + 1, "waits can be interrupted");
+	ok(writes(ROWS, RC_APPLIED) && w.interrupts > 0 && server.count[FAKE_ENDPOINT] == 1 + 1,
+	   "waits can be interrupted");
 	end();
 }
 
@@ -219,8 +228,10 @@ message(void)
 		"0a14 0a0172 1002 3001 1a0b 0a0166 1206 0a0171 120176"
 		"2a06 0a0172 3a0146")), "rows are sent with their cells in the message");
 	rc_buf_free(&out);
-	ok(rc_mutate_rows_answer(golden_hex("1204 1202 0800"), &tested, &held) && tested && !held, "an answer says that a condition did not hold");
-	ok(rc_mutate_rows_answer(golden_hex("1202 0a00"), &tested, &held) && !tested, "... or nothing, where conditions are not known");
+	ok(rc_mutate_rows_answer(golden_hex("1204 1202 0800"), &tested, &held) && tested && !held,
+	   "an answer says that a condition did not hold");
+	ok(rc_mutate_rows_answer(golden_hex("1202 0a00"), &tested, &held) && !tested,
+	   "... or nothing, where conditions are not known");
 	ok(!rc_mutate_rows_answer(golden_hex("1204 1202 08"), &tested, &held), "... or is malformed");
 }
 

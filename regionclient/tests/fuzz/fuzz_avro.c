@@ -101,7 +101,8 @@ read_file(rc_bytes whole, size_t piece_size)
 
 	for (size_t at = 0; at < whole.len && seen.status == RC_AGAIN; at += piece_size)
 	{
-		rc_bytes	piece = golden_exact(rc_bytes_of(whole.data + at, piece_size < whole.len - at ? piece_size : whole.len - at));
+		rc_bytes	piece = golden_exact(rc_bytes_of(whole.data + at,
+													 piece_size < whole.len - at ? piece_size : whole.len - at));
 		rc_bytes	input = piece;
 
 		seen.status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) : RC_OK;

@@ -23,7 +23,8 @@ decompress(rc_compression compression, rc_bytes whole, size_t piece_size, uint64
 		rc_bytes	input = piece;
 		rc_bytes	plain;
 
-		while (total < LIMIT && (status = rc_decompressor_step(decompressor, &input, &plain, &err)) == RC_OK && plain.len + input.len > 0)
+		while (total < LIMIT && (status = rc_decompressor_step(decompressor, &input, &plain, &err)) == RC_OK &&
+			   plain.len + input.len > 0)
 		{
 			must(plain.len <= LIMIT);
 			*hash = rc_bytes_hash(*hash, plain);

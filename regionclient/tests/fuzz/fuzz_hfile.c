@@ -34,7 +34,8 @@ put_file(const char *family, rc_bytes bytes)
 		mkdir(path, 0777);
 	}
 	fd = open(path, O_WRONLY | O_CREAT, 0666);
-	must(write(fd, bytes.data, bytes.len) == (ssize_t) bytes.len && ftruncate(fd, (off_t) bytes.len) == 0 && close(fd) == 0);
+	must(write(fd, bytes.data, bytes.len) == (ssize_t) bytes.len && ftruncate(fd, (off_t) bytes.len) == 0 &&
+		 close(fd) == 0);
 }
 
 static rc_status
@@ -75,9 +76,13 @@ read_point(rc_storescan *scan, const rc_range *point, rc_error *err)
 static void
 read_snapshot(rc_snapshot *snapshot, uint8_t choice)
 {
-	rc_range	ranges[] = {{.stop = rc_bytes_cstr("r2")}, {.start = rc_bytes_cstr("r4")}, {.start = rc_bytes_cstr("r")}};
+	rc_range	ranges[] = {
+		{.stop = rc_bytes_cstr("r2")}, {.start = rc_bytes_cstr("r4")}, {.start = rc_bytes_cstr("r")}
+	};
 	rc_range	point = {rc_bytes_cstr("r1"), rc_bytes_cstr("r1"), true, true};
-	rc_read		read = {.time_to = choice & 2 ? 1000 : INT64_MAX,.max_versions = 2,.raw = choice & 4,.ranges = &ranges[choice >> 7]};
+	rc_read		read = {
+		.time_to = choice & 2 ? 1000 : INT64_MAX,.max_versions = 2,.raw = choice & 4,.ranges = &ranges[choice >> 7]
+	};
 	rc_scanner_stats stats = {0};
 	rc_selection *selection;
 	rc_storescan *scan;
@@ -112,7 +117,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	name[2] += data[0] % 8;
 	put_file(name, rc_bytes_of(data + HEAD, size - HEAD));
-	must(rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = "file:///proc/self/cwd/" ROOT}},
+	must(rc_client_open(&rc_host_standalone,
+						&(rc_config) {.storage = &(rc_storage_config) {.url = "file:///proc/self/cwd/" ROOT}},
 						&config.storage, &err) == RC_OK);
 	snapshot = rc_snapshot_create(&rc_host_standalone, &config, 1 << 16);
 	manifest = snapshot->manifest = rc_manifest_create(rc_store_cache_of(config.storage), "s");

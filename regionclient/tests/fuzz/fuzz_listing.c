@@ -13,7 +13,8 @@ check_listing(rc_listing *listing, bool well_formed)
 	bool		sorted = well_formed && rc_listing_sort(listing);
 
 	for (size_t i = 0; i < RC_COUNT(listing->entries, rc_file_entry); i++)
-		must((entries[i].name[0] != '\0' || entries[i].is_directory) && (listing->is_flat || strchr(entries[i].name, '/') == NULL) &&
+		must((entries[i].name[0] != '\0' || entries[i].is_directory) &&
+			 (listing->is_flat || strchr(entries[i].name, '/') == NULL) &&
 			 (!sorted || i == 0 || strcmp(entries[i - 1].name, entries[i].name) <= 0));
 	rc_listing_free(listing);
 }
@@ -25,7 +26,8 @@ check_keys(rc_bytes text)
 	rc_buf		empty = {.host = &rc_host_standalone};
 	rc_s3_keys	keys = {.id = empty,.secret = empty,.session = empty,.command = empty};
 
-	if ((rc_s3_keys_parse(&keys, text, "default") && keys.command.len == 0) || rc_s3_program_parse(&keys, text, 0) == NULL)
+	if ((rc_s3_keys_parse(&keys, text, "default") && keys.command.len == 0) ||
+		rc_s3_program_parse(&keys, text, 0) == NULL)
 		must(strcspn((const char *) keys.id.data, " \r\n") == keys.id.len &&
 			 (keys.session.len == 0 || strcspn((const char *) keys.session.data, " \r\n") == keys.session.len));
 	rc_s3_keys_free(&keys);

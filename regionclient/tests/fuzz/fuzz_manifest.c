@@ -24,8 +24,10 @@ check(rc_manifest *manifest)
 	{
 		const rc_storefile *file = &RC_ITEMS(manifest->files, rc_storefile)[i];
 
-		must(stays_inside(file->table) && stays_inside(file->region) && stays_inside(file->family->name) && stays_inside(file->name));
-		must(i - manifest->mob_region.first_file >= manifest->mob_region.nfiles || rc_manifest_find_mob(manifest, file->family, file->name) != NULL);
+		must(stays_inside(file->table) && stays_inside(file->region) && stays_inside(file->family->name) &&
+			 stays_inside(file->name));
+		must(i - manifest->mob_region.first_file >= manifest->mob_region.nfiles ||
+			 rc_manifest_find_mob(manifest, file->family, file->name) != NULL);
 	}
 }
 
@@ -39,7 +41,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_error	err;
 	rc_reader	in;
 
-	must(rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = "file:///"}}, &storage, &err) == RC_OK);
+	must(rc_client_open(&rc_host_standalone, &(rc_config) {.storage = &(rc_storage_config) {.url = "file:///"}},
+						&storage, &err) == RC_OK);
 	manifest = rc_manifest_create(rc_store_cache_of(storage), "s");
 	rc_reader_init(&in, rc_bytes_of(data, size));
 	piece = fuzz_piece(&in);
