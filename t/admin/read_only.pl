@@ -34,61 +34,73 @@ for my $mode (qw(transaction bulk))
 {
 	$db->do("SET htable_fdw.write_mode = '$mode'");
 	my $insert = "INSERT INTO f VALUES ('b', 2)";
-	is(outcome("BEGIN; $insert; SET LOCAL htable_fdw.read_only = on; COMMIT"), '25006', "COMMIT refuses what mode $mode has buffered");
-	is(outcome("BEGIN; SAVEPOINT s; $insert; ROLLBACK TO s; SET LOCAL htable_fdw.read_only = on; COMMIT"), 'done', '... unless that was rolled back');
+	is(outcome("BEGIN; $insert; SET LOCAL htable_fdw.read_only = on; COMMIT"), '25006',
+		"COMMIT refuses what mode $mode has buffered");
+	is(outcome("BEGIN; SAVEPOINT s; $insert; ROLLBACK TO s; SET LOCAL htable_fdw.read_only = on; COMMIT"),
+		'done', '... unless that was rolled back');
 }
 
 # ---- statements ----
 
 $db->do('SET htable_fdw.read_only = on');
-my @writes = ("INSERT INTO f VALUES ('c', 3)", "INSERT INTO f VALUES ('a', 3) ON CONFLICT (k) DO UPDATE SET n = excluded.n",
-	'UPDATE f SET n = n * 2', "UPDATE f SET n = n + 1 WHERE k = 'a'", "UPDATE f SET n = 5 WHERE k = 'a'", 'DELETE FROM f');
+my @writes = ("INSERT INTO f VALUES ('c', 3)",
+	"INSERT INTO f VALUES ('a', 3) ON CONFLICT (k) DO UPDATE SET n = excluded.n", 'UPDATE f SET n = n * 2',
+	"UPDATE f SET n = n + 1 WHERE k = 'a'", "UPDATE f SET n = 5 WHERE k = 'a'", 'DELETE FROM f');
 for my $mode (qw(bulk through transaction))
 {
 	$db->do("SET htable_fdw.write_mode = '$mode'");
 	is(outcome($_), '25006', "mode $mode refuses $_") for @writes, 'COPY f FROM STDIN';
 }
 is(outcome('TRUNCATE f'), '25006', 'TRUNCATE is refused');
-is(outcome($_), 'done', "$_ works") for 'ANALYZE f', 'EXPLAIN ANALYZE TABLE f', 'TABLE f FOR UPDATE', 'SELECT * FROM f, m FOR SHARE',
-	'ALTER TABLE m ADD d int NOT NULL DEFAULT 1', map { "EXPLAIN $_" } @writes;
+is(outcome($_), 'done', "$_ works") for 'ANALYZE f', 'EXPLAIN ANALYZE TABLE f', 'TABLE f FOR UPDATE',
+	'SELECT * FROM f, m FOR SHARE', 'ALTER TABLE m ADD d int NOT NULL DEFAULT 1', map { "EXPLAIN $_" } @writes;
 
 # ---- functions ----
 
 my %changes = (
-	create_namespace => "'hbase', '$new'", drop_namespace => "'hbase', '$new'", create_table => qq{'hbase', '$new', '"a"'},
-	drop_table => "'hbase', '$table', true", alter_family => qq{'hbase', '$table', 'add', '"b"'}, split => "'hbase', '$table', 'm'",
-	flush => "'hbase', '$table'", compact => "'hbase', '$table'", snapshot => "'f', '$new'", drop_snapshot => "'hbase', '$new'",
-	move => "'l', 'hbase', '$new'", mirror => "'f', 'here'", commit_finish => '1', set_endpoint => "'hbase', '$table', 'multirow'");
+	create_namespace => "'hbase', '$new'", drop_namespace => "'hbase', '$new'",
+	create_table => qq{'hbase', '$new', '"a"'},
+	drop_table => "'hbase', '$table', true", alter_family => qq{'hbase', '$table', 'add', '"b"'},
+	split => "'hbase', '$table', 'm'", flush => "'hbase', '$table'", compact => "'hbase', '$table'",
+	snapshot => "'f', '$new'", drop_snapshot => "'hbase', '$new'", move => "'l', 'hbase', '$new'",
+	mirror => "'f', 'here'", commit_finish => '1', set_endpoint => "'hbase', '$table', 'multirow'");
 my %reads = (
-	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit incomplete_commits stat_servers mirrors mirror_errors)),
-	(map { $_ => "'hbase'" } qw(disconnect list_tables servers)), (map { $_ => "'hbase', '$table'" } qw(describe regions)),
+	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit incomplete_commits
+		stat_servers mirrors mirror_errors)),
+	(map { $_ => "'hbase'" } qw(disconnect list_tables servers)),
+	(map { $_ => "'hbase', '$table'" } qw(describe regions)),
 	check_table => "'f'", key_ranges => "'f', 2", split_keys => '2', move_back => "'m'");
 
 # These leave HBase as it is, and are not called here.  mirror_copies.pl calls those of mirrors.
-my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_rows commit_forget mirror_compare mirror_retry mirror_wait mirror_end);
+my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_rows commit_forget mirror_compare
+	mirror_retry mirror_wait mirror_end);
 
-is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc WHERE starts_with(proname, 'htable_')") } ],
+is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
+	. " WHERE starts_with(proname, 'htable_')") } ],
 	[ sort(keys %changes, keys %reads, @local) ], 'every function of the extension is in one of these lists');
 is(outcome("SELECT htable_$_($changes{$_})"), '25006', "htable_$_ is refused") for sort keys %changes;
 is(outcome("SELECT htable_$_($reads{$_})"), 'done', "htable_$_ works") for sort keys %reads;
 
 # ---- other roles ----
 
-$db->do($_) for 'DROP ROLE IF EXISTS tap_read_only', 'CREATE ROLE tap_read_only LOGIN', 'GRANT ALL ON f TO tap_read_only',
-	'ALTER ROLE tap_read_only SET htable_fdw.read_only = on';
+$db->do($_) for 'DROP ROLE IF EXISTS tap_read_only', 'CREATE ROLE tap_read_only LOGIN',
+	'GRANT ALL ON f TO tap_read_only', 'ALTER ROLE tap_read_only SET htable_fdw.read_only = on';
 for my $options ('', '-c htable_fdw.read_only=off', '-c htable_fdw.read_only=')
 {
 	local $ENV{PGOPTIONS} = $options;
-	my $user = DBI->connect('dbi:Pg:dbname=tap_read_only', 'tap_read_only', '', { RaiseError => 1, PrintError => 0, PrintWarn => 0 });
+	my $user = DBI->connect('dbi:Pg:dbname=tap_read_only', 'tap_read_only', '',
+		{ RaiseError => 1, PrintError => 0, PrintWarn => 0 });
 	$user->do('SET htable_fdw.read_only = off');
-	is(outcome($writes[0], $user), '25006', "a user cannot turn it off before the library is loaded (options '$options')");
+	is(outcome($writes[0], $user), '25006',
+		"a user cannot turn it off before the library is loaded (options '$options')");
 	like(outcome('SET htable_fdw.read_only = off', $user), qr/permission denied/, '... or afterwards');
 }
 for my $case ([ 'SET LOCAL', 'done' ], [ 'SET', '25006' ])
 {
 	my $fresh = DBI->connect('dbi:Pg:dbname=tap_read_only', '', '', { RaiseError => 1, PrintError => 0 });
 	$fresh->do("BEGIN; $case->[0] htable_fdw.read_only = on; COMMIT");
-	is(outcome('DELETE FROM f WHERE false', $fresh), $case->[1], "$case->[0] before the library is loaded lasts as long as usual");
+	is(outcome('DELETE FROM f WHERE false', $fresh), $case->[1],
+		"$case->[0] before the library is loaded lasts as long as usual");
 }
 $db->do('DROP OWNED BY tap_read_only; DROP ROLE tap_read_only');
 

@@ -1,4 +1,5 @@
-# bulk_faults.pl - the hand-over of a bulk load survives lost answers, splits and moves, and leaves no staged files however it ends.
+# bulk_faults.pl - the hand-over of a bulk load survives lost answers, splits and moves,
+# and leaves no staged files however it ends.
 use strict;
 use warnings;
 
@@ -48,7 +49,12 @@ sub survives
 sub cancel
 {
 	$other->do("SELECT pg_cancel_backend($db->{pg_pid})");
-	wait_for(5, sub { open my $in, '<', "/proc/$db->{pg_pid}/status" or return 1; my $pending = grep { /^(?:Shd|Sig)Pnd:\s*0*[1-9a-f]/ } <$in>; close $in; !$pending });
+	wait_for(5, sub {
+		open my $in, '<', "/proc/$db->{pg_pid}/status" or return 1;
+		my $pending = grep { /^(?:Shd|Sig)Pnd:\s*0*[1-9a-f]/ } <$in>;
+		close $in;
+		!$pending;
+	});
 	return;
 }
 
@@ -56,9 +62,11 @@ survives('a load survives a lost answer', at_call('BulkLoadHFile', 2, sub { 'ans
 cmp_ok($gate->calls('BulkLoadHFile'), '>', 4, '... by handing the files over again');
 survives('a load survives a lost request, and a lost answer of the cleanup',
 	sub { +{ 'BulkLoadHFile 1' => 'request', 'CleanupBulkLoad 2' => 'answer' }->{"@_[0, 1]"} });
-survives('a load survives that a region is reopened', at_call('BulkLoadHFile', 1, sub { $t->htool("move\t$table\tk350") }));
+survives('a load survives that a region is reopened',
+	at_call('BulkLoadHFile', 1, sub { $t->htool("move\t$table\tk350") }));
 
-survives('a load survives a split after its files were staged', at_call('BulkLoadHFile', 1, sub { $t->htool("split\t$table\tk350") }));
+survives('a load survives a split after its files were staged',
+	at_call('BulkLoadHFile', 1, sub { $t->htool("split\t$table\tk350") }));
 cmp_ok($gate->calls('BulkLoadHFile'), '>=', 6, '... by cutting the files anew');
 
 my $load = $pair->next_load;
@@ -85,7 +93,8 @@ is(leftovers(), '', '... which is removed');
 
 $db->do("ALTER SERVER gated OPTIONS (ADD bulk_url 'file://$outside/elsewhere')");
 ($state, $error) = $gate->run($db, $unwanted, sub { });
-like($error, qr/did not load the files.*did not load its files/s, 'files that the region server does not find are reported');
+like($error, qr/did not load the files.*did not load its files/s,
+	'files that the region server does not find are reported');
 is(leftovers(), '', '... and removed');
 
 $db->do("ALTER SERVER gated OPTIONS (SET bulk_url 'file://$outside')");
@@ -96,9 +105,11 @@ my $fake = HTableFakeStorage->start($outside);
 $db->do('ALTER SERVER staging OPTIONS (SET ' . $fake->options('hdfs') . ')');
 $fake->command('fault', 'lost', 3, $_) for 'MKDIRS', 'datanode.*CREATE', 'DELETE';
 survives('a load survives lost responses of HDFS', sub { });
-like(($fake->requests)[0], qr/op=MKDIRS&permission=711/, '... where it begins with a directory that others cannot list');
+like(($fake->requests)[0], qr/op=MKDIRS&permission=711/,
+	'... where it begins with a directory that others cannot list');
 $fake->command('fault', 'denied', 1, 'CREATE');
-is(($gate->run($db, "BEGIN; $unwanted", sub { }))[0], '42501', 'a storage that may not be written fails the first row, not COMMIT');
+is(($gate->run($db, "BEGIN; $unwanted", sub { }))[0], '42501',
+	'a storage that may not be written fails the first row, not COMMIT');
 $db->do('ROLLBACK');
 ($state) = $gate->run($db, "BEGIN; $unwanted; ROLLBACK", sub { });
 is($state . leftovers(), '', '... and a rollback leaves nothing staged');

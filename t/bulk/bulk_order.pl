@@ -23,14 +23,21 @@ sub declare
 {
 	my ($session, $server) = @_;
 	my $columns = q{k text OPTIONS (column ':key') COLLATE "C", n bigint OPTIONS (encoding 'binary'), s text};
-	my $options = "SERVER $server OPTIONS (table_name '$table', family 'cf', insert_mode 'upsert', truncatable 'on', write_mode";
+	my $options =
+		"SERVER $server OPTIONS (table_name '$table', family 'cf', insert_mode 'upsert', truncatable 'on', write_mode";
 	HTableBulk::use_staging($session, $server);
 	$session->do("CREATE FOREIGN TABLE ${server}_$_ ($columns) $options '$_')") for qw(bulk through transaction);
-	return $session->do("CREATE FOREIGN TABLE ${server}_timed ($columns, at bigint OPTIONS (column ':timestamp')) $options 'bulk')");
+	return $session->do(
+		"CREATE FOREIGN TABLE ${server}_timed ($columns, at bigint OPTIONS (column ':timestamp')) $options 'bulk')");
 }
 
 sub row { return scalar $reader->selectrow_array("SELECT (n, s)::text FROM hbase_through WHERE k = '$_[0]'") }
-sub is_blocked { my ($session) = @_; return wait_for(60, sub { $reader->selectrow_array("SELECT pg_blocking_pids($session->{pg_pid}) <> '{}'") }) }
+
+sub is_blocked
+{
+	my ($session) = @_;
+	return wait_for(60, sub { $reader->selectrow_array("SELECT pg_blocking_pids($session->{pg_pid}) <> '{}'") });
+}
 
 $t->make_server($db, 'gated', hosts => $gate->hosts);
 declare($db, $_) for qw(hbase gated);
@@ -45,19 +52,22 @@ my %writes = (
 	load => [ "INSERT INTO hbase_bulk VALUES ('load', 2, NULL)", '(2,)' ]);
 my $keys = "unnest('{early," . join(',', keys %writes) . "}'::text[])";
 my %writers = map { $_ => $t->connect } keys %writes;
-$early->do("BEGIN; INSERT INTO hbase_through SELECT $keys, 1, 'old'; UPDATE hbase_transaction SET n = n + 1 WHERE k = 'early'");
+$early->do("BEGIN; INSERT INTO hbase_through SELECT $keys, 1, 'old';"
+	. " UPDATE hbase_transaction SET n = n + 1 WHERE k = 'early'");
 my ($state) = $gate->run($db, "INSERT INTO gated_bulk SELECT $keys, 100, 'loaded'", sub {
 	return if $_[0] ne 'BulkLoadHFile' || $_[1] > 1;
 	$early->do('COMMIT', { pg_async => PG_ASYNC });
 	ok(is_blocked($early), "the COMMIT of an earlier change waits for a load's COMMIT");
 	$writers{$_}->do($writes{$_}[0], { pg_async => PG_ASYNC }) for keys %writes;
 	ok(is_blocked($writers{$_}), "... as does this: $_") for sort keys %writes;
-	is(sqlstate_of($reader, sub { $reader->do('SET LOCAL lock_timeout = 10; TRUNCATE hbase_through') }), '55P03', '... and TRUNCATE, until lock_timeout');
+	is(sqlstate_of($reader, sub { $reader->do('SET LOCAL lock_timeout = 10; TRUNCATE hbase_through') }),
+		'55P03', '... and TRUNCATE, until lock_timeout');
 	is(row('early'), '(1,old)', '... but no reader');
 	return;
 });
 is($state, '', 'a load does not wait for an idle transaction that has written');
-is(sqlstate_of($early, sub { $early->pg_result }) . row('early'), '40001(100,loaded)', '... which fails if it relied on a replaced value');
+is(sqlstate_of($early, sub { $early->pg_result }) . row('early'), '40001(100,loaded)',
+	'... which fails if it relied on a replaced value');
 $_->pg_result for values %writers;
 is(row($_), $writes{$_}[1], "the waiting $_ follows the load") for sort keys %writes;
 
@@ -72,11 +82,14 @@ is(row('early'), '(3,)', '... and follows it');
 
 my ($stream, $second) = @writers{qw(upsert load)};
 $reader->do('SELECT pg_advisory_lock(1), pg_advisory_lock(2), pg_advisory_lock(3)');
-$stream->do("INSERT INTO hbase_through SELECT 'stream', i, pg_advisory_xact_lock(i)::text || pg_sleep(0.02) FROM generate_series(1, 3) i", { pg_async => PG_ASYNC });
+$stream->do("INSERT INTO hbase_through SELECT 'stream', i, pg_advisory_xact_lock(i)::text || pg_sleep(0.02)"
+	. " FROM generate_series(1, 3) i", { pg_async => PG_ASYNC });
 my $load = "SET LOCAL lock_timeout = '60s'; INSERT INTO hbase_timed VALUES ('beside', 1, 's', 5)";
-is(is_blocked($stream) && sqlstate_of($early, sub { $early->do($load) }), '', 'a load does not wait for an INSERT that has no row yet');
+is(is_blocked($stream) && sqlstate_of($early, sub { $early->do($load) }), '',
+	'a load does not wait for an INSERT that has no row yet');
 $reader->do('SELECT pg_advisory_unlock(1)');
-wait_for(60, sub { $reader->selectrow_array("SELECT count(*) FROM pg_locks WHERE pid = $stream->{pg_pid} AND objid = 2") });
+wait_for(60,
+	sub { $reader->selectrow_array("SELECT count(*) FROM pg_locks WHERE pid = $stream->{pg_pid} AND objid = 2") });
 $early->do($load, { pg_async => PG_ASYNC });
 $reader->do('SELECT pg_advisory_unlock(2)') if is_blocked($early);
 is(sqlstate_of($early, sub { $early->pg_result }), '', '... and one that has begun to write gives way before its end');
@@ -86,11 +99,14 @@ $stream->pg_result;
 my $beside = $t->table('beside');
 $t->htool("create\t$beside\tcf");
 $db->do("CREATE FOREIGN TABLE beside (k text OPTIONS (column ':key'), n int) SERVER hbase
-	OPTIONS (table_name '$beside', family 'cf', insert_mode 'upsert', write_mode 'transaction'); INSERT INTO beside VALUES ('k', 1)");
+	OPTIONS (table_name '$beside', family 'cf', insert_mode 'upsert', write_mode 'transaction');
+	INSERT INTO beside VALUES ('k', 1)");
 $second->do('BEGIN; UPDATE beside SET n = 2');
 $early->do("$load; INSERT INTO beside VALUES ('k', 3)", { pg_async => PG_ASYNC });
-is(is_blocked($early) && sqlstate_of($second, sub { $second->do("INSERT INTO hbase_transaction VALUES ('beside', 2); COMMIT") })
-	. sqlstate_of($early, sub { $early->pg_result }), '', 'a COMMIT that waits for a row does not lock the table that it loads');
+is(is_blocked($early)
+	&& sqlstate_of($second, sub { $second->do("INSERT INTO hbase_transaction VALUES ('beside', 2); COMMIT") })
+	. sqlstate_of($early, sub { $early->pg_result }),
+	'', 'a COMMIT that waits for a row does not lock the table that it loads');
 
 # ---- another PostgreSQL server ----
 
@@ -105,7 +121,8 @@ declare($far, 'hbase');
 my @loaders = ($early, $far);
 for my $round (1, 2)
 {
-	$db->do("SET LOCAL htable_fdw.write_mode = 'through'; INSERT INTO hbase_timed (k, s, at) SELECT i, repeat('x', 200), 5 FROM generate_series(0, 30000) i");
+	$db->do("SET LOCAL htable_fdw.write_mode = 'through';"
+		. " INSERT INTO hbase_timed (k, s, at) SELECT i, repeat('x', 200), 5 FROM generate_series(0, 30000) i");
 	$loaders[$_]->do("INSERT INTO hbase_timed (k, s, at) VALUES ('$_', 'new', 5)", { pg_async => PG_ASYNC }) for 0, 1;
 	$_->pg_result for @loaders;
 	is(row(0) . row(1), '(,new)(,new)', 'a load replaces a cell of its timestamp, also while the region is flushed');
@@ -116,13 +133,16 @@ for my $ms (-950, 950)
 {
 	$pg->start($ms);
 	my $skewed = $pg->session;
-	$skewed->do($_) for "INSERT INTO hbase_through VALUES ('put$ms', 1, 'old')", "INSERT INTO hbase_bulk VALUES ('put$ms', 2, NULL)";
+	$skewed->do($_) for "INSERT INTO hbase_through VALUES ('put$ms', 1, 'old')",
+		"INSERT INTO hbase_bulk VALUES ('put$ms', 2, NULL)";
 	is(row("put$ms"), '(2,)', "with a clock $ms ms ahead, a load replaces the previous write");
-	$skewed->do($_) for "INSERT INTO hbase_through VALUES ('gone$ms', 1, 'old')", "DELETE FROM hbase_through WHERE k = 'gone$ms'",
-		"INSERT INTO hbase_bulk VALUES ('gone$ms', 2, 'loaded')", "INSERT INTO hbase_through (k, n) VALUES ('gone$ms', 3)";
+	$skewed->do($_) for "INSERT INTO hbase_through VALUES ('gone$ms', 1, 'old')",
+		"DELETE FROM hbase_through WHERE k = 'gone$ms'", "INSERT INTO hbase_bulk VALUES ('gone$ms', 2, 'loaded')",
+		"INSERT INTO hbase_through (k, n) VALUES ('gone$ms', 3)";
 	is(row("gone$ms"), '(3,loaded)', '... and lies between the previous DELETE and the next upsert');
 	sleep 3;
-	$skewed->do($_) for "INSERT INTO hbase_bulk VALUES ('idle$ms', 1, 'first')", "INSERT INTO hbase_bulk (k, n) VALUES ('idle$ms', 2)",
+	$skewed->do($_) for "INSERT INTO hbase_bulk VALUES ('idle$ms', 1, 'first')",
+		"INSERT INTO hbase_bulk (k, n) VALUES ('idle$ms', 2)",
 		"INSERT INTO hbase_through (k, s) VALUES ('idle$ms', 'last')";
 	is(row("idle$ms"), '(2,last)', '... also in a table that was idle');
 	$skewed->disconnect;
@@ -137,14 +157,18 @@ for ([ 'cf', 1, 'a load into an idle table takes a time that every clock has pas
 	my ($family, $is_earlier, $promise) = @$_;
 	my $idle = $t->table("idle$is_earlier");
 	$t->htool("create\t$idle\t$family");
-	$db->do("CREATE FOREIGN TABLE idle$is_earlier (k text OPTIONS (column ':key'), at timestamptz OPTIONS (column ':timestamp'), n int, m int) SERVER hbase
-		OPTIONS (table_name '$idle', family 'cf', write_mode 'bulk'); BEGIN; INSERT INTO idle$is_earlier (k, n) VALUES ('k', 1)");
+	$db->do("CREATE FOREIGN TABLE idle$is_earlier (k text OPTIONS (column ':key'),
+		at timestamptz OPTIONS (column ':timestamp'), n int, m int) SERVER hbase
+		OPTIONS (table_name '$idle', family 'cf', write_mode 'bulk');
+		BEGIN; INSERT INTO idle$is_earlier (k, n) VALUES ('k', 1)");
 	my $before = $db->selectrow_array('SELECT clock_timestamp()');
 	$db->do('COMMIT');
 	is($db->selectrow_array("SELECT at < '$before' FROM idle$is_earlier"), $is_earlier, $promise);
 }
-$db->do("INSERT INTO idle1 (k, at, m) VALUES ('mixed', date_trunc('milliseconds', clock_timestamp()), 1), ('mixed', NULL, 2)");
-is($db->selectrow_array("SELECT m FROM idle1 WHERE k = 'mixed'"), 2, "... or a row's own timestamp would prevail over a later row");
+$db->do("INSERT INTO idle1 (k, at, m) VALUES ('mixed', date_trunc('milliseconds', clock_timestamp()), 1),"
+	. " ('mixed', NULL, 2)");
+is($db->selectrow_array("SELECT m FROM idle1 WHERE k = 'mixed'"), 2,
+	"... or a row's own timestamp would prevail over a later row");
 
 $_->disconnect for $db, $reader, $early, values %writers;
 $t->finish;

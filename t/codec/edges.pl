@@ -61,8 +61,9 @@ sub declare
 {
 	my ($columns, $options, $prefix) = @_;
 	$prefix //= ++$tables;
-	$db->do("DROP FOREIGN TABLE IF EXISTS far; CREATE FOREIGN TABLE far ($columns) SERVER hbase OPTIONS (table_name '$table',"
-		. " family 'f', key_prefix '$prefix#', use_remote_estimate 'off', " . ($options // q{write_mode 'transaction'}) . ')');
+	$db->do("DROP FOREIGN TABLE IF EXISTS far; CREATE FOREIGN TABLE far ($columns)"
+		. " SERVER hbase OPTIONS (table_name '$table', family 'f', key_prefix '$prefix#', use_remote_estimate 'off', "
+		. ($options // q{write_mode 'transaction'}) . ')');
 	return;
 }
 
@@ -79,7 +80,8 @@ sub load
 	declare("k $type OPTIONS (column ':key', $options) $collation NOT NULL, n int OPTIONS ($number) NOT NULL,"
 		. " c $type OPTIONS ($options) $collation NOT NULL");
 	$db->do('DROP TABLE IF EXISTS near, offered; CREATE TEMP TABLE near (LIKE far); CREATE TEMP TABLE offered AS'
-		. " SELECT DISTINCT ON (v) v $collation AS v, n FROM (VALUES " . join(', ', map { "($_, " . $i++ . ')' } values_of($type))
+		. " SELECT DISTINCT ON (v) v $collation AS v, n FROM (VALUES "
+		. join(', ', map { "($_, " . $i++ . ')' } values_of($type))
 		. q{) AS listed (v, n) ORDER BY v, n; SELECT store('far')});
 	return;
 }
@@ -119,17 +121,22 @@ sub random_statement
 	my $values = pick(comparands($type));
 	my ($x, $y, $column, $op) = (pick(@{$values}), pick(@{$values}), pick(@columns), pick(@operators));
 	my $as = $x =~ s/.*:://sr;
-	my @conditions = (("$column $op $x") x 4, "$x $op $column", "$column BETWEEN $x AND $y", "$column NOT BETWEEN $x AND $y",
+	my @conditions = (("$column $op $x") x 4, "$x $op $column", "$column BETWEEN $x AND $y",
+		"$column NOT BETWEEN $x AND $y",
 		"$column IN ($x, $y)", "($column, n) $op ($x, 5)", "($column $op $x OR $column = $y)");
-	push @conditions, "$column = ANY (ARRAY[$x, $y])", "$column $op ANY (ARRAY[$x, $y])", "$column <> ALL (ARRAY[$x, $y])" if $as !~ /\[/;
+	push @conditions, "$column = ANY (ARRAY[$x, $y])",
+		"$column $op ANY (ARRAY[$x, $y])", "$column <> ALL (ARRAY[$x, $y])"
+		if $as !~ /\[/;
 	my $where = pick(@conditions);
 	my @forms = (
 		([ "SELECT n FROM {T} WHERE $where" ]) x 4,
 		[ "SELECT count(*) FROM {T} WHERE $where" ],
-		[ "SELECT array_agg(n) FROM (SELECT n FROM {T} WHERE $where ORDER BY k " . pick('ASC', 'DESC') . ' LIMIT 3) AS s' ],
+		[ "SELECT array_agg(n) FROM (SELECT n FROM {T} WHERE $where ORDER BY k " . pick('ASC', 'DESC')
+			. ' LIMIT 3) AS s' ],
 		[ "SELECT n FROM {T} WHERE $column $op \$1::$as", $x ],
 		[ "SELECT i, n FROM (VALUES (1, $x), (2, $y)) AS o (i, x) JOIN {T} ON $column = x" ],
-		[ "SELECT i, (SELECT array_agg(n ORDER BY n) FROM {T} WHERE $column $op x) FROM (VALUES (1, $x), (2, $y)) AS o (i, x)" ],
+		[ "SELECT i, (SELECT array_agg(n ORDER BY n) FROM {T} WHERE $column $op x)"
+			. " FROM (VALUES (1, $x), (2, $y)) AS o (i, x)" ],
 		[ "UPDATE {T} SET c = k WHERE $where RETURNING n" ],
 		[ "DELETE FROM {T} WHERE $where RETURNING n" ]);
 	return [ pick(@zones), @{ pick(@forms) } ];
@@ -153,7 +160,8 @@ sub has_end
 {
 	my ($layout) = @_;
 	return $layout->{type} !~ /\[|bytea|^numeric$/ if $layout->{encoding} eq 'phoenix';
-	return $layout->{encoding} =~ /ordered|postgres/ || ($layout->{encoding} =~ /binary/ && $layout->{type} !~ /numeric|text|char|bytea/);
+	return $layout->{encoding} =~ /ordered|postgres/
+		|| ($layout->{encoding} =~ /binary/ && $layout->{type} !~ /numeric|text|char|bytea/);
 }
 
 # ---- each type in each encoding ----
@@ -167,9 +175,11 @@ foreach my $layout (grep { "$_->{type} $_->{options}" =~ /$wanted/ } layouts())
 	load($layout, has_end($layout) && rand() < 0.5);
 	is(outcome($db, "SELECT v FROM offered WHERE ($layout->{stores}) <> (n IN (SELECT n FROM near))"), q{},
 		"$name stores what it can hold, and refuses the rest");
-	is(outcome($db, 'WITH stored AS MATERIALIZED (TABLE far) (TABLE stored EXCEPT ALL TABLE near) UNION ALL (TABLE near EXCEPT ALL TABLE stored)'),
+	is(outcome($db, 'WITH stored AS MATERIALIZED (TABLE far) (TABLE stored EXCEPT ALL TABLE near)'
+		. ' UNION ALL (TABLE near EXCEPT ALL TABLE stored)'),
 		q{}, '... reads it back');
-	my @statements = map { random_statement($type, qw(k c)) } 1 .. $comparisons / ($layout->{encoding} =~ $unordered ? 5 : 1);
+	my @statements = map { random_statement($type, qw(k c)) }
+		1 .. $comparisons / ($layout->{encoding} =~ $unordered ? 5 : 1);
 	push @statements, every_comparison($type) if $ENV{HTABLE_TEST_ALL};
 	none_of('... and compares it as a local table does', map { difference(@{$_}) } @statements);
 }
@@ -178,7 +188,8 @@ foreach my $layout (grep { "$_->{type} $_->{options}" =~ /$wanted/ } layouts())
 
 my $last = q{'294276-12-31 23:00+00'::timestamptz};
 my @certain = (
-	[ 'timestamp(3)', 'phoenix', 'UTC', q{< '294276-12-31'}, q{> '294276-12-30'}, q{BETWEEN '2000-01-01' AND date '5874897-12-31'} ],
+	[ 'timestamp(3)', 'phoenix', 'UTC', q{< '294276-12-31'}, q{> '294276-12-30'},
+		q{BETWEEN '2000-01-01' AND date '5874897-12-31'} ],
 	[ 'timestamptz', 'phoenix', 'UTC', "< $last", q{>= date '294247-01-11'}, q{= '294247-01-10 04:00:54.775808+00'} ],
 	[ 'date', 'phoenix', 'Pacific/Kiritimati', "> $last", ">= $last" ],
 	[ 'int8', 'binary', 'UTC', map { ("$_ 9007199254740992::real", "$_ -9223372036854775808::real") } @operators ],
@@ -189,7 +200,8 @@ foreach my $case (@certain)
 	my ($type, $encoding, $zone, @conditions) = @{$case};
 	load({ type => $type, encoding => $encoding, options => "encoding '$encoding'" }, 0);
 	none_of("$type in encoding $encoding: $conditions[0] and the like",
-		map { difference($zone, $_) } map { ("SELECT n FROM {T} WHERE c $_", "DELETE FROM {T} WHERE k $_ RETURNING n") } @conditions);
+		map { difference($zone, $_) }
+			map { ("SELECT n FROM {T} WHERE c $_", "DELETE FROM {T} WHERE k $_ RETURNING n") } @conditions);
 }
 
 # The planner makes keys of the values in the statistics.
@@ -197,7 +209,8 @@ foreach my $type (qw(int8_domain float4_domain timestamp_domain))
 {
 	load({ type => $type, encoding => 'phoenix', options => q{encoding 'phoenix'} }, 0);
 	$db->do('ANALYZE far');
-	none_of("a key of type $type is compared after ANALYZE", map { difference('UTC', "SELECT n FROM {T} WHERE k < $_") } values_of($type));
+	none_of("a key of type $type is compared after ANALYZE",
+		map { difference('UTC', "SELECT n FROM {T} WHERE k < $_") } values_of($type));
 }
 
 # ---- bytes that other programs have written ----
@@ -230,43 +243,54 @@ foreach my $case (foreign_bytes())
 }
 
 # A TIMESTAMP of the old form has the whole fraction of its second in the nanoseconds.
-declare(q{k int OPTIONS (column ':key'), c bytea OPTIONS (column 'f:c'), at timestamp OPTIONS (column 'f:c', encoding 'phoenix')});
+declare(q{k int OPTIONS (column ':key'), c bytea OPTIONS (column 'f:c'),}
+	. q{ at timestamp OPTIONS (column 'f:c', encoding 'phoenix')});
 $db->do(q{INSERT INTO far (k, c) VALUES (1, '\x80000000000001f41dcd6500'), (2, '\x80000000000000001dcd6500')});
-is(outcome($db, q{SELECT k FROM far WHERE at = '1970-01-01 00:00:00.5'}), '1; 2', 'a condition finds the timestamps of old versions of Phoenix');
+is(outcome($db, q{SELECT k FROM far WHERE at = '1970-01-01 00:00:00.5'}), '1; 2',
+	'a condition finds the timestamps of old versions of Phoenix');
 
 # ---- numbers with more digits than OrderedBytes keeps ----
 
 declare(q{k numeric OPTIONS (column ':key', encoding 'ordered'), c numeric OPTIONS (encoding 'ordered')});
-is(outcome($db, 'INSERT INTO far VALUES (1, repeat(\'9\', 131072)::numeric)'), 'SQLSTATE 22003', 'a number that would be rounded out of range is refused');
+is(outcome($db, 'INSERT INTO far VALUES (1, repeat(\'9\', 131072)::numeric)'), 'SQLSTATE 22003',
+	'a number that would be rounded out of range is refused');
 $db->do('INSERT INTO far VALUES (1e131071, 1e-16383), (-1e-16383, -1e131071), (1, 1 + 1e-30)');
-is(outcome($db, 'INSERT INTO far VALUES (2, 1 + 1e-31)'), 'SQLSTATE 22003', '... and so is any cell of more than 31 digits');
-is(outcome($db, 'SELECT count(*) FROM far WHERE (k, c) IN ((1e131071, 1e-16383), (-1e-16383, -1e131071), (1, 1 + 1e-30))'), 3,
-	'the ends of numeric are stored');
+is(outcome($db, 'INSERT INTO far VALUES (2, 1 + 1e-31)'), 'SQLSTATE 22003',
+	'... and so is any cell of more than 31 digits');
+is(outcome($db,
+	'SELECT count(*) FROM far WHERE (k, c) IN ((1e131071, 1e-16383), (-1e-16383, -1e131071), (1, 1 + 1e-30))'),
+	3, 'the ends of numeric are stored');
 
 # ---- the times of cells ----
 
-my @times = qw(0 1 9007199254740991 9007199254740992 9007199254740993 9224318015999999 9224318016000000 18014398509481985 9223372036854775806);
+my @times = qw(0 1 9007199254740991 9007199254740992 9007199254740993 9224318015999999 9224318016000000
+	18014398509481985 9223372036854775806);
 foreach my $shape (qw(row versions))
 {
 	my ($prefix, $options) = (++$tables, "shape '$shape', write_mode 'through'");
 	my $columns = q{k int OPTIONS (column ':key'), n int, c %s OPTIONS (column ':timestamp')};
 	declare(sprintf($columns, 'int8'), $options, $prefix);
-	is(outcome($db, "INSERT INTO far VALUES (0, 0, $_)"), 'SQLSTATE 22008', "no cell has the time $_") for qw(-1 9223372036854775807);
+	is(outcome($db, "INSERT INTO far VALUES (0, 0, $_)"), 'SQLSTATE 22008', "no cell has the time $_")
+		for qw(-1 9223372036854775807);
 	$db->do('INSERT INTO far VALUES ' . join ', ', map { "($_, $_, $times[$_])" } 0 .. $#times);
-	is(outcome($db, 'SELECT array_agg(c ORDER BY n) FROM far'), '{' . join(q{,}, @times) . '}', "shape $shape keeps all other times");
+	is(outcome($db, 'SELECT array_agg(c ORDER BY n) FROM far'), '{' . join(q{,}, @times) . '}',
+		"shape $shape keeps all other times");
 	foreach my $type (qw(int8 timestamptz))
 	{
 		declare(sprintf($columns, $type), $options, $prefix);
 		$db->do('DROP TABLE near; CREATE TEMP TABLE near AS TABLE far');
 		my @statements = grep { $_->[1] =~ /^SELECT/ } map { random_statement($type, 'c') } 1 .. 3 * $comparisons;
-		push @statements, map { [ 'UTC', "SELECT n FROM {T} WHERE c $_ 18014398509481984::real" ] } @operators if $type eq 'int8';
+		push @statements, map { [ 'UTC', "SELECT n FROM {T} WHERE c $_ 18014398509481984::real" ] } @operators
+			if $type eq 'int8';
 		none_of("... and compares them as $type", map { difference(@{$_}) } @statements);
 	}
 }
 
-declare(q{k int OPTIONS (column ':key'), n int, at int8 OPTIONS (column ':timestamp'), past int8 OPTIONS (column ':as_of')});
+declare(q{k int OPTIONS (column ':key'), n int, at int8 OPTIONS (column ':timestamp'),}
+	. q{ past int8 OPTIONS (column ':as_of')});
 $db->do('INSERT INTO far VALUES (1, 1, 0), (2, 2, 9223372036854775806)');
-is(join(q{|}, map { outcome($db, "SELECT n FROM far WHERE past = $_") } qw(-9223372036854775808 -1 0 9223372036854775805 9223372036854775806 9223372036854775807)),
+is(join(q{|}, map { outcome($db, "SELECT n FROM far WHERE past = $_") }
+	qw(-9223372036854775808 -1 0 9223372036854775805 9223372036854775806 9223372036854775807)),
 	'||1|1|1; 2|1; 2', 'a table is read as of the first and the last times');
 
 # No time is left above the last one, so a row cannot be written over it.
@@ -274,30 +298,38 @@ foreach my $mode (qw(through transaction))
 {
 	foreach my $shape (qw(row versions))
 	{
-		declare(q{k int OPTIONS (column ':key'), n int, at int8 OPTIONS (column ':timestamp')}, "shape '$shape', write_mode '$mode'");
+		declare(q{k int OPTIONS (column ':key'), n int, at int8 OPTIONS (column ':timestamp')},
+			"shape '$shape', write_mode '$mode'");
 		$db->do($_) for 'INSERT INTO far VALUES (1, 1, 9223372036854775806)', 'DELETE FROM far';
 		is(outcome($db, 'INSERT INTO far VALUES (1, 2)') . q{ } . outcome($db, 'SELECT n FROM far'), 'SQLSTATE 55000 ',
 			"a row that the last time would hide is refused in shape $shape and mode $mode");
 	}
 }
 
-foreach my $case ([ 'int8', 9223372036854775807 ], [ 'int8', 9223372036854775806 ], [ 'int8', 1000, 9223372036854775806 ],
+foreach my $case ([ 'int8', 9223372036854775807 ], [ 'int8', 9223372036854775806 ],
+	[ 'int8', 1000, 9223372036854775806 ],
 	[ 'interval', '2147483647 days 2562047788 hours' ], [ 'interval', '1 day -1 hour' ])
 {
 	my ($type, $ttl, $time) = @{$case};
-	declare("k int OPTIONS (column ':key'), n int, ttl $type OPTIONS (column ':ttl'), at int8 OPTIONS (column ':timestamp')");
-	is(outcome($db, "INSERT INTO far VALUES (1, 1, '$ttl', " . ($time // 'NULL') . ')') . q{ } . outcome($db, 'SELECT n FROM far'), '1 1',
+	declare("k int OPTIONS (column ':key'), n int, ttl $type OPTIONS (column ':ttl'),"
+		. " at int8 OPTIONS (column ':timestamp')");
+	is(outcome($db, "INSERT INTO far VALUES (1, 1, '$ttl', " . ($time // 'NULL') . ')') . q{ }
+		. outcome($db, 'SELECT n FROM far'), '1 1',
 		"a row with the TTL $ttl is there" . ($time ? ' at the last time' : q{}));
 }
 
-declare("k int OPTIONS (column ':key'), n int, ttl interval OPTIONS (column ':ttl'), at int8 OPTIONS (column ':timestamp')");
-$db->do($_) for 'INSERT INTO far VALUES (1, 1, NULL, 9223372036854775807 - 1798000000000)', "UPDATE far SET n = n + 1, ttl = '36500 days'";
+declare("k int OPTIONS (column ':key'), n int, ttl interval OPTIONS (column ':ttl'),"
+	. " at int8 OPTIONS (column ':timestamp')");
+$db->do($_) for 'INSERT INTO far VALUES (1, 1, NULL, 9223372036854775807 - 1798000000000)',
+	"UPDATE far SET n = n + 1, ttl = '36500 days'";
 is(outcome($db, 'SELECT n FROM far'), 2, 'an UPDATE with a TTL is there, also above a cell with a reversed timestamp');
 
 $db->do('CREATE TYPE note AS (words text, at timestamp)');
-declare("k int OPTIONS (column ':key', encoding 'binary'), v note OPTIONS (encoding 'text'), raw text OPTIONS (column 'v', encoding 'text')");
+declare("k int OPTIONS (column ':key', encoding 'binary'), v note OPTIONS (encoding 'text'),"
+	. " raw text OPTIONS (column 'v', encoding 'text')");
 $db->do("INSERT INTO far (k, raw) VALUES (1, ROW('call me now', '2020-01-01')::note), (2, '(later,now)')");
-is(outcome($db, 'SELECT (v).words FROM far WHERE k = 1'), 'call me now', 'a text field of a composite value may hold the word "now"');
+is(outcome($db, 'SELECT (v).words FROM far WHERE k = 1'), 'call me now',
+	'a text field of a composite value may hold the word "now"');
 is(outcome($db, 'SELECT v FROM far WHERE k = 2'), 'SQLSTATE 22007', '... and a timestamp may not');
 
 # ---- counters ----
@@ -306,7 +338,8 @@ my @counts = qw(-9223372036854775808 -9223372036854775807 -1 0 1 922337203685477
 foreach my $options (q{encoding 'binary'}, q{encoding 'phoenix'}, q{encoding 'phoenix', phoenix_type 'UNSIGNED_LONG'})
 {
 	my $unsigned = $options =~ /UNSIGNED/;
-	my @sums = map { my $start = $_; map { ([ $start, "+ ($_)" ], [ $start, "- ($_)" ]) } @counts } grep { !$unsigned || !/-/ } @counts;
+	my @sums = map { my $start = $_; map { ([ $start, "+ ($_)" ], [ $start, "- ($_)" ]) } @counts }
+		grep { !$unsigned || !/-/ } @counts;
 	my @wrong;
 	@sums = map { pick(@sums) } 1 .. $comparisons if !$ENV{HTABLE_TEST_ALL};
 	declare("k int OPTIONS (column ':key', encoding 'binary'), c int8 OPTIONS ($options)", q{write_mode 'through'});

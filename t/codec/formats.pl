@@ -15,7 +15,8 @@ my $t = HTableTest->begin('formats');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf");
-$db->do(q{LOAD 'htable_fdw'; SET client_min_messages = error; SET DateStyle = 'SQL, DMY'; SET TimeZone = 'America/Sao_Paulo';}
+$db->do(q{LOAD 'htable_fdw'; SET client_min_messages = error; SET DateStyle = 'SQL, DMY';}
+	. q{ SET TimeZone = 'America/Sao_Paulo';}
 	. q{CREATE TYPE mood AS ENUM ('sad', 'ok', 'glad'); CREATE DOMAIN birthday AS date});
 
 sub pick { return $_[ rand @_ ] }
@@ -32,7 +33,8 @@ sub declare
 {
 	my ($name, $columns) = @_;
 	return outcome($db, "DROP FOREIGN TABLE IF EXISTS $name; CREATE FOREIGN TABLE $name ($columns) SERVER hbase"
-		. " OPTIONS (table_name '$table', family 'cf', key_prefix '$prefix:', row_marker 'cf:_', write_mode 'transaction'); SELECT FROM $name LIMIT 0");
+		. " OPTIONS (table_name '$table', family 'cf', key_prefix '$prefix:', row_marker 'cf:_',"
+		. " write_mode 'transaction'); SELECT FROM $name LIMIT 0");
 }
 
 sub rows_sent { return join ',', explain_values(explain_text($db, $_[0], 'ANALYZE, VERBOSE'), 'HBase Rows') }
@@ -47,29 +49,38 @@ my $fine = '2024-01-01T00:00:00.0005Z';
 my $uuid = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 my $binary = q{encoding 'binary'};
 
-# Type, format with other options, whether it sorts, bytes of the first value, bad bytes, values, values that it cannot hold.
+# Type, format with other options, whether it sorts, bytes of the first value, bad bytes, values,
+# values that it cannot hold.
 my @cases = (
 	[ 'int', q{'canonical'}, 0, '7', [ qw(007 +7 -0 2147483648), ' 7', '' ], [ 7, 70, 0, -7, -2_147_483_648 ], [] ],
-	[ 'bigint', q{'canonical', encoding 'hive'}, 0, '7', ['18446744073709551623'], [qw(7 9223372036854775807 -9223372036854775808)], [] ],
+	[ 'bigint', q{'canonical', encoding 'hive'}, 0, '7', ['18446744073709551623'],
+		[qw(7 9223372036854775807 -9223372036854775808)], [] ],
 	[ 'int', q{'0000'}, 1, '0007', [qw(7 00007 -007 000G)], [ 7, 0, 70, 9999 ], [ -1, 10_000 ] ],
 	[ 'bigint', q{'00000000000000000000'}, 1, '0' x 19 . '7', [ '9' x 20 ], [qw(7 0 9223372036854775807)], [-1] ],
 	[ 'birthday', q{'canonical'}, 1, '2024-01-08', [qw(20240108 2024-1-8)], [ @days, @old ], ['infinity'] ],
-	[ 'date', q{'YYYYMMDD'}, 1, '20240108', [qw(20230229 00000101 20241301 ????????)], [ @days, @old ], [ '10000-01-01', '0001-01-01 BC' ] ],
+	[ 'date', q{'YYYYMMDD'}, 1, '20240108', [qw(20230229 00000101 20241301 ????????)], [ @days, @old ],
+		[ '10000-01-01', '0001-01-01 BC' ] ],
 	[ 'date', q{'DD.MM.YYYY'}, 0, '08.01.2024', ['08/01/2024'], [ @days, @old ], ['-infinity'] ],
 	[ 'date', q{'YYYYMM'}, 1, '202401', ['202400'], [qw(2024-01-01 2024-02-01 2023-12-01)], ['2024-01-08'] ],
 	[ 'date', q{'epoch_days', length '6'}, 1, '019730', ['19730'], [ @days, '1970-01-01' ], ['1969-12-31'] ],
 	[ 'date', qq{'epoch_days', $binary}, 1, '\000\000M\022', ['\177\377\377\377'], [ @days, @old ], ['infinity'] ],
 	[ 'date', q{'epoch_milliseconds'}, 1, '1704672000000', ['1704672000001'], \@days, ['infinity'] ],
-	[ 'time', qq{'epoch_milliseconds', $binary}, 1, '\000\000\003\350', [ '\377\377\377\377', '' ], \@times, ['00:00:00.0001'] ],
+	[ 'time', qq{'epoch_milliseconds', $binary}, 1, '\000\000\003\350', [ '\377\377\377\377', '' ], \@times,
+		['00:00:00.0001'] ],
 	[ 'time', q{'HH24MISS'}, 1, '000001', [qw(240001 000060)], \@times, ['00:00:00.5'] ],
 	[ 'time', q{'canonical'}, 0, '00:00:01', ['00:00:01.0'], [ @times, '10:00:00.25' ], [] ],
 	[ 'timestamptz', q{'epoch_milliseconds'}, 1, '1704067200000', ['01704067200000'], \@millis, [ $fine, 'infinity' ] ],
 	[ 'timestamp(0)', q{'epoch_milliseconds'}, 1, '1704067200000', ['1704067200001'], \@seconds, ['-infinity'] ],
-	[ 'timestamptz', qq{'epoch_seconds', $binary, length '4'}, 1, 'e\222\000\200', ['e'], [ @seconds, @before ], ['2040-01-01'] ],
-	[ 'timestamp', qq{'epoch_seconds', $binary, length '4', unsigned 'on', "order" 'desc'}, 1, '\232m\377\177', ['e'], \@seconds, [ $before[0] ] ],
-	[ 'timestamptz', q{'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'}, 1, '2024-01-01T00:00:00.000Z', [ $seconds[0] ], [ @millis, @before ], [$fine] ],
-	[ 'timestamp', q{'YYYYMMDDHH24MISSUS'}, 1, '20240101000000000000', ['20240101240000000000'], [ @millis, @before, $fine ], ['infinity'] ],
-	[ 'timestamptz', q{'canonical'}, 0, '2024-01-01 00:00:00+00', ['2024-01-01 00:00:00.50+00'], [ @millis, @before, $fine ], ['infinity'] ],
+	[ 'timestamptz', qq{'epoch_seconds', $binary, length '4'}, 1, 'e\222\000\200', ['e'], [ @seconds, @before ],
+		['2040-01-01'] ],
+	[ 'timestamp', qq{'epoch_seconds', $binary, length '4', unsigned 'on', "order" 'desc'}, 1, '\232m\377\177',
+		['e'], \@seconds, [ $before[0] ] ],
+	[ 'timestamptz', q{'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'}, 1, '2024-01-01T00:00:00.000Z', [ $seconds[0] ],
+		[ @millis, @before ], [$fine] ],
+	[ 'timestamp', q{'YYYYMMDDHH24MISSUS'}, 1, '20240101000000000000', ['20240101240000000000'],
+		[ @millis, @before, $fine ], ['infinity'] ],
+	[ 'timestamptz', q{'canonical'}, 0, '2024-01-01 00:00:00+00', ['2024-01-01 00:00:00.50+00'],
+		[ @millis, @before, $fine ], ['infinity'] ],
 	[ 'uuid', q{'canonical'}, 1, $uuid, [ uc $uuid, '0' x 32 ], [ $uuid, '0' x 32, '9' x 32, 'f' x 32 ], [] ],
 	[ 'numeric(5,2)', q{'canonical'}, 0, '7.00', [qw(7 7.001 -0.00)], [qw(7 6.5 0 -1 NaN)], [] ],
 	[ 'char(3)', q{'canonical'}, 0, 'a  ', [ 'a', 'a   ' ], [ 'a', 'abc', '' ], [] ],
@@ -81,10 +92,13 @@ my @cases = (
 sub other_operands
 {
 	my ($type) = @_;
-	return ([ cast('bigint', -1, 7, 10_000, 2**40) ], map { [ cast($_, qw(7 7.000 6.5 7.001 -0.5 1e30 NaN -Infinity)) ] } qw(numeric float8)) if $type =~ /^(?:int|bigint|numeric)/;
+	return ([ cast('bigint', -1, 7, 10_000, 2**40) ],
+		map { [ cast($_, qw(7 7.000 6.5 7.001 -0.5 1e30 NaN -Infinity)) ] } qw(numeric float8))
+		if $type =~ /^(?:int|bigint|numeric)/;
 	return [ cast('bpchar', 'a     ', 'abcd') ] if $type =~ /^char/;
 	return if $type !~ /date|day|stamp/;
-	return map { [ cast($_, @days, @old, @millis, $fine, qw(infinity -infinity 20000-01-01)) ] } qw(date timestamp timestamptz);
+	return map { [ cast($_, @days, @old, @millis, $fine, qw(infinity -infinity 20000-01-01)) ] }
+		qw(date timestamp timestamptz);
 }
 
 sub random_predicate
@@ -92,7 +106,8 @@ sub random_predicate
 	my ($column, $operands) = @_;
 	my ($x, $y) = map { pick(@$operands) } 1, 2;
 	my $op = pick(qw(= = < <= > >= <>));
-	return pick("$column $op $x", "$x $op $column", "$column IN ($x, $y)", "$column NOT IN ($x, $y)", "$column BETWEEN $x AND $y",
+	return pick("$column $op $x", "$x $op $column", "$column IN ($x, $y)", "$column NOT IN ($x, $y)",
+		"$column BETWEEN $x AND $y",
 		"$column $op ANY (ARRAY[$x, $y])", "($column, d) $op ($x, 'a')", "($column < $x OR $column = (SELECT $y))");
 }
 
@@ -106,13 +121,16 @@ sub differences
 		my ($x, $y) = map { pick(@$values) } 1, 2;
 		my $column = pick(qw(k k v), $x =~ /stamp/ ? ('k::date', "date_trunc('hour', k)") : ());
 		my $where = pick('', "d = 'a' AND ") . random_predicate($column, pick(@operands));
-		my $write = pick("UPDATE %s SET v = $y WHERE k = $x AND d = 'a'", "UPDATE %s SET v = $y WHERE $where", "DELETE FROM %s WHERE k = $x AND d = 'a'",
+		my $write = pick("UPDATE %s SET v = $y WHERE k = $x AND d = 'a'", "UPDATE %s SET v = $y WHERE $where",
+			"DELETE FROM %s WHERE k = $x AND d = 'a'",
 			"INSERT INTO %s (d, k, v) VALUES ('a', $x, $y) ON CONFLICT ($key) DO UPDATE SET v = excluded.v",
-			"MERGE INTO above_%s t USING (VALUES ('a', $x, $y)) s (d, k, v) ON " . join(' AND ', map { "t.$_ = s.$_" } split /, /, $key)
-				. ' WHEN MATCHED THEN UPDATE SET v = s.v WHEN NOT MATCHED THEN INSERT (d, k, v) VALUES (s.d, s.k, s.v)');
-		for my $sql ("SELECT d, k, v FROM %s WHERE $where", pick($write, $write, "SELECT DISTINCT k FROM %s WHERE $where",
-			"SELECT ARRAY(SELECT k FROM %s WHERE $where ORDER BY k " . pick(qw(ASC DESC)) . ' LIMIT 3)::text',
-			"SELECT k, v FROM (VALUES ($x), ($y)) s (x) JOIN %s ON k = x AND d = 'a'"))
+			"MERGE INTO above_%s t USING (VALUES ('a', $x, $y)) s (d, k, v) ON "
+				. join(' AND ', map { "t.$_ = s.$_" } split /, /, $key) . ' WHEN MATCHED THEN UPDATE SET v = s.v'
+				. ' WHEN NOT MATCHED THEN INSERT (d, k, v) VALUES (s.d, s.k, s.v)');
+		for my $sql ("SELECT d, k, v FROM %s WHERE $where",
+			pick($write, $write, "SELECT DISTINCT k FROM %s WHERE $where",
+				"SELECT ARRAY(SELECT k FROM %s WHERE $where ORDER BY k " . pick(qw(ASC DESC)) . ' LIMIT 3)::text',
+				"SELECT k, v FROM (VALUES ($x), ($y)) s (x) JOIN %s ON k = x AND d = 'a'"))
 		{
 			my ($got, $expected) = map { outcome($db, sprintf $sql, $_) } qw(typed twin);
 			push @wrong, "$sql: $got, not $expected" if $got ne $expected || $got =~ /SQLSTATE/;
@@ -134,13 +152,18 @@ for my $case (@cases)
 		my @ranges = $sorts ? ("k > $values[0]", "k <= $values[0]") : ();
 		$prefix++;
 		declare('typed', "$layouts{$key}, $v");
-		$db->do("DROP TABLE IF EXISTS twin; CREATE TABLE twin (LIKE typed, PRIMARY KEY ($key)); INSERT INTO twin (d, k, v) VALUES "
-			. join(', ', map { ("('a', $_, $_)", "('b', $_, NULL)") } @values) . ' ON CONFLICT DO NOTHING; INSERT INTO typed TABLE twin');
-		$db->do("DROP TABLE IF EXISTS above_$_; CREATE TABLE above_$_ (LIKE $_) PARTITION BY LIST (d); ALTER TABLE above_$_ ATTACH PARTITION $_ DEFAULT") for qw(typed twin);
+		$db->do("DROP TABLE IF EXISTS twin; CREATE TABLE twin (LIKE typed, PRIMARY KEY ($key));"
+			. " INSERT INTO twin (d, k, v) VALUES " . join(', ', map { ("('a', $_, $_)", "('b', $_, NULL)") } @values)
+			. ' ON CONFLICT DO NOTHING; INSERT INTO typed TABLE twin');
+		$db->do("DROP TABLE IF EXISTS above_$_; CREATE TABLE above_$_ (LIKE $_) PARTITION BY LIST (d);"
+			. " ALTER TABLE above_$_ ATTACH PARTITION $_ DEFAULT")
+			for qw(typed twin);
 		is_deeply([ map { rows_sent("SELECT * FROM typed WHERE $device $_") } "k = $values[0]", @ranges ],
-			[ map { outcome($db, "SELECT count(*) FROM twin WHERE $device $_") } "k = $values[0]", @ranges ], "$type $format ($key): only matching rows are sent");
+			[ map { outcome($db, "SELECT count(*) FROM twin WHERE $device $_") } "k = $values[0]", @ranges ],
+			"$type $format ($key): only matching rows are sent");
 		is(rows_sent("SELECT * FROM typed WHERE $device true ORDER BY k LIMIT 1"), 1, '... in their order') if $sorts;
-		is(differences($key, \@values, [ @values, cast($type, @$unfit) ], other_operands($type)), '', '... and results equal those of a local table');
+		is(differences($key, \@values, [ @values, cast($type, @$unfit) ], other_operands($type)), '',
+			'... and results equal those of a local table');
 	}
 	$prefix++;
 	declare('typed', "$k), $v");
@@ -148,30 +171,39 @@ for my $case (@cases)
 	$db->do("INSERT INTO typed VALUES ($values[0], $values[0])");
 	is(outcome($db, "SELECT k = '$bytes', v = k FROM raw"), '1,1', "... $good->[0] is written as $bytes");
 	like(outcome($db, "UPDATE typed SET v = '$_'"), qr/^SQLSTATE 2200[38]/, "... $_ is refused") for @$unfit;
-	like(outcome($db, "UPDATE raw SET v = '$_'; SELECT v FROM typed"), qr/^SQLSTATE 22(?:P0[23]|007)/, "... '$_' is a bad value") for @$bad;
+	like(outcome($db, "UPDATE raw SET v = '$_'; SELECT v FROM typed"),
+		qr/^SQLSTATE 22(?:P0[23]|007)/, "... '$_' is a bad value")
+		for @$bad;
 }
 
 $prefix++;
-declare('typed', q{k timestamp OPTIONS (column ':key', format 'epoch_seconds'), v timestamp OPTIONS (format 'epoch_seconds'), n int OPTIONS (format '000')});
+declare('typed', q{k timestamp OPTIONS (column ':key', format 'epoch_seconds'),}
+	. q{ v timestamp OPTIONS (format 'epoch_seconds'), n int OPTIONS (format '000')});
 declare('raw', q{k text OPTIONS (column ':key'), v text, n text});
-is(outcome($db, q{INSERT INTO typed VALUES ('1999-01-01')}), 'SQLSTATE 22008', 'a Unix time in a key has a fixed width');
-is(outcome($db, "INSERT INTO typed VALUES ('2024-01-01', '$before[0]', 7); TABLE raw"), '1704067200,-1,007', '... but not in a cell');
+is(outcome($db, q{INSERT INTO typed VALUES ('1999-01-01')}), 'SQLSTATE 22008',
+	'a Unix time in a key has a fixed width');
+is(outcome($db, "INSERT INTO typed VALUES ('2024-01-01', '$before[0]', 7); TABLE raw"), '1704067200,-1,007',
+	'... but not in a cell');
 is(outcome($db, 'ALTER TABLE typed ALTER n TYPE bigint; SELECT n FROM typed'), 7, 'ALTER TYPE keeps a format');
-like(outcome($db, "ALTER TABLE typed ALTER $_"), qr/^SQLSTATE (?:0A000|22023)/, "... or fails: $_") for 'n TYPE text', 'v TYPE date', 'v TYPE timestamptz';
+like(outcome($db, "ALTER TABLE typed ALTER $_"), qr/^SQLSTATE (?:0A000|22023)/, "... or fails: $_")
+	for 'n TYPE text', 'v TYPE date', 'v TYPE timestamptz';
 
 $prefix++;
 declare('by_n', q{n int OPTIONS (column ':key', format '0000'), k date OPTIONS (column ':key', format 'DDMMYYYY')});
 $prefix++;
 declare('typed', q{k date OPTIONS (column ':key', format 'YYYYMMDD'), n int});
-$db->do(q{INSERT INTO typed SELECT date '2024-01-01' + i, i FROM generate_series(1, 2000) i; INSERT INTO by_n SELECT n, k FROM typed});
+$db->do(q{INSERT INTO typed SELECT date '2024-01-01' + i, i FROM generate_series(1, 2000) i;}
+	. q{ INSERT INTO by_n SELECT n, k FROM typed});
 $db->do(q{ALTER FOREIGN TABLE typed OPTIONS (ADD indexes 'by_n'); ANALYZE typed, by_n});
 like(explain_text($db, 'SELECT k FROM typed WHERE n = 7'), qr/by_n/, 'an index may have other formats than its table');
 is(outcome($db, 'SELECT k FROM typed WHERE n = 7'), '08/01/2024', '... and finds the row');
 
 is(declare('refused', "v $_"), 'SQLSTATE 22023', "refused: $_") for
-	(map { "date OPTIONS (format '$_')" } '', 'YYYYDD', 'yyyy-MM-dd HH:mm', 'YYYYMMMM', 'YYYY"', 'HH24', '000', '-', '0' x 65),
-	(map { "$_ OPTIONS (format 'canonical')" } qw(text float8 numeric interval int[])), q{int OPTIONS (format 'epoch_days')},
-	q{time OPTIONS (format 'epoch_days')}, "int OPTIONS (format '00', $binary)", "date OPTIONS (format 'epoch_days', $binary, length '9')",
+	(map { "date OPTIONS (format '$_')" } '', 'YYYYDD', 'yyyy-MM-dd HH:mm', 'YYYYMMMM', 'YYYY"', 'HH24',
+		'000', '-', '0' x 65),
+	(map { "$_ OPTIONS (format 'canonical')" } qw(text float8 numeric interval int[])),
+	q{int OPTIONS (format 'epoch_days')}, q{time OPTIONS (format 'epoch_days')}, "int OPTIONS (format '00', $binary)",
+	"date OPTIONS (format 'epoch_days', $binary, length '9')",
 	q{jsonb OPTIONS (column 'cf:', format 'canonical')}, q{int OPTIONS (format '00', length '3')};
 
 $db->disconnect;

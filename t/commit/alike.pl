@@ -23,8 +23,9 @@ sub fill
 {
 	my ($db) = @_;
 	$db->do($_) for 'ROLLBACK', 'RESET ROLE', (map { "DELETE FROM $_" } qw(one two here p)),
-		"INSERT INTO one VALUES (1, 10, 'a'), (2, 20, 'b'), (3, 30, 'c')", "INSERT INTO two VALUES (2, 0, 'in the way')",
-		"INSERT INTO here VALUES (2, 0, 'in the way')", "INSERT INTO p VALUES (1, 1, 'x'), (101, 1, 'y'), (201, 1, 'z')";
+		"INSERT INTO one VALUES (1, 10, 'a'), (2, 20, 'b'), (3, 30, 'c')",
+		"INSERT INTO two VALUES (2, 0, 'in the way')", "INSERT INTO here VALUES (2, 0, 'in the way')",
+		"INSERT INTO p VALUES (1, 1, 'x'), (101, 1, 'y'), (201, 1, 'z')";
 }
 
 # Runs the statements in both schemas; a list of one is tried in a transaction block, too.
@@ -46,34 +47,45 @@ sub alike
 
 # ---- a statement that changes several tables, and fails in one of them ----
 
-alike('rows that are moved to where one of them is', 'WITH copied AS (INSERT INTO two SELECT * FROM one RETURNING id) DELETE FROM one USING copied WHERE one.id = copied.id');
+alike('rows that are moved to where one of them is', 'WITH copied AS (INSERT INTO two SELECT * FROM one'
+	. ' RETURNING id) DELETE FROM one USING copied WHERE one.id = copied.id');
 alike('rows that are removed first', 'WITH gone AS (DELETE FROM one RETURNING *) INSERT INTO two TABLE gone');
-alike('a deferred constraint of a local table', 'WITH gone AS (DELETE FROM one RETURNING *) INSERT INTO here TABLE gone');
-alike('an INSERT beside one that a deferred constraint refuses', "WITH new AS (INSERT INTO one VALUES (9, 9, 'new') RETURNING *) INSERT INTO here SELECT 2, n, s FROM new");
+alike('a deferred constraint of a local table',
+	'WITH gone AS (DELETE FROM one RETURNING *) INSERT INTO here TABLE gone');
+alike('an INSERT beside one that a deferred constraint refuses',
+	"WITH new AS (INSERT INTO one VALUES (9, 9, 'new') RETURNING *) INSERT INTO here SELECT 2, n, s FROM new");
 alike('two partitions, the second of which has the row', "INSERT INTO p VALUES (50, 0, 'new'), (101, 0, 'new')");
 alike('... and the first', "INSERT INTO p VALUES (101, 0, 'new'), (50, 0, 'new')");
 alike('an UPDATE that moves rows to a foreign partition', 'UPDATE p SET id = id - 100 WHERE id = 201');
 
 # ---- one command changes a row once ----
 
-alike('a row that is deleted and inserted by one statement', 'WITH gone AS (DELETE FROM one WHERE id = 1 RETURNING *) INSERT INTO one SELECT id, n + 1, s FROM gone');
-alike('... unless it is there', 'WITH gone AS (DELETE FROM one WHERE id = 1 RETURNING *) INSERT INTO one SELECT id, n + 1, s FROM gone ON CONFLICT DO NOTHING');
+alike('a row that is deleted and inserted by one statement',
+	'WITH gone AS (DELETE FROM one WHERE id = 1 RETURNING *) INSERT INTO one SELECT id, n + 1, s FROM gone');
+alike('... unless it is there', 'WITH gone AS (DELETE FROM one WHERE id = 1 RETURNING *) INSERT INTO one'
+	. ' SELECT id, n + 1, s FROM gone ON CONFLICT DO NOTHING');
 alike('an UPDATE beside a DELETE of the same row', 'WITH u AS (UPDATE one SET n = n + 1) DELETE FROM one WHERE id = 2');
-alike('an UPDATE of a row that the statement has updated', "WITH u AS (UPDATE one SET n = n + 1 WHERE id = 1 RETURNING *) UPDATE one SET s = 'z' FROM u WHERE one.id = u.id");
-alike('a DELETE of such a row', 'WITH u AS (UPDATE one SET n = n + 1 WHERE id = 1 RETURNING *) DELETE FROM one USING u WHERE one.id = u.id');
+alike('an UPDATE of a row that the statement has updated',
+	"WITH u AS (UPDATE one SET n = n + 1 WHERE id = 1 RETURNING *) UPDATE one SET s = 'z' FROM u WHERE one.id = u.id");
+alike('a DELETE of such a row',
+	'WITH u AS (UPDATE one SET n = n + 1 WHERE id = 1 RETURNING *) DELETE FROM one USING u WHERE one.id = u.id');
 alike('two DELETEs of one row', 'WITH d AS (DELETE FROM one WHERE id = 1) DELETE FROM one WHERE id = 1');
-alike('an INSERT of a row that the statement has inserted', "WITH i AS (INSERT INTO one VALUES (7, 70, 'g') RETURNING *) INSERT INTO one SELECT * FROM i");
-alike('... unless it is there', "WITH i AS (INSERT INTO one VALUES (7, 70, 'g') RETURNING *) INSERT INTO one SELECT * FROM i ON CONFLICT DO NOTHING");
+alike('an INSERT of a row that the statement has inserted',
+	"WITH i AS (INSERT INTO one VALUES (7, 70, 'g') RETURNING *) INSERT INTO one SELECT * FROM i");
+alike('... unless it is there', "WITH i AS (INSERT INTO one VALUES (7, 70, 'g') RETURNING *) INSERT INTO one"
+	. " SELECT * FROM i ON CONFLICT DO NOTHING");
 
 # ---- rules, triggers, functions ----
 
 for my $db (values %db)
 {
 	$db->do($_) for 'CREATE VIEW v AS SELECT * FROM one',
-		'CREATE RULE both_tables AS ON UPDATE TO v DO INSTEAD (UPDATE one SET n = NEW.n WHERE id = OLD.id; INSERT INTO two VALUES (OLD.id, 0, OLD.s))',
+		'CREATE RULE both_tables AS ON UPDATE TO v DO INSTEAD (UPDATE one SET n = NEW.n WHERE id = OLD.id;'
+			. ' INSERT INTO two VALUES (OLD.id, 0, OLD.s))',
 		q{CREATE FUNCTION replace_row() RETURNS trigger LANGUAGE plpgsql AS $$
 			BEGIN EXECUTE format('DELETE FROM %I WHERE id = $1', TG_TABLE_NAME) USING NEW.id; RETURN NEW; END $$},
-		'CREATE FUNCTION archive(one) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN INSERT INTO two VALUES ($1.id, $1.n, $1.s); RETURN true; END $$',
+		'CREATE FUNCTION archive(one) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN INSERT INTO two'
+			. ' VALUES ($1.id, $1.n, $1.s); RETURN true; END $$',
 		q{CREATE FUNCTION keep_trying() RETURNS text LANGUAGE plpgsql AS $$ BEGIN
 			INSERT INTO one VALUES (4, 4, 'd');
 			BEGIN INSERT INTO one VALUES (1, 0, 'again'); EXCEPTION WHEN unique_violation THEN RETURN 'is there'; END;
@@ -84,21 +96,26 @@ alike('... and the same where neither does', 'UPDATE v SET n = 0 WHERE id = 1');
 alike('a function that inserts while rows are deleted', 'DELETE FROM one WHERE archive(one)');
 alike('a function that catches an error', 'SELECT keep_trying()');
 $_->do('CREATE TRIGGER replace_row BEFORE INSERT ON two FOR EACH ROW EXECUTE FUNCTION replace_row()') for values %db;
-alike('a BEFORE INSERT trigger that deletes the row, so that INSERT replaces it', "INSERT INTO two VALUES (2, 2, 'new'), (3, 3, 'new')");
+alike('a BEFORE INSERT trigger that deletes the row, so that INSERT replaces it',
+	"INSERT INTO two VALUES (2, 2, 'new'), (3, 3, 'new')");
 $_->do('DROP TRIGGER replace_row ON two') for values %db;
 
 # ---- row security ----
 
 for my $db (values %db)
 {
-	$db->do($_) for 'GRANT ALL ON p TO tap_alike', 'ALTER TABLE p ENABLE ROW LEVEL SECURITY', 'CREATE POLICY own ON p USING (s = current_user)';
+	$db->do($_) for 'GRANT ALL ON p TO tap_alike', 'ALTER TABLE p ENABLE ROW LEVEL SECURITY',
+		'CREATE POLICY own ON p USING (s = current_user)';
 }
-for my $change ("INSERT INTO p VALUES (2, 0, 'tap_alike')", "INSERT INTO p VALUES (2, 0, 'other')", "INSERT INTO p VALUES (202, 0, 'other')")
+for my $change ("INSERT INTO p VALUES (2, 0, 'tap_alike')", "INSERT INTO p VALUES (2, 0, 'other')",
+	"INSERT INTO p VALUES (202, 0, 'other')")
 {
 	alike("with a policy: $change", 'SET ROLE tap_alike', $change);
 }
-alike('... and rows that an UPDATE moves', 'SET ROLE tap_alike', "INSERT INTO p VALUES (202, 0, 'tap_alike'), (203, 0, 'tap_alike')",
-	"UPDATE p SET id = 3, s = 'other' WHERE id = 202", 'UPDATE p SET id = 4 WHERE id = 203', "UPDATE p SET s = 'other' WHERE id = 4");
+alike('... and rows that an UPDATE moves', 'SET ROLE tap_alike',
+	"INSERT INTO p VALUES (202, 0, 'tap_alike'), (203, 0, 'tap_alike')",
+	"UPDATE p SET id = 3, s = 'other' WHERE id = 202", 'UPDATE p SET id = 4 WHERE id = 203',
+	"UPDATE p SET s = 'other' WHERE id = 4");
 
 # ---- parents and children ----
 
@@ -123,11 +140,13 @@ alike('... and when that is gone', 'SELECT count(*), max(n), min(id) FROM one');
 		fill($db);
 		for my $try (1, 2)
 		{
-			$db->do($_) for 'BEGIN ISOLATION LEVEL SERIALIZABLE', 'SELECT sum(v) FROM dots WHERE class = 1', 'INSERT INTO dots VALUES (2, 10)',
-				'UPDATE one SET n = n + 1 WHERE id = 1', "INSERT INTO two VALUES ($try, 1, 'new') ON CONFLICT DO NOTHING", 'DELETE FROM one WHERE id = 2';
+			$db->do($_) for 'BEGIN ISOLATION LEVEL SERIALIZABLE', 'SELECT sum(v) FROM dots WHERE class = 1',
+				'INSERT INTO dots VALUES (2, 10)', 'UPDATE one SET n = n + 1 WHERE id = 1',
+				"INSERT INTO two VALUES ($try, 1, 'new') ON CONFLICT DO NOTHING", 'DELETE FROM one WHERE id = 2';
 			if ($try == 1)
 			{
-				$other->do($_) for 'BEGIN ISOLATION LEVEL SERIALIZABLE', 'SELECT sum(v) FROM dots WHERE class = 2', 'INSERT INTO dots VALUES (1, 10)', 'COMMIT';
+				$other->do($_) for 'BEGIN ISOLATION LEVEL SERIALIZABLE', 'SELECT sum(v) FROM dots WHERE class = 2',
+					'INSERT INTO dots VALUES (1, 10)', 'COMMIT';
 			}
 			push @{ $seen{$schema} }, outcome($db, 'COMMIT'), look($db);
 		}

@@ -25,8 +25,8 @@ sub make
 	my ($name, $endpoint, @splits) = @_;
 	my $table = $t->table($name);
 	$t->htool(join("\t", 'create', $table, 'cf,VERSIONS=3', @splits), $endpoint ? "load\t$table\t" . ENDPOINT : ());
-	$db->do("CREATE FOREIGN TABLE $name (id text OPTIONS (column ':key') COLLATE \"C\", t text, n bigint OPTIONS (encoding 'binary'))"
-		. " SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')");
+	$db->do("CREATE FOREIGN TABLE $name (id text OPTIONS (column ':key') COLLATE \"C\", t text, n bigint"
+		. " OPTIONS (encoding 'binary')) SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')");
 	return $table;
 }
 
@@ -68,7 +68,8 @@ sub disturbed
 
 my ($ends, $values) = disturbed('one', $one);
 my $shown = join ', ', map { "$_: $ends->{$_}" } sort keys %$ends;
-is(join(',', grep { $_ ne 'ok' && $_ ne '40001' } keys %$ends), '', "transactions that another program disturbs write all or none ($shown)");
+is(join(',', grep { $_ ne 'ok' && $_ ne '40001' } keys %$ends), '',
+	"transactions that another program disturbs write all or none ($shown)");
 is_deeply($values, [ [ $ends->{ok} // 0 ] ], '... of 500 rows');
 
 # ---- more rows than are looked at together ----
@@ -131,12 +132,13 @@ sub watch
 sub open_accounts
 {
 	my ($name) = @_;
-	$db->do($_) for 'BEGIN', "DELETE FROM $name", "INSERT INTO $name SELECT 'a' || i, 'x', 100 FROM generate_series(0, $accounts - 1) i",
-		'COMMIT';
+	$db->do($_) for 'BEGIN', "DELETE FROM $name",
+		"INSERT INTO $name SELECT 'a' || i, 'x', 100 FROM generate_series(0, $accounts - 1) i", 'COMMIT';
 }
 
 open_accounts('one');
-is_deeply([ watch('one', transfer('one')) ], [ 0, 1000 ], 'while four sessions move money, who adds all up always gets the same');
+is_deeply([ watch('one', transfer('one')) ], [ 0, 1000 ],
+	'while four sessions move money, who adds all up always gets the same');
 
 # ---- regions that move, and an endpoint that goes ----
 

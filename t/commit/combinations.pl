@@ -36,19 +36,25 @@ for my $db ($near, $far)
 {
 	$db->do($_) for 'ALTER TABLE p3 ADD PRIMARY KEY (id)', 'CREATE TABLE seen (id int, n int, s text)',
 		'CREATE VIEW v AS SELECT * FROM one',
-		q{CREATE RULE both_tables AS ON UPDATE TO v DO INSTEAD (UPDATE one SET n = NEW.n WHERE id = OLD.id; UPDATE two SET s = 'rule' WHERE id = OLD.id)},
-		q{CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.s := left(NEW.s || 'm', 9); RETURN NEW; END $$},
-		q{CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO seen VALUES (NEW.id, NEW.n, NEW.s); RETURN NULL; END $$},
+		q{CREATE RULE both_tables AS ON UPDATE TO v DO INSTEAD (UPDATE one SET n = NEW.n WHERE id = OLD.id;}
+			. q{ UPDATE two SET s = 'rule' WHERE id = OLD.id)},
+		q{CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.s := left(NEW.s || 'm', 9);}
+			. q{ RETURN NEW; END $$},
+		q{CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO seen}
+			. q{ VALUES (NEW.id, NEW.n, NEW.s); RETURN NULL; END $$},
 		'CREATE TRIGGER mark BEFORE INSERT OR UPDATE ON two FOR EACH ROW EXECUTE FUNCTION mark()',
 		'CREATE TRIGGER tell AFTER INSERT OR UPDATE ON p2 FOR EACH ROW EXECUTE FUNCTION tell()',
 		q{CREATE FUNCTION try_insert(i int) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
 			INSERT INTO one VALUES (i, i, 'tried'); INSERT INTO two VALUES (i, i, 'tried'); RETURN 'both';
 			EXCEPTION WHEN unique_violation THEN UPDATE one SET n = n + 1 WHERE id = i; RETURN 'neither'; END $$},
-		q{CREATE FUNCTION walk(lowest int) RETURNS bigint LANGUAGE plpgsql AS $$ DECLARE r record; sum bigint := 0; BEGIN
+		q{CREATE FUNCTION walk(lowest int) RETURNS bigint LANGUAGE plpgsql AS $$
+			DECLARE r record; sum bigint := 0; BEGIN
 			FOR r IN SELECT * FROM one WHERE id >= lowest ORDER BY id LOOP
-				sum := sum + coalesce(r.n, 0); UPDATE one SET n = sum % 1000 WHERE id = r.id; DELETE FROM two WHERE id = r.id AND n > 900; END LOOP;
+				sum := sum + coalesce(r.n, 0); UPDATE one SET n = sum % 1000 WHERE id = r.id;
+				DELETE FROM two WHERE id = r.id AND n > 900; END LOOP;
 			RETURN sum; END $$},
-		'GRANT SELECT, INSERT, UPDATE, DELETE ON one, here, p, seen TO tap_judge', 'GRANT SELECT, UPDATE (n) ON two TO tap_judge',
+		'GRANT SELECT, INSERT, UPDATE, DELETE ON one, here, p, seen TO tap_judge',
+		'GRANT SELECT, UPDATE (n) ON two TO tap_judge',
 		'ALTER TABLE p ENABLE ROW LEVEL SECURITY', 'CREATE POLICY small ON p USING (n IS NULL OR n < 500)';
 }
 
@@ -66,28 +72,69 @@ sub where
 {
 	my ($table) = @_;
 	my $id = id($table);
-	return pick("id = $id", "id = $id", "id IN ($id, " . id($table) . ')', "id BETWEEN $id AND $id + 4", "n > " . rnd(1000), "s = 'a'", 's IS NULL',
-		"n % 2 = 0 AND id > $id", "id = $id OR n < 100", "id IN (SELECT id FROM here WHERE n > " . rnd(1000) . ')', 'true');
+	return pick("id = $id", "id = $id", "id IN ($id, " . id($table) . ')', "id BETWEEN $id AND $id + 4",
+		"n > " . rnd(1000), "s = 'a'", 's IS NULL', "n % 2 = 0 AND id > $id", "id = $id OR n < 100",
+		"id IN (SELECT id FROM here WHERE n > " . rnd(1000) . ')', 'true');
 }
 
 my @statements = (
-	sub { my $table = pick(@tables); return "INSERT INTO $table VALUES (" . join(', ', id($table), value(), text()) . ') RETURNING *' },
-	sub { my $table = pick(@tables); return "INSERT INTO $table VALUES " . join ', ', map { '(' . join(', ', id($table), value(), text()) . ')' } 1 .. 1 + rnd(3) },
-	sub { my $table = pick(qw(one two here)); return "INSERT INTO $table VALUES (" . join(', ', id($table), value(), text()) . ') ON CONFLICT DO NOTHING' },
-	sub { my $table = pick(@tables); return "UPDATE $table SET n = n + " . rnd(5) . ' WHERE ' . where($table) . pick('', ' RETURNING id, n') },
-	sub { my $table = pick(@tables); return "UPDATE $table SET s = " . text() . ', n = ' . value() . ' WHERE ' . where($table) . pick('', ' RETURNING *') },
-	sub { my $table = pick(@tables); return "UPDATE $table SET n = (SELECT max(n) FROM " . pick(@tables) . ') WHERE ' . where($table) },
+	sub {
+		my $table = pick(@tables);
+		return "INSERT INTO $table VALUES (" . join(', ', id($table), value(), text()) . ') RETURNING *';
+	},
+	sub {
+		my $table = pick(@tables);
+		return "INSERT INTO $table VALUES "
+			. join ', ', map { '(' . join(', ', id($table), value(), text()) . ')' } 1 .. 1 + rnd(3);
+	},
+	sub {
+		my $table = pick(qw(one two here));
+		return "INSERT INTO $table VALUES (" . join(', ', id($table), value(), text()) . ') ON CONFLICT DO NOTHING';
+	},
+	sub {
+		my $table = pick(@tables);
+		return "UPDATE $table SET n = n + " . rnd(5) . ' WHERE ' . where($table) . pick('', ' RETURNING id, n');
+	},
+	sub {
+		my $table = pick(@tables);
+		return "UPDATE $table SET s = " . text() . ', n = ' . value() . ' WHERE ' . where($table)
+			. pick('', ' RETURNING *');
+	},
+	sub {
+		my $table = pick(@tables);
+		return "UPDATE $table SET n = (SELECT max(n) FROM " . pick(@tables) . ') WHERE ' . where($table);
+	},
 	sub { my $table = pick(@tables); return "DELETE FROM $table WHERE " . where($table) . pick('', ' RETURNING *') },
-	sub { my ($to, $from) = (pick(qw(one two here)), pick(qw(one two here))); return "INSERT INTO $to SELECT id + " . rnd(3) . ", n, s FROM $from WHERE " . where($from) . pick('', ' ON CONFLICT DO NOTHING') },
-	sub { return 'WITH gone AS (DELETE FROM one WHERE ' . where('one') . ' RETURNING *) INSERT INTO ' . pick(qw(two here)) . ' TABLE gone' },
-	sub { return 'WITH u AS (UPDATE two SET n = n + 1 WHERE ' . where('two') . ' RETURNING *) UPDATE one SET s = u.s FROM u WHERE one.id = u.id' },
+	sub {
+		my ($to, $from) = (pick(qw(one two here)), pick(qw(one two here)));
+		return "INSERT INTO $to SELECT id + " . rnd(3) . ", n, s FROM $from WHERE " . where($from)
+			. pick('', ' ON CONFLICT DO NOTHING');
+	},
+	sub {
+		return 'WITH gone AS (DELETE FROM one WHERE ' . where('one') . ' RETURNING *) INSERT INTO ' . pick(qw(two here))
+			. ' TABLE gone';
+	},
+	sub {
+		return 'WITH u AS (UPDATE two SET n = n + 1 WHERE ' . where('two')
+			. ' RETURNING *) UPDATE one SET s = u.s FROM u WHERE one.id = u.id';
+	},
 	sub { return 'UPDATE v SET n = ' . rnd(1000) . ' WHERE id = ' . id('one') },
 	sub { return 'UPDATE p SET id = id - ' . pick(100, 200) . ' WHERE id = ' . (201 + rnd(8)) },
 	sub { return 'SELECT try_insert(' . id('one') . ')' },
 	sub { return 'SELECT walk(' . id('one') . ')' },
-	sub { my $table = pick(@tables); return "SELECT count(*), sum(n), min(s), max(id) FROM $table WHERE " . where($table) },
-	sub { return 'SELECT a.id, a.n, b.s FROM one AS a ' . pick('LEFT JOIN', 'JOIN', 'FULL JOIN') . ' ' . pick(qw(two here)) . ' AS b ON a.id = b.id' },
-	sub { my $table = pick(@tables); return "SELECT * FROM $table WHERE " . where($table) . ' ORDER BY id LIMIT 3 ' . pick('', 'FOR UPDATE', 'FOR SHARE') },
+	sub {
+		my $table = pick(@tables);
+		return "SELECT count(*), sum(n), min(s), max(id) FROM $table WHERE " . where($table);
+	},
+	sub {
+		return 'SELECT a.id, a.n, b.s FROM one AS a ' . pick('LEFT JOIN', 'JOIN', 'FULL JOIN') . ' '
+			. pick(qw(two here)) . ' AS b ON a.id = b.id';
+	},
+	sub {
+		my $table = pick(@tables);
+		return "SELECT * FROM $table WHERE " . where($table) . ' ORDER BY id LIMIT 3 '
+			. pick('', 'FOR UPDATE', 'FOR SHARE');
+	},
 );
 
 # ---- running ----
@@ -168,7 +215,8 @@ sub commit_unheard
 	$count{unheard}++ if $there =~ /SQLSTATE/;
 	$near->do('COMMIT');
 	my $after = look($near);
-	differs('a COMMIT without an answer', '40003, 08006, 57014 or done', $there) if $there !~ /^(?:SQLSTATE (?:40003|08006|08001|HV00N|57014)|-?\d+)$/;
+	differs('a COMMIT without an answer', '40003, 08006, 57014 or done', $there)
+		if $there !~ /^(?:SQLSTATE (?:40003|08006|08001|HV00N|57014)|-?\d+)$/;
 	# what was under way may still be written
 	my $last = '';
 	wait_for(10, sub { my $seen = $last; Time::HiRes::sleep(0.3); $last = look($far); return $seen eq $last });
@@ -188,7 +236,8 @@ sub transaction
 	@log = ();
 	both('SET ROLE tap_judge') if chance(0.2);
 	my $block = chance(0.7);
-	both('BEGIN ISOLATION LEVEL ' . pick('READ COMMITTED', 'READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE')) if $block;
+	both('BEGIN ISOLATION LEVEL ' . pick('READ COMMITTED', 'READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'))
+		if $block;
 	my $cursor = $block && chance(0.1);
 	both('DECLARE c CURSOR FOR SELECT * FROM ' . pick(qw(one two)) . ' ORDER BY id') if $cursor;
 	for (1 .. ($block ? 1 + rnd(6) : 1))

@@ -18,7 +18,8 @@ use constant ROWS => 5;
 use constant LIMIT_MS => 900;			# operation_timeout
 use constant HANG_MS => 3 * LIMIT_MS + 3000;
 
-# COMMIT repeats a write of an exclusive table with the same timestamps.  It first waits a second for the master, which the fake lacks.
+# COMMIT repeats a write of an exclusive table with the same timestamps.
+# It first waits a second for the master, which the fake lacks.
 use constant MOST_WRITES => $ENV{HTABLE_TEST_EXCLUSIVE} ? 2 : 1;
 use constant CANCEL_AFTER => $ENV{HTABLE_TEST_EXCLUSIVE} ? 1.5 : 0.5;
 
@@ -30,7 +31,8 @@ $db->do("CREATE FOREIGN TABLE exact (k text OPTIONS (column ':key') COLLATE \"C\
 	. " n bigint OPTIONS (encoding 'binary')) SERVER fake OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
 
 my %statements = (
-	INSERT => { sql => "INSERT INTO exact (k, q) SELECT 'r' || lpad(i::text, 4, '0'), 'new' FROM generate_series(0, " . (ROWS - 1) . ') AS i',
+	INSERT => { sql => "INSERT INTO exact (k, q) SELECT 'r' || lpad(i::text, 4, '0'), 'new' FROM generate_series(0, "
+		. (ROWS - 1) . ') AS i',
 		made => sub { $_[0][2] eq 'new' } },
 	UPDATE => { sql => "UPDATE exact SET q = 'new'", there => 1, made => sub { $_[0][2] eq 'new' } },
 	DELETE => { sql => 'DELETE FROM exact', there => 1, made => sub { $_[0][2] eq '-' && $_[0][1] == -1 } },
@@ -75,12 +77,14 @@ sub check
 		my @stored = values %{ { $liar->stored } };
 		my $there = grep { $statement->{made}->($_) } @stored;
 		my ($most) = sort { $b <=> $a } map { $_->[0] } @stored;
-		ok($got =~ /^(?:$expected)$/ && (!defined $made || $there == $made) && ($most // 0) <= MOST_WRITES && ($got ne '40003' || told($statement)),
+		ok($got =~ /^(?:$expected)$/ && (!defined $made || $there == $made) && ($most // 0) <= MOST_WRITES
+			&& ($got ne '40003' || told($statement)),
 			"$of, $name: $got; $there rows are so, written " . ($most // 0) . ' times at most') or diag($error);
 		$db->do('ROLLBACK');
 		$liar->store(ROWS, 1, $statement->{there} ? ROWS : 0);
 		my $after = outcome($statement);
-		ok($ms <= HANG_MS && $after eq 'ok', sprintf '... after %.0f ms, and the session goes on', $ms) or diag("$after " . ($db->errstr // ''));
+		ok($ms <= HANG_MS && $after eq 'ok', sprintf '... after %.0f ms, and the session goes on', $ms)
+			or diag("$after " . ($db->errstr // ''));
 	}
 }
 
@@ -98,7 +102,8 @@ check('no answer to what was done', 'ok', ROWS, $fault->('silence_applied', 1));
 check('a missing result', 'ok', ROWS, $fault->('missing', 1));
 check('cuts before anything, always', '40003', 0, $fault->('cut', -1));
 check('a final exception', 'HV000', 0, $fault->('exception', 1, 0, "$JAVA.DoNotRetryIOException", 'no'));
-check('a final exception of some rows', '40003', 3, $fault->('odd_exception', -1, 0, "$JAVA.DoNotRetryIOException", 'no'));
+check('a final exception of some rows', '40003', 3,
+	$fault->('odd_exception', -1, 0, "$JAVA.DoNotRetryIOException", 'no'));
 
 # ---- somebody loses patience ----
 
@@ -114,7 +119,8 @@ sub check_cancel
 	$other->do("SET statement_timeout = '60s'");
 	$other->do(<<"SQL", { pg_async => 1 });
 DO 'BEGIN
-  WHILE NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $db->{pg_pid} AND state = ''active'' AND query ILIKE ''commit%'') LOOP
+  WHILE NOT EXISTS (SELECT FROM pg_stat_activity
+    WHERE pid = $db->{pg_pid} AND state = ''active'' AND query ILIKE ''commit%'') LOOP
     PERFORM pg_sleep(0.01), pg_stat_clear_snapshot();
   END LOOP;
   PERFORM pg_sleep(@{[CANCEL_AFTER]});

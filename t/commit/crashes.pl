@@ -23,8 +23,10 @@ $t->make_server($pg->db, 'hbase', write_mode => 'transaction');
 for (@tables)
 {
 	$t->htool("create\t" . $t->table($_) . "\tcf\t5");
-	$pg->run(qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C", balance bigint NOT NULL) SERVER hbase}
-		. " OPTIONS (table_name '" . $t->table($_) . "', family 'cf')", "INSERT INTO $_ SELECT i - 1, 0 FROM generate_series(1, " . ACCOUNTS . ') i');
+	$pg->run(
+		qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C", balance bigint NOT NULL) SERVER hbase}
+			. " OPTIONS (table_name '" . $t->table($_) . "', family 'cf')",
+		"INSERT INTO $_ SELECT i - 1, 0 FROM generate_series(1, " . ACCOUNTS . ') i');
 }
 $pg->run('CREATE TABLE booked (amount int)');
 
@@ -43,9 +45,11 @@ sub transfer_until_cut
 	while (1)
 	{
 		my $amount = 1 + int rand 1_000_000;
-		my ($from, $to) = sort map { "$tables[rand 2] WHERE k = '" . ($_ + int rand ACCOUNTS / 2) . "'" } 0, ACCOUNTS / 2;
+		my ($from,
+			$to) = sort map { "$tables[rand 2] WHERE k = '" . ($_ + int rand ACCOUNTS / 2) . "'" } 0, ACCOUNTS / 2;
 		$db->do(join ';', 'UPDATE ' . $from =~ s/WHERE/SET balance = balance - $amount WHERE/r,
-			'UPDATE ' . $to =~ s/WHERE/SET balance = balance + $amount WHERE/r, $number % 2 ? "INSERT INTO booked VALUES ($amount)" : ());
+			'UPDATE ' . $to =~ s/WHERE/SET balance = balance + $amount WHERE/r,
+			$number % 2 ? "INSERT INTO booked VALUES ($amount)" : ());
 	}
 	return;
 }
@@ -66,7 +70,8 @@ my @ends = (
 	[ 'a fast stop', sub { $pg->stop('fast'); $pg->start } ],
 	[ 'kill -9 of the postmaster', sub { $pg->crash('postmaster') } ]);
 my $sum = 'SELECT sum(balance) FROM (TABLE checking UNION ALL TABLE savings) a';
-my $halves = 'SELECT count(*) FROM htable_incomplete_commits WHERE (SELECT count(DISTINCT outcome) FROM htable_commit_rows(id)) > 1';
+my $halves = 'SELECT count(*) FROM htable_incomplete_commits WHERE'
+	. ' (SELECT count(DISTINCT outcome) FROM htable_commit_rows(id)) > 1';
 my ($wrong_sums, $all_halves, @ids) = (0, 0);
 
 for my $round (1 .. $ENV{HTABLE_TEST_CRASHES} // 50)
@@ -74,8 +79,10 @@ for my $round (1 .. $ENV{HTABLE_TEST_CRASHES} // 50)
 	my ($name, $end) = @{ $ends[ $round % @ends ] };
 	my $booked = $pg->value('SELECT count(*) FROM booked');
 	my @writers = map { start_writer($_) } 1 .. SESSIONS;
-	eventually(sub { $pg->value("SELECT count(*) > $booked + 5 AND (SELECT count(*) FROM pg_stat_activity WHERE application_name = 'writer') = @{[SESSIONS]} FROM booked") })
-		or die "the writers do not run\n";
+	eventually(sub {
+		$pg->value("SELECT count(*) > $booked + 5 AND"
+			. " (SELECT count(*) FROM pg_stat_activity WHERE application_name = 'writer') = @{[SESSIONS]} FROM booked");
+	}) or die "the writers do not run\n";
 	sleep rand 0.1;
 	$end->();
 	waitpid $_, 0 for @writers;
@@ -88,10 +95,13 @@ for my $round (1 .. $ENV{HTABLE_TEST_CRASHES} // 50)
 	$all_halves += $found;
 	is($found > 0, $before != 0, "after $name, the view has a half transfer if and only if the sum is wrong");
 	$pg->run(@recipe);
-	is($pg->value($sum) . ' ' . $pg->value('SELECT count(*) FROM htable_incomplete_commits'), '0 0', '... and the recipe makes the sum right') or last;
+	is($pg->value($sum) . ' ' . $pg->value('SELECT count(*) FROM htable_incomplete_commits'),
+		'0 0', '... and the recipe makes the sum right')
+		or last;
 }
 my $log = $pg->logged;
-cmp_ok($wrong_sums, '>', 0, "$wrong_sums crashes changed the sum, by $all_halves half transfers among " . @ids . ' entries');
+cmp_ok($wrong_sums, '>', 0,
+	"$wrong_sums crashes changed the sum, by $all_halves half transfers among " . @ids . ' entries');
 is(scalar(grep { $log !~ /^40003 LOG:  commit $_ /m } @ids), 0, 'the log reports each entry with 40003');
 
 $t->finish;

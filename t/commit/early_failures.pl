@@ -1,4 +1,5 @@
-# early_failures.pl - whatever the client can know of a write that HBase will not take fails COMMIT before anything is written.
+# early_failures.pl - whatever the client can know of a write that HBase will not take fails COMMIT before
+# anything is written.
 use strict;
 use warnings;
 
@@ -15,8 +16,10 @@ my %table = map { $_ => $t->table($_) } qw(first second);
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
 my $large = q{repeat('x', 11000000)};
 $t->htool(map { "create\t$_\tcf" } values %table);
-$db->do("CREATE FOREIGN TABLE $_->[0] ($key, $_->[2]) SERVER hbase OPTIONS (table_name '$table{$_->[1]}', write_mode 'transaction', $_->[3])") for
-	[ qw(first first), 'v text', "family 'cf'" ],
+$db->do("CREATE FOREIGN TABLE $_->[0] ($key, $_->[2])"
+	. " SERVER hbase OPTIONS (table_name '$table{$_->[1]}', write_mode 'transaction', $_->[3])")
+	for
+		[ qw(first first), 'v text', "family 'cf'" ],
 	[ qw(second second), "v text, m jsonb OPTIONS (column 'cf:m*')", "family 'cf', row_marker 'cf:_'" ],
 	[ qw(upserted second), 'v text', "family 'cf', insert_mode 'upsert'" ],
 	[ qw(misspelled second), 'v text', "family 'fc', insert_mode 'upsert'" ],
@@ -36,9 +39,12 @@ sub after_first
 
 sub many { my ($into, $value) = @_; return "INSERT INTO $into SELECT i, $value FROM generate_series(10000, 22000) i" }
 
-like(after_first($_), qr/^54000 0,1 .*cell is larger.*key "\w+".* has 1100\d{4} bytes/s, 'a cell is too large in ' . s/\Q$large\E/.../r) for
-	"INSERT INTO second VALUES ('new', $large)", "UPDATE second SET v = $large", "UPDATE second SET m = jsonb_build_object('m1', $large)",
-	"INSERT INTO version VALUES ('new', 5, $large)", map { many($_, "CASE i WHEN 21000 THEN $large ELSE 'x' END") } qw(second upserted);
+like(after_first($_), qr/^54000 0,1 .*cell is larger.*key "\w+".* has 1100\d{4} bytes/s,
+	'a cell is too large in ' . s/\Q$large\E/.../r)
+	for
+		"INSERT INTO second VALUES ('new', $large)", "UPDATE second SET v = $large",
+	"UPDATE second SET m = jsonb_build_object('m1', $large)", "INSERT INTO version VALUES ('new', 5, $large)",
+	map { many($_, "CASE i WHEN 21000 THEN $large ELSE 'x' END") } qw(second upserted);
 like(after_first(many('misspelled', q{'x'})), qr/^HV005 0,1 /, 'a column family is missing');
 
 $t->htool("read-only\t$table{second}\ton");
@@ -48,10 +54,12 @@ like(after_first('SELECT FROM second FOR UPDATE'), qr/^ 1,1 /, '... but its rows
 $t->htool("read-only\t$table{second}\toff");
 $db->do('DELETE FROM first');
 
-like(after_first("INSERT INTO second VALUES ('new', $large); UPDATE second SET v = 'x'"), qr/^ 1,2 /, 'a large value that is replaced before COMMIT is no error');
+like(after_first("INSERT INTO second VALUES ('new', $large); UPDATE second SET v = 'x'"), qr/^ 1,2 /,
+	'a large value that is replaced before COMMIT is no error');
 
 my $calls = 'SELECT sum(rpcs) FROM htable_get_connections()';
-my @rpcs = map { my $before = outcome($db, $calls); $db->do($_); outcome($db, $calls) - $before } map { "UPDATE $_ SET v = v" } qw(first second), 'first SET v = v; UPDATE second';
+my @rpcs = map { my $before = outcome($db, $calls); $db->do($_); outcome($db, $calls) - $before }
+	map { "UPDATE $_ SET v = v" } qw(first second), 'first SET v = v; UPDATE second';
 cmp_ok($rpcs[2], '<=', $rpcs[0] + $rpcs[1] + 1, 'a session does not probe a table that it has just written');
 
 $db->disconnect;

@@ -1,4 +1,5 @@
-# exclusive.pl - COMMIT writes an exclusive table without conditions, and no writer of this server loses an update by that.
+# exclusive.pl - COMMIT writes an exclusive table without conditions,
+# and no writer of this server loses an update by that.
 use strict;
 use warnings;
 
@@ -26,7 +27,8 @@ HTableBulk::use_staging($db, 'hbase');
 $_->do(q{LOAD 'htable_fdw'}) for $db, $other;
 $gate->watch(qw(ExecService Multi Mutate Get Scan));
 
-$t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_exclusive_neighbor WITH (FORCE)', 'CREATE DATABASE tap_exclusive_neighbor TEMPLATE template0';
+$t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_exclusive_neighbor WITH (FORCE)',
+	'CREATE DATABASE tap_exclusive_neighbor TEMPLATE template0';
 my $neighbor = $t->connect(database => 'tap_exclusive_neighbor');
 $neighbor->do('CREATE EXTENSION htable_fdw');
 $t->make_server($neighbor, 'hbase');
@@ -34,8 +36,8 @@ $t->make_server($neighbor, 'hbase');
 sub declare
 {
 	my ($session, $name, $server, $options, $more) = @_;
-	return $session->do("DROP FOREIGN TABLE IF EXISTS $name; CREATE FOREIGN TABLE $name ($columns" . ($more // '') . ") SERVER $server"
-		. " OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', $options)");
+	return $session->do("DROP FOREIGN TABLE IF EXISTS $name; CREATE FOREIGN TABLE $name ($columns" . ($more // '')
+		. ") SERVER $server OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', $options)");
 }
 
 # In SQL, "@" stands for the prefix of a case's row keys.  Each case begins with the rows @a and @b.
@@ -77,7 +79,8 @@ sub result { my ($session) = @_; return sqlstate_of($session, sub { $session->pg
 sub waits_for
 {
 	my ($waiter, $holder) = @_;
-	return wait_for(30, sub { $watcher->selectrow_array("SELECT $holder->{pg_pid} = ANY (pg_blocking_pids($waiter->{pg_pid}))") });
+	return wait_for(30,
+		sub { $watcher->selectrow_array("SELECT $holder->{pg_pid} = ANY (pg_blocking_pids($waiter->{pg_pid}))") });
 }
 
 my $add = q{UPDATE t SET n = n + 1 WHERE k IN ('@a', '@b')};
@@ -89,8 +92,10 @@ my @statements = (
 	[ q{DELETE FROM t WHERE k LIKE '@%'}, '' ],
 	[ q{DELETE FROM t WHERE k LIKE '@%'; INSERT INTO t VALUES ('@a', 7)}, 'a,7,NULL' ],
 	[ q{UPDATE t SET k = '@z' WHERE k = '@a'}, 'b,1,old; z,1,old' ],
-	[ q{INSERT INTO t VALUES ('@a', 2), ('@c', 3) ON CONFLICT (k) DO UPDATE SET n = t.n + excluded.n}, 'a,3,old; b,1,old; c,3,NULL' ],
-	[ q{INSERT INTO t VALUES ('@a', 2), ('@c', 3) ON CONFLICT (k) DO UPDATE SET n = excluded.n, v = excluded.v}, 'a,2,NULL; b,1,old; c,3,NULL' ],
+	[ q{INSERT INTO t VALUES ('@a', 2), ('@c', 3) ON CONFLICT (k) DO UPDATE SET n = t.n + excluded.n},
+		'a,3,old; b,1,old; c,3,NULL' ],
+	[ q{INSERT INTO t VALUES ('@a', 2), ('@c', 3) ON CONFLICT (k) DO UPDATE SET n = excluded.n, v = excluded.v},
+		'a,2,NULL; b,1,old; c,3,NULL' ],
 	[ q{MERGE INTO parent p USING (VALUES ('@a'), ('@c')) s (k) ON p.k = s.k WHEN MATCHED THEN UPDATE SET n = p.n + 1
 		WHEN NOT MATCHED THEN INSERT VALUES (s.k, 9)}, 'a,2,old; b,1,old; c,9,NULL' ],
 	[ q{COPY parent (k) FROM PROGRAM 'echo @c; echo @d'}, 'a,1,old; b,1,old; c,NULL,NULL; d,NULL,NULL' ],
@@ -106,14 +111,18 @@ sub short { return substr $_[0] =~ s/\s+/ /gr, 0, 110 }
 for my $kind (qw(plain atomic))
 {
 	$table = $t->table($kind);
-	$t->htool("create\t$table\tcf,VERSIONS=10\tm", $kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
+	$t->htool("create\t$table\tcf,VERSIONS=10\tm",
+		$kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
 	$db->do('DROP TABLE IF EXISTS parent');
-	declare($db, @$_) for [ t => gated => $exclusive ], [ part => gated => $exclusive ], [ direct => hbase => $exclusive ], [ spelled => spelled => $exclusive ],
-		[ shared => hbase => "write_mode 'transaction'" ], [ through => hbase => "exclusive 'true'" ], [ loaded => hbase => "write_mode 'bulk'" ],
+	declare($db, @$_) for [ t => gated => $exclusive ], [ part => gated => $exclusive ],
+		[ direct => hbase => $exclusive ], [ spelled => spelled => $exclusive ],
+		[ shared => hbase => "write_mode 'transaction'" ], [ through => hbase => "exclusive 'true'" ],
+		[ loaded => hbase => "write_mode 'bulk'" ],
 		[ history => hbase => "$exclusive, shape 'versions'", q{, at bigint OPTIONS (column ':timestamp')} ];
 	declare($neighbor, shared => hbase => "write_mode 'transaction'");
 	begin_case();
-	run('CREATE TABLE parent (LIKE t) PARTITION BY RANGE (k); ALTER TABLE parent ATTACH PARTITION part FOR VALUES FROM (MINVALUE) TO (MAXVALUE)');
+	run('CREATE TABLE parent (LIKE t) PARTITION BY RANGE (k);'
+		. ' ALTER TABLE parent ATTACH PARTITION part FOR VALUES FROM (MINVALUE) TO (MAXVALUE)');
 	run($add);
 
 	# ---- what is sent ----
@@ -122,10 +131,12 @@ for my $kind (qw(plain atomic))
 	{
 		my ($sql, $wanted) = @$_;
 		begin_case();
-		like(join(' ', run($sql), rows()), qr/^ r+w \Q$wanted\E$/, "$kind table: no condition is sent for " . short($sql));
+		like(join(' ', run($sql), rows()), qr/^ r+w \Q$wanted\E$/,
+			"$kind table: no condition is sent for " . short($sql));
 		next if release_is_before('2.3');
 		begin_case();
-		like(join(' ', run("SET LOCAL htable_fdw.enable_exclusive = off; $sql"), rows()), qr/^ r+c \Q$wanted\E$/, '... and with the switch off it has the same result');
+		like(join(' ', run("SET LOCAL htable_fdw.enable_exclusive = off; $sql"), rows()), qr/^ r+c \Q$wanted\E$/,
+			'... and with the switch off it has the same result');
 	}
 	for (release_is_before('2.3') ? () : @single)
 	{
@@ -186,7 +197,8 @@ for ([ 'mode through', $other, q{UPDATE through SET n = n + 10 WHERE k = '@a'}, 
 	my ($name, $session, $sql, $wanted) = @$_;
 	my $waits;
 	begin_case();
-	is(run($add, sub { start($session, $sql); $waits = waits_for($session, $db); return }) . $waits, '1', "$name waits for a COMMIT between its lookup and its write");
+	is(run($add, sub { start($session, $sql); $waits = waits_for($session, $db); return }) . $waits,
+		'1', "$name waits for a COMMIT between its lookup and its write");
 	is(result($session) . ' ' . rows(), "$wanted; b,2,old", '... and no update is lost');
 }
 
@@ -201,14 +213,16 @@ begin_case();
 $watcher->do('SELECT pg_advisory_lock(1)');
 start($other, $long);
 waits_for($other, $watcher);
-like(messages_of($db, sql(q{SET LOCAL lock_timeout = 50; UPDATE direct SET n = 2 WHERE k = '@a'})), qr/lock timeout.*waiting for other writers of HBase table "$table"/s,
+like(messages_of($db, sql(q{SET LOCAL lock_timeout = 50; UPDATE direct SET n = 2 WHERE k = '@a'})),
+	qr/lock timeout.*waiting for other writers of HBase table "$table"/s,
 	'a COMMIT that waits for mode through obeys lock_timeout');
 start($db, q{UPDATE direct SET n = 3 WHERE k = '@a'});
 ok(waits_for($db, $other), '... and shows in pg_blocking_pids');
 start($neighbor, q{SET LOCAL htable_fdw.write_mode = through; UPDATE shared SET n = n * 2 WHERE k = '@a'});
 ok(waits_for($neighbor, $db), '... and later writers queue behind it');
 $watcher->do('SELECT pg_advisory_unlock(1)');
-is(join('', map { result($_) } $other, $db, $neighbor) . rows(), 'a,6,old; b,11,old', '... and all succeed in that order');
+is(join('', map { result($_) } $other, $db, $neighbor) . rows(), 'a,6,old; b,11,old',
+	'... and all succeed in that order');
 
 # Each session has the option on one of two tables, and changes them in another order.
 $table = $t->table('plain');
@@ -216,7 +230,8 @@ declare($db, @$_) for [ direct_2 => hbase => $exclusive ], [ shared_2 => hbase =
 $table = $t->table('atomic');
 begin_case();
 start($_->[0], "DO \$\$BEGIN FOR i IN 1 .. 100 LOOP INSERT INTO $_->[1] VALUES ('\@$_->[1]' || i), ('\@$_->[1]+' || i);"
-	. " INSERT INTO $_->[2] VALUES ('\@$_->[2]' || i); COMMIT; END LOOP; END\$\$") for [ $db, qw(direct shared_2) ], [ $other, qw(direct_2 shared) ];
+	. " INSERT INTO $_->[2] VALUES ('\@$_->[2]' || i); COMMIT; END LOOP; END\$\$")
+	for [ $db, qw(direct shared_2) ], [ $other, qw(direct_2 shared) ];
 is(result($db) . result($other), '', 'COMMITs with opposite table locks cause no deadlock');
 
 # ---- other programs, against which the declaration is false ----
@@ -231,7 +246,8 @@ begin_case();
 outside('@b', 9, $future);
 is(run($add) . rows(), 'a,2,old; b,10,old', 'COMMIT writes above its cell of the future');
 begin_case();
-is(run($add, sub { $other->do('SELECT pg_sleep(0.005)'); outside('@b', 9); return }) . rows(), 'a,2,old; b,9,old', 'its Put after the lookup counts as later');
+is(run($add, sub { $other->do('SELECT pg_sleep(0.005)'); outside('@b', 9); return }) . rows(), 'a,2,old; b,9,old',
+	'its Put after the lookup counts as later');
 
 # ---- obstacles ----
 
@@ -243,31 +259,36 @@ sub explained
 }
 
 is(explained('direct'), 'transaction, exclusive', 'EXPLAIN shows the option');
-like(explain_text($other, q{UPDATE direct SET n = 1 WHERE k = 'a'}, 'COSTS OFF'), qr/Write Mode: transaction, exclusive/, '... also of a direct UPDATE');
+like(explain_text($other, q{UPDATE direct SET n = 1 WHERE k = 'a'}, 'COSTS OFF'),
+	qr/Write Mode: transaction, exclusive/, '... also of a direct UPDATE');
 is(explained('shared'), 'transaction', '... and nothing without it');
 like(explained('through'), qr/^through: The write mode is not/, 'it needs mode transaction');
 like(explained('history'), qr/^transaction: .*shape "row"/, '... and shape row');
 
-for ([ q{INSERT INTO part_shared VALUES ('@c')}, 'without the option' ], [ q{INSERT INTO direct VALUES ('@c')}, 'through another foreign server' ])
+for ([ q{INSERT INTO part_shared VALUES ('@c')}, 'without the option' ],
+	[ q{INSERT INTO direct VALUES ('@c')}, 'through another foreign server' ])
 {
 	next if release_is_before('2.3');
 	declare($db, part_shared => gated => "write_mode 'transaction'");
 	begin_case();
-	like(join(' ', run("$add; $_->[0]")), qr/^ r+c$/, "a table that the transaction also writes $_->[1] gets conditions");
+	like(join(' ', run("$add; $_->[0]")), qr/^ r+c$/,
+		"a table that the transaction also writes $_->[1] gets conditions");
 }
 
 begin_case();
 run("BEGIN; $add");
 start($other, q{ALTER FOREIGN TABLE t OPTIONS (DROP exclusive)});
 waits_for($other, $db);
-like(join(' ', run('COMMIT'), result($other), rows()), qr/^ r+w  a,2,old; b,2,old$/, 'ALTER waits for the transactions that use the option');
+like(join(' ', run('COMMIT'), result($other), rows()), qr/^ r+w  a,2,old; b,2,old$/,
+	'ALTER waits for the transactions that use the option');
 like(join(' ', run($add)), qr/^ r+c$/, '... and later ones have conditions') if !release_is_before('2.3');
 
 $table = $t->table('ordered');
 $db->do(qq{SELECT htable_create_table('hbase', '$table', '{"cf": {"NEW_VERSION_BEHAVIOR": true}}')});
 declare($db, t => gated => $exclusive);
 declare($db, ordered => hbase => $exclusive);
-like(explained('ordered'), qr/^transaction: .*NEW_VERSION_BEHAVIOR/, 'a family with NEW_VERSION_BEHAVIOR is an obstacle');
+like(explained('ordered'), qr/^transaction: .*NEW_VERSION_BEHAVIOR/,
+	'a family with NEW_VERSION_BEHAVIOR is an obstacle');
 like(join(' ', run(q{INSERT INTO t VALUES ('@c'), ('@d')})), qr/^ r+c+$/, '... also for COMMIT');
 
 # ---- large transactions ----
@@ -278,19 +299,24 @@ for my $count (12_000, how_many('HTABLE_TEST_BEYOND_LOCKS', 0, 1) ? 200_001 : ()
 	$t->htool("create\t$table\tcf");
 	declare($db, @$_) for [ t => gated => $exclusive ], [ spelled => spelled => $exclusive ];
 	my ($has_waited, $conditions, $mode) = (0, 0);
-	my ($state) = $gate->run($db, "INSERT INTO t SELECT to_char(i, 'FM000000'), i, 'large' FROM generate_series(1, $count) i", sub {
-		return if $_[3] !~ /large/;
-		$conditions += $_[3] =~ /Comparator/;
-		return if $has_waited;
-		$mode = $watcher->selectrow_array("SELECT mode FROM pg_locks WHERE pid = $db->{pg_pid} AND locktype = 'advisory' AND objsubid = 9");
-		start($other, "INSERT INTO spelled VALUES (to_char($count, 'FM000000'), 0)");
-		$has_waited = waits_for($other, $db);
-		return 'answer';
-	});
-	is("$state$conditions $mode", $count > 200_000 ? '0 ExclusiveLock' : '0 ShareLock', "$count rows are written without conditions, despite a lost answer");
-	is(result($other) . ' ' . outcome($other, 'SELECT count(*), sum(n) FROM spelled'), "23505 $count," . $count * ($count + 1) / 2, '... and a writer of their last key waits');
+	my ($state) = $gate->run($db,
+		"INSERT INTO t SELECT to_char(i, 'FM000000'), i, 'large' FROM generate_series(1, $count) i", sub {
+			return if $_[3] !~ /large/;
+			$conditions += $_[3] =~ /Comparator/;
+			return if $has_waited;
+			$mode = $watcher->selectrow_array("SELECT mode FROM pg_locks"
+				. " WHERE pid = $db->{pg_pid} AND locktype = 'advisory' AND objsubid = 9");
+			start($other, "INSERT INTO spelled VALUES (to_char($count, 'FM000000'), 0)");
+			$has_waited = waits_for($other, $db);
+			return 'answer';
+		});
+	is("$state$conditions $mode", $count > 200_000 ? '0 ExclusiveLock' : '0 ShareLock',
+		"$count rows are written without conditions, despite a lost answer");
+	is(result($other) . ' ' . outcome($other, 'SELECT count(*), sum(n) FROM spelled'),
+		"23505 $count," . $count * ($count + 1) / 2, '... and a writer of their last key waits');
 	$other->do('UPDATE spelled SET n = n + 1');
-	is(outcome($other, 'DELETE FROM spelled') . ' ' . outcome($other, 'SELECT count(*) FROM spelled'), "$count 0", '... and a DELETE removes all their versions');
+	is(outcome($other, 'DELETE FROM spelled') . ' ' . outcome($other, 'SELECT count(*) FROM spelled'),
+		"$count 0", '... and a DELETE removes all their versions');
 }
 
 # The buffer counts rows that were rolled back until it spills, which happens here at COMMIT.
@@ -305,7 +331,8 @@ if (how_many('HTABLE_TEST_BEYOND_LOCKS', 0, 1))
 		$has_waited = waits_for($other, $db) // 0;
 		return;
 	});
-	is("$has_waited " . result($other), '1 23505', 'a COMMIT near the limit of row locks has either those or the whole table');
+	is("$has_waited " . result($other), '1 23505',
+		'a COMMIT near the limit of row locks has either those or the whole table');
 }
 
 $_->disconnect for $db, $other, $watcher, $neighbor;

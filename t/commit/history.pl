@@ -58,7 +58,8 @@ plan skip_all => 'the proxy cannot tell the calls of a secured HBase apart' if $
 
 my @KINDS = ('lost change', 'aborted change seen', 'half row', 'duplicate key', 'half transaction');
 
-my %transactions = (transaction => how_many('HTABLE_TEST_TRANSACTIONS', 600, 20_000), through => how_many('HTABLE_TEST_TRANSACTIONS', 400, 20_000),
+my %transactions = (transaction => how_many('HTABLE_TEST_TRANSACTIONS', 600, 20_000),
+	through => how_many('HTABLE_TEST_TRANSACTIONS', 400, 20_000),
 	exclusive => how_many('HTABLE_TEST_TRANSACTIONS', 600, 10_000));
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $loss = $ENV{HTABLE_TEST_LOSS} // 0.05;
@@ -70,14 +71,18 @@ my @modes = split /,/, $ENV{HTABLE_TEST_MODES} || 'transaction,through,exclusive
 # A workload runs its share of the mode's transactions, with the forms that match its pattern.
 # "events" must happen in it, besides its forms, and if it has any, so must lost calls.
 my %WORKLOADS = (
-	transaction => [ { name => 'transaction', share => 1, forms => qr/./, events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
-	exclusive => [ { name => 'exclusive', share => 1, forms => qr/./, events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
+	transaction => [ { name => 'transaction', share => 1, forms => qr/./,
+		events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
+	exclusive => [ { name => 'exclusive', share => 1, forms => qr/./,
+		events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
 	through => [
-		{ name => 'through', share => 0.8, forms => qr/^(?!blind_)/, events => [ '40001', '23505' ], races => [ grep { /$allowed_races/ } @RACES ] },
+		{ name => 'through', share => 0.8, forms => qr/^(?!blind_)/, events => [ '40001', '23505' ],
+			races => [ grep { /$allowed_races/ } @RACES ] },
 
 		# Any later timestamp hides a blind write, and a concurrent cell survives its NULL.  So these
 		# forms run only where the region server chooses all timestamps.
-		{ name => 'through, blind', share => 0.2, forms => qr/^(?:blind_|read_|java_update)/, events => [], without_nulls => 1 },
+		{ name => 'through, blind', share => 0.2, forms => qr/^(?:blind_|read_|java_update)/, events => [],
+			without_nulls => 1 },
 	],
 );
 
@@ -93,8 +98,10 @@ for my $mode (@modes)
 {
 	for my $workload (@{ $WORKLOADS{$mode} // BAIL_OUT("there is no write mode $mode") })
 	{
-		my ($sql, $java) = map { [ grep { /$pattern/ && /$workload->{forms}/ } @$_ ] } [ sql_forms($mode =~ s/exclusive/transaction/r) ], [ $mode eq 'exclusive' ? () : java_forms() ];
-		push @workloads, { %$workload, mode => $mode, sql_forms => $sql, java_forms => $java, map { $_ => {} } qw(outcomes happened anomalies unexpected) }
+		my ($sql, $java) = map { [ grep { /$pattern/ && /$workload->{forms}/ } @$_ ] }
+			[ sql_forms($mode =~ s/exclusive/transaction/r) ], [ $mode eq 'exclusive' ? () : java_forms() ];
+		push @workloads, { %$workload, mode => $mode, sql_forms => $sql, java_forms => $java,
+			map { $_ => {} } qw(outcomes happened anomalies unexpected) }
 			if any { !/^read_/ } @$sql;
 	}
 }
@@ -114,8 +121,8 @@ my $java = IPC::Open2::open2(my $from_java, my $to_java, 'java', '-Xmx256m', spl
 	'-cp', $ENV{HBASE_CLASSPATH}, 'HTool', 'rows');
 my %tables = map { $_ => $t->table($_) } qw(plain atomic);
 $t->htool_send((map { "create\t$_\tcf" } values %tables), "load\t$tables{atomic}\t" . ENDPOINT);
-my $pg = HTableSkewed->new(deadlock_timeout => '20ms', statement_timeout => '120s', session_preload_libraries => 'htable_fdw',
-	log_min_messages => 'fatal', log_min_error_statement => 'fatal');
+my $pg = HTableSkewed->new(deadlock_timeout => '20ms', statement_timeout => '120s',
+	session_preload_libraries => 'htable_fdw', log_min_messages => 'fatal', log_min_error_statement => 'fatal');
 test_checker();
 $t->htool_wait;
 
@@ -136,8 +143,10 @@ sub declare_tables
 	$t->make_server($db, 'hbase', hosts => $proxy->hosts, quorum => $quorum);
 	for my $name (sort keys %tables)
 	{
-		my $columns = q{(k text OPTIONS (column ':key') COLLATE "C", id text, g text, a text, b text, c text, n bigint OPTIONS (encoding 'binary'))};
-		$db->do("CREATE FOREIGN TABLE $_ $columns SERVER hbase OPTIONS (table_name '$tables{$name}', family 'cf', row_marker 'cf:_'$options)")
+		my $columns = q{(k text OPTIONS (column ':key') COLLATE "C", id text, g text, a text, b text,}
+			. q{ c text, n bigint OPTIONS (encoding 'binary'))};
+		$db->do("CREATE FOREIGN TABLE $_ $columns"
+			. " SERVER hbase OPTIONS (table_name '$tables{$name}', family 'cf', row_marker 'cf:_'$options)")
 			for $name, "${name}_part", "${name}_upsert";
 		$db->do("ALTER FOREIGN TABLE ${name}_upsert OPTIONS (insert_mode 'upsert')");
 		$db->do("CREATE TABLE ${name}_parent (LIKE $name) PARTITION BY RANGE (k)");
@@ -153,9 +162,11 @@ sub check_skew
 	my ($db, $skew) = @_;
 	my $now = 'SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)';
 	ask_java(plain => get => 'clock');
-	my ($before, $server, $after) = ($db->selectrow_array($now), ask_java(plain => clock => 'clock'), $db->selectrow_array($now));
+	my ($before, $server, $after) = ($db->selectrow_array($now), ask_java(plain => clock => 'clock'),
+		$db->selectrow_array($now));
 	my ($least, $most) = ($before - $server, $after - $server);
-	return ok($least <= $skew + 1 && $skew - 1 <= $most, "PostgreSQL's clock is $skew ms ahead (measured: $least to $most)");
+	return ok($least <= $skew + 1 && $skew - 1 <= $most,
+		"PostgreSQL's clock is $skew ms ahead (measured: $least to $most)");
 }
 
 # ---- a round ----
@@ -188,16 +199,19 @@ sub run_round
 	my ($mode, $sql_forms, $java_forms) = @$workload{qw(mode sql_forms java_forms)};
 	my @keys = map { sprintf '%04d%s', $round, chr(ord('a') + $_) } 0 .. KEYS - 1;
 	my $maker = sub {
-		HTableStatements->new(table => $table, keys => \@keys, number => $_[0], name => $round . chr(ord('A') + $_[0]), %$workload{without_nulls});
+		HTableStatements->new(table => $table, keys => \@keys, number => $_[0], name => $round . chr(ord('A') + $_[0]),
+			%$workload{without_nulls});
 	};
 	my $is_weak = $tests_one_cell && $table eq 'atomic' && $mode eq 'transaction';
 	my @sessions = $mode ne 'exclusive' ? ({ mode => $mode }) x SESSIONS
 		: (@{ $OTHER_WRITERS[ $workload->{rounds} % @OTHER_WRITERS ] }, (\%EXCLUSIVE_SESSION) x SESSIONS);
-	$pg->session->do(sprintf q{ALTER SERVER hbase OPTIONS (SET weak_write_check '%s')}, $is_weak ? 'on' : 'off') if $tests_one_cell;
+	$pg->session->do(sprintf q{ALTER SERVER hbase OPTIONS (SET weak_write_check '%s')}, $is_weak ? 'on' : 'off')
+		if $tests_one_cell;
 	my $seed_of = sub { ($seed * 7919 + $round * 10 + $_[0]) % 2**31 };
 
 	# Before HBase 2.3 a concurrent cell with a future timestamp survives a DELETE, unless row locks keep it out.
-	$sql_forms = [ 'read_key', grep { !/^(?:delete_|read_key)/ } @$sql_forms ] if $tests_one_cell && $mode eq 'through' && $skew > 0;
+	$sql_forms = [ 'read_key', grep { !/^(?:delete_|read_key)/ } @$sql_forms ]
+		if $tests_one_cell && $mode eq 'through' && $skew > 0;
 
 	# The sessions hold this pipe open, and the Java client works until they have all ended.
 	pipe my $ended, my $running or die "pipe: $!\n";
@@ -211,19 +225,23 @@ sub run_round
 	} 0 .. SESSIONS - 1;
 	close $running;
 	push @clients, in_background($seed_of->(9), sub {
-		run_java(sub { ask_java($table, @_) }, $maker->(9), $java_forms, $skew, sub { !IO::Select->new($ended)->can_read(0) });
+		run_java(sub { ask_java($table, @_) }, $maker->(9), $java_forms, $skew,
+			sub { !IO::Select->new($ended)->can_read(0) });
 	}) if !$is_weak && $mode ne 'exclusive';
 	my @history = map { $_->() } @clients;
-	return @history, map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1, 'transaction');
+	return @history,
+		map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1, 'transaction');
 }
 
 # ---- what has happened ----
 
-# If a single new row is lost while another spelling of "quorum" inserts its key, the request could still succeed after a DELETE.
+# If a single new row is lost while another spelling of "quorum" inserts its key,
+# the request could still succeed after a DELETE.
 sub is_contested_insert
 {
 	my ($transaction) = @_;
-	return keys %{ $transaction->{rows} } == 1 && $transaction->{message} =~ /The reason: could not commit .* due to concurrent update/
+	return keys %{ $transaction->{rows} } == 1
+		&& $transaction->{message} =~ /The reason: could not commit .* due to concurrent update/
 		&& any { $_->{do} =~ /^(?:insert|upsert)$/ } map { @{ $_->{steps} // [] } } @{ $transaction->{statements} };
 }
 
@@ -235,7 +253,8 @@ sub count
 	my $is_sql = $transaction->{who} ne 'Java';
 	if ($is_sql ? !$transaction->{is_extra} : $statements->[0]{steps})
 	{
-		my $kind = $workload->{mode} eq 'exclusive' ? $transaction->{database} // "shared, mode $transaction->{mode}," : 'SQL';
+		my $kind = $workload->{mode} eq 'exclusive' ? $transaction->{database} // "shared, mode $transaction->{mode},"
+			: 'SQL';
 		$outcomes->{ $is_sql ? $kind : 'Java' }{ $outcome . ($error ? " $error" : '') }++;
 		$happened->{ $error // 'ROLLBACK' }++ if $is_sql && $outcome ne 'committed';
 	}
@@ -259,7 +278,8 @@ sub too_rare
 {
 	my ($workload) = @_;
 	my @expected = map { @$_ } @$workload{ qw(sql_forms java_forms), $ENV{HTABLE_TEST_FORMS} ? () : 'events' };
-	return grep { ($workload->{happened}{$_} // 0) < ENOUGH } @expected, $loss && @{ $workload->{events} } ? ('lost request', 'lost answer') : ();
+	return grep { ($workload->{happened}{$_} // 0) < ENOUGH } @expected,
+		$loss && @{ $workload->{events} } ? ('lost request', 'lost answer') : ();
 }
 
 sub listed
@@ -334,7 +354,8 @@ note "seed $seed, $round rounds";
 for my $workload (@workloads)
 {
 	my ($name, $outcomes) = @$workload{qw(name outcomes)};
-	note "$name: ", sum0(values %{ $outcomes->{$_} }), " $_ transactions: ", listed($outcomes->{$_}) for sort keys %$outcomes;
+	note "$name: ", sum0(values %{ $outcomes->{$_} }), " $_ transactions: ", listed($outcomes->{$_})
+		for sort keys %$outcomes;
 	note "$name: how often each form took effect, and each failure happened: ", listed($workload->{happened});
 	diag "$name: rows with an anomaly that a known race explains: ", listed($workload->{raced}) if $workload->{raced};
 	for my $kind (@KINDS)
@@ -342,8 +363,10 @@ for my $workload (@workloads)
 		my @found = @{ $workload->{anomalies}{$kind} // [] };
 		is(scalar @found, 0, "$name: no $kind") or diag join "\n", @found[ 0 .. min($#found, SHOWN - 1) ];
 	}
-	is(join("\n", values %{ $workload->{unexpected} }), '', "$name: statements fail only by conflicts, deadlocks, duplicate keys and unknown outcomes");
-	is(join("\n\n", @{ $workload->{unknown} // [] }), '', "$name: a lost call leaves no outcome unknown") if $name eq 'exclusive';
+	is(join("\n", values %{ $workload->{unexpected} }), '',
+		"$name: statements fail only by conflicts, deadlocks, duplicate keys and unknown outcomes");
+	is(join("\n\n", @{ $workload->{unknown} // [] }), '', "$name: a lost call leaves no outcome unknown")
+		if $name eq 'exclusive';
 	is(join(', ', too_rare($workload)), '', "$name: each form has taken effect, and each kind of failure has happened");
 }
 

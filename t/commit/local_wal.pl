@@ -20,7 +20,8 @@ $t->make_server($pg->db, 'hbase');
 HTableBulk::use_staging($pg->db, 'hbase');
 $pg->run('CREATE SEQUENCE ids', map {
 	"CREATE FOREIGN TABLE by_$_ (id bigint OPTIONS (column ':key') DEFAULT nextval('ids'), n bigint) SERVER hbase"
-		. " OPTIONS (table_name '$table', family 'cf', encoding 'binary', write_mode '$_', insert_mode 'upsert', truncatable 'on')"
+		. " OPTIONS (table_name '$table', family 'cf', encoding 'binary', write_mode '$_', insert_mode 'upsert',"
+		. " truncatable 'on')"
 } @modes);
 
 sub is_ahead_after_crash
@@ -41,12 +42,14 @@ for my $mode (@modes)
 }
 
 my $loader = $pg->session;
-$loader->do('INSERT INTO by_through (n) SELECT i FROM generate_series(1, 30000) i WHERE i < 30000 OR pg_sleep(600) IS NULL', { pg_async => PG_ASYNC });
+$loader->do('INSERT INTO by_through (n) SELECT i FROM generate_series(1, 30000) i'
+	. ' WHERE i < 30000 OR pg_sleep(600) IS NULL', { pg_async => PG_ASYNC });
 ok(eventually(sub { $pg->value('SELECT count(*) > 1000 FROM by_through') }), 'a running statement has sent rows');
 is_ahead_after_crash('... and the sequence does not repeat their values');
 $loader->{InactiveDestroy} = 1;
 
-is($pg->refusal('SELECT pg_switch_wal(); INSERT INTO by_through VALUES (1, 1)'), 'no error', 'a write may find the WAL at the end of a page');
+is($pg->refusal('SELECT pg_switch_wal(); INSERT INTO by_through VALUES (1, 1)'), 'no error',
+	'a write may find the WAL at the end of a page');
 
 # ---- a synchronous standby that does not answer ----
 
@@ -56,16 +59,19 @@ $pg->start;
 $pg->run('CHECKPOINT');
 my $checksum = q{SELECT count(*) || ' ' || sum(n) FROM by_through};
 my $before = $pg->value($checksum);
-for my $sql ((map { "INSERT INTO by_$_ VALUES (-1, 1)" } @modes), 'UPDATE by_through SET n = n + 1 WHERE id = 1', 'TRUNCATE by_through',
-	"SELECT htable_drop_table('hbase', '$table', true)")
+for my $sql ((map { "INSERT INTO by_$_ VALUES (-1, 1)" } @modes), 'UPDATE by_through SET n = n + 1 WHERE id = 1',
+	'TRUNCATE by_through', "SELECT htable_drop_table('hbase', '$table', true)")
 {
 	my $db = $pg->session;
 	$db->do('SET client_min_messages = error; SET log_min_messages = error');
 	$db->do($sql, { pg_async => PG_ASYNC });
 	eventually(sub { $pg->value(q{SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'}) });
-	is(HTableTest::sqlstate_of($db, sub { $db->pg_result }) . $pg->value($checksum), "57014$before", "a cancel of the wait leaves HBase unchanged: $sql");
+	is(HTableTest::sqlstate_of($db, sub { $db->pg_result }) . $pg->value($checksum), "57014$before",
+		"a cancel of the wait leaves HBase unchanged: $sql");
 }
-is($pg->refusal("SET synchronous_commit = $_; INSERT INTO by_transaction VALUES (-1, 1)"), 'no error', "synchronous_commit = $_ does not wait") for qw(local off);
+is($pg->refusal("SET synchronous_commit = $_; INSERT INTO by_transaction VALUES (-1, 1)"),
+	'no error', "synchronous_commit = $_ does not wait")
+	for qw(local off);
 
 $t->finish;
 done_testing;

@@ -28,7 +28,8 @@ sub disturbed
 {
 	my ($sql, $beside, $most) = @_;
 	my ($hot, $cold, $attempts) = ('z' . ++$case . '.', "a$case.", 0);
-	$other->do("INSERT INTO seen (k, n, a, m) VALUES ('$hot', 1, 'old', '{\"m1\": \"old\"}'), ('$cold', 1, 'old', NULL)");
+	$other->do("INSERT INTO seen (k, n, a, m)"
+		. " VALUES ('$hot', 1, 'old', '{\"m1\": \"old\"}'), ('$cold', 1, 'old', NULL)");
 	my ($state) = $gate->run($db, $sql =~ s/@/$hot/gr =~ s/#/$cold/gr, sub {
 		return if index($_[3], $hot) < 0 || $_[3] !~ /Comparator|FirstKey/ || ++$attempts > ($most // $attempts);
 		$other->do($beside =~ s/@/$hot/gr);
@@ -37,19 +38,25 @@ sub disturbed
 	return ($state, $attempts, outcome($other, "SELECT n, a, b, m FROM seen WHERE k IN ('$hot', '$cold')"), $hot);
 }
 
-sub versions { my ($row, $column) = @_; return outcome($other, "SELECT $column FROM history WHERE k = '$row' AND $column IS NOT NULL") }
+sub versions
+{
+	my ($row, $column) = @_;
+	return outcome($other, "SELECT $column FROM history WHERE k = '$row' AND $column IS NOT NULL");
+}
 
 for my $kind (qw(plain atomic))
 {
 	my $table = $t->table($kind);
 	my $options = "table_name '$table', family 'cf'";
 	my $columns = "$key, n int, a text, b text, m jsonb OPTIONS (column 'cf:m*')";
-	$t->htool("create\t$table\tcf,VERSIONS=100\tm", $kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
+	$t->htool("create\t$table\tcf,VERSIONS=100\tm",
+		$kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
 	$db->do("CREATE FOREIGN TABLE $_->[0] ($_->[1]) SERVER $_->[2] OPTIONS ($options, $_->[3])") for
 		[ 't', "$columns, $time", 'gated', "row_marker 'cf:_', write_mode 'transaction'" ],
 		[ 'through', "$columns, $time", 'gated', "row_marker 'cf:_'" ],
 		[ 'seen', $columns, 'hbase', "row_marker 'cf:_'" ],
-		[ 'stream', "$key, $time, other text, m9 text, n int, a text", 'hbase', "row_marker 'cf:_', insert_mode 'upsert'" ],
+		[ 'stream', "$key, $time, other text, m9 text, n int, a text", 'hbase',
+			"row_marker 'cf:_', insert_mode 'upsert'" ],
 		[ 'history', "$key, $time, n int, a text, b text", 'hbase', "shape 'versions'" ];
 
 	my $neighbor = q{SELECT pg_sleep(0.002); INSERT INTO stream (k, other) VALUES ('@', random())};
@@ -57,7 +64,8 @@ for my $kind (qw(plain atomic))
 	for ([ q{UPDATE t SET n = n + 1 WHERE k = '@'}, 1, "2,old,NULL,$map" ],
 		[ q{UPDATE t SET a = 'new' WHERE k = '@' RETURNING at}, 1, "1,new,NULL,$map" ],
 		[ q{UPDATE t SET a = NULL WHERE k = '@'}, 1, "1,NULL,NULL,$map" ],
-		[ q{INSERT INTO t (k, a, b) VALUES ('@', 'new', NULL) ON CONFLICT (k) DO UPDATE SET a = EXCLUDED.a, b = EXCLUDED.b}, 1, "1,new,NULL,$map" ],
+		[ q{INSERT INTO t (k, a, b) VALUES ('@', 'new', NULL)}
+			. q{ ON CONFLICT (k) DO UPDATE SET a = EXCLUDED.a, b = EXCLUDED.b}, 1, "1,new,NULL,$map" ],
 		[ q{UPDATE t SET b = 'new' WHERE k = '@'}, 9, "1,old,new,$map" ],
 		[ q{UPDATE t SET b = 'new' WHERE k = '@' RETURNING at}, 9, "1,old,new,$map" ],
 		[ q{UPDATE t SET m = '{"m2": "new"}' WHERE k = '@'}, 9, '1,old,NULL,{"m2": "new"}' ],
@@ -67,8 +75,10 @@ for my $kind (qw(plain atomic))
 	{
 		my ($sql, $most_attempts, $row) = @$_;
 		my ($state, $attempts, $rows, $hot) = disturbed("$first; $sql", $neighbor);
-		is($state . $rows =~ s/\{\}/NULL/gr, join('; ', '0,old,NULL,NULL', $row // ()), "$kind table: a writer of another column does not fail $sql");
-		ok($attempts >= 1 && $attempts <= $most_attempts, "... which takes at most $most_attempts attempts") or diag $attempts;
+		is($state . $rows =~ s/\{\}/NULL/gr, join('; ', '0,old,NULL,NULL', $row // ()),
+			"$kind table: a writer of another column does not fail $sql");
+		ok($attempts >= 1 && $attempts <= $most_attempts, "... which takes at most $most_attempts attempts")
+			or diag $attempts;
 		is(versions($hot, 'b'), 'new', '... and stores its value once') if $sql =~ /SET b/;
 	}
 
@@ -81,19 +91,21 @@ for my $kind (qw(plain atomic))
 		like("$state $rows", qr/^4000[13] .*"m9": "theirs"/, "$kind table: a new column is never lost by $sql");
 		$other->do('DROP SEQUENCE attempt');
 	}
-	is((disturbed("$first; UPDATE t SET n = n + 1 WHERE k = '\@'", q{INSERT INTO stream (k, n) VALUES ('@', 7)}))[0], '40003',
-		"$kind table: a writer of a column that was read is still a conflict");
+	is((disturbed("$first; UPDATE t SET n = n + 1 WHERE k = '\@'", q{INSERT INTO stream (k, n) VALUES ('@', 7)}))[0],
+		'40003', "$kind table: a writer of a column that was read is still a conflict");
 
 	# The other statement has read the row at the same time, and its timestamp is the least that it can choose.
-	my $rival = q{INSERT INTO stream (k, at, n, a) SELECT k, max(at) + %d, 7, 'theirs' FROM history WHERE k = '@' GROUP BY k};
+	my $rival = q{INSERT INTO stream (k, at, n, a) SELECT k, max(at) + %d, 7, 'theirs' FROM history}
+		. q{ WHERE k = '@' GROUP BY k};
 	for my $set ('n = 5', "n = 5, a = 'mine'", "a = 'mine' WHERE k = '\@' RETURNING at --")
 	{
 		my ($state, $attempts, $rows, $hot) = disturbed("UPDATE through SET $set WHERE k = '\@'", sprintf $rival, 1);
-		like("$state $attempts $rows", $set =~ /n = / ? qr/^ [12] .*5,/ : qr/^ 1 /, "$kind table: a concurrent write neither fails nor delays SET $set") ;
+		like("$state $attempts $rows", $set =~ /n = / ? qr/^ [12] .*5,/ : qr/^ 1 /,
+			"$kind table: a concurrent write neither fails nor delays SET $set") ;
 		is(scalar(() = versions($hot, $set =~ /n = / ? 'n' : 'a') =~ /5|mine/g), 1, '... which stores its value once');
 	}
-	like(join(' ', disturbed(q{UPDATE through SET n = 5, a = 'mine' WHERE k = '@'}, sprintf($rival, 60_000), 1)), qr/^ 2 .*5,mine/,
-		"$kind table: a concurrent write that would hide an UPDATE still makes it try again");
+	like(join(' ', disturbed(q{UPDATE through SET n = 5, a = 'mine' WHERE k = '@'}, sprintf($rival, 60_000), 1)),
+		qr/^ 2 .*5,mine/, "$kind table: a concurrent write that would hide an UPDATE still makes it try again");
 	$db->do('DROP FOREIGN TABLE t, through, seen, stream, history');
 }
 

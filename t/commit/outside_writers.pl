@@ -35,9 +35,11 @@ sub old_rows
 for my $kind (qw(plain atomic))
 {
 	my $table = $t->table($kind);
-	$t->htool("create\t$table\tcf", $kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
+	$t->htool("create\t$table\tcf",
+		$kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
 	$db->do(qq{CREATE FOREIGN TABLE $_->[0] (k text OPTIONS (column ':key') COLLATE "C", a text, b text) SERVER $_->[1]
-		OPTIONS (table_name '$table', family 'cf', row_marker 'cf:z', write_mode 'transaction')}) for [qw(t gated)], [qw(seen hbase)];
+		OPTIONS (table_name '$table', family 'cf', row_marker 'cf:z', write_mode 'transaction')})
+		for [qw(t gated)], [qw(seen hbase)];
 
 	# COMMIT chooses a timestamp only for a recent row.  The write of an old one has no guard.
 	my @upserts = map { sprintf $upsert, $_ } $one, $two;
@@ -46,33 +48,41 @@ for my $kind (qw(plain atomic))
 	{
 		my ($state, $sql) = @{$form};
 		next if $state ne 'absent' && release_is_before('2.3');
-		my ($key, $writes) = ($state eq 'absent' ? 'k' . ++$case : old_rows($table, $state eq 'recent' ? $future - 1 : ()), 0);
+		my ($key, $writes) =
+			($state eq 'absent' ? 'k' . ++$case : old_rows($table, $state eq 'recent' ? $future - 1 : ()), 0);
 		my ($error) = $gate->run($db, $sql =~ s/@/$key/gr, sub {
-			$t->htool(map { put($table, $key, 'cf', $_, 'theirs', $future + 5) } 'b', $state eq 'absent' ? 'z' : ()) if $_[3] =~ /mine/ && !$writes++;
+			$t->htool(map { put($table, $key, 'cf', $_, 'theirs', $future + 5) } 'b', $state eq 'absent' ? 'z' : ())
+				if $_[3] =~ /mine/ && !$writes++;
 			return;
 		});
-		is($error . outcome($other, "SELECT a, b FROM seen WHERE k = '$key'") . " $writes", $state eq 'old' ? 'mine,theirs 1' : 'mine,mine 2',
-			"$kind table, $state row: a concurrent cell of the future " . ($state eq 'old' ? 'counts as later than' : 'does not hide') . " $sql");
+		is($error . outcome($other, "SELECT a, b FROM seen WHERE k = '$key'") . " $writes",
+			$state eq 'old' ? 'mine,theirs 1' : 'mine,mine 2',
+			"$kind table, $state row: a concurrent cell of the future "
+				. ($state eq 'old' ? 'counts as later than' : 'does not hide') . " $sql");
 	}
 
 	# Column A is the first of its row.
-	for my $sql (release_is_before('2.3') ? () : (sprintf($upsert, $one), map { "UPDATE t SET a = a || 'y' WHERE k $_" } q{= '@'}, q{IN ('@', '@+')}))
+	for my $sql (release_is_before('2.3') ? ()
+		: (sprintf($upsert, $one), map { "UPDATE t SET a = a || 'y' WHERE k $_" } q{= '@'}, q{IN ('@', '@+')}))
 	{
 		my $key = old_rows($table);
 		$t->htool(put($table, $key, 'cf', 'A', 'unrelated', $future));
 		my ($error) = $gate->run($db, $sql =~ s/@/$key/gr, sub { });
 		$t->htool(put($table, $key, 'cf', 'a', 'later', $future - 1));
-		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key'"), 'later', "$kind table: another column's timestamp is not taken by $sql");
+		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key'"), 'later',
+			"$kind table: another column's timestamp is not taken by $sql");
 	}
 
 	if ($kind eq 'atomic' && !release_is_before('2.4.5'))
 	{
 		my ($key, $writes) = (old_rows($table, $future - 1), 0);
 		my ($error) = $gate->run($db, "UPDATE t SET a = 'mine' WHERE k IN ('$key', '$key+')", sub {
-			$t->htool(put($table, $writes < 6 ? $key : "$key+", 'cf', 'a', 'theirs', $future + 5 * $writes)) if $_[3] =~ /mine/ && ++$writes <= 6;
+			$t->htool(put($table, $writes < 6 ? $key : "$key+", 'cf', 'a', 'theirs', $future + 5 * $writes))
+				if $_[3] =~ /mine/ && ++$writes <= 6;
 			return;
 		});
-		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key+'") . " $writes", 'mine 7', 'a row keeps its guard while its neighbor is changed');
+		is($error . outcome($other, "SELECT a FROM seen WHERE k = '$key+'") . " $writes", 'mine 7',
+			'a row keeps its guard while its neighbor is changed');
 	}
 
 	# The row is changed before COMMIT looks it up, and deleted before any second attempt arrives.

@@ -26,8 +26,8 @@ my %tables = (through => [ through => 'off' ], waiting => [ transaction => 'off'
 for my $name (sort keys %tables)
 {
 	$liar->server($db, "${name}_server", write_mode => $tables{$name}[0], weak_write_check => $tables{$name}[1]);
-	$db->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE \"C\", q text, n bigint OPTIONS (encoding 'binary'),"
-		. " z text) SERVER ${name}_server OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
+	$db->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE \"C\", q text, n bigint OPTIONS"
+		. " (encoding 'binary'), z text) SERVER ${name}_server OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
 }
 
 # Makes a release's number for the fake server, as 20207 of 2.2.7.
@@ -86,7 +86,8 @@ sub check
 	my ($release, $table, $sql, @expected) = @_;
 	$liar->store(2 * ROWS, 4, ROWS);
 	$liar->order('put', 'r0000', 'f:z', 'set');
-	is(join(' | ', outcome($sql =~ s/%/$table/r), written(), unconditional()), join(' | ', @expected, 0), "$release, $table: $sql");
+	is(join(' | ', outcome($sql =~ s/%/$table/r), written(), unconditional()), join(' | ', @expected, 0),
+		"$release, $table: $sql");
 }
 
 for my $release (qw(2.0.2 2.2.7 2.3.6 2.4.2 2.4.9 2.6.4))
@@ -105,15 +106,18 @@ for my $release (qw(2.0.2 2.2.7 2.3.6 2.4.2 2.4.9 2.6.4))
 
 restart('2.2.7');
 outcome($inexact[0][0] =~ s/%/waiting/r);
-like($db->errstr, qr/requires HBase 2\.3 or later.*2 cells.*weak_write_check/s, 'the refusal names the release, the reason and the option');
-is($db->selectrow_array("UPDATE through SET n = n - 7 WHERE k = 'r0001' RETURNING n"), -7, 'a counter returns the sum that was put');
+like($db->errstr, qr/requires HBase 2\.3 or later.*2 cells.*weak_write_check/s,
+	'the refusal names the release, the reason and the option');
+is($db->selectrow_array("UPDATE through SET n = n - 7 WHERE k = 'r0001' RETURNING n"), -7,
+	'a counter returns the sum that was put');
 
 $liar->order('put', 'r0002', 'f:q', '');
-is(outcome("UPDATE $_ SET z = q || 'x' WHERE k = 'r0002'"), 1, "$_: an empty cell is compared exactly") for qw(through waiting);
+is(outcome("UPDATE $_ SET z = q || 'x' WHERE k = 'r0002'"), 1, "$_: an empty cell is compared exactly")
+	for qw(through waiting);
 
 $liar->order('put', 'r0000', 'f:', 'nameless');
-$db->do("CREATE FOREIGN TABLE cells (k text OPTIONS (column ':key') COLLATE \"C\", q text OPTIONS (column ':qualifier') COLLATE \"C\")"
-	. " SERVER through_server OPTIONS (table_name 't', shape 'cells')");
+$db->do("CREATE FOREIGN TABLE cells (k text OPTIONS (column ':key') COLLATE \"C\", q text OPTIONS (column ':qualifier')"
+	. " COLLATE \"C\") SERVER through_server OPTIONS (table_name 't', shape 'cells')");
 is("@{ $db->selectcol_arrayref(q{SELECT q FROM cells WHERE k = 'r0000' AND q >= '_'}) }", '_ n q',
 	'a cell without a qualifier is tested again if the server lets it pass');
 
@@ -121,7 +125,8 @@ for my $release (qw(2.2.7 2.6.4))
 {
 	restart($release);
 	$liar->fault('no_processed', 1);
-	is(outcome("UPDATE waiting SET q = q || '!' WHERE k = 'r0001'"), '40003', "$release: COMMIT does not succeed if its condition gets no answer");
+	is(outcome("UPDATE waiting SET q = q || '!' WHERE k = 'r0001'"), '40003',
+		"$release: COMMIT does not succeed if its condition gets no answer");
 }
 
 # ---- probes ----
@@ -142,14 +147,16 @@ sub lacks
 {
 	@notices = ();
 	$db->do("SELECT * FROM htable_check_table('through')");
-	return join '; ', map { /NOTICE:  (.*before HBase.*)/ ? $1 =~ s/.*(servers|master).*(HBase.*)/$1 $2/r : () } @notices;
+	return join '; ',
+		map { /NOTICE:  (.*before HBase.*)/ ? $1 =~ s/.*(servers|master).*(HBase.*)/$1 $2/r : () } @notices;
 }
 
 restart('2.6.4');
 is(lacks(), '', 'htable_check_table finds nothing missing on 2.6');
 restart('2.2.7', '2.3.6');
 $liar->order('place', 1, 2);
-is(lacks(), 'servers HBase 2.3 (3 of 4 checked); servers HBase 2.4 (4 of 4 checked); master HBase 2.3', '... and tells what older servers lack');
+is(lacks(), 'servers HBase 2.3 (3 of 4 checked); servers HBase 2.4 (4 of 4 checked); master HBase 2.3',
+	'... and tells what older servers lack');
 
 # ---- a region moves between 2.2 and 2.6 during COMMIT ----
 
@@ -163,10 +170,12 @@ sub commit_while_moving
 	$liar->order('place', 1, 2, $writes, $other ? 'r0007' : ());
 	my $got = sqlstate_of($db, sub { $db->do('COMMIT') }) || 'ok';
 	my %stored = $liar->stored;
-	my @wrong = grep { $stored{$_}[0] > 1 || ($got eq 'ok' && $stored{$_}[2] !~ /^(old!|new|other)$/) } sort keys %stored;
+	my @wrong = grep { $stored{$_}[0] > 1 || ($got eq 'ok' && $stored{$_}[2] !~ /^(old!|new|other)$/) }
+		sort keys %stored;
 	my $overwritten = $other && $stored{r0007}[2] ne 'other';
 	ok(($got eq 'ok' || ($other && $got =~ /^4000[13]$/)) && !@wrong && !$overwritten && unconditional() == 0,
-		"from $first to $second before call $writes" . ($other ? ', and another program writes' : '') . ": $got") or diag(written());
+		"from $first to $second before call $writes" . ($other ? ', and another program writes' : '') . ": $got")
+		or diag(written());
 	return $got;
 }
 
@@ -184,27 +193,32 @@ for my $endpoint (0, 1)
 restart('2.6.4', '2.2.7');
 $db->do($_) for 'BEGIN', "UPDATE waiting SET q = q || n WHERE k = 'r0004'";
 $liar->order('place', 1, 2, 0);
-is(join(' ', outcome('COMMIT'), written()), '0A000 ', 'a row that needs a filter is refused when its region moves to 2.2');
+is(join(' ', outcome('COMMIT'), written()), '0A000 ',
+	'a row that needs a filter is refused when its region moves to 2.2');
 
 restart('2.6.4', '2.2.7');
 $liar->order('place', 1, 2);
-is(join(' ', outcome('UPDATE waiting SET q = q || n'), written()), '0A000 ', '... and COMMIT writes no row if one is there already');
+is(join(' ', outcome('UPDATE waiting SET q = q || n'), written()), '0A000 ',
+	'... and COMMIT writes no row if one is there already');
 
 for my $sql ($exact[2][0], $exact[5][0], $exact[6][0])
 {
 	restart('2.6.4', '2.2.7');
 	$liar->order('place', $sql =~ /r0004/ ? 1 : 0, 2, 0);
-	is(join(' ', outcome($sql =~ s/%/through/r), unconditional()), '1 0', "the region moves to 2.2 in mode through: $sql");
+	is(join(' ', outcome($sql =~ s/%/through/r), unconditional()), '1 0',
+		"the region moves to 2.2 in mode through: $sql");
 }
 
 # ---- HBase 1.x ----
 
 for my $release (qw(1.2.12 1.4.14))
 {
-	for my $sql ('SELECT * FROM through', "SELECT * FROM through WHERE k = 'r0001'", "INSERT INTO waiting VALUES ('r0008', 'new')")
+	for my $sql ('SELECT * FROM through', "SELECT * FROM through WHERE k = 'r0001'",
+		"INSERT INTO waiting VALUES ('r0008', 'new')")
 	{
 		restart($release);
-		ok(outcome($sql) eq '0A000' && $db->errstr =~ /HBase 1\.x is not supported/ && written() eq '', "$release is refused by name: $sql");
+		ok(outcome($sql) eq '0A000' && $db->errstr =~ /HBase 1\.x is not supported/ && written() eq '',
+			"$release is refused by name: $sql");
 	}
 }
 

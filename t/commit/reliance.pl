@@ -24,27 +24,34 @@ $db->do($_) for "CREATE FOREIGN TABLE t ($key, name text, n int, note text) SERV
 	"CREATE FOREIGN TABLE mapped ($key, name text, m jsonb OPTIONS (column 'attr:')) SERVER hbase OPTIONS ($options)",
 	"CREATE FOREIGN TABLE attrs ($key, p text, q text) SERVER hbase OPTIONS (table_name '$table', family 'attr')",
 	"CREATE FOREIGN TABLE ending ($key, name text, n int, note text) SERVER hbase OPTIONS ($options, row_ttl '3600')",
-	"CREATE FOREIGN TABLE cells ($key, f text OPTIONS (column ':family'), q text OPTIONS (column ':qualifier'), v text OPTIONS (column ':value'))"
-	. " SERVER hbase OPTIONS (table_name '$table', shape 'cells', max_versions '1')";
+	"CREATE FOREIGN TABLE cells ($key, f text OPTIONS (column ':family'), q text OPTIONS (column ':qualifier'),"
+	. " v text OPTIONS (column ':value')) SERVER hbase OPTIONS (table_name '$table', shape 'cells', max_versions '1')";
 
 # Each case has keys of its own, which begin with this.
 my $case = 0;
 sub prefix { return sprintf 'c%03d', $case }
 sub sql { my ($text) = @_; my $prefix = prefix(); return $text =~ s/@/$prefix/gr }
-sub cell { my ($row, $column, $value, $time) = @_; return put($table, prefix() . $row, split(/:/, $column), $value, $time) }
+
+sub cell
+{
+	my ($row, $column, $value, $time) = @_;
+	return put($table, prefix() . $row, split(/:/, $column), $value, $time);
+}
 
 # The cells of the case's rows, without markers.
 sub cells
 {
-	return $db->selectrow_array(sql(q{SELECT coalesce(string_agg(substr(k, 5) || '.' || q || '=' || v, ' ' ORDER BY k, f, q), '')}
-		. q{ FROM cells WHERE k LIKE '@%' AND q <> '_'}));
+	return $db->selectrow_array(
+		sql(q{SELECT coalesce(string_agg(substr(k, 5) || '.' || q || '=' || v, ' ' ORDER BY k, f, q), '')}
+			. q{ FROM cells WHERE k LIKE '@%' AND q <> '_'}));
 }
 
 # Row a has a name, which is the prefix, and an older version of n.
 sub new_case
 {
 	$case++;
-	$t->htool(cell('a', 'cf:n', 0, 1000), cell('a', 'cf:_', 'x'), cell('a', 'cf:name', prefix()), cell('a', 'cf:n', 1), cell('a', 'attr:p', 'p'));
+	$t->htool(cell('a', 'cf:n', 0, 1000), cell('a', 'cf:_', 'x'), cell('a', 'cf:name', prefix()), cell('a', 'cf:n', 1),
+		cell('a', 'attr:p', 'p'));
 	return;
 }
 
@@ -63,7 +70,8 @@ sub behind
 	my ($change, $statement) = @_;
 	$other->do(sql($_)) for 'BEGIN', $change;
 	$db->do(sql($statement), { pg_async => PG_ASYNC });
-	wait_for(10, sub { $other->selectrow_array("SELECT pg_backend_pid() = ANY (pg_blocking_pids($db->{pg_pid}))") }) or return 'did not wait';
+	wait_for(10, sub { $other->selectrow_array("SELECT pg_backend_pid() = ANY (pg_blocking_pids($db->{pg_pid}))") })
+		or return 'did not wait';
 	$other->do('COMMIT');
 	return (sqlstate_of($db, sub { $db->pg_result }) || 'ok') . ': ' . cells() =~ s/name=c\d+/name/r;
 }
@@ -78,28 +86,34 @@ for my $switches (qw(on off))
 
 	# ---- conditions that contradict each other ----
 
-	for my $update ("UPDATE t SET n = n + 1 WHERE k IN ($locked)", "UPDATE t SET n = t.n + 1 FROM ($locked) AS s WHERE t.k = s.k",
-		"WITH s AS ($locked) UPDATE t SET n = t.n + 1 FROM s WHERE t.k = s.k", "UPDATE t SET n = n + 1 WHERE name = '\@'")
+	for my $update ("UPDATE t SET n = n + 1 WHERE k IN ($locked)",
+		"UPDATE t SET n = t.n + 1 FROM ($locked) AS s WHERE t.k = s.k",
+		"WITH s AS ($locked) UPDATE t SET n = t.n + 1 FROM s WHERE t.k = s.k",
+		"UPDATE t SET n = n + 1 WHERE name = '\@'")
 	{
 		new_case();
-		like(behind($add, $update), qr/^(?:ok: a.p=p a.n=3|40001: a.p=p a.n=2) a.name$/, "shortcuts $switches: no addition is lost by $update");
+		like(behind($add, $update), qr/^(?:ok: a.p=p a.n=3|40001: a.p=p a.n=2) a.name$/,
+			"shortcuts $switches: no addition is lost by $update");
 	}
 	new_case();
 	$db->do(sql($_)) for 'BEGIN', "SELECT FROM t WHERE k = '\@a' FOR SHARE";
 	$t->htool(cell('a', 'cf:n', 5));
 	$db->do(sql("UPDATE t SET note = n WHERE k = '\@a'"));
 	$t->htool(cell('a', 'cf:n', 1));
-	$check->(outcome($db, 'COMMIT'), 'SQLSTATE 40001', 'a value that has come back does not hide that two reads differed');
+	$check->(outcome($db, 'COMMIT'), 'SQLSTATE 40001',
+		'a value that has come back does not hide that two reads differed');
 
 	new_case();
 	$check->(commit_after([ "UPDATE t SET n = 2 WHERE k = '\@a'", "UPDATE attrs SET q = 'q' WHERE k = '\@a'" ],
 			"delete\t$table\t" . prefix() . "a\tattr\t-\t-"),
 		'40001: a.n=1 a.name', 'a row must still be there for each foreign table that has changed it');
 
-	for my $update ("UPDATE t SET k = k WHERE name = '\@'", "UPDATE t SET k = k WHERE k = '\@a'", "UPDATE mapped SET m = m WHERE k = '\@a'")
+	for my $update ("UPDATE t SET k = k WHERE name = '\@'", "UPDATE t SET k = k WHERE k = '\@a'",
+		"UPDATE mapped SET m = m WHERE k = '\@a'")
 	{
 		new_case();
-		$check->(commit_after([$update], "delete\t$table\t" . prefix() . "a\t-\t-\t-"), '40001: ', "$update changes nothing, but relies on the row");
+		$check->(commit_after([$update], "delete\t$table\t" . prefix() . "a\t-\t-\t-"), '40001: ',
+			"$update changes nothing, but relies on the row");
 	}
 
 	# ---- a new row key ----
@@ -110,20 +124,27 @@ for my $switches (qw(on off))
 		new_case();
 		$check->(commit_after(\@move), 'ok: b.p=p b.n=1 b.name', "a row moves, found by $where");
 		new_case();
-		$check->(commit_after(\@move, cell('a', 'cf:n', 2)), '40001: a.p=p a.n=2 a.name', '... but not with a cell that has changed');
+		$check->(commit_after(\@move, cell('a', 'cf:n', 2)), '40001: a.p=p a.n=2 a.name',
+			'... but not with a cell that has changed');
 		new_case();
-		$check->(commit_after(\@move, cell('a', 'cf:note', 'x')), '40001: a.p=p a.n=1 a.name a.note=x', '... without one that has come');
+		$check->(commit_after(\@move, cell('a', 'cf:note', 'x')), '40001: a.p=p a.n=1 a.name a.note=x',
+			'... without one that has come');
 		new_case();
-		$check->(commit_after(\@move, cell('a', 'unseen:u', 'x')), '40001: a.p=p a.n=1 a.name a.u=x', '... in whichever family');
+		$check->(commit_after(\@move, cell('a', 'unseen:u', 'x')), '40001: a.p=p a.n=1 a.name a.u=x',
+			'... in whichever family');
 		new_case();
-		$check->(commit_after(\@move, cell('b', 'cf:note', 'x')), '40001: a.p=p a.n=1 a.name b.note=x', '... or over a row that has come');
+		$check->(commit_after(\@move, cell('b', 'cf:note', 'x')), '40001: a.p=p a.n=1 a.name b.note=x',
+			'... or over a row that has come');
 	}
 	new_case();
-	$check->(behind($add, "UPDATE t SET k = '\@b' WHERE name = '\@'"), 'ok: b.p=p b.n=2 b.name', 'a row moves with the change that it has waited for');
+	$check->(behind($add, "UPDATE t SET k = '\@b' WHERE name = '\@'"), 'ok: b.p=p b.n=2 b.name',
+		'a row moves with the change that it has waited for');
 	new_case();
-	$check->(behind($add, "UPDATE t SET k = '\@b', note = n WHERE name = '\@'"), '40001: a.p=p a.n=2 a.name', '... unless it has read the old value');
+	$check->(behind($add, "UPDATE t SET k = '\@b', note = n WHERE name = '\@'"), '40001: a.p=p a.n=2 a.name',
+		'... unless it has read the old value');
 	new_case();
-	$check->(commit_after([ "INSERT INTO t (k, n) VALUES ('\@b', 9)", 'COMMIT', 'BEGIN', "DELETE FROM t WHERE k = '\@b'", "UPDATE t SET k = '\@b' WHERE k = '\@a'" ]),
+	$check->(commit_after([ "INSERT INTO t (k, n) VALUES ('\@b', 9)", 'COMMIT', 'BEGIN',
+		"DELETE FROM t WHERE k = '\@b'", "UPDATE t SET k = '\@b' WHERE k = '\@a'" ]),
 		'ok: b.p=p b.n=1 b.name', 'a row takes the key of one that its transaction has deleted');
 
 	# ---- DELETE ----
@@ -133,22 +154,25 @@ for my $switches (qw(on off))
 		for my $column (qw(cf:n cf:note))
 		{
 			new_case();
-			$check->(commit_after([ "DELETE FROM t WHERE $where" ], cell('a', $column, 7)), 'ok: a.p=p', "DELETE WHERE $where also removes a new $column");
+			$check->(commit_after([ "DELETE FROM t WHERE $where" ], cell('a', $column, 7)), 'ok: a.p=p',
+				"DELETE WHERE $where also removes a new $column");
 		}
 	}
 	new_case();
-	$check->(behind("UPDATE t SET note = 'x' WHERE k = '\@a'", "DELETE FROM t WHERE name = '\@'"), 'ok: a.p=p', '... and what it has waited for');
+	$check->(behind("UPDATE t SET note = 'x' WHERE k = '\@a'", "DELETE FROM t WHERE name = '\@'"), 'ok: a.p=p',
+		'... and what it has waited for');
 	new_case();
-	$check->(commit_after([ "UPDATE t SET note = NULL, n = NULL WHERE k = '\@a'" ], cell('a', 'cf:n', 7), cell('a', 'cf:note', 7)), 'ok: a.p=p a.name',
-		'SET NULL removes values that have come since');
+	$check->(commit_after([ "UPDATE t SET note = NULL, n = NULL WHERE k = '\@a'" ], cell('a', 'cf:n', 7),
+		cell('a', 'cf:note', 7)), 'ok: a.p=p a.name', 'SET NULL removes values that have come since');
 	new_case();
-	$check->(commit_after([ "UPDATE t SET n = 2 WHERE k = '\@a'" ], cell('a', 'cf:n', 7, (time + 600) * 1000)), 'ok: a.p=p a.n=2 a.name',
-		'a put is not hidden by a later cell that has come since');
+	$check->(commit_after([ "UPDATE t SET n = 2 WHERE k = '\@a'" ], cell('a', 'cf:n', 7, (time + 600) * 1000)),
+		'ok: a.p=p a.n=2 a.name', 'a put is not hidden by a later cell that has come since');
 
 	# ---- maps ----
 
 	new_case();
-	$check->(commit_after([ "WITH gone AS (DELETE FROM mapped WHERE k = '\@a' RETURNING m) INSERT INTO mapped SELECT '\@b', NULL, m FROM gone" ],
+	$check->(commit_after([ "WITH gone AS (DELETE FROM mapped WHERE k = '\@a' RETURNING m) INSERT INTO mapped"
+		. " SELECT '\@b', NULL, m FROM gone" ],
 			cell('a', 'attr:q', 'q')),
 		'40001: a.p=p a.q=q a.n=1 a.name', 'a map that is copied and deleted loses no new member');
 	new_case();
@@ -162,21 +186,26 @@ for my $switches (qw(on off))
 	}
 	my @extend = (qq{UPDATE mapped SET m = m || '{"r": "r"}' WHERE k = '\@a'});
 	new_case();
-	$check->(commit_after(\@extend, cell('a', 'attr:q', 'q')), 'ok: a.p=p a.q=q a.r=r a.n=1 a.name', 'two add different members');
+	$check->(commit_after(\@extend, cell('a', 'attr:q', 'q')), 'ok: a.p=p a.q=q a.r=r a.n=1 a.name',
+		'two add different members');
 	new_case();
-	$check->(commit_after(\@extend, cell('a', 'attr:r', 'q')), '40001: a.p=p a.r=q a.n=1 a.name', '... but not the same');
+	$check->(commit_after(\@extend, cell('a', 'attr:r', 'q')), '40001: a.p=p a.r=q a.n=1 a.name',
+		'... but not the same');
 }
 set_switches($db, 'on');
 
 # ---- mode through ----
 
-$db->do(q{CREATE FUNCTION touch(key text) RETURNS bool LANGUAGE sql AS $$ UPDATE t SET note = 'x' WHERE k = key RETURNING true $$});
+$db->do(q{CREATE FUNCTION touch(key text) RETURNS bool LANGUAGE sql AS $$ UPDATE t SET note = 'x' WHERE k = key}
+	. q{ RETURNING true $$});
 new_case();
 $db->do("SET htable_fdw.write_mode = 'through'");
-is(outcome($db, sql("DELETE FROM t WHERE k = '\@a' AND touch(k)")), 'SQLSTATE 40001', 'in mode through a DELETE fails if a cell comes after its read');
+is(outcome($db, sql("DELETE FROM t WHERE k = '\@a' AND touch(k)")), 'SQLSTATE 40001',
+	'in mode through a DELETE fails if a cell comes after its read');
 is(cells() =~ s/name=c\d+/name/r, 'a.p=p a.n=1 a.name a.note=x', '... and leaves the whole row');
 new_case();
-$db->do(sql("WITH gone AS (DELETE FROM t WHERE k = '\@a') INSERT INTO t (k, n) VALUES ('\@a', 2) ON CONFLICT (k) DO UPDATE SET n = EXCLUDED.n"));
+$db->do(sql("WITH gone AS (DELETE FROM t WHERE k = '\@a') INSERT INTO t (k, n) VALUES ('\@a', 2)"
+	. " ON CONFLICT (k) DO UPDATE SET n = EXCLUDED.n"));
 is(cells(), 'a.p=p a.n=2', '... but not if the cell is its own statement\'s');
 $db->do('RESET htable_fdw.write_mode');
 
@@ -187,12 +216,15 @@ sub ago { my ($minutes) = @_; return (time - 60 * $minutes) * 1000 }
 $case++;
 $t->htool(cell('a', 'cf:note', 'dead', ago(200)), cell('a', 'cf:_', 'x', ago(1)), cell('a', 'cf:n', 1, ago(1)),
 	cell('b', 'cf:_', 'x', ago(100)), cell('b', 'cf:name', 'ended', ago(100)));
-is(commit_after([ "UPDATE ending SET k = '\@b' WHERE k = '\@a'" ]), 'ok: b.n=1', 'a row moves without its dead cells, to the key of one that has ended');
+is(commit_after([ "UPDATE ending SET k = '\@b' WHERE k = '\@a'" ]), 'ok: b.n=1',
+	'a row moves without its dead cells, to the key of one that has ended');
 
 # The versions of the marker show that the row has lived since its note was written.
-my @long_lived = ([ 'cf:note', 'old', 100 ], [ 'cf:_', 'x', 100 ], [ 'cf:_', 'x', 50 ], [ 'cf:_', 'x', 1 ], [ 'cf:n', 1, 1 ]);
+my @long_lived = ([ 'cf:note', 'old', 100 ], [ 'cf:_', 'x', 100 ], [ 'cf:_', 'x', 50 ], [ 'cf:_', 'x', 1 ],
+	[ 'cf:n', 1, 1 ]);
 for my $try ([ "UPDATE ending SET k = '\@b' WHERE k = '\@a'", 'b.n=1 b.note=old' ],
-	[ "INSERT INTO ending (k) VALUES ('\@a') ON CONFLICT (k) DO UPDATE SET note = ending.note || '+'", 'a.n=1 a.note=old+' ])
+	[ "INSERT INTO ending (k) VALUES ('\@a') ON CONFLICT (k) DO UPDATE SET note = ending.note || '+'",
+		'a.n=1 a.note=old+' ])
 {
 	$case++;
 	$t->htool(map { cell('a', $_->[0], $_->[1], ago($_->[2])) } @long_lived);

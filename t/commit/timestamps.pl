@@ -22,9 +22,11 @@ $db->do($_) for "LOAD 'htable_fdw'", "ALTER SERVER hbase OPTIONS (ADD write_mode
 	"CREATE FOREIGN TABLE t ($columns) SERVER hbase OPTIONS ($options)",
 	"CREATE FOREIGN TABLE late ($columns) SERVER hbase OPTIONS ($options, unique_check 'commit')",
 	"CREATE FOREIGN TABLE loaded ($columns) SERVER hbase OPTIONS ($options, insert_mode 'upsert')",
-	"CREATE FOREIGN TABLE timed ($columns, at bigint OPTIONS (column ':timestamp')) SERVER hbase OPTIONS ($options, insert_mode 'upsert')",
+	"CREATE FOREIGN TABLE timed ($columns, at bigint OPTIONS (column ':timestamp'))"
+		. " SERVER hbase OPTIONS ($options, insert_mode 'upsert')",
 	'CREATE TABLE parent (k text COLLATE "C" NOT NULL, v text, n bigint) PARTITION BY RANGE (k)',
-	"CREATE FOREIGN TABLE part ($columns) SERVER hbase OPTIONS ($options)", 'ALTER TABLE parent ATTACH PARTITION part DEFAULT';
+	"CREATE FOREIGN TABLE part ($columns) SERVER hbase OPTIONS ($options)",
+	'ALTER TABLE parent ATTACH PARTITION part DEFAULT';
 
 my $values = "VALUES ('\@', 'new', 2)";
 my @upserts = ("INSERT INTO t $values ON CONFLICT (k) DO UPDATE SET v = EXCLUDED.v, n = EXCLUDED.n",
@@ -36,11 +38,12 @@ my $moved = "INSERT INTO t VALUES ('\@-', 'new', 2); COMMIT; BEGIN; UPDATE t SET
 
 # The statements for a row that is there, and for one that has been deleted, with the row that they leave.
 my %forms = (
-	cell => [ (map { [ $_, 'new,2' ] } @upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'", "DELETE FROM t WHERE k = '\@'; INSERT INTO t $values",
-			"DELETE FROM t WHERE k = '\@'; $moved"),
+	cell => [ (map { [ $_, 'new,2' ] } @upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'",
+			"DELETE FROM t WHERE k = '\@'; INSERT INTO t $values", "DELETE FROM t WHERE k = '\@'; $moved"),
 		[ "UPDATE t SET v = 'new' WHERE k = '\@'", 'new,1' ], [ "UPDATE t SET n = n + 1 WHERE k = '\@'", 'old,2' ],
 		[ "UPDATE t SET v = NULL WHERE k = '\@'", 'NULL,1' ], [ "DELETE FROM t WHERE k = '\@'", '' ] ],
-	marker => [ map { [ $_, 'new,2' ] } @upserts, "INSERT INTO t $values", "INSERT INTO late $values", "INSERT INTO t $values ON CONFLICT DO NOTHING", $moved ]);
+	marker => [ map { [ $_, 'new,2' ] } @upserts, "INSERT INTO t $values", "INSERT INTO late $values",
+		"INSERT INTO t $values ON CONFLICT DO NOTHING", $moved ]);
 
 my $case = 0;
 for my $switches (qw(on off))
@@ -69,14 +72,16 @@ set_switches($db, 'on');
 # The marker of a family sorts among the versions of the column without a qualifier.
 for my $time (5000, (time + 600) * 1000)
 {
-	for my $sql (@upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'", "UPDATE t SET v = coalesce(v, 'new') WHERE k = '\@'",
-		"UPDATE t SET v = 'new' WHERE k = '\@'")
+	for my $sql (@upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'",
+		"UPDATE t SET v = coalesce(v, 'new') WHERE k = '\@'", "UPDATE t SET v = 'new' WHERE k = '\@'")
 	{
 		my $key = 'k' . ++$case;
 		$t->htool(put($table, $key, 'cf', 'v', 'old', 1000), "delete\t$table\t$key\tcf\t-\t$time",
-			map { put($table, $key, 'cf', @$_) } [ '', 'x', $time + 1 ], [ '', 'y', $time + 2 ], [ '_', 'x', $time + 2 ]);
+			map { put($table, $key, 'cf', @$_) } [ '', 'x', $time + 1 ], [ '', 'y', $time + 2 ],
+				[ '_', 'x', $time + 2 ]);
 		$db->do($sql =~ s/@/$key/gr);
-		is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new', "over a family's marker at $time, behind a cell without a qualifier: $sql");
+		is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new',
+			"over a family's marker at $time, behind a cell without a qualifier: $sql");
 	}
 }
 
@@ -84,24 +89,30 @@ for my $sql (@upserts, "UPDATE t SET v = 'new' WHERE k = '\@'", "UPDATE t SET v 
 	"BEGIN; DELETE FROM t WHERE k = '\@'; INSERT INTO t $values; COMMIT")
 {
 	my ($key, $time) = ('k' . ++$case, (time + 600) * 1000);
-	$t->htool((map { put($table, $key, 'cf', $_, 'x', $time) } qw(_ v)), "delete-version\t$table\t$key\tcf\tv\t" . ($time + 1));
+	$t->htool((map { put($table, $key, 'cf', $_, 'x', $time) } qw(_ v)),
+		"delete-version\t$table\t$key\tcf\tv\t" . ($time + 1));
 	$db->do($sql =~ s/@/$key/gr);
 	is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new', "over the marker of the next version: $sql");
 }
 
 # Before HBase 2.2 a filter would end the column after as many versions as the family keeps.
-$db->do(q{CREATE FOREIGN TABLE raw_cells (k text OPTIONS (column ':key') COLLATE "C", q text OPTIONS (column ':qualifier') COLLATE "C")}
+$db->do(q{CREATE FOREIGN TABLE raw_cells (k text OPTIONS (column ':key') COLLATE "C",}
+	. q{ q text OPTIONS (column ':qualifier') COLLATE "C")}
 	. " SERVER hbase OPTIONS (table_name '$table', shape 'cells', raw 'true')");
 $t->htool((map { put($table, 'surplus', 'cf', 'v', 'x', $_) } 1 .. 12), put($table, 'surplus', 'cf', 'w', 'x', 1));
-is(outcome($db, "SELECT count(*) FROM raw_cells WHERE k = 'surplus' AND q = 'v'"), 12, 'a raw read with a predicate has all versions');
+is(outcome($db, "SELECT count(*) FROM raw_cells WHERE k = 'surplus' AND q = 'v'"), 12,
+	'a raw read with a predicate has all versions');
 
 $t->htool(put($table, 'nameless', 'cf', '', 'x', 9000), put($table, 'nameless', 'cf', '_', 'x', 1000));
-is(outcome($db, "UPDATE timed SET v = 'new', at = 5000 WHERE k = 'nameless'") . outcome($db, "SELECT v FROM t WHERE k = 'nameless'"), '1new',
+is(outcome($db, "UPDATE timed SET v = 'new', at = 5000 WHERE k = 'nameless'")
+	. outcome($db, "SELECT v FROM t WHERE k = 'nameless'"), '1new',
 	'a cell without a qualifier is not taken for a delete marker');
 
-$t->htool((map { put($table, 'last', 'cf', $_, 'x', (time + 600) * 1000) } qw(_ v)), "delete\t$table\tlast\tcf\tother\t9223372036854775806");
+$t->htool((map { put($table, 'last', 'cf', $_, 'x', (time + 600) * 1000) } qw(_ v)),
+	"delete\t$table\tlast\tcf\tother\t9223372036854775806");
 $db->do("UPDATE t SET v = 'new' WHERE k = 'last'");
-is(outcome($db, "SELECT v FROM t WHERE k = 'last'"), 'new', 'over a cell of the future, beside a marker with the last timestamp');
+is(outcome($db, "SELECT v FROM t WHERE k = 'last'"), 'new',
+	'over a cell of the future, beside a marker with the last timestamp');
 
 $t->htool(map { put($table, 'wide', 'cf', "column number $_", 'x') } 1 .. 5000);
 $db->do("ALTER SERVER hbase OPTIONS (ADD max_response_size '64kB')");
@@ -113,11 +124,12 @@ $t->htool("delete\t$table\ttwice\t-\t-\t" . (time + 100) * 1000);
 $db->do($_) for 'BEGIN', "INSERT INTO t VALUES ('twice', 'new', 2)";
 $t->htool("delete\t$table\ttwice\t-\t-\t" . (time + 200) * 1000);
 $db->do('COMMIT');
-is(outcome($db, "SELECT v FROM t WHERE k = 'twice'"), 'new', 'a delete marker that comes between INSERT and COMMIT does not hide the row');
+is(outcome($db, "SELECT v FROM t WHERE k = 'twice'"), 'new',
+	'a delete marker that comes between INSERT and COMMIT does not hide the row');
 
 $db->do("INSERT INTO timed VALUES ('given', 'later', 1, 2000)");
-is(outcome($db, "INSERT INTO timed VALUES ('given', 'earlier', 1, 1000)") . ' ' . outcome($db, "SELECT v FROM t WHERE k = 'given'"), '1 later',
-	'an upsert with a timestamp of its own keeps it');
+is(outcome($db, "INSERT INTO timed VALUES ('given', 'earlier', 1, 1000)") . ' '
+	. outcome($db, "SELECT v FROM t WHERE k = 'given'"), '1 later', 'an upsert with a timestamp of its own keeps it');
 
 # ---- mode through: a cell comes between the scan and the write ----
 
@@ -131,14 +143,16 @@ SKIP:
 		my $key = 'k' . ++$case;
 		$db->do($_) for "INSERT INTO t VALUES ('$key', 'old', 1)", 'SELECT pg_advisory_lock(1)';
 		$writer->do("SET htable_fdw.write_mode = 'through'");
-		my $update = $writer->prepare("EXPLAIN (ANALYZE, VERBOSE) UPDATE t SET v = 'new' || pg_advisory_xact_lock(1), n = 2 WHERE k = '$key'", { pg_async => PG_ASYNC });
+		my $update = $writer->prepare("EXPLAIN (ANALYZE, VERBOSE) UPDATE t"
+			. " SET v = 'new' || pg_advisory_xact_lock(1), n = 2 WHERE k = '$key'", { pg_async => PG_ASYNC });
 		$update->execute;
 		wait_for(60, sub { $db->selectrow_array("SELECT pg_blocking_pids($writer->{pg_pid}) <> '{}'") });
 		$t->htool(put($table, $key, 'cf', $qualifier, 'x', (time + 600) * 1000));
 		$db->do('SELECT pg_advisory_unlock(1)');
 		$update->pg_result;
 		my ($sent) = map { $_->[0] =~ /HBase RPCs: (\d+)/ } @{ $update->fetchall_arrayref };
-		is(outcome($db, "SELECT v FROM t WHERE k = '$key'") . " $sent", "new $rpcs", "an UPDATE prevails over a concurrent cf:$qualifier with $rpcs RPCs");
+		is(outcome($db, "SELECT v FROM t WHERE k = '$key'") . " $sent", "new $rpcs",
+			"an UPDATE prevails over a concurrent cf:$qualifier with $rpcs RPCs");
 	}
 	$writer->disconnect;
 }
@@ -157,7 +171,8 @@ sub calls
 # Before HBase 2.3 COMMIT always looks up a row that it changes.  The first change has the connection find that out.
 my $change = release_is_before('2.3') ? 3 : 2;
 $db->do($_) for "INSERT INTO t VALUES ('warm', 'old', 1)", "DELETE FROM t WHERE k = 'warm'";
-for my $try ([ "INSERT INTO t $values", 2, 3 ], [ "SELECT FROM t WHERE k = '\@'", 1, 1 ], [ "SELECT FROM t WHERE k = '\@' FOR UPDATE", 2, 3 ],
+for my $try ([ "INSERT INTO t $values", 2, 3 ], [ "SELECT FROM t WHERE k = '\@'", 1, 1 ],
+	[ "SELECT FROM t WHERE k = '\@' FOR UPDATE", 2, 3 ],
 	map { [ $_, $change, 3 ] } "UPDATE t SET v = 'x' WHERE k = '\@'", "UPDATE t SET v = v || 'x', n = 7 WHERE k = '\@'",
 	"UPDATE t SET n = n + 1 WHERE k = '\@'", @upserts[ 0, 1 ], "DELETE FROM t WHERE k = '\@'")
 {

@@ -33,7 +33,8 @@ sub declare
 }
 declare('acc', $columns, row_marker => 'cf:_');
 declare('wide', "$columns, m jsonb OPTIONS (column 'attr:')", row_marker => 'cf:_');
-declare('history', "id text OPTIONS (column ':key') COLLATE \"C\", at timestamptz OPTIONS (column ':timestamp'), n bigint OPTIONS (encoding 'binary')", shape => 'versions');
+declare('history', "id text OPTIONS (column ':key') COLLATE \"C\", at timestamptz OPTIONS (column ':timestamp'),"
+	. " n bigint OPTIONS (encoding 'binary')", shape => 'versions');
 
 # ---- helpers ----
 
@@ -63,7 +64,8 @@ sub state_of
 
 # ---- commit, rollback, savepoints ----
 
-my @changes = ("INSERT INTO acc VALUES ('d', 'x', 4)", "UPDATE acc SET n = 9 WHERE id = 'a'", "DELETE FROM acc WHERE id = 'b'");
+my @changes = ("INSERT INTO acc VALUES ('d', 'x', 4)", "UPDATE acc SET n = 9 WHERE id = 'a'",
+	"DELETE FROM acc WHERE id = 'b'");
 begin_anew('BEGIN', @changes);
 is(rows($db), 'a9,c3,d4', 'a transaction sees its changes');
 is(rows($other), 'a1,b2,c3', '... and nobody else does');
@@ -72,26 +74,33 @@ is(rows($db), 'a1,b2,c3', 'ROLLBACK forgets them');
 begin_anew('BEGIN', @changes, 'COMMIT');
 is(rows($other), 'a9,c3,d4', 'COMMIT writes them');
 
-begin_anew('BEGIN', 'SAVEPOINT s', "UPDATE acc SET n = 9 WHERE id = 'a'", 'ROLLBACK TO s', "UPDATE acc SET t = 'y' WHERE id = 'a'", 'COMMIT');
-is_deeply($db->selectall_arrayref("SELECT * FROM acc WHERE id = 'a'"), [ [ 'a', 'y', 1 ] ], 'ROLLBACK TO undoes what came after the savepoint');
+begin_anew('BEGIN', 'SAVEPOINT s', "UPDATE acc SET n = 9 WHERE id = 'a'", 'ROLLBACK TO s',
+	"UPDATE acc SET t = 'y' WHERE id = 'a'", 'COMMIT');
+is_deeply($db->selectall_arrayref("SELECT * FROM acc WHERE id = 'a'"), [ [ 'a', 'y', 1 ] ],
+	'ROLLBACK TO undoes what came after the savepoint');
 
 begin_anew(q{DO $$ BEGIN FOR i IN 1..3 LOOP BEGIN INSERT INTO acc VALUES ('k' || i, 'x', i);
 	IF i = 2 THEN RAISE 'no'; END IF; EXCEPTION WHEN raise_exception THEN END; END LOOP; END $$});
 is(rows($other), 'a1,b2,c3,k11,k33', '... and so does an EXCEPTION block');
 
 begin_anew('BEGIN', "INSERT INTO acc SELECT id || '1', t, n FROM acc");
-is($db->do("INSERT INTO acc SELECT id || '2', t, n FROM acc"), 6, 'INSERT ... SELECT from the table reads what was there before');
+is($db->do("INSERT INTO acc SELECT id || '2', t, n FROM acc"), 6,
+	'INSERT ... SELECT from the table reads what was there before');
 
-begin_anew('BEGIN', 'DECLARE c CURSOR WITH HOLD FOR SELECT id FROM acc ORDER BY id', "INSERT INTO acc VALUES ('aa', 'x', 0)", 'COMMIT');
-is(join(',', map { $_->[0] } @{ $db->selectall_arrayref('FETCH ALL c') }), 'a,b,c', 'a cursor sees what was there when it was opened');
+begin_anew('BEGIN', 'DECLARE c CURSOR WITH HOLD FOR SELECT id FROM acc ORDER BY id',
+	"INSERT INTO acc VALUES ('aa', 'x', 0)", 'COMMIT');
+is(join(',', map { $_->[0] } @{ $db->selectall_arrayref('FETCH ALL c') }), 'a,b,c',
+	'a cursor sees what was there when it was opened');
 $db->do('CLOSE c');
 
 {
 	my $new = $t->connect;
 	$new->do('SET client_min_messages = error');
-	$new->do($_) for 'BEGIN', 'SAVEPOINT s', "INSERT INTO acc VALUES ('first', 'x', -1)", 'ROLLBACK TO s', "INSERT INTO acc VALUES ('second', 'x', -1)",
+	$new->do($_) for 'BEGIN', 'SAVEPOINT s', "INSERT INTO acc VALUES ('first', 'x', -1)", 'ROLLBACK TO s',
+		"INSERT INTO acc VALUES ('second', 'x', -1)",
 		'SAVEPOINT s', "INSERT INTO acc VALUES ('third', 'x', -1)", 'RELEASE s', 'COMMIT';
-	is($db->selectrow_array("SELECT string_agg(id, ',') FROM acc WHERE n = -1"), 'second,third', '... also where a session begins with one');
+	is($db->selectrow_array("SELECT string_agg(id, ',') FROM acc WHERE n = -1"), 'second,third',
+		'... also where a session begins with one');
 	$new->disconnect;
 }
 
@@ -128,7 +137,8 @@ is(state_of($db, "INSERT INTO acc VALUES ('a', 'x', 0)"), '23505', 'a key that i
 $db->do($_) for 'ROLLBACK TO s', "INSERT INTO acc VALUES ('d', 'x', 0)", 'SAVEPOINT s';
 is(state_of($db, "INSERT INTO acc VALUES ('d', 'x', 0)"), '23505', '... also if this transaction has inserted it');
 $db->do('ROLLBACK TO s');
-is($db->do("INSERT INTO acc VALUES ('d', 'x', 0) ON CONFLICT DO NOTHING") + 0, 0, '... and ON CONFLICT DO NOTHING skips it');
+is($db->do("INSERT INTO acc VALUES ('d', 'x', 0) ON CONFLICT DO NOTHING") + 0, 0,
+	'... and ON CONFLICT DO NOTHING skips it');
 
 my $kept = 0;
 for my $i (1 .. 100)
@@ -155,7 +165,10 @@ is(rows($other), 'a7,b2,c3', '... whose change stays');
 sub waits
 {
 	my ($handle) = @_;
-	return wait_for(10, sub { $db->selectrow_array("SELECT 1 FROM pg_stat_activity WHERE pid = $handle->{pg_pid} AND wait_event_type = 'Lock'") });
+	return wait_for(10, sub {
+		$db->selectrow_array("SELECT 1 FROM pg_stat_activity"
+			. " WHERE pid = $handle->{pg_pid} AND wait_event_type = 'Lock'");
+	});
 }
 
 begin_anew('BEGIN', "UPDATE acc SET n = n * 2 WHERE id = 'a'");
@@ -186,7 +199,8 @@ for my $session (1 .. 4)
 		my $good = eval {
 			for (1 .. $rounds)
 			{
-				$mine->do($_) for 'BEGIN', "UPDATE acc SET n = n + 1 WHERE id = 'a'", "UPDATE acc SET n = n + 1 WHERE id = 'b'", 'COMMIT';
+				$mine->do($_) for 'BEGIN', "UPDATE acc SET n = n + 1 WHERE id = 'a'",
+					"UPDATE acc SET n = n + 1 WHERE id = 'b'", 'COMMIT';
 			}
 			1;
 		};
@@ -218,32 +232,40 @@ is_deeply($db->selectall_arrayref("SELECT m FROM wide WHERE id = 'a'"), $map, '.
 begin_anew();
 my $versions = $db->selectrow_array("SELECT count(*) FROM history WHERE id = 'a'");
 $db->do($_) for 'BEGIN', (map { "UPDATE acc SET n = $_ WHERE id = 'a'" } 11 .. 13), 'COMMIT';
-is($db->selectrow_array("SELECT count(*) FROM history WHERE id = 'a'"), $versions + 1, 'a transaction makes one version of a cell');
+is($db->selectrow_array("SELECT count(*) FROM history WHERE id = 'a'"), $versions + 1,
+	'a transaction makes one version of a cell');
 
 # ---- statements alone ----
 
 begin_anew();
-is(state_of($db, "INSERT INTO acc SELECT 'k' || i, 'x', 1 / (900 - i) FROM generate_series(1, 900) i"), '22012', 'a statement alone that fails');
+is(state_of($db, "INSERT INTO acc SELECT 'k' || i, 'x', 1 / (900 - i) FROM generate_series(1, 900) i"),
+	'22012', 'a statement alone that fails');
 is(rows($other), 'a1,b2,c3', '... has written nothing');
 is(state_of($db, "UPDATE acc SET n = 1 / (3 - n)"), '22012', '... nor has an UPDATE');
 is(rows($other), 'a1,b2,c3', '... of any row');
-is(state_of($db, "INSERT INTO acc SELECT 'k' || i, 'x', 1 / (20000 - i) FROM generate_series(1, 20000) i"), '22012', '... nor has one of more rows than a batch');
+is(state_of($db, "INSERT INTO acc SELECT 'k' || i, 'x', 1 / (20000 - i) FROM generate_series(1, 20000) i"),
+	'22012', '... nor has one of more rows than a batch');
 is(rows($other), 'a1,b2,c3', '... also where it had come to the last');
-is(state_of($db, "INSERT INTO acc SELECT 'k' || i, 'x', i FROM generate_series(1, 20000) i UNION ALL SELECT 'c', 'x', 0"), '23505', 'nor one with a key that is there');
+is(state_of($db,
+	"INSERT INTO acc SELECT 'k' || i, 'x', i FROM generate_series(1, 20000) i UNION ALL SELECT 'c', 'x', 0"),
+	'23505', 'nor one with a key that is there');
 is(rows($other), 'a1,b2,c3', '... which COMMIT finds before it writes');
 {
 	my $script = File::Temp->new;
-	print $script "\\startpipeline\n", (map { "INSERT INTO acc VALUES ('$_', 'x', 4);\n" } qw(d e a)), "\\endpipeline\n";
+	print $script "\\startpipeline\n", (map { "INSERT INTO acc VALUES ('$_', 'x', 4);\n" } qw(d e a)),
+		"\\endpipeline\n";
 	close $script or die "$!\n";
 	my $said = `pgbench -n -t 1 -M extended -f $script $db->{pg_db} 2>&1`;
 	like($said, qr/duplicate row key/, 'a pipeline whose last INSERT fails');
 	is(rows($other), 'a1,b2,c3', '... has written nothing');
 }
 $db->do("INSERT INTO acc SELECT 'k' || i, 'x', i FROM generate_series(1, 10) i");
-like(explain_text($db, "UPDATE acc SET n = 0 WHERE id = 'a'"), qr/Write Mode: transaction/, 'EXPLAIN shows when changes are written');
+like(explain_text($db, "UPDATE acc SET n = 0 WHERE id = 'a'"), qr/Write Mode: transaction/,
+	'EXPLAIN shows when changes are written');
 
 begin_anew('BEGIN', "INSERT INTO acc VALUES ('d', 'x', 4)", "DELETE FROM acc WHERE id = 'a'", 'COMMIT');
-is_deeply($db->selectall_arrayref("SELECT server_name, table_name, convert_from(row_key, 'UTF8'), outcome FROM htable_last_commit()"),
+is_deeply($db->selectall_arrayref("SELECT server_name, table_name, convert_from(row_key, 'UTF8'), outcome"
+	. " FROM htable_last_commit()"),
 	[ map { [ 'hbase', $table, $_, 'written' ] } qw(a d) ], 'htable_last_commit() lists the rows of a transaction');
 
 # ---- a COMMIT that takes long ----
@@ -253,20 +275,24 @@ sub interrupt
 {
 	my ($how) = @_;
 	my $writer = $t->connect;
-	$writer->do($_) for 'SET client_min_messages = error', 'BEGIN', "INSERT INTO acc SELECT 'z' || i, 'x', i FROM generate_series(1, 60000) i";
+	$writer->do($_) for 'SET client_min_messages = error', 'BEGIN',
+		"INSERT INTO acc SELECT 'z' || i, 'x', i FROM generate_series(1, 60000) i";
 	$writer->do('COMMIT', { pg_async => PG_ASYNC });
 	wait_for(60, sub { $other->selectrow_array("SELECT 1 FROM acc WHERE id >= 'z' LIMIT 1") });
 	$other->do("SELECT $how($writer->{pg_pid})");
 	my $state = sqlstate_of($writer, sub { $writer->pg_result });
 	my $said = $writer->errstr // '';
-	wait_for(60, sub { !$other->selectrow_array("SELECT 1 FROM pg_stat_activity WHERE pid = $writer->{pg_pid} AND state = 'active'") });
+	wait_for(60, sub {
+		!$other->selectrow_array("SELECT 1 FROM pg_stat_activity WHERE pid = $writer->{pg_pid} AND state = 'active'");
+	});
 	return ($state, $said, $other->selectrow_array("SELECT count(*) FROM acc WHERE id >= 'z'"));
 }
 begin_anew();
 my ($state, $said, $stay) = interrupt('pg_cancel_backend');
 is($state, '40003', 'a COMMIT that writes for long can be cancelled');
 my ($written, $unknown) = $said =~ /Rows written: (\d+), unknown: (\d+)/;
-ok($stay > 0 && $stay < 60000 && $written <= $stay && $stay <= $written + $unknown, "... and tells how many rows stay: $stay");
+ok($stay > 0 && $stay < 60000 && $written <= $stay && $stay <= $written + $unknown,
+	"... and tells how many rows stay: $stay");
 begin_anew();
 (undef, undef, $stay) = interrupt('pg_terminate_backend');
 ok($stay > 0 && $stay < 60000, "... nor does the end of its session wait for all: $stay");
@@ -281,41 +307,50 @@ SKIP:
 
 	# The lookup cannot foresee that the transaction inserts a key through two foreign servers.
 	$t->make_server($db, 'second', write_mode => 'transaction');
-	$db->do("CREATE FOREIGN TABLE again ($columns) SERVER second OPTIONS (table_name '$many', family 'cf', row_marker 'cf:_')");
+	$db->do("CREATE FOREIGN TABLE again ($columns)"
+		. " SERVER second OPTIONS (table_name '$many', family 'cf', row_marker 'cf:_')");
 	$db->do("ALTER FOREIGN TABLE many OPTIONS (row_marker 'cf:_')");
-	$db->do($_) for 'BEGIN', "INSERT INTO many SELECT i, 'x' FROM generate_series(1, 115000) i", "INSERT INTO again VALUES ('1', 'y')";
+	$db->do($_) for 'BEGIN', "INSERT INTO many SELECT i, 'x' FROM generate_series(1, 115000) i",
+		"INSERT INTO again VALUES ('1', 'y')";
 	is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40003', 'a COMMIT fails after more than 100 000 rows');
-	is($db->selectrow_array("SELECT outcome FROM htable_last_commit() AS c (server) WHERE server = 'second'"), 'not written', '... and lists the row that has failed');
+	is($db->selectrow_array("SELECT outcome FROM htable_last_commit() AS c (server) WHERE server = 'second'"),
+		'not written', '... and lists the row that has failed');
 }
 
 # ---- many regions, many partitions ----
 
-$db->do($_) for "ALTER FOREIGN TABLE acc OPTIONS (ADD parallel_workers '2')", 'SET parallel_setup_cost = 0', 'SET parallel_tuple_cost = 0', 'SET htable_fdw.enable_aggregate = off',
-	'SET min_parallel_table_scan_size = 0';
-begin_anew("INSERT INTO acc SELECT 'n' || i, 'x', i FROM generate_series(1, 2000) i", 'PREPARE counted AS SELECT count(*) FROM acc');
-my $launched = sub { return explain_text($db, 'EXECUTE counted', 'ANALYZE, COSTS OFF, TIMING OFF') =~ /Workers Launched: (\d+)/ ? $1 : 'none' };
+$db->do($_) for "ALTER FOREIGN TABLE acc OPTIONS (ADD parallel_workers '2')", 'SET parallel_setup_cost = 0',
+	'SET parallel_tuple_cost = 0', 'SET htable_fdw.enable_aggregate = off', 'SET min_parallel_table_scan_size = 0';
+begin_anew("INSERT INTO acc SELECT 'n' || i, 'x', i FROM generate_series(1, 2000) i",
+	'PREPARE counted AS SELECT count(*) FROM acc');
+my $launched = sub {
+	return explain_text($db, 'EXECUTE counted', 'ANALYZE, COSTS OFF, TIMING OFF') =~ /Workers Launched: (\d+)/
+		? $1 : 'none';
+};
 is($launched->(), 2, 'a scan has workers');
 $db->do($_) for 'BEGIN', "INSERT INTO acc VALUES ('d', 'x', 4)";
 is($db->selectrow_array('EXECUTE counted'), 2004, 'with changes that wait all rows are counted');
 is($launched->(), 0, '... without workers, who do not know them');
 $db->do('COMMIT');
 is($launched->(), 2, '... which come again after COMMIT');
-$db->do($_) for 'DEALLOCATE counted', 'RESET parallel_setup_cost', 'RESET parallel_tuple_cost', 'RESET min_parallel_table_scan_size', 'RESET htable_fdw.enable_aggregate';
+$db->do($_) for 'DEALLOCATE counted', 'RESET parallel_setup_cost', 'RESET parallel_tuple_cost',
+	'RESET min_parallel_table_scan_size', 'RESET htable_fdw.enable_aggregate';
 
 $db->do('CREATE TABLE parted (id text COLLATE "C", n bigint) PARTITION BY RANGE (id)');
 for my $part ([ 'a', 'h' ], [ 'h', 'p' ], [ 'p', 'z' ])
 {
 	my $part_table = $t->table("part_$part->[0]");
 	$t->htool("create\t$part_table\tcf");
-	$db->do("CREATE FOREIGN TABLE part_$part->[0] (id text OPTIONS (column ':key') COLLATE \"C\", n bigint OPTIONS (encoding 'binary'))"
-		. " SERVER hbase OPTIONS (table_name '$part_table', family 'cf', row_marker 'cf:_')");
+	$db->do("CREATE FOREIGN TABLE part_$part->[0] (id text OPTIONS (column ':key') COLLATE \"C\", n bigint OPTIONS"
+		. " (encoding 'binary')) SERVER hbase OPTIONS (table_name '$part_table', family 'cf', row_marker 'cf:_')");
 	$db->do("ALTER TABLE parted ATTACH PARTITION part_$part->[0] FOR VALUES FROM ('$part->[0]') TO ('$part->[1]')");
 }
 $db->do($_) for "INSERT INTO parted SELECT chr(97 + i % 25) || i, i FROM generate_series(1, 300) i", 'BEGIN',
 	"DELETE FROM part_h WHERE n > 100", "INSERT INTO part_h VALUES ('hh', 0)";
 my $parts = $db->selectcol_arrayref('SELECT id FROM parted ORDER BY id');
 my %once = map { $_ => 1 } @$parts;
-ok(@$parts == keys %once && exists $once{hh} && "@$parts" eq join(' ', sort @$parts), 'partitions that are read side by side show each row once, in order');
+ok(@$parts == keys %once && exists $once{hh} && "@$parts" eq join(' ', sort @$parts),
+	'partitions that are read side by side show each row once, in order');
 is($db->selectrow_array('SELECT count(*) FROM parted'), scalar @$parts, '... and count them');
 $db->do('ROLLBACK');
 is($db->selectrow_array('SELECT count(*) FROM parted'), 300, '... and all after ROLLBACK');
@@ -335,7 +370,8 @@ sub calls
 my $lookup = release_is_before('2.3') ? 1 : 0;
 my $per_row = release_is_before('2.4') ? 1 : 0;
 begin_anew();
-my %single = (INSERT => [ 2, "INSERT INTO acc VALUES ('d', 'x', 1)" ], UPDATE => [ 2 + $lookup, "UPDATE acc SET t = 'y' WHERE id = 'a'" ],
+my %single = (INSERT => [ 2, "INSERT INTO acc VALUES ('d', 'x', 1)" ],
+	UPDATE => [ 2 + $lookup, "UPDATE acc SET t = 'y' WHERE id = 'a'" ],
 	DELETE => [ 2 + $lookup, "DELETE FROM acc WHERE id = 'b'" ],
 	# whether the row is there must be known before COMMIT
 	counter => [ 2 + $lookup, "UPDATE acc SET n = n + 1 WHERE id = 'a'" ]);
@@ -344,26 +380,33 @@ for my $of (sort keys %single)
 	my ($most, $sql) = @{ $single{$of} };
 	cmp_ok(calls(sub { $db->do($sql) }), '<=', $most, "$of alone takes no more calls than without transactions");
 }
-cmp_ok(calls(sub { $db->do('INSERT INTO acc VALUES ($1, $2, $3)', undef, 'e', 'x', 1) }), '<=', 2, '... nor does an INSERT with parameters');
+cmp_ok(calls(sub { $db->do('INSERT INTO acc VALUES ($1, $2, $3)', undef, 'e', 'x', 1) }), '<=', 2,
+	'... nor does an INSERT with parameters');
 begin_anew("INSERT INTO acc (id, n) VALUES ('null', 4)");
 for my $case ([ 2, 'an INSERT', "INSERT INTO acc VALUES ('f', 'x', 1)" ],
 	[ 2 + $lookup, 'an UPDATE by key', "UPDATE acc SET t = 'z' WHERE id = 'a'" ],
 	[ 2 + $lookup, '... of a column without a value', "UPDATE acc SET t = 'z' WHERE id = 'null'" ],
-	[ 3, '... and another of the same row', "UPDATE acc SET t = 'z' WHERE id = 'a'", "UPDATE acc SET n = 5 WHERE id = 'a'" ],
-	[ 3, '... and SELECT ... FOR UPDATE before it', "SELECT 1 FROM acc WHERE id = 'a' FOR UPDATE", "UPDATE acc SET t = 'z' WHERE id = 'a'" ])
+	[ 3, '... and another of the same row', "UPDATE acc SET t = 'z' WHERE id = 'a'",
+		"UPDATE acc SET n = 5 WHERE id = 'a'" ],
+	[ 3, '... and SELECT ... FOR UPDATE before it', "SELECT 1 FROM acc WHERE id = 'a' FOR UPDATE",
+		"UPDATE acc SET t = 'z' WHERE id = 'a'" ])
 {
 	my ($most, $name, @sql) = @$case;
-	cmp_ok(calls(sub { $db->do($_) for 'BEGIN', @sql, 'COMMIT' }), '<=', $most, "$name takes $most calls in a transaction");
+	cmp_ok(calls(sub { $db->do($_) for 'BEGIN', @sql, 'COMMIT' }), '<=', $most,
+		"$name takes $most calls in a transaction");
 }
 begin_anew();
-my $made = calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO acc VALUES ('i$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
+my $made =
+	calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO acc VALUES ('i$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
 cmp_ok($made, '<=', 1030 + 1000 * $per_row, "1000 INSERTs in a transaction take $made calls");
 declare('upserted', $columns, row_marker => 'cf:_', insert_mode => 'upsert');
-$made = calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO upserted VALUES ('u$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
+$made = calls(sub { $db->do($_)
+	for 'BEGIN', (map { "INSERT INTO upserted VALUES ('u$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
 cmp_ok($made, '<=', 20, "1000 upserts take $made");
 declare('late', $columns, row_marker => 'cf:_', unique_check => 'commit');
 begin_anew();
-$made = calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO late VALUES ('l$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
+$made =
+	calls(sub { $db->do($_) for 'BEGIN', (map { "INSERT INTO late VALUES ('l$_', 'x', $_)" } 1 .. 1000), 'COMMIT' });
 cmp_ok($made, '<=', 20 + 1000 * $per_row, "1000 INSERTs that leave the look to COMMIT take $made");
 begin_anew();
 {
@@ -371,8 +414,10 @@ begin_anew();
 	my $calls = '(SELECT sum(rpcs) FROM htable_get_connections())';
 
 	# The calls by which a new session finds its servers vary, so a first INSERT makes them.
-	print $script join "\n", q{INSERT INTO acc VALUES ('warm', 'x', 0);}, "CREATE TABLE pipeline_calls AS SELECT $calls AS n;",
-		'\startpipeline', (map { "INSERT INTO acc VALUES ('p$_', 'x', $_);" } 1 .. 500), '\endpipeline', "UPDATE pipeline_calls SET n = $calls - n;", '';
+	print $script join "\n", q{INSERT INTO acc VALUES ('warm', 'x', 0);},
+		"CREATE TABLE pipeline_calls AS SELECT $calls AS n;",
+		'\startpipeline', (map { "INSERT INTO acc VALUES ('p$_', 'x', $_);" } 1 .. 500), '\endpipeline',
+		"UPDATE pipeline_calls SET n = $calls - n;", '';
 	close $script;
 	my $said = `pgbench -n -t 1 -M extended -f $script $db->{pg_db} 2>&1`;
 	is($?, 0, '500 INSERTs in a pipeline') or diag($said);
@@ -386,7 +431,8 @@ is(rows($other), 'a1,b2,c3', '... and writes nothing');
 
 # ---- refusals, and failures elsewhere ----
 
-$db->do($_) for 'CREATE TABLE parent (id int PRIMARY KEY)', 'CREATE TABLE child (id int REFERENCES parent DEFERRABLE INITIALLY DEFERRED)';
+$db->do($_) for 'CREATE TABLE parent (id int PRIMARY KEY)',
+	'CREATE TABLE child (id int REFERENCES parent DEFERRABLE INITIALLY DEFERRED)';
 begin_anew('BEGIN', "INSERT INTO acc VALUES ('d', 'x', 4)", 'INSERT INTO child VALUES (0)');
 is(state_of($db, 'COMMIT'), '23503', 'a constraint that fails at COMMIT');
 is(rows($other), 'a1,b2,c3', '... leaves HBase as it was');

@@ -35,11 +35,13 @@ my $table = $t->table('amounts');
 $t->htool(join "\t", 'create', $table, 'a,VERSIONS=3', 'r0500', 'r1000', 'r2000');
 my $columns = q{k text OPTIONS (column ':key') COLLATE "C", n bigint OPTIONS (encoding 'binary'),}
 	. q{ m bigint OPTIONS (encoding 'binary'), i int OPTIONS (encoding 'binary'), t text};
-$db->do("CREATE FOREIGN TABLE amounts ($columns) SERVER hbase OPTIONS (table_name '$table', family 'a', row_marker 'a:_')");
+$db->do("CREATE FOREIGN TABLE amounts ($columns)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'a', row_marker 'a:_')");
 # the same cells without a marker: a row is there as long as it has any
 $db->do("CREATE FOREIGN TABLE bare ($columns) SERVER hbase OPTIONS (table_name '$table', family 'a')");
 $db->do(sprintf q{INSERT INTO amounts SELECT 'r' || lpad(i::text, 4, '0'), nullif(i * 7919 %% 1000 - 500, 3),
-	CASE WHEN i %% 3 > 0 THEN i::bigint * i * i * 1000 - 5 END, nullif(i %% 50, 9), CASE WHEN i %% 4 > 0 THEN 'é' || i %% 20 END
+	CASE WHEN i %% 3 > 0 THEN i::bigint * i * i * 1000 - 5 END, nullif(i %% 50, 9),
+	CASE WHEN i %% 4 > 0 THEN 'é' || i %% 20 END
 	FROM generate_series(1, %d) AS i}, ROWS);
 $db->do("UPDATE amounts SET n = n * 2 WHERE k LIKE 'r1%'");
 $db->do("UPDATE amounts SET m = NULL WHERE k LIKE 'r22%'");
@@ -54,15 +56,17 @@ sleep 2;
 
 sub pick { return $_[ int rand @_ ] }
 
-my @conditions = (q{k > 'r1500'}, q{k LIKE 'r1%'}, q{k BETWEEN 'r0400' AND 'r2100'}, q{k < 'a'}, q{t = 'é7'}, 'n > 100', 'i = 3 AND n < 0', 'm IS NULL',
-	q{k > 'r0900' AND t IN ('é1', 'é2')});
+my @conditions = (q{k > 'r1500'}, q{k LIKE 'r1%'}, q{k BETWEEN 'r0400' AND 'r2100'}, q{k < 'a'}, q{t = 'é7'},
+	'n > 100', 'i = 3 AND n < 0', 'm IS NULL', q{k > 'r0900' AND t IN ('é1', 'é2')});
 my @of_numbers = ('count(%s)', 'min(%s)', 'max(%s)', 'sum(%s)', 'avg(%s)', 'sum(%s) / 7');
 
 sub query
 {
-	my @wanted = map { rand() < 0.3 ? pick('count(*)', 'count(t)', 'count(i)', '1 + count(*)') : sprintf pick(@of_numbers), pick('n', 'm') } 1 .. 1 + int rand 4;
+	my @wanted = map { rand() < 0.3 ? pick('count(*)', 'count(t)', 'count(i)', '1 + count(*)')
+		: sprintf pick(@of_numbers), pick('n', 'm') } 1 .. 1 + int rand 4;
 	@wanted = ('count(*)') if rand() < 0.2;
-	return 'SELECT ' . join(', ', @wanted) . ' FROM ' . pick('amounts', 'bare') . (rand() < 0.5 ? ' WHERE ' . pick(@conditions) : '');
+	return 'SELECT ' . join(', ', @wanted) . ' FROM ' . pick('amounts', 'bare')
+		. (rand() < 0.5 ? ' WHERE ' . pick(@conditions) : '');
 }
 
 sub result_of
@@ -85,7 +89,8 @@ sub compare
 		my $sql = query();
 		my ($here, $there) = map { result_of($sql, $_) } 'off', 'on';
 		$failed++ if $here =~ /failed/;
-		$computed++ if $number % 5 == 0 && $here !~ /failed/ && explain_text($db, $sql, 'ANALYZE') =~ /Computed by: HBase/;
+		$computed++
+			if $number % 5 == 0 && $here !~ /failed/ && explain_text($db, $sql, 'ANALYZE') =~ /Computed by: HBase/;
 		next if $here eq $there;
 		diag("$sql\nby rows: $here\nby HBase: $there") if $wrong++ < $most_shown;
 	}
@@ -95,21 +100,27 @@ sub compare
 # however few the rows are
 $db->do("SET $_ = 100") for 'cpu_tuple_cost', 'cpu_operator_cost';
 compare($aggregates * 0.6, 'are those of the rows');
-cmp_ok($computed, '>', $aggregates * 0.6 / 5 / 3, "... of which HBase computed $computed of " . int($aggregates * 0.6 / 5));
+cmp_ok($computed, '>', $aggregates * 0.6 / 5 / 3,
+	"... of which HBase computed $computed of " . int($aggregates * 0.6 / 5));
 is($failed, 0, '... and none failed');
 for my $condition (q{t = 'é7'}, 'n > 100', 'i = 3 AND n < 0')
 {
-	ok(wait_for(ASKS_AGAIN, sub { explain_text($db, "SELECT count(*) FROM amounts WHERE $condition", 'ANALYZE') =~ /Computed by: HBase/ }), "... WHERE $condition, too");
+	ok(wait_for(ASKS_AGAIN, sub {
+		explain_text($db, "SELECT count(*) FROM amounts WHERE $condition", 'ANALYZE') =~ /Computed by: HBase/;
+	}), "... WHERE $condition, too");
 }
 
 # the price of a page is for scans only
-$db->do($_) for 'SET plan_cache_mode = force_generic_plan', 'PREPARE counted (int) AS SELECT count(*) FROM amounts LIMIT $1';
-ok(wait_for(ASKS_AGAIN, sub { explain_text($db, 'EXECUTE counted (1)', 'ANALYZE') =~ /Limit.*Computed by: HBase/s }), '... and below a LIMIT that is a parameter');
+$db->do($_) for 'SET plan_cache_mode = force_generic_plan',
+	'PREPARE counted (int) AS SELECT count(*) FROM amounts LIMIT $1';
+ok(wait_for(ASKS_AGAIN, sub { explain_text($db, 'EXECUTE counted (1)', 'ANALYZE') =~ /Limit.*Computed by: HBase/s }),
+	'... and below a LIMIT that is a parameter');
 $db->do('RESET plan_cache_mode');
 
 # ---- regions split and move ----
 
-my @events = (map({ "split\t$table\tr$_" } '0250', '1500', '2500', '0750'), map { "move\t$table\tr$_" } '0100', '0600', '1600', '2600');
+my @events = (map({ "split\t$table\tr$_" } '0250', '1500', '2500', '0750'),
+	map { "move\t$table\tr$_" } '0100', '0600', '1600', '2600');
 my $under_way = 0;
 compare($aggregates * 0.2, 'while regions split and move', sub {
 	return if $_[0] % 8 != 1 || !@events;
@@ -120,7 +131,8 @@ $t->htool_wait if $under_way;
 
 # ---- cells that do not decode ----
 
-$t->htool(put($table, 'r1800', 'a', 'n', 'abc'), put($table, 'r2100', 'a', 't', "\xC3"), put($table, 'r2200', 'a', 'i', '12345678'));
+$t->htool(put($table, 'r1800', 'a', 'n', 'abc'), put($table, 'r2100', 'a', 't', "\xC3"),
+	put($table, 'r2200', 'a', 'i', '12345678'));
 compare($aggregates * 0.2, 'with cells that do not decode');
 cmp_ok($failed, '>', $aggregates * 0.2 / 8, "... for which $failed failed");
 
@@ -132,7 +144,8 @@ $db->do('BEGIN');
 my $before = $db->selectrow_array('SELECT count(*) FROM amounts');
 $db->do("INSERT INTO amounts (k) VALUES ('r0000'), ('r9999')");
 is($db->selectrow_array('SELECT count(*) FROM amounts'), $before + 2, 'changes that wait for COMMIT count');
-like(explain_text($db, 'SELECT count(*) FROM amounts', 'ANALYZE'), qr/Computed by: PostgreSQL/, '... so the rows are read');
+like(explain_text($db, 'SELECT count(*) FROM amounts', 'ANALYZE'), qr/Computed by: PostgreSQL/,
+	'... so the rows are read');
 $db->do('ROLLBACK');
 
 $db->disconnect;

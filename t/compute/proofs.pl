@@ -55,9 +55,10 @@ my @binary = (
 	[ 'timestamp', '', '4713-01-01 BC', @moments ], [ 'text', '', '', @strings ], [ 'bytea', '', '', '\x00ff' ]);
 
 my @postgres = (
-	[ 'timestamptz', '-infinity', '4713-01-01 BC', 'infinity', @moments ], [ 'char(3)', '', 'a', "\xC3\xA9 b" ], [ 'bytea', '', '\x000102ff' ],
-	[ 'float8', '-Infinity', -1.5, 0, 'NaN' ], [ 'real', -1.5, 0, 'Infinity', 'NaN' ], [ 'date', '-infinity', '4713-01-01 BC', '5874897-12-31' ],
-	[ 'time', '00:00', '24:00' ], [ 'boolean', 't', 'f' ], [ 'smallint', -32768, 1 ], [ 'money', -1, 1 ], [ 'varchar(3)', '', @strings ]);
+	[ 'timestamptz', '-infinity', '4713-01-01 BC', 'infinity', @moments ], [ 'char(3)', '', 'a', "\xC3\xA9 b" ],
+	[ 'bytea', '', '\x000102ff' ], [ 'float8', '-Infinity', -1.5, 0, 'NaN' ], [ 'real', -1.5, 0, 'Infinity', 'NaN' ],
+	[ 'date', '-infinity', '4713-01-01 BC', '5874897-12-31' ], [ 'time', '00:00', '24:00' ], [ 'boolean', 't', 'f' ],
+	[ 'smallint', -32768, 1 ], [ 'money', -1, 1 ], [ 'varchar(3)', '', @strings ]);
 
 my $declared = 0;
 
@@ -66,7 +67,8 @@ sub declare
 {
 	my ($encoding, $columns, $options) = @_;
 	my $prefix = sprintf '%03d', ++$declared;
-	$db->do("DROP FOREIGN TABLE IF EXISTS t; CREATE FOREIGN TABLE t (i int OPTIONS (column ':key'), $columns) SERVER hbase"
+	$db->do("DROP FOREIGN TABLE IF EXISTS t;"
+		. " CREATE FOREIGN TABLE t (i int OPTIONS (column ':key'), $columns) SERVER hbase"
 		. " OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', insert_mode 'upsert', encoding '$encoding', "
 		. ($options // "key_prefix '$prefix', on_bad_key 'skip', on_bad_value 'null'") . ')');
 	return $prefix;
@@ -81,7 +83,8 @@ sub counted_by
 sub answer
 {
 	my ($sql, $switch) = @_;
-	return eval { $db->selectrow_array("SET htable_fdw.enable_aggregate = $switch; $sql") } // 'failed with ' . $db->state;
+	return eval { $db->selectrow_array("SET htable_fdw.enable_aggregate = $switch; $sql") }
+		// 'failed with ' . $db->state;
 }
 
 sub damaged
@@ -89,7 +92,8 @@ sub damaged
 	my ($bytes) = @_;
 	my @edges = (0, 1, 2, 0x1F, 0x64, 0x65, 0x66, 0x7F, 0x80, 0xBF, 0xC0, 0xFE, 0xFF);
 	my $place = int rand length $bytes;
-	my $byte = (rand() < 0.4 ? $edges[ rand @edges ] : rand() < 0.6 ? ord(substr $bytes, $place, 1) + (-1, 1, 2)[ rand 3 ] : rand 256) % 256;
+	my $byte = (rand() < 0.4 ? $edges[ rand @edges ] : rand() < 0.6
+		? ord(substr $bytes, $place, 1) + (-1, 1, 2)[ rand 3 ] : rand 256) % 256;
 	my $how = rand;
 	substr $bytes, $place, $how < 0.85 ? 1 : 0, $how < 0.7 || $how >= 0.85 ? chr $byte : '';
 	return $bytes;
@@ -101,7 +105,8 @@ my ($bad, $good) = (0, 0);
 sub differing_on_damage
 {
 	my ($prefix, $aggregate, $flips_sign) = @_;
-	my $rows = $db->selectall_arrayref("SELECT encode(substr(k, 8), 'hex'), encode(v, 'hex') FROM raw WHERE k > '$prefix' AND k < '$prefix\\377'");
+	my $rows = $db->selectall_arrayref("SELECT encode(substr(k, 8), 'hex'), encode(v, 'hex') FROM raw"
+		. " WHERE k > '$prefix' AND k < '$prefix\\377'");
 	my @values;
 	for my $i (101 .. 100 + $mutants)
 	{
@@ -123,11 +128,13 @@ sub check
 	my ($encoding, $columns, $aggregate, @values) = @_;
 	my $prefix = declare($encoding, $columns);
 	my $more = $columns =~ /, j / ? ', j' : '';
-	$db->do("INSERT INTO t (i, v$more) VALUES " . join ', ', map { "($_, " . $db->quote($values[$_]) . ($more ? ", '5')" : ')') } 0 .. $#values);
+	$db->do("INSERT INTO t (i, v$more) VALUES "
+		. join ', ', map { "($_, " . $db->quote($values[$_]) . ($more ? ", '5')" : ')') } 0 .. $#values);
 	$db->do('SET htable_fdw.enable_aggregate = on');
 	ok(wait_for(30, sub { counted_by("SELECT $aggregate FROM t") eq 'HBase' }), "HBase counts $encoding: $columns");
 	is(answer("SELECT $aggregate FROM t", 'on'), answer("SELECT $aggregate FROM t", 'off'), '... all of them');
-	return is(join("\n", differing_on_damage($prefix, $aggregate, $encoding ne 'binary')), '', '... and no damaged value');
+	return is(join("\n", differing_on_damage($prefix, $aggregate, $encoding ne 'binary')), '',
+		'... and no damaged value');
 }
 
 sub column { return "v $_[0] OPTIONS (" . join(', ', grep { $_ ne '' } @_[ 1 .. $#_ ]) . ')' }
@@ -142,13 +149,15 @@ for (@phoenix)
 	{
 		my $part = column($type, $key, $options, qq{"order" '$order'});
 		check('phoenix', $part, 'count(*)', @values, @nulls) if @nulls || $order eq 'desc' || $ENV{HTABLE_TEST_ALL};
-		check('phoenix', "$part, j text OPTIONS ($key)", 'count(*)', @values, @nulls) if @nulls || $ENV{HTABLE_TEST_ALL};
+		check('phoenix', "$part, j text OPTIONS ($key)", 'count(*)', @values, @nulls)
+			if @nulls || $ENV{HTABLE_TEST_ALL};
 	}
 }
 check('phoenix', column('boolean', $key), 'count(*)', 't', 'f');
 check('phoenix', column('bytea', $key), 'count(*)', '\x00', '\xff00', undef);
 check('binary', column($_->[0], "column 'v'"), 'count(v)', @$_[ 2 .. $#$_ ]) for @binary;
-check('binary', column('text', $key, "terminator '$_'") . ", j smallint OPTIONS ($key)", 'count(*)', '', @strings) for '\x00', '::';
+check('binary', column('text', $key, "terminator '$_'") . ", j smallint OPTIONS ($key)", 'count(*)', '', @strings)
+	for '\x00', '::';
 check('binary', column('timestamp', $key, q{"order" 'desc'}), 'count(*)', '4713-01-01 BC', @moments);
 for ($ENV{HTABLE_TEST_ALL} ? @postgres : @postgres[ 0 .. 2 ])
 {
@@ -156,7 +165,8 @@ for ($ENV{HTABLE_TEST_ALL} ? @postgres : @postgres[ 0 .. 2 ])
 	check('postgres', column($type, $key), 'count(*)', @values);
 	check('postgres', column($type, "column 'v'"), 'count(v)', @values, undef) if $ENV{HTABLE_TEST_ALL};
 }
-cmp_ok($_->[0], '>', $declared * $mutants / 10, "$_->[0] damaged values $_->[1]") for [ $bad, 'did not decode' ], [ $good, 'still decoded' ];
+cmp_ok($_->[0], '>', $declared * $mutants / 10, "$_->[0] damaged values $_->[1]")
+	for [ $bad, 'did not decode' ], [ $good, 'still decoded' ];
 
 # ---- more of encoding phoenix ----
 
@@ -166,24 +176,29 @@ $db->do("INSERT INTO t VALUES (1, repeat(chr(233) || 'a', 300000), 1), (2, 'b', 
 $db->do("UPDATE raw SET v = '' WHERE k = 'more'::bytea || '\\x80000002'");
 is(counted_by('SELECT count(v) FROM t'), 'HBase', 'a long string does not overflow the stack of a region server');
 is(answer('SELECT count(v) FROM t', 'on'), 1, 'an empty cell is NULL, and is not counted');
-is(counted_by("SELECT count(*) FROM t WHERE $_"), 'HBase', "HBase counts WHERE $_") for 'i > 1', 'n > 1', 'i < 3 AND n > 1';
+is(counted_by("SELECT count(*) FROM t WHERE $_"), 'HBase', "HBase counts WHERE $_")
+	for 'i > 1', 'n > 1', 'i < 3 AND n > 1';
 
 # ---- where the rows would be read in any case ----
 
 $db->do('CREATE DOMAIN positive AS int CHECK (VALUE > 0)');
-for ([ 'phoenix', 'v positive', 'count(*) FROM t WHERE v > 1' ], [ 'phoenix', 'v timestamp(0)', "count(*) FROM t WHERE v > '2024-01-01'" ],
-	[ 'ordered', 'v int', 'count(*) FROM t WHERE i > 1' ], [ 'phoenix', 'v int', 'count(*) FROM t WHERE i > 1', "salt_buckets '4'" ],
+for ([ 'phoenix', 'v positive', 'count(*) FROM t WHERE v > 1' ],
+	[ 'phoenix', 'v timestamp(0)', "count(*) FROM t WHERE v > '2024-01-01'" ],
+	[ 'ordered', 'v int', 'count(*) FROM t WHERE i > 1' ],
+	[ 'phoenix', 'v int', 'count(*) FROM t WHERE i > 1', "salt_buckets '4'" ],
 	[ 'binary', "v jsonb OPTIONS (column 'cf:')", "count(*) FROM t WHERE v->>'q' = 'a'" ])
 {
 	my ($encoding, $columns, $query, $options) = @$_;
 	declare($encoding, $columns, $options // "key_prefix 'none'");
-	unlike(explain_text($db, "SELECT $query"), qr/HBase Aggregates/, "the planner reads the rows for $query, with $columns in $encoding");
+	unlike(explain_text($db, "SELECT $query"), qr/HBase Aggregates/,
+		"the planner reads the rows for $query, with $columns in $encoding");
 }
 declare('binary', 'v bigint');
 $db->do('INSERT INTO t SELECT i, 1::bigint << i FROM generate_series(1, 40) AS i');
 like(explain_text($db, 'SELECT sum(v) FROM t'), qr/HBase Aggregates/, 'a sum is tried in HBase');
 $db->do('ANALYZE t');
-unlike(explain_text($db, 'SELECT sum(v) FROM t'), qr/HBase Aggregates/, '... unless ANALYZE has seen numbers that are too great for it');
+unlike(explain_text($db, 'SELECT sum(v) FROM t'), qr/HBase Aggregates/,
+	'... unless ANALYZE has seen numbers that are too great for it');
 
 $db->disconnect;
 $t->finish;

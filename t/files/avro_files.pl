@@ -17,7 +17,8 @@ my $db = $avro->{db};
 sub record
 {
 	my ($name, @fields) = @_;
-	return { type => 'record', name => $name, fields => [ map { { name => $fields[ 2 * $_ ], type => $fields[ 2 * $_ + 1 ] } } 0 .. @fields / 2 - 1 ] };
+	return { type => 'record', name => $name,
+		fields => [ map { { name => $fields[ 2 * $_ ], type => $fields[ 2 * $_ + 1 ] } } 0 .. @fields / 2 - 1 ] };
 }
 
 # ---- files of Apache's library ----
@@ -25,15 +26,19 @@ sub record
 $avro->order_random;
 $avro->order_fixed;
 $avro->order('mixed/1.avro', 'null', record('r', id => 'int', name => 'string'), [ [ [ 1, 'a' ] ] ]);
-$avro->order('mixed/2.avro', 'snappy', record('r', more => { type => 'array', items => 'int' }, NAME => 'string', id => 'long'), [ [ [ [7], 'b', 2 ] ] ]);
-$avro->order('mixed/3.avro', 'deflate', record('r', id => 'string', Name => 'string', name => 'string'), [ [ [ '3', 'no', 'c' ] ] ]);
+$avro->order('mixed/2.avro', 'snappy',
+	record('r', more => { type => 'array', items => 'int' }, NAME => 'string', id => 'long'), [ [ [ [7], 'b', 2 ] ] ]);
+$avro->order('mixed/3.avro', 'deflate', record('r', id => 'string', Name => 'string', name => 'string'),
+	[ [ [ '3', 'no', 'c' ] ] ]);
 $avro->order('mixed/4.avro', 'null', [ 'null', record('a', id => 'int'), record('b', name => 'string', id => 'long') ],
 	[ [ [ 1, [4] ], [ 2, [ 'e', 5 ] ], [ 0, undef ] ] ]);
-$avro->order('ambiguous.avro', 'null', record('r', id => 'int', Name => 'string', NAME => 'string'), [ [ [ 1, 'a', 'b' ] ] ]);
+$avro->order('ambiguous.avro', 'null', record('r', id => 'int', Name => 'string', NAME => 'string'),
+	[ [ [ 1, 'a', 'b' ] ] ]);
 $avro->order('bzip2.avro', 'bzip2', 'int', [ [1] ]);
 
 # The jars of some HBase releases have an Avro library without zstandard, so those of the default release come first.
-$avro->write_with('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', "$ENV{HTABLE_DEFAULT_JARS}/*:$ENV{HBASE_CLASSPATH}", 'HTool', 'avro');
+$avro->write_with('java', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', "$ENV{HTABLE_DEFAULT_JARS}/*:$ENV{HBASE_CLASSPATH}",
+	'HTool', 'avro');
 $avro->check_random;
 $avro->check_fixed;
 
@@ -65,10 +70,15 @@ sub block { my ($count, $data) = @_; return long($count) . sized($data) . SYNC }
 sub header
 {
 	my ($schema, $codec, @more) = @_;
-	return "Obj\x01" . long(2 + @more / 2) . join('', map { sized($_) } 'avro.schema', $schema, @more, 'avro.codec', $codec // 'null') . long(0) . SYNC;
+	return "Obj\x01" . long(2 + @more / 2)
+		. join('', map { sized($_) } 'avro.schema', $schema, @more, 'avro.codec', $codec // 'null') . long(0) . SYNC;
 }
 
-sub logical { my ($type, $name, $more) = @_; return qq({"type": "$type", "logicalType": "$name") . ($more ? ", $more}" : '}') }
+sub logical
+{
+	my ($type, $name, $more) = @_;
+	return qq({"type": "$type", "logicalType": "$name") . ($more ? ", $more}" : '}');
+}
 
 # Returns what a file with one value gives in a column of a type.
 sub converted
@@ -83,7 +93,8 @@ $db->do('CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE pair AS (n
 my $millis = logical('long', 'timestamp-millis');
 my $decimal = logical('bytes', 'decimal', '"precision": 5, "scale": 2');
 my $duration = logical('fixed', 'duration', '"name": "d", "size": 12');
-my $pairs = '{"type": "array", "items": {"type": "record", "name": "p", "fields": [{"name": "n", "type": "int"}, {"name": "b", "type": "bytes"}]}}';
+my $pairs = '{"type": "array", "items": {"type": "record", "name": "p", "fields":'
+	. ' [{"name": "n", "type": "int"}, {"name": "b", "type": "bytes"}]}}';
 
 # Each case has a schema, its data, the column's type, and the text or the SQLSTATE that results.
 for my $case (
@@ -123,7 +134,8 @@ for my $case (
 	[ logical('bytes', 'decimal', '"precision": 1, "scale": 2'), sized("\1"), 'jsonb', '"\\\\x01"' ],
 	[ logical('bytes', 'big-decimal'), sized(sized("\x30\x39") . long(3)), 'numeric', '12.345' ],
 	[ $pairs, long(1) . long(5) . sized("\xff") . long(0), 'pair[]', '{"(5,\\"\\\\\\\\xff\\")"}' ],
-	[ qq({"type": "array", "items": $millis}), long(1) . long(-62198755200000) . long(0), 'timestamptz[]', '{"0002-01-01 00:00:00+00 BC"}' ])
+	[ qq({"type": "array", "items": $millis}), long(1) . long(-62198755200000) . long(0), 'timestamptz[]',
+		'{"0002-01-01 00:00:00+00 BC"}' ])
 {
 	my ($schema, $data, $column, $expected) = @$case;
 	my $name = substr($schema, 0, 60) . ' ' . unpack('H*', $data) . " as $column";
@@ -137,7 +149,8 @@ for my $case (
 }
 
 $avro->put('one.avro', header(qq({"type": "map", "values": ["string", $millis]}))
-	  . block(1, long(2) . sized('s') . long(0) . sized("a\n\xff") . sized('t') . long(1) . long(9224318016000000) . long(0)));
+	  . block(1, long(2) . sized('s') . long(0) . sized("a\n\xff") . sized('t') . long(1)
+		. long(9224318016000000) . long(0)));
 $avro->declare('one.avro', "value jsonb, whole text OPTIONS (column ':record')", "on_bad_value 'null'");
 is($avro->answer, 'NULL|{"s":"\\\\x610aff","t":9224318016000000}', '":record" shows bad values as they are stored');
 
@@ -148,7 +161,8 @@ $db->do("SET timezone = 'UTC'; RESET datestyle");
 my $list = '{"type": "record", "name": "l", "fields": [{"name": "value", "type": ["null", "l"]}]}';
 my $deflated = substr compress(long(1)), 2, -1;
 my $doubling = '"null"';
-$doubling = qq({"type": "record", "name": "d$_", "fields": [{"name": "a", "type": $doubling}, {"name": "b", "type": "@{[ $_ > 1 ? 'd' . ($_ - 1) : 'null' ]}"}]})
+$doubling = qq({"type": "record", "name": "d$_", "fields":)
+	. qq( [{"name": "a", "type": $doubling}, {"name": "b", "type": "@{[ $_ > 1 ? 'd' . ($_ - 1) : 'null' ]}"}]})
 	for 1 .. 60;
 
 $avro->declare('one.avro', 'value jsonb', "on_bad_value 'null'");
@@ -159,12 +173,14 @@ for my $case (
 	[ 'a block with data and no records', header('"int"') . block(0, long(1)), qr/^22P04 .*behind its last record/ ],
 	[ 'a negative count', header('"int"') . block(-1, long(1)), qr/^22P04 .*negative/ ],
 	[ 'a wrong sync marker', header('"int"') . block(1, long(1)) =~ s/f$/g/r, qr/^22P04 .*sync marker/ ],
-	[ 'a wrong checksum behind deflate', header('"int"', 'deflate') . block(1, $deflated =~ s/.\z/x/sr), qr/^22P04 .*checksum/ ],
+	[ 'a wrong checksum behind deflate', header('"int"', 'deflate') . block(1, $deflated =~ s/.\z/x/sr),
+		qr/^22P04 .*checksum/ ],
 	[ 'a branch that does not exist', header('["null", "int"]') . block(1, long(2)), qr/^22P04 .*branch/ ],
 	[ 'a type that is not defined', header('"integer"'), qr/^22P04 .*"integer" is not defined/ ],
 	[ 'a block of a terabyte', header('"int"') . long(1) . long(2**40), qr/^54000 / ],
 	[ 'endless records of size zero', header('"null"') . block(2**60, ''), qr/^22P04 .*more records/ ],
-	[ 'an endless array of nulls', header('{"type": "array", "items": "null"}') . block(1, long(2**60) . long(0)), qr/^54000 .*size zero/ ],
+	[ 'an endless array of nulls', header('{"type": "array", "items": "null"}') . block(1, long(2**60) . long(0)),
+		qr/^54000 .*size zero/ ],
 	[ 'a record that doubles at each level', header($doubling) . block(1, ''), qr/^54000 .*size zero/ ],
 	[ 'a value of 100000 levels', header($list) . block(1, long(1) x 100_000 . long(0)), qr/^54000 .*levels/ ],
 	[ 'a schema of 100000 levels', header('[' x 100_000), qr/^54000 .*levels/ ])
@@ -186,10 +202,12 @@ $avro->put('r.avsc', <<'SCHEMA');
 	{"name": "b", "type": {"type": "bytes", "logicalType": "decimal", "precision": 2000}, "default": -Infinity}]}
 SCHEMA
 $db->do("IMPORT FOREIGN SCHEMA s FROM SERVER lake INTO public OPTIONS (path 'later/*.avro', schema_file 'r.avsc')");
-is($avro->answer("SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 's'::regclass AND attname IN ('a', 'b') ORDER BY attnum"),
+is($avro->answer("SELECT format_type(atttypid, atttypmod) FROM pg_attribute"
+	. " WHERE attrelid = 's'::regclass AND attname IN ('a', 'b') ORDER BY attnum"),
 	"double precision\nnumeric", 'a schema file declares a table');
 
-my $nested = '{"type": "record", "name": "r", "fields": [{"name": "b", "type": {"type": "array", "items": "bytes"}}, {"name": "p", "type": {"type": "record",'
+my $nested = '{"type": "record", "name": "r", "fields":'
+	. ' [{"name": "b", "type": {"type": "array", "items": "bytes"}}, {"name": "p", "type": {"type": "record",'
 	. ' "name": "p", "fields": [{"name": "AT", "type": {"type": "long", "logicalType": "timestamp-millis"}}]}}]}';
 $avro->put('one.avro', header($nested) . block(1, long(1) . sized('abc') . long(0) . long(5)));
 $db->do('CREATE TYPE moment AS (at bigint, absent text)');
@@ -209,7 +227,8 @@ my @legacy = ('org.apache.spark.legacyDateTime', '', 'org.apache.spark.timeZone'
 $avro->declare('one.avro', 'value text');
 for my $mark ([ @legacy, 'Asia/Jakarta' ], [ 'org.apache.spark.version', '2.4.8' ], [ 'writer.proleptic', 'false' ])
 {
-	$avro->put('one.avro', header(logical('int', 'date'), 'null', @$mark) . block(3, long(-719164) . long(-141428) . long(-141427)));
+	$avro->put('one.avro',
+		header(logical('int', 'date'), 'null', @$mark) . block(3, long(-719164) . long(-141428) . long(-141427)));
 	is($avro->answer, "0001-01-01\n1582-10-04\n1582-10-15", "dates are rebased with $mark->[0]");
 }
 for my $case ([ 'UTC', qr/^0001-01-01 00:00:01\+00$/ ], [ 'Asia/Jakarta', qr/^22008 .*legacy calendar/ ])

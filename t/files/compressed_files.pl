@@ -22,7 +22,8 @@ sub bz2 { my ($bytes) = @_; bzip2(\$bytes, \my $out); return $out }
 sub snappy
 {
 	my ($bytes, $chunk) = @_;
-	return pack 'N (N/a)*', length $bytes, map { varint(length) . pack('CV', 63 << 2, length() - 1) . $_ } unpack '(a' . ($chunk // 200_000) . ')*', $bytes;
+	return pack 'N (N/a)*', length $bytes, map { varint(length) . pack('CV', 63 << 2, length() - 1) . $_ }
+		unpack '(a' . ($chunk // 200_000) . ')*', $bytes;
 }
 
 sub xz
@@ -45,29 +46,36 @@ for my $suffix (sort keys %codecs)
 {
 	my ($name, $codec) = ("a.csv.$suffix", $codecs{$suffix});
 	my $small = $codec->("one\ntwo\n");
-	is(read_file($name, $codec->($many), 'SELECT sum(value::int) FROM arrived'), 20_000_100_000, "$suffix: a large file is read");
+	is(read_file($name, $codec->($many), 'SELECT sum(value::int) FROM arrived'), 20_000_100_000,
+		"$suffix: a large file is read");
 	is(read_file($name, $codec->('')), '', '... an empty one has no rows');
 	is(read_file($name, join '', map { $codec->($_) } '', "a\nb", '', "c\n", ''), "a\nbc", '... streams may be joined');
 	is(read_file($name, "plain\n"), 'plain', '... the suffix alone means nothing');
 	like(read_file($name, "${small}junk"), qr/^22P04 /, '... other bytes behind the end are an error');
-	is(join(' ', grep { $lake->put($name, substr $small x 2, 0, $_); $lake->outcome !~ /^22P04 / } 0 .. 2 * length($small) - 1),
+	is(join(' ',
+		grep { $lake->put($name, substr $small x 2, 0, $_); $lake->outcome !~ /^22P04 / } 0 .. 2 * length($small) - 1),
 		length $small, '... and so is each cut within a stream');
 	$lake->put("b.json.$suffix", $codec->('{"n": 7}'));
 	$db->do("IMPORT FOREIGN SCHEMA $suffix FROM SERVER lake INTO public OPTIONS (path '*.json.$suffix')");
 	is($lake->outcome("SELECT n + 1 FROM $suffix"), 8, '... IMPORT knows the suffix');
 }
-like(read_file('a.snappy', substr snappy("a\nb\n", 2), 0, 16), qr/^22P04 .*cut short/, 'a cut between the chunks of a block is an error');
-like(read_file('a.snappy', pack 'N N/a', 1 << 31, varint(1 << 31) . "\0a"), qr/^54000 /, 'a chunk cannot demand unlimited memory');
+like(read_file('a.snappy', substr snappy("a\nb\n", 2), 0, 16), qr/^22P04 .*cut short/,
+	'a cut between the chunks of a block is an error');
+like(read_file('a.snappy', pack 'N N/a', 1 << 31, varint(1 << 31) . "\0a"), qr/^54000 /,
+	'a chunk cannot demand unlimited memory');
 is(read_file('a.csv', "$_\n"), $_, "a text may begin with $_") for qw(ORCID SEQ PARENT BZh9 x^2);
 
-for my $case ([ ORC => 'a', "ORC\21\0\0\n\6" ], [ Parquet => 'a.snappy', "PAR1\x15\0" ], [ SequenceFile => 'a', "SEQ\6\1a\1b\0\0" ],
+for my $case ([ ORC => 'a', "ORC\21\0\0\n\6" ], [ Parquet => 'a.snappy', "PAR1\x15\0" ],
+	[ SequenceFile => 'a', "SEQ\6\1a\1b\0\0" ],
 	[ LZ4 => 'a.csv.lz4', "\0\0\0\2\0\0\0\3 a\n" ], [ LZO => 'a', "\x89LZO\0\r\n" ], [ xz => 'a.csv.xz', xz('a') ],
-	[ 'framed Snappy' => 'a.snappy', "\xff\6\0\0sNaPpY" ], [ 'gzip.*twice' => 'a.gz', memGzip(memGzip('a')) ], [ ORC => 'a.avro', "ORC\21\0" ])
+	[ 'framed Snappy' => 'a.snappy', "\xff\6\0\0sNaPpY" ], [ 'gzip.*twice' => 'a.gz', memGzip(memGzip('a')) ],
+	[ ORC => 'a.avro', "ORC\21\0" ])
 {
 	my ($format, @file) = @$case;
 	like(read_file(@file), qr/^22P04 .*format of $format/, "$format is refused by name in $file[0]");
 }
-like($lake->outcome("IMPORT FOREIGN SCHEMA p FROM SERVER lake INTO public OPTIONS (path '*.snappy.parquet')"), qr/^HV00J .*Parquet/, '... and by the path');
+like($lake->outcome("IMPORT FOREIGN SCHEMA p FROM SERVER lake INTO public OPTIONS (path '*.snappy.parquet')"),
+	qr/^HV00J .*Parquet/, '... and by the path');
 
 # ---- Avro ----
 
@@ -88,9 +96,11 @@ for my $case ([ bzip2 => \&bz2 ], [ xz => \&xz ])
 	my $small = $codec->(sized('one'));
 	is(read_file('a.avro', avro($name, $small, $codec->(sized($many)), $small), 'SELECT length(value) FROM arrived'),
 		join("\n", 3, length $many, 3), "Avro with $name is read");
-	is(join(' ', grep { $lake->put('a.avro', avro($name, substr $small, 0, $_)); $lake->outcome !~ /^22P04 / } 0 .. length($small) - 1),
+	is(join(' ', grep { $lake->put('a.avro', avro($name, substr $small, 0, $_)); $lake->outcome !~ /^22P04 / }
+		0 .. length($small) - 1),
 		'', '... each cut of a block is an error');
-	like(read_file('a.avro', avro($name, $codec->(sized('a' x 3e6)))), qr/^54000 /, '... and so is a block above the limit');
+	like(read_file('a.avro', avro($name, $codec->(sized('a' x 3e6)))), qr/^54000 /,
+		'... and so is a block above the limit');
 }
 like(read_file('a.avro', avro('lz4')), qr/^0A000 .*"lz4"/, 'another codec is refused by its name');
 is(read_file('a.avro.snappy', avro('null', sized('one'))), 'one', "an Avro file may have its codec's suffix");

@@ -21,8 +21,10 @@ $db->do("CREATE SERVER $_ FOREIGN DATA WRAPPER htable_fdw OPTIONS (" . $fake->op
 sub files
 {
 	my ($path, $server, $condition) = @_;
-	$lake->declare("file text, a text OPTIONS (column 'a='), b text OPTIONS (column 'b=')", "path '$path', format 'list'", $server);
-	return $lake->outcome("SELECT substring(file FROM '/(.*)') FROM arrived WHERE " . ($condition // 'true')) =~ tr/\n/ /r;
+	$lake->declare("file text, a text OPTIONS (column 'a='), b text OPTIONS (column 'b=')",
+		"path '$path', format 'list'", $server);
+	return $lake->outcome("SELECT substring(file FROM '/(.*)') FROM arrived WHERE " . ($condition // 'true'))
+		=~ tr/\n/ /r;
 }
 
 # ---- work files and braces ----
@@ -30,8 +32,10 @@ sub files
 $lake->put("in/$_", '') for qw(01/a 02/a 03/b 01/c.tmp 01/d._COPYING_ +tmp/e 01_$folder$ h=x.tmp/f {x}/g);
 my $all = '01/a 02/a 03/b h=x.tmp/f {x}/g';
 my %paths = (
-	'in' => $all, 'in/**/*' => $all, 'in/01/*.tmp' => '01/c.tmp', 'in/01/c.tmp' => '01/c.tmp', 'in/0*/d._COPYING_' => '01/d._COPYING_', 'in/+tmp' => '+tmp/e',
-	'in/{01,02}/*' => '01/a 02/a', 'in/{0{1,1,9},03/b}' => '01/a 03/b', 'in/0{2}{,x}' => '02/a', 'in/{x}' => '{x}/g', 'in/\{01,02}' => '', 'in/{*' => '{x}/g');
+	'in' => $all, 'in/**/*' => $all, 'in/01/*.tmp' => '01/c.tmp', 'in/01/c.tmp' => '01/c.tmp',
+	'in/0*/d._COPYING_' => '01/d._COPYING_', 'in/+tmp' => '+tmp/e',
+	'in/{01,02}/*' => '01/a 02/a', 'in/{0{1,1,9},03/b}' => '01/a 03/b', 'in/0{2}{,x}' => '02/a', 'in/{x}' => '{x}/g',
+	'in/\{01,02}' => '', 'in/{*' => '{x}/g');
 for my $server (qw(lake s3 hdfs))
 {
 	is(files($_, $server), $paths{$_}, "$server: path $_ has its files") for sort keys %paths;
@@ -58,11 +62,13 @@ $fake->command('heal');
 # ---- pages that end anywhere ----
 
 my @names = qw(a=1 a=10 a=1-x x x.y _hidden);
-$lake->put(join('/', 'tree', (map { $names[ rand @names ] =~ s/a/$_/r } (qw(a b c))[ 0 .. int(rand 4) - 1 ]), (qw(A f z))[ rand 3 ]), '') for 1 .. 100;
+$lake->put(join('/', 'tree', (map { $names[ rand @names ] =~ s/a/$_/r } (qw(a b c))[ 0 .. int(rand 4) - 1 ]),
+	(qw(A f z))[ rand 3 ]), '') for 1 .. 100;
 for my $keys (1, 3, 17)
 {
 	$fake->command("page $keys");
-	for ([ 'tree' ], [ 'tree/*/x/*' ], [ 'tree/**/f' ], [ 'tree', "a = '1'" ], [ 'tree', "b <> '10'" ], [ 'tree/a*', "a = '10' OR b IS NULL" ])
+	for ([ 'tree' ], [ 'tree/*/x/*' ], [ 'tree/**/f' ], [ 'tree', "a = '1'" ], [ 'tree', "b <> '10'" ],
+		[ 'tree/a*', "a = '10' OR b IS NULL" ])
 	{
 		my ($path, $condition) = @$_;
 		my $remote = files($path, 's3', $condition);
@@ -72,7 +78,8 @@ for my $keys (1, 3, 17)
 	}
 }
 $fake->command('fault unsorted 999 \?encoding-type');
-is(files('tree', 's3', "a = '1'"), files('tree', 'lake', "a = '1'"), 'a server that does not sort its keys loses no file');
+is(files('tree', 's3', "a = '1'"), files('tree', 'lake', "a = '1'"),
+	'a server that does not sort its keys loses no file');
 $fake->command($_) for 'heal', 'page 1000';
 
 # ---- requests ----
@@ -81,18 +88,21 @@ my $listings = 0;
 for my $layout ('days', $ENV{HTABLE_TEST_ALL} ? 'months' : ())
 {
 	HTableYear::put($lake, $layout);
-	HTableYear::check($lake, $layout, $_, $_, sub { $listings += grep { /list-type|LISTSTATUS/ } $fake->requests }) for qw(s3 hdfs);
+	HTableYear::check($lake, $layout, $_, $_, sub { $listings += grep { /list-type|LISTSTATUS/ } $fake->requests })
+		for qw(s3 hdfs);
 }
 
 # ---- the manual's recipe ----
 
-my ($declarations, $load) = do { local (@ARGV, $/) = "$FindBin::RealBin/../../docs/files.md"; <> } =~ /# Loading only new.*?```sql\n(.*?)(WITH.*?)```/s;
+my ($declarations, $load) = do { local (@ARGV, $/) = "$FindBin::RealBin/../../docs/files.md"; <> }
+	=~ /# Loading only new.*?```sql\n(.*?)(WITH.*?)```/s;
 $lake->declare("id text, nama text, umur int, file text OPTIONS (column ':file')", "path 'landing', format 'jsonl'");
 $db->do('CREATE TABLE person (id text, nama text, umur int);' . $declarations =~ s/\.avro//r);
 for ([ 'new', 1, 100, 1 ], [ 'unchanged', 1, 100, 0 ], [ 'longer', 10, 100, 1 ], [ 'newer', 20, 200, 1 ])
 {
 	my ($what, $age, $time, $rows) = @$_;
-	utime $time, $time, $lake->directory . '/' . $lake->put('landing/day/000000_0', qq({"id": "p1", "nama": "a", "umur": $age}\n));
+	utime $time, $time,
+		$lake->directory . '/' . $lake->put('landing/day/000000_0', qq({"id": "p1", "nama": "a", "umur": $age}\n));
 	is(0 + $db->do($load), $rows, "the recipe loads $rows rows of a file that is $what");
 }
 

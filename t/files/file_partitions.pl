@@ -40,7 +40,8 @@ sub prunes
 
 # ---- values ----
 
-table('texts', 'v text', 'v=a%2Fb%3a%25', 'v=1+1 %zz%4', "v=$null", 'v=', 'V=x=y', 'plain/v=deep/more', '.', '%76=name');
+table('texts', 'v text', 'v=a%2Fb%3a%25', 'v=1+1 %zz%4', "v=$null", 'v=', 'V=x=y', 'plain/v=deep/more',
+	'.', '%76=name');
 is(rows(), '1|a/b:% 2|1+1 %zz%4 3|~ 4| 5|x=y 6|deep 7|~ 8|name', 'escapes, NULL, letter case and mixed depths');
 is(ids('v IS NULL'), '3 7', 'a file outside the partitions is not pruned');
 for my $path ('texts/V=x=y', 'texts/V=x=y/part', 'texts/V=x=y/p*')
@@ -62,16 +63,20 @@ like(rows(), qr/^42702 /, 'two values in one path are refused');
 table('bytes', 'v text', 'v=%FF');
 like(rows(), qr/^22021 /, 'a value must be UTF-8');
 table('bad', 'dt date', 'dt=2026-01-01', 'dt=2026-13-01', "dt=$null");
-like(ids("dt = '2026-01-01'"), qr{^22008 .*dt=2026-13-01/part.*column "dt"}, 'a bad value is an error that names the file');
+like(ids("dt = '2026-01-01'"), qr{^22008 .*dt=2026-13-01/part.*column "dt"},
+	'a bad value is an error that names the file');
 is(ids('true'), '1 2 3', '... unless the column is not used');
-$lake->declare("id int, dt date, error text OPTIONS (column ':error')", "path 'bad', format 'jsonl', on_bad_value 'null'");
-is(rows('SELECT id, left(error, 11) FROM arrived WHERE dt IS NULL'), '2|column "dt" 3|~', '... or on_bad_value tolerates it');
+$lake->declare("id int, dt date, error text OPTIONS (column ':error')",
+	"path 'bad', format 'jsonl', on_bad_value 'null'");
+is(rows('SELECT id, left(error, 11) FROM arrived WHERE dt IS NULL'), '2|column "dt" 3|~',
+	'... or on_bad_value tolerates it');
 $lake->declare('id int, dt text NOT NULL', "path 'bad', format 'jsonl'");
 like(rows(), qr/^23502 /, 'NOT NULL is checked');
 $lake->declare('id int, twice int GENERATED ALWAYS AS (2 * id) STORED', "path 'bad', format 'jsonl'");
 like(rows(), qr/^0A000 /, 'a stored generated column is not left NULL');
 
-for ([ 'off', "1,a\n", '1|7|a' ], [ 'off', "1,8,a\n", '1|8|a' ], [ 'on', "name,id\na,1\n", '1|7|a' ], [ 'match', "id,name\n1,a\n", '1|7|a' ], [ 'on', "id,v,name\n1,,a\n", '1|~|a' ])
+for ([ 'off', "1,a\n", '1|7|a' ], [ 'off', "1,8,a\n", '1|8|a' ], [ 'on', "name,id\na,1\n", '1|7|a' ],
+	[ 'match', "id,name\n1,a\n", '1|7|a' ], [ 'on', "id,v,name\n1,,a\n", '1|~|a' ])
 {
 	$lake->put('csv/v=7/part', $_->[1]);
 	$lake->declare('id int, v int, name text', "path 'csv', format 'csv', header '$_->[0]'");
@@ -84,7 +89,8 @@ $lake->put('books/year=2025/part', qq({"id": 1, "year": 1961}\n{"id": 2, "year":
 $lake->put('books/year=2026/part', qq({"id": 4, "year": 2026}\n));
 $lake->declare("id int, year int, landed int OPTIONS (column 'year=')", "path 'books', format 'jsonl'");
 is(rows(), '1|1961|2025 2|~|2025 3|2026|2025 4|2026|2026', 'a field overrides its directory, which "year=" shows');
-prunes("SELECT id FROM arrived WHERE $_->[0]", $_->[1]) for [ 'year = 1961', 2 ], [ 'year = 2026', 2 ], [ 'year IS NULL', 2 ], [ 'landed = 2026', 1 ];
+prunes("SELECT id FROM arrived WHERE $_->[0]", $_->[1])
+	for [ 'year = 1961', 2 ], [ 'year = 2026', 2 ], [ 'year IS NULL', 2 ], [ 'landed = 2026', 1 ];
 $lake->put('books/year=2025/a', qq({"id": 5}\n) x 20);
 like(ids('year = 2025'), qr/^42702 .*differs/, 'a field that contradicts the pruning is an error');
 $lake->put('books/year=2025/a', qq({"id": 5, "year": 1}\n{"id": 6}\n));
@@ -94,16 +100,20 @@ like("@warnings", qr/differs from the partition/, 'a file that mixes both meanin
 
 # ---- pruning ----
 
-table('hours', 'dt date, hour int', map { ("dt=$_/hour=00", "dt=$_/hour=01") } qw(2020-01-01 2020-01-02 2999-01-01), $null);
-prunes("SELECT * FROM arrived WHERE $_->[0]", $_->[1]) for [ "dt = '2020-01-02'", 2 ], [ 'hour = 1 AND id > 2', 4 ], [ 'dt > current_date', 2 ], [ 'dt IS NULL', 2 ],
-	[ "dt + hour * interval '1 h' = '2020-01-01 01:00'", 1 ], [ "dt = '2020-01-01' AND id = 1 OR dt IS NULL AND hour = 1", 3 ], [ 'hour = 1 OR id = 1', 8 ],
-	[ 'hour = ANY (ARRAY(SELECT 1))', 4 ], [ 'hour + random() >= 1', 8 ], [ 'hour NOT IN (SELECT 1)', 8 ], [ 'hour = 5', 0 ], [ 'arrived IS NOT NULL', 8 ];
+table('hours', 'dt date, hour int',
+	map { ("dt=$_/hour=00", "dt=$_/hour=01") } qw(2020-01-01 2020-01-02 2999-01-01), $null);
+prunes("SELECT * FROM arrived WHERE $_->[0]", $_->[1]) for [ "dt = '2020-01-02'", 2 ], [ 'hour = 1 AND id > 2', 4 ],
+	[ 'dt > current_date', 2 ], [ 'dt IS NULL', 2 ], [ "dt + hour * interval '1 h' = '2020-01-01 01:00'", 1 ],
+	[ "dt = '2020-01-01' AND id = 1 OR dt IS NULL AND hour = 1", 3 ], [ 'hour = 1 OR id = 1', 8 ],
+	[ 'hour = ANY (ARRAY(SELECT 1))', 4 ], [ 'hour + random() >= 1', 8 ], [ 'hour NOT IN (SELECT 1)', 8 ],
+	[ 'hour = 5', 0 ], [ 'arrived IS NOT NULL', 8 ];
 prunes('SELECT (SELECT sum(id) FROM arrived WHERE hour = n) FROM generate_series(0, 2) AS n', 8);
 $db->do('SET plan_cache_mode = force_generic_plan; PREPARE day (date) AS SELECT id FROM arrived WHERE dt = $1');
 prunes("EXECUTE day ('$_')", 2) for '2020-01-01', '2020-01-02';
 my $pruned = 'SELECT sum(id) FROM arrived WHERE hour = (SELECT 1)';
 $db->do('SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0');
-like(explain_text($db, $pruned, 'ANALYZE'), qr/Parallel Foreign Scan.*Directories Pruned By: hour/s, 'a parallel scan prunes');
+like(explain_text($db, $pruned, 'ANALYZE'), qr/Parallel Foreign Scan.*Directories Pruned By: hour/s,
+	'a parallel scan prunes');
 prunes($pruned, 4);
 $db->do('RESET ALL; SET htable_fdw.enable_file_filter = off');
 like(explain_text($db, $pruned, 'ANALYZE'), qr/Files Read: 8/, 'the switch turns pruning off');
@@ -111,7 +121,8 @@ $db->do('RESET ALL');
 my $link = $lake->directory . '/hours/dt=2020-01-01/outside';
 my $elsewhere = File::Temp->newdir;
 symlink "$elsewhere", $link;
-is(ids("dt = '2020-01-02'") . ' ' . substr(ids('true'), 0, 5), '3 4 42501', 'neither planning nor the scan lists a pruned directory');
+is(ids("dt = '2020-01-02'") . ' ' . substr(ids('true'), 0, 5), '3 4 42501',
+	'neither planning nor the scan lists a pruned directory');
 unlink $link;
 
 # ---- privileges ----
@@ -119,7 +130,8 @@ unlink $link;
 $db->do(<<'SQL');
 DROP ROLE IF EXISTS tap_pruner;
 CREATE ROLE tap_pruner;
-CREATE FUNCTION only_zero(int) RETURNS bool STABLE COST 1 LANGUAGE plpgsql AS $$ BEGIN ASSERT $1 = 0; RETURN true; END $$;
+CREATE FUNCTION only_zero(int) RETURNS bool STABLE COST 1 LANGUAGE plpgsql
+	AS $$ BEGIN ASSERT $1 = 0; RETURN true; END $$;
 CREATE TABLE guarded (id int, dt date, hour int);
 ALTER TABLE arrived INHERIT guarded;
 ALTER TABLE guarded ENABLE ROW LEVEL SECURITY;
@@ -134,13 +146,18 @@ $db->do('RESET ROLE; DROP OWNED BY tap_pruner; DROP ROLE tap_pruner');
 
 # ---- import ----
 
-table('kinds', 'v text', "at=2026-01-01 10%3A00%3A00/zip=01234/mixed=1/none=$null/ok=true", "AT=$null/zip=12345/mixed=x");
+table('kinds', 'v text', "at=2026-01-01 10%3A00%3A00/zip=01234/mixed=1/none=$null/ok=true",
+	"AT=$null/zip=12345/mixed=x");
 $lake->put('id.avsc', '{"type": "record", "name": "r", "fields": [{"name": "id", "type": "int"}]}');
-for ([ "'hours'", 'id bigint dt date hour bigint' ], [ "'hours', schema_file 'id.avsc'", 'id integer dt date hour bigint' ], [ "'later', schema_file 'id.avsc'", 'id integer' ],
-	[ "'books'", 'id bigint year bigint' ], [ "'kinds'", 'id bigint at timestamp without time zone zip text mixed text none text ok boolean' ])
+for ([ "'hours'", 'id bigint dt date hour bigint' ],
+	[ "'hours', schema_file 'id.avsc'", 'id integer dt date hour bigint' ],
+	[ "'later', schema_file 'id.avsc'", 'id integer' ], [ "'books'", 'id bigint year bigint' ],
+	[ "'kinds'", 'id bigint at timestamp without time zone zip text mixed text none text ok boolean' ])
 {
-	$db->do("DROP FOREIGN TABLE arrived; IMPORT FOREIGN SCHEMA arrived FROM SERVER lake INTO public OPTIONS (format 'jsonl', path $_->[0])");
-	is(rows("SELECT lower(attname) || ' ' || atttypid::regtype FROM pg_attribute WHERE attrelid = 'arrived'::regclass AND attnum > 0 ORDER BY attnum"),
+	$db->do("DROP FOREIGN TABLE arrived; IMPORT FOREIGN SCHEMA arrived"
+		. " FROM SERVER lake INTO public OPTIONS (format 'jsonl', path $_->[0])");
+	is(rows("SELECT lower(attname) || ' ' || atttypid::regtype FROM pg_attribute"
+		. " WHERE attrelid = 'arrived'::regclass AND attnum > 0 ORDER BY attnum"),
 		$_->[1], "import declares the partitions of $_->[0]");
 }
 

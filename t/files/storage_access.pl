@@ -1,4 +1,5 @@
-# storage_access.pl - S3 gets the keys of a program and the configured headers, uploads survive faults, and open files are noticed.
+# storage_access.pl - S3 gets the keys of a program and the configured headers, uploads survive faults,
+# and open files are noticed.
 use strict;
 use warnings;
 
@@ -28,7 +29,8 @@ for my $size (100, (4 << 20) + 1, 5 << 20)
 	$lake->declare('v text', "header 'off', path '" . $lake->put('open.csv', 'x' x $size) . "'", 'hdfs');
 	is($lake->outcome('SELECT length(v) FROM arrived'), $size, "a closed file of $size bytes is read");
 	$fake->command('fault', 'open', 1e6, 'GETFILESTATUS');
-	like($lake->outcome('SELECT length(v) FROM arrived'), qr/^40001 /, '... and one that is longer than the NameNode says is an error');
+	like($lake->outcome('SELECT length(v) FROM arrived'), qr/^40001 /,
+		'... and one that is longer than the NameNode says is an error');
 	$fake->command('heal');
 }
 
@@ -47,7 +49,13 @@ sub program
 }
 
 sub pids { return split ' ', content('pids') // '' }
-sub answer { return qq(printf '%s' '{"Version": 1, "AccessKeyId": "ID'\$\$'", "SecretAccessKey": "hush", "SessionToken": "hush"@_}') }
+
+sub answer
+{
+	return qq(printf '%s' '{"Version": 1, "AccessKeyId": "ID'\$\$'", "SecretAccessKey": "hush",)
+		. qq( "SessionToken": "hush"@_}');
+}
+
 sub expiring { return answer(strftime(qq(, "Expiration": "%FT%T$_[1]"), gmtime time + $_[0])) }
 sub rows_and_runs { my $rows = $lake->outcome; my @pids = pids(); return "$rows " . @pids }
 sub survivors { return grep { open my $in, '<', "/proc/$_/cmdline"; $in->opened && <$in> } pids() }
@@ -62,11 +70,13 @@ ok(wait_for(20, sub { rows_and_runs() =~ /^7 (?!1$)/ }), 'keys are replaced befo
 $db->do('SELECT htable_disconnect_all()');
 my $open = descriptors($db->{pg_pid});
 
-for my $case ([ answer() . '; exit 3', 'exit code 3' ], [ 'echo hush', 'no JSON' ], [ 'echo end', 'no JSON' ], [ 'yes hush', 'too long' ],
-	[ expiring(3600, '+02:00'), 'have expired' ], [ answer(', "Expiration": 1'), 'RFC 3339' ], [ answer() =~ s/ID/\\r\\n/r, 'no valid' ])
+for my $case ([ answer() . '; exit 3', 'exit code 3' ], [ 'echo hush', 'no JSON' ],
+	[ 'echo end', 'no JSON' ], [ 'yes hush', 'too long' ], [ expiring(3600, '+02:00'), 'have expired' ],
+	[ answer(', "Expiration": 1'), 'RFC 3339' ], [ answer() =~ s/ID/\\r\\n/r, 'no valid' ])
 {
 	program($case->[0]);
-	like($lake->outcome, qr/^28000 (?!.*hush).*credential_process.*$case->[1]/, "a program's failure is reported without its output: $case->[1]");
+	like($lake->outcome, qr/^28000 (?!.*hush).*credential_process.*$case->[1]/,
+		"a program's failure is reported without its output: $case->[1]");
 }
 
 my $child = "sleep 100 & echo \$! >>$home/pids;";
@@ -79,7 +89,8 @@ ok(wait_for(10, sub { !survivors() }), '... which ends it and its children');
 program("$child wait");
 for my $option (qw(rpc_timeout operation_timeout))
 {
-	like($lake->outcome("ALTER SERVER s3 OPTIONS ($option '200ms'); TABLE arrived"), qr/^28000 .*no answer in time/, "$option ends a silent program");
+	like($lake->outcome("ALTER SERVER s3 OPTIONS ($option '200ms'); TABLE arrived"), qr/^28000 .*no answer in time/,
+		"$option ends a silent program");
 }
 $db->do('SELECT htable_disconnect_all()');
 is(descriptors($db->{pg_pid}), $open, 'no descriptor is left');
@@ -92,17 +103,22 @@ is(rows_and_runs(), '7 0', '... nor if the profile has keys');
 
 # ---- headers and host names ----
 
-my $headers = 'x-amz-server-side-encryption-aws-kms-key-id: arn:a/b, X-Amz-Server-Side-Encryption:aws:kms, x-amz-request-payer: requester';
-like($lake->outcome("ALTER SERVER s3 OPTIONS (s3_headers '$_')"), qr/^22023 /, 'malformed, repeated and other headers are refused')
+my $headers = 'x-amz-server-side-encryption-aws-kms-key-id: arn:a/b, X-Amz-Server-Side-Encryption:aws:kms,'
+	. ' x-amz-request-payer: requester';
+like($lake->outcome("ALTER SERVER s3 OPTIONS (s3_headers '$_')"), qr/^22023 /,
+	'malformed, repeated and other headers are refused')
 	for '', 'x-amz-acl', 'x-amz-acl:', "x-amz-acl: a\r\nHost: b", 'x-amz-copy-source: a', 'x-amz-acl: a, x-amz-acl: b';
-$db->do("ALTER SERVER s3 OPTIONS (s3_headers '$headers', bucket_in_host 'on', SET endpoint 'http://s3.invalid', proxy 'http://" . $fake->address . "')");
+$db->do("ALTER SERVER s3 OPTIONS (s3_headers '$headers', bucket_in_host 'on',"
+	. " SET endpoint 'http://s3.invalid', proxy 'http://" . $fake->address . "')");
 is($lake->outcome, 7, 'the bucket may be in the host name');
-like(($fake->requests)[-1], qr{^http://bucket\.s3\.invalid/a\.jsonl .*x-amz-date;x-amz-request-payer,}, '... and a read has only the headers of all requests');
+like(($fake->requests)[-1], qr{^http://bucket\.s3\.invalid/a\.jsonl .*x-amz-date;x-amz-request-payer,},
+	'... and a read has only the headers of all requests');
 
 # ---- uploads ----
 
 my $root = "$FindBin::RealBin/../..";
-system('make', '-s', '-C', $root, 'build-unit/rc_files', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0 or BAIL_OUT('rc_files cannot be built');
+system('make', '-s', '-C', $root, 'build-unit/rc_files', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
+	or BAIL_OUT('rc_files cannot be built');
 
 sub upload
 {
@@ -110,14 +126,20 @@ sub upload
 	$lake->put('source', pack 'N*', 1 .. $size / 4);
 	unlink "$home/copy";
 	return system('sh', '-c', '"$@" <"$0"', "$home/source", "$root/build-unit/rc_files", 's3://bucket', 'write', 'copy',
-		'--endpoint', 'http://' . $fake->address, '--credentials', "$home/keys", '--headers', $headers) == 0 && content('copy') eq content('source');
+		'--endpoint', 'http://' . $fake->address, '--credentials', "$home/keys", '--headers', $headers) == 0
+		&& content('copy') eq content('source');
 }
 
-sub encrypted { return join '', map { /payer;x-amz-server-side-encryption;x-amz-server-side-encryption-aws/ ? 1 : 0 } $fake->requests }
+sub encrypted
+{
+	return join '',
+		map { /payer;x-amz-server-side-encryption;x-amz-server-side-encryption-aws/ ? 1 : 0 } $fake->requests;
+}
 
 is(upload(100) . ' ' . encrypted(), '1 1', 'an upload requests encryption');
 is(upload(17 << 20) . ' ' . encrypted(), '1 1000', '... and one in parts does so in its first request');
-$fake->command('fault', @$_) for [ 'late', 1, 'uploads=' ], [ 'late', 1, 'POST.*uploadId' ], [ 'lost', 1, 'POST.*uploadId' ];
+$fake->command('fault', @$_) for [ 'late', 1, 'uploads=' ], [ 'late', 1, 'POST.*uploadId' ],
+	[ 'lost', 1, 'POST.*uploadId' ];
 ok(upload(17 << 20), 'an upload survives errors behind the code 200, and a lost response to its completion');
 
 $db->disconnect;

@@ -1,4 +1,5 @@
-# bulk_cluster.pl - bulk loads reach a cluster through HDFS, a directory and S3, while regions split and move and a server dies.
+# bulk_cluster.pl - bulk loads reach a cluster through HDFS, a directory and S3,
+# while regions split and move and a server dies.
 use strict;
 use warnings;
 
@@ -21,8 +22,10 @@ my $gate = HTableGate->new('127.0.0.1', [ @port{qw(rs1 rs2)} ], @port{qw(master1
 
 # The user "loader" is no superuser of HDFS, and does not own HBase's files.
 $t->make_server($db, 'gated', hosts => $gate->hosts);
-$db->do($_) for "CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/')",
-	"CREATE USER MAPPING FOR CURRENT_USER SERVER lake OPTIONS (user 'loader')", "ALTER USER MAPPING FOR CURRENT_USER SERVER gated OPTIONS (ADD user 'loader')",
+$db->do($_)
+	for "CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/')",
+	"CREATE USER MAPPING FOR CURRENT_USER SERVER lake OPTIONS (user 'loader')",
+	"ALTER USER MAPPING FOR CURRENT_USER SERVER gated OPTIONS (ADD user 'loader')",
 	"ALTER SERVER gated OPTIONS (ADD bulk_storage 'lake')";
 my $pair = HTableHandOver->new($t, $db, 'gated');
 my $table = $pair->table;
@@ -41,7 +44,11 @@ sub webhdfs
 }
 
 sub names_in { return webhdfs('GET', "$_[0]?op=LISTSTATUS") =~ /"pathSuffix":"([^"]+)"/g }
-sub archived { return webhdfs('GET', "/hbase/archive/data/default/$table?op=GETCONTENTSUMMARY") =~ /"fileCount":(\d+)/ ? $1 : 0 }
+
+sub archived
+{
+	return webhdfs('GET', "/hbase/archive/data/default/$table?op=GETCONTENTSUMMARY") =~ /"fileCount":(\d+)/ ? $1 : 0;
+}
 
 # This lists the files in the storage, while that is not HBase's staging directory.
 my $outside = sub { () };
@@ -50,7 +57,8 @@ my $outside = sub { () };
 sub loads
 {
 	my ($promise, $code) = @_;
-	my ($state, $error) = $gate->run($db, $pair->next_load, sub { $code && $_[0] eq 'BulkLoadHFile' && $_[1] == 1 ? $code->($_[2]) : undef });
+	my ($state, $error) = $gate->run($db, $pair->next_load,
+		sub { $code && $_[0] eq 'BulkLoadHFile' && $_[1] == 1 ? $code->($_[2]) : undef });
 	is("$state$error", '', $promise);
 	$pair->is_loaded('... with the right cells');
 	return is(join(' ', names_in('/hbase/staging'), $outside->()), '', '... and nothing stays staged');
@@ -70,7 +78,8 @@ sub use_storage
 	my ($url, $options, $mapping) = @_;
 	$db->do($_) for 'DROP SERVER lake CASCADE', "CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS ($options)",
 		'CREATE USER MAPPING FOR CURRENT_USER SERVER lake' . ($mapping ? " OPTIONS ($mapping)" : '');
-	my $has_url = $db->selectrow_array("SELECT srvoptions::text ~ 'bulk_url' FROM pg_foreign_server WHERE srvname = 'gated'");
+	my $has_url =
+		$db->selectrow_array("SELECT srvoptions::text ~ 'bulk_url' FROM pg_foreign_server WHERE srvname = 'gated'");
 	return $db->do('ALTER SERVER gated OPTIONS (' . ($has_url ? 'SET' : 'ADD') . " bulk_url '$url')");
 }
 
@@ -87,7 +96,8 @@ loads('a load survives a split', sub { $t->htool("compactions\t$table\ton"); $cl
 
 # A region that closes during a call does not say so, but only answers that it has not loaded the files.
 my $rounds = how_many('HTABLE_TEST_ROUNDS', 20, 40);
-my $series = "DO \$\$ BEGIN FOR n IN 1 .. $rounds LOOP INSERT INTO %s SELECT 'k' || to_char(i, 'FM000') || n, 'x', n FROM generate_series(0, 399, 10) i; COMMIT; END LOOP; END \$\$";
+my $series = "DO \$\$ BEGIN FOR n IN 1 .. $rounds LOOP INSERT INTO %s SELECT 'k' || to_char(i, 'FM000') || n, 'x', n"
+	. " FROM generate_series(0, 399, 10) i; COMMIT; END LOOP; END \$\$";
 $db->do($_) for 'ALTER SERVER gated OPTIONS (DROP hosts)', sprintf $series, 'twin';
 $db->do(sprintf($series, 'loaded'), { pg_async => PG_ASYNC });
 for (my $i = 0; !$db->pg_ready; $i++) { $cluster->faults('move', 'k' . $i % 4 . '00') }
@@ -106,29 +116,40 @@ $outside = sub { glob "$directory/*" };
 loads('a load goes through a local directory');
 
 webhdfs('PUT', '/tmp/bulk?op=MKDIRS&permission=777');
-use_storage("hdfs://127.0.0.1:$port{namenode}/tmp/bulk", "storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/tmp/bulk'", "user 'loader'");
+use_storage("hdfs://127.0.0.1:$port{namenode}/tmp/bulk", "storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/tmp/bulk'",
+	"user 'loader'");
 $outside = sub { names_in('/tmp/bulk') };
 loads('a load goes through another directory of HDFS',
-	sub { like(webhdfs('GET', '/tmp/bulk?op=LISTSTATUS'), qr/"permission":"711"/, 'other users can neither list nor replace staged files') });
+	sub {
+		like(webhdfs('GET', '/tmp/bulk?op=LISTSTATUS'), qr/"permission":"711"/,
+			'other users can neither list nor replace staged files');
+	});
 
 my $bucket = $ENV{HTABLE_S3_BUCKET} // BAIL_OUT('the cluster cannot read S3: run ./sandbox test full/bulk_cluster');
-use_storage("s3a://$bucket/bulk", "storage 's3://$bucket/bulk', endpoint '$ENV{HTABLE_S3_ENDPOINT}', s3_headers 'x-amz-tagging: a=b, x-amz-request-payer: requester'",
+use_storage("s3a://$bucket/bulk", "storage 's3://$bucket/bulk', endpoint '$ENV{HTABLE_S3_ENDPOINT}',"
+	. " s3_headers 'x-amz-tagging: a=b, x-amz-request-payer: requester'",
 	"credentials_file '$ENV{HTABLE_S3_CREDENTIALS}'");
-$db->do("CREATE SERVER bucket FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 's3://$bucket', endpoint '$ENV{HTABLE_S3_ENDPOINT}')");
+$db->do("CREATE SERVER bucket FOREIGN DATA WRAPPER htable_fdw"
+	. " OPTIONS (storage 's3://$bucket', endpoint '$ENV{HTABLE_S3_ENDPOINT}')");
 $db->do("CREATE USER MAPPING FOR CURRENT_USER SERVER bucket OPTIONS (credentials_file '$ENV{HTABLE_S3_CREDENTIALS}')");
-$db->do("CREATE FOREIGN TABLE objects (file text OPTIONS (column ':file')) SERVER bucket OPTIONS (path 'bulk/_*/*', format 'list')");
+$db->do("CREATE FOREIGN TABLE objects (file text OPTIONS (column ':file'))"
+	. " SERVER bucket OPTIONS (path 'bulk/_*/*', format 'list')");
 my $other = $t->connect;
 $outside = sub { @{ $other->selectcol_arrayref('SELECT file FROM objects') } };
-loads('a load goes through S3', sub { is(scalar(() = $outside->()), 10, 'the bucket has a file for each region and family') });
+loads('a load goes through S3',
+	sub { is(scalar(() = $outside->()), 10, 'the bucket has a file for each region and family') });
 archives(30);
 
 # ---- a server dies ----
 
-$db->do($_) for 'DROP SERVER lake CASCADE', "CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/hbase')",
-	"CREATE USER MAPPING FOR CURRENT_USER SERVER lake OPTIONS (user 'loader')", "ALTER SERVER gated OPTIONS (DROP bulk_url, ADD operation_timeout '180s')";
+$db->do($_) for 'DROP SERVER lake CASCADE',
+	"CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'webhdfs://$ENV{HTABLE_WEBHDFS}/hbase')",
+	"CREATE USER MAPPING FOR CURRENT_USER SERVER lake OPTIONS (user 'loader')",
+	"ALTER SERVER gated OPTIONS (DROP bulk_url, ADD operation_timeout '180s')";
 $outside = sub { () };
 my $killed;
-loads('a load survives that a region server is killed', sub { $gate->stop_listening($_[0]); $cluster->kill_part($killed = $cluster->part_at($_[0])) });
+loads('a load survives that a region server is killed',
+	sub { $gate->stop_listening($_[0]); $cluster->kill_part($killed = $cluster->part_at($_[0])) });
 $cluster->start_part($killed);
 
 $cluster->finish;

@@ -1,4 +1,5 @@
-# bulk_kerberos.pl - a bulk load hands the role's delegation token to an HBase whose HDFS requires Kerberos and has two NameNodes.
+# bulk_kerberos.pl - a bulk load hands the role's delegation token to an HBase whose HDFS requires Kerberos and
+# has two NameNodes.
 use strict;
 use warnings;
 
@@ -14,7 +15,8 @@ use Test::More;
 BAIL_OUT('HBase has no HDFS: run ./sandbox test full/bulk_kerberos') unless $ENV{HTABLE_HDFS};
 my $t = HTableTest->begin('bulk_kerberos');
 my $db = $t->connect;
-my $login = "auth 'kerberos', keytab '$ENV{HTABLE_KEYTABS}/pgsvc.keytab', principal 'pgsvc', tls_ca '$ENV{HTABLE_KEYTABS}/ca.pem'";
+my $login = "auth 'kerberos', keytab '$ENV{HTABLE_KEYTABS}/pgsvc.keytab', principal 'pgsvc',"
+	. " tls_ca '$ENV{HTABLE_KEYTABS}/ca.pem'";
 my $directory = tempdir(CLEANUP => 1);
 chmod 0777, $directory;
 
@@ -29,7 +31,8 @@ make_storage('lake', '/', 'alice');
 make_storage('scratch', '/tmp', 'alice');
 make_storage('as_owner', '/', 'hbase');
 $db->do("CREATE SERVER local FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$directory')");
-$db->do("CREATE FOREIGN TABLE staged_$_->[0] (file text OPTIONS (column ':file')) SERVER as_owner OPTIONS (path '$_->[1]', format 'list')")
+$db->do("CREATE FOREIGN TABLE staged_$_->[0] (file text OPTIONS (column ':file'))"
+	. " SERVER as_owner OPTIONS (path '$_->[1]', format 'list')")
 	for [ 1, 'hbase/staging/*/*' ], [ 2, 'hbase/staging/*/*/*' ], [ 3, 'tmp/_*/*' ];
 $t->make_server($db, 'as_alice', bulk_storage => 'lake');
 $db->do("ALTER USER MAPPING FOR CURRENT_USER SERVER as_alice OPTIONS (ADD user 'alice')");
@@ -58,7 +61,8 @@ loads('a load goes through a local directory, for which there is no token');
 loads('the same session loads again');
 
 my $httpfs = HTableHttpFS->start;
-$db->do("ALTER SERVER $_->[0] OPTIONS (SET storage '" . $httpfs->url . "$_->[1]', DROP tls_ca)") for [ lake => '/' ], [ scratch => '/tmp' ];
+$db->do("ALTER SERVER $_->[0] OPTIONS (SET storage '" . $httpfs->url . "$_->[1]', DROP tls_ca)")
+	for [ lake => '/' ], [ scratch => '/tmp' ];
 $db->do("ALTER SERVER as_alice OPTIONS (SET bulk_storage 'scratch', SET bulk_url 'hdfs://sandbox/tmp')");
 loads('a load goes through HttpFS, whose tokens the NameNodes do not know');
 $db->do("ALTER SERVER as_alice OPTIONS (SET bulk_storage 'lake', DROP bulk_url)");

@@ -16,7 +16,8 @@ sub installed
 {
 	my ($folder, $makefile) = @_;
 	my $place = "$work/installed-by-$folder";
-	system("cd '$work/$folder' && make -j2 -f '$makefile' PG_CONFIG='$ENV{PG_CONFIG}' install DESTDIR='$place' >'$place.log' 2>&1") == 0
+	system("cd '$work/$folder' && make -j2 -f '$makefile' PG_CONFIG='$ENV{PG_CONFIG}' install DESTDIR='$place'"
+		. " >'$place.log' 2>&1") == 0
 		or diag(`tail -n 20 '$place.log'`);
 	open(my $list, '-|', "cd '$place' && find . -type f -size +0 | sort") // die "find: $!";
 	return [ readline $list ];
@@ -24,7 +25,8 @@ sub installed
 
 mkdir("$work/source") // die "mkdir: $!";
 mkdir("$work/elsewhere") // die "mkdir: $!";
-system("cp -r '$root/Makefile' '$root'/*.control '$root/fdw' '$root/regionclient' '$root/sql' '$work/source/' && make -s -C '$work/source' PG_CONFIG='$ENV{PG_CONFIG}' clean") == 0
+system("cp -r '$root/Makefile' '$root'/*.control '$root/fdw' '$root/regionclient' '$root/sql' '$work/source/'"
+	. " && make -s -C '$work/source' PG_CONFIG='$ENV{PG_CONFIG}' clean") == 0
 	or die "cp: $?";
 
 my $elsewhere = installed('elsewhere', '../source/Makefile');

@@ -1,8 +1,8 @@
 # exclusive_transfers.pl - no transfer between exclusive tables is half, and no operator acts, while PostgreSQL crashes,
 # region servers die and regions split.
 #
-# Six sessions move amounts between accounts in two tables of several regions, and book each in a third with a serial key.
-# They reconnect by themselves.  An audit locks all accounts, and compares their balances with the bookings.
+# Six sessions move amounts between accounts in two tables of several regions, and book each in a third with a serial
+# key.  They reconnect by themselves.  An audit locks all accounts, and compares their balances with the bookings.
 #
 #	HTABLE_TEST_CRASHES		crashes of PostgreSQL on a quiet cluster (50)
 #	TRANSFERS_EVENTS		events of the cluster without crashes, and as many with them (4)
@@ -36,9 +36,11 @@ $t->make_server($pg->db, 'hbase', write_mode => 'transaction', operation_timeout
 $t->htool(map { join "\t", 'create', $t->table($_), 'cf', 250, 500, 750 } @accounts, 'booking');
 $t->htool("load\t" . $t->table('savings') . "\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint");
 $pg->run('CREATE SEQUENCE ids');
-for ((map { [ $_, "$key, balance bigint NOT NULL" ] } @accounts), [ booking => "$key DEFAULT reverse(nextval('ids')::text), source text, target text, amount int NOT NULL" ])
+for ((map { [ $_, "$key, balance bigint NOT NULL" ] } @accounts),
+	[ booking => "$key DEFAULT reverse(nextval('ids')::text), source text, target text, amount int NOT NULL" ])
 {
-	$pg->run("CREATE FOREIGN TABLE $_->[0] ($_->[1]) SERVER hbase OPTIONS (table_name '" . $t->table($_->[0]) . "', family 'cf', exclusive 'true')");
+	$pg->run("CREATE FOREIGN TABLE $_->[0] ($_->[1]) SERVER hbase OPTIONS (table_name '" . $t->table($_->[0])
+		. "', family 'cf', exclusive 'true')");
 }
 $pg->run(map { "INSERT INTO $_ VALUES " . join ', ', map { "('" . key_of($_) . "', 0)" } 1 .. ACCOUNTS } @accounts);
 
@@ -69,9 +71,11 @@ sub transfer
 	my $db = $pg->db;
 	my $amount = 1 + int rand 1000;
 	my ($from, $to) = sort map { $accounts[ rand 2 ] . ' ' . key_of($_ + int rand ACCOUNTS / 2) } 1, 1 + ACCOUNTS / 2;
-	my ($debit, $credit) = map { sprintf 'UPDATE %s SET balance = balance + %d WHERE k = %s', $_->[0] =~ s/ .*//r, $_->[1], $_->[0] =~ s/.* (.*)/'$1'/r }
+	my ($debit, $credit) = map { sprintf 'UPDATE %s SET balance = balance + %d WHERE k = %s', $_->[0] =~ s/ .*//r,
+		$_->[1], $_->[0] =~ s/.* (.*)/'$1'/r }
 		[ $from, -$amount ], [ $to, $amount ];
-	my $booked = eval { $db->selectrow_array("$debit; $credit; INSERT INTO booking (source, target, amount) VALUES ('$from', '$to', $amount) RETURNING k") };
+	my $booked = eval { $db->selectrow_array("$debit; $credit; INSERT INTO booking (source, target, amount)"
+		. " VALUES ('$from', '$to', $amount) RETURNING k") };
 	my $failure = $db->state . ' ' . one_line($@);
 	return defined $booked ? "booked $booked" : $db->ping ? "failed $failure" : 'cut';
 }
@@ -91,8 +95,10 @@ sub audit
 		my $db = $pg->session;
 		eval {
 			$db->do(join '; ', 'BEGIN', map { "SELECT FROM $_ ORDER BY k FOR SHARE" } @accounts);
-			$db->selectrow_array("SELECT sum(balance) || ' ' || count(*) FILTER (WHERE balance <> coalesce(booked, 0)) FROM ($all) a LEFT JOIN"
-				. ' (SELECT name, sum(change) AS booked FROM booking, LATERAL (VALUES (source, -amount), (target, amount)) v (name, change) GROUP BY 1) b USING (name)');
+			$db->selectrow_array("SELECT sum(balance) || ' ' || count(*) FILTER (WHERE balance <> coalesce(booked, 0))"
+				. " FROM ($all) a LEFT JOIN"
+				. ' (SELECT name, sum(change) AS booked FROM booking, LATERAL'
+				. ' (VALUES (source, -amount), (target, amount)) v (name, change) GROUP BY 1) b USING (name)');
 		};
 	}, 300);
 }
@@ -129,12 +135,15 @@ cmp_ok($on_quiet_cluster, '>', 0, "$on_quiet_cluster commits have finished thems
 $cluster->watch_table($t->table('checking'), "$dir/faults.err");
 for my $with_crashes (0, 1)
 {
-	my $trouble = HTableEvents->new(cluster => $cluster, count => $ENV{TRANSFERS_EVENTS} // 4, mixture => [qw(server split crowd split)], least_regions => 3);
-	my @crasher = $with_crashes ? in_background('crasher', sub { sleep 1 + rand 3; eval { kill KILL => $pg->session->{pg_pid} }; return }) : ();
+	my $trouble = HTableEvents->new(cluster => $cluster, count => $ENV{TRANSFERS_EVENTS} // 4,
+		mixture => [qw(server split crowd split)], least_regions => 3);
+	my @crasher = $with_crashes
+		? in_background('crasher', sub { sleep 1 + rand 3; eval { kill KILL => $pg->session->{pg_pid} }; return }) : ();
 	for my $kind ($trouble->planned)
 	{
 		$trouble->happen($kind, key_of(1 + int rand ACCOUNTS));
-		is(resumes() . ' ' . audit(), '1 0 0', "after the event $kind" . ($with_crashes ? ' and crashes' : '') . ' no transfer is half');
+		is(resumes() . ' ' . audit(), '1 0 0',
+			"after the event $kind" . ($with_crashes ? ' and crashes' : '') . ' no transfer is half');
 	}
 	kill TERM => @crasher;
 	waitpid $_, 0 for @crasher;
@@ -144,11 +153,14 @@ for my $with_crashes (0, 1)
 
 kill TERM => @writers;
 is(scalar(grep { waitpid($_, 0); $? } @writers), 0, 'the writers have lived');
-is(audit() . ' ' . $pg->value('SELECT count(*) FROM htable_incomplete_commits'), '0 0 0', 'no commit is left incomplete');
+is(audit() . ' ' . $pg->value('SELECT count(*) FROM htable_incomplete_commits'), '0 0 0',
+	'no commit is left incomplete');
 is(join("\n", logged('failed')), '', 'no transfer has failed, except by a crash');
 my %stored = map { $_ => 1 } @{ $pg->db->selectcol_arrayref('SELECT k FROM booking') };
-is(join(' ', grep { !$stored{$_} } logged('booked')), '', 'all ' . logged('booked') . ' acknowledged transfers are booked');
-note(sprintf '%d crashes in all; %d commits finished themselves during the events', scalar(() = $pg->logged =~ /automatic recovery in progress/g), finished() - $on_quiet_cluster);
+is(join(' ', grep { !$stored{$_} } logged('booked')), '',
+	'all ' . logged('booked') . ' acknowledged transfers are booked');
+note(sprintf '%d crashes in all; %d commits finished themselves during the events',
+	scalar(() = $pg->logged =~ /automatic recovery in progress/g), finished() - $on_quiet_cluster);
 
 $cluster->finish;
 $pg->finish;

@@ -23,7 +23,8 @@ $snapshots->make_large_table($large, 40);
 
 sub archived
 {
-	my $url = "http://$ENV{HTABLE_WEBHDFS}/webhdfs/v1/hbase/archive/data/default/$large?op=GETCONTENTSUMMARY&user.name=hbase";
+	my $url =
+		"http://$ENV{HTABLE_WEBHDFS}/webhdfs/v1/hbase/archive/data/default/$large?op=GETCONTENTSUMMARY&user.name=hbase";
 	open my $in, '-|', 'curl', '--disable', '--noproxy', '*', '--silent', $url or die $!;
 	my $summary = do { local $/ = undef; <$in> };
 	close $in;
@@ -41,7 +42,8 @@ sub compact
 ok($snapshots->scan_survives(\&compact), '... during a scan, which gives all rows');
 
 $t->htool("drop-snapshot\ttap_root");
-is(sqlstate_of($db, sub { $db->do('SELECT count(*) FROM kept') }), '42704', 'a snapshot that was deleted is no longer read from the cache');
+is(sqlstate_of($db, sub { $db->do('SELECT count(*) FROM kept') }), '42704',
+	'a snapshot that was deleted is no longer read from the cache');
 $db->disconnect;
 $t->finish;
 done_testing();

@@ -17,7 +17,8 @@ $db = $t->connect;
 my $table = $t->table('rows');
 my @said;
 $t->htool("create\t$table\tcf");
-$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key') COLLATE \"C\", v text) SERVER hbase OPTIONS (table_name '$table', family 'cf')");
+$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key') COLLATE \"C\", v text)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'cf')");
 local $SIG{__WARN__} = sub { push @said, @_ };
 $db->{PrintWarn} = 1;
 

@@ -25,7 +25,8 @@ my %servers = (by_quorum => {}, by_bootstrap => { bootstrap => '127.0.0.1:' . $c
 for my $name (sort keys %servers)
 {
 	$t->make_server($db, $name, %{ $servers{$name} }, hosts => "$name-$$=127.0.0.1");
-	$db->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key'), v text) SERVER $name OPTIONS (table_name '$table', family 'cf')");
+	$db->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key'), v text)"
+		. " SERVER $name OPTIONS (table_name '$table', family 'cf')");
 }
 
 # The server is stopped for less time than ZooKeeper needs to give it up.

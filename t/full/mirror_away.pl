@@ -36,7 +36,8 @@ my $delay = 0;
 while (now_ms() < $written[0] + $seconds * 1000)
 {
 	my $round = @written;
-	$stays->run(sprintf("INSERT INTO f SELECT (random() * %d)::int, $round, repeat(md5(i::text), 32) FROM generate_series(1, %d) AS i", KEYS, ROWS),
+	$stays->run(sprintf("INSERT INTO f SELECT (random() * %d)::int, $round, repeat(md5(i::text), 32)"
+		. " FROM generate_series(1, %d) AS i", KEYS, ROWS),
 		"DELETE FROM f WHERE k = '" . int(rand KEYS) . "'");
 	# The database's own writes would arrive without HBase's replication.
 	$t->htool(put($table, 'round', 'a', 'n', $round));
@@ -44,12 +45,14 @@ while (now_ms() < $written[0] + $seconds * 1000)
 	sleep 1;
 	$delay = max($delay, now_ms() - $written[ $stays->value("SELECT n FROM l WHERE k = 'round'") // 0 ]);
 }
-note(sprintf '%d rows were written in %d s; the other peer was at most %.1f s behind', $#written * ROWS, $seconds, $delay / 1000);
+note(sprintf '%d rows were written in %d s; the other peer was at most %.1f s behind', $#written * ROWS,
+	$seconds, $delay / 1000);
 cmp_ok($delay, '<', MOST_DELAY, 'the other peer goes on');
 
 my $back = now_ms();
 $away->start;
-ok(eventually(sub { sleep 2; $away->differences('f', 'l', 'k, n, hashtext(s)') == 0 }, 600), 'nothing is missing after the return');
+ok(eventually(sub { sleep 2; $away->differences('f', 'l', 'k, n, hashtext(s)') == 0 }, 600),
+	'nothing is missing after the return');
 note(sprintf 'equal after %.0f s', (now_ms() - $back) / 1000);
 is($away->mirror('l', 'last_comparison'), $compared, '... without a comparison');
 ok($stays->follows('f', 'l', 'k, n, hashtext(s)'), '... nor in the other peer');

@@ -38,13 +38,14 @@ my $table = 'TAP_MIRROR_CHAOS';
 sub key_of { return sprintf 'k%07d', $_[0] }
 
 $phoenix->run($_) for "DROP TABLE IF EXISTS $table", "DROP TABLE IF EXISTS ${table}_NUMBERS",
-	"CREATE TABLE $table (k VARCHAR PRIMARY KEY, a.x VARCHAR, b.y VARCHAR, a.u VARCHAR) COLUMN_ENCODED_BYTES = 0, VERSIONS = 100, KEEP_DELETED_CELLS = true"
+	"CREATE TABLE $table (k VARCHAR PRIMARY KEY, a.x VARCHAR, b.y VARCHAR, a.u VARCHAR) COLUMN_ENCODED_BYTES = 0,"
+	. " VERSIONS = 100, KEEP_DELETED_CELLS = true"
 	. ' SPLIT ON (' . join(', ', map { "'" . key_of($_ * $share) . "'" } 1 .. ROUNDS) . ')',
 	"CREATE TABLE ${table}_NUMBERS (i INTEGER PRIMARY KEY) COLUMN_ENCODED_BYTES = 0";
 $t->htool(map { put("${table}_NUMBERS", pack('N', 0x8000_0000 + $_), '0', '_0', 'x') } 1 .. $share);
 $t->make_server($pg->db, 'hbase');
-$_->do("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'A:X'), y text OPTIONS (column 'B:Y'),"
-	. " u text OPTIONS (column 'A:U'))"
+$_->do("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'A:X'),"
+	. " y text OPTIONS (column 'B:Y'), u text OPTIONS (column 'A:U'))"
 	. " SERVER hbase OPTIONS (table_name '$table', insert_mode 'upsert')") for $db, $pg->db;
 $pg->run("SELECT htable_mirror('f', 'l')", 'CREATE UNIQUE INDEX ON l (u)');
 my $compared = $pg->mirror('l', 'last_comparison');
@@ -88,7 +89,8 @@ sub move_values
 	{
 		my ($one, $other) = shuffle(@seats);
 		($one->{value}, $other->{value}) = ($other->{value}, $one->{value});
-		htool(put($table, $_->[0], 'A', 'U', $_->[1])) for [ $one->{key}, 'spare' ], [ @$other{qw(key value)} ], [ @$one{qw(key value)} ];
+		htool(put($table, $_->[0], 'A', 'U', $_->[1]))
+			for [ $one->{key}, 'spare' ], [ @$other{qw(key value)} ], [ @$one{qw(key value)} ];
 	}
 	return;
 }
@@ -97,14 +99,16 @@ my @writers = (
 	sub { my ($from) = @_; htool(map { java_change(key_of($from + $_)) } shuffle(1 .. $share)) },
 	sub {
 		my ($from) = @_;
-		$phoenix->run("UPSERT INTO $table (k, x) SELECT 'k' || LPAD(TO_CHAR($from + CAST(RAND() * $share AS INTEGER), '#'), 7, '0'),"
-			. " 'phoenix ' || TO_CHAR(i) FROM ${table}_NUMBERS");
+		$phoenix->run("UPSERT INTO $table (k, x) SELECT 'k' || LPAD(TO_CHAR($from + CAST(RAND() * $share AS INTEGER),"
+			. " '#'), 7, '0'), 'phoenix ' || TO_CHAR(i) FROM ${table}_NUMBERS");
 		$phoenix->run("DELETE FROM $table WHERE " . some_keys($from + int rand $share));
 	},
 	sub {
 		my ($from) = @_;
-		for my $sql ("INSERT INTO f SELECT 'k' || lpad(($from + random() * $share)::int::text, 7, '0'), 'sql ' || i, nullif(i % 3, 0) FROM generate_series(1, $share) AS i",
-			"UPDATE f SET y = 'updated' WHERE " . some_keys($from + int rand $share), 'DELETE FROM f WHERE ' . some_keys($from + int rand $share))
+		for my $sql ("INSERT INTO f SELECT 'k' || lpad(($from + random() * $share)::int::text, 7, '0'),"
+			. " 'sql ' || i, nullif(i % 3, 0) FROM generate_series(1, $share) AS i",
+			"UPDATE f SET y = 'updated' WHERE " . some_keys($from + int rand $share),
+			'DELETE FROM f WHERE ' . some_keys($from + int rand $share))
 		{
 			insist(sub { $db->do($sql) });
 		}
@@ -118,7 +122,10 @@ my %faults = (
 	move => sub { htool("move\t$table\t$_[0]") },
 	server => sub {
 		$cluster->revive;
-		my ($port) = map { my ($start, $end, $server) = split /\t/; $start le $_[0] && $_[0] lt $end ? $server =~ /,(\d+),/ : () } $t->htool("regions\t$table");
+		my ($port) = map {
+			my ($start, $end, $server) = split /\t/;
+			$start le $_[0] && $_[0] lt $end ? $server =~ /,(\d+),/ : ();
+		} $t->htool("regions\t$table");
 		$cluster->kill_part($cluster->part_at($port));
 		$cluster->start_part_begin($cluster->part_at($port));
 	});
@@ -142,9 +149,12 @@ Time::HiRes::sleep(MOST_DELAY);
 $pg->run('CREATE TABLE then_seen AS TABLE l');
 is($pg->differences('f', 'then_seen'), 0, 'both EXCEPTs are empty ' . MOST_DELAY . ' s after the last change');
 ok($pg->follows('f', 'l'), '... and stay so');
-note(sprintf '%d changes; the last arrived after %.1f s', $share * 3 * ROUNDS, $pg->mirror('l', 'extract(epoch FROM last_change)') - $last);
-is($pg->value("SELECT string_agg(DISTINCT split_part(x, ' ', 1), ' ') FROM l"), 'java past phoenix sql', 'the mirror has rows of every writer');
-is($pg->value("SELECT string_agg(u, ' ' ORDER BY k) FROM l") . $pg->set_aside('l'), join(' ', map { $_->{value} } @seats), '... and every unique value where it was left');
+note(sprintf '%d changes; the last arrived after %.1f s', $share * 3 * ROUNDS,
+	$pg->mirror('l', 'extract(epoch FROM last_change)') - $last);
+is($pg->value("SELECT string_agg(DISTINCT split_part(x, ' ', 1), ' ') FROM l"), 'java past phoenix sql',
+	'the mirror has rows of every writer');
+is($pg->value("SELECT string_agg(u, ' ' ORDER BY k) FROM l") . $pg->set_aside('l'),
+	join(' ', map { $_->{value} } @seats), '... and every unique value where it was left');
 
 # ---- a server dies before it has sent a change: above that is a matter of luck ----
 
@@ -156,7 +166,8 @@ $faults{server}->($key);
 $pg->start;
 insist(sub { $db->selectrow_array("SELECT true FROM f $unsent") });
 my $back = now_ms();
-ok(eventually(sub { $pg->value("SELECT true FROM l $unsent") }), 'a change arrives that only the log of a dead server has');
+ok(eventually(sub { $pg->value("SELECT true FROM l $unsent") }),
+	'a change arrives that only the log of a dead server has');
 my $waited = (now_ms() - $back) / 1000;
 cmp_ok($waited, '<', MOST_DELAY, '... within ' . MOST_DELAY . ' s after its region is back');
 note(sprintf 'it arrived after %.1f s', $waited);
@@ -168,12 +179,14 @@ $pg->awaited('l', 'state', qr/following/);
 htool("peer\tdisable\t$peer");
 $faults{server}->($key);
 htool(put($table, $key, 'A', 'X', 'after'));
-like($pg->awaited('l', 'warning', qr/dead region server|stopped reporting/), qr/dead region server|stopped reporting/, 'the view tells of a dead server');
+like($pg->awaited('l', 'warning', qr/dead region server|stopped reporting/), qr/dead region server|stopped reporting/,
+	'the view tells of a dead server');
 ok(eventually(sub { $pg->mirror('l', "delay > '20 s'") }), '... and counts the time for which its WAL waits');
 $cluster->revive;
 htool("peer\tenable\t$peer");
 
-is($pg->mirror('l', 'last_comparison') . $pg->awaited('l', 'state', qr/following/), "${compared}following", 'all that took no comparison');
+is($pg->mirror('l', 'last_comparison') . $pg->awaited('l', 'state', qr/following/), "${compared}following",
+	'all that took no comparison');
 
 $pg->finish;
 $phoenix->run("DROP TABLE $_") for $table, "${table}_NUMBERS";

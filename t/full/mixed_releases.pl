@@ -30,8 +30,10 @@ sub install
 {
 	my ($version) = @_;
 	my $build = $ENV{ 'HTABLE_RELEASE_' . $version =~ tr/./_/r };
-	my %from = ($lib => $build ? "$build/lib" : $lib, "$share/extension" => ($build ? "$build/share" : $share) . '/extension');
-	system('cp', '--remove-destination', glob("'$from{$_}/htable_*'"), copied($_)) == 0 or die "cp: $?\n" for keys %from;
+	my %from = ($lib => $build ? "$build/lib" : $lib,
+		"$share/extension" => ($build ? "$build/share" : $share) . '/extension');
+	system('cp', '--remove-destination', glob("'$from{$_}/htable_*'"), copied($_)) == 0 or die "cp: $?\n"
+		for keys %from;
 	return;
 }
 
@@ -85,7 +87,8 @@ sub conflicts
 {
 	my ($holder, $db) = @_;
 	my @modes = map { "$row FOR $_ NOWAIT" } 'KEY SHARE', 'SHARE', 'NO KEY UPDATE', 'UPDATE';
-	return join ' ', map { my $held = $_; join '', map { beside($holder, $held, $db, $_) =~ s/55P03/X/r || '-' } @modes } @modes;
+	return join ' ',
+		map { my $held = $_; join '', map { beside($holder, $held, $db, $_) =~ s/55P03/X/r || '-' } @modes } @modes;
 }
 
 sub updates_extension
@@ -93,7 +96,8 @@ sub updates_extension
 	my ($when) = @_;
 	my $db = $pg->session;
 	$db->do('ALTER EXTENSION htable_fdw UPDATE');
-	return is_deeply($db->selectrow_arrayref("SELECT htable_fdw_version(), extversion FROM pg_extension WHERE extname = 'htable_fdw'"),
+	return is_deeply($db->selectrow_arrayref("SELECT htable_fdw_version(), extversion FROM pg_extension"
+		. " WHERE extname = 'htable_fdw'"),
 		[ $current, $current ], "the extension is updated $when");
 }
 
@@ -110,24 +114,28 @@ subtest 'entries of the journal of 1.4 are listed and finished' => sub {
 	my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
 	$gate->watch('Multi');
 	$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
-	$pg->run(qq{CREATE FOREIGN TABLE gated (k text OPTIONS (column ':key') COLLATE "C", n int) SERVER gated OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
+	$pg->run(qq{CREATE FOREIGN TABLE gated (k text OPTIONS (column ':key') COLLATE "C", n int)}
+		. qq{ SERVER gated OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
 
 	# The old release keeps the first entry itself, and leaves the second in its slot.
 	for my $key (qw(a z))
 	{
 		my ($db, $crashed) = $pg->session;
 		$pg->run('TABLE htable_incomplete_commits');
-		$gate->run($db, "UPDATE account SET n = n + 1 WHERE k = '$key'; INSERT INTO gated VALUES ('${key}2', 4711)", sub {
-			return if $_[3] !~ /4711/;
-			install($current) if $key eq 'z';
-			$pg->crash($db->{pg_pid}) if !$crashed++;
-			return 'request';
-		});
+		$gate->run($db, "UPDATE account SET n = n + 1 WHERE k = '$key'; INSERT INTO gated VALUES ('${key}2', 4711)",
+			sub {
+				return if $_[3] !~ /4711/;
+				install($current) if $key eq 'z';
+				$pg->crash($db->{pg_pid}) if !$crashed++;
+				return 'request';
+			});
 	}
 	updates_extension('after the crashes');
-	is($pg->value('SELECT count(*) FROM htable_incomplete_commits WHERE obstacle IS NULL'), 2, 'both entries are listed');
+	is($pg->value('SELECT count(*) FROM htable_incomplete_commits WHERE obstacle IS NULL'), 2,
+		'both entries are listed');
 	is(($gate->run($pg->db, 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits', sub { }))[0]
-		. $pg->value(q{SELECT (SELECT count(*) FROM htable_incomplete_commits) || string_agg(' ' || n, '' ORDER BY k) FROM account}), '0 1 4711 1 4711', '... and finished');
+		. $pg->value(q{SELECT (SELECT count(*) FROM htable_incomplete_commits) || string_agg(' ' || n, ''}
+			. q{ ORDER BY k) FROM account}), '0 1 4711 1 4711', '... and finished');
 };
 
 subtest 'sessions of 1.4 lose no update against an exclusive table' => sub {
@@ -139,8 +147,10 @@ subtest 'sessions of 1.4 lose no update against an exclusive table' => sub {
 
 	# The old sessions have a row each, so that they conflict only with the new ones.
 	my @keys = (q{'a'}, q{'z'}, q{'a', 'z'});
-	$sessions[$_]->do("DO \$\$BEGIN FOR i IN 1 .. 200 LOOP LOOP BEGIN UPDATE account SET n = n + 1 WHERE k IN ($keys[$_]); EXIT;"
-		. ' EXCEPTION WHEN serialization_failure THEN END; END LOOP; COMMIT; END LOOP; END$$', { pg_async => PG_ASYNC }) for 0, 1;
+	$sessions[$_]->do("DO \$\$BEGIN FOR i IN 1 .. 200 LOOP LOOP BEGIN UPDATE account SET n = n + 1"
+		. " WHERE k IN ($keys[$_]); EXIT;"
+		. ' EXCEPTION WHEN serialization_failure THEN END; END LOOP; COMMIT; END LOOP; END$$', { pg_async => PG_ASYNC })
+		for 0, 1;
 	my $added = 0;
 	for my $round (1 .. 200)
 	{
@@ -148,7 +158,8 @@ subtest 'sessions of 1.4 lose no update against an exclusive table' => sub {
 		$state =~ /^(?:|40001)$/ or die "a COMMIT has ended with $state\n";
 		$added += $state eq '';
 	}
-	is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } @sessions[ 0, 1 ]), '', 'old sessions write a table that has the option');
+	is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } @sessions[ 0, 1 ]), '',
+		'old sessions write a table that has the option');
 	cmp_ok($added, '>', 0, '... beside new ones');
 	is($pg->value('SELECT array_agg(n - 200)::text FROM account'), "{$added,$added}", '... and every addition counts');
 };
@@ -164,14 +175,18 @@ subtest 'sessions of 1.3 share their row locks' => sub {
 		is(conflicts($new, $old), '---X --XX -XXX XXXX', '... and the reverse');
 	}
 	my $insert = "INSERT INTO account VALUES ('b', 0)";
-	is(beside($old, $insert, $new, "SET LOCAL lock_timeout = 50; $insert; $row"), '55P03', 'an INSERT waits for the same key');
+	is(beside($old, $insert, $new, "SET LOCAL lock_timeout = 50; $insert; $row"), '55P03',
+		'an INSERT waits for the same key');
 
-	$_->do(q{DO $$BEGIN FOR i IN 1 .. 100 LOOP UPDATE account SET n = n - 1 WHERE k = 'a'; UPDATE account SET n = n + 1 WHERE k = 'z';
+	$_->do(q{DO $$BEGIN FOR i IN 1 .. 100 LOOP
+		UPDATE account SET n = n - 1 WHERE k = 'a'; UPDATE account SET n = n + 1 WHERE k = 'z';
 		COMMIT; END LOOP; END$$}, { pg_async => PG_ASYNC }) for @sessions;
-	is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } @sessions), '', 'no concurrent transfer fails');
+	is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } @sessions), '',
+		'no concurrent transfer fails');
 	is($pg->value('SELECT array_agg(n ORDER BY k)::text FROM account'), '{-400,400}', '... or is lost');
 
-	is($new->selectrow_array('SELECT sum(registry_reads) FROM htable_get_connections()'), 0, "the cluster's location is shared");
+	is($new->selectrow_array('SELECT sum(registry_reads) FROM htable_get_connections()'), 0,
+		"the cluster's location is shared");
 	is_deeply($old->selectall_arrayref('SELECT s::text FROM htable_stat_servers s'),
 		$new->selectall_arrayref('SELECT s::text FROM htable_stat_servers s'), 'so are the statistics');
 	is(in_worker($old), '55000', "a new parallel worker refuses an old session's plan");
@@ -237,9 +252,10 @@ subtest 'after 1.2, writes need a restart' => sub {
 	my $old = $pg->db;
 	my $new = session_of($current);
 	is(state_of($new, $_), '55000', "refused beside an idle old session: $_")
-		for $lock, "INSERT INTO account VALUES ('b', 1)", 'UPDATE account SET n = 1', "DELETE FROM account WHERE k = 'a'",
-		"INSERT INTO account VALUES ('a', 1) ON CONFLICT (k) DO UPDATE SET n = 1";
-	is($new->selectrow_array('SELECT array_agg(n)::text FROM account'), '{0,0}', 'the session reads, and has written nothing');
+		for $lock, "INSERT INTO account VALUES ('b', 1)", 'UPDATE account SET n = 1',
+		"DELETE FROM account WHERE k = 'a'", "INSERT INTO account VALUES ('a', 1) ON CONFLICT (k) DO UPDATE SET n = 1";
+	is($new->selectrow_array('SELECT array_agg(n)::text FROM account'), '{0,0}',
+		'the session reads, and has written nothing');
 	is(state_of($old, 'UPDATE account SET n = 2'), '', 'the old session writes');
 	is(in_worker($old), '55000', '... but gets no new parallel worker');
 	$t->make_server($old, 'secured', tls => 'on');
@@ -252,7 +268,8 @@ subtest 'after 1.2, writes need a restart' => sub {
 	$new = session_of($current);
 	is(state_of($new, 'UPDATE account SET n = 3'), '', 'the restart does');
 	$old = session_of('1.2');
-	isnt(state_of($old, $lock) . state_of($new, $lock), '', 'if an old session connects to HBase later, one of the two is refused');
+	isnt(state_of($old, $lock) . state_of($new, $lock), '',
+		'if an old session connects to HBase later, one of the two is refused');
 };
 
 subtest 'after 1.1 likewise' => sub {
@@ -265,7 +282,8 @@ subtest 'after 1.1 likewise' => sub {
 
 subtest "row locks work after PostgreSQL's lock table has taken the spare memory" => sub {
 	restart();
-	is(state_of($pg->db, 'SELECT count(pg_advisory_xact_lock(i)) FROM generate_series(1, 1000000) i'), '53200', 'it overflows');
+	is(state_of($pg->db, 'SELECT count(pg_advisory_xact_lock(i)) FROM generate_series(1, 1000000) i'),
+		'53200', 'it overflows');
 	is(beside($pg->session, $lock, $pg->session, $lock), '55P03', 'sessions share their locks');
 };
 

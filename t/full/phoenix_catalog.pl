@@ -32,7 +32,8 @@ sub answer
 
 sub import_again
 {
-	$db->do('DROP FOREIGN TABLE IF EXISTS t, v; IMPORT FOREIGN SCHEMA ' . SCHEMA . " FROM SERVER $server INTO public OPTIONS (case 'lower')");
+	$db->do('DROP FOREIGN TABLE IF EXISTS t, v; IMPORT FOREIGN SCHEMA ' . SCHEMA
+		. " FROM SERVER $server INTO public OPTIONS (case 'lower')");
 	return answer('TABLE t');
 }
 
@@ -50,16 +51,20 @@ sub is_noticed
 
 # ---- manual declarations ----
 
-phoenix(recreation('(K INTEGER NOT NULL, L VARCHAR, S VARCHAR, B.C CHAR(2), B.N INTEGER DEFAULT 5 CONSTRAINT PK PRIMARY KEY (K, L)) SALT_BUCKETS=1, TTL=86400'),
-	'CREATE VIEW @V (B.M VARCHAR) AS SELECT * FROM @T', 'CREATE INDEX I ON @T (S)', q{UPSERT INTO @T (K, L, S, C, DY VARCHAR) VALUES (1, 'l', 's', 'cc', 'd')});
+phoenix(recreation('(K INTEGER NOT NULL, L VARCHAR, S VARCHAR, B.C CHAR(2),'
+	. ' B.N INTEGER DEFAULT 5 CONSTRAINT PK PRIMARY KEY (K, L)) SALT_BUCKETS=1, TTL=86400'),
+	'CREATE VIEW @V (B.M VARCHAR) AS SELECT * FROM @T', 'CREATE INDEX I ON @T (S)',
+	q{UPSERT INTO @T (K, L, S, C, DY VARCHAR) VALUES (1, 'l', 's', 'cc', 'd')});
 my $key = q{k int OPTIONS (column ':key'), l text OPTIONS (column ':key')};
 my $salt = q{, salt_buckets '1'};
 for (
 	[ 'a bytea key with the salt', q{x bytea OPTIONS (column ':key')}, '', '\x00800000016c' ],
-	[ 'the salt as a column', qq{x bytea OPTIONS (column ':key', phoenix_type 'BINARY', length '1'), $key}, '', '\x00' ],
+	[ 'the salt as a column', qq{x bytea OPTIONS (column ':key', phoenix_type 'BINARY', length '1'), $key},
+		'', '\x00' ],
 	[ 'a bytea cell', qq{$key, x bytea OPTIONS (column '0:\\x80\\x0B')}, $salt, '\x73' ],
 	[ 'a CHAR as text', qq{$key, x text OPTIONS (column 'B:\\x80\\x0C')}, $salt, 'cc' ],
-	[ 'no default and no row_ttl', qq{$key, x int OPTIONS (column 'B:\\x80\\x0D')}, qq{$salt, row_marker '0:\\x00\\x00\\x00\\x00'}, '' ],
+	[ 'no default and no row_ttl', qq{$key, x int OPTIONS (column 'B:\\x80\\x0D')},
+		qq{$salt, row_marker '0:\\x00\\x00\\x00\\x00'}, '' ],
 	[ q{a view's column}, qq{$key, x text OPTIONS (column 'B:\\x80\\x0E')}, $salt, '' ],
 	[ 'a dynamic column', qq{$key, x text OPTIONS (column '0:DY')}, $salt, 'd' ],
 	[ 'a map', qq{$key, x jsonb OPTIONS (column '0:D*')}, $salt, '{"DY": "d"}' ],
@@ -67,16 +72,19 @@ for (
 	[ 'an index table', qq{x text OPTIONS (column ':key'), $key}, $salt, 's', 'I' ])
 {
 	my ($name, $columns, $options, $value, $table) = @$_;
-	$db->do("CREATE FOREIGN TABLE manual ($columns) SERVER $server OPTIONS (table_name '" . SCHEMA . '.' . ($table // 'T') . "', encoding 'phoenix'$options)");
+	$db->do("CREATE FOREIGN TABLE manual ($columns) SERVER $server OPTIONS (table_name '" . SCHEMA . '.'
+		. ($table // 'T') . "', encoding 'phoenix'$options)");
 	is(answer('SELECT x::text FROM manual'), $value, "a manual declaration works: $name");
 	$db->do('DROP FOREIGN TABLE manual');
 }
 
 my $tenant = HTablePhoenix->new('TenantId=acme');
-phoenix('DROP TABLE IF EXISTS @SHARED CASCADE', 'CREATE TABLE @SHARED (T VARCHAR NOT NULL, K INTEGER NOT NULL CONSTRAINT PK PRIMARY KEY (T, K)) MULTI_TENANT=true');
-$tenant->run($_) for 'CREATE VIEW TAPCAT2.A AS SELECT * FROM ' . SCHEMA . '.SHARED', 'CREATE VIEW TAPCAT2.B (X VARCHAR) AS SELECT * FROM TAPCAT2.A',
-	q{UPSERT INTO TAPCAT2.B VALUES (1, 'x')};
-$db->do(qq{CREATE FOREIGN TABLE manual (k bytea OPTIONS (column ':key'), x text OPTIONS (column '0:\\x80\\x0B')) SERVER $server OPTIONS (table_name '} . SCHEMA . ".SHARED')");
+phoenix('DROP TABLE IF EXISTS @SHARED CASCADE',
+	'CREATE TABLE @SHARED (T VARCHAR NOT NULL, K INTEGER NOT NULL CONSTRAINT PK PRIMARY KEY (T, K)) MULTI_TENANT=true');
+$tenant->run($_) for 'CREATE VIEW TAPCAT2.A AS SELECT * FROM ' . SCHEMA . '.SHARED',
+	'CREATE VIEW TAPCAT2.B (X VARCHAR) AS SELECT * FROM TAPCAT2.A', q{UPSERT INTO TAPCAT2.B VALUES (1, 'x')};
+$db->do(qq{CREATE FOREIGN TABLE manual (k bytea OPTIONS (column ':key'), x text OPTIONS (column '0:\\x80\\x0B'))}
+	. qq{ SERVER $server OPTIONS (table_name '} . SCHEMA . ".SHARED')");
 is(answer('SELECT x FROM manual'), 'x', q{the column of a tenant's nested view in another schema is known});
 $tenant->run("DROP VIEW TAPCAT2.$_") for qw(B A);
 $tenant->finish;
@@ -91,7 +99,9 @@ is_noticed('a raised TTL', qr/TTL of 90000 s.* is 86400 s/, 'ALTER TABLE @T SET 
 is_noticed('a lowered TTL', qr/TTL of 80000 s/, 'ALTER TABLE @T SET TTL=80000');
 is_noticed('a removed TTL', qr/no TTL/, 'ALTER TABLE @T SET TTL=2147483647');
 is_noticed('an added TTL', qr/is not set/, 'ALTER TABLE @T SET TTL=70000');
-is_noticed('a lost salt', qr/0 salt buckets/, recreation('(K INTEGER PRIMARY KEY, S VARCHAR, B.U VARCHAR, B.W VARCHAR)'), q{UPSERT INTO @T VALUES (1, 's', 'u', 'w')});
+is_noticed('a lost salt', qr/0 salt buckets/,
+	recreation('(K INTEGER PRIMARY KEY, S VARCHAR, B.U VARCHAR, B.W VARCHAR)'),
+	q{UPSERT INTO @T VALUES (1, 's', 'u', 'w')});
 
 $db->do('ALTER FOREIGN TABLE t RENAME w TO added');
 phoenix('ALTER TABLE @T ADD B.ADDED VARCHAR');
@@ -99,7 +109,8 @@ $db->disconnect;
 $db = $t->connect;
 is(answer('TABLE t'), '1|s|u|w', 'an added column is harmless, even with the name of a renamed one');
 
-$db->do('SET plan_cache_mode = force_generic_plan; PREPARE cached (int) AS SELECT u FROM t WHERE k = $1; EXECUTE cached (1)');
+$db->do('SET plan_cache_mode = force_generic_plan; PREPARE cached (int) AS SELECT u FROM t WHERE k = $1;'
+	. ' EXECUTE cached (1)');
 my $pg = HTableMirror->new('phoenix_catalog');
 $t->make_server($pg->db, $server);
 $pg->run('IMPORT FOREIGN SCHEMA ' . SCHEMA . " FROM SERVER $server INTO public OPTIONS (case 'lower')");
@@ -107,7 +118,8 @@ my $before = answer('SELECT clock_timestamp()');
 phoenix('ALTER TABLE @T DROP COLUMN B.U', 'ALTER TABLE @T ADD B.U VARCHAR');
 like(refusal(), qr/replaced its column "U"/, 'a replaced column is noticed');
 like(answer($_), qr/^55000 .*does not match/, "... by $_")
-	for 'EXECUTE cached (1)', 'SELECT count(*) FROM t', 'SELECT u FROM generate_series(1, 3) g JOIN t ON k = g', 'SELECT u FROM t WHERE k = 5000000000',
+	for 'EXECUTE cached (1)', 'SELECT count(*) FROM t', 'SELECT u FROM generate_series(1, 3) g JOIN t ON k = g',
+	'SELECT u FROM t WHERE k = 5000000000',
 	'ANALYZE t', q{SELECT htable_check_table('t')}, q{SELECT htable_move_back('t')},
 	'INSERT INTO t VALUES (2)', q{UPDATE t SET u = 'x'}, 'DELETE FROM t WHERE k = 1';
 like($pg->refusal(q{SELECT htable_mirror('t', 'mirrored')}), qr/^55000 .*does not match/, '... by a mirror');
@@ -124,10 +136,13 @@ is_noticed('a longer key', qr/further column "K2"/, 'ALTER TABLE @T ADD K2 VARCH
 # ---- recreated tables ----
 
 is_noticed('another key order', qr/INTEGER DESC/, recreation('(K INTEGER PRIMARY KEY DESC, A INTEGER, B INTEGER)'));
-is_noticed('another order of columns', qr/"B" instead of "A"/, recreation('(K INTEGER PRIMARY KEY DESC, B INTEGER, A INTEGER)'));
-is_noticed('another naming of cells', qr/replaced its column "B"/, recreation('(K INTEGER PRIMARY KEY DESC, B INTEGER, A INTEGER) COLUMN_ENCODED_BYTES=0'));
+is_noticed('another order of columns', qr/"B" instead of "A"/,
+	recreation('(K INTEGER PRIMARY KEY DESC, B INTEGER, A INTEGER)'));
+is_noticed('another naming of cells', qr/replaced its column "B"/,
+	recreation('(K INTEGER PRIMARY KEY DESC, B INTEGER, A INTEGER) COLUMN_ENCODED_BYTES=0'));
 is_noticed($_->[0], $_->[1], 'ALTER TABLE @T DROP COLUMN A', "ALTER TABLE \@T ADD A $_->[2]")
-	for [ 'an added default', qr/default 1/, 'INTEGER DEFAULT 1' ], [ 'a changed default', qr/default 2/, 'INTEGER DEFAULT 2' ],
+	for [ 'an added default', qr/default 1/, 'INTEGER DEFAULT 1' ],
+	[ 'a changed default', qr/default 2/, 'INTEGER DEFAULT 2' ],
 	[ 'a removed default', qr/default NULL/, 'INTEGER' ], [ 'another type in the same cell', qr/type FLOAT/, 'FLOAT' ];
 is_noticed('a dropped column whose cell has its name', qr/"a" was dropped/, 'ALTER TABLE @T DROP COLUMN A');
 

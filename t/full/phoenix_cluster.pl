@@ -19,14 +19,16 @@ my %port_of = reverse %{ $cluster->{parts} };
 my $t = HTableTest->begin('phoenix_cluster');
 
 # The tables lie on rs1, whose calls the proxy cuts.
-my $proxy = HTableLossy->new($ENV{HTABLE_TEST_SEED} // 1, LOSS, map { "127.0.0.1:$port_of{$_}" } qw(rs1 rs2 master1 master2 zookeeper));
+my $proxy = HTableLossy->new($ENV{HTABLE_TEST_SEED} // 1, LOSS,
+	map { "127.0.0.1:$port_of{$_}" } qw(rs1 rs2 master1 master2 zookeeper));
 $t->make_server($t->connect, 'lossy', hosts => $proxy->hosts);
 my $load = HTablePhoenixLoad->new($t, 'TAPSPREAD', 'lossy');
 
 sub part_of
 {
 	my ($name) = @_;
-	return $cluster->part_at($t->connect->selectrow_array(q{SELECT port FROM htable_regions('hbase', $1)}, undef, $load->hbase_name($name)));
+	return $cluster->part_at($t->connect->selectrow_array(q{SELECT port FROM htable_regions('hbase', $1)},
+		undef, $load->hbase_name($name)));
 }
 
 sub place

@@ -23,10 +23,12 @@ my $t = HTableTest->begin('phoenix_concurrent');
 my $proxy = HTableLossy->new($ENV{HTABLE_TEST_SEED} // 1, $loss);
 $t->make_server($t->connect, 'lossy', hosts => $proxy->hosts);
 
-# The region server would keep the locations of an earlier run's salted index, and never find an unsalted one of that name.
+# The region server would keep the locations of an earlier run's salted index,
+# and never find an unsalted one of that name.
 my $load = HTablePhoenixLoad->new($t, 'TAPRACE' . time, 'lossy');
 
-$load->round_with_second_pass("CREATE INDEX with Phoenix's defaults", 0, sub { $load->create_index($_, "${_}_EARLY", 'salted') for qw(BARE ATOMIC) });
+$load->round_with_second_pass("CREATE INDEX with Phoenix's defaults", 0,
+	sub { $load->create_index($_, "${_}_EARLY", 'salted') for qw(BARE ATOMIC) });
 $load->drop_index($_, "${_}_EARLY") for qw(BARE ATOMIC);
 
 my @rounds = pairs(

@@ -26,7 +26,8 @@ sub may_read
 {
 	my ($table) = @_;
 	$db->do('DROP FOREIGN TABLE IF EXISTS probe');
-	$db->do("CREATE FOREIGN TABLE probe (k bytea OPTIONS (column ':key'), v bytea) SERVER limited OPTIONS (table_name '$table', family '0')");
+	$db->do("CREATE FOREIGN TABLE probe (k bytea OPTIONS (column ':key'), v bytea)"
+		. " SERVER limited OPTIONS (table_name '$table', family '0')");
 	my $state = sqlstate_of($db, sub { $db->do('SELECT * FROM probe LIMIT 1') });
 	die $db->errstr if $state && $state ne '42501';
 	return !$state;
@@ -51,7 +52,8 @@ sub reads_right
 	for my $predicate ("s = 'z1001'", "s IN ('a1', 'a2', 'z1002')", 'm BETWEEN 0 AND 1003')
 	{
 		is_deeply($session->selectall_arrayref("SELECT k FROM writer.plain WHERE $predicate ORDER BY k"),
-			$load->phoenix->run("SELECT /*+ NO_INDEX */ k FROM TAPACL.PLAIN WHERE $predicate ORDER BY k"), "$who finds the rows with $predicate");
+			$load->phoenix->run("SELECT /*+ NO_INDEX */ k FROM TAPACL.PLAIN WHERE $predicate ORDER BY k"),
+			"$who finds the rows with $predicate");
 	}
 	return;
 }
@@ -87,7 +89,8 @@ for my $mode (qw(through transaction))
 	sleep 2;    # The session asks for the catalog again.
 	$session->do($_) for 'DELETE FROM writer.bare WHERE k = 1001', "INSERT INTO writer.bare VALUES (1001, '$mode')";
 	is(scalar @warnings, 1, '... and later ones do not');
-	is_deeply($load->phoenix->run("SELECT k FROM TAPACL.BARE WHERE s = '$mode'"), [ [1000], [1001] ], '... and Phoenix sees the rows');
+	is_deeply($load->phoenix->run("SELECT k FROM TAPACL.BARE WHERE s = '$mode'"), [ [1000], [1001] ],
+		'... and Phoenix sees the rows');
 	@warnings = ();
 }
 

@@ -24,13 +24,19 @@ my $db = $t->connect;
 my $phoenix = HTablePhoenix->new('phoenix.index.population.wait.time=0');
 
 # Without estimates the tables seem large, so an index is worth it.
-$db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0', q{SET timezone = 'Asia/Jakarta'},
+$db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0',
+	q{SET timezone = 'Asia/Jakarta'},
 	q{ALTER SERVER hbase OPTIONS (use_remote_estimate 'off', write_mode 'transaction')};
 
 sub catalog_expires { return Time::HiRes::sleep(1.1) }
 sub far { my ($sql) = @_; return $sql =~ s/\{T\}/far/gr }
 sub near { my ($sql) = @_; return $sql =~ s/\{T\}/near/gr }
-sub plan_of { my ($sql) = @_; return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . far($sql)) } }
+
+sub plan_of
+{
+	my ($sql) = @_;
+	return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . far($sql)) };
+}
 
 # Returns the index, why it was not used, or 'scan'.
 sub search_of
@@ -45,7 +51,8 @@ sub create_table
 	my ($name, $definition) = @_;
 	$phoenix->run($_) for "DROP TABLE IF EXISTS TAPREAD.$name", "CREATE TABLE TAPREAD.$name $definition";
 	$db->do($_) for 'DROP FOREIGN TABLE IF EXISTS far',
-		qq{IMPORT FOREIGN SCHEMA "TAPREAD" LIMIT TO ($name) FROM SERVER hbase INTO public OPTIONS (case 'lower')}, "ALTER TABLE $name RENAME TO far";
+		qq{IMPORT FOREIGN SCHEMA "TAPREAD" LIMIT TO ($name) FROM SERVER hbase INTO public OPTIONS (case 'lower')},
+		"ALTER TABLE $name RENAME TO far";
 	return;
 }
 
@@ -56,7 +63,8 @@ sub copy_rows { catalog_expires(); return $db->do('DROP TABLE IF EXISTS near; CR
 my %type = map { ('C_' . s/\W+/_/gr => $_) } grep { !/BINARY/ } HTablePhoenix::types();
 my @cells = sort keys %type;
 my @usable = grep { !/FLOAT|DOUBLE/ } @cells;
-%type = (%type, K => 'INTEGER', TENANT => 'VARCHAR', KT => 'TIMESTAMP', KV => 'VARCHAR', KD => 'DECIMAL', KC => 'CHAR(4)', KB => 'BINARY(3)', KF => 'DOUBLE');
+%type = (%type, K => 'INTEGER', TENANT => 'VARCHAR', KT => 'TIMESTAMP', KV => 'VARCHAR', KD => 'DECIMAL',
+	KC => 'CHAR(4)', KB => 'BINARY(3)', KF => 'DOUBLE');
 
 # Few values, so that predicates meet them.
 my %pool;
@@ -70,13 +78,15 @@ sub literal
 	my $literal = (rand() < 0.85 ? pick(@{ $pool{$column} }) : random_value($type{$column}))->[1];
 	return $literal =~ s/::text$//r if rand() < 0.85;
 	return $type{$column} =~ /INT|LONG|DECIMAL/ ? pick("$literal + 0.5", "$literal\::float8", '1e30') :
-		$type{$column} =~ /DATE|TIME/ ? pick("$literal\::date", "$literal\::timestamp", q{'infinity'}, "$literal + '1 us'") : "(SELECT $literal)";
+		$type{$column} =~ /DATE|TIME/
+		? pick("$literal\::date", "$literal\::timestamp", q{'infinity'}, "$literal + '1 us'") : "(SELECT $literal)";
 }
 
 sub equality
 {
 	my ($c) = @_;
-	return pick(("$c = " . literal($c)) x 3, "$c IN (" . join(', ', map { literal($c) } 1 .. 3) . ')', "($c IS NULL OR $c = " . literal($c) . ')');
+	return pick(("$c = " . literal($c)) x 3, "$c IN (" . join(', ', map { literal($c) } 1 .. 3) . ')',
+		"($c IS NULL OR $c = " . literal($c) . ')');
 }
 
 sub predicate
@@ -84,7 +94,8 @@ sub predicate
 	my ($c) = @_;
 	return "$c LIKE left(" . literal($c) . q{, 1) || '%'} if $type{$c} =~ /VARCHAR/ && rand() < 0.2;
 	my ($above, $below) = map { "$c $_" . pick(q{ }, '= ') . literal($c) } qw(> <);
-	return pick(equality($c), equality($c), ("$above AND $below") x 2, $above, $below, "$c IS " . pick('NULL', 'NOT NULL'));
+	return pick(equality($c), equality($c), ("$above AND $below") x 2, $above, $below,
+		"$c IS " . pick('NULL', 'NOT NULL'));
 }
 
 sub random_query
@@ -100,7 +111,8 @@ sub random_query
 sub upsert_rows
 {
 	my ($name, @columns) = @_;
-	$phoenix->run("UPSERT INTO TAPREAD.$name (" . join(', ', @columns) . ') VALUES (' . join(', ', ('?') x @columns) . ')',
+	$phoenix->run("UPSERT INTO TAPREAD.$name (" . join(', ', @columns) . ') VALUES ('
+		. join(', ', ('?') x @columns) . ')',
 		map { /^(?:C_|KV|KD)/ && rand() < 0.2 ? 'n' : pick(@{ $pool{$_} })->[0] } @columns) for 1 .. $ROWS / 2;
 	return;
 }
@@ -131,9 +143,11 @@ sub try_table
 	my ($name, $key, $options, @indexes) = @_;
 	my @keys = $key =~ /\b(?!DESC)(\w+)/g;
 	my @tenant = grep { $_ eq 'TENANT' } @keys;
-	create_table($name, '(' . join(', ', map { "$_ $type{$_}" . (/^(?:C_|KV|KD)/ ? q{} : ' NOT NULL') } @keys, @cells) . " CONSTRAINT PK PRIMARY KEY ($key)) $options");
+	create_table($name, '(' . join(', ', map { "$_ $type{$_}" . (/^(?:C_|KV|KD)/ ? q{} : ' NOT NULL') } @keys, @cells)
+		. " CONSTRAINT PK PRIMARY KEY ($key)) $options");
 	upsert_rows($name, @keys, @cells);
-	$phoenix->run('CREATE ' . ($_ % 3 == 1 ? 'UNCOVERED' : q{}) . " INDEX $name$_ ON TAPREAD.$name $indexes[$_]") for 0 .. $#indexes;
+	$phoenix->run('CREATE ' . ($_ % 3 == 1 ? 'UNCOVERED' : q{}) . " INDEX $name$_ ON TAPREAD.$name $indexes[$_]")
+		for 0 .. $#indexes;
 	upsert_rows($name, @keys, @cells);
 	copy_rows();
 	my @used;
@@ -142,11 +156,16 @@ sub try_table
 		if ($state eq 'uncommitted')
 		{
 			# Phoenix keeps no trailing zeros, which the local table would show.
-			my $values = join ', ', map { "$_ = " . (/DECIMAL/ ? 'trim_scale' : q{}) . '(' . pick(@{ $pool{$_} })->[1] . ')' } @cells;
+			my $values = join ', ',
+				map { "$_ = " . (/DECIMAL/ ? 'trim_scale' : q{}) . '(' . pick(@{ $pool{$_} })->[1] . ')' } @cells;
 			$db->do('BEGIN');
-			$db->do("UPDATE $_ SET $values WHERE k % 5 = 0; DELETE FROM $_ WHERE k % 5 = 1; UPDATE $_ SET k = k # 4096 WHERE k % 5 = 2") for qw(far near);
+			$db->do("UPDATE $_ SET $values WHERE k % 5 = 0; DELETE FROM $_ WHERE k % 5 = 1;"
+				. " UPDATE $_ SET k = k # 4096 WHERE k % 5 = 2")
+				for qw(far near);
 		}
-		$used[$_] += compare("$name $indexes[$_], $state", "$name$_", @tenant, ($indexes[$_] =~ s/\).*//r) =~ /\b(?!DESC)(\w+)/g) for 0 .. $#indexes;
+		$used[$_] += compare("$name $indexes[$_], $state", "$name$_",
+			@tenant, ($indexes[$_] =~ s/\).*//r) =~ /\b(?!DESC)(\w+)/g)
+			for 0 .. $#indexes;
 	}
 	$db->do('ROLLBACK');
 	is(join(q{ }, map { $indexes[$_] } grep { !$used[$_] } 0 .. $#indexes), q{}, "$name: each index was used");
@@ -156,11 +175,14 @@ sub try_table
 
 # Each type leads an index in one order, and follows in the other.  Phoenix allows ten indexes on a table.
 my @descends = map { int rand 2 } @usable;
-my @pairs = map { "($usable[$_]" . ($descends[$_] ? ' DESC' : q{}) . ", $usable[$_ - 1]" . ($descends[ $_ - 1 ] ? q{} : ' DESC') . ')' } 0 .. $#usable;
+my @pairs = map { "($usable[$_]" . ($descends[$_] ? ' DESC' : q{}) . ", $usable[$_ - 1]"
+	. ($descends[ $_ - 1 ] ? q{} : ' DESC') . ')' } 0 .. $#usable;
 try_table('PLAIN', 'K', q{}, splice @pairs, 0, 10);
 try_table('TENANTS', 'TENANT, K DESC, KV', 'MULTI_TENANT=true, COLUMN_ENCODED_BYTES=0', @pairs);
-try_table('SALTED', 'KT DESC, K, KV DESC, KD', 'SALT_BUCKETS=2', '(C_INTEGER, C_DOUBLE) INCLUDE (C_DATE)', '(C_CHAR_4_) SALT_BUCKETS=0', '(KV, KT)', '(KD DESC, C_VARCHAR)');
-try_table('FIXED', 'K, KC DESC, KB, KF, KV DESC', q{}, '(KC, KF DESC) SALT_BUCKETS=2', '(C_TIMESTAMP DESC)', '(KB DESC, C_DECIMAL)');
+try_table('SALTED', 'KT DESC, K, KV DESC, KD', 'SALT_BUCKETS=2', '(C_INTEGER, C_DOUBLE) INCLUDE (C_DATE)',
+	'(C_CHAR_4_) SALT_BUCKETS=0', '(KV, KT)', '(KD DESC, C_VARCHAR)');
+try_table('FIXED', 'K, KC DESC, KB, KF, KV DESC', q{}, '(KC, KF DESC) SALT_BUCKETS=2', '(C_TIMESTAMP DESC)',
+	'(KB DESC, C_DECIMAL)');
 
 # ---- what becomes of an index ----
 
@@ -177,16 +199,20 @@ $phoenix->run('CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER) INCLUDE (TOTAL)');
 copy_rows();
 plan_of($one);    # The regions of an earlier run may be cached.
 like(plan_of($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries');
-same($_, 'C', $_) for 'UPDATE {T} SET customer = 8 WHERE customer = 9', 'DELETE FROM {T} WHERE customer = 10', 'SELECT * FROM {T} WHERE customer IN (8, 9, 10)';
+same($_, 'C', $_) for 'UPDATE {T} SET customer = 8 WHERE customer = 9', 'DELETE FROM {T} WHERE customer = 10',
+	'SELECT * FROM {T} WHERE customer IN (8, 9, 10)';
 
 sub entry { my ($id) = @_; return pack 'CCCNN', 0xC1, $id + 1, 0, 0x8000_0000, $id }
-$t->htool(put('TAPREAD.C', entry(7), '0', "\0\0\0\0", "\2"), "delete\tTAPREAD.C\t" . escape(entry(50)) . "\t-\t-\t-", "flush\tTAPREAD.C");
+$t->htool(put('TAPREAD.C', entry(7), '0', "\0\0\0\0", "\2"), "delete\tTAPREAD.C\t" . escape(entry(50)) . "\t-\t-\t-",
+	"flush\tTAPREAD.C");
 same($one, 'C', 'an unverified entry is a candidate');
-is(outcome($db, 'SELECT count(*) FROM far WHERE customer = 50'), 9, 'an entry is deleted, as if it had moved behind the scan');
+is(outcome($db, 'SELECT count(*) FROM far WHERE customer = 50'), 9,
+	'an entry is deleted, as if it had moved behind the scan');
 same('SELECT * FROM {T} WHERE customer BETWEEN 49 AND 51', 'C', 'a range still finds its row');
 
 $db->do(q{BEGIN; CREATE FOREIGN TABLE by_customer (customer numeric, id bigint NOT NULL) SERVER hbase}
-	. q{ OPTIONS (table_name 'TAPREAD.C', key 'customer, id', encoding 'phoenix', family '0'); ALTER FOREIGN TABLE far OPTIONS (indexes 'by_customer')});
+	. q{ OPTIONS (table_name 'TAPREAD.C', key 'customer, id', encoding 'phoenix', family '0');}
+	. q{ ALTER FOREIGN TABLE far OPTIONS (indexes 'by_customer')});
 $db->do("INSERT INTO $_ VALUES (0, 7)") for qw(far near);
 same($one, 'by_customer', 'the option may name an index of Phoenix, and the table stays writable');
 $db->do('ROLLBACK');
@@ -200,10 +226,12 @@ sub under_cached_plans
 	my ($name, $search, @statements) = @_;
 	my @sessions = map { $t->connect } @cached;
 	$sessions[$_]->do('PREPARE cached AS ' . far($cached[$_])) for 0 .. $#cached;
-	like(outcome($_, 'EXPLAIN ANALYZE EXECUTE cached'), qr/found by index/, "$name: the plan has the index") for @sessions;
+	like(outcome($_, 'EXPLAIN ANALYZE EXECUTE cached'), qr/found by index/, "$name: the plan has the index")
+		for @sessions;
 	$phoenix->run($_) for @statements, 'UPSERT INTO TAPREAD.ORDERS VALUES (' . ++$id . ', 7, 0)';
 	copy_rows();
-	is(outcome($sessions[$_], 'EXECUTE cached'), outcome($db, near($cached[$_])), "$name: it gives all rows") for 0 .. $#cached;
+	is(outcome($sessions[$_], 'EXECUTE cached'), outcome($db, near($cached[$_])), "$name: it gives all rows")
+		for 0 .. $#cached;
 	$_->disconnect for @sessions;
 	return same($one, $search, "$name: so does a new plan");
 }
@@ -214,23 +242,26 @@ $phoenix->run('ALTER INDEX C ON TAPREAD.ORDERS REBUILD');
 catalog_expires();
 $db->do('EXECUTE kept');
 is(search_of('EXECUTE kept'), 'C', 'a cached plan takes the rebuilt index up');
-under_cached_plans('recreated', 'C', 'DROP INDEX C ON TAPREAD.ORDERS', 'CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER DESC, TOTAL)');
+under_cached_plans('recreated', 'C', 'DROP INDEX C ON TAPREAD.ORDERS',
+	'CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER DESC, TOTAL)');
 $t->htool("disable\tTAPREAD.C");
 is(outcome($db, far($one)), outcome($db, near($one)), 'an index that HBase refuses to read means a scan');
 $t->htool("enable\tTAPREAD.C");
 under_cached_plans('dropped', 'scan', 'DROP INDEX C ON TAPREAD.ORDERS');
 
-$phoenix->run($_) for 'CREATE INDEX PART ON TAPREAD.ORDERS (CUSTOMER) WHERE TOTAL > 500', 'CREATE INDEX FUNC ON TAPREAD.ORDERS (CUSTOMER + 1)',
-	'CREATE INDEX UNBUILT ON TAPREAD.ORDERS (CUSTOMER) ASYNC';
+$phoenix->run($_) for 'CREATE INDEX PART ON TAPREAD.ORDERS (CUSTOMER) WHERE TOTAL > 500',
+	'CREATE INDEX FUNC ON TAPREAD.ORDERS (CUSTOMER + 1)', 'CREATE INDEX UNBUILT ON TAPREAD.ORDERS (CUSTOMER) ASYNC';
 catalog_expires();
 same($one, 'scan', 'partial, functional and unbuilt indexes are not used');
 $phoenix->run('DROP TABLE TAPREAD.ORDERS');
 
 create_table('EVENTS', '(ID BIGINT PRIMARY KEY, CUSTOMER INTEGER) IMMUTABLE_ROWS=true');
-$phoenix->run($_) for 'CREATE INDEX E ON TAPREAD.EVENTS (CUSTOMER)', map { "UPSERT INTO TAPREAD.EVENTS VALUES ($_, $_)" } 6 .. 8;
+$phoenix->run($_) for 'CREATE INDEX E ON TAPREAD.EVENTS (CUSTOMER)',
+	map { "UPSERT INTO TAPREAD.EVENTS VALUES ($_, $_)" } 6 .. 8;
 copy_rows();
 same($one, 'scan', 'nor is the index of an immutable table');
-$db->do(q{CREATE FOREIGN TABLE e (k bytea) SERVER hbase OPTIONS (table_name 'TAPREAD.E', key 'k'); ALTER FOREIGN TABLE far OPTIONS (indexes 'e')});
+$db->do(q{CREATE FOREIGN TABLE e (k bytea) SERVER hbase OPTIONS (table_name 'TAPREAD.E', key 'k');}
+	. q{ ALTER FOREIGN TABLE far OPTIONS (indexes 'e')});
 same($one, 'e', 'unless the option names it');
 $phoenix->run('DROP TABLE TAPREAD.EVENTS');
 

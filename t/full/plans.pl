@@ -16,15 +16,16 @@ my $t = HTableTest->begin('plans');
 my $db = $t->connect;
 my $table = $t->table('million');
 $t->htool("create\t$table\ta\t\\x80\\x07\\x00\\x00");
-$db->do("CREATE FOREIGN TABLE million (id int OPTIONS (column ':key', encoding 'binary'), n int OPTIONS (encoding 'binary'))"
-	. " SERVER hbase OPTIONS (table_name '$table', family 'a', insert_mode 'upsert')");
+$db->do("CREATE FOREIGN TABLE million (id int OPTIONS (column ':key', encoding 'binary'), n int OPTIONS"
+	. " (encoding 'binary')) SERVER hbase OPTIONS (table_name '$table', family 'a', insert_mode 'upsert')");
 $db->do('INSERT INTO million SELECT i, i % 100 FROM generate_series(1, ' . ROWS . ') AS i');
 $t->htool("flush\t$table");
 
 my @wanted = (10, 100, 10_000, 600_000);
 for my $wanted (@wanted)
 {
-	$db->do("CREATE TABLE want_$wanted AS SELECT i * " . int(ROWS / $wanted) . " AS id FROM generate_series(1, $wanted) AS i");
+	$db->do("CREATE TABLE want_$wanted AS SELECT i * " . int(ROWS / $wanted)
+		. " AS id FROM generate_series(1, $wanted) AS i");
 	$db->do("ANALYZE want_$wanted");
 }
 

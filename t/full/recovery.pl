@@ -23,7 +23,8 @@ my (%recipes, %unused);
 	{
 		while ($text =~ /^ *```(\w*)\n(.*?)^ *```\n/msg)
 		{
-			my $number = push @{ $recipes{$title} }, $1 eq 'sql' ? "psql -X -v ON_ERROR_STOP=1 app <<'END'\n$2END\n" : $2;
+			my $number = push @{ $recipes{$title} },
+				$1 eq 'sql' ? "psql -X -v ON_ERROR_STOP=1 app <<'END'\n$2END\n" : $2;
 			$unused{"$title $number"} = 1;
 		}
 	}
@@ -50,7 +51,13 @@ my $invalid = 'SELECT count(*) FROM pg_index WHERE NOT indisvalid';
 
 # More rows than a sequence logs ahead.
 sub add_rows { return $_[0]->run(map { "INSERT INTO $_ (n) SELECT generate_series(1, 50)" } @tables) }
-sub inserts { my ($pg) = @_; return join ' ', map { substr $pg->refusal("INSERT INTO $_ (n) VALUES (0)") =~ s/no error/ok/r, 0, 5 } @tables }
+
+sub inserts
+{
+	my ($pg) = @_;
+	return join ' ', map { substr $pg->refusal("INSERT INTO $_ (n) VALUES (0)") =~ s/no error/ok/r, 0, 5 } @tables;
+}
+
 sub orders { return $_[0]->value('SELECT array_agg(o ORDER BY id)::text FROM orders o') }
 sub await_primary { my ($pg) = @_; return eventually(sub { $pg->value('SELECT NOT pg_is_in_recovery()') }) }
 
@@ -66,10 +73,13 @@ sub rebuild
 {
 	my ($pg) = @_;
 	follow($pg, 'Statistics and indexes');
-	is($pg->value("SELECT count(*) FROM pg_stats WHERE attname = 'n' AND tablename IN ('orders', 'Item', 'event', 'event_old')"),
+	is($pg->value("SELECT count(*) FROM pg_stats"
+		. " WHERE attname = 'n' AND tablename IN ('orders', 'Item', 'event', 'event_old')"),
 		4, 'foreign tables and their parent have statistics');
-	is($pg->value("SELECT indisvalid FROM pg_index WHERE indexrelid = 'event_n'::regclass"), 1, "the parent's index is valid");
-	is($pg->value("SELECT obj_description(pg_partition_root('own'), 'pg_class') FROM pg_index WHERE indexrelid = 'own'::regclass AND indisclustered"),
+	is($pg->value("SELECT indisvalid FROM pg_index WHERE indexrelid = 'event_n'::regclass"), 1,
+		"the parent's index is valid");
+	is($pg->value("SELECT obj_description(pg_partition_root('own'), 'pg_class') FROM pg_index"
+		. " WHERE indexrelid = 'own'::regclass AND indisclustered"),
 		'kept', '... with its comment, and the name and CLUSTER mark of its partition');
 	$pg->run($mirror, 'UPDATE orders SET n = n + 1');
 	return ok($pg->follows('orders', 'orders_here'), 'the recreated mirror follows');
@@ -94,10 +104,12 @@ my $primary = HTableMirror->new('app', wal_keep_size => '256MB');
 $t->make_server($primary->db, 'hbase');
 $primary->run('CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int)',
 	'CREATE SCHEMA "Sales"', 'CREATE SEQUENCE "Sales"."Number"',
-	q{CREATE DOMAIN item_id AS numeric(18) DEFAULT nextval('"Sales"."Number"')}, 'CREATE TABLE "Sales"."Item" (id item_id PRIMARY KEY, n int)',
+	q{CREATE DOMAIN item_id AS numeric(18) DEFAULT nextval('"Sales"."Number"')},
+	'CREATE TABLE "Sales"."Item" (id item_id PRIMARY KEY, n int)',
 	'CREATE TABLE event (id serial, n int) PARTITION BY RANGE (id)', 'CREATE INDEX event_n ON event (n)',
-	'CREATE TABLE event_old PARTITION OF event FOR VALUES FROM (0) TO (100000)', 'CREATE TABLE event_new PARTITION OF event DEFAULT',
-	'ALTER SEQUENCE event_id_seq OWNED BY NONE', 'ALTER INDEX event_new_n_idx RENAME TO own', 'ALTER TABLE event_new CLUSTER ON own',
+	'CREATE TABLE event_old PARTITION OF event FOR VALUES FROM (0) TO (100000)',
+	'CREATE TABLE event_new PARTITION OF event DEFAULT', 'ALTER SEQUENCE event_id_seq OWNED BY NONE',
+	'ALTER INDEX event_new_n_idx RENAME TO own', 'ALTER TABLE event_new CLUSTER ON own',
 	"COMMENT ON INDEX event_n IS 'kept'",
 	'CREATE TABLE note (said text)');
 add_rows($primary);
@@ -141,7 +153,8 @@ subtest 'a standby that lags takes over' => sub {
 subtest 'point-in-time recovery' => sub {
 	my $copy = $primary->base_backup(restore_command => "cp $primary->{home}/data/pg_wal/%f %p",
 		recovery_target_name => 'target', recovery_target_action => 'promote');
-	$primary->run("INSERT INTO note VALUES ('kept')", "SELECT pg_create_restore_point('target')", "INSERT INTO note VALUES ('lost')");
+	$primary->run("INSERT INTO note VALUES ('kept')", "SELECT pg_create_restore_point('target')",
+		"INSERT INTO note VALUES ('lost')");
 	add_rows($primary);
 	$primary->run('SELECT pg_switch_wal()');
 	follow($copy, 'Staging copies');
@@ -173,8 +186,9 @@ subtest 'a dump is restored' => sub {
 };
 
 subtest 'a dump with foreign data revives no rows' => sub {
-	my $other = $primary->sibling("$initdb; pg_dump -h $primary->{home} -Fc -f app.dump --include-foreign-data=hbase app",
-		shared_preload_libraries => '');
+	my $other =
+		$primary->sibling("$initdb; pg_dump -h $primary->{home} -Fc -f app.dump --include-foreign-data=hbase app",
+			shared_preload_libraries => '');
 	$primary->run('DELETE FROM orders');
 	$other->start;
 	ok(!try_recipe($other, 'Restoring a dump', 2), 'pg_restore reports errors');
@@ -196,7 +210,8 @@ subtest 'pg_upgrade' => sub {
 	end_mirror($primary);
 	$primary->stop;
 	my $other = $primary->sibling($initdb);
-	ok($other->shell(qq{pg_upgrade --no-sync -b "\$(pg_config --bindir)" -d $primary->{home}/data -D data}), 'it runs') or diag($other->printed);
+	ok($other->shell(qq{pg_upgrade --no-sync -b "\$(pg_config --bindir)" -d $primary->{home}/data -D data}), 'it runs')
+		or diag($other->printed);
 	$primary = $other;
 	$primary->start;
 	is(orders($primary), $before, 'the rows are there');

@@ -15,13 +15,14 @@ $db->do('SET client_min_messages = error');
 my $table = $t->table('rows');
 # alice may read family a, which few rows have; nobody may read anything
 $t->htool("create\t$table\ta;b", "grant\talice\t$table\ta\t-\tR");
-$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'a:x'), y text OPTIONS (column 'b:y'))"
-	. " SERVER hbase OPTIONS (table_name '$table')");
+$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'a:x'),"
+	. " y text OPTIONS (column 'b:y')) SERVER hbase OPTIONS (table_name '$table')");
 $db->do("ALTER USER MAPPING FOR CURRENT_USER SERVER hbase OPTIONS (ADD user 'admin')");
 $db->do(q{INSERT INTO rows SELECT 'k' || i, CASE WHEN i <= 10 THEN 'x' END, 'y' FROM generate_series(1, 50000) AS i});
 for my $who (qw(alice nobody))
 {
-	$db->do($_) for "DROP ROLE IF EXISTS tap_rights_$who", "CREATE ROLE tap_rights_$who", "GRANT ALL ON rows TO tap_rights_$who",
+	$db->do($_) for "DROP ROLE IF EXISTS tap_rights_$who", "CREATE ROLE tap_rights_$who",
+		"GRANT ALL ON rows TO tap_rights_$who",
 		"CREATE USER MAPPING FOR tap_rights_$who SERVER hbase OPTIONS (user '$who')";
 }
 
@@ -35,7 +36,8 @@ sub counted
 	return $count;
 }
 
-for my $query ('SELECT count(*) FROM rows', 'SELECT count(x) FROM rows', 'SELECT count(y) FROM rows', 'SELECT min(y) FROM rows')
+for my $query ('SELECT count(*) FROM rows', 'SELECT count(x) FROM rows', 'SELECT count(y) FROM rows',
+	'SELECT min(y) FROM rows')
 {
 	for my $who (qw(alice nobody))
 	{
@@ -47,9 +49,11 @@ is(counted('NONE', 'on', 'SELECT count(*) FROM rows'), 50000, 'who may read all 
 
 my $index = $t->table('index');
 $t->htool("create\t$index\ta", put($index, 'xk1', 'a', 'q', 'v'));
-$db->do("CREATE FOREIGN TABLE by_x (x text OPTIONS (column ':key', length '1'), k text) SERVER hbase OPTIONS (table_name '$index', key 'x, k')");
+$db->do("CREATE FOREIGN TABLE by_x (x text OPTIONS (column ':key', length '1'), k text)"
+	. " SERVER hbase OPTIONS (table_name '$index', key 'x, k')");
 $db->do(q{ALTER FOREIGN TABLE rows OPTIONS (indexes 'by_x')});
-is(counted('NONE', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}), 1, 'who may read an index gets the rows that it lists');
+is(counted('NONE', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}), 1,
+	'who may read an index gets the rows that it lists');
 is(counted('tap_rights_alice', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}), 10, 'who may not scans the table');
 
 $db->do('DROP OWNED BY tap_rights_alice, tap_rights_nobody');

@@ -1,4 +1,5 @@
-# storage.pl - snapshots in a real HDFS with two NameNodes and in a real S3 server give HBase's own cells, and landing files their records.
+# storage.pl - snapshots in a real HDFS with two NameNodes and in a real S3 server give HBase's own cells,
+# and landing files their records.
 #
 # In the secured sandbox, HDFS requires Kerberos and TLS.
 use strict;
@@ -21,14 +22,17 @@ my $t = HTableTest->begin('storage');
 my $db = $t->connect;
 my $secure = $ENV{HTABLE_KEYTABS};
 
-# The test's tiny blocks take thousands of requests, which are slow over TLS.  The open sandbox compares the large tables.
+# The test's tiny blocks take thousands of requests, which are slow over TLS.
+# The open sandbox compares the large tables.
 $ENV{SNAPSHOT_CHANGES} //= 3000 if $secure;
 my $snapshots = HTableSnapshots->new($t, $db, 'tap_storage');
 my $ca = $secure && "$secure/ca.pem";
 my %servers = (
-	hdfs => [ "storage '$ENV{HTABLE_HDFS}/back up'" . ($secure ? ", auth 'kerberos', keytab '$secure/pgsvc.keytab', principal 'pgsvc', tls_ca '$ca'" : '') ],
+	hdfs => [ "storage '$ENV{HTABLE_HDFS}/back up'"
+		. ($secure ? ", auth 'kerberos', keytab '$secure/pgsvc.keytab', principal 'pgsvc', tls_ca '$ca'" : '') ],
 	$secure ? () :
-		(s3 => [ "storage 's3://$ENV{HTABLE_S3_BUCKET}/back up', endpoint '$ENV{HTABLE_S3_ENDPOINT}'", "credentials_file '$ENV{HTABLE_S3_CREDENTIALS}'" ]));
+		(s3 => [ "storage 's3://$ENV{HTABLE_S3_BUCKET}/back up', endpoint '$ENV{HTABLE_S3_ENDPOINT}'",
+			"credentials_file '$ENV{HTABLE_S3_CREDENTIALS}'" ]));
 
 sub storage { return system($ENV{HTABLE_STORAGE}, 'storage', @_) == 0 || die "sandbox storage @_ failed" }
 
@@ -64,13 +68,16 @@ $db->do('COMMIT');
 
 # ---- who reads ----
 
-$db->do('DROP ROLE IF EXISTS tap_stranger; CREATE ROLE tap_stranger; GRANT SELECT ON kept TO tap_stranger; SET ROLE tap_stranger');
+$db->do('DROP ROLE IF EXISTS tap_stranger; CREATE ROLE tap_stranger; GRANT SELECT ON kept TO tap_stranger;'
+	. ' SET ROLE tap_stranger');
 is(outcome($db), '42501', 'HDFS checks the permissions of the role, although the session has read the files');
 $db->do('RESET ROLE; CREATE VIEW shown AS TABLE kept; GRANT SELECT ON shown TO tap_stranger; SET ROLE tap_stranger');
 is($db->selectrow_array('SELECT count(*) FROM shown'), 20_000, '... or those of the owner of a view');
-$db->do("RESET ROLE; CREATE USER MAPPING FOR tap_stranger SERVER files OPTIONS (user '$ENV{PGUSER}'); SET ROLE tap_stranger");
+$db->do("RESET ROLE; CREATE USER MAPPING FOR tap_stranger SERVER files OPTIONS (user '$ENV{PGUSER}');"
+	. " SET ROLE tap_stranger");
 is(outcome($db), 'read', '... or those of the user that a mapping names');
-$db->do('RESET ROLE; DROP VIEW shown; DROP USER MAPPING FOR tap_stranger SERVER files; DROP OWNED BY tap_stranger; DROP ROLE tap_stranger');
+$db->do('RESET ROLE; DROP VIEW shown; DROP USER MAPPING FOR tap_stranger SERVER files; DROP OWNED BY tap_stranger;'
+	. ' DROP ROLE tap_stranger');
 
 # Returns how many tokens HDFS has issued and canceled.
 sub tokens
@@ -85,7 +92,8 @@ if ($secure)
 	my $since = sub { my @now = tokens(); return join ' ', map { $now[$_] - $before[$_] } 0, 1 };
 	my $other = $t->connect;
 	$other->do('SET max_parallel_workers_per_gather = 0');
-	is(outcome($other) . outcome($other) . ' ' . $since->(), 'readread 1 0', 'a session gets one delegation token for all its requests');
+	is(outcome($other) . outcome($other) . ' ' . $since->(), 'readread 1 0',
+		'a session gets one delegation token for all its requests');
 	$other->disconnect;
 	ok(wait_for(10, sub { $since->() eq '1 1' }), '... and cancels it at its end');
 	$snapshots->use_storage("storage '$ENV{HTABLE_HDFS}/back up', tls_ca '$ca'");
@@ -116,12 +124,15 @@ for my $kind (sort keys %servers)
 {
 	storage('put', $kind, $lake->directory, 'back up');
 	$snapshots->use_storage(@{ $servers{$kind} });
-	for my $path ('in', 'in/**/*.jsonl', 'in/*/1?.jsonl', 'in/x/y/large.jsonl', 'in/empty.jsonl', 'in/empty.jsonl/*', 'in/none', 'none/*', 'in/none.jsonl')
+	for my $path ('in', 'in/**/*.jsonl', 'in/*/1?.jsonl', 'in/x/y/large.jsonl', 'in/empty.jsonl', 'in/empty.jsonl/*',
+		'in/none', 'none/*', 'in/none.jsonl')
 	{
 		my ($local, $remote) = map {
-			$lake->declare("id int, file text OPTIONS (column ':file'), size int OPTIONS (column ':size'), at timestamptz OPTIONS (column ':modified')",
+			$lake->declare("id int, file text OPTIONS (column ':file'), size int OPTIONS (column ':size'),"
+				. " at timestamptz OPTIONS (column ':modified')",
 				"path '$path', format 'jsonl'", $_);
-			$lake->outcome("SELECT file, size, age(now(), at) BETWEEN '-1 min' AND '1 h', count(*), sum(id) FROM arrived GROUP BY 1, 2, 3 ORDER BY 1") =~ s/^(58P01).*/$1/r;
+			$lake->outcome("SELECT file, size, age(now(), at) BETWEEN '-1 min' AND '1 h', count(*), sum(id)"
+				. " FROM arrived GROUP BY 1, 2, 3 ORDER BY 1") =~ s/^(58P01).*/$1/r;
 		} qw(lake files);
 		is($remote, $local, "$kind: path $path has the records of the local files");
 	}
@@ -141,7 +152,8 @@ if (!$secure)
 	for my $kind (sort keys %servers)
 	{
 		storage('put', $kind, $lake->directory . '/days', 'back up/days');
-		$snapshots->use_storage(map { s/\Q$ENV{HTABLE_S3_ENDPOINT}\E/'http:\/\/' . $relay->address/er } @{ $servers{$kind} });
+		$snapshots->use_storage(map { s/\Q$ENV{HTABLE_S3_ENDPOINT}\E/'http:\/\/' . $relay->address/er }
+			@{ $servers{$kind} });
 		HTableYear::check($lake, 'days', $kind, 'files', $listings{$kind});
 	}
 }
@@ -150,8 +162,10 @@ if (!$secure)
 
 my %programs = (
 	hdfs => [ "$ENV{HTABLE_HDFS}/written", '--user', 'alice',
-		$secure ? ('--keytab', "$secure/pgsvc.keytab", '--principal', 'pgsvc', '--ticket-program', 'regionclient/htable_ticket', '--tls-ca', $ca) : () ],
-	s3 => [ "s3://$ENV{HTABLE_S3_BUCKET}/written", '--endpoint', $ENV{HTABLE_S3_ENDPOINT}, '--credentials', $ENV{HTABLE_S3_CREDENTIALS} ]);
+		$secure ? ('--keytab', "$secure/pgsvc.keytab", '--principal', 'pgsvc', '--ticket-program',
+			'regionclient/htable_ticket', '--tls-ca', $ca) : () ],
+	s3 => [ "s3://$ENV{HTABLE_S3_BUCKET}/written", '--endpoint', $ENV{HTABLE_S3_ENDPOINT}, '--credentials',
+		$ENV{HTABLE_S3_CREDENTIALS} ]);
 my $many = File::Temp->newdir;
 my @names = map { sprintf 'file %04d', $_ } 1 .. 1100;
 mkdir "$many/many";
@@ -161,7 +175,8 @@ for my $kind (sort keys %servers)
 	my ($url, @options) = @{ $programs{$kind} };
 	storage('put', $kind, $many, 'written', $kind eq 'hdfs' ? 'alice' : ());
 	my $run = HTableFiles::check_operations($kind, $url, 40, @options);
-	is(join("\n", map { (split /\t/)[0] } split /\n/, $run->('list', 'many')), join("\n", @names), "$kind: a listing of several pages is whole");
+	is(join("\n", map { (split /\t/)[0] } split /\n/, $run->('list', 'many')), join("\n", @names),
+		"$kind: a listing of several pages is whole");
 }
 
 $t->htool("drop-snapshot\ttap_storage");

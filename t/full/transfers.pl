@@ -48,10 +48,10 @@ sub make_accounts
 	$t->htool(join("\t", 'create', $table, 'a,VERSIONS=1000000,KEEP_DELETED_CELLS=TRUE', @splits),
 		@splits ? () : "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint");
 	$db->do("DROP FOREIGN TABLE IF EXISTS $_") for 'account', 'history';
-	$db->do("CREATE FOREIGN TABLE account (k text OPTIONS (column ':key') COLLATE \"C\", w text, n bigint OPTIONS (encoding 'binary'))"
-		. " SERVER patient OPTIONS (table_name '$table', family 'a', row_marker 'a:_')");
-	$db->do("CREATE FOREIGN TABLE history (k text OPTIONS (column ':key') COLLATE \"C\", at bigint OPTIONS (column ':timestamp'), w text)"
-		. " SERVER patient OPTIONS (table_name '$table', family 'a', shape 'versions')");
+	$db->do("CREATE FOREIGN TABLE account (k text OPTIONS (column ':key') COLLATE \"C\", w text, n bigint"
+		. " OPTIONS (encoding 'binary')) SERVER patient OPTIONS (table_name '$table', family 'a', row_marker 'a:_')");
+	$db->do("CREATE FOREIGN TABLE history (k text OPTIONS (column ':key') COLLATE \"C\", at bigint OPTIONS"
+		. " (column ':timestamp'), w text) SERVER patient OPTIONS (table_name '$table', family 'a', shape 'versions')");
 	$db->do(sprintf "INSERT INTO account SELECT k, 'first', %d FROM unnest('{%s}'::text[]) AS k", BALANCE,
 		join(',', map { key_of($_) } 1 .. ACCOUNTS));
 	return $table;
@@ -78,7 +78,8 @@ sub transfer
 	$session->do('ROLLBACK') if !$good;
 	if ($state eq '40003')
 	{
-		my $rows = $session->selectall_arrayref("SELECT convert_from(row_key, 'UTF8'), outcome FROM htable_last_commit()");
+		my $rows =
+			$session->selectall_arrayref("SELECT convert_from(row_key, 'UTF8'), outcome FROM htable_last_commit()");
 		%said = map { $_->[0] => $_->[1] } @$rows;
 	}
 	return join "\t", $token, $state, join(',', map { "$_=$said{$_}" } sort keys %said), $error;
@@ -125,8 +126,9 @@ sub lines_of
 # Some session is cancelled, at whatever it does.
 sub cancel
 {
-	$db->do("SELECT pg_cancel_backend(pid) FROM (SELECT pid FROM pg_stat_activity WHERE application_name = 'tap_transfers'"
-		. " AND state = 'active' AND pid <> pg_backend_pid() AND query NOT LIKE 'SELECT%' ORDER BY random() LIMIT 1) AS one");
+	$db->do("SELECT pg_cancel_backend(pid) FROM (SELECT pid FROM pg_stat_activity"
+		. " WHERE application_name = 'tap_transfers' AND state = 'active' AND pid <> pg_backend_pid()"
+		. " AND query NOT LIKE 'SELECT%' ORDER BY random() LIMIT 1) AS one");
 }
 
 sub chaos
@@ -175,7 +177,8 @@ sub lies_of
 sub check
 {
 	my (%found, %states, @wrong);
-	$found{ $_->[0] }{ $_->[1] }++ for @{ $db->selectall_arrayref("SELECT w, k FROM history WHERE w IS NOT NULL AND w <> 'first'") };
+	$found{ $_->[0] }{ $_->[1] }++
+		for @{ $db->selectall_arrayref("SELECT w, k FROM history WHERE w IS NOT NULL AND w <> 'first'") };
 	my @lines = map { lines_of($_) } 1 .. SESSIONS;
 	for (@lines)
 	{
@@ -199,7 +202,8 @@ $table = make_accounts('together');
 chaos($table, POSIX::ceil($events / 3), [qw(server move)], 1);
 check();
 my @sums = lines_of(SESSIONS + 1);
-is(scalar(grep { $_ != ACCOUNTS * BALANCE } @sums), 0, 'in one region the sum never changes, in none of ' . @sums . ' scans');
+is(scalar(grep { $_ != ACCOUNTS * BALANCE } @sums), 0,
+	'in one region the sum never changes, in none of ' . @sums . ' scans');
 
 $cluster->finish;
 $db->disconnect;

@@ -1,6 +1,8 @@
-# detect_random.pl - types 'detect' types nine in ten columns that HBase's Java client has written, and changes no value.
+# detect_random.pl - types 'detect' types nine in ten columns that HBase's Java client has written,
+# and changes no value.
 #
-# Every second table is imported from a small sample.  Only there may a value fail to decode, and its column then counts as untyped.
+# Every second table is imported from a small sample.
+# Only there may a value fail to decode, and its column then counts as untyped.
 use strict;
 use warnings;
 
@@ -23,23 +25,27 @@ sub differences
 {
 	my ($table, $name, $type, $is_expected) = @_;
 	my ($read, $written) = (qq{t."$name"}, qq{w."$name"});
-	$written = "CASE WHEN $written ~ '^\\d+\$' THEN to_timestamp($written\::numeric / 1000)::text ELSE $written END" if $type eq 'timestamptz';
+	$written = "CASE WHEN $written ~ '^\\d+\$' THEN to_timestamp($written\::numeric / 1000)::text ELSE $written END"
+		if $type eq 'timestamptz';
 	$written = "($written)::$type" if $is_expected;
 	return scalar $db->selectrow_array(
-		"SELECT count(*) FROM $table t FULL JOIN written w USING (label) WHERE $read\::text IS DISTINCT FROM ($written)::text");
+		"SELECT count(*) FROM $table t FULL JOIN written w USING (label)"
+			. " WHERE $read\::text IS DISTINCT FROM ($written)::text");
 }
 
 sub outcome
 {
 	my ($table, $name, $types, $is_sampled) = @_;
-	my $type = $db->selectrow_array("SELECT atttypid::regtype FROM pg_attribute WHERE attrelid = '$table'::regclass AND attname = '$name'")
+	my $type = $db->selectrow_array("SELECT atttypid::regtype FROM pg_attribute"
+		. " WHERE attrelid = '$table'::regclass AND attname = '$name'")
 		// return 'missing';
 	$type =~ s/ with(out)? time zone/$1 ? '' : 'tz'/e;
 	my $is_expected = grep { $_ eq $type } split /,/, $types;
 	return 'untyped' if !$is_expected && $type =~ /^(?:text|bytea)$/;
 	my $differences = eval { differences($table, $name, $type, $is_expected) };
 	return $is_sampled && $db->state =~ /^22/ ? 'refused' : 'wrong' unless defined $differences;
-	return $differences > 0 ? 'wrong' : !$is_expected ? 'equal in another type' : $type =~ /^(?:text|bytea)$/ ? 'plain' : 'typed';
+	return $differences > 0 ? 'wrong' : !$is_expected ? 'equal in another type' : $type =~ /^(?:text|bytea)$/
+		? 'plain' : 'typed';
 }
 
 sub check_table
@@ -51,8 +57,8 @@ sub check_table
 	$db->do('COPY written FROM STDIN');
 	$db->pg_putcopydata("$_\n") for @rows;
 	$db->pg_putcopyend;
-	$db->do(qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($table) FROM SERVER hbase INTO public OPTIONS (source 'hbase', types 'detect'}
-		. ($n % 2 ? q{, sample_rows '150')} : ')'));
+	$db->do(qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($table) FROM SERVER hbase INTO public}
+		. qq{ OPTIONS (source 'hbase', types 'detect'} . ($n % 2 ? q{, sample_rows '150')} : ')'));
 	for my $column (@columns)
 	{
 		my ($name, $kind, $types) = @$column;

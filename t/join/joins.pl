@@ -33,9 +33,12 @@ $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 $db->do("CREATE SCHEMA $_") for 'far', 'near';
 my $ascii = 'COLLATE "C"';
 my %tables = (
-	numbers => { columns => [ 'id int', 'a int', 'b text' ], key => ['id'], splits => [ "\x80\0\0\x40", "\x80\0\0\x80" ], options => '' },
-	pairs => { columns => [ "p text $ascii", 'q int', 'c int', 'd text' ], key => [ 'p', 'q' ], splits => [ 'k2', 'k5' ], options => '' },
-	salted => { columns => [ "s text $ascii", 'e int', 'f text' ], key => ['s'], splits => [ "\1", "\2" ], options => ", salt_buckets '3'" },
+	numbers => { columns => [ 'id int', 'a int', 'b text' ], key => ['id'],
+		splits => [ "\x80\0\0\x40", "\x80\0\0\x80" ], options => '' },
+	pairs => { columns => [ "p text $ascii", 'q int', 'c int', 'd text' ], key => [ 'p', 'q' ],
+		splits => [ 'k2', 'k5' ], options => '' },
+	salted => { columns => [ "s text $ascii", 'e int', 'f text' ], key => ['s'], splits => [ "\1", "\2" ],
+		options => ", salt_buckets '3'" },
 );
 
 sub make_table
@@ -48,20 +51,24 @@ sub make_table
 	{
 		my ($column_name) = split / /, $column;
 		my $is_key = grep { $_ eq $column_name } @{ $table->{key} };
-		my $options = $is_key ? "column ':key', encoding 'phoenix'" : "encoding '" . ($column =~ / int/ ? 'binary' : 'text') . "'";
+		my $options = $is_key ? "column ':key', encoding 'phoenix'"
+			: "encoding '" . ($column =~ / int/ ? 'binary' : 'text') . "'";
 		push @declared, $column =~ s/( COLLATE .*|$)/ OPTIONS ($options)$1/r;
 	}
 	$t->htool(join "\t", 'create', $far, 'a', map { HTableTest::escape($_) } @{ $table->{splits} });
-	$db->do("CREATE FOREIGN TABLE far.$name (" . join(', ', @declared) . ") SERVER hbase OPTIONS (table_name '$far', family 'a',"
-		. " row_marker 'a:_'$table->{options})");
+	$db->do("CREATE FOREIGN TABLE far.$name (" . join(', ', @declared)
+		. ") SERVER hbase OPTIONS (table_name '$far', family 'a', row_marker 'a:_'$table->{options})");
 	$db->do("CREATE TABLE near.$name (" . join(', ', @{ $table->{columns} }) . ')');
 }
 make_table($_) for sort keys %tables;
 
 my $text = q{'k' || (i * 7919 % 9) || CASE WHEN i % 5 > 1 THEN '-' || i % 40 ELSE '' END};
-$db->do("INSERT INTO near.numbers SELECT i, nullif(i * 31 % 50, 7), 'k' || i % 60 FROM generate_series(-100, 400) AS i");
-$db->do("INSERT INTO near.pairs SELECT 'k' || i % 60, i / 7, nullif(i % 90, 3), $text FROM generate_series(1, 700) AS i");
-$db->do("INSERT INTO near.salted SELECT DISTINCT ON (1) $text, i % 70, repeat('long', i % 30) FROM generate_series(1, 600) AS i");
+$db->do("INSERT INTO near.numbers SELECT i, nullif(i * 31 % 50, 7), 'k' || i % 60"
+	. " FROM generate_series(-100, 400) AS i");
+$db->do("INSERT INTO near.pairs SELECT 'k' || i % 60, i / 7, nullif(i % 90, 3), $text"
+	. " FROM generate_series(1, 700) AS i");
+$db->do("INSERT INTO near.salted SELECT DISTINCT ON (1) $text, i % 70, repeat('long', i % 30)"
+	. " FROM generate_series(1, 600) AS i");
 $db->do("INSERT INTO far.$_ TABLE near.$_") for sort keys %tables;
 
 # partitions, of which one is empty
@@ -71,7 +78,8 @@ for my $part (0 .. 2)
 	my ($from, $to) = ($part * 100, $part * 100 + 100);
 	my $far = $t->table("part$part");
 	$t->htool("create\t$far\ta");
-	$db->do("CREATE FOREIGN TABLE far.part$part (id int OPTIONS (column ':key', encoding 'binary'), a int OPTIONS (encoding 'binary'), b text)"
+	$db->do("CREATE FOREIGN TABLE far.part$part (id int OPTIONS (column ':key', encoding 'binary'),"
+		. " a int OPTIONS (encoding 'binary'), b text)"
 		. " SERVER hbase OPTIONS (table_name '$far', family 'a', row_marker 'a:_')");
 	$db->do("ALTER TABLE far.parts ATTACH PARTITION far.part$part FOR VALUES FROM ($from) TO ($to)");
 	$db->do("CREATE TABLE near.part$part PARTITION OF near.parts FOR VALUES FROM ($from) TO ($to)");
@@ -81,7 +89,8 @@ $db->do('INSERT INTO far.parts TABLE near.parts');
 
 # tables that are local in both, with NULLs and duplicates
 $db->do("CREATE TABLE public.mixed (x int, y bigint, z text $ascii)");
-$db->do("INSERT INTO mixed SELECT nullif(i % 130, 5), CASE WHEN i % 3 > 0 THEN i % 77 - 20 END, $text FROM generate_series(1, 300) AS i");
+$db->do("INSERT INTO mixed SELECT nullif(i % 130, 5), CASE WHEN i % 3 > 0 THEN i % 77 - 20 END, $text"
+	. " FROM generate_series(1, 300) AS i");
 $db->do("CREATE TABLE public.few (x int, z text $ascii)");
 $db->do("INSERT INTO few VALUES (1, 'k1'), (NULL, 'k2'), (3, NULL), (3, 'k3-8'), (1000000, 'none')");
 # plans must not hang on the sizes that a busy region server has told so far
@@ -92,7 +101,8 @@ $db->do("ANALYZE $_") for 'mixed', 'few', map { ("near.$_", "far.$_") } 'parts',
 sub pick { return $_[ int rand @_ ] }
 sub chance { return rand() < $_[0] }
 
-my %numbers = (numbers => [qw(id a)], pairs => [qw(q c)], salted => ['e'], parts => [qw(id a)], mixed => [qw(x y)], few => ['x']);
+my %numbers = (numbers => [qw(id a)], pairs => [qw(q c)], salted => ['e'], parts => [qw(id a)],
+	mixed => [qw(x y)], few => ['x']);
 my %texts = (numbers => ['b'], pairs => [qw(p d)], salted => [qw(s f)], parts => ['b'], mixed => ['z'], few => ['z']);
 my %keys = (numbers => 'id', pairs => 'p', salted => 's', parts => 'id');
 
@@ -104,7 +114,8 @@ sub equality
 	my $key = $keys{ $new->{table} };
 	my $is_text = defined $key && chance(0.8) ? !!grep({ $_ eq $key } @{ $texts{ $new->{table} } }) : chance(0.4);
 	my $columns = $is_text ? \%texts : \%numbers;
-	my ($mine) = defined $key && grep({ $_ eq $key } @{ $columns->{ $new->{table} } }) && chance(0.9) ? $key : pick(@{ $columns->{ $new->{table} } });
+	my ($mine) = defined $key && grep({ $_ eq $key } @{ $columns->{ $new->{table} } }) && chance(0.9) ? $key
+		: pick(@{ $columns->{ $new->{table} } });
 	my $theirs = "$other->{name}." . pick(@{ $columns->{ $other->{table} } });
 	$theirs = pick("$theirs + 1", "abs($theirs)", "$theirs * 2") if !$is_text && chance(0.15);
 	my $sql = "$new->{name}.$mine = $theirs";
@@ -118,8 +129,8 @@ sub condition
 	my ($table) = @_;
 	my $number = "$table->{name}." . pick(@{ $numbers{ $table->{table} } });
 	my $string = "$table->{name}." . pick(@{ $texts{ $table->{table} } });
-	return pick("$number > " . int rand 60, "$number IS NOT NULL", "$string < 'k5'", "$string LIKE 'k1%'", "$number % 3 = 1",
-		"length($string) > 2", "$number IN (1, 2, 3, 5, 8, 13, 21)");
+	return pick("$number > " . int rand 60, "$number IS NOT NULL", "$string < 'k5'", "$string LIKE 'k1%'",
+		"$number % 3 = 1", "length($string) > 2", "$number IN (1, 2, 3, 5, 8, 13, 21)");
 }
 
 sub new_table { return { table => pick(sort keys %numbers), name => "t$_[0]" } }
@@ -143,7 +154,8 @@ sub random_join
 		my $table = new_table($number);
 		my $on = equality($table, @tables);
 		$on .= ' AND ' . condition(pick($table, @tables)) if chance(0.3);
-		my $kind = pick('JOIN', 'JOIN', 'LEFT JOIN', 'LEFT JOIN', 'RIGHT JOIN', 'FULL JOIN', 'EXISTS', 'NOT EXISTS', 'IN');
+		my $kind = pick('JOIN', 'JOIN', 'LEFT JOIN', 'LEFT JOIN', 'RIGHT JOIN', 'FULL JOIN', 'EXISTS',
+			'NOT EXISTS', 'IN');
 		$kind = 'JOIN' if $kind eq 'FULL JOIN' && $on =~ / AND |[+*]|abs/;
 		if ($kind =~ /EXISTS/)
 		{
@@ -152,7 +164,8 @@ sub random_join
 		}
 		if ($kind eq 'IN')
 		{
-			my ($column) = grep { $_ ne ($keys{ $table->{table} } // '') || chance(0.5) } @{ $numbers{ $table->{table} } };
+			my ($column) = grep { $_ ne ($keys{ $table->{table} } // '') || chance(0.5) }
+				@{ $numbers{ $table->{table} } };
 			push @where, sprintf '%s IN (SELECT %s FROM %s)', "t1." . pick(@{ $numbers{ $tables[0]{table} } }),
 				$column // $numbers{ $table->{table} }[0], $table->{table};
 			next;
@@ -161,7 +174,10 @@ sub random_join
 		push @tables, $table;
 	}
 	push @where, condition(pick(@tables)) if chance(0.5);
-	my @shown = map { my $table = $_; map { "$table->{name}.$_" } @{ $numbers{ $table->{table} } }, @{ $texts{ $table->{table} } } } @tables;
+	my @shown = map {
+		my $table = $_;
+		map { "$table->{name}.$_" } @{ $numbers{ $table->{table} } }, @{ $texts{ $table->{table} } };
+	} @tables;
 	@shown = grep { chance(0.5) } @shown if chance(0.7);
 	push @shown, subselect(pick(@tables), 10) if chance(0.1);
 	return 'SELECT ' . (join(', ', @shown) || '1') . " FROM $from" . (@where ? ' WHERE ' . join ' AND ', @where : '');
@@ -173,7 +189,8 @@ sub result_of
 	my ($schema, $sql, @settings) = @_;
 	my $result = eval {
 		$db->do("SET LOCAL $_") for "search_path = $schema, public", @settings;
-		$db->selectrow_array("SELECT count(*) || ' ' || coalesce(md5(string_agg(r::text, '|' ORDER BY r::text)), '') FROM ($sql) AS r");
+		$db->selectrow_array("SELECT count(*) || ' ' || coalesce(md5(string_agg(r::text, '|' ORDER BY r::text)), '')"
+			. " FROM ($sql) AS r");
 	};
 	return $result // 'failed with ' . $db->state;
 }
@@ -200,12 +217,14 @@ sub compare
 	# without it each row is a call, as with a plan for one row where there are hundreds
 	for my $switch ('on', $ENV{HTABLE_TEST_ALL} || $number % 4 == 0 ? 'off' : ())
 	{
-		my @all = (@settings, "htable_fdw.enable_lookup_join = $switch", 'statement_timeout = ' . ($switch eq 'off' ? "'5s'" : "'15s'"));
+		my @all = (@settings, "htable_fdw.enable_lookup_join = $switch",
+			'statement_timeout = ' . ($switch eq 'off' ? "'5s'" : "'15s'"));
 		my $far = result_of('far', $sql, @all);
 		$db->do('ROLLBACK TO one');
 		if ($far eq 'failed with 57014') { $slow++; next }
 		next if $far eq $near;
-		diag("join $number ($switch, changes wait: $waits): $sql\n" . join('; ', @all) . "\nfar: $far\nnear: $near") if $wrong++ < $most_shown;
+		diag("join $number ($switch, changes wait: $waits): $sql\n" . join('; ', @all) . "\nfar: $far\nnear: $near")
+			if $wrong++ < $most_shown;
 	}
 	$db->do("SET LOCAL $_") for 'search_path = far, public', @settings;
 	$looked_up++ if HTableTest::explain_text($db, $sql) =~ /HBase Lookup Join/;

@@ -1,7 +1,7 @@
 # HTableAvro - lets another library write Avro files, and checks what foreign tables read from them.
 #
-# A writer is a command that takes a JSON file with an array of jobs.  A job has `path`, `codec`, `schema` (its text) and
-# `blocks`, which are arrays of records.  With `sized`, arrays and maps state their size if the writer can do that.
+# A writer is a command that takes a JSON file with an array of jobs.  A job has `path`, `codec`, `schema` (its text)
+# and `blocks`, which are arrays of records.  With `sized`, arrays and maps state their size if the writer can do that.
 # Values have no logical types, and are spelled so that no parser of JSON rounds them:
 #
 #	boolean, int, long		a decimal number, also as a string
@@ -72,7 +72,8 @@ sub get
 sub order
 {
 	my ($self, $name, $codec, $schema, $blocks, %more) = @_;
-	push @{ $self->{jobs} }, { path => $self->path($name), codec => $codec, schema => $JSON->encode($schema), blocks => $blocks, %more };
+	push @{ $self->{jobs} },
+		{ path => $self->path($name), codec => $codec, schema => $JSON->encode($schema), blocks => $blocks, %more };
 	return;
 }
 
@@ -88,8 +89,8 @@ sub write_with
 sub declare
 {
 	my ($self, $path, $columns, $options) = @_;
-	$self->{db}->do("DROP FOREIGN TABLE IF EXISTS t; CREATE FOREIGN TABLE t ($columns) SERVER lake OPTIONS (path '$path', format 'avro'"
-		  . ($options ? ", $options)" : ')'));
+	$self->{db}->do("DROP FOREIGN TABLE IF EXISTS t; CREATE FOREIGN TABLE t ($columns)"
+		. " SERVER lake OPTIONS (path '$path', format 'avro'" . ($options ? ", $options)" : ')'));
 	return;
 }
 
@@ -127,12 +128,17 @@ sub check_random
 		my @fields = @{ $case->{type}{fields} };
 		my @rows = map { '(' . encode_utf8(join ', ', @$_[ 2 .. $#$_ ], $_->[1]) . ')' } @{ $case->{rows} };
 		my $expected = $self->answer('VALUES ' . join ', ', @rows);
-		$self->{db}->do("DROP FOREIGN TABLE IF EXISTS t; IMPORT FOREIGN SCHEMA t FROM SERVER lake INTO public OPTIONS (path '$case->{path}')");
-		my $good = is($self->answer("SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 't'::regclass AND attname ~ '^f[0-9]' ORDER BY attnum"),
-			join("\n", map { "$_->[0]|$_->[1]{column}" } @fields), "$case->{path}: each field gets the type that suits it");
+		$self->{db}->do("DROP FOREIGN TABLE IF EXISTS t;"
+			. " IMPORT FOREIGN SCHEMA t FROM SERVER lake INTO public OPTIONS (path '$case->{path}')");
+		my $good = is($self->answer("SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute"
+			. " WHERE attrelid = 't'::regclass AND attname ~ '^f[0-9]' ORDER BY attnum"),
+			join("\n", map { "$_->[0]|$_->[1]{column}" } @fields),
+			"$case->{path}: each field gets the type that suits it");
 		$self->{db}->do("ALTER FOREIGN TABLE t ADD whole jsonb OPTIONS (column ':record')");
-		$good &= is_deeply([ split /\n/, $self->answer('SELECT ' . join(', ', map { $_->[0] } @fields) . ', whole FROM t') ],
-			[ split /\n/, join "\n", ($expected) x @CODECS ], '... all values read as they were written, with each codec');
+		$good &= is_deeply([ split /\n/,
+			$self->answer('SELECT ' . join(', ', map { $_->[0] } @fields) . ', whole FROM t') ],
+			[ split /\n/, join "\n", ($expected) x @CODECS ],
+			'... all values read as they were written, with each codec');
 		$good &= is($self->answer("SELECT $fields[-1][0] FROM t"),
 			$self->answer('SELECT column' . @fields . ' FROM (VALUES ' . join(', ', (@rows) x @CODECS) . ') v'),
 			'... and so does the last field when the others are passed over');
@@ -143,7 +149,8 @@ sub check_random
 
 # ---- small files that are cut or changed, and large blocks ----
 
-my %PAIR = (type => 'record', name => 'r', fields => [ { name => 'n', type => 'long' }, { name => 's', type => 'string' } ]);
+my %PAIR = (type => 'record', name => 'r',
+	fields => [ { name => 'n', type => 'long' }, { name => 's', type => 'string' } ]);
 
 use constant SYNC_SIZE => 16;
 use constant LARGE_ROWS => 3;
@@ -154,8 +161,10 @@ sub order_fixed
 	my ($self) = @_;
 	for my $codec (@CODECS)
 	{
-		$self->order("small/$codec.avro", $codec, \%PAIR, [ [ [ 1, 'one' ], [ 2, 'two' ] ], [ map { [ $_, 'many' ] } 3 .. 70 ] ]);
-		$self->order("large/$codec.avro", $codec, \%PAIR, [ [ map { [ $_, "row $_" x LARGE_REPEATS ] } 1 .. LARGE_ROWS ] ]);
+		$self->order("small/$codec.avro", $codec, \%PAIR,
+			[ [ [ 1, 'one' ], [ 2, 'two' ] ], [ map { [ $_, 'many' ] } 3 .. 70 ] ]);
+		$self->order("large/$codec.avro", $codec, \%PAIR,
+			[ [ map { [ $_, "row $_" x LARGE_REPEATS ] } 1 .. LARGE_ROWS ] ]);
 		$self->order("none/$codec.avro", $codec, \%PAIR, []);
 	}
 	return;
@@ -207,8 +216,8 @@ sub check_fixed
 	$self->declare('one.avro', 'n bigint, s text');
 	$self->check_changes($_) for @CODECS;
 	$self->declare('large/*.avro', 'n bigint, s text');
-	is($self->answer("SELECT count(*) FROM t WHERE s = repeat('row ' || n, " . LARGE_REPEATS . ')'), LARGE_ROWS * @CODECS,
-		'blocks of megabytes are read with each codec');
+	is($self->answer("SELECT count(*) FROM t WHERE s = repeat('row ' || n, " . LARGE_REPEATS . ')'),
+		LARGE_ROWS * @CODECS, 'blocks of megabytes are read with each codec');
 	$self->declare('none/*.avro', 'n bigint');
 	is($self->answer('SELECT count(*) FROM t'), 0, 'a file may have no records');
 	return;

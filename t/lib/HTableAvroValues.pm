@@ -31,7 +31,8 @@ sub literal { my ($text) = @_; return "'" . ($text =~ s/'/''/gr) . "'" }
 
 sub random_text
 {
-	return join '', map { pick('a' .. 'e', ' ', qw(" \\ / ' { é 語 😀), "\n", "\t", "\x01", "\x7f") } 1 .. pick(0, 1, 3, 8, 70);
+	return join '',
+		map { pick('a' .. 'e', ' ', qw(" \\ / ' { é 語 😀), "\n", "\t", "\x01", "\x7f") } 1 .. pick(0, 1, 3, 8, 70);
 }
 
 # Returns a limit, or a number of any magnitude between the two.
@@ -54,7 +55,8 @@ sub twos_complement
 sub scalar_type
 {
 	my ($kind, $column, $make, %attributes) = @_;
-	return { kind => $kind, column => $column, make => $make, schema => %attributes ? { type => $kind, %attributes } : $kind };
+	return { kind => $kind, column => $column, make => $make,
+		schema => %attributes ? { type => $kind, %attributes } : $kind };
 }
 
 # Gives a type a name in one of the three ways of naming a namespace, and returns the full name and that namespace.
@@ -79,7 +81,10 @@ sub named
 sub integer_type
 {
 	my ($kind, $column, $least, $greatest, $sql_of, $logical) = @_;
-	my $make = sub { my $number = between($least, $greatest); return ($number, '(' . $sql_of->($number) . ")::$column") };
+	my $make = sub {
+		my $number = between($least, $greatest);
+		return ($number, '(' . $sql_of->($number) . ")::$column");
+	};
 	return scalar_type($kind, $column, $make, $logical ? (logicalType => $logical) : ());
 }
 
@@ -87,7 +92,8 @@ sub real_type
 {
 	my ($kind, $column, $letter, $bytes) = @_;
 	return scalar_type($kind, $column, sub {
-		my $hex = rand() < 0.5 ? random_hex($bytes) : unpack 'H*', pack "$letter>", pick(0, 0.1, -1.5, 1e6, 'Inf', '-Inf', 'NaN');
+		my $hex = rand() < 0.5 ? random_hex($bytes)
+			: unpack 'H*', pack "$letter>", pick(0, 0.1, -1.5, 1e6, 'Inf', '-Inf', 'NaN');
 		return ($hex, sprintf "'%.17g'::%s", unpack("$letter>", pack 'H*', $hex), $column);
 	});
 }
@@ -102,7 +108,8 @@ sub timestamp_type
 	return integer_type('long', $column, $least, $greatest, sub {
 		my ($seconds, $fraction) = Math::BigInt->new($_[0])->bdiv('1' . '0' x $digits);
 		my ($days, $rest) = $seconds->bdiv(86400);
-		return sprintf "date '1970-01-01' + %s + interval '%s s' + (time '00:00:00.%0*s' - time '00:00')", $days, $rest, $digits, $fraction;
+		return sprintf "date '1970-01-01' + %s + interval '%s s' + (time '00:00:00.%0*s' - time '00:00')",
+			$days, $rest, $digits, $fraction;
 	}, "${prefix}timestamp-$unit");
 }
 
@@ -152,17 +159,23 @@ my @SCALARS = (
 	sub { scalar_type('string', 'text', sub { my $text = random_text(); ($text, literal($text) . '::text') }) },
 	sub { integer_type('int', 'date', -2440588, 2145042905, sub { "date '1970-01-01' + $_[0]" }, 'date') },
 	sub { integer_type('int', 'time without time zone', 0, 86399999, sub { "interval '$_[0] ms'" }, 'time-millis') },
-	sub { integer_type('long', 'time without time zone', 0, 86399999999, sub { "interval '$_[0] us'" }, 'time-micros') },
+	sub {
+		integer_type('long', 'time without time zone', 0, 86399999999, sub { "interval '$_[0] us'" }, 'time-micros');
+	},
 	sub { my $size = pick(0, 1, 16); fixed_type($_[0], $size, 'bytea', sub { random_bytes($size) }) },
 	sub { fixed_type($_[0], 12, 'interval', \&random_duration, logicalType => 'duration') },
-	sub { fixed_type($_[0], 16, 'uuid', sub { my $hex = random_hex(16); ($hex, "'$hex'::uuid") }, logicalType => 'uuid') },
 	sub {
-		scalar_type('string', 'uuid', sub { my $id = join '-', map { random_hex($_) } 4, 2, 2, 2, 6; ($id, "'$id'::uuid") },
+		fixed_type($_[0], 16, 'uuid', sub { my $hex = random_hex(16); ($hex, "'$hex'::uuid") }, logicalType => 'uuid');
+	},
+	sub {
+		scalar_type('string', 'uuid',
+			sub { my $id = join '-', map { random_hex($_) } 4, 2, 2, 2, 6; ($id, "'$id'::uuid") },
 			logicalType => 'uuid');
 	},
 	sub {
 		my @symbols = map { "S$_" } 0 .. pick(0, 2, 70);
-		named(scalar_type('enum', 'text', sub { my $symbol = pick(@symbols); ($symbol, "'$symbol'::text") }, symbols => \@symbols), $_[0]);
+		named(scalar_type('enum', 'text', sub { my $symbol = pick(@symbols); ($symbol, "'$symbol'::text") },
+			symbols => \@symbols), $_[0]);
 	});
 
 sub collection_type
@@ -170,9 +183,12 @@ sub collection_type
 	my ($kind, $part) = @_;
 	return scalar_type($kind, 'jsonb', sub {
 		my ($depth) = @_;
-		my @made = map { [ $part->{make}->($depth + 1), random_text() . $_ . '.' ] } 1 .. ($depth > MOST_DEPTH ? 0 : pick(0, 1, 2, 4));
-		return ([ map { $_->[0] } @made ], 'jsonb_build_array(' . join(', ', map { $_->[1] } @made) . ')') if $kind eq 'array';
-		return ({ map { $_->[2] => $_->[0] } @made }, 'jsonb_build_object(' . join(', ', map { (literal($_->[2]), $_->[1]) } @made) . ')');
+		my @made = map { [ $part->{make}->($depth + 1), random_text() . $_ . '.' ] }
+			1 .. ($depth > MOST_DEPTH ? 0 : pick(0, 1, 2, 4));
+		return ([ map { $_->[0] } @made ], 'jsonb_build_array(' . join(', ', map { $_->[1] } @made) . ')')
+			if $kind eq 'array';
+		return ({ map { $_->[2] => $_->[0] } @made },
+			'jsonb_build_object(' . join(', ', map { (literal($_->[2]), $_->[1]) } @made) . ')');
 	}, ($kind eq 'array' ? 'items' : 'values') => $part->{schema});
 }
 
@@ -186,7 +202,8 @@ sub union_type
 		my ($depth) = @_;
 		my $place = $depth > MOST_DEPTH ? 0 : int rand @branches;
 		my ($value, $sql) = $branches[$place]{make}->($depth + 1);
-		return ([ $place, $value ], $branches[$place]{kind} eq 'null' ? "NULL::$column" : @others > 1 ? "to_jsonb($sql)" : $sql);
+		return ([ $place, $value ],
+			$branches[$place]{kind} eq 'null' ? "NULL::$column" : @others > 1 ? "to_jsonb($sql)" : $sql);
 	};
 	return { kind => 'union', column => $column, make => $make, schema => [ map { $_->{schema} } @branches ] };
 }
@@ -214,10 +231,12 @@ sub record_type
 	my $whole = sub {
 		my ($below) = @_;
 		my @made = map { [ $_->[1]{make}->($below + 1), $_->[0] ] } @fields;
-		return ([ map { $_->[0] } @made ], 'jsonb_build_object(' . join(', ', map { ("'$_->[2]'", $_->[1]) } @made) . ')', map { $_->[1] } @made);
+		return ([ map { $_->[0] } @made ],
+			'jsonb_build_object(' . join(', ', map { ("'$_->[2]'", $_->[1]) } @made) . ')', map { $_->[1] } @made);
 	};
 	@$type{qw(make make_row)} = (sub { ($whole->(@_))[ 0, 1 ] }, $whole);
-	@fields = map { [ "f$_", rand() < 0.05 ? union_type(null_type(), reference($type, $type->{space})) : random_type($type->{space}, $depth + 1) ] } 1 .. $count;
+	@fields = map { [ "f$_", rand() < 0.05 ? union_type(null_type(), reference($type, $type->{space}))
+		: random_type($type->{space}, $depth + 1) ] } 1 .. $count;
 	$type->{fields} = \@fields;
 	$type->{schema}{fields} = [ map { { name => $_->[0], type => $_->[1]{schema} } } @fields ];
 	push @defined, $type;

@@ -13,7 +13,8 @@ use constant RECENT => 1_500_000_000_000;
 sub use_staging
 {
 	my ($db, $server) = @_;
-	$db->do("CREATE SERVER IF NOT EXISTS staging FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://" . root() . "')");
+	$db->do("CREATE SERVER IF NOT EXISTS staging FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://"
+		. root() . "')");
 	return $db->do("ALTER SERVER $server OPTIONS (ADD bulk_storage 'staging')");
 }
 

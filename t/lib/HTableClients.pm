@@ -102,7 +102,8 @@ sub _run
 	@$record{qw(form values)} = @$statement{qw(form values)};
 	push @{ $self->{transaction}{statements} }, $record;
 	$record->{failed} = 1 if $record->{error} && $record->{error} ne '40003';
-	$record->{reads} = [ { key => $statement->{key}, exists => 1 } ] if $statement->{duplicate} && ($record->{error} // '') eq '23505';
+	$record->{reads} = [ { key => $statement->{key}, exists => 1 } ]
+		if $statement->{duplicate} && ($record->{error} // '') eq '23505';
 	$self->_interpret($statement, $record, _found($statement, $result)) if !$record->{error};
 	return ($record, $result);
 }
@@ -156,7 +157,8 @@ sub _write_through
 	$transaction->{outcome} = $record->{error} ? 'aborted' : 'committed';
 	return if !$record->{error} || $record->{error} ne '40003' && ($result->{notice} // '') !~ /has written to HBase/;
 
-	my @keys = grep { $record->{error} eq '40003' || index($record->{message}, $_) < 0 } $self->_possible_keys($statement);
+	my @keys = grep { $record->{error} eq '40003' || index($record->{message}, $_) < 0 }
+		$self->_possible_keys($statement);
 	@$record{qw(failed steps)} = (0, [ map { $statement->{steps}->($_, {}) } @keys ]);
 	@$transaction{qw(outcome rows)} = ('unknown', { map { $_ => 'unknown' } @keys });
 	return;
@@ -239,7 +241,9 @@ sub run_sql
 	$self->_must("SET htable_fdw.write_mode = '$mode'");
 	my @forms = weighted(@$forms);
 	my (@transactions, $note);
-	my $begin = sub { push @transactions, $self->{transaction} = { who => "session $maker->{name}", note => $note, statements => [] } };
+	my $begin = sub {
+		push @transactions, $self->{transaction} = { who => "session $maker->{name}", note => $note, statements => [] };
+	};
 	for my $number (0 .. $count - 1)
 	{
 		$note = $self->_switch($mode) if $number % 5 == 0;
@@ -296,7 +300,8 @@ sub _java_change
 
 	# No sum of these amounts equals that of a session, which could take it for its own lost write.
 	my $new = $column eq 'n' ? $old + $maker->amount * 1_000_000 : $maker->value($column);
-	return ([ 'swap', $column, map { _to_java($column, $_) } $old, $new ], do => 'update', needs => { $column => $old }, set => { $column => $new });
+	return ([ 'swap', $column, map { _to_java($column, $_) } $old, $new ],
+		do => 'update', needs => { $column => $old }, set => { $column => $new });
 }
 
 # Sends one command, and returns the answer and a transaction of this one statement.
@@ -324,13 +329,15 @@ sub run_java
 		$get->{statements}[0]{reads} = [ { key => $key, row => $row } ];
 		push @transactions, $get;
 
-		# No condition sees a row that comes and goes between COMMIT's lookup and its write, so Java deletes no row of its own.
+		# No condition sees a row that comes and goes between COMMIT's lookup and its write,
+		# so Java deletes no row of its own.
 		my $form = !$row ? 'java_insert' : rand() < 0.2 && ($row->{id} // 'J') !~ /J/ ? 'java_delete' : 'java_update';
 		next if !$allowed{$form} || rand() < ($row ? 0.4 : 0.8);
 		my ($command, %step) = _java_change($maker, $form, $row, $skew) or next;
 		($answer, my $change) = _java_call($ask, $key, @$command);
 		@{ $change->{statements}[0] }{qw(form values steps)} = ($form, $maker->take_values, [ { %step, key => $key } ]);
-		$change->{outcome} = { written => 'committed', refused => 'aborted', unknown => 'unknown' }->{$answer} // die "Java says: $answer\n";
+		$change->{outcome} = { written => 'committed', refused => 'aborted', unknown => 'unknown' }->{$answer}
+			// die "Java says: $answer\n";
 		$change->{rows} = { $key => 'unknown' } if $answer eq 'unknown';
 		push @transactions, $change;
 	}

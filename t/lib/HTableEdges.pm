@@ -9,31 +9,38 @@ use Exporter 'import';
 
 our @EXPORT_OK = qw(layouts values_of comparands foreign_bytes);
 
-my @reals = qw(-Infinity -3.4028235e38 -9223372036854775808 -9007199254740992 -2147483648 -1 -1e-45 -0 0 1e-45 0.5 1 32767.5
+my @reals =
+	qw(-Infinity -3.4028235e38 -9223372036854775808 -9007199254740992 -2147483648 -1 -1e-45 -0 0 1e-45 0.5 1 32767.5
 	16777216 2147483648 9007199254740992 18014398509481984 9223372036854775808 3.4028235e38 Infinity NaN);
 
 # Microseconds since 1970 leave 64 bits just after 294247-01-10 04:00:54.775807.
 my @moments = (
-	'-infinity', '4714-11-24 00:00:00 BC', '4714-11-24 00:00:00.000001 BC', '4714-11-24 00:00:00.001 BC', '4714-11-24 12:00:00 BC',
-	'0001-12-31 23:59:59 BC', '0001-01-01 00:00:00', '1969-12-31 23:59:59.999', '1969-12-31 23:59:59.999999', '1970-01-01 00:00:00',
+	'-infinity', '4714-11-24 00:00:00 BC', '4714-11-24 00:00:00.000001 BC', '4714-11-24 00:00:00.001 BC',
+	'4714-11-24 12:00:00 BC', '0001-12-31 23:59:59 BC', '0001-01-01 00:00:00', '1969-12-31 23:59:59.999',
+	'1969-12-31 23:59:59.999999', '1970-01-01 00:00:00',
 	'1970-01-01 00:00:00.000001', '2000-01-01 00:00:00', '9999-12-31 23:59:59.999', '10000-01-01 00:00:00',
-	'294247-01-10 04:00:54.775', '294247-01-10 04:00:54.775807', '294247-01-10 04:00:54.775808', '294247-01-10 04:00:55',
+	'294247-01-10 04:00:54.775', '294247-01-10 04:00:54.775807', '294247-01-10 04:00:54.775808',
+	'294247-01-10 04:00:55',
 	'294276-12-31 00:00:00', '294276-12-31 12:00:00', '294276-12-31 23:59:59', '294276-12-31 23:59:59.999',
 	'294276-12-31 23:59:59.999999', 'infinity');
 
 my %values = (
 	int2 => [qw(-32768 -32767 -129 -128 -1 0 1 127 128 32766 32767)],
 	int4 => [qw(-2147483648 -2147483647 -32769 -1 0 1 32768 16777216 16777217 2147483646 2147483647)],
-	int8 => [qw(-9223372036854775808 -9223372036854775807 -9007199254740993 -9007199254740992 -2147483649 -1 0 1 2147483648
-		9007199254740991 9007199254740992 9007199254740993 18014398509481983 18014398509481985 9223372036854775806 9223372036854775807)],
+	int8 => [qw(-9223372036854775808 -9223372036854775807 -9007199254740993 -9007199254740992
+		-2147483649 -1 0 1 2147483648 9007199254740991 9007199254740992 9007199254740993
+		18014398509481983 18014398509481985 9223372036854775806 9223372036854775807)],
 	float4 => \@reals,
-	float8 => [ @reals, qw(-1.7976931348623157e308 -3.5e38 -5e-324 5e-324 0.1 9007199254740994 9223372036854774784 3.5e38 1e130
+	float8 => [ @reals,
+		qw(-1.7976931348623157e308 -3.5e38 -5e-324 5e-324 0.1 9007199254740994 9223372036854774784 3.5e38 1e130
 		1.7976931348623157e308) ],
-	numeric => [ qw(-Infinity -1e130 -9.9e125 -1e123 -9223372036854775808.5 -1 -1e-126 -1e-130 0 1e-130 1e-126 0.1 0.5 1 32767.5
-		9007199254740993 9223372036854775807 9223372036854775807.5 9223372036854775808 1e123 1e124 9.9e125 1e126 1e130 Infinity NaN) ],
+	numeric => [ qw(-Infinity -1e130 -9.9e125 -1e123 -9223372036854775808.5 -1 -1e-126 -1e-130
+		0 1e-130 1e-126 0.1 0.5 1 32767.5 9007199254740993 9223372036854775807 9223372036854775807.5
+		9223372036854775808 1e123 1e124 9.9e125 1e126 1e130 Infinity NaN) ],
 	'numeric(5,-2)' => [qw(-9999900 -100 0 100 9999900 NaN)],
 	'numeric(2,4)' => [qw(-0.0099 -0.0001 0 0.0001 0.0099 NaN)],
-	date => [ '-infinity', '4714-11-24 BC', '4714-11-25 BC', '0001-12-31 BC', qw(0001-01-01 1969-12-31 1970-01-01 9999-12-31 10000-01-01
+	date => [ '-infinity', '4714-11-24 BC', '4714-11-25 BC', '0001-12-31 BC',
+		qw(0001-01-01 1969-12-31 1970-01-01 9999-12-31 10000-01-01
 		294247-01-11 294276-12-31 294277-01-01 294277-01-02 5874897-12-30 5874897-12-31 infinity) ],
 	timestamp => \@moments,
 	timestamptz => [ map { s/(:[\d.]+)( BC)?$/"$1+00" . ($2 \/\/ q{})/er } @moments ],
@@ -42,12 +49,14 @@ my %values = (
 	interval => [ '-178956970 years -8 months', '-2147483648 days', '-2562047788:00:54.775807', '0', '0.000001 s',
 		'2562047788:00:54.775807', '2147483647 days', '178956970 years 7 months' ],
 	bool => [qw(false true)],
-	uuid => [qw(00000000-0000-0000-0000-000000000000 7fffffff-ffff-ffff-ffff-ffffffffffff ffffffff-ffff-ffff-ffff-ffffffffffff)],
+	uuid => [qw(00000000-0000-0000-0000-000000000000 7fffffff-ffff-ffff-ffff-ffffffffffff
+		ffffffff-ffff-ffff-ffff-ffffffffffff)],
 	text => [ q{}, "\x01", q{ }, 'a', "a\x01", 'a ', "\xF4\x8F\xBF\xBF", "\xF4\x8F\xBF\xBF" x 2 ],
 	'char(2)' => [ q{}, ' !', 'a', 'a!', "\x7F\x7F" ],
 	bytea => [qw(\x \x00 \x0000 \x01 \x7f \x80 \xff \xff00 \xffff)],
 	'int8[]' => [ '{-9223372036854775808}', '{0,9223372036854775807}' ],
-	'timestamp[]' => [ map { qq[{"$_"}] } '4714-11-24 00:00:00 BC', '2000-01-01', '294276-12-31 23:59:59.999999', 'infinity' ],
+	'timestamp[]' => [ map { qq[{"$_"}] } '4714-11-24 00:00:00 BC', '2000-01-01',
+		'294276-12-31 23:59:59.999999', 'infinity' ],
 	'time[]' => [ '{00:00,23:59:59.999}', '{24:00}' ]);
 
 my @kindred = ([qw(int2 int4 int8 float4 float8 numeric)], [qw(date timestamp timestamptz)]);
@@ -88,7 +97,8 @@ my @floats = qw(float4 float8);
 
 # Encoding, further options, the values that it stores, and types.
 my @table = (
-	[ 'text', q{}, 'true', @integers, @floats, qw(numeric date time timetz interval bool uuid text char(2) bytea int8[] timestamp[]) ],
+	[ 'text', q{}, 'true', @integers, @floats,
+		qw(numeric date time timetz interval bool uuid text char(2) bytea int8[] timestamp[]) ],
 	[ 'text', q{}, $valid, @timestamps ],
 	[ 'text', q{}, q{v::text !~ '294277'}, 'timestamp(0)[]' ],
 	[ 'binary', q{}, 'true', @integers, @floats, qw(bool uuid text char(2) bytea int8_domain float4_domain) ],
@@ -97,9 +107,11 @@ my @table = (
 	[ 'binary', q{}, $millis, @timestamps ],
 	[ 'binary', q{"order" 'desc'}, 'true', qw(int8 int8_domain) ],
 	[ 'binary', q{"order" 'desc'}, $millis, @timestamps ],
-	(map { [ 'binary', "unsigned 'true', length '$_'", 'v >= 0 AND v < 1::int8 << ' . 8 * $_, grep({ defined } @integers[ ($_ > 1) + ($_ > 3) .. 2 ]) ] } 1 .. 7),
+	(map { [ 'binary', "unsigned 'true', length '$_'", 'v >= 0 AND v < 1::int8 << ' . 8 * $_,
+		grep({ defined } @integers[ ($_ > 1) + ($_ > 3) .. 2 ]) ] } 1 .. 7),
 	[ 'binary', q{unsigned 'true', length '3', "order" 'desc'}, 'v BETWEEN 0 AND 16777215', 'int4' ],
-	[ 'postgres', q{}, 'true', @integers, qw(numeric date time time(0) timetz interval bool uuid text char(2) bytea int8[] timestamp[] int8_domain),
+	[ 'postgres', q{}, 'true', @integers,
+		qw(numeric date time time(0) timetz interval bool uuid text char(2) bytea int8[] timestamp[] int8_domain),
 		'numeric(5,-2)', 'numeric(2,4)' ],
 	[ 'postgres', q{}, q{v::text <> '-0'}, @floats, 'float4_domain' ],
 	[ 'postgres', q{}, $valid, @timestamps, 'timestamp_domain' ],
@@ -147,7 +159,8 @@ sub layouts
 			my $options = join ', ', "encoding '$encoding'", $more || ();
 			my $layout = { type => $type, encoding => $encoding, options => $options, stores => $stores };
 			push @layouts, $layout;
-			next if $encoding !~ /ordered|phoenix/ || $type eq 'bool' || ($type eq 'bytea' && $encoding eq 'phoenix' && !$more);
+			next if $encoding !~ /ordered|phoenix/ || $type eq 'bool'
+				|| ($type eq 'bytea' && $encoding eq 'phoenix' && !$more);
 			push @layouts, { %{$layout}, options => qq{$options, "order" 'desc'} };
 		}
 	}
@@ -174,9 +187,11 @@ sub foreign_bytes
 		[ 'bool', q{encoding 'postgres'}, '22P03', qw(02 ff) ],
 		[ 'timestamptz', q{encoding 'ordered'}, '22008', map { "2c$_" } @sorted ],
 		[ 'timestamp', q{encoding 'phoenix'}, '22008', map { ("${_}00000000", "${_}000f423f") } @sorted ],
-		[ 'timestamptz(3)', q{encoding 'phoenix'}, '22008', (map { "${_}00000000" } @sorted), '800000000000000100000001' ],
+		[ 'timestamptz(3)', q{encoding 'phoenix'}, '22008', (map { "${_}00000000" } @sorted),
+			'800000000000000100000001' ],
 		[ 'timestamptz', q{encoding 'phoenix', phoenix_type 'DATE'}, '22008', @sorted ],
-		[ 'timestamp', q{encoding 'phoenix', phoenix_type 'UNSIGNED_TIMESTAMP'}, '22P03', map { "${_}00000000" } @signed[ 0, 1 ] ],
+		[ 'timestamp', q{encoding 'phoenix', phoenix_type 'UNSIGNED_TIMESTAMP'}, '22P03',
+			map { "${_}00000000" } @signed[ 0, 1 ] ],
 		[ 'date', q{encoding 'phoenix'}, '22008', @sorted[ 0, 1, 3 ] ],
 		[ 'int8', q{encoding 'phoenix', phoenix_type 'UNSIGNED_LONG'}, '22P03', qw(8000000000000000 ffffffffffffffff) ],
 		[ 'float4', q{encoding 'phoenix', phoenix_type 'UNSIGNED_FLOAT'}, '22P03', qw(80000000 bf800000) ],
@@ -185,7 +200,8 @@ sub foreign_bytes
 		[ 'bytea', q{encoding 'phoenix', phoenix_type 'BINARY', length '2'}, '22P03', qw(00 ff) ],
 		[ 'numeric', q{encoding 'ordered'}, '22003', qw(22fa0fffff02) ],
 		[ 'numeric', q{encoding 'binary'}, '22003', qw(8000000001 7fffffff01) ],
-		[ 'int8', q{encoding 'text'}, '22003', map { unpack 'H*', $_ } qw(-9223372036854775809 9223372036854775808 18446744073709551616) ],
+		[ 'int8', q{encoding 'text'}, '22003',
+			map { unpack 'H*', $_ } qw(-9223372036854775809 9223372036854775808 18446744073709551616) ],
 		[ 'int2', q{encoding 'json'}, '22003', map { unpack 'H*', $_ } qw(-32769 32768) ]);
 }
 

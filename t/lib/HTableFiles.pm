@@ -18,7 +18,9 @@ sub check_operations
 		open my $out, '>:raw', "$input" or die $!;
 		print {$out} $content // '';
 		close $out;
-		open my $in, '-|:raw', 'sh', '-c', 'exec "$@" <"$0" 2>&1', "$input", 'build-unit/rc_files', $url, $operation, $path, @options or die $!;
+		open my $in, '-|:raw', 'sh', '-c', 'exec "$@" <"$0" 2>&1', "$input",
+			'build-unit/rc_files', $url, $operation, $path, @options
+			or die $!;
 		my $printed = do { local $/ = undef; <$in> };
 		return close $in ? $printed : "failed: $printed";
 	};
@@ -26,16 +28,21 @@ sub check_operations
 	my $odd = "a b+c=%41&\xC3\xA4?";
 	my $large = join '', map { pack('N', $_) x 256 } 1 .. $mb * 1024;
 
-	is(join('', map { $run->('write', "some/$_->[0]", $_->[1]) } [ $odd, 'old' ], [ $odd, 'content' ], [ 'empty', '' ], [ 'deep/large', $large ]),
+	is(join('', map { $run->('write', "some/$_->[0]", $_->[1]) } [ $odd, 'old' ], [ $odd, 'content' ],
+		[ 'empty', '' ], [ 'deep/large', $large ]),
 		'', "$kind: files are written, with their directories");
-	is($run->('read', "some/$odd") . $run->('read', 'some/empty'), 'content', "$kind: ... and read, also with odd names");
+	is($run->('read', "some/$odd") . $run->('read', 'some/empty'), 'content',
+		"$kind: ... and read, also with odd names");
 	is(md5_hex($run->('read', 'some/deep/large')), md5_hex($large), "$kind: ... and $mb MB");
 	# HDFS is written in place, which suits the new names of staged files.
-	is($run->('abandon', 'some/deep/' . ($kind eq 'hdfs' ? 'new' : 'large'), reverse($large) . ''), '', "$kind: a write is abandoned");
+	is($run->('abandon', 'some/deep/' . ($kind eq 'hdfs' ? 'new' : 'large'), reverse($large) . ''), '',
+		"$kind: a write is abandoned");
 	is(md5_hex($run->('read', 'some/deep/large')), md5_hex($large), "$kind: ... and leaves the file as it was");
-	is($names->('some') . '; ' . $names->('some/deep'), "$odd 7, deep/ 0, empty 0; large " . length $large, "$kind: listings show these files and no leftovers");
+	is($names->('some') . '; ' . $names->('some/deep'), "$odd 7, deep/ 0, empty 0; large " . length $large,
+		"$kind: listings show these files and no leftovers");
 	cmp_ok(abs((split /\t/, $run->('list', 'some/deep'))[2] / 1000 - time), '<', 300, "$kind: ... with their times");
-	is(join('', map { $run->('delete', "some/$_") } $odd, $odd, 'empty', 'deep/large'), '', "$kind: files are deleted, also twice");
+	is(join('', map { $run->('delete', "some/$_") } $odd, $odd, 'empty', 'deep/large'), '',
+		"$kind: files are deleted, also twice");
 	like($run->('stat', 'some/empty'), qr/^failed.*RC_FILE_MISSING/, "$kind: ... and are missing then");
 	return $run;
 }

@@ -8,7 +8,8 @@
 #	$gate->stop_listening($port)		refuses connections, as a dead server does
 #
 # It runs in the test's process, and only during run().  $decide gets the method, how many calls of that method have
-# come including this one, the server's port, and the request.  If it returns 'request' or 'answer', that is lost as in HTableLossy.
+# come including this one, the server's port, and the request.
+# If it returns 'request' or 'answer', that is lost as in HTableLossy.
 package HTableGate;
 
 use strict;
@@ -79,13 +80,15 @@ sub _has_regions { return $_[0]{region_servers}{ $_[1] } }    ## no critic (Proh
 sub _pass_requests    ## no critic (ProhibitUnusedPrivateSubroutines)
 {
 	my ($self, $link) = @_;
-	while (!$link->{cut} && (my ($frame) = HTableLossy::_first_frame($link->{requests}, $link->{greeted} ? 0 : HTableLossy::PREAMBLE_BYTES)))    ## no critic (ProtectPrivateSubs)
+	while (!$link->{cut} && (my ($frame) = HTableLossy::_first_frame($link->{requests},
+		$link->{greeted} ? 0 : HTableLossy::PREAMBLE_BYTES)))    ## no critic (ProtectPrivateSubs)
 	{
 		$link->{header} //= $frame;
 		if ($link->{greeted}++)
 		{
 			my ($method) = substr($frame, 0, HTableLossy::HEADER_BYTES) =~ /($self->{methods})/;
-			my $verdict = $method && $self->{decide}->($method, ++$self->{counts}{$method}, $link->{client}->sockport, $frame);
+			my $verdict = $method
+				&& $self->{decide}->($method, ++$self->{counts}{$method}, $link->{client}->sockport, $frame);
 			$link->{cut} = $verdict if $verdict && $verdict =~ /^(?:request|answer)$/;
 			if (($link->{cut} // '') eq 'request')
 			{

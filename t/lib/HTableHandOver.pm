@@ -1,7 +1,10 @@
-# HTableHandOver - a table that is loaded in bulk and a twin that gets the same rows by upserts, for tests of the hand-over.
+# HTableHandOver - a table that is loaded in bulk and a twin that gets the same rows by upserts,
+# for tests of the hand-over.
 #
-#	$pair = HTableHandOver->new($t, $db, $server)	makes both; the first has four regions and is the foreign table `loaded`
-#	$sql = $pair->next_load							changes the twin, and returns the statement that does the same in bulk
+#	$pair = HTableHandOver->new($t, $db, $server)	makes both; the first has four regions
+#													and is the foreign table `loaded`
+#	$sql = $pair->next_load							changes the twin, and returns the statement
+#													that does the same in bulk
 #	$pair->is_loaded($promise)						compares the two
 package HTableHandOver;
 
@@ -17,11 +20,14 @@ use constant ROWS => 400;
 sub new
 {
 	my ($class, $t, $db, $server) = @_;
-	my $self = bless { t => $t, db => $db, table => $t->table('loaded'), twin => $t->table('twin'), loads => 0 }, $class;
+	my $self = bless { t => $t, db => $db, table => $t->table('loaded'), twin => $t->table('twin'), loads => 0 },
+		$class;
 	my $columns = q{k text OPTIONS (column ':key'), x text OPTIONS (column 'a:x'), y int OPTIONS (column 'b:y')};
 	$t->htool("create\t$self->{table}\ta;b\tk100\tk200\tk300", "create\t$self->{twin}\ta;b");
-	$db->do("CREATE FOREIGN TABLE loaded ($columns) SERVER $server OPTIONS (table_name '$self->{table}', write_mode 'bulk')");
-	$db->do("CREATE FOREIGN TABLE twin ($columns) SERVER hbase OPTIONS (table_name '$self->{twin}', insert_mode 'upsert')");
+	$db->do("CREATE FOREIGN TABLE loaded ($columns)"
+		. " SERVER $server OPTIONS (table_name '$self->{table}', write_mode 'bulk')");
+	$db->do("CREATE FOREIGN TABLE twin ($columns)"
+		. " SERVER hbase OPTIONS (table_name '$self->{twin}', insert_mode 'upsert')");
 	return $self;
 }
 
@@ -32,7 +38,8 @@ sub next_load
 {
 	my ($self) = @_;
 	my $n = ++$self->{loads};
-	my $rows = "SELECT 'k' || to_char(i, 'FM000'), 'load $n', CASE WHEN (i + $n) % 7 > 0 THEN i * $n END FROM generate_series(0, " . (ROWS - 1) . ') i';
+	my $rows = "SELECT 'k' || to_char(i, 'FM000'), 'load $n', CASE WHEN (i + $n) % 7 > 0 THEN i * $n END"
+		. " FROM generate_series(0, " . (ROWS - 1) . ') i';
 	$self->{db}->do("INSERT INTO twin $rows");
 	return "INSERT INTO loaded $rows";
 }

@@ -96,7 +96,8 @@ sub _is_needless
 	my @steps = @{ $change->{steps} };
 	return 0 if !$change->{transaction}{cut} || any { $_->{moved} } @steps;
 	return !$row if $steps[-1]{do} eq 'delete';
-	return $row && $change->{writes} && !any { $_->{row} || $_->{chain} || $_->{add} || !_is_null($row, $_->{set} // {}) } @steps;
+	return $row && $change->{writes}
+		&& !any { $_->{row} || $_->{chain} || $_->{add} || !_is_null($row, $_->{set} // {}) } @steps;
 }
 
 sub _is_null { return _has($_[0], $_[1]) && !any { defined } values %{ $_[1] } }
@@ -112,7 +113,8 @@ sub _can_read
 sub _show_row
 {
 	my ($row) = @_;
-	return $row ? '(' . join(' ', map { "$_=" . ($row->{$_} // 'NULL') } grep { exists $row->{$_} } @COLUMNS) . ')' : 'no row';
+	return $row ? '(' . join(' ', map { "$_=" . ($row->{$_} // 'NULL') } grep { exists $row->{$_} } @COLUMNS) . ')'
+		: 'no row';
 }
 
 sub _show_read
@@ -216,7 +218,8 @@ sub _states_after
 sub _first_impossible
 {
 	my (@operations) = @_;
-	my @events = sort { $a->[0] <=> $b->[0] || $a->[1] <=> $b->[1] } map { ([ $_->{from}, 0, $_ ], [ $_->{to}, 1, $_ ]) } @operations;
+	my @events = sort { $a->[0] <=> $b->[0] || $a->[1] <=> $b->[1] }
+		map { ([ $_->{from}, 0, $_ ], [ $_->{to}, 1, $_ ]) } @operations;
 	my @states = ({ row => undef, done => 0 });
 	my @free = map { 1 << $_ } 0 .. 62;
 	my @running;
@@ -250,7 +253,8 @@ sub _seen
 sub _wrote_nothing
 {
 	my ($transaction) = @_;
-	return $transaction->{outcome} ne 'committed' && !any { $_ ne 'not written' } values %{ $transaction->{rows} // {} };
+	return $transaction->{outcome} ne 'committed'
+		&& !any { $_ ne 'not written' } values %{ $transaction->{rows} // {} };
 }
 
 # Returns the transactions that tried and failed to write a value that the operation saw.
@@ -308,7 +312,8 @@ sub _show_seen
 	my ($statement, $key) = @_;
 	my ($read) = grep { $_->{key} eq $key } @{ $statement->{reads} // [] };
 	return '=> ' . _show_read($read) if $read;
-	my @rows = grep { defined && %$_ } map { $_->{moved} && $_->{row} || $_->{shows} || $_->{needs} } _steps_on($statement, $key);
+	my @rows = grep { defined && %$_ }
+		map { $_->{moved} && $_->{row} || $_->{shows} || $_->{needs} } _steps_on($statement, $key);
 	return @rows ? '=> ' . _show_row($rows[-1]) : ();
 }
 
@@ -323,11 +328,13 @@ sub _anomaly
 	for my $transaction (@transactions)
 	{
 		# Statements that do not concern the row are left out, unless they are the source of an aborted value.
-		my @statements = grep { _steps_on($_, $key) || $_ == ($operation->{statement} // 0) || $kind =~ /^aborted/ && $_->{values} }
-			@{ $transaction->{statements} };
+		my @statements =
+			grep { _steps_on($_, $key) || $_ == ($operation->{statement} // 0) || $kind =~ /^aborted/ && $_->{values} }
+				@{ $transaction->{statements} };
 		push @lines, "  $transaction->{who}" . ($transaction->{note} ? " ($transaction->{note})" : ''),
 			(map { $line->($_, $_->{text}, _show_seen($_, $key), $_->{undone} ? '[rolled back]' : ()) } @statements);
-		push @lines, $line->($transaction, $transaction->{outcome}, $transaction->{rows} ? '- this row: ' . _fate($transaction, $key) : (),
+		push @lines, $line->($transaction, $transaction->{outcome},
+			$transaction->{rows} ? '- this row: ' . _fate($transaction, $key) : (),
 			$transaction->{cut} ? '[a call was lost meanwhile]' : ())
 			if any { _steps_on($_, $key) || $_->{failed} } @statements;
 	}
@@ -342,7 +349,8 @@ sub _explain
 	my @near = sort { $a->{to} <=> $b->{to} } grep { $_->{writes} && $_->{from} <= $operation->{to} } @$changes;
 	my @earlier = grep { $_->{fate} ne 'not written' && $_->{to} < $operation->{from} } @near;
 	my $since = @earlier ? $earlier[ max(0, @earlier - EARLIER_CHANGES) ]{to} : $operation->{from};
-	@near = grep { $_->{to} >= $since && ($_->{fate} ne 'not written' || $_->{transaction}{outcome} eq 'unknown') } @near;
+	@near = grep { $_->{to} >= $since && ($_->{fate} ne 'not written' || $_->{transaction}{outcome} eq 'unknown') }
+		@near;
 
 	my %rows = map { _show_row($_) => 1 } @rows;
 	my @possible = sort keys %rows;
@@ -399,7 +407,9 @@ sub anomalies
 	for my $key (sort keys %{ { %changes, %reads } })
 	{
 		my $changes = $changes{$key} // [];
-		my ($operation, @rows) = _first_impossible(@{ $reads{$key} // [] }, grep { $_->{fate} ne 'not written' } @$changes) or next;
+		my ($operation, @rows) = _first_impossible(@{ $reads{$key} // [] },
+			grep { $_->{fate} ne 'not written' } @$changes)
+			or next;
 		push @first, [ $operation->{to}, _explain($operation, $changes, \%writers, @rows) ];
 	}
 	return (map { $_->[1] } sort { $a->[0] <=> $b->[0] } @first), @found;

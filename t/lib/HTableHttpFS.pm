@@ -14,16 +14,21 @@ sub configure
 {
 	my ($home, $port) = @_;
 	my %properties = (
-		'httpfs.http.hostname' => '127.0.0.1', 'httpfs.http.port' => $port, 'httpfs.hadoop.config.dir' => $ENV{HTABLE_HDFS_CONF},
-		'httpfs.proxyuser.pgsvc.hosts' => '*', 'httpfs.proxyuser.pgsvc.users' => '*', 'hadoop.http.temp.dir' => "$home/jetty");
-	for ([ 'httpfs.hadoop', 'pgsvc', 'pgsvc' ], [ 'httpfs', 'HTTP/localhost', 'HTTP' ], [ 'hadoop.http', 'HTTP/localhost', 'HTTP' ])
+		'httpfs.http.hostname' => '127.0.0.1', 'httpfs.http.port' => $port,
+		'httpfs.hadoop.config.dir' => $ENV{HTABLE_HDFS_CONF}, 'httpfs.proxyuser.pgsvc.hosts' => '*',
+		'httpfs.proxyuser.pgsvc.users' => '*', 'hadoop.http.temp.dir' => "$home/jetty");
+	for ([ 'httpfs.hadoop', 'pgsvc', 'pgsvc' ], [ 'httpfs', 'HTTP/localhost', 'HTTP' ],
+		[ 'hadoop.http', 'HTTP/localhost', 'HTTP' ])
 	{
 		my ($prefix, $principal, $keytab) = @$_;
-		@properties{ map { "$prefix.authentication.$_" } qw(type kerberos.principal kerberos.keytab kerberos.name.rules) }
+		@properties{ map { "$prefix.authentication.$_" }
+			qw(type kerberos.principal kerberos.keytab kerberos.name.rules) }
 			= ('kerberos', "$principal\@$ENV{HTABLE_REALM}", "$ENV{HTABLE_KEYTABS}/$keytab.keytab", 'DEFAULT');
 	}
 	open my $out, '>', "$home/httpfs-site.xml" or die "$home: $!\n";
-	print {$out} '<configuration>', (map { "<property><name>$_</name><value>$properties{$_}</value></property>" } keys %properties), '</configuration>';
+	print {$out} '<configuration>',
+		(map { "<property><name>$_</name><value>$properties{$_}</value></property>" } keys %properties),
+		'</configuration>';
 	return close $out;
 }
 
@@ -34,8 +39,10 @@ sub start
 	my $port = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 1)->sockport;
 	my $log = "$ENV{HTABLE_SANDBOX}/logs/httpfs.log";
 	configure($home, $port);
-	local @ENV{qw(HTABLE_HEAP HTABLE_JAVA8 HTABLE_JAVA_MORE)} = ('256m', '', "$ENV{HTABLE_HDFS_CONF}:$ENV{HTABLE_HTTPFS_JARS}/*");
-	local $ENV{HTABLE_JVM} = join ' ', "-Djava.security.krb5.conf=$ENV{KRB5_CONFIG}", map { "-Dhttpfs.$_.dir=$home" } qw(home config log temp);
+	local @ENV{qw(HTABLE_HEAP HTABLE_JAVA8 HTABLE_JAVA_MORE)} = ('256m', '',
+		"$ENV{HTABLE_HDFS_CONF}:$ENV{HTABLE_HTTPFS_JARS}/*");
+	local $ENV{HTABLE_JVM} = join ' ', "-Djava.security.krb5.conf=$ENV{KRB5_CONFIG}",
+		map { "-Dhttpfs.$_.dir=$home" } qw(home config log temp);
 	my $pid = fork // die "fork: $!\n";
 	$pid or exec 'sh', '-c', 'exec bash "$@" >"$0" 2>&1', $log, dirname(__FILE__) . '/../../tools/sandbox/hbase-run.sh',
 		$ENV{HTABLE_DEFAULT_JARS}, $home, "$home/pid", 'org.apache.hadoop.fs.http.server.HttpFSServerWebServer';

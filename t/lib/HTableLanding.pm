@@ -35,7 +35,8 @@ sub put
 sub declare
 {
 	my ($self, $columns, $options, $server) = @_;
-	return $self->{db}->do("DROP FOREIGN TABLE IF EXISTS arrived; CREATE FOREIGN TABLE arrived ($columns) SERVER " . ($server // 'lake') . " OPTIONS ($options)");
+	return $self->{db}->do("DROP FOREIGN TABLE IF EXISTS arrived; CREATE FOREIGN TABLE arrived ($columns) SERVER "
+		. ($server // 'lake') . " OPTIONS ($options)");
 }
 
 # Returns the rows of a query as lines, in which ~ is NULL, or the SQLSTATE with the whole error on one line.

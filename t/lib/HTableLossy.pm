@@ -1,7 +1,8 @@
 # HTableLossy - a proxy on loopback that now and then loses a request to the region server, or its answer.
 #
 #	$proxy = HTableLossy->new($seed, $loss)	$loss is the share of writing calls that are cut
-#	HTableLossy->new($seed, $loss, @servers)	for a cluster: each host:port, first the region server whose calls are cut
+#	HTableLossy->new($seed, $loss, @servers)	for a cluster: each host:port,
+#												first the region server whose calls are cut
 #	$proxy->hosts							the value of the server option "hosts" that leads through it
 #	$proxy->lost							the writing calls cut since it was last asked: [request or answer, now_ms]
 #	$proxy->finish							ends it
@@ -38,7 +39,8 @@ sub _listen
 	for my $address (map { "127.0.9.$_" } 1 .. 254)
 	{
 		my @sockets = grep { defined }
-			map { scalar IO::Socket::INET->new(Listen => 64, LocalAddr => $address, LocalPort => $_, ReuseAddr => 1) } @ports;
+			map { scalar IO::Socket::INET->new(Listen => 64, LocalAddr => $address, LocalPort => $_, ReuseAddr => 1) }
+				@ports;
 		return ($address, @sockets) if @sockets == @ports;
 	}
 	die "the proxy finds no free address: $!\n";
@@ -165,7 +167,8 @@ sub _pass_requests
 		if ($link->{greeted}++)
 		{
 			my $writes = substr($frame, 0, HEADER_BYTES) =~ /Mutate|Multi|ExecService/;
-			return $link->{due} = now_ms() + rand LONGEST_DELAY_MS if $writes && !delete $link->{due} && rand() < DELAYED_SHARE;
+			return $link->{due} = now_ms() + rand LONGEST_DELAY_MS
+				if $writes && !delete $link->{due} && rand() < DELAYED_SHARE;
 			if (rand() < $self->{loss} / ($writes ? 1 : READS_PER_WRITE))
 			{
 				$link->{cut} = rand() < 0.5 ? 'request' : 'answer';

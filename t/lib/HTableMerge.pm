@@ -28,7 +28,8 @@ sub begin_merging
 	$hbase_table = $t->table('rows');
 	$t->htool("create\t$hbase_table\tcf");
 	$db = $t->connect;
-	$db->do($_) for 'SET client_min_messages = error', q{LOAD 'htable_fdw'}, q{ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')};
+	$db->do($_) for 'SET client_min_messages = error', q{LOAD 'htable_fdw'},
+		q{ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')};
 	return $db;
 }
 
@@ -39,7 +40,8 @@ sub _leaf
 	my $encoding = $table->{encoding} // 'text';
 	return "CREATE FOREIGN TABLE $name PARTITION OF $parent $bounds SERVER hbase"
 		. " OPTIONS (table_name '$hbase_table', family 'cf', row_marker 'cf:_', key_prefix '$name/')"
-		. join '', map { "; ALTER FOREIGN TABLE $name ALTER $_ OPTIONS (column ':key', encoding '$encoding')" } split /, /, $table->{key} // 'k';
+		. join '', map { "; ALTER FOREIGN TABLE $name ALTER $_ OPTIONS (column ':key', encoding '$encoding')" }
+			split /, /, $table->{key} // 'k';
 }
 
 sub make_table
@@ -48,7 +50,8 @@ sub make_table
 	my $key = $table->{key} // 'k';
 	my $index = $is_foreign || $table->{no_index} ? '' : ", UNIQUE NULLS NOT DISTINCT ($key)";
 	$db->do("CREATE TABLE t ($table->{columns}$index) PARTITION BY " . ($table->{by} // "RANGE ($key)"));
-	$db->do(($table->{layout} // 'LEAF(leaf, t, DEFAULT)') =~ s/LEAF\((\w+), (\w+), ([^;]*)\)/_leaf($table, $is_foreign, $1, $2, $3)/ger);
+	$db->do(($table->{layout} // 'LEAF(leaf, t, DEFAULT)')
+		=~ s/LEAF\((\w+), (\w+), ([^;]*)\)/_leaf($table, $is_foreign, $1, $2, $3)/ger);
 	$db->do($table->{setup}) if $table->{setup};
 	return;
 }
@@ -74,7 +77,8 @@ sub same
 	my ($local, $local_error) = _run($table, 0, $sql);
 	my ($foreign, $error) = _run($table, 1, $sql);
 	my $as_meant = $sqlstate ? $local eq "SQLSTATE $sqlstate" : !$local_error;
-	return ok($as_meant && $foreign eq $local, $name) || diag("$sql\nlocal:   $local $local_error\nforeign: $foreign $error");
+	return ok($as_meant && $foreign eq $local, $name)
+		|| diag("$sql\nlocal:   $local $local_error\nforeign: $foreign $error");
 }
 
 # Foreign tables refuse the statement with 0A000, for this reason.

@@ -53,7 +53,8 @@ sub free_port
 sub _program
 {
 	my ($self, @words) = @_;
-	unshift @words, 'setpriv', "--reuid=$ENV{PG_OS_USER}", '--regid=' . (getpwnam $ENV{PG_OS_USER})[3], '--init-groups' if $> == 0;
+	unshift @words, 'setpriv', "--reuid=$ENV{PG_OS_USER}", '--regid=' . (getpwnam $ENV{PG_OS_USER})[3], '--init-groups'
+		if $> == 0;
 	return system('sh', '-c', 'cd "$0" && exec "$@" >>programs.log 2>&1 </dev/null', $self->{home}, @words) == 0;
 }
 
@@ -94,7 +95,8 @@ sub new
 sub shell
 {
 	my ($self, $commands) = @_;
-	return $self->_program('env', "PGDATA=$self->{home}/data", "PGHOST=$self->{home}", 'PGPORT=5432', 'sh', '-ec', $commands);
+	return $self->_program('env', "PGDATA=$self->{home}/data", "PGHOST=$self->{home}", 'PGPORT=5432',
+		'sh', '-ec', $commands);
 }
 
 # A server with an address of its own, whose data directory these commands make.  It is not started.
@@ -128,7 +130,8 @@ sub copy
 {
 	my ($self, %settings) = @_;
 	my $other = ref($self)->_make($self->{database});
-	$other->_program(qw(pg_basebackup -D data --no-sync --checkpoint=fast -p 5432 -h), $self->{home}) or die "no copy was made\n";
+	$other->_program(qw(pg_basebackup -D data --no-sync --checkpoint=fast -p 5432 -h), $self->{home})
+		or die "no copy was made\n";
 	$other->_configure(%settings);
 	$other->start;
 	return $other;
@@ -138,7 +141,8 @@ sub copy
 sub save
 {
 	my ($self) = @_;
-	$self->_program(qw(pg_basebackup -D saved --no-sync --checkpoint=fast -p 5432 -h), $self->{home}) or die "nothing was saved\n";
+	$self->_program(qw(pg_basebackup -D saved --no-sync --checkpoint=fast -p 5432 -h), $self->{home})
+		or die "nothing was saved\n";
 	return;
 }
 
@@ -146,7 +150,8 @@ sub save
 sub set_back
 {
 	my ($self) = @_;
-	$self->_program(qw(find data -type f ! -name PG_VERSION -delete)) && $self->_program(qw(cp -a saved/. data)) or die "nothing was restored\n";
+	$self->_program(qw(find data -type f ! -name PG_VERSION -delete)) && $self->_program(qw(cp -a saved/. data))
+		or die "nothing was restored\n";
 	return;
 }
 
@@ -154,7 +159,8 @@ sub set_back
 sub start
 {
 	my ($self) = @_;
-	eventually(sub { $self->_program(qw(pg_ctl -D data -l log -w start)) }) or die "PostgreSQL does not start:\n", $self->logged;
+	eventually(sub { $self->_program(qw(pg_ctl -D data -l log -w start)) })
+		or die "PostgreSQL does not start:\n", $self->logged;
 	return;
 }
 
@@ -181,7 +187,8 @@ sub pid_of
 {
 	my ($self, $part) = @_;
 	return _contents("$self->{home}/data/postmaster.pid") =~ /^(\d+)/ ? $1 : 0 if $part eq 'postmaster';
-	return $self->value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'htable_fdw $part'") // 0 if $part ne 'sink';
+	return $self->value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'htable_fdw $part'") // 0
+		if $part ne 'sink';
 	my $receiver = $self->pid_of('receiver') or return 0;
 	return (map { _contents($_) =~ /^(\d+) \(htable_sink\) [^Z] $receiver / } glob '/proc/[0-9]*/stat')[0] // 0;
 }
@@ -207,7 +214,8 @@ sub session
 	$database //= $self->{database};
 	my $db = eventually(sub {
 		DBI->connect("dbi:Pg:dbname=$database;host=$self->{home};port=5432", 'postgres', '',
-			{ PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0, pg_placeholder_dollaronly => 1 });
+			{ PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0,
+				pg_placeholder_dollaronly => 1 });
 	}) or die "no session: $DBI::errstr\n";
 	$db->{RaiseError} = 1;
 	return $db;
@@ -242,7 +250,8 @@ sub set
 {
 	my ($self, $name, $value) = @_;
 	my $before = $self->value('SELECT pg_conf_load_time()');
-	$self->run("ALTER SYSTEM SET htable_fdw.$name = " . (defined $value ? "'$value'" : 'DEFAULT'), 'SELECT pg_reload_conf()');
+	$self->run("ALTER SYSTEM SET htable_fdw.$name = " . (defined $value ? "'$value'" : 'DEFAULT'),
+		'SELECT pg_reload_conf()');
 	return eventually(sub { $self->value('SELECT pg_conf_load_time()') ne $before });
 }
 
@@ -262,7 +271,8 @@ sub differences
 	my ($self, $foreign, $local, $columns) = @_;
 	$columns //= '*';
 	return $self->value("WITH theirs AS (SELECT $columns FROM $foreign), ours AS (SELECT $columns FROM $local)"
-		. ' SELECT count(*) FROM ((TABLE theirs EXCEPT ALL TABLE ours) UNION ALL (TABLE ours EXCEPT ALL TABLE theirs)) AS d');
+		. ' SELECT count(*) FROM ((TABLE theirs EXCEPT ALL TABLE ours)'
+		. ' UNION ALL (TABLE ours EXCEPT ALL TABLE theirs)) AS d');
 }
 
 sub follows
@@ -299,8 +309,8 @@ sub in_one_batch
 sub set_aside
 {
 	my ($self, $local) = @_;
-	return $self->value("SELECT string_agg(left(encode(row_key, 'escape'), 10) || ' ' || sqlstate, ', ' ORDER BY row_key)"
-		. " FROM htable_mirror_errors WHERE local_table = '$local'::regclass") // '';
+	return $self->value("SELECT string_agg(left(encode(row_key, 'escape'), 10) || ' ' || sqlstate, ', '"
+		. " ORDER BY row_key) FROM htable_mirror_errors WHERE local_table = '$local'::regclass") // '';
 }
 
 sub finish
@@ -311,7 +321,8 @@ sub finish
 	{
 		$self->stop;
 		$self->start;
-		eventually(sub { !$self->has_peer }) if $self->refusal('DROP EXTENSION IF EXISTS htable_fdw CASCADE') eq 'no error';
+		eventually(sub { !$self->has_peer })
+			if $self->refusal('DROP EXTENSION IF EXISTS htable_fdw CASCADE') eq 'no error';
 	}
 	return $self->stop('immediate');
 }

@@ -22,7 +22,8 @@ sub state_of
 	return sqlstate_of($db, sub { $db->do($sql) });
 }
 
-# Returns the lines that pg_dump writes for the test's database.  The rows of a table are sorted, since their order is free.
+# Returns the lines that pg_dump writes for the test's database.
+# The rows of a table are sorted, since their order is free.
 sub dump_of
 {
 	my ($t, @options) = @_;

@@ -56,8 +56,13 @@ my %FORMS = (
 	insert => sub { 'INSERT INTO @ VALUES ' . _row($_[0]) },
 	insert_missing => sub { 'INSERT INTO @ VALUES ' . _row($_[0]) . ', ' . _row($_[1]) . ' ON CONFLICT DO NOTHING' },
 	insert_key => sub { "INSERT INTO @ (k) VALUES ($_[0]) ON CONFLICT DO NOTHING" },
-	blind_upsert => sub { 'INSERT INTO @ VALUES ' . _row($_[0]) . ' ON CONFLICT (k) DO UPDATE SET ' . join ', ', map { "$_ = excluded.$_" } @COLUMNS },
-	upsert => sub { 'INSERT INTO @ AS t VALUES ' . _row($_[0]) . ' ON CONFLICT (k) DO UPDATE SET n = t.n + 1, u = excluded.u' },
+	blind_upsert => sub {
+		'INSERT INTO @ VALUES ' . _row($_[0]) . ' ON CONFLICT (k) DO UPDATE SET '
+			. join ', ', map { "$_ = excluded.$_" } @COLUMNS;
+	},
+	upsert => sub {
+		'INSERT INTO @ AS t VALUES ' . _row($_[0]) . ' ON CONFLICT (k) DO UPDATE SET n = t.n + 1, u = excluded.u';
+	},
 	update => sub { "UPDATE @ SET $_[2] = " . _value($_[2]) . " WHERE k IN ($_[0], $_[1])" },
 	empty_family => sub { "UPDATE @ SET u = NULL, m = NULL, s = u WHERE k = $_[0]" },
 	counter => sub { "UPDATE @ SET n = n + 1 WHERE k = $_[0]" },
@@ -65,7 +70,8 @@ my %FORMS = (
 	delete => sub { "DELETE FROM @ WHERE k IN ($_[0], $_[1])" },
 	replace => sub { ("DELETE FROM @ WHERE k = $_[0]", 'INSERT INTO @ VALUES ' . _row($_[0])) },
 	update_by_value => sub {
-		sprintf 'UPDATE @ SET %s = %s WHERE %1$s = %s AND k / %d = %d', $_[2], _value($_[2]), _literal($_[2], int rand VALUES), KEYS, $_[0] / KEYS;
+		sprintf 'UPDATE @ SET %s = %s WHERE %1$s = %s AND k / %d = %d', $_[2], _value($_[2]),
+			_literal($_[2], int rand VALUES), KEYS, $_[0] / KEYS;
 	},
 );
 my $WHOLE_ROWS = qr/^(?:insert|blind_upsert|delete|replace)/;
@@ -77,21 +83,26 @@ sub new
 {
 	my ($class, $t, $schema, $server) = @_;
 	my $self = bless { t => $t, db => $t->connect, schema => $schema, seed => $ENV{HTABLE_TEST_SEED} // 1,
-		locks => File::Temp->newdir, map { $_ => HTablePhoenix->new('phoenix.index.population.wait.time=0') } qw(phoenix rival) }, $class;
+		locks => File::Temp->newdir,
+		map { $_ => HTablePhoenix->new('phoenix.index.population.wait.time=0') } qw(phoenix rival) }, $class;
 	my ($db, $phoenix) = @$self{qw(db phoenix)};
 	$phoenix->run("CREATE SCHEMA IF NOT EXISTS $schema") if $ENV{HTABLE_PHOENIX_NAMESPACES};
 	for my $table (sort keys %TABLES)
 	{
 		$phoenix->run("DROP TABLE IF EXISTS $schema.$table");
-		$phoenix->run("CREATE TABLE $schema.$table (K INTEGER PRIMARY KEY, S VARCHAR, N BIGINT, B.U VARCHAR, B.M INTEGER, C.D SMALLINT) $HISTORY$TABLES{$table}");
+		$phoenix->run("CREATE TABLE $schema.$table (K INTEGER PRIMARY KEY, S VARCHAR, N BIGINT, B.U VARCHAR,"
+			. " B.M INTEGER, C.D SMALLINT) $HISTORY$TABLES{$table}");
 	}
-	$t->htool("load\t" . $self->hbase_name('ATOMIC') . "\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint");
+	$t->htool("load\t" . $self->hbase_name('ATOMIC')
+		. "\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint");
 	$db->do("IMPORT FOREIGN SCHEMA $schema FROM SERVER $HTableTest::SERVER INTO public OPTIONS (case 'lower')");
-	$db->do("CREATE SCHEMA writer; IMPORT FOREIGN SCHEMA $schema FROM SERVER $server INTO writer OPTIONS (case 'lower')");
+	$db->do("CREATE SCHEMA writer; IMPORT FOREIGN SCHEMA $schema"
+		. " FROM SERVER $server INTO writer OPTIONS (case 'lower')");
 	for my $table (sort keys %TABLES)
 	{
 		$self->create_index($table, uc "${table}_$_", $_) for $table eq 'BARE' ? () : qw(covered uncovered);
-		$db->do("INSERT INTO $table SELECT k, 'z' || k, k, 'z' || k, k, k FROM generate_series(@{[FIRST_BALLAST]}, @{[FIRST_BALLAST + BALLAST - 1]}) AS k");
+		$db->do("INSERT INTO $table SELECT k, 'z' || k, k, 'z' || k, k, k"
+			. " FROM generate_series(@{[FIRST_BALLAST]}, @{[FIRST_BALLAST + BALLAST - 1]}) AS k");
 		$db->do("ANALYZE $table, writer.$table");
 	}
 	$self->{rival}->run('SELECT 1');
@@ -115,7 +126,8 @@ sub create_index
 	my ($self, $table, $name, $layout_name) = @_;
 	my $layout = $self->{indexes}{$table}{$name} = $LAYOUTS{$layout_name};
 	my $lock = $self->_lock($table, LOCK_EX);
-	return $self->{phoenix}->run('CREATE ' . ($layout->{kind} // '') . " INDEX $name ON $self->{schema}.$table $layout->{columns} $HISTORY");
+	return $self->{phoenix}->run('CREATE ' . ($layout->{kind} // '')
+		. " INDEX $name ON $self->{schema}.$table $layout->{columns} $HISTORY");
 }
 
 sub drop_index
@@ -164,7 +176,8 @@ sub _transaction
 	my $story = join '; ', "mode $mode", @done, $state ? $db->errstr : $end;
 	$db->do('ROLLBACK') if $state;
 	$seen->{counts}{$_}++ for 'transactions', $state || $end, $state || $end ne 'COMMIT' ? () : @effective;
-	$seen->{errors}{$state} //= $story if $state && $story !~ /The index was created while the statement was incrementing/;
+	$seen->{errors}{$state} //= $story
+		if $state && $story !~ /The index was created while the statement was incrementing/;
 	return if !$first || $state eq '40003' || ($state && $mode eq 'through');
 
 	my ($got, $expected) = map { join ', ', @{ _lines($db->selectall_arrayref($_)) } } $own_rows, 'TABLE twin';
@@ -179,10 +192,12 @@ sub _session
 	my $mode = $number % 2 ? 'transaction' : 'through';
 	my %seen;
 	local $SIG{__WARN__} = sub { $seen{errors}{'01000'} //= $_[0] if $_[0] =~ /Phoenix/ };
-	$db->do("LOAD 'htable_fdw'; SET htable_fdw.write_mode = '$mode'; SET deadlock_timeout = '20ms'; SET statement_timeout = '120s'");
+	$db->do("LOAD 'htable_fdw'; SET htable_fdw.write_mode = '$mode'; SET deadlock_timeout = '20ms';"
+		. " SET statement_timeout = '120s'");
 	$db->do('CREATE TEMPORARY TABLE twin (LIKE plain, PRIMARY KEY (k))');
 	my @forms = grep { !$self->{whole_rows} || /$WHOLE_ROWS/ } @{ $MODES{$mode} };
-	_transaction($db, $mode, \@forms, rand() < OWN_SHARE ? $number * KEYS : 0, \%seen) while $count-- > 0 || !$event->can_read(PAUSE_S);
+	_transaction($db, $mode, \@forms, rand() < OWN_SHARE ? $number * KEYS : 0, \%seen)
+		while $count-- > 0 || !$event->can_read(PAUSE_S);
 	$db->disconnect;
 	return \%seen;
 }
@@ -197,7 +212,8 @@ sub _rival
 		my $name = pick(sort keys %TABLES);
 		my $lock = $self->_lock($name, LOCK_EX | LOCK_NB) or next;
 		my ($table, $key, $column) = ("$self->{schema}.$name", int rand KEYS, pick(@COLUMNS));
-		my $error = $self->{rival}->refusal(pick("UPSERT INTO $table VALUES " . _row($key), "DELETE FROM $table WHERE k = $key",
+		my $error = $self->{rival}->refusal(pick("UPSERT INTO $table VALUES " . _row($key),
+			"DELETE FROM $table WHERE k = $key",
 			$self->{whole_rows} ? () : "UPSERT INTO $table (k, $column) VALUES ($key, " . _value($column) . ')'));
 		$counts{ $error ? 'Phoenix fails with ' . substr($error, 0, 60) : 'Phoenix writes' }++;
 	}
@@ -232,7 +248,8 @@ sub round
 	my ($self, $name, $count, $event) = @_;
 	pipe my $event_ended, my $event_runs or die "pipe: $!\n";
 	pipe my $sessions_ended, my $sessions_run or die "pipe: $!\n";
-	my @writers = map { $self->_start($event_runs, \&_session, $_, $count / SESSIONS, IO::Select->new($event_ended)) } 1 .. SESSIONS;
+	my @writers = map { $self->_start($event_runs, \&_session, $_, $count / SESSIONS, IO::Select->new($event_ended)) }
+		1 .. SESSIONS;
 	close $sessions_run;
 	push @writers, $self->_start($event_runs, \&_rival, IO::Select->new($sessions_ended));
 	if ($event)
@@ -279,7 +296,8 @@ sub _disagreements
 	for my $way (qw(off on))
 	{
 		$self->{db}->do("SET htable_fdw.enable_index = $way");
-		$readers_of{$_} .= "[index $way]" for @{ _lines($self->{db}->selectall_arrayref("SELECT $columns FROM $table WHERE $predicate")) };
+		$readers_of{$_} .= "[index $way]"
+			for @{ _lines($self->{db}->selectall_arrayref("SELECT $columns FROM $table WHERE $predicate")) };
 	}
 	return map { "$predicate: ($_) is seen by $readers_of{$_}" }
 		grep { $readers_of{$_} ne "[Phoenix $hint][Phoenix NO_INDEX][index off][index on]" } sort keys %readers_of;
@@ -296,19 +314,23 @@ sub check
 		{
 			skip "with Kerberos, IndexTool needs Hadoop's native library", 1 if $ENV{HTABLE_KEYTABS};
 			my $counts = $phoenix->verify_index($schema, $table, $index);
-			ok($counts->{valid} >= BALLAST && !$counts->{invalid} && !$counts->{missing}, "$name: IndexTool finds no invalid or missing entry in $index")
+			ok($counts->{valid} >= BALLAST && !$counts->{invalid} && !$counts->{missing},
+				"$name: IndexTool finds no invalid or missing entry in $index")
 				or diag explain $counts;
 		}
 		my ($hint, $columns) = ("INDEX($schema.$table $index)", "k, $indexes->{$index}{shows}");
 		my ($leading) = $indexes->{$index}{shows} =~ /^(\w+)/;
 		my @predicates = ((map { "$leading = " . _literal($leading, $_) } 0 .. VALUES - 1), "$leading IS NULL",
 			"$leading < " . _literal($leading, FIRST_BALLAST - 1));
-		is(join("\n", map { $self->_disagreements($table, $hint, $columns, $_) } @predicates), '', "... and all readers agree, with and without it");
+		is(join("\n", map { $self->_disagreements($table, $hint, $columns, $_) } @predicates), '',
+			"... and all readers agree, with and without it");
 		my $plan = $phoenix->run("EXPLAIN SELECT /*+ $hint */ $columns FROM $schema.$table WHERE $predicates[0]");
 		like("@{ _lines($plan) }", qr/OVER \S+$index\b/, '... Phoenix uses it');
-		like(explain_text($self->{db}, "SELECT $columns FROM $table WHERE $predicates[0]"), qr/\b$index\b/i, '... and so does htable_fdw');
+		like(explain_text($self->{db}, "SELECT $columns FROM $table WHERE $predicates[0]"), qr/\b$index\b/i,
+			'... and so does htable_fdw');
 	}
-	return is(join("\n", $self->_disagreements($table, 'NO_CACHE', '*', 'k >= 0')), '', "$name: Phoenix and htable_fdw show the same rows of $table");
+	return is(join("\n", $self->_disagreements($table, 'NO_CACHE', '*', 'k >= 0')), '',
+		"$name: Phoenix and htable_fdw show the same rows of $table");
 }
 
 sub finish
@@ -317,7 +339,8 @@ sub finish
 	my ($counts, $errors) = @$self{qw(counts errors)};
 	note "seed $self->{seed}: ", join ', ', map { "$_: $counts->{$_}" } sort keys %$counts;
 	delete @$errors{ qw(40001 40P01 23505), @sqlstates };
-	is(join("\n", map { "$_ in $errors->{$_}" } sort keys %$errors), '', 'transactions fail only with the expected SQLSTATEs');
+	is(join("\n", map { "$_ in $errors->{$_}" } sort keys %$errors), '',
+		'transactions fail only with the expected SQLSTATEs');
 	my @forms = map { my $mode = $_; map { "$mode $_" } @{ $MODES{$mode} } } sort keys %MODES;
 	is(join(', ', grep { !$counts->{$_} } @forms, 'Phoenix writes'), '', 'each form of statement has taken effect');
 	$self->{phoenix}->run("DROP TABLE $self->{schema}.$_") for sort keys %TABLES;

@@ -27,7 +27,8 @@ our @RACES = sort keys %ALLOW;
 sub _allow_hidden_insert
 {
 	my ($transaction, $step, @others) = @_;
-	$step->{unsure} = 1 if $step->{do} eq 'insert' && (any { $_->{do} eq 'insert' } @others) && (any { $_->{do} eq 'delete' } @others);
+	$step->{unsure} = 1
+		if $step->{do} eq 'insert' && (any { $_->{do} eq 'insert' } @others) && (any { $_->{do} eq 'delete' } @others);
 	return;
 }
 
@@ -47,7 +48,8 @@ sub _allow_hidden_update
 	{
 		next if $column eq 'g' && $step->{group} || !any { _writes($_, $column) } @others;
 		delete $step->{shows}{$column};
-		my $write = { key => $step->{key}, do => 'update', set => { $column => delete $step->{set}{$column} }, unsure => 1 };
+		my $write = { key => $step->{key}, do => 'update', set => { $column => delete $step->{set}{$column} },
+			unsure => 1 };
 		push @further, ($write) x (1 + ($transaction->{lost_calls} // 0));
 	}
 	return @further;
@@ -59,14 +61,17 @@ sub allow_race
 	my %writes;
 	for my $transaction (grep { $_->{outcome} ne 'aborted' } @$transactions)
 	{
-		push @{ $writes{ $_->{key} } }, { %$transaction{qw(from to)}, transaction => $transaction, step => $_, original => {%$_} }
+		push @{ $writes{ $_->{key} } },
+			{ %$transaction{qw(from to)}, transaction => $transaction, step => $_, original => {%$_} }
 			for @{ $transaction->{statements}[0]{steps} // [] };
 	}
 	for my $write (grep { $_->{transaction}{who} ne 'Java' } map { @$_ } values %writes)
 	{
 		my ($transaction, $step) = @$write{qw(transaction step)};
-		my @others = grep { $_ != $write && $_->{from} <= $write->{to} && $write->{from} <= $_->{to} } @{ $writes{ $step->{key} } };
-		push @$transactions, { %$transaction, statements => [ { %{ $transaction->{statements}[0] }{qw(text from to)}, steps => [$_] } ] }
+		my @others = grep { $_ != $write && $_->{from} <= $write->{to} && $write->{from} <= $_->{to} }
+			@{ $writes{ $step->{key} } };
+		push @$transactions,
+			{ %$transaction, statements => [ { %{ $transaction->{statements}[0] }{qw(text from to)}, steps => [$_] } ] }
 			for $ALLOW{$name}->($transaction, $step, map { $_->{original} } @others);
 	}
 	return;

@@ -38,8 +38,9 @@ sub declare
 {
 	my ($self, $name, $table, $options) = @_;
 	$self->command("where $table 0");
-	$self->{db}->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE \"C\", v text) SERVER $self->{name}"
-		. " OPTIONS (table_name '$table', family 'f'" . ($options ? ", $options" : '') . "); GRANT ALL ON $name TO PUBLIC");
+	$self->{db}->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE \"C\", v text)"
+		. " SERVER $self->{name} OPTIONS (table_name '$table', family 'f'" . ($options ? ", $options" : '')
+		. "); GRANT ALL ON $name TO PUBLIC");
 	return;
 }
 
@@ -63,7 +64,8 @@ sub session
 {
 	my ($self, @statements) = @_;
 	my $db = $self->{t}->connect;
-	$db->do($_) for "SET search_path = $self->{name}, public; SET max_parallel_workers_per_gather = 0; SET statement_timeout = '30s'",
+	$db->do($_) for "SET search_path = $self->{name}, public; SET max_parallel_workers_per_gather = 0;"
+		. " SET statement_timeout = '30s'",
 		@statements;
 	return $db;
 }
@@ -104,7 +106,8 @@ sub key
 sub scattered
 {
 	my ($self, $n, $new) = @_;
-	return "SELECT lpad(((i * 2654435761 % 4294967296 * $self->{regions} * 1000000::numeric / 4294967296)::bigint * 10 + "
+	return "SELECT lpad(((i * 2654435761 % 4294967296 * $self->{regions} * 1000000::numeric /"
+		. " 4294967296)::bigint * 10 + "
 		. ($new ? 5 : 0) . ")::text, 12, '0') COLLATE \"C\" AS k FROM generate_series(1::bigint, $n) AS i";
 }
 

@@ -25,7 +25,8 @@ my @all;
 
 sub _library
 {
-	my ($library) = grep { -e } map { glob "$_/faketime/libfaketime.so.1" } qw(/usr/lib/* /usr/lib /usr/lib64 /usr/local/lib);
+	my ($library) = grep { -e }
+		map { glob "$_/faketime/libfaketime.so.1" } qw(/usr/lib/* /usr/lib /usr/lib64 /usr/local/lib);
 	return $library // die "libfaketime is not installed: apt install libfaketime\n";
 }
 
@@ -33,7 +34,8 @@ sub _library
 sub _spawn
 {
 	my ($self, @words) = @_;
-	unshift @words, 'setpriv', "--reuid=$ENV{PG_OS_USER}", '--regid=' . (getpwnam $ENV{PG_OS_USER})[3], '--init-groups' if $> == 0;
+	unshift @words, 'setpriv', "--reuid=$ENV{PG_OS_USER}", '--regid=' . (getpwnam $ENV{PG_OS_USER})[3], '--init-groups'
+		if $> == 0;
 	my $pid = fork // die "fork: $!\n";
 	return $pid if $pid;
 	exec('sh', '-c', 'cd "$0" && exec "$@" >>log 2>&1 </dev/null', "$self->{home}", @words) or POSIX::_exit(1);
@@ -58,10 +60,12 @@ sub start
 	my ($self, $ms) = @_;
 	$self->stop;
 	my @clock = $ms
-		? ('LD_PRELOAD=' . _library(), sprintf('FAKETIME=%+.3f', $ms / 1000), qw(FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1))
+		? ('LD_PRELOAD=' . _library(), sprintf('FAKETIME=%+.3f', $ms / 1000),
+			qw(FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1))
 		: ();
 	my $settings = $self->{settings};
-	$self->{pid} = $self->_spawn('env', @clock, qw(postgres -D data), map { "--$_=$settings->{$_}" } sort keys %$settings);
+	$self->{pid} = $self->_spawn('env', @clock, qw(postgres -D data),
+		map { "--$_=$settings->{$_}" } sort keys %$settings);
 	wait_for(PATIENCE, sub { eval { $self->session } }) or die "PostgreSQL does not start:\n", $self->logged;
 	return;
 }

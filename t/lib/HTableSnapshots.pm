@@ -21,7 +21,8 @@ sub new
 {
 	my ($class, $t, $db, $name) = @_;
 	my $changes = how_many('SNAPSHOT_CHANGES', 3000, 40_000);
-	my $self = bless { t => $t, db => $db, name => $name, copy => File::Temp->newdir, changes => $changes, rows => $changes / 30 }, $class;
+	my $self = bless { t => $t, db => $db, name => $name, copy => File::Temp->newdir,
+		changes => $changes, rows => $changes / 30 }, $class;
 	$db->do('SET client_min_messages = error');
 	$self->use_storage("storage 'file://$self->{copy}'");
 	return $self;
@@ -33,7 +34,8 @@ sub directory { return "$_[0]{copy}" }
 sub use_storage
 {
 	my ($self, $options, $mapping) = @_;
-	return $self->{db}->do("DROP SERVER IF EXISTS files CASCADE; CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS ($options);"
+	return $self->{db}->do("DROP SERVER IF EXISTS files CASCADE;"
+		. " CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS ($options);"
 		. ($mapping ? "CREATE USER MAPPING FOR PUBLIC SERVER files OPTIONS ($mapping)" : ''));
 }
 
@@ -42,7 +44,8 @@ sub declare
 	my ($self, $of, $columns, $options) = @_;
 	return $self->{db}->do("DROP FOREIGN TABLE IF EXISTS live, kept;"
 		. " CREATE FOREIGN TABLE live ($columns) SERVER hbase OPTIONS (table_name '$of', $options);"
-		. " CREATE FOREIGN TABLE kept ($columns) SERVER files OPTIONS (table_name '$of', snapshot '$self->{name}', $options)");
+		. " CREATE FOREIGN TABLE kept ($columns)"
+		. " SERVER files OPTIONS (table_name '$of', snapshot '$self->{name}', $options)");
 }
 
 sub declare_cells
@@ -52,7 +55,8 @@ sub declare_cells
 		. " type text OPTIONS (column ':type'), v text OPTIONS (column ':value')", "shape 'cells', raw '$raw'");
 }
 
-our $CELLS = "SELECT k, f, q, at, translate(lower(type), ' _', ''), CASE WHEN type ~* 'put' THEN v ELSE '' END FROM kept";
+our $CELLS = "SELECT k, f, q, at, translate(lower(type), ' _', ''), CASE"
+	. " WHEN type ~* 'put' THEN v ELSE '' END FROM kept";
 
 # The standalone HBase's files are copied, since PostgreSQL's user may not be able to enter the sandbox.
 sub take
@@ -60,7 +64,8 @@ sub take
 	my ($self, $of) = @_;
 	$self->{t}->htool("drop-snapshot\t$self->{name}");
 	$self->declare($of, $KEY, "shape 'row'");
-	$self->{db}->do("SELECT htable_snapshot('live', '$self->{name}', " . (release_is_before('2.3') ? 'NULL' : "'1 hour'") . ')');
+	$self->{db}->do("SELECT htable_snapshot('live', '$self->{name}', "
+		. (release_is_before('2.3') ? 'NULL' : "'1 hour'") . ')');
 	return $ENV{HTABLE_WEBHDFS} ? 0 : copy_files($self->{name}, $self->{name}, $self->directory);
 }
 
@@ -68,8 +73,10 @@ sub take
 sub copy_files
 {
 	my ($snapshot, $tables, $directory) = @_;
-	return system('sh', '-c', 'cd "$0/hbase/data/root" && cp -ru --parents .hbase-snapshot/$1 data/default/$2* mobdir/data/default/$2*'
-		. ' archive/data/default/$2* "$3" 2>/dev/null; chmod -R a+rX "$3"', $ENV{HTABLE_SANDBOX}, $snapshot, $tables, $directory);
+	return system('sh', '-c',
+		'cd "$0/hbase/data/root" && cp -ru --parents .hbase-snapshot/$1 data/default/$2* mobdir/data/default/$2*'
+			. ' archive/data/default/$2* "$3" 2>/dev/null; chmod -R a+rX "$3"',
+		$ENV{HTABLE_SANDBOX}, $snapshot, $tables, $directory);
 }
 
 sub lines
@@ -90,8 +97,9 @@ sub _random_queries
 	my ($self) = @_;
 	my @k = sort map { "'" . row_key($self->{rows}) . "'" } 1 .. 6;
 	my ($from, $to) = map { $TIMES[ rand @TIMES ] } 1, 2;
-	return map { "SELECT k, at, p, q, qq FROM TABLE WHERE $_ ORDER BY k, at DESC" } 'true', "k > $k[1] AND k <= $k[3] OR k >= $k[5]",
-		'k IN (' . join(', ', @k) . ')', "at >= $from", "past = $to", "past = $to AND at >= $from AND k < $k[4]", "p = 'same'";
+	return map { "SELECT k, at, p, q, qq FROM TABLE WHERE $_ ORDER BY k, at DESC" } 'true',
+		"k > $k[1] AND k <= $k[3] OR k >= $k[5]", 'k IN (' . join(', ', @k) . ')', "at >= $from", "past = $to",
+		"past = $to AND at >= $from AND k < $k[4]", "p = 'same'";
 }
 
 sub java_cells
@@ -104,7 +112,8 @@ sub same_cells
 {
 	my ($ours, $theirs, $name) = @_;
 	my ($first) = grep { ($ours->[$_] // '') ne ($theirs->[$_] // '') } 0 .. @$theirs;
-	return ok(@$theirs && !defined $first, $name) || diag('ours: ' . ($ours->[ $first // 0 ] // '') . "\ntheirs: " . ($theirs->[ $first // 0 ] // ''));
+	return ok(@$theirs && !defined $first, $name)
+		|| diag('ours: ' . ($ours->[ $first // 0 ] // '') . "\ntheirs: " . ($theirs->[ $first // 0 ] // ''));
 }
 
 # Compares the snapshot that was taken last with its table.
@@ -115,14 +124,16 @@ sub compare
 	{
 		$self->declare_cells($of, $raw);
 		my $theirs = $self->java_cells($of, $raw);
-		same_cells($self->lines($CELLS), $theirs, "$when: " . @$theirs . ' cells are those of Java\'s ' . ($raw ? 'raw scan' : 'scan'));
+		same_cells($self->lines($CELLS), $theirs,
+			"$when: " . @$theirs . ' cells are those of Java\'s ' . ($raw ? 'raw scan' : 'scan'));
 	}
 	for my $shape (qw(row versions))
 	{
 		my @wrong;
 		for my $family (map { sprintf 'f%02d', $_ } grep { $ENV{HTABLE_TEST_ALL} || rand() < 0.25 } 0 .. FAMILIES - 1)
 		{
-			$self->declare($of, join(', ', $KEY, $TIME, "past bigint OPTIONS (column ':as_of')", map { "$_ text" } @QUALIFIERS),
+			$self->declare($of,
+				join(', ', $KEY, $TIME, "past bigint OPTIONS (column ':as_of')", map { "$_ text" } @QUALIFIERS),
 				"family '$family', shape '$shape'");
 			push @wrong, map { "$family: $_" } $self->differing($self->_random_queries);
 		}
@@ -141,12 +152,14 @@ sub some_changes
 sub make_table
 {
 	my ($self, $table, $lacks_mob) = @_;
-	return $self->{t}->htool(join("\t", 'create', $table, join(';', map { family($_, $lacks_mob) } 0 .. FAMILIES - 1)), "compactions\t$table\toff",
-		$self->some_changes($table), "flush\t$table", $self->some_changes($table),
-		(map { bulk_load($table, $self->{rows}, $_, $self->{rows}) } $ENV{HTABLE_WEBHDFS} ? () : 0 .. 4), $self->some_changes($table));
+	return $self->{t}->htool(join("\t", 'create', $table, join(';', map { family($_, $lacks_mob) } 0 .. FAMILIES - 1)),
+		"compactions\t$table\toff", $self->some_changes($table), "flush\t$table", $self->some_changes($table),
+		(map { bulk_load($table, $self->{rows}, $_, $self->{rows}) } $ENV{HTABLE_WEBHDFS} ? () : 0 .. 4),
+		$self->some_changes($table));
 }
 
-# Goes through flushes, a clone and a compaction.  $each gets the table and the name of the stage, once its snapshot is taken.
+# Goes through flushes, a clone and a compaction.  $each gets the table and the name of the stage,
+# once its snapshot is taken.
 sub each_stage
 {
 	my ($self, $each) = @_;
@@ -166,29 +179,35 @@ sub each_stage
 	$self->{t}->htool("restore\t$clone\t$self->{name}", "split\t$clone\tr4", $self->some_changes($clone));
 	$self->take($clone);
 	$each->($clone, 'a clone that was split');
-	$self->{t}->htool("compactions\t$table\ton", "compact\t$table", "compactions\t$table\toff", $self->some_changes($table), "split\t$table\tr6");
+	$self->{t}->htool("compactions\t$table\ton", "compact\t$table", "compactions\t$table\toff",
+		$self->some_changes($table), "split\t$table\tr6");
 	$self->take($table);
 	$each->($table, 'a compaction and a split');
 	return;
 }
 
-# Makes a table of about so many MB in one family and several regions, with indexes of several levels, which a scan cannot have fetched after its first row.
+# Makes a table of about so many MB in one family and several regions, with indexes of several levels,
+# which a scan cannot have fetched after its first row.
 sub make_large_table
 {
 	my ($self, $table, $mb) = @_;
-	$self->{t}->htool("create\t$table\ta,VERSIONS=2,hfile.index.block.max.size=200,hfile.index.block.min.entries=2\t4\t8\tc", "compactions\t$table\toff");
+	$self->{t}->htool(
+		"create\t$table\ta,VERSIONS=2,hfile.index.block.max.size=200,hfile.index.block.min.entries=2\t4\t8\tc",
+		"compactions\t$table\toff");
 	$self->declare($table, "$KEY, v text", "family 'a'");
 	$self->{db}->do("ALTER FOREIGN TABLE live OPTIONS (insert_mode 'upsert')");
 	for my $half (0, 1)
 	{
-		$self->{db}->do("INSERT INTO live SELECT md5(i::text), repeat(md5(i::text), 60) FROM generate_series(1 + $half, $mb * 500, 2) AS i");
+		$self->{db}->do("INSERT INTO live SELECT md5(i::text), repeat(md5(i::text), 60)"
+			. " FROM generate_series(1 + $half, $mb * 500, 2) AS i");
 		$self->{t}->htool("flush\t$table");
 	}
 	$self->take($table);
 	return $self->declare($table, "$KEY, v text", "family 'a'");
 }
 
-# Reads "kept" of a large table by a cursor, and calls $between after the first rows.  It returns whether it has got the rows of "live".
+# Reads "kept" of a large table by a cursor, and calls $between after the first rows.
+# It returns whether it has got the rows of "live".
 sub scan_survives
 {
 	my ($self, $between) = @_;

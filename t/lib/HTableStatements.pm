@@ -44,8 +44,10 @@ my @FORMS = (
 	update_predicate => [ 3, \&_update_predicate ],
 	for_update => [ 4, \&_for_update ],
 	locked_in => [ 2, sub { $_[0]->_update_locked('UPDATE %1$s t SET %2$s WHERE t.k IN (%3$s) AND %4$s') } ],
-	locked_from => [ 2, sub { $_[0]->_update_locked('UPDATE %1$s t SET %2$s FROM (%3$s) s WHERE t.k = s.k AND %4$s') } ],
-	locked_with => [ 2, sub { $_[0]->_update_locked('WITH s AS (%3$s) UPDATE %1$s t SET %2$s FROM s WHERE t.k = s.k AND %4$s') } ],
+	locked_from => [ 2,
+		sub { $_[0]->_update_locked('UPDATE %1$s t SET %2$s FROM (%3$s) s WHERE t.k = s.k AND %4$s') } ],
+	locked_with => [ 2,
+		sub { $_[0]->_update_locked('WITH s AS (%3$s) UPDATE %1$s t SET %2$s FROM s WHERE t.k = s.k AND %4$s') } ],
 	upsert_overwrite => [ 3, \&_upsert_overwrite ],
 	upsert_computed => [ 3, \&_upsert_computed ],
 	upsert_nothing => [ 2, sub { $_[0]->_insert(' ON CONFLICT (k) DO NOTHING') } ],
@@ -56,7 +58,9 @@ my @FORMS = (
 	delete_predicate => [ 5, \&_delete_predicate ],
 	insert => [ 4, sub { $_[0]->_insert('') } ],
 	insert_rows => [ 2, sub { $_[0]->_insert_rows('') } ],
-	insert_held => [ 2, sub { $_[0]->_insert_rows(" WHERE (SELECT count(*) FROM $_[0]{table} t WHERE " . $_[0]->_range . ') >= 0') } ],
+	insert_held => [ 2, sub {
+		$_[0]->_insert_rows(" WHERE (SELECT count(*) FROM $_[0]{table} t WHERE " . $_[0]->_range . ') >= 0');
+	} ],
 	copy => [ 2, \&_copy ],
 	update_if => [ 3, \&_update_if ],
 	update_held => [ 2, \&_update_held ],
@@ -113,7 +117,8 @@ sub amount { return ++$_[0]{count} * 10 + $_[0]{number} }
 sub row
 {
 	my ($self) = @_;
-	return { (map { $_ => $self->value($_) } qw(id g a b)), c => $self->{without_nulls} || rand() < 0.5 ? $self->value('c') : undef, n => $self->amount };
+	return { (map { $_ => $self->value($_) } qw(id g a b)),
+		c => $self->{without_nulls} || rand() < 0.5 ? $self->value('c') : undef, n => $self->amount };
 }
 
 # Returns the values that were made since the last call.
@@ -122,7 +127,8 @@ sub take_values { return [ splice @{ $_[0]{values} } ] }
 sub _literals
 {
 	my ($key, $row) = @_;
-	return join ', ', "'$key'", map { !defined $row->{$_} ? 'NULL' : $_ eq 'n' ? "$row->{$_}::bigint" : "'$row->{$_}'" } @COLUMNS;
+	return join ', ', "'$key'",
+		map { !defined $row->{$_} ? 'NULL' : $_ eq 'n' ? "$row->{$_}::bigint" : "'$row->{$_}'" } @COLUMNS;
 }
 
 # ---- keys: what was last read of them makes it likely that a statement finds what it wants ----
@@ -174,7 +180,8 @@ sub _read_predicate
 {
 	my ($self) = @_;
 	my ($group, $where) = $self->_group;
-	return { sql => "SELECT k, $ALL FROM $self->{table} t WHERE $where", reads => 1, missed => sub { +{ key => $_[0], outside => $group } } };
+	return { sql => "SELECT k, $ALL FROM $self->{table} t WHERE $where", reads => 1,
+		missed => sub { +{ key => $_[0], outside => $group } } };
 }
 
 sub _for_update
@@ -182,7 +189,8 @@ sub _for_update
 	my ($self) = @_;
 	my ($key, $columns) = ($self->_key(1), pick('a', 'b', $ALL));
 	return { sql => "SELECT k, $columns FROM $self->{table} WHERE k = '$key' FOR " . pick('UPDATE', 'NO KEY UPDATE'),
-		key => $key, reads => 1, missed => \&_absent, steps => sub { +{ key => $_[0], do => 'lock', needs => $_[1] } } };
+		key => $key, reads => 1, missed => \&_absent,
+		steps => sub { +{ key => $_[0], do => 'lock', needs => $_[1] } } };
 }
 
 # Returns the UPDATE that writes back what the client has computed from a row that it has locked.
@@ -192,7 +200,8 @@ sub write_back
 	my $column = pick(grep { exists $row->{$_} } qw(a b));
 	my $value = $self->value($column) . '<' . ($row->{$column} // '') =~ s/<.*//r;
 	return { sql => "UPDATE $self->{table} SET $column = '$value' WHERE k = '$key'", key => $key, form => 'for_update',
-		values => $self->take_values, missed => \&_absent, steps => sub { +{ key => $key, do => 'update', set => { $column => $value } } } };
+		values => $self->take_values, missed => \&_absent,
+		steps => sub { +{ key => $key, do => 'update', set => { $column => $value } } } };
 }
 
 # ---- UPDATE: an assignment is its text, followed by the fields of its step ----
@@ -242,7 +251,8 @@ sub _by_predicate
 {
 	my ($sql, $returned, %step) = @_;
 	my $field = $step{do} eq 'delete' ? 'needs' : 'shows';
-	return { sql => $sql . _returning(@$returned), steps => sub { +{ %step, key => $_[0], $field => { %{ $step{$field} // {} }, %{ $_[1] // {} } } } },
+	return { sql => $sql . _returning(@$returned),
+		steps => sub { +{ %step, key => $_[0], $field => { %{ $step{$field} // {} }, %{ $_[1] // {} } } } },
 		$step{group} ? (missed => sub { +{ key => $_[0], outside => $step{group} } }) : () };
 }
 
@@ -250,7 +260,8 @@ sub _update_key
 {
 	my ($self, $assignment, %step) = @_;
 	my $key = $self->_key(1);
-	return _by_key("UPDATE $self->{table} t SET $assignment WHERE k = '$key'", $key, [ _returned(%step) ], %step, do => 'update');
+	return _by_key("UPDATE $self->{table} t SET $assignment WHERE k = '$key'", $key, [ _returned(%step) ],
+		%step, do => 'update');
 }
 
 sub _update_predicate
@@ -258,7 +269,8 @@ sub _update_predicate
 	my ($self) = @_;
 	my ($assignment, %step) = pick(\&_given, \&_computed, \&_counter)->($self);
 	my ($group, $where) = $self->_group;
-	return _by_predicate("UPDATE $self->{table} t SET $assignment WHERE $where", [ _returned(%step) ], %step, do => 'update', group => $group);
+	return _by_predicate("UPDATE $self->{table} t SET $assignment WHERE $where", [ _returned(%step) ],
+		%step, do => 'update', group => $group);
 }
 
 sub _update_if
@@ -277,7 +289,8 @@ sub _update_held
 	my ($self) = @_;
 	my ($assignment, %step) = pick(\&_computed, \&_counter)->($self);
 	my ($range, undef, $where) = ($self->_range, $self->_group);
-	return _by_predicate("UPDATE $self->{table} t SET $assignment WHERE $range AND k IN (SELECT k FROM $self->{table} t WHERE $where)",
+	return _by_predicate("UPDATE $self->{table} t SET $assignment WHERE $range AND k IN"
+		. " (SELECT k FROM $self->{table} t WHERE $where)",
 		[ _returned(%step) ], %step, do => 'update');
 }
 
@@ -286,7 +299,8 @@ sub _update_locked
 	my ($self, $format) = @_;
 	my ($assignment, %step) = pick(\&_computed, \&_counter)->($self);
 	my ($group, $where) = $self->_group;
-	my $sql = sprintf $format, $self->{table}, $assignment, "SELECT k FROM $self->{table} t WHERE $where ORDER BY k FOR UPDATE", $self->_range;
+	my $sql = sprintf $format, $self->{table}, $assignment,
+		"SELECT k FROM $self->{table} t WHERE $where ORDER BY k FOR UPDATE", $self->_range;
 	return { %{ _by_predicate($sql, [ _returned(%step) ], %step, do => 'update', group => $group) }, locks_more => 1 };
 }
 
@@ -302,7 +316,10 @@ sub _move
 	my @found = $by_predicate ? { key => $key, do => 'lock', needs => { id => $id } } : ();
 	return { sql => "UPDATE $self->{table} t SET k = '$target' WHERE $where", key => $key, target => $target,
 		$by_predicate ? () : (missed => \&_absent),
-		steps => sub { (@found, { key => $key, do => 'delete', needs => $_[1], moved => 1 }, { key => $target, do => 'insert', row => $_[1], moved => 1 }) } };
+		steps => sub {
+			 (@found, { key => $key, do => 'delete', needs => $_[1], moved => 1 },
+				{ key => $target, do => 'insert', row => $_[1], moved => 1 });
+		} };
 }
 
 # ---- DELETE ----
@@ -343,8 +360,10 @@ sub _insert_rows
 	my @keys = ($first, $self->_key(0, $first));
 	my %rows = map { $_ => $self->row } @keys;
 	my $values = join ', ', map { '(' . _literals($_, $rows{$_}) . ')' } @keys;
-	return { sql => "INSERT INTO $self->{table} SELECT * FROM (VALUES $values) v$where" . pick('', ' ON CONFLICT DO NOTHING') . ' RETURNING k',
-		keys => \@keys, missed => sub { +{ key => $_[0], exists => 1 } }, steps => sub { +{ key => $_[0], do => 'insert', row => $rows{ $_[0] } } } };
+	return { sql => "INSERT INTO $self->{table} SELECT * FROM (VALUES $values) v$where"
+		. pick('', ' ON CONFLICT DO NOTHING') . ' RETURNING k',
+		keys => \@keys, missed => sub { +{ key => $_[0], exists => 1 } },
+		steps => sub { +{ key => $_[0], do => 'insert', row => $rows{ $_[0] } } } };
 }
 
 sub _copy
@@ -359,14 +378,16 @@ sub _copy
 sub _upsert
 {
 	my ($sql, $key, $returned, %step) = @_;
-	return { %{ _by_key($sql, $key, $returned, %step, do => 'upsert') }, missed => sub { die "no row was changed by $sql\n" } };
+	return { %{ _by_key($sql, $key, $returned, %step, do => 'upsert') },
+		missed => sub { die "no row was changed by $sql\n" } };
 }
 
 sub _insert_in_upsert_mode
 {
 	my ($self) = @_;
 	my ($key, $row) = (pick(@{ $self->{keys} }), $self->row);
-	return _upsert("INSERT INTO $self->{table}_upsert VALUES (" . _literals($key, $row) . ')', $key, [], row => $row, set => $row);
+	return _upsert("INSERT INTO $self->{table}_upsert VALUES (" . _literals($key, $row) . ')', $key,
+		[], row => $row, set => $row);
 }
 
 sub _upsert_overwrite
@@ -374,7 +395,8 @@ sub _upsert_overwrite
 	my ($self, $is_blind) = @_;
 	my ($key, $row) = (pick(@{ $self->{keys} }), $self->row);
 	my @columns = $is_blind ? @COLUMNS : @{ pick(\@COLUMNS, \@COLUMNS, [qw(a c)]) };
-	return _upsert($self->_insert_into($key, $row) . ' ON CONFLICT (k) DO UPDATE SET ' . join(', ', map { "$_ = EXCLUDED.$_" } @columns),
+	return _upsert($self->_insert_into($key, $row) . ' ON CONFLICT (k) DO UPDATE SET '
+		. join(', ', map { "$_ = EXCLUDED.$_" } @columns),
 		$key, [], row => $row, set => { %$row{@columns} });
 }
 
@@ -391,16 +413,19 @@ sub _upsert_computed
 	my ($self) = @_;
 	my ($key, $row) = (pick(@{ $self->{keys} }), $self->row);
 	my ($assignment, %step) = _combined('EXCLUDED', $row);
-	return _upsert($self->_insert_into($key, $row) . " ON CONFLICT (k) DO UPDATE SET $assignment", $key, [ _returned(%step) ], %step, row => $row);
+	return _upsert($self->_insert_into($key, $row) . " ON CONFLICT (k) DO UPDATE SET $assignment", $key,
+		[ _returned(%step) ], %step, row => $row);
 }
 
 sub _merge
 {
 	my ($self, $is_blind) = @_;
 	my ($key, $row) = (pick(@{ $self->{keys} }), $self->row);
-	my ($assignment, %step) = $is_blind || rand() < 0.3 ? (join(', ', map { "$_ = s.$_" } @COLUMNS), set => $row) : _combined('s', $row);
-	return _upsert("MERGE INTO $self->{table}_parent t USING (VALUES (" . _literals($key, $row) . ")) s (k, $ALL) ON t.k = s.k"
-		. " WHEN MATCHED THEN UPDATE SET $assignment WHEN NOT MATCHED THEN INSERT VALUES (" . join(', ', map { "s.$_" } 'k', @COLUMNS) . ')',
+	my ($assignment, %step) = $is_blind || rand() < 0.3 ? (join(', ', map { "$_ = s.$_" } @COLUMNS), set => $row)
+		: _combined('s', $row);
+	return _upsert("MERGE INTO $self->{table}_parent t USING (VALUES (" . _literals($key, $row)
+		. ")) s (k, $ALL) ON t.k = s.k WHEN MATCHED THEN UPDATE SET $assignment WHEN NOT MATCHED THEN INSERT VALUES ("
+		. join(', ', map { "s.$_" } 'k', @COLUMNS) . ')',
 		$key, [], %step, row => $row);
 }
 

@@ -14,15 +14,17 @@ our @EXPORT_OK = qw(family row_key changes bulk_load @ENCODINGS @COMPRESSIONS @Q
 
 # HBase 2.0 fails to read its own files of ROW_INDEX_V1 after a split.
 our @ENCODINGS = (qw(NONE PREFIX DIFF FAST_DIFF), HTableTest::release_is_before('2.1') ? 'NONE' : 'ROW_INDEX_V1');
-# The jars of HBase 3's alpha, and those before 2.5, write the others only with Hadoop's native library.  So does the cluster.
-our @COMPRESSIONS = $ENV{HTABLE_WEBHDFS} || HTableTest::release_is_alpha() || HTableTest::release_is_before('2.5') ? qw(NONE GZ NONE GZ NONE) : qw(NONE GZ SNAPPY LZ4 ZSTD);
+# The jars of HBase 3's alpha, and those before 2.5, write the others only with Hadoop's native library.
+# So does the cluster.
+our @COMPRESSIONS = $ENV{HTABLE_WEBHDFS} || HTableTest::release_is_alpha() || HTableTest::release_is_before('2.5')
+	? qw(NONE GZ NONE GZ NONE) : qw(NONE GZ SNAPPY LZ4 ZSTD);
 our @QUALIFIERS = qw(p q qq);
 
 # The first half has expired where a family has a TTL, the second is in the year 2200.
 our @TIMES = (1, 2, 300, 70_000, map { 7_258_118_400_000 + $_ } 0, 1, 256, 100_000);
 
-my @KEEPING = ('VERSIONS=3', 'VERSIONS=1', 'VERSIONS=4,KEEP_DELETED_CELLS=TRUE', 'VERSIONS=9,TTL=1000', 'VERSIONS=3,TTL=1000,MIN_VERSIONS=1',
-	'VERSIONS=9');
+my @KEEPING = ('VERSIONS=3', 'VERSIONS=1', 'VERSIONS=4,KEEP_DELETED_CELLS=TRUE', 'VERSIONS=9,TTL=1000',
+	'VERSIONS=3,TTL=1000,MIN_VERSIONS=1', 'VERSIONS=9');
 
 sub _pick { return $_[ rand @_ ] }
 
@@ -31,8 +33,9 @@ sub _pick { return $_[ rand @_ ] }
 sub family
 {
 	my ($n, $lacks_mob) = @_;
-	return join ',', sprintf('f%02d', $n), "DATA_BLOCK_ENCODING=$ENCODINGS[$n % 5]", 'COMPRESSION=' . $COMPRESSIONS[ ($n + $n / 5) % 5 ],
-		$KEEPING[ $n % @KEEPING ], 'BLOCKSIZE=1024', $n % 2 ? () : qw(hfile.index.block.max.size=80 hfile.index.block.min.entries=2),
+	return join ',', sprintf('f%02d', $n), "DATA_BLOCK_ENCODING=$ENCODINGS[$n % 5]",
+		'COMPRESSION=' . $COMPRESSIONS[ ($n + $n / 5) % 5 ], $KEEPING[ $n % @KEEPING ], 'BLOCKSIZE=1024',
+		$n % 2 ? () : qw(hfile.index.block.max.size=80 hfile.index.block.min.entries=2),
 		$n % 7 == 5 && !$lacks_mob ? qw(IS_MOB=true MOB_THRESHOLD=5) : (), $n % 7 == 6 ? 'BLOOMFILTER=ROWCOL' : ();
 }
 

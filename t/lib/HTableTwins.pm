@@ -23,15 +23,17 @@ sub make_twins
 	my ($t, $role, $key_of_here) = @_;
 	my $admin = $t->connect;
 	$admin->do('SET client_min_messages = error');
-	$admin->do($_) for "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')", 'CREATE SCHEMA near', 'CREATE SCHEMA far',
-		"DROP ROLE IF EXISTS $role", "CREATE ROLE $role", "CREATE USER MAPPING FOR $role SERVER hbase", "GRANT USAGE ON SCHEMA near, far TO $role";
+	$admin->do($_) for "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
+		'CREATE SCHEMA near', 'CREATE SCHEMA far', "DROP ROLE IF EXISTS $role", "CREATE ROLE $role",
+		"CREATE USER MAPPING FOR $role SERVER hbase", "GRANT USAGE ON SCHEMA near, far TO $role";
 	my $columns = 'id int NOT NULL, n int, s text';
 	for my $name (@foreign)
 	{
 		my $table = $t->table($name);
 		$t->htool("create\t$table\tcf");
 		$admin->do("CREATE TABLE near.$name ($columns, PRIMARY KEY (id))");
-		$admin->do("CREATE FOREIGN TABLE far.$name ($columns) SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')");
+		$admin->do("CREATE FOREIGN TABLE far.$name ($columns)"
+			. " SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')");
 		$admin->do("ALTER FOREIGN TABLE far.$name ALTER id OPTIONS (column ':key', encoding 'binary')");
 	}
 	$admin->disconnect;
@@ -42,7 +44,8 @@ sub make_twins
 		$db->do($_) for 'SET client_min_messages = error', "SET search_path = $schema, public",
 			"CREATE TABLE here (id int $key_of_here, n int, s text)",
 			'CREATE TABLE p (id int NOT NULL, n int, s text) PARTITION BY RANGE (id)',
-			'ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (100)', 'ALTER TABLE p ATTACH PARTITION p2 FOR VALUES FROM (100) TO (200)',
+			'ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (100)',
+			'ALTER TABLE p ATTACH PARTITION p2 FOR VALUES FROM (100) TO (200)',
 			'CREATE TABLE p3 PARTITION OF p FOR VALUES FROM (200) TO (300)';
 	}
 	return %db;
@@ -68,7 +71,8 @@ sub outcome
 	my $result = eval {
 		my $statement = $db->prepare($sql);
 		my $count = $statement->execute;
-		$statement->{NUM_OF_FIELDS} ? join '; ', sort map { join ',', map { $_ // 'NULL' } @$_ } @{ $statement->fetchall_arrayref } : $count + 0;
+		$statement->{NUM_OF_FIELDS} ? join '; ',
+			sort map { join ',', map { $_ // 'NULL' } @$_ } @{ $statement->fetchall_arrayref } : $count + 0;
 	};
 	return $result // 'SQLSTATE ' . $db->state;
 }

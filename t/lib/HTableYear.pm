@@ -22,7 +22,8 @@ sub put
 	for my $hour (0 .. HOURS - 1)
 	{
 		my @time = gmtime NEW_YEAR + 3600 * $hour;
-		$lake->put(strftime("$layout/$layouts{$layout}{form}/part", @time), strftime('%F', @time) eq '2026-07-15' ? qq({"id": 1}\n) : '');
+		$lake->put(strftime("$layout/$layouts{$layout}{form}/part", @time),
+			strftime('%F', @time) eq '2026-07-15' ? qq({"id": 1}\n) : '');
 	}
 	return;
 }
@@ -35,14 +36,16 @@ sub check
 	my $check = sub {
 		my ($condition, $expected, $most) = @_;
 		my $before = $listings->();
-		is($lake->outcome("SELECT count(*), count(DISTINCT hour) FROM arrived WHERE $condition"), $expected, "$kind, $layout: $condition gives its rows");
+		is($lake->outcome("SELECT count(*), count(DISTINCT hour) FROM arrived WHERE $condition"), $expected,
+			"$kind, $layout: $condition gives its rows");
 		my $requests = $listings->() - $before;
 		ok($requests > 0 && $requests <= $most, "... with $requests listing requests, of at most $most");
 	};
 	$lake->declare("id int, $about->{columns}, hour int", "path '$layout', format 'jsonl'", $server);
 	$check->($about->{day}, '24|24', 40);
 	return if $kind ne 's3';
-	$lake->declare("$about->{columns}, hour int" =~ s/(\w+) \w+/$& OPTIONS (column '$1=')/gr, "path '$layout', format 'list'", $server);
+	$lake->declare("$about->{columns}, hour int" =~ s/(\w+) \w+/$& OPTIONS (column '$1=')/gr,
+		"path '$layout', format 'list'", $server);
 	$check->($_, HOURS . '|24', ceil(HOURS / 1000) + 5) for 'true', $about->{all};
 	$check->('hour = 3', '365|1', 40);
 	return;

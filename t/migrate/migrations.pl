@@ -39,9 +39,10 @@ my @integers = (0, 7, -5, 120, 30_000);
 my @strings = ('x', 'abc', '12', 'four', 'much longer');
 my @times = ('2024-02-29 00:00:00', '1999-12-31 23:59:59');
 my %values = (
-	smallint => \@integers, integer => [ @integers, 70_000 ], bigint => [ @integers, 5_000_000_000 ], small => [ 0, 7, -5 ],
-	'numeric(8,2)' => [ 7, 1.25, -0.5 ], 'numeric(12,1)' => [ 7, 1.5, 70_000 ], real => [ 7, 1.5 ], 'double precision' => [ 7, 1.5, 0.1 ],
-	text => \@strings, 'character varying(3)' => [ 'x', 'abc' ], 'character varying(12)' => \@strings, 'character(4)' => [ 'x', 'four' ],
+	smallint => \@integers, integer => [ @integers, 70_000 ], bigint => [ @integers, 5_000_000_000 ],
+	small => [ 0, 7, -5 ], 'numeric(8,2)' => [ 7, 1.25, -0.5 ], 'numeric(12,1)' => [ 7, 1.5, 70_000 ],
+	real => [ 7, 1.5 ], 'double precision' => [ 7, 1.5, 0.1 ], text => \@strings,
+	'character varying(3)' => [ 'x', 'abc' ], 'character varying(12)' => \@strings, 'character(4)' => [ 'x', 'four' ],
 	boolean => [qw(true false)], date => ['2024-02-29'], uuid => ['a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'],
 	'timestamp(0) without time zone' => \@times, 'timestamp(3) with time zone' => [ @times, '2001-01-01 01:01:01.5' ]);
 my @types = sort keys %values;
@@ -55,21 +56,26 @@ sub begin_series
 	my ($number) = @_;
 	my $layout = draw('layout', qw(alone partition child));
 	my $encoding = draw('encoding', qw(text binary ordered phoenix));
-	my $server = "SERVER hbase OPTIONS (table_name '$hbase_table', key_prefix '$number#', family 'cf', encoding '$encoding', row_marker 'cf:_')";
+	my $server = "SERVER hbase OPTIONS (table_name '$hbase_table', key_prefix '$number#', family 'cf',"
+		. " encoding '$encoding', row_marker 'cf:_')";
 	$empty_default = $layout eq 'child' && $encoding eq 'phoenix' ? 'x' : '';
 	my $columns = 'id int NOT NULL, a text, b int, c bigint';
 	my $leaf = $layout eq 'alone' ? 't' : 'leaf';
 	my %create = (
 		near => "CREATE TABLE $leaf (c bigint, b int, id int NOT NULL UNIQUE, a text)",
-		far => "CREATE FOREIGN TABLE $leaf (c bigint OPTIONS (column 'other:c'), b int, id int OPTIONS (column ':key') NOT NULL, a text) $server");
+		far => "CREATE FOREIGN TABLE $leaf (c bigint OPTIONS (column 'other:c'), b int,"
+			. " id int OPTIONS (column ':key') NOT NULL, a text) $server");
 	my %above = (
 		alone => [],
 		child => [ "CREATE TABLE t ($columns)", 'ALTER TABLE leaf INHERIT t' ],
-		partition => [ "CREATE TABLE t ($columns) PARTITION BY RANGE (id)", 'CREATE TABLE high PARTITION OF t (UNIQUE (id)) DEFAULT',
-			'CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (6) PARTITION BY RANGE (id)', 'ALTER TABLE low ATTACH PARTITION leaf DEFAULT' ]);
+		partition => [ "CREATE TABLE t ($columns) PARTITION BY RANGE (id)",
+			'CREATE TABLE high PARTITION OF t (UNIQUE (id)) DEFAULT',
+			'CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (6) PARTITION BY RANGE (id)',
+			'ALTER TABLE low ATTACH PARTITION leaf DEFAULT' ]);
 	for my $side (qw(near far))
 	{
-		$db{$side}->do($_) for "DROP SCHEMA IF EXISTS $side CASCADE", "CREATE SCHEMA $side", $create{$side}, @{ $above{$layout} };
+		$db{$side}->do($_) for "DROP SCHEMA IF EXISTS $side CASCADE", "CREATE SCHEMA $side", $create{$side},
+			@{ $above{$layout} };
 	}
 	@log = ($create{far}, @{ $above{$layout} });
 	return ($leaf, $layout eq 'child' ? 'leaf' : 't');
@@ -92,7 +98,8 @@ sub new_column
 	my ($name) = @_;
 	my $type = pick(@types);
 	my $default = 'DEFAULT ' . value($type);
-	return pick("ADD $name $type", "ADD $name $type", "ADD $name $type NOT NULL $default", "ADD $name $type NOT NULL $default",
+	return pick("ADD $name $type", "ADD $name $type", "ADD $name $type NOT NULL $default",
+		"ADD $name $type NOT NULL $default",
 		"ADD $name $type $default", "ADD $name $type NOT NULL", "ADD $name text NOT NULL DEFAULT '$empty_default'",
 		"ADD $name $type NOT NULL $default, ALTER $name SET DEFAULT " . value($type),
 		"ADD $name $type NOT NULL $default CHECK ($name <> " . value($type) . ')',
@@ -117,7 +124,8 @@ sub subcommand
 		not_null => "ALTER $name SET NOT NULL",
 		nullable => "ALTER $name DROP NOT NULL",
 		default => "ALTER $name " . pick('DROP DEFAULT', 'SET DEFAULT ' . value($type)),
-		check => "ADD CONSTRAINT $constraint CHECK ($name " . pick('IS NOT NULL', '<> ' . value($type), '>= ' . value($type)) . ')' . pick('', '', ' NOT VALID'),
+		check => "ADD CONSTRAINT $constraint CHECK ($name "
+			. pick('IS NOT NULL', '<> ' . value($type), '>= ' . value($type)) . ')' . pick('', '', ' NOT VALID'),
 		constraint => pick('VALIDATE CONSTRAINT', 'DROP CONSTRAINT IF EXISTS') . " $constraint");
 	return $forms{ pick(sort(keys %forms), qw(add add type type not_null)) };
 }
@@ -140,7 +148,8 @@ sub write_statement
 		my ($name, $type) = @{ pick(@columns) };
 		return "UPDATE t SET $name = " . value_or_null($type) . pick('', " WHERE id = $id", " WHERE $name IS NULL");
 	}
-	return "INSERT INTO $target (" . join(', ', 'id', map { $_->[0] } @columns) . ') VALUES (' . join(', ', $id, map { value_or_null($_->[1]) } @columns) . ')';
+	return "INSERT INTO $target (" . join(', ', 'id', map { $_->[0] } @columns) . ') VALUES ('
+		. join(', ', $id, map { value_or_null($_->[1]) } @columns) . ')';
 }
 
 # ---- running ----
@@ -188,7 +197,8 @@ sub migrate
 		push @log, "$sql -> refused, $far";
 		$count{"refused $1"}++;
 		differs("no hint: $message") if $message !~ /HINT:/;
-		differs("refused without rows: $message") if $far !~ /HV004/ && (attempt('near', "SELECT count(*) FROM $leaf"))[0] == 0;
+		differs("refused without rows: $message")
+			if $far !~ /HV004/ && (attempt('near', "SELECT count(*) FROM $leaf"))[0] == 0;
 		if (my ($column) = $message =~ /First write the cell into all rows: UPDATE \w+ SET (\w+)/)
 		{
 			my $written = (attempt('far', "UPDATE t SET $column = $column"))[0] !~ /^SQLSTATE/;
@@ -209,8 +219,9 @@ sub migrate
 sub compare
 {
 	my ($name, $type) = @{ pick(columns(), [ 'id', 'smallint' ]) };
-	both($_) for 'SELECT * FROM t', pick('SELECT count(*) FROM t', "SELECT id, $name FROM t", "SELECT id FROM t WHERE $name IS NULL",
-		"SELECT id FROM t WHERE $name = " . value($type), 'SELECT * FROM t WHERE id = ' . rnd(8));
+	both($_) for 'SELECT * FROM t',
+		pick('SELECT count(*) FROM t', "SELECT id, $name FROM t", "SELECT id FROM t WHERE $name IS NULL",
+			"SELECT id FROM t WHERE $name = " . value($type), 'SELECT * FROM t WHERE id = ' . rnd(8));
 	return;
 }
 

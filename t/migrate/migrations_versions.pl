@@ -35,7 +35,8 @@ for my $case (
 	[ 18, '23502', 'ADD CONSTRAINT k NOT NULL n NOT VALID', 'ALTER n SET NOT NULL' ],
 	[ 18, '55000', 'ADD m int CONSTRAINT k NOT NULL DEFAULT 1', 'DROP CONSTRAINT k' ],
 	[ 18, '', 'ADD CHECK (n < 0) NOT ENFORCED' ],
-	[ 18, '', 'ADD v int GENERATED ALWAYS AS (id * 2) VIRTUAL NOT NULL CHECK (v > 1)', 'ALTER v TYPE bigint', 'DROP v' ],
+	[ 18, '', 'ADD v int GENERATED ALWAYS AS (id * 2) VIRTUAL NOT NULL CHECK (v > 1)',
+		'ALTER v TYPE bigint', 'DROP v' ],
 	[ 18, '23502', 'ADD v int GENERATED ALWAYS AS (n * 2) VIRTUAL NOT NULL' ],
 	[ 18, '23514', 'ADD v int GENERATED ALWAYS AS (n * 2) VIRTUAL', 'ADD CHECK (v < 10)' ],
 	[ 18, '23502', 'ADD v int GENERATED ALWAYS AS (id * 2) VIRTUAL NOT NULL', 'ALTER v SET EXPRESSION AS (n)' ])
@@ -50,8 +51,10 @@ for my $case (
 
 if ($db->{pg_server_version} >= 180_000)
 {
-	$db->do('CREATE TABLE parent (id int NOT NULL, n int, CONSTRAINT k NOT NULL n NO INHERIT); ALTER TABLE t INHERIT parent');
-	is(outcome($db, 'ALTER TABLE ONLY parent ALTER CONSTRAINT k INHERIT'), 'SQLSTATE 23502', 'a constraint that children inherit in spite of ONLY is verified');
+	$db->do('CREATE TABLE parent (id int NOT NULL, n int, CONSTRAINT k NOT NULL n NO INHERIT);'
+		. ' ALTER TABLE t INHERIT parent');
+	is(outcome($db, 'ALTER TABLE ONLY parent ALTER CONSTRAINT k INHERIT'), 'SQLSTATE 23502',
+		'a constraint that children inherit in spite of ONLY is verified');
 }
 
 $db->disconnect;

@@ -30,54 +30,71 @@ sub server { my ($options) = @_; return "CREATE SERVER s FOREIGN DATA WRAPPER ht
 sub table
 {
 	my ($columns, $name) = @_;
-	return "CREATE FOREIGN TABLE public.t ($columns) SERVER hbase OPTIONS (family 'cf', table_name '" . ($name // $table) . "')";
+	return "CREATE FOREIGN TABLE public.t ($columns) SERVER hbase OPTIONS (family 'cf', table_name '"
+		. ($name // $table) . "')";
 }
 
 # ---- servers ----
 
 my $quorum = $ENV{HTABLE_QUORUM};
-like(said(server(qq{"$_" '1'})), qr/HINT: .*option "quorum"/, "the option $_") for qw(host port hbase.zookeeper.quorum hbase.zookeeper.property.clientPort);
+like(said(server(qq{"$_" '1'})), qr/HINT: .*option "quorum"/, "the option $_")
+	for qw(host port hbase.zookeeper.quorum hbase.zookeeper.property.clientPort);
 like(said(server(q{"zookeeper.znode.parent" '/h'})), qr/HINT: .*"znode_parent"/, 'the znode');
-is(said("ALTER SERVER hbase OPTIONS (SET quorum '$quorum, $quorum ')", table($key), 'TABLE t'), '', 'a quorum may have spaces');
+is(said("ALTER SERVER hbase OPTIONS (SET quorum '$quorum, $quorum ')", table($key), 'TABLE t'), '',
+	'a quorum may have spaces');
 like(said(server("quorum '$quorum'")), qr/ROLLBACK will not undo.*write_mode 'transaction'/s, 'the default write mode');
-unlike(said(server("quorum '$quorum', $_")), qr/ROLLBACK|ERROR/, "... not with $_") for "write_mode 'through'", "updatable 'off'";
+unlike(said(server("quorum '$quorum', $_")), qr/ROLLBACK|ERROR/, "... not with $_")
+	for "write_mode 'through'", "updatable 'off'";
 is(scalar(() = said(server("quorum '$quorum'")) =~ /session_preload_libraries/),
-	$t->{guard}->selectrow_array("SELECT (count(*) = 0)::int FROM pg_settings WHERE name ~ 'preload_libraries' AND setting ~ 'htable_fdw'"), 'preloading, if it is missing');
-like(said(server("quorum '$quorum'"), "SELECT htable_list_tables('s')"), qr/HINT: .*CREATE USER MAPPING/, 'a missing user mapping');
+	$t->{guard}->selectrow_array("SELECT (count(*) = 0)::int FROM pg_settings"
+		. " WHERE name ~ 'preload_libraries' AND setting ~ 'htable_fdw'"), 'preloading, if it is missing');
+like(said(server("quorum '$quorum'"), "SELECT htable_list_tables('s')"), qr/HINT: .*CREATE USER MAPPING/,
+	'a missing user mapping');
 
 my $closed = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Proto => 'tcp');
-like(said(server("bootstrap 'master:" . $closed->sockport . "', hosts 'master=127.0.0.1', connect_timeout '1s'"), 'CREATE USER MAPPING FOR PUBLIC SERVER s',
+like(said(server("bootstrap 'master:" . $closed->sockport . "', hosts 'master=127.0.0.1', connect_timeout '1s'"),
+		'CREATE USER MAPPING FOR PUBLIC SERVER s',
 		"SELECT htable_list_tables('s')"), qr/at address 127\.0\.0\.1/, 'a refused connection shows the address');
 
 # ---- names ----
 
-like(said(table($key, $_), 'TABLE t'), qr/HINT: +htable_list_tables/, "the missing table $_") for "${table}_no", "no:$table";
-like(said('IMPORT FOREIGN SCHEMA tap_none FROM SERVER hbase INTO public'), qr/HINT: .*"default"/, 'a missing namespace');
+like(said(table($key, $_), 'TABLE t'), qr/HINT: +htable_list_tables/, "the missing table $_")
+	for "${table}_no", "no:$table";
+like(said('IMPORT FOREIGN SCHEMA tap_none FROM SERVER hbase INTO public'), qr/HINT: .*"default"/,
+	'a missing namespace');
 like(said(table("$key, v text OPTIONS (column 'no:v')"), 'TABLE t'), qr/HINT: +htable_describe/, 'a missing family');
 like(said(table("$key, n int"), 'TABLE t'), qr/\Qbytea '\E\\x000161'/, 'a binary key is shown as a literal');
 
-for my $case ([ 'cf:n#b', "'cf:n', encoding 'hive_binary'" ], [ 'cf:n#string', "'cf:n', encoding 'hive'" ], [ 'cf:p.*', "'cf:p*'" ],
-	[ 'cf:#s:b', "'cf:', map_encoding 'hex'" ], [ ':key#b', "':key', encoding 'hive_binary'" ])
+for my $case ([ 'cf:n#b', "'cf:n', encoding 'hive_binary'" ], [ 'cf:n#string', "'cf:n', encoding 'hive'" ],
+	[ 'cf:p.*', "'cf:p*'" ], [ 'cf:#s:b', "'cf:', map_encoding 'hex'" ], [ ':key#b', "':key', encoding 'hive_binary'" ])
 {
-	like(said(table("$key, n int OPTIONS (column '$case->[0]')")), qr/\QOPTIONS (column $case->[1])/, "Hive's $case->[0]");
+	like(said(table("$key, n int OPTIONS (column '$case->[0]')")), qr/\QOPTIONS (column $case->[1])/,
+		"Hive's $case->[0]");
 }
-like(said(table($key), 'ALTER TABLE t ADD "n#b" int'), qr/column 'n', encoding/, '... also as the name of a new column');
+like(said(table($key), 'ALTER TABLE t ADD "n#b" int'), qr/column 'n', encoding/,
+	'... also as the name of a new column');
 is(said(table(qq{$key, "n#1" int, "#b" int})), '', 'other qualifiers may have a #');
 
 # ---- keys ----
 
 my $decimal = table(q{k int OPTIONS (column ':key'), v text});
 like(said($decimal), qr/^NOTICE: .*cannot be looked up.*format 'canonical'/s, 'a key with several spellings');
-like(said(table($key), 'ALTER FOREIGN TABLE t ALTER k TYPE uuid'), qr/cannot be looked up/, '... also after a change of its type');
-is(said($decimal, "ALTER TABLE t $_"), '', "... but not after $_") for 'ADD w text', 'DROP v', "OPTIONS (ADD full_scan 'warn')";
-is(said($_, $decimal), '', "... nor after $_") for 'SET htable_fdw.ddl_notices = off', q{SET check_function_bodies = off; SELECT set_config('search_path', '', true)};
-is(said(table(qq{k int OPTIONS (column ':key', $_)})), '', "... nor with $_") for "format 'canonical'", "encoding 'binary'";
+like(said(table($key), 'ALTER FOREIGN TABLE t ALTER k TYPE uuid'), qr/cannot be looked up/,
+	'... also after a change of its type');
+is(said($decimal, "ALTER TABLE t $_"), '', "... but not after $_")
+	for 'ADD w text', 'DROP v', "OPTIONS (ADD full_scan 'warn')";
+is(said($_, $decimal), '', "... nor after $_") for 'SET htable_fdw.ddl_notices = off',
+	q{SET check_function_bodies = off; SELECT set_config('search_path', '', true)};
+is(said(table(qq{k int OPTIONS (column ':key', $_)})), '', "... nor with $_")
+	for "format 'canonical'", "encoding 'binary'";
 like(said(table('k text')), qr/column ':key'/, 'a table without a key');
 is(said(table(q{k text OPTIONS (column ':key') COLLATE "C.utf8"})), '', 'a collation with byte order gets no notice');
 SKIP:
 {
-	skip 'PostgreSQL has no ICU', 1 unless $t->{guard}->selectrow_array("SELECT count(*) FROM pg_collation WHERE collname = 'en-x-icu'");
-	like(said(table(q{k text OPTIONS (column ':key') COLLATE "en-x-icu"})), qr/^NOTICE: .*COLLATE "C"/s, 'a collation that prevents ranges');
+	skip 'PostgreSQL has no ICU', 1
+		unless $t->{guard}->selectrow_array("SELECT count(*) FROM pg_collation WHERE collname = 'en-x-icu'");
+	like(said(table(q{k text OPTIONS (column ':key') COLLATE "en-x-icu"})), qr/^NOTICE: .*COLLATE "C"/s,
+		'a collation that prevents ranges');
 }
 
 $t->finish;

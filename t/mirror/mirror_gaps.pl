@@ -17,8 +17,8 @@ $t->htool("create\t$table\ta\tg\tp");
 $t->make_server($pg->db, 'hbase');
 
 # The primary key has another order than the row key, and sorts numbers where HBase sorts text.
-$pg->run("CREATE FOREIGN TABLE f (part text OPTIONS (column ':key', terminator ':'), n int OPTIONS (column ':key'), v text) SERVER hbase"
-	. " OPTIONS (table_name '$table', family 'a')",
+$pg->run("CREATE FOREIGN TABLE f (part text OPTIONS (column ':key', terminator ':'), n int OPTIONS (column ':key'),"
+	. " v text) SERVER hbase OPTIONS (table_name '$table', family 'a')",
 	"INSERT INTO f SELECT part, n, 'first' FROM unnest('{a,h,x}'::text[]) AS part, generate_series(1, 400) AS n",
 	'CREATE TABLE l (part text, n int, v text, PRIMARY KEY (n, part))', "SELECT htable_mirror('f', 'l')");
 my $compared = $pg->mirror('l', 'last_comparison');
@@ -74,12 +74,16 @@ my $other = $pg->session;
 $pg->set(mirror_queue_limit => 100);
 $other->do('BEGIN; LOCK l IN SHARE MODE');
 $pg->run("UPDATE f SET v = 'second'", "DELETE FROM f WHERE part = 'x'");
-ok(eventually(sub { $pg->logged =~ /has exceeded "htable_fdw.mirror_queue_limit"/ }), 'a queue that exceeds its limit is told of');
-ok(eventually(sub { $pg->value('SELECT sum(rows) <= 100 AND NOT EXISTS (TABLE htable_mirror_outbox) FROM htable_mirror_queue') }),
+ok(eventually(sub { $pg->logged =~ /has exceeded "htable_fdw.mirror_queue_limit"/ }),
+	'a queue that exceeds its limit is told of');
+ok(eventually(sub {
+	$pg->value('SELECT sum(rows) <= 100 AND NOT EXISTS (TABLE htable_mirror_outbox) FROM htable_mirror_queue');
+}),
 	'... and is cut, although its mirror is locked');
 $other->do('COMMIT');
 ok($pg->arrives('f', 'l'), '... and a comparison brings what was cut off');
-ok(eventually(sub { $pg->value('SELECT count(*) FROM htable_mirror_queue') == 0 }), 'the queue keeps nothing of comparisons that are done');
+ok(eventually(sub { $pg->value('SELECT count(*) FROM htable_mirror_queue') == 0 }),
+	'the queue keeps nothing of comparisons that are done');
 
 unlike($pg->logged, qr/terminated by signal|leak|was not closed|still active/, 'nothing has crashed or leaked');
 

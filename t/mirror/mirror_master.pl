@@ -17,7 +17,8 @@ my $pg = HTableMirror->new('masters');
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta");
 $t->make_server($pg->db, 'hbase');
-$pg->run("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int) SERVER hbase OPTIONS (table_name '$table', family 'a')",
+$pg->run("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'a')",
 	"SELECT htable_mirror('f', 'l')");
 my $peer = $pg->mirror('l', 'peer');
 
@@ -32,7 +33,8 @@ sub comes_to_name
 	return is($seen, naming($server), $promise);
 }
 
-is(answers(), naming("127.0.0.1,$pg->{port}"), "the master tells the cluster's id, and the sink as its only region server");
+is(answers(), naming("127.0.0.1,$pg->{port}"),
+	"the master tells the cluster's id, and the sink as its only region server");
 
 $pg->stop;
 $t->htool("drop-znode\t/htable_fdw/$peer/master");
@@ -50,7 +52,8 @@ $pg->set(mirror_address => "localhost:$port");
 comes_to_name("localhost,$port", 'the master moves with the sink, and tells its address, not where it listens');
 eventually(sub { $pg->logged =~ /has updated peer/ || $pg->logged =~ /has added peer.*has added peer/s });
 is(scalar(() = $pg->logged =~ /has added peer/g), 1, 'a peer whose tuning was overridden is not added again');
-is(join(' ', $t->htool(map { "peer\tget\t$peer\t$_" } $tuning, 'hbase.security.authentication')), '4 simple', '... and its update keeps all settings');
+is(join(' ', $t->htool(map { "peer\tget\t$peer\t$_" } $tuning, 'hbase.security.authentication')), '4 simple',
+	'... and its update keeps all settings');
 
 $t->finish;
 done_testing();

@@ -20,7 +20,8 @@ $t->htool("create\t$table\ta");
 sub declare
 {
 	$t->make_server($pg->db, 'hbase');
-	return $pg->run("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int) SERVER hbase OPTIONS (table_name '$table', family 'a')");
+	return $pg->run("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int)"
+		. " SERVER hbase OPTIONS (table_name '$table', family 'a')");
 }
 
 # Each time another row, so that no later change hides a lost one.
@@ -29,7 +30,10 @@ sub peers { return join ' ', map { /^(htable_peers_\w+)/ } $t->htool("peer\tlist
 
 sub nothing_is_left
 {
-	return eventually(sub { !$pg->has_peer && !$pg->listens && !$pg->value("SELECT count(*) FROM pg_stat_activity WHERE backend_type LIKE 'htable%'") })
+	return eventually(sub {
+		!$pg->has_peer && !$pg->listens
+			&& !$pg->value("SELECT count(*) FROM pg_stat_activity WHERE backend_type LIKE 'htable%'");
+	})
 		&& peers() eq '';
 }
 
@@ -41,7 +45,8 @@ is($pg->value('SELECT count(*) FROM htable_stat_servers'), 0, '... and HBase was
 # ---- beginnings that fail ----
 
 {
-	my $taken = IO::Socket::INET->new(Listen => 1, ReuseAddr => 1, LocalAddr => '127.0.0.1', LocalPort => $pg->{port}) // die "$!\n";
+	my $taken = IO::Socket::INET->new(Listen => 1, ReuseAddr => 1, LocalAddr => '127.0.0.1', LocalPort => $pg->{port})
+		// die "$!\n";
 	like($pg->refusal($mirror), qr/^55000 .*could not listen at/s, 'no peer is added whose port is taken');
 }
 ok(nothing_is_left(), '... and nothing is left');
@@ -90,8 +95,10 @@ ok($pg->follows('f', 'l'), 'changes of a region arrive after it was split');
 $other->do('BEGIN; LOCK htable_mirror_queue IN SHARE MODE');
 $pg->set(mirror_warn_after => 1);
 change();
-like($pg->awaited('l', 'warning', qr/must keep/), qr/HBase must keep its changes: 55P03/, 'changes that cannot be stored are refused');
-like($pg->awaited('l', 'warning', qr/keeps its logs/), qr/HBase keeps its logs.*remove_peer '$peer'/, 'the view warns of what HBase keeps, with the way out');
+like($pg->awaited('l', 'warning', qr/must keep/), qr/HBase must keep its changes: 55P03/,
+	'changes that cannot be stored are refused');
+like($pg->awaited('l', 'warning', qr/keeps its logs/), qr/HBase keeps its logs.*remove_peer '$peer'/,
+	'the view warns of what HBase keeps, with the way out');
 like($pg->logged, qr/WARNING: .*HBase keeps its logs/, '... and so does the log');
 $other->do('COMMIT');
 $pg->set(mirror_warn_after => undef);
@@ -108,14 +115,16 @@ is($pg->mirror('l', 'last_comparison'), $compared, 'all that took no comparison'
 # ---- what operators do ----
 
 $t->htool("peer\tdisable\t$peer");
-like($pg->awaited('l', 'warning', qr/disabled/), qr/is disabled, and HBase keeps all logs/, 'a disabled peer is a warning');
+like($pg->awaited('l', 'warning', qr/disabled/), qr/is disabled, and HBase keeps all logs/,
+	'a disabled peer is a warning');
 is($pg->mirror('l', 'state'), 'lagging', '... and its mirror does not claim to follow');
 $pg->run('DELETE FROM l', "INSERT INTO l VALUES ('stray')");
 $t->htool("peer\tremove\t$peer");
 ok($pg->follows('f', 'l'), 'after remove_peer all rows are compared');
 is(peers(), $peer, '... and the peer is back');
 $other = $pg->session('postgres');
-is(sqlstate_of($other, sub { $other->do('DROP DATABASE peers WITH (FORCE)') }), '55006', 'a database is not dropped with its peer');
+is(sqlstate_of($other, sub { $other->do('DROP DATABASE peers WITH (FORCE)') }), '55006',
+	'a database is not dropped with its peer');
 
 my $standby = $pg->standby;
 like($standby->refusal("SELECT htable_mirror('f', 'other')"), qr/^25006/, 'a standby begins no mirror');

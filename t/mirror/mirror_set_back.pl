@@ -12,7 +12,8 @@ use Test::More;
 my $t = HTableTest->begin('mirror_set_back', bare => 1);
 my $pg = HTableMirror->new('set_back');
 my $table = $t->table('rows');
-my $declare = "CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int) SERVER hbase OPTIONS (table_name '$table', family 'a')";
+my $declare = "CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'a')";
 my $changes = 0;
 $t->htool("create\t$table\ta");
 $t->make_server($pg->db, 'hbase');
@@ -36,7 +37,8 @@ ok($pg->arrives('f', 'l'), 'htable_mirror_wait waits for the changes that the sn
 $pg->stop;
 $pg->set_back;
 $pg->start;
-is($pg->awaited('l', 'state', qr/following/) . $pg->differences('f', 'l'), 'following0', 'the state is "following" only once they are there');
+is($pg->awaited('l', 'state', qr/following/) . $pg->differences('f', 'l'), 'following0',
+	'the state is "following" only once they are there');
 
 my $compared = $pg->mirror('l', 'last_comparison');
 $pg->stop;

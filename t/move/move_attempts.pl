@@ -1,4 +1,5 @@
-# move_attempts.pl - a failed move leaves the local table and can be repeated, and no move loses a row or overwrites another table.
+# move_attempts.pl - a failed move leaves the local table and can be repeated,
+# and no move loses a row or overwrites another table.
 use strict;
 use warnings;
 
@@ -19,15 +20,36 @@ my @messages;
 local $SIG{__WARN__} = sub { push @messages, @_ };
 $db->{PrintWarn} = 1;
 
-sub move { my ($name, $more) = @_; return "SELECT htable_move('$name', 'hbase', '$hbase{$name}'" . ($more ? ", $more" : '') . ')' }
-sub kind { my ($name) = @_; return value($other, "SELECT relkind, (SELECT count(*) FROM $name) FROM pg_class WHERE oid = '$name'::regclass") }
-sub make { my ($name) = @_; return "CREATE TABLE $name (id int PRIMARY KEY, v text); INSERT INTO $name SELECT n, n FROM generate_series(1, 10) n" }
-sub works { my ($session, $sql, $promise) = @_; return is(state_of($session, $sql), '', $promise) || diag $session->errstr }
+sub move
+{
+	my ($name, $more) = @_;
+	return "SELECT htable_move('$name', 'hbase', '$hbase{$name}'" . ($more ? ", $more" : '') . ')';
+}
+
+sub kind
+{
+	my ($name) = @_;
+	return value($other, "SELECT relkind, (SELECT count(*) FROM $name) FROM pg_class WHERE oid = '$name'::regclass");
+}
+
+sub make
+{
+	my ($name) = @_;
+	return "CREATE TABLE $name (id int PRIMARY KEY, v text);"
+		. " INSERT INTO $name SELECT n, n FROM generate_series(1, 10) n";
+}
+
+sub works
+{
+	my ($session, $sql, $promise) = @_;
+	return is(state_of($session, $sql), '', $promise) || diag $session->errstr;
+}
 
 sub wait_until_blocked
 {
 	my ($session) = @_;
-	return wait_for(60, sub { value($t->{guard}, "SELECT 1 WHERE pg_blocking_pids($session->{pg_pid}) <> '{}'") }) || die 'the session does not wait';
+	return wait_for(60, sub { value($t->{guard}, "SELECT 1 WHERE pg_blocking_pids($session->{pg_pid}) <> '{}'") })
+		|| die 'the session does not wait';
 }
 
 # ---- ROLLBACK, errors, cancels and lost sessions ----
@@ -38,7 +60,8 @@ $db->do('ROLLBACK');
 is("@messages", '', 'ROLLBACK of a move has nothing to warn of');
 $db->do(make('again'));
 my $before = dump_of($t);
-works($db, 'BEGIN; SAVEPOINT s; ' . move('again') . '; ROLLBACK TO s; UPDATE again SET v = v; COMMIT', 'a move is repeated after ROLLBACK, and undone by ROLLBACK TO');
+works($db, 'BEGIN; SAVEPOINT s; ' . move('again') . '; ROLLBACK TO s; UPDATE again SET v = v; COMMIT',
+	'a move is repeated after ROLLBACK, and undone by ROLLBACK TO');
 is_deeply(dump_of($t), $before, '... which leaves the table as it was');
 
 # The event trigger stops a move after it has loaded the rows, when it drops the primary key.
@@ -58,11 +81,13 @@ for my $state (sort keys %interruptions)
 	wait_until_blocked($mover);
 	$interruptions{$state}->($mover->{pg_pid});
 	$other->do('SELECT pg_advisory_unlock(1)');
-	like(sqlstate_of($mover, sub { $mover->pg_result }), $state ? qr/^$state$/ : qr/./, 'a move fails ' . ($state ? "with $state" : 'with its session'));
+	like(sqlstate_of($mover, sub { $mover->pg_result }), $state ? qr/^$state$/ : qr/./,
+		'a move fails ' . ($state ? "with $state" : 'with its session'));
 	is(kind('again'), 'r 10', '... and leaves the local table');
 }
 $db->do('DROP EVENT TRIGGER pause; DELETE FROM again WHERE id > 5');
-$db->do("CREATE FOREIGN TABLE peek (k bytea OPTIONS (column ':key')) SERVER hbase OPTIONS (table_name 'default:$hbase{again}')");
+$db->do("CREATE FOREIGN TABLE peek (k bytea OPTIONS (column ':key'))"
+	. " SERVER hbase OPTIONS (table_name 'default:$hbase{again}')");
 is(state_of($db, move('again')), '42P07', 'what a failed move has left is not replaced while a foreign table names it');
 $db->do('DROP FOREIGN TABLE peek');
 
@@ -75,9 +100,12 @@ is(state_of($elsewhere, move('again')), '42P07', '... nor by another database');
 $elsewhere->disconnect;
 $db->do("DROP DATABASE $t->{database}_other WITH (FORCE)");
 
-works($db, 'BEGIN; INSERT INTO again VALUES (20); ' . move('again') . '; INSERT INTO again VALUES (21); DELETE FROM again WHERE id = 1', 'the move is repeated');
-is(value($db, 'SELECT id FROM again ORDER BY id'), '2 3 4 5 20 21', 'its transaction uses the table before and after it, and finds no row of an earlier attempt');
-is(state_of($db, "SAVEPOINT s; SELECT htable_move_back('again')"), '55006', 'a table with uncommitted changes is not moved back');
+works($db, 'BEGIN; INSERT INTO again VALUES (20); ' . move('again')
+	. '; INSERT INTO again VALUES (21); DELETE FROM again WHERE id = 1', 'the move is repeated');
+is(value($db, 'SELECT id FROM again ORDER BY id'), '2 3 4 5 20 21',
+	'its transaction uses the table before and after it, and finds no row of an earlier attempt');
+is(state_of($db, "SAVEPOINT s; SELECT htable_move_back('again')"), '55006',
+	'a table with uncommitted changes is not moved back');
 $db->do('ROLLBACK TO s; COMMIT');
 is(kind('again'), 'f 6', 'others see it after COMMIT');
 
@@ -88,10 +116,13 @@ is(state_of($db, move('again')), '42P07', 'the table of a completed move is not 
 $db->do('DROP FOREIGN TABLE renamed');
 is(state_of($db, move('again')), '42P07', '... nor without its foreign table');
 $t->htool("create\t$hbase{foreign}\td");
-is(state_of($db, "SELECT htable_move('again', 'hbase', '$hbase{foreign}')"), '42P07', 'nor is a table that no move has made');
+is(state_of($db, "SELECT htable_move('again', 'hbase', '$hbase{foreign}')"), '42P07',
+	'nor is a table that no move has made');
 $db->do(make('unused'));
-is(state_of($db, move('unused') . "; SELECT htable_move_back('unused'); " . move('unused')), '42P07', 'nor that of a move of the same transaction');
-is(state_of($db, move('unused') . "; SELECT htable_drop_table('hbase', '$hbase{unused}', true)"), '55000', 'COMMIT fails if the HBase table is gone');
+is(state_of($db, move('unused') . "; SELECT htable_move_back('unused'); " . move('unused')), '42P07',
+	'nor that of a move of the same transaction');
+is(state_of($db, move('unused') . "; SELECT htable_drop_table('hbase', '$hbase{unused}', true)"), '55000',
+	'COMMIT fails if the HBase table is gone');
 is(kind('unused'), 'r 10', '... and the rows stay');
 
 $db->do(make('late'));
@@ -117,7 +148,8 @@ $other->pg_result;
 is(kind('seen'), 'f 12', 'a move in REPEATABLE READ loses no row of the writers before and after it');
 $other->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
 $db->do("BEGIN; SAVEPOINT s; SELECT htable_move_back('seen'); DELETE FROM seen; ROLLBACK TO s; COMMIT");
-is(value($db, "SELECT relkind, (SELECT count(*) FROM seen) FROM pg_class WHERE relname = 'seen'"), 'f 12', 'ROLLBACK TO undoes a move back');
+is(value($db, "SELECT relkind, (SELECT count(*) FROM seen) FROM pg_class WHERE relname = 'seen'"), 'f 12',
+	'ROLLBACK TO undoes a move back');
 $db->do("SELECT htable_move_back('seen')");
 is(value($other, 'SELECT count(*) FROM seen'), 12, 'an older snapshot sees the rows that were moved back');
 $other->do('COMMIT');
@@ -140,31 +172,41 @@ INSERT INTO event VALUES (1, 1, 'a'), (20, 2, 'b');
 SQL
 $before = dump_of($t);
 @messages = ();
-works($db, join('; ', move('keyless'), move('keyed', "'{b,a}'"), move('old', 'drop_indexes => true')), 'tables without a primary key, and a partition, are moved');
-like("@messages", qr/gets the column "rowid_".*dropping index "old_lower_idx".*CREATE INDEX/s, '... with notices of the key column and of the index');
-is(value($db, 'SELECT tableoid::regclass, v FROM event ORDER BY at') . ' ' . kind('keyless'), 'old a new b f 3', 'they have their rows');
+works($db, join('; ', move('keyless'), move('keyed', "'{b,a}'"), move('old', 'drop_indexes => true')),
+	'tables without a primary key, and a partition, are moved');
+like("@messages", qr/gets the column "rowid_".*dropping index "old_lower_idx".*CREATE INDEX/s,
+	'... with notices of the key column and of the index');
+is(value($db, 'SELECT tableoid::regclass, v FROM event ORDER BY at') . ' ' . kind('keyless'), 'old a new b f 3',
+	'they have their rows');
 is(state_of($db, "INSERT INTO keyed VALUES (1, 'y')"), '23505', 'the row key is unique');
-works($db, "BEGIN; CREATE VIEW ids AS SELECT rowid_ FROM keyless; SELECT htable_move_back('keyless')", 'a generated key that a view uses');
-is(value($db, "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'keyless'::regclass AND contype = 'p'"), 'PRIMARY KEY (rowid_)', '... stays');
+works($db, "BEGIN; CREATE VIEW ids AS SELECT rowid_ FROM keyless; SELECT htable_move_back('keyless')",
+	'a generated key that a view uses');
+is(value($db,
+	"SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'keyless'::regclass AND contype = 'p'"),
+	'PRIMARY KEY (rowid_)', '... stays');
 $db->do('ROLLBACK');
 works($db, "SELECT htable_move_back(unnest('{keyless, keyed, old}'::regclass[]))", 'they are moved back');
 is_deeply(dump_of($t), $before, '... and dump identically');
 
 # ---- foreign tables that no move has made ----
 
-$t->htool("create\t$hbase{checked}\td", put($hbase{checked}, 'a', 'd', 'n', '-1'), put($hbase{checked}, 'b', 'd', 'm', '1'));
+$t->htool("create\t$hbase{checked}\td", put($hbase{checked}, 'a', 'd', 'n', '-1'),
+	put($hbase{checked}, 'b', 'd', 'm', '1'));
 for my $case ([ 'n int CHECK (n > 0), m int', '23514' ], [ 'n int NOT NULL, m int', '23502' ], [ 'n int, m int', '' ])
 {
-	$db->do("DROP FOREIGN TABLE IF EXISTS checked; CREATE FOREIGN TABLE checked (k text OPTIONS (column ':key'), $case->[0]) "
+	$db->do("DROP FOREIGN TABLE IF EXISTS checked;"
+		. " CREATE FOREIGN TABLE checked (k text OPTIONS (column ':key'), $case->[0]) "
 		. "SERVER hbase OPTIONS (table_name '$hbase{checked}', family 'd', full_scan 'error')");
-	is(state_of($db, "SELECT htable_move_back('checked')"), $case->[1], "moving back checks the rows against ($case->[0])");
+	is(state_of($db, "SELECT htable_move_back('checked')"), $case->[1],
+		"moving back checks the rows against ($case->[0])");
 }
 is(state_of($db, "INSERT INTO checked VALUES ('a')"), '23505', 'the row key becomes the primary key');
 
 # ---- privileges ----
 
 my $role = 'tap_move_attempts_owner';
-$db->do("DROP ROLE IF EXISTS $role; CREATE ROLE $role; GRANT CREATE ON SCHEMA public TO $role; CREATE USER MAPPING FOR $role SERVER hbase");
+$db->do("DROP ROLE IF EXISTS $role; CREATE ROLE $role; GRANT CREATE ON SCHEMA public TO $role;"
+	. " CREATE USER MAPPING FOR $role SERVER hbase");
 $db->do(<<'SQL');
 CREATE FUNCTION is_plain_role() RETURNS boolean RETURN current_user::text LIKE 'tap\_%';
 CREATE DOMAIN guarded AS int CHECK (is_plain_role());
@@ -176,17 +218,22 @@ is(state_of($db, move('owned')), '42501', "the table's owner needs USAGE on the 
 $db->do("GRANT USAGE ON FOREIGN SERVER hbase TO $role; SET ROLE $role");
 is(state_of($db, $_), '42501', "only the owner may $_") for move('unused'), "SELECT htable_move_back('late')";
 $db->do('RESET ROLE');
-works($db, move('owned') . "; SELECT htable_move_back('owned')", "a superuser's call runs the table's functions as its owner");
-is(value($db, "SELECT current_user, relowner::regrole FROM pg_class WHERE relname = 'owned'"), "$ENV{PGUSER} $role", '... and both roles stay');
+works($db, move('owned') . "; SELECT htable_move_back('owned')",
+	"a superuser's call runs the table's functions as its owner");
+is(value($db, "SELECT current_user, relowner::regrole FROM pg_class WHERE relname = 'owned'"), "$ENV{PGUSER} $role",
+	'... and both roles stay');
 $db->do("DROP OWNED BY $role; DROP ROLE $role");
 
 # ---- bulk loads ----
 
 HTableBulk::use_staging($db, 'hbase');
-$db->do("CREATE TABLE large (id int PRIMARY KEY, v text, w int); INSERT INTO large SELECT n, repeat('v', 1000) FROM generate_series(1, 20000) n");
+$db->do("CREATE TABLE large (id int PRIMARY KEY, v text, w int);"
+	. " INSERT INTO large SELECT n, repeat('v', 1000) FROM generate_series(1, 20000) n");
 $db->do('BEGIN; SAVEPOINT s; ' . move('large') . '; ROLLBACK TO s; DELETE FROM large WHERE id = 1');
-works($db, move('large') . '; UPDATE large SET w = 1 WHERE id = 2', 'a table is moved in bulk, and used in the same transaction');
-is(scalar(() = glob HTableBulk::root() . "/data/default/$hbase{large}/*/d/*_SeqId_*"), 3, '... as one file for each of its three regions');
+works($db, move('large') . '; UPDATE large SET w = 1 WHERE id = 2',
+	'a table is moved in bulk, and used in the same transaction');
+is(scalar(() = glob HTableBulk::root() . "/data/default/$hbase{large}/*/d/*_SeqId_*"), 3,
+	'... as one file for each of its three regions');
 $db->do('COMMIT');
 is(value($other, 'SELECT count(*), sum(w) FROM large'), '19999 1', '... and has its rows');
 is_deeply([ HTableBulk::leftovers($hbase{large}) ], [], 'no staged file is left');

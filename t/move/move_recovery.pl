@@ -13,7 +13,8 @@ plan skip_all => 'the private server does not log in by Kerberos' if $ENV{HTABLE
 
 my $t = HTableTest->begin('move_recovery', bare => 1);
 # With assertions, PostgreSQL's autovacuum traps on a table that was moved after the worker had listed it.
-my $pg = HTableMirror->new('recovery', autovacuum => 'off', wal_level => 'minimal', max_wal_senders => 0, wal_skip_threshold => 0);
+my $pg = HTableMirror->new('recovery', autovacuum => 'off', wal_level => 'minimal', max_wal_senders => 0,
+	wal_skip_threshold => 0);
 my $table = $t->table('rows');
 $t->htool("drop\t$table");
 $t->make_server($pg->db, 'hbase');
@@ -37,7 +38,8 @@ sub crash
 
 $pg->run("CREATE TABLESPACE space LOCATION '$space'", 'BEGIN',
 	'CREATE TABLE t (id int PRIMARY KEY USING INDEX TABLESPACE space, v text) TABLESPACE space',
-	'ALTER TABLE t ALTER v SET STORAGE EXTERNAL', "INSERT INTO t SELECT n, repeat('v', 10000) FROM generate_series(1, 100) n", 'SAVEPOINT s');
+	'ALTER TABLE t ALTER v SET STORAGE EXTERNAL',
+	"INSERT INTO t SELECT n, repeat('v', 10000) FROM generate_series(1, 100) n", 'SAVEPOINT s');
 like($pg->refusal($move), qr/^0A000 .*"wal_level" is "minimal"/s, 'a table that is not in the WAL yet is refused');
 $pg->run('ROLLBACK TO s', 'COMMIT', 'BEGIN', $move);
 crash();
@@ -53,8 +55,10 @@ crash();
 is(state_of_table(), 'f 100 1000000', 'a crash before the COMMIT of a move back leaves the foreign table');
 
 $pg->run("SELECT htable_mirror('t', 'copy')");
-like($pg->refusal("SELECT htable_move_back('t')"), qr/^0A000 .*Mirror "copy" follows it/s, 'a foreign table with a mirror is not moved back');
-like($pg->refusal("SELECT htable_move('copy', 'hbase', '$table')"), qr/^0A000 .*"copy" is a mirror/s, 'a mirror is not moved');
+like($pg->refusal("SELECT htable_move_back('t')"), qr/^0A000 .*Mirror "copy" follows it/s,
+	'a foreign table with a mirror is not moved back');
+like($pg->refusal("SELECT htable_move('copy', 'hbase', '$table')"), qr/^0A000 .*"copy" is a mirror/s,
+	'a mirror is not moved');
 $pg->run("SELECT htable_mirror_end('copy')", "SELECT htable_move_back('t')");
 crash();
 is(state_of_table(), 'r space 100 1000000', 'a committed move back survives a crash, in its tablespace');

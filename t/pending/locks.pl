@@ -45,8 +45,10 @@ sub found_after
 	my ($sql, $then) = @_;
 	my $query = $other->prepare($sql, { pg_async => PG_ASYNC });
 	$query->execute;
-	ok(wait_for(10, sub { $db->selectrow_array("SELECT 1 FROM pg_stat_activity WHERE pid = $other->{pg_pid} AND wait_event_type = 'Lock'") }),
-		"waits: $sql");
+	ok(wait_for(10, sub {
+		$db->selectrow_array("SELECT 1 FROM pg_stat_activity"
+			. " WHERE pid = $other->{pg_pid} AND wait_event_type = 'Lock'");
+	}), "waits: $sql");
 	$then->();
 	my $state = sqlstate_of($other, sub { $other->pg_result });
 	return $state if $state ne '';
@@ -71,13 +73,15 @@ for my $how (sort keys %queries)
 }
 
 begin_anew("INSERT INTO job (id) VALUES ('n')");
-is(found($db, "SELECT id FROM job WHERE $_ FOR UPDATE"), 'n', "a row of NULLs, found by $_") for "id = 'n'", 'n IS NULL';
+is(found($db, "SELECT id FROM job WHERE $_ FOR UPDATE"), 'n', "a row of NULLs, found by $_")
+	for "id = 'n'", 'n IS NULL';
 
 # ---- rows that somebody else has ----
 
 begin_anew('BEGIN');
 is(found($db, "SELECT id FROM job WHERE state = 'new' ORDER BY n LIMIT 1 FOR UPDATE"), 'c', 'the first of a queue');
-is(found($other, "SELECT id FROM job WHERE state = 'new' ORDER BY n LIMIT 1 FOR UPDATE SKIP LOCKED"), 'b', 'SKIP LOCKED goes on to the next');
+is(found($other, "SELECT id FROM job WHERE state = 'new' ORDER BY n LIMIT 1 FOR UPDATE SKIP LOCKED"),
+	'b', 'SKIP LOCKED goes on to the next');
 is(found($other, "SELECT id FROM job WHERE id = 'c' FOR UPDATE SKIP LOCKED"), '', '... and finds none by its key');
 is(state_of($other, 'SELECT id FROM job ORDER BY n FOR UPDATE NOWAIT'), '55P03', 'NOWAIT is an error');
 is(state_of($other, "SELECT id FROM job WHERE id = 'c' FOR SHARE NOWAIT"), '55P03', '... also by key');
@@ -86,14 +90,17 @@ is(found_after("SELECT id FROM job WHERE state = 'new' ORDER BY n LIMIT 1 FOR UP
 	'b', '... finds what the first has left');
 
 begin_anew('BEGIN', "SELECT FROM job WHERE id = 'b' FOR UPDATE");
-is(found_after('SELECT id FROM job ORDER BY n FOR UPDATE', sub { $db->do("DELETE FROM job WHERE id = 'b'"); $db->do('COMMIT') }),
+is(found_after('SELECT id FROM job ORDER BY n FOR UPDATE',
+	sub { $db->do("DELETE FROM job WHERE id = 'b'"); $db->do('COMMIT') }),
 	'c,a', '... leaves out what has gone');
 begin_anew('BEGIN', "SELECT FROM job WHERE id = 'b' FOR UPDATE");
-is(found_after("SELECT note FROM job WHERE n = 2 FOR UPDATE", sub { $db->do("UPDATE job SET note = 'seen' WHERE id = 'b'"); $db->do('COMMIT') }),
+is(found_after("SELECT note FROM job WHERE n = 2 FOR UPDATE",
+	sub { $db->do("UPDATE job SET note = 'seen' WHERE id = 'b'"); $db->do('COMMIT') }),
 	'seen', '... shows the row as it is then');
 begin_anew('BEGIN', "SELECT FROM job WHERE id = 'b' FOR UPDATE");
 $other->do('BEGIN ISOLATION LEVEL REPEATABLE READ');
-is(found_after("SELECT note FROM job WHERE n = 2 FOR UPDATE", sub { $db->do("UPDATE job SET note = 'seen' WHERE id = 'b'"); $db->do('COMMIT') }),
+is(found_after("SELECT note FROM job WHERE n = 2 FOR UPDATE",
+	sub { $db->do("UPDATE job SET note = 'seen' WHERE id = 'b'"); $db->do('COMMIT') }),
 	'40001', '... and fails where the transaction wants one state of all');
 
 # ---- shared ----
@@ -110,8 +117,10 @@ is(state_of($_, 'COMMIT'), '', '... and both commit') for $db, $other;
 
 # ---- with other tables ----
 
-begin_anew('DROP TABLE IF EXISTS everywhere', 'CREATE TABLE everywhere (id text COLLATE "C", state text, n int, note text) PARTITION BY RANGE (id)',
-	"CREATE TABLE here PARTITION OF everywhere FOR VALUES FROM ('k') TO ('z')", "INSERT INTO here VALUES ('k', 'new', 0)",
+begin_anew('DROP TABLE IF EXISTS everywhere',
+	'CREATE TABLE everywhere (id text COLLATE "C", state text, n int, note text) PARTITION BY RANGE (id)',
+	"CREATE TABLE here PARTITION OF everywhere FOR VALUES FROM ('k') TO ('z')",
+	"INSERT INTO here VALUES ('k', 'new', 0)",
 	"ALTER TABLE everywhere ATTACH PARTITION job FOR VALUES FROM ('a') TO ('k')", 'BEGIN');
 is(found($db, 'SELECT id FROM everywhere ORDER BY n FOR UPDATE'), 'k,c,b,a', 'partitions here and there');
 is(found($other, 'SELECT id FROM everywhere ORDER BY n FOR UPDATE SKIP LOCKED'), '', '... are locked');
@@ -122,7 +131,8 @@ $db->do('ALTER TABLE everywhere DETACH PARTITION job');
 
 # ---- a queue ----
 
-begin_anew('DELETE FROM job', "INSERT INTO job SELECT 'j' || i, 'new', i FROM generate_series(1, $jobs) AS i", 'CREATE TABLE done (id text, pid int)');
+begin_anew('DELETE FROM job', "INSERT INTO job SELECT 'j' || i, 'new', i FROM generate_series(1, $jobs) AS i",
+	'CREATE TABLE done (id text, pid int)');
 my $next = "SELECT id FROM job WHERE state = 'new' ORDER BY n LIMIT 1 FOR UPDATE SKIP LOCKED";
 
 # Takes one job; false: there is none.
@@ -159,7 +169,8 @@ for my $worker (1 .. $workers)
 	push @pids, $pid;
 }
 is(scalar(grep { waitpid($_, 0); $? } @pids), 0, "$workers sessions that work on a queue have no errors");
-is($db->selectrow_array('SELECT count(*) || \' \' || count(DISTINCT id) FROM done'), "$jobs $jobs", '... and do each job once');
+is($db->selectrow_array('SELECT count(*) || \' \' || count(DISTINCT id) FROM done'), "$jobs $jobs",
+	'... and do each job once');
 is(found($db, "SELECT id FROM job WHERE state = 'new'"), '', '... and all of them');
 
 $_->disconnect for $db, $other;

@@ -20,17 +20,20 @@ my $table = $t->table('acc');
 $_->do('SET client_min_messages = error') for $db, $keeper, $big, $other;
 $t->htool("create\t$table\tcf");
 $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
-$db->do(qq{CREATE FOREIGN TABLE acc (id text OPTIONS (column ':key') COLLATE "C", t text, n bigint OPTIONS (encoding 'binary'))
+$db->do(qq{CREATE FOREIGN TABLE acc (id text OPTIONS (column ':key') COLLATE "C", t text,
+	n bigint OPTIONS (encoding 'binary'))
 	SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
 
-$db->do(qq{CREATE FOREIGN TABLE loaded (id text OPTIONS (column ':key') COLLATE "C", t text, n bigint OPTIONS (encoding 'binary'))
+$db->do(qq{CREATE FOREIGN TABLE loaded (id text OPTIONS (column ':key') COLLATE "C", t text,
+	n bigint OPTIONS (encoding 'binary'))
 	SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', insert_mode 'upsert')});
 
 # Rows r000 to r399; nobody is in a transaction.
 sub begin_anew
 {
 	$_->do('ROLLBACK') for $db, $keeper, $big, $other;
-	$db->do($_) for 'DELETE FROM acc', "INSERT INTO acc SELECT 'r' || lpad(i::text, 3, '0'), '', 0 FROM generate_series(0, 399) i";
+	$db->do($_) for 'DELETE FROM acc',
+		"INSERT INTO acc SELECT 'r' || lpad(i::text, 3, '0'), '', 0 FROM generate_series(0, 399) i";
 	return;
 }
 
@@ -42,7 +45,10 @@ sub values_of { return $db->selectrow_array("SELECT string_agg(t, ',' ORDER BY i
 sub waits
 {
 	my ($handle) = @_;
-	return wait_for(10, sub { $db->selectrow_array("SELECT 1 FROM pg_stat_activity WHERE pid = $handle->{pg_pid} AND wait_event_type = 'Lock'") });
+	return wait_for(10, sub {
+		$db->selectrow_array("SELECT 1 FROM pg_stat_activity"
+			. " WHERE pid = $handle->{pg_pid} AND wait_event_type = 'Lock'");
+	});
 }
 
 # Begins to change the rows of a range, the last of which another session has locked.
@@ -58,7 +64,8 @@ sub update_many
 sub commit_many
 {
 	my ($handle, $from, $to) = @_;
-	$handle->do($_) for 'BEGIN', "INSERT INTO loaded (id, t) SELECT 'r' || lpad(i::text, 3, '0'), 'B' FROM generate_series($from, $to) AS i";
+	$handle->do($_) for 'BEGIN',
+		"INSERT INTO loaded (id, t) SELECT 'r' || lpad(i::text, 3, '0'), 'B' FROM generate_series($from, $to) AS i";
 	begin_query($handle, 'COMMIT');
 	return waits($handle);
 }
@@ -68,21 +75,23 @@ sub commit_many
 begin_anew();
 $keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r099' FOR UPDATE";
 ok(update_many($big, '000', '099'), 'an UPDATE of 100 rows waits for the session that has locked one of them');
-cmp_ok($db->selectrow_array("SELECT count(*) FROM pg_locks WHERE pid = $big->{pg_pid} AND locktype = 'advisory'"), '<', 10,
-	'... and takes few places in the lock table');
+cmp_ok($db->selectrow_array("SELECT count(*) FROM pg_locks WHERE pid = $big->{pg_pid} AND locktype = 'advisory'"),
+	'<', 10, '... and takes few places in the lock table');
 $other->do("SET lock_timeout = '1s'");
 is(state_of($other, $_), '', "... meanwhile another session may: $_")
-	for "UPDATE acc SET t = 's' WHERE id = 'r100'", "INSERT INTO acc VALUES ('s', 's', 0)", "DELETE FROM acc WHERE id = 's'",
-	"UPDATE acc SET t = 's' WHERE id BETWEEN 'r101' AND 'r199'";
+	for "UPDATE acc SET t = 's' WHERE id = 'r100'", "INSERT INTO acc VALUES ('s', 's', 0)",
+	"DELETE FROM acc WHERE id = 's'", "UPDATE acc SET t = 's' WHERE id BETWEEN 'r101' AND 'r199'";
 is(state_of($other, "UPDATE acc SET t = 's' WHERE $_"), '55P03', "... and waits, until lock_timeout, WHERE $_")
 	for "id = 'r050'", "id BETWEEN 'r098' AND 'r199'";
 is(state_of($other, "SELECT FROM acc WHERE id = 'r050' FOR SHARE NOWAIT"), '55P03', '... NOWAIT fails');
-is($other->selectrow_array("SELECT string_agg(id, ',') FROM (SELECT id FROM acc WHERE id IN ('r050', 'r100') AND t <> 'x' FOR UPDATE SKIP LOCKED) s"),
+is($other->selectrow_array("SELECT string_agg(id, ',')"
+	. " FROM (SELECT id FROM acc WHERE id IN ('r050', 'r100') AND t <> 'x' FOR UPDATE SKIP LOCKED) s"),
 	'r100', '... SKIP LOCKED goes on to the next');
 $other->do('RESET lock_timeout');
 begin_query($other, "UPDATE acc SET t = t || 's' WHERE id = 'r050'");
 ok(waits($other), 'a third session waits for the second');
-is(state_of($keeper, "UPDATE acc SET t = t || 'k' WHERE id IN ('r099', 'r200')"), '', '... while the first changes its row');
+is(state_of($keeper, "UPDATE acc SET t = t || 'k' WHERE id IN ('r099', 'r200')"), '',
+	'... while the first changes its row');
 is(state_of($keeper, 'COMMIT'), '', '... and commits');
 is(end_query($big), '', '... so that the second goes on');
 is(state_of($big, 'COMMIT'), '40001', 'the rows that the first has changed are not overwritten');
@@ -103,10 +112,12 @@ is(values_of("'r000', 'r050', 'r100'"), 'B,Bs,', '... one after the other');
 begin_anew();
 $keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r099' FOR UPDATE";
 ok(commit_many($big, 0, 99), 'a COMMIT of upserts waits for the session that has locked one of its rows');
-$other->do($_) for 'BEGIN', "INSERT INTO loaded (id, n) SELECT 'r' || lpad(i::text, 3, '0'), 1 FROM generate_series(99, 199) AS i";
+$other->do($_)
+	for 'BEGIN', "INSERT INTO loaded (id, n) SELECT 'r' || lpad(i::text, 3, '0'), 1 FROM generate_series(99, 199) AS i";
 begin_query($other, 'COMMIT');
 ok(waits($other), '... as does a second one that has this row');
-is(state_of($db, "UPDATE acc SET t = 'd' WHERE id BETWEEN 'r200' AND 'r299'"), '', '... and a third that meets none of them does not');
+is(state_of($db, "UPDATE acc SET t = 'd' WHERE id BETWEEN 'r200' AND 'r299'"), '',
+	'... and a third that meets none of them does not');
 $keeper->do('COMMIT');
 is(end_query($_), '', '... they go on') for $big, $other;
 is($db->selectrow_array("SELECT t || n FROM acc WHERE id = 'r099'"), 'B1', '... and both have written the row');
@@ -130,7 +141,8 @@ waits($other);
 $big->pg_cancel;
 is(end_query($big), '57014', 'a COMMIT that waits can be cancelled');
 is(end_query($other), '', '... and holds up nobody then');
-is($big->selectrow_array("SELECT count(*) FROM acc WHERE t <> ''"), 1, '... has written nothing, and its session goes on');
+is($big->selectrow_array("SELECT count(*) FROM acc WHERE t <> ''"), 1,
+	'... has written nothing, and its session goes on');
 
 begin_anew();
 $keeper->do($_) for 'BEGIN', 'SAVEPOINT s', "UPDATE acc SET t = 'k' WHERE id = 'r000'";
@@ -141,7 +153,8 @@ is(end_query($big), '', 'ROLLBACK TO lets go of rows that were locked since the 
 # ---- a transaction that has locked single rows, and then has many ----
 
 begin_anew();
-$keeper->do($_) for 'BEGIN', (map { sprintf "UPDATE acc SET t = 'k' WHERE id = 'r%03d'", $_ } 0 .. 15), "UPDATE acc SET t = 'k' WHERE id < 'r200'";
+$keeper->do($_) for 'BEGIN', (map { sprintf "UPDATE acc SET t = 'k' WHERE id = 'r%03d'", $_ } 0 .. 15),
+	"UPDATE acc SET t = 'k' WHERE id < 'r200'";
 begin_query($other, "UPDATE acc SET t = t || 's' WHERE id = 'r003'");
 waits($other);
 is(state_of($keeper, 'COMMIT'), '', 'a transaction that has locked some of its rows one by one writes all');
@@ -160,8 +173,8 @@ sub add
 	{
 		my $from = int rand 60;
 		my $many = ($session + $round) % 2;
-		my @sql = $many ? sprintf "UPDATE acc SET n = n + 1 WHERE id BETWEEN 'r%03d' AND 'r%03d'", $from, $from + 19 + $session
-			: map { sprintf "UPDATE acc SET n = n + 1 WHERE id = 'r%03d'", $_ } $from, $from + 7;
+		my @sql = $many ? sprintf "UPDATE acc SET n = n + 1 WHERE id BETWEEN 'r%03d' AND 'r%03d'", $from,
+			$from + 19 + $session : map { sprintf "UPDATE acc SET n = n + 1 WHERE id = 'r%03d'", $_ } $from, $from + 7;
 		my $state;
 		while ($state = sqlstate_of($mine, sub { $mine->do($_) for 'BEGIN', @sql, 'COMMIT' }))
 		{
@@ -189,7 +202,9 @@ my @sessions = map {
 	$said;
 } 1 .. 4;
 my @added = map { my $said = $_; local $/; readline $said } @sessions;
-is(scalar(grep { !/^\d+$/ } @added), 0, 'sessions that change few rows and many, the same ones, end in success, or in nothing written') or diag("@added");
+is(scalar(grep { !/^\d+$/ } @added), 0,
+	'sessions that change few rows and many, the same ones, end in success, or in nothing written')
+	or diag("@added");
 my $sum = 0;
 $sum += $_ for grep { /^\d+$/ } @added;
 is($db->selectrow_array('SELECT sum(n) FROM acc'), $sum, '... and nothing is lost');
@@ -198,7 +213,8 @@ is($db->selectrow_array('SELECT sum(n) FROM acc'), $sum, '... and nothing is los
 
 my $liar = HTableLiar->new($t);
 $liar->server($db, 'fake', rpc_timeout => '5s', write_mode => 'transaction');
-$db->do("CREATE FOREIGN TABLE slow (k text OPTIONS (column ':key') COLLATE \"C\", q text) SERVER fake OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
+$db->do("CREATE FOREIGN TABLE slow (k text OPTIONS (column ':key') COLLATE \"C\", q text)"
+	. " SERVER fake OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
 $liar->store(100, 1, 100);
 $_->do("UPDATE slow SET q = 'first' WHERE k = 'r0099'") for $big, $other;
 $liar->fault('silence', 1);

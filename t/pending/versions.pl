@@ -31,11 +31,13 @@ my $at = q{at bigint OPTIONS (column ':timestamp')};
 sub declare
 {
 	my ($name, $columns, $shape) = @_;
-	$db->do("CREATE FOREIGN TABLE f_$name ($columns) SERVER hbase OPTIONS (table_name '$table', family 'a', shape '$shape')");
+	$db->do("CREATE FOREIGN TABLE f_$name ($columns)"
+		. " SERVER hbase OPTIONS (table_name '$table', family 'a', shape '$shape')");
 }
 declare('versions', "$key, $at, p text, q int", 'versions');
 declare('cells', "$key, $at, n text OPTIONS (column ':qualifier'), v text OPTIONS (column ':value')", 'cells');
-$db->do("CREATE FOREIGN TABLE newest ($key, p text, q int) SERVER hbase OPTIONS (table_name '$table', family 'a', row_marker 'a:_')");
+$db->do("CREATE FOREIGN TABLE newest ($key, p text, q int)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'a', row_marker 'a:_')");
 $db->do('CREATE TABLE l_versions (k text COLLATE "C", at bigint, p text, q int, PRIMARY KEY (k, at))');
 $db->do('CREATE TABLE l_cells (k text COLLATE "C", at bigint, n text, v text, PRIMARY KEY (k, at, n))');
 
@@ -46,8 +48,10 @@ sub pick { return $_[ int rand @_ ] }
 # What has been deleted for good cannot come again at its time, so rows are new, or some
 # that were there when the transaction began.
 my ($clock, @old) = (1000);
-my %new_of = (versions => sub { return (pick(qw(a b c)), ++$clock) }, cells => sub { return (pick(qw(a b c)), ++$clock, pick('p', 's')) });
-my %values_of = (versions => sub { return pick("'x'", "'y'", 'NULL') . ', ' . int rand 4 }, cells => sub { return pick("'x'", "'y'") });
+my %new_of = (versions => sub { return (pick(qw(a b c)), ++$clock) },
+	cells => sub { return (pick(qw(a b c)), ++$clock, pick('p', 's')) });
+my %values_of = (versions => sub { return pick("'x'", "'y'", 'NULL') . ', ' . int rand 4 },
+	cells => sub { return pick("'x'", "'y'") });
 
 # Not those that have lost a cell for good, when a row with NULL replaced them.
 my %had_cell;
@@ -77,7 +81,8 @@ sub statement
 	my ($name) = @_;
 	my $rows = join ', ', map { row_of($name) } 1 .. pick(1, 1, 3);
 	return "INSERT INTO TABLE_$name VALUES $rows" . pick('', '', ' ON CONFLICT DO NOTHING') if rand() < 0.6;
-	my $condition = pick(@{ $conditions{$name} }, sprintf('at = %d', @old ? pick(@old)->[1] : $clock), sprintf('at > %d', $clock - 3));
+	my $condition = pick(@{ $conditions{$name} }, sprintf('at = %d', @old ? pick(@old)->[1] : $clock),
+		sprintf('at > %d', $clock - 3));
 	return "DELETE FROM TABLE_$name WHERE $condition";
 }
 
@@ -96,7 +101,8 @@ sub differing
 {
 	my ($handle, $name) = @_;
 	return $handle->selectrow_array("WITH f AS MATERIALIZED (TABLE f_$name)"
-		. " SELECT count(*) FROM ((TABLE f EXCEPT ALL TABLE l_$name) UNION ALL (TABLE l_$name EXCEPT ALL TABLE f)) AS d");
+		. " SELECT count(*) FROM ((TABLE f EXCEPT ALL TABLE l_$name)"
+		. " UNION ALL (TABLE l_$name EXCEPT ALL TABLE f)) AS d");
 }
 
 # What the newest versions are, of each column.
@@ -152,16 +158,19 @@ sub fill
 fill();
 $db->do("DELETE FROM f_versions WHERE p = 'x'");
 $t->htool(put($table, 'a', 'a', 'p', 'z', $clock));
-is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40001', 'a version that another program has changed ends the transaction');
+is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40001',
+	'a version that another program has changed ends the transaction');
 fill();
 my $new = ++$clock;
 $db->do("INSERT INTO f_versions VALUES ('a', $new, 'x', 2)");
 $t->htool(put($table, 'a', 'a', 'p', 'z', $new));
 is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40001', '... and so does one that is there meanwhile');
-is_deeply($db->selectall_arrayref("SELECT p, q FROM f_versions WHERE at = $new"), [ [ 'z', undef ] ], '... of which nothing is overwritten');
+is_deeply($db->selectall_arrayref("SELECT p, q FROM f_versions WHERE at = $new"), [ [ 'z', undef ] ],
+	'... of which nothing is overwritten');
 fill();
 $db->do("UPDATE newest SET q = 5 WHERE k = 'a'");
-is($db->selectrow_array("SELECT count(*) FROM f_versions WHERE k = 'a'"), 2, 'a row that is updated has one version more');
+is($db->selectrow_array("SELECT count(*) FROM f_versions WHERE k = 'a'"), 2,
+	'a row that is updated has one version more');
 $db->do('DELETE FROM f_versions WHERE q = 5');
 is($db->selectrow_array("SELECT q FROM newest WHERE k = 'a'"), 1, '... and without it what it had before');
 $db->do('COMMIT');

@@ -22,7 +22,8 @@ $db->do(qq{CREATE FOREIGN TABLE f (id text OPTIONS (column ':key') COLLATE "C", 
 sub replace_rows
 {
 	my ($prefix) = @_;
-	$db->do($_) for 'DELETE FROM f', "INSERT INTO f SELECT '$prefix' || (1000 + i), i FROM generate_series(1, @{[ROWS]}) i";
+	$db->do($_)
+		for 'DELETE FROM f', "INSERT INTO f SELECT '$prefix' || (1000 + i), i FROM generate_series(1, @{[ROWS]}) i";
 	return;
 }
 

@@ -1,4 +1,5 @@
-# random_plans.pl - random joins, sub-selects and writes give the results of local tables under any planner settings, and EXPLAIN VERBOSE shows them.
+# random_plans.pl - random joins, sub-selects and writes give the results of local tables under any planner settings,
+# and EXPLAIN VERBOSE shows them.
 #
 # HTABLE_TEST_STATEMENTS sets their number.
 use strict;
@@ -26,7 +27,8 @@ sub outcome
 	return eval {
 		my $statement = $db->prepare($sql);
 		my $count = $statement->execute + 0;
-		join "\n", $count, sort map { join '|', map { $_ // '~' } @$_ } $statement->{NUM_OF_FIELDS} ? @{ $statement->fetchall_arrayref } : ();
+		join "\n", $count, sort map { join '|', map { $_ // '~' } @$_ }
+			$statement->{NUM_OF_FIELDS} ? @{ $statement->fetchall_arrayref } : ();
 	} // 'failed: ' . $db->state . ' ' . $db->errstr;
 }
 
@@ -46,7 +48,8 @@ sub has_gather_in_loop
 	my ($node, $in_loop) = @_;
 	my $looping = $node->{'Node Type'} eq 'Nested Loop' ? qr/^(?:Inner|SubPlan)$/ : qr/^SubPlan$/;
 	return 1 if $in_loop && $node->{'Node Type'} =~ /^Gather/;
-	return scalar grep { has_gather_in_loop($_, $in_loop || scalar($_->{'Parent Relationship'} =~ $looping)) } @{ $node->{Plans} // [] };
+	return scalar grep { has_gather_in_loop($_, $in_loop || scalar($_->{'Parent Relationship'} =~ $looping)) }
+		@{ $node->{Plans} // [] };
 }
 
 # Where workers cost nothing, a plan may start them for each of 100 000 outer rows.  The leader then runs it alone.
@@ -54,13 +57,15 @@ sub avoid_workers_in_loops
 {
 	my ($sql) = @_;
 	my $plan = $far->selectrow_array("EXPLAIN (FORMAT JSON, COSTS OFF) $sql");
-	$far->do('SET LOCAL max_parallel_workers = 0') if $plan =~ /Gather/ && has_gather_in_loop(decode_json($plan)->[0]{Plan}, 0);
+	$far->do('SET LOCAL max_parallel_workers = 0')
+		if $plan =~ /Gather/ && has_gather_in_loop(decode_json($plan)->[0]{Plan}, 0);
 	return;
 }
 
 my %shapes = (
 	'lookup joins' => qr/HBase Lookup Join/,
-	'lookup joins over the partitions that a statement changes' => qr/HBase Lookup Join\).*\n.*\bw\.tableoid, w\.ctid.*\n\s*->  Append/,
+	'lookup joins over the partitions that a statement changes' =>
+		qr/HBase Lookup Join\).*\n.*\bw\.tableoid, w\.ctid.*\n\s*->  Append/,
 	'foreign scans in loops of workers' => qr/Gather.*Nested Loop.*Foreign Scan/s,
 	'foreign scans in sub-selects' => qr/^\s*SubPlan.*HBase Cond/ms);
 my (%faults, %seen);
@@ -73,7 +78,9 @@ for my $number (1 .. $statements)
 	$settings .= "; SET LOCAL htable_fdw.write_mode = 'through'" if $end eq 'COMMIT' && rand() < 0.5;
 	my $options = 'VERBOSE, COSTS OFF' . (!$table && rand() < 0.1 ? ', ANALYZE' : '');
 	my @steps = ($sql, $table ? "TABLE $table" : (), $table && rand() < 0.2 ? random_query() : ());
-	my $fault = sub { diag "statement $number: $_[0]\n$settings;\n" . join(";\n", @steps) . ";\n$_[1]" if ++$faults{ $_[0] } <= 10 };
+	my $fault = sub {
+		diag "statement $number: $_[0]\n$settings;\n" . join(";\n", @steps) . ";\n$_[1]" if ++$faults{ $_[0] } <= 10;
+	};
 
 	$far->do("BEGIN; $settings");
 	$near->do('BEGIN');
@@ -86,7 +93,8 @@ for my $number (1 .. $statements)
 		my ($got, $wanted) = map { outcome($_, $step) } $far, $near;
 		$with_rows++ if $step eq $sql && $got =~ /^[1-9]/;
 		next if $got eq $wanted && $got !~ /^failed/;
-		$fault->($got =~ /^failed/ ? 'error' : 'difference', sprintf "foreign: %.400s\nlocal: %.400s", map { tr/\n/ /r } $got, $wanted);
+		$fault->($got =~ /^failed/ ? 'error' : 'difference',
+			sprintf "foreign: %.400s\nlocal: %.400s", map { tr/\n/ /r } $got, $wanted);
 		$end = 'ROLLBACK';
 		last;
 	}

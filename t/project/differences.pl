@@ -73,7 +73,8 @@ subtest 'SQL tests' => sub {
 
 subtest scripts => sub {
 	my $nested = 'subtest outer => sub { pass("a"); subtest inner => sub { is(1, 2, "b") } }';
-	like(script('pass("a"); TODO: { local $TODO = "later"; fail("b") }', ''), $passes, 'a script without failures passes');
+	like(script('pass("a"); TODO: { local $TODO = "later"; fail("b") }', ''), $passes,
+		'a script without failures passes');
 	like(script('fail("a")', ''), $fails, 'an unlisted check fails');
 	like(script('fail("a")', entry('check: a')), $passes, 'a listed one passes');
 	like(script('fail("ab")', entry('check: a')), $fails, 'an entry names the whole description');
@@ -81,10 +82,13 @@ subtest scripts => sub {
 	like(script('pass("a"); fail("a")', entry('check: a [2]')), $passes, '... which may be a later one');
 	like(script('fail("in 1.5 ms")', entry('check: in <n> ms')), $passes, 'a number may vary');
 	like(script('fail("in 1 ms"); fail("in 2 ms")', entry('check: in <n> ms')), $fails, '... for one check');
-	like(script($nested, entry('check: outer > inner > b', "shows: got: '1'")), $passes, 'a check of a subtest can be listed');
-	like(script($nested, entry('check: outer > inner > b', "shows: got: '3'")), $fails, '... with the way in which it fails');
+	like(script($nested, entry('check: outer > inner > b', "shows: got: '1'")), $passes,
+		'a check of a subtest can be listed');
+	like(script($nested, entry('check: outer > inner > b', "shows: got: '3'")), $fails,
+		'... with the way in which it fails');
 	like(script($nested, entry('check: outer')), $fails, 'a whole subtest cannot');
-	like(script('subtest s => sub { plan tests => 2; fail("a") }', entry('check: s > a')), $fails, 'a subtest must meet its plan');
+	like(script('subtest s => sub { plan tests => 2; fail("a") }', entry('check: s > a')), $fails,
+		'a subtest must meet its plan');
 	like(script("$nested; fail()", drafts(script("$nested; fail()", ''))), $passes, 'the proposed entries fit');
 };
 
@@ -94,19 +98,25 @@ subtest 'early ends' => sub {
 	like(script('pass("a"); exit 0', ''), $fails, '... or exits');
 	like(script('pass("a"); done_testing(); die', ''), $fails, '... also after its plan');
 	like(script('fail("a"); die "refused"', entry('check: a')), $fails, '... also after a listed check');
-	like(script('subtest s => sub { fail("a"); die "refused" }', entry('check: s > a')), $fails, '... also in a subtest');
-	like(script('pass("a"); die "refused"', entry(@death)), qr/$passes.*^# LOST The checks of b/ms, 'a listed end passes, and tells the loss');
+	like(script('subtest s => sub { fail("a"); die "refused" }', entry('check: s > a')), $fails,
+		'... also in a subtest');
+	like(script('pass("a"); die "refused"', entry(@death)), qr/$passes.*^# LOST The checks of b/ms,
+		'a listed end passes, and tells the loss');
 	like(script('pass("a"); die "crashed"', entry(@death)), $fails, '... but not for another cause');
 	like(script('pass("z"); die "refused"', entry(@death)), $fails, '... nor in another place');
-	like(script('pass("a"); die "refused"', entry(@death[ 0, 1 ])), qr/\Afails.*needs "shows" and "lost"/s, '... nor without the loss');
+	like(script('pass("a"); die "refused"', entry(@death[ 0, 1 ])), qr/\Afails.*needs "shows" and "lost"/s,
+		'... nor without the loss');
 };
 
 subtest 'the list' => sub {
 	my $entry = entry('check: a');
-	like(script('pass("a")', $entry), qr/$passes.*^# UNUSED .*list:4: check: a$/ms, 'a difference that has gone is reported');
+	like(script('pass("a")', $entry), qr/$passes.*^# UNUSED .*list:4: check: a$/ms,
+		'a difference that has gone is reported');
 	unlike(script('pass("a")', "${entry}timing: yes\n"), qr/UNUSED/, '... unless it depends on timing');
-	like(verdict($entry =~ s/text/$_/r, 'validate', 'one'), $passes, "$_ is a kind") for qw(corrected accepted reordered text);
-	like(script('fail("a")', $entry =~ s/text/incompatible/r), qr/\Afails.*list:1: the kind must be/s, 'an unknown kind fails');
+	like(verdict($entry =~ s/text/$_/r, 'validate', 'one'), $passes, "$_ is a kind")
+		for qw(corrected accepted reordered text);
+	like(script('fail("a")', $entry =~ s/text/incompatible/r), qr/\Afails.*list:1: the kind must be/s,
+		'an unknown kind fails');
 	like(verdict($entry =~ s/^why.*//mr, 'validate', 'one'), qr/\Afails.*needs "why"/s, 'a missing reason fails');
 	like(verdict("${entry}chek: b\n", 'validate', 'one'), qr/\Afails.*list:5: /s, 'an unknown field fails');
 	like(verdict($entry, 'validate', 'two'), qr/\Afails.*has no test one/s, 'an unknown test fails');
@@ -114,7 +124,8 @@ subtest 'the list' => sub {
 
 for my $list (glob "'$root/t/previous/'*.txt")
 {
-	my ($status, $text) = run("$root/tools/sandbox/differences", $list, 'script', 'none', write_file('output', "1..0\n"), 0);
+	my ($status, $text) = run("$root/tools/sandbox/differences", $list, 'script', 'none',
+		write_file('output', "1..0\n"), 0);
 	is($status, 0, ($list =~ s{.*/}{}r) . ' is well formed') or diag $text;
 }
 

@@ -15,7 +15,8 @@ plan(skip_all => 'not a checkout') if !-e "$root/.git";
 
 my $clone = tempdir(CLEANUP => 1);
 my @git = ('git', '-C', $clone);
-system('git', '-c', "safe.directory=$root", 'clone', '-q', '--depth', '1', "file://$root", $clone) == 0 or die "git: $?";
+system('git', '-c', "safe.directory=$root", 'clone', '-q', '--depth', '1', "file://$root", $clone) == 0
+	or die "git: $?";
 
 sub text_of
 {
@@ -76,7 +77,8 @@ ok(!exists $meta->{resources}, 'no address is made up where origin is a folder')
 system(@git, 'remote', 'set-url', 'origin', 'https://me:secret@code.example/x/htable_fdw.git') == 0 or die "git: $?";
 $meta = decode_json((archive())[1]{"htable_fdw-$full/META.json"});
 is_deeply($meta->{resources}, {
-	repository => { type => 'git', url => 'https://code.example/x/htable_fdw.git', web => 'https://code.example/x/htable_fdw' },
+	repository => { type => 'git', url => 'https://code.example/x/htable_fdw.git',
+		web => 'https://code.example/x/htable_fdw' },
 	bugtracker => { web => 'https://code.example/x/htable_fdw/issues' },
 }, 'addresses come from an origin on the web, without its password');
 

@@ -26,14 +26,18 @@ sub take
 my $db = $t->connect;
 take('htable_fdw.so') or BAIL_OUT("no library in $installed");
 $db->do("CREATE FUNCTION handler() RETURNS fdw_handler LANGUAGE c AS '$folder/htable_fdw', 'htable_fdw_handler'");
-$db->do("CREATE FUNCTION validator(text[], oid) RETURNS void LANGUAGE c AS '$folder/htable_fdw', 'htable_fdw_validator'");
+$db->do("CREATE FUNCTION validator(text[], oid) RETURNS void"
+	. " LANGUAGE c AS '$folder/htable_fdw', 'htable_fdw_validator'");
 $db->do('CREATE FOREIGN DATA WRAPPER moved HANDLER handler VALIDATOR validator');
 # A host map that no other run has: sessions share where a cluster is.
-$db->do("CREATE SERVER moved FOREIGN DATA WRAPPER moved OPTIONS (quorum '$ENV{HTABLE_QUORUM}', hosts 'folder-$$=127.0.0.1')");
+$db->do("CREATE SERVER moved FOREIGN DATA WRAPPER moved"
+	. " OPTIONS (quorum '$ENV{HTABLE_QUORUM}', hosts 'folder-$$=127.0.0.1')");
 $db->do('CREATE USER MAPPING FOR CURRENT_USER SERVER moved');
-$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text) SERVER moved OPTIONS (table_name '$table', family 'cf')");
+$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text)"
+	. " SERVER moved OPTIONS (table_name '$table', family 'cf')");
 
-is(sqlstate_of($db, sub { $db->selectrow_array('SELECT n FROM rows') }), '58000', 'without its program the library says so');
+is(sqlstate_of($db, sub { $db->selectrow_array('SELECT n FROM rows') }), '58000',
+	'without its program the library says so');
 like($db->errstr, qr{\Q$folder\E/htable_quorum}, '... and where it looked');
 take('htable_quorum');
 is($db->selectrow_array('SELECT n FROM rows'), 1, 'with the program beside it, it reads HBase');

@@ -33,11 +33,14 @@ sub declare
 	my ($columns, $options) = @_;
 	my @kept = $options =~ /\b((?:encoding|key|key_prefix|salt_buckets|shape) '[^']*')/g;
 	$columns =~ s/column '\w+:/column 'cf:/g;
-	$db->do("CREATE FOREIGN TABLE recipe ($columns) SERVER hbase OPTIONS (" . join(', ', "table_name '$table'", "family 'cf'", @kept) . ')');
+	$db->do("CREATE FOREIGN TABLE recipe ($columns) SERVER hbase OPTIONS ("
+		. join(', ', "table_name '$table'", "family 'cf'", @kept) . ')');
 	return @{ $db->selectcol_arrayref(<<'SQL', undef, $options =~ /\bkey '([^']*)'/ ? $1 : '') };
-SELECT format('%I = %L', attname, CASE WHEN typcategory = 'D' THEN '2024-01-01 00:00Z' WHEN typname = 'uuid' THEN md5('') ELSE '1' END)
+SELECT format('%I = %L', attname,
+	CASE WHEN typcategory = 'D' THEN '2024-01-01 00:00Z' WHEN typname = 'uuid' THEN md5('') ELSE '1' END)
 FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
-WHERE attrelid = 'recipe'::regclass AND attgenerated = '' AND ('column=:key' = ANY (attfdwoptions) OR attname = ANY (string_to_array($1, ', ')))
+WHERE attrelid = 'recipe'::regclass AND attgenerated = ''
+	AND ('column=:key' = ANY (attfdwoptions) OR attname = ANY (string_to_array($1, ', ')))
 SQL
 }
 

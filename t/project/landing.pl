@@ -72,7 +72,11 @@ sub renumbered
 	return $text =~ s/\b(bdo|jog|sub)-(\d{4})\b/sprintf '%s-%04d', $1, $2 + $by/ger;
 }
 
-sub run_load { return psql(@_, '-v', "storage=file://$dir", '-v', 'staging=file://' . HTableBulk::root(), '-f', "$example/load.sql") }
+sub run_load
+{
+	return psql(@_, '-v', "storage=file://$dir", '-v', 'staging=file://' . HTableBulk::root(), '-f',
+		"$example/load.sql");
+}
 
 # Loads members.jsonl with this text: (what psql says, whether it failed).
 sub load
@@ -95,11 +99,13 @@ sub rows
 sub bad_lines
 {
 	my $column = $_[0] // 'line';
-	return $db->selectrow_array("SELECT string_agg(${column}::text, ' ' ORDER BY number) FROM landing.member_read WHERE problem IS NOT NULL");
+	return $db->selectrow_array("SELECT string_agg(${column}::text, ' ' ORDER BY number) FROM landing.member_read"
+		. " WHERE problem IS NOT NULL");
 }
 
 run_load('-v', 'since=2025-06-02');
-is($db->selectrow_array("SELECT string_agg(DISTINCT day::text, ' ') FROM landing.member_read"), '2025-06-02 2025-06-03', 'a load can begin at a day');
+is($db->selectrow_array("SELECT string_agg(DISTINCT day::text, ' ') FROM landing.member_read"), '2025-06-02 2025-06-03',
+	'a load can begin at a day');
 run_load();
 my $of_all_days = rows();
 
@@ -108,7 +114,8 @@ unlink map { "$_/members.jsonl" } @days;
 my @lines = split /\n/, $clean;
 ($said, $failed) = load($clean);
 my $rows = rows();
-ok(!$failed && $rows =~ /^\(bdo-0002,"2024[^"]*","Kartika Wibowo",Bandung,1983,/m, 'the clean file is loaded') or diag($said);
+ok(!$failed && $rows =~ /^\(bdo-0002,"2024[^"]*","Kartika Wibowo",Bandung,1983,/m, 'the clean file is loaded')
+	or diag($said);
 is(bad_lines(), '101 102 301 302', '... without its bad lines');
 ok($rows eq $of_all_days, '... and gives the rows of the daily files');
 
@@ -125,7 +132,8 @@ sub is_same
 	$said = '' unless $failed;
 	my $got = $failed ? '' : rows();
 	ok($got eq $rows, "the same rows: $promise") or diag($said, first_difference($got));
-	is($failed ? undef : bad_lines($text =~ /\A\W?\[/ ? 'number' : 'line'), $bad // '101 102 301 302', '... and the bad lines by their numbers');
+	is($failed ? undef : bad_lines($text =~ /\A\W?\[/ ? 'number' : 'line'), $bad // '101 102 301 302',
+		'... and the bad lines by their numbers');
 }
 
 sub first_difference
@@ -139,7 +147,9 @@ sub first_difference
 sub changed
 {
 	my ($change) = @_;
-	return join '', map { my $record = $json->decode($json->encode($_)); $change->($record); $json->encode($record) . "\n" } @records;
+	return join '',
+		map { my $record = $json->decode($json->encode($_)); $change->($record); $json->encode($record) . "\n" }
+			@records;
 }
 
 # 2024-01-01T20:00:00Z as 2024-01-02 03:00:00+0700

@@ -96,7 +96,8 @@ for my $term ('change data capture', 'secondary index', 'time travel', 'latency'
 {
 	my ($line) = grep { /\Q$term/i } lines_of('README.md');
 	my ($anchor) = ($line // '') =~ /\[[^\]]*\Q$term\E[^\]]*\]\([^)#]*#([^)]*)\)/i;
-	like($anchor, qr/\Q${\ anchor_of($term)}/, "the README's first mention of \"$term\" links to a section with it in its heading");
+	like($anchor, qr/\Q${\ anchor_of($term)}/,
+		"the README's first mention of \"$term\" links to a section with it in its heading");
 }
 
 done_testing();

@@ -37,8 +37,10 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
-my %EXPECTS = (indexes => ['by_customer'], phoenix => ['shop:ORDERS'], schemas => [qw(sale visitor reading point trace)], writing => ['person']);
-my %CREATES = (README => ['book'], operations => [qw(person reading)], schemas => [qw(orders iot:reading event_2023)], writing => ['account']);
+my %EXPECTS = (indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
+	schemas => [qw(sale visitor reading point trace)], writing => ['person']);
+my %CREATES = (README => ['book'], operations => [qw(person reading)], schemas => [qw(orders iot:reading event_2023)],
+	writing => ['account']);
 
 # How a page's blocks, in $_, are changed before they run.
 my %ADAPT = (
@@ -89,7 +91,8 @@ sub write_file
 sub run_htool
 {
 	my @arguments = @_;
-	return system('java', '-Xmx384m', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', $ENV{HBASE_CLASSPATH}, 'HTool', @arguments) == 0
+	return system('java', '-Xmx384m', split(' ', $ENV{JAVA_OPTS} // ''), '-cp', $ENV{HBASE_CLASSPATH},
+		'HTool', @arguments) == 0
 		|| die "HTool @arguments failed\n";
 }
 
@@ -99,7 +102,8 @@ sub make_files
 	make_path("$landing/day");
 	write_file("$landing/new.jsonl", qq({"id": "p2", "nama": "Budi", "umur": 41}\n));
 	run_htool('avro', "$fixtures/person.avsc", "$landing/new.jsonl", "$landing/day/new.avro");
-	return system('sh', '-c', 'cp -R "$0" "$1" && chmod -R a+rX "$1"', "$root/examples/snapshot", "$files") == 0 || die "no snapshot was copied\n";
+	return system('sh', '-c', 'cp -R "$0" "$1" && chmod -R a+rX "$1"', "$root/examples/snapshot", "$files") == 0
+		|| die "no snapshot was copied\n";
 }
 
 # Returns the place, the statements and the output shown of each block, also of indented ones.
@@ -114,7 +118,10 @@ sub blocks_of
 		my $place = "$page:" . (1 + substr($text, 0, $-[0]) =~ tr/\n//);
 		s/^$indent//mg for grep { defined } $sql, $shown;
 		if ($language =~ /sql/i) { push @blocks, { place => $place, sql => $sql, shown => $shown } }
-		elsif ($sql =~ /\A\s*(?:ALTER|BEGIN|CREATE|DELETE|IMPORT|INSERT|MERGE|SELECT|SET|UPDATE|WITH)\b.*;/s) { fail("$place is marked as sql") }
+		elsif ($sql =~ /\A\s*(?:ALTER|BEGIN|CREATE|DELETE|IMPORT|INSERT|MERGE|SELECT|SET|UPDATE|WITH)\b.*;/s)
+		{
+			fail("$place is marked as sql");
+		}
 	}
 	return @blocks;
 }
@@ -131,9 +138,11 @@ sub steps_of
 {
 	my ($name, @steps) = @_;
 	$_->{sql} = adapt($name, $_->{sql}) for @steps;
-	for my $part (-e "$fixtures/$name.sql" ? split /^(?=-- before: |-- at the end)/m, text_of("$fixtures/$name.sql") : ())
+	for my $part (-e "$fixtures/$name.sql"
+		? split /^(?=-- before: |-- at the end)/m, text_of("$fixtures/$name.sql") : ())
 	{
-		my $position = $part =~ /\A-- before: (.*)/ ? position_of($name, "$1", @steps) : $part =~ /\A-- at the end/ ? @steps : 0;
+		my $position = $part =~ /\A-- before: (.*)/ ? position_of($name, "$1", @steps) : $part =~ /\A-- at the end/
+			? @steps : 0;
 		splice @steps, $position, 0, { place => "manual/$name.sql", sql => $part =~ s/\A-- before: .*//r };
 	}
 	for my $text (sort keys %{ $NOT_RUN{$name} // {} })
@@ -147,7 +156,8 @@ sub steps_of
 sub prepare
 {
 	my ($name, @steps) = @_;
-	$pg->run('DROP EXTENSION IF EXISTS htable_fdw CASCADE', 'DROP SCHEMA public CASCADE', 'CREATE SCHEMA public', 'GRANT USAGE ON SCHEMA public TO PUBLIC');
+	$pg->run('DROP EXTENSION IF EXISTS htable_fdw CASCADE', 'DROP SCHEMA public CASCADE', 'CREATE SCHEMA public',
+		'GRANT USAGE ON SCHEMA public TO PUBLIC');
 	eventually(sub { !$pg->has_peer }) or die "the peer of a mirror stays\n";
 	$t->htool((map { "drop\t$_" } @{ $CREATES{$name} // [] }), map { "create\t$_\td" } @{ $EXPECTS{$name} // [] });
 	return if grep { $_->{sql} =~ /^CREATE EXTENSION .*htable_fdw/m } @steps;
@@ -176,7 +186,11 @@ sub check_page
 		# htable_check_table tells what an older release lacks.
 		$output =~ s/^NOTICE: .* before HBase 2\..*\nDETAIL: .*\n//mg if release_is_before('2.4.4');
 		if (defined $step->{shown}) { is($output, tidy($step->{shown}), "$step->{place} gives the output shown") }
-		else { unlike($output, qr/^(?:psql:\S* )?(?:ERROR:|WARNING:|error:|invalid command)|^ holds\n-+\n(?! t\n\(1 row)/m, "$step->{place} runs") }
+		else
+		{
+			unlike($output, qr/^(?:psql:\S* )?(?:ERROR:|WARNING:|error:|invalid command)|^ holds\n-+\n(?! t\n\(1 row)/m,
+				"$step->{place} runs");
+		}
 	}
 	return;
 }

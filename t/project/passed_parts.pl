@@ -51,7 +51,8 @@ sub full
 	close $out;
 	my ($seed) = $text =~ /HTABLE_TEST_SEED=(\d+)/;
 	my ($sum) = $text =~ /(.*)\n\z/;
-	return { text => $text, sum => $sum, status => $?, seed => $seed, ran => join(' ', sort $text =~ /^running (\w+)$/mg) };
+	return { text => $text, sum => $sum, status => $?, seed => $seed,
+		ran => join(' ', sort $text =~ /^running (\w+)$/mg) };
 }
 
 # Returns the sorted names of the parts that --list shows in a state that matches.
@@ -62,8 +63,10 @@ sub listed
 }
 
 system('mkdir', '-p', "$tree/tools", "$tree/t") == 0 or die "mkdir: $?";
-in_tree("cp '$root/sandbox' '$root/.gitignore' . && cp -r '$root/tools/sandbox' tools/ && cp -r '$root/t/full' '$root/t/schedule' t/");
-write_file("$work/pg_config", '>', qq{#!/bin/sh\nif [ "\$1" = --bindir ]; then echo '$work'; else echo "\${RELEASE:-15.1}"; fi\n});
+in_tree("cp '$root/sandbox' '$root/.gitignore' ."
+	. " && cp -r '$root/tools/sandbox' tools/ && cp -r '$root/t/full' '$root/t/schedule' t/");
+write_file("$work/pg_config", '>',
+	qq{#!/bin/sh\nif [ "\$1" = --bindir ]; then echo '$work'; else echo "\${RELEASE:-15.1}"; fi\n});
 chmod(0755, "$work/pg_config") or die "chmod: $!";
 
 # Each part passes two checks, and then does what the variable DO_name says.
@@ -106,7 +109,8 @@ is_deeply([ @{$run}{qw(ran sum status)} ], [ '', "$checks passed, 0 failed", 0 ]
 unlike($run->{text}, qr/starting servers/, 'and no server starts');
 
 $run = full('--fresh lint');
-is_deeply([ @{$run}{qw(ran sum status)} ], [ 'lint', '0 passed, 0 failed', 0 ], '--fresh runs a named part again, and no other');
+is_deeply([ @{$run}{qw(ran sum status)} ], [ 'lint', '0 passed, 0 failed', 0 ],
+	'--fresh runs a named part again, and no other');
 unlike($run->{text}, qr/starting servers/, 'a part that needs no servers starts none');
 like(full('lint nonsense')->{text}, qr/there is no part nonsense/, 'an unknown part is refused');
 

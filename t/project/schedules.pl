@@ -42,7 +42,8 @@ is(join(' ', map { s{.*/}{}r } glob "$root/t/*.p[lym]"), '', 'no script lies dir
 my @files = grep { !m{^t/(?:full|secure|lib)/} } map { substr $_, length "$root/" } glob "$root/t/*/*.p[ly]";
 my %files_of = (lint => ['tools/lint']);
 push @{ $files_of{ s{.*/|[.]\w+$}{}gr } }, $_ foreach @files;
-is(join("\n", map { "@{$_}" } grep { @{$_} > 1 } @files_of{ sort keys %files_of }), '', 'no two scripts have the same name');
+is(join("\n", map { "@{$_}" } grep { @{$_} > 1 } @files_of{ sort keys %files_of }), '',
+	'no two scripts have the same name');
 
 my @scripts = map { /^([a-z]\w*)/ } lines_of('t/schedule');
 is(join(' ', sort @scripts), join(' ', sort map { m{([^/]+)[.]pl$} } @files), 'each script is in t/schedule, once');
@@ -53,7 +54,8 @@ my @stopping = grep { join("\n", map { lines_of($_) } @{ $files_of{$_} // [] }) 
 is(join(' ', grep { !$alone{$_} } @stopping), '', 'scripts that stop HBase run alone');
 
 my @groups = map { [ split ' ' ] } map { /^test:\s*(.*)/ } lines_of('sql/schedule');
-is(join(' ', sort map { @{$_} } @groups), join(' ', names_of('sql/*.sql', '.sql')), 'each SQL test is in sql/schedule, once');
+is(join(' ', sort map { @{$_} } @groups), join(' ', names_of('sql/*.sql', '.sql')),
+	'each SQL test is in sql/schedule, once');
 
 my @clashes;
 foreach my $group (@groups)

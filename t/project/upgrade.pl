@@ -17,7 +17,8 @@ my $table = $t->table('rows');
 $t->htool("create\t$table\tcf", put($table, 'a', 'cf', 'n', '1'));
 
 my $members = <<'SQL';
-SELECT d.classid, d.objid FROM pg_depend d JOIN pg_extension e ON e.oid = d.refobjid AND d.refclassid = 'pg_extension'::regclass
+SELECT d.classid, d.objid FROM pg_depend d
+JOIN pg_extension e ON e.oid = d.refobjid AND d.refclassid = 'pg_extension'::regclass
 WHERE e.extname = 'htable_fdw' AND d.deptype = 'e'
 SQL
 
@@ -32,10 +33,12 @@ my $changed_in_1_3 = qr/htable_keep_|htable_accept_using|^table .*htable_mirror_
 sub objects
 {
 	my ($except) = @_;
-	return join "\n", map { join ' | ', map { $_ // '-' } @$_ } grep { !$except || $_->[0] !~ $except } @{ $db->selectall_arrayref(<<"SQL") };
+	return join "\n", map { join ' | ', map { $_ // '-' } @$_ }
+		grep { !$except || $_->[0] !~ $except } @{ $db->selectall_arrayref(<<"SQL") };
 SELECT pg_describe_object(m.classid, m.objid, 0), obj_description(m.objid, m.classid::regclass::name),
 	(SELECT i.initprivs::text FROM pg_init_privs i WHERE (i.classoid, i.objoid, i.objsubid) = (m.classid, m.objid, 0)),
-	(SELECT pg_get_functiondef(p.oid) || coalesce(p.proacl::text, '') FROM pg_proc p WHERE p.oid = m.objid AND m.classid = 'pg_proc'::regclass),
+	(SELECT pg_get_functiondef(p.oid) || coalesce(p.proacl::text, '') FROM pg_proc p
+		WHERE p.oid = m.objid AND m.classid = 'pg_proc'::regclass),
 	(SELECT (t.evtevent, t.evtfoid::regproc, t.evtenabled, t.evttags)::text FROM pg_event_trigger t
 	 WHERE t.oid = m.objid AND m.classid = 'pg_event_trigger'::regclass),
 	(SELECT (c.relkind, c.relam, c.relacl, c.relrowsecurity, c.reloptions, pg_get_viewdef(c.oid),
@@ -52,12 +55,16 @@ SQL
 sub installation
 {
 	open(my $dump, '-|', qw(pg_dump --binary-upgrade --schema-only --encoding=UTF8), $db->{pg_db}) // die "pg_dump: $!";
-	my @lines = grep { !/binary_upgrade_(set_next_|create_empty_extension)|relfrozenxid|^WHERE oid = '\d+';|^\\(un)?restrict / } readline $dump;
+	my @lines =
+		grep { !/binary_upgrade_(set_next_|create_empty_extension)|relfrozenxid|^WHERE oid = '\d+';|^\\(un)?restrict / }
+			readline $dump;
 	close $dump or die "pg_dump: $?";
 	return [ @lines, split(/\n/, objects()), @{ $db->selectcol_arrayref(<<"SQL") } ];
-SELECT (extversion, extrelocatable, extconfig::regclass[], extcondition)::text FROM pg_extension WHERE extname = 'htable_fdw'
+SELECT (extversion, extrelocatable, extconfig::regclass[], extcondition)::text
+FROM pg_extension WHERE extname = 'htable_fdw'
 UNION ALL
-SELECT c.relname || query_to_xml(format('SELECT * FROM %s r ORDER BY ROW(r.*)::text', c.oid::regclass), true, true, '')::text
+SELECT c.relname
+	|| query_to_xml(format('SELECT * FROM %s r ORDER BY ROW(r.*)::text', c.oid::regclass), true, true, '')::text
 FROM ($members) m JOIN pg_class c ON c.oid = m.objid AND m.classid = 'pg_class'::regclass WHERE c.relkind IN ('r', 'S')
 ORDER BY 1
 SQL
@@ -67,7 +74,8 @@ my @earlier = map { /--([\d.]+)--/ } glob "'$FindBin::RealBin/../../sql/htable_f
 like("@earlier", qr/^1\.0 1\.1 1\.2 1\.3\b/, 'each released version has an update script');
 
 # Early builds of version 1.2 lacked the objects whose names match these patterns.
-my %lacking = ('1.2 before mirrors' => 'htable_(mirror|snapshot|drop_snapshot)', '1.2 before snapshots' => 'htable_(snapshot|drop_snapshot)');
+my %lacking = ('1.2 before mirrors' => 'htable_(mirror|snapshot|drop_snapshot)',
+	'1.2 before snapshots' => 'htable_(snapshot|drop_snapshot)');
 
 # Installs a released version, directly or through another, or one of the early states of 1.2.
 sub install
@@ -106,27 +114,33 @@ for my $schema ('public', '"Else where"')
 	{
 		install($state, $schema);
 		$db->do('ALTER EXTENSION htable_fdw UPDATE');
-		is_deeply(installation(), $expected, "an update from $state gives what a new installation has in schema $schema");
+		is_deeply(installation(), $expected,
+			"an update from $state gives what a new installation has in schema $schema");
 		$db->do('DROP EXTENSION htable_fdw');
 	}
 }
 
 install('1.2', 'public');
-$db->do(q{GRANT EXECUTE ON FUNCTION htable_snapshot TO PUBLIC; REVOKE SELECT ON htable_mirrors FROM PUBLIC; COMMENT ON TABLE htable_mirror_list IS 'mine'});
-my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m WHERE pg_describe_object(classid, objid, 0) !~ '^event trigger|$added_in_1_3'";
+$db->do(q{GRANT EXECUTE ON FUNCTION htable_snapshot TO PUBLIC; REVOKE SELECT ON htable_mirrors FROM PUBLIC;}
+	. q{ COMMENT ON TABLE htable_mirror_list IS 'mine'});
+my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m"
+	. " WHERE pg_describe_object(classid, objid, 0) !~ '^event trigger|$added_in_1_3'";
 $identities = "SELECT ($identities) || obj_description('htable_mirror_list'::regclass)";
 my $before = objects($changed_in_1_3) . $db->selectrow_array($identities);
 $db->do('ALTER EXTENSION htable_fdw UPDATE');
-is(objects($changed_in_1_3) . $db->selectrow_array($identities), $before, 'an update changes nothing else in a complete 1.2, not even privileges and comments');
+is(objects($changed_in_1_3) . $db->selectrow_array($identities), $before,
+	'an update changes nothing else in a complete 1.2, not even privileges and comments');
 my $triggers = q{SELECT string_agg(evtenabled::text, '') FROM pg_event_trigger};
 is($db->selectrow_array($triggers), 'AAA', 'the event triggers fire on replicas too');
 $db->do('DROP EXTENSION htable_fdw');
 
 install('1.2', 'public');
 $t->make_server($db, 'hbase');
-$db->do("CREATE FOREIGN TABLE old (k text OPTIONS (column ':key'), n text) SERVER hbase OPTIONS (table_name '$table', family 'cf')");
+$db->do("CREATE FOREIGN TABLE old (k text OPTIONS (column ':key'), n text)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'cf')");
 $db->do('ALTER TABLE old RENAME n TO m; ALTER TABLE old ADD n text');
-is_deeply([ $db->selectrow_array('SELECT m, n FROM old') ], [ 1, undef ], 'this library migrates tables before the update, too');
+is_deeply([ $db->selectrow_array('SELECT m, n FROM old') ], [ 1, undef ],
+	'this library migrates tables before the update, too');
 $db->do('ALTER EVENT TRIGGER htable_keep_cells DISABLE; ALTER EXTENSION htable_fdw UPDATE');
 is($db->selectrow_array($triggers), 'DDD', 'an update does not enable disabled event triggers');
 $db->do('SET client_min_messages = warning; DROP EXTENSION htable_fdw CASCADE');
@@ -137,7 +151,8 @@ for my $own ([ 'TABLE htable_mirror_queue', '(n int)', '42P07' ], [ 'VIEW htable
 	my ($object, $definition, $sqlstate) = @$own;
 	install('1.2 before mirrors', 'public');
 	$db->do("CREATE $object $definition");
-	is(sqlstate_of($db, sub { $db->do('ALTER EXTENSION htable_fdw UPDATE') }), $sqlstate, "an update does not adopt a user's $object");
+	is(sqlstate_of($db, sub { $db->do('ALTER EXTENSION htable_fdw UPDATE') }), $sqlstate,
+		"an update does not adopt a user's $object");
 	$db->do("DROP EXTENSION htable_fdw; DROP $object");
 }
 
@@ -146,7 +161,8 @@ for my $own ([ 'TABLE htable_mirror_queue', '(n int)', '42P07' ], [ 'VIEW htable
 for my $encoding (qw(EUC_JP EUC_KR LATIN1))
 {
 	my ($home, $name) = ($db, "$t->{database}_encoded");
-	$home->do($_) for "DROP DATABASE IF EXISTS $name", "CREATE DATABASE $name TEMPLATE template0 ENCODING '$encoding' LOCALE 'C'";
+	$home->do($_)
+		for "DROP DATABASE IF EXISTS $name", "CREATE DATABASE $name TEMPLATE template0 ENCODING '$encoding' LOCALE 'C'";
 	$db = $t->connect(database => $name);
 	$db->do('CREATE EXTENSION htable_fdw');
 	my $expected = installation();
@@ -160,7 +176,8 @@ for my $encoding (qw(EUC_JP EUC_KR LATIN1))
 	}
 
 	$t->make_server($db, 'hbase');
-	$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text) SERVER hbase OPTIONS (table_name '$table', family 'cf')");
+	$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text)"
+		. " SERVER hbase OPTIONS (table_name '$table', family 'cf')");
 	my $notices = '';
 	local $SIG{__WARN__} = sub { $notices .= shift };
 	$db->{PrintWarn} = 1;
@@ -182,7 +199,8 @@ cmp_ok(length $new, '>', 1000, "version $version has objects");
 $db->do("CREATE EXTENSION htable_fdw VERSION '1.0'");
 isnt(objects(), $new, 'version 1.0 has others');
 $t->make_server($db, 'hbase');
-$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text) SERVER hbase OPTIONS (table_name '$table', family 'cf')");
+$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'cf')");
 is($db->selectrow_array('SELECT n FROM rows'), 1, '... and reads HBase with this library');
 
 # Sessions that read and write until `stop` is closed; each ends with a line of what it did.
@@ -203,7 +221,8 @@ sub busy_sessions
 			{
 				$done++ if eval {
 					$busy->do("INSERT INTO rows VALUES ('$number-$done', '$done')");
-					$busy->selectrow_array("SELECT n FROM rows WHERE k = '$number-$done'") eq $done or die "a row is not there\n";
+					$busy->selectrow_array("SELECT n FROM rows WHERE k = '$number-$done'") eq $done
+						or die "a row is not there\n";
 					1;
 				} or $failed = $@;
 			}
@@ -220,7 +239,8 @@ my ($stop, @sessions) = busy_sessions(3);
 sleep 1;
 $db->do('ALTER EXTENSION htable_fdw UPDATE');
 my $fresh = $t->connect;
-is($fresh->selectrow_array("SELECT to_regclass('htable_stat_servers') IS NOT NULL"), 1, 'a new session has the new objects at once');
+is($fresh->selectrow_array("SELECT to_regclass('htable_stat_servers') IS NOT NULL"), 1,
+	'a new session has the new objects at once');
 $fresh->disconnect;
 sleep 1;
 close $stop;

@@ -49,9 +49,11 @@ is((end_run(@passed, "1\t0\t1\tbroken\n"))[0], 1, 'one failed check fails the ru
 is((end_run())[0], 1, 'a run without checks fails');
 
 my @checks = ("1\t5\t0\tlint\n", "1\t3\t0\tlinks\n");
-is_deeply([ (end_run($passed[0], @checks))[ 0, -2, -1 ] ], [ 0, 'linters and repository checks: 8 ok, 0 not ok', '1 passed, 0 failed' ],
+is_deeply([ (end_run($passed[0], @checks))[ 0, -2, -1 ] ],
+	[ 0, 'linters and repository checks: 8 ok, 0 not ok', '1 passed, 0 failed' ],
 	'checks of the repository that pass are counted apart');
-is_deeply([ (end_run($passed[0], "1\t3\t1\t$_\n"))[ 0, -1 ] ], [ 1, '1 passed, 1 failed' ], "a failure of $_ counts, and fails the run")
+is_deeply([ (end_run($passed[0], "1\t3\t1\t$_\n"))[ 0, -1 ] ], [ 1, '1 passed, 1 failed' ],
+	"a failure of $_ counts, and fails the run")
 	for qw(lint links);
 is((end_run(@checks))[0], 0, 'a run of only such checks succeeds');
 
@@ -71,10 +73,12 @@ SH
 
 ok(log_fails_run($_), "a server's log fails the run: $_")
 	for 'TRAP: failed Assert("false")', 'PANIC:  cannot abort transaction 7, it was already committed',
-	'LOG:  server process (PID 7) was terminated by signal 11: Segmentation fault', 'fdw/a.c:1:2: runtime error: null pointer passed as argument 1',
+	'LOG:  server process (PID 7) was terminated by signal 11: Segmentation fault',
+	'fdw/a.c:1:2: runtime error: null pointer passed as argument 1',
 	'WARNING:  resource was not closed: File 7', 'WARNING:  relcache reference leak: relation "t" not closed';
 ok(log_fails_run('TRAP: failed Assert("false")', 1), "... also that of a test's own server");
-ok(!log_fails_run('LOG:  server process (PID 7) was terminated by signal 9: Killed'), '... but not for a kill, nor for the faults of earlier runs');
+ok(!log_fails_run('LOG:  server process (PID 7) was terminated by signal 9: Killed'),
+	'... but not for a kill, nor for the faults of earlier runs');
 
 my @scripts = grep { -f } "$root/sandbox", map { glob "'$root/$_'/*" } qw(tools tools/sandbox bench debian/tests .ci);
 is_deeply([ map { early_readers($_) } @scripts ], [], 'no script pipes into a command that exits early');

@@ -21,11 +21,14 @@ note("seed $seed");
 my $t = HTableTest->begin('key_designs');
 my $db = $t->connect;
 my ($shared, $own) = map { $t->table($_) } qw(prefixed whole);
-$db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off', 'SET max_parallel_workers_per_gather = 0';
+$db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off',
+	'SET max_parallel_workers_per_gather = 0';
 foreach my $table ($shared, $own)
 {
-	$db->do(qq{SELECT htable_create_table('hbase', '$table', '{"f": {"versions": 5, "keep_deleted_cells": true}}', split_keys => ARRAY['\\x01', '2', 'c']::bytea[])});
-	$db->do("CREATE FOREIGN TABLE $table (k bytea, n int) SERVER hbase OPTIONS (table_name '$table', family 'f', key 'k', write_mode 'transaction')");
+	$db->do(qq{SELECT htable_create_table('hbase', '$table', '{"f": {"versions": 5, "keep_deleted_cells": true}}',}
+		. qq{ split_keys => ARRAY['\\x01', '2', 'c']::bytea[])});
+	$db->do("CREATE FOREIGN TABLE $table (k bytea, n int)"
+		. " SERVER hbase OPTIONS (table_name '$table', family 'f', key 'k', write_mode 'transaction')");
 }
 
 sub pick { my @choices = @_; return $choices[ rand @choices ] }
@@ -39,7 +42,8 @@ sub declare
 	my ($columns, $key, $options) = @_;
 	$options //= "table_name '$shared', key_prefix '" . ++$prefixes . q{#'};
 	$db->do('DROP FOREIGN TABLE IF EXISTS far; DROP TABLE IF EXISTS near');
-	$db->do('CREATE FOREIGN TABLE far (' . ($columns =~ s/\[(.*?)\]/OPTIONS (column ':key', $1)/gr) . ") SERVER hbase OPTIONS (family 'f', key '$key',"
+	$db->do('CREATE FOREIGN TABLE far (' . ($columns =~ s/\[(.*?)\]/OPTIONS (column ':key', $1)/gr)
+		. ") SERVER hbase OPTIONS (family 'f', key '$key',"
 		. " encoding 'ordered', write_mode 'transaction', use_remote_estimate 'off', $options)");
 	$db->do('CREATE TABLE near (' . ($columns =~ s/\[.*?\]//gr) . ')');
 	return;
@@ -64,7 +68,12 @@ sub difference
 }
 
 sub same { my ($sql, $name) = @_; return is(join(q{}, difference($sql)), q{}, $name) }
-sub plan_of { my ($sql) = @_; return join "\n", @{ $db->selectcol_arrayref("EXPLAIN (ANALYZE, VERBOSE, COSTS OFF) $sql") } }
+
+sub plan_of
+{
+	my ($sql) = @_;
+	return join "\n", @{ $db->selectcol_arrayref("EXPLAIN (ANALYZE, VERBOSE, COSTS OFF) $sql") };
+}
 
 sub shown
 {
@@ -106,7 +115,8 @@ sub random_part
 	my ($name) = @_;
 	my ($type, $options, $has_null) = @{ pick(@kinds) };
 	my @values = (@{ $values{$type} }, $has_null && chance(0.6) ? "NULL::$type" : ());
-	return { name => $name, values => \@values, column => "$name $type [$options]" . ($type eq 'text' ? ' COLLATE "C"' : q{}) . ($values[-1] =~ /NULL/ ? q{} : ' NOT NULL') };
+	return { name => $name, values => \@values, column => "$name $type [$options]"
+		. ($type eq 'text' ? ' COLLATE "C"' : q{}) . ($values[-1] =~ /NULL/ ? q{} : ' NOT NULL') };
 }
 
 sub random_hash
@@ -118,7 +128,8 @@ sub random_hash
 		[ 'int', q{encoding 'ordered'}, "nullif(hashtext($text) & 3, 0)", 1 .. 3, 'NULL::int' ],
 		[ 'text', q{encoding 'phoenix'}, "left(md5($text), 1)", map { "'$_'::text" } 0 .. 9 ],
 		[ 'char(2)', q{encoding 'text', terminator '-'}, "left(md5($text), 2)", q{'00'::char(2)} ]) };
-	return { name => $name, values => \@values, column => "$name $type [$options] GENERATED ALWAYS AS ($expression) STORED" };
+	return { name => $name, values => \@values,
+		column => "$name $type [$options] GENERATED ALWAYS AS ($expression) STORED" };
 }
 
 sub on_part
@@ -126,7 +137,8 @@ sub on_part
 	my ($part) = @_;
 	my ($name, $x, $y) = ($part->{name}, map { pick(@{ $part->{values} }) } 1, 2);
 	my $equal = $x =~ /^NULL/ ? "$name IS NULL" : "$name = $x";
-	return pick(($equal) x 4, "$name IN ($x, $y)", "($equal OR $name = $y)", "$name " . pick(qw(< <= > >=)) . " $x", "$name BETWEEN $x AND $y");
+	return pick(($equal) x 4, "$name IN ($x, $y)", "($equal OR $name = $y)", "$name " . pick(qw(< <= > >=)) . " $x",
+		"$name BETWEEN $x AND $y");
 }
 
 sub random_condition
@@ -134,7 +146,8 @@ sub random_condition
 	my ($parts, $depth) = @_;
 	my @clauses = map { on_part($parts->[$_]) } grep { chance($_ == 0 ? 0.2 : 0.65) } 0 .. $#{$parts};
 	my @pair = @{$parts}[ -2, -1 ];
-	push @clauses, "($pair[0]{name}, $pair[1]{name}) > (" . join(', ', map { pick(@{ $_->{values} }) } @pair) . ')' if chance(0.1);
+	push @clauses, "($pair[0]{name}, $pair[1]{name}) > (" . join(', ', map { pick(@{ $_->{values} }) } @pair) . ')'
+		if chance(0.1);
 	push @clauses, '((' . join(') OR (', map { random_condition($parts, 1) } 1, 2) . '))' if !$depth && chance(0.25);
 	return join ' AND ', @clauses ? @clauses : on_part($parts->[-1]);
 }
@@ -148,9 +161,11 @@ sub random_statements
 	return (
 		(map { 'SELECT n FROM {T} WHERE ' . random_condition(\@parts) } 1 .. 10),
 		'SELECT count(*) FROM {T} WHERE ' . random_condition(\@parts),
-		'SELECT array_agg(n) FROM (SELECT n FROM {T} WHERE ' . random_condition(\@parts) . " ORDER BY $order LIMIT 5) AS s",
+		'SELECT array_agg(n) FROM (SELECT n FROM {T} WHERE ' . random_condition(\@parts)
+			. " ORDER BY $order LIMIT 5) AS s",
 		"SELECT o.n, t.n FROM (SELECT * FROM near WHERE n % 9 = 0) AS o JOIN {T} AS t USING ($joined)",
-		"SELECT n, (SELECT sum(n) FROM {T} WHERE $parts[-1]{name} = o.$parts[-1]{name}) FROM near AS o WHERE n % 9 = 1");
+		"SELECT n, (SELECT sum(n) FROM {T} WHERE $parts[-1]{name} = o.$parts[-1]{name}) FROM near AS o"
+			. " WHERE n % 9 = 1");
 }
 
 # Returns an INSERT of rows that differ in their keys.  The first and last keys are left for a later one.
@@ -162,7 +177,8 @@ sub random_inserts
 	my @rows = map { "($keys[$_], $_)" } 0 .. $#keys;
 	my $insert = 'INSERT INTO {T} (' . join(', ', map { $_->{name} } @parts) . ', n) VALUES ';
 	my $late = int(@rows / 4);
-	return map { $insert . join ', ', @{$_} } [ @rows[ $late .. $#rows - $late ] ], [ @rows[ 0 .. $late - 1, $#rows - $late + 1 .. $#rows ] ];
+	return map { $insert . join ', ', @{$_} } [ @rows[ $late .. $#rows - $late ] ],
+		[ @rows[ 0 .. $late - 1, $#rows - $late + 1 .. $#rows ] ];
 }
 
 my (@failures, %seen);
@@ -180,13 +196,16 @@ foreach my $round (1 .. $rounds)
 	seem_large(map { $_->{name} } @parts);
 	$db->do('SET enable_hashjoin = off; SET enable_mergejoin = off');
 	my @statements = random_statements(@parts);
-	$seen{$_}++ for map { "@{ $db->selectcol_arrayref('EXPLAIN ' . s/\{T\}/far/r) }" =~ /HBase (Skip Scan|Computed Key)/g } @statements;
+	$seen{$_}++
+		for map { "@{ $db->selectcol_arrayref('EXPLAIN ' . s/\{T\}/far/r) }" =~ /HBase (Skip Scan|Computed Key)/g }
+			@statements;
 	my @wrong = map { difference($_) } @statements;
 
 	# The transaction's own rows have values that HBase does not know yet.
 	$db->do('BEGIN');
 	both($later);
-	push @wrong, map { difference($_) } random_statements(@parts), 'UPDATE {T} SET n = n + 100 WHERE ' . random_condition(\@parts) . ' RETURNING n',
+	push @wrong, map { difference($_) } random_statements(@parts),
+		'UPDATE {T} SET n = n + 100 WHERE ' . random_condition(\@parts) . ' RETURNING n',
 		'DELETE FROM {T} WHERE ' . random_condition(\@parts) . ' RETURNING n';
 	$db->do('COMMIT; RESET enable_hashjoin; RESET enable_mergejoin');
 	push @wrong, difference('SELECT * FROM {T}');
@@ -202,12 +221,15 @@ declare('id int NOT NULL, week int NOT NULL, shard int NOT NULL, n int', 'shard,
 both('INSERT INTO {T} SELECT i, i / 4 % 50, i % 4 * 10, i FROM generate_series(0, 9999) AS i');
 $db->do('ANALYZE far');
 my $week = 'SELECT id FROM far WHERE week = 7';
-is(shown($week, 'Skip Scan', 'Skip Probes', 'Ranges', 'Rows'), 'shard, 5, 4, 204', 'a predicate on the second part reads its keys for each value of the first');
+is(shown($week, 'Skip Scan', 'Skip Probes', 'Ranges', 'Rows'), 'shard, 5, 4, 204',
+	'a predicate on the second part reads its keys for each value of the first');
 is(shown("$week AND shard > 5", 'Skip Scan', 'Skip Probes', 'Ranges'), 'shard, 4, 3', '... and for those in a range');
 is(shown("$week AND shard IN (0, 10)", 'Skip Scan', 'Ranges'), 'none, 2', '... and a list needs no probes');
 is(shown('SELECT id FROM far WHERE id = 7', 'Skip Scan'), 'none', 'leading parts of many values are not skipped');
-like(plan_of('SELECT id FROM far WHERE week = 7 ORDER BY shard DESC, id DESC'), qr/^Foreign Scan.*Skip Scan.*reversed/s, 'a skip scan gives the order of the keys');
-is(shown('SELECT (SELECT count(*) FROM far WHERE week = w) FROM generate_series(1, 9) AS w', 'Skip Probes'), 5, 'rescans share their probes');
+like(plan_of('SELECT id FROM far WHERE week = 7 ORDER BY shard DESC, id DESC'), qr/^Foreign Scan.*Skip Scan.*reversed/s,
+	'a skip scan gives the order of the keys');
+is(shown('SELECT (SELECT count(*) FROM far WHERE week = w) FROM generate_series(1, 9) AS w', 'Skip Probes'),
+	5, 'rescans share their probes');
 my $join = 'SELECT id FROM (VALUES (7), (8)) AS v (week) JOIN far USING (week)';
 like(plan_of($join), qr/Lookup Join.*Skip Scan.*Skip Probes: 5\n/s, 'a join on the second part skips');
 $db->do(q{BEGIN; ALTER FOREIGN TABLE far OPTIONS (ADD past_reads 'error'); SET LOCAL htable_fdw.as_of = '1000'});
@@ -220,7 +242,8 @@ $db->do('RESET htable_fdw.enable_skip_scan');
 $db->do(q{ALTER FOREIGN TABLE far OPTIONS (ADD full_scan 'error', ADD parallel_workers '2')});
 same('SELECT id FROM {T} WHERE week = 7', 'a skip scan is no full scan');
 $db->do('SET max_parallel_workers_per_gather = 2; SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0');
-like(plan_of('SELECT sum(n) FROM far WHERE week < 20'), qr/Parallel Foreign Scan.*Skip Scan.*Skip Probes: 5\n/s, 'workers share the ranges that the leader has found');
+like(plan_of('SELECT sum(n) FROM far WHERE week < 20'), qr/Parallel Foreign Scan.*Skip Scan.*Skip Probes: 5\n/s,
+	'workers share the ranges that the leader has found');
 same('SELECT sum(n) FROM {T} WHERE week < 20', '... and read all rows');
 $db->do('SET max_parallel_workers_per_gather = 0');
 
@@ -235,7 +258,8 @@ declare('a int, b int, n int', 'a, b');
 both('INSERT INTO {T} SELECT i % 3, i / 3, i FROM generate_series(0, 29) AS i');
 seem_large('a');
 my $moment = $db->selectrow_array('SELECT floor(extract(epoch FROM clock_timestamp()) * 1000) + 1000');
-$t->htool(map { sprintf "delete\t$shared\t$prefixes#+\\x80\\x00\\x00\\x01+\\x80\\x00\\x00\\x%02X\t-\t-\t%s", $_, $moment + 1 } 0 .. 9);
+$t->htool(map { sprintf "delete\t$shared\t$prefixes#+\\x80\\x00\\x00\\x01+\\x80\\x00\\x00\\x%02X\t-\t-\t%s",
+	$_, $moment + 1 } 0 .. 9);
 $db->do("SET htable_fdw.as_of = '$moment'");
 is(shown('SELECT n FROM far WHERE b = 2', 'Skip Scan'), 'a', 'a read of the past skips');
 same('SELECT n FROM {T} WHERE b = 2', '... by the values of that time');
@@ -247,16 +271,22 @@ is(outcome($db, 'SELECT n FROM far WHERE b = 2'), '6; 8', '... or is left out');
 
 # ---- computed parts ----
 
-declare(q{id text, at int NOT NULL, n int, hash text [encoding 'text', length '2'] GENERATED ALWAYS AS (left(md5(id), 2)) STORED}, 'hash, id, at');
+declare(q{id text, at int NOT NULL, n int, hash text [encoding 'text', length '2'] GENERATED ALWAYS}
+	. q{ AS (left(md5(id), 2)) STORED}, 'hash, id, at');
 both(q{INSERT INTO {T} SELECT 'u' || i / 10, i % 10, i FROM generate_series(0, 1999) AS i});
 $db->do('ANALYZE far');
 my $one = q{SELECT n FROM far WHERE id = 'u7' AND at = 3};
 is(shown($one, 'Computed Key', 'Ranges', 'RPCs', 'Rows'), 'hash, 1, 1, 1', 'equality on the other parts is one Get');
-is(shown(q{SELECT n FROM far WHERE id IN ('u7', 'u8', 'x')}, 'Ranges', 'Rows'), '3, 20', 'a list has a range for each value');
-is(shown(q{SELECT n FROM far WHERE id = 'u7' ORDER BY at DESC LIMIT 1}, 'Direction', 'Rows'), 'reversed, 1', 'the last row of a value is read alone');
-is(shown(q{SELECT n FROM far JOIN (VALUES ('u1'), ('u2')) AS v (id) USING (id)}, 'Computed Key', 'Rows'), 'hash, 20', 'a join computes the part for each outer row');
-same(q{SELECT count(*) FROM {T} WHERE id = ANY (ARRAY(SELECT 'u' || generate_series(100, 12000))) AND at IN (1, 2)}, 'lists beyond the limit of ranges give all rows');
-same(q{UPDATE {T} SET id = 'moved' WHERE id = 'u7' AND at = 3 RETURNING hash}, 'UPDATE of the source computes the part again');
+is(shown(q{SELECT n FROM far WHERE id IN ('u7', 'u8', 'x')}, 'Ranges', 'Rows'), '3, 20',
+	'a list has a range for each value');
+is(shown(q{SELECT n FROM far WHERE id = 'u7' ORDER BY at DESC LIMIT 1}, 'Direction', 'Rows'), 'reversed, 1',
+	'the last row of a value is read alone');
+is(shown(q{SELECT n FROM far JOIN (VALUES ('u1'), ('u2')) AS v (id) USING (id)}, 'Computed Key', 'Rows'),
+	'hash, 20', 'a join computes the part for each outer row');
+same(q{SELECT count(*) FROM {T} WHERE id = ANY (ARRAY(SELECT 'u' || generate_series(100, 12000))) AND at IN (1, 2)},
+	'lists beyond the limit of ranges give all rows');
+same(q{UPDATE {T} SET id = 'moved' WHERE id = 'u7' AND at = 3 RETURNING hash},
+	'UPDATE of the source computes the part again');
 same(q{SELECT n FROM {T} WHERE id = 'moved'}, '... where the row is found');
 $db->do('SET htable_fdw.enable_computed_key = off');
 is(shown($one, 'Computed Key', 'Rows'), 'none, 2000', 'with the switch off the whole table is read');
@@ -264,7 +294,8 @@ $db->do('RESET htable_fdw.enable_computed_key');
 
 declare('id int, at int, n int, bucket int GENERATED ALWAYS AS (100 / id % 4) STORED', 'bucket, at, id');
 both('INSERT INTO {T} SELECT i % 8 + 1, i, i FROM generate_series(0, 79) AS i');
-is(shown('SELECT n FROM far WHERE id = 2', 'Computed Key', 'Rows'), 'bucket, 20', 'a source behind an open part narrows the scan to its bucket');
+is(shown('SELECT n FROM far WHERE id = 2', 'Computed Key', 'Rows'), 'bucket, 20',
+	'a source behind an open part narrows the scan to its bucket');
 same('SELECT n FROM {T} WHERE id IN (0, 2::bigint, 5000000000)', 'values for which the expression fails are in no row');
 
 declare('id numeric, n int, hash int GENERATED ALWAYS AS (hashtext(id::text) & 255) STORED', 'hash, id');
@@ -273,7 +304,8 @@ same('SELECT n FROM {T} WHERE id = 1.5', 'nothing is computed from a value that 
 
 my ($owner, $reader) = map { "$t->{database}_$_" } qw(owner reader);
 $db->do("DROP ROLE IF EXISTS $owner, $reader; CREATE ROLE $owner; CREATE ROLE $reader");
-$db->do(q{CREATE FUNCTION spread(id int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN IF id < 0 THEN RAISE 'negative'; END IF; RETURN id % 4; END $$});
+$db->do(q{CREATE FUNCTION spread(id int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$}
+	. q{ BEGIN IF id < 0 THEN RAISE 'negative'; END IF; RETURN id % 4; END $$});
 declare('id int, n int, bucket int GENERATED ALWAYS AS (spread(id)) STORED', 'bucket, id');
 both('INSERT INTO {T} SELECT i, i FROM generate_series(0, 19) AS i');
 $db->do("CREATE USER MAPPING FOR $_ SERVER hbase") for $owner, $reader;
@@ -282,7 +314,8 @@ $db->do('PREPARE by_id AS SELECT n FROM far WHERE id IN (-1, 6)');
 is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key', 'Rows') } $owner, $reader, 'NONE'),
 	'bucket, 1 none, 20 none, 20', 'the function of an ordinary role is run only for that role');
 $db->do('ALTER FUNCTION spread OWNER TO CURRENT_USER');
-is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key') } $reader, 'NONE'), 'bucket bucket', '... and that of a superuser for all');
+is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key') } $reader, 'NONE'),
+	'bucket bucket', '... and that of a superuser for all');
 $db->do('BEGIN; SET LOCAL max_parallel_workers_per_gather = 2; SET LOCAL min_parallel_table_scan_size = 0');
 my $beside = 'SELECT n, (SELECT count(*) FROM near) FROM {T} WHERE id IN (-1, 6)';
 like(plan_of($beside =~ s/\{T\}/far/r), qr/Computed Key.*Gather/s, 'the function runs beside a Gather');
@@ -290,17 +323,20 @@ same($beside, '... and its errors are caught there too');
 $db->do('ROLLBACK');
 $db->do("BEGIN; INSERT INTO far VALUES (22, 22)");
 is(outcome($db, 'SELECT n FROM far WHERE id IN (-1, 6, 22)'), '22; 6', 'its errors leave the transaction as it is');
-$db->do("COMMIT; DROP USER MAPPING FOR $owner SERVER hbase; DROP USER MAPPING FOR $reader SERVER hbase; DROP OWNED BY $owner, $reader; DROP ROLE $owner, $reader");
+$db->do("COMMIT; DROP USER MAPPING FOR $owner SERVER hbase; DROP USER MAPPING FOR $reader SERVER hbase;"
+	. " DROP OWNED BY $owner, $reader; DROP ROLE $owner, $reader");
 
 $db->do('CREATE SCHEMA app; CREATE FUNCTION app.buckets() RETURNS int IMMUTABLE RETURN 4');
 for my $case ([ plpgsql => 'BEGIN RETURN $1 % buckets(); END' ], [ sql => 'SELECT $1 % buckets()' ])
 {
 	my ($language, $body) = @{$case};
-	$db->do("SET search_path = public, app; CREATE FUNCTION in_$language(int) RETURNS int IMMUTABLE LANGUAGE $language AS '$body'");
+	$db->do("SET search_path = public, app; CREATE FUNCTION in_$language(int) RETURNS int IMMUTABLE"
+		. " LANGUAGE $language AS '$body'");
 	declare("id int, n int, bucket int GENERATED ALWAYS AS (in_$language(id)) STORED", 'bucket, id');
 	both('INSERT INTO {T} VALUES (1, 7), (2, 8), (3, 9)');
 	$db->do('RESET search_path');
-	is(outcome($db, 'SELECT n FROM far WHERE id IN (1, 2)'), '7; 8', "a function in $language may need the writer's search_path");
+	is(outcome($db, 'SELECT n FROM far WHERE id IN (1, 2)'), '7; 8',
+		"a function in $language may need the writer's search_path");
 	same($_, "... also in $_") for 'SELECT n FROM {T} WHERE id = 3 LIMIT 1', 'SELECT count(*) FROM {T} WHERE id = 2',
 		'SELECT n FROM (VALUES (1), (3)) v (id) JOIN {T} USING (id)';
 	both('DELETE FROM {T} WHERE id = 2');
@@ -308,7 +344,8 @@ for my $case ([ plpgsql => 'BEGIN RETURN $1 % buckets(); END' ], [ sql => 'SELEC
 }
 
 $db->do('CREATE DOMAIN checked AS int CHECK (spread(VALUE) >= 0)');
-foreach my $case ([ 'int', 'id::checked % 4', '1', 'a cast to a domain' ], [ 'bytea', 'length(id::text)', q{'a'}, 'a cast that depends on settings' ])
+foreach my $case ([ 'int', 'id::checked % 4', '1', 'a cast to a domain' ],
+	[ 'bytea', 'length(id::text)', q{'a'}, 'a cast that depends on settings' ])
 {
 	my ($type, $expression, $value, $name) = @{$case};
 	declare("id $type, n int, h int GENERATED ALWAYS AS ($expression) STORED", 'h, id');
@@ -316,7 +353,8 @@ foreach my $case ([ 'int', 'id::checked % 4', '1', 'a cast to a domain' ], [ 'by
 }
 
 declare('id int, n int, h int GENERATED ALWAYS AS (id % 4) STORED', 'h, id');
-$db->do('CREATE TABLE routed (LIKE far INCLUDING GENERATED) PARTITION BY RANGE (id); ALTER TABLE routed ATTACH PARTITION far DEFAULT');
+$db->do('CREATE TABLE routed (LIKE far INCLUDING GENERATED) PARTITION BY RANGE (id);'
+	. ' ALTER TABLE routed ATTACH PARTITION far DEFAULT');
 $db->do("INSERT INTO routed VALUES (5, $_) ON CONFLICT (h, id) DO UPDATE SET n = EXCLUDED.n") for 1, 2;
 is(outcome($db, 'TABLE routed'), '5,2,1', 'an upsert through a parent computes the part');
 $db->do('DROP TABLE routed');
@@ -324,33 +362,39 @@ $db->do('DROP TABLE routed');
 # ---- a NULL in place of the option "missing" ----
 
 declare('k int NOT NULL, a int, c text', 'k');
-$db->do(q{ALTER FOREIGN TABLE far ALTER c OPTIONS (ADD encoding 'phoenix', ADD missing 'new'); ALTER TABLE near ADD UNIQUE (k)});
+$db->do(q{ALTER FOREIGN TABLE far ALTER c OPTIONS (ADD encoding 'phoenix', ADD missing 'new');}
+	. q{ ALTER TABLE near ADD UNIQUE (k)});
 both(q{INSERT INTO {T} VALUES (1, 1, 'paid')});
 both('INSERT INTO {T} (k, a) VALUES (1, 2), (2, 2) ON CONFLICT (k) DO UPDATE SET a = EXCLUDED.a');
 $db->do(q{ALTER FOREIGN TABLE far OPTIONS (ADD insert_mode 'upsert')});
 both('INSERT INTO {T} VALUES (3, 3, NULL) ON CONFLICT DO NOTHING');
 same('TABLE {T}', 'ON CONFLICT writes such a NULL only into new rows');
-is(outcome($db, 'INSERT INTO far (k, a) VALUES (1, 3)'), 'SQLSTATE 23502', 'an upsert that reads nothing must name the column');
+is(outcome($db, 'INSERT INTO far (k, a) VALUES (1, 3)'), 'SQLSTATE 23502',
+	'an upsert that reads nothing must name the column');
 
 # ---- lists at the limit of ranges ----
 
 declare('a int, b int, c int, n int', 'a, b, c');
 both('INSERT INTO {T} SELECT 1, i, i % 3, i FROM generate_series(0, 9) AS i');
 my ($hundred, $more) = map { join ', ', 1 .. $_ } 100, 200;
-same("SELECT n FROM {T} WHERE a IN ($hundred) AND b > 5 AND ((b IN ($more) AND c = 1) OR (b = 7 AND c = 2))", 'a range holds beside an OR whose list is too long');
+same("SELECT n FROM {T} WHERE a IN ($hundred) AND b > 5 AND ((b IN ($more) AND c = 1) OR (b = 7 AND c = 2))",
+	'a range holds beside an OR whose list is too long');
 
 # ---- the option "key" ----
 
 declare('n int, "B b" text, a int', 'a, "B b"');
 both(q{INSERT INTO {T} VALUES (1, 'x', 2)});
-is(outcome($db, "SELECT encode(substr(k, length('$prefixes#') + 1), 'hex') FROM $shared WHERE k BETWEEN '$prefixes#' AND '$prefixes\$'"),
+is(outcome($db, "SELECT encode(substr(k, length('$prefixes#') + 1), 'hex') FROM $shared"
+	. " WHERE k BETWEEN '$prefixes#' AND '$prefixes\$'"),
 	'2b80000002347800', 'the key has its parts in the order of the option');
 both('ALTER TABLE {T} RENAME a TO z');
 $db->do('ALTER FOREIGN TABLE far RENAME "B b" TO a; ALTER TABLE near RENAME "B b" TO a');
 same(q{SELECT * FROM {T} WHERE z = 2 AND a = 'x'}, 'renamed columns stay the key');
 is(outcome($db, 'ALTER TABLE far DROP z'), 'SQLSTATE 0A000', 'ALTER TABLE does not drop a key column');
 $db->do('ALTER FOREIGN TABLE far DROP a');
-is(outcome($db, q{SELECT o FROM pg_foreign_table, unnest(ftoptions) AS o WHERE ftrelid = 'far'::regclass AND o LIKE 'key=%'}), 'key=z', 'ALTER FOREIGN TABLE does');
+is(outcome($db,
+	q{SELECT o FROM pg_foreign_table, unnest(ftoptions) AS o WHERE ftrelid = 'far'::regclass AND o LIKE 'key=%'}),
+	'key=z', 'ALTER FOREIGN TABLE does');
 
 foreach my $case (
 	[ 'a int, b int', 'a, c', 'a column that the table lacks' ],
@@ -362,14 +406,17 @@ foreach my $case (
 	[ 'a int, b int', q{}, 'nothing' ])
 {
 	my ($columns, $key, $name) = @{$case};
-	is(outcome($db, "CREATE FOREIGN TABLE bad ($columns) SERVER hbase OPTIONS (table_name '$own', family 'f', encoding 'ordered', key '$key'); SELECT * FROM bad"),
+	is(outcome($db, "CREATE FOREIGN TABLE bad ($columns)"
+		. " SERVER hbase OPTIONS (table_name '$own', family 'f', encoding 'ordered', key '$key'); SELECT * FROM bad"),
 		'SQLSTATE 22023', "an option that names $name is refused");
 }
 
 $db->do('CREATE TABLE parent (n int, id int, year int) PARTITION BY LIST (year)');
-$db->do("CREATE FOREIGN TABLE part PARTITION OF parent FOR VALUES IN (2020) SERVER hbase OPTIONS (table_name '$own', family 'f', encoding 'ordered', key 'year, id')");
+$db->do("CREATE FOREIGN TABLE part PARTITION OF parent FOR VALUES IN (2020)"
+	. " SERVER hbase OPTIONS (table_name '$own', family 'f', encoding 'ordered', key 'year, id')");
 $db->do('INSERT INTO parent VALUES (1, 2, 2020), (3, 4, 2020); ALTER TABLE parent RENAME id TO number');
-is(shown('SELECT n FROM parent WHERE year = 2020 AND number = 4', 'Ranges', 'Rows'), '1, 1', 'PARTITION OF declares a partition with a key');
+is(shown('SELECT n FROM parent WHERE year = 2020 AND number = 4', 'Ranges', 'Rows'), '1, 1',
+	'PARTITION OF declares a partition with a key');
 
 $db->disconnect;
 $t->finish;

@@ -25,7 +25,8 @@ my %types = (
 	'char(2) COLLATE "C"' => [ [qw(a ab b)], 'text' ],
 	bytea => [ [qw(a ab b)] ],
 	date => [ [qw(1969-12-31 1970-01-01 2024-02-29)], qw(timestamp timestamptz) ],
-	map { $_ => [ \@moments, qw(date timestamp timestamptz) ] } qw(timestamp timestamptz timestamptz(0) timestamptz(3)));
+	map { $_ => [ \@moments, qw(date timestamp timestamptz) ] }
+		qw(timestamp timestamptz timestamptz(0) timestamptz(3)));
 
 my @numbers = qw(int2 int8 float4 float8 timestamp timestamptz timestamptz(0) timestamptz(3));
 my @sorted = (@numbers, 'numeric', 'text COLLATE "C"');
@@ -68,7 +69,8 @@ sub statements
 {
 	my ($value, $other) = @_;
 	return (
-		map({ "SELECT n FROM {T} WHERE $_" } "a = $value AND b = 2", "a = $value AND b > 1", "a = ANY (ARRAY[$value, $other]) AND b < 3",
+		map({ "SELECT n FROM {T} WHERE $_" } "a = $value AND b = 2", "a = $value AND b > 1",
+			"a = ANY (ARRAY[$value, $other]) AND b < 3",
 			"(a = $value OR a = $other) AND b = 3", "(a, b) > ($value, 2)", "(a, b) <= ($value, 1)"),
 		"SELECT b FROM {T} WHERE a = $value ORDER BY b LIMIT 2",
 		"SELECT count(*) FROM {T} WHERE a = $value AND b >= 2",
@@ -86,9 +88,11 @@ foreach my $number (0 .. $#cases)
 	$db->do($_) for 'DROP FOREIGN TABLE IF EXISTS far', 'DROP TABLE IF EXISTS near',
 		"CREATE FOREIGN TABLE far (a $type OPTIONS (column ':key', encoding '$encoding'$options) $collation NOT NULL,"
 		. " b int OPTIONS (column ':key', encoding '$second') NOT NULL, n int NOT NULL) SERVER hbase"
-		. " OPTIONS (table_name '$table', family 'f', key_prefix '$number#', write_mode 'transaction', use_remote_estimate 'off')",
+		. " OPTIONS (table_name '$table', family 'f', key_prefix '$number#', write_mode 'transaction',"
+		. " use_remote_estimate 'off')",
 		'CREATE TABLE near (LIKE far)',
-		"INSERT INTO near SELECT a::$type, b, 10 * i + b FROM unnest(ARRAY[" . join(', ', map { "'$_'" } @{ $stored // $values }) . '])'
+		"INSERT INTO near SELECT a::$type, b, 10 * i + b FROM unnest(ARRAY["
+		. join(', ', map { "'$_'" } @{ $stored // $values }) . '])'
 		. ' WITH ORDINALITY AS v (a, i), generate_series(1, 3) AS b',
 		'INSERT INTO far SELECT * FROM near';
 	my @wrong;
@@ -121,7 +125,8 @@ foreach my $encoding (qw(binary ordered phoenix))
 }
 
 # A counter has no scan to go back to: sessions would disturb each other.
-$db->do("CREATE FOREIGN TABLE counters (a float8 OPTIONS (column ':key', encoding 'binary'), n bigint OPTIONS (encoding 'binary'))"
+$db->do("CREATE FOREIGN TABLE counters (a float8 OPTIONS (column ':key', encoding 'binary'),"
+	. " n bigint OPTIONS (encoding 'binary'))"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'f', key_prefix 'counters#', write_mode 'through')");
 $db->do(q{INSERT INTO counters VALUES ('0', 1), ('-0', 2), ('NaN', 3)});
 my $add = q{UPDATE counters SET n = n + 10 WHERE a = '%s' RETURNING a::text, n};

@@ -44,16 +44,22 @@ sub expects
 
 my $all = REGIONS * ROWS_OF_REGION;
 my ($c, $db) = expects('TABLE big', $all, 'the rows of a table of many regions are estimated');
-ok($c->{meta} <= 4 && $c->{connects} <= 16 && $c->{sizes} + $c->{calls} <= 30, '... by a few calls') or diag(explain($c));
-ok(wait_for(10, sub { $sim->command('counts open') <= $c->{connects} - $c->{sizes} }), '... whose connections for sizes are closed');
-ok(is_near(plan_of($db, 'SELECT * FROM big WHERE k >= ' . $sim->key(2000) . ' AND k < ' . $sim->key(2500))->{result}, 500 * ROWS_OF_REGION),
+ok($c->{meta} <= 4 && $c->{connects} <= 16 && $c->{sizes} + $c->{calls} <= 30, '... by a few calls')
+	or diag(explain($c));
+ok(wait_for(10, sub { $sim->command('counts open') <= $c->{connects} - $c->{sizes} }),
+	'... whose connections for sizes are closed');
+ok(is_near(plan_of($db, 'SELECT * FROM big WHERE k >= ' . $sim->key(2000) . ' AND k < ' . $sim->key(2500))->{result},
+	500 * ROWS_OF_REGION),
 	'so are those of a range behind the regions that were listed');
 expects('TABLE prefixed', ROWS_OF_REGION, '... and those of a key prefix');
 ($c) = expects('TABLE thin', 5 * REGIONS, '... and those of nearly empty regions');
-ok($c->{meta} <= 4 && $c->{connects} <= 16 && $c->{sizes} + $c->{calls} <= 30, '... by as few calls') or diag(explain($c));
+ok($c->{meta} <= 4 && $c->{connects} <= 16 && $c->{sizes} + $c->{calls} <= 30, '... by as few calls')
+	or diag(explain($c));
 
 $c = $sim->count(sub { $db->selectcol_arrayref(q{SELECT htable_key_ranges('big', 6)}) });
-is(join(q{ }, map { />= '(\d{5})/ ? sprintf '%.0f', $1 / 500 : () } @{ $c->{result} }), '1 2 3 4 5', 'key ranges divide the regions evenly') or diag(explain($c));
+is(join(q{ }, map { />= '(\d{5})/ ? sprintf '%.0f', $1 / 500 : () } @{ $c->{result} }),
+	'1 2 3 4 5', 'key ranges divide the regions evenly')
+	or diag(explain($c));
 cmp_ok($c->{calls}, '<', 200, '... without a scan');
 
 # ---- shared ----
@@ -82,7 +88,8 @@ cmp_ok(asks_after_insert(REGIONS), '>', 0, '... but not one that adds a fifth');
 $sim->command("deny guest_$$");
 expects('TABLE big', $all, 'a user who may read a table gets its size');
 is(plan_of($sim->session, 'TABLE big')->{connects}, 0, '... also in another session');
-cmp_ok(plan_of($sim->session($role), 'TABLE big')->{result}, '<', $all / 1000, 'one who may not does not get it from there');
+cmp_ok(plan_of($sim->session($role), 'TABLE big')->{result}, '<', $all / 1000,
+	'one who may not does not get it from there');
 
 # ---- trouble ----
 
@@ -106,7 +113,8 @@ my @warnings;
 	$db->{PrintWarn} = 1;
 	$db->do('ANALYZE big');
 }
-like("@warnings", qr/the sample of HBase table "big" lacks regions that do not answer/, 'ANALYZE skips a silent server with a warning');
+like("@warnings", qr/the sample of HBase table "big" lacks regions that do not answer/,
+	'ANALYZE skips a silent server with a warning');
 my $reltuples = "SELECT reltuples FROM pg_class WHERE oid = 'big'::regclass";
 my $analyzed = $db->selectrow_array($reltuples);
 ok(is_near($analyzed, $all), '... and counts about the right rows') or diag($analyzed);

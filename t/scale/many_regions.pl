@@ -21,7 +21,8 @@ my $sim = HTableSimulator->new($t, 'many', SERVERS, REGIONS, '--meta-replica');
 $sim->set_options("ADD use_remote_estimate 'off'");
 $sim->declare('upserted', 'big', "insert_mode 'upsert'");
 my $plain = 'SET htable_fdw.enable_aggregate = off';
-my $parallel = 'SET max_parallel_workers_per_gather = 2; SET parallel_setup_cost = 0; SET min_parallel_table_scan_size = 0';
+my $parallel = 'SET max_parallel_workers_per_gather = 2; SET parallel_setup_cost = 0;'
+	. ' SET min_parallel_table_scan_size = 0';
 my $unshared = 'SET htable_fdw.enable_shared_cache = off';
 
 sub point { return 'SELECT count(v) FROM big WHERE k = ' . $sim->key(@_) }
@@ -43,30 +44,39 @@ for my $switch ('on', 'off')
 	my $set = "SET htable_fdw.enable_shared_cache = $switch";
 	my @jobs = (
 		[ 'a list of keys', $sim->list_query(500), 500, SERVERS * 2 ],
-		[ 'a join by key', 'SELECT count(v) FROM (' . $sim->scattered(500) . ') AS wanted JOIN big USING (k)', 500, SERVERS * 4 ],
-		[ 'a load', "INSERT INTO upserted SELECT k, 'new' FROM (" . $sim->scattered(5000, 'new') . ') AS new', 5000, SERVERS * 2 ],
-		[ 'a reversed scan', "SELECT count(*) FROM (SELECT k FROM thin WHERE k < '000000025000' ORDER BY k DESC OFFSET 0) AS s", 2500, 500 ]);
+		[ 'a join by key', 'SELECT count(v) FROM (' . $sim->scattered(500) . ') AS wanted JOIN big USING (k)',
+			500, SERVERS * 4 ],
+		[ 'a load', "INSERT INTO upserted SELECT k, 'new' FROM (" . $sim->scattered(5000, 'new') . ') AS new',
+			5000, SERVERS * 2 ],
+		[ 'a reversed scan',
+			"SELECT count(*) FROM (SELECT k FROM thin WHERE k < '000000025000' ORDER BY k DESC OFFSET 0) AS s",
+			2500, 500 ]);
 	for (@jobs)
 	{
 		my ($name, $sql, $rows, $calls) = @$_;
 		my $c = cold($sql, $set);
 		ok($c->{result} == $rows && lookups($c) <= 12 && $c->{calls} <= $calls,
-			"with sharing $switch, $name finds its regions in few calls, and then calls each server seldom") or diag(explain($c));
+			"with sharing $switch, $name finds its regions in few calls, and then calls each server seldom")
+			or diag(explain($c));
 	}
 }
 my $c = cold(point(1000));
-ok($c->{result} == 1 && lookups($c) == 1 && $c->{meta_bytes} < 5000, 'a single key reads a few rows of hbase:meta') or diag(explain($c));
+ok($c->{result} == 1 && lookups($c) == 1 && $c->{meta_bytes} < 5000, 'a single key reads a few rows of hbase:meta')
+	or diag(explain($c));
 
 # ---- shared ----
 
 $c = cold('SELECT count(v) FROM thin', $plain, $parallel);
-ok($c->{result} == 5 * REGIONS && lookups($c) <= 6, 'parallel workers use the locations that the leader has found') or diag(explain($c));
+ok($c->{result} == 5 * REGIONS && lookups($c) <= 6, 'parallel workers use the locations that the leader has found')
+	or diag(explain($c));
 
 cold($sim->list_query(500));
-is($sim->count_sql($sim->session, $sim->list_query(500))->{meta}, 0, 'a new session uses the locations that another has found');
-is($sim->count_sql($sim->session("BEGIN; CREATE ROLE many_regions_$$; SET ROLE many_regions_$$"), $sim->list_query(500))->{meta}, 0,
-	'so does another role');
-cmp_ok($sim->count_sql($sim->session($unshared), $sim->list_query(500))->{meta}, '>', 0, 'a session that turns sharing off does not');
+is($sim->count_sql($sim->session, $sim->list_query(500))->{meta}, 0,
+	'a new session uses the locations that another has found');
+is($sim->count_sql($sim->session("BEGIN; CREATE ROLE many_regions_$$; SET ROLE many_regions_$$"),
+	$sim->list_query(500))->{meta}, 0, 'so does another role');
+cmp_ok($sim->count_sql($sim->session($unshared), $sim->list_query(500))->{meta}, '>', 0,
+	'a session that turns sharing off does not');
 
 $sim->empty_caches;
 $sim->command('delay 20');
@@ -77,7 +87,8 @@ $c = $sim->count(sub {
 	return scalar grep { $_->pg_result && ($_->fetchrow_array)[0] == 200 } @queries;
 });
 $sim->command('delay 0');
-ok($c->{result} == 6 && $c->{meta_bytes} < 3 * META_BYTES, 'sessions that begin together do not each read hbase:meta') or diag(explain($c));
+ok($c->{result} == 6 && $c->{meta_bytes} < 3 * META_BYTES, 'sessions that begin together do not each read hbase:meta')
+	or diag(explain($c));
 $_->disconnect for @crowd;
 
 # ---- a region that is not needed ----
@@ -85,7 +96,8 @@ $_->disconnect for @crowd;
 $sim->command('region big 1001 OPENING');
 my $range = 'FROM big WHERE k >= ' . $sim->key(1000) . ' AND k < ' . $sim->key(1000, 2000);
 $sim->empty_caches;
-my $counting = $sim->session("BEGIN; ALTER FOREIGN TABLE big OPTIONS (ADD use_remote_estimate 'on'); SET cpu_tuple_cost = 1; SET jit = off");
+my $counting = $sim->session("BEGIN; ALTER FOREIGN TABLE big OPTIONS (ADD use_remote_estimate 'on');"
+	. " SET cpu_tuple_cost = 1; SET jit = off");
 like(join("\n", @{ $counting->selectcol_arrayref("EXPLAIN SELECT count(*) $range") }), qr/HBase Aggregates/,
 	'the region servers count the rows of a range');
 $c = $sim->count_sql($counting, "SELECT count(*) $range");
@@ -98,14 +110,16 @@ $sim->command('region big 1001 OPEN');
 
 $sim->command('server meta silent');
 $c = cold(point(7), "SET statement_timeout = '20s'");
-ok($c->{result} == 1 && $c->{replica} == 1, 'the replica finds a key while the server of hbase:meta is silent') or diag(explain($c));
+ok($c->{result} == 1 && $c->{replica} == 1, 'the replica finds a key while the server of hbase:meta is silent')
+	or diag(explain($c));
 is(cold($sim->list_query(500), "SET statement_timeout = '20s'")->{result}, 500, '... and a list of keys');
 $sim->command('server meta dead');
 is(cold(point(7))->{result}, 1, 'so it does while that server is dead');
 $sim->command('server meta slow 600');
 $sim->command('evacuate ' . $sim->command('where big 7'));
 $c = cold(point(7));
-ok($c->{replica} > 0 && $c->{calls} > 1 && $c->{result} == 1, 'an outdated location from the replica is corrected by a slow primary')
+ok($c->{replica} > 0 && $c->{calls} > 1 && $c->{result} == 1,
+	'an outdated location from the replica is corrected by a slow primary')
 	or diag(explain($c));
 $sim->command('server meta up');
 
@@ -115,7 +129,10 @@ sub regions_of
 {
 	my ($server, $n) = @_;
 	my @regions;
-	for (my $region = 0; @regions < $n; $region++) { push @regions, $region if $sim->command("where big $region") == $server }
+	for (my $region = 0; @regions < $n; $region++)
+	{
+		push @regions, $region if $sim->command("where big $region") == $server;
+	}
 	return @regions;
 }
 
@@ -140,7 +157,8 @@ for my $case ([ 1, 'on' ], [ 2, 'off' ])
 {
 	my $db = $sim->session("SET htable_fdw.enable_shared_cache = $case->[1]");
 	$c = read_all($db, lose_server($case->[0], $db));
-	is("$c->{result} $c->{unanswered}", '8 1', "with sharing $case->[1], a session waits once for a silent server, not for each region");
+	is("$c->{result} $c->{unanswered}", '8 1',
+		"with sharing $case->[1], a session waits once for a silent server, not for each region");
 }
 {
 	my $db = $sim->session;
@@ -148,7 +166,8 @@ for my $case ([ 1, 'on' ], [ 2, 'off' ])
 	my @inserts = map { 'INSERT INTO upserted VALUES (' . $sim->key($_, 1) . ", 'new')" } @regions;
 	$db->do('SET client_min_messages = error');
 	$c = $sim->count(sub { join ',', map { my $sql = $_; sqlstate_of($db, sub { $db->do($sql) }) } @inserts });
-	is("$c->{result} $c->{written}", '40003,,,,,,, 7', 'of writes to its regions, only the first has an unknown outcome');
+	is("$c->{result} $c->{written}", '40003,,,,,,, 7',
+		'of writes to its regions, only the first has an unknown outcome');
 }
 $sim->set_options('DROP rpc_timeout');
 
@@ -156,7 +175,8 @@ $sim->set_options('DROP rpc_timeout');
 {
 	my @regions = lose_server(4, $sim->session);
 	my $db = $sim->session("SET statement_timeout = '700ms'");
-	is(sqlstate_of($db, sub { $db->do(point($regions[0])) }), '57014', 'a new session goes to the shared location of a silent server');
+	is(sqlstate_of($db, sub { $db->do(point($regions[0])) }), '57014',
+		'a new session goes to the shared location of a silent server');
 	$c = read_all($sim->session, @regions);
 	is("$c->{result} $c->{unanswered}", '8 0', '... and once it is cancelled, no other does');
 }
@@ -180,7 +200,8 @@ $sim->set_options("ADD use_remote_estimate 'off', ADD connect_timeout '1s'");
 	my $db = $sim->session;
 	$db->do(point(3));
 	$sim->command($_) for 'server meta silent', 'server 0 slow 600';
-	is(sqlstate_of($db, sub { $db->do("SET LOCAL statement_timeout = '300ms'; " . point(3)) }), '57014', 'a slow statement is canceled');
+	is(sqlstate_of($db, sub { $db->do("SET LOCAL statement_timeout = '300ms'; " . point(3)) }), '57014',
+		'a slow statement is canceled');
 	$sim->command('server 0 up');
 	is($db->selectrow_array(point(3)), 1, '... and its location still serves while hbase:meta is silent');
 }

@@ -29,7 +29,8 @@ is($c->{result}, 2000, 'a list of keys is read from all servers');
 cmp_ok($c->{open}, '<', SERVERS / 2, '... although the backend cannot have a connection to each');
 cmp_ok($c->{calls}, '<=', LIST_CALLS, '... by one call of each');
 is($sim->count_sql($db, "INSERT INTO big $new_rows")->{written}, 2000, 'an INSERT writes all of its rows');
-is($sim->count_sql($db, "BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; INSERT INTO upserted $new_rows; COMMIT")->{written},
+is($sim->count_sql($db,
+	"BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; INSERT INTO upserted $new_rows; COMMIT")->{written},
 	2000, 'so does a COMMIT');
 my $update = "UPDATE big SET v = v || 'x' WHERE k = ANY (ARRAY(" . $sim->scattered(2000) . '))';
 is($sim->count_sql($db, "BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; $update; COMMIT")->{written}, 2000,
@@ -47,7 +48,8 @@ $sim->command('delay 0');
 $db->selectrow_array($sim->list_query(2000));
 $sim->command('delay 1000');
 $db->do("SET statement_timeout = '300ms'");
-is(sqlstate_of($db, sub { $db->do($sim->list_query(2000)) }), '57014', 'a statement whose calls wait for descriptors can be cancelled');
+is(sqlstate_of($db, sub { $db->do($sim->list_query(2000)) }), '57014',
+	'a statement whose calls wait for descriptors can be cancelled');
 $db->do('RESET statement_timeout');
 $sim->command('delay 0');
 $c = $sim->count_sql($db, 'SELECT count(v) FROM small WHERE k = ' . $sim->key(0));
@@ -59,13 +61,15 @@ cmp_ok($c->{calls}, '<', 5, '... without sending them');
 $db->do('BEGIN');
 $db->do("CREATE ROLE many_servers_${$}_$_") for 1 .. ROLES;
 $db->do('CREATE EXTENSION dblink SCHEMA public');
-is_deeply([ map { $db->do("SET ROLE many_servers_${$}_$_"); $db->selectrow_array('SELECT count(v) FROM thin') } 1 .. ROLES ],
+is_deeply([ map { $db->do("SET ROLE many_servers_${$}_$_"); $db->selectrow_array('SELECT count(v) FROM thin') }
+	1 .. ROLES ],
 	[ (5 * SERVERS) x ROLES ], 'ten roles scan all servers in one session');
 $db->do('RESET ROLE');
 is($db->selectrow_array('SELECT count(*) FROM (SELECT v FROM small UNION ALL SELECT v FROM small) AS twice'), 2000,
 	'an asynchronous Append works after them');
 my $here = "host=$ENV{PGHOST} port=$ENV{PGPORT} user=$ENV{PGUSER} dbname=postgres";
-is($db->selectrow_array("SELECT count(dblink_connect('link' || i, \$1)) FROM generate_series(1, 5) AS i", undef, $here), 5, 'so does dblink');
+is($db->selectrow_array("SELECT count(dblink_connect('link' || i, \$1)) FROM generate_series(1, 5) AS i", undef, $here),
+	5, 'so does dblink');
 $db->do("SELECT dblink_disconnect('link' || i) FROM generate_series(1, 5) AS i");
 
 # The cursor's second part of keys is in flight when it rests.
@@ -96,11 +100,13 @@ $c = width($scan, $plain);
 is($c->{result}, 5 * SERVERS, 'a scan of many small regions gives all rows');
 cmp_ok($c->{at_once}, '>=', 32, '... and keeps 32 servers busy');
 cmp_ok($c->{at_once}, '<=', 64, '... but no more than the window has room for');
-is(width("$scan WHERE k < '000000000200'", $plain, "BEGIN; ALTER FOREIGN TABLE thin OPTIONS (ADD scan_window '1MB')")->{at_once}, 1,
-	'a scan_window below fetch_bytes reads one region at a time');
+is(width("$scan WHERE k < '000000000200'", $plain,
+	"BEGIN; ALTER FOREIGN TABLE thin OPTIONS (ADD scan_window '1MB')")->{at_once},
+	1, 'a scan_window below fetch_bytes reads one region at a time');
 cmp_ok(width($scan, $plain, "BEGIN; ALTER FOREIGN TABLE thin OPTIONS (ADD scan_window '64MB')")->{at_once}, '>', 128,
 	'a larger scan_window keeps more of them busy');
-$c = width('SELECT count(*) FILTER (WHERE k > before) FROM (SELECT k, lag(k) OVER () AS before FROM (SELECT k FROM thin ORDER BY k) AS s) AS o');
+$c = width('SELECT count(*) FILTER (WHERE k > before)'
+	. ' FROM (SELECT k, lag(k) OVER () AS before FROM (SELECT k FROM thin ORDER BY k) AS s) AS o');
 is($c->{result}, 5 * SERVERS - 1, 'a scan in key order keeps the order');
 cmp_ok($c->{at_once}, '>=', 32, '... and becomes as wide once its regions prove small');
 
@@ -120,7 +126,8 @@ $db = $sim->session;
 sub load
 {
 	my ($table, $rows) = @_;
-	my $counted = $sim->count_sql($db, "INSERT INTO $table SELECT k, 'new' FROM (" . $sim->scattered($rows, 'new') . ') AS new');
+	my $counted = $sim->count_sql($db,
+		"INSERT INTO $table SELECT k, 'new' FROM (" . $sim->scattered($rows, 'new') . ') AS new');
 	is($counted->{written}, $rows, "$rows scattered rows are written to $table");
 	return $counted->{calls};
 }
@@ -144,7 +151,8 @@ cmp_ok(growth_mb($sim->session, $sim->list_query(800)), '<', 50, 'a list of keys
 $sim->command('values 0');
 $db = $sim->session;
 $db->do($sim->list_query(1000));
-cmp_ok(growth_mb($db, "INSERT INTO small SELECT 'n' || i, repeat(md5(i::text), 500) FROM generate_series(1, 3200) AS i ON CONFLICT DO NOTHING"),
+cmp_ok(growth_mb($db, "INSERT INTO small SELECT 'n' || i, repeat(md5(i::text), 500) FROM generate_series(1, 3200) AS i"
+	. " ON CONFLICT DO NOTHING"),
 	'<', 110, 'the rows that PostgreSQL buffers for ON CONFLICT do not grow with the servers');
 
 done_testing();

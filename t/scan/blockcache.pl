@@ -16,12 +16,14 @@ my $apart = $rows / $statements;
 my $t = HTableTest->begin('blockcache');
 my $db = $t->connect;
 my $table = $t->table('rows');
-$t->htool("create\t$table\tf,BLOCKSIZE=$block_bytes,BLOOMFILTER=NONE", "fill\t$table\tf\t-\t0\t$rows\tk%05d\tn/1\tm%7", "flush\t$table");
+$t->htool("create\t$table\tf,BLOCKSIZE=$block_bytes,BLOOMFILTER=NONE", "fill\t$table\tf\t-\t0\t$rows\tk%05d\tn/1\tm%7",
+	"flush\t$table");
 $db->do($_) for
 	"CREATE FOREIGN TABLE far (k text OPTIONS (column ':key') COLLATE \"C\", n int NOT NULL, m int) SERVER hbase"
 	. " OPTIONS (table_name '$table', family 'f', write_mode 'transaction')",
 	"CREATE TABLE near AS SELECT 'k' || to_char(n, 'FM00000') AS k FROM generate_series(0, $rows - 1) AS n",
-	'ANALYZE far, near', 'SET max_parallel_workers_per_gather = 0', 'SET enable_hashjoin = off', 'SET enable_mergejoin = off';
+	'ANALYZE far, near', 'SET max_parallel_workers_per_gather = 0', 'SET enable_hashjoin = off',
+	'SET enable_mergejoin = off';
 
 # How many blocks are in the cache after these statements.
 sub blocks_after
@@ -37,7 +39,8 @@ sub many
 {
 	my ($form) = @_;
 	no warnings 'redundant';    ## no critic (ProhibitNoWarnings)
-	return map { sprintf $form, sprintf("'k%05d'", $_ * $apart), sprintf("'k%05d'", $_ * $apart + 20) } 0 .. $statements - 1;
+	return map { sprintf $form, sprintf("'k%05d'", $_ * $apart), sprintf("'k%05d'", $_ * $apart + 20) }
+		0 .. $statements - 1;
 }
 
 foreach my $short (

@@ -15,8 +15,8 @@ my ($db, $other) = map { $t->connect } 1, 2;
 my $table = $t->table('wide');
 $t->htool("create\t$table\tf");
 $db->do($_) for
-	"CREATE FOREIGN TABLE far (a int OPTIONS (column ':key'), b int OPTIONS (column ':key'), n int NOT NULL, m int, long varchar(900))"
-	. " SERVER hbase OPTIONS (table_name '$table', family 'f', encoding 'phoenix')",
+	"CREATE FOREIGN TABLE far (a int OPTIONS (column ':key'), b int OPTIONS (column ':key'), n int NOT NULL,"
+	. " m int, long varchar(900)) SERVER hbase OPTIONS (table_name '$table', family 'f', encoding 'phoenix')",
 	"INSERT INTO far VALUES (1, 1, 10, 5, 'one'), (1, 2, 20, 6, 'two')",
 	'CREATE TABLE parted (LIKE far) PARTITION BY LIST (a)',
 	'ALTER TABLE parted ATTACH PARTITION far FOR VALUES IN (1)',
@@ -30,7 +30,8 @@ sub after_waiting
 	$other->do($_) for 'TRUNCATE near', 'INSERT INTO near VALUES (1, 0)', 'BEGIN', 'UPDATE near SET x = 100';
 	my $statement = $db->prepare($sql, { pg_async => PG_ASYNC });
 	$statement->execute;
-	wait_for(20, sub { $other->selectrow_array("SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") }) or die "does not wait: $sql\n";
+	wait_for(20, sub { $other->selectrow_array("SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") })
+		or die "does not wait: $sql\n";
 	$other->do('COMMIT');
 	$statement->pg_result;
 	my $rows = $sql =~ /^MERGE/ ? $other->selectall_arrayref('SELECT x FROM near') : $statement->fetchall_arrayref;

@@ -15,21 +15,29 @@ my ($rows, $entries) = map { $t->table($_) } qw(rows entries);
 my $columns = 'id int NOT NULL, customer int, name text COLLATE "C", note text';
 my $common = q{family 'f', row_marker 'f:m', write_mode 'transaction'};
 $db->do($_) for 'SET max_parallel_workers_per_gather = 0',
-	(map { qq{SELECT htable_create_table('hbase', '$_', '{"f": {"versions": 5, "keep_deleted_cells": true}}', split_keys => '{n}')} } $rows, $entries),
+	(map { qq{SELECT htable_create_table('hbase', '$_', '{"f": {"versions": 5, "keep_deleted_cells": true}}',}
+		. qq{ split_keys => '{n}')} } $rows, $entries),
 	"CREATE TABLE near ($columns)",
 	q{INSERT INTO near SELECT i, nullif(i % 300, 0), 'n' || nullif(i % 700, 0), 'x' FROM generate_series(1, 3000) AS i},
-	"CREATE FOREIGN TABLE far ($columns) SERVER hbase OPTIONS (table_name '$rows', key 'id', encoding 'binary', $common,"
+	"CREATE FOREIGN TABLE far ($columns)"
+	. " SERVER hbase OPTIONS (table_name '$rows', key 'id', encoding 'binary', $common,"
 	. q{ use_remote_estimate 'off', indexes 'by_customer, by_name')},
-	"CREATE FOREIGN TABLE plain ($columns) SERVER hbase OPTIONS (table_name '$rows', key 'id', encoding 'binary', $common)",
-	"CREATE FOREIGN TABLE by_customer (id int, customer numeric) SERVER hbase OPTIONS (table_name '$entries', key_prefix 'c',"
-	. " key 'customer, id', encoding 'ordered', $common)",
-	q{CREATE FOREIGN TABLE by_name (name text OPTIONS (column ':key', terminator '\x00'), customer bigint, id int) SERVER hbase}
+	"CREATE FOREIGN TABLE plain ($columns)"
+		. " SERVER hbase OPTIONS (table_name '$rows', key 'id', encoding 'binary', $common)",
+	"CREATE FOREIGN TABLE by_customer (id int, customer numeric)"
+	. " SERVER hbase OPTIONS (table_name '$entries', key_prefix 'c', key 'customer, id', encoding 'ordered', $common)",
+	q{CREATE FOREIGN TABLE by_name (name text OPTIONS (column ':key', terminator '\x00'), customer bigint,}
+	. q{ id int) SERVER hbase}
 	. " OPTIONS (table_name '$entries', key_prefix 'n', key 'name, customer, id', encoding 'binary', $common)",
 	'INSERT INTO plain TABLE near', 'INSERT INTO by_customer SELECT id, customer FROM near WHERE customer IS NOT NULL',
 	'INSERT INTO by_name SELECT name, customer, id FROM near WHERE name IS NOT NULL AND customer IS NOT NULL',
 	'CREATE TABLE wanted AS SELECT nullif(i % 40, 0) AS c FROM generate_series(1, 50) AS i', 'ANALYZE wanted';
 
-sub plan_of { my ($sql) = @_; return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . $sql =~ s/\{T\}/far/gr) } }
+sub plan_of
+{
+	my ($sql) = @_;
+	return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . $sql =~ s/\{T\}/far/gr) };
+}
 
 # Returns the index, why it was not used, or 'scan'.
 sub search_of
@@ -57,35 +65,49 @@ plan_of($one);    # The regions of an earlier run may be cached.
 like(plan_of($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries, before ANALYZE');
 like(plan_of($join), qr/HBase RPCs: \d\n/, 'a join looks its rows up in batches');
 $db->do('INSERT INTO by_customer VALUES (8, 7), (7, 8), (9999, 7)');
-same("SELECT * FROM {T} WHERE $_", 'by_customer') for 'customer = 7', 'customer IN (7, 8, NULL)', 'customer BETWEEN 6.5 AND 9', 'customer = 1000',
-	'customer = 7 AND id > 1000', 'customer = 7 OR customer = 9', 'customer = 7 ORDER BY id DESC LIMIT 2', 'customer = (SELECT 7) FOR UPDATE';
+same("SELECT * FROM {T} WHERE $_", 'by_customer') for 'customer = 7', 'customer IN (7, 8, NULL)',
+	'customer BETWEEN 6.5 AND 9', 'customer = 1000', 'customer = 7 AND id > 1000', 'customer = 7 OR customer = 9',
+	'customer = 7 ORDER BY id DESC LIMIT 2', 'customer = (SELECT 7) FOR UPDATE';
 same(q{SELECT * FROM {T} WHERE name LIKE 'n30%' AND customer <> 1}, 'by_name');
-same($_, 'by_customer') for $join, 'SELECT count(*) FROM {T} WHERE customer = 7', 'SELECT customer FROM {T} WHERE customer = 7 LIMIT 1',
-	'SELECT c, (SELECT sum(id) FROM {T} WHERE customer = c) FROM wanted', "$one UNION ALL SELECT * FROM {T} WHERE customer = 8",
+same($_, 'by_customer') for $join, 'SELECT count(*) FROM {T} WHERE customer = 7',
+	'SELECT customer FROM {T} WHERE customer = 7 LIMIT 1',
+	'SELECT c, (SELECT sum(id) FROM {T} WHERE customer = c) FROM wanted',
+	"$one UNION ALL SELECT * FROM {T} WHERE customer = 8",
 	'SELECT c FROM wanted WHERE NOT EXISTS (SELECT FROM {T} WHERE customer = c * 10 AND note = c::text)';
-same("SELECT * FROM {T} WHERE $_", 'scan', "NULLs have no entries: $_") for 'customer IS NULL', 'customer = 7 OR customer IS NULL', q{name = 'n300'};
+same("SELECT * FROM {T} WHERE $_", 'scan', "NULLs have no entries: $_")
+	for 'customer IS NULL', 'customer = 7 OR customer IS NULL', q{name = 'n300'};
 same("SELECT * FROM {T} WHERE $_", 'scan') for 'customer > 7', 'customer = 7 AND id = 7';
 
-rolled_back(join(q{;}, map { "UPDATE $_ SET customer = 1007 - customer WHERE id = 7; UPDATE $_ SET customer = 7 WHERE id = 9; DELETE FROM $_ WHERE id = 307" } qw(plain near)),
-	sub { same($_, 'by_customer', "uncommitted changes: $_") for $one, $join, 'SELECT * FROM {T} WHERE customer = 1000' });
+rolled_back(join(q{;}, map { "UPDATE $_ SET customer = 1007 - customer WHERE id = 7;"
+	. " UPDATE $_ SET customer = 7 WHERE id = 9; DELETE FROM $_ WHERE id = 307" } qw(plain near)),
+	sub {
+		same($_, 'by_customer', "uncommitted changes: $_") for $one, $join, 'SELECT * FROM {T} WHERE customer = 1000';
+	});
 
 # To a scan, an entry that has moved behind it is one that was deleted.
 $db->do('DELETE FROM by_customer WHERE customer = 100');
-same("SELECT * FROM {T} WHERE customer $_", 'by_customer', "a moving entry is found: $_") for 'BETWEEN 99 AND 101', 'IN (99, 100)';
+same("SELECT * FROM {T} WHERE customer $_", 'by_customer', "a moving entry is found: $_")
+	for 'BETWEEN 99 AND 101', 'IN (99, 100)';
 
-rolled_back('CREATE TABLE parent (note text, name text COLLATE "C", customer int, id int NOT NULL) PARTITION BY RANGE (id);'
+rolled_back('CREATE TABLE parent (note text, name text COLLATE "C", customer int, id int NOT NULL)'
+		. ' PARTITION BY RANGE (id);'
 		. q{ ALTER TABLE parent ATTACH PARTITION far DEFAULT},
 	sub { is(search_of($_ =~ s/\{T\}/parent/r), 'by_customer', "a partition uses its index: $_") for $one, $join });
 
-rolled_back("CREATE TABLE p ($columns) PARTITION BY LIST (note); ALTER TABLE p ATTACH PARTITION far FOR VALUES IN ('x');"
-		. q{ CREATE TABLE q (note text, c int) PARTITION BY LIST (note); CREATE TABLE qx PARTITION OF q FOR VALUES IN ('x');}
+rolled_back("CREATE TABLE p ($columns) PARTITION BY LIST (note);"
+		. " ALTER TABLE p ATTACH PARTITION far FOR VALUES IN ('x');"
+		. q{ CREATE TABLE q (note text, c int) PARTITION BY LIST (note);}
+		. q{ CREATE TABLE qx PARTITION OF q FOR VALUES IN ('x');}
 		. q{ CREATE TABLE py PARTITION OF p FOR VALUES IN ('y'); CREATE TABLE qy PARTITION OF q FOR VALUES IN ('y');}
-		. q{ INSERT INTO q VALUES ('x', 7), ('x', 8); INSERT INTO q SELECT 'y', generate_series(1, 9999); ANALYZE q; SET enable_partitionwise_join = on}, sub {
+		. q{ INSERT INTO q VALUES ('x', 7), ('x', 8); INSERT INTO q SELECT 'y', generate_series(1, 9999);}
+		. q{ ANALYZE q; SET enable_partitionwise_join = on}, sub {
 	my $sql = 'SELECT count(*) FROM q JOIN p ON p.note = q.note AND customer = c';
 	is(search_of($sql) . outcome($db, $sql), 'by_customer20', 'also in a partitionwise join');
 });
-same('SELECT sum((SELECT sum(id) FROM {T} WHERE customer = c)) FROM generate_series(101, 2000) AS c', 'One scan has read the rows for all executions.');
-rolled_back(q{SET max_parallel_workers_per_gather = 1; SELECT set_config(name, 'on', true) FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query')},
+same('SELECT sum((SELECT sum(id) FROM {T} WHERE customer = c)) FROM generate_series(101, 2000) AS c',
+	'One scan has read the rows for all executions.');
+rolled_back(q{SET max_parallel_workers_per_gather = 1; SELECT set_config(name, 'on', true) FROM pg_settings}
+	. q{ WHERE name IN ('force_parallel_mode', 'debug_parallel_query')},
 	sub { same($_, 'by_customer', "in a worker: $_") for $one, $join });
 rolled_back(q{ALTER FOREIGN TABLE far OPTIONS (async_capable 'on')}, sub {
 	my $sql = 'SELECT * FROM (TABLE {T} UNION ALL TABLE {T}) AS u WHERE customer = 7';
@@ -94,8 +116,10 @@ rolled_back(q{ALTER FOREIGN TABLE far OPTIONS (async_capable 'on')}, sub {
 });
 
 my $other = $t->connect;
-$db->do('BEGIN; DECLARE locking CURSOR FOR SELECT id FROM far WHERE customer = 200 ORDER BY id FOR UPDATE; FETCH locking');
-$other->do("UPDATE $_ SET customer = NULL WHERE id > 500 AND customer = 200; UPDATE $_ SET note = 'y' WHERE id = 500") for qw(plain near);
+$db->do('BEGIN; DECLARE locking CURSOR FOR SELECT id FROM far WHERE customer = 200 ORDER BY id FOR UPDATE;'
+	. ' FETCH locking');
+$other->do("UPDATE $_ SET customer = NULL WHERE id > 500 AND customer = 200; UPDATE $_ SET note = 'y' WHERE id = 500")
+	for qw(plain near);
 is(outcome($db, 'FETCH ALL locking'), 500, 'FOR UPDATE rechecks rows that have changed');
 $db->do('ROLLBACK');
 $other->disconnect;
@@ -106,7 +130,8 @@ $db->do("PREPARE one_$_ AS " . $one =~ s/\{T\}/$_/r . "; PREPARE join_$_ AS " . 
 my $wide = 'SELECT count(*), sum(id) FROM {T} WHERE customer BETWEEN 1 AND 250';
 rolled_back(q{SET work_mem = '64kB'}, sub {
 	same($wide, 'The row keys exceed work_mem.');
-	same('SELECT sum(id) FROM generate_series(101, 250) AS c JOIN {T} ON customer = c', 'by_customer', 'a join takes smaller batches instead');
+	same('SELECT sum(id) FROM generate_series(101, 250) AS c JOIN {T} ON customer = c', 'by_customer',
+		'a join takes smaller batches instead');
 	$db->do(q{ALTER FOREIGN TABLE far OPTIONS (full_scan 'error')});
 	same($one, 'by_customer', 'a scan by an index is no full scan');
 	is(outcome($db, $wide =~ s/\{T\}/far/r), 'SQLSTATE 0A000', 'unless it falls back');
@@ -122,8 +147,10 @@ rolled_back(q{SET htable_fdw.as_of = '2100-01-01 00:00:00+00'}, sub {
 });
 
 my %unfit = (
-	'DROP FOREIGN TABLE by_customer' => 'no other foreign table', 'ALTER TABLE by_customer RENAME TO renamed' => 'no other foreign table',
-	'ALTER TABLE by_customer OWNER TO pg_monitor' => 'another owner', 'ALTER TABLE by_customer RENAME customer TO client' => 'no cell or key column',
+	'DROP FOREIGN TABLE by_customer' => 'no other foreign table',
+	'ALTER TABLE by_customer RENAME TO renamed' => 'no other foreign table',
+	'ALTER TABLE by_customer OWNER TO pg_monitor' => 'another owner',
+	'ALTER TABLE by_customer RENAME customer TO client' => 'no cell or key column',
 	'ALTER FOREIGN TABLE by_customer ALTER customer TYPE text' => 'of type text',
 	q{ALTER FOREIGN TABLE by_customer OPTIONS (SET key 'customer')} => 'lacks the table');
 for my $change (sort keys %unfit)
@@ -140,20 +167,24 @@ for my $change (sort keys %unfit)
 }
 rolled_back(q{ALTER FOREIGN TABLE by_customer OPTIONS (SET key 'customer, id, name'), ADD name text},
 	sub { same("$one AND name > ''", 'An entry of the index is malformed.') });
-rolled_back('CREATE USER MAPPING FOR pg_monitor SERVER hbase; GRANT SELECT ON far, near TO pg_monitor; SET ROLE pg_monitor',
+rolled_back('CREATE USER MAPPING FOR pg_monitor SERVER hbase; GRANT SELECT ON far, near TO pg_monitor;'
+	. ' SET ROLE pg_monitor',
 	sub { same($one, 'by_customer', 'a reader needs no privilege on the index') }) if !$ENV{HTABLE_KEYTABS};
-is(outcome($db, q{ALTER FOREIGN TABLE far OPTIONS (SET indexes 'a,,b')}), 'SQLSTATE 22023', 'the option is a list of names');
+is(outcome($db, q{ALTER FOREIGN TABLE far OPTIONS (SET indexes 'a,,b')}), 'SQLSTATE 22023',
+	'the option is a list of names');
 
 # ---- writing ----
 
 for my $alias (q{jsonb OPTIONS (column 'f:')}, q{bytea OPTIONS (column 'f:name')})
 {
-	is(sqlstate_of($db, sub { $db->do("ALTER FOREIGN TABLE far ADD alias $alias; UPDATE far SET alias = '{}' WHERE id = 1") }), '0A000',
-		"an indexed cell cannot be changed by another column: $alias");
+	is(sqlstate_of($db,
+		sub { $db->do("ALTER FOREIGN TABLE far ADD alias $alias; UPDATE far SET alias = '{}' WHERE id = 1") }),
+		'0A000', "an indexed cell cannot be changed by another column: $alias");
 }
-is(sqlstate_of($db, sub { $db->do($_) }), '0A000', "a row would lack its entry: $_") for 'INSERT INTO far VALUES (0, 1)',
-	'UPDATE far SET customer = 1 WHERE id = 2', q{UPDATE far SET name = name || 'a'}, 'UPDATE far SET id = 0 WHERE id = 2',
-	q{INSERT INTO far VALUES (1) ON CONFLICT (id) DO UPDATE SET note = 'y'};
+is(sqlstate_of($db, sub { $db->do($_) }), '0A000', "a row would lack its entry: $_")
+	for 'INSERT INTO far VALUES (0, 1)',
+	'UPDATE far SET customer = 1 WHERE id = 2', q{UPDATE far SET name = name || 'a'},
+	'UPDATE far SET id = 0 WHERE id = 2', q{INSERT INTO far VALUES (1) ON CONFLICT (id) DO UPDATE SET note = 'y'};
 same($_, 'by_customer') for q{UPDATE {T} SET note = 'z' WHERE customer = 7}, 'DELETE FROM {T} WHERE customer IN (8, 9)',
 	q{UPDATE {T} SET note = 'j' FROM generate_series(20, 25) AS c WHERE customer = c};
 same('TABLE {T}', 'scan', 'these have changed the right rows');
@@ -167,8 +198,10 @@ is(search_of('EXECUTE one_far'), 'The index is missing or disabled in HBase.', '
 is(outcome($db, 'EXECUTE one_far'), outcome($db, 'EXECUTE one_near'), 'with all rows');
 
 $t->make_server($db, 'down', quorum => '127.0.0.1:1', connect_timeout => '100ms');
-$db->do(q{CREATE FOREIGN TABLE lost (k int, v int) SERVER down OPTIONS (key 'k', family '0', encoding 'phoenix', use_remote_estimate 'off')});
-like(outcome($db, 'EXPLAIN SELECT * FROM lost WHERE v = 1'), qr/Foreign Scan/, q{planning does not need Phoenix's catalog});
+$db->do(q{CREATE FOREIGN TABLE lost (k int, v int)}
+	. q{ SERVER down OPTIONS (key 'k', family '0', encoding 'phoenix', use_remote_estimate 'off')});
+like(outcome($db, 'EXPLAIN SELECT * FROM lost WHERE v = 1'), qr/Foreign Scan/,
+	q{planning does not need Phoenix's catalog});
 
 $db->disconnect;
 $t->finish;

@@ -15,9 +15,11 @@ my $t = HTableTest->begin('mirror', bare => 1);
 my $pg = HTableMirror->new('secured');
 my $mirror = "SELECT htable_mirror('f', 'l')";
 $t->make_server($pg->db, 'hbase', protection => 'privacy');
-$pg->run("SELECT htable_drop_table('hbase', table_name, disable => true) FROM htable_list_tables('hbase') WHERE table_name = 'tap_mirror'",
+$pg->run("SELECT htable_drop_table('hbase', table_name, disable => true) FROM htable_list_tables('hbase')"
+	. " WHERE table_name = 'tap_mirror'",
 	q{SELECT htable_create_table('hbase', 'tap_mirror', '"a"')},
-	"CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), s text) SERVER hbase OPTIONS (table_name 'tap_mirror', family 'a', insert_mode 'upsert')");
+	"CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), s text)"
+		. " SERVER hbase OPTIONS (table_name 'tap_mirror', family 'a', insert_mode 'upsert')");
 
 # More than one unit of Kerberos or record of TLS holds.
 sub changes_arrive
@@ -34,7 +36,8 @@ sub master_answers
 {
 	my ($how) = @_;
 	my $answers = join "\n", $t->htool("peer\task\t" . $pg->mirror('l', 'peer')), '';
-	return like($answers, qr/^([-0-9a-f]{36}\t\[127\.0\.0\.1,$pg->{port},1\]\n){2}\z/, "the peer's master answers $how");
+	return like($answers, qr/^([-0-9a-f]{36}\t\[127\.0\.0\.1,$pg->{port},1\]\n){2}\z/,
+		"the peer's master answers $how");
 }
 
 sub turns_away
@@ -50,7 +53,8 @@ $pg->set(mirror_principal => "other/localhost\@$ENV{HTABLE_REALM}");
 like($pg->refusal($mirror), qr/^55000 .*could not read the principal's key/s, '... and its key');
 $pg->set(mirror_keytab => "$keytabs/other.keytab");
 eventually(sub { !$pg->has_peer });
-like($pg->refusal("ALTER USER MAPPING FOR CURRENT_USER SERVER hbase OPTIONS (user 'bob'); $mirror"), qr/^42501 .*ADMIN/s, 'a peer needs ADMIN in HBase');
+like($pg->refusal("ALTER USER MAPPING FOR CURRENT_USER SERVER hbase OPTIONS (user 'bob'); $mirror"),
+	qr/^42501 .*ADMIN/s, 'a peer needs ADMIN in HBase');
 
 changes_arrive('encrypted by Kerberos');
 master_answers('encrypted by Kerberos');

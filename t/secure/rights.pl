@@ -14,10 +14,11 @@ my $db = $t->connect;
 $db->do('SET client_min_messages = error');
 my $table = $t->table('people');
 # alice may read and write family a, and only write b; clara may read all; dora may only write
-$t->htool("create\t$table\ta;b", "grant\talice\t$table\ta\t-\tRW", "grant\talice\t$table\tb\t-\tW", "grant\tclara\t$table\t-\t-\tR",
-	"grant\tdora\t$table\t-\t-\tW",
+$t->htool("create\t$table\ta;b", "grant\talice\t$table\ta\t-\tRW", "grant\talice\t$table\tb\t-\tW",
+	"grant\tclara\t$table\t-\t-\tR", "grant\tdora\t$table\t-\t-\tW",
 	map { put($table, $_, 'b', 'y', 'old') } qw(k1 k2 k3));
-my %users = (tap_rights_alice => 'alice', tap_rights_clara => 'clara', tap_rights_dora => 'dora', tap_rights_admin => 'admin');
+my %users = (tap_rights_alice => 'alice', tap_rights_clara => 'clara', tap_rights_dora => 'dora',
+	tap_rights_admin => 'admin');
 for my $role (sort keys %users)
 {
 	$db->do("DROP ROLE IF EXISTS $role");
@@ -25,10 +26,12 @@ for my $role (sort keys %users)
 	$db->do("CREATE USER MAPPING FOR $role SERVER hbase OPTIONS (user '$users{$role}')");
 }
 my $roles = join ', ', sort keys %users;
-$db->do($_) for "CREATE SCHEMA shared AUTHORIZATION tap_rights_admin", "GRANT USAGE ON SCHEMA shared TO $roles", 'SET search_path = shared, public',
-	"CREATE FOREIGN TABLE both_families (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'a:x'), y text OPTIONS (column 'b:y'))"
-	. " SERVER hbase OPTIONS (table_name '$table')",
-	"CREATE FOREIGN TABLE person (k text OPTIONS (column ':key') COLLATE \"C\", name text, age int) SERVER hbase OPTIONS (table_name '$table', family 'a')",
+$db->do($_) for "CREATE SCHEMA shared AUTHORIZATION tap_rights_admin", "GRANT USAGE ON SCHEMA shared TO $roles",
+	'SET search_path = shared, public',
+	"CREATE FOREIGN TABLE both_families (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'a:x'),"
+	. " y text OPTIONS (column 'b:y')) SERVER hbase OPTIONS (table_name '$table')",
+	"CREATE FOREIGN TABLE person (k text OPTIONS (column ':key') COLLATE \"C\", name text, age int)"
+		. " SERVER hbase OPTIONS (table_name '$table', family 'a')",
 	"GRANT ALL ON both_families, person TO $roles";
 
 sub as
@@ -51,11 +54,14 @@ sub rows
 # ---- entries of an index that cannot be seen ----
 
 my $index = $t->table('index');
-$t->htool("create\t$index\ta;b", "grant\tclara\t$index\ta\t-\tR", put($index, 'oldk1', 'a', 'q', 'v'), put($index, 'oldk2', 'b', 'q', 'v'));
+$t->htool("create\t$index\ta;b", "grant\tclara\t$index\ta\t-\tR", put($index, 'oldk1', 'a', 'q', 'v'),
+	put($index, 'oldk2', 'b', 'q', 'v'));
 $db->do($_) for 'BEGIN', q{ALTER FOREIGN TABLE both_families OPTIONS (indexes 'by_y', use_remote_estimate 'off')},
-	"CREATE FOREIGN TABLE by_y (y text OPTIONS (column ':key', length '3'), k text) SERVER hbase OPTIONS (table_name '$index', key 'y, k')";
+	"CREATE FOREIGN TABLE by_y (y text OPTIONS (column ':key', length '3'), k text)"
+		. " SERVER hbase OPTIONS (table_name '$index', key 'y, k')";
 is(rows(q{SELECT count(*) FROM both_families WHERE y = 'old'}), 2, 'who may read an index gets the rows that it lists');
-is($db->selectrow_array(q{SET ROLE tap_rights_clara; SELECT count(*) FROM both_families WHERE y = 'old'}), 3, 'who sees a part of it scans the table');
+is($db->selectrow_array(q{SET ROLE tap_rights_clara; SELECT count(*) FROM both_families WHERE y = 'old'}),
+	3, 'who sees a part of it scans the table');
 $db->do('ROLLBACK');
 
 # ---- rows that cannot be seen ----
@@ -63,54 +69,71 @@ $db->do('ROLLBACK');
 for my $mode (qw(through transaction))
 {
 	$db->do("SET htable_fdw.write_mode = '$mode'");
-	is(as('alice', "INSERT INTO both_families VALUES ('k1', 'new', 'new')"), '42501', "$mode: who may not read a family does not insert there");
-	is(as('alice', "INSERT INTO both_families VALUES ('k2', 'new', 'new') ON CONFLICT DO NOTHING"), '42501', '... nor unless the row is there');
+	is(as('alice', "INSERT INTO both_families VALUES ('k1', 'new', 'new')"), '42501',
+		"$mode: who may not read a family does not insert there");
+	is(as('alice', "INSERT INTO both_families VALUES ('k2', 'new', 'new') ON CONFLICT DO NOTHING"), '42501',
+		'... nor unless the row is there');
 	$db->do("SET ROLE tap_rights_admin");
 	$db->do('RESET ROLE');
 	is(rows('SELECT * FROM both_families ORDER BY k'), 'k1,,old; k2,,old; k3,,old', '... and the rows stay');
 }
 $db->do("ALTER FOREIGN TABLE both_families OPTIONS (ADD insert_mode 'upsert', ADD partial_reads 'allow')");
 is(as('alice', "INSERT INTO both_families (k, y) VALUES ('k1', 'new')"), '', 'who overwrites without a look may');
-is(as('alice', "INSERT INTO both_families (k, x, y) VALUES ('k1', NULL, 'new')"), '42501', '... but not remove what he cannot see');
+is(as('alice', "INSERT INTO both_families (k, x, y) VALUES ('k1', NULL, 'new')"), '42501',
+	'... but not remove what he cannot see');
 is(as('dora', "INSERT INTO both_families VALUES ('k2', 'dora', 'dora')"), '', 'who may read nothing overwrites, too');
-is(as('dora', "INSERT INTO both_families (k, y) VALUES ('k3', 'dora') ON CONFLICT (k) DO UPDATE SET y = EXCLUDED.y"), '', '... also by ON CONFLICT');
+is(as('dora', "INSERT INTO both_families (k, y) VALUES ('k3', 'dora') ON CONFLICT (k) DO UPDATE SET y = EXCLUDED.y"),
+	'', '... also by ON CONFLICT');
 is(rows('SELECT * FROM both_families ORDER BY k'), 'k1,,new; k2,dora,dora; k3,,dora', '... and the rows are written');
 for my $rows (q{('k8', 'new', 'new')}, q{('k8', 'two', 'two'), ('k9', 'two', 'two')})
 {
 	$db->do(q{ALTER FOREIGN TABLE both_families OPTIONS (ADD row_marker 'b:_')});
 	my $upsert = "INSERT INTO both_families VALUES $rows ON CONFLICT (k) DO UPDATE SET x = EXCLUDED.x, y = EXCLUDED.y";
-	is(as('alice', $upsert) . '/' . as('clara', $upsert), '/42501', "who may write $rows, and read only a part, upserts");
-	is(rows(q{DELETE FROM both_families WHERE k > 'k7' RETURNING *}), $rows =~ /k9/ ? 'k8,two,two; k9,two,two' : 'k8,new,new', '... and all is written');
+	is(as('alice', $upsert) . '/' . as('clara', $upsert), '/42501',
+		"who may write $rows, and read only a part, upserts");
+	is(rows(q{DELETE FROM both_families WHERE k > 'k7' RETURNING *}),
+		$rows =~ /k9/ ? 'k8,two,two; k9,two,two' : 'k8,new,new', '... and all is written');
 	$db->do('ALTER FOREIGN TABLE both_families OPTIONS (DROP row_marker)');
 }
 
 my $open = $t->table('open');
 $t->htool("create\t$open\ta", map { "grant\t$_\t$open\t-\t-\tRW" } qw(clara dora));
-$db->do(qq{CREATE FOREIGN TABLE open (k text OPTIONS (column ':key'), at bigint OPTIONS (column ':timestamp'), x text, y text) SERVER hbase
-	OPTIONS (table_name '$open', family 'a'); GRANT ALL ON open TO $roles; ALTER FOREIGN TABLE both_families ADD at bigint OPTIONS (column ':timestamp')});
+$db->do(qq{CREATE FOREIGN TABLE open (k text OPTIONS (column ':key'), at bigint OPTIONS (column ':timestamp'),
+	x text, y text) SERVER hbase
+	OPTIONS (table_name '$open', family 'a'); GRANT ALL ON open TO $roles;
+	ALTER FOREIGN TABLE both_families ADD at bigint OPTIONS (column ':timestamp')});
 my $two_tables = q{INSERT INTO open (k, x) VALUES ('@', 'x'); INSERT INTO both_families (k, y) VALUES ('k8', 'two')};
-is(as('clara', $two_tables =~ s/@/clara/r) . rows('SELECT k FROM open'), '42501', 'who may not write the second table of a transaction does not write the first');
-is(as('dora', $two_tables =~ s/@/dora/r) . rows('SELECT k FROM open'), 'dora', '... unlike who may write it, and not read it');
+is(as('clara', $two_tables =~ s/@/clara/r) . rows('SELECT k FROM open'), '42501',
+	'who may not write the second table of a transaction does not write the first');
+is(as('dora', $two_tables =~ s/@/dora/r) . rows('SELECT k FROM open'), 'dora',
+	'... unlike who may write it, and not read it');
 for my $mode (qw(through transaction))
 {
 	$db->do("SET htable_fdw.write_mode = '$mode'");
-	is(as('dora', map { "INSERT INTO both_families (k, x, y, at) VALUES ('t$mode', 'x', $_, 1000)" } q{'old'}, 'NULL') . rows("SELECT y IS NULL FROM both_families WHERE k = 't$mode'"),
+	is(as('dora', map { "INSERT INTO both_families (k, x, y, at) VALUES ('t$mode', 'x', $_, 1000)" } q{'old'}, 'NULL')
+		. rows("SELECT y IS NULL FROM both_families WHERE k = 't$mode'"),
 		1, "$mode: who may read nothing writes a NULL with a timestamp");
 }
 
 # ---- rows that two change in one transaction ----
 
-$db->do($_) for "SET htable_fdw.write_mode = 'transaction'", 'SET ROLE tap_rights_admin', 'DELETE FROM person', "INSERT INTO person VALUES ('p1', 'Ana', 30)",
+$db->do($_) for "SET htable_fdw.write_mode = 'transaction'", 'SET ROLE tap_rights_admin', 'DELETE FROM person',
+	"INSERT INTO person VALUES ('p1', 'Ana', 30)",
 	'CREATE VIEW ages AS SELECT k, age FROM person', "GRANT SELECT, UPDATE ON ages TO $roles",
-	'CREATE FUNCTION set_age(key text, new int) RETURNS void LANGUAGE sql SECURITY DEFINER AS $$ UPDATE shared.person SET age = new WHERE k = key $$', 'RESET ROLE';
-is(as('clara', 'BEGIN', "UPDATE ages SET age = 31 WHERE k = 'p1'", 'COMMIT'), '', 'a view lets a role change what it may not change itself');
+	'CREATE FUNCTION set_age(key text, new int) RETURNS void LANGUAGE sql SECURITY DEFINER AS $$ UPDATE shared.person'
+		. ' SET age = new WHERE k = key $$', 'RESET ROLE';
+is(as('clara', 'BEGIN', "UPDATE ages SET age = 31 WHERE k = 'p1'", 'COMMIT'), '',
+	'a view lets a role change what it may not change itself');
 is(as('clara', 'BEGIN', "UPDATE person SET name = 'x' WHERE k = 'p1'", 'COMMIT'), '42501', '... which HBase forbids');
-is(as('clara', 'BEGIN', "UPDATE person SET name = 'x' WHERE k = 'p1'", "UPDATE ages SET age = 32 WHERE k = 'p1'", 'COMMIT'), '42501',
-	'... also where the view changes the same row afterwards');
-is(as('clara', 'BEGIN', "INSERT INTO person VALUES ('p2', 'x')", "SELECT set_age('p2', 1)", 'COMMIT'), '42501', '... or a function does');
-is(as('clara', 'BEGIN', "DELETE FROM person WHERE k = 'p1'", "SET LOCAL ROLE tap_rights_admin", "INSERT INTO person VALUES ('p1', 'Eva', 1)", 'COMMIT'), '42501',
+is(as('clara', 'BEGIN', "UPDATE person SET name = 'x' WHERE k = 'p1'", "UPDATE ages SET age = 32 WHERE k = 'p1'",
+	'COMMIT'), '42501', '... also where the view changes the same row afterwards');
+is(as('clara', 'BEGIN', "INSERT INTO person VALUES ('p2', 'x')", "SELECT set_age('p2', 1)", 'COMMIT'),
+	'42501', '... or a function does');
+is(as('clara', 'BEGIN', "DELETE FROM person WHERE k = 'p1'", "SET LOCAL ROLE tap_rights_admin",
+	"INSERT INTO person VALUES ('p1', 'Eva', 1)", 'COMMIT'), '42501',
 	'... or another role puts something in place of what was deleted');
-is(as('alice', 'BEGIN', "UPDATE person SET name = 'Eva' WHERE k = 'p1'", "UPDATE ages SET age = 33 WHERE k = 'p1'", 'COMMIT'), '', 'two who both may change a row do');
+is(as('alice', 'BEGIN', "UPDATE person SET name = 'Eva' WHERE k = 'p1'", "UPDATE ages SET age = 33 WHERE k = 'p1'",
+	'COMMIT'), '', 'two who both may change a row do');
 is(rows('SELECT * FROM person ORDER BY k'), 'p1,Eva,33', '... and nothing else is written');
 
 # Clara and Alice have no permission on Phoenix's catalog.
@@ -120,11 +143,13 @@ is(rows('SELECT * FROM person ORDER BY k'), 'p1,Eva,33', '... and nothing else i
 	local $db->{PrintWarn} = 1;
 	$t->htool("create\tSYSTEM.CATALOG\t0", put('SYSTEM.CATALOG', "\0\0OTHER", '0', 'TABLE_TYPE', 'u'));
 	$db->do($_) for 'SET client_min_messages = warning',
-		"CREATE FOREIGN TABLE encoded (k text OPTIONS (column ':key'), name text) SERVER hbase OPTIONS (table_name '$table', family 'a', encoding 'phoenix')",
+		"CREATE FOREIGN TABLE encoded (k text OPTIONS (column ':key'), name text)"
+			. " SERVER hbase OPTIONS (table_name '$table', family 'a', encoding 'phoenix')",
 		"GRANT ALL ON encoded TO $roles";
 	is(as('clara', 'TABLE encoded') . as('admin', "INSERT INTO encoded VALUES ('e0', 'x')") . @warnings, '0',
 		"reads without Phoenix's catalog and writes with it give no warning");
-	is(as('alice', map { "INSERT INTO encoded VALUES ('e$_', 'x')" } 1, 2) . @warnings, '1', 'writes without it succeed, with one warning');
+	is(as('alice', map { "INSERT INTO encoded VALUES ('e$_', 'x')" } 1, 2) . @warnings, '1',
+		'writes without it succeed, with one warning');
 	$t->htool("drop\tSYSTEM.CATALOG");
 }
 

@@ -9,7 +9,8 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put now_ms wait_for sqlstate_of child_processes descriptors memory_kb explain_text explain_values release_is_alpha);
+use HTableTest qw(put now_ms wait_for sqlstate_of child_processes descriptors memory_kb explain_text
+	explain_values release_is_alpha);
 use IO::Socket::INET;
 use Test::More;
 use Time::HiRes ();
@@ -21,7 +22,8 @@ my $db = $t->connect;
 $db->do('CREATE EXTENSION htable_fdw');
 
 my $table = $t->table('rows');
-$t->htool("create\t$table\ta;b", map { my $k = "k$_"; (put($table, $k, 'a', 'x', "a$_"), put($table, $k, 'b', 'y', "b$_")) } 1 .. 100);
+$t->htool("create\t$table\ta;b",
+	map { my $k = "k$_"; (put($table, $k, 'a', 'x', "a$_"), put($table, $k, 'b', 'y', "b$_")) } 1 .. 100);
 
 # whatever happens, the KDC goes on
 END { kill CONT => $ENV{HTABLE_KDC_PID} if $ENV{HTABLE_KDC_PID} }
@@ -75,12 +77,15 @@ sub fails
 my $is_mute = release_is_alpha();
 
 fails('no Kerberos towards a server that wants it',
-	$is_mute ? qr/^08001 .*closes connections after the connection header.*"auth"/s : qr/^28000 .*could not log in.*Authentication is required.*"auth"/s);
+	$is_mute ? qr/^08001 .*closes connections after the connection header.*"auth"/s
+		: qr/^28000 .*could not log in.*Authentication is required.*"auth"/s);
 fails('a keytab that is not there', qr/^28000 .*no-such.*klist -kt/s, @service, keytab => "$keytabs/no-such.keytab");
 fails('a keytab of somebody else', qr/^28000 .*"principal"/s, @service, keytab => "$keytabs/bob.keytab");
 fails('a principal that the KDC does not know', qr/^28000 .*"principal"/s, @service, principal => 'nobody');
-fails('an unknown service', qr/^28000 .*Server .*not found.*"service_principal"/s, @service, service_principal => 'hbse/_HOST');
-fails('a ticket for another service', qr/^28000 .*log of the HBase server/s, @service, service_principal => 'other/_HOST');
+fails('an unknown service', qr/^28000 .*Server .*not found.*"service_principal"/s, @service,
+	service_principal => 'hbse/_HOST');
+fails('a ticket for another service', qr/^28000 .*log of the HBase server/s, @service,
+	service_principal => 'other/_HOST');
 fails('somebody who may act for nobody', qr/^42501 .*not allowed to impersonate.*hadoop\.proxyuser/s, @service,
 	keytab => "$keytabs/lonely.keytab", principal => 'lonely');
 
@@ -90,10 +95,12 @@ for my $protection (qw(authentication integrity privacy))
 {
 	for my $tls ('off', $ENV{HTABLE_CA} ? 'on' : ())
 	{
-		declare('kept', @service, protection => $protection, tls => $tls, $tls eq 'on' ? (tls_ca => "$keytabs/ca.pem") : ());
+		declare('kept', @service, protection => $protection, tls => $tls,
+			$tls eq 'on' ? (tls_ca => "$keytabs/ca.pem") : ());
 		is($db->selectrow_array('SELECT count(x || y) FROM kept_t'), 100, "rows come with $protection, TLS $tls");
 		my ($shown) = explain_values(explain_text($db, 'SELECT * FROM kept_t', 'ANALYZE, VERBOSE'), 'HBase Security');
-		like($shown, $tls eq 'on' ? qr/\($protection\).*TLSv1\.[23] \(/ : qr/\($protection\), ticket until [^,]*$/, '... as EXPLAIN says');
+		like($shown, $tls eq 'on' ? qr/\($protection\).*TLSv1\.[23] \(/ : qr/\($protection\), ticket until [^,]*$/,
+			'... as EXPLAIN says');
 	}
 }
 fails('an authority that is not trusted', qr/^08001 .*certificate is not accepted.*"tls_ca"/s, @service, tls => 'on',
@@ -108,7 +115,8 @@ if ($ENV{HTABLE_CA})
 		tls_cert => "$keytabs/stranger.pem", tls_key => "$keytabs/stranger.key");
 	fails('a key of another certificate', qr/^22023 .*could not load the private key/s, @tls,
 		tls_cert => "$keytabs/client.pem", tls_key => "$keytabs/server.key");
-	fails('an authority that is not there', qr/^22023 .*could not load the authorities.*no-such/s, @service, tls => 'on', tls_ca => '/no-such.pem');
+	fails('an authority that is not there', qr/^22023 .*could not load the authorities.*no-such/s, @service,
+		tls => 'on', tls_ca => '/no-such.pem');
 }
 
 # Servers that speak TLS and nothing else: only the first bytes matter here.
@@ -120,16 +128,19 @@ sub tls_server
 	open STDIN, '<', '/dev/null';
 	open STDOUT, '>', '/dev/null';
 	open STDERR, '>&', \*STDOUT;
-	exec qw(openssl s_server -quiet -accept), "127.0.0.1:$port", '-cert', "$keytabs/$certificate.pem", '-key', "$keytabs/$certificate.key";
+	exec qw(openssl s_server -quiet -accept), "127.0.0.1:$port", '-cert', "$keytabs/$certificate.pem",
+		'-key', "$keytabs/$certificate.key";
 }
 
 {
 	my $port = 20000 + $$ % 10000;
 	my @there = (bootstrap => "localhost:$port", tls => 'on', tls_ca => "$keytabs/ca.pem");
 	for my $case (
-		[ 'a certificate of another name', 'elsewhere', qr/^08001 .*not accepted: hostname mismatch.*"tls_ca"/s, @there ],
+		[ 'a certificate of another name', 'elsewhere',
+			qr/^08001 .*not accepted: hostname mismatch.*"tls_ca"/s, @there ],
 		[ 'a certificate that is out of date', 'expired', qr/^08001 .*not accepted: certificate has expired/s, @there ],
-		[ 'plain bytes towards a server that wants TLS', 'server', qr/^08\w+ .*"tls"/s, bootstrap => "localhost:$port" ])
+		[ 'plain bytes towards a server that wants TLS', 'server', qr/^08\w+ .*"tls"/s,
+			bootstrap => "localhost:$port" ])
 	{
 		my ($name, $certificate, $pattern, @options) = @$case;
 		my $pid = tls_server($port, $certificate);
@@ -141,9 +152,11 @@ sub tls_server
 }
 if (my $open = $ENV{HTABLE_OPEN_QUORUM})
 {
-	fails('Kerberos towards a server without it', $is_mute ? qr/^08001 .*did not finish the login/s : qr/^08001 .*"auth"/s,
+	fails('Kerberos towards a server without it',
+		$is_mute ? qr/^08001 .*did not finish the login/s : qr/^08001 .*"auth"/s,
 		@service, quorum => $open, service_principal => 'hbase/localhost');
-	fails('TLS towards a server without it', $is_mute ? qr/^08001 .*closed the connection when TLS began.*"tls"/s : qr/^08001 .*does not speak TLS.*"tls"/s,
+	fails('TLS towards a server without it',
+		$is_mute ? qr/^08001 .*closed the connection when TLS began.*"tls"/s : qr/^08001 .*does not speak TLS.*"tls"/s,
 		quorum => $open, tls => 'on', tls_ca => "$keytabs/ca.pem");
 }
 
@@ -158,7 +171,8 @@ like(complaint($alice, 'SELECT * FROM good_t'), qr/^42501 .*does not show the us
 $db->do("ALTER SERVER good OPTIONS (ADD partial_reads 'allow')");
 is_deeply($alice->selectrow_arrayref('SELECT count(*), count(x), count(y) FROM good_t'), [ 100, 100, 0 ],
 	'... and with partial_reads what he may read');
-$db->do("CREATE FOREIGN TABLE good_a (k text OPTIONS (column ':key'), x text OPTIONS (column 'a:x')) SERVER good OPTIONS (table_name '$table', partial_reads 'error')");
+$db->do("CREATE FOREIGN TABLE good_a (k text OPTIONS (column ':key'), x text OPTIONS (column 'a:x'))"
+	. " SERVER good OPTIONS (table_name '$table', partial_reads 'error')");
 $db->do('GRANT SELECT ON good_a TO PUBLIC');
 is($alice->selectrow_array('SELECT count(x) FROM good_a'), 100, '... and all of a table that declares no more');
 my $bob = $t->connect(user => 'bob');
@@ -167,7 +181,8 @@ like(complaint($bob, 'SELECT * FROM good_a'), qr/^42501 .*column family "a"/s,
 $db->do("ALTER FOREIGN TABLE good_a OPTIONS (ADD row_marker 'a:x')");
 is($bob->selectrow_array('SELECT count(x) FROM good_a'), 100, '... unless each row has it');
 $db->do('ALTER FOREIGN TABLE good_a OPTIONS (DROP row_marker)');
-like(complaint($bob, 'SELECT * FROM good_a'), qr/^42501 .*column family "a"/s, '... and what changes the table is noticed');
+like(complaint($bob, 'SELECT * FROM good_a'), qr/^42501 .*column family "a"/s,
+	'... and what changes the table is noticed');
 $db->do("ALTER FOREIGN TABLE good_a OPTIONS (SET partial_reads 'warn')");
 {
 	my @warnings;
@@ -186,7 +201,8 @@ like(complaint($db, 'SELECT * FROM good_t'), qr/^42501 /, 'SET ROLE changes who 
 $db->do('RESET ROLE');
 is($db->selectrow_array('SELECT count(*) FROM good_t'), 100, '... and back');
 $db->do("CREATE USER MAPPING FOR alice SERVER good OPTIONS (user 'pgsvc')");
-like(complaint($alice, 'SELECT * FROM good_t'), qr/^42501 /, 'the service itself has its own rights, which are none here');
+like(complaint($alice, 'SELECT * FROM good_t'), qr/^42501 /,
+	'the service itself has its own rights, which are none here');
 $db->do('DROP USER MAPPING FOR alice SERVER good');
 $db->do("CREATE USER MAPPING FOR alice SERVER good OPTIONS (keytab '$keytabs/admin.keytab', principal 'admin')");
 is($alice->selectrow_array('SELECT count(y) FROM good_t'), 100, 'a mapping may log in by a keytab of its own');
@@ -194,9 +210,12 @@ is($alice->selectrow_array('SELECT count(y) FROM good_t'), 100, 'a mapping may l
 # ---- what connections leave behind ----
 
 {
-	declare('many', @service, protection => 'privacy', $ENV{HTABLE_CA} ? (tls => 'on', tls_ca => "$keytabs/ca.pem") : ());
+	declare('many', @service, protection => 'privacy',
+		$ENV{HTABLE_CA} ? (tls => 'on', tls_ca => "$keytabs/ca.pem") : ());
 	my $session = $t->connect;
-	my $connect = sub { $session->do('SELECT count(*) FROM many_t'), $session->do("SELECT htable_disconnect('many')") for 1 .. $_[0] };
+	my $connect = sub {
+		$session->do('SELECT count(*) FROM many_t'), $session->do("SELECT htable_disconnect('many')") for 1 .. $_[0];
+	};
 	$connect->(20);
 	my ($kb, $open) = (memory_kb($session->{pg_pid}, 'VmRSS'), descriptors($session->{pg_pid}));
 	$connect->(100);
@@ -207,16 +226,20 @@ is($alice->selectrow_array('SELECT count(y) FROM good_t'), 100, 'a mapping may l
 
 # ---- what only superusers may do ----
 
-$db->do('CREATE ROLE owner_of_servers LOGIN') unless $db->selectrow_array("SELECT 1 FROM pg_roles WHERE rolname = 'owner_of_servers'");
+$db->do('CREATE ROLE owner_of_servers LOGIN')
+	unless $db->selectrow_array("SELECT 1 FROM pg_roles WHERE rolname = 'owner_of_servers'");
 $db->do('GRANT USAGE ON FOREIGN DATA WRAPPER htable_fdw TO owner_of_servers');
 $db->do('ALTER SERVER good OWNER TO owner_of_servers');
 my $owner = $t->connect(user => 'owner_of_servers');
-like(complaint($owner, "ALTER SERVER good OPTIONS ($_)"), qr/^42501 .*only superuser/, "an owner who is none cannot: $_")
-	for "SET quorum '127.0.0.1:1'", "ADD hosts 'localhost=127.0.0.2'", "SET keytab '$keytabs/admin.keytab'", "SET principal 'admin'",
-	"ADD tls 'on', ADD tls_cert '/x', ADD tls_key '/x'";
-like(complaint($owner, "CREATE SERVER own FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum 'x', auth 'kerberos', keytab '$keytabs/admin.keytab', principal 'admin')"),
+like(complaint($owner, "ALTER SERVER good OPTIONS ($_)"), qr/^42501 .*only superuser/,
+	"an owner who is none cannot: $_")
+	for "SET quorum '127.0.0.1:1'", "ADD hosts 'localhost=127.0.0.2'", "SET keytab '$keytabs/admin.keytab'",
+	"SET principal 'admin'", "ADD tls 'on', ADD tls_cert '/x', ADD tls_key '/x'";
+like(complaint($owner, "CREATE SERVER own FOREIGN DATA WRAPPER htable_fdw"
+	. " OPTIONS (quorum 'x', auth 'kerberos', keytab '$keytabs/admin.keytab', principal 'admin')"),
 	qr/^42501 /, '... nor make a server that logs in');
-like(complaint($alice, 'SELECT * FROM good_t'), qr/^42501 .*owner is no superuser/s, 'a login of a role goes to no server that others lead');
+like(complaint($alice, 'SELECT * FROM good_t'), qr/^42501 .*owner is no superuser/s,
+	'a login of a role goes to no server that others lead');
 $db->do('ALTER SERVER good OWNER TO postgres');
 $db->do('DROP USER MAPPING FOR alice SERVER good');
 $owner->do("CREATE SERVER own FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}', auth 'kerberos')");
@@ -224,10 +247,12 @@ $owner->do('CREATE USER MAPPING FOR PUBLIC SERVER own');
 $db->do('CREATE SCHEMA owned AUTHORIZATION owner_of_servers');
 $owner->do("CREATE FOREIGN TABLE owned.t $columns SERVER own OPTIONS (table_name '$table')");
 # the sandbox has started it with those of HBase's superuser
-like(complaint($owner, 'SELECT * FROM owned.t'), qr/^HV\w+ .*"keytab"/s, 'tickets and keys of the server process are nobody\'s');
+like(complaint($owner, 'SELECT * FROM owned.t'), qr/^HV\w+ .*"keytab"/s,
+	'tickets and keys of the server process are nobody\'s');
 
 $db->do('GRANT EXECUTE ON FUNCTION htable_servers(text) TO alice');
-like(complaint($alice, "SELECT * FROM htable_servers('good')"), qr/^42501 .*foreign server good/s, 'without USAGE on the server a role gets nowhere');
+like(complaint($alice, "SELECT * FROM htable_servers('good')"), qr/^42501 .*foreign server good/s,
+	'without USAGE on the server a role gets nowhere');
 
 # ---- tickets ----
 
@@ -255,12 +280,16 @@ like(complaint($alice, "SELECT * FROM htable_servers('good')"), qr/^42501 .*fore
 	$db->selectrow_array('SELECT count(*) FROM good_t');
 	kill STOP => $kdc;
 	$session->do('SELECT count(*) FROM silent_t', { pg_async => PG_ASYNC });
-	my $waits = wait_for(5, sub { ($db->selectrow_array('SELECT wait_event FROM pg_stat_activity WHERE pid = $1', undef, $pid) // '') =~ /^(HtableTicket|Extension)$/ });
+	my $waits = wait_for(5, sub {
+		 ($db->selectrow_array('SELECT wait_event FROM pg_stat_activity WHERE pid = $1', undef, $pid)
+			// '') =~ /^(HtableTicket|Extension)$/;
+	});
 	ok($waits, 'a session that waits for the KDC says so');
 	Time::HiRes::sleep(0.5);
 	is($db->selectrow_array('SELECT count(*) FROM good_t'), 100, '... others notice nothing');
 	my ($program) = child_processes($pid, 'htable_ticket');
-	my ($words, $environment) = map { open(my $f, '<', "/proc/$program/$_") or die; local $/; join ' ', split /\0/, <$f> } qw(cmdline environ);
+	my ($words, $environment) =
+		map { open(my $f, '<', "/proc/$program/$_") or die; local $/; join ' ', split /\0/, <$f> } qw(cmdline environ);
 	is($words, "htable_ticket $keytab pgsvc\@$realm 20000", '... who looks at processes sees no secret');
 	unlike($environment, qr/KRB5CCNAME|KRB5_KTNAME/, '... and the program none of the server\'s tickets and keys');
 	my $begun = now_ms();
@@ -270,9 +299,11 @@ like(complaint($alice, "SELECT * FROM htable_servers('good')"), qr/^42501 .*fore
 	is($state, '57014', '... and it can be cancelled');
 	cmp_ok($took, '<', 250, sprintf '... within 250 ms (%d)', $took);
 	declare('bad', @service, keytab => $keytab, connect_timeout => '2s');
-	like(complaint($db, 'SELECT count(*) FROM bad_t'), qr/^08001 .*KDC.*krb5\.conf/s, 'without a cancel it is an error in time');
+	like(complaint($db, 'SELECT count(*) FROM bad_t'), qr/^08001 .*KDC.*krb5\.conf/s,
+		'without a cancel it is an error in time');
 	kill CONT => $kdc;
-	is($session->selectrow_array('SELECT count(*) FROM silent_t'), 100, 'the KDC answers again, and the session goes on');
+	is($session->selectrow_array('SELECT count(*) FROM silent_t'), 100,
+		'the KDC answers again, and the session goes on');
 	is(scalar(child_processes($pid, 'htable_ticket', zombies => 1)), 0, '... and no program is left');
 	$session->disconnect;
 	unlink $keytab;
@@ -300,7 +331,8 @@ sub logins_of
 	$_->disconnect for @crowd;
 	unlink $keytab;
 	my $late = $t->connect;
-	like(complaint($late, 'SELECT * FROM crowd_t'), qr/^28000 .*crowd\.keytab/s, 'without its keytab nobody has the tickets of others');
+	like(complaint($late, 'SELECT * FROM crowd_t'), qr/^28000 .*crowd\.keytab/s,
+		'without its keytab nobody has the tickets of others');
 	$late->disconnect;
 }
 

@@ -18,8 +18,8 @@ my $t = HTableTest->begin('activity');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf\t2\t5");
-$db->do("CREATE FOREIGN TABLE rows (id text OPTIONS (column ':key') COLLATE \"C\", n int OPTIONS (encoding 'binary'), t text)"
-	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', insert_mode 'upsert')");
+$db->do("CREATE FOREIGN TABLE rows (id text OPTIONS (column ':key') COLLATE \"C\", n int OPTIONS"
+	. " (encoding 'binary'), t text) SERVER hbase OPTIONS (table_name '$table', family 'cf', insert_mode 'upsert')");
 
 # The counters of the servers of a foreign server, or of the one at this port, added up.
 sub counted
@@ -40,7 +40,8 @@ $t->make_server($db, 'onlooker');
 
 sub of_hbase
 {
-	return $db->selectrow_array('SELECT sum(reads), sum(writes) FROM htable_regions($1, $2)', undef, 'onlooker', $table);
+	return $db->selectrow_array('SELECT sum(reads), sum(writes) FROM htable_regions($1, $2)', undef,
+		'onlooker', $table);
 }
 
 # ---- a known load ----
@@ -52,7 +53,8 @@ is(counted($db)->{rows_written}, ROWS, 'rows written are counted');
 my ($reads, $written) = of_hbase();
 is($written - $writes, ROWS, '... as HBase counts them');
 
-my @queries = ('SELECT * FROM rows', "SELECT * FROM rows WHERE id = '77'", "SELECT * FROM rows WHERE id = ANY ('{1,2,3,4,5}')",
+my @queries = ('SELECT * FROM rows', "SELECT * FROM rows WHERE id = '77'",
+	"SELECT * FROM rows WHERE id = ANY ('{1,2,3,4,5}')",
 	'SELECT t FROM rows WHERE n % 2 = 0', "SELECT * FROM rows WHERE id BETWEEN '3' AND '4'");
 $db->do('ANALYZE rows');		# else plans ask for sizes of regions, which EXPLAIN does not count
 $db->selectall_arrayref($_) for @queries;
@@ -96,12 +98,15 @@ is($left, $alone->{connections}, '... until it ends');
 
 $db->do($_) for 'SELECT htable_stat_reset()', 'BEGIN', "SET LOCAL htable_fdw.write_mode = 'transaction'",
 	"INSERT INTO rows VALUES ('3a', 1), ('3b', 2)", 'COMMIT',
-	"CREATE FOREIGN TABLE cells (f text OPTIONS (column ':family')) SERVER hbase OPTIONS (table_name '$table', shape 'cells')",
+	"CREATE FOREIGN TABLE cells (f text OPTIONS (column ':family'))"
+		. " SERVER hbase OPTIONS (table_name '$table', shape 'cells')",
 	"SELECT * FROM cells WHERE f = 'absent'";
 is(counted($db)->{errors}, 0, 'asking for an endpoint or a column family that is not there is no error');
 is(counted($db)->{last_error}, undef, '... and leaves no message');
-$db->do("CREATE FOREIGN TABLE misdeclared (v text) SERVER hbase OPTIONS (table_name '$table', family 'absent', use_remote_estimate 'off')");
-isnt(sqlstate_of($db, sub { $db->do('SELECT * FROM misdeclared') }), '', 'a declared family that is not there fails the query');
+$db->do("CREATE FOREIGN TABLE misdeclared (v text)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'absent', use_remote_estimate 'off')");
+isnt(sqlstate_of($db, sub { $db->do('SELECT * FROM misdeclared') }), '',
+	'a declared family that is not there fails the query');
 cmp_ok(counted($db)->{errors}, '>', 0, '... and is an error');
 
 # ---- trouble ----
@@ -116,7 +121,8 @@ is($troubled->{retries}, 2, '... and both tries are counted');
 is($troubled->{errors}, 0, '... not as errors');
 ok($troubled->{is_new}, '... with the time of the last');
 $liar->lie('exception', 'open', 1, 'org.apache.hadoop.hbase.security.AccessDeniedException');
-is(sqlstate_of($db, sub { $db->selectall_arrayref('SELECT * FROM troubled') }), '42501', 'a server that refuses is an error');
+is(sqlstate_of($db, sub { $db->selectall_arrayref('SELECT * FROM troubled') }), '42501',
+	'a server that refuses is an error');
 $troubled = counted($db, 'troubled', $liar->{port});
 is($troubled->{errors}, 1, '... which is counted');
 isnt($troubled->{last_error}, undef, '... and told');
@@ -131,8 +137,10 @@ is(sqlstate_of($db, sub { $db->do('SELECT htable_stat_reset()') }), '42501', '..
 $db->do('RESET ROLE');
 $db->do('GRANT USAGE ON FOREIGN SERVER troubled TO tap_activity_reader');
 $db->do('SET ROLE tap_activity_reader');
-is(counted($db, 'troubled', $liar->{port})->{last_error}, undef, 'messages of other sessions are for those who may read all statistics');
-is(sqlstate_of($db, sub { $db->do('SET htable_fdw.log_min_duration = 0') }), '42501', 'only a superuser sets what is logged');
+is(counted($db, 'troubled', $liar->{port})->{last_error}, undef,
+	'messages of other sessions are for those who may read all statistics');
+is(sqlstate_of($db, sub { $db->do('SET htable_fdw.log_min_duration = 0') }), '42501',
+	'only a superuser sets what is logged');
 $db->do('RESET ROLE');
 $db->do('REVOKE ALL ON FOREIGN SERVER troubled FROM tap_activity_reader');
 $db->do('DROP ROLE tap_activity_reader');
@@ -153,7 +161,8 @@ $db->selectall_arrayref("SELECT * FROM rows WHERE id = '77'");
 }
 is(scalar @logged, 1, 'a call that takes longer than htable_fdw.log_min_duration is logged, others are not');
 like($logged[0], qr/HBase server "\S+:\d+" took \d+ ms for Get\b/, '... with its server and time');
-like($logged[0], qr/\b1 rows, \d+ bytes sent, \d+ bytes received, region [0-9a-f]{32} of table "\Q$table\E"/, '... its rows, bytes and region');
+like($logged[0], qr/\b1 rows, \d+ bytes sent, \d+ bytes received, region [0-9a-f]{32} of table "\Q$table\E"/,
+	'... its rows, bytes and region');
 
 # ---- switched off ----
 

@@ -14,9 +14,11 @@ my $t = HTableTest->begin('cleanup_messages');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf");
-$db->do($_) for "CREATE FOREIGN TABLE t (k int OPTIONS (column ':key'), n int) SERVER hbase OPTIONS (table_name '$table', family 'cf', batch_size '1')",
+$db->do($_) for "CREATE FOREIGN TABLE t (k int OPTIONS (column ':key'), n int)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', batch_size '1')",
 	q{CREATE FUNCTION load(first int, last int) RETURNS text LANGUAGE plpgsql AS $$
-	  BEGIN INSERT INTO t SELECT i, 1 / i FROM generate_series(first, last) AS i ON CONFLICT DO NOTHING; RETURN 'loaded';
+	  BEGIN INSERT INTO t SELECT i, 1 / i FROM generate_series(first, last) AS i ON CONFLICT DO NOTHING;
+	  RETURN 'loaded';
 	  EXCEPTION WHEN division_by_zero THEN RETURN 'caught'; END $$},
 	q{CREATE FUNCTION job(first int, last int, OUT result text) LANGUAGE plpgsql AS $$
 	  BEGIN EXECUTE format('SELECT load(%s, %s) -- %s', first, last, chr(8364)) INTO result; END $$},

@@ -1,4 +1,5 @@
-# debug_settings.pl - statements give the results of local tables when PostgreSQL discards its caches at every chance, and runs all it can in a worker.
+# debug_settings.pl - statements give the results of local tables when PostgreSQL discards its caches at every chance,
+# and runs all it can in a worker.
 #
 # debug_discard_caches needs a PostgreSQL with assertions: ./sandbox test --assert.
 use strict;
@@ -20,7 +21,8 @@ my $moved = $t->table('moved');
 $t->htool("drop\t$moved");
 HTableBulk::use_staging($far, 'hbase');
 is($far->selectrow_array("SHOW $_"), 'on', "$_ is on")
-	for 'debug_assertions', $far->{pg_server_version} >= 180_000 ? qw(debug_copy_parse_plan_trees debug_write_read_parse_plan_trees) : ();
+	for 'debug_assertions',
+	$far->{pg_server_version} >= 180_000 ? qw(debug_copy_parse_plan_trees debug_write_read_parse_plan_trees) : ();
 $_->do('CREATE TABLE movable (k int PRIMARY KEY, n int); INSERT INTO movable VALUES (1, 2)') for $far, $near;
 
 sub outcome
@@ -28,10 +30,13 @@ sub outcome
 	my ($db, $sql) = @_;
 	my $statement = $db->prepare($sql);
 	my $count = $statement->execute + 0;
-	return [ $count, sort map { join '|', map { $_ // '~' } @$_ } $statement->{NUM_OF_FIELDS} ? @{ $statement->fetchall_arrayref } : () ];
+	return [ $count, sort map { join '|', map { $_ // '~' } @$_ }
+		$statement->{NUM_OF_FIELDS} ? @{ $statement->fetchall_arrayref } : () ];
 }
 
 # A line that begins with "far:" has no local counterpart.  The statements can be run twice.
+my $merge = 'MERGE INTO parted p USING (VALUES (20, 5)) v (k, n) ON p.k = v.k'
+	. ' WHEN MATCHED THEN UPDATE SET n = v.n WHEN NOT MATCHED THEN INSERT (k, n) VALUES (v.k, v.n)';
 my @statements = split /\n/, <<"SQL";
 SELECT * FROM plain WHERE k = 7
 SELECT k, s FROM salted WHERE k > 5 AND n < 30 ORDER BY k DESC LIMIT 4
@@ -49,7 +54,7 @@ ROLLBACK TO s
 INSERT INTO small VALUES (6, 1), (101, 1) ON CONFLICT (k) DO UPDATE SET n = small.n + excluded.n
 UPDATE small SET k = 102 WHERE k = 100
 SELECT * FROM small WHERE k = 12 FOR UPDATE
-MERGE INTO parted p USING (VALUES (20, 5)) v (k, n) ON p.k = v.k WHEN MATCHED THEN UPDATE SET n = v.n WHEN NOT MATCHED THEN INSERT (k, n) VALUES (v.k, v.n)
+$merge
 COMMIT
 far: SET htable_fdw.write_mode = 'bulk'
 INSERT INTO small VALUES (103, 1, 2, 'loaded')
@@ -70,13 +75,15 @@ far: SELECT htable_move_back('movable')
 far: SELECT htable_drop_table('hbase', '$moved', disable => true)
 SELECT * FROM parted
 SQL
-for my $setting ($far->{pg_server_version} >= 160_000 ? 'debug_parallel_query' : 'force_parallel_mode', 'debug_discard_caches')
+for my $setting ($far->{pg_server_version} >= 160_000 ? 'debug_parallel_query' : 'force_parallel_mode',
+	'debug_discard_caches')
 {
 	$far->do("SET $setting = 1");
 	for my $sql (@statements)
 	{
 		my $got = eval { outcome($far, $sql =~ s/^far: //r) } // $@;
-		$sql =~ /^far: / ? is(ref $got || $got, 'ARRAY', "$setting: $sql") : is_deeply($got, outcome($near, $sql), "$setting: $sql");
+		$sql =~ /^far: / ? is(ref $got || $got, 'ARRAY', "$setting: $sql")
+			: is_deeply($got, outcome($near, $sql), "$setting: $sql");
 	}
 	$far->do("RESET $setting");
 }

@@ -1,4 +1,5 @@
-# storage_faults.pl - a silent, refusing, truncating or lying storage server gives a clear error or the right rows, never fewer.
+# storage_faults.pl - a silent, refusing, truncating or lying storage server gives a clear error or the right
+# rows, never fewer.
 use strict;
 use warnings;
 
@@ -27,7 +28,11 @@ $snapshots->make_large_table($table, 6);
 my $right = $db->selectrow_array("$scan live");
 my $fake = HTableFakeStorage->start($files);
 
-sub libraries { local (@ARGV, $/) = "/proc/$pid/maps"; return -r $ARGV[0] ? scalar <> : $db->selectrow_array(q{SELECT pg_read_file('/proc/self/maps')}) }
+sub libraries
+{
+	local (@ARGV, $/) = "/proc/$pid/maps";
+	return -r $ARGV[0] ? scalar <> : $db->selectrow_array(q{SELECT pg_read_file('/proc/self/maps')});
+}
 
 sub use_storage
 {
@@ -69,8 +74,9 @@ for my $kind (qw(s3 hdfs))
 		is(outcome(), 'right', "$kind: a passing fault '$fault' is retried");
 	}
 	for (
-		[ cut => qr/^(right|08006)/ ], [ short => qr/^right/ ], [ empty => qr/^08006.*none of the requested bytes/ ], [ 500 => qr/^08006.*HTTP 500/ ],
-		[ silent => qr/^08006.*did not respond/ ], [ denied => qr/^42501.*Permission denied/ ], [ 404 => qr/^58P01/ ], [ garbage => qr/^08P01/ ],
+		[ cut => qr/^(right|08006)/ ], [ short => qr/^right/ ], [ empty => qr/^08006.*none of the requested bytes/ ],
+		[ 500 => qr/^08006.*HTTP 500/ ], [ silent => qr/^08006.*did not respond/ ],
+		[ denied => qr/^42501.*Permission denied/ ], [ 404 => qr/^58P01/ ], [ garbage => qr/^08P01/ ],
 		[ page => qr/^(08P01|XX001)/ ], [ whole => qr/^08P01/ ], [ flip => qr/^XX001/ ], [ 'from=0' => qr/^XX001/ ],
 		$kind eq 'hdfs' ? [ redirect => qr/^08P01.*redirect/ ] : [ 301 => qr/^08P01/ ])
 	{
@@ -88,7 +94,8 @@ for my $kind (qw(s3 hdfs))
 	for my $from (0, 2 * $block)
 	{
 		$fake->command('fault', "from=$from", 1e6, $reads{$kind});
-		like(outcome("SELECT 1 / (count(*) = (SELECT count(*) FROM live WHERE k BETWEEN '1' AND '2'))::int FROM kept WHERE k BETWEEN '1' AND '2'"),
+		like(outcome("SELECT 1 / (count(*) = (SELECT count(*) FROM live WHERE k BETWEEN '1' AND '2'))::int"
+			. " FROM kept WHERE k BETWEEN '1' AND '2'"),
 			qr/^XX001/, "$kind: valid blocks of offset $from in place of others are noticed");
 		$fake->command('heal');
 	}
@@ -96,7 +103,8 @@ for my $kind (qw(s3 hdfs))
 	use_storage($fake->options($kind));
 	$fake->command('fault', 'silent', 1e6, '.');
 	my $begin = now_ms();
-	like(outcome("SET LOCAL statement_timeout = 200; $scan kept"), qr/^57014/, "$kind: a wait for a silent server is canceled");
+	like(outcome("SET LOCAL statement_timeout = 200; $scan kept"), qr/^57014/,
+		"$kind: a wait for a silent server is canceled");
 	cmp_ok(now_ms() - $begin, '<', 1200, '... within a second');
 	$fake->command('heal');
 	$fake->command('fault', 'silent', 1e6, '/data/default/');
@@ -126,7 +134,8 @@ for my $kind (qw(s3 hdfs))
 	use_storage($fake->options($kind));
 	remove_tree("$files/archive");
 	mkdir "$files/archive";
-	ok($snapshots->scan_survives(sub { rename "$files/data", "$files/archive/data" or die $! }), "$kind: files may move to the archive during a scan");
+	ok($snapshots->scan_survives(sub { rename "$files/data", "$files/archive/data" or die $! }),
+		"$kind: files may move to the archive during a scan");
 	rename "$files/archive/data", "$files/data" or die $!;
 }
 
@@ -148,18 +157,22 @@ is(join(' ', keys %states), '08001', '... however often, without using up the de
 
 $fake->command('datanode', 'http://' . $dead =~ s/127.0.0.1/datanode.invalid/r);
 use_storage($fake->options('hdfs') . ", hosts 'datanode.invalid=127.0.0.1', operation_timeout '300ms'");
-like(join(' ', outcome(), $fake->requests), qr/^08001.*datanode\.invalid.*&excludedatanodes=127\.0\.0\.1&/s, 'the NameNode is told the address of a DataNode that has failed');
+like(join(' ', outcome(), $fake->requests), qr/^08001.*datanode\.invalid.*&excludedatanodes=127\.0\.0\.1&/s,
+	'the NameNode is told the address of a DataNode that has failed');
 $fake->command('datanode', 'http://' . $fake->address);
 
 use_storage("storage 'webhdfs://namenode.invalid:9870', proxy 'http://" . $fake->address . "'");
 is(outcome(), 'right', 'a proxy is used');
 like(($fake->requests)[0], qr{^http://namenode\.invalid:9870/webhdfs/}, '... and resolves the names');
-use_storage("storage 'webhdfs://" . ($fake->address =~ s/127.0.0.1/namenode.invalid/r) . "', hosts 'namenode.invalid=127.0.0.1'");
+use_storage("storage 'webhdfs://" . ($fake->address =~ s/127.0.0.1/namenode.invalid/r)
+	. "', hosts 'namenode.invalid=127.0.0.1'");
 is(outcome(), 'right', 'the option "hosts" replaces name resolution');
 
 my $secrets = File::Temp->newdir;
-system('sh', '-c', 'cd "$0" && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out certificate -subj /CN=fake'
-	. ' -addext subjectAltName=IP:127.0.0.1 2>/dev/null && chmod a+rX . certificate', $secrets) == 0 or die 'openssl failed';
+system('sh', '-c', 'cd "$0" && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
+	. ' -keyout key -out certificate -subj /CN=fake'
+	. ' -addext subjectAltName=IP:127.0.0.1 2>/dev/null && chmod a+rX . certificate', $secrets) == 0
+	or die 'openssl failed';
 my $tls = HTableFakeStorage->start($files, "$secrets/certificate", "$secrets/key");
 use_storage($tls->options('hdfs'));
 like(outcome(), qr/^08001.*certificate/, 'an unknown certificate is refused');
@@ -179,7 +192,11 @@ sub write_credentials
 	return chmod 0644, "$secrets/credentials";
 }
 
-sub key_ids { my %ids = map { (m{Credential=(\w+)/} ? $1 : 'none') => 1 } $fake->requests; return join ' ', sort keys %ids }
+sub key_ids
+{
+	my %ids = map { (m{Credential=(\w+)/} ? $1 : 'none') => 1 } $fake->requests;
+	return join ' ', sort keys %ids;
+}
 
 use_storage($fake->options('s3'));
 is(outcome() . ' ' . key_ids(), 'right none', 'without a credentials file, requests are anonymous');
@@ -196,7 +213,8 @@ is(outcome(), 'right', 'a scan whose keys have expired tries once more');
 $fake->command('fault', 'expired', 2, 'data.manifest');
 like(outcome(), qr/^28000.*ExpiredToken/, '... and only once');
 $fake->command('fault', 'echo', 1, '.');
-like(outcome(), qr/^28000(?!.*(hush|Signature=\w))/s, 'a server that repeats a secret does not bring it into the message');
+like(outcome(), qr/^28000(?!.*(hush|Signature=\w))/s,
+	'a server that repeats a secret does not bring it into the message');
 write_credentials("[backup]\naws_secret_access_key = hush1\n");
 like(outcome(), qr/^28000(?!.*hush).*profile "backup"/s, 'nor does a file that lacks a key');
 
@@ -215,23 +233,30 @@ for my $kind (qw(s3 hdfs))
 	outcome($lookup);
 	is(counter($lookup, 'Storage Requests'), 3, '... and both without Bloom filters');
 	$db->do('RESET htable_fdw.enable_bloom_filter; SET htable_fdw.enable_file_cache = off');
-	cmp_ok(counter($lookup, 'Storage Requests'), '>=', 6, '... and the manifest and the ends of both without the cache');
+	cmp_ok(counter($lookup, 'Storage Requests'), '>=', 6,
+		'... and the manifest and the ends of both without the cache');
 	$db->do('RESET htable_fdw.enable_file_cache');
-	cmp_ok(counter('TABLE kept', 'Storage Requests'), '<=', 1 + 16, "$kind: a full scan takes at most two requests for each of 8 files");
-	cmp_ok(abs(counter('TABLE kept', 'Storage Bytes') / counter('TABLE kept', 'HBase Bytes') - 1), '<', 0.05, '... and fetches each byte once');
-	cmp_ok(counter('SELECT v FROM kept ORDER BY k LIMIT 1', 'Storage Bytes'), '<', 1_100_000, "$kind: LIMIT 1 fetches little");
+	cmp_ok(counter('TABLE kept', 'Storage Requests'), '<=', 1 + 16,
+		"$kind: a full scan takes at most two requests for each of 8 files");
+	cmp_ok(abs(counter('TABLE kept', 'Storage Bytes') / counter('TABLE kept', 'HBase Bytes') - 1), '<',
+		0.05, '... and fetches each byte once');
+	cmp_ok(counter('SELECT v FROM kept ORDER BY k LIMIT 1', 'Storage Bytes'), '<', 1_100_000,
+		"$kind: LIMIT 1 fetches little");
 }
 
 my $join = 'SELECT v FROM generate_series(1, 100) AS i JOIN kept ON k = md5(i::text)';
 like(explain_text($db, $join), qr/Hash Join|Merge Join/, 'a remote snapshot is scanned in place of 100 lookups');
 $db->do("BEGIN; ALTER FOREIGN TABLE kept OPTIONS (salt_buckets '256', use_remote_estimate 'off')");
-like(explain_text($db, 'SELECT k FROM kept ORDER BY k LIMIT 10'), qr/Sort/, '... and sorted in place of a seek in each salt bucket');
+like(explain_text($db, 'SELECT k FROM kept ORDER BY k LIMIT 10'), qr/Sort/,
+	'... and sorted in place of a seek in each salt bucket');
 $db->do('ROLLBACK');
 
-is(outcome(q{SET LOCAL statement_timeout = 900; SELECT count(*) FROM kept WHERE k = 'a'; SELECT count(*) FROM live WHERE k = 'a';
+is(outcome(q{SET LOCAL statement_timeout = 900;
+	SELECT count(*) FROM kept WHERE k = 'a'; SELECT count(*) FROM live WHERE k = 'a';
 	SET LOCAL statement_timeout = 0; SELECT pg_sleep(2); SELECT count(*) FROM kept; SELECT count(*) FROM live}),
 	'right', 'a later statement of a query string does not have the timeout of an earlier one');
-is(outcome(qq{BEGIN; SELECT count(*) FROM kept WHERE k = 'a'; ALTER SERVER files OPTIONS (DROP storage, ADD quorum '$ENV{HTABLE_QUORUM}');
+is(outcome(qq{BEGIN; SELECT count(*) FROM kept WHERE k = 'a';
+	ALTER SERVER files OPTIONS (DROP storage, ADD quorum '$ENV{HTABLE_QUORUM}');
 	CREATE USER MAPPING FOR PUBLIC SERVER files; SELECT htable_create_table('files', '$other', '"a"')}), 'right',
 	'a server that had a storage can be used for a cluster at once');
 $db->do('ROLLBACK');

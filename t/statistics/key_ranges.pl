@@ -18,13 +18,17 @@ my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_228;
 srand $seed;
 note("seed $seed");
 
-my @moments = ('2024-02-03 12:00:00.001', '2024-03-02', '2024-10-27 00:30', '2024-10-27 01:30', '2003-01-02', '0001-02-03', '1969-12-31 23:59:59.999');
-my @strings = (q{}, qw(a ab abc B b a: a:b a! a~ it's a\b ? {d} %s $1), 'a b', "a\n", "\xC3\xA9", "\xF0\x9F\x98\x80", 'x' x 40, 'x' x 41);
+my @moments = ('2024-02-03 12:00:00.001', '2024-03-02', '2024-10-27 00:30', '2024-10-27 01:30', '2003-01-02',
+	'0001-02-03', '1969-12-31 23:59:59.999');
+my @strings = (q{}, qw(a ab abc B b a: a:b a! a~ it's a\b ? {d} %s $1), 'a b', "a\n", "\xC3\xA9", "\xF0\x9F\x98\x80",
+	'x' x 40, 'x' x 41);
 my %values = (
 	(map { $_ => \@strings } qw(text varchar(50) char(3) label)),
 	(map { $_ => [qw(0 1 -1 2 10 255 256 -32768 32767)] } qw(int2 int4 money)),
-	(map { $_ => [qw(0 -0 0.1 0.30000000000000004 0.3 1.0000001 -1.5 1e-30 Infinity -Infinity NaN)] } qw(float4 float8)),
-	(map { $_ => [ @moments, '2024-03-02 00:00:00.000001', '0044-03-15 BC', 'infinity' ] } qw(date timestamp timestamptz timestamptz(3) timestamp(0))),
+	(map { $_ => [qw(0 -0 0.1 0.30000000000000004 0.3 1.0000001 -1.5 1e-30 Infinity -Infinity NaN)] }
+		qw(float4 float8)),
+	(map { $_ => [ @moments, '2024-03-02 00:00:00.000001', '0044-03-15 BC', 'infinity' ] }
+		qw(date timestamp timestamptz timestamptz(3) timestamp(0))),
 	int8 => [qw(0 1 -1 7 16777215 -9223372036854775808 9223372036854775807)],
 	numeric => [qw(0 1.5 -1.5 100 0.01 1e100 NaN)],
 	bytea => [qw(\x \x00 \x0000 \x61 \x6100 \x6162 \x0127 \x5c \xff \xffff)],
@@ -49,9 +53,11 @@ my @sorted = (
 	kinds(q{format 'canonical'}, 'uuid'),
 	(map { kinds($_, qw(text bytea)) } q{length '2'}, map { "terminator '$_'" } '\x00', q{#}, q{::}, q{|}, '\xFF'),
 	(map { kinds("encoding 'ordered', \"order\" '$_'", qw(int4 float8 numeric text timestamptz)) } qw(asc desc)),
-	(map { kinds("encoding 'phoenix', \"order\" '$_'", qw(int8 float4 numeric text char(3) date timestamp timestamp(0))) } qw(asc desc)));
+	(map { kinds("encoding 'phoenix', \"order\" '$_'",
+		qw(int8 float4 numeric text char(3) date timestamp timestamp(0))) } qw(asc desc)));
 my @unsorted = (
-	kinds(q{encoding 'postgres'}, qw(money inet)), kinds(q{encoding 'binary'}, 'bool'), kinds(q{encoding 'ordered'}, 'bytea'),
+	kinds(q{encoding 'postgres'}, qw(money inet)), kinds(q{encoding 'binary'}, 'bool'),
+	kinds(q{encoding 'ordered'}, 'bytea'),
 	kinds(q{terminator '#'}, 'int4'), kinds(q{length_prefix '2'}, 'text'), kinds(q{format 'DDMMYYYY'}, 'date'));
 my @endless = kinds(q{encoding 'text'}, qw(text bytea));
 my $rounds = how_many('HTABLE_TEST_ROUNDS', scalar @sorted, 1500);
@@ -64,14 +70,17 @@ $db->do(<<"SQL");
 SET synchronous_commit = off;
 ALTER SERVER hbase OPTIONS (use_remote_estimate 'off');
 CREATE DOMAIN label AS text CHECK (VALUE <> 'z');
-CREATE FOREIGN TABLE all_salted (k bytea, n int) SERVER hbase OPTIONS (table_name '$salted', family 'f', key 'k', write_mode 'transaction');
+CREATE FOREIGN TABLE all_salted (k bytea, n int)
+	SERVER hbase OPTIONS (table_name '$salted', family 'f', key 'k', write_mode 'transaction');
 CREATE EXTENSION postgres_fdw;
-CREATE SERVER loopback FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '$ENV{PGHOST}', port '$ENV{PGPORT}', dbname 'tap_key_ranges');
+CREATE SERVER loopback FOREIGN DATA WRAPPER postgres_fdw
+	OPTIONS (host '$ENV{PGHOST}', port '$ENV{PGPORT}', dbname 'tap_key_ranges');
 CREATE USER MAPPING FOR CURRENT_USER SERVER loopback;
 CREATE SCHEMA remote;
 SET datestyle = 'SQL, DMY'; SET timezone = 'Europe/Berlin'; SET extra_float_digits = -10; SET bytea_output = escape;
 SQL
-$other->do("SET $_") for q{datestyle = 'SQL, MDY'}, q{timezone = 'Asia/Kolkata'}, q{client_encoding = 'LATIN1'}, q{search_path = ''}, 'backslash_quote = off',
+$other->do("SET $_") for q{datestyle = 'SQL, MDY'}, q{timezone = 'Asia/Kolkata'}, q{client_encoding = 'LATIN1'},
+	q{search_path = ''}, 'backslash_quote = off',
 	$db->{pg_server_version} < 190_000 ? 'standard_conforming_strings = off' : ();
 
 my @collations = qw(C default);
@@ -83,9 +92,20 @@ if ($db->selectrow_array(q{SELECT count(*) FROM pg_collation WHERE collname = 'e
 
 sub pick { my @choices = @_; return $choices[ rand @choices ] }
 sub ranges { my ($name, $n) = @_; return @{ $db->selectcol_arrayref("SELECT htable_key_ranges('$name', $n)") } }
-sub sizes { my ($name, $n) = @_; return map { $db->selectrow_array("SELECT count(*) FROM $name WHERE $_") } ranges($name, $n) }
+
+sub sizes
+{
+	my ($name, $n) = @_;
+	return map { $db->selectrow_array("SELECT count(*) FROM $name WHERE $_") } ranges($name, $n);
+}
+
 sub failure { my ($arguments) = @_; return sqlstate_of($db, sub { $db->do("SELECT htable_key_ranges($arguments)") }) }
-sub query_of { my ($name, @predicates) = @_; return join ' UNION ALL ', map { "SELECT n, $_ FROM $name WHERE $predicates[$_]" } 0 .. $#predicates }
+
+sub query_of
+{
+	my ($name, @predicates) = @_;
+	return join ' UNION ALL ', map { "SELECT n, $_ FROM $name WHERE $predicates[$_]" } 0 .. $#predicates;
+}
 
 # Returns each row with the number of the predicate that it satisfies.
 sub division
@@ -94,12 +114,17 @@ sub division
 	return join q{ }, map { "$_->[0]:$_->[1]" } @{ $session->selectall_arrayref(query_of(@query) . ' ORDER BY 1') };
 }
 
-sub rows_sent { my @query = @_; return sum0(explain_values(explain_text($db, query_of(@query), 'ANALYZE, VERBOSE'), 'HBase Rows')) }
+sub rows_sent
+{
+	my @query = @_;
+	return sum0(explain_values(explain_text($db, query_of(@query), 'ANALYZE, VERBOSE'), 'HBase Rows'));
+}
 
 sub declare
 {
 	my ($name, $columns, $options, $server) = @_;
-	return $db->do("DROP FOREIGN TABLE IF EXISTS $name; CREATE FOREIGN TABLE $name ($columns) SERVER @{[ $server // 'hbase' ]} OPTIONS (family 'f', $options)");
+	return $db->do("DROP FOREIGN TABLE IF EXISTS $name;"
+		. " CREATE FOREIGN TABLE $name ($columns) SERVER @{[ $server // 'hbase' ]} OPTIONS (family 'f', $options)");
 }
 
 # ---- random designs ----
@@ -124,7 +149,8 @@ sub insert_rows
 {
 	my @parts = @_;
 	my @rows = map { join ', ', (map { pick(@{ $_->{values} }) } @parts), ++$last_row } 1 .. 20;
-	my @attempts = map { "BEGIN INSERT INTO written VALUES ($_); EXCEPTION WHEN data_exception OR integrity_constraint_violation THEN END;" } @rows;
+	my @attempts = map { "BEGIN INSERT INTO written VALUES ($_);"
+		. " EXCEPTION WHEN data_exception OR integrity_constraint_violation THEN END;" } @rows;
 	return $db->do('DO ' . $db->quote("BEGIN @attempts END"));
 }
 
@@ -133,13 +159,15 @@ sub fault_of
 {
 	my ($may_stay_local, @predicates) = @_;
 	$db->do('DROP TABLE IF EXISTS near; CREATE UNLOGGED TABLE near AS TABLE far;'
-		. ' DROP FOREIGN TABLE IF EXISTS remote.far; IMPORT FOREIGN SCHEMA public LIMIT TO (far) FROM SERVER loopback INTO remote');
+		. ' DROP FOREIGN TABLE IF EXISTS remote.far; IMPORT FOREIGN SCHEMA public LIMIT TO (far)'
+		. ' FROM SERVER loopback INTO remote');
 	my $expected = division($db, 'near', @predicates);
 	return 'the rows do not add up' if $expected =~ s/:\d+/:0/gr ne division($db, 'near', 'true');
 	return 'a range is empty' if $expected ne q{} && grep { $expected !~ /:$_\b/ } 0 .. $#predicates;
 	return "$_ differs" for grep { division($other, $_, @predicates) ne $expected } qw(public.far remote.far);
 	return 'HBase sends rows twice' if rows_sent('public.far', @predicates) != rows_sent('public.far', 'true');
-	return 'postgres_fdw filters' if !$may_stay_local && explain_text($db, query_of('remote.far', @predicates)) =~ /Filter:/;
+	return 'postgres_fdw filters'
+		if !$may_stay_local && explain_text($db, query_of('remote.far', @predicates)) =~ /Filter:/;
 	return;
 }
 
@@ -151,7 +179,8 @@ my (@faults, @designs);
 my $divided = 0;
 for my $round (0 .. $rounds - 1)
 {
-	my @kinds = ($sorted[ $round % @sorted ], (map { pick(@sorted, @unsorted) } 1 .. pick(0, 1, 1, 2, 3)), rand() < 0.2 ? pick(@endless) : ());
+	my @kinds = ($sorted[ $round % @sorted ], (map { pick(@sorted, @unsorted) } 1 .. pick(0, 1, 1, 2, 3)),
+		rand() < 0.2 ? pick(@endless) : ());
 	my @parts = map { random_part($kinds[$_], $_) } 0 .. $#kinds;
 	my $key = join ', ', map { $_->{column} } @parts;
 	my $place = rand() < 0.2 ? "table_name '$salted', salt_buckets '3'" : "table_name '$table', key_prefix '$round#'";
@@ -168,7 +197,8 @@ for my $round (0 .. $rounds - 1)
 	if ($place =~ /salt/) { $db->do('DELETE FROM all_salted') }
 	elsif ($round % 3 == 0) { push @designs, [ \@declaration, \@predicates, division($db, 'far', @predicates) ] }
 }
-is(join("\n", grep { defined } @faults[ 0 .. 4 ]), q{}, "the ranges of $rounds designs have each row once, also those inserted later");
+is(join("\n", grep { defined } @faults[ 0 .. 4 ]), q{},
+	"the ranges of $rounds designs have each row once, also those inserted later");
 cmp_ok($divided, '>', $rounds / 2, "... and $divided of them have several");
 
 # ---- splits and snapshots ----
@@ -211,7 +241,8 @@ is(failure(q{'far', 4}), '22P03', 'bad keys are reported');
 declare('far', 'a int, b int8', "$plain, on_bad_key 'skip'");
 is(failure(q{'far', 4}), q{}, '... unless they are skipped');
 
-declare('far', q{k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'), v text OPTIONS (column ':value')},
+declare('far',
+	q{k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'), v text OPTIONS (column ':value')},
 	"table_name '$table', key_prefix 'wide#', shape 'cells'");
 $db->do(q{INSERT INTO far SELECT chr(65 + greatest(i - 20, 0)), i, 'v' FROM generate_series(1, 40) AS i});
 is("@{[ sizes('far', 2) ]}", '20 20', 'a wide row counts as its cells');
@@ -220,22 +251,27 @@ declare('far', 'k int, n int', "table_name '$salted', encoding 'binary', key 'k'
 $db->do('INSERT INTO far SELECT i * abs(i), i FROM generate_series(-2000, 7999) AS i');
 cmp_ok(max(sizes('far', 8)), '<', 1300, 'ranges are of similar size if there are more keys than the sample holds');
 
-declare('far', q{a int, b text OPTIONS (column ':key', terminator '|') COLLATE "C", c int, n int}, "table_name '$table', key_prefix 'lists#', encoding 'binary', key 'a, b, c'");
-$db->do(q{INSERT INTO far SELECT a, repeat(b, 40), 1, 1 FROM generate_series(1, 400) AS a, unnest(ARRAY['a', 'c']) AS b});
-is(rows_sent('far', 'a IN (' . join(', ', 1 .. 400) . q{) AND b >= repeat('b', 40)}), 400, 'a long bound of a terminated part still applies beside a list');
+declare('far', q{a int, b text OPTIONS (column ':key', terminator '|') COLLATE "C", c int, n int},
+	"table_name '$table', key_prefix 'lists#', encoding 'binary', key 'a, b, c'");
+$db->do(q{INSERT INTO far SELECT a, repeat(b, 40), 1, 1}
+	. q{ FROM generate_series(1, 400) AS a, unnest(ARRAY['a', 'c']) AS b});
+is(rows_sent('far', 'a IN (' . join(', ', 1 .. 400) . q{) AND b >= repeat('b', 40)}), 400,
+	'a long bound of a terminated part still applies beside a list');
 
 # ---- refusals ----
 
 for my $kind (@unsorted)
 {
 	declare('far', "k $kind->{type} OPTIONS (column ':key', $kind->{options})", "table_name '$table'");
-	like(failure(q{'far', 2}) . $db->errstr, qr/^0A000.*DETAIL: .*column "k"/s, "$kind->{type} with $kind->{options} is refused with the reason");
+	like(failure(q{'far', 2}) . $db->errstr, qr/^0A000.*DETAIL: .*column "k"/s,
+		"$kind->{type} with $kind->{options} is refused with the reason");
 }
 declare('far', 'n int', "table_name '$table'");
 like(failure(q{'far', 2}) . $db->errstr, qr/^0A000.*no key column/s, 'so is a table without a key column');
 declare('far', q{a int, b int OPTIONS (encoding 'text'), n int}, $plain =~ s/plain#/text#/r);
 $db->do('INSERT INTO far TABLE plain');
-like(messages_of($db, q{SELECT htable_key_ranges('far', 4)}), qr/WARNING: +about 91%.*column "b"/s, 'a later part that prevents similar sizes gets a warning');
+like(messages_of($db, q{SELECT htable_key_ranges('far', 4)}), qr/WARNING: +about 91%.*column "b"/s,
+	'a later part that prevents similar sizes gets a warning');
 like(messages_of($db, q{SELECT htable_key_ranges('far', 2)}), qr/WARNING: +about 91%/, '... also for two ranges');
 declare('far', 'k text', q{table_name 'tap_key_ranges_missing', key 'k'});
 my %states = (q{'plain', 0} => '22023', q{'plain', NULL} => '22004', 'NULL, 2' => '22004', q{'near', 2} => '42809',
@@ -244,12 +280,14 @@ is(failure($_), $states{$_}, "htable_key_ranges($_) is refused") for sort keys %
 
 {
 	my $latin_name = 'tap_key_ranges_latin';
-	$db->do($_) for "DROP DATABASE IF EXISTS $latin_name", "CREATE DATABASE $latin_name TEMPLATE template0 ENCODING LATIN1 LOCALE 'C'";
+	$db->do($_) for "DROP DATABASE IF EXISTS $latin_name",
+		"CREATE DATABASE $latin_name TEMPLATE template0 ENCODING LATIN1 LOCALE 'C'";
 	my $latin = $t->connect(database => $latin_name);
 	$latin->do('CREATE EXTENSION htable_fdw');
 	$t->make_server($latin, 'hbase');
 	$latin->do("CREATE FOREIGN TABLE far (k text) SERVER hbase OPTIONS (table_name '$table', key 'k')");
-	like(messages_of($latin, q{SELECT htable_key_ranges('far', 2)}), qr/cannot divide.*UTF8/s, 'text is refused in a database that is not UTF8');
+	like(messages_of($latin, q{SELECT htable_key_ranges('far', 2)}), qr/cannot divide.*UTF8/s,
+		'text is refused in a database that is not UTF8');
 	$latin->disconnect;
 	$db->do("DROP DATABASE $latin_name");
 }
@@ -258,7 +296,8 @@ is(failure($_), $states{$_}, "htable_key_ranges($_) is refused") for sort keys %
 
 my $role = "tap_key_ranges_$$";
 my $mapping = "CREATE USER MAPPING FOR $role SERVER hbase;";
-my $parent = "CREATE TABLE parent (LIKE plain) PARTITION BY RANGE (a); ALTER TABLE parent ATTACH PARTITION plain DEFAULT; GRANT SELECT ON parent TO $role;";
+my $parent = "CREATE TABLE parent (LIKE plain) PARTITION BY RANGE (a);"
+	. " ALTER TABLE parent ATTACH PARTITION plain DEFAULT; GRANT SELECT ON parent TO $role;";
 for my $case (
 	[ '42501', 'without privileges', $mapping ],
 	[ '42501', 'with a part of the key', "$mapping GRANT SELECT (a, n) ON plain TO $role" ],

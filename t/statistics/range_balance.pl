@@ -26,7 +26,8 @@ sub check_ranges
 	my ($began, $before) = (now_ms(), bytes_received());
 	my $predicates = $db->selectcol_arrayref("SELECT htable_key_ranges('$table', @{[RANGES]})");
 	my ($ms, $bytes) = (now_ms() - $began, bytes_received() - $before);
-	my @plans = map { explain_text($db, "SELECT v FROM $table WHERE $_", 'ANALYZE, VERBOSE, TIMING OFF') } @{$predicates};
+	my @plans = map { explain_text($db, "SELECT v FROM $table WHERE $_", 'ANALYZE, VERBOSE, TIMING OFF') }
+		@{$predicates};
 	my @rows = map { /actual rows=(\d+)/ } @plans;
 	my $shares = max(@rows) * RANGES / ROWS;
 	is(@rows . q{ } . sum(@rows), RANGES . q{ } . ROWS, "$name: the ranges add up to the table");
@@ -36,12 +37,17 @@ sub check_ranges
 }
 
 my @designs = (
-	{ name => 'hashes', columns => 'a text', options => q{key 'a'}, key => 'md5(i::text)', splits => [ map { sprintf '%02x', 4 * $_ } 1 .. 32, map { 2 * $_ } 17 .. 31 ] },
-	{ name => 'signed_cubes', columns => 'a bigint', options => q{key 'a', encoding 'binary'}, key => '(i - 300000) * (i - 300000) * (i - 300000)' },
-	{ name => 'zipf_with_nulls', columns => q{a int, b bigint OPTIONS ("order" 'desc')}, options => q{key 'a, b', encoding 'ordered'}, key => 'nullif(1000000 / i, 1), i' },
-	{ name => 'large_tenant', columns => q{a text OPTIONS (column ':key', terminator '|'), b int OPTIONS (format '0000000')}, options => q{key 'a, b'},
-		key => 'md5((CASE WHEN i % 10 < 7 THEN 0 ELSE i % 5000 END)::text)::uuid, i' },
-	{ name => 'salted_crowd', columns => 'a text', options => q{key 'a', salt_buckets '16'}, key => q{CASE WHEN i % 10 < 8 THEN '7f/user/' || i ELSE md5(i::text) END} });
+	{ name => 'hashes', columns => 'a text', options => q{key 'a'}, key => 'md5(i::text)',
+		splits => [ map { sprintf '%02x', 4 * $_ } 1 .. 32, map { 2 * $_ } 17 .. 31 ] },
+	{ name => 'signed_cubes', columns => 'a bigint', options => q{key 'a', encoding 'binary'},
+		key => '(i - 300000) * (i - 300000) * (i - 300000)' },
+	{ name => 'zipf_with_nulls', columns => q{a int, b bigint OPTIONS ("order" 'desc')},
+		options => q{key 'a, b', encoding 'ordered'}, key => 'nullif(1000000 / i, 1), i' },
+	{ name => 'large_tenant',
+		columns => q{a text OPTIONS (column ':key', terminator '|'), b int OPTIONS (format '0000000')},
+		options => q{key 'a, b'}, key => 'md5((CASE WHEN i % 10 < 7 THEN 0 ELSE i % 5000 END)::text)::uuid, i' },
+	{ name => 'salted_crowd', columns => 'a text', options => q{key 'a', salt_buckets '16'},
+		key => q{CASE WHEN i % 10 < 8 THEN '7f/user/' || i ELSE md5(i::text) END} });
 
 for my $design (@designs)
 {
@@ -62,9 +68,12 @@ for my $design (@designs)
 	{
 		$db->do(q{ALTER FOREIGN TABLE live OPTIONS (analyze_size '64kB')});
 		cmp_ok(check_ranges('live', 'many regions of different sizes'), '<', ROWS, '... the keys are not scanned');
-		$db->do("SELECT htable_alter_family('hbase', '$table', 'add', 'sparse'); ALTER FOREIGN TABLE live OPTIONS (SET family 'sparse')");
-		$db->do(q{INSERT INTO live SELECT CASE WHEN i % 10 > 0 THEN 'ff' ELSE '' END || md5(i::text), 'v' FROM generate_series(1, 2000) AS i});
-		is(max(map { $db->selectrow_array("SELECT count(*) FROM live WHERE $_") } @{ $db->selectcol_arrayref(q{SELECT htable_key_ranges('live', 4)}) }),
+		$db->do("SELECT htable_alter_family('hbase', '$table', 'add', 'sparse');"
+			. " ALTER FOREIGN TABLE live OPTIONS (SET family 'sparse')");
+		$db->do(q{INSERT INTO live SELECT CASE WHEN i % 10 > 0 THEN 'ff' ELSE '' END || md5(i::text), 'v'}
+			. q{ FROM generate_series(1, 2000) AS i});
+		is(max(map { $db->selectrow_array("SELECT count(*) FROM live WHERE $_") }
+			@{ $db->selectcol_arrayref(q{SELECT htable_key_ranges('live', 4)}) }),
 			500, '... unless the sizes include an undeclared family');
 	}
 	$t->htool("drop\t$table");

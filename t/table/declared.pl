@@ -21,10 +21,11 @@ $t->htool("create\t$table\ta;b",
 	put($table, 'k', 'a', 'n', '7'), put($table, 'k', 'a', 'row', '(1)'), put($table, 'k', 'a', 'mood', 'sad'),
 	put($table, 'l', 'a', 'w', 'only'));
 
-$db->do($_) for 'SET client_min_messages = error', 'CREATE DOMAIN small AS int', q{CREATE TYPE mood AS ENUM ('sad', 'glad')},
-	'CREATE TYPE pair AS (x int)', 'CREATE DOMAIN pairs AS pair[]',
+$db->do($_) for 'SET client_min_messages = error', 'CREATE DOMAIN small AS int',
+	q{CREATE TYPE mood AS ENUM ('sad', 'glad')}, 'CREATE TYPE pair AS (x int)', 'CREATE DOMAIN pairs AS pair[]',
 	q{CREATE TABLE everything (id text COLLATE "C", v text) PARTITION BY LIST (id)},
-	qq{CREATE FOREIGN TABLE part (id text OPTIONS (column ':key') COLLATE "C", v text) SERVER hbase OPTIONS (table_name '$table', family 'a')},
+	qq{CREATE FOREIGN TABLE part (id text OPTIONS (column ':key') COLLATE "C", v text)}
+		. qq{ SERVER hbase OPTIONS (table_name '$table', family 'a')},
 	q{ALTER TABLE everything ATTACH PARTITION part FOR VALUES IN ('k', 'l')},
 	'DROP ROLE IF EXISTS tap_declared_other', 'CREATE ROLE tap_declared_other',
 	q{CREATE USER MAPPING FOR tap_declared_other SERVER hbase OPTIONS (user 'somebody')};
@@ -32,7 +33,8 @@ $db->do($_) for 'SET client_min_messages = error', 'CREATE DOMAIN small AS int',
 sub declare
 {
 	$db->do('DROP FOREIGN TABLE IF EXISTS f CASCADE');
-	$db->do(qq{CREATE FOREIGN TABLE f (id text OPTIONS (column ':key') COLLATE "C", v text, n small, mood mood, "row" pair, w text)
+	$db->do(qq{CREATE FOREIGN TABLE f (id text OPTIONS (column ':key') COLLATE "C", v text, n small, mood mood,
+		"row" pair, w text)
 		SERVER hbase OPTIONS (table_name '$table', family 'a')});
 	$db->do('GRANT SELECT ON f TO tap_declared_other');
 	return;
@@ -49,11 +51,18 @@ sub found
 # Sessions that ask the same in different ways.
 my %ways = (
 	'a query' => sub { my ($sql) = @_; return ([], $sql) },
-	'a generic plan' => sub { my ($sql) = @_; return (['SET plan_cache_mode = force_generic_plan', "PREPARE q AS $sql"], 'EXECUTE q') },
-	'a plan of its own' => sub { my ($sql) = @_; return (['SET plan_cache_mode = force_custom_plan', "PREPARE q AS $sql"], 'EXECUTE q') },
+	'a generic plan' => sub {
+		my ($sql) = @_;
+		return (['SET plan_cache_mode = force_generic_plan', "PREPARE q AS $sql"], 'EXECUTE q');
+	},
+	'a plan of its own' => sub {
+		my ($sql) = @_;
+		return (['SET plan_cache_mode = force_custom_plan', "PREPARE q AS $sql"], 'EXECUTE q');
+	},
 	'a function' => sub {
 		my ($sql) = @_;
-		return (["CREATE FUNCTION pg_temp.q() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN ($sql); END'"], 'SELECT pg_temp.q()');
+		return (["CREATE FUNCTION pg_temp.q() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN ($sql); END'"],
+			'SELECT pg_temp.q()');
 	});
 
 # The query in each way before the ALTER, after it, and after it was taken back.
@@ -83,28 +92,30 @@ sub check
 
 declare();
 my $of_k = 'WHERE id = $$k$$';
-check('an option of the table', q{ALTER FOREIGN TABLE f OPTIONS (SET family 'b')}, q{ALTER FOREIGN TABLE f OPTIONS (SET family 'a')},
-	"SELECT v FROM f $of_k", 'of a', 'of b');
-check('an option of a column', q{ALTER FOREIGN TABLE f ALTER v OPTIONS (ADD column 'b:v')}, 'ALTER FOREIGN TABLE f ALTER v OPTIONS (DROP column)',
-	"SELECT v FROM f $of_k", 'of a', 'of b');
-check('the type of a column', 'ALTER FOREIGN TABLE f ALTER v TYPE varchar(2)', 'ALTER FOREIGN TABLE f ALTER v TYPE text',
-	"SELECT v::text FROM f $of_k", 'of a', '22001');
-check('NOT NULL, which says where rows are', 'ALTER FOREIGN TABLE f ALTER n SET NOT NULL', 'ALTER FOREIGN TABLE f ALTER n DROP NOT NULL',
-	'SELECT count((id, n)) FROM f', '2', '1');
-check('the columns', 'ALTER FOREIGN TABLE f DROP w', 'ALTER FOREIGN TABLE f ADD w text', 'SELECT length(f::text) FROM f ' . $of_k, '28', '22');
-check('the server', q{ALTER SERVER hbase OPTIONS (ADD full_scan 'error')}, 'ALTER SERVER hbase OPTIONS (DROP full_scan)',
-	'SELECT count(*) FROM f', '2', '0A000');
-check('a domain', 'ALTER DOMAIN small ADD CONSTRAINT tiny CHECK (value < 5) NOT VALID', 'ALTER DOMAIN small DROP CONSTRAINT tiny',
-	"SELECT n FROM f $of_k", '7', '23514');
+check('an option of the table', q{ALTER FOREIGN TABLE f OPTIONS (SET family 'b')},
+	q{ALTER FOREIGN TABLE f OPTIONS (SET family 'a')}, "SELECT v FROM f $of_k", 'of a', 'of b');
+check('an option of a column', q{ALTER FOREIGN TABLE f ALTER v OPTIONS (ADD column 'b:v')},
+	'ALTER FOREIGN TABLE f ALTER v OPTIONS (DROP column)', "SELECT v FROM f $of_k", 'of a', 'of b');
+check('the type of a column', 'ALTER FOREIGN TABLE f ALTER v TYPE varchar(2)',
+	'ALTER FOREIGN TABLE f ALTER v TYPE text', "SELECT v::text FROM f $of_k", 'of a', '22001');
+check('NOT NULL, which says where rows are', 'ALTER FOREIGN TABLE f ALTER n SET NOT NULL',
+	'ALTER FOREIGN TABLE f ALTER n DROP NOT NULL', 'SELECT count((id, n)) FROM f', '2', '1');
+check('the columns', 'ALTER FOREIGN TABLE f DROP w', 'ALTER FOREIGN TABLE f ADD w text',
+	'SELECT length(f::text) FROM f ' . $of_k, '28', '22');
+check('the server', q{ALTER SERVER hbase OPTIONS (ADD full_scan 'error')},
+	'ALTER SERVER hbase OPTIONS (DROP full_scan)', 'SELECT count(*) FROM f', '2', '0A000');
+check('a domain', 'ALTER DOMAIN small ADD CONSTRAINT tiny CHECK (value < 5) NOT VALID',
+	'ALTER DOMAIN small DROP CONSTRAINT tiny', "SELECT n FROM f $of_k", '7', '23514');
 check('an enum', q{ALTER TYPE mood RENAME VALUE 'sad' TO 'low'}, q{ALTER TYPE mood RENAME VALUE 'low' TO 'sad'},
 	"SELECT mood FROM f $of_k", 'sad', '22P02');
 check('a row type', 'ALTER TYPE pair ADD ATTRIBUTE price money', 'ALTER TYPE pair DROP ATTRIBUTE price',
 	"SELECT v FROM f $of_k", 'of a', 'HV004');
-check('a partition', q{ALTER FOREIGN TABLE part OPTIONS (SET family 'b')}, q{ALTER FOREIGN TABLE part OPTIONS (SET family 'a')},
-	"SELECT v FROM everything $of_k", 'of a', 'of b');
-check('a table of the same name', ['ALTER FOREIGN TABLE f RENAME TO g', q{CREATE FOREIGN TABLE f (id text OPTIONS (column ':key'), v text)
-	SERVER hbase OPTIONS (table_name '} . $table . q{', family 'b')}], ['DROP FOREIGN TABLE f', 'ALTER FOREIGN TABLE g RENAME TO f'],
-	"SELECT v FROM f $of_k", 'of a', 'of b');
+check('a partition', q{ALTER FOREIGN TABLE part OPTIONS (SET family 'b')},
+	q{ALTER FOREIGN TABLE part OPTIONS (SET family 'a')}, "SELECT v FROM everything $of_k", 'of a', 'of b');
+check('a table of the same name',
+	['ALTER FOREIGN TABLE f RENAME TO g', q{CREATE FOREIGN TABLE f (id text OPTIONS (column ':key'), v text)
+	SERVER hbase OPTIONS (table_name '} . $table . q{', family 'b')}],
+	['DROP FOREIGN TABLE f', 'ALTER FOREIGN TABLE g RENAME TO f'], "SELECT v FROM f $of_k", 'of a', 'of b');
 
 # ---- roles ----
 
@@ -127,7 +138,8 @@ check('a table of the same name', ['ALTER FOREIGN TABLE f RENAME TO g', q{CREATE
 	is(found($session, "SELECT v FROM f $of_k"), '42704', '... which it needs');
 	$session->do('RESET ROLE');
 	is(found($session, "SELECT v FROM f $of_k"), 'of a', 'the first role does not');
-	$session->do(q{CREATE FUNCTION as_other() RETURNS text LANGUAGE sql SECURITY DEFINER AS $$ SELECT v FROM f WHERE id = 'k' $$});
+	$session->do(q{CREATE FUNCTION as_other() RETURNS text LANGUAGE sql SECURITY DEFINER AS $$ SELECT v}
+		. q{ FROM f WHERE id = 'k' $$});
 	$session->do('ALTER FUNCTION as_other() OWNER TO tap_declared_other');
 	is(found($session, 'SELECT as_other()'), '42704', '... but does in a function of the other');
 	$session->disconnect;
@@ -140,7 +152,8 @@ check('a table of the same name', ['ALTER FOREIGN TABLE f RENAME TO g', q{CREATE
 	$session->do('SET ROLE tap_declared_other');
 	found($session, 'SELECT v FROM f');
 	$db->do(q{ALTER USER MAPPING FOR CURRENT_USER SERVER hbase OPTIONS (ADD user 'me')});
-	is(found($session, $users), 'anybody', "a connection by the mapping of PUBLIC stays when another role's mapping changes");
+	is(found($session, $users), 'anybody',
+		"a connection by the mapping of PUBLIC stays when another role's mapping changes");
 	$db->do(q{CREATE USER MAPPING FOR tap_declared_other SERVER hbase OPTIONS (user 'somebody')});
 	is(found($session, $users), '', '... but not when its role gets a mapping');
 	$db->do($_) for 'ALTER USER MAPPING FOR CURRENT_USER SERVER hbase OPTIONS (DROP user)',
@@ -207,7 +220,8 @@ sub read_on
 	{
 		my ($changes, $family, $full) = $session->selectrow_array('SELECT changes, family, full_scan FROM declared');
 		return if $family eq 'over';
-		my $is = join ' ', map { found($session, $_) } $generic ? ('EXECUTE one', 'EXECUTE every') : ("SELECT v FROM f $of_k", 'SELECT count(*) FROM f');
+		my $is = join ' ', map { found($session, $_) }
+			$generic ? ('EXECUTE one', 'EXECUTE every') : ("SELECT v FROM f $of_k", 'SELECT count(*) FROM f');
 		next if $changes % 2 || $changes != $session->selectrow_array('SELECT changes FROM declared');
 		my $should = "of $family " . ($full eq 'error' ? '0A000' : $family eq 'a' ? 2 : 1);
 		print {$out} $is eq $should ? "$changes\n" : "$changes $is, not $should\n";
@@ -271,7 +285,8 @@ $db->do($_) for 'DROP OWNED BY tap_declared_other CASCADE', 'DROP ROLE tap_decla
 sub kept
 {
 	my ($session) = @_;
-	return $session->selectrow_array(q{SELECT coalesce(sum(total_bytes), 0), count(*) FROM pg_backend_memory_contexts WHERE name = 'htable_fdw declaration'});
+	return $session->selectrow_array(q{SELECT coalesce(sum(total_bytes), 0), count(*) FROM pg_backend_memory_contexts}
+		. q{ WHERE name = 'htable_fdw declaration'});
 }
 
 {
@@ -292,12 +307,14 @@ sub kept
 	is("$n $kept", '1 1', '... and one declaration');
 
 	$session->do(qq{DO \$\$ BEGIN FOR i IN 1 .. $many LOOP
-		EXECUTE format('CREATE FOREIGN TABLE many_%s (id text OPTIONS (column '':key''), a text, b int, c date, d numeric) SERVER hbase OPTIONS (table_name ''x'', family ''a'', use_remote_estimate ''off'')', i);
+		EXECUTE format('CREATE FOREIGN TABLE many_%s (id text OPTIONS (column '':key''), a text, b int, c date,'
+			' d numeric) SERVER hbase OPTIONS (table_name ''x'', family ''a'', use_remote_estimate ''off'')', i);
 		IF i % 500 = 0 THEN COMMIT; END IF;
 		END LOOP; END \$\$});
 	for my $round (1, 2)
 	{
-		$session->do(qq{DO \$\$ BEGIN FOR i IN 1 .. $many LOOP EXECUTE format('EXPLAIN SELECT * FROM many_%s', i); END LOOP; END \$\$});
+		$session->do(qq{DO \$\$ BEGIN FOR i IN 1 .. $many LOOP EXECUTE format('EXPLAIN SELECT * FROM many_%s', i);}
+			. qq{ END LOOP; END \$\$});
 	}
 	($bytes, $n) = kept($session);
 	cmp_ok($bytes, '<=', 17 * 1024 * 1024, "the declarations of $many tables take $bytes bytes, of $n");

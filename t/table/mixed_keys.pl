@@ -32,7 +32,8 @@ my %values = (
 	mood => [ 'sad', 'glad', q{}, 'gladder' ],
 	inet => [qw(10.0.0.1 9.0.0.1 10.0.0.1/8 ::1)],
 	float8 => [qw(1.5 2 0 -1.5 Infinity NaN)],
-	numeric => [qw(1.5 2 0 -1 -1.5 100 0.01 1e125 -1e125 1.00000000000000000000000000000001 1.00000000000000000000000000000002)],
+	numeric => [qw(1.5 2 0 -1 -1.5 100 0.01 1e125 -1e125 1.00000000000000000000000000000001
+		1.00000000000000000000000000000002)],
 	bool => [qw(false true)],
 	uuid => [ map { $_ x 32 } qw(1 a 0 f) ],
 	date => [qw(2024-02-29 2000-01-01 1970-01-01 1969-12-31)],
@@ -55,7 +56,8 @@ my @kinds = (
 	[ 'binary', 'itself', [qw(int8 timestamp(3))], q{"order" 'desc'} ],
 	[ 'binary', 'itself', [qw(int4 int8)], q{unsigned 'true', length '3'} ],
 	(map { [ 'text', 'itself', [qw(text text bytea)], "length_prefix '$_'" ] } qw(2 zigzag)),
-	([ 'postgres', 'itself', [qw(text char(3) bytea int2 int8 float8 numeric bool uuid date time timestamp mood inet int4[])] ]) x 5,
+	([ 'postgres', 'itself',
+		[qw(text char(3) bytea int2 int8 float8 numeric bool uuid date time timestamp mood inet int4[])] ]) x 5,
 	[ 'hive', 'open', [qw(text int4)] ],
 	[ 'hive', 'itself', ['date'] ],
 	[ 'json', 'open', ['int4'] ]);
@@ -64,8 +66,8 @@ my @terminators = ('\x00', '\x00', '#', '::', '\x00\x01', '\xFF');
 my $t = HTableTest->begin('mixed_keys');
 my $db = $t->connect;
 my ($shared, $own) = map { $t->table($_) } qw(prefixed whole);
-$db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off', 'SET plan_cache_mode = force_generic_plan',
-	q{CREATE TYPE mood AS ENUM ('sad', 'gladder', '', 'glad')};
+$db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off',
+	'SET plan_cache_mode = force_generic_plan', q{CREATE TYPE mood AS ENUM ('sad', 'gladder', '', 'glad')};
 foreach my $table ($shared, $own)
 {
 	$db->do(qq{SELECT htable_create_table('hbase', '$table', '"f"')});
@@ -81,7 +83,8 @@ sub chance { my ($p) = @_; return rand() < $p }
 sub column_of
 {
 	my ($name, $type, $options, $not_null) = @_;
-	return "$name $type OPTIONS (column ':key', $options)" . ($type =~ /text|char/ ? ' COLLATE "C"' : q{}) . ($not_null ? ' NOT NULL' : q{});
+	return "$name $type OPTIONS (column ':key', $options)" . ($type =~ /text|char/ ? ' COLLATE "C"' : q{})
+		. ($not_null ? ' NOT NULL' : q{});
 }
 
 sub declare
@@ -107,7 +110,8 @@ sub random_part
 		push @options, pick(q{length '3'}, map { "terminator '$_'" } @terminators);
 		$part{ambiguous} = 0;
 	}
-	push @options, q{terminator '} . pick(@terminators) . q{'} if $ends eq 'itself' && $encoding !~ /phoenix|postgres/ && chance(0.2);
+	push @options, q{terminator '} . pick(@terminators) . q{'}
+		if $ends eq 'itself' && $encoding !~ /phoenix|postgres/ && chance(0.2);
 	push @options, q{"order" 'desc'} if $encoding =~ /phoenix|ordered/ && "$ends $type" ne 'key bytea' && chance(0.35);
 	$part{descending} = grep { /desc/ } @options;
 	$part{not_null} = chance(0.4);
@@ -181,8 +185,8 @@ sub random_condition
 	my ($key, $other, $part) = (pick(@{$stored}), random_key(@{$parts}), $parts->[$fixed]);
 	my ($name, $x, $y, $op) = ($part->{name}, $key->[$fixed], $other->[$fixed], pick(qw(< <= > >=)));
 	my $row = '(' . names_of(@{$parts}) . ") $op (" . join(', ', @{ pick($key, $other) }) . ')';
-	my @next = ('true', "$name $op $x", "$name $op $y", equality($part, $y), "$name IN ($x, $y)", "$name BETWEEN $x AND $y",
-		"$name IS NOT NULL", "($name IS NULL OR $name $op $x)");
+	my @next = ('true', "$name $op $x", "$name $op $y", equality($part, $y), "$name IN ($x, $y)",
+		"$name BETWEEN $x AND $y", "$name IS NOT NULL", "($name IS NULL OR $name $op $x)");
 	push @next, "$name ^@ left($x, " . pick(0, 1) . ')' if $part->{type} eq 'text';
 	return $row if chance(0.2);
 	return key_condition($parts, $key, $fixed) . ' AND ' . pick(@next);
@@ -204,7 +208,8 @@ sub random_statements
 	my $joined = names_of(@{$parts}[ 0 .. rand @{$parts} ]);
 	return (
 		"SELECT $names, n FROM {T}",
-		join(' UNION ALL ', map { "SELECT $_, n FROM {T} WHERE " . key_condition($parts, $stored->[$_]) } 0 .. $#{$stored}),
+		join(' UNION ALL ',
+			map { "SELECT $_, n FROM {T} WHERE " . key_condition($parts, $stored->[$_]) } 0 .. $#{$stored}),
 		(map { 'SELECT n FROM {T} WHERE ' . random_condition($parts, $stored) } 1 .. 6),
 		(map { "SELECT array_agg(n) FROM (SELECT n FROM {T} WHERE $_ ORDER BY " . random_order(@{$parts}) . ') AS s' }
 			'true', random_condition($parts, $stored)),
@@ -237,14 +242,16 @@ foreach my $round (1 .. $rounds)
 	my $n = pick(1, 2, 2, 3, 3, 3, 4);
 	my @parts = map { random_part($_, $_ == $n) } 1 .. $n;
 	my $columns = join ', ', map { $_->{column} } @parts;
-	my $options = pick(("table_name '$shared', key_prefix '$round#'") x 4, "table_name '$own'", "table_name '$own', salt_buckets '3'");
+	my $options = pick(("table_name '$shared', key_prefix '$round#'") x 4, "table_name '$own'",
+		"table_name '$own', salt_buckets '3'");
 	declare($columns, "$options, write_mode 'transaction'");
 	my ($wrong) = try_declaration(@parts);
 	push @failures, "round $round: ($columns) ($options): $wrong" if $wrong;
 	$db->do("DELETE FROM $own") if $options !~ /key_prefix/;
 }
 note(scalar(@failures) . ' declarations differ; ' . join ', ', map { "$count{$_} " . tr/_/ /r } sort keys %count);
-is(join("\n", grep { defined } @failures[ 0 .. $most_shown - 1 ]), q{}, "$rounds random declarations behave as local tables");
+is(join("\n", grep { defined } @failures[ 0 .. $most_shown - 1 ]), q{},
+	"$rounds random declarations behave as local tables");
 
 # ---- bytes that must stay ----
 
@@ -282,7 +289,8 @@ sub declare_named
 sub stored_bytes
 {
 	my ($prefix) = @_;
-	return outcome($db, "SELECT encode(substr(k, length('$prefix') + 1), 'hex') FROM $shared WHERE k >= '$prefix' AND k < '" . ($prefix =~ tr/#/$/r) . q{'});
+	return outcome($db, "SELECT encode(substr(k, length('$prefix') + 1), 'hex') FROM $shared"
+		. " WHERE k >= '$prefix' AND k < '" . ($prefix =~ tr/#/$/r) . q{'});
 }
 
 # Parts, values, bytes.  Release 1.2 has written these too.
@@ -320,17 +328,21 @@ foreach my $case (@old, @new)
 
 my ($prefix) = declare_named('int VARCHAR rest');
 $db->do("INSERT INTO $shared VALUES ('${prefix}1234ab\\000', 7)");
-is(outcome($db, q{SELECT n FROM far WHERE k0 = x'31323334'::int AND k1 = 'ab' AND k2 = ''}), 7, 'a key with a separator before its empty last part is found too');
+is(outcome($db, q{SELECT n FROM far WHERE k0 = x'31323334'::int AND k1 = 'ab' AND k2 = ''}), 7,
+	'a key with a separator before its empty last part is found too');
 
 # ---- every way to write ----
 
 my @writers = (
 	[ 'INSERT', q{INSERT INTO far VALUES (1, 'a', 'bc', 2)} ],
-	[ 'ON CONFLICT', q{INSERT INTO far VALUES (1, 'a', 'bc', 2) ON CONFLICT (k0, k1, k2) DO UPDATE SET n = EXCLUDED.n} ],
-	[ 'MERGE', 'CREATE TABLE parent (LIKE far) PARTITION BY RANGE (k0); ALTER TABLE parent ATTACH PARTITION far DEFAULT;'
-		. q{ MERGE INTO parent USING (VALUES (1, 'a', 'bc', 2)) AS s (a, b, c, n) ON k0 = a AND k1 = b AND k2 = c}
-		. ' WHEN MATCHED THEN UPDATE SET n = s.n WHEN NOT MATCHED THEN INSERT VALUES (a, b, c, s.n)' ],
-	[ 'UPDATE of the key', q{INSERT INTO far VALUES (1, 'x', 'y', 2); UPDATE far SET k1 = 'a', k2 = 'bc' WHERE k1 = 'x'} ],
+	[ 'ON CONFLICT',
+		q{INSERT INTO far VALUES (1, 'a', 'bc', 2) ON CONFLICT (k0, k1, k2) DO UPDATE SET n = EXCLUDED.n} ],
+	[ 'MERGE',
+		'CREATE TABLE parent (LIKE far) PARTITION BY RANGE (k0); ALTER TABLE parent ATTACH PARTITION far DEFAULT;'
+			. q{ MERGE INTO parent USING (VALUES (1, 'a', 'bc', 2)) AS s (a, b, c, n) ON k0 = a AND k1 = b AND k2 = c}
+			. ' WHEN MATCHED THEN UPDATE SET n = s.n WHEN NOT MATCHED THEN INSERT VALUES (a, b, c, s.n)' ],
+	[ 'UPDATE of the key',
+		q{INSERT INTO far VALUES (1, 'x', 'y', 2); UPDATE far SET k1 = 'a', k2 = 'bc' WHERE k1 = 'x'} ],
 	[ 'COPY' ]);
 foreach my $writer (@writers)
 {
@@ -358,16 +370,18 @@ foreach my $case (
 
 # EUC_JP has two codes for U+2252.
 my $japanese = "$t->{database}_euc";
-$db->do($_) for "DROP DATABASE IF EXISTS $japanese", "CREATE DATABASE $japanese TEMPLATE template0 ENCODING 'EUC_JP' LOCALE 'C'";
+$db->do($_) for "DROP DATABASE IF EXISTS $japanese",
+	"CREATE DATABASE $japanese TEMPLATE template0 ENCODING 'EUC_JP' LOCALE 'C'";
 my $euc = $t->connect(database => $japanese);
 $euc->do('CREATE EXTENSION htable_fdw');
 $t->make_server($euc, 'hbase');
 foreach my $case ([ 'text', 'text', '%s' ], [ 'text', 'json', '%s' ], [ 'text[]', 'hive', 'ARRAY[%s]' ])
 {
 	my ($type, $encoding, $form) = @{$case};
-	$euc->do("CREATE FOREIGN TABLE in_$encoding (k $type OPTIONS (column ':key', encoding '$encoding'), n int) SERVER hbase"
-		. " OPTIONS (table_name '$shared', family 'f', key_prefix '$encoding#')");
-	is(join(q{ }, map { outcome($euc, "INSERT INTO in_$encoding VALUES (" . sprintf($form, "convert_from('\\x$_', 'EUC_JP')") . ', 1)') } qw(a2e2 adf0)),
+	$euc->do("CREATE FOREIGN TABLE in_$encoding (k $type OPTIONS (column ':key', encoding '$encoding'),"
+		. " n int) SERVER hbase OPTIONS (table_name '$shared', family 'f', key_prefix '$encoding#')");
+	is(join(q{ }, map { outcome($euc, "INSERT INTO in_$encoding VALUES ("
+		. sprintf($form, "convert_from('\\x$_', 'EUC_JP')") . ', 1)') } qw(a2e2 adf0)),
 		'1 SQLSTATE 22P05', "of two characters with the same UTF-8 only one is a key in encoding $encoding");
 }
 $euc->disconnect;

@@ -47,7 +47,10 @@ sub read_cases
 	my @cases;
 	for (@lines)
 	{
-		if    (/^\s+(\w+)(?: <([\d.]+))?: (.*)/) { push @{ $cases[-1]{expected} }, { mode => $1, before => $2, text => $3 } }
+		if    (/^\s+(\w+)(?: <([\d.]+))?: (.*)/)
+		{
+			push @{ $cases[-1]{expected} }, { mode => $1, before => $2, text => $3 };
+		}
 		elsif (/^(\S.*?): (.*)/)                 { push @cases, { name => $1, sql => $2, expected => [] } }
 		else                                     { die "footprints.txt has the line $_" }
 	}
@@ -67,7 +70,8 @@ sub prepared_rows
 	my @lines;
 	for my $row ([ a => OLD ], [ b => OLD ], [ f => FUTURE ])
 	{
-		push @lines, map { put($table, "$prefix$row->[0]", 'cf', @$_, $row->[1]) } pairs _ => 'x', v => 'v', w => 'w', m1 => 'm', n => pack 'q>', 1;
+		push @lines, map { put($table, "$prefix$row->[0]", 'cf', @$_, $row->[1]) }
+			pairs _ => 'x', v => 'v', w => 'w', m1 => 'm', n => pack 'q>', 1;
 	}
 	return @lines, map { put($table, "${prefix}m", 'mob', $_, 'long value', OLD) } qw(v w);
 }
@@ -76,7 +80,8 @@ sub prepared_markers { return ("delete\t$table\t$_[0]d\tcf\t-\t" . OLD, "delete\
 
 my @prefixes = map { sprintf '%03d', $_ } 0 .. @runs + SPARE_RUNS;
 $t->htool_send("create\t$table\tcf,VERSIONS=10;mob,VERSIONS=10,IS_MOB=true,MOB_THRESHOLD=5",
-	(map { prepared_rows($_) } @prefixes), "flush\t$table", (map { prepared_markers($_) } @prefixes), "dump-raw\t$table");
+	(map { prepared_rows($_) } @prefixes), "flush\t$table", (map { prepared_markers($_) } @prefixes),
+	"dump-raw\t$table");
 my $pg = HTableSkewed->new(session_preload_libraries => 'htable_fdw', log_min_messages => 'fatal', autovacuum => 'off');
 $pg->start(SKEW_MS);
 my %is_prepared = map { $_ => 1 } $t->htool_wait;
@@ -95,13 +100,16 @@ my %tables = (
 	expiring => [ 'v text, w text', "$marked, row_ttl '86400s'" ],
 	mob => [ 'v text, w text', "family 'mob'" ],
 	versions => [ "$at, v text, w text", "family 'cf', shape 'versions'" ],
-	cells => [ "$at, q text OPTIONS (column ':qualifier') COLLATE \"C\", v bytea OPTIONS (column ':value')", "family 'cf', shape 'cells'" ],
+	cells => [ "$at, q text OPTIONS (column ':qualifier') COLLATE \"C\", v bytea OPTIONS (column ':value')",
+		"family 'cf', shape 'cells'" ],
 );
 for my $name (sort keys %tables)
 {
 	my ($columns, $options) = @{ $tables{$name} };
-	my $rest = "(k text OPTIONS (column ':key') COLLATE \"C\", $columns) SERVER hbase OPTIONS (table_name '$table', $options";
-	$db->do("CREATE FOREIGN TABLE $name $rest); CREATE FOREIGN TABLE ${name}_upsert $rest, $upsert); ANALYZE $name, ${name}_upsert");
+	my $rest = "(k text OPTIONS (column ':key') COLLATE \"C\", $columns)"
+		. " SERVER hbase OPTIONS (table_name '$table', $options";
+	$db->do("CREATE FOREIGN TABLE $name $rest); CREATE FOREIGN TABLE ${name}_upsert $rest, $upsert);"
+		. " ANALYZE $name, ${name}_upsert");
 }
 
 # Returns the RPCs that read or write rows, counted by method, and the SQLSTATE of a failure.
@@ -124,7 +132,8 @@ sub run
 # The first statements also locate the region, and find out what its server can do.
 for my $mode (qw(through transaction))
 {
-	run($mode, $prefixes[0], q{UPDATE plain SET v = v || w WHERE k IN ('@a', '@b'); UPDATE counter SET n = n + 1 WHERE k = '@a'});
+	run($mode, $prefixes[0],
+		q{UPDATE plain SET v = v || w WHERE k IN ('@a', '@b'); UPDATE counter SET n = n + 1 WHERE k = '@a'});
 }
 $db->do('SET htable_fdw.log_min_duration = 0; SET client_min_messages = log');
 shift @prefixes;
@@ -155,14 +164,16 @@ for my $line (grep { !$is_prepared{$_} } $t->htool("dump-raw\t$table"))
 {
 	my ($key, undef, $qualifier, $timestamp, $type, $value) = split /\t/, $line, -1;
 	my ($prefix, $row) = unpack 'a3 a*', $key;
-	push @{ $left{$prefix}{ "$row\@" . class_of($timestamp) } }, $type eq 'Put' ? "$qualifier=" . $value =~ s/^(?:\\x00)+//r : "$type($qualifier)";
+	push @{ $left{$prefix}{ "$row\@" . class_of($timestamp) } },
+		$type eq 'Put' ? "$qualifier=" . $value =~ s/^(?:\\x00)+//r : "$type($qualifier)";
 }
 
 for my $run (@runs)
 {
 	my $rows = $left{ $run->{prefix} } // {};
 	my $cells = join '; ', map { "$_ @{ $rows->{$_} }" } sort keys %$rows;
-	my $expected = first { $_->{mode} =~ /^(?:both|$run->{mode})$/ && (!$_->{before} || release_is_before($_->{before})) } @{ $run->{expected} };
+	my $expected = first { $_->{mode} =~ /^(?:both|$run->{mode})$/
+		&& (!$_->{before} || release_is_before($_->{before})) } @{ $run->{expected} };
 	is("$run->{calls} | " . ($cells || 'nothing'), $expected->{text}, "$run->{name}, $run->{mode}");
 }
 

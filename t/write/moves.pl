@@ -38,24 +38,32 @@ $db{far}->do(qq{CREATE FOREIGN TABLE whole (id int OPTIONS (column ':key', encod
 sub where
 {
 	my ($table) = @_;
-	return pick('', 'WHERE id < ' . rnd(12), 'WHERE id = ' . rnd(12), 'WHERE id = ' . rnd(12), 'WHERE n > ' . rnd(20), "WHERE id IN (SELECT id FROM two WHERE n < 9)");
+	return pick('', 'WHERE id < ' . rnd(12), 'WHERE id = ' . rnd(12), 'WHERE id = ' . rnd(12), 'WHERE n > ' . rnd(20),
+		"WHERE id IN (SELECT id FROM two WHERE n < 9)");
 }
 
-sub key { return pick('id + 1', 'id - 1', '11 - id', rnd(12), rnd(12), 'id', 'n', 'id + 20', 'id % 20', '(SELECT max(id) + 1 FROM one)') }
+sub key
+{
+	return pick('id + 1', 'id - 1', '11 - id', rnd(12), rnd(12), 'id', 'n', 'id + 20', 'id % 20',
+		'(SELECT max(id) + 1 FROM one)');
+}
 
 sub move
 {
 	my ($table) = @_;
 	my $others = pick('', '', ', n = n + 1', ", s = 'moved'", ', s = NULL, n = id');
-	return "UPDATE $table SET id = " . key() . "$others " . where($table) . pick('', ' RETURNING id, n, s', ' RETURNING id');
+	return "UPDATE $table SET id = " . key() . "$others " . where($table)
+		. pick('', ' RETURNING id, n, s', ' RETURNING id');
 }
 
 sub statement
 {
 	my $table = pick(qw(one one two));
 	return move($table) if chance(0.6);
-	return pick("INSERT INTO $table VALUES (" . rnd(12) . ', ' . rnd(20) . ", 'new')", "INSERT INTO $table SELECT i, i, 's' || i FROM generate_series(3, 7) AS i",
-		"DELETE FROM $table WHERE id = " . rnd(12), "UPDATE $table SET n = n + 1 WHERE id < " . rnd(12), 'UPDATE whole SET hidden = coalesce(hidden, id::text) || id');
+	return pick("INSERT INTO $table VALUES (" . rnd(12) . ', ' . rnd(20) . ", 'new')",
+		"INSERT INTO $table SELECT i, i, 's' || i FROM generate_series(3, 7) AS i",
+		"DELETE FROM $table WHERE id = " . rnd(12), "UPDATE $table SET n = n + 1 WHERE id < " . rnd(12),
+		'UPDATE whole SET hidden = coalesce(hidden, id::text) || id');
 }
 
 # ---- running ----

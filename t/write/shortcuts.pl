@@ -66,7 +66,8 @@ both("CREATE VIEW shown AS SELECT * FROM viewed", "ALTER VIEW shown ALTER other 
 for my $parent ([ 'parent', 'child', "DEFAULT 'new'" ], [ 'strict_parent', 'strict_child', '' ])
 {
 	my ($name, $child, $default) = @$parent;
-	both("CREATE TABLE $name (other text $default, v text, id int NOT NULL) PARTITION BY RANGE (id)", "ALTER TABLE $name ATTACH PARTITION $child DEFAULT");
+	both("CREATE TABLE $name (other text $default, v text, id int NOT NULL) PARTITION BY RANGE (id)",
+		"ALTER TABLE $name ATTACH PARTITION $child DEFAULT");
 }
 $db{near}->do('ALTER TABLE parent ADD PRIMARY KEY (id)');
 
@@ -74,27 +75,34 @@ for my $name (qw(numbered stated parent shown plain))
 {
 	my @anew = ("DELETE FROM $name", "INSERT INTO $name (id, v, other) VALUES (1, 'old', '7')");
 	alike("an upsert of $name keeps the other column", @anew,
-		"INSERT INTO $name (id, v) VALUES (1, 'new'), (2, 'new') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v", "TABLE $name");
+		"INSERT INTO $name (id, v) VALUES (1, 'new'), (2, 'new') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v",
+		"TABLE $name");
 	alike('... or gives it its default', @anew,
-		"INSERT INTO $name (id, v) VALUES (1, NULL) ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v, other = EXCLUDED.other", "TABLE $name");
+		"INSERT INTO $name (id, v) VALUES (1, NULL)"
+			. " ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v, other = EXCLUDED.other", "TABLE $name");
 	alike('... also where it is proposed', @anew,
-		"INSERT INTO $name (id, v, other) VALUES (1, 'new', '8'), (2, 'new', '8') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v", "TABLE $name");
+		"INSERT INTO $name (id, v, other) VALUES (1, 'new', '8'), (2, 'new', '8')"
+			. " ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v", "TABLE $name");
 }
 for my $name (qw(parent strict_parent))
 {
-	alike("a MERGE into $name keeps the other column", "DELETE FROM $name", "INSERT INTO $name (id, v, other) VALUES (1, 'old', '7')",
-		"MERGE INTO $name AS t USING (VALUES (1, 'new')) AS s (id, v) ON t.id = s.id WHEN MATCHED THEN UPDATE SET v = s.v"
+	alike("a MERGE into $name keeps the other column", "DELETE FROM $name",
+		"INSERT INTO $name (id, v, other) VALUES (1, 'old', '7')", "MERGE INTO $name AS t USING"
+		. " (VALUES (1, 'new')) AS s (id, v) ON t.id = s.id WHEN MATCHED THEN UPDATE SET v = s.v"
 		. ' WHEN NOT MATCHED THEN INSERT (id, v) VALUES (s.id, s.v)', "TABLE $name");
 }
 both('DELETE FROM plain');
 $db{far}->do('ALTER FOREIGN TABLE plain OPTIONS (DROP row_marker, SET key_prefix \'bare/\')');
-alike('an upsert of NULLs keeps a row without a marker that has another cell', 'DELETE FROM plain', "INSERT INTO plain VALUES (1, 'old', '7')",
+alike('an upsert of NULLs keeps a row without a marker that has another cell', 'DELETE FROM plain',
+	"INSERT INTO plain VALUES (1, 'old', '7')",
 	'INSERT INTO plain (id, v) VALUES (1, NULL) ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v', 'TABLE plain');
-is(outcome($db{far}, "INSERT INTO plain VALUES ($_, NULL, NULL) ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v, other = EXCLUDED.other"),
+is(outcome($db{far},
+	"INSERT INTO plain VALUES ($_, NULL, NULL) ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v, other = EXCLUDED.other"),
 	'SQLSTATE 23502', "... and is refused where row $_ would have none") for 1, 2;
 twin('marked', 'v text, other text');
 $db{far}->do("ALTER FOREIGN TABLE marked OPTIONS (SET row_marker 'cf:other')");
-alike('an upsert need not name a column that is the row marker', 'DELETE FROM marked', "INSERT INTO marked VALUES (1, 'old', '7')",
+alike('an upsert need not name a column that is the row marker', 'DELETE FROM marked',
+	"INSERT INTO marked VALUES (1, 'old', '7')",
 	"INSERT INTO marked (id, v) VALUES (1, 'new') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v", 'TABLE marked');
 my $blind = "INSERT INTO plain (id, v) VALUES (1, 'new') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v";
 like(explain_text($db{far}, $blind), qr/Insert Mode: upsert/, 'an upsert that overwrites reads no row');
@@ -103,13 +111,16 @@ like(explain_text($db{far}, $blind), qr/Insert Mode: insert/, '... unless its sw
 set_switches($db{far}, 'on');
 $db{far}->do("SET htable_fdw.write_mode = 'through'");
 is(outcome($db{far}, $blind), 1, 'mode through takes it');
-is(outcome($db{far}, $blind =~ s/plain/stated/r), 'SQLSTATE 0A000', '... but refuses one that would overwrite with a default');
+is(outcome($db{far}, $blind =~ s/plain/stated/r), 'SQLSTATE 0A000',
+	'... but refuses one that would overwrite with a default');
 $db{far}->do('RESET htable_fdw.write_mode');
 
 # ---- EXPLAIN tells what is sent, and why a shortcut does not apply ----
 
-$db{far}->do($_) for q{CREATE FOREIGN TABLE timed (id int OPTIONS (column ':key', encoding 'binary') NOT NULL, v text, n bigint OPTIONS (encoding 'binary'),}
-	. " at bigint OPTIONS (column ':timestamp')) SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', key_prefix 'timed/')",
+$db{far}->do($_) for q{CREATE FOREIGN TABLE timed (id int OPTIONS (column ':key', encoding 'binary') NOT NULL,}
+	. q{ v text, n bigint OPTIONS (encoding 'binary'),}
+	. " at bigint OPTIONS (column ':timestamp'))"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', key_prefix 'timed/')",
 	"INSERT INTO timed VALUES (1, 'old', 0, 1000)";
 for my $try (
 	[ 'UPDATE timed SET n = n + 1 WHERE id = 1', 'HBase Mutation: Put after a look' ],
@@ -126,7 +137,8 @@ for my $try (
 	like(outcome($db{far}, "EXPLAIN VERBOSE $sql"), qr/\Q$line/, "$sql: $line");
 }
 my $timed = $blind =~ s/plain/timed/r;
-is(outcome($db{far}, "$timed RETURNING at"), outcome($db{far}, 'SELECT at FROM timed'), 'DO UPDATE returns the new timestamp');
+is(outcome($db{far}, "$timed RETURNING at"), outcome($db{far}, 'SELECT at FROM timed'),
+	'DO UPDATE returns the new timestamp');
 $db{far}->do("SET htable_fdw.write_mode = 'through'");
 is(outcome($db{far}, $timed), 1, 'mode through takes an upsert that leaves the timestamp column alone');
 is(outcome($db{far}, "$timed RETURNING at"), 'SQLSTATE 0A000', '... but none that returns it');
@@ -139,22 +151,26 @@ my @rows = ('DELETE FROM one', "INSERT INTO one SELECT i, i, 'old' FROM generate
 for my $set ('n = 0', 'n = EXCLUDED.n, s = EXCLUDED.s')
 {
 	alike("a row is deleted and upserted by one statement: SET $set", @rows,
-		"WITH gone AS (DELETE FROM one WHERE id < 3 RETURNING *) INSERT INTO one SELECT id, n + 5, s FROM gone ON CONFLICT (id) DO UPDATE SET $set",
+		"WITH gone AS (DELETE FROM one WHERE id < 3 RETURNING *) INSERT INTO one SELECT id, n + 5, s"
+			. " FROM gone ON CONFLICT (id) DO UPDATE SET $set",
 		'TABLE one');
 	alike('... but not updated and upserted', @rows,
-		"WITH new AS (UPDATE one SET n = 9 WHERE id < 3 RETURNING *) INSERT INTO one TABLE new ON CONFLICT (id) DO UPDATE SET $set", 'TABLE one');
+		"WITH new AS (UPDATE one SET n = 9 WHERE id < 3 RETURNING *) INSERT INTO one TABLE new"
+			. " ON CONFLICT (id) DO UPDATE SET $set", 'TABLE one');
 }
-alike('a key comes once, even if SET changes nothing', @rows, "INSERT INTO one VALUES (1, 1, 'x'), (1, 2, 'y') ON CONFLICT (id) DO UPDATE SET id = one.id");
+alike('a key comes once, even if SET changes nothing', @rows,
+	"INSERT INTO one VALUES (1, 1, 'x'), (1, 2, 'y') ON CONFLICT (id) DO UPDATE SET id = one.id");
 alike('a cursor FOR UPDATE passes over rows that its transaction has changed since', @rows, 'BEGIN',
-	'DECLARE c CURSOR FOR SELECT id FROM one ORDER BY id FOR UPDATE', 'FETCH c', 'DELETE FROM one WHERE id = 2', 'UPDATE one SET n = 0 WHERE id = 3',
-	'SELECT id FROM one WHERE id = 4 FOR SHARE', 'FETCH ALL c', 'COMMIT');
+	'DECLARE c CURSOR FOR SELECT id FROM one ORDER BY id FOR UPDATE', 'FETCH c', 'DELETE FROM one WHERE id = 2',
+	'UPDATE one SET n = 0 WHERE id = 3', 'SELECT id FROM one WHERE id = 4 FOR SHARE', 'FETCH ALL c', 'COMMIT');
 
 both(q{CREATE FUNCTION sneak(key int) RETURNS int LANGUAGE sql AS 'UPDATE one SET n = 77 WHERE id = key RETURNING 5'});
 both(@rows);
-is(outcome($db{far}, "INSERT INTO one VALUES (1, 1, 'x') ON CONFLICT (id) DO UPDATE SET n = sneak(1)"), 'SQLSTATE 27000',
-	'an upsert does not overwrite what a function in its SET has written');
+is(outcome($db{far}, "INSERT INTO one VALUES (1, 1, 'x') ON CONFLICT (id) DO UPDATE SET n = sneak(1)"),
+	'SQLSTATE 27000', 'an upsert does not overwrite what a function in its SET has written');
 
-for my $after ('DELETE FROM one WHERE id = 1', 'UPDATE one SET id = 9 WHERE id = 1', "DELETE FROM one WHERE id = 1; INSERT INTO one VALUES (1, 0, 'x')")
+for my $after ('DELETE FROM one WHERE id = 1', 'UPDATE one SET id = 9 WHERE id = 1',
+	"DELETE FROM one WHERE id = 1; INSERT INTO one VALUES (1, 0, 'x')")
 {
 	my $statements = "INSERT INTO one VALUES (1, 0, 'twice'); $after;";
 	alike("a duplicate key is an error despite $after", @rows, "DO \$\$ BEGIN $statements END \$\$", 'TABLE one');
@@ -166,17 +182,20 @@ for my $after ('DELETE FROM one WHERE id = 1', 'UPDATE one SET id = 9 WHERE id =
 # ---- triggers of other tables see the rows ----
 
 both('CREATE TABLE counted (rows bigint, total bigint)',
-	q{CREATE FUNCTION recount() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO counted SELECT count(*), sum(n) FROM p; RETURN NULL; END'});
+	q{CREATE FUNCTION recount() RETURNS trigger}
+		. q{ LANGUAGE plpgsql AS 'BEGIN INSERT INTO counted SELECT count(*), sum(n) FROM p; RETURN NULL; END'});
 for my $mode (qw(transaction through))
 {
 	$db{far}->do("SET htable_fdw.write_mode = '$mode'");
 	for my $trigger ([ 'p', 'STATEMENT' ], [ 'p3', 'ROW' ])
 	{
 		my ($on, $level) = @$trigger;
-		both("CREATE TRIGGER recount AFTER INSERT OR UPDATE OR DELETE ON $on FOR EACH $level EXECUTE FUNCTION recount()");
-		alike("mode $mode: a $level trigger of $on sees the rows of foreign partitions", 'DELETE FROM p', 'DELETE FROM counted',
-			"INSERT INTO p VALUES (1, 1, 'a'), (101, 2, 'a'), (201, 4, 'a')", [ 'COPY p FROM STDIN', "2\t8\tb\n202\t16\tb\n" ],
-			'UPDATE p SET n = n * 100', 'UPDATE p SET id = 102 WHERE id = 202', 'DELETE FROM p WHERE n < 500', 'TABLE counted');
+		both("CREATE TRIGGER recount AFTER INSERT OR UPDATE OR DELETE ON $on FOR EACH $level"
+			. " EXECUTE FUNCTION recount()");
+		alike("mode $mode: a $level trigger of $on sees the rows of foreign partitions", 'DELETE FROM p',
+			'DELETE FROM counted', "INSERT INTO p VALUES (1, 1, 'a'), (101, 2, 'a'), (201, 4, 'a')",
+			[ 'COPY p FROM STDIN', "2\t8\tb\n202\t16\tb\n" ], 'UPDATE p SET n = n * 100',
+			'UPDATE p SET id = 102 WHERE id = 202', 'DELETE FROM p WHERE n < 500', 'TABLE counted');
 		both("DROP TRIGGER recount ON $on");
 	}
 }
@@ -188,7 +207,8 @@ SKIP:
 {
 	skip 'virtual generated columns exist from PostgreSQL 18 on', 3 if !$has_virtual;
 	twin('doubled', 'n int, twice int GENERATED ALWAYS AS (n * 2) VIRTUAL NOT NULL');
-	alike('NOT NULL of a virtual column holds for an UPDATE by key', 'DELETE FROM doubled', 'INSERT INTO doubled VALUES (1, 1)',
+	alike('NOT NULL of a virtual column holds for an UPDATE by key', 'DELETE FROM doubled',
+		'INSERT INTO doubled VALUES (1, 1)',
 		'UPDATE doubled SET n = NULL WHERE id = 1', 'UPDATE doubled SET n = 2 WHERE id = 1', 'TABLE doubled');
 }
 

@@ -69,7 +69,8 @@ for my $mode (qw(through transaction bulk))
 	my $options = "table_name '$table', family 'cf', row_marker 'cf:_', write_mode '$mode', insert_mode 'upsert'";
 	my @times = shuffle 1 .. 60 * $rounds;
 	%model = ();
-	$db->do("CREATE FOREIGN TABLE t_$mode ($key_and_time, a text, b text) SERVER hbase OPTIONS ($options, key_prefix '$mode')");
+	$db->do("CREATE FOREIGN TABLE t_$mode ($key_and_time, a text, b text)"
+		. " SERVER hbase OPTIONS ($options, key_prefix '$mode')");
 	for my $round (1 .. $rounds)
 	{
 		$db->do('BEGIN');
@@ -87,32 +88,42 @@ for my $mode (qw(through transaction bulk))
 	is(outcome($db, "SELECT a, b FROM t_$mode WHERE k = 'late'"), 'new,old', "$mode: and changes nothing");
 
 	my $upsert = "INSERT INTO t_$mode VALUES";
-	$db->do($_) for "$upsert ('apart', 1000, 'x', NULL), ('older', 10, 'x', 'old'), ('tied', 1000, 'x', 'old'), ('late', 500, 'x', NULL)",
-		"$upsert ('apart', 1000, 'x', 'new'), ('older', 1000, 'x', NULL), ('tied', 1000, 'x', NULL), ('late', 499, 'x', 'old')", "$upsert ('older', 1000, 'x', 'new')",
-		"$upsert ('together', 1000, 'x', NULL), ('together', 1000, 'x', 'new'), ('removed', 1000, 'x', 'old'), ('removed', 1000, 'x', NULL), ('zero', 0, 'x', NULL)";
-	is(outcome($db, "SELECT k, b FROM t_$mode WHERE k !~ '^k'"), 'apart,new; late,NULL; older,new; removed,NULL; tied,NULL; together,new; zero,NULL',
+	$db->do($_) for "$upsert ('apart', 1000, 'x', NULL), ('older', 10, 'x', 'old'), ('tied', 1000, 'x', 'old'),"
+		. " ('late', 500, 'x', NULL)",
+		"$upsert ('apart', 1000, 'x', 'new'), ('older', 1000, 'x', NULL), ('tied', 1000, 'x', NULL),"
+			. " ('late', 499, 'x', 'old')", "$upsert ('older', 1000, 'x', 'new')",
+		"$upsert ('together', 1000, 'x', NULL), ('together', 1000, 'x', 'new'), ('removed', 1000, 'x', 'old'),"
+			. " ('removed', 1000, 'x', NULL), ('zero', 0, 'x', NULL)";
+	is(outcome($db, "SELECT k, b FROM t_$mode WHERE k !~ '^k'"),
+		'apart,new; late,NULL; older,new; removed,NULL; tied,NULL; together,new; zero,NULL',
 		"$mode: a value fills a NULL of the same timestamp, and a NULL removes such a value");
 	next if $mode eq 'bulk';
 
-	$db->do("CREATE FOREIGN TABLE m_$mode ($key_and_time, v text, m jsonb OPTIONS (column 'm:')) SERVER hbase OPTIONS ($options, key_prefix 'm$mode')");
+	$db->do("CREATE FOREIGN TABLE m_$mode ($key_and_time, v text, m jsonb OPTIONS (column 'm:'))"
+		. " SERVER hbase OPTIONS ($options, key_prefix 'm$mode')");
 	$t->htool(map { put($table, "m${mode}k", 'm', @$_) } [ 'newer', 'x', 2000 ], [ 'older', 'x', 10 ]);
 	$db->do(qq{INSERT INTO m_$mode (k, at, m) VALUES ('k', 1000, '{"own": "x"}')});
 	is(outcome($db, "SELECT m FROM m_$mode"), '{"own": "x", "newer": "x"}', "$mode: a map replaces only older members");
 }
 
-$db->do($_) for 'BEGIN', "INSERT INTO t_transaction (k, at, a) VALUES ('late', 1000, 'new')", "UPDATE t_transaction SET a = a || '!' WHERE k = 'late'";
+$db->do($_) for 'BEGIN', "INSERT INTO t_transaction (k, at, a) VALUES ('late', 1000, 'new')",
+	"UPDATE t_transaction SET a = a || '!' WHERE k = 'late'";
 $t->htool(put($table, 'transactionlate', 'cf', 'a', 'concurrent', 3000));
-is(outcome($db, 'COMMIT'), 'SQLSTATE 40001', 'a stored cell that is read above an older upsert is a condition of COMMIT');
+is(outcome($db, 'COMMIT'), 'SQLSTATE 40001',
+	'a stored cell that is read above an older upsert is a condition of COMMIT');
 
-for my $first ("SELECT FROM t_transaction WHERE k = '\@' FOR UPDATE", "SELECT * FROM t_transaction WHERE k = '\@' FOR SHARE", "UPDATE t_transaction SET b = b WHERE k = '\@'")
+for my $first ("SELECT FROM t_transaction WHERE k = '\@' FOR UPDATE",
+	"SELECT * FROM t_transaction WHERE k = '\@' FOR SHARE", "UPDATE t_transaction SET b = b WHERE k = '\@'")
 {
 	my $key = 'beneath' . length $first;
 	$db->do("INSERT INTO t_transaction VALUES ('$key', 5000, 'new', 'new')");
-	is(outcome($db, $first =~ s/@/$key/r . "; INSERT INTO t_transaction (k, at, a) VALUES ('$key', 1000, 'old')") . outcome($db, "SELECT a, b FROM t_transaction WHERE k = '$key'"),
+	is(outcome($db, $first =~ s/@/$key/r . "; INSERT INTO t_transaction (k, at, a) VALUES ('$key', 1000, 'old')")
+		. outcome($db, "SELECT a, b FROM t_transaction WHERE k = '$key'"),
 		'1new,new', "an upsert lies beneath newer cells after $first");
 }
 $db->do("INSERT INTO t_transaction VALUES ('gone', 5000, 'new', 'new')");
-is(outcome($db, "$_ WHERE k = 'gone'; INSERT INTO t_transaction (k, at, a) VALUES ('gone', 1000, 'old')"), 'SQLSTATE 55000', "... but not after $_")
+is(outcome($db, "$_ WHERE k = 'gone'; INSERT INTO t_transaction (k, at, a) VALUES ('gone', 1000, 'old')"),
+	'SQLSTATE 55000', "... but not after $_")
 	for 'UPDATE t_transaction SET a = NULL', 'DELETE FROM t_transaction';
 
 $db->disconnect;

@@ -24,7 +24,12 @@ $db->do(qq{CREATE FOREIGN TABLE counter (k int OPTIONS (column ':key', encoding 
 	SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
 
 sub state_of { my ($handle, $sql) = @_; return sqlstate_of($handle, sub { $handle->do($sql) }) }
-sub rows { my ($sql) = @_; return join '; ', map { join ',', map { $_ // 'NULL' } @$_ } @{ $db->selectall_arrayref($sql) } }
+
+sub rows
+{
+	my ($sql) = @_;
+	return join '; ', map { join ',', map { $_ // 'NULL' } @$_ } @{ $db->selectall_arrayref($sql) };
+}
 
 # ---- the library ----
 
@@ -82,7 +87,8 @@ for my $isolation ('read\\ committed', 'repeatable\\ read')
 {
 	$db->do('DELETE FROM counter');
 	my $done = count_up($isolation, '\set a random(1, 10)', '\set b random(1, 10)', 'BEGIN;',
-		(map { "INSERT INTO counter VALUES (:$_, 1) ON CONFLICT (k) DO UPDATE SET n = counter.n + EXCLUDED.n;" } qw(a b)), 'COMMIT;');
+		(map { "INSERT INTO counter VALUES (:$_, 1) ON CONFLICT (k) DO UPDATE SET n = counter.n + EXCLUDED.n;" }
+			qw(a b)), 'COMMIT;');
 	is($done, $clients * $transactions, "$clients sessions that count up ten keys all come to an end ($isolation)");
 	is(rows('SELECT sum(n) FROM counter'), 2 * $done, '... and each has counted once');
 }
@@ -93,7 +99,8 @@ $db->do('DELETE FROM counter');
 SKIP:
 {
 	skip 'MERGE takes views from PostgreSQL 17 on', 5 if $version < 170000;
-	my $merge = 'USING (VALUES (1, 5), (2, 6)) AS s (k, n) ON t.k = s.k WHEN MATCHED THEN UPDATE SET n = t.n + s.n WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.n)';
+	my $merge = 'USING (VALUES (1, 5), (2, 6)) AS s (k, n) ON t.k = s.k WHEN MATCHED THEN UPDATE SET n = t.n + s.n'
+		. ' WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.n)';
 	$db->do('CREATE VIEW v AS SELECT k, n FROM counter');
 	$db->do("MERGE INTO v AS t $merge") for 1, 2;
 	is(rows('SELECT * FROM counter'), '1,10; 2,12', 'MERGE into a view');
@@ -102,10 +109,13 @@ SKIP:
 	$db->do('CREATE VIEW few AS SELECT k, n FROM counter WHERE n < 100');
 	is(state_of($db, "MERGE INTO few AS t $merge"), '0A000', '... nor into a view that hides rows');
 	$db->do(q{CREATE FUNCTION instead() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-		CASE TG_OP WHEN 'INSERT' THEN INSERT INTO counter VALUES (NEW.*); WHEN 'UPDATE' THEN UPDATE counter SET n = NEW.n WHERE k = OLD.k;
+		CASE TG_OP WHEN 'INSERT' THEN INSERT INTO counter VALUES (NEW.*);
+		WHEN 'UPDATE' THEN UPDATE counter SET n = NEW.n WHERE k = OLD.k;
 		ELSE DELETE FROM counter WHERE k = OLD.k; RETURN OLD; END CASE; RETURN NEW; END $$});
-	$db->do('CREATE TRIGGER instead INSTEAD OF INSERT OR UPDATE OR DELETE ON few FOR EACH ROW EXECUTE FUNCTION instead()');
-	$db->do('MERGE INTO few AS t USING (VALUES (1, 1), (3, 3)) AS s (k, n) ON t.k = s.k WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.n)');
+	$db->do('CREATE TRIGGER instead INSTEAD OF INSERT OR UPDATE OR DELETE ON few FOR EACH ROW'
+		. ' EXECUTE FUNCTION instead()');
+	$db->do('MERGE INTO few AS t USING (VALUES (1, 1), (3, 3)) AS s (k, n) ON t.k = s.k'
+		. ' WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.n)');
 	is(rows('SELECT * FROM counter'), '2,18; 3,3', 'triggers of a view do what a MERGE says, whatever it is');
 }
 SKIP:

@@ -44,20 +44,23 @@ for my $db (values %db)
 {
 	$db->do($_) for 'LOAD \'htable_fdw\'', 'CREATE TABLE seen (what text, id int, n int, s text)',
 		q{CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-			IF NEW.n = 13 THEN RETURN NULL; END IF; NEW.s := left(coalesce(NEW.s, '') || left(TG_OP, 1), 9); RETURN NEW; END $$},
+			IF NEW.n = 13 THEN RETURN NULL; END IF;
+			NEW.s := left(coalesce(NEW.s, '') || left(TG_OP, 1), 9); RETURN NEW; END $$},
 		q{CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
 			INSERT INTO seen VALUES (TG_OP || coalesce(OLD.s, '-'), NEW.id, NEW.n, NEW.s); RETURN NULL; END $$},
 		'CREATE TRIGGER mark BEFORE INSERT OR UPDATE ON two FOR EACH ROW EXECUTE FUNCTION mark()',
 		'CREATE TRIGGER tell AFTER INSERT OR UPDATE ON two FOR EACH ROW EXECUTE FUNCTION tell()',
 		'ALTER TABLE one ADD CHECK (n <> 14)',
-		'GRANT SELECT, INSERT, UPDATE ON q, m, seen TO tap_upserts', 'GRANT SELECT, INSERT, UPDATE (n) ON one, two TO tap_upserts',
-		'ALTER TABLE q ENABLE ROW LEVEL SECURITY', 'CREATE POLICY small ON q USING (n IS NULL OR n < 15) WITH CHECK (n IS NULL OR n < 18)';
+		'GRANT SELECT, INSERT, UPDATE ON q, m, seen TO tap_upserts',
+		'GRANT SELECT, INSERT, UPDATE (n) ON one, two TO tap_upserts', 'ALTER TABLE q ENABLE ROW LEVEL SECURITY',
+		'CREATE POLICY small ON q USING (n IS NULL OR n < 15) WITH CHECK (n IS NULL OR n < 18)';
 }
 
 # Until 15.20 of November 2026, and its like, PostgreSQL asked WHERE before policies, so a
 # function in it saw rows that they hide.  Foreign tables do as newer servers do.
 $db{near}->do($_) for 'INSERT INTO q VALUES (1, 17)', 'SET ROLE tap_upserts';
-my $where_first = outcome($db{near}, 'INSERT INTO q VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = 1 WHERE false') !~ /42501/;
+my $where_first = outcome($db{near}, 'INSERT INTO q VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = 1 WHERE false')
+	!~ /42501/;
 $db{near}->do($_) for 'RESET ROLE', 'DELETE FROM q';
 note('policies of upserts with WHERE are not compared: this PostgreSQL asks them too late') if $where_first;
 
@@ -70,7 +73,8 @@ sub row { return '(' . join(', ', rnd(12), value(), text()) . ')' }
 sub assigned
 {
 	my ($table) = @_;
-	return join ', ', (pick('', 'id = EXCLUDED.id') || (), pick('n = EXCLUDED.n', 'n = EXCLUDED.n', "n = $table.n + EXCLUDED.n", "n = ($table.n + 1) % 20",
+	return join ', ', (pick('', 'id = EXCLUDED.id') || (),
+		pick('n = EXCLUDED.n', 'n = EXCLUDED.n', "n = $table.n + EXCLUDED.n", "n = ($table.n + 1) % 20",
 			'n = (SELECT count(*) FROM one)', 'n = NULL')),
 		pick((), 's = EXCLUDED.s', 's = EXCLUDED.s', "s = left($table.s || EXCLUDED.s, 9)", "s = 'set'");
 }
@@ -83,9 +87,11 @@ sub upsert
 	my $columns = chance(0.1) ? '(id, n) ' . ($rows =~ s/, [^,()]*\)/)/gr =~ s/, s FROM/ FROM/r) : $rows;
 	my $action = chance(0.15) ? 'NOTHING' : 'UPDATE SET ' . assigned($table)
 		. ($table eq 'q' && $where_first ? ''
-			: pick('', '', " WHERE $table.n < " . rnd(20), " WHERE $table.s IS DISTINCT FROM EXCLUDED.s", ' WHERE EXCLUDED.n > 9'));
+			: pick('', '', " WHERE $table.n < " . rnd(20), " WHERE $table.s IS DISTINCT FROM EXCLUDED.s",
+				' WHERE EXCLUDED.n > 9'));
 	my $key = pick('id', 'id', 'id', 'id', 'id', 'id', 'n');
-	return "INSERT INTO $table $columns ON CONFLICT ($key) DO $action" . pick('', ' RETURNING *', " RETURNING $table.id, n + 1");
+	return "INSERT INTO $table $columns ON CONFLICT ($key) DO $action"
+		. pick('', ' RETURNING *', " RETURNING $table.id, n + 1");
 }
 
 # Each row of the source meets another one: of two that meet the same, core tells 23505 where nothing was there.
@@ -93,15 +99,18 @@ sub merge
 {
 	my %keys = map { rnd(12) => 1 } 1 .. pick(1, 2, 3, 6);
 	my $source = 'VALUES ' . join ', ', map { "($_, " . value() . '::int, ' . text() . '::text)' } keys %keys;
-	my $set = pick('n = v.n', 'n = m.n + v.n, s = v.s', 's = v.s', "s = left(m.s || v.s, 9)", 'n = (SELECT count(*) FROM one WHERE one.id <= m.id)', 'id = v.id, n = v.n');
-	return "MERGE INTO m USING ($source) AS v (id, n, s) ON " . pick('m.id = v.id', 'v.id = m.id') . ' WHEN MATCHED' . pick('', '', ' AND v.n > m.n', " AND m.s <> 'a'")
-		. " THEN UPDATE SET $set WHEN NOT MATCHED THEN INSERT " . pick('VALUES (v.id, v.n, v.s)', '(s, id, n) VALUES (v.s, v.id, v.n)');
+	my $set = pick('n = v.n', 'n = m.n + v.n, s = v.s', 's = v.s', "s = left(m.s || v.s, 9)",
+		'n = (SELECT count(*) FROM one WHERE one.id <= m.id)', 'id = v.id, n = v.n');
+	return "MERGE INTO m USING ($source) AS v (id, n, s) ON " . pick('m.id = v.id', 'v.id = m.id') . ' WHEN MATCHED'
+		. pick('', '', ' AND v.n > m.n', " AND m.s <> 'a'") . " THEN UPDATE SET $set WHEN NOT MATCHED THEN INSERT "
+		. pick('VALUES (v.id, v.n, v.s)', '(s, id, n) VALUES (v.s, v.id, v.n)');
 }
 
 sub statement
 {
 	return merge() if chance(0.15);
-	return chance(0.8) ? upsert() : pick('DELETE FROM ' . pick(qw(one two q)) . ' WHERE id = ' . rnd(12), 'UPDATE one SET n = n + 1 WHERE id < ' . rnd(12),
+	return chance(0.8) ? upsert() : pick('DELETE FROM ' . pick(qw(one two q)) . ' WHERE id = ' . rnd(12),
+		'UPDATE one SET n = n + 1 WHERE id < ' . rnd(12),
 		'INSERT INTO here VALUES (' . rnd(12) . ", 1, 'h') ON CONFLICT (id) DO UPDATE SET n = here.n + 1");
 }
 
@@ -111,7 +120,12 @@ my %count;
 my $wrong = 0;
 my @log;
 
-sub state_of { my ($db) = @_; return join '; ', look($db), outcome($db, 'SELECT * FROM q'), outcome($db, 'SELECT * FROM m'), outcome($db, 'SELECT * FROM seen') }
+sub state_of
+{
+	my ($db) = @_;
+	return join '; ', look($db), outcome($db, 'SELECT * FROM q'), outcome($db, 'SELECT * FROM m'),
+		outcome($db, 'SELECT * FROM seen');
+}
 
 sub both
 {
