@@ -29,19 +29,22 @@ sub ratio
 sub line
 {
 	my ($report, $name, $title) = @_;
-	my $row = first { $_->{name} eq $name } Bench::Report::rows_of($report, 'near') or die "the results lack \"$name\"\n";
+	my $row = first { $_->{name} eq $name } Bench::Report::rows_of($report, 'near')
+		or die "the results lack \"$name\"\n";
 
 	# The Java client sends conditional Puts in four threads.
-	return [ $title, map { ratio($row, $_) } $name =~ /insert|recommended/ ? (undef, 'java') : qw(java java4), 'phoenix' ];
+	return [ $title,
+		map { ratio($row, $_) } $name =~ /insert|recommended/ ? (undef, 'java') : qw(java java4), 'phoenix' ];
 }
 
 sub exact_writes
 {
 	my ($page) = @_;
 	my ($line) = $page =~ /^\| exclusive (\|.*)/m or die "the results lack writes to an exclusive table\n";
-	my ($insert, $update, undef, $delete) = map { s/ \(limit .*//r =~ s/\*\*regression\*\*:/beyond/r } $line =~ /\| ([^|]+) /g;
-	return "In a transaction on an [exclusive table](docs/writing.md#exclusive-tables), a large INSERT takes $insert, UPDATE $update and DELETE $delete"
-		. " [times as long as plain Puts](bench/results/writes.md).\n";
+	my ($insert, $update, undef, $delete) = map { s/ \(limit .*//r =~ s/\*\*regression\*\*:/beyond/r }
+		$line =~ /\| ([^|]+) /g;
+	return "In a transaction on an [exclusive table](docs/writing.md#exclusive-tables), a large INSERT takes $insert,"
+		. " UPDATE $update and DELETE $delete [times as long as plain Puts](bench/results/writes.md).\n";
 }
 
 # Returns the README with the figures of latest.json, decoded, and of the text of writes.md.
@@ -50,7 +53,8 @@ sub readme
 	my ($readme, $report, $writes) = @_;
 	my $figures = Bench::Report::table([ 'one session', 'Java, one thread', 'Java, four threads', 'Apache Phoenix' ],
 		map { line($report, @$_) } pairs @SHOWN) . exact_writes($writes);
-	$readme =~ s{^<!-- bench/publish -->\n\K.*?(?=^<!-- end -->$)}{$figures}ms or die "the README has no place for the figures\n";
+	$readme =~ s{^<!-- bench/publish -->\n\K.*?(?=^<!-- end -->$)}{$figures}ms
+		or die "the README has no place for the figures\n";
 	return $readme;
 }
 

@@ -55,8 +55,8 @@ sub compare
 	die "the join looks nothing up: $plan\n" if $plan !~ /HBase Lookup Join/;
 	return map {
 		my $kind = $_;
-		{ name => KEYS =~ s/(?=...$)/ /r . " rows joined by key, $kind", value => median(@{ $ms{$kind} }) / median(@{ $ms{list} }),
-			unit => 'x the time of a list of the keys',
+		{ name => KEYS =~ s/(?=...$)/ /r . " rows joined by key, $kind",
+			value => median(@{ $ms{$kind} }) / median(@{ $ms{list} }), unit => 'x the time of a list of the keys',
 			detail => { "${kind}_ms" => spread(@{ $ms{$kind} }), list_ms => spread(@{ $ms{list} }) } }
 	} sort keys %query;
 }

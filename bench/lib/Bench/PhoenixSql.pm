@@ -11,7 +11,8 @@ sub start
 {
 	my ($class, $timeout_ms) = @_;
 	my $self = bless {}, $class;
-	$self->{pid} = open2($self->{out}, $self->{in}, Bench::Jvm::java('-Duser.timezone=UTC'), 'phoenix', "phoenix.query.timeoutMs=$timeout_ms");
+	$self->{pid} = open2($self->{out}, $self->{in}, Bench::Jvm::java('-Duser.timezone=UTC'), 'phoenix',
+		"phoenix.query.timeoutMs=$timeout_ms");
 	return $self;
 }
 

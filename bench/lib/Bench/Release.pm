@@ -9,19 +9,23 @@ use HTableMirror;
 sub server
 {
 	my ($release) = @_;
-	my $pg = HTableMirror->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off', client_min_messages => 'error');
+	my $pg = HTableMirror->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off',
+		client_min_messages => 'error');
 	my $library = 'htable_fdw';
 	if ($release)
 	{
 		my $built = $ENV{ 'HTABLE_RELEASE_' . $release =~ tr/./_/r };
-		system("cp -r '$built/lib' '$pg->{home}/lib' && chmod -R a+rX '$pg->{home}/lib'") == 0 or die "release $release is not built\n";
+		system("cp -r '$built/lib' '$pg->{home}/lib' && chmod -R a+rX '$pg->{home}/lib'") == 0
+			or die "release $release is not built\n";
 		$library = "$pg->{home}/lib/htable_fdw";
 		$pg->run("UPDATE pg_proc SET probin = '$library' WHERE probin ~ 'htable_fdw'");
 	}
 	$pg->run("ALTER DATABASE app SET session_preload_libraries = '$library'");
 	$pg->db->disconnect;
-	die "the server does not run release $release\n" if $release && $pg->value('SELECT htable_fdw_version()') ne $release;
-	$pg->run("CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}', write_mode 'transaction')",
+	die "the server does not run release $release\n"
+		if $release && $pg->value('SELECT htable_fdw_version()') ne $release;
+	$pg->run("CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw"
+		. " OPTIONS (quorum '$ENV{HTABLE_QUORUM}', write_mode 'transaction')",
 		'CREATE USER MAPPING FOR PUBLIC SERVER hbase');
 	return $pg;
 }

@@ -17,8 +17,9 @@ my @EDGES = (
 	[qw(partsupp ps_suppkey supplier s_suppkey)], [qw(lineitem l_suppkey supplier s_suppkey)]);
 
 # The first part of the key, and a cell.
-my %COLUMNS = (lineitem => [qw(l_orderkey l_extendedprice)], orders => [qw(o_orderkey o_totalprice)], customer => [qw(c_custkey c_acctbal)],
-	part => [qw(p_partkey p_retailprice)], partsupp => [qw(ps_partkey ps_supplycost)], supplier => [qw(s_suppkey s_acctbal)]);
+my %COLUMNS = (lineitem => [qw(l_orderkey l_extendedprice)], orders => [qw(o_orderkey o_totalprice)],
+	customer => [qw(c_custkey c_acctbal)], part => [qw(p_partkey p_retailprice)],
+	partsupp => [qw(ps_partkey ps_supplycost)], supplier => [qw(s_suppkey s_acctbal)]);
 
 sub pick
 {
@@ -40,8 +41,10 @@ sub random_join
 		@joined{ $one, $other } = (1, 1);
 	}
 	my $tested = pick(@{ $COLUMNS{$first} });
-	my $bound = $db->selectrow_array("SELECT percentile_disc(?::float8) WITHIN GROUP (ORDER BY $tested) FROM tpch_local.$first", undef, 10**-rand 4);
-	return 'SELECT ' . join(', ', map { "sum($COLUMNS{$_}[1])" } sort keys %joined) . " FROM $from WHERE $tested <= $bound";
+	my $bound = $db->selectrow_array(
+		"SELECT percentile_disc(?::float8) WITHIN GROUP (ORDER BY $tested) FROM tpch_local.$first", undef, 10**-rand 4);
+	return 'SELECT ' . join(', ', map { "sum($COLUMNS{$_}[1])" } sort keys %joined)
+		. " FROM $from WHERE $tested <= $bound";
 }
 
 # The time of the planner's plan over that of the best.  A plan is ended when it cannot be the best.

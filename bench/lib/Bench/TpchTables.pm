@@ -18,14 +18,18 @@ my %COLUMNS = (
 		. " s_acctbal $money; s_comment varchar(101)",
 	customer => '*c_custkey integer; c_name varchar(25); c_address varchar(40); c_nationkey integer; c_phone char(15);'
 		. " c_acctbal $money; c_mktsegment char(10); c_comment varchar(117)",
-	part => '*p_partkey integer; p_name varchar(55); p_mfgr char(25); p_brand char(10); p_type varchar(25); p_size integer;'
+	part => '*p_partkey integer; p_name varchar(55); p_mfgr char(25); p_brand char(10); p_type varchar(25);'
+		. ' p_size integer;'
 		. " p_container char(10); p_retailprice $money; p_comment varchar(23)",
-	partsupp => "*ps_partkey integer; *ps_suppkey integer; ps_availqty integer; ps_supplycost $money; ps_comment varchar(199)",
+	partsupp => "*ps_partkey integer; *ps_suppkey integer; ps_availqty integer; ps_supplycost $money;"
+		. " ps_comment varchar(199)",
 	orders => "*o_orderkey integer; o_custkey integer; o_orderstatus char(1); o_totalprice $money; o_orderdate date;"
 		. ' o_orderpriority char(15); o_clerk char(15); o_shippriority integer; o_comment varchar(79)',
 	lineitem => "*l_orderkey integer; l_partkey integer; l_suppkey integer; *l_linenumber integer; l_quantity $money;"
-		. " l_extendedprice $money; l_discount $money; l_tax $money; l_returnflag char(1); l_linestatus char(1); l_shipdate date;"
-		. ' l_commitdate date; l_receiptdate date; l_shipinstruct char(25); l_shipmode char(10); l_comment varchar(44)');
+		. " l_extendedprice $money; l_discount $money; l_tax $money; l_returnflag char(1); l_linestatus char(1);"
+		. " l_shipdate date;"
+		. ' l_commitdate date; l_receiptdate date; l_shipinstruct char(25); l_shipmode char(10);'
+		. ' l_comment varchar(44)');
 
 sub names
 {
@@ -49,7 +53,8 @@ sub declared
 {
 	my ($table, $of_key) = @_;
 	return join ', ', map {
-		"$_->{name} $_->{type}" . ($_->{key} ? $of_key : '') . ($_->{type} =~ /char/ ? ' COLLATE "C"' : '') . ' NOT NULL'
+		"$_->{name} $_->{type}" . ($_->{key} ? $of_key : '') . ($_->{type} =~ /char/ ? ' COLLATE "C"' : '')
+			. ' NOT NULL'
 	} columns($table);
 }
 
@@ -87,7 +92,8 @@ sub load_foreign
 {
 	my ($db, $table, $scale) = @_;
 	my $splits = join ', ', map { sprintf q('\x%08X'), 0x8000_0000 + $_ } splits($table, $scale);
-	$db->do("SELECT htable_drop_table('tpch', table_name, disable => true) FROM htable_list_tables('tpch') WHERE table_name = 'tpch_$table'");
+	$db->do("SELECT htable_drop_table('tpch', table_name, disable => true) FROM htable_list_tables('tpch')"
+		. " WHERE table_name = 'tpch_$table'");
 	$db->do(qq{SELECT htable_create_table('tpch', 'tpch_$table', '"f"', split_keys => ARRAY[$splits]::bytea[])});
 	$db->do("CREATE FOREIGN TABLE tpch_foreign.$table (" . declared($table, " OPTIONS (column ':key')") . ')'
 		. " SERVER tpch OPTIONS (table_name 'tpch_$table', family 'f', encoding 'phoenix', cache_blocks 'on')");
@@ -99,11 +105,14 @@ sub load_foreign
 sub load_phoenix
 {
 	my ($db, $phoenix, $table, $scale) = @_;
-	my $columns = join ', ', map { "$_->{name} $_->{type}" =~ s/numeric/decimal/r . ($_->{key} ? ' NOT NULL' : '') } columns($table);
+	my $columns = join ', ',
+		map { "$_->{name} $_->{type}" =~ s/numeric/decimal/r . ($_->{key} ? ' NOT NULL' : '') } columns($table);
 	my $splits = join ', ', splits($table, $scale);
 	$phoenix->must("DROP TABLE IF EXISTS $table");
-	$phoenix->must("CREATE TABLE $table ($columns CONSTRAINT pk PRIMARY KEY (" . key_of($table) . '))' . ($splits ? " SPLIT ON ($splits)" : ''));
-	$db->do(qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($table) FROM SERVER tpch INTO tpch_phoenix OPTIONS (case 'lower', source 'phoenix')});
+	$phoenix->must("CREATE TABLE $table ($columns CONSTRAINT pk PRIMARY KEY (" . key_of($table) . '))'
+		. ($splits ? " SPLIT ON ($splits)" : ''));
+	$db->do(qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($table)}
+		. qq{ FROM SERVER tpch INTO tpch_phoenix OPTIONS (case 'lower', source 'phoenix')});
 	fill($db, 'tpch_phoenix', $table, uc $table);
 	return;
 }
@@ -116,7 +125,8 @@ sub load
 	return if $keep && ($loaded // '') eq $scale;
 
 	my $folder = File::Temp->newdir;
-	system($ENV{TPCH_GENERATOR}, '--scale-factor', $scale, '--output-dir', "$folder") == 0 or die "the generator failed\n";
+	system($ENV{TPCH_GENERATOR}, '--scale-factor', $scale, '--output-dir', "$folder") == 0
+		or die "the generator failed\n";
 	$db->do($_) for 'CREATE EXTENSION IF NOT EXISTS htable_fdw', 'DROP SERVER IF EXISTS tpch CASCADE',
 		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}')",
 		'CREATE USER MAPPING FOR CURRENT_USER SERVER tpch',

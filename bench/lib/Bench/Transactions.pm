@@ -30,7 +30,8 @@ sub declare
 {
 	my ($db, $place, $mode) = @_;
 	my $table = "bench_transaction_${place}_$mode";
-	my ($there) = $db->selectrow_array('SELECT count(*) FROM public.htable_list_tables(?) WHERE table_name = ?', undef, $place, $table);
+	my ($there) = $db->selectrow_array('SELECT count(*) FROM public.htable_list_tables(?) WHERE table_name = ?',
+		undef, $place, $table);
 	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table) if $there;
 	$db->do(q{SELECT public.htable_create_table(?, ?, '"cf"')}, undef, $place, $table);
 	$db->do("CREATE FOREIGN TABLE $table (id text OPTIONS (column ':key') COLLATE \"C\", name text)"
@@ -102,7 +103,8 @@ sub compare
 	$db->do("DROP FOREIGN TABLE $table");
 	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table);
 	return { value => median(@{ $ms{transaction} }) / median(@{ $ms{through} }), unit => 'x the time of mode through',
-		detail => { (map { ("${_}_ms" => spread(@{ $ms{$_} })) } keys %ms), map { ("${_}_calls" => $calls{$_}) } keys %calls } };
+		detail => { (map { ("${_}_ms" => spread(@{ $ms{$_} })) } keys %ms),
+			map { ("${_}_calls" => $calls{$_}) } keys %calls } };
 }
 
 1;

@@ -26,7 +26,8 @@ sub declare
 {
 	my ($db, $place, $kind) = @_;
 	my $table = "bench_$kind";
-	my ($there) = $db->selectrow_array('SELECT count(*) FROM public.htable_list_tables(?) WHERE table_name = ?', undef, $place, $table);
+	my ($there) = $db->selectrow_array('SELECT count(*) FROM public.htable_list_tables(?) WHERE table_name = ?',
+		undef, $place, $table);
 	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table) if $there;
 	$db->do(q{SELECT public.htable_create_table(?, ?, '"cf"')}, undef, $place, $table);
 	my $mode = $kind eq 'upsert' ? 'upsert' : 'insert';
@@ -48,7 +49,8 @@ sub compare
 		for my $kind (sort keys %conflict)
 		{
 			my $begin = now();
-			$db->do("INSERT INTO bench_$kind AS t SELECT i, 1, 'name ' || i FROM generate_series(?::int, ?::int) AS i $conflict{$kind}",
+			$db->do("INSERT INTO bench_$kind AS t SELECT i, 1, 'name ' || i"
+				. " FROM generate_series(?::int, ?::int) AS i $conflict{$kind}",
 				undef, $first + 1, $first + ROWS);
 			push @{ $ms{$kind} }, now() - $begin if $round > 0;
 		}
@@ -64,7 +66,8 @@ sub compare
 	}
 	$db->do('RESET htable_fdw.write_mode');
 	return map {
-		{ name => "100 000 upserts, $_", value => median(@{ $ms{$_} }) / median(@{ $ms{upsert} }), unit => "x the time of insert_mode 'upsert'",
+		{ name => "100 000 upserts, $_", value => median(@{ $ms{$_} }) / median(@{ $ms{upsert} }),
+			unit => "x the time of insert_mode 'upsert'",
 			detail => { "${_}_ms" => spread(@{ $ms{$_} }), upsert_ms => spread(@{ $ms{upsert} }) } }
 	} qw(adding replacing);
 }
