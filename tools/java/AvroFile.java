@@ -107,11 +107,13 @@ final class AvroFile {
                 return items;
             case MAP:
                 Map<String, Object> map = new LinkedHashMap<>();
-                node.fields().forEachRemaining(entry -> map.put(entry.getKey(), value(schema.getValueType(), entry.getValue())));
+                node.fields().forEachRemaining(
+                    entry -> map.put(entry.getKey(), value(schema.getValueType(), entry.getValue())));
                 return map;
             default:
                 GenericRecord record = new GenericData.Record(schema);
-                schema.getFields().forEach(field -> record.put(field.pos(), value(field.schema(), node.get(field.pos()))));
+                schema.getFields().forEach(
+                    field -> record.put(field.pos(), value(field.schema(), node.get(field.pos()))));
                 return record;
         }
     }

@@ -12,7 +12,8 @@ import org.apache.hadoop.hbase.util.Bytes;
 /** Grants privileges on tables, for the command "grant" of {@link Script}. */
 final class Grants {
     private static final TableName ACL = TableName.valueOf("hbase:acl");
-    private static final String SERVICE = "org.apache.hadoop.hbase.protobuf.generated.AccessControlProtos$AccessControlService";
+    private static final String SERVICE =
+        "org.apache.hadoop.hbase.protobuf.generated.AccessControlProtos$AccessControlService";
 
     private Grants() {}
 
@@ -47,7 +48,8 @@ final class Grants {
             .getMethod("newBlockingStub", Class.forName("com.google.protobuf.BlockingRpcChannel"))
             .invoke(null, acl.coprocessorService(new byte[0]));
         Class.forName("org.apache.hadoop.hbase.security.access.AccessControlUtil")
-            .getMethod("grant", Class.forName("com.google.protobuf.RpcController"), Class.forName(SERVICE + "$BlockingInterface"),
+            .getMethod("grant", Class.forName("com.google.protobuf.RpcController"),
+                Class.forName(SERVICE + "$BlockingInterface"),
                 String.class, TableName.class, byte[].class, byte[].class, boolean.class, Permission.Action[].class)
             .invoke(null, null, stub, user, name, family, qualifier, false, actions);
     }

@@ -47,8 +47,8 @@ final class HFiles {
     }
 
     /**
-     * Runs HBase's HFile tool with its row and family checks, and prints each path with its number of cells.  A complaint
-     * of the tool is an exception.  The family check requires that the path contain the family's name.
+     * Runs HBase's HFile tool with its row and family checks, and prints each path with its number of cells.
+     * A complaint of the tool is an exception.  The family check requires that the path contain the family's name.
      */
     static void check(PrintStream out, String... paths) throws IOException {
         Configuration conf = HBaseConfiguration.create();
@@ -108,13 +108,15 @@ final class HFiles {
         facts.put("encoding", reader.getDataBlockEncoding());
         facts.put("levels", reader.getTrailer().getNumDataIndexLevels());
         facts.put("entries", reader.getEntries());
-        facts.put("wrong_ends", count(!sameKey(reader.getFirstKey().get(), 0), !sameKey(reader.getLastKey().get(), cells.size() - 1)));
+        facts.put("wrong_ends",
+            count(!sameKey(reader.getFirstKey().get(), 0), !sameKey(reader.getLastKey().get(), cells.size() - 1)));
         scan();
         countBlocks();
         seek();
         readFileInfo();
         if (reader.getGeneralBloomFilterMetadata() != null) {
-            askBloomFilter((CompoundBloomFilter) BloomFilterFactory.createFromMeta(reader.getGeneralBloomFilterMetadata(), reader));
+            askBloomFilter((CompoundBloomFilter)
+                BloomFilterFactory.createFromMeta(reader.getGeneralBloomFilterMetadata(), reader));
         }
     }
 
@@ -127,7 +129,8 @@ final class HFiles {
     }
 
     private boolean sameKey(Cell found, int i) {
-        return found != null && i < cells.size() && compareKeys(found, cells.get(i)) == 0 && CellUtil.matchingFamily(found, cells.get(i));
+        return found != null && i < cells.size() && compareKeys(found, cells.get(i)) == 0
+            && CellUtil.matchingFamily(found, cells.get(i));
     }
 
     private boolean sameCell(Cell found, int i) {
@@ -170,7 +173,10 @@ final class HFiles {
         return PrivateCellUtil.compareKeyIgnoresMvcc(CellComparator.getInstance(), a, b);
     }
 
-    /** Seeks each key as a Get of a column does, each row as a scan does, and the cell before each row as a reverse scan does. */
+    /**
+     * Seeks each key as a Get of a column does, each row as a scan does,
+     * and the cell before each row as a reverse scan does.
+     */
     private void seek() throws IOException {
         int wrong = 0;
         try (HFileScanner scanner = scanner()) {
@@ -193,8 +199,10 @@ final class HFiles {
         TimeRangeTracker stored = TimeRangeTracker.parseFrom(info.get(HStoreFile.TIMERANGE_KEY));
         TimeRangeTracker right = TimeRangeTracker.create(TimeRangeTracker.Type.NON_SYNC);
         cells.forEach(right::includeTimestamp);
-        long earliestPut = cells.stream().filter(CellUtil::isPut).mapToLong(Cell::getTimestamp).min().orElse(Long.MAX_VALUE);
-        long familyMarkers = cells.stream().filter(c -> PrivateCellUtil.isDeleteFamily(c) || PrivateCellUtil.isDeleteFamilyVersion(c)).count();
+        long earliestPut = cells.stream().filter(CellUtil::isPut)
+            .mapToLong(Cell::getTimestamp).min().orElse(Long.MAX_VALUE);
+        long familyMarkers = cells.stream()
+            .filter(c -> PrivateCellUtil.isDeleteFamily(c) || PrivateCellUtil.isDeleteFamilyVersion(c)).count();
         byte[] lastBloomKey = info.get(HStoreFile.LAST_BLOOM_KEY);
         facts.put("wrong_info", count(stored.getMin() != right.getMin(), stored.getMax() != right.getMax(),
             Bytes.toLong(info.get(HStoreFile.EARLIEST_PUT_TS)) != earliestPut,

@@ -56,7 +56,8 @@ public final class HTool {
     public static void main(String[] args) {
         System.setProperty("log4j.configuration", "htool-log4j.properties");
         if (args.length == 0) {
-            System.err.println("usage: HTool run|serve|people|avro|bench-load|bench-warm|bench-java|bench-phoenix|bench-write|bench-file|phoenix|faults|rows|watch|check-hfile|compare-hfile|exceptions ...");
+            System.err.println("usage: HTool run|serve|people|avro|bench-load|bench-warm|bench-java|bench-phoenix"
+                + "|bench-write|bench-file|phoenix|faults|rows|watch|check-hfile|compare-hfile|exceptions ...");
             System.exit(2);
         }
         String[] rest = Arrays.copyOfRange(args, 1, args.length);

@@ -90,7 +90,8 @@ public final class HaHdfs {
     private void serve(Socket client) {
         try (client; PrintStream out = new PrintStream(client.getOutputStream(), false, StandardCharsets.UTF_8)) {
             try {
-                out.println("ok " + run(new Scanner(client.getInputStream(), StandardCharsets.UTF_8).useDelimiter("\0")));
+                out.println("ok "
+                    + run(new Scanner(client.getInputStream(), StandardCharsets.UTF_8).useDelimiter("\0")));
             } catch (Exception e) {
                 out.println("error " + HTool.firstLine(e));
             }

@@ -71,7 +71,8 @@ public final class HdfsFiles {
     private void copyTree(java.nio.file.Path directory, String target) throws Exception {
         List<Callable<Void>> copies = new ArrayList<>();
         try (Stream<java.nio.file.Path> tree = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
-            tree.forEach(from -> copies.add(() -> copy(from, new Path(null, null, target + "/" + directory.relativize(from)))));
+            tree.forEach(
+                from -> copies.add(() -> copy(from, new Path(null, null, target + "/" + directory.relativize(from)))));
         }
         ExecutorService writers = Executors.newFixedThreadPool(WRITERS);
         try {

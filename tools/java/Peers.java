@@ -43,8 +43,9 @@ final class Peers {
             case "ask": ask(clusterOf(admin, word[2]), out); break;
             case "get": out.println(admin.getReplicationPeerConfig(word[2]).getConfiguration().get(word[3])); break;
             case "set":
-                admin.updateReplicationPeerConfig(word[2], ReplicationPeerConfig.newBuilder(admin.getReplicationPeerConfig(word[2]))
-                    .putConfiguration(word[3], word[4]).build());
+                admin.updateReplicationPeerConfig(word[2],
+                    ReplicationPeerConfig.newBuilder(admin.getReplicationPeerConfig(word[2]))
+                        .putConfiguration(word[3], word[4]).build());
                 break;
             case "remove": admin.removeReplicationPeer(word[2]); break;
             case "disable": admin.disableReplicationPeer(word[2]); break;
@@ -71,8 +72,10 @@ final class Peers {
              Connection blocking = ConnectionFactory.createConnection(conf);
              Admin second = blocking.getAdmin()) {
             AsyncAdmin first = async.getAdmin();
-            out.println(UUID.fromString(first.getClusterMetrics(ID).get().getClusterId()) + "\t" + first.getRegionServers(true).get());
-            out.println(UUID.fromString(second.getClusterMetrics(ID).getClusterId()) + "\t" + second.getRegionServers(true));
+            out.println(UUID.fromString(first.getClusterMetrics(ID).get().getClusterId()) + "\t"
+                + first.getRegionServers(true).get());
+            out.println(UUID.fromString(second.getClusterMetrics(ID).getClusterId()) + "\t"
+                + second.getRegionServers(true));
         } catch (ExecutionException | IOException e) {
             out.println("no answer: " + HTool.firstLine(e));
         }

@@ -25,7 +25,8 @@ import org.apache.hadoop.hbase.util.Bytes;
 final class RandomTable {
     private static final int COLUMNS = 12;
     private static final long START_MS = 1704067200000L;
-    private static final DateTimeFormatter ISO = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
+    private static final DateTimeFormatter ISO =
+        DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
     private static final class Kind {
         final String name;
@@ -122,8 +123,10 @@ final class RandomTable {
             new Kind("version", "text", i -> "1." + random.nextInt(13)),
             new Kind("four", "text", i -> pick("DONE", "Anna", "open", "FAIL", "1234")),
             new Kind("eight", "text", i -> pick("APPROVED", "CANCELED", "Brisbane", "@example")),
-            new Kind("latin", "bytea", i -> pick("Bonn", "Bern", "Genf", "K\u00f6ln", "Ch\u00fcr").getBytes(StandardCharsets.ISO_8859_1)),
-            new Kind("protobuf", "bytea", i -> new byte[] {8, (byte) random.nextInt(128), 16, (byte) random.nextInt(128)}),
+            new Kind("latin", "bytea",
+                i -> pick("Bonn", "Bern", "Genf", "K\u00f6ln", "Ch\u00fcr").getBytes(StandardCharsets.ISO_8859_1)),
+            new Kind("protobuf", "bytea",
+                i -> new byte[] {8, (byte) random.nextInt(128), 16, (byte) random.nextInt(128)}),
             new Kind("digest", "bytea", i -> noise(16)),
         };
         return kinds[random.nextInt(kinds.length)];
@@ -166,8 +169,8 @@ final class RandomTable {
                 boolean isAbsent = c == 0 ? i % 10 != 0 : c == 1 && i < rows - 30;
                 boolean isEmpty = isFlink && value instanceof Number && random.nextInt(4) == 0;
                 if (!isAbsent) {
-                    writer.put(table, bytes(id), bytes(c == 1 ? "late" : "cf"), bytes(names.get(c)), HConstants.LATEST_TIMESTAMP,
-                        bytes(isEmpty ? "" : value));
+                    writer.put(table, bytes(id), bytes(c == 1 ? "late" : "cf"), bytes(names.get(c)),
+                        HConstants.LATEST_TIMESTAMP, bytes(isEmpty ? "" : value));
                 }
                 text.append('\t').append(isAbsent || isEmpty ? "\\N" : shown(value));
             }

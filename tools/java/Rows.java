@@ -73,7 +73,8 @@ final class Rows {
             case "get": return get(table, arg[0]);
             case "swap": return swap(table, arg[0], arg[1], arg[2], arg[3]);
             case "delete": return delete(table, arg[0], arg[1], arg[2]);
-            case "insert": return insert(table, arg[0], Long.parseLong(word[3]), Arrays.copyOfRange(arg, 2, arg.length));
+            case "insert":
+                return insert(table, arg[0], Long.parseLong(word[3]), Arrays.copyOfRange(arg, 2, arg.length));
             case "clock": return clock(table, arg[0]);
             default: throw new IllegalArgumentException("unknown command: " + word[0]);
         }
@@ -125,7 +126,8 @@ final class Rows {
         for (int i = 0; i < cells.length; i += 2) {
             put.addColumn(FAMILY, cells[i], cells[i + 1]);
         }
-        if (!table.checkAndMutate(CheckAndMutate.newBuilder(row).ifNotExists(FAMILY, cells[0]).build(put)).isSuccess()) {
+        if (!table.checkAndMutate(CheckAndMutate.newBuilder(row).ifNotExists(FAMILY, cells[0]).build(put))
+                .isSuccess()) {
             return "refused";
         }
         return Bytes.equals(table.get(new Get(row)).getValue(FAMILY, cells[0]), cells[1]) ? "written" : "unknown";
@@ -134,7 +136,8 @@ final class Rows {
     /** Returns the newest timestamp of the row's cells and delete markers, or 0. */
     private static long newestTimestamp(Table table, byte[] row) throws IOException {
         long newest = 0;
-        try (ResultScanner scanner = table.getScanner(new Scan().withStartRow(row).withStopRow(row, true).setRaw(true))) {
+        try (ResultScanner scanner =
+                table.getScanner(new Scan().withStartRow(row).withStopRow(row, true).setRaw(true))) {
             for (Result result : scanner) {
                 for (Cell cell : result.rawCells()) {
                     newest = Math.max(newest, cell.getTimestamp());

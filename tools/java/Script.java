@@ -53,7 +53,8 @@ import org.apache.hadoop.hbase.util.Bytes;
  * read-only TABLE on|off
  * bulk-file TABLE FAMILY PATH                              loads a copy of a store file
  * bulk      TABLE FAMILY [ROW QUALIFIER TS VALUE TAG]...   loads a file; a tag is its type and bytes, or empty
- * check-hfile PATH...                              runs HBase's HFile tool with its checks; prints each path and its number of cells
+ * check-hfile PATH...                              runs HBase's HFile tool with its checks;
+ *                                                  prints each path and its number of cells
  * drop-snapshot NAME                               nothing when it does not exist
  * peer      list | remove ID | disable ID | enable ID | add ID ZNODE TABLE   one that is added is disabled
  * peer      get ID NAME | set ID NAME VALUE        a setting of the peer
@@ -197,7 +198,9 @@ final class Script implements Closeable {
             case "drop-snapshot": snapshots.drop(word[1]); break;
             case "compactions": snapshots.compactions(table(word), word[2].equals("on")); break;
             case "bulk-file": snapshots.bulkFile(table(word), word[2], word[3]); break;
-            case "bulk": snapshots.bulk(table(word), Escapes.bytes(word[2]), Arrays.copyOfRange(word, 3, word.length)); break;
+            case "bulk":
+                snapshots.bulk(table(word), Escapes.bytes(word[2]), Arrays.copyOfRange(word, 3, word.length));
+                break;
             case "peer": Peers.command(connection.getAdmin(), word, out); break;
             case "check-hfile": HFiles.check(out, Arrays.copyOfRange(word, 1, word.length)); break;
             case "sleep": Thread.sleep(Long.parseLong(word[1])); break;

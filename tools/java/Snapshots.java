@@ -54,14 +54,16 @@ final class Snapshots {
     void export(String name, String folder) throws Exception {
         String[] args = {"--snapshot", name, "--copy-to", "file://" + folder, "--no-checksum-verify", "--mappers", "1"};
         // by its name, since the jars of HBase 3 come without it
-        Tool export = (Tool) Class.forName("org.apache.hadoop.hbase.snapshot.ExportSnapshot").getConstructor().newInstance();
+        Tool export = (Tool) Class.forName("org.apache.hadoop.hbase.snapshot.ExportSnapshot")
+            .getConstructor().newInstance();
         if (ToolRunner.run(new Configuration(admin.getConfiguration()), export, args) != 0) {
             throw new IOException("snapshot " + name + " was not exported");
         }
     }
 
     void compactions(TableName table, boolean on) throws IOException {
-        admin.modifyTable(TableDescriptorBuilder.newBuilder(admin.getDescriptor(table)).setCompactionEnabled(on).build());
+        admin.modifyTable(TableDescriptorBuilder.newBuilder(admin.getDescriptor(table))
+            .setCompactionEnabled(on).build());
     }
 
     /**
@@ -118,7 +120,8 @@ final class Snapshots {
             byte[] tag = Escapes.bytes(words[i + 4]);
             cells.add(new KeyValue(Escapes.bytes(words[i]), family, Escapes.bytes(words[i + 1]),
                 Long.parseLong(words[i + 2]), Escapes.bytes(words[i + 3]),
-                tag.length == 0 ? new Tag[0] : new Tag[] {new ArrayBackedTag(tag[0], Arrays.copyOfRange(tag, 1, tag.length))}));
+                tag.length == 0 ? new Tag[0]
+                    : new Tag[] {new ArrayBackedTag(tag[0], Arrays.copyOfRange(tag, 1, tag.length))}));
         }
         cells.sort(CellComparator.getInstance());
         return cells;

@@ -192,7 +192,8 @@ final class Tables {
 
     /** The region is found in the master's list, since a closed one cannot be located. */
     void changeRegion(TableName name, byte[] key, String change) throws IOException {
-        byte[] region = admin.getRegions(name).stream().filter(each -> each.containsRow(key)).findFirst().orElseThrow().getRegionName();
+        byte[] region = admin.getRegions(name).stream().filter(each -> each.containsRow(key))
+            .findFirst().orElseThrow().getRegionName();
         switch (change) {
             case "close": admin.unassign(region, false); break;
             case "open": admin.assign(region); break;

@@ -186,18 +186,20 @@ package_pgxn() {
 package_tour() {
     package_system tour tools
     package_clone_into tour
-    package_in tour bash -ec 'cd /src; time ./sandbox tour >answer; ./sandbox down; grep "Putri Wirawan" answer; ! command -v java'
+    package_in tour bash -ec \
+        'cd /src; time ./sandbox tour >answer; ./sandbox down; grep "Putri Wirawan" answer; ! command -v java'
 }
 
 # package_query SYSTEM: README's first table gives there what README shows.
 package_query() {
-    local quorum
+    local quorum drop="SELECT htable_drop_table('hbase', 'book', disable => true)"
+    drop+=" FROM htable_list_tables('hbase') WHERE table_name = 'book';"
     quorum=$(hbase_env | sed -n 's/^HTABLE_QUORUM=//p')
     {
         printf '%s\n' '\o /dev/null'
         # A run that has failed may have left the table behind.
         sed -n '/^CREATE EXTENSION/,/^```/p' "$ROOT/README.md" | sed "/^\`\`\`/d; s/quorum '[^']*'/quorum '$quorum'/
-            /^SELECT htable_create_table/i SELECT htable_drop_table('hbase', 'book', disable => true) FROM htable_list_tables('hbase') WHERE table_name = 'book';"
+            /^SELECT htable_create_table/i $drop"
         printf '%s\n' '\o' "$(grep '^SELECT \* FROM book' "$ROOT/README.md")" '\o /dev/null'
         echo "SELECT htable_drop_table('hbase', 'book', disable => true);"
     } | as_root tee "$PACKAGE_DIR/$1/first.sql"

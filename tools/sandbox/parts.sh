@@ -162,7 +162,8 @@ parts_end() {
         if tests_have_failed "$times"; then failed+=("$name"); fi
     done
     if [ "$skipped" != 0 ]; then
-        say "the sum includes parts that passed in an earlier run ($skipped of ${#PARTS_WANTED[@]}); --fresh runs them again"
+        say "the sum includes parts that passed in an earlier run ($skipped of ${#PARTS_WANTED[@]});" \
+            "--fresh runs them again"
     fi
     if [ ${#failed[@]} != 0 ]; then say "parts that failed or did not run: ${failed[*]}"; fi
 }

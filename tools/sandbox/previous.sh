@@ -58,7 +58,8 @@ previous_extract() {
     mkdir -p "$tree"
     git -C "$ROOT" archive "$1" | tar -x -C "$tree"
     cp "$ROOT/Makefile" "$tree/Makefile"
-    printf '%s\n' 'installcheck: ; $(MAKE) -f Makefile $@' 'build-unit/% regionclient/htable_%: ; @test -x $@' >"$tree/GNUmakefile"
+    printf '%s\n' 'installcheck: ; $(MAKE) -f Makefile $@' 'build-unit/% regionclient/htable_%: ; @test -x $@' \
+        >"$tree/GNUmakefile"
     printf '#!/usr/bin/env bash\nexec %q "$@"\n' "$ROOT/sandbox" >"$tree/sandbox"
     chmod -R a+rX "$tree"
     for program in build-unit regionclient/htable_{quorum,ticket,sink}; do

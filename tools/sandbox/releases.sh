@@ -1,4 +1,5 @@
-# releases.sh - the earlier releases, and their builds from the git history for t/full/mixed_releases.pl and bench/commits.
+# releases.sh - the earlier releases, and their builds from the git history
+# for t/full/mixed_releases.pl and bench/commits.
 #
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
@@ -26,10 +27,13 @@ release_commit() {
 
 # release_need COMMIT
 release_need() {
-    git -C "$ROOT" cat-file -e "$1" 2>/dev/null || die "commit $1 is missing: this test needs a clone with the whole history"
+    git -C "$ROOT" cat-file -e "$1" 2>/dev/null ||
+        die "commit $1 is missing: this test needs a clone with the whole history"
 }
 
-release_dir() { echo "$CACHE/release-${1:0:8}${OPTIMIZATION:-}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"; }
+release_dir() {
+    echo "$CACHE/release-${1:0:8}${OPTIMIZATION:-}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"
+}
 
 # release_ensure COMMIT.  Only the benchmark sets OPTIMIZATION, which prolongs the build.
 release_ensure() {
@@ -41,7 +45,8 @@ release_ensure() {
     mkdir -p "$CACHE" || die "cannot write in $CACHE"
     new=$(mktemp -d "$dir.XXXXXX")
     if ! { git -C "$ROOT" archive --prefix=source/ "$1" | tar -x -C "$new" &&
-        make -C "$new/source" -j"$(nproc)" install "PG_CONFIG=$PG_CONFIG" "COPT=${OPTIMIZATION:--O0} -g0" "DESTDIR=$new/root" &&
+        make -C "$new/source" -j"$(nproc)" install "PG_CONFIG=$PG_CONFIG" \
+            "COPT=${OPTIMIZATION:--O0} -g0" "DESTDIR=$new/root" &&
         mv "$new/root$("$PG_CONFIG" --pkglibdir)" "$new/lib" &&
         mv "$new/root$("$PG_CONFIG" --sharedir)" "$new/share"; } >"$log" 2>&1 9>&-; then
         rm -rf "$new"

@@ -7,8 +7,9 @@
 SECURE_REALM=HTABLE.TEST
 SECURE_PASSWORD=sandbox         # of the Java key stores, which hold nothing of worth
 
-# Principals: HBase, which is called localhost here, since Java asks for the name of its address; its superuser; two roles with few rights; the service that acts
-# for the roles of PostgreSQL; one whose tickets last 10 s; one that may act for nobody.
+# Principals: HBase, which is called localhost here, since Java asks for the name of its address; its superuser;
+# two roles with few rights; the service that acts for the roles of PostgreSQL; one whose tickets last 10 s;
+# one that may act for nobody.
 SECURE_WHO='hbase/localhost hbase/127.0.0.1 other/localhost admin alice bob pgsvc brief lonely'
 # These principals are the servers of `sandbox storage`: HDFS, and its SPNEGO endpoint.
 SECURE_STORAGE_WHO='hdfs/localhost HTTP/localhost'
@@ -87,8 +88,8 @@ secure_storage_principals() {
 # secure_certificate NAME CN SUBJECTALTNAME: signed by SECURE_CA for SECURE_DAYS.
 secure_certificate() {
     openssl req -newkey rsa:2048 -nodes -subj "/CN=$2" -keyout "$1.key" -out "$1.csr"
-    openssl x509 -req -in "$1.csr" -CA "${SECURE_CA:-ca}.pem" -CAkey "${SECURE_CA:-ca}.key" -CAcreateserial -days "${SECURE_DAYS:-3650}" -out "$1.pem" \
-        -extfile <(echo "subjectAltName=$3")
+    openssl x509 -req -in "$1.csr" -CA "${SECURE_CA:-ca}.pem" -CAkey "${SECURE_CA:-ca}.key" -CAcreateserial \
+        -days "${SECURE_DAYS:-3650}" -out "$1.pem" -extfile <(echo "subjectAltName=$3")
 }
 
 secure_certificates() {
@@ -178,7 +179,8 @@ secure_rights_properties() {
     secure_property hbase.superuser "$(secure_superusers)"
     secure_property hbase.coprocessor.master.classes $access
     secure_property hbase.coprocessor.regionserver.classes $access
-    secure_property hbase.coprocessor.region.classes "$access,org.apache.hadoop.hbase.coprocessor.AggregateImplementation"
+    secure_property hbase.coprocessor.region.classes \
+        "$access,org.apache.hadoop.hbase.coprocessor.AggregateImplementation"
 }
 
 secure_hbase_properties() {

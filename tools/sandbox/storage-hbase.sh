@@ -32,7 +32,8 @@ httpfs_ensure() {
     [ ! -d "$(httpfs_dir)" ] || return 0
     new=$(mktemp -d "$CACHE/httpfs.XXXXXX")
     for artifact in "${HTTPFS_ARTIFACTS[@]}"; do
-        if ! mvn -B -f "$JARS_POM" dependency:copy "-Dartifact=$artifact" "-DoutputDirectory=$new" >"$log" 2>&1 9>&-; then
+        if ! mvn -B -f "$JARS_POM" dependency:copy "-Dartifact=$artifact" "-DoutputDirectory=$new" \
+            >"$log" 2>&1 9>&-; then
             rm -rf "$new"
             die "Maven could not fetch HttpFS ($(jars_reason "$log")); log: $log"
         fi

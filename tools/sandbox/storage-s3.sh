@@ -73,7 +73,9 @@ s3_signed() {
 
 s3_try() { s3_signed --max-time 10 "$@" >/dev/null 2>&1; }
 
-s3_assigns() { s3_curl --max-time 10 "http://127.0.0.1:$(s3_port master)/dir/assign?collection=$S3_BUCKET" >/dev/null 2>&1; }
+s3_assigns() {
+    s3_curl --max-time 10 "http://127.0.0.1:$(s3_port master)/dir/assign?collection=$S3_BUCKET" >/dev/null 2>&1
+}
 
 # The first object creates a volume.  From then until 15 s after its start, SeaweedFS's master
 # is "warming up" and assigns no space, so that uploads stall or fail.  This waits for the end.

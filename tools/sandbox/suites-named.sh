@@ -17,7 +17,8 @@ suites_named() {
             unit/*)       unit+=("$name") ;;
             full/*)       cluster+=("$name") ;;
             orm|*_story)  stories+=("$name") ;;
-            *)            if [[ " $(tests_of_repository) " == *" $name "* ]]; then checks+=("$name"); else scripts+=("$name"); fi ;;
+            *)            if [[ " $(tests_of_repository) " == *" $name "* ]]; then checks+=("$name")
+                          else scripts+=("$name"); fi ;;
         esac
     done
     if [ ${#sql[@]} != 0 ] || [ ${#scripts[@]} != 0 ] || [ ${#stories[@]} != 0 ] || [ ${#cluster[@]} != 0 ]; then

@@ -99,7 +99,8 @@ test_left() {
 test_show() {
     [ -f "$1" ] || return 0
     grep -E '^ *not ok |FAILED|[Ee]rror:|ERROR: |Assertion|AddressSanitizer' "$1" | sed -n '1,20p' >&2 || true
-    awk '/^not ok / && !/# TODO/ && !failed { failed = 1; next } failed { if (!/^#/ || ++shown > 40) exit; print }' "$1" >&2
+    awk '/^not ok / && !/# TODO/ && !failed { failed = 1; next }
+        failed { if (!/^#/ || ++shown > 40) exit; print }' "$1" >&2
     say "--- end of $1"
     tail -n 15 "$1" >&2 || true
 }
@@ -157,7 +158,9 @@ tests_queue() (
 )
 
 # tests_sum FILE: of lines as in logs/times.
-tests_sum() { awk -F '\t' '{ passed += $2; failed += $3 } END { print passed + 0, "passed,", failed + 0, "failed" }' "$1"; }
+tests_sum() {
+    awk -F '\t' '{ passed += $2; failed += $3 } END { print passed + 0, "passed,", failed + 0, "failed" }' "$1"
+}
 
 # tests_have_failed FILE
 tests_have_failed() { [[ $(tests_sum "$1") != *", 0 failed" ]]; }
@@ -179,7 +182,8 @@ tests_end() {
     awk -F '\t' -v OFS='\t' -v names=" $(tests_of_repository) " '
         index(names, " " $4 " ") { passed += $2; failed += $3; $2 = 0 }
         { print }
-        END { if (passed + failed) printf "linters and repository checks: %d ok, %d not ok\n", passed, failed | "cat >&2" }
+        END { if (passed + failed)
+            printf "linters and repository checks: %d ok, %d not ok\n", passed, failed | "cat >&2" }
     ' "$TESTS_TIMES" | tests_sum -
     sum=$(tests_sum "$TESTS_TIMES")
     [[ $sum == *", 0 failed" && $sum != "0 "* ]]

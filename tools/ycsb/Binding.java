@@ -26,7 +26,8 @@ abstract class Binding extends DB {
     abstract boolean get(String table, String key, Map<String, ByteIterator> row) throws Exception;
 
     /** So many rows from a key on, or those that are there. */
-    abstract void list(String table, String from, int count, Vector<HashMap<String, ByteIterator>> rows) throws Exception;
+    abstract void list(String table, String from, int count, Vector<HashMap<String, ByteIterator>> rows)
+            throws Exception;
 
     /** Some fields of a row that is there. */
     abstract boolean set(String table, String key, Map<String, ByteIterator> fields) throws Exception;
@@ -53,7 +54,8 @@ abstract class Binding extends DB {
     }
 
     @Override
-    public final Status scan(String table, String from, int count, Set<String> fields, Vector<HashMap<String, ByteIterator>> result) {
+    public final Status scan(String table, String from, int count, Set<String> fields,
+            Vector<HashMap<String, ByteIterator>> result) {
         return attempt("scan", from, () -> {
             list(table, from, count, result);
             return !result.isEmpty() && result.size() <= count && result.lastElement().size() == FIELDS;

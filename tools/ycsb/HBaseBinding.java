@@ -53,7 +53,8 @@ final class HBaseBinding extends Binding {
 
     private static void take(Result result, Map<String, ByteIterator> row) {
         for (Cell cell : result.rawCells()) {
-            row.put(Bytes.toString(CellUtil.cloneQualifier(cell)), new ByteArrayByteIterator(CellUtil.cloneValue(cell)));
+            row.put(Bytes.toString(CellUtil.cloneQualifier(cell)),
+                new ByteArrayByteIterator(CellUtil.cloneValue(cell)));
         }
     }
 

@@ -97,8 +97,8 @@ final class JdbcBinding extends Binding {
     @Override
     boolean add(String table, String key, Map<String, ByteIterator> fields) throws SQLException {
         List<String> names = fields.keySet().stream().sorted().collect(Collectors.toList());
-        PreparedStatement insert = prepare("INSERT INTO " + table + " (ycsb_key, " + String.join(", ", names) + ") VALUES (?"
-            + String.join("", Collections.nCopies(names.size(), ", ?")) + ")");
+        PreparedStatement insert = prepare("INSERT INTO " + table + " (ycsb_key, " + String.join(", ", names)
+            + ") VALUES (?" + String.join("", Collections.nCopies(names.size(), ", ?")) + ")");
         insert.setString(1, key);
         for (int i = 0; i < names.size(); i++) {
             insert.setString(i + 2, fields.get(names.get(i)).toString());
