@@ -20,6 +20,9 @@
 /* An error lists at most so many key ranges of a table. */
 #define MOST_RANGES			20
 
+/* This is HConstants.MAX_ROW_LENGTH. */
+#define LONGEST_KEY		PG_INT16_MAX
+
 typedef struct BulkCommit
 {
 	MemoryContext context;
@@ -46,6 +49,7 @@ begin_staging(HtableLoad *load, bool is_trial)
 	HtableStaging *staging = palloc0(sizeof(HtableStaging));
 	rc_bytes	table = htable_text_bytes(load->table_name);
 	rc_error	err;
+	rc_status	status;
 
 	htable_refuse_if_read_only("a bulk load");
 	/* A trigger may have begun the load while another statement was changing the table. */
@@ -58,9 +62,10 @@ begin_staging(HtableLoad *load, bool is_trial)
 	if (htable_write_observer != NULL && !is_trial)
 		staging->observed = htable_write_observer->begin(load->table_name, true);
 	htable_at_reset(CurrentMemoryContext, staging_at_end, staging);
-	if (rc_bulkload_open(htable_session_client(staging->connection), htable_session_client(staging->storage->connection), table,
-						 htable_session_options(staging->connection)->bulk_url, &staging->files, &err) != RC_OK)
-		htable_bulk_raise(staging, &err);
+	status = rc_bulkload_open(htable_session_client(staging->connection),
+							  htable_session_client(staging->storage->connection), table,
+							  htable_session_options(staging->connection)->bulk_url, &staging->files, &err);
+	htable_bulk_check(staging, status, &err);
 	return staging;
 }
 
@@ -82,8 +87,7 @@ prepare_directory(HtableStaging *staging)
 						htable_host_text(staging->load->table_name), htable_session_server_name(staging->storage->connection)),
 				 errdetail_internal("%s", htable_host_text(err.message)),
 				 errhint("Let \"storage\" contain HBase's root directory, or set the option \"bulk_url\".")));
-	if (status != RC_OK)
-		htable_bulk_raise(staging, &err);
+	htable_bulk_check(staging, status, &err);
 	ereport(LOG_SERVER_ONLY,
 			(errmsg("bulk load of HBase table \"%s\" stages its files in \"%s\"", htable_host_text(staging->load->table_name),
 					htable_host_text(rc_bulkload_directory(staging->files)))));
@@ -126,8 +130,7 @@ stage_empty_file(HtableStaging *staging)
 	prepare_directory(staging);
 	while ((status = rc_bulkload_upload(staging->files, 0, NULL, NULL, &number, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
-	if (status != RC_OK)
-		htable_bulk_raise(staging, &err);
+	htable_bulk_check(staging, status, &err);
 }
 
 /* ---- the journal ---- */
@@ -207,8 +210,7 @@ hand_over(HtableStaging *staging)
 			show_hand_over(staging);
 			htable_bulk_heed_interrupts();
 		} while ((status = rc_bulkload_hand_over(staging->files, staging->pieces, staging->npieces, &err)) == RC_INTERRUPTED);
-		if (status != RC_OK)
-			htable_bulk_raise(staging, &err);
+		htable_bulk_check(staging, status, &err);
 		if (staging->may_tie && count_pieces(staging, RC_BULK_RESTAGE) == 0)
 			htable_bulk_verify(staging, RC_BULK_LOADED);
 		if (count_pieces(staging, RC_BULK_RESTAGE) == 0)
@@ -458,12 +460,20 @@ htable_bulk_finish(void)
 	MemoryContextDelete(commit->context);
 }
 
-void
-htable_bulk_try_storage(HtableLoad *load)
+/* ---- before COMMIT ---- */
+
+/* Runs all steps for one load.  A trial only raises the errors of the storage that COMMIT would. */
+static void
+run_steps(HtableLoad *load, bool is_trial)
 {
 	PG_TRY();
 	{
-		stage_all(list_make1(load), true);
+		stage_all(list_make1(load), is_trial);
+		if (!is_trial)
+		{
+			htable_wal_flush();
+			htable_bulk_hand_over();
+		}
 		htable_bulk_finish();
 	}
 	PG_CATCH();
@@ -471,6 +481,22 @@ htable_bulk_try_storage(HtableLoad *load)
 		htable_bulk_fail();
 	}
 	PG_END_TRY();
+}
+
+/* The trial before the first row leaves nothing staged, since a rollback could not remove it. */
+void
+htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
+{
+	if (unlikely(row->key.len == 0 || row->key.len > LONGEST_KEY))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("a row key must have between 1 and %d bytes", LONGEST_KEY)));
+	if (unlikely(row->userid != load->userid) && htable_temp_length(load->rows) > 0)
+		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
+	load->userid = row->userid;
+	if (unlikely(load->sequence == 0))
+		run_steps(load, true);
+	htable_bulk_append(load, row);
 }
 
 void
@@ -482,19 +508,7 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 		return;
 	htable_session_has_written();
 	htable_table_lock(table_name, true);
-	PG_TRY();
-	{
-		if (htable_bulk_stage_loads(list_make1(load)))
-		{
-			htable_wal_flush();
-			htable_bulk_hand_over();
-			htable_bulk_finish();
-		}
-	}
-	PG_CATCH();
-	{
-		htable_bulk_fail();
-	}
-	PG_END_TRY();
+	if (htable_temp_length(load->rows) > 0)
+		run_steps(load, false);
 	htable_load_end(load);
 }

@@ -1,6 +1,6 @@
 /*
  * bulk_parts.h
- *		The files of bulk loads share these declarations, which are grouped by file.
+ *		The files of bulk loads share these declarations, which are grouped by file.  A file calls only earlier ones.
  */
 #ifndef HTABLE_BULK_PARTS_H
 #define HTABLE_BULK_PARTS_H
@@ -26,11 +26,6 @@ extern void htable_bulk_check_table(HtableConnection *connection, const char *ta
 
 /* Returns the place of a family among the load's, to which it is added if it is new. */
 extern int	htable_bulk_family_place(HtableLoad *load, rc_bytes name);
-
-/* ---- bulk_commit.c ---- */
-
-/* Raises the errors of the storage that COMMIT would.  It leaves nothing staged, since a rollback could not remove it. */
-extern void htable_bulk_try_storage(HtableLoad *load);
 
 /* ---- bulk_rows.c ---- */
 
@@ -58,10 +53,16 @@ typedef struct HtableBulkChanges
 /* Appends an item, in the memory context that the array has, or else the current one. */
 extern HtableBulkChange *htable_bulk_change(HtableBulkChanges *changes);
 
+/* Stores a row whose key and role are known to be valid.  Errors: 54000 for a cell, and those of htable_bulk_begin. */
+extern void htable_bulk_append(HtableLoad *load, const HtableBulkRow *row);
+
 /* A record is a stored row.  Compared as values of bytea, records sort by their keys, and then as they were added. */
 typedef struct HtableBulkReader HtableBulkReader;
 
 extern HtableBulkReader *htable_bulk_read(const HtableLoad *load);
+
+/* Lets a cancel in, also while COMMIT holds interrupts. */
+extern void htable_bulk_heed_interrupts(void);
 
 /* Returns the next record, which is valid until the next call, or NULL.  It checks for interrupts. */
 extern const bytea *htable_bulk_next(HtableBulkReader *reader);
@@ -105,6 +106,14 @@ typedef struct HtableStaging
 	bool		has_type[PG_UINT8_MAX + 1]; /* The merged rows have changes of these types. */
 } HtableStaging;
 
+/* Raises the error of a call that has failed. */
+static inline void
+htable_bulk_check(const HtableStaging *staging, rc_status status, const rc_error *err)
+{
+	if (unlikely(status != RC_OK))
+		htable_raise(staging->connection, staging->load->table_name, err);
+}
+
 /* Returns the piece that a key of the load lies in. */
 extern rc_bulk_piece *htable_bulk_piece_of(const HtableStaging *staging, rc_bytes key);
 
@@ -141,9 +150,5 @@ extern void htable_bulk_verify(HtableStaging *staging, rc_bulk_state state);
 
 /* Stages all rows if there are no pieces yet, and otherwise replaces the pieces that must be staged again. */
 extern void htable_bulk_stage_files(HtableStaging *staging);
-extern void htable_bulk_raise(const HtableStaging *staging, const rc_error *err) pg_attribute_noreturn();
-
-/* Lets a cancel in, also while COMMIT holds interrupts. */
-extern void htable_bulk_heed_interrupts(void);
 
 #endif							/* HTABLE_BULK_PARTS_H */

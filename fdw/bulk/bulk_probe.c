@@ -28,8 +28,7 @@ htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void
 		read->columns = columns;
 	}
 	read->table = htable_text_bytes(staging->load->table_name);
-	if (rc_scanner_open(htable_session_client(staging->connection), read, &scanner, err) != RC_OK)
-		htable_bulk_raise(staging, err);
+	htable_bulk_check(staging, rc_scanner_open(htable_session_client(staging->connection), read, &scanner, err), err);
 	PG_TRY();
 	{
 		const rc_row *row;
@@ -77,7 +76,7 @@ htable_bulk_may_meet(const HtableStaging *staging, int64 from, int64 to)
 	rc_status	status = htable_bulk_search(staging, range, from, to, &key, &err);
 
 	if (status == RC_ACCESS_DENIED && staging->npieces > 0)
-		htable_bulk_raise(staging, &err);
+		htable_bulk_check(staging, status, &err);
 	return status != RC_OK || key.len > 0;
 }
 

@@ -9,9 +9,6 @@
 
 #include "port/pg_bswap.h"
 
-/* This is HConstants.MAX_ROW_LENGTH. */
-#define LONGEST_KEY		PG_INT16_MAX
-
 /* Region servers refuse larger cells by default (hbase.server.keyvalue.maxsize), but do not look into files. */
 #define LARGEST_CELL	(10 * 1024 * 1024)
 
@@ -82,21 +79,12 @@ append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cel
 
 /* The file has each record's length in the place of its header, and pads it, so that the next is aligned. */
 void
-htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
+htable_bulk_append(HtableLoad *load, const HtableBulkRow *row)
 {
 	uint8		removal = row->is_version ? HTABLE_BULK_REMOVE_VERSION : HTABLE_BULK_TIMED_NULL;
 	uint64		number = pg_hton64(load->sequence);
 	StringInfoData out;
 
-	if (unlikely(row->key.len == 0 || row->key.len > LONGEST_KEY))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("a row key must have between 1 and %d bytes", LONGEST_KEY)));
-	if (unlikely(row->userid != load->userid) && htable_temp_length(load->rows) > 0)
-		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
-	load->userid = row->userid;
-	if (unlikely(load->sequence == 0))
-		htable_bulk_try_storage(load);
 	load->needs_time |= row->timestamp < 0;
 	if (row->timestamp >= 0)
 	{
@@ -123,6 +111,15 @@ htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 }
 
 /* ---- reading ---- */
+
+void
+htable_bulk_heed_interrupts(void)
+{
+	if (InterruptHoldoffCount > 0)
+		htable_commit_let_in();
+	else
+		CHECK_FOR_INTERRUPTS();
+}
 
 HtableBulkReader *
 htable_bulk_read(const HtableLoad *load)

@@ -25,7 +25,6 @@ typedef struct Stage
 	MemoryContext lasting;		/* The pieces are kept in this. */
 	MemoryContext piece_context;
 	rc_regionwalk *walk;
-	MemoryContextCallback at_end;
 	List	   *pieces;			/* These are the new rc_bulk_piece. */
 	bool		search_failed;
 
@@ -40,28 +39,6 @@ typedef struct Stage
 	int			until_search;	/* Optional markers that may be written before the next search. */
 } Stage;
 
-void
-htable_bulk_raise(const HtableStaging *staging, const rc_error *err)
-{
-	htable_raise(staging->connection, staging->load->table_name, err);
-}
-
-void
-htable_bulk_heed_interrupts(void)
-{
-	if (InterruptHoldoffCount > 0)
-		htable_commit_let_in();
-	else
-		CHECK_FOR_INTERRUPTS();
-}
-
-static void
-check(const Stage *stage, rc_status status, const rc_error *err)
-{
-	if (unlikely(status != RC_OK))
-		htable_bulk_raise(stage->staging, err);
-}
-
 static void
 begin_piece(Stage *stage, rc_bytes key, const rc_bulk_piece *replaced)
 {
@@ -71,10 +48,10 @@ begin_piece(Stage *stage, rc_bytes key, const rc_bulk_piece *replaced)
 	rc_status	status;
 
 	htable_session_set_deadline(stage->staging->connection);
-	check(stage, rc_regionwalk_seek(stage->walk, key, (rc_bytes) {key.data, 0}, &err), &err);
+	htable_bulk_check(stage->staging, rc_regionwalk_seek(stage->walk, key, (rc_bytes) {key.data, 0}, &err), &err);
 	while ((status = rc_regionwalk_next(stage->walk, &start, &err)) == RC_INTERRUPTED)
 		htable_bulk_heed_interrupts();
-	check(stage, status, &err);
+	htable_bulk_check(stage->staging, status, &err);
 	stage->region_end = htable_bytes_copy(rc_regionwalk_end(stage->walk));
 	stage->first_row = htable_bytes_copy(key);
 	stage->families = palloc0(list_length(stage->staging->load->families) * sizeof(FamilyFile));
@@ -103,12 +80,12 @@ upload(Stage *stage, FamilyFile *family)
 	rc_error	err;
 	rc_status	status;
 
-	check(stage, rc_hfile_writer_finish(family->writer, &err), &err);
+	htable_bulk_check(staging, rc_hfile_writer_finish(family->writer, &err), &err);
 	drain(stage, family);
 	htable_session_set_deadline(staging->storage->connection);
 	while ((status = rc_bulkload_upload(staging->files, htable_temp_length(family->file), htable_temp_try_read, family->file, &number, &err)) == RC_INTERRUPTED)
 		htable_bulk_heed_interrupts();
-	check(stage, status, &err);
+	htable_bulk_check(staging, status, &err);
 	htable_temp_close(family->file);
 	return number;
 }
@@ -186,11 +163,13 @@ write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 		if (unlikely(family->writer == NULL))
 		{
 			rc_bytes   *name = list_nth(staging->load->families, cell->family);
+			const rc_family_desc *desc = htable_bulk_family(staging->desc, *name);
+			rc_status	status = rc_hfile_writer_open(&htable_codec_host, desc, staging->now, &family->writer, &err);
 
-			check(stage, rc_hfile_writer_open(&htable_codec_host, htable_bulk_family(staging->desc, *name), staging->now, &family->writer, &err), &err);
+			htable_bulk_check(staging, status, &err);
 			family->file = htable_temp_open(CurTransactionResourceOwner, HTABLE_TEMP_BUFFER);
 		}
-		check(stage, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
+		htable_bulk_check(staging, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
 		drain(stage, family);
 	}
 	MemoryContextSwitchTo(caller);
@@ -236,6 +215,8 @@ htable_bulk_stage_files(HtableStaging *staging)
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk staging", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext lasting = MemoryContextSwitchTo(context);
 	Stage	   *stage = palloc0(sizeof(Stage));
+	rc_client  *client = htable_session_client(staging->connection);
+	rc_bytes	table = htable_text_bytes(staging->load->table_name);
 	HtableBulkSort *sort;
 	const HtableBulkChanges *cells;
 	rc_bytes	key;
@@ -246,9 +227,8 @@ htable_bulk_stage_files(HtableStaging *staging)
 	stage->piece_context = AllocSetContextCreate(context, "htable_fdw HFiles", ALLOCSET_DEFAULT_SIZES);
 	initStringInfo(&stage->last_row);
 	sort = htable_bulk_sort(staging, RC_BULK_RESTAGE, "uploading");
-	check(stage, rc_regionwalk_open(htable_session_client(staging->connection), htable_text_bytes(staging->load->table_name), &stage->walk, &err), &err);
-	stage->at_end = (MemoryContextCallback) {stage_at_end, stage};
-	MemoryContextRegisterResetCallback(context, &stage->at_end);
+	htable_at_reset(context, stage_at_end, stage);
+	htable_bulk_check(staging, rc_regionwalk_open(client, table, &stage->walk, &err), &err);
 	while ((cells = htable_bulk_sorted_row(sort, &key)) != NULL)
 		write_row(stage, key, cells);
 	if (stage->first_row.len > 0)

@@ -81,7 +81,8 @@ take_row(void *ctx, const rc_row *row)
 			continue;
 		found.cell.type = RC_CELL_DELETE_COLUMN;
 		if (!batch->is_loaded)
-			htable_bulk_add(load, &(HtableBulkRow) {load->userid, row->key, found.cell.timestamp,.markers = &found.cell,.nmarkers = 1});
+			htable_bulk_append(load, &(HtableBulkRow) {load->userid, row->key, found.cell.timestamp,
+							   .markers = &found.cell,.nmarkers = 1});
 		piece->state = RC_BULK_RESTAGE;
 		piece->may_be_loaded = batch->is_loaded;
 	}
@@ -125,8 +126,8 @@ read_cells(Batch *batch, const Expected *cells, int n)
 		read_cells(batch, cells, n / 2);
 		read_cells(batch, cells + n / 2, n - n / 2);
 	}
-	else if (status != RC_OK)
-		htable_bulk_raise(staging, &err);
+	else
+		htable_bulk_check(staging, status, &err);
 }
 
 static void
