@@ -15,22 +15,6 @@
 
 /* ---- conflicts ---- */
 
-void
-htable_change_raise_conflict(const HtableModify *modify, rc_bytes key)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 modify->operation == CMD_DELETE
-			 ? errmsg("could not delete from foreign table \"%s\" due to concurrent update",
-					  modify->mapping->relname)
-			 : errmsg("could not update foreign table \"%s\" due to concurrent update",
-					  modify->mapping->relname),
-			 errdetail("The row with key %s was changed after it was read.",
-					   htable_key_show(modify->mapping, key)),
-			 errhint("The statement may succeed if it is run again."),
-			 errtable(modify->relinfo->ri_RelationDesc)));
-}
-
 static void
 raise_refused(void *ctx, uint64 number, rc_bytes key)
 {

@@ -65,16 +65,10 @@ struct HtableChange
 /* As htable_route_add, under the condition that the row is as it was read.  It fills in the key. */
 extern void htable_route_add_read(HtableModify *modify, const HtableStoredRow *stored, HtableRowChange *change, int added);
 
-/* As htable_route_add, for a DELETE of versions.  `compares` says whether any of them is compared. */
-extern void htable_route_delete_parts(HtableModify *modify, HtableRowChange *change, bool compares);
-
 /* Would the statement itself send this row to a region server that takes no filter as a condition? */
 extern bool htable_route_tests_one_cell(const HtableModify *modify, rc_bytes key);
 
 /* ---- change.c ---- */
-
-/* Raises 40001 for a row that somebody has changed since the statement read it. */
-extern void htable_change_raise_conflict(const HtableModify *modify, rc_bytes key) pg_attribute_noreturn();
 
 /* Updates a row that is in the store, and in `old` as it was; gives back the slot. */
 extern TupleTableSlot *htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place,
@@ -87,6 +81,9 @@ extern TupleTableSlot *htable_change_found(HtableModify *modify, TupleTableSlot 
  * whole_maps, a member that somebody adds to a map meanwhile may be a conflict, too.
  */
 extern void htable_rely_on_row(const HtableModify *modify, const HtableStoredRow *stored, bool whole_maps, rc_netrow *change);
+
+/* Raises 40001 for a row that somebody has changed since the statement read it. */
+extern void htable_change_raise_conflict(const HtableModify *modify, rc_bytes key) pg_attribute_noreturn();
 
 /* ---- postpone.c ---- */
 
@@ -124,9 +121,6 @@ extern void htable_update_flush(HtableModify *modify);
  */
 extern void htable_update_seen(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, int64 marker,
 							   bool looked);
-
-/* Raises 55000 if the row's cells or a delete marker would hide the change. */
-extern void htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *there, int64 marker);
 
 /* ---- move.c: rows that get another key ---- */
 

@@ -38,24 +38,6 @@ struct HtableConflict
 	int			nrows;
 };
 
-bool
-htable_conflict_is_merge(const ModifyTableState *state)
-{
-	return state->canSetTag && state->ps.state->es_plannedstmt->commandType == CMD_MERGE;
-}
-
-Bitmapset *
-htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan)
-{
-	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
-	Bitmapset  *offsets = NULL;
-	ListCell   *lc;
-
-	foreach(lc, plan->onConflictCols)
-		offsets = bms_add_member(offsets, lfirst_int(lc) - FirstLowInvalidHeapAttributeNumber);
-	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
-}
-
 /* As in ExecUpdateLockMode, it counts that a key column is named, whatever it is set to. */
 int
 htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set)
@@ -143,20 +125,6 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 }
 
 /* ---- a row that is there ---- */
-
-void
-htable_conflict_refuse_second(HtableModify *modify, rc_bytes key)
-{
-	bool		merges = modify->estate->es_plannedstmt->commandType == CMD_MERGE;
-
-	if (htable_route_repeats_key(modify, key))
-		ereport(ERROR,
-				(errcode(ERRCODE_CARDINALITY_VIOLATION),
-				 errmsg("%s command cannot affect row a second time", merges ? "MERGE" : "ON CONFLICT DO UPDATE"),
-				 errdetail("Key %s comes twice.", htable_key_show(modify->mapping, key)),
-				 merges ? errhint("Ensure that not more than one source row matches any one target row.") :
-				 errhint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")));
-}
 
 /* The rows of these keys, which are sorted and made unique here, as they are; locked. */
 static rc_row *

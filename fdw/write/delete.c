@@ -99,7 +99,12 @@ delete_versions(HtableModify *modify, const HtableStoredRow *all)
 	if (read.ncompared > 0 && modify->change->group == 0)
 		modify->change->group = htable_sender_new_group(modify->apply->sender);
 	change.group = modify->change->group;
-	htable_route_delete_parts(modify, &change, read.ncompared > 0);
+	if (modify->mode == HTABLE_WRITE_THROUGH && read.ncompared == 0)
+	{
+		change.net.exists = &modify->change->families;
+		change.net.nexists = 1;
+	}
+	htable_route_add(modify, &change, 0);
 }
 
 /* Deletes the parts that wait, as one row. */

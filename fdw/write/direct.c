@@ -163,19 +163,6 @@ change_rows(HtableDirect *direct)
 	ExecClearTuple(direct->slot);
 }
 
-void
-htable_direct_check_null(const HtableDirect *direct)
-{
-	/* as core says it */
-	if (direct->column->not_null)
-		ereport(ERROR,
-				(errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("null value in column \"%s\" of relation \"%s\" violates not-null constraint",
-						direct->column->name, direct->modify->mapping->relname),
-				 errtablecol(direct->modify->relinfo->ri_RelationDesc,
-							 direct->column->attnum)));
-}
-
 /* ---- rows ---- */
 
 /* The key as SQL shows it, and the new value. */

@@ -102,9 +102,6 @@ extern TupleTableSlot *htableIterateDirectModify(ForeignScanState *node);
 extern void htableEndDirectModify(ForeignScanState *node);
 extern void htableExplainDirectModify(ForeignScanState *node, ExplainState *es);
 
-/* Raises 23502 if the column of a row that exists must not become NULL. */
-extern void htable_direct_check_null(const HtableDirect *direct);
-
 /* ---- increment.c and overwrite.c ---- */
 
 /* These make the state in the current memory context. */

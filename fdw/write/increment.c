@@ -285,7 +285,7 @@ put_sums(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int
 		rest[i]->state = HTABLE_KEY_DONE;
 		rest[i]->isnull = !has_value || increment->unset;
 		if (rest[i]->isnull)
-			htable_direct_check_null(direct);
+			htable_modify_check_null(direct->modify, direct->column);
 		if (has_value)
 			put_sum(increment, rest[i], &rows[i], cell);
 	}

@@ -16,6 +16,7 @@
  * (DO NOTHING, AFTER triggers): elsewhere they would copy every row for nothing.
  */
 #include "insert_common.h"
+#include "fdw/source/open_scans.h"
 
 #include "access/xact.h"
 #include "executor/executor.h"
@@ -273,6 +274,25 @@ check_cells(HtableModify *modify, const HtableRow *row, const TupleTableSlot *sl
 						column->name, modify->mapping->relname)));
 }
 
+/* A loop over the table that inserts into it may meet its own rows. */
+static void
+warn_of_open_scan(const HtableModify *modify, const HtableRow *row)
+{
+	const StringInfoData *bytes = &modify->insert->rows.bytes;
+	rc_bytes	key = {(const uint8_t *) bytes->data + (uintptr_t) row->key.data, row->key.len};
+
+	const char *relname = htable_open_scans_meet(modify->estate, modify->mapping, key,
+												 !modify->insert->upsert);
+
+	if (relname != NULL)
+		ereport(WARNING,
+				(errcode(ERRCODE_WARNING),
+				 errmsg("a query of foreign table \"%s\" that is still open may read rows that are inserted meanwhile",
+						relname),
+				 errdetail("It has yet to come to key %s.", htable_key_show(modify->mapping, key)),
+				 errhint("Read all rows of that query into an array or a temporary table before you insert.")));
+}
+
 /* Gathers a row, or sends it. */
 static void
 add_row(HtableModify *modify, TupleTableSlot *slot)
@@ -285,7 +305,10 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 
 	row->assumed_nulls = assumed_nulls;
 	check_cells(modify, row, slot);
-	htable_route_admit(modify, row);
+	if (modify->mode == HTABLE_WRITE_BULK)
+		htable_load_check_row(modify, row);
+	else if (modify->mode == HTABLE_WRITE_THROUGH)
+		warn_of_open_scan(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */
 	if (insert->upsert && alone && !insert->awaits && insert->spelled == NIL && !htable_route_wants_state(modify, row) &&

@@ -48,6 +48,12 @@ extern void htable_float_key_check(HtableModify *modify, TupleTableSlot *propose
 /* Returns the attribute numbers of the columns in which a NULL removes the stored cell. */
 extern Bitmapset *htable_upsert_named_columns(const HtableModify *modify);
 
+/* Was the statement a MERGE before it was planned? */
+extern bool htable_conflict_is_merge(const ModifyTableState *state);
+
+/* Returns the attribute numbers of the relation's columns that SET names. */
+extern Bitmapset *htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan);
+
 /* Raises 0A000 for an upsert that could use the value of a column which it keeps. */
 extern void htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning);
 
@@ -63,11 +69,11 @@ extern void htable_upsert_refuse_kept(const HtableModify *modify, const HtableRo
 /* Has the statement's ON CONFLICT met this key before?  Ask once for each row that is written. */
 extern bool htable_route_repeats_key(HtableModify *modify, rc_bytes key);
 
+/* 21000 of a key that the command has written. */
+extern void htable_conflict_refuse_second(HtableModify *modify, rc_bytes key);
+
 /* Can other parts of the statement meet its changes before it ends?  Mode "through" postpones them instead. */
 extern bool htable_route_meets_other_parts(const HtableModify *modify);
-
-/* Refuses an encoded row that the mode cannot write, or warns of it. */
-extern void htable_route_admit(const HtableModify *modify, const HtableRow *row);
 
 /* Does it depend on the stored row which cells this upsert removes? */
 extern bool htable_route_needs_state(const HtableModify *modify, const HtableRow *row);
@@ -75,15 +81,9 @@ extern bool htable_route_needs_state(const HtableModify *modify, const HtableRow
 /* Is it looked up at least if HBase allows that? */
 extern bool htable_route_wants_state(const HtableModify *modify, const HtableRow *row);
 
-/* Finds what the mode must know to upsert these rows of the batch, whose keys differ.  `states` is by place. */
-extern void htable_route_look_up_upserts(HtableModify *modify, const int *order, int n, HtableRowState *states);
-
-/* Writes the row at this place of the batch. */
-extern void htable_route_insert(HtableModify *modify, int place, const HtableRowState *state);
-
-/* Writes parts of one HBase row, and deletes the versions that they replace.  `group` is the batch's rc_action.group. */
-extern void htable_route_insert_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes,
-									  uint64 group);
+/* Returns the states of the rows at these places, or with NULL of the first n.  `take` and `ctx` are as in HtableGet. */
+extern HtableRowState *htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
+										   void (*take) (void *ctx, int place, const rc_row *row), void *ctx);
 
 /* ---- blind_upsert.c ---- */
 
@@ -98,12 +98,6 @@ extern void htable_blind_upsert_keep_spellings(HtableModify *modify, const int *
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
-/* Was the statement a MERGE before it was planned? */
-extern bool htable_conflict_is_merge(const ModifyTableState *state);
-
-/* Returns the attribute numbers of the relation's columns that SET names. */
-extern Bitmapset *htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan);
-
 /* Returns the lock modes of a DO UPDATE that sets these columns. */
 extern int	htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set);
 
@@ -112,9 +106,6 @@ extern bool htable_conflict_batches(const HtableConflict *conflict);
 extern void htable_conflict_look(HtableModify *modify, TupleTableSlot **slots, int n);
 
 extern void htable_conflict_end(HtableConflict *conflict);
-
-/* 21000 of a key that the command has written. */
-extern void htable_conflict_refuse_second(HtableModify *modify, rc_bytes key);
 
 /*
  * Is the row there?  It is changed then; *changed: what has become of it, NULL: nothing.
@@ -126,10 +117,6 @@ extern bool htable_conflict_update(HtableModify *modify, TupleTableSlot *propose
 
 extern HtableListener htable_insert_listener(HtableModify *modify);
 
-/* Returns the states of the rows at these places, or with NULL of the first n.  `take` and `ctx` are as in HtableGet. */
-extern HtableRowState *htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
-										   void (*take) (void *ctx, int place, const rc_row *row), void *ctx);
-
 /* The following take places of the batch in the order of their keys.  `states` is by place. */
 
 /* Rows that exist, or come twice, are skipped or end the statement. */
@@ -137,24 +124,11 @@ extern void htable_insert_find_conflicts(HtableModify *modify, const int *order,
 extern void htable_insert_batch(HtableModify *modify, const int *order, int n);
 extern void htable_upsert_batch(HtableModify *modify, int *order, int n);
 
-/* The two ways of htable_route_look_up_upserts: for rows that are sent now, and for those that COMMIT writes. */
-extern void htable_upserts_find_removed(HtableModify *modify, const int *order, int n, HtableRowState *states);
-extern void htable_upserts_read(HtableModify *modify, const int *order, int n, HtableRowState *states);
-
 extern void htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state);
-
-/* Returns the change that inserts or upserts a row, in the current memory context. */
-extern HtableRowChange htable_insert_change(HtableModify *modify, int place, const HtableRowState *state);
-
-/* Gives a row that has no timestamp the current one, or a later one than the marker's. */
-extern void htable_insert_stamp(const HtableModify *modify, HtableRow *row, int64 marker);
 
 /* The row is there: it is skipped, or ends the statement. */
 extern void htable_insert_conflict(HtableModify *modify, int place);
 extern void htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker);
-
-/* Raises 55000 if the time that was chosen for the row is the one that HBase takes for "now". */
-extern void htable_insert_check_time(const HtableModify *modify, const HtableRow *row);
 
 /* ---- changed_cells.c: what a row changes ---- */
 
@@ -164,6 +138,9 @@ extern void htable_insert_check_time(const HtableModify *modify, const HtableRow
  */
 extern void htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *there, int nthere,
 							rc_netrow *change);
+
+/* Raises 55000 if the row's cells or a delete marker would hide the change. */
+extern void htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *there, int64 marker);
 
 /* Gives a time to the cells that have none, above what is there (as rc_netrow_mutations has it); the newest. */
 extern int64 htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker);
@@ -185,10 +162,6 @@ extern void htable_load_row(HtableModify *modify, const HtableRow *row, const rc
 /* ---- insert_versions.c ---- */
 
 extern void htable_insert_versions(HtableModify *modify, const int *order, int n);
-
-/* Returns the change that writes these parts.  In mode insert their sentinel must be absent, or with compares_all each cell. */
-extern HtableRowChange htable_versions_change(const HtableModify *modify, const int *places, int n, const rc_cell *deletes,
-											  int ndeletes, bool compares_all);
 
 /* Do the rows that are parts of one row of HBase go there as one change? */
 extern bool htable_insert_is_one_change(const HtableModify *modify);

@@ -68,31 +68,11 @@ htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker)
 					   htable_key_show(modify->mapping, modify->insert->rows.rows[place].key), marker)));
 }
 
-void
-htable_insert_check_time(const HtableModify *modify, const HtableRow *row)
-{
-	if (row->timestamp != RC_TIMESTAMP_LATEST)
-		return;
-	htable_sender_halt(modify->apply->sender);
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("no later timestamp is left for a row of foreign table \"%s\"", modify->mapping->relname),
-			 errdetail("Key %s has a cell or delete marker with the last timestamp there is.",
-					   htable_key_show(modify->mapping, row->key))));
-}
-
 /* ---- the change of a row ---- */
 
-void
-htable_insert_stamp(const HtableModify *modify, HtableRow *row, int64 marker)
-{
-	if (row->timestamp < 0)
-		row->timestamp = Max(htable_instant_now(), marker + 1);
-	htable_insert_check_time(modify, row);
-}
-
-HtableRowChange
-htable_insert_change(HtableModify *modify, int place, const HtableRowState *state)
+/* Returns the change that inserts or upserts a row, in the current memory context. */
+static HtableRowChange
+make_change(HtableModify *modify, int place, const HtableRowState *state)
 {
 	const HtableMapping *mapping = modify->mapping;
 	HtableInsert *insert = modify->insert;
@@ -128,33 +108,54 @@ htable_insert_change(HtableModify *modify, int place, const HtableRowState *stat
 	return change;
 }
 
-/* ---- lookups ---- */
-
-HtableRowState *
-htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
-					void (*take) (void *ctx, int place, const rc_row *row), void *ctx)
+/*
+ * Most rows of a load neither rely on anything nor remove anything.  Their cells are the mutation as they stand,
+ * which saves making a net change of each.
+ */
+static void
+send_put(HtableModify *modify, HtableRow *row)
 {
-	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
-	HtableGet	get = htable_modify_lookup(modify, keys, n);
-	int64		earliest = PG_INT64_MAX;
-	bool		denied = false;
+	rc_mutation put = {RC_PUT, row->cells, row->ncells, row->ttl};
+	rc_action	action = {.row = row->key,.mutations = &put,.nmutations = 1,.resend = row->timestamp >= 0};
 
-	/* An HBase user who may not read writes upserts without the lookup, unless they need it. */
-	get.denied = modify->insert != NULL && modify->insert->upsert && !modify->insert->stamps ? &denied : NULL;
-	for (int i = 0; i < n; i++)
-	{
-		const HtableRow *row = &rows->rows[places != NULL ? places[i] : i];
-
-		keys[i] = row->key;
-		if (row->has_own_time)
-			earliest = Min(earliest, row->timestamp);
-		if (get.denied != NULL && htable_route_needs_state(modify, row))
-			get.denied = NULL;
-	}
-	get.take = take;
-	get.ctx = ctx;
-	return htable_row_states(&get, earliest, &modify->apply->lookups);
+	for (int i = 0; i < row->ncells && row->timestamp >= 0; i++)
+		row->cells[i].timestamp = row->timestamp;
+	htable_sender_send(modify->apply->sender, &modify->listener, 0, &action);
+	modify->added++;
 }
+
+/* Loads, sends or buffers the row at this place of the batch. */
+static void
+write_row(HtableModify *modify, int place, const HtableRowState *state)
+{
+	HtableRow  *row = &modify->insert->rows.rows[place];
+	bool		at_once = modify->mode == HTABLE_WRITE_THROUGH;
+	bool		removes = state->visible.ncells > 0 || (row->nnulls > 0 && row->has_own_time);
+
+	if (modify->insert->stamps)
+		htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
+	/* Otherwise COMMIT or the region server chooses the timestamp. */
+	if (modify->insert->stamps || (at_once && state->newest_marker >= 0))
+	{
+		if (row->timestamp < 0)
+			row->timestamp = Max(htable_instant_now(), state->newest_marker + 1);
+		htable_insert_check_time(modify, row);
+	}
+	if (modify->mode == HTABLE_WRITE_BULK)
+		htable_load_row(modify, row, NULL, 0);
+	else if (at_once && modify->insert->upsert && !removes && modify->apply->phoenix->index == NULL)
+		send_put(modify, row);
+	else
+	{
+		HtableRowChange change = make_change(modify, place, state);
+
+		/* By the time of a second attempt, others may have inserted and deleted the row at a later timestamp. */
+		change.sent_once = !modify->insert->upsert && !row->has_own_time;
+		htable_route_add(modify, &change, 1);
+	}
+}
+
+/* ---- lookups ---- */
 
 /* Reads the rows at these places with their values, as the transaction has left them. */
 static void
@@ -273,7 +274,7 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 				continue;
 			if (insert->skips)
 				htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
-			htable_route_insert(modify, order[i], &states[order[i]]);
+			write_row(modify, order[i], &states[order[i]]);
 		}
 		htable_rowlock_end_reservation(insert);
 		order += some;
@@ -309,8 +310,9 @@ take_removed(void *ctx, int i, const rc_row *visible)
 	pfree(cells);
 }
 
-void
-htable_upserts_find_removed(HtableModify *modify, const int *order, int n, HtableRowState *states)
+/* Looks up the cells that upserts remove, for rows that are sent now.  Their keys must differ. */
+static void
+find_removed(HtableModify *modify, const int *order, int n, HtableRowState *states)
 {
 	Upserts		upserts = {modify->insert, order, states};
 	const HtableRowState *found;
@@ -322,8 +324,8 @@ htable_upserts_find_removed(HtableModify *modify, const int *order, int n, Htabl
 }
 
 /* Only the row itself tells which members of a map go, and whether a row of NULLs leaves a cell. */
-void
-htable_upserts_read(HtableModify *modify, const int *order, int n, HtableRowState *states)
+static void
+read_for_commit(HtableModify *modify, const int *order, int n, HtableRowState *states)
 {
 	int		   *wanted = palloc(sizeof(int) * n);
 	int			nwanted = 0;
@@ -357,7 +359,7 @@ htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state)
 		has_cell = !htable_encoder_removes(insert->encoder, row, &state->visible.cells[i]);
 	if (!has_cell)
 		htable_modify_refuse_empty(modify->mapping);
-	htable_route_insert(modify, place, state);
+	write_row(modify, place, state);
 }
 
 /* The lookup of a row must see what was written before it, so a key that comes again waits for another round. */
@@ -404,8 +406,10 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 			}
 		}
 		/* Rows that were gathered only for their spellings or assumed NULLs need no second lookup. */
-		if (looks_up)
-			htable_route_look_up_upserts(modify, round, nround, states);
+		if (looks_up && modify->mode == HTABLE_WRITE_THROUGH)
+			find_removed(modify, round, nround, states);
+		else if (looks_up)
+			read_for_commit(modify, round, nround, states);
 		for (int i = 0; i < nround; i++)
 		{
 			htable_upsert_row(modify, round[i], &states[round[i]]);

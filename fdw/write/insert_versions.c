@@ -255,9 +255,10 @@ is_sentinel(const HtableModify *modify, const rc_cell *cell)
 		 htable_name_compare(cell->family, cell->qualifier, modify->sentinel.family, modify->sentinel.qualifier) == 0);
 }
 
-HtableRowChange
-htable_versions_change(const HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes,
-					   bool compares_all)
+/* In mode insert the sentinel of these parts must be absent, or with compares_all each cell. */
+static HtableRowChange
+make_change(const HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes,
+			bool compares_all)
 {
 	const HtableRow *rows = modify->insert->rows.rows;
 	HtableRowChange change = {rows[places[0]].key,.state = HTABLE_NO_STATE,.number = places[0],.sql_rows = n};
@@ -286,6 +287,33 @@ htable_versions_change(const HtableModify *modify, const int *places, int n, con
 	}
 	htable_net_versions(versions, nversions, &change.net);
 	return change;
+}
+
+/*
+ * Writes parts of one HBase row, and deletes the versions that they replace.  `group` is the batch's rc_action.group.
+ * HBase tests one column of one timestamp for each change.  COMMIT checks the other versions by its lookup.  Without
+ * that, each part that has a condition is a change of its own.
+ */
+static void
+write_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes, uint64 group)
+{
+	bool		apart = modify->mode == HTABLE_WRITE_THROUGH && !htable_insert_is_one_change(modify);
+	bool		compares_all = modify->mode == HTABLE_WRITE_TRANSACTION && !modify->insert->upsert;
+
+	if (modify->mode == HTABLE_WRITE_BULK)
+	{
+		for (int i = 0; i < n; i++)
+			htable_load_row(modify, &modify->insert->rows.rows[places[i]], deletes, i == 0 ? ndeletes : 0);
+		return;
+	}
+	Assert(!apart || ndeletes == 0);
+	for (int i = 0; i < (apart ? n : 1); i++)
+	{
+		HtableRowChange change = make_change(modify, &places[i], apart ? 1 : n, deletes, ndeletes, compares_all);
+
+		change.group = apart ? group : 0;
+		htable_route_add(modify, &change, 0);
+	}
 }
 
 /* What the parts delete, in one array; NULL: nothing. */
@@ -327,7 +355,7 @@ send_whole(HtableModify *modify, const Whole *whole, const Decision *decisions, 
 		int			ndeletes;
 		const rc_cell *deletes = gather_deletes(places, n, decisions, &ndeletes);
 
-		htable_route_insert_parts(modify, places, n, deletes, ndeletes, group);
+		write_parts(modify, places, n, deletes, ndeletes, group);
 		places += n;
 		left -= n;
 	}

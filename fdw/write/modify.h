@@ -196,12 +196,6 @@ extern HtableModify *htable_modify_begin(EState *estate, ResultRelInfo *relinfo,
 										 CmdType operation, bool may_load, bool explain_only,
 										 const HtableModify *before);
 
-/* Returns a raw lookup of these keys in the declared families, without values, for htable_row_states. */
-extern HtableGet htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n);
-
-/* Returns the rows of these keys with their values, as the transaction has left them. */
-extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n);
-
 /* ---- triggers.c ---- */
 
 /* May a trigger of any table that the statement writes to run between its first row and its end? */
@@ -228,6 +222,12 @@ extern bool htable_route_reserve(const HtableModify *modify, const void *owner, 
 
 /* Returns the buffered changes of the table, or NULL. */
 extern const HtablePending *htable_route_pending(const HtableModify *modify);
+
+/* Returns a raw lookup of these keys in the declared families, without values, for htable_row_states. */
+extern HtableGet htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n);
+
+/* Returns the rows of these keys with their values, as the transaction has left them. */
+extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n);
 
 /*
  * Has the statement's command buffered a change of the row?  It is left alone then, as PostgreSQL does.  This raises
@@ -275,6 +275,12 @@ extern int	htable_modify_batch_size(const HtableModify *modify);
 
 /* Checks what core leaves to foreign-data wrappers: NOT NULL, CHECK, the partition's bounds, and views. */
 extern void htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot);
+
+/* Raises 23502 if the column of a row that exists must not become NULL. */
+extern void htable_modify_check_null(const HtableModify *modify, const HtableColumn *column);
+
+/* Raises 55000 if the time that was chosen for the row is the one that HBase takes for "now". */
+extern void htable_insert_check_time(const HtableModify *modify, const HtableRow *row);
 
 /* Is every constraint a NOT NULL of a stored column, and no stored column computed from others? */
 extern bool htable_columns_are_independent(Relation rel);

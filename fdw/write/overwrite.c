@@ -139,7 +139,7 @@ change_stored(const Wanted *wanted, const HtableRowState *state)
 		return;
 	wanted->key->state = HTABLE_KEY_DONE;
 	if (((HtableOverwrite *) direct)->isnull)
-		htable_direct_check_null(direct);
+		htable_modify_check_null(direct->modify, direct->column);
 	htable_update_seen(direct->modify, direct->slot, &wanted->place, state != NULL ? state->newest_marker : -1, state != NULL);
 }
 

@@ -161,6 +161,39 @@ htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot)
 		ExecWithCheckOptions(WCO_VIEW_CHECK, relinfo, slot, estate);
 }
 
+void
+htable_modify_check_null(const HtableModify *modify, const HtableColumn *column)
+{
+	/* as core says it */
+	if (column->not_null)
+		ereport(ERROR,
+				(errcode(ERRCODE_NOT_NULL_VIOLATION),
+				 errmsg("null value in column \"%s\" of relation \"%s\" violates not-null constraint",
+						column->name, modify->mapping->relname),
+				 errtablecol(modify->relinfo->ri_RelationDesc, column->attnum)));
+}
+
+void
+htable_insert_check_time(const HtableModify *modify, const HtableRow *row)
+{
+	if (row->timestamp != RC_TIMESTAMP_LATEST)
+		return;
+	htable_sender_halt(modify->apply->sender);
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("no later timestamp is left for a row of foreign table \"%s\"", modify->mapping->relname),
+			 errdetail("Key %s has a cell or delete marker with the last timestamp there is.",
+					   htable_key_show(modify->mapping, row->key))));
+}
+
+int
+htable_modify_batch_size(const HtableModify *modify)
+{
+	if (modify->mapping->options->batch_size > 0)
+		return modify->mapping->options->batch_size;
+	return modify->apply != NULL ? htable_session_batch_rows(modify->apply->connection) : HTABLE_LEAST_BATCH;
+}
+
 bool
 htable_columns_are_independent(Relation rel)
 {

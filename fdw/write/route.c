@@ -6,7 +6,6 @@
  * locks their rows and buffers them.  Mode "through" takes no row locks, and hands them to the engine.
  */
 #include "change_common.h"
-#include "fdw/source/open_scans.h"
 
 /* A statement looks for those who wait for its table lock at most once in so many ms. */
 #define YIELD_INTERVAL	10
@@ -156,12 +155,99 @@ htable_route_repeats_key(HtableModify *modify, rc_bytes key)
 	return !htable_keymap_add(&modify->insert->keys, modify->estate->es_query_cxt, key, 0);
 }
 
+void
+htable_conflict_refuse_second(HtableModify *modify, rc_bytes key)
+{
+	bool		merges = modify->estate->es_plannedstmt->commandType == CMD_MERGE;
+
+	if (htable_route_repeats_key(modify, key))
+		ereport(ERROR,
+				(errcode(ERRCODE_CARDINALITY_VIOLATION),
+				 errmsg("%s command cannot affect row a second time", merges ? "MERGE" : "ON CONFLICT DO UPDATE"),
+				 errdetail("Key %s comes twice.", htable_key_show(modify->mapping, key)),
+				 merges ? errhint("Ensure that not more than one source row matches any one target row.") :
+				 errhint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")));
+}
+
 bool
 htable_route_meets_other_parts(const HtableModify *modify)
 {
 	const PlannedStmt *statement = modify->estate->es_plannedstmt;
 
 	return modify->mode == HTABLE_WRITE_TRANSACTION && statement != NULL && statement->hasModifyingCTE;
+}
+
+/* ---- lookups ---- */
+
+HtableGet
+htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	return (HtableGet) {
+		.connection = modify->apply->connection,
+		.table_name = mapping->table_name,
+		.families = mapping->families,
+		.nfamilies = mapping->nfamilies,
+		.keys = keys,
+		.nkeys = n,
+		.raw = true,
+		.no_values = true,
+		.cache_blocks = mapping->options->cache_blocks,
+		.options = mapping->options
+	};
+}
+
+rc_row *
+htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n)
+{
+	return htable_rows_seen(modify->apply->connection, modify->mapping, htable_route_pending(modify), HTABLE_NEWEST, keys, n,
+							&modify->apply->lookups);
+}
+
+/*
+ * A marker carries the timestamp of the cell that it deletes, since one of the current time would hide the puts of the
+ * same millisecond.  A row with a timestamp of its own can do without a lookup, like a bulk load.  In a
+ * table with an index of Phoenix, a cell of the future would hide a put that the index shows.
+ */
+bool
+htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
+{
+	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 || row->ncells == 0 ||
+		(modify->mode == HTABLE_WRITE_THROUGH && modify->apply->phoenix->index != NULL);
+}
+
+/* Without a lookup, the marker of a NULL with a timestamp would hide a later value of that timestamp. */
+bool
+htable_route_wants_state(const HtableModify *modify, const HtableRow *row)
+{
+	return htable_route_needs_state(modify, row) || (row->nnulls > 0 && modify->mode == HTABLE_WRITE_THROUGH);
+}
+
+HtableRowState *
+htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
+					void (*take) (void *ctx, int place, const rc_row *row), void *ctx)
+{
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
+	HtableGet	get = htable_modify_lookup(modify, keys, n);
+	int64		earliest = PG_INT64_MAX;
+	bool		denied = false;
+
+	/* An HBase user who may not read writes upserts without the lookup, unless they need it. */
+	get.denied = modify->insert != NULL && modify->insert->upsert && !modify->insert->stamps ? &denied : NULL;
+	for (int i = 0; i < n; i++)
+	{
+		const HtableRow *row = &rows->rows[places != NULL ? places[i] : i];
+
+		keys[i] = row->key;
+		if (row->has_own_time)
+			earliest = Min(earliest, row->timestamp);
+		if (get.denied != NULL && htable_route_needs_state(modify, row))
+			get.denied = NULL;
+	}
+	get.take = take;
+	get.ctx = ctx;
+	return htable_row_states(&get, earliest, &modify->apply->lookups);
 }
 
 /* ---- changes ---- */
@@ -265,148 +351,9 @@ htable_route_add_read(HtableModify *modify, const HtableStoredRow *stored, Htabl
 	htable_route_add(modify, change, added);
 }
 
-void
-htable_route_delete_parts(HtableModify *modify, HtableRowChange *change, bool compares)
-{
-	rc_net_families families = htable_declared_families(modify->mapping);
-
-	if (modify->mode == HTABLE_WRITE_THROUGH && !compares)
-	{
-		change->net.exists = &families;
-		change->net.nexists = 1;
-	}
-	htable_route_add(modify, change, 0);
-}
-
 bool
 htable_route_tests_one_cell(const HtableModify *modify, rc_bytes key)
 {
 	return modify->mode == HTABLE_WRITE_THROUGH &&
 		!htable_servers_can(modify->apply->connection, modify->mapping->table_name, RC_CAN_FILTER_CONDITIONS, &key, 1)[0];
-}
-
-/* ---- INSERT ---- */
-
-/* A loop over the table that inserts into it may meet its own rows. */
-static void
-warn_of_open_scan(const HtableModify *modify, const HtableRow *row)
-{
-	const StringInfoData *bytes = &modify->insert->rows.bytes;
-	rc_bytes	key = {(const uint8_t *) bytes->data + (uintptr_t) row->key.data, row->key.len};
-
-	const char *relname = htable_open_scans_meet(modify->estate, modify->mapping, key,
-												 !modify->insert->upsert);
-
-	if (relname != NULL)
-		ereport(WARNING,
-				(errcode(ERRCODE_WARNING),
-				 errmsg("a query of foreign table \"%s\" that is still open may read rows that are inserted meanwhile",
-						relname),
-				 errdetail("It has yet to come to key %s.", htable_key_show(modify->mapping, key)),
-				 errhint("Read all rows of that query into an array or a temporary table before you insert.")));
-}
-
-void
-htable_route_admit(const HtableModify *modify, const HtableRow *row)
-{
-	if (modify->mode == HTABLE_WRITE_BULK)
-		htable_load_check_row(modify, row);
-	else if (modify->mode == HTABLE_WRITE_THROUGH)
-		warn_of_open_scan(modify, row);
-}
-
-/*
- * A marker carries the timestamp of the cell that it deletes, since one of the current time would hide the puts of the
- * same millisecond.  A row with a timestamp of its own can do without a lookup, like a bulk load.  In a
- * table with an index of Phoenix, a cell of the future would hide a put that the index shows.
- */
-bool
-htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
-{
-	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 || row->ncells == 0 ||
-		(modify->mode == HTABLE_WRITE_THROUGH && modify->apply->phoenix->index != NULL);
-}
-
-/* Without a lookup, the marker of a NULL with a timestamp would hide a later value of that timestamp. */
-bool
-htable_route_wants_state(const HtableModify *modify, const HtableRow *row)
-{
-	return htable_route_needs_state(modify, row) || (row->nnulls > 0 && modify->mode == HTABLE_WRITE_THROUGH);
-}
-
-void
-htable_route_look_up_upserts(HtableModify *modify, const int *order, int n, HtableRowState *states)
-{
-	if (modify->mode == HTABLE_WRITE_THROUGH)
-		htable_upserts_find_removed(modify, order, n, states);
-	else
-		htable_upserts_read(modify, order, n, states);
-}
-
-/*
- * Most rows of a load neither rely on anything nor remove anything.  Their cells are the mutation as they stand,
- * which saves making a net change of each.
- */
-static void
-send_put(HtableModify *modify, HtableRow *row)
-{
-	rc_mutation put = {RC_PUT, row->cells, row->ncells, row->ttl};
-	rc_action	action = {.row = row->key,.mutations = &put,.nmutations = 1,.resend = row->timestamp >= 0};
-
-	for (int i = 0; i < row->ncells && row->timestamp >= 0; i++)
-		row->cells[i].timestamp = row->timestamp;
-	htable_sender_send(modify->apply->sender, &modify->listener, 0, &action);
-	modify->added++;
-}
-
-void
-htable_route_insert(HtableModify *modify, int place, const HtableRowState *state)
-{
-	HtableRow  *row = &modify->insert->rows.rows[place];
-	bool		at_once = modify->mode == HTABLE_WRITE_THROUGH;
-	bool		removes = state->visible.ncells > 0 || (row->nnulls > 0 && row->has_own_time);
-
-	if (modify->insert->stamps)
-		htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
-	/* Otherwise COMMIT or the region server chooses the timestamp. */
-	if (modify->insert->stamps || (at_once && state->newest_marker >= 0))
-		htable_insert_stamp(modify, row, state->newest_marker);
-	if (modify->mode == HTABLE_WRITE_BULK)
-		htable_load_row(modify, row, NULL, 0);
-	else if (at_once && modify->insert->upsert && !removes && modify->apply->phoenix->index == NULL)
-		send_put(modify, row);
-	else
-	{
-		HtableRowChange change = htable_insert_change(modify, place, state);
-
-		/* By the time of a second attempt, others may have inserted and deleted the row at a later timestamp. */
-		change.sent_once = !modify->insert->upsert && !row->has_own_time;
-		htable_route_add(modify, &change, 1);
-	}
-}
-
-/*
- * HBase tests one column of one timestamp for each change.  COMMIT checks the other versions by its lookup.  Without
- * that, each part that has a condition is a change of its own.
- */
-void
-htable_route_insert_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes, uint64 group)
-{
-	bool		apart = modify->mode == HTABLE_WRITE_THROUGH && !htable_insert_is_one_change(modify);
-	bool		compares_all = modify->mode == HTABLE_WRITE_TRANSACTION && !modify->insert->upsert;
-
-	if (modify->mode == HTABLE_WRITE_BULK)
-	{
-		for (int i = 0; i < n; i++)
-			htable_load_row(modify, &modify->insert->rows.rows[places[i]], deletes, i == 0 ? ndeletes : 0);
-		return;
-	}
-	Assert(!apart || ndeletes == 0);
-	for (int i = 0; i < (apart ? n : 1); i++)
-	{
-		HtableRowChange change = htable_versions_change(modify, &places[i], apart ? 1 : n, deletes, ndeletes, compares_all);
-
-		change.group = apart ? group : 0;
-		htable_route_add(modify, &change, 0);
-	}
 }

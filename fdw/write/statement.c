@@ -280,40 +280,6 @@ htableBeginForeignInsert(ModifyTableState *mtstate, ResultRelInfo *relinfo)
 						  ((HtableModify *) relinfo->ri_FdwState)->mapping);
 }
 
-int
-htable_modify_batch_size(const HtableModify *modify)
-{
-	if (modify->mapping->options->batch_size > 0)
-		return modify->mapping->options->batch_size;
-	return modify->apply != NULL ? htable_session_batch_rows(modify->apply->connection) : HTABLE_LEAST_BATCH;
-}
-
-HtableGet
-htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n)
-{
-	const HtableMapping *mapping = modify->mapping;
-
-	return (HtableGet) {
-		.connection = modify->apply->connection,
-		.table_name = mapping->table_name,
-		.families = mapping->families,
-		.nfamilies = mapping->nfamilies,
-		.keys = keys,
-		.nkeys = n,
-		.raw = true,
-		.no_values = true,
-		.cache_blocks = mapping->options->cache_blocks,
-		.options = mapping->options
-	};
-}
-
-rc_row *
-htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n)
-{
-	return htable_rows_seen(modify->apply->connection, modify->mapping, htable_route_pending(modify), HTABLE_NEWEST, keys, n,
-							&modify->apply->lookups);
-}
-
 void
 htableEndForeignModify(EState *estate, ResultRelInfo *relinfo)
 {

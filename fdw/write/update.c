@@ -352,25 +352,6 @@ check_marker(const HtableModify *modify, const HtableRow *row)
 
 /* ---- mutations ---- */
 
-void
-htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *there, int64 marker)
-{
-	int64		last;
-
-	if (!rc_netrow_is_hidden(change, there, marker, &last))
-		return;
-	if (last >= PG_INT64_MAX - 1)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("a cell has the last timestamp there is, and cannot be overwritten")));
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("row of foreign table \"%s\" was written at a later time than it is updated at",
-					modify->mapping->relname),
-			 errdetail("Key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
-					   htable_key_show(modify->mapping, there->key), last)));
-}
-
 /* Decides on the time of the row's cells now, for RETURNING. */
 static void
 stamp_now(HtableChange *change, int place, rc_netrow *net, const rc_row *there, int64 marker)

@@ -69,6 +69,24 @@ htable_upsert_named_columns(const HtableModify *modify)
 	return named;
 }
 
+bool
+htable_conflict_is_merge(const ModifyTableState *state)
+{
+	return state->canSetTag && state->ps.state->es_plannedstmt->commandType == CMD_MERGE;
+}
+
+Bitmapset *
+htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan)
+{
+	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
+	Bitmapset  *offsets = NULL;
+	ListCell   *lc;
+
+	foreach(lc, plan->onConflictCols)
+		offsets = bms_add_member(offsets, lfirst_int(lc) - FirstLowInvalidHeapAttributeNumber);
+	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
+}
+
 /* An upsert leaves columns alone that it does not name: nobody knows what is in them. */
 static void
 check_returning(const HtableModify *modify, Bitmapset *named, List *returning)
