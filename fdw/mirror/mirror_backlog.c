@@ -2,7 +2,7 @@
  * mirror_backlog.c
  *		The follower's watch of the changes that HBase has yet to ship, table by table.
  */
-#include "mirror.h"
+#include "mirror_peer.h"
 
 /* ms that the master has to answer, with a report of every region of the cluster. */
 #define MASTER_PATIENCE		5000

@@ -7,7 +7,7 @@
  * read, and they queue up meanwhile.  After a ROLLBACK the follower takes back what the peer
  * has too much.
  */
-#include "mirror_rows.h"
+#include "mirror_peer.h"
 
 #include "access/xact.h"
 #include "catalog/namespace.h"

@@ -1,12 +1,12 @@
 /*
  * mirror_drop.c
- *		What DROP says where there are mirrors.
+ *		Ends mirrors, and warns of or refuses the DROP commands that affect them.
  *
  * The follower ends a mirror whose foreign table is gone.  Its local table looks the same
  * afterwards, so whoever drops is told.  Without its database the follower could not remove
  * the peer, so DROP DATABASE is refused, as it is for a subscription.
  */
-#include "mirror.h"
+#include "mirror_peer.h"
 
 #include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
@@ -19,6 +19,16 @@ htable_mirror_check_may_end(const char *what)
 {
 	if (htable_mirror_is_served() && !htable_peer_is_off_limits())
 		htable_refuse_if_read_only(what);
+}
+
+void
+htable_mirror_delete(HtableMirror *mirror)
+{
+	htable_mirror_unlist(mirror);
+	htable_own_clear(mirror->local, HTABLE_LIST_POSTPONED);
+	htable_own_clear(mirror->local, HTABLE_LIST_COMPARISONS);
+	htable_failures_clear(mirror->local);
+	htable_spellings_clear(mirror->local);
 }
 
 /* DROP EXTENSION may take the list of mirrors before their tables. */

@@ -206,31 +206,6 @@ htable_failure_raise(const HtableFailure *failure)
 	ereport(ERROR, (errcode(MAKE_SQLSTATE(state[0], state[1], state[2], state[3], state[4])), errmsg_internal("%s", state + MESSAGE_OFFSET)));
 }
 
-/* A key that a changed key_prefix has put outside the foreign table concerns the mirror no longer. */
-bool
-htable_failures_retry(HtableMirrorRel *mrel, const List *failures)
-{
-	rc_bytes	prefix = mrel->mapping->key_prefix;
-	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(failures));
-	List	   *unread;
-	int			n = 0;
-	ListCell   *lc;
-
-	foreach(lc, failures)
-	{
-		HtableMirrorRow row = {.key = ((HtableFailure *) lfirst(lc))->key};
-
-		if (rc_bytes_equal((rc_bytes) {row.key.data, Min(row.key.len, prefix.len)}, prefix))
-			keys[n++] = row.key;
-		else
-			htable_failures_update(mrel, list_make1(&row));
-	}
-	mrel->is_retrying = true;
-	unread = htable_mirror_refresh(mrel, keys, htable_mirror_sort_keys(keys, n));
-	mrel->is_retrying = false;
-	return unread == NIL;
-}
-
 /* ---- the view ---- */
 
 static void

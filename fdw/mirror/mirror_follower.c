@@ -5,7 +5,7 @@
  * It runs no code of users, unless "max_worker_processes" leaves no room for an apply worker: then
  * it gives the mirrors their turns itself.
  */
-#include "mirror_rows.h"
+#include "mirror_peer.h"
 
 #include "storage/ipc.h"
 #include "utils/hsearch.h"

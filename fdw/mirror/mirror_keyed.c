@@ -4,7 +4,7 @@
  *
  * A row key may be too long for an index, so 63 bits of its hash stand for it.
  */
-#include "mirror_rows.h"
+#include "mirror.h"
 
 #include "access/genam.h"
 #include "access/table.h"

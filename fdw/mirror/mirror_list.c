@@ -6,7 +6,7 @@
  * The table is treated as PostgreSQL treats its catalogues: no rights are needed, no trigger
  * fires, and readers see what is committed whatever their isolation level.
  */
-#include "mirror_rows.h"
+#include "mirror.h"
 
 #include "access/genam.h"
 #include "access/heapam.h"
@@ -335,15 +335,11 @@ htable_mirror_store(const HtableMirror *mirror)
 }
 
 void
-htable_mirror_delete(HtableMirror *mirror)
+htable_mirror_unlist(HtableMirror *mirror)
 {
 	Relation	table = open_list();
 
 	CatalogTupleDelete(table, &mirror->place);
-	htable_own_clear(mirror->local, HTABLE_LIST_POSTPONED);
-	htable_own_clear(mirror->local, HTABLE_LIST_COMPARISONS);
-	htable_failures_clear(mirror->local);
-	htable_spellings_clear(mirror->local);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }

@@ -8,7 +8,7 @@
  * overdue.  Usually HBase ships the same keys first.  A key that was queued after HBase had
  * acknowledged the write will be read after it, so it is dropped here and not read twice.
  */
-#include "mirror.h"
+#include "mirror_workers.h"
 
 #include <time.h>
 

@@ -7,7 +7,7 @@
  * a new mark in the peer before it is mended.  Mirrors see that, and compare all rows.  So
  * no crash on the way hides a gap.
  */
-#include "mirror_rows.h"
+#include "mirror_peer.h"
 
 #include <netdb.h>
 #include <netinet/in.h>

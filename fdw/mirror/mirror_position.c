@@ -10,7 +10,7 @@
  * The file is not synced: if a power cut leaves it behind, that costs only a comparison.  Positions are
  * times, so that two histories of one directory do not use the same ones.
  */
-#include "mirror.h"
+#include "mirror_workers.h"
 
 #include <signal.h>
 #include <sys/socket.h>

@@ -6,7 +6,7 @@
  * names.  So a sink sends its identity to a caller that hangs up without a byte: a hash of the peer's id, and a
  * number of the running server.  Sinks before release 1.4 accept such a connection, and send nothing.
  */
-#include "mirror.h"
+#include "mirror_workers.h"
 
 #include <netdb.h>
 #include <sys/socket.h>

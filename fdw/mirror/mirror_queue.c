@@ -9,7 +9,7 @@
  * The table also holds the work that waits for one mirror alone, under names that no HBase table
  * can have.  So that work goes on with the SQL objects of version 1.2, too.
  */
-#include "mirror_rows.h"
+#include "mirror.h"
 
 #include "access/genam.h"
 #include "access/heapam.h"

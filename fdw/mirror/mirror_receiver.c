@@ -6,7 +6,7 @@
  * whatever holds up a mirror.  For the same reason it is the one that empties the outbox, and
  * that starts another apply worker when all are busy.  It runs as long as a peer is recorded.
  */
-#include "mirror.h"
+#include "mirror_peer.h"
 
 #include <signal.h>
 #include <sys/socket.h>

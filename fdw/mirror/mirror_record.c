@@ -8,7 +8,7 @@
  * or has crashed.  So the file is on disk before the peer is added, and stays until it is
  * gone.  It has the form of postgresql.conf, and holds paths of keys, but no keys.
  */
-#include "mirror.h"
+#include "mirror_workers.h"
 
 #include <unistd.h>
 

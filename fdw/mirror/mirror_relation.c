@@ -17,6 +17,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "common/hashfn.h"
 #include "miscadmin.h"
@@ -344,6 +345,43 @@ htable_mirror_rel_same_key(const HtableMirrorRel *mrel)
 		generate_operator_clause(&out, psprintf("l.%s", key[i].name), key[i].type, key[i].equals, psprintf("h.%s", key[i].name), key[i].type);
 	}
 	return out.data;
+}
+
+/* ---- keys that have only one spelling ---- */
+
+bool
+htable_key_has_one_image(const HtableMirrorRel *mrel)
+{
+	static const Oid types[] = {
+		BOOLOID, BYTEAOID, DATEOID, INT2OID, INT4OID, INT8OID, TEXTOID, TIMEOID, TIMESTAMPOID, TIMESTAMPTZOID, UUIDOID, VARCHAROID
+	};
+
+	for (int i = 0; i < mrel->keys->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(mrel->keys, i);
+		Oid			type = getBaseType(column->atttypid);
+		bool		is_listed = false;
+
+		for (size_t j = 0; j < lengthof(types); j++)
+			is_listed |= type == types[j];
+		if (!is_listed || (OidIsValid(column->attcollation) && !get_collation_isdeterministic(column->attcollation)))
+			return false;
+	}
+	return true;
+}
+
+bool
+htable_spellings_are_impossible(const HtableMirrorRel *mrel)
+{
+	for (int i = 0; i < mrel->mapping->nkeys; i++)
+	{
+		const HtableKeyPart *part = &mrel->mapping->keys[i];
+
+		if (!part->column->codec->canonical || part->column->codec->rough ||
+			!(part->end == HTABLE_PART_REST || part->end == HTABLE_PART_WIDTH || (part->end == HTABLE_PART_TERMINATED && !part->last && !part->cuts)))
+			return false;
+	}
+	return htable_enable_mirror_direct_delete && htable_key_has_one_image(mrel);
 }
 
 /* ---- what makes rows differ unseen ---- */

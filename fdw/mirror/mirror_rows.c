@@ -7,11 +7,6 @@
  */
 #include "mirror_rows.h"
 
-#include "miscadmin.h"
-
-/* ms after which a change is read that a region says it does not show: its number is forged, or of a time before a restore. */
-#define VISIBILITY_PATIENCE	60000
-
 static rc_bytes *
 boxed(rc_bytes key)
 {
@@ -147,8 +142,8 @@ htable_mirror_apply(HtableMirrorRel *mrel, List *rows)
 
 /* ---- keys ---- */
 
-static HtableRegions
-list_regions(const HtableMirrorRel *mrel, int patience)
+HtableRegions
+htable_mirror_regions(const HtableMirrorRel *mrel, int patience)
 {
 	return htable_regions_list(htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId())),
 							   mrel->mapping->table_name, patience);
@@ -208,7 +203,7 @@ set_aside_unreadable(HtableMirrorRel *mrel, rc_bytes key, const rc_error *failur
 static int
 drop_silent_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
 {
-	HtableRegions regions = list_regions(mrel, mrel->patience);
+	HtableRegions regions = htable_mirror_regions(mrel, mrel->patience);
 	int			left = 0;
 
 	for (int i = 0; i < n; i++)
@@ -258,155 +253,27 @@ htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 	return unread;
 }
 
-/* ---- entries of the queue ---- */
-
-static void
-close_points(void *points)
+/* A key that a changed key_prefix has put outside the foreign table concerns the mirror no longer. */
+bool
+htable_failures_retry(HtableMirrorRel *mrel, const List *failures)
 {
-	rc_readpoints_close(points);
-}
-
-static rc_visibility *
-ask_regions(const HtableMirrorRel *mrel, const List *entries)
-{
-	HtableConnection *connection = htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId()));
-	rc_changes *changes = palloc(sizeof(rc_changes) * list_length(entries));
-	rc_visibility *verdicts = palloc(sizeof(rc_visibility) * list_length(entries));
-	rc_readpoints *points;
-	rc_error	err;
-	rc_status	status;
-	ListCell   *lc;
-
-	foreach(lc, entries)
-	{
-		changes[foreach_current_index(lc)] = ((HtableEntry *) lfirst(lc))->changes;
-		changes[foreach_current_index(lc)].table = htable_text_bytes(mrel->mapping->table_name);
-	}
-	htable_session_set_deadline(connection);
-	status = rc_readpoints_open(htable_session_client(connection), changes, list_length(entries), mrel->patience, verdicts, &points, &err);
-	htable_at_reset(CurrentMemoryContext, close_points, points);
-	while (points != NULL && (status = rc_readpoints_run(points, &err)) == RC_INTERRUPTED)
-		CHECK_FOR_INTERRUPTS();
-	if (status != RC_OK)
-		htable_mirror_raise(mrel, &err);
-	return verdicts;
-}
-
-/* Returns the keys that the foreign table shows, sorted and each once. */
-static rc_bytes *
-changed_keys(rc_bytes prefix, const List *entries, int *n)
-{
-	rc_bytes   *keys;
-	int			most = 0;
-	ListCell   *lc;
-
-	foreach(lc, entries)
-		most += (int) ((HtableEntry *) lfirst(lc))->changes.nkeys;
-	keys = palloc(sizeof(rc_bytes) * most);
-	*n = 0;
-	foreach(lc, entries)
-	{
-		rc_changes	changes = ((HtableEntry *) lfirst(lc))->changes;
-		rc_bytes	key;
-
-		for (uint32 i = 0; i < changes.nkeys && rc_changes_key(&changes.keys, &key); i++)
-			if (rc_bytes_equal((rc_bytes) {key.data, Min(key.len, prefix.len)}, prefix))
-				keys[(*n)++] = key;
-	}
-	*n = htable_mirror_sort_keys(keys, *n);
-	return keys;
-}
-
-static void
-request_comparisons(const HtableMirrorRel *mrel, const List *entries)
-{
-	HtableRegions regions = {.n = -1};
-	List	   *ranges = NIL;
-	ListCell   *lc;
-
-	foreach(lc, entries)
-	{
-		rc_changes	changes = ((HtableEntry *) lfirst(lc))->changes;
-		rc_bytes	key;
-
-		if (changes.nkeys > 0)
-			continue;
-		if (!rc_changes_key(&changes.keys, &key))
-		{
-			htable_comparison_request(mrel->mirror, NULL);
-			return;
-		}
-		if (regions.n < 0)
-			regions = list_regions(mrel, 1);
-		ranges = lappend(ranges, htable_regions_range(&regions, changes.region, key));
-	}
-	if (ranges != NIL)
-		htable_comparison_request(mrel->mirror, htable_ranges_union(ranges));
-}
-
-static int
-compare_boxed(const ListCell *a, const ListCell *b)
-{
-	return htable_bytes_order(lfirst(a), lfirst(b));
-}
-
-/* Each region gets an entry of its own, so that the next try need only ask whether it answers.  `model` has the times. */
-static void
-postpone_keys(const HtableMirrorRel *mrel, List *keys, HtableEntry model)
-{
-	HtableRegions regions = list_regions(mrel, 1);
-
-	list_sort(keys, compare_boxed);
-	for (int i = 0; i < list_length(keys);)
-	{
-		const rc_region_view *region = htable_regions_find(&regions, *(rc_bytes *) list_nth(keys, i));
-		StringInfoData bytes;
-
-		initStringInfo(&bytes);
-		model.changes.nkeys = 0;
-		for (; i < list_length(keys) && htable_regions_find(&regions, *(rc_bytes *) list_nth(keys, i)) == region; i++, model.changes.nkeys++)
-			htable_changes_add_key(&bytes, *(rc_bytes *) list_nth(keys, i));
-		model.changes.region = region != NULL ? htable_region_encoded_name(region->name) : (rc_bytes) {NULL, 0};
-		model.changes.keys = (rc_bytes) {(const uint8_t *) bytes.data, bytes.len};
-		htable_own_add(mrel->mirror->local, HTABLE_LIST_POSTPONED, &model);
-	}
-}
-
-List *
-htable_mirror_take_entries(HtableMirrorRel *mrel, const List *entries, bool *was_silent)
-{
-	const rc_visibility *verdicts = ask_regions(mrel, entries);
-	HtableEntry oldest = {.received = DT_NOEND,.changes.written = PG_UINT64_MAX};
-	List	   *taken = NIL;
-	List	   *left = NIL;
+	rc_bytes	prefix = mrel->mapping->key_prefix;
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(failures));
 	List	   *unread;
-	rc_bytes   *keys;
-	int			n;
+	int			n = 0;
 	ListCell   *lc;
 
-	foreach(lc, entries)
+	foreach(lc, failures)
 	{
-		HtableEntry *entry = lfirst(lc);
-		rc_visibility verdict = verdicts[foreach_current_index(lc)];
+		HtableMirrorRow row = {.key = ((HtableFailure *) lfirst(lc))->key};
 
-		if (verdict == RC_NOT_YET_VISIBLE && TimestampDifferenceExceeds(entry->received, GetCurrentTimestamp(), VISIBILITY_PATIENCE))
-			verdict = RC_VISIBLE;
-		*was_silent |= verdict == RC_REGION_SILENT;
-		if (verdict != RC_VISIBLE)
-			left = lappend(left, entry);
-		if (verdict == RC_REGION_SILENT || (verdict == RC_NOT_YET_VISIBLE && entry->was_read))
-			continue;
-		/* A write that HBase has acknowledged is visible, so after one read no session waits for the entry. */
-		entry->was_read = true;
-		taken = lappend(taken, entry);
-		oldest.received = Min(oldest.received, entry->received);
-		oldest.changes.written = Min(oldest.changes.written, entry->changes.written);
+		if (rc_bytes_equal((rc_bytes) {row.key.data, Min(row.key.len, prefix.len)}, prefix))
+			keys[n++] = row.key;
+		else
+			htable_failures_update(mrel, list_make1(&row));
 	}
-	request_comparisons(mrel, taken);
-	keys = changed_keys(mrel->mapping->key_prefix, taken, &n);
-	unread = htable_mirror_refresh(mrel, keys, n);
-	if (unread != NIL)
-		postpone_keys(mrel, unread, oldest);
-	*was_silent |= unread != NIL;
-	return left;
+	mrel->is_retrying = true;
+	unread = htable_mirror_refresh(mrel, keys, htable_mirror_sort_keys(keys, n));
+	mrel->is_retrying = false;
+	return unread == NIL;
 }

@@ -8,7 +8,7 @@
 #ifndef HTABLE_MIRROR_ROWS_H
 #define HTABLE_MIRROR_ROWS_H
 
-#include "mirror.h"
+#include "mirror_workers.h"
 
 #include "access/table.h"
 #include "executor/spi.h"
@@ -44,6 +44,15 @@ typedef struct HtableMirrorRel
 	int			security;
 	int			settings;
 } HtableMirrorRel;
+
+typedef struct HtableMirrorRow
+{
+	rc_bytes	key;			/* This is the row key as HBase has it. */
+	bool		exists;
+	HeapTuple	tuple;			/* It has mrel->columns, or mrel->keys if the row is gone.  NULL leaves the table alone. */
+	bool		is_spelling;	/* Encoding its key columns does not give `key` again. */
+	const ErrorData *error;		/* The row is to be set aside. */
+} HtableMirrorRow;
 
 /* Says why a foreign table cannot be mirrored; NULL means that it can. */
 extern const char *htable_mirror_rel_why_not(const HtableMapping *mapping);
@@ -87,22 +96,54 @@ extern HtableKeyColumn *htable_mirror_rel_key(const HtableMirrorRel *mrel);
 /* Returns "l.key = h.key AND …".  Errors: 42P16. */
 extern char *htable_mirror_rel_same_key(const HtableMirrorRel *mrel);
 
+/* Tells whether equal values of the key have equal bytes in PostgreSQL. */
+extern bool htable_key_has_one_image(const HtableMirrorRel *mrel);
+
+/* Tells whether no two row keys decode to equal values. */
+extern bool htable_spellings_are_impossible(const HtableMirrorRel *mrel);
+
 /* Returns a number that changes with the way in which rows are decoded. */
 extern uint64 htable_mirror_rel_declaration(const HtableMirrorRel *mrel);
 
 /* Returns a number that changes whenever rows may come to differ although the WAL does not tell. */
 extern uint64 htable_mirror_rel_basis(const HtableMirrorRel *mrel, uint64 source);
 
-/* ---- mirror_read.c: rows of HBase, decoded ---- */
+/* ---- mirror_sql.c: statements over rows, and their errors ---- */
 
-typedef struct HtableMirrorRow
+/* These tell whether an error is no row's fault, may pass without a change of its row, or comes from other rows. */
+extern bool htable_error_is_transient(const ErrorData *error);
+extern bool htable_error_may_pass(const ErrorData *error);
+extern bool htable_error_is_conflict(const ErrorData *error);
+extern bool htable_error_is_duplicate(const ErrorData *error);
+
+/*
+ * Runs work in a subtransaction, which is rolled back if it returns false or fails.  An error
+ * that a row may have caused is returned; others are raised.
+ */
+extern ErrorData *htable_mirror_try(bool (*work) (void *arg), void *arg);
+
+/* These return "prefix a, prefix b" and the test that "l" and "h" differ, for some indexes of mrel->columns. */
+extern char *htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const Bitmapset *columns);
+extern char *htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns);
+
+/* Runs a statement to which the rows' tuples are the table "h"; returns the number of rows that it has changed. */
+extern int64 htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc);
+
+typedef struct HtableQueryResult
 {
-	rc_bytes	key;			/* This is the row key as HBase has it. */
-	bool		exists;
-	HeapTuple	tuple;			/* It has mrel->columns, or mrel->keys if the row is gone.  NULL leaves the table alone. */
-	bool		is_spelling;	/* Encoding its key columns does not give `key` again. */
-	const ErrorData *error;		/* The row is to be set aside. */
-} HtableMirrorRow;
+	int			n;
+	TupleDesc	desc;
+	HeapTuple  *tuples;			/* They have no TOAST pointers. */
+} HtableQueryResult;
+
+/* Runs "SELECT columns FROM from" likewise.  htable_result_row tells of which row of "h" a tuple is made. */
+extern HtableQueryResult htable_mirror_query(const char *columns, const char *from, const List *rows, TupleDesc desc);
+extern HtableMirrorRow *htable_result_row(const HtableQueryResult *result, int i, const List *rows);
+
+/* Copies the result of SPI into the context, and finishes SPI. */
+extern HtableQueryResult htable_mirror_take_result(MemoryContext context);
+
+/* ---- mirror_read.c: rows of HBase, decoded ---- */
 
 typedef struct HtableReader
 {
@@ -167,46 +208,6 @@ extern HtableRowBatch htable_mirror_get(const HtableMirrorRel *mrel, const rc_by
 extern HtableMirrorRow *htable_batch_find(const HtableRowBatch *batch, rc_bytes key);
 extern bool htable_batch_covers(const HtableRowBatch *batch, rc_bytes key);
 
-/* ---- mirror_sql.c: statements over rows, and their errors ---- */
-
-/* These tell whether an error is no row's fault, may pass without a change of its row, or comes from other rows. */
-extern bool htable_error_is_transient(const ErrorData *error);
-extern bool htable_error_may_pass(const ErrorData *error);
-extern bool htable_error_is_conflict(const ErrorData *error);
-extern bool htable_error_is_duplicate(const ErrorData *error);
-
-/*
- * Runs work in a subtransaction, which is rolled back if it returns false or fails.  An error
- * that a row may have caused is returned; others are raised.
- */
-extern ErrorData *htable_mirror_try(bool (*work) (void *arg), void *arg);
-
-/* These return "prefix a, prefix b" and the test that "l" and "h" differ, for some indexes of mrel->columns. */
-extern char *htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const Bitmapset *columns);
-extern char *htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns);
-
-/* Runs a statement to which the rows' tuples are the table "h"; returns the number of rows that it has changed. */
-extern int64 htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc);
-
-typedef struct HtableQueryResult
-{
-	int			n;
-	TupleDesc	desc;
-	HeapTuple  *tuples;			/* They have no TOAST pointers. */
-} HtableQueryResult;
-
-/* Runs "SELECT columns FROM from" likewise.  htable_result_row tells of which row of "h" a tuple is made. */
-extern HtableQueryResult htable_mirror_query(const char *columns, const char *from, const List *rows, TupleDesc desc);
-extern HtableMirrorRow *htable_result_row(const HtableQueryResult *result, int i, const List *rows);
-
-/* Copies the result of SPI into the context, and finishes SPI. */
-extern HtableQueryResult htable_mirror_take_result(MemoryContext context);
-
-/* ---- mirror_write.c: rows -> the local table ---- */
-
-/* Writes the rows that have a tuple, and gives those that fail an error.  Returns how many differed. */
-extern int64 htable_mirror_write(const HtableMirrorRel *mrel, const List *rows);
-
 /* ---- mirror_swap.c: unique values that rows have exchanged ---- */
 
 /* These are tried in this order. */
@@ -224,55 +225,10 @@ extern bool htable_swap_vacate(const HtableMirrorRel *mrel, const List *rows, Ht
 /* Returns the rows that take a unique value from another of the returned rows, as far as the values' bytes tell. */
 extern List *htable_swap_closed_rows(const HtableMirrorRel *mrel, const List *rows);
 
-/* ---- mirror_rows.c ---- */
+/* ---- mirror_write.c: rows -> the local table ---- */
 
-/*
- * Brings the local table up to date with these rows, and sets aside those that fail.  Returns the
- * HtableMirrorRow that are gone, but could not be deleted since a region does not answer.
- */
-extern List *htable_mirror_apply(HtableMirrorRel *mrel, List *rows);
-
-/* Reads the rows of sorted keys again, which it uses up, and applies them.  Returns the keys (rc_bytes) that could not be read. */
-extern List *htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n);
-
-/*
- * Applies these HtableEntry, and returns those that cannot be read yet.  Keys of the others that turn
- * out unreadable are postponed.  Sets *was_silent if a region has not answered.
- */
-extern List *htable_mirror_take_entries(HtableMirrorRel *mrel, const List *entries, bool *was_silent);
-
-/* ---- mirror_keyed.c: tables of the extension whose primary key is a mirror and hashes ---- */
-
-/* None of them has more columns, nor has the queue. */
-#define HTABLE_KEYED_COLUMNS	8
-
-typedef struct HtableKeyedScan
-{
-	Relation	table;
-	Relation	index;
-	Snapshot	snapshot;
-	struct SysScanDescData *scan;
-	ScanDirection direction;
-	HeapTuple	row;
-	Datum	   *values;			/* No column is ever NULL. */
-} HtableKeyedScan;
-
-/* Returns a hash that is positive as a bigint. */
-extern uint64 htable_keyed_hash(rc_bytes bytes);
-
-/* Scans a table in the order of its primary key, with two conditions on that key. */
-extern HtableKeyedScan htable_keyed_begin_at(Relation table, struct ScanKeyData *keys);
-
-/* Scans a mirror's rows whose second column equals the hash, or with `above` those where it is greater. */
-extern HtableKeyedScan htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above);
-extern bool htable_keyed_next(HtableKeyedScan *scan);
-extern void htable_keyed_end(const HtableKeyedScan *scan);
-extern int64 htable_keyed_count(Relation table, Oid local, int64 enough);
-extern bool htable_keyed_has_any(Relation table, Oid local);
-extern void htable_keyed_insert(Relation table, Datum *values);
-
-/* Deletes all rows of a mirror, and closes the table, which may be NULL. */
-extern void htable_keyed_clear(Relation table, Oid local);
+/* Writes the rows that have a tuple, and gives those that fail an error.  Returns how many differed. */
+extern int64 htable_mirror_write(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_errors.c: the table htable_mirror_failures, of rows that are set aside ---- */
 
@@ -310,16 +266,7 @@ extern void htable_failure_raise(const HtableFailure *failure) pg_attribute_nore
 extern int64 htable_failures_count(Oid local);
 extern void htable_failures_warn(Oid local);
 
-/* Reads these HtableFailure again.  Returns false if a region was silent. */
-extern bool htable_failures_retry(HtableMirrorRel *mrel, const List *failures);
-
 /* ---- mirror_spellings.c: row keys that are not the encoding of their value, as "007" for 7 ---- */
-
-/* Tells whether equal values of the key have equal bytes in PostgreSQL. */
-extern bool htable_key_has_one_image(const HtableMirrorRel *mrel);
-
-/* Tells whether no two row keys decode to equal values. */
-extern bool htable_spellings_are_impossible(const HtableMirrorRel *mrel);
 
 /* Remembers the spellings among rows that exist, before they are written, and forgets those of rows that are gone. */
 extern void htable_spellings_update(const HtableMirrorRel *mrel, const List *rows);
@@ -332,6 +279,23 @@ extern void htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table
 /* Returns for each tuple of mrel->keys, as the local table stores it, a list of its spellings (rc_bytes). */
 extern List **htable_spellings_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
 extern void htable_spellings_clear(Oid local);
+
+/* ---- mirror_rows.c ---- */
+
+/*
+ * Brings the local table up to date with these rows, and sets aside those that fail.  Returns the
+ * HtableMirrorRow that are gone, but could not be deleted since a region does not answer.
+ */
+extern List *htable_mirror_apply(HtableMirrorRel *mrel, List *rows);
+
+/* As htable_regions_list, for the mirror's HBase table. */
+extern HtableRegions htable_mirror_regions(const HtableMirrorRel *mrel, int patience);
+
+/* Reads the rows of sorted keys again, which it uses up, and applies them.  Returns the keys (rc_bytes) that could not be read. */
+extern List *htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n);
+
+/* Reads these HtableFailure again.  Returns false if a region was silent. */
+extern bool htable_failures_retry(HtableMirrorRel *mrel, const List *failures);
 
 /* ---- mirror_copy.c ---- */
 

@@ -6,7 +6,7 @@
  * The pool grows when a mirror is overdue and all workers are busy.  Workers with lower numbers
  * are preferred, so that those which are not needed stay idle and end.
  */
-#include "mirror.h"
+#include "mirror_workers.h"
 
 #include "common/hashfn.h"
 #include "miscadmin.h"
@@ -65,17 +65,19 @@ static int	my_number = -1;		/* The follower has none when it takes turns itself.
 static Slot *my_slot = NULL;
 
 void
-htable_schedule_request_memory(void)
+htable_mirror_request_memory(void)
 {
+	htable_worker_request_memory();
 	RequestAddinShmemSpace(sizeof(Schedule));
 	RequestNamedLWLockTranche(LOCK_NAME, 1);
 }
 
 void
-htable_schedule_attach(void)
+htable_mirror_attach_memory(void)
 {
 	bool		found;
 
+	htable_worker_attach();
 	schedule = ShmemInitStruct(LOCK_NAME, sizeof(Schedule), &found);
 	if (found)
 		return;

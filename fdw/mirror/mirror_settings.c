@@ -65,11 +65,9 @@ define_text(const char *name, const char *description, char **variable, GucStrin
 	DefineCustomStringVariable(name, description, NULL, variable, "", PGC_SIGHUP, GUC_SUPERUSER_ONLY, check, NULL, NULL);
 }
 
-bool
-htable_mirror_init(void)
+void
+htable_mirror_define_settings(void)
 {
-	if (!process_shared_preload_libraries_in_progress)
-		return false;
 	DefineCustomStringVariable("htable_fdw.mirror_database", "The database that may have mirrors.", NULL,
 							   &htable_mirror_database, "", PGC_POSTMASTER, GUC_IS_NAME, NULL, NULL, NULL);
 	define_text("htable_fdw.mirror_address", "Where region servers reach this machine, as host:port with a name or an IPv4 address.", &address, check_address);
@@ -94,14 +92,6 @@ htable_mirror_init(void)
 	DefineCustomBoolVariable("htable_fdw.enable_mirror_row_count",
 							 "Lets a comparison in a session conclude from the number of local rows that none is to be deleted.", NULL,
 							 &htable_enable_mirror_row_count, true, PGC_USERSET, 0, NULL, NULL, NULL);
-	if (htable_mirror_database[0] != '\0' && !IsBinaryUpgrade)
-	{
-		htable_outbox_init();
-		htable_worker_preload();
-		return true;
-	}
-	htable_record_warn();
-	return false;
 }
 
 bool

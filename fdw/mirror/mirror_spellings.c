@@ -11,7 +11,6 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
-#include "catalog/pg_type.h"
 
 #define SPELLINGS_TABLE	"htable_mirror_spellings"
 
@@ -33,43 +32,6 @@ void
 htable_spellings_clear(Oid local)
 {
 	htable_keyed_clear(htable_spellings_open(), local);
-}
-
-/* ---- keys that have only one ---- */
-
-bool
-htable_key_has_one_image(const HtableMirrorRel *mrel)
-{
-	static const Oid types[] = {
-		BOOLOID, BYTEAOID, DATEOID, INT2OID, INT4OID, INT8OID, TEXTOID, TIMEOID, TIMESTAMPOID, TIMESTAMPTZOID, UUIDOID, VARCHAROID
-	};
-
-	for (int i = 0; i < mrel->keys->natts; i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(mrel->keys, i);
-		Oid			type = getBaseType(column->atttypid);
-		bool		is_listed = false;
-
-		for (size_t j = 0; j < lengthof(types); j++)
-			is_listed |= type == types[j];
-		if (!is_listed || (OidIsValid(column->attcollation) && !get_collation_isdeterministic(column->attcollation)))
-			return false;
-	}
-	return true;
-}
-
-bool
-htable_spellings_are_impossible(const HtableMirrorRel *mrel)
-{
-	for (int i = 0; i < mrel->mapping->nkeys; i++)
-	{
-		const HtableKeyPart *part = &mrel->mapping->keys[i];
-
-		if (!part->column->codec->canonical || part->column->codec->rough ||
-			!(part->end == HTABLE_PART_REST || part->end == HTABLE_PART_WIDTH || (part->end == HTABLE_PART_TERMINATED && !part->last && !part->cuts)))
-			return false;
-	}
-	return htable_enable_mirror_direct_delete && htable_key_has_one_image(mrel);
 }
 
 /* ---- single entries ---- */

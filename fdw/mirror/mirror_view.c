@@ -3,7 +3,7 @@
  *		The view htable_mirrors.  It asks neither HBase nor the workers, so it answers
  *		whatever is stuck.
  */
-#include "mirror_rows.h"
+#include "mirror_peer.h"
 
 #include "access/xlog.h"
 #include "funcapi.h"

@@ -7,7 +7,7 @@
  * the queue to the postponed ones, to a comparison, or to the rows that are set aside, and never
  * back, so they are looked at in this order.
  */
-#include "mirror_rows.h"
+#include "mirror_peer.h"
 
 #include "access/xact.h"
 #include "access/xlog.h"

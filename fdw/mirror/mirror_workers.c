@@ -7,13 +7,11 @@
  * and the first apply worker.  All end where there is no mirror, and a session starts the
  * follower for the first.
  */
-#include "mirror.h"
+#include "mirror_workers.h"
 
 #include <sys/socket.h>
 
-#include "access/heapam.h"
 #include "access/xact.h"
-#include "catalog/pg_database.h"
 #include "commands/sequence.h"
 #include "commands/trigger.h"
 #include "common/pg_prng.h"
@@ -58,18 +56,16 @@ static Board *board = NULL;
 /* ---- shared memory ---- */
 
 void
-htable_mirror_request_memory(void)
+htable_worker_request_memory(void)
 {
 	RequestAddinShmemSpace(sizeof(Board));
-	htable_schedule_request_memory();
 }
 
 void
-htable_mirror_attach_memory(void)
+htable_worker_attach(void)
 {
 	bool		found;
 
-	htable_schedule_attach();
 	board = ShmemInitStruct("htable_fdw mirrors", sizeof(Board), &found);
 	if (found)
 		return;
@@ -202,41 +198,6 @@ describe(const char *name, int restart)
 	snprintf(description.bgw_type, BGW_MAXLEN, "htable_fdw %s", name);
 	snprintf(description.bgw_function_name, BGW_MAXLEN, "htable_%s_main", name);
 	return description;
-}
-
-PGDLLEXPORT void htable_starter_main(Datum arg);
-
-/* Without a database there are no indexes to ask. */
-static bool
-database_exists(const char *name)
-{
-	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
-	TableScanDesc scan = table_beginscan_catalog(databases, 0, NULL);
-	HeapTuple	row;
-	bool		found = false;
-
-	while (!found && (row = heap_getnext(scan, ForwardScanDirection)) != NULL)
-		found = strcmp(NameStr(((Form_pg_database) GETSTRUCT(row))->datname), name) == 0;
-	table_endscan(scan);
-	table_close(databases, AccessShareLock);
-	return found;
-}
-
-/* Runs once, when the server takes writes.  A follower would fail again and again for a database that is not there yet. */
-void
-htable_starter_main(Datum arg)
-{
-	BackgroundWorkerUnblockSignals();
-	BackgroundWorkerInitializeConnection(NULL, NULL, 0);
-	StartTransactionCommand();
-	if (database_exists(htable_mirror_database))
-		htable_worker_start(HTABLE_FOLLOWER);
-	else
-	{
-		htable_schedule_set_complete();
-		htable_record_warn();
-	}
-	CommitTransactionCommand();
 }
 
 void
