@@ -14,7 +14,6 @@
 
 #include "libpq/pqformat.h"
 #include "utils/builtins.h"
-#include "utils/ruleutils.h"
 
 /* A step has at most so many rows in a session, and in a worker, where changes wait for it. */
 #define SESSION_STEP	10000
@@ -336,24 +335,6 @@ next_local_keys(const HtableMirrorRel *mrel, rc_bytes position, int limit, HeapT
 	return n;
 }
 
-static bool
-has_key(const HtableRangeSet *ranges, rc_bytes key)
-{
-	for (int low = 0, high = ranges->nranges; low < high;)
-	{
-		int			middle = low + (high - low) / 2;
-		const HtableRange *range = &ranges->ranges[middle];
-
-		if (htable_bytes_compare(key, range->lower) < (range->lower_inclusive ? 0 : 1))
-			high = middle;
-		else if (range->has_upper && htable_bytes_compare(key, range->upper) > (range->upper_inclusive ? 0 : -1))
-			low = middle + 1;
-		else
-			return true;
-	}
-	return false;
-}
-
 /* Returns as gone the local rows that have a row key in the ranges, each under one such key. */
 static List *
 rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTuple *tuples, int n)
@@ -370,11 +351,11 @@ rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTu
 	for (int i = 0; i < n; i++)
 	{
 		HtableMirrorRow row = {.key = encoded[i],.tuple = tuples[i]};
-		bool		is_within = ranges == NULL || (row.key.len > 0 && has_key(ranges, row.key));
+		bool		is_within = ranges == NULL || (row.key.len > 0 && htable_ranges_contain(ranges, row.key));
 		ListCell   *lc;
 
 		foreach(lc, spellings != NULL ? spellings[i] : NIL)
-			if (ranges == NULL || has_key(ranges, *(rc_bytes *) lfirst(lc)))
+			if (ranges == NULL || htable_ranges_contain(ranges, *(rc_bytes *) lfirst(lc)))
 			{
 				row.key = *(rc_bytes *) lfirst(lc);
 				is_within = true;

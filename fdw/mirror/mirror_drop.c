@@ -33,33 +33,23 @@ htable_mirror_delete(HtableMirror *mirror)
 
 /* DROP EXTENSION may take the list of mirrors before their tables. */
 static void
-check_may_drop(Oid table)
+before_drop_table(Oid table)
 {
-	List	   *mirrors = htable_mirror_whole();
+	bool		checks = htable_is_read_only();
+	bool		warns = get_rel_relkind(table) == RELKIND_FOREIGN_TABLE && htable_worker_runs(HTABLE_FOLLOWER);
+	List	   *mirrors = checks || warns ? htable_mirror_whole() : NIL;
 	ListCell   *lc;
 
 	foreach(lc, mirrors)
 	{
 		const HtableMirror *mirror = lfirst(lc);
 
-		if (mirror->local == table || mirror->foreign == table || htable_mirror_is_list(table))
+		if (checks && (mirror->local == table || mirror->foreign == table || htable_mirror_is_list(table)))
 			htable_mirror_check_may_end("DROP of a mirror");
-	}
-}
-
-static void
-warn_of_mirrors(Oid foreign)
-{
-	List	   *mirrors = htable_mirror_whole();
-	ListCell   *lc;
-
-	foreach(lc, mirrors)
-	{
-		const HtableMirror *mirror = lfirst(lc);
-
-		if (mirror->foreign == foreign)
+		if (warns && mirror->foreign == table)
 			ereport(WARNING,
-					(errmsg("mirror \"%s\" ends with foreign table \"%s\"", get_rel_name(mirror->local), get_rel_name(foreign)),
+					(errmsg("mirror \"%s\" ends with foreign table \"%s\"",
+							get_rel_name(mirror->local), get_rel_name(table)),
 					 errdetail("The table keeps its rows, and gets no more changes.")));
 	}
 }
@@ -81,8 +71,6 @@ htable_mirror_before_drop(Oid class, Oid object)
 {
 	if (class == DatabaseRelationId && object == get_database_oid(htable_mirror_database, true))
 		refuse_with_peer();
-	if (class == RelationRelationId && htable_is_read_only())
-		check_may_drop(object);
-	if (class == RelationRelationId && get_rel_relkind(object) == RELKIND_FOREIGN_TABLE && htable_worker_runs(HTABLE_FOLLOWER))
-		warn_of_mirrors(object);
+	if (class == RelationRelationId)
+		before_drop_table(object);
 }

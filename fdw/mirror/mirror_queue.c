@@ -22,7 +22,6 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/pg_lsn.h"
-#include "utils/snapmgr.h"
 
 #define QUEUE_TABLE		"htable_mirror_queue"
 

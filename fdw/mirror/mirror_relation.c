@@ -14,7 +14,6 @@
 #include "access/relation.h"
 #include "access/xlog.h"
 #include "catalog/catalog.h"
-#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
@@ -121,25 +120,19 @@ htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local)
 
 /* ---- both ---- */
 
-/* With its partitions. */
-static List *
-parts_of(Relation local)
+List *
+htable_mirror_rel_parts(const HtableMirrorRel *mrel)
 {
+	Relation	local = mrel->local;
 	Oid			relid = RelationGetRelid(local);
 
 	return local->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? find_all_inheritors(relid, AccessShareLock, NULL) : list_make1_oid(relid);
 }
 
-List *
-htable_mirror_rel_parts(const HtableMirrorRel *mrel)
-{
-	return parts_of(mrel->local);
-}
-
 static void
-check_local(Relation local)
+check_local(const HtableMirrorRel *mrel)
 {
-	List	   *parts = parts_of(local);
+	List	   *parts = htable_mirror_rel_parts(mrel);
 	ListCell   *lc;
 
 	foreach(lc, parts)
@@ -253,7 +246,7 @@ htable_mirror_rel_open(HtableMirror *mirror)
 
 	mrel->mirror = mirror;
 	mrel->local = relation_open(mirror->local, RowExclusiveLock);
-	check_local(mrel->local);
+	check_local(mrel);
 	GetUserIdAndSecContext(&mrel->user, &mrel->security);
 	SetUserIdAndSecContext(mrel->local->rd_rel->relowner, mrel->security | SECURITY_RESTRICTED_OPERATION);
 	mrel->settings = NewGUCNestLevel();
@@ -429,7 +422,7 @@ htable_mirror_rel_declaration(const HtableMirrorRel *mrel)
 uint64
 htable_mirror_rel_basis(const HtableMirrorRel *mrel, uint64 source)
 {
-	List	   *parts = parts_of(mrel->local);
+	List	   *parts = htable_mirror_rel_parts(mrel);
 	StringInfoData out;
 	struct stat file;
 	ListCell   *lc;

@@ -186,17 +186,6 @@ check_partition(HtableModify *modify, TupleTableSlot *slot)
 			 errhint("Insert the new row, and delete the old one.")));
 }
 
-/* The row's time after the change, for RETURNING. */
-static void
-show_time(HtableModify *modify, TupleTableSlot *slot)
-{
-	const HtableColumn *column = modify->mapping->timestamp;
-
-	ExecMaterializeSlot(slot);
-	slot->tts_values[column->attnum - 1] = htable_instant_show(column->typid, modify->change->shown_time);
-	slot->tts_isnull[column->attnum - 1] = false;
-}
-
 TupleTableSlot *
 htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, TupleTableSlot *old)
 {
@@ -206,7 +195,7 @@ htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointe
 	htable_modify_check_row(modify, slot);
 	attnos = htable_update_columns(modify, slot, old);
 	if (change_row(modify, &(HtablePostponedRow) {slot, *place, attnos}) && modify->change->shows_time)
-		show_time(modify, slot);
+		htable_return_timestamp(modify->mapping, slot, modify->change->shown_time);
 	return slot;
 }
 

@@ -18,7 +18,6 @@
 #include "lib/qunique.h"
 #include "miscadmin.h"
 #include "optimizer/optimizer.h"
-#include "utils/lsyscache.h"
 
 struct HtableConflict
 {

@@ -133,6 +133,17 @@ add_cell(HtableRows *rows, rc_bytes family, rc_bytes qualifier)
 
 /* ---- the encoder ---- */
 
+bool
+htable_has_column_of_kind(const HtableMapping *mapping, HtableColumnKind kind)
+{
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == kind)
+			return true;
+	}
+	return false;
+}
+
 static bool
 same_cell(rc_bytes family, rc_bytes qualifier, const HtableColumn *column)
 {
@@ -188,8 +199,7 @@ may_collide(const HtableEncoder *encoder)
 }
 
 HtableEncoder *
-htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared,
-					bool with_marker)
+htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared)
 {
 	HtableEncoder *encoder = palloc0(sizeof(HtableEncoder));
 
@@ -200,7 +210,7 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 	encoder->nulls = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->clears_map = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->overwrites = cleared != NULL;
-	encoder->adds_marker = with_marker && mapping->has_marker;
+	encoder->adds_marker = mapping->has_marker;
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
@@ -609,12 +619,7 @@ htable_encoder_missing_part(const HtableMapping *mapping)
 		return ":family";
 	if (mapping->qualifier == NULL)
 		return ":qualifier";
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_VALUE)
-			return NULL;
-	}
-	return ":value";
+	return htable_has_column_of_kind(mapping, HTABLE_COLUMN_VALUE) ? NULL : ":value";
 }
 
 void

@@ -15,10 +15,6 @@
 /* No family keeps cells for less, ms. */
 #define SHORTEST_TTL	1000
 
-static void refuse(const HtableModify *modify, const HtableRow *row, const char *why) pg_attribute_noreturn();
-static void refuse_family(const HtableModify *modify, const HtableRow *row,
-						  const HtableFamily *family) pg_attribute_noreturn();
-
 static const HtableFamily *
 family_of(HtableModify *modify, rc_bytes name)
 {
@@ -33,6 +29,8 @@ family_of(HtableModify *modify, rc_bytes name)
 	}
 	return modify->families != NULL ? htable_families_find(modify->families, name) : NULL;
 }
+
+static void refuse(const HtableModify *modify, const HtableRow *row, const char *why) pg_attribute_noreturn();
 
 static void
 refuse(const HtableModify *modify, const HtableRow *row, const char *why)
@@ -52,9 +50,11 @@ is_over(const HtableFamily *family, int64 time, int64 clock)
 	return family != NULL && family->ttl != RC_TTL_FOREVER && time < clock - family->ttl * INT64CONST(1000);
 }
 
-static void
-refuse_family(const HtableModify *modify, const HtableRow *row, const HtableFamily *family)
+void
+htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes name)
 {
+	const HtableFamily *family = family_of(modify, name);
+
 	refuse(modify, row, psprintf("column family \"%s\" keeps cells for %d s (TTL)",
 								 htable_show_bytes((const char *) family->name.data, family->name.len),
 								 family->ttl));
@@ -74,7 +74,7 @@ check_row(HtableModify *modify, const HtableRow *row, int64 clock)
 		if (i == 0 || !rc_bytes_equal(row->cells[i].family, row->cells[i - 1].family))
 			family = family_of(modify, row->cells[i].family);
 		if (is_over(family, row->timestamp, clock) && family->min_versions == 0)
-			refuse_family(modify, row, family);
+			htable_expiry_refuse(modify, row, row->cells[i].family);
 	}
 }
 
@@ -105,10 +105,4 @@ htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes
 		return INT_MAX;
 	family = family_of(modify, name);
 	return is_over(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
-}
-
-void
-htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes family)
-{
-	refuse_family(modify, row, family_of(modify, family));
 }

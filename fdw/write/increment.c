@@ -281,7 +281,7 @@ put_sums(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int
 		if (rows[i].ncells == 0)
 			continue;
 		if (has_value && increment->unset && rows[i].ncells == 1 && !direct->column->codec->declares_null)
-			htable_modify_refuse_emptied(direct->modify->mapping);
+			htable_modify_refuse_empty(direct->modify->mapping, CMD_UPDATE);
 		rest[i]->state = HTABLE_KEY_DONE;
 		rest[i]->isnull = !has_value || increment->unset;
 		if (rest[i]->isnull)

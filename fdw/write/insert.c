@@ -143,7 +143,7 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	if (on_conflict != ONCONFLICT_NONE)
 		insert->float_keys = htable_float_key_columns(mapping);
 	/* An upsert of DEFAULT VALUES names no column, and the empty set would mean a new row. */
-	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? bms_add_member(bms_copy(named), InvalidAttrNumber) : NULL, true);
+	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? bms_add_member(bms_copy(named), InvalidAttrNumber) : NULL);
 	modify->listener = htable_insert_listener(modify);
 	htable_rows_init(&insert->rows);
 	if (modify->postpones)
@@ -259,7 +259,7 @@ check_cells(HtableModify *modify, const HtableRow *row, const TupleTableSlot *sl
 
 	/* DO UPDATE may leave other cells, which htable_upsert_row looks for. */
 	if (row->ncells == 0 && !modify->insert->once)
-		htable_modify_refuse_empty(modify->mapping);
+		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
 	if (column == NULL || column->codec->never_empty)
 		return;
 	for (int i = 0; i < row->ncells; i++)
@@ -389,20 +389,6 @@ show_family(const HtableModify *modify, TupleTableSlot *slot)
 	slot->tts_isnull[column->attnum - 1] = false;
 }
 
-/* What the slot shows of a timestamp that was decided here. */
-static void
-show_timestamp(HtableModify *modify, TupleTableSlot *slot, int place)
-{
-	const HtableColumn *column = modify->mapping->timestamp;
-	const HtableRow *row = &modify->insert->rows.rows[place];
-
-	if (row->timestamp < 0)
-		return;
-	ExecMaterializeSlot(slot);
-	slot->tts_values[column->attnum - 1] = htable_instant_show(column->typid, row->timestamp);
-	slot->tts_isnull[column->attnum - 1] = false;
-}
-
 /*
  * Rows of a statement that writes at its end.  With DO NOTHING core must know at once which of them will be written.
  * They are looked up now; if somebody inserts one in between, the statement fails with 40001.
@@ -477,8 +463,8 @@ htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 	}
 	take_rows(modify, &slot, 1);
 	lost = insert->lost[0];
-	if (!lost && insert->stamps)
-		show_timestamp(modify, slot, 0);
+	if (!lost && insert->stamps && insert->rows.rows[0].timestamp >= 0)
+		htable_return_timestamp(modify->mapping, slot, insert->rows.rows[0].timestamp);
 	forget_batch(modify);
 	return lost ? NULL : slot;
 }

@@ -358,7 +358,7 @@ htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state)
 	for (size_t i = 0; !has_cell && i < state->visible.ncells; i++)
 		has_cell = !htable_encoder_removes(insert->encoder, row, &state->visible.cells[i]);
 	if (!has_cell)
-		htable_modify_refuse_empty(modify->mapping);
+		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
 	write_row(modify, place, state);
 }
 

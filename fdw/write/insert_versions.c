@@ -32,17 +32,6 @@ typedef struct Decision
 
 /* ---- what is there ---- */
 
-static bool
-has_cell_columns(const HtableMapping *mapping)
-{
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_CELL)
-			return true;
-	}
-	return false;
-}
-
 static void
 take_history(void *histories, int place, const rc_row *raw)
 {
@@ -91,7 +80,7 @@ is_there(const HtableModify *modify, const HtableHistory *history, const HtableR
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
 		return htable_history_shows(history, row->cells[0].family, row->cells[0].qualifier,
 									row->timestamp);
-	if (!has_cell_columns(mapping))
+	if (!htable_has_column_of_kind(mapping, HTABLE_COLUMN_CELL))
 		return htable_history_shows_any(history, row->timestamp);
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -414,7 +403,7 @@ look_up(HtableModify *modify, Whole *wholes, int nwholes)
 {
 	HtableInsert *insert = modify->insert;
 	bool		by_time = modify->mapping->options->shape == HTABLE_SHAPE_VERSIONS &&
-		!has_cell_columns(modify->mapping);
+		!htable_has_column_of_kind(modify->mapping, HTABLE_COLUMN_CELL);
 	HtableHistory **histories = palloc(sizeof(HtableHistory *) * nwholes);
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * nwholes);
 	HtableGet	get;

@@ -68,13 +68,14 @@ htable_rows_same_key(const HtableRows *rows, int x, int y)
 
 typedef struct HtableEncoder HtableEncoder;
 
+extern bool htable_has_column_of_kind(const HtableMapping *mapping, HtableColumnKind kind);
+
 /*
  * Makes an encoder of the columns `attnos`, or with NULL of all, in the current memory context.  Columns in
  * `cleared` that are NULL become the row's nulls, or maps without a member; other NULL columns are left as
- * they are in HBase.  With `with_marker` the row marker is among the cells.
+ * they are in HBase.  The row marker is among the cells.
  */
-extern HtableEncoder *htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos,
-										  Bitmapset *cleared, bool with_marker);
+extern HtableEncoder *htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared);
 
 /* Returns the row key that the slot's columns make, in the current memory context. */
 extern rc_bytes htable_encode_slot_key(const HtableMapping *mapping, TupleTableSlot *slot);
@@ -264,11 +265,8 @@ extern void htable_modify_refuse_read_only(const char *relname,
 /* Does the same, and raises 0A000 or 23502 if the declaration does not allow the operation. */
 extern void htable_modify_check(const HtableMapping *mapping, CmdType operation);
 
-/* Raises 23502 for a row that has only a key. */
-extern void htable_modify_refuse_empty(const HtableMapping *mapping);
-
-/* Raises 23502 for a row that an UPDATE would leave without a cell. */
-extern void htable_modify_refuse_emptied(const HtableMapping *mapping);
+/* Raises 23502 for a new row that has only a key, or with CMD_UPDATE for a row that would lose its last cell. */
+extern void htable_modify_refuse_empty(const HtableMapping *mapping, CmdType operation);
 
 /* Returns how many rows are looked up and written together.  Without the option this grows with the known servers. */
 extern int	htable_modify_batch_size(const HtableModify *modify);
@@ -287,6 +285,9 @@ extern bool htable_columns_are_independent(Relation rel);
 
 /* Does RETURNING show the column, or the row as a whole? */
 extern bool htable_returns_column(List *returning, AttrNumber attnum);
+
+/* Stores the timestamp that was chosen for a written row in its slot, for RETURNING. */
+extern void htable_return_timestamp(const HtableMapping *mapping, TupleTableSlot *slot, int64 timestamp);
 
 /* ---- expiry.c: rows whose time is over before they are written ---- */
 

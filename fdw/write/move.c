@@ -199,7 +199,7 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 		htable_update_check_visible(modify, &change.net, &old.alive, -1);
 	carry_cells(&old.alive, &change.net);
 	if (change.net.ncells == 0)
-		htable_modify_refuse_empty(modify->mapping);
+		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
 	htable_route_lock(modify, key, HTABLE_LOCKS_OF_DELETE);
 	reserve_twin(modify, slot, key);
 	there = read_whole(modify, key, HTABLE_NEWEST);

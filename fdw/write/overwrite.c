@@ -72,7 +72,7 @@ encode(const HtableDirect *direct, rc_mutation **put)
 {
 	HtableModify *modify = direct->modify;
 	Bitmapset  *column = bms_make_singleton(direct->column->attnum);
-	HtableEncoder *encoder = htable_encoder_make(modify->mapping, column, column, true);
+	HtableEncoder *encoder = htable_encoder_make(modify->mapping, column, column);
 	const HtableStoredRow any = {.key = direct->keys[0].key};
 	HtableRows	rows;
 	rc_netrow	net = {.ncells = 0};

@@ -10,8 +10,6 @@
 #include "executor/executor.h"
 #include "optimizer/optimizer.h"
 
-#define MARKER_HINT	"With the option \"row_marker\" of the foreign table, INSERT and UPDATE add a cell to each row that they write. Other clients see that cell."
-
 /* ---- may it? ---- */
 
 /* Why the declaration lets nothing be written, and what may be done about it; NULL: it does. */
@@ -44,15 +42,8 @@ has_cells(const HtableMapping *mapping)
 {
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
 		return htable_encoder_missing_part(mapping) == NULL;
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		const HtableColumn *column = mapping->columns[i];
-
-		if (column != NULL &&
-			(column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP))
-			return true;
-	}
-	return mapping->has_marker;
+	return mapping->has_marker || htable_has_column_of_kind(mapping, HTABLE_COLUMN_CELL) ||
+		htable_has_column_of_kind(mapping, HTABLE_COLUMN_MAP);
 }
 
 /*
@@ -96,13 +87,16 @@ htable_modify_refuse_read_only(const char *relname, const HtableTableOptions *op
 }
 
 void
-htable_modify_refuse_empty(const HtableMapping *mapping)
+htable_modify_refuse_empty(const HtableMapping *mapping, CmdType operation)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_NOT_NULL_VIOLATION),
-			 errmsg("row of foreign table \"%s\" has no value besides its key", mapping->relname),
+			 operation == CMD_UPDATE
+			 ? errmsg("row of foreign table \"%s\" would have no value besides its key", mapping->relname)
+			 : errmsg("row of foreign table \"%s\" has no value besides its key", mapping->relname),
 			 errdetail("HBase has no rows without cells."),
-			 errhint(MARKER_HINT)));
+			 errhint("With the option \"row_marker\" of the foreign table, INSERT and UPDATE add a cell to each row "
+					 "that they write. Other clients see that cell.")));
 }
 
 void
@@ -121,7 +115,7 @@ htable_modify_check(const HtableMapping *mapping, CmdType operation)
 	{
 		if (mapping->options->shape == HTABLE_SHAPE_CELLS)
 			htable_encoder_refuse_part(mapping, htable_encoder_missing_part(mapping));
-		htable_modify_refuse_empty(mapping);
+		htable_modify_refuse_empty(mapping, CMD_INSERT);
 	}
 	if (operation == CMD_UPDATE && mapping->options->shape != HTABLE_SHAPE_ROW)
 		ereport(ERROR,
@@ -129,16 +123,6 @@ htable_modify_check(const HtableMapping *mapping, CmdType operation)
 				 errmsg("foreign table \"%s\" cannot be updated", mapping->relname),
 				 errdetail("Its rows are versions of cells, which HBase keeps as they are."),
 				 errhint("DELETE and INSERT change single versions; a foreign table of shape \"row\" can be updated.")));
-}
-
-void
-htable_modify_refuse_emptied(const HtableMapping *mapping)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_NOT_NULL_VIOLATION),
-			 errmsg("row of foreign table \"%s\" would have no value besides its key", mapping->relname),
-			 errdetail("HBase has no rows without cells."),
-			 errhint(MARKER_HINT)));
 }
 
 void
@@ -226,4 +210,14 @@ htable_returns_column(List *returning, AttrNumber attnum)
 			return true;
 	}
 	return false;
+}
+
+void
+htable_return_timestamp(const HtableMapping *mapping, TupleTableSlot *slot, int64 timestamp)
+{
+	const HtableColumn *column = mapping->timestamp;
+
+	ExecMaterializeSlot(slot);
+	slot->tts_values[column->attnum - 1] = htable_instant_show(column->typid, timestamp);
+	slot->tts_isnull[column->attnum - 1] = false;
 }

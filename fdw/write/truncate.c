@@ -50,11 +50,15 @@ tables_of(List *rels)
 	return names;
 }
 
-static void
-truncate_all(HtableConnection *connection, Oid serverid, List *names)
+void
+htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 {
+	List	   *names = tables_of(rels);
+	Oid			serverid = GetForeignTable(RelationGetRelid((Relation) linitial(rels)))->serverid;
+	HtableConnection *connection = htable_session_acquire(serverid, GetUserId());
 	ListCell   *lc;
 
+	htable_session_own(connection);
 	foreach(lc, names)
 	{
 		htable_pending_refuse(serverid, strVal(lfirst(lc)), "truncate");
@@ -70,24 +74,5 @@ truncate_all(HtableConnection *connection, Oid serverid, List *names)
 		if (htable_write_observer != NULL)
 			htable_write_observer->truncated(strVal(lfirst(lc)));
 	}
-}
-
-void
-htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
-{
-	List	   *volatile names = tables_of(rels);
-	ForeignTable *first = GetForeignTable(RelationGetRelid((Relation) linitial(rels)));
-	HtableConnection *volatile connection = htable_session_acquire(first->serverid, GetUserId());
-
-	PG_TRY();
-	{
-		truncate_all(connection, first->serverid, names);
-	}
-	PG_CATCH();
-	{
-		htable_session_release(connection);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	htable_session_release(connection);
+	htable_session_release_owned(connection);
 }

@@ -27,22 +27,6 @@
 
 /* ---- begin ---- */
 
-static Bitmapset *
-set_columns(const HtableModify *modify)
-{
-	Bitmapset  *named = ExecGetUpdatedCols(modify->relinfo, modify->estate);
-	Bitmapset  *generated = ExecGetExtraUpdatedCols(modify->relinfo, modify->estate);
-	Bitmapset  *set = NULL;
-
-	for (int i = 1; i <= modify->mapping->natts; i++)
-	{
-		if (bms_is_member(i - FirstLowInvalidHeapAttributeNumber, named) ||
-			bms_is_member(i - FirstLowInvalidHeapAttributeNumber, generated))
-			set = bms_add_member(set, i);
-	}
-	return set;
-}
-
 static void
 refuse_alone(const HtableMapping *mapping, const HtableColumn *column)
 {
@@ -80,8 +64,11 @@ htable_update_begin(HtableModify *modify)
 {
 	HtableChange *change = modify->change;
 	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
+	Bitmapset  *named = ExecGetUpdatedCols(modify->relinfo, modify->estate);
+	Bitmapset  *generated = ExecGetExtraUpdatedCols(modify->relinfo, modify->estate);
+	Oid			relid = modify->mapping->relid;
 
-	change->set = set_columns(modify);
+	change->set = htable_target_translate(bms_union(named, generated), relid, relid, modify->mapping->natts, NULL);
 	change->by_trigger = triggers != NULL && triggers->trig_update_before_row;
 	check_set(modify);
 	if (change->shows_time && modify->postpones)
@@ -280,7 +267,7 @@ encoder_of(HtableModify *modify, Bitmapset *attnos)
 	caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
 	chosen = palloc(sizeof(HtableChosenColumns));
 	chosen->attnos = bms_copy(attnos);
-	chosen->encoder = htable_encoder_make(modify->mapping, chosen->attnos, chosen->attnos, true);
+	chosen->encoder = htable_encoder_make(modify->mapping, chosen->attnos, chosen->attnos);
 	change->chosen = lappend(change->chosen, chosen);
 	MemoryContextSwitchTo(caller);
 	return chosen->encoder;
@@ -326,7 +313,7 @@ check_cells(const HtableModify *modify, int place)
 	for (int i = 0; i < stored->ncells && !left; i++)
 		left = !htable_encoder_removes(change->encoders[place], row, &stored->cells[i]);
 	if (!left)
-		htable_modify_refuse_emptied(modify->mapping);
+		htable_modify_refuse_empty(modify->mapping, CMD_UPDATE);
 }
 
 /* The row marker must stay a cell with a value. */
