@@ -1,4 +1,4 @@
-# house.pl - tools/check-rooms lets the sources pass, and notices what breaks its rules.
+# house.pl - tools/check-rooms lets the sources and their objects pass, and notices what breaks its rules.
 use strict;
 use warnings;
 
@@ -8,36 +8,63 @@ use FindBin;
 use Test::More;
 
 my $root = abs_path("$FindBin::RealBin/../..");
-my $copy = tempdir(CLEANUP => 1);
+my $sandbox = $ENV{HTABLE_SANDBOX} // '';
+my $build = $sandbox =~ m{-assert[^/]*$} ? abs_path($sandbox) . '/build' : $root;
 
-# What the check says of a copy of the sources.
+# Trees of links to the sources and to the objects, in which single files are replaced.
+my $copy = tempdir(CLEANUP => 1);
+my $objects = tempdir(CLEANUP => 1);
+
+sub run
+{
+	system(@_) == 0 or die "@_: $?";
+	return;
+}
+
+# Returns the output of the check if it fails, and otherwise 'none'.
 sub complaints
 {
-	open(my $out, '-|', "$copy/tools/check-rooms") // die "check-rooms: $!";
+	open(my $out, '-|', "$copy/tools/check-rooms", $_[0] // $objects) or die "check-rooms: $!";
 	my @lines = readline $out;
 	my $passed = close $out;
 	return $passed ? 'none' : join('', @lines);
 }
 
-# Puts a line in front of a file, and tells what comes of it.
+sub put_file
+{
+	my ($path, $text) = @_;
+	unlink $path;
+	open(my $out, '>', $path) or die "$path: $!";
+	print {$out} $text;
+	close $out or die "$path: $!";
+	return;
+}
+
+# Returns the complaints about a file with more lines in front.
 sub complaints_of
 {
-	my ($name, $line) = @_;
-	open(my $in, '<', "$root/$name") // die "$name: $!";
-	my $text = do { local $/; readline $in };
-	open(my $changed, '>', "$copy/$name") // die "$name: $!";
-	print {$changed} "$line\n$text";
-	close $changed // die "$name: $!";
+	my ($name, $lines) = @_;
+	open(my $in, '<', "$root/$name") or die "$name: $!";
+	put_file("$copy/$name", "$lines\n" . do { local $/; readline $in });
 	my $said = complaints();
-	unlink("$copy/$name") // die "$name: $!";
-	system('cp', "$root/$name", "$copy/$name") == 0 or die "cp: $?";
+	run('ln', '-sf', "$root/$name", "$copy/$name");
 	return $said;
 }
 
-system('cp', '-r', "$root/fdw", "$root/regionclient", "$copy/") == 0 or die "cp: $?";
-system("mkdir '$copy/tools' && cp '$root/tools/check-rooms' '$copy/tools/'") == 0 or die "cp: $?";
+# Compiles fdw/base/NAME.c, which includes nothing, and whose function NAME calls another.
+sub add_caller
+{
+	my ($name, $callee) = @_;
+	put_file("$copy/fdw/base/$name.c", "void $callee(void);\nvoid $name(void) { $callee(); }\n");
+	run('cc', '-c', '-o', "$objects/fdw/base/$name.o", "$copy/fdw/base/$name.c");
+	return;
+}
 
-is(complaints(), 'none', 'each source includes only what stands before its room');
+run('cp', '-rs', "$root/fdw", "$root/regionclient", "$root/tools", $copy);
+run('cp', '-rs', "$build/fdw", "$build/regionclient", $objects);
+
+is(complaints($build), 'none', 'the sources and objects keep to the layers, and have only the known cycles');
+
 like(complaints_of('fdw/codec/codec.c', '#include "fdw/plan/plan.h"'),
 	qr{^fdw/codec/codec\.c:1: fdw/plan/plan\.h stands behind fdw/codec$}m, 'a room may not look back up');
 like(complaints_of('regionclient/read/scanner.c', '#include "postgres.h"'),
@@ -52,7 +79,34 @@ like(complaints_of('fdw/source/spool.c', 'ops = &htable_overlay_stage;'),
 	qr{only pipeline\.c names stages}, 'only the builder of the pipeline names stages');
 like(complaints_of('fdw/plan/cost.c', 'if (mapping->options->snapshot != NULL)'),
 	qr{ask the capabilities of the source}, 'the planner may not test for a snapshot');
-like(complaints_of('fdw/commit/sender.c', "\thtable_apply_flush(apply);"),
-	qr{contains a loop}, 'the sender may not call the engine above it');
+
+add_caller('ping', 'htable_apply_flush');
+like(complaints(), qr{^ping\.c uses htable_apply_flush of fdw/commit, which stands behind fdw/base$}m,
+	'a call of a later room is found although no include shows it');
+is(complaints_of('tools/known-cycles', "ping.c uses htable_apply_flush\n\tA reason.\n"), 'none',
+	'... unless it is listed');
+
+my $entry = "ping.c pong.c\n\tA reason.\n";
+add_caller('ping', 'pong');
+add_caller('pong', 'ping');
+like(complaints(), qr{^new cycle: ping\.c uses pong of pong\.c$}m, 'a new cycle is found');
+is(complaints_of('tools/known-cycles', $entry), 'none', '... unless it is listed');
+like(complaints_of('tools/known-cycles', "ping.c pong.c\n"), qr{ping\.c has no reason}, '... with a reason');
+
+add_caller('pong', 'pang');
+add_caller('pang', 'ping');
+like(complaints_of('tools/known-cycles', $entry), qr{^the cycle of ping\.c has grown: pong\.c uses pang of pang\.c$}m,
+	'a listed cycle may not gain a file');
+
+unlink "$copy/fdw/base/pang.c" or die "pang.c: $!";
+is(complaints(), 'none', 'an object without a source is ignored');
+like(complaints_of('tools/known-cycles', $entry), qr{pong\.c is no longer in the cycle}, 'an entry must be a cycle');
+like(complaints_of('tools/known-cycles', "ping.c uses htable_apply_flush\n\tA reason.\n"),
+	qr{no longer against the layers}, '... or a use that still exists');
+
+utime(0, 0, "$objects/fdw/base/ping.o") or die "ping.o: $!";
+like(complaints(), qr{ping\.o is missing or older than its source}, 'an outdated object fails the check');
+unlink "$objects/fdw/base/ping.o" or die "ping.o: $!";
+like(complaints(), qr{ping\.o is missing}, '... and so does a missing one');
 
 done_testing();

@@ -25,6 +25,7 @@ suites_named() {
         suites_ready
         if tests_have_failed "$TESTS_TIMES"; then return; fi
     elif [ -f "$STATE_FILE" ]; then
+        if [[ " $* " == *" house "* ]]; then with_lock extension_build; fi      # It reads the objects.
         eval "$(show_env)"      # which PostgreSQL the sources are built for
     fi
     if [ ${#checks[@]} != 0 ]; then tests_queue 2 "${checks[@]}"; fi
