@@ -177,6 +177,12 @@ rc_client_want_also(rc_client *client, int64_t until)
 	rc_client_want(client, until, client->want_kind);
 }
 
+void
+rc_client_set_deadline(rc_client *client, int64_t deadline)
+{
+	client->deadline = deadline;
+}
+
 int64_t
 rc_client_deadline(const rc_client *client, int64_t now)
 {

@@ -203,12 +203,6 @@ rc_client_close_idle(rc_client *client)
 }
 
 void
-rc_client_set_deadline(rc_client *client, int64_t deadline)
-{
-	client->deadline = deadline;
-}
-
-void
 rc_client_adopt(rc_client *client, rc_child *child)
 {
 	child->next = client->children;
