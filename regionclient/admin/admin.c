@@ -381,8 +381,7 @@ admin_free(rc_child *child)
 	if (admin->abandon != NULL)
 		admin->abandon(admin);
 	drop_call(admin);
-	rc_locate_reset(&admin->locate);
-	rc_region_unref(admin->region);
+	rc_region_call_reset(&admin->at_region);
 	rc_buf_free(&admin->built);
 	rc_client_free(admin->client, (void *) admin->table.data);
 	rc_client_disown(&admin->child);
@@ -400,7 +399,7 @@ rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err)
 	new->client = client;
 	new->results = &client->host;
 	rc_buf_init(&new->built, &client->host);
-	rc_locate_init(&new->locate, client);
+	rc_region_call_init(&new->at_region, client, NULL);
 	rc_retry_init(&new->retry, client);
 	new->retry.patience = timeout;
 	if (getrandom(&new->nonce_group, sizeof(new->nonce_group), GRND_NONBLOCK) != sizeof(new->nonce_group))

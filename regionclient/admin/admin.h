@@ -6,8 +6,8 @@
 #define RC_ADMIN_H
 
 #include "regionclient/link/link.h"
-#include "regionclient/cluster/locate.h"
 #include "regionclient/cluster/quorum_run.h"
+#include "regionclient/cluster/region_call.h"
 #include "regionclient/base/retry.h"
 
 #define RC_MASTER_SERVICE	"MasterService"
@@ -66,8 +66,7 @@ struct rc_admin
 	bool		unheard;		/* the request was sent, and may have been heard without an answer */
 	rc_bytes	table;			/* ours */
 	rc_buf		built;			/* what a request holds, made from answers before */
-	rc_locate	locate;			/* of the region to be split */
-	rc_region  *region;			/* ... which it is, or NULL */
+	rc_region_call at_region;	/* locates the region to be split, or asks a region for permissions */
 	uint64_t	nonce_group;	/* the master knows a request again by these */
 	uint64_t	nonce;
 	uint64_t	procedure;

@@ -13,8 +13,7 @@
 
 #include "regionclient/cluster/client.h"
 #include "regionclient/wire/field.h"
-#include "regionclient/link/link.h"
-#include "regionclient/cluster/locate.h"
+#include "regionclient/cluster/region_call.h"
 #include "regionclient/cluster/regionwalk.h"
 #include "regionclient/wire/tablename.h"
 
@@ -40,13 +39,10 @@ typedef enum chore_step
 
 typedef struct chore_lane
 {
+	rc_region_call rpc;			/* to the region of `at` */
 	bool		busy;
 	rc_buf		at;				/* keys from here ... */
 	rc_buf		end;			/* ... to here are to be done; empty: to the table's end */
-	rc_retry	retry;
-	rc_locate	locate;
-	rc_region  *region;			/* that holds `at`; NULL: to be looked up */
-	rc_call    *call;
 	chore_step	step;
 	int64_t		ask_at;
 	int64_t		pause;
@@ -75,9 +71,7 @@ chore_free(rc_child *child)
 	{
 		chore_lane *lane = &chore->lanes[i];
 
-		rc_call_abandon(lane->call, NULL);
-		rc_locate_reset(&lane->locate);
-		rc_region_unref(lane->region);
+		rc_region_call_reset(&lane->rpc);
 		rc_buf_free(&lane->at);
 		rc_buf_free(&lane->end);
 	}
@@ -102,7 +96,7 @@ rc_chore_open(rc_client *client, rc_bytes table, rc_chore_kind kind, rc_chore **
 	{
 		rc_buf_init(&new->lanes[i].at, &client->host);
 		rc_buf_init(&new->lanes[i].end, &client->host);
-		rc_locate_init(&new->lanes[i].locate, client);
+		rc_region_call_init(&new->lanes[i].rpc, client, new);
 	}
 	new->child.close = chore_free;
 	rc_client_adopt(client, &new->child);
@@ -129,28 +123,33 @@ rc_chore_close(rc_chore *chore)
 
 /* The lane comes to another region, or to the same one anew. */
 static void
-leave(const rc_chore *chore, chore_lane *lane)
+start_over(const rc_chore *chore, chore_lane *lane)
 {
-	rc_region_unref(lane->region);
-	lane->region = NULL;
 	lane->step = chore->kind == RC_CHORE_COMPACT_MAJOR && chore->wait ? CHORE_SETTLE : CHORE_ASK;
 	lane->ask_at = 0;
 	lane->pause = FIRST_PAUSE;
 }
 
 static rc_status
-send_request(rc_chore *chore, chore_lane *lane, rc_error *err)
+send_request(rc_region_call *rpc, rc_error *err)
 {
+	rc_chore   *chore = rpc->owner;
+	chore_lane *lane = (chore_lane *) rpc;
 	Htable__Wire__RegionRequest param = HTABLE__WIRE__REGION_REQUEST__INIT;
 	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
-	const rc_server_name *server = &lane->region->server->name;
 	bool		asks = lane->step == CHORE_ASK;
 	rc_request	request = {0};
-	rc_link    *link;
-	rc_status	status;
+	rc_status	status = rc_retry_ready(&rpc->retry, err);
 
+	if (status != RC_OK)
+		return status;
+	if (rc_client_now(chore->client) < lane->ask_at)
+	{
+		rc_client_want(chore->client, lane->ask_at, RC_WAIT_CHORE);
+		return RC_AGAIN;
+	}
 	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = rc_binary_data(lane->region->name);
+	region.value = rc_binary_data(lane->rpc.region->name);
 	param.region = &region;
 	param.has_flag = chore->kind != RC_CHORE_FLUSH;
 	param.flag = !asks || chore->kind == RC_CHORE_COMPACT_MAJOR;
@@ -158,25 +157,16 @@ send_request(rc_chore *chore, chore_lane *lane, rc_error *err)
 		chore->kind == RC_CHORE_FLUSH ? "FlushRegion" : "CompactRegion";
 	request.param = &param.base;
 	request.kind = RC_WAIT_CHORE;
-	request.region = lane->region->name;
-	status = rc_link_get(chore->client, server->host, server->port, SERVICE, &link, err);
-	if (status != RC_OK)
-		return status;
-	chore->asked |= asks;
-	return rc_link_send_retried(link, &request, &lane->retry, &lane->call, err);
+	chore->asked |= rc_region_call_send(rpc, SERVICE, &request) && asks;
+	return RC_OK;
 }
 
-/* The region is looked up again, and asked from the beginning.  RC_AGAIN, or the final error. */
-static rc_status
-failed(const rc_chore *chore, chore_lane *lane, const rc_error *why, rc_error *err)
+/* After a failure the region is asked from the beginning. */
+static bool
+note_failure(rc_region_call *rpc)
 {
-	rc_error	copy = *why;
-
-	rc_call_free(lane->call);
-	lane->call = NULL;
-	rc_locate_learn(lane->region, &copy, &lane->retry);
-	leave(chore, lane);
-	return rc_retry_failed(&lane->retry, &copy, err);
+	start_over(rpc->owner, (chore_lane *) rpc);
+	return false;
 }
 
 /* GetRegionInfoResponse: is a compaction under way?  False: malformed. */
@@ -203,20 +193,15 @@ ask_later(const rc_chore *chore, chore_lane *lane)
 static rc_status
 take_answer(rc_chore *chore, chore_lane *lane, rc_error *err)
 {
-	const rc_server_name *server = &lane->region->server->name;
 	bool		compacting = false;
 	bool		good = lane->step == CHORE_ASK ||
-		parse_compacting(lane->call->response.message, &compacting);
+		parse_compacting(lane->rpc.call->response.message, &compacting);
 
-	rc_call_free(lane->call);
-	lane->call = NULL;
+	rc_call_free(lane->rpc.call);
+	lane->rpc.call = NULL;
 	if (!good)
-	{
-		rc_error_set(err, RC_PROTOCOL, "malformed answer about a region");
-		rc_link_blame(chore->client, server->host, server->port, err);
-		return err->status;
-	}
-	rc_retry_progress(&lane->retry);
+		return rc_region_blame(lane->rpc.region, "answer about a region", err);
+	rc_retry_progress(&lane->rpc.retry);
 	if (compacting)
 		return ask_later(chore, lane);
 	if (lane->step == CHORE_WATCH)
@@ -237,13 +222,14 @@ take_answer(rc_chore *chore, chore_lane *lane, rc_error *err)
 static rc_status
 leave_region(const rc_chore *chore, chore_lane *lane, rc_error *err)
 {
-	rc_bytes	end = lane->region->end;
+	rc_bytes	end = lane->rpc.region->end;
 	rc_bytes	last = rc_bytes_of(lane->end.data, lane->end.len);
 	bool		more = end.len > 0 && (last.len == 0 || rc_bytes_compare(end, last) < 0);
 
 	rc_buf_reset(&lane->at);
 	rc_buf_put(&lane->at, end.data, end.len);
-	leave(chore, lane);
+	rc_region_call_leave(&lane->rpc, NULL);
+	start_over(chore, lane);
 	if (lane->at.failed)
 		return rc_no_memory(err);
 	return more ? RC_AGAIN : RC_OK;
@@ -251,50 +237,23 @@ leave_region(const rc_chore *chore, chore_lane *lane, rc_error *err)
 
 /* ----- lanes ----- */
 
-/*
- * One step of a lane.  RC_OK: all its keys are done; RC_AGAIN with *blocked: it
- * waits, and has said for what.
- */
+/* RC_OK: all keys of the lane are done; RC_AGAIN: it waits, and has said for what. */
 static rc_status
-step(rc_chore *chore, chore_lane *lane, bool *blocked, rc_error *err)
+step(rc_chore *chore, chore_lane *lane, rc_error *err)
 {
-	rc_bytes	table = rc_bytes_of(chore->table.data, chore->table.len);
-	rc_error	why;
+	static const rc_region_call_ops ops = {.send = send_request,.note_failure = note_failure};
 	rc_status	status;
 
-	*blocked = true;
-	if (lane->region == NULL)
+	do
 	{
-		status = rc_locate_step(&lane->locate, table, rc_bytes_of(lane->at.data, lane->at.len),
-								RC_LOCATE_AT, &lane->retry, &lane->region, err);
+		status = rc_region_call_step(&lane->rpc, &ops, rc_buf_bytes(&chore->table), rc_buf_bytes(&lane->at), err);
 		if (status != RC_OK)
 			return status;
-	}
-	if (lane->call == NULL)
-	{
-		status = rc_retry_ready(&lane->retry, err);
-		if (status != RC_OK)
-			return status;
-		if (rc_client_now(chore->client) < lane->ask_at)
-		{
-			rc_client_want(chore->client, lane->ask_at, RC_WAIT_CHORE);
-			return RC_AGAIN;
-		}
-		*blocked = false;
-		if (send_request(chore, lane, &why) != RC_OK)
-			return failed(chore, lane, &why, err);
-	}
-	*blocked = !lane->call->done;
-	if (!lane->call->done)
-	{
-		rc_client_want(chore->client, rc_retry_deadline(&lane->retry),
-					   rc_call_wait_kind(lane->call));
-		return RC_AGAIN;
-	}
-	if (lane->call->status != RC_OK)
-		return failed(chore, lane, &lane->call->error, err);
-	status = take_answer(chore, lane, err);
-	return status == RC_OK ? leave_region(chore, lane, err) : status;
+		status = take_answer(chore, lane, err);
+		if (status == RC_OK)
+			status = leave_region(chore, lane, err);
+	} while (status == RC_AGAIN);
+	return status;
 }
 
 /* The next regions get free lanes. */
@@ -319,13 +278,13 @@ begin_lanes(rc_chore *chore, rc_error *err)
 			break;
 		}
 		lane->busy = true;
-		leave(chore, lane);
-		lane->region = rc_region_ref(rc_regionwalk_region(chore->walk));
-		rc_retry_init(&lane->retry, chore->client);
+		start_over(chore, lane);
+		lane->rpc.region = rc_region_ref(rc_regionwalk_region(chore->walk));
+		rc_retry_init(&lane->rpc.retry, chore->client);
 		rc_buf_reset(&lane->at);
 		rc_buf_reset(&lane->end);
-		rc_buf_put(&lane->at, lane->region->start.data, lane->region->start.len);
-		rc_buf_put(&lane->end, lane->region->end.data, lane->region->end.len);
+		rc_buf_put(&lane->at, lane->rpc.region->start.data, lane->rpc.region->start.len);
+		rc_buf_put(&lane->end, lane->rpc.region->end.data, lane->rpc.region->end.len);
 		if (lane->at.failed || lane->end.failed)
 			return rc_no_memory(err);
 	}
@@ -342,13 +301,11 @@ step_lanes(rc_chore *chore, size_t *busy, rc_error *err)
 	for (int i = 0; i < LANES; i++)
 	{
 		chore_lane *lane = &chore->lanes[i];
-		rc_status	status = RC_AGAIN;
-		bool		blocked = false;
+		rc_status	status;
 
 		if (!lane->busy)
 			continue;
-		while (status == RC_AGAIN && !blocked)
-			status = step(chore, lane, &blocked, err);
+		status = step(chore, lane, err);
 		if (status != RC_OK && status != RC_AGAIN)
 			return status;
 		lane->busy = status == RC_AGAIN;

@@ -249,20 +249,20 @@ region_id(rc_bytes name, uint64_t *id)
 	return rc_text_number(rc_bytes_of(name.data + begin, end - begin), id);
 }
 
-/* Finds the region that holds the key, into admin->region. */
+/* Finds the region that holds the key, into admin->at_region.region. */
 static rc_status
 find_region(rc_admin *admin, rc_bytes table, rc_bytes key, rc_error *err)
 {
 	rc_status	status;
 
-	while ((status = rc_locate_step(&admin->locate, table, key, RC_LOCATE_AT, &admin->retry,
-									&admin->region, err)) == RC_AGAIN)
+	while ((status = rc_locate_step(&admin->at_region.locate, table, key, RC_LOCATE_AT, &admin->retry,
+									&admin->at_region.region, err)) == RC_AGAIN)
 	{
 		status = rc_client_wait(admin->client, err);
 		if (status != RC_OK)
 			break;
 	}
-	if (status == RC_OK && rc_bytes_equal(admin->region->start, key))
+	if (status == RC_OK && rc_bytes_equal(admin->at_region.region->start, key))
 		return rc_error_set(err, RC_BOUNDARY, "a region begins there already");
 	return status;
 }
@@ -275,14 +275,14 @@ ask_split(rc_admin *admin, rc_bytes table, rc_bytes key, rc_error *err)
 	Htable__Wire__TableName name;
 	rc_question q = {.method = "SplitRegion",.param = &request.base};
 
-	if (!region_id(admin->region->name, &region.region_id))
+	if (!region_id(admin->at_region.region->name, &region.region_id))
 		return rc_admin_unanswered(admin, rc_error_set(err, RC_BAD_REGION_INFO,
 													   "hbase:meta has a region without an id in its name"));
 	rc_table_name_set(&name, table);
 	region.has_region_id = region.has_start_key = region.has_end_key = true;
 	region.table_name = &name;
-	region.start_key = rc_binary_data(admin->region->start);
-	region.end_key = rc_binary_data(admin->region->end);
+	region.start_key = rc_binary_data(admin->at_region.region->start);
+	region.end_key = rc_binary_data(admin->at_region.region->end);
 	request.region_info = &region;
 	request.has_split_row = true;
 	request.split_row = rc_binary_data(key);
@@ -301,8 +301,7 @@ rc_admin_split_region(rc_admin *admin, rc_bytes table, rc_bytes key, rc_stage *s
 	{
 		/* where regions were a while ago is of no use to the master */
 		rc_client_forget_table(admin->client, table);
-		rc_region_unref(admin->region);
-		admin->region = NULL;
+		rc_region_call_leave(&admin->at_region, NULL);
 	}
 	begin(admin, ADMIN_REGION);
 	*stage = admin->stage;

@@ -106,70 +106,56 @@ rc_admin_hides_cells(rc_admin *admin, bool *hides, rc_error *err)
 
 /* ----- before HBase 2.2 ----- */
 
-static rc_status
-send_check(rc_admin *admin, const right *rights, size_t n, rc_error *err)
+/* The permissions of one CheckPermissions; the owner of admin->at_region during a step. */
+typedef struct check
 {
-	const rc_region *region = admin->region;
-	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_GET,.region = region->name};
-	rc_buf	   *out = &admin->built;
+	rc_buf	   *request;
+	const right *rights;
+	size_t		n;
+} check;
+
+static rc_status
+send_check(rc_region_call *rpc, rc_error *err)
+{
+	const check *asked = rpc->owner;
+	const rc_region *region = rpc->region;
+	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_GET};
+	rc_buf	   *out = asked->request;
 	rc_endpoint_call call;
-	rc_link    *link;
-	rc_status	status;
 
 	rc_buf_reset(out);
 	call = rc_endpoint_begin(out, region->name, region->start, "AccessControlService", "CheckPermissions");
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < asked->n; i++)
 	{
 		size_t		begin = rc_field_begin(out, CHECK_PERMISSION);
 
-		rc_frame_put_message(out, &rights[i].permission.base);
+		rc_frame_put_message(out, &asked->rights[i].permission.base);
 		rc_field_end(out, begin);
 	}
 	rc_endpoint_end(out, &call);
 	if (out->failed)
 		return rc_no_memory(err);
-	request.packed = rc_bytes_of(out->data, out->len);
-	status = rc_link_get(admin->client, region->server->name.host, region->server->name.port, "ClientService", &link, err);
-	return status == RC_OK ? rc_link_send_retried(link, &request, &admin->retry, &admin->call, err) : status;
+	request.packed = rc_buf_bytes(out);
+	rc_region_call_send(rpc, RC_CLIENT_SERVICE, &request);
+	return RC_OK;
 }
 
 /* Finds out whether the user has all of these permissions.  RC_AGAIN means that it must wait. */
 static rc_status
 step_check(rc_admin *admin, rc_bytes table, const right *rights, size_t n, bool *allowed, rc_error *err)
 {
+	static const rc_region_call_ops ops = {.send = send_check};
+	rc_region_call *rpc = &admin->at_region;
+	check		asked = {&admin->built, rights, n};
 	rc_status	status;
 
-	do
-	{
-		rc_error	why;
-
-		if (admin->call == NULL)
-		{
-			rc_region_unref(admin->region);
-			status = rc_locate_step(&admin->locate, table, rc_bytes_of(NULL, 0), RC_LOCATE_AT, &admin->retry, &admin->region, err);
-			if (status != RC_OK)
-				return status;
-			(void) send_check(admin, rights, n, &why);
-		}
-		if (admin->call != NULL && !admin->call->done)
-		{
-			rc_client_want(admin->client, rc_retry_deadline(&admin->retry), rc_call_wait_kind(admin->call));
-			return RC_AGAIN;
-		}
-		if (admin->call != NULL)
-		{
-			why = admin->call->error;
-			why.status = admin->call->status;
-			rc_call_free(admin->call);
-			admin->call = NULL;
-		}
-		*allowed = why.status == RC_OK;
-		if (why.status == RC_OK || why.status == RC_ACCESS_DENIED)
-			return RC_OK;
-		rc_locate_learn(admin->region, &why, &admin->retry);
-		status = rc_retry_failed(&admin->retry, &why, err);
-	} while (status == RC_AGAIN);
-	return status;
+	rpc->owner = &asked;
+	status = rc_region_call_step(rpc, &ops, table, rc_bytes_of(NULL, 0), err);
+	rpc->owner = NULL;
+	*allowed = status == RC_OK;
+	if (*allowed)
+		rc_region_call_leave(rpc, NULL);
+	return rpc->failure.status == RC_ACCESS_DENIED ? RC_OK : status;
 }
 
 /* Asks for all columns together, and for each alone only if that is refused. */
@@ -186,7 +172,7 @@ check_at_region(rc_admin *admin, rc_bytes table, const right *rights, size_t n, 
 			continue;
 		if (status != RC_OK)
 			return status;
-		rc_retry_progress(&admin->retry);
+		rc_retry_progress(&admin->at_region.retry);
 		if (!allowed && some > 1)
 			admin->by_column = true;
 		else
@@ -213,6 +199,8 @@ ask_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__HasUserPerm
 		if (status != RC_TOO_OLD)
 			return status;
 		admin->phase = ADMIN_REGION_RIGHTS;
+		rc_region_call_leave(&admin->at_region, NULL);
+		admin->at_region.retry = admin->retry;	/* The clock of the operation keeps running. */
 		admin->columns_checked = 0;
 		admin->by_column = false;
 	}

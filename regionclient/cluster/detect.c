@@ -16,8 +16,6 @@
 #include "regionclient/wire/detection.h"
 #include "regionclient/wire/tablename.h"
 
-#define SERVICE			"ClientService"
-
 /* A query has at most this many probes in flight, each on a connection of its own. */
 #define MOST_PROBES		64
 
@@ -172,7 +170,7 @@ count_failure(rc_capability_query *query, const rc_region *region, const rc_erro
 static rc_capabilities
 known_of(const rc_capability_query *query, const rc_server *server)
 {
-	rc_link    *link = rc_link_find(query->client, server->name.host, server->name.port, SERVICE);
+	rc_link    *link = rc_link_find(query->client, server->name.host, server->name.port, RC_CLIENT_SERVICE);
 
 	if (link != NULL && (rc_capabilities_know(rc_link_capabilities(link), query->capability) || server->probed_at <= query->began))
 		return *rc_link_capabilities(link);
@@ -206,7 +204,8 @@ visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 		query->at = query->n;
 		return RC_OK;
 	}
-	status = rc_link_get(query->client, region->server->name.host, region->server->name.port, SERVICE, &link, err);
+	status = rc_link_get(query->client, region->server->name.host, region->server->name.port, RC_CLIENT_SERVICE,
+						 &link, err);
 	if (status == RC_OK)
 		status = rc_detect_send(link, query->capability, region, &cell, rc_retry_call_expires(&query->retry),
 								rc_retry_deadline(&query->retry), &probe->call, err);

@@ -16,8 +16,6 @@
 #include "registry.h"
 #include "regionclient/wire/wire.pb-c.h"
 
-#define SERVICE			"ClientService"
-
 /* Ids of regions are times in ms: 13 digits now, so these are below and above all. */
 #define LOWEST_ID		"00000000000000"
 #define HIGHEST_ID		"99999999999999"
@@ -86,7 +84,7 @@ rc_meta_send(rc_client *client, const rc_server_name *server, const char *region
 {
 	rc_request	request = {0};
 	rc_link    *link;
-	rc_status	status = rc_link_get(client, server->host, server->port, SERVICE, &link, err);
+	rc_status	status = rc_link_get(client, server->host, server->port, RC_CLIENT_SERVICE, &link, err);
 
 	if (status != RC_OK)
 		return status;

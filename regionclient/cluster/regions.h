@@ -15,6 +15,8 @@
 #include "location.h"
 #include "regionclient/link/servers.h"
 
+#define RC_CLIENT_SERVICE	"ClientService"
+
 typedef struct rc_region
 {
 	int			refs;

@@ -15,14 +15,12 @@
  * Upstream: AggregationClient, AggregateImplementation.
  */
 #include "regionclient/cluster/client.h"
-#include "regionclient/cluster/locate.h"
+#include "regionclient/cluster/region_call.h"
 #include "regionclient/cluster/registry.h"
 #include "regionclient/wire/aggregation.h"
 #include "readspec.h"
 
 #include <string.h>
-
-#define SERVICE			"ClientService"
 
 /* Ranges that are asked for at a time: as many as there are servers, within these limits. */
 #define LEAST_IN_FLIGHT	32
@@ -31,14 +29,11 @@
 /* A range, and how far it has been asked for. */
 typedef struct asking
 {
+	rc_region_call rpc;
 	bool		busy;
 	rc_range	range;
 	rc_buf		at;				/* the next row to ask for, unless it is where the range starts */
 	bool		goes_on;
-	rc_retry	retry;
-	rc_locate	locate;
-	rc_region  *region;
-	rc_call    *call;
 } asking;
 
 struct rc_aggregate
@@ -64,9 +59,7 @@ aggregate_free(rc_child *child)
 
 	for (size_t i = 0; i < a->nslots; i++)
 	{
-		rc_call_abandon(a->slots[i].call, NULL);
-		rc_locate_reset(&a->slots[i].locate);
-		rc_region_unref(a->slots[i].region);
+		rc_region_call_reset(&a->slots[i].rpc);
 		rc_buf_free(&a->slots[i].at);
 	}
 	rc_buf_free(&a->message);
@@ -140,8 +133,8 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 	for (size_t i = 0; i < a->nslots; i++)
 	{
 		rc_buf_init(&a->slots[i].at, &client->host);
-		rc_locate_init(&a->slots[i].locate, client);
-		a->slots[i].locate.ahead = a->spec.ahead;
+		rc_region_call_init(&a->slots[i].rpc, client, a);
+		a->slots[i].rpc.locate.ahead = a->spec.ahead;
 	}
 	a->child.close = aggregate_free;
 	rc_client_adopt(client, &a->child);
@@ -173,11 +166,11 @@ ends_here(const asking *s)
 {
 	int			cmp;
 
-	if (s->region->end.len == 0)
+	if (s->rpc.region->end.len == 0)
 		return true;
 	if (s->range.stop.len == 0)
 		return false;
-	cmp = rc_bytes_compare(s->range.stop, s->region->end);
+	cmp = rc_bytes_compare(s->range.stop, s->rpc.region->end);
 	return cmp < 0 || (cmp == 0 && !s->range.stop_inclusive);
 }
 
@@ -196,37 +189,13 @@ fill_scan(const rc_readspec *spec, const asking *s, Htable__Wire__Scan *scan)
 	scan->cache_blocks = spec->cache_blocks;
 	scan->has_start_row = scan->has_stop_row = true;
 	scan->start_row = rc_binary_data(place(s));
-	scan->stop_row = rc_binary_data(last ? s->range.stop : s->region->end);
+	scan->stop_row = rc_binary_data(last ? s->range.stop : s->rpc.region->end);
 	scan->has_include_start_row = scan->has_include_stop_row = true;
 	scan->include_start_row = s->goes_on || s->range.start_inclusive || s->range.start.len == 0;
 	scan->include_stop_row = last && s->range.stop_inclusive;
 	scan->has_read_type = true;
 	scan->read_type = HTABLE__WIRE__SCAN__READ_TYPE__STREAM;
 	scan->has_load_column_families_on_demand = spec->filtered;
-}
-
-static rc_status
-send(rc_aggregate *a, asking *s, rc_error *err)
-{
-	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
-	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_SCAN_OPEN,.region = s->region->name};
-	rc_link    *link;
-	rc_status	status;
-
-	fill_scan(&a->spec, s, &scan);
-	rc_buf_reset(&a->message);
-	rc_aggregation_put(&a->message, s->region->name, a->kind, &scan);
-	if (a->message.failed)
-		return rc_no_memory(err);
-	request.packed = rc_bytes_of(a->message.data, a->message.len);
-	status = rc_link_get(a->client, s->region->server->name.host, s->region->server->name.port, SERVICE, &link, err);
-	if (status == RC_OK)
-		status = rc_link_send_retried(link, &request, &s->retry, &s->call, err);
-	if (status != RC_OK)
-		return status;
-	a->stats.rpcs++;
-	a->stats.regions++;
-	return RC_OK;
 }
 
 static bool
@@ -238,31 +207,48 @@ is_server_busy(const rc_aggregate *a, const rc_server *server)
 	{
 		const asking *s = &a->slots[i];
 
-		calls += s->call != NULL && s->region->server == server;
+		calls += s->rpc.call != NULL && s->rpc.region->server == server;
 	}
 	return calls >= a->spec.scan_concurrency;
 }
 
+static rc_status
+send(rc_region_call *rpc, rc_error *err)
+{
+	rc_aggregate *a = rpc->owner;
+	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
+	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_SCAN_OPEN};
+	rc_status	status = rc_retry_ready(&rpc->retry, err);
+
+	if (status != RC_OK)
+		return status;
+	/* somebody's answer is waited for, then */
+	if (is_server_busy(a, rpc->region->server))
+		return RC_AGAIN;
+	fill_scan(&a->spec, (asking *) rpc, &scan);
+	rc_buf_reset(&a->message);
+	rc_aggregation_put(&a->message, rpc->region->name, a->kind, &scan);
+	request.packed = rc_buf_bytes(&a->message);
+	if (a->message.failed)
+		rc_no_memory(&rpc->failure);
+	else if (rc_region_call_send(rpc, RC_CLIENT_SERVICE, &request))
+	{
+		a->stats.rpcs++;
+		a->stats.regions++;
+	}
+	return RC_OK;
+}
+
 /* ----- answers ----- */
 
-static rc_status
-failed(rc_aggregate *a, asking *s, const rc_error *why, rc_error *err)
+static bool
+note_failure(rc_region_call *rpc)
 {
-	rc_error	kept = *why;	/* it may be the call's */
+	rc_aggregate *a = rpc->owner;
 
-	rc_call_free(s->call);
-	s->call = NULL;
 	a->stats.retries++;
-	a->stats.timeouts += kept.status == RC_RPC_TIMEOUT;
-	rc_locate_learn(s->region, &kept, &s->retry);
-	rc_region_unref(s->region);
-	s->region = NULL;
-	if (kept.status == RC_RPC_TIMEOUT)
-	{
-		*err = kept;
-		return kept.status;
-	}
-	return rc_retry_failed(&s->retry, &kept, err);
+	a->stats.timeouts += rpc->failure.status == RC_RPC_TIMEOUT;
+	return rpc->failure.status == RC_RPC_TIMEOUT;
 }
 
 /* Goes on behind the region. */
@@ -271,12 +257,11 @@ advance(asking *s, rc_error *err)
 {
 	bool		good = true;
 
-	rc_retry_progress(&s->retry);
+	rc_retry_progress(&s->rpc.retry);
 	s->busy = !ends_here(s);
 	if (s->busy)
-		good = go_on_at(s, s->region->end);
-	rc_region_unref(s->region);
-	s->region = NULL;
+		good = go_on_at(s, s->rpc.region->end);
+	rc_region_call_leave(&s->rpc, NULL);
 	return good ? RC_OK : rc_no_memory(err);
 }
 
@@ -284,72 +269,25 @@ static rc_status
 take_answer(rc_aggregate *a, asking *s, rc_error *err)
 {
 	rc_aggregation_answer answer;
-	rc_status	status;
 
-	a->stats.bytes += s->call->size;
-	if (!rc_aggregation_parse(s->call->response.message, a->kind, &answer))
-	{
-		rc_error_set(err, RC_PROTOCOL, "malformed answer of AggregateService");
-		rc_link_blame(a->client, s->region->server->name.host, s->region->server->name.port, err);
-		return err->status;
-	}
+	a->stats.bytes += s->rpc.call->size;
+	if (!rc_aggregation_parse(s->rpc.call->response.message, a->kind, &answer))
+		return rc_region_blame(s->rpc.region, "answer of AggregateService", err);
 	if (answer.any)
 		a->take(a->ctx, answer.value);
-	status = advance(s, err);
-	rc_call_free(s->call);
-	s->call = NULL;
-	return status;
+	return advance(s, err);
 }
 
 /* ----- steps ----- */
 
-/* RC_OK: a call is on its way; RC_AGAIN: something is waited for. */
-static rc_status
-begin_call(rc_aggregate *a, asking *s, rc_error *err)
-{
-	rc_status	status = RC_OK;
-	rc_error	why;
-
-	do
-	{
-		if (s->region == NULL)
-			status = rc_locate_step(&s->locate, a->spec.table, place(s), RC_LOCATE_AT, &s->retry, &s->region, err);
-		if (status == RC_OK)
-			status = rc_retry_ready(&s->retry, err);
-		if (status != RC_OK)
-			return status;
-		/* somebody's answer is waited for, then */
-		if (is_server_busy(a, s->region->server))
-			return RC_AGAIN;
-		if (send(a, s, &why) == RC_OK)
-			return RC_OK;
-		status = failed(a, s, &why, err);
-	} while (status == RC_AGAIN);
-	return status;
-}
-
-/* RC_OK: the range is done. */
+/* RC_OK: the range is done in one more region. */
 static rc_status
 step(rc_aggregate *a, asking *s, rc_error *err)
 {
-	rc_status	status = RC_OK;
+	static const rc_region_call_ops ops = {.send = send,.note_failure = note_failure};
+	rc_status	status = rc_region_call_step(&s->rpc, &ops, a->spec.table, place(s), err);
 
-	while (s->busy && (status == RC_OK || status == RC_AGAIN))
-	{
-		if (s->call == NULL)
-		{
-			status = begin_call(a, s, err);
-			if (status != RC_OK)
-				return status;
-		}
-		if (!s->call->done)
-		{
-			rc_client_want(a->client, rc_retry_deadline(&s->retry), rc_call_wait_kind(s->call));
-			return RC_AGAIN;
-		}
-		status = s->call->status == RC_OK ? take_answer(a, s, err) : failed(a, s, &s->call->error, err);
-	}
-	return status;
+	return status == RC_OK ? take_answer(a, s, err) : status;
 }
 
 static void
@@ -358,7 +296,7 @@ begin_range(rc_aggregate *a, asking *s)
 	s->busy = true;
 	s->range = a->spec.ranges[a->begun++];
 	s->goes_on = false;
-	rc_retry_init(&s->retry, a->client);
+	rc_retry_init(&s->rpc.retry, a->client);
 }
 
 /* RC_AGAIN: some range is not done. */
@@ -410,7 +348,7 @@ rc_aggregate_run(rc_aggregate *a, rc_error *err)
 	for (size_t i = 0; i < a->nslots && !a->interrupted; i++)
 	{
 		if (a->slots[i].busy)
-			rc_retry_restart(&a->slots[i].retry);
+			rc_retry_restart(&a->slots[i].rpc.retry);
 	}
 	while ((status = settle(a, err)) == RC_AGAIN)
 	{

@@ -17,12 +17,9 @@
 #include <string.h>
 
 #include "regionclient/wire/cells.h"
-#include "regionclient/link/link.h"
-#include "regionclient/cluster/locate.h"
+#include "regionclient/cluster/region_call.h"
 #include "regionclient/wire/multi_answer.h"
 #include "regionclient/base/status.h"
-
-#define SERVICE			"ClientService"
 
 typedef struct get_key
 {
@@ -139,19 +136,13 @@ send_request(rc_multi *multi, get_batch *batch, rc_retry *retry,
 {
 	const rc_region *region = multi->asked[batch->first]->region;
 	rc_request	request = {0};
-	rc_link    *link;
 	rc_status	status;
 
 	request.method = method;
 	request.kind = RC_WAIT_GET;
-	request.region = region->name;
 	request.param = param;
 	request.priority = region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
-	status = rc_link_get(multi->client, region->server->name.host, region->server->name.port, SERVICE,
-						 &link, &batch->send_error);
-	if (status == RC_OK)
-		status = rc_link_send_retried(link, &request, retry, &batch->call,
-							  &batch->send_error);
+	status = rc_region_send(region, RC_CLIENT_SERVICE, &request, retry, &batch->call, &batch->send_error);
 	if (status == RC_OK)
 		multi->stats->rpcs++;
 	return status;

@@ -11,8 +11,9 @@
 #include <stdlib.h>
 
 #include "regionclient/cluster/client.h"
-#include "regionclient/cluster/locate.h"
+#include "regionclient/cluster/region_call.h"
 #include "regionclient/wire/field.h"
+#include "regionclient/wire/server_name.h"
 #include "regionclient/wire/tablename.h"
 
 /* Regions that are asked at a time. */
@@ -26,12 +27,10 @@
 
 typedef struct point_lane
 {
+	rc_region_call rpc;
 	size_t		from;			/* the changes of a region in `sorted`; none: the lane is free */
 	size_t		to;
-	rc_retry	retry;
-	rc_locate	locate;
-	rc_region  *region;			/* NULL: to be looked up */
-	rc_call    *call;
+	rc_bytes	key;			/* row of the first of those changes */
 } point_lane;
 
 typedef struct placed_changes
@@ -54,24 +53,12 @@ struct rc_readpoints
 };
 
 static void
-leave_region(point_lane *lane)
-{
-	rc_call_abandon(lane->call, NULL);
-	rc_region_unref(lane->region);
-	lane->call = NULL;
-	lane->region = NULL;
-}
-
-static void
 points_free(rc_child *child)
 {
 	rc_readpoints *points = (rc_readpoints *) child;
 
 	for (int i = 0; i < LANES; i++)
-	{
-		leave_region(&points->lanes[i]);
-		rc_locate_reset(&points->lanes[i].locate);
-	}
+		rc_region_call_reset(&points->lanes[i].rpc);
 	rc_client_disown(child);
 	rc_client_free(points->client, points);
 }
@@ -102,7 +89,7 @@ rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int p
 	}
 	qsort(new->sorted, new->n, sizeof(placed_changes), compare_regions);
 	for (int i = 0; i < LANES; i++)
-		rc_locate_init(&new->lanes[i].locate, client);
+		rc_region_call_init(&new->lanes[i].rpc, client, new);
 	new->child.close = points_free;
 	rc_client_adopt(client, &new->child);
 	return RC_OK;
@@ -116,23 +103,27 @@ rc_readpoints_close(rc_readpoints *points)
 }
 
 static rc_status
-ask(rc_client *client, point_lane *lane, rc_bytes key, rc_error *err)
+ask(rc_region_call *rpc, rc_error *err)
 {
+	const rc_readpoints *points = rpc->owner;
 	Htable__Wire__ScanRequest param = HTABLE__WIRE__SCAN_REQUEST__INIT;
 	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
 	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
-	rc_request	request = {.method = "Scan",.param = &param.base,.kind = RC_WAIT_SCAN_OPEN,.region = lane->region->name};
-	rc_link    *link;
-	rc_status	status = rc_link_get(client, lane->region->server->name.host, lane->region->server->name.port, "ClientService", &link, err);
+	rc_request	request = {.method = "Scan",.param = &param.base,.kind = RC_WAIT_SCAN_OPEN};
+	rc_status	status;
 
+	if (rc_server_name_equal(&rpc->region->server->name, &points->silent))
+		return rc_error_set(err, RC_OPERATION_TIMEOUT, "no answer in time");
 	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = rc_binary_data(lane->region->name);
+	region.value = rc_binary_data(rpc->region->name);
 	scan.has_start_row = scan.has_stop_row = scan.has_include_stop_row = scan.include_stop_row = true;
-	scan.start_row = scan.stop_row = rc_binary_data(key);
+	scan.start_row = scan.stop_row = rc_binary_data(((point_lane *) rpc)->key);
 	param.region = &region;
 	param.scan = &scan;
 	param.has_number_of_rows = param.has_close_scanner = param.close_scanner = true;
-	return status == RC_OK ? rc_link_send_retried(link, &request, &lane->retry, &lane->call, err) : status;
+	if ((status = rc_retry_ready(&rpc->retry, err)) == RC_OK)
+		rc_region_call_send(rpc, RC_CLIENT_SERVICE, &request);
+	return status;
 }
 
 /* A region's name ends with ".<encoded name>.". */
@@ -149,20 +140,16 @@ take_answer(rc_readpoints *points, point_lane *lane, rc_error *err)
 {
 	uint64_t	point;
 
-	if (!rc_field_find_varint(lane->call->response.message, READ_POINT, &point))
-	{
-		rc_error_set(err, RC_PROTOCOL, "malformed answer to a scan");
-		rc_link_blame(points->client, lane->region->server->name.host, lane->region->server->name.port, err);
-		return RC_PROTOCOL;
-	}
+	if (!rc_field_find_varint(lane->rpc.call->response.message, READ_POINT, &point))
+		return rc_region_blame(lane->rpc.region, "answer to a scan", err);
 	for (; lane->from < lane->to; lane->from++)
 	{
 		const placed_changes *one = &points->sorted[lane->from];
 
-		if (one->changes->sequence > point && is_called(lane->region, one->changes->region))
+		if (one->changes->sequence > point && is_called(lane->rpc.region, one->changes->region))
 			points->verdicts[one->place] = RC_NOT_YET_VISIBLE;
 	}
-	leave_region(lane);
+	rc_region_call_leave(&lane->rpc, NULL);
 	return RC_OK;
 }
 
@@ -171,58 +158,39 @@ give_up(rc_readpoints *points, point_lane *lane)
 {
 	for (; lane->from < lane->to; lane->from++)
 		points->verdicts[points->sorted[lane->from].place] = RC_REGION_SILENT;
-	leave_region(lane);
-	rc_locate_reset(&lane->locate);
+	rc_region_call_reset(&lane->rpc);
 	return RC_OK;
 }
 
 static bool
-is_on_silent_server(const rc_readpoints *points, const rc_region *region)
+note_failure(rc_region_call *rpc)
 {
-	return region->server->name.port == points->silent.port && strcmp(region->server->name.host, points->silent.host) == 0;
+	rc_readpoints *points = rpc->owner;
+
+	/* The region may be elsewhere by the next question. */
+	if (rpc->failure.status == RC_RPC_TIMEOUT)
+	{
+		points->silent = rpc->region->server->name;
+		rc_regions_evict(points->client->regions, rpc->region);
+	}
+	return false;
 }
 
-/* RC_OK: the lane has got further; RC_AGAIN: it waits. */
+/* RC_OK: the lane's changes have their verdicts; RC_AGAIN: it waits. */
 static rc_status
 step(rc_readpoints *points, point_lane *lane, rc_error *err)
 {
+	static const rc_region_call_ops ops = {.send = ask,.note_failure = note_failure,.most_tries = MOST_TRIES};
 	const rc_changes *changes = points->sorted[lane->from].changes;
 	rc_bytes	keys = changes->keys;
-	rc_bytes	key;
-	rc_error	why;
 	rc_status	status;
 
-	if (!rc_changes_key(&keys, &key))
+	if (!rc_changes_key(&keys, &lane->key))
 		return rc_error_set(err, RC_INVALID, "changes without a row");
-	if (lane->retry.tries >= MOST_TRIES || (lane->region != NULL && lane->call == NULL && is_on_silent_server(points, lane->region)))
+	status = rc_region_call_step(&lane->rpc, &ops, changes->table, lane->key, err);
+	if (status == RC_OPERATION_TIMEOUT)
 		return give_up(points, lane);
-	if (lane->region == NULL)
-		return rc_locate_step(&lane->locate, changes->table, key, RC_LOCATE_AT, &lane->retry, &lane->region, err);
-	if (lane->call == NULL)
-	{
-		status = rc_retry_ready(&lane->retry, err);
-		if (status != RC_OK || ask(points->client, lane, key, &why) == RC_OK)
-			return status;
-	}
-	else if (!lane->call->done)
-	{
-		rc_client_want(points->client, rc_retry_deadline(&lane->retry), rc_call_wait_kind(lane->call));
-		return RC_AGAIN;
-	}
-	else if (lane->call->status == RC_OK)
-		return take_answer(points, lane, err);
-	else
-		why = lane->call->error;
-	/* The region may be elsewhere by the next question. */
-	if (why.status == RC_RPC_TIMEOUT)
-	{
-		points->silent = lane->region->server->name;
-		rc_regions_evict(points->client->regions, lane->region);
-	}
-	rc_locate_learn(lane->region, &why, &lane->retry);
-	leave_region(lane);
-	status = rc_retry_failed(&lane->retry, &why, err);
-	return status == RC_AGAIN ? RC_OK : status;
+	return status == RC_OK ? take_answer(points, lane, err) : status;
 }
 
 /* A free lane takes the next region.  False: it has nothing to do. */
@@ -235,8 +203,8 @@ occupy(rc_readpoints *points, point_lane *lane)
 	while (points->next < points->n && compare_regions(&points->sorted[lane->from], &points->sorted[points->next]) == 0)
 		points->next++;
 	lane->to = points->next;
-	rc_retry_init(&lane->retry, points->client);
-	lane->retry.patience = points->patience;
+	rc_retry_init(&lane->rpc.retry, points->client);
+	lane->rpc.retry.patience = points->patience;
 	return lane->from < lane->to;
 }
 
@@ -251,8 +219,7 @@ rc_readpoints_run(rc_readpoints *points, rc_error *err)
 		for (int i = 0; i < LANES; i++)
 		{
 			for (status = RC_OK; status == RC_OK && occupy(points, &points->lanes[i]);)
-				if ((status = step(points, &points->lanes[i], err)) == RC_OPERATION_TIMEOUT)
-					status = give_up(points, &points->lanes[i]);
+				status = step(points, &points->lanes[i], err);
 			if (status != RC_OK && status != RC_AGAIN)
 				return status;
 			waits |= status == RC_AGAIN;

@@ -29,15 +29,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "regionclient/link/link.h"
-#include "regionclient/cluster/locate.h"
 #include "regionclient/cluster/metakeys.h"
+#include "regionclient/cluster/region_call.h"
 #include "scanend.h"
 #include "scanplace.h"
 #include "scanrows.h"
 #include "regionclient/base/status.h"
-
-#define SERVICE			"ClientService"
 
 /* Rows of the first answer, and growth from answer to answer; then bytes decide. */
 #define FIRST_ROWS		100
@@ -250,21 +247,13 @@ static void
 send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *message)
 {
 	rc_request	request = {0};
-	rc_link    *link;
-	rc_status	status;
 
 	request.method = "Scan";
 	request.kind = scan->call_opens ? RC_WAIT_SCAN_OPEN : RC_WAIT_SCAN_NEXT;
-	request.region = scan->region->name;
 	request.param = &message->base;
 	request.priority = scan->region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
 	scan->phase = SCAN_WAIT;
-	status = rc_link_get(scan->client, scan->region->server->name.host, scan->region->server->name.port,
-						 SERVICE, &link, &scan->send_error);
-	if (status == RC_OK)
-		status = rc_link_send_retried(link, &request, retry, &scan->call,
-							  &scan->send_error);
-	if (status == RC_OK)
+	if (rc_region_send(scan->region, RC_CLIENT_SERVICE, &request, retry, &scan->call, &scan->send_error) == RC_OK)
 		scan->stats->rpcs++;
 }
 
@@ -307,7 +296,9 @@ send_next(rc_regionscan *scan, rc_retry *retry)
 static rc_link *
 region_link(const rc_regionscan *scan)
 {
-	return rc_link_find(scan->client, scan->region->server->name.host, scan->region->server->name.port, SERVICE);
+	const rc_server_name *server = &scan->region->server->name;
+
+	return rc_link_find(scan->client, server->host, server->port, RC_CLIENT_SERVICE);
 }
 
 static void

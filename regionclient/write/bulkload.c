@@ -14,29 +14,16 @@
 /* ----- lanes ----- */
 
 static void
-lane_init(rc_bulk_lane *lane, rc_client *client)
+reset_call(rc_region_call *rpc)
 {
-	rc_locate_init(&lane->locate, client);
-	rc_retry_init(&lane->retry, client);
-}
-
-void
-rc_bulk_lane_leave(rc_bulk_lane *lane, const rc_error *why)
-{
-	if (why != NULL)
-		rc_locate_learn(lane->region, why, &lane->retry);
-	rc_call_abandon(lane->call, NULL);
-	rc_region_unref(lane->region);
-	lane->call = NULL;
-	lane->region = NULL;
+	rc_region_call_reset(rpc);
+	rc_retry_init(&rpc->retry, rpc->locate.client);
 }
 
 void
 rc_bulk_lane_reset(rc_bulk_lane *lane)
 {
-	rc_bulk_lane_leave(lane, NULL);
-	rc_locate_reset(&lane->locate);
-	rc_retry_init(&lane->retry, lane->locate.client);
+	reset_call(&lane->rpc);
 	rc_region_unref(lane->refuser);
 	lane->refuser = NULL;
 	lane->piece = NULL;
@@ -44,31 +31,20 @@ rc_bulk_lane_reset(rc_bulk_lane *lane)
 	lane->refusals = 0;
 }
 
-rc_status
-rc_bulk_lane_send(rc_bulkload *load, rc_bulk_lane *lane, const char *method, int64_t expires, rc_error *err)
+void
+rc_bulk_send(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t expires)
 {
-	const rc_server_name *server = &lane->region->server->name;
+	const rc_server_name *server = &rpc->region->server->name;
 	rc_request	request = {
-		.method = method,.packed = rc_buf_bytes(&load->message),.once = true,.deadline = rc_retry_deadline(&lane->retry),
-		.kind = RC_WAIT_WRITE,.region = lane->region->name
+		.method = method,.packed = rc_buf_bytes(&load->message),.once = true,.deadline = rc_retry_deadline(&rpc->retry),
+		.kind = RC_WAIT_WRITE,.region = rpc->region->name
 	};
 	rc_link    *link;
-	rc_status	status;
 
 	if (load->message.failed)
-		return rc_no_memory(err);
-	status = rc_link_get(load->cluster, server->host, server->port, RC_BULK_SERVICE, &link, err);
-	return status == RC_OK ? rc_link_send(link, &request, expires, &lane->call, err) : status;
-}
-
-rc_status
-rc_bulk_lane_blame(rc_bulk_lane *lane, rc_error *err)
-{
-	const rc_call *call = lane->call;
-
-	rc_error_set(err, RC_PROTOCOL, "malformed response to %s", call->method);
-	rc_link_blame(call->client, call->server.host, call->server.port, err);
-	return RC_PROTOCOL;
+		rc_no_memory(&rpc->failure);
+	else if (rc_link_get(load->cluster, server->host, server->port, RC_CLIENT_SERVICE, &link, &rpc->failure) == RC_OK)
+		rc_link_send(link, &request, expires, &rpc->call, &rpc->failure);
 }
 
 /* ----- opening and closing ----- */
@@ -88,9 +64,9 @@ rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const c
 	new->cluster = cluster;
 	new->storage = storage;
 	new->table = new->message = new->control_key = new->bulk_token = new->url = new->directory = new->path = new->sizes = empty;
-	lane_init(&new->control, cluster);
+	rc_region_call_init(&new->control, cluster, new);
 	for (int i = 0; i < RC_BULK_LANES; i++)
-		lane_init(&new->lanes[i], cluster);
+		rc_region_call_init(&new->lanes[i].rpc, cluster, new);
 	rc_text_append_bytes(&new->table, rc_table_name_bare(table));
 	if (url != NULL)
 		rc_text_append(&new->url, "%.*s://%.*s%.*s", RC_TEXT(parsed.scheme), RC_TEXT(parsed.authority), RC_TEXT(parsed.path));
@@ -109,7 +85,7 @@ rc_bulkload_close(rc_bulkload *load)
 	if (load == NULL)
 		return;
 	rc_bulk_close_file(load);
-	rc_bulk_lane_reset(&load->control);
+	reset_call(&load->control);
 	for (int i = 0; i < RC_BULK_LANES; i++)
 		rc_bulk_lane_reset(&load->lanes[i]);
 	rc_buf_free(&load->table);
@@ -127,52 +103,36 @@ rc_bulkload_close(rc_bulkload *load)
 
 /* The call is PrepareBulkLoad until there is a bulk token, and CleanupBulkLoad afterwards. */
 static rc_status
-send_control(rc_bulkload *load, rc_error *err)
+send_control(rc_region_call *rpc, rc_error *err)
 {
-	rc_bulk_lane *lane = &load->control;
+	rc_bulkload *load = rpc->owner;
 	bool		prepares = load->bulk_token.len == 0;
 
+	(void) err;
 	rc_buf_reset(&load->message);
 	if (prepares)
-		rc_bulk_put_prepare(&load->message, rc_buf_bytes(&load->table), lane->region->name);
+		rc_bulk_put_prepare(&load->message, rc_buf_bytes(&load->table), rpc->region->name);
 	else
-		rc_bulk_put_cleanup(&load->message, rc_buf_bytes(&load->bulk_token), lane->region->name);
-	return rc_bulk_lane_send(load, lane, prepares ? "PrepareBulkLoad" : "CleanupBulkLoad", rc_retry_call_expires(&lane->retry), err);
+		rc_bulk_put_cleanup(&load->message, rc_buf_bytes(&load->bulk_token), rpc->region->name);
+	rc_bulk_send(load, rpc, prepares ? "PrepareBulkLoad" : "CleanupBulkLoad", rc_retry_call_expires(&rpc->retry));
+	return RC_OK;
 }
 
-/* RC_OK means that the control lane's call has a response, and RC_AGAIN that something must be waited for. */
+static bool
+note_control_failure(rc_region_call *rpc)
+{
+	if (rpc->failure.status == RC_UNREADABLE_CALL)
+		rc_capability_error(RC_CAN_HBASE_2, &rpc->region->server->name, &rpc->failure);
+	return false;
+}
+
+/* RC_OK means that the control call has a response, and RC_AGAIN that something must be waited for. */
 static rc_status
 step_control(rc_bulkload *load, rc_error *err)
 {
-	rc_bulk_lane *lane = &load->control;
-	rc_status	status = RC_AGAIN;
-	rc_error	why;
+	static const rc_region_call_ops ops = {.send = send_control,.note_failure = note_control_failure};
 
-	while (status == RC_AGAIN)
-	{
-		if (lane->call == NULL)
-		{
-			status = rc_locate_step(&lane->locate, rc_buf_bytes(&load->table), rc_buf_bytes(&load->control_key), RC_LOCATE_AT,
-									&lane->retry, &lane->region, err);
-			if (status != RC_OK)
-				return status;
-			send_control(load, &why);
-		}
-		if (lane->call != NULL && !lane->call->done)
-		{
-			rc_client_want(load->cluster, rc_retry_deadline(&lane->retry), rc_call_wait_kind(lane->call));
-			return RC_AGAIN;
-		}
-		if (lane->call != NULL && lane->call->status == RC_OK)
-			return RC_OK;
-		if (lane->call != NULL)
-			why = lane->call->error;
-		if (why.status == RC_UNREADABLE_CALL)
-			rc_capability_error(RC_CAN_HBASE_2, &lane->region->server->name, &why);
-		rc_bulk_lane_leave(lane, &why);
-		status = rc_retry_failed(&lane->retry, &why, err);
-	}
-	return status;
+	return rc_region_call_step(&load->control, &ops, rc_buf_bytes(&load->table), rc_buf_bytes(&load->control_key), err);
 }
 
 static rc_status
@@ -181,7 +141,7 @@ take_bulk_token(rc_bulkload *load, rc_error *err)
 	rc_bytes	token;
 
 	if (!rc_bulk_parse_prepared(load->control.call->response.message, &token))
-		return rc_bulk_lane_blame(&load->control, err);
+		return rc_region_blame(load->control.region, "response to PrepareBulkLoad", err);
 	rc_buf_put(&load->bulk_token, token.data, token.len);
 	return load->bulk_token.failed ? rc_no_memory(err) : RC_OK;
 }
@@ -198,7 +158,7 @@ rc_bulkload_prepare(rc_bulkload *load, rc_error *err)
 				return err->status;
 		if (status == RC_OK)
 			status = take_bulk_token(load, err);
-		rc_bulk_lane_reset(&load->control);
+		reset_call(&load->control);
 		if (status != RC_OK)
 			return status;
 	}
@@ -214,9 +174,9 @@ rc_bulkload_directory(const rc_bulkload *load)
 /* ----- cleaning up ----- */
 
 static bool
-is_in_flight(const rc_bulk_lane *lane)
+is_in_flight(const rc_region_call *rpc)
 {
-	return lane->call != NULL && !lane->call->done;
+	return rpc->call != NULL && !rpc->call->done;
 }
 
 /*
@@ -230,14 +190,15 @@ settle_calls(rc_bulkload *load, int64_t until)
 	rc_error	ignored;
 
 	for (int i = 0; i <= RC_BULK_LANES; i++)
-		while (is_in_flight(i < RC_BULK_LANES ? &load->lanes[i] : &load->control) && rc_client_now(load->cluster) < until)
+		while (is_in_flight(i < RC_BULK_LANES ? &load->lanes[i].rpc : &load->control) &&
+			   rc_client_now(load->cluster) < until)
 		{
 			rc_client_want(load->cluster, until, RC_WAIT_WRITE);
 			rc_client_wait(load->cluster, &ignored);
 		}
 	if (prepare != NULL && prepare->done && prepare->status == RC_OK)
 		take_bulk_token(load, &ignored);
-	rc_bulk_lane_reset(&load->control);
+	reset_call(&load->control);
 	for (int i = 0; i < RC_BULK_LANES; i++)
 		rc_bulk_lane_reset(&load->lanes[i]);
 }
@@ -254,7 +215,7 @@ remove_staging_directory(rc_bulkload *load, int64_t until, rc_error *err)
 	while ((status = step_control(load, err)) == RC_AGAIN)
 		rc_client_wait(load->cluster, err);
 	rc_client_set_deadline(load->cluster, deadline);
-	rc_bulk_lane_reset(&load->control);
+	reset_call(&load->control);
 	return status;
 }
 

@@ -44,7 +44,7 @@ static void
 restart_clocks(rc_bulkload *load)
 {
 	for (int i = 0; i < RC_BULK_LANES; i++)
-		rc_retry_alive(&load->lanes[i].retry);
+		rc_retry_alive(&load->lanes[i].rpc.retry);
 }
 
 static rc_status
@@ -101,12 +101,12 @@ take_refusal(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 		lane->trusts_refusal = !lane->piece->may_be_loaded && lane->piece->nfiles == 1;
 	lane->piece->may_be_loaded = true;
 	rc_region_unref(lane->refuser);
-	lane->refuser = rc_region_ref(lane->region);
-	rc_regions_evict(load->cluster->regions, lane->region);
-	rc_bulk_lane_leave(lane, NULL);
+	lane->refuser = rc_region_ref(lane->rpc.region);
+	rc_regions_evict(load->cluster->regions, lane->rpc.region);
+	rc_region_call_leave(&lane->rpc, NULL);
 	describe_refusal(lane->refuser, &why);
 	why.status = RC_REGION_BUSY;
-	return rc_retry_failed(&lane->retry, &why, err);
+	return rc_retry_failed(&lane->rpc.retry, &why, err);
 }
 
 /* The lanes that wait for their turn at a server that has lost an answer look their regions up again. */
@@ -117,26 +117,26 @@ doubt_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *
 	{
 		rc_bulk_lane *lane = &load->lanes[i];
 
-		if (lane->call == NULL && lane->region != NULL && lane->region->server == server)
-			rc_bulk_lane_leave(lane, why);
+		if (lane->rpc.call == NULL && lane->rpc.region != NULL && lane->rpc.region->server == server)
+			rc_region_call_leave(&lane->rpc, why);
 	}
 }
 
 static rc_status
 take_failure(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
-	rc_error	why = lane->call->error;
+	rc_error	why = lane->rpc.call->error;
 	const rc_status_info *info = rc_status_lookup(why.status);
 	rc_status	status;
 
-	if (lane->call->undelivered || info->untouched)
+	if (lane->rpc.call->undelivered || info->untouched)
 	{
-		rc_bulk_lane_leave(lane, &why);
-		return rc_retry_failed(&lane->retry, &why, err);
+		rc_region_call_leave(&lane->rpc, &why);
+		return rc_retry_failed(&lane->rpc.retry, &why, err);
 	}
 	restart_clocks(load);
-	doubt_waiting_lanes(load, lane->region->server, &why);
-	rc_bulk_lane_leave(lane, &why);
+	doubt_waiting_lanes(load, lane->rpc.region->server, &why);
+	rc_region_call_leave(&lane->rpc, &why);
 	status = take_loss(load, lane, &why, err);
 	if (info->action != RC_SURFACE)
 		return status;
@@ -151,14 +151,14 @@ take_answer(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 	bool		loaded;
 
 	lane->piece->state = RC_BULK_STAGED;
-	if (lane->call->status != RC_OK)
+	if (lane->rpc.call->status != RC_OK)
 		return take_failure(load, lane, err);
 	restart_clocks(load);
-	if (rc_bulk_parse_loaded(lane->call->response.message, &loaded))
+	if (rc_bulk_parse_loaded(lane->rpc.call->response.message, &loaded))
 		return loaded ? take_success(load, lane) : take_refusal(load, lane, err);
 	lane->piece->may_be_loaded = true;
 	finish(lane, RC_BULK_RESTAGE);
-	return rc_bulk_lane_blame(lane, err);
+	return rc_region_blame(lane->rpc.region, "response to BulkLoadHFile", err);
 }
 
 /* ----- requests ----- */
@@ -173,15 +173,15 @@ is_same_opening(const rc_region *a, const rc_region *b)
 static rc_status
 judge_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
-	bool		fits = rc_region_holds(lane->region, lane->piece->last_row);
+	bool		fits = rc_region_holds(lane->rpc.region, lane->piece->last_row);
 	rc_error	why;
 
 	if (!fits && !lane->rechecked)
 	{
 		/* The piece may have been cut for a merged region that the cache does not know yet. */
 		lane->rechecked = true;
-		rc_regions_evict(load->cluster->regions, lane->region);
-		rc_bulk_lane_leave(lane, NULL);
+		rc_regions_evict(load->cluster->regions, lane->rpc.region);
+		rc_region_call_leave(&lane->rpc, NULL);
 		return RC_AGAIN;
 	}
 	if (!fits)
@@ -190,13 +190,13 @@ judge_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 		return RC_AGAIN;
 	describe_refusal(lane->refuser, &why);
 	/* A server that aborts in the middle of a load also answers "not loaded". */
-	if (!is_same_opening(lane->region, lane->refuser))
+	if (!is_same_opening(lane->rpc.region, lane->refuser))
 		return take_loss(load, lane, &why, err);
 	if (lane->refusals < MOST_REFUSALS)
 		return RC_AGAIN;
 	lane->piece->may_be_loaded = !lane->trusts_refusal;
 	/* The server keeps delegation tokens with the connection, where a wrong one would spoil later loads. */
-	rc_link_close_if_idle(load->cluster, &lane->region->server->name, RC_BULK_SERVICE);
+	rc_link_close_if_idle(load->cluster, &lane->rpc.region->server->name, RC_CLIENT_SERVICE);
 	*err = why;
 	return err->status;
 }
@@ -207,7 +207,7 @@ server_has_room(const rc_bulkload *load, const rc_server *server)
 	int			calls = 0;
 
 	for (int i = 0; i < RC_BULK_LANES; i++)
-		calls += load->lanes[i].call != NULL && load->lanes[i].region->server == server;
+		calls += load->lanes[i].rpc.call != NULL && load->lanes[i].rpc.region->server == server;
 	return calls < CALLS_PER_SERVER;
 }
 
@@ -227,17 +227,17 @@ static rc_status
 send_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	uint64_t	bytes;
-	rc_error	why;
 
-	if (rc_bulk_build_request(load, lane->piece, lane->region->name, &bytes, err) != RC_OK)
+	if (rc_bulk_build_request(load, lane->piece, lane->rpc.region->name, &bytes, err) != RC_OK)
 		return err->status;
-	if (rc_bulk_lane_send(load, lane, "BulkLoadHFile", call_expires(load->cluster, bytes), &why) == RC_OK)
+	rc_bulk_send(load, &lane->rpc, "BulkLoadHFile", call_expires(load->cluster, bytes));
+	if (lane->rpc.call != NULL)
 	{
 		lane->piece->state = RC_BULK_SENT;
 		return RC_AGAIN;
 	}
-	rc_bulk_lane_leave(lane, &why);
-	return rc_retry_failed(&lane->retry, &why, err);
+	rc_region_call_leave(&lane->rpc, &lane->rpc.failure);
+	return rc_retry_failed(&lane->rpc.retry, &lane->rpc.failure, err);
 }
 
 /* ----- lanes ----- */
@@ -248,23 +248,24 @@ step(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
 {
 	rc_status	status;
 
-	*waits = lane->call != NULL && !lane->call->done;
+	*waits = lane->rpc.call != NULL && !lane->rpc.call->done;
 	if (*waits)
 	{
-		rc_client_want(load->cluster, lane->call->expires, rc_call_wait_kind(lane->call));
+		rc_client_want(load->cluster, lane->rpc.call->expires, rc_call_wait_kind(lane->rpc.call));
 		return RC_AGAIN;
 	}
-	if (lane->call != NULL)
+	if (lane->rpc.call != NULL)
 		return take_answer(load, lane, err);
 	if (load->failure.status != RC_OK)
 		return RC_OK;
-	if (lane->region == NULL)
+	if (lane->rpc.region == NULL)
 	{
-		status = rc_locate_step(&lane->locate, rc_buf_bytes(&load->table), lane->piece->first_row, RC_LOCATE_AT, &lane->retry, &lane->region, err);
+		status = rc_locate_step(&lane->rpc.locate, rc_buf_bytes(&load->table), lane->piece->first_row, RC_LOCATE_AT,
+								&lane->rpc.retry, &lane->rpc.region, err);
 		*waits = status == RC_AGAIN;
 		return status == RC_OK ? judge_region(load, lane, err) : status;
 	}
-	*waits = !server_has_room(load, lane->region->server);
+	*waits = !server_has_room(load, lane->rpc.region->server);
 	return *waits ? RC_AGAIN : send_piece(load, lane, err);
 }
 
@@ -310,7 +311,7 @@ run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 			rc_bulk_lane *lane = &load->lanes[i];
 
 			if (lane->piece == NULL && (lane->piece = next_piece(load, pieces, n)) != NULL)
-				lane->retry.wake = load->resumes_at;
+				lane->rpc.retry.wake = load->resumes_at;
 			if (lane->piece != NULL)
 				moved |= run_lane(load, lane);
 			busy |= lane->piece != NULL;

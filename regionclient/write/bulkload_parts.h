@@ -9,11 +9,8 @@
 #define RC_BULKLOAD_PARTS_H
 
 #include "regionclient/cluster/client.h"
-#include "regionclient/cluster/locate.h"
-#include "regionclient/link/link.h"
+#include "regionclient/cluster/region_call.h"
 #include "regionclient/wire/bulk_messages.h"
-
-#define RC_BULK_SERVICE		"ClientService"
 
 /* So many pieces are in progress at a time, which keeps sixteen servers busy. */
 #define RC_BULK_LANES		32
@@ -22,15 +19,10 @@
 #define RC_BULK_RANDOM_SIZE	33
 #define RC_BULK_NAME_SIZE	(RC_BULK_RANDOM_SIZE + 16)
 
-/* A lane makes one call to the region of a key, wherever that goes. */
+/* A lane hands one piece over to the region of its first row. */
 typedef struct rc_bulk_lane
 {
-	rc_retry	retry;
-	rc_locate	locate;
-	rc_region  *region;			/* NULL means that it must be looked up. */
-	rc_call    *call;
-
-	/* The lanes of the hand-over have these. */
+	rc_region_call rpc;
 	rc_bulk_piece *piece;		/* It is NULL if the lane is free. */
 	bool		rechecked;		/* The cache has been distrusted once about the region's borders. */
 	rc_region  *refuser;		/* This region has answered that it did not load the files. */
@@ -44,7 +36,7 @@ struct rc_bulkload
 	rc_client  *storage;
 	rc_buf		table;
 	rc_buf		message;
-	rc_bulk_lane control;		/* It prepares and cleans up. */
+	rc_region_call control;		/* It prepares and cleans up. */
 	rc_buf		control_key;	/* Its calls go to the region of this key, which has last been seen alive. */
 	rc_buf		bulk_token;		/* Only a response of PrepareBulkLoad fills this in. */
 
@@ -70,17 +62,11 @@ struct rc_bulkload
 
 /* ----- bulkload.c ----- */
 
-/* Ends the lane's call, and drops its region.  A failure, if one is given, tells where that has gone. */
-extern void rc_bulk_lane_leave(rc_bulk_lane *lane, const rc_error *why);
-
 /* Gives up all that the lane does, without touching its piece. */
 extern void rc_bulk_lane_reset(rc_bulk_lane *lane);
 
-/* Sends load->message to the lane's region. */
-extern rc_status rc_bulk_lane_send(rc_bulkload *load, rc_bulk_lane *lane, const char *method, int64_t expires, rc_error *err);
-
-/* Fills in the error of a malformed response to the lane's call, and closes that connection. */
-extern rc_status rc_bulk_lane_blame(rc_bulk_lane *lane, rc_error *err);
+/* Sends load->message to the located region.  Sets rpc->call, or else rpc->failure. */
+extern void rc_bulk_send(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t expires);
 
 /* ----- bulkload_files.c ----- */
 

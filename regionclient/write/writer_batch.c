@@ -12,8 +12,6 @@
 #include "regionclient/wire/field.h"
 #include "regionclient/wire/mutation.h"
 
-#define SERVICE			"ClientService"
-
 #define LEAST_ATOMIC	16
 
 /*
@@ -373,7 +371,8 @@ send_one(rc_writer *writer, write_target *target, int64_t now)
 		writer->due = true;
 		return false;
 	}
-	if (rc_link_get(writer->client, target->server->name.host, target->server->name.port, SERVICE, &link, &why) != RC_OK)
+	if (rc_link_get(writer->client, target->server->name.host, target->server->name.port, RC_CLIENT_SERVICE,
+					&link, &why) != RC_OK)
 		link = NULL;
 	form = rc_write_form(writer, link != NULL ? rc_link_capabilities(link) : NULL, lane, &needed);
 	if (form == FORM_UNKNOWN)
