@@ -14,6 +14,9 @@
 /* Each reference to a type hashes the namespace around it, so names need a limit. */
 #define MOST_NAME		1024
 
+/* A message shows so many bytes of a name. */
+#define MOST_SHOWN		80
+
 #define LOG10_OF_2		0.30102999566398120
 
 #define LENGTH_OF(array)	(sizeof(array) / sizeof((array)[0]))
@@ -111,6 +114,16 @@ allocate(schema_parser *p, size_t size)
 	return memset(made + 1, 0, size);
 }
 
+rc_status
+rc_avro_error_naming(rc_error *err, rc_status status, const char *format, rc_bytes name)
+{
+	char		shown[MOST_SHOWN + 1] = "";
+
+	for (size_t i = 0; i < name.len && i < MOST_SHOWN; i++)
+		shown[i] = name.data[i] >= ' ' && name.data[i] <= '~' ? (char) name.data[i] : '?';
+	return rc_error_set(err, status, format, shown);
+}
+
 static void *
 invalid(schema_parser *p, const char *format, rc_bytes name)
 {
@@ -125,26 +138,26 @@ invalid_attribute(schema_parser *p, const char *name)
 }
 
 static bool
-is_text(const rc_avro_node *node, const char *text)
+is_text(const rc_json_node *node, const char *text)
 {
-	return node != NULL && node->kind == RC_AVRO_NODE_STRING && rc_bytes_equal(node->text, rc_bytes_cstr(text));
+	return node != NULL && node->kind == RC_JSON_STRING && rc_bytes_equal(node->text, rc_bytes_cstr(text));
 }
 
-static const rc_avro_node *
-required(schema_parser *p, const rc_avro_node *object, const char *name, rc_avro_node_kind kind)
+static const rc_json_node *
+required(schema_parser *p, const rc_json_node *object, const char *name, rc_json_node_kind kind)
 {
-	const rc_avro_node *node = rc_avro_tree_member(object, name);
+	const rc_json_node *node = rc_json_member(object, name);
 
 	return node != NULL && node->kind == kind ? node : invalid_attribute(p, name);
 }
 
 /* Returns the value of a node that is a non-negative int, or else -1. */
 static int32_t
-number_of(const rc_avro_node *node)
+number_of(const rc_json_node *node)
 {
 	uint64_t	number;
 
-	if (node == NULL || node->kind != RC_AVRO_NODE_WORD || !rc_text_number(node->text, &number) || number > INT32_MAX)
+	if (node == NULL || node->kind != RC_JSON_WORD || !rc_text_number(node->text, &number) || number > INT32_MAX)
 		return -1;
 	return (int32_t) number;
 }
@@ -188,16 +201,16 @@ place_of(schema_parser *p, full_name name)
 
 /* Enters a record, an enum or a fixed under its name, and changes *space to its namespace. */
 static bool
-define(schema_parser *p, const rc_avro_node *object, const rc_avro_type *type, rc_bytes *space)
+define(schema_parser *p, const rc_json_node *object, const rc_avro_type *type, rc_bytes *space)
 {
-	const rc_avro_node *given = required(p, object, "name", RC_AVRO_NODE_STRING);
-	const rc_avro_node *own = rc_avro_tree_member(object, "namespace");
+	const rc_json_node *given = required(p, object, "name", RC_JSON_STRING);
+	const rc_json_node *own = rc_json_member(object, "namespace");
 	full_name	name;
 	named_type **link;
 
 	if (given == NULL)
 		return false;
-	name = name_in(own != NULL && own->kind == RC_AVRO_NODE_STRING ? own->text : *space, given->text);
+	name = name_in(own != NULL && own->kind == RC_JSON_STRING ? own->text : *space, given->text);
 	if (name.space.len + name.simple.len > MOST_NAME)
 		return invalid(p, "the full name of type \"%s\" is too long", given->text) != NULL;
 	link = place_of(p, name);
@@ -233,10 +246,10 @@ type_named(schema_parser *p, rc_bytes name, rc_bytes space)
 
 /* Sets the precision and the scale, if they are valid for the type. */
 static bool
-take_decimal(const rc_avro_node *object, rc_avro_type *type)
+take_decimal(const rc_json_node *object, rc_avro_type *type)
 {
-	const rc_avro_node *given_scale = rc_avro_tree_member(object, "scale");
-	int32_t		precision = number_of(rc_avro_tree_member(object, "precision"));
+	const rc_json_node *given_scale = rc_json_member(object, "scale");
+	int32_t		precision = number_of(rc_json_member(object, "precision"));
 	int32_t		scale = given_scale == NULL ? 0 : number_of(given_scale);
 
 	if (precision < 1 || scale < 0 || scale > precision)
@@ -249,9 +262,9 @@ take_decimal(const rc_avro_node *object, rc_avro_type *type)
 }
 
 static void
-take_logical_type(const rc_avro_node *object, rc_avro_type *type)
+take_logical_type(const rc_json_node *object, rc_avro_type *type)
 {
-	const rc_avro_node *name = rc_avro_tree_member(object, "logicalType");
+	const rc_json_node *name = rc_json_member(object, "logicalType");
 
 	for (size_t i = 0; i < LENGTH_OF(logical_types); i++)
 	{
@@ -266,7 +279,7 @@ take_logical_type(const rc_avro_node *object, rc_avro_type *type)
 
 /* ---- types ---- */
 
-static const rc_avro_type *parse_type(schema_parser *p, const rc_avro_node *node, rc_bytes space);
+static const rc_avro_type *parse_type(schema_parser *p, const rc_json_node *node, rc_bytes space);
 
 static bool
 make_room(schema_parser *p, rc_avro_type *type, int32_t count)
@@ -280,34 +293,34 @@ make_room(schema_parser *p, rc_avro_type *type, int32_t count)
 }
 
 static const rc_avro_type *
-parse_attribute(schema_parser *p, const rc_avro_node *object, const char *name, rc_bytes space)
+parse_attribute(schema_parser *p, const rc_json_node *object, const char *name, rc_bytes space)
 {
-	const rc_avro_node *node = rc_avro_tree_member(object, name);
+	const rc_json_node *node = rc_json_member(object, name);
 
 	return node != NULL ? parse_type(p, node, space) : invalid_attribute(p, name);
 }
 
 static bool
-is_evolved(const rc_avro_node *field)
+is_evolved(const rc_json_node *field)
 {
-	const rc_avro_node *aliases = rc_avro_tree_member(field, "aliases");
-	const rc_avro_node *value = rc_avro_tree_member(field, "default");
+	const rc_json_node *aliases = rc_json_member(field, "aliases");
+	const rc_json_node *value = rc_json_member(field, "default");
 
 	return (aliases != NULL && aliases->count > 0) ||
-		(value != NULL && !(value->kind == RC_AVRO_NODE_WORD && rc_bytes_equal(value->text, rc_bytes_cstr("null"))));
+		(value != NULL && !(value->kind == RC_JSON_WORD && rc_bytes_equal(value->text, rc_bytes_cstr("null"))));
 }
 
 static bool
-parse_fields(schema_parser *p, const rc_avro_node *object, rc_avro_type *type, rc_bytes space)
+parse_fields(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
 {
-	const rc_avro_node *field = required(p, object, "fields", RC_AVRO_NODE_ARRAY);
+	const rc_json_node *field = required(p, object, "fields", RC_JSON_ARRAY);
 
 	if (field == NULL || !make_room(p, type, field->count))
 		return false;
 	field++;
 	for (int32_t i = 0; i < type->count; i++, field += field->span)
 	{
-		const rc_avro_node *name = required(p, field, "name", RC_AVRO_NODE_STRING);
+		const rc_json_node *name = required(p, field, "name", RC_JSON_STRING);
 
 		if (name == NULL || (type->parts[i] = parse_attribute(p, field, "type", space)) == NULL)
 			return false;
@@ -319,15 +332,15 @@ parse_fields(schema_parser *p, const rc_avro_node *object, rc_avro_type *type, r
 }
 
 static bool
-parse_symbols(schema_parser *p, const rc_avro_node *object, rc_avro_type *type)
+parse_symbols(schema_parser *p, const rc_json_node *object, rc_avro_type *type)
 {
-	const rc_avro_node *symbols = required(p, object, "symbols", RC_AVRO_NODE_ARRAY);
+	const rc_json_node *symbols = required(p, object, "symbols", RC_JSON_ARRAY);
 
 	if (symbols == NULL || !make_room(p, type, symbols->count))
 		return false;
 	for (int32_t i = 0; i < type->count; i++)
 	{
-		if (symbols[1 + i].kind != RC_AVRO_NODE_STRING)
+		if (symbols[1 + i].kind != RC_JSON_STRING)
 			return invalid_attribute(p, "symbols") != NULL;
 		type->names[i] = symbols[1 + i].text;
 	}
@@ -335,7 +348,7 @@ parse_symbols(schema_parser *p, const rc_avro_node *object, rc_avro_type *type)
 }
 
 static bool
-parse_attributes(schema_parser *p, const rc_avro_node *object, rc_avro_type *type, rc_bytes space)
+parse_attributes(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
 {
 	switch (type->kind)
 	{
@@ -344,7 +357,7 @@ parse_attributes(schema_parser *p, const rc_avro_node *object, rc_avro_type *typ
 		case RC_AVRO_ENUM:
 			return define(p, object, type, &space) && parse_symbols(p, object, type);
 		case RC_AVRO_FIXED:
-			type->size = number_of(rc_avro_tree_member(object, "size"));
+			type->size = number_of(rc_json_member(object, "size"));
 			return type->size >= 0 ? define(p, object, type, &space) : invalid_attribute(p, "size") != NULL;
 		case RC_AVRO_ARRAY:
 		case RC_AVRO_MAP:
@@ -356,9 +369,9 @@ parse_attributes(schema_parser *p, const rc_avro_node *object, rc_avro_type *typ
 }
 
 static const rc_avro_type *
-parse_object(schema_parser *p, const rc_avro_node *object, rc_bytes space)
+parse_object(schema_parser *p, const rc_json_node *object, rc_bytes space)
 {
-	const rc_avro_node *name = rc_avro_tree_member(object, "type");
+	const rc_json_node *name = rc_json_member(object, "type");
 	size_t		kind = 0;
 	rc_avro_type *type;
 
@@ -380,10 +393,10 @@ parse_object(schema_parser *p, const rc_avro_node *object, rc_bytes space)
 }
 
 static const rc_avro_type *
-parse_union(schema_parser *p, const rc_avro_node *array, rc_bytes space)
+parse_union(schema_parser *p, const rc_json_node *array, rc_bytes space)
 {
 	rc_avro_type *type = allocate(p, sizeof(*type));
-	const rc_avro_node *branch = array + 1;
+	const rc_json_node *branch = array + 1;
 
 	if (type == NULL)
 		return NULL;
@@ -401,15 +414,15 @@ parse_union(schema_parser *p, const rc_avro_node *array, rc_bytes space)
 }
 
 static const rc_avro_type *
-parse_type(schema_parser *p, const rc_avro_node *node, rc_bytes space)
+parse_type(schema_parser *p, const rc_json_node *node, rc_bytes space)
 {
 	switch (node->kind)
 	{
-		case RC_AVRO_NODE_OBJECT:
+		case RC_JSON_OBJECT:
 			return parse_object(p, node, space);
-		case RC_AVRO_NODE_ARRAY:
+		case RC_JSON_ARRAY:
 			return parse_union(p, node, space);
-		case RC_AVRO_NODE_STRING:
+		case RC_JSON_STRING:
 			return type_named(p, node->text, space);
 		default:
 			return invalid(p, "%s is not a type", node->text);
@@ -431,9 +444,9 @@ rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema
 	rc_buf_init(&p.schema->strings, host);
 	rc_buf_init(&p.schema->evolved, host);
 	rc_buf_init(&nodes, host);
-	p.status = rc_avro_tree_parse(text, &nodes, &p.schema->strings, err);
+	p.status = rc_json_parse(text, RC_AVRO_MOST_DEPTH, &nodes, &p.schema->strings, err);
 	if (p.status == RC_OK)
-		p.schema->root = parse_type(&p, RC_ITEMS(nodes, rc_avro_node), rc_bytes_of(NULL, 0));
+		p.schema->root = parse_type(&p, RC_ITEMS(nodes, rc_json_node), rc_bytes_of(NULL, 0));
 	rc_buf_free(&nodes);
 	if (p.status == RC_OK && p.schema->evolved.failed)
 		p.status = rc_no_memory(err);

@@ -1,6 +1,10 @@
 /*
  * markup.c
  *		Finds values in JSON (RFC 8259), and in XML without a DTD or CDATA.
+ *
+ * One parser reads all JSON.  For a search it is strict and allocates nothing.  For a tree it also accepts what writers
+ * put into Avro schemas: the literals NaN and Infinity, which Python writes in defaults, and the comments that Apache's
+ * Java library allows.  Words are not checked then, since few of them matter.
  */
 #include "markup.h"
 
@@ -8,6 +12,7 @@
 #define MOST_DEPTH		32
 
 #define LAST_CHARACTER	0x10FFFF
+#define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 /* ----- text ----- */
 
@@ -61,9 +66,17 @@ skip_any(rc_reader *r, const char *set)
 }
 
 static void
+skip_past(rc_reader *r, const char *word)
+{
+	while (!rc_reader_take(r, word) && !r->failed)
+		rc_reader_u8(r);
+}
+
+static void
 skip_blanks(rc_reader *r)
 {
-	skip_any(r, " \t\r\n");
+	while (!r->failed && r->at < r->end && (*r->at == ' ' || *r->at == '\t' || *r->at == '\r' || *r->at == '\n'))
+		r->at++;
 }
 
 static rc_bytes
@@ -74,89 +87,202 @@ since(const rc_reader *r, const uint8_t *from)
 
 /* ----- JSON ----- */
 
-static bool
-take_sign(rc_reader *r, const char *sign)
+typedef struct json_parser
 {
-	skip_blanks(r);
-	return rc_reader_take(r, sign);
-}
+	rc_reader	in;
+	bool		strict;			/* Refuses comments and unknown words, and builds no tree. */
+	int			most_depth;
+	bool		too_deep;
+	rc_buf	   *nodes;
+	rc_buf	   *strings;
+	rc_bytes	wanted;			/* name of the outermost object's member that a search wants */
+	rc_bytes	found;			/* its last value */
+} json_parser;
 
-static rc_bytes json_value(rc_reader *r, int depth);
-
-/* Reads a member of an object.  Its name keeps the quotes. */
-static rc_bytes
-json_member(rc_reader *r, int depth, rc_bytes *name)
-{
-	*name = json_value(r, depth);
-	r->failed |= name->len < 2 || name->data[0] != '"' || !take_sign(r, ":");
-	return json_value(r, depth);
-}
-
-/* Passes over the members of an object or the items of an array, and over its end. */
 static void
-json_elements(rc_reader *r, int depth, const char *end)
+json_skip_space(json_parser *p)
+{
+	rc_reader  *r = &p->in;
+
+	for (skip_blanks(r); !p->strict; skip_blanks(r))
+	{
+		if (rc_reader_take(r, "/*"))
+			skip_past(r, "*/");
+		else if (!rc_reader_take(r, "//"))
+			return;
+		else
+			while (r->at < r->end && *r->at != '\n')
+				r->at++;
+	}
+}
+
+static inline bool
+json_take(json_parser *p, const char *sign)
+{
+	json_skip_space(p);
+	return rc_reader_take(&p->in, sign);
+}
+
+static bool
+is_in_word(uint8_t c)
+{
+	return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '+' || c == '-' || c == '.';
+}
+
+static rc_bytes
+json_word(json_parser *p)
+{
+	rc_reader  *r = &p->in;
+	const uint8_t *from = r->at;
+
+	if (!p->strict)
+	{
+		while (r->at < r->end && is_in_word(*r->at))
+			r->at++;
+	}
+	else if (!rc_reader_take(r, "true") && !rc_reader_take(r, "false") && !rc_reader_take(r, "null"))
+		skip_any(r, "0123456789+-.eE");
+	r->failed |= r->at == from;
+	return since(r, from);
+}
+
+/* Reads what follows the opening quote. */
+static void
+json_quoted(json_parser *p, rc_json_node *node)
+{
+	const uint8_t *from = p->in.at - 1;
+	size_t		before = p->strict ? 0 : p->strings->len;
+
+	for (uint8_t c; (c = rc_reader_u8(&p->in)) != '"' && !p->in.failed;)
+		if (c == '\\')
+			rc_reader_u8(&p->in);
+	if (!p->strict && !p->in.failed && rc_json_string(since(&p->in, from), p->strings))
+	{
+		node->kind = RC_JSON_STRING;
+		node->text = rc_bytes_of(p->strings->data + before, p->strings->len - before);
+	}
+}
+
+static rc_bytes json_value(json_parser *p, int depth);
+
+static void
+json_member(json_parser *p, int depth)
 {
 	rc_bytes	name;
+	rc_bytes	value;
 
-	if (take_sign(r, end))
+	json_skip_space(p);
+	p->in.failed |= p->in.at == p->in.end || *p->in.at != '"';
+	name = json_value(p, depth);
+	p->in.failed |= !json_take(p, ":");
+	value = json_value(p, depth);
+	if (depth == 1 && !p->in.failed && rc_bytes_equal(rc_bytes_of(name.data + 1, name.len - 2), p->wanted))
+		p->found = value;
+}
+
+/* Reads what follows the opening bracket of an object or an array. */
+static void
+json_children(json_parser *p, rc_json_node *node, int depth)
+{
+	bool		is_object = p->in.at[-1] == '{';
+
+	node->kind = is_object ? RC_JSON_OBJECT : RC_JSON_ARRAY;
+	if (json_take(p, is_object ? "}" : "]"))
 		return;
 	do
 	{
-		if (*end == '}')
-			json_member(r, depth, &name);
+		if (is_object)
+			json_member(p, depth);
 		else
-			json_value(r, depth);
-	} while (take_sign(r, ","));
-	r->failed |= !take_sign(r, end);
+			json_value(p, depth);
+		node->count++;
+	} while (json_take(p, ","));
+	p->in.failed |= !json_take(p, is_object ? "}" : "]");
 }
 
+/* Returns the text of the next value, which is empty after a failure. */
 static rc_bytes
-json_value(rc_reader *r, int depth)
+json_value(json_parser *p, int depth)
 {
+	size_t		place = p->strict ? 0 : RC_COUNT(*p->nodes, rc_json_node);
+	rc_json_node node = {.kind = RC_JSON_WORD};
 	const uint8_t *from;
 
-	skip_blanks(r);
-	from = r->at;
-	r->failed |= depth > MOST_DEPTH;
-	if (rc_reader_take(r, "{") || rc_reader_take(r, "["))
-		json_elements(r, depth + 1, *from == '{' ? "}" : "]");
-	else if (rc_reader_take(r, "\""))
+	if (!p->strict)
+		rc_buf_put(p->nodes, &node, sizeof(node));
+	p->too_deep |= depth > p->most_depth;
+	p->in.failed |= p->too_deep || (!p->strict && p->nodes->failed);
+	json_skip_space(p);
+	from = p->in.at;
+	if (rc_reader_take(&p->in, "{") || rc_reader_take(&p->in, "["))
+		json_children(p, &node, depth + 1);
+	else if (rc_reader_take(&p->in, "\""))
+		json_quoted(p, &node);
+	else if (!p->in.failed)
+		node.text = json_word(p);
+	if (!p->strict && !p->in.failed)
 	{
-		for (uint8_t c; (c = rc_reader_u8(r)) != '"' && !r->failed;)
-			if (c == '\\')
-				rc_reader_u8(r);
+		node.span = (int32_t) (RC_COUNT(*p->nodes, rc_json_node) - place);
+		RC_ITEMS(*p->nodes, rc_json_node)[place] = node;
 	}
-	else if (!rc_reader_take(r, "true") && !rc_reader_take(r, "false") && !rc_reader_take(r, "null"))
+	return p->in.failed ? rc_bytes_of(NULL, 0) : since(&p->in, from);
+}
+
+/* Returns whether the rest of the input is one well-formed value. */
+static bool
+json_document(json_parser *p)
+{
+	json_value(p, 0);
+	json_skip_space(p);
+	return !p->in.failed && p->in.at == p->in.end;
+}
+
+rc_status
+rc_json_parse(rc_bytes text, int most_depth, rc_buf *nodes, rc_buf *strings, rc_error *err)
+{
+	json_parser p = {.most_depth = most_depth,.nodes = nodes,.strings = strings};
+
+	if (text.len == 0)
+		return rc_error_set(err, RC_INVALID, "it is empty");
+
+	/* No string is longer than its JSON, so the buffer never moves. */
+	if (rc_buf_reserve(strings, text.len) == NULL)
+		return rc_no_memory(err);
+	rc_reader_init(&p.in, text);
+	rc_reader_take(&p.in, BYTE_ORDER_MARK);
+	if (json_document(&p))
+		return RC_OK;
+	if (nodes->failed)
+		return rc_no_memory(err);
+	if (p.too_deep)
+		return rc_error_set(err, RC_TOO_LARGE, "the schema is nested more than %d levels deep", most_depth);
+	return rc_error_set(err, RC_INVALID, "it is not valid JSON at byte %zu", (size_t) (p.in.at - text.data) + 1);
+}
+
+const rc_json_node *
+rc_json_member(const rc_json_node *object, const char *name)
+{
+	const rc_json_node *key = object + 1;
+	const rc_json_node *found = NULL;
+	rc_bytes	wanted = rc_bytes_cstr(name);
+
+	/* Of two members with one name the last counts, as in Java and Python. */
+	for (int32_t i = 0; object->kind == RC_JSON_OBJECT && i < object->count; i++, key += 1 + key[1].span)
 	{
-		skip_any(r, "0123456789+-.eE");
-		r->failed |= r->at == from;
+		if (rc_bytes_equal(key->text, wanted))
+			found = key + 1;
 	}
-	return r->failed ? rc_bytes_of(NULL, 0) : since(r, from);
+	return found;
 }
 
 bool
 rc_json_find(rc_bytes object, const char *path, rc_bytes *value)
 {
-	rc_bytes	wanted = rc_bytes_of(path, strcspn(path, "."));
-	rc_reader	r;
+	json_parser p = {.strict = true,.most_depth = MOST_DEPTH,.wanted = rc_bytes_of(path, strcspn(path, "."))};
 
-	*value = rc_bytes_of(NULL, 0);
-	rc_reader_init(&r, object);
-	if (!take_sign(&r, "{"))
-		return false;
-	do
-	{
-		rc_bytes	name;
-		rc_bytes	found = json_member(&r, 1, &name);
-
-		if (!r.failed && rc_bytes_equal(rc_bytes_of(name.data + 1, name.len - 2), wanted))
-			*value = found;
-	} while (take_sign(&r, ","));
-	r.failed |= !take_sign(&r, "}");
-	skip_blanks(&r);
-	if (r.failed || rc_reader_left(&r) > 0)
-		*value = rc_bytes_of(NULL, 0);
-	return value->len > 0 && (path[wanted.len] == '\0' || rc_json_find(*value, path + wanted.len + 1, value));
+	rc_reader_init(&p.in, object);
+	*value = json_document(&p) ? p.found : rc_bytes_of(NULL, 0);
+	return value->len > 0 && (path[p.wanted.len] == '\0' || rc_json_find(*value, path + p.wanted.len + 1, value));
 }
 
 bool
@@ -169,10 +295,13 @@ rc_json_items(rc_bytes array, rc_reader *items)
 bool
 rc_json_next_item(rc_reader *items, rc_bytes *value)
 {
-	if (take_sign(items, "]"))
+	json_parser p = {.in = *items,.strict = true,.most_depth = MOST_DEPTH};
+
+	if (json_take(&p, "]"))
 		return false;
-	take_sign(items, ",");
-	*value = json_value(items, 1);
+	json_take(&p, ",");
+	*value = json_value(&p, 1);
+	*items = p.in;
 	return !items->failed;
 }
 
@@ -218,13 +347,6 @@ rc_json_string(rc_bytes value, rc_buf *out)
 }
 
 /* ----- XML ----- */
-
-static void
-skip_past(rc_reader *r, const char *word)
-{
-	while (!rc_reader_take(r, word) && !r->failed)
-		rc_reader_u8(r);
-}
 
 /* Goes to the next tag, past text, comments and processing instructions. */
 static void
@@ -289,7 +411,8 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 		if (rc_reader_take(r, "</"))
 		{
 			r->failed |= !rc_bytes_equal(xml_name(r), *name);
-			r->failed |= !take_sign(r, ">");
+			skip_blanks(r);
+			r->failed |= !rc_reader_take(r, ">");
 			return;
 		}
 	}
