@@ -374,7 +374,7 @@ rc_admin_list_servers(rc_admin *admin, rc_server_list **list, rc_error *err)
 /* ----- opening and closing ----- */
 
 static void
-admin_free(rc_child *child)
+admin_release(rc_child *child)
 {
 	rc_admin   *admin = (rc_admin *) child;
 
@@ -384,14 +384,12 @@ admin_free(rc_child *child)
 	rc_region_call_reset(&admin->at_region);
 	rc_buf_free(&admin->built);
 	rc_client_free(admin->client, (void *) admin->table.data);
-	rc_client_disown(&admin->child);
-	rc_client_free(admin->client, admin);
 }
 
 rc_status
 rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err)
 {
-	rc_admin   *new = rc_client_alloc(client, sizeof(rc_admin));
+	rc_admin   *new = rc_child_alloc(client, sizeof(rc_admin), admin_release);
 
 	*admin = NULL;
 	if (new == NULL)
@@ -404,8 +402,6 @@ rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err)
 	new->retry.patience = timeout;
 	if (getrandom(&new->nonce_group, sizeof(new->nonce_group), GRND_NONBLOCK) != sizeof(new->nonce_group))
 		new->nonce_group = (uint64_t) rc_client_random(client) << 32 | rc_client_random(client);
-	new->child.close = admin_free;
-	rc_client_adopt(client, &new->child);
 	*admin = new;
 	return RC_OK;
 }
@@ -423,5 +419,5 @@ rc_admin_close(rc_admin *admin)
 		return;
 	if (admin->phase != ADMIN_IDLE)
 		rc_registry_stop(admin->client->registry);
-	admin_free(&admin->child);
+	rc_child_free(admin->client, &admin->child);
 }

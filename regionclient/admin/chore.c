@@ -63,7 +63,7 @@ struct rc_chore
 /* ----- opening and closing ----- */
 
 static void
-chore_free(rc_child *child)
+chore_release(rc_child *child)
 {
 	rc_chore   *chore = (rc_chore *) child;
 
@@ -76,14 +76,12 @@ chore_free(rc_child *child)
 		rc_buf_free(&lane->end);
 	}
 	rc_buf_free(&chore->table);
-	rc_client_disown(&chore->child);
-	rc_client_free(chore->client, chore);
 }
 
 rc_status
 rc_chore_open(rc_client *client, rc_bytes table, rc_chore_kind kind, rc_chore **chore, rc_error *err)
 {
-	rc_chore   *new = rc_client_alloc(client, sizeof(rc_chore));
+	rc_chore   *new = rc_child_alloc(client, sizeof(rc_chore), chore_release);
 	rc_status	status;
 
 	*chore = NULL;
@@ -98,13 +96,11 @@ rc_chore_open(rc_client *client, rc_bytes table, rc_chore_kind kind, rc_chore **
 		rc_buf_init(&new->lanes[i].end, &client->host);
 		rc_region_call_init(&new->lanes[i].rpc, client, new);
 	}
-	new->child.close = chore_free;
-	rc_client_adopt(client, &new->child);
 	table = rc_table_name_bare(table);
 	rc_buf_put(&new->table, table.data, table.len);
 	status = new->table.failed ? rc_no_memory(err) : rc_regionwalk_open(client, table, &new->walk, err);
 	if (status != RC_OK)
-		chore_free(&new->child);
+		rc_child_free(client, &new->child);
 	else
 		*chore = new;
 	return status;
@@ -116,7 +112,7 @@ rc_chore_close(rc_chore *chore)
 	if (chore == NULL)
 		return;
 	rc_regionwalk_close(chore->walk);
-	chore_free(&chore->child);
+	rc_child_free(chore->client, &chore->child);
 }
 
 /* ----- one region ----- */

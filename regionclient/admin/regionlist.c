@@ -29,14 +29,12 @@ struct rc_regionlist
 };
 
 static void
-list_free(rc_child *child)
+list_release(rc_child *child)
 {
 	rc_regionlist *list = (rc_regionlist *) child;
 
 	rc_loads_free(&list->loads);
 	rc_client_free(list->client, list->views);
-	rc_client_disown(&list->child);
-	rc_client_free(list->client, list);
 }
 
 static void
@@ -75,15 +73,13 @@ open_scanner(rc_regionlist *list, rc_error *err)
 rc_status
 rc_regionlist_open(rc_client *client, rc_bytes table, rc_regionlist **list, rc_error *err)
 {
-	rc_regionlist *new = rc_client_alloc(client, sizeof(rc_regionlist));
+	rc_regionlist *new = rc_child_alloc(client, sizeof(rc_regionlist), list_release);
 	rc_status	status;
 
 	*list = NULL;
 	if (new == NULL)
 		return rc_no_memory(err);
 	new->client = client;
-	new->child.close = list_free;
-	rc_client_adopt(client, &new->child);
 	table = rc_table_name_bare(table);
 	if (!rc_loads_init(&new->loads, client, table))
 		status = rc_no_memory(err);
@@ -94,7 +90,7 @@ rc_regionlist_open(rc_client *client, rc_bytes table, rc_regionlist **list, rc_e
 	new->loads.take = take_load;
 	new->loads.ctx = new;
 	if (status != RC_OK)
-		list_free(&new->child);
+		rc_child_free(client, &new->child);
 	else
 		*list = new;
 	return status;
@@ -196,5 +192,5 @@ rc_regionlist_close(rc_regionlist *list)
 		return;
 	rc_scanner_close(list->scanner, list->interrupted);
 	rc_regionwalk_close(list->walk);
-	list_free(&list->child);
+	rc_child_free(list->client, &list->child);
 }

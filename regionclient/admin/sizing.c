@@ -45,7 +45,7 @@ struct rc_sizing
 };
 
 static void
-sizing_free(rc_child *child)
+sizing_release(rc_child *child)
 {
 	rc_sizing  *sizing = (rc_sizing *) child;
 
@@ -56,8 +56,6 @@ sizing_free(rc_child *child)
 		rc_client_free(sizing->client, (void *) sizing->sizes[i].start.data);
 	rc_client_free(sizing->client, sizing->sizes);
 	rc_buf_free(&sizing->stop);
-	rc_client_disown(&sizing->child);
-	rc_client_free(sizing->client, sizing);
 }
 
 /* ----- sizes ----- */
@@ -213,7 +211,7 @@ choose_servers(rc_sizing *sizing)
 rc_status
 rc_sizing_open(rc_client *client, const rc_sizing_request *request, rc_sizing **sizing, rc_error *err)
 {
-	rc_sizing  *new = rc_client_alloc(client, sizeof(rc_sizing));
+	rc_sizing  *new = rc_child_alloc(client, sizeof(rc_sizing), sizing_release);
 	rc_status	status;
 
 	*sizing = NULL;
@@ -221,8 +219,6 @@ rc_sizing_open(rc_client *client, const rc_sizing_request *request, rc_sizing **
 		return rc_no_memory(err);
 	new->client = client;
 	new->most_servers = request->servers > 2 ? request->servers : 2;
-	new->child.close = sizing_free;
-	rc_client_adopt(client, &new->child);
 	rc_buf_init(&new->stop, &client->host);
 	rc_buf_put(&new->stop, request->stop.data, request->stop.len);
 	status = rc_loads_init(&new->loads, client, request->table) && !new->stop.failed
@@ -344,5 +340,5 @@ rc_sizing_close(rc_sizing *sizing)
 	if (sizing == NULL)
 		return;
 	rc_regionwalk_close(sizing->walk);
-	sizing_free(&sizing->child);
+	rc_child_free(sizing->client, &sizing->child);
 }

@@ -18,15 +18,6 @@ struct rc_tablestates
 	rc_table_state state;		/* given out last */
 };
 
-static void
-states_free(rc_child *child)
-{
-	rc_tablestates *states = (rc_tablestates *) child;
-
-	rc_client_disown(&states->child);
-	rc_client_free(states->client, states);
-}
-
 rc_status
 rc_tablestates_open(rc_client *client, rc_tablestates **states, rc_error *err)
 {
@@ -34,18 +25,16 @@ rc_tablestates_open(rc_client *client, rc_tablestates **states, rc_error *err)
 	rc_range	all = {.start_inclusive = true};
 	rc_read		read = {.table = rc_bytes_cstr("hbase:meta"), .columns = &column, .ncolumns = 1,
 		.time_to = INT64_MAX, .max_versions = 1, .cache_blocks = true, .ranges = &all, .nranges = 1};
-	rc_tablestates *new = rc_client_alloc(client, sizeof(rc_tablestates));
+	rc_tablestates *new = rc_child_alloc(client, sizeof(rc_tablestates), NULL);
 	rc_status	status;
 
 	*states = NULL;
 	if (new == NULL)
 		return rc_no_memory(err);
 	new->client = client;
-	new->child.close = states_free;
-	rc_client_adopt(client, &new->child);
 	status = rc_scanner_open(client, &read, &new->scanner, err);
 	if (status != RC_OK)
-		states_free(&new->child);
+		rc_child_free(client, &new->child);
 	else
 		*states = new;
 	return status;
@@ -78,5 +67,5 @@ rc_tablestates_close(rc_tablestates *states)
 	if (states == NULL)
 		return;
 	rc_scanner_close(states->scanner, true);
-	states_free(&states->child);
+	rc_child_free(states->client, &states->child);
 }

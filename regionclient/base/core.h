@@ -65,7 +65,7 @@ typedef struct rc_child
 {
 	struct rc_child *next;
 	struct rc_child **link;		/* what points here */
-	void		(*close) (struct rc_child *child);
+	void		(*release) (struct rc_child *child);	/* frees what the owner has, or is NULL */
 } rc_child;
 
 struct rc_client

@@ -202,22 +202,31 @@ rc_client_close_idle(rc_client *client)
 	return client->storage != NULL ? rc_storage_close_idle(client) : rc_link_close_idle(client);
 }
 
-void
-rc_client_adopt(rc_client *client, rc_child *child)
+void *
+rc_child_alloc(rc_client *client, size_t size, void (*release) (rc_child *child))
 {
+	rc_child   *child = rc_client_alloc(client, size);
+
+	if (child == NULL)
+		return NULL;
+	child->release = release;
 	child->next = client->children;
 	child->link = &client->children;
 	if (child->next != NULL)
 		child->next->link = &child->next;
 	client->children = child;
+	return child;
 }
 
 void
-rc_client_disown(rc_child *child)
+rc_child_free(rc_client *client, rc_child *child)
 {
+	if (child->release != NULL)
+		child->release(child);
 	*child->link = child->next;
 	if (child->next != NULL)
 		child->next->link = child->link;
+	rc_client_free(client, child);
 }
 
 void
@@ -485,7 +494,7 @@ rc_client_close(rc_client *client)
 	if (client == NULL)
 		return;
 	while (client->children != NULL)
-		client->children->close(client->children);
+		rc_child_free(client, client->children);
 	/* calls that end with it have not failed */
 	client->host.call_over = NULL;
 	rc_link_free_all(client);

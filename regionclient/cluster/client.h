@@ -25,7 +25,8 @@ extern int64_t rc_client_wanted(rc_client *client);
 /* Makes the client's epoll descriptor readable at `until`, if nothing does before. */
 extern rc_status rc_client_arm(rc_client *client, int64_t until, rc_error *err);
 
-extern void rc_client_adopt(rc_client *client, rc_child *child);
-extern void rc_client_disown(rc_child *child);
+/* Allocates a zeroed object that begins with an rc_child, and lives until rc_child_free or the client's end. */
+extern void *rc_child_alloc(rc_client *client, size_t size, void (*release) (rc_child *child));
+extern void rc_child_free(rc_client *client, rc_child *child);
 
 #endif							/* RC_CLIENT_H */

@@ -107,7 +107,7 @@ struct rc_capability_query
 };
 
 static void
-query_free(rc_child *child)
+query_release(rc_child *child)
 {
 	rc_capability_query *query = (rc_capability_query *) child;
 
@@ -117,8 +117,6 @@ query_free(rc_child *child)
 		rc_region_unref(query->probes[i].region);
 	}
 	rc_locate_reset(&query->locate);
-	rc_client_disown(&query->child);
-	rc_client_free(query->client, query);
 }
 
 rc_status
@@ -126,7 +124,7 @@ rc_capability_query_open(rc_client *client, rc_bytes table, rc_capability capabi
 						 const rc_bytes *keys, bool *present, size_t n,
 						 rc_capability_query **query, rc_error *err)
 {
-	rc_capability_query *new = rc_client_alloc(client, sizeof(rc_capability_query));
+	rc_capability_query *new = rc_child_alloc(client, sizeof(rc_capability_query), query_release);
 
 	*query = new;
 	if (new == NULL)
@@ -140,8 +138,6 @@ rc_capability_query_open(rc_client *client, rc_bytes table, rc_capability capabi
 	new->began = client->marks;
 	rc_retry_init(&new->retry, client);
 	rc_locate_init(&new->locate, client);
-	new->child.close = query_free;
-	rc_client_adopt(client, &new->child);
 	return RC_OK;
 }
 
@@ -149,7 +145,7 @@ void
 rc_capability_query_close(rc_capability_query *query)
 {
 	if (query != NULL)
-		query_free(&query->child);
+		rc_child_free(query->client, &query->child);
 }
 
 /* Returns RC_OK if the failure is to be tried again, after a pause that the next lookup keeps. */

@@ -33,7 +33,7 @@ struct rc_regionwalk
 };
 
 static void
-walk_free(rc_child *child)
+walk_release(rc_child *child)
 {
 	rc_regionwalk *walk = (rc_regionwalk *) child;
 
@@ -42,14 +42,12 @@ walk_free(rc_child *child)
 	rc_buf_free(&walk->table);
 	rc_buf_free(&walk->cursor);
 	rc_buf_free(&walk->until);
-	rc_client_disown(&walk->child);
-	rc_client_free(walk->client, walk);
 }
 
 rc_status
 rc_regionwalk_open(rc_client *client, rc_bytes table, rc_regionwalk **walk, rc_error *err)
 {
-	rc_regionwalk *new = rc_client_alloc(client, sizeof(rc_regionwalk));
+	rc_regionwalk *new = rc_child_alloc(client, sizeof(rc_regionwalk), walk_release);
 
 	table = rc_table_name_bare(table);
 	*walk = NULL;
@@ -61,12 +59,10 @@ rc_regionwalk_open(rc_client *client, rc_bytes table, rc_regionwalk **walk, rc_e
 	rc_buf_init(&new->until, &client->host);
 	rc_retry_init(&new->retry, client);
 	rc_locate_init(&new->locate, client);
-	new->child.close = walk_free;
-	rc_client_adopt(client, &new->child);
 	rc_buf_put(&new->table, table.data, table.len);
 	if (new->table.failed)
 	{
-		walk_free(&new->child);
+		rc_child_free(client, &new->child);
 		return rc_no_memory(err);
 	}
 	*walk = new;
@@ -180,5 +176,5 @@ rc_regionwalk_close(rc_regionwalk *walk)
 		return;
 	if (walk->interrupted)
 		rc_registry_stop(walk->client->registry);
-	walk_free(&walk->child);
+	rc_child_free(walk->client, &walk->child);
 }

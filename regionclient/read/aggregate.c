@@ -53,7 +53,7 @@ struct rc_aggregate
 };
 
 static void
-aggregate_free(rc_child *child)
+aggregate_release(rc_child *child)
 {
 	rc_aggregate *a = (rc_aggregate *) child;
 
@@ -63,9 +63,7 @@ aggregate_free(rc_child *child)
 		rc_buf_free(&a->slots[i].at);
 	}
 	rc_buf_free(&a->message);
-	rc_client_disown(&a->child);
 	rc_readspec_free(&a->spec);
-	rc_client_free(a->client, a);
 }
 
 /*
@@ -112,16 +110,18 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 {
 	size_t		servers = client->region_servers < MOST_IN_FLIGHT ? client->region_servers : MOST_IN_FLIGHT;
 	size_t		nslots = servers > LEAST_IN_FLIGHT && read->nranges > LEAST_IN_FLIGHT ? servers : LEAST_IN_FLIGHT;
-	rc_aggregate *a = rc_client_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(asking));
+	rc_aggregate *a = rc_child_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(asking), aggregate_release);
 	rc_status	status;
 
 	*aggregate = NULL;
 	if (a == NULL)
 		return rc_no_memory(err);
+	a->spec.client = client;
+	rc_buf_init(&a->message, &client->host);
 	status = init_spec(&a->spec, client, read, kind, err);
 	if (status != RC_OK)
 	{
-		rc_client_free(client, a);
+		rc_child_free(client, &a->child);
 		return status;
 	}
 	a->client = client;
@@ -129,15 +129,12 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 	a->kind = kind;
 	a->take = take;
 	a->ctx = ctx;
-	rc_buf_init(&a->message, &client->host);
 	for (size_t i = 0; i < a->nslots; i++)
 	{
 		rc_buf_init(&a->slots[i].at, &client->host);
 		rc_region_call_init(&a->slots[i].rpc, client, a);
 		a->slots[i].rpc.locate.ahead = a->spec.ahead;
 	}
-	a->child.close = aggregate_free;
-	rc_client_adopt(client, &a->child);
 	*aggregate = a;
 	return RC_OK;
 }
@@ -373,5 +370,5 @@ rc_aggregate_close(rc_aggregate *a, bool cancelled)
 		return;
 	if (cancelled)
 		rc_registry_stop(a->client->registry);
-	aggregate_free(&a->child);
+	rc_child_free(a->client, &a->child);
 }

@@ -54,22 +54,20 @@ range_of(const rc_probes *probes, size_t i)
 }
 
 static void
-probes_free(rc_child *child)
+probes_release(rc_child *child)
 {
 	rc_probes  *probes = (rc_probes *) child;
 
 	for (size_t i = probes->at; i < probes->begun; i++)
 		rc_overlap_close(probe_at(probes, i)->scan, probes->cancelled);
-	rc_client_disown(&probes->child);
 	rc_readspec_free(&probes->spec);
-	rc_client_free(probes->client, probes);
 }
 
 rc_status
 rc_probes_open(rc_client *client, const rc_read *read, int in_flight, rc_probes **probes,
 			   rc_error *err)
 {
-	rc_probes  *new = rc_client_alloc(client, sizeof(rc_probes));
+	rc_probes  *new = rc_child_alloc(client, sizeof(rc_probes), probes_release);
 	rc_status	status;
 
 	*probes = NULL;
@@ -78,13 +76,11 @@ rc_probes_open(rc_client *client, const rc_read *read, int in_flight, rc_probes 
 	status = rc_readspec_init(&new->spec, client, read, err);
 	if (status != RC_OK)
 	{
-		rc_client_free(client, new);
+		rc_child_free(client, &new->child);
 		return status;
 	}
 	new->client = client;
 	new->room = in_flight < 1 ? 1 : in_flight > MAX_IN_FLIGHT ? MAX_IN_FLIGHT : in_flight;
-	new->child.close = probes_free;
-	rc_client_adopt(client, &new->child);
 	*probes = new;
 	return RC_OK;
 }
@@ -243,5 +239,5 @@ rc_probes_close(rc_probes *probes, bool cancelled)
 	if (cancelled)
 		rc_registry_stop(probes->client->registry);
 	probes->cancelled = cancelled;
-	probes_free(&probes->child);
+	rc_child_free(probes->client, &probes->child);
 }

@@ -53,14 +53,12 @@ struct rc_readpoints
 };
 
 static void
-points_free(rc_child *child)
+points_release(rc_child *child)
 {
 	rc_readpoints *points = (rc_readpoints *) child;
 
 	for (int i = 0; i < LANES; i++)
 		rc_region_call_reset(&points->lanes[i].rpc);
-	rc_client_disown(child);
-	rc_client_free(points->client, points);
 }
 
 static int
@@ -73,7 +71,7 @@ rc_status
 rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int patience, rc_visibility *verdicts,
 				   rc_readpoints **points, rc_error *err)
 {
-	rc_readpoints *new = rc_client_alloc(client, sizeof(rc_readpoints) + n * sizeof(placed_changes));
+	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(placed_changes), points_release);
 
 	*points = new;
 	if (new == NULL)
@@ -90,8 +88,6 @@ rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int p
 	qsort(new->sorted, new->n, sizeof(placed_changes), compare_regions);
 	for (int i = 0; i < LANES; i++)
 		rc_region_call_init(&new->lanes[i].rpc, client, new);
-	new->child.close = points_free;
-	rc_client_adopt(client, &new->child);
 	return RC_OK;
 }
 
@@ -99,7 +95,7 @@ void
 rc_readpoints_close(rc_readpoints *points)
 {
 	if (points != NULL)
-		points_free(&points->child);
+		rc_child_free(points->client, &points->child);
 }
 
 static rc_status

@@ -30,22 +30,20 @@ struct rc_scanner
 };
 
 static void
-scanner_free(rc_child *child)
+scanner_release(rc_child *child)
 {
 	rc_scanner *scanner = (rc_scanner *) child;
 
 	rc_series_close(scanner->series, scanner->cancelled);
 	rc_salted_close(scanner->salted, scanner->cancelled);
-	rc_client_disown(&scanner->child);
 	rc_readspec_free(&scanner->spec);
-	rc_client_free(scanner->client, scanner);
 }
 
 rc_status
 rc_scanner_open(rc_client *client, const rc_read *read,
 				rc_scanner **scanner, rc_error *err)
 {
-	rc_scanner *new = rc_client_alloc(client, sizeof(rc_scanner));
+	rc_scanner *new = rc_child_alloc(client, sizeof(rc_scanner), scanner_release);
 	rc_status	status;
 
 	*scanner = NULL;
@@ -54,19 +52,17 @@ rc_scanner_open(rc_client *client, const rc_read *read,
 	status = rc_readspec_init(&new->spec, client, read, err);
 	if (status != RC_OK)
 	{
-		rc_client_free(client, new);
+		rc_child_free(client, &new->child);
 		return status;
 	}
 	new->client = client;
-	new->child.close = scanner_free;
-	rc_client_adopt(client, &new->child);
 	if (new->spec.salt_buckets > 0)
 		new->salted = rc_salted_create(&new->spec, &new->stats);
 	else
 		new->series = rc_series_create(&new->spec, &new->stats);
 	if (new->series == NULL && new->salted == NULL)
 	{
-		scanner_free(&new->child);
+		rc_child_free(client, &new->child);
 		return rc_no_memory(err);
 	}
 	*scanner = new;
@@ -165,5 +161,5 @@ rc_scanner_close(rc_scanner *scanner, bool cancelled)
 	if (cancelled && scanner->client->snapshot == NULL)
 		rc_registry_stop(scanner->client->registry);
 	scanner->cancelled = cancelled;
-	scanner_free(&scanner->child);
+	rc_child_free(scanner->client, &scanner->child);
 }

@@ -509,29 +509,21 @@ actions_free(rc_writer *writer)
 }
 
 static void
-writer_free(rc_writer *writer, bool cancelled)
+writer_release(rc_child *child)
 {
+	rc_writer  *writer = (rc_writer *) child;
 	rc_client  *client = writer->client;
 
-	if (writer->given != NULL)
-		rc_write_action_free(writer, writer->given);
+	drop_given(writer);
 	rc_locate_reset(&writer->locate);
 	actions_free(writer);
-	rc_write_batches_free(writer, cancelled);
+	rc_write_batches_free(writer, writer->cancelled);
 	rc_write_lanes_free(writer);
 	rc_client_free(client, writer->rows.slots);
 	rc_buf_free(&writer->rows.last);
 	rc_buf_free(&writer->scratch);
 	rc_client_free(client, (void *) writer->table.data);
-	rc_client_disown(&writer->child);
-	rc_client_free(client, writer);
 	rc_link_trim(client);
-}
-
-static void
-writer_close_child(rc_child *child)
-{
-	writer_free((rc_writer *) child, false);
 }
 
 void
@@ -541,7 +533,8 @@ rc_writer_close(rc_writer *writer, bool cancelled)
 		return;
 	if (writer->locate.phase == RC_LOCATE_META)
 		rc_registry_stop(writer->client->registry);
-	writer_free(writer, cancelled);
+	writer->cancelled = cancelled;
+	rc_child_free(writer->client, &writer->child);
 }
 
 static void
@@ -583,16 +576,11 @@ rc_status
 rc_writer_open(rc_client *client, rc_bytes table, const rc_writer_config *config,
 			   rc_writer **writer, rc_error *err)
 {
-	rc_writer  *new = rc_client_alloc(client, sizeof(rc_writer));
+	rc_writer  *new = rc_child_alloc(client, sizeof(rc_writer), writer_release);
 
 	*writer = NULL;
 	if (new == NULL)
 		return no_memory(err);
-	if (!rc_bytes_copy(&client->host, rc_table_name_bare(table), &new->table))
-	{
-		rc_client_free(client, new);
-		return no_memory(err);
-	}
 	new->client = client;
 	set_config(new, config);
 	set_nonce_group(new);
@@ -601,8 +589,11 @@ rc_writer_open(rc_client *client, rc_bytes table, const rc_writer_config *config
 	rc_buf_init(&new->scratch, &client->host);
 	rc_buf_init(&new->rows.last, &client->host);
 	rc_error_set(&new->no_memory, RC_NO_MEMORY, "out of memory");
-	new->child.close = writer_close_child;
-	rc_client_adopt(client, &new->child);
+	if (!rc_bytes_copy(&client->host, rc_table_name_bare(table), &new->table))
+	{
+		rc_child_free(client, &new->child);
+		return no_memory(err);
+	}
 	*writer = new;
 	return RC_OK;
 }

@@ -215,6 +215,7 @@ struct rc_writer
 	uint64_t	nonce;			/* the last one given */
 	rc_retry	retry;			/* of look-ups for actions that never failed */
 	bool		halted;
+	bool		cancelled;		/* as given to rc_writer_close */
 	bool		is_atomic;		/* The last action that was added has RC_JOIN_ATOMICALLY, and so have all. */
 	bool		must_halt;		/* An action has failed that was to be applied atomically with others. */
 	bool		is_flushing;	/* No action will be added before all have their outcomes. */
