@@ -132,7 +132,7 @@ send_request(rc_region_call *rpc, rc_error *err)
 	rc_chore   *chore = rpc->owner;
 	chore_lane *lane = (chore_lane *) rpc;
 	Htable__Wire__RegionRequest param = HTABLE__WIRE__REGION_REQUEST__INIT;
-	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
+	Htable__Wire__RegionSpecifier region = rc_region_specifier(lane->rpc.region->name);
 	bool		asks = lane->step == CHORE_ASK;
 	rc_request	request = {0};
 	rc_status	status = rc_retry_ready(&rpc->retry, err);
@@ -144,8 +144,6 @@ send_request(rc_region_call *rpc, rc_error *err)
 		rc_client_want(chore->client, lane->ask_at, RC_WAIT_CHORE);
 		return RC_AGAIN;
 	}
-	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = rc_binary_data(lane->rpc.region->name);
 	param.region = &region;
 	param.has_flag = chore->kind != RC_CHORE_FLUSH;
 	param.flag = !asks || chore->kind == RC_CHORE_COMPACT_MAJOR;

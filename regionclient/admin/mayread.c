@@ -34,12 +34,6 @@ typedef struct right
 static Htable__Wire__TablePermission__Action read_action = HTABLE__WIRE__TABLE_PERMISSION__ACTION__READ;
 static Htable__Wire__TablePermission__Action write_action = HTABLE__WIRE__TABLE_PERMISSION__ACTION__WRITE;
 
-static ProtobufCBinaryData
-binary(rc_bytes bytes)
-{
-	return (ProtobufCBinaryData) {bytes.len, (uint8_t *) bytes.data};
-}
-
 static void
 fill(right *r, Htable__Wire__TableName *table, const rc_column *column, bool write)
 {
@@ -49,9 +43,9 @@ fill(right *r, Htable__Wire__TableName *table, const rc_column *column, bool wri
 	r->table = (Htable__Wire__TablePermission) HTABLE__WIRE__TABLE_PERMISSION__INIT;
 	r->table.table_name = table;
 	r->table.has_family = column->family.len > 0;
-	r->table.family = binary(column->family);
+	r->table.family = rc_binary_data(column->family);
 	r->table.has_qualifier = !column->any_qualifier;
-	r->table.qualifier = binary(column->qualifier);
+	r->table.qualifier = rc_binary_data(column->qualifier);
 	r->table.n_action = 1;
 	r->table.action = write ? &write_action : &read_action;
 }
@@ -126,12 +120,7 @@ send_check(rc_region_call *rpc, rc_error *err)
 	rc_buf_reset(out);
 	call = rc_endpoint_begin(out, region->name, region->start, "AccessControlService", "CheckPermissions");
 	for (size_t i = 0; i < asked->n; i++)
-	{
-		size_t		begin = rc_field_begin(out, CHECK_PERMISSION);
-
-		rc_frame_put_message(out, &asked->rights[i].permission.base);
-		rc_field_end(out, begin);
-	}
+		rc_frame_put_field(out, CHECK_PERMISSION, &asked->rights[i].permission.base);
 	rc_endpoint_end(out, &call);
 	if (out->failed)
 		return rc_no_memory(err);

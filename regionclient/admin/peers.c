@@ -172,11 +172,7 @@ put_cluster_key(rc_buf *out, uint32_t number, const char *quorum, const rc_peer 
 static void
 put_pair(rc_buf *out, uint32_t number, const char *name, const char *value)
 {
-	size_t		begin = rc_field_begin(out, number);
-
-	rc_field_put_bytes(out, 1, rc_bytes_cstr(name));
-	rc_field_put_bytes(out, 2, rc_bytes_cstr(value));
-	rc_field_end(out, begin);
+	rc_field_put_pair(out, number, rc_bytes_cstr(name), rc_bytes_cstr(value));
 }
 
 static void
@@ -186,12 +182,8 @@ put_tables(rc_buf *out, const rc_peer *peer)
 	{
 		const char *table = peer->feeds[i].table;
 		size_t		whole = rc_field_begin(out, PEER_TABLE);
-		size_t		part = rc_field_begin(out, TABLE_NAME);
-		Htable__Wire__TableName name;
 
-		rc_table_name_set(&name, rc_bytes_cstr(table));
-		rc_frame_put_message(out, &name.base);
-		rc_field_end(out, part);
+		rc_table_name_put(out, TABLE_NAME, rc_bytes_cstr(table));
 		for (; i < peer->nfeeds && strcmp(peer->feeds[i].table, table) == 0; i++)
 			rc_field_put_bytes(out, TABLE_FAMILY, peer->feeds[i].family);
 		rc_field_end(out, whole);

@@ -142,6 +142,14 @@ rc_buf_put_u64(rc_buf *buf, uint64_t v)
 	rc_buf_put(buf, b, sizeof(b));
 }
 
+/* Appends a varint length and the bytes, as rc_reader_delimited reads them. */
+static inline void
+rc_buf_put_delimited(rc_buf *buf, rc_bytes bytes)
+{
+	rc_buf_put_varint(buf, bytes.len);
+	rc_buf_put(buf, bytes.data, bytes.len);
+}
+
 /*
  * Makes an array in host memory, which has room for `cap` items, hold at least n.  Returns false, and
  * changes nothing, if there is no memory.  The arguments are evaluated more than once.

@@ -27,7 +27,7 @@
 #include "registry.h"
 #include "shared_cache.h"
 #include "regionclient/base/status.h"
-#include "regionclient/wire/wire.pb-c.h"
+#include "regionclient/wire/tablename.h"
 
 /*
  * Rows asked for: a split parent or two may stand before the region in
@@ -92,14 +92,6 @@ fits(const look *k, const rc_location *region)
 }
 
 /* ----- requests ----- */
-
-static ProtobufCBinaryData
-binary(rc_bytes b)
-{
-	ProtobufCBinaryData data = {b.len, (uint8_t *) b.data};
-
-	return data;
-}
 
 /* Returns the reversed scan that begins with the region of the key. */
 static rc_meta_query
@@ -166,18 +158,16 @@ static rc_status
 send_state(const look *k, rc_error *err)
 {
 	Htable__Wire__GetRequest request = HTABLE__WIRE__GET_REQUEST__INIT;
-	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
+	Htable__Wire__RegionSpecifier region = rc_region_specifier(rc_bytes_cstr(RC_META_REGION));
 	Htable__Wire__Get get = HTABLE__WIRE__GET__INIT;
 	Htable__Wire__Column column = HTABLE__WIRE__COLUMN__INIT;
 	Htable__Wire__Column *columns[] = {&column};
-	ProtobufCBinaryData qualifier = binary(rc_bytes_cstr("state"));
+	ProtobufCBinaryData qualifier = rc_binary_data(rc_bytes_cstr("state"));
 
-	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = binary(rc_bytes_cstr(RC_META_REGION));
-	column.family = binary(rc_bytes_cstr("table"));
+	column.family = rc_binary_data(rc_bytes_cstr("table"));
 	column.n_qualifier = 1;
 	column.qualifier = &qualifier;
-	get.row = binary(k->table);
+	get.row = rc_binary_data(k->table);
 	get.n_column = 1;
 	get.column = columns;
 	request.region = &region;

@@ -14,7 +14,7 @@
 
 #include "regions.h"
 #include "registry.h"
-#include "regionclient/wire/wire.pb-c.h"
+#include "regionclient/wire/tablename.h"
 
 /* Ids of regions are times in ms: 13 digits now, so these are below and above all. */
 #define LOWEST_ID		"00000000000000"
@@ -42,12 +42,6 @@ primary_time(const rc_retry *retry)
 }
 
 /* ----- requests ----- */
-
-static ProtobufCBinaryData
-binary(const void *data, size_t len)
-{
-	return (ProtobufCBinaryData) {len, (uint8_t *) data};
-}
 
 static void
 put_row(rc_buf *out, rc_bytes table, rc_bytes key, const char *id)
@@ -101,7 +95,7 @@ static void
 send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_call **call, rc_error *err)
 {
 	Htable__Wire__ScanRequest request = HTABLE__WIRE__SCAN_REQUEST__INIT;
-	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
+	Htable__Wire__RegionSpecifier region;
 	Htable__Wire__Scan message = HTABLE__WIRE__SCAN__INIT;
 	Htable__Wire__Column column = HTABLE__WIRE__COLUMN__INIT;
 	Htable__Wire__Column *columns[] = {&column};
@@ -110,14 +104,13 @@ send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_ca
 
 	if (replica_id > 0)
 		snprintf(name, sizeof(name), RC_META_REGION "_%04X", (unsigned) replica_id);
-	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = binary(name, strlen(name));
-	column.family = binary("info", 4);
+	region = rc_region_specifier(rc_bytes_cstr(name));
+	column.family = rc_binary_data(rc_bytes_cstr("info"));
 	message.n_column = 1;
 	message.column = columns;
 	message.has_start_row = message.has_stop_row = true;
-	message.start_row = binary(scan->start.data, scan->start.len);
-	message.stop_row = binary(scan->stop.data, scan->stop.len);
+	message.start_row = rc_binary_data(rc_buf_bytes(&scan->start));
+	message.stop_row = rc_binary_data(rc_buf_bytes(&scan->stop));
 	message.has_include_start_row = message.has_include_stop_row = true;
 	message.include_start_row = scan->includes_start;
 	message.include_stop_row = scan->reversed;

@@ -148,14 +148,6 @@ send_request(rc_multi *multi, get_batch *batch, rc_retry *retry,
 	return status;
 }
 
-static void
-fill_region(Htable__Wire__RegionSpecifier *specifier, const rc_region *region)
-{
-	htable__wire__region_specifier__init(specifier);
-	specifier->type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	specifier->value = rc_binary_data(region->name);
-}
-
 static rc_status
 send_get(rc_multi *multi, get_batch *batch, rc_retry *retry)
 {
@@ -164,7 +156,7 @@ send_get(rc_multi *multi, get_batch *batch, rc_retry *retry)
 	Htable__Wire__Get get;
 	const get_key *k = multi->asked[batch->first];
 
-	fill_region(&region, k->region);
+	region = rc_region_specifier(k->region->name);
 	fill_get(multi, &get, k);
 	request.region = &region;
 	request.get = &get;
@@ -210,7 +202,7 @@ fill_multi(rc_multi *multi, const get_batch *batch, multi_arrays *m)
 		{
 			ra = &p->region_action;
 			htable__wire__region_action__init(ra);
-			fill_region(&p->region, k->region);
+			p->region = rc_region_specifier(k->region->name);
 			ra->region = &p->region;
 			ra->action = &m->actions[i];
 			m->region_actions[nregions++] = ra;

@@ -103,15 +103,13 @@ ask(rc_region_call *rpc, rc_error *err)
 {
 	const rc_readpoints *points = rpc->owner;
 	Htable__Wire__ScanRequest param = HTABLE__WIRE__SCAN_REQUEST__INIT;
-	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
+	Htable__Wire__RegionSpecifier region = rc_region_specifier(rpc->region->name);
 	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
 	rc_request	request = {.method = "Scan",.param = &param.base,.kind = RC_WAIT_SCAN_OPEN};
 	rc_status	status;
 
 	if (rc_server_name_equal(&rpc->region->server->name, &points->silent))
 		return rc_error_set(err, RC_OPERATION_TIMEOUT, "no answer in time");
-	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = rc_binary_data(rpc->region->name);
 	scan.has_start_row = scan.has_stop_row = scan.has_include_stop_row = scan.include_stop_row = true;
 	scan.start_row = scan.stop_row = rc_binary_data(((point_lane *) rpc)->key);
 	param.region = &region;

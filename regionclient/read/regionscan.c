@@ -261,12 +261,10 @@ static void
 send_open(rc_regionscan *scan, rc_retry *retry)
 {
 	Htable__Wire__ScanRequest request = HTABLE__WIRE__SCAN_REQUEST__INIT;
-	Htable__Wire__RegionSpecifier region = HTABLE__WIRE__REGION_SPECIFIER__INIT;
+	Htable__Wire__RegionSpecifier region = rc_region_specifier(scan->region->name);
 	Htable__Wire__Scan message = HTABLE__WIRE__SCAN__INIT;
 	rc_place	at = resume_place(scan);
 
-	region.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
-	region.value = rc_binary_data(scan->region->name);
 	fill_scan(scan, &message, &at);
 	fill_request(scan, &request, true);
 	request.region = &region;

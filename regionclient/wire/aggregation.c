@@ -8,6 +8,7 @@
 
 #include "endpoint.h"
 #include "field.h"
+#include "frame.h"
 
 /* AggregateRequest */
 #define REQUEST_INTERPRETER	1
@@ -24,28 +25,15 @@ static const char *const methods[] = {
 	[RC_AGGREGATE_SUM] = "GetSum"
 };
 
-static void
-put_scan(rc_buf *out, const Htable__Wire__Scan *scan)
-{
-	size_t		size = htable__wire__scan__get_packed_size(scan);
-	uint8_t    *packed = rc_buf_reserve(out, size);
-
-	if (packed != NULL)
-		out->len += htable__wire__scan__pack(scan, packed);
-}
-
 void
 rc_aggregation_put(rc_buf *out, rc_bytes region, rc_aggregate_kind kind, const Htable__Wire__Scan *scan)
 {
 	rc_bytes	row = rc_bytes_of(scan->start_row.data, scan->start_row.len);
 	rc_endpoint_call call = rc_endpoint_begin(out, region, row, "AggregateService", methods[kind]);
-	size_t		begin;
 
 	rc_field_put_bytes(out, REQUEST_INTERPRETER,
 					   rc_bytes_cstr("org.apache.hadoop.hbase.client.coprocessor.LongColumnInterpreter"));
-	begin = rc_field_begin(out, REQUEST_SCAN);
-	put_scan(out, scan);
-	rc_field_end(out, begin);
+	rc_frame_put_field(out, REQUEST_SCAN, &scan->base);
 	rc_endpoint_end(out, &call);
 }
 

@@ -123,40 +123,24 @@ rc_hadoop_token_decode(rc_bytes text, rc_buf *memory, rc_hadoop_token *token)
 
 /* ----- requests ----- */
 
-static void
-put_region(rc_buf *out, uint32_t number, rc_bytes region)
-{
-	size_t		begin = rc_field_begin(out, number);
-
-	rc_field_put_varint(out, 1, HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME);
-	rc_field_put_bytes(out, 2, region);
-	rc_field_end(out, begin);
-}
-
 void
 rc_bulk_put_prepare(rc_buf *out, rc_bytes table, rc_bytes region)
 {
-	size_t		begin = rc_field_begin(out, 1);
-	Htable__Wire__TableName name;
-
-	rc_table_name_set(&name, table);
-	rc_field_put_bytes(out, 1, rc_bytes_of(name.namespace_.data, name.namespace_.len));
-	rc_field_put_bytes(out, 2, rc_bytes_of(name.qualifier.data, name.qualifier.len));
-	rc_field_end(out, begin);
-	put_region(out, 2, region);
+	rc_table_name_put(out, 1, table);
+	rc_field_put_region(out, 2, region);
 }
 
 void
 rc_bulk_put_cleanup(rc_buf *out, rc_bytes bulk_token, rc_bytes region)
 {
 	rc_field_put_bytes(out, 1, bulk_token);
-	put_region(out, 2, region);
+	rc_field_put_region(out, 2, region);
 }
 
 void
 rc_bulk_begin_load(rc_buf *out, rc_bytes region)
 {
-	put_region(out, 1, region);
+	rc_field_put_region(out, 1, region);
 }
 
 void

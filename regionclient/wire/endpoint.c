@@ -11,12 +11,9 @@
 #include "field.h"
 #include "mutation.h"
 
-/* CoprocessorServiceRequest, RegionSpecifier, CoprocessorServiceCall */
+/* CoprocessorServiceRequest, CoprocessorServiceCall */
 #define REQUEST_REGION		1
 #define REQUEST_CALL		2
-#define SPECIFIER_TYPE		1
-#define SPECIFIER_VALUE		2
-#define REGION_NAME			1
 #define CALL_ROW			1
 #define CALL_SERVICE		2
 #define CALL_METHOD			3
@@ -35,11 +32,8 @@ rc_endpoint_call
 rc_endpoint_begin(rc_buf *out, rc_bytes region, rc_bytes row, const char *service, const char *method)
 {
 	rc_endpoint_call call;
-	size_t		begin = rc_field_begin(out, REQUEST_REGION);
 
-	rc_field_put_varint(out, SPECIFIER_TYPE, REGION_NAME);
-	rc_field_put_bytes(out, SPECIFIER_VALUE, region);
-	rc_field_end(out, begin);
+	rc_field_put_region(out, REQUEST_REGION, region);
 	call.call = rc_field_begin(out, REQUEST_CALL);
 	rc_field_put_bytes(out, CALL_ROW, row);
 	rc_field_put_bytes(out, CALL_SERVICE, rc_bytes_cstr(service));

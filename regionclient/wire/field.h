@@ -118,8 +118,7 @@ static inline void
 rc_field_put_bytes(rc_buf *out, uint32_t number, rc_bytes bytes)
 {
 	rc_buf_put_varint(out, number << 3 | RC_FIELD_BYTES);
-	rc_buf_put_varint(out, bytes.len);
-	rc_buf_put(out, bytes.data, bytes.len);
+	rc_buf_put_delimited(out, bytes);
 }
 
 /*
@@ -149,6 +148,28 @@ rc_field_end(rc_buf *out, size_t begin)
 		memmove(out->data + begin + n, out->data + begin, len);
 		memcpy(out->data + begin, length, n);
 	}
+}
+
+/* Appends a RegionSpecifier (HBase.proto) of the type REGION_NAME, which is 1. */
+static inline void
+rc_field_put_region(rc_buf *out, uint32_t number, rc_bytes name)
+{
+	size_t		begin = rc_field_begin(out, number);
+
+	rc_field_put_varint(out, 1, 1);
+	rc_field_put_bytes(out, 2, name);
+	rc_field_end(out, begin);
+}
+
+/* Appends a BytesBytesPair, NameBytesPair or NameStringPair, which have the same encoding. */
+static inline void
+rc_field_put_pair(rc_buf *out, uint32_t number, rc_bytes name, rc_bytes value)
+{
+	size_t		begin = rc_field_begin(out, number);
+
+	rc_field_put_bytes(out, 1, name);
+	rc_field_put_bytes(out, 2, value);
+	rc_field_end(out, begin);
 }
 
 #endif							/* RC_FIELD_H */

@@ -13,10 +13,16 @@
 
 #include <string.h>
 
-#include "frame.h"
+#include "tablename.h"
 
 #define JAVA_FILTER(name)	"org.apache.hadoop.hbase.filter." name
 #define RANGES_CLASS		JAVA_FILTER("MultiRowRangeFilter")
+
+/* FilterList.filters, SkipFilter.filter, TimestampsFilter.timestamps, MultiRowRangeFilter.row_range_list */
+#define LIST_FILTER			2
+#define SKIP_FILTER			1
+#define PACKED_TIMESTAMPS	1
+#define ROW_RANGE			1
 
 /*
  * What stands for a value in a MOB family: its length, as an int, and the name of
@@ -331,14 +337,6 @@ rc_filter_free(rc_filter *filter)
 	host->free(host->ctx, filter);
 }
 
-static ProtobufCBinaryData
-binary(rc_bytes b)
-{
-	ProtobufCBinaryData data = {b.len, (uint8_t *) b.data};
-
-	return data;
-}
-
 /* Bytes of a BinaryComparator, or BinaryPrefixComparator, for the filter's operand. */
 static void
 put_operand(const rc_filter *filter, rc_buf *out)
@@ -347,7 +345,7 @@ put_operand(const rc_filter *filter, rc_buf *out)
 	Htable__Wire__ByteArrayComparable comparable = HTABLE__WIRE__BYTE_ARRAY_COMPARABLE__INIT;
 
 	comparable.has_value = true;
-	comparable.value = binary(filter->operand);
+	comparable.value = rc_binary_data(filter->operand);
 	constant.comparable = &comparable;
 	rc_frame_put_message(out, &constant.base);
 }
@@ -356,14 +354,9 @@ put_operand(const rc_filter *filter, rc_buf *out)
 static void
 put_pattern(rc_bytes pattern, rc_buf *out)
 {
-	rc_buf_put_varint(out, 1 << 3 | 2);
-	rc_buf_put_varint(out, pattern.len);
-	rc_buf_put(out, pattern.data, pattern.len);
-	rc_buf_put_varint(out, 2 << 3);
-	rc_buf_put_varint(out, PATTERN_FLAGS);
-	rc_buf_put_varint(out, 3 << 3 | 2);
-	rc_buf_put_varint(out, strlen(BYTE_BY_BYTE));
-	rc_buf_put(out, BYTE_BY_BYTE, strlen(BYTE_BY_BYTE));
+	rc_field_put_bytes(out, 1, pattern);
+	rc_field_put_varint(out, 2, PATTERN_FLAGS);
+	rc_field_put_bytes(out, 3, rc_bytes_cstr(BYTE_BY_BYTE));
 }
 
 /* FamilyFilter, QualifierFilter and RowFilter: CompareFilter{op, comparator}. */
@@ -389,8 +382,8 @@ put_column_filter(const rc_filter *filter, Htable__Wire__Comparator *comparator,
 	Htable__Wire__SingleColumnValueFilter message = HTABLE__WIRE__SINGLE_COLUMN_VALUE_FILTER__INIT;
 
 	message.has_column_family = message.has_column_qualifier = true;
-	message.column_family = binary(filter->family);
-	message.column_qualifier = binary(filter->qualifier);
+	message.column_family = rc_binary_data(filter->family);
+	message.column_qualifier = rc_binary_data(filter->qualifier);
 	message.compare_op = (Htable__Wire__CompareType) filter->op;
 	message.comparator = comparator;
 	if (filter->kind != CELL)
@@ -423,7 +416,7 @@ put_comparing(const rc_filter *filter, rc_buf *body)
 		put_operand(filter, &inner);
 	}
 	comparator.has_serialized_comparator = true;
-	comparator.serialized_comparator = binary(rc_bytes_of(inner.data, inner.len));
+	comparator.serialized_comparator = rc_binary_data(rc_bytes_of(inner.data, inner.len));
 	if (inner.failed)
 		body->failed = true;
 	else if (filter->kind == FAMILY || filter->kind == QUALIFIER || filter->kind == KEY_PATTERN)
@@ -443,60 +436,58 @@ put_one_time(const rc_filter *filter, rc_buf *body)
 	any.compare_op = HTABLE__WIRE__COMPARE_TYPE__NO_OP;
 	message.compare_filter = &any;
 	message.has_column_family = message.has_column_qualifier = message.has_drop_dependent_column = true;
-	message.column_family = binary(filter->family);
-	message.column_qualifier = binary(filter->qualifier);
+	message.column_family = rc_binary_data(filter->family);
+	message.column_qualifier = rc_binary_data(filter->qualifier);
 	message.drop_dependent_column = false;
 	rc_frame_put_message(body, &message.base);
 }
 
 static rc_status put_filter(const rc_filter *filter, rc_buf *out, int depth);
 
-/* The FilterList message by hand: its filters are written straight into it. */
+/* Appends the children of a FilterList or a SkipFilter as fields of this number. */
 static rc_status
-put_list(const rc_filter *list, rc_buf *body, int depth)
+put_children(const rc_filter *parent, uint32_t number, rc_buf *body, int depth)
 {
-	Htable__Wire__FilterList head = HTABLE__WIRE__FILTER_LIST__INIT;
 	rc_status	status = RC_OK;
 	rc_buf		child;
 
-	head.operator_ = list->must_pass_all ?
-		HTABLE__WIRE__FILTER_LIST__OPERATOR__MUST_PASS_ALL :
-		HTABLE__WIRE__FILTER_LIST__OPERATOR__MUST_PASS_ONE;
-	rc_frame_put_message(body, &head.base);
-	rc_buf_init(&child, list->host);
-	for (size_t i = 0; i < list->nchildren && status == RC_OK; i++)
+	rc_buf_init(&child, parent->host);
+	for (size_t i = 0; i < parent->nchildren && status == RC_OK; i++)
 	{
 		rc_buf_reset(&child);
-		status = put_filter(list->children[i], &child, depth + 1);
-		rc_buf_put_varint(body, 2 << 3 | 2);	/* FilterList.filters, delimited */
-		rc_buf_put_varint(body, child.len);
-		rc_buf_put(body, child.data, child.len);
+		status = put_filter(parent->children[i], &child, depth + 1);
+		rc_field_put_bytes(body, number, rc_buf_bytes(&child));
 	}
 	rc_buf_free(&child);
 	return status;
 }
 
-/* Writes the message SkipFilter, whose only field is the filter that it wraps. */
-static rc_status
-put_skip(const rc_filter *skip, rc_buf *body, int depth)
+/* Begins the FilterList message by hand: its filters are written straight into it. */
+static void
+put_list_head(rc_buf *body, bool must_pass_all)
 {
-	rc_status	status;
-	rc_buf		child;
+	Htable__Wire__FilterList head = HTABLE__WIRE__FILTER_LIST__INIT;
 
-	rc_buf_init(&child, skip->host);
-	status = put_filter(skip->children[0], &child, depth + 1);
-	rc_buf_put_varint(body, 1 << 3 | 2);	/* SkipFilter.filter, delimited */
-	rc_buf_put_varint(body, child.len);
-	rc_buf_put(body, child.data, child.len);
-	rc_buf_free(&child);
-	return status;
+	head.operator_ = must_pass_all ?
+		HTABLE__WIRE__FILTER_LIST__OPERATOR__MUST_PASS_ALL :
+		HTABLE__WIRE__FILTER_LIST__OPERATOR__MUST_PASS_ONE;
+	rc_frame_put_message(body, &head.base);
+}
+
+static void
+fill_envelope(Htable__Wire__Filter *envelope, const char *java_class, const rc_buf *body)
+{
+	htable__wire__filter__init(envelope);
+	envelope->name = (char *) java_class;
+	envelope->has_serialized_filter = true;
+	envelope->serialized_filter = rc_binary_data(rc_bytes_of(body->data, body->len));
 }
 
 /* Appends the envelope of a filter. */
 static rc_status
 put_filter(const rc_filter *filter, rc_buf *out, int depth)
 {
-	Htable__Wire__Filter envelope = HTABLE__WIRE__FILTER__INIT;
+	Htable__Wire__Filter envelope;
 	Htable__Wire__KeyOnlyFilter key_only = HTABLE__WIRE__KEY_ONLY_FILTER__INIT;
 	rc_status	status = RC_OK;
 	rc_buf		body;
@@ -528,30 +519,25 @@ put_filter(const rc_filter *filter, rc_buf *out, int depth)
 			break;
 		case NTH_COLUMN:
 			/* limit and offset, whose sum the server keeps in an int */
-			rc_buf_put_varint(&body, 1 << 3);
-			rc_buf_put_varint(&body, (uint64_t) (INT32_MAX - filter->before));
-			rc_buf_put_varint(&body, 2 << 3);
-			rc_buf_put_varint(&body, (uint64_t) filter->before);
+			rc_field_put_varint(&body, 1, (uint64_t) (INT32_MAX - filter->before));
+			rc_field_put_varint(&body, 2, (uint64_t) filter->before);
 			break;
 		case TIMESTAMPS:
-			rc_buf_put_varint(&body, 1 << 3 | 2);	/* TimestampsFilter.timestamps, packed */
-			rc_buf_put_varint(&body, filter->operand.len);
-			rc_buf_put(&body, filter->operand.data, filter->operand.len);
+			rc_field_put_bytes(&body, PACKED_TIMESTAMPS, filter->operand);
 			break;
 		case SKIP:
-			status = put_skip(filter, &body, depth);
+			status = put_children(filter, SKIP_FILTER, &body, depth);
 			break;
 		case LIST:
-			status = put_list(filter, &body, depth);
+			put_list_head(&body, filter->must_pass_all);
+			status = put_children(filter, LIST_FILTER, &body, depth);
 			break;
 	}
 	if (status == RC_OK && body.failed)
 		status = RC_NO_MEMORY;
 	if (status == RC_OK)
 	{
-		envelope.name = (char *) java_classes[filter->kind];
-		envelope.has_serialized_filter = true;
-		envelope.serialized_filter = binary(rc_bytes_of(body.data, body.len));
+		fill_envelope(&envelope, java_classes[filter->kind], &body);
 		rc_frame_put_message(out, &envelope.base);
 		status = out->failed ? RC_NO_MEMORY : RC_OK;
 	}
@@ -590,15 +576,6 @@ rc_filter_encode_class(const rc_host *host, const char *java_class, rc_bytes *en
 
 /* ----- ranges of row keys ----- */
 
-static void
-fill_envelope(Htable__Wire__Filter *envelope, const char *java_class, const rc_buf *body)
-{
-	htable__wire__filter__init(envelope);
-	envelope->name = (char *) java_class;
-	envelope->has_serialized_filter = true;
-	envelope->serialized_filter = binary(rc_bytes_of(body->data, body->len));
-}
-
 /* The MultiRowRangeFilter message by hand: a long list takes no memory but its bytes. */
 static void
 put_ranges(rc_buf *body, const rc_range *ranges, size_t n)
@@ -610,22 +587,12 @@ put_ranges(rc_buf *body, const rc_range *ranges, size_t n)
 		/* all four always: what is missing is exclusive to the server */
 		range.has_start_row = range.has_start_row_inclusive = true;
 		range.has_stop_row = range.has_stop_row_inclusive = true;
-		range.start_row = binary(ranges[i].start);
+		range.start_row = rc_binary_data(ranges[i].start);
 		range.start_row_inclusive = ranges[i].start_inclusive;
-		range.stop_row = binary(ranges[i].stop);
+		range.stop_row = rc_binary_data(ranges[i].stop);
 		range.stop_row_inclusive = ranges[i].stop_inclusive;
-		rc_buf_put_varint(body, 1 << 3 | 2);	/* row_range_list, delimited */
-		rc_buf_put_varint(body, htable__wire__row_range__get_packed_size(&range));
-		rc_frame_put_message(body, &range.base);
+		rc_frame_put_field(body, ROW_RANGE, &range.base);
 	}
-}
-
-static void
-put_member(rc_buf *list, const Htable__Wire__Filter *filter)
-{
-	rc_buf_put_varint(list, 2 << 3 | 2);	/* FilterList.filters, delimited */
-	rc_buf_put_varint(list, htable__wire__filter__get_packed_size(filter));
-	rc_frame_put_message(list, &filter->base);
 }
 
 /*
@@ -636,7 +603,6 @@ bool
 rc_filter_of_ranges(const rc_range *ranges, size_t n, const Htable__Wire__Filter *also,
 					rc_buf *body, Htable__Wire__Filter *filter)
 {
-	Htable__Wire__FilterList head = HTABLE__WIRE__FILTER_LIST__INIT;
 	rc_buf		first;
 
 	if (also == NULL)
@@ -648,10 +614,9 @@ rc_filter_of_ranges(const rc_range *ranges, size_t n, const Htable__Wire__Filter
 	rc_buf_init(&first, body->host);
 	put_ranges(&first, ranges, n);
 	fill_envelope(filter, RANGES_CLASS, &first);
-	head.operator_ = HTABLE__WIRE__FILTER_LIST__OPERATOR__MUST_PASS_ALL;
-	rc_frame_put_message(body, &head.base);
-	put_member(body, filter);
-	put_member(body, also);
+	put_list_head(body, true);
+	rc_frame_put_field(body, LIST_FILTER, &filter->base);
+	rc_frame_put_field(body, LIST_FILTER, &also->base);
 	if (first.failed)
 		body->failed = true;
 	rc_buf_free(&first);

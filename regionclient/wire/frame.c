@@ -64,6 +64,13 @@ rc_frame_put_message(rc_buf *out, const ProtobufCMessage *message)
 		out->len += protobuf_c_message_pack(message, to);
 }
 
+void
+rc_frame_put_field(rc_buf *out, uint32_t number, const ProtobufCMessage *message)
+{
+	rc_buf_put_varint(out, number << 3 | RC_FIELD_BYTES);
+	put_delimited(out, message);
+}
+
 /* Fills in the length word at `start` for all that was appended after it. */
 static void
 close_frame(rc_buf *out, size_t start)
@@ -153,10 +160,7 @@ rc_frame_put_request(rc_buf *out, const rc_request *request)
 	if (request->param != NULL)
 		put_delimited(out, request->param);
 	else
-	{
-		rc_buf_put_varint(out, request->packed.len);
-		rc_buf_put(out, request->packed.data, request->packed.len);
-	}
+		rc_buf_put_delimited(out, request->packed);
 	rc_buf_reserve(out, cells);
 	for (size_t i = 0; i < request->ncells; i++)
 		rc_buf_put(out, request->cells[i].data, request->cells[i].len);

@@ -50,6 +50,9 @@ typedef struct rc_request
 /* Appends a serialized message, without a length in front. */
 extern void rc_frame_put_message(rc_buf *out, const ProtobufCMessage *message);
 
+/* Appends a serialized message as a field of another. */
+extern void rc_frame_put_field(rc_buf *out, uint32_t number, const ProtobufCMessage *message);
+
 /* Appends a whole request frame; above RC_MAX_REQUEST out->failed is set. */
 extern void rc_frame_put_request(rc_buf *out, const rc_request *request);
 

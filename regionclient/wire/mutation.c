@@ -51,7 +51,7 @@
 #define CONDITION_COMPARATOR	5
 #define CONDITION_TIME_RANGE	6
 
-/* RegionAction, Action, MultiRequest, RegionSpecifier, NameBytesPair, TimeRange */
+/* RegionAction, Action, MultiRequest, TimeRange */
 #define MULTI_REGION_ACTION		1
 #define MULTI_NONCE_GROUP		2
 #define REGION_ACTION_REGION	1
@@ -60,11 +60,6 @@
 #define REGION_ACTION_CONDITION	4	/* since HBase 2.4 */
 #define ACTION_INDEX			1
 #define ACTION_MUTATION			2
-#define SPECIFIER_TYPE			1
-#define SPECIFIER_VALUE			2
-#define REGION_NAME				1
-#define PAIR_NAME				1
-#define PAIR_VALUE				2
 #define RANGE_FROM				1
 #define RANGE_TO				2
 
@@ -222,11 +217,7 @@ rc_action_write_cells(const rc_action *action, uint8_t *to)
 void
 rc_mutation_put_attribute(rc_buf *out, const char *name, const void *value, size_t len)
 {
-	size_t		begin = rc_field_begin(out, MUTATION_ATTRIBUTE);
-
-	rc_field_put_bytes(out, PAIR_NAME, rc_bytes_cstr(name));
-	rc_field_put_bytes(out, PAIR_VALUE, rc_bytes_of(value, len));
-	rc_field_end(out, begin);
+	rc_field_put_pair(out, MUTATION_ATTRIBUTE, rc_bytes_cstr(name), rc_bytes_of(value, len));
 }
 
 /*
@@ -461,11 +452,8 @@ size_t
 rc_region_action_begin(rc_buf *out, rc_bytes region, bool atomic)
 {
 	size_t		begin = rc_field_begin(out, MULTI_REGION_ACTION);
-	size_t		specifier = rc_field_begin(out, REGION_ACTION_REGION);
 
-	rc_field_put_varint(out, SPECIFIER_TYPE, REGION_NAME);
-	rc_field_put_bytes(out, SPECIFIER_VALUE, region);
-	rc_field_end(out, specifier);
+	rc_field_put_region(out, REGION_ACTION_REGION, region);
 	if (atomic)
 		rc_field_put_varint(out, REGION_ACTION_ATOMIC, true);
 	return begin;

@@ -126,25 +126,18 @@ compare_regions(const void *a, const void *b)
 
 /* ----- changes ----- */
 
-static void
-put_delimited(rc_buf *out, rc_bytes bytes)
-{
-	rc_buf_put_varint(out, bytes.len);
-	rc_buf_put(out, bytes.data, bytes.len);
-}
-
 /* Writes what was gathered, if anything, and begins anew. */
 static void
 put_changes(rc_buf *out, rc_changes *changes, rc_buf *keys)
 {
 	if (keys->len == 0 && !keys->failed)
 		return;
-	put_delimited(out, changes->table);
-	put_delimited(out, changes->region);
+	rc_buf_put_delimited(out, changes->table);
+	rc_buf_put_delimited(out, changes->region);
 	rc_buf_put_u64(out, changes->sequence);
 	rc_buf_put_u64(out, changes->written);
 	rc_buf_put_u32(out, changes->nkeys);
-	put_delimited(out, rc_bytes_of(keys->data, keys->len));
+	rc_buf_put_delimited(out, rc_bytes_of(keys->data, keys->len));
 	out->failed |= keys->failed;
 	changes->nkeys = 0;
 	rc_buf_reset(keys);
@@ -194,7 +187,7 @@ gather(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 		{
 			put_changes(out, changes, keys);
 			*changes = e->about;
-			put_delimited(keys, cell.row);
+			rc_buf_put_delimited(keys, cell.row);
 			put_changes(out, changes, keys);
 		}
 		if (is_marker || rc_bytes_equal(cell.row, last))
@@ -206,7 +199,7 @@ gather(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 			changes->sequence = e->about.sequence;
 		if (changes->written > e->about.written)
 			changes->written = e->about.written;
-		put_delimited(keys, cell.row);
+		rc_buf_put_delimited(keys, cell.row);
 		if (++changes->nkeys == RC_CHANGES_ROWS || keys->len >= RC_CHANGES_BYTES)
 			put_changes(out, changes, keys);
 	}

@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "field.h"
+#include "tablename.h"
 
 #define TABLE_NAME		1
 #define TABLE_ATTRIBUTE	2
@@ -27,18 +28,11 @@
 #define FAMILY_ATTRIBUTE	2
 #define FAMILY_SETTING		3
 
-/* BytesBytesPair and NameStringPair look the same. */
 static void
 put_pairs(rc_buf *out, uint32_t number, const rc_attribute *pairs, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-	{
-		size_t		begin = rc_field_begin(out, number);
-
-		rc_field_put_bytes(out, 1, pairs[i].name);
-		rc_field_put_bytes(out, 2, pairs[i].value);
-		rc_field_end(out, begin);
-	}
+		rc_field_put_pair(out, number, pairs[i].name, pairs[i].value);
 }
 
 /* Is the pair's name among these? */
@@ -90,16 +84,11 @@ rc_schema_put_family(rc_buf *out, const rc_family_spec *family, rc_bytes old)
 void
 rc_schema_put_table(rc_buf *out, rc_bytes table, const rc_family_spec *families, size_t nfamilies)
 {
-	const uint8_t *colon = table.len > 0 ? memchr(table.data, ':', table.len) : NULL;
-	size_t		len = colon ? (size_t) (colon - table.data) : 0;
-	size_t		begin = rc_field_begin(out, TABLE_NAME);
-
-	rc_field_put_bytes(out, 1, colon ? rc_bytes_of(table.data, len) : rc_bytes_cstr("default"));
-	rc_field_put_bytes(out, 2, colon ? rc_bytes_of(colon + 1, table.len - len - 1) : table);
-	rc_field_end(out, begin);
+	rc_table_name_put(out, TABLE_NAME, table);
 	for (size_t i = 0; i < nfamilies; i++)
 	{
-		begin = rc_field_begin(out, TABLE_FAMILY);
+		size_t		begin = rc_field_begin(out, TABLE_FAMILY);
+
 		rc_schema_put_family(out, &families[i], rc_bytes_of(NULL, 0));
 		rc_field_end(out, begin);
 	}

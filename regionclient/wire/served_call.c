@@ -65,8 +65,7 @@ rc_served_call_answer(rc_buf *out, uint32_t call_id, rc_bytes message)
 	size_t		start = begin_answer(out, call_id);
 
 	rc_field_end(out, start + LENGTH_SIZE);
-	rc_buf_put_varint(out, message.len);
-	rc_buf_put(out, message.data, message.len);
+	rc_buf_put_delimited(out, message);
 	end_answer(out, start);
 }
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "regionclient/base/bytes.h"
+#include "frame.h"
 #include "regionclient/wire/wire.pb-c.h"
 
 /* Bytes as a field of a message, which points into them. */
@@ -17,6 +17,17 @@ rc_binary_data(rc_bytes b)
 	ProtobufCBinaryData data = {b.len, (uint8_t *) b.data};
 
 	return data;
+}
+
+/* The message points into the region's name. */
+static inline Htable__Wire__RegionSpecifier
+rc_region_specifier(rc_bytes name)
+{
+	Htable__Wire__RegionSpecifier specifier = HTABLE__WIRE__REGION_SPECIFIER__INIT;
+
+	specifier.type = HTABLE__WIRE__REGION_SPECIFIER__TYPE__REGION_NAME;
+	specifier.value = rc_binary_data(name);
+	return specifier;
 }
 
 /* As HBase writes it: without the namespace "default". */
@@ -40,6 +51,16 @@ rc_table_name_set(Htable__Wire__TableName *message, rc_bytes table)
 	message->has_namespace_ = message->has_qualifier = true;
 	message->namespace_ = rc_binary_data(colon ? rc_bytes_of(table.data, len) : rc_bytes_cstr("default"));
 	message->qualifier = rc_binary_data(colon ? rc_bytes_of(colon + 1, table.len - len - 1) : table);
+}
+
+/* Appends a TableName as a field. */
+static inline void
+rc_table_name_put(rc_buf *out, uint32_t number, rc_bytes table)
+{
+	Htable__Wire__TableName name;
+
+	rc_table_name_set(&name, table);
+	rc_frame_put_field(out, number, &name.base);
 }
 
 #endif							/* RC_TABLENAME_H */
