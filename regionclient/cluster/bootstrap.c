@@ -25,6 +25,9 @@
 
 #define SERVICE			"ClientMetaService"
 
+/* RegionInfo.replica_id */
+#define INFO_REPLICA_ID	7
+
 /* The questions: all of them have empty requests. */
 enum
 {
@@ -53,21 +56,7 @@ struct rc_bootstrap
 
 /* ----- answers ----- */
 
-/* The one message (or string) of field 1; an answer without it is empty. */
-static bool
-only_field(rc_bytes message, rc_bytes *field)
-{
-	return rc_field_find_bytes(message, 1, field);
-}
-
-/* RegionInfo.replica_id; the default replica's is 0, or left out. */
-static bool
-parse_replica_id(rc_bytes region_info, uint64_t *id)
-{
-	return rc_field_find_varint(region_info, 7, id);
-}
-
-/* A RegionLocation of one of the replicas of hbase:meta. */
+/* A RegionLocation of one of the replicas of hbase:meta.  The default replica's id is 0, or left out. */
 static bool
 parse_location(rc_bytes message, rc_cluster *cluster)
 {
@@ -77,7 +66,7 @@ parse_location(rc_bytes message, rc_cluster *cluster)
 	rc_server_name replica;
 
 	if (!rc_field_find_bytes(message, 1, &info) || !rc_field_find_bytes(message, 2, &name) ||
-		!parse_replica_id(info, &id))
+		!rc_field_find_varint(info, INFO_REPLICA_ID, &id))
 		return false;
 	if (id > 0 && id <= UINT16_MAX && rc_server_name_parse(name, &replica))
 		rc_cluster_add_meta_replica(cluster, (uint16_t) id, &replica);
@@ -89,11 +78,11 @@ static bool
 parse_locations(rc_bytes message, rc_cluster *cluster)
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	location;
 
 	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !parse_location(f.bytes, cluster)))
+	while (rc_field_next_bytes(&r, 1, &location))
+		if (!parse_location(location, cluster))
 			return false;
 	return !r.failed;
 }
@@ -104,8 +93,8 @@ rc_bootstrap_parse(rc_bytes id, rc_bytes master, rc_bytes meta, rc_cluster *clus
 	rc_bytes	field;
 
 	memset(cluster, 0, sizeof(*cluster));
-	if (!only_field(id, &field) || !rc_cluster_set_id(cluster, field) ||
-		!only_field(master, &field) ||
+	if (!rc_field_find_bytes(id, 1, &field) || !rc_cluster_set_id(cluster, field) ||
+		!rc_field_find_bytes(master, 1, &field) ||
 		(field.len > 0 && !rc_server_name_parse(field, &cluster->master)) ||
 		!parse_locations(meta, cluster))
 		return rc_error_set(err, RC_PROTOCOL, "malformed answer of ClientMetaService");

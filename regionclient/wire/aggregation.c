@@ -62,19 +62,17 @@ bool
 rc_aggregation_parse(rc_bytes message, rc_aggregate_kind kind, rc_aggregation_answer *answer)
 {
 	rc_bytes	own;
+	rc_bytes	part;
 	rc_reader	r;
-	rc_field	f;
 
 	*answer = (rc_aggregation_answer) {0};
 	if (!rc_endpoint_answer(message, &own))
 		return false;
 	rc_reader_init(&r, own);
-	while (rc_field_next(&r, &f))
+	while (rc_field_next_bytes(&r, RESPONSE_FIRST, &part))
 	{
-		if (f.number != RESPONSE_FIRST || !rc_field_is(&r, &f, RC_FIELD_BYTES))
-			continue;
 		answer->any = true;
-		if (!parse_value(f.bytes, kind, &answer->value))
+		if (!parse_value(part, kind, &answer->value))
 			return false;
 	}
 	return !r.failed;

@@ -27,19 +27,6 @@
 /* ColumnFamilyDescriptorBuilder.DEFAULT_MOB_THRESHOLD, bytes */
 #define DEFAULT_MOB_THRESHOLD	(100 * 1024)
 
-/* The block of a descriptor, and of a list: what the caller sees, and how to free it. */
-typedef struct desc_block
-{
-	rc_table_desc desc;
-	rc_host		host;
-} desc_block;
-
-typedef struct list_block
-{
-	rc_table_list list;
-	rc_host		host;
-} list_block;
-
 static rc_status
 malformed(rc_error *err)
 {
@@ -148,13 +135,13 @@ static bool
 only_message(rc_bytes message, rc_bytes *first, size_t *n)
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	found;
 
 	*n = 0;
 	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES) && (*n)++ == 0)
-			*first = f.bytes;
+	while (rc_field_next_bytes(&r, 1, &found))
+		if ((*n)++ == 0)
+			*first = found;
 	return !r.failed;
 }
 
@@ -223,22 +210,20 @@ static bool
 fill_table(rc_bytes schema, rc_table_desc *desc, rc_family_desc *families, rc_attribute *attributes)
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	part;
 
 	desc->attributes = attributes;
 	rc_reader_init(&r, schema);
-	while (rc_field_next(&r, &f))
+	while (rc_field_next_bytes(&r, 2, &part))
 	{
-		if (f.number != 2)
-			continue;
 		desc->nattributes++;
-		if (!parse_pair(f.bytes, attributes++))
+		if (!parse_pair(part, attributes++))
 			return false;
 	}
 	desc->families = families;
 	rc_reader_init(&r, schema);
-	while (rc_field_next(&r, &f))
-		if (f.number == 3 && !fill_family(f.bytes, &families[desc->nfamilies++], &attributes))
+	while (rc_field_next_bytes(&r, 3, &part))
+		if (!fill_family(part, &families[desc->nfamilies++], &attributes))
 			return false;
 	return true;
 }
@@ -247,24 +232,21 @@ static bool
 schema_is_of(rc_bytes schema, rc_bytes table)
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	name;
 	rc_bytes	ns;
 	rc_bytes	qualifier;
 
 	rc_reader_init(&r, schema);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1)
-			return rc_field_is(&r, &f, RC_FIELD_BYTES) &&
-				parse_table_name(f.bytes, &ns, &qualifier) && is_table(ns, qualifier, table);
-	return false;
+	return rc_field_next_bytes(&r, 1, &name) && parse_table_name(name, &ns, &qualifier) &&
+		is_table(ns, qualifier, table);
 }
 
-/* Memory for a block with its arrays and bytes; *err is set when there is none. */
-static void *
-block_alloc(const rc_host *host, size_t limit, size_t size, rc_error *err)
+void *
+rc_result_block_alloc(const rc_host *host, size_t limit, size_t size, rc_error *err)
 {
-	void	   *block;
+	rc_host    *block;
 
+	size += sizeof(rc_host);
 	if (size > limit)
 	{
 		rc_error_set(err, RC_TOO_LARGE, "answer of the master takes %zu bytes of memory, more than "
@@ -273,10 +255,22 @@ block_alloc(const rc_host *host, size_t limit, size_t size, rc_error *err)
 	}
 	block = host->alloc(host->ctx, size);
 	if (block == NULL)
+	{
 		rc_no_memory(err);
-	else
-		memset(block, 0, size);
-	return block;
+		return NULL;
+	}
+	memset(block, 0, size);
+	*block = *host;
+	return block + 1;
+}
+
+void
+rc_result_block_free(void *result)
+{
+	rc_host    *host = result;
+
+	if (host != NULL)
+		host[-1].free(host[-1].ctx, host - 1);
 }
 
 /* The one schema of an answer, which must be the table's. */
@@ -300,7 +294,7 @@ rc_descriptor_parse(const rc_host *host, size_t limit, rc_bytes table, rc_bytes 
 	rc_bytes	schema = {NULL, 0};
 	counts		n = {0, 0};
 	size_t		arrays;
-	desc_block *block;
+	rc_table_desc *block;
 	uint8_t    *bytes;
 
 	*desc = NULL;
@@ -308,17 +302,16 @@ rc_descriptor_parse(const rc_host *host, size_t limit, rc_bytes table, rc_bytes 
 		return err->status;
 	if (!count_schema(schema, false, &n))
 		return malformed(err);
-	arrays = sizeof(desc_block) + n.families * sizeof(rc_family_desc) +
+	arrays = sizeof(rc_table_desc) + n.families * sizeof(rc_family_desc) +
 		n.attributes * sizeof(rc_attribute);
-	block = block_alloc(host, limit, arrays + schema.len + table.len, err);
+	block = rc_result_block_alloc(host, limit, arrays + schema.len + table.len, err);
 	if (block == NULL)
 		return err->status;
-	block->host = *host;
 	bytes = (uint8_t *) block + arrays;
 	memcpy(bytes, schema.data, schema.len);
 	memcpy(bytes + schema.len, table.data, table.len);
-	block->desc.name = rc_bytes_of(bytes + schema.len, table.len);
-	*desc = &block->desc;
+	block->name = rc_bytes_of(bytes + schema.len, table.len);
+	*desc = block;
 	if (fill_table(rc_bytes_of(bytes, schema.len), *desc, (rc_family_desc *) (block + 1),
 				   (rc_attribute *) ((rc_family_desc *) (block + 1) + n.families)))
 		return RC_OK;
@@ -340,22 +333,20 @@ rc_descriptor_find_family(rc_bytes table, rc_bytes message, rc_bytes family, rc_
 {
 	rc_bytes	whole = {NULL, 0};
 	rc_bytes	name;
+	rc_bytes	one;
 	rc_reader	r;
-	rc_field	f;
 
 	*schema = rc_bytes_of(NULL, 0);
 	*nfamilies = 0;
 	if (rc_descriptor_schema(table, message, &whole, err) != RC_OK)
 		return err->status;
 	rc_reader_init(&r, whole);
-	while (rc_field_next(&r, &f))
+	while (rc_field_next_bytes(&r, 3, &one))
 	{
-		if (f.number != 3 || !rc_field_is(&r, &f, RC_FIELD_BYTES))
-			continue;
-		if (!family_name(f.bytes, &name))
+		if (!family_name(one, &name))
 			return malformed(err);
 		if (rc_bytes_equal(name, family))
-			*schema = f.bytes;
+			*schema = one;
 		(*nfamilies)++;
 	}
 	return r.failed ? malformed(err) : RC_OK;
@@ -364,10 +355,7 @@ rc_descriptor_find_family(rc_bytes table, rc_bytes message, rc_bytes family, rc_
 void
 rc_table_desc_free(rc_table_desc *desc)
 {
-	desc_block *block = (desc_block *) desc;
-
-	if (block != NULL)
-		block->host.free(block->host.ctx, block);
+	rc_result_block_free(desc);
 }
 
 /* ----- states ----- */
@@ -395,17 +383,15 @@ static bool
 fill_names(rc_bytes message, rc_bytes *names, uint8_t *bytes)
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	name;
 
 	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
+	while (rc_field_next_bytes(&r, 1, &name))
 	{
 		rc_bytes	ns;
 		rc_bytes	qualifier;
 
-		if (f.number != 1)
-			continue;
-		if (!parse_table_name(f.bytes, &ns, &qualifier))
+		if (!parse_table_name(name, &ns, &qualifier))
 			return false;
 		names->data = bytes;
 		if (ns.len > 0)
@@ -429,19 +415,18 @@ rc_descriptor_parse_names(const rc_host *host, size_t limit, rc_bytes message,
 	rc_bytes	first;
 	size_t		n;
 	size_t		arrays;
-	list_block *block;
+	rc_table_list *block;
 
 	*list = NULL;
 	if (!only_message(message, &first, &n))
 		return malformed(err);
-	arrays = sizeof(list_block) + n * sizeof(rc_bytes);
-	block = block_alloc(host, limit, arrays + message.len, err);
+	arrays = sizeof(rc_table_list) + n * sizeof(rc_bytes);
+	block = rc_result_block_alloc(host, limit, arrays + message.len, err);
 	if (block == NULL)
 		return err->status;
-	block->host = *host;
-	block->list.names = (rc_bytes *) (block + 1);
-	block->list.n = n;
-	*list = &block->list;
+	block->names = (rc_bytes *) (block + 1);
+	block->n = n;
+	*list = block;
 	if (fill_names(message, (rc_bytes *) (block + 1), (uint8_t *) block + arrays))
 		return RC_OK;
 	rc_table_list_free(*list);
@@ -452,8 +437,5 @@ rc_descriptor_parse_names(const rc_host *host, size_t limit, rc_bytes message,
 void
 rc_table_list_free(rc_table_list *list)
 {
-	list_block *block = (list_block *) list;
-
-	if (block != NULL)
-		block->host.free(block->host.ctx, block);
+	rc_result_block_free(list);
 }

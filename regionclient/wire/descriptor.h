@@ -36,4 +36,11 @@ extern rc_status rc_descriptor_parse_names(const rc_host *host, size_t limit, rc
 /* Finds the table's TableSchema in the master's answer. */
 extern rc_status rc_descriptor_schema(rc_bytes table, rc_bytes message, rc_bytes *schema, rc_error *err);
 
+/*
+ * Allocates a zeroed result of the master, which remembers its host for rc_result_block_free.  Returns NULL with
+ * RC_TOO_LARGE or RC_NO_MEMORY in *err.
+ */
+extern void *rc_result_block_alloc(const rc_host *host, size_t limit, size_t size, rc_error *err);
+extern void rc_result_block_free(void *result);
+
 #endif							/* RC_DESCRIPTOR_H */

@@ -71,6 +71,20 @@ rc_field_is(rc_reader *r, const rc_field *f, uint32_t type)
 	return f->type == type;
 }
 
+/* The next field with this number, which must be of type bytes.  Returns as rc_field_next. */
+static inline bool
+rc_field_next_bytes(rc_reader *r, uint32_t number, rc_bytes *bytes)
+{
+	rc_field	f;
+
+	do
+		if (!rc_field_next(r, &f))
+			return false;
+	while (f.number != number);
+	*bytes = f.bytes;
+	return rc_field_is(r, &f, RC_FIELD_BYTES);
+}
+
 /* The last field with this number; when there is none, all of *found is 0, also its number.  False: malformed. */
 static inline bool
 rc_field_find(rc_bytes message, uint32_t number, uint32_t type, rc_field *found)

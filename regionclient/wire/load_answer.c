@@ -86,15 +86,10 @@ parse_load(rc_bytes message, rc_region_load *load)
 bool
 rc_region_load_next(rc_reader *r, rc_region_load *load)
 {
-	rc_field	f;
+	rc_bytes	message;
 
-	while (rc_field_next(r, &f))
-	{
-		if (f.number != 1 || !rc_field_is(r, &f, RC_FIELD_BYTES))
-			continue;
-		if (parse_load(f.bytes, load))
-			return true;
-		r->failed = true;
-	}
-	return false;
+	if (!rc_field_next_bytes(r, 1, &message))
+		return false;
+	r->failed = !parse_load(message, load);
+	return !r->failed;
 }

@@ -128,17 +128,13 @@ find_processed(rc_multi_answer *answer, rc_bytes message)
 bool
 rc_multi_answer_next_region(rc_multi_answer *answer)
 {
-	rc_field	f;
+	rc_bytes	results;
 
-	do
-		if (!rc_field_next(&answer->regions, &f))
-			return false;
-	while (f.number != 1);
-	if (!rc_field_is(&answer->regions, &f, RC_FIELD_BYTES))
+	if (!rc_field_next_bytes(&answer->regions, 1, &results))
 		return false;
-	rc_reader_init(&answer->results, f.bytes);
+	rc_reader_init(&answer->results, results);
 	answer->nregions++;
-	answer->regions.failed = !find_processed(answer, f.bytes);
+	answer->regions.failed = !find_processed(answer, results);
 	return !answer->regions.failed;
 }
 
@@ -171,19 +167,16 @@ bool
 rc_get_answer_parse(rc_bytes message, uint64_t *ncells)
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	result;
 	bool		has_result = false;
 	bool		in_message = false;
 
 	*ncells = 0;
 	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
+	while (rc_field_next_bytes(&r, 1, &result))
 	{
-		if (f.number != 1)
-			continue;
 		has_result = true;
-		if (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !parse_result(f.bytes, ncells, &in_message))
-			r.failed = true;
+		r.failed |= !parse_result(result, ncells, &in_message);
 	}
 	/* cells outside of the cell block: not with the codec we ask for */
 	return !r.failed && has_result && !in_message;
@@ -223,16 +216,12 @@ rc_result_cells_begin(rc_reader *r, rc_bytes result)
 bool
 rc_result_cell_next(rc_reader *r, rc_cell *cell)
 {
-	rc_field	f;
+	rc_bytes	message;
 
-	while (rc_field_next(r, &f))
-		if (f.number == 1)
-		{
-			if (rc_field_is(r, &f, RC_FIELD_BYTES) && parse_cell(f.bytes, cell))
-				return true;
-			r->failed = true;
-		}
-	return false;
+	if (!rc_field_next_bytes(r, 1, &message))
+		return false;
+	r->failed = !parse_cell(message, cell);
+	return !r->failed;
 }
 
 /* ----- loads ----- */

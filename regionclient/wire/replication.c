@@ -98,15 +98,13 @@ static bool
 read_entries(rc_bytes request, rc_bytes block, rc_buf *entries)
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	message;
 	entry		e;
 
 	rc_reader_init(&r, request);
-	while (rc_field_next(&r, &f))
+	while (rc_field_next_bytes(&r, REQUEST_ENTRY, &message))
 	{
-		if (f.number != REQUEST_ENTRY)
-			continue;
-		if (!rc_field_is(&r, &f, RC_FIELD_BYTES) || !read_entry(f.bytes, &block, &e))
+		if (!read_entry(message, &block, &e))
 			return false;
 		if (e.cells.len > 0)
 			rc_buf_put(entries, &e, sizeof(e));

@@ -11,6 +11,7 @@
 
 #include <string.h>
 
+#include "descriptor.h"
 #include "server_name.h"
 #include "field.h"
 
@@ -27,12 +28,6 @@
 #define LOAD_USED_HEAP_MB			3
 #define LOAD_MAX_HEAP_MB			4
 #define LOAD_REGION					5
-
-typedef struct list_block
-{
-	rc_server_list list;
-	rc_host		host;
-} list_block;
 
 static rc_status
 malformed(rc_error *err)
@@ -94,12 +89,11 @@ static bool
 parse_version(rc_bytes message, char version[RC_VERSION_SIZE])
 {
 	rc_reader	r;
-	rc_field	f;
+	rc_bytes	text;
 
 	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-			rc_text_copy(version, RC_VERSION_SIZE, f.bytes);
+	while (rc_field_next_bytes(&r, 1, &text))
+		rc_text_copy(version, RC_VERSION_SIZE, text);
 	return !r.failed;
 }
 
@@ -171,18 +165,11 @@ fill_servers(rc_bytes status, rc_server_list *list, rc_server_view *server)
 static bool
 find_status(rc_bytes message, rc_bytes *status)
 {
-	rc_reader	r;
 	rc_field	f;
-	bool		found = false;
+	bool		good = rc_field_find(message, 1, RC_FIELD_BYTES, &f);
 
-	rc_reader_init(&r, message);
-	while (rc_field_next(&r, &f))
-		if (f.number == 1 && rc_field_is(&r, &f, RC_FIELD_BYTES))
-		{
-			*status = f.bytes;
-			found = true;
-		}
-	return !r.failed && found;
+	*status = f.bytes;
+	return good && f.number != 0;
 }
 
 void
@@ -202,37 +189,27 @@ rc_server_list_parse(const rc_host *host, size_t limit, rc_bytes message, rc_ser
 {
 	rc_bytes	status;
 	size_t		n;
-	size_t		size;
-	list_block *block;
+	rc_server_list *block;
 
 	*list = NULL;
 	if (!find_status(message, &status) || !count_servers(status, &n))
 		return malformed(err);
-	size = sizeof(list_block) + n * sizeof(rc_server_view);
-	if (size > limit)
-		return rc_error_set(err, RC_TOO_LARGE, "answer of the master takes %zu bytes of memory, more than "
-							"max_response_size of %zu bytes", size, limit);
-	block = host->alloc(host->ctx, size);
+	block = rc_result_block_alloc(host, limit, sizeof(rc_server_list) + n * sizeof(rc_server_view), err);
 	if (block == NULL)
-		return rc_no_memory(err);
-	memset(block, 0, size);
-	block->host = *host;
-	block->list.servers = (rc_server_view *) (block + 1);
-	block->list.n = n;
-	if (!fill_servers(status, &block->list, (rc_server_view *) (block + 1)))
+		return err->status;
+	block->servers = (rc_server_view *) (block + 1);
+	block->n = n;
+	if (!fill_servers(status, block, (rc_server_view *) (block + 1)))
 	{
-		rc_server_list_free(&block->list);
+		rc_server_list_free(block);
 		return malformed(err);
 	}
-	*list = &block->list;
+	*list = block;
 	return RC_OK;
 }
 
 void
 rc_server_list_free(rc_server_list *list)
 {
-	list_block *block = (list_block *) list;
-
-	if (block != NULL)
-		block->host.free(block->host.ctx, block);
+	rc_result_block_free(list);
 }
