@@ -15,7 +15,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "regionclient/cluster/client.h"
 #include "regionclient/wire/descriptor.h"
@@ -400,8 +399,7 @@ rc_admin_open(rc_client *client, int timeout, rc_admin **admin, rc_error *err)
 	rc_region_call_init(&new->at_region, client, NULL);
 	rc_retry_init(&new->retry, client);
 	new->retry.patience = timeout;
-	if (getrandom(&new->nonce_group, sizeof(new->nonce_group), GRND_NONBLOCK) != sizeof(new->nonce_group))
-		new->nonce_group = (uint64_t) rc_client_random(client) << 32 | rc_client_random(client);
+	new->nonce_group = rc_client_nonce_group(client);
 	*admin = new;
 	return RC_OK;
 }

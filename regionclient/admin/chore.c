@@ -220,8 +220,7 @@ leave_region(const rc_chore *chore, chore_lane *lane, rc_error *err)
 	rc_bytes	last = rc_bytes_of(lane->end.data, lane->end.len);
 	bool		more = end.len > 0 && (last.len == 0 || rc_bytes_compare(end, last) < 0);
 
-	rc_buf_reset(&lane->at);
-	rc_buf_put(&lane->at, end.data, end.len);
+	rc_buf_set(&lane->at, end);
 	rc_region_call_leave(&lane->rpc, NULL);
 	start_over(chore, lane);
 	if (lane->at.failed)
@@ -275,11 +274,7 @@ begin_lanes(rc_chore *chore, rc_error *err)
 		start_over(chore, lane);
 		lane->rpc.region = rc_region_ref(rc_regionwalk_region(chore->walk));
 		rc_retry_init(&lane->rpc.retry, chore->client);
-		rc_buf_reset(&lane->at);
-		rc_buf_reset(&lane->end);
-		rc_buf_put(&lane->at, lane->rpc.region->start.data, lane->rpc.region->start.len);
-		rc_buf_put(&lane->end, lane->rpc.region->end.data, lane->rpc.region->end.len);
-		if (lane->at.failed || lane->end.failed)
+		if (!rc_buf_set(&lane->at, lane->rpc.region->start) || !rc_buf_set(&lane->end, lane->rpc.region->end))
 			return rc_no_memory(err);
 	}
 	return RC_OK;

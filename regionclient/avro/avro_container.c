@@ -121,8 +121,7 @@ take(rc_bytes *input, size_t len)
 {
 	rc_bytes	taken = rc_bytes_of(input->data, len);
 
-	if (len > 0)
-		*input = rc_bytes_of(input->data + len, input->len - len);
+	*input = rc_bytes_after(*input, len);
 	return taken;
 }
 

@@ -254,6 +254,34 @@ rc_buf_bytes(const rc_buf *buf)
 
 extern rc_bytes rc_bytes_cstr(const char *s);
 
+/* Replaces the contents of the buffer; returns false if there is no memory. */
+static inline bool
+rc_buf_set(rc_buf *buf, rc_bytes bytes)
+{
+	rc_buf_reset(buf);
+	rc_buf_put(buf, bytes.data, bytes.len);
+	return !buf->failed;
+}
+
+/* Returns what follows the first len bytes, which must exist. */
+static inline rc_bytes
+rc_bytes_after(rc_bytes bytes, size_t len)
+{
+	return len > 0 ? rc_bytes_of(bytes.data + len, bytes.len - len) : bytes;
+}
+
+static inline bool
+rc_bytes_is(rc_bytes bytes, const char *text)
+{
+	return rc_bytes_equal(bytes, rc_bytes_of(text, strlen(text)));
+}
+
+static inline bool
+rc_bytes_start_with(rc_bytes bytes, rc_bytes prefix)
+{
+	return bytes.len >= prefix.len && rc_bytes_equal(rc_bytes_of(bytes.data, prefix.len), prefix);
+}
+
 /*
  * HBase's order (Bytes.compareTo): unsigned bytes, a prefix first.  Keys of a
  * scan are compared for every row, and are mostly of one length.

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 /* Frames below this go back to the allocator, bigger ones may be kept. */
@@ -54,6 +55,16 @@ rc_client_random(rc_client *client)
 	client->random ^= client->random << 25;
 	client->random ^= client->random >> 27;
 	return (uint32_t) ((client->random * UINT64_C(2685821657736338717)) >> 32);
+}
+
+uint64_t
+rc_client_nonce_group(rc_client *client)
+{
+	uint64_t	group;
+
+	if (getrandom(&group, sizeof(group), GRND_NONBLOCK) != sizeof(group))
+		group = (uint64_t) rc_client_random(client) << 32 | rc_client_random(client);
+	return group;
 }
 
 void

@@ -124,6 +124,7 @@ extern void *rc_client_alloc(rc_client *client, size_t size);	/* zeroed */
 extern void rc_client_free(rc_client *client, void *ptr);
 extern char *rc_client_copy_string(rc_client *client, const char *s);	/* NULL: no memory */
 extern uint32_t rc_client_random(rc_client *client);
+extern uint64_t rc_client_nonce_group(rc_client *client);	/* random; servers tell clients apart by it */
 extern void rc_client_log(rc_client *client, rc_log_level level, const char *format,...)
 			__attribute__((format(printf, 3, 4)));
 

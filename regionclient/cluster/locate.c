@@ -67,12 +67,6 @@ typedef struct look
 
 /* ----- what rows of hbase:meta mean here ----- */
 
-static bool
-is(rc_bytes a, const char *b)
-{
-	return rc_bytes_equal(a, rc_bytes_cstr(b));
-}
-
 /* Does the region lie where the look-up wants it? */
 static bool
 fits(const look *k, const rc_location *region)
@@ -359,8 +353,7 @@ none_in_use(const look *k, const rc_meta_row *last, rc_error *err)
 		return k->l->state_known ? hole(k, "hbase:meta has no region for the key", err) : read_state(k);
 	if (answer->nresults == 0)
 		return hole(k, "hbase:meta does not answer with any row", err);
-	rc_buf_reset(&k->l->from);
-	rc_buf_put(&k->l->from, last->region.name.data, last->region.name.len);
+	rc_buf_set(&k->l->from, last->region.name);
 	go_to(k->l, RC_LOCATE_META);
 	return k->l->from.failed ? rc_no_memory(err) : RC_AGAIN;
 }
@@ -567,7 +560,7 @@ step_meta(const look *k, rc_error *err)
 	}
 	if (status != RC_OK)
 		return attempt_failed(k, &why, true, err);
-	if (is(k->table, RC_META_TABLE))
+	if (rc_bytes_is(k->table, RC_META_TABLE))
 		return meta_itself(k, err);
 	if (!k->l->check_state)
 		return ask_for_regions(k, err);

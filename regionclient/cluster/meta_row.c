@@ -12,16 +12,10 @@
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
 
-static bool
-is(rc_bytes a, const char *b)
-{
-	return rc_bytes_equal(a, rc_bytes_cstr(b));
-}
-
 bool
 rc_meta_row_is_open(const rc_meta_row *row)
 {
-	return row->region.server.port != 0 && (row->state.len == 0 || is(row->state, "OPEN"));
+	return row->region.server.port != 0 && (row->state.len == 0 || rc_bytes_is(row->state, "OPEN"));
 }
 
 /* RegionInfo, with its magic in front. */
@@ -77,15 +71,15 @@ parse_server(rc_bytes value, rc_server_name *server)
 static bool
 parse_meta_cell(const rc_cell *cell, rc_meta_row *row)
 {
-	if (!is(cell->family, "info"))
+	if (!rc_bytes_is(cell->family, "info"))
 		return true;
-	if (is(cell->qualifier, "regioninfo"))
+	if (rc_bytes_is(cell->qualifier, "regioninfo"))
 		return parse_region_info(cell->value, row);
-	if (is(cell->qualifier, "server"))
+	if (rc_bytes_is(cell->qualifier, "server"))
 		return parse_server(cell->value, &row->region.server);
-	if (is(cell->qualifier, "state"))
+	if (rc_bytes_is(cell->qualifier, "state"))
 		row->state = cell->value;
-	else if (is(cell->qualifier, "seqnumDuringOpen"))
+	else if (rc_bytes_is(cell->qualifier, "seqnumDuringOpen"))
 	{
 		if (cell->value.len != 8)
 			return false;

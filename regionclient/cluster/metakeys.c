@@ -37,8 +37,7 @@ rc_metakeys_cover(const rc_range *range, rc_buf *stop)
 	if (name.len == range->stop.len)
 		return cover;
 	/* past the table of this name: no name goes on with less than a comma's next */
-	rc_buf_reset(stop);
-	rc_buf_put(stop, name.data, name.len);
+	rc_buf_set(stop, name);
 	rc_buf_put_u8(stop, ',' + 1);
 	cover.stop = rc_bytes_of(stop->data, stop->len);
 	cover.stop_inclusive = false;

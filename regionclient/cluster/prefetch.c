@@ -12,18 +12,12 @@
 
 #define GROWTH			4
 
-static rc_bytes
-table_of(const rc_prefetch *prefetch)
-{
-	return rc_bytes_of(prefetch->table.data, prefetch->table.len);
-}
-
 rc_prefetch *
 rc_prefetch_join(rc_client *client, rc_bytes table)
 {
 	rc_prefetch *prefetch = client->prefetches;
 
-	while (prefetch != NULL && !rc_bytes_equal(table_of(prefetch), table))
+	while (prefetch != NULL && !rc_bytes_equal(rc_buf_bytes(&prefetch->table), table))
 		prefetch = prefetch->next;
 	if (prefetch != NULL)
 		prefetch->refs++;
@@ -41,7 +35,7 @@ finish(rc_prefetch *prefetch)
 	*at = prefetch->next;
 	rc_metascan_end(prefetch->scan);
 	prefetch->scan = NULL;
-	rc_shared_cache_release(prefetch->client, table_of(prefetch));
+	rc_shared_cache_release(prefetch->client, rc_buf_bytes(&prefetch->table));
 }
 
 void
@@ -105,9 +99,10 @@ take_answer(rc_prefetch *prefetch)
 	rc_meta_row last = {.has_info = false};
 	bool		overlap;
 
-	if (rc_metascan_may_be_hbase_1(scan, table_of(prefetch)))
+	if (rc_metascan_may_be_hbase_1(scan, rc_buf_bytes(&prefetch->table)))
 		return RC_PREFETCH_UNCHECKED;
-	if (rc_metascan_learn(scan, table_of(prefetch), scan->cells, 0, &last, &overlap, &prefetch->error) != RC_OK)
+	if (rc_metascan_learn(scan, rc_buf_bytes(&prefetch->table), scan->cells, 0, &last, &overlap,
+						  &prefetch->error) != RC_OK)
 		return RC_PREFETCH_FAILED;
 	if (overlap)
 		return RC_PREFETCH_OVERLAP;
@@ -117,7 +112,7 @@ take_answer(rc_prefetch *prefetch)
 static void
 set_next_size(const rc_prefetch *prefetch)
 {
-	rc_read_ahead *ahead = rc_regions_read_ahead(prefetch->client->regions, table_of(prefetch));
+	rc_read_ahead *ahead = rc_regions_read_ahead(prefetch->client->regions, rc_buf_bytes(&prefetch->table));
 	uint32_t	more = prefetch->rows * GROWTH;
 
 	if (ahead != NULL)

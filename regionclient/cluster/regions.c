@@ -386,10 +386,7 @@ rc_regions_gap(rc_regions *regions, rc_bytes table, rc_bytes key, rc_gap *gap)
 			t->regions[i - 1]->start : t->regions[i - 1]->end;
 
 		if (!gap->start.failed && rc_bytes_compare(start, rc_bytes_of(gap->start.data, gap->start.len)) > 0)
-		{
-			rc_buf_reset(&gap->start);
-			rc_buf_put(&gap->start, start.data, start.len);
-		}
+			rc_buf_set(&gap->start, start);
 	}
 	while (!is_shared && t != NULL && i < t->n &&
 		   rc_gap_extend(gap, t->regions[i]->start, t->regions[i]->end, rc_region_is_doubted(t->regions[i])))

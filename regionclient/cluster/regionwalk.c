@@ -126,9 +126,7 @@ rc_regionwalk_next(rc_regionwalk *walk, const rc_bytes **start, rc_error *err)
 	}
 	walk->ended = end.len == 0;
 	walk->sought = false;
-	rc_buf_reset(&walk->cursor);
-	rc_buf_put(&walk->cursor, end.data, end.len);
-	return walk->cursor.failed ? rc_no_memory(err) : RC_OK;
+	return rc_buf_set(&walk->cursor, end) ? RC_OK : rc_no_memory(err);
 }
 
 rc_bytes
@@ -152,10 +150,8 @@ rc_regionwalk_seek(rc_regionwalk *walk, rc_bytes key, rc_bytes until, rc_error *
 	walk->ended = false;
 	walk->sought = key.len > 0;
 	walk->interrupted = false;
-	rc_buf_reset(&walk->cursor);
-	rc_buf_put(&walk->cursor, key.data, key.len);
-	rc_buf_reset(&walk->until);
-	rc_buf_put(&walk->until, until.data, until.len);
+	rc_buf_set(&walk->cursor, key);
+	rc_buf_set(&walk->until, until);
 	walk->locate.ahead.until = rc_bytes_of(walk->until.data, walk->until.len);
 	walk->locate.ahead.wanted = ++walk->seeks >= RC_LOCATE_MANY;
 	if (walk->cursor.failed || walk->until.failed)

@@ -46,13 +46,6 @@ struct rc_decompressor
 	size_t		chunk_size;		/* 0 if a length comes next */
 };
 
-static void
-skip(rc_bytes *input, size_t len)
-{
-	if (len > 0)
-		*input = rc_bytes_of(input->data + len, input->len - len);
-}
-
 static rc_status
 damaged(const char *reason, rc_error *err)
 {
@@ -107,7 +100,7 @@ step_zlib(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	result = inflate(z, Z_NO_FLUSH);
 	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
 		return result == Z_MEM_ERROR ? rc_no_memory(err) : damaged(z->msg != NULL ? z->msg : zError(result), err);
-	skip(input, input->len - z->avail_in);
+	*input = rc_bytes_after(*input, input->len - z->avail_in);
 	d->plain.len = STEP_SIZE - z->avail_out;
 	d->between_streams = result == Z_STREAM_END;
 	if (d->between_streams)
@@ -127,7 +120,7 @@ step_zstd(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	result = ZSTD_decompressStream(d->zstd, &out, &in);
 	if (ZSTD_isError(result))
 		return damaged(ZSTD_getErrorName(result), err);
-	skip(input, in.pos);
+	*input = rc_bytes_after(*input, in.pos);
 	d->plain.len = out.pos;
 	d->between_streams = result == 0;
 	return RC_OK;
@@ -148,7 +141,7 @@ step_bzip2(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	result = BZ2_bzDecompress(bz);
 	if (result != BZ_OK && result != BZ_STREAM_END)
 		return result == BZ_MEM_ERROR ? rc_no_memory(err) : damaged("invalid data or checksum", err);
-	skip(input, input->len - bz->avail_in);
+	*input = rc_bytes_after(*input, input->len - bz->avail_in);
 	d->plain.len = STEP_SIZE - bz->avail_out;
 	d->between_streams = result == BZ_STREAM_END;
 	if (d->between_streams)
@@ -173,7 +166,7 @@ step_xz(rc_decompressor *d, rc_bytes *input, rc_error *err)
 		return rc_no_memory(err);
 	if (result != LZMA_OK && result != LZMA_STREAM_END && result != LZMA_BUF_ERROR)
 		return damaged(result == LZMA_MEMLIMIT_ERROR ? "the dictionary is too large" : "invalid data or checksum", err);
-	skip(input, input->len - xz->avail_in);
+	*input = rc_bytes_after(*input, input->len - xz->avail_in);
 	d->plain.len = STEP_SIZE - xz->avail_out;
 	d->between_streams = result == LZMA_STREAM_END;
 	return RC_OK;
@@ -227,7 +220,7 @@ step_snappy(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	rc_buf_put(&d->gathered, input->data, taken);
 	if (d->gathered.failed)
 		return rc_no_memory(err);
-	skip(input, taken);
+	*input = rc_bytes_after(*input, taken);
 	d->between_streams = false;
 	if (taken < missing)
 		return RC_OK;
@@ -301,10 +294,10 @@ rc_decompressor_step(rc_decompressor *d, rc_bytes *input, rc_bytes *plain, rc_er
 	if (rc_buf_reserve(&d->plain, STEP_SIZE) == NULL)
 		return rc_no_memory(err);
 	while (d->between_streams && formats[d->compression].padded && front.len > 0 && front.data[0] == 0)
-		skip(&front, 1);
+		front = rc_bytes_after(front, 1);
 	if (!d->between_streams || front.len > 0)
 		status = formats[d->compression].step(d, &front, err);
-	skip(input, offered - front.len);
+	*input = rc_bytes_after(*input, offered - front.len);
 	*plain = rc_buf_bytes(&d->plain);
 	return status;
 }

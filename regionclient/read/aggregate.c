@@ -147,16 +147,6 @@ place(const asking *s)
 	return s->goes_on ? rc_bytes_of(s->at.data, s->at.len) : s->range.start;
 }
 
-/* False: out of memory. */
-static bool
-go_on_at(asking *s, rc_bytes row)
-{
-	rc_buf_reset(&s->at);
-	rc_buf_put(&s->at, row.data, row.len);
-	s->goes_on = true;
-	return !s->at.failed;
-}
-
 /* Does the range end in this region? */
 static bool
 ends_here(const asking *s)
@@ -255,9 +245,9 @@ advance(asking *s, rc_error *err)
 	bool		good = true;
 
 	rc_retry_progress(&s->rpc.retry);
-	s->busy = !ends_here(s);
+	s->busy = s->goes_on = !ends_here(s);
 	if (s->busy)
-		good = go_on_at(s, s->rpc.region->end);
+		good = rc_buf_set(&s->at, s->rpc.region->end);
 	rc_region_call_leave(&s->rpc, NULL);
 	return good ? RC_OK : rc_no_memory(err);
 }

@@ -16,12 +16,10 @@
 static bool
 set(rc_scanplace *place, rc_bytes key, bool inclusive)
 {
-	rc_buf_reset(&place->key);
-	rc_buf_put(&place->key, key.data, key.len);
 	place->unbounded = false;
 	place->inclusive = inclusive;
 	place->starts_region = false;
-	return !place->key.failed;
+	return rc_buf_set(&place->key, key);
 }
 
 bool
@@ -52,17 +50,11 @@ further(const rc_scanplace *place, rc_bytes a, rc_bytes b)
 	return place->spec->reversed ? rc_bytes_compare(b, a) : rc_bytes_compare(a, b);
 }
 
-static rc_bytes
-seen_row(const rc_scanplace *place)
-{
-	return rc_bytes_of(place->seen.data, place->seen.len);
-}
-
 rc_place
 rc_scanplace_resume(const rc_scanplace *place, const rc_bytes *last)
 {
 	rc_place	at = {place->unbounded, rc_bytes_of(place->key.data, place->key.len), place->inclusive};
-	rc_bytes	seen = seen_row(place);
+	rc_bytes	seen = rc_buf_bytes(&place->seen);
 
 	if (seen.len > 0 && place->spec->ncolumns == 1 && (at.unbounded || further(place, seen, at.key) > 0))
 		at = (rc_place) {false, seen, true};
@@ -107,12 +99,10 @@ rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes curso
 {
 	if (cursor.len == 0 || place->spec->meta || !rc_region_holds(region, cursor))
 		return false;
-	if (place->seen.len > 0 && further(place, cursor, seen_row(place)) <= 0)
+	if (place->seen.len > 0 && further(place, cursor, rc_buf_bytes(&place->seen)) <= 0)
 		return false;
-	rc_buf_reset(&place->seen);
-	rc_buf_put(&place->seen, cursor.data, cursor.len);
 	/* without memory the old place is as good, only slower */
-	if (place->seen.failed)
+	if (!rc_buf_set(&place->seen, cursor))
 		rc_buf_reset(&place->seen);
 	return true;
 }

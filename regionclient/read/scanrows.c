@@ -89,8 +89,7 @@ keep_last(rc_scanrows *rows)
 {
 	if (!rows->has_last || rows->last.data == rows->last_copy.data)
 		return true;
-	rc_buf_reset(&rows->last_copy);
-	rc_buf_put(&rows->last_copy, rows->last.data, rows->last.len);
+	rc_buf_set(&rows->last_copy, rows->last);
 	rows->last = rc_bytes_of(rows->last_copy.data, rows->last.len);
 	return !rows->last_copy.failed;
 }

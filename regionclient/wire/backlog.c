@@ -140,12 +140,6 @@ rc_backlog_watch_expect_all(rc_backlog_watch *watch, bool all_families)
 /* ----- reading a report ----- */
 
 static bool
-begins_with(rc_bytes bytes, rc_bytes prefix)
-{
-	return bytes.len >= prefix.len && rc_bytes_equal(rc_bytes_of(bytes.data, prefix.len), prefix);
-}
-
-static bool
 read_region(const rc_backlog_watch *watch, rc_bytes load, report *r)
 {
 	rc_bytes	specifier;
@@ -156,9 +150,9 @@ read_region(const rc_backlog_watch *watch, rc_bytes load, report *r)
 		!rc_field_find_varint(load, REGION_WRITES, &writes))
 		return false;
 	/* hbase:meta has a WAL of its own. */
-	if (!begins_with(name, rc_bytes_cstr("hbase:meta,")))
+	if (!rc_bytes_start_with(name, rc_bytes_cstr("hbase:meta,")))
 		r->all_writes += writes;
-	if (begins_with(name, rc_bytes_of(watch->prefix.data, watch->prefix.len)))
+	if (rc_bytes_start_with(name, rc_bytes_of(watch->prefix.data, watch->prefix.len)))
 	{
 		r->regions += rc_bytes_hash(RC_FNV_BASIS, name);
 		r->table_writes += writes;

@@ -175,7 +175,7 @@ rc_field_put_region(rc_buf *out, uint32_t number, rc_bytes name)
 	rc_field_end(out, begin);
 }
 
-/* Appends a BytesBytesPair, NameBytesPair or NameStringPair, which have the same encoding. */
+/* Appends a message of two fields of bytes, such as BytesBytesPair, NameBytesPair or NameStringPair. */
 static inline void
 rc_field_put_pair(rc_buf *out, uint32_t number, rc_bytes name, rc_bytes value)
 {

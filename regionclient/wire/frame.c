@@ -263,32 +263,19 @@ rc_frame_parse(rc_bytes frame, rc_response *response, rc_error *err)
 	return RC_OK;
 }
 
-static bool
-starts_with(rc_bytes text, rc_bytes head)
-{
-	return text.len >= head.len &&
-		rc_bytes_equal(rc_bytes_of(text.data, head.len), head);
-}
-
-static rc_bytes
-skip(rc_bytes text, size_t len)
-{
-	return rc_bytes_of(text.data + len, text.len - len);
-}
-
 rc_bytes
 rc_frame_exception_message(rc_bytes java_class, rc_bytes text)
 {
 	for (size_t i = 0; i < text.len; i++)
 		if (text.data[i] == '\n' || text.data[i] == '\r')
 			text.len = i;
-	if (java_class.len == 0 || !starts_with(text, java_class))
+	if (java_class.len == 0 || !rc_bytes_start_with(text, java_class))
 		return text;
 	/* the class alone: Java's text of an exception without a message */
 	if (text.len == java_class.len)
-		return skip(text, text.len);
-	if (starts_with(skip(text, java_class.len), rc_bytes_of(": ", 2)))
-		return skip(text, java_class.len + 2);
+		return rc_bytes_after(text, text.len);
+	if (rc_bytes_start_with(rc_bytes_after(text, java_class.len), rc_bytes_of(": ", 2)))
+		return rc_bytes_after(text, java_class.len + 2);
 	return text;
 }
 
@@ -299,11 +286,11 @@ word_after(rc_bytes text, const char *before)
 	rc_bytes	key = rc_bytes_cstr(before);
 	size_t		len = 0;
 
-	while (text.len > 0 && !starts_with(text, key))
-		text = skip(text, 1);
+	while (text.len > 0 && !rc_bytes_start_with(text, key))
+		text = rc_bytes_after(text, 1);
 	if (text.len == 0)
 		return text;
-	text = skip(text, key.len);
+	text = rc_bytes_after(text, key.len);
 	while (len < text.len && text.data[len] != ' ' && text.data[len] != ',')
 		len++;
 	return rc_bytes_of(text.data, len);

@@ -74,12 +74,6 @@ rc_listing_free(rc_listing *listing)
 	rc_buf_free(&listing->entries);
 }
 
-static bool
-is_text(rc_bytes bytes, const char *text)
-{
-	return rc_bytes_equal(bytes, rc_bytes_cstr(text));
-}
-
 /* ----- WebHDFS ----- */
 
 static bool
@@ -99,7 +93,7 @@ rc_listing_webhdfs_status(rc_bytes status, rc_file_entry *entry)
 	if (!rc_json_find(status, "type", &type) || !find_number(status, "length", &entry->size) ||
 		!find_number(status, "modificationTime", &modified))
 		return false;
-	entry->is_directory = is_text(type, "\"DIRECTORY\"");
+	entry->is_directory = rc_bytes_is(type, "\"DIRECTORY\"");
 	entry->modified = (int64_t) modified;
 	return true;
 }
@@ -251,13 +245,13 @@ rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next)
 
 	if (!rc_xml_find(page, "ListBucketResult", &page) || !rc_xml_find(page, "IsTruncated", &truncated))
 		return false;
-	encoded = rc_xml_find(page, "EncodingType", &content) && is_text(content, "url");
+	encoded = rc_xml_find(page, "EncodingType", &content) && rc_bytes_is(content, "url");
 	for (rc_reader_init(&r, page); rc_xml_next(&r, &name, &content);)
-		if ((is_text(name, "Contents") || is_text(name, "CommonPrefixes")) &&
-			!add_object(listing, content, !is_text(name, "Contents"), encoded, prefix, next))
+		if ((rc_bytes_is(name, "Contents") || rc_bytes_is(name, "CommonPrefixes")) &&
+			!add_object(listing, content, !rc_bytes_is(name, "Contents"), encoded, prefix, next))
 			return false;
 	rc_buf_reset(next);
-	if (!is_text(truncated, "true"))
-		return !r.failed && is_text(truncated, "false");
+	if (!rc_bytes_is(truncated, "true"))
+		return !r.failed && rc_bytes_is(truncated, "false");
 	return !r.failed && rc_xml_find(page, "NextContinuationToken", &content) && rc_xml_text(content, next) && next->len > 0;
 }

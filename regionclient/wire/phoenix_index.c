@@ -117,16 +117,6 @@ put_key_schema(rc_buf *out, const rc_phoenix_layout *table)
 
 /* ---- an index ---- */
 
-static void
-put_cell_name(rc_buf *out, uint32_t number, rc_bytes family, rc_bytes qualifier)
-{
-	size_t		begin = rc_field_begin(out, number);
-
-	rc_field_put_bytes(out, 1, family);
-	rc_field_put_bytes(out, 2, qualifier);
-	rc_field_end(out, begin);
-}
-
 /* ImmutableBytesWritable: bytes, offset and length. */
 static void
 put_marker_family(rc_buf *out, rc_bytes family)
@@ -191,9 +181,9 @@ put_maintainer(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_lay
 	rc_field_put_varint(out, SALT_BUCKETS, (uint64_t) index->salt_buckets);
 	rc_field_put_varint(out, MULTI_TENANT, table->multi_tenant);
 	for (size_t i = 0; i < index->ncovered; i++)
-		put_cell_name(out, COVERED_IN_TABLE, index->covered[i].family, index->covered[i].qualifier);
+		rc_field_put_pair(out, COVERED_IN_TABLE, index->covered[i].family, index->covered[i].qualifier);
 	for (size_t i = 0; i < index->ncovered && index->qualifier_bytes > 0; i++)
-		put_cell_name(out, COVERED_IN_INDEX, index->covered[i].index_family, index->covered[i].index_qualifier);
+		rc_field_put_pair(out, COVERED_IN_INDEX, index->covered[i].index_family, index->covered[i].index_qualifier);
 	rc_field_put_varint(out, IS_LOCAL, false);
 	rc_field_put_bytes(out, HBASE_NAME, index->hbase_name);
 	rc_field_put_varint(out, ORDER_OPTIMIZABLE, index->separates_by_order);

@@ -35,12 +35,6 @@ storage_url(const rc_bulkload *load)
 	return &load->storage->storage->url;
 }
 
-static bool
-is_text(rc_bytes bytes, const char *text)
-{
-	return rc_bytes_equal(bytes, rc_bytes_cstr(text));
-}
-
 /* HttpFS issues tokens of its own, which NameNodes refuse.  Unlike theirs, these name no service. */
 static bool
 has_gateway_token(const rc_bulkload *load)
@@ -112,13 +106,14 @@ rc_bulk_close_file(rc_bulkload *load)
 static bool
 lies_below(const rc_hadoop_url *url, const rc_storage_url *storage)
 {
-	bool		is_s3 = is_text(url->scheme, "s3a") || is_text(url->scheme, "s3") || is_text(url->scheme, "s3n");
-	rc_storage_kind kind = is_s3 ? RC_STORAGE_S3 : is_text(url->scheme, "file") ? RC_STORAGE_LOCAL : RC_STORAGE_HDFS;
+	bool		is_s3 = rc_bytes_is(url->scheme, "s3a") || rc_bytes_is(url->scheme, "s3") ||
+		rc_bytes_is(url->scheme, "s3n");
+	rc_storage_kind kind = is_s3 ? RC_STORAGE_S3 : rc_bytes_is(url->scheme, "file") ? RC_STORAGE_LOCAL : RC_STORAGE_HDFS;
 	size_t		len = storage->path.len;
 
 	if (kind != storage->kind || (is_s3 && !rc_bytes_equal(url->authority, storage->bucket)))
 		return false;
-	return url->path.len > len && url->path.data[len] == '/' && rc_bytes_equal(rc_bytes_of(url->path.data, len), storage->path);
+	return url->path.len > len && url->path.data[len] == '/' && rc_bytes_start_with(url->path, storage->path);
 }
 
 static rc_status
@@ -247,7 +242,7 @@ end_request(rc_bulkload *load, rc_error *err)
 	rc_hadoop_url url;
 	rc_bytes	name;
 	bool		has_token = rc_storage_has_token(load->storage) && !has_gateway_token(load) &&
-		rc_hadoop_url_parse(rc_buf_bytes(&load->directory), &url) && is_text(url.scheme, "hdfs");
+		rc_hadoop_url_parse(rc_buf_bytes(&load->directory), &url) && rc_bytes_is(url.scheme, "hdfs");
 	bool		good = !has_token || rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token);
 	bool		lacks_memory;
 

@@ -50,8 +50,7 @@ restart_clocks(rc_bulkload *load)
 static rc_status
 take_success(rc_bulkload *load, rc_bulk_lane *lane)
 {
-	rc_buf_reset(&load->control_key);
-	rc_buf_put(&load->control_key, lane->piece->first_row.data, lane->piece->first_row.len);
+	rc_buf_set(&load->control_key, lane->piece->first_row);
 	load->lost_in_round = 0;
 	return finish(lane, RC_BULK_LOADED);
 }

@@ -49,10 +49,7 @@ rc_journal_pack_item(const rc_host *host, const rc_journal_item *item, rc_bytes 
 	rc_buf_put_u8(&out, (uint8_t) item->durability);
 	rc_buf_put_u64(&out, (uint64_t) item->newest_marker);
 	for (size_t i = 0; i < sizeof(strings) / sizeof(strings[0]); i++)
-	{
-		rc_buf_put_varint(&out, strings[i].len);
-		rc_buf_put(&out, strings[i].data, strings[i].len);
-	}
+		rc_buf_put_delimited(&out, strings[i]);
 	*packed = rc_buf_bytes(&out);
 	return !out.failed;
 }

@@ -177,8 +177,8 @@ join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 static bool
 is_in_scope(const rc_net_scope *scope, rc_bytes family, rc_bytes qualifier)
 {
-	return (scope->family.len == 0 || rc_bytes_equal(scope->family, family)) && qualifier.len >= scope->prefix.len &&
-		rc_bytes_equal(rc_bytes_of(qualifier.data, scope->prefix.len), scope->prefix);
+	return (scope->family.len == 0 || rc_bytes_equal(scope->family, family)) &&
+		rc_bytes_start_with(qualifier, scope->prefix);
 }
 
 static bool

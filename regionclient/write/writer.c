@@ -15,7 +15,6 @@
 #include "writer_parts.h"
 
 #include <string.h>
-#include <sys/random.h>
 
 #include "regionclient/wire/cells.h"
 #include "regionclient/cluster/client.h"
@@ -40,12 +39,6 @@
 
 /* Time that passed outside of calls is not counted against actions, from this on (ms). */
 #define PAUSE_NOTICED	50
-
-static rc_status
-no_memory(rc_error *err)
-{
-	return rc_error_set(err, RC_NO_MEMORY, "out of memory");
-}
 
 /* ----- going on ----- */
 
@@ -185,7 +178,7 @@ measure(rc_writer *writer, const rc_action *action, action_sizes *sizes, rc_erro
 	sizes->mutations = out->len;
 	rc_action_put_condition(out, action);
 	if (out->failed)
-		return no_memory(err);
+		return rc_no_memory(err);
 	sizes->condition = out->len - sizes->mutations;
 	sizes->ncells = rc_action_cells(action, &sizes->cells);
 	sizes->nresults = results_wanted(action);
@@ -257,7 +250,7 @@ enter_row(rc_writer *writer, write_action *action, rc_error *err)
 		if (!entered || (before == NULL && !rc_write_rows_put(writer, action)))
 		{
 			rc_write_action_release(writer, action);
-			return no_memory(err);
+			return rc_no_memory(err);
 		}
 	}
 	writer->stats.added += action->nrows;
@@ -355,7 +348,7 @@ add(rc_writer *writer, const rc_action *action, rc_error *err)
 		return status;
 	new = pack(writer, action, &sizes);
 	if (new == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	status = enter_row(writer, new, err);
 	if (status == RC_OK)
 		look(writer);
@@ -562,16 +555,6 @@ set_config(rc_writer *writer, const rc_writer_config *config)
 		c->max_cell_size = RC_MAX_REQUEST / 2;
 }
 
-/* The server tells clients apart by it. */
-static void
-set_nonce_group(rc_writer *writer)
-{
-	rc_client  *client = writer->client;
-
-	if (getrandom(&writer->nonce_group, sizeof(writer->nonce_group), GRND_NONBLOCK) != sizeof(writer->nonce_group))
-		writer->nonce_group = (uint64_t) rc_client_random(client) << 32 | rc_client_random(client);
-}
-
 rc_status
 rc_writer_open(rc_client *client, rc_bytes table, const rc_writer_config *config,
 			   rc_writer **writer, rc_error *err)
@@ -580,19 +563,19 @@ rc_writer_open(rc_client *client, rc_bytes table, const rc_writer_config *config
 
 	*writer = NULL;
 	if (new == NULL)
-		return no_memory(err);
+		return rc_no_memory(err);
 	new->client = client;
 	set_config(new, config);
-	set_nonce_group(new);
+	new->nonce_group = rc_client_nonce_group(client);
 	rc_retry_init(&new->retry, client);
 	rc_locate_init(&new->locate, client);
 	rc_buf_init(&new->scratch, &client->host);
 	rc_buf_init(&new->rows.last, &client->host);
-	rc_error_set(&new->no_memory, RC_NO_MEMORY, "out of memory");
+	rc_no_memory(&new->no_memory);
 	if (!rc_bytes_copy(&client->host, rc_table_name_bare(table), &new->table))
 	{
 		rc_child_free(client, &new->child);
-		return no_memory(err);
+		return rc_no_memory(err);
 	}
 	*writer = new;
 	return RC_OK;

@@ -35,12 +35,6 @@
 
 /* ----- which actions go into a batch ----- */
 
-static size_t
-smaller(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
-
 static write_batch *
 batch_get(rc_writer *writer, size_t n)
 {
@@ -128,7 +122,7 @@ take_lane(rc_writer *writer, write_batch *batch, write_lane *lane, room *left)
 			continue;
 		}
 		left->actions--;
-		left->bytes -= smaller(left->bytes, write_wire_bytes(action));
+		left->bytes -= rc_min(left->bytes, write_wire_bytes(action));
 		left->atomic -= atomic && left->atomic > 0;
 		batch->bytes += write_wire_bytes(action);
 		batch->actions[batch->n++] = action;
@@ -186,7 +180,7 @@ fill(rc_writer *writer, write_batch *batch, const rc_capabilities *can, int64_t 
 	room		left = {batch->single ? 1 : batch->cap, atomic_share(target), writer->config.batch_bytes, can};
 	write_lane *next;
 
-	left.actions = smaller(left.actions, writer->config.batch_actions);
+	left.actions = rc_min(left.actions, writer->config.batch_actions);
 	for (write_lane *lane = target->ready; lane != NULL && left.actions > 0 && left.bytes > 0; lane = next)
 	{
 		next = lane->next_ready;
@@ -314,7 +308,7 @@ send_from(rc_writer *writer, write_lane *lane, rc_link *link, write_form form, c
 	write_target *target = lane->target;
 	bool		writes = form != FORM_NEEDLESS;
 	size_t		n = form == FORM_JOINT ? rc_write_joint_count(writer, lane, &writes) :
-		form == FORM_BATCH ? smaller(target->n, writer->config.batch_actions) : 1;
+		form == FORM_BATCH ? rc_min(target->n, writer->config.batch_actions) : 1;
 	write_batch *batch;
 
 	if (!writes)
@@ -332,7 +326,8 @@ send_from(rc_writer *writer, write_lane *lane, rc_link *link, write_form form, c
 	else
 		fill(writer, batch, link != NULL ? rc_link_capabilities(link) : NULL, now);
 	if (form != FORM_BATCH)
-		batch->weight = batch->single ? 1 : LEAST_WEIGHT + (int) smaller(n, HEAVY_ROWS) * (WRITE_BATCH_WEIGHT - LEAST_WEIGHT) / HEAVY_ROWS;
+		batch->weight = batch->single ? 1 :
+			LEAST_WEIGHT + (int) rc_min(n, HEAVY_ROWS) * (WRITE_BATCH_WEIGHT - LEAST_WEIGHT) / HEAVY_ROWS;
 	else if (batch->n <= WRITE_MOST_ATOMIC / ATOMIC_CALLS && target->atomic + batch->n >= WRITE_MOST_ATOMIC &&
 			 batch->bytes <= writer->config.batch_bytes / ATOMIC_CALLS)
 		batch->weight /= ATOMIC_CALLS;

@@ -204,23 +204,6 @@ remove_overlapped(rc_writer *writer, const rc_region *region)
 		lane_remove(writer, i);
 }
 
-static bool
-reserve_lane(rc_writer *writer)
-{
-	rc_host    *host = &writer->client->host;
-	size_t		cap = writer->lanes_cap < 16 ? 16 : writer->lanes_cap * 2;
-	write_lane **more;
-
-	if (writer->nlanes < writer->lanes_cap)
-		return true;
-	more = host->realloc(host->ctx, writer->lanes, cap * sizeof(write_lane *));
-	if (more == NULL)
-		return false;
-	writer->lanes = more;
-	writer->lanes_cap = cap;
-	return true;
-}
-
 /* The lane of a region, made if need be; NULL: out of memory. */
 static write_lane *
 lane_get(rc_writer *writer, rc_region *region)
@@ -239,7 +222,8 @@ lane_get(rc_writer *writer, rc_region *region)
 	lane = rc_client_alloc(writer->client, sizeof(write_lane));
 	if (lane != NULL)
 		lane->target = target_get(writer, region->server);
-	if (lane == NULL || lane->target == NULL || !reserve_lane(writer))
+	if (lane == NULL || lane->target == NULL ||
+		!RC_ARRAY_RESERVE(&writer->client->host, writer->lanes, writer->lanes_cap, writer->nlanes + 1))
 	{
 		rc_client_free(writer->client, lane);
 		return NULL;

@@ -152,9 +152,7 @@ rc_write_rows_ascend(rc_writer *writer, rc_bytes row)
 		rows->ascending = true;
 	else if (!rows->ascending || rc_bytes_compare(row, rc_bytes_of(rows->last.data, rows->last.len)) <= 0)
 		return false;
-	rc_buf_reset(&rows->last);
-	rc_buf_put(&rows->last, row.data, row.len);
-	return !rows->last.failed;
+	return rc_buf_set(&rows->last, row);
 }
 
 /* Moves up what searches would no longer reach behind the free slot. */
