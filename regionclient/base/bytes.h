@@ -315,6 +315,15 @@ rc_bytes_compare(rc_bytes a, rc_bytes b)
 	return cmp != 0 ? cmp : (a.len > b.len) - (a.len < b.len);
 }
 
+/* Tests a key against a bound: is a < b, or a <= b if the bound is inclusive? */
+static inline bool
+rc_bytes_precede(rc_bytes a, rc_bytes b, bool inclusive)
+{
+	int			cmp = rc_bytes_compare(a, b);
+
+	return cmp < 0 || (cmp == 0 && inclusive);
+}
+
 /* Copies the bytes, whose pointer may be NULL if they are empty, and returns the end of the copy. */
 static inline uint8_t *
 rc_bytes_append(uint8_t *to, rc_bytes bytes)

@@ -72,17 +72,10 @@ static bool
 fits(const look *k, const rc_location *region)
 {
 	bool		before = k->mode == RC_LOCATE_BEFORE;
-	int			cmp;
 
 	if (before && k->key.len == 0)
 		return region->end.len == 0;
-	cmp = rc_bytes_compare(region->start, k->key);
-	if (cmp > 0 || (cmp == 0 && before))
-		return false;
-	if (region->end.len == 0)
-		return true;
-	cmp = rc_bytes_compare(k->key, region->end);
-	return cmp < 0 || (cmp == 0 && before);
+	return rc_bytes_precede(region->start, k->key, !before) && rc_region_end_reaches(region->end, k->key, before);
 }
 
 /* ----- requests ----- */

@@ -161,9 +161,8 @@ rank(const table_cache *t, rc_bytes key, bool below)
 	while (low < high)
 	{
 		size_t		middle = low + (high - low) / 2;
-		int			cmp = rc_bytes_compare(t->regions[middle]->start, key);
 
-		if (cmp < 0 || (cmp == 0 && !below))
+		if (rc_bytes_precede(t->regions[middle]->start, key, !below))
 			low = middle + 1;
 		else
 			high = middle;
@@ -198,22 +197,14 @@ rc_regions_forget(rc_regions *regions, rc_bytes table)
 	rc_shared_cache_forget(regions->client, table);
 }
 
-/* Does a region that starts at or after `start` begin before `end`? */
-static bool
-starts_before(const rc_region *region, rc_bytes end)
-{
-	return end.len == 0 || rc_bytes_compare(region->start, end) < 0;
-}
-
 static void
 remove_overlapped(rc_regions *regions, table_cache *t, const rc_region *region)
 {
 	size_t		i = rank(t, region->start, true);
 
-	if (i > 0 && (t->regions[i - 1]->end.len == 0 ||
-				  rc_bytes_compare(t->regions[i - 1]->end, region->start) > 0))
+	if (i > 0 && rc_region_end_reaches(t->regions[i - 1]->end, region->start, false))
 		remove_at(regions, t, --i);
-	while (i < t->n && starts_before(t->regions[i], region->end))
+	while (i < t->n && rc_region_end_reaches(region->end, t->regions[i]->start, false))
 		remove_at(regions, t, i);
 }
 

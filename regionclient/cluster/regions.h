@@ -46,6 +46,14 @@ rc_region_holds(const rc_region *region, rc_bytes key)
 		(region->end.len == 0 || rc_bytes_compare(key, region->end) < 0);
 }
 
+/* Does the range end before the next region starts? */
+static inline bool
+rc_region_ends_range(const rc_region *region, const rc_range *range)
+{
+	return region->end.len == 0 ||
+		(range->stop.len > 0 && rc_bytes_precede(range->stop, region->end, !range->stop_inclusive));
+}
+
 /* Has its server failed to answer since?  Then the cache no longer gives it out. */
 static inline bool
 rc_region_is_doubted(const rc_region *region)

@@ -147,24 +147,10 @@ place(const asking *s)
 	return s->goes_on ? rc_bytes_of(s->at.data, s->at.len) : s->range.start;
 }
 
-/* Does the range end in this region? */
-static bool
-ends_here(const asking *s)
-{
-	int			cmp;
-
-	if (s->rpc.region->end.len == 0)
-		return true;
-	if (s->range.stop.len == 0)
-		return false;
-	cmp = rc_bytes_compare(s->range.stop, s->rpc.region->end);
-	return cmp < 0 || (cmp == 0 && !s->range.stop_inclusive);
-}
-
 static void
 fill_scan(const rc_readspec *spec, const asking *s, Htable__Wire__Scan *scan)
 {
-	bool		last = ends_here(s);
+	bool		last = rc_region_ends_range(s->rpc.region, &s->range);
 
 	scan->n_column = spec->ncolumns;
 	scan->column = spec->columns;
@@ -245,7 +231,7 @@ advance(asking *s, rc_error *err)
 	bool		good = true;
 
 	rc_retry_progress(&s->rpc.retry);
-	s->busy = s->goes_on = !ends_here(s);
+	s->busy = s->goes_on = !rc_region_ends_range(s->rpc.region, &s->range);
 	if (s->busy)
 		good = rc_buf_set(&s->at, s->rpc.region->end);
 	rc_region_call_leave(&s->rpc, NULL);

@@ -138,14 +138,9 @@ near_end(const rc_getrun *run, const rc_range *range, rc_locate_mode *mode)
 static bool
 ends_within(const rc_getrun *run, const rc_range *range, const rc_region *region)
 {
-	int			cmp;
-
 	if (run->spec->reversed)
 		return rc_bytes_compare(range->start, region->start) >= 0;
-	if (region->end.len == 0)
-		return true;
-	cmp = rc_bytes_compare(range->stop, region->end);
-	return cmp < 0 || (cmp == 0 && !range->stop_inclusive);
+	return rc_region_ends_range(region, range);
 }
 
 /* The ranges of one region. */

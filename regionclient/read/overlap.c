@@ -244,7 +244,6 @@ static bool
 cut_at(const rc_overlap *o, const rc_region *region, rc_range *piece)
 {
 	const rc_range *rest = &o->rest;
-	int			cmp;
 
 	*piece = *rest;
 	if (o->spec->reversed)
@@ -255,10 +254,7 @@ cut_at(const rc_overlap *o, const rc_region *region, rc_range *piece)
 		piece->start_inclusive = true;
 		return false;
 	}
-	if (region->end.len == 0)
-		return true;
-	cmp = rest->stop.len == 0 ? -1 : rc_bytes_compare(region->end, rest->stop);
-	if (cmp > 0 || (cmp == 0 && !rest->stop_inclusive))
+	if (rc_region_ends_range(region, rest))
 		return true;
 	piece->stop = region->end;
 	piece->stop_inclusive = false;

@@ -37,17 +37,13 @@ range_at(const rc_rangescan *scan, size_t i)
 static bool
 begins_before(const rc_range *range, rc_bytes key)
 {
-	int			cmp = rc_bytes_compare(range->start, key);
-
-	return cmp < 0 || (cmp == 0 && range->start_inclusive);
+	return rc_bytes_precede(range->start, key, range->start_inclusive);
 }
 
 static bool
 ends_behind(const rc_range *range, rc_bytes key)
 {
-	int			cmp = rc_bytes_compare(range->stop, key);
-
-	return cmp > 0 || (cmp == 0 && range->stop_inclusive);
+	return rc_bytes_precede(key, range->stop, range->stop_inclusive);
 }
 
 /* Is the row in one of the ranges?  Rows come in order. */

@@ -183,26 +183,16 @@ rc_range_is_point(const rc_range *range)
 bool
 rc_range_holds(const rc_range *range, rc_bytes key)
 {
-	int			cmp = rc_bytes_compare(key, range->start);
-
-	if (cmp < 0 || (cmp == 0 && !range->start_inclusive))
-		return false;
-	if (range->stop.len == 0)
-		return true;
-	cmp = rc_bytes_compare(key, range->stop);
-	return cmp < 0 || (cmp == 0 && range->stop_inclusive);
+	return rc_bytes_precede(range->start, key, range->start_inclusive) &&
+		(range->stop.len == 0 || rc_bytes_precede(key, range->stop, range->stop_inclusive));
 }
 
 /* No row lies in it. */
 static bool
 is_empty(const rc_range *range)
 {
-	int			cmp;
-
-	if (range->stop.len == 0)
-		return false;
-	cmp = rc_bytes_compare(range->start, range->stop);
-	return cmp > 0 || (cmp == 0 && !(range->start_inclusive && range->stop_inclusive));
+	return range->stop.len > 0 &&
+		!rc_bytes_precede(range->start, range->stop, range->start_inclusive && range->stop_inclusive);
 }
 
 /*

@@ -156,17 +156,10 @@ is_in_order(const rc_scanrows *rows, rc_bytes key)
 			return false;
 	}
 	/* the bound that was passed first need not be looked at again */
-	if (!rows->has_last || reversed)
-	{
-		cmp = rc_bytes_compare(key, range->start);
-		if (cmp < 0 || (cmp == 0 && !range->start_inclusive))
-			return false;
-	}
+	if ((!rows->has_last || reversed) && !rc_bytes_precede(range->start, key, range->start_inclusive))
+		return false;
 	if (range->stop.len > 0 && (!rows->has_last || !reversed))
-	{
-		cmp = rc_bytes_compare(key, range->stop);
-		return cmp < 0 || (cmp == 0 && range->stop_inclusive);
-	}
+		return rc_bytes_precede(key, range->stop, range->stop_inclusive);
 	return true;
 }
 

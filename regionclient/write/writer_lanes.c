@@ -199,8 +199,7 @@ remove_overlapped(rc_writer *writer, const rc_region *region)
 	/* the one before may reach into it */
 	if (i > 0 && rc_region_holds(writer->lanes[i - 1]->region, region->start))
 		lane_remove(writer, --i);
-	while (i < writer->nlanes &&
-		   (region->end.len == 0 || rc_bytes_compare(writer->lanes[i]->region->start, region->end) < 0))
+	while (i < writer->nlanes && rc_region_end_reaches(region->end, writer->lanes[i]->region->start, false))
 		lane_remove(writer, i);
 }
 
