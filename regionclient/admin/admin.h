@@ -59,7 +59,7 @@ struct rc_admin
 	size_t		columns_checked;	/* Before HBase 2.2 permissions are asked for in this many columns so far. */
 	bool		by_column;		/* Not all of them have the permission, so each is asked for alone. */
 	bool		enabled;		/* the answer to ADMIN_STATE */
-	rc_quorum  *quorum;			/* announces a peer; NULL: nothing does */
+	rc_helper	quorum;			/* announces a peer; valid while `abandon` is end_announcement */
 
 	/* of what starts procedures */
 	rc_stage	stage;

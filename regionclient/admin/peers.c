@@ -520,8 +520,7 @@ rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer
 static void
 end_announcement(rc_admin *admin)
 {
-	rc_quorum_destroy(admin->quorum);
-	admin->quorum = NULL;
+	rc_helper_free(&admin->quorum);
 	admin->abandon = NULL;
 }
 
@@ -534,19 +533,17 @@ rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_erro
 
 	if (admin->client->config.quorum == NULL)
 		return rc_error_set(err, RC_INVALID, "a peer needs ZooKeeper");
-	if (admin->quorum == NULL)
+	if (admin->abandon != end_announcement)
 	{
-		admin->quorum = rc_quorum_create(admin->client, err);
-		if (admin->quorum == NULL)
-			return err->status;
+		rc_quorum_init(&admin->quorum, admin->client);
 		admin->abandon = end_announcement;
 		snprintf(parent, sizeof(parent), RC_PEER_ZNODES "%s", peer->id);
-		status = rc_quorum_announce(admin->quorum, parent, there ? name_sink(peer, sink) : "", err);
+		status = rc_quorum_announce(&admin->quorum, parent, there ? name_sink(peer, sink) : "", err);
 	}
-	while (status == RC_OK && (status = rc_quorum_poll(admin->quorum, NULL, err)) == RC_AGAIN)
+	while (status == RC_OK && (status = rc_quorum_poll(&admin->quorum, NULL, err)) == RC_AGAIN)
 	{
 		status = rc_client_wait(admin->client, err);
-		rc_quorum_tick(admin->quorum, rc_client_now(admin->client));
+		rc_helper_tick(&admin->quorum, rc_client_now(admin->client));
 	}
 	if (status != RC_INTERRUPTED)
 		end_announcement(admin);

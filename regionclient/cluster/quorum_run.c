@@ -18,7 +18,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "regionclient/base/helper.h"
 #include "regionclient/wire/field.h"
 
 /* All the output there can be: znodes of a few hundred bytes, in hex. */
@@ -29,11 +28,6 @@
 
 /* ZKMetadata.MAGIC */
 #define ENVELOPE_MAGIC	0xFF
-
-struct rc_quorum
-{
-	rc_helper	helper;
-};
 
 /* ----- znodes ----- */
 
@@ -200,17 +194,23 @@ rc_quorum_parse_output(char *output, rc_cluster *cluster, rc_error *err)
 
 /* ----- the process ----- */
 
-rc_status
-rc_quorum_begin(rc_quorum *quorum, rc_error *err)
+void
+rc_quorum_init(rc_helper *quorum, rc_client *client)
 {
-	return rc_quorum_announce(quorum, quorum->helper.client->config.znode_parent, NULL, err);
+	rc_helper_init(quorum, client, "htable_quorum");
+}
+
+rc_status
+rc_quorum_begin(rc_helper *quorum, rc_error *err)
+{
+	return rc_quorum_announce(quorum, quorum->client->config.znode_parent, NULL, err);
 }
 
 /* Without a server the program reads. */
 rc_status
-rc_quorum_announce(rc_quorum *quorum, const char *parent, const char *server, rc_error *err)
+rc_quorum_announce(rc_helper *quorum, const char *parent, const char *server, rc_error *err)
 {
-	const rc_config *config = &quorum->helper.client->config;
+	const rc_config *config = &quorum->client->config;
 	char		timeout[16];
 	char	   *argv[] = {"htable_quorum", (char *) config->quorum, (char *) parent, timeout, (char *) server, NULL};
 	rc_helper_run run = {
@@ -221,14 +221,14 @@ rc_quorum_announce(rc_quorum *quorum, const char *parent, const char *server, rc
 	};
 
 	snprintf(timeout, sizeof(timeout), "%d", config->connect_timeout);
-	return rc_helper_begin(&quorum->helper, &run, err);
+	return rc_helper_begin(quorum, &run, err);
 }
 
 rc_status
-rc_quorum_poll(rc_quorum *quorum, rc_cluster *cluster, rc_error *err)
+rc_quorum_poll(rc_helper *quorum, rc_cluster *cluster, rc_error *err)
 {
 	char	   *output;
-	rc_status	status = rc_helper_poll(&quorum->helper, RC_WAIT_QUORUM, &output, err);
+	rc_status	status = rc_helper_poll(quorum, RC_WAIT_QUORUM, &output, err);
 
 	if (status == RC_OK && cluster == NULL)
 	{
@@ -240,46 +240,4 @@ rc_quorum_poll(rc_quorum *quorum, rc_cluster *cluster, rc_error *err)
 	if (status == RC_RPC_TIMEOUT)
 		return rc_error_set(err, RC_NO_ZOOKEEPER, "no answer from ZooKeeper in time");
 	return status;
-}
-
-void
-rc_quorum_tick(rc_quorum *quorum, int64_t now)
-{
-	rc_helper_tick(&quorum->helper, now);
-}
-
-void
-rc_quorum_stop(rc_quorum *quorum)
-{
-	rc_helper_stop(&quorum->helper);
-}
-
-int64_t
-rc_quorum_next_tick(const rc_quorum *quorum)
-{
-	return rc_helper_next_tick(&quorum->helper);
-}
-
-rc_quorum *
-rc_quorum_create(rc_client *client, rc_error *err)
-{
-	rc_quorum  *quorum = rc_client_alloc(client, sizeof(rc_quorum));
-
-	if (quorum == NULL)
-		rc_no_memory(err);
-	else
-		rc_helper_init(&quorum->helper, client, "htable_quorum");
-	return quorum;
-}
-
-void
-rc_quorum_destroy(rc_quorum *quorum)
-{
-	rc_client  *client;
-
-	if (quorum == NULL)
-		return;
-	client = quorum->helper.client;
-	rc_helper_free(&quorum->helper);
-	rc_client_free(client, quorum);
 }

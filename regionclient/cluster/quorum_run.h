@@ -7,28 +7,19 @@
 #define RC_QUORUM_RUN_H
 
 #include "regionclient/wire/server_name.h"
-#include "regionclient/base/core.h"
+#include "regionclient/base/helper.h"
 
-typedef struct rc_quorum rc_quorum;
-
-extern rc_quorum *rc_quorum_create(rc_client *client, rc_error *err);
-extern void rc_quorum_destroy(rc_quorum *quorum);
+/* rc_helper_stop, rc_helper_tick and rc_helper_free apply to the initialized helper. */
+extern void rc_quorum_init(rc_helper *quorum, rc_client *client);
 
 /* Starts the program; none must be running. */
-extern rc_status rc_quorum_begin(rc_quorum *quorum, rc_error *err);
+extern rc_status rc_quorum_begin(rc_helper *quorum, rc_error *err);
 
 /* The same, to write the znodes of a cluster with this one region server; "": to delete them. */
-extern rc_status rc_quorum_announce(rc_quorum *quorum, const char *parent, const char *server, rc_error *err);
+extern rc_status rc_quorum_announce(rc_helper *quorum, const char *parent, const char *server, rc_error *err);
 
 /* RC_OK: what it found (NULL where it writes); RC_AGAIN: wait; else why it found nothing. */
-extern rc_status rc_quorum_poll(rc_quorum *quorum, rc_cluster *cluster, rc_error *err);
-
-/* Nobody waits any more: ends the program if it runs. */
-extern void rc_quorum_stop(rc_quorum *quorum);
-
-/* While it runs: its time-out. */
-extern void rc_quorum_tick(rc_quorum *quorum, int64_t now);
-extern int64_t rc_quorum_next_tick(const rc_quorum *quorum);
+extern rc_status rc_quorum_poll(rc_helper *quorum, rc_cluster *cluster, rc_error *err);
 
 /*
  * Reads the contents of the znode meta-region-server.  RC_NO_HBASE when it is

@@ -39,8 +39,8 @@ typedef enum registry_phase
 struct rc_registry
 {
 	rc_client  *client;
-	rc_quorum  *quorum;			/* one of the two */
-	rc_bootstrap *bootstrap;
+	rc_helper	quorum;
+	rc_bootstrap *bootstrap;	/* NULL: `quorum` asks ZooKeeper */
 	registry_phase phase;
 	unsigned	runs;			/* questions so far */
 	int64_t		patience;		/* until when others are waited for */
@@ -113,10 +113,10 @@ ask(rc_registry *registry)
 {
 	rc_status	status = RC_OK;
 
-	if (registry->quorum != NULL)
+	if (registry->bootstrap == NULL)
 	{
 		rc_login_expect(registry->client, true);
-		status = rc_quorum_begin(registry->quorum, &registry->error);
+		status = rc_quorum_begin(&registry->quorum, &registry->error);
 	}
 	else
 		rc_bootstrap_begin(registry->bootstrap);
@@ -160,8 +160,8 @@ look_at_source(rc_registry *registry)
 	rc_cluster	cluster;
 	rc_status	status;
 
-	if (registry->quorum != NULL)
-		status = rc_quorum_poll(registry->quorum, &cluster, &registry->error);
+	if (registry->bootstrap == NULL)
+		status = rc_quorum_poll(&registry->quorum, &cluster, &registry->error);
 	else
 		status = rc_bootstrap_step(registry->bootstrap, &cluster, &registry->error);
 	if (status == RC_AGAIN)
@@ -266,8 +266,8 @@ rc_registry_stop(rc_registry *registry)
 {
 	if (!is_open(registry))
 		return;
-	if (registry->phase == REGISTRY_ASKING && registry->quorum != NULL)
-		rc_quorum_stop(registry->quorum);
+	if (registry->phase == REGISTRY_ASKING && registry->bootstrap == NULL)
+		rc_helper_stop(&registry->quorum);
 	else if (registry->phase == REGISTRY_ASKING)
 		rc_bootstrap_stop(registry->bootstrap);
 	publish(registry, NULL);
@@ -280,15 +280,13 @@ rc_registry_stop(rc_registry *registry)
 void
 rc_registry_tick(rc_registry *registry, int64_t now)
 {
-	if (registry->phase == REGISTRY_ASKING && registry->quorum != NULL)
-		rc_quorum_tick(registry->quorum, now);
+	rc_helper_tick(&registry->quorum, now);
 }
 
 int64_t
 rc_registry_next_tick(const rc_registry *registry)
 {
-	return registry->phase == REGISTRY_ASKING && registry->quorum != NULL ?
-		rc_quorum_next_tick(registry->quorum) : INT64_MAX;
+	return rc_helper_next_tick(&registry->quorum);
 }
 
 void
@@ -332,11 +330,8 @@ rc_registry_create(rc_client *client, rc_error *err)
 		return NULL;
 	}
 	registry->client = client;
-	if (client->config.bootstrap != NULL)
-		registry->bootstrap = rc_bootstrap_create(client, err);
-	else
-		registry->quorum = rc_quorum_create(client, err);
-	if (registry->bootstrap != NULL || registry->quorum != NULL)
+	rc_quorum_init(&registry->quorum, client);
+	if (client->config.bootstrap == NULL || (registry->bootstrap = rc_bootstrap_create(client, err)) != NULL)
 		return registry;
 	rc_client_free(client, registry);
 	return NULL;
@@ -348,7 +343,7 @@ rc_registry_destroy(rc_registry *registry)
 	if (registry == NULL)
 		return;
 	rc_registry_stop(registry);
-	rc_quorum_destroy(registry->quorum);
+	rc_helper_free(&registry->quorum);
 	rc_bootstrap_destroy(registry->bootstrap);
 	rc_client_free(registry->client, registry);
 }
