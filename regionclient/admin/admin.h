@@ -96,6 +96,11 @@ typedef struct rc_question
 	bool		has_no_procedure_in_2_0;	/* It starts one only with RC_CAN_PEER_PROCEDURES. */
 } rc_question;
 
+/* Gives a request the admin's current nonce.  The messages that have one share only the names of these fields. */
+#define RC_SET_NONCE(request, admin) \
+	((request).has_nonce_group = (request).has_nonce = true, \
+	 (request).nonce_group = (admin)->nonce_group, (request).nonce = (admin)->nonce)
+
 /* Asks until there is an answer, in admin->call, or a final error, or RC_INTERRUPTED. */
 extern rc_status rc_admin_ask(rc_admin *admin, const rc_question *q, rc_error *err);
 

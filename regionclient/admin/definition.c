@@ -70,9 +70,7 @@ rc_admin_create_namespace(rc_admin *admin, rc_bytes name, rc_stage *stage, rc_er
 	begin(admin, ADMIN_CHANGE);
 	descriptor.name = rc_binary_data(name);
 	request.name_space = &descriptor;
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	RC_SET_NONCE(request, admin);
 	return run(admin, &q, RC_NOT_POSSIBLE, stage, err);
 }
 
@@ -84,9 +82,7 @@ rc_admin_drop_namespace(rc_admin *admin, rc_bytes name, rc_stage *stage, rc_erro
 
 	begin(admin, ADMIN_CHANGE);
 	request.name = rc_binary_data(name);
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	RC_SET_NONCE(request, admin);
 	return run(admin, &q, RC_NOT_POSSIBLE, stage, err);
 }
 
@@ -117,9 +113,7 @@ rc_admin_create_table(rc_admin *admin, rc_bytes table, const rc_family_spec *fam
 	request.n_split_keys = nsplit_keys;
 	for (size_t i = 0; i < nsplit_keys; i++)
 		request.split_keys[i] = rc_binary_data(split_keys[i]);
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	RC_SET_NONCE(request, admin);
 	status = run(admin, &q, RC_BAD_SCHEMA, stage, err);
 	rc_client_free(admin->client, request.split_keys);
 	if (status == RC_OK)
@@ -172,9 +166,7 @@ ask_change(rc_admin *admin, rc_bytes table, const char *method, rc_stage *stage,
 	rc_table_name_set(&name, table);
 	request.table_name = &name;
 	request.family = rc_binary_data(rc_bytes_of(admin->built.data, admin->built.len));
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	RC_SET_NONCE(request, admin);
 	return run(admin, &q, RC_BAD_SCHEMA, stage, err);
 }
 
@@ -286,9 +278,7 @@ ask_split(rc_admin *admin, rc_bytes table, rc_bytes key, rc_error *err)
 	request.region_info = &region;
 	request.has_split_row = true;
 	request.split_row = rc_binary_data(key);
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	RC_SET_NONCE(request, admin);
 	return rc_admin_run(admin, &q, err);
 }
 

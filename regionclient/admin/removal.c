@@ -36,9 +36,7 @@ ask_table(rc_admin *admin, const char *method, rc_error *err)
 
 	rc_table_name_set(&name, admin->table);
 	request.table_name = &name;
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	RC_SET_NONCE(request, admin);
 	return rc_admin_ask(admin, &q, err);
 }
 
@@ -53,9 +51,7 @@ ask_empty(rc_admin *admin, bool preserve_splits, rc_error *err)
 	request.table_name = &name;
 	request.has_preserve_splits = true;
 	request.preserve_splits = preserve_splits;
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = admin->nonce;
+	RC_SET_NONCE(request, admin);
 	return rc_admin_ask(admin, &q, err);
 }
 
@@ -78,9 +74,8 @@ enable_unheard(rc_admin *admin)
 		return;
 	rc_table_name_set(&name, admin->table);
 	request.table_name = &name;
-	request.has_nonce_group = request.has_nonce = true;
-	request.nonce_group = admin->nonce_group;
-	request.nonce = ++admin->nonce;
+	admin->nonce++;
+	RC_SET_NONCE(request, admin);
 	frame.method = "EnableTable";
 	frame.kind = RC_WAIT_MASTER;
 	frame.param = &request.base;

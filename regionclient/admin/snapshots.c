@@ -37,13 +37,12 @@ rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_
 	admin->nonce += admin->phase == ADMIN_IDLE;
 	rc_admin_begin(admin, ADMIN_CHANGE);
 	snapshot.name = (char *) name;
-	snapshot.has_table = with_nonce.has_nonce_group = with_nonce.has_nonce = true;
+	snapshot.has_table = true;
 	snapshot.table = rc_binary_data(table);
 	snapshot.has_ttl = ttl != 0;
 	snapshot.ttl = ttl;
 	request.snapshot = with_nonce.snapshot = &snapshot;
-	with_nonce.nonce_group = admin->nonce_group;
-	with_nonce.nonce = admin->nonce;
+	RC_SET_NONCE(with_nonce, admin);
 	take.needs = snapshot.has_ttl ? RC_CAN_SNAPSHOT_TTL : RC_CAN_HBASE_2;
 	if (admin->phase == ADMIN_CHANGE && (status = rc_admin_ask(admin, &take, err)) == RC_OK)
 	{
