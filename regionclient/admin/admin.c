@@ -144,7 +144,7 @@ step_ask(rc_admin *admin, const rc_question *q, bool *wait, rc_error *err)
 	*wait = status == RC_AGAIN;
 	if (status != RC_OK)
 		return status;
-	status = rc_registry_master_step(admin->client->registry, &admin->registry_run, &admin->server, &why);
+	status = rc_registry_step(admin->client->registry, true, &admin->registry_run, &admin->server, &why);
 	*wait = status == RC_AGAIN;
 	if (status == RC_AGAIN)
 	{

@@ -544,7 +544,7 @@ step_meta(const look *k, rc_error *err)
 	*k->wait = status == RC_AGAIN;
 	if (status != RC_OK)
 		return status;
-	status = rc_registry_meta_step(k->l->client->registry, &k->l->registry_run, &k->l->server, &why);
+	status = rc_registry_step(k->l->client->registry, false, &k->l->registry_run, &k->l->server, &why);
 	*k->wait = status == RC_AGAIN;
 	if (status == RC_AGAIN)
 	{

@@ -11,6 +11,7 @@
 
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
+#include "regionclient/wire/server_name.h"
 
 bool
 rc_meta_row_is_open(const rc_meta_row *row)
@@ -41,33 +42,6 @@ parse_region_info(rc_bytes value, rc_meta_row *row)
 	return !r.failed;
 }
 
-/* "host:port"; empty while the region has no server. */
-static bool
-parse_server(rc_bytes value, rc_server_name *server)
-{
-	size_t		colon = value.len;
-	unsigned	port = 0;
-
-	if (value.len == 0)
-		return true;
-	while (colon > 0 && value.data[colon - 1] != ':')
-		colon--;
-	if (colon < 2 || colon > sizeof(server->host) || memchr(value.data, '\0', value.len) != NULL)
-		return false;
-	for (size_t i = colon; i < value.len && port <= UINT16_MAX; i++)
-	{
-		if (value.data[i] < '0' || value.data[i] > '9')
-			return false;
-		port = port * 10 + (unsigned) (value.data[i] - '0');
-	}
-	if (port < 1 || port > UINT16_MAX)
-		return false;
-	memcpy(server->host, value.data, colon - 1);
-	server->host[colon - 1] = '\0';
-	server->port = (uint16_t) port;
-	return true;
-}
-
 static bool
 parse_meta_cell(const rc_cell *cell, rc_meta_row *row)
 {
@@ -75,8 +49,9 @@ parse_meta_cell(const rc_cell *cell, rc_meta_row *row)
 		return true;
 	if (rc_bytes_is(cell->qualifier, "regioninfo"))
 		return parse_region_info(cell->value, row);
+	/* It is empty while the region has no server. */
 	if (rc_bytes_is(cell->qualifier, "server"))
-		return parse_server(cell->value, &row->region.server);
+		return cell->value.len == 0 || rc_server_name_split(cell->value, &row->region.server);
 	if (rc_bytes_is(cell->qualifier, "state"))
 		row->state = cell->value;
 	else if (rc_bytes_is(cell->qualifier, "seqnumDuringOpen"))

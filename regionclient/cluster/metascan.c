@@ -14,14 +14,12 @@
 
 #include "regions.h"
 #include "registry.h"
+#include "regionclient/wire/cells.h"
 #include "regionclient/wire/tablename.h"
 
 /* Ids of regions are times in ms: 13 digits now, so these are below and above all. */
 #define LOWEST_ID		"00000000000000"
 #define HIGHEST_ID		"99999999999999"
-
-/* HConstants.MAX_ROW_LENGTH, for rows of hbase:meta too. */
-#define MAX_ROW			32767
 
 /* An answer has at most so many bytes as the server counts them, however long the keys are. */
 #define MOST_BYTES		((size_t) 8 * 1024 * 1024)

@@ -10,7 +10,6 @@
 #include "regions.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "shared_cache.h"
@@ -102,24 +101,6 @@ rc_regions_create(rc_client *client)
 	if (regions != NULL)
 		regions->client = client;
 	return regions;
-}
-
-void
-rc_regions_destroy(rc_regions *regions)
-{
-	if (regions == NULL)
-		return;
-	while (regions->tables != NULL)
-	{
-		table_cache *t = regions->tables;
-
-		regions->tables = t->next;
-		for (size_t i = 0; i < t->n; i++)
-			rc_region_unref(t->regions[i]);
-		rc_client_free(regions->client, t->regions);
-		rc_client_free(regions->client, t);
-	}
-	rc_client_free(regions->client, regions);
 }
 
 static table_cache *
@@ -235,6 +216,15 @@ drop_older(rc_regions *regions, uint32_t age)
 		rc_client_free(regions->client, t->regions);
 		rc_client_free(regions->client, t);
 	}
+}
+
+void
+rc_regions_destroy(rc_regions *regions)
+{
+	if (regions == NULL)
+		return;
+	drop_older(regions, 0);
+	rc_client_free(regions->client, regions);
 }
 
 /* Drops at least a quarter of a full cache, so that this is seldom needed. */
@@ -408,27 +398,12 @@ rc_regions_evict(rc_regions *regions, const rc_region *region)
 	rc_regions_evict_location(regions, &location);
 }
 
-/* Splits "host:port" at the last colon. */
-static bool
-parse_server(const char *text, rc_server_name *server)
-{
-	const char *colon = strrchr(text, ':');
-	long		port = colon != NULL ? strtol(colon + 1, NULL, 10) : 0;
-	size_t		len = colon != NULL ? (size_t) (colon - text) : 0;
-
-	if (len == 0 || len >= sizeof(server->host) || port < 1 || port > UINT16_MAX)
-		return false;
-	memcpy(server->host, text, len);
-	server->host[len] = '\0';
-	server->port = (uint16_t) port;
-	return true;
-}
-
 void
 rc_regions_move(rc_regions *regions, const rc_region *region, const char *target)
 {
 	rc_location moved = rc_region_location(region);
-	rc_region  *copy = parse_server(target, &moved.server) ? rc_regions_learn(regions, &moved, true) : NULL;
+	rc_region  *copy = rc_server_name_split(rc_bytes_cstr(target), &moved.server) ?
+		rc_regions_learn(regions, &moved, true) : NULL;
 
 	/* without memory the next look-up finds it */
 	if (copy == NULL)

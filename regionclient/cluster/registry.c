@@ -176,9 +176,8 @@ answered(const rc_registry *registry, bool want_master)
 	return registry->known && (!want_master || registry->cluster.master.port != 0);
 }
 
-/* See rc_registry_meta_step. */
-static rc_status
-step(rc_registry *registry, bool want_master, unsigned *run, rc_error *err)
+rc_status
+rc_registry_step(rc_registry *registry, bool want_master, unsigned *run, rc_server_name *server, rc_error *err)
 {
 	bool		ours = *run == registry->runs && *run != 0;
 
@@ -190,7 +189,10 @@ step(rc_registry *registry, bool want_master, unsigned *run, rc_error *err)
 	if (registry->phase == REGISTRY_ASKING)
 		look_at_source(registry);
 	if (answered(registry, want_master))
+	{
+		*server = want_master ? registry->cluster.master : registry->cluster.meta;
 		return RC_OK;
+	}
 	if (is_open(registry))
 	{
 		*run = registry->runs;
@@ -201,26 +203,6 @@ step(rc_registry *registry, bool want_master, unsigned *run, rc_error *err)
 		return rc_error_set(err, RC_MASTER_UNAVAILABLE, "HBase has no active master");
 	*err = registry->error;
 	return err->status;
-}
-
-rc_status
-rc_registry_meta_step(rc_registry *registry, unsigned *run, rc_server_name *server, rc_error *err)
-{
-	rc_status	status = step(registry, false, run, err);
-
-	if (status == RC_OK)
-		*server = registry->cluster.meta;
-	return status;
-}
-
-rc_status
-rc_registry_master_step(rc_registry *registry, unsigned *run, rc_server_name *server, rc_error *err)
-{
-	rc_status	status = step(registry, true, run, err);
-
-	if (status == RC_OK)
-		*server = registry->cluster.master;
-	return status;
 }
 
 /* ----- what failed, and who gives up ----- */

@@ -19,16 +19,12 @@ extern rc_registry *rc_registry_create(rc_client *client, rc_error *err);
 extern void rc_registry_destroy(rc_registry *registry);
 
 /*
- * The server of hbase:meta: RC_OK, RC_AGAIN while the question is open, or why
- * there is no answer.  `run` is the caller's, 0 at first, and not 0 while it
+ * The server of hbase:meta, or the active master: RC_OK, RC_AGAIN while the question is open, or why
+ * there is no answer, such as RC_MASTER_UNAVAILABLE.  `run` is the caller's, 0 at first, and not 0 while it
  * waits: it tells whether the question that failed is one the caller waited for.
  */
-extern rc_status rc_registry_meta_step(rc_registry *registry, unsigned *run,
-									   rc_server_name *server, rc_error *err);
-
-/* The same for the active master; RC_MASTER_UNAVAILABLE when there is none. */
-extern rc_status rc_registry_master_step(rc_registry *registry, unsigned *run,
-										 rc_server_name *server, rc_error *err);
+extern rc_status rc_registry_step(rc_registry *registry, bool want_master, unsigned *run,
+								  rc_server_name *server, rc_error *err);
 
 /* A call to this server of hbase:meta, or to this master, failed: ask again. */
 extern void rc_registry_forget_meta(rc_registry *registry, const rc_server_name *server);

@@ -11,11 +11,8 @@
 #include <string.h>
 
 #include "regionclient/store/store.h"
-#include "regionclient/wire/frame.h"
+#include "regionclient/wire/cells.h"
 #include "regionclient/wire/tablename.h"
-
-/* HConstants.MAX_ROW_LENGTH */
-#define MAX_ROW			32767
 
 /* Smallest block of memory. */
 #define BLOCK			((size_t) 4096)

@@ -27,6 +27,30 @@ rc_server_name_parse(rc_bytes message, rc_server_name *server)
 }
 
 bool
+rc_server_name_split(rc_bytes value, rc_server_name *server)
+{
+	size_t		colon = value.len;
+	unsigned	port = 0;
+
+	while (colon > 0 && value.data[colon - 1] != ':')
+		colon--;
+	if (colon < 2 || colon > sizeof(server->host) || memchr(value.data, '\0', value.len) != NULL)
+		return false;
+	for (size_t i = colon; i < value.len && port <= UINT16_MAX; i++)
+	{
+		if (value.data[i] < '0' || value.data[i] > '9')
+			return false;
+		port = port * 10 + (unsigned) (value.data[i] - '0');
+	}
+	if (port < 1 || port > UINT16_MAX)
+		return false;
+	memcpy(server->host, value.data, colon - 1);
+	server->host[colon - 1] = '\0';
+	server->port = (uint16_t) port;
+	return true;
+}
+
+bool
 rc_server_name_equal(const rc_server_name *a, const rc_server_name *b)
 {
 	return a->port == b->port && strcmp(a->host, b->host) == 0;

@@ -10,6 +10,9 @@
 /* Reads a ServerName; false when it is malformed. */
 extern bool rc_server_name_parse(rc_bytes message, rc_server_name *server);
 
+/* Splits "host:port" at the last colon; false when it is malformed. */
+extern bool rc_server_name_split(rc_bytes value, rc_server_name *server);
+
 extern bool rc_server_name_equal(const rc_server_name *a, const rc_server_name *b);
 
 /* Adds a secondary replica of hbase:meta, unless the cluster has as many as are used. */

@@ -108,7 +108,8 @@ lies_below(const rc_hadoop_url *url, const rc_storage_url *storage)
 {
 	bool		is_s3 = rc_bytes_is(url->scheme, "s3a") || rc_bytes_is(url->scheme, "s3") ||
 		rc_bytes_is(url->scheme, "s3n");
-	rc_storage_kind kind = is_s3 ? RC_STORAGE_S3 : rc_bytes_is(url->scheme, "file") ? RC_STORAGE_LOCAL : RC_STORAGE_HDFS;
+	rc_storage_kind kind = is_s3 ? RC_STORAGE_S3 :
+		rc_bytes_is(url->scheme, "file") ? RC_STORAGE_LOCAL : RC_STORAGE_HDFS;
 	size_t		len = storage->path.len;
 
 	if (kind != storage->kind || (is_s3 && !rc_bytes_equal(url->authority, storage->bucket)))
