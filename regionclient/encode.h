@@ -73,13 +73,11 @@ extern void rc_ordered_flip(uint8_t *data, size_t len);
  */
 extern size_t rc_ordered_length(rc_bytes in, bool descending);
 
-extern void rc_ordered_put_int8(uint8_t *out, int8_t value);	/* 2 bytes */
 extern void rc_ordered_put_int16(uint8_t *out, int16_t value);	/* 3 bytes */
 extern void rc_ordered_put_int32(uint8_t *out, int32_t value);	/* 5 bytes */
 extern void rc_ordered_put_int64(uint8_t *out, int64_t value);	/* 9 bytes */
 extern void rc_ordered_put_float(uint8_t *out, float value);	/* 5 bytes; every NaN is one */
 extern void rc_ordered_put_double(uint8_t *out, double value);	/* 9 bytes; likewise */
-extern bool rc_ordered_get_int8(rc_bytes in, int8_t *value);
 extern bool rc_ordered_get_int16(rc_bytes in, int16_t *value);
 extern bool rc_ordered_get_int32(rc_bytes in, int32_t *value);
 extern bool rc_ordered_get_int64(rc_bytes in, int64_t *value);

@@ -10,10 +10,6 @@
 
 #include <string.h>
 
-/* What PostgreSQL's numeric can hold: digits before and after the point. */
-#define MAX_WHOLE_DIGITS	131072
-#define MAX_SCALE			16383
-
 /* ---- to text ---- */
 
 /* The i-th decimal digit; zeros follow the last. */
@@ -82,25 +78,36 @@ rc_centesimal_to_text(const rc_host *host, const rc_centesimal *n, char **text)
 	return RC_OK;
 }
 
+rc_status
+rc_decimal_constant(const rc_host *host, const char *constant, char **text)
+{
+	*text = host->alloc(host->ctx, strlen(constant) + 1);
+	if (*text == NULL)
+		return RC_NO_MEMORY;
+	strcpy(*text, constant);
+	return RC_OK;
+}
+
 /* ---- from text ---- */
+
+bool
+rc_decimal_measure(const char *text, size_t *whole, size_t *fraction)
+{
+	*whole = strspn(text, "0123456789");
+	*fraction = text[*whole] == '.' ? strspn(text + *whole + 1, "0123456789") : 0;
+	return *whole > 0 && text[*whole + (*fraction > 0 ? *fraction + 1 : 0)] == '\0';
+}
 
 /* Takes [-]digits[.digits] apart; d->digits has room for all of the text. */
 static rc_status
 parse_text(const char *text, rc_decimal *d)
 {
 	size_t		whole;
-	size_t		fraction = 0;
+	size_t		fraction;
 
 	d->negative = *text == '-';
 	text += d->negative;
-	whole = strspn(text, "0123456789");
-	if (text[whole] == '.')
-	{
-		fraction = strspn(text + whole + 1, "0123456789");
-		if (fraction == 0)
-			return RC_INVALID;
-	}
-	if (whole == 0 || text[whole + (fraction > 0 ? fraction + 1 : 0)] != '\0')
+	if (!rc_decimal_measure(text, &whole, &fraction))
 		return RC_INVALID;
 
 	d->point = (int64_t) whole;

@@ -10,6 +10,16 @@
 
 #include "regionclient/regionclient.h"
 
+/* What PostgreSQL's numeric can hold: digits before and after the point. */
+#define MAX_WHOLE_DIGITS	131072
+#define MAX_SCALE			16383
+
+/* Counts the digits before and after the point of a text without a sign; false if it is no plain decimal number. */
+extern bool rc_decimal_measure(const char *text, size_t *whole, size_t *fraction);
+
+/* Copies the text of zero or of a special value into the host's memory. */
+extern rc_status rc_decimal_constant(const rc_host *host, const char *constant, char **text);
+
 /* The byte of a digit of base 100: ((digit << shift) + plus) ^ mask. */
 typedef struct rc_digit_form
 {

@@ -9,10 +9,9 @@
 #include <string.h>
 
 #include "regionclient/base/bytes.h"
+#include "decimal.h"
 
-/* What PostgreSQL's numeric can hold: digits before and after the point. */
-#define MAX_WHOLE_DIGITS	131072
-#define MAX_SCALE			16383
+/* The most digits that PostgreSQL's numeric can hold. */
 #define MAX_DIGITS			(MAX_WHOLE_DIGITS + MAX_SCALE)
 
 /* Bytes of the largest such number: log(10) / log(256) = 0.41525, and a sign. */
@@ -265,26 +264,15 @@ static bool
 parse_decimal(const char *text, decimal *number)
 {
 	size_t		whole;
-	size_t		fraction = 0;
+	size_t		fraction;
 
 	number->negative = *text == '-';
 	if (number->negative)
 		text++;
-	if (*text < '0' || *text > '9')
-		return false;
 	while (text[0] == '0' && text[1] >= '0' && text[1] <= '9')
 		text++;
 	number->digits = text;
-	whole = strspn(text, "0123456789");
-	text += whole;
-	if (*text == '.')
-	{
-		fraction = strspn(++text, "0123456789");
-		text += fraction;
-		if (fraction == 0)
-			return false;
-	}
-	if (*text != '\0' || whole > MAX_WHOLE_DIGITS || fraction > MAX_SCALE)
+	if (!rc_decimal_measure(text, &whole, &fraction) || whole > MAX_WHOLE_DIGITS || fraction > MAX_SCALE)
 		return false;
 	number->ndigits = whole + fraction;
 	number->scale = (int32_t) fraction;

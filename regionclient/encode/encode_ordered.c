@@ -183,13 +183,6 @@ is_scalar(rc_bytes in, uint8_t header, size_t body)
 }
 
 void
-rc_ordered_put_int8(uint8_t *out, int8_t value)
-{
-	out[0] = RC_ORDERED_INT8;
-	out[1] = (uint8_t) value ^ 0x80;
-}
-
-void
 rc_ordered_put_int16(uint8_t *out, int16_t value)
 {
 	out[0] = RC_ORDERED_INT16;
@@ -208,15 +201,6 @@ rc_ordered_put_int64(uint8_t *out, int64_t value)
 {
 	out[0] = RC_ORDERED_INT64;
 	rc_store_u64(out + 1, (uint64_t) value ^ UINT64_C(0x8000000000000000));
-}
-
-bool
-rc_ordered_get_int8(rc_bytes in, int8_t *value)
-{
-	if (!is_scalar(in, RC_ORDERED_INT8, 1))
-		return false;
-	*value = (int8_t) (in.data[1] ^ 0x80);
-	return true;
 }
 
 bool
@@ -529,16 +513,6 @@ parse_numeric(rc_bytes in, rc_centesimal *n)
 	return check_digits(n);
 }
 
-static rc_status
-constant_to_text(const rc_host *host, const char *constant, char **text)
-{
-	*text = host->alloc(host->ctx, strlen(constant) + 1);
-	if (*text == NULL)
-		return RC_NO_MEMORY;
-	strcpy(*text, constant);
-	return RC_OK;
-}
-
 rc_status
 rc_ordered_numeric_to_text(const rc_host *host, rc_bytes in, char **text)
 {
@@ -549,13 +523,13 @@ rc_ordered_numeric_to_text(const rc_host *host, rc_bytes in, char **text)
 		switch (in.data[0])
 		{
 			case NEG_INFINITY:
-				return constant_to_text(host, "-Infinity", text);
+				return rc_decimal_constant(host, "-Infinity", text);
 			case ZERO:
-				return constant_to_text(host, "0", text);
+				return rc_decimal_constant(host, "0", text);
 			case POS_INFINITY:
-				return constant_to_text(host, "Infinity", text);
+				return rc_decimal_constant(host, "Infinity", text);
 			case NOT_A_NUMBER:
-				return constant_to_text(host, "NaN", text);
+				return rc_decimal_constant(host, "NaN", text);
 			default:
 				break;
 		}

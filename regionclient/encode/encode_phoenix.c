@@ -335,13 +335,7 @@ rc_phoenix_decimal_to_text(const rc_host *host, rc_bytes in, char **text)
 	rc_centesimal n;
 
 	if (in.len == 1 && in.data[0] == ZERO)
-	{
-		*text = host->alloc(host->ctx, 2);
-		if (*text == NULL)
-			return RC_NO_MEMORY;
-		strcpy(*text, "0");
-		return RC_OK;
-	}
+		return rc_decimal_constant(host, "0", text);
 	if (!parse_bytes(in, &n))
 		return RC_INVALID;
 	return rc_centesimal_to_text(host, &n, text);

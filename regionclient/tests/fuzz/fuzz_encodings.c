@@ -44,7 +44,6 @@ static void
 check_scalars(rc_bytes in)
 {
 	uint8_t		out[9];
-	int8_t		i8;
 	int16_t		i16;
 	int32_t		i32;
 	int64_t		i64;
@@ -52,8 +51,6 @@ check_scalars(rc_bytes in)
 	double		d;
 	size_t		len = 0;
 
-	if (rc_ordered_get_int8(in, &i8))
-		rc_ordered_put_int8(out, i8), len = 2;
 	if (rc_ordered_get_int16(in, &i16))
 		rc_ordered_put_int16(out, i16), len = 3;
 	if (rc_ordered_get_int32(in, &i32))
