@@ -252,12 +252,12 @@ results(void)
 	rc_cell		cell;
 	int64_t		n = 0;
 
-	rc_result_cells_begin(&r, result);
+	rc_reader_init(&r, result);
 	ok(rc_result_cell_next(&r, &cell) && rc_binary_get_int64(cell.value, &n) && n == 5 && cell.timestamp == 7 &&
 	   cell.type == RC_CELL_PUT && rc_bytes_equal(cell.qualifier, rc_bytes_cstr("n")),
 	   "a cell in a message is read");
 	ok(!rc_result_cell_next(&r, &cell) && !r.failed, "... and that there is no other");
-	rc_result_cells_begin(&r, golden_hex("0a 17 0a0172"));
+	rc_reader_init(&r, golden_hex("0a 17 0a0172"));
 	ok(!rc_result_cell_next(&r, &cell) && r.failed, "... unless it is cut");
 }
 

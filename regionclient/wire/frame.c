@@ -348,6 +348,17 @@ rc_frame_exception(const rc_response *response, rc_error *err)
 	return status;
 }
 
+bool
+rc_frame_nested_exception(rc_bytes message, bool do_not_retry, rc_error *err)
+{
+	rc_response response = {.do_not_retry = do_not_retry};
+	bool		good = rc_field_find_bytes(message, EXCEPTION_CLASS, &response.exception_class) &&
+		rc_field_find_bytes(message, EXCEPTION_TEXT, &response.exception_text);
+
+	rc_frame_exception(&response, err);
+	return good;
+}
+
 static void *
 allocator_alloc(void *data, size_t size)
 {

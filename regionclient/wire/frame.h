@@ -83,6 +83,9 @@ extern rc_status rc_frame_parse(rc_bytes frame, rc_response *response, rc_error 
  */
 extern rc_status rc_frame_exception(const rc_response *response, rc_error *err);
 
+/* The same for a NameBytesPair or GenericExceptionMessage with a Java class and a text; false: malformed. */
+extern bool rc_frame_nested_exception(rc_bytes message, bool do_not_retry, rc_error *err);
+
 /*
  * First line of a Java exception text without the class in front; a view.
  */

@@ -14,20 +14,6 @@
 #include "field.h"
 #include "frame.h"
 
-/* NameBytesPair of a Java exception. */
-static bool
-parse_exception(rc_bytes message, rc_error *why)
-{
-	rc_response response;
-	bool		good;
-
-	memset(&response, 0, sizeof(response));
-	good = rc_field_find_bytes(message, 1, &response.exception_class) &&
-		rc_field_find_bytes(message, 2, &response.exception_text);
-	rc_frame_exception(&response, why);
-	return good;
-}
-
 /* Result: how many cells it has in the cell block, or whether it has them in the message. */
 static bool
 parse_result(rc_bytes message, uint64_t *ncells, bool *in_message)
@@ -70,7 +56,7 @@ parse_item(rc_bytes message, rc_multi_item *item)
 		else if (f.number == 3 && rc_field_is(&r, &f, RC_FIELD_BYTES))
 		{
 			item->failed = true;
-			r.failed |= !parse_exception(f.bytes, &item->error);
+			r.failed |= !rc_frame_nested_exception(f.bytes, false, &item->error);
 		}
 	}
 	return !r.failed && !(item->failed && item->ncells > 0);
@@ -82,7 +68,7 @@ parse_region_exception(rc_bytes message, rc_multi_item *item)
 	item->failed = item->whole_region = true;
 	item->has_result = item->in_message = false;
 	item->index = item->ncells = 0;
-	return parse_exception(message, &item->error);
+	return rc_frame_nested_exception(message, false, &item->error);
 }
 
 bool
@@ -205,12 +191,6 @@ parse_cell(rc_bytes message, rc_cell *cell)
 			cell->type = (uint8_t) f.value;
 	}
 	return !r.failed;
-}
-
-void
-rc_result_cells_begin(rc_reader *r, rc_bytes result)
-{
-	rc_reader_init(r, result);
 }
 
 bool

@@ -44,7 +44,6 @@ extern bool rc_multi_answer_next_region(rc_multi_answer *answer);
 extern bool rc_multi_answer_next_in_region(rc_multi_answer *answer);
 
 /* The cells of a result that has them in the message: the server's other way to put a Result. */
-extern void rc_result_cells_begin(rc_reader *r, rc_bytes result);
 extern bool rc_result_cell_next(rc_reader *r, rc_cell *cell);	/* false: the end, or r->failed */
 
 /* How loaded a region is, each from 0 to 100. */

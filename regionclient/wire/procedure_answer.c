@@ -9,8 +9,6 @@
  */
 #include "procedure_answer.h"
 
-#include <string.h>
-
 #include "field.h"
 #include "frame.h"
 
@@ -20,10 +18,8 @@
 #define RESULT_STATE		1
 #define RESULT_EXCEPTION	5
 
-/* ForeignExceptionMessage, GenericExceptionMessage */
+/* ForeignExceptionMessage */
 #define FOREIGN_GENERIC		2
-#define GENERIC_CLASS		1
-#define GENERIC_MESSAGE		2
 
 static rc_status
 malformed(rc_error *err)
@@ -46,16 +42,11 @@ rc_procedure_parse_started(rc_bytes message, uint64_t *procedure, rc_error *err)
 static rc_status
 parse_exception(rc_bytes message, rc_error *err)
 {
-	rc_response response;
 	rc_bytes	generic;
 
-	memset(&response, 0, sizeof(response));
-	if (!rc_field_find_bytes(message, FOREIGN_GENERIC, &generic) ||
-		!rc_field_find_bytes(generic, GENERIC_CLASS, &response.exception_class) ||
-		!rc_field_find_bytes(generic, GENERIC_MESSAGE, &response.exception_text))
+	if (!rc_field_find_bytes(message, FOREIGN_GENERIC, &generic) || !rc_frame_nested_exception(generic, true, err))
 		return malformed(err);
-	response.do_not_retry = true;
-	return rc_frame_exception(&response, err);
+	return err->status;
 }
 
 rc_status

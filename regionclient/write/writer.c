@@ -325,14 +325,15 @@ rc_writer_check(const rc_writer *writer, const rc_action *action, rc_error *err)
 	return check(writer, action, &(size_t) {0}, err);
 }
 
-static rc_status
-add(rc_writer *writer, const rc_action *action, rc_error *err)
+rc_status
+rc_writer_add(rc_writer *writer, const rc_action *action, rc_error *err)
 {
 	action_sizes sizes;
 	write_action *new;
 	size_t		cells;
 	rc_status	status;
 
+	drop_given(writer);
 	status = check(writer, action, &cells, err);
 	if (status == RC_OK && !writer->halted)
 	{
@@ -353,13 +354,6 @@ add(rc_writer *writer, const rc_action *action, rc_error *err)
 	if (status == RC_OK)
 		look(writer);
 	return status;
-}
-
-rc_status
-rc_writer_add(rc_writer *writer, const rc_action *action, rc_error *err)
-{
-	drop_given(writer);
-	return add(writer, action, err);
 }
 
 /* ----- results ----- */

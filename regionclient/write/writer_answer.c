@@ -96,7 +96,7 @@ take_cells(write_action *action, const rc_multi_item *item, rc_bytes *block)
 	}
 	if (!item->in_message)
 		return true;
-	rc_result_cells_begin(&r, item->result);
+	rc_reader_init(&r, item->result);
 	while (rc_result_cell_next(&r, &cell))
 		take_cell(action, &cell);
 	return !r.failed;

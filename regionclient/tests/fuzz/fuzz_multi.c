@@ -17,7 +17,7 @@ look_at_result(const rc_multi_item *item)
 	rc_cell		cell;
 	size_t		cells = 0;
 
-	rc_result_cells_begin(&r, item->result);
+	rc_reader_init(&r, item->result);
 	while (rc_result_cell_next(&r, &cell))
 		must(++cells <= item->result.len && cell.value.len <= item->result.len);
 }
