@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "golden.h"
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
 

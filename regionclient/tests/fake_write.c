@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "golden.h"
 #include "regionclient/wire/field.h"
 
 #define NOT_SERVING "org.apache.hadoop.hbase.NotServingRegionException"

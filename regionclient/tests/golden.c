@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "regionclient/wire/cells.h"
+
 #define MAX_LINES	200
 #define MAX_TEXT	16384
 
@@ -215,3 +217,23 @@ rc_host		test_host = {
 	.realloc = host_realloc,
 	.free = host_free,
 };
+
+void
+rc_cell_put(rc_buf *out, const rc_cell *cell)
+{
+	uint8_t    *to;
+
+	/* lengths are Java ints, a family's is a Java byte */
+	if (cell->row.len > MAX_ROW || cell->family.len > MAX_FAMILY ||
+		cell->qualifier.len > INT32_MAX || cell->value.len > INT32_MAX ||
+		rc_cell_size(cell) > INT32_MAX)
+	{
+		out->failed = true;
+		return;
+	}
+	to = rc_buf_reserve(out, rc_cell_size(cell));
+	if (to == NULL)
+		return;
+	rc_cell_write(to, cell);
+	out->len += rc_cell_size(cell);
+}

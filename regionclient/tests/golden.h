@@ -6,7 +6,7 @@
 #ifndef GOLDEN_H
 #define GOLDEN_H
 
-#include "regionclient/regionclient.h"
+#include "regionclient/base/bytes.h"
 
 /* Where the vectors are: argv[1], HTABLE_TEST_VECTORS, or the source tree. */
 extern void golden_init(int argc, char **argv);
@@ -41,5 +41,8 @@ extern long test_host_live;
 
 /* Fail from the n-th allocation on; and start counting anew. */
 extern void test_host_fail(long n);
+
+/* Appends a cell, failing when its parts are too long. */
+extern void rc_cell_put(rc_buf *out, const rc_cell *cell);
 
 #endif							/* GOLDEN_H */

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "golden.h"
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/rowreader.h"
 #include "tap.h"

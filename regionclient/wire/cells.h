@@ -93,7 +93,4 @@ rc_cell_size(const rc_cell *cell)
 /* Writes a cell of rc_cell_size bytes; returns where it ends. */
 extern uint8_t *rc_cell_write(uint8_t *to, const rc_cell *cell);
 
-/* Appends a cell, failing when its parts are too long. */
-extern void rc_cell_put(rc_buf *out, const rc_cell *cell);
-
 #endif							/* RC_CELLS_H */
