@@ -165,6 +165,7 @@ rc_avro_codec_run(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *ou
 		return status;
 	rc_decompressor_close(codec->decompressor);
 	codec->decompressor = NULL;
+	RC_ASSERT(status != RC_OK || out->len <= limit);
 	*data = rc_buf_bytes(out);
 	return status;
 }

@@ -335,6 +335,7 @@ rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc
 	rc_status	status;
 	rc_bytes	run;
 
+	RC_ASSERT(file->state >= AT_BLOCK_COUNT);
 	if (file->codec.decompressor != NULL)
 		return use_block(file, block, err);
 	if (file->state == AT_BLOCK_COUNT)

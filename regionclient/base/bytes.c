@@ -55,6 +55,7 @@ rc_buf_reserve(rc_buf *buf, size_t more)
 	size_t		cap = buf->cap;
 	uint8_t    *data;
 
+	RC_ASSERT(buf->len <= buf->cap);
 	if (buf->failed)
 		return NULL;
 	if (buf->data != NULL && more <= buf->cap - buf->len)

@@ -267,6 +267,7 @@ rc_buf_set(rc_buf *buf, rc_bytes bytes)
 static inline rc_bytes
 rc_bytes_after(rc_bytes bytes, size_t len)
 {
+	RC_ASSERT(len <= bytes.len);
 	return len > 0 ? rc_bytes_of(bytes.data + len, bytes.len - len) : bytes;
 }
 

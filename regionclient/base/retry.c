@@ -179,6 +179,7 @@ rc_retry_failed(rc_retry *retry, const rc_error *why, rc_error *err)
 {
 	const rc_status_info *info = rc_status_lookup(why->status);
 
+	RC_ASSERT(why->status != RC_OK);
 	begin(retry);
 	if (info->action == RC_SURFACE)
 		return surface(retry, why, err);

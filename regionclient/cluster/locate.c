@@ -293,6 +293,7 @@ overlap(const look *k, rc_error *err)
 static rc_status
 found(const look *k, rc_region *region, rc_error *err)
 {
+	RC_ASSERT(region == NULL || k->mode == RC_LOCATE_BEFORE || rc_region_holds(region, k->key));
 	end_attempt(k->l);
 	k->l->refresh = false;
 	*k->region = region;

@@ -74,6 +74,7 @@ rc_region_location(const rc_region *region)
 rc_region *
 rc_region_ref(rc_region *region)
 {
+	RC_ASSERT(region->refs > 0);
 	region->refs++;
 	return region;
 }
@@ -271,6 +272,7 @@ insert(rc_regions *regions, rc_region *region, bool is_shared)
 	if (!RC_ARRAY_RESERVE(&regions->client->host, t->regions, t->cap, t->n + 1))
 		return false;
 	i = rank(t, region->start, true);
+	RC_ASSERT(i == 0 || !rc_region_end_reaches(t->regions[i - 1]->end, region->start, false));
 	memmove(t->regions + i + 1, t->regions + i, (t->n - i) * sizeof(rc_region *));
 	t->regions[i] = rc_region_ref(region);
 	t->n++;

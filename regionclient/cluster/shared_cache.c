@@ -326,6 +326,7 @@ open_up(view *v, place at, size_t size)
 		at = (place) {at.page + 1, v->table.len};
 	p = has_room(v, at.page, size) ? page_at(v, at.page) : page_add(v, at.page);
 	touch(v, at.page);
+	RC_ASSERT(at.offset <= p->len && p->len + size <= sizeof(p->data));
 	memmove(p->data + at.offset + size, p->data + at.offset, p->len - at.offset);
 	p->len = (uint16_t) (p->len + size);
 	return p->data + at.offset;

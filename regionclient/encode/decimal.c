@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+#include "regionclient/base/bytes.h"
+
 /* ---- to text ---- */
 
 /* The i-th decimal digit; zeros follow the last. */
@@ -75,6 +77,7 @@ rc_centesimal_to_text(const rc_host *host, const rc_centesimal *n, char **text)
 	if (*text == NULL)
 		return RC_NO_MEMORY;
 	write_text(*text, n);
+	RC_ASSERT(strlen(*text) < text_size(n));
 	return RC_OK;
 }
 

@@ -358,6 +358,7 @@ rc_ordered_put_blob(uint8_t *out, rc_bytes blob)
 		*at++ = 0;
 	else
 		at[-1] &= 0x7f;
+	RC_ASSERT((size_t) (at - out) == rc_ordered_blob_size(blob.len));
 	return (size_t) (at - out);
 }
 

@@ -124,6 +124,7 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 		rc_child_free(client, &a->child);
 		return status;
 	}
+	RC_ASSERT(rc_ranges_ascend(a->spec.ranges, a->spec.nranges));
 	a->client = client;
 	a->nslots = nslots;
 	a->kind = kind;

@@ -359,6 +359,7 @@ part_begin(rc_getrun *run, part *p, rc_error *err)
 	}
 	if (p->scan == NULL && p->multi == NULL)
 		return rc_no_memory(err);
+	RC_ASSERT(p->n > 0 && p->n <= run->n - run->taken);
 	p->begun = true;
 	run->taken += p->n;
 	run->size = rc_min(run->size * 2, run->most_size);

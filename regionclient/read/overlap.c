@@ -216,6 +216,7 @@ lane_add(rc_overlap *o, const rc_range *range, rc_region *border)
 		l->borders[1] = rc_region_ref(border);
 		l->server = border->server;
 	}
+	RC_ASSERT(o->n < o->most_lanes);
 	o->lanes[o->n++] = l;
 	return true;
 }

@@ -184,6 +184,20 @@ rc_range_holds(const rc_range *range, rc_bytes key)
 		(range->stop.len == 0 || rc_bytes_precede(key, range->stop, range->stop_inclusive));
 }
 
+bool
+rc_ranges_ascend(const rc_range *ranges, size_t n)
+{
+	for (size_t i = 1; i < n; i++)
+	{
+		const rc_range *before = &ranges[i - 1];
+
+		if (before->stop.len == 0 ||
+			!rc_bytes_precede(before->stop, ranges[i].start, !before->stop_inclusive || !ranges[i].start_inclusive))
+			return false;
+	}
+	return true;
+}
+
 /* No row lies in it. */
 static bool
 is_empty(const rc_range *range)

@@ -93,6 +93,9 @@ extern bool rc_range_holds(const rc_range *range, rc_bytes key);
  */
 extern bool rc_range_prepare(rc_range *range);
 
+/* Are the ranges sorted and disjoint?  For assertions. */
+extern bool rc_ranges_ascend(const rc_range *ranges, size_t n);
+
 /* A range of one key; an empty key is none (HBase has no such row). */
 extern bool rc_range_is_point(const rc_range *range);
 

@@ -248,6 +248,7 @@ send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *mess
 {
 	rc_request	request = {0};
 
+	RC_ASSERT(scan->call == NULL);
 	request.method = "Scan";
 	request.kind = scan->call_opens ? RC_WAIT_SCAN_OPEN : RC_WAIT_SCAN_NEXT;
 	request.param = &message->base;

@@ -90,6 +90,7 @@ heap_add(rc_salted *salted, bucket *b)
 {
 	size_t		i = salted->nheap++;
 
+	RC_ASSERT(salted->nheap + salted->nawaited <= (size_t) salted->spec->salt_buckets);
 	for (; i > 0 && is_before(salted, b, salted->heap[(i - 1) / 2]); i = (i - 1) / 2)
 		salted->heap[i] = salted->heap[(i - 1) / 2];
 	salted->heap[i] = b;

@@ -108,6 +108,7 @@ rc_scanrows_turn(rc_scanrows *rows, rc_error *err)
 		return RC_AGAIN;
 	rows->begun = true;
 	rows->fresh = true;
+	RC_ASSERT(rows->waiting_bytes >= item->call->size);
 	rows->waiting_bytes -= item->call->size;
 	rc_rowreader_feed(&rows->reader, &item->answer, item->call->response.cells, item->ends);
 	return RC_OK;

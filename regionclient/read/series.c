@@ -198,6 +198,7 @@ rc_series_create(const rc_readspec *spec, rc_scanner_stats *stats)
 
 	if (series == NULL)
 		return NULL;
+	RC_ASSERT(spec->as_listed || rc_ranges_ascend(spec->ranges, spec->nranges));
 	series->spec = spec;
 	series->stats = stats;
 	rc_retry_init(&series->retry, spec->client);

@@ -14,6 +14,7 @@ rc_cell_write(uint8_t *to, const rc_cell *cell)
 {
 	size_t		key_len = KEY_FIXED + cell->row.len + cell->family.len + cell->qualifier.len;
 
+	RC_ASSERT(cell->row.len <= MAX_ROW && cell->family.len <= MAX_FAMILY);
 	rc_store_u32(to, (uint32_t) (8 + key_len + cell->value.len));
 	rc_store_u32(to + 4, (uint32_t) key_len);
 	rc_store_u32(to + 8, (uint32_t) cell->value.len);

@@ -151,6 +151,7 @@ rc_field_end(rc_buf *out, size_t begin)
 {
 	size_t		len = out->len - begin;
 
+	RC_ASSERT(out->failed || begin <= out->len);
 	/* as much room as its length takes; it is put in front then */
 	rc_buf_put_varint(out, len);
 	if (!out->failed)

@@ -227,6 +227,7 @@ send_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	uint64_t	bytes;
 
+	RC_ASSERT(lane->piece->state == RC_BULK_STAGED && rc_region_holds(lane->rpc.region, lane->piece->last_row));
 	if (rc_bulk_build_request(load, lane->piece, lane->rpc.region->name, &bytes, err) != RC_OK)
 		return err->status;
 	rc_bulk_send(load, &lane->rpc, "BulkLoadHFile", call_expires(load->cluster, bytes));

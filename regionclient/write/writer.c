@@ -231,6 +231,7 @@ pack(rc_writer *writer, const rc_action *action, const action_sizes *sizes)
 		memcpy(at, writer->scratch.data, writer->scratch.len);
 	new->mutations = rc_bytes_of(carve(&at, sizes->mutations), sizes->mutations);
 	new->condition = rc_bytes_of(carve(&at, sizes->condition), sizes->condition);
+	RC_ASSERT(at + (action->nmutations == 0 ? action->row.len : 0) == (uint8_t *) new + sizes->total);
 	new->row = rc_bytes_of(action->nmutations > 0 ? new->cells.data + CELL_ROW_AT : memcpy(at, action->row.data, action->row.len), action->row.len);
 	return new;
 }
@@ -368,6 +369,7 @@ rc_writer_next(rc_writer *writer)
 	writer->given = action;
 	if (action == NULL)
 		return NULL;
+	RC_ASSERT(action->finished && !action->entered && action->held.first == NULL);
 	memset(result, 0, sizeof(*result));
 	result->joint_call = action->joint_call;
 	result->too_old = action->too_old;
@@ -402,6 +404,7 @@ rc_writer_flush(rc_writer *writer, rc_error *err)
 		if (status != RC_OK)
 			break;
 	}
+	RC_ASSERT(writer->open > 0 || (writer->open_bytes == 0 && writer->rows.n == 0 && writer->unplaced.n == 0));
 	writer->is_flushing = writer->open > 0;
 	leave(writer);
 	return status;
@@ -460,6 +463,8 @@ void
 rc_writer_get_stats(const rc_writer *writer, rc_writer_stats *stats)
 {
 	*stats = writer->stats;
+	RC_ASSERT(stats->added ==
+			  writer->open + stats->applied + stats->refused + stats->failed + stats->unknown + stats->not_sent);
 	stats->waiting = writer->open - stats->in_flight;
 }
 

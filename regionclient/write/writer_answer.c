@@ -468,6 +468,7 @@ take_batch(rc_writer *writer, write_batch *batch)
 	uint64_t	applied = writer->stats.applied;
 
 	writer->answer++;
+	RC_ASSERT(batch->target->load >= batch->weight);
 	batch->target->load -= batch->weight;
 	for (size_t i = 0; i < batch->n; i++)
 	{

@@ -70,6 +70,7 @@ rc_write_batch_recycle(rc_writer *writer, write_batch *batch)
 {
 	for (size_t i = 0; i < batch->nparts; i++)
 		rc_region_unref(batch->parts[i].region);
+	RC_ASSERT(writer->flying_bytes >= batch->flying_bytes);
 	writer->flying_bytes -= batch->flying_bytes;
 	batch->next = writer->spare;
 	writer->spare = batch;
@@ -78,6 +79,7 @@ rc_write_batch_recycle(rc_writer *writer, write_batch *batch)
 static void
 add_part(write_batch *batch, rc_region *region, size_t first, size_t n, bool atomic)
 {
+	RC_ASSERT(batch->nparts < batch->cap && first + n <= batch->cap);
 	batch->parts[batch->nparts++] = (write_part) {rc_region_ref(region), first, n, atomic};
 }
 

@@ -119,6 +119,7 @@ rc_write_lane_take(write_lane *lane)
 
 	if (action == NULL)
 		return NULL;
+	RC_ASSERT(target->n > lane->list.n && target->bytes >= lane->list.bytes + write_wire_bytes(action));
 	target->n--;
 	target->bytes -= write_wire_bytes(action);
 	target->atomic -= write_is_atomic(action);
@@ -229,6 +230,7 @@ lane_get(rc_writer *writer, rc_region *region)
 	}
 	lane->region = rc_region_ref(region);
 	i = rank(writer, region->start);
+	RC_ASSERT(i == 0 || rc_bytes_compare(writer->lanes[i - 1]->region->start, region->start) < 0);
 	memmove(writer->lanes + i + 1, writer->lanes + i, (writer->nlanes - i) * sizeof(write_lane *));
 	writer->lanes[i] = lane;
 	writer->nlanes++;
@@ -242,6 +244,7 @@ rc_write_place(rc_writer *writer, write_action *action)
 {
 	write_lane *lane = NULL;
 
+	RC_ASSERT(!action->finished);
 	/* what has failed may have to look at the table first: rc_locate_step */
 	if (action->retry == NULL)
 	{

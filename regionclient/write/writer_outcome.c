@@ -179,6 +179,7 @@ count(rc_writer *writer, const write_action *action)
 void
 rc_write_join(write_action *beside, write_action *action)
 {
+	RC_ASSERT(action->peer == NULL && rc_bytes_equal(beside->row, action->row));
 	if (beside->peer == NULL)
 		beside->peer = beside->peer_before = beside;
 	action->peer = beside->peer;
@@ -243,6 +244,8 @@ rc_write_action_free(rc_writer *writer, write_action *action)
 void
 rc_write_finish(rc_writer *writer, write_action *action, rc_outcome outcome, write_error *why)
 {
+	RC_ASSERT(!action->finished);
+	RC_ASSERT(!action->doubtful || outcome == RC_APPLIED || outcome == RC_UNKNOWN);
 	if (outcome == RC_APPLIED && action->retry != NULL)
 		rc_retry_progress(&action->retry->retry);
 	rc_write_error_set(writer, &action->why, outcome == RC_FAILED || outcome == RC_UNKNOWN ? why : NULL);
@@ -250,9 +253,12 @@ rc_write_finish(rc_writer *writer, write_action *action, rc_outcome outcome, wri
 	action->doubtful = false;
 	rc_write_expose(writer, action, false);
 	action->outcome = outcome;
+	action->finished = true;
 	count(writer, action);
+	RC_ASSERT(writer->open >= action->nrows && writer->open_bytes >= action->size);
 	writer->open -= action->nrows;
 	writer->open_bytes -= action->size;
+	RC_ASSERT(writer->stats.in_flight <= writer->open);
 	release_held(writer, action);
 	retry_drop(writer, &action->retry);
 	if (outcome == RC_APPLIED && !action->want_result && !writer->config.all_results)

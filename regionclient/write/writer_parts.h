@@ -110,6 +110,7 @@ struct write_action
 	bool		want_result;
 	bool		exposed;		/* counted as in flight */
 	bool		doubtful;		/* an earlier try of it may have been carried out */
+	bool		finished;		/* has its outcome; for assertions */
 	uint32_t	nmutations;
 	uint32_t	ncells;
 	uint32_t	nrows;			/* that it counts for */
@@ -315,6 +316,7 @@ write_list_take(write_list *list)
 
 	if (action == NULL)
 		return NULL;
+	RC_ASSERT(list->n > 0 && list->bytes >= write_wire_bytes(action));
 	list->first = action->next;
 	list->n--;
 	list->bytes -= write_wire_bytes(action);

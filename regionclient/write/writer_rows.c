@@ -99,6 +99,7 @@ rc_write_rows_put(rc_writer *writer, write_action *action)
 {
 	write_rows *rows = &writer->rows;
 
+	RC_ASSERT(!action->entered);
 	/* at most half full; without memory for more all but the one that ends searches */
 	if ((rows->n + 1) * 2 > rows->nslots && !grow(writer) && rows->n + 1 >= rows->nslots)
 		return false;
