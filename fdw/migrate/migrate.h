@@ -67,6 +67,11 @@ extern bool htable_migrate_is_moved(Oid relid);
 /* Does the statement set options of a foreign table or its columns? */
 extern bool htable_migrate_sets_options(const AlterTableStmt *stmt);
 
+/* Does the statement add, set or drop one of these options of the table?  Commas separate the names. */
+extern bool htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names);
+
+extern bool htable_migrate_is_restoring(void);
+
 /* Returns the way around a refused migration: the given hint, or that for a moved table. */
 extern const char *htable_migrate_hint(Oid relid, const char *unless_moved);
 
@@ -190,8 +195,6 @@ extern void htable_migrate_warn_of_references(Oid relid, AttrNumber attnum);
 	"(SELECT concat_ws(' ', getdatabaseencoding(), datcollate, to_jsonb(db)->>'daticulocale', to_jsonb(db)->>'datlocale') " \
 	"FROM pg_database db WHERE datname = current_database())"
 
-extern bool htable_migrate_is_restoring(void);
-
 /* Returns an ancestor of a partition that has a key column of which `test` holds, or InvalidOid. */
 extern Oid	htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strategy));
 
@@ -206,11 +209,6 @@ extern void htable_migrate_partition(Oid parent, Oid attached);
 /* Verifies the rows against the options that the statement has changed.  Errors: 23502, 23514, those of decoding. */
 extern void htable_migrate_options(HtableMigration *migration, const AlterTableStmt *stmt);
 
-/* Does the statement add, set or drop one of these options of the table?  Commas separate the names. */
-extern bool htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names);
-
-extern void htable_migrate_tell_unverified(Relation rel, const char *what);
-
 /* ---- migrate_notices.c ---- */
 
 extern void htable_migrate_init(void);
@@ -219,6 +217,7 @@ extern bool htable_migrate_gives_notices(void);
 /* Returns NULL for an invalid declaration, whatever its error: a later statement may complete it. */
 extern HtableMapping *htable_migrate_valid_mapping(Oid relid);
 
+extern void htable_migrate_tell_unverified(Relation rel, const char *what);
 extern void htable_migrate_tell_of_new_server(Oid serverid);
 extern void htable_migrate_tell_of_new_table(Oid relid);
 extern void htable_migrate_tell_of_changes(const HtableMigration *migration, const AlterTableStmt *stmt);

@@ -20,6 +20,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_inherits.h"
@@ -35,7 +36,7 @@
 /* The contype of a NOT NULL constraint; the catalog has them since PostgreSQL 18. */
 #define NOT_NULL_CONSTRAINT 'n'
 
-/* ---- tables ---- */
+/* ---- tables and statements ---- */
 
 bool
 htable_migrate_is_of_wrapper(Oid relid)
@@ -95,6 +96,36 @@ htable_migrate_sets_options(const AlterTableStmt *stmt)
 			return true;
 	}
 	return false;
+}
+
+bool
+htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names)
+{
+	ListCell   *lc;
+	ListCell   *option;
+
+	foreach(lc, stmt->cmds)
+	{
+		const AlterTableCmd *command = lfirst(lc);
+
+		foreach(option, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
+		{
+			if (htable_option_key_place(names, lfirst_node(DefElem, option)->defname) >= 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/*
+ * Is a dump being restored?  Its constraints held in the original database, and neither HBase
+ * nor the user mappings need be there yet.  pg_dump and pg_restore make both of these
+ * settings; migration tools often make the first one alone.
+ */
+bool
+htable_migrate_is_restoring(void)
+{
+	return !check_function_bodies && namespace_search_path[0] == '\0';
 }
 
 /* ---- the earlier state ---- */

@@ -9,7 +9,6 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
-#include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "commands/tablecmds.h"
@@ -28,17 +27,6 @@ typedef struct Verification
 	EState	   *estate;
 	const HtableConstraint *violated;
 } Verification;
-
-/*
- * Is a dump being restored?  Its constraints held in the original database, and neither HBase
- * nor the user mappings need be there yet.  pg_dump and pg_restore make both of these
- * settings; migration tools often make the first one alone.
- */
-bool
-htable_migrate_is_restoring(void)
-{
-	return !check_function_bodies && namespace_search_path[0] == '\0';
-}
 
 static bool
 violates(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)

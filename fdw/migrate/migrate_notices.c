@@ -175,3 +175,15 @@ htable_migrate_tell_of_new_server(Oid serverid)
 				 errhint("ALTER SERVER %s OPTIONS (ADD write_mode 'transaction');", quote_identifier(server->servername))));
 	htable_tell_of_preloading();
 }
+
+void
+htable_migrate_tell_unverified(Relation rel, const char *what)
+{
+	const char *name = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), RelationGetRelationName(rel));
+
+	if (htable_migrate_gives_notices())
+		ereport(NOTICE,
+				(errmsg("the rows of foreign table \"%s\" were not verified against %s", RelationGetRelationName(rel), what),
+				 errdetail("Queries can miss rows that contradict the declaration."),
+				 errhint("Run SELECT * FROM htable_check_table(%s, NULL).", quote_literal_cstr(name))));
+}

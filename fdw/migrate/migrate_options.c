@@ -17,25 +17,6 @@ typedef struct Scope
 	bool		indexes;
 } Scope;
 
-bool
-htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names)
-{
-	ListCell   *lc;
-	ListCell   *option;
-
-	foreach(lc, stmt->cmds)
-	{
-		const AlterTableCmd *command = lfirst(lc);
-
-		foreach(option, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
-		{
-			if (htable_option_key_place(names, lfirst_node(DefElem, option)->defname) >= 0)
-				return true;
-		}
-	}
-	return false;
-}
-
 /* Has a family none but redeclared columns?  It may be new, and add rows. */
 static bool
 may_have_new_family(const HtableMigration *migration, const HtableMapping *mapping)
@@ -120,18 +101,6 @@ verify(Relation rel, HtableMapping *mapping, const Scope *scope)
 	htable_session_release_owned(connection);
 	htable_audit_end(search.audit, ERROR);
 	return true;
-}
-
-void
-htable_migrate_tell_unverified(Relation rel, const char *what)
-{
-	const char *name = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), RelationGetRelationName(rel));
-
-	if (htable_migrate_gives_notices())
-		ereport(NOTICE,
-				(errmsg("the rows of foreign table \"%s\" were not verified against %s", RelationGetRelationName(rel), what),
-				 errdetail("Queries can miss rows that contradict the declaration."),
-				 errhint("Run SELECT * FROM htable_check_table(%s, NULL).", quote_literal_cstr(name))));
 }
 
 void

@@ -57,6 +57,17 @@ htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbe
 	}
 }
 
+void
+htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg)
+{
+	rc_error	err;
+
+	if (!table->mapping->options->can->has_servers)
+		htable_files_rows(table->connection, &table->read, take, arg, &table->stats);
+	else if (htable_probe_rows(table->connection, &table->read, take, arg, &table->stats, &err) != RC_OK)
+		htable_raise(table->connection, table->mapping->table_name, &err);
+}
+
 /* ---- samples ---- */
 
 static HtableRangeEstimate

@@ -184,17 +184,6 @@ htable_probe_rows(HtableConnection *connection, const rc_read *read, HtableProbe
 	return status;
 }
 
-void
-htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg)
-{
-	rc_error	err;
-
-	if (!table->mapping->options->can->has_servers)
-		htable_files_rows(table->connection, &table->read, take, arg, &table->stats);
-	else if (htable_probe_rows(table->connection, &table->read, take, arg, &table->stats, &err) != RC_OK)
-		htable_raise(table->connection, table->mapping->table_name, &err);
-}
-
 double
 htable_probe_bytes(const rc_row *row)
 {

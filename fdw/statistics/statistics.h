@@ -65,9 +65,6 @@ extern rc_status htable_probe_rows(HtableConnection *connection, const rc_read *
 								   HtableProbeRow take, void *arg, rc_scanner_stats *stats,
 								   rc_error *err);
 
-/* Does the same for an open read of any source, and raises its errors. */
-extern void htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg);
-
 /* These return a row's bytes as HBase stores them, and its SQL rows in the mapping's shape. */
 extern double htable_probe_bytes(const rc_row *row);
 extern int	htable_probe_sql_rows(const HtableMapping *mapping, const rc_row *row);
@@ -167,6 +164,9 @@ extern void htable_sizes_add(HtableConnection *connection, const char *table_nam
 /* Works as htable_probe_rows does, but on one range at a time. */
 extern void htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
 							  rc_scanner_stats *stats);
+
+/* Calls htable_files_rows or htable_probe_rows for an open read, as its source requires, and raises any error. */
+extern void htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg);
 
 /* These return what htable_sizes_get does, in the current memory context, and the bytes of a foreign table. */
 extern HtableTableSize *htable_files_size(const HtableMapping *mapping, Oid userid);
