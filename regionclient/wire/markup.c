@@ -99,12 +99,12 @@ typedef struct json_parser
 	rc_bytes	found;			/* its last value */
 } json_parser;
 
-static void
+static inline void
 json_skip_space(json_parser *p)
 {
 	rc_reader  *r = &p->in;
 
-	for (skip_blanks(r); !p->strict; skip_blanks(r))
+	for (skip_blanks(r); !p->strict && r->at < r->end && *r->at == '/'; skip_blanks(r))
 	{
 		if (rc_reader_take(r, "/*"))
 			skip_past(r, "*/");
