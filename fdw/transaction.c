@@ -3,8 +3,8 @@
  *		The extension's only transaction callbacks: what COMMIT, PREPARE and ROLLBACK do, in order.
  *
  * HBase is written before the local commit, because an error after the commit record is a PANIC.
- * So all that can fail belongs in before_commit.  Whatever at_end calls, and whatever the end of
- * a subtransaction calls, must not raise an error, wait or read a catalog.
+ * So all that can fail belongs in before_commit.  Functions that at_end calls, or that run at the end of a
+ * subtransaction, must not raise an error, wait or read a catalog.
  */
 #include "fdw/bulk/bulk.h"
 #include "fdw/move/table_move.h"
@@ -25,7 +25,10 @@ write_to_hbase(void)
 	HtableCommit *changes;
 	bool		has_loads;
 
-	/* Rows are locked before tables, so that a load does not keep writers out of its table while it waits for one of their rows. */
+	/*
+	 * Rows are locked before tables, so that a bulk load does not keep writers out of its table while it waits for
+	 * a row that they hold.
+	 */
 	changes = htable_pending_next(NULL) != NULL ? htable_commit_lock() : NULL;
 	htable_table_lock_for_commit();
 
@@ -42,11 +45,11 @@ write_to_hbase(void)
 		return;
 	htable_commit_report_reset();
 
-	/* 3. Run PostgreSQL's own check early.  From now on a conflicting transaction fails in place of this one. */
+	/* 3. Run the serializable check early.  From now on a conflicting transaction fails instead of this one. */
 	PreCommit_CheckForSerializationFailure();
 
 	/* 4. Hold interrupts until the local commit.  Up to here an error leaves all rows in HBase as they were. */
-	htable_commit_hold();
+	htable_commit_hold_interrupts();
 	is_writing = true;
 
 	/* 5. Hand the staged files over, and write the rows.  Both save the journal's entry before they send anything. */
@@ -55,7 +58,7 @@ write_to_hbase(void)
 	if (changes != NULL)
 		htable_commit_write(changes);
 	htable_journal_written();
-	htable_commit_sent();
+	htable_commit_stop_wakeups();
 
 	/* 6. Remove the staged files. */
 	if (has_loads)
@@ -86,7 +89,7 @@ before_commit(void)
 	}
 	PG_CATCH();
 	{
-		htable_commit_sent();
+		htable_commit_stop_wakeups();
 		htable_bulk_fail();
 	}
 	PG_END_TRY();
@@ -102,8 +105,8 @@ at_end(bool committed)
 	htable_local_at_end();
 	htable_session_at_end();
 	htable_move_at_end(committed);
-	htable_commit_release(committed);
-	htable_commit_unsee();
+	htable_commit_resume_interrupts(committed);
+	htable_commit_forget_state();
 	htable_rowlock_release_from(0);
 	htable_loads_at_end();
 	htable_pending_at_end();
@@ -141,7 +144,8 @@ warn_of_written_rows(void)
 		htable_report_in_cleanup(WARNING,
 								 errmsg("changes of HBase tables are not rolled back"),
 								 errdetail("They were written before the transaction ended."),
-								 errhint("Set the option \"write_mode\" to \"transaction\" to buffer changes until COMMIT."));
+								 errhint("Set the option \"write_mode\" to \"transaction\" to buffer "
+										 "changes until COMMIT."));
 }
 
 /* ---- the callbacks ---- */

@@ -2,31 +2,33 @@
  * apply.c
  *		Sends changes of rows until each is applied or has failed.
  *
- * HBase may reject a change although what it relies on still holds: its guard has met a new
- * timestamp, its filter has seen a MOB reference, or its region server tests no filter.
- * htable_apply_finish is the loop that finds this out and tries again.  COMMIT passes it whole batches.
- * A statement streams its changes instead, and only those that are rejected enter the loop.
+ * HBase may reject a change although the values that it relies on are unchanged: its guard has met a new timestamp,
+ * its filter has seen a MOB reference, or its region server tests no filter.  htable_apply_finish is the loop that
+ * finds this out and tries again.  COMMIT passes it whole batches.  A statement streams its changes instead, and
+ * only the rejected ones enter the loop.
  */
 #include "commit_parts.h"
 
 #include "utils/memutils.h"
 
-/* Bounds of the pause before the lookup of a row whose response was lost (ms).  It doubles with each attempt. */
-#define FIRST_PAUSE		10
-#define LAST_PAUSE		2000
+/* Shortest pause before the lookup of a row whose response was lost.  The pause doubles with each attempt. */
+#define LOST_PAUSE_MIN_MS	10
 
-/* A streamed change in one allocation.  The bytes of its key, its net change and its cells' names follow. */
+/* Longest pause before the lookup of a row whose response was lost. */
+#define LOST_PAUSE_MAX_MS	2000
+
+/* A copy of a streamed change, in one allocation.  The bytes of its key, net change and cell names follow `cells`. */
 typedef struct RetainedChange
 {
-	HtableRowChange row;		/* Its `net` is valid only after `packed` has been unpacked. */
+	HtableRowChange row;		/* row.net is valid only after `packed` has been unpacked. */
 	rc_bytes	packed;
 	rc_cell		cells[FLEXIBLE_ARRAY_MEMBER];
 } RetainedChange;
 
-/* ---- outcomes in the window ---- */
+/* ---- outcomes of the batch of htable_apply_start ---- */
 
 static HtableRowChange *
-row_of(void *apply, uint64 number)
+row_of_action(void *apply, uint64 number)
 {
 	return list_nth(((HtableApply *) apply)->rows, (int) number);
 }
@@ -34,39 +36,45 @@ row_of(void *apply, uint64 number)
 static void
 row_applied(void *apply, uint64 number, const rc_result *result)
 {
-	htable_row_set_outcome(row_of(apply, number), RC_APPLIED);
+	htable_row_set_outcome(row_of_action(apply, number), RC_APPLIED);
 }
 
 static bool
 row_refused(void *apply, uint64 number, const rc_result *result)
 {
-	row_of(apply, number)->one_cell |= result->too_old;
-	row_of(apply, number)->joint_call = result->joint_call;
-	htable_row_set_outcome(row_of(apply, number), RC_REFUSED);
+	row_of_action(apply, number)->one_cell |= result->too_old;
+	row_of_action(apply, number)->joint_call = result->joint_call;
+	htable_row_set_outcome(row_of_action(apply, number), RC_REFUSED);
 	return true;
 }
 
-/* A row that was written without its condition would look as it should, so no lookup can settle that. */
+/*
+ * Marks a row as unknown.  A lookup may resolve that, unless the server ignored the condition: the row would then
+ * look correctly written.
+ */
 static bool
 row_lost(void *ctx, uint64 number, const rc_result *result)
 {
 	HtableApply *apply = ctx;
 
-	htable_row_set_outcome(row_of(apply, number), RC_UNKNOWN);
-	row_of(apply, number)->joint_call = result->joint_call;
+	htable_row_set_outcome(row_of_action(apply, number), RC_UNKNOWN);
+	row_of_action(apply, number)->joint_call = result->joint_call;
 	apply->lost = *result->error;
 	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED;
 }
 
-/* Except through the endpoint, a guard needs the permission to read, which an upsert can do without. */
+/*
+ * Retries a denied upsert without its guard.  Except through the coprocessor endpoint, a guard needs the permission
+ * to read, which an upsert does not.
+ */
 static bool
 row_denied(void *ctx, uint64 number)
 {
 	HtableApply *apply = ctx;
-	HtableRowChange *row = row_of(apply, number);
+	HtableRowChange *row = row_of_action(apply, number);
 
-	if (row->unguarded || !row->net.exact || rc_netrow_has_conditions(&row->net) || row->stamped_at != 0 || apply->exclusive_at != 0 ||
-		(apply->by_region && htable_sender_may_join(apply->sender)))
+	if (row->unguarded || !row->net.exact || rc_netrow_has_conditions(&row->net) || row->stamped_at != 0 ||
+		apply->exclusive_at != 0 || (apply->by_region && htable_sender_may_join(apply->sender)))
 		return false;
 	row->unguarded = true;
 	htable_row_set_outcome(row, RC_REFUSED);
@@ -91,8 +99,9 @@ rows_with_outcome(const HtableApply *apply, HtableRowOutcome one, HtableRowOutco
 
 /* ---- the retry loop ---- */
 
+/* Sends the rows of the batch that are due for a first or a further attempt. */
 static void
-send_due(HtableApply *apply)
+send_due_rows(HtableApply *apply)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -118,12 +127,12 @@ send_due(HtableApply *apply)
 }
 
 /*
- * Looks up the rows whose response was lost.  A row that is as it should be is written, and the others become due
- * again.  A lookup never proves that a row was not written, since the RPC may still wait in a server's queue.
- * Plain changes need no lookup, since they may be applied twice.
+ * Looks up the rows whose response was lost.  A row that shows its change counts as written, and the others become
+ * due again.  A lookup never proves that a row was not written, since the RPC may still wait in a server's queue.
+ * Unconditional changes need no lookup, since they may be applied twice.
  */
 static void
-settle_lost(HtableApply *apply, List *lost)
+resolve_lost_rows(HtableApply *apply, List *lost)
 {
 	HtableConnection *connection = apply->connection;
 	int64		now = htable_session_now(connection);
@@ -133,8 +142,8 @@ settle_lost(HtableApply *apply, List *lost)
 	Assert(apply->policy->settles_lost);
 	since = since != 0 ? since : now;
 	htable_sender_heed_interrupts(connection, since);
-	htable_host_pause(htable_session_host(connection), now + Min(FIRST_PAUSE + now - since, LAST_PAUSE));
-	if (!htable_change_is_plain(apply, linitial(lost)))
+	htable_host_pause(htable_session_host(connection), now + Min(LOST_PAUSE_MIN_MS + now - since, LOST_PAUSE_MAX_MS));
+	if (!htable_change_is_unconditional(apply, linitial(lost)))
 		htable_apply_find_written(apply, lost);
 	foreach(lc, lost)
 	{
@@ -143,14 +152,17 @@ settle_lost(HtableApply *apply, List *lost)
 		/* Another client has changed the row, either before this change was written or after it. */
 		if (row->outcome == HTABLE_ROW_REFUSED_AGAIN || row->overtaken)
 		{
-			/* The locks of an exclusive table leave only the former.  But a late INSERT could succeed after a DELETE. */
-			if (apply->exclusive_at != 0 && !row->overwritten && !htable_change_makes_row(row))
+			/*
+			 * In an exclusive table, the locks mean that the other client came first.  But a late INSERT could
+			 * succeed after a DELETE.
+			 */
+			if (apply->exclusive_at != 0 && !row->overwritten && !htable_change_creates_row(row))
 			{
 				row->outcome = HTABLE_ROW_REFUSED;
 				continue;
 			}
 			htable_sender_halt(apply->sender);
-			htable_apply_conflict(apply, row);
+			htable_apply_raise_conflict(apply, row);
 		}
 		if (row->outcome == HTABLE_ROW_WRITTEN)
 			continue;
@@ -167,7 +179,7 @@ htable_apply_start(HtableApply *apply, List *rows, bool by_region)
 	Assert(apply->rows == NIL);
 	apply->rows = rows;
 	apply->by_region = by_region;
-	send_due(apply);
+	send_due_rows(apply);
 }
 
 void
@@ -182,12 +194,12 @@ htable_apply_finish(HtableApply *apply)
 		lost = rows_with_outcome(apply, HTABLE_ROW_UNKNOWN, HTABLE_ROW_REFUSED_AGAIN);
 		refused = rows_with_outcome(apply, HTABLE_ROW_REFUSED, HTABLE_ROW_REFUSED);
 		if (lost != NIL)
-			settle_lost(apply, lost);
+			resolve_lost_rows(apply, lost);
 		else if (refused != NIL)
 			htable_apply_recheck(apply, refused);
 		else
 			break;
-		send_due(apply);
+		send_due_rows(apply);
 	}
 	Assert(rows_with_outcome(apply, HTABLE_ROW_SENT, HTABLE_ROW_SENT_AGAIN) == NIL);
 	apply->rows = NIL;
@@ -195,7 +207,10 @@ htable_apply_finish(HtableApply *apply)
 
 /* ---- streamed changes ---- */
 
-/* The writer's window bounds the number of these copies.  Mutations need no value of the state's cells. */
+/*
+ * Copies a change without the values of its state's cells, which mutations do not need.  The writer's limit on
+ * actions in flight bounds the number of copies.
+ */
 static RetainedChange *
 copy_change(MemoryContext context, const HtableRowChange *row)
 {
@@ -211,21 +226,21 @@ copy_change(MemoryContext context, const HtableRowChange *row)
 	copy = MemoryContextAllocHuge(context, size + packed.len);
 	at = (char *) &copy->cells[seen->ncells];
 	copy->row = *row;
-	copy->row.key = htable_bytes_place(&at, row->key);
+	copy->row.key = htable_bytes_copy_to(&at, row->key);
 	copy->row.state.visible = (rc_row) {copy->row.key, copy->cells, seen->ncells};
-	copy->packed = htable_bytes_place(&at, packed);
+	copy->packed = htable_bytes_copy_to(&at, packed);
 	for (size_t i = 0; i < seen->ncells; i++)
 	{
 		copy->cells[i] = (rc_cell) {.timestamp = seen->cells[i].timestamp,.type = seen->cells[i].type};
-		copy->cells[i].family = htable_bytes_place(&at, seen->cells[i].family);
-		copy->cells[i].qualifier = htable_bytes_place(&at, seen->cells[i].qualifier);
+		copy->cells[i].family = htable_bytes_copy_to(&at, seen->cells[i].family);
+		copy->cells[i].qualifier = htable_bytes_copy_to(&at, seen->cells[i].qualifier);
 	}
 	return copy;
 }
 
 /* Keeps a copy of the change while it is in flight, and returns the number for its action. */
 static int
-retain(HtableApply *apply, const HtableRowChange *row)
+retain_change(HtableApply *apply, const HtableRowChange *row)
 {
 	RetainedChange *copy = copy_change(apply->context, row);
 	MemoryContext caller = MemoryContextSwitchTo(apply->context);
@@ -263,13 +278,14 @@ streamed_refused(void *apply, uint64 number, const rc_result *result)
 	return true;
 }
 
-/* Passes the rejected changes to the retry loop, during which more may arrive. */
+/* Passes the rejected changes to the retry loop.  More rejections may arrive while it runs. */
 static void
-apply_refused(HtableApply *apply)
+retry_refused(HtableApply *apply)
 {
 	while (unlikely(apply->refused != NIL))
 	{
-		MemoryContext context = AllocSetContextCreate(apply->context, "htable_fdw refused changes", ALLOCSET_DEFAULT_SIZES);
+		MemoryContext context = AllocSetContextCreate(apply->context, "htable_fdw refused changes",
+													  ALLOCSET_DEFAULT_SIZES);
 		MemoryContext caller = MemoryContextSwitchTo(context);
 		List	   *refused = apply->refused;
 		ListCell   *lc;
@@ -309,15 +325,15 @@ htable_apply_add(HtableApply *apply, HtableRowChange *row)
 	retains = action.condition.kind == RC_CONDITION_FILTER;
 	action.want_result = retains;
 	htable_sender_send(apply->sender, retains ? &apply->stream_listener : row->listener,
-					   retains ? retain(apply, row) : row->number, &action);
-	apply_refused(apply);
+					   retains ? retain_change(apply, row) : row->number, &action);
+	retry_refused(apply);
 }
 
 void
 htable_apply_flush(HtableApply *apply)
 {
 	htable_sender_flush(apply->sender);
-	apply_refused(apply);
+	retry_refused(apply);
 	Assert(list_length(apply->free_numbers) == list_length(apply->in_flight));
 }
 
@@ -327,15 +343,18 @@ HtableApply *
 htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *table_name, rc_durability durability,
 				   const HtableApplyPolicy *policy)
 {
-	HtableSender *sender = htable_sender_begin(owner, serverid, userid, table_name, durability, !policy->wal_is_flushed);
+	HtableSender *sender = htable_sender_begin(owner, serverid, userid, table_name, durability,
+											   !policy->wal_is_flushed);
 	HtableApply **apply = htable_sender_engine(sender);
 
 	if (*apply == NULL)
 	{
 		*apply = MemoryContextAlloc(owner, sizeof(HtableApply));
 		**apply = (HtableApply) {
-			policy, sender, htable_sender_connection(sender), table_name, durability, owner, htable_sender_phoenix(sender),
-			.window_listener = {*apply,.applied = row_applied,.refused = row_refused,.lost = row_lost,.denied = row_denied,.has_older_form = true},
+			policy, sender, htable_sender_connection(sender), table_name, durability, owner,
+			htable_sender_phoenix(sender),
+			.window_listener = {*apply,.applied = row_applied,.refused = row_refused,.lost = row_lost,
+								.denied = row_denied,.has_older_form = true},
 			.stream_listener = {*apply,.applied = streamed_result,.refused = streamed_refused,.has_older_form = true}
 		};
 	}

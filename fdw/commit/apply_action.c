@@ -1,20 +1,20 @@
 /*
  * apply_action.c
- *		The mutations for a change of a row, and the condition under which HBase applies them.
+ *		Builds the mutations for a change of a row, and the condition under which HBase applies them.
  *
- * One rule gives timestamps to all changes, whichever statement made them: a put lies above
- * every cell and delete marker that could hide it.  If those are older than clocks may differ,
- * the region server's time is enough; otherwise rc_netrow_mutations chooses one.  That rests on
- * what was read of the row, so a guard makes sure that it is still so (guard.c).  A put at the
- * region server's time needs none after a lookup: what hides it might as well have come later.
+ * One rule gives timestamps to all changes, whichever statement made them: a put must be newer than every cell and
+ * delete marker that could hide it.  If those are older than the allowed clock skew, the region server's time is
+ * enough; otherwise rc_netrow_mutations chooses a timestamp.  That choice depends on the cells that were read, so a
+ * guard tests that they are unchanged (guard.c).  A put at the region server's time needs no guard after a lookup:
+ * any write that hides it could as well have happened after it.
  */
 #include "commit_parts.h"
 
-/* So many columns that had no cell are tested one by one; a guard tests more of them at less cost. */
-#define FEW_ABSENT_COLUMNS	16
+/* Maximum number of columns that are tested one by one for having no cell.  For more, a guard is cheaper. */
+#define MAX_ABSENT_COLUMN_TESTS	16
 
-/* Beside the RPC of so many rows, their conditions cost little. */
-#define CHEAP_CONDITIONS	8
+/* Maximum number of rows in a batch whose conditions cost little compared with the RPC itself. */
+#define CHEAP_CONDITIONS_MAX_ROWS	8
 
 /* Does the change remove cells, or put them at a time that is not the region server's? */
 static bool
@@ -40,10 +40,13 @@ has_many_absent_columns(const rc_netrow *net)
 
 	for (size_t i = 0; i < net->ncompared; i++)
 		n += net->compared[i].value.data == NULL;
-	return n > FEW_ABSENT_COLUMNS;
+	return n > MAX_ABSENT_COLUMN_TESTS;
 }
 
-/* checkAndMutate would give the timestamp of such a cell to the puts, if it passed their condition. */
+/*
+ * Has the row a cell from the future?  checkAndMutate would give its timestamp to the puts if it passed the
+ * condition.
+ */
 static bool
 has_future_cell(const rc_row *seen, int64 now)
 {
@@ -56,8 +59,9 @@ has_future_cell(const rc_row *seen, int64 now)
 }
 
 /*
- * An upsert of an absent row could be hidden by a conditional insert with a future timestamp, which no order of the
- * two explains.  But a guard would make a load of new rows several times slower.
+ * Does the change need a guard?  An upsert of an absent row could be hidden by a conditional insert with a future
+ * timestamp, which no serial order of the two explains.  But it is guarded only in small batches, since a guard
+ * would make a load of new rows several times slower.
  */
 static bool
 needs_guard(const HtableApply *apply, const HtableRowChange *row, const rc_action *action, int64 now)
@@ -66,15 +70,19 @@ needs_guard(const HtableApply *apply, const HtableRowChange *row, const rc_actio
 
 	if (action->nmutations == 0 || row->unguarded || !htable_change_is_exact(net))
 		return false;
-	if (htable_change_makes_row(row) && !rc_netrow_has_any_family(&net->absent) && list_length(apply->rows) <= CHEAP_CONDITIONS)
+	if (htable_change_creates_row(row) && !rc_netrow_has_any_family(&net->absent) &&
+		list_length(apply->rows) <= CHEAP_CONDITIONS_MAX_ROWS)
 		return true;
-	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) || has_many_absent_columns(net) ||
-		has_future_cell(&row->state.visible, now);
+	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) ||
+		has_many_absent_columns(net) || has_future_cell(&row->state.visible, now);
 }
 
-/* HBase tests one time range, so this is the condition on the newest timestamp at which versions are compared. */
+/*
+ * Builds the condition for a change of single versions.  HBase tests only one time range, so the condition covers
+ * the compared versions with the newest timestamp.
+ */
 static HtableCellCheck
-test_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
+condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
 {
 	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * net->nversions, MCXT_ALLOC_HUGE);
 	HtableCellCheck check = {.condition.kind = RC_CONDITION_NONE};
@@ -99,7 +107,9 @@ test_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
 	if (n == 0)
 		return check;
 	if (!needs_cell)
-		check.condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = columns[0].family,.qualifier = columns[0].qualifier};
+		check.condition = (rc_condition) {
+			.kind = RC_CONDITION_ABSENT,.family = columns[0].family,.qualifier = columns[0].qualifier
+		};
 	else if (one_cell)
 		check = htable_cell_check_choose(&(rc_netrow) {.compared = columns,.ncompared = n}, NULL);
 	else
@@ -126,7 +136,10 @@ htable_change_without_marker(const HtableRowChange *row)
 	return rest;
 }
 
-/* An absent column may be written and deleted unseen, and then only the row marker tells that a put could be hidden. */
+/*
+ * Returns the part of the change to guard: without the row marker, unless the change puts into an absent column.
+ * Such a column may be written and deleted unseen, and then only the row marker shows that the put could be hidden.
+ */
 static const rc_netrow *
 guarded_part(const HtableRowChange *row)
 {
@@ -141,11 +154,12 @@ guarded_part(const HtableRowChange *row)
 }
 
 /*
- * A region server that tests one cell gets no guard, but for that of a row without cells.  `values` has the values
- * that are compared.
+ * Builds the condition of a change, taking the compared values from `values`.  A region server that tests only one
+ * cell gets no guard, except for a row without cells.
  */
 static HtableCellCheck
-test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netrow *values, HtableConditionForm form)
+condition_for_change(const HtableApply *apply, const HtableRowChange *row, const rc_netrow *values,
+					 HtableConditionForm form)
 {
 	rc_netrow	net = form.guarded ? *guarded_part(row) : row->net;
 	HtableCellCheck check = {.gap = NULL};
@@ -157,39 +171,43 @@ test_change(const HtableApply *apply, const HtableRowChange *row, const rc_netro
 		check = htable_cell_check_choose(&net, &row->current);
 	else
 		check.condition = htable_condition_of_change(&net, &form);
-	htable_condition_limit(&check.condition, row->since);
-	return check.condition.kind == RC_CONDITION_NONE && net.nversions > 0 ? test_versions(apply, &net, row->one_cell) : check;
+	htable_condition_ignore_before(&check.condition, row->since);
+	return check.condition.kind == RC_CONDITION_NONE && net.nversions > 0 ?
+		condition_for_versions(apply, &net, row->one_cell) : check;
 }
 
 const char *
-htable_apply_gap(const HtableApply *apply, const HtableRowChange *row)
+htable_apply_describe_unproven(const HtableApply *apply, const HtableRowChange *row)
 {
-	return row->one_cell && !htable_change_is_plain(apply, row) && htable_apply_action(apply, row).nmutations > 0 ?
-		test_change(apply, row, &row->net, (HtableConditionForm) {&row->state.visible}).gap : NULL;
+	return row->one_cell && !htable_change_is_unconditional(apply, row) &&
+		htable_apply_action(apply, row).nmutations > 0 ?
+		condition_for_change(apply, row, &row->net, (HtableConditionForm) {&row->state.visible}).gap : NULL;
 }
 
 /*
- * Has the endpoint the same result as checkAndMutate, which raises the server's time to that of the tested cell?  That is
- * so if there is no such cell, or a guard proves that its timestamp is the one that was read.
+ * Does the coprocessor endpoint give the same result as checkAndMutate, which raises the server's time to that of
+ * the tested cell?  It does if there is no such cell, or if a guard proves that its timestamp is the one that was
+ * read.
  */
 static bool
-joins_exactly(const HtableRowChange *row, const rc_action *action, bool guarded)
+endpoint_is_equivalent(const HtableRowChange *row, const rc_action *action, bool guarded)
 {
 	return row->group == 0 && row->net.nversions == 0 &&
 		(action->condition.kind == RC_CONDITION_ABSENT || (guarded && action->condition.kind == RC_CONDITION_FILTER));
 }
 
 /*
- * Statements hold no row locks, so on a hot row an exact guard would lose most races.  If an action only puts cells
- * at one chosen timestamp, this returns it, and otherwise 0.
+ * Returns the timestamp of an action that only puts cells into a recently written row, all at one chosen timestamp;
+ * otherwise 0.  Statements hold no row locks, so on such a hot row an exact guard would lose most races.
  */
 static int64
-time_on_hot_row(const HtableApply *apply, const HtableRowChange *row, const rc_action *action)
+hot_row_put_timestamp(const HtableApply *apply, const HtableRowChange *row, const rc_action *action)
 {
 	const rc_mutation *put = action->mutations;
 	bool		is_hot = false;
 
-	if (apply->policy->follows_row || action->nmutations != 1 || put->kind != RC_PUT || put->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST)
+	if (apply->policy->follows_row || action->nmutations != 1 || put->kind != RC_PUT ||
+		put->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST)
 		return 0;
 	for (size_t i = 0; i < put->ncells; i++)
 	{
@@ -197,17 +215,21 @@ time_on_hot_row(const HtableApply *apply, const HtableRowChange *row, const rc_a
 
 		if (put->cells[i].timestamp != put->cells[0].timestamp)
 			return 0;
-		is_hot |= old != NULL && put->cells[i].timestamp - old->timestamp <= HTABLE_HOT_MS;
+		is_hot |= old != NULL && put->cells[i].timestamp - old->timestamp <= HTABLE_HOT_ROW_MS;
 	}
 	return is_hot ? (int64) put->cells[0].timestamp : 0;
 }
 
-/* The endpoint copies no timestamps.  It gets nearly all rows of a large write, but none that is alone in its region. */
+/*
+ * May checkAndMutate give the puts the timestamp of a tested cell?  The coprocessor endpoint never does.  It gets
+ * nearly all rows of a large write, but no row that is alone in its region.
+ */
 static bool
 may_copy_time(const HtableApply *apply, const HtableRowChange *row, const rc_action *action, int64 now)
 {
 	const rc_mutation *last = action->nmutations > 0 ? &action->mutations[action->nmutations - 1] : NULL;
-	bool		is_large = apply->by_region ? list_length(apply->rows) >= HTABLE_FEW_ROWS : apply->rows == NIL && htable_apply_joins(apply);
+	bool		is_large = apply->by_region ? list_length(apply->rows) >= HTABLE_ENDPOINT_MIN_ROWS :
+		apply->rows == NIL && htable_apply_joins(apply);
 
 	return last != NULL && last->kind == RC_PUT && last->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST &&
 		(!is_large || !htable_sender_may_join(apply->sender) || has_future_cell(&row->state.visible, now));
@@ -222,29 +244,35 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	int64		now = stamped_at != 0 ? stamped_at : htable_instant_now();
 	HtableConditionForm form = {&row->state.visible,.sentinel = row->sentinel};
 
-	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, row->state.denied ? NULL : form.stored, row->state.newest_marker,
+	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, row->state.denied ? NULL : form.stored,
+										   row->state.newest_marker,
 										   now, stamped_at != 0, &mutations, &action.nmutations, &action.resend));
 	action.mutations = mutations;
-	htable_apply_phoenix_form(apply, row, &action, mutations);
-	if (htable_change_is_plain(apply, row))
+	htable_apply_phoenix_rewrite_markers(apply, row, &action, mutations);
+	if (htable_change_is_unconditional(apply, row))
 	{
-		/* The engine sends it again, which the writer cannot do for a call of the endpoint. */
+		/* The engine resends the change itself, since the writer cannot resend a call of the coprocessor endpoint. */
 		action.resend = false;
 		return action;
 	}
 	form.guarded = needs_guard(apply, row, &action, now);
 	form.tests_scopes = row->contended && row->net.nscopes > 0;
-	form.put_at = form.guarded ? time_on_hot_row(apply, row, &action) : 0;
+	form.put_at = form.guarded ? hot_row_put_timestamp(apply, row, &action) : 0;
 	form.copies_time = may_copy_time(apply, row, &action, now);
-	/* A guard that accepts the action's own timestamp would let a second attempt undo a later write of that timestamp. */
-	action.resend = action.resend && form.put_at == 0 && !row->sent_once && !(apply->policy->settles_lost && htable_change_makes_row(row));
-	action.condition = test_change(apply, row, &row->net, form).condition;
-	/* HBase compares a single column by its value, and only filters see references. */
-	if (row->as_filtered != NULL && action.condition.kind == RC_CONDITION_FILTER)
-		action.condition = test_change(apply, row, row->as_filtered, form).condition;
-	if ((row->contended || (row->one_cell && form.guarded)) && row->current.ncells > 0 && row->net.nversions == 0 && row->stamped_at == 0)
+
+	/*
+	 * A guard that accepts the action's own timestamp would let a second attempt undo a later write of that timestamp.
+	 */
+	action.resend = action.resend && form.put_at == 0 && !row->sent_once &&
+		!(apply->policy->settles_lost && htable_change_creates_row(row));
+	action.condition = condition_for_change(apply, row, &row->net, form).condition;
+	/* HBase compares a single column by its real value; only filters see MOB references. */
+	if (row->net_with_mob_references != NULL && action.condition.kind == RC_CONDITION_FILTER)
+		action.condition = condition_for_change(apply, row, row->net_with_mob_references, form).condition;
+	if ((row->contended || (row->one_cell && form.guarded)) && row->current.ncells > 0 && row->net.nversions == 0 &&
+		row->stamped_at == 0)
 		htable_action_repeat_at_server_time(&action, &row->net, &row->current, row->one_cell || row->overwritten);
-	action.joining = joins_exactly(row, &action, form.guarded) ? RC_JOIN_FOR_SPEED : RC_JOIN_NEVER;
+	action.joining = endpoint_is_equivalent(row, &action, form.guarded) ? RC_JOIN_FOR_SPEED : RC_JOIN_NEVER;
 	Assert(!row->one_cell || action.condition.kind != RC_CONDITION_FILTER);
 	return action;
 }

@@ -1,26 +1,29 @@
 /*
  * apply_check.c
- *		Checks by a lookup that rows are as their changes rely on, before COMMIT sends them and after HBase has rejected them.
+ *		Checks the conditions of changes by a lookup, before COMMIT sends them and after HBase has rejected them.
  *
- * The lookup also finds the delete markers that decide on the timestamps of puts.  So COMMIT
- * looks upserts up as well, although they rely on nothing.
+ * The lookup also finds the delete markers that determine the timestamps of puts.  So COMMIT looks upserts up as
+ * well, although they have no conditions.
  */
 #include "commit_parts.h"
 
 #include "access/relation.h"
 #include "access/transam.h"
 
-/* A row that holds when it is looked up, yet is rejected each time, is sent this often. */
-#define MOST_TRIES	20
+/* Maximum attempts for a row that HBase rejects although its conditions are true at each lookup. */
+#define MAX_ROW_ATTEMPTS	20
 
-/* After so many rejections, a change that can do without its guard is sent without it. */
-#define GUARDED_TRIES	8
+/* Number of rejections after which a change that can do without its guard is sent without it. */
+#define MAX_GUARDED_ATTEMPTS	8
 
-/* A change with fewer bytes is within all limits of the writer. */
-#define SMALL_CHANGE	(1024 * 1024)
+/* A change with fewer bytes than this is within all limits of the writer, and needs no size check. */
+#define SMALL_CHANGE_BYTES	(1024 * 1024)
 
-/* A large DELETE looks up so many versions, since HBase takes longer to skip a few than to send their timestamps. */
-#define VERSIONS_OF_DELETE	4
+/*
+ * Versions per column in the lookup of a large DELETE.  HBase takes longer to skip a few versions than to send
+ * their timestamps.
+ */
+#define DELETE_LOOKUP_VERSIONS	4
 
 /* ---- conflicts ---- */
 
@@ -38,11 +41,12 @@ static const char *
 show_key(const HtableRowChange *row)
 {
 	return htable_may_read_key_of(row->relid) ?
-		psprintf("\"%s\"%s", htable_show_bytes((const char *) row->key.data, row->key.len), htable_key_literal(row->key)) :
+		psprintf("\"%s\"%s", htable_show_bytes((const char *) row->key.data, row->key.len),
+				 htable_key_literal(row->key)) :
 		"\"" HTABLE_KEY_WITHHELD "\"";
 }
 
-/* A type of users may run their code when a key is decoded; that of an enum does not. */
+/* Has the row key only built-in types and enums?  Decoding any other user-defined type may run user code. */
 static bool
 has_builtin_key(const HtableMapping *mapping)
 {
@@ -53,8 +57,8 @@ has_builtin_key(const HtableMapping *mapping)
 }
 
 /*
- * As INSERT says it, unless the foreign table is gone.  The role that commits may be another than the
- * one that wrote, so no check of a domain and no other code of users may run here.
+ * Raises 23505 with INSERT's message, unless the foreign table is gone.  The role that commits may differ from the
+ * one that wrote, so no domain check and no other user code may run here.
  */
 static void
 raise_duplicate(const char *table_name, const HtableRowChange *row)
@@ -72,7 +76,7 @@ raise_duplicate(const char *table_name, const HtableRowChange *row)
 }
 
 void
-htable_apply_conflict(const HtableApply *apply, const HtableRowChange *row)
+htable_apply_raise_conflict(const HtableApply *apply, const HtableRowChange *row)
 {
 	const char *table_name = apply->table_name;
 
@@ -90,7 +94,7 @@ htable_apply_conflict(const HtableApply *apply, const HtableRowChange *row)
 			 errhint("The transaction may succeed if it is run again.")));
 }
 
-/* ---- what a change needs of its row ---- */
+/* ---- the parts of a row that a change depends on ---- */
 
 /* Has the change a condition, or does it remove whatever cells the row has? */
 static bool
@@ -122,7 +126,7 @@ compares_values(const rc_netrow *net)
 
 /* Returns the least timestamp that the user has given to a cell, or PG_INT64_MAX. */
 static int64
-earliest_given(const rc_netrow *net)
+earliest_given_timestamp(const rc_netrow *net)
 {
 	int64		earliest = PG_INT64_MAX;
 
@@ -134,16 +138,16 @@ earliest_given(const rc_netrow *net)
 	return earliest;
 }
 
-/* Names of families or of qualifiers, each once.  If there are more than fit, all are meant. */
-typedef struct Names
+/* A set of family names or qualifiers.  If it overflows, `all` is set, and it stands for all names. */
+typedef struct NameSet
 {
 	rc_bytes	names[HTABLE_GUARDED_COLUMNS];
 	int			n;
 	bool		all;
-} Names;
+} NameSet;
 
 static void
-add_name(Names *set, rc_bytes name)
+add_name(NameSet *set, rc_bytes name)
 {
 	for (int i = 0; i < set->n && !set->all; i++)
 	{
@@ -156,16 +160,19 @@ add_name(Names *set, rc_bytes name)
 }
 
 static void
-add_families(Names *set, const rc_net_families *families)
+add_families(NameSet *set, const rc_net_families *families)
 {
 	set->all = set->all || families->all;
 	for (size_t i = 0; i < families->n; i++)
 		add_name(set, families->names[i]);
 }
 
-/* Adds the part of the row that a change concerns.  The rest may be large, or hidden from the user. */
+/*
+ * Adds the families and qualifiers that a change concerns.  The rest of the row may be large, or hidden from the
+ * user.
+ */
 static void
-add_concerned(const rc_netrow *net, Names *families, Names *qualifiers)
+add_affected_names(const rc_netrow *net, NameSet *families, NameSet *qualifiers)
 {
 	qualifiers->all = qualifiers->all || rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied) ||
 		net->nversions > 0;
@@ -189,18 +196,18 @@ add_concerned(const rc_netrow *net, Names *families, Names *qualifiers)
 bool
 htable_change_uses_family(const rc_netrow *net, rc_bytes family)
 {
-	Names		families = {.n = 0};
+	NameSet		families = {.n = 0};
 
-	add_concerned(net, &families, &(Names) {.all = true});
+	add_affected_names(net, &families, &(NameSet) {.all = true});
 	return rc_netrow_has_family(&(rc_net_families) {families.all, families.names, families.n}, family);
 }
 
 HtableGet
-htable_apply_read_of(const HtableApply *apply, List *rows)
+htable_apply_make_get(const HtableApply *apply, List *rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
-	Names	   *families = palloc0(sizeof(Names));
-	Names	   *qualifiers = palloc0(sizeof(Names));
+	NameSet	   *families = palloc0(sizeof(NameSet));
+	NameSet	   *qualifiers = palloc0(sizeof(NameSet));
 	bool		has_versions = false;
 	ListCell   *lc;
 
@@ -210,7 +217,7 @@ htable_apply_read_of(const HtableApply *apply, List *rows)
 
 		keys[foreach_current_index(lc)] = row->key;
 		has_versions |= row->net.nversions > 0;
-		add_concerned(&row->net, families, qualifiers);
+		add_affected_names(&row->net, families, qualifiers);
 	}
 	qsort(families->names, families->n, sizeof(rc_bytes), htable_bytes_order);
 	return (HtableGet) {
@@ -231,18 +238,19 @@ htable_apply_read_of(const HtableApply *apply, List *rows)
 
 /* ---- columns ---- */
 
-/* The context of a lookup. */
-typedef struct Check
+/* Callback context for the lookup of columns. */
+typedef struct ColumnCheck
 {
 	const HtableApply *apply;
 	List	   *rows;
-} Check;
+} ColumnCheck;
 
+/* Lookup callback: stores the row's visible cells, from `since` on, in its change's `current`. */
 static void
-take_current(void *ctx, int place, const rc_row *visible)
+store_current_cells(void *ctx, int index, const rc_row *visible)
 {
-	const Check *check = ctx;
-	HtableRowChange *row = list_nth(check->rows, place);
+	const ColumnCheck *check = ctx;
+	HtableRowChange *row = list_nth(check->rows, index);
 	rc_cell    *cells = htable_cells_copy(visible, &row->net);
 
 	(void) htable_index_writes_check_row(check->apply->phoenix, row->key, &row->net, visible);
@@ -254,7 +262,7 @@ take_current(void *ctx, int place, const rc_row *visible)
 	}
 }
 
-/* Has a family a timestamp that it did not have in the change's state?  For a DELETE only its own families count. */
+/* Has a family a timestamp that it did not have in the change's state?  For a DELETE, only emptied families count. */
 static bool
 has_new_timestamp(const HtableRowChange *row)
 {
@@ -263,7 +271,8 @@ has_new_timestamp(const HtableRowChange *row)
 	for (size_t i = 0; i < row->current.ncells; i++)
 	{
 		const rc_cell *cell = &row->current.cells[i];
-		bool		known = !rc_netrow_has_family(&row->net.emptied, cell->family) && rc_netrow_has_any_family(&row->net.emptied);
+		bool		known = !rc_netrow_has_family(&row->net.emptied, cell->family) &&
+			rc_netrow_has_any_family(&row->net.emptied);
 
 		for (size_t j = 0; j < seen->ncells && !known; j++)
 			known = seen->cells[j].timestamp == cell->timestamp && rc_bytes_equal(seen->cells[j].family, cell->family);
@@ -274,7 +283,7 @@ has_new_timestamp(const HtableRowChange *row)
 }
 
 bool
-htable_has_other_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row)
+htable_row_has_newer_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row)
 {
 	for (size_t i = 0; i < row->ncells; i++)
 	{
@@ -282,23 +291,24 @@ htable_has_other_cell(const HtableRowChange *change, const rc_netrow *net, const
 		const rc_cell *seen = rc_net_find_stored(&change->state.visible, cell->family, cell->qualifier);
 
 		if ((seen == NULL || seen->timestamp < cell->timestamp) &&
-			(rc_netrow_has_family(&net->emptied, cell->family) || rc_net_find_cell(net, cell->family, cell->qualifier) != NULL))
+			(rc_netrow_has_family(&net->emptied, cell->family) ||
+			 rc_net_find_cell(net, cell->family, cell->qualifier) != NULL))
 			return true;
 	}
 	return false;
 }
 
-/* Takes the state of a lookup, and raises an error if it would hide what the change writes. */
+/* Adopts the state from a lookup, and raises an error if a cell or marker there would hide the change. */
 static void
-follow_row(HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
+adopt_row_state(HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
 {
 	int64		by;
 
 	if (row->refusals > 0)
 	{
-		apply->saw_change |= state->newest_marker != row->state.newest_marker || row->current.ncells != row->state.visible.ncells ||
-			has_new_timestamp(row);
-		row->overwritten |= htable_has_other_cell(row, htable_change_without_marker(row), &row->current);
+		apply->saw_change |= state->newest_marker != row->state.newest_marker ||
+			row->current.ncells != row->state.visible.ncells || has_new_timestamp(row);
+		row->overwritten |= htable_row_has_newer_cell(row, htable_change_without_marker(row), &row->current);
 	}
 	row->state = *state;
 	row->state.visible = row->current;
@@ -308,35 +318,41 @@ follow_row(HtableApply *apply, HtableRowChange *row, const HtableRowState *state
 		!rc_netrow_is_hidden(htable_change_without_marker(row), &row->current, state->newest_marker, &by))
 		return;
 	if (!apply->policy->follows_row)
-		htable_apply_conflict(apply, row);
+		htable_apply_raise_conflict(apply, row);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at", apply->table_name),
-			 errdetail("The row with key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
+			 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at",
+					apply->table_name),
+			 errdetail("The row with key %s has a cell or delete marker at " INT64_FORMAT
+					   " ms, which hides what is written before.",
 					   show_key(row), by)));
 }
 
-/* Rows that only put cells are written even if HBase denies their lookup.  A statement's DELETE conflicts with any new cell. */
+/*
+ * Looks the rows up, and checks the conditions on their columns.  Rows that only put cells are written even if
+ * HBase denies their lookup.  A statement's DELETE conflicts with any new cell.
+ */
 static void
 check_columns(HtableApply *apply, List *rows)
 {
-	HtableGet	get = htable_apply_read_of(apply, rows);
+	HtableGet	get = htable_apply_make_get(apply, rows);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
 	HtableRowState *states;
 	ListCell   *lc;
 
 	get.raw = get.no_values = true;
-	get.max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_FEW_ROWS ? VERSIONS_OF_DELETE : 1;
+	get.max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_ENDPOINT_MIN_ROWS ?
+		DELETE_LOOKUP_VERSIONS : 1;
 	get.denied = &denied;
-	get.take = take_current;
-	get.ctx = &(Check) {apply, rows};
+	get.take = store_current_cells;
+	get.ctx = &(ColumnCheck) {apply, rows};
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
 		row->current.ncells = 0;
-		earliest = Min(earliest, earliest_given(&row->net));
+		earliest = Min(earliest, earliest_given_timestamp(&row->net));
 		if (compares_values(&row->net) || (row->one_cell && row->net.nexists > 0))
 			get.no_values = false;
 		if (!get.no_values || row->net.ncells > 0)
@@ -356,10 +372,11 @@ check_columns(HtableApply *apply, List *rows)
 		bool		deletes_as_read = !apply->policy->follows_row && rc_netrow_has_any_family(&row->net.emptied);
 
 		row->unguarded |= denied;
-		if (!rc_netrow_holds(&row->net, &row->current) || (deletes_as_read && !row->unguarded && has_new_timestamp(row)))
-			htable_apply_conflict(apply, row);
+		if (!rc_netrow_holds(&row->net, &row->current) ||
+			(deletes_as_read && !row->unguarded && has_new_timestamp(row)))
+			htable_apply_raise_conflict(apply, row);
 		if (apply->policy->follows_row || (!deletes_as_read && !row->unguarded))
-			follow_row(apply, row, &states[foreach_current_index(lc)]);
+			adopt_row_state(apply, row, &states[foreach_current_index(lc)]);
 	}
 }
 
@@ -369,12 +386,12 @@ typedef struct VersionCheck
 {
 	const HtableApply *apply;
 	List	   *rows;
-	bool	   *checked;		/* For each of the rows. */
-	HtableHistory *history;		/* History of `key`, which several changes may have. */
+	bool	   *checked;		/* For each of `rows`: has it been checked? */
+	HtableHistory *history;		/* History of the row `key`, which consecutive changes may share. */
 	rc_bytes	key;
 } VersionCheck;
 
-/* For bsearch.  In a raw row, the markers of a timestamp come before its cell. */
+/* bsearch comparator of a version and a cell.  In a raw row, the markers of a timestamp come before its cell. */
 static int
 compare_version(const void *a, const void *b)
 {
@@ -387,7 +404,7 @@ compare_version(const void *a, const void *b)
 	return cmp != 0 ? cmp : cell->type != RC_CELL_PUT;
 }
 
-/* If the version was overwritten, a raw row has the last value first. */
+/* Returns the first match: if the version was overwritten, a raw row has the latest value first. */
 const rc_cell *
 htable_find_version(const rc_row *row, const rc_net_version *version)
 {
@@ -400,7 +417,8 @@ htable_find_version(const rc_row *row, const rc_net_version *version)
 
 /* Is the version as it was read, and will the one that is put be visible? */
 static bool
-version_holds(const HtableApply *apply, const HtableHistory *history, const rc_row *raw, const rc_net_version *version)
+version_is_valid(const HtableApply *apply, const HtableHistory *history, const rc_row *raw,
+				 const rc_net_version *version)
 {
 	bool		there = htable_history_shows(history, version->family, version->qualifier, version->timestamp);
 
@@ -415,12 +433,12 @@ version_holds(const HtableApply *apply, const HtableHistory *history, const rc_r
 }
 
 static void
-check_history(void *ctx, int place, const rc_row *raw)
+check_history(void *ctx, int index, const rc_row *raw)
 {
 	VersionCheck *check = ctx;
-	const HtableRowChange *row = list_nth(check->rows, place);
+	const HtableRowChange *row = list_nth(check->rows, index);
 
-	check->checked[place] = true;
+	check->checked[index] = true;
 	if (!rc_bytes_equal(check->key, row->key))
 	{
 		check->key = row->key;
@@ -429,8 +447,8 @@ check_history(void *ctx, int place, const rc_row *raw)
 	}
 	for (size_t i = 0; i < row->net.nversions; i++)
 	{
-		if (!version_holds(check->apply, check->history, raw, &row->net.versions[i]))
-			htable_apply_conflict(check->apply, row);
+		if (!version_is_valid(check->apply, check->history, raw, &row->net.versions[i]))
+			htable_apply_raise_conflict(check->apply, row);
 	}
 }
 
@@ -438,7 +456,7 @@ static void
 check_versions(HtableApply *apply, List *rows)
 {
 	VersionCheck check = {apply, rows, palloc0(sizeof(bool) * list_length(rows))};
-	HtableGet	get = htable_apply_read_of(apply, rows);
+	HtableGet	get = htable_apply_make_get(apply, rows);
 
 	get.raw = true;
 	get.take = check_history;
@@ -466,9 +484,10 @@ check_rows(HtableApply *apply, List *rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if ((relies_on_row(&row->net) || row->net.ncells > 0) && (row->refusals > 0 || !htable_commit_take_seen(apply, row)))
+		if ((relies_on_row(&row->net) || row->net.ncells > 0) &&
+			(row->refusals > 0 || !htable_commit_use_saved_state(apply, row)))
 			with_columns = lappend(with_columns, row);
-		/* A statement's DELETE of versions that compares none relies only on the row. */
+		/* A statement's DELETE of versions that compares no version relies only on the row's existence. */
 		if (row->net.nversions > 0 && (apply->policy->follows_row || row->net.nexists == 0))
 			with_versions = lappend(with_versions, row);
 	}
@@ -479,19 +498,20 @@ check_rows(HtableApply *apply, List *rows)
 	foreach(lc, rows)
 	{
 		htable_apply_phoenix_prepare(apply, lfirst(lc));
-		htable_cell_check_allow(apply->connection, apply->table_name, htable_apply_gap(apply, lfirst(lc)));
+		htable_cell_check_allow(apply->connection, apply->table_name,
+								htable_apply_describe_unproven(apply, lfirst(lc)));
 	}
 }
 
 /*
- * Marks the rows that might need a filter which their region servers cannot test.  Other rows
- * have an exact form everywhere, and get it if the writer finds their server too old.
+ * Sets one_cell for the rows that might need a filter which their region servers cannot test.  Other rows have an
+ * exact condition on every release, and get it if the writer finds their server too old.
  */
 static void
 find_old_servers(const HtableApply *apply, List *rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
-	List	   *asking = NIL;
+	List	   *may_need_filter = NIL;
 	const bool *filters;
 	ListCell   *lc;
 
@@ -499,16 +519,17 @@ find_old_servers(const HtableApply *apply, List *rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		keys[list_length(asking)] = row->key;
+		keys[list_length(may_need_filter)] = row->key;
 		if (rc_netrow_writes(&row->net) && (row->net.nexists > 0 || compares_values(&row->net)))
-			asking = lappend(asking, row);
+			may_need_filter = lappend(may_need_filter, row);
 	}
-	filters = htable_servers_can(apply->connection, apply->table_name, RC_CAN_FILTER_CONDITIONS, keys, list_length(asking));
-	foreach(lc, asking)
+	filters = htable_servers_can(apply->connection, apply->table_name, RC_CAN_FILTER_CONDITIONS, keys,
+								 list_length(may_need_filter));
+	foreach(lc, may_need_filter)
 		((HtableRowChange *) lfirst(lc))->one_cell = !filters[foreach_current_index(lc)];
 }
 
-/* The writer would refuse a row that is too large only when others have been sent. */
+/* Raises an error for an oversized row in advance.  The writer would refuse it only after other rows have been sent. */
 static void
 check_size(const HtableApply *apply, const HtableRowChange *row)
 {
@@ -522,14 +543,15 @@ check_size(const HtableApply *apply, const HtableRowChange *row)
 		bytes += net->versions[i].qualifier.len + net->versions[i].value.len + net->versions[i].seen.len;
 	for (size_t i = 0; i < net->ncompared; i++)
 		bytes += net->compared[i].value.len;
-	if (bytes >= SMALL_CHANGE && (action = htable_apply_action(apply, row)).nmutations > 0)
-		htable_sender_check(apply->sender, &action, psprintf("The change of the row with key %s has %zu bytes.", show_key(row), bytes));
+	if (bytes >= SMALL_CHANGE_BYTES && (action = htable_apply_action(apply, row)).nmutations > 0)
+		htable_sender_check(apply->sender, &action,
+							psprintf("The change of the row with key %s has %zu bytes.", show_key(row), bytes));
 }
 
 void
 htable_apply_check(HtableApply *apply, List *rows)
 {
-	if (apply->exclusive_at == 0 || htable_pending_changes() == 1)
+	if (apply->exclusive_at == 0 || htable_pending_change_count() == 1)
 		find_old_servers(apply, rows);
 	check_rows(apply, rows);
 	for (int i = 0; i < list_length(rows); i++)
@@ -539,19 +561,20 @@ htable_apply_check(HtableApply *apply, List *rows)
 /* ---- after HBase has rejected a change ---- */
 
 static rc_bytes
-reference_or(rc_bytes value, const rc_cell *reference)
+mob_reference_or_value(rc_bytes value, const rc_cell *reference)
 {
 	return value.data != NULL && reference != NULL ? htable_bytes_copy(reference->value) : value;
 }
 
 /*
- * Once a long value of a MOB family has been flushed, filters see only a reference to it.  That names a file
- * which never changes, so the value is there for as long as the reference is.
+ * Lookup callback: sets the change's net_with_mob_references.  Once a long value of a MOB family has been
+ * flushed, filters see only a reference to it.  The reference names an immutable file, so an equal reference
+ * means an equal value.
  */
 static void
-take_references(void *rows, int place, const rc_row *found)
+store_mob_references(void *rows, int index, const rc_row *found)
 {
-	HtableRowChange *row = list_nth(rows, place);
+	HtableRowChange *row = list_nth(rows, index);
 	rc_netrow  *net = palloc(sizeof(rc_netrow));
 	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * row->net.ncompared, MCXT_ALLOC_HUGE);
 	rc_net_version *versions = palloc_extended(sizeof(rc_net_version) * row->net.nversions, MCXT_ALLOC_HUGE);
@@ -560,26 +583,28 @@ take_references(void *rows, int place, const rc_row *found)
 	for (size_t i = 0; i < net->ncompared; i++)
 	{
 		columns[i] = net->compared[i];
-		columns[i].value = reference_or(columns[i].value, rc_net_find_stored(found, columns[i].family, columns[i].qualifier));
+		columns[i].value = mob_reference_or_value(columns[i].value,
+												  rc_net_find_stored(found, columns[i].family, columns[i].qualifier));
 	}
 	for (size_t i = 0; i < net->nversions; i++)
 	{
 		versions[i] = net->versions[i];
-		versions[i].seen = reference_or(versions[i].seen, htable_find_version(found, &versions[i]));
+		versions[i].seen = mob_reference_or_value(versions[i].seen, htable_find_version(found, &versions[i]));
 	}
 	net->compared = columns;
 	net->versions = versions;
-	row->as_filtered = net;
+	row->net_with_mob_references = net;
 }
 
 /*
- * A guard could lose against a busy writer for ever, although the change's conditions hold.  If the lookup finds no
- * row changed, it loses against cells that the user cannot see, and those must not be deleted.
+ * Should the change be sent without its guard?  A guard could lose against a busy writer for ever, although the
+ * change's conditions are true.  If the lookup finds no row changed, the guard fails on cells that the user cannot
+ * see, and those must not be deleted.
  */
 static bool
-gives_guard_up(const HtableApply *apply, const HtableRowChange *row)
+should_drop_guard(const HtableApply *apply, const HtableRowChange *row)
 {
-	return row->refusals >= GUARDED_TRIES && !row->unguarded && row->stamped_at == 0 &&
+	return row->refusals >= MAX_GUARDED_ATTEMPTS && !row->unguarded && row->stamped_at == 0 &&
 		(apply->saw_change || !rc_netrow_has_any_family(&row->net.emptied));
 }
 
@@ -595,15 +620,15 @@ htable_apply_recheck(HtableApply *apply, List *refused)
 		HtableRowChange *row = lfirst(lc);
 
 		Assert(row->outcome == HTABLE_ROW_REFUSED);
-		if (++row->refusals == MOST_TRIES)
-			htable_apply_conflict(apply, row);
+		if (++row->refusals == MAX_ROW_ATTEMPTS)
+			htable_apply_raise_conflict(apply, row);
 		if (compares_values(&row->net) && !row->one_cell)
 			comparing = lappend(comparing, row);
 	}
 	/* The references are read before the values are checked, so that they are not those of newer values. */
-	get = htable_apply_read_of(apply, comparing);
+	get = htable_apply_make_get(apply, comparing);
 	get.references = true;
-	get.take = take_references;
+	get.take = store_mob_references;
 	htable_row_states(&get, 0, &apply->lookups);
 	apply->saw_change = false;
 	check_rows(apply, refused);
@@ -611,7 +636,7 @@ htable_apply_recheck(HtableApply *apply, List *refused)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if (gives_guard_up(apply, row))
+		if (should_drop_guard(apply, row))
 			row->unguarded = row->contended = true;
 		if (row->outcome == HTABLE_ROW_REFUSED)
 			row->outcome = HTABLE_ROW_SENT;

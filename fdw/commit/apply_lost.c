@@ -1,38 +1,39 @@
 /*
  * apply_lost.c
- *		Finds out by a lookup whether changes were written whose response was lost.
+ *		Finds out by a lookup whether changes with a lost response were written.
  */
 #include "commit_parts.h"
 
-/* A change whose delete markers are looked up. */
-typedef struct Suspect
+/* A change with a lost response, whose row is searched for other clients' delete markers. */
+typedef struct MarkerLookup
 {
 	HtableRowChange *row;
-	const rc_cell *own_marker;	/* First marker of a column or family that it has sent, or NULL. */
-} Suspect;
+	const rc_cell *own_marker;	/* First column or family marker that the change has sent, or NULL. */
+} MarkerLookup;
 
 static const rc_cell *
 first_marker_sent(const HtableApply *apply, const HtableRowChange *row)
 {
 	rc_action	action = htable_apply_action(apply, row);
 
-	/* With an index of Phoenix, the region server has replaced the timestamp that would identify it. */
+	/* With a Phoenix index, the region server has replaced the timestamp that would identify the marker. */
 	if (apply->phoenix->index != NULL)
 		return NULL;
-	if (action.nmutations == 0 || action.mutations[0].kind != RC_DELETE || action.mutations[0].cells[0].type == RC_CELL_DELETE)
+	if (action.nmutations == 0 || action.mutations[0].kind != RC_DELETE ||
+		action.mutations[0].cells[0].type == RC_CELL_DELETE)
 		return NULL;
 	return &action.mutations[0].cells[0];
 }
 
 /*
- * A new delete marker that is not the change's own means that another client has been at work: a row
- * that is gone may have been deleted by that one, and a row that is still absent may have been written.
+ * Lookup callback: sets `overtaken` if the row has a new delete marker that is not the change's own.  Then another
+ * client may have deleted a row that is gone, or a row that is still absent may have been written and deleted.
  */
 static void
-take_markers(void *suspects, int place, const rc_row *raw)
+check_foreign_markers(void *marker_lookups, int index, const rc_row *raw)
 {
-	HtableRowChange *row = ((Suspect *) suspects)[place].row;
-	const rc_cell *own = ((Suspect *) suspects)[place].own_marker;
+	HtableRowChange *row = ((MarkerLookup *) marker_lookups)[index].row;
+	const rc_cell *own = ((MarkerLookup *) marker_lookups)[index].own_marker;
 	bool		has_other = false;
 
 	for (size_t i = 0; i < raw->ncells; i++)
@@ -50,7 +51,7 @@ take_markers(void *suspects, int place, const rc_row *raw)
 static void
 find_overtaken(HtableApply *apply, List *lost, const bool *done)
 {
-	Suspect    *suspects = palloc(sizeof(Suspect) * list_length(lost));
+	MarkerLookup *marker_lookups = palloc(sizeof(MarkerLookup) * list_length(lost));
 	List	   *rows = NIL;
 	HtableGet	get;
 	ListCell   *lc;
@@ -60,15 +61,16 @@ find_overtaken(HtableApply *apply, List *lost, const bool *done)
 		HtableRowChange *row = lfirst(lc);
 		const rc_cell *own = first_marker_sent(apply, row);
 
-		suspects[list_length(rows)] = (Suspect) {row, own};
-		if (done[foreach_current_index(lc)] ? htable_change_is_exact(&row->net) && own != NULL : htable_change_makes_row(row))
+		marker_lookups[list_length(rows)] = (MarkerLookup) {row, own};
+		if (done[foreach_current_index(lc)] ? htable_change_is_exact(&row->net) && own != NULL :
+			htable_change_creates_row(row))
 			rows = lappend(rows, row);
 	}
-	get = htable_apply_read_of(apply, rows);
+	get = htable_apply_make_get(apply, rows);
 	get.raw = get.no_values = true;
 	get.max_versions = RC_ALL_VERSIONS;
-	get.take = take_markers;
-	get.ctx = suspects;
+	get.take = check_foreign_markers;
+	get.ctx = marker_lookups;
 	htable_row_states(&get, 0, &apply->lookups);
 }
 
@@ -84,11 +86,12 @@ puts_cells(const rc_netrow *net)
 }
 
 /*
- * A row that has got another key is gone, too, if another client has deleted it with the same
- * markers; its copy would then undo that DELETE.  Only cells that were put with it prove otherwise.
+ * Sets `overtaken` for the old rows of changed row keys, unless cells that were put in the same call prove the
+ * write.  Another client may have deleted such a row with the same markers, and its copy would then undo that
+ * DELETE.
  */
 static void
-doubt_moved_rows(List *lost, const bool *done)
+mark_moved_rows_overtaken(List *lost, const bool *done)
 {
 	ListCell   *lc;
 
@@ -101,12 +104,16 @@ doubt_moved_rows(List *lost, const bool *done)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if (done[foreach_current_index(lc)] && row->net.emptied.all && row->state.visible.ncells > 0 && !puts_cells(&row->net))
+		if (done[foreach_current_index(lc)] && row->net.emptied.all && row->state.visible.ncells > 0 &&
+			!puts_cells(&row->net))
 			row->overtaken = true;
 	}
 }
 
-/* In an exclusive table the timestamps of the puts are known, and tell them from another writer's equal values. */
+/*
+ * Has the row all puts with the change's own timestamps?  In an exclusive table these are known, and distinguish
+ * the puts from another writer's equal values.
+ */
 static bool
 has_own_timestamps(const HtableApply *apply, HtableRowChange *change, const rc_row *row)
 {
@@ -126,40 +133,41 @@ has_own_timestamps(const HtableApply *apply, HtableRowChange *change, const rc_r
 	return has_all;
 }
 
-typedef struct Comparison
+typedef struct LostRowComparison
 {
 	const HtableApply *apply;
 	List	   *lost;
-	bool	   *done;			/* For each row: is it as its change leaves it? */
-} Comparison;
+	bool	   *done;			/* For each row of `lost`: does HBase show its change? */
+} LostRowComparison;
 
 static void
-compare_row(void *ctx, int place, const rc_row *row)
+compare_row(void *ctx, int index, const rc_row *row)
 {
-	Comparison *comparison = ctx;
-	HtableRowChange *change = list_nth(comparison->lost, place);
+	LostRowComparison *comparison = ctx;
+	HtableRowChange *change = list_nth(comparison->lost, index);
 
-	comparison->done[place] = (comparison->apply->exclusive_at == 0 || has_own_timestamps(comparison->apply, change, row)) &&
+	comparison->done[index] = (comparison->apply->exclusive_at == 0 ||
+							   has_own_timestamps(comparison->apply, change, row)) &&
 		rc_netrow_is_done(&change->net, row);
 
 	/*
-	 * Without a guard, as on an old server, the change would be applied again, over what was written after its first attempt.
-	 * Any server would insert a row again that is deleted after this lookup.
+	 * Without a guard, as on an old server, a retry would overwrite anything written after the first attempt.  And
+	 * any server would insert a row again that is deleted after this lookup.
 	 */
-	if ((change->one_cell || change->contended || htable_change_makes_row(change)) && !comparison->done[place] && row != NULL &&
-		htable_has_other_cell(change, &change->net, row))
+	if ((change->one_cell || change->contended || htable_change_creates_row(change)) && !comparison->done[index] &&
+		row != NULL && htable_row_has_newer_cell(change, &change->net, row))
 		change->overtaken = true;
 }
 
-/* Decides on rows that were sent to be written all or none. */
+/* Marks the rows of one atomic call as written if all of them show their change, and none is overtaken. */
 static void
-conclude(const HtableApply *apply, List *rows, const bool *done)
+resolve_atomic_call(const HtableApply *apply, List *rows, const bool *done)
 {
 	bool		all = true;
 	ListCell   *lc;
 
 	if (apply->exclusive_at == 0)
-		doubt_moved_rows(rows, done);
+		mark_moved_rows_overtaken(rows, done);
 	foreach(lc, rows)
 		all = all && done[foreach_current_index(lc)] && !((HtableRowChange *) lfirst(lc))->overtaken;
 	foreach(lc, rows)
@@ -173,7 +181,7 @@ conclude(const HtableApply *apply, List *rows, const bool *done)
 }
 
 static uint64
-call_of(const ListCell *row)
+joint_call_of(const ListCell *row)
 {
 	return ((const HtableRowChange *) lfirst(row))->joint_call;
 }
@@ -181,20 +189,20 @@ call_of(const ListCell *row)
 static int
 compare_calls(const ListCell *a, const ListCell *b)
 {
-	return (call_of(a) > call_of(b)) - (call_of(a) < call_of(b));
+	return (joint_call_of(a) > joint_call_of(b)) - (joint_call_of(a) < joint_call_of(b));
 }
 
 void
 htable_apply_find_written(HtableApply *apply, List *lost)
 {
 	int			n = list_length(lost);
-	Comparison	comparison = {apply, lost, palloc(sizeof(bool) * n)};
+	LostRowComparison comparison = {apply, lost, palloc(sizeof(bool) * n)};
 	List	   *together = NIL;
 	HtableGet	get;
 	ListCell   *lc;
 
 	list_sort(lost, compare_calls);
-	get = htable_apply_read_of(apply, lost);
+	get = htable_apply_make_get(apply, lost);
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < n; i++)
 		compare_row(&comparison, i, NULL);
@@ -205,9 +213,9 @@ htable_apply_find_written(HtableApply *apply, List *lost)
 	foreach(lc, lost)
 	{
 		together = lappend(together, lfirst(lc));
-		if (call_of(lc) != 0 && lnext(lost, lc) != NULL && call_of(lnext(lost, lc)) == call_of(lc))
+		if (joint_call_of(lc) != 0 && lnext(lost, lc) != NULL && joint_call_of(lnext(lost, lc)) == joint_call_of(lc))
 			continue;
-		conclude(apply, together, comparison.done + foreach_current_index(lc) + 1 - list_length(together));
+		resolve_atomic_call(apply, together, comparison.done + foreach_current_index(lc) + 1 - list_length(together));
 		together = NIL;
 	}
 }

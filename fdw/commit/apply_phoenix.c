@@ -1,6 +1,6 @@
 /*
  * apply_phoenix.c
- *		The form that changes take in a table of Apache Phoenix.
+ *		Adapts changes to tables of Apache Phoenix.
  *
  * Phoenix builds an index by replaying the history of each row, in which only markers for all families at one
  * timestamp are a deletion.  Once a table has an index, the region server replaces all timestamps of an action
@@ -11,7 +11,7 @@
  */
 #include "commit_parts.h"
 
-/* Returns these families and those of Phoenix's definition. */
+/* Returns the sorted union of these families and those of the Phoenix table. */
 static rc_net_families
 with_all_families(const HtablePhoenixDefinition *definition, const rc_net_families *some)
 {
@@ -59,16 +59,22 @@ htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row)
 	if (newest > now + 2 * RC_CLOCKS_DIFFER)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at", apply->table_name),
-				 errdetail("It has a cell or delete marker at " INT64_FORMAT " ms, and with Phoenix index \"%s\" a change gets the region server's time.",
+				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at",
+						apply->table_name),
+				 errdetail("It has a cell or delete marker at " INT64_FORMAT
+						   " ms, and with Phoenix index \"%s\" a change gets the region server's time.",
 						   newest, apply->phoenix->index)));
 	if (newest >= now)
-		htable_host_pause(htable_session_host(apply->connection), htable_session_now(apply->connection) + newest - now + 2);
+		htable_host_pause(htable_session_host(apply->connection),
+						  htable_session_now(apply->connection) + newest - now + 2);
 }
 
-/* A marker at the time of a cell would erase it from the history, but not from an index that is just being built of it. */
+/*
+ * Returns a timestamp just after all cells of the row.  A marker at a cell's own timestamp would erase the cell
+ * from the history, but not from an index that is being built from that history.
+ */
 static uint64
-after_all_cells(const HtableRowChange *row)
+timestamp_after_all_cells(const HtableRowChange *row)
 {
 	uint64		newest = (uint64) Max(row->state.newest, 0);
 
@@ -77,13 +83,16 @@ after_all_cells(const HtableRowChange *row)
 	return Min(newest + 1, (uint64) RC_TIMESTAMP_LATEST - 1);
 }
 
-/* An index that is being built looks only for recent changes, so the markers are as late as they can be without hiding a later put. */
+/*
+ * Returns markers for all families at one timestamp.  An index build looks only for recent changes, so the
+ * timestamp is as late as it can be without hiding a later put.
+ */
 static rc_mutation
 delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutation *by_family)
 {
 	rc_bytes   *marked = palloc(sizeof(rc_bytes) * by_family->ncells);
 	rc_net_families families = {false, marked, 0};
-	uint64		time = Max((uint64) row->deleted_at, after_all_cells(row));
+	uint64		time = Max((uint64) row->deleted_at, timestamp_after_all_cells(row));
 	rc_cell    *markers;
 
 	for (size_t i = 0; i < by_family->ncells; i++)
@@ -99,12 +108,15 @@ delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutati
 	return (rc_mutation) {RC_DELETE, markers, families.n};
 }
 
-/* Another column's cell of the future must not carry the markers along, where they would hide later puts. */
+/*
+ * Returns column markers in place of family markers.  A future cell of another column must not raise their
+ * timestamp, since they would then hide later puts.
+ */
 static rc_mutation
 delete_columns(const HtableRowChange *row, const rc_mutation *by_family)
 {
 	const rc_row *stored = &row->state.visible;
-	uint64		time = Min(after_all_cells(row), (uint64) row->deleted_at + 2 * RC_CLOCKS_DIFFER);
+	uint64		time = Min(timestamp_after_all_cells(row), (uint64) row->deleted_at + 2 * RC_CLOCKS_DIFFER);
 	rc_cell    *markers = palloc_extended(sizeof(rc_cell) * (by_family->ncells + stored->ncells), MCXT_ALLOC_HUGE);
 	size_t		n = 0;
 
@@ -124,12 +136,15 @@ delete_columns(const HtableRowChange *row, const rc_mutation *by_family)
 		const rc_net_cell *new = rc_net_find_cell(&row->net, old->family, old->qualifier);
 
 		if (rc_netrow_has_family(&row->net.emptied, old->family) && (new == NULL || new->value.data == NULL))
-			markers[n++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.timestamp = Max(old->timestamp, time),.type = RC_CELL_DELETE_COLUMN};
+			markers[n++] = (rc_cell) {
+				.family = old->family,.qualifier = old->qualifier,.timestamp = Max(old->timestamp, time),
+				.type = RC_CELL_DELETE_COLUMN
+			};
 	}
 	return (rc_mutation) {RC_DELETE, markers, n};
 }
 
-/* An old version would outlive a put with a TTL.  Such a change is refused if an index appears. */
+/* Has the action a TTL?  An old version would outlive such a put.  The change is refused if an index appears. */
 static bool
 has_ttl(const rc_action *action)
 {
@@ -142,7 +157,8 @@ has_ttl(const rc_action *action)
 }
 
 void
-htable_apply_phoenix_form(const HtableApply *apply, const HtableRowChange *row, rc_action *action, rc_mutation *mutations)
+htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const HtableRowChange *row, rc_action *action,
+									 rc_mutation *mutations)
 {
 	if (!htable_index_writes_by_row(apply->phoenix))
 		return;
@@ -150,8 +166,8 @@ htable_apply_phoenix_form(const HtableApply *apply, const HtableRowChange *row, 
 	action->resend &= apply->phoenix->index == NULL;
 	if (row->net.nversions > 0 || action->nmutations == 0 || mutations[0].kind != RC_DELETE || has_ttl(action))
 		return;
-	mutations[0] = action->nmutations == 1 && rc_netrow_has_any_family(&row->net.emptied) ? delete_row(apply, row, mutations) :
-		delete_columns(row, mutations);
+	mutations[0] = action->nmutations == 1 && rc_netrow_has_any_family(&row->net.emptied) ?
+		delete_row(apply, row, mutations) : delete_columns(row, mutations);
 	if (mutations[0].ncells == 0)
 	{
 		action->mutations++;

@@ -1,21 +1,20 @@
 /*
  * cell_history.c
- *		What HBase has of a row, or will have: versions and delete markers, found by
- *		column and time, so that a wide row, or a long history, costs no more for
- *		each cell than a narrow one.
+ *		A hash table of a row's versions and delete markers, existing or about to be written, by column and timestamp.
+ *		A wide row or a long history thus costs no more per cell than a narrow one.
  *
- * A marker of a family or a column hides its time and all before, so the newest
- * one of each says all.  The others hide just their time.
+ * A family or column marker hides its own timestamp and all earlier ones, so only the newest of each is kept.
+ * Version markers hide only their own timestamp.
  */
 #include "commit.h"
 
 #include "common/hashfn.h"
 
-/* The time of an entry that stands for the newest marker of a family or column. */
+/* EntryKey.time of the entry that stands for the newest marker of a family or column. */
 #define ANY_TIME	(-1)
 
-/* The type of an entry for all cells of a time. */
-#define ALL_OF_TIME	0
+/* EntryKey.type of the entry that lists all cells with one timestamp. */
+#define TYPE_TIMESTAMP_LIST	0
 
 typedef struct EntryKey
 {
@@ -28,7 +27,8 @@ typedef struct EntryKey
 typedef struct Entry
 {
 	EntryKey	key;
-	int64		newest;			/* ANY_TIME: the marker's time; ALL_OF_TIME: the last one's place in `puts` */
+	/* Timestamp, or -1 if removed; for TYPE_TIMESTAMP_LIST, index of the last cell in `puts`. */
+	int64		newest;
 	char		status;
 } Entry;
 
@@ -59,25 +59,25 @@ same_key(const EntryKey *a, const EntryKey *b)
 #define SH_DEFINE
 #include "lib/simplehash.h"
 
-/* A cell, and the one of its time that came before it. */
-typedef struct PutOfTime
+/* A cell in the linked list of the cells with one timestamp. */
+typedef struct TimestampPut
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	int64		before;			/* -1: none */
-} PutOfTime;
+	int64		previous;		/* Index in `puts` of the previous cell with this timestamp, or -1. */
+} TimestampPut;
 
 struct HtableHistory
 {
 	struct entries_hash *entries;
 	int64		newest;
 	bool		by_time;
-	PutOfTime  *puts;
+	TimestampPut *puts;
 	int64		nputs;
 	int64		max_puts;
 };
 
-static const rc_bytes nothing = {NULL, 0};
+static const rc_bytes no_name = {NULL, 0};
 
 HtableHistory *
 htable_history_make(bool by_time)
@@ -91,7 +91,7 @@ htable_history_make(bool by_time)
 }
 
 static bool
-is_of_family(uint8 type)
+is_family_marker(uint8 type)
 {
 	return type == RC_CELL_DELETE_FAMILY || type == RC_CELL_DELETE_FAMILY_VERSION;
 }
@@ -103,9 +103,9 @@ htable_history_newest(const HtableHistory *history)
 }
 
 static void
-add_to_time(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+link_put_by_timestamp(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	EntryKey	key = {nothing, nothing, time, ALL_OF_TIME};
+	EntryKey	key = {no_name, no_name, time, TYPE_TIMESTAMP_LIST};
 	bool		found;
 	Entry	   *entry = entries_insert(history->entries, key, &found);
 
@@ -113,10 +113,10 @@ add_to_time(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 t
 	{
 		history->max_puts = Max(2 * history->max_puts, 32);
 		history->puts = history->puts == NULL
-			? MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(PutOfTime) * history->max_puts)
-			: repalloc_huge(history->puts, sizeof(PutOfTime) * history->max_puts);
+			? MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(TimestampPut) * history->max_puts)
+			: repalloc_huge(history->puts, sizeof(TimestampPut) * history->max_puts);
 	}
-	history->puts[history->nputs] = (PutOfTime) {family, qualifier, found ? entry->newest : -1};
+	history->puts[history->nputs] = (TimestampPut) {family, qualifier, found ? entry->newest : -1};
 	entry->newest = history->nputs++;
 }
 
@@ -124,22 +124,22 @@ bool
 htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
 {
 	bool		hides_before = type == RC_CELL_DELETE_FAMILY || type == RC_CELL_DELETE_COLUMN;
-	EntryKey	key = {family, is_of_family(type) ? nothing : qualifier, hides_before ? ANY_TIME : time, type};
+	EntryKey	key = {family, is_family_marker(type) ? no_name : qualifier, hides_before ? ANY_TIME : time, type};
 	bool		found;
 	Entry	   *entry = entries_insert(history->entries, key, &found);
 
 	entry->newest = found ? Max(entry->newest, time) : time;
 	history->newest = Max(history->newest, time);
 	if (history->by_time && type == RC_CELL_PUT && !found)
-		add_to_time(history, family, qualifier, time);
+		link_put_by_timestamp(history, family, qualifier, time);
 	return !found;
 }
 
 void
 htable_history_add_row(HtableHistory *history, const rc_row *raw)
 {
-	rc_bytes	family = nothing;
-	rc_bytes	qualifier = nothing;
+	rc_bytes	family = no_name;
+	rc_bytes	qualifier = no_name;
 
 	for (size_t i = 0; i < raw->ncells; i++)
 	{
@@ -163,8 +163,9 @@ htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifie
 		entry->newest = -1;
 }
 
+/* Returns the `newest` field of an entry, or -1 if there is no such entry. */
 static int64
-find(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
+find_entry_value(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
 {
 	EntryKey	key = {family, qualifier, time, type};
 	const Entry *entry = entries_lookup(history->entries, key);
@@ -175,19 +176,19 @@ find(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 ti
 int64
 htable_history_hidden_by(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	int64		marker = Max(find(history, family, nothing, ANY_TIME, RC_CELL_DELETE_FAMILY),
-							 find(history, family, qualifier, ANY_TIME, RC_CELL_DELETE_COLUMN));
+	int64		marker = Max(find_entry_value(history, family, no_name, ANY_TIME, RC_CELL_DELETE_FAMILY),
+							 find_entry_value(history, family, qualifier, ANY_TIME, RC_CELL_DELETE_COLUMN));
 
 	if (marker >= time)
 		return marker;
-	return Max(find(history, family, nothing, time, RC_CELL_DELETE_FAMILY_VERSION),
-			   find(history, family, qualifier, time, RC_CELL_DELETE));
+	return Max(find_entry_value(history, family, no_name, time, RC_CELL_DELETE_FAMILY_VERSION),
+			   find_entry_value(history, family, qualifier, time, RC_CELL_DELETE));
 }
 
 bool
 htable_history_shows(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	return find(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
+	return find_entry_value(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
 		htable_history_hidden_by(history, family, qualifier, time) < 0;
 }
 
@@ -203,8 +204,8 @@ htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_byt
 	{
 		const EntryKey *key = &entry->key;
 
-		n += key->type == RC_CELL_PUT && entry->newest >= 0 && key->time > time && rc_bytes_equal(key->qualifier, qualifier) &&
-			rc_bytes_equal(key->family, family) &&
+		n += key->type == RC_CELL_PUT && entry->newest >= 0 && key->time > time &&
+			rc_bytes_equal(key->qualifier, qualifier) && rc_bytes_equal(key->family, family) &&
 			htable_history_hidden_by(history, family, qualifier, key->time) < 0;
 	}
 	return n;
@@ -213,12 +214,12 @@ htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_byt
 bool
 htable_history_shows_any(const HtableHistory *history, int64 time)
 {
-	int64		place = find(history, nothing, nothing, time, ALL_OF_TIME);
+	int64		index = find_entry_value(history, no_name, no_name, time, TYPE_TIMESTAMP_LIST);
 
 	Assert(history->by_time);
-	for (; place >= 0; place = history->puts[place].before)
+	for (; index >= 0; index = history->puts[index].previous)
 	{
-		if (htable_history_shows(history, history->puts[place].family, history->puts[place].qualifier, time))
+		if (htable_history_shows(history, history->puts[index].family, history->puts[index].qualifier, time))
 			return true;
 	}
 	return false;

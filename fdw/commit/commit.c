@@ -1,11 +1,11 @@
 /*
  * commit.c
- *		COMMIT writes the changes that wait.
+ *		Writes the transaction's buffered changes at COMMIT.
  *
- * It locks the rows, and looks up whether anything that the transaction relied on has
- * changed; what fails until then leaves HBase as it is.  Then it sends, each row under its
- * conditions again, which makes them exact; in an exclusive table the locks do (exclusive.c).
- * fdw/transaction.c calls the three steps.
+ * COMMIT locks the rows, and looks up whether anything that the transaction relied on has changed.  A failure up to
+ * that point leaves HBase untouched.  Then it sends each row with its conditions, so that HBase tests them again
+ * atomically; in an exclusive table the locks suffice (exclusive.c).  fdw/transaction.c calls the three steps:
+ * lock, check and write.
  */
 #include "commit_parts.h"
 
@@ -13,73 +13,76 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/* Fewer rows stay in memory during all three steps.  More are read in batches of this size, once for each step. */
-#define MANY_ROWS		10000
+/* Rows per batch.  A transaction with fewer keeps them in memory for all three steps; a larger one rereads them. */
+#define BATCH_ROWS	10000
 
-/* The first step takes so many rows at a time, which stay in the processor's cache. */
-#define ROWS_TO_LOCK	200
+/* Rows per batch in the locking step of a large COMMIT; few enough to stay in the processor's cache. */
+#define LOCK_BATCH_ROWS	200
 
 /* Memory for a batch and its states, besides the buffered changes. */
 #define BATCH_BYTES		(24 * 1024 * 1024)
 
-/* The states of the lookup are written to their temporary file only beyond this size. */
-#define STATE_BYTES		(4 * 1024 * 1024)
+/* Buffer size for the looked-up row states, beyond which they are written to a temporary file. */
+#define STATES_BUFFER_BYTES	(4 * 1024 * 1024)
 
-static const HtableApplyPolicy policy_of_commit = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true};
+static const HtableApplyPolicy commit_policy = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true};
 
 /* The rows of one HBase table that one user writes with one durability. */
-typedef struct Part
+typedef struct CommitPart
 {
 	HtablePending *pending;
 	const HtableWriter *writer;
 	HtableApply *apply;
-	List	   *rows;			/* HtableRowChanges of the batch, by their keys */
-	List	   *checked;		/* OIDs of the foreign tables that are compared with Phoenix's catalog. */
-	List	   *writes;			/* Those of them that are not only locked. */
-} Part;
+	List	   *rows;			/* The HtableRowChanges of the current batch, in key order. */
+	List	   *checked;		/* OIDs of the foreign tables already compared with Phoenix's catalog. */
+	List	   *writes;			/* The members of `rows` that write, and are not only locked. */
+} CommitPart;
 
 typedef struct HtableCommit
 {
 	MemoryContext context;
 	MemoryContext batch_context;
-	HtableTempFile *states;		/* What the lookup has found, unless all rows fit into one batch. */
-	uint64		states_read;	/* So many of its bytes have been read again. */
-	List	   *parts;			/* in the order in which tables were first changed */
-	const Part *first_writer;	/* The first of them that writes.  Only bulk loads come before it. */
-	bool		at_once;		/* all rows fit into one batch */
-	bool		has_local_changes;	/* A crash would lose more than its writes to HBase. */
-	int			most;			/* rows of a batch */
-	HtablePending *pending;		/* where the next batch begins */
-	rc_bytes	from;
-	int64		nrows;			/* of all batches so far */
-	int64		written;		/* of those before this one */
-	int64		count[HTABLE_ROW_OUTCOMES]; /* of the batch, when it has failed */
+	HtableTempFile *states;		/* Looked-up row states; NULL if all rows fit into one batch. */
+	uint64		states_read;	/* Number of bytes of `states` that have been read back. */
+	List	   *parts;			/* CommitParts, in the order in which their tables were first changed. */
+	const CommitPart *first_writer;	/* First part that writes.  Only bulk loads are written before it. */
+	bool		single_batch;	/* All rows fit into one batch. */
+	bool		has_local_changes;	/* A crash would lose more than the transaction's writes to HBase. */
+	int			max_rows;		/* Maximum number of rows in a batch. */
+	HtablePending *pending;		/* Table in which the next batch begins; NULL after the last batch. */
+	rc_bytes	from;			/* Key after which the next batch begins; empty at the start of a table. */
+	int64		nrows;			/* Number of rows in all batches so far. */
+	int64		written;		/* Number of rows in the batches that have been written. */
+	int64		count[HTABLE_ROW_OUTCOMES];	/* Rows of the failed batch, counted by outcome. */
 	enum
 	{
 		NOT_RECORDED, AS_ROWS, AS_RANGES
-	}			recorded;		/* In the journal, where a range stands for the writes of one part of a batch. */
-	int			first_item;		/* The journal's first item of the batch. */
+	}			recorded;		/* Form in the journal; a range covers the writes of one part of a batch. */
+	int			first_item;		/* Index of the batch's first item in the journal entry. */
 } Commit;
 
-/* ---- what is written ---- */
+/* ---- collecting the rows into batches ---- */
 
+/* Falls back to conditional writes if the part's table cannot be written as an exclusive one. */
 static void
-check_exclusive(const Part *part)
+check_exclusive(const CommitPart *part)
 {
 	const char *obstacle = htable_exclusive_obstacle(part->apply->connection, part->apply->table_name,
-													 htable_pending_is_of_phoenix(part->pending), htable_pending_total() > 1);
+													 htable_pending_is_of_phoenix(part->pending),
+													 htable_pending_total_rows() > 1);
 
 	if (obstacle == NULL)
 		return;
-	ereport(DEBUG1, (errmsg_internal("htable_fdw: COMMIT writes an exclusive table under conditions"), errdetail_internal("%s", obstacle)));
+	ereport(DEBUG1, (errmsg_internal("htable_fdw: COMMIT writes an exclusive table under conditions"),
+					 errdetail_internal("%s", obstacle)));
 	htable_pending_require_conditions(part->pending);
 }
 
-static Part *
+static CommitPart *
 find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 {
 	MemoryContext caller;
-	Part	   *part;
+	CommitPart *part;
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
@@ -90,46 +93,52 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 			return part;
 	}
 	caller = MemoryContextSwitchTo(commit->context);
-	part = palloc0(sizeof(Part));
+	part = palloc0(sizeof(CommitPart));
 	part->pending = pending;
 	part->writer = writer;
 	part->apply = htable_apply_begin(commit->context, htable_pending_server(pending), writer->userid,
-									 htable_pending_table(pending), writer->durability, &policy_of_commit);
-	if (writer->is_exclusive && (commit->parts == NIL || ((Part *) llast(commit->parts))->pending != pending))
+									 htable_pending_table(pending), writer->durability, &commit_policy);
+	if (writer->is_exclusive && (commit->parts == NIL || ((CommitPart *) llast(commit->parts))->pending != pending))
 		check_exclusive(part);
 	commit->parts = lappend(commit->parts, part);
 	MemoryContextSwitchTo(caller);
 	return part;
 }
 
-/* Phoenix may have changed the table since the statement, which may also have been the foreign table's last. */
+/*
+ * Checks a foreign table against Phoenix's catalog again.  Phoenix may have changed the table since the statement,
+ * and the foreign table may have been dropped.
+ */
 static void
-consult_phoenix(const Commit *commit, Part *part, Oid relid)
+recheck_phoenix_catalog(const Commit *commit, CommitPart *part, Oid relid)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 	const HtableMapping *mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
 
-	htable_index_writes_begin(part->apply->phoenix, mapping != NULL && strcmp(mapping->table_name, part->apply->table_name) == 0 ? mapping : NULL);
+	htable_index_writes_begin(part->apply->phoenix,
+							  mapping != NULL && strcmp(mapping->table_name, part->apply->table_name) == 0 ?
+							  mapping : NULL);
 	part->checked = lappend_oid(part->checked, relid);
 	MemoryContextSwitchTo(caller);
 }
 
 static void
-take_row(Commit *commit, const HtablePendingSeen *seen, HtableRowChange *row)
+add_row_to_batch(Commit *commit, const HtablePendingSeen *seen, HtableRowChange *row)
 {
 	const HtableWriter *writer = seen->writer;
-	Part	   *part = find_part(commit, commit->pending, writer);
+	CommitPart *part = find_part(commit, commit->pending, writer);
 
 	*row = (HtableRowChange) {seen->key, writer->relid, seen->net, HTABLE_NO_STATE,.sentinel = &writer->sentinel};
 	if (writer->has_marker)
 		htable_change_find_marker(row, writer->sentinel.family, writer->sentinel.qualifier);
 	if (rc_netrow_writes(&row->net))
 		htable_refuse_if_read_only("COMMIT of changes to HBase");
-	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_writes(&row->net) && !list_member_oid(part->checked, row->relid))
-		consult_phoenix(commit, part, row->relid);
+	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_writes(&row->net) &&
+		!list_member_oid(part->checked, row->relid))
+		recheck_phoenix_catalog(commit, part, row->relid);
 	htable_apply_check_times(part->apply, &row->net);
 	if (htable_apply_whole_row(part->apply, &row->net))
-		htable_commit_unsee();
+		htable_commit_forget_state();
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_writes(&row->net))
 		part->writes = lappend(part->writes, row);
@@ -144,7 +153,7 @@ begin_batches(Commit *commit)
 	commit->nrows = commit->written = 0;
 }
 
-/* The next rows, in batch_context; false: there are no more. */
+/* Reads the next batch of rows into batch_context; returns false if there are no more. */
 static bool
 next_batch(Commit *commit)
 {
@@ -152,25 +161,26 @@ next_batch(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		((Part *) lfirst(lc))->rows = ((Part *) lfirst(lc))->writes = NIL;
+		((CommitPart *) lfirst(lc))->rows = ((CommitPart *) lfirst(lc))->writes = NIL;
 	if (commit->pending == NULL)
 		return false;
 	MemoryContextSwitchTo(commit->context);
 	commit->from = htable_bytes_copy(commit->from);
 	MemoryContextReset(commit->batch_context);
 	MemoryContextSwitchTo(commit->batch_context);
-	while (commit->pending != NULL && n < commit->most)
+	while (commit->pending != NULL && n < commit->max_rows)
 	{
-		int			most = commit->most - n;
-		HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * most);
-		int			found = htable_pending_walk(commit->pending, commit->from, commit->from.len == 0, HTABLE_NEWEST, most, seen);
+		int			max_rows = commit->max_rows - n;
+		HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * max_rows);
+		int			found = htable_pending_walk(commit->pending, commit->from, commit->from.len == 0,
+												HTABLE_NEWEST, max_rows, seen);
 		HtableRowChange *rows = palloc(sizeof(HtableRowChange) * found);
 
 		for (int i = 0; i < found; i++)
-			take_row(commit, &seen[i], &rows[i]);
+			add_row_to_batch(commit, &seen[i], &rows[i]);
 		pfree(seen);
 		n += found;
-		if (found == most)
+		if (found == max_rows)
 			commit->from = rows[found - 1].key;
 		else
 		{
@@ -187,14 +197,15 @@ typedef struct RowLock
 {
 	HtableRowId row;
 	int			modes;
-	bool		in_all_clusters;	/* This second lock on a row of an exclusive table serves other spellings of "quorum". */
+	bool		in_all_clusters;	/* A second lock on an exclusive table's row, for any spelling of "quorum". */
 } RowLock;
 
-/* Only COMMITs take the second locks, and they take them last, so these cause no deadlock. */
+/* Orders the in_all_clusters locks last.  Only COMMITs take these, so in this order they cause no deadlock. */
 static inline int
 compare_locks(const RowLock *x, const RowLock *y)
 {
-	return x->in_all_clusters != y->in_all_clusters ? x->in_all_clusters - y->in_all_clusters : (x->row > y->row) - (x->row < y->row);
+	return x->in_all_clusters != y->in_all_clusters ? x->in_all_clusters - y->in_all_clusters :
+		(x->row > y->row) - (x->row < y->row);
 }
 
 #define ST_SORT sort_locks
@@ -205,17 +216,17 @@ compare_locks(const RowLock *x, const RowLock *y)
 #include "lib/sort_template.h"
 
 /*
- * To check and then write is not enough, for a COMMIT that is refused in its second row has
- * written its first.  Statements have locked most rows already.  The others are locked in an
- * order that all COMMITs have.  A large one only reserves them, so that it frees their memory at once.
- * Beyond its limit COMMIT only waits for rows, and then locks an exclusive table as a whole.
+ * Locks all changed rows.  Checking and then writing is not enough, since a COMMIT whose second row is rejected has
+ * written its first.  Statements have locked most rows already; the others are locked in an order that all COMMITs
+ * share.  A large COMMIT only reserves rows, so that it can free their memory at once.  Beyond
+ * HTABLE_COMMIT_MAX_ROW_LOCKS it only waits for rows, and later locks an exclusive table as a whole.
  */
 static void
 lock_rows(Commit *commit)
 {
-	int64		count = htable_pending_total();
-	int64		most = count <= HTABLE_COMMIT_LOCKS ? 2 * count : HTABLE_COMMIT_LOCKS;
-	RowLock    *locks = MemoryContextAlloc(commit->context, sizeof(RowLock) * most);
+	int64		count = htable_pending_total_rows();
+	int64		max_locks = count <= HTABLE_COMMIT_MAX_ROW_LOCKS ? 2 * count : HTABLE_COMMIT_MAX_ROW_LOCKS;
+	RowLock	   *locks = MemoryContextAlloc(commit->context, sizeof(RowLock) * max_locks);
 	int			n = 0;
 	ListCell   *lc;
 
@@ -224,43 +235,51 @@ lock_rows(Commit *commit)
 	{
 		foreach(lc, commit->parts)
 		{
-			const Part *part = lfirst(lc);
+			const CommitPart *part = lfirst(lc);
 			bool		is_exclusive = htable_pending_is_exclusive(part->pending);
 
 			for (int i = 0; i < list_length(part->rows); i++)
 			{
 				const HtableRowChange *row = list_nth(part->rows, i);
-				RowLock		lock = {htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key), htable_change_lock_modes(&row->net)};
+				RowLock		lock = {
+					htable_rowlock_id(part->apply->connection, part->apply->table_name, row->key),
+					htable_change_lock_modes(&row->net)
+				};
 
-				if (count > HTABLE_COMMIT_LOCKS && (is_exclusive || n == most))
+				if (count > HTABLE_COMMIT_MAX_ROW_LOCKS && (is_exclusive || n == max_locks))
 				{
 					htable_rowlock_acquire(lock.row, lock.modes);
 					continue;
 				}
 				locks[n++] = lock;
 				if (is_exclusive)
-					locks[n++] = (RowLock) {htable_rowlock_id(NULL, part->apply->table_name, row->key), lock.modes, true};
+					locks[n++] = (RowLock) {
+						htable_rowlock_id(NULL, part->apply->table_name, row->key), lock.modes, true
+					};
 			}
 		}
 		CHECK_FOR_INTERRUPTS();
 	}
 	sort_locks(locks, n);
 	for (int i = 0; i < n; i++)
-		htable_rowlock_for_commit(commit->at_once ? NULL : commit, locks[i].row, locks[i].modes);
+		htable_rowlock_for_commit(commit->single_batch ? NULL : commit, locks[i].row, locks[i].modes);
 	pfree(locks);
 }
 
-/* Takes the first batch for the lookup.  Only the first step has counted exactly: the buffer also counts rolled-back rows. */
+/*
+ * Chooses the batch size, and reads the first batch for the lookup.  Only the locking step has an exact row count,
+ * since the buffer also counts rolled-back rows.
+ */
 static void
 choose_batches(Commit *commit)
 {
-	commit->at_once = commit->nrows < MANY_ROWS;
-	commit->most = MANY_ROWS;
+	commit->single_batch = commit->nrows < BATCH_ROWS;
+	commit->max_rows = BATCH_ROWS;
 	begin_batches(commit);
 	(void) next_batch(commit);
 }
 
-/* Reads the clock for the exclusive tables.  It must follow all locks and precede the lookup. */
+/* Reads the clock for the exclusive tables.  This must happen after all locks are taken, and before the lookup. */
 static void
 begin_exclusive(Commit *commit)
 {
@@ -270,7 +289,7 @@ begin_exclusive(Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const Part *part = lfirst(lc);
+		const CommitPart *part = lfirst(lc);
 
 		part->apply->exclusive_at = htable_pending_is_exclusive(part->pending) ? now : 0;
 		exclusive += part->apply->exclusive_at != 0;
@@ -283,7 +302,7 @@ begin_exclusive(Commit *commit)
 
 /* ---- the journal ---- */
 
-/* A single row is atomic, unless local changes or bulk loads go with it. */
+/* Does the COMMIT need a journal entry?  A single row is atomic, unless local changes or bulk loads go with it. */
 static bool
 needs_journal(const Commit *commit)
 {
@@ -291,12 +310,12 @@ needs_journal(const Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		writes += list_length(((Part *) lfirst(lc))->writes);
-	return writes > (htable_journal_count() > 0 || commit->has_local_changes ? 0 : 1) || !commit->at_once;
+		writes += list_length(((CommitPart *) lfirst(lc))->writes);
+	return writes > (htable_journal_count() > 0 || commit->has_local_changes ? 0 : 1) || !commit->single_batch;
 }
 
 static bool
-record_part(const Commit *commit, const Part *part)
+record_part(const Commit *commit, const CommitPart *part)
 {
 	rc_journal_item target = htable_journal_target(part->apply->connection, htable_pending_server(part->pending),
 												   part->apply->table_name, part->writer);
@@ -318,10 +337,14 @@ record_part(const Commit *commit, const Part *part)
 	return true;
 }
 
+/*
+ * Adds the batch to the journal entry: as rows if the transaction is one batch and they fit, otherwise as key
+ * ranges.
+ */
 static void
 record_batch(Commit *commit)
 {
-	bool		fits = commit->at_once;
+	bool		fits = commit->single_batch;
 	ListCell   *lc;
 
 	commit->recorded = AS_ROWS;
@@ -334,7 +357,10 @@ record_batch(Commit *commit)
 		record_part(commit, lfirst(lc));
 }
 
-/* Gives the batch's items the outcomes of their rows, or "unknown" before it is sent.  Returns the next batch's first item. */
+/*
+ * Sets the progress of the batch's journal items to their rows' outcomes, or to "unknown" before they are sent.
+ * Returns the index of the next batch's first item.
+ */
 static int
 mark_batch(const Commit *commit, bool has_outcomes)
 {
@@ -343,7 +369,8 @@ mark_batch(const Commit *commit, bool has_outcomes)
 
 	foreach(lc, commit->recorded != NOT_RECORDED ? commit->parts : NIL)
 	{
-		const List *rows = commit->recorded == AS_ROWS ? ((Part *) lfirst(lc))->rows : ((Part *) lfirst(lc))->writes;
+		const List *rows = commit->recorded == AS_ROWS ? ((CommitPart *) lfirst(lc))->rows :
+			((CommitPart *) lfirst(lc))->writes;
 		rc_journal_progress of_range = RC_JOURNAL_UNKNOWN;
 
 		for (int i = 0; i < list_length(rows); i++)
@@ -361,7 +388,7 @@ mark_batch(const Commit *commit, bool has_outcomes)
 	return item;
 }
 
-/* ---- failures: the sender has awaited all outcomes, unless somebody had lost patience ---- */
+/* ---- failures: the sender has awaited all outcomes, unless a cancel ended the wait ---- */
 
 static void
 record_outcomes(Commit *commit)
@@ -370,7 +397,7 @@ record_outcomes(Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const Part *part = lfirst(lc);
+		const CommitPart *part = lfirst(lc);
 		rc_writer_stats stats;
 
 		htable_sender_told(part->apply->sender);
@@ -379,7 +406,7 @@ record_outcomes(Commit *commit)
 		{
 			HtableRowChange *row = list_nth(part->rows, i);
 
-			/* where nothing is on its way those without an outcome have failed for good */
+			/* With no RPC in flight, a row without an outcome has definitely failed. */
 			if (row->outcome == HTABLE_ROW_SENT && stats.in_flight == 0)
 				row->outcome = HTABLE_ROW_NOT_SENT;
 			/* A row that was only locked does not make the transaction partly written. */
@@ -387,14 +414,14 @@ record_outcomes(Commit *commit)
 				row->outcome = HTABLE_ROW_NOT_SENT;
 			commit->count[row->outcome]++;
 		}
-		htable_commit_remember(part->apply, part->rows, true);
+		htable_commit_report_add(part->apply, part->rows, true);
 	}
 	if (htable_journal_count() == 0)
 		record_batch(commit);
 	mark_batch(commit, true);
 }
 
-/* Something is written, or may be, and the rest is not: says so in place of the reason. */
+/* If any row has or may have been written, replaces the current error by 40003, with the original as its detail. */
 static void
 raise_partly_written(const Commit *commit)
 {
@@ -414,18 +441,20 @@ raise_partly_written(const Commit *commit)
 			 errdetail("Rows written: %lld, unknown: %lld, not written: %lld%s. The reason: %s",
 					   (long long) written, (long long) unknown, (long long) (commit->nrows - written - unknown),
 					   commit->pending != NULL ? " and those behind them" : "", reason->message),
-			 commit->at_once ?
+			 commit->single_batch ?
 			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() shows each row. "
 					 "The view htable_incomplete_commits keeps the transaction for htable_commit_finish().") :
-			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() ends with the batch that has failed. "
+			 errhint("What was written is not rolled back. "
+					 "SELECT * FROM htable_last_commit() ends with the batch that has failed. "
 					 "All rows before that batch were written, and none after it.")));
 }
 
 /* ---- batches ---- */
 
 /*
- * A table that is read-only, or that the user may not write, would fail only after those before it are written.  The
- * probe also needs the permission to read the column, which an upsert can do without.
+ * Probes that the table is writable.  A read-only table, or one that the user may not write, would otherwise fail
+ * only after earlier tables are written.  The probe also needs the permission to read the column, which an upsert
+ * does not; so its failure is ignored if a read is denied, too.
  */
 static void
 check_writable(const HtableApply *apply, const HtableRowChange *row)
@@ -441,10 +470,11 @@ check_writable(const HtableApply *apply, const HtableRowChange *row)
 		net->ncells + net->nversions + row->state.visible.ncells == 0)
 		return;
 	column = net->ncells > 0 ? (rc_column) {net->cells->family, net->cells->qualifier} :
-		net->nversions > 0 ? (rc_column) {net->versions->family, net->versions->qualifier} : (rc_column) {old->family, old->qualifier};
+		net->nversions > 0 ? (rc_column) {net->versions->family, net->versions->qualifier} :
+		(rc_column) {old->family, old->qualifier};
 	if (htable_write_is_refused(apply->connection, apply->table_name, row->key, column, &why))
 	{
-		HtableGet	get = htable_apply_read_of(apply, list_make1((void *) row));
+		HtableGet	get = htable_apply_make_get(apply, list_make1((void *) row));
 
 		get.columns = &column;
 		get.ncolumns = 1;
@@ -457,7 +487,7 @@ check_writable(const HtableApply *apply, const HtableRowChange *row)
 	htable_endpoint_learn(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 }
 
-/* Looks the rows up.  Those of a large transaction will have left memory before they are sent. */
+/* Looks up and checks the batch's rows.  A large transaction saves their states, since the rows leave memory. */
 static void
 check_batch(Commit *commit)
 {
@@ -465,7 +495,7 @@ check_batch(Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		Part	   *part = lfirst(lc);
+		CommitPart *part = lfirst(lc);
 
 		htable_apply_check(part->apply, part->rows);
 		if (part->writes != NIL && commit->first_writer == NULL)
@@ -483,7 +513,8 @@ restore_batch(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		htable_states_load(commit->states, &commit->states_read, ((Part *) lfirst(lc))->apply, ((Part *) lfirst(lc))->writes);
+		htable_states_load(commit->states, &commit->states_read, ((CommitPart *) lfirst(lc))->apply,
+						   ((CommitPart *) lfirst(lc))->writes);
 }
 
 static void
@@ -495,7 +526,7 @@ send_batch(Commit *commit)
 	htable_journal_save();
 	foreach(lc, commit->parts)
 	{
-		const Part *part = lfirst(lc);
+		const CommitPart *part = lfirst(lc);
 
 		for (int i = 0; i < list_length(part->rows); i++)
 			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
@@ -506,20 +537,21 @@ send_batch(Commit *commit)
 			htable_endpoint_learn(part->apply->connection, part->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 	}
 	foreach(lc, commit->parts)
-		htable_commit_remember(((Part *) lfirst(lc))->apply, ((Part *) lfirst(lc))->rows, false);
+		htable_commit_report_add(((CommitPart *) lfirst(lc))->apply, ((CommitPart *) lfirst(lc))->rows, false);
 	commit->written = commit->nrows;
 	commit->first_item = mark_batch(commit, true);
 }
 
-/* A cancel between two batches tells how far it came. */
+/* Processes interrupts between two batches.  If the session ends, first reports how many rows are written. */
 static void
-let_cancel_in(const Commit *commit)
+process_interrupts_between_batches(const Commit *commit)
 {
 	if (ProcDiePending && commit->written > 0)
 		ereport(WARNING,
 				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("the transaction was written to HBase in part"),
-				 errdetail("The session ends. Rows written: %lld, and none of those behind them.", (long long) commit->written)));
+				 errdetail("The session ends. Rows written: %lld, and none of those behind them.",
+						   (long long) commit->written)));
 	htable_commit_let_in();
 }
 
@@ -528,11 +560,11 @@ send_all(Commit *commit)
 {
 	PG_TRY();
 	{
-		if (commit->at_once)
+		if (commit->single_batch)
 			send_batch(commit);
-		while (!commit->at_once && next_batch(commit))
+		while (!commit->single_batch && next_batch(commit))
 		{
-			let_cancel_in(commit);
+			process_interrupts_between_batches(commit);
 			restore_batch(commit);
 			send_batch(commit);
 		}
@@ -546,9 +578,9 @@ send_all(Commit *commit)
 	PG_END_TRY();
 }
 
-/* For the planner: rows that have come and gone. */
+/* Adds the inserted and deleted rows to the planner's size estimates. */
 static void
-add_sizes(const Commit *commit)
+update_size_estimates(const Commit *commit)
 {
 	const HtablePending *last = NULL;
 	Oid			relid;
@@ -557,7 +589,7 @@ add_sizes(const Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const Part *part = lfirst(lc);
+		const CommitPart *part = lfirst(lc);
 
 		for (int i = 0; part->pending != last && htable_pending_relation(part->pending, i, &relid, &rows); i++)
 			htable_sizes_add(part->apply->connection, htable_pending_table(part->pending), relid, rows);
@@ -573,15 +605,15 @@ htable_commit_lock(void)
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
 	Commit	   *commit = MemoryContextAllocZero(context, sizeof(Commit));
-	int64		count = htable_pending_total();
+	int64		count = htable_pending_total_rows();
 
 	commit->context = context;
-	commit->at_once = count < MANY_ROWS;
-	htable_pending_seal(commit->at_once ? 0 : BATCH_BYTES);
-	commit->most = commit->at_once ? (int) count + 1 : ROWS_TO_LOCK;
-	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_MANY_ROWS_SIZES);
+	commit->single_batch = count < BATCH_ROWS;
+	htable_pending_seal(commit->single_batch ? 0 : BATCH_BYTES);
+	commit->max_rows = commit->single_batch ? (int) count + 1 : LOCK_BATCH_ROWS;
+	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_SMALL_BLOCK_SIZES);
 	lock_rows(commit);
-	if (!commit->at_once)
+	if (!commit->single_batch)
 		choose_batches(commit);
 	MemoryContextSwitchTo(caller);
 	return commit->parts != NIL ? commit : NULL;
@@ -594,8 +626,8 @@ htable_commit_check(HtableCommit *commit)
 
 	commit->first_item = htable_journal_count();
 	begin_exclusive(commit);
-	if (!commit->at_once)
-		commit->states = htable_temp_open(TopTransactionResourceOwner, STATE_BYTES);
+	if (!commit->single_batch)
+		commit->states = htable_temp_open(TopTransactionResourceOwner, STATES_BUFFER_BYTES);
 	MemoryContextSwitchTo(commit->batch_context);
 	do
 	{
@@ -603,8 +635,8 @@ htable_commit_check(HtableCommit *commit)
 		if (needs_journal(commit))
 			record_batch(commit);
 		CHECK_FOR_INTERRUPTS();
-	} while (!commit->at_once && next_batch(commit));
-	if (!commit->at_once)
+	} while (!commit->single_batch && next_batch(commit));
+	if (!commit->single_batch)
 		begin_batches(commit);
 	MemoryContextSwitchTo(caller);
 }
@@ -616,9 +648,9 @@ htable_commit_write(HtableCommit *commit)
 	ListCell   *lc;
 
 	send_all(commit);
-	add_sizes(commit);
+	update_size_estimates(commit);
 	foreach(lc, commit->parts)
-		htable_apply_end(((Part *) lfirst(lc))->apply);
+		htable_apply_end(((CommitPart *) lfirst(lc))->apply);
 	if (commit->states != NULL)
 		htable_temp_close(commit->states);
 	htable_rowlock_end_reservation(commit);

@@ -1,11 +1,10 @@
 /*
  * commit.h
- *		Sends changes to HBase: those of a statement at once, and at COMMIT those that
- *		have waited for it.
+ *		Sends changes to HBase: a statement's changes immediately, and the buffered changes at COMMIT.
  *
- * COMMIT first looks whether the rows are as the transaction has read them.  HBase then
- * tests it again, row by row, by the conditions of the writes, unless the table is exclusive.
- * Read apply.h first, then apply.c and commit.c.  What only these files share is in commit_parts.h.
+ * COMMIT first checks by a lookup that the rows are as the transaction has read them.  HBase then tests that again
+ * for each row, by the conditions of the writes, unless the table is exclusive.  Read apply.h first, then apply.c
+ * and commit.c.  Declarations that are private to this directory are in commit_parts.h.
  */
 #ifndef HTABLE_COMMIT_H
 #define HTABLE_COMMIT_H
@@ -15,8 +14,8 @@
 /* ---- exclusive.c ---- */
 
 /* Returns why COMMIT must use conditions although a foreign table is declared exclusive, or NULL. */
-extern const char *htable_exclusive_obstacle(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix,
-											 bool has_several_rows);
+extern const char *htable_exclusive_obstacle(HtableConnection *connection, const char *table_name,
+											 bool may_be_of_phoenix, bool has_several_rows);
 
 /* ---- commit.c ---- */
 
@@ -26,8 +25,8 @@ typedef struct HtableCommit HtableCommit;
 extern HtableCommit *htable_commit_lock(void);
 
 /*
- * Checks their conditions, and all else that could make their writes fail.  Adds them to the journal's entry, unless
- * a single row is all that the transaction changes.  Writes nothing.
+ * Checks the conditions of the buffered changes, and all else that could make their writes fail.  Adds the changes
+ * to the journal entry, unless the transaction changes only a single row.  Writes nothing.
  */
 extern void htable_commit_check(HtableCommit *commit);
 
@@ -36,69 +35,70 @@ extern void htable_commit_write(HtableCommit *commit);
 
 /* ---- commit_hold.c ---- */
 
-/* Before the first row is sent.  Errors: of a cancel that has come before. */
-extern void htable_commit_hold(void);
+/* Holds interrupts and disables timeouts before COMMIT sends its first row.  First raises a pending cancel. */
+extern void htable_commit_hold_interrupts(void);
 
-/* Between two batches a cancel counts, or a shutdown. */
+/* Processes a pending cancel or shutdown between two batches, and then holds interrupts again. */
 extern void htable_commit_let_in(void);
 
-/* All is sent, or has failed.  Raises nothing, like the next. */
-extern void htable_commit_sent(void);
+/* Stops the wake-up timer once COMMIT has sent all rows, or has failed.  Raises no error. */
+extern void htable_commit_stop_wakeups(void);
 
-/* At the end of the transaction. */
-extern void htable_commit_release(bool committed);
+/* Resumes interrupts and the statement timeout at the end of the transaction.  Raises no error. */
+extern void htable_commit_resume_interrupts(bool committed);
 
 /* ---- commit_report.c ---- */
 
-/* Empties what htable_last_commit() shows. */
+/* Clears the rows that htable_last_commit() reports. */
 extern void htable_commit_report_reset(void);
 
 /* ---- commit_seen.c ---- */
 
-/* Notes what the statement has read of the row that it has just changed: all that decides on times and markers. */
+/* Saves the row state that the statement has read for its change, so that a single-row COMMIT can skip its lookup. */
 extern void htable_commit_saw(const HtableRowState *state, uint64 epoch);
 
-/* Forgets that at the end of the transaction. */
-extern void htable_commit_unsee(void);
+/* Discards the row state that htable_commit_saw has saved, as at the end of the transaction. */
+extern void htable_commit_forget_state(void);
 
 /* ---- apply_check.c ---- */
 
-/* 23505 */
+/* Raises 23505 (unique_violation) for a row key of a foreign table. */
 extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key) pg_attribute_noreturn();
 
 /* ---- condition_filter.c: conditions of writes ---- */
 
-/* A column that is compared: its bytes, or none. */
+/* A column in a condition, with the value that it must have, or without one if it must have no cell. */
 typedef rc_net_compared HtableCompared;
 
 /* These functions make filters and conditions in the current memory context. */
 
-/* That these columns, one at least, are so; uses them up. */
+/* Returns the condition that these columns (at least one) have the given values.  May overwrite the array. */
 extern rc_condition htable_condition_columns_are(HtableCompared *columns, int n);
 
-/* Does the change name the column of this cell, and leave another value there or none? */
+/* Does the change remove this cell, or overwrite it with a different value? */
 extern bool htable_change_alters(const rc_netrow *net, const rc_cell *cell);
 
-/* Do the conditions of a change demand that the row is there? */
+/* Do the conditions of a change require that the row exists? */
 extern bool htable_condition_needs_row(const rc_netrow *net);
 
-/* What the condition of a change depends on, besides the change. */
+/* Inputs for building the condition of a change, besides the change itself. */
 typedef struct HtableConditionForm
 {
-	const rc_row *stored;		/* What was read of the row. */
-	bool		guarded;
-	bool		tests_scopes;	/* Without a guard, the parts that were read completely must still have no new column. */
+	const rc_row *stored;		/* The row's cells as they were read. */
+	bool		guarded;		/* Also test that the affected cells keep their timestamps (guard.c). */
+	bool		tests_scopes;	/* Even without a guard, test that completely read parts have no new column. */
 	int64		put_at;			/* Timestamp of the puts, up to which a guard accepts new cells; 0 accepts none. */
-	bool		copies_time;	/* checkAndMutate may give the puts the timestamp of the first cell that passes the condition. */
-	const rc_net_name *sentinel;	/* As in HtableWriter, or NULL. */
+	/* checkAndMutate may give the puts the timestamp of the first cell that passes the condition. */
+	bool		copies_time;
+	const rc_net_name *sentinel;	/* Column that every row has (HtableWriter.sentinel), or NULL. */
 } HtableConditionForm;
 
-/* That the conditions of a change hold, and if it is guarded, its guard. */
+/* Returns the HBase condition that tests the conditions of a change, and its guard if form->guarded is set. */
 extern rc_condition htable_condition_of_change(const rc_netrow *net, const HtableConditionForm *form);
 
-/* Cells that are not of the row do not count for the condition. */
+/* Makes a condition ignore cells with timestamps before `since` (ms); 0 means no limit. */
 static inline void
-htable_condition_limit(rc_condition *condition, int64 since)
+htable_condition_ignore_before(rc_condition *condition, int64 since)
 {
 	if (since == 0 || condition->kind == RC_CONDITION_NONE)
 		return;
@@ -111,46 +111,47 @@ htable_condition_limit(rc_condition *condition, int64 since)
 typedef struct HtableCellCheck
 {
 	rc_condition condition;
-	const char *gap;			/* This sentence says what one cell cannot prove; NULL means that it is exact. */
+	const char *gap;			/* Sentence on what a test of one cell cannot prove; NULL if the test is exact. */
 } HtableCellCheck;
 
 /*
- * Chooses the cell that proves most of the conditions of a change to a row that is there.  If the
- * change compares no column, `stored` must have the row's cells with their values.
+ * Chooses the one cell whose test proves most of the conditions of a change to an existing row.  If the change
+ * compares no column, `stored` must have the row's cells with their values.
  */
 extern HtableCellCheck htable_cell_check_choose(const rc_netrow *net, const rc_row *stored);
 
-/* Raises 0A000 for a gap that is not NULL, unless the option weak_write_check allows it. */
+/* Raises 0A000 if `gap` (HtableCellCheck.gap) is not NULL, unless the option weak_write_check is on. */
 extern void htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap);
 
-/* ---- server_time.c: what those region servers get in place of a guard ---- */
+/* ---- server_time.c: the substitute for a guard on region servers before HBase 2.3 ---- */
 
 /*
- * Adds to the action of a change the mutations that cover cells which are written after `stored`
+ * Repeats the action's mutations at the region server's time, so that they also cover cells written after `stored`
  * was read.  The change must have no versions.  The action's condition may get stricter.
  */
-extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored, bool with_puts);
+extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, const rc_row *stored,
+												bool with_puts);
 
-/* ---- guard.c: that the cells which a change removes or overwrites keep their timestamps ---- */
+/* ---- guard.c: tests that the cells which a change removes or overwrites keep their timestamps ---- */
 
 /* A guard names at most this many columns of a family, since HBase tests each cell against each name. */
 #define HTABLE_GUARDED_COLUMNS	64
 
-/* A row is hot if it was written within so many ms.  A guard can list each timestamp since then. */
-#define HTABLE_HOT_MS	250
+/* A row is "hot" if it was written within this many ms.  A guard can list each timestamp of that interval. */
+#define HTABLE_HOT_ROW_MS	250
 
-/* Joins one or more rc_filter. */
+/* Combines one or more rc_filters with AND (must_pass_all) or with OR. */
 extern rc_filter *htable_filter_list(bool must_pass_all, const List *filters);
 
 typedef struct HtableGuard
 {
-	List	   *filters;		/* rc_filter that drop the whole row or nothing */
-	List	   *present;		/* rc_net_cell: the written columns in which they demand a cell */
+	List	   *filters;		/* rc_filters, each of which passes or drops the whole row. */
+	List	   *present;		/* rc_net_cells: the written columns in which the filters require a cell. */
 } HtableGuard;
 
 /*
- * form->stored must have every timestamp of the families that the change empties or has scopes in,
- * and the cells that it overwrites.  Cells before `since` do not count.
+ * Builds the guard of a change.  form->stored must have every timestamp of the families that the change empties or
+ * has scopes in, and the cells that it overwrites.  Cells before `since` do not count.
  */
 extern HtableGuard htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 since);
 
@@ -158,33 +159,38 @@ extern HtableGuard htable_guard_make(const rc_netrow *net, const HtableCondition
 
 typedef struct HtableHistory HtableHistory;
 
-/* In the current memory context; by_time: htable_history_shows_any may be asked. */
+/* Creates an empty history in the current memory context.  htable_history_shows_any requires by_time. */
 extern HtableHistory *htable_history_make(bool by_time);
 
-/* Names must live as long.  False: there is one of that column, time and type. */
+/*
+ * Adds a cell or delete marker; its names must live as long as the history.  Returns false if the history already
+ * has one with that column, timestamp and type.
+ */
 extern bool htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes qualifier,
 							   int64 time, uint8 type);
 
 /* Adds the cells and markers of a raw row, and copies their names. */
 extern void htable_history_add_row(HtableHistory *history, const rc_row *raw);
 
-/* There is no such cell after all. */
+/* Removes the cell with this column and timestamp from the history. */
 extern void htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time);
 
-/* The newest time of all; -1: there is nothing. */
+/* Returns the newest timestamp of any cell or marker, or -1 if the history is empty. */
 extern int64 htable_history_newest(const HtableHistory *history);
 
-/* The time of a marker that hides a cell of this time; -1: none does. */
+/* Returns the timestamp of a delete marker that hides a cell of this column and timestamp, or -1 if none does. */
 extern int64 htable_history_hidden_by(const HtableHistory *history, rc_bytes family,
 									  rc_bytes qualifier, int64 time);
 
-/* How many versions of the column are newer, and not hidden? */
+/* Returns the number of visible versions of the column that are newer than `time`. */
 extern int	htable_history_count_newer(const HtableHistory *history, rc_bytes family,
 									   rc_bytes qualifier, int64 time);
 
-/* Is a cell of that time there, and not hidden?  Of the column; of any. */
+/* Has the column a cell with this timestamp that no delete marker hides? */
 extern bool htable_history_shows(const HtableHistory *history, rc_bytes family,
 								 rc_bytes qualifier, int64 time);
+
+/* Has any column a cell with this timestamp that no delete marker hides? */
 extern bool htable_history_shows_any(const HtableHistory *history, int64 time);
 
 #endif							/* HTABLE_COMMIT_H */

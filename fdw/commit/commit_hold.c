@@ -1,49 +1,49 @@
 /*
  * commit_hold.c
- *		Time and interrupts while COMMIT writes.
+ *		Manages timeouts and interrupts while COMMIT writes.
  *
- * From the first row on a cancel would leave a part, so interrupts are held until the
- * transaction is committed here, too: a cancel that comes while all goes well is too
- * late, as in PostgreSQL's own commit.  Nor may a time-out of the statement or of the
- * transaction end what is written.  A procedure goes on after its COMMIT, with the time
- * that its statement had left before.
+ * Once the first row is sent, a cancel would leave the transaction partly written.  So interrupts are held until
+ * the local commit: unless a wait stalls, a cancel is too late, as in PostgreSQL's own commit.  The statement and
+ * transaction timeouts are disabled for the same reason.  A procedure continues after its COMMIT with the time that
+ * its statement had left before.
  */
 #include "commit_parts.h"
 
 #include "miscadmin.h"
 #include "storage/latch.h"
 
-/* How often a wait looks whether it has been cancelled (ms). */
-#define WAKE_MS		250
+/* Interval at which a wait wakes up to check for a cancel. */
+#define CANCEL_CHECK_INTERVAL_MS	250
 
-/* Registered at first use: what the postmaster registers, backends do not have. */
-static TimeoutId wakes = MAX_TIMEOUTS;
+/* The wake-up timer.  It is registered at first use, since backends do not inherit the postmaster's timeouts. */
+static TimeoutId wake_timer = MAX_TIMEOUTS;
 
-static bool holds = false;		/* until the transaction ends */
-static long statement_left = -1;	/* ms of a procedure; -1: it has all the time */
+static bool holds_interrupts = false;	/* Interrupts are held until the transaction ends. */
+static long statement_left_ms = -1;	/* Rest of the statement timeout; -1 if there is none. */
 
-/* A wait looks round. */
+/* Timer handler: wakes the current wait, so that it checks for a cancel. */
 static void
-wake(void)
+wake_waiter(void)
 {
 	SetLatch(MyLatch);
 }
 
 void
-htable_commit_hold(void)
+htable_commit_hold_interrupts(void)
 {
-	if (wakes == MAX_TIMEOUTS)
-		wakes = RegisterTimeout(USER_TIMEOUT, wake);
-	statement_left = !get_timeout_active(STATEMENT_TIMEOUT) ? -1 :
+	if (wake_timer == MAX_TIMEOUTS)
+		wake_timer = RegisterTimeout(USER_TIMEOUT, wake_waiter);
+	statement_left_ms = !get_timeout_active(STATEMENT_TIMEOUT) ? -1 :
 		TimestampDifferenceMilliseconds(GetCurrentTimestamp(), get_timeout_finish_time(STATEMENT_TIMEOUT));
 	disable_timeout(STATEMENT_TIMEOUT, true);
 	compat_disable_transaction_timeout();
 	htable_session_renew_deadlines();
-	/* what has come before counts */
+	/* A cancel that has arrived before this point still takes effect. */
 	CHECK_FOR_INTERRUPTS();
 	HOLD_INTERRUPTS();
-	holds = true;
-	enable_timeout_every(wakes, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), WAKE_MS), WAKE_MS);
+	holds_interrupts = true;
+	enable_timeout_every(wake_timer, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), CANCEL_CHECK_INTERVAL_MS),
+						 CANCEL_CHECK_INTERVAL_MS);
 }
 
 void
@@ -55,22 +55,22 @@ htable_commit_let_in(void)
 }
 
 void
-htable_commit_sent(void)
+htable_commit_stop_wakeups(void)
 {
-	if (wakes != MAX_TIMEOUTS)
-		disable_timeout(wakes, false);
+	if (wake_timer != MAX_TIMEOUTS)
+		disable_timeout(wake_timer, false);
 }
 
 void
-htable_commit_release(bool committed)
+htable_commit_resume_interrupts(bool committed)
 {
-	/* an error has let interrupts in already, and has ended the statement */
-	if (holds && committed)
+	/* After an error, PostgreSQL has already resumed interrupts and ended the statement. */
+	if (holds_interrupts && committed)
 	{
-		if (statement_left >= 0)
-			enable_timeout_after(STATEMENT_TIMEOUT, (int) Max(statement_left, 1));
+		if (statement_left_ms >= 0)
+			enable_timeout_after(STATEMENT_TIMEOUT, (int) Max(statement_left_ms, 1));
 		htable_session_renew_deadlines();
 		RESUME_INTERRUPTS();
 	}
-	holds = false;
+	holds_interrupts = false;
 }

@@ -1,6 +1,6 @@
 /*
  * commit_parts.h
- *		Declarations that only the files of the engine and of COMMIT share.  A file calls only those above it here.
+ *		Declarations that are private to fdw/commit.  A file calls only the files that are listed above it here.
  */
 #ifndef HTABLE_COMMIT_PARTS_H
 #define HTABLE_COMMIT_PARTS_H
@@ -9,9 +9,9 @@
 
 #include "utils/timeout.h"
 
-/* Copies bytes to *at, and advances that. */
+/* Copies bytes to *at, advances *at past them, and returns the copy. */
 static inline rc_bytes
-htable_bytes_place(char **at, rc_bytes bytes)
+htable_bytes_copy_to(char **at, rc_bytes bytes)
 {
 	rc_bytes	copy = {(const uint8_t *) *at, bytes.len};
 
@@ -20,7 +20,9 @@ htable_bytes_place(char **at, rc_bytes bytes)
 	return copy;
 }
 
-/* Records what HBase has answered.  A row that is rejected after a lost response may have been written the first time. */
+/*
+ * Records what HBase has answered.  A row that is rejected after a lost response may have been written the first time.
+ */
 static inline void
 htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
 {
@@ -31,6 +33,7 @@ htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
 		row->outcome = outcome == RC_APPLIED ? HTABLE_ROW_WRITTEN : HTABLE_ROW_UNKNOWN;
 }
 
+/* Converts a row's outcome to the progress that the journal records. */
 static inline rc_journal_progress
 htable_row_progress(HtableRowOutcome outcome)
 {
@@ -39,7 +42,7 @@ htable_row_progress(HtableRowOutcome outcome)
 	return outcome == HTABLE_ROW_WRITTEN ? RC_JOURNAL_WRITTEN : RC_JOURNAL_UNKNOWN;
 }
 
-/* Must the write fail, or be made again, if somebody writes between the lookup and it? */
+/* Must the write fail, or be retried, if another client writes the row between the lookup and the write? */
 static inline bool
 htable_change_is_exact(const rc_netrow *net)
 {
@@ -47,23 +50,23 @@ htable_change_is_exact(const rc_netrow *net)
 }
 
 /*
- * Was the row absent when it was looked up?  Its condition holds again once somebody has deleted
- * it, so only a lookup can tell whether it may be sent again.
+ * Does the change create a row that was absent at the lookup?  Its condition is true again once another client has
+ * deleted the row, so only a lookup can tell whether the change may be resent.
  */
 static inline bool
-htable_change_makes_row(const HtableRowChange *row)
+htable_change_creates_row(const HtableRowChange *row)
 {
 	return row->state.visible.ncells == 0 && row->net.nexists == 0 && htable_change_is_exact(&row->net);
 }
 
-/* Is the change sent without a condition?  In an exclusive table, only a single row without a lookup has one. */
+/* Is the change sent without a condition?  That is so in an exclusive table, unless a single row skips its lookup. */
 static inline bool
-htable_change_is_plain(const HtableApply *apply, const HtableRowChange *row)
+htable_change_is_unconditional(const HtableApply *apply, const HtableRowChange *row)
 {
 	return apply->exclusive_at != 0 && !row->may_be_stale;
 }
 
-/* These are the weakest modes that a statement takes for such a change. */
+/* Returns the weakest row lock modes that a statement takes for such a change. */
 static inline int
 htable_change_lock_modes(const rc_netrow *net)
 {
@@ -76,13 +79,14 @@ htable_change_lock_modes(const rc_netrow *net)
 	return rc_netrow_has_any_family(&net->emptied) ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
 }
 
-/* ---- apply_phoenix.c: these do nothing unless Phoenix has the table ---- */
+/* ---- apply_phoenix.c: these functions do nothing unless the table is a Phoenix table ---- */
 
-/* Checks that a change can be indexed, and waits until the region server's time is late enough for it. */
+/* Checks that Phoenix can index a change, and waits until the clock has passed the row's newest timestamp. */
 extern void htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row);
 
-/* Rewrites the delete markers of an action, whose mutations these are. */
-extern void htable_apply_phoenix_form(const HtableApply *apply, const HtableRowChange *row, rc_action *action, rc_mutation *mutations);
+/* Rewrites an action's delete markers into the form that Phoenix needs.  `mutations` is the action's own array. */
+extern void htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const HtableRowChange *row,
+												 rc_action *action, rc_mutation *mutations);
 
 /* Raises 0A000 if the table is indexed, and a buffered change has timestamps or TTLs. */
 extern void htable_apply_check_times(const HtableApply *apply, const rc_netrow *net);
@@ -92,59 +96,66 @@ extern void htable_apply_check_times(const HtableApply *apply, const rc_netrow *
 /* Returns the change without its row marker, unless the row lacks that cell. */
 extern const rc_netrow *htable_change_without_marker(const HtableRowChange *row);
 
-/* Returns the action for a change, in the current memory context.  It has no mutations if nothing is to be done. */
+/* Returns the action for a change, in the current memory context.  It has no mutations if there is nothing to write. */
 extern rc_action htable_apply_action(const HtableApply *apply, const HtableRowChange *row);
 
-/* Returns what the condition of that action cannot prove, as HtableCellCheck.gap. */
-extern const char *htable_apply_gap(const HtableApply *apply, const HtableRowChange *row);
+/* Returns a sentence on what the change's condition cannot prove on an old region server, or NULL if it is exact. */
+extern const char *htable_apply_describe_unproven(const HtableApply *apply, const HtableRowChange *row);
 
 /* ---- commit_seen.c ---- */
 
-/* May the row be written by what its statement has read?  Then that becomes its state. */
-extern bool htable_commit_take_seen(const HtableApply *apply, HtableRowChange *row);
+/* If the state that the statement has read can replace COMMIT's lookup, stores it in the row and returns true. */
+extern bool htable_commit_use_saved_state(const HtableApply *apply, HtableRowChange *row);
 
 /* ---- apply_check.c ---- */
 
-/* Raises the error of the row's listener; without one 40001, or 23505 for a key that no statement has looked up. */
-extern void htable_apply_conflict(const HtableApply *apply, const HtableRowChange *row) pg_attribute_noreturn();
+/*
+ * Reports a conflict through the row's listener.  Without one, raises 40001, or 23505 if no statement has looked
+ * the inserted key up.
+ */
+extern void htable_apply_raise_conflict(const HtableApply *apply, const HtableRowChange *row) pg_attribute_noreturn();
 
-/* Returns the cell of a version in a row with all versions, or NULL. */
+/* Finds the cell of a version in a row that was read with all versions; returns NULL if there is none. */
 extern const rc_cell *htable_find_version(const rc_row *row, const rc_net_version *version);
 
-/* Has a column that `net` writes or removes another cell in the row than the change's state has? */
-extern bool htable_has_other_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row);
+/* Has `row` a cell that is new since change->state was read, in a column that `net` writes or removes? */
+extern bool htable_row_has_newer_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row);
 
 /* Does the change write this family, or rely on it? */
 extern bool htable_change_uses_family(const rc_netrow *net, rc_bytes family);
 
-/* Returns a read of the visible cells that these changes concern.  The list is the context of its `take`. */
-extern HtableGet htable_apply_read_of(const HtableApply *apply, List *rows);
+/* Returns a request for the visible cells that these changes concern.  Its callback context is `rows`. */
+extern HtableGet htable_apply_make_get(const HtableApply *apply, List *rows);
 
 /*
- * Looks up the states of the rows.  Errors: those of htable_apply_conflict, 55000 if a given timestamp is
- * hidden, 0A000 if a region server is too old for a condition, 54000 if a row or an index entry is too large.
+ * Looks up the states of the rows, and checks their conditions.  Errors: those of htable_apply_raise_conflict, 55000 if
+ * a given timestamp is hidden, 0A000 if a region server is too old for a condition, 54000 if a row or an index entry
+ * is too large.
  */
 extern void htable_apply_check(HtableApply *apply, List *rows);
 
-/* Does the same for rejected rows, and makes them due again. */
+/* Looks up and checks rows that HBase has rejected, as htable_apply_check does, and marks them to be sent again. */
 extern void htable_apply_recheck(HtableApply *apply, List *refused);
 
 /* ---- apply_lost.c ---- */
 
-/* Marks the rows as written that are as their changes leave them, and sets `overtaken`.  It sorts the list. */
+/*
+ * Looks up rows whose response was lost, and marks as written those that show their change.  Also sets `overtaken`,
+ * and sorts the list.
+ */
 extern void htable_apply_find_written(HtableApply *apply, List *lost);
 
 /* ---- commit_states.c ---- */
 
-/* Appends the states of rows that have been looked up. */
+/* Appends the looked-up states of the rows to a temporary file. */
 extern void htable_states_store(HtableTempFile *file, const List *rows);
 
-/* Gives the same rows their states again, and advances the offset.  Errors: as of htable_apply_check. */
+/* Reads the states of the same rows back from the file, and advances *offset.  Errors: as for htable_apply_check. */
 extern void htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, const List *rows);
 
 /* ---- commit_report.c ---- */
 
-/* Adds rows to what htable_last_commit() shows.  Beyond a limit, it keeps only those of a batch that has failed. */
-extern void htable_commit_remember(const HtableApply *apply, const List *rows, bool failed);
+/* Adds rows to the report of htable_last_commit().  Beyond a limit, keeps only the rows of a failed batch. */
+extern void htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed);
 
 #endif							/* HTABLE_COMMIT_PARTS_H */

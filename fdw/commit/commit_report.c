@@ -1,7 +1,7 @@
 /*
  * commit_report.c
- *		htable_last_commit(): what became of each row that the session's last COMMIT
- *		wrote to HBase, for who has to find out after a 40003.
+ *		htable_last_commit(): the outcome of each row that the session's last COMMIT wrote to HBase, for diagnosing a
+ *		40003 error.
  */
 #include "commit_parts.h"
 
@@ -12,15 +12,15 @@
 #include "utils/memutils.h"
 #include "utils/tuplestore.h"
 
-/* Of the batches that were written, no more rows are kept. */
-#define MOST_ROWS		100000
+/* Maximum number of reported rows from successful batches. */
+#define MAX_REPORTED_ROWS	100000
 
 typedef struct ReportedRow
 {
 	struct ReportedRow *next;
 	const char *server;
 	const char *table;
-	Oid			relid;			/* the privileges on this foreign table decide who sees the key */
+	Oid			relid;			/* Foreign table whose privileges decide who may see the key. */
 	HtableRowOutcome outcome;
 	int			key_len;
 	char		key[FLEXIBLE_ARRAY_MEMBER];
@@ -30,7 +30,7 @@ static MemoryContext context = NULL;
 static ReportedRow *first;
 static ReportedRow **last;
 static int	nrows;
-static Oid	role;				/* that gave the COMMIT */
+static Oid	role;				/* Role that ran the COMMIT. */
 
 PG_FUNCTION_INFO_V1(htable_last_commit);
 
@@ -38,7 +38,7 @@ void
 htable_commit_report_reset(void)
 {
 	if (context == NULL)
-		context = AllocSetContextCreate(TopMemoryContext, "htable_fdw last COMMIT", HTABLE_MANY_ROWS_SIZES);
+		context = AllocSetContextCreate(TopMemoryContext, "htable_fdw last COMMIT", HTABLE_SMALL_BLOCK_SIZES);
 	MemoryContextReset(context);
 	first = NULL;
 	last = &first;
@@ -46,9 +46,9 @@ htable_commit_report_reset(void)
 	role = GetUserId();
 }
 
-/* It may be called while an error is under way: where memory is short rows are left out. */
+/* May be called during error handling, so it omits rows if memory is short, and raises no error. */
 void
-htable_commit_remember(const HtableApply *apply, const List *rows, bool failed)
+htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed)
 {
 	const char *server = htable_session_server_name(apply->connection);
 	const char *table = apply->table_name;
@@ -59,10 +59,11 @@ htable_commit_remember(const HtableApply *apply, const List *rows, bool failed)
 		return;
 	strcpy(names, server);
 	strcpy(table_name, table);
-	for (int i = 0; i < list_length(rows) && (failed || nrows < MOST_ROWS); i++)
+	for (int i = 0; i < list_length(rows) && (failed || nrows < MAX_REPORTED_ROWS); i++)
 	{
 		const HtableRowChange *change = list_nth(rows, i);
-		ReportedRow *row = MemoryContextAllocExtended(context, offsetof(ReportedRow, key) + change->key.len, MCXT_ALLOC_NO_OOM);
+		ReportedRow *row = MemoryContextAllocExtended(context, offsetof(ReportedRow, key) + change->key.len,
+													  MCXT_ALLOC_NO_OOM);
 
 		if (row == NULL)
 			return;
@@ -79,7 +80,7 @@ htable_commit_remember(const HtableApply *apply, const List *rows, bool failed)
 	}
 }
 
-/* htable_last_commit(): foreign server, HBase table, row key or NULL, and written, not written or unknown. */
+/* SQL function htable_last_commit(): returns foreign server, HBase table, row key or NULL, and outcome of each row. */
 Datum
 htable_last_commit(PG_FUNCTION_ARGS)
 {
@@ -88,13 +89,16 @@ htable_last_commit(PG_FUNCTION_ARGS)
 	bool		shows_key = false;
 
 	InitMaterializedSRF(fcinfo, 0);
-	/* row keys are for those who wrote them, though a pool serves many roles by one session */
+	/* Only members of the committing role may see its row keys, since a pooled session serves many roles. */
 	if (context != NULL && !has_privs_of_role(GetUserId(), role))
 		return (Datum) 0;
 	for (const ReportedRow *row = context != NULL ? first : NULL; row != NULL; row = row->next)
 	{
-		Datum		values[4] = {CStringGetTextDatum(row->server), CStringGetTextDatum(htable_host_text(row->table)),
-		htable_bytes_datum(htable_bytes_view(row->key, row->key_len)), CStringGetTextDatum(htable_progress_word(htable_row_progress(row->outcome)))};
+		Datum		values[4] = {
+			CStringGetTextDatum(row->server), CStringGetTextDatum(htable_host_text(row->table)),
+			htable_bytes_datum(htable_bytes_view(row->key, row->key_len)),
+			CStringGetTextDatum(htable_journal_progress_name(htable_row_progress(row->outcome)))
+		};
 		bool		nulls[4] = {false};
 
 		if (row->relid != relid)

@@ -1,43 +1,42 @@
 /*
  * commit_seen.c
- *		What the statement has read of the only row that a transaction changes.
+ *		Lets the COMMIT of a single row reuse the row state that its statement has read.
  *
- * Most transactions are one UPDATE or DELETE of one row.  COMMIT need not look at it
- * again: what was read says which markers and times to write, and the condition of the
- * write and its guard, whether somebody has changed the row meanwhile.  If they refuse it,
- * COMMIT looks after all.  Of several rows it must look, or one would be written before the
- * next is found to be changed.
+ * Most transactions are one UPDATE or DELETE of one row.  COMMIT need not look that row up again: the statement's
+ * read determines the markers and timestamps, and the write's condition and guard detect a concurrent change.  If
+ * HBase rejects the write, COMMIT does the lookup after all.  Several rows always need the lookup, or one might be
+ * written before the next is found to be changed.
  */
 #include "commit_parts.h"
 
 #include "utils/memutils.h"
 
-/* No guard sees a new delete marker on a column without a cell, so what was read is used only this long (ms). */
-#define FRESH_MS	1000
+/* Maximum age of a reused row state, since no guard detects a new delete marker on a column without a cell. */
+#define SAVED_STATE_MAX_AGE_MS	1000
 
-/* The state that the transaction's first change rests on, and when it was read; 0 if there is none. */
-static HtableRowState seen;
-static TimestampTz seen_at = 0;
-static uint64 seen_in_epoch;	/* Of an exclusive table, or 0. */
+/* The row state of the transaction's first change, and when it was read.  saved_at is 0 if no state is saved. */
+static HtableRowState saved_state;
+static TimestampTz saved_at = 0;
+static uint64 saved_epoch;		/* An exclusive table's epoch at the time of the read, or 0. */
 
 void
 htable_commit_saw(const HtableRowState *state, uint64 epoch)
 {
 	MemoryContext caller;
 
-	if (htable_pending_changes() != 1)
+	if (htable_pending_change_count() != 1)
 		return;
 	caller = MemoryContextSwitchTo(TopTransactionContext);
-	seen = *state;
-	seen.visible = (rc_row) {.cells = htable_cells_copy(&state->visible, NULL),.ncells = state->visible.ncells};
-	seen_at = GetCurrentTimestamp();
-	seen_in_epoch = epoch;
+	saved_state = *state;
+	saved_state.visible = (rc_row) {.cells = htable_cells_copy(&state->visible, NULL),.ncells = state->visible.ncells};
+	saved_at = GetCurrentTimestamp();
+	saved_epoch = epoch;
 	MemoryContextSwitchTo(caller);
 }
 
-/* Only the removal of columns that have no cell sends nothing. */
+/* Has the change any mutation?  Only the removal of columns that have no cell produces none. */
 static bool
-sends_something(const HtableRowChange *row)
+has_mutation(const HtableRowChange *row)
 {
 	for (size_t i = 0; i < row->net.ncells; i++)
 	{
@@ -50,8 +49,8 @@ sends_something(const HtableRowChange *row)
 }
 
 /*
- * No condition sees delete markers.  A new row that is stamped here could be hidden by a newer one.
- * A put above a cell of the future could meet the marker of a single version, of which a scan knows nothing.
+ * Could a delete marker, which no condition detects, hide the change?  A new row with a timestamp chosen here could
+ * be hidden by a newer marker.  A put above a future cell could meet a version marker, which scans do not see.
  */
 static bool
 may_be_hidden(const HtableApply *apply, const HtableRowChange *row)
@@ -63,7 +62,7 @@ may_be_hidden(const HtableApply *apply, const HtableRowChange *row)
 		if ((int64) row->state.visible.cells[i].timestamp > now)
 			return true;
 	}
-	if (!htable_change_makes_row(row) || row->state.newest_marker < 0)
+	if (!htable_change_creates_row(row) || row->state.newest_marker < 0)
 		return false;
 	return apply->exclusive_at != 0 ? row->state.newest_marker >= now - RC_CLOCKS_DIFFER :
 		htable_apply_action(apply, row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
@@ -77,42 +76,43 @@ single_row_obstacle(const HtableApply *apply, const HtableRowChange *row)
 
 	if (!htable_enable_single_row_commit)
 		return "\"htable_fdw.enable_single_row_commit\" is off.";
-	if (seen_at == 0 || !rc_netrow_has_conditions(net) || net->unchecked)
+	if (saved_at == 0 || !rc_netrow_has_conditions(net) || net->unchecked)
 		return "The statement has not read all cells and delete markers that could hide its change.";
 	if (row->one_cell)
 		return "The region server tests only one cell.";
-	if (apply->exclusive_at != 0 && (seen_in_epoch == 0 || seen_in_epoch != htable_table_epoch(apply->table_name)))
+	if (apply->exclusive_at != 0 && (saved_epoch == 0 || saved_epoch != htable_table_epoch(apply->table_name)))
 		return "A writer without the option \"exclusive\" has run since the row was read.";
-	if (TimestampDifferenceExceeds(seen_at, GetCurrentTimestamp(), FRESH_MS))
+	if (TimestampDifferenceExceeds(saved_at, GetCurrentTimestamp(), SAVED_STATE_MAX_AGE_MS))
 		return "The row was read more than a second ago.";
 	if (net->nscopes > 0 || net->nversions > 0 || net->ncells > HTABLE_GUARDED_COLUMNS)
 		return "The change concerns a whole map, single versions, or too many columns.";
-	if (!sends_something(row))
+	if (!has_mutation(row))
 		return "The change has no mutation that could carry its condition.";
 	return may_be_hidden(apply, row) ? "A new delete marker could hide the change." : NULL;
 }
 
 bool
-htable_commit_take_seen(const HtableApply *apply, HtableRowChange *row)
+htable_commit_use_saved_state(const HtableApply *apply, HtableRowChange *row)
 {
-	HtableRowChange as_seen;
+	HtableRowChange with_saved_state;
 	const char *obstacle;
 
-	if (htable_pending_changes() != 1)
+	if (htable_pending_change_count() != 1)
 		return false;
-	as_seen = *row;
-	as_seen.state = seen;
-	as_seen.may_be_stale = true;
-	obstacle = single_row_obstacle(apply, &as_seen);
+	with_saved_state = *row;
+	with_saved_state.state = saved_state;
+	with_saved_state.may_be_stale = true;
+	obstacle = single_row_obstacle(apply, &with_saved_state);
 	if (obstacle == NULL)
-		*row = as_seen;
+		*row = with_saved_state;
 	else
-		ereport(DEBUG1, (errmsg_internal("htable_fdw: COMMIT looks its only row up"), errdetail_internal("%s", obstacle)));
+		ereport(DEBUG1,
+				(errmsg_internal("htable_fdw: COMMIT looks its only row up"), errdetail_internal("%s", obstacle)));
 	return obstacle == NULL;
 }
 
 void
-htable_commit_unsee(void)
+htable_commit_forget_state(void)
 {
-	seen_at = 0;
+	saved_at = 0;
 }

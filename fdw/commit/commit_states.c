@@ -1,6 +1,6 @@
 /*
  * commit_states.c
- *		Keeps what a large COMMIT has looked up in a temporary file, until the rows are sent.
+ *		Keeps the row states that a large COMMIT has looked up in a temporary file, until the rows are sent.
  *
  * Mutations and guards need only the names and timestamps of cells.  If a row changes meanwhile, HBase
  * rejects it by its condition, and the engine looks it up again.
@@ -13,7 +13,7 @@ typedef struct StoredState
 	int64		newest_marker;
 	int64		newest;
 	uint32		ncells;
-	uint16		denied;			/* These two are as wide as leaves no padding. */
+	uint16		denied;			/* This flag and one_cell are 16 bits wide, so that the struct has no padding. */
 	uint16		one_cell;
 } StoredState;
 
@@ -37,12 +37,15 @@ htable_states_store(HtableTempFile *file, const List *rows)
 	{
 		const HtableRowChange *row = lfirst(lc);
 		const rc_row *seen = &row->state.visible;
-		StoredState state = {row->state.newest_marker, row->state.newest, seen->ncells, row->state.denied, row->one_cell};
+		StoredState state = {
+			row->state.newest_marker, row->state.newest, seen->ncells, row->state.denied, row->one_cell
+		};
 
 		appendBinaryStringInfo(&out, (const char *) &state, sizeof(state));
 		for (const rc_cell *cell = seen->cells; cell < seen->cells + seen->ncells; cell++)
 		{
-			appendBinaryStringInfo(&out, (const char *) &(StoredCell) {cell->timestamp, cell->family.len, cell->qualifier.len}, sizeof(StoredCell));
+			appendBinaryStringInfo(&out, (const char *) &(StoredCell) {cell->timestamp, cell->family.len,
+																	   cell->qualifier.len}, sizeof(StoredCell));
 			appendBinaryStringInfo(&out, (const char *) cell->family.data, (int) cell->family.len);
 			appendBinaryStringInfo(&out, (const char *) cell->qualifier.data, (int) cell->qualifier.len);
 		}
@@ -59,8 +62,9 @@ read_bytes(HtableTempFile *file, uint64 *offset, void *to, size_t len)
 }
 
 /*
- * HBase does not test all that these rows rely on: single versions, several cells on an old server, or the absence
- * of a row without a sentinel.  In a table of Phoenix, what must be read depends on the catalog of this moment.
+ * Must the row be looked up again before it is sent?  HBase's condition cannot test single versions, several cells
+ * on an old server, or the absence of a row without a sentinel column.  In a Phoenix table, the cells to read
+ * depend on the current catalog.
  */
 static bool
 needs_second_lookup(const HtableApply *apply, const HtableRowChange *row)
@@ -99,11 +103,14 @@ htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, con
 			memcpy(&cell, at, sizeof(cell));
 			at += sizeof(cell);
 			cells[i] = (rc_cell) {
-				.family = {at, cell.family_len},.qualifier = {at + cell.family_len, cell.qualifier_len},.timestamp = cell.timestamp,.type = RC_CELL_PUT
+				.family = {at, cell.family_len},.qualifier = {at + cell.family_len, cell.qualifier_len},
+				.timestamp = cell.timestamp,.type = RC_CELL_PUT
 			};
 			at += cell.family_len + cell.qualifier_len;
 		}
-		row->state = (HtableRowState) {{row->key, cells, state.ncells}, state.newest_marker, state.newest, state.denied};
+		row->state = (HtableRowState) {
+			{row->key, cells, state.ncells}, state.newest_marker, state.newest, state.denied
+		};
 		row->unguarded = state.denied;
 		row->one_cell = state.one_cell;
 		if (apply->exclusive_at == 0 && needs_second_lookup(apply, row))

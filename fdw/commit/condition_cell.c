@@ -2,14 +2,14 @@
  * condition_cell.c
  *		Conditions of writes for region servers before HBase 2.3, which test one cell and no filter.
  *
- * One compared cell is tested exactly, and so is that the row is still there: any cell that
- * was read proves it.  If somebody deletes just that cell, the write is refused, and the caller
- * looks for another.  Anything more has no exact form.  With the option weak_write_check the
- * caller's lookup stands for it, and the cell that is tested is one whose update would be lost.
+ * One compared cell can be tested exactly, and so can the row's existence: any cell that was read (the "witness")
+ * proves it.  If another client deletes just that cell, the write is refused, and the caller chooses another
+ * witness.  No other condition has an exact form.  With the option weak_write_check the caller's lookup stands in
+ * for it, and the tested cell is one whose update would be lost.
  */
 #include "commit.h"
 
-/* Returns in how many of the sets of families, in which the row must have a cell, this family is. */
+/* Returns how many of the change's existence conditions (net->exists) a cell in this family proves. */
 static size_t
 count_proven(const rc_netrow *net, rc_bytes family)
 {
@@ -20,7 +20,7 @@ count_proven(const rc_netrow *net, rc_bytes family)
 	return n;
 }
 
-/* A column that is read and written comes first, then one whose cell also proves that the row is there. */
+/* Ranks a column for the test: best if it is also written, next best if its cell also proves that the row exists. */
 static int
 rank_column(const rc_netrow *net, const HtableCompared *column)
 {
@@ -28,7 +28,7 @@ rank_column(const rc_netrow *net, const HtableCompared *column)
 }
 
 static rc_condition
-test_column(const rc_netrow *net)
+condition_on_best_column(const rc_netrow *net)
 {
 	HtableCompared best = net->compared[0];
 	rc_condition condition;
@@ -42,15 +42,15 @@ test_column(const rc_netrow *net)
 		condition = htable_condition_columns_are(&best, 1);
 	else
 		condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = best.family,.qualifier = best.qualifier};
-	htable_condition_limit(&condition, best.since);
+	htable_condition_ignore_before(&condition, best.since);
 	return condition;
 }
 
 /*
- * HBase gives a Put no earlier timestamp than the cell that it tests.  That is right for a cell
- * which is overwritten, but the timestamp of another one might lie in the future.  One whose
- * value changes is the best, since server_time.c can compare it.  Any cell that the change does not
- * concern might be removed by another change of the statement.
+ * Ranks a cell as proof that the row exists.  HBase gives a Put no earlier timestamp than the tested cell.  That is
+ * right for a cell which is overwritten, but another cell's timestamp might lie in the future.  A cell whose value
+ * changes is best, since server_time.c can compare it.  A cell that the change does not concern might be removed by
+ * another change of the statement.
  */
 static int
 rank_witness(const rc_netrow *net, const rc_cell *cell)
@@ -70,7 +70,7 @@ is_better_witness(const rc_netrow *net, const rc_cell *cell, const rc_cell *than
 }
 
 static rc_condition
-test_witness(const rc_netrow *net, const rc_row *stored)
+condition_on_best_witness(const rc_netrow *net, const rc_row *stored)
 {
 	const rc_cell *best = NULL;
 
@@ -88,8 +88,9 @@ test_witness(const rc_netrow *net, const rc_row *stored)
 	};
 }
 
+/* Returns a sentence on what the one-cell condition does not prove, or NULL if it proves all conditions. */
 static const char *
-find_gap(const rc_netrow *net, const rc_condition *condition)
+describe_unproven(const rc_netrow *net, const rc_condition *condition)
 {
 	if (net->nscopes > 0)
 		return "The change relies on all members of a map, or on all cells of a row whose key changes.";
@@ -107,8 +108,8 @@ htable_cell_check_choose(const rc_netrow *net, const rc_row *stored)
 {
 	HtableCellCheck check;
 
-	check.condition = net->ncompared > 0 ? test_column(net) : test_witness(net, stored);
-	check.gap = find_gap(net, &check.condition);
+	check.condition = net->ncompared > 0 ? condition_on_best_column(net) : condition_on_best_witness(net, stored);
+	check.gap = describe_unproven(net, &check.condition);
 	return check;
 }
 
@@ -122,5 +123,6 @@ htable_cell_check_allow(HtableConnection *connection, const char *table_name, co
 			 errmsg("this change of HBase table \"%s\" requires HBase %s or later", table_name,
 					rc_capability_release(RC_CAN_FILTER_CONDITIONS)),
 			 errdetail("%s Its region server tests only one cell when it writes.", gap),
-			 errhint("The server option \"weak_write_check\" allows it, at the risk of overwriting concurrent changes by other programs.")));
+			 errhint("The server option \"weak_write_check\" allows it, "
+					 "at the risk of overwriting concurrent changes by other programs.")));
 }

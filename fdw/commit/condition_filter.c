@@ -1,21 +1,20 @@
 /*
  * condition_filter.c
- *		Conditions of a write, as HBase tests them under the row's lock.
+ *		Builds the conditions of writes, which HBase tests under the row's lock.
  *
- * HBase's plain condition takes one column, and takes an empty cell for an absent one;
- * everything else is a filter, which a row without a cell does not pass.
+ * HBase's plain condition tests one column, and treats an empty cell as absent.  Any other condition needs a
+ * filter, which a row without cells never passes.
  *
- * The filters of a list each see every cell of the row, so for a map of n members
- * a list takes n * n tests under the row's lock.  From MANY_CELLS on cells are
- * looked for in a tree by their names and counted.  A column that had no cell is
- * a test of its own.
+ * Each filter of a list sees every cell of the row, so for a map of n members a list makes n * n tests under the
+ * row's lock.  From FILTER_TREE_MIN_CELLS cells on, they are instead found by name in a tree of filters, and counted.
+ * A column that must have no cell always gets its own filter.
  */
 #include "commit.h"
 
-/* From so many cells on they are looked for in a tree, whose tests do not all see each cell of the row. */
-#define MANY_CELLS	16
+/* Minimum number of compared columns for a tree of filters, in which not every filter sees each cell of the row. */
+#define FILTER_TREE_MIN_CELLS	16
 
-/* Filters are made in the current memory context, and go with it. */
+/* Filters are allocated in the current memory context, and freed with it. */
 static const rc_host *const host = &htable_arena;
 
 static rc_condition
@@ -27,11 +26,11 @@ all_must_pass(const List *filters)
 	return condition;
 }
 
-/* ---- rows that are there ---- */
+/* ---- tests that a row exists ---- */
 
 /* Appends a filter that drops the cells of all other families. */
 static List *
-add_families(List *filters, const rc_net_families *families)
+add_family_filter(List *filters, const rc_net_families *families)
 {
 	List	   *arms = NIL;
 
@@ -40,7 +39,7 @@ add_families(List *filters, const rc_net_families *families)
 	return arms != NIL ? lappend(filters, htable_filter_list(false, arms)) : filters;
 }
 
-/* ---- columns that are as they were ---- */
+/* ---- tests that columns are unchanged ---- */
 
 static int
 compare_cells(const void *a, const void *b)
@@ -51,9 +50,9 @@ compare_cells(const void *a, const void *b)
 	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
 }
 
-/* Moves the columns that have a cell to an array of their own, in HBase's order. */
+/* Moves the columns that must have a value from `found` to a new array of cells, sorted in HBase's order. */
 static rc_cell *
-take_cells(HtableCompared *found, int *n, int *ncells)
+extract_valued_columns(HtableCompared *found, int *n, int *ncells)
 {
 	rc_cell    *cells = palloc0(sizeof(rc_cell) * *n);
 	int			kept = 0;
@@ -77,16 +76,17 @@ take_cells(HtableCompared *found, int *n, int *ncells)
 
 /* Appends filters that compare the columns.  Only the last one may drop cells. */
 static List *
-add_columns(List *filters, HtableCompared *found, int n)
+add_column_filters(List *filters, HtableCompared *found, int n)
 {
 	rc_cell    *cells = NULL;
 	int			ncells = 0;
 
-	if (n >= MANY_CELLS)
-		cells = take_cells(found, &n, &ncells);
+	if (n >= FILTER_TREE_MIN_CELLS)
+		cells = extract_valued_columns(found, &n, &ncells);
 	for (int i = 0; i < n; i++)
 		filters = lappend(filters, found[i].value.data != NULL ?
-						  rc_filter_column_value(host, found[i].family, found[i].qualifier, RC_EQUAL, found[i].value, true) :
+						  rc_filter_column_value(host, found[i].family, found[i].qualifier, RC_EQUAL,
+												 found[i].value, true) :
 						  rc_filter_column_exists(host, found[i].family, found[i].qualifier, false));
 	return ncells > 0 ? lappend(filters, rc_filter_has_cells(host, cells, ncells)) : filters;
 }
@@ -95,7 +95,7 @@ rc_condition
 htable_condition_columns_are(HtableCompared *columns, int n)
 {
 	if (n > 1 || columns[0].value.data == NULL)
-		return all_must_pass(add_columns(NIL, columns, n));
+		return all_must_pass(add_column_filters(NIL, columns, n));
 	return (rc_condition) {
 		.kind = columns[0].value.len > 0 ? RC_CONDITION_COMPARE : RC_CONDITION_EMPTY,
 		.op = RC_EQUAL,
@@ -112,13 +112,14 @@ htable_change_alters(const rc_netrow *net, const rc_cell *cell)
 {
 	const rc_net_cell *new = rc_net_find_cell(net, cell->family, cell->qualifier);
 
-	return new != NULL && (new->value.data == NULL || htable_cell_is_left_out(cell) || !rc_bytes_equal(new->value, cell->value));
+	return new != NULL &&
+		(new->value.data == NULL || htable_cell_is_left_out(cell) || !rc_bytes_equal(new->value, cell->value));
 }
 
 /*
- * Copies the columns that the filter compares, and returns their number.  A guard says of the
- * written ones already that they have no cell.  HBase takes one time range, in which a column
- * with a later `since` might have a cell that does not count.
+ * Copies the columns that the filter must compare, and returns their number.  Omits absent columns that are written
+ * under a guard, which already tests their absence.  Also omits absent columns with a later `since`: HBase takes
+ * only one time range, in which they might have a cell that does not count.
  */
 static int
 choose_columns(const rc_netrow *net, int64 since, bool guarded, HtableCompared *columns)
@@ -129,13 +130,14 @@ choose_columns(const rc_netrow *net, int64 since, bool guarded, HtableCompared *
 	{
 		const HtableCompared *column = &net->compared[i];
 
-		if (column->value.data != NULL || (column->since == since && !(guarded && rc_net_find_cell(net, column->family, column->qualifier) != NULL)))
+		if (column->value.data != NULL ||
+			(column->since == since && !(guarded && rc_net_find_cell(net, column->family, column->qualifier) != NULL)))
 			columns[n++] = *column;
 	}
 	return n;
 }
 
-/* Do the compared values, or the guard, say that the row has a cell in these families? */
+/* Do the compared values, or the guard, already prove that the row has a cell in these families? */
 static bool
 is_implied(const rc_net_families *families, const rc_netrow *net, const HtableGuard *guard)
 {
@@ -154,6 +156,7 @@ is_implied(const rc_net_families *families, const rc_netrow *net, const HtableGu
 	return false;
 }
 
+/* Returns a cell that was read in one of these families, and can thus prove the row's existence; or NULL. */
 static const rc_cell *
 find_witness(const rc_net_families *families, const rc_row *stored, int64 since)
 {
@@ -161,13 +164,17 @@ find_witness(const rc_net_families *families, const rc_row *stored, int64 since)
 	{
 		const rc_cell *cell = &stored->cells[i];
 
-		if (cell->type == RC_CELL_PUT && (int64) cell->timestamp >= since && rc_netrow_has_family(families, cell->family))
+		if (cell->type == RC_CELL_PUT && (int64) cell->timestamp >= since &&
+			rc_netrow_has_family(families, cell->family))
 			return cell;
 	}
 	return NULL;
 }
 
-/* A row without a cell passes no filter, so only one column can be tested.  Every concurrent insert has the sentinel. */
+/*
+ * Builds the condition for an absent row.  A row without cells passes no filter, so only one column can be tested.
+ * The sentinel column is preferred, since every concurrent insert writes it.
+ */
 static rc_condition
 condition_of_absent(const rc_netrow *net, const HtableConditionForm *form)
 {
@@ -177,11 +184,12 @@ condition_of_absent(const rc_netrow *net, const HtableConditionForm *form)
 	{
 		condition.family = net->compared[0].family;
 		condition.qualifier = net->compared[0].qualifier;
-		htable_condition_limit(&condition, net->compared[0].since);
+		htable_condition_ignore_before(&condition, net->compared[0].since);
 	}
 	else if (form->guarded && net->ncells > 0)
 	{
-		const rc_net_cell *sentinel = form->sentinel != NULL ? rc_net_find_cell(net, form->sentinel->family, form->sentinel->qualifier) : NULL;
+		const rc_net_cell *sentinel = form->sentinel != NULL ?
+			rc_net_find_cell(net, form->sentinel->family, form->sentinel->qualifier) : NULL;
 
 		condition.family = (sentinel != NULL ? sentinel : net->cells)->family;
 		condition.qualifier = (sentinel != NULL ? sentinel : net->cells)->qualifier;
@@ -191,9 +199,9 @@ condition_of_absent(const rc_netrow *net, const HtableConditionForm *form)
 	return condition;
 }
 
-/* Appends a filter that drops the cells of other timestamps than that of a column which must have a cell, if there is one. */
+/* If some column must have a cell, appends a filter that drops all cells whose timestamp differs from that cell's. */
 static List *
-add_one_time(List *filters, const HtableGuard *guard, const HtableCompared *columns, int n)
+add_same_timestamp_filter(List *filters, const HtableGuard *guard, const HtableCompared *columns, int n)
 {
 	const rc_net_cell *cell = guard->present != NIL ? linitial(guard->present) : NULL;
 
@@ -208,20 +216,21 @@ add_one_time(List *filters, const HtableGuard *guard, const HtableCompared *colu
 }
 
 /*
- * That the row has a cell in a set of families is proven by a column that was read there.  If a
- * statement has kept none, the filter drops the other families instead.
+ * Builds the condition for an existing row.  A column that was read proves that the row has a cell in a set of
+ * families.  If the statement has kept no such column, the filter drops the other families instead.
  */
 static rc_condition
 condition_of_present(const rc_netrow *net, const HtableConditionForm *form, int64 since)
 {
-	HtableGuard guard = form->guarded || form->tests_scopes ? htable_guard_make(net, form, since) : (HtableGuard) {NIL, NIL};
+	HtableGuard guard = form->guarded || form->tests_scopes ? htable_guard_make(net, form, since) :
+		(HtableGuard) {NIL, NIL};
 	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * Max(net->ncompared, 1), MCXT_ALLOC_HUGE);
 	int			n = choose_columns(net, since, form->guarded, columns);
 	const rc_net_families *unproven = NULL;
 	List	   *filters = guard.filters;
 
 	if (filters == NIL && n == 0 && net->nexists == 1)
-		return all_must_pass(lappend(add_families(NIL, net->exists), rc_filter_first_key_only(host)));
+		return all_must_pass(lappend(add_family_filter(NIL, net->exists), rc_filter_first_key_only(host)));
 	for (size_t i = 0; i < net->nexists; i++)
 	{
 		const rc_cell *witness;
@@ -236,10 +245,10 @@ condition_of_present(const rc_netrow *net, const HtableConditionForm *form, int6
 	}
 	if (filters == NIL && unproven == NULL && n > 0)
 		return htable_condition_columns_are(columns, n);
-	filters = lappend(add_columns(filters, columns, n), rc_filter_columns_after(host, 0));
-	if (form->copies_time && unproven == NULL && n < MANY_CELLS)
-		filters = add_one_time(filters, &guard, columns, n);
-	return all_must_pass(unproven != NULL ? add_families(filters, unproven) : filters);
+	filters = lappend(add_column_filters(filters, columns, n), rc_filter_columns_after(host, 0));
+	if (form->copies_time && unproven == NULL && n < FILTER_TREE_MIN_CELLS)
+		filters = add_same_timestamp_filter(filters, &guard, columns, n);
+	return all_must_pass(unproven != NULL ? add_family_filter(filters, unproven) : filters);
 }
 
 bool
@@ -265,6 +274,6 @@ htable_condition_of_change(const rc_netrow *net, const HtableConditionForm *form
 	if (!htable_condition_needs_row(net) && !(form->guarded && find_witness(&any, form->stored, since) != NULL))
 		return condition_of_absent(net, form);
 	condition = condition_of_present(net, form, since);
-	htable_condition_limit(&condition, since);
+	htable_condition_ignore_before(&condition, since);
 	return condition;
 }

@@ -10,10 +10,10 @@
  */
 #include "commit_parts.h"
 
-/* The master has so many ms to describe the table's families. */
+/* Time limit for the master to describe the table's families. */
 #define FAMILIES_TIMEOUT_MS	1000
 
-/* Under that setting a delete marker hides only what was written before it, and so not a late duplicate. */
+/* Has a family NEW_VERSION_BEHAVIOR?  A delete marker then hides only earlier writes, and so not a late duplicate. */
 static bool
 has_new_version_behavior(HtableConnection *connection, const char *table_name)
 {
@@ -34,7 +34,10 @@ has_new_version_behavior(HtableConnection *connection, const char *table_name)
 	return false;
 }
 
-/* Both lookups would precede both writes, so neither write would notice the other. */
+/*
+ * Does the transaction also write this table name through another server, or in bulk?  Both lookups would precede
+ * both writes, so neither write would notice the other.
+ */
 static bool
 has_second_server(Oid serverid, const char *table_name)
 {
@@ -54,7 +57,8 @@ has_second_server(Oid serverid, const char *table_name)
 }
 
 const char *
-htable_exclusive_obstacle(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix, bool has_several_rows)
+htable_exclusive_obstacle(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix,
+						  bool has_several_rows)
 {
 	Oid			serverid = htable_session_server(connection);
 	const HtablePending *pending = htable_pending_find(serverid, table_name);

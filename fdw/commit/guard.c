@@ -12,15 +12,15 @@
 
 static const rc_host *const host = &htable_arena;
 
-/* The cells of one family: what HBase had, and what the change writes. */
-typedef struct Family
+/* The cells of one family: those read from HBase, and those that the change writes. */
+typedef struct FamilyCells
 {
 	rc_bytes	name;
 	const rc_cell *stored;
 	size_t		nstored;
 	const rc_net_cell *written;
 	size_t		nwritten;
-} Family;
+} FamilyCells;
 
 rc_filter *
 htable_filter_list(bool must_pass_all, const List *filters)
@@ -33,7 +33,7 @@ htable_filter_list(bool must_pass_all, const List *filters)
 	return list_length(filters) == 1 ? array[0] : rc_filter_list(host, must_pass_all, array, list_length(filters));
 }
 
-/* Each cell must be in another family, or pass one of the tests. */
+/* Returns a filter which requires each cell of the row to be in another family, or to pass one of the tests. */
 static rc_filter *
 every_cell_of(rc_bytes family, List *tests)
 {
@@ -43,8 +43,9 @@ every_cell_of(rc_bytes family, List *tests)
 
 /* ---- whole families ---- */
 
+/* Returns a filter which requires each cell of the family to have one of the timestamps that were read. */
 static rc_filter *
-guard_family(const Family *family)
+guard_family(const FamilyCells *family)
 {
 	int64	   *times = palloc_extended(sizeof(int64) * Max(family->nstored, 1), MCXT_ALLOC_HUGE);
 	size_t		n = htable_distinct_times(family->stored, family->nstored, times);
@@ -52,9 +53,12 @@ guard_family(const Family *family)
 	return every_cell_of(family->name, n > 0 ? list_make1(rc_filter_timestamps(host, times, n)) : NIL);
 }
 
-/* A new column may get the timestamp of an old one, since checkAndMutate copies timestamps of the future. */
+/*
+ * Returns a filter that rejects new qualifiers in the family.  Timestamps alone do not reveal them, since
+ * checkAndMutate may give a new column the future timestamp of an old one.
+ */
 static rc_filter *
-forbid_new_columns(const Family *family)
+forbid_new_columns(const FamilyCells *family)
 {
 	List	   *known = NIL;
 
@@ -76,9 +80,9 @@ forbid_new_families(const List *names)
 
 /* ---- single columns ---- */
 
-/* Returns the timestamp of each written column, or -1 where it has no cell that counts. */
+/* Returns the stored timestamp of each written column, or -1 if the column has no cell from `since` on. */
 static int64 *
-find_times(const Family *family, int64 since)
+stored_timestamps(const FamilyCells *family, int64 since)
 {
 	int64	   *times = palloc(sizeof(int64) * family->nwritten);
 	size_t		at = 0;
@@ -95,12 +99,15 @@ find_times(const Family *family, int64 since)
 	return times;
 }
 
-/* Accepts the timestamp that was read.  On a hot row it also accepts all later ones that cannot hide the put. */
+/*
+ * Returns a filter for the timestamp that was read.  On a hot row it also accepts later ones that cannot hide the
+ * put.
+ */
 static rc_filter *
-accept_times(int64 seen, int64 put_at)
+accepted_timestamps_filter(int64 seen, int64 put_at)
 {
-	int64		times[HTABLE_HOT_MS + 1];
-	int			n = put_at > seen && put_at - seen <= HTABLE_HOT_MS ? (int) (put_at - seen) + 1 : 1;
+	int64		times[HTABLE_HOT_ROW_MS + 1];
+	int			n = put_at > seen && put_at - seen <= HTABLE_HOT_ROW_MS ? (int) (put_at - seen) + 1 : 1;
 
 	for (int i = 0; i < n; i++)
 		times[i] = seen + i;
@@ -108,13 +115,13 @@ accept_times(int64 seen, int64 put_at)
 }
 
 /*
- * Columns with the same timestamp share a filter.  One of them must still be there, or a delete
- * marker might hide the put.
+ * Guards the written columns of a family.  Columns with the same timestamp share a filter.  One of them must still
+ * have its cell, or a delete marker might hide the put.
  */
 static void
-guard_columns(HtableGuard *guard, const Family *family, int64 since, int64 put_at)
+guard_columns(HtableGuard *guard, const FamilyCells *family, int64 since, int64 put_at)
 {
-	int64	   *times = find_times(family, since);
+	int64	   *times = stored_timestamps(family, since);
 	bool	   *done = palloc0(sizeof(bool) * family->nwritten);
 
 	for (size_t i = 0; i < family->nwritten; i++)
@@ -134,7 +141,7 @@ guard_columns(HtableGuard *guard, const Family *family, int64 since, int64 put_a
 		tests = list_make1(htable_filter_list(true, others));
 		if (times[i] >= 0)
 		{
-			tests = lappend(tests, accept_times(times[i], put_at));
+			tests = lappend(tests, accepted_timestamps_filter(times[i], put_at));
 			guard->filters = lappend(guard->filters,
 									 rc_filter_column_exists(host, family->name, family->written[i].qualifier, true));
 			guard->present = lappend(guard->present, (void *) &family->written[i]);
@@ -174,10 +181,10 @@ list_families(const rc_netrow *net, const rc_row *stored)
 	return names;
 }
 
-static Family
+static FamilyCells
 find_family(const rc_netrow *net, const rc_row *stored, rc_bytes name)
 {
-	Family		family = {name};
+	FamilyCells family = {name};
 
 	for (size_t i = 0; i < stored->ncells; i++)
 	{
@@ -212,10 +219,11 @@ htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 s
 
 	foreach(lc, names)
 	{
-		Family		family = find_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
+		FamilyCells family = find_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
 		bool		in_scope = has_scope_in(net, family.name);
 		bool		names_columns = in_scope && family.nstored > 0 && family.nstored <= HTABLE_GUARDED_COLUMNS;
-		bool		as_whole = in_scope || rc_netrow_has_family(&net->emptied, family.name) || family.nwritten > HTABLE_GUARDED_COLUMNS;
+		bool		as_whole = in_scope || rc_netrow_has_family(&net->emptied, family.name) ||
+			family.nwritten > HTABLE_GUARDED_COLUMNS;
 
 		if (form->guarded ? as_whole : in_scope && !names_columns)
 			guard.filters = lappend(guard.filters, guard_family(&family));

@@ -2,7 +2,7 @@
  * journal.c
  *		Builds the journal entry of the running COMMIT, and follows its progress.
  *
- * The end of an entry is not synced.  After a power cut a complete COMMIT may therefore be reported as
+ * The clearing of an entry is not synced.  After a power cut a complete COMMIT may therefore be reported as
  * incomplete, unless its transaction ID proves otherwise; the reverse cannot happen.
  */
 #include "journal.h"
@@ -17,20 +17,20 @@
 #include "storage/pmsignal.h"
 #include "utils/memutils.h"
 
-/* An entry is built in memory.  Rows beyond this size are recorded as key ranges. */
-#define MOST_ENTRY_BYTES	(64 * 1024 * 1024)
+/* Maximum size of an entry with rows, which is built in memory.  Larger transactions are recorded as key ranges. */
+#define MAX_ENTRY_BYTES	(64 * 1024 * 1024)
 
 /* The entry of this transaction, in TopTransactionContext. */
 static struct
 {
-	rc_journal_entry entry;		/* Its `data` is set once it has a trailer. */
-	rc_journal_entry without_rows;	/* Its sizes after the last range. */
+	rc_journal_entry entry;		/* entry.data is set once the entry has its trailer. */
+	rc_journal_entry without_rows;	/* The entry's sizes after the last key range, for removing all rows. */
 	StringInfoData bytes;
 	MemoryContext item_context;
 	bool		only_exclusive; /* Apart from bulk loads, the transaction has changed only exclusive tables. */
 }			running;
 
-/* The next COMMIT tries the same slot first. */
+/* This backend's journal file.  The next COMMIT tries the same slot number first. */
 static HtableJournalSlot slot = {.fd = -1};
 
 /* ---- items ---- */
@@ -53,7 +53,10 @@ htable_journal_cluster(const HtableConnection *connection)
 rc_journal_item
 htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name, const HtableWriter *writer)
 {
-	return (rc_journal_item) {serverid, htable_journal_cluster(connection), writer->userid, writer->relid, writer->durability, htable_text_bytes(table_name)};
+	return (rc_journal_item) {
+		serverid, htable_journal_cluster(connection), writer->userid, writer->relid, writer->durability,
+		htable_text_bytes(table_name)
+	};
 }
 
 void
@@ -69,7 +72,7 @@ htable_journal_count(void)
 	return (int) running.entry.nitems;
 }
 
-/* Switches to the memory for one item, and returns the caller's. */
+/* Switches to an empty memory context for one item, and returns the caller's context. */
 static MemoryContext
 begin_item(void)
 {
@@ -79,14 +82,15 @@ begin_item(void)
 	if (running.item_context == NULL)
 	{
 		initStringInfo(&running.bytes);
-		running.item_context = AllocSetContextCreate(TopTransactionContext, "htable_fdw journal item", ALLOCSET_DEFAULT_SIZES);
+		running.item_context = AllocSetContextCreate(TopTransactionContext, "htable_fdw journal item",
+													 ALLOCSET_DEFAULT_SIZES);
 	}
 	MemoryContextReset(running.item_context);
 	MemoryContextSwitchTo(running.item_context);
 	return caller;
 }
 
-/* Leaves room for the trailer, so that marking raises nothing. */
+/* Appends an item, and reserves space for the trailer, so that htable_journal_mark cannot fail. */
 static void
 append_item(const rc_journal_item *item)
 {
@@ -126,14 +130,18 @@ htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
 	{
 		const rc_cell *cell = &seen->cells[i];
 
-		if (rc_netrow_has_family(&row->net.emptied, cell->family) || rc_net_find_cell(&row->net, cell->family, cell->qualifier) != NULL)
-			cells[replaced.ncells++] = (rc_net_cell) {cell->family, cell->qualifier,.timestamp = (int64) cell->timestamp};
+		if (rc_netrow_has_family(&row->net.emptied, cell->family) ||
+			rc_net_find_cell(&row->net, cell->family, cell->qualifier) != NULL)
+			cells[replaced.ncells++] = (rc_net_cell) {
+				cell->family, cell->qualifier,.timestamp = (int64) cell->timestamp
+			};
 	}
 	target.relation = row->relid;
 	target.key = row->key;
 	target.newest_marker = row->state.newest_marker;
-	htable_arena_check(rc_netrow_pack(&htable_arena, &row->net, &target.change) && rc_netrow_pack(&htable_arena, &replaced, &target.replaced));
-	fits = running.entry.body_size + target.change.len + target.replaced.len <= MOST_ENTRY_BYTES;
+	htable_arena_check(rc_netrow_pack(&htable_arena, &row->net, &target.change) &&
+					   rc_netrow_pack(&htable_arena, &replaced, &target.replaced));
+	fits = running.entry.body_size + target.change.len + target.replaced.len <= MAX_ENTRY_BYTES;
 	if (fits)
 		append_item(&target);
 	else
@@ -147,6 +155,7 @@ htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
 
 /* ---- progress ---- */
 
+/* Sets the entry's header fields and trailer on the first call; afterwards no item can be added. */
 static rc_journal_entry *
 complete_entry(void)
 {
@@ -171,14 +180,14 @@ htable_journal_mark(int item, rc_journal_progress progress)
 	rc_journal_trailer(complete_entry())[item] = progress;
 }
 
-/* The transaction's records may all precede its ID, as those of pruning do; so it adds one that has the ID. */
+/* All WAL records of the transaction may precede its ID, as those of pruning do; so this logs one that has the ID. */
 void
 htable_journal_flush_wal(void)
 {
 	char		nothing = 0;
 
-	running.entry.xid_is_durable = synchronous_commit != SYNCHRONOUS_COMMIT_OFF && XactLastRecEnd != InvalidXLogRecPtr &&
-		TransactionIdIsValid(GetTopTransactionIdIfAny());
+	running.entry.xid_is_durable = synchronous_commit != SYNCHRONOUS_COMMIT_OFF &&
+		XactLastRecEnd != InvalidXLogRecPtr && TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if (running.entry.xid_is_durable)
 	{
 		XLogBeginInsert();
@@ -196,17 +205,18 @@ htable_journal_save(void)
 	if (running.entry.time == 0)
 		running.entry.time = htable_instant_now();
 	if (running.entry.nitems > 0 &&
-		!(slot.fd < 0 ? htable_slot_store(&slot, complete_entry(), sync) : htable_slot_update(&slot, &running.entry, sync)))
-		htable_slot_raise();
+		!(slot.fd < 0 ? htable_journal_slot_store(&slot, complete_entry(), sync) :
+		  htable_journal_slot_update(&slot, &running.entry, sync)))
+		htable_journal_raise_file_error();
 }
 
-/* If the file keeps its earlier progress, a lookup of the rows finds out the rest. */
+/* A failed update is harmless: the file keeps its earlier progress, and a lookup of the rows finds out the rest. */
 void
 htable_journal_written(void)
 {
 	Assert(htable_journal_all_are(&running.entry, RC_JOURNAL_WRITTEN));
 	if (slot.fd >= 0)
-		(void) htable_slot_update(&slot, &running.entry, false);
+		(void) htable_journal_slot_update(&slot, &running.entry, false);
 }
 
 void
@@ -217,14 +227,14 @@ htable_journal_at_end(bool committed)
 	if (!committed && entry->data != NULL && !htable_journal_all_are(entry, RC_JOURNAL_NOT_WRITTEN))
 	{
 		entry->rolled_back = entry->xid != 0;
-		/* Other sessions go on with the rows as they are, unless the postmaster's death ends them all. */
+		/* Other sessions continue with the rows as they are, so resume only if the postmaster's death ends them all. */
 		entry->finishes_itself &= proc_exit_inprogress && IsUnderPostmaster && !PostmasterIsAliveInternal();
 		/* A single row is recorded only when its outcome is unknown. */
-		if (slot.fd < 0 && !htable_slot_store(&slot, entry, false) && slot.fd >= 0)
-			htable_slot_clear(&slot);
-		htable_slot_keep(&slot, entry, proc_exit_inprogress);
+		if (slot.fd < 0 && !htable_journal_slot_store(&slot, entry, false) && slot.fd >= 0)
+			htable_journal_slot_clear(&slot);
+		htable_journal_slot_keep(&slot, entry, proc_exit_inprogress);
 	}
 	else if (slot.fd >= 0)
-		htable_slot_clear(&slot);
+		htable_journal_slot_clear(&slot);
 	memset(&running, 0, sizeof(running));
 }

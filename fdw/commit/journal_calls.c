@@ -26,7 +26,7 @@ PG_FUNCTION_INFO_V1(htable_commit_rows);
 PG_FUNCTION_INFO_V1(htable_commit_finish);
 PG_FUNCTION_INFO_V1(htable_commit_forget);
 
-/* What the current role may see of one foreign table. */
+/* The columns of one foreign table that the current role may see. */
 typedef struct Visibility
 {
 	Oid			relid;
@@ -43,34 +43,39 @@ table_name_of(const rc_journal_item *item)
 
 /* Returns why htable_commit_finish() refuses the entry, or NULL. */
 static const char *
-obstacle_of(const HtableKeptEntry *kept)
+finish_obstacle(const HtableKeptEntry *kept)
 {
 	if (kept->status != RC_JOURNAL_OK)
-		return kept->status == RC_JOURNAL_OTHER_VERSION ? "The entry has the format of another release." : "The entry is damaged.";
+		return kept->status == RC_JOURNAL_OTHER_VERSION ? "The entry has the format of another release." :
+			"The entry is damaged.";
 	if (kept->entry.database != MyDatabaseId)
 		return "Its database has been dropped.";
 	return kept->is_copy ? "The data directory has been copied or restored since the entry was written." : NULL;
 }
 
-/* An entry whose database is gone, or whose header cannot be read, shows in all databases. */
+/* Is the entry shown in this database?  One whose database is gone, or whose header is unreadable, shows in all. */
 static bool
 is_of_this_database(const HtableKeptEntry *kept)
 {
-	return kept != NULL && (kept->entry.database == MyDatabaseId || !SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database)));
+	return kept != NULL && (kept->entry.database == MyDatabaseId ||
+							!SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database)));
 }
 
 /* ---- the view ---- */
 
 static void
-put_entry(const ReturnSetInfo *result, const HtableKeptEntry *kept)
+emit_entry(const ReturnSetInfo *result, const HtableKeptEntry *kept)
 {
 	const rc_journal_entry *entry = &kept->entry;
 	const char *role = GetUserNameFromId(entry->role, true);
-	const char *obstacle = obstacle_of(kept);
+	const char *obstacle = finish_obstacle(kept);
 	ArrayBuildState *tables = initArrayResult(TEXTOID, CurrentMemoryContext, false);
 	rc_bytes	body = rc_journal_body(entry);
 	rc_journal_item item;
-	Datum		values[6] = {Int64GetDatum(kept->id), htable_instant_show(TIMESTAMPTZOID, entry->time), 0, 0, BoolGetDatum(entry->rolled_back)};
+	Datum		values[6] = {
+		Int64GetDatum(kept->id), htable_instant_show(TIMESTAMPTZOID, entry->time), 0, 0,
+		BoolGetDatum(entry->rolled_back)
+	};
 	bool		nulls[6] = {false, entry->time == 0, role == NULL, entry->nitems == 0};
 
 	for (rc_bytes last = {0}; rc_journal_next_item(&body, &item); last = item.table)
@@ -96,13 +101,14 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 	MemoryContext caller;
 
 	InitMaterializedSRF(fcinfo, 0);
-	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
+														 ALLOCSET_DEFAULT_SIZES));
 	for (int i = 0; i < n; i++)
 	{
 		const HtableKeptEntry *kept = htable_journal_read(ids[i], false);
 
 		if (is_of_this_database(kept) && !kept->is_finished && htable_session_may_see(kept->entry.role))
-			put_entry((ReturnSetInfo *) fcinfo->resultinfo, kept);
+			emit_entry((ReturnSetInfo *) fcinfo->resultinfo, kept);
 		MemoryContextReset(CurrentMemoryContext);
 		CHECK_FOR_INTERRUPTS();
 	}
@@ -119,12 +125,17 @@ visibility_of(Oid relid)
 
 	LockRelationOid(relid, AccessShareLock);
 	mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	return (Visibility) {relid, htable_may_read_key_of(relid), mapping, mapping != NULL ? htable_unreadable_columns(mapping) : NULL};
+	return (Visibility) {
+		relid, htable_may_read_key_of(relid), mapping, mapping != NULL ? htable_unreadable_columns(mapping) : NULL
+	};
 }
 
-/* A change may have cells of other foreign tables, or that none declares.  Several columns may share one cell. */
+/*
+ * May the role see this cell?  A change may have cells of other foreign tables, or cells that no table declares.
+ * Several columns may share one cell.
+ */
 static bool
-shows_cell(const Visibility *visibility, rc_bytes family, rc_bytes qualifier)
+may_see_cell(const Visibility *visibility, rc_bytes family, rc_bytes qualifier)
 {
 	const HtableMapping *mapping = visibility->mapping;
 
@@ -134,15 +145,18 @@ shows_cell(const Visibility *visibility, rc_bytes family, rc_bytes qualifier)
 
 		if (column == NULL || column->element != 0 || bms_is_member(i + 1, visibility->unreadable))
 			continue;
-		if ((column->kind == HTABLE_COLUMN_CELL && rc_bytes_equal(column->family, family) && rc_bytes_equal(column->qualifier, qualifier)) ||
-			(column->kind == HTABLE_COLUMN_MAP && rc_bytes_equal(column->family, family) && htable_map_has(column, qualifier)) ||
-			(column->kind == HTABLE_COLUMN_VALUE && visibility->unreadable == NULL && htable_mapping_reads_family(mapping, family)))
+		if ((column->kind == HTABLE_COLUMN_CELL && rc_bytes_equal(column->family, family) &&
+			 rc_bytes_equal(column->qualifier, qualifier)) ||
+			(column->kind == HTABLE_COLUMN_MAP && rc_bytes_equal(column->family, family) &&
+			 htable_map_has(column, qualifier)) ||
+			(column->kind == HTABLE_COLUMN_VALUE && visibility->unreadable == NULL &&
+			 htable_mapping_reads_family(mapping, family)))
 			return true;
 	}
 	return superuser();
 }
 
-/* Sets the arrays of the names and the values of the cells that the role may see. */
+/* Sets arrays[0] to the names, and arrays[1] to the values, of the cells that the role may see. */
 static void
 show_cells(const Visibility *visibility, const rc_netrow *net, Datum *arrays)
 {
@@ -152,23 +166,26 @@ show_cells(const Visibility *visibility, const rc_netrow *net, Datum *arrays)
 	for (size_t i = 0; i < net->ncells + net->nversions; i++)
 	{
 		const rc_net_version *version = i < net->ncells ? NULL : &net->versions[i - net->ncells];
-		rc_net_cell cell = version == NULL ? net->cells[i] : (rc_net_cell) {version->family, version->qualifier, version->value, version->timestamp};
+		rc_net_cell cell = version == NULL ? net->cells[i] :
+			(rc_net_cell) {version->family, version->qualifier, version->value, version->timestamp};
 		char	   *name;
 
-		if (!shows_cell(visibility, cell.family, cell.qualifier))
+		if (!may_see_cell(visibility, cell.family, cell.qualifier))
 			continue;
 		name = psprintf("%s:%s", htable_show_bytes((const char *) cell.family.data, cell.family.len),
-						TextDatumGetCString(DirectFunctionCall2(binary_encode, htable_bytes_datum(cell.qualifier), CStringGetTextDatum("escape"))));
+						TextDatumGetCString(DirectFunctionCall2(binary_encode, htable_bytes_datum(cell.qualifier),
+																CStringGetTextDatum("escape"))));
 		accumArrayResult(names, CStringGetTextDatum(name), false, TEXTOID, CurrentMemoryContext);
-		accumArrayResult(values, cell.value.data != NULL ? htable_bytes_datum(cell.value) : 0, cell.value.data == NULL, BYTEAOID, CurrentMemoryContext);
+		accumArrayResult(values, cell.value.data != NULL ? htable_bytes_datum(cell.value) : 0, cell.value.data == NULL,
+						 BYTEAOID, CurrentMemoryContext);
 	}
 	arrays[0] = makeArrayResult(names, CurrentMemoryContext);
 	arrays[1] = makeArrayResult(values, CurrentMemoryContext);
 }
 
-/* Returns the privilege of the statement that a change amounts to.  An upsert counts as INSERT. */
+/* Returns the privilege that a statement would need for this change.  An upsert counts as INSERT. */
 static AclMode
-operation_of(const rc_netrow *net)
+required_privilege(const rc_netrow *net)
 {
 	bool		needs_row = net->nexists > 0;
 	bool		has_values = net->ncells > 0;
@@ -184,16 +201,18 @@ operation_of(const rc_netrow *net)
 }
 
 static void
-put_row(const ReturnSetInfo *result, const Visibility *visibility, const HtableJournalRow *row)
+emit_row(const ReturnSetInfo *result, const Visibility *visibility, const HtableJournalRow *row)
 {
 	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
 	bool		is_range = htable_journal_is_range(&row->item);
-	AclMode		operation = operation_of(&row->recorded);
+	AclMode		operation = required_privilege(&row->recorded);
 	Datum		values[9] = {
-		server != NULL ? CStringGetTextDatum(server->servername) : 0, table_name_of(&row->item), htable_bytes_datum(row->item.key),
-		CStringGetTextDatum(htable_progress_word(row->outcome)), htable_bytes_datum(row->item.last_key),
+		server != NULL ? CStringGetTextDatum(server->servername) : 0, table_name_of(&row->item),
+		htable_bytes_datum(row->item.key),
+		CStringGetTextDatum(htable_journal_progress_name(row->outcome)), htable_bytes_datum(row->item.last_key),
 		BoolGetDatum(*row->progress == RC_JOURNAL_WRITTEN),
-		CStringGetTextDatum(*row->progress == RC_JOURNAL_LOCKED ? "SELECT" : operation == ACL_DELETE ? "DELETE" : operation == ACL_UPDATE ? "UPDATE" : "INSERT")
+		CStringGetTextDatum(*row->progress == RC_JOURNAL_LOCKED ? "SELECT" : operation == ACL_DELETE ? "DELETE" :
+							operation == ACL_UPDATE ? "UPDATE" : "INSERT")
 	};
 	bool		nulls[9] = {
 		server == NULL, false, !visibility->shows_key, false, !visibility->shows_key || !is_range,
@@ -205,9 +224,10 @@ put_row(const ReturnSetInfo *result, const Visibility *visibility, const HtableJ
 }
 
 static void
-put_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
+emit_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 {
-	MemoryContext row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal row", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal row",
+													  ALLOCSET_DEFAULT_SIZES);
 	Visibility	visibility = visibility_of(InvalidOid);
 	ListCell   *lc;
 
@@ -221,7 +241,7 @@ put_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 			visibility = visibility_of(row->item.relation);
 		caller = MemoryContextSwitchTo(row_context);
 		if (row->outcome != RC_JOURNAL_LOCKED && (!only_missing || row->outcome != RC_JOURNAL_WRITTEN))
-			put_row((ReturnSetInfo *) fcinfo->resultinfo, &visibility, row);
+			emit_row((ReturnSetInfo *) fcinfo->resultinfo, &visibility, row);
 		MemoryContextReset(MemoryContextSwitchTo(caller));
 	}
 }
@@ -234,7 +254,8 @@ open_entry(int64 id, bool for_update)
 	HtableKeptEntry *kept = htable_journal_read(id, for_update);
 
 	if (!is_of_this_database(kept))
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("incomplete commit %lld does not exist", (long long) id)));
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("incomplete commit %lld does not exist", (long long) id)));
 	if (!has_privs_of_role(GetUserId(), kept->entry.role))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -249,9 +270,10 @@ read_rows(const HtableKeptEntry *kept)
 	if (kept->status != RC_JOURNAL_OK || kept->entry.database != MyDatabaseId)
 		ereport(ERROR,
 				(errcode(kept->status == RC_JOURNAL_OK ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE :
-						 kept->status == RC_JOURNAL_OTHER_VERSION ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_DATA_CORRUPTED),
+						 kept->status == RC_JOURNAL_OTHER_VERSION ? ERRCODE_FEATURE_NOT_SUPPORTED :
+						 ERRCODE_DATA_CORRUPTED),
 				 errmsg("cannot read incomplete commit %lld", (long long) kept->id),
-				 errdetail_internal("%s", obstacle_of(kept))));
+				 errdetail_internal("%s", finish_obstacle(kept))));
 	return htable_journal_rows(kept);
 }
 
@@ -262,7 +284,8 @@ may_write(Oid relid, AclMode operation)
 
 	foreach(lc, lcons_oid(relid, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL))
 	{
-		if (pg_class_aclcheck(lfirst_oid(lc), GetUserId(), operation) == ACLCHECK_OK && check_enable_rls(lfirst_oid(lc), InvalidOid, true) != RLS_ENABLED)
+		if (pg_class_aclcheck(lfirst_oid(lc), GetUserId(), operation) == ACLCHECK_OK &&
+			check_enable_rls(lfirst_oid(lc), InvalidOid, true) != RLS_ENABLED)
 			return true;
 	}
 	return false;
@@ -271,10 +294,14 @@ may_write(Oid relid, AclMode operation)
 static void
 refuse_finish(const HtableKeptEntry *kept, int sqlstate, const char *reason)
 {
-	ereport(ERROR, (errcode(sqlstate), errmsg("cannot finish incomplete commit %lld", (long long) kept->id), errdetail_internal("%s", reason)));
+	ereport(ERROR, (errcode(sqlstate), errmsg("cannot finish incomplete commit %lld", (long long) kept->id),
+					errdetail_internal("%s", reason)));
 }
 
-/* The lock keeps TRUNCATE and htable_move_back() away, as that of a statement does. */
+/*
+ * Raises an error unless the role may write a missing row.  Locks its foreign table as a statement would, which
+ * blocks TRUNCATE and htable_move_back().
+ */
 static void
 check_writable(const HtableKeptEntry *kept, const HtableJournalRow *row)
 {
@@ -286,12 +313,16 @@ check_writable(const HtableKeptEntry *kept, const HtableJournalRow *row)
 	LockRelationOid(relid, RowExclusiveLock);
 	name = get_rel_name(relid);
 	if (name != NULL && !htable_has_relation(relid))
-		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, psprintf("\"%s\" is no longer a foreign table of htable_fdw.", name));
+		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+					  psprintf("\"%s\" is no longer a foreign table of htable_fdw.", name));
 	if (name != NULL && !htable_table_options(relid)->updatable)
-		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
-	if (!superuser() && (name == NULL || !may_write(relid, operation_of(&row->recorded))))
-		refuse_finish(kept, ERRCODE_INSUFFICIENT_PRIVILEGE, "It needs the INSERT, UPDATE or DELETE privilege for each missing row, or a superuser.");
-	htable_journal_before_write(row->item.server, row->item.user, pnstrdup((const char *) row->item.table.data, row->item.table.len));
+		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+					  psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
+	if (!superuser() && (name == NULL || !may_write(relid, required_privilege(&row->recorded))))
+		refuse_finish(kept, ERRCODE_INSUFFICIENT_PRIVILEGE,
+					  "It needs the INSERT, UPDATE or DELETE privilege for each missing row, or a superuser.");
+	htable_journal_before_write(row->item.server, row->item.user,
+								pnstrdup((const char *) row->item.table.data, row->item.table.len));
 }
 
 Datum
@@ -300,7 +331,7 @@ htable_commit_rows(PG_FUNCTION_ARGS)
 	List	   *rows = read_rows(open_entry(PG_GETARG_INT64(0), false));
 
 	htable_journal_look_up(rows, WARNING);
-	put_rows(fcinfo, rows, false);
+	emit_rows(fcinfo, rows, false);
 	return (Datum) 0;
 }
 
@@ -315,8 +346,8 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	htable_refuse_if_read_only("htable_commit_finish()");
 	kept = open_entry(PG_GETARG_INT64(0), false);
 	rows = read_rows(kept);
-	if (obstacle_of(kept) != NULL)
-		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, obstacle_of(kept));
+	if (finish_obstacle(kept) != NULL)
+		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, finish_obstacle(kept));
 	foreach(lc, rows)
 		check_writable(kept, lfirst(lc));
 	/* TRUNCATE locks in the same order: its table, and then the entry. */
@@ -324,10 +355,11 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	rows = read_rows(kept);
 	htable_journal_finish(kept, rows);
 	if (kept->is_finished)
-		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"", (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
+		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"",
+										 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
 	if (kept->entry.rolled_back)
 		ereport(NOTICE, (errmsg("the local changes of commit %lld stay rolled back", (long long) kept->id)));
-	put_rows(fcinfo, rows, true);
+	emit_rows(fcinfo, rows, true);
 	return (Datum) 0;
 }
 
@@ -336,7 +368,7 @@ htable_commit_forget(PG_FUNCTION_ARGS)
 {
 	const HtableKeptEntry *kept;
 
-	/* A standby has a journal of its own, and no other kind of transaction. */
+	/* A standby has its own journal, and all its transactions are read-only. */
 	if (!RecoveryInProgress())
 		PreventCommandIfReadOnly("htable_commit_forget()");
 	kept = open_entry(PG_GETARG_INT64(0), true);
@@ -347,6 +379,7 @@ htable_commit_forget(PG_FUNCTION_ARGS)
 				 errmsg("commit %lld has finished itself meanwhile", (long long) kept->id),
 				 errhint("All its rows are written. Do not repeat the transaction.")));
 	htable_journal_remove(kept);
-	ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was dropped by role \"%s\"", (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
+	ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was dropped by role \"%s\"",
+									 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
 	PG_RETURN_VOID();
 }

@@ -2,12 +2,13 @@
  * journal_files.c
  *		The files of the commit journal: slots of running COMMITs, and the entries that are kept.
  *
- * A slot is free if it begins with zeros.  Its COMMIT holds a file lock, which the kernel releases when the
- * process dies; so a used slot without a lock is what a crash has left.  Overwriting a slot takes one sync,
- * where creating a file would take two.
+ * A slot file is free if it begins with zeros.  A running COMMIT holds a file lock on its slot, which the kernel
+ * releases when the process dies; so a used slot without a lock was left by a crash.  Overwriting a slot takes one
+ * sync, where creating a file would take two.
  *
- * All names begin with PG_TEMP_FILE_PREFIX, which pg_basebackup and pg_rewind omit in every directory,
- * while a restart removes such files only from temporary directories.  Other copies differ in their origin.
+ * All names begin with PG_TEMP_FILE_PREFIX, which pg_basebackup and pg_rewind omit in every directory, while a
+ * restart removes such files only from temporary directories.  Copies made by other means are recognized by
+ * origin_of().
  */
 #include "journal.h"
 
@@ -25,52 +26,58 @@
 #include "utils/xid8.h"
 
 #define DIRECTORY		HTABLE_JOURNAL_DIRECTORY
-#define SLOT			PG_TEMP_FILE_PREFIX ".slot."
-#define INCOMPLETE		PG_TEMP_FILE_PREFIX ".incomplete."
-#define FINISHED		PG_TEMP_FILE_PREFIX ".finished."
+#define SLOT_PREFIX		PG_TEMP_FILE_PREFIX ".slot."
+#define INCOMPLETE_PREFIX	PG_TEMP_FILE_PREFIX ".incomplete."
+#define FINISHED_PREFIX	PG_TEMP_FILE_PREFIX ".finished."
 
-/* An id is a time in ms, multiplied by this, plus the slot's number.  So no two processes choose the same. */
-#define MOST_SLOTS		10000
+/* Maximum number of slot files.  An entry's ID is a time in ms times this, plus the slot number, and thus unique. */
+#define MAX_SLOTS	10000
 
-/* Bounds of the kept entries.  Beyond them the finished ones are dropped, and then the oldest. */
-#define MOST_ENTRIES	1000
-#define MOST_BYTES		((int64) 512 * 1024 * 1024)
+/* Maximum number of kept entries.  Beyond it the finished entries are dropped first, and then the oldest. */
+#define MAX_KEPT_ENTRIES	1000
 
-/* A finished entry stays readable for so many seconds, for the repair of local tables. */
-#define FINISHED_LIFE	SECS_PER_DAY
+/* Maximum total size of the kept entries, enforced in the same way as their number. */
+#define MAX_KEPT_BYTES	((int64) 512 * 1024 * 1024)
 
-/* A free slot keeps at most so many bytes allocated. */
-#define SLOT_BYTES		((off_t) 64 * 1024)
+/* Time for which a finished entry stays readable, for the repair of local tables. */
+#define FINISHED_RETENTION_SECS	SECS_PER_DAY
 
-/* The log shows so many keys of each table, and so many bytes of each key. */
-#define LOGGED_KEYS		10
-#define LOGGED_BYTES	64
+/* Size to which a slot file is truncated when it is freed. */
+#define FREE_SLOT_MAX_BYTES	((off_t) 64 * 1024)
 
-/* A class of advisory locks, on the id of an entry or on COLLECTING. */
+/* Maximum number of row keys of each table in the log message about an incomplete commit. */
+#define MAX_LOGGED_KEYS	10
+
+/* Maximum bytes of each row key in that log message. */
+#define MAX_LOGGED_KEY_BYTES	64
+
+/* Advisory lock class for journal entries; the key is an entry's ID, or COLLECTOR_LOCK_KEY. */
 #define LOCK_CLASS		16
-#define COLLECTING		0
+
+/* Lock key that serializes the collection of abandoned slots. */
+#define COLLECTOR_LOCK_KEY	0
 
 typedef struct FilePath
 {
 	char		text[96];
 } FilePath;
 
-/* Names of one kind sort by their numbers. */
+/* Returns a journal file's path.  The number is zero-padded, so that names with one prefix sort by number. */
 static FilePath
-path_of(const char *kind, int64 number)
+path_of(const char *prefix, int64 number)
 {
 	FilePath	path;
 
-	snprintf(path.text, sizeof(path.text), DIRECTORY "/%s%018lld", kind, (long long) number);
+	snprintf(path.text, sizeof(path.text), DIRECTORY "/%s%018lld", prefix, (long long) number);
 	return path;
 }
 
-/* Returns the number in a file's name, or -1 if it is of another kind. */
+/* Returns the number in a file's name, or -1 if the name does not have the prefix `prefix`. */
 static int64
-number_of(const char *kind, const char *name)
+number_of(const char *prefix, const char *name)
 {
 	char	   *end = NULL;
-	int64		number = strncmp(name, kind, strlen(kind)) == 0 ? strtoi64(name + strlen(kind), &end, 10) : -1;
+	int64		number = strncmp(name, prefix, strlen(prefix)) == 0 ? strtoi64(name + strlen(prefix), &end, 10) : -1;
 
 	return end != NULL && *end == '\0' ? number : -1;
 }
@@ -84,7 +91,7 @@ lock_tag(int64 id)
 	return tag;
 }
 
-/* ---- I/O that raises nothing ---- */
+/* ---- I/O that raises no error ---- */
 
 static int
 open_file(FilePath path, int flags)
@@ -120,7 +127,10 @@ write_at(int fd, const uint8 *data, size_t from, size_t size)
 	return pwrite(fd, data + from, size, (off_t) from) == (ssize_t) size;
 }
 
-/* A copied file has another inode or birth time, and recovery from a snapshot of the volume renames a new backup label. */
+/*
+ * Returns a fingerprint that changes when the file is copied or restored.  A copy has another inode or birth time,
+ * and recovery from a snapshot of the volume renames a new backup label.
+ */
 static uint64
 origin_of(int fd)
 {
@@ -137,7 +147,8 @@ static bool
 read_entry(int fd, HtableKeptEntry *kept)
 {
 	off_t		size = lseek(fd, 0, SEEK_END);
-	uint8	   *data = size >= 0 ? palloc_extended(size + RC_JOURNAL_HEADER_SIZE, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM) : NULL;
+	uint8	   *data = size >= 0 ? palloc_extended(size + RC_JOURNAL_HEADER_SIZE, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM) :
+		NULL;
 
 	if (data == NULL || (size = pread(fd, data, size, 0)) < 0)
 		return false;
@@ -159,16 +170,16 @@ is_free(int fd)
 	return size >= 0 && memcmp(header, free_header, size) == 0;
 }
 
-/* A used slot is not even tried, since a lock on it must mean that its COMMIT is running. */
+/* Opens and locks a free slot.  A used slot is never locked here, since a lock on it must mean that its COMMIT runs. */
 static bool
 claim_slot(HtableJournalSlot *slot)
 {
-	for (int tries = 0; tries < MOST_SLOTS; tries++)
+	for (int tries = 0; tries < MAX_SLOTS; tries++)
 	{
-		int			fd = open_file(path_of(SLOT, slot->number), O_RDWR | O_CREAT);
+		int			fd = open_file(path_of(SLOT_PREFIX, slot->number), O_RDWR | O_CREAT);
 
 		if (fd < 0 && errno == ENOENT && (MakePGDirectory(DIRECTORY) == 0 || errno == EEXIST))
-			fd = open_file(path_of(SLOT, slot->number), O_RDWR | O_CREAT);
+			fd = open_file(path_of(SLOT_PREFIX, slot->number), O_RDWR | O_CREAT);
 		if (fd < 0)
 			return false;
 		errno = EWOULDBLOCK;
@@ -188,7 +199,7 @@ claim_slot(HtableJournalSlot *slot)
 
 /* The header comes last, so that the slot is still free if the process dies in between. */
 bool
-htable_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool sync)
+htable_journal_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool sync)
 {
 	if (!claim_slot(slot))
 		return false;
@@ -200,7 +211,7 @@ htable_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool sync)
 }
 
 bool
-htable_slot_update(const HtableJournalSlot *slot, const rc_journal_entry *entry, bool sync)
+htable_journal_slot_update(const HtableJournalSlot *slot, const rc_journal_entry *entry, bool sync)
 {
 	rc_journal_seal_trailer(entry);
 	return write_at(slot->fd, entry->data, rc_journal_trailer(entry) - entry->data, rc_journal_trailer_size(entry)) &&
@@ -208,9 +219,10 @@ htable_slot_update(const HtableJournalSlot *slot, const rc_journal_entry *entry,
 }
 
 void
-htable_slot_raise(void)
+htable_journal_raise_file_error(void)
 {
-	ereport(ERROR, (errcode_for_file_access(), errmsg("could not access the commit journal in directory \"%s\": %m", DIRECTORY)));
+	ereport(ERROR, (errcode_for_file_access(),
+					errmsg("could not access the commit journal in directory \"%s\": %m", DIRECTORY)));
 }
 
 static void
@@ -221,12 +233,12 @@ log_failure(void)
 }
 
 void
-htable_slot_clear(HtableJournalSlot *slot)
+htable_journal_slot_clear(HtableJournalSlot *slot)
 {
 	off_t		size = lseek(slot->fd, 0, SEEK_END);
 
 	if (size > 0 && (!write_at(slot->fd, free_header, 0, sizeof(free_header)) ? ftruncate(slot->fd, 0) != 0 :
-					 size > SLOT_BYTES && ftruncate(slot->fd, SLOT_BYTES) != 0))
+					 size > FREE_SLOT_MAX_BYTES && ftruncate(slot->fd, FREE_SLOT_MAX_BYTES) != 0))
 		log_failure();
 	close_file(slot->fd);
 	slot->fd = -1;
@@ -235,13 +247,14 @@ htable_slot_clear(HtableJournalSlot *slot)
 /* ---- keeping an entry, which happens in an abort ---- */
 
 static void
-append_quoted(char *line, const char *before, rc_bytes bytes, size_t most)
+append_quoted(char *line, const char *before, rc_bytes bytes, size_t max_bytes)
 {
 	strlcat(line, before, HTABLE_LOG_LINE);
 	strlcat(line, "\"", HTABLE_LOG_LINE);
-	for (size_t i = 0, at = strlen(line); i < Min(bytes.len, most) && at < HTABLE_LOG_LINE; i++)
-		at += snprintf(line + at, HTABLE_LOG_LINE - at, bytes.data[i] >= ' ' && bytes.data[i] <= '~' ? "%c" : "\\x%02x", bytes.data[i]);
-	strlcat(line, bytes.len > most ? "...\"" : "\"", HTABLE_LOG_LINE);
+	for (size_t i = 0, at = strlen(line); i < Min(bytes.len, max_bytes) && at < HTABLE_LOG_LINE; i++)
+		at += snprintf(line + at, HTABLE_LOG_LINE - at, bytes.data[i] >= ' ' && bytes.data[i] <= '~' ? "%c" : "\\x%02x",
+					   bytes.data[i]);
+	strlcat(line, bytes.len > max_bytes ? "...\"" : "\"", HTABLE_LOG_LINE);
 }
 
 static void
@@ -260,24 +273,29 @@ log_entry(int64 id, const rc_journal_entry *entry)
 			table = item.table;
 			keys = 0;
 		}
-		if (keys < LOGGED_KEYS)
-			append_quoted(line, keys > 0 ? ", " : ", keys ", item.key, LOGGED_BYTES);
-		if (keys < LOGGED_KEYS && htable_journal_is_range(&item))
-			append_quoted(line, " to ", item.last_key, LOGGED_BYTES);
-		if (keys == LOGGED_KEYS)
+		if (keys < MAX_LOGGED_KEYS)
+			append_quoted(line, keys > 0 ? ", " : ", keys ", item.key, MAX_LOGGED_KEY_BYTES);
+		if (keys < MAX_LOGGED_KEYS && htable_journal_is_range(&item))
+			append_quoted(line, " to ", item.last_key, MAX_LOGGED_KEY_BYTES);
+		if (keys == MAX_LOGGED_KEYS)
 			strlcat(line, " and more", sizeof(line));
 	}
 	htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN), errhidestmt(true),
 							 errmsg("commit %lld in database %u is incomplete", (long long) id, entry->database),
-							 errdetail_internal("%s.%s", entry->nitems > 0 ? line : "Its entry in the commit journal cannot be read",
+							 errdetail_internal("%s.%s", entry->nitems > 0 ? line :
+												"Its entry in the commit journal cannot be read",
 												entry->rolled_back ? " Its local changes were rolled back." : ""),
-							 entry->finishes_itself ? errhint("The first statement that uses one of its tables will finish it.") :
+							 entry->finishes_itself ?
+							 errhint("The first statement that uses one of its tables will finish it.") :
 							 errhint("See the view htable_incomplete_commits."));
 }
 
-/* Finished entries sort first.  This allocates by malloc, which raises nothing. */
+/*
+ * Removes kept entries beyond the limits of number, size and age; finished entries go first.  Allocates with
+ * malloc, so that it raises no error.
+ */
 static void
-enforce_bounds(void)
+enforce_retention_limits(void)
 {
 	struct dirent **names = NULL;
 	int			entries = 0;
@@ -285,40 +303,45 @@ enforce_bounds(void)
 
 	for (int n = scandir(DIRECTORY, &names, NULL, versionsort); n-- > 0; free(names[n]))
 	{
-		int64		id = number_of(INCOMPLETE, names[n]->d_name);
-		FilePath	path = id >= 0 ? path_of(INCOMPLETE, id) : path_of(FINISHED, number_of(FINISHED, names[n]->d_name));
+		int64		id = number_of(INCOMPLETE_PREFIX, names[n]->d_name);
+		FilePath	path = id >= 0 ? path_of(INCOMPLETE_PREFIX, id) :
+			path_of(FINISHED_PREFIX, number_of(FINISHED_PREFIX, names[n]->d_name));
 		struct stat file;
 
 		if (stat(path.text, &file) != 0)
 			continue;
 		bytes += file.st_size;
-		if (++entries <= MOST_ENTRIES && bytes <= MOST_BYTES && (id >= 0 || time(NULL) - file.st_mtime < FINISHED_LIFE))
+		if (++entries <= MAX_KEPT_ENTRIES && bytes <= MAX_KEPT_BYTES &&
+			(id >= 0 || time(NULL) - file.st_mtime < FINISHED_RETENTION_SECS))
 			continue;
 		if (unlink(path.text) == 0 && id >= 0)
-			htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN), errhidestmt(true),
-									 errmsg("incomplete commit %lld was dropped, because the commit journal is full", (long long) id));
+			htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+									 errhidestmt(true),
+									 errmsg("incomplete commit %lld was dropped, because the commit journal is full",
+											(long long) id));
 	}
 	free(names);
 }
 
-/* The log comes first: a crash in between reports the entry twice rather than never. */
+/* Logs before it renames the file, so that a crash in between reports the entry twice rather than never. */
 void
-htable_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone)
+htable_journal_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone)
 {
-	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MOST_SLOTS + slot->number;
+	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MAX_SLOTS + slot->number;
 
 	entry->ended_at = htable_instant_now();
 	entry->lookup = writer_is_gone ? RC_JOURNAL_LOOKUP_DUE : RC_JOURNAL_LOOKUP_NONE;
-	if (entry->nitems > 0 && (slot->fd < 0 || !htable_slot_update(slot, entry, true)))
+	if (entry->nitems > 0 && (slot->fd < 0 || !htable_journal_slot_update(slot, entry, true)))
 		log_failure();
-	while (access(path_of(INCOMPLETE, id).text, F_OK) == 0)
-		id += MOST_SLOTS;
+	while (access(path_of(INCOMPLETE_PREFIX, id).text, F_OK) == 0)
+		id += MAX_SLOTS;
 	log_entry(id, entry);
-	if (slot->fd >= 0 && (rename(path_of(SLOT, slot->number).text, path_of(INCOMPLETE, id).text) != 0 || !sync_directory(DIRECTORY)))
+	if (slot->fd >= 0 && (rename(path_of(SLOT_PREFIX, slot->number).text, path_of(INCOMPLETE_PREFIX, id).text) != 0 ||
+						  !sync_directory(DIRECTORY)))
 		log_failure();
 	close_file(slot->fd);
 	slot->fd = -1;
-	enforce_bounds();
+	enforce_retention_limits();
 }
 
 /* ---- after a crash ---- */
@@ -360,17 +383,22 @@ is_complete(rc_journal_entry *entry)
 	return !call->isnull && !entry->rolled_back;
 }
 
-/* The slot's COMMIT may end, or rename the file, until the lock is granted. */
+/*
+ * Locks a slot that a crash has left, and returns whether it did.  Rechecks afterwards, since the slot's COMMIT may
+ * end, or rename the file, before the lock is granted.
+ */
 static bool
 lock_if_abandoned(const HtableJournalSlot *slot)
 {
 	struct stat opened;
 	struct stat named;
 
-	return !is_free(slot->fd) && flock(slot->fd, LOCK_EX | LOCK_NB) == 0 && !is_free(slot->fd) && fstat(slot->fd, &opened) == 0 &&
-		stat(path_of(SLOT, slot->number).text, &named) == 0 && opened.st_ino == named.st_ino;
+	return !is_free(slot->fd) && flock(slot->fd, LOCK_EX | LOCK_NB) == 0 && !is_free(slot->fd) &&
+		fstat(slot->fd, &opened) == 0 &&
+		stat(path_of(SLOT_PREFIX, slot->number).text, &named) == 0 && opened.st_ino == named.st_ino;
 }
 
+/* Frees or keeps the entry of a slot if a crash has left it.  Returns false, with errno set, on a file error. */
 static bool
 collect_slot(HtableJournalSlot *slot)
 {
@@ -383,9 +411,9 @@ collect_slot(HtableJournalSlot *slot)
 	if (!read_entry(slot->fd, &left))
 		return false;
 	if (left.status == RC_JOURNAL_OK && is_complete(&left.entry))
-		htable_slot_clear(slot);
+		htable_journal_slot_clear(slot);
 	else
-		htable_slot_keep(slot, &left.entry, true);
+		htable_journal_slot_keep(slot, &left.entry, true);
 	pfree(left.entry.data);
 	return true;
 }
@@ -397,7 +425,7 @@ compare_numbers(const void *a, const void *b)
 }
 
 static int
-list_files(const char *kind, int elevel, int64 **numbers)
+list_files(const char *prefix, int elevel, int64 **numbers)
 {
 	StringInfo	found = makeStringInfo();
 	DIR		   *directory = AllocateDir(DIRECTORY);
@@ -405,7 +433,7 @@ list_files(const char *kind, int elevel, int64 **numbers)
 
 	while ((directory != NULL || errno != ENOENT) && (file = ReadDirExtended(directory, DIRECTORY, elevel)) != NULL)
 	{
-		int64		number = number_of(kind, file->d_name);
+		int64		number = number_of(prefix, file->d_name);
 
 		if (number >= 0)
 			appendBinaryStringInfo(found, (const char *) &number, sizeof(number));
@@ -421,11 +449,11 @@ collect_file(int number, int elevel)
 {
 	HtableJournalSlot *slot = palloc(sizeof(HtableJournalSlot));
 
-	*slot = (HtableJournalSlot) {open_file(path_of(SLOT, number), O_RDWR), number};
+	*slot = (HtableJournalSlot) {open_file(path_of(SLOT_PREFIX, number), O_RDWR), number};
 	PG_TRY();
 	{
 		if (!collect_slot(slot))
-			(elevel == ERROR ? htable_slot_raise : log_failure) ();
+			(elevel == ERROR ? htable_journal_raise_file_error : log_failure) ();
 	}
 	PG_FINALLY();
 	{
@@ -434,13 +462,16 @@ collect_file(int number, int elevel)
 	PG_END_TRY();
 }
 
-/* Only one process collects at a time, since another would take its lock on a slot for that of a running COMMIT. */
+/*
+ * Collects all abandoned slots.  Only one process does so at a time, since a second would mistake the first one's
+ * lock on a slot for that of a running COMMIT.
+ */
 static void
-collect(int elevel, bool waits)
+collect_slots(int elevel, bool waits)
 {
-	LOCKTAG		tag = lock_tag(COLLECTING);
+	LOCKTAG		tag = lock_tag(COLLECTOR_LOCK_KEY);
 	int64	   *numbers;
-	int			n = list_files(SLOT, elevel, &numbers);
+	int			n = list_files(SLOT_PREFIX, elevel, &numbers);
 
 	if (n == 0 || LockAcquire(&tag, ExclusiveLock, false, !waits) == LOCKACQUIRE_NOT_AVAIL)
 		return;
@@ -452,7 +483,7 @@ collect(int elevel, bool waits)
 void
 htable_journal_collect(void)
 {
-	collect(LOG_SERVER_ONLY, false);
+	collect_slots(LOG_SERVER_ONLY, false);
 }
 
 /* ---- kept entries ---- */
@@ -460,16 +491,16 @@ htable_journal_collect(void)
 static FilePath
 path_of_kept(const HtableKeptEntry *kept)
 {
-	return path_of(kept->is_finished ? FINISHED : INCOMPLETE, kept->id);
+	return path_of(kept->is_finished ? FINISHED_PREFIX : INCOMPLETE_PREFIX, kept->id);
 }
 
 int
 htable_journal_list(int elevel, int64 **ids)
 {
 	if (elevel == ERROR)
-		enforce_bounds();
-	collect(elevel, true);
-	return list_files(INCOMPLETE, elevel, ids);
+		enforce_retention_limits();
+	collect_slots(elevel, true);
+	return list_files(INCOMPLETE_PREFIX, elevel, ids);
 }
 
 HtableKeptEntry *
@@ -490,7 +521,7 @@ htable_journal_read(int64 id, bool for_update)
 	is_read = fd >= 0 && read_entry(fd, kept);
 	close_file(fd);
 	if (!is_read && errno != ENOENT)
-		htable_slot_raise();
+		htable_journal_raise_file_error();
 	return is_read ? kept : NULL;
 }
 
@@ -498,11 +529,11 @@ void
 htable_journal_update(const HtableKeptEntry *kept)
 {
 	HtableJournalSlot file = {open_file(path_of_kept(kept), O_RDWR)};
-	bool		updated = file.fd >= 0 && htable_slot_update(&file, &kept->entry, true);
+	bool		updated = file.fd >= 0 && htable_journal_slot_update(&file, &kept->entry, true);
 
 	close_file(file.fd);
 	if (!updated)
-		htable_slot_raise();
+		htable_journal_raise_file_error();
 }
 
 void
@@ -513,12 +544,12 @@ htable_journal_conclude(HtableKeptEntry *kept)
 	htable_journal_update(kept);
 	kept->is_finished = htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN);
 	if (kept->is_finished && (rename(path.text, path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY)))
-		htable_slot_raise();
+		htable_journal_raise_file_error();
 }
 
 void
 htable_journal_remove(const HtableKeptEntry *kept)
 {
 	if (unlink(path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY))
-		htable_slot_raise();
+		htable_journal_raise_file_error();
 }

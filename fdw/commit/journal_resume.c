@@ -2,9 +2,9 @@
  * journal_resume.c
  *		Finishes a COMMIT to exclusive tables that a crash has interrupted, for the first statement that needs it.
  *
- * All sessions are new after a crash, and each comes here before it uses one of the entry's tables.  So the lock on
- * the entry keeps all readers and writers out.  The entry names foreign servers and user mappings of its own database,
- * so a session of another database starts a background worker there.
+ * All sessions are new after a crash, and each calls this file before it uses one of the entry's tables.  So the
+ * lock on the entry keeps all readers and writers out.  The entry names foreign servers and user mappings of its
+ * own database, so a session of another database starts a background worker there.
  */
 #include "journal.h"
 
@@ -28,9 +28,12 @@ htable_journal_is_resumable(const HtableKeptEntry *kept)
 		SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database));
 }
 
-/* Returns false, so that the rollback of the subtransaction releases its locks.  As for ALTER TABLE, the entry's comes last. */
+/*
+ * Finishes an entry in this process.  Always returns false, so that htable_attempt rolls back and releases the
+ * locks.  Locks the foreign tables before the entry, in the same order as ALTER TABLE.
+ */
 static bool
-finish_here(void *id)
+finish_in_this_process(void *id)
 {
 	HtableKeptEntry *kept = htable_journal_read(*(int64 *) id, false);
 	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
@@ -44,7 +47,8 @@ finish_here(void *id)
 	htable_journal_finish(kept, htable_journal_rows(kept));
 	if (kept->is_finished)
 	{
-		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished automatically", (long long) kept->id), errhidestmt(true)));
+		ereport(LOG_SERVER_ONLY,
+				(errmsg("incomplete commit %lld was finished automatically", (long long) kept->id), errhidestmt(true)));
 		return false;
 	}
 	kept->entry.finishes_itself = false;
@@ -67,7 +71,7 @@ htable_finisher_main(Datum database)
 	BackgroundWorkerInitializeConnectionByOid(DatumGetObjectId(database), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
-	(void) finish_here(&id);
+	(void) finish_in_this_process(&id);
 	CommitTransactionCommand();
 }
 
@@ -76,8 +80,9 @@ finish_in_worker(const HtableKeptEntry *kept)
 {
 	BackgroundWorker worker = {
 		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,.bgw_library_name = "htable_fdw",
-		.bgw_function_name = "htable_finisher_main",.bgw_main_arg = ObjectIdGetDatum(kept->entry.database),.bgw_notify_pid = MyProcPid
+		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,
+		.bgw_library_name = "htable_fdw",.bgw_function_name = "htable_finisher_main",
+		.bgw_main_arg = ObjectIdGetDatum(kept->entry.database),.bgw_notify_pid = MyProcPid
 	};
 	BackgroundWorkerHandle *handle = NULL;
 	LOCKTAG		tag;
@@ -85,41 +90,45 @@ finish_in_worker(const HtableKeptEntry *kept)
 	memcpy(worker.bgw_extra, &kept->id, sizeof(kept->id));
 	SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, 0, LOCK_CLASS);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
-	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)) && RegisterDynamicBackgroundWorker(&worker, &handle))
+	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)) &&
+		RegisterDynamicBackgroundWorker(&worker, &handle))
 		(void) WaitForBackgroundWorkerShutdown(handle);
 	LockRelease(&tag, ExclusiveLock, false);
 	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("could not finish incomplete commit %lld of database %u", (long long) kept->id, kept->entry.database),
+				 errmsg("could not finish incomplete commit %lld of database %u",
+						(long long) kept->id, kept->entry.database),
 				 handle != NULL ? errdetail("The server log has the error of its background worker.") :
 				 errdetail("That needs one of \"max_worker_processes\", and none is free."),
 				 errhint("Run htable_commit_finish() or htable_commit_forget() in that database.")));
 }
 
 static void
-name_entry(void *id)
+finish_error_context(void *id)
 {
 	errcontext("finishing commit %lld, which a crash has interrupted", (long long) *(int64 *) id);
 }
 
-/* Parallel mode allows no subtransaction. */
+/* Uses a background worker in parallel mode, too, which allows no subtransaction. */
 void
 htable_journal_resume(int64 id)
 {
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
+																	   ALLOCSET_DEFAULT_SIZES));
 	const HtableKeptEntry *kept = htable_journal_read(id, false);
-	ErrorContextCallback context = {error_context_stack, name_entry, &id};
+	ErrorContextCallback context = {error_context_stack, finish_error_context, &id};
 	ErrorData  *error = NULL;
 
 	error_context_stack = &context;
 	if (htable_journal_is_resumable(kept) && (kept->entry.database != MyDatabaseId || IsInParallelMode()))
 		finish_in_worker(kept);
 	else if (htable_journal_is_resumable(kept))
-		error = htable_attempt(finish_here, &id, true);
+		error = htable_attempt(finish_in_this_process, &id, true);
 	error_context_stack = context.previous;
 	if (error != NULL && error->sqlerrcode != ERRCODE_QUERY_CANCELED && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
-		error->hint = psprintf("%s%sEach statement tries again. If the commit can never be finished, htable_commit_forget(%lld) gives up its missing rows.",
+		error->hint = psprintf("%s%sEach statement tries again. If the commit can never be finished, "
+							   "htable_commit_forget(%lld) gives up its missing rows.",
 							   error->hint != NULL ? error->hint : "", error->hint != NULL ? " " : "", (long long) id);
 	if (error != NULL)
 		ReThrowError(error);

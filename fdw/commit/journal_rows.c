@@ -2,9 +2,9 @@
  * journal_rows.c
  *		Compares the rows of an incomplete commit with HBase, and writes those that are missing.
  *
- * A row is missing if its conditions hold, the cells that it replaces have the recorded timestamps, and no new
- * delete marker covers a cell that it puts.  It is written under a guard, with the time of its COMMIT.  So even
- * what no condition sees stays on top: a marker that arrives meanwhile, and the expiry of a TTL.
+ * A row is missing if its conditions are true, the cells that it replaces have the recorded timestamps, and no new
+ * delete marker covers a cell that it puts.  It is written under a guard, with the timestamp of its COMMIT.  So
+ * even events that no condition detects prevail over it: a marker that arrives meanwhile, and the expiry of a TTL.
  */
 #include "commit_parts.h"
 
@@ -12,22 +12,24 @@
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
-/* From this age (ms) on, a deletion since the COMMIT may well have been compacted away. */
-#define OLD_ENTRY		((int64) SECS_PER_HOUR * 1000)
+/* Age of an entry from which the markers of a deletion since its COMMIT may well have been compacted away. */
+#define OLD_ENTRY_AGE_MS	((int64) SECS_PER_HOUR * 1000)
 
-#define UNFINISHED		(1 << RC_JOURNAL_NOT_WRITTEN | 1 << RC_JOURNAL_UNKNOWN)
+/* Bit mask of the progress values of rows that may still have to be written. */
+#define UNFINISHED_PROGRESS_MASK	(1 << RC_JOURNAL_NOT_WRITTEN | 1 << RC_JOURNAL_UNKNOWN)
 
-/* What is done with the rows of each table. */
-typedef struct Visit
+/* Specifies whether the rows of a table are only looked up, also locked and checked, or also written. */
+typedef struct TableVisit
 {
-	HtableKeptEntry *kept;		/* NULL if they are only looked up, and not locked and checked. */
-	bool		writes;
+	HtableKeptEntry *kept;		/* The rows' entry; NULL to only look them up, without locks and checks. */
+	bool		writes;			/* Also write the missing rows. */
 	int			elevel;			/* Level of the message about a table that cannot be read. */
 	List	   *rows;
-} Visit;
+} TableVisit;
 
 /* ---- visible cells ---- */
 
+/* Returns the timestamp that a column had before the COMMIT, or -1 if the journal records no cell for it. */
 static int64
 replaced_time(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
 {
@@ -37,9 +39,10 @@ replaced_time(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
 }
 
 /*
- * The values alone prove nothing: a cell may be set to its own value, and a later transaction may write the same
- * ones.  So all cells must be new, and one must be from the time of the COMMIT.  A lookup may have
- * missed an RPC that HBase was still applying, whose cells are then older than the entry's end.
+ * Does the stored row show the COMMIT's write?  The values alone prove nothing: a cell may be set to its own value,
+ * and a later transaction may write the same ones.  So all cells must be new, and one must be from the time of the
+ * COMMIT.  An earlier lookup may have missed an RPC that HBase was still applying, whose cells are then older than
+ * the entry's end.
  */
 static bool
 is_written(const HtableJournalRow *row, const rc_row *stored)
@@ -61,7 +64,8 @@ is_written(const HtableJournalRow *row, const rc_row *stored)
 			return false;
 		oldest = Min(oldest, (int64) cell->timestamp);
 	}
-	return rc_netrow_is_done(&row->recorded, stored) && (!was_missing || (row->was_looked_up && oldest != PG_INT64_MAX)) &&
+	return rc_netrow_is_done(&row->recorded, stored) &&
+		(!was_missing || (row->was_looked_up && oldest != PG_INT64_MAX)) &&
 		(oldest == PG_INT64_MAX || oldest <= latest || row->ended_at == 0 || *row->progress == RC_JOURNAL_WRITTEN);
 }
 
@@ -72,21 +76,26 @@ version_is_unchanged(const rc_net_version *version, const rc_row *stored)
 
 	if (!version->compared)
 		return cell == NULL || version->value.data == NULL || rc_bytes_equal(cell->value, version->value);
-	return cell == NULL ? version->seen.data == NULL : version->seen.data != NULL && rc_bytes_equal(cell->value, version->seen);
+	return cell == NULL ? version->seen.data == NULL :
+		version->seen.data != NULL && rc_bytes_equal(cell->value, version->seen);
 }
 
-/* A DELETE may have noted only the distinct timestamps of each family. */
+/* Did the cell's family have this timestamp before the COMMIT?  A DELETE may have recorded only distinct timestamps. */
 static bool
 had_timestamp(const HtableJournalRow *row, const rc_cell *cell)
 {
 	bool		found = replaced_time(row, cell->family, cell->qualifier) == (int64) cell->timestamp;
 
 	for (size_t i = 0; i < row->replaced.ncells && !found; i++)
-		found = row->replaced.cells[i].timestamp == (int64) cell->timestamp && rc_bytes_equal(row->replaced.cells[i].family, cell->family);
+		found = row->replaced.cells[i].timestamp == (int64) cell->timestamp &&
+			rc_bytes_equal(row->replaced.cells[i].family, cell->family);
 	return found;
 }
 
-/* Leaves out the cells that have been rewritten with the same value, as the row marker is by every UPDATE. */
+/*
+ * Are the cells that the change replaces unchanged?  Cells that have been rewritten with the change's value, as the
+ * row marker is by every UPDATE, are accepted and removed from the change.
+ */
 static bool
 cells_are_unchanged(HtableJournalRow *row)
 {
@@ -99,10 +108,12 @@ cells_are_unchanged(HtableJournalRow *row)
 		const rc_net_cell *put = &net->cells[i];
 		const rc_cell *cell = rc_net_find_stored(&row->change.current, put->family, put->qualifier);
 		int64		before = replaced_time(row, put->family, put->qualifier);
-		bool		same_value = cell != NULL && put->value.data != NULL && !htable_cell_is_left_out(cell) && rc_bytes_equal(cell->value, put->value);
+		bool		same_value = cell != NULL && put->value.data != NULL && !htable_cell_is_left_out(cell) &&
+			rc_bytes_equal(cell->value, put->value);
 
 		/* A cell with the put's own timestamp may have been overwritten unnoticed. */
-		if (cell != NULL && put->timestamp == before && !same_value && !htable_change_compares(net, put->family, put->qualifier))
+		if (cell != NULL && put->timestamp == before && !same_value &&
+			!htable_change_compares(net, put->family, put->qualifier))
 			return false;
 		if ((cell != NULL ? (int64) cell->timestamp : -1) == before)
 			rest[n++] = *put;
@@ -133,17 +144,21 @@ is_unchanged(HtableJournalRow *row, const rc_row *stored)
 	return rc_netrow_holds(net, newest) && cells_are_unchanged(row);
 }
 
-/* What the COMMIT itself has learned prevails: another client may have written the same values, or undone them. */
+/*
+ * Lookup callback: sets a row's outcome from its visible cells.  The progress that the COMMIT itself recorded
+ * prevails, since another client may have written the same values, or undone them.
+ */
 static void
-take_visible(void *rows, int place, const rc_row *stored)
+classify_by_visible_cells(void *rows, int index, const rc_row *stored)
 {
-	HtableJournalRow *row = list_nth(rows, place);
+	HtableJournalRow *row = list_nth(rows, index);
 	rc_cell    *cells = htable_cells_copy(stored, &row->recorded);
 	size_t		n = 0;
 
 	for (size_t i = 0; i < stored->ncells; i++)
 	{
-		if (n == 0 || htable_name_compare(cells[i].family, cells[i].qualifier, cells[n - 1].family, cells[n - 1].qualifier) != 0)
+		if (n == 0 ||
+			htable_name_compare(cells[i].family, cells[i].qualifier, cells[n - 1].family, cells[n - 1].qualifier) != 0)
 			cells[n++] = cells[i];
 	}
 	row->change.state.visible = row->change.current = (rc_row) {row->item.key, cells, n};
@@ -160,7 +175,10 @@ take_visible(void *rows, int place, const rc_row *stored)
 
 /* ---- delete markers ---- */
 
-/* The recorded marker may lie in the future, and then says nothing about those below it. */
+/*
+ * Is this a new delete marker that covers the put?  The recorded newest marker may lie in the future, and then says
+ * nothing about older ones.
+ */
 static bool
 is_new_marker_over(const HtableJournalRow *row, const rc_cell *marker, const rc_net_cell *put)
 {
@@ -173,10 +191,11 @@ is_new_marker_over(const HtableJournalRow *row, const rc_cell *marker, const rc_
 		time > replaced_time(row, put->family, put->qualifier);
 }
 
+/* Lookup callback: marks a row as superseded if a delete marker covers a cell or version that it puts. */
 static void
-take_markers(void *rows, int place, const rc_row *raw)
+classify_by_markers(void *rows, int index, const rc_row *raw)
 {
-	HtableJournalRow *row = list_nth(rows, place);
+	HtableJournalRow *row = list_nth(rows, index);
 	const rc_netrow *net = &row->recorded;
 	HtableHistory *history = net->nversions > 0 ? htable_history_make(false) : NULL;
 	bool		deleted = false;
@@ -192,7 +211,8 @@ take_markers(void *rows, int place, const rc_row *raw)
 	{
 		const rc_net_version *version = &net->versions[i];
 
-		deleted = version->value.data != NULL && htable_history_hidden_by(history, version->family, version->qualifier, version->timestamp) >= 0;
+		deleted = version->value.data != NULL &&
+			htable_history_hidden_by(history, version->family, version->qualifier, version->timestamp) >= 0;
 	}
 	if (deleted)
 		row->outcome = RC_JOURNAL_SUPERSEDED;
@@ -200,7 +220,7 @@ take_markers(void *rows, int place, const rc_row *raw)
 
 /* ---- the rows of one table ---- */
 
-/* Returns the rows that are not written, and takes the others out of the engine's work. */
+/* Returns the rows that are not written, and gives the other rows a final outcome, so that the engine skips them. */
 static List *
 missing_rows(List *rows)
 {
@@ -220,20 +240,20 @@ missing_rows(List *rows)
 }
 
 static List *
-look_up(HtableApply *apply, List *rows)
+look_up_missing_rows(HtableApply *apply, List *rows)
 {
 	HtableGet	get;
 
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < list_length(rows); i++)
-		take_visible(rows, i, &(rc_row) {.cells = &(rc_cell) {.type = RC_CELL_PUT}});
-	get = htable_apply_read_of(apply, rows);
-	get.take = take_visible;
+		classify_by_visible_cells(rows, i, &(rc_row) {.cells = &(rc_cell) {.type = RC_CELL_PUT}});
+	get = htable_apply_make_get(apply, rows);
+	get.take = classify_by_visible_cells;
 	htable_row_states(&get, 0, &apply->lookups);
-	get = htable_apply_read_of(apply, missing_rows(rows));
+	get = htable_apply_make_get(apply, missing_rows(rows));
 	get.raw = get.no_values = true;
 	get.max_versions = RC_ALL_VERSIONS;
-	get.take = take_markers;
+	get.take = classify_by_markers;
 	htable_row_states(&get, 0, &apply->lookups);
 	return missing_rows(rows);
 }
@@ -247,18 +267,19 @@ warn_if_old(const char *table_name, const List *missing)
 	{
 		const HtableJournalRow *row = lfirst(lc);
 
-		if (row->replaced.ncells > 0 || htable_instant_now() - row->change.stamped_at < OLD_ENTRY)
+		if (row->replaced.ncells > 0 || htable_instant_now() - row->change.stamped_at < OLD_ENTRY_AGE_MS)
 			continue;
 		ereport(WARNING,
-				(errmsg("missing rows of HBase table \"%s\" may have been deleted since the incomplete commit", htable_host_text(table_name)),
+				(errmsg("missing rows of HBase table \"%s\" may have been deleted since the incomplete commit",
+						htable_host_text(table_name)),
 				 errdetail("The commit is more than an hour old, and a major compaction removes delete markers.")));
 		return;
 	}
 }
 
 /*
- * The old and the new row of a changed row key must not be written without each other.  Both empty all families,
- * but the entry does not say which of them are pairs.
+ * Removes all halves of changed row keys from `missing` if any of them is superseded.  The old and the new row must
+ * not be written without each other.  Both empty all families, but the entry does not say which rows are pairs.
  */
 static List *
 without_moved_rows(List *missing, const List *rows)
@@ -267,7 +288,8 @@ without_moved_rows(List *missing, const List *rows)
 	ListCell   *lc;
 
 	foreach(lc, rows)
-		lacks_half |= ((HtableJournalRow *) lfirst(lc))->outcome == RC_JOURNAL_SUPERSEDED && ((HtableJournalRow *) lfirst(lc))->recorded.emptied.all;
+		lacks_half |= ((HtableJournalRow *) lfirst(lc))->outcome == RC_JOURNAL_SUPERSEDED &&
+			((HtableJournalRow *) lfirst(lc))->recorded.emptied.all;
 	foreach(lc, lacks_half ? missing : NIL)
 	{
 		if (((HtableJournalRow *) lfirst(lc))->recorded.emptied.all)
@@ -285,10 +307,11 @@ lock_and_check(HtableApply *apply, List *rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		/* An earlier lookup may have left a shorter change, whose memory is gone. */
+		/* An earlier lookup may have replaced the change by a shorter one, whose memory has been freed. */
 		row->net = ((HtableJournalRow *) lfirst(lc))->recorded;
 		htable_apply_check_times(apply, &row->net);
-		htable_rowlock_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key), htable_change_lock_modes(&row->net));
+		htable_rowlock_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key),
+								  htable_change_lock_modes(&row->net));
 	}
 	htable_table_lock(apply->table_name, false);
 	htable_apply_check(apply, rows);
@@ -324,25 +347,31 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 static bool
 visit_table(void *arg)
 {
-	static const HtableApplyPolicy policy = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true,.check = look_up};
-	const Visit *visit = arg;
+	static const HtableApplyPolicy policy = {
+		.settles_lost = true,.follows_row = true,.wal_is_flushed = true,.check = look_up_missing_rows
+	};
+	const TableVisit *visit = arg;
 	List	   *rows = visit->rows;
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal rows", ALLOCSET_DEFAULT_SIZES));
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal rows",
+																	   ALLOCSET_DEFAULT_SIZES));
 	const rc_journal_item *item = &((HtableJournalRow *) linitial(rows))->item;
 	char	   *table_name = pnstrdup((const char *) item->table.data, item->table.len);
 	HtableConnection *connection = NULL;
 
 	if (SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(item->server)) &&
-		SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) && htable_session_can_connect(item->server, item->user))
+		SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) &&
+		htable_session_can_connect(item->server, item->user))
 		connection = htable_session_hold(htable_session_acquire(item->server, item->user));
 	if (connection == NULL || htable_journal_cluster(connection) != item->cluster)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot reach HBase table \"%s\" as the incomplete commit did", htable_host_text(table_name)),
-				 errdetail("Its role, user mapping or foreign server is gone, or the server's options name another cluster.")));
+				 errdetail("Its role, user mapping or foreign server is gone, "
+						   "or the server's options name another cluster.")));
 	if (visit->kept != NULL)
 	{
-		HtableApply *apply = htable_apply_begin(CurrentMemoryContext, item->server, item->user, table_name, item->durability, &policy);
+		HtableApply *apply = htable_apply_begin(CurrentMemoryContext, item->server, item->user, table_name,
+												item->durability, &policy);
 		const HtableMapping *mapping = htable_has_relation(item->relation) ? htable_mapping_try(item->relation) : NULL;
 
 		htable_pending_refuse(item->server, table_name, "finish a commit to");
@@ -360,15 +389,19 @@ visit_table(void *arg)
 		htable_table_unlock(table_name);
 		htable_sizes_forget(connection, table_name);
 	}
-	else if (look_up(&(HtableApply) {.connection = connection,.table_name = table_name}, rows) != NIL && visit->elevel >= WARNING)
+	else if (look_up_missing_rows(&(HtableApply) {.connection = connection,.table_name = table_name}, rows) != NIL &&
+			 visit->elevel >= WARNING)
 		warn_if_old(table_name, missing_rows(rows));
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	return true;
 }
 
-/* The keys and values of a table that cannot be read are still needed for a repair by hand. */
+/*
+ * Visits a table, and reports errors at visit->elevel.  The keys and values of an unreadable table are still needed
+ * for a manual repair.
+ */
 static void
-try_table(Visit *visit)
+try_visit_table(TableVisit *visit)
 {
 	ErrorData  *error;
 
@@ -391,12 +424,13 @@ try_table(Visit *visit)
 static bool
 has_same_target(const rc_journal_item *a, const rc_journal_item *b)
 {
-	return a->server == b->server && a->user == b->user && a->durability == b->durability && rc_bytes_equal(a->table, b->table);
+	return a->server == b->server && a->user == b->user && a->durability == b->durability &&
+		rc_bytes_equal(a->table, b->table);
 }
 
-/* Visits the rows whose progress is in a set of bits, table by table in the order of the COMMIT. */
+/* Visits the rows whose progress is in the bit mask `wanted`, table by table in the order of the COMMIT. */
 static void
-visit_tables(List *rows, int wanted, Visit visit)
+visit_tables(List *rows, int wanted, TableVisit visit)
 {
 	ListCell   *lc;
 
@@ -408,22 +442,25 @@ visit_tables(List *rows, int wanted, Visit visit)
 			continue;
 		if (visit.rows != NIL && !has_same_target(&row->item, &((HtableJournalRow *) linitial(visit.rows))->item))
 		{
-			try_table(&visit);
+			try_visit_table(&visit);
 			visit.rows = NIL;
 		}
 		visit.rows = lappend(visit.rows, row);
 	}
 	if (visit.rows != NIL)
-		try_table(&visit);
+		try_visit_table(&visit);
 }
 
 void
 htable_journal_look_up(List *rows, int elevel)
 {
-	visit_tables(rows, ~(1 << RC_JOURNAL_SUPERSEDED), (Visit) {.elevel = elevel});
+	visit_tables(rows, ~(1 << RC_JOURNAL_SUPERSEDED), (TableVisit) {.elevel = elevel});
 }
 
-/* The halves of a changed row key may have different writers, so all are looked up before the first is written. */
+/*
+ * Returns the rows that may be written, given the state of changed row keys.  The old and the new row may have
+ * different writers, so all are looked up before the first is written.
+ */
 static List *
 check_moved_rows(List *rows, bool is_exclusive)
 {
@@ -434,12 +471,13 @@ check_moved_rows(List *rows, bool is_exclusive)
 
 	foreach(lc, rows)
 		moved = ((HtableJournalRow *) lfirst(lc))->recorded.emptied.all ? lappend(moved, lfirst(lc)) : moved;
-	visit_tables(moved, UNFINISHED, (Visit) {.elevel = ERROR});
+	visit_tables(moved, UNFINISHED_PROGRESS_MASK, (TableVisit) {.elevel = ERROR});
 	foreach(lc, without_moved_rows(list_copy(moved), moved))
 	{
 		const HtableJournalRow *row = lfirst(lc);
 
-		old_is_absent |= row->recorded.ncells == 0 && row->outcome == RC_JOURNAL_WRITTEN && (*row->progress == RC_JOURNAL_UNKNOWN || row->was_looked_up);
+		old_is_absent |= row->recorded.ncells == 0 && row->outcome == RC_JOURNAL_WRITTEN &&
+			(*row->progress == RC_JOURNAL_UNKNOWN || row->was_looked_up);
 		new_is_missing |= row->recorded.ncells > 0 && row->outcome == RC_JOURNAL_NOT_WRITTEN;
 	}
 	/* A later DELETE leaves the very markers that the COMMIT would have written. */
@@ -466,22 +504,24 @@ shows_effect(const HtableJournalRow *row)
 		const rc_net_cell *cell = &row->recorded.cells[i];
 		int64		before = replaced_time(row, cell->family, cell->qualifier);
 
-		has_effect |= cell->value.data != NULL ? cell->timestamp < 0 || cell->timestamp > before : was_acknowledged && before >= 0;
+		has_effect |= cell->value.data != NULL ? cell->timestamp < 0 || cell->timestamp > before :
+			was_acknowledged && before >= 0;
 	}
 	return has_effect && row->outcome == RC_JOURNAL_WRITTEN;
 }
 
-/* Is the row one that cannot be written any more?  Nor can a range that is not written. */
+/* Is it too late to write the item?  That is so for a superseded row, and for any key range that is not written. */
 static bool
-is_lost(const HtableJournalRow *row)
+is_unwritable(const HtableJournalRow *row)
 {
-	return row->outcome == RC_JOURNAL_SUPERSEDED || (htable_journal_is_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN);
+	return row->outcome == RC_JOURNAL_SUPERSEDED ||
+		(htable_journal_is_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN);
 }
 
 static bool
-is_lost_lock(const HtableJournalRow *row)
+is_changed_locked_row(const HtableJournalRow *row)
 {
-	return *row->progress == RC_JOURNAL_LOCKED && is_lost(row);
+	return *row->progress == RC_JOURNAL_LOCKED && is_unwritable(row);
 }
 
 static bool
@@ -496,18 +536,21 @@ any_row(const List *rows, bool (*test) (const HtableJournalRow *))
 }
 
 /*
- * All writes rely on the rows that the transaction has only locked.  If none of its rows is known to be written, they
- * also rely on each other, so all are locked and checked before the first is sent, as by COMMIT.
+ * All writes rely on the rows that the transaction has only locked, so those are checked first.  If no row is known
+ * to be written, the writes also rely on each other; then all are locked and checked before the first is sent, as
+ * at COMMIT.
  */
 void
 htable_journal_finish(HtableKeptEntry *kept, List *rows)
 {
 	if (!htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN))
-		visit_tables(rows, 1 << RC_JOURNAL_LOCKED | (any_row(rows, shows_effect) ? 0 : UNFINISHED), (Visit) {kept, false, ERROR});
-	if (any_row(rows, is_lost_lock) || (any_row(rows, is_lost) && !any_row(rows, shows_effect)))
-		visit_tables(rows, UNFINISHED, (Visit) {.elevel = ERROR});
+		visit_tables(rows, 1 << RC_JOURNAL_LOCKED | (any_row(rows, shows_effect) ? 0 : UNFINISHED_PROGRESS_MASK),
+					 (TableVisit) {kept, false, ERROR});
+	if (any_row(rows, is_changed_locked_row) || (any_row(rows, is_unwritable) && !any_row(rows, shows_effect)))
+		visit_tables(rows, UNFINISHED_PROGRESS_MASK, (TableVisit) {.elevel = ERROR});
 	else
-		visit_tables(check_moved_rows(rows, kept->entry.finishes_itself), UNFINISHED, (Visit) {kept, true, ERROR});
+		visit_tables(check_moved_rows(rows, kept->entry.finishes_itself), UNFINISHED_PROGRESS_MASK,
+					 (TableVisit) {kept, true, ERROR});
 	htable_journal_conclude(kept);
 }
 
@@ -528,7 +571,10 @@ htable_journal_rows(const HtableKeptEntry *kept)
 		row->outcome = *row->progress;
 		if (htable_journal_is_range(&row->item))
 			continue;
-		*change = (HtableRowChange) {row->item.key, row->item.relation,.state.newest_marker = row->item.newest_marker,.stamped_at = kept->entry.time};
+		*change = (HtableRowChange) {
+			row->item.key, row->item.relation,.state.newest_marker = row->item.newest_marker,
+			.stamped_at = kept->entry.time
+		};
 		htable_arena_check(rc_netrow_unpack(&htable_arena, row->item.change, &row->recorded) &&
 						   rc_netrow_unpack(&htable_arena, row->item.replaced, &row->replaced));
 		/* An upsert gets a guard, too. */

@@ -2,8 +2,8 @@
  * journal_tables.c
  *		Updates the incomplete commits before this server uses one of their tables.
  *
- * Once a row has been written again, HBase no longer tells whether an interrupted COMMIT had written it.  And once
- * a table has been emptied, its rows look as if that COMMIT could still add its own.
+ * Once a row has been written again, HBase no longer shows whether an interrupted COMMIT had written it.  And once
+ * a table has been emptied, its rows look as if that COMMIT's missing rows could still be written.
  */
 #include "commit_parts.h"
 
@@ -17,35 +17,37 @@
 
 /* ---- tables that are used after a crash ---- */
 
-/* A table of an entry whose lookup is due. */
+/* An HBase table with rows in an incomplete commit whose outcomes are yet to be looked up. */
 typedef struct DueTable
 {
 	int64		id;
 	bool		is_resumable;
-	bool		has_warned;		/* This session has said that it cannot resume the entry. */
+	bool		has_warned;		/* This session has warned that it cannot resume the entry. */
 	char		name[FLEXIBLE_ARRAY_MEMBER];
 } DueTable;
 
-/* The list is in TopMemoryContext, and is made anew when the journal's directory has another modification time. */
+/* List of DueTable, in TopMemoryContext.  It is rebuilt when the journal directory's modification time changes. */
 static List *due_tables = NIL;
 static struct timespec listed_at;
 
 /* Only a crash makes resumable entries, so a process that has found none need not look again. */
 static bool may_have_resumable = true;
 
-/* A write that waits for the lookup of an entry. */
-typedef struct Write
+/* The server and role of a write that must first look up the outcomes of entry `id`. */
+typedef struct WaitingWrite
 {
 	Oid			serverid;
 	Oid			userid;
 	int64		id;
-} Write;
+} WaitingWrite;
 
+/* Adds the tables of an entry to due_tables if its lookup is due. */
 static bool
-note_tables(void *write)
+add_due_tables(void *write)
 {
-	const HtableKeptEntry *kept = htable_journal_read(((Write *) write)->id, false);
-	rc_bytes	body = kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ? rc_journal_body(&kept->entry) : htable_text_bytes("");
+	const HtableKeptEntry *kept = htable_journal_read(((WaitingWrite *) write)->id, false);
+	rc_bytes	body = kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ?
+		rc_journal_body(&kept->entry) : htable_text_bytes("");
 	bool		is_resumable = htable_journal_is_resumable(kept);
 	rc_journal_item item;
 
@@ -66,13 +68,14 @@ note_tables(void *write)
 }
 
 /*
- * The entry's foreign server may be gone, or belong to another database, so the writer's stands in for it.
- * A row that somebody has changed already stays unknown.
+ * Looks up the entry's unknown rows, and stores their outcomes.  The entry's foreign server may be gone, or belong
+ * to another database, so the new writer's server stands in for it.  A row that has been changed since stays
+ * unknown.
  */
 static bool
 store_outcomes(void *arg)
 {
-	const Write *write = arg;
+	const WaitingWrite *write = arg;
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(write->serverid, write->userid));
 	uint32		cluster = htable_journal_cluster(connection);
 	HtableKeptEntry *kept = htable_journal_read(write->id, true);
@@ -92,7 +95,8 @@ store_outcomes(void *arg)
 		if (item->cluster == cluster)
 		{
 			item->server = write->serverid;
-			if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) || !htable_session_can_connect(item->server, item->user))
+			if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) ||
+				!htable_session_can_connect(item->server, item->user))
 				item->user = write->userid;
 		}
 		unknown = lappend(unknown, row);
@@ -112,11 +116,15 @@ store_outcomes(void *arg)
 	return false;
 }
 
-/* A journal that cannot be read must not stop all writers, so only the errors that end a wait are raised. */
+/*
+ * Runs a step, and only logs its errors, except for cancels and lock timeouts.  An unreadable journal must not stop
+ * all writers.
+ */
 static void
-attempt(bool (*step) (void *), Write *write)
+run_logging_errors(bool (*step) (void *), WaitingWrite *write)
 {
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry", ALLOCSET_DEFAULT_SIZES));
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
+																	   ALLOCSET_DEFAULT_SIZES));
 	ErrorData  *error = htable_attempt(step, write, !IsInParallelMode());
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_QUERY_CANCELED && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
@@ -139,7 +147,7 @@ list_due_tables(void)
 		list_free_deep(due_tables);
 		due_tables = NIL;
 		for (int n = htable_journal_list(LOG_SERVER_ONLY, &ids); n-- > 0;)
-			attempt(note_tables, &(Write) {.id = ids[n]});
+			run_logging_errors(add_due_tables, &(WaitingWrite) {.id = ids[n]});
 		listed_at = directory.st_mtim;
 		may_have_resumable = false;
 		for (int i = 0; i < list_length(due_tables); i++)
@@ -166,7 +174,8 @@ resume_entries(const char *table_name)
 		}
 		else if (!due->has_warned)
 			ereport(WARNING,
-					(errmsg("HBase table \"%s\" may lack rows of incomplete commit %lld", htable_host_text(table_name), (long long) due->id),
+					(errmsg("HBase table \"%s\" may lack rows of incomplete commit %lld",
+							htable_host_text(table_name), (long long) due->id),
 					 errdetail("A session that may not change HBase does not finish it.")));
 		due->has_warned = true;
 	}
@@ -182,7 +191,7 @@ htable_journal_before_read(const HtableMapping *mapping)
 void
 htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
 {
-	Write		write = {serverid, userid};
+	WaitingWrite write = {serverid, userid};
 	ListCell   *lc;
 
 	resume_entries(table_name);
@@ -193,7 +202,7 @@ htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
 		if (due->is_resumable || strcmp(due->name, table_name) != 0)
 			continue;
 		write.id = due->id;
-		attempt(store_outcomes, &write);
+		run_logging_errors(store_outcomes, &write);
 		due_tables = foreach_delete_current(due_tables, lc);
 		pfree(due);
 	}
@@ -210,7 +219,10 @@ uses_family(const rc_journal_item *item, rc_bytes family)
 		htable_change_uses_family(&net, family);
 }
 
-/* `emptied` names the cluster and the table.  An empty family stands for all. */
+/*
+ * Marks the entry's unwritten items in an emptied table as superseded; returns whether there were any.  `emptied`
+ * names the cluster and the table.  An empty `family` stands for all families.
+ */
 static bool
 supersede_items(const HtableKeptEntry *kept, const rc_journal_item *emptied, rc_bytes family)
 {
@@ -222,8 +234,8 @@ supersede_items(const HtableKeptEntry *kept, const rc_journal_item *emptied, rc_
 	{
 		uint8	   *progress = &rc_journal_trailer(&kept->entry)[i];
 
-		if (item.cluster == emptied->cluster && rc_bytes_equal(item.table, emptied->table) && *progress < RC_JOURNAL_WRITTEN &&
-			uses_family(&item, family))
+		if (item.cluster == emptied->cluster && rc_bytes_equal(item.table, emptied->table) &&
+			*progress < RC_JOURNAL_WRITTEN && uses_family(&item, family))
 		{
 			*progress = RC_JOURNAL_SUPERSEDED;
 			found = true;
@@ -232,9 +244,9 @@ supersede_items(const HtableKeptEntry *kept, const rc_journal_item *emptied, rc_
 	return found;
 }
 
-/* Returns the entries that it has changed, as they were before. */
+/* Supersedes the items of an emptied table in all entries.  Returns the changed entries as they were before. */
 static List *
-supersede(const rc_journal_item *emptied, rc_bytes family)
+supersede_in_all_entries(const rc_journal_item *emptied, rc_bytes family)
 {
 	int64	   *ids;
 	int			n = htable_journal_list(ERROR, &ids);
@@ -272,7 +284,7 @@ htable_table_change(HtableConnection *connection, const char *table_name, const 
 	if (change->removes_rows)
 		htable_journal_before_write(htable_session_server(connection), GetUserId(), table_name);
 	htable_wal_flush();
-	originals = change->removes_rows ? supersede(&emptied, change->family) : NIL;
+	originals = change->removes_rows ? supersede_in_all_entries(&emptied, change->family) : NIL;
 	PG_TRY();
 	{
 		htable_master_change(connection, table_name, change, what);

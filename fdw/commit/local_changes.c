@@ -2,9 +2,9 @@
  * local_changes.c
  *		Tells whether a transaction has changed anything besides this extension's tables and sequences.
  *
- * A transaction ID does not prove that, since nextval() takes one whenever it logs its sequence.  Only the
- * transaction's WAL records tell.  The targets of statements are noted as well: that spares most transactions
- * the reading, and other foreign-data wrappers write no WAL.
+ * A transaction ID does not prove a change, since nextval() assigns one whenever it logs its sequence.  Only the
+ * transaction's WAL records do.  The target tables of statements are recorded as well: that spares most
+ * transactions the reading of WAL, and other foreign-data wrappers write no WAL.
  */
 #include "journal.h"
 
@@ -14,15 +14,15 @@
 #include "access/xlogutils.h"
 #include "utils/rel.h"
 
-/* The WAL's position is taken at most once in so many ms, since all writers contend for its lock. */
+/* Minimum interval between reads of the WAL insert position, since all writers contend for its lock. */
 #define POSITION_INTERVAL_MS	10
 
-/* If more WAL has been written during the transaction, it is not read, and counts as a local change. */
-#define MOST_WAL_BYTES	(64 * 1024 * 1024)
+/* Maximum WAL to scan.  If more was written during the transaction, a local change is assumed. */
+#define MAX_SCANNED_WAL_BYTES	(64 * 1024 * 1024)
 
 static struct
 {
-	XLogRecPtr	before_xid;		/* No record of the transaction's ID comes before this position. */
+	XLogRecPtr	before_xid;		/* WAL position that precedes all records with the transaction's ID. */
 	TimestampTz taken_at;
 	bool		wrote_other_table;
 }			local;
@@ -41,14 +41,14 @@ htable_local_before_query(void)
 {
 	TimestampTz now = Max(GetCurrentStatementStartTimestamp(), GetCurrentTransactionStartTimestamp());
 
-	if (TransactionIdIsValid(GetTopTransactionIdIfAny()) || !TimestampDifferenceExceeds(local.taken_at, now, POSITION_INTERVAL_MS) ||
-		RecoveryInProgress())
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()) ||
+		!TimestampDifferenceExceeds(local.taken_at, now, POSITION_INTERVAL_MS) || RecoveryInProgress())
 		return;
 	local.before_xid = GetXLogInsertRecPtr();
 	local.taken_at = now;
 }
 
-/* Partitioned tables and views pass their rows on. */
+/* Is a target a local table, or a foreign table of another wrapper?  Partitioned tables and views only pass rows on. */
 static bool
 has_other_table(const List *targets)
 {
@@ -58,7 +58,8 @@ has_other_table(const List *targets)
 	{
 		const ResultRelInfo *target = lfirst(lc);
 
-		if (target->ri_FdwRoutine != NULL ? !htable_is_ours(target->ri_FdwRoutine) : target->ri_RelationDesc->rd_rel->relkind == RELKIND_RELATION)
+		if (target->ri_FdwRoutine != NULL ? !htable_is_ours(target->ri_FdwRoutine) :
+			target->ri_RelationDesc->rd_rel->relkind == RELKIND_RELATION)
 			return true;
 	}
 	return false;
@@ -67,18 +68,23 @@ has_other_table(const List *targets)
 void
 htable_local_after_query(const EState *estate)
 {
-	local.wrote_other_table |= has_other_table(estate->es_opened_result_relations) || has_other_table(estate->es_tuple_routing_result_relations);
+	local.wrote_other_table |= has_other_table(estate->es_opened_result_relations) ||
+		has_other_table(estate->es_tuple_routing_result_relations);
 }
 
-/* Mere reading prunes pages and logs their hint bits. */
+/* Is the record a data change of this transaction?  Ignores sequences, and the pruning and hint bits of mere reads. */
 static bool
 is_own_change(const XLogRecord *record)
 {
-	return TransactionIdIsCurrentTransactionId(record->xl_xid) && record->xl_rmid != RM_SEQ_ID && record->xl_rmid != RM_XLOG_ID &&
+	return TransactionIdIsCurrentTransactionId(record->xl_xid) && record->xl_rmid != RM_SEQ_ID &&
+		record->xl_rmid != RM_XLOG_ID &&
 		(record->xl_rmid != RM_HEAP2_ID || (record->xl_info & XLOG_HEAP_OPMASK) == XLOG_HEAP2_MULTI_INSERT);
 }
 
-/* WAL before the last checkpoint may have been removed. */
+/*
+ * Searches the WAL for a local change.  Assumes one if the search would start before the last checkpoint, since
+ * that WAL may have been removed.
+ */
 static bool
 has_logged_changes(void)
 {
@@ -87,7 +93,7 @@ has_logged_changes(void)
 	bool		found;
 	char	   *ignored;
 
-	if (local.before_xid < GetRedoRecPtr() || XactLastRecEnd - local.before_xid > MOST_WAL_BYTES ||
+	if (local.before_xid < GetRedoRecPtr() || XactLastRecEnd - local.before_xid > MAX_SCANNED_WAL_BYTES ||
 		(reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, NULL)) == NULL)
 		return true;
 	XLogFlush(XactLastRecEnd);

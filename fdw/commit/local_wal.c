@@ -2,7 +2,7 @@
  * local_wal.c
  *		Keeps HBase from getting ahead of PostgreSQL's WAL.
  *
- * A row may hold what any session has logged but not flushed, such as a value of a sequence.  For a local
+ * A row may contain data that any session has logged but not flushed, such as a value of a sequence.  For a local
  * row the commit record flushes all of that.  A write to HBase comes earlier, and may have no such record.
  */
 #include "sender.h"
@@ -14,7 +14,10 @@
 #include "replication/syncrep.h"
 #include "replication/walsender.h"
 
-/* The insert position of an empty page lies behind its header, which no flush reaches. */
+/*
+ * Returns the LSN up to which to flush.  On an empty page the insert position is past the header, where no flush
+ * ends.
+ */
 static XLogRecPtr
 end_of_last_record(void)
 {
@@ -25,7 +28,10 @@ end_of_last_record(void)
 	return lsn;
 }
 
-/* SyncRepWaitForLSN turns a cancel into a WARNING that the transaction has committed.  This one can still fail. */
+/*
+ * Error context callback that restores a cancel.  SyncRepWaitForLSN turns a cancel into a WARNING that the
+ * transaction has committed, but this transaction can still fail.
+ */
 static void
 renew_cancel(void *arg)
 {

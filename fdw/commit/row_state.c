@@ -3,31 +3,32 @@
  *		Looks rows up before they are written: their visible cells, and the delete markers that
  *		could hide a put.
  *
- * Only a raw read shows markers, and it also shows what they hide.  The newest entry of each column
- * usually decides.  A row is read once more where it does not: as HBase shows it, if a marker hides
- * a single version; with all versions, if a cell without a qualifier may conceal a family's marker.
+ * Only a raw read returns delete markers, and it also returns the cells that they hide.  The newest entry of each
+ * column is usually enough.  Otherwise the row is read again: normally, if a marker hides a single version; raw
+ * with all versions, if a cell without a qualifier may conceal a family marker.
  */
 #include "commit_parts.h"
 
-/* A value of more bytes is copied only if it is compared. */
-#define LONGEST_KEPT	256
+/* A longer value is copied only if the change compares it. */
+#define MAX_COPIED_VALUE_BYTES	256
 
-static const uint8_t left_out[1];
+/* Placeholder for the value of a copied cell whose real value was omitted. */
+static const uint8_t omitted_value[1];
 
-typedef struct Lookup
+typedef struct StateLookup
 {
 	const HtableGet *get;
 	int64		earliest;
 	rc_scanner_stats *stats;
 	HtableRowState *states;
-	List	   *unclear;		/* Places of the keys whose visible cells need another read. */
-	List	   *assumed;		/* Places of the keys whose newest marker needs another read. */
+	List	   *unclear;		/* Indexes of the keys whose visible cells need another read. */
+	List	   *assumed;		/* Indexes of the keys whose newest marker needs another read. */
 
 	/* The read in progress. */
-	const List *places;			/* In the order of their keys. */
-	int		   *first;			/* For each distinct key, its first index in `places`. */
-	void		(*take) (struct Lookup *lookup, int place, const rc_row *row);
-} Lookup;
+	const List *key_indexes;	/* Indexes in get->keys of the keys to read, sorted by key. */
+	int		   *first;			/* For each distinct key, its first index in `key_indexes`. */
+	void		(*on_row) (struct StateLookup *lookup, int key_index, const rc_row *row);
+} StateLookup;
 
 /* ---- copies ---- */
 
@@ -43,7 +44,7 @@ htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier
 static bool
 keeps_value(const rc_cell *cell, const rc_netrow *net)
 {
-	return cell->value.len <= LONGEST_KEPT || htable_change_compares(net, cell->family, cell->qualifier);
+	return cell->value.len <= MAX_COPIED_VALUE_BYTES || htable_change_compares(net, cell->family, cell->qualifier);
 }
 
 rc_cell *
@@ -57,7 +58,8 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 	{
 		const rc_cell *cell = &row->cells[i];
 
-		size += sizeof(rc_cell) + cell->family.len + cell->qualifier.len + (keeps_value(cell, net) ? cell->value.len : 0);
+		size += sizeof(rc_cell) + cell->family.len + cell->qualifier.len +
+			(keeps_value(cell, net) ? cell->value.len : 0);
 	}
 	cells = palloc_extended(size, MCXT_ALLOC_HUGE);
 	at = (char *) (cells + row->ncells);
@@ -66,9 +68,10 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 		const rc_cell *cell = &row->cells[i];
 
 		cells[i] = *cell;
-		cells[i].family = htable_bytes_place(&at, cell->family);
-		cells[i].qualifier = htable_bytes_place(&at, cell->qualifier);
-		cells[i].value = keeps_value(cell, net) ? htable_bytes_place(&at, cell->value) : (rc_bytes) {left_out, sizeof(left_out)};
+		cells[i].family = htable_bytes_copy_to(&at, cell->family);
+		cells[i].qualifier = htable_bytes_copy_to(&at, cell->qualifier);
+		cells[i].value = keeps_value(cell, net) ? htable_bytes_copy_to(&at, cell->value) :
+			(rc_bytes) {omitted_value, sizeof(omitted_value)};
 	}
 	return cells;
 }
@@ -76,26 +79,26 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 bool
 htable_cell_is_left_out(const rc_cell *cell)
 {
-	return cell->value.data == left_out;
+	return cell->value.data == omitted_value;
 }
 
-/* ---- what a read says of a row ---- */
+/* ---- callbacks that derive states from the rows read ---- */
 
 static void
-take_cells(Lookup *lookup, int place, const rc_row *row)
+store_cells(StateLookup *lookup, int key_index, const rc_row *row)
 {
 	const HtableGet *get = lookup->get;
 
 	if (get->take != NULL)
-		get->take(get->ctx, place, row);
+		get->take(get->ctx, key_index, row);
 	else
-		lookup->states[place].visible = (rc_row) {get->keys[place], htable_cells_copy(row, NULL), row->ncells};
+		lookup->states[key_index].visible = (rc_row) {get->keys[key_index], htable_cells_copy(row, NULL), row->ncells};
 }
 
 static void
-take_timestamps(Lookup *lookup, int place, const rc_row *raw)
+store_timestamps(StateLookup *lookup, int key_index, const rc_row *raw)
 {
-	HtableRowState *state = &lookup->states[place];
+	HtableRowState *state = &lookup->states[key_index];
 
 	state->newest_marker = -1;
 	for (size_t i = 0; i < raw->ncells; i++)
@@ -107,51 +110,52 @@ take_timestamps(Lookup *lookup, int place, const rc_row *raw)
 }
 
 static void
-take_raw(Lookup *lookup, int place, const rc_row *raw)
+store_raw_row(StateLookup *lookup, int key_index, const rc_row *raw)
 {
-	HtableRowState *state = &lookup->states[place];
+	HtableRowState *state = &lookup->states[key_index];
 	rc_row		visible;
 	int64		assumed;
 	bool		unclear;
 
-	take_timestamps(lookup, place, raw);
+	store_timestamps(lookup, key_index, raw);
 	htable_arena_check(rc_netrow_visible(&htable_arena, raw, &visible, &assumed, &unclear));
 	/* A marker that is only assumed does no harm, unless it hides a given timestamp or lies in the future. */
 	if (assumed > state->newest_marker && (assumed >= lookup->earliest || assumed > htable_instant_now()))
-		lookup->assumed = lappend_int(lookup->assumed, place);
+		lookup->assumed = lappend_int(lookup->assumed, key_index);
 	state->newest_marker = assumed;
 	if (unclear)
-		lookup->unclear = lappend_int(lookup->unclear, place);
+		lookup->unclear = lappend_int(lookup->unclear, key_index);
 	else
-		take_cells(lookup, place, &visible);
+		store_cells(lookup, key_index, &visible);
 	pfree(unconstify(rc_cell *, visible.cells));
 }
 
 /* ---- reads ---- */
 
 static void
-take_for_each_place(void *ctx, int key, const rc_row *row)
+dispatch_to_equal_keys(void *ctx, int key, const rc_row *row)
 {
-	Lookup	   *lookup = ctx;
+	StateLookup *lookup = ctx;
 
 	for (int i = lookup->first[key]; i < lookup->first[key + 1]; i++)
-		lookup->take(lookup, list_nth_int(lookup->places, i), row);
+		lookup->on_row(lookup, list_nth_int(lookup->key_indexes, i), row);
 }
 
 static void
-read_places(Lookup *lookup, const List *places, bool raw, int versions, void (*take) (Lookup *, int, const rc_row *))
+read_keys(StateLookup *lookup, const List *key_indexes, bool raw, int versions,
+		  void (*on_row) (StateLookup *, int, const rc_row *))
 {
-	int			n = list_length(places);
+	int			n = list_length(key_indexes);
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
 	HtableGet	get = *lookup->get;
 
-	lookup->places = places;
+	lookup->key_indexes = key_indexes;
 	lookup->first = palloc(sizeof(int) * (n + 1));
-	lookup->take = take;
+	lookup->on_row = on_row;
 	get.nkeys = 0;
 	for (int i = 0; i < n; i++)
 	{
-		rc_bytes	key = lookup->get->keys[list_nth_int(places, i)];
+		rc_bytes	key = lookup->get->keys[list_nth_int(key_indexes, i)];
 
 		if (i > 0 && rc_bytes_equal(key, keys[get.nkeys - 1]))
 			continue;
@@ -162,14 +166,14 @@ read_places(Lookup *lookup, const List *places, bool raw, int versions, void (*t
 	get.keys = keys;
 	get.raw = raw;
 	get.max_versions = versions;
-	get.no_values = get.no_values || take == take_timestamps;
-	get.take = take_for_each_place;
+	get.no_values = get.no_values || on_row == store_timestamps;
+	get.take = dispatch_to_equal_keys;
 	get.ctx = lookup;
 	htable_rows_get(&get, lookup->stats);
 }
 
 static int
-compare_places(const void *a, const void *b, void *arg)
+compare_key_indexes(const void *a, const void *b, void *arg)
 {
 	const rc_bytes *keys = arg;
 
@@ -179,8 +183,8 @@ compare_places(const void *a, const void *b, void *arg)
 HtableRowState *
 htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats)
 {
-	Lookup		lookup = {get, earliest, stats};
-	List	   *places = NIL;
+	StateLookup lookup = {get, earliest, stats};
+	List	   *key_indexes = NIL;
 
 	if (get->nkeys == 0)
 		return NULL;
@@ -188,12 +192,13 @@ htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats)
 	for (int i = 0; i < get->nkeys; i++)
 	{
 		lookup.states[i] = HTABLE_NO_STATE;
-		places = lappend_int(places, i);
+		key_indexes = lappend_int(key_indexes, i);
 	}
-	qsort_arg(list_head(places), get->nkeys, sizeof(ListCell), compare_places, (void *) get->keys);
-	read_places(&lookup, places, get->raw, get->max_versions, get->raw && get->max_versions != RC_ALL_VERSIONS ? take_raw : take_cells);
-	read_places(&lookup, lookup.assumed, true, RC_ALL_VERSIONS, take_timestamps);
-	read_places(&lookup, lookup.unclear, false, 1, take_cells);
+	qsort_arg(list_head(key_indexes), get->nkeys, sizeof(ListCell), compare_key_indexes, (void *) get->keys);
+	read_keys(&lookup, key_indexes, get->raw, get->max_versions,
+			  get->raw && get->max_versions != RC_ALL_VERSIONS ? store_raw_row : store_cells);
+	read_keys(&lookup, lookup.assumed, true, RC_ALL_VERSIONS, store_timestamps);
+	read_keys(&lookup, lookup.unclear, false, 1, store_cells);
 	for (int i = 0; i < get->nkeys && get->denied != NULL; i++)
 		lookup.states[i].denied = *get->denied;
 	return lookup.states;

@@ -1,12 +1,12 @@
 /*
  * server_time.c
- *		Replaces the guard (guard.c) on region servers before HBase 2.3, which cannot test one,
- *		and on rows that are written so often that it keeps losing.
+ *		Replaces the guard (guard.c) on region servers before HBase 2.3, which cannot test one, and on rows that are
+ *		written so often that the guard keeps failing.
  *
- * Another program may write a cell between the lookup of a row and its change.  That cell would
- * outlast a delete marker, or hide a put, whose timestamp was chosen by the lookup.  So such
- * markers and puts are sent twice in one atomic action.  The chosen timestamp lies above what was
- * read, and the region server's own time lies above what it has stamped since.
+ * Another program may write a cell between the lookup of a row and its change.  That cell would outlast a delete
+ * marker, or hide a put, whose timestamp was chosen from the lookup.  So such markers and puts are sent twice in
+ * one atomic action: at the chosen timestamp, which is above the cells that were read, and at the region server's
+ * own time, which is above the cells that it has stamped since.
  *
  * A second put is a second version in a family that keeps several.  It is therefore left out if
  * the condition can compare the only cell whose value changes.
@@ -27,7 +27,7 @@ is_compared(const rc_condition *condition, const rc_cell *cell)
 		condition->kind != RC_CONDITION_FILTER && is_same_column(cell, condition->family, condition->qualifier);
 }
 
-/* A cell that is only to prove that the row is there may as well be compared, if it is overwritten. */
+/* Strengthens a test that a cell exists to a comparison of its value, if the change alters that cell. */
 static void
 compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *stored)
 {
@@ -64,7 +64,8 @@ may_be_hidden(const rc_action *action, const rc_netrow *net, const rc_row *store
 			const rc_cell *put = &action->mutations[i].cells[j];
 			const rc_cell *old = rc_net_find_stored(stored, put->family, put->qualifier);
 
-			if (has_chosen_time(net, put) && !is_compared(&action->condition, put) && (old == NULL || htable_change_alters(net, old)))
+			if (has_chosen_time(net, put) && !is_compared(&action->condition, put) &&
+				(old == NULL || htable_change_alters(net, old)))
 				return true;
 		}
 	}
@@ -100,7 +101,10 @@ puts_into(const rc_netrow *net, rc_bytes family)
 	return false;
 }
 
-/* The marker of a family would hide the action's own puts, so then each other column gets one. */
+/*
+ * Returns the markers again, at the server's time.  A family marker would hide the action's own puts into that
+ * family, so then each other column gets a column marker instead.
+ */
 static rc_mutation
 repeat_markers(const rc_mutation *markers, const rc_condition *condition, const rc_netrow *net, const rc_row *stored)
 {
@@ -111,7 +115,7 @@ repeat_markers(const rc_mutation *markers, const rc_condition *condition, const 
 	{
 		const rc_cell *marker = &markers->cells[i];
 
-		/* The user's own timestamp says which cells a NULL removes. */
+		/* A NULL with a user-given timestamp removes only the cells up to that timestamp. */
 		if (marker->type == RC_CELL_DELETE_COLUMN && !has_chosen_time(net, marker))
 			continue;
 		if (marker->type == RC_CELL_DELETE_FAMILY ? !puts_into(net, marker->family) : !is_compared(condition, marker))
@@ -124,7 +128,9 @@ repeat_markers(const rc_mutation *markers, const rc_condition *condition, const 
 				const rc_net_cell *new = rc_net_find_cell(net, old->family, old->qualifier);
 
 				if (rc_bytes_equal(old->family, marker->family) && (new == NULL || new->value.data == NULL))
-					cells[again.ncells++] = (rc_cell) {.family = old->family,.qualifier = old->qualifier,.type = RC_CELL_DELETE_COLUMN};
+					cells[again.ncells++] = (rc_cell) {
+						.family = old->family,.qualifier = old->qualifier,.type = RC_CELL_DELETE_COLUMN
+					};
 			}
 		}
 	}
@@ -147,7 +153,8 @@ htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, con
 	{
 		if (all[i].kind == RC_PUT && !repeats_puts)
 			continue;
-		all[n] = all[i].kind == RC_PUT ? repeat_puts(&all[i], net) : repeat_markers(&all[i], &action->condition, net, stored);
+		all[n] = all[i].kind == RC_PUT ? repeat_puts(&all[i], net) :
+			repeat_markers(&all[i], &action->condition, net, stored);
 		n += all[n].ncells > 0;
 	}
 	action->resend = action->resend && n == action->nmutations;

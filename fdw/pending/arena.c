@@ -21,8 +21,8 @@ arena_realloc(void *ctx, void *ptr, size_t size)
 const rc_host htable_arena = {.alloc = arena_alloc,.realloc = arena_realloc,.free = htable_memory_free};
 
 void
-htable_arena_check(bool answer)
+htable_arena_check(bool succeeded)
 {
-	if (!answer)
+	if (!succeeded)
 		elog(ERROR, "a net change of a row is damaged");
 }

@@ -13,7 +13,7 @@ typedef struct HtableKeyEntry
 {
 	rc_bytes	key;
 	Datum		value;
-	char		status;
+	char		status;			/* Used by simplehash.h. */
 } HtableKeyEntry;
 
 #define SH_PREFIX keymap
@@ -27,7 +27,7 @@ typedef struct HtableKeyEntry
 #define SH_DECLARE
 #include "lib/simplehash.h"
 
-/* Enters a copy of the key with a value, and returns false if it was there.  *map is made in `context` if it is NULL. */
+/* Adds a copy of the key with its value; returns false if the key exists.  Creates *map in `context` if it is NULL. */
 static inline bool
 htable_keymap_add(keymap_hash **map, MemoryContext context, rc_bytes key, Datum value)
 {

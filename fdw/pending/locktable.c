@@ -2,17 +2,16 @@
  * locktable.c
  *		The table of row locks that the sessions of this server share.
  *
- * PostgreSQL's lock table is small and belongs to all databases, so its row locks are in
- * the rows, and a waiter sleeps on the lock of the holder's transaction.  Rows of HBase have
- * no room for that.  Their locks are in a hash table in dynamic shared memory, and a waiter
- * sleeps on the holder's gate.  So deadlock detection, lock_timeout and pg_blocking_pids
- * work as for local rows.
+ * PostgreSQL's lock table is small and shared by all databases, so it stores row locks in the tuples, and a waiter
+ * sleeps on the lock of the holder's transaction.  HBase's rows cannot store locks.  Their locks are in a hash
+ * table in dynamic shared memory, and a waiter sleeps on the holder's gate, a heavyweight lock.  So deadlock
+ * detection, lock_timeout and pg_blocking_pids work as for local rows.
  *
  * An entry counts only while its gate is held, as an xmax does while its transaction runs.
  * The end of a transaction therefore needs no access to the table, which could fail.
  * Upstream: src/backend/access/heap/README.tuplock.
  *
- * Sessions of all releases with the same PROTOCOL share the table.  Once a session is known
+ * Sessions of all releases with the same LOCK_PROTOCOL share the table.  Once a session is known
  * to have locked rows in another way, no transaction may begin to lock until the server restarts.
  */
 #include "locktable.h"
@@ -22,25 +21,25 @@
 #include "utils/dsa.h"
 #include "utils/resowner.h"
 
-#define NAME			"htable_fdw_row_locks"
+#define SEGMENT_NAME	"htable_fdw_row_locks"
 
 /*
- * Raise this when the structs below, HtableRowId, the modes or the tags change.  Release 1.3 has
- * protocol 1, but does not record it: a later protocol must also retire NAME.
+ * Version of the locking protocol.  Increase it when the structs below, HtableRowId, the modes or the lock tags
+ * change.  Release 1.3 has protocol 1, but does not record it: a later protocol must also retire SEGMENT_NAME.
  */
-#define PROTOCOL		1
-#define PROTOCOLS_MIXED 0
+#define LOCK_PROTOCOL		1
+#define PROTOCOLS_MIXED 0		/* Recorded in place of a version once incompatible releases have run. */
 
-/* A segment with the server's protocol as a pg_atomic_uint32.  It is the same in all later releases. */
-#define PROTOCOL_NAME	"htable_fdw_lock_protocol"
+/* Name of the shared segment with the server's protocol version (pg_atomic_uint32).  No release may change it. */
+#define PROTOCOL_SEGMENT_NAME	"htable_fdw_lock_protocol"
 
 /* Segments that only releases with other row locks create: 1.0 and 1.1 (from PostgreSQL 17 on), and 1.2. */
 static const char *const retired_names[] = {"htable_fdw", "htable_fdw_clusters"};
 
 /* Classes of advisory locks.  The SQL functions use 1 and 2. */
-#define CLASS_RETIRED	3		/* groups of rows before 1.3 */
-#define CLASS_QUEUE		4
-#define CLASS_GATE		5
+#define LOCK_CLASS_RETIRED	3	/* Locked groups of rows before release 1.3. */
+#define LOCK_CLASS_QUEUE	4	/* Queues the waiters for one row. */
+#define LOCK_CLASS_GATE	5	/* Stands for a group of row locks; see HtableGate. */
 
 typedef struct SharedState
 {
@@ -48,15 +47,16 @@ typedef struct SharedState
 	bool		created;
 	dsa_handle	area;
 	dshash_table_handle rows;
-	pg_atomic_uint64 last_number;	/* of gates and sessions */
+	pg_atomic_uint64 last_number;	/* Last number assigned to a gate or a session. */
 } SharedState;
 
 typedef struct LockedRow
 {
 	HtableRowId row;			/* the hash key */
-	dsa_pointer holders;		/* a list of Holder */
+	dsa_pointer holders;		/* Head of a linked list of Holder. */
 } LockedRow;
 
+/* One session's lock on a row, under one gate. */
 typedef struct Holder
 {
 	dsa_pointer next;
@@ -66,7 +66,7 @@ typedef struct Holder
 	bool		reserves;
 } Holder;
 
-/* What this backend has of the table. */
+/* This backend's attachment to the shared lock table. */
 static struct
 {
 	pg_atomic_uint32 *protocol;
@@ -83,16 +83,20 @@ init_shared(void *memory)
 {
 	SharedState *shared = memory;
 
-	compat_lwlock_init(&shared->lock, NAME);
+	compat_lwlock_init(&shared->lock, SEGMENT_NAME);
 	shared->created = false;
 	pg_atomic_init_u64(&shared->last_number, 0);
 }
 
-/* The mapping is pinned last, so that an error leaves nothing attached. */
+/*
+ * Creates the shared hash table, or attaches to it.  The mapping is pinned last, so that an error leaves nothing
+ * attached.
+ */
 static void
 attach_rows(SharedState *shared)
 {
-	dshash_parameters parameters = compat_dshash_parameters(sizeof(HtableRowId), sizeof(LockedRow), shared->lock.tranche);
+	dshash_parameters parameters = compat_dshash_parameters(sizeof(HtableRowId), sizeof(LockedRow),
+															shared->lock.tranche);
 	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 	dsa_area   *area;
 	dshash_table *rows;
@@ -123,7 +127,7 @@ attach_rows(SharedState *shared)
 static void
 init_protocol(void *memory)
 {
-	pg_atomic_init_u32(memory, PROTOCOL);
+	pg_atomic_init_u32(memory, LOCK_PROTOCOL);
 }
 
 static void *
@@ -146,11 +150,12 @@ refuse_mixed_protocols(void)
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot change or lock rows of HBase tables until PostgreSQL is restarted"),
-			 errdetail("Another version of htable_fdw has run since the server started, and might not share its row locks."),
+			 errdetail("Another version of htable_fdw has run since the server started, "
+					   "and might not share its row locks."),
 			 errhint("Restart PostgreSQL to complete the upgrade.")));
 }
 
-/* Finds sessions whose segments cannot be found, provided that they hold a row now. */
+/* Does a session hold a row lock of another release now?  This detects sessions whose segments cannot be found. */
 static bool
 has_unknown_locks(void)
 {
@@ -163,15 +168,19 @@ has_unknown_locks(void)
 		uint64		number = (uint64) tag->locktag_field2 << 32 | tag->locktag_field3;
 
 		if (tag->locktag_type == LOCKTAG_ADVISORY && tag->locktag_field1 == InvalidOid &&
-			(tag->locktag_field4 == CLASS_RETIRED || (tag->locktag_field4 == CLASS_GATE && number > last_gate)))
+			(tag->locktag_field4 == LOCK_CLASS_RETIRED ||
+			 (tag->locktag_field4 == LOCK_CLASS_GATE && number > last_gate)))
 			return true;
 	}
 	return false;
 }
 
-/* PostgreSQL's lock table is searched only once in a session, because that blocks all its partitions. */
+/*
+ * Has any session locked rows outside of this table?  PostgreSQL's lock table is searched only once in a session,
+ * because that blocks all its partitions.
+ */
 static bool
-others_lock_elsewhere(void)
+has_incompatible_sessions(void)
 {
 	for (int i = 0; i < lengthof(retired_names); i++)
 	{
@@ -185,12 +194,12 @@ void
 htable_locktable_attach(void)
 {
 	if (table.protocol == NULL)
-		table.protocol = get_segment(PROTOCOL_NAME, sizeof(pg_atomic_uint32), init_protocol);
-	if (pg_atomic_read_u32(table.protocol) != PROTOCOL)
+		table.protocol = get_segment(PROTOCOL_SEGMENT_NAME, sizeof(pg_atomic_uint32), init_protocol);
+	if (pg_atomic_read_u32(table.protocol) != LOCK_PROTOCOL)
 		refuse_mixed_protocols();
 	if (table.shared == NULL)
-		table.shared = get_segment(NAME, sizeof(SharedState), init_shared);
-	if (others_lock_elsewhere())
+		table.shared = get_segment(SEGMENT_NAME, sizeof(SharedState), init_shared);
+	if (has_incompatible_sessions())
 	{
 		pg_atomic_write_u32(table.protocol, PROTOCOLS_MIXED);
 		refuse_mixed_protocols();
@@ -200,8 +209,9 @@ htable_locktable_attach(void)
 #ifdef COMPAT_SEGMENTS_BY_FILE
 
 	/*
-	 * Here 1.0 and 1.1 have no segments, and the files of later releases may have been deleted.
-	 * So an old library is trusted only if the table is in use.  This refusal ends with its sessions.
+	 * With file-based segments, releases 1.0 and 1.1 have none, and the files of later releases may have been
+	 * deleted.  So an old library is trusted only if the table is in use.  The refusal ends with that library's
+	 * sessions.
 	 */
 	if (!table.shared->created && htable_other_library_is_loaded())
 		ereport(ERROR,
@@ -210,13 +220,13 @@ htable_locktable_attach(void)
 				 errdetail("That version might not share its row locks."),
 				 errhint("Reconnect the sessions that began before the upgrade, or restart PostgreSQL.")));
 #endif
-	compat_lwlock_attach(&table.shared->lock, NAME);
+	compat_lwlock_attach(&table.shared->lock, SEGMENT_NAME);
 	attach_rows(table.shared);
 }
 
 /* ---- heavyweight locks ---- */
 
-/* The tag names no database, since several may show one HBase table. */
+/* Returns an advisory lock tag.  It names no database, since several databases may map the same HBase table. */
 static LOCKTAG
 make_tag(uint64 number, int class)
 {
@@ -226,12 +236,12 @@ make_tag(uint64 number, int class)
 	return tag;
 }
 
-/* The lock belongs to the subtransaction, not to the portal of the running statement. */
+/* The gate's lock belongs to the subtransaction, not to the portal of the running statement. */
 HtableGate
 htable_locktable_open_gate(void)
 {
 	HtableGate	gate = pg_atomic_add_fetch_u64(&table.shared->last_number, 1);
-	LOCKTAG		tag = make_tag(gate, CLASS_GATE);
+	LOCKTAG		tag = make_tag(gate, LOCK_CLASS_GATE);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -243,7 +253,7 @@ htable_locktable_open_gate(void)
 void
 htable_locktable_close_gate(HtableGate gate)
 {
-	LOCKTAG		tag = make_tag(gate, CLASS_GATE);
+	LOCKTAG		tag = make_tag(gate, LOCK_CLASS_GATE);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -251,11 +261,11 @@ htable_locktable_close_gate(HtableGate gate)
 	CurrentResourceOwner = caller;
 }
 
-/* Returns when the gate of another session is no longer held.  False: it is held, and no_wait is set. */
+/* Waits until another session's gate is released.  Returns false if it is held and no_wait is set. */
 static bool
 await_gate(HtableGate gate, bool no_wait)
 {
-	LOCKTAG		tag = make_tag(gate, CLASS_GATE);
+	LOCKTAG		tag = make_tag(gate, LOCK_CLASS_GATE);
 
 	if (LockAcquire(&tag, ShareLock, false, no_wait) == LOCKACQUIRE_NOT_AVAIL)
 		return false;
@@ -263,7 +273,10 @@ await_gate(HtableGate gate, bool no_wait)
 	return true;
 }
 
-/* Waiters queue in these modes, which conflict as those of the rows do.  NoLock: there is no queue. */
+/*
+ * Returns the heavyweight lock mode in which waiters for a row queue, which conflicts as the row lock modes do.
+ * NoLock means that they do not queue.
+ */
 static LOCKMODE
 queue_mode(int modes)
 {
@@ -278,7 +291,7 @@ queue_mode(int modes)
 
 /* ---- modes ---- */
 
-/* This is the table "Conflicting Row-Level Locks" of PostgreSQL's manual. */
+/* Returns the modes that conflict with `modes`, as in "Conflicting Row-Level Locks" of PostgreSQL's manual. */
 static int
 conflicting_modes(int modes)
 {
@@ -295,8 +308,9 @@ conflicting_modes(int modes)
 	return found;
 }
 
+/* Are the held modes at least as strong as the wanted ones? */
 static bool
-covers(int held, int wanted)
+modes_cover(int held, int wanted)
 {
 	return (conflicting_modes(wanted) & ~conflicting_modes(held)) == 0;
 }
@@ -329,18 +343,18 @@ unlink_holder(dsa_pointer *link)
 	dsa_free(table.area, gone);
 }
 
-/* What the holders of a row mean for a request. */
-typedef struct Holding
+/* Summary of a row's existing locks, relative to one request. */
+typedef struct HolderSummary
 {
-	HtableGate	blocker;		/* of another session, in a conflicting mode; 0: there is none */
-	int			held;			/* the modes that this session has */
-	int			lasting;		/* those of them that last as long as the request's would */
-} Holding;
+	HtableGate	blocker;		/* Gate of another session's conflicting lock; 0 if there is none. */
+	int			held;			/* Modes in which this session holds the row. */
+	int			lasting;		/* Subset of `held` that lasts at least as long as the requested lock. */
+} HolderSummary;
 
-static Holding
+static HolderSummary
 examine_holders(const LockedRow *entry, const HtableLockRequest *request)
 {
-	Holding		found = {0};
+	HolderSummary found = {0};
 
 	for (dsa_pointer at = entry->holders; DsaPointerIsValid(at); at = holder_at(at)->next)
 	{
@@ -377,7 +391,7 @@ add_holder(LockedRow *entry, const HtableLockRequest *request)
 
 /* Grants the request unless another session has an entry that conflicts with it. */
 static HtableLockResult
-try_to_grant(const HtableLockRequest *request, Holding *holding)
+try_to_grant(const HtableLockRequest *request, HolderSummary *summary)
 {
 	HtableLockResult result = HTABLE_LOCK_GRANTED;
 	bool		found = true;
@@ -388,38 +402,35 @@ try_to_grant(const HtableLockRequest *request, Holding *holding)
 		return result;
 	if (!found)
 		entry->holders = InvalidDsaPointer;
-	*holding = examine_holders(entry, request);
-	if (holding->blocker != 0)
+	*summary = examine_holders(entry, request);
+	if (summary->blocker != 0)
 		result = HTABLE_LOCK_NOT_AVAILABLE;
-	else if (request->gate != 0 && !covers(holding->lasting, request->modes))
+	else if (request->gate != 0 && !modes_cover(summary->lasting, request->modes))
 		result = add_holder(entry, request);
 	dshash_release_lock(table.rows, entry);
 	return result;
 }
 
-/*
- * A session that holds the row already does not queue: those in the queue may be waiting
- * for it.
- */
+/* A session that holds the row already does not queue, since the sessions in the queue may be waiting for it. */
 HtableLockResult
 htable_locktable_acquire(const HtableLockRequest *request)
 {
-	LOCKTAG		queue = make_tag(request->row, CLASS_QUEUE);
+	LOCKTAG		queue = make_tag(request->row, LOCK_CLASS_QUEUE);
 	LOCKMODE	mode = queue_mode(request->modes);
 	bool		queued = false;
 	HtableLockResult result;
-	Holding		holding;
+	HolderSummary summary;
 
-	while ((result = try_to_grant(request, &holding)) == HTABLE_LOCK_NOT_AVAILABLE)
+	while ((result = try_to_grant(request, &summary)) == HTABLE_LOCK_NOT_AVAILABLE)
 	{
-		if (await_gate(holding.blocker, true))
-			htable_locktable_remove(request->row, holding.blocker);
+		if (await_gate(summary.blocker, true))
+			htable_locktable_remove(request->row, summary.blocker);
 		else if (request->no_wait)
 			break;
-		else if (!queued && holding.held == 0 && mode != NoLock)
+		else if (!queued && summary.held == 0 && mode != NoLock)
 			queued = LockAcquire(&queue, mode, false, false) != LOCKACQUIRE_NOT_AVAIL;
 		else
-			(void) await_gate(holding.blocker, false);
+			(void) await_gate(summary.blocker, false);
 	}
 	if (queued)
 		(void) LockRelease(&queue, mode, false);
@@ -437,11 +448,11 @@ htable_locktable_holds(HtableRowId row, int modes)
 		return false;
 	held = examine_holders(entry, &request).held;
 	dshash_release_lock(table.rows, entry);
-	return covers(held, modes);
+	return modes_cover(held, modes);
 }
 
 bool
-htable_locktable_pass(HtableRowId row, HtableGate from, HtableGate to)
+htable_locktable_transfer(HtableRowId row, HtableGate from, HtableGate to)
 {
 	LockedRow  *entry = dshash_find(table.rows, &row, true);
 	dsa_pointer *old;

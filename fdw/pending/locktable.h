@@ -1,7 +1,6 @@
 /*
  * locktable.h
- *		The shared table of row locks, for rowlock.c, which decides what is locked and for
- *		how long.
+ *		The shared table of row locks.  Its only user, rowlock.c, decides which rows are locked and for how long.
  */
 #ifndef HTABLE_LOCKTABLE_H
 #define HTABLE_LOCKTABLE_H
@@ -9,45 +8,47 @@
 #include "pending.h"
 
 /*
- * A gate is the one heavyweight lock that stands for a group of row locks.  These count
- * as long as their gate is held, and other sessions wait for the gate.  Its number is never
- * used again; 0 is no gate.
+ * Identifies a "gate": the one heavyweight lock that stands for a group of row locks.  The row locks are valid
+ * while their gate is held, and other sessions wait for the gate.  Gate numbers are never reused; 0 means no gate.
  */
 typedef uint64 HtableGate;
 
 typedef struct HtableLockRequest
 {
 	HtableRowId row;
-	int			modes;			/* of HtableRowLockMode */
-	HtableGate	gate;			/* 0: the request waits for conflicting locks, but leaves no lock */
-	bool		reserves;		/* the lock may be released before the transaction ends */
+	int			modes;			/* Bit mask of HtableRowLockMode. */
+	HtableGate	gate;			/* Group of the new lock; with 0 the request only waits for conflicting locks. */
+	bool		reserves;		/* The lock is a reservation, which may end before the transaction does. */
 	bool		no_wait;
 } HtableLockRequest;
 
 typedef enum HtableLockResult
 {
-	HTABLE_LOCK_NOT_AVAILABLE,	/* only with no_wait */
+	HTABLE_LOCK_NOT_AVAILABLE,	/* Another session holds the row, and no_wait is set. */
 	HTABLE_LOCK_GRANTED,
-	HTABLE_LOCK_ADDED			/* granted by a new entry, which htable_locktable_remove must remove */
+	HTABLE_LOCK_ADDED			/* Granted by a new entry, which htable_locktable_remove must remove. */
 } HtableLockResult;
 
-/* Each transaction calls this first.  Errors: 53200; 55000 if sessions of another release do not share the table. */
+/*
+ * Attaches to the shared table; each transaction must call this before it locks a row.  Errors: 53200 without
+ * shared memory; 55000 if sessions of another release do not share the table.
+ */
 extern void htable_locktable_attach(void);
 
 /* Returns a new gate, which the current (sub)transaction holds until it aborts or closes the gate. */
 extern HtableGate htable_locktable_open_gate(void);
 extern void htable_locktable_close_gate(HtableGate gate);
 
-/* Errors: 40P01, 55P03 after lock_timeout, and 57014. */
+/* Locks a row, and waits for conflicting locks unless no_wait is set.  Errors: 40P01, 55P03 (lock_timeout), 57014. */
 extern HtableLockResult htable_locktable_acquire(const HtableLockRequest *request);
 
 /* Does this session hold the row in these modes, or in stronger ones? */
 extern bool htable_locktable_holds(HtableRowId row, int modes);
 
-/* Passes the lock of a row to another gate of this session.  True: that gate had no entry for the row. */
-extern bool htable_locktable_pass(HtableRowId row, HtableGate from, HtableGate to);
+/* Moves a row's lock to another gate of this session.  Returns true if `to` had no entry for the row yet. */
+extern bool htable_locktable_transfer(HtableRowId row, HtableGate from, HtableGate to);
 
-/* Removes the entry of a gate, if it is still there. */
+/* Removes the row's lock entry for this gate, if it still exists. */
 extern void htable_locktable_remove(HtableRowId row, HtableGate gate);
 
 #endif							/* HTABLE_LOCKTABLE_H */

@@ -10,18 +10,19 @@
 #include "common/hashfn.h"
 #include "miscadmin.h"
 
-/* The class is that of move_target.c, which hashes names with the seed 0. */
+/* Advisory lock class, shared with move_target.c, which hashes names with the seed 0. */
 #define LOCK_CLASS		8
-#define TABLE_SEED		1
-#define SNAPSHOT_SEED	2
+#define TABLE_HASH_SEED		1
+#define SNAPSHOT_HASH_SEED	2
 
 /* False until the session first moves a table back, so that ordinary writes look up no lock. */
 static bool has_protected = false;
 
 static LOCKTAG
-tag_of(const char *name, bool is_snapshot)
+protection_tag(const char *name, bool is_snapshot)
 {
-	uint64		hash = hash_bytes_extended((const unsigned char *) name, (int) strlen(name), is_snapshot ? SNAPSHOT_SEED : TABLE_SEED);
+	uint64		hash = hash_bytes_extended((const unsigned char *) name, (int) strlen(name),
+										   is_snapshot ? SNAPSHOT_HASH_SEED : TABLE_HASH_SEED);
 	LOCKTAG		tag;
 
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, LOCK_CLASS);
@@ -29,7 +30,7 @@ tag_of(const char *name, bool is_snapshot)
 }
 
 static void
-refuse(const char *name, bool is_snapshot, const char *action)
+raise_protected(const char *name, bool is_snapshot, const char *action)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_IN_USE),
@@ -42,7 +43,7 @@ refuse(const char *name, bool is_snapshot, const char *action)
 void
 htable_moved_back_protect(const char *name, bool is_snapshot)
 {
-	LOCKTAG		tag = tag_of(name, is_snapshot);
+	LOCKTAG		tag = protection_tag(name, is_snapshot);
 
 	has_protected = true;
 	LockAcquire(&tag, ShareLock, false, false);
@@ -51,10 +52,11 @@ htable_moved_back_protect(const char *name, bool is_snapshot)
 void
 htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action)
 {
-	LOCKTAG		tag = tag_of(name, is_snapshot);
+	LOCKTAG		tag = protection_tag(name, is_snapshot);
 
-	if (compat_lock_is_held(&tag, ShareLock) || LockAcquire(&tag, RowExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
-		refuse(name, is_snapshot, action);
+	if (compat_lock_is_held(&tag, ShareLock) ||
+		LockAcquire(&tag, RowExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+		raise_protected(name, is_snapshot, action);
 	LockRelease(&tag, RowExclusiveLock, false);
 }
 
@@ -65,7 +67,7 @@ htable_moved_back_refuse_write(const char *table_name)
 
 	if (likely(!has_protected))
 		return;
-	tag = tag_of(table_name, false);
+	tag = protection_tag(table_name, false);
 	if (compat_lock_is_held(&tag, ShareLock))
-		refuse(table_name, false, "write at once to");
+		raise_protected(table_name, false, "write at once to");
 }

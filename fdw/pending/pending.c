@@ -1,18 +1,16 @@
 /*
  * pending.c
- *		Changes that wait for COMMIT: rows of HBase tables with their net changes.
+ *		Buffers the transaction's changes of HBase rows until COMMIT.
  *
- * A row has a version for each change, newest first, and each says all that the
- * transaction did to the row so far.  So a reader takes the first version that it may
- * see: of commands before its own.  Cursors and INSERT ... SELECT from the table
- * itself behave as on local tables for that.
+ * A row has a version for each change, newest first, and each version holds the net effect of all changes of the
+ * row so far.  A reader takes the first version from a command before its own.  Cursors and INSERT ... SELECT from
+ * the same table therefore behave as on local tables.
  *
- * All versions are in one list, too, in the order in which they were made.  A
- * subtransaction that ends badly takes its own back: they are the first in that list.
- * That is done in callbacks, which must not raise, so only pointers are moved there.
+ * All versions are also in one list, newest first.  A subtransaction that aborts removes its versions from the head
+ * of that list.  That happens in a callback, which must not raise an error, so it only moves pointers.
  *
- * What does not fit into htable_fdw.pending_memory goes to disk, as runs of rows by
- * their keys, and memory begins anew.
+ * When the changes exceed htable_fdw.pending_memory, all of them are spilled to disk as runs sorted by row key, and
+ * their memory is reset.
  */
 #include "pending_parts.h"
 
@@ -25,35 +23,35 @@
 static int	pending_memory = 64 * 1024;
 
 /*
- * Versions in runs cannot be taken back one by one.  But a subtransaction's commands
- * have numbers of their own: those from `after` to `last` of one that was rolled back.
+ * The range of command IDs of a rolled-back subtransaction.  Spilled versions cannot be removed one by one, so
+ * readers skip those whose command is in such a range.
  */
 typedef struct AbortedCommands
 {
-	CommandId	after;			/* this one is not among them */
-	CommandId	last;
+	CommandId	after;			/* Exclusive lower bound. */
+	CommandId	last;			/* Inclusive upper bound. */
 } AbortedCommands;
 
-/* What a transaction has changed.  All of it is zero when the next one begins. */
-typedef struct Transaction
+/* The transaction's buffered changes.  All fields are zero when a transaction begins. */
+typedef struct TransactionChanges
 {
 	MemoryContext context;
-	HtablePending *tables;		/* in the context */
-	List	   *runs;			/* of all tables, to be closed */
+	HtablePending *tables;		/* Linked list of the changed tables, allocated in `context`. */
+	List	   *runs;			/* HtableRuns of all tables, for closing them. */
 
-	MemoryContext rows_context; /* of rows in memory; it is emptied when they go to disk */
-	HtableVersion *last_made;
+	MemoryContext rows_context;	/* Holds the rows in memory; reset when they are spilled to disk. */
+	HtableVersion *last_made;	/* Head of the list of all versions in memory. */
 	int64		nchanges;
 
-	CommandId	newest_begun;	/* command that writes */
-	CommandId	newest_frozen;
-	int			naborted;		/* entries of `aborted` */
-} Transaction;
+	CommandId	newest_begun;	/* ID of the last writing command that has started. */
+	CommandId	newest_spilled;	/* Value of newest_begun at the last spill. */
+	int			naborted;		/* Number of used entries of `aborted`. */
+} TransactionChanges;
 
-static Transaction xact;
+static TransactionChanges xact;
 
-/* Room that later transactions use again. */
-static CommandId *begun_before = NULL;	/* by level: newest_begun when the subtransaction began */
+/* Arrays in TopMemoryContext, which later transactions reuse. */
+static CommandId *begun_before = NULL;	/* For each nesting level, newest_begun at its start. */
 static int	max_levels = 0;
 static AbortedCommands *aborted = NULL;
 static int	max_aborted = 0;
@@ -120,16 +118,17 @@ htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *
 	HtablePending *pending = htable_pending_find(serverid, table_name);
 	HtablePendingSeen seen;
 
-	if (pending != NULL && htable_pending_walk(pending, (rc_bytes) {(const uint8_t *) "", 0}, true, HTABLE_NEWEST, 1, &seen) > 0)
+	if (pending != NULL &&
+		htable_pending_walk(pending, (rc_bytes) {(const uint8_t *) "", 0}, true, HTABLE_NEWEST, 1, &seen) > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("cannot %s HBase table \"%s\" because changes of it wait for COMMIT", action, table_name),
 				 errhint("End the transaction first.")));
 }
 
-/* Without rows in memory. */
+/* Gives a table an empty set of rows in memory. */
 static void
-begin_rows(HtablePending *pending)
+init_rows_in_memory(HtablePending *pending)
 {
 	MemoryContext caller = MemoryContextSwitchTo(xact.rows_context);
 
@@ -151,7 +150,7 @@ make_table(Oid serverid, const char *table_name)
 	pending->is_exclusive = true;
 	pending->table_name = pstrdup(table_name);
 	MemoryContextSwitchTo(caller);
-	begin_rows(pending);
+	init_rows_in_memory(pending);
 	while (*last != NULL)
 		last = &(*last)->next;
 	*last = pending;
@@ -183,7 +182,7 @@ compare_rows(const void *a, const void *b)
 	return htable_bytes_compare((*(HtablePendingRow *const *) a)->key, (*(HtablePendingRow *const *) b)->key);
 }
 
-/* Sorts what has come since, and merges it from the end. */
+/* Sorts the rows that were added since the last call, and merges them into the sorted prefix from the end. */
 void
 htable_pending_sort(HtablePending *pending)
 {
@@ -209,15 +208,15 @@ htable_pending_sort(HtablePending *pending)
 	pending->nsorted = pending->nrows;
 }
 
-/* ---- to disk ---- */
+/* ---- spilling to disk ---- */
 
 static void
-freeze_row(HtableRun *run, const HtablePendingRow *row, StringInfo data)
+spill_row(HtableRun *run, const HtablePendingRow *row, StringInfo data)
 {
 	resetStringInfo(data);
 	for (const HtableVersion *version = row->newest; version != NULL; version = version->older)
 	{
-		HtableFrozenVersion head = {version->command, version->writing->place, version->len};
+		HtableSpilledVersion head = {version->command, version->writer_entry->index, version->len};
 
 		appendBinaryStringInfo(data, (const char *) &head, sizeof(head));
 		appendBinaryStringInfo(data, (const char *) (version + 1), (int) version->len);
@@ -243,7 +242,7 @@ write_runs(void)
 		{
 			if (i % 1000 == 0)
 				CHECK_FOR_INTERRUPTS();
-			freeze_row(run, pending->rows[i], &data);
+			spill_row(run, pending->rows[i], &data);
 		}
 		if (htable_run_count(run) > 0)
 			htable_run_finish(run);
@@ -264,9 +263,9 @@ close_runs(int kept)
 	}
 }
 
-/* Moves the rows of all tables to runs.  A failed write leaves all as it was, and frees its temporary space. */
+/* Spills the rows of all tables to runs.  A failed write changes nothing, and frees its temporary space. */
 static void
-freeze(void)
+spill_to_disk(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(xact.context);
 	const int	before = list_length(xact.runs);
@@ -289,23 +288,23 @@ freeze(void)
 
 		if (htable_run_count(run) > 0)
 			pending->runs = lappend(pending->runs, run);
-		pending->nfrozen += htable_run_count(run);
+		pending->nspilled += htable_run_count(run);
 	}
-	xact.newest_frozen = xact.newest_begun;
+	xact.newest_spilled = xact.newest_begun;
 	xact.last_made = NULL;
 	MemoryContextReset(xact.rows_context);
 	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
-		begin_rows(pending);
+		init_rows_in_memory(pending);
 	MemoryContextSwitchTo(caller);
 }
 
 void
-htable_pending_seal(Size room)
+htable_pending_seal(Size headroom)
 {
 	Size		used = MemoryContextMemAllocated(xact.rows_context, true);
 
-	if (room > 0 && used > room && used + room > (Size) pending_memory * 1024)
-		freeze();
+	if (headroom > 0 && used > headroom && used + headroom > (Size) pending_memory * 1024)
+		spill_to_disk();
 	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
 		pending->is_sealed = true;
 }
@@ -323,7 +322,7 @@ htable_pending_aborted(CommandId command)
 
 /* ---- changes ---- */
 
-/* COPY has no plan, and no number of its own. */
+/* COPY has no plan and thus no es_output_cid, so it gets the current command ID. */
 CommandId
 htable_pending_command(const EState *estate)
 {
@@ -332,7 +331,7 @@ htable_pending_command(const EState *estate)
 }
 
 int64
-htable_pending_changes(void)
+htable_pending_change_count(void)
 {
 	return xact.nchanges;
 }
@@ -340,13 +339,13 @@ htable_pending_changes(void)
 bool
 htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double *rows)
 {
-	const HtableWriting *writing;
+	const HtableWriterEntry *writer_entry;
 
-	if (i >= list_length(pending->writings))
+	if (i >= list_length(pending->writers))
 		return false;
-	writing = list_nth(pending->writings, i);
-	*relid = writing->writer.only_locks ? InvalidOid : writing->writer.relid;
-	*rows = writing->rows;
+	writer_entry = list_nth(pending->writers, i);
+	*relid = writer_entry->writer.only_locks ? InvalidOid : writer_entry->writer.relid;
+	*rows = writer_entry->rows;
 	return true;
 }
 
@@ -356,12 +355,12 @@ htable_pending_rows(const HtablePending *pending, Oid relid, float4 reltuples)
 	double		rows = 0;
 	ListCell   *lc;
 
-	foreach(lc, pending->writings)
+	foreach(lc, pending->writers)
 	{
-		const HtableWriting *writing = lfirst(lc);
+		const HtableWriterEntry *writer_entry = lfirst(lc);
 
-		if (writing->writer.relid == relid)
-			rows += writing->rows - (writing->analyzed_total == reltuples ? writing->analyzed_rows : 0);
+		if (writer_entry->writer.relid == relid)
+			rows += writer_entry->rows - (writer_entry->analyzed_total == reltuples ? writer_entry->analyzed_rows : 0);
 	}
 	return rows;
 }
@@ -371,72 +370,76 @@ htable_pending_note_analyzed(HtablePending *pending, Oid relid, float4 total)
 {
 	ListCell   *lc;
 
-	foreach(lc, pending->writings)
+	foreach(lc, pending->writers)
 	{
-		HtableWriting *writing = lfirst(lc);
+		HtableWriterEntry *writer_entry = lfirst(lc);
 
-		if (writing->writer.relid != relid)
+		if (writer_entry->writer.relid != relid)
 			continue;
-		writing->analyzed_rows = writing->rows;
-		writing->analyzed_total = total;
+		writer_entry->analyzed_rows = writer_entry->rows;
+		writer_entry->analyzed_total = total;
 	}
 }
 
-static HtableWriting *
-keep_writing(HtablePending *pending, const HtableWriter *writer)
+/* Returns the table's entry for this writer, and adds one if needed. */
+static HtableWriterEntry *
+get_writer_entry(HtablePending *pending, const HtableWriter *writer)
 {
 	MemoryContext caller;
-	HtableWriting *writing;
+	HtableWriterEntry *writer_entry;
 	ListCell   *lc;
 
-	foreach(lc, pending->writings)
+	foreach(lc, pending->writers)
 	{
-		writing = lfirst(lc);
-		if (writing->writer.userid == writer->userid && writing->writer.relid == writer->relid &&
-			writing->writer.durability == writer->durability && writing->writer.only_locks == writer->only_locks)
-			return writing;
+		writer_entry = lfirst(lc);
+		if (writer_entry->writer.userid == writer->userid && writer_entry->writer.relid == writer->relid &&
+			writer_entry->writer.durability == writer->durability &&
+			writer_entry->writer.only_locks == writer->only_locks)
+			return writer_entry;
 	}
 	caller = MemoryContextSwitchTo(xact.context);
-	writing = palloc0(sizeof(HtableWriting));
-	writing->writer = *writer;
+	writer_entry = palloc0(sizeof(HtableWriterEntry));
+	writer_entry->writer = *writer;
 	if (writer->sentinel.family.len > 0)
-		writing->writer.sentinel = (rc_net_name) {htable_bytes_copy(writer->sentinel.family), htable_bytes_copy(writer->sentinel.qualifier)};
-	writing->place = list_length(pending->writings);
-	pending->writings = lappend(pending->writings, writing);
+		writer_entry->writer.sentinel = (rc_net_name) {
+			htable_bytes_copy(writer->sentinel.family), htable_bytes_copy(writer->sentinel.qualifier)
+		};
+	writer_entry->index = list_length(pending->writers);
+	pending->writers = lappend(pending->writers, writer_entry);
 	MemoryContextSwitchTo(caller);
-	return writing;
+	return writer_entry;
 }
 
 static bool
-has_others(const HtablePending *pending, Oid userid)
+has_other_roles(const HtablePending *pending, Oid userid)
 {
 	ListCell   *lc;
 
-	foreach(lc, pending->writings)
+	foreach(lc, pending->writers)
 	{
-		if (((const HtableWriting *) lfirst(lc))->writer.userid != userid)
+		if (((const HtableWriterEntry *) lfirst(lc))->writer.userid != userid)
 			return true;
 	}
 	return false;
 }
 
-/* The version is linked last, so that an error leaves all as it was. */
+/* Adds a row's newest version.  It is linked last, so that an error changes nothing. */
 static void
-add_version(HtablePendingRow *row, HtableWriting *writing, CommandId command, int rows, rc_bytes packed)
+add_version(HtablePendingRow *row, HtableWriterEntry *writer_entry, CommandId command, int rows, rc_bytes packed)
 {
 	HtableVersion *version = palloc_extended(sizeof(HtableVersion) + packed.len, MCXT_ALLOC_HUGE);
 
 	version->older = row->newest;
-	version->before = xact.last_made;
+	version->made_before = xact.last_made;
 	version->row = row;
-	version->writing = writing;
+	version->writer_entry = writer_entry;
 	version->rows = rows;
 	version->command = command;
 	version->level = GetCurrentTransactionNestLevel();
 	version->len = (uint32) packed.len;
 	memcpy(version + 1, packed.data, packed.len);
 	xact.last_made = row->newest = version;
-	writing->rows += rows;
+	writer_entry->rows += rows;
 	xact.nchanges++;
 }
 
@@ -446,7 +449,8 @@ make_contexts(void)
 	if (xact.context != NULL)
 		return;
 	xact.context = AllocSetContextCreate(TopTransactionContext, "htable_fdw changes that wait", ALLOCSET_DEFAULT_SIZES);
-	xact.rows_context = GenerationContextCreate(TopTransactionContext, "htable_fdw changes in memory", HTABLE_MANY_ROWS_SIZES);
+	xact.rows_context = GenerationContextCreate(TopTransactionContext, "htable_fdw changes in memory",
+												HTABLE_SMALL_BLOCK_SIZES);
 }
 
 void
@@ -459,34 +463,37 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 	rc_netrow	after;
 	rc_bytes	packed;
 	MemoryContext caller;
-	HtableWriting *writing;
+	HtableWriterEntry *writer_entry;
 
 	make_contexts();
 	if (pending == NULL)
 		pending = make_table(serverid, table_name);
 	if (MemoryContextMemAllocated(xact.rows_context, true) > (Size) pending_memory * 1024)
-		freeze();
-	if (has_others(pending, writer->userid))
+		spill_to_disk();
+	if (has_other_roles(pending, writer->userid))
 		htable_pending_check_writers(pending, key, writer->userid);
 	row = htable_pending_row(pending, key);
 	if (row != NULL && row->newest != NULL)
-		htable_arena_check(rc_netrow_unpack(&htable_arena, (rc_bytes) {(const uint8_t *) (row->newest + 1), row->newest->len}, &before));
-	htable_arena_check(rc_netrow_add(&htable_arena, row != NULL && row->newest != NULL ? &before : NULL, change, &after));
+		htable_arena_check(rc_netrow_unpack(&htable_arena,
+											(rc_bytes) {(const uint8_t *) (row->newest + 1), row->newest->len},
+											&before));
+	htable_arena_check(rc_netrow_add(&htable_arena, row != NULL && row->newest != NULL ? &before : NULL,
+									 change, &after));
 	htable_arena_check(rc_netrow_pack(&htable_arena, &after, &packed));
 	Assert(!pending->is_sealed);
 	pending->of_phoenix |= writer->of_phoenix;
 	pending->is_exclusive &= writer->is_exclusive;
-	writing = keep_writing(pending, writer);
+	writer_entry = get_writer_entry(pending, writer);
 	caller = MemoryContextSwitchTo(xact.rows_context);
 	if (row == NULL)
 		row = make_row(pending, key);
-	add_version(row, writing, command, rows, packed);
+	add_version(row, writer_entry, command, rows, packed);
 	MemoryContextSwitchTo(caller);
 }
 
 /* ---- ends of transactions ---- */
 
-/* Makes room for what its end will note, since that must not ask for memory. */
+/* Allocates in advance what the subtransaction's abort will record, since the abort must not allocate. */
 void
 htable_pending_at_substart(int level)
 {
@@ -519,14 +526,14 @@ htable_pending_at_subabort(int level)
 	{
 		HtableVersion *version = xact.last_made;
 
-		xact.last_made = version->before;
+		xact.last_made = version->made_before;
 		version->row->newest = version->older;
-		version->writing->rows -= version->rows;
+		version->writer_entry->rows -= version->rows;
 		pfree(version);
 	}
-	if (xact.newest_frozen <= after)
+	if (xact.newest_spilled <= after)
 		return;
-	/* those inside of it are among them */
+	/* The new range includes the ranges of nested subtransactions. */
 	while (xact.naborted > 0 && aborted[xact.naborted - 1].after >= after)
 		xact.naborted--;
 	aborted[xact.naborted++] = (AbortedCommands) {after, xact.newest_begun};
@@ -535,7 +542,8 @@ htable_pending_at_subabort(int level)
 void
 htable_pending_at_subcommit(int level)
 {
-	for (HtableVersion *version = xact.last_made; version != NULL && version->level >= level; version = version->before)
+	for (HtableVersion *version = xact.last_made; version != NULL && version->level >= level;
+		 version = version->made_before)
 		version->level = level - 1;
 }
 
@@ -549,7 +557,7 @@ htable_pending_close(void)
 void
 htable_pending_at_end(void)
 {
-	xact = (Transaction) {0};
+	xact = (TransactionChanges) {0};
 }
 
 void
@@ -558,7 +566,7 @@ htable_pending_init(void)
 	DefineCustomIntVariable("htable_fdw.pending_memory",
 							"The memory for uncommitted changes, beyond which they spill to temporary files.", NULL,
 							&pending_memory, 64 * 1024, 16, MAX_KILOBYTES, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
-	/* subtransactions that are older than this library: of an EXCEPTION block with its first use */
+	/* The library may be loaded inside subtransactions, for example by its first use in an EXCEPTION block. */
 	for (int level = 2; level <= GetCurrentTransactionNestLevel(); level++)
 		htable_pending_at_substart(level);
 }

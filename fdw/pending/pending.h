@@ -1,10 +1,9 @@
 /*
  * pending.h
- *		Changes that wait for COMMIT, in the memory of this session.
+ *		This session's uncommitted changes of HBase rows, and its row and table locks.
  *
- * In come net changes of rows (regionclient/rowchange.h), from statements; out they go
- * to scans, which show them, and to COMMIT, which writes them.  Read pending.c, then
- * arena.c.
+ * Statements add net changes of rows (regionclient/rowchange.h).  Scans merge them into their results, and COMMIT
+ * writes them.  Read pending.c, then arena.c.
  */
 #ifndef HTABLE_PENDING_H
 #define HTABLE_PENDING_H
@@ -14,18 +13,21 @@
 
 #include "utils/resowner.h"
 
-/* Sizes of the memory contexts that a large transaction fills in turn.  malloc can reuse small blocks without gaps. */
-#define HTABLE_MANY_ROWS_SIZES	ALLOCSET_DEFAULT_MINSIZE, ALLOCSET_DEFAULT_INITSIZE, 64 * 1024
+/*
+ * Block sizes for the memory contexts that a large transaction fills in turn.  The blocks are small, so that malloc
+ * can reuse them without fragmentation.
+ */
+#define HTABLE_SMALL_BLOCK_SIZES	ALLOCSET_DEFAULT_MINSIZE, ALLOCSET_DEFAULT_INITSIZE, 64 * 1024
 
 /* ---- arena.c: memory for regionclient's functions without I/O ---- */
 
-/* Allocates in the current memory context, which frees all of it; errors are raised. */
+/* An rc_host that allocates in the current memory context, which frees the memory.  It raises an error on failure. */
 extern const rc_host htable_arena;
 
-/* What these functions answer there; false is a bug. */
-extern void htable_arena_check(bool answer);
+/* Raises an internal error unless a regionclient function that was given htable_arena has succeeded. */
+extern void htable_arena_check(bool succeeded);
 
-/* For qsort, of rc_net_compared: by their names. */
+/* qsort comparator: orders rc_net_compared by family and qualifier. */
 static inline int
 htable_compared_compare(const void *a, const void *b)
 {
@@ -35,7 +37,7 @@ htable_compared_compare(const void *a, const void *b)
 	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
 }
 
-/* For qsort and bsearch, of rc_net_cell: by their names. */
+/* qsort and bsearch comparator: orders rc_net_cell by family and qualifier. */
 static inline int
 htable_net_compare(const void *a, const void *b)
 {
@@ -45,7 +47,7 @@ htable_net_compare(const void *a, const void *b)
 	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
 }
 
-/* The families that a foreign table declares. */
+/* Returns the column families that a foreign table declares. */
 static inline rc_net_families
 htable_declared_families(const HtableMapping *mapping)
 {
@@ -56,56 +58,59 @@ htable_declared_families(const HtableMapping *mapping)
 
 extern void htable_write_mode_init(void);
 
-/* Returns the table's option, or the setting in place of it.  The statement uses the table as userid. */
+/*
+ * Returns the write mode for a statement that uses the table as userid: the table's option, unless
+ * htable_fdw.write_mode overrides it.
+ */
 extern HtableWriteMode htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid);
 
-/* Do changes of the table wait for COMMIT? */
+/* Are changes of the table buffered until COMMIT? */
 extern bool htable_writes_by_commit(const HtableMapping *mapping, EState *estate, Oid userid);
 
-/* Returns why COMMIT must write the rows of this foreign table under conditions, or NULL. */
+/* Returns why COMMIT must use conditional writes for this foreign table, or NULL if it may treat it as exclusive. */
 extern const char *htable_exclusive_declaration_obstacle(const HtableMapping *mapping);
 
 /* ---- waiting_loads.c: the rows of bulk loads, which wait for COMMIT ---- */
 
-/* These are the rows that the transaction loads into one HBase table.  fdw/bulk knows what the bytes mean. */
+/* The rows that the transaction bulk-loads into one HBase table.  fdw/bulk defines their format. */
 typedef struct HtableLoad
 {
 	Oid			serverid;
 	Oid			userid;
 	char	   *table_name;
-	List	   *relids;			/* The rows came by these foreign tables. */
-	List	   *families;		/* These are rc_bytes.  Cells name their family by its place here. */
+	List	   *relids;			/* OIDs of the foreign tables through which the rows were inserted. */
+	List	   *families;		/* Family names (rc_bytes); stored cells refer to them by index. */
 	bool		skips_peers;	/* One of the foreign tables has the option bulk_skips_peers. */
-	uint64		sequence;		/* So many rows have been added, including those that were rolled back. */
-	int64		earliest;		/* The timestamps that rows have given lie between this and the next, which is -1 without any. */
-	int64		latest;
-	bool		needs_time;		/* A row has given no timestamp. */
+	uint64		sequence;		/* Number of rows added so far, including rolled-back ones. */
+	int64		earliest;		/* Lowest explicit timestamp of any row. */
+	int64		latest;			/* Highest explicit timestamp of any row; -1 if no row has one. */
+	bool		needs_time;		/* Some row has no explicit timestamp. */
 	HtableTempFile *rows;
-	List	   *savepoints;		/* These are private to waiting_loads.c. */
+	List	   *savepoints;		/* File lengths at the open savepoints; private to waiting_loads.c. */
 } HtableLoad;
 
-/* These return the transaction's loads, which live in TopTransactionContext.  Some may have no rows. */
+/* List, find and create the transaction's bulk loads, which live in TopTransactionContext.  A load may be empty. */
 extern List *htable_loads(void);
 extern HtableLoad *htable_load_find(Oid serverid, const char *table_name);
 extern HtableLoad *htable_load_make(Oid serverid, const char *table_name);
 
-/* Adds bytes that a rollback of the current subtransaction takes away again. */
+/* Appends encoded rows to a load.  A rollback of the current subtransaction removes them again. */
 extern void htable_load_append(HtableLoad *load, const void *data, Size len);
 
-/* Raises 55006 if rows of a bulk load wait, which `action` would pass over. */
+/* Raises 55006 if the table has an uncommitted bulk load.  `action` is the refused operation, for the message. */
 extern void htable_loads_refuse(Oid serverid, const char *table_name, const char *action);
 
-/* These close the file of one load or the files of all, and forget them. */
+/* Close the temporary file of one load, or those of all loads, and remove the loads from the transaction. */
 extern void htable_load_end(HtableLoad *load);
 extern void htable_loads_close(void);
 
-/* The end of a subtransaction at a nesting level, and of the transaction.  Neither raises an error. */
+/* Callbacks for the end of a subtransaction at a nesting level, and of the transaction.  Neither raises an error. */
 extern void htable_loads_at_subend(int level, bool committed);
 extern void htable_loads_at_end(void);
 
 /* ---- rowlock.c: locks of rows ---- */
 
-/* The hash of cluster, HBase table and row key. */
+/* Identifies a row for locking: a hash of cluster, HBase table and row key. */
 typedef uint64 HtableRowId;
 
 /* The first four are PostgreSQL's row lock modes. */
@@ -116,26 +121,34 @@ typedef enum HtableRowLockMode
 	HTABLE_LOCK_NO_KEY_UPDATE = 4,
 	HTABLE_LOCK_UPDATE = 8,
 
-	/* Conflicts only with itself: an INSERT waits for those who change a row, not for those who lock it. */
+	/*
+	 * Conflicts only with itself, so that an INSERT waits for writers of a row, but not for sessions that only lock
+	 * it.
+	 */
 	HTABLE_LOCK_WRITE = 16
 } HtableRowLockMode;
 
-/* These are the modes of the three kinds of changes.  A new row key counts as a DELETE. */
+/* Lock modes that INSERT, UPDATE and DELETE take.  An UPDATE of the row key counts as a DELETE. */
 #define HTABLE_LOCKS_OF_INSERT	HTABLE_LOCK_WRITE
 #define HTABLE_LOCKS_OF_UPDATE	(HTABLE_LOCK_WRITE | HTABLE_LOCK_NO_KEY_UPDATE)
 #define HTABLE_LOCKS_OF_DELETE	(HTABLE_LOCK_WRITE | HTABLE_LOCK_UPDATE)
 
-/* Before a subtransaction commits, and before PREPARE, which is refused (0A000) if rows are locked. */
+/* Passes a subtransaction's row locks to its parent.  Called before the subtransaction commits. */
 extern void htable_rowlock_pass_to_parent(int level);
+
+/* Raises 0A000 if the transaction has locked rows, and otherwise ends its reservations.  Called before PREPARE. */
 extern void htable_rowlock_before_prepare(void);
 
-/* When a subtransaction has committed.  Raises nothing, like the next. */
+/* Assigns the remaining locks of a committed subtransaction to its parent's nesting level.  Raises no error. */
 extern void htable_rowlock_at_subcommit(int level);
 
-/* Gives up the locks of a nesting level that ends, and of deeper ones. */
+/* Releases the row locks of a nesting level that ends, and of deeper levels.  Raises no error. */
 extern void htable_rowlock_release_from(int level);
 
-/* Without a connection, this names the row in all clusters, and so for all spellings of "quorum". */
+/*
+ * Returns a row's lock identifier.  With a NULL connection the identifier is the same for all clusters, and thus
+ * for all spellings of "quorum".
+ */
 extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key);
 
 /*
@@ -144,24 +157,23 @@ extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *t
  */
 extern void htable_rowlock_acquire(HtableRowId row, int modes);
 
-/* Raises 54000 if the limit would keep this row from being locked. */
+/* Raises 54000 if the transaction has reached its limit of row locks, and does not hold this row yet. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);
 
-/* COMMIT locks at most so many rows.  These take 20 MB of shared memory, and twice that in exclusive tables. */
-#define HTABLE_COMMIT_LOCKS	200000
+/* Maximum number of rows that COMMIT locks.  They take 20 MB of shared memory, or 40 MB in exclusive tables. */
+#define HTABLE_COMMIT_MAX_ROW_LOCKS	200000
 
-/* Locks a row, or with an owner reserves it, whatever the limit is.  The caller bounds the number of rows. */
+/* Locks a row, or reserves it if `owner` is not NULL, ignoring the lock limit.  The caller bounds the row count. */
 extern void htable_rowlock_for_commit(const void *owner, HtableRowId row, int modes);
 
 /*
- * Locks a row until the owner, which may be any address, ends its reservation in the same
- * subtransaction.  The limit applies as above.  False: no_wait is set, and another session
- * has the row.
+ * Locks a row until `owner`, which may be any address, ends its reservation in the same subtransaction.  Beyond the
+ * lock limit it only waits for the row.  Returns false if no_wait is set and another session holds the row.
  */
 extern bool htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wait);
 extern void htable_rowlock_end_reservation(const void *owner);
 
-/* Returns a number that no other reservation has, or 0 if the owner has none. */
+/* Returns the unique number of the owner's reservation, or 0 if the owner has none. */
 extern uint64 htable_rowlock_reservation(const void *owner);
 
 /* Has this transaction locked or reserved the row in these modes? */
@@ -169,20 +181,20 @@ extern bool htable_rowlock_is_held(HtableRowId row, int modes);
 
 /* ---- pending.c ---- */
 
-/* As whom a row is written, by way of which foreign table, and how. */
+/* The origin of a buffered change: the role, the foreign table and the write options. */
 typedef struct HtableWriter
 {
 	Oid			userid;
 	Oid			relid;
 	rc_durability durability;
-	bool		only_locks;		/* the row is relied on, and not changed */
+	bool		only_locks;		/* The row is only locked: the transaction relies on it without changing it. */
 	bool		of_phoenix;		/* Phoenix's catalog is consulted for the foreign table. */
-	bool		is_exclusive;	/* The foreign table has no htable_exclusive_declaration_obstacle. */
+	bool		is_exclusive;	/* htable_exclusive_declaration_obstacle returns NULL for the foreign table. */
 	rc_net_name sentinel;		/* Column that every row has; its family is empty if there is none. */
-	bool		has_marker;		/* That column is a row marker which no column of the foreign table shows. */
+	bool		has_marker;		/* `sentinel` is a row marker that no column of the foreign table shows. */
 } HtableWriter;
 
-/* The changes of one HBase table. */
+/* The transaction's buffered changes of one HBase table. */
 typedef struct HtablePending HtablePending;
 
 extern void htable_pending_init(void);
@@ -190,74 +202,81 @@ extern void htable_pending_init(void);
 /* Closes the temporary files and forgets the changes, once COMMIT has written them. */
 extern void htable_pending_close(void);
 
-/* Events of a subtransaction at a nesting level, and the end of the transaction.  Only the first can raise an error. */
+/* Callbacks for a subtransaction at a nesting level, and for the transaction's end.  Only the first can raise. */
 extern void htable_pending_at_substart(int level);
 extern void htable_pending_at_subcommit(int level);
 extern void htable_pending_at_subabort(int level);
 extern void htable_pending_at_end(void);
 
-/* The changes of the table by way of a foreign server; NULL: none waits. */
+/* Returns the buffered changes of an HBase table on a foreign server, or NULL if there are none. */
 extern HtablePending *htable_pending_find(Oid serverid, const char *table_name);
 
-/* All tables, in the order in which they were first changed; NULL: the first, no more. */
+/* Iterates over the changed tables in the order of their first change.  Pass NULL to start; returns NULL at the end. */
 extern HtablePending *htable_pending_next(HtablePending *after);
 extern Oid	htable_pending_server(const HtablePending *pending);
 extern bool htable_pending_is_of_phoenix(const HtablePending *pending);
 extern const char *htable_pending_table(const HtablePending *pending);
 
-/* Does COMMIT write the table without conditions?  That holds if all its writers are exclusive, until the second function is called. */
+/*
+ * Does COMMIT write the table without conditions?  True if all its writers are exclusive, unless
+ * htable_pending_require_conditions has been called.
+ */
 extern bool htable_pending_is_exclusive(const HtablePending *pending);
 extern void htable_pending_require_conditions(HtablePending *pending);
 
-/* These raise 55006 if changes of the table wait, which `action` would pass over.  Only the first counts bulk loads. */
+/*
+ * Raise 55006 if the table has uncommitted changes; only the first function also counts bulk loads.  `action` is
+ * the refused operation, for the message.
+ */
 extern void htable_pending_refuse(Oid serverid, const char *table_name, const char *action);
 extern void htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *action);
 
-/* The number of the command that the query belongs to, which is going to write. */
+/* Returns the command ID for the changes of a query that is about to write. */
 extern CommandId htable_pending_command(const EState *estate);
 
 /*
- * Adds a change of a row, made by a command; rows: how many more the foreign table has by
- * it.  Uses up the current memory context.
+ * Buffers a command's change of a row.  `rows` is the resulting difference in the foreign table's row count.
+ * Leaves garbage in the current memory context.
  */
 extern void htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *writer,
 							   CommandId command, rc_bytes key, const rc_netrow *change, int rows);
 
-/* So many changes were made in this transaction, also those that were taken back. */
-extern int64 htable_pending_changes(void);
+/* Returns the number of changes made in this transaction, including rolled-back ones. */
+extern int64 htable_pending_change_count(void);
 
-/* Foreign tables by which the changes were made, one by one, and how many rows more each has; false: no more. */
+/* Returns the foreign table of the i-th writer, and its difference in row count; false if there is no such writer. */
 extern bool htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double *rows);
 
-/*
- * The sum of these rows for one foreign table, without those that its reltuples include.  ANALYZE
- * notes the total that it finds, but stores it only if it runs on this table and not on a parent.
- */
+/* Returns the transaction's difference in a foreign table's row count, minus the part that `reltuples` includes. */
 extern double htable_pending_rows(const HtablePending *pending, Oid relid, float4 reltuples);
+
+/*
+ * Records the row count that ANALYZE has found.  ANALYZE stores it as reltuples only if it runs on this table and
+ * not on a parent.
+ */
 extern void htable_pending_note_analyzed(HtablePending *pending, Oid relid, float4 total);
 
 /* ---- pending_read.c ---- */
 
-/* For readers that see the changes of commands before this one. */
+/* Value of `before` for readers that see the changes of all commands.  Readers see the commands below `before`. */
 #define HTABLE_NEWEST	((CommandId) PG_UINT32_MAX)
 
-/* The net change of a row, in the current memory context; false: there is none. */
+/* Returns a row's net change in *net, in the current memory context; false if the row is unchanged. */
 extern bool htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net);
 
-/* Is there one?  That is quick to say. */
+/* Has the row a buffered change?  Cheaper than htable_pending_get. */
 extern bool htable_pending_has(const HtablePending *pending, rc_bytes key, CommandId before);
 
 /*
- * Has the command changed the row by way of this foreign table before?  As PostgreSQL
- * has it, it leaves the row alone then.  Errors: 27000 when a command that this one has
- * set off has changed the row.
+ * Has the command already changed the row through this foreign table?  The caller then skips the row, as PostgreSQL
+ * does.  Raises 27000 if a command that this one has triggered has changed the row.
  */
 extern bool htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid);
 
 /* Has this command, or a later one, changed the row? */
 extern bool htable_pending_changed_since(const HtablePending *pending, rc_bytes key, CommandId command);
 
-/* A changed row. */
+/* A changed row as a reader sees it: its net change and its last writer. */
 typedef struct HtablePendingSeen
 {
 	rc_bytes	key;
@@ -265,50 +284,67 @@ typedef struct HtablePendingSeen
 	const HtableWriter *writer;
 } HtablePendingSeen;
 
-/* The next rows from a key on, by ascending keys, in the current memory context; how many. */
+/*
+ * Fills `seen` with up to `max_rows` changed rows, starting at key `from`, in ascending key order and in the current
+ * memory context.  Returns their number.
+ */
 extern int	htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before,
-								int most, HtablePendingSeen *seen);
+								int max_rows, HtablePendingSeen *seen);
 
-/* At most so many rows are there, and in all tables. */
+/* Return an upper bound on the number of changed rows, in one table and in all tables. */
 extern int64 htable_pending_count(const HtablePending *pending);
-extern int64 htable_pending_total(void);
+extern int64 htable_pending_total_rows(void);
 
 /*
- * Ends the changes, so that reads need not copy them any more.  They go to disk first if they take more than
- * `room` bytes, and leave fewer of htable_fdw.pending_memory.
+ * Makes the buffered changes read-only, so that reads need not copy them.  First spills them to disk if they take
+ * more than `headroom` bytes, and leave less than `headroom` bytes of htable_fdw.pending_memory.
  */
-extern void htable_pending_seal(Size room);
+extern void htable_pending_seal(Size headroom);
 
-/* A key before this one (empty: the end), such that few rows are between; empty: the beginning. */
+/*
+ * Returns a key before `key` such that few changed rows lie between the two.  An empty `key` means the end of the
+ * table, and an empty result its start.
+ */
 extern rc_bytes htable_pending_bound(HtablePending *pending, rc_bytes key);
 
 /* ---- table_lock.c ---- */
 
-/* Locks an HBase table for a bulk load, or for writes under conditions, until the transaction ends.  Errors: 40P01, 55P03, 57014. */
+/*
+ * Locks an HBase table until the transaction ends: for a bulk load, or else for conditional writes.  Errors: 40P01,
+ * 55P03, 57014.
+ */
 extern void htable_table_lock(const char *table_name, bool is_load);
 
-/* Releases a lock of the second kind early, in the subtransaction that has taken it. */
+/* Releases the table lock for conditional writes early, in the subtransaction that has taken it. */
 extern void htable_table_unlock(const char *table_name);
 
-/* Does a load or a COMMIT wait for such a lock, which the caller holds? */
+/* Does a bulk load or a COMMIT wait for the caller's table lock for conditional writes? */
 extern bool htable_table_has_waiters(const char *table_name);
 
-/* Returns a number that changes whenever a writer begins that a COMMIT to an exclusive table would wait for; 0 is unknown. */
+/*
+ * Returns the table's epoch: a counter that advances whenever a writer starts that would block a COMMIT to an
+ * exclusive table.  0 means unknown.
+ */
 extern uint64 htable_table_epoch(const char *table_name);
 
-/* Waits for the Exclusive locks on a table.  Returns its epoch if that is wanted and no such writer runs, and otherwise 0. */
+/*
+ * Waits until no session has the table's Exclusive lock.  Returns the table's epoch if wants_epoch is set and no
+ * writer that advances the epoch is running; otherwise 0.
+ */
 extern uint64 htable_table_await_loads(const char *table_name, bool wants_epoch);
 
-/* Locks the tables of the transaction's loads and changes, in an order that all COMMITs share. */
+/* Locks the tables of the transaction's loads and changes.  All COMMITs use the same order, to avoid deadlocks. */
 extern void htable_table_lock_for_commit(void);
 
 /* ---- moved_back.c ---- */
 
-/* Protects an HBase table or a snapshot until the transaction ends.  The name is UTF-8. */
+/* Protects the HBase table or snapshot that htable_move_back reads, until the transaction ends.  `name` is UTF-8. */
 extern void htable_moved_back_protect(const char *name, bool is_snapshot);
 
-/* These raise 55006 if any transaction of the database protects it, and if the current one does. */
+/* Raises 55006 if any transaction of the database protects this HBase table or snapshot. */
 extern void htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action);
+
+/* Raises 55006 if the current transaction protects this HBase table. */
 extern void htable_moved_back_refuse_write(const char *table_name);
 
 #endif							/* HTABLE_PENDING_H */

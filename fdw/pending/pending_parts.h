@@ -1,7 +1,7 @@
 /*
  * pending_parts.h
- *		The files of this directory share these structs.  pending.c adds changes, takes back those of
- *		subtransactions and frees memory; pending_read.c finds what readers see.
+ *		Structs that the files of this directory share.  pending.c adds changes, undoes those of subtransactions and
+ *		spills to disk; pending_read.c finds the changes that a reader sees.
  */
 #ifndef HTABLE_PENDING_PARTS_H
 #define HTABLE_PENDING_PARTS_H
@@ -10,70 +10,73 @@
 #include "pending.h"
 #include "run.h"
 
-/* This is a row's net change up to a command, without the changes that are in runs. */
+/* A row's net change up to a command, excluding changes that have been spilled to disk. */
 typedef struct HtableVersion
 {
-	struct HtableVersion *older;	/* This is the row's version before. */
-	struct HtableVersion *before;	/* This one was made before, of whichever row. */
+	struct HtableVersion *older;	/* Previous version of the same row. */
+	struct HtableVersion *made_before;	/* Version that the transaction made before this one, of any row. */
 	struct HtablePendingRow *row;
 	CommandId	command;
-	int			level;			/* This is the subtransaction's. */
-	struct HtableWriting *writing;
-	int			rows;			/* The change adds so many rows to the foreign table. */
-	uint32		len;			/* The packed net change follows, with so many bytes. */
+	int			level;			/* Nesting level of the subtransaction that owns the version. */
+	struct HtableWriterEntry *writer_entry;
+	int			rows;			/* Difference that the change makes to the foreign table's row count. */
+	uint32		len;			/* Length in bytes of the packed net change that follows the struct. */
 } HtableVersion;
 
 typedef struct HtablePendingRow
 {
 	rc_bytes	key;
-	HtableVersion *newest;		/* It is NULL if all changes were taken back. */
+	HtableVersion *newest;		/* NULL if all changes of the row were rolled back. */
 } HtablePendingRow;
 
-/* This describes one writer of a table. */
-typedef struct HtableWriting
+/* One writer of a table, with its effect on the row count. */
+typedef struct HtableWriterEntry
 {
 	HtableWriter writer;
-	int			place;			/* This is its index among the table's writers. */
-	double		rows;			/* It has added so many rows to its foreign table. */
-	double		analyzed_rows;	/* It had added so many when ANALYZE last ran on that table. */
-	float4		analyzed_total; /* ANALYZE found so many in all. */
-} HtableWriting;
+	int			index;			/* Index in HtablePending.writers. */
+	double		rows;			/* Difference that the writer has made to its foreign table's row count. */
+	double		analyzed_rows;	/* Value of `rows` when ANALYZE last ran on the foreign table. */
+	float4		analyzed_total;	/* Total row count that the last ANALYZE found. */
+} HtableWriterEntry;
 
 struct HtablePending
 {
 	HtablePending *next;
 	Oid			serverid;
-	bool		of_phoenix;		/* As in any of its HtableWriters. */
-	bool		is_exclusive;	/* As in all of them, unless COMMIT has found an obstacle. */
-	bool		is_sealed;		/* The rows in memory stay there, unchanged. */
+	bool		of_phoenix;		/* True if of_phoenix is set for any writer. */
+	bool		is_exclusive;	/* True if all writers are exclusive and COMMIT has found no obstacle. */
+	bool		is_sealed;		/* The rows in memory will be neither changed nor spilled any more. */
 	char	   *table_name;
-	List	   *writings;		/* These are HtableWriting. */
-	List	   *runs;			/* These are HtableRun, oldest first. */
-	int64		nfrozen;		/* The runs have so many records. */
+	List	   *writers;		/* List of HtableWriterEntry. */
+	List	   *runs;			/* List of HtableRun (rows spilled to disk), oldest first. */
+	int64		nspilled;		/* Total number of records in `runs`. */
 
-	/* This has the rows in memory. */
+	/* The changed rows in memory: a hash table by row key, and an array. */
 	keymap_hash *keys;
 	HtablePendingRow **rows;	/* The first `nsorted` are sorted by key. */
 	int			nrows;
 	int			nsorted;
-	int			max_rows;
+	int			max_rows;		/* Allocated length of `rows`. */
 };
 
-/* A run's record has these versions, newest first. */
-typedef struct HtableFrozenVersion
+/* Header of a version in a spilled record.  A record has all versions of its row, newest first. */
+typedef struct HtableSpilledVersion
 {
 	CommandId	command;
-	int			writing;		/* This is the writer's index. */
-	uint32		len;			/* The packed net change follows, with so many bytes. */
-} HtableFrozenVersion;
+	int			writer_index;	/* Index in HtablePending.writers. */
+	uint32		len;			/* Length in bytes of the packed net change that follows the struct. */
+} HtableSpilledVersion;
 
-/* Raises 42501 if another role has changed the row whose HBase user may not (writer_privileges.c). */
+/*
+ * Raises 42501 if another role last changed the row, and that role's HBase user may not write those columns
+ * (writer_privileges.c).
+ */
 extern void htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid);
 
-/* Was the command's subtransaction rolled back?  Versions in runs stay there. */
+/* Was the command's subtransaction rolled back?  Its spilled versions stay on disk, and readers must skip them. */
 extern bool htable_pending_aborted(CommandId command);
 
-/* Puts the rows in memory into their order. */
+/* Sorts the rows in memory by key. */
 extern void htable_pending_sort(HtablePending *pending);
 
 static inline HtablePendingRow *

@@ -1,26 +1,25 @@
 /*
  * pending_read.c
- *		Changes that wait, as readers see them: by a key, and in the order of keys.
+ *		Reads buffered changes, by row key or in key order.
  *
- * A row may have changes in several runs and in memory.  They follow each other, and
- * their sum is made when the row is read.
+ * A row may have changes in several runs and in memory.  They are combined in that order when the row is read.
  */
 #include "pending_parts.h"
 
-/* Rows in memory between two bounds. */
-#define BOUND_ROWS	512
+/* Number of rows in memory that htable_pending_bound steps back. */
+#define BOUND_STEP_ROWS	512
 
-/* The sum so far, of a row that is being read. */
-typedef struct Sum
+/* Accumulates the net change of a row that is being read. */
+typedef struct ChangeSum
 {
 	rc_netrow	net;
 	bool		found;
 	const HtableWriter *writer;
-} Sum;
+} ChangeSum;
 
-/* bytes must live as long as the sum. */
+/* Adds a packed change to the sum.  `bytes` must live as long as the sum. */
 static void
-add_up(Sum *sum, rc_bytes bytes, const HtableWriter *writer)
+add_to_sum(ChangeSum *sum, rc_bytes bytes, const HtableWriter *writer)
 {
 	rc_netrow	change;
 	rc_netrow	after;
@@ -39,8 +38,9 @@ add_up(Sum *sum, rc_bytes bytes, const HtableWriter *writer)
 
 /* ---- versions ---- */
 
+/* Returns the row's newest version from a command below `before`, or NULL. */
 static const HtableVersion *
-visible(const HtablePendingRow *row, CommandId before)
+visible_version(const HtablePendingRow *row, CommandId before)
 {
 	const HtableVersion *version = row != NULL ? row->newest : NULL;
 
@@ -49,9 +49,9 @@ visible(const HtablePendingRow *row, CommandId before)
 	return version;
 }
 
-/* The same of a record; *head and its bytes, which are in the run's buffer. */
+/* Finds the newest visible version in a spilled record.  Sets *head, and *bytes, which points into the run's buffer. */
 static bool
-visible_frozen(rc_bytes data, CommandId before, HtableFrozenVersion *head, const uint8_t **bytes)
+visible_spilled_version(rc_bytes data, CommandId before, HtableSpilledVersion *head, const uint8_t **bytes)
 {
 	for (Size at = 0; at < data.len; at += sizeof(*head) + head->len)
 	{
@@ -64,35 +64,35 @@ visible_frozen(rc_bytes data, CommandId before, HtableFrozenVersion *head, const
 }
 
 static const HtableWriter *
-writer_at(const HtablePending *pending, int place)
+writer_at(const HtablePending *pending, int index)
 {
-	return &((const HtableWriting *) list_nth(pending->writings, place))->writer;
+	return &((const HtableWriterEntry *) list_nth(pending->writers, index))->writer;
 }
 
 static void
-add_frozen(const HtablePending *pending, Sum *sum, rc_bytes data, CommandId before)
+add_spilled_version(const HtablePending *pending, ChangeSum *sum, rc_bytes data, CommandId before)
 {
-	HtableFrozenVersion head;
+	HtableSpilledVersion head;
 	const uint8_t *bytes;
 
-	if (visible_frozen(data, before, &head, &bytes))
-		add_up(sum, htable_bytes_copy((rc_bytes) {bytes, head.len}), writer_at(pending, head.writing));
+	if (visible_spilled_version(data, before, &head, &bytes))
+		add_to_sum(sum, htable_bytes_copy((rc_bytes) {bytes, head.len}), writer_at(pending, head.writer_index));
 }
 
 static void
-add_row(const HtablePending *pending, Sum *sum, const HtablePendingRow *row, CommandId before)
+add_memory_version(const HtablePending *pending, ChangeSum *sum, const HtablePendingRow *row, CommandId before)
 {
-	const HtableVersion *version = visible(row, before);
+	const HtableVersion *version = visible_version(row, before);
 	rc_bytes	packed;
 
 	if (version == NULL)
 		return;
 	packed = (rc_bytes) {(const uint8_t *) (version + 1), version->len};
-	/* a copy: the row may go to a run while it is read */
-	add_up(sum, pending->is_sealed ? packed : htable_bytes_copy(packed), &version->writing->writer);
+	/* Copy the change, since the row may be spilled while the reader still uses it. */
+	add_to_sum(sum, pending->is_sealed ? packed : htable_bytes_copy(packed), &version->writer_entry->writer);
 }
 
-/* The record of the key. */
+/* Looks the key up in a run; returns false if the run has no record for it. */
 static bool
 find_record(HtableRun *run, rc_bytes key, HtableRunRecord *record)
 {
@@ -109,36 +109,36 @@ htable_pending_has(const HtablePending *pending, rc_bytes key, CommandId before)
 {
 	ListCell   *lc;
 
-	if (visible(htable_pending_row(pending, key), before) != NULL)
+	if (visible_version(htable_pending_row(pending, key), before) != NULL)
 		return true;
 	foreach(lc, pending->runs)
 	{
 		HtableRunRecord record;
-		HtableFrozenVersion head;
+		HtableSpilledVersion head;
 		const uint8_t *bytes;
 
-		if (find_record(lfirst(lc), key, &record) && visible_frozen(record.data, before, &head, &bytes))
+		if (find_record(lfirst(lc), key, &record) && visible_spilled_version(record.data, before, &head, &bytes))
 			return true;
 	}
 	return false;
 }
 
-/* The changes of a row by a command and by later ones. */
-typedef struct Recent
+/* Says whether a command, or a later one, has changed a row. */
+typedef struct RecentChanges
 {
 	CommandId	command;
 	Oid			relid;
-	bool		by_command;		/* the command has changed it, */
-	bool		by_relation;	/* ... by way of that foreign table */
-	bool		by_later;		/* a later command has changed it */
-} Recent;
+	bool		by_command;		/* `command` has changed the row. */
+	bool		by_relation;	/* `command` has changed the row through the foreign table `relid`. */
+	bool		by_later;		/* A later command has changed the row. */
+} RecentChanges;
 
 /*
- * Takes in one change of a row, from the newest on; false: those before it do not matter.  A
- * cursor locks rows under the number of the command that opened it, so locks are in no order.
+ * Records one change of a row; call it for the newest change first.  Returns false if older changes do not matter.
+ * A cursor locks rows under the ID of the command that opened it, so locks are in no order.
  */
 static bool
-take_change(Recent *recent, CommandId made, const HtableWriter *writer)
+record_recent_change(RecentChanges *recent, CommandId made, const HtableWriter *writer)
 {
 	if (writer->only_locks)
 		return true;
@@ -148,27 +148,28 @@ take_change(Recent *recent, CommandId made, const HtableWriter *writer)
 	return made >= recent->command;
 }
 
-static Recent
-find_recent(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
+static RecentChanges
+find_recent_changes(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
 {
 	const HtablePendingRow *row = htable_pending_row(pending, key);
 	const HtableVersion *version = row != NULL ? row->newest : NULL;
-	Recent		recent = {command, relid};
+	RecentChanges recent = {command, relid};
 	ListCell   *lc;
 
-	while (version != NULL && take_change(&recent, version->command, &version->writing->writer))
+	while (version != NULL && record_recent_change(&recent, version->command, &version->writer_entry->writer))
 		version = version->older;
 	foreach(lc, pending->runs)
 	{
 		HtableRunRecord record;
-		HtableFrozenVersion head;
+		HtableSpilledVersion head;
 
 		if (!find_record(lfirst(lc), key, &record))
 			continue;
 		for (Size at = 0; at < record.data.len; at += sizeof(head) + head.len)
 		{
 			memcpy(&head, record.data.data + at, sizeof(head));
-			if (!htable_pending_aborted(head.command) && !take_change(&recent, head.command, writer_at(pending, head.writing)))
+			if (!htable_pending_aborted(head.command) &&
+				!record_recent_change(&recent, head.command, writer_at(pending, head.writer_index)))
 				break;
 		}
 	}
@@ -178,21 +179,23 @@ find_recent(const HtablePending *pending, rc_bytes key, CommandId command, Oid r
 bool
 htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
 {
-	Recent		recent = find_recent(pending, key, command, relid);
+	RecentChanges recent = find_recent_changes(pending, key, command, relid);
 
 	if (recent.by_later)
 		ereport(ERROR,
 				(errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
-				 errmsg("row of HBase table \"%s\" was already modified by an operation triggered by the current command",
+				 errmsg("row of HBase table \"%s\" was already modified by an operation triggered by "
+						"the current command",
 						pending->table_name),
-				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")));
+				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate "
+						 "changes to other rows.")));
 	return recent.by_relation;
 }
 
 bool
 htable_pending_changed_since(const HtablePending *pending, rc_bytes key, CommandId command)
 {
-	Recent		recent = find_recent(pending, key, command, InvalidOid);
+	RecentChanges recent = find_recent_changes(pending, key, command, InvalidOid);
 
 	return recent.by_command || recent.by_later;
 }
@@ -200,7 +203,7 @@ htable_pending_changed_since(const HtablePending *pending, rc_bytes key, Command
 bool
 htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net)
 {
-	Sum			sum = {.found = false};
+	ChangeSum	sum = {.found = false};
 	ListCell   *lc;
 
 	foreach(lc, pending->runs)
@@ -208,17 +211,18 @@ htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before,
 		HtableRunRecord record;
 
 		if (find_record(lfirst(lc), key, &record))
-			add_frozen(pending, &sum, record.data, before);
+			add_spilled_version(pending, &sum, record.data, before);
 	}
-	add_row(pending, &sum, htable_pending_row(pending, key), before);
+	add_memory_version(pending, &sum, htable_pending_row(pending, key), before);
 	*net = sum.net;
 	return sum.found;
 }
 
 /* ---- in the order of keys ---- */
 
+/* Returns the index of the first row in memory whose key is not less than `key`.  The rows must be sorted. */
 static int
-place_of(const HtablePending *pending, rc_bytes key)
+lower_bound(const HtablePending *pending, rc_bytes key)
 {
 	int			low = 0;
 	int			high = pending->nrows;
@@ -235,15 +239,15 @@ place_of(const HtablePending *pending, rc_bytes key)
 	return low;
 }
 
-/* The least key that comes next, in the current memory context; false: there is none. */
+/* Copies the least key that comes next in memory or in any run to the current context; returns false at the end. */
 static bool
-next_key(const HtablePending *pending, int place, rc_bytes *key)
+next_key(const HtablePending *pending, int index, rc_bytes *key)
 {
 	rc_bytes	least = {NULL, 0};
 	ListCell   *lc;
 
-	if (place < pending->nrows)
-		least = pending->rows[place]->key;
+	if (index < pending->nrows)
+		least = pending->rows[index]->key;
 	foreach(lc, pending->runs)
 	{
 		HtableRunRecord record;
@@ -259,21 +263,21 @@ next_key(const HtablePending *pending, int place, rc_bytes *key)
 }
 
 int
-htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before, int most,
+htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before, int max_rows,
 					HtablePendingSeen *seen)
 {
-	int			place;
+	int			index;
 	int			n = 0;
 	rc_bytes	key;
 	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	place = place_of(pending, from);
+	index = lower_bound(pending, from);
 	foreach(lc, pending->runs)
 		htable_run_seek(lfirst(lc), from);
-	while (n < most && next_key(pending, place, &key))
+	while (n < max_rows && next_key(pending, index, &key))
 	{
-		Sum			sum = {.found = false};
+		ChangeSum	sum = {.found = false};
 
 		foreach(lc, pending->runs)
 		{
@@ -281,11 +285,11 @@ htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, Comma
 
 			if (!htable_run_peek(lfirst(lc), &record) || !rc_bytes_equal(record.key, key))
 				continue;
-			add_frozen(pending, &sum, record.data, before);
+			add_spilled_version(pending, &sum, record.data, before);
 			htable_run_advance(lfirst(lc));
 		}
-		if (place < pending->nrows && rc_bytes_equal(pending->rows[place]->key, key))
-			add_row(pending, &sum, pending->rows[place++], before);
+		if (index < pending->nrows && rc_bytes_equal(pending->rows[index]->key, key))
+			add_memory_version(pending, &sum, pending->rows[index++], before);
 		if (sum.found && (inclusive || !rc_bytes_equal(key, from)))
 			seen[n++] = (HtablePendingSeen) {key, sum.net, sum.writer};
 	}
@@ -295,11 +299,11 @@ htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, Comma
 int64
 htable_pending_count(const HtablePending *pending)
 {
-	return pending->nrows + pending->nfrozen;
+	return pending->nrows + pending->nspilled;
 }
 
 int64
-htable_pending_total(void)
+htable_pending_total_rows(void)
 {
 	int64		count = 0;
 
@@ -312,13 +316,13 @@ rc_bytes
 htable_pending_bound(HtablePending *pending, rc_bytes key)
 {
 	rc_bytes	bound = {(const uint8_t *) "", 0};
-	int			place;
+	int			index;
 	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	place = (key.len == 0 ? pending->nrows : place_of(pending, key)) - BOUND_ROWS;
-	if (place > 0)
-		bound = pending->rows[place]->key;
+	index = (key.len == 0 ? pending->nrows : lower_bound(pending, key)) - BOUND_STEP_ROWS;
+	if (index > 0)
+		bound = pending->rows[index]->key;
 	foreach(lc, pending->runs)
 	{
 		rc_bytes	other;

@@ -1,16 +1,15 @@
 /*
  * rowlock.c
- *		Locks of HBase's rows among the sessions of this PostgreSQL server: how long they
- *		last, and how many a transaction may have.
+ *		Locks on HBase's rows among the sessions of this PostgreSQL server: their duration, and their limit per
+ *		transaction.
  *
  * The locks of one subtransaction are a group, which has one gate (locktable.c).  So a
  * transaction takes one entry of PostgreSQL's lock table for each level of savepoints,
  * however many rows it locks.  Programs outside of this server know nothing of the locks;
  * the conditions of the writes protect against those.
  *
- * A reservation is a group that ends with its statement.  A statement reserves the keys
- * that it is going to read, so that it reads what the previous holder has left, and then
- * locks those rows that it changes or returns.
+ * A reservation is a group that ends with its statement.  A statement reserves the keys that it is going to read,
+ * so that it sees the previous holder's writes, and then locks the rows that it changes or returns.
  */
 #include "locktable.h"
 
@@ -20,34 +19,37 @@
 #include "storage/ipc.h"
 #include "storage/lock.h"
 
-/* A transaction may lock this many rows, which take about 1 MB of shared memory. */
-#define MOST_ROWS		10000
+/* Number of rows that any transaction may lock.  They take about 1 MB of shared memory. */
+#define BASE_ROW_LOCK_LIMIT	10000
 
-/* "max_locks_per_transaction" raises the limit by this many rows for each lock. */
+/* The row limit is at least "max_locks_per_transaction" times this factor. */
 #define ROWS_PER_LOCK	4
 
 typedef struct LockGroup
 {
 	dlist_node	node;
-	const void *owner;			/* of a reservation; NULL: the locks are the subtransaction's */
-	int			level;			/* of the subtransaction that holds the gate */
+	const void *owner;			/* Owner of a reservation; NULL for the subtransaction's own locks. */
+	int			level;			/* Nesting level of the subtransaction that holds the gate. */
 	HtableGate	gate;
-	HtableRowId *rows;			/* those that have an entry for the gate */
+	HtableRowId *rows;			/* Rows that have an entry for the gate in the shared table. */
 	int			nrows;
 	int			max_rows;
 } LockGroup;
 
 static struct
 {
-	dlist_head	held;			/* LockGroup */
-	dlist_head	released;		/* groups whose entries are yet to be removed from the table */
-	bool		attached;		/* in this transaction, so that COMMIT is not refused between two batches */
+	dlist_head	held;			/* LockGroups whose gates are held. */
+	dlist_head	released;		/* LockGroups whose entries are yet to be removed from the shared table. */
+	bool		attached;		/* Attached in this transaction; so COMMIT is not refused between two batches. */
 	bool		cleans_at_exit;
 }			groups = {DLIST_STATIC_INIT(groups.held), DLIST_STATIC_INIT(groups.released)};
 
 /* ---- groups ---- */
 
-/* Raises nothing.  The caller, or the end of the (sub)transaction, releases the gate. */
+/*
+ * Moves a group to the released list; raises no error.  The caller, or the (sub)transaction's end, releases the
+ * gate.
+ */
 static void
 mark_released(LockGroup *group)
 {
@@ -103,9 +105,9 @@ clean_at_exit(int code, Datum arg)
 	remove_released();
 }
 
-/* Afterwards all entries of this session in the table are held. */
+/* Attaches to the shared table, and removes this session's released entries from it. */
 static void
-prepare_table(void)
+prepare_lock_table(void)
 {
 	if (!groups.attached)
 		htable_locktable_attach();
@@ -149,9 +151,9 @@ get_group(const void *owner)
 	return group;
 }
 
-/* Called before an entry is made, so that none is made that the group does not know. */
+/* Grows the group's array before a lock entry is made, so that the group can record every entry. */
 static void
-make_room(LockGroup *group)
+reserve_row_capacity(LockGroup *group)
 {
 	int			more = Max(2 * group->max_rows, 16);
 
@@ -178,7 +180,7 @@ htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes
 static int64
 row_limit(void)
 {
-	return Max(MOST_ROWS, (int64) max_locks_per_xact * ROWS_PER_LOCK);
+	return Max(BASE_ROW_LOCK_LIMIT, (int64) max_locks_per_xact * ROWS_PER_LOCK);
 }
 
 static int64
@@ -196,16 +198,16 @@ count_locked(void)
 	return n;
 }
 
-/* Without a group the request waits as usual, but leaves no lock. */
+/* Locks a row for a group.  With a NULL group the request waits as usual, but leaves no lock. */
 static bool
-acquire(LockGroup *group, HtableRowId row, int modes, bool no_wait)
+acquire_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 {
 	HtableLockRequest request = {row, modes,.no_wait = no_wait};
 	HtableLockResult result;
 
 	if (group == NULL)
 		return htable_locktable_acquire(&request) != HTABLE_LOCK_NOT_AVAILABLE;
-	make_room(group);
+	reserve_row_capacity(group);
 	request.gate = group->gate;
 	request.reserves = group->owner != NULL;
 	result = htable_locktable_acquire(&request);
@@ -217,14 +219,14 @@ acquire(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 void
 htable_rowlock_acquire(HtableRowId row, int modes)
 {
-	prepare_table();
-	(void) acquire(count_locked() < row_limit() ? get_group(NULL) : NULL, row, modes, false);
+	prepare_lock_table();
+	(void) acquire_for_group(count_locked() < row_limit() ? get_group(NULL) : NULL, row, modes, false);
 }
 
 void
 htable_rowlock_check_limit(HtableRowId row, int modes)
 {
-	prepare_table();
+	prepare_lock_table();
 	if (count_locked() >= row_limit() && !htable_locktable_holds(row, modes))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
@@ -235,14 +237,14 @@ htable_rowlock_check_limit(HtableRowId row, int modes)
 void
 htable_rowlock_for_commit(const void *owner, HtableRowId row, int modes)
 {
-	prepare_table();
-	(void) acquire(get_group(owner), row, modes, false);
+	prepare_lock_table();
+	(void) acquire_for_group(get_group(owner), row, modes, false);
 }
 
 bool
 htable_rowlock_is_held(HtableRowId row, int modes)
 {
-	prepare_table();
+	prepare_lock_table();
 	return htable_locktable_holds(row, modes);
 }
 
@@ -251,9 +253,9 @@ htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wa
 {
 	LockGroup  *group;
 
-	prepare_table();
+	prepare_lock_table();
 	group = get_group(owner);
-	return acquire(group->nrows < row_limit() ? group : NULL, row, modes, no_wait);
+	return acquire_for_group(group->nrows < row_limit() ? group : NULL, row, modes, no_wait);
 }
 
 void
@@ -291,8 +293,8 @@ htable_rowlock_pass_to_parent(int level)
 	{
 		HtableRowId row = child->rows[child->nrows - 1];
 
-		make_room(parent);
-		if (htable_locktable_pass(row, child->gate, parent->gate))
+		reserve_row_capacity(parent);
+		if (htable_locktable_transfer(row, child->gate, parent->gate))
 			parent->rows[parent->nrows++] = row;
 	}
 	release_group(child);

@@ -2,8 +2,8 @@
  * run.c
  *		Sorted runs on disk.
  *
- * Who reads a run goes mostly forward, from key to key, so the block that was read
- * last is kept with the place in it.
+ * Readers mostly move forward from key to key, so the last block that was read stays in memory, with the offset of
+ * the next record.
  */
 #include "run.h"
 #include "pending.h"
@@ -11,15 +11,15 @@
 #include "lib/bloomfilter.h"
 #include "utils/memutils.h"
 
-#define BLOCK_SIZE	(64 * 1024)
+#define BLOCK_SIZE	(64 * 1024)	/* Bytes after which a new block begins. */
 
-/* A filter takes a megabyte at least: in runs of less records they are just looked for. */
-#define FILTER_FROM	10000
-#define FILTER_KB	4096
+/* Minimum number of records for a Bloom filter.  A filter takes at least 1 MB, so smaller runs are just searched. */
+#define BLOOM_MIN_RECORDS	10000
+#define BLOOM_MAX_KB	4096	/* Memory limit of a Bloom filter. */
 
 typedef struct RunBlock
 {
-	rc_bytes	first;			/* key that it begins with */
+	rc_bytes	first_key;		/* Key of the block's first record. */
 	int64		offset;
 } RunBlock;
 
@@ -36,11 +36,11 @@ struct HtableRun
 	int			nblocks;
 	int			max_blocks;
 	int64		count;
-	rc_bytes	last;			/* key */
-	bloom_filter *filter;		/* NULL: none */
-	StringInfoData buffer;		/* the block under way, or the one that was read last */
-	int			block;			/* its number when reading; -1: none */
-	int			at;				/* of the next record in it */
+	rc_bytes	last_key;		/* Key of the run's last record. */
+	bloom_filter *filter;		/* Bloom filter of the keys; NULL for a small run. */
+	StringInfoData buffer;		/* The block that is being written, or the one that was read last. */
+	int			block;			/* Index of the block in `buffer` while reading; -1 if there is none. */
+	int			read_offset;	/* Offset of the next record in `buffer`. */
 };
 
 /* ---- writing ---- */
@@ -54,8 +54,8 @@ htable_run_make(int64 expected)
 	run->blocks = palloc(sizeof(RunBlock) * run->max_blocks);
 	run->block = -1;
 	initStringInfo(&run->buffer);
-	if (expected >= FILTER_FROM)
-		run->filter = bloom_create(expected, FILTER_KB, 0);
+	if (expected >= BLOOM_MIN_RECORDS)
+		run->filter = bloom_create(expected, BLOOM_MAX_KB, 0);
 	run->file = htable_temp_open(TopTransactionResourceOwner, 0);
 	return run;
 }
@@ -98,12 +98,12 @@ htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data)
 	run->count++;
 }
 
-/* The key of the record at `at`, which is in the buffer. */
+/* Returns the key of the record at an offset in the buffer, and sets *head. */
 static rc_bytes
-key_at(const HtableRun *run, int at, RecordHead *head)
+key_at(const HtableRun *run, int offset, RecordHead *head)
 {
-	memcpy(head, run->buffer.data + at, sizeof(RecordHead));
-	return (rc_bytes) {(const uint8_t *) run->buffer.data + at + sizeof(RecordHead), head->key_len};
+	memcpy(head, run->buffer.data + offset, sizeof(RecordHead));
+	return (rc_bytes) {(const uint8_t *) run->buffer.data + offset + sizeof(RecordHead), head->key_len};
 }
 
 void
@@ -112,9 +112,9 @@ htable_run_finish(HtableRun *run)
 	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(run));
 	RecordHead	head;
 
-	for (int at = 0; at < run->buffer.len; at += sizeof(head) + head.key_len + head.data_len)
-		run->last = key_at(run, at, &head);
-	run->last = htable_bytes_copy(run->last);
+	for (int offset = 0; offset < run->buffer.len; offset += sizeof(head) + head.key_len + head.data_len)
+		run->last_key = key_at(run, offset, &head);
+	run->last_key = htable_bytes_copy(run->last_key);
 	MemoryContextSwitchTo(caller);
 	write_block(run);
 }
@@ -128,8 +128,8 @@ htable_run_count(const HtableRun *run)
 bool
 htable_run_lacks(const HtableRun *run, rc_bytes key)
 {
-	return run->nblocks == 0 || htable_bytes_compare(key, run->blocks[0].first) < 0 ||
-		htable_bytes_compare(key, run->last) > 0 ||
+	return run->nblocks == 0 || htable_bytes_compare(key, run->blocks[0].first_key) < 0 ||
+		htable_bytes_compare(key, run->last_key) > 0 ||
 		(run->filter != NULL && bloom_lacks_element(run->filter, (unsigned char *) key.data, key.len));
 }
 
@@ -153,14 +153,14 @@ read_block(HtableRun *run, int block)
 	htable_temp_read(run->file, begin, run->buffer.data, end - begin);
 	run->buffer.len = (int) (end - begin);
 	run->block = block;
-	run->at = 0;
+	run->read_offset = 0;
 }
 
-/* The last block that begins before the key, or with it; -1: none. */
+/* Returns the index of the last block whose first key is not greater than `key`, or -1. */
 static int
 find_block(const HtableRun *run, rc_bytes key)
 {
-	return HTABLE_COUNT_BELOW(run->blocks, run->nblocks, RunBlock, first, key, true) - 1;
+	return HTABLE_COUNT_BELOW(run->blocks, run->nblocks, RunBlock, first_key, key, true) - 1;
 }
 
 void
@@ -171,18 +171,18 @@ htable_run_seek(HtableRun *run, rc_bytes key)
 
 	if (run->nblocks == 0)
 		return;
-	if (htable_bytes_compare(key, run->last) > 0)
+	if (htable_bytes_compare(key, run->last_key) > 0)
 	{
-		/* often: each run has keys of its own */
+		/* The key is past the run's end, which is common, since runs often cover different key ranges. */
 		run->block = run->nblocks;
 		return;
 	}
 	if (run->block != block)
 		read_block(run, block);
-	else if (run->at >= run->buffer.len || htable_bytes_compare(key_at(run, run->at, &head), key) > 0)
-		run->at = 0;
-	while (run->at < run->buffer.len && htable_bytes_compare(key_at(run, run->at, &head), key) < 0)
-		run->at += sizeof(head) + head.key_len + head.data_len;
+	else if (run->read_offset >= run->buffer.len || htable_bytes_compare(key_at(run, run->read_offset, &head), key) > 0)
+		run->read_offset = 0;
+	while (run->read_offset < run->buffer.len && htable_bytes_compare(key_at(run, run->read_offset, &head), key) < 0)
+		run->read_offset += sizeof(head) + head.key_len + head.data_len;
 }
 
 bool
@@ -192,13 +192,13 @@ htable_run_peek(HtableRun *run, HtableRunRecord *record)
 
 	if (run->block < 0 || run->block >= run->nblocks)
 		return false;
-	if (run->at >= run->buffer.len)
+	if (run->read_offset >= run->buffer.len)
 	{
 		if (run->block + 1 >= run->nblocks)
 			return false;
 		read_block(run, run->block + 1);
 	}
-	record->key = key_at(run, run->at, &head);
+	record->key = key_at(run, run->read_offset, &head);
 	record->data = (rc_bytes) {record->key.data + head.key_len, head.data_len};
 	return true;
 }
@@ -208,8 +208,8 @@ htable_run_advance(HtableRun *run)
 {
 	RecordHead	head;
 
-	key_at(run, run->at, &head);
-	run->at += sizeof(head) + head.key_len + head.data_len;
+	key_at(run, run->read_offset, &head);
+	run->read_offset += sizeof(head) + head.key_len + head.data_len;
 }
 
 bool
@@ -217,9 +217,9 @@ htable_run_bound(const HtableRun *run, rc_bytes key, rc_bytes *bound)
 {
 	int			block = key.len == 0 ? run->nblocks - 1 : find_block(run, key);
 
-	if (block >= 0 && key.len > 0 && htable_bytes_compare(run->blocks[block].first, key) == 0)
+	if (block >= 0 && key.len > 0 && htable_bytes_compare(run->blocks[block].first_key, key) == 0)
 		block--;
 	if (block >= 0)
-		*bound = run->blocks[block].first;
+		*bound = run->blocks[block].first_key;
 	return block >= 0;
 }

@@ -1,10 +1,9 @@
 /*
  * run.h
- *		Sorted runs on disk: rows whose changes do not fit into memory.
+ *		Sorted runs: temporary files of changed rows that do not fit into memory.
  *
- * A run is written once, by ascending keys, and read in their order from any key on.
- * In memory is a key for each block of some 64 kB, and a filter that knows most keys
- * that are not there.
+ * A run is written once in ascending key order, and can be read in that order from any key.  Memory holds the first
+ * key of each block of about 64 kB, and a Bloom filter that rules out most absent keys.
  */
 #ifndef HTABLE_RUN_H
 #define HTABLE_RUN_H
@@ -13,33 +12,36 @@
 
 typedef struct HtableRun HtableRun;
 
-/* A record: its key, and bytes of the caller's. */
+/* A record of a run: a row key, and data that only the caller interprets. */
 typedef struct HtableRunRecord
 {
 	rc_bytes	key;
 	rc_bytes	data;
 } HtableRunRecord;
 
-/* In the current memory context, for about so many records; its file belongs to the transaction. */
+/* Creates a run for about `expected` records in the current memory context.  Its file belongs to the transaction. */
 extern HtableRun *htable_run_make(int64 expected);
 extern void htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data);
 extern void htable_run_finish(HtableRun *run);
 extern int64 htable_run_count(const HtableRun *run);
 
-/* Surely not there; says so of nearly all keys that are not, without a look at the disk. */
+/* Returns true only if the key is not in the run.  Recognizes nearly all absent keys, without reading the file. */
 extern bool htable_run_lacks(const HtableRun *run, rc_bytes key);
 
-/* Gives back the file. */
+/* Closes and removes the run's temporary file. */
 extern void htable_run_close(HtableRun *run);
 
-/* Goes to the first record that is not before the key. */
+/* Positions the run at the first record whose key is not less than `key`. */
 extern void htable_run_seek(HtableRun *run, rc_bytes key);
 
-/* The record there, valid until the next call; false: there is none. */
+/* Returns the record at the run's position, valid until the next call; false at the end of the run. */
 extern bool htable_run_peek(HtableRun *run, HtableRunRecord *record);
 extern void htable_run_advance(HtableRun *run);
 
-/* The last key that a block begins with, before this one (empty: before all ends); false: there is none. */
+/*
+ * Sets *bound to the greatest first key of a block that is less than `key`; an empty `key` means the end of the
+ * run.  Returns false if there is no such block.
+ */
 extern bool htable_run_bound(const HtableRun *run, rc_bytes key, rc_bytes *bound);
 
 #endif							/* HTABLE_RUN_H */

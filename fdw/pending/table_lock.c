@@ -1,26 +1,27 @@
 /*
  * table_lock.c
- *		Orders those writers of an HBase table in this server that row locks do not order.
+ *		Locks on whole HBase tables, for the writers in this server that row locks do not serialize.
  *
  *	Exclusive		A bulk load, which chooses its timestamp long before its files are visible.  Also a COMMIT to an
  *					exclusive table that has too many rows to lock them.
  *	Share			Any other COMMIT to an exclusive table.  It tests no conditions, and relies on its row locks.
  *	RowExclusive	All other writers, including those of release 1.4, from their lookups to their last response.
  *
- * The lock is on the name alone, since several databases and foreign servers may lead to one cluster.  Nobody
- * waits for a row during a COMMIT that holds such a lock, and all COMMITs take them in the order of names.
+ * The lock is on the name alone, since several databases and foreign servers may lead to one cluster.  A COMMIT
+ * that holds a table lock waits for no row, and all COMMITs lock tables in the order of their names.
  */
 #include "pending.h"
 
 #include "common/hashfn.h"
 
+/* Advisory lock class of the table locks. */
 #define LOCK_CLASS		9
 
-/* Number of shared counters.  If two tables have the same one, a single row may get a needless lookup. */
-#define COUNTERS		4096
+/* Number of shared epoch counters.  If two tables share one, a single-row COMMIT may do a needless lookup. */
+#define NUM_EPOCH_COUNTERS	4096
 
 static LOCKTAG
-tag_of(const char *table_name)
+table_lock_tag(const char *table_name)
 {
 	uint64		hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), 0);
 	LOCKTAG		tag;
@@ -34,25 +35,26 @@ tag_of(const char *table_name)
 static void
 init_counters(void *counters)
 {
-	for (int i = 0; i < COUNTERS; i++)
+	for (int i = 0; i < NUM_EPOCH_COUNTERS; i++)
 		pg_atomic_init_u64((pg_atomic_uint64 *) counters + i, 1);
 }
 
-/* Returns the counter after the addition, or 0 without shared memory. */
+/* Adds to a table's epoch counter, and returns the new value; 0 if there is no shared memory. */
 static uint64
 add_to_counter(const LOCKTAG *tag, int amount)
 {
 	static pg_atomic_uint64 *counters = NULL;
 
 	if (counters == NULL)
-		counters = compat_shared_segment("htable_fdw_table_epochs", sizeof(pg_atomic_uint64) * COUNTERS, init_counters);
-	return counters != NULL ? pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % COUNTERS], amount) : 0;
+		counters = compat_shared_segment("htable_fdw_table_epochs", sizeof(pg_atomic_uint64) * NUM_EPOCH_COUNTERS,
+										 init_counters);
+	return counters != NULL ? pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % NUM_EPOCH_COUNTERS], amount) : 0;
 }
 
 uint64
 htable_table_epoch(const char *table_name)
 {
-	LOCKTAG		tag = tag_of(table_name);
+	LOCKTAG		tag = table_lock_tag(table_name);
 
 	return add_to_counter(&tag, 0);
 }
@@ -60,18 +62,18 @@ htable_table_epoch(const char *table_name)
 /* ---- locks ---- */
 
 static void
-name_table(void *table_name)
+lock_wait_error_context(void *table_name)
 {
 	errcontext("waiting for other writers of HBase table \"%s\"", htable_host_text(table_name));
 }
 
-/* The lock belongs to the subtransaction, since a statement may begin and end under different resource owners. */
+/* Locks a table for the subtransaction, since a statement may begin and end under different resource owners. */
 static bool
-acquire(const char *table_name, LOCKMODE mode, bool no_wait)
+acquire_table_lock(const char *table_name, LOCKMODE mode, bool no_wait)
 {
-	LOCKTAG		tag = tag_of(table_name);
+	LOCKTAG		tag = table_lock_tag(table_name);
 	ResourceOwner caller = CurrentResourceOwner;
-	ErrorContextCallback context = {error_context_stack, name_table, unconstify(char *, table_name)};
+	ErrorContextCallback context = {error_context_stack, lock_wait_error_context, unconstify(char *, table_name)};
 	bool		acquired;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -85,9 +87,9 @@ acquire(const char *table_name, LOCKMODE mode, bool no_wait)
 }
 
 static void
-release(const char *table_name, LOCKMODE mode)
+release_table_lock(const char *table_name, LOCKMODE mode)
 {
-	LOCKTAG		tag = tag_of(table_name);
+	LOCKTAG		tag = table_lock_tag(table_name);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -98,57 +100,57 @@ release(const char *table_name, LOCKMODE mode)
 void
 htable_table_lock(const char *table_name, bool is_load)
 {
-	(void) acquire(table_name, is_load ? ExclusiveLock : RowExclusiveLock, false);
+	(void) acquire_table_lock(table_name, is_load ? ExclusiveLock : RowExclusiveLock, false);
 }
 
 void
 htable_table_unlock(const char *table_name)
 {
-	release(table_name, RowExclusiveLock);
+	release_table_lock(table_name, RowExclusiveLock);
 }
 
-/* Share is granted only while no counted writer runs, and one that begins later advances the counter. */
+/* ShareLock is granted only while no writer that advances the epoch is running, and any later one advances it. */
 uint64
 htable_table_await_loads(const char *table_name, bool wants_epoch)
 {
-	bool		is_quiet = wants_epoch && acquire(table_name, ShareLock, true);
-	uint64		epoch = is_quiet ? htable_table_epoch(table_name) : 0;
+	bool		has_no_writers = wants_epoch && acquire_table_lock(table_name, ShareLock, true);
+	uint64		epoch = has_no_writers ? htable_table_epoch(table_name) : 0;
 
-	if (!is_quiet)
-		(void) acquire(table_name, RowShareLock, false);
-	release(table_name, is_quiet ? ShareLock : RowShareLock);
+	if (!has_no_writers)
+		(void) acquire_table_lock(table_name, RowShareLock, false);
+	release_table_lock(table_name, has_no_writers ? ShareLock : RowShareLock);
 	return epoch;
 }
 
 bool
 htable_table_has_waiters(const char *table_name)
 {
-	LOCKTAG		tag = tag_of(table_name);
+	LOCKTAG		tag = table_lock_tag(table_name);
 
 	return LockHasWaiters(&tag, RowExclusiveLock, false);
 }
 
-typedef struct Request
+typedef struct TableLockRequest
 {
 	const char *table_name;
 	LOCKMODE	mode;
-} Request;
+} TableLockRequest;
 
 static List *
 add_request(List *requests, const char *table_name, LOCKMODE mode)
 {
-	Request    *request = palloc(sizeof(Request));
+	TableLockRequest *request = palloc(sizeof(TableLockRequest));
 
-	*request = (Request) {table_name, mode};
+	*request = (TableLockRequest) {table_name, mode};
 	return lappend(requests, request);
 }
 
-/* The strongest mode of a table comes first, since raising the mode of a held lock could cause a deadlock. */
+/* Orders by table name, then strongest mode first, since upgrading a held lock could cause a deadlock. */
 static int
 compare_requests(const ListCell *a, const ListCell *b)
 {
-	const Request *x = lfirst(a);
-	const Request *y = lfirst(b);
+	const TableLockRequest *x = lfirst(a);
+	const TableLockRequest *y = lfirst(b);
 	int			cmp = strcmp(x->table_name, y->table_name);
 
 	return cmp != 0 ? cmp : y->mode - x->mode;
@@ -157,7 +159,8 @@ compare_requests(const ListCell *a, const ListCell *b)
 void
 htable_table_lock_for_commit(void)
 {
-	LOCKMODE	of_exclusive = htable_pending_total() > HTABLE_COMMIT_LOCKS ? ExclusiveLock : ShareLock;
+	LOCKMODE	exclusive_table_mode = htable_pending_total_rows() > HTABLE_COMMIT_MAX_ROW_LOCKS ?
+		ExclusiveLock : ShareLock;
 	List	   *requests = NIL;
 	ListCell   *lc;
 
@@ -169,8 +172,10 @@ htable_table_lock_for_commit(void)
 			requests = add_request(requests, load->table_name, ExclusiveLock);
 	}
 	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
-		requests = add_request(requests, htable_pending_table(pending), htable_pending_is_exclusive(pending) ? of_exclusive : RowExclusiveLock);
+		requests = add_request(requests, htable_pending_table(pending),
+							   htable_pending_is_exclusive(pending) ? exclusive_table_mode : RowExclusiveLock);
 	list_sort(requests, compare_requests);
 	foreach(lc, requests)
-		(void) acquire(((Request *) lfirst(lc))->table_name, ((Request *) lfirst(lc))->mode, false);
+		(void) acquire_table_lock(((TableLockRequest *) lfirst(lc))->table_name,
+								  ((TableLockRequest *) lfirst(lc))->mode, false);
 }

@@ -2,7 +2,8 @@
  * waiting_loads.c
  *		Keeps the rows of the transaction's bulk loads, in one temporary file for each HBase table.
  *
- * Rows are only appended, so rolling back a subtransaction cuts the file where that began to write.
+ * Rows are only appended, so rolling back a subtransaction truncates the file to its length before that
+ * subtransaction.
  */
 #include "pending.h"
 
@@ -10,8 +11,8 @@
 
 typedef struct Savepoint
 {
-	int			level;			/* This is the nesting level of a subtransaction that has added rows. */
-	uint64		length;			/* The file had this length before. */
+	int			level;			/* Nesting level of a subtransaction that has added rows. */
+	uint64		length;			/* Length of the file in bytes before that subtransaction's first row. */
 } Savepoint;
 
 static List *loads = NIL;

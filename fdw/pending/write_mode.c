@@ -1,6 +1,6 @@
 /*
  * write_mode.c
- *		When changes are written: by COMMIT, or while their statement runs.
+ *		Decides when changes are written: at COMMIT, or while their statement runs.
  */
 #include "pending.h"
 
@@ -8,18 +8,18 @@
 #include "postmaster/bgworker.h"
 #include "utils/guc.h"
 
-/* The setting has this value, or an HtableWriteMode that replaces the option. */
-#define MODE_OF_OPTIONS	(-1)
+/* Value of htable_fdw.write_mode that leaves the mode to the options.  Any other value is an HtableWriteMode. */
+#define MODE_FROM_OPTIONS	(-1)
 
 static const struct config_enum_entry mode_settings[] = {
-	{"options", MODE_OF_OPTIONS},
+	{"options", MODE_FROM_OPTIONS},
 	{"through", HTABLE_WRITE_THROUGH},
 	{"transaction", HTABLE_WRITE_TRANSACTION},
 	{"bulk", HTABLE_WRITE_BULK},
 	{NULL}
 };
 
-static int	mode_setting = MODE_OF_OPTIONS;
+static int	mode_setting = MODE_FROM_OPTIONS;
 static HtableRoleSetting setting;
 
 /*
@@ -43,7 +43,7 @@ htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid)
 
 	if (mode != setting.default_value && !htable_role_setting_passes_views(&setting, estate, userid))
 		mode = setting.default_value;
-	if (mode == MODE_OF_OPTIONS)
+	if (mode == MODE_FROM_OPTIONS)
 		mode = mapping->options->write_mode;
 	if (mode == HTABLE_WRITE_THROUGH && mode_setting == HTABLE_WRITE_TRANSACTION && joins_transaction(mapping))
 		return HTABLE_WRITE_TRANSACTION;
@@ -83,7 +83,7 @@ htable_write_mode_init(void)
 {
 	DefineCustomEnumVariable("htable_fdw.write_mode",
 							 "Overrides the option write_mode of foreign servers and tables.",
-							 NULL, &mode_setting, MODE_OF_OPTIONS, mode_settings, PGC_USERSET, 0,
+							 NULL, &mode_setting, MODE_FROM_OPTIONS, mode_settings, PGC_USERSET, 0,
 							 check_setting, assign_setting, NULL);
 	htable_role_setting_defined(&setting, "htable_fdw.write_mode");
 }

@@ -1,10 +1,10 @@
 /*
  * writer_privileges.c
- *		Rows that several users of HBase change in one transaction, as by a view or a
- *		SECURITY DEFINER function.
+ *		Checks privileges for rows that several HBase users change in one transaction, as through a view or a SECURITY
+ *		DEFINER function.
  *
- * COMMIT writes a row once, by the last of them.  So that nobody writes by the rights of
- * another, the others are asked about: each must be allowed to write what he has changed.
+ * COMMIT writes a row once, as its last writer.  So that no user writes with another's privileges, each earlier
+ * writer is checked for the permission to write the columns that it has changed.
  */
 #include "pending_parts.h"
 
@@ -14,13 +14,13 @@ make_columns(const rc_netrow *net)
 	return palloc0(sizeof(rc_column) * (net->emptied.n + net->ncells + net->nversions + 1));
 }
 
-/* What a net change has that the one before has not, NULL: all. */
+/* Fills `columns` with those that `net` changes relative to `before`, which may be NULL.  Returns their number. */
 static int
 changed_columns(const rc_netrow *net, const rc_netrow *before, rc_column *columns)
 {
 	int			n = 0;
 
-	/* without a name: the whole table */
+	/* A column without a family name stands for the whole table. */
 	if (net->emptied.all)
 		columns[n++] = (rc_column) {.any_qualifier = true};
 	for (size_t i = 0; i < net->emptied.n; i++)
@@ -30,10 +30,12 @@ changed_columns(const rc_netrow *net, const rc_netrow *before, rc_column *column
 		const rc_net_cell *cell = &net->cells[i];
 
 		while (before != NULL && j < before->ncells &&
-			   htable_name_compare(before->cells[j].family, before->cells[j].qualifier, cell->family, cell->qualifier) < 0)
+			   htable_name_compare(before->cells[j].family, before->cells[j].qualifier, cell->family,
+								   cell->qualifier) < 0)
 			j++;
 		if (before != NULL && j < before->ncells && rc_bytes_equal(before->cells[j].family, cell->family) &&
-			rc_bytes_equal(before->cells[j].qualifier, cell->qualifier) && rc_bytes_equal(before->cells[j].value, cell->value))
+			rc_bytes_equal(before->cells[j].qualifier, cell->qualifier) &&
+			rc_bytes_equal(before->cells[j].value, cell->value))
 			continue;
 		columns[n++] = (rc_column) {.family = cell->family,.qualifier = cell->qualifier};
 	}
@@ -43,31 +45,35 @@ changed_columns(const rc_netrow *net, const rc_netrow *before, rc_column *column
 }
 
 static rc_netrow
-unpack(const HtableVersion *version)
+unpack_version(const HtableVersion *version)
 {
 	rc_netrow	net;
 
-	htable_arena_check(rc_netrow_unpack(&htable_arena, (rc_bytes) {(const uint8_t *) (version + 1), version->len}, &net));
+	htable_arena_check(rc_netrow_unpack(&htable_arena, (rc_bytes) {(const uint8_t *) (version + 1), version->len},
+										&net));
 	return net;
 }
 
-/* What the role that made the last change of the row has changed of it, as far as that is in memory. */
+/*
+ * Finds the columns that the row's last writing role has changed, among the versions in memory; returns their
+ * number.
+ */
 static int
-last_columns(const HtableVersion *last, rc_column **columns)
+columns_of_last_role(const HtableVersion *last, rc_column **columns)
 {
 	const HtableVersion *before = last;
-	rc_netrow	net = unpack(last);
+	rc_netrow	net = unpack_version(last);
 	rc_netrow	other;
 
-	while (before != NULL && before->writing->writer.userid == last->writing->writer.userid)
+	while (before != NULL && before->writer_entry->writer.userid == last->writer_entry->writer.userid)
 		before = before->older;
 	if (before != NULL)
-		other = unpack(before);
+		other = unpack_version(before);
 	*columns = make_columns(&net);
 	return changed_columns(&net, before != NULL ? &other : NULL, *columns);
 }
 
-/* May the HBase user of that role write these columns? */
+/* Raises 42501 unless `role` has the same HBase user as `userid`, or one that may write these columns. */
 static void
 check_role(const HtablePending *pending, Oid role, Oid userid, const rc_column *columns, int n)
 {
@@ -94,8 +100,8 @@ htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid)
 
 	if (row != NULL && row->newest != NULL)
 	{
-		role = row->newest->writing->writer.userid;
-		n = role != userid ? last_columns(row->newest, &columns) : 0;
+		role = row->newest->writer_entry->writer.userid;
+		n = role != userid ? columns_of_last_role(row->newest, &columns) : 0;
 	}
 	else if (pending->runs != NIL && htable_pending_walk(pending, key, true, HTABLE_NEWEST, 1, &seen) == 1 &&
 			 rc_bytes_equal(seen.key, key))
