@@ -20,7 +20,7 @@
 #include "optimizer/paths.h"
 #include "storage/ipc.h"
 
-/* The hooks of other extensions; else PostgreSQL's standard function, or NULL if it has none. */
+/* The previous hooks, which ours must call: another extension's, else PostgreSQL's standard function, else NULL. */
 static struct
 {
 	planner_hook_type planner;
@@ -51,7 +51,7 @@ on_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo 
 	htable_join_paths(root, rel, outer, inner, type, extra);
 }
 
-/* The final stage comes once for each query, those in WITH too, before its plan is made. */
+/* UPPERREL_FINAL is reached once for each query, including those in WITH, before its plan is made. */
 static void
 on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
 {
@@ -73,7 +73,7 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 		htable_plan_note_root(queryDesc->planstate);
 }
 
-/* Workers cannot see the changes that wait for COMMIT, which are in the memory of this session. */
+/* Must the query run without parallel workers?  They cannot see the uncommitted changes in this session's memory. */
 static bool
 forbids_workers(const EState *estate)
 {
@@ -81,7 +81,10 @@ forbids_workers(const EState *estate)
 		htable_asof_forbids_workers(estate);
 }
 
-/* The plan may be cached, so it keeps its Gather, which reads all rows itself. */
+/*
+ * Runs a parallel plan without workers.  The plan may be cached, so it keeps its Gather, which reads all rows
+ * itself.
+ */
 static void
 run_without_workers(COMPAT_EXECUTOR_RUN_PARAMS)
 {
@@ -104,7 +107,10 @@ on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
 		run_without_workers(COMPAT_EXECUTOR_RUN_ARGS);
 	else
 		next.executor_run(COMPAT_EXECUTOR_RUN_ARGS);
-	/* A cursor keeps only the rows that it has returned locked.  A WITH that changes rows is finished later. */
+	/*
+	 * End the row reservations, so that a cursor keeps only its returned rows locked.  A data-modifying WITH
+	 * finishes later.
+	 */
 	if (!queryDesc->plannedstmt->hasModifyingCTE)
 		htable_row_marks_release(queryDesc->estate);
 }

@@ -1,7 +1,7 @@
 /*
  * scan_callbacks.c
- *		Hands each foreign scan to who runs it: fdw/scan reads a table of HBase,
- *		fdw/compute has HBase compute aggregates, and fdw/files reads files.
+ *		Dispatches each foreign scan: fdw/scan reads an HBase table, fdw/compute pushes aggregates down to HBase, and
+ *		fdw/files reads files.
  */
 #include "scan_callbacks.h"
 
@@ -13,7 +13,7 @@
 #include "fdw/source/row_marks.h"
 
 static bool
-shows_files(Oid relid)
+is_file_table(Oid relid)
 {
 	return htable_mapping_cached_table(relid) == NULL && htable_is_file_table(relid);
 }
@@ -21,13 +21,14 @@ shows_files(Oid relid)
 bool
 htable_dispatch_is_parallel_safe(PlannerInfo *root, RelOptInfo *rel, RangeTblEntry *rte)
 {
-	return shows_files(rte->relid) ? htable_files_are_parallel_safe(root, rte->relid) : htableIsForeignScanParallelSafe(root, rel, rte);
+	return is_file_table(rte->relid) ? htable_files_are_parallel_safe(root, rte->relid) :
+		htableIsForeignScanParallelSafe(root, rel, rte);
 }
 
 void
 htable_dispatch_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
-	if (shows_files(relid))
+	if (is_file_table(relid))
 		htable_files_rel_size(root, rel, relid);
 	else
 		htableGetForeignRelSize(root, rel, relid);
@@ -36,13 +37,14 @@ htable_dispatch_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 RowMarkType
 htable_dispatch_row_mark(RangeTblEntry *rte, LockClauseStrength strength)
 {
-	return shows_files(rte->relid) ? ROW_MARK_COPY : htableGetForeignRowMarkType(rte, strength);
+	return is_file_table(rte->relid) ? ROW_MARK_COPY : htableGetForeignRowMarkType(rte, strength);
 }
 
 bool
 htable_dispatch_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages)
 {
-	return shows_files(RelationGetRelid(rel)) ? htable_files_analyze(rel, sample, pages) : htableAnalyzeForeignTable(rel, sample, pages);
+	return is_file_table(RelationGetRelid(rel)) ? htable_files_analyze(rel, sample, pages) :
+		htableAnalyzeForeignTable(rel, sample, pages);
 }
 
 List *
@@ -54,15 +56,16 @@ htable_dispatch_import(ImportForeignSchemaStmt *statement, Oid serverid)
 	return htable_files_import(statement, serverid);
 }
 
-/* A scan of a foreign table has a place in the range table, and a scan of aggregates has none. */
+/* Is it a scan of pushed-down aggregates?  Unlike the scan of a foreign table, it has no range table index. */
 static inline bool
-computes(const ForeignScanState *node)
+is_aggregate_scan(const ForeignScanState *node)
 {
 	return ((const ForeignScan *) node->ss.ps.plan)->scan.scanrelid == 0;
 }
 
 void
-htable_dispatch_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra)
+htable_dispatch_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
+							RelOptInfo *output, void *extra)
 {
 	if (stage == UPPERREL_GROUP_AGG)
 		htable_compute_paths(root, input, output);
@@ -74,19 +77,20 @@ ForeignScan *
 htable_dispatch_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
 					 Plan *outer_plan)
 {
-	return OidIsValid(relid) ? htable_plan_add_release(htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan)) :
+	return OidIsValid(relid) ?
+		htable_plan_add_release(htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan)) :
 		htable_compute_plan(path, tlist, outer_plan);
 }
 
 void
 htable_dispatch_begin(ForeignScanState *node, int eflags)
 {
-	/* Below a scan of aggregates is a scan of the table, which has been checked already. */
-	if (!computes(node))
+	/* An aggregate scan has a scan of the table below it, whose release has been checked already. */
+	if (!is_aggregate_scan(node))
 		htable_plan_check_release((const ForeignScan *) node->ss.ps.plan);
-	if (computes(node))
+	if (is_aggregate_scan(node))
 		htable_compute_begin(node);
-	else if (shows_files(RelationGetRelid(node->ss.ss_currentRelation)))
+	else if (is_file_table(RelationGetRelid(node->ss.ss_currentRelation)))
 		htable_files_begin(node, eflags);
 	else
 	{
@@ -99,46 +103,46 @@ htable_dispatch_begin(ForeignScanState *node, int eflags)
 TupleTableSlot *
 htable_dispatch_iterate(ForeignScanState *node)
 {
-	return computes(node) ? htable_compute_next(node) : htableIterateForeignScan(node);
+	return is_aggregate_scan(node) ? htable_compute_next(node) : htableIterateForeignScan(node);
 }
 
 void
 htable_dispatch_rescan(ForeignScanState *node)
 {
-	if (computes(node))
+	if (is_aggregate_scan(node))
 		htable_compute_rescan(node);
 	else
 		htableReScanForeignScan(node);
 }
 
 /*
- * PostgreSQL's minor releases before November 2025 take each scan without a relation for a join in
- * EvalPlanQual, also in a sub-select.  They call this function for its rows.
+ * PostgreSQL's minor releases before November 2025 treat each scan without a relation as a join in EvalPlanQual,
+ * also in a sub-select.  They call this function to get its rows.
  */
 bool
 htable_dispatch_recheck(ForeignScanState *node, TupleTableSlot *slot)
 {
-	return !computes(node) || !TTS_EMPTY(htable_compute_next(node));
+	return !is_aggregate_scan(node) || !TTS_EMPTY(htable_compute_next(node));
 }
 
 void
 htable_dispatch_end(ForeignScanState *node)
 {
-	if (!computes(node))
+	if (!is_aggregate_scan(node))
 		htableEndForeignScan(node);
 }
 
 void
 htable_dispatch_shutdown(ForeignScanState *node)
 {
-	if (!computes(node))
+	if (!is_aggregate_scan(node))
 		htableShutdownForeignScan(node);
 }
 
 void
 htable_dispatch_explain(ForeignScanState *node, ExplainState *es)
 {
-	if (computes(node))
+	if (is_aggregate_scan(node))
 		htable_compute_explain(node, es);
 	else
 		htableExplainForeignScan(node, es);

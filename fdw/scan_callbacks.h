@@ -1,7 +1,7 @@
 /*
  * scan_callbacks.h
- *		These callbacks hand each foreign scan to fdw/scan, to fdw/compute if it has HBase compute
- *		aggregates, or to fdw/files.
+ *		FDW callbacks that dispatch each foreign scan to fdw/scan, to fdw/compute for pushed-down aggregates, or to
+ *		fdw/files.
  */
 #ifndef HTABLE_SCAN_CALLBACKS_H
 #define HTABLE_SCAN_CALLBACKS_H
@@ -13,7 +13,8 @@ extern void htable_dispatch_size(PlannerInfo *root, RelOptInfo *rel, Oid relid);
 extern RowMarkType htable_dispatch_row_mark(RangeTblEntry *rte, LockClauseStrength strength);
 extern bool htable_dispatch_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages);
 extern List *htable_dispatch_import(ImportForeignSchemaStmt *statement, Oid serverid);
-extern void htable_dispatch_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output, void *extra);
+extern void htable_dispatch_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
+										RelOptInfo *output, void *extra);
 extern ForeignScan *htable_dispatch_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist,
 										 List *clauses, Plan *outer_plan);
 extern void htable_dispatch_begin(ForeignScanState *node, int eflags);

@@ -47,43 +47,45 @@ rejects_value(int sqlerrcode)
 {
 	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
 
-	return category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION || sqlerrcode == ERRCODE_RAISE_EXCEPTION;
+	return category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION ||
+		sqlerrcode == ERRCODE_RAISE_EXCEPTION;
 }
 
-/* Cancels, conflicts and failures of the server are never caught. */
+/* Must this error end the query?  Cancels, conflicts and failures of the server are never caught. */
 static bool
 ends_query(int sqlerrcode)
 {
 	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
 
-	return category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_TRANSACTION_ROLLBACK || category == ERRCODE_INSUFFICIENT_RESOURCES ||
-		category == ERRCODE_SYSTEM_ERROR || category == ERRCODE_INTERNAL_ERROR || sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
+	return category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_TRANSACTION_ROLLBACK ||
+		category == ERRCODE_INSUFFICIENT_RESOURCES || category == ERRCODE_SYSTEM_ERROR ||
+		category == ERRCODE_INTERNAL_ERROR || sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
-typedef struct Call
+typedef struct ValueCall
 {
 	void	   *(*run) (void *);
 	void	   *arg;
 	void	   *result;
-} Call;
+} ValueCall;
 
 static bool
 make_call(void *arg)
 {
-	Call	   *call = arg;
+	ValueCall  *call = arg;
 
 	call->result = call->run(call->arg);
 	return true;
 }
 
 /*
- * Built-in functions leave nothing behind but memory when they reject a value.  Others need a subtransaction, so
- * in a parallel query their error ends it.
+ * Built-in functions leak nothing but memory when they reject a value.  Other functions need a subtransaction,
+ * which a parallel query cannot start, so there their errors end the query.
  */
 void *
 htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
 {
-	Call		call = {run, arg};
+	ValueCall	call = {run, arg};
 	ErrorData  *error;
 
 	if (!is_built_in && IsInParallelMode())

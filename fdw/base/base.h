@@ -1,9 +1,9 @@
 /*
  * base.h
- *		All of the PostgreSQL side may use these byte strings, timestamps and settings.
+ *		Byte strings, timestamps and settings for all other directories of fdw.
  *
- * Nothing here knows an HBase table, or waits.  Differences between versions of PostgreSQL are in compat.h;
- * the HBase side is regionclient/regionclient.h.
+ * Nothing here depends on an HBase table, or waits.  Differences between versions of PostgreSQL are in compat.h;
+ * the HBase client's interface is regionclient/regionclient.h.
  */
 #ifndef HTABLE_BASE_H
 #define HTABLE_BASE_H
@@ -24,7 +24,7 @@
 #include "compat.h"
 #include "regionclient/regionclient.h"
 
-/* ---- bytes, for all ---- */
+/* ---- byte strings ---- */
 
 /* Compares as HBase compares row keys, families and qualifiers: bytes are unsigned, and a prefix comes first. */
 static inline int
@@ -37,14 +37,14 @@ htable_bytes_compare(rc_bytes a, rc_bytes b)
 	return a.len < b.len ? -1 : (a.len > b.len ? 1 : 0);
 }
 
-/* Does the same for qsort and bsearch, on rc_bytes or on structs that begin with them. */
+/* qsort and bsearch comparator in HBase's byte order, for rc_bytes or for structs that begin with an rc_bytes. */
 static inline int
 htable_bytes_order(const void *a, const void *b)
 {
 	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
 }
 
-/* Compares in the order of a row's cells, which is by family and then by qualifier. */
+/* Compares two column names in the order of a row's cells: by family, and then by qualifier. */
 static inline int
 htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, rc_bytes other_qualifier)
 {
@@ -54,8 +54,8 @@ htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, 
 }
 
 /*
- * Binary search in n structs of a type that are sorted by an rc_bytes field.  Returns how many of them are below
- * the key, or with or_equal not above it.
+ * Binary search in an array of n structs that is sorted by an rc_bytes field.  Returns the number of elements less
+ * than the key, or with or_equal the number not greater than the key.
  */
 #define HTABLE_COUNT_BELOW(array, n, type, field, key, or_equal) \
 	htable_count_below((const type *) {array}, n, sizeof(type), offsetof(type, field), key, or_equal)
@@ -79,7 +79,7 @@ htable_count_below(const void *array, int n, Size size, Size offset, rc_bytes ke
 	return low;
 }
 
-/* Returns a copy in the current memory context.  Its data is not NULL, even if it is empty. */
+/* Copies bytes into the current memory context.  The copy's data is not NULL, even if it is empty. */
 static inline rc_bytes
 htable_bytes_copy(rc_bytes bytes)
 {
@@ -90,14 +90,14 @@ htable_bytes_copy(rc_bytes bytes)
 	return (rc_bytes) {copy, bytes.len};
 }
 
-/* Returns a view of the text, without its terminator. */
+/* Returns an rc_bytes that points to a C string, without its terminator.  Nothing is copied. */
 static inline rc_bytes
 htable_text_bytes(const char *text)
 {
 	return (rc_bytes) {(const uint8_t *) text, strlen(text)};
 }
 
-/* Returns a view of `len` bytes. */
+/* Returns an rc_bytes that points to `len` bytes.  Nothing is copied. */
 static inline rc_bytes
 htable_bytes_view(const char *data, Size len)
 {
@@ -117,17 +117,17 @@ htable_get_big_endian(const uint8_t *in, int width)
 
 /* ---- memory.c ---- */
 
-/* Returns hooks that only allocate.  Their memory ends with the context, so an error leaves nothing to free. */
+/* Returns an rc_host with only allocation hooks.  Its memory is freed with the context, so an error leaks nothing. */
 extern rc_host htable_memory_host(MemoryContext context);
 extern void htable_memory_free(void *ctx, void *ptr);
 
 /*
- * Calls the function when the context is reset or deleted, the last registered one first.  That may be in
- * an abort, so the function must not raise an error.  Registering raises one if there is no memory.
+ * Registers a function to be called when the context is reset or deleted, the last registered one first.  That may
+ * be during an abort, so the function must not raise an error.  Registering raises one if memory runs out.
  */
 extern void htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, void *arg);
 
-/* Returns a copy as a bytea in the current memory context. */
+/* Copies bytes into a bytea Datum in the current memory context. */
 extern Datum htable_bytes_datum(rc_bytes bytes);
 
 /* ---- lists.c ---- */
@@ -146,13 +146,13 @@ extern bool htable_column_name_is_taken(const List *names, const char *name);
 /* Remembers the top node of a statement whose executor has been started. */
 extern void htable_plan_note_root(PlanState *node);
 
-/* Returns the node and the PlanStates above it, innermost first.  A node of EvalPlanQual has none above it. */
+/* Returns the node and the PlanStates above it, innermost first.  A node of EvalPlanQual has no ancestors. */
 extern List *htable_plan_lineage(const PlanState *node);
 
-/* Returns the sub-select of `parent` whose top node is `child`, or NULL if that is an input of `parent`. */
+/* Returns the SubPlan of `parent` whose top node is `child`, or NULL if `child` is an ordinary input of `parent`. */
 extern SubPlan *htable_plan_subselect(const PlanState *parent, const PlanState *child);
 
-/* Returns the nodes above the scan in the form in which ruleutils.c resolves parameters by them. */
+/* Returns the scan's ancestor nodes, in the form that ruleutils.c needs to resolve parameters. */
 extern List *htable_explain_ancestors(ForeignScanState *node);
 extern char *htable_explain_expression(ForeignScanState *node, ExplainState *es, List *ancestors, Node *clause);
 
@@ -164,12 +164,15 @@ extern char *htable_install_path(const char *name);
 /* ---- attempt.c ---- */
 
 /*
- * Returns the error that `run` raises, or NULL.  The subtransaction is also rolled back if `run` returns false.
- * Without one, `run` must hold no resource but memory.
+ * Calls `run`, and returns the error that it raises, or NULL.  The subtransaction is rolled back on an error, and
+ * also if `run` returns false.  Without a subtransaction, `run` must hold no resource but memory.
  */
 extern ErrorData *htable_attempt(bool (*run) (void *), void *arg, bool in_subtransaction);
 
-/* Calls `run`, which evaluates an expression.  Returns `if_rejected` if that rejects a value, and NULL if this session cannot run it. */
+/*
+ * Calls `run`, which evaluates an expression, and returns its result.  Returns `if_rejected` if the expression
+ * rejects a value with a data or constraint error, and NULL if this session cannot run it.
+ */
 extern void *htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected);
 
 /* ---- collation.c ---- */
@@ -177,64 +180,73 @@ extern void *htable_attempt_value(void *(*run) (void *), void *arg, bool is_buil
 /* Is the collation verified to sort strings by their bytes? */
 extern bool htable_collation_is_bytewise(Oid collation);
 
-/* ---- instant.c: moments, in ms since 1970 ---- */
+/* ---- instant.c: points in time, in ms since 1970 ---- */
 
-/* Times from HTABLE_FIRST_INFINITE_MS on do not fit into timestamptz, and are shown as infinity. */
+/* Milliseconds from the Unix epoch (1970) to PostgreSQL's epoch (2000). */
 #define HTABLE_EPOCH_SHIFT_MS \
 	((int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * SECS_PER_DAY * 1000)
+
+/* Times from this one on (ms since 1970) do not fit into timestamptz, and are shown as infinity. */
 #define HTABLE_FIRST_INFINITE_MS	(END_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
 
 extern const char *htable_instant_parse(const char *text, int64 *ms);
 extern int64 htable_instant_floor(TimestampTz moment);
 
-/* Stores the distinct timestamps of the cells, ascending, in `times`, which has room for n; returns how many. */
+/* Stores the distinct timestamps of n cells in ascending order in `times`, of capacity n.  Returns their number. */
 extern size_t htable_distinct_times(const rc_cell *cells, size_t n, int64 *times);
 
-/* Returns the time by this machine's clock. */
+/* Returns the current time in ms since 1970, by this machine's clock. */
 extern int64 htable_instant_now(void);
 extern TimestampTz htable_instant_timestamp(int64 ms);
 
-/* Returns a time as a value of the type, which is timestamptz, or bigint for the number itself. */
+/* Converts ms since 1970 to a Datum of `type`: timestamptz, or bigint for the number itself. */
 extern Datum htable_instant_show(Oid type, int64 ms);
 
 /* ---- progress.c: the process title ---- */
 
-/* Shows a text behind the command in the title, in place of the one before.  NULL takes it away. */
+/* Appends a text to the command in the process title, replacing the previous text.  NULL removes it. */
 extern void htable_progress_show(const char *text);
 
 /* ---- role_setting.c: settings that do not apply to another role's code ---- */
 
+/* The value of a setting, and who has set it. */
 typedef struct HtableRoleValue
 {
 	int64		value;
 	GucSource	source;
-	Oid			role;			/* Role whose code has set it; InvalidOid for the session, whichever role it takes. */
-	int			trigger_depth;	/* Number of triggers that were running then. */
-	bool		origin_unknown; /* True until a WARNING has said that it is taken for the caller's. */
+	Oid			role;			/* Role whose code has set the value; InvalidOid for the session, in any role. */
+	int			trigger_depth;	/* Number of triggers that were running when the value was set. */
+	bool		origin_unknown;	/* Set before the library was loaded; cleared once a WARNING has said so. */
 } HtableRoleValue;
 
+/* A setting whose value applies only to the code of the role that has set it. */
 typedef struct HtableRoleSetting
 {
 	const char *name;			/* NULL until the setting is defined. */
-	HtableRoleValue *current;	/* The "extra", which the assign hook must store here. */
+	HtableRoleValue *current;	/* The GUC's "extra" value, which the assign hook must store here. */
 	int64		default_value;	/* Value of the installation or database, for all roles. */
 	GucSource	default_source;
 } HtableRoleSetting;
 
-/* The check hook ends with the first function, and DefineCustom...Variable is followed by the second. */
+/* Records who sets a value.  The setting's check hook must end with this call. */
 extern bool htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra, GucSource source);
+
+/* Completes the definition of a setting.  Call it right after DefineCustom...Variable. */
 extern void htable_role_setting_defined(HtableRoleSetting *setting, const char *name);
 
-/* Returns the value for the running code.  If a foreign table is given, triggers count as its owner's code. */
+/*
+ * Returns the setting's value for the running code.  If relid is valid, triggers count as code of that table's
+ * owner.
+ */
 extern int64 htable_role_setting(const HtableRoleSetting *setting, Oid relid);
 
-/* Does the current value apply to a table that the statement uses as userid, who may own a view or rule? */
+/* Does the setting's value apply to a table that the statement accesses as userid, who may own a view or rule? */
 extern bool htable_role_setting_passes_views(const HtableRoleSetting *setting, EState *estate, Oid userid);
 
 /* Returns the number of running triggers. */
 extern int	htable_trigger_depth(void);
 
-/* ---- settings.c: switches that users have, all on unless set otherwise ---- */
+/* ---- settings.c: the htable_fdw.enable_* settings, all on by default, and others ---- */
 
 extern bool htable_enable_key_range;
 extern bool htable_enable_time_range;
@@ -262,14 +274,14 @@ extern bool htable_enable_bloom_filter;
 extern bool htable_enable_file_cache;
 extern bool htable_enable_file_filter;
 
-/* A process keeps at most so many kB of rows for scans that run again; -1 means no limit. */
+/* Maximum kB of rows that a process caches for repeated scans; -1 means no limit. */
 extern int	htable_keep_rows_limit;
 
-/* Only a superuser can set these. */
+/* Settings for monitoring RPCs, which only a superuser can change. */
 extern bool htable_track_calls;
-extern int	htable_log_min_duration;	/* This is in ms; -1 logs nothing. */
+extern int	htable_log_min_duration;	/* RPCs that take at least this many ms are logged; -1 logs none. */
 
-/* Switches that can change a result or cause an error.  They do not apply to another role's functions. */
+/* Settings that can change a result or cause an error.  Their values do not apply to another role's functions. */
 extern HtableRoleSetting htable_switch_computed_key;
 extern HtableRoleSetting htable_switch_increment;
 extern HtableRoleSetting htable_switch_blind_upsert;
@@ -289,7 +301,10 @@ extern void htable_settings_init(void);
 extern void htable_read_only_init(void);
 extern bool htable_is_read_only(void);
 
-/* Raises 25006 if htable_fdw.read_only is on.  `what` completes "cannot execute": "INSERT", "htable_flush()". */
+/*
+ * Raises 25006 if htable_fdw.read_only is on.  `what` names the refused command, such as "INSERT" or
+ * "htable_flush()".
+ */
 extern void htable_refuse_if_read_only(const char *what);
 
 #endif							/* HTABLE_BASE_H */

@@ -2,9 +2,9 @@
  * collation.c
  *		Finds out whether a collation sorts strings by their bytes, which in UTF-8 is by code point.
  *
- * PostgreSQL knows that of "C" and of its built-in collations.  The name C.UTF-8 proves nothing: before glibc 2.35,
- * distributions defined that locale by rules that misplace some characters.  For a locale without rules, glibc's
- * strcoll is strcmp (string/strcoll_l.c).
+ * PostgreSQL knows this for "C" and for its built-in collations.  The name C.UTF-8 proves nothing: before glibc
+ * 2.35, distributions defined that locale by rules that misplace some characters.  For a locale without rules,
+ * glibc's strcoll is strcmp (string/strcoll_l.c).
  */
 #include "base.h"
 
@@ -35,7 +35,7 @@ libc_locale(int cache, Oid oid, AttrNumber provider_attno, AttrNumber locale_att
 	return name;
 }
 
-/* Loading a locale opens files, so the last answer is cached. */
+/* Is it a glibc locale without collation rules?  Loading a locale opens files, so the last answer is cached. */
 static bool
 has_no_rules(const char *name)
 {

@@ -1,7 +1,7 @@
 /*
  * compat.h
- *		Every difference between PostgreSQL versions that the project meets.
- *		No other file but compat_ddl.h, which it includes, tests PG_VERSION_NUM.
+ *		Wrappers for all differences between PostgreSQL versions that affect the extension.  Only this file and
+ *		compat_ddl.h, which it includes, test PG_VERSION_NUM.
  */
 #ifndef HTABLE_COMPAT_H
 #define HTABLE_COMPAT_H
@@ -44,8 +44,8 @@
 #include "utils/wait_event.h"
 
 /*
- * 16: extensions are built with hidden visibility, so what PostgreSQL loads is
- * marked.  Before, the marks were empty and functions had none.
+ * PostgreSQL 16 builds extensions with hidden visibility, and marks the symbols that it loads.  Before 16,
+ * PGDLLEXPORT was empty and PG_FUNCTION_INFO_V1 did not use it.
  */
 #if PG_VERSION_NUM < 160000
 #undef PGDLLEXPORT
@@ -63,7 +63,7 @@ CppConcat(pg_finfo_, funcname) (void) \
 extern int	no_such_variable
 #endif
 
-/* 18: pg_noreturn goes before the declaration instead */
+/* PostgreSQL 18 replaced this macro by pg_noreturn, which goes before the declaration. */
 #if PG_VERSION_NUM >= 180000
 #define pg_attribute_noreturn() __attribute__((noreturn))
 #endif
@@ -71,7 +71,7 @@ extern int	no_such_variable
 #if PG_VERSION_NUM >= 160000
 #include "nodes/miscnodes.h"
 
-/* input functions report bad values without an error */
+/* Input functions can report bad values as soft errors. */
 #define HTABLE_HAVE_SOFT_INPUT 1
 #endif
 #include "utils/datetime.h"
@@ -83,12 +83,12 @@ extern int	no_such_variable
 #include "commands/explain_state.h"
 #endif
 
-/* 16: PG_RETURN in SRFs and InitMaterializedSRF were renamed from SetSingleFuncCall */
+/* PostgreSQL 16 renamed SetSingleFuncCall to InitMaterializedSRF. */
 #if PG_VERSION_NUM < 160000
 #define InitMaterializedSRF(fcinfo, flags) SetSingleFuncCall(fcinfo, flags)
 #endif
 
-/* 17: extensions name their own wait events */
+/* Returns a wait event ID.  Extensions can name their own wait events from PostgreSQL 17 on. */
 static inline uint32
 compat_wait_event(const char *name)
 {
@@ -100,7 +100,7 @@ compat_wait_event(const char *name)
 #endif
 }
 
-/* 17: wait event sets belong to a resource owner (NULL: the session) */
+/* Creates a wait event set for the session.  From PostgreSQL 17 on, a NULL resource owner says that. */
 static inline WaitEventSet *
 compat_create_wait_event_set(int nevents)
 {
@@ -111,7 +111,7 @@ compat_create_wait_event_set(int nevents)
 #endif
 }
 
-/* 16: a repalloc that returns NULL when memory is short */
+/* Works as repalloc, but returns NULL when memory is short.  PostgreSQL has repalloc_extended from 16 on. */
 static inline void *
 compat_repalloc_no_oom(MemoryContext context, void *ptr, Size size)
 {
@@ -119,7 +119,7 @@ compat_repalloc_no_oom(MemoryContext context, void *ptr, Size size)
 	(void) context;
 	return repalloc_extended(ptr, size, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
 #else
-	/* the chunk's space counts its header, which is aset.c's AllocChunkData */
+	/* GetMemoryChunkSpace includes the chunk's header, which is aset.c's AllocChunkData. */
 #ifdef MEMORY_CONTEXT_CHECKING
 	Size		header = MAXALIGN(2 * sizeof(Size) + sizeof(void *));
 #else
@@ -137,7 +137,7 @@ compat_repalloc_no_oom(MemoryContext context, void *ptr, Size size)
 #endif
 }
 
-/* 16: what a setting's check hook leaves behind has an allocator of its own; NULL: out of memory */
+/* Allocates a GUC check hook's "extra" value, with guc_malloc from PostgreSQL 16 on.  Returns NULL without memory. */
 static inline void *
 compat_guc_alloc(Size size)
 {
@@ -148,7 +148,7 @@ compat_guc_alloc(Size size)
 #endif
 }
 
-/* 16: DecodeDateTime tells more of what is wrong */
+/* Calls DecodeDateTime, which has an argument for error details from PostgreSQL 16 on. */
 static inline int
 compat_decode_date_time(char **field, int *ftype, int nf, int *dtype, struct pg_tm *tm,
 						fsec_t *fsec, int *zone)
@@ -162,7 +162,7 @@ compat_decode_date_time(char **field, int *ftype, int nf, int *dtype, struct pg_
 #endif
 }
 
-/* 18: locale objects say it themselves */
+/* Does the collation behave as "C"?  From PostgreSQL 18 on, the locale object has this flag. */
 static inline bool
 compat_collate_is_c(Oid collation)
 {
@@ -173,7 +173,10 @@ compat_collate_is_c(Oid collation)
 #endif
 }
 
-/* 16: who runs the scan is in the plan node, before it was in the range table */
+/*
+ * Returns the role as which a scan runs.  It is in the plan node from PostgreSQL 16 on, and before in the range
+ * table.
+ */
 static inline Oid
 compat_scan_user(ForeignScanState *node)
 {
@@ -187,7 +190,7 @@ compat_scan_user(ForeignScanState *node)
 	return OidIsValid(user) ? user : GetUserId();
 }
 
-/* 16: likewise for what is written */
+/* Returns the role as which a result relation is written.  PostgreSQL 16 moved it out of the range table. */
 static inline Oid
 compat_result_user(ResultRelInfo *relinfo, EState *estate)
 {
@@ -205,18 +208,19 @@ compat_result_user(ResultRelInfo *relinfo, EState *estate)
 	return OidIsValid(user) ? user : GetUserId();
 }
 
-/* 16: the privileges that a statement needs on a relation have left the range table */
+/* Returns the privileges that a statement needs on a relation.  PostgreSQL 16 moved them out of the range table. */
 static inline AclMode
 compat_required_privileges(EState *estate, RangeTblEntry *rte)
 {
 #if PG_VERSION_NUM >= 160000
-	return rte->perminfoindex == 0 ? 0 : list_nth_node(RTEPermissionInfo, estate->es_rteperminfos, rte->perminfoindex - 1)->requiredPerms;
+	return rte->perminfoindex == 0 ? 0 :
+		list_nth_node(RTEPermissionInfo, estate->es_rteperminfos, rte->perminfoindex - 1)->requiredPerms;
 #else
 	return rte->rtekind == RTE_RELATION ? rte->requiredPerms : 0;
 #endif
 }
 
-/* 17: an estimate that looks at statistics too */
+/* Estimates an array's length.  From PostgreSQL 17 on, the estimate also uses statistics. */
 static inline double
 compat_estimate_array_length(PlannerInfo *root, Node *array)
 {
@@ -228,7 +232,7 @@ compat_estimate_array_length(PlannerInfo *root, Node *array)
 #endif
 }
 
-/* 16: one object_aclcheck for every catalogue */
+/* Checks privileges on a foreign server.  PostgreSQL 16 replaced the per-catalog functions by object_aclcheck. */
 static inline AclResult
 compat_foreign_server_aclcheck(Oid serverid, Oid roleid, AclMode mode)
 {
@@ -249,7 +253,7 @@ compat_function_aclcheck(Oid function, Oid roleid, AclMode mode)
 #endif
 }
 
-/* 17: fdw_restrictinfo; 18: disabled_nodes */
+/* Creates a foreign scan path.  PostgreSQL 17 added the argument fdw_restrictinfo, and 18 disabled_nodes. */
 static inline ForeignPath *
 compat_create_foreignscan_path(PlannerInfo *root, RelOptInfo *rel, double rows,
 							   Cost startup_cost, Cost total_cost, List *pathkeys,
@@ -280,7 +284,7 @@ compat_create_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel, PathTarget 
 #endif
 }
 
-/* 18: the members for partitions and arms of UNION ALL are kept apart from the others */
+/* Returns an equivalence class's members for a relation.  PostgreSQL 18 stores child members separately. */
 static inline List *
 compat_eclass_members(EquivalenceClass *ec, const RelOptInfo *rel)
 {
@@ -298,7 +302,7 @@ compat_eclass_members(EquivalenceClass *ec, const RelOptInfo *rel)
 #endif
 }
 
-/* 18: paths count what is disabled below them, before it was in their costs */
+/* Copies a subpath's count of disabled nodes.  Before PostgreSQL 18, disabled nodes were part of the cost. */
 static inline void
 compat_copy_disabled(Path *path, const Path *below)
 {
@@ -307,7 +311,7 @@ compat_copy_disabled(Path *path, const Path *below)
 #endif
 }
 
-/* 19: whether nested loops are wanted is said of each join */
+/* Are nested loops enabled?  From PostgreSQL 19 on, each join has its own mask of allowed strategies. */
 static inline bool
 compat_wants_nestloop(const JoinPathExtraData *extra)
 {
@@ -318,7 +322,7 @@ compat_wants_nestloop(const JoinPathExtraData *extra)
 #endif
 }
 
-/* 19: ... and which kind of them it is */
+/* Calls initial_cost_nestloop, which takes the kind of nested loop from PostgreSQL 19 on. */
 static inline void
 compat_initial_cost_nestloop(PlannerInfo *root, JoinCostWorkspace *workspace, JoinType type,
 							 Path *outer, Path *inner, JoinPathExtraData *extra)
@@ -331,8 +335,8 @@ compat_initial_cost_nestloop(PlannerInfo *root, JoinCostWorkspace *workspace, Jo
 }
 
 /*
- * 19: the outer side of a JOIN_UNIQUE_OUTER has each row once.  Before, that is
- * for who joins it to see to; NULL: its rows cannot be told apart.
+ * Returns a path without duplicates for the outer side of a JOIN_UNIQUE_OUTER, or NULL if its rows cannot be made
+ * unique.  From PostgreSQL 19 on, the planner passes a relation that is already unique.
  */
 static inline Path *
 compat_unique_path(PlannerInfo *root, RelOptInfo *outer, SpecialJoinInfo *sjinfo)
@@ -344,7 +348,10 @@ compat_unique_path(PlannerInfo *root, RelOptInfo *outer, SpecialJoinInfo *sjinfo
 #endif
 }
 
-/* 16: columns say which outer joins may make them NULL.  The first is to be the same as the other, also in that. */
+/*
+ * Are `to` and `from` the same Var or PlaceHolderVar?  If so, also copies the set of outer joins that can make it
+ * NULL, which exists from PostgreSQL 16 on.
+ */
 static inline bool
 compat_take_nulling(Node *to, const Node *from)
 {
@@ -367,7 +374,7 @@ compat_take_nulling(Node *to, const Node *from)
 	return false;
 }
 
-/* 17: transactions may have a time-out */
+/* Disables transaction_timeout, which exists from PostgreSQL 17 on. */
 static inline void
 compat_disable_transaction_timeout(void)
 {
@@ -376,7 +383,7 @@ compat_disable_transaction_timeout(void)
 #endif
 }
 
-/* 18: a query's plan is run once */
+/* Parameters of ExecutorRun_hook.  PostgreSQL 18 removed execute_once. */
 #if PG_VERSION_NUM >= 180000
 #define COMPAT_EXECUTOR_RUN_PARAMS	QueryDesc *queryDesc, ScanDirection direction, uint64 count
 #define COMPAT_EXECUTOR_RUN_ARGS	queryDesc, direction, count
@@ -385,7 +392,7 @@ compat_disable_transaction_timeout(void)
 #define COMPAT_EXECUTOR_RUN_ARGS	queryDesc, direction, count, execute_once
 #endif
 
-/* 16: nullable_relids went away */
+/* Calls build_expression_pathkey.  PostgreSQL 16 removed its argument nullable_relids. */
 static inline List *
 compat_build_expression_pathkey(PlannerInfo *root, Expr *expr, Oid opno, Relids rel, bool create)
 {
@@ -396,7 +403,7 @@ compat_build_expression_pathkey(PlannerInfo *root, Expr *expr, Oid opno, Relids 
 #endif
 }
 
-/* 18: a sort key holds the comparison type, before it was btree's strategy */
+/* Is the pathkey ascending?  It has a comparison type from PostgreSQL 18 on, and before a btree strategy. */
 static inline bool
 compat_pathkey_is_ascending(PathKey *pathkey)
 {
@@ -408,9 +415,8 @@ compat_pathkey_is_ascending(PathKey *pathkey)
 }
 
 /*
- * 16: find_nonnullable_vars returns sets of attribute numbers instead of Vars.
- * Is column attno of relation relid one that makes the clauses not true when
- * it is NULL?
+ * Do the clauses reject rows in which column attno of relation relid is NULL?  From PostgreSQL 16 on,
+ * find_nonnullable_vars returns sets of attribute numbers instead of Vars.
  */
 static inline bool
 compat_clauses_reject_null(List *clauses, Index relid, AttrNumber attno)
@@ -437,12 +443,12 @@ compat_clauses_reject_null(List *clauses, Index relid, AttrNumber attno)
 #endif
 }
 
-/* 16: the closest match for a hint, as core's own */
+/* Finds the closest match of a misspelled name, for a hint.  PostgreSQL has these functions from 16 on. */
 #if PG_VERSION_NUM < 160000
 typedef struct ClosestMatchState
 {
 	const char *source;
-	int			min_d;			/* distance of the best match, -1 for none */
+	int			min_d;			/* Edit distance of the best match; -1 if there is none. */
 	int			max_d;
 	const char *match;
 } ClosestMatchState;
@@ -461,7 +467,7 @@ updateClosestMatch(ClosestMatchState *state, const char *candidate)
 {
 	int			dist;
 
-	/* what varstr_levenshtein takes at most, checked first because it raises */
+	/* varstr_levenshtein raises an error for strings longer than 255. */
 	if (state->source[0] == '\0' || strlen(state->source) > 255)
 		return;
 	dist = varstr_levenshtein_less_equal(state->source, strlen(state->source),
@@ -482,15 +488,15 @@ getClosestMatch(ClosestMatchState *state)
 }
 #endif
 
-/* 17: domain checks that report without an error */
+/* From PostgreSQL 17 on, domain checks can report soft errors. */
 #if PG_VERSION_NUM >= 170000
 #define HTABLE_HAVE_SOFT_DOMAIN 1
 #endif
 
-/* ... before, what may fail runs in a subtransaction, which parallel queries cannot have */
+/* Before PostgreSQL 17, a check that may fail needs a subtransaction, which parallel queries cannot start. */
 #define COMPAT_SOFT_ERRORS_IN_PARALLEL (PG_VERSION_NUM >= 170000)
 
-/* 19: for a description of rows that was made by hand, before it is used */
+/* Finalizes a manually built tuple descriptor before its use, as required from PostgreSQL 19 on. */
 static inline void
 compat_finish_tuple_desc(TupleDesc desc)
 {
@@ -499,7 +505,10 @@ compat_finish_tuple_desc(TupleDesc desc)
 #endif
 }
 
-/* 18: a NOT NULL that is NOT VALID promises nothing yet */
+/*
+ * Is the column known to be NOT NULL?  From PostgreSQL 18 on, the constraint may be NOT VALID, and then proves
+ * nothing.
+ */
 static inline bool
 compat_attribute_not_null(TupleDesc desc, int i)
 {
@@ -510,14 +519,14 @@ compat_attribute_not_null(TupleDesc desc, int i)
 #endif
 }
 
-/* 18: check constraints may be NOT ENFORCED */
+/* Is a check constraint enforced?  From PostgreSQL 18 on, it may be NOT ENFORCED. */
 #if PG_VERSION_NUM >= 180000
 #define compat_check_is_enforced(check) ((check)->ccenforced)
 #else
 #define compat_check_is_enforced(check) true
 #endif
 
-/* 18: generated columns that are computed when read, and stored nowhere */
+/* Is the column a virtual generated column?  These exist from PostgreSQL 18 on. */
 static inline bool
 compat_attribute_is_virtual(Form_pg_attribute att)
 {
@@ -530,9 +539,9 @@ compat_attribute_is_virtual(Form_pg_attribute att)
 }
 
 /*
- * 17: memory that all sessions share can be had without preloading; before, segment.c
- * does it.  NULL: there is none.  Errors: out of memory.  19: the initializer has another
- * argument, and tranches of locks are named when they are made.
+ * compat_shared_segment returns named memory that all sessions share, without preloading; NULL if none is
+ * available.  It may raise an out-of-memory error.  PostgreSQL has a registry for this from 17 on; before,
+ * segment.c implements it.  In 19 the initializer has another argument.
  */
 #if PG_VERSION_NUM >= 170000
 #include "storage/dsm_registry.h"
@@ -562,7 +571,10 @@ compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 extern void *compat_shared_segment(const char *name, Size size, void (*init) (void *ptr));
 #endif
 
-/* For the initializer, then for each session. */
+/*
+ * Initializes an LWLock in a new tranche, which PostgreSQL 19 names at creation.  Call it in the segment's
+ * initializer.
+ */
 static inline void
 compat_lwlock_init(LWLock *lock, const char *name)
 {
@@ -573,6 +585,7 @@ compat_lwlock_init(LWLock *lock, const char *name)
 #endif
 }
 
+/* Registers the name of an LWLock's tranche, as each session must before PostgreSQL 19. */
 static inline void
 compat_lwlock_attach(LWLock *lock, const char *name)
 {
@@ -581,7 +594,7 @@ compat_lwlock_attach(LWLock *lock, const char *name)
 #endif
 }
 
-/* 17: a shared hash table needs a function that copies its keys. */
+/* Returns the parameters of a shared hash table with plain binary keys.  PostgreSQL 17 added copy_function. */
 static inline dshash_parameters
 compat_dshash_parameters(size_t key_size, size_t entry_size, int tranche)
 {
@@ -597,7 +610,7 @@ compat_dshash_parameters(size_t key_size, size_t entry_size, int tranche)
 	};
 }
 
-/* The next Datum of a sort without NULLs, as a copy.  16: it need not be one. */
+/* Fetches a copy of the next Datum of a sort without NULLs.  From PostgreSQL 16 on, the copy must be requested. */
 static inline bool
 compat_sorted_datum(Tuplesortstate *sort, Datum *value)
 {
@@ -610,7 +623,7 @@ compat_sorted_datum(Tuplesortstate *sort, Datum *value)
 #endif
 }
 
-/* 19: values of jsonb are put together in one struct */
+/* State for building a jsonb value.  PostgreSQL 19 has JsonbInState for it. */
 #if PG_VERSION_NUM >= 190000
 typedef JsonbInState CompatJsonbState;
 #else
@@ -631,7 +644,10 @@ compat_jsonb_push(CompatJsonbState *state, JsonbIteratorToken token, JsonbValue 
 #endif
 }
 
-/* 17: the caller may provide the memory of a lexer.  This one takes UTF-8, and leaves the escapes in strings. */
+/*
+ * Creates a JSON lexer for UTF-8 that leaves the escapes in strings.  PostgreSQL 17 added an argument for its
+ * memory.
+ */
 static inline JsonLexContext *
 compat_json_lexer(const char *json, Size len)
 {
@@ -653,7 +669,7 @@ compat_analyze_delay_point(void)
 #endif
 }
 
-/* 16: the last argument is a context for soft errors, in place of missing_ok. */
+/* Parses a type name, or raises an error.  PostgreSQL 16 replaced missing_ok by a context for soft errors. */
 #if PG_VERSION_NUM >= 160000
 #define compat_parse_type(name, typid, typmod) ((void) parseTypeString(name, typid, typmod, NULL))
 #else
@@ -661,8 +677,8 @@ compat_analyze_delay_point(void)
 #endif
 
 /*
- * 19: by soft errors.  A date, or a timestamp, as a timestamp with or without time zone;
- * *overflow: its sign, where it is beyond all that are finite.
+ * Converts a date to a timestamp with or without time zone, or a timestamp to a timestamptz.  Sets *overflow to -1
+ * or 1 if the result is out of range, and otherwise to 0.  PostgreSQL 19 reports overflow as a soft error.
  */
 static inline int64
 compat_moment(Datum value, bool is_date, bool with_zone, int *overflow)
@@ -683,7 +699,10 @@ compat_moment(Datum value, bool is_date, bool with_zone, int *overflow)
 #endif
 }
 
-/* 16: other arguments, and 18 one more.  False: a trigger does not want the row changed. */
+/*
+ * Fires BEFORE ROW UPDATE triggers; returns false if one skips the row.  The arguments changed in PostgreSQL 16 and
+ * 18.
+ */
 static inline bool
 compat_before_update(EState *estate, EPQState *epqstate, ResultRelInfo *relinfo, HeapTuple old, TupleTableSlot *slot)
 {
@@ -696,7 +715,10 @@ compat_before_update(EState *estate, EPQState *epqstate, ResultRelInfo *relinfo,
 #endif
 }
 
-/* 18: RETURNING knows the row as it was, too.  This walker also enters sub-selects. */
+/*
+ * Does an expression refer to OLD in RETURNING, as it can from PostgreSQL 18 on?  This walker also enters
+ * sub-selects.
+ */
 static inline bool
 compat_returns_old(Node *node, void *context)
 {
@@ -715,17 +737,21 @@ compat_returns_old(Node *node, void *context)
 #endif
 }
 
-/* 19: ON CONFLICT may select, too; and EXPLAIN comes along to planner_hook. */
+/* PostgreSQL 19 renamed OnConflictSetState for ON CONFLICT DO SELECT, and passes the ExplainState to planner_hook. */
 #if PG_VERSION_NUM >= 190000
 #define OnConflictSetState OnConflictActionState
-#define COMPAT_PLANNER_PARAMETERS Query *query, const char *text, int options, ParamListInfo params, ExplainState *explain
+#define COMPAT_PLANNER_PARAMETERS \
+	Query *query, const char *text, int options, ParamListInfo params, ExplainState *explain
 #define COMPAT_PLANNER_ARGUMENTS query, text, options, params, explain
 #else
 #define COMPAT_PLANNER_PARAMETERS Query *query, const char *text, int options, ParamListInfo params
 #define COMPAT_PLANNER_ARGUMENTS query, text, options, params
 #endif
 
-/* 17: the join condition of MERGE has a field of its own.  Returns NULL if the target is a view with WHERE. */
+/*
+ * Returns the join condition of MERGE, a separate field from PostgreSQL 17 on; NULL if the target is a view with
+ * WHERE.
+ */
 static inline Node *
 compat_merge_condition(const Query *query)
 {
@@ -736,7 +762,7 @@ compat_merge_condition(const Query *query)
 #endif
 }
 
-/* 17: an UPDATE may be of rows that the source has not. */
+/* Is it a WHEN MATCHED action of MERGE?  PostgreSQL 17 added a third kind, NOT MATCHED BY SOURCE. */
 static inline bool
 compat_action_matched(const MergeAction *action)
 {
@@ -747,7 +773,7 @@ compat_action_matched(const MergeAction *action)
 #endif
 }
 
-/* 17: RETURNING of MERGE may tell what was done.  This walker also enters sub-selects. */
+/* Does an expression call merge_action(), which exists from PostgreSQL 17 on?  This walker also enters sub-selects. */
 static inline bool
 compat_names_action(Node *node, void *context)
 {
@@ -762,7 +788,7 @@ compat_names_action(Node *node, void *context)
 #endif
 }
 
-/* Takes away what is only of a MERGE. */
+/* Clears the fields of a Query that only MERGE uses. */
 static inline void
 compat_forget_merge(Query *query)
 {
@@ -776,7 +802,7 @@ compat_forget_merge(Query *query)
 #endif
 }
 
-/* 16: rights that a statement needs stand apart from the range table. */
+/* Makes a range table entry require no privileges.  PostgreSQL 16 moved them out of the range table. */
 static inline void
 compat_need_no_rights(RangeTblEntry *entry)
 {

@@ -1,7 +1,7 @@
 /*
  * compat_ddl.h
- *		The differences between PostgreSQL versions in ALTER TABLE, in generated columns, and in the catalog entries and files of relations.
- *		Only compat.h includes it.
+ *		Wrappers for the differences between PostgreSQL versions in ALTER TABLE, in generated columns, and in the
+ *		catalog entries and files of relations.  Only compat.h includes this file.
  */
 #ifndef HTABLE_COMPAT_DDL_H
 #define HTABLE_COMPAT_DDL_H
@@ -12,7 +12,7 @@
 #include "storage/lock.h"
 #include "storage/smgr.h"
 
-/* 16: that children are altered, too, is no subtype of its own */
+/* Is the subcommand ADD COLUMN?  Before PostgreSQL 16, the recursive form had a subtype of its own. */
 static inline bool
 compat_adds_column(const AlterTableCmd *command)
 {
@@ -23,7 +23,7 @@ compat_adds_column(const AlterTableCmd *command)
 #endif
 }
 
-/* 17: the expression of a generated column can be changed. */
+/* Is the subcommand SET EXPRESSION of a generated column?  It exists from PostgreSQL 17 on. */
 static inline bool
 compat_sets_expression(const AlterTableCmd *command)
 {
@@ -34,7 +34,7 @@ compat_sets_expression(const AlterTableCmd *command)
 #endif
 }
 
-/* 18: virtual generated columns in an expression must be replaced by their definitions. */
+/* Replaces virtual generated columns in an expression by their definitions.  They exist from PostgreSQL 18 on. */
 static inline Node *
 compat_expand_virtual_columns(Node *expression, Relation rel)
 {
@@ -45,7 +45,10 @@ compat_expand_virtual_columns(Node *expression, Relation rel)
 #endif
 }
 
-/* 16: INSERT and UPDATE have generation expressions of their own.  Before, the first to ask decides, and UPDATE omits some. */
+/*
+ * Prepares all generation expressions for INSERT.  Before PostgreSQL 16, INSERT and UPDATE share one set, which the
+ * first of them initializes, and UPDATE omits some.
+ */
 static inline void
 compat_generate_for_insert(ResultRelInfo *relinfo, EState *estate)
 {
@@ -55,10 +58,10 @@ compat_generate_for_insert(ResultRelInfo *relinfo, EState *estate)
 #endif
 }
 
-/* 16: foreign tables may have TRUNCATE triggers. */
+/* Foreign tables may have TRUNCATE triggers from PostgreSQL 16 on. */
 #define COMPAT_FOREIGN_TRUNCATE_TRIGGERS (PG_VERSION_NUM >= 160000)
 
-/* 18: pg_class also counts the frozen pages. */
+/* Resets a pg_class row's count of all-visible pages, and from PostgreSQL 18 on that of all-frozen pages. */
 static inline void
 compat_forget_visible_pages(Form_pg_class form)
 {
@@ -68,7 +71,7 @@ compat_forget_visible_pages(Form_pg_class form)
 #endif
 }
 
-/* 16: "relfilenode" became "relfilenumber" and "relfilelocator" in the names that the next three functions use. */
+/* Allocates a relation file number.  PostgreSQL 16 renamed "relfilenode" to "relfilenumber" and "relfilelocator". */
 static inline Oid
 compat_new_file_number(void)
 {
@@ -92,7 +95,10 @@ compat_create_storage(Relation rel)
 #endif
 }
 
-/* An invalidation discards the entry of a closed relation, unless the relation or its file is new in this transaction. */
+/*
+ * Lets an invalidation discard a closed relation's relcache entry, which PostgreSQL otherwise keeps if the relation
+ * or its file is new in this transaction.
+ */
 static inline void
 compat_let_relcache_discard(Relation rel)
 {
@@ -104,10 +110,13 @@ compat_let_relcache_discard(Relation rel)
 #endif
 }
 
-/* PostgreSQL does not expect a relation to change its kind.  Raise this only after t/move has passed with assertions. */
+/*
+ * Are moves of tables tested on this version?  PostgreSQL does not expect a relation to change its kind, so raise
+ * the bound only after t/move has passed with assertions.
+ */
 #define COMPAT_MOVE_IS_TESTED (PG_VERSION_NUM < 200000)
 
-/* 17: the caller says whether stronger locks count. */
+/* Does this backend hold the lock in exactly this mode?  PostgreSQL 17 added an argument for stronger modes. */
 static inline bool
 compat_lock_is_held(const LOCKTAG *tag, LOCKMODE mode)
 {

@@ -13,32 +13,32 @@
 #include "utils/ruleutils.h"
 
 /* The top node of a statement, for as long as its EState lives. */
-typedef struct Root
+typedef struct PlanRoot
 {
 	dlist_node	link;
 	PlanState  *node;
 	MemoryContextCallback at_end;
-} Root;
+} PlanRoot;
 
 static dlist_head roots = DLIST_STATIC_INIT(roots);
 
 static void
 forget_root(void *root)
 {
-	dlist_delete(&((Root *) root)->link);
+	dlist_delete(&((PlanRoot *) root)->link);
 }
 
 void
 htable_plan_note_root(PlanState *node)
 {
-	Root	   *root = MemoryContextAlloc(node->state->es_query_cxt, sizeof(Root));
+	PlanRoot   *root = MemoryContextAlloc(node->state->es_query_cxt, sizeof(PlanRoot));
 
-	*root = (Root) {.node = node,.at_end = {forget_root, root}};
+	*root = (PlanRoot) {.node = node,.at_end = {forget_root, root}};
 	MemoryContextRegisterResetCallback(node->state->es_query_cxt, &root->at_end);
 	dlist_push_head(&roots, &root->link);
 }
 
-/* A walker.  The list begins with the wanted node; if that is in this tree, the nodes above it are appended. */
+/* Tree walker.  *lineage starts with the wanted node; if that node is in this tree, appends its ancestors. */
 static bool
 find_lineage(PlanState *node, List **lineage)
 {
@@ -58,7 +58,7 @@ htable_plan_lineage(const PlanState *node)
 
 	dlist_foreach(iter, &roots)
 	{
-		PlanState  *root = dlist_container(Root, link, iter.cur)->node;
+		PlanState  *root = dlist_container(PlanRoot, link, iter.cur)->node;
 
 		if (root->state == node->state && find_lineage(root, &lineage))
 			break;
@@ -88,7 +88,7 @@ htable_explain_ancestors(ForeignScanState *node)
 	List	   *ancestors = NIL;
 	List	   *lineage;
 
-	/* The search is long for each of many partitions, and is needless without parameters. */
+	/* The search is slow when it is repeated for many partitions, and is needless without parameters. */
 	if (bms_is_empty(node->ss.ps.plan->allParam))
 		return NIL;
 	lineage = htable_plan_lineage(&node->ss.ps);

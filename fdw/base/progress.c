@@ -1,6 +1,6 @@
 /*
  * progress.c
- *		Shows in the process title how far a long statement has come.
+ *		Shows the progress of a long statement in the process title.
  */
 #include "base.h"
 

@@ -2,9 +2,9 @@
  * read_only.c
  *		The setting htable_fdw.read_only, which keeps a copy of a database from changing HBase.
  *
- * It is checked on each way out: a row that is sent, a staging directory, a
- * connection for administration, a change by the master, an order about the peer.  Statements and COMMIT
- * also check it first, to fail by their own name.  A process takes a reload only between commands,
+ * The setting is checked wherever the extension changes something: when it sends a row, makes a staging directory,
+ * opens a connection for administration, asks the master for a change, or changes the replication peer.  Statements
+ * and COMMIT also check it first, so that the error names them.  A process applies a reload only between commands,
  * so the value is constant during a COMMIT and the cleanup of its staged files.
  */
 #include "base.h"
@@ -12,7 +12,7 @@
 #include "miscadmin.h"
 #include "utils/guc.h"
 
-#define SETTING		"htable_fdw.read_only"
+#define SETTING_NAME	"htable_fdw.read_only"
 
 static bool read_only = false;
 
@@ -24,32 +24,36 @@ static bool has_lost_initial_value = false;
 static bool has_taken_initial_value = false;
 
 static bool
-note_source(bool *value, void **extra, GucSource source)
+record_value_source(bool *value, void **extra, GucSource source)
 {
 	has_taken_initial_value |= source > PGC_S_DEFAULT && source < PGC_S_INTERACTIVE;
 	return true;
 }
 
-/* Has the session begun with a value?  An empty one looks like none, but a new default does not replace it. */
+/*
+ * Did the session start with a value for the setting's placeholder?  An empty value looks like none, but differs in
+ * that a new default does not replace it.
+ */
 static bool
 placeholder_has_initial_value(void)
 {
-	const char *initial = GetConfigOptionResetString(SETTING);
+	const char *initial = GetConfigOptionResetString(SETTING_NAME);
 
 	if (initial == NULL || initial[0] != '\0')
 		return initial != NULL;
-	/* Only this action is allowed in parallel mode. */
-	(void) set_config_option(SETTING, "off", PGC_SUSET, PGC_S_DEFAULT, GUC_ACTION_SAVE, true, ERROR, false);
-	return GetConfigOptionResetString(SETTING)[0] == '\0';
+	/* GUC_ACTION_SAVE is the only action that is allowed in parallel mode. */
+	(void) set_config_option(SETTING_NAME, "off", PGC_SUSET, PGC_S_DEFAULT, GUC_ACTION_SAVE, true, ERROR, false);
+	return GetConfigOptionResetString(SETTING_NAME)[0] == '\0';
 }
 
 void
 htable_read_only_init(void)
 {
-	bool		has_initial_value = IsUnderPostmaster && GetConfigOption(SETTING, true, false) != NULL && placeholder_has_initial_value();
+	bool		has_initial_value = IsUnderPostmaster && GetConfigOption(SETTING_NAME, true, false) != NULL &&
+		placeholder_has_initial_value();
 
-	DefineCustomBoolVariable(SETTING, "Refuses every change to HBase and its storage.", NULL, &read_only, false, PGC_SUSET, 0,
-							 note_source, NULL, NULL);
+	DefineCustomBoolVariable(SETTING_NAME, "Refuses every change to HBase and its storage.", NULL, &read_only,
+							 false, PGC_SUSET, 0, record_value_source, NULL, NULL);
 	has_lost_initial_value = has_initial_value && !has_taken_initial_value;
 }
 
@@ -65,6 +69,7 @@ htable_refuse_if_read_only(const char *what)
 	if (htable_is_read_only())
 		ereport(ERROR,
 				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-				 errmsg("cannot execute %s while \"%s\" is on", what, SETTING),
-				 read_only ? 0 : errdetail("The session began with a value that was rejected, which counts as \"on\".")));
+				 errmsg("cannot execute %s while \"%s\" is on", what, SETTING_NAME),
+				 read_only ? 0 :
+				 errdetail("The session began with a value that was rejected, which counts as \"on\".")));
 }

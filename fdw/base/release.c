@@ -15,8 +15,11 @@
 #include "storage/fd.h"
 #include "storage/procarray.h"
 
-/* The name of an empty mapping in each process that records its lock protocol.  Later releases must keep it. */
-#define MARKER		"htable_fdw_records_protocol"
+/*
+ * Name of an empty memory mapping that marks a process which records its lock protocol.  Later releases must keep
+ * it.
+ */
+#define MARKER_MAPPING_NAME	"htable_fdw_records_protocol"
 
 ForeignScan *
 htable_plan_add_release(ForeignScan *plan)
@@ -41,12 +44,15 @@ htable_plan_check_release(const ForeignScan *plan)
 				 errhint("Reconnect, or restart PostgreSQL.")));
 }
 
-/* Shared memory may not exist yet.  After a failure the process merely counts as an old one. */
+/*
+ * Maps the marker, since shared memory may not exist yet.  After a failure the process merely counts as an old
+ * release.
+ */
 void
 htable_release_init(void)
 {
 #if defined(COMPAT_SEGMENTS_BY_FILE) && defined(MFD_CLOEXEC)
-	int			fd = memfd_create(MARKER, MFD_CLOEXEC);
+	int			fd = memfd_create(MARKER_MAPPING_NAME, MFD_CLOEXEC);
 
 	if (fd < 0)
 		return;
@@ -55,7 +61,7 @@ htable_release_init(void)
 #endif
 }
 
-/* Returns the inode of the library that a process has mapped, or 0.  See proc_pid_maps(5). */
+/* Returns the inode of the htable_fdw.so that a process has mapped, or 0.  See proc_pid_maps(5). */
 static unsigned long long
 library_inode(int pid, bool *has_marker)
 {
@@ -70,7 +76,7 @@ library_inode(int pid, bool *has_marker)
 		return 0;
 	while (fgets(line, sizeof(line), maps) != NULL)
 	{
-		*has_marker |= strstr(line, MARKER) != NULL;
+		*has_marker |= strstr(line, MARKER_MAPPING_NAME) != NULL;
 		if (inode == 0 && strstr(line, "/htable_fdw.so") != NULL)
 			(void) sscanf(line, "%*s %*s %*s %*s %llu", &inode);
 	}

@@ -1,6 +1,6 @@
 /*
  * release.h
- *		Processes of different releases on one server.
+ *		Lets processes of different releases of the extension coexist on one server.
  *
  * A session keeps the library that it has loaded.  After an upgrade without a restart it meets
  * newer processes in shared memory, and as its parallel workers.
@@ -23,20 +23,20 @@ extern void htable_plan_check_release(const ForeignScan *plan);
 /* Lets other sessions see that this process has release 1.4 or later. */
 extern void htable_release_init(void);
 
-/* Has another session loaded a library that may be older than 1.4?  False if /proc does not tell. */
+/* Has another session loaded a library that may be older than 1.4?  Returns false if /proc does not say. */
 extern bool htable_other_library_is_loaded(void);
 
 /* ---- segment.c ---- */
 
 /*
- * Has a release created the segment of a name that this one no longer uses?  If so, the caller
- * must raise an error, since an LWLock may still be held.
+ * Has another release created a shared segment with this name, which this release no longer uses?  If so, the
+ * caller must raise an error, since an LWLock may still be held.
  */
 extern bool htable_segment_exists(const char *name);
 
 /*
- * Has another release created a second segment in place of this result of compat_shared_segment?
- * If not, makes sure that other releases can find this one.
+ * Has another release created a second segment with the name of `memory`, a result of compat_shared_segment?  If
+ * not, makes sure that other releases can find this segment.
  */
 extern bool htable_segment_has_duplicate(const void *memory);
 

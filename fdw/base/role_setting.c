@@ -45,7 +45,10 @@ htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra,
 	HtableRoleValue *new = compat_guc_alloc(sizeof(HtableRoleValue));
 	bool		is_defined = setting->name != NULL;
 
-	/* Statements such as ALTER SYSTEM only validate a file's value.  A line that is removed comes as PGC_S_DEFAULT. */
+	/*
+	 * Statements such as ALTER SYSTEM only validate a file's value.  A line removed from the file arrives as
+	 * PGC_S_DEFAULT.
+	 */
 	bool		only_validates = is_defined && ActivePortal != NULL;
 	GucSource	rank = Max(source, PGC_S_FILE);
 
@@ -85,19 +88,20 @@ has_set_clause(HeapTuple function, TupleDesc desc, const char *name)
 	return false;
 }
 
-/* The call stack shows a function as name(...) or "name", unless it is written in C. */
+/* May the function be on this call stack?  The stack shows a function as name(...) or "name", unless it is in C. */
 static bool
 may_be_running(Form_pg_proc function, const char *stack)
 {
 	const char *name = NameStr(function->proname);
 
 	return (function->prosecdef && function->prolang == ClanguageId) ||
-		strstr(stack, psprintf("%s(", quote_identifier(name))) != NULL || strstr(stack, psprintf("\"%s\"", name)) != NULL;
+		strstr(stack, psprintf("%s(", quote_identifier(name))) != NULL ||
+		strstr(stack, psprintf("\"%s\"", name)) != NULL;
 }
 
 /*
- * Does the running SECURITY DEFINER function of the role, or without a role the running trigger,
- * have a SET clause?  A caller can add names to the call stack, so all candidates must have one.
+ * Does the role's running SECURITY DEFINER function, or without a role the running trigger, have a SET clause for
+ * the setting?  A caller can add names to the call stack, so all candidates must have such a clause.
  */
 static bool
 running_function_sets(Oid role, const char *name)
@@ -111,7 +115,8 @@ running_function_sets(Oid role, const char *name)
 	while (stack != NULL && (tuple = systable_getnext(scan)) != NULL)
 	{
 		Form_pg_proc function = (Form_pg_proc) GETSTRUCT(tuple);
-		bool		fits = OidIsValid(role) ? function->prosecdef && function->proowner == role : function->prorettype == TRIGGEROID;
+		bool		fits = OidIsValid(role) ? function->prosecdef && function->proowner == role :
+			function->prorettype == TRIGGEROID;
 
 		if (!fits || !may_be_running(function, stack))
 			continue;
@@ -124,14 +129,18 @@ running_function_sets(Oid role, const char *name)
 	return sets;
 }
 
-/* No hook has seen who set a value before the library was loaded.  It is the session's, unless a SET clause explains it. */
+/*
+ * No hook has seen who set a value before the library was loaded.  Such a value counts as the session's, unless a
+ * function's SET clause explains it.
+ */
 void
 htable_role_setting_defined(HtableRoleSetting *setting, const char *name)
 {
 	HtableRoleValue *current = setting->current;
 
 	setting->name = name;
-	if (current->source != PGC_S_SESSION || InitializingParallelWorker || (!OidIsValid(switched_role()) && htable_trigger_depth() == 0))
+	if (current->source != PGC_S_SESSION || InitializingParallelWorker ||
+		(!OidIsValid(switched_role()) && htable_trigger_depth() == 0))
 		return;
 	if (!InSecurityRestrictedOperation() && running_function_sets(switched_role(), name))
 	{
@@ -144,16 +153,19 @@ htable_role_setting_defined(HtableRoleSetting *setting, const char *name)
 
 /* ---- where a value applies ---- */
 
-/* The session's own statements also take a value that a function has left behind. */
+/*
+ * Returns the role that counts as having set the value.  The session's own statements also use a value that a
+ * function has left behind.
+ */
 static Oid
 setting_role(const HtableRoleValue *current)
 {
 	return OidIsValid(current->role) && OidIsValid(switched_role()) ? current->role : GetOuterUserId();
 }
 
-/* Could the role have written the statement itself, without the views and rules that it came from? */
+/* Could the role have run the statement itself, without the views and rules that it came from? */
 static bool
-could_run(Oid role, EState *estate)
+role_could_run_directly(Oid role, EState *estate)
 {
 	ListCell   *lc;
 
@@ -163,7 +175,8 @@ could_run(Oid role, EState *estate)
 		AclMode		required = compat_required_privileges(estate, rte);
 
 		if (required != 0 &&
-			(pg_class_aclmask(rte->relid, role, required, ACLMASK_ALL) != required || check_enable_rls(rte->relid, role, true) == RLS_ENABLED))
+			(pg_class_aclmask(rte->relid, role, required, ACLMASK_ALL) != required ||
+			 check_enable_rls(rte->relid, role, true) == RLS_ENABLED))
 			return false;
 	}
 	return estate->es_plannedstmt == NULL || estate->es_plannedstmt->canSetTag;
@@ -196,5 +209,5 @@ htable_role_setting_passes_views(const HtableRoleSetting *setting, EState *estat
 {
 	Oid			role = setting_role(setting->current);
 
-	return has_privs_of_role(role, userid) || could_run(role, estate);
+	return has_privs_of_role(role, userid) || role_could_run_directly(role, estate);
 }

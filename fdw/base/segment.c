@@ -1,15 +1,14 @@
 /*
  * segment.c
- *		Memory that all sessions share, without preloading, for versions of PostgreSQL
- *		that have no registry of it.
+ *		Named memory that all sessions share, without preloading, for PostgreSQL versions that have no DSM registry.
  *
- * The first session that needs it makes it.  It stays until the server stops, or begins
- * anew after a crash.  Its handle is in an anchor: a few bytes of the main shared memory, where
- * PostgreSQL leaves room for small allocations.
+ * The first session that needs a segment creates it.  It lasts until the server stops or restarts after a crash.
+ * Its handle is stored in an "anchor": a few bytes of the spare main shared memory that PostgreSQL leaves for small
+ * allocations.
  *
- * A small file has the handle, too, for releases before 1.4 and in case that room is used up.
- * The file begins the memory: so one that is old, cut short or of somebody else finds nothing,
- * and is written anew.  Backups and standbys leave it out.
+ * A small file also has the handle, for releases before 1.4 and in case the spare memory is used up.  The segment
+ * begins with a copy of the file's contents, so a stale, truncated or foreign file matches no segment, and is
+ * rewritten.  Backups and standbys omit the file.
  *
  * Releases share a segment if its name is the same, so a changed layout needs a new name.
  */
@@ -29,81 +28,86 @@
 #include "storage/shmem.h"
 #include "utils/resowner.h"
 
-/* Who makes memory: a class of advisory locks beside those of rows (fdw/pending/locktable.c). */
-#define LOCK_SEGMENT	6
+/* Advisory lock class that serializes the creation of segments.  Row locks use others (fdw/pending/locktable.c). */
+#define LOCK_CLASS_SEGMENT	6
 
-typedef struct Place
+/* Identifies a segment.  It is both the content of the handle file and the header of the segment. */
+typedef struct SegmentHeader
 {
 	char		name[32];
-	uint64		size;			/* another version of this library may want more */
-	TimestampTz started;		/* the server */
+	uint64		size;			/* Usable bytes; another version of this library may ask for more. */
+	TimestampTz started;		/* Start time of the server. */
 	uint64		handle;
-} Place;
+} SegmentHeader;
 
-#define BEGINNING		MAXALIGN(sizeof(Place))
+/* Offset in a segment at which the caller's memory begins. */
+#define SEGMENT_HEADER_SIZE	MAXALIGN(sizeof(SegmentHeader))
 
-static Place
-make_place(const char *name, Size size, dsm_handle handle)
+static SegmentHeader
+make_header(const char *name, Size size, dsm_handle handle)
 {
-	Place		place;
+	SegmentHeader header;
 
-	memset(&place, 0, sizeof(place));
-	strlcpy(place.name, name, sizeof(place.name));
-	place.size = size;
-	place.started = PgStartTime;
-	place.handle = handle;
-	return place;
+	memset(&header, 0, sizeof(header));
+	strlcpy(header.name, name, sizeof(header.name));
+	header.size = size;
+	header.started = PgStartTime;
+	header.handle = handle;
+	return header;
 }
 
-/* ---- the file ---- */
+/* ---- the handle file ---- */
 
 static void
-path_of(const char *name, char *path)
+handle_file_path(const char *name, char *path)
 {
 	snprintf(path, MAXPGPATH, "%s/%s.place", PG_STAT_TMP_DIR, name);
 }
 
 static bool
-read_place(const char *name, Place *place)
+read_handle_file(const char *name, SegmentHeader *header)
 {
 	char		path[MAXPGPATH];
 	int			fd;
-	bool		whole;
+	bool		complete;
 
-	path_of(name, path);
+	handle_file_path(name, path);
 	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 	if (fd < 0)
 		return false;
-	whole = read(fd, place, sizeof(Place)) == sizeof(Place);
+	complete = read(fd, header, sizeof(SegmentHeader)) == sizeof(SegmentHeader);
 	CloseTransientFile(fd);
-	return whole;
+	return complete;
 }
 
-/* Others see the whole file or the one before. */
+/* Writes the handle file and renames it into place, so that readers see either the old or the new file whole. */
 static bool
-write_place(const char *name, const Place *place)
+write_handle_file(const char *name, const SegmentHeader *header)
 {
 	char		path[MAXPGPATH];
-	char		aside[MAXPGPATH + 16];
+	char		temp_path[MAXPGPATH + 16];
 	int			fd;
-	bool		whole;
+	bool		complete;
 
-	path_of(name, path);
-	snprintf(aside, sizeof(aside), "%s.%d.new", path, MyProcPid);
-	(void) unlink(aside);
-	fd = OpenTransientFilePerm(aside, O_WRONLY | O_CREAT | O_EXCL | PG_BINARY, S_IRUSR | S_IWUSR);
+	handle_file_path(name, path);
+	snprintf(temp_path, sizeof(temp_path), "%s.%d.new", path, MyProcPid);
+	(void) unlink(temp_path);
+	fd = OpenTransientFilePerm(temp_path, O_WRONLY | O_CREAT | O_EXCL | PG_BINARY, S_IRUSR | S_IWUSR);
 	if (fd < 0)
 		return false;
-	whole = write(fd, place, sizeof(Place)) == sizeof(Place);
-	whole = CloseTransientFile(fd) == 0 && whole && rename(aside, path) == 0;
-	if (!whole)
-		(void) unlink(aside);
-	return whole;
+	complete = write(fd, header, sizeof(SegmentHeader)) == sizeof(SegmentHeader);
+	complete = CloseTransientFile(fd) == 0 && complete && rename(temp_path, path) == 0;
+	if (!complete)
+		(void) unlink(temp_path);
+	return complete;
 }
 
-/* ---- the memory ---- */
+/* ---- the segment ---- */
 
-/* A new anchor leads to no segment.  NULL: PostgreSQL's lock table has taken all spare memory. */
+/*
+ * Returns the segment's anchor; a new one refers to no segment.  NULL if PostgreSQL's lock table has taken all
+ * spare memory.
+ */
 static dsm_handle *
 get_anchor(const char *name, Size size)
 {
@@ -126,82 +130,85 @@ get_anchor(const char *name, Size size)
 	return anchor;
 }
 
-/* NULL: the handle belongs to no segment of this name and size, or this process has it already. */
+/* Attaches to a segment.  Returns NULL if the handle is not of this name and size, or is already mapped here. */
 static dsm_segment *
-attach(const char *name, Size size, dsm_handle handle)
+attach_segment(const char *name, Size size, dsm_handle handle)
 {
-	Place		place = make_place(name, size, handle);
+	SegmentHeader header = make_header(name, size, handle);
 	dsm_segment *segment = handle == DSM_HANDLE_INVALID || dsm_find_mapping(handle) != NULL ? NULL : dsm_attach(handle);
 
 	if (segment == NULL)
 		return NULL;
-	if (dsm_segment_map_length(segment) >= BEGINNING + size &&
-		memcmp(dsm_segment_address(segment), &place, sizeof(Place)) == 0)
+	if (dsm_segment_map_length(segment) >= SEGMENT_HEADER_SIZE + size &&
+		memcmp(dsm_segment_address(segment), &header, sizeof(SegmentHeader)) == 0)
 		return segment;
 	dsm_detach(segment);
 	return NULL;
 }
 
-/* NULL: there is none. */
+/* Attaches to an existing segment by its anchor or its handle file; returns NULL if there is none. */
 static dsm_segment *
-find(const char *name, Size size, const dsm_handle *anchor)
+find_segment(const char *name, Size size, const dsm_handle *anchor)
 {
-	dsm_segment *segment = anchor != NULL ? attach(name, size, *anchor) : NULL;
-	Place		place;
+	dsm_segment *segment = anchor != NULL ? attach_segment(name, size, *anchor) : NULL;
+	SegmentHeader header;
 
-	if (segment == NULL && read_place(name, &place) && place.started == PgStartTime)
-		segment = attach(name, size, (dsm_handle) place.handle);
+	if (segment == NULL && read_handle_file(name, &header) && header.started == PgStartTime)
+		segment = attach_segment(name, size, (dsm_handle) header.handle);
 	return segment;
 }
 
-/* Does the file lead to a segment, of any size, that this process does not use? */
+/* Does the handle file refer to a segment, of any size, that this process does not use? */
 bool
 htable_segment_exists(const char *name)
 {
-	Place		place;
+	SegmentHeader header;
 	dsm_segment *segment;
 
-	if (!read_place(name, &place) || place.started != PgStartTime)
+	if (!read_handle_file(name, &header) || header.started != PgStartTime)
 		return false;
-	segment = attach(name, place.size, (dsm_handle) place.handle);
+	segment = attach_segment(name, header.size, (dsm_handle) header.handle);
 	if (segment != NULL)
 		dsm_detach(segment);
 	return segment != NULL;
 }
 
-/* Lets the file lead to this segment, unless it leads to another.  False: it does not lead here. */
+/*
+ * Makes the handle file refer to this segment, unless it refers to another live one.  Returns whether it refers to
+ * this.
+ */
 static bool
-publish(const Place *place)
+publish_handle(const SegmentHeader *header)
 {
-	Place		found;
+	SegmentHeader found;
 
-	if (read_place(place->name, &found) && memcmp(&found, place, sizeof(Place)) == 0)
+	if (read_handle_file(header->name, &found) && memcmp(&found, header, sizeof(SegmentHeader)) == 0)
 		return true;
-	return !htable_segment_exists(place->name) && write_place(place->name, place);
+	return !htable_segment_exists(header->name) && write_handle_file(header->name, header);
 }
 
 bool
 htable_segment_has_duplicate(const void *memory)
 {
-	const Place *place = (const Place *) ((const char *) memory - BEGINNING);
+	const SegmentHeader *header = (const SegmentHeader *) ((const char *) memory - SEGMENT_HEADER_SIZE);
 
-	return !publish(place) && htable_segment_exists(place->name);
+	return !publish_handle(header) && htable_segment_exists(header->name);
 }
 
 static dsm_segment *
-make(const char *name, Size size, void (*init) (void *ptr), bool has_anchor)
+create_segment(const char *name, Size size, void (*init) (void *ptr), bool has_anchor)
 {
-	dsm_segment *segment = dsm_create(BEGINNING + size, DSM_CREATE_NULL_IF_MAXSEGMENTS);
+	dsm_segment *segment = dsm_create(SEGMENT_HEADER_SIZE + size, DSM_CREATE_NULL_IF_MAXSEGMENTS);
 	char	   *memory;
-	Place		place;
+	SegmentHeader header;
 
 	if (segment == NULL)
 		return NULL;
 	memory = dsm_segment_address(segment);
-	place = make_place(name, size, dsm_segment_handle(segment));
-	memcpy(memory, &place, sizeof(Place));
-	init(memory + BEGINNING);
-	if (!publish(&place) && !has_anchor)
+	header = make_header(name, size, dsm_segment_handle(segment));
+	memcpy(memory, &header, sizeof(SegmentHeader));
+	init(memory + SEGMENT_HEADER_SIZE);
+	if (!publish_handle(&header) && !has_anchor)
 	{
 		dsm_detach(segment);
 		return NULL;
@@ -211,11 +218,11 @@ make(const char *name, Size size, void (*init) (void *ptr), bool has_anchor)
 }
 
 /*
- * Looks for it, and makes it if `init` is given.  What fails here is given back by an owner
- * of its own, since the transaction goes on.
+ * Finds the segment, or creates it if `init` is given; returns NULL on failure.  It uses its own resource owner to
+ * clean up after an error, since the transaction continues.
  */
 static dsm_segment *
-attempt(const char *name, Size size, void (*init) (void *ptr))
+try_get_segment(const char *name, Size size, void (*init) (void *ptr))
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner caller = CurrentResourceOwner;
@@ -226,9 +233,9 @@ attempt(const char *name, Size size, void (*init) (void *ptr))
 	CurrentResourceOwner = owner;
 	PG_TRY();
 	{
-		segment = find(name, size, anchor);
+		segment = find_segment(name, size, anchor);
 		if (segment == NULL && init != NULL)
-			segment = make(name, size, init, anchor != NULL);
+			segment = create_segment(name, size, init, anchor != NULL);
 		if (segment != NULL && anchor != NULL)
 			*anchor = dsm_segment_handle(segment);
 		if (segment != NULL)
@@ -252,24 +259,25 @@ attempt(const char *name, Size size, void (*init) (void *ptr))
 void *
 compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 {
-	dsm_segment *segment = attempt(name, size, NULL);
+	dsm_segment *segment = try_get_segment(name, size, NULL);
 
 	if (segment == NULL)
 	{
 		LOCKTAG		tag;
 		LOCKTAG		among_workers;
 
-		/* of those who come at once one makes it */
-		SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, hash_bytes((const unsigned char *) name, (int) strlen(name)), LOCK_SEGMENT);
+		/* The lock ensures that only one of several concurrent sessions creates the segment. */
+		SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, hash_bytes((const unsigned char *) name, (int) strlen(name)),
+							 LOCK_CLASS_SEGMENT);
 		(void) LockAcquire(&tag, ExclusiveLock, false, false);
-		/* Parallel workers share their query's advisory locks, but exclude each other by this kind. */
+		/* Parallel workers share their query's advisory locks, but a relation extension lock excludes them, too. */
 		SET_LOCKTAG_RELATION_EXTEND(among_workers, InvalidOid, InvalidOid);
 		(void) LockAcquire(&among_workers, ExclusiveLock, false, false);
-		segment = attempt(name, size, init);
+		segment = try_get_segment(name, size, init);
 		(void) LockRelease(&among_workers, ExclusiveLock, false);
 		(void) LockRelease(&tag, ExclusiveLock, false);
 	}
-	return segment == NULL ? NULL : (char *) dsm_segment_address(segment) + BEGINNING;
+	return segment == NULL ? NULL : (char *) dsm_segment_address(segment) + SEGMENT_HEADER_SIZE;
 }
 
 #else
@@ -280,8 +288,8 @@ init_nothing(void *memory)
 }
 
 /*
- * The registry cannot be asked for a name, but it refuses a second size.  If the name is free,
- * this takes it, and a session of the old release fails instead when it connects to HBase.
+ * The DSM registry has no lookup by name, but it refuses a second size for an existing name.  If the name is free,
+ * this call takes it, and a session of the old release then fails when it connects to HBase.
  */
 bool
 htable_segment_exists(const char *name)

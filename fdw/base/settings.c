@@ -1,14 +1,17 @@
 /*
  * settings.c
- *		Settings: htable_fdw.enable_* each turn off a way of doing less, for who looks
- *		for the reason of a plan or a result; the others are for who watches calls.
+ *		Defines the settings.  Each htable_fdw.enable_* turns off one optimization, for diagnosing a plan or a result.
+ *		The others limit the row cache and monitor RPCs.
  */
 #include "base.h"
 
 #include "utils/guc.h"
 
-/* 10 GB in kB: a disk that serves PostgreSQL has that much room, and sorting it takes minutes. */
-#define DEFAULT_KEEP_ROWS_LIMIT	(10 * 1024 * 1024)
+/*
+ * Default limit of the row cache: 10 GB, in kB.  A database's disk has that much space, and sorting it takes
+ * minutes.
+ */
+#define DEFAULT_KEEP_ROWS_LIMIT_KB	(10 * 1024 * 1024)
 
 bool		htable_enable_key_range = true;
 bool		htable_enable_time_range = true;
@@ -35,7 +38,7 @@ bool		htable_enable_shared_cache = true;
 bool		htable_enable_bloom_filter = true;
 bool		htable_enable_file_cache = true;
 bool		htable_enable_file_filter = true;
-int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT;
+int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT_KB;
 bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
 
@@ -151,12 +154,15 @@ htable_settings_init(void)
 	define_switch("htable_fdw.enable_bloom_filter",
 				  "Skips the files of a snapshot whose Bloom filters lack a row key.", &htable_enable_bloom_filter);
 	define_switch("htable_fdw.enable_file_cache",
-				  "Keeps the manifests, indexes and size estimates of snapshots between statements.", &htable_enable_file_cache);
+				  "Keeps the manifests, indexes and size estimates of snapshots between statements.",
+				  &htable_enable_file_cache);
 	define_switch("htable_fdw.enable_file_filter",
-				  "Skips landing files whose name, size, time or partition directory fails a predicate.", &htable_enable_file_filter);
-	DefineCustomIntVariable("htable_fdw.keep_rows_limit", "Limits the size of the rows that a process caches for repeated scans.",
-							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT, -1, INT_MAX, PGC_USERSET,
-							GUC_UNIT_KB, NULL, NULL, NULL);
+				  "Skips landing files whose name, size, time or partition directory fails a predicate.",
+				  &htable_enable_file_filter);
+	DefineCustomIntVariable("htable_fdw.keep_rows_limit",
+							"Limits the size of the rows that a process caches for repeated scans.",
+							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT_KB,
+							-1, INT_MAX, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.track_calls", "Collects statistics about the RPCs to each region server.",
 							 "The view htable_stat_servers shows them.", &htable_track_calls, true, PGC_SUSET, 0,
 							 NULL, NULL, NULL);

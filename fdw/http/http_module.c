@@ -1,8 +1,8 @@
 /*
  * http_module.c
- *		Makes a library that PostgreSQL loads of the client's HTTP.
+ *		Wraps the client's HTTP code as a library that PostgreSQL can load.
  *
- * fdw/session/storage_config.c loads it for the first remote storage, so other sessions have no libcurl.
+ * fdw/session/storage_config.c loads it at the first use of remote storage, so other sessions do not load libcurl.
  */
 #include "fdw/base/base.h"
 

@@ -2,15 +2,15 @@
  * keypart_prefix.c
  *		Parts of row keys that have their length in front.
  *
- * The length counts the bytes behind it.  Only its shortest form is read, so that a value has one
- * string.  A negative length, which some programs write for a null, makes a bad key.
+ * The length counts the bytes that follow it.  Only its shortest form is accepted, so that each value has one
+ * encoding.  A negative length, which some programs write for a null, makes a bad key.
  *
  * Keys sort by the length first, so only equality is pushed down (HtableCodec.equality_only).
  */
 #include "table.h"
 
-/* A length below 2^31 has at most so many bytes in any form. */
-#define MAX_PREFIX		5
+/* Maximum bytes of a length prefix in any form, for lengths below 2^31. */
+#define MAX_PREFIX_BYTES	5
 
 /* A varint of Protocol Buffers has 7 bits in each byte, the lowest first.  The high bit says that more follow. */
 #define VARINT_BITS		7
@@ -71,7 +71,7 @@ put_length(HtableLengthPrefix form, uint64 len, uint8_t *out)
 	}
 }
 
-/* Reads the length from MAX_PREFIX bytes.  If they are malformed, put_length does not give them for the result. */
+/* Decodes a length from MAX_PREFIX_BYTES bytes.  The caller detects malformed input by encoding the result again. */
 static uint64
 get_length(HtableLengthPrefix form, const uint8_t *in)
 {
@@ -81,11 +81,12 @@ get_length(HtableLengthPrefix form, const uint8_t *in)
 	{
 		case HTABLE_PREFIX_VARINT:
 		case HTABLE_PREFIX_ZIGZAG:
-			for (int i = 0; i < MAX_PREFIX && (i == 0 || in[i - 1] >= VARINT_MORE); i++)
+			for (int i = 0; i < MAX_PREFIX_BYTES && (i == 0 || in[i - 1] >= VARINT_MORE); i++)
 				number |= (uint64) (in[i] & ~VARINT_MORE) << (VARINT_BITS * i);
 			return form == HTABLE_PREFIX_ZIGZAG ? number >> 1 : number;
 		case HTABLE_PREFIX_VINT:
-			return in[0] < VINT_LONG ? in[0] : htable_get_big_endian(in + 1, Min(VINT_HEADER - in[0], MAX_PREFIX - 1));
+			return in[0] < VINT_LONG ? in[0] :
+				htable_get_big_endian(in + 1, Min(VINT_HEADER - in[0], MAX_PREFIX_BYTES - 1));
 		default:
 			return htable_get_big_endian(in, fixed_width(form));
 	}
@@ -94,16 +95,17 @@ get_length(HtableLengthPrefix form, const uint8_t *in)
 bool
 htable_prefix_take(const HtableKeyPart *part, rc_bytes *rest, size_t *len, HtableBadValue *bad)
 {
-	uint8_t		head[MAX_PREFIX] = {0};
-	uint8_t		again[MAX_PREFIX];
+	uint8_t		head[MAX_PREFIX_BYTES] = {0};
+	uint8_t		reencoded[MAX_PREFIX_BYTES];
 	uint64		length;
 	size_t		size;
 
-	memcpy(head, rest->data, Min(rest->len, MAX_PREFIX));
+	memcpy(head, rest->data, Min(rest->len, MAX_PREFIX_BYTES));
 	length = get_length(part->length_prefix, head);
-	size = put_length(part->length_prefix, length, again);
-	if (unlikely(size == 0 || size > rest->len || memcmp(again, head, size) != 0))
-		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, "the row key has no valid length where a part begins");
+	size = put_length(part->length_prefix, length, reencoded);
+	if (unlikely(size == 0 || size > rest->len || memcmp(reencoded, head, size) != 0))
+		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
+								"the row key has no valid length where a part begins");
 	rest->data += size;
 	rest->len -= size;
 	*len = length;
@@ -116,7 +118,7 @@ htable_prefix_take(const HtableKeyPart *part, rc_bytes *rest, size_t *len, Htabl
 bool
 htable_prefix_insert(const HtableKeyPart *part, StringInfo out, int begin)
 {
-	uint8_t		prefix[MAX_PREFIX];
+	uint8_t		prefix[MAX_PREFIX_BYTES];
 	int			len = out->len - begin;
 	int			size = put_length(part->length_prefix, len, prefix);
 

@@ -1,7 +1,7 @@
 /*
  * map_member.c
- *		Members of a map as columns: which of them a query uses, and what one is to
- *		a condition that tests it, which is like a text column of its own.
+ *		Tracks which members of a map a query uses, and presents a member that a predicate tests as a text column of
+ *		its own.
  */
 #include "table.h"
 
@@ -9,7 +9,7 @@
 #include "catalog/pg_type.h"
 #include "utils/memutils.h"
 
-/* Of each map the attribute number and the keys, as htable_mapuse_find has them. */
+/* Each item of `uses` is a list of a map's attribute number and its used keys, as htable_mapuse_find returns them. */
 void
 htable_map_use(HtableMapping *mapping, List *uses)
 {
@@ -32,10 +32,7 @@ htable_map_use(HtableMapping *mapping, List *uses)
 	}
 }
 
-/*
- * The column that a member of a map is to conditions; its number is beyond
- * those of the table.  NULL: the key lies outside the map, so it is no cell.
- */
+/* Reuses the member's pseudo-column if it exists, and otherwise appends one to mapping->columns. */
 HtableColumn *
 htable_map_member(HtableMapping *mapping, const HtableColumn *map, const char *key)
 {
@@ -69,7 +66,7 @@ htable_map_member(HtableMapping *mapping, const HtableColumn *map, const char *k
 		member->codec = htable_codec_make(&text, TEXTOID, -1, map->name);
 		if (map->map_encoding == HTABLE_MAP_HEX)
 		{
-			/* every cell has a value, but not the one that its bytes are */
+			/* Every cell has a valid value, but that value is its hex form and not its bytes. */
 			member->on_bad = HTABLE_ON_BAD_ERROR;
 			member->codec->key_order = HTABLE_KEY_OPAQUE;
 		}
@@ -83,7 +80,7 @@ htable_map_member(HtableMapping *mapping, const HtableColumn *map, const char *k
 	return member;
 }
 
-/* The members, for the plan: attribute number of the map and key, one after the other. */
+/* Returns a flat list of pairs for the plan: the map's attribute number, and the member's key. */
 List *
 htable_map_members(const HtableMapping *mapping)
 {
@@ -99,7 +96,7 @@ htable_map_members(const HtableMapping *mapping)
 	return members;
 }
 
-/* Makes them again, under the same numbers. */
+/* Recreates the members in the order of the list, so that they get the same attribute numbers. */
 void
 htable_map_restore(HtableMapping *mapping, List *members)
 {

@@ -2,21 +2,14 @@
  * mapping_cache.c
  *		Declarations of foreign tables, cached in the backend from one query to the next.
  *
- * A declaration is made of many entries of the catalogues, and a query needs it
- * twice: for its plan, and when its scan begins.  Who asks for it gets structs of
- * his own, in which he notes what his query does with the columns, and codecs of his
- * own, which remember things while they run.  The strings and lists in them are
- * those of the cached declaration: it stays until the last memory context with a copy
- * is reset.  So a running scan goes on with what it began with.
+ * A declaration is built from many catalog entries, and a query needs it twice: for its plan, and when its scan
+ * begins.  Each caller gets its own copy of the structs, in which it records how its query uses the columns, and of
+ * the codecs, which keep state while they run.  The strings and lists in a copy are shared with the cached
+ * declaration, which lives until the last memory context with a copy is reset.  So a running scan keeps the
+ * declaration that it began with.
  *
  * Rules kept here:
- *	- PostgreSQL tells by callbacks when something has changed that a declaration is
- *	  made of, and nobody gets that declaration any more.
- *	- Callbacks come at any moment, also while a declaration is made, and in aborts.
- *	  They raise nothing and take no memory.
- *	- No role and no setting goes into a declaration.  Functions of users' types are
- *	  looked up for each copy.
- *	- A declaration that makes no sense is an error each time, and is not cached.
+ *		PLACEHOLDER
  */
 #include "table.h"
 
@@ -32,30 +25,30 @@
 #include "utils/typcache.h"
 
 /*
- * Bytes of all cached declarations, beyond which those go that were not used for the
- * longest time.  A table of five columns takes 16 kB.
+ * Maximum total size of the cached declarations; beyond it the least recently used are evicted.  A table of five
+ * columns takes 16 kB.
  */
-#define MOST_BYTES	(16 * 1024 * 1024)
+#define MAX_CACHE_BYTES	(16 * 1024 * 1024)
 
-/* Something may change each time that a declaration is made; then it serves one query. */
-#define MOST_TRIES	5
+/* Maximum attempts to build a declaration without an invalidation arriving; after that it serves one query only. */
+#define MAX_BUILD_ATTEMPTS	5
 
 typedef struct HtableCacheEntry
 {
 	Oid			relid;
-	HtableMapping *mapping;		/* nobody changes it */
-	MemoryContext context;		/* of this struct, too */
+	HtableMapping *mapping;		/* The cached declaration, which is read-only. */
+	MemoryContext context;		/* Holds the declaration and this struct. */
 	Size		bytes;
-	int			references;		/* memory contexts that have a copy */
-	bool		valid;			/* it is in `cache` and the lists */
-	uint32		table;			/* hash values of its entries in the catalogues */
-	uint32		server;
-	uint32		statistics;		/* This is for the first key column. */
-	struct HtableTableSize *histogram;	/* It is NULL until the planner has found one. */
-	List	   *types;			/* likewise, as Oids: types of users that its columns are made of */
-	List	   *rows;			/* relations whose rows are such a type */
-	dlist_node	use;			/* in by_use */
-	dlist_node	typed;			/* in with_types, if it has such types */
+	int			references;		/* Number of memory contexts that have a copy. */
+	bool		valid;			/* The entry is in `cache` and in the lists. */
+	uint32		table_hash;		/* Syscache hash value of the pg_foreign_table row. */
+	uint32		server_hash;	/* Syscache hash value of the pg_foreign_server row. */
+	uint32		statistics_hash;	/* Syscache hash value of the first key column's statistics. */
+	struct HtableTableSize *histogram;	/* NULL until the planner has found a histogram. */
+	List	   *types;			/* Syscache hash values, stored as Oids, of the user-defined types in its columns. */
+	List	   *rowtype_relids;	/* OIDs of the relations that define composite types among `types`. */
+	dlist_node	lru_node;		/* Link in lru_list. */
+	dlist_node	types_node;		/* Link in with_types, if `types` is not empty. */
 } CacheEntry;
 
 typedef struct HashEntry
@@ -64,28 +57,28 @@ typedef struct HashEntry
 	CacheEntry *cached;
 } HashEntry;
 
-/* NULL: nothing was cached yet. */
+/* The cached declarations by relid; NULL until the first is cached. */
 static HTAB *cache = NULL;
 
-/* The last used one first. */
-static dlist_head by_use = DLIST_STATIC_INIT(by_use);
+/* All valid cache entries, the most recently used first. */
+static dlist_head lru_list = DLIST_STATIC_INIT(lru_list);
 
 static dlist_head with_types = DLIST_STATIC_INIT(with_types);
 static Size cache_bytes = 0;
 
-/* Callbacks that have come. */
-static uint64 changes = 0;
+/* Number of invalidation callbacks received. */
+static uint64 invalidation_count = 0;
 
-/* ---- changes: all of this raises nothing ---- */
+/* ---- invalidation: none of these functions raises an error ---- */
 
-/* Nobody gets it any more. */
+/* Removes an entry from the cache.  Its memory is freed once no copy refers to it. */
 static void
-forget(CacheEntry *cached)
+evict_entry(CacheEntry *cached)
 {
 	hash_search(cache, &cached->relid, HASH_REMOVE, NULL);
-	dlist_delete(&cached->use);
+	dlist_delete(&cached->lru_node);
 	if (cached->types != NIL)
-		dlist_delete(&cached->typed);
+		dlist_delete(&cached->types_node);
 	cache_bytes -= cached->bytes;
 	cached->valid = false;
 	if (cached->references == 0)
@@ -93,15 +86,15 @@ forget(CacheEntry *cached)
 }
 
 static void
-forget_all(void)
+evict_all(void)
 {
-	while (!dlist_is_empty(&by_use))
-		forget(dlist_head_element(CacheEntry, use, &by_use));
+	while (!dlist_is_empty(&lru_list))
+		evict_entry(dlist_head_element(CacheEntry, lru_node, &lru_list));
 }
 
-/* A copy is gone. */
+/* Reset callback of a memory context with a copy: drops its reference to the cache entry. */
 static void
-release(void *arg)
+release_copy(void *arg)
 {
 	CacheEntry *cached = arg;
 
@@ -116,21 +109,21 @@ relation_changed(Datum arg, Oid relid)
 	dlist_mutable_iter iter;
 	HashEntry  *entry;
 
-	changes++;
+	invalidation_count++;
 	if (!OidIsValid(relid))
 	{
-		forget_all();
+		evict_all();
 		return;
 	}
 	entry = hash_search(cache, &relid, HASH_FIND, NULL);
 	if (entry != NULL)
-		forget(entry->cached);
+		evict_entry(entry->cached);
 	dlist_foreach_modify(iter, &with_types)
 	{
-		CacheEntry *cached = dlist_container(CacheEntry, typed, iter.cur);
+		CacheEntry *cached = dlist_container(CacheEntry, types_node, iter.cur);
 
-		if (list_member_oid(cached->rows, relid))
-			forget(cached);
+		if (list_member_oid(cached->rowtype_relids, relid))
+			evict_entry(cached);
 	}
 }
 
@@ -139,33 +132,34 @@ type_changed(Datum arg, int cacheid, uint32 hashvalue)
 {
 	dlist_mutable_iter iter;
 
-	changes++;
+	invalidation_count++;
 	dlist_foreach_modify(iter, &with_types)
 	{
-		CacheEntry *cached = dlist_container(CacheEntry, typed, iter.cur);
+		CacheEntry *cached = dlist_container(CacheEntry, types_node, iter.cur);
 
 		if (hashvalue == 0 || list_member_oid(cached->types, hashvalue))
-			forget(cached);
+			evict_entry(cached);
 	}
 }
 
-/* The options of a foreign table or server have changed, or the statistics of a column. */
+/* Syscache callback for changes of a foreign table's or server's options, or of a column's statistics. */
 static void
-row_changed(Datum arg, int cacheid, uint32 hashvalue)
+catalog_row_changed(Datum arg, int cacheid, uint32 hashvalue)
 {
 	dlist_mutable_iter iter;
 
-	changes++;
-	dlist_foreach_modify(iter, &by_use)
+	invalidation_count++;
+	dlist_foreach_modify(iter, &lru_list)
 	{
-		CacheEntry *cached = dlist_container(CacheEntry, use, iter.cur);
+		CacheEntry *cached = dlist_container(CacheEntry, lru_node, iter.cur);
 
-		if (hashvalue == 0 || hashvalue == (cacheid == FOREIGNSERVEROID ? cached->server : cacheid == FOREIGNTABLEREL ? cached->table : cached->statistics))
-			forget(cached);
+		if (hashvalue == 0 || hashvalue == (cacheid == FOREIGNSERVEROID ? cached->server_hash :
+											cacheid == FOREIGNTABLEREL ? cached->table_hash : cached->statistics_hash))
+			evict_entry(cached);
 	}
 }
 
-/* ---- making one ---- */
+/* ---- building a cache entry ---- */
 
 static void
 init_cache(void)
@@ -175,30 +169,30 @@ init_cache(void)
 	cache = hash_create("htable_fdw declarations", 128, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	CacheRegisterRelcacheCallback(relation_changed, (Datum) 0);
 	CacheRegisterSyscacheCallback(TYPEOID, type_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, row_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, row_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(STATRELATTINH, row_changed, (Datum) 0);
+	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, catalog_row_changed, (Datum) 0);
+	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, catalog_row_changed, (Datum) 0);
+	CacheRegisterSyscacheCallback(STATRELATTINH, catalog_row_changed, (Datum) 0);
 }
 
-static void note_type(CacheEntry *cached, Oid typid);
+static void add_type_dependency(CacheEntry *cached, Oid typid);
 
 static void
-note_row(CacheEntry *cached, Oid typid)
+add_rowtype_dependency(CacheEntry *cached, Oid typid)
 {
 	TupleDesc	desc = lookup_rowtype_tupdesc(typid, -1);
 
-	cached->rows = lappend_oid(cached->rows, get_typ_typrelid(typid));
+	cached->rowtype_relids = lappend_oid(cached->rowtype_relids, get_typ_typrelid(typid));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped)
-			note_type(cached, TupleDescAttr(desc, i)->atttypid);
+			add_type_dependency(cached, TupleDescAttr(desc, i)->atttypid);
 	}
 	ReleaseTupleDesc(desc);
 }
 
-/* Notes a type, and those that it is made of.  PostgreSQL's own do not change. */
+/* Records that the entry depends on a type, and on the types that it consists of.  Built-in types do not change. */
 static void
-note_type(CacheEntry *cached, Oid typid)
+add_type_dependency(CacheEntry *cached, Oid typid)
 {
 	HeapTuple	tuple;
 	Form_pg_type type;
@@ -216,13 +210,13 @@ note_type(CacheEntry *cached, Oid typid)
 		: type->typtype == TYPTYPE_MULTIRANGE ? get_multirange_range(typid) : get_element_type(typid);
 	cached->types = lappend_oid(cached->types, GetSysCacheHashValue1(TYPEOID, ObjectIdGetDatum(typid)));
 	if (type->typtype == TYPTYPE_COMPOSITE)
-		note_row(cached, typid);
+		add_rowtype_dependency(cached, typid);
 	ReleaseSysCache(tuple);
 	if (OidIsValid(base))
-		note_type(cached, base);
+		add_type_dependency(cached, base);
 }
 
-/* In a memory context below the caller's, which so takes it along if this fails. */
+/* Builds a cache entry in a child of the caller's memory context, so that an error frees it. */
 static CacheEntry *
 make_entry(Oid relid)
 {
@@ -237,28 +231,30 @@ make_entry(Oid relid)
 	cached->mapping = htable_mapping_read(relid);
 	cached->mapping->cached = cached;
 	if (cached->mapping->nkeys > 0)
-		cached->statistics = GetSysCacheHashValue3(STATRELATTINH, ObjectIdGetDatum(relid),
-												   Int16GetDatum(cached->mapping->keys[0].column->attnum), BoolGetDatum(false));
-	cached->table = GetSysCacheHashValue1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
-	cached->server = GetSysCacheHashValue1(FOREIGNSERVEROID, ObjectIdGetDatum(cached->mapping->serverid));
+		cached->statistics_hash = GetSysCacheHashValue3(STATRELATTINH, ObjectIdGetDatum(relid),
+														Int16GetDatum(cached->mapping->keys[0].column->attnum),
+														BoolGetDatum(false));
+	cached->table_hash = GetSysCacheHashValue1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
+	cached->server_hash = GetSysCacheHashValue1(FOREIGNSERVEROID, ObjectIdGetDatum(cached->mapping->serverid));
 	for (int i = 0; i < cached->mapping->natts; i++)
 	{
 		if (cached->mapping->columns[i] != NULL)
-			note_type(cached, cached->mapping->columns[i]->typid);
+			add_type_dependency(cached, cached->mapping->columns[i]->typid);
 	}
 	MemoryContextSetIdentifier(context, cached->mapping->relname);
 	MemoryContextSwitchTo(caller);
 	return cached;
 }
 
+/* Updates an entry's size in the cache's total, and evicts other entries if that exceeds the limit. */
 static void
-count_bytes(CacheEntry *cached)
+account_and_evict(CacheEntry *cached)
 {
 	cache_bytes -= cached->bytes;
 	cached->bytes = MemoryContextMemAllocated(cached->context, false);
 	cache_bytes += cached->bytes;
-	while (cache_bytes > MOST_BYTES && dlist_tail_element(CacheEntry, use, &by_use) != cached)
-		forget(dlist_tail_element(CacheEntry, use, &by_use));
+	while (cache_bytes > MAX_CACHE_BYTES && dlist_tail_element(CacheEntry, lru_node, &lru_list) != cached)
+		evict_entry(dlist_tail_element(CacheEntry, lru_node, &lru_list));
 }
 
 static void
@@ -268,26 +264,26 @@ add_to_cache(CacheEntry *cached)
 
 	entry->cached = cached;
 	cached->valid = true;
-	dlist_push_head(&by_use, &cached->use);
+	dlist_push_head(&lru_list, &cached->lru_node);
 	if (cached->types != NIL)
-		dlist_push_head(&with_types, &cached->typed);
-	count_bytes(cached);
+		dlist_push_head(&with_types, &cached->types_node);
+	account_and_evict(cached);
 }
 
-/* What has changed while it was made may be in it by half: then it is made again. */
+/* Builds and caches an entry.  If an invalidation arrives meanwhile, the entry may be inconsistent, and is rebuilt. */
 static CacheEntry *
 make_current_entry(Oid relid)
 {
-	uint64		before = changes;
+	uint64		before = invalidation_count;
 	CacheEntry *cached = make_entry(relid);
 
-	for (int tries = 1; changes != before && tries < MOST_TRIES; tries++)
+	for (int tries = 1; invalidation_count != before && tries < MAX_BUILD_ATTEMPTS; tries++)
 	{
 		MemoryContextDelete(cached->context);
-		before = changes;
+		before = invalidation_count;
 		cached = make_entry(relid);
 	}
-	if (changes == before)
+	if (invalidation_count == before)
 		add_to_cache(cached);
 	MemoryContextSetParent(cached->context, TopMemoryContext);
 	return cached;
@@ -295,9 +291,9 @@ make_current_entry(Oid relid)
 
 /* ---- copies ---- */
 
-/* The column of the copy that stands where this one does in the cached declaration. */
+/* Returns the column of `copy` that corresponds to a column of the cached declaration, or NULL for NULL. */
 static HtableColumn *
-copied(const HtableMapping *copy, const HtableColumn *column)
+column_in_copy(const HtableMapping *copy, const HtableColumn *column)
 {
 	return column == NULL ? NULL : copy->columns[column->attnum - 1];
 }
@@ -326,14 +322,14 @@ copy_mapping(const HtableMapping *mapping)
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		copy->keys[i] = mapping->keys[i];
-		copy->keys[i].column = copied(copy, mapping->keys[i].column);
+		copy->keys[i].column = column_in_copy(copy, mapping->keys[i].column);
 	}
-	copy->timestamp = copied(copy, mapping->timestamp);
-	copy->as_of = copied(copy, mapping->as_of);
-	copy->ttl = copied(copy, mapping->ttl);
-	copy->family = copied(copy, mapping->family);
-	copy->qualifier = copied(copy, mapping->qualifier);
-	copy->type = copied(copy, mapping->type);
+	copy->timestamp = column_in_copy(copy, mapping->timestamp);
+	copy->as_of = column_in_copy(copy, mapping->as_of);
+	copy->ttl = column_in_copy(copy, mapping->ttl);
+	copy->family = column_in_copy(copy, mapping->family);
+	copy->qualifier = column_in_copy(copy, mapping->qualifier);
+	copy->type = column_in_copy(copy, mapping->type);
 	return copy;
 }
 
@@ -348,8 +344,8 @@ htable_mapping_make(Oid relid)
 	entry = hash_search(cache, &relid, HASH_FIND, NULL);
 	cached = entry != NULL ? entry->cached : make_current_entry(relid);
 	if (cached->valid)
-		dlist_move_head(&by_use, &cached->use);
-	htable_at_reset(CurrentMemoryContext, release, cached);
+		dlist_move_head(&lru_list, &cached->lru_node);
+	htable_at_reset(CurrentMemoryContext, release_copy, cached);
 	cached->references++;
 	return copy_mapping(cached->mapping);
 }
@@ -363,11 +359,12 @@ htable_mapping_cached_table(Oid relid)
 }
 
 const struct HtableTableSize *
-htable_mapping_histogram(HtableMapping *mapping, struct HtableTableSize *(*read) (HtableMapping *mapping, MemoryContext context))
+htable_mapping_histogram(HtableMapping *mapping,
+						 struct HtableTableSize *(*read) (HtableMapping *mapping, MemoryContext context))
 {
 	CacheEntry *cached = mapping->cached;
 
 	if (cached->histogram == NULL && (cached->histogram = read(mapping, cached->context)) != NULL && cached->valid)
-		count_bytes(cached);
+		account_and_evict(cached);
 	return cached->histogram;
 }

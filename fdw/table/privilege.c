@@ -15,7 +15,7 @@
 #include "utils/rls.h"
 #include "utils/syscache.h"
 
-/* name NULL: asks for the privilege on the whole table. */
+/* May the current role select the column `name`, or the whole table if `name` is NULL? */
 static bool
 may_select(Oid relid, const char *name)
 {
@@ -55,7 +55,7 @@ htable_unreadable_columns(const HtableMapping *mapping)
 	return attnos;
 }
 
-/* Without key columns the row key is for those who may read the whole table. */
+/* If the table has no key columns, only roles that may read the whole table may see the row key. */
 bool
 htable_may_read_key(const HtableMapping *mapping)
 {

@@ -1,13 +1,13 @@
 /*
  * row_ttl.c
- *		Rows that end as a whole, by the option row_ttl.
+ *		Rows that expire as a whole, by the option row_ttl.
  *
- * Apache Phoenix (from 5.2 on) turns HBase's TTL off, under which cells go one by
- * one.  A row has ended when its marker, which every write renews, is older than
- * the TTL.  When it is written anew before a compaction has removed it, its old
- * cells are still there: they are told by the gap in the times of its cells,
- * which is longer than the TTL.  Versions of the marker that were overwritten
- * count there, too: a row may live for long by writes of other columns.
+ * Apache Phoenix (from 5.2 on) turns off HBase's TTL, under which cells expire one by one.  A row has expired when
+ * its marker, which every write renews, is older than the TTL.  If it is written again before a compaction has
+ * removed it, its old cells are still there.  They are recognized by a gap longer than the TTL between the
+ * timestamps of the row's cells.  Overwritten versions of the marker count for this, too, since writes of other
+ * columns can keep a row alive.
+ *
  * Upstream: org.apache.phoenix.coprocessor.TTLRegionScanner.
  */
 #include "table.h"
@@ -20,7 +20,7 @@ htable_row_now(int64 time_to)
 	return time_to < PG_INT64_MAX ? time_to : htable_instant_floor(GetCurrentStatementStartTimestamp());
 }
 
-/* A row without a marker has no end, as in Phoenix. */
+/* A row without a marker never expires, as in Phoenix. */
 bool
 htable_row_has_ended(const HtableMapping *mapping, const rc_row *row, int64 now)
 {
@@ -36,7 +36,10 @@ htable_row_has_ended(const HtableMapping *mapping, const rc_row *row, int64 now)
 	return false;
 }
 
-/* The first time of the cells that are at most the TTL apart, counted from the newest. */
+/*
+ * Walks back from the newest timestamp through the cells that are at most the TTL apart, and returns the last
+ * reached.
+ */
 int64
 htable_row_since(const HtableMapping *mapping, const rc_row *row)
 {

@@ -2,8 +2,8 @@
  * table.h
  *		Reads what a foreign table declares: its columns, its row key and its maps.
  *
- * An HtableMapping says which cell a column is, with what codec, and of which parts the row key is made.  Read
- * mapping.c first, then mapping_cache.c and rowkey.c.
+ * An HtableMapping says which HBase cell each column shows, with which codec, and which parts make up the row key.
+ * Read mapping.c first, then mapping_cache.c and rowkey.c.
  */
 #ifndef HTABLE_TABLE_H
 #define HTABLE_TABLE_H
@@ -15,13 +15,13 @@
 typedef enum HtableColumnKind
 {
 	HTABLE_COLUMN_KEY,
-	HTABLE_COLUMN_CELL,			/* The option has the form family:qualifier. */
-	HTABLE_COLUMN_MAP,			/* One json object shows family: or family:prefix*. */
+	HTABLE_COLUMN_CELL,			/* One cell, declared as family:qualifier. */
+	HTABLE_COLUMN_MAP,			/* A json object of all cells in family: or family:prefix*. */
 	HTABLE_COLUMN_TIMESTAMP,
-	HTABLE_COLUMN_AS_OF,		/* This is a parameter of the scan. */
-	HTABLE_COLUMN_TTL,			/* This says how long written cells live, and reads as NULL. */
+	HTABLE_COLUMN_AS_OF,		/* The point in time to read, which is a parameter of the scan. */
+	HTABLE_COLUMN_TTL,			/* The time to live of written cells; reads as NULL. */
 
-	/* In shape cells, these show what a cell is made of. */
+	/* In a table of shape "cells", these kinds show the components of a cell. */
 	HTABLE_COLUMN_FAMILY,
 	HTABLE_COLUMN_QUALIFIER,
 	HTABLE_COLUMN_VALUE,
@@ -31,112 +31,119 @@ typedef enum HtableColumnKind
 typedef struct HtableColumn
 {
 	AttrNumber	attnum;
-	char	   *name;			/* This is the SQL column's. */
+	char	   *name;			/* Name of the SQL column. */
 	HtableColumnKind kind;
 	Oid			typid;
 	int32		typmod;
 	Oid			collation;
 	bool		not_null;
-	bool		generated;		/* It is a stored generated column. */
-	rc_bytes	family;			/* Cells and maps have these UTF-8 bytes in HBase. */
-	rc_bytes	qualifier;		/* For a map this is the prefix, which may be empty. */
-	int			element;		/* This is its place in a cell of several columns, or 0. */
+	bool		generated;		/* The column is a stored generated column. */
+	rc_bytes	family;			/* Column family of a cell or map, in UTF-8 as HBase has it. */
+	rc_bytes	qualifier;		/* Qualifier of a cell; for a map the qualifier prefix, which may be empty. */
+	int			element;		/* Position in a cell that holds several columns, or 0. */
 	HtableMapEncoding map_encoding;
-	int			nkeys;			/* The query uses so many members of the map; -1 means all. */
+	int			nkeys;			/* Number of map members in `keys` that the query uses; -1 means all. */
 	rc_bytes   *keys;
-	const struct HtableColumn *map; /* The column is a member of this map, or it is NULL. */
-	char	   *key;			/* This is the member's name. */
-	HtableOnBad on_bad;			/* It is HTABLE_ON_BAD_ERROR or HTABLE_ON_BAD_NULL. */
-	rc_bytes	missing;		/* Rows that lack the cell count as having these bytes, unless data is NULL. */
-	bool		may_be_dead;	/* With the option row_ttl, a cell may be an expired row's. */
-	bool		never_mob;		/* In this scan, filters see its values as they are. */
-	HtableCodec *codec;			/* It is NULL for maps, :timestamp, :as_of and :type. */
-	int			part;			/* This is a key column's place in mapping->keys. */
+	const struct HtableColumn *map;	/* Map of which this column is a member, or NULL. */
+	char	   *key;			/* Name of the member, if `map` is set. */
+	HtableOnBad on_bad;			/* HTABLE_ON_BAD_ERROR or HTABLE_ON_BAD_NULL. */
+	rc_bytes	missing;		/* Value assumed for rows that lack the cell; data is NULL if there is none. */
+	bool		may_be_dead;	/* With the option row_ttl, the cell may belong to an expired row. */
+	bool		never_mob;		/* In this scan, filters see the real values, and never MOB references. */
+	HtableCodec *codec;			/* NULL for maps, :timestamp, :as_of and :type. */
+	int			part;			/* Index of a key column in mapping->keys. */
 } HtableColumn;
 
-/* This says where a part of the row key ends. */
+/* How the end of a row key part is found. */
 typedef enum HtablePartEnd
 {
-	HTABLE_PART_REST,			/* It is the rest of the key. */
-	HTABLE_PART_WIDTH,			/* It ends after `length` bytes. */
-	HTABLE_PART_PADDED,			/* It ends likewise, and is filled with zero bytes. */
-	HTABLE_PART_TERMINATED,		/* It ends where the first terminator begins. */
-	HTABLE_PART_ORDERED,		/* OrderedBytes end themselves. */
-	HTABLE_PART_PHOENIX,		/* It ends by Phoenix's separators, or with the key. */
-	HTABLE_PART_PREFIXED		/* It has its length in front. */
+	HTABLE_PART_REST,			/* The part is the rest of the key. */
+	HTABLE_PART_WIDTH,			/* The part has exactly `length` bytes. */
+	HTABLE_PART_PADDED,			/* The part has `length` bytes, and is padded with zero bytes. */
+	HTABLE_PART_TERMINATED,		/* The part ends where the first terminator begins. */
+	HTABLE_PART_ORDERED,		/* The part is OrderedBytes, which are self-delimiting. */
+	HTABLE_PART_PHOENIX,		/* The part ends at Phoenix's separator, or with the key. */
+	HTABLE_PART_PREFIXED		/* The part is preceded by its length. */
 } HtablePartEnd;
 
-/* The cell of row_marker gets this value, as Phoenix's empty column does. */
+/* Value that is written to the row_marker cell, the same as in Phoenix's empty column. */
 #define HTABLE_MARKER_VALUE	'x'
 
-/* A part of the row key has the bytes of one column, and the literal bytes behind it. */
+/* A part of the row key: the bytes of one column, and the literal bytes that follow it. */
 typedef struct HtableKeyPart
 {
 	HtableColumn *column;
 	HtablePartEnd end;
 	int			length;
 	HtableLengthPrefix length_prefix;
-	rc_bytes	terminator;		/* It may be empty. */
-	bool		nullable;		/* It may hold the null of OrderedBytes, or of Phoenix. */
+	rc_bytes	terminator;		/* Literal bytes after the value; may be empty. */
+	bool		nullable;		/* The part can hold the null of OrderedBytes, or of Phoenix. */
 	bool		keeps_order;	/* The terminator's bytes sort below all others. */
 	bool		last;
-	bool		may_be_empty;	/* It may add no bytes, as a NULL of Phoenix or an empty rest of the key. */
-	bool		cuts;			/* Keys may end here, since all parts behind it may be empty. */
-	HtableColumn *narrow;		/* In an index: the fixed-width column that this DECIMAL or VARCHAR stands for, or NULL. */
+	bool		may_be_empty;	/* The part may have no bytes, as Phoenix's NULL or an empty rest of the key. */
+	bool		cuts;			/* A key may end here, since all later parts may be empty. */
+	/* In an index: the fixed-width column that this DECIMAL or VARCHAR stands for, or NULL. */
+	HtableColumn *narrow;
 } HtableKeyPart;
 
 typedef struct HtableMapping
 {
 	Oid			relid;
 	Oid			serverid;
-	char	   *relname;		/* This is the foreign table's name. */
-	HtableTableOptions *options;	/* They are resolved, and the mapping owns them. */
-	char	   *table_name;		/* This is "table" or "namespace:table" in UTF-8. */
+	char	   *relname;		/* Name of the foreign table. */
+	HtableTableOptions *options;	/* Resolved options, owned by the mapping. */
+	char	   *table_name;		/* HBase table, as "table" or "namespace:table" in UTF-8. */
 	int			natts;
-	HtableColumn **columns;		/* The index is attnum - 1; dropped ones are NULL.  Members of maps follow. */
-	int			nmembers;		/* Conditions test so many members. */
-	HtableKeyPart *keys;		/* These are the ':key' columns in order. */
+	HtableColumn **columns;		/* Indexed by attnum - 1; NULL for dropped columns.  Map members follow. */
+	int			nmembers;		/* Number of map members that predicates test, appended to `columns`. */
+	HtableKeyPart *keys;		/* The ':key' columns, in the order of the row key. */
 	int			nkeys;
-	rc_bytes	key_prefix;		/* Every row key of the table begins so; it may be empty. */
-	HtableColumn *timestamp;	/* This and the next two are NULL if no column shows them. */
+	rc_bytes	key_prefix;		/* Bytes with which every row key of the table begins; may be empty. */
+	HtableColumn *timestamp;	/* Columns for :timestamp, :as_of and :ttl; each is NULL if not declared. */
 	HtableColumn *as_of;
 	HtableColumn *ttl;
-	int64		as_of_option;	/* This is in ms since 1970, or -1. */
-	HtableColumn *family;		/* So are this and the next two, which belong to shape cells. */
+	int64		as_of_option;	/* The option as_of in ms since 1970, or -1. */
+	HtableColumn *family;		/* Columns for family, qualifier and type in shape "cells"; NULL if not declared. */
 	HtableColumn *qualifier;
 	HtableColumn *type;
-	rc_bytes   *families;		/* They are sorted and unique; without any, all are read. */
+	rc_bytes   *families;		/* Declared families, sorted and unique; if there are none, all are read. */
 	int			nfamilies;
 	bool		has_missing;	/* A column has the option `missing`. */
 	bool		has_marker;		/* The table has the option row_marker. */
 	rc_bytes	marker_family;
 	rc_bytes	marker_qualifier;
-	int64		row_ttl;		/* A row lives so many ms after its marker was written, unless it is 0. */
-	int			max_versions;	/* So many versions are read: 1 in shape row, or up to RC_ALL_VERSIONS. */
-	struct HtableCacheEntry *cached;	/* It is NULL unless this is a copy by htable_mapping_make. */
+	int64		row_ttl;		/* Lifetime of a row in ms after its marker was written; 0 means unlimited. */
+	int			max_versions;	/* Versions to read: 1 in shape "row", otherwise up to RC_ALL_VERSIONS. */
+	struct HtableCacheEntry *cached;	/* Cache entry of a copy from htable_mapping_make; otherwise NULL. */
 } HtableMapping;
 
 /*
- * Reads the declaration of a foreign table from the catalogues, in the current memory
- * context.  Errors: 22023, HV004, HV00J for declarations that make no sense together
- * (a part of the key that has no end, no family for a column).
+ * Reads the declaration of a foreign table from the catalogs, in the current memory context.  Errors: 22023, HV004,
+ * HV00J for inconsistent declarations, such as a key part without an end or a column without a family.
  */
 extern HtableMapping *htable_mapping_read(Oid relid);
 
 /*
- * Returns a copy of the cached declaration in the current memory context, with the errors of
- * htable_mapping_read.  The caller may change its structs, but not what the strings and lists in them hold.
+ * Returns a copy of the cached declaration in the current memory context, with the errors of htable_mapping_read.
+ * The caller may change the copy's structs, but not the strings and lists that they point to.
  */
 extern HtableMapping *htable_mapping_make(Oid relid);
 
-/* Returns the histogram of the row key, which is cached with the declaration.  `read` makes it in that context, or returns NULL. */
+/*
+ * Returns the histogram of the row key, which is cached with the declaration.  If none is cached, calls `read`,
+ * which builds it in the given context or returns NULL.
+ */
 extern const struct HtableTableSize *htable_mapping_histogram(HtableMapping *mapping,
-															  struct HtableTableSize *(*read) (HtableMapping *mapping, MemoryContext context));
+															  struct HtableTableSize *(*read) (HtableMapping *mapping,
+																							   MemoryContext context));
 
-/* Returns its HBase table in the current memory context if the declaration is cached, or NULL. */
+/* Returns a palloc'd copy of the foreign table's HBase table name if its declaration is cached; otherwise NULL. */
 extern char *htable_mapping_cached_table(Oid relid);
 
-/* Works as htable_mapping_make, but returns NULL if the declaration makes no sense; its users get the error. */
+/*
+ * Works as htable_mapping_make, but returns NULL for an invalid declaration; queries on the table still get the
+ * error.
+ */
 extern HtableMapping *htable_mapping_try(Oid relid);
 
 typedef struct HtableColumnType
@@ -152,23 +159,23 @@ extern HtableMapping *htable_mapping_try_as(Oid relid, const HtableColumnType *t
 /* Works as htable_mapping_try, but each domain is replaced by its base type, so that decoding checks none. */
 extern HtableMapping *htable_mapping_without_domains(Relation rel);
 
-/* Does the table read the family? */
+/* Does the foreign table read this column family? */
 extern bool htable_mapping_reads_family(const HtableMapping *mapping, rc_bytes family);
 
-/* May bad cells or keys pass, by on_bad_value or on_bad_key? */
+/* Does on_bad_value or on_bad_key tolerate cells or keys that cannot be decoded? */
 extern bool htable_mapping_lets_bad_pass(const HtableMapping *mapping);
 
-/* Does a row that is there have the cell, by the declaration? */
+/* Does the declaration guarantee that every existing row has this column's cell? */
 static inline bool
 htable_column_is_everywhere(const HtableColumn *column)
 {
 	return column->kind == HTABLE_COLUMN_CELL && column->not_null && column->missing.data == NULL;
 }
 
-/* Returns the bytes that HBase has for a name.  They are UTF-8, and end with a zero byte. */
+/* Converts a name to the bytes that HBase uses: UTF-8, followed by a zero byte. */
 extern rc_bytes htable_mapping_name(const char *name);
 
-/* Does the same for the name of a table, in whichever form it is given.  It may raise 22023. */
+/* Converts an HBase table name, in any accepted form, to its UTF-8 form for HBase.  May raise 22023. */
 extern const char *htable_mapping_table_name(const char *given);
 
 /* May a cell with this qualifier be in the map? */
@@ -179,9 +186,9 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 		memcmp(qualifier.data, map->qualifier.data, map->qualifier.len) == 0;
 }
 
-/* ---- privilege.c: what messages may show the current role ---- */
+/* ---- privilege.c: which keys and values messages may show to the current role ---- */
 
-/* This stands in a message for a key that the role may not read. */
+/* Placeholder in messages for a key that the role may not read. */
 #define HTABLE_KEY_WITHHELD	"<insufficient privilege>"
 
 /* Returns the attribute numbers of the columns that the role may not read. */
@@ -189,15 +196,18 @@ extern Bitmapset *htable_unreadable_columns(const HtableMapping *mapping);
 
 extern bool htable_may_read_key(const HtableMapping *mapping);
 
-/* Tells the same of a foreign table that may have been dropped; then only superusers may. */
+/* May the current role read the row key of this foreign table?  If the table has been dropped, only superusers may. */
 extern bool htable_may_read_key_of(Oid relid);
 
 /* ---- rowkey.c: values of the key columns <-> row keys ---- */
 
-/* Returns the bytes of each part of a row key.  A part that has no end gets the rest. */
+/* Splits a row key into the bytes of its parts.  A part whose end is not found gets the rest of the key. */
 extern rc_bytes *htable_key_parts(const HtableMapping *mapping, rc_bytes key);
 
-/* Appends a row key.  The index of values and nulls is attnum - 1.  Unchanged parts keep their `old_parts`, unless that is NULL. */
+/*
+ * Appends the encoded row key to `out`.  values and nulls are indexed by attnum - 1.  If old_parts is not NULL,
+ * parts with unchanged values keep their bytes from it.
+ */
 extern void htable_encode_key(const HtableMapping *mapping, const Datum *values,
 							  const bool *nulls, const rc_bytes *old_parts, StringInfo out);
 
@@ -207,77 +217,77 @@ extern rc_bytes htable_key_of_slot(const HtableMapping *mapping, const TupleTabl
 /* Returns the key for messages as its columns show it, such as "(id, d)=(7, x)", or HTABLE_KEY_WITHHELD. */
 extern char *htable_key_show(const HtableMapping *mapping, rc_bytes key);
 
-/* Returns " (bytea '\x...')" to follow a key that a message shows with escapes, and otherwise "". */
+/* Returns " (bytea '\x...')" to follow a key that a message shows with escapes; for any other key, "". */
 extern const char *htable_key_literal(rc_bytes key);
 
 /* ---- keypart.c: where the parts of a row key end ---- */
 
-/* Completes a part from its column's options, or raises 22023.  The last one may be the rest of the key. */
+/* Initializes a key part from its column's options, or raises 22023.  The last part may be the rest of the key. */
 extern void htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 								const HtableColumnOptions *options, bool last);
 
 /*
- * Appends the part with what ends it.  *kept becomes the length that the key has if only empty
- * parts follow.  Returns false for a NULL that the part cannot hold.  Errors: 22001, 22023, 22026
- * for a value that would not be read back, and those of the codec.  `stored` is NULL, or for htable_codec_keep.
+ * Appends a key part and its delimiter.  Sets *kept to the length that the key has if only empty parts follow.
+ * Returns false for a NULL that the part cannot hold.  Errors: 22001, 22023, 22026 for a value that would not be
+ * read back, and those of the codec.  `stored` is NULL, or the part's old bytes for htable_codec_keep.
  */
 extern bool htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnull, const rc_bytes *stored,
 							   StringInfo out, int *kept);
 
-/* Does the same for a part whose bytes are in `out` from `begin` on. */
+/* Delimits a key part whose value is already in `out` from `begin` on.  Sets *kept as htable_keypart_put does. */
 extern void htable_keypart_end(const HtableKeyPart *part, StringInfo out, int begin, int *kept);
 
-/* Returns the bytes that INSERT writes for the value of a stored part, or `stored` if it can write no others. */
+/* Returns the bytes that INSERT would write for a stored part's value, or `stored` if there is no other encoding. */
 extern rc_bytes htable_keypart_usual_spelling(const HtableKeyPart *part, Datum value, rc_bytes stored);
 
 /*
- * Takes the part and its terminator from the head of *rest; *value is what the codec decodes.  If it is not
- * there, this returns false and *bad, or raises 22P03.
+ * Removes a key part and its terminator from the head of *rest, and sets *value to the bytes for the codec.  If the
+ * part is malformed, returns false and sets *bad, or raises 22P03.
  */
 extern bool htable_keypart_take(const HtableKeyPart *part, rc_bytes *rest, rc_bytes *value,
 								HtableBadValue *bad);
 
-/* Reports the bytes that are left over behind the last part (22P03). */
+/* Reports bytes that are left over after the last key part as a bad value (22P03). */
 extern bool htable_keypart_left_over(rc_bytes rest, HtableBadValue *bad);
 
 /*
- * Does "=" leave single strings of the part, whatever the value is?  Then conditions on the next
- * part become ranges, and are not checked again.
+ * Does an "=" on this part select exact byte strings, whatever the value is?  Then predicates on the next part
+ * become key ranges, and are not rechecked.
  */
 extern bool htable_keypart_equality_fixes(const HtableKeyPart *part);
 
 /* Raises 22023 for a value that would end its part too early. */
 extern void htable_keypart_refuse_early_end(const HtableKeyPart *part) pg_attribute_noreturn();
 
-/* ---- keypart_phoenix.c: the same of parts in encoding "phoenix" ---- */
+/* ---- keypart_phoenix.c: where the parts of a row key end in encoding "phoenix" ---- */
 
-/* Completes a part of which `last` is set, or raises 22023. */
+/* Initializes a key part in Phoenix's encoding, or raises 22023.  part->last must be set already. */
 extern void htable_phoenix_init_part(HtableKeyPart *part, const HtableMapping *mapping,
 									 const HtableColumnOptions *options);
 
-/* Finds the length of the part at the head of `rest`, without and with its separator (22P03). */
+/* Finds the length of the part at the head of `rest`: *len without and *end with its separator.  Errors: 22P03. */
 extern bool htable_phoenix_take_part(const HtableKeyPart *part, rc_bytes rest, size_t *len,
 									 size_t *end, HtableBadValue *bad);
 
 /*
- * Appends the separator of a part whose bytes, none for NULL, are in `out` from `begin` on.  *kept is as in
- * htable_keypart_put.  It may raise 22023.
+ * Appends the separator of a part whose bytes (none for NULL) are in `out` from `begin` on.  Sets *kept as
+ * htable_keypart_put does.  May raise 22023.
  */
 extern void htable_phoenix_end_part(const HtableKeyPart *part, StringInfo out, int begin, int *kept);
 
 /* ---- keypart_prefix.c: parts with their length in front ---- */
 
-/* Takes the length from the head of *rest.  *len is the number of bytes that follow it (22P03). */
+/* Removes the length prefix from the head of *rest, and sets *len to the part's length.  Errors: 22P03. */
 extern bool htable_prefix_take(const HtableKeyPart *part, rc_bytes *rest, size_t *len, HtableBadValue *bad);
 
-/* Puts the length in front of the bytes that `out` has from `begin` on.  Returns false if they are too many for it. */
+/* Inserts a length prefix before the bytes of `out` from `begin` on.  Returns false if the length does not fit. */
 extern bool htable_prefix_insert(const HtableKeyPart *part, StringInfo out, int begin);
 
 /* ---- rowkey.c: row keys with a salt byte in front ---- */
 
 /*
- * Takes the salt off the head of a row key.  If the rest of the key makes another one, this returns false and
- * *bad, or raises 22P03.
+ * Removes the salt byte from the head of a row key.  If the salt does not match the rest of the key, returns false
+ * and sets *bad, or raises 22P03.
  */
 extern bool htable_salt_take(const HtableMapping *mapping, rc_bytes *key, HtableBadValue *bad);
 
@@ -290,7 +300,7 @@ htable_salt_skip(const HtableMapping *mapping, rc_bytes key)
 	return (rc_bytes) {key.data + 1, key.len - 1};
 }
 
-/* Fills in the first byte of a row key of len bytes, which was kept for its salt. */
+/* Computes the salt of a row key of `len` bytes, and stores it in the first byte, which was reserved for it. */
 extern void htable_salt_put(const HtableMapping *mapping, char *key, Size len);
 
 /* ---- map.c: families as json ---- */
@@ -299,42 +309,42 @@ extern bool htable_map_decode(const HtableColumn *column, const rc_row *row, Dat
 							  int64 *bad);
 
 /*
- * These read the members of a map's value, and append the qualifier and the cell's bytes of each.  They raise
- * 22023 for what is no object of strings, or in no part of the family that the map shows.
+ * Iterator over the members of a map's value; htable_map_next appends the qualifier and cell bytes of each.
+ * Errors: 22023 for a value that is not an object of strings, or a member outside the map's part of the family.
  */
 typedef struct HtableMapReader HtableMapReader;
 extern HtableMapReader *htable_map_read(const HtableColumn *column, Datum value);
 extern bool htable_map_next(HtableMapReader *reader, StringInfo qualifier, StringInfo value);
 
-/* Do two values of type json say the same?  Errors: those of jsonb. */
+/* Are two json values semantically equal?  Errors: those of jsonb. */
 extern bool htable_map_same(Datum a, Datum b);
 
 /* ---- map_member.c: members of maps as columns ---- */
 
-/* Tells the maps which of their members the query uses, as the planner found it. */
+/* Records in each map column which members the query uses, as the planner has found them. */
 extern void htable_map_use(HtableMapping *mapping, List *uses);
 
 /*
- * Returns the column that a member of a map is to conditions; its number is beyond those of the table.  It
- * returns NULL if the key lies outside the map, and so is no cell.
+ * Returns a pseudo-column through which predicates test a member of a map; its attnum is beyond the table's own.
+ * Returns NULL if the key lies outside the map, and so names no cell.
  */
 extern HtableColumn *htable_map_member(HtableMapping *mapping, const HtableColumn *map,
 									   const char *key);
 
-/* These list the members so far for the plan, and restore them from that under the same numbers. */
+/* List the pseudo-columns of map members for the plan, and recreate them from that list with the same attnums. */
 extern List *htable_map_members(const HtableMapping *mapping);
 extern void htable_map_restore(HtableMapping *mapping, List *members);
 
-/* ---- row_ttl.c: rows that end as a whole (option row_ttl) ---- */
+/* ---- row_ttl.c: rows that expire as a whole (option row_ttl) ---- */
 
-/* Returns the time in ms by which rows have expired or not, for a read of cells before time_to. */
+/* Returns the time (ms) against which the expiry of rows is judged, in a read of cells before time_to. */
 extern int64 htable_row_now(int64 time_to);
 extern bool htable_row_has_ended(const HtableMapping *mapping, const rc_row *row, int64 now);
 
-/* Leaves of a row's versions what a scan reads: the newest ones, and all of the marker. */
+/* Reduces a row to the versions that a scan reads: the newest of each column, and all versions of the row marker. */
 extern void htable_row_keep_marker_versions(const HtableMapping *mapping, rc_row *row);
 
-/* Returns the time before which cells belong to an earlier row of this key, or 0 if there are none. */
+/* Returns the timestamp before which cells belong to an expired earlier row with this key, or 0 if no cell does. */
 extern int64 htable_row_since(const HtableMapping *mapping, const rc_row *row);
 
 #endif							/* HTABLE_TABLE_H */
