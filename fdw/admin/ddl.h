@@ -1,6 +1,6 @@
 /*
  * ddl.h
- *		Functions that change HBase's tables: what their files share.
+ *		Declarations shared by the SQL functions that change HBase's tables.
  */
 #ifndef HTABLE_DDL_H
 #define HTABLE_DDL_H
@@ -13,33 +13,37 @@
 /* ---- family.c: column families as jsonb ---- */
 
 /*
- * The families of a new table: a name, an array of names, or an object of names
- * and their attributes.  Errors: 22023.
+ * Parses the families of a new table from jsonb: a name, an array of names, or an object of names and their
+ * attributes.  Errors: 22023.
  */
 extern rc_family_spec *htable_family_read_all(Jsonb *families, int *n);
 
-/* One family, and the attributes in an object.  Errors: 22023. */
+/* Parses one family's name, and its attributes from a jsonb object.  Errors: 22023. */
 extern rc_family_spec *htable_family_read(const char *name, Jsonb *attributes);
 
-/* ---- ddl.c: what changes have in common ---- */
+/* ---- ddl.c: checks and steps that all changes share ---- */
 
-/* May the function change anything now?  Errors: 25006. */
+/* Raises 25006 if the SQL function may not change HBase now. */
 extern void htable_ddl_check_writable(const char *function);
 
 /* Raises 0A000 for a table of the namespace "hbase". */
 extern void htable_ddl_check_not_system(const char *table_name);
 
-/* The connection of a server that may be written to.  Errors: 42704, 42501, 55000. */
+/* Acquires the connection of a foreign server that may be written to.  Errors: 42704, 42501, 55000. */
 extern HtableConnection *htable_ddl_acquire(const char *server_name);
 
-/* The declaration of a foreign table that is an argument; locks it.  Errors: 42P01, 42809, 42501 without SELECT. */
+/*
+ * Locks a foreign table that was passed as an argument, and returns its mapping.  Errors: 42P01, 42809, and 42501
+ * without SELECT.
+ */
 extern HtableMapping *htable_ddl_readable(Oid foreign);
 
-/* These do the work of the SQL functions, for a table's name in UTF-8.  The caller makes the checks above. */
-extern void htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc_family_spec *families, int nfamilies,
-									ArrayType *split_keys);
+/* Create or drop an HBase table, or change a family; the name is in UTF-8.  The caller must make the checks above. */
+extern void htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc_family_spec *families,
+									int nfamilies, ArrayType *split_keys);
 extern void htable_ddl_drop_table(HtableConnection *connection, const char *table_name, bool disable);
-extern void htable_ddl_change_family(HtableConnection *connection, const char *table_name, rc_family_change action, rc_family_spec *family);
+extern void htable_ddl_change_family(HtableConnection *connection, const char *table_name, rc_family_change action,
+									 rc_family_spec *family);
 
 /* ---- split_keys.c ---- */
 
@@ -50,16 +54,19 @@ extern PGDLLEXPORT Datum htable_split_keys(PG_FUNCTION_ARGS);
 /* Returns the Java class of "multirow" or "aggregate".  Errors: 22023. */
 extern const char *htable_endpoint_class(const char *name);
 
-/* Returns the argument "families" without ":multirow", and sets *class if that asks for the endpoint. */
+/*
+ * Returns the jsonb argument "families" without the entry ":multirow", and sets *class if that entry asks for the
+ * coprocessor endpoint.
+ */
 extern Jsonb *htable_endpoint_take(Jsonb *families, const char **class);
 
-/* Raises 55000 unless every live region server is shown to have the class. */
+/* Raises 55000 unless a probe shows that every live region server can load the Java class. */
 extern void htable_endpoint_require_class(HtableConnection *connection, const char *class);
 
-/* Does HBase check permissions or labels, which the reads of an endpoint ignore?  In doubt it does. */
+/* Could a coprocessor endpoint reveal cells that HBase's permissions or labels hide?  Returns true if in doubt. */
 extern bool htable_endpoints_reveal_cells(HtableConnection *connection);
 
-/* Warns of that, and of an endpoint that has no effect. */
+/* Warns if a table's coprocessor endpoint may reveal hidden cells, or cannot be called. */
 extern void htable_endpoint_review(HtableConnection *connection, const char *table_name, const char *class);
 
 #endif							/* HTABLE_DDL_H */

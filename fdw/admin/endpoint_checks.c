@@ -2,8 +2,8 @@
  * endpoint_checks.c
  *		Decides whether a table can safely get one of HBase's own coprocessor endpoints.
  *
- * A region server aborts when it opens a region whose coprocessor it cannot load, and the region then moves on to the
- * next.  The master tests only its own class path, and may be told not to.
+ * A region server aborts when it opens a region whose coprocessor it cannot load, and the region then moves on to
+ * the next server.  The master tests only its own class path, and may be configured not to.
  * Upstream: RegionCoprocessorHost.loadTableCoprocessors, TableDescriptorChecker, ProtobufUtil.toFilter.
  */
 #include "ddl.h"
@@ -14,11 +14,11 @@
 
 #define META_TABLE		"hbase:meta"
 
-/* No column family can have this name. */
+/* Entry of the argument "families" that requests the multi-row endpoint.  No column family can have this name. */
 #define MULTIROW_KEY	":multirow"
 
-/* A region gets so many ms to answer a probe. */
-#define PROBE_PATIENCE	5000
+/* Time limit for a region to answer a probe. */
+#define PROBE_TIMEOUT_MS	5000
 
 /* ---- arguments ---- */
 
@@ -74,11 +74,12 @@ open_fetch(HtableConnection *connection, const char *table_name, rc_read read)
 }
 
 /*
- * Names the class as the filter of a Get, which fails before it reads anything.  Returns the server, as "host:port",
- * if the exception shows that it has loaded the class.
+ * Probes whether a region server can load a class, by naming it as the filter of a Get, which fails before it reads
+ * anything.  Returns the server as "host:port" if the exception shows that it has loaded the class, and otherwise
+ * "".
  */
 static String *
-probe(HtableConnection *connection, const char *table_name, rc_bytes key, const char *class)
+probe_class(HtableConnection *connection, const char *table_name, rc_bytes key, const char *class)
 {
 	rc_range	range = {key, key, true, true};
 	HtableFetch *fetch;
@@ -87,7 +88,8 @@ probe(HtableConnection *connection, const char *table_name, rc_bytes key, const 
 	rc_error	err = {0};
 
 	htable_arena_check(rc_filter_encode_class(&htable_arena, class, &filter) == RC_OK);
-	fetch = open_fetch(connection, table_name, (rc_read) {.filter = filter,.ranges = &range,.patience = PROBE_PATIENCE});
+	fetch = open_fetch(connection, table_name,
+					   (rc_read) {.filter = filter,.ranges = &range,.patience = PROBE_TIMEOUT_MS});
 	(void) htable_host_next_row(fetch->scanner, &row, &err);
 	htable_fetch_close(fetch, false);
 	if (strstr(err.message, "ClassNotFoundException") != NULL || strstr(err.message, "NoClassDefFoundError") != NULL)
@@ -95,7 +97,7 @@ probe(HtableConnection *connection, const char *table_name, rc_bytes key, const 
 	return makeString(strstr(err.message, "NoSuchMethodException") != NULL ? pstrdup(err.server) : "");
 }
 
-/* The name of a region is "table,start key,id". */
+/* Probes the server of a region, whose name has the form "table,start key,id". */
 static String *
 probe_region(HtableConnection *connection, rc_bytes name, const char *class)
 {
@@ -104,8 +106,9 @@ probe_region(HtableConnection *connection, rc_bytes name, const char *class)
 
 	if (first == last)
 		return makeString("");
-	return probe(connection, pnstrdup((const char *) name.data, first - name.data),
-				 last > first + 1 ? htable_bytes_copy((rc_bytes) {first + 1, last - first - 1}) : htable_bytes_view("", 1), class);
+	return probe_class(connection, pnstrdup((const char *) name.data, first - name.data),
+					   last > first + 1 ? htable_bytes_copy((rc_bytes) {first + 1, last - first - 1}) :
+					   htable_bytes_view("", 1), class);
 }
 
 static List *
@@ -125,25 +128,30 @@ live_servers(HtableConnection *connection)
 void
 htable_endpoint_require_class(HtableConnection *connection, const char *class)
 {
-	rc_column	columns[] = {{htable_text_bytes("info"), htable_text_bytes("server")}, {htable_text_bytes("info"), htable_text_bytes("state")}};
+	rc_column	columns[] = {
+		{htable_text_bytes("info"), htable_text_bytes("server")},
+		{htable_text_bytes("info"), htable_text_bytes("state")}
+	};
 	rc_range	all = {.start_inclusive = true};
 	HtableFetch *regions;
 	List	   *unproven;
 
-	/* This one is in the server's own jar, and hbase:meta has it. */
+	/* The multi-row endpoint needs no probe: it is in the region server's own jar, and hbase:meta uses it. */
 	if (strcmp(class, HTABLE_ROWS_CLASS) == 0)
 		return;
 	unproven = live_servers(connection);
-	regions = open_fetch(connection, META_TABLE, (rc_read) {.columns = columns,.ncolumns = lengthof(columns),.ranges = &all});
+	regions = open_fetch(connection, META_TABLE,
+						 (rc_read) {.columns = columns,.ncolumns = lengthof(columns),.ranges = &all});
 	for (const rc_row *row; unproven != NIL && (row = htable_fetch_next(regions)) != NULL;)
 	{
 		if (row->ncells == lengthof(columns) && rc_bytes_equal(row->cells[1].value, htable_text_bytes("OPEN")) &&
-			list_member(unproven, makeString(pnstrdup((const char *) row->cells[0].value.data, row->cells[0].value.len))))
+			list_member(unproven,
+						makeString(pnstrdup((const char *) row->cells[0].value.data, row->cells[0].value.len))))
 			unproven = list_delete(unproven, probe_region(connection, row->key, class));
 	}
 	htable_fetch_close(regions, false);
 	if (unproven != NIL)
-		unproven = list_delete(unproven, probe(connection, META_TABLE, htable_text_bytes(META_TABLE), class));
+		unproven = list_delete(unproven, probe_class(connection, META_TABLE, htable_text_bytes(META_TABLE), class));
 	if (unproven != NIL)
 		refuse_class(class, psprintf("Region server %s cannot be asked for the class, since no region of it answers.",
 									 htable_host_text(strVal(linitial(unproven)))));
@@ -165,10 +173,13 @@ htable_endpoint_review(HtableConnection *connection, const char *table_name, con
 {
 	if (htable_endpoints_reveal_cells(connection))
 		ereport(WARNING,
-				(errmsg("through the endpoint, HBase users can learn values of table \"%s\" that they may not read", htable_host_text(table_name)),
-				 errhint("Turn on HBase's setting hbase.security.exec.permission.checks, and grant the permission X only to readers.")));
+				(errmsg("through the endpoint, HBase users can learn values of table \"%s\" that they may not read",
+						htable_host_text(table_name)),
+				 errhint("Turn on HBase's setting hbase.security.exec.permission.checks, "
+						 "and grant the permission X only to readers.")));
 	if (strcmp(class, HTABLE_ROWS_CLASS) == 0 && htable_endpoint_is_missing(connection, table_name))
 		ereport(WARNING,
 				(errmsg("the endpoint of HBase table \"%s\" cannot be called", htable_host_text(table_name)),
-				 errdetail("The region servers load no coprocessors of tables, or the HBase user lacks the permission X.")));
+				 errdetail("The region servers load no coprocessors of tables, "
+						   "or the HBase user lacks the permission X.")));
 }

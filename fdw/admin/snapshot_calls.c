@@ -1,6 +1,6 @@
 /*
  * snapshot_calls.c
- *		Functions that have HBase take a snapshot, and delete one.  ROLLBACK undoes neither.
+ *		SQL functions that take and delete HBase snapshots.  ROLLBACK undoes neither.
  */
 #include "ddl.h"
 
@@ -16,49 +16,50 @@
 PG_FUNCTION_INFO_V1(htable_snapshot);
 PG_FUNCTION_INFO_V1(htable_drop_snapshot);
 
-typedef struct Order
+typedef struct SnapshotRequest
 {
-	const char *given;			/* the snapshot's name */
-	const char *name;			/* ... in UTF-8 */
-	int64		ttl;
-} Order;
+	const char *given;			/* Name of the snapshot, in the database's encoding. */
+	const char *name;			/* Name of the snapshot, in UTF-8. */
+	int64		ttl;			/* Lifetime in seconds; 0 if not given. */
+} SnapshotRequest;
 
 static rc_status
-send_order(rc_admin *admin, rc_bytes table, void *arg, rc_error *err)
+send_snapshot_request(rc_admin *admin, rc_bytes table, void *arg, rc_error *err)
 {
-	const Order *order = arg;
+	const SnapshotRequest *request = arg;
 
-	return table.len > 0 ? rc_admin_take_snapshot(admin, table, order->name, order->ttl, err) : rc_admin_drop_snapshot(admin, order->name, err);
+	return table.len > 0 ? rc_admin_take_snapshot(admin, table, request->name, request->ttl, err) :
+		rc_admin_drop_snapshot(admin, request->name, err);
 }
 
 static void
-raise_failure(rc_error *err, const char *server_name, const char *table_name, const Order *order)
+raise_failure(rc_error *err, const char *server_name, const char *table_name, const SnapshotRequest *request)
 {
 	bool		of_snapshot = err->status == RC_SNAPSHOT_EXISTS || err->status == RC_SNAPSHOT_MISSING;
 
 	if (err->status == RC_ACCESS_DENIED)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied by HBase for snapshot \"%s\"", order->given),
+				 errmsg("permission denied by HBase for snapshot \"%s\"", request->given),
 				 errdetail_internal("%s", htable_host_text(err->message))));
-	htable_host_raise(err, server_name, of_snapshot || table_name == NULL ? order->given : table_name);
+	htable_host_raise(err, server_name, of_snapshot || table_name == NULL ? request->given : table_name);
 }
 
-/* Without a table the snapshot is deleted. */
+/* Asks the master to take a snapshot of the table, or to delete the snapshot if table_name is NULL. */
 static void
-give_order(const char *server_name, const char *table_name, const char *snapshot, int64 ttl)
+run_snapshot_request(const char *server_name, const char *table_name, const char *snapshot, int64 ttl)
 {
-	Order		order = {snapshot, htable_option_snapshot(snapshot), ttl};
+	SnapshotRequest request = {snapshot, htable_option_snapshot(snapshot), ttl};
 	HtableConnection *connection = htable_ddl_acquire(server_name);
 	rc_error	err;
 
 	htable_session_own(connection);
-	/* a missing table is no error of its own to the master */
+	/* The master has no distinct error for a missing table, so describe the table first. */
 	if (table_name != NULL)
 		rc_table_desc_free(htable_master_describe_if_allowed(connection, table_name));
 	htable_session_has_written();
-	if (htable_master_ask(connection, send_order, table_name, 0, &order, &err) != RC_OK)
-		raise_failure(&err, server_name, table_name, &order);
+	if (htable_master_ask(connection, send_snapshot_request, table_name, 0, &request, &err) != RC_OK)
+		raise_failure(&err, server_name, table_name, &request);
 	htable_session_release_owned(connection);
 }
 
@@ -68,13 +69,14 @@ seconds_of(Datum interval)
 	double		seconds = DatumGetFloat8(DirectFunctionCall2(interval_part, CStringGetTextDatum("epoch"), interval));
 
 	if (seconds <= 0 || isinf(seconds))
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must be greater than 0, and finite", "ttl")));
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must be greater than 0, and finite", "ttl")));
 	return (int64) ceil(seconds);
 }
 
 /*
- * The master takes any name, but Java's client then refuses to use a snapshot unless its name has only letters and
- * digits that fit into one char beside "_-.".  Without the locale to tell them, a name is given the benefit of the doubt.
+ * Raises 22023 for a name that Java's client would refuse.  The master takes any name, but that client allows only
+ * "_-." and the letters and digits that fit into one Java char.  Without the locale C.UTF-8, any name is accepted.
  */
 static void
 check_new_name(const char *given)
@@ -86,7 +88,8 @@ check_new_name(const char *given)
 	if (unicode == (locale_t) 0)
 		return;
 	for (; *name != '\0'; name += pg_utf_mblen(name))
-		legal &= !IS_HIGHBIT_SET(*name) || (utf8_to_unicode(name) <= 0xFFFF && iswalnum_l(utf8_to_unicode(name), unicode));
+		legal &= !IS_HIGHBIT_SET(*name) ||
+			(utf8_to_unicode(name) <= 0xFFFF && iswalnum_l(utf8_to_unicode(name), unicode));
 	freelocale(unicode);
 	if (!legal)
 		ereport(ERROR,
@@ -102,24 +105,25 @@ htable_snapshot(PG_FUNCTION_ARGS)
 	const HtableMapping *mapping;
 
 	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", PG_ARGISNULL(0) ? "foreign_table" : "name")));
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+						errmsg("\"%s\" must not be NULL", PG_ARGISNULL(0) ? "foreign_table" : "name")));
 	htable_ddl_check_writable("htable_snapshot()");
 	mapping = htable_ddl_readable(PG_GETARG_OID(0));
 	htable_ddl_check_not_system(mapping->table_name);
 	check_new_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "take a snapshot of");
 	htable_journal_before_read(mapping);
-	give_order(GetForeignServer(mapping->serverid)->servername, mapping->table_name, text_to_cstring(PG_GETARG_TEXT_PP(1)),
-			   PG_ARGISNULL(2) ? 0 : seconds_of(PG_GETARG_DATUM(2)));
+	run_snapshot_request(GetForeignServer(mapping->serverid)->servername, mapping->table_name,
+						 text_to_cstring(PG_GETARG_TEXT_PP(1)), PG_ARGISNULL(2) ? 0 : seconds_of(PG_GETARG_DATUM(2)));
 	PG_RETURN_VOID();
 }
 
-/* htable_drop_snapshot(server_name, name): by a server, since the table may be gone. */
+/* htable_drop_snapshot(server_name, name): takes a foreign server, since the snapshot's table may be gone. */
 Datum
 htable_drop_snapshot(PG_FUNCTION_ARGS)
 {
 	htable_ddl_check_writable("htable_drop_snapshot()");
 	htable_moved_back_refuse(htable_option_snapshot(text_to_cstring(PG_GETARG_TEXT_PP(1))), true, "drop");
-	give_order(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
+	run_snapshot_request(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
 	PG_RETURN_VOID();
 }

@@ -2,7 +2,7 @@
  * split_keys.c
  *		Computes split keys for htable_create_table, from a number of regions or from the rows of a query.
  *
- * HBase is not asked anything, so a foreign table may be given before its HBase table exists.
+ * No request goes to HBase, so a foreign table may be given before its HBase table exists.
  */
 #include "ddl.h"
 
@@ -22,38 +22,41 @@
 
 PG_FUNCTION_INFO_V1(htable_split_keys);
 
-/* The extension is tested with clusters of so many regions. */
-#define MOST_REGIONS		100000
+/* Maximum number of regions; the extension is tested with clusters of this size. */
+#define MAX_REGIONS	100000
 
-/* A sample has at most so many keys for each region, and at least half as many.  The regions then differ by about 2%. */
-#define KEYS_PER_REGION		5000
+/* Maximum sample keys per region; halving leaves at least half as many.  Region sizes then differ by about 2%. */
+#define SAMPLE_KEYS_PER_REGION	5000
 
-/* So many rows are fetched at a time; even with the longest keys they take only some MB. */
+/* Rows per fetch from the query's cursor.  Even with the longest keys they take only a few MB. */
 #define FETCH_ROWS			100
 
-/* Each key that was seen is in the sample with the same probability, which is halved whenever the sample is full. */
+/*
+ * A uniform sample of row keys.  Each key is kept with the same probability, which is halved when the sample is
+ * full.
+ */
 typedef struct KeySample
 {
 	MemoryContext context;
 	rc_bytes   *keys;
 	int64		nkeys;
-	int64		room;			/* The array has room for so many keys. */
-	int64		most_keys;
+	int64		capacity;		/* Allocated length of `keys`. */
+	int64		max_keys;
 	Size		bytes;
-	Size		most_bytes;
+	Size		max_bytes;
 	double		probability;
 	pg_prng_state random;
 } KeySample;
 
-/* This turns the rows of a query into row keys. */
+/* State for converting the rows of a query to row keys. */
 typedef struct KeyEncoder
 {
-	const HtableMapping *mapping;	/* It is NULL if the query's column is the row key itself. */
-	bool		is_text;		/* That column is no bytea. */
+	const HtableMapping *mapping;	/* NULL if the query's only column is the row key itself. */
+	bool		is_text;		/* The query's row key column is text, not bytea. */
 	EState	   *estate;
 	TupleTableSlot *slot;
-	ExprState **casts;			/* There is one for each key column. */
-	Datum	   *values;			/* This and the next are indexed by the foreign table's attnum - 1. */
+	ExprState **casts;			/* For each key column, the cast from the query's column. */
+	Datum	   *values;			/* `values` and `nulls` are indexed by the foreign table's attnum - 1. */
 	bool	   *nulls;
 } KeyEncoder;
 
@@ -68,7 +71,10 @@ add_split_key(ArrayBuildState *result, const void *key, Size len)
 
 /* ---- dividing the key space ---- */
 
-/* A salt bucket is divided only if there are more regions than buckets.  A table without salt counts as one bucket. */
+/*
+ * Adds split keys at equal distances in the key space.  A salt bucket is divided only if there are more regions
+ * than buckets.  A table without salt counts as one bucket.
+ */
 static void
 divide_evenly(int regions, const HtableMapping *mapping, ArrayBuildState *result)
 {
@@ -78,15 +84,15 @@ divide_evenly(int regions, const HtableMapping *mapping, ArrayBuildState *result
 	initStringInfo(&key);
 	for (int i = 1; i < regions; i++)
 	{
-		/* The upper half is the bucket, and the lower half a fraction of it. */
-		uint64		place = ((uint64) i * Max(buckets, 1) << 32) / regions;
+		/* The upper 32 bits are the bucket number, and the lower 32 bits a fraction of the bucket. */
+		uint64		position = ((uint64) i * Max(buckets, 1) << 32) / regions;
 
 		resetStringInfo(&key);
 		if (mapping != NULL && mapping->key_prefix.len > 0)
 			appendBinaryStringInfo(&key, (const char *) mapping->key_prefix.data, mapping->key_prefix.len);
 		if (buckets > 0)
-			appendStringInfoChar(&key, (char) (place >> 32));
-		for (uint32 fraction = regions > buckets ? (uint32) place : 0; fraction != 0; fraction <<= 8)
+			appendStringInfoChar(&key, (char) (position >> 32));
+		for (uint32 fraction = regions > buckets ? (uint32) position : 0; fraction != 0; fraction <<= 8)
 			appendStringInfoChar(&key, (char) (fraction >> 24));
 		add_split_key(result, key.data, key.len);
 	}
@@ -101,16 +107,18 @@ divide_evenly(int regions, const HtableMapping *mapping, ArrayBuildState *result
 static void
 sample_init(KeySample *sample, int regions)
 {
-	*sample = (KeySample) {.room = KEYS_PER_REGION,.most_keys = (int64) regions * KEYS_PER_REGION,.probability = 1};
+	*sample = (KeySample) {
+		.capacity = SAMPLE_KEYS_PER_REGION,.max_keys = (int64) regions * SAMPLE_KEYS_PER_REGION,.probability = 1
+	};
 	sample->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw split keys", ALLOCSET_SMALL_SIZES);
-	sample->keys = MemoryContextAlloc(sample->context, sizeof(rc_bytes) * sample->room);
-	sample->most_bytes = (Size) maintenance_work_mem * 1024;
+	sample->keys = MemoryContextAlloc(sample->context, sizeof(rc_bytes) * sample->capacity);
+	sample->max_bytes = (Size) maintenance_work_mem * 1024;
 	pg_prng_seed(&sample->random, 0);
 }
 
-/* The array may be half empty, so a key counts for two of its elements. */
+/* Returns the bytes that a sampled key takes.  The array may be half empty, so a key counts for two of its elements. */
 static Size
-space_of(rc_bytes key)
+sampled_key_bytes(rc_bytes key)
 {
 	return GetMemoryChunkSpace((void *) key.data) + 2 * sizeof(rc_bytes);
 }
@@ -126,7 +134,7 @@ sample_halve(KeySample *sample)
 			sample->keys[kept++] = sample->keys[i];
 		else
 		{
-			sample->bytes -= space_of(sample->keys[i]);
+			sample->bytes -= sampled_key_bytes(sample->keys[i]);
 			pfree((void *) sample->keys[i].data);
 		}
 	}
@@ -135,21 +143,21 @@ sample_halve(KeySample *sample)
 }
 
 static void
-sample_offer(KeySample *sample, const char *key, Size len)
+sample_add_key(KeySample *sample, const char *key, Size len)
 {
 	rc_bytes	copy;
 
 	if (pg_prng_double(&sample->random) >= sample->probability)
 		return;
-	if (sample->nkeys == sample->room)
+	if (sample->nkeys == sample->capacity)
 	{
-		sample->room *= 2;
-		sample->keys = repalloc_huge(sample->keys, sizeof(rc_bytes) * sample->room);
+		sample->capacity *= 2;
+		sample->keys = repalloc_huge(sample->keys, sizeof(rc_bytes) * sample->capacity);
 	}
 	copy = (rc_bytes) {memcpy(MemoryContextAlloc(sample->context, len), key, len), len};
 	sample->keys[sample->nkeys++] = copy;
-	sample->bytes += space_of(copy);
-	while (sample->nkeys > sample->most_keys || sample->bytes > sample->most_bytes)
+	sample->bytes += sampled_key_bytes(copy);
+	while (sample->nkeys > sample->max_keys || sample->bytes > sample->max_bytes)
 		sample_halve(sample);
 }
 
@@ -160,9 +168,12 @@ compare_keys(const void *a, const void *b)
 	return htable_bytes_order(a, b);
 }
 
-/* A quantile is left out if it equals the one before or the lowest key, since its region would be empty. */
+/*
+ * Adds the sample's quantiles as split keys.  Skips one that equals the previous or the lowest key, since its
+ * region would be empty.
+ */
 static void
-take_quantiles(KeySample *sample, int regions, ArrayBuildState *result)
+add_quantiles(KeySample *sample, int regions, ArrayBuildState *result)
 {
 	int64		last = 0;
 
@@ -250,10 +261,12 @@ encode_raw_key(const KeyEncoder *encoder, StringInfo key)
 	if (is_null)
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("a row key must not be null")));
 	value = DatumGetByteaPP(datum);
-	data = encoder->is_text ? pg_server_to_any(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value), PG_UTF8) : VARDATA_ANY(value);
+	data = encoder->is_text ? pg_server_to_any(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value), PG_UTF8) :
+		VARDATA_ANY(value);
 	appendBinaryStringInfo(key, data, data == VARDATA_ANY(value) ? VARSIZE_ANY_EXHDR(value) : strlen(data));
 	if (key->len == 0 || key->len > PG_INT16_MAX)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("a row key must have between 1 and %d bytes", PG_INT16_MAX)));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("a row key must have between 1 and %d bytes", PG_INT16_MAX)));
 }
 
 /* Every row is encoded, so that an error does not depend on which rows the sample takes. */
@@ -299,7 +312,7 @@ sample_rows(Portal cursor, const HtableMapping *mapping, KeySample *sample)
 		for (uint64 i = 0; i < nrows; i++)
 		{
 			encode_row(&encoder, rows->vals[i], &key);
-			sample_offer(sample, key.data, key.len);
+			sample_add_key(sample, key.data, key.len);
 		}
 		SPI_freetuptable(rows);
 	} while (nrows == FETCH_ROWS);
@@ -320,7 +333,7 @@ divide_by_query(int regions, const char *query, const HtableMapping *mapping, Ar
 	cursor = SPI_cursor_parse_open(NULL, query, &options);
 	sample_rows(cursor, mapping, &sample);
 	SPI_cursor_close(cursor);
-	take_quantiles(&sample, regions, result);
+	add_quantiles(&sample, regions, result);
 	SPI_finish();
 }
 
@@ -336,8 +349,9 @@ htable_split_keys(PG_FUNCTION_ARGS)
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", "regions")));
 	regions = PG_GETARG_INT32(0);
-	if (regions < 1 || regions > MOST_REGIONS)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must be between 1 and %d", "regions", MOST_REGIONS)));
+	if (regions < 1 || regions > MAX_REGIONS)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("\"%s\" must be between 1 and %d", "regions", MAX_REGIONS)));
 	mapping = PG_ARGISNULL(2) ? NULL : htable_ddl_readable(PG_GETARG_OID(2));
 	if (PG_ARGISNULL(1))
 		divide_evenly(regions, mapping, result);

@@ -1,10 +1,10 @@
 /*
  * compute.h
- *		Region servers compute aggregates.
+ *		Aggregate pushdown: region servers compute the aggregates of a query.
  *
- * compute_plan.c offers that where a query without groups wants only numbers that HBase's coprocessor endpoint
- * AggregateService gives as PostgreSQL would.  compute_scan.c asks for them, and validates that every counted
- * cell decodes.  If the endpoint is missing or a cell is bad, it runs the plan that reads the rows.
+ * compute_plan.c adds a path for a query without GROUP BY if HBase's coprocessor endpoint AggregateService computes
+ * all its aggregates as PostgreSQL would.  compute_scan.c requests them, and validates that every counted cell
+ * decodes.  If the endpoint is missing or a cell is bad, it runs the fallback plan, which reads the rows.
  */
 #ifndef HTABLE_COMPUTE_H
 #define HTABLE_COMPUTE_H
@@ -14,9 +14,9 @@
 
 typedef enum HtableComputeKind
 {
-	HTABLE_COMPUTE_ROWS,		/* This is count(*). */
-	HTABLE_COMPUTE_CELLS,		/* This is count(column). */
-	HTABLE_COMPUTE_MIN,			/* This and the following ones take a bigint. */
+	HTABLE_COMPUTE_ROWS,		/* count(*) */
+	HTABLE_COMPUTE_CELLS,		/* count(column) */
+	HTABLE_COMPUTE_MIN,			/* MIN, MAX, SUM and AVG apply only to bigint columns. */
 	HTABLE_COMPUTE_MAX,
 	HTABLE_COMPUTE_SUM,
 	HTABLE_COMPUTE_AVG
@@ -26,26 +26,32 @@ typedef enum HtableComputeKind
 
 extern void htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
 
-/* Returns the plan of such a path.  Its private list has an IntList of kind and column for each of fdw_scan_tlist. */
-extern ForeignScan *htable_compute_plan(const ForeignPath *path, List *tlist, Plan *by_rows);
+/*
+ * Makes the plan for a path of htable_compute_paths.  Its fdw_private has an IntList of HtableComputeKind and
+ * attnum for each entry of fdw_scan_tlist.
+ */
+extern ForeignScan *htable_compute_plan(const ForeignPath *path, List *tlist, Plan *fallback);
 
 /* ---- pattern.c: regular expressions for bytes that decode ---- */
 
 /*
- * Returns a group that matches only bytes that the column's codec decodes, or NULL if its type has
- * no pattern.  `guard` is a lookahead that must hold before each character of a string, or "".
+ * Returns a regular expression group that matches only bytes which the column's codec decodes, or NULL if its type
+ * has no pattern.  `guard` is a lookahead that must match before each character of a string, or "".
  */
 extern char *htable_pattern_of_value(const HtableColumn *column, const char *guard);
 
 /* ---- validation.c: are there cells that do not decode? ---- */
 
-/* The endpoint sums only numbers of less than this magnitude: the sum of 2^31 of them fits into its eight bytes. */
+/*
+ * Sums are pushed down only for values below this magnitude, so that 2^31 of them fit into the endpoint's 8-byte
+ * sum.
+ */
 #define HTABLE_SUMMAND_LIMIT	(INT64CONST(1) << 32)
 
-/* Can HBase validate the cells of this column? */
+/* Can a filter in HBase test whether the cells of this column decode? */
 extern bool htable_validation_is_possible(const HtableColumn *column);
 
-/* Returns a filter for the rows whose cell is bad, or, for sums, so great that they may overflow. */
+/* Returns a filter for the rows whose cell does not decode or, if `sum` is set, is large enough to overflow a sum. */
 extern rc_bytes htable_validation_cell_filter(const HtableColumn *column, bool sum, HtableHost *host);
 
 /* Returns a filter for the rows whose cell is not NULL; it is empty if only a missing cell is NULL. */
@@ -54,15 +60,18 @@ extern rc_bytes htable_not_null_filter(const HtableColumn *column, HtableHost *h
 /* Returns the pattern of well-formed row keys in which these parts decode, or NULL if there is none. */
 extern char *htable_validation_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts);
 
-/* Returns a filter for the rows whose keys do not match that pattern. */
+/* Returns a filter for the rows whose keys do not match a pattern from htable_validation_key_pattern. */
 extern rc_bytes htable_validation_key_filter(const char *pattern, HtableHost *host);
 
 /* ---- compute_endpoint.c ---- */
 
-/* Has the table the endpoint?  This asks once a minute, and returns false if the planner may ask nothing. */
-extern bool htable_endpoint_is_there(const HtableMapping *mapping, Oid user);
+/*
+ * Has the table the aggregate endpoint?  The answer is cached for a minute.  Returns false if the planner may not
+ * contact HBase.
+ */
+extern bool htable_has_aggregate_endpoint(const HtableMapping *mapping, Oid user);
 
-/* ---- compute_scan.c: the foreign scan of such a plan ---- */
+/* ---- compute_scan.c: executes the foreign scan of pushed-down aggregates ---- */
 
 extern void htable_compute_begin(ForeignScanState *node);
 extern TupleTableSlot *htable_compute_next(ForeignScanState *node);

@@ -1,23 +1,23 @@
 /*
  * compute_endpoint.c
- *		Has an HBase table the endpoint that computes aggregates?
+ *		Finds out whether an HBase table has the coprocessor endpoint for aggregates.
  *
- * It is asked for the number of rows in a range without any.
+ * The probe asks the endpoint to count the rows in a range of a single key.
  */
 #include "compute.h"
 
 #include "miscadmin.h"
 
-/* ms for which planning waits for an answer at most. */
-#define PATIENCE		1000
+/* Maximum time for which the planner waits for the answer to a probe. */
+#define PROBE_TIMEOUT_MS	1000
 
 static void
-take(void *ctx, int64_t value)
+ignore_value(void *ctx, int64_t value)
 {
 }
 
 static rc_status
-ask(HtableConnection *connection, const char *table_name, rc_error *err)
+probe_endpoint(HtableConnection *connection, const char *table_name, rc_error *err)
 {
 	static const uint8_t first[] = {0};
 	rc_range	range = {{first, 1}, {first, 1}, true, true};
@@ -30,10 +30,10 @@ ask(HtableConnection *connection, const char *table_name, rc_error *err)
 	rc_aggregate *volatile aggregate = NULL;
 	volatile rc_status status;
 
-	htable_session_hurry(connection, PATIENCE);
+	htable_session_hurry(connection, PROBE_TIMEOUT_MS);
 	PG_TRY();
 	{
-		status = rc_aggregate_open(htable_session_client(connection), &read, RC_AGGREGATE_ROWS, take, NULL,
+		status = rc_aggregate_open(htable_session_client(connection), &read, RC_AGGREGATE_ROWS, ignore_value, NULL,
 								   (rc_aggregate **) &aggregate, err);
 		if (status == RC_OK)
 			status = htable_host_run_aggregate(aggregate, err);
@@ -47,26 +47,27 @@ ask(HtableConnection *connection, const char *table_name, rc_error *err)
 }
 
 bool
-htable_endpoint_is_there(const HtableMapping *mapping, Oid user)
+htable_has_aggregate_endpoint(const HtableMapping *mapping, Oid user)
 {
 	const char *table_name = mapping->table_name;
 	HtableConnection *connection;
-	bool		there = false;
+	bool		has_endpoint = false;
 	rc_error	err;
 
 	user = OidIsValid(user) ? user : GetUserId();
-	if (!mapping->options->can->aggregates || !mapping->options->use_remote_estimate || !htable_session_can_connect(mapping->serverid, user))
+	if (!mapping->options->can->aggregates || !mapping->options->use_remote_estimate ||
+		!htable_session_can_connect(mapping->serverid, user))
 		return false;
 	connection = htable_session_acquire(mapping->serverid, user);
 	htable_session_own(connection);
-	/* it heeds no permissions and no labels */
-	if (!htable_rights_exist(connection, PATIENCE) &&
-		!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, &there))
+	/* The endpoint ignores HBase's permissions and labels, so it is not used where they exist. */
+	if (!htable_rights_exist(connection, PROBE_TIMEOUT_MS) &&
+		!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint))
 	{
-		/* what goes wrong is for the scan to report */
-		there = ask(connection, table_name, &err) == RC_OK;
-		htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, there);
+		/* Errors are ignored here; the scan will report them. */
+		has_endpoint = probe_endpoint(connection, table_name, &err) == RC_OK;
+		htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, has_endpoint);
 	}
 	htable_session_release_owned(connection);
-	return there;
+	return has_endpoint;
 }

@@ -1,14 +1,14 @@
 /*
  * compute_plan.c
- *		Offers plans in which HBase computes aggregates.
+ *		Plans aggregate pushdown.
  *
- * Whether a table has the endpoint is asked where there is something to be won by it.  But
- * it may be gone when the plan runs, and not all can be known before: so the plan that
- * reads the rows is below.  Both give the aggregates one by one; what the query
- * makes of them is computed above.
+ * The planner probes for the table's coprocessor endpoint only if pushdown would be cheaper.  But the endpoint may
+ * be gone when the plan runs, and not all conditions can be checked in advance.  So the pushdown node has a
+ * fallback child plan that reads the rows.  Both return the bare aggregates, and the query's expressions on them
+ * are computed above.
  *
- * PostgreSQL replaces the target of a path in place, so the order of the aggregates is fixed
- * once, in the target of the path below.  The private list and fdw_scan_tlist follow it.
+ * PostgreSQL replaces the target of a path in place, so the order of the aggregates is fixed once, in the target of
+ * the fallback path.  fdw_private and fdw_scan_tlist follow that order.
  */
 #include "compute.h"
 
@@ -24,7 +24,7 @@
 
 /* ---- aggregates ---- */
 
-/* The column that is all an aggregate is given, or NULL. */
+/* Returns the column that is an aggregate's only argument, or NULL if the argument is anything else. */
 static const HtableColumn *
 argument_of(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 {
@@ -36,7 +36,7 @@ argument_of(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 	return mapping->columns[var->varattno - 1];
 }
 
-/* Has ANALYZE seen a number in the column that is too great for the endpoint's sums? */
+/* Has ANALYZE seen a value in the column that is too large for the endpoint's sums? */
 static bool
 has_large_numbers(const HtableMapping *mapping, const HtableColumn *column)
 {
@@ -65,7 +65,7 @@ has_large_numbers(const HtableMapping *mapping, const HtableColumn *column)
 	return found;
 }
 
-/* Is the argument of count a constant or a key column that is never NULL?  HBase must be able to validate such a column. */
+/* Is count's argument never NULL: a constant, or a key column that HBase can validate? */
 static bool
 counts_every_row(const Aggref *aggref, const HtableMapping *mapping, const HtableColumn *column)
 {
@@ -77,7 +77,7 @@ counts_every_row(const Aggref *aggref, const HtableMapping *mapping, const Htabl
 		htable_validation_key_pattern(mapping, bms_make_singleton(column->part)) != NULL;
 }
 
-/* Is it one that HBase computes, and which? */
+/* Can HBase compute this aggregate?  If so, sets its kind, and its column's attnum or 0. */
 static bool
 match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping, HtableComputeKind *kind, int *attnum)
 {
@@ -116,7 +116,7 @@ match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
 	}
 }
 
-/* A target that has each aggregate of the query once. */
+/* Returns a PathTarget that has each aggregate of the query once. */
 static PathTarget *
 aggregates_of(PlannerInfo *root)
 {
@@ -127,9 +127,9 @@ aggregates_of(PlannerInfo *root)
 	return set_pathtarget_cost_width(root, target);
 }
 
-/* What HBase is asked for, for an aggregate; a set of 1 << rc_aggregate_kind. */
+/* Returns the requests to HBase that an aggregate needs, as a bit mask of 1 << rc_aggregate_kind. */
 static int
-passes_of(HtableComputeKind kind)
+requests_of(HtableComputeKind kind)
 {
 	switch (kind)
 	{
@@ -148,9 +148,12 @@ passes_of(HtableComputeKind kind)
 	return 0;
 }
 
-/* For the plan: of each aggregate kind and column; *passes: how often HBase goes over the rows.  NIL: it cannot. */
+/*
+ * Returns the kind and attnum of each aggregate for the plan, or NIL if HBase cannot compute them all.  Sets
+ * *passes to the number of times that HBase scans the rows.
+ */
 static List *
-match_all(List *aggregates, Index relid, const HtableMapping *mapping, int *passes)
+match_aggregates(List *aggregates, Index relid, const HtableMapping *mapping, int *passes)
 {
 	int		   *asked = palloc0(sizeof(int) * (mapping->natts + 1));
 	List	   *matched = NIL;
@@ -165,12 +168,12 @@ match_all(List *aggregates, Index relid, const HtableMapping *mapping, int *pass
 
 		if (!IsA(node, Aggref) || !match_aggregate((Aggref *) node, relid, mapping, &kind, &attnum))
 			return NIL;
-		asked[attnum] |= passes_of(kind);
+		asked[attnum] |= requests_of(kind);
 		matched = lappend(matched, list_make2_int(kind, attnum));
 	}
 	for (int i = 0; i <= mapping->natts; i++)
 	{
-		/* The cells that conditions test must be validated, too. */
+		/* Each column needs one more pass to validate its cells. */
 		if (asked[i] != 0)
 			*passes += pg_popcount32((uint32) asked[i]) + (i > 0);
 	}
@@ -179,9 +182,12 @@ match_all(List *aggregates, Index relid, const HtableMapping *mapping, int *pass
 
 /* ---- conditions ---- */
 
-/* Does HBase keep all of them exactly, and are those on cells such that only count(*) depends on them? */
+/*
+ * Does HBase evaluate all restriction clauses exactly?  Clauses on cells are allowed only if all aggregates are
+ * count(*).
+ */
 static bool
-are_exact(const RelOptInfo *rel, List *matched)
+clauses_are_exact(const RelOptInfo *rel, List *matched)
 {
 	const HtableClauses *result = &((const HtableRelInfo *) rel->fdw_private)->restrictions;
 	ListCell   *lc;
@@ -200,11 +206,11 @@ are_exact(const RelOptInfo *rel, List *matched)
 				return false;
 		}
 	}
-	/* single keys are read faster than they are computed of */
+	/* For single row keys, reading the rows is faster than calling the endpoint. */
 	return result->keys == 0;
 }
 
-/* The columns that conditions on cells look at, as pull_varattnos gives them.  HBase must validate each of them. */
+/* Returns the columns that clauses on cells test, as pull_varattnos does.  HBase must validate each of them. */
 static Bitmapset *
 tested_columns(const RelOptInfo *rel)
 {
@@ -219,7 +225,7 @@ tested_columns(const RelOptInfo *rel)
 	return tested;
 }
 
-/* Can HBase validate that all that the conditions look at decodes?  Otherwise the rows would be read in any case. */
+/* Can HBase validate all cells and key parts that the clauses test?  Otherwise the rows would be read in any case. */
 static bool
 can_validate(const RelOptInfo *rel, const Bitmapset *tested)
 {
@@ -245,9 +251,9 @@ can_validate(const RelOptInfo *rel, const Bitmapset *tested)
 
 /* ---- the path ---- */
 
-/* A copy, since better paths free others. */
+/* Returns a copy of the cheapest ordinary AggPath, or NULL.  A copy is needed, since add_path frees dominated paths. */
 static Path *
-cheapest_by_rows(const RelOptInfo *output)
+cheapest_fallback_path(const RelOptInfo *output)
 {
 	const Path *cheapest = NULL;
 	AggPath    *copy;
@@ -267,20 +273,21 @@ cheapest_by_rows(const RelOptInfo *output)
 	return (Path *) copy;
 }
 
+/* Does the query aggregate one base relation, without GROUP BY or HAVING? */
 static bool
-is_plain(const PlannerInfo *root, const RelOptInfo *input)
+is_ungrouped_aggregate(const PlannerInfo *root, const RelOptInfo *input)
 {
 	const Query *query = root->parse;
 
-	return input->reloptkind == RELOPT_BASEREL && !IS_DUMMY_REL((RelOptInfo *) input) && query->hasAggs && query->groupClause == NIL &&
-		query->groupingSets == NIL && query->havingQual == NULL && !root->hasHavingQual;
+	return input->reloptkind == RELOPT_BASEREL && !IS_DUMMY_REL((RelOptInfo *) input) && query->hasAggs &&
+		query->groupClause == NIL && query->groupingSets == NIL && query->havingQual == NULL && !root->hasHavingQual;
 }
 
 void
 htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
 	const HtableRelInfo *info = input->fdw_private;
-	Path	   *by_rows;
+	Path	   *fallback;
 	ForeignPath *path;
 	List	   *matched;
 	Bitmapset  *tested;
@@ -288,32 +295,33 @@ htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	Cost		startup;
 	Cost		total;
 
-	/* a table from which others inherit has none: its rows are those of all */
-	if (!htable_enable_aggregate || info == NULL || !is_plain(root, input) ||
+	/* An inheritance parent has no fdw_private, since its rows are those of all its children. */
+	if (!htable_enable_aggregate || info == NULL || !is_ungrouped_aggregate(root, input) ||
 		info->mapping->options->shape != HTABLE_SHAPE_ROW || info->mapping->row_ttl > 0 ||
 		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR)
 		return;
-	by_rows = cheapest_by_rows(output);
-	if (by_rows == NULL)
+	fallback = cheapest_fallback_path(output);
+	if (fallback == NULL)
 		return;
-	by_rows->pathtarget = aggregates_of(root);
-	matched = match_all(by_rows->pathtarget->exprs, input->relid, info->mapping, &passes);
+	fallback->pathtarget = aggregates_of(root);
+	matched = match_aggregates(fallback->pathtarget->exprs, input->relid, info->mapping, &passes);
 	tested = tested_columns(input);
-	if (matched == NIL || !are_exact(input, matched) || !can_validate(input, tested))
+	if (matched == NIL || !clauses_are_exact(input, matched) || !can_validate(input, tested))
 		return;
 	htable_cost_compute(root, input, passes + bms_num_members(tested), &startup, &total);
-	if (total >= by_rows->total_cost || !htable_endpoint_is_there(info->mapping, input->userid))
+	if (total >= fallback->total_cost || !htable_has_aggregate_endpoint(info->mapping, input->userid))
 		return;
-	path = compat_create_foreign_upper_path(root, output, root->upper_targets[UPPERREL_GROUP_AGG], 1, startup, total, by_rows, matched);
-	/* The path below may have a Gather of its own, or must warn only once. */
-	path->path.parallel_safe = path->path.parallel_safe && by_rows->parallel_safe;
+	path = compat_create_foreign_upper_path(root, output, root->upper_targets[UPPERREL_GROUP_AGG], 1,
+											startup, total, fallback, matched);
+	/* The fallback path may be unsafe, since it has a Gather of its own or must warn only once. */
+	path->path.parallel_safe = path->path.parallel_safe && fallback->parallel_safe;
 	add_path(output, (Path *) path);
 }
 
 /* ---- the plan ---- */
 
 ForeignScan *
-htable_compute_plan(const ForeignPath *path, List *tlist, Plan *by_rows)
+htable_compute_plan(const ForeignPath *path, List *tlist, Plan *fallback)
 {
-	return make_foreignscan(tlist, NIL, 0, NIL, path->fdw_private, copyObject(by_rows->targetlist), NIL, by_rows);
+	return make_foreignscan(tlist, NIL, 0, NIL, path->fdw_private, copyObject(fallback->targetlist), NIL, fallback);
 }

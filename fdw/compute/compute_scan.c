@@ -1,12 +1,12 @@
 /*
  * compute_scan.c
- *		Runs plans in which HBase computes aggregates.
+ *		Executes plans with pushed-down aggregates.
  *
- * What HBase is asked for is what the scan below would read.  Validation comes last: a
- * cell that is bad when the numbers are computed is so when it is looked for.
+ * The endpoint gets the same read request as the fallback scan below would send.  Validation comes last, since a
+ * cell that is bad when the aggregates are computed is still bad when it is searched for.
  *
- * Where HBase may hide cells from somebody the rows are read: the endpoint heeds no
- * rights.  So they are when a server does not get its part done in time.
+ * The fallback plan reads the rows if HBase may hide cells from any user, since the endpoint ignores permissions.
+ * It also does so if a region server does not finish its part in time.
  */
 #include "compute.h"
 #include "fdw/statistics/statistics.h"
@@ -17,74 +17,75 @@
 #include "utils/fmgrprotos.h"
 #include "utils/numeric.h"
 
-/* Rows that a call goes over, about; a server takes a second for some millions. */
-#define ROWS_OF_CALL		4000000.0
+/* Approximate number of rows for one call of the endpoint.  A server scans a few million rows in a second. */
+#define ROWS_PER_CALL	4000000.0
 
-/* ... and bytes, for each ms of rpc_timeout: a tenth of what a disk gives. */
-#define BYTES_OF_CALL		25000.0
+/* Bytes that one call of the endpoint may scan for each ms of rpc_timeout: a tenth of a disk's throughput. */
+#define CALL_BYTES_PER_TIMEOUT_MS	25000.0
 
-/* For bounded ranges with so few rows, asking for sizes would cost more than the count. */
-#define FEW_ROWS			100000.0
+/* For bounded ranges with at most this many rows, asking for region sizes would cost more than the aggregate. */
+#define SMALL_SCAN_MAX_ROWS	100000.0
 
-/* ms for what only decides on the way. */
-#define PATIENCE			1000
+/* Time limit for asking whether HBase has access control, which only decides between pushdown and fallback. */
+#define ACL_PROBE_TIMEOUT_MS	1000
 
-/* More ranges than these are read. */
-#define MOST_RANGES			1000
+/* Maximum number of key ranges for pushdown.  With more, the fallback plan reads the rows. */
+#define MAX_PUSHDOWN_RANGES	1000
 
-/* Numbers of the parts of a table. */
-typedef struct Numbers
+/* One aggregate, combined from the partial results for the pieces of a table. */
+typedef struct AggregateResult
 {
-	/* of what */
+	/* `kind` and `column` identify the aggregate. */
 	rc_aggregate_kind kind;
-	const HtableColumn *column; /* NULL: rows */
+	const HtableColumn *column;	/* NULL for an aggregate of rows. */
 
-	int64		parts;			/* 0: there is none */
+	int64		npartials;		/* Number of partial results received. */
 	int64		least;
 	int64		greatest;
-	int64		high;			/* the sum is high * 2^32 + low */
+	int64		high;			/* The sum of the partial results is high * 2^32 + low. */
 	int64		low;
-} Numbers;
+} AggregateResult;
 
-typedef struct Compute
+typedef struct ComputeState
 {
-	HtableScanDesc *desc;		/* of the scan below */
-	bool		by_rows;		/* that one runs */
+	HtableScanDesc *desc;		/* Descriptor of the fallback scan below. */
+	bool		used_fallback;	/* The fallback plan has produced the result. */
 	bool		done;
 	rc_scanner_stats stats;
 
-	/* while it runs */
+	/* The following fields are valid during one execution. */
 	rc_read		read;
-	bool		filters;		/* The read may go over more rows than the plan expects of it. */
-	bool		checks_mob;		/* Its filter relies on mob_check.c. */
-	const char *key_pattern;	/* of the row keys that decode; NULL if the scan decodes no key */
+	bool		filters;		/* The read has a filter, so it may scan more rows than the plan estimates. */
+	bool		checks_mob;		/* The read's filter relies on mob_check.c. */
+	const char *key_pattern;	/* Pattern of the row keys that decode; NULL if the scan decodes no key. */
 	rc_aggregate *running;
-	List	   *known;			/* Numbers that HBase has given */
-} Compute;
+	List	   *results;		/* AggregateResults that HBase has returned so far. */
+} ComputeState;
 
-static const char *const names[] = {"count", "count", "min", "max", "sum", "avg"};
+static const char *const aggregate_names[] = {"count", "count", "min", "max", "sum", "avg"};
 
-/* ---- one number ---- */
+/* ---- one request to the endpoint ---- */
 
 static void
-take(void *ctx, int64_t value)
+add_partial_result(void *ctx, int64_t value)
 {
-	Numbers    *numbers = ctx;
+	AggregateResult *result = ctx;
 
-	numbers->least = numbers->parts == 0 ? value : Min(numbers->least, value);
-	numbers->greatest = numbers->parts == 0 ? value : Max(numbers->greatest, value);
-	numbers->high += value >> 32;
-	numbers->low += value & 0xFFFFFFFF;
-	numbers->parts++;
+	result->least = result->npartials == 0 ? value : Min(result->least, value);
+	result->greatest = result->npartials == 0 ? value : Max(result->greatest, value);
+	result->high += value >> 32;
+	result->low += value & 0xFFFFFFFF;
+	result->npartials++;
 }
 
 /*
- * Of the rows, or of their cells in one column, that pass a filter; NULL: that of the scan.
- * False: HBase does not compute it.  What fails without a word of a server's is an error;
- * for the rest the rows are read, which says what there is to say.
+ * Asks HBase to aggregate the rows, or their cells in one column, that pass a filter; a NULL filter means the scan's
+ * own.  Returns false after a timeout or an exception from a server; the fallback plan then reads the rows, and
+ * reports any lasting problem.  Raises all other failures.
  */
 static bool
-run(Compute *compute, const HtableColumn *column, const rc_bytes *filter, rc_aggregate_kind kind, Numbers *numbers)
+run_aggregate(ComputeState *compute, const HtableColumn *column, const rc_bytes *filter, rc_aggregate_kind kind,
+			  AggregateResult *result)
 {
 	HtableConnection *connection = compute->desc->connection;
 	const char *table_name = compute->desc->mapping->table_name;
@@ -98,13 +99,14 @@ run(Compute *compute, const HtableColumn *column, const rc_bytes *filter, rc_agg
 		wanted = (rc_column) {column->family, column->qualifier, false};
 		read.columns = &wanted;
 		read.ncolumns = 1;
-		/* there are no conditions on other cells then */
+		/* An aggregate of a column is pushed down only if there are no conditions on cells. */
 		read.filter = (rc_bytes) {NULL, 0};
 	}
 	if (filter != NULL)
 		read.filter = *filter;
-	memset(numbers, 0, sizeof(*numbers));
-	status = rc_aggregate_open(htable_session_client(connection), &read, kind, take, numbers, &compute->running, &err);
+	memset(result, 0, sizeof(*result));
+	status = rc_aggregate_open(htable_session_client(connection), &read, kind, add_partial_result, result,
+							   &compute->running, &err);
 	htable_session_set_deadline(connection);
 	PG_TRY();
 	{
@@ -135,45 +137,46 @@ run(Compute *compute, const HtableColumn *column, const rc_bytes *filter, rc_agg
 	return false;
 }
 
-/* The same for all values that are not NULL; asks once.  NULL: HBase does not compute it. */
-static const Numbers *
-ask(Compute *compute, const HtableColumn *column, rc_aggregate_kind kind)
+/* Returns an aggregate of all non-NULL values, or NULL if HBase does not compute it.  Results are cached. */
+static const AggregateResult *
+get_aggregate(ComputeState *compute, const HtableColumn *column, rc_aggregate_kind kind)
 {
-	Numbers    *numbers;
+	AggregateResult *result;
 	rc_bytes	not_null;
 	ListCell   *lc;
 
-	foreach(lc, compute->known)
+	foreach(lc, compute->results)
 	{
-		numbers = lfirst(lc);
-		if (numbers->kind == kind && numbers->column == column)
-			return numbers;
+		result = lfirst(lc);
+		if (result->kind == kind && result->column == column)
+			return result;
 	}
-	numbers = palloc(sizeof(Numbers));
+	result = palloc(sizeof(AggregateResult));
 	if (column != NULL)
 		not_null = htable_not_null_filter(column, htable_session_host(compute->desc->connection));
-	if (!run(compute, column, column != NULL ? &not_null : NULL, kind, numbers))
+	if (!run_aggregate(compute, column, column != NULL ? &not_null : NULL, kind, result))
 		return NULL;
-	numbers->kind = kind;
-	numbers->column = column;
-	compute->known = lappend(compute->known, numbers);
-	return numbers;
+	result->kind = kind;
+	result->column = column;
+	compute->results = lappend(compute->results, result);
+	return result;
 }
 
 static int64
-count_of(const Numbers *numbers)
+count_of(const AggregateResult *result)
 {
-	return (numbers->high << 32) + numbers->low;
+	return (result->high << 32) + result->low;
 }
 
 /* ---- validation ---- */
 
+/* Does HBase confirm that no row passes the filter? */
 static bool
-has_none(Compute *compute, const HtableColumn *column, rc_bytes filter)
+no_row_matches(ComputeState *compute, const HtableColumn *column, rc_bytes filter)
 {
-	Numbers		bad;
+	AggregateResult bad;
 
-	return run(compute, column, &filter, RC_AGGREGATE_ROWS, &bad) && count_of(&bad) == 0;
+	return run_aggregate(compute, column, &filter, RC_AGGREGATE_ROWS, &bad) && count_of(&bad) == 0;
 }
 
 static bool
@@ -191,9 +194,9 @@ is_summed(List *matched, int attnum)
 	return false;
 }
 
-/* Can HBase validate all that the scan decodes?  The planner expects it, but only the scan knows. */
+/* Can HBase validate all that the fallback scan decodes?  The planner expects so, but only the scan knows. */
 static bool
-prepare_validation(Compute *compute)
+prepare_validation(ComputeState *compute)
 {
 	const HtableDecoder *decoder = compute->desc->decoder;
 	Bitmapset  *parts = NULL;
@@ -214,9 +217,9 @@ prepare_validation(Compute *compute)
 	return !decoder->want_key || compute->key_pattern != NULL;
 }
 
-/* Would the scan decode all that it looks at? */
+/* Does HBase confirm that the fallback scan could decode all cells and keys that it reads? */
 static bool
-would_decode(Compute *compute, List *matched)
+validate_decoding(ComputeState *compute, List *matched)
 {
 	const HtableDecoder *decoder = compute->desc->decoder;
 	HtableHost *host = htable_session_host(compute->desc->connection);
@@ -225,10 +228,12 @@ would_decode(Compute *compute, List *matched)
 	{
 		const HtableColumn *column = decoder->wanted[i].column;
 
-		if (!has_none(compute, column, htable_validation_cell_filter(column, is_summed(matched, column->attnum), host)))
+		if (!no_row_matches(compute, column,
+							htable_validation_cell_filter(column, is_summed(matched, column->attnum), host)))
 			return false;
 	}
-	return compute->key_pattern == NULL || has_none(compute, NULL, htable_validation_key_filter(compute->key_pattern, host));
+	return compute->key_pattern == NULL ||
+		no_row_matches(compute, NULL, htable_validation_key_filter(compute->key_pattern, host));
 }
 
 /* ---- aggregates ---- */
@@ -240,15 +245,15 @@ numeric_of(int64 value)
 }
 
 static Datum
-sum_of(const Numbers *numbers)
+sum_of(const AggregateResult *result)
 {
-	Datum		high = DirectFunctionCall2(numeric_mul, numeric_of(numbers->high), numeric_of(INT64CONST(1) << 32));
+	Datum		high = DirectFunctionCall2(numeric_mul, numeric_of(result->high), numeric_of(INT64CONST(1) << 32));
 
-	return DirectFunctionCall2(numeric_add, high, numeric_of(numbers->low));
+	return DirectFunctionCall2(numeric_add, high, numeric_of(result->low));
 }
 
-/* What HBase is asked for first. */
-static const rc_aggregate_kind asked[] = {
+/* The first request to HBase for each kind of aggregate.  AVG also needs a count. */
+static const rc_aggregate_kind first_request[] = {
 	[HTABLE_COMPUTE_ROWS] = RC_AGGREGATE_ROWS,
 	[HTABLE_COMPUTE_CELLS] = RC_AGGREGATE_ROWS,
 	[HTABLE_COMPUTE_MIN] = RC_AGGREGATE_MIN,
@@ -257,46 +262,49 @@ static const rc_aggregate_kind asked[] = {
 	[HTABLE_COMPUTE_AVG] = RC_AGGREGATE_SUM
 };
 
-/* False: HBase does not compute it. */
+/* Computes one aggregate's SQL value; returns false if HBase does not compute it. */
 static bool
-compute_one(Compute *compute, HtableComputeKind kind, const HtableColumn *column, Datum *value, bool *null)
+compute_one(ComputeState *compute, HtableComputeKind kind, const HtableColumn *column, Datum *value, bool *null)
 {
-	const Numbers *numbers = ask(compute, column, asked[kind]);
-	const Numbers *cells;
+	const AggregateResult *result = get_aggregate(compute, column, first_request[kind]);
+	const AggregateResult *cells;
 
-	if (numbers == NULL)
+	if (result == NULL)
 		return false;
-	*null = numbers->parts == 0 && asked[kind] != RC_AGGREGATE_ROWS;
+	*null = result->npartials == 0 && first_request[kind] != RC_AGGREGATE_ROWS;
 	switch (kind)
 	{
 		case HTABLE_COMPUTE_ROWS:
 		case HTABLE_COMPUTE_CELLS:
-			*value = Int64GetDatum(count_of(numbers));
+			*value = Int64GetDatum(count_of(result));
 			break;
 		case HTABLE_COMPUTE_MIN:
-			*value = Int64GetDatum(numbers->least);
+			*value = Int64GetDatum(result->least);
 			break;
 		case HTABLE_COMPUTE_MAX:
-			*value = Int64GetDatum(numbers->greatest);
+			*value = Int64GetDatum(result->greatest);
 			break;
 		case HTABLE_COMPUTE_SUM:
-			*value = sum_of(numbers);
+			*value = sum_of(result);
 			break;
 		case HTABLE_COMPUTE_AVG:
-			cells = ask(compute, column, RC_AGGREGATE_ROWS);
+			cells = get_aggregate(compute, column, RC_AGGREGATE_ROWS);
 			if (cells == NULL)
 				return false;
 			*null = *null || count_of(cells) == 0;
 			if (!*null)
-				*value = DirectFunctionCall2(numeric_div, sum_of(numbers), numeric_of(count_of(cells)));
+				*value = DirectFunctionCall2(numeric_div, sum_of(result), numeric_of(count_of(cells)));
 			break;
 	}
 	return true;
 }
 
-/* Finds what the scan below would read.  It returns NULL if that does more with the rows than to take those that HBase sends. */
+/*
+ * Sets compute->read to the fallback scan's request, and returns its key ranges.  Returns NULL if that scan would
+ * do more than return the rows that HBase sends.
+ */
 static HtableRangeSet *
-describe_read(Compute *compute)
+describe_read(ComputeState *compute)
 {
 	HtableScanDesc *desc = compute->desc;
 	HtableRequest request = {0};
@@ -318,34 +326,37 @@ describe_read(Compute *compute)
 	return request.is_empty ? htable_ranges_none() : htable_salt_ranges(desc->mapping, request.ranges);
 }
 
-/* What the scan below would read, in parts that servers get done in time; false: it is to read. */
+/*
+ * Prepares the read, split into pieces that servers can finish in time.  Returns false if the fallback plan must
+ * run.
+ */
 static bool
-begin_compute(Compute *compute)
+begin_compute(ComputeState *compute)
 {
 	const HtableScanDesc *desc = compute->desc;
 	HtableConnection *connection = desc->connection;
 	double		rows = desc->node->ss.ps.plan->plan_rows;
 	double		calls = 0;
 	HtableRangeSet *ranges;
-	bool		there;
+	bool		has_endpoint;
 
-	compute->known = NIL;
-	if (!prepare_validation(compute) || htable_rights_exist(connection, PATIENCE) ||
-		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &there) &&
-		 !there) ||
-		(ranges = describe_read(compute)) == NULL || ranges->nranges > MOST_RANGES)
+	compute->results = NIL;
+	if (!prepare_validation(compute) || htable_rights_exist(connection, ACL_PROBE_TIMEOUT_MS) ||
+		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint) &&
+		 !has_endpoint) ||
+		(ranges = describe_read(compute)) == NULL || ranges->nranges > MAX_PUSHDOWN_RANGES)
 		return false;
-	/* the endpoint would not see a column without a name */
+	/* The endpoint would not see a column with an empty qualifier. */
 	for (size_t i = 0; i < compute->read.ncolumns; i++)
 	{
 		if (compute->read.columns[i].qualifier.len == 0 && !compute->read.columns[i].any_qualifier)
 			return false;
 	}
-	if (ranges->nranges > 0 && (rows > FEW_ROWS || compute->filters || htable_ranges_end(ranges).len == 0))
+	if (ranges->nranges > 0 && (rows > SMALL_SCAN_MAX_ROWS || compute->filters || htable_ranges_end(ranges).len == 0))
 		calls = htable_sizes_of_region(connection, desc->mapping->table_name, ranges) /
-			(BYTES_OF_CALL * htable_session_options(connection)->rpc_timeout);
+			(CALL_BYTES_PER_TIMEOUT_MS * htable_session_options(connection)->rpc_timeout);
 	if (ranges->nranges > 0)
-		ranges = htable_pieces_make(connection, desc->mapping, ranges, (int) Min(rows / ROWS_OF_CALL, 10000) + 1,
+		ranges = htable_pieces_make(connection, desc->mapping, ranges, (int) Min(rows / ROWS_PER_CALL, 10000) + 1,
 									(int) Min(calls, 1000) + 1);
 	compute->read.ranges = htable_fetch_ranges(ranges);
 	compute->read.nranges = ranges->nranges;
@@ -353,7 +364,7 @@ begin_compute(Compute *compute)
 }
 
 static bool
-compute_all(ForeignScanState *node, Compute *compute, TupleTableSlot *slot)
+compute_all(ForeignScanState *node, ComputeState *compute, TupleTableSlot *slot)
 {
 	List	   *matched = ((ForeignScan *) node->ss.ps.plan)->fdw_private;
 	const HtableMapping *mapping = compute->desc->mapping;
@@ -371,14 +382,14 @@ compute_all(ForeignScanState *node, Compute *compute, TupleTableSlot *slot)
 			return false;
 		i++;
 	}
-	return would_decode(compute, matched);
+	return validate_decoding(compute, matched);
 }
 
 /* ---- the foreign scan ---- */
 
-/* The scan of the foreign table below. */
+/* Returns the fallback plan's scan of the foreign table. */
 static ForeignScanState *
-find_reader(const ForeignScanState *node)
+find_fallback_scan(const ForeignScanState *node)
 {
 	PlanState  *state = outerPlanState(node);
 
@@ -388,8 +399,8 @@ find_reader(const ForeignScanState *node)
 }
 
 /*
- * PostgreSQL rescans a node whose parameters have changed only when it asks it for a row.  The
- * expressions of the scan below are evaluated without that, and sub-selects in them must know.
+ * Rescans the nodes below whose parameters have changed.  PostgreSQL does so only when it asks a node for a row,
+ * but pushdown evaluates the fallback scan's expressions without that, and their sub-selects must see the change.
  */
 static void
 rescan_changed(const ForeignScanState *node)
@@ -404,16 +415,16 @@ rescan_changed(const ForeignScanState *node)
 void
 htable_compute_begin(ForeignScanState *node)
 {
-	Compute    *compute = palloc0(sizeof(Compute));
+	ComputeState *compute = palloc0(sizeof(ComputeState));
 
 	node->fdw_state = compute;
-	compute->desc = &((HtableScan *) find_reader(node)->fdw_state)->desc;
+	compute->desc = &((HtableScan *) find_fallback_scan(node)->fdw_state)->desc;
 }
 
 TupleTableSlot *
 htable_compute_next(ForeignScanState *node)
 {
-	Compute    *compute = node->fdw_state;
+	ComputeState *compute = node->fdw_state;
 	TupleTableSlot *slot = node->ss.ss_ScanTupleSlot;
 	TupleTableSlot *row;
 	MemoryContext caller;
@@ -426,10 +437,10 @@ htable_compute_next(ForeignScanState *node)
 	rescan_changed(node);
 	MemoryContextSwitchTo(caller);
 	compute->checks_mob = false;
-	compute->by_rows = !compute_all(node, compute, slot);
+	compute->used_fallback = !compute_all(node, compute, slot);
 	if (compute->checks_mob)
 		htable_mob_check_end(compute->desc);
-	if (!compute->by_rows)
+	if (!compute->used_fallback)
 		return ExecStoreVirtualTuple(slot);
 	MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
 	row = ExecProcNode(outerPlanState(node));
@@ -440,15 +451,15 @@ htable_compute_next(ForeignScanState *node)
 void
 htable_compute_rescan(ForeignScanState *node)
 {
-	Compute    *compute = node->fdw_state;
+	ComputeState *compute = node->fdw_state;
 
-	compute->done = compute->by_rows = false;
+	compute->done = compute->used_fallback = false;
 }
 
 void
 htable_compute_explain(const ForeignScanState *node, ExplainState *es)
 {
-	const Compute *compute = node->fdw_state;
+	const ComputeState *compute = node->fdw_state;
 	const HtableMapping *mapping = compute->desc->mapping;
 	List	   *shown = NIL;
 	ListCell   *lc;
@@ -457,13 +468,13 @@ htable_compute_explain(const ForeignScanState *node, ExplainState *es)
 	{
 		int			attnum = lsecond_int(lfirst(lc));
 
-		shown = lappend(shown, psprintf("%s(%s)", names[linitial_int(lfirst(lc))],
+		shown = lappend(shown, psprintf("%s(%s)", aggregate_names[linitial_int(lfirst(lc))],
 										attnum > 0 ? mapping->columns[attnum - 1]->name : "*"));
 	}
 	ExplainPropertyList("HBase Aggregates", shown, es);
 	if (!es->analyze)
 		return;
-	ExplainPropertyText("Computed by", compute->by_rows ? "PostgreSQL" : "HBase", es);
+	ExplainPropertyText("Computed by", compute->used_fallback ? "PostgreSQL" : "HBase", es);
 	ExplainPropertyUInteger("HBase Calls", NULL, compute->stats.rpcs, es);
 	ExplainPropertyUInteger("HBase Bytes", NULL, compute->stats.bytes, es);
 }

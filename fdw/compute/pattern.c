@@ -2,8 +2,8 @@
  * pattern.c
  *		Regular expressions for the bytes that a codec decodes without an error.
  *
- * A pattern must match no bytes that the codec refuses.  It may leave out rare valid forms:
- * the rows of a table that has them are read.  Types that are not listed here have no pattern.
+ * A pattern must match no bytes that the codec refuses.  It may omit rare valid forms; a table that has them is
+ * then aggregated by reading its rows.  Types that are not listed here have no pattern.
  *
  * Region servers run the patterns with java.util.regex, one character for each byte.  Java
  * recurses for each repetition of a group unless the quantifier is possessive, so every
@@ -18,10 +18,13 @@
 #include "mb/pg_wchar.h"
 #include "utils/date.h"
 
-#define FIRST_MS			(MIN_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
-#define LAST_MS_OF_DATE		((int64) (DATE_END_JULIAN - UNIX_EPOCH_JDATE) * MS_PER_DAY - 1)
+/* Earliest timestamp that PostgreSQL supports, in ms since 1970. */
+#define MIN_TIMESTAMP_MS	(MIN_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
 
-/* A timestamp with this many digits, or more, can show every millisecond. */
+/* Last millisecond of the latest date that PostgreSQL supports, in ms since 1970. */
+#define MAX_DATE_MS	((int64) (DATE_END_JULIAN - UNIX_EPOCH_JDATE) * MS_PER_DAY - 1)
+
+/* Minimum precision (fractional digits) with which a timestamp can show every millisecond. */
 #define MS_DIGITS			3
 
 /* A DECIMAL of Phoenix is a header and pairs of digits; see regionclient/encode/encode_phoenix.c. */
@@ -34,7 +37,7 @@
 typedef struct Pattern
 {
 	StringInfo	out;
-	uint8		flip;			/* 0xFF in descending order, which complements all bytes */
+	uint8		flip;			/* XOR mask for all bytes: 0xFF in descending order, otherwise 0. */
 } Pattern;
 
 /* ---- bytes ---- */
@@ -45,7 +48,7 @@ put_text(Pattern *pattern, const char *text)
 	appendStringInfoString(pattern->out, text);
 }
 
-/* One byte between two others, which are given as in ascending order. */
+/* Appends a character class for one byte between two inclusive bounds, which are given as for ascending order. */
 static void
 put_class(Pattern *pattern, int one_end, int other_end)
 {
@@ -58,7 +61,7 @@ put_class(Pattern *pattern, int one_end, int other_end)
 		appendStringInfo(pattern->out, "[\\x%02X-\\x%02X]", Min(a, b), Max(a, b));
 }
 
-/* A lookahead for bytes that lie between `bound` and the string that repeats `end`. */
+/* Appends a lookahead for byte strings that lie between `bound` and the string that repeats the byte `end`. */
 static void
 put_bound(Pattern *pattern, const uint8_t *bound, int width, int end)
 {
@@ -77,7 +80,7 @@ put_bound(Pattern *pattern, const uint8_t *bound, int width, int end)
 		put_text(pattern, ")");
 }
 
-/* The strings of a fixed width from one to another. */
+/* Appends a pattern for the byte strings of a fixed width from `least` to `greatest`. */
 static void
 put_range(Pattern *pattern, const uint8_t *least, const uint8_t *greatest, int width)
 {
@@ -88,7 +91,7 @@ put_range(Pattern *pattern, const uint8_t *least, const uint8_t *greatest, int w
 
 /* ---- strings ---- */
 
-/* Well-formed UTF-8 of several bytes, as in table 3-7 of the Unicode Standard. */
+/* Byte ranges of well-formed multibyte UTF-8 sequences, as in table 3-7 of the Unicode Standard. */
 static const struct
 {
 	uint8		first[2];
@@ -176,12 +179,12 @@ put_binary(Pattern *pattern, const HtableCodec *codec)
 		case TIMESTAMPTZOID:
 			if (codec->is_offset)
 			{
-				put_offsets(pattern, codec, FIRST_MS, HTABLE_FIRST_INFINITE_MS - 1);
+				put_offsets(pattern, codec, MIN_TIMESTAMP_MS, HTABLE_FIRST_INFINITE_MS - 1);
 				return shows_milliseconds(codec);
 			}
 			put_binary_range(pattern, 0, HTABLE_FIRST_INFINITE_MS - 1);
 			put_text(pattern, "|");
-			put_binary_range(pattern, FIRST_MS, -1);
+			put_binary_range(pattern, MIN_TIMESTAMP_MS, -1);
 			return shows_milliseconds(codec);
 		default:
 			return false;
@@ -190,7 +193,10 @@ put_binary(Pattern *pattern, const HtableCodec *codec)
 
 /* ---- encoding "phoenix" ---- */
 
-/* Integers of the codec's type; an unsigned type begins with zero instead of `least`. */
+/*
+ * Appends a pattern for a range of integers in the codec's Phoenix type.  An unsigned type starts at zero, not
+ * `least`.
+ */
 static void
 put_integers(Pattern *pattern, const HtableCodec *codec, int64 least, int64 greatest)
 {
@@ -225,7 +231,7 @@ put_floats(Pattern *pattern, const HtableCodec *codec)
 		put_class(pattern, ends[0][i], ends[0][i]);
 }
 
-/* Milliseconds, and in a TIMESTAMP the nanoseconds below them. */
+/* Appends a pattern for Phoenix's times: milliseconds, followed in a TIMESTAMP by nanoseconds. */
 static bool
 put_timestamps(Pattern *pattern, const HtableCodec *codec)
 {
@@ -233,26 +239,27 @@ put_timestamps(Pattern *pattern, const HtableCodec *codec)
 
 	if (codec->width == sizeof(int64))
 	{
-		put_integers(pattern, codec, FIRST_MS, HTABLE_FIRST_INFINITE_MS - 1);
+		put_integers(pattern, codec, MIN_TIMESTAMP_MS, HTABLE_FIRST_INFINITE_MS - 1);
 		return shows_milliseconds(codec);
 	}
-	if (!rc_phoenix_put_timestamp(codec->phoenix_type, ends[0], FIRST_MS, 0))
+	if (!rc_phoenix_put_timestamp(codec->phoenix_type, ends[0], MIN_TIMESTAMP_MS, 0))
 		rc_phoenix_put_timestamp(codec->phoenix_type, ends[0], 0, 0);
-	rc_phoenix_put_timestamp(codec->phoenix_type, ends[1], HTABLE_FIRST_INFINITE_MS - 1, codec->typmod == MS_DIGITS ? 0 : 999999);
+	rc_phoenix_put_timestamp(codec->phoenix_type, ends[1], HTABLE_FIRST_INFINITE_MS - 1,
+							 codec->typmod == MS_DIGITS ? 0 : 999999);
 	put_range(pattern, ends[0], ends[1], sizeof(int64));
 	put_range(pattern, ends[0] + sizeof(int64), ends[1] + sizeof(int64), sizeof(int32));
 	return codec->typmod < 0 || codec->typmod == MS_DIGITS || codec->typmod == MAX_TIMESTAMP_PRECISION;
 }
 
 static void
-put_pairs(Pattern *pattern, bool negative, int least, int greatest)
+put_digit_pair_class(Pattern *pattern, bool negative, int least, int greatest)
 {
 	put_class(pattern, negative ? 101 - least : least + 1, negative ? 101 - greatest : greatest + 1);
 }
 
 /*
- * Decimals of one sign with exponents in a range and at most so many digits.  The first pair is
- * not above `first_pair`.  If the number of digits is odd, the last pair may have one digit only.
+ * Appends an alternative for decimals of one sign, with an exponent in the range and at most `digits` digits.  The
+ * first pair of digits is at most `first_pair`.  If `digits` is odd, the last pair may have only one digit.
  */
 static void
 put_decimal_form(Pattern *pattern, bool negative, int least_exponent, int greatest_exponent, int first_pair, int digits)
@@ -264,26 +271,29 @@ put_decimal_form(Pattern *pattern, bool negative, int least_exponent, int greate
 	put_text(pattern, "|");
 	put_class(pattern, (DECIMAL_BIAS + least_exponent) ^ mask, (DECIMAL_BIAS + greatest_exponent) ^ mask);
 	put_text(pattern, "(?=");
-	put_pairs(pattern, negative, 1, first_pair);
+	put_digit_pair_class(pattern, negative, 1, first_pair);
 	put_text(pattern, ")");
-	put_pairs(pattern, negative, 0, 99);
+	put_digit_pair_class(pattern, negative, 0, 99);
 	appendStringInfo(pattern->out, "{0,%d}+", digits / 2);
 	for (int pair = 10; pair < 100 && digits % 2 == 1; pair += 10)
 	{
 		put_text(pattern, pair == 10 ? "(?:" : "|");
-		put_pairs(pattern, negative, pair, pair);
+		put_digit_pair_class(pattern, negative, pair, pair);
 		put_text(pattern, pair == 90 ? ")?+" : "");
 	}
 	put_text(pattern, "(?<=");
-	put_pairs(pattern, negative, 1, 99);
+	put_digit_pair_class(pattern, negative, 1, 99);
 	put_text(pattern, ")(?!");
-	put_pairs(pattern, negative, 0, 99);
+	put_digit_pair_class(pattern, negative, 0, 99);
 	put_text(pattern, ")");
 	if (negative)
 		put_class(pattern, DECIMAL_END, DECIMAL_END);
 }
 
-/* The exponent of a decimal is the number of its pairs before the point. */
+/*
+ * Appends a pattern for Phoenix's DECIMALs that fit the typmod.  The exponent counts the digit pairs before the
+ * point.
+ */
 static bool
 put_decimals(Pattern *pattern, int32 typmod)
 {
@@ -298,7 +308,8 @@ put_decimals(Pattern *pattern, int32 typmod)
 		for (int exponent = -DECIMAL_MAX_EXPONENT; typmod >= 0 && exponent <= DECIMAL_MAX_EXPONENT; exponent++)
 		{
 			if (2 * exponent + scale > 0 && 2 * exponent - 1 <= whole_digits)
-				put_decimal_form(pattern, negative, exponent, exponent, 2 * exponent > whole_digits ? 9 : 99, 2 * exponent + scale);
+				put_decimal_form(pattern, negative, exponent, exponent, 2 * exponent > whole_digits ? 9 : 99,
+								 2 * exponent + scale);
 		}
 	}
 	return typmod < 0 || scale >= 0;
@@ -320,7 +331,7 @@ put_phoenix(Pattern *pattern, const HtableColumn *column)
 			put_all_integers(pattern, codec);
 			return shows_milliseconds(codec);
 		case DATEOID:
-			put_integers(pattern, codec, FIRST_MS, LAST_MS_OF_DATE);
+			put_integers(pattern, codec, MIN_TIMESTAMP_MS, MAX_DATE_MS);
 			return true;
 		case TIMESTAMPOID:
 		case TIMESTAMPTZOID:
@@ -345,19 +356,21 @@ put_phoenix(Pattern *pattern, const HtableColumn *column)
 
 /* ---- encoding "postgres" ---- */
 
-/* The infinities are the least and the greatest integer. */
+/* Appends a pattern for a range of dates or timestamps, and for the infinities: the least and the greatest integer. */
 static void
-put_moments(Pattern *pattern, const HtableCodec *codec, int64 first, int64 last)
+put_datetime_range(Pattern *pattern, const HtableCodec *codec, int64 first, int64 last)
 {
 	put_offsets(pattern, codec, first, last);
 	appendStringInfo(pattern->out, "|\\x00{%d}|\\xFF{%d}", codec->width, codec->width);
 }
 
-/* Negative zero is left out, since a row key must not have it. */
+/* Appends a pattern for floats.  It omits negative zero, which a row key must not have. */
 static void
 put_postgres_floats(Pattern *pattern, const HtableCodec *codec)
 {
-	const double ranges[][2] = {{-INFINITY, codec->width == sizeof(float) ? -FLT_MIN : -DBL_MIN}, {0, INFINITY}, {NAN, NAN}};
+	const double ranges[][2] = {
+		{-INFINITY, codec->width == sizeof(float) ? -FLT_MIN : -DBL_MIN}, {0, INFINITY}, {NAN, NAN}
+	};
 	uint8_t		ends[2][sizeof(double)];
 
 	for (int i = 0; i < lengthof(ranges); i++)
@@ -392,14 +405,15 @@ put_postgres(Pattern *pattern, const HtableColumn *column, const char *guard)
 			put_postgres_floats(pattern, codec);
 			return true;
 		case DATEOID:
-			put_moments(pattern, codec, DATETIME_MIN_JULIAN - POSTGRES_EPOCH_JDATE, DATE_END_JULIAN - POSTGRES_EPOCH_JDATE - 1);
+			put_datetime_range(pattern, codec, DATETIME_MIN_JULIAN - POSTGRES_EPOCH_JDATE,
+							   DATE_END_JULIAN - POSTGRES_EPOCH_JDATE - 1);
 			return true;
 		case TIMEOID:
 			put_offsets(pattern, codec, 0, USECS_PER_DAY);
 			return has_all_digits;
 		case TIMESTAMPOID:
 		case TIMESTAMPTZOID:
-			put_moments(pattern, codec, MIN_TIMESTAMP, END_TIMESTAMP - 1);
+			put_datetime_range(pattern, codec, MIN_TIMESTAMP, END_TIMESTAMP - 1);
 			return has_all_digits;
 		case BPCHAROID:
 			if (!put_string(pattern, codec->typmod, guard))

@@ -2,19 +2,19 @@
  * validation.c
  *		Filters for cells and keys that do not decode.
  *
- * HBase's endpoint passes over cells that it cannot read, or counts them.  A scan of ours
- * raises an error for them.  So region servers are asked whether there are any, by
- * patterns over bytes.
+ * HBase's aggregate endpoint skips or counts cells that it cannot read, where an ordinary scan would raise an
+ * error.  So the region servers are asked whether there are any such cells, by regular expressions over their
+ * bytes.
  */
 #include "compute.h"
 
 #include "catalog/pg_type.h"
 
-/* Eight bytes from -HTABLE_SUMMAND_LIMIT on and below HTABLE_SUMMAND_LIMIT. */
-#define SMALL_NUMBER	"(?:\\x00{4}|\\xFF{4}).{4}"
+/* Pattern for an 8-byte integer from -HTABLE_SUMMAND_LIMIT up to, but excluding, HTABLE_SUMMAND_LIMIT. */
+#define SUMMAND_PATTERN	"(?:\\x00{4}|\\xFF{4}).{4}"
 
 static char *
-literal(rc_bytes bytes)
+literal_pattern(rc_bytes bytes)
 {
 	StringInfo	out = makeStringInfo();
 
@@ -28,41 +28,42 @@ literal(rc_bytes bytes)
 bool
 htable_validation_is_possible(const HtableColumn *column)
 {
-	/* A MOB family's stand-in for the bytes of NULL would pass for a bytea. */
+	/* In a MOB family, the reference that replaces the bytes of NULL would look like a valid bytea. */
 	if (column->typid == BYTEAOID && column->kind == HTABLE_COLUMN_CELL && column->codec->null_form.len > 0)
 		return false;
-	return column->kind == HTABLE_COLUMN_CELL && column->element == 0 && column->missing.data == NULL && column->qualifier.len > 0 &&
-		htable_pattern_of_value(column, "") != NULL;
+	return column->kind == HTABLE_COLUMN_CELL && column->element == 0 && column->missing.data == NULL &&
+		column->qualifier.len > 0 && htable_pattern_of_value(column, "") != NULL;
 }
 
 static rc_bytes
 filter_of_cell(const HtableColumn *column, const char *pattern, bool matches, HtableHost *host)
 {
-	return htable_host_filter_encode(rc_filter_column_pattern(htable_host_hooks(host), column->family, column->qualifier,
-															  pattern, matches), host);
+	return htable_host_filter_encode(rc_filter_column_pattern(htable_host_hooks(host), column->family,
+															  column->qualifier, pattern, matches), host);
 }
 
 rc_bytes
 htable_validation_cell_filter(const HtableColumn *column, bool sum, HtableHost *host)
 {
-	const char *value = sum ? SMALL_NUMBER : htable_pattern_of_value(column, "");
+	const char *value = sum ? SUMMAND_PATTERN : htable_pattern_of_value(column, "");
 
 	if (column->codec->null_form.len > 0)
-		value = psprintf("%s|%s", value, literal(column->codec->null_form));
-	return filter_of_cell(column, psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""), false, host);
+		value = psprintf("%s|%s", value, literal_pattern(column->codec->null_form));
+	return filter_of_cell(column, psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""),
+						  false, host);
 }
 
 rc_bytes
 htable_not_null_filter(const HtableColumn *column, HtableHost *host)
 {
 	if (column->codec->null_form.len > 0)
-		return filter_of_cell(column, psprintf("^%s\\z", literal(column->codec->null_form)), false, host);
+		return filter_of_cell(column, psprintf("^%s\\z", literal_pattern(column->codec->null_form)), false, host);
 	return htable_codec_empty_is_null(column->codec) ? filter_of_cell(column, "^.", true, host) : (rc_bytes) {NULL, 0};
 }
 
 /* ---- row keys ---- */
 
-/* The bytes of a part of varying length, at none of which `end` begins.  NULL: there is no pattern. */
+/* Returns the pattern for a variable-length key part in which `end` does not occur, or NULL if there is no pattern. */
 static char *
 varying_part(const HtableKeyPart *part, bool decoded, const char *end)
 {
@@ -71,7 +72,7 @@ varying_part(const HtableKeyPart *part, bool decoded, const char *end)
 	return decoded ? htable_pattern_of_value(part->column, guard) : psprintf("(?:%s.)*+", guard);
 }
 
-/* This follows htable_phoenix_take_part. */
+/* Returns the pattern for a key part in Phoenix's encoding, by the rules of htable_phoenix_take_part; or NULL. */
 static char *
 phoenix_part(const HtableKeyPart *part, bool decoded)
 {
@@ -86,10 +87,11 @@ phoenix_part(const HtableKeyPart *part, bool decoded)
 	value = varying_part(part, decoded, end);
 	if (value == NULL)
 		return NULL;
-	return psprintf("(?>(?!%s|%s)%s(?:%s)%s)", null, end, value, end, part->nullable || !decoded ? psprintf("|%s", null) : "");
+	return psprintf("(?>(?!%s|%s)%s(?:%s)%s)", null, end, value, end,
+					part->nullable || !decoded ? psprintf("|%s", null) : "");
 }
 
-/* The bytes of a part without its terminator, as htable_keypart_take finds them.  NULL: there is no pattern. */
+/* Returns the pattern for a key part without its terminator, as htable_keypart_take finds it; or NULL. */
 static char *
 pattern_of_part(const HtableKeyPart *part, bool decoded)
 {
@@ -110,7 +112,7 @@ pattern_of_part(const HtableKeyPart *part, bool decoded)
 			/* Only a terminator that begins with an ASCII byte cannot begin inside a character. */
 			if (codec->width > 0 || codec->null_form.data != NULL || IS_HIGHBIT_SET(part->terminator.data[0]))
 				return NULL;
-			return varying_part(part, decoded, literal(part->terminator));
+			return varying_part(part, decoded, literal_pattern(part->terminator));
 		case HTABLE_PART_PHOENIX:
 			return phoenix_part(part, decoded);
 		case HTABLE_PART_ORDERED:
@@ -125,17 +127,17 @@ htable_validation_key_pattern(const HtableMapping *mapping, const Bitmapset *dec
 {
 	StringInfo	out = makeStringInfo();
 
-	/* No pattern can tell whether a salt is that of its key. */
+	/* No pattern can test whether a salt byte matches its key. */
 	if (mapping->options->salt_buckets > 0)
 		return NULL;
-	appendStringInfo(out, "^%s", literal(mapping->key_prefix));
+	appendStringInfo(out, "^%s", literal_pattern(mapping->key_prefix));
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		const char *part = pattern_of_part(&mapping->keys[i], bms_is_member(i, decoded_parts));
 
 		if (part == NULL)
 			return NULL;
-		appendStringInfo(out, "%s%s", part, literal(mapping->keys[i].terminator));
+		appendStringInfo(out, "%s%s", part, literal_pattern(mapping->keys[i].terminator));
 	}
 	appendStringInfoString(out, "\\z");
 	return out->data;

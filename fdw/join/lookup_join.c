@@ -1,9 +1,8 @@
 /*
  * lookup_join.c
- *		Offers look-up joins wherever a nested loop could find the rows of a foreign
- *		table by their keys.
+ *		Offers lookup joins wherever a nested loop could find the rows of a foreign table by their keys.
  *
- * The inner side may be partitions too, when all of them are foreign tables of ours.
+ * The inner side may also be an Append of partitions, if all of them are foreign tables of this wrapper.
  */
 #include "join.h"
 
@@ -14,10 +13,10 @@
 #include "optimizer/paths.h"
 
 /*
- * For one row a look-up join makes the call that a plain loop makes, and one row is also what
- * the planner expects where it knows least.  This is just enough for it to be preferred.
+ * Cost factor that just makes a lookup join cheaper than a plain nested loop.  For one outer row both make the same
+ * call, but one row is also the planner's estimate where it knows least.
  */
-#define BELOW_LOOP	(1 - 1e-8)
+#define NESTLOOP_COST_DISCOUNT	(1 - 1e-8)
 
 /* ---- the inner side ---- */
 
@@ -27,7 +26,10 @@ is_our_scan(const Path *path)
 	return IsA(path, ForeignPath) && path->parent->fdwroutine != NULL && htable_is_ours(path->parent->fdwroutine);
 }
 
-/* All joins of the session come here, so those of other tables are turned away in constant time. */
+/*
+ * May the path be the inner side of a lookup join?  Called for every join, so it rejects other tables in constant
+ * time.
+ */
 static bool
 may_be_inner(const Path *path)
 {
@@ -36,7 +38,7 @@ may_be_inner(const Path *path)
 	return is_our_scan(scans != NIL ? linitial(scans) : path) && !bms_is_empty(PATH_REQ_OUTER(path));
 }
 
-/* The scan that reads for many, NULL: it cannot. */
+/* Returns the batched-lookup version of an inner scan's path, or NULL if the scan cannot read in batches. */
 static Path *
 inner_scan(const Path *path, HtableLookupPlan *lookup)
 {
@@ -44,7 +46,7 @@ inner_scan(const Path *path, HtableLookupPlan *lookup)
 
 	if (!is_our_scan(path) || path->param_info == NULL)
 		return NULL;
-	/* the moment of which a row is read may differ from one to the next */
+	/* With an :as_of column, each outer row may ask for a different point in time. */
 	info = path->parent->fdw_private;
 	return info->mapping->as_of != NULL ? NULL : (Path *) htable_lookup_path((const ForeignPath *) path, lookup);
 }
@@ -76,15 +78,15 @@ inner_path(const Path *path, HtableLookupPlan *lookup)
 
 /* ---- the join ---- */
 
-/* What planner hooks are told of a join. */
-typedef struct WantedJoin
+/* The arguments of set_join_pathlist_hook that describe a join. */
+typedef struct JoinArguments
 {
 	PlannerInfo *root;
 	RelOptInfo *rel;
 	RelOptInfo *outer;
 	JoinType	type;
 	JoinPathExtraData *extra;
-} WantedJoin;
+} JoinArguments;
 
 static Cost
 lookup_cost(const Path *inner, double rows)
@@ -93,13 +95,13 @@ lookup_cost(const Path *inner, double rows)
 	ListCell   *lc;
 
 	if (!IsA(inner, AppendPath))
-		return htable_cost_lookup(inner, rows, HTABLE_ROWS_AHEAD);
+		return htable_cost_lookup(inner, rows, HTABLE_MAX_READ_AHEAD_ROWS);
 	foreach(lc, ((const AppendPath *) inner)->subpaths)
-		sum += htable_cost_lookup(lfirst(lc), rows, HTABLE_ROWS_AHEAD);
+		sum += htable_cost_lookup(lfirst(lc), rows, HTABLE_MAX_READ_AHEAD_ROWS);
 	return sum;
 }
 
-/* Is there surely no more than one row? */
+/* Is the relation certain to have at most one row? */
 static bool
 is_one_row(const RelOptInfo *rel)
 {
@@ -110,15 +112,16 @@ is_one_row(const RelOptInfo *rel)
 }
 
 static void
-add_join(const WantedJoin *join, Path *outer, const Path *found, bool partial)
+add_join(const JoinArguments *join, Path *outer, const Path *found, bool partial)
 {
 	HtableLookupPlan *lookup = palloc0(sizeof(HtableLookupPlan));
 	Path	   *inner = inner_path(found, lookup);
 	JoinCostWorkspace workspace;
 	NestPath   *path;
 	Path	   *ahead = htable_ahead_path(outer, lookup);
-	Cost		by_loop;
-	double		keys = partial ? join->outer->rows / htable_cost_servers_gain(Max(join->outer->rows / outer->rows, 1)) : outer->rows;
+	Cost		nestloop_cost;
+	double		keys = partial ? join->outer->rows / htable_cost_servers_gain(Max(join->outer->rows / outer->rows, 1)) :
+		outer->rows;
 
 	if (inner == NULL || ahead == NULL)
 		return;
@@ -128,21 +131,21 @@ add_join(const WantedJoin *join, Path *outer, const Path *found, bool partial)
 								join->extra->restrictlist,
 								partial ? NIL : build_join_pathkeys(join->root, join->rel, join->type, outer->pathkeys),
 								NULL);
-	by_loop = path->jpath.path.total_cost;
+	nestloop_cost = path->jpath.path.total_cost;
 	path->jpath.path.startup_cost = outer->startup_cost + inner->startup_cost;
 	path->jpath.path.total_cost = outer->total_cost + lookup_cost(inner, keys) +
 		outer->rows * inner->rows * cpu_tuple_cost + path->jpath.path.rows * join->rel->reltarget->cost.per_tuple;
 	if (!is_one_row(join->outer))
-		path->jpath.path.total_cost = Min(path->jpath.path.total_cost, by_loop * BELOW_LOOP);
+		path->jpath.path.total_cost = Min(path->jpath.path.total_cost, nestloop_cost * NESTLOOP_COST_DISCOUNT);
 	if (partial)
 		add_partial_path(join->rel, (Path *) path);
 	else
 		add_path(join->rel, (Path *) path);
 }
 
-/* By all paths of the outer side that need nothing of other relations. */
+/* Adds a lookup join for each unparameterized outer path that supplies the inner path's parameters. */
 static void
-add_joins(const WantedJoin *join, const Path *inner, List *outers, bool partial)
+add_joins(const JoinArguments *join, const Path *inner, List *outers, bool partial)
 {
 	ListCell   *lc;
 
@@ -156,7 +159,7 @@ add_joins(const WantedJoin *join, const Path *inner, List *outers, bool partial)
 }
 
 static void
-add_by_inner(WantedJoin *join, const Path *inner)
+add_joins_for_inner(JoinArguments *join, const Path *inner)
 {
 	if (join->type == JOIN_UNIQUE_OUTER)
 	{
@@ -179,7 +182,7 @@ void
 htable_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
 				  JoinPathExtraData *extra)
 {
-	WantedJoin	join = {root, rel, outer, type, extra};
+	JoinArguments join = {root, rel, outer, type, extra};
 	List	   *inners = NIL;
 	ListCell   *lc;
 
@@ -187,12 +190,12 @@ htable_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptI
 		(type != JOIN_INNER && type != JOIN_LEFT && type != JOIN_SEMI && type != JOIN_ANTI &&
 		 type != JOIN_UNIQUE_OUTER))
 		return;
-	/* new paths may replace some of those */
+	/* Collect the candidates first, since adding paths may replace existing ones. */
 	foreach(lc, inner->pathlist)
 	{
 		if (may_be_inner(lfirst(lc)))
 			inners = lappend(inners, lfirst(lc));
 	}
 	foreach(lc, inners)
-		add_by_inner(&join, lfirst(lc));
+		add_joins_for_inner(&join, lfirst(lc));
 }

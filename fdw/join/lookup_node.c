@@ -1,10 +1,10 @@
 /*
  * lookup_node.c
- *		The outer side of a look-up join: reads ahead, and shows the scan on the inner
- *		side what its conditions are compared with in each of the rows.
+ *		The outer side of a lookup join: reads outer rows ahead, and gives the inner scan the values that its join
+ *		conditions compare with for each of them.
  *
- * The rows come out as they came in.  Few are read at first where the query may want
- * no more, then more, as many as fit into work_mem.
+ * The rows are returned in their original order.  If the query may stop early, the first batch is small; later
+ * batches grow, up to work_mem.
  */
 #include "join.h"
 #include "fdw/source/lookup.h"
@@ -24,14 +24,16 @@
 
 #define NODE_NAME			"HBase Lookup Join"
 
-/* Rows that are read at first when perhaps not all are wanted, and by how much more each time. */
-#define FIRST_ROWS			32
-#define GROWTH				8
+/* Number of rows in the first batch if the query may not need all rows. */
+#define FIRST_BATCH_ROWS	32
 
-/* So often (rows) memory is looked at. */
-#define ROWS_BETWEEN_LOOKS	64
+/* Factor by which each batch is larger than the previous one. */
+#define BATCH_GROWTH_FACTOR	8
 
-/* What a value of a row is. */
+/* Number of rows between two checks of the batch's memory against work_mem. */
+#define MEMORY_CHECK_INTERVAL_ROWS	64
+
+/* Storage properties of a join value's type, for datumCopy. */
 typedef struct ValueType
 {
 	int16		len;
@@ -42,12 +44,12 @@ typedef struct AheadState
 {
 	CustomScanState css;
 	HtableAhead ahead;
-	MinimalTuple *rows;			/* of the batch */
-	int			next;
-	int			wanted;			/* rows of the next batch */
-	bool		ended;			/* the outer side has no more */
-	MemoryContext context;		/* of a batch */
-	List	   *exprs;			/* ExprStates of the values */
+	MinimalTuple *rows;			/* The outer rows of the current batch. */
+	int			next;			/* Index in `rows` of the next row to return. */
+	int			batch_size;		/* Maximum number of rows in the next batch. */
+	bool		ended;			/* The outer plan has no more rows. */
+	MemoryContext context;		/* Memory of the current batch. */
+	List	   *exprs;			/* ExprStates that compute the join values from an outer row. */
 	ValueType  *types;
 } AheadState;
 
@@ -95,12 +97,13 @@ has_record_column(Node *node, void *context)
 #endif
 
 /*
- * setrefs.c forbids row identity columns in a scan, but the join must find them in its input.  An Append
- * takes its child's columns by position, so they can have other names below it.  setrefs.c removes an
- * Append with one child.  Pruning and one-time filters are left to the plan below the scan.
+ * Wraps a scan in an Append, to pass row identity columns through it.  setrefs.c forbids these in a scan, but the
+ * join must find them in its input.  An Append takes its child's columns by position, so they can have other names
+ * below it.  setrefs.c removes an Append with one child.  Pruning and one-time filters are left to the plan below
+ * the scan.
  */
 static Path *
-under_append(Path *scan)
+wrap_in_append(Path *scan)
 {
 	AppendPath *append = makeNode(AppendPath);
 	RelOptInfo *unrestricted = makeNode(RelOptInfo);
@@ -133,11 +136,13 @@ rename_row_identity(PlannerInfo *root, CustomScan *scan)
 		if (!is_row_identity((Node *) input->expr))
 			continue;
 		output = tlist_member(input->expr, scan->scan.plan.targetlist);
-		shown = copyObject(list_nth_node(RowIdentityVarInfo, root->row_identity_vars, ((Var *) input->expr)->varattno - 1)->rowidvar);
+		shown = copyObject(list_nth_node(RowIdentityVarInfo, root->row_identity_vars,
+										 ((Var *) input->expr)->varattno - 1)->rowidvar);
 		shown->varno = shown->varnosyn = root->parse->resultRelation;
-		/* Only EXPLAIN reads it.  Another wrapper may use a child's column, which the parent need not have. */
+		/* Only EXPLAIN reads this Var.  Another wrapper may use a child's column, which the parent need not have. */
 		shown->varattno = shown->varattnosyn = Min(shown->varattno, 0);
-		output->expr = input->expr = (Expr *) make_placeholder_expr(root, (Expr *) shown, bms_make_singleton(shown->varno));
+		output->expr = input->expr = (Expr *) make_placeholder_expr(root, (Expr *) shown,
+																	bms_make_singleton(shown->varno));
 	}
 }
 
@@ -167,10 +172,10 @@ htable_ahead_path(Path *outer, HtableLookupPlan *lookup)
 	path->custom_paths = list_make1(outer);
 	path->custom_private = list_make1(lookup);
 	path->methods = &path_methods;
-	return has_row_identity((Node *) outer->pathtarget->exprs, NULL) ? under_append(&path->path) : &path->path;
+	return has_row_identity((Node *) outer->pathtarget->exprs, NULL) ? wrap_in_append(&path->path) : &path->path;
 }
 
-/* Its clauses are those of the path below, which heeds them. */
+/* Plans the read-ahead node.  It ignores `clauses`, since the path below already evaluates them. */
 static Plan *
 plan_ahead(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses, List *plans)
 {
@@ -217,11 +222,11 @@ create_state(CustomScan *plan)
 }
 
 static int
-first_rows(const AheadState *state)
+first_batch_size(const AheadState *state)
 {
 	const CustomScan *plan = (const CustomScan *) state->css.ss.ps.plan;
 
-	return boolVal(lsecond(plan->custom_private)) ? HTABLE_ROWS_AHEAD : FIRST_ROWS;
+	return boolVal(lsecond(plan->custom_private)) ? HTABLE_MAX_READ_AHEAD_ROWS : FIRST_BATCH_ROWS;
 }
 
 static void
@@ -234,7 +239,7 @@ begin_ahead(CustomScanState *node, EState *estate, int eflags)
 	ListCell   *lc;
 
 	node->custom_ps = list_make1(ExecInitNode(linitial(plan->custom_plans), estate, eflags));
-	/* the values are computed of the rows as the plan below gives them */
+	/* The join values are computed directly from the child plan's slots, whose type is not fixed. */
 	node->ss.ps.scanops = NULL;
 	node->ss.ps.scanopsfixed = false;
 	node->ss.ps.scanopsset = true;
@@ -247,18 +252,18 @@ begin_ahead(CustomScanState *node, EState *estate, int eflags)
 		i++;
 	}
 	state->ahead.current = -1;
-	state->wanted = first_rows(state);
+	state->batch_size = first_batch_size(state);
 	state->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw rows read ahead", ALLOCSET_DEFAULT_SIZES);
 	estate->es_param_exec_vals[param].value = PointerGetDatum(&state->ahead);
 	estate->es_param_exec_vals[param].isnull = false;
 }
 
-/* The values of the row in the slot, into the batch. */
+/* Computes the join values of the outer row in the slot, and stores them in the batch. */
 static void
-show_values(AheadState *state, TupleTableSlot *slot, int row)
+store_join_values(AheadState *state, TupleTableSlot *slot, int row)
 {
 	ExprContext *econtext = state->css.ss.ps.ps_ExprContext;
-	Size		place = (Size) row * state->ahead.nvalues;
+	Size		index = (Size) row * state->ahead.nvalues;
 	int			i = 0;
 	ListCell   *lc;
 
@@ -266,10 +271,11 @@ show_values(AheadState *state, TupleTableSlot *slot, int row)
 	foreach(lc, state->exprs)
 	{
 		const ValueType *type = &state->types[i++];
-		Datum		value = ExecEvalExprSwitchContext(lfirst(lc), econtext, &state->ahead.nulls[place]);
+		Datum		value = ExecEvalExprSwitchContext(lfirst(lc), econtext, &state->ahead.nulls[index]);
 
-		state->ahead.values[place] = state->ahead.nulls[place] ? (Datum) 0 : datumCopy(value, type->by_value, type->len);
-		place++;
+		state->ahead.values[index] = state->ahead.nulls[index] ? (Datum) 0 :
+			datumCopy(value, type->by_value, type->len);
+		index++;
 	}
 	ResetExprContext(econtext);
 }
@@ -283,12 +289,12 @@ read_batch(AheadState *state)
 
 	MemoryContextReset(state->context);
 	caller = MemoryContextSwitchTo(state->context);
-	state->rows = palloc(sizeof(MinimalTuple) * state->wanted);
-	ahead->values = palloc(sizeof(Datum) * Max(state->wanted * ahead->nvalues, 1));
-	ahead->nulls = palloc(sizeof(bool) * Max(state->wanted * ahead->nvalues, 1));
+	state->rows = palloc(sizeof(MinimalTuple) * state->batch_size);
+	ahead->values = palloc(sizeof(Datum) * Max(state->batch_size * ahead->nvalues, 1));
+	ahead->nulls = palloc(sizeof(bool) * Max(state->batch_size * ahead->nvalues, 1));
 	ahead->batch++;
 	ahead->nrows = state->next = 0;
-	while (ahead->nrows < state->wanted && !state->ended)
+	while (ahead->nrows < state->batch_size && !state->ended)
 	{
 		TupleTableSlot *slot;
 
@@ -300,14 +306,14 @@ read_batch(AheadState *state)
 			state->ended = true;
 			break;
 		}
-		show_values(state, slot, ahead->nrows);
+		store_join_values(state, slot, ahead->nrows);
 		state->rows[ahead->nrows++] = ExecCopySlotMinimalTuple(slot);
-		if (ahead->nrows % ROWS_BETWEEN_LOOKS == 0 &&
+		if (ahead->nrows % MEMORY_CHECK_INTERVAL_ROWS == 0 &&
 			MemoryContextMemAllocated(state->context, false) > (Size) work_mem * 1024)
 			break;
 	}
 	MemoryContextSwitchTo(caller);
-	state->wanted = Min(state->wanted * GROWTH, HTABLE_ROWS_AHEAD);
+	state->batch_size = Min(state->batch_size * BATCH_GROWTH_FACTOR, HTABLE_MAX_READ_AHEAD_ROWS);
 	return ahead->nrows > 0;
 }
 
@@ -344,7 +350,7 @@ rescan_ahead(CustomScanState *node)
 
 	state->ahead.nrows = state->next = 0;
 	state->ended = false;
-	state->wanted = first_rows(state);
+	state->batch_size = first_batch_size(state);
 	if (node->ss.ps.chgParam != NULL)
 		UpdateChangedParamSet(outer, node->ss.ps.chgParam);
 	if (outer->chgParam == NULL)

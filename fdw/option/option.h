@@ -1,9 +1,9 @@
 /*
  * option.h
- *		Users set these options on servers, user mappings, tables and columns.
+ *		The options of foreign servers, user mappings, foreign tables and columns.
  *
- * The strings that PostgreSQL keeps become structs with every default filled in.  A new option is a row in the
- * table of option.c and a field here; option_validator.c refuses bad ones when they are written.
+ * The option strings in the catalogs are resolved into structs with every default filled in.  A new option needs a
+ * row in the table of option.c and a field here.  option_validator.c rejects bad values when they are set.
  */
 #ifndef HTABLE_OPTION_H
 #define HTABLE_OPTION_H
@@ -18,39 +18,43 @@ typedef enum HtableSourceKind
 	HTABLE_SOURCE_SNAPSHOT
 } HtableSourceKind;
 
-/* The planner, statistics and EXPLAIN ask this, and never which kind of source it is. */
+/*
+ * The features and costs of a source of rows.  The planner, statistics and EXPLAIN test these, never the source's
+ * kind.
+ */
 typedef struct HtableCapabilities
 {
-	HtableSourceKind kind;		/* It chooses the HtableSourceMethods. */
-	bool		filters;		/* It tests cells, and leaves out cells or their values. */
-	bool		reverse;		/* It reads in descending key order, too. */
-	bool		limits;			/* It stops after a number of rows. */
-	bool		aggregates;		/* It may compute aggregates. */
-	bool		has_servers;	/* Servers that all processes share read several regions at a time, and can be awaited. */
-	bool		has_index;		/* It tells the size of a key range without reading rows. */
-	bool		seeks_slowly;	/* Each place at which it begins to read takes a round trip. */
-	bool		shows_counters; /* EXPLAIN ANALYZE shows them without VERBOSE. */
-	bool		writes;			/* Its rows can be changed and locked. */
-	const char *why_read_only;	/* This sentence says why not. */
-	const char *why_no_mirror;	/* It is NULL if a mirror can follow the rows. */
+	HtableSourceKind kind;		/* Selects the HtableSourceMethods. */
+	bool		filters;		/* The source can filter by cells, and omit cells or their values. */
+	bool		reverse;		/* The source can also read in descending key order. */
+	bool		limits;			/* The source can stop after a number of rows. */
+	bool		aggregates;		/* The source may be able to compute aggregates. */
+	bool		has_servers;	/* Servers shared by all processes read several regions at once, and can be awaited. */
+	bool		has_index;		/* The source knows the size of a key range without reading rows. */
+	bool		seeks_slowly;	/* Each seek to another key takes a network round trip. */
+	bool		shows_counters;	/* EXPLAIN ANALYZE shows the source's counters without VERBOSE. */
+	bool		writes;			/* The source's rows can be changed and locked. */
+	const char *why_read_only;	/* Sentence that says why `writes` is false. */
+	const char *why_no_mirror;	/* Why a mirror cannot replicate this source; NULL if it can. */
 
-	Cost		call_cost;		/* A lookup costs one call, and key_cost for each key. */
+	Cost		call_cost;		/* Cost of one call; a lookup costs this plus key_cost for each key. */
 	Cost		key_cost;
-	Cost		list_key_cost;	/* Each further key of a list, and each salt bucket, costs this. */
-	Cost		row_read_cost;	/* The source finds a row, and walks over its cells. */
-	Cost		cell_read_cost;
-	Cost		cell_send_cost; /* The wanted cells are sent and received. */
+	Cost		list_key_cost;	/* Cost of each further key of a list, and of each salt bucket. */
+	Cost		row_read_cost;	/* Cost for the source to find one row. */
+	Cost		cell_read_cost;	/* Cost for the source to step over one cell. */
+	Cost		cell_send_cost;	/* Cost of sending and receiving one requested cell. */
 	Cost		byte_send_cost;
 } HtableCapabilities;
 
-extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capabilities, htable_remote_snapshot_capabilities;
+extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capabilities,
+	htable_remote_snapshot_capabilities;
 
 /* ---- option_format.c ---- */
 
-/* Longest value of the column option "format"; an ISO time needs half of it. */
+/* Maximum length of the column option "format"; an ISO timestamp needs half of it. */
 #define HTABLE_FORMAT_MAX		64
 
-/* Room for a value in any format.  Only the fraction has more digits than its keyword has letters. */
+/* Buffer size for a value in any format.  Only the fraction has more digits than its keyword has letters. */
 #define HTABLE_SPELLING_SIZE	(HTABLE_FORMAT_MAX + 6)
 
 typedef enum HtableDateField
@@ -66,18 +70,18 @@ typedef struct HtableFormat
 		HTABLE_SPELL_CANONICAL, HTABLE_SPELL_DIGITS, HTABLE_SPELL_EPOCH, HTABLE_SPELL_PATTERN
 	}			kind;
 	int64		unit;			/* Microseconds in one step of an epoch format. */
-	int			width;			/* Bytes of the zeros or the pattern. */
+	int			width;			/* Length in bytes of a value in a format of zeros or a date pattern. */
 
-	/* Patterns only: */
-	char		text[HTABLE_SPELLING_SIZE]; /* A value with zeros in all fields. */
+	/* The remaining fields apply only to date patterns. */
+	char		text[HTABLE_SPELLING_SIZE];	/* Template of a value, with zeros in all fields. */
 	int			offsets[HTABLE_DATE_FIELDS];
-	int			digits[HTABLE_DATE_FIELDS]; /* 0 for absent fields. */
-	int			first;			/* The coarsest and the finest field. */
-	int			last;
+	int			digits[HTABLE_DATE_FIELDS];	/* Number of digits of each field; 0 if the field is absent. */
+	int			first;			/* Coarsest HtableDateField in the pattern. */
+	int			last;			/* Finest HtableDateField in the pattern. */
 	bool		is_unordered;	/* A field precedes a coarser one. */
 } HtableFormat;
 
-/* Parses the option.  Returns why it is malformed, or NULL. */
+/* Parses the column option "format".  Returns why it is malformed, or NULL. */
 extern const char *htable_option_format(const char *value, HtableFormat *format);
 
 /* ---- option_resolved.c ---- */
@@ -85,30 +89,31 @@ extern const char *htable_option_format(const char *value, HtableFormat *format)
 typedef enum HtableShape
 {
 	HTABLE_SHAPE_ROW,			/* Each HBase row is one SQL row. */
-	HTABLE_SHAPE_VERSIONS,		/* Each row key and timestamp is one. */
-	HTABLE_SHAPE_CELLS			/* Each cell is one. */
+	HTABLE_SHAPE_VERSIONS,		/* Each pair of row key and timestamp is one SQL row. */
+	HTABLE_SHAPE_CELLS			/* Each cell is one SQL row. */
 } HtableShape;
 
 typedef enum HtableEncoding
 {
-	HTABLE_ENCODING_TEXT,		/* This is PostgreSQL's text form in UTF-8, with fixed settings. */
-	HTABLE_ENCODING_BINARY,		/* This is HBase's class Bytes. */
-	HTABLE_ENCODING_ORDERED,	/* This is HBase's class OrderedBytes. */
+	HTABLE_ENCODING_TEXT,		/* PostgreSQL's text form in UTF-8, with fixed settings. */
+	HTABLE_ENCODING_BINARY,		/* The format of HBase's class Bytes. */
+	HTABLE_ENCODING_ORDERED,	/* The format of HBase's class OrderedBytes. */
 	HTABLE_ENCODING_PHOENIX,
 	HTABLE_ENCODING_HIVE,
 	HTABLE_ENCODING_HIVE_BINARY,
 	HTABLE_ENCODING_JSON,
-	HTABLE_ENCODING_POSTGRES	/* This keeps every value of PostgreSQL's types. */
+	HTABLE_ENCODING_POSTGRES	/* Lossless format for every value of PostgreSQL's types. */
 } HtableEncoding;
 
 /* Does the encoding define bytes for NULL that the option "null" cannot replace? */
 static inline bool
 htable_encoding_fixes_null(HtableEncoding encoding)
 {
-	return encoding == HTABLE_ENCODING_ORDERED || encoding == HTABLE_ENCODING_PHOENIX || encoding == HTABLE_ENCODING_JSON;
+	return encoding == HTABLE_ENCODING_ORDERED || encoding == HTABLE_ENCODING_PHOENIX ||
+		encoding == HTABLE_ENCODING_JSON;
 }
 
-/* The encodings "binary", "ordered" and "phoenix" have a sort order of their own. */
+/* The option "order": the sort direction of the encodings "binary", "ordered" and "phoenix". */
 typedef enum HtableOrder
 {
 	HTABLE_ORDER_NONE,			/* The option is not given. */
@@ -116,16 +121,16 @@ typedef enum HtableOrder
 	HTABLE_ORDER_DESC
 } HtableOrder;
 
-/* This says how the length in front of a row key part is written. */
+/* Format of the length that precedes a row key part. */
 typedef enum HtableLengthPrefix
 {
 	HTABLE_PREFIX_NONE,			/* The option is not given. */
-	HTABLE_PREFIX_1,			/* This and the next two are big-endian, in so many bytes. */
+	HTABLE_PREFIX_1,			/* PREFIX_1, _2 and _4 are big-endian integers of that many bytes. */
 	HTABLE_PREFIX_2,
 	HTABLE_PREFIX_4,
-	HTABLE_PREFIX_VARINT,		/* This is the uint32 of Protocol Buffers. */
-	HTABLE_PREFIX_ZIGZAG,		/* This is their sint32. */
-	HTABLE_PREFIX_VINT			/* This is Hadoop's VInt. */
+	HTABLE_PREFIX_VARINT,		/* The uint32 of Protocol Buffers. */
+	HTABLE_PREFIX_ZIGZAG,		/* The sint32 of Protocol Buffers. */
+	HTABLE_PREFIX_VINT			/* Hadoop's VInt. */
 } HtableLengthPrefix;
 
 typedef enum HtableFullScan
@@ -135,7 +140,7 @@ typedef enum HtableFullScan
 	HTABLE_FULL_SCAN_ERROR
 } HtableFullScan;
 
-/* This says what a time travel query gets if the families may have dropped its versions. */
+/* Response to a time travel query whose versions the column families may have dropped. */
 typedef enum HtablePastReads
 {
 	HTABLE_PAST_READS_WARN,
@@ -143,14 +148,14 @@ typedef enum HtablePastReads
 	HTABLE_PAST_READS_ALLOW
 } HtablePastReads;
 
-/* This says how HBase knows the user. */
+/* How the user authenticates to HBase. */
 typedef enum HtableAuth
 {
-	HTABLE_AUTH_SIMPLE,			/* HBase believes the name that it is told. */
+	HTABLE_AUTH_SIMPLE,			/* HBase trusts the user name that the client sends. */
 	HTABLE_AUTH_KERBEROS
 } HtableAuth;
 
-/* This says what a scan gets if HBase's ACLs hide a part of the table. */
+/* Response to a scan of a table of which HBase's ACLs hide a part. */
 typedef enum HtablePartialReads
 {
 	HTABLE_PARTIAL_READS_ERROR,
@@ -158,53 +163,53 @@ typedef enum HtablePartialReads
 	HTABLE_PARTIAL_READS_ALLOW
 } HtablePartialReads;
 
-/* This says when changes are written. */
+/* When changes are written to HBase. */
 typedef enum HtableWriteMode
 {
-	HTABLE_WRITE_THROUGH,		/* They are written while the statement runs. */
-	HTABLE_WRITE_TRANSACTION,	/* COMMIT writes them. */
-	HTABLE_WRITE_BULK			/* COMMIT loads inserted rows as HFiles, and writes other changes as above. */
+	HTABLE_WRITE_THROUGH,		/* Changes are written while the statement runs. */
+	HTABLE_WRITE_TRANSACTION,	/* Changes are buffered, and written at COMMIT. */
+	HTABLE_WRITE_BULK			/* COMMIT loads inserted rows as HFiles; other changes are buffered. */
 } HtableWriteMode;
 
-/* This says what INSERT does if the row exists. */
+/* What INSERT does if the row exists. */
 typedef enum HtableInsertMode
 {
-	HTABLE_INSERT_MODE_INSERT,	/* It raises 23505. */
-	HTABLE_INSERT_MODE_UPSERT	/* It overwrites the row, column by column. */
+	HTABLE_INSERT_MODE_INSERT,	/* INSERT raises 23505. */
+	HTABLE_INSERT_MODE_UPSERT	/* INSERT overwrites the row, column by column. */
 } HtableInsertMode;
 
-/* This says when an INSERT that waits for COMMIT checks whether its rows exist. */
+/* When a buffered INSERT checks whether its row keys exist already. */
 typedef enum HtableUniqueCheck
 {
 	HTABLE_UNIQUE_STATEMENT,
 	HTABLE_UNIQUE_COMMIT
 } HtableUniqueCheck;
 
-/* This says what becomes of a cell or key that does not decode. */
+/* How to handle a cell or key that does not decode. */
 typedef enum HtableOnBad
 {
 	HTABLE_ON_BAD_ERROR,
-	HTABLE_ON_BAD_NULL,			/* The cell is NULL, with one WARNING for the scan. */
-	HTABLE_ON_BAD_SKIP			/* The row is left out likewise. */
+	HTABLE_ON_BAD_NULL,			/* The cell reads as NULL, with one WARNING for each scan. */
+	HTABLE_ON_BAD_SKIP			/* The row is skipped, with one WARNING for each scan. */
 } HtableOnBad;
 
-/* This says what the values of a map are made of. */
+/* How the cells of a map appear as JSON values. */
 typedef enum HtableMapEncoding
 {
-	HTABLE_MAP_TEXT,			/* They are the cells' text. */
-	HTABLE_MAP_HEX,				/* They are the cells' bytes in hexadecimal. */
-	HTABLE_MAP_BIGINT			/* They are counters. */
+	HTABLE_MAP_TEXT,			/* The cell's bytes as text. */
+	HTABLE_MAP_HEX,				/* The cell's bytes in hexadecimal. */
+	HTABLE_MAP_BIGINT			/* The cell as a counter (bigint). */
 } HtableMapEncoding;
 
 /*
- * These are the options of a foreign table, resolved with the server's and the defaults.  htable_fdw_options()
- * lists them in the order of the fields.  Strings are palloc'd, or NULL if not given; sizes are in bytes.
+ * The options of a foreign table, resolved with the server's options and the defaults.  htable_fdw_options() lists
+ * them in the order of the fields.  Strings are palloc'd, or NULL if not given; sizes are in bytes.
  */
 typedef struct HtableTableOptions
 {
-	const char *table_name;	/* It lacks the namespace "default". */
+	const char *table_name;		/* HBase table name, without the namespace "default". */
 	char	   *family;
-	char	   *extra_families; /* This and the next are lists. */
+	char	   *extra_families;	/* extra_families and former_columns are lists, as given. */
 	char	   *former_columns;
 	char	   *snapshot;
 	HtableShape shape;
@@ -212,11 +217,11 @@ typedef struct HtableTableOptions
 	char	   *as_of;
 	bool		raw;
 	HtableEncoding encoding;
-	char	   *key;			/* This is a list of identifiers, or NULL. */
-	char	   *key_prefix;		/* It has escapes. */
+	char	   *key;			/* List of the key columns' names, or NULL. */
+	char	   *key_prefix;		/* Prefix of all row keys, still with its escapes. */
 	int			salt_buckets;	/* 0 means that keys are not salted. */
-	char	   *row_marker;		/* It has the form "family:qualifier". */
-	int			row_ttl;		/* This is in seconds; 0 means no limit. */
+	char	   *row_marker;		/* The marker cell, as "family:qualifier". */
+	int			row_ttl;		/* Lifetime of a row in seconds; 0 means no limit. */
 	char	   *indexes;		/* A list of identifiers, or NULL. */
 	bool		cache_blocks;
 	Size		scan_window;
@@ -227,14 +232,14 @@ typedef struct HtableTableOptions
 	bool		use_remote_estimate;
 	Size		analyze_size;
 	HtableMapEncoding map_encoding;
-	char	   *null;			/* It has escapes. */
+	char	   *null;			/* Bytes that stand for NULL, still with their escapes. */
 	HtableOnBad on_bad_value;
 	HtableOnBad on_bad_key;
-	int			parallel_workers;	/* It is -1 if it is not given. */
+	int			parallel_workers;	/* -1 if the option is not given. */
 	bool		async_capable;
 	bool		updatable;
 	char	   *read_only_reason;
-	char	   *local_definition;	/* Only fdw/move reads this. */
+	char	   *local_definition;	/* Only fdw/move reads this option. */
 	bool		truncatable;
 	HtableWriteMode write_mode;
 	bool		bulk_skips_peers;
@@ -242,18 +247,18 @@ typedef struct HtableTableOptions
 	HtableUniqueCheck unique_check;
 	bool		exclusive;
 	rc_durability durability;
-	int			batch_size;		/* This counts rows.  It is 0 if it is not given. */
-	const HtableCapabilities *can;	/* The options above choose the source. */
+	int			batch_size;		/* Number of rows; 0 if the option is not given. */
+	const HtableCapabilities *can;	/* Capabilities of the source of rows that the options select. */
 } HtableTableOptions;
 
-/* These are the options of a server and user mapping, resolved likewise.  Timeouts are in ms. */
+/* The options of a foreign server and user mapping, resolved with the defaults.  Timeouts are in ms. */
 typedef struct HtableServerOptions
 {
 	char	   *server_name;
-	char	   *quorum;			/* One of this and the next two is given. */
+	char	   *quorum;			/* One of quorum, bootstrap and storage is given. */
 	char	   *bootstrap;
-	char	   *storage;		/* This is a URL. */
-	char	   *endpoint;		/* This and the next six are as in rc_storage_config. */
+	char	   *storage;		/* URL of the directory with snapshots or files. */
+	char	   *endpoint;		/* The fields from `endpoint` to `profile` are as in rc_storage_config. */
 	char	   *region;
 	char	   *proxy;
 	char	   *s3_headers;
@@ -262,15 +267,15 @@ typedef struct HtableServerOptions
 	char	   *profile;
 	char	   *znode_parent;
 	char	   *hosts;
-	char	   *user;			/* HBase knows the role by this name; NULL means that it is the principal. */
+	char	   *user;			/* The role's user name in HBase; NULL means the Kerberos principal. */
 	HtableAuth	auth;
-	char	   *keytab;			/* This and the next log in by Kerberos. */
+	char	   *keytab;			/* keytab and principal are the credentials for Kerberos. */
 	char	   *principal;
 	char	   *service_principal;
-	char	   *master_principal;	/* NULL means the service_principal. */
+	char	   *master_principal;	/* NULL means the same as service_principal. */
 	rc_protection protection;
 	bool		tls;
-	char	   *tls_ca;			/* NULL means the system's authorities. */
+	char	   *tls_ca;			/* NULL means the system's certificate authorities. */
 	char	   *tls_cert;
 	char	   *tls_key;
 	int			connect_timeout;
@@ -280,7 +285,7 @@ typedef struct HtableServerOptions
 	Size		fetch_bytes;
 	bool		keep_connections;
 	bool		weak_write_check;
-	char	   *bulk_storage;	/* This is the name of another foreign server. */
+	char	   *bulk_storage;	/* Name of the foreign server whose storage stages bulk loads. */
 	char	   *bulk_url;
 	HtableTableOptions tables;	/* Only the options that tables inherit are set. */
 } HtableServerOptions;
@@ -288,18 +293,18 @@ typedef struct HtableServerOptions
 /* Returns whether there is a user mapping for the role or for PUBLIC. */
 extern bool htable_has_user_mapping(Oid serverid, Oid userid);
 
-/* Core raises 42704 if there is no user mapping. */
+/* Returns the resolved options of a server and the role's user mapping.  Raises 42704 if there is no user mapping. */
 extern HtableServerOptions *htable_server_options(Oid serverid, Oid userid);
 
-/* Returns the options for reading files, which needs no user mapping.  It raises HV00J without "storage". */
+/* Returns a server's options for reading files, which needs no user mapping.  Raises HV00J without "storage". */
 extern HtableServerOptions *htable_storage_options(Oid serverid, Oid userid);
 extern rc_storage_kind htable_storage_kind(const char *url);
 extern bool htable_server_has_storage(Oid serverid);
 
-/* Raises 42501 unless the current role may say which files are read. */
+/* Raises 42501 unless the current role may choose which files the server reads. */
 extern void htable_option_check_reads_files(const char *option);
 
-/* These are the options of a column, resolved with the table's.  Those that are not given are NULL or 0. */
+/* The options of a column, resolved with the table's.  Options that are not given are NULL or 0. */
 typedef struct HtableColumnOptions
 {
 	char	   *column;
@@ -311,49 +316,52 @@ typedef struct HtableColumnOptions
 	bool		is_unsigned;
 	HtableLengthPrefix length_prefix;
 	int			element;
-	char	   *terminator;		/* This and `missing` have escapes. */
+	char	   *terminator;		/* `terminator` and `missing` still have their escapes. */
 	HtableOnBad on_bad_value;
 	char	   *missing;
 	char	   *format;
-	char	   *null;			/* It has escapes. */
-	bool		force_null;		/* Only columns of CSV files have this and the next. */
+	char	   *null;			/* Bytes that stand for NULL, still with their escapes. */
+	bool		force_null;		/* force_null and force_not_null apply only to columns of CSV files. */
 	bool		force_not_null;
 } HtableColumnOptions;
 
-/* This says what an imported table shows of HBase's families. */
+/* How an imported table maps HBase's column families to columns. */
 typedef enum HtableImportColumns
 {
 	HTABLE_IMPORT_QUALIFIERS,	/* Each qualifier that was seen becomes a column. */
 	HTABLE_IMPORT_MAPS			/* Each family becomes a map. */
 } HtableImportColumns;
 
-/* This says where the declaration of an imported table comes from. */
+/* Where the declaration of an imported table comes from. */
 typedef enum HtableImportSource
 {
-	HTABLE_IMPORT_AUTO,			/* It comes from Phoenix's catalogue, or else from a sample. */
-	HTABLE_IMPORT_HBASE,		/* It comes from a sample. */
-	HTABLE_IMPORT_PHOENIX		/* It comes from Phoenix's catalogue. */
+	HTABLE_IMPORT_AUTO,			/* From Phoenix's catalog, or else from a sample of rows. */
+	HTABLE_IMPORT_HBASE,		/* From a sample of rows. */
+	HTABLE_IMPORT_PHOENIX		/* From Phoenix's catalog. */
 } HtableImportSource;
 
-/* This applies to the names of imported tables and columns. */
+/* Letter case of the names of imported tables and columns. */
 typedef enum HtableImportCase
 {
 	HTABLE_CASE_KEEP,
 	HTABLE_CASE_LOWER
 } HtableImportCase;
 
-/* This says which types a sample may give to columns. */
+/* Which column types an import may infer from its sample. */
 typedef enum HtableImportTypes
 {
-	HTABLE_TYPES_SAFE,			/* They are text or bytea. */
-	HTABLE_TYPES_GUESS,			/* They may be integers, too. */
-	HTABLE_TYPES_DETECT			/* They have any type that the sample shows. */
+	HTABLE_TYPES_SAFE,			/* Only text or bytea. */
+	HTABLE_TYPES_GUESS,			/* Text, bytea or integers. */
+	HTABLE_TYPES_DETECT			/* Any type that the sample shows. */
 } HtableImportTypes;
 
-/* A type needs a larger sample than a name does, since one rare value refutes it. */
+/*
+ * Sample size in rows for detecting types.  It is larger than for finding names, since one rare value refutes a
+ * type.
+ */
 #define HTABLE_DETECT_ROWS	10000
 
-/* These are the options of IMPORT FOREIGN SCHEMA. */
+/* The options of IMPORT FOREIGN SCHEMA. */
 typedef struct HtableImportOptions
 {
 	HtableImportSource source;
@@ -365,7 +373,7 @@ typedef struct HtableImportOptions
 	bool		detects_maps;
 } HtableImportOptions;
 
-/* This may raise HV00D, 22023 or 42710. */
+/* Validates and resolves the options of IMPORT FOREIGN SCHEMA.  Errors: HV00D, 22023, 42710. */
 extern HtableImportOptions *htable_import_options(List *given);
 
 /* Returns the name of an HBase table in the form that HtableTableOptions has, or raises 22023. */
@@ -381,22 +389,28 @@ extern HtableTableOptions *htable_table_options(Oid relid);
 extern HtableColumnOptions *htable_column_options(Oid relid, AttrNumber attnum,
 												  const HtableTableOptions *table);
 
-/* Returns the column names in a value of the option `key`, which may be NULL, as strings. */
+/* Splits a value of the option `key`, which may be NULL, into a list of column names. */
 extern List *htable_option_key_names(const char *value);
 
-/* Returns the place of a column among them, or -1. */
+/* Returns the position of a column in a value of the option `key`, or -1 if it is not there. */
 extern int	htable_option_key_place(const char *value, const char *name);
 
-/* Returns the bytes that an option writes with escapes (\xNN, \\), in UTF-8. */
+/* Decodes the escapes (\xNN, \\) in an option's value, and returns its bytes, with text in UTF-8. */
 extern rc_bytes htable_option_bytes(const char *value);
 
-/* If a column's cell is in Hive's notation, returns how to declare it, as "with OPTIONS (...)".  Otherwise it returns NULL. */
+/*
+ * If a column mapping is in Hive's notation, returns how to declare it here, as "with OPTIONS (...)"; otherwise
+ * NULL.
+ */
 extern const char *htable_option_from_hive(const char *mapping);
 
 /* Returns the comma-separated entries of an option as strings that keep their escapes.  The value may be NULL. */
 extern List *htable_option_entries(const char *value);
 
-/* Does the reverse of htable_option_bytes.  `text` has the bytes as text of the database, or is NULL. */
+/*
+ * Escapes bytes for an option, as the inverse of htable_option_bytes.  `text` is the same bytes in the database's
+ * encoding, or NULL.
+ */
 extern char *htable_option_escape(rc_bytes bytes, const char *text);
 
 /* Appends "family:qualifier" with escapes to a comma-separated list. */
@@ -419,11 +433,11 @@ typedef enum HtableFileFormat
 typedef struct HtableCodecSuffix
 {
 	const char *suffix;
-	rc_compression compression; /* RC_COMPRESSION_NONE if the codec is not read */
-	const char *name;			/* name of a codec that is not read */
+	rc_compression compression;	/* RC_COMPRESSION_NONE if the codec is not supported. */
+	const char *name;			/* Name of an unsupported codec, for messages. */
 } HtableCodecSuffix;
 
-/* Returns the codec that the end of a file name stands for, or NULL. */
+/* Returns the compression codec that a file name's suffix stands for, or NULL. */
 extern const HtableCodecSuffix *htable_codec_suffix(const char *path);
 
 typedef enum HtableFileHeader
@@ -440,39 +454,42 @@ typedef enum HtableDateOrder
 	HTABLE_DATES_MDY
 } HtableDateOrder;
 
-/* These continue PostgreSQL's numbers of character sets. */
+/* Numbers for the UTF-16 character sets, which PostgreSQL's own encoding numbers lack. */
 #define HTABLE_UTF16LE	(-2)
 #define HTABLE_UTF16BE	(-3)
 
-/* These are the options of a foreign table that has the option "path", resolved with the defaults. */
+/* The options of a foreign table that has the option "path", resolved with the defaults. */
 typedef struct HtableFileOptions
 {
-	char	   *path;			/* It is in UTF-8. */
+	char	   *path;			/* Path below the server's storage, in UTF-8. */
 	HtableFileFormat format;
 	char	   *encoding;
-	int			charset;		/* This is the number of the encoding. */
+	int			charset;		/* Number of `encoding`: PostgreSQL's, or HTABLE_UTF16LE or HTABLE_UTF16BE. */
 	int			skip_lines;
 	HtableFileHeader header;
 	char	   *delimiter;
-	char	   *quote;			/* It is empty if fields are never quoted. */
+	char	   *quote;			/* Quote character; empty if fields are never quoted. */
 	char	   *escape;
 	bool		quote_is_given;
-	bool		may_be_hive;	/* These are the defaults of Hive's LazySimpleSerDe, which never quotes, but COPY may have. */
+
+	/* The options match Hive's LazySimpleSerDe, which never quotes; but COPY with the same options does. */
+	bool		may_be_hive;
+
 	bool		null_is_given;
-	char	   *null;			/* It is in UTF-8. */
+	char	   *null;			/* String that stands for NULL, in UTF-8. */
 	char	   *decimal_separator;
 	HtableDateOrder date_order;
 	HtableOnBad on_bad_value;
-	int			parallel_workers;	/* It is -1 if it is not given. */
+	int			parallel_workers;	/* -1 if the option is not given. */
 } HtableFileOptions;
 
-/* These are the options of IMPORT FOREIGN SCHEMA from a server with storage. */
+/* The options of IMPORT FOREIGN SCHEMA from a server with the option "storage". */
 typedef struct HtableFileImportOptions
 {
-	char	   *schema_file;	/* It is in UTF-8. */
+	char	   *schema_file;	/* In UTF-8; NULL if not given. */
 	int			sample_rows;
 	HtableImportCase name_case;
-	List	   *of_table;		/* The foreign table gets these of the given options. */
+	List	   *of_table;		/* The given options (DefElems) that are passed on to the foreign table. */
 	HtableFileOptions *table;
 } HtableFileImportOptions;
 
@@ -480,21 +497,21 @@ typedef struct HtableFileImportOptions
 extern bool htable_is_file_table(Oid relid);
 extern HtableFileOptions *htable_file_options(List *given);
 
-/* This raises HV024 for an option that only columns of HBase have. */
+/* Resolves the options of a column of a file table.  Raises HV024 for an option that only HBase's columns have. */
 extern HtableColumnOptions *htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOptions *table);
 extern HtableFileImportOptions *htable_file_import_options(List *given);
 
-/* Returns the place of a word such as ":file" among those of the special columns of files, or -1. */
+/* Returns the index of a word such as ":file" among the special columns of file tables, or -1. */
 extern int	htable_file_special(const char *word);
 
-/* ---- option_check.c: strings of a certain form ---- */
+/* ---- option_check.c: syntax checks of string values ---- */
 
-/* Says in words why the value is malformed, or returns NULL; *must is what it must be. */
+/* Return why the value is malformed, or NULL if it is valid.  Set *must to a description of the valid values. */
 extern const char *htable_check_table_name(const char *value, const char **must);
 extern const char *htable_check_namespace(const char *value, const char **must);
 extern const char *htable_check_family(const char *value, const char **must);
 
-/* Returns the option of that name in a list, or NULL. */
+/* Returns the option with this name from a list of DefElems, or NULL. */
 extern DefElem *htable_option_given(List *given, const char *name);
 
 #endif							/* HTABLE_OPTION_H */

@@ -30,7 +30,7 @@ htable_check_pattern(const char *value, const char **must)
 	return NULL;
 }
 
-/* Returns -1 for an unknown name.  Like PostgreSQL, it ignores letter case and punctuation. */
+/* Returns the number of a character set, or -1 if it is unknown.  Ignores case and punctuation, as PostgreSQL does. */
 static int
 charset_of(const char *name)
 {
@@ -56,7 +56,8 @@ htable_check_charset(const char *value, const char **must)
 	*must = "a character set, such as \"utf8\", \"win1252\" or \"utf16le\"";
 	if (charset == -1)
 		return psprintf("\"%s\" is unknown.", value);
-	return charset == PG_SQL_ASCII || strcmp(pg_encoding_to_char(Max(charset, 0)), "MULE_INTERNAL") == 0 ? "It has no conversion to UTF-8." : NULL;
+	return charset == PG_SQL_ASCII || strcmp(pg_encoding_to_char(Max(charset, 0)), "MULE_INTERNAL") == 0 ?
+		"It has no conversion to UTF-8." : NULL;
 }
 
 const char *
@@ -140,39 +141,40 @@ format_of(const char *extension)
 		{".jsonl", HTABLE_FORMAT_JSONL}, {".ndjson", HTABLE_FORMAT_JSONL}, {".json", HTABLE_FORMAT_JSON},
 		{".avro", HTABLE_FORMAT_AVRO}, {".csv", HTABLE_FORMAT_CSV}, {".tsv", HTABLE_FORMAT_CSV}
 	};
-	const char *unread = pg_strcasecmp(extension, ".parquet") == 0 ? "Parquet" : pg_strcasecmp(extension, ".orc") == 0 ? "ORC" :
-		pg_strcasecmp(extension, ".seq") == 0 ? "SequenceFile" : NULL;
+	const char *unsupported = pg_strcasecmp(extension, ".parquet") == 0 ? "Parquet" :
+		pg_strcasecmp(extension, ".orc") == 0 ? "ORC" : pg_strcasecmp(extension, ".seq") == 0 ? "SequenceFile" : NULL;
 
 	for (int i = 0; i < lengthof(known); i++)
 	{
 		if (pg_strcasecmp(extension, known[i].name) == 0)
 			return known[i].val;
 	}
-	if (unread != NULL)
+	if (unsupported != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
-				 errmsg("the format %s is not supported", unread),
+				 errmsg("the format %s is not supported", unsupported),
 				 errhint(HTABLE_CONVERSION_HINT)));
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 			 errmsg("\"path\" needs \"format\" unless it ends in .jsonl, .ndjson, .json, .avro, .csv or .tsv")));
 }
 
-/* Returns why the options do not go together, or NULL.  The rules for CSV are those of COPY. */
+/* Returns why the options conflict with each other, or NULL.  The rules for CSV are those of COPY. */
 static const char *
 conflict_of(List *given, const HtableFileOptions *options)
 {
-	static const char *const of_csv[] = {"header", "delimiter", "quote", "escape", "null", NULL};
-	static const char *const of_text[] = {"encoding", "skip_lines", NULL};
-	static const char *const of_records[] = {"decimal_separator", "date_order", "on_bad_value", NULL};
+	static const char *const csv_options[] = {"header", "delimiter", "quote", "escape", "null", NULL};
+	static const char *const text_options[] = {"encoding", "skip_lines", NULL};
+	static const char *const record_options[] = {"decimal_separator", "date_order", "on_bad_value", NULL};
 	const char *name;
 
-	if (options->format != HTABLE_FORMAT_CSV && (name = htable_option_first_given(given, of_csv)) != NULL)
+	if (options->format != HTABLE_FORMAT_CSV && (name = htable_option_first_given(given, csv_options)) != NULL)
 		return psprintf("\"%s\" needs \"format\" to be \"csv\"", name);
-	if (options->format == HTABLE_FORMAT_AVRO && (name = htable_option_first_given(given, of_text)) != NULL)
+	if (options->format == HTABLE_FORMAT_AVRO && (name = htable_option_first_given(given, text_options)) != NULL)
 		return psprintf("\"%s\" has no meaning with \"format\" \"avro\"", name);
 	if (options->format == HTABLE_FORMAT_LIST &&
-		((name = htable_option_first_given(given, of_text)) != NULL || (name = htable_option_first_given(given, of_records)) != NULL))
+		((name = htable_option_first_given(given, text_options)) != NULL ||
+		 (name = htable_option_first_given(given, record_options)) != NULL))
 		return psprintf("\"%s\" has no meaning with \"format\" \"list\"", name);
 	if (options->delimiter[0] == options->quote[0])
 		return "\"delimiter\" and \"quote\" must differ";
@@ -236,21 +238,24 @@ htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOpti
 	foreach(lc, given)
 	{
 		const char *name = lfirst_node(DefElem, lc)->defname;
-		bool		is_of_csv = strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0;
+		bool		is_csv_option = strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0;
 
-		if (is_of_csv ? table->format != HTABLE_FORMAT_CSV : strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0)
+		if (is_csv_option ? table->format != HTABLE_FORMAT_CSV :
+			strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
 					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the option \"%s\"",
-							NameStr(TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attname), RelationGetRelationName(rel), name),
-					 is_of_csv ? errdetail("It needs \"format\" to be \"csv\".") : errdetail("It has no meaning in a table of files.")));
+							NameStr(TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attname),
+							RelationGetRelationName(rel), name),
+					 is_csv_option ? errdetail("It needs \"format\" to be \"csv\".") :
+					 errdetail("It has no meaning in a table of files.")));
 	}
 	options->on_bad_value = table->on_bad_value;
 	htable_option_resolve(AttributeRelationId, given, options);
 	return options;
 }
 
-/* An import has the options of its table beside its own. */
+/* An import accepts the options of its foreign table as well as its own. */
 HtableFileImportOptions *
 htable_file_import_options(List *given)
 {
@@ -260,11 +265,11 @@ htable_file_import_options(List *given)
 	foreach(lc, given)
 	{
 		DefElem    *def = lfirst_node(DefElem, lc);
-		bool		is_of_table = htable_option_find(HTABLE_FILE_CONTEXT, def->defname) != NULL;
+		bool		is_table_option = htable_option_find(HTABLE_FILE_CONTEXT, def->defname) != NULL;
 
-		htable_option_validate(is_of_table ? HTABLE_FILE_CONTEXT : HTABLE_FILE_IMPORT_CONTEXT, def);
+		htable_option_validate(is_table_option ? HTABLE_FILE_CONTEXT : HTABLE_FILE_IMPORT_CONTEXT, def);
 		htable_option_check_once(given, def);
-		if (is_of_table)
+		if (is_table_option)
 			options->of_table = lappend(options->of_table, def);
 	}
 	htable_option_resolve(HTABLE_FILE_IMPORT_CONTEXT, given, options);

@@ -2,8 +2,8 @@
  * option_format.c
  *		Parses the column option "format".
  *
- * Date patterns are the subset of to_char's that has a fixed width and depends on no locale.  Unlike to_char,
- * this refuses letters outside double quotes, which are mostly the notation of Java.
+ * Date patterns are the subset of to_char's that has a fixed width and depends on no locale.  Unlike to_char, the
+ * parser refuses other letters outside double quotes, since they are mostly Java's notation.
  */
 #include "option_table.h"
 
@@ -23,9 +23,9 @@ static const struct
 	{"FF4", HTABLE_DATE_FRACTION, 4}, {"FF5", HTABLE_DATE_FRACTION, 5}, {"FF6", HTABLE_DATE_FRACTION, 6},
 };
 
-/* Takes the keyword at *rest.  This and the next functions return what is wrong, or NULL. */
+/* Parses the keyword at *rest, and advances *rest.  Returns a description of the error, or NULL. */
 static const char *
-take_field(const char **rest, HtableFormat *format)
+parse_field(const char **rest, HtableFormat *format)
 {
 	for (int i = 0; i < lengthof(keywords); i++)
 	{
@@ -42,9 +42,14 @@ take_field(const char **rest, HtableFormat *format)
 		*rest += strlen(keywords[i].name);
 		return NULL;
 	}
-	return psprintf("\"%s\" begins with none of YYYY, MM, DD, HH24, MI, SS, MS, US and FF1 to FF6. Other letters need double quotes.", *rest);
+	return psprintf("\"%s\" begins with none of YYYY, MM, DD, HH24, MI, SS, MS, US and FF1 to FF6. "
+					"Other letters need double quotes.", *rest);
 }
 
+/*
+ * Checks that the pattern's fields have no gap, and records their range.  Returns a description of the error, or
+ * NULL.
+ */
 static const char *
 check_fields(HtableFormat *format)
 {
@@ -64,6 +69,7 @@ check_fields(HtableFormat *format)
 	return NULL;
 }
 
+/* Parses a date pattern.  Returns a description of the error, or NULL. */
 static const char *
 parse_pattern(const char *rest, HtableFormat *format)
 {
@@ -83,7 +89,7 @@ parse_pattern(const char *rest, HtableFormat *format)
 			rest += rest[0] == '\\' && (quoted ? rest[1] != '\0' : rest[1] == '"');
 			format->text[format->width++] = *rest++;
 		}
-		else if ((reason = take_field(&rest, format)) != NULL)
+		else if ((reason = parse_field(&rest, format)) != NULL)
 			return reason;
 	}
 	return quoted ? "A double quote is not closed." : check_fields(format);

@@ -1,6 +1,6 @@
 /*
  * option_resolved.c
- *		The options of a server, table or column, with what they inherit and imply.
+ *		Resolves the options of a server, table or column, including inherited and implied values.
  */
 #include "option_table.h"
 
@@ -16,7 +16,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-/* Is it the principal, or what HBase calls it: the part before "/" and "@"? */
+/* Is `user` the principal, or HBase's short name for it: the part before "/" and "@"? */
 static bool
 is_name_of(const char *user, const char *principal)
 {
@@ -25,24 +25,25 @@ is_name_of(const char *user, const char *principal)
 }
 
 /*
- * Who logs in by Kerberos.  A login of the role's own goes only where a superuser
- * says: the owner of a server could else lead it to a place from which requests
- * are sent on in the role's name.
+ * Checks the options for a Kerberos login.  A user mapping's own principal is allowed only on a server that a
+ * superuser owns.  Another owner could direct the login to a host that forwards requests in the role's name.
  */
 static void
-resolve_login(const ForeignServer *server, List *mapping, const HtableServerOptions *options)
+check_kerberos_login(const ForeignServer *server, List *mapping, const HtableServerOptions *options)
 {
 	if (htable_option_given(mapping, "principal") && !superuser_arg(server->owner))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("foreign server \"%s\" may not be logged in to by a user mapping's principal", server->servername),
+				 errmsg("foreign server \"%s\" may not be logged in to by a user mapping's principal",
+						server->servername),
 				 errdetail("Its owner is no superuser, and could lead the login elsewhere."),
 				 errhint("Use ALTER SERVER %s OWNER TO a superuser.", quote_identifier(server->servername))));
 	if (options->keytab == NULL || options->principal == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 				 errmsg("foreign server \"%s\" has no \"principal\" to log in by Kerberos", server->servername),
-				 errhint("A superuser must set the options \"keytab\" and \"principal\" of the server, or of the role's user mapping.")));
+				 errhint("A superuser must set the options \"keytab\" and \"principal\" of the server, "
+						 "or of the role's user mapping.")));
 }
 
 static char *
@@ -59,7 +60,7 @@ without_space(const char *list)
 }
 
 static HtableServerOptions *
-options_of(const ForeignServer *server)
+resolve_server_options(const ForeignServer *server)
 {
 	HtableServerOptions *options = palloc0(sizeof(HtableServerOptions));
 
@@ -84,7 +85,7 @@ htable_has_user_mapping(Oid serverid, Oid userid)
 		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(serverid));
 }
 
-/* The owner of a server decides where signed requests go. */
+/* Allows a credentials file only for S3, on a superuser's server: the owner decides where signed requests go. */
 static void
 check_credentials_file(const ForeignServer *server, const HtableServerOptions *options)
 {
@@ -93,22 +94,24 @@ check_credentials_file(const ForeignServer *server, const HtableServerOptions *o
 	if (options->storage == NULL || htable_storage_kind(options->storage) != RC_STORAGE_S3)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("\"credentials_file\" of the user mapping needs \"storage\" of foreign server \"%s\" to be in S3", server->servername)));
+				 errmsg("\"credentials_file\" of the user mapping needs \"storage\" of foreign server "
+						"\"%s\" to be in S3", server->servername)));
 	if (!superuser_arg(server->owner))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("foreign server \"%s\" may not be used with a user mapping's credentials file", server->servername),
+				 errmsg("foreign server \"%s\" may not be used with a user mapping's credentials file",
+						server->servername),
 				 errdetail("Its owner is no superuser, and could send the signed requests elsewhere."),
 				 errhint("Use ALTER SERVER %s OWNER TO a superuser.", quote_identifier(server->servername))));
 }
 
-/* Decides as whom the role acts, by the options of its user mapping. */
+/* Determines the user name under which the role acts, from the options of its user mapping. */
 static void
 resolve_user(const ForeignServer *server, List *mapping, Oid userid, HtableServerOptions *options)
 {
 	check_credentials_file(server, options);
 	if (options->auth == HTABLE_AUTH_KERBEROS)
-		resolve_login(server, mapping, options);
+		check_kerberos_login(server, mapping, options);
 	else if (htable_option_given(mapping, "principal"))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -118,14 +121,14 @@ resolve_user(const ForeignServer *server, List *mapping, Oid userid, HtableServe
 		options->user = GetUserNameFromId(userid, false);
 	else if (options->auth == HTABLE_AUTH_KERBEROS && options->user != NULL &&
 			 is_name_of(options->user, options->principal))
-		options->user = NULL;	/* HBase takes it for another */
+		options->user = NULL;	/* Otherwise HBase would treat the name as a different user. */
 }
 
 HtableServerOptions *
 htable_storage_options(Oid serverid, Oid userid)
 {
 	ForeignServer *server = GetForeignServer(serverid);
-	HtableServerOptions *options = options_of(server);
+	HtableServerOptions *options = resolve_server_options(server);
 	List	   *mapping;
 
 	if (options->storage == NULL)
@@ -148,7 +151,7 @@ HtableServerOptions *
 htable_server_options(Oid serverid, Oid userid)
 {
 	ForeignServer *server = GetForeignServer(serverid);
-	HtableServerOptions *options = options_of(server);
+	HtableServerOptions *options = resolve_server_options(server);
 	UserMapping *mapping;
 
 	if (options->storage != NULL)
@@ -160,7 +163,8 @@ htable_server_options(Oid serverid, Oid userid)
 	if (!htable_has_user_mapping(serverid, userid))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_OBJECT),
-				 errmsg("user mapping not found for user \"%s\", server \"%s\"", GetUserNameFromId(userid, false), server->servername),
+				 errmsg("user mapping not found for user \"%s\", server \"%s\"",
+						GetUserNameFromId(userid, false), server->servername),
 				 errhint("Use CREATE USER MAPPING FOR %s SERVER %s. A mapping FOR PUBLIC serves all roles.",
 						 quote_identifier(GetUserNameFromId(userid, false)), quote_identifier(server->servername))));
 	mapping = GetUserMapping(userid, serverid);
@@ -172,13 +176,13 @@ htable_server_options(Oid serverid, Oid userid)
 				 errdetail("One of them must name the servers through which HBase is found."),
 				 errhint("Use ALTER SERVER %s OPTIONS (ADD quorum 'host[:port],...').",
 						 quote_identifier(server->servername))));
-	/* only the default can be greater: see htable_option_check_together */
+	/* Only the default can exceed max_response_size; see htable_option_check_together. */
 	options->fetch_bytes = Min(options->fetch_bytes, options->max_response_size);
 	resolve_user(server, mapping->options, userid, options);
 	return options;
 }
 
-/* As HBase has it: without the namespace "default". */
+/* Removes the namespace "default" from a table name, as HBase does. */
 static const char *
 bare_table_name(const char *name)
 {
@@ -187,9 +191,9 @@ bare_table_name(const char *name)
 	return strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : name;
 }
 
-/* The value, if the option of tables may have it. */
+/* Returns a copy of a string value if it is valid for this table option, and otherwise raises 22023. */
 static char *
-checked(const char *option, const char *value)
+validated_table_option(const char *option, const char *value)
 {
 	char	   *copy;
 
@@ -200,13 +204,13 @@ checked(const char *option, const char *value)
 const char *
 htable_option_table_name(const char *value)
 {
-	return bare_table_name(checked("table_name", value));
+	return bare_table_name(validated_table_option("table_name", value));
 }
 
 const char *
 htable_option_snapshot(const char *value)
 {
-	return pg_server_to_any(checked("snapshot", value), (int) strlen(value), PG_UTF8);
+	return pg_server_to_any(validated_table_option("snapshot", value), (int) strlen(value), PG_UTF8);
 }
 
 const char *
@@ -238,11 +242,11 @@ htable_table_options(Oid relid)
 	if (!htable_option_given(server->options, "batch_size") && !htable_option_given(table->options, "batch_size"))
 		options->batch_size = 0;
 	if (options->table_name == NULL)
-		options->table_name = checked("table_name", get_rel_name(relid));
+		options->table_name = validated_table_option("table_name", get_rel_name(relid));
 	options->table_name = bare_table_name(options->table_name);
 	options->can = options->snapshot == NULL ? &htable_server_capabilities :
-		server_options.storage != NULL && htable_storage_kind(server_options.storage) != RC_STORAGE_LOCAL ? &htable_remote_snapshot_capabilities :
-		&htable_snapshot_capabilities;
+		server_options.storage != NULL && htable_storage_kind(server_options.storage) != RC_STORAGE_LOCAL ?
+		&htable_remote_snapshot_capabilities : &htable_snapshot_capabilities;
 	options->async_capable = options->async_capable && options->can->has_servers;
 	if (!options->can->writes)
 	{
@@ -268,8 +272,10 @@ given_for_column(Oid relid, AttrNumber attnum, const char *key)
 	if (column != NULL && is_named != (strcmp(defGetString(column), ":key") == 0))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 is_named ? errmsg("option \"key\" of foreign table \"%s\" names column \"%s\"", get_rel_name(relid), name) :
-				 errmsg("option \"key\" of foreign table \"%s\" does not name column \"%s\"", get_rel_name(relid), name),
+				 is_named ?
+				 errmsg("option \"key\" of foreign table \"%s\" names column \"%s\"", get_rel_name(relid), name) :
+				 errmsg("option \"key\" of foreign table \"%s\" does not name column \"%s\"",
+						get_rel_name(relid), name),
 				 errdetail("The column's option \"column\" is \"%s\".", defGetString(column))));
 	if (column == NULL && is_named)
 	{
@@ -288,11 +294,14 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 	options->map_encoding = table->map_encoding;
 	options->on_bad_value = table->on_bad_value;
 	htable_option_resolve(AttributeRelationId, given_for_column(relid, attnum, table->key), options);
-	if (options->force_null || options->force_not_null || (options->column != NULL && htable_file_special(options->column) >= 0))
+	if (options->force_null || options->force_not_null ||
+		(options->column != NULL && htable_file_special(options->column) >= 0))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
-				 errmsg("column \"%s\" of foreign table \"%s\" has an option for files", get_attname(relid, attnum, false), get_rel_name(relid)),
+				 errmsg("column \"%s\" of foreign table \"%s\" has an option for files",
+						get_attname(relid, attnum, false), get_rel_name(relid)),
 				 errdetail("\"%s\" needs the table to have the option \"path\".",
-						   options->force_null ? "force_null" : options->force_not_null ? "force_not_null" : options->column)));
+						   options->force_null ? "force_null" : options->force_not_null ? "force_not_null" :
+						   options->column)));
 	return options;
 }

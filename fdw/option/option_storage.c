@@ -1,13 +1,13 @@
 /*
  * option_storage.c
- *		Checks the options that say where files are, and which other options have a meaning beside them.
+ *		Checks the options that locate files, and their compatibility with other options.
  *
  * A URL may have been written with a secret in it, so no message quotes one.
  */
 #include "option_table.h"
 
-/* The longest name of a region of Amazon's has 14 characters. */
-#define MAX_REGION	40
+/* Maximum length of an S3 region's name.  Amazon's longest has 14 characters. */
+#define MAX_S3_REGION_LENGTH	40
 
 rc_storage_kind
 htable_storage_kind(const char *url)
@@ -19,7 +19,7 @@ htable_storage_kind(const char *url)
 	return kind;
 }
 
-/* The port of hdfs:// is that of another protocol, so the hint has only the host. */
+/* Raises an error for an hdfs:// URL.  Its port belongs to another protocol, so the hint repeats only the host. */
 static void
 refuse_native_hdfs(const char *authority)
 {
@@ -30,7 +30,8 @@ refuse_native_hdfs(const char *authority)
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			 errmsg("\"storage\" cannot be a URL of HDFS's native protocol"),
 			 errdetail("HDFS is read through WebHDFS, at the HTTP addresses of the NameNodes."),
-			 errhint("Use \"webhdfs://%s:9870%s\", or \"swebhdfs://\" for TLS. With high availability, list all NameNodes, separated by commas.",
+			 errhint("Use \"webhdfs://%s:9870%s\", or \"swebhdfs://\" for TLS. "
+					 "With high availability, list all NameNodes, separated by commas.",
 					 len > 0 ? pnstrdup(authority, len) : "namenode", path)));
 }
 
@@ -40,7 +41,8 @@ htable_check_storage(const char *value, const char **must)
 	rc_storage_kind kind;
 	bool		tls;
 
-	*must = "the URL of a directory: \"file:///path\", \"webhdfs://host:port/path\", \"swebhdfs://host:port/path\" or \"s3://bucket/prefix\"";
+	*must = "the URL of a directory: \"file:///path\", \"webhdfs://host:port/path\", "
+		"\"swebhdfs://host:port/path\" or \"s3://bucket/prefix\"";
 	if (strncmp(value, "hdfs://", strlen("hdfs://")) == 0)
 		refuse_native_hdfs(value + strlen("hdfs://"));
 	return strlen(value) >= MAXPGPATH ? "The path is too long." : rc_storage_check_url(value, &kind, &tls);
@@ -61,7 +63,7 @@ htable_check_region(const char *value, const char **must)
 	Size		len = strlen(value);
 
 	*must = "the name of a region, such as \"eu-west-1\"";
-	if (len == 0 || len > MAX_REGION)
+	if (len == 0 || len > MAX_S3_REGION_LENGTH)
 		return "The value is empty or too long.";
 	return strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") < len ?
 		"The value has other characters than letters, digits, \"-\" and \"_\"." : NULL;
@@ -85,7 +87,8 @@ const char *
 htable_check_bulk_storage(const char *value, const char **must)
 {
 	*must = "the name of a foreign server with the option \"storage\"";
-	return value[0] == '\0' || strlen(value) >= NAMEDATALEN || strstr(value, "://") != NULL ? "The value is no such name." : NULL;
+	return value[0] == '\0' || strlen(value) >= NAMEDATALEN || strstr(value, "://") != NULL ?
+		"The value is no such name." : NULL;
 }
 
 const char *
@@ -101,7 +104,7 @@ htable_check_bulk_url(const char *value, const char **must)
 	return strlen(value) >= MAXPGPATH ? "The path is too long." : NULL;
 }
 
-/* ---- options beside each other ---- */
+/* ---- conflicts between options ---- */
 
 const char *
 htable_option_first_given(List *given, const char *const *names)
@@ -111,10 +114,12 @@ htable_option_first_given(List *given, const char *const *names)
 	return *names;
 }
 
-static const char *const of_clusters[] = {
-	"quorum", "bootstrap", "znode_parent", "tls", "master_principal", "protection", "fetch_bytes", "scan_window", "scan_concurrency",
-	"cache_blocks", "partial_reads", "async_capable", "updatable", "read_only_reason", "truncatable", "write_mode", "insert_mode",
-	"unique_check", "exclusive", "durability", "batch_size", "weak_write_check", "bulk_storage", "bulk_url", "bulk_skips_peers", NULL
+/* Options that apply only to a live cluster, and not to storage or snapshots. */
+static const char *const cluster_only_options[] = {
+	"quorum", "bootstrap", "znode_parent", "tls", "master_principal", "protection", "fetch_bytes", "scan_window",
+	"scan_concurrency", "cache_blocks", "partial_reads", "async_capable", "updatable", "read_only_reason",
+	"truncatable", "write_mode", "insert_mode", "unique_check", "exclusive", "durability", "batch_size",
+	"weak_write_check", "bulk_storage", "bulk_url", "bulk_skips_peers", NULL
 };
 
 static bool
@@ -139,14 +144,16 @@ htable_storage_uses_tls(const HtableServerOptions *server)
 const char *
 htable_storage_conflict(List *given, const HtableServerOptions *server)
 {
-	static const char *const of_remote[] = {"hosts", "connect_timeout", "rpc_timeout", "operation_timeout", "keep_connections", "proxy", NULL};
-	static const char *const of_s3[] = {"endpoint", "region", "s3_headers", NULL};
+	static const char *const remote_only_options[] = {
+		"hosts", "connect_timeout", "rpc_timeout", "operation_timeout", "keep_connections", "proxy", NULL
+	};
+	static const char *const s3_only_options[] = {"endpoint", "region", "s3_headers", NULL};
 	rc_storage_kind kind = server->storage != NULL ? htable_storage_kind(server->storage) : RC_STORAGE_LOCAL;
-	const char *name = htable_option_first_given(given, of_clusters);
+	const char *name = htable_option_first_given(given, cluster_only_options);
 
 	if (server->storage != NULL && name != NULL)
 		return psprintf("\"%s\" has no meaning with \"storage\"", name);
-	if (kind != RC_STORAGE_S3 && (name = htable_option_first_given(given, of_s3)) != NULL)
+	if (kind != RC_STORAGE_S3 && (name = htable_option_first_given(given, s3_only_options)) != NULL)
 		return psprintf("\"%s\" needs \"storage\" to be in S3", name);
 	if (server->endpoint == NULL && htable_option_given(given, "bucket_in_host") != NULL)
 		return "\"bucket_in_host\" needs \"endpoint\"";
@@ -154,7 +161,7 @@ htable_storage_conflict(List *given, const HtableServerOptions *server)
 		return "\"bulk_url\" needs \"bulk_storage\"";
 	if (server->storage == NULL)
 		return server->proxy != NULL ? "\"proxy\" needs \"storage\"" : NULL;
-	if (kind == RC_STORAGE_LOCAL && (name = htable_option_first_given(given, of_remote)) != NULL)
+	if (kind == RC_STORAGE_LOCAL && (name = htable_option_first_given(given, remote_only_options)) != NULL)
 		return psprintf("\"%s\" has no meaning with a local \"storage\"", name);
 	if (kind != RC_STORAGE_HDFS && htable_option_given(given, "auth") != NULL)
 		return "\"auth\" needs \"storage\" to be in HDFS";
@@ -168,7 +175,7 @@ htable_storage_conflict(List *given, const HtableServerOptions *server)
 const char *
 htable_snapshot_conflict(List *given)
 {
-	const char *name = htable_option_first_given(given, of_clusters);
+	const char *name = htable_option_first_given(given, cluster_only_options);
 
 	return name != NULL ? psprintf("\"%s\" has no meaning with \"snapshot\"", name) : NULL;
 }

@@ -1,8 +1,7 @@
 /*
  * option_table.h
- *		What the files of the options share: option.c (the table, reading a
- *		value), option_check.c (strings of a certain form) and
- *		option_validator.c (what CREATE and ALTER let in).
+ *		Declarations shared by the files of fdw/option: option.c (the table of options, and parsing), option_check.c
+ *		(syntax checks of strings) and option_validator.c (validation in CREATE and ALTER).
  */
 #ifndef HTABLE_OPTION_TABLE_H
 #define HTABLE_OPTION_TABLE_H
@@ -14,53 +13,53 @@
 #include "catalog/pg_type.h"
 #include "utils/guc.h"
 
-/* Stands for IMPORT FOREIGN SCHEMA, whose options core does not let us validate. */
+/* Option context for IMPORT FOREIGN SCHEMA, whose options PostgreSQL does not pass to the validator. */
 #define HTABLE_IMPORT_CONTEXT	NamespaceRelationId
 
-/* These stand for a foreign table and for an import that have the option "path". */
+/* Option contexts for a foreign table, and for an import, that have the option "path". */
 #define HTABLE_FILE_CONTEXT		RelationRelationId
 #define HTABLE_FILE_IMPORT_CONTEXT	TypeRelationId
 
 typedef enum HtableOptionKind
 {
-	HTABLE_OPTION_STRING,		/* char *, NULL when not given */
-	HTABLE_OPTION_BOOLEAN,		/* bool */
-	HTABLE_OPTION_INTEGER,		/* int */
-	HTABLE_OPTION_TIME,			/* int, ms; units as in postgresql.conf */
-	HTABLE_OPTION_SECONDS,		/* int, s; likewise */
-	HTABLE_OPTION_SIZE,			/* Size, bytes; units as in postgresql.conf */
-	HTABLE_OPTION_CHOICE		/* an enum */
+	HTABLE_OPTION_STRING,		/* Stored as char *; NULL if not given. */
+	HTABLE_OPTION_BOOLEAN,		/* Stored as bool. */
+	HTABLE_OPTION_INTEGER,		/* Stored as int. */
+	HTABLE_OPTION_TIME,			/* Stored as int, in ms; accepts the units of postgresql.conf. */
+	HTABLE_OPTION_SECONDS,		/* Stored as int, in seconds; accepts the units of postgresql.conf. */
+	HTABLE_OPTION_SIZE,			/* Stored as Size, in bytes; accepts the units of postgresql.conf. */
+	HTABLE_OPTION_CHOICE		/* Stored as an enum. */
 } HtableOptionKind;
 
 /*
- * Says in words why a string value is malformed, or returns NULL.  *must is
- * what the value must be, and completes the sentence `"option" must be ...`.
+ * Returns why a string value is malformed, or NULL if it is valid.  Sets *must to a description of the valid
+ * values, which completes the sentence `"option" must be ...`.
  */
 typedef const char *(*HtableOptionCheck) (const char *value, const char **must);
 
 typedef struct HtableOption
 {
-	Oid			context;		/* catalogue of the object it belongs to */
+	Oid			context;		/* OID of the catalog of the objects that have this option. */
 	const char *name;
 	HtableOptionKind kind;
-	const char *default_value;	/* NULL: none, or what the description says */
-	Size		offset;			/* of its field in the resolved struct */
+	const char *default_value;	/* NULL if there is no default, or only the description states it. */
+	Size		offset;			/* Offset of the option's field in the resolved struct. */
 	const char *description;
-	int			min;			/* integers, times and sizes */
+	int			min;			/* Bounds for integers, times and sizes. */
 	int			max;
-	const struct config_enum_entry *choices;	/* of a choice */
-	HtableOptionCheck check;	/* of a string */
-	const char *superusers;		/* why only they may set it; NULL: anybody may */
-	bool		names_files;	/* only who may read the server's files may set it */
-	bool		writes_files;	/* Only who may write the server's files may set it. */
-	bool		inherited;		/* of a server: tables have it, too, and take the server's value unless they are given one */
+	const struct config_enum_entry *choices;	/* Allowed values of an HTABLE_OPTION_CHOICE. */
+	HtableOptionCheck check;	/* Syntax check of an HTABLE_OPTION_STRING. */
+	const char *superusers;		/* Why only superusers may set the option; NULL if any role may. */
+	bool		names_files;	/* Only roles that may read the server's files may set the option. */
+	bool		writes_files;	/* Only roles that may write the server's files may set the option. */
+	bool		inherited;		/* A server option that tables also have, with the server's value as default. */
 } HtableOption;
 
-/* A value of an option, parsed. */
+/* The parsed value of an option. */
 typedef union HtableOptionValue
 {
 	bool		boolean;
-	int			number;			/* of choices, too */
+	int			number;			/* Also holds times, and the enum value of a choice. */
 	Size		size;
 	char	   *string;
 } HtableOptionValue;
@@ -103,10 +102,10 @@ extern const char *htable_check_bulk_storage(const char *value, const char **mus
 extern const char *htable_check_bulk_url(const char *value, const char **must);
 extern bool htable_storage_uses_tls(const HtableServerOptions *server);
 
-/* Returns the first of the names that is given, or NULL.  The list ends with NULL. */
+/* Returns the first of `names` that is among the given options, or NULL.  `names` ends with NULL. */
 extern const char *htable_option_first_given(List *given, const char *const *names);
 
-/* These return why the options of a server, or of a table with a snapshot, do not go together, or NULL. */
+/* Return why the options of a server, or of a table with a snapshot, conflict with each other; or NULL. */
 extern const char *htable_storage_conflict(List *given, const HtableServerOptions *server);
 extern const char *htable_snapshot_conflict(List *given);
 
@@ -132,24 +131,24 @@ extern void htable_option_check_once(List *given, DefElem *def);
 
 /* ---- option.c ---- */
 
-/* The options of a context in the order of the reference page, in the current memory context. */
+/* Returns the options of a context in the order of the reference page, in the current memory context. */
 extern const HtableOption **htable_options_of(Oid context, int *n);
 
 extern const HtableOption *htable_option_find(Oid context, const char *name);
 
-/* The choices in words, each between two of `quote`. */
+/* Returns an option's choices as text for messages, each enclosed in `quote`. */
 extern char *htable_option_choices(const HtableOption *option, const char *quote);
 
 /* Parses a value into a field of the option's kind, or an HtableOptionValue.  Errors: 22023. */
 extern void htable_option_parse(const HtableOption *option, const char *value, void *field);
 
 /*
- * Fills the fields of a context's options: what is given, else the default.
- * Fields of options with neither are left as they are.
+ * Sets the struct fields of a context's options to the given value, or else to the default.  Fields of options with
+ * neither are left unchanged.
  */
 extern void htable_option_resolve(Oid context, List *given, void *result);
 
-/* These may surround the members of quorum, bootstrap and hosts, as in hbase-site.xml. */
+/* White space that may surround the members of quorum, bootstrap and hosts, as in hbase-site.xml. */
 #define HTABLE_LIST_SPACE	" \t\r\n"
 
 #endif							/* HTABLE_OPTION_TABLE_H */

@@ -2,8 +2,8 @@
  * source_capabilities.c
  *		What each kind of source can do, and what that costs.
  *
- * Costs are in units of seq_page_cost, which stands for about 10 us.  Those of rows and cells have the
- * ratios of scans of TPC-H's tables in the block cache.
+ * Costs are in units of seq_page_cost, which stands for about 10 us.  The costs of rows and cells have the ratios
+ * of scans of TPC-H's tables in the block cache.
  */
 #include "option.h"
 
@@ -23,7 +23,7 @@ const HtableCapabilities htable_server_capabilities = {
 	.byte_send_cost = 0.0001
 };
 
-/* The cells of a block can only be read forward, and nothing is sent. */
+/* Local snapshots: the cells of a block can only be read forward, and nothing is sent over the network. */
 const HtableCapabilities htable_snapshot_capabilities = {
 	.kind = HTABLE_SOURCE_SNAPSHOT,
 	.limits = true,
@@ -36,7 +36,10 @@ const HtableCapabilities htable_snapshot_capabilities = {
 	.cell_read_cost = 0.004
 };
 
-/* WebHDFS and Amazon S3 take some 20 ms for a request, and each key takes one.  A scan's requests overlap its work. */
+/*
+ * Remote snapshots: WebHDFS and Amazon S3 take about 20 ms for a request, and each key needs one.  A scan's
+ * requests overlap with its processing.
+ */
 const HtableCapabilities htable_remote_snapshot_capabilities = {
 	.kind = HTABLE_SOURCE_SNAPSHOT,
 	.limits = true,
