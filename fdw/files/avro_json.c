@@ -1,9 +1,9 @@
 /*
  * avro_json.c
- *		Writes values of Avro as JSON.
+ * Converts Avro values to JSON.
  *
- * A value looks as to_jsonb would show the SQL value that suits it, in the time zone UTC.  This is not Avro's own JSON
- * encoding, which wraps the branches of unions and takes no notice of logical types.
+ * The output matches to_jsonb of the corresponding SQL value, in the time zone UTC.  It is not Avro's own JSON
+ * encoding, which wraps the branches of unions and ignores logical types.
  */
 #include "avro_values.h"
 
@@ -15,9 +15,9 @@ typedef struct JsonWriter
 {
 	rc_avro_cursor cursor;
 	StringInfoData out;
-	Size		limit;
+	Size		limit;			/* Maximum size of the output, in bytes. */
 	HtableBadValue *bad;
-	bool		keeps_bad;		/* A bad value is written as the number or the bytes that are stored. */
+	bool		raw_fallback;		/* Whether to write an invalid value as its stored number or bytes. */
 } JsonWriter;
 
 static void
@@ -39,11 +39,14 @@ write_bytes(JsonWriter *writer, rc_bytes bytes)
 	appendStringInfoChar(&writer->out, '"');
 }
 
-/* Replaces what has been written of a bad value, from `start` on, or returns false. */
+/*
+ * If writer->raw_fallback, replaces the output from offset `start` with an invalid value's raw `bytes`, or with
+ * `number` if `bytes` is NULL.  Otherwise returns false.
+ */
 static bool
-keep_bad(JsonWriter *writer, int start, const rc_bytes *bytes, int64 number)
+write_raw_fallback(JsonWriter *writer, int start, const rc_bytes *bytes, int64 number)
 {
-	if (!writer->keeps_bad)
+	if (!writer->raw_fallback)
 		return false;
 	writer->out.len = start;
 	if (bytes != NULL)
@@ -68,8 +71,8 @@ write_string(JsonWriter *writer, rc_bytes text)
 			continue;
 		run = (rc_bytes) {text.data + from, i - from};
 		if (!htable_avro_check_text(run, writer->bad))
-			return keep_bad(writer, start, &text, 0);
-		if (i < text.len && text.data[i] == 0 && keep_bad(writer, start, &text, 0))
+			return write_raw_fallback(writer, start, &text, 0);
+		if (i < text.len && text.data[i] == 0 && write_raw_fallback(writer, start, &text, 0))
 			return true;
 		check_size(writer, run.len);
 		appendBinaryStringInfo(&writer->out, (const char *) run.data, run.len);
@@ -92,11 +95,12 @@ write_text_form(JsonWriter *writer, const rc_avro_value *value)
 	if (type->kind == RC_AVRO_FLOAT || type->kind == RC_AVRO_DOUBLE)
 		quoted = !isfinite(value->real);
 	else
-		quoted = type->logical != RC_AVRO_PLAIN && type->logical != RC_AVRO_DECIMAL && type->logical != RC_AVRO_BIG_DECIMAL;
+		quoted = type->logical != RC_AVRO_PLAIN && type->logical != RC_AVRO_DECIMAL &&
+			type->logical != RC_AVRO_BIG_DECIMAL;
 	if (quoted)
 		appendStringInfoChar(&writer->out, '"');
 	if (!htable_avro_text(value, true, &writer->out, writer->bad))
-		return keep_bad(writer, start, is_integer ? NULL : &value->bytes, is_integer ? value->integer : 0);
+		return write_raw_fallback(writer, start, is_integer ? NULL : &value->bytes, is_integer ? value->integer : 0);
 	if (quoted)
 		appendStringInfoChar(&writer->out, '"');
 	return true;
@@ -104,9 +108,9 @@ write_text_form(JsonWriter *writer, const rc_avro_value *value)
 
 static bool write_value(JsonWriter *writer, const rc_avro_value *value);
 
-/* Writes the next value of the cursor.  An item of an array has no name. */
+/* Writes the record field, map entry or array item at the cursor.  `name` is NULL for an array item. */
 static bool
-write_part(JsonWriter *writer, bool first, const rc_bytes *name, const rc_avro_type *type)
+write_member(JsonWriter *writer, bool first, const rc_bytes *name, const rc_avro_type *type)
 {
 	rc_avro_value part;
 
@@ -124,11 +128,12 @@ write_part(JsonWriter *writer, bool first, const rc_bytes *name, const rc_avro_t
 	return write_value(writer, &part);
 }
 
+/* Writes a record or map as a JSON object, or an array as a JSON array. */
 static bool
-write_parts(JsonWriter *writer, const rc_avro_type *type)
+write_container(JsonWriter *writer, const rc_avro_type *type)
 {
-	rc_bytes	room;
-	rc_bytes   *key = type->kind == RC_AVRO_MAP ? &room : NULL;
+	rc_bytes	map_key;
+	rc_bytes   *key = type->kind == RC_AVRO_MAP ? &map_key : NULL;
 	int64_t		left = 0;
 	bool		good = true;
 
@@ -137,12 +142,12 @@ write_parts(JsonWriter *writer, const rc_avro_type *type)
 	if (type->kind == RC_AVRO_RECORD)
 	{
 		for (int i = 0; good && i < type->count; i++)
-			good = write_part(writer, i == 0, &type->names[i], type->parts[i]);
+			good = write_member(writer, i == 0, &type->names[i], type->parts[i]);
 	}
 	else
 	{
 		for (bool first = true; good && rc_avro_next_item(&writer->cursor, &left, key); first = false)
-			good = write_part(writer, first, key, type->parts[0]);
+			good = write_member(writer, first, key, type->parts[0]);
 	}
 	appendStringInfoChar(&writer->out, type->kind == RC_AVRO_ARRAY ? ']' : '}');
 	return good;
@@ -154,7 +159,7 @@ write_value(JsonWriter *writer, const rc_avro_value *value)
 	const rc_avro_type *type = value->type;
 
 	if (type->kind >= RC_AVRO_RECORD)
-		return write_parts(writer, type);
+		return write_container(writer, type);
 	if (type->kind == RC_AVRO_STRING || type->kind == RC_AVRO_ENUM)
 		return write_string(writer, value->bytes);
 	if (type->kind == RC_AVRO_NULL)
@@ -167,9 +172,9 @@ write_value(JsonWriter *writer, const rc_avro_value *value)
 }
 
 static bool
-make_json(const rc_avro_value *value, Size limit, bool keeps_bad, rc_bytes *json, HtableBadValue *bad)
+make_json(const rc_avro_value *value, Size limit, bool raw_fallback, rc_bytes *json, HtableBadValue *bad)
 {
-	JsonWriter	writer = {.limit = Min(limit, MaxAllocSize - 1),.bad = bad,.keeps_bad = keeps_bad};
+	JsonWriter	writer = {.limit = Min(limit, MaxAllocSize - 1),.bad = bad,.raw_fallback = raw_fallback};
 
 	if (value->type->kind >= RC_AVRO_RECORD)
 		writer.cursor = rc_avro_cursor_of(value->bytes);

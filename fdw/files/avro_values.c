@@ -1,9 +1,10 @@
 /*
  * avro_values.c
- *		Converts values of Avro to the types of columns.
+ * Converts Avro values to the types of columns.
  *
- * A value becomes a Datum directly if the column has the type that suits it.  Otherwise it takes the way of the other
- * formats: a scalar as its text form, and a nested value as JSON unless its parts can be converted one by one.  A timestamp without a time zone is in UTC.
+ * A value becomes a Datum directly if the column has the corresponding type.  Otherwise it is converted as in the other
+ * file formats: a scalar through its text form, and a nested value through JSON, unless its fields or items can be
+ * converted one by one.  A timestamp without a time zone is in UTC.
  */
 #include "avro_values.h"
 
@@ -28,15 +29,18 @@
 static bool
 out_of_range(const char *type, int64 number, HtableBadValue *bad)
 {
-	return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE, "Avro value " INT64_FORMAT " is out of range for type %s",
-							number, type);
+	return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
+							"Avro value " INT64_FORMAT " is out of range for type %s", number, type);
 }
 
-/* Returns the Gregorian day with the year, month and day that a day has in the hybrid calendar.  Both count from 2000. */
+/*
+ * Converts a day of the hybrid Julian/Gregorian calendar to the proleptic Gregorian day with the same year, month and
+ * day of the month.  Argument and result are days since 2000-01-01.
+ */
 static int64
 rebase_day(int64 day)
 {
-	/* Years begin in March here, and count from 4801 BC.  Four have 1461 days, and five months have 153. */
+	/* Years begin in March here, and count from 4801 BC.  Four years have 1461 days; five months have 153. */
 	int64		count = day + POSTGRES_EPOCH_JDATE + 32082;
 	int			year = (int) ((4 * count + 3) / 1461);
 	int			in_year = (int) (count - INT64CONST(1461) * year / 4);
@@ -44,10 +48,14 @@ rebase_day(int64 day)
 
 	if (!IS_VALID_DATE(day) || day + POSTGRES_EPOCH_JDATE >= date2j(1582, 10, 15))
 		return day;
-	return date2j(year - 4800 + month / 10, (month + 2) % 12 + 1, in_year - (153 * month + 2) / 5 + 1) - POSTGRES_EPOCH_JDATE;
+	return date2j(year - 4800 + month / 10, (month + 2) % 12 + 1, in_year - (153 * month + 2) / 5 + 1) -
+		POSTGRES_EPOCH_JDATE;
 }
 
-/* Before 1900, java.util also has other offsets for time zones than java.time. */
+/*
+ * Converts a timestamp from the hybrid calendar to the Gregorian one.  Fails before 1900 if the calendar depends on the
+ * writer's time zone, because java.util and java.time then disagree on zone offsets.
+ */
 static bool
 rebase_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
 {
@@ -55,14 +63,16 @@ rebase_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValu
 
 	if (*value->type->calendar == RC_AVRO_HYBRID_LOCAL && day + POSTGRES_EPOCH_JDATE < date2j(1900, 1, 1))
 		return htable_file_fault(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
-								 "Write the file with spark.sql.avro.datetimeRebaseModeInWrite=CORRECTED, or declare the column as bigint.",
-								 "Avro timestamp before 1900 is in a legacy calendar that depends on the writer's time zone");
+								 "Write the file with spark.sql.avro.datetimeRebaseModeInWrite=CORRECTED, "
+								 "or declare the column as bigint.",
+								 "Avro timestamp before 1900 is in a legacy calendar that depends on "
+								 "the writer's time zone");
 	*timestamp += (rebase_day(day) - day) * USECS_PER_DAY;
 	return true;
 }
 
 static bool
-date_of(const rc_avro_value *value, DateADT *date, HtableBadValue *bad)
+to_date_value(const rc_avro_value *value, DateADT *date, HtableBadValue *bad)
 {
 	int64		days = value->integer - EPOCH_SHIFT_DAYS;
 
@@ -73,7 +83,7 @@ date_of(const rc_avro_value *value, DateADT *date, HtableBadValue *bad)
 }
 
 static bool
-time_of(const rc_avro_value *value, TimeADT *time, HtableBadValue *bad)
+to_time_value(const rc_avro_value *value, TimeADT *time, HtableBadValue *bad)
 {
 	int64		per_second = value->type->per_second;
 	bool		valid = value->integer >= 0 && value->integer <= SECS_PER_DAY * per_second;
@@ -82,7 +92,7 @@ time_of(const rc_avro_value *value, TimeADT *time, HtableBadValue *bad)
 	return valid || out_of_range("time", value->integer, bad);
 }
 
-/* Rounds the fraction of the second with the arithmetic of PostgreSQL's input, so that ties go the same way. */
+/* Rounds nanoseconds to microseconds with the arithmetic of PostgreSQL's timestamp input, so that ties round alike. */
 static int64
 round_nanoseconds(int64 ns)
 {
@@ -93,7 +103,7 @@ round_nanoseconds(int64 ns)
 }
 
 static bool
-timestamp_of(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
+to_timestamp_value(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
 {
 	bool		in_ms = value->type->per_second == 1000;
 	int64		number = value->type->per_second == NSECS_PER_SEC ? round_nanoseconds(value->integer) : value->integer;
@@ -102,12 +112,13 @@ timestamp_of(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *b
 	if (pg_sub_s64_overflow(number, HTABLE_EPOCH_SHIFT_MS * (in_ms ? 1 : 1000), timestamp) ||
 		pg_mul_s64_overflow(*timestamp, in_ms ? 1000 : 1, timestamp) || !IS_VALID_TIMESTAMP(*timestamp))
 		return out_of_range("timestamp", value->integer, bad);
-	return *value->type->calendar == RC_AVRO_GREGORIAN || value->type->logical != RC_AVRO_TIMESTAMP || rebase_timestamp(value, timestamp, bad);
+	return *value->type->calendar == RC_AVRO_GREGORIAN || value->type->logical != RC_AVRO_TIMESTAMP ||
+		rebase_timestamp(value, timestamp, bad);
 }
 
-/* A duration is three unsigned little-endian numbers of 32 bits: months, days and milliseconds. */
+/* Converts an Avro duration: three unsigned little-endian 32-bit numbers for months, days and milliseconds. */
 static bool
-interval_of(const rc_avro_value *value, Interval *interval, HtableBadValue *bad)
+to_interval_value(const rc_avro_value *value, Interval *interval, HtableBadValue *bad)
 {
 	uint32		parts[3] = {0};
 
@@ -119,7 +130,7 @@ interval_of(const rc_avro_value *value, Interval *interval, HtableBadValue *bad)
 
 /* ---- text forms ---- */
 
-/* The buffer has MAXDATELEN + 1 bytes. */
+/* Formats a date, time, duration or timestamp into `buffer`, which must have MAXDATELEN + 1 bytes. */
 static bool
 write_temporal(const rc_avro_value *value, bool for_json, char *buffer, HtableBadValue *bad)
 {
@@ -133,30 +144,30 @@ write_temporal(const rc_avro_value *value, bool for_json, char *buffer, HtableBa
 	switch (value->type->logical)
 	{
 		case RC_AVRO_DATE:
-			if (!date_of(value, &date, bad))
+			if (!to_date_value(value, &date, bad))
 				return false;
 			j2date(date + POSTGRES_EPOCH_JDATE, &tm.tm_year, &tm.tm_mon, &tm.tm_mday);
 			EncodeDateOnly(&tm, USE_ISO_DATES, buffer);
 			return true;
 		case RC_AVRO_TIME:
-			if (!time_of(value, &us, bad))
+			if (!to_time_value(value, &us, bad))
 				return false;
 			time2tm(us, &tm, &fsec);
 			EncodeTimeOnly(&tm, fsec, false, 0, USE_ISO_DATES, buffer);
 			return true;
 		case RC_AVRO_DURATION:
-			if (!interval_of(value, &interval, bad))
+			if (!to_interval_value(value, &interval, bad))
 				return false;
 			interval2itm(interval, &itm);
 			EncodeInterval(&itm, INTSTYLE_POSTGRES, buffer);
 			return true;
 		default:
-			if (!timestamp_of(value, &us, bad))
+			if (!to_timestamp_value(value, &us, bad))
 				return false;
 			if (timestamp2tm(us, NULL, &tm, &fsec, NULL, NULL) != 0)
 				return out_of_range("timestamp", value->integer, bad);
 
-			/* The zone is printed only if it is known whether daylight saving time applies. */
+			/* EncodeDateTime prints the time zone only if tm_isdst is known (not negative). */
 			tm.tm_isdst = 0;
 			EncodeDateTime(&tm, fsec, value->type->logical == RC_AVRO_TIMESTAMP, 0, NULL,
 						   for_json ? USE_XSD_DATES : USE_ISO_DATES, buffer);
@@ -172,7 +183,8 @@ append_decimal(const rc_avro_value *value, StringInfo out, HtableBadValue *bad)
 
 	htable_codec_check_memory(status);
 	if (status != RC_OK)
-		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE, "Avro decimal is malformed or out of range for type numeric");
+		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
+								"Avro decimal is malformed or out of range for type numeric");
 	appendStringInfoString(out, text);
 	pfree(text);
 	return true;
@@ -223,13 +235,15 @@ htable_avro_check_text(rc_bytes text, HtableBadValue *bad)
 	int			valid = pg_encoding_verifymbstr(PG_UTF8, (const char *) text.data, text.len);
 
 	return valid == text.len ||
-		htable_bad_value(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, "invalid byte sequence for encoding \"UTF8\": 0x%02x", text.data[valid]);
+		htable_bad_value(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
+						 "invalid byte sequence for encoding \"UTF8\": 0x%02x", text.data[valid]);
 }
 
 /* ---- Datums ---- */
 
+/* Stores a converted Datum in *result, and checks the constraints if the column's type is a domain. */
 static inline bool
-accept_datum(HtableFileType *type, Datum datum, NullableDatum *result, HtableBadValue *bad)
+store_datum(HtableFileType *type, Datum datum, NullableDatum *result, HtableBadValue *bad)
 {
 	result->value = datum;
 	return type->codec->typid == type->base || htable_codec_check_domain(type->codec, datum, bad);
@@ -238,7 +252,8 @@ accept_datum(HtableFileType *type, Datum datum, NullableDatum *result, HtableBad
 static bool
 is_temporal(const HtableFileType *type)
 {
-	return type->kind == HTABLE_FILE_DATE || type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID;
+	return type->kind == HTABLE_FILE_DATE || type->base == TIMEOID || type->base == TIMETZOID ||
+		type->base == INTERVALOID;
 }
 
 static bool
@@ -253,7 +268,8 @@ convert_by_text(HtableFileType *type, const rc_avro_value *value, NullableDatum 
 	if (is_number && is_temporal(type))
 		return htable_file_fault(bad, ERRCODE_INVALID_DATETIME_FORMAT,
 								 "The schema does not say whether it counts days, seconds or milliseconds. "
-								 "Declare the column as bigint or numeric, and convert it in the query, for example with to_timestamp.",
+								 "Declare the column as bigint or numeric, and convert it in the query, "
+								 "for example with to_timestamp.",
 								 psprintf("an Avro number cannot be read as type %s", format_type_be(type->base)));
 	initStringInfo(&text);
 	return htable_avro_text(value, false, &text, bad) &&
@@ -261,18 +277,18 @@ convert_by_text(HtableFileType *type, const rc_avro_value *value, NullableDatum 
 						  is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_AS_POSTGRES, result, bad);
 }
 
-/* Converts an int or a long, and takes no notice of its logical type. */
+/* Converts an Avro int or long to the column's type, ignoring its logical type. */
 static inline bool
 convert_integer(HtableFileType *type, int64 number, NullableDatum *result, HtableBadValue *bad)
 {
 	static const rc_avro_type plain = {.kind = RC_AVRO_LONG};
 
 	if (type->base == INT8OID)
-		return accept_datum(type, Int64GetDatum(number), result, bad);
+		return store_datum(type, Int64GetDatum(number), result, bad);
 	if (type->base == INT4OID && number == (int32) number)
-		return accept_datum(type, Int32GetDatum((int32) number), result, bad);
+		return store_datum(type, Int32GetDatum((int32) number), result, bad);
 	if (type->base == INT2OID && number == (int16) number)
-		return accept_datum(type, Int16GetDatum((int16) number), result, bad);
+		return store_datum(type, Int16GetDatum((int16) number), result, bad);
 	return convert_by_text(type, &(rc_avro_value) {.type = &plain,.integer = number}, result, bad);
 }
 
@@ -281,31 +297,32 @@ convert_temporal(HtableFileType *type, const rc_avro_value *value, NullableDatum
 {
 	rc_avro_logical logical = value->type->logical;
 	bool		is_timestamp = logical == RC_AVRO_TIMESTAMP || logical == RC_AVRO_LOCAL_TIMESTAMP;
-	bool		keeps_digits = type->base_typmod < 0 || type->base_typmod >= (value->type->per_second == 1000 ? 3 : 6);
+	bool		keeps_precision = type->base_typmod < 0 ||
+		type->base_typmod >= (value->type->per_second == 1000 ? 3 : 6);
 	DateADT		date;
 	int64		us;
 
 	if (type->kind == HTABLE_FILE_INTEGER || type->kind == HTABLE_FILE_FRACTION)
 		return convert_integer(type, value->integer, result, bad);
 	if (logical == RC_AVRO_DATE && type->base == DATEOID)
-		return date_of(value, &date, bad) && accept_datum(type, DateADTGetDatum(date), result, bad);
-	if (logical == RC_AVRO_TIME && type->base == TIMEOID && keeps_digits)
-		return time_of(value, &us, bad) && accept_datum(type, TimeADTGetDatum(us), result, bad);
-	if (is_timestamp && (type->base == TIMESTAMPTZOID || type->base == TIMESTAMPOID) && keeps_digits)
-		return timestamp_of(value, &us, bad) && accept_datum(type, TimestampGetDatum(us), result, bad);
+		return to_date_value(value, &date, bad) && store_datum(type, DateADTGetDatum(date), result, bad);
+	if (logical == RC_AVRO_TIME && type->base == TIMEOID && keeps_precision)
+		return to_time_value(value, &us, bad) && store_datum(type, TimeADTGetDatum(us), result, bad);
+	if (is_timestamp && (type->base == TIMESTAMPTZOID || type->base == TIMESTAMPOID) && keeps_precision)
+		return to_timestamp_value(value, &us, bad) && store_datum(type, TimestampGetDatum(us), result, bad);
 	return convert_by_text(type, value, result, bad);
 }
 
 static inline bool
 convert_string(HtableFileType *type, rc_bytes text, NullableDatum *result, HtableBadValue *bad)
 {
-	/* The codec checks the encoding itself. */
+	/* The text codec validates UTF-8 itself. */
 	if (type->base == TEXTOID)
 		return type->codec->decode(type->codec, (const char *) text.data, text.len, &result->value, bad);
 	return htable_avro_check_text(text, bad) && htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, result, bad);
 }
 
-/* Converts bytes or a fixed. */
+/* Converts a value of the Avro types "bytes" or "fixed" to the column's type. */
 static bool
 convert_bytes(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
 {
@@ -313,20 +330,22 @@ convert_bytes(HtableFileType *type, const rc_avro_value *value, NullableDatum *r
 	rc_avro_logical logical = value->type->logical;
 
 	if (type->base == BYTEAOID)
-		return accept_datum(type, PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data, bytes.len)), result, bad);
+		return store_datum(type, PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data, bytes.len)),
+						   result, bad);
 	if (type->base == UUIDOID && value->type->size == UUID_LEN && (logical == RC_AVRO_UUID || logical == RC_AVRO_PLAIN))
-		return accept_datum(type, PointerGetDatum(htable_bytes_copy(bytes).data), result, bad);
+		return store_datum(type, PointerGetDatum(htable_bytes_copy(bytes).data), result, bad);
 	if (logical != RC_AVRO_PLAIN)
 		return convert_by_text(type, value, result, bad);
 	if (type->kind == HTABLE_FILE_STRING)
 		return convert_string(type, bytes, result, bad);
-	return htable_file_fault(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, "Declare the column as bytea, or as text if the bytes are UTF-8.",
+	return htable_file_fault(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
+							 "Declare the column as bytea, or as text if the bytes are UTF-8.",
 							 psprintf("Avro bytes cannot be read as type %s", format_type_be(type->base)));
 }
 
 /* Returns the only branch of a union that is not null, or else the type itself. */
 static const rc_avro_type *
-without_null(const rc_avro_type *type)
+non_null_branch(const rc_avro_type *type)
 {
 	if (type->kind != RC_AVRO_UNION || type->count == 0 || type->count > 2)
 		return type;
@@ -336,7 +355,7 @@ without_null(const rc_avro_type *type)
 }
 
 static bool
-convert_part(HtableFileType *type, const rc_avro_value *part, Size limit, NullableDatum *result, HtableBadValue *bad)
+convert_member(HtableFileType *type, const rc_avro_value *part, Size limit, NullableDatum *result, HtableBadValue *bad)
 {
 	CHECK_FOR_INTERRUPTS();
 	check_stack_depth();
@@ -356,11 +375,11 @@ convert_array(HtableFileType *type, const rc_avro_value *value, Size limit, Null
 		NullableDatum converted;
 
 		rc_avro_read(&cursor, value->type->parts[0], &item);
-		if (!convert_part(element, &item, limit, &converted, bad))
+		if (!convert_member(element, &item, limit, &converted, bad))
 			return false;
 		accumArrayResult(array, converted.value, converted.isnull, element->codec->typid, CurrentMemoryContext);
 	}
-	return accept_datum(type, makeArrayResult(array, CurrentMemoryContext), result, bad);
+	return store_datum(type, makeArrayResult(array, CurrentMemoryContext), result, bad);
 }
 
 static bool
@@ -384,17 +403,20 @@ convert_record(HtableFileType *type, const rc_avro_value *value, Size limit, Nul
 
 		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
 			return htable_fields_ambiguous(type->part_names[i], bad);
-		if (type->parts[i] != NULL && !convert_part(type->parts[i], sources[i] >= 0 ? &fields[sources[i]] : &(rc_avro_value) {.type = &absent}, limit, &converted, bad))
+		if (type->parts[i] != NULL &&
+			!convert_member(type->parts[i], sources[i] >= 0 ? &fields[sources[i]] : &(rc_avro_value) {.type = &absent},
+							limit, &converted, bad))
 			return false;
 		values[i] = converted.value;
 		nulls[i] = converted.isnull;
 	}
 	pfree(fields);
-	return accept_datum(type, HeapTupleGetDatum(heap_form_tuple(type->desc, values, nulls)), result, bad);
+	return store_datum(type, HeapTupleGetDatum(heap_form_tuple(type->desc, values, nulls)), result, bad);
 }
 
 bool
-htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad)
+htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
+				  HtableBadValue *bad)
 {
 	rc_avro_kind kind = value->type->kind;
 	rc_bytes	json;
@@ -404,7 +426,8 @@ htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, 
 		return true;
 	if (kind == RC_AVRO_RECORD && type->kind == HTABLE_FILE_COMPOSITE)
 		return convert_record(type, value, limit, result, bad);
-	if (kind == RC_AVRO_ARRAY && type->kind == HTABLE_FILE_ARRAY && without_null(value->type->parts[0])->kind != RC_AVRO_ARRAY)
+	if (kind == RC_AVRO_ARRAY && type->kind == HTABLE_FILE_ARRAY &&
+		non_null_branch(value->type->parts[0])->kind != RC_AVRO_ARRAY)
 		return convert_array(type, value, limit, result, bad);
 	if (kind >= RC_AVRO_RECORD || type->kind == HTABLE_FILE_JSON_TYPE)
 		return htable_avro_json(value, limit, &json, bad) && htable_json_value(type, json, result, bad);
@@ -423,13 +446,13 @@ htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, 
 			return convert_bytes(type, value, result, bad);
 		case RC_AVRO_BOOLEAN:
 			if (type->base == BOOLOID)
-				return accept_datum(type, BoolGetDatum(value->integer != 0), result, bad);
+				return store_datum(type, BoolGetDatum(value->integer != 0), result, bad);
 			break;
 		default:
 			if (type->base == FLOAT8OID)
-				return accept_datum(type, Float8GetDatum(value->real), result, bad);
+				return store_datum(type, Float8GetDatum(value->real), result, bad);
 			if (type->base == FLOAT4OID && kind == RC_AVRO_FLOAT)
-				return accept_datum(type, Float4GetDatum((float4) value->real), result, bad);
+				return store_datum(type, Float4GetDatum((float4) value->real), result, bad);
 			break;
 	}
 	return convert_by_text(type, value, result, bad);
@@ -451,7 +474,7 @@ htable_avro_column_type(const rc_avro_type *type, int32 *typmod)
 		[RC_AVRO_FIXED] = BYTEAOID,[RC_AVRO_ENUM] = TEXTOID
 	};
 
-	type = without_null(type);
+	type = non_null_branch(type);
 	*typmod = -1;
 	if (type->logical == RC_AVRO_DECIMAL && type->precision <= NUMERIC_MAX_PRECISION)
 		*typmod = (type->precision << 16 | type->scale) + VARHDRSZ;

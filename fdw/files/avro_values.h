@@ -1,8 +1,9 @@
 /*
  * avro_values.h
- *		Values of Avro become Datums or JSON.
+ * Converts Avro values to Datums or JSON.
  *
- * All functions take a value that rc_avro_read has given without a fault, and report a bad value as htable_file_fault does.
+ * The functions take a value that rc_avro_read has returned without an error.  For an invalid value they fill *bad and
+ * return false, or raise the error if `bad` is NULL.
  */
 #ifndef HTABLE_AVRO_VALUES_H
 #define HTABLE_AVRO_VALUES_H
@@ -11,15 +12,16 @@
 
 /* ---- avro_values.c ---- */
 
-/* A value that goes through JSON may have `limit` bytes of it. */
-extern bool htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad);
+/* Converts an Avro value to a Datum of `type`.  `limit` is the maximum size in bytes of any intermediate JSON. */
+extern bool htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
+							  HtableBadValue *bad);
 
-/* Returns the type of column that suits a type of Avro, or InvalidOid for null. */
+/* Returns the PostgreSQL type that corresponds to an Avro type, or InvalidOid for Avro's null. */
 extern Oid	htable_avro_column_type(const rc_avro_type *type, int32 *typmod);
 
 /*
- * Appends the text form of a boolean, a number, or a value of a logical type other than a string.  With `for_json` a
- * timestamp is in the form of to_jsonb.  No setting of the session has any influence.
+ * Appends the text form of a boolean, a number, or a value of a logical type other than a string.  With `for_json`,
+ * timestamps are formatted as by to_jsonb.  The output does not depend on the session's settings.
  */
 extern bool htable_avro_text(const rc_avro_value *value, bool for_json, StringInfo out, HtableBadValue *bad);
 
@@ -28,10 +30,13 @@ extern bool htable_avro_check_text(rc_bytes text, HtableBadValue *bad);
 
 /* ---- avro_json.c ---- */
 
-/* Makes the JSON in the current memory context.  It raises 54000 if that has more than `limit` bytes. */
+/* Converts a value to JSON in the current memory context.  Raises SQLSTATE 54000 if the JSON exceeds `limit` bytes. */
 extern bool htable_avro_json(const rc_avro_value *value, Size limit, rc_bytes *json, HtableBadValue *bad);
 
-/* Does the same for ":record", which must show bad records too: a bad value appears as its stored number or bytes. */
+/*
+ * Like htable_avro_json, for the column ":record", which must show invalid records too: an invalid value appears as its
+ * stored number or bytes.
+ */
 extern rc_bytes htable_avro_record_json(const rc_avro_value *value, Size limit);
 
 #endif							/* HTABLE_AVRO_VALUES_H */

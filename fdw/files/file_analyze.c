@@ -2,8 +2,8 @@
  * file_analyze.c
  *		Samples the records of files for ANALYZE.
  *
- * Files are read in random order until the server's analyze_size is used up.  Each gives only its beginning, so that
- * the sample comes from many of them.
+ * Files are read in random order until the server option analyze_size is used up.  Only the beginning of each file is
+ * read, so that the sample covers many files.
  */
 #include "partitions.h"
 
@@ -12,16 +12,16 @@
 #include "access/htup_details.h"
 #include "common/pg_prng.h"
 
-/* The bytes of the sample are divided among at most so many files, unless these are smaller than their shares. */
-#define SAMPLED_FILES	16
+/* The sample's byte budget is divided among this number of files.  More files are read if these are too small. */
+#define SAMPLE_FILE_COUNT	16
 
 typedef struct Sample
 {
 	Relation	rel;
 	HeapTuple  *rows;
-	int			wanted;
-	double		seen;
-	double		bytes;			/* The records that were seen took so many stored bytes. */
+	int			target_rows;			/* Capacity of `rows`: the target number of sample rows. */
+	double		seen;			/* Number of records offered to the sample. */
+	double		bytes;			/* Size in the files of the records counted in `seen`. */
 	Datum	   *values;
 	bool	   *nulls;
 	MemoryContext row_context;
@@ -38,21 +38,26 @@ total_size(List *files)
 	return bytes;
 }
 
+/* Offers the current row to the sample by reservoir sampling. */
 static void
-offer_row(Sample *sample)
+add_to_reservoir(Sample *sample)
 {
-	double		place = sample->seen < sample->wanted ? sample->seen : floor(pg_prng_double(&pg_global_prng_state) * (sample->seen + 1));
+	double		row_index = sample->seen < sample->target_rows ? sample->seen :
+		floor(pg_prng_double(&pg_global_prng_state) * (sample->seen + 1));
 
-	if (place < sample->wanted)
+	if (row_index < sample->target_rows)
 	{
-		if (sample->seen >= sample->wanted)
-			heap_freetuple(sample->rows[(int) place]);
-		sample->rows[(int) place] = heap_form_tuple(RelationGetDescr(sample->rel), sample->values, sample->nulls);
+		if (sample->seen >= sample->target_rows)
+			heap_freetuple(sample->rows[(int) row_index]);
+		sample->rows[(int) row_index] = heap_form_tuple(RelationGetDescr(sample->rel), sample->values, sample->nulls);
 	}
 	sample->seen++;
 }
 
-/* The position is ahead of the records, so only one that was reached before the current record counts as seen. */
+/*
+ * Samples about the first `share` bytes of the open file.  The stream's position runs ahead of the records, so if the
+ * file is left early, the position before the last record read counts as the bytes sampled.
+ */
 static void
 sample_file(Sample *sample, HtableFileRows *rows, uint64 share)
 {
@@ -75,7 +80,7 @@ sample_file(Sample *sample, HtableFileRows *rows, uint64 share)
 			return;
 		}
 		before = position;
-		offer_row(sample);
+		add_to_reservoir(sample);
 	}
 }
 
@@ -93,7 +98,7 @@ shuffle(List *files)
 }
 
 static int
-sample_rows(Relation rel, int elevel, HeapTuple *result, int wanted, double *total, double *dead)
+sample_rows(Relation rel, int elevel, HeapTuple *result, int target_rows, double *total, double *dead)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -102,9 +107,12 @@ sample_rows(Relation rel, int elevel, HeapTuple *result, int wanted, double *tot
 	List	   *files = htable_file_search(&(HtableFileSearch) {storage, table});
 	HtableFileRows *rows = htable_file_rows(table, storage);
 	Size		budget = htable_session_options(storage->connection)->tables.analyze_size;
-	uint64		share = total_size(files) <= budget ? PG_UINT64_MAX : budget / Min(list_length(files), SAMPLED_FILES);
+	uint64		share = total_size(files) <= budget ? PG_UINT64_MAX :
+		budget / Min(list_length(files), SAMPLE_FILE_COUNT);
 	int			natts = RelationGetDescr(rel)->natts;
-	Sample		sample = {rel, result, wanted,.values = palloc(natts * sizeof(Datum)),.nulls = palloc(natts * sizeof(bool))};
+	Sample		sample = {
+		rel, result, target_rows,.values = palloc(natts * sizeof(Datum)),.nulls = palloc(natts * sizeof(bool))
+	};
 
 	sample.row_context = AllocSetContextCreate(context, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(caller);
@@ -118,9 +126,10 @@ sample_rows(Relation rel, int elevel, HeapTuple *result, int wanted, double *tot
 	*total = sample.bytes > 0 ? rint(sample.seen * total_size(files) / sample.bytes) : sample.seen;
 	*dead = 0;
 	ereport(elevel,
-			(errmsg("\"%s\": read %.0f records of %d files, %.0f estimated total rows", RelationGetRelationName(rel), sample.seen, list_length(files), *total)));
+			(errmsg("\"%s\": read %.0f records of %d files, %.0f estimated total rows",
+					RelationGetRelationName(rel), sample.seen, list_length(files), *total)));
 	MemoryContextDelete(context);
-	return (int) Min(sample.seen, wanted);
+	return (int) Min(sample.seen, target_rows);
 }
 
 bool
@@ -129,7 +138,9 @@ htable_files_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *p
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableFileTable *table = htable_file_table(rel);
-	double		bytes = total_size(htable_file_search(&(HtableFileSearch) {htable_file_storage(table->serverid, rel->rd_rel->relowner), table}));
+	double		bytes =
+		total_size(htable_file_search(&(HtableFileSearch) {htable_file_storage(table->serverid, rel->rd_rel->relowner),
+														   table}));
 
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);

@@ -1,34 +1,42 @@
 /*
  * file_census.c
- *		Warns of columns, and attributes of composite types, that were NULL because the records lacked their fields.
+ * Warns about columns and composite attributes that were NULL because the records lacked their fields.
  *
- * A field may be optional, so a name is reported only if no record had it, or if it seems to have been renamed: a file
- * lacked it, and had an unused field that no file had beside it.
+ * A field may be optional, so a column is reported only if no record had its field, or if the field seems to have been
+ * renamed: some file lacked it, and had an unused field that never occurs in the same file as it.  A field is "unused"
+ * if no column shows it.
  *
- * Each HtableFieldIndex gathers the facts of the open file.  They are then added to a tally, which has no pointers and
- * only gains bits, so that the processes of a parallel scan can share it without locks.
+ * Each HtableFieldIndex tracks the fields of the open file.  At the end of the file they are added to a Tally, which
+ * has no pointers and only gains bits, so that the processes of a parallel scan can share it without locks.
  */
 #include "files.h"
 
 #include "port/atomics.h"
 
-#define WORDS			(HTABLE_MOST_UNUSED / 32)
+/* Number of 32-bit words in a bitmap over the slots of Tally.unused. */
+#define UNUSED_BITMAP_WORDS			(HTABLE_MOST_UNUSED / 32)
 
-/* An unused field is ignored if so many slots are taken, so that records with endless names stay cheap. */
-#define MOST_PROBES		16
+/*
+ * Maximum hash probes for an unused field's name.  Beyond that it is ignored, so that records with arbitrarily many
+ * distinct names stay cheap.
+ */
+#define MAX_HASH_PROBES		16
 
 typedef struct UnusedField
 {
-	pg_atomic_uint32 hash;		/* 0 in a free slot. */
+	pg_atomic_uint32 hash;		/* Hash of the name; 0 if the slot is free. */
 	char		name[NAMEDATALEN];
 } UnusedField;
 
+/* Observations, over all files, about the field of one column or attribute. */
 typedef struct NameTally
 {
-	pg_atomic_uint32 had;		/* Whether a record had the field. */
-	pg_atomic_uint32 lacked;	/* Whether a file lacked it. */
-	pg_atomic_uint32 beside[WORDS]; /* Unused fields of the files that had it. */
-	pg_atomic_uint32 instead[WORDS];	/* Unused fields of the others. */
+	pg_atomic_uint32 had;		/* Whether any record had the field. */
+	pg_atomic_uint32 lacked;	/* Whether any file lacked the field. */
+	/* Bitmap of the unused fields in files that had this field. */
+	pg_atomic_uint32 unused_if_present[UNUSED_BITMAP_WORDS];
+	/* Bitmap of the unused fields in files that lacked this field. */
+	pg_atomic_uint32 unused_if_absent[UNUSED_BITMAP_WORDS];
 } NameTally;
 
 typedef struct Tally
@@ -40,10 +48,10 @@ typedef struct Tally
 struct HtableFileCensus
 {
 	const HtableFileTable *table;
-	List	   *indexes;
-	List	   *labels;			/* Name for messages of each NameTally; NULL if the query does not need it. */
-	Tally	   *own;
-	Tally	   *tally;			/* `own`, or the shared one. */
+	List	   *indexes;		/* HtableFieldIndex of the table and of each composite type. */
+	List	   *labels;			/* Column name for messages, per NameTally; NULL if the query does not need it. */
+	Tally	   *local_tally;			/* Tally in process-local memory. */
+	Tally	   *tally;			/* Tally in use: `local_tally`, or the one in shared memory. */
 };
 
 /* ---- setup ---- */
@@ -66,7 +74,8 @@ add_attributes(HtableFileCensus *census, const HtableFileType *type, const char 
 		return;
 	add_index(census, type->index);
 	for (int i = 0; i < type->desc->natts; i++)
-		census->labels = lappend(census->labels, type->parts[i] != NULL ? psprintf("%s.%s", label, NameStr(TupleDescAttr(type->desc, i)->attname)) : NULL);
+		census->labels = lappend(census->labels, type->parts[i] != NULL ?
+								 psprintf("%s.%s", label, NameStr(TupleDescAttr(type->desc, i)->attname)) : NULL);
 	for (int i = 0; i < type->desc->natts; i++)
 	{
 		if (type->parts[i] != NULL)
@@ -91,14 +100,14 @@ htable_census(const HtableFileTable *table, HtableFieldIndex *index)
 		census->labels = lappend(census->labels, table->fields[i].wanted ? pstrdup(table->fields[i].name) : NULL);
 	for (int i = 0; i < table->nfields; i++)
 		add_attributes(census, table->fields[i].type, table->fields[i].name);
-	census->tally = census->own = palloc0(htable_census_size(census));
+	census->tally = census->local_tally = palloc0(htable_census_size(census));
 	return census;
 }
 
 void
 htable_census_share(HtableFileCensus *census, void *memory)
 {
-	Tally	   *to = memory != NULL ? memory : census->own;
+	Tally	   *to = memory != NULL ? memory : census->local_tally;
 
 	if (!IsParallelWorker() && to != census->tally)
 		memcpy(to, census->tally, htable_census_size(census));
@@ -108,11 +117,11 @@ htable_census_share(HtableFileCensus *census, void *memory)
 /* ---- gathering ---- */
 
 void
-htable_census_had(HtableFieldIndex *index, int place)
+htable_census_had(HtableFieldIndex *index, int name_index)
 {
-	index->had[place] = true;
+	index->had[name_index] = true;
 	if (index->census != NULL)
-		pg_atomic_write_u32(&index->census->tally->names[index->first_tally + place].had, true);
+		pg_atomic_write_u32(&index->census->tally->names[index->first_tally + name_index].had, true);
 }
 
 void
@@ -120,14 +129,16 @@ htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash)
 {
 	hash = Max(hash, 1);
 	index->has_unused = true;
-	for (uint32 i = 0; i < MOST_PROBES && index->census != NULL; i++)
+	for (uint32 i = 0; i < MAX_HASH_PROBES && index->census != NULL; i++)
 	{
 		uint32		slot = (hash + i) % HTABLE_MOST_UNUSED;
 		UnusedField *field = &index->census->tally->unused[slot];
 		uint32		found = pg_atomic_read_u32(&field->hash);
 
 		if (found == 0 && pg_atomic_compare_exchange_u32(&field->hash, &found, hash) && name.len > 0)
-			memcpy(field->name, name.data, Min(name.len, pg_encoding_mbcliplen(PG_UTF8, (const char *) name.data, (int) name.len, NAMEDATALEN - 1)));
+			memcpy(field->name, name.data,
+				   Min(name.len,
+					   pg_encoding_mbcliplen(PG_UTF8, (const char *) name.data, (int) name.len, NAMEDATALEN - 1)));
 		if (found == 0 || found == hash)
 		{
 			index->unused[slot / 32] |= 1U << slot % 32;
@@ -151,10 +162,11 @@ htable_census_end_file(HtableFileCensus *census, bool is_whole)
 
 			if (!index->had[i] && (is_whole || index->has_unused))
 				pg_atomic_write_u32(&name->lacked, true);
-			for (int word = 0; word < WORDS && index->has_unused; word++)
+			for (int word = 0; word < UNUSED_BITMAP_WORDS && index->has_unused; word++)
 			{
 				if (index->unused[word] != 0)
-					pg_atomic_fetch_or_u32(index->had[i] ? &name->beside[word] : &name->instead[word], index->unused[word]);
+					pg_atomic_fetch_or_u32(index->had[i] ? &name->unused_if_present[word] :
+										   &name->unused_if_absent[word], index->unused[word]);
 			}
 		}
 		index->has_records = index->has_match = index->has_unused = false;
@@ -172,7 +184,7 @@ compare_names(const void *a, const void *b)
 }
 
 static char *
-show_unused(const HtableFileCensus *census, const uint32 *slots)
+format_unused_fields(const HtableFileCensus *census, const uint32 *slots)
 {
 	rc_bytes   *names = palloc(HTABLE_MOST_UNUSED * sizeof(rc_bytes));
 	int			n = 0;
@@ -193,18 +205,19 @@ htable_census_check_file(HtableFieldIndex *index)
 		ereport(index->census->table->tolerates ? WARNING : ERROR,
 				(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				 errmsg("file has none of the table's columns"),
-				 errdetail("Its fields are %s.", show_unused(index->census, index->unused)),
+				 errdetail("Its fields are %s.", format_unused_fields(index->census, index->unused)),
 				 errhint("Give the fields' names in the columns' option \"column\". "
-						 "If a field is an array of the records, declare it as jsonb, and expand it by jsonb_to_recordset.")));
+						 "If a field is an array of the records, declare it as jsonb, "
+						 "and expand it by jsonb_to_recordset.")));
 	index->has_match = true;
 }
 
-/* Warns of the names that some records had, or of those that none had. */
+/* Warns about columns whose fields were missing: from some files if `had` is true, otherwise from all records. */
 static void
 warn_of_absent(const HtableFileCensus *census, bool had)
 {
 	const char *table = RelationGetRelationName(census->table->rel);
-	uint32		slots[WORDS] = {0};
+	uint32		slots[UNUSED_BITMAP_WORDS] = {0};
 	StringInfoData columns;
 	char	   *unused;
 	int			n = 0;
@@ -218,9 +231,10 @@ warn_of_absent(const HtableFileCensus *census, bool had)
 
 		if (label == NULL || !pg_atomic_read_u32(&name->lacked) || pg_atomic_read_u32(&name->had) != had)
 			continue;
-		for (int word = 0; word < WORDS; word++)
+		for (int word = 0; word < UNUSED_BITMAP_WORDS; word++)
 		{
-			uint32		only_instead = pg_atomic_read_u32(&name->instead[word]) & ~pg_atomic_read_u32(&name->beside[word]);
+			uint32		only_instead =
+				pg_atomic_read_u32(&name->unused_if_absent[word]) & ~pg_atomic_read_u32(&name->unused_if_present[word]);
 
 			slots[word] |= only_instead;
 			is_reported |= only_instead != 0;
@@ -230,11 +244,12 @@ warn_of_absent(const HtableFileCensus *census, bool had)
 	}
 	if (n == 0)
 		return;
-	unused = show_unused(census, slots);
+	unused = format_unused_fields(census, slots);
 	ereport(WARNING,
 			(errcode(ERRCODE_WARNING),
 			 had ? errmsg_plural("some files had no field for column %s of foreign table \"%s\"",
-								 "some files had no field for columns %s of foreign table \"%s\"", n, columns.data, table) :
+								 "some files had no field for columns %s of foreign table \"%s\"",
+								 n, columns.data, table) :
 			 errmsg_plural("no record had a field for column %s of foreign table \"%s\"",
 						   "no record had a field for columns %s of foreign table \"%s\"", n, columns.data, table),
 			 unused[0] != '\0' ? errdetail("The values were read as NULL. These fields were not used: %s.", unused) :

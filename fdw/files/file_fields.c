@@ -2,7 +2,8 @@
  * file_fields.c
  *		Matches the names of columns with those of a record's fields.
  *
- * The same name always wins.  A name in another letter case matches only if it has no rival on either side.
+ * An exact match always wins.  A case-insensitive match counts only if it is unique among both the columns and the
+ * fields.
  */
 #include "files.h"
 
@@ -11,18 +12,22 @@
 #include "common/hashfn.h"
 #include "port/pg_bitutils.h"
 
-/* A message lists so many names. */
-#define MOST_LISTED		30
+/* Maximum number of field names listed in a message. */
+#define MAX_NAMES_IN_MESSAGE		30
 
-/* With so many slots for each name, a lookup rarely needs a second probe. */
+/* Hash slots per column name; enough that a lookup rarely needs a second probe. */
 #define SLOTS_PER_NAME	16
 
 typedef struct HtableWantedName
 {
 	rc_bytes	name;
 	uint32		hash;
-	int			next;			/* Next name of the group, or -1. */
-	int			inexact;		/* In a group's first name: the record's field in another case, as in `sources`. */
+	int			next;			/* Index of the next name that differs at most in letter case, or -1. */
+	/*
+	 * Set only in the first name of a group: index of the record's field that matches the group case-insensitively, or
+	 * HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
+	 */
+	int			inexact;
 } HtableWantedName;
 
 locale_t
@@ -35,18 +40,18 @@ htable_unicode_locale(void)
 	return unicode;
 }
 
-/* Letters beyond ASCII are folded by Unicode's simple mapping, whatever the database's locale is. */
+/* Lower-cases a character.  Non-ASCII letters follow Unicode's simple mapping, whatever the database's locale is. */
 static pg_wchar
-fold(pg_wchar c)
+fold_case(pg_wchar c)
 {
 	if (c < 0x80)
 		return pg_ascii_tolower(c);
 	return htable_unicode_locale() != (locale_t) 0 ? towlower_l(c, htable_unicode_locale()) : c;
 }
 
-/* A byte that begins no whole character stands for itself. */
+/* Removes the first UTF-8 character from *text and returns it.  For an incomplete character, returns its first byte. */
 static pg_wchar
-take_character(rc_bytes *text)
+next_character(rc_bytes *text)
 {
 	Size		len = text->data[0] < 0x80 ? 1 : pg_utf_mblen(text->data);
 	pg_wchar	c = len > 1 && len <= text->len ? utf8_to_unicode(text->data) : text->data[0];
@@ -61,7 +66,7 @@ htable_same_but_for_case(rc_bytes a, rc_bytes b)
 {
 	while (a.len > 0 && b.len > 0)
 	{
-		if (fold(take_character(&a)) != fold(take_character(&b)))
+		if (fold_case(next_character(&a)) != fold_case(next_character(&b)))
 			return false;
 	}
 	return a.len == b.len;
@@ -77,11 +82,11 @@ hash_name(rc_bytes name)
 	for (; i < name.len && !IS_HIGHBIT_SET(name.data[i]); i++)
 		hash = hash * 129 + (name.data[i] | 0x20);
 	for (rc_bytes rest = {name.data + i, name.len - i}; rest.len > 0;)
-		hash = hash * 129 + (fold(take_character(&rest)) | 0x20);
+		hash = hash * 129 + (fold_case(next_character(&rest)) | 0x20);
 	return murmurhash32(hash);
 }
 
-/* Returns the slot of a name's group, or the free one that it would get. */
+/* Returns the hash slot of the group of names equal to `name` but for case, or the free slot where it belongs. */
 static inline int *
 find_slot(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
 {
@@ -90,7 +95,8 @@ find_slot(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
 		int		   *slot = &index->slots[i & index->mask];
 
 		if (*slot < 0 || (index->wanted[*slot].hash == hash &&
-						  (rc_bytes_equal(name, index->wanted[*slot].name) || htable_same_but_for_case(name, index->wanted[*slot].name))))
+						  (rc_bytes_equal(name, index->wanted[*slot].name) ||
+						   htable_same_but_for_case(name, index->wanted[*slot].name))))
 			return slot;
 	}
 }
@@ -119,15 +125,15 @@ htable_fields_index(const rc_bytes *wanted, int n)
 }
 
 static inline void
-set_source(HtableFieldIndex *index, int *sources, int place, int source)
+set_source(HtableFieldIndex *index, int *sources, int name_index, int source)
 {
-	sources[place] = source;
+	sources[name_index] = source;
 	index->has_match = true;
-	if (unlikely(!index->had[place]))
-		htable_census_had(index, place);
+	if (unlikely(!index->had[name_index]))
+		htable_census_had(index, name_index);
 }
 
-/* Gives the field in another case to the names of a group that have no exact one. */
+/* Assigns a group's case-insensitively matching field to those of its names that have no exact match. */
 static void
 match_inexact(HtableFieldIndex *index, int group, int *sources)
 {
@@ -150,7 +156,7 @@ match_inexact(HtableFieldIndex *index, int group, int *sources)
 	}
 }
 
-/* Of a name that is there twice the last counts, as in jsonb. */
+/* If a record has a field name twice, the last occurrence wins, as in jsonb. */
 void
 htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int npresent, int *sources)
 {
@@ -181,7 +187,8 @@ htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int nprese
 			continue;
 		if (rival == HTABLE_FIELD_ABSENT)
 			index->inexact[ninexact++] = group;
-		wanted[group].inexact = rival < 0 || rc_bytes_equal(present[rival], present[field]) ? field : HTABLE_FIELD_AMBIGUOUS;
+		wanted[group].inexact = rival < 0 || rc_bytes_equal(present[rival], present[field]) ?
+			field : HTABLE_FIELD_AMBIGUOUS;
 	}
 	for (int i = 0; i < ninexact; i++)
 		match_inexact(index, index->inexact[i], sources);
@@ -190,8 +197,10 @@ htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int nprese
 bool
 htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad)
 {
-	return htable_file_fault(bad, ERRCODE_AMBIGUOUS_COLUMN, "Give the field's exact name in the column's option \"column\".",
-							 psprintf("field \"%s\" is ambiguous, because several names differ from it only in letter case", htable_file_show(wanted)));
+	return htable_file_fault(bad, ERRCODE_AMBIGUOUS_COLUMN,
+							 "Give the field's exact name in the column's option \"column\".",
+							 psprintf("field \"%s\" is ambiguous, because several names differ from "
+									  "it only in letter case", htable_file_show(wanted)));
 }
 
 char *
@@ -200,9 +209,9 @@ htable_fields_show(const rc_bytes *names, int n)
 	StringInfoData out;
 
 	initStringInfo(&out);
-	for (int i = 0; i < Min(n, MOST_LISTED); i++)
+	for (int i = 0; i < Min(n, MAX_NAMES_IN_MESSAGE); i++)
 		appendStringInfo(&out, "%s\"%s\"", i > 0 ? ", " : "", htable_file_show(names[i]));
-	if (n > MOST_LISTED)
-		appendStringInfo(&out, " and %d more", n - MOST_LISTED);
+	if (n > MAX_NAMES_IN_MESSAGE)
+		appendStringInfo(&out, " and %d more", n - MAX_NAMES_IN_MESSAGE);
 	return out.data;
 }

@@ -1,16 +1,16 @@
 /*
  * file_list.c
- *		Finds the files that a path stands for.
+ * Expands a path or glob pattern into a list of files.
  *
- * Each part of a path is a name or a pattern, and "**" stands for any number of directories.  A directory stands for
- * all files below it.  Work files and markers are left out, unless the path spells out what marks them.
+ * Each component of a path is a name or a pattern, and "**" matches any number of directories.  A directory expands to
+ * all files below it.  Temporary and marker files are skipped, unless the path explicitly has their prefix or suffix.
  *
- * In S3 the search reads ahead: a flat listing yields many directories with each request.  It stops when a page ends in
- * a directory that the search would not enter, and begins again at the next one that is needed.
+ * In S3 the search reads ahead: a flat listing (one without a delimiter) yields many directories per request.  It stops
+ * when a page ends in a directory that the search would not enter, and resumes at the next directory needed.
  *
- * A statement lists each directory once.  Otherwise a file that arrives meanwhile could be noted as loaded by one of
- * its scans, and be missed by another.  Another role or server lists it again, for its own permissions, but sees only
- * the names that the first has seen.
+ * A statement lists each directory once.  Otherwise a file that arrives meanwhile could be recorded as loaded by one of
+ * its scans, and be missed by another.  A scan with another role or server lists the directory again, to check its own
+ * permissions, but sees only the names that the first listing had.
  */
 #include "partitions.h"
 
@@ -20,53 +20,54 @@
 #include "common/string.h"
 #include "utils/hsearch.h"
 
-/* Symbolic links can form a loop, and a server can invent directories without an end. */
-#define MOST_DEPTH		64
+/* Maximum directory depth.  Symbolic links can form a loop, and a server can invent endless subdirectories. */
+#define MAX_DIRECTORY_DEPTH		64
 
-/* Braces multiply: this is more than a path for each hour of a year. */
-#define MOST_ALTERNATIVES	10000
+/* Maximum number of paths that "{a,b}" groups may expand to; more than one for each hour of a year. */
+#define MAX_BRACE_EXPANSIONS	10000
 
-/* After so many remote listings, an estimate takes the remaining directories to be like their siblings. */
-#define SAMPLED_LISTINGS	3
+/* Number of remote listings after which a size estimate extrapolates the remaining directories from their siblings. */
+#define ESTIMATE_MAX_LISTINGS	3
 
 typedef struct Directory
 {
-	const char *key;			/* It has the server, the role and the path, or for the first listing the URL. */
+	/* Hash key: server, role and path; or the URL, for the copy of a directory's first listing. */
+	const char *key;
 	bool		exists;
 	rc_file_entry *entries;
 	size_t		n;
-	Size		bytes;			/* The memory of its entries, while a flat listing collects them. */
+	Size		bytes;			/* Memory used by `entries`; counted only during a flat S3 listing. */
 } Directory;
 
-/* This holds the directories that a running statement has listed. */
-typedef struct Statement
+/* Cache of the directories that a running statement has listed. */
+typedef struct StatementListings
 {
 	dlist_node	node;
 	EState	   *estate;
 	HTAB	   *directories;
-} Statement;
+} StatementListings;
 
 static dlist_head statements = DLIST_STATIC_INIT(statements);
 
-typedef struct Search
+typedef struct FileSearchState
 {
 	HtableFileStorage *storage;
 	const HtableFileSearch *request;
 	HTAB	   *directories;
-	MemoryContext context;		/* The directories are kept in this. */
-	int64		until;			/* A brief search ends at this time of the connection's clock.  Others have INT64_MAX. */
-	bool		gave_up;
+	MemoryContext context;		/* Memory context of the cached directories. */
+	int64		deadline;			/* Deadline of an estimate, in ms on the connection's clock; else INT64_MAX. */
+	bool		gave_up;		/* Whether an estimate has hit its deadline or a storage error. */
 	int			listings;
 	List	   *files;
-	double		count;			/* This and the next include what an estimate has extrapolated. */
-	double		bytes;
+	double		count;			/* Number of files, including those that an estimate extrapolates. */
+	double		bytes;			/* Total size of the files in `count`. */
 
-	/* For reading ahead. */
-	const char *top;			/* The directory that the path begins with. */
-	char	  **parts;			/* The rest of the path. */
-	const char *stop;			/* The last flat listing ended early, at this path. */
-	bool		needs_delimiter;
-} Search;
+	/* State of the read-ahead in S3. */
+	const char *top;			/* Directory named by the path's components before the first pattern. */
+	char	  **parts;			/* Remaining components of the path, terminated by NULL. */
+	const char *stop;			/* Key at which the last flat listing stopped early, or NULL. */
+	bool		needs_delimiter;	/* Whether flat listings are unusable: forbidden, or not sorted. */
+} FileSearchState;
 
 /* ---- directories ---- */
 
@@ -87,7 +88,10 @@ compare_keys(const void *a, const void *b, Size size)
 static HTAB *
 make_directories(MemoryContext context)
 {
-	HASHCTL		control = {.keysize = sizeof(char *),.entrysize = sizeof(Directory),.hash = hash_key,.match = compare_keys,.hcxt = context};
+	HASHCTL		control = {
+		.keysize = sizeof(char *),.entrysize = sizeof(Directory),.hash = hash_key,.match = compare_keys,
+		.hcxt = context
+	};
 
 	return hash_create("htable_fdw directories", 16, &control, HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
 }
@@ -95,23 +99,26 @@ make_directories(MemoryContext context)
 static void
 statement_at_end(void *arg)
 {
-	dlist_delete(&((Statement *) arg)->node);
+	dlist_delete(&((StatementListings *) arg)->node);
 }
 
-/* The scans of an EvalPlanQual recheck have their own EState, and may list anew. */
+/*
+ * Returns a statement's directory cache, creating it if necessary.  The scans of an EvalPlanQual recheck have their own
+ * EState, and so may list directories again.
+ */
 static HTAB *
-directories_of(EState *estate)
+statement_directories(EState *estate)
 {
-	Statement  *statement;
+	StatementListings *statement;
 	dlist_iter	iter;
 
 	dlist_foreach(iter, &statements)
 	{
-		statement = dlist_container(Statement, node, iter.cur);
+		statement = dlist_container(StatementListings, node, iter.cur);
 		if (statement->estate == estate)
 			return statement->directories;
 	}
-	statement = MemoryContextAlloc(estate->es_query_cxt, sizeof(Statement));
+	statement = MemoryContextAlloc(estate->es_query_cxt, sizeof(StatementListings));
 	statement->estate = estate;
 	statement->directories = make_directories(estate->es_query_cxt);
 	htable_at_reset(estate->es_query_cxt, statement_at_end, statement);
@@ -120,29 +127,32 @@ directories_of(EState *estate)
 }
 
 static bool
-is_in_s3(const Search *search)
+is_in_s3(const FileSearchState *search)
 {
 	return htable_storage_kind(htable_session_options(search->storage->connection)->storage) == RC_STORAGE_S3;
 }
 
-/* Returns RC_OK or one of the two failures that are expected.  A brief search gives up at others, and they are raised otherwise. */
+/*
+ * Waits for the handle's transfer and returns its status.  A failure other than the two expected ones is raised as an
+ * error, except in an estimate, where it sets search->gave_up.
+ */
 static rc_status
-await(Search *search, HtableFileHandle *handle, rc_status expected, rc_status also_expected)
+await_transfer(FileSearchState *search, HtableFileHandle *handle, rc_status expected, rc_status also_expected)
 {
 	rc_error	err;
 	rc_status	status;
 
-	if (search->until == PG_INT64_MAX)
+	if (search->deadline == PG_INT64_MAX)
 		status = htable_file_await(handle, &err);
 	else
 	{
 		htable_session_set_deadline(search->storage->connection);
-		while ((status = rc_transfer_await_bytes(handle->transfer, SIZE_MAX, search->until, &err)) == RC_INTERRUPTED)
+		while ((status = rc_transfer_await_bytes(handle->transfer, SIZE_MAX, search->deadline, &err)) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
 	}
 	if (status == RC_OK || status == expected || status == also_expected)
 		return status;
-	if (search->until == PG_INT64_MAX)
+	if (search->deadline == PG_INT64_MAX)
 		htable_raise(search->storage->connection, "", &err);
 	search->gave_up = true;
 	return status;
@@ -158,8 +168,11 @@ compare_entries(const void *a, const void *b)
 	return order != 0 ? order : x->is_directory - y->is_directory;
 }
 
+/*
+ * Removes the entries that the statement's first listing of the same URL lacked, or records this listing as the first.
+ */
 static void
-agree_with_first(Search *search, const char *url, Directory *directory)
+intersect_with_first_listing(FileSearchState *search, const char *url, Directory *directory)
 {
 	const char *endpoint = htable_session_options(search->storage->connection)->endpoint;
 	char	   *key = MemoryContextStrdup(search->context, psprintf("%s %s", url, endpoint != NULL ? endpoint : ""));
@@ -181,34 +194,35 @@ agree_with_first(Search *search, const char *url, Directory *directory)
 }
 
 static char *
-key_of(const Search *search, const char *path)
+directory_cache_key(const FileSearchState *search, const char *path)
 {
 	return psprintf("%u %u %s", search->storage->serverid, search->storage->userid, path);
 }
 
 static const Directory *
-known_directory(const Search *search, const char *path)
+cached_directory(const FileSearchState *search, const char *path)
 {
-	char	   *key = key_of(search, path);
+	char	   *key = directory_cache_key(search, path);
 	const Directory *directory = hash_search(search->directories, &key, HASH_FIND, NULL);
 
 	pfree(key);
 	return directory;
 }
 
-/* Only in S3 is the last slash significant. */
+/* Opens a directory, whose path ends with a slash.  The slash is passed on only to S3, where it is significant. */
 static HtableFileHandle *
-open_directory(Search *search, const char *path)
+open_directory(FileSearchState *search, const char *path)
 {
-	return htable_file_open(search->storage, is_in_s3(search) || path[0] == '\0' ? path : pnstrdup(path, strlen(path) - 1));
+	return htable_file_open(search->storage,
+							is_in_s3(search) || path[0] == '\0' ? path : pnstrdup(path, strlen(path) - 1));
 }
 
-/* Stores a copy of the entries for the statement. */
+/* Stores a sorted copy of a directory's entries in the statement's cache. */
 static const Directory *
-keep_directory(Search *search, const char *path, bool exists, const rc_file_entry *entries, size_t n)
+cache_directory(FileSearchState *search, const char *path, bool exists, const rc_file_entry *entries, size_t n)
 {
 	HtableFileHandle *handle = htable_file_open(search->storage, path);
-	Directory	fresh = {MemoryContextStrdup(search->context, key_of(search, path)), exists, NULL, n};
+	Directory	fresh = {MemoryContextStrdup(search->context, directory_cache_key(search, path)), exists, NULL, n};
 	Directory  *directory;
 
 	fresh.entries = MemoryContextAllocHuge(search->context, n * sizeof(rc_file_entry));
@@ -218,16 +232,17 @@ keep_directory(Search *search, const char *path, bool exists, const rc_file_entr
 		fresh.entries[i].name = MemoryContextStrdup(search->context, entries[i].name);
 	}
 	qsort(fresh.entries, n, sizeof(rc_file_entry), compare_entries);
-	agree_with_first(search, psprintf("%s%s", rc_file_name(handle->file), pg_str_endswith(rc_file_name(handle->file), "/") ? "" : "/"), &fresh);
+	intersect_with_first_listing(search, psprintf("%s%s", rc_file_name(handle->file),
+												  pg_str_endswith(rc_file_name(handle->file), "/") ? "" : "/"), &fresh);
 	htable_file_close(handle);
 	directory = hash_search(search->directories, &fresh.key, HASH_ENTER, NULL);
 	*directory = fresh;
 	return directory;
 }
 
-/* In S3 only a bucket can be missing, which is an error. */
+/* Lists one directory and caches it.  In S3 only a bucket can be missing, and that is raised as an error. */
 static const Directory *
-read_directory(Search *search, const char *path)
+read_directory(FileSearchState *search, const char *path)
 {
 	HtableFileHandle *handle = open_directory(search, path);
 	const rc_file_entry *entries = NULL;
@@ -237,10 +252,10 @@ read_directory(Search *search, const char *path)
 
 	search->listings++;
 	htable_file_begin(handle, rc_file_list(handle->file));
-	exists = await(search, handle, RC_OK, is_in_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
+	exists = await_transfer(search, handle, RC_OK, is_in_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
 	if (exists)
 		entries = rc_transfer_entries(handle->transfer, &n);
-	directory = keep_directory(search, path, exists, entries, n);
+	directory = cache_directory(search, path, exists, entries, n);
 	htable_file_close(handle);
 	return directory;
 }
@@ -265,7 +280,10 @@ begins_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Hadoop's shell and Flume give the first two endings to unfinished files, and EMRFS marks directories by the third. */
+/*
+ * Returns whether a name is that of a temporary or marker file that the pattern does not explicitly ask for.  Hadoop's
+ * shell ends unfinished files in "._COPYING_" and Flume in ".tmp"; EMRFS marks directories by "_$folder$".
+ */
 static bool
 is_hidden(const char *pattern, const char *name, bool is_directory)
 {
@@ -282,9 +300,12 @@ is_hidden(const char *pattern, const char *name, bool is_directory)
 	return false;
 }
 
-/* Returns the parts that remain behind an entry, or NULL if it does not match.  Two slashes in a key of S3 count as one. */
+/*
+ * Matches a directory entry against the first of the path components `parts`.  Returns the components left to match
+ * below the entry, or NULL on a mismatch.  Two consecutive slashes in an S3 key count as one.
+ */
 static char **
-match(char **parts, const char *name, bool is_directory)
+match_component(char **parts, const char *name, bool is_directory)
 {
 	const char *pattern = *parts != NULL ? *parts : "*";
 	locale_t	before;
@@ -300,17 +321,17 @@ match(char **parts, const char *name, bool is_directory)
 	return !matched ? NULL : *parts == NULL || is_any_depth(parts) ? parts : parts + 1;
 }
 
-/* Returns whether the parts lead into the directory of a relative path. */
+/* Returns whether the pattern components `parts` match all directories of the relative `path`. */
 static bool
-leads_to(char **parts, const char *path)
+matches_directories(char **parts, const char *path)
 {
 	for (const char *slash; parts != NULL && (slash = strchr(path, '/')) != NULL; path = slash + 1)
-		parts = match(parts, pnstrdup(path, slash - path), true);
+		parts = match_component(parts, pnstrdup(path, slash - path), true);
 	return parts != NULL;
 }
 
 static bool
-is_admitted(const Search *search, const char *directory)
+is_admitted(const FileSearchState *search, const char *directory)
 {
 	return search->request->admits == NULL || search->request->admits(search->request->arg, directory);
 }
@@ -318,20 +339,22 @@ is_admitted(const Search *search, const char *directory)
 static void
 check_depth(const char *path, int depth)
 {
-	if (depth > MOST_DEPTH)
+	if (depth > MAX_DIRECTORY_DEPTH)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("directory \"%s\" is more than %d levels deep", htable_host_text(path), MOST_DEPTH)));
+				 errmsg("directory \"%s\" is more than %d levels deep", htable_host_text(path), MAX_DIRECTORY_DEPTH)));
 }
 
 /* ---- reading ahead in S3 ---- */
 
 /*
- * Adds the entry of the first `len` bytes of a path to its directory, and a new directory to its parent.  A server that
- * returns to a directory which the previous key has left does not sort its keys.
+ * Adds the entry named by the first `len` bytes of `path` to its directory in `tree`, and a new directory to its
+ * parent.  If a key re-enters a directory that the `previous` key had left, the server does not sort its keys, and flat
+ * listings are given up.
  */
 static void
-collect(Search *search, HTAB *tree, const char *previous, const char *path, Size len, rc_file_entry entry)
+add_tree_entry(FileSearchState *search, HTAB *tree, const char *previous, const char *path, Size len,
+			   rc_file_entry entry)
 {
 	Size		start = len;
 	char	   *key;
@@ -349,33 +372,37 @@ collect(Search *search, HTAB *tree, const char *previous, const char *path, Size
 	else
 		*directory = (Directory) {key, true, palloc(sizeof(rc_file_entry))};
 	if (!found && start > 0)
-		collect(search, tree, previous, path, start - 1, (rc_file_entry) {.is_directory = true});
+		add_tree_entry(search, tree, previous, path, start - 1, (rc_file_entry) {.is_directory = true});
 	/* An object whose key ends with a slash only marks its directory. */
 	if (start == len && !entry.is_directory)
 		return;
 	directory->bytes += sizeof(entry) + len - start + 1;
 	if (directory->bytes > search->storage->record_limit)
 		htable_file_too_large(&(HtableFileRead) {.storage = search->storage},
-							  psprintf("listing of directory \"%s%s\"", htable_host_text(search->top), htable_host_text(directory->key)));
+							  psprintf("listing of directory \"%s%s\"",
+									   htable_host_text(search->top), htable_host_text(directory->key)));
 	if (directory->n > 0 && (directory->n & (directory->n - 1)) == 0)
 		directory->entries = repalloc_huge(directory->entries, 2 * directory->n * sizeof(rc_file_entry));
 	entry.name = pnstrdup(path + start, len - start);
 	directory->entries[directory->n++] = entry;
 }
 
-/* Returns the path at which it has stopped, or NULL at the end of the keys.  Paths are relative to search->top. */
+/*
+ * Reads pages of a flat S3 listing into `tree`, starting at `from`.  Returns the key at which it stopped, or NULL if no
+ * keys remain.  Keys are relative to search->top.
+ */
 static const char *
-collect_pages(Search *search, HTAB *tree, MemoryContext context, const char *from)
+collect_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const char *from)
 {
 	HtableFileHandle *handle = open_directory(search, search->top);
-	bool		is_sample = search->until != PG_INT64_MAX || search->request->enough > 0;
+	bool		is_sample = search->deadline != PG_INT64_MAX || search->request->enough > 0;
 	const char *last = from;
 	rc_status	status;
 
 	search->listings++;
 	htable_file_begin(handle, rc_file_list_flat(handle->file, from));
 	/* A bucket's policy may demand a delimiter. */
-	while ((status = await(search, handle, RC_OK, RC_FILE_FORBIDDEN)) == RC_OK)
+	while ((status = await_transfer(search, handle, RC_OK, RC_FILE_FORBIDDEN)) == RC_OK)
 	{
 		size_t		n;
 		const rc_file_entry *entries = rc_transfer_entries(handle->transfer, &n);
@@ -383,11 +410,12 @@ collect_pages(Search *search, HTAB *tree, MemoryContext context, const char *fro
 		bool		goes_on;
 
 		for (size_t i = 0; i < n; i++)
-			collect(search, tree, i > 0 ? entries[i - 1].name : last, entries[i].name, strlen(entries[i].name), entries[i]);
+			add_tree_entry(search, tree, i > 0 ? entries[i - 1].name : last, entries[i].name,
+						   strlen(entries[i].name), entries[i]);
 		MemoryContextSwitchTo(caller);
 		CHECK_FOR_INTERRUPTS();
 		last = n > 0 ? pstrdup(entries[n - 1].name) : last;
-		goes_on = !is_sample && !search->needs_delimiter && leads_to(search->parts, last) &&
+		goes_on = !is_sample && !search->needs_delimiter && matches_directories(search->parts, last) &&
 			is_admitted(search, psprintf("%s%s", search->top, last));
 		if (!rc_transfer_next_page(handle->transfer))
 			last = NULL;
@@ -399,9 +427,12 @@ collect_pages(Search *search, HTAB *tree, MemoryContext context, const char *fro
 	return last;
 }
 
-/* The keys of a directory are adjacent, so it is complete unless the listing has begun or stopped within it. */
+/*
+ * Caches the complete directories of a flat S3 listing that starts at `from`.  The keys of a directory are adjacent, so
+ * it is complete unless the listing began or stopped inside it.
+ */
 static void
-read_ahead(Search *search, const char *from)
+read_ahead(FileSearchState *search, const char *from)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw keys", ALLOCSET_DEFAULT_SIZES);
 	HTAB	   *tree = make_directories(context);
@@ -417,8 +448,9 @@ read_ahead(Search *search, const char *from)
 		const char *path = psprintf("%s%s", search->top, directory->key);
 
 		if (!search->needs_delimiter && (strcmp(from, directory->key) == 0 || !begins_with(from, directory->key)) &&
-			(search->stop == NULL || !begins_with(search->stop, directory->key)) && known_directory(search, path) == NULL)
-			keep_directory(search, path, true, directory->entries, directory->n);
+			(search->stop == NULL || !begins_with(search->stop, directory->key)) &&
+			cached_directory(search, path) == NULL)
+			cache_directory(search, path, true, directory->entries, directory->n);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
@@ -427,24 +459,25 @@ read_ahead(Search *search, const char *from)
 /* ---- searching ---- */
 
 static const Directory *
-list_directory(Search *search, const char *path)
+list_directory(FileSearchState *search, const char *path)
 {
 	static const Directory unlisted;
 	const char *below = path + strlen(search->top);
-	const Directory *directory = known_directory(search, path);
+	const Directory *directory = cached_directory(search, path);
 
 	if (directory != NULL)
 		return directory;
-	search->gave_up |= htable_session_now(search->storage->connection) >= search->until;
-	if (!search->gave_up && is_in_s3(search) && !search->needs_delimiter && (search->stop == NULL || !begins_with(search->stop, below)))
+	search->gave_up |= htable_session_now(search->storage->connection) >= search->deadline;
+	if (!search->gave_up && is_in_s3(search) && !search->needs_delimiter &&
+		(search->stop == NULL || !begins_with(search->stop, below)))
 		read_ahead(search, below);
-	if ((directory = known_directory(search, path)) != NULL)
+	if ((directory = cached_directory(search, path)) != NULL)
 		return directory;
 	return search->gave_up ? &unlisted : read_directory(search, path);
 }
 
 static void
-add_file(Search *search, const char *path, uint64 size, int64 modified)
+add_file(FileSearchState *search, const char *path, uint64 size, int64 modified)
 {
 	HtableFileEntry *file;
 
@@ -457,20 +490,20 @@ add_file(Search *search, const char *path, uint64 size, int64 modified)
 	search->bytes += size;
 }
 
-/* Returns whether a search that needs only a sample leaves a directory out. */
+/* Returns whether a sampling search has seen enough files to skip the directory `path`. */
 static bool
-has_sample(const Search *search, const char *path)
+sample_is_complete(const FileSearchState *search, const char *path)
 {
 	if (search->request->enough > 0)
 		return search->count >= search->request->enough;
-	return search->until != PG_INT64_MAX && search->storage->local_root == NULL && search->count > 0 &&
-		search->listings >= SAMPLED_LISTINGS && known_directory(search, path) == NULL;
+	return search->deadline != PG_INT64_MAX && search->storage->local_root == NULL && search->count > 0 &&
+		search->listings >= ESTIMATE_MAX_LISTINGS && cached_directory(search, path) == NULL;
 }
 
-static void search_below(Search *search, const char *path, char **parts, int depth);
+static void search_below(FileSearchState *search, const char *path, char **parts, int depth);
 
 static void
-search_subdirectories(Search *search, const char *path, const Directory *directory, char **parts, int depth)
+search_subdirectories(FileSearchState *search, const char *path, const Directory *directory, char **parts, int depth)
 {
 	double		count = search->count;
 	double		bytes = search->bytes;
@@ -479,13 +512,14 @@ search_subdirectories(Search *search, const char *path, const Directory *directo
 
 	for (size_t i = 0; i < directory->n && !search->gave_up; i++)
 	{
-		char	  **rest = directory->entries[i].is_directory ? match(parts, directory->entries[i].name, true) : NULL;
+		char	  **rest = directory->entries[i].is_directory ?
+			match_component(parts, directory->entries[i].name, true) : NULL;
 		const char *below = rest != NULL ? psprintf("%s%s/", path, directory->entries[i].name) : NULL;
 
 		CHECK_FOR_INTERRUPTS();
 		if (below == NULL || !is_admitted(search, below))
 			continue;
-		if (entered > 0 && has_sample(search, below))
+		if (entered > 0 && sample_is_complete(search, below))
 			omitted++;
 		else
 		{
@@ -497,9 +531,9 @@ search_subdirectories(Search *search, const char *path, const Directory *directo
 	search->bytes += (search->bytes - bytes) * omitted / Max(entered, 1);
 }
 
-/* `parts` ends with NULL. */
+/* Adds the files below directory `path` that match the NULL-terminated pattern components `parts`. */
 static void
-search_below(Search *search, const char *path, char **parts, int depth)
+search_below(FileSearchState *search, const char *path, char **parts, int depth)
 {
 	const Directory *directory;
 
@@ -509,7 +543,10 @@ search_below(Search *search, const char *path, char **parts, int depth)
 		search_below(search, path, parts + 1, depth);
 	if (is_any_depth(parts) && parts[1] == NULL)
 		return;
-	/* A role may be allowed to list a directory, but not those above it.  In S3 it has listed search->top. */
+	/*
+	 * Enter a literal component without listing its parent, which the role may not be allowed to list.  In S3 the role
+	 * has listed search->top already.
+	 */
 	if (*parts != NULL && !is_pattern(*parts) && parts[1] != NULL && (!is_in_s3(search) || search->needs_delimiter))
 	{
 		path = psprintf("%s%s/", path, *parts);
@@ -523,12 +560,12 @@ search_below(Search *search, const char *path, char **parts, int depth)
 	{
 		const rc_file_entry *entry = &directory->entries[i];
 
-		if (!entry->is_directory && match(parts, entry->name, false) != NULL)
+		if (!entry->is_directory && match_component(parts, entry->name, false) != NULL)
 			add_file(search, psprintf("%s%s", path, entry->name), entry->size, entry->modified);
 	}
 }
 
-/* Returns the parts of a path without those that are "." or empty, and NULL behind them. */
+/* Splits a path into a NULL-terminated array of components, omitting "." and empty ones. */
 static char **
 split_path(const char *path)
 {
@@ -539,9 +576,10 @@ split_path(const char *path)
 	{
 		Size		len = strcspn(at, "/");
 
-		/* Braces can spell what the option's check refuses. */
+		/* Brace expansion can produce paths that the validator of the option "path" would reject. */
 		if (len == 0 || (len == 2 && begins_with(at, "..")))
-			htable_file_fault(NULL, ERRCODE_INVALID_PARAMETER_VALUE, NULL, psprintf("path \"%s\" leads out of the storage", htable_host_text(path)));
+			htable_file_fault(NULL, ERRCODE_INVALID_PARAMETER_VALUE, NULL,
+							  psprintf("path \"%s\" leads out of the storage", htable_host_text(path)));
 		if (len != 1 || *at != '.')
 			parts[n++] = pnstrdup(at, len);
 		at += len;
@@ -551,28 +589,32 @@ split_path(const char *path)
 
 /* ---- whole paths ---- */
 
-/* Adds a file and returns RC_OK.  The status of a directory is that of a damaged file. */
+/* Adds `path` to the result and returns RC_OK if it is a file.  Returns RC_FILE_DAMAGED for a directory. */
 static rc_status
-find_file(Search *search, const char *path)
+find_file(FileSearchState *search, const char *path)
 {
 	HtableFileHandle *handle = htable_file_open(search->storage, path);
 	rc_status	status;
 
 	htable_file_begin(handle, rc_file_stat(handle->file));
-	status = await(search, handle, RC_FILE_MISSING, RC_FILE_DAMAGED);
+	status = await_transfer(search, handle, RC_FILE_MISSING, RC_FILE_DAMAGED);
 	if (status == RC_OK)
 		add_file(search, path, rc_file_about(handle->file)->size, rc_file_about(handle->file)->modified);
 	htable_file_close(handle);
 	return status;
 }
 
-/* S3 has no directories, so there a name that nothing begins with is missing unless it ends with a slash. */
+/*
+ * Returns whether the directory `name` does not exist.  S3 has no directories, so there a prefix without keys counts as
+ * missing, unless `path` ends with a slash.
+ */
 static bool
-is_missing(Search *search, const char *name, const char *path)
+is_missing(FileSearchState *search, const char *name, const char *path)
 {
 	const Directory *directory = list_directory(search, name);
 
-	return !directory->exists || (is_in_s3(search) && directory->n == 0 && name[0] != '\0' && !pg_str_endswith(path, "/"));
+	return !directory->exists ||
+		(is_in_s3(search) && directory->n == 0 && name[0] != '\0' && !pg_str_endswith(path, "/"));
 }
 
 static int
@@ -581,9 +623,9 @@ compare_paths(const ListCell *a, const ListCell *b)
 	return strcmp(((const HtableFileEntry *) lfirst(a))->path, ((const HtableFileEntry *) lfirst(b))->path);
 }
 
-/* "**" can reach a file in several ways. */
+/* Sorts files by path and removes duplicates, which arise because "**" can reach a file in several ways. */
 static List *
-sorted_once(List *files)
+sort_unique_files(List *files)
 {
 	List	   *result = NIL;
 	ListCell   *lc;
@@ -609,7 +651,9 @@ end_of_alternative(const char *at)
 	return at;
 }
 
-/* Appends the paths that Hadoop's "{a,b}" stands for.  A brace without a partner is an ordinary character. */
+/*
+ * Appends the paths that result from expanding Hadoop's "{a,b}" syntax.  An unmatched brace is an ordinary character.
+ */
 static List *
 expand_braces(List *paths, const char *path)
 {
@@ -626,16 +670,18 @@ expand_braces(List *paths, const char *path)
 		if (*close != '}')
 			continue;
 		for (const char *at = open + 1; at <= close; at = end_of_alternative(at) + 1)
-			paths = expand_braces(paths, psprintf("%.*s%.*s%s", (int) (open - path), path, (int) (end_of_alternative(at) - at), at, close + 1));
+			paths = expand_braces(paths, psprintf("%.*s%.*s%s", (int) (open - path), path,
+												  (int) (end_of_alternative(at) - at), at, close + 1));
 		return paths;
 	}
-	if (list_length(paths) >= MOST_ALTERNATIVES)
-		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL, psprintf("braces in a path have more than %d alternatives", MOST_ALTERNATIVES));
+	if (list_length(paths) >= MAX_BRACE_EXPANSIONS)
+		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+						  psprintf("braces in a path have more than %d alternatives", MAX_BRACE_EXPANSIONS));
 	return lappend(paths, pstrdup(path));
 }
 
 static void
-search_alternative(Search *search, const char *path)
+search_alternative(FileSearchState *search, const char *path)
 {
 	bool		has_pattern = is_pattern(path);
 	const char *top = "";
@@ -644,15 +690,19 @@ search_alternative(Search *search, const char *path)
 		top = psprintf("%s%s/", top, *search->parts);
 	search->top = top;
 	search->stop = NULL;
-	if (!has_pattern && top[0] != '\0' && !pg_str_endswith(path, "/") && find_file(search, pnstrdup(top, strlen(top) - 1)) == RC_OK)
+	if (!has_pattern && top[0] != '\0' && !pg_str_endswith(path, "/") &&
+		find_file(search, pnstrdup(top, strlen(top) - 1)) == RC_OK)
 		return;
 	if (is_admitted(search, top))
 		search_below(search, top, search->parts, 0);
 }
 
-/* A pattern may match nothing, but a name without one must exist.  Braces also match themselves. */
+/*
+ * Returns the sorted files that match `path`.  A pattern may match nothing, but a literal path must exist.  Braces are
+ * tried both literally and expanded.
+ */
 static List *
-search_path(Search *search, const char *path)
+search_path(FileSearchState *search, const char *path)
 {
 	List	   *alternatives = expand_braces(NIL, path);
 	bool		has_braces = strcmp(linitial(alternatives), path) != 0;
@@ -660,28 +710,30 @@ search_path(Search *search, const char *path)
 	search_alternative(search, path);
 	for (int i = 0; has_braces && i < list_length(alternatives) && !search->gave_up; i++)
 		search_alternative(search, list_nth(alternatives, i));
-	if (search->files != NIL || search->request->missing_ok || search->until != PG_INT64_MAX)
-		return sorted_once(search->files);
+	if (search->files != NIL || search->request->missing_ok || search->deadline != PG_INT64_MAX)
+		return sort_unique_files(search->files);
 	if (!is_in_s3(search) && find_file(search, "") != RC_FILE_DAMAGED)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_FILE),
-				 errmsg("the storage of foreign server \"%s\" does not exist, or is no directory", htable_session_server_name(search->storage->connection))));
+				 errmsg("the storage of foreign server \"%s\" does not exist, or is no directory",
+						htable_session_server_name(search->storage->connection))));
 	if (!is_pattern(path) && !has_braces && is_missing(search, search->top, path))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_FILE),
-				 errmsg("file or directory \"%s\" does not exist in the storage of foreign server \"%s\"", htable_host_text(path),
-						htable_session_server_name(search->storage->connection)),
+				 errmsg("file or directory \"%s\" does not exist in the storage of foreign server \"%s\"",
+						htable_host_text(path), htable_session_server_name(search->storage->connection)),
 				 errhint("A path with a pattern, such as \"landing/*\", may match nothing.")));
 	return NIL;
 }
 
-static Search
+static FileSearchState
 make_search(const HtableFileSearch *request)
 {
-	Search		search = {request->storage, request,.until = PG_INT64_MAX};
+	FileSearchState search = {request->storage, request,.deadline = PG_INT64_MAX};
 
 	search.context = request->statement != NULL ? request->statement->es_query_cxt : CurrentMemoryContext;
-	search.directories = request->statement != NULL ? directories_of(request->statement) : make_directories(search.context);
+	search.directories = request->statement != NULL ? statement_directories(request->statement) :
+		make_directories(search.context);
 	return search;
 }
 
@@ -689,7 +741,7 @@ List *
 htable_file_list(HtableFileStorage *storage, const char *path, EState *statement)
 {
 	HtableFileSearch request = {storage,.statement = statement};
-	Search		search = make_search(&request);
+	FileSearchState search = make_search(&request);
 
 	return search_path(&search, path);
 }
@@ -697,7 +749,7 @@ htable_file_list(HtableFileStorage *storage, const char *path, EState *statement
 List *
 htable_file_search(const HtableFileSearch *request)
 {
-	Search		search = make_search(request);
+	FileSearchState search = make_search(request);
 
 	return search_path(&search, request->table->options->path);
 }
@@ -705,9 +757,9 @@ htable_file_search(const HtableFileSearch *request)
 bool
 htable_file_estimate(const HtableFileSearch *request, int timeout, double *files, double *bytes)
 {
-	Search		search = make_search(request);
+	FileSearchState search = make_search(request);
 
-	search.until = htable_session_now(search.storage->connection) + timeout;
+	search.deadline = htable_session_now(search.storage->connection) + timeout;
 	search_path(&search, request->table->options->path);
 	*files = search.count;
 	*bytes = search.bytes;

@@ -1,33 +1,36 @@
 /*
  * file_magic.c
- *		Recognizes a file's compression, and names the formats that are not read.
+ * Detects a file's compression, and rejects unsupported formats by name.
  *
- * The content decides, since downloads are often decompressed but keep their names.  A suffix, or a magic number that
- * could begin a text, counts only if the file does not look like text.
+ * The content decides, since downloads are often decompressed but keep their names.  A file name suffix, or a magic
+ * number that could also begin a text file, counts only if the file does not look like text.
  */
 #include "files.h"
 
-/* Compressed data almost surely has a control character among so many bytes. */
-#define SAMPLE_SIZE		256
+/* Leading bytes searched for control characters; compressed data almost surely has one in this range. */
+#define BINARY_CHECK_BYTES		256
 
-/* POSIX's ustar header has its magic here. */
-#define TAR_MAGIC_AT	257
+/* Offset of the magic string in a POSIX ustar header. */
+#define TAR_MAGIC_OFFSET	257
 
 #define CODEC_HINT		"Only gzip, zstd, bzip2, and Hadoop's deflate and snappy are decompressed."
 
 static bool
-has_at(rc_bytes bytes, Size at, const char *magic)
+has_magic_at(rc_bytes bytes, Size at, const char *magic)
 {
 	return bytes.len >= at + strlen(magic) && memcmp(bytes.data + at, magic, strlen(magic)) == 0;
 }
 
-/* The other control characters serve as delimiters.  UTF-16 and Avro have zero bytes, but are read. */
+/*
+ * Returns whether a file begins like binary data: with a zero byte or a control character from 0x0E to 0x19.  Other
+ * control characters serve as delimiters.  UTF-16 and Avro have zero bytes too, but are supported formats.
+ */
 static bool
-looks_unreadable(rc_bytes head)
+looks_binary(rc_bytes head)
 {
-	if (has_at(head, 0, "\xFF\xFE") || has_at(head, 0, "\xFE\xFF") || has_at(head, 0, "Obj\x01"))
+	if (has_magic_at(head, 0, "\xFF\xFE") || has_magic_at(head, 0, "\xFE\xFF") || has_magic_at(head, 0, "Obj\x01"))
 		return false;
-	for (Size i = 0; i < Min(head.len, SAMPLE_SIZE); i++)
+	for (Size i = 0; i < Min(head.len, BINARY_CHECK_BYTES); i++)
 	{
 		if (head.data[i] == 0 || (head.data[i] > '\r' && head.data[i] < 0x1A))
 			return true;
@@ -35,25 +38,31 @@ looks_unreadable(rc_bytes head)
 	return false;
 }
 
-/* The frames that zstd skips, which pzstd writes first, have sixteen magic numbers (RFC 8878). */
+/*
+ * Detects the compression from the magic number.  zstd's skippable frames, which pzstd writes first, have sixteen magic
+ * numbers (RFC 8878).
+ */
 static rc_compression
 compression_by_magic(rc_bytes head)
 {
-	if (has_at(head, 0, "\x1f\x8b"))
+	if (has_magic_at(head, 0, "\x1f\x8b"))
 		return RC_COMPRESSION_GZIP;
-	if (has_at(head, 0, "\x28\xb5\x2f\xfd") || (has_at(head, 1, "\x2a\x4d\x18") && (head.data[0] & 0xF0) == 0x50))
+	if (has_magic_at(head, 0, "\x28\xb5\x2f\xfd") ||
+		(has_magic_at(head, 1, "\x2a\x4d\x18") && (head.data[0] & 0xF0) == 0x50))
 		return RC_COMPRESSION_ZSTD;
-	/* A block or the end of the stream follows bzip2's header. */
-	if (has_at(head, 0, "BZh") && (has_at(head, 4, "1AY&SY") || has_at(head, 4, "\x17\x72\x45\x38\x50\x90")))
+	/* bzip2's header is followed by the magic number of a block or of the end of the stream. */
+	if (has_magic_at(head, 0, "BZh") &&
+		(has_magic_at(head, 4, "1AY&SY") || has_magic_at(head, 4, "\x17\x72\x45\x38\x50\x90")))
 		return RC_COMPRESSION_BZIP2;
-	return has_at(head, 0, "\x78\x9c") && looks_unreadable(head) ? RC_COMPRESSION_DEFLATE : RC_COMPRESSION_NONE;
+	return has_magic_at(head, 0, "\x78\x9c") && looks_binary(head) ? RC_COMPRESSION_DEFLATE : RC_COMPRESSION_NONE;
 }
 
-/* The header has the method 8, and is a multiple of 31 (RFC 1950). */
+/* Tests for a zlib header: compression method 8, and the first two bytes a multiple of 31 (RFC 1950). */
 static bool
 has_zlib_header(rc_bytes head)
 {
-	return head.len >= 2 && (head.data[0] & 0x8F) == 8 && (head.data[1] & 0x20) == 0 && (head.data[0] << 8 | head.data[1]) % 31 == 0;
+	return head.len >= 2 && (head.data[0] & 0x8F) == 8 && (head.data[1] & 0x20) == 0 &&
+		(head.data[0] << 8 | head.data[1]) % 31 == 0;
 }
 
 static void
@@ -73,9 +82,10 @@ htable_file_compression(rc_bytes head, const char *path)
 	compression = suffix->compression;
 	if (head.len < 4 && compression != RC_COMPRESSION_NONE)
 		htable_file_cut_short("It is too short to be compressed.");
-	if ((compression == RC_COMPRESSION_DEFLATE && has_zlib_header(head)) || (compression == RC_COMPRESSION_BZIP2 && has_at(head, 0, "BZh")))
+	if ((compression == RC_COMPRESSION_DEFLATE && has_zlib_header(head)) ||
+		(compression == RC_COMPRESSION_BZIP2 && has_magic_at(head, 0, "BZh")))
 		return compression;
-	if (compression == RC_COMPRESSION_GZIP || compression == RC_COMPRESSION_ZSTD || !looks_unreadable(head))
+	if (compression == RC_COMPRESSION_GZIP || compression == RC_COMPRESSION_ZSTD || !looks_binary(head))
 		return RC_COMPRESSION_NONE;
 	htable_stream_refuse_binary(head);
 	if (compression == RC_COMPRESSION_NONE)
@@ -101,10 +111,11 @@ htable_stream_refuse_binary(rc_bytes head)
 		{"ORC", "ORC", HTABLE_CONVERSION_HINT, true},
 		{"RCF\x01", "RCFile", HTABLE_CONVERSION_HINT, true},
 		{"ARROW1", "Arrow", HTABLE_CONVERSION_HINT, true},
-		{"SEQ\x06", "SequenceFile", "Convert it with \"hadoop fs -text\". Flume writes text with hdfs.fileType = DataStream.", true},
+		{"SEQ\x06", "SequenceFile",
+		 "Convert it with \"hadoop fs -text\". Flume writes text with hdfs.fileType = DataStream.", true},
 		{"PK\x03\x04", "ZIP", "Unpack it. Save a spreadsheet as CSV."},
 		{"7z\xbc\xaf\x27\x1c", "7-Zip", "Unpack it."},
-		{"ustar", "tar", "Unpack it.", true, TAR_MAGIC_AT},
+		{"ustar", "tar", "Unpack it.", true, TAR_MAGIC_OFFSET},
 		{"\xd0\xcf\x11\xe0", "Microsoft Office", "Save it as CSV."},
 		{"\xfd" "7zXZ", "xz", CODEC_HINT},
 		{"\x04\x22\x4d\x18", "LZ4", CODEC_HINT},
@@ -118,7 +129,7 @@ htable_stream_refuse_binary(rc_bytes head)
 		refuse_format(rc_compression_name(inner), "It is compressed twice. Decompress it once.");
 	for (int i = 0; i < lengthof(known); i++)
 	{
-		if (has_at(head, known[i].at, known[i].magic) && (!known[i].may_be_text || looks_unreadable(head)))
+		if (has_magic_at(head, known[i].at, known[i].magic) && (!known[i].may_be_text || looks_binary(head)))
 			refuse_format(known[i].name, known[i].hint);
 	}
 }

@@ -2,35 +2,39 @@
  * file_partitions.c
  *		Fills columns from the partition directories of a file's path, such as "dt=2026-01-01/".
  *
- * A directory supplies the field of its name to each record that lacks it.  It also answers to its name with "=",
- * by which a column can show it beside such a field.
+ * A directory "name=value" provides the field "name" for each record that lacks it.  A column with the option column
+ * 'name=' shows the directory's value even if the records have such a field.
  * Upstream: FileUtils.escapePathName of Apache Hive; PartitioningUtils of Apache Spark.
  */
 #include "partitions.h"
 
 #include "utils/datum.h"
 
-/* The default of hive.exec.default.partition.name. */
-#define HIVE_NULL	"__HIVE_DEFAULT_PARTITION__"
+/* Directory value that means NULL: the default of hive.exec.default.partition.name. */
+#define HIVE_NULL_PARTITION	"__HIVE_DEFAULT_PARTITION__"
 
-/* A wanted column that has a directory in the path of the open file. */
-typedef struct Supply
+/* A column needed by the query, together with its partition directory in the path of the open file. */
+typedef struct PartitionColumn
 {
 	const HtableFileColumn *column;
 	const HtablePartition *partition;
-	bool		is_ambiguous;
-	bool		is_converted;	/* The next three are set.  A value that no record needs may be bad. */
+	bool		is_ambiguous;	/* Whether the path has several such directories with different values. */
+	/*
+	 * Whether is_good, value and bad are set.  Conversion is lazy, because a directory's value may be invalid if no
+	 * record needs it.
+	 */
+	bool		is_converted;
 	bool		is_good;
 	NullableDatum value;
 	HtableBadValue bad;
-	bool		was_used;
-	NullableDatum first_own;	/* The first value that a record had itself. */
+	bool		was_used;		/* Whether a record without the field has received the directory's value. */
+	NullableDatum first_record_value;	/* First non-null value of the field in the file's records. */
 	bool		has_warned;
-} Supply;
+} PartitionColumn;
 
 /* ---- names ---- */
 
-/* A percent sign without two hexadecimal digits stands for itself, and so does a plus sign. */
+/* Decodes the %XX escapes of a directory name.  A percent sign without two hex digits, and a plus sign, are literal. */
 static rc_bytes
 unescape(const char *at, const char *end)
 {
@@ -62,7 +66,7 @@ htable_partitions_of(const char *path)
 		partition = palloc(sizeof(HtablePartition));
 		partition->name = unescape(path, sign);
 		partition->value = unescape(sign + 1, end);
-		partition->is_null = rc_bytes_equal(partition->value, htable_text_bytes(HIVE_NULL));
+		partition->is_null = rc_bytes_equal(partition->value, htable_text_bytes(HIVE_NULL_PARTITION));
 		partitions = lappend(partitions, partition);
 	}
 	return partitions;
@@ -76,9 +80,12 @@ htable_partition_is_explicit(const HtableFileTable *table, int field)
 	return name.len > 1 && name.data[name.len - 1] == '=';
 }
 
-/* As among fields, a name in another letter case matches only if no column has the exact one. */
+/*
+ * Returns whether a partition directory belongs to table->fields[field].  As for fields, a case-insensitive match
+ * counts only if no column has the exact name.
+ */
 static bool
-shows(const HtableFileTable *table, int field, const HtablePartition *partition)
+matches_column(const HtableFileTable *table, int field, const HtablePartition *partition)
 {
 	bool		is_explicit = htable_partition_is_explicit(table, field);
 	rc_bytes	name = {table->field_names[field].data, table->field_names[field].len - is_explicit};
@@ -105,7 +112,7 @@ htable_partition_find(const HtableFileTable *table, int field, const List *parti
 	{
 		const HtablePartition *partition = lfirst(lc);
 
-		if (!shows(table, field, partition))
+		if (!matches_column(table, field, partition))
 			continue;
 		if (found == NULL)
 			found = partition;
@@ -117,9 +124,10 @@ htable_partition_find(const HtableFileTable *table, int field, const List *parti
 
 /* ---- values ---- */
 
-/* The option "decimal_separator" describes only the files' content. */
+/* The option "decimal_separator" does not apply to directory names; it describes only the files' content. */
 bool
-htable_partition_value(HtableFileType *type, const HtablePartition *partition, NullableDatum *value, HtableBadValue *bad)
+htable_partition_value(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
+					   HtableBadValue *bad)
 {
 	bool		is_number = type->kind == HTABLE_FILE_INTEGER || type->kind == HTABLE_FILE_FRACTION;
 
@@ -127,8 +135,10 @@ htable_partition_value(HtableFileType *type, const HtablePartition *partition, N
 	if (partition->is_null)
 		return true;
 	if (!pg_verify_mbstr(PG_UTF8, (const char *) partition->value.data, (int) partition->value.len, true))
-		return htable_file_fault(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, NULL, "value of partition directory is not valid UTF-8");
-	return htable_file_value(type, partition->value, is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_BY_ANYONE, value, bad);
+		return htable_file_fault(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, NULL,
+								 "value of partition directory is not valid UTF-8");
+	return htable_file_value(type, partition->value, is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_BY_ANYONE,
+							 value, bad);
 }
 
 /* ---- rows ---- */
@@ -143,12 +153,13 @@ htable_partitions_open(HtableFileRead *read)
 	read->in_path = palloc(table->nfields * sizeof(bool));
 	for (int i = 0; i < table->nfields; i++)
 	{
-		Supply		supply = {&table->fields[i],.first_own.isnull = true};
+		PartitionColumn part_column = {&table->fields[i],.first_record_value.isnull = true};
 
-		supply.partition = htable_partition_find(table, i, partitions, &supply.is_ambiguous);
-		read->in_path[i] = supply.partition != NULL;
-		if (read->in_path[i] && supply.column->wanted)
-			read->supplies = lappend(read->supplies, memcpy(palloc(sizeof(Supply)), &supply, sizeof(Supply)));
+		part_column.partition = htable_partition_find(table, i, partitions, &part_column.is_ambiguous);
+		read->in_path[i] = part_column.partition != NULL;
+		if (read->in_path[i] && part_column.column->wanted)
+			read->supplies = lappend(read->supplies,
+									 memcpy(palloc(sizeof(PartitionColumn)), &part_column, sizeof(PartitionColumn)));
 	}
 }
 
@@ -162,34 +173,40 @@ htable_partitions_number_fields(const HtableFileRead *read, int present, int *so
 	for (int i = 0; i < table->nfields; i++)
 		most += !htable_partition_is_explicit(table, i);
 	for (int i = 0; i < table->nfields; i++)
-		sources[i] = read->in_path[i] && (present < most || htable_partition_is_explicit(table, i)) ? HTABLE_FIELD_ABSENT : n++;
+		sources[i] = read->in_path[i] && (present < most || htable_partition_is_explicit(table, i)) ?
+			HTABLE_FIELD_ABSENT : n++;
 	return n;
 }
 
 static void
-convert(HtableFileRead *read, Supply *supply)
+convert_directory_value(HtableFileRead *read, PartitionColumn *part_column)
 {
 	MemoryContext caller = MemoryContextSwitchTo(read->context);
 
-	if (supply->is_ambiguous)
-		htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN, "Directories in the server's option \"storage\" are not partitions.",
-						  psprintf("path has partition directories \"%s\" with different values", htable_file_show(supply->partition->name)));
-	supply->is_good = htable_partition_value(supply->column->type, supply->partition, &supply->value, supply->column->tolerant ? &supply->bad : NULL);
-	supply->is_converted = true;
+	if (part_column->is_ambiguous)
+		htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN,
+						  "Directories in the server's option \"storage\" are not partitions.",
+						  psprintf("path has partition directories \"%s\" with different values",
+								   htable_file_show(part_column->partition->name)));
+	part_column->is_good = htable_partition_value(part_column->column->type,
+												  part_column->partition, &part_column->value,
+												  part_column->column->tolerant ? &part_column->bad : NULL);
+	part_column->is_converted = true;
 	MemoryContextSwitchTo(caller);
 }
 
 static bool
-agrees(const Supply *supply, Form_pg_attribute att, NullableDatum own)
+equals_directory_value(const PartitionColumn *part_column, Form_pg_attribute att, NullableDatum record_value)
 {
-	return supply->is_good && own.isnull == supply->value.isnull &&
-		(own.isnull || datum_image_eq(own.value, supply->value.value, att->attbyval, att->attlen));
+	return part_column->is_good && record_value.isnull == part_column->value.isnull &&
+		(record_value.isnull ||
+		 datum_image_eq(record_value.value, part_column->value.value, att->attbyval, att->attlen));
 }
 
 static void
-report_conflict(int elevel, const Supply *supply, const char *detail)
+report_conflict(int elevel, const PartitionColumn *part_column, const char *detail)
 {
-	char	   *name = htable_file_show(supply->partition->name);
+	char	   *name = htable_file_show(part_column->partition->name);
 
 	ereport(elevel,
 			(errcode(ERRCODE_AMBIGUOUS_COLUMN),
@@ -198,51 +215,63 @@ report_conflict(int elevel, const Supply *supply, const char *detail)
 			 errhint("With the option column '%s=', the column shows only the directory.", name)));
 }
 
-/* Without a header, a field for a partition column may as well be one that the table does not declare. */
+/*
+ * Warns once if, in CSV without a header, the field matched by position to a partition column differs from the
+ * directory's value.  The field may then be one that the table does not declare.
+ */
 static void
-doubt_position(HtableFileRead *read, Supply supply, Form_pg_attribute att, NullableDatum own)
+warn_of_position_mismatch(HtableFileRead *read, PartitionColumn part_column, Form_pg_attribute att,
+						  NullableDatum record_value)
 {
-	if (read->doubted_position || read->table->options->format != HTABLE_FORMAT_CSV || read->table->options->header != HTABLE_HEADER_OFF)
+	if (read->warned_position || read->table->options->format != HTABLE_FORMAT_CSV ||
+		read->table->options->header != HTABLE_HEADER_OFF)
 		return;
-	/* The file's first value has been tested already. */
-	if (!supply.first_own.isnull && !own.isnull && datum_image_eq(own.value, supply.first_own.value, att->attbyval, att->attlen))
+	/* A value equal to the file's first one has been tested already. */
+	if (!part_column.first_record_value.isnull && !record_value.isnull &&
+		datum_image_eq(record_value.value, part_column.first_record_value.value, att->attbyval, att->attlen))
 		return;
-	supply.is_good = htable_partition_value(supply.column->type, supply.partition, &supply.value, &supply.bad);
-	read->doubted_position = !agrees(&supply, att, own);
-	if (read->doubted_position)
-		report_conflict(WARNING, &supply, "The file has no header, so the field was matched by its position.");
+	part_column.is_good = htable_partition_value(part_column.column->type, part_column.partition, &part_column.value,
+												 &part_column.bad);
+	read->warned_position = !equals_directory_value(&part_column, att, record_value);
+	if (read->warned_position)
+		report_conflict(WARNING, &part_column, "The file has no header, so the field was matched by its position.");
 }
 
+/* Sets a column to the directory's value if the record lacks the field, and reports conflicts between the two. */
 static void
-supply_column(HtableFileRead *read, Supply *supply)
+fill_column(HtableFileRead *read, PartitionColumn *part_column)
 {
-	const HtableFileColumn *column = supply->column;
+	const HtableFileColumn *column = part_column->column;
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(read->table->rel), column->index);
-	NullableDatum own = {read->values[column->index], read->nulls[column->index]};
-	bool		has_own = read->in_record[column->index];
+	NullableDatum record_value = {read->values[column->index], read->nulls[column->index]};
+	bool		has_field = read->in_record[column->index];
 
 	read->column = column;
-	if (!supply->is_converted && (!has_own || column->prunes))
-		convert(read, supply);
-	if (has_own && column->prunes && !agrees(supply, att, own))
-		report_conflict(ERROR, supply, "Directories were skipped by this column, because other records lack the field. htable_fdw.enable_file_filter turns that off.");
-	if (has_own)
-		doubt_position(read, *supply, att, own);
-	if (supply->first_own.isnull && !own.isnull)
+	if (!part_column->is_converted && (!has_field || column->prunes))
+		convert_directory_value(read, part_column);
+	if (has_field && column->prunes && !equals_directory_value(part_column, att, record_value))
+		report_conflict(ERROR, part_column, "Directories were skipped by this column, "
+						"because other records lack the field. htable_fdw.enable_file_filter turns that off.");
+	if (has_field)
+		warn_of_position_mismatch(read, *part_column, att, record_value);
+	if (part_column->first_record_value.isnull && !record_value.isnull)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(read->context);
 
-		supply->first_own = (NullableDatum) {datumCopy(own.value, att->attbyval, att->attlen), false};
+		part_column->first_record_value = (NullableDatum) {
+			datumCopy(record_value.value, att->attbyval, att->attlen), false
+		};
 		MemoryContextSwitchTo(caller);
 	}
-	supply->was_used |= !has_own;
-	if (supply->was_used && !supply->has_warned && !supply->first_own.isnull && !agrees(supply, att, own.isnull ? supply->first_own : own))
+	part_column->was_used |= !has_field;
+	if (part_column->was_used && !part_column->has_warned && !part_column->first_record_value.isnull &&
+		!equals_directory_value(part_column, att, record_value.isnull ? part_column->first_record_value : record_value))
 	{
-		report_conflict(WARNING, supply, "The file's records without the field show the directory's value.");
-		supply->has_warned = true;
+		report_conflict(WARNING, part_column, "The file's records without the field show the directory's value.");
+		part_column->has_warned = true;
 	}
-	if (!has_own)
-		htable_file_converted(read, supply->is_good, &supply->value, &supply->bad);
+	if (!has_field)
+		htable_file_converted(read, part_column->is_good, &part_column->value, &part_column->bad);
 	read->column = NULL;
 }
 
@@ -252,5 +281,5 @@ htable_partitions_supply(HtableFileRead *read)
 	ListCell   *lc;
 
 	foreach(lc, read->supplies)
-		supply_column(read, lfirst(lc));
+		fill_column(read, lfirst(lc));
 }

@@ -2,9 +2,9 @@
  * file_plan.c
  *		Plans scans of files.
  *
- * Quals that depend only on a file's name, size and time become the plan's fdw_recheck_quals.  The scan tests them
- * once for each file, before it opens it, and PostgreSQL tests them in EvalPlanQual.  Its fdw_exprs are copies of
- * the other quals that may prune partition directories.
+ * Quals that depend only on a file's name, size and modification time become the plan's fdw_recheck_quals.  The scan
+ * tests them once for each file, before opening it, and PostgreSQL tests them in EvalPlanQual.  The plan's fdw_exprs
+ * are copies of the other quals that may prune partition directories.
  */
 #include "partitions.h"
 
@@ -19,24 +19,27 @@
 #include "optimizer/prep.h"
 #include "optimizer/restrictinfo.h"
 
-/* Planning waits so many ms for listings. */
-#define LISTING_TIMEOUT		1000
+/* Maximum time that planning waits for directory listings, in ms. */
+#define PLAN_LISTING_TIMEOUT_MS		1000
 
-/* These stand in for what could not be listed. */
-#define UNKNOWN_FILES		10
-#define UNKNOWN_BYTES		(1024 * 1024)
+/* Number of files assumed if the listing is unavailable or incomplete. */
+#define DEFAULT_FILE_COUNT		10
+/* Size assumed for each of those unlisted files, in bytes. */
+#define DEFAULT_FILE_BYTES		(1024 * 1024)
 
-/* Opening a file costs this, in units of seq_page_cost.  A remote one takes a round trip of some 20 ms. */
+/* Cost of opening a local file, in units of seq_page_cost. */
 #define LOCAL_OPEN_COST		2.0
+/* Cost of opening a remote file, a round trip of about 20 ms, in units of seq_page_cost. */
 #define REMOTE_OPEN_COST	2000.0
 
-/* A record costs so many times cpu_tuple_cost, as in file_fdw. */
-#define PARSE_FACTOR		10
+/* Cost of parsing a record, in units of cpu_tuple_cost, as in file_fdw. */
+#define RECORD_PARSE_COST		10
 
 typedef struct FilesPlan
 {
 	HtableFileTable *table;
-	Bitmapset  *described;		/* These attribute numbers, offset as by pull_varattnos, are known before opening. */
+	/* Columns known without opening a file: attribute numbers, offset as by pull_varattnos. */
+	Bitmapset  *metadata_columns;
 	double		files;
 	double		bytes;
 	bool		is_remote;
@@ -56,7 +59,8 @@ read_table(Oid relid)
 static bool
 has_domain(const HtableFileType *type)
 {
-	int			nparts = type->kind == HTABLE_FILE_ARRAY ? 1 : type->kind == HTABLE_FILE_COMPOSITE ? type->desc->natts : 0;
+	int			nparts = type->kind == HTABLE_FILE_ARRAY ? 1 :
+		type->kind == HTABLE_FILE_COMPOSITE ? type->desc->natts : 0;
 	bool		found = type->codec->typid != type->base;
 
 	for (int i = 0; i < nparts && !found; i++)
@@ -64,7 +68,10 @@ has_domain(const HtableFileType *type)
 	return found;
 }
 
-/* The constraints of a domain may call any function.  Before PostgreSQL 17 a bad value is caught by a subtransaction. */
+/*
+ * A scan is not parallel safe if a column has a domain, whose constraints may call any function; nor, before PostgreSQL
+ * 17, if it tolerates invalid values, which are then caught by a subtransaction.
+ */
 bool
 htable_files_are_parallel_safe(PlannerInfo *root, Oid relid)
 {
@@ -76,7 +83,10 @@ htable_files_are_parallel_safe(PlannerInfo *root, Oid relid)
 	return safe;
 }
 
-/* A second copy of a sub-select could give another result.  *context says whether executor parameters are refused, too. */
+/*
+ * Expression walker: returns true if a qual cannot be copied for pruning, since a second copy of a sub-select could
+ * give another result.  If *context is true, executor parameters are refused too.
+ */
 static bool
 hinders_pruning(Node *node, void *context)
 {
@@ -92,8 +102,8 @@ static bool
 may_prune(RelOptInfo *rel, RestrictInfo *qual, bool without_parameters)
 {
 	return htable_enable_file_filter && !qual->pseudoconstant &&
-		!hinders_pruning((Node *) qual->clause, &without_parameters) && !contain_volatile_functions((Node *) qual->clause) &&
-		restriction_is_securely_promotable(qual, rel);
+		!hinders_pruning((Node *) qual->clause, &without_parameters) &&
+		!contain_volatile_functions((Node *) qual->clause) && restriction_is_securely_promotable(qual, rel);
 }
 
 static bool
@@ -102,7 +112,10 @@ has_parameter(Node *node, void *context)
 	return node != NULL && (IsA(node, Param) || expression_tree_walker(node, has_parameter, context));
 }
 
-/* Returns an expression for each qual, which is TRUE unless it can prune now.  Privileges are still unchecked, so it must be leakproof. */
+/*
+ * Returns one expression per qual for plan-time pruning: the simplified qual, or constant TRUE if it cannot be used.
+ * Privileges have not been checked yet, so only leakproof quals are used.
+ */
 static List *
 quals_for_planning(PlannerInfo *root, RelOptInfo *rel)
 {
@@ -115,15 +128,19 @@ quals_for_planning(PlannerInfo *root, RelOptInfo *rel)
 		Node	   *expr = may_prune(rel, qual, true) && bms_equal(qual->clause_relids, rel->relids) ?
 			estimate_expression_value(root, (Node *) qual->clause) : NULL;
 
-		exprs = lappend(exprs, expr == NULL || has_parameter(expr, NULL) || contain_leaked_vars(expr) ? makeBoolConst(true, false) : expr);
+		exprs = lappend(exprs, expr == NULL || has_parameter(expr, NULL) || contain_leaked_vars(expr) ?
+						makeBoolConst(true, false) : expr);
 	}
 	fix_opfuncids((Node *) exprs);
 	return exprs;
 }
 
-/* Returns the quals that the estimate does not reflect.  Errors of the storage are left to the scan, which may never run. */
+/*
+ * Estimates the number and size of the files, and returns the quals that this estimate does not reflect.  Storage
+ * errors are ignored here and left to the scan, which may never run.
+ */
 static List *
-measure_files(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+estimate_files(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	FilesPlan  *plan = rel->fdw_private;
 	HtableFileTable *table = plan->table;
@@ -142,11 +159,12 @@ measure_files(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	table->rel = NULL;
 	plan->is_remote = htable_storage_kind(server->storage) != RC_STORAGE_LOCAL;
 	if (!server->tables.use_remote_estimate ||
-		!htable_file_estimate(&(HtableFileSearch) {htable_file_storage(table->serverid, userid), table, NULL, htable_pruner_admits, pruner},
-							  LISTING_TIMEOUT, &plan->files, &plan->bytes))
+		!htable_file_estimate(&(HtableFileSearch) {htable_file_storage(table->serverid, userid), table,
+												   NULL, htable_pruner_admits, pruner},
+							  PLAN_LISTING_TIMEOUT_MS, &plan->files, &plan->bytes))
 	{
-		plan->files += UNKNOWN_FILES;
-		plan->bytes += UNKNOWN_FILES * UNKNOWN_BYTES;
+		plan->files += DEFAULT_FILE_COUNT;
+		plan->bytes += DEFAULT_FILE_COUNT * DEFAULT_FILE_BYTES;
 	}
 	MemoryContextSwitchTo(caller);
 	foreach(lc, rel->baserestrictinfo)
@@ -158,7 +176,7 @@ measure_files(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	return remaining;
 }
 
-/* Without statistics, a record is taken to be as wide as its columns, and in JSON as their names, too. */
+/* Guesses a record's size in bytes, for lack of statistics, from the columns' widths and, in JSON, their names. */
 static double
 guess_record_size(const HtableFileTable *table)
 {
@@ -185,9 +203,10 @@ htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	for (int i = 0; i < table->nspecials; i++)
 	{
 		if (table->specials[i].kind <= HTABLE_COLUMN_MODIFIED)
-			plan->described = bms_add_member(plan->described, table->specials[i].index + 1 - FirstLowInvalidHeapAttributeNumber);
+			plan->metadata_columns = bms_add_member(plan->metadata_columns,
+													table->specials[i].index + 1 - FirstLowInvalidHeapAttributeNumber);
 	}
-	quals = measure_files(root, rel, relid);
+	quals = estimate_files(root, rel, relid);
 	if (table->options->format == HTABLE_FORMAT_LIST)
 		rel->tuples = plan->files;
 	else if (rel->tuples > 0 && rel->pages > 0)
@@ -199,7 +218,7 @@ htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	rel->rel_parallel_workers = table->options->parallel_workers;
 }
 
-/* A sub-select that runs for each row may hide a volatile function. */
+/* Expression walker: finds a correlated sub-select, which runs for each row and may hide a volatile function. */
 static bool
 has_correlated_subplan(Node *node, void *context)
 {
@@ -210,7 +229,10 @@ has_correlated_subplan(Node *node, void *context)
 	return expression_tree_walker(node, has_correlated_subplan, context);
 }
 
-/* A qual may see a file before row security has seen its rows only if it could also be an index qual. */
+/*
+ * Returns whether a qual can be tested once per file, before opening it.  That is ahead of row security, so the qual
+ * must also be safe as an index qual.
+ */
 static bool
 is_file_qual(RelOptInfo *rel, RestrictInfo *qual)
 {
@@ -218,7 +240,7 @@ is_file_qual(RelOptInfo *rel, RestrictInfo *qual)
 
 	pull_varattnos((Node *) qual->clause, rel->relid, &columns);
 	return htable_enable_file_filter && !qual->pseudoconstant && columns != NULL &&
-		bms_is_subset(columns, ((FilesPlan *) rel->fdw_private)->described) &&
+		bms_is_subset(columns, ((FilesPlan *) rel->fdw_private)->metadata_columns) &&
 		!contain_volatile_functions((Node *) qual->clause) && !has_correlated_subplan((Node *) qual->clause, NULL) &&
 		restriction_is_securely_promotable(qual, rel);
 }
@@ -227,7 +249,7 @@ static Cost
 reading_cost(PlannerInfo *root, RelOptInfo *rel)
 {
 	const FilesPlan *plan = rel->fdw_private;
-	Cost		cost = rel->tuples * (cpu_tuple_cost * PARSE_FACTOR + rel->baserestrictcost.per_tuple);
+	Cost		cost = rel->tuples * (cpu_tuple_cost * RECORD_PARSE_COST + rel->baserestrictcost.per_tuple);
 	List	   *quals = NIL;
 	ListCell   *lc;
 
@@ -238,11 +260,12 @@ reading_cost(PlannerInfo *root, RelOptInfo *rel)
 		if (is_file_qual(rel, lfirst(lc)))
 			quals = lappend(quals, lfirst(lc));
 	}
-	cost += seq_page_cost * (plan->bytes / BLCKSZ + plan->files * (plan->is_remote ? REMOTE_OPEN_COST : LOCAL_OPEN_COST));
+	cost +=
+		seq_page_cost * (plan->bytes / BLCKSZ + plan->files * (plan->is_remote ? REMOTE_OPEN_COST : LOCAL_OPEN_COST));
 	return cost * Max(clauselist_selectivity(root, quals, 0, JOIN_INNER, NULL), 1 / Max(plan->files, 1));
 }
 
-/* Each file is read by one process, so there is no use for more processes than files. */
+/* Adds a partial path.  Each file is read by one process, so there are at most as many processes as files. */
 static void
 add_parallel_path(PlannerInfo *root, RelOptInfo *rel, Cost startup, Cost run)
 {
@@ -256,7 +279,8 @@ add_parallel_path(PlannerInfo *root, RelOptInfo *rel, Cost startup, Cost run)
 	if (workers <= 0 || plan->table->options->format == HTABLE_FORMAT_LIST)
 		return;
 	processes = workers + (parallel_leader_participation ? Max(0, 1 - 0.3 * workers) : 0);
-	path = compat_create_foreignscan_path(root, rel, clamp_row_est(rel->rows / processes), startup, startup + run / processes, NIL, NULL);
+	path = compat_create_foreignscan_path(root, rel, clamp_row_est(rel->rows / processes), startup,
+										  startup + run / processes, NIL, NULL);
 	path->path.parallel_aware = true;
 	path->path.parallel_workers = workers;
 	add_partial_path(rel, &path->path);
@@ -267,18 +291,20 @@ htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	Cost		startup = rel->baserestrictcost.startup + rel->reltarget->cost.startup;
 	Cost		run = reading_cost(root, rel) + rel->rows * rel->reltarget->cost.per_tuple;
-	ForeignPath *path = compat_create_foreignscan_path(root, rel, rel->rows, startup, startup + run, NIL, rel->lateral_relids);
+	ForeignPath *path = compat_create_foreignscan_path(root, rel, rel->rows, startup, startup + run,
+													   NIL, rel->lateral_relids);
 
-	/* Workers that each read all files could list different ones. */
+	/* The path is not parallel safe: workers that each ran the whole scan could list different files. */
 	path->path.parallel_safe = false;
 	add_path(rel, &path->path);
 	if (rel->consider_parallel && rel->lateral_relids == NULL)
 		add_parallel_path(root, rel, startup, run);
 }
 
-/* The plan's private list has the places of the columns that the scan must fill, and of those that the query names. */
+/* fdw_private has two lists of 0-based column numbers: those the scan must fill, and those the query references. */
 ForeignScan *
-htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses, Plan *outer_plan)
+htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
+				  Plan *outer_plan)
 {
 	List	   *file_quals = NIL;
 	List	   *row_quals = NIL;
@@ -313,5 +339,6 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 		if (by_name || (in_row && get_plan_rowmark(root->rowMarks, rel->relid) == NULL))
 			named = lappend_int(named, i);
 	}
-	return htable_plan_add_release(make_foreignscan(tlist, row_quals, rel->relid, pruning_quals, list_make2(wanted, named), NIL, file_quals, outer_plan));
+	return htable_plan_add_release(make_foreignscan(tlist, row_quals, rel->relid, pruning_quals,
+													list_make2(wanted, named), NIL, file_quals, outer_plan));
 }

@@ -1,6 +1,7 @@
 /*
  * file_rows.c
- *		Makes rows of one file after the other: the reader of the format sets the fields, and this the special columns.
+ * Produces the rows of one file after another.  The format's reader sets the fields; this file sets the special
+ * columns, such as ":file" and ":line".
  *
  * Each error names the file, the record and the column in its context.
  */
@@ -9,46 +10,46 @@
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"
 
-/* The process title is renewed after so many stored bytes. */
-#define PROGRESS_STEP	(1024 * 1024)
+/* Number of file bytes read between updates of the process title. */
+#define PROGRESS_INTERVAL_BYTES	(1024 * 1024)
 
 struct HtableFileRows
 {
 	HtableFileRead read;
-	const HtableFileReader *reader; /* It is NULL for the format "list". */
+	const HtableFileReader *reader; /* Reader of the file format; NULL for the format "list". */
 	void	   *state;
 	HtableFileCensus *census;
 	bool		is_at_end;		/* Whether the open file has no more records. */
 	int			natts;
-	Datum	   *described;		/* This and the next are a row that has only the columns of the file itself. */
-	bool	   *described_nulls;
-	bool		checks_nulls;	/* A wanted column may refuse NULL. */
+	Datum	   *metadata_values;		/* Row template with only the file's name, size and modification time set. */
+	bool	   *metadata_nulls;	/* Null flags of that template. */
+	bool		checks_nulls;	/* Whether a column needed by the query may reject NULL. */
 
-	int64		tolerated;		/* So many records had faults. */
-	char	   *first_fault;
+	int64		tolerated;		/* Number of records with errors that on_bad_value tolerated. */
+	char	   *first_fault;	/* Description of the first such error, for the final warning. */
 
-	int			place;
-	int			count;
-	uint64		bytes_before;	/* The files before this one had so many bytes. */
-	uint64		next_title;
+	int			file_index;			/* Index of the open file among the scan's files. */
+	int			file_count;			/* Number of the scan's files. */
+	uint64		bytes_before;	/* Bytes read from the previous files. */
+	uint64		next_progress_at;		/* Stream position at which to update the process title. */
 };
 
 /* ---- faults ---- */
 
 static char *
-describe_place(const HtableFileRead *read)
+describe_location(const HtableFileRead *read)
 {
-	StringInfoData place;
+	StringInfoData location;
 
-	initStringInfo(&place);
-	appendStringInfo(&place, "file \"%s\"", htable_host_text(read->entry->path));
+	initStringInfo(&location);
+	appendStringInfo(&location, "file \"%s\"", htable_host_text(read->entry->path));
 	if (read->number > 0)
-		appendStringInfo(&place, ", record " INT64_FORMAT, read->number);
+		appendStringInfo(&location, ", record " INT64_FORMAT, read->number);
 	if (read->line > 0)
-		appendStringInfo(&place, ", line " INT64_FORMAT, read->line);
+		appendStringInfo(&location, ", line " INT64_FORMAT, read->line);
 	if (read->column != NULL)
-		appendStringInfo(&place, ", column \"%s\"", read->column->name);
-	return place.data;
+		appendStringInfo(&location, ", column \"%s\"", read->column->name);
+	return location.data;
 }
 
 static void
@@ -57,9 +58,9 @@ error_context(void *arg)
 	const HtableFileRead *read = arg;
 
 	if (read->table->rel != NULL)
-		errcontext("%s of foreign table \"%s\"", describe_place(read), RelationGetRelationName(read->table->rel));
+		errcontext("%s of foreign table \"%s\"", describe_location(read), RelationGetRelationName(read->table->rel));
 	else
-		errcontext("%s", describe_place(read));
+		errcontext("%s", describe_location(read));
 }
 
 void
@@ -71,7 +72,8 @@ htable_file_tolerate(HtableFileRead *read, const HtableBadValue *bad)
 		return;
 	read->error = read->column != NULL ? psprintf("column \"%s\": %s", read->column->name, bad->message) : bad->message;
 	if (rows->tolerated++ == 0)
-		rows->first_fault = MemoryContextStrdup(read->scan_context, psprintf("The first is in %s: %s", describe_place(read), bad->message));
+		rows->first_fault = MemoryContextStrdup(read->scan_context, psprintf("The first is in %s: %s",
+																			 describe_location(read), bad->message));
 }
 
 void
@@ -81,7 +83,8 @@ htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, c
 
 	if (read->table->options->on_bad_value == HTABLE_ON_BAD_ERROR)
 		htable_file_fault(NULL, sqlerrcode,
-						  psprintf("%s%sWith the option on_bad_value 'null', the columns \":record\" and \":error\" show bad records.",
+						  psprintf("%s%sWith the option on_bad_value 'null', "
+								   "the columns \":record\" and \":error\" show bad records.",
 								   hint != NULL ? hint : "", hint != NULL ? " " : ""), message);
 	htable_file_fault(&bad, sqlerrcode, NULL, message);
 	htable_file_tolerate(read, &bad);
@@ -113,8 +116,9 @@ show_progress(HtableFileRows *rows)
 	uint64		position = htable_stream_position(rows->read.stream);
 	char		text[64];
 
-	rows->next_title = position + PROGRESS_STEP;
-	snprintf(text, sizeof(text), "file %d/%d " UINT64_FORMAT " MB", rows->place + 1, rows->count, (rows->bytes_before + position) / (1024 * 1024));
+	rows->next_progress_at = position + PROGRESS_INTERVAL_BYTES;
+	snprintf(text, sizeof(text), "file %d/%d " UINT64_FORMAT " MB", rows->file_index + 1, rows->file_count,
+			 (rows->bytes_before + position) / (1024 * 1024));
 	htable_progress_show(text);
 }
 
@@ -147,21 +151,23 @@ htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Da
 		else if (column->kind == HTABLE_COLUMN_MODIFIED)
 			values[column->index] = htable_instant_show(column->type->base, entry->modified);
 		else if (!codec->decode(codec, entry->path, strlen(entry->path), &values[column->index], &bad))
-			htable_file_fault(NULL, bad.sqlerrcode, NULL, psprintf("name of file \"%s\" is no text: %s", htable_host_text(entry->path), bad.message));
+			htable_file_fault(NULL, bad.sqlerrcode, NULL, psprintf("name of file \"%s\" is no text: %s",
+																   htable_host_text(entry->path), bad.message));
 	}
 }
 
 static void
 set_record(HtableFileRead *read, const HtableFileColumn *column)
 {
-	HtableBadValue room;
-	HtableBadValue *bad = htable_file_converts(read, column, &room);
+	HtableBadValue bad_buffer;
+	HtableBadValue *bad = htable_file_converts(read, column, &bad_buffer);
 	NullableDatum value;
 
-	htable_file_converted(read, htable_file_value(column->type, read->record, HTABLE_SPELLED_AS_POSTGRES, &value, bad), &value, bad);
+	htable_file_converted(read, htable_file_value(column->type, read->record, HTABLE_SPELLED_AS_POSTGRES, &value, bad),
+						  &value, bad);
 }
 
-/* ":error" comes last, because ":record" may add to it. */
+/* Sets the special columns that depend on the record.  ":error" comes last, because converting ":record" may fail. */
 static void
 set_specials(HtableFileRead *read)
 {
@@ -173,9 +179,11 @@ set_specials(HtableFileRead *read)
 
 		if (column->wanted && column->kind == HTABLE_COLUMN_RECORD)
 			set_record(read, column);
-		else if (column->wanted && (column->kind == HTABLE_COLUMN_NUMBER || (column->kind == HTABLE_COLUMN_LINE && read->line > 0)))
+		else if (column->wanted &&
+				 (column->kind == HTABLE_COLUMN_NUMBER || (column->kind == HTABLE_COLUMN_LINE && read->line > 0)))
 		{
-			read->values[column->index] = count_datum(column, column->kind == HTABLE_COLUMN_NUMBER ? read->number : read->line);
+			read->values[column->index] = count_datum(column,
+													  column->kind == HTABLE_COLUMN_NUMBER ? read->number : read->line);
 			read->nulls[column->index] = false;
 		}
 	}
@@ -192,10 +200,14 @@ set_specials(HtableFileRead *read)
 static bool
 may_refuse_null(const HtableFileColumn *column)
 {
-	return column->wanted && (column->not_null || column->is_generated || column->type->codec->typid != column->type->base);
+	return column->wanted &&
+		(column->not_null || column->is_generated || column->type->codec->typid != column->type->base);
 }
 
-/* The planner relies on NOT NULL, so a row that breaks it is an error whatever on_bad_value says. */
+/*
+ * Enforces NOT NULL and domain constraints.  The planner relies on NOT NULL, so a violation is an error whatever
+ * on_bad_value says.
+ */
 static void
 check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
 {
@@ -205,10 +217,13 @@ check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
 			continue;
 		read->column = &columns[i];
 		if (columns[i].is_generated && !read->in_record[columns[i].index] && read->error == NULL)
-			htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Compute the value in a view. A plain column shows the partition directory of its name.",
-							  psprintf("stored generated column \"%s\" cannot be computed in a table of files", columns[i].name));
+			htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED,
+							  "Compute the value in a view. A plain column shows the partition directory of its name.",
+							  psprintf("stored generated column \"%s\" cannot be computed in a table of files",
+									   columns[i].name));
 		if (columns[i].not_null)
-			htable_file_fault(NULL, ERRCODE_NOT_NULL_VIOLATION, read->error != NULL ? psprintf("The record is bad: %s.", read->error) : NULL,
+			htable_file_fault(NULL, ERRCODE_NOT_NULL_VIOLATION,
+							  read->error != NULL ? psprintf("The record is bad: %s.", read->error) : NULL,
 							  psprintf("null value in column \"%s\" violates not-null constraint", columns[i].name));
 		htable_codec_check_null(columns[i].type->codec, NULL);
 		read->column = NULL;
@@ -233,8 +248,8 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 		format == HTABLE_FORMAT_CSV ? &htable_csv_reader : &htable_json_reader;
 	rows->natts = table->rel != NULL ? RelationGetDescr(table->rel)->natts : 0;
 	rows->read.in_record = palloc(rows->natts * sizeof(bool));
-	rows->described = palloc(rows->natts * sizeof(Datum));
-	rows->described_nulls = palloc(rows->natts * sizeof(bool));
+	rows->metadata_values = palloc(rows->natts * sizeof(Datum));
+	rows->metadata_nulls = palloc(rows->natts * sizeof(bool));
 	for (int i = 0; i < table->nfields; i++)
 		rows->checks_nulls |= may_refuse_null(&table->fields[i]);
 	for (int i = 0; i < table->nspecials; i++)
@@ -242,9 +257,12 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 	return rows;
 }
 
-/* A column that a directory fills needs no field.  If all columns are such, any file matches. */
+/*
+ * Tells the census that columns filled from partition directories need no field.  If all columns are filled that way,
+ * any file counts as matching the table.
+ */
 static void
-note_partitions(HtableFileRead *read)
+mark_partition_columns(HtableFileRead *read)
 {
 	read->index->has_match = true;
 	for (int i = 0; i < read->table->nfields; i++)
@@ -257,7 +275,7 @@ note_partitions(HtableFileRead *read)
 }
 
 void
-htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int place, int count)
+htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int file_index, int file_count)
 {
 	HtableFileRead *read = &rows->read;
 	MemoryContext caller;
@@ -274,12 +292,12 @@ htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int pl
 	read->number = read->line = 0;
 	if (entry == NULL)
 		return;
-	rows->place = place;
-	rows->count = count;
+	rows->file_index = file_index;
+	rows->file_count = file_count;
 	caller = MemoryContextSwitchTo(read->context);
-	htable_file_rows_describe(rows, entry, rows->described, rows->described_nulls);
+	htable_file_rows_describe(rows, entry, rows->metadata_values, rows->metadata_nulls);
 	htable_partitions_open(read);
-	note_partitions(read);
+	mark_partition_columns(read);
 	if (rows->reader != NULL)
 	{
 		read->stream = htable_stream_open(read->storage, entry);
@@ -304,7 +322,7 @@ read_record(HtableFileRows *rows)
 		rows->state = rows->reader->begin(read);
 		MemoryContextSwitchTo(caller);
 	}
-	if (unlikely(htable_stream_position(read->stream) >= rows->next_title))
+	if (unlikely(htable_stream_position(read->stream) >= rows->next_progress_at))
 		show_progress(rows);
 	rows->is_at_end = !rows->reader->next(read, rows->state);
 	if (unlikely(rows->is_at_end))
@@ -321,8 +339,8 @@ htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls)
 
 	if (read->entry == NULL)
 		return false;
-	read->values = memcpy(values, rows->described, rows->natts * sizeof(Datum));
-	read->nulls = memcpy(nulls, rows->described_nulls, rows->natts * sizeof(bool));
+	read->values = memcpy(values, rows->metadata_values, rows->natts * sizeof(Datum));
+	read->nulls = memcpy(nulls, rows->metadata_nulls, rows->natts * sizeof(bool));
 	memset(read->in_record, false, rows->natts * sizeof(bool));
 	read->error = NULL;
 	read->column = NULL;

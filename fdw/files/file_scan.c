@@ -2,29 +2,29 @@
  * file_scan.c
  *		Runs scans of files.
  *
- * A scan lists its files once, also if it is run again, unless new parameters choose other partitions.  In a parallel
- * scan the leader lists them, and each process claims the next file when it has finished one.
+ * A scan lists its files once, even across rescans, unless new parameter values select other partitions.  In a parallel
+ * scan the leader lists the files, and each process claims the next file when it has finished one.
  */
 #include "partitions.h"
 
 #include "nodes/makefuncs.h"
 #include "port/atomics.h"
 
-typedef enum Counter
+typedef enum FileCounter
 {
 	FILES_READ,
 	FILES_SKIPPED,
 	BYTES_READ,
 	REQUESTS,
-	COUNTERS
-} Counter;
+	NUM_COUNTERS
+} FileCounter;
 
-/* The entries are followed by their paths, and these by the census. */
+/* Shared memory of a parallel scan.  `entries` is followed by the files' paths, and then by the census. */
 typedef struct SharedFiles
 {
-	pg_atomic_uint32 claimed;
-	pg_atomic_uint64 counters[COUNTERS];	/* These count what workers have done. */
-	bool		prunes[MaxHeapAttributeNumber]; /* By place in table->fields. */
+	pg_atomic_uint32 claimed;	/* Index of the next file to be claimed. */
+	pg_atomic_uint64 counters[NUM_COUNTERS];	/* EXPLAIN counters, summed over the workers. */
+	bool		prunes[MaxHeapAttributeNumber]; /* The leader's `prunes` flag of each column in table->fields. */
 	Size		census_offset;
 	int			n;
 	HtableFileEntry entries[FLEXIBLE_ARRAY_MEMBER];
@@ -34,18 +34,18 @@ typedef struct FileScan
 {
 	MemoryContext context;
 	HtableFileTable *table;
-	HtableFileStorage *storage; /* It is NULL until the files are needed. */
+	HtableFileStorage *storage; /* NULL until the scan first needs its files. */
 	HtableFileRows *rows;
 	HtablePruner *pruner;
 	MemoryContext files_context;
 	bool		has_files;
 	List	   *files;
 	int			claimed;
-	SharedFiles *shared;		/* It is NULL unless the scan is parallel and its shared memory exists. */
-	uint64		counters[COUNTERS];
+	SharedFiles *shared;		/* NULL unless the scan is parallel and its shared memory exists. */
+	uint64		counters[NUM_COUNTERS];
 } FileScan;
 
-/* This is a scan that tolerates bad values by subtransactions. */
+/* List entry for a running scan that catches invalid values by subtransactions (before PostgreSQL 17). */
 typedef struct TolerantScan
 {
 	dlist_node	node;
@@ -98,12 +98,13 @@ static void
 share_census(FileScan *scan)
 {
 	if (scan->rows != NULL)
-		htable_census_share(htable_file_rows_census(scan->rows), scan->shared != NULL ? (char *) scan->shared + scan->shared->census_offset : NULL);
+		htable_census_share(htable_file_rows_census(scan->rows),
+							scan->shared != NULL ? (char *) scan->shared + scan->shared->census_offset : NULL);
 }
 
-/* A worker has got its files from the leader. */
+/* Connects to the storage and lists the files, unless that is done.  A parallel worker uses the leader's list. */
 static void
-start(ForeignScanState *node)
+start_scan(ForeignScanState *node)
 {
 	FileScan   *scan = node->fdw_state;
 	ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
@@ -116,7 +117,8 @@ start(ForeignScanState *node)
 	{
 		scan->storage = htable_file_storage(scan->table->serverid, compat_scan_user(node));
 		scan->rows = htable_file_rows(scan->table, scan->storage);
-		scan->pruner = htable_pruner(scan->table, plan->fdw_exprs, plan->scan.scanrelid, CreateExprContext(node->ss.ps.state));
+		scan->pruner = htable_pruner(scan->table, plan->fdw_exprs, plan->scan.scanrelid,
+									 CreateExprContext(node->ss.ps.state));
 		scan->files_context = AllocSetContextCreate(scan->context, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
 	}
 	MemoryContextReset(scan->files_context);
@@ -129,7 +131,7 @@ start(ForeignScanState *node)
 }
 
 static void
-count(FileScan *scan, Counter counter, uint64 amount)
+add_to_counter(FileScan *scan, FileCounter counter, uint64 amount)
 {
 	if (IsParallelWorker() && scan->shared != NULL)
 		pg_atomic_fetch_add_u64(&scan->shared->counters[counter], amount);
@@ -145,8 +147,8 @@ close_file(FileScan *scan)
 	if (scan->rows == NULL)
 		return;
 	htable_file_rows_read(scan->rows, &position);
-	count(scan, BYTES_READ, position);
-	count(scan, REQUESTS, scan->storage->traffic.requests);
+	add_to_counter(scan, BYTES_READ, position);
+	add_to_counter(scan, REQUESTS, scan->storage->traffic.requests);
 	scan->storage->traffic.requests = 0;
 	htable_file_rows_open(scan->rows, NULL, 0, 0);
 }
@@ -168,7 +170,7 @@ passes_quals(ForeignScanState *node, const HtableFileEntry *entry)
 	return passes;
 }
 
-/* Returns false if there is no further file. */
+/* Opens the next file that passes the file quals.  Returns false if none is left. */
 static bool
 open_next_file(ForeignScanState *node)
 {
@@ -178,20 +180,21 @@ open_next_file(ForeignScanState *node)
 	close_file(scan);
 	while (scan->claimed < n)
 	{
-		int			place = scan->shared != NULL ? (int) pg_atomic_fetch_add_u32(&scan->shared->claimed, 1) : scan->claimed;
+		int			file_index = scan->shared != NULL ? (int) pg_atomic_fetch_add_u32(&scan->shared->claimed, 1) :
+			scan->claimed;
 
 		CHECK_FOR_INTERRUPTS();
 		ResetExprContext(node->ss.ps.ps_ExprContext);
-		scan->claimed = place + 1;
-		if (place >= n)
+		scan->claimed = file_index + 1;
+		if (file_index >= n)
 			break;
-		if (passes_quals(node, list_nth(scan->files, place)))
+		if (passes_quals(node, list_nth(scan->files, file_index)))
 		{
-			count(scan, FILES_READ, 1);
-			htable_file_rows_open(scan->rows, list_nth(scan->files, place), place, n);
+			add_to_counter(scan, FILES_READ, 1);
+			htable_file_rows_open(scan->rows, list_nth(scan->files, file_index), file_index, n);
 			return true;
 		}
-		count(scan, FILES_SKIPPED, 1);
+		add_to_counter(scan, FILES_SKIPPED, 1);
 	}
 	return false;
 }
@@ -203,7 +206,7 @@ files_iterate(ForeignScanState *node)
 	TupleTableSlot *slot = ExecClearTuple(node->ss.ss_ScanTupleSlot);
 
 	if (unlikely(!scan->has_files))
-		start(node);
+		start_scan(node);
 	while (unlikely(!htable_file_rows_next(scan->rows, slot->tts_values, slot->tts_isnull)))
 	{
 		if (!open_next_file(node))
@@ -219,7 +222,8 @@ files_rescan(ForeignScanState *node)
 
 	close_file(scan);
 	scan->claimed = 0;
-	if (scan->has_files && node->ss.ps.chgParam != NULL && !node->ss.ps.plan->parallel_aware && htable_pruner_has_tested(scan->pruner))
+	if (scan->has_files && node->ss.ps.chgParam != NULL && !node->ss.ps.plan->parallel_aware &&
+		htable_pruner_has_tested(scan->pruner))
 		scan->has_files = false;
 }
 
@@ -242,14 +246,14 @@ files_estimate_shared(ForeignScanState *node, ParallelContext *context)
 	Size		size = sizeof(SharedFiles);
 	ListCell   *lc;
 
-	start(node);
+	start_scan(node);
 	foreach(lc, scan->files)
 		size += sizeof(HtableFileEntry) + strlen(((HtableFileEntry *) lfirst(lc))->path) + 1;
 	return MAXALIGN(size) + htable_census_size(htable_file_rows_census(scan->rows));
 }
 
 static void
-files_share(ForeignScanState *node, ParallelContext *context, void *memory)
+files_initialize_dsm(ForeignScanState *node, ParallelContext *context, void *memory)
 {
 	FileScan   *scan = node->fdw_state;
 	SharedFiles *shared = scan->shared = memory;
@@ -257,7 +261,7 @@ files_share(ForeignScanState *node, ParallelContext *context, void *memory)
 	ListCell   *lc;
 
 	pg_atomic_init_u32(&shared->claimed, 0);
-	for (int i = 0; i < COUNTERS; i++)
+	for (int i = 0; i < NUM_COUNTERS; i++)
 		pg_atomic_init_u64(&shared->counters[i], 0);
 	for (int i = 0; i < scan->table->nfields; i++)
 		shared->prunes[i] = scan->table->fields[i].prunes;
@@ -274,7 +278,7 @@ files_share(ForeignScanState *node, ParallelContext *context, void *memory)
 }
 
 static void
-files_share_again(ForeignScanState *node, ParallelContext *context, void *memory)
+files_reinitialize_dsm(ForeignScanState *node, ParallelContext *context, void *memory)
 {
 	FileScan   *scan = node->fdw_state;
 
@@ -284,7 +288,7 @@ files_share_again(ForeignScanState *node, ParallelContext *context, void *memory
 }
 
 static void
-files_join(ForeignScanState *node, shm_toc *toc, void *memory)
+files_initialize_worker(ForeignScanState *node, shm_toc *toc, void *memory)
 {
 	FileScan   *scan = node->fdw_state;
 	SharedFiles *shared = scan->shared = memory;
@@ -302,7 +306,10 @@ files_join(ForeignScanState *node, shm_toc *toc, void *memory)
 	}
 }
 
-/* The shared memory is about to go.  A cursor's scan, which has none, is also shut down after each FETCH. */
+/*
+ * Saves the counters and the census before the shared memory is released.  A cursor's scan, which has no shared memory,
+ * is also shut down after each FETCH.
+ */
 static void
 files_shutdown(ForeignScanState *node)
 {
@@ -311,7 +318,7 @@ files_shutdown(ForeignScanState *node)
 	if (scan->shared == NULL)
 		return;
 	close_file(scan);
-	for (int i = 0; i < COUNTERS && !IsParallelWorker(); i++)
+	for (int i = 0; i < NUM_COUNTERS && !IsParallelWorker(); i++)
 		scan->counters[i] += pg_atomic_exchange_u64(&scan->shared->counters[i], 0);
 	scan->shared = NULL;
 	share_census(scan);
@@ -344,7 +351,8 @@ files_explain(ForeignScanState *node, ExplainState *es)
 	ExplainPropertyText("File Path", pg_any_to_server(path, (int) strlen(path), PG_UTF8), es);
 	if (plan->fdw_recheck_quals != NIL)
 		ExplainPropertyText("File Filter",
-							htable_explain_expression(node, es, htable_explain_ancestors(node), (Node *) make_ands_explicit(plan->fdw_recheck_quals)), es);
+							htable_explain_expression(node, es, htable_explain_ancestors(node),
+													  (Node *) make_ands_explicit(plan->fdw_recheck_quals)), es);
 	if (!es->analyze)
 		return;
 	close_file(scan);
@@ -367,8 +375,8 @@ FdwRoutine	htable_file_routine = {
 	.EndForeignScan = files_end,
 	.ExplainForeignScan = files_explain,
 	.EstimateDSMForeignScan = files_estimate_shared,
-	.InitializeDSMForeignScan = files_share,
-	.ReInitializeDSMForeignScan = files_share_again,
-	.InitializeWorkerForeignScan = files_join,
+	.InitializeDSMForeignScan = files_initialize_dsm,
+	.ReInitializeDSMForeignScan = files_reinitialize_dsm,
+	.InitializeWorkerForeignScan = files_initialize_worker,
 	.ShutdownForeignScan = files_shutdown
 };

@@ -1,12 +1,12 @@
 /*
  * file_storage.c
- *		Holds a scan's connection to its storage, and closes its files whenever the scan ends.
+ * Owns a scan's connection to its storage, and closes the open files however the scan ends.
  */
 #include "files.h"
 
 #include <stdlib.h>
 
-/* This may run in an abort. */
+/* Memory context callback: closes all files and releases the connection.  It may run during transaction abort. */
 static void
 storage_at_end(void *arg)
 {
@@ -17,7 +17,7 @@ storage_at_end(void *arg)
 	htable_session_release(storage->connection);
 }
 
-/* Returns a path without symbolic links, or NULL with errno. */
+/* Returns a path with its symbolic links resolved, or NULL with errno set. */
 static char *
 real_path(const char *path)
 {
@@ -62,7 +62,10 @@ htable_file_storage(Oid serverid, Oid userid)
 	return storage;
 }
 
-/* Whoever may put files into the storage must not be able to make the server read others. */
+/*
+ * Raises an error if a path resolves to outside the storage's root.  Otherwise anyone who can put a symbolic link into
+ * the storage could make PostgreSQL read other files.
+ */
 static void
 check_below_root(const HtableFileStorage *storage, const char *name)
 {
@@ -101,7 +104,7 @@ htable_file_open(HtableFileStorage *storage, const char *path)
 	return handle;
 }
 
-/* It may be called again. */
+/* Closing a handle twice is harmless. */
 void
 htable_file_close(HtableFileHandle *handle)
 {

@@ -2,20 +2,21 @@
  * file_stream.c
  *		Reads a file from beginning to end, and decompresses it.
  *
- * The next piece of a remote file is requested before the current one is used.  Only a file that is as it was listed
- * reaches its end without an error, so one that is being written or replaced is not taken in part, unless its
+ * The next chunk of a remote file is requested before the current one is processed.  Reading fails if the file's size
+ * or time differs from the listing.  So a file that is being written or replaced is never read in part, unless its
  * writer has flushed nothing beyond the listed size.
  */
 #include "files.h"
 
 #include "fdw/codec/codec.h"
 
-/* Local pieces fit the processor's cache.  WebHDFS and S3 have a high cost for each request. */
-#define LOCAL_PIECE		(256 * 1024)
-#define REMOTE_PIECE	(4 * 1024 * 1024)
+/* Bytes per read of a local file; fits the processor's cache. */
+#define LOCAL_CHUNK_BYTES		(256 * 1024)
+/* Bytes per request to WebHDFS or S3, where each request is expensive. */
+#define REMOTE_CHUNK_BYTES	(4 * 1024 * 1024)
 
-/* So many bytes are handed out between two checks for interrupts. */
-#define PLAIN_PIECE		(128 * 1024)
+/* Maximum bytes that htable_stream_next returns at a time, and so between two checks for interrupts. */
+#define MAX_RETURNED_BYTES		(128 * 1024)
 
 struct HtableFileStream
 {
@@ -24,36 +25,41 @@ struct HtableFileStream
 	HtableFileHandle *handle;
 	MemoryContext context;
 
-	Size		piece;
-	uint8	   *buffers[2];		/* The transfer fills the first, and `stored` lies in the second. */
-	uint64		received;
+	Size		chunk_size;			/* Bytes per read request. */
+	uint8	   *buffers[2];		/* [0] is being filled by the transfer; `stored` points into [1]. */
+	uint64		received;		/* Bytes of the file received so far. */
 	bool		ended;
-	rc_bytes	stored;			/* These bytes of the file have not been taken yet. */
+	rc_bytes	stored;			/* Received bytes of the file that have not been consumed yet. */
 
 	rc_compression compression;
 	rc_decompressor *decompressor;
-	rc_bytes	plain;			/* These bytes have not been handed out yet. */
+	rc_bytes	decompressed;			/* Decompressed bytes that have not been returned yet. */
 };
 
 /* ---- stored bytes ---- */
 
 static bool
-is_one_piece(const HtableFileStream *stream)
+is_one_chunk(const HtableFileStream *stream)
 {
-	return stream->entry->size < stream->piece;
+	return stream->entry->size < stream->chunk_size;
 }
 
-/* One byte beyond the listed size tells whether the file has grown.  The status of a file that is open in HDFS does not. */
+/*
+ * Starts reading the next chunk.  The last read asks for one byte beyond the listed size to detect that the file has
+ * grown, which the status of a file that is open in HDFS does not show.
+ */
 static void
-request_piece(HtableFileStream *stream)
+request_chunk(HtableFileStream *stream)
 {
 	rc_file    *file = stream->handle->file;
 	uint64		left = stream->entry->size - stream->received;
 
-	if (is_one_piece(stream) || (left > 0 && left <= stream->piece))
+	if (is_one_chunk(stream) || (left > 0 && left <= stream->chunk_size))
 		htable_file_begin(stream->handle, rc_file_read_at_most(file, stream->received, left + 1, stream->buffers[0]));
 	else
-		htable_file_begin(stream->handle, left > 0 ? rc_file_read(file, stream->received, stream->piece, stream->buffers[0]) : rc_file_stat(file));
+		htable_file_begin(stream->handle,
+						  left > 0 ? rc_file_read(file, stream->received, stream->chunk_size, stream->buffers[0]) :
+						  rc_file_stat(file));
 	if (stream->storage->local_root == NULL)
 		rc_storage_poll(htable_session_client(stream->storage->connection));
 }
@@ -64,25 +70,31 @@ refuse_changed(const HtableFileStream *stream)
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("file \"%s\" has changed since it was listed", htable_host_text(stream->entry->path)),
-			 errhint("Write files under a name that begins with \".\" or \"_\", and rename them when they are complete.")));
+			 errhint("Write files under a name that begins with \".\" or \"_\", "
+					 "and rename them when they are complete.")));
 }
 
-/* The listings of S3 have more precise times than its other responses. */
+/*
+ * Returns whether the file's size and modification time still match the listing.  S3 gives more precise times in
+ * listings than in other responses, so there a difference below one second is ignored.
+ */
 static bool
-is_as_listed(const HtableFileStream *stream)
+matches_listing(const HtableFileStream *stream)
 {
 	const rc_file_status *status = rc_file_about(stream->handle->file);
-	bool		in_s3 = htable_storage_kind(htable_session_options(stream->storage->connection)->storage) == RC_STORAGE_S3;
+	bool		in_s3 =
+		htable_storage_kind(htable_session_options(stream->storage->connection)->storage) == RC_STORAGE_S3;
 	int64		unit = in_s3 ? 1000 : 1;
 
 	if (status->size != RC_SIZE_UNKNOWN && status->size != stream->entry->size)
 		return false;
-	return status->modified == 0 || stream->entry->modified == 0 || llabs(status->modified - stream->entry->modified) < unit;
+	return status->modified == 0 || stream->entry->modified == 0 ||
+		llabs(status->modified - stream->entry->modified) < unit;
 }
 
-/* Returns false at the end of the file. */
+/* Waits for the requested chunk and requests the next one.  Returns false at the end of the file. */
 static bool
-receive_piece(HtableFileStream *stream)
+receive_chunk(HtableFileStream *stream)
 {
 	uint8	   *filled = stream->buffers[0];
 	rc_error	err;
@@ -92,12 +104,12 @@ receive_piece(HtableFileStream *stream)
 	if (stream->ended)
 		return false;
 	status = htable_file_await(stream->handle, &err);
-	if (status == RC_FILE_DAMAGED || (status == RC_OK && !is_as_listed(stream)))
+	if (status == RC_FILE_DAMAGED || (status == RC_OK && !matches_listing(stream)))
 		refuse_changed(stream);
 	if (status != RC_OK)
 		htable_raise(stream->storage->connection, "", &err);
 	len = rc_transfer_received(stream->handle->transfer);
-	stream->ended = is_one_piece(stream) || len == 0;
+	stream->ended = is_one_chunk(stream) || len == 0;
 	stream->received += len;
 	if (stream->received > stream->entry->size || (stream->ended && stream->received < stream->entry->size))
 		refuse_changed(stream);
@@ -105,14 +117,14 @@ receive_piece(HtableFileStream *stream)
 	stream->buffers[0] = stream->buffers[1];
 	stream->buffers[1] = filled;
 	if (!stream->ended)
-		request_piece(stream);
+		request_chunk(stream);
 	return len > 0;
 }
 
 static rc_bytes
-hand_out(rc_bytes *from)
+consume_prefix(rc_bytes *from)
 {
-	rc_bytes	bytes = {from->data, Min(from->len, PLAIN_PIECE)};
+	rc_bytes	bytes = {from->data, Min(from->len, MAX_RETURNED_BYTES)};
 
 	*from = (rc_bytes) {from->data + bytes.len, from->len - bytes.len};
 	return bytes;
@@ -120,7 +132,7 @@ hand_out(rc_bytes *from)
 
 /* ---- compression ---- */
 
-/* zstd allocates by malloc.  This may run in an abort. */
+/* Memory context callback: frees the decompressor, since zstd uses malloc.  It may run during transaction abort. */
 static void
 stream_at_end(void *arg)
 {
@@ -134,7 +146,7 @@ choose_compression(HtableFileStream *stream)
 {
 	rc_host		host = htable_memory_host(stream->context);
 
-	receive_piece(stream);
+	receive_chunk(stream);
 	stream->compression = htable_file_compression(stream->stored, stream->entry->path);
 	if (stream->compression == RC_COMPRESSION_NONE)
 		return;
@@ -153,7 +165,8 @@ refuse_compressed(const HtableFileStream *stream, const rc_error *err)
 	ereport(ERROR,
 			(errcode(too_large ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_BAD_COPY_FILE_FORMAT),
 			 errmsg("could not decompress the file by %s: %s", rc_compression_name(stream->compression), err->message),
-			 too_large ? errhint("If Hadoop's codec wrote the file, raise the server's option \"max_response_size\".") : 0));
+			 too_large ? errhint("If Hadoop's codec wrote the file, raise the server's option \"max_response_size\".") :
+			 0));
 }
 
 static rc_bytes
@@ -161,18 +174,18 @@ decompress(HtableFileStream *stream)
 {
 	rc_error	err;
 
-	while (stream->plain.len == 0)
+	while (stream->decompressed.len == 0)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (rc_decompressor_step(stream->decompressor, &stream->stored, &stream->plain, &err) != RC_OK)
+		if (rc_decompressor_step(stream->decompressor, &stream->stored, &stream->decompressed, &err) != RC_OK)
 			refuse_compressed(stream, &err);
-		if (stream->plain.len > 0 || stream->stored.len > 0 || receive_piece(stream))
+		if (stream->decompressed.len > 0 || stream->stored.len > 0 || receive_chunk(stream))
 			continue;
 		if (!rc_decompressor_may_end(stream->decompressor))
 			htable_file_cut_short("Its compressed data has no end.");
 		break;
 	}
-	return hand_out(&stream->plain);
+	return consume_prefix(&stream->decompressed);
 }
 
 /* ---- the interface ---- */
@@ -185,13 +198,14 @@ htable_stream_open(HtableFileStorage *storage, const HtableFileEntry *entry)
 	stream->storage = storage;
 	stream->entry = entry;
 	stream->context = CurrentMemoryContext;
-	stream->piece = storage->local_root != NULL ? LOCAL_PIECE : REMOTE_PIECE;
-	stream->buffers[0] = palloc(is_one_piece(stream) ? entry->size + 1 : stream->piece + 1);
-	/* A local transfer runs only when it is awaited, so it needs no buffer of its own. */
-	stream->buffers[1] = is_one_piece(stream) || storage->local_root != NULL ? stream->buffers[0] : palloc(stream->piece + 1);
+	stream->chunk_size = storage->local_root != NULL ? LOCAL_CHUNK_BYTES : REMOTE_CHUNK_BYTES;
+	stream->buffers[0] = palloc(is_one_chunk(stream) ? entry->size + 1 : stream->chunk_size + 1);
+	/* A local transfer runs only when it is awaited, so one buffer suffices. */
+	stream->buffers[1] = is_one_chunk(stream) || storage->local_root != NULL ? stream->buffers[0] :
+		palloc(stream->chunk_size + 1);
 	stream->handle = htable_file_open(storage, entry->path);
 	htable_session_set_deadline(storage->connection);
-	request_piece(stream);
+	request_chunk(stream);
 	return stream;
 }
 
@@ -206,8 +220,8 @@ htable_stream_next(HtableFileStream *stream)
 	if (stream->compression != RC_COMPRESSION_NONE)
 		return decompress(stream);
 	if (stream->stored.len == 0)
-		receive_piece(stream);
-	return hand_out(&stream->stored);
+		receive_chunk(stream);
+	return consume_prefix(&stream->stored);
 }
 
 uint64

@@ -13,14 +13,15 @@ refuse_column(const HtableFileTable *table, const HtableFileColumn *column, int 
 {
 	ereport(ERROR,
 			(errcode(sqlerrcode),
-			 errmsg("column \"%s\" of foreign table \"%s\" cannot show \"%s\"", column->name, RelationGetRelationName(table->rel),
+			 errmsg("column \"%s\" of foreign table \"%s\" cannot show \"%s\"",
+					column->name, RelationGetRelationName(table->rel),
 					column->options->column != NULL ? column->options->column : column->name),
 			 errdetail_internal("%s", detail)));
 }
 
-/* Returns the types that a special column may have if its own is not among them, or NULL. */
+/* Returns NULL if a special column has a permitted type, and otherwise the permitted types for the error message. */
 static const char *
-other_types(const HtableFileTable *table, const HtableFileColumn *column)
+required_types(const HtableFileTable *table, const HtableFileColumn *column)
 {
 	Oid			typid = column->type->codec->typid;
 	bool		is_text = (typid == TEXTOID || typid == VARCHAROID) && column->type->base_typmod < 0;
@@ -50,11 +51,13 @@ column_kind(const HtableFileTable *table, const HtableFileColumn *column)
 	{
 		if (htable_file_special(word) < 0)
 			refuse_column(table, column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE,
-						  "Tables of files have \":file\", \":size\", \":modified\", \":number\", \":line\", \":record\" and \":error\".");
+						  "Tables of files have \":file\", \":size\", \":modified\", \":number\", \":line\", "
+						  "\":record\" and \":error\".");
 		return htable_file_special(word);
 	}
-	/* A listing has no fields, so the names of its columns suffice. */
-	if (table->options->format == HTABLE_FORMAT_LIST && htable_file_special(psprintf(":%s", word != NULL ? word : column->name)) >= 0)
+	/* The format "list" has no fields, so a column named "size", for example, means ":size". */
+	if (table->options->format == HTABLE_FORMAT_LIST &&
+		htable_file_special(psprintf(":%s", word != NULL ? word : column->name)) >= 0)
 		return htable_file_special(psprintf(":%s", word != NULL ? word : column->name));
 	return HTABLE_COLUMN_FIELD;
 }
@@ -74,15 +77,17 @@ add_column(HtableFileTable *table, Form_pg_attribute att)
 	table->tolerates |= column.tolerant;
 	if (table->options->format == HTABLE_FORMAT_LIST && column.kind > HTABLE_COLUMN_MODIFIED &&
 		(column.options->column == NULL || !pg_str_endswith(column.options->column, "=")))
-		refuse_column(table, &column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE, "The format \"list\" has only \":file\", \":size\", \":modified\", and partitions such as \"dt=\".");
+		refuse_column(table, &column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE, "The format \"list\" has only \":file\", "
+					  "\":size\", \":modified\", and partitions such as \"dt=\".");
 	if (column.kind == HTABLE_COLUMN_FIELD)
 	{
-		table->field_names[table->nfields] = column.options->column != NULL ? htable_option_bytes(column.options->column) :
+		table->field_names[table->nfields] = column.options->column != NULL ?
+			htable_option_bytes(column.options->column) :
 			htable_text_bytes(pg_server_to_any(column.name, (int) strlen(column.name), PG_UTF8));
 		table->fields[table->nfields++] = column;
 		return;
 	}
-	if ((types = other_types(table, &column)) != NULL)
+	if ((types = required_types(table, &column)) != NULL)
 		refuse_column(table, &column, ERRCODE_FDW_INVALID_DATA_TYPE, psprintf("Its type must be %s.", types));
 	table->specials[table->nspecials] = column;
 	if (column.kind == HTABLE_COLUMN_RECORD)
@@ -116,7 +121,8 @@ void
 htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named)
 {
 	for (int i = 0; i < table->nspecials; i++)
-		table->shows_errors |= table->specials[i].kind == HTABLE_COLUMN_ERROR && list_member_int(named, table->specials[i].index);
+		table->shows_errors |= table->specials[i].kind == HTABLE_COLUMN_ERROR &&
+			list_member_int(named, table->specials[i].index);
 	for (int i = 0; i < table->nspecials; i++)
 	{
 		if (table->specials[i].kind == HTABLE_COLUMN_ERROR && list_member_int(indexes, table->specials[i].index))

@@ -1,27 +1,27 @@
 /*
  * file_text.c
- *		Gives the readers of JSON and CSV a file as valid UTF-8, whatever its character set is.
+ * Provides a file to the JSON and CSV readers as valid UTF-8, whatever its encoding is.
  *
- * The text before an invalid byte is handed out first, so that the error names the line in which that stands.
- * A line may end in LF, CR LF or CR.
+ * The text before an invalid byte is returned first, so that the error names the line of that byte.  A line may end in
+ * LF, CR LF or CR.
  */
 #include "files.h"
 
 #include "catalog/namespace.h"
 
-/* No character, and no byte-order mark, has more bytes. */
-#define LONGEST_CHARACTER	MAX_CONVERSION_INPUT_LENGTH
+/* Maximum length in bytes of a character or a byte-order mark. */
+#define MAX_CHARACTER_BYTES	MAX_CONVERSION_INPUT_LENGTH
 
-typedef struct Text
+typedef struct TextDecoder
 {
 	HtableFileText text;
 	HtableFileRead *read;
 	int			charset;
-	Oid			conversion;		/* This function converts one of PostgreSQL's character sets other than UTF-8. */
-	StringInfoData raw;			/* These bytes of the stream have not been converted yet. */
+	Oid			conversion;		/* Conversion function from a PostgreSQL encoding to UTF-8, if one is needed. */
+	StringInfoData raw;			/* Bytes of the stream that have not been converted yet. */
 	StringInfoData utf8;
 	bool		stream_ended;
-} Text;
+} TextDecoder;
 
 /* ---- faults ---- */
 
@@ -43,33 +43,37 @@ charset_name(int charset)
 	return charset == HTABLE_UTF16LE ? "UTF16LE" : charset == HTABLE_UTF16BE ? "UTF16BE" : pg_encoding_to_char(charset);
 }
 
-/* The first of the raw bytes begins no character. */
+/* Raises the error for text->raw, which does not begin with a valid character. */
 static void
-refuse_bytes(Text *text)
+refuse_bytes(TextDecoder *text)
 {
 	const uint8 *bytes = (const uint8 *) text->raw.data;
 	HtableFileRead *read = text->read;
 
 	read->line = text->text.line + htable_text_count_lines(text->text.at, text->text.end);
-	if (text->charset < 0 && text->stream_ended && text->raw.len < 4 && (text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
+	if (text->charset < 0 && text->stream_ended && text->raw.len < 4 &&
+		(text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
 		htable_file_cut_short("It ends within a character.");
-	if (text->charset == PG_UTF8 && text->stream_ended && text->raw.len < pg_utf_mblen(bytes) && (text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
+	if (text->charset == PG_UTF8 && text->stream_ended && text->raw.len < pg_utf_mblen(bytes) &&
+		(text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
 		htable_file_cut_short("It ends within a character of UTF-8, or needs the option \"encoding\".");
 	if (bytes[0] == 0 && (text->charset >= 0 || bytes[1] == 0))
 		htable_file_fault(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
-						  text->charset >= 0 ? "If the file is in UTF-16 without a byte-order mark, set the option \"encoding\" to \"utf16le\" or \"utf16be\"." : NULL,
+						  text->charset >= 0 ? "If the file is in UTF-16 without a byte-order mark, "
+						  "set the option \"encoding\" to \"utf16le\" or \"utf16be\"." : NULL,
 						  "text has a zero byte");
 	htable_file_fault(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
-					  text->charset == PG_UTF8 ? "If the file is in Latin-1 or Windows-1252, set the option \"encoding\" to \"win1252\"." :
+					  text->charset == PG_UTF8 ?
+					  "If the file is in Latin-1 or Windows-1252, set the option \"encoding\" to \"win1252\"." :
 					  "Set the option \"encoding\" to the file's character set.",
 					  psprintf("invalid byte sequence for encoding \"%s\": \"%s\"", charset_name(text->charset),
-							   htable_show_bytes(text->raw.data, Min(text->raw.len, LONGEST_CHARACTER))));
+							   htable_show_bytes(text->raw.data, Min(text->raw.len, MAX_CHARACTER_BYTES))));
 }
 
-/* ---- conversions, which return how many raw bytes they have taken ---- */
+/* ---- conversions to UTF-8; each returns the number of raw bytes consumed ---- */
 
 static pg_wchar
-utf16_unit(const Text *text, int offset)
+utf16_unit(const TextDecoder *text, int offset)
 {
 	const uint8 *bytes = (const uint8 *) text->raw.data + offset;
 
@@ -77,7 +81,7 @@ utf16_unit(const Text *text, int offset)
 }
 
 static int
-convert_utf16(Text *text)
+convert_utf16(TextDecoder *text)
 {
 	StringInfo	out = &text->utf8;
 	int			done = 0;
@@ -88,7 +92,8 @@ convert_utf16(Text *text)
 		pg_wchar	c = utf16_unit(text, done);
 		bool		is_pair = is_utf16_surrogate_first(c);
 
-		if (c == 0 || is_utf16_surrogate_second(c) || (is_pair && (done + 4 > text->raw.len || !is_utf16_surrogate_second(utf16_unit(text, done + 2)))))
+		if (c == 0 || is_utf16_surrogate_second(c) ||
+			(is_pair && (done + 4 > text->raw.len || !is_utf16_surrogate_second(utf16_unit(text, done + 2)))))
 			break;
 		if (is_pair)
 			c = surrogate_pair_to_codepoint(c, utf16_unit(text, done + 2));
@@ -100,21 +105,21 @@ convert_utf16(Text *text)
 }
 
 static int
-convert_other(Text *text)
+convert_other(TextDecoder *text)
 {
 	StringInfo	out = &text->utf8;
-	int			room = text->raw.len * MAX_CONVERSION_GROWTH + 1;
+	int			capacity = text->raw.len * MAX_CONVERSION_GROWTH + 1;
 	int			done;
 
-	enlargeStringInfo(out, room);
-	done = pg_do_encoding_conversion_buf(text->conversion, text->charset, PG_UTF8, (unsigned char *) text->raw.data, text->raw.len,
-										 (unsigned char *) out->data + out->len, room, true);
+	enlargeStringInfo(out, capacity);
+	done = pg_do_encoding_conversion_buf(text->conversion, text->charset, PG_UTF8, (unsigned char *) text->raw.data,
+										 text->raw.len, (unsigned char *) out->data + out->len, capacity, true);
 	out->len += strlen(out->data + out->len);
 	return done;
 }
 
 static int
-convert_utf8(Text *text)
+convert_utf8(TextDecoder *text)
 {
 	int			done = pg_encoding_verifymbstr(PG_UTF8, text->raw.data, text->raw.len);
 
@@ -132,7 +137,7 @@ drop_front(StringInfo buffer, int len)
 }
 
 static void
-read_raw(Text *text)
+read_raw(TextDecoder *text)
 {
 	rc_bytes	bytes = htable_stream_next(text->read->stream);
 
@@ -144,7 +149,7 @@ read_raw(Text *text)
 bool
 htable_text_more(HtableFileText *public)
 {
-	Text	   *text = (Text *) public;
+	TextDecoder *text = (TextDecoder *) public;
 	int			done = 0;
 
 	if (public->end - public->at > text->read->storage->record_limit)
@@ -153,23 +158,24 @@ htable_text_more(HtableFileText *public)
 		drop_front(&text->utf8, public->at - text->utf8.data);
 	while (done == 0)
 	{
-		if (text->raw.len < LONGEST_CHARACTER && !text->stream_ended)
+		if (text->raw.len < MAX_CHARACTER_BYTES && !text->stream_ended)
 			read_raw(text);
 		if (text->raw.len > 0)
-			done = text->charset == PG_UTF8 ? convert_utf8(text) : text->charset < 0 ? convert_utf16(text) : convert_other(text);
+			done = text->charset == PG_UTF8 ? convert_utf8(text) :
+				text->charset < 0 ? convert_utf16(text) : convert_other(text);
 		drop_front(&text->raw, done);
 		public->at = text->utf8.data;
 		public->end = text->utf8.data + text->utf8.len;
 		if (text->raw.len == 0 && text->stream_ended)
 			break;
-		if (done == 0 && (text->raw.len >= LONGEST_CHARACTER || text->stream_ended))
+		if (done == 0 && (text->raw.len >= MAX_CHARACTER_BYTES || text->stream_ended))
 			refuse_bytes(text);
 	}
 	return done > 0;
 }
 
 static bool
-take_mark(Text *text, const char *mark, int len)
+consume_bom(TextDecoder *text, const char *mark, int len)
 {
 	if (text->raw.len < len || memcmp(text->raw.data, mark, len) != 0)
 		return false;
@@ -177,26 +183,29 @@ take_mark(Text *text, const char *mark, int len)
 	return true;
 }
 
-/* A byte-order mark overrules the option, so that one table reads files with and without one. */
+/*
+ * Returns the file's encoding.  A byte-order mark overrides the option "encoding", so that one table can read files
+ * with and without a mark.
+ */
 static int
-choose_charset(Text *text)
+choose_charset(TextDecoder *text)
 {
-	while (text->raw.len < LONGEST_CHARACTER && !text->stream_ended)
+	while (text->raw.len < MAX_CHARACTER_BYTES && !text->stream_ended)
 		read_raw(text);
 	htable_stream_refuse_binary((rc_bytes) {(const uint8 *) text->raw.data, text->raw.len});
-	if (take_mark(text, "\xFF\xFE\0\0", 4) || take_mark(text, "\0\0\xFE\xFF", 4))
+	if (consume_bom(text, "\xFF\xFE\0\0", 4) || consume_bom(text, "\0\0\xFE\xFF", 4))
 		htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Convert it to UTF-8.", "file is in UTF-32");
-	if (take_mark(text, "\xEF\xBB\xBF", 3))
+	if (consume_bom(text, "\xEF\xBB\xBF", 3))
 		return PG_UTF8;
-	if (take_mark(text, "\xFF\xFE", 2))
+	if (consume_bom(text, "\xFF\xFE", 2))
 		return HTABLE_UTF16LE;
-	return take_mark(text, "\xFE\xFF", 2) ? HTABLE_UTF16BE : text->read->table->options->charset;
+	return consume_bom(text, "\xFE\xFF", 2) ? HTABLE_UTF16BE : text->read->table->options->charset;
 }
 
 HtableFileText *
 htable_text_open(HtableFileRead *read)
 {
-	Text	   *text = palloc0(sizeof(Text));
+	TextDecoder *text = palloc0(sizeof(TextDecoder));
 	bool		ended = true;
 
 	text->read = read;
@@ -204,8 +213,10 @@ htable_text_open(HtableFileRead *read)
 	initStringInfo(&text->utf8);
 	text->text = (HtableFileText) {text->utf8.data, text->utf8.data, 1};
 	text->charset = choose_charset(text);
-	if (text->charset >= 0 && text->charset != PG_UTF8 && !OidIsValid(text->conversion = FindDefaultConversionProc(text->charset, PG_UTF8)))
-		htable_file_fault(NULL, ERRCODE_UNDEFINED_FUNCTION, NULL, psprintf("encoding \"%s\" has no conversion to UTF-8", charset_name(text->charset)));
+	if (text->charset >= 0 && text->charset != PG_UTF8 &&
+		!OidIsValid(text->conversion = FindDefaultConversionProc(text->charset, PG_UTF8)))
+		htable_file_fault(NULL, ERRCODE_UNDEFINED_FUNCTION, NULL,
+						  psprintf("encoding \"%s\" has no conversion to UTF-8", charset_name(text->charset)));
 	for (int i = 0; i < read->table->options->skip_lines && ended; i++)
 		htable_text_take_line(&text->text, htable_text_find(&text->text, 0, "\r\n"), &ended);
 	return &text->text;
@@ -225,7 +236,7 @@ htable_text_take(HtableFileText *text, Size len)
 {
 	rc_bytes	taken;
 
-	/* A CR counts only if no LF follows. */
+	/* Read one byte ahead: a CR counts as a line end only if no LF follows. */
 	if (len > 0 && text->at[len - 1] == '\r')
 		htable_text_peek(text, len);
 	taken = (rc_bytes) {(const uint8 *) text->at, len};

@@ -2,9 +2,8 @@
  * file_values.c
  *		Converts the text of a field to a Datum.
  *
- * The codecs of the encoding "text" do the work, so of the session's settings only timezone_abbreviations has an
- * influence.  Before that, numbers and dates as people write them are brought into one form, or refused if they can be
- * read in two ways.
+ * The codecs of the encoding "text" do the conversion, so timezone_abbreviations is the only session setting that
+ * affects it.  Before that, numbers and dates in local formats are normalized, or rejected if they are ambiguous.
  */
 #include "files.h"
 
@@ -14,17 +13,18 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-/* A message shows so many bytes of a value. */
-#define MOST_SHOWN		100
+/* Maximum bytes of a value that a message shows. */
+#define MAX_SHOWN_BYTES		100
 
-/* A bigint has fewer digits than this. */
-#define MOST_DIGITS		20
+/* Exclusive upper bound on the number of digits of a bigint. */
+#define BIGINT_DIGIT_LIMIT		20
 
-/* Spreadsheets round whole numbers of so many digits, and double precision those of more than the next. */
+/* Number of digits from which spreadsheets round integers. */
 #define SPREADSHEET_DIGITS	12
+/* Number of digits above which double precision rounds integers. */
 #define DOUBLE_DIGITS		16
 
-/* printf's %g, which awk uses, rounds to so many digits. */
+/* Significant digits of printf's %g, which awk uses. */
 #define PRINTF_DIGITS		6
 
 /* ---- faults ---- */
@@ -44,7 +44,7 @@ htable_file_fault(HtableBadValue *bad, int sqlerrcode, const char *hint, const c
 char *
 htable_file_show(rc_bytes text)
 {
-	Size		len = Min(text.len, MOST_SHOWN);
+	Size		len = Min(text.len, MAX_SHOWN_BYTES);
 	HtableBadValue ignored;
 	const char *shown;
 	bool		is_cut = len < text.len;
@@ -107,7 +107,8 @@ make_attributes(HtableFileType *type, const char *column_name)
 	{
 		Form_pg_attribute att = TupleDescAttr(type->desc, i);
 
-		type->part_names[i] = htable_text_bytes(pg_server_to_any(NameStr(att->attname), (int) strlen(NameStr(att->attname)), PG_UTF8));
+		type->part_names[i] = htable_text_bytes(pg_server_to_any(NameStr(att->attname),
+																 (int) strlen(NameStr(att->attname)), PG_UTF8));
 		if (!att->attisdropped)
 			type->parts[i] = htable_file_type(att->atttypid, att->atttypmod, type->options, column_name);
 		type->may_drop |= !att->attisdropped && type->parts[i]->may_drop;
@@ -130,14 +131,17 @@ htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options, cons
 	HtableFileType *type = palloc0(sizeof(HtableFileType));
 
 	check_stack_depth();
-	type->codec = htable_codec_make(&(HtableColumnOptions) {.encoding = HTABLE_ENCODING_TEXT}, typid, typmod, column_name);
+	type->codec = htable_codec_make(&(HtableColumnOptions) {.encoding = HTABLE_ENCODING_TEXT}, typid,
+									typmod, column_name);
 	type->base_typmod = typmod;
 	type->base = getBaseTypeAndTypmod(typid, &type->base_typmod);
 	type->kind = kind_of(type->base);
 	type->options = options;
-	type->may_drop = type->base == DATEOID || type->base == TIMESTAMPOID || type->base == TIMEOID || type->base == TIMETZOID;
+	type->may_drop = type->base == DATEOID || type->base == TIMESTAMPOID || type->base == TIMEOID ||
+		type->base == TIMETZOID;
 	if (type->base == TIMESTAMPOID || type->base == TIMEOID)
-		type->with_zone = htable_file_type(type->base == TIMEOID ? TIMETZOID : TIMESTAMPTZOID, type->base_typmod, options, column_name)->codec;
+		type->with_zone = htable_file_type(type->base == TIMEOID ? TIMETZOID : TIMESTAMPTZOID, type->base_typmod,
+										   options, column_name)->codec;
 	if (type->kind == HTABLE_FILE_COMPOSITE)
 		make_attributes(type, column_name);
 	if (OidIsValid(element_type(type)))
@@ -167,7 +171,7 @@ trimmed(rc_bytes text)
 	return text;
 }
 
-/* Returns the number of digits from an offset on. */
+/* Returns the number of consecutive digits at `offset`. */
 static inline Size
 digits_at(rc_bytes text, Size offset)
 {
@@ -179,26 +183,30 @@ digits_at(rc_bytes text, Size offset)
 }
 
 static bool
-refuse(const HtableFileType *type, rc_bytes text, int sqlerrcode, const char *why, const char *hint, HtableBadValue *bad)
+refuse_value(const HtableFileType *type, rc_bytes text, int sqlerrcode, const char *why, const char *hint,
+			 HtableBadValue *bad)
 {
 	return htable_file_fault(bad, sqlerrcode, hint,
-							 psprintf("invalid value for type %s: \"%s\" %s", format_type_be(type->base), htable_file_show(text), why));
+							 psprintf("invalid value for type %s: \"%s\" %s",
+									  format_type_be(type->base), htable_file_show(text), why));
 }
 
-/* Leaves the text with a decimal point. */
+/* Checks a number against the option "decimal_separator", and replaces a decimal comma by a point. */
 static bool
-take_separator(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
+normalize_decimal_separator(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 {
 	bool		wants_comma = type->options->decimal_separator[0] == ',';
 	const uint8 *comma = memchr(text->data, ',', text->len);
 	uint8	   *copy;
 
 	if (comma != NULL && !wants_comma)
-		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a comma",
-					  "If it is a decimal comma, set the option \"decimal_separator\" to \",\". Read numbers with thousands separators as text, and use to_number.", bad);
+		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a comma",
+							"If it is a decimal comma, set the option \"decimal_separator\" to \",\". "
+							"Read numbers with thousands separators as text, and use to_number.", bad);
 	if (wants_comma && memchr(text->data, '.', text->len) != NULL)
-		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a point",
-					  "The option \"decimal_separator\" is a comma. Read numbers with thousands separators as text, and use to_number.", bad);
+		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a point",
+							"The option \"decimal_separator\" is a comma. "
+							"Read numbers with thousands separators as text, and use to_number.", bad);
 	if (comma == NULL)
 		return true;
 	copy = unconstify(uint8 *, htable_bytes_copy(*text).data);
@@ -207,7 +215,10 @@ take_separator(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 	return true;
 }
 
-/* Reads what follows the "e" of a number.  Larger exponents than any text could balance are all the same. */
+/*
+ * Parses the exponent after the "e" of a number.  Its magnitude is capped at PG_INT32_MAX, which exceeds the digit
+ * count of any text.
+ */
 static bool
 parse_exponent(rc_bytes text, int64 *exponent)
 {
@@ -222,11 +233,14 @@ parse_exponent(rc_bytes text, int64 *exponent)
 	return true;
 }
 
-/* Returns whether a number of so many places, of which fewer digits are written, has probably lost the others. */
+/*
+ * Returns whether a number in scientific notation was probably rounded by its writer: its value has `places` integer
+ * digits, but only `digits` of them are written.
+ */
 static bool
 is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
 {
-	if (places <= (int64) digits || places >= MOST_DIGITS)
+	if (places <= (int64) digits || places >= BIGINT_DIGIT_LIMIT)
 		return false;
 	/* Java writes all digits of a double precision value, and no plus sign. */
 	if (spelling != HTABLE_SPELLED_BY_ANYONE || memchr(text.data + 1, '+', text.len - 1) == NULL)
@@ -235,9 +249,9 @@ is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
 		(digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
 }
 
-/* Rewrites 1961.0 or 1.961e3 as 1961.  Text that is no number stays, for the codec to refuse. */
+/* Rewrites 1961.0 or 1.961e3 as 1961.  Non-numeric text is left unchanged, for the codec to reject. */
 static bool
-make_whole(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
+normalize_integer(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
 {
 	Size		sign = text->data[0] == '-' || text->data[0] == '+';
 	Size		whole = digits_at(*text, sign);
@@ -249,25 +263,30 @@ make_whole(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, 
 	StringInfoData out;
 
 	if (whole + fraction == 0 || (end < text->len &&
-		((text->data[end] | 0x20) != 'e' || !parse_exponent((rc_bytes) {text->data + end + 1, text->len - end - 1}, &exponent))))
+		((text->data[end] | 0x20) != 'e' ||
+		 !parse_exponent((rc_bytes) {text->data + end + 1, text->len - end - 1}, &exponent))))
 		return true;
-	if (spelling == HTABLE_SPELLED_BY_ANYONE && end == text->len && fraction == 3 && whole >= 1 && whole <= 3 && text->data[sign] != '0')
-		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have a thousands separator",
-					  "Declare the column as numeric if it is a decimal separator. Otherwise declare it as text, and use to_number.", bad);
+	if (spelling == HTABLE_SPELLED_BY_ANYONE && end == text->len && fraction == 3 && whole >= 1 && whole <= 3 &&
+		text->data[sign] != '0')
+		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have a thousands separator",
+							"Declare the column as numeric if it is a decimal separator. "
+							"Otherwise declare it as text, and use to_number.", bad);
 	initStringInfo(&out);
 	appendStringInfoString(&out, text->data[0] == '-' ? "-0" : "0");
 	places = (int64) whole + exponent;
 	if (is_rounded(*text, spelling, whole + fraction, places))
-		return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have been rounded",
-					  "Write the number with all its digits, or declare the column as numeric.", bad);
-	for (int64 i = 0; i < Max((int64) (whole + fraction), Min(places, (int64) (whole + fraction) + MOST_DIGITS)); i++)
+		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have been rounded",
+							"Write the number with all its digits, or declare the column as numeric.", bad);
+	for (int64 i = 0; i < Max((int64) (whole + fraction), Min(places, (int64) (whole + fraction) + BIGINT_DIGIT_LIMIT));
+		 i++)
 	{
 		char		digit = i < whole ? text->data[sign + i] : i < whole + fraction ? text->data[sign + i + 1] : '0';
 
 		if (i < places)
 			appendStringInfoChar(&out, digit);
 		else if (digit != '0')
-			return refuse(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "is no whole number", "Declare the column as numeric.", bad);
+			return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "is no whole number",
+								"Declare the column as numeric.", bad);
 	}
 	*text = (rc_bytes) {(uint8 *) out.data, out.len};
 	return true;
@@ -278,8 +297,9 @@ make_whole(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, 
 static bool
 refuse_number(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
-	return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
-				  "Declare the column as numeric, and convert it in the query, for example by to_timestamp.", bad);
+	return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
+						"Declare the column as numeric, and convert it in the query, for example by to_timestamp.",
+						bad);
 }
 
 static bool
@@ -294,7 +314,8 @@ has_long_year(rc_bytes text)
 {
 	for (Size i = 0; i < text.len; i += Max(digits_at(text, i), 1))
 	{
-		bool		follows_time = i > 0 && strchr(".+-", text.data[i - 1]) != NULL && memchr(text.data, ':', i) != NULL;
+		bool		follows_time = i > 0 && strchr(".+-", text.data[i - 1]) != NULL &&
+			memchr(text.data, ':', i) != NULL;
 
 		if (digits_at(text, i) >= 4 && !follows_time)
 			return true;
@@ -310,7 +331,10 @@ is_number(rc_bytes text)
 	return whole == text.len || (text.data[whole] == '.' && whole + 1 + digits_at(text, whole + 1) == text.len);
 }
 
-/* Returns the offset of the third number if the text has two numbers of one or two digits before it, or 0. */
+/*
+ * If the text at `offset` is like "1/2/3", with one or two digits in each of the first two numbers, returns the offset
+ * of the third number.  Otherwise returns 0.
+ */
 static Size
 third_number_at(rc_bytes text, Size offset)
 {
@@ -328,7 +352,8 @@ third_number_at(rc_bytes text, Size offset)
 static bool
 refuse_year(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
-	return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits", "Declare the column as text, and use to_date or to_timestamp.", bad);
+	return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits",
+						"Declare the column as text, and use to_date or to_timestamp.", bad);
 }
 
 /* In the text form of an array, range or composite value, dates must begin with their year. */
@@ -342,14 +367,15 @@ check_inner_dates(const HtableFileType *type, rc_bytes text, HtableBadValue *bad
 		while (i + 1 < text.len && is_blank(text.data[i + 1]))
 			i++;
 		if (third_number_at(text, i + 1) > 0)
-			return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a date that does not begin with a year of four digits", NULL, bad);
+			return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
+								"has a date that does not begin with a year of four digits", NULL, bad);
 	}
 	return true;
 }
 
-/* Rewrites 01/02/2024 with its year first, since the input function runs with that order. */
+/* Rewrites a date such as 01/02/2024 with its year first, the order that the input function is run with. */
 static bool
-order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
+normalize_date_order(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 {
 	Size		first = digits_at(*text, 0);
 	Size		second = digits_at(*text, first + 1);
@@ -358,7 +384,7 @@ order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 	bool		day_first = type->options->date_order == HTABLE_DATES_DMY;
 
 	if (text->len > MAXDATELEN)
-		return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is too long", NULL, bad);
+		return refuse_value(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is too long", NULL, bad);
 	if (is_number(*text) && !(first == 8 && text->len == 8))
 		return refuse_number(type, *text, bad);
 	for (Size i = 0; i < text->len && year_at == 0; i++)
@@ -371,8 +397,8 @@ order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 	if (digits_at(*text, year_at) != 4)
 		return refuse_year(type, *text, bad);
 	if (type->options->date_order == HTABLE_DATES_YMD)
-		return refuse(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
-					  "Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
+		return refuse_value(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
+							"Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
 	*text = htable_text_bytes(psprintf("%.4s-%.*s-%.*s%.*s", data + year_at,
 									   (int) (day_first ? second : first), day_first ? data + first + 1 : data,
 									   (int) (day_first ? first : second), day_first ? data : data + first + 1,
@@ -380,7 +406,10 @@ order_date(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 	return true;
 }
 
-/* Returns the number that so many digits behind a separator spell, or -1. */
+/*
+ * Returns the number of exactly `digits` digits at `offset`, which must follow `separator` unless `offset` is 0.
+ * Returns -1 if there is no such number.
+ */
 static inline int
 number_at(rc_bytes text, Size offset, Size digits, char separator)
 {
@@ -393,9 +422,9 @@ number_at(rc_bytes text, Size offset, Size digits, char separator)
 	return number;
 }
 
-/* Reads "HH:MM:SS[.ffffff][Z]" behind a date, in microseconds, or returns -1. */
+/* Parses "HH:MM:SS[.ffffff][Z]" after a date.  Returns microseconds since midnight, or -1 for any other text. */
 static int64
-plain_time(rc_bytes text)
+parse_iso_time(rc_bytes text)
 {
 	int			hour = number_at(text, 11, 2, text.data[10] == 'T' ? 'T' : ' ');
 	int			minute = number_at(text, 14, 2, ':');
@@ -404,17 +433,20 @@ plain_time(rc_bytes text)
 	int			fraction = digits > 0 && digits <= 6 ? number_at(text, 20, digits, '.') : 0;
 	Size		end = digits > 0 ? 20 + digits : 19;
 
-	if (hour < 0 || hour >= HOURS_PER_DAY || minute < 0 || minute >= MINS_PER_HOUR || second < 0 || second >= SECS_PER_MINUTE ||
-		fraction < 0 || digits > 6 || end + (text.data[text.len - 1] == 'Z') != text.len)
+	if (hour < 0 || hour >= HOURS_PER_DAY || minute < 0 || minute >= MINS_PER_HOUR || second < 0 ||
+		second >= SECS_PER_MINUTE || fraction < 0 || digits > 6 || end + (text.data[text.len - 1] == 'Z') != text.len)
 		return -1;
 	for (; digits < 6; digits++)
 		fraction *= 10;
 	return hour * USECS_PER_HOUR + minute * USECS_PER_MINUTE + second * USECS_PER_SEC + fraction;
 }
 
-/* Reads valid dates, and timestamps in UTC, of the form of ISO 8601.  Their input functions take longer than the rest of a record. */
+/*
+ * Fast path for valid ISO 8601 dates and UTC timestamps; returns false for other text.  The input functions of these
+ * types take longer than all the rest of a record.
+ */
 static bool
-read_plain_date(const HtableFileType *type, rc_bytes text, Datum *value)
+parse_iso_date(const HtableFileType *type, rc_bytes text, Datum *value)
 {
 	int			year = number_at(text, 0, 4, '\0');
 	int			month = number_at(text, 5, 2, '-');
@@ -422,9 +454,10 @@ read_plain_date(const HtableFileType *type, rc_bytes text, Datum *value)
 	int64		time;
 	int			days;
 
-	if (year < 1 || month < 1 || month > MONTHS_PER_YEAR || day < 1 || day > day_tab[isleap(year)][month - 1] || type->base_typmod >= 0)
+	if (year < 1 || month < 1 || month > MONTHS_PER_YEAR || day < 1 || day > day_tab[isleap(year)][month - 1] ||
+		type->base_typmod >= 0)
 		return false;
-	if ((time = text.len == 10 ? 0 : plain_time(text)) < 0 || (time > 0 && type->base == DATEOID))
+	if ((time = text.len == 10 ? 0 : parse_iso_time(text)) < 0 || (time > 0 && type->base == DATEOID))
 		return false;
 	days = date2j(year, month, day) - POSTGRES_EPOCH_JDATE;
 	*value = type->base == DATEOID ? DateADTGetDatum(days) : TimestampGetDatum(days * USECS_PER_DAY + time);
@@ -443,10 +476,14 @@ has_other_zone(const HtableFileType *type, rc_bytes text)
 		return false;
 	if (type->base == TIMEOID)
 		return DatumGetTimeTzADTP(with)->zone != 0;
-	return type->codec->decode(type->codec, (const char *) text.data, text.len, &without, &ignored) && DatumGetTimestamp(without) != DatumGetTimestampTz(with);
+	return type->codec->decode(type->codec, (const char *) text.data, text.len, &without, &ignored) &&
+		DatumGetTimestamp(without) != DatumGetTimestampTz(with);
 }
 
-/* Returns which of a date and a time of day the input function of a type drops from a text that it has accepted, or NULL. */
+/*
+ * Returns "has a date" or "has a time of day" if the type's input function silently drops that part of a valid text.
+ * Otherwise returns NULL.
+ */
 static const char *
 dropped_part(const HtableFileType *type, rc_bytes text)
 {
@@ -460,7 +497,8 @@ dropped_part(const HtableFileType *type, rc_bytes text)
 	fsec_t		fsec;
 
 	if (type->base == TIMESTAMPOID ||
-		ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype, MAXDATEFIELDS, &n) != 0 || n < 2)
+		ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype,
+					  MAXDATEFIELDS, &n) != 0 || n < 2)
 		return NULL;
 	if (type->base == DATEOID)
 		return compat_decode_date_time(field, ftype, n, &dtype, &tm, &fsec, &zone) == 0 && dtype == DTK_DATE &&
@@ -468,9 +506,12 @@ dropped_part(const HtableFileType *type, rc_bytes text)
 	return ftype[0] == DTK_DATE ? "has a date" : NULL;
 }
 
-/* Takes the next part of the text form of an array, range or composite value, without its quotes, and its separator. */
+/*
+ * Copies the next element of an array, range or composite literal to `out`, unquoted, and returns it.  Advances *at
+ * past the element's separator.
+ */
 static rc_bytes
-take_part(rc_bytes text, Size *at, const char *separators, uint8 *out)
+next_element(rc_bytes text, Size *at, const char *separators, uint8 *out)
 {
 	Size		len = 0;
 
@@ -489,41 +530,47 @@ take_part(rc_bytes text, Size *at, const char *separators, uint8 *out)
 	return trimmed((rc_bytes) {out, len});
 }
 
-/* A dropped time zone makes a value wrong, so it is refused.  Other dropped parts raise one warning in each statement. */
+/*
+ * Rejects a value whose time zone the type would drop, since that makes the value wrong.  A dropped date or time of day
+ * raises one warning per statement.
+ */
 static bool
 check_dropped_part(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
-	static const char *const hint = "Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.";
+	static const char *const hint =
+		"Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.";
 	static TimestampTz warned_in = 0;
 	const char *why;
 
 	if (type->with_zone != NULL && has_other_zone(type, text))
-		return refuse(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a time zone", hint, bad);
+		return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a time zone", hint, bad);
 	if (warned_in == GetCurrentStatementStartTimestamp() || (why = dropped_part(type, text)) == NULL)
 		return true;
 	warned_in = GetCurrentStatementStartTimestamp();
-	ereport(WARNING, (errmsg("value \"%s\" %s, which type %s drops", htable_file_show(text), why, format_type_be(type->base)), errhint("%s", hint)));
+	ereport(WARNING, (errmsg("value \"%s\" %s, which type %s drops", htable_file_show(text), why,
+							 format_type_be(type->base)), errhint("%s", hint)));
 	return true;
 }
 
-/* Checks the text of a valid value, of which the type may keep only some. */
+/* Applies check_dropped_part to a valid value, or to each element of an array, range or composite value. */
 static bool
 check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
 	bool		is_composite = type->kind == HTABLE_FILE_COMPOSITE;
 	const char *separators = is_composite ? ",)" : type->kind == HTABLE_FILE_ARRAY ? "{}," : "{}[](),";
-	uint8	   *room;
+	uint8	   *element_buffer;
 	Size		at = is_composite;
 
 	if (type->parts == NULL)
 		return check_dropped_part(type, text, bad);
-	room = palloc(text.len);
-	/* An array may begin with its bounds. */
+	element_buffer = palloc(text.len);
+	/* Skip an array's optional bounds, such as "[1:3]=". */
 	if (type->kind == HTABLE_FILE_ARRAY)
-		take_part(text, &at, "{", room);
+		next_element(text, &at, "{", element_buffer);
 	for (int i = 0; at < text.len && (!is_composite || i < type->desc->natts); i += is_composite)
 	{
-		rc_bytes	part = type->parts[i] != NULL ? take_part(text, &at, separators, room) : (rc_bytes) {NULL, 0};
+		rc_bytes	part = type->parts[i] != NULL ? next_element(text, &at, separators, element_buffer) :
+			(rc_bytes) {NULL, 0};
 
 		if (part.len > 0 && type->parts[i]->may_drop && !check_nothing_dropped(type->parts[i], part, bad))
 			return false;
@@ -548,19 +595,24 @@ normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, H
 		case HTABLE_FILE_INTEGER:
 			if (likely(digits_at(*text, 1) == text->len - 1))
 				return true;
-			return (!by_anyone || take_separator(type, text, bad)) && make_whole(type, text, spelling, bad);
+			return (!by_anyone || normalize_decimal_separator(type, text, bad)) &&
+				normalize_integer(type, text, spelling, bad);
 		case HTABLE_FILE_FRACTION:
-			return !by_anyone || take_separator(type, text, bad);
+			return !by_anyone || normalize_decimal_separator(type, text, bad);
 		case HTABLE_FILE_DATE:
-			return spelling == HTABLE_SPELLED_AS_NUMBER ? refuse_number(type, *text, bad) : !by_anyone || order_date(type, text, bad);
+			return spelling == HTABLE_SPELLED_AS_NUMBER ? refuse_number(type, *text, bad) :
+				!by_anyone || normalize_date_order(type, text, bad);
 		default:
 			return true;
 	}
 }
 
-/* Hive's text and Spark's JSON have binary values in base64.  Only its padding tells it from other text. */
+/*
+ * Warns once if a bytea value looks like base64, which Hive's text and Spark's JSON use for binary values.  Only the
+ * padding distinguishes base64 from other text.
+ */
 static void
-doubt_base64(HtableFileType *type, rc_bytes text)
+warn_if_base64(HtableFileType *type, rc_bytes text)
 {
 	if (type->has_warned || text.len == 0 || text.len % 4 != 0 || text.data[text.len - 1] != '=')
 		return;
@@ -576,14 +628,15 @@ doubt_base64(HtableFileType *type, rc_bytes text)
 			 errhint("Declare the column as text, and use decode(value, 'base64').")));
 }
 
-/* A blank text is no value of any type but a string's or bytea, so it means that there is none. */
+/* Blank text becomes NULL, except for string types and bytea, the only types for which it is a valid value. */
 bool
-htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value, HtableBadValue *bad)
+htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value,
+				  HtableBadValue *bad)
 {
 	value->isnull = false;
 	if (type->kind == HTABLE_FILE_BYTEA)
 	{
-		doubt_base64(type, text);
+		warn_if_base64(type, text);
 		return htable_codec_input(type->codec, text, &value->value, bad);
 	}
 	if (type->kind != HTABLE_FILE_STRING)
@@ -597,16 +650,17 @@ htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, 
 		}
 		if (type->kind != HTABLE_FILE_OTHER && type->kind != HTABLE_FILE_JSON_TYPE)
 			text = bare;
-		if (type->kind == HTABLE_FILE_DATE && read_plain_date(type, text, &value->value))
+		if (type->kind == HTABLE_FILE_DATE && parse_iso_date(type, text, &value->value))
 			return htable_codec_check_domain(type->codec, value->value, bad);
 		if (!normalize(type, &text, spelling, bad))
 			return false;
-		/* The input of timestamp would drop a zone.  This converts to UTC. */
+		/* timestamp_in would ignore a time zone, so parse the text as timestamptz, which converts it to UTC. */
 		if (type->base == TIMESTAMPOID)
 			return type->with_zone->decode(type->with_zone, (const char *) text.data, text.len, &value->value, bad) &&
 				htable_codec_check_domain(type->codec, value->value, bad);
 		if (type->may_drop)
-			return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad) && check_nothing_dropped(type, text, bad);
+			return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad) &&
+				check_nothing_dropped(type, text, bad);
 	}
 	return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad);
 }

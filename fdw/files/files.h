@@ -2,8 +2,8 @@
  * files.h
  *		Foreign tables with the option "path" show the records of JSON, CSV and Avro files.
  *
- * They share only the storage connection and the text codecs with the tables of HBase, and have their own callbacks:
- * file_plan.c and file_scan.c.  Read file_rows.c first.  It takes files from file_list.c and gives each to the reader
+ * They share only the storage connection and the text codecs with HBase tables, and have their own FDW callbacks in
+ * file_plan.c and file_scan.c.  Read file_rows.c first.  It gets files from file_list.c and passes each to the reader
  * of its format, which gets bytes from file_stream.c or text from file_text.c, and Datums from file_values.c.
  *
  * All text here is UTF-8 until it becomes a Datum or a part of a message.
@@ -26,39 +26,45 @@
 extern locale_t htable_unicode_locale(void);
 extern bool htable_same_but_for_case(rc_bytes a, rc_bytes b);
 
-/* A scan remembers the names of at most so many fields that no column shows. */
+/* Maximum number of unused field names (fields that no column shows) that a scan remembers for its warnings. */
 #define HTABLE_MOST_UNUSED		1024
 
 typedef struct HtableFileCensus HtableFileCensus;
 
-/* Hash table of the names that columns or attributes want.  Names that are equal but for letter case form a group. */
+/*
+ * Hash table of the field names of a table's columns or a composite type's attributes.  Names that differ only in
+ * letter case form a group.
+ */
 typedef struct HtableFieldIndex
 {
-	int			n;
+	int			n;				/* Number of names in `wanted`. */
 	struct HtableWantedName *wanted;
-	int		   *slots;			/* First name of each group, or -1. */
+	int		   *slots;			/* Per hash slot: index in `wanted` of a group's first name, or -1. */
 	uint32		mask;
-	int		   *inexact;		/* Groups for which the current record has a name in another case. */
+	int		   *inexact;		/* Groups that a field of the current record matches only case-insensitively. */
 
-	/* Facts about the open file, for file_census.c. */
+	/* Observations about the open file's fields, for file_census.c. */
 	HtableFileCensus *census;
-	int			first_tally;
+	int			first_tally;	/* Index of the first name's tally in the census. */
 	bool		has_records;
-	bool		has_match;
-	bool		has_unused;
-	bool	   *had;
-	uint32		unused[HTABLE_MOST_UNUSED / 32];
+	bool		has_match;		/* Whether any field has matched a name. */
+	bool		has_unused;		/* Whether any field has matched no name. */
+	bool	   *had;			/* Per name: whether a record had the field. */
+	uint32		unused[HTABLE_MOST_UNUSED / 32];	/* Bitmap of the census slots of the unmatched fields. */
 } HtableFieldIndex;
 
 extern HtableFieldIndex *htable_fields_index(const rc_bytes *wanted, int n);
 
-/* Sets sources[i] to the place of wanted[i] among the names that are present, or to HTABLE_FIELD_ABSENT or _AMBIGUOUS. */
+/*
+ * Matches a record's field names `present` to the index.  Sets sources[i] to the position in `present` of the index's
+ * ith name, or to HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
+ */
 extern void htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int npresent, int *sources);
 
-/* Returns a list of names for a message. */
+/* Formats names as a quoted, comma-separated list for a message. */
 extern char *htable_fields_show(const rc_bytes *names, int n);
 
-/* Reports HTABLE_FIELD_AMBIGUOUS as htable_file_fault does. */
+/* Reports, through htable_file_fault, that several fields match the name `wanted` case-insensitively. */
 extern bool htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad);
 
 /* ---- file_values.c: text -> Datums ---- */
@@ -67,8 +73,8 @@ typedef enum HtableFileTypeKind
 {
 	HTABLE_FILE_STRING,
 	HTABLE_FILE_INTEGER,
-	HTABLE_FILE_FRACTION,		/* This is numeric, real or double precision. */
-	HTABLE_FILE_DATE,			/* This is a date or a timestamp. */
+	HTABLE_FILE_FRACTION,		/* numeric, real or double precision */
+	HTABLE_FILE_DATE,			/* date, timestamp or timestamptz */
 	HTABLE_FILE_BYTEA,
 	HTABLE_FILE_JSON_TYPE,
 	HTABLE_FILE_ARRAY,
@@ -76,46 +82,49 @@ typedef enum HtableFileTypeKind
 	HTABLE_FILE_OTHER
 } HtableFileTypeKind;
 
-/* This is the type of a column, or of a part of its values. */
+/* Type of a column, or of an array element, range bound or composite attribute within it. */
 typedef struct HtableFileType
 {
 	HtableFileTypeKind kind;
-	Oid			base;			/* This is the type itself, or the base type of a domain. */
+	Oid			base;			/* The type itself, or the base type of a domain. */
 	int32		base_typmod;
-	HtableCodec *codec;			/* It has the encoding "text". */
+	HtableCodec *codec;			/* Codec of the type in the encoding "text". */
 	const HtableFileOptions *options;
 
-	/* An array has one part, and a composite type one for each attribute.  That of a dropped attribute is NULL. */
+	/* Element type of an array or range, or the attribute types of a composite type (NULL for dropped attributes). */
 	struct HtableFileType **parts;
 	rc_bytes   *part_names;
 	TupleDesc	desc;
 	HtableFieldIndex *index;
 
 	HtableCodec *with_zone;		/* For time and timestamp, the codec of the type with a zone; otherwise NULL. */
-	bool		may_drop;		/* Whether the input function may drop a date, a time or a zone, also of a part. */
-	bool		has_warned;
+	/* Whether the input function may silently drop a date, time of day or time zone, even in a nested value. */
+	bool		may_drop;
+	bool		has_warned;		/* Whether the warning about base64 has been given. */
 } HtableFileType;
 
-/* This says who has spelled a value, and so whether the options for people's spelling apply. */
+/* Origin of a value's text, which decides whether the options "decimal_separator" and "date_order" apply. */
 typedef enum HtableSpelling
 {
-	HTABLE_SPELLED_BY_ANYONE,	/* This is a field of CSV, or a string of JSON or Avro. */
-	HTABLE_SPELLED_AS_NUMBER,	/* A program has written it with a decimal point. */
-	HTABLE_SPELLED_AS_POSTGRES	/* This is the text form of a value of PostgreSQL. */
+	HTABLE_SPELLED_BY_ANYONE,	/* Any format: a CSV field, or a JSON or Avro string. */
+	HTABLE_SPELLED_AS_NUMBER,	/* A number written by a program, with a decimal point. */
+	HTABLE_SPELLED_AS_POSTGRES	/* PostgreSQL's own text form. */
 } HtableSpelling;
 
-extern HtableFileType *htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options, const char *column_name);
+extern HtableFileType *htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options,
+										const char *column_name);
 
 /* Fills *bad and returns false, or raises the error with its hint if `bad` is NULL.  The hint may be NULL. */
 extern bool htable_file_fault(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message);
 
-/* Returns the beginning of some text in a form that may stand in a message. */
+/* Returns the beginning of a UTF-8 text, converted for use in an error message. */
 extern char *htable_file_show(rc_bytes text);
 
-/* This and the next report a bad value as htable_file_fault does. */
-extern bool htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value, HtableBadValue *bad);
+/* Converts a field's text to a Datum of `type`.  An invalid value is reported through htable_file_fault. */
+extern bool htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value,
+							  HtableBadValue *bad);
 
-/* An element or attribute may be NULL only if its domain allows that. */
+/* Checks that an array element or composite attribute is NULL only if its domain allows that. */
 static inline bool
 htable_file_check_part(HtableFileType *type, NullableDatum value, HtableBadValue *bad)
 {
@@ -124,21 +133,24 @@ htable_file_check_part(HtableFileType *type, NullableDatum value, HtableBadValue
 
 /* ---- json_values.c: JSON -> Datums ---- */
 
-/* The text must be one valid JSON value, without white space around it. */
+/* Converts one valid JSON value, without surrounding white space, to a Datum of `type`. */
 extern bool htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad);
 
-/* These are the members of an object, or the items of an array.  The arrays are reused, and grow in their memory context. */
+/* Members of a JSON object, or items of a JSON array.  The C arrays are reused, and grow in their memory context. */
 typedef struct HtableJsonParts
 {
 	int			n;
-	int			room;
-	rc_bytes   *names;			/* Their escapes are resolved. */
+	int			capacity;
+	rc_bytes   *names;			/* Member names, with escapes resolved. */
 	rc_bytes   *values;
 } HtableJsonParts;
 
 extern void htable_json_parts_init(HtableJsonParts *parts);
 
-/* Checks that the text is one JSON value, and finds its parts.  *ends_early tells that the fault is the text's end. */
+/*
+ * Checks that the text is one JSON value, and stores its members or items in `parts`.  On failure, *ends_early tells
+ * whether the text ended prematurely.
+ */
 extern bool htable_json_split(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad);
 
 /* Returns the content of a valid JSON string. */
@@ -148,7 +160,7 @@ extern bool htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *ba
 
 typedef enum HtableFileColumnKind
 {
-	HTABLE_COLUMN_FILE,			/* This and the next two are known without opening the file. */
+	HTABLE_COLUMN_FILE,			/* FILE, SIZE and MODIFIED are known without opening the file. */
 	HTABLE_COLUMN_SIZE,
 	HTABLE_COLUMN_MODIFIED,
 	HTABLE_COLUMN_NUMBER,
@@ -161,57 +173,69 @@ typedef enum HtableFileColumnKind
 typedef struct HtableFileColumn
 {
 	const char *name;
-	int			index;			/* This is its place in a slot. */
+	int			index;			/* Index in a slot's tts_values (attnum - 1). */
 	HtableFileColumnKind kind;
 	HtableFileType *type;
 	const HtableColumnOptions *options;
-	bool		wanted;			/* The query needs its values. */
-	bool		tolerant;		/* A bad value becomes NULL. */
+	bool		wanted;			/* Whether the query needs the column's values. */
+	bool		tolerant;		/* Whether an invalid value becomes NULL (on_bad_value 'null'). */
 	bool		not_null;
 	bool		is_generated;
-	bool		prunes;			/* The scan has skipped directories by its values. */
+	bool		prunes;			/* Whether the scan has skipped partition directories by this column. */
 } HtableFileColumn;
 
 typedef struct HtableFileTable
 {
-	Relation	rel;			/* It is NULL for the sample of IMPORT FOREIGN SCHEMA. */
+	Relation	rel;			/* NULL while IMPORT FOREIGN SCHEMA samples the files. */
 	Oid			serverid;
 	const HtableFileOptions *options;
-	HtableFileColumn *fields;	/* These columns show fields. */
+	HtableFileColumn *fields;	/* Columns that show fields of the records. */
 	rc_bytes   *field_names;
 	int			nfields;
-	HtableFileColumn *specials;
+	HtableFileColumn *specials;	/* Columns that show ":file", ":line" and the like. */
 	int			nspecials;
-	HtableFileColumn *record;	/* This is a wanted column that shows ":record", or NULL. */
-	bool		shows_errors;	/* The query names a column ":error", so it needs no warning. */
-	bool		tolerates;		/* The table or one of its columns has on_bad_value 'null'. */
+	HtableFileColumn *record;	/* Column for ":record" if the query needs it, otherwise NULL. */
+	bool		shows_errors;	/* Whether the query references an ":error" column, which replaces the warning. */
+	bool		tolerates;		/* Whether the table or any column has on_bad_value 'null'. */
 } HtableFileTable;
 
-/* Returns the declaration with all columns wanted.  Errors: HV004 for a column's type, HV024 for its options. */
+/*
+ * Reads a file table's definition, with all columns marked as wanted.  Raises HV004 for a column's type, and HV024 for
+ * its options.
+ */
 extern HtableFileTable *htable_file_table(Relation rel);
 
-/* Narrows the wanted columns to these places in a slot, unless ":error" is among them.  The query names some of them. */
+/*
+ * Marks only the columns in `indexes` (0-based) as wanted, unless an ":error" column is among them.  `named` has the
+ * columns that the query references explicitly.
+ */
 extern void htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named);
 
-#define HTABLE_HIVE_HINT	"For Hive's text, set the options header 'off', delimiter E'\\x01', null '\\N' and quote ''."
+#define HTABLE_HIVE_HINT \
+	"For Hive's text, set the options header 'off', delimiter E'\\x01', null '\\N' and quote ''."
 
 /* ---- file_census.c: columns whose fields the records lack ---- */
 
 extern HtableFileCensus *htable_census(const HtableFileTable *table, HtableFieldIndex *index);
 
-/* These note that the open file has a value for a wanted name, or a field that nothing wants. */
-extern void htable_census_had(HtableFieldIndex *index, int place);
+/* Records that the open file has a value for the index's name at `name_index`. */
+extern void htable_census_had(HtableFieldIndex *index, int name_index);
+/* Records that the open file has a field that no column shows. */
 extern void htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash);
 
-/* Raises 22P04 if the open file has had fields, but none for a column.  A table that tolerates bad values warns, once. */
+/*
+ * Raises 22P04 if the open file has fields, but none that matches a column.  With on_bad_value 'null' it warns instead,
+ * once per file.
+ */
 extern void htable_census_check_file(HtableFieldIndex *index);
 
-/* `is_whole` tells that the file was read to its end. */
+/* Adds the open file's observations to the census.  `is_whole` is true if the file was read to its end. */
 extern void htable_census_end_file(HtableFileCensus *census, bool is_whole);
 extern void htable_census_report(const HtableFileCensus *census);
 
-/* Goes on in so many bytes of shared memory, or with NULL in private memory.  Only the leader takes the facts along. */
+/* Returns the bytes of shared memory that htable_census_share needs. */
 extern Size htable_census_size(const HtableFileCensus *census);
+/* Moves the census to shared `memory`, or back to local memory if that is NULL.  Only the leader copies the data. */
 extern void htable_census_share(HtableFileCensus *census, void *memory);
 
 /* ---- file_storage.c: the connection, and waiting for its transfers ---- */
@@ -221,14 +245,14 @@ typedef struct HtableFileStorage
 	HtableConnection *connection;
 	Oid			serverid;
 	Oid			userid;
-	char	   *local_root;		/* This is the real path of a local storage's directory, and otherwise NULL. */
-	Size		record_limit;	/* A record, or a block of Avro, has at most so many bytes. */
+	char	   *local_root;		/* Resolved root directory of a local storage; NULL for a remote one. */
+	Size		record_limit;	/* Maximum size in bytes of a record or an Avro block. */
 	rc_traffic	traffic;
 	dlist_head	handles;
 	MemoryContextCallback at_end;
 } HtableFileStorage;
 
-/* This is an open file with its transfer. */
+/* An open file and its current transfer. */
 typedef struct HtableFileHandle
 {
 	dlist_node	node;
@@ -238,14 +262,17 @@ typedef struct HtableFileHandle
 	MemoryContextCallback at_end;
 } HtableFileHandle;
 
-/* The connection ends with the current memory context. */
+/* Connects to a foreign server's storage.  The connection is released with the current memory context. */
 extern HtableFileStorage *htable_file_storage(Oid serverid, Oid userid);
 
-/* The handle is closed at the latest with the current memory context.  It raises 42501 if a symbolic link leads out of the storage. */
+/*
+ * Opens a file, which is closed at the latest with the current memory context.  Raises 42501 if a symbolic link leads
+ * out of the storage.
+ */
 extern HtableFileHandle *htable_file_open(HtableFileStorage *storage, const char *path);
 extern void htable_file_close(HtableFileHandle *handle);
 
-/* Makes a transfer that has just been begun the handle's, and closes the one before. */
+/* Attaches a newly started transfer to the handle, and closes the handle's previous transfer. */
 extern void htable_file_begin(HtableFileHandle *handle, rc_transfer *transfer);
 extern rc_status htable_file_await(HtableFileHandle *handle, rc_error *err);
 
@@ -253,14 +280,14 @@ extern rc_status htable_file_await(HtableFileHandle *handle, rc_error *err);
 
 typedef struct HtableFileEntry
 {
-	const char *path;			/* It is relative to the storage. */
+	const char *path;			/* Path relative to the storage's root. */
 	uint64		size;
-	int64		modified;		/* This is in ms since 1970. */
+	int64		modified;		/* Modification time, in ms since 1970. */
 } HtableFileEntry;
 
 /*
- * Returns the HtableFileEntry of each file of a path, in the order of the bytes of their paths.  All calls
- * with the same `statement`, which may be NULL, see a directory as the first has seen it.
+ * Returns an HtableFileEntry for each file that matches `path`, sorted bytewise by path.  All calls with the same
+ * `statement`, which may be NULL, see a directory as the first call saw it.
  */
 extern List *htable_file_list(HtableFileStorage *storage, const char *path, EState *statement);
 
@@ -268,19 +295,19 @@ extern List *htable_file_list(HtableFileStorage *storage, const char *path, ESta
 
 typedef struct HtableFileStream HtableFileStream;
 
-/* The stream lives in the current memory context, which must be the storage's or lie below it. */
+/* Opens a stream in the current memory context, which must be the storage's context or a descendant of it. */
 extern HtableFileStream *htable_stream_open(HtableFileStorage *storage, const HtableFileEntry *entry);
 
-/* Returns the next bytes, which are valid until the next call, or none at the end.  It checks for interrupts. */
+/* Returns the next bytes, valid until the next call; empty at the end of the file.  Checks for interrupts. */
 extern rc_bytes htable_stream_next(HtableFileStream *stream);
 
-/* Returns how many of the stored bytes have been taken. */
+/* Returns the number of bytes consumed from the file, counted before decompression. */
 extern uint64 htable_stream_position(const HtableFileStream *stream);
 extern void htable_stream_close(HtableFileStream *stream);
 
 /* ---- file_magic.c ---- */
 
-/* Returns the compression of a file that begins so.  It raises an error for a codec that is not read. */
+/* Detects a file's compression from its first bytes and its name.  Raises an error for an unsupported codec. */
 extern rc_compression htable_file_compression(rc_bytes head, const char *path);
 
 /* Raises 22P04 if a file that begins with these bytes has a known format other than text. */
@@ -288,40 +315,42 @@ extern void htable_stream_refuse_binary(rc_bytes head);
 
 /* ---- file_rows.c: files -> rows ---- */
 
-/* This is the file that is being read. */
+/* State of reading the current file, shared by file_rows.c and the format's reader. */
 typedef struct HtableFileRead
 {
 	const HtableFileTable *table;
 	HtableFileStorage *storage;
 	const HtableFileEntry *entry;
 	HtableFileStream *stream;
-	MemoryContext context;		/* It ends with the file. */
+	MemoryContext context;		/* Memory context that is reset for each file. */
 	MemoryContext scan_context;
 	HtableFieldIndex *index;	/* Index of table->field_names. */
-	bool		doubted_quotes; /* Whether the scan has warned that the option "quote" may be missing. */
-	bool		doubted_null;
-	bool		doubted_position;
+	bool		warned_quotes; /* Whether the scan has warned that the option "quote" may be missing. */
+	bool		warned_null;	/* Whether the scan has warned that \N is not read as NULL. */
+	bool		warned_position;	/* Whether it has warned of a field that contradicts its partition directory. */
 
-	/* The CSV record for IMPORT FOREIGN SCHEMA.  `names` is NULL without a header; a NULL field has no data. */
+	/*
+	 * Current CSV record, for IMPORT FOREIGN SCHEMA.  `names` is NULL without a header; a NULL field has data == NULL.
+	 */
 	int			ntexts;
 	rc_bytes   *names;
 	rc_bytes   *texts;
 
 	/* For partition directories. */
-	bool	   *in_path;		/* By place in table->fields: a directory has the column's name. */
-	bool	   *in_record;		/* By place in a slot: the record has the wanted column's field, even if it is null. */
-	List	   *supplies;
+	bool	   *in_path;		/* Per column of table->fields: whether a partition directory has its name. */
+	bool	   *in_record;		/* Per attribute (0-based): whether the record has the field, even as null. */
+	List	   *supplies;		/* State of the needed columns that have a partition directory. */
 
-	/* Errors name these.  The reader counts the records, and sets the line if the format has lines. */
+	/* Location for error messages.  The reader counts the records, and sets `line` if the format has lines. */
 	int64		number;
 	int64		line;
 	const HtableFileColumn *column;
 
-	/* This is the row.  The reader sets `record` at least if table->record is not NULL. */
+	/* The row being built.  The reader must set `record`, the record's text, if table->record is not NULL. */
 	Datum	   *values;
 	bool	   *nulls;
 	rc_bytes	record;
-	char	   *error;			/* This is the first fault of the record that was tolerated. */
+	char	   *error;			/* Message of the record's first tolerated error, or NULL. */
 } HtableFileRead;
 
 typedef struct HtableFileReader
@@ -330,27 +359,30 @@ typedef struct HtableFileReader
 	void	   *(*begin) (HtableFileRead *read);
 
 	/*
-	 * Sets the wanted fields that the next record has, or returns false at the end of the file.  The current memory
-	 * context ends with the row.
+	 * Reads the next record and sets the wanted columns whose fields it has.  Returns false at the end of the file.  It
+	 * is called in a per-row memory context.
 	 */
 	bool		(*next) (HtableFileRead *read, void *state);
 } HtableFileReader;
 
 extern const HtableFileReader htable_json_reader, htable_csv_reader, htable_avro_reader;
 
-/* Begins the conversion of a column's value, and returns the argument `bad` for it: `room`, or NULL. */
+/*
+ * Begins the conversion of a column's value.  Returns the `bad` argument for the converting function: `bad_buffer` if
+ * the column tolerates invalid values, otherwise NULL.
+ */
 static inline HtableBadValue *
-htable_file_converts(HtableFileRead *read, const HtableFileColumn *column, HtableBadValue *room)
+htable_file_converts(HtableFileRead *read, const HtableFileColumn *column, HtableBadValue *bad_buffer)
 {
 	read->column = column;
 	read->in_record[column->index] = true;
-	return column->tolerant ? room : NULL;
+	return column->tolerant ? bad_buffer : NULL;
 }
 
-/* Notes a fault of the record, or of read->column, that on_bad_value tolerates. */
+/* Records an error in the current record, or in read->column, that on_bad_value tolerates. */
 extern void htable_file_tolerate(HtableFileRead *read, const HtableBadValue *bad);
 
-/* Ends that conversion with its outcome. */
+/* Ends the conversion of read->column: stores `value` if `good`, and otherwise records `bad` as a tolerated error. */
 static inline void
 htable_file_converted(HtableFileRead *read, bool good, const NullableDatum *value, const HtableBadValue *bad)
 {
@@ -364,49 +396,53 @@ htable_file_converted(HtableFileRead *read, bool good, const NullableDatum *valu
 	read->column = NULL;
 }
 
-/* Raises a fault of the whole record, or notes it if the table tolerates bad records.  The hint may be NULL. */
+/* Raises an error about a whole record, or only records it with on_bad_value 'null'.  The hint may be NULL. */
 extern void htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, const char *message);
 
-/* These raise 22P04 for a file that ends too early, and 54000 for a record or block above the limit. */
+/* Raises 22P04 for a truncated file. */
 extern void htable_file_cut_short(const char *detail) pg_attribute_noreturn();
+/* Raises 54000 for a record or block that exceeds the server option "max_response_size". */
 extern void htable_file_too_large(const HtableFileRead *read, const char *what) pg_attribute_noreturn();
 
 typedef struct HtableFileRows HtableFileRows;
 
-/* The result lives in the current memory context, which must be the storage's. */
+/* Creates the row reader of a table in the current memory context, which must be the storage's. */
 extern HtableFileRows *htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage);
 
 /* Sets only the columns that are known without opening the file; the others are NULL. */
 extern void htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Datum *values, bool *nulls);
 
-/* Goes on to another file, or with NULL closes the one that is open.  The process title shows its place among all. */
-extern void htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int place, int count);
+/* Closes the open file, and opens `entry` unless it is NULL.  The process title shows `file_index` and `file_count`. */
+extern void htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int file_index, int file_count);
 
-/* Makes the next row of the open file in the current memory context, or returns false. */
+/* Builds the open file's next row in the current memory context.  Returns false at the end of the file. */
 extern bool htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls);
 
-/* Returns the file that is being read, and how many of its stored bytes have been taken. */
+/* Returns the state of the open file, and in *position the bytes consumed from it before decompression. */
 extern const HtableFileRead *htable_file_rows_read(const HtableFileRows *rows, uint64 *position);
 
 extern HtableFileCensus *htable_file_rows_census(const HtableFileRows *rows);
 
-/* Closes the file, and warns if bad values or absent fields were read as NULL unseen. */
+/* Closes the file, and warns if invalid values or missing fields were silently read as NULL. */
 extern void htable_file_rows_end(HtableFileRows *rows);
 
 /* ---- file_text.c: the text of a file ---- */
 
-/* The text from `at` to `end` has not been taken yet.  It is valid UTF-8, and only *end is a zero byte. */
+/* Buffer of a file's unconsumed text, from `at` to `end`.  It is valid UTF-8, and *end is its only zero byte. */
 typedef struct HtableFileText
 {
 	char	   *at;
 	char	   *end;
-	int64		line;			/* The text at `at` is in this line. */
+	int64		line;			/* Line number of the text at `at`. */
 } HtableFileText;
 
-/* Opens the stream as text, behind its byte-order mark and the lines of the option skip_lines. */
+/* Opens the stream as text, skipping its byte-order mark and the lines of the option skip_lines. */
 extern HtableFileText *htable_text_open(HtableFileRead *read);
 
-/* Appends more text, or returns false at the end.  The text moves, so hold offsets from `at` instead of pointers. */
+/*
+ * Appends more text to the buffer, or returns false at the end of the file.  The buffer may move, so callers must keep
+ * offsets from text->at instead of pointers.
+ */
 extern bool htable_text_more(HtableFileText *text);
 
 /* Returns the character at an offset from `at`, or a zero byte if the file ends before. */
@@ -421,13 +457,13 @@ htable_text_peek(HtableFileText *text, Size offset)
 	return text->at[offset];
 }
 
-/* Returns the offset of the first of these characters from an offset on, or that of the end of the file. */
+/* Returns the offset of the first of `characters` at or after `offset`, or the offset of the end of the file. */
 extern Size htable_text_find(HtableFileText *text, Size offset, const char *characters);
 
-/* Takes so many bytes, and counts the line ends among them.  The result is valid until more text is read. */
+/* Consumes `len` bytes and advances the line number.  The result is valid until more text is read. */
 extern rc_bytes htable_text_take(HtableFileText *text, Size len);
 
-/* Does the same for bytes without a line end, and also takes the one that follows.  *ended tells that there is one. */
+/* Consumes a line of `len` bytes and its line end.  Sets *ended to whether the line had a line end. */
 extern rc_bytes htable_text_take_line(HtableFileText *text, Size len, bool *ended);
 
 /* Counts the line ends before `end`, whose byte must be readable. */
@@ -438,18 +474,19 @@ extern int64 htable_text_count_lines(const char *at, const char *end);
 typedef struct HtableFileField
 {
 	rc_bytes	name;
-	Oid			typid;			/* It is InvalidOid if all values are null. */
+	Oid			typid;			/* InvalidOid if all values are null. */
 	int32		typmod;
 	bool		is_partition;
 } HtableFileField;
 
-/* These return the HtableFileField that suits each field: of the schema in a file's header, or of a schema's text. */
+/* Returns an HtableFileField for each field of the schema in an Avro file's header. */
 extern List *htable_avro_file_fields(HtableFileRead *read);
+/* Returns an HtableFileField for each field of an Avro schema given as JSON text. */
 extern List *htable_avro_schema_fields(rc_bytes schema);
 
 /* ---- file_plan.c, file_scan.c, file_analyze.c, file_import.c: the callbacks ---- */
 
-/* A scan has these callbacks in place of the wrapper's, from the first one that is called on. */
+/* FDW callbacks for file tables.  The first callback of a scan installs them in place of the wrapper's own. */
 extern FdwRoutine htable_file_routine;
 
 extern bool htable_files_are_parallel_safe(PlannerInfo *root, Oid relid);

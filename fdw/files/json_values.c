@@ -2,8 +2,8 @@
  * json_values.c
  *		Splits JSON into its parts by PostgreSQL's parser, and converts these to Datums.
  *
- * Objects fill composite types by the names of their members, and arrays fill arrays, as in jsonb_populate_record.
- * A column of a string type shows them as they are written.
+ * Objects fill composite types by the names of their members, and arrays fill arrays, as in jsonb_populate_record.  A
+ * column of a string type shows objects and arrays as their JSON text.
  */
 #include "files.h"
 
@@ -13,11 +13,11 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-/* Deeper values are refused before they could exhaust the stack of PostgreSQL's parser. */
-#define MOST_DEPTH		1000
+/* Maximum nesting of JSON values.  Deeper ones could exhaust the stack in PostgreSQL's parser. */
+#define MAX_JSON_DEPTH		1000
 
-/* The parts of an object or array take 32 bytes each, however short they are. */
-#define MOST_PARTS		(1 << 22)
+/* Maximum number of members of an object or items of an array.  Each takes 32 bytes, however short it is. */
+#define MAX_JSON_MEMBERS		(1 << 22)
 
 /* ---- strings ---- */
 
@@ -31,9 +31,12 @@ hex4(const uint8 *digits)
 	return c;
 }
 
-/* Reads "\uXXXX" or a pair of them.  It returns 0 for what no text of PostgreSQL can hold. */
+/*
+ * Consumes "\uXXXX" or a surrogate pair, and returns the code point.  Returns 0 for U+0000 and for a lone surrogate,
+ * which PostgreSQL's text cannot store.
+ */
 static pg_wchar
-take_unicode(const uint8 **at, const uint8 *end)
+parse_unicode_escape(const uint8 **at, const uint8 *end)
 {
 	pg_wchar	c = hex4(*at + 2);
 
@@ -69,11 +72,13 @@ htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
 			*out++ = meanings[strchr(escapes, at[1]) - escapes];
 			at += 2;
 		}
-		else if ((c = take_unicode(&at, end)) != 0)
+		else if ((c = parse_unicode_escape(&at, end)) != 0)
 			out += pg_utf_mblen(unicode_to_utf8(c, out));
 		else
-			return htable_file_fault(bad, ERRCODE_UNTRANSLATABLE_CHARACTER, "Declare the column as json, which keeps escapes as they are.",
-									 psprintf("string %s has a zero character or half a surrogate pair", htable_file_show(json)));
+			return htable_file_fault(bad, ERRCODE_UNTRANSLATABLE_CHARACTER,
+									 "Declare the column as json, which keeps escapes as they are.",
+									 psprintf("string %s has a zero character or half a surrogate pair",
+											  htable_file_show(json)));
 	}
 	text->len = out - text->data;
 	return true;
@@ -85,22 +90,22 @@ void
 htable_json_parts_init(HtableJsonParts *parts)
 {
 	parts->n = 0;
-	parts->room = 16;
-	parts->names = palloc(parts->room * sizeof(rc_bytes));
-	parts->values = palloc(parts->room * sizeof(rc_bytes));
+	parts->capacity = 16;
+	parts->names = palloc(parts->capacity * sizeof(rc_bytes));
+	parts->values = palloc(parts->capacity * sizeof(rc_bytes));
 }
 
-/* A name that no text can hold stays as it is written, and so matches no column. */
+/* Appends a member or item.  A name with an untranslatable escape is kept as written, and so matches no column. */
 static inline void
 add_part(HtableJsonParts *parts, rc_bytes name, rc_bytes value)
 {
 	HtableBadValue ignored;
 
-	if (unlikely(parts->n == parts->room))
+	if (unlikely(parts->n == parts->capacity))
 	{
-		parts->room *= 2;
-		parts->names = repalloc(parts->names, parts->room * sizeof(rc_bytes));
-		parts->values = repalloc(parts->values, parts->room * sizeof(rc_bytes));
+		parts->capacity *= 2;
+		parts->names = repalloc(parts->names, parts->capacity * sizeof(rc_bytes));
+		parts->values = repalloc(parts->values, parts->capacity * sizeof(rc_bytes));
 	}
 	if (name.len == 0 || !htable_json_string(name, &parts->names[parts->n], &ignored))
 		parts->names[parts->n] = name;
@@ -108,7 +113,7 @@ add_part(HtableJsonParts *parts, rc_bytes name, rc_bytes value)
 }
 
 static inline bool
-advance(JsonLexContext *lex)
+next_token(JsonLexContext *lex)
 {
 	return json_lex(lex) == JSON_SUCCESS;
 }
@@ -120,19 +125,21 @@ token_of(const JsonLexContext *lex)
 }
 
 /*
- * Goes from the first token of a value to its last.  Only PostgreSQL's lexer is used, because its parser copies each
- * name and scalar, and does not tell where values begin.  *too_large is set if that is why it returns false.
+ * Advances the lexer from a value's first token to its last, and adds the value's members or items to `parts` unless
+ * that is NULL.  Returns false for invalid JSON, or with *too_large set if a limit is exceeded.  PostgreSQL's parser is
+ * not used, because it copies each name and scalar, and does not tell where values begin.
  */
 static bool
-pass_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_large)
+skip_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_large)
 {
 	bool		is_object = lex->token_type == JSON_TOKEN_OBJECT_START;
 	JsonTokenType end = is_object ? JSON_TOKEN_OBJECT_END : JSON_TOKEN_ARRAY_END;
 
 	if (!is_object && lex->token_type != JSON_TOKEN_ARRAY_START)
-		return lex->token_type == JSON_TOKEN_STRING || lex->token_type == JSON_TOKEN_NUMBER || lex->token_type == JSON_TOKEN_TRUE ||
+		return lex->token_type == JSON_TOKEN_STRING || lex->token_type == JSON_TOKEN_NUMBER ||
+			lex->token_type == JSON_TOKEN_TRUE ||
 			lex->token_type == JSON_TOKEN_FALSE || lex->token_type == JSON_TOKEN_NULL;
-	if ((*too_large = depth >= MOST_DEPTH) || !advance(lex))
+	if ((*too_large = depth >= MAX_JSON_DEPTH) || !next_token(lex))
 		return false;
 	if (lex->token_type == end)
 		return true;
@@ -141,25 +148,26 @@ pass_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_lar
 		rc_bytes	name = is_object ? token_of(lex) : (rc_bytes) {NULL, 0};
 		const char *start;
 
-		if (is_object && (lex->token_type != JSON_TOKEN_STRING || !advance(lex) || lex->token_type != JSON_TOKEN_COLON || !advance(lex)))
+		if (is_object && (lex->token_type != JSON_TOKEN_STRING || !next_token(lex) ||
+						  lex->token_type != JSON_TOKEN_COLON || !next_token(lex)))
 			return false;
 		start = lex->token_start;
-		if (!pass_value(lex, NULL, depth + 1, too_large))
+		if (!skip_value(lex, NULL, depth + 1, too_large))
 			return false;
-		if (parts != NULL && (*too_large = parts->n == MOST_PARTS))
+		if (parts != NULL && (*too_large = parts->n == MAX_JSON_MEMBERS))
 			return false;
 		if (parts != NULL)
 			add_part(parts, name, (rc_bytes) {(const uint8 *) start, lex->token_terminator - start});
-		if (!advance(lex))
+		if (!next_token(lex))
 			return false;
 		if (lex->token_type != JSON_TOKEN_COMMA)
 			return lex->token_type == end;
-		if (!advance(lex))
+		if (!next_token(lex))
 			return false;
 	}
 }
 
-/* Lets PostgreSQL's parser say what is wrong. */
+/* Reports invalid JSON with the message of PostgreSQL's parser. */
 static bool
 refuse_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 {
@@ -168,7 +176,8 @@ refuse_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 	char	   *reason = error != JSON_SUCCESS ? json_errdetail(error, lex) : "";
 
 	*ends_early = error == JSON_EXPECTED_MORE ||
-		((error == JSON_INVALID_TOKEN || error == JSON_UNICODE_ESCAPE_FORMAT) && lex->token_terminator >= (const char *) json.data + json.len);
+		((error == JSON_INVALID_TOKEN || error == JSON_UNICODE_ESCAPE_FORMAT) &&
+		 lex->token_terminator >= (const char *) json.data + json.len);
 	return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
 							 psprintf("invalid JSON: %s", htable_file_show(htable_text_bytes(reason))));
 }
@@ -181,18 +190,20 @@ htable_json_split(rc_bytes json, HtableJsonParts *parts, bool *ends_early, Htabl
 
 	parts->n = 0;
 	*ends_early = false;
-	if (likely(advance(lex) && pass_value(lex, parts, 0, &too_large) && advance(lex) && lex->token_type == JSON_TOKEN_END))
+	if (likely(next_token(lex) && skip_value(lex, parts, 0, &too_large) && next_token(lex) &&
+			   lex->token_type == JSON_TOKEN_END))
 		return true;
 	if (too_large)
 		return htable_file_fault(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
-								 psprintf("JSON has more than %d levels, or more than %d members or items", MOST_DEPTH, MOST_PARTS));
+								 psprintf("JSON has more than %d levels, or more than %d members or items",
+										  MAX_JSON_DEPTH, MAX_JSON_MEMBERS));
 	return refuse_json(json, ends_early, bad);
 }
 
 /* ---- arrays and objects ---- */
 
 static bool
-split(rc_bytes json, HtableJsonParts *parts, HtableBadValue *bad)
+split_new(rc_bytes json, HtableJsonParts *parts, HtableBadValue *bad)
 {
 	bool		ignored;
 
@@ -200,29 +211,29 @@ split(rc_bytes json, HtableJsonParts *parts, HtableBadValue *bad)
 	return htable_json_split(json, parts, &ignored, bad);
 }
 
-typedef struct Elements
+typedef struct ArrayBuilder
 {
 	HtableFileType *type;
 	ArrayBuildState *values;
 	int			ndims;
-	int			dims[MAXDIM];	/* A dimension is -1 until its first array has been seen. */
-} Elements;
+	int			dims[MAXDIM];	/* Length of each dimension; -1 until its first array has been seen. */
+} ArrayBuilder;
 
-/* Arrays within an array are further dimensions, unless the elements can hold them. */
+/* Returns whether the items form a further dimension: they are arrays, and the element type cannot store arrays. */
 static bool
-is_dimension(const Elements *elements, const HtableJsonParts *items)
+is_dimension(const ArrayBuilder *elements, const HtableJsonParts *items)
 {
 	return items->n > 0 && items->values[0].data[0] == '[' && elements->type->kind != HTABLE_FILE_JSON_TYPE &&
 		elements->type->kind != HTABLE_FILE_ARRAY;
 }
 
 static bool
-add_elements(Elements *elements, rc_bytes json, int level, HtableBadValue *bad)
+add_elements(ArrayBuilder *elements, rc_bytes json, int level, HtableBadValue *bad)
 {
 	HtableJsonParts items;
 	NullableDatum value;
 
-	if (!split(json, &items, bad))
+	if (!split_new(json, &items, bad))
 		return false;
 	if (elements->dims[level] < 0)
 	{
@@ -230,15 +241,18 @@ add_elements(Elements *elements, rc_bytes json, int level, HtableBadValue *bad)
 		elements->ndims = level + 1 + (level + 1 < MAXDIM && is_dimension(elements, &items));
 	}
 	if (json.data[0] != '[' || items.n != elements->dims[level])
-		return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.", "arrays within an array differ in length or depth");
+		return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
+								 "arrays within an array differ in length or depth");
 	for (int i = 0; i < items.n; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (level + 1 < elements->ndims ? !add_elements(elements, items.values[i], level + 1, bad) :
-			!htable_json_value(elements->type, items.values[i], &value, bad) || !htable_file_check_part(elements->type, value, bad))
+			!htable_json_value(elements->type, items.values[i], &value, bad) ||
+			!htable_file_check_part(elements->type, value, bad))
 			return false;
 		if (level + 1 == elements->ndims)
-			accumArrayResult(elements->values, value.value, value.isnull, elements->type->codec->typid, CurrentMemoryContext);
+			accumArrayResult(elements->values, value.value, value.isnull, elements->type->codec->typid,
+							 CurrentMemoryContext);
 	}
 	return true;
 }
@@ -246,7 +260,9 @@ add_elements(Elements *elements, rc_bytes json, int level, HtableBadValue *bad)
 static bool
 make_array(HtableFileType *type, rc_bytes json, Datum *array, HtableBadValue *bad)
 {
-	Elements	elements = {type->parts[0], initArrayResult(type->parts[0]->codec->typid, CurrentMemoryContext, false)};
+	ArrayBuilder elements = {
+		type->parts[0], initArrayResult(type->parts[0]->codec->typid, CurrentMemoryContext, false)
+	};
 	int			bounds[MAXDIM];
 
 	for (int i = 0; i < MAXDIM; i++)
@@ -269,7 +285,7 @@ make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
 	bool	   *nulls = palloc(natts * sizeof(bool));
 	HtableJsonParts members;
 
-	if (!split(json, &members, bad))
+	if (!split_new(json, &members, bad))
 		return false;
 	htable_fields_match(type->index, members.names, members.n, sources);
 	for (int i = 0; i < natts; i++)
@@ -278,7 +294,8 @@ make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
 
 		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
 			return htable_fields_ambiguous(type->part_names[i], bad);
-		if (sources[i] >= 0 && type->parts[i] != NULL && !htable_json_value(type->parts[i], members.values[sources[i]], &value, bad))
+		if (sources[i] >= 0 && type->parts[i] != NULL &&
+			!htable_json_value(type->parts[i], members.values[sources[i]], &value, bad))
 			return false;
 		if (type->parts[i] != NULL && !htable_file_check_part(type->parts[i], value, bad))
 			return false;
@@ -299,8 +316,8 @@ nested_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBa
 		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
 	if (type->kind != (is_array ? HTABLE_FILE_ARRAY : HTABLE_FILE_COMPOSITE))
 		return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
-								 psprintf("invalid value for type %s: %s is an %s", format_type_be(type->base), htable_file_show(json),
-										  is_array ? "array" : "object"));
+								 psprintf("invalid value for type %s: %s is an %s", format_type_be(type->base),
+										  htable_file_show(json), is_array ? "array" : "object"));
 	value->isnull = false;
 	return (is_array ? make_array(type, json, &value->value, bad) : make_row(type, json, &value->value, bad)) &&
 		htable_codec_check_domain(type->codec, value->value, bad);
@@ -319,8 +336,10 @@ htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, Hta
 	if (type->kind == HTABLE_FILE_JSON_TYPE)
 		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
 	if (json.data[0] == '"')
-		return htable_json_string(json, &text, bad) && htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, value, bad);
+		return htable_json_string(json, &text, bad) &&
+			htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, value, bad);
 	if (json.data[0] == '[' || json.data[0] == '{')
 		return nested_value(type, json, value, bad);
-	return htable_file_value(type, json, json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES : HTABLE_SPELLED_AS_NUMBER, value, bad);
+	return htable_file_value(type, json, json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES :
+							 HTABLE_SPELLED_AS_NUMBER, value, bad);
 }

@@ -2,7 +2,8 @@
  * partitions.h
  *		Partition directories: their columns, and searches that skip them.
  *
- * The path of a directory ends with a slash, except the storage's own, which is empty.  A field is a place in table->fields.
+ * A directory's path ends with a slash, except for the storage's root, whose path is empty.  A parameter `field` is an
+ * index into table->fields.
  */
 #ifndef HTABLE_PARTITIONS_H
 #define HTABLE_PARTITIONS_H
@@ -11,7 +12,7 @@
 
 /* ---- file_partitions.c ---- */
 
-/* A directory "name=value", with its escapes resolved.  A zero byte follows both texts. */
+/* A directory "name=value", with its escapes resolved.  Both strings are zero-terminated. */
 typedef struct HtablePartition
 {
 	rc_bytes	name;
@@ -21,19 +22,25 @@ typedef struct HtablePartition
 
 extern List *htable_partitions_of(const char *path);
 
-/* Returns whether a column asks for a directory by "name=". */
+/* Returns whether a column's field name ends in "=", so that the column shows only the partition directory. */
 extern bool htable_partition_is_explicit(const HtableFileTable *table, int field);
 
-/* Returns a column's outermost partition, or NULL.  It sets *is_ambiguous, if given, when another has a different value. */
-extern const HtablePartition *htable_partition_find(const HtableFileTable *table, int field, const List *partitions, bool *is_ambiguous);
-extern bool htable_partition_value(HtableFileType *type, const HtablePartition *partition, NullableDatum *value, HtableBadValue *bad);
+/*
+ * Returns the outermost partition directory that matches a column, or NULL.  Sets *is_ambiguous, unless that is NULL,
+ * if another matching directory has a different value.
+ */
+extern const HtablePartition *htable_partition_find(const HtableFileTable *table, int field, const List *partitions,
+													bool *is_ambiguous);
+extern bool htable_partition_value(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
+								   HtableBadValue *bad);
 
-/* The first runs for each file, in its memory context, and the second for each record, after the reader. */
+/* Matches the open file's partition directories to columns.  Call it once per file, in the file's memory context. */
 extern void htable_partitions_open(HtableFileRead *read);
+/* Fills the current row's columns from the partition directories.  Call it for each record, after the reader. */
 extern void htable_partitions_supply(HtableFileRead *read);
 
 /*
- * Matches columns by position with records of so many fields, and returns how many columns got a position.  Partition
+ * Matches columns by position to records of `present` fields, and returns how many columns got a position.  Partition
  * columns get none, unless the records have a field for every column.
  */
 extern int	htable_partitions_number_fields(const HtableFileRead *read, int present, int *sources);
@@ -44,10 +51,10 @@ typedef struct HtableFileSearch
 {
 	HtableFileStorage *storage;
 	const HtableFileTable *table;
-	EState	   *statement;		/* As for htable_file_list. */
-	bool		(*admits) (void *arg, const char *directory);	/* NULL admits all. */
+	EState	   *statement;		/* Statement whose cached listings are used, or NULL. */
+	bool		(*admits) (void *arg, const char *directory);	/* Directory filter; NULL accepts all. */
 	void	   *arg;
-	int			enough;			/* Unless it is 0, only files in partitions count, and so many suffice. */
+	int			enough;			/* If not 0, only non-empty files in partitions count, and this number suffices. */
 	bool		missing_ok;
 } HtableFileSearch;
 
@@ -55,8 +62,8 @@ typedef struct HtableFileSearch
 extern List *htable_file_search(const HtableFileSearch *request);
 
 /*
- * Estimates the number and size of those files, in a remote storage from a sample of directories.  It returns false,
- * with what it has found, after `timeout` ms or an error of the storage.
+ * Estimates the number and total size of the table's files; in a remote storage, from a sample of directories.  After
+ * `timeout` ms or a storage error it returns false, with the totals so far.
  */
 extern bool htable_file_estimate(const HtableFileSearch *request, int timeout, double *files, double *bytes);
 
@@ -64,17 +71,21 @@ extern bool htable_file_estimate(const HtableFileSearch *request, int timeout, d
 
 typedef struct HtablePruner HtablePruner;
 
-/* The quals must not be volatile or have SubPlans.  The pruner changes the scan tuple of `econtext`, and resets it. */
+/*
+ * Creates a pruner of partition directories.  The quals must not be volatile or have SubPlans.  The pruner changes the
+ * scan tuple of `econtext`, and resets that context.
+ */
 extern HtablePruner *htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *econtext);
 
 /* Returns false if the partitions in a directory's path refute a qual. */
 extern bool htable_pruner_admits(void *pruner, const char *directory);
 
-/* These return whether any directory's values were tested, and whether they sufficed for the nth qual. */
+/* Returns whether the pruner has tested a qual against any directory. */
 extern bool htable_pruner_has_tested(const HtablePruner *pruner);
+/* Returns whether some directory's path had values for all columns of the nth qual. */
 extern bool htable_pruner_has_decided(const HtablePruner *pruner, int nth);
 
-/* Returns the table's files without the refuted directories, and sets `prunes` of its columns. */
+/* Returns the table's files outside the pruned directories, and sets the columns' `prunes` flags. */
 extern List *htable_pruner_list(HtablePruner *pruner, HtableFileStorage *storage);
 
 #endif							/* HTABLE_PARTITIONS_H */

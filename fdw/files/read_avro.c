@@ -3,7 +3,7 @@
  *		Reads the records of Avro container files.
  *
  * Each file is decoded with its own schema, whose fields are matched to the columns once.  Only one block is in memory.
- * Damage is an error whatever on_bad_value says, since the records behind it cannot be found.
+ * A corrupt file is an error whatever on_bad_value says, since the records after the damage cannot be found.
  *
  * If the schema is a union of records, each record shows the fields of its branch.  Any other schema that is not a
  * record counts as a record with the one field "value".
@@ -15,32 +15,32 @@
 #define VALUE_FIELD		"value"
 #define NO_COLUMN		(-1)
 
-/* This says which wanted columns show the fields of a type of record.  Columns are places in table->fields. */
+/* Maps the fields of an Avro record type to the wanted columns.  A column is an index into table->fields. */
 typedef struct AvroLayout
 {
-	int		   *first_column;	/* Each field has a chain of columns, which ends with NO_COLUMN. */
-	int		   *next_column;
-	List	   *ambiguous;
+	int		   *first_column;	/* Per field: first column that shows it, or NO_COLUMN. */
+	int		   *next_column;	/* Per column: next column that shows the same field, or NO_COLUMN. */
+	List	   *ambiguous;		/* Columns that several fields match case-insensitively. */
 } AvroLayout;
 
 typedef struct AvroReader
 {
 	rc_host		host;
 	rc_avro_file *file;
-	rc_bytes	input;			/* These bytes of the stream have not been taken yet. */
+	rc_bytes	input;			/* Bytes of the stream that have not been consumed yet. */
 	const rc_avro_type *root;
-	const rc_avro_type *shown;	/* This is the root, or the record with the field "value". */
-	AvroLayout **layouts;		/* Each branch of `shown` gets one with its first record. */
+	const rc_avro_type *row_type;	/* `root`, or a record that wraps it as the field "value". */
+	AvroLayout **layouts;		/* Per union branch of `row_type`; built at the branch's first record. */
 	rc_avro_cursor cursor;
-	int64		records_left;	/* The block has so many more. */
+	int64		records_left;	/* Unread records in the current block. */
 } AvroReader;
 
 /* ---- errors ---- */
 
-static void raise_fault(rc_status status, const char *fault) pg_attribute_noreturn();
+static void raise_avro_error(rc_status status, const char *fault) pg_attribute_noreturn();
 
 static void
-raise_fault(rc_status status, const char *fault)
+raise_avro_error(rc_status status, const char *fault)
 {
 	htable_codec_check_memory(status);
 	if (status == RC_PROTOCOL)
@@ -59,14 +59,15 @@ raise_fault(rc_status status, const char *fault)
 				 errmsg("Avro file exceeds a limit: %s", fault)));
 	ereport(ERROR,
 			(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-			 status == RC_INVALID ? errmsg("invalid Avro schema: %s", fault) : errmsg("Avro file is damaged: %s", fault)));
+			 status == RC_INVALID ? errmsg("invalid Avro schema: %s", fault) :
+			 errmsg("Avro file is damaged: %s", fault)));
 }
 
 static inline void
 check_cursor(const rc_avro_cursor *cursor)
 {
 	if (unlikely(cursor->status != RC_OK))
-		raise_fault(cursor->status, cursor->fault);
+		raise_avro_error(cursor->status, cursor->fault);
 }
 
 /* ---- schemas ---- */
@@ -86,16 +87,18 @@ has_fields(const rc_avro_type *root)
 	return found;
 }
 
-/* Returns a record, or a union of records and null, that has the same encoding as the schema. */
+/* Returns the schema's root as a record, or a union of records and null, with the same binary encoding. */
 static const rc_avro_type *
-shown_type(const rc_avro_type *root)
+row_type_of(const rc_avro_type *root)
 {
 	rc_avro_type *record;
 
 	if (has_fields(root))
 		return root;
 	record = palloc(sizeof(*record));
-	*record = (rc_avro_type) {.kind = RC_AVRO_RECORD,.count = 1,.names = palloc(sizeof(rc_bytes)),.parts = palloc(sizeof(root))};
+	*record = (rc_avro_type) {
+		.kind = RC_AVRO_RECORD,.count = 1,.names = palloc(sizeof(rc_bytes)),.parts = palloc(sizeof(root))
+	};
 	record->names[0] = htable_text_bytes(VALUE_FIELD);
 	record->parts[0] = root;
 	return record;
@@ -132,7 +135,7 @@ make_layout(HtableFileRead *read, const rc_avro_type *record)
 
 /* ---- the header and the blocks ---- */
 
-/* Returns false if the file is empty, as Hive leaves the part of a task without rows. */
+/* Reads the file's header.  Returns false for an empty file, which Hive writes for a task without rows. */
 static bool
 read_header(HtableFileRead *read, AvroReader *reader)
 {
@@ -154,7 +157,7 @@ read_header(HtableFileRead *read, AvroReader *reader)
 	if (status == RC_FILE_TOO_LARGE)
 		htable_file_too_large(read, "Avro header");
 	if (status != RC_OK)
-		raise_fault(status, err.message);
+		raise_avro_error(status, err.message);
 	return true;
 }
 
@@ -167,7 +170,7 @@ compare_types(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Avro forbids a branch twice.  Here each would take the memory of a layout. */
+/* Rejects a union that has the same record type twice.  Avro forbids that, and each copy would need its own layout. */
 static void
 check_branches(const rc_avro_type *branches)
 {
@@ -178,7 +181,7 @@ check_branches(const rc_avro_type *branches)
 	for (int i = 1; i < branches->count; i++)
 	{
 		if (sorted[i] == sorted[i - 1] && sorted[i]->kind == RC_AVRO_RECORD)
-			raise_fault(RC_INVALID, "a union has a record twice");
+			raise_avro_error(RC_INVALID, "a union has a record twice");
 	}
 }
 
@@ -190,13 +193,14 @@ avro_begin(HtableFileRead *read)
 	reader->host = htable_memory_host(CurrentMemoryContext);
 	reader->file = rc_avro_file_open(&reader->host, read->storage->record_limit);
 	if (reader->file == NULL)
-		raise_fault(RC_NO_MEMORY, "");
+		raise_avro_error(RC_NO_MEMORY, "");
 	if (!read_header(read, reader))
 		return reader;
-	reader->shown = shown_type(reader->root);
-	if (reader->shown->kind == RC_AVRO_UNION)
-		check_branches(reader->shown);
-	reader->layouts = palloc0((reader->shown->kind == RC_AVRO_UNION ? reader->shown->count : 1) * sizeof(AvroLayout *));
+	reader->row_type = row_type_of(reader->root);
+	if (reader->row_type->kind == RC_AVRO_UNION)
+		check_branches(reader->row_type);
+	reader->layouts = palloc0((reader->row_type->kind == RC_AVRO_UNION ? reader->row_type->count :
+							   1) * sizeof(AvroLayout *));
 	return reader;
 }
 
@@ -204,7 +208,7 @@ static inline void
 check_block_end(const AvroReader *reader)
 {
 	if (unlikely(reader->records_left == 0) && reader->cursor.at != reader->cursor.end)
-		raise_fault(RC_FILE_DAMAGED, "a block has bytes behind its last record");
+		raise_avro_error(RC_FILE_DAMAGED, "a block has bytes behind its last record");
 }
 
 /* Goes to the next block, or returns false at the end of the file. */
@@ -216,7 +220,8 @@ next_block(HtableFileRead *read, AvroReader *reader)
 	rc_error	err;
 
 	CHECK_FOR_INTERRUPTS();
-	while ((status = rc_avro_file_block(reader->file, &reader->input, &block, &err)) == RC_AGAIN || status == RC_INTERRUPTED)
+	while ((status = rc_avro_file_block(reader->file, &reader->input, &block, &err)) == RC_AGAIN ||
+		   status == RC_INTERRUPTED)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (status == RC_INTERRUPTED)
@@ -231,7 +236,7 @@ next_block(HtableFileRead *read, AvroReader *reader)
 	if (status == RC_FILE_TOO_LARGE)
 		htable_file_too_large(read, "Avro block");
 	if (status != RC_OK)
-		raise_fault(status, err.message);
+		raise_avro_error(status, err.message);
 	reader->cursor = rc_avro_cursor_of(block.data);
 	reader->records_left = block.count;
 	check_block_end(reader);
@@ -242,7 +247,7 @@ next_block(HtableFileRead *read, AvroReader *reader)
 
 /* Sets read->record to the JSON of the record at the cursor, which does not move. */
 static void
-show_record(HtableFileRead *read, const AvroReader *reader)
+set_record_json(HtableFileRead *read, const AvroReader *reader)
 {
 	rc_avro_cursor cursor = reader->cursor;
 	rc_avro_value record;
@@ -257,7 +262,7 @@ read_fields(HtableFileRead *read, rc_avro_cursor *cursor, const rc_avro_type *re
 {
 	const HtableFileTable *table = read->table;
 	NullableDatum result = {0};
-	HtableBadValue room;
+	HtableBadValue bad_buffer;
 	ListCell   *cell;
 
 	for (int i = 0; i < record->count; i++)
@@ -268,15 +273,16 @@ read_fields(HtableFileRead *read, rc_avro_cursor *cursor, const rc_avro_type *re
 		check_cursor(cursor);
 		for (int column = layout->first_column[i]; column != NO_COLUMN; column = layout->next_column[column])
 		{
-			HtableBadValue *bad = htable_file_converts(read, &table->fields[column], &room);
-			bool		good = htable_avro_value(table->fields[column].type, &value, read->storage->record_limit, &result, bad);
+			HtableBadValue *bad = htable_file_converts(read, &table->fields[column], &bad_buffer);
+			bool		good = htable_avro_value(table->fields[column].type, &value,
+												 read->storage->record_limit, &result, bad);
 
 			htable_file_converted(read, good, &result, bad);
 		}
 	}
 	foreach(cell, layout->ambiguous)
 	{
-		HtableBadValue *bad = htable_file_converts(read, &table->fields[lfirst_int(cell)], &room);
+		HtableBadValue *bad = htable_file_converts(read, &table->fields[lfirst_int(cell)], &bad_buffer);
 
 		htable_file_converted(read, htable_fields_ambiguous(table->field_names[lfirst_int(cell)], bad), &result, bad);
 	}
@@ -298,15 +304,15 @@ avro_next(HtableFileRead *read, void *state)
 	reader->records_left--;
 	reader->cursor.empty_left = RC_AVRO_MOST_EMPTY;
 	if (read->table->record != NULL)
-		show_record(read, reader);
-	rc_avro_enter(&reader->cursor, reader->shown, &record);
+		set_record_json(read, reader);
+	rc_avro_enter(&reader->cursor, reader->row_type, &record);
 	check_cursor(&reader->cursor);
 	if (likely(record.type->kind == RC_AVRO_RECORD))
 	{
 		if (unlikely(reader->layouts[record.branch] == NULL))
 			reader->layouts[record.branch] = make_layout(read, record.type);
 		read_fields(read, &reader->cursor, record.type, reader->layouts[record.branch]);
-		if (unlikely(read->number == 1) && record.type == reader->shown)
+		if (unlikely(read->number == 1) && record.type == reader->row_type)
 			htable_census_check_file(read->index);
 	}
 	check_block_end(reader);
@@ -317,7 +323,10 @@ const HtableFileReader htable_avro_reader = {avro_begin, avro_next};
 
 /* ---- fields for IMPORT FOREIGN SCHEMA ---- */
 
-/* Gives a field that several branches have a type for the values of all, and returns false if the field is new. */
+/*
+ * If one of the first `count` fields has the name of `field`, widens its type to cover both, and returns true.  Union
+ * branches can share field names.
+ */
 static bool
 merge_field(List *fields, int count, const HtableFileField *field)
 {
@@ -356,14 +365,14 @@ add_fields(List *fields, const rc_avro_type *record)
 }
 
 static List *
-fields_of(const rc_avro_type *shown)
+fields_of(const rc_avro_type *row_type)
 {
 	List	   *fields = NIL;
 
-	if (shown->kind == RC_AVRO_RECORD)
-		return add_fields(NIL, shown);
-	for (int i = 0; i < shown->count; i++)
-		fields = add_fields(fields, shown->parts[i]);
+	if (row_type->kind == RC_AVRO_RECORD)
+		return add_fields(NIL, row_type);
+	for (int i = 0; i < row_type->count; i++)
+		fields = add_fields(fields, row_type->parts[i]);
 	return fields;
 }
 
@@ -371,7 +380,7 @@ List *
 htable_avro_file_fields(HtableFileRead *read)
 {
 	AvroReader *reader = avro_begin(read);
-	List	   *fields = reader->root != NULL ? fields_of(reader->shown) : NIL;
+	List	   *fields = reader->root != NULL ? fields_of(reader->row_type) : NIL;
 
 	rc_avro_file_close(reader->file);
 	return fields;
@@ -387,7 +396,8 @@ warn_of_evolution(const rc_avro_schema *schema)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
 				 errmsg("aliases and defaults of the Avro schema are not applied"),
-				 errdetail("These fields are NULL in files that lack them: %s.", htable_fields_show(names, (int) count)),
+				 errdetail("These fields are NULL in files that lack them: %s.",
+						   htable_fields_show(names, (int) count)),
 				 errhint("Add a column for each former name, and use coalesce in the query.")));
 }
 
@@ -400,8 +410,8 @@ htable_avro_schema_fields(rc_bytes text)
 	List	   *fields;
 
 	if (rc_avro_schema_parse(&host, text, &schema, &err) != RC_OK)
-		raise_fault(err.status, err.message);
-	fields = fields_of(shown_type(rc_avro_schema_root(schema)));
+		raise_avro_error(err.status, err.message);
+	fields = fields_of(row_type_of(rc_avro_schema_root(schema)));
 	warn_of_evolution(schema);
 	rc_avro_schema_free(schema);
 	return fields;

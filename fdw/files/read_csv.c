@@ -2,8 +2,8 @@
  * read_csv.c
  *		Reads the records of CSV files.
  *
- * Well-formed records have the fields that COPY would find.  Its parser is not used, because it accepts only one kind
- * of line end, cannot go on behind a bad record, and lets a stray quote swallow the lines up to the next.
+ * Well-formed records are split as COPY would split them.  COPY's parser is not used, because it accepts only one kind
+ * of line end, cannot resume after a malformed record, and lets a stray quote swallow all lines up to the next quote.
  *
  * Text without quoting follows Hive's LazySimpleSerDe.
  */
@@ -11,29 +11,34 @@
 
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
-/* So many lines are searched for the header if the first is none. */
-#define MOST_TITLE_LINES	20
+/* Number of lines searched for the real header, for the error hint, if the first line is not it. */
+#define HEADER_SEARCH_LINES	20
 
-/* So many lines must lack the last fields, unless the file has fewer, before it counts as older than its table. */
-#define OLDER_LINES			20
+/*
+ * Number of leading lines (or all, if fewer) that must lack the trailing fields for a file to count as written before
+ * those columns were added.
+ */
+#define SHORT_FILE_CHECK_LINES			20
 
-/* A header has at most so many fields, which take 16 bytes each however short they are. */
-#define MOST_FIELDS			(1 << 22)
+/* Maximum number of fields in a header.  Each takes 16 bytes, however short it is. */
+#define MAX_HEADER_FIELDS			(1 << 22)
 
 typedef struct CsvReader
 {
 	HtableFileText *text;
 	const HtableFileOptions *options;
-	char		unquoted_ends[4];	/* These are the line ends, and the quote or else the escape. */
-	char		quoted_ends[4];		/* These are the quote and the escape, and in what may be Hive's text the delimiter. */
-	const char *stray;			/* This says what is wrong with the quotes of the record, or is NULL. */
-	bool		is_last;		/* The file ends right behind the record. */
+	char		unquoted_ends[4];	/* Special characters outside quotes: CR, LF, and the quote or else the escape. */
+	/* Special characters inside quotes: quote, escape, and with may_be_hive the delimiter. */
+	char		quoted_ends[4];
+	const char *quote_error;			/* Error message if the record has a misplaced quote, otherwise NULL. */
+	bool		is_last;		/* Whether the file ends right after the record, without a line end. */
 	rc_bytes	header;
-	int			nfields;		/* Each record has so many, or any number if this is -1. */
-	int			with_partitions;	/* Until `has_positions`, a record may also have so many. */
-	int		   *sources;
-	bool		has_positions;	/* A record has shown whether partition columns have fields. */
-	rc_bytes   *fields;			/* The first `nfields` fields of the record.  A NULL has no data. */
+	int			nfields;		/* Required number of fields per record; -1 accepts any number. */
+	/* Number of fields if partition columns have fields too; also accepted until `has_positions` is set. */
+	int			nfields_with_partitions;
+	int		   *sources;		/* Per column of table->fields: index of its field, or HTABLE_FIELD_*. */
+	bool		has_positions;	/* Whether a record has settled if partition columns have fields. */
+	rc_bytes   *fields;			/* First `nfields` fields of the record; data == NULL for a NULL. */
 	rc_bytes	null;
 	bool		may_be_unquoted;	/* Whether the file may be Hive's text although the options have a quote. */
 } CsvReader;
@@ -66,9 +71,12 @@ ends_field(const CsvReader *reader, Size offset)
 	return c == reader->options->delimiter[0] || c == '\r' || c == '\n' || c == '\0';
 }
 
-/* Returns the offset behind the quote that ends a quoted field.  In what may be Hive's text, one without an end is empty. */
+/*
+ * Returns the offset after the closing quote of the field whose opening quote is at `offset`.  If the file may be
+ * Hive's unquoted text, returns `offset` itself for a quote that is not closed.
+ */
 static Size
-pass_quoted(const CsvReader *reader, Size offset)
+skip_quoted_field(const CsvReader *reader, Size offset)
 {
 	HtableFileText *text = reader->text;
 	char		quote = reader->options->quote[0];
@@ -81,7 +89,8 @@ pass_quoted(const CsvReader *reader, Size offset)
 
 		offset = htable_text_find(text, offset, reader->quoted_ends);
 		c = text->at[offset];
-		if (reader->options->may_be_hive && c != quote && (c == '\0' || memchr(text->at + begin, '\n', offset - begin) != NULL))
+		if (reader->options->may_be_hive && c != quote &&
+			(c == '\0' || memchr(text->at + begin, '\n', offset - begin) != NULL))
 			return begin;
 		if (c == '\0')
 			htable_file_cut_short("A quoted field has no end.");
@@ -103,9 +112,12 @@ count_character(const char *at, Size len, char c)
 	return n;
 }
 
-static int	split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int room);
+static int	split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int capacity);
 
-/* Returns whether a record has the wrong number of fields, while its first two lines, or in Hive's text one, have the right one. */
+/*
+ * Returns whether a stray quote seems to have merged lines: the record has the wrong number of fields, while each of
+ * its first two lines (with may_be_hive, its first line) has the right number.
+ */
 static bool
 swallows_lines(const CsvReader *reader, Size len)
 {
@@ -117,15 +129,16 @@ swallows_lines(const CsvReader *reader, Size len)
 	{
 		Size		line = strcspn(at + from, "\r\n");
 
-		if ((i == 0 && line >= len) || count_character(at + from, line, reader->options->delimiter[0]) + 1 != reader->nfields)
+		if ((i == 0 && line >= len) ||
+			count_character(at + from, line, reader->options->delimiter[0]) + 1 != reader->nfields)
 			return false;
 		from += line + strspn(at + from + line, "\r\n");
 	}
 	n = split_fields(reader, (rc_bytes) {(const uint8 *) at, len}, NULL, 0);
-	return n != reader->nfields && (reader->has_positions || n != reader->with_partitions);
+	return n != reader->nfields && (reader->has_positions || n != reader->nfields_with_partitions);
 }
 
-/* Returns the length of the next record.  One with a stray quote ends with the line of that quote. */
+/* Returns the length in bytes of the next record.  A record with a stray quote ends at the end of that quote's line. */
 static Size
 measure_record(CsvReader *reader, bool *has_quotes)
 {
@@ -133,9 +146,9 @@ measure_record(CsvReader *reader, bool *has_quotes)
 	Size		offset = 0;
 	Size		quote = 0;
 
-	reader->stray = NULL;
+	reader->quote_error = NULL;
 	*has_quotes = false;
-	while (reader->stray == NULL)
+	while (reader->quote_error == NULL)
 	{
 		offset = htable_text_find(text, offset, reader->unquoted_ends);
 		if (likely(text->at[offset] != reader->unquoted_ends[2] || text->at[offset] == '\0'))
@@ -145,25 +158,26 @@ measure_record(CsvReader *reader, bool *has_quotes)
 		if (reader->options->quote[0] == '\0')
 			offset += htable_text_peek(text, offset + 1) != '\0' ? 2 : 1;
 		else if (begins_field(reader, offset))
-			reader->stray = ends_field(reader, offset = pass_quoted(reader, offset)) ? NULL : "record has text behind the end of a quoted field";
+			reader->quote_error = ends_field(reader, offset = skip_quoted_field(reader, offset)) ?
+				NULL : "record has text behind the end of a quoted field";
 		else if (reader->options->quote_is_given)
 			offset++;
 		else
-			reader->stray = "record has a quote within an unquoted field";
+			reader->quote_error = "record has a quote within an unquoted field";
 	}
-	if (*has_quotes && reader->stray == NULL && swallows_lines(reader, offset))
+	if (*has_quotes && reader->quote_error == NULL && swallows_lines(reader, offset))
 	{
-		reader->stray = "record has a field that does not end in its line";
+		reader->quote_error = "record has a field that does not end in its line";
 		quote = 0;
 	}
-	/* Quotes that no writer of CSV would set show that the file is Hive's text, in which they are data. */
-	if (reader->stray != NULL && reader->options->may_be_hive)
+	/* Quotes that no CSV writer would produce show that the file is Hive's text, in which quotes are data. */
+	if (reader->quote_error != NULL && reader->options->may_be_hive)
 	{
 		reader->unquoted_ends[2] = '\0';
 		reader->may_be_unquoted = false;
 		return measure_record(reader, has_quotes);
 	}
-	return reader->stray != NULL ? htable_text_find(text, quote, "\r\n") : offset;
+	return reader->quote_error != NULL ? htable_text_find(text, quote, "\r\n") : offset;
 }
 
 static bool
@@ -174,13 +188,15 @@ is_blank_line(const CsvReader *reader, rc_bytes line)
 	return line.len == 0;
 }
 
-/* Has a line of what may be Hive's text a field that begins with a quote, and an odd number of quotes? */
+/* Returns whether a line with Hive's delimiter has a field that begins with a quote, and an odd number of quotes. */
 static bool
 opens_quote(rc_bytes line)
 {
-	return count_character((const char *) line.data, line.len, '"') % 2 == 1 && (line.data[0] == '"' || memmem(line.data, line.len, "\x01\"", 2) != NULL);
+	return count_character((const char *) line.data, line.len, '"') % 2 == 1 &&
+		(line.data[0] == '"' || memmem(line.data, line.len, "\x01\"", 2) != NULL);
 }
 
+/* Consumes the next record into read->record, skipping blank lines.  Returns false at the end of the file. */
 static bool
 find_record(HtableFileRead *read, CsvReader *reader)
 {
@@ -199,7 +215,7 @@ find_record(HtableFileRead *read, CsvReader *reader)
 			return false;
 		read->line = text->line;
 		len = measure_record(reader, &has_quotes);
-		/* The line end must be there before any text is taken, since reading it would move that. */
+		/* Buffer the whole line end before consuming the record, since reading more text moves the buffer. */
 		if (text->at[len] == '\r')
 			htable_text_peek(text, len + 1);
 		if (has_quotes && text->at[len] != '\0')
@@ -212,17 +228,20 @@ find_record(HtableFileRead *read, CsvReader *reader)
 		else
 			read->record = htable_text_take_line(text, len, &ended);
 		reader->is_last = !ended;
-		if (unlikely(may_be_csv && reader->unquoted_ends[2] == '\0') && !read->doubted_quotes && (read->doubted_quotes = opens_quote(read->record)))
+		if (unlikely(may_be_csv && reader->unquoted_ends[2] == '\0') && !read->warned_quotes &&
+			(read->warned_quotes = opens_quote(read->record)))
 			ereport(WARNING,
 					(errmsg("a quote that may open a field of several lines is read as data"),
-					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, and otherwise quote '\"'.")));
-	} while (is_blank_line(reader, read->record) && !(reader->nfields == 1 && (reader->options->quote[0] == '\0' || reader->options->may_be_hive)));
+					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, "
+							 "and otherwise quote '\"'.")));
+	} while (is_blank_line(reader, read->record) &&
+			 !(reader->nfields == 1 && (reader->options->quote[0] == '\0' || reader->options->may_be_hive)));
 	return true;
 }
 
 /* ---- splitting records ---- */
 
-/* This and the next copy the content of a field to *out, advance that, and return the end of the field. */
+/* Copies a possibly quoted field's content to *out, advances *out, and returns the end of the field. */
 static const char *
 copy_quoted(const CsvReader *reader, const char *at, const char *end, char **out)
 {
@@ -249,6 +268,7 @@ copy_quoted(const CsvReader *reader, const char *at, const char *end, char **out
 	return at;
 }
 
+/* Like copy_quoted, for text that has escapes but no quoting. */
 static const char *
 copy_escaped(const CsvReader *reader, const char *at, const char *end, char **out)
 {
@@ -262,9 +282,9 @@ copy_escaped(const CsvReader *reader, const char *at, const char *end, char **ou
 	return at;
 }
 
-/* Returns the number of fields, and stores the first `room` of them. */
+/* Returns the number of fields in a record, and stores the first `capacity` of them. */
 static int
-split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int room)
+split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int capacity)
 {
 	const char *at = (const char *) record.data;
 	const char *end = at + record.len;
@@ -277,23 +297,26 @@ split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int roo
 		rc_bytes	raw;
 
 		if (out != NULL)
-			next = reader->options->quote[0] != '\0' ? copy_quoted(reader, at, end, &out) : copy_escaped(reader, at, end, &out);
+			next = reader->options->quote[0] != '\0' ? copy_quoted(reader, at, end, &out) :
+				copy_escaped(reader, at, end, &out);
 		else if ((next = memchr(at, reader->options->delimiter[0], end - at)) == NULL)
 			next = end;
 		raw = (rc_bytes) {(const uint8 *) at, next - at};
-		if (n < room)
-			fields[n] = rc_bytes_equal(raw, reader->null) ? (rc_bytes) {NULL, 0} : out != NULL ? (rc_bytes) {(const uint8 *) content, out - content} : raw;
+		if (n < capacity)
+			fields[n] = rc_bytes_equal(raw, reader->null) ? (rc_bytes) {NULL, 0} :
+				out != NULL ? (rc_bytes) {(const uint8 *) content, out - content} : raw;
 	}
 	return n;
 }
 
-/* Makes the current record's number of fields that of the file. */
+/* Takes the current record's number of fields as the number required of all records of the file. */
 static void
-fix_count(HtableFileRead *read, CsvReader *reader)
+set_field_count(HtableFileRead *read, CsvReader *reader)
 {
 	read->ntexts = reader->nfields = split_fields(reader, read->record, NULL, 0);
-	if (reader->nfields > MOST_FIELDS)
-		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL, psprintf("record has more than %d fields", MOST_FIELDS));
+	if (reader->nfields > MAX_HEADER_FIELDS)
+		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+						  psprintf("record has more than %d fields", MAX_HEADER_FIELDS));
 	read->texts = reader->fields = MemoryContextAlloc(read->context, reader->nfields * sizeof(rc_bytes));
 }
 
@@ -309,7 +332,10 @@ bare_name(const char *at, Size len, char quote)
 	return (rc_bytes) {(const uint8 *) at, len};
 }
 
-/* Splits a line at a character without regard to quotes, which suffices for a hint.  It returns the number of parts. */
+/*
+ * Splits a line at `delimiter`, ignoring quotes, which suffices for a hint.  Returns the number of fields, and in
+ * *known how many are column names.
+ */
 static int
 try_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *known)
 {
@@ -337,7 +363,7 @@ show_delimiter(char delimiter)
 	return delimiter == '\t' ? "E'\\t'" : delimiter == '\x01' ? "E'\\x01'" : psprintf("'%c'", delimiter);
 }
 
-/* Looks for the line and the delimiter that give the most names of columns. */
+/* Returns the hint for a rejected header, after searching for the line and delimiter that match the most columns. */
 static const char *
 header_hint(HtableFileRead *read, CsvReader *reader)
 {
@@ -350,7 +376,7 @@ header_hint(HtableFileRead *read, CsvReader *reader)
 	bool		has_ctrl_a = memchr(line.data, '\x01', line.len) != NULL;
 	bool		ended = true;
 
-	for (int i = 0; i < MOST_TITLE_LINES; i++)
+	for (int i = 0; i < HEADER_SEARCH_LINES; i++)
 	{
 		for (const char *delimiter = psprintf("%c%s", own, usual_delimiters); *delimiter != '\0'; delimiter++)
 		{
@@ -368,15 +394,18 @@ header_hint(HtableFileRead *read, CsvReader *reader)
 		line = htable_text_take_line(reader->text, htable_text_find(reader->text, 0, "\r\n"), &ended);
 	}
 	if (best_number > read->line && best_delimiter != own)
-		return psprintf("The header is in line " INT64_FORMAT ". Set the options skip_lines '" INT64_FORMAT "' and delimiter %s.",
+		return psprintf("The header is in line " INT64_FORMAT ". Set the options skip_lines '" INT64_FORMAT
+						"' and delimiter %s.",
 						best_number, best_number - 1, show_delimiter(best_delimiter));
 	if (best_number > read->line)
-		return psprintf("The header is in line " INT64_FORMAT ". Set the option skip_lines '" INT64_FORMAT "'.", best_number, best_number - 1);
+		return psprintf("The header is in line " INT64_FORMAT ". Set the option skip_lines '" INT64_FORMAT "'.",
+						best_number, best_number - 1);
 	if (best_delimiter != own)
 		return psprintf("Set the option delimiter %s.", show_delimiter(best_delimiter));
 	if (has_ctrl_a)
 		return HTABLE_HIVE_HINT;
-	return "If the file has no header, set the option header 'off'. If its names differ from the columns', give them in the columns' option \"column\".";
+	return "If the file has no header, set the option header 'off'. "
+		"If its names differ from the columns', give them in the columns' option \"column\".";
 }
 
 static void
@@ -387,7 +416,7 @@ refuse_header(HtableFileRead *read, CsvReader *reader, const char *why)
 	htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, header_hint(read, reader), message);
 }
 
-/* Returns how many columns the record names. */
+/* Matches the header's names to the columns, and returns the number of columns matched. */
 static int
 match_header(HtableFileRead *read, CsvReader *reader)
 {
@@ -395,7 +424,7 @@ match_header(HtableFileRead *read, CsvReader *reader)
 	rc_bytes   *names;
 	int			known = 0;
 
-	fix_count(read, reader);
+	set_field_count(read, reader);
 	read->names = names = palloc(reader->nfields * sizeof(rc_bytes));
 	split_fields(reader, reader->header, names, reader->nfields);
 	for (int i = 0; i < reader->nfields; i++)
@@ -412,7 +441,8 @@ match_header(HtableFileRead *read, CsvReader *reader)
 		for (int j = 0; j < reader->sources[i]; j++)
 		{
 			if (rc_bytes_equal(names[j], names[reader->sources[i]]))
-				htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN, "With the options header 'off' and skip_lines '1', fields match columns by position.",
+				htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN,
+								  "With the options header 'off' and skip_lines '1', fields match columns by position.",
 								  psprintf("header has the name \"%s\" twice", htable_file_show(names[j])));
 		}
 	}
@@ -420,15 +450,19 @@ match_header(HtableFileRead *read, CsvReader *reader)
 }
 
 static bool
-is_in_order(const HtableFileRead *read, const CsvReader *reader)
+header_is_in_order(const HtableFileRead *read, const CsvReader *reader)
 {
 	Size		size = read->table->nfields * sizeof(int);
 	int		   *positions = palloc(size);
 
-	return htable_partitions_number_fields(read, reader->nfields, positions) == reader->nfields && memcmp(positions, reader->sources, size) == 0;
+	return htable_partitions_number_fields(read, reader->nfields, positions) == reader->nfields &&
+		memcmp(positions, reader->sources, size) == 0;
 }
 
-/* A table without fields shows any record, whereas the sample of an import needs them. */
+/*
+ * Returns whether records must be split into fields.  A table with only special columns accepts any record, but
+ * sampling for IMPORT FOREIGN SCHEMA needs the fields.
+ */
 static bool
 needs_fields(const HtableFileTable *table)
 {
@@ -443,7 +477,7 @@ read_header(HtableFileRead *read, CsvReader *reader)
 	if (!find_record(read, reader))
 		return;
 	reader->header = htable_bytes_copy(read->record);
-	if (reader->stray != NULL)
+	if (reader->quote_error != NULL)
 		refuse_header(read, reader, "has a stray quote");
 	if (memchr(reader->header.data, reader->options->quote[0], reader->header.len) != NULL)
 		reader->may_be_unquoted = false;
@@ -451,16 +485,19 @@ read_header(HtableFileRead *read, CsvReader *reader)
 		return;
 	if (match_header(read, reader) == 0 && !read->index->has_match && table->nfields > 0)
 		refuse_header(read, reader, "names none of the table's columns");
-	if (reader->options->header == HTABLE_HEADER_MATCH && table->rel != NULL && !is_in_order(read, reader))
-		htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "With the option header 'on', fields match columns in any order.",
-						  psprintf("header \"%s\" does not name the table's columns in their order", htable_file_show(read->record)));
+	if (reader->options->header == HTABLE_HEADER_MATCH && table->rel != NULL && !header_is_in_order(read, reader))
+		htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
+						  "With the option header 'on', fields match columns in any order.",
+						  psprintf("header \"%s\" does not name the table's columns in their order",
+								   htable_file_show(read->record)));
 }
 
 /* ---- files without a header ---- */
 
 /*
- * Hive adds a column without rewriting older files, so all records of an unquoted file may lack the last fields.
- * Returns their number of fields, or 0.  Single short lines are rather a title, or a value with a line end.
+ * Returns the number of fields if all leading lines of an unquoted file lack the same trailing fields, and otherwise 0.
+ * Hive adds a column without rewriting older files.  A single short line is more likely a title, or part of a value
+ * that contains a line end.
  */
 static int
 count_older_fields(CsvReader *reader)
@@ -470,7 +507,7 @@ count_older_fields(CsvReader *reader)
 	int			n = 0;
 	Size		from = 0;
 
-	for (int lines = 0; lines < OLDER_LINES;)
+	for (int lines = 0; lines < SHORT_FILE_CHECK_LINES;)
 	{
 		Size		end = htable_text_find(text, from, "\r\n");
 		rc_bytes	line = {(const uint8 *) text->at + from, end - from};
@@ -481,7 +518,8 @@ count_older_fields(CsvReader *reader)
 			break;
 		if (is_blank_line(reader, line))
 			continue;
-		n = reader->options->may_be_hive ? count_character((const char *) line.data, line.len, '\x01') + 1 : split_fields(reader, line, NULL, 0);
+		n = reader->options->may_be_hive ? count_character((const char *) line.data, line.len, '\x01') + 1 :
+			split_fields(reader, line, NULL, 0);
 		if (n >= reader->nfields || (lines++ > 0 && n != before) || (reader->options->may_be_hive && opens_quote(line)))
 			return 0;
 		for (int i = 0; usual_delimiters[i] != '\0'; i++)
@@ -498,7 +536,7 @@ set_positions(HtableFileRead *read, CsvReader *reader, int n, bool is_older)
 	if (is_older)
 		read->ntexts = reader->nfields = n;
 	else if (read->table->rel == NULL)
-		fix_count(read, reader);
+		set_field_count(read, reader);
 	reader->has_positions = n == reader->nfields;
 	for (int i = 0; i < read->table->nfields; i++)
 	{
@@ -514,7 +552,7 @@ begin_positions(HtableFileRead *read, CsvReader *reader)
 {
 	int			n;
 
-	reader->with_partitions = htable_partitions_number_fields(read, INT_MAX, reader->sources);
+	reader->nfields_with_partitions = htable_partitions_number_fields(read, INT_MAX, reader->sources);
 	reader->nfields = htable_partitions_number_fields(read, 0, reader->sources);
 	if ((reader->options->quote[0] == '\0' || reader->options->may_be_hive) && (n = count_older_fields(reader)) > 0)
 		set_positions(read, reader, n, true);
@@ -532,10 +570,13 @@ csv_begin(HtableFileRead *read)
 	reader->options = options;
 	reader->null = htable_text_bytes(options->null);
 	reader->may_be_unquoted = !options->quote_is_given && options->quote[0] == '"' &&
-		((options->escape[0] == '"' && strchr("\t\x01", options->delimiter[0]) != NULL) || strcmp(options->null, "\\N") == 0);
+		((options->escape[0] == '"' && strchr("\t\x01", options->delimiter[0]) != NULL) ||
+		 strcmp(options->null, "\\N") == 0);
 	reader->text = htable_text_open(read);
-	snprintf(reader->unquoted_ends, sizeof(reader->unquoted_ends), "\r\n%s", options->quote[0] != '\0' ? options->quote : options->escape);
-	snprintf(reader->quoted_ends, sizeof(reader->quoted_ends), "%c%c%s", options->quote[0], options->escape[0], options->may_be_hive ? "\x01" : "");
+	snprintf(reader->unquoted_ends, sizeof(reader->unquoted_ends), "\r\n%s",
+			 options->quote[0] != '\0' ? options->quote : options->escape);
+	snprintf(reader->quoted_ends, sizeof(reader->quoted_ends), "%c%c%s",
+			 options->quote[0], options->escape[0], options->may_be_hive ? "\x01" : "");
 	reader->nfields = -1;
 	reader->fields = palloc(table->nfields * sizeof(rc_bytes));
 	reader->sources = palloc(table->nfields * sizeof(int));
@@ -548,17 +589,19 @@ csv_begin(HtableFileRead *read)
 
 /* ---- records ---- */
 
-/* Returns the hint at another delimiter that gives a record the right number of fields, or NULL. */
+/* Returns a hint that names another delimiter which gives the record the right number of fields, or NULL. */
 static const char *
 delimiter_hint(const HtableFileRead *read, const CsvReader *reader)
 {
-	if (reader->header.len == 0 && reader->options->delimiter[0] != '\x01' && memchr(read->record.data, '\x01', read->record.len) != NULL)
+	if (reader->header.len == 0 && reader->options->delimiter[0] != '\x01' &&
+		memchr(read->record.data, '\x01', read->record.len) != NULL)
 		return HTABLE_HIVE_HINT;
 	for (const char *delimiter = usual_delimiters; *delimiter != '\0' && reader->nfields > 1; delimiter++)
 	{
 		int			ignored;
 
-		if (*delimiter != reader->options->delimiter[0] && try_delimiter(read->table, read->record, *delimiter, &ignored) == reader->nfields)
+		if (*delimiter != reader->options->delimiter[0] &&
+			try_delimiter(read->table, read->record, *delimiter, &ignored) == reader->nfields)
 			return psprintf("Set the option delimiter %s.", show_delimiter(*delimiter));
 	}
 	return NULL;
@@ -570,13 +613,14 @@ refuse_stray_quote(HtableFileRead *read, const CsvReader *reader)
 	const char *hint = delimiter_hint(read, reader);
 
 	htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT,
-						   hint != NULL ? hint : "If quotes are written as \\\", set the option escape '\\'. If fields are never quoted, set the option quote ''. "
+						   hint != NULL ? hint : "If quotes are written as \\\", set the option escape '\\'. "
+						   "If fields are never quoted, set the option quote ''. "
 						   "If only some are, set the option quote '\"'.",
-						   reader->stray);
+						   reader->quote_error);
 }
 
 static void
-refuse_count(HtableFileRead *read, const CsvReader *reader, int n)
+refuse_field_count(HtableFileRead *read, const CsvReader *reader, int n)
 {
 	const char *hint = delimiter_hint(read, reader);
 
@@ -588,10 +632,11 @@ refuse_count(HtableFileRead *read, const CsvReader *reader, int n)
 		hint = "A field that contains the delimiter, such as a number with a decimal comma, must be quoted.";
 	htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, hint,
 						   psprintf("record has %d field%s, but the %s has %d", n, n == 1 ? "" : "s",
-									reader->header.len > 0 ? "header" : read->ntexts > 0 ? "first record" : "table", reader->nfields));
+									reader->header.len > 0 ? "header" : read->ntexts > 0 ? "first record" : "table",
+									reader->nfields));
 }
 
-/* A header that the options do not announce would otherwise be a row. */
+/* Returns whether the record's fields are the columns' names: an undeclared header, which would be read as a row. */
 static bool
 names_all_columns(const HtableFileTable *table, const CsvReader *reader)
 {
@@ -606,40 +651,43 @@ names_all_columns(const HtableFileTable *table, const CsvReader *reader)
 }
 
 static void
-doubt_null(HtableFileRead *read)
+warn_of_null_marker(HtableFileRead *read)
 {
-	if (!read->doubted_null && !read->table->options->null_is_given)
+	if (!read->warned_null && !read->table->options->null_is_given)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
 				 errmsg("field \\N is not read as NULL"),
 				 errhint("Set the option null '\\N' if it means NULL, as in Hive's text, and otherwise null ''.")));
-	read->doubted_null = true;
+	read->warned_null = true;
 }
 
-/* Warns of quotes that a writer of CSV would not need, or that seem to enclose other records. */
+/* Warns once if quotes are probably data: a CSV writer would not need them, or they seem to enclose other records. */
 static void
-doubt_quotes(HtableFileRead *read, const CsvReader *reader)
+warn_of_suspect_quotes(HtableFileRead *read, const CsvReader *reader)
 {
 	const char *at = (const char *) read->record.data;
 	const char *end = at + read->record.len;
 
-	while (!read->doubted_quotes && (at = memchr(at, '"', end - at)) != NULL)
+	while (!read->warned_quotes && (at = memchr(at, '"', end - at)) != NULL)
 	{
 		char	   *content = palloc(end - at + 1);
 		char	   *out = content;
 
 		at = copy_quoted(reader, at, end, &out);
 		*out = '\0';
-		/* Spreadsheets, which write a header, quote a comma with any delimiter. */
+		/* Spreadsheets, which write a header, quote a field with a comma whatever the delimiter is. */
 		if (strchr(content, reader->options->delimiter[0]) != NULL)
-			read->doubted_quotes = strpbrk(content, "\r\n") != NULL;
+			read->warned_quotes = strpbrk(content, "\r\n") != NULL;
 		else
-			read->doubted_quotes = (out > content || reader->options->may_be_hive) && strpbrk(content, reader->header.len > 0 ? "\"\r\n," : reader->nfields > 1 ? "\"\r\n" : "\"") == NULL;
-		if (read->doubted_quotes)
+			read->warned_quotes = (out > content || reader->options->may_be_hive) &&
+				strpbrk(content, reader->header.len > 0 ? "\"\r\n," : reader->nfields > 1 ? "\"\r\n" : "\"") == NULL;
+		if (read->warned_quotes)
 			ereport(WARNING,
 					(errcode(ERRCODE_WARNING),
-					 errmsg("quotes that may be data were removed from field \"%s\"", htable_file_show(htable_text_bytes(content))),
-					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, and otherwise quote '\"'.")));
+					 errmsg("quotes that may be data were removed from field \"%s\"",
+							htable_file_show(htable_text_bytes(content))),
+					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, "
+							 "and otherwise quote '\"'.")));
 		pfree(content);
 	}
 }
@@ -654,7 +702,7 @@ set_fields(HtableFileRead *read, const CsvReader *reader)
 		const HtableFileColumn *column = &table->fields[i];
 		int			source = reader->sources[i];
 		rc_bytes	field = source >= 0 ? reader->fields[source] : (rc_bytes) {NULL, 0};
-		HtableBadValue room;
+		HtableBadValue bad_buffer;
 		HtableBadValue *bad;
 		NullableDatum value;
 
@@ -665,9 +713,10 @@ set_fields(HtableFileRead *read, const CsvReader *reader)
 		if (!column->wanted || (field.data == NULL && source != HTABLE_FIELD_AMBIGUOUS))
 			continue;
 		if (unlikely(field.len == 2 && memcmp(field.data, "\\N", 2) == 0))
-			doubt_null(read);
-		bad = htable_file_converts(read, column, &room);
-		htable_file_converted(read, source >= 0 ? htable_file_value(column->type, field, HTABLE_SPELLED_BY_ANYONE, &value, bad) :
+			warn_of_null_marker(read);
+		bad = htable_file_converts(read, column, &bad_buffer);
+		htable_file_converted(read, source >= 0 ?
+							  htable_file_value(column->type, field, HTABLE_SPELLED_BY_ANYONE, &value, bad) :
 							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
 	}
 }
@@ -682,18 +731,21 @@ csv_next(HtableFileRead *read, void *state)
 	if (!find_record(read, reader))
 		return false;
 	read->index->has_records = true;
-	if (unlikely(reader->header.len == 0 && !reader->has_positions) && reader->stray == NULL && needs_fields(read->table))
+	if (unlikely(reader->header.len == 0 && !reader->has_positions) && reader->quote_error == NULL &&
+		needs_fields(read->table))
 		set_positions(read, reader, split_fields(reader, read->record, NULL, 0), false);
-	if (unlikely(reader->may_be_unquoted) && reader->stray == NULL && reader->nfields >= 0)
-		doubt_quotes(read, reader);
-	if (unlikely(reader->stray != NULL))
+	if (unlikely(reader->may_be_unquoted) && reader->quote_error == NULL && reader->nfields >= 0)
+		warn_of_suspect_quotes(read, reader);
+	if (unlikely(reader->quote_error != NULL))
 		refuse_stray_quote(read, reader);
 	else if (unlikely(reader->nfields > 1 && rc_bytes_equal(read->record, reader->header)))
 		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, NULL, "record repeats the header");
-	else if (unlikely(reader->nfields >= 0 && (n = split_fields(reader, read->record, reader->fields, reader->nfields)) != reader->nfields))
-		refuse_count(read, reader, n);
+	else if (unlikely(reader->nfields >= 0 &&
+					  (n = split_fields(reader, read->record, reader->fields, reader->nfields)) != reader->nfields))
+		refuse_field_count(read, reader, n);
 	else if (unlikely(read->number == 1 && reader->header.len == 0 && names_all_columns(read->table, reader)))
-		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'on'.", "record has the names of the table's columns");
+		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'on'.",
+							   "record has the names of the table's columns");
 	else
 		set_fields(read, reader);
 	return true;

@@ -2,30 +2,34 @@
  * read_json.c
  *		Reads the records of JSON files.
  *
- * A file's beginning tells its layout, since people give all of them either extension.  Only JSON lines can be read
- * on behind a malformed record.  In the other layouts nothing tells where the next record begins.
+ * The layout is detected from a file's beginning, since either file extension is used for all layouts.  Only JSON lines
+ * can be resumed after a malformed record; in the other layouts nothing tells where the next record begins.
  */
 #include "files.h"
 
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
-/* The layout is chosen from at most so many bytes of a first line that has several values. */
-#define SHORT_LINE		(64 * 1024)
+/*
+ * Maximum bytes of a first line that are searched to detect the layout.  An invalid object above this size is also not
+ * measured again for each of its lines.
+ */
+#define LOOKAHEAD_BYTES		(64 * 1024)
 
-typedef enum Layout
+typedef enum JsonLayout
 {
-	LAYOUT_LINES,
-	LAYOUT_ARRAY,				/* The records are the items of an array. */
-	LAYOUT_SEQUENCE				/* Objects follow each other, over any number of lines. */
-} Layout;
+	LAYOUT_LINES,				/* One record per line (JSON lines). */
+	LAYOUT_ARRAY,				/* The records are the items of a top-level array. */
+	LAYOUT_SEQUENCE				/* Concatenated objects, each over any number of lines. */
+} JsonLayout;
 
 typedef struct JsonReader
 {
 	HtableFileText *text;
-	Layout		layout;
+	JsonLayout		layout;
 	bool		in_array;
-	bool		is_joined;		/* Whether another object follows in the line of the last record. */
-	int64		broken_until;	/* Lines before this one were part of a long invalid object, and are not joined again. */
+	bool		object_follows;		/* Whether another object follows on the same line as the previous record. */
+	/* Lines below this number belong to a long invalid object, so a record that starts in them may not span lines. */
+	int64		broken_until;
 	HtableJsonParts members;
 	int		   *sources;
 } JsonReader;
@@ -38,16 +42,16 @@ is_space(char c)
 	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-/* Returns the offset of the first character from an offset on that is no white space. */
+/* Returns the offset of the first non-whitespace character at or after `offset`. */
 static Size
-pass_space(HtableFileText *text, Size offset)
+offset_after_space(HtableFileText *text, Size offset)
 {
 	while (is_space(htable_text_peek(text, offset)))
 		offset++;
 	return offset;
 }
 
-/* Takes white space, and the byte-order marks of files that were joined.  It returns the next character. */
+/* Consumes white space and the byte-order marks of concatenated files.  Returns the next character. */
 static char
 skip_space(HtableFileText *text)
 {
@@ -64,9 +68,12 @@ skip_space(HtableFileText *text)
 	}
 }
 
-/* Returns the offset behind a string, or that of the line end at which it breaks off. */
+/*
+ * Returns the offset after the JSON string at `offset`, or of the line end at which the string breaks off.  Sets *whole
+ * to whether the string was closed.
+ */
 static Size
-pass_string(HtableFileText *text, Size offset, bool *whole)
+offset_after_string(HtableFileText *text, Size offset, bool *whole)
 {
 	for (offset++;; offset += 2)
 	{
@@ -86,7 +93,7 @@ may_begin_value(const HtableFileText *text, Size offset)
 	return offset == 0 || strchr(":,[", text->at[offset - 1]) != NULL;
 }
 
-/* Returns the length of the value that the text begins with, by its brackets alone.  The parser checks the rest. */
+/* Returns the length of the JSON value at text->at, judged by its brackets alone.  The parser checks the rest. */
 static Size
 measure_value(HtableFileText *text, bool in_one_line, bool *whole)
 {
@@ -103,7 +110,7 @@ measure_value(HtableFileText *text, bool in_one_line, bool *whole)
 		offset = htable_text_find(text, offset, in_one_line ? "\"{}[]\r\n" : "\"{}[]");
 		c = text->at[offset];
 		if (c == '"')
-			offset = pass_string(text, offset, whole);
+			offset = offset_after_string(text, offset, whole);
 		else if ((*whole = c != '\0' && !is_space(c)))
 		{
 			*whole = c != '{' || may_begin_value(text, offset);
@@ -114,23 +121,26 @@ measure_value(HtableFileText *text, bool in_one_line, bool *whole)
 	return offset;
 }
 
-/* Returns whether the first line is short, and the next that is not blank begins with an object. */
+/* Returns whether the first line is shorter than LOOKAHEAD_BYTES, and the next non-blank line begins with an object. */
 static bool
 has_object_in_next_line(HtableFileText *text)
 {
 	Size		offset = 0;
 
-	while (offset < SHORT_LINE && strchr("\r\n", htable_text_peek(text, offset)) == NULL)
+	while (offset < LOOKAHEAD_BYTES && strchr("\r\n", htable_text_peek(text, offset)) == NULL)
 		offset++;
-	return offset < SHORT_LINE && htable_text_peek(text, pass_space(text, offset)) == '{';
+	return offset < LOOKAHEAD_BYTES && htable_text_peek(text, offset_after_space(text, offset)) == '{';
 }
 
-/* With the format "jsonl", a first line that looks like another layout is a bad record if JSON lines follow it. */
-static Layout
+/*
+ * Detects the file's layout.  With `prefers_lines` (the format "jsonl"), a first line that looks like another layout
+ * counts as a malformed record if JSON lines follow it.
+ */
+static JsonLayout
 choose_layout(HtableFileText *text, bool prefers_lines)
 {
 	char		first = skip_space(text);
-	char		next = htable_text_peek(text, pass_space(text, first != '\0'));
+	char		next = htable_text_peek(text, offset_after_space(text, first != '\0'));
 	bool		lines_follow = prefers_lines && has_object_in_next_line(text);
 	bool		whole;
 	Size		len;
@@ -146,7 +156,7 @@ choose_layout(HtableFileText *text, bool prefers_lines)
 		return prefers_lines ? LAYOUT_LINES : LAYOUT_SEQUENCE;
 	len = measure_value(text, true, &whole);
 	if (!whole)
-		return prefers_lines && pass_space(text, 1) < len ? LAYOUT_LINES : LAYOUT_SEQUENCE;
+		return prefers_lines && offset_after_space(text, 1) < len ? LAYOUT_LINES : LAYOUT_SEQUENCE;
 	while (htable_text_peek(text, len) == ' ' || text->at[len] == '\t')
 		len++;
 	return text->at[len] == '{' ? LAYOUT_SEQUENCE : LAYOUT_LINES;
@@ -174,7 +184,10 @@ refuse_character(HtableFileRead *read, HtableFileText *text, const char *expecte
 							   htable_file_show((rc_bytes) {(const uint8 *) text->at, strcspn(text->at, "\r\n")})));
 }
 
-/* Goes to the next item.  Several arrays may follow each other, as in files that were joined. */
+/*
+ * Advances to the next array item, or returns false at the end of the file.  Several arrays may follow each other, as
+ * in concatenated files.
+ */
 static bool
 find_item(HtableFileRead *read, JsonReader *reader)
 {
@@ -204,11 +217,11 @@ find_item(HtableFileRead *read, JsonReader *reader)
 }
 
 /*
- * Takes a valid object that shares its line with the next one, or with the format "json" has several lines.  Firehose
- * joins records as their producers send them.  It takes nothing if it returns false.
+ * Consumes a valid object that shares its line with the next object or, with the format "json", spans several lines.
+ * Firehose concatenates records as their producers send them.  Returns false, consuming nothing, otherwise.
  */
 static bool
-take_joined(HtableFileRead *read, JsonReader *reader)
+take_concatenated_object(HtableFileRead *read, JsonReader *reader)
 {
 	HtableFileText *text = reader->text;
 	bool		whole = false;
@@ -220,19 +233,20 @@ take_joined(HtableFileRead *read, JsonReader *reader)
 
 	while (htable_text_peek(text, next) == ' ' || text->at[next] == '\t')
 		next++;
-	reader->is_joined = whole && (text->at[next] == '{' || strncmp(text->at + next, BYTE_ORDER_MARK, 3) == 0);
-	if (!whole || (!reader->is_joined && strchr("\r\n", text->at[next]) == NULL) ||
+	reader->object_follows = whole && (text->at[next] == '{' || strncmp(text->at + next, BYTE_ORDER_MARK, 3) == 0);
+	if (!whole || (!reader->object_follows && strchr("\r\n", text->at[next]) == NULL) ||
 		!htable_json_split((rc_bytes) {(const uint8 *) text->at, len}, &reader->members, &ignored, &bad))
 	{
-		if (len > SHORT_LINE)
-			reader->broken_until = Max(reader->broken_until, text->line) + htable_text_count_lines(text->at, text->at + len);
+		if (len > LOOKAHEAD_BYTES)
+			reader->broken_until = Max(reader->broken_until, text->line) +
+				htable_text_count_lines(text->at, text->at + len);
 		return false;
 	}
 	read->record = htable_text_take(text, len);
 	return true;
 }
 
-/* Takes the record that the layout suggests, and returns whether the file ends right behind it. */
+/* Consumes the next record according to the layout.  Returns whether the file ends right after it, unterminated. */
 static bool
 take_record(HtableFileRead *read, JsonReader *reader)
 {
@@ -250,11 +264,11 @@ take_record(HtableFileRead *read, JsonReader *reader)
 	return !whole && text->at == text->end;
 }
 
-/* Takes the next record, and finds its members as htable_json_split does. */
+/* Consumes the next record, and finds its members as htable_json_split does. */
 static bool
 split_record(HtableFileRead *read, JsonReader *reader, bool *is_last, bool *ends_early, HtableBadValue *bad)
 {
-	if (unlikely(reader->is_joined) && take_joined(read, reader))
+	if (unlikely(reader->object_follows) && take_concatenated_object(read, reader))
 		return true;
 	*is_last = take_record(read, reader);
 	if (likely(htable_json_split(read->record, &reader->members, ends_early, bad)))
@@ -264,7 +278,7 @@ split_record(HtableFileRead *read, JsonReader *reader, bool *is_last, bool *ends
 	/* No text has been read since the line was taken, so it can be put back. */
 	reader->text->at = (char *) read->record.data;
 	reader->text->line = read->line;
-	if (take_joined(read, reader))
+	if (take_concatenated_object(read, reader))
 		return true;
 	take_record(read, reader);
 	return false;
@@ -282,14 +296,15 @@ set_fields(HtableFileRead *read, JsonReader *reader)
 	{
 		const HtableFileColumn *column = &table->fields[i];
 		int			source = reader->sources[i];
-		HtableBadValue room;
+		HtableBadValue bad_buffer;
 		HtableBadValue *bad;
 		NullableDatum value;
 
 		if (!column->wanted || source == HTABLE_FIELD_ABSENT)
 			continue;
-		bad = htable_file_converts(read, column, &room);
-		htable_file_converted(read, source >= 0 ? htable_json_value(column->type, reader->members.values[source], &value, bad) :
+		bad = htable_file_converts(read, column, &bad_buffer);
+		htable_file_converted(read, source >= 0 ?
+							  htable_json_value(column->type, reader->members.values[source], &value, bad) :
 							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
 	}
 }
@@ -312,16 +327,22 @@ json_next(HtableFileRead *read, void *state)
 			htable_file_cut_short("Its last record has no end.");
 		if (reader->layout != LAYOUT_LINES)
 			htable_file_fault(NULL, bad.sqlerrcode,
-							  read->number == 1 && read->record.data[0] != '{' ? "The option \"skip_lines\" passes over a title. The format \"jsonl\" reads on behind a bad line." : NULL,
+							  read->number == 1 && read->record.data[0] != '{' ?
+							  "The option \"skip_lines\" passes over a title. "
+							  "The format \"jsonl\" reads on behind a bad line." : NULL,
 							  bad.message);
 		htable_file_bad_record(read, bad.sqlerrcode,
-							   read->number == 1 && read->record.data[0] != '{' ? "The option \"skip_lines\" passes over a title." :
-							   read->number == 1 && ends_early ? "The format \"json\" reads records of several lines." : NULL, bad.message);
+							   read->number == 1 && read->record.data[0] != '{' ?
+							   "The option \"skip_lines\" passes over a title." :
+							   read->number == 1 && ends_early ? "The format \"json\" reads records of several lines." :
+							   NULL, bad.message);
 	}
 	else if (likely(read->record.data[0] == '{'))
 		set_fields(read, reader);
 	else if (read->table->nfields > 0)
-		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, "A table without fields shows any value in a column \":record\".", "record is no JSON object");
+		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT,
+							   "A table without fields shows any value in a column \":record\".",
+							   "record is no JSON object");
 	return true;
 }
 
