@@ -1,14 +1,14 @@
 /*
  * declaration_check.c
- *		Refuses reads and writes through a declaration that does not fit Phoenix's current definition.
+ * Rejects reads and writes of a foreign table whose declaration does not match Phoenix's current definition.
  *
- * No refusal rests on a cached definition, since the declaration may be newer than that.
+ * Before an error is raised the definition is read again, since the declaration may be newer than the cached one.
  */
 #include "definition.h"
 
 #include "utils/memutils.h"
 
-/* Returns why Phoenix would misread what is written from here, or NULL. */
+/* Returns the reason why Phoenix would misread rows written by this extension, or NULL if writing is safe. */
 static const char *
 write_refusal(const HtablePhoenixTable *table, const HtableMapping *mapping)
 {
@@ -28,7 +28,10 @@ write_refusal(const HtablePhoenixTable *table, const HtableMapping *mapping)
 	return NULL;
 }
 
-/* Remembers declarations that fit, since a join may begin a scan for each row. */
+/*
+ * Returns how the declaration contradicts Phoenix's definition, or NULL.  Matching declarations are cached by their
+ * hash, since a join may begin a scan for each row.
+ */
 static const char *
 find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const HtableMapping *mapping, bool writes)
 {
@@ -40,7 +43,8 @@ find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const H
 	foreach(lc, entry->fitting)
 		if (*(uint64 *) lfirst(lc) == hash)
 			return NULL;
-	difference = htable_phoenix_difference(htable_catalogue_attach(connection, entry->in_namespace, 0, NULL), entry->definition, mapping, writes);
+	difference = htable_phoenix_difference(htable_catalogue_attach(connection, entry->in_namespace, 0, NULL),
+										   entry->definition, mapping, writes);
 	if (difference != NULL)
 		return difference;
 	caller = MemoryContextSwitchTo(htable_session_context(connection));
@@ -49,68 +53,71 @@ find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const H
 	return NULL;
 }
 
-typedef struct Verdict
+typedef struct DeclarationCheck
 {
-	const char *difference;		/* At most one of this and the next is set. */
-	const char *write_refusal;
-	const char *hint;			/* NULL advises a new import. */
-} Verdict;
+	const char *difference;		/* How the declaration contradicts Phoenix's definition, or NULL. */
+	const char *write_refusal;	/* Why the table cannot be written; set only without a difference. */
+	const char *hint;			/* Error hint; NULL for the default, which advises a new import. */
+} DeclarationCheck;
 
-static Verdict
-judge(HtableConnection *connection, HtablePhoenixEntry *entry, const HtableMapping *mapping, bool writes, int64 time_to)
+static DeclarationCheck
+compare_declaration(HtableConnection *connection, HtablePhoenixEntry *entry, const HtableMapping *mapping,
+					bool writes, int64 time_to)
 {
 	const HtablePhoenixTable *table = entry->definition != NULL ? entry->definition->table : NULL;
-	Verdict		verdict = {0};
+	DeclarationCheck result = {0};
 
 	if (entry->failure.status != RC_OK)
-		return verdict;
+		return result;
 	if (table == NULL)
 	{
 		if (entry->moved_to != NULL)
-			verdict.difference = psprintf("Phoenix now stores the table in HBase table \"%s\".", entry->moved_to);
+			result.difference = psprintf("Phoenix now stores the table in HBase table \"%s\".", entry->moved_to);
 	}
 	else if (table->transactional && (writes || mapping->options->shape == HTABLE_SHAPE_ROW))
 	{
-		verdict.difference = "The table is transactional, so only Phoenix knows which rows are committed.";
-		verdict.hint = "Use the table through Apache Phoenix.";
+		result.difference = "The table is transactional, so only Phoenix knows which rows are committed.";
+		result.hint = "Use the table through Apache Phoenix.";
 	}
 	else
 	{
 		if (table->broken == NULL && time_to > table->changed)
-			verdict.difference = find_difference(connection, entry, mapping, writes);
-		if (writes && verdict.difference == NULL)
-			verdict.write_refusal = write_refusal(table, mapping);
+			result.difference = find_difference(connection, entry, mapping, writes);
+		if (writes && result.difference == NULL)
+			result.write_refusal = write_refusal(table, mapping);
 	}
-	return verdict;
+	return result;
 }
 
+/* Returns the table's cache entry, or raises an error if the declaration does not match even a fresh definition. */
 static HtablePhoenixEntry *
-check(HtableConnection *connection, const HtableMapping *mapping, bool writes, int64 time_to)
+check_declaration(HtableConnection *connection, const HtableMapping *mapping, bool writes, int64 time_to)
 {
 	HtablePhoenixEntry *entry = htable_phoenix_entry(connection, mapping->table_name, writes);
-	Verdict		verdict = judge(connection, entry, mapping, writes, time_to);
+	DeclarationCheck result = compare_declaration(connection, entry, mapping, writes, time_to);
 
-	if (verdict.difference == NULL && verdict.write_refusal == NULL)
+	if (result.difference == NULL && result.write_refusal == NULL)
 		return entry;
 	htable_phoenix_forget(connection, mapping->table_name);
 	entry = htable_phoenix_entry(connection, mapping->table_name, true);
-	verdict = judge(connection, entry, mapping, writes, time_to);
-	if (verdict.difference != NULL)
+	result = compare_declaration(connection, entry, mapping, writes, time_to);
+	if (result.difference != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("foreign table \"%s\" does not match Apache Phoenix's definition of \"%s\"", mapping->relname, mapping->table_name),
-				 errdetail_internal("%s", verdict.difference),
-				 verdict.hint != NULL ? errhint("%s", verdict.hint) :
+				 errmsg("foreign table \"%s\" does not match Apache Phoenix's definition of \"%s\"",
+						mapping->relname, mapping->table_name),
+				 errdetail_internal("%s", result.difference),
+				 result.hint != NULL ? errhint("%s", result.hint) :
 				 errhint("Drop the foreign table and import it again, or correct it with ALTER FOREIGN TABLE.")));
-	if (verdict.write_refusal != NULL)
+	if (result.write_refusal != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot change Apache Phoenix's table \"%s\"", mapping->table_name),
-				 errdetail_internal("%s", verdict.write_refusal)));
+				 errdetail_internal("%s", result.write_refusal)));
 	return entry;
 }
 
-/* Each warning is given once in a session. */
+/* Warns if a write could not be checked against Phoenix's catalog or TTL.  Each warning is given once per session. */
 static void
 warn_of_unchecked_write(const HtablePhoenixEntry *entry, const HtableMapping *mapping)
 {
@@ -124,7 +131,8 @@ warn_of_unchecked_write(const HtablePhoenixEntry *entry, const HtableMapping *ma
 		ereport(WARNING,
 				(errmsg("cannot check foreign table \"%s\" against Apache Phoenix's catalog", mapping->relname),
 				 errdetail("If Phoenix has indexes on the table, they miss these changes."),
-				 errhint("Grant the HBase user read permission on \"%s\".", htable_catalogue_name(entry->in_namespace))));
+				 errhint("Grant the HBase user read permission on \"%s\".",
+						 htable_catalogue_name(entry->in_namespace))));
 	}
 	if (definition != NULL && mapping->row_ttl > 0 && definition->hbase_ttl < 0 && !warned_of_ttl &&
 		htable_phoenix_ttl(definition->table) == HTABLE_PHOENIX_TTL_IN_HBASE)
@@ -132,7 +140,8 @@ warn_of_unchecked_write(const HtablePhoenixEntry *entry, const HtableMapping *ma
 		warned_of_ttl = true;
 		ereport(WARNING,
 				(errmsg("cannot check the option \"row_ttl\" of foreign table \"%s\"", mapping->relname),
-				 errdetail("The table descriptor cannot be read. If Phoenix has a longer TTL, INSERT can overwrite living rows."),
+				 errdetail("The table descriptor cannot be read. "
+						   "If Phoenix has a longer TTL, INSERT can overwrite living rows."),
 				 errhint("The HBase user needs the permission ADMIN or CREATE on the table.")));
 	}
 }
@@ -144,7 +153,8 @@ htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping,
 
 	if (!htable_phoenix_concerns(mapping))
 		return NULL;
-	entry = check(connection, mapping, writes, !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
+	entry = check_declaration(connection, mapping, writes,
+							  !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
 	if (writes && entry->failure.status == RC_TABLE_DISABLED)
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
 	if (writes)
@@ -156,5 +166,5 @@ void
 htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to)
 {
 	if (htable_phoenix_concerns(mapping))
-		check(connection, mapping, false, time_to);
+		check_declaration(connection, mapping, false, time_to);
 }

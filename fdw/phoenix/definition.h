@@ -1,6 +1,6 @@
 /*
  * definition.h
- *		What the cache of definitions shares with the files that fill and use it.
+ * Internal interface of the cache of Phoenix's table definitions.
  */
 #ifndef HTABLE_PHOENIX_DEFINITION_H
 #define HTABLE_PHOENIX_DEFINITION_H
@@ -9,22 +9,23 @@
 
 /* ---- definition_cache.c ---- */
 
-/* What a connection knows of an HBase table. */
+/* A connection's cached Phoenix definition of one HBase table. */
 typedef struct HtablePhoenixEntry
 {
-	char	   *table_name;		/* First, for htable_cache_enter. */
+	char	   *table_name;		/* Cache key; must be the first field, for htable_cache_enter. */
 	const HtablePhoenixDefinition *definition;
-	const char *moved_to;		/* Without a definition: the HBase table that Phoenix uses instead, or NULL. */
-	rc_error	failure;		/* RC_OK, or why the catalog is missing, disabled or forbidden. */
-	bool		in_namespace;	/* The catalog was last found as SYSTEM:CATALOG. */
-	bool		with_views;		/* Somebody has needed the views, which may be thousands. */
-	List	   *fitting;		/* Hashes (uint64) of the declarations that were found to fit since the last refresh. */
-	int64		valid_until;	/* By htable_session_now(), as is the next. */
-	int64		ask_master_at;
-	bool		is_in_plans;	/* The planner has asked for the definition. */
-	int			patience;		/* Of the refresh under way, as in rc_read. */
-	uint64		digest;			/* Of all that the definition was made of. */
-	MemoryContext context;		/* Holds definition and moved_to. */
+	const char *moved_to;		/* If there is no definition: the HBase table that Phoenix uses instead, or NULL. */
+	rc_error	failure;		/* RC_OK, or the error if the catalog is missing, disabled or forbidden. */
+	bool		in_namespace;	/* Whether the catalog was last found as SYSTEM:CATALOG, not SYSTEM.CATALOG. */
+	/* Whether to read the views too.  There may be thousands, so they are read only once a caller needs them. */
+	bool		with_views;
+	List	   *fitting;		/* Hashes (uint64) of the declarations found to match since the last refresh. */
+	int64		valid_until;	/* Expiry time of the entry, in ms by htable_session_now(). */
+	int64		ask_master_at;	/* Time of the next request to the HBase master, on the same clock. */
+	bool		is_in_plans;	/* Whether the planner has used the definition. */
+	int			patience;		/* Timeout of the running refresh, in ms, as in rc_read. */
+	uint64		digest;			/* Hash of all data that the definition was built from. */
+	MemoryContext context;		/* Memory context of `definition` and `moved_to`. */
 	MemoryContextCallback at_close;
 } HtablePhoenixEntry;
 
@@ -37,13 +38,14 @@ extern HtablePhoenixEntry *htable_phoenix_entry(HtableConnection *connection, co
 extern const char *htable_phoenix_difference(HtableCatalogue *catalogue, const HtablePhoenixDefinition *definition,
 											 const HtableMapping *mapping, bool writes);
 
-/* Returns a hash of all that the function above uses of a declaration. */
+/* Returns a hash of all properties of a declaration that htable_phoenix_difference examines. */
 extern uint64 htable_phoenix_hash_declaration(const HtableMapping *mapping);
 
 /* ---- index_definition.c ---- */
 
-/* Describes the resolved index `own` of `parent`, which is the definition's table or one of its views. */
-extern HtablePhoenixIndex *htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
+/* Builds the description of the resolved index `own` on `parent`, the definition's table or one of its views. */
+extern HtablePhoenixIndex *htable_phoenix_describe_index(const HtablePhoenixDefinition *definition,
+														 const HtablePhoenixTable *parent,
 														 const HtablePhoenixTable *own);
 
 #endif							/* HTABLE_PHOENIX_DEFINITION_H */

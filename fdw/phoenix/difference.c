@@ -2,9 +2,9 @@
  * difference.c
  *		Finds where the declaration of a foreign table contradicts Phoenix's definition.
  *
- * A declaration does not record what it was made from, and may show less than Phoenix on purpose.  So a contradiction
- * always counts, but an omission (no TTL, no default) or a misleading name counts only if the declaration has the
- * form that the import gives it.  The key and each column may be those of the table or of any of its views.
+ * A declaration does not record its origin, and may deliberately show less than Phoenix has.  So a contradiction always
+ * counts, but an omission (no TTL, no default) or a misleading name counts only if the declaration has the form that
+ * IMPORT FOREIGN SCHEMA produces.  The key and each column may match the table or any of its views.
  */
 #include "definition.h"
 
@@ -21,8 +21,8 @@ typedef struct Comparison
 	const HtablePhoenixDefinition *definition;
 	const HtableMapping *mapping;
 	bool		writes;
-	bool		as_imported;
-	List	   *tables;			/* The table, and then its intact views. */
+	bool		as_imported;	/* Whether the declaration looks like a result of IMPORT FOREIGN SCHEMA. */
+	List	   *tables;			/* The Phoenix table, followed by its views that are not broken. */
 } Comparison;
 
 /* ---- types ---- */
@@ -39,7 +39,7 @@ is_array_column(const HtableColumn *column)
 	return OidIsValid(get_base_element_type(column->typid));
 }
 
-/* Does the column show the bytes without claiming a type of Phoenix? */
+/* Returns whether the column shows the stored bytes without declaring a Phoenix type. */
 static bool
 is_untyped(const HtableColumn *column)
 {
@@ -47,19 +47,21 @@ is_untyped(const HtableColumn *column)
 }
 
 static bool
-has_same_type(const HtableColumn *ours, const HtablePhoenixColumn *theirs)
+has_same_type(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
 	bool		is_array;
-	const rc_phoenix_info *info = htable_phoenix_type_of(theirs, &is_array);
+	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
 
-	return info != NULL && has_phoenix_codec(ours) && info->type == ours->codec->phoenix_type &&
-		is_array == is_array_column(ours) && theirs->descending == ours->codec->descending &&
-		(info->width > 0 || ours->codec->width == 0 || ours->codec->width == Max(theirs->size, 1));
+	return info != NULL && has_phoenix_codec(declared_column) && info->type == declared_column->codec->phoenix_type &&
+		is_array == is_array_column(declared_column) &&
+		phoenix_column->descending == declared_column->codec->descending &&
+		(info->width > 0 || declared_column->codec->width == 0 ||
+		 declared_column->codec->width == Max(phoenix_column->size, 1));
 }
 
-/* Returns one type for all that store their values alike. */
+/* Maps Phoenix types that have the same storage format to one representative type. */
 static rc_phoenix_type
-stored_as(rc_phoenix_type type)
+storage_type(rc_phoenix_type type)
 {
 	if (type == RC_PHOENIX_DATE || type == RC_PHOENIX_TIME)
 		return RC_PHOENIX_BIGINT;
@@ -71,48 +73,60 @@ stored_as(rc_phoenix_type type)
 static bool
 is_string(const HtableColumn *column)
 {
-	return stored_as(column->codec->phoenix_type) == RC_PHOENIX_VARCHAR;
+	return storage_type(column->codec->phoenix_type) == RC_PHOENIX_VARCHAR;
 }
 
-/* A manual declaration may show a DATE as milliseconds, or a CHAR as text. */
+/*
+ * Returns whether a hand-written declaration has a type with the same storage format as Phoenix's column.  It may show
+ * a DATE as milliseconds, or a CHAR as text.
+ */
 static bool
-has_similar_type(const Comparison *comparison, const HtableColumn *ours, const HtablePhoenixColumn *theirs)
+has_similar_type(const Comparison *comparison, const HtableColumn *declared_column,
+				 const HtablePhoenixColumn *phoenix_column)
 {
 	bool		is_array;
-	const rc_phoenix_info *info = htable_phoenix_type_of(theirs, &is_array);
+	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
 
-	return !comparison->as_imported && info != NULL && stored_as(info->type) == stored_as(ours->codec->phoenix_type) &&
-		is_array == is_array_column(ours) && !(is_array && is_string(ours)) && theirs->descending == ours->codec->descending;
+	return !comparison->as_imported && info != NULL &&
+		storage_type(info->type) == storage_type(declared_column->codec->phoenix_type) &&
+		is_array == is_array_column(declared_column) && !(is_array && is_string(declared_column)) &&
+		phoenix_column->descending == declared_column->codec->descending;
 }
 
-/* Does the type modifier admit values that Phoenix's does not? */
+/* Returns whether the declared type modifier admits values that the Phoenix column's size or scale does not. */
 static bool
-is_wider(const HtableColumn *ours, const HtablePhoenixColumn *theirs)
+is_wider(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
-	if (ours->typmod < 0 || theirs->size <= 0)
+	if (declared_column->typmod < 0 || phoenix_column->size <= 0)
 		return false;
-	if (ours->typid == NUMERICOID)
-		return theirs->digits >= 0 && (htable_numeric_scale(ours->typmod) > theirs->digits ||
-									   htable_numeric_precision(ours->typmod) - htable_numeric_scale(ours->typmod) > theirs->size - theirs->digits);
-	return ours->typid == VARCHAROID && ours->typmod - VARHDRSZ > theirs->size;
+	if (declared_column->typid == NUMERICOID)
+		return phoenix_column->digits >= 0 && (htable_numeric_scale(declared_column->typmod) > phoenix_column->digits ||
+											   htable_numeric_precision(declared_column->typmod) -
+											   htable_numeric_scale(declared_column->typmod) >
+											   phoenix_column->size - phoenix_column->digits);
+	return declared_column->typid == VARCHAROID && declared_column->typmod - VARHDRSZ > phoenix_column->size;
 }
 
 static const char *
-describe_types(const HtableColumn *ours, const HtablePhoenixColumn *theirs)
+describe_types(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
 	bool		is_array = false;
-	const rc_phoenix_info *info = htable_phoenix_type_of(theirs, &is_array);
-	const char *size = theirs->size <= 0 ? "" : theirs->digits > 0 ? psprintf("(%d,%d)", theirs->size, theirs->digits) : psprintf("(%d)", theirs->size);
+	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
+	const char *size = phoenix_column->size <= 0 ? "" : phoenix_column->digits > 0 ?
+		psprintf("(%d,%d)", phoenix_column->size, phoenix_column->digits) : psprintf("(%d)", phoenix_column->size);
 
 	return psprintf("%s \"%s\" is declared as %s (%s%s), but Phoenix's column \"%s\" has the type %s%s%s%s.",
-					ours->kind == HTABLE_COLUMN_KEY ? "Key column" : "Column", ours->name, format_type_with_typemod(ours->typid, ours->typmod),
-					rc_phoenix_info_of(ours->codec->phoenix_type)->name, ours->codec->descending ? " DESC" : "", theirs->name,
-					info != NULL ? info->name : psprintf("number %d", theirs->type_id), size, is_array ? " ARRAY" : "", theirs->descending ? " DESC" : "");
+					declared_column->kind == HTABLE_COLUMN_KEY ? "Key column" : "Column", declared_column->name,
+					format_type_with_typemod(declared_column->typid, declared_column->typmod),
+					rc_phoenix_info_of(declared_column->codec->phoenix_type)->name,
+					declared_column->codec->descending ? " DESC" : "", phoenix_column->name,
+					info != NULL ? info->name : psprintf("number %d", phoenix_column->type_id), size,
+					is_array ? " ARRAY" : "", phoenix_column->descending ? " DESC" : "");
 }
 
 /* ---- finding Phoenix's columns ---- */
 
-/* Parts count from 0. */
+/* Returns the primary key column at the 0-based position `part`, or NULL. */
 static const HtablePhoenixColumn *
 find_key_part(const HtablePhoenixTable *table, int part)
 {
@@ -125,21 +139,22 @@ find_key_part(const HtablePhoenixTable *table, int part)
 }
 
 static const HtablePhoenixColumn *
-find_cell(const HtablePhoenixTable *table, const HtableColumn *ours)
+find_cell(const HtablePhoenixTable *table, const HtableColumn *declared_column)
 {
 	bool		is_packed = table->storage == HTABLE_PHOENIX_ONE_CELL;
 	ListCell   *lc;
 
-	if (is_packed != (ours->element > 0))
+	if (is_packed != (declared_column->element > 0))
 		return NULL;
 	foreach(lc, table->columns)
 	{
-		const HtablePhoenixColumn *theirs = lfirst(lc);
+		const HtablePhoenixColumn *phoenix_column = lfirst(lc);
 
-		if (theirs->family != NULL &&
-			(is_packed ? htable_phoenix_element(table, theirs) == ours->element : rc_bytes_equal(theirs->qualifier, ours->qualifier)) &&
-			rc_bytes_equal(htable_mapping_name(theirs->family), ours->family))
-			return theirs;
+		if (phoenix_column->family != NULL &&
+			(is_packed ? htable_phoenix_element(table, phoenix_column) == declared_column->element :
+			 rc_bytes_equal(phoenix_column->qualifier, declared_column->qualifier)) &&
+			rc_bytes_equal(htable_mapping_name(phoenix_column->family), declared_column->family))
+			return phoenix_column;
 	}
 	return NULL;
 }
@@ -155,64 +170,77 @@ find_name(const HtablePhoenixTable *table, const char *name)
 	return NULL;
 }
 
-/* Notices a table that was recreated with its columns in another order.  A namesake that was added later is harmless. */
+/*
+ * Detects a table that was recreated with its columns in another order: the declared column then shows a Phoenix column
+ * of another name.  A Phoenix column with the declared name that was added later is harmless.
+ */
 static const char *
-name_difference(const Comparison *comparison, const HtablePhoenixTable *table, const HtableColumn *ours, const HtablePhoenixColumn *theirs)
+name_difference(const Comparison *comparison, const HtablePhoenixTable *table, const HtableColumn *declared_column,
+				const HtablePhoenixColumn *phoenix_column)
 {
 	const HtablePhoenixColumn *namesake;
 
-	if (!comparison->as_imported || pg_strcasecmp(ours->name, theirs->name) == 0 ||
-		(theirs->family != NULL && (table->qualifier_bytes == 0 || pg_strcasecmp(ours->name, psprintf("%s_%s", theirs->family, theirs->name)) == 0)))
+	if (!comparison->as_imported || pg_strcasecmp(declared_column->name, phoenix_column->name) == 0 ||
+		(phoenix_column->family != NULL &&
+		 (table->qualifier_bytes == 0 ||
+		  pg_strcasecmp(declared_column->name, psprintf("%s_%s", phoenix_column->family, phoenix_column->name)) == 0)))
 		return NULL;
-	namesake = find_name(table, ours->name);
-	if (namesake == NULL || namesake->created > theirs->created)
+	namesake = find_name(table, declared_column->name);
+	if (namesake == NULL || namesake->created > phoenix_column->created)
 		return NULL;
-	return psprintf("Column \"%s\" shows Phoenix's column \"%s\" instead of \"%s\".", ours->name, theirs->name, namesake->name);
+	return psprintf("Column \"%s\" shows Phoenix's column \"%s\" instead of \"%s\".",
+					declared_column->name, phoenix_column->name, namesake->name);
 }
 
 /* ---- the row key ---- */
 
-/* Compares the declared parts from `first` on, as far as they claim Phoenix's boundaries. */
+/*
+ * Compares the declared key parts from index `first` on with Phoenix's primary key.  Stops at a part whose declared
+ * type does not determine the same boundary in the key as Phoenix's does.
+ */
 static const char *
 parts_difference(const Comparison *comparison, const HtablePhoenixTable *table, int first)
 {
 	const HtableMapping *mapping = comparison->mapping;
-	const HtablePhoenixColumn *theirs;
+	const HtablePhoenixColumn *phoenix_column;
 
 	for (int i = first; i < mapping->nkeys; i++)
 	{
-		const HtableColumn *ours = mapping->keys[i].column;
+		const HtableColumn *declared_column = mapping->keys[i].column;
 		const char *difference;
 
-		theirs = find_key_part(table, i - first);
-		if (theirs == NULL)
-			return is_untyped(ours) ? NULL : psprintf("Key column \"%s\" is not in Phoenix's primary key.", ours->name);
-		if (!has_same_type(ours, theirs))
+		phoenix_column = find_key_part(table, i - first);
+		if (phoenix_column == NULL)
+			return is_untyped(declared_column) ? NULL :
+				psprintf("Key column \"%s\" is not in Phoenix's primary key.", declared_column->name);
+		if (!has_same_type(declared_column, phoenix_column))
 		{
-			if (is_untyped(ours))
+			if (is_untyped(declared_column))
 				return NULL;
-			if (!has_similar_type(comparison, ours, theirs))
-				return describe_types(ours, theirs);
-			if (is_string(ours))
+			if (!has_similar_type(comparison, declared_column, phoenix_column))
+				return describe_types(declared_column, phoenix_column);
+			if (is_string(declared_column))
 				return NULL;
 		}
-		if ((difference = name_difference(comparison, table, ours, theirs)) != NULL)
+		if ((difference = name_difference(comparison, table, declared_column, phoenix_column)) != NULL)
 			return difference;
 	}
-	theirs = find_key_part(table, mapping->nkeys - first);
-	return theirs == NULL ? NULL : psprintf("Phoenix's primary key has the further column \"%s\".", theirs->name);
+	phoenix_column = find_key_part(table, mapping->nkeys - first);
+	return phoenix_column == NULL ? NULL :
+		psprintf("Phoenix's primary key has the further column \"%s\".", phoenix_column->name);
 }
 
-/* May the first key column show the salt byte, alone or with what follows? */
+/* Returns whether the first declared key column may show the salt byte, alone or together with the following bytes. */
 static bool
 shows_salt(const Comparison *comparison, const HtablePhoenixTable *table)
 {
-	const HtableColumn *ours = comparison->mapping->keys[0].column;
-	const HtablePhoenixColumn *theirs = find_key_part(table, 0);
+	const HtableColumn *declared_column = comparison->mapping->keys[0].column;
+	const HtablePhoenixColumn *phoenix_column = find_key_part(table, 0);
 
-	if (is_untyped(ours))
-		return !(comparison->as_imported && has_same_type(ours, theirs) && pg_strcasecmp(ours->name, theirs->name) == 0);
-	return ours->codec->width == 1 && parts_difference(comparison, table, 1) == NULL;
+	if (is_untyped(declared_column))
+		return !(comparison->as_imported && has_same_type(declared_column, phoenix_column) &&
+				 pg_strcasecmp(declared_column->name, phoenix_column->name) == 0);
+	return declared_column->codec->width == 1 && parts_difference(comparison, table, 1) == NULL;
 }
 
 static const char *
@@ -232,81 +260,101 @@ key_difference(const Comparison *comparison, const HtablePhoenixTable *table)
 
 /* ---- cells ---- */
 
-/* Defaults that the import cannot declare are left to the user. */
+/*
+ * Returns whether Phoenix's default differs from the column's option "missing".  Defaults that the import cannot
+ * declare are left to the user.
+ */
 static bool
-has_other_default(const Comparison *comparison, const HtableColumn *ours, const HtablePhoenixColumn *theirs)
+has_other_default(const Comparison *comparison, const HtableColumn *declared_column,
+				  const HtablePhoenixColumn *phoenix_column)
 {
-	const rc_phoenix_info *info = rc_phoenix_info_of(ours->codec->phoenix_type);
-	Oid			type = getBaseType(ours->typid);
+	const rc_phoenix_info *info = rc_phoenix_info_of(declared_column->codec->phoenix_type);
+	Oid			type = getBaseType(declared_column->typid);
 	rc_bytes	bytes;
 
-	if (!htable_phoenix_has_default(theirs))
-		return comparison->as_imported && ours->missing.len > 0;
-	/* An array of a domain would run its constraints. */
-	if (ours->element > 0 || type >= FirstNormalObjectId ||
-		htable_phoenix_default(theirs, info, type, info->type == RC_PHOENIX_CHAR ? Max(theirs->size, 1) + VARHDRSZ : -1, &bytes) == NULL)
+	if (!htable_phoenix_has_default(phoenix_column))
+		return comparison->as_imported && declared_column->missing.len > 0;
+	/* Skip user-defined types: converting to an array of a domain would run the domain's constraints. */
+	if (declared_column->element > 0 || type >= FirstNormalObjectId ||
+		htable_phoenix_default(phoenix_column, info, type, info->type == RC_PHOENIX_CHAR ?
+							   Max(phoenix_column->size, 1) + VARHDRSZ : -1, &bytes) == NULL)
 		return false;
-	return ours->missing.data != NULL ? !rc_bytes_equal(ours->missing, bytes) : comparison->as_imported;
+	return declared_column->missing.data != NULL ? !rc_bytes_equal(declared_column->missing, bytes) :
+		comparison->as_imported;
 }
 
 static const char *
-column_difference(const Comparison *comparison, const HtablePhoenixTable *table, const HtableColumn *ours, const HtablePhoenixColumn *theirs)
+column_difference(const Comparison *comparison, const HtablePhoenixTable *table, const HtableColumn *declared_column,
+				  const HtablePhoenixColumn *phoenix_column)
 {
-	if (theirs->broken != NULL)
+	if (phoenix_column->broken != NULL)
 		return NULL;
-	if (!has_same_type(ours, theirs))
+	if (!has_same_type(declared_column, phoenix_column))
 	{
-		if (!is_untyped(ours) && !has_similar_type(comparison, ours, theirs))
-			return describe_types(ours, theirs);
+		if (!is_untyped(declared_column) && !has_similar_type(comparison, declared_column, phoenix_column))
+			return describe_types(declared_column, phoenix_column);
 	}
-	else if (comparison->writes && comparison->as_imported && is_wider(ours, theirs))
-		return describe_types(ours, theirs);
-	else if (has_other_default(comparison, ours, theirs))
-		return psprintf("Phoenix's column \"%s\" has the default %s, which differs from the option \"missing\" of column \"%s\".",
-						theirs->name, theirs->default_value != NULL ? theirs->default_value : "NULL", ours->name);
-	return name_difference(comparison, table, ours, theirs);
+	else if (comparison->writes && comparison->as_imported && is_wider(declared_column, phoenix_column))
+		return describe_types(declared_column, phoenix_column);
+	else if (has_other_default(comparison, declared_column, phoenix_column))
+		return psprintf("Phoenix's column \"%s\" has the default %s, "
+						"which differs from the option \"missing\" of column \"%s\".",
+						phoenix_column->name, phoenix_column->default_value != NULL ? phoenix_column->default_value :
+						"NULL", declared_column->name);
+	return name_difference(comparison, table, declared_column, phoenix_column);
 }
 
-/* Is the qualifier a column number of Phoenix?  Dynamic columns have names in UTF-8, and the row marker is 0. */
+/*
+ * Returns whether a qualifier is one of Phoenix's encoded column numbers.  Dynamic columns have UTF-8 names instead,
+ * and the row marker has the number 0.
+ */
 static bool
 is_column_number(rc_bytes qualifier)
 {
 	if (qualifier.len == 1 || qualifier.len == 2)
 		return qualifier.data[0] >= 0x80 && (qualifier.len == 1 || qualifier.data[0] < 0xC0);
-	return (qualifier.len == 3 || qualifier.len == 4) && (qualifier.data[0] & 0x7F) == 0 && memcmp(qualifier.data, "\0\0\0\0", qualifier.len) != 0;
+	return (qualifier.len == 3 || qualifier.len == 4) && (qualifier.data[0] & 0x7F) == 0 &&
+		memcmp(qualifier.data, "\0\0\0\0", qualifier.len) != 0;
 }
 
-/* A cell that Phoenix does not know is a dynamic column, unless something shows that it was a regular one. */
+/*
+ * Checks a declared cell that Phoenix's definition lacks.  It passes as a dynamic column, unless there is evidence that
+ * it was a regular column that has been dropped or replaced.
+ */
 static const char *
-unknown_cell_difference(const Comparison *comparison, const HtableColumn *ours)
+unknown_cell_difference(const Comparison *comparison, const HtableColumn *declared_column)
 {
 	const HtablePhoenixTable *table = comparison->definition->table;
-	const HtablePhoenixColumn *namesake = find_name(table, ours->name);
-	bool		is_numbered = ours->element > 0 || is_column_number(ours->qualifier);
+	const HtablePhoenixColumn *namesake = find_name(table, declared_column->name);
+	bool		is_numbered = declared_column->element > 0 || is_column_number(declared_column->qualifier);
 
-	if (table->mapped || comparison->mapping->options->shape != HTABLE_SHAPE_ROW || !(is_numbered || comparison->as_imported))
+	if (table->mapped || comparison->mapping->options->shape != HTABLE_SHAPE_ROW ||
+		!(is_numbered || comparison->as_imported))
 		return NULL;
 	if (namesake != NULL)
-		return psprintf("Phoenix has replaced its column \"%s\", which is no longer in the cell of column \"%s\".", namesake->name, ours->name);
-	if (is_numbered || htable_catalogue_had_column(comparison->catalogue, table, ours->family, ours->qualifier))
-		return psprintf("Column \"%s\" was dropped in Phoenix.", ours->name);
+		return psprintf("Phoenix has replaced its column \"%s\", which is no longer in the cell of column \"%s\".",
+						namesake->name, declared_column->name);
+	if (is_numbered ||
+		htable_catalogue_had_column(comparison->catalogue, table, declared_column->family, declared_column->qualifier))
+		return psprintf("Column \"%s\" was dropped in Phoenix.", declared_column->name);
 	return NULL;
 }
 
 static const char *
-cell_difference(const Comparison *comparison, const HtableColumn *ours)
+cell_difference(const Comparison *comparison, const HtableColumn *declared_column)
 {
 	const char *difference = NULL;
 	ListCell   *lc;
 
 	foreach(lc, comparison->tables)
 	{
-		const HtablePhoenixColumn *theirs = find_cell(lfirst(lc), ours);
+		const HtablePhoenixColumn *phoenix_column = find_cell(lfirst(lc), declared_column);
 
-		if (theirs != NULL && (difference = column_difference(comparison, lfirst(lc), ours, theirs)) == NULL)
+		if (phoenix_column != NULL &&
+			(difference = column_difference(comparison, lfirst(lc), declared_column, phoenix_column)) == NULL)
 			return NULL;
 	}
-	return difference != NULL ? difference : unknown_cell_difference(comparison, ours);
+	return difference != NULL ? difference : unknown_cell_difference(comparison, declared_column);
 }
 
 /* ---- the table ---- */
@@ -317,9 +365,11 @@ marker_difference(const Comparison *comparison, const HtablePhoenixTable *table)
 	const HtableMapping *mapping = comparison->mapping;
 	bool		is_numbered = table->base->qualifier_bytes > 0;
 
-	if (table->mapped || !htable_phoenix_has_its_marker(mapping) || (table->marks_otherwise && !comparison->as_imported))
+	if (table->mapped || !htable_phoenix_has_its_marker(mapping) ||
+		(table->marks_otherwise && !comparison->as_imported))
 		return NULL;
-	if (rc_bytes_equal(mapping->marker_family, htable_mapping_name(table->marker_family)) && is_numbered == (mapping->marker_qualifier.data[0] == 0))
+	if (rc_bytes_equal(mapping->marker_family, htable_mapping_name(table->marker_family)) &&
+		is_numbered == (mapping->marker_qualifier.data[0] == 0))
 		return NULL;
 	return psprintf("Phoenix's row marker is \"%s:%s\", but the option \"row_marker\" is \"%s\".",
 					table->marker_family, is_numbered ? "\\x00\\x00\\x00\\x00" : "_0", mapping->options->row_marker);
@@ -341,12 +391,14 @@ ttl_difference(const Comparison *comparison, const HtablePhoenixTable *table)
 	if (seconds < 0 || seconds == declared)
 		return NULL;
 	return psprintf("Phoenix's table has %s, but the option \"row_ttl\" is %s.",
-					seconds > 0 ? psprintf("a TTL of %d s", seconds) : "no TTL", declared > 0 ? psprintf("%d s", declared) : "not set");
+					seconds > 0 ? psprintf("a TTL of %d s", seconds) : "no TTL",
+					declared > 0 ? psprintf("%d s", declared) : "not set");
 }
 
-/* Returns the difference from the table, unless it or one of its views has none. */
+/* Returns NULL if `compare` finds no difference for the table or for one of its views; otherwise the table's. */
 static const char *
-difference_from_all(const Comparison *comparison, const char *(*compare) (const Comparison *, const HtablePhoenixTable *))
+difference_unless_any_matches(const Comparison *comparison,
+							  const char *(*compare) (const Comparison *, const HtablePhoenixTable *))
 {
 	ListCell   *lc;
 
@@ -357,7 +409,7 @@ difference_from_all(const Comparison *comparison, const char *(*compare) (const 
 }
 
 static bool
-has_form_of_import(const HtableMapping *mapping)
+looks_imported(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 
@@ -376,26 +428,27 @@ has_form_of_import(const HtableMapping *mapping)
 }
 
 const char *
-htable_phoenix_difference(HtableCatalogue *catalogue, const HtablePhoenixDefinition *definition, const HtableMapping *mapping, bool writes)
+htable_phoenix_difference(HtableCatalogue *catalogue, const HtablePhoenixDefinition *definition,
+						  const HtableMapping *mapping, bool writes)
 {
-	Comparison	comparison = {catalogue, definition, mapping, writes, has_form_of_import(mapping)};
+	Comparison	comparison = {catalogue, definition, mapping, writes, looks_imported(mapping)};
 	const char *difference;
 	ListCell   *lc;
 
-	/* A mapped view is only one reading of a table that belongs to another program. */
+	/* A mapped view is just one interpretation of a table that belongs to another program. */
 	if (definition->table->mapped && mapping->options->encoding != HTABLE_ENCODING_PHOENIX)
 		return NULL;
 	comparison.tables = list_make1((void *) definition->table);
 	foreach(lc, definition->views)
 		if (((HtablePhoenixTable *) lfirst(lc))->broken == NULL)
 			comparison.tables = lappend(comparison.tables, lfirst(lc));
-	difference = difference_from_all(&comparison, key_difference);
+	difference = difference_unless_any_matches(&comparison, key_difference);
 	for (int i = 0; i < mapping->natts && difference == NULL; i++)
 		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_CELL)
 			difference = cell_difference(&comparison, mapping->columns[i]);
 	if (difference == NULL)
-		difference = difference_from_all(&comparison, marker_difference);
-	return difference != NULL ? difference : difference_from_all(&comparison, ttl_difference);
+		difference = difference_unless_any_matches(&comparison, marker_difference);
+	return difference != NULL ? difference : difference_unless_any_matches(&comparison, ttl_difference);
 }
 
 static uint64
@@ -413,7 +466,8 @@ hash_column(uint64 hash, const HtableColumn *column)
 		codec->encoding, codec->phoenix_type, codec->width, codec->descending
 	};
 
-	hash = add_to_hash(add_to_hash(hash, (rc_bytes) {(const uint8_t *) numbers, sizeof(numbers)}), htable_text_bytes(column->name));
+	hash = add_to_hash(add_to_hash(hash, (rc_bytes) {(const uint8_t *) numbers, sizeof(numbers)}),
+					   htable_text_bytes(column->name));
 	return add_to_hash(add_to_hash(add_to_hash(hash, column->family), column->qualifier), column->missing);
 }
 
@@ -421,7 +475,10 @@ uint64
 htable_phoenix_hash_declaration(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
-	int64		numbers[] = {options->shape, options->encoding, options->key != NULL, options->salt_buckets, options->row_ttl, mapping->key_prefix.len};
+	int64		numbers[] = {
+		options->shape, options->encoding, options->key != NULL, options->salt_buckets, options->row_ttl,
+		mapping->key_prefix.len
+	};
 	uint64		hash = add_to_hash(0, (rc_bytes) {(const uint8_t *) numbers, sizeof(numbers)});
 
 	for (int i = 0; i < mapping->natts; i++)
@@ -431,24 +488,26 @@ htable_phoenix_hash_declaration(const HtableMapping *mapping)
 }
 
 const HtablePhoenixColumn *
-htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const HtableMapping *mapping, const HtableColumn *column)
+htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const HtableMapping *mapping,
+						 const HtableColumn *column)
 {
 	const HtablePhoenixTable *table = definition->table;
-	const HtablePhoenixColumn *theirs = NULL;
+	const HtablePhoenixColumn *phoenix_column = NULL;
 
 	if (column->kind == HTABLE_COLUMN_CELL)
 	{
-		theirs = find_cell(table, column);
-		return theirs != NULL && has_same_type(column, theirs) ? theirs : NULL;
+		phoenix_column = find_cell(table, column);
+		return phoenix_column != NULL && has_same_type(column, phoenix_column) ? phoenix_column : NULL;
 	}
-	if (column->kind != HTABLE_COLUMN_KEY || mapping->key_prefix.len > 0 || mapping->options->salt_buckets != table->salt_buckets)
+	if (column->kind != HTABLE_COLUMN_KEY || mapping->key_prefix.len > 0 ||
+		mapping->options->salt_buckets != table->salt_buckets)
 		return NULL;
-	/* A part begins where Phoenix's does only if those before it are the same. */
+	/* A key part begins at the same offset as Phoenix's only if all earlier parts have the same types. */
 	for (int i = 0; i <= column->part; i++)
 	{
-		theirs = find_key_part(table, i);
-		if (theirs == NULL || !has_same_type(mapping->keys[i].column, theirs))
+		phoenix_column = find_key_part(table, i);
+		if (phoenix_column == NULL || !has_same_type(mapping->keys[i].column, phoenix_column))
 			return NULL;
 	}
-	return theirs;
+	return phoenix_column;
 }

@@ -1,11 +1,12 @@
 /*
  * index_catch_up.c
- *		Adds rows that were just written to an index that their writer did not know yet.
+ * Adds newly written rows to a Phoenix index that was created while they were being written.
  *
- * Phoenix builds an index from the cells that are older than the beginning of the build.  Its second pass, five
- * seconds later, has the same bound.  So no check before a write is enough, but one after it is: an index that the
- * catalog lacks even then will be built from the written cells.  For any other, the region server is made to replay
- * the history of the rows.  That keeps their timestamps, so it commutes with the build and with other writers.
+ * Phoenix builds an index from the cells that are older than the start of the build.  Its second pass, five seconds
+ * later, has the same bound.  So checking the catalog before a write is not enough, but checking it afterwards is: an
+ * index that the catalog still lacks will be built from the written cells.  For an index that has appeared meanwhile,
+ * the region server is asked to replay the history of the rows.  The replay keeps their timestamps, so it commutes with
+ * the build and with other writers.
  *
  * Upstream: MetaDataClient.buildIndex, IndexRebuildRegionScanner.
  */
@@ -15,8 +16,11 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/* Each range costs a scanner, for which Phoenix opens a connection.  Further keys widen the nearest range before them. */
-#define MOST_RANGES		100
+/*
+ * Maximum number of key ranges that track the written rows; further keys widen the nearest preceding range.  Replaying
+ * a range takes a scanner, for which Phoenix opens a connection.
+ */
+#define MAX_REPLAY_RANGES		100
 
 /* ---- the rows ---- */
 
@@ -52,7 +56,7 @@ htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key)
 	caller = MemoryContextSwitchTo(writes->notes);
 	if (writes->used == NIL)
 		writes->used = list_make1((HtablePhoenixDefinition *) writes->definition);
-	if (list_length(writes->unconfirmed) < MOST_RANGES)
+	if (list_length(writes->unconfirmed) < MAX_REPLAY_RANGES)
 	{
 		range = palloc(sizeof(rc_range));
 		*range = (rc_range) {htable_bytes_copy(key), htable_bytes_copy(key), true, true};
@@ -78,7 +82,10 @@ is_unchanged(HtableCatalogue *catalogue, const HtablePhoenixTable *known)
 	return now != NULL && now->digest == known->digest;
 }
 
-/* CREATE INDEX adds a link to the table's rows, and ALTER INDEX ... REBUILD changes only those of the index. */
+/*
+ * Returns whether the definition used for the writes still matches the catalog.  CREATE INDEX adds a link to the
+ * table's catalog rows, whereas ALTER INDEX ... REBUILD changes only the index's rows.
+ */
 static bool
 is_current(const HtableIndexWrites *writes, rc_error *failure)
 {
@@ -100,7 +107,7 @@ is_current(const HtableIndexWrites *writes, rc_error *failure)
 }
 
 static bool
-maintains(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *wanted)
+maintains_index(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *wanted)
 {
 	ListCell   *lc;
 
@@ -121,7 +128,7 @@ was_missed(const List *used, const HtablePhoenixIndex *index)
 
 	foreach(lc, index->is_maintained ? used : NIL)
 	{
-		if (!maintains(lfirst(lc), index))
+		if (!maintains_index(lfirst(lc), index))
 			return true;
 	}
 	return false;
@@ -129,7 +136,10 @@ was_missed(const List *used, const HtablePhoenixIndex *index)
 
 /* ---- the replay ---- */
 
-/* It has the columns of Phoenix's own build, so that both make the same entries. */
+/*
+ * Returns the scan that makes the region server rebuild index entries.  It reads the same columns as Phoenix's own
+ * build, so that both produce the same entries.
+ */
 static rc_read
 rebuilding_read(const char *table_name, const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
 {
@@ -140,7 +150,8 @@ rebuilding_read(const char *table_name, const HtablePhoenixDefinition *definitio
 	ListCell   *lc;
 
 	columns[0].family = htable_mapping_name(table->marker_family);
-	columns[0].qualifier = table->qualifier_bytes > 0 ? (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4} : htable_text_bytes("_0");
+	columns[0].qualifier = table->qualifier_bytes > 0 ? (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4} :
+		htable_text_bytes("_0");
 	foreach(lc, of_index)
 	{
 		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;
@@ -148,12 +159,18 @@ rebuilding_read(const char *table_name, const HtablePhoenixDefinition *definitio
 		if (column->family != NULL)
 			columns[n++] = (rc_column) {htable_mapping_name(column->family), column->qualifier};
 	}
-	return (rc_read) {htable_text_bytes(table_name), columns, n,.time_to = INT64_MAX,.rebuilds_index = htable_index_metadata(definition, index)};
+	return (rc_read) {
+		htable_text_bytes(table_name), columns, n,.time_to = INT64_MAX,
+		.rebuilds_index = htable_index_metadata(definition, index)
+	};
 }
 
-/* A cancel ends it with a status, since COMMIT holds interrupts, and the user must learn of the index in any case. */
+/*
+ * Reads a scanner to its end.  A query cancel ends it with a status in *err rather than an error, since COMMIT holds
+ * off interrupts, and the user must be warned about the index in any case.
+ */
 static pg_noinline void
-drain(HtableConnection *connection, rc_scanner *scanner, rc_error *err)
+drain_scanner(HtableConnection *connection, rc_scanner *scanner, rc_error *err)
 {
 	const rc_row *row;
 
@@ -161,7 +178,8 @@ drain(HtableConnection *connection, rc_scanner *scanner, rc_error *err)
 	{
 		htable_session_set_deadline(connection);
 		err->status = rc_scanner_next(scanner, &row, err);
-	} while (err->status == RC_OK ? row != NULL : err->status == RC_INTERRUPTED && !QueryCancelPending && !ProcDiePending);
+	} while (err->status == RC_OK ? row != NULL :
+			 err->status == RC_INTERRUPTED && !QueryCancelPending && !ProcDiePending);
 }
 
 static bool
@@ -171,13 +189,13 @@ replay(const HtableIndexWrites *writes, rc_read read, rc_range range, rc_error *
 
 	read.ranges = &range;
 	read.nranges = 1;
-	/* A point would become a Get, which the coprocessor does not see. */
+	/* Widen the range: a single key would become a Get, which the coprocessor does not see. */
 	range.stop = (rc_bytes) {memcpy(palloc0(range.stop.len + 1), range.stop.data, range.stop.len), range.stop.len + 1};
 	if (rc_scanner_open(htable_session_client(writes->connection), &read, &scanner, err) != RC_OK)
 		return false;
 	PG_TRY();
 	{
-		drain(writes->connection, scanner, err);
+		drain_scanner(writes->connection, scanner, err);
 	}
 	PG_FINALLY();
 	{
@@ -187,18 +205,21 @@ replay(const HtableIndexWrites *writes, rc_read read, rc_range range, rc_error *
 	return err->status == RC_OK;
 }
 
-/* The rows stay written, so an error would mislead. */
+/* Warns that an index may lack the written rows.  An error would mislead, since the rows stay written. */
 static void
-warn(const HtableIndexWrites *writes, const HtablePhoenixIndex *index, const char *reason)
+warn_of_stale_index(const HtableIndexWrites *writes, const HtablePhoenixIndex *index, const char *reason)
 {
 	ereport(WARNING,
-			(errmsg("a new Phoenix index of HBase table \"%s\" may lack the changes just written", htable_host_text(writes->table_name)),
+			(errmsg("a new Phoenix index of HBase table \"%s\" may lack the changes just written",
+					htable_host_text(writes->table_name)),
 			 errdetail_internal("%s", reason),
-			 index != NULL ? errhint("Rebuild index \"%s\" in Phoenix.", index->name) : errhint("If an index was just created, rebuild it in Phoenix.")));
+			 index != NULL ? errhint("Rebuild index \"%s\" in Phoenix.", index->name) :
+			 errhint("If an index was just created, rebuild it in Phoenix.")));
 }
 
 static void
-add_rows(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
+replay_written_rows(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definition,
+					const HtablePhoenixIndex *index)
 {
 	rc_read		read = rebuilding_read(writes->table_name, definition, index);
 	rc_error	err;
@@ -208,7 +229,7 @@ add_rows(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definit
 	{
 		if (!replay(writes, read, *(rc_range *) lfirst(lc), &err))
 		{
-			warn(writes, index, htable_host_text(err.message));
+			warn_of_stale_index(writes, index, htable_host_text(err.message));
 			return;
 		}
 	}
@@ -227,7 +248,7 @@ htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 		htable_phoenix_forget(writes->connection, writes->table_name);
 		writes->valid_until = htable_session_now(writes->connection);
 		if (failure.status != RC_OK)
-			warn(writes, NULL, htable_host_text(failure.message));
+			warn_of_stale_index(writes, NULL, htable_host_text(failure.message));
 		else
 			definition = htable_phoenix_definition(writes->connection, writes->table_name, NULL);
 	}
@@ -238,9 +259,9 @@ htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 		if (!was_missed(writes->used, index))
 			continue;
 		if (index->write_obstacle != NULL)
-			warn(writes, index, index->write_obstacle);
+			warn_of_stale_index(writes, index, index->write_obstacle);
 		else
-			add_rows(writes, definition, index);
+			replay_written_rows(writes, definition, index);
 	}
 	MemoryContextSwitchTo(caller);
 	if (may_arrive_later)

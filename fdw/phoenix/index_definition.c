@@ -2,17 +2,19 @@
  * index_definition.c
  *		Matches the columns of a Phoenix index with its table's, and decides whether it can be read and maintained.
  *
- * Both decisions are allow-lists: an unknown type or state is an obstacle.
+ * Both decisions use allow-lists: an index of an unknown type or in an unknown state is not used.
  */
 #include "definition.h"
 
 #include "common/hashfn.h"
 
-#define CDC_PREFIX		"PHOENIX_CDC_INDEX"
+#define CDC_INDEX_NAME_PREFIX		"PHOENIX_CDC_INDEX"
 
-/* Letters of INDEX_STATE (PIndexState, IndexMaintainer.sendIndexMaintainer). */
+/* Values of INDEX_STATE (PIndexState, IndexMaintainer.sendIndexMaintainer): an index that queries may use. */
 #define STATE_ACTIVE		'a'
+/* States in which writers update the index. */
 #define STATES_MAINTAINED	"abi"
+/* States in which writers leave the index alone. */
 #define STATES_IGNORED		"xcp"
 
 static bool
@@ -21,7 +23,7 @@ has_state(const HtablePhoenixTable *own, const char *states)
 	return own->index_state != 0 && strchr(states, own->index_state) != NULL;
 }
 
-/* An index calls a column "family:NAME", or ":NAME" if it is in the table's row key. */
+/* Returns the table's column for an index column, which is named "family:NAME", or ":NAME" for a row key column. */
 static const HtablePhoenixColumn *
 find_table_column(const HtablePhoenixTable *table, const char *name)
 {
@@ -40,17 +42,19 @@ find_table_column(const HtablePhoenixTable *table, const char *name)
 }
 
 static const char *
-kind_obstacle(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent, const HtablePhoenixTable *own)
+kind_obstacle(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
+			  const HtablePhoenixTable *own)
 {
 	if (parent->kind == HTABLE_PHOENIX_VIEW)
 		return psprintf("It is an index of the view \"%s\".", htable_catalogue_full_name(parent));
 	if (own->index_type == HTABLE_PHOENIX_LOCAL)
 		return "It is a local index.";
 	if (own->broken != NULL || parent->broken != NULL)
-		return psprintf("Its description in Phoenix's catalog is broken: %s.", own->broken != NULL ? own->broken : parent->broken);
+		return psprintf("Its description in Phoenix's catalog is broken: %s.",
+						own->broken != NULL ? own->broken : parent->broken);
 	if (own->index_type != HTABLE_PHOENIX_GLOBAL && own->index_type != HTABLE_PHOENIX_UNCOVERED)
 		return "It is of an unknown type.";
-	if (strncmp(own->name, CDC_PREFIX, strlen(CDC_PREFIX)) == 0)
+	if (strncmp(own->name, CDC_INDEX_NAME_PREFIX, strlen(CDC_INDEX_NAME_PREFIX)) == 0)
 		return "It serves change data capture.";
 	if (own->is_partial)
 		return "It is a partial index.";
@@ -121,11 +125,14 @@ hash_text(uint64 hash, const char *text)
 	return text == NULL ? hash : hash_bytes_extended((const unsigned char *) text, strlen(text), hash);
 }
 
-/* The time of creation tells a recreated index from its predecessor. */
+/* Adds a column to an index's fingerprint.  The creation time distinguishes a recreated index from its predecessor. */
 static uint64
 hash_column(uint64 hash, const HtablePhoenixColumn *column)
 {
-	int64		numbers[] = {column->type_id, column->size, column->digits, column->key_part, column->not_null, column->descending, column->created};
+	int64		numbers[] = {
+		column->type_id, column->size, column->digits, column->key_part, column->not_null,
+		column->descending, column->created
+	};
 
 	hash = hash_bytes_extended((const unsigned char *) numbers, sizeof(numbers), hash_text(hash, column->family));
 	return hash_bytes_extended(column->qualifier.data, column->qualifier.len, hash);
@@ -134,14 +141,17 @@ hash_column(uint64 hash, const HtablePhoenixColumn *column)
 static uint64
 hash_table(uint64 hash, const HtablePhoenixTable *table)
 {
-	int			numbers[] = {table->salt_buckets, table->qualifier_bytes, table->storage, table->multi_tenant, table->index_type};
+	int			numbers[] = {
+		table->salt_buckets, table->qualifier_bytes, table->storage, table->multi_tenant, table->index_type
+	};
 
 	hash = hash_text(hash_text(hash, table->hbase_name), table->marker_family);
 	return hash_bytes_extended((const unsigned char *) numbers, sizeof(numbers), hash);
 }
 
 HtablePhoenixIndex *
-htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent, const HtablePhoenixTable *own)
+htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
+							  const HtablePhoenixTable *own)
 {
 	HtablePhoenixIndex *index = palloc0(sizeof(HtablePhoenixIndex));
 	const char *obstacle = kind_obstacle(definition, parent, own);
@@ -168,7 +178,8 @@ htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const H
 	}
 	if (obstacle == NULL)
 		obstacle = column_obstacle(index, parent);
-	index->is_opt_in = obstacle == NULL && parent->immutable && own->index_state == STATE_ACTIVE && !own->awaits_rebuild;
+	index->is_opt_in = obstacle == NULL && parent->immutable && own->index_state == STATE_ACTIVE &&
+		!own->awaits_rebuild;
 	if (obstacle == NULL)
 		obstacle = storage_obstacle(parent, own);
 	if (obstacle == NULL && !has_state(own, STATES_MAINTAINED STATES_IGNORED))

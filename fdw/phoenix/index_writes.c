@@ -1,28 +1,32 @@
 /*
  * index_writes.c
- *		Turns the definition of a table into the attributes of its mutations, or refuses to write it.
+ * Builds the mutation attributes that make region servers maintain Phoenix's indexes, or rejects the write.
  *
- * All of it comes from the catalog and nothing from options, since the region server writes into the tables that
- * the attributes name with its own permissions.
+ * The attributes come entirely from Phoenix's catalog and never from options, because the region server writes with its
+ * own permissions into the index tables that they name.
  */
 #include "index_writes.h"
 
 #include <math.h>
 
-/* The server locates an entry by a key of hbase:meta, which has the table's name and 16 more bytes, and fits a short. */
-#define LONGEST_ENTRY	(PG_INT16_MAX - 16)
+/*
+ * Maximum bytes of an index entry's row key plus the index table's name.  The server locates an entry by a key of
+ * hbase:meta, which has 16 more bytes and whose length must fit a short.
+ */
+#define MAX_INDEX_KEY_BYTES	(PG_INT16_MAX - 16)
 
 static void
-refuse(const char *table_name, const char *index, const char *obstacle)
+refuse_index_write(const char *table_name, const char *index, const char *obstacle)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot maintain Phoenix index \"%s\" of HBase table \"%s\"", index, htable_host_text(table_name)),
 			 errdetail_internal("%s", obstacle),
-			 errhint("Make this change in Phoenix, or run ALTER INDEX ... DISABLE there before it, and REBUILD afterwards.")));
+			 errhint("Make this change in Phoenix, or run ALTER INDEX ... "
+					 "DISABLE there before it, and REBUILD afterwards.")));
 }
 
-/* `own` is the same column in the key or the cell that it is listed for. */
+/* Describes a table's `column` for the client library.  `own` is its counterpart in the index, or the column itself. */
 static rc_phoenix_column
 describe_column(const HtablePhoenixColumn *column, const HtablePhoenixColumn *own)
 {
@@ -72,9 +76,9 @@ describe_table(const HtablePhoenixTable *table)
 	}
 	return (rc_phoenix_layout) {
 		.hbase_name = htable_mapping_name(table->hbase_name),.marker_family = htable_mapping_name(table->marker_family),
-		.salt_buckets = table->salt_buckets,.qualifier_bytes = table->qualifier_bytes,.nfamilies = list_length(families),
-		.separates_by_order = table->separates_by_order,.multi_tenant = table->multi_tenant,.wal_disabled = table->wal_disabled,
-		.key = key,.nkey = nkey
+		.salt_buckets = table->salt_buckets,.qualifier_bytes = table->qualifier_bytes,
+		.nfamilies = list_length(families),.separates_by_order = table->separates_by_order,
+		.multi_tenant = table->multi_tenant,.wal_disabled = table->wal_disabled,.key = key,.nkey = nkey
 	};
 }
 
@@ -84,7 +88,7 @@ describe_index(const HtablePhoenixIndex *index, const rc_phoenix_layout *table, 
 	rc_phoenix_layout layout = describe_table(index->table);
 
 	if (Max(layout.nkey, table->nkey) >= RC_PHOENIX_MOST_PARTS)
-		refuse(table_name, index->name, "Its row key has too many parts.");
+		refuse_index_write(table_name, index->name, "Its row key has too many parts.");
 	layout.name = htable_mapping_name(index->name);
 	layout.uncovered = index->is_uncovered;
 	layout.key = describe_columns(index->key);
@@ -120,9 +124,13 @@ make_attributes(HtableIndexWrites *writes, const List *indexes)
 		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
 }
 
-/* Returns the indexes that writes must maintain, unless they or the writes have an obstacle.  A retry reads the catalog again. */
+/*
+ * Returns the indexes that writes must maintain.  Raises an error if one cannot be maintained, or if there is one and
+ * `obstacle` is given; the cached definition is then dropped, so that a retry reads the catalog again.
+ */
 static List *
-maintained_indexes(HtableConnection *connection, const HtablePhoenixDefinition *definition, const char *table_name, const char *obstacle)
+maintained_indexes(HtableConnection *connection, const HtablePhoenixDefinition *definition, const char *table_name,
+				   const char *obstacle)
 {
 	List	   *maintained = NIL;
 	ListCell   *lc;
@@ -136,7 +144,7 @@ maintained_indexes(HtableConnection *connection, const HtablePhoenixDefinition *
 		if (obstacle != NULL || index->write_obstacle != NULL)
 		{
 			htable_phoenix_forget(connection, table_name);
-			refuse(table_name, index->name, obstacle != NULL ? obstacle : index->write_obstacle);
+			refuse_index_write(table_name, index->name, obstacle != NULL ? obstacle : index->write_obstacle);
 		}
 		maintained = lappend(maintained, index);
 	}
@@ -153,7 +161,7 @@ htable_index_writes_renew(HtableIndexWrites *writes)
 	writes->definition = htable_phoenix_definition(writes->connection, writes->table_name, &writes->valid_until);
 	if (writes->definition == before)
 		return;
-	/* A list grows in the memory context that it began in. */
+	/* No context switch is needed: lappend allocates in the list's own memory context. */
 	if (writes->used != NIL)
 		writes->used = lappend(writes->used, (HtablePhoenixDefinition *) writes->definition);
 	foreach(lc, writes->mappings)
@@ -188,7 +196,10 @@ htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle)
 		maintained_indexes(writes->connection, writes->definition, writes->table_name, obstacle);
 }
 
-/* A nullable number becomes a DECIMAL in an index, and a CHAR keeps its padding. */
+/*
+ * Rejects a value that the index cannot store.  A nullable number becomes a DECIMAL there, which has no NaN or
+ * infinity, and a CHAR keeps its padding, so it must have its full width.
+ */
 static void
 check_value(const HtablePhoenixIndex *index, const HtablePhoenixColumn *column, rc_bytes value)
 {
@@ -205,7 +216,8 @@ check_value(const HtablePhoenixIndex *index, const HtablePhoenixColumn *column, 
 		rc_phoenix_get_real(info->type, value, &number) && !isfinite(number))
 		ereport(ERROR,
 				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-				 errmsg("Phoenix index \"%s\" cannot hold NaN or infinity in column \"%s\"", index->name, column->name)));
+				 errmsg("Phoenix index \"%s\" cannot hold NaN or infinity in column \"%s\"",
+						index->name, column->name)));
 }
 
 static bool
@@ -221,7 +233,8 @@ check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *chan
 		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;
 		rc_bytes	family = htable_mapping_name(column->family != NULL ? column->family : "");
 		const rc_net_cell *cell = rc_net_find_cell(change, family, column->qualifier);
-		bool		keeps = column->family != NULL && cell == NULL && !rc_netrow_covers(change, &(rc_net_families) {false, &family, 1});
+		bool		keeps = column->family != NULL && cell == NULL &&
+			!rc_netrow_covers(change, &(rc_net_families) {false, &family, 1});
 		const rc_cell *kept = keeps ? rc_net_find_stored(stored, family, column->qualifier) : NULL;
 
 		if (cell != NULL && cell->value.len > 0)
@@ -230,7 +243,7 @@ check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *chan
 		sets_some |= cell != NULL;
 		keeps_some |= keeps;
 	}
-	if (length > LONGEST_ENTRY && change->ncells > 0)
+	if (length > MAX_INDEX_KEY_BYTES && change->ncells > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("row is too long for Phoenix index \"%s\"", index->name),
@@ -239,7 +252,8 @@ check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *chan
 }
 
 bool
-htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change, const rc_row *stored)
+htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change,
+							  const rc_row *stored)
 {
 	bool		needs_row = false;
 	ListCell   *lc;

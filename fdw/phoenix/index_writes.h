@@ -1,36 +1,42 @@
 /*
  * index_writes.h
- *		What the writes of one statement or COMMIT to a table need, so that Phoenix's indexes stay complete.
+ * State that keeps Phoenix's indexes complete while one statement or COMMIT writes to a table.
  *
- * Indexes come and go while a statement runs, and the attributes of a dropped one fail a write.  So they
- * are not part of an action: the sender renews them before each RPC, however long its rows have waited.
+ * Indexes may be created and dropped while a statement runs, and a write with the attributes of a dropped index fails.
+ * So the attributes are not stored with a mutation: the sender renews them before each RPC.
  */
 #ifndef HTABLE_INDEX_WRITES_H
 #define HTABLE_INDEX_WRITES_H
 
 #include "phoenix.h"
 
-/* Its owner sets the first three fields, and zeroes the rest. */
+/* The caller sets `context`, `connection` and `table_name`, and zeroes the other fields. */
 typedef struct HtableIndexWrites
 {
 	MemoryContext context;
 	HtableConnection *connection;
 	const char *table_name;
-	List	   *mappings;		/* The declarations that are checked whenever the definition changes. */
-	int64		valid_until;	/* By the connection's clock; 0 as long as the catalog is not consulted. */
+	List	   *mappings;		/* HtableMappings to check again whenever the definition changes. */
+	int64		valid_until;	/* Expiry of `definition`, by the connection's clock; 0 until the catalog is read. */
 	const HtablePhoenixDefinition *definition;
-	const char *index;			/* Name of one of the maintained indexes, or NULL without any. */
-	rc_bytes	attributes;
-	const char *obstacle;		/* Why these writes could maintain no index, or NULL. */
-	MemoryContext notes;		/* Holds the next two; NULL until a row is noted. */
-	List	   *used;			/* The definitions by which the unconfirmed rows may have been sent. */
-	List	   *unconfirmed;	/* rc_ranges, which include their ends, of the rows that may lack a new index's entries. */
+	const char *index;			/* Name of one maintained index, or NULL if there is none. */
+	rc_bytes	attributes;		/* Index metadata to attach to each mutation. */
+	const char *obstacle;		/* Why these writes cannot maintain any index, or NULL. */
+	MemoryContext notes;		/* Memory context of `used` and `unconfirmed`; NULL until a row is recorded. */
+	List	   *used;			/* Definitions with which the unconfirmed rows may have been sent. */
+	List	   *unconfirmed;	/* Sorted, inclusive rc_ranges of written rows that a newly created index may lack. */
 } HtableIndexWrites;
 
-/* Begins to consult the catalog.  The mapping may be NULL, and must live as long.  Errors: as of the next. */
+/*
+ * Reads the table's definition for the first write.  `mapping` may be NULL, and must live as long as `writes`.  Raises
+ * the errors of htable_index_writes_renew.
+ */
 extern void htable_index_writes_begin(HtableIndexWrites *writes, const HtableMapping *mapping);
 
-/* Brings the fields up to date.  Errors: 0A000 for an index that would become stale, and those of htable_phoenix_check. */
+/*
+ * Refreshes the definition and the attributes.  Raises 0A000 for an index that the writes would leave stale, and the
+ * errors of htable_phoenix_check.
+ */
 extern void htable_index_writes_renew(HtableIndexWrites *writes);
 
 static inline bool
@@ -39,38 +45,45 @@ htable_index_writes_expired(const HtableIndexWrites *writes)
 	return writes->valid_until != 0 && htable_session_now(writes->connection) >= writes->valid_until;
 }
 
-/* Is it a table whose rows Phoenix writes and deletes as a whole? */
+/* Returns whether Phoenix created the table, and so writes and deletes its rows as a whole. */
 static inline bool
 htable_index_writes_by_row(const HtableIndexWrites *writes)
 {
 	return writes->definition != NULL && !writes->definition->table->mapped;
 }
 
-/* Raises 0A000 with this sentence if the table has a maintained index, now or at a later renewal. */
+/* Raises 0A000 with `obstacle` as its detail if the table has a maintained index, now or at a later renewal. */
 extern void htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle);
 
 /*
- * Raises 22003, 22026 or 54000 for new values of which the region server could not make the right entry.  Returns whether
- * a changed entry also has values that the row keeps.  They count if `stored`, which may be NULL, has them.
+ * Raises 22003, 22026 or 54000 for new values from which the region server could not build a correct index entry.
+ * Returns whether a changed entry also contains values that the change leaves as they are.  Their length is included in
+ * the check only if the caller passes the `stored` row, which may be NULL.
  */
-extern bool htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change, const rc_row *stored);
+extern bool htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, const rc_netrow *change,
+										  const rc_row *stored);
 
-#define HTABLE_INDEX_SETS_TIMES	"Phoenix chooses the timestamps of an indexed table, so \":timestamp\" and \":ttl\" cannot be set or returned."
+#define HTABLE_INDEX_SETS_TIMES \
+	"Phoenix chooses the timestamps of an indexed table, so \":timestamp\" and \":ttl\" cannot be set or returned."
 
-/* Raises 0A000 likewise for an operation that bypasses all indexes, by the definition of this moment, which it returns. */
-extern const HtablePhoenixDefinition *htable_index_refuse_bypass(HtableConnection *connection, const char *table_name, const char *obstacle);
+/*
+ * For an operation that bypasses indexes: reads and returns the current definition, and raises 0A000 with `obstacle` as
+ * its detail if the table has a maintained index.
+ */
+extern const HtablePhoenixDefinition *htable_index_refuse_bypass(HtableConnection *connection, const char *table_name,
+																 const char *obstacle);
 
-/* Returns rc_read.rebuilds_index for an index without a write_obstacle. */
+/* Returns the metadata for rc_read.rebuilds_index.  The index must have no write_obstacle. */
 extern rc_bytes htable_index_metadata(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index);
 
 /* ---- index_catch_up.c ---- */
 
-/* Is called before a row is sent, if there is a definition. */
+/* Records a row key for htable_index_writes_catch_up.  Call it before sending the row, if there is a definition. */
 extern void htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key);
 
 /*
- * Once those rows have their outcomes, adds them to indexes that have appeared meanwhile, or warns.  Takes an RPC.
- * With may_arrive_later the next call covers them again.
+ * Adds the recorded rows to indexes that were created meanwhile, or warns if it cannot.  Call it when their writes have
+ * returned; it takes an RPC.  With may_arrive_later, the rows stay recorded for the next call.
  */
 extern void htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later);
 

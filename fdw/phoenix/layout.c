@@ -4,8 +4,8 @@
  */
 #include "phoenix_catalogue.h"
 
-/* The counter of a family's first column, where a cell holds all of them. */
-#define FIRST_COUNTER	11
+/* Column number of a family's first column, in tables that store all columns of a family in one cell. */
+#define FIRST_COLUMN_NUMBER	11
 
 const rc_phoenix_info *
 htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array)
@@ -46,12 +46,12 @@ htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColum
 
 	for (Size i = 0; i < column->qualifier.len; i++)
 		counter = counter << 8 | column->qualifier.data[i];
-	/* Numbers of one and two bytes have their first bit inverted. */
+	/* Encoded column numbers of one or two bytes have their top bit inverted. */
 	if (column->qualifier.len <= 2)
 		counter ^= 0x80 << (column->qualifier.len - 1) * 8;
-	if (column->qualifier.len != table->qualifier_bytes || counter < FIRST_COUNTER || counter > PG_INT16_MAX)
+	if (column->qualifier.len != table->qualifier_bytes || counter < FIRST_COLUMN_NUMBER || counter > PG_INT16_MAX)
 		return 0;
-	return counter - FIRST_COUNTER + 1;
+	return counter - FIRST_COLUMN_NUMBER + 1;
 }
 
 int

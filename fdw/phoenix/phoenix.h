@@ -1,6 +1,6 @@
 /*
  * phoenix.h
- *		What Apache Phoenix's catalog says of an HBase table now, and whether a foreign table still fits it.
+ * Provides Apache Phoenix's current definition of an HBase table, and checks foreign tables against it.
  */
 #ifndef HTABLE_PHOENIX_H
 #define HTABLE_PHOENIX_H
@@ -11,39 +11,42 @@
 
 typedef struct HtablePhoenixIndexColumn
 {
-	const HtablePhoenixColumn *own; /* The index's column, with its type, order and cell there. */
-	const HtablePhoenixColumn *of_table;	/* The table's column, or NULL for an expression. */
+	const HtablePhoenixColumn *own; /* The column in the index, with its type, sort order and cell. */
+	const HtablePhoenixColumn *of_table;	/* The indexed table's column, or NULL for an expression. */
 } HtablePhoenixIndexColumn;
 
 typedef struct HtablePhoenixIndex
 {
 	const char *name;			/* "SCHEMA.NAME", or "NAME" without a schema. */
-	const HtablePhoenixTable *table;	/* Its own rows of the catalog, resolved. */
+	const HtablePhoenixTable *table;	/* The index's own catalog entry, resolved. */
 	bool		is_uncovered;
-	List	   *key;			/* HtablePhoenixIndexColumns of its row key in order, with the tenant but without the salt. */
-	List	   *covered;		/* Those of its cells. */
-	bool		is_maintained;	/* Phoenix's own clients update it in its present state, or that state is unknown. */
-	const char *write_obstacle; /* A sentence that says why writes from here cannot update it, or NULL. */
-	const char *read_obstacle;	/* A sentence that says why it may lack the entry of a row, or NULL. */
-	bool		is_opt_in;		/* The only read obstacle is that overwritten rows of an immutable table lack entries. */
-	uint64		fingerprint;	/* Of its layout and identity; equal in all sessions. */
+	/* HtablePhoenixIndexColumns of the index's row key, in order, with the tenant but without the salt. */
+	List	   *key;
+	List	   *covered;		/* HtablePhoenixIndexColumns of the covered columns. */
+	/* Whether Phoenix's clients update the index in its current state, or that state is unknown. */
+	bool		is_maintained;
+	const char *write_obstacle; /* Error detail on why this extension cannot update the index, or NULL. */
+	const char *read_obstacle;	/* Sentence on why the index may lack entries for some rows, or NULL. */
+	/* Whether the only read obstacle is that overwritten rows of an immutable table lack entries. */
+	bool		is_opt_in;
+	uint64		fingerprint;	/* Hash of the index's layout and identity; equal in all sessions. */
 } HtablePhoenixIndex;
 
 typedef struct HtablePhoenixDefinition
 {
 	const HtablePhoenixTable *table;	/* The base table or mapped view, resolved. */
 	List	   *indexes;		/* HtablePhoenixIndexes of the table and of all its views, in any state. */
-	const rc_bytes *families;	/* Those of the columns of the table and its views, and the row marker's; sorted UTF-8. */
+	const rc_bytes *families;	/* Column families of the table, its views and the row marker; sorted, in UTF-8. */
 	int			nfamilies;
 	List	   *views;			/* HtablePhoenixTables, resolved. */
-	int			hbase_ttl;		/* Seconds in the table descriptor; 0 for none, -1 if unknown. */
-	bool		has_old_indexer;	/* The descriptor names the coprocessor Indexer. */
+	int			hbase_ttl;		/* TTL of the HBase table descriptor, in seconds; 0 for none, -1 if unknown. */
+	bool		has_old_indexer;	/* Whether the table has Phoenix's old coprocessor, Indexer. */
 } HtablePhoenixDefinition;
 
-/* Does the declaration suggest a live table of Phoenix?  Only then is the catalog consulted.  Takes no I/O. */
+/* Returns whether the declaration suggests a live Phoenix table, without I/O.  Only then is the catalog read. */
 extern bool htable_phoenix_concerns(const HtableMapping *mapping);
 
-/* Is the declared row marker one that Phoenix writes? */
+/* Returns whether the option "row_marker" names a marker cell that Phoenix writes. */
 extern bool htable_phoenix_has_its_marker(const HtableMapping *mapping);
 
 /*
@@ -56,29 +59,34 @@ extern bool htable_phoenix_has_its_marker(const HtableMapping *mapping);
 extern const HtablePhoenixDefinition *htable_phoenix_definition(HtableConnection *connection, const char *table_name,
 																int64 *valid_until);
 
-/* Does the same for the planner: it waits only briefly, and in place of an error returns what it knew before. */
-extern const HtablePhoenixDefinition *htable_phoenix_definition_to_plan(HtableConnection *connection, const char *table_name);
+/* Like htable_phoenix_definition, for the planner: waits only briefly, and on failure returns the cached definition. */
+extern const HtablePhoenixDefinition *htable_phoenix_definition_to_plan(HtableConnection *connection,
+																		const char *table_name);
 
-/* Makes the next call read the catalog.  Raises nothing. */
+/* Expires a table's cached definition, so that the next lookup reads the catalog.  Never raises an error. */
 extern void htable_phoenix_forget(HtableConnection *connection, const char *table_name);
 
 /* ---- declaration_check.c ---- */
 
 /*
- * Returns the definition of a foreign table that Phoenix concerns, or NULL.  Raises 55000 if the declaration does
- * not fit it.  With `writes` it also refuses tables that cannot be written for other reasons than their indexes,
- * and warns once in a session if the catalog cannot be read.  Runs no code of users.  Without `writes` the result
- * may lack what belongs to views, and is NULL while the catalog is disabled.
+ * Checks a foreign table against Phoenix's definition and returns that, or NULL if it is not a Phoenix table.  Raises
+ * 55000 if the declaration does not match.  With `writes`, also rejects tables that are not writable for reasons other
+ * than indexes, and warns once per session if the catalog cannot be read.  Runs no user-defined code.  Without
+ * `writes`, the result may lack the views' data, and is NULL while the catalog is disabled.
  */
-extern const HtablePhoenixDefinition *htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping, bool writes);
+extern const HtablePhoenixDefinition *htable_phoenix_check(HtableConnection *connection,
+														   const HtableMapping *mapping, bool writes);
 
-/* Checks a read of the cells before `time_to` in ms.  An older declaration may read the time before a change. */
+/*
+ * Like htable_phoenix_check, for reading cells older than `time_to` (ms).  An outdated declaration may still read a
+ * point in time before the definition last changed.
+ */
 extern void htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to);
 
 /* ---- difference.c ---- */
 
-/* Returns the column of the base table that a key or cell column shows with Phoenix's own encoding, or NULL. */
-extern const HtablePhoenixColumn *htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const HtableMapping *mapping,
-														   const HtableColumn *column);
+/* Returns the base table's Phoenix column that a key or cell column shows with the same type and encoding, or NULL. */
+extern const HtablePhoenixColumn *htable_phoenix_column_of(const HtablePhoenixDefinition *definition,
+														   const HtableMapping *mapping, const HtableColumn *column);
 
 #endif							/* HTABLE_PHOENIX_H */
