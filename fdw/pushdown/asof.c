@@ -1,16 +1,14 @@
 /*
  * asof.c
- *		Reading the past: as of which moment a scan reads.
+ * Time travel: determines the point in time as of which a scan reads.
  *
- * ":as_of" is no data but a parameter: "as_of = expression" reads every cell as
- * it was then, by a time range that ends there.  So it can be said once, by an
- * equality at the top of WHERE, and of nothing that a join or the row itself
- * decides; everything else would give other rows than it says, and is refused
- * while planning.  Where a query says nothing, the option "as_of" of the
- * foreign table counts, then the setting htable_fdw.as_of; else everything is
- * read, and the column shows infinity.
+ * The column ":as_of" is a parameter rather than data: "as_of = expression" reads every cell as it was at that time, by
+ * an HBase time range that ends there.  So the condition may occur only once, as an equality at the top level of WHERE,
+ * and must not depend on a join or on the row itself.  Any other use would return other rows than the query asks for,
+ * and is rejected during planning.  Without such a condition the foreign table's option "as_of" applies, then the
+ * setting htable_fdw.as_of.  Without those the current data is read, and the column shows infinity.
  *
- * Option and setting are looked at when the scan begins, not when it is planned.
+ * The option and the setting are evaluated when the scan begins, not when it is planned.
  */
 #include "pushdown.h"
 
@@ -24,9 +22,9 @@
 #include "utils/rls.h"
 #include "utils/timestamp.h"
 
-/* Values of the setting besides a moment in ms. */
-#define NO_MOMENT		(-1)
-#define INVALID_MOMENT	(-2)
+/* Values of htable_fdw.as_of other than a time in ms: not set, and not parsable. */
+#define AS_OF_UNSET		(-1)
+#define AS_OF_INVALID	(-2)
 
 #define SETTING_HINT	"Write it as in \"2024-05-31 12:00:00+02\", or as milliseconds since 1970."
 
@@ -36,12 +34,12 @@ static HtableRoleSetting setting;
 /* ---- the setting ---- */
 
 /*
- * Would core, told that a value is none, go on with a WARNING and the value
- * before?  It does for what was set before the library was loaded, and for what
- * roles, databases and files say.  Reads would be of the present then.
+ * Returns whether PostgreSQL would answer a rejected value with just a WARNING and keep the previous one, so that scans
+ * would read current data.  It does so for values set before the library was loaded, and for those from roles,
+ * databases and configuration files.
  */
 static bool
-refusal_is_lost(GucSource source)
+rejection_would_be_ignored(GucSource source)
 {
 	return setting.name == NULL || source <= PGC_S_DATABASE_USER || InitializingParallelWorker;
 }
@@ -49,11 +47,11 @@ refusal_is_lost(GucSource source)
 static bool
 check_setting(char **newval, void **extra, GucSource source)
 {
-	int64		ms = NO_MOMENT;
+	int64		ms = AS_OF_UNSET;
 	const char *reason = *newval == NULL || **newval == '\0' ? NULL : htable_instant_parse(*newval, &ms);
 
-	if (reason == NULL || refusal_is_lost(source))
-		return htable_role_setting_check(&setting, reason == NULL ? ms : INVALID_MOMENT, extra, source);
+	if (reason == NULL || rejection_would_be_ignored(source))
+		return htable_role_setting_check(&setting, reason == NULL ? ms : AS_OF_INVALID, extra, source);
 	GUC_check_errdetail("%s", reason);
 	GUC_check_errhint(SETTING_HINT);
 	return false;
@@ -68,7 +66,8 @@ assign_setting(const char *newval, void *extra)
 static void
 refuse_invalid_setting(void)
 {
-	const char *text = setting.current->value == INVALID_MOMENT ? setting_text : GetConfigOptionResetString(setting.name);
+	const char *text = setting.current->value == AS_OF_INVALID ? setting_text :
+		GetConfigOptionResetString(setting.name);
 	int64		ms;
 	const char *reason = htable_instant_parse(text, &ms);
 
@@ -83,7 +82,8 @@ void
 htable_asof_init(void)
 {
 	DefineCustomStringVariable("htable_fdw.as_of",
-							   "Reads foreign tables as of this point in time, unless the query or the table sets another.",
+							   "Reads foreign tables as of this point in time, "
+							   "unless the query or the table sets another.",
 							   NULL, &setting_text, "", PGC_USERSET, 0,
 							   check_setting, assign_setting, NULL);
 	htable_role_setting_defined(&setting, "htable_fdw.as_of");
@@ -113,11 +113,15 @@ has_policy_with_subselect(const EState *estate)
 	return found;
 }
 
-/* A policy's sub-select is always a subplan, and the executor begins those first.  The plan does not say whose one is. */
+/*
+ * Returns whether the scan being initialized may be in a sub-select of a row security policy.  Such a sub-select is
+ * always a subplan, and the executor initializes subplans first.  The plan does not record their origin.
+ */
 static bool
 may_belong_to_policy(const EState *estate)
 {
-	return list_length(estate->es_subplanstates) < list_length(estate->es_plannedstmt->subplans) && has_policy_with_subselect(estate);
+	return list_length(estate->es_subplanstates) < list_length(estate->es_plannedstmt->subplans) &&
+		has_policy_with_subselect(estate);
 }
 
 int64
@@ -125,33 +129,36 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 {
 	EState	   *estate = node->ss.ps.state;
 	int64		ms = htable_role_setting(&setting, mapping->relid);
-	/* A trigger is expected to read the present. */
+	/* A trigger is expected to read current data, so it gets no warning. */
 	bool		is_withheld = ms != setting.current->value && htable_trigger_depth() <= setting.current->trigger_depth;
 
 	if ((ms == setting.default_value && !is_withheld) || mapping->as_of_option >= 0 ||
-		(!is_withheld && htable_role_setting_passes_views(&setting, estate, compat_scan_user(node)) && !may_belong_to_policy(estate)))
+		(!is_withheld && htable_role_setting_passes_views(&setting, estate, compat_scan_user(node)) &&
+		 !may_belong_to_policy(estate)))
 		return ms;
 	if (!IsParallelWorker())
 		ereport(WARNING,
 				(errmsg("parameter \"%s\" is ignored for foreign table \"%s\"", setting.name, mapping->relname),
 				 is_withheld ? errdetail("The table is read by another role's function or materialized view.") :
-				 errdetail("The table is read by another role's view or rule, or by a sub-select under row security.")));
+				 errdetail("The table is read by another role's view or rule, "
+						   "or by a sub-select under row security.")));
 	return setting.default_value;
 }
 
-/* A parallel worker assumes that the value is the session's, and that no trigger is running. */
+/* A parallel worker assumes that the setting's value was set by the session, and that no trigger is running. */
 bool
 htable_asof_forbids_workers(const EState *estate)
 {
 	if (setting.current->source <= PGC_S_DATABASE)
 		return false;
-	return setting.default_value != NO_MOMENT ||
-		(setting.current->value != NO_MOMENT && (OidIsValid(setting.current->role) || htable_trigger_depth() > 0 || has_policy_with_subselect(estate)));
+	return setting.default_value != AS_OF_UNSET ||
+		(setting.current->value != AS_OF_UNSET &&
+		 (OidIsValid(setting.current->role) || htable_trigger_depth() > 0 || has_policy_with_subselect(estate)));
 }
 
 /* ---- execution ---- */
 
-/* The end of the time range (exclusive) of a read as of a moment; 0: there are no such cells. */
+/* Returns the exclusive end of the HBase time range for reading as of `ms`; 0 if no cell can be that old. */
 static int64
 range_end(int64 ms)
 {
@@ -182,7 +189,7 @@ as_of_moment(TimestampTz moment)
 	return as_of;
 }
 
-/* What a condition says. */
+/* Converts the value of a condition "as_of = value" to a point in time. */
 static HtableAsOf
 as_of_value(const HtableColumn *column, Datum value, Oid type)
 {
@@ -206,14 +213,14 @@ as_of_value(const HtableColumn *column, Datum value, Oid type)
 	return as_of_moment(DatumGetTimestampTz(value));
 }
 
-/* Without a condition: the foreign table's option, the setting, or the end of all times. */
+/* Returns the point in time of a scan without a condition: the table's option, else `setting_ms`, else infinity. */
 HtableAsOf
 htable_asof_with_setting(const HtableMapping *mapping, int64 setting_ms)
 {
 	HtableAsOf	now = {PG_INT64_MAX, 0, false};
 	int64		ms = mapping->as_of_option >= 0 ? mapping->as_of_option : setting_ms;
 
-	if (ms == INVALID_MOMENT)
+	if (ms == AS_OF_INVALID)
 		refuse_invalid_setting();
 	if (ms >= 0)
 		return as_of_ms(mapping->as_of, ms);
@@ -238,21 +245,21 @@ htable_asof_is_read(const HtableMapping *mapping, Datum value)
 		moment == DatumGetInt64(htable_asof_declared(mapping).shown);
 }
 
-/* The moment of this (re)scan; false: it is NULL, for which no row is read. */
+/* Sets *as_of for this scan or rescan.  Returns false if the condition's value is NULL, so that no row matches. */
 bool
 htable_asof_resolve(List *conds, const HtableMapping *mapping, int64 setting_ms, const HtableValues *values,
 					HtableAsOf *as_of)
 {
-	int			place;
+	int			expr_index;
 
 	if (conds == NIL)
 	{
 		*as_of = htable_asof_with_setting(mapping, setting_ms);
 		return true;
 	}
-	place = intVal(llast((List *) linitial(conds)));
-	if (values->nulls[place])
+	expr_index = intVal(llast((List *) linitial(conds)));
+	if (values->nulls[expr_index])
 		return false;
-	*as_of = as_of_value(mapping->as_of, values->values[place], values->types[place]);
+	*as_of = as_of_value(mapping->as_of, values->values[expr_index], values->types[expr_index]);
 	return true;
 }

@@ -1,15 +1,14 @@
 /*
  * filtermerge.c
- *		The same test by fewer comparisons.
+ * Simplifies a filter to fewer comparisons.
  *
- * A region server shows each cell of a row to each comparison of a filter.  Conditions come
- * one by one, and each with both of its bounds: BETWEEN makes four comparisons, and an OR of
- * three that overlap twelve.  All that an AND or OR says of one column is a set of ranges of
- * bytes, and here takes two.
+ * A region server evaluates each comparison of a filter for each cell of a row.  Each condition is translated by
+ * itself, with both of its bounds, so BETWEEN makes four comparisons, and an OR of three overlapping ones twelve.  But
+ * all conditions of an AND or OR on one column amount to a set of byte ranges, and each range needs only two.
  */
 #include "filtertest.h"
 
-/* The column that must be there for the test, and that alone decides it; else NULL. */
+/* Returns the column if the test depends on only that column and requires its cell to exist; otherwise NULL. */
 static const HtableColumn *
 only_column(const HtableTest *test)
 {
@@ -27,16 +26,16 @@ only_column(const HtableTest *test)
 }
 
 static int
-comparisons(const HtableTest *test)
+count_comparisons(const HtableTest *test)
 {
 	int			n = 0;
 
 	for (int i = 0; i < test->nmembers; i++)
-		n += comparisons(test->members[i]);
+		n += count_comparisons(test->members[i]);
 	return Max(n, 1);
 }
 
-/* The values that pass a test of one column. */
+/* Returns the byte ranges of the values that pass a single-column test. */
 static HtableRangeSet *
 ranges_of(const HtableTest *test)
 {
@@ -56,7 +55,8 @@ ranges_of(const HtableTest *test)
 	{
 		HtableRangeSet *member = ranges_of(test->members[i]);
 
-		set = test->kind == TEST_ALL ? htable_ranges_intersect(set, member) : htable_ranges_union(list_make2(set, member));
+		set = test->kind == TEST_ALL ? htable_ranges_intersect(set, member) :
+			htable_ranges_union(list_make2(set, member));
 	}
 	return set;
 }
@@ -69,15 +69,20 @@ test_range(const HtableColumn *column, const HtableRange *range)
 	if (htable_range_is_point(range))
 		return test_compare(column, RC_EQUAL, range->lower);
 	if (range->lower.len > 0 || !range->lower_inclusive)
-		bounds = lappend(bounds, test_compare(column, range->lower_inclusive ? RC_GREATER_OR_EQUAL : RC_GREATER, range->lower));
+		bounds = lappend(bounds,
+						 test_compare(column, range->lower_inclusive ? RC_GREATER_OR_EQUAL : RC_GREATER, range->lower));
 	if (range->has_upper)
-		bounds = lappend(bounds, test_compare(column, range->upper_inclusive ? RC_LESS_OR_EQUAL : RC_LESS, range->upper));
+		bounds = lappend(bounds,
+						 test_compare(column, range->upper_inclusive ? RC_LESS_OR_EQUAL : RC_LESS, range->upper));
 	return bounds == NIL ? test_make(TEST_EXISTS, column) : test_join(TEST_ALL, bounds);
 }
 
-/* Of one column.  Stand-ins pass the whole if a part asks for them. */
+/*
+ * Returns a single-column test, or its equivalent as merged ranges if that has fewer comparisons.  The merged test
+ * passes MOB reference cells if any part of the original does.
+ */
 static HtableTest *
-shortest(const HtableColumn *column, HtableTest *test)
+merge_column_tests(const HtableColumn *column, HtableTest *test)
 {
 	const HtableRangeSet *set = ranges_of(test);
 	List	   *arms = NIL;
@@ -88,17 +93,20 @@ shortest(const HtableColumn *column, HtableTest *test)
 	if (!htable_filterplan_is_exact(test))
 		arms = lappend(arms, test_make(TEST_STAND_IN, column));
 	merged = test_join(TEST_ONE, arms);
-	return set->nranges > 0 && comparisons(merged) < comparisons(test) ? merged : test;
+	return set->nranges > 0 && count_comparisons(merged) < count_comparisons(test) ? merged : test;
 }
 
-/* Lists in lists of their kind cost a call more for each cell. */
+/*
+ * Appends a test to the members of an AND or OR, flattening nested lists of the same kind, which would cost the server
+ * one more call for each cell.
+ */
 static List *
-add_flat(List *members, TestKind kind, HtableTest *test)
+append_flattened(List *members, TestKind kind, HtableTest *test)
 {
 	if (test->kind != kind)
 		return lappend(members, test);
 	for (int i = 0; i < test->nmembers; i++)
-		members = add_flat(members, kind, test->members[i]);
+		members = append_flattened(members, kind, test->members[i]);
 	return members;
 }
 
@@ -110,12 +118,12 @@ htable_filterplan_merge(HtableTest *test)
 
 	if (test == NULL || test->nmembers == 0)
 		return test;
-	left = add_flat(NIL, test->kind, test);
+	left = append_flattened(NIL, test->kind, test);
 	while (left != NIL)
 	{
 		HtableTest *first = linitial(left);
 		const HtableColumn *column = only_column(first);
-		List	   *alike = list_make1(first);
+		List	   *same_column = list_make1(first);
 		ListCell   *lc;
 
 		left = list_delete_first(left);
@@ -123,12 +131,14 @@ htable_filterplan_merge(HtableTest *test)
 		{
 			if (column == NULL || only_column(lfirst(lc)) != column)
 				continue;
-			alike = lappend(alike, lfirst(lc));
+			same_column = lappend(same_column, lfirst(lc));
 			left = foreach_delete_current(left, lc);
 		}
-		first = column == NULL ? htable_filterplan_merge(first) : shortest(column, test_join(test->kind, alike));
-		/* a value or a stand-in, by themselves, become one filter */
-		members = htable_filterplan_is_exact(first) ? add_flat(members, test->kind, first) : lappend(members, first);
+		first = column == NULL ? htable_filterplan_merge(first) :
+			merge_column_tests(column, test_join(test->kind, same_column));
+		/* Do not flatten "value OR MOB reference": by itself that pair becomes a single filter. */
+		members = htable_filterplan_is_exact(first) ? append_flattened(members, test->kind, first) :
+			lappend(members, first);
 	}
 	return test_join(test->kind, members);
 }

@@ -1,10 +1,10 @@
 /*
  * filtertest.c
- *		The tests of a filter on a row that is here.
+ * Evaluates a filter's tests locally, on a row that has been fetched.
  */
 #include "filtertest.h"
 
-/* The newest version of the column's cell, unless that is older; NULL: none. */
+/* Returns the newest version of the column's cell, or NULL if there is none or it is older than `since`. */
 static const rc_cell *
 find_cell(const HtableColumn *column, const rc_row *row, int64 since)
 {
@@ -61,7 +61,7 @@ htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since
 					return test->kind == TEST_ONE;
 			}
 			return test->kind == TEST_ALL;
-		case TEST_STAND_IN:		/* here cells have their values */
+		case TEST_STAND_IN:		/* fetched cells have their values, not MOB references */
 		case TEST_NOTHING:
 			return false;
 		case TEST_EVERYTHING:
@@ -71,13 +71,13 @@ htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since
 }
 
 static bool
-passes_names(const HtableTest *test, const rc_cell *cell)
+passes_family_qualifier_test(const HtableTest *test, const rc_cell *cell)
 {
 	if (test->kind == TEST_COMPARE)
 		return compare_bytes(test, test->column->kind == HTABLE_COLUMN_FAMILY ? cell->family : cell->qualifier);
 	for (int i = 0; i < test->nmembers; i++)
 	{
-		if (passes_names(test->members[i], cell) == (test->kind == TEST_ONE))
+		if (passes_family_qualifier_test(test->members[i], cell) == (test->kind == TEST_ONE))
 			return test->kind == TEST_ONE;
 	}
 	return test->kind != TEST_ONE;
@@ -86,7 +86,8 @@ passes_names(const HtableTest *test, const rc_cell *cell)
 bool
 htable_filterplan_keeps_cell(const HtableTest *test, const HtableMapping *mapping, const rc_cell *cell)
 {
-	return (cell->qualifier.len > 0 && !mapping->options->raw) || test == NULL || passes_names(test, cell);
+	return (cell->qualifier.len > 0 && !mapping->options->raw) || test == NULL ||
+		passes_family_qualifier_test(test, cell);
 }
 
 bool

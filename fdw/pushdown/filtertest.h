@@ -1,7 +1,7 @@
 /*
  * filtertest.h
- *		Tests that rows must pass, as a tree: filterplan.c makes it, and a filter of it;
- *		filtermerge.c makes it shorter, and filtertest.c runs it here.
+ * The tree of tests that rows must pass.  filterplan.c builds it and converts it to an HBase filter, filtermerge.c
+ * simplifies it, and filtertest.c evaluates it locally.
  */
 #ifndef HTABLE_FILTERTEST_H
 #define HTABLE_FILTERTEST_H
@@ -13,11 +13,11 @@ typedef enum TestKind
 	TEST_NOTHING,				/* no row passes */
 	TEST_EVERYTHING,			/* every row passes */
 	TEST_COMPARE,				/* cell op value */
-	TEST_STAND_IN,				/* the cell may be a stand-in */
+	TEST_STAND_IN,				/* the cell may be a MOB reference instead of its value */
 	TEST_EXISTS,				/* the row has the cell */
-	TEST_MISSING,				/* it has not */
-	TEST_ALL,					/* all members pass */
-	TEST_ONE					/* one of them does */
+	TEST_MISSING,				/* the row lacks the cell */
+	TEST_ALL,					/* AND: all members pass */
+	TEST_ONE					/* OR: at least one member passes */
 } TestKind;
 
 struct HtableTest
@@ -28,7 +28,7 @@ struct HtableTest
 	rc_bytes	value;			/* TEST_COMPARE */
 	int			nmembers;		/* TEST_ALL, TEST_ONE */
 	HtableTest **members;
-	rc_filter **filters;		/* room for as many, when they are made */
+	rc_filter **filters;		/* array for the members' filters, filled when they are built */
 };
 
 static inline HtableTest *
@@ -52,8 +52,8 @@ test_compare(const HtableColumn *column, rc_compare op, rc_bytes value)
 }
 
 /*
- * Joins tests by AND or OR.  What decides alone (nothing in an AND, everything
- * in an OR) is the result; what decides nothing is left out.
+ * Combines tests by AND (TEST_ALL) or OR (TEST_ONE), folding constants: a test that decides the result by itself is
+ * returned alone, and one that cannot affect it is omitted.
  */
 static inline HtableTest *
 test_join(TestKind kind, List *tests)

@@ -1,8 +1,8 @@
 /*
  * keyrange.h
- *		Byte ranges over row keys and the strings of their parts.
+ * Byte ranges over row keys, and over the encoded values of key parts.
  *
- * All is allocated in the current memory context.
+ * All results are allocated in the current memory context.
  */
 #ifndef HTABLE_KEYRANGE_H
 #define HTABLE_KEYRANGE_H
@@ -18,20 +18,20 @@ typedef enum HtableCompare
 	HTABLE_LT, HTABLE_LE, HTABLE_EQ, HTABLE_GE, HTABLE_GT
 } HtableCompare;
 
-/* The operator for bytes that sort the other way round. */
+/* Returns the operator for the reverse byte order: < becomes >, and <= becomes >=. */
 extern HtableCompare htable_compare_flip(HtableCompare op);
 
-/* Strings k with lower <(=) k and, when has_upper, k <(=) upper. */
+/* The byte strings from `lower` to `upper`, or without an upper bound unless has_upper is set. */
 typedef struct HtableRange
 {
-	HtableBytes lower;			/* empty and inclusive: from the first string */
+	HtableBytes lower;			/* if empty and inclusive, there is no lower bound */
 	HtableBytes upper;
 	bool		lower_inclusive;
 	bool		has_upper;
 	bool		upper_inclusive;
 } HtableRange;
 
-/* A sorted list of disjoint, non-empty ranges; none: no strings. */
+/* A sorted array of disjoint, non-empty ranges.  With nranges == 0 it is the empty set. */
 typedef struct HtableRangeSet
 {
 	int			nranges;
@@ -40,13 +40,15 @@ typedef struct HtableRangeSet
 
 extern HtableRangeSet *htable_ranges_all(void);
 extern HtableRangeSet *htable_ranges_none(void);
-extern HtableRangeSet *htable_ranges_make(int room);
+extern HtableRangeSet *htable_ranges_make(int capacity);
 extern HtableRangeSet *htable_ranges_point(HtableBytes key);
 extern HtableRangeSet *htable_ranges_prefix(HtableBytes prefix);
+/* Sets *end to the first string after all those that begin with `prefix`.  Returns false if there is none. */
 extern bool htable_behind_prefix(HtableBytes prefix, HtableBytes *end);
 extern HtableRangeSet *htable_ranges_between(const HtableBytes *lower, bool lower_inclusive,
 											 const HtableBytes *upper, bool upper_inclusive);
-extern HtableRangeSet *htable_ranges_compare(HtableCompare op, HtableBytes b);	/* x op b */
+/* Returns the range of the byte strings x for which "x op b" is true. */
+extern HtableRangeSet *htable_ranges_compare(HtableCompare op, HtableBytes b);
 extern HtableRangeSet *htable_ranges_intersect(const HtableRangeSet *a, const HtableRangeSet *b);
 extern HtableRangeSet *htable_ranges_union(List *sets);
 extern bool htable_ranges_same(const HtableRangeSet *a, const HtableRangeSet *b);
@@ -54,33 +56,32 @@ extern bool htable_range_is_point(const HtableRange *range);
 extern bool htable_ranges_are_points(const HtableRangeSet *set);
 extern bool htable_ranges_contain(const HtableRangeSet *set, HtableBytes key);
 
-/* Returns the upper bound of the last range, of which there must be one.  It is empty if there is no bound. */
+/* Returns the upper bound of a non-empty set's last range, or empty bytes if that range is unbounded. */
 extern HtableBytes htable_ranges_end(const HtableRangeSet *set);
 
-/* Of strings that all have `width` bytes: their complements. */
+/* Returns the ranges of the bitwise complements of a set's strings, all of which have `width` bytes. */
 extern HtableRangeSet *htable_ranges_flip(const HtableRangeSet *set, size_t width);
 
 extern HtableBytes htable_bytes_join(HtableBytes a, HtableBytes b);
 
-/* The keys that begin with `head` and go on with a string of the set; `open`: and then with others. */
+/* Returns the keys that consist of the prefix `head`, a string of `set` and, if `open`, any further bytes. */
 extern HtableRangeSet *htable_ranges_behind(HtableBytes head, const HtableRangeSet *set,
 											bool open);
 
-/* The row keys of a set: none is empty or longer than HBase lets keys be. */
+/* Restricts a set to valid row keys, which are neither empty nor longer than HBase's limit. */
 extern HtableRangeSet *htable_ranges_keys(const HtableRangeSet *set);
 
 /* ---- keyrange_number.c: byte ranges of numbers ---- */
 
-/* The two (or more) byte ranges of one range over numbers, by codec width. */
+/* Returns the byte ranges of the signed `width`-byte integers between two bounds; there may be several. */
 extern HtableRangeSet *htable_ranges_signed(int width, bool has_lower, int64 lower,
-											bool has_upper, int64 upper);	/* both inclusive */
+											bool has_upper, int64 upper);	/* both bounds are inclusive */
 
 extern HtableRangeSet *htable_ranges_float(int width, HtableCompare op, double value);
 
 /*
- * OrderedBytes float32 or float64 (width of the number 4 or 8): the first and
- * the last of the doubles or floats for which `key op value` is true, which lie
- * without a gap in the order of keys.  False: there are none.
+ * Finds the first and last number for which "key op value" is true, for keys in OrderedBytes float32 or float64
+ * (`width` 4 or 8).  These numbers are contiguous in key order.  Returns false if there are none.
  */
 extern bool htable_float_interval(int width, HtableCompare op, double value,
 								  double *first, double *last);

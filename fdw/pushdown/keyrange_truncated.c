@@ -3,8 +3,8 @@
  *		Bounds a date or timestamp by a predicate on its truncated value.
  *
  * The bounds are found by bisection with PostgreSQL's own functions, so no calendar rule is repeated here.  The
- * expression decreases only where clocks are set back.  Near the point that one bisection has found, each period
- * between the zone's transitions is therefore searched by itself.
+ * truncated value never decreases as the column grows, except where clocks are set back.  Near the point that the first
+ * bisection finds, each period between the time zone's transitions is therefore searched separately.
  */
 #include "pushdown.h"
 
@@ -17,20 +17,21 @@
 #include "utils/timestamp.h"
 #include "utils/typcache.h"
 
-/* The search covers the years from about 2000 BC to 100000 AD, in days since 2000.  No truncation overflows there. */
-#define FIRST_DAY		INT64CONST(-1460000)
-#define LAST_DAY		INT64CONST(35800000)
+/* Range of the search, in days since 2000: about 2000 BC to 100000 AD.  No truncation overflows in it. */
+#define SEARCH_FIRST_DAY		INT64CONST(-1460000)
+#define SEARCH_LAST_DAY		INT64CONST(35800000)
 
-/* Zones are at most a week from UTC, so moments that are further apart than this have their local times in order. */
-#define NEAR_US			(15 * USECS_PER_DAY)
+/* Distance in microseconds within which local times may be out of order.  Time zones are at most a week from UTC. */
+#define TRANSITION_WINDOW_USECS			(15 * USECS_PER_DAY)
 
+/* The test "expr >= value" or "expr > value", whose first true point the bisection finds. */
 typedef struct Threshold
 {
 	const Node *expr;
-	bool		is_date;		/* The column counts days, not microseconds. */
+	bool		is_date;		/* Whether the column counts days rather than microseconds. */
 	FmgrInfo	compare;
 	Datum		value;
-	int			least;			/* The result of `compare` from which the threshold is reached: 0 or 1. */
+	int			min_comparison;			/* Lowest result of `compare` that passes: 0 for >=, 1 for >. */
 } Threshold;
 
 static Datum
@@ -58,11 +59,12 @@ column_value(const Threshold *threshold, int64 at)
 static bool
 is_reached(Threshold *threshold, int64 at)
 {
-	return DatumGetInt32(FunctionCall2(&threshold->compare, evaluate(threshold->expr, column_value(threshold, at)), threshold->value)) >=
-		threshold->least;
+	return DatumGetInt32(FunctionCall2(&threshold->compare, evaluate(threshold->expr, column_value(threshold, at)),
+									   threshold->value)) >=
+		threshold->min_comparison;
 }
 
-/* Returns the first value from `from` on that reaches the threshold, or `to` if none before that does. */
+/* Returns the first column value in [from, to) that reaches the threshold, or `to` if none does. */
 static int64
 bisect(Threshold *threshold, int64 from, int64 to)
 {
@@ -78,7 +80,7 @@ bisect(Threshold *threshold, int64 from, int64 to)
 	return from;
 }
 
-/* Returns the zone's first transition after a whole second, or `end` if that is earlier. */
+/* Returns the time zone's first transition after `after`, which is a whole second, or `end` if that is earlier. */
 static int64
 next_transition(const pg_tz *zone, int64 after, int64 end)
 {
@@ -92,12 +94,14 @@ next_transition(const pg_tz *zone, int64 after, int64 end)
 	return Min(time_t_to_timestamptz(transition), end);
 }
 
-/* Moves a point where the threshold is crossed to the first such point, or with `upper` to the last. */
+/*
+ * Given one point where the expression crosses the threshold, returns the first such point, or with `upper` the last.
+ */
 static int64
 outermost_crossing(Threshold *threshold, const pg_tz *zone, int64 crossing, bool upper)
 {
-	int64		from = (crossing - NEAR_US) / USECS_PER_SEC * USECS_PER_SEC;
-	int64		end = crossing + NEAR_US;
+	int64		from = (crossing - TRANSITION_WINDOW_USECS) / USECS_PER_SEC * USECS_PER_SEC;
+	int64		end = crossing + TRANSITION_WINDOW_USECS;
 
 	while (from < end)
 	{
@@ -117,16 +121,19 @@ htable_truncated_bound(const HtableColumn *column, const List *cond, Datum value
 	HtableCompare op = intVal(lsecond(cond));
 	const char *zone = strVal(lfourth(cond));
 	Oid			base = getBaseType(column->typid);
-	Threshold	threshold = {lthird(cond), base == DATEOID,.value = value,.least = upper ? op != HTABLE_LT : op == HTABLE_GT};
+	Threshold	threshold = {
+		lthird(cond), base == DATEOID,.value = value,.min_comparison = upper ? op != HTABLE_LT : op == HTABLE_GT
+	};
 	int64		day = threshold.is_date ? 1 : USECS_PER_DAY;
 	int64		crossing;
 
 	if (op != HTABLE_EQ && upper != (op == HTABLE_LT || op == HTABLE_LE))
 		return false;
-	fmgr_info(get_opfamily_proc(lookup_type_cache(base, TYPECACHE_BTREE_OPFAMILY)->btree_opf, exprType(threshold.expr), getBaseType(type), BTORDER_PROC),
+	fmgr_info(get_opfamily_proc(lookup_type_cache(base, TYPECACHE_BTREE_OPFAMILY)->btree_opf, exprType(threshold.expr),
+								getBaseType(type), BTORDER_PROC),
 			  &threshold.compare);
-	crossing = bisect(&threshold, FIRST_DAY * day, LAST_DAY * day);
-	if (crossing == (upper ? LAST_DAY : FIRST_DAY) * day)
+	crossing = bisect(&threshold, SEARCH_FIRST_DAY * day, SEARCH_LAST_DAY * day);
+	if (crossing == (upper ? SEARCH_LAST_DAY : SEARCH_FIRST_DAY) * day)
 		return false;
 	if (base == TIMESTAMPTZOID)
 		crossing = outermost_crossing(&threshold, zone[0] != '\0' ? pg_tzset(zone) : session_timezone, crossing, upper);

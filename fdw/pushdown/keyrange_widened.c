@@ -1,10 +1,10 @@
 /*
  * keyrange_widened.c
- *		Byte ranges of the parts of Phoenix's index keys that have another type than their column.
+ * Computes byte ranges for those parts of Phoenix's index keys whose type differs from the indexed column's.
  *
- * A key part of fixed width cannot be NULL, so an index stores CHAR as VARCHAR, and integers, booleans and times as
- * DECIMAL (IndexUtil.getIndexColumnDataType).  A comparison is first solved for the column's own type, which settles
- * casts, rounding and time zones.  Its bounds are then translated.
+ * A fixed-width key part cannot be NULL, so an index stores CHAR as VARCHAR, and integers, booleans and times as
+ * DECIMAL (IndexUtil.getIndexColumnDataType).  A comparison is first converted to ranges of the column's own type,
+ * which takes care of casts, rounding and time zones.  Their bounds are then converted to the index's type.
  */
 #include "pushdown.h"
 
@@ -22,9 +22,12 @@ compare_number(const HtableKeyPart *part, HtableCompare op, int64 number)
 	return htable_pushdown_compare(part->column, op, value, NUMERICOID);
 }
 
-/* Times count in milliseconds, and a TIMESTAMP has its nanoseconds as a fraction. */
+/*
+ * Decodes a bound to the number that the index stores.  Times are in milliseconds; the index keeps a TIMESTAMP's
+ * nanoseconds as a fraction, so its upper bound is rounded up.
+ */
 static int64
-number_of(const HtableCodec *codec, HtableBytes bound, bool is_upper)
+bound_to_number(const HtableCodec *codec, HtableBytes bound, bool is_upper)
 {
 	int64_t		number;
 	int32_t		nanos;
@@ -39,8 +42,10 @@ number_of(const HtableCodec *codec, HtableBytes bound, bool is_upper)
 static HtableRangeSet *
 number_ranges(const HtableKeyPart *part, const HtableRange *range)
 {
-	return htable_ranges_intersect(compare_number(part, HTABLE_GE, number_of(part->narrow->codec, range->lower, false)),
-								   compare_number(part, HTABLE_LE, number_of(part->narrow->codec, range->upper, true)));
+	return htable_ranges_intersect(compare_number(part, HTABLE_GE,
+												  bound_to_number(part->narrow->codec, range->lower, false)),
+								   compare_number(part, HTABLE_LE,
+												  bound_to_number(part->narrow->codec, range->upper, true)));
 }
 
 static HtableRangeSet *
@@ -65,12 +70,13 @@ compare_text(const HtableKeyPart *part, HtableCompare op, HtableBytes text)
 	return htable_phoenix_compare(part, op, text);
 }
 
-/* A CHAR keeps its padding. */
+/* Converts a range of CHAR values to ranges of the index's VARCHAR part, which keeps the padding. */
 static HtableRangeSet *
 char_ranges(const HtableKeyPart *part, const HtableRange *range)
 {
 	return htable_ranges_intersect(compare_text(part, HTABLE_GE, range->lower),
-								   range->has_upper ? compare_text(part, HTABLE_LE, range->upper) : htable_ranges_all());
+								   range->has_upper ? compare_text(part, HTABLE_LE, range->upper) :
+								   htable_ranges_all());
 }
 
 HtableRangeSet *
@@ -83,6 +89,7 @@ htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value,
 	if (narrow == RC_PHOENIX_BOOLEAN)
 		return boolean_ranges(part, set);
 	for (int i = 0; i < set->nranges; i++)
-		sets = lappend(sets, narrow == RC_PHOENIX_CHAR ? char_ranges(part, &set->ranges[i]) : number_ranges(part, &set->ranges[i]));
+		sets = lappend(sets, narrow == RC_PHOENIX_CHAR ? char_ranges(part, &set->ranges[i]) :
+					   number_ranges(part, &set->ranges[i]));
 	return htable_ranges_union(sets);
 }

@@ -1,6 +1,6 @@
 /*
  * keyspace.h
- *		Where a key lies between two others, by the bytes that keys are made of.
+ * Interpolates between row keys, based on the byte values that occur at each offset.
  */
 #ifndef HTABLE_KEYSPACE_H
 #define HTABLE_KEYSPACE_H
@@ -9,10 +9,10 @@
 
 #include "lib/stringinfo.h"
 
-/* Bytes of keys that are looked at. */
+/* Number of leading key bytes that interpolation considers. */
 #define HTABLE_KEYSPACE_DEPTH	96
 
-/* The bytes that are expected at a place, in order; size 0: not yet put together. */
+/* The sorted byte values expected at one offset of a key.  `size` is 0 until they have been computed. */
 typedef struct HtableAlphabet
 {
 	int			size;
@@ -21,24 +21,24 @@ typedef struct HtableAlphabet
 
 typedef struct HtableKeySpace
 {
-	uint32		seen[HTABLE_KEYSPACE_DEPTH][8]; /* by place, as sets of bits */
+	uint32		seen[HTABLE_KEYSPACE_DEPTH][8]; /* per offset: bitmap of the byte values seen */
 	HtableAlphabet alphabets[HTABLE_KEYSPACE_DEPTH];
 } HtableKeySpace;
 
 extern void htable_keyspace_learn(HtableKeySpace *space, HtableBytes key);
 
-/* Between which keys; the upper one empty: all keys above the lower one. */
+/* An interval of row keys.  An empty `upper` means that there is no upper bound. */
 typedef struct HtableKeySpan
 {
 	HtableBytes lower;
 	HtableBytes upper;
 } HtableKeySpan;
 
-/* Which part of the keys of the span, if they are spread evenly, is below this one: 0 to 1. */
+/* Returns the fraction (0 to 1) of the span's keys that sort below `key`, assuming they are evenly distributed. */
 extern double htable_keyspace_part(HtableKeySpace *space, HtableKeySpan span,
 								   HtableBytes key);
 
-/* Appends the key below which this part (0 to 1) of them is, as far as bytes can say. */
+/* The inverse of htable_keyspace_part: appends to `key` the approximate key at the fraction `part` of the span. */
 extern void htable_keyspace_key(HtableKeySpace *space, HtableKeySpan span, double part,
 								StringInfo key);
 

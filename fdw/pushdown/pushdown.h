@@ -1,11 +1,10 @@
 /*
  * pushdown.h
- *		Conditions with their values -> key ranges, a time range, a filter, columns.
+ * Converts conditions and their values to key ranges, a time range, a filter and a column set.
  *
- * In come conditions, as the planner put them into the plan, and the values that
- * their right sides have in this scan; out comes what HBase is asked for.  Nothing
- * here plans.  Read pushdown_key.c (key ranges) and filterplan.c (filters) first;
- * keyrange.c is the algebra below them.
+ * The input is the conditions that the planner stored in the plan, and the values of their right operands in this scan.
+ * The output is the request to HBase; no planning happens here.  Read pushdown_key.c (key ranges) and filterplan.c
+ * (filters) first; keyrange.c has the range operations that both use.
  */
 #ifndef HTABLE_PUSHDOWN_H
 #define HTABLE_PUSHDOWN_H
@@ -13,76 +12,78 @@
 #include "fdw/session/session.h"
 #include "keyrange.h"
 
-/* ---- conditions: what planner and scan speak ---- */
+/* ---- conditions: the representation shared by planner and scan ---- */
 
 /*
- * A condition on the row key, on the timestamp or on cells, as plain nodes for
- * the plan: a List whose first member is an Integer of this enum.
+ * A condition on the row key, the timestamp or cells is stored in the plan as a List.  Its first member is an Integer
+ * of this enum, and the comments name the other members.  An "index" is an operand's position in fdw_exprs.
  */
 typedef enum HtableCondTag
 {
-	HTABLE_COND_AND,			/* conditions */
-	HTABLE_COND_OR,				/* conditions */
-	HTABLE_COND_COMPARE,		/* HtableCompare, place of the right side in fdw_exprs */
-	HTABLE_COND_ANY,			/* HtableCompare, place of an array in fdw_exprs */
-	HTABLE_COND_PREFIX,			/* place of the prefix */
-	HTABLE_COND_LIKE,			/* place of the pattern */
-	HTABLE_COND_TRUNCATED,		/* HtableCompare, expression of the part, its time zone or "", place of a value or array */
+	HTABLE_COND_AND,			/* followed by the member conditions */
+	HTABLE_COND_OR,				/* followed by the member conditions */
+	HTABLE_COND_COMPARE,		/* HtableCompare, index of the right operand */
+	HTABLE_COND_ANY,			/* op ANY (array): HtableCompare, index of the array */
+	HTABLE_COND_PREFIX,			/* index of the prefix */
+	HTABLE_COND_LIKE,			/* index of the LIKE pattern */
+	/* HtableCompare, truncating expression, its time zone or "", index of a value or array */
+	HTABLE_COND_TRUNCATED,
 	HTABLE_COND_NOTHING,		/* never true */
-	HTABLE_COND_PART,			/* part of the key, condition on it alone */
-	HTABLE_COND_NULL,			/* the part is the null of OrderedBytes */
+	HTABLE_COND_PART,			/* number of a key part, and a condition on only that part */
+	HTABLE_COND_NULL,			/* the key part is NULL (as encoded by OrderedBytes) */
 	HTABLE_COND_NOT_NULL,
-	HTABLE_COND_COMPUTED,		/* A part, the parts that it is computed from, the expression, and whether that is built in follow. */
+	/* number of a generated key part, its source parts, the expression, and whether that is built in */
+	HTABLE_COND_COMPUTED,
 
-	/* on cells; the second member is the column's attribute number */
-	HTABLE_COND_CELL_COMPARE,	/* HtableCompare, place of the right side */
-	HTABLE_COND_CELL_DIFFERS,	/* place: cell <> value */
-	HTABLE_COND_CELL_ANY,		/* HtableCompare, place of an array */
-	HTABLE_COND_CELL_NONE,		/* place of an array: cell <> ALL (array) */
-	HTABLE_COND_CELL_PREFIX,	/* place of the prefix */
-	HTABLE_COND_CELL_LIKE,		/* place of the pattern */
+	/* Conditions on cells.  The second member of the list is the column's attribute number. */
+	HTABLE_COND_CELL_COMPARE,	/* HtableCompare, index of the right operand */
+	HTABLE_COND_CELL_DIFFERS,	/* cell <> value: index of the value */
+	HTABLE_COND_CELL_ANY,		/* cell op ANY (array): HtableCompare, index of the array */
+	HTABLE_COND_CELL_NONE,		/* cell <> ALL (array): index of the array */
+	HTABLE_COND_CELL_PREFIX,	/* index of the prefix */
+	HTABLE_COND_CELL_LIKE,		/* index of the LIKE pattern */
 	HTABLE_COND_CELL_NULL,
 	HTABLE_COND_CELL_NOT_NULL
 } HtableCondTag;
 
-/* What a condition is about: never several of them at once. */
+/* The subject of a pushed-down condition.  Each condition has exactly one. */
 typedef enum HtableTarget
 {
 	HTABLE_TARGET_KEY,
 	HTABLE_TARGET_TIME,			/* ':timestamp' */
 	HTABLE_TARGET_AS_OF,		/* ':as_of' */
-	HTABLE_TARGET_CELLS			/* shape cells: on family and qualifier of each cell */
+	HTABLE_TARGET_CELLS			/* cell values; in shape "cells", each cell's family and qualifier */
 } HtableTarget;
 
 typedef enum HtableClauseState
 {
-	HTABLE_CLAUSE_EXACT,		/* HBase returns what the clause asks for: dropped here */
-	HTABLE_CLAUSE_SUPERSET,		/* narrows the scan, and is checked here again */
-	HTABLE_CLAUSE_LOCAL			/* checked here only */
+	HTABLE_CLAUSE_EXACT,		/* HBase returns exactly the matching rows; no local recheck */
+	HTABLE_CLAUSE_SUPERSET,		/* narrows the scan, and is rechecked locally */
+	HTABLE_CLAUSE_LOCAL			/* not pushed down; evaluated only locally */
 } HtableClauseState;
 
-/* The evaluated right sides of a scan. */
+/* The evaluated right operands of a scan's conditions. */
 typedef struct HtableValues
 {
 	int			n;
 	Datum	   *values;
 	bool	   *nulls;
 	Oid		   *types;
-	bool		tight;			/* A bound of a terminated key part may take a range for each of its bytes. */
+	/* Whether to make bounds on terminated key parts precise, at up to one range per byte of the bound. */
+	bool		tight;
 } HtableValues;
 
 /* ---- keyrange_part.c: byte ranges of the parts of a key ---- */
 
 /*
- * The byte strings of a part (terminator included where it is terminated) for
- * whose values `value op b`, or which begin with a prefix: of parts whose
- * bytes are the value's own.
+ * These return the encoded strings of a key part (with the terminator, if it has one) whose values satisfy "value op b"
+ * or begin with `prefix`.  They apply to parts that store a value's bytes unchanged.
  */
 extern HtableRangeSet *htable_ranges_part_compare(const HtableKeyPart *part, HtableCompare op,
 												  HtableBytes b, bool tight);
 extern HtableRangeSet *htable_ranges_part_prefix(const HtableKeyPart *part, HtableBytes prefix);
 
-/* ---- keyrange_phoenix.c: the same of parts that end by Phoenix's separators ---- */
+/* ---- keyrange_phoenix.c: byte ranges of key parts that end with Phoenix's separators ---- */
 
 extern HtableRangeSet *htable_phoenix_compare(const HtableKeyPart *part, HtableCompare op,
 											  HtableBytes b);
@@ -90,111 +91,122 @@ extern HtableRangeSet *htable_phoenix_prefix(const HtableKeyPart *part, HtableBy
 extern HtableRangeSet *htable_phoenix_null(const HtableKeyPart *part, bool is_null);
 
 /*
- * The length of a key that ends with this string, of which all parts behind are
- * empty; `cut`: the same without the string.  The part may be of any encoding.
+ * Returns the length of a row key whose last non-empty part may be `string`, since Phoenix omits trailing separators
+ * and NULL parts.  `head` is the key up to and including `string`, and `cut` is this function's result for the previous
+ * part.  The part may have any encoding.
  */
 extern size_t htable_phoenix_cut(const HtableKeyPart *part, size_t cut, HtableBytes string,
 								 HtableBytes head);
 
-/* As htable_ranges_behind, for strings of the part. */
+/* Like htable_ranges_behind, for a Phoenix key part.  `cut` is the result of htable_phoenix_cut for `head`. */
 extern HtableRangeSet *htable_phoenix_behind(const HtableKeyPart *part, HtableBytes head,
 											 size_t cut, const HtableRangeSet *set);
 
-/* ---- keyrange_widened.c: parts of Phoenix's index keys that have another type than their column ---- */
+/* ---- keyrange_widened.c: parts of Phoenix's index keys whose type differs from the indexed column's ---- */
 
-/* Returns at least the strings of a part with `narrow` for whose values the comparison holds. */
+/* Returns a superset of the encoded strings that satisfy "column op value", for an index key part with `narrow` set. */
 extern HtableRangeSet *htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type);
 
 /* ---- keyrange_truncated.c: predicates on a truncated date or timestamp ---- */
 
 /*
- * Finds a value of the column's type such that all values that meet an HTABLE_COND_TRUNCATED are at or after it, or
- * with `upper` before it.  Returns false if there is no such bound.
+ * Finds a lower bound (inclusive) or, with `upper`, an upper bound (exclusive) on the column values that satisfy an
+ * HTABLE_COND_TRUNCATED condition.  Returns false if there is no such bound.
  */
-extern bool htable_truncated_bound(const HtableColumn *column, const List *cond, Datum value, Oid type, bool upper, Datum *bound);
+extern bool htable_truncated_bound(const HtableColumn *column, const List *cond, Datum value, Oid type,
+								   bool upper, Datum *bound);
 
-/* ---- asof.c: as of which moment a scan reads ---- */
+/* ---- asof.c: time travel ---- */
 
 typedef struct HtableAsOf
 {
-	int64		time_to;		/* cells before this are read, ms; PG_INT64_MAX: all */
-	Datum		shown;			/* in the column ':as_of' */
-	bool		given;			/* some moment is asked for */
+	int64		time_to;		/* exclusive end of the time range, in ms; PG_INT64_MAX for all cells */
+	Datum		shown;			/* value of the column ':as_of' */
+	bool		given;			/* whether a point in time was requested at all */
 } HtableAsOf;
 
 extern void htable_asof_init(void);
 extern HtableAsOf htable_asof_declared(const HtableMapping *mapping);
 
-/* Returns the setting for a scan that begins.  The scan keeps it as setting_ms, since another role may fetch its rows. */
+/*
+ * Returns the value of htable_fdw.as_of for a scan that begins.  The scan keeps it as setting_ms, since another role
+ * may fetch its rows.
+ */
 extern int64 htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping);
 extern HtableAsOf htable_asof_with_setting(const HtableMapping *mapping, int64 setting_ms);
 
-/* Might a worker read another moment than its leader?  It gets the setting's value, but not its origin or default. */
+/*
+ * Returns whether a parallel worker might read as of another time than its leader.  A worker inherits the setting's
+ * value, but not its source or default.
+ */
 extern bool htable_asof_forbids_workers(const EState *estate);
 
-/* Is it what the column shows without a condition?  Then it says nothing where it is written. */
+/* Returns whether `value` is what ":as_of" shows in a scan without a condition.  A write ignores such a value. */
 extern bool htable_asof_is_read(const HtableMapping *mapping, Datum value);
 extern bool htable_asof_resolve(List *conds, const HtableMapping *mapping, int64 setting_ms,
 								const HtableValues *values, HtableAsOf *as_of);
 
 /* ---- pushdown.c: conditions and their values -> byte ranges, time range ---- */
 
-/* The byte strings with "bytes op value" true, of a column whose values have one length. */
+/* Returns the encoded byte strings that satisfy "column op value", for a column with a fixed-width encoding. */
 extern HtableRangeSet *htable_pushdown_compare(const HtableColumn *column, HtableCompare op,
 											   Datum value, Oid type);
 
 /*
- * Where bytes of values are compared: a bound of another type as one of the column's, for
- * which *op lets no fewer pass.  Such bounds never come with "=".
+ * Converts a bound of another type to the column's type, for comparison as bytes.  The new bound and *op accept at
+ * least the values that the original did.  Bounds that need conversion never come with "=".
  */
 extern Datum htable_pushdown_own(const HtableColumn *column, HtableCompare *op, Datum value, Oid type);
 
-/* The bytes that a value is compared by. */
+/* Returns the bytes that represent a value of the column in comparisons. */
 extern HtableBytes htable_pushdown_bytes(const HtableColumn *column, Datum value);
 
-/* The elements of an array: their type and number, values and nulls. */
+/* Deconstructs an array into its element type, values and null flags, and returns the number of elements. */
 extern int	htable_pushdown_elements(Datum array, Oid *type, Datum **elements, bool **nulls);
 
 /*
- * Appends the literal head of a LIKE pattern; true: the pattern is nothing else.
- * (The clause saw to it that the database is UTF8.)
+ * Appends the literal prefix of a LIKE pattern to `head`, and returns true if the pattern has no wildcard.  The planner
+ * has checked that the database encoding is UTF8.
  */
 extern bool htable_pushdown_like_head(Datum pattern, StringInfo head);
 
-/* The first cell time (ms) for which every condition may hold; false: there is none. */
+/* Sets *from to the earliest cell timestamp (ms) that may satisfy all conditions.  Returns false if none can. */
 extern bool htable_pushdown_times(List *conds, const HtableColumn *timestamp,
 								  const HtableValues *values, int64 *from);
 
 /* ---- pushdown_key.c: conditions on the parts of the key -> key ranges ---- */
 
-/* More ranges than these are not made of lists on several parts: later ones are left. */
+/* Maximum number of key ranges from combining value lists on several key parts; beyond it, later parts are unused. */
 #define HTABLE_KEY_RANGES_MAX	10000
 
-/* Do the conditions compare so few single values that their bounds may be tight? */
+/* Returns whether the conditions compare few enough single values to afford HtableValues.tight. */
 extern bool htable_pushdown_has_few_values(const List *conds, const HtableMapping *mapping);
 
-/* Keys for which every condition of the list may hold. */
+/* Returns the ranges of the row keys that may satisfy all conditions of the list. */
 extern HtableRangeSet *htable_pushdown_ranges(List *conds, const HtableMapping *mapping,
 											  const HtableValues *values);
 
-/* Does the same for the keys whose first parts are those of `key`.  Returns NULL if it lacks them. */
-extern HtableRangeSet *htable_pushdown_ranges_behind(List *conds, const HtableMapping *mapping, const HtableValues *values,
-													 HtableBytes key, int nparts);
+/* Like htable_pushdown_ranges, for keys that share the first `nparts` parts of `key`; NULL if `key` has fewer parts. */
+extern HtableRangeSet *htable_pushdown_ranges_behind(List *conds, const HtableMapping *mapping,
+													 const HtableValues *values, HtableBytes key, int nparts);
 
-/* Returns the range of all keys with the same first parts as this key, or NULL if the key lacks them. */
+/* Returns the range of all keys that share the first `nparts` parts of `key`, or NULL if `key` has fewer parts. */
 extern HtableRangeSet *htable_pushdown_head(const HtableMapping *mapping, HtableBytes key, int nparts);
 
-/* Returns the bytes that follow a string of the part in a key.  The strings of a terminated part hold their terminator. */
+/*
+ * Returns the delimiter to append after a key part's encoded string.  It is empty for a terminated part, whose strings
+ * include their terminator.
+ */
 static inline HtableBytes
 htable_pushdown_behind(const HtableKeyPart *part)
 {
 	return part->end != HTABLE_PART_TERMINATED ? part->terminator : (HtableBytes) {NULL, 0};
 }
 
-/* Are these all the keys of the foreign table? */
+/* Returns whether the ranges cover all row keys of the foreign table. */
 extern bool htable_pushdown_is_all(const HtableRangeSet *set, const HtableMapping *mapping);
 
-/* The parts that conditions are about. */
+/* Returns the numbers of the key parts that the conditions refer to. */
 extern Bitmapset *htable_pushdown_parts(List *conds);
 
 /* ---- keycompute.c: parts of the key that are generated columns of other parts ---- */
@@ -222,68 +234,72 @@ typedef struct HtableComputation HtableComputation;
 extern HtableComputation *htable_computation_begin(const HtableMapping *mapping, List *cond);
 extern void htable_computation_end(HtableComputation *computation);
 
-/* Returns the strings of the part, or NULL if they are unknown.  The set of each source must be a single string. */
+/*
+ * Computes a generated key part from `sets`, in which each source part must have a single value.  Returns the part's
+ * encoded strings, or NULL if they are unknown.
+ */
 extern HtableRangeSet *htable_computation_run(HtableComputation *computation, HtableRangeSet *const *sets);
 
 /* ---- keysalt.c: ranges of salted keys ---- */
 
-/* The row keys of ranges of the key columns: in each bucket one, where keys are salted. */
+/* Converts ranges of unsalted keys to row key ranges.  In a salted table, a range becomes one range per bucket. */
 extern HtableRangeSet *htable_salt_ranges(const HtableMapping *mapping, HtableRangeSet *set);
 
-/* The same of single keys, in the order of the key columns. */
+/* Prepends its salt byte to each single key, keeping the order of the unsalted keys. */
 extern HtableRangeSet *htable_salt_points(const HtableMapping *mapping, const HtableRangeSet *points);
 
-/* How many ranges of row keys these are. */
+/* Returns the number of row key ranges that these ranges of unsalted keys become after salting. */
 extern int	htable_salt_count(const HtableMapping *mapping, const HtableRangeSet *set);
 
-/* Ranges of the key columns as those of the first bucket's row keys, and back. */
+/* Converts ranges of unsalted keys to row key ranges in salt bucket 0. */
 extern HtableRangeSet *htable_salt_first_bucket(const HtableRangeSet *set);
+/* Reverses htable_salt_first_bucket, in place. */
 extern HtableRangeSet *htable_salt_strip(HtableRangeSet *set);
 
 /* ---- filterplan.c: conditions on cells -> a filter that region servers run ---- */
 
 /*
- * The most values one condition compares a cell with.  The server tries them
- * one by one on each row, some 80 ns each: a long list is cheaper to check here.
+ * Maximum number of values that one filter condition compares a cell with.  The server tries them one by one on each
+ * row, at about 80 ns each, so a longer list is cheaper to check locally.
  */
 #define HTABLE_FILTER_VALUES_MAX	32
 
-/* AND and OR inside each other; a filter may be some 30 levels deep, a condition takes a few more. */
+/* Maximum nesting of AND and OR in a filter.  A filter may be about 30 levels deep, and each condition adds a few. */
 #define HTABLE_FILTER_DEPTH_MAX		16
 
-/* NULL when cells of the column can be compared with values, else why not. */
+/* Returns NULL if a filter can compare the column's cells with values, and otherwise the reason. */
 extern const char *htable_filterplan_refusal(const HtableColumn *column);
 
-/* What a test "cell op value" of a column is: exact or superset. */
+/* Returns whether a filter "cell op value" on the column is exact or gives a superset. */
 extern HtableClauseState htable_filterplan_compare_state(const HtableColumn *column,
 														 bool equality);
 
-/* What a test for an absent (or present) cell is; local: there is none. */
+/* Returns how exactly a filter can evaluate IS [NOT] NULL on the column; HTABLE_CLAUSE_LOCAL if it cannot. */
 extern HtableClauseState htable_filterplan_null_state(const HtableColumn *column, bool is_null);
 
-/* What a row must pass, with the values of this (re)scan; in shape cells, what a cell must. */
+/* The test that a row (in shape "cells", a cell) must pass, with the operand values of this scan or rescan. */
 typedef struct HtableTest HtableTest;
 
-/* The conjunction of conditions, NULL when every row passes; *nothing: none does. */
+/* Builds the test for the AND of the conditions.  Returns NULL if every row passes; sets *nothing if none does. */
 extern HtableTest *htable_filterplan_make(List *conds, const HtableMapping *mapping,
 										  const HtableValues *values, bool *nothing);
 
-/* The places of their right sides among the values. */
+/* Returns the indexes in HtableValues of the conditions' right operands. */
 extern Bitmapset *htable_filterplan_places(List *conds);
 
 /*
- * Shape cells: the families (or qualifiers, by kind) of which a cell must have
- * one, as a List of rc_bytes *; *rest: what it must pass besides.  NIL: any.
+ * For shape "cells": returns the families or qualifiers (by `kind`) that the test restricts cells to, as a List of
+ * rc_bytes *, or NIL if it allows any.  Sets *rest to the remainder of the test.
  */
 extern List *htable_filterplan_names(const HtableTest *test, HtableColumnKind kind,
 									 const HtableTest **rest);
 
-/* The filter in memory of the host; never raises; NULL: out of memory. */
+/* Builds the HBase filter for a test with the allocator of `host`.  Never raises; returns NULL if out of memory. */
 extern rc_filter *htable_filterplan_build(const HtableTest *test, const rc_host *host);
 
 /*
- * Does the row pass the test indeed?  The filter lets stand-ins for long values
- * pass.  Cells before `since` do not count.
+ * Evaluates the test locally on a fetched row, ignoring cells older than `since`.  This is needed because the filter
+ * passes all MOB references, whose values it cannot see.
  */
 extern bool htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since);
 
@@ -294,22 +310,22 @@ extern bool htable_filterplan_accepts(const HtableTest *test, const rc_row *row,
  */
 extern bool htable_filterplan_keeps_cell(const HtableTest *test, const HtableMapping *mapping, const rc_cell *cell);
 
-/* ... or does no stand-in pass it? */
+/* Returns whether the test's filter is exact, that is, does not pass MOB references unchecked. */
 extern bool htable_filterplan_is_exact(const HtableTest *test);
 
-/* Is it passed by cells with the values that it names, and no others? */
+/* Returns whether the test consists only of equality comparisons, combined by AND and OR. */
 extern bool htable_filterplan_names_values(const HtableTest *test);
 
 /*
- * The compared columns (HtableColumn *) whose longer values HBase keeps apart
- * from its filters, added to a list.
+ * Appends to `found` the compared columns (HtableColumn *) whose long values HBase may store as MOBs, which filters
+ * cannot see.
  */
 extern List *htable_filterplan_mob_columns(List *conds, const HtableMapping *mapping,
 										   const HtableFamilies *families, List *found);
 
-/* ---- filtermerge.c: the same test of rows by fewer comparisons ---- */
+/* ---- filtermerge.c: simplification of tests ---- */
 
-/* NULL is allowed. */
+/* Returns an equivalent test with as few or fewer comparisons.  `test` may be NULL. */
 extern HtableTest *htable_filterplan_merge(HtableTest *test);
 
 /* ---- columnset.c: the columns and the filter of a read ---- */
@@ -317,43 +333,43 @@ extern HtableTest *htable_filterplan_merge(HtableTest *test);
 /* Asks for all cells of the declared families. */
 extern void htable_columnset_families(rc_read *read, const HtableMapping *mapping);
 
-/* How a scan sees every row although it wants few columns (docs/architecture.md). */
+/* How a scan that needs few columns still finds every row, since HBase omits rows that have none of those requested. */
 typedef enum HtableMarkerRule
 {
 	HTABLE_MARKER_FAMILIES,		/* whole families are read */
-	HTABLE_MARKER_TIMES,		/* ... but no values */
-	HTABLE_MARKER_CLAUSE,		/* a wanted column is tested by a clause that is not true for NULL */
-	HTABLE_MARKER_AGGREGATE,	/* the query's aggregates pass over rows without the wanted columns */
-	HTABLE_MARKER_COLUMN,		/* a NOT NULL column or row_marker is read along */
-	HTABLE_MARKER_FIRST_CELL,	/* no column is wanted: the first cell of each row */
-	HTABLE_MARKER_FIRST_KEY,	/* ... without its value */
+	HTABLE_MARKER_TIMES,		/* whole families, but without values */
+	HTABLE_MARKER_CLAUSE,		/* a clause rejects NULL in a requested column, so rows without it do not matter */
+	HTABLE_MARKER_AGGREGATE,	/* the query's aggregates ignore rows that lack the requested columns */
+	HTABLE_MARKER_COLUMN,		/* a NOT NULL column or the row_marker is requested too */
+	HTABLE_MARKER_FIRST_CELL,	/* no column is needed: only the first cell of each row is read */
+	HTABLE_MARKER_FIRST_KEY,	/* the first cell of each row, without its value */
 	HTABLE_MARKER_FILTER,		/* the first cell of each row, and the wanted columns */
 	HTABLE_MARKER_DECLARED,		/* shape versions: every declared column is read */
 	HTABLE_MARKER_CELLS			/* shape cells: each cell is a row of its own */
 } HtableMarkerRule;
 
 /*
- * The columns and the filter of a read; memory in the current context.  `test`
- * is what rows must pass, NULL for none.
+ * Sets the columns and the filter of `read`, allocating in the current memory context.  `test` is the test that rows
+ * must pass, or NULL.
  */
 extern void htable_columnset_fill(rc_read *read, const HtableMapping *mapping,
 								  HtableMarkerRule rule, Bitmapset *attnos,
 								  AttrNumber marker_attno, const HtableTest *test,
 								  HtableHost *host);
 
-/* Lets the read pass over rows that fail another test than that of its filter. */
+/* Makes `read` skip, on the client, the rows that fail `test`, which may differ from the test of its filter. */
 extern void htable_columnset_accept(rc_read *read, const HtableMapping *mapping, const HtableTest *test);
 
 /*
- * As htable_columnset_fill in shape cells, where rows are cells: only what the query wants of
- * them.  `by_name`: families that the test names are asked for by name, and
- * true comes back; HBase then refuses those that the table has not.
+ * Like htable_columnset_fill, for shape "cells": requests only those parts of the cells that the query needs.  With
+ * `by_name`, families that the test names are requested by name, and the result is then true; HBase rejects the read if
+ * the table lacks one of them.
  */
 extern bool htable_columnset_fill_cells(rc_read *read, const HtableMapping *mapping,
 										Bitmapset *attnos, const HtableTest *test,
 										bool by_name, HtableHost *host);
 
-/* Shape cells: must HBase send values, or only where cells are? */
+/* For shape "cells": returns whether the query needs the cells' values, and not just their coordinates. */
 extern bool htable_columnset_wants_values(const HtableMapping *mapping, Bitmapset *attnos);
 
 #endif							/* HTABLE_PUSHDOWN_H */
