@@ -1,9 +1,8 @@
 /*
  * clause_common.h
- *		What the files that classify clauses share: clause.c (the tree of a
- *		clause), clause_operand.c (sides and operators), clause_key.c,
- *		clause_time.c and clause_cell.c (conditions on one of these), and
- *		clause_parts.c (conditions on the parts of the key together).
+ * Declarations shared by the files that classify clauses: clause.c (a clause's expression tree), clause_operand.c
+ * (operands and operators), clause_key.c, clause_time.c and clause_cell.c (conditions on the key, the timestamp and
+ * cells), and clause_parts.c (combinations of conditions on key parts).
  */
 #ifndef HTABLE_CLAUSE_H
 #define HTABLE_CLAUSE_H
@@ -12,36 +11,36 @@
 
 #include "nodes/makefuncs.h"
 
-/* The side of a comparison that is a column of ours. */
+/* The operand of a comparison that is a column of the foreign table. */
 typedef struct HtableOperand
 {
-	HtableColumn *column;		/* NULL: it is none */
-	Oid			type;			/* after a cast that keeps the order, */
-	bool		rounded;		/* ... but not every value */
-	bool		trimmed;		/* ... or not the blanks of char(n) */
+	HtableColumn *column;		/* NULL if the operand is not such a column */
+	Oid			type;			/* type of the operand, after any order-preserving cast */
+	bool		rounded;		/* whether that cast may round values */
+	bool		trimmed;		/* whether that cast drops the trailing blanks of char(n) */
 } HtableOperand;
 
-/* A column of ours that is compared with something, whichever condition comes of it. */
+/* A comparison of a foreign table's column with an expression, before it becomes a key range or a filter. */
 typedef struct HtableComparison
 {
-	HtableColumn *column;		/* NULL: there is none */
-	Node	   *right;			/* what it is compared with */
-	bool		is_array;		/* right is an array, and one element must do, */
-	bool		all;			/* ... or all */
-	bool		ordered;		/* the operator is of the order of the type: */
-	HtableCompare compare;		/* ... this one, with the column on the left */
+	HtableColumn *column;		/* NULL if no operand is a column of the table */
+	Node	   *right;			/* the expression that the column is compared with */
+	bool		is_array;		/* whether `right` is an array, as in op ANY or op ALL */
+	bool		all;			/* for an array: true for ALL, false for ANY */
+	bool		ordered;		/* whether the operator is the type's <, <=, =, >= or > */
+	HtableCompare compare;		/* that operator, with the column on the left */
 	bool		differs;		/* the operator is the "<>" of the type */
-	bool		about;			/* the column's own values are compared about so, not exactly */
-	bool		wider;			/* ... or just so, but more of them are equal */
-	const char *refusal;		/* why bytes cannot decide it; NULL: they can */
+	bool		about;			/* whether comparing the column's own values only approximates the clause */
+	bool		wider;			/* whether more values are equal in the clause than in the column's own type */
+	const char *refusal;		/* why comparing bytes cannot decide the clause; NULL if it can */
 } HtableComparison;
 
 /* ---- clause.c ---- */
 
-/* One clause by itself; conditions on the key as if its parts before had one value. */
+/* Classifies one clause in isolation.  A condition on a key part is treated as if all earlier parts were fixed. */
 extern HtableClause htable_clause_classify(HtableClauseContext *cx, RestrictInfo *rinfo);
 
-/* A condition: its tag before the rest. */
+/* Builds a condition: the list `rest` with `tag` prepended. */
 static inline List *
 htable_clause_cond(HtableCondTag tag, List *rest)
 {
@@ -50,18 +49,18 @@ htable_clause_cond(HtableCondTag tag, List *rest)
 
 /* ---- clause_operand.c ---- */
 
-/* Do conditions on the column become tests of cells? */
+/* Returns whether conditions on the column become filters on cells. */
 extern bool htable_clause_is_tested(const HtableColumn *column);
 
 extern HtableClause htable_clause_local(const char *reason);
 extern HtableClause htable_clause_pushed(HtableClauseState state, HtableTarget target,
 										 List *cond);
 
-/* NULL when conditions on the column may be pushed, else why not. */
+/* Returns NULL if conditions on the column may be pushed down, and otherwise the reason. */
 extern const char *htable_clause_column_refusal(HtableClauseContext *cx,
 												const HtableColumn *column);
 
-/* The reason of what is no condition of the kind that is looked for. */
+/* Reason for not pushing down a clause that has no suitable column of the foreign table. */
 extern const char htable_clause_not_ours[];
 
 extern HtableOperand htable_operand_match(HtableClauseContext *cx, Node *node);
@@ -71,26 +70,26 @@ extern bool htable_operand_compare(Oid opno, Oid operand_type, bool *by_bytes,
 extern int	htable_operand_array_length(Node *array);
 extern bool htable_operand_pattern_is_exact(Node *pattern);
 
-/* The reason where the type of the other side keeps a comparison here. */
+/* Returns the reason for not pushing down a comparison of the column with a value of the type `other`. */
 extern const char *htable_operand_types_refusal(const HtableColumn *column, Oid other);
 
-/* NULL when bytes can decide, else why not. */
+/* These return NULL if the right operand, or the collation, allows comparing bytes in HBase; otherwise the reason. */
 extern const char *htable_operand_right_refusal(HtableClauseContext *cx, Node *expr);
 extern const char *htable_operand_collation_refusal(Oid operand_type, Oid collation,
 													HtableCompare compare, bool by_bytes);
 
 /*
- * Completes the comparison of the operand with c->right.  NULL, or why neither a range nor
- * a filter comes of it; c->column is set in any case.
+ * Fills in *c for the comparison of `operand` with c->right.  Returns NULL, or the reason why it can become neither a
+ * key range nor a filter.  c->column is set in any case.
  */
 extern const char *htable_comparison_complete(HtableClauseContext *cx, HtableOperand operand, Oid opno, Oid collation,
 											  HtableComparison *c);
 
-/* The same of two sides, either of which may be the column. */
+/* Like htable_comparison_complete, for two expressions, either of which may be the column. */
 extern const char *htable_comparison_make(HtableClauseContext *cx, Node *left, Node *right, Oid opno, Oid collation,
 										  HtableComparison *c);
 
-/* Of a comparison that holds only about: "=" is between two bounds. */
+/* Returns whether the comparison is an approximate equality, which is pushed down as a lower and an upper bound. */
 static inline bool
 htable_comparison_is_between(const HtableComparison *c)
 {
@@ -108,7 +107,7 @@ extern HtableClause htable_clause_key_null(HtableClauseContext *cx, const Htable
 										   bool is_null);
 extern HtableClause htable_clause_key_row(HtableClauseContext *cx, RowCompareExpr *expr);
 
-/* AND or OR of conditions on the key; those on one part make one condition on it. */
+/* Combines key conditions by AND or OR.  Conditions on the same key part become one condition on that part. */
 extern List *htable_clause_key_join(HtableCondTag tag, List *conds);
 
 /* ---- clause_truncated.c ---- */
@@ -116,19 +115,20 @@ extern List *htable_clause_key_join(HtableCondTag tag, List *conds);
 /* Returns the key column that the expression casts to date or passes to date_trunc, or NULL. */
 extern HtableColumn *htable_truncated_column(HtableClauseContext *cx, Node *node);
 
-/* Classifies the comparison of such an expression with a value, or with any element of an array. */
+/* Classifies the comparison of a truncated key column with a value, or with any element of an array. */
 extern HtableClause htable_clause_truncated(HtableClauseContext *cx, Node *left, Oid opno, Node *right);
 
 /* ---- clause_skip.c ---- */
 
-/* Returns the number of distinct values of a key part. */
+/* Returns the estimated number of distinct values of a key part. */
 extern double htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part);
 
 /*
- * Completes a skip whose levels have about so many values, within the ranges of the deciding clauses.
- * Returns what it saves, which is not positive if it is not worth it.
+ * Sets the cost and budget of a skip scan that must find about `values` distinct prefixes within the key ranges of the
+ * `deciding` clauses.  Returns the cost saved, which is not positive if skipping does not pay.
  */
-extern Cost htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *deciding, List *skipping, double values);
+extern Cost htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *deciding,
+							  List *skipping, double values);
 
 /* ---- clause_time.c ---- */
 

@@ -2,7 +2,8 @@
  * clause_computed.c
  *		Finds the parts of the row key that a scan can compute: stored generated columns of other parts.
  *
- * The declaration is taken on trust, as a CHECK constraint is: each row has the part that INSERT would write.
+ * The generation expression is trusted, as a CHECK constraint is: each row is assumed to have the key part that INSERT
+ * would write.
  */
 #include "clause_common.h"
 
@@ -18,17 +19,17 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-typedef struct Inspection
+typedef struct GenerationExprContext
 {
 	PlannerInfo *root;
 	const HtableMapping *mapping;
-	List	   *sources;		/* These are the places of the key parts that the expression uses. */
+	List	   *sources;		/* Numbers of the key parts that the expression references. */
 	bool		is_built_in;
-} Inspection;
+} GenerationExprContext;
 
-/* Does a key give back the very value that the row was inserted with, and not only an equal one? */
+/* Returns whether decoding a key part yields exactly the value that was inserted, and not merely an equal one. */
 static bool
-keeps_values(const HtableColumn *column)
+decodes_exactly(const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 	int32		typmod = column->typmod;
@@ -60,39 +61,41 @@ keeps_values(const HtableColumn *column)
 }
 
 /*
- * A query on a local table runs no generation expression, so its role need not trust the table's owner.
- * Here it runs only those functions that it could have written itself, or a superuser has.
+ * Returns whether the scan must not run a function of a generation expression.  A query on a local table runs no such
+ * expression, so its role need not trust the table's owner.  Hence only built-in functions are run, and those that the
+ * role may execute and that it or a superuser owns.
  */
 static bool
 is_untrusted(Oid function, void *arg)
 {
-	Inspection *inspection = arg;
+	GenerationExprContext *context = arg;
 	HeapTuple	tuple;
 	Oid			owner;
 
 	if (function < FirstUnpinnedObjectId)
 		return false;
-	inspection->is_built_in = false;
-	inspection->root->glob->dependsOnRole = true;
-	record_plan_function_dependency(inspection->root, function);
+	context->is_built_in = false;
+	context->root->glob->dependsOnRole = true;
+	record_plan_function_dependency(context->root, function);
 	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for function %u", function);
 	owner = ((Form_pg_proc) GETSTRUCT(tuple))->proowner;
 	ReleaseSysCache(tuple);
-	return (owner != GetUserId() && !superuser_arg(owner)) || compat_function_aclcheck(function, GetUserId(), ACL_EXECUTE) != ACLCHECK_OK;
+	return (owner != GetUserId() && !superuser_arg(owner)) ||
+		compat_function_aclcheck(function, GetUserId(), ACL_EXECUTE) != ACLCHECK_OK;
 }
 
-/* Do values of the type have one text form, whatever the settings are? */
+/* Returns whether the type's text form is independent of all settings. */
 static bool
 has_fixed_text(Oid type)
 {
 	type = getBaseType(type);
-	return type == INT2OID || type == INT4OID || type == INT8OID || type == NUMERICOID || type == UUIDOID || type == TEXTOID ||
-		type == VARCHAROID || type == BPCHAROID;
+	return type == INT2OID || type == INT4OID || type == INT8OID || type == NUMERICOID || type == UUIDOID ||
+		type == TEXTOID || type == VARCHAROID || type == BPCHAROID;
 }
 
-/* Does the node run only functions that check_functions_in_node reports, unlike a cast to a domain? */
+/* Returns whether the node runs only functions that check_functions_in_node reports; a cast to a domain does not. */
 static bool
 is_allowed(Node *node)
 {
@@ -121,40 +124,42 @@ is_allowed(Node *node)
 		case T_SubscriptingRef:
 			return ((SubscriptingRef *) node)->refcontainertype < FirstUnpinnedObjectId;
 		case T_CoerceViaIO:
-			return exprType(node) < FirstUnpinnedObjectId && has_fixed_text(exprType((Node *) ((CoerceViaIO *) node)->arg));
+			return exprType(node) < FirstUnpinnedObjectId &&
+				has_fixed_text(exprType((Node *) ((CoerceViaIO *) node)->arg));
 		default:
 			return false;
 	}
 }
 
-/* Collects the sources.  Returns true if the expression cannot be computed. */
+/* Expression walker: collects the referenced key parts, and returns true if the scan cannot compute the expression. */
 static bool
-has_obstacle(Node *node, Inspection *inspection)
+is_not_computable(Node *node, GenerationExprContext *context)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, Var))
 	{
 		AttrNumber	attnum = ((Var *) node)->varattno;
-		const HtableColumn *column = attnum > 0 ? inspection->mapping->columns[attnum - 1] : NULL;
+		const HtableColumn *column = attnum > 0 ? context->mapping->columns[attnum - 1] : NULL;
 
-		if (column == NULL || column->kind != HTABLE_COLUMN_KEY || !keeps_values(column))
+		if (column == NULL || column->kind != HTABLE_COLUMN_KEY || !decodes_exactly(column))
 			return true;
-		inspection->sources = list_append_unique_int(inspection->sources, column->part);
+		context->sources = list_append_unique_int(context->sources, column->part);
 		return false;
 	}
-	return !is_allowed(node) || check_functions_in_node(node, is_untrusted, inspection) || expression_tree_walker(node, has_obstacle, inspection);
+	return !is_allowed(node) || check_functions_in_node(node, is_untrusted, context) ||
+		expression_tree_walker(node, is_not_computable, context);
 }
 
-/* Replaces each column by the parameter whose number is one more than its place in the key. */
+/* Expression mutator: replaces each key column by a Param whose number is the column's 1-based position in the key. */
 static Node *
-with_parameters(Node *node, const HtableMapping *mapping)
+replace_columns_by_params(Node *node, const HtableMapping *mapping)
 {
 	const Var  *var = (const Var *) node;
 	Param	   *param;
 
 	if (node == NULL || !IsA(node, Var))
-		return expression_tree_mutator(node, with_parameters, (void *) mapping);
+		return expression_tree_mutator(node, replace_columns_by_params, (void *) mapping);
 	param = makeNode(Param);
 	param->paramkind = PARAM_EXTERN;
 	param->paramid = mapping->columns[var->varattno - 1]->part + 1;
@@ -165,18 +170,18 @@ with_parameters(Node *node, const HtableMapping *mapping)
 	return (Node *) param;
 }
 
-/* This parses the bodies of SQL functions, and runs functions of constants. */
+/* Runs expression_planner, which may raise errors: it parses SQL function bodies and evaluates constant calls. */
 static void *
 simplify(void *expr)
 {
 	return expression_planner(expr);
 }
 
-/* Returns the condition that computes the part, or NIL. */
+/* Returns the HTABLE_COND_COMPUTED condition for a generated key column, or NIL if a scan cannot compute it. */
 static List *
 computed_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColumn *column)
 {
-	Inspection	inspection = {root, mapping, NIL, true};
+	GenerationExprContext	context = {root, mapping, NIL, true};
 	Relation	table = table_open(mapping->relid, NoLock);
 	Node	   *expr = build_column_default(table, column->attnum);
 
@@ -184,13 +189,14 @@ computed_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColum
 	/* The column's own domain is checked when its values are read. */
 	if (expr != NULL && IsA(expr, CoerceToDomain))
 		expr = (Node *) ((CoerceToDomain *) expr)->arg;
-	if (expr == NULL || has_obstacle(expr, &inspection))
+	if (expr == NULL || is_not_computable(expr, &context))
 		return NIL;
-	expr = htable_attempt_value(simplify, expr, inspection.is_built_in, NULL);
+	expr = htable_attempt_value(simplify, expr, context.is_built_in, NULL);
 	if (expr == NULL)
 		return NIL;
-	return htable_clause_cond(HTABLE_COND_COMPUTED, list_make4(makeInteger(column->part), inspection.sources, with_parameters(expr, mapping),
-															   makeBoolean(inspection.is_built_in)));
+	return htable_clause_cond(HTABLE_COND_COMPUTED, list_make4(makeInteger(column->part), context.sources,
+															   replace_columns_by_params(expr, mapping),
+															   makeBoolean(context.is_built_in)));
 }
 
 List *
@@ -200,7 +206,8 @@ htable_computed_find(PlannerInfo *root, const HtableMapping *mapping)
 
 	for (int i = 0; i < mapping->nkeys && htable_enable_computed_key; i++)
 	{
-		List	   *cond = mapping->keys[i].column->generated ? computed_cond(root, mapping, mapping->keys[i].column) : NIL;
+		List	   *cond = mapping->keys[i].column->generated ?
+			computed_cond(root, mapping, mapping->keys[i].column) : NIL;
 
 		if (cond != NIL)
 			conds = lappend(conds, cond);

@@ -1,6 +1,7 @@
 /*
  * clause_skip.c
- *		Prices a skip scan, which finds the values of leading key parts so that clauses on later parts make ranges.
+ * Estimates the cost of a skip scan, which enumerates the values of leading key parts so that clauses on later parts
+ * yield key ranges.
  *
  * The planner's estimate only decides whether to try, and for how long.  A scan that finds more values
  * than its budget allows reads the remaining keys as it would have without skipping.
@@ -14,17 +15,17 @@
 #include "optimizer/restrictinfo.h"
 #include "utils/selfuncs.h"
 
-/* Each value takes so many calls: one finds it, and one reads its ranges. */
+/* RPCs per distinct value of the skipped parts: one finds the value, and one reads its ranges. */
 #define CALLS_PER_VALUE		2.0
 
-/* This part of what skipping may save is spent on values that the statistics do not foresee. */
-#define TRIAL_SHARE			0.02
+/* Fraction of a skip scan's possible savings that may be spent on values that the statistics do not predict. */
+#define SKIP_TRIAL_FRACTION			0.02
 
-/* Without statistics it is tried only if that share pays for so many values. */
-#define LEAST_TRIAL			8
+/* Without statistics, a skip scan is tried only if that fraction pays for at least this number of values. */
+#define SKIP_MIN_TRIAL_VALUES			8
 
-/* The budget allows for so many times the values that the statistics tell. */
-#define TOLERANCE			4
+/* A skip scan's budget allows this multiple of the number of values that the statistics predict. */
+#define SKIP_BUDGET_FACTOR			4
 
 double
 htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part)
@@ -34,7 +35,8 @@ htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part)
 	bool		is_default;
 	double		distinct;
 
-	examine_variable(root, (Node *) makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0), 0, &data);
+	examine_variable(root, (Node *) makeVar(rel->relid, column->attnum, column->typid, column->typmod,
+											column->collation, 0), 0, &data);
 	distinct = get_variable_numdistinct(&data, &is_default);
 	ReleaseVariableStats(data);
 	return distinct;
@@ -47,20 +49,22 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 	const HtableTableOptions *options = info->mapping->options;
 	double		rows = rel->tuples * htable_selectivity_of_core(root, rel, deciding);
 	Cost		saved = rows * (1 - skip->part) * (info->row.read + info->row.send + cpu_tuple_cost);
-	Cost		each = CALLS_PER_VALUE * options->can->call_cost * Max(options->salt_buckets, 1);
-	double		trial = floor(TRIAL_SHARE * saved / each);
+	Cost		cost_per_value = CALLS_PER_VALUE * options->can->call_cost * Max(options->salt_buckets, 1);
+	double		trial = floor(SKIP_TRIAL_FRACTION * saved / cost_per_value);
 
 	if (skip->levels == NIL)
 		return skip->part < 1 ? saved + cpu_tuple_cost : 0;
 	if (!htable_enable_skip_scan)
 		return 0;
-	/* A trial that fails must not be repeated for each row of a join. */
+	/* Without statistics, do not skip on parameters: a failed attempt would be repeated for each row of a join. */
 	if (!info->analyzed &&
-		(info->size == NULL || trial < LEAST_TRIAL || htable_varies_by_run((Node *) extract_actual_clauses(skipping, false), &rel->relid)))
+		(info->size == NULL || trial < SKIP_MIN_TRIAL_VALUES ||
+		 htable_varies_by_run((Node *) extract_actual_clauses(skipping, false), &rel->relid)))
 		return 0;
 	values = Min(clamp_row_est(values), info->analyzed ? clamp_row_est(rows) : trial);
 	/* One more call finds that no value is left. */
-	skip->cost = (values + 0.5) * each;
-	skip->budget = (int) Min(info->analyzed ? Max(TOLERANCE * values + LEAST_TRIAL, trial) : trial, HTABLE_KEY_RANGES_MAX);
+	skip->cost = (values + 0.5) * cost_per_value;
+	skip->budget = (int) Min(info->analyzed ? Max(SKIP_BUDGET_FACTOR * values + SKIP_MIN_TRIAL_VALUES, trial) : trial,
+							 HTABLE_KEY_RANGES_MAX);
 	return values <= skip->budget ? saved - skip->cost : 0;
 }

@@ -2,8 +2,9 @@
  * clause_truncated.c
  *		Recognizes predicates on a truncated key part, such as at::date = '2024-01-20' and those with date_trunc.
  *
- * keyrange_truncated.c makes their ranges.  It needs an expression that never decreases as the column grows, except
- * where one known time zone changes its offset.  So a timestamptz may be converted only once, unless it is a midnight.
+ * keyrange_truncated.c computes their key ranges.  It needs an expression that never decreases as the column grows,
+ * except where one known time zone changes its offset.  So a timestamptz may be converted to local time only once, not
+ * counting conversions of a value that is already truncated to midnight.
  */
 #include "clause_common.h"
 
@@ -19,7 +20,10 @@ is_constant(const Node *node)
 	return IsA(node, Const) && !((const Const *) node)->constisnull;
 }
 
-/* Abbreviations take precedence over zones of the same name, and may have transitions of their own. */
+/*
+ * Returns whether `name` is a full time zone name or UTC.  Abbreviations are rejected: they take precedence over zones
+ * of the same name, and may have transitions of their own.
+ */
 static bool
 is_zone_name(const char *name)
 {
@@ -30,8 +34,8 @@ is_zone_name(const char *name)
 static Node *
 truncated_argument(const FuncExpr *call, char **zone)
 {
-	int			place = 1;
-	int			zone_place = -1;
+	int			value_arg = 1;
+	int			zone_arg = -1;
 
 	switch (call->funcid)
 	{
@@ -39,31 +43,34 @@ truncated_argument(const FuncExpr *call, char **zone)
 		case F_DATE_TIMESTAMPTZ:
 		case F_TIMESTAMP_DATE:
 		case F_TIMESTAMPTZ_DATE:
-			place = 0;
+			value_arg = 0;
 			break;
 		case F_DATE_TRUNC_TEXT_TIMESTAMP:
 		case F_DATE_TRUNC_TEXT_TIMESTAMPTZ:
 			break;
 		case F_DATE_TRUNC_TEXT_TIMESTAMPTZ_TEXT:
-			zone_place = 2;
+			zone_arg = 2;
 			break;
 		case F_TIMEZONE_TEXT_TIMESTAMPTZ:
-			zone_place = 0;
+			zone_arg = 0;
 			break;
 		default:
 			return NULL;
 	}
 	for (int i = 0; i < list_length(call->args); i++)
 	{
-		if (i != place && !is_constant(list_nth(call->args, i)))
+		if (i != value_arg && !is_constant(list_nth(call->args, i)))
 			return NULL;
 	}
-	if (zone_place >= 0)
-		*zone = TextDatumGetCString(list_nth_node(Const, call->args, zone_place)->constvalue);
-	return zone_place < 0 || is_zone_name(*zone) ? list_nth(call->args, place) : NULL;
+	if (zone_arg >= 0)
+		*zone = TextDatumGetCString(list_nth_node(Const, call->args, zone_arg)->constvalue);
+	return zone_arg < 0 || is_zone_name(*zone) ? list_nth(call->args, value_arg) : NULL;
 }
 
-/* Is it date_trunc to a day or more in the session's zone?  Another conversion keeps the order of such midnights. */
+/*
+ * Returns whether the node is date_trunc to a day or a larger unit in the session's time zone.  A further conversion
+ * preserves the order of such values.
+ */
 static bool
 is_midnight(const Node *node)
 {
@@ -81,7 +88,7 @@ is_midnight(const Node *node)
 }
 
 static HtableColumn *
-match(HtableClauseContext *cx, Node *node, char **zone)
+match_truncated_column(HtableClauseContext *cx, Node *node, char **zone)
 {
 	HtableColumn *column;
 	int			conversions = 0;
@@ -106,14 +113,14 @@ htable_truncated_column(HtableClauseContext *cx, Node *node)
 {
 	char	   *zone;
 
-	return match(cx, node, &zone);
+	return match_truncated_column(cx, node, &zone);
 }
 
 HtableClause
 htable_clause_truncated(HtableClauseContext *cx, Node *left, Oid opno, Node *right)
 {
 	char	   *zone;
-	const HtableColumn *column = match(cx, left, &zone);
+	const HtableColumn *column = match_truncated_column(cx, left, &zone);
 	const char *refusal = htable_clause_column_refusal(cx, column);
 	HtableCompare compare;
 	bool		by_bytes;
@@ -125,12 +132,13 @@ htable_clause_truncated(HtableClauseContext *cx, Node *left, Oid opno, Node *rig
 		return htable_clause_local(refusal);
 	if (column->codec->equality_only || !htable_operand_compare(opno, exprType(left), &by_bytes, &compare))
 		return htable_clause_local("the operator is no range of keys");
-	/* This comparison would convert the left side again, and times in a gap of the zone would be out of order. */
+	/* This comparison would convert the left side again, putting times in a daylight saving gap out of order. */
 	op_input_types(opno, &ltype, &rtype);
 	if (ltype == TIMESTAMPOID && rtype == TIMESTAMPTZOID)
 		return htable_clause_local("a timestamp without time zone is compared with a timestamp with time zone");
 	cond = htable_clause_cond(HTABLE_COND_TRUNCATED,
-							  list_make4(makeInteger(compare), copyObject(left), makeString(zone), htable_operand_place(cx, (Expr *) right)));
+							  list_make4(makeInteger(compare), copyObject(left), makeString(zone),
+										 htable_operand_place(cx, (Expr *) right)));
 	return htable_clause_pushed(HTABLE_CLAUSE_SUPERSET, HTABLE_TARGET_KEY,
 								htable_clause_cond(HTABLE_COND_PART, list_make2(makeInteger(column->part), cond)));
 }

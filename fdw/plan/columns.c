@@ -1,6 +1,6 @@
 /*
  * columns.c
- *		Which columns a scan decodes, and how it sees every row although it wants few.
+ * Chooses the columns that a scan requests and decodes, such that it still finds every row.
  */
 #include "plan.h"
 
@@ -15,44 +15,46 @@
 #include "utils/lsyscache.h"
 
 /*
- * Unwanted bytes of a row from which it is cheaper to let the server pick the
- * columns: picking costs the server about 0.5 us a row.
+ * Unneeded bytes per row above which it is cheaper to request single columns than whole families.  Selecting columns
+ * costs the server about 0.5 us per row.
  */
 #define WIDE_ROW_BYTES		400
 
-/* Likewise of unwanted cells, times the comparisons of a filter that would see them. */
-#define IDLE_TESTS			12
+/* Unneeded cells per row, times the filter's comparisons, from which requesting single columns pays too. */
+#define MIN_WASTED_COMPARISONS			12
 
-/* A first cell of so many bytes is asked for without its value. */
+/* Size in bytes above which a row's first cell is requested without its value. */
 #define WIDE_CELL_BYTES		300
 
 /*
- * An UPDATE or DELETE finds its rows by a first read if they are at most this part of at least
- * so many.  A wrong guess costs little: changing a row takes ten times as long as reading it again.
+ * An UPDATE or DELETE first finds its rows by a narrow read if it is expected to change at most this fraction of the
+ * rows sent.  A wrong guess costs little: changing a row takes ten times as long as reading it again.
  */
-#define PREFILTER_PART		0.5
-#define PREFILTER_ROWS		1000
+#define PREFILTER_MAX_FRACTION		0.5
+/* Minimum number of rows sent for which that narrow read is used. */
+#define PREFILTER_MIN_ROWS		1000
 
-#define WHOLE_ROW			(0 - FirstLowInvalidHeapAttributeNumber)
+#define WHOLE_ROW_OFFSET			(0 - FirstLowInvalidHeapAttributeNumber)
 
 /* ---- the columns ---- */
 
-/* Of a set as pull_varattnos makes it. */
+/* Converts a set from pull_varattnos to the attribute numbers of mapped columns, expanding a whole-row reference. */
 static Bitmapset *
 columns_of(const HtableMapping *mapping, const Bitmapset *offsets)
 {
-	bool		all = bms_is_member(WHOLE_ROW, offsets);
+	bool		all = bms_is_member(WHOLE_ROW_OFFSET, offsets);
 	Bitmapset  *columns = NULL;
 
 	for (int attnum = 1; attnum <= mapping->natts; attnum++)
 	{
-		if (mapping->columns[attnum - 1] != NULL && (all || bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, offsets)))
+		if (mapping->columns[attnum - 1] != NULL &&
+			(all || bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, offsets)))
 			columns = bms_add_member(columns, attnum);
 	}
 	return columns;
 }
 
-/* Do the statement's own words name a whole row of the relation? */
+/* Expression walker: finds a whole-row reference to relation *rti, other than the junk column of a row mark. */
 static bool
 names_whole_row(Node *node, Index *rti)
 {
@@ -71,11 +73,11 @@ names_whole_row(Node *node, Index *rti)
 }
 
 /*
- * A statement that changes or locks rows of another table carries a copy of our row along, to
- * run again with it if somebody has changed that one.  Is the whole row wanted only for this?
+ * Returns whether the whole row is needed only for ROW_MARK_COPY.  A statement that changes or locks rows of another
+ * table carries a copy of the foreign row along, for the EvalPlanQual recheck after a concurrent update.
  */
 static bool
-is_only_copied(PlannerInfo *root, const RelOptInfo *rel)
+whole_row_is_only_for_rowmark(PlannerInfo *root, const RelOptInfo *rel)
 {
 	const PlanRowMark *mark = get_plan_rowmark(root->rowMarks, rel->relid);
 	const RelOptInfo *named;
@@ -97,11 +99,11 @@ htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses)
 
 	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &offsets);
 	if (htable_target_is_locked(root, rel->relid))
-		offsets = bms_add_member(offsets, WHOLE_ROW);
-	else if (is_only_copied(root, rel))
+		offsets = bms_add_member(offsets, WHOLE_ROW_OFFSET);
+	else if (whole_row_is_only_for_rowmark(root, rel))
 	{
-		/* the copy is also held against the conditions that HBase keeps */
-		offsets = bms_del_member(offsets, WHOLE_ROW);
+		/* EvalPlanQual also rechecks the pushed-down conditions on the copy. */
+		offsets = bms_del_member(offsets, WHOLE_ROW_OFFSET);
 		pull_varattnos((Node *) extract_actual_clauses(rel->baserestrictinfo, false), rel->relid, &offsets);
 	}
 	pull_varattnos((Node *) clauses, rel->relid, &offsets);
@@ -109,8 +111,8 @@ htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses)
 }
 
 /*
- * To save a projection PostgreSQL may offer all columns of the table.  Those that are not
- * read are NULL, and EXPLAIN would show them as if they were.
+ * Removes unread columns from a physical target list, which PostgreSQL may use to avoid a projection.  They would be
+ * NULL, and EXPLAIN would show them as if they were read.
  */
 List *
 htable_columns_shown(const Path *path, List *tlist)
@@ -134,9 +136,12 @@ htable_columns_shown(const Path *path, List *tlist)
 	return shown;
 }
 
-/* ---- the marker rule: how the scan sees every row ---- */
+/* ---- the marker rule: how the scan finds every row ---- */
 
-/* A NOT NULL cell column to read along: one that is wanted anyhow, else the narrowest; 0: none. */
+/*
+ * Returns a NOT NULL cell column to request so that every row is found: one that the query needs anyway, or else the
+ * narrowest.  Returns 0 if there is none.
+ */
 static AttrNumber
 not_null_column(const HtableMapping *mapping, Bitmapset *wanted)
 {
@@ -162,7 +167,7 @@ not_null_column(const HtableMapping *mapping, Bitmapset *wanted)
 	return best;
 }
 
-/* Does a clause on a wanted cell discard the rows that lack the cell? */
+/* Returns whether a clause rejects NULL in a requested cell column, so that rows without that cell do not matter. */
 static bool
 clause_needs_cell(const HtableMapping *mapping, Index relid, List *clauses, Bitmapset *wanted)
 {
@@ -180,7 +185,7 @@ clause_needs_cell(const HtableMapping *mapping, Index relid, List *clauses, Bitm
 	return false;
 }
 
-/* Strips the implicit casts that give NULL for NULL. */
+/* Strips the strict implicit casts from an expression. */
 static Node *
 without_strict_casts(Node *node)
 {
@@ -193,21 +198,23 @@ without_strict_casts(Node *node)
 	return node;
 }
 
-/* Does the aggregate pass over rows in which a cell is missing? */
+/* Returns whether the aggregate ignores rows that lack the cell of its argument column. */
 static bool
 aggregate_needs_cell(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 {
-	static const char *const passing[] = {"count", "sum", "avg", "min", "max", "stddev", "stddev_pop", "stddev_samp",
-		"variance", "var_pop", "var_samp", "bool_and", "bool_or", "every", "bit_and", "bit_or"};
+	static const char *const null_ignoring[] = {
+		"count", "sum", "avg", "min", "max", "stddev", "stddev_pop", "stddev_samp",
+		"variance", "var_pop", "var_samp", "bool_and", "bool_or", "every", "bit_and", "bit_or"
+	};
 	const char *name = aggref->aggfnoid < FirstNormalObjectId ? get_func_name(aggref->aggfnoid) : NULL;
-	bool		passes = false;
+	bool		ignores_nulls = false;
 	const Var  *arg;
 	const HtableColumn *column;
 
-	for (int i = 0; i < lengthof(passing) && name != NULL; i++)
-		passes = passes || strcmp(name, passing[i]) == 0;
-	/* Each of these has one argument at most.  Further entries are those of ORDER BY. */
-	if (!passes || aggref->aggstar || contain_volatile_functions((Node *) aggref))
+	for (int i = 0; i < lengthof(null_ignoring) && name != NULL; i++)
+		ignores_nulls = ignores_nulls || strcmp(name, null_ignoring[i]) == 0;
+	/* Each of these aggregates has at most one argument.  Further entries of aggref->args belong to ORDER BY. */
+	if (!ignores_nulls || aggref->aggstar || contain_volatile_functions((Node *) aggref))
 		return false;
 	arg = (Var *) without_strict_casts((Node *) linitial_node(TargetEntry, aggref->args)->expr);
 	if (!IsA(arg, Var) || arg->varno != (int) relid || arg->varattno <= 0)
@@ -216,7 +223,7 @@ aggregate_needs_cell(const Aggref *aggref, Index relid, const HtableMapping *map
 	return column != NULL && column->kind == HTABLE_COLUMN_CELL && column->missing.data == NULL;
 }
 
-/* Is the query nothing but such aggregates, so that rows without any wanted cell do not count? */
+/* Returns whether the query only computes aggregates that ignore rows without any of the requested cells. */
 static bool
 query_needs_cells(PlannerInfo *root, const RelOptInfo *rel, const HtableMapping *mapping)
 {
@@ -238,8 +245,8 @@ query_needs_cells(PlannerInfo *root, const RelOptInfo *rel, const HtableMapping 
 }
 
 /*
- * Which form of a row's first cell to ask for.  A server needs a quarter more
- * time to leave out values, whose bytes cost more than that when they are many.
+ * Chooses whether to request a row's first cell with or without its value.  Omitting values takes the server a quarter
+ * more time, so it pays only for large cells.
  */
 static HtableMarkerRule
 first_cell_rule(const HtableRelInfo *info)
@@ -248,9 +255,13 @@ first_cell_rule(const HtableRelInfo *info)
 		: HTABLE_MARKER_FIRST_CELL;
 }
 
-/* A family's files have all its columns: naming some pays only where other families stay closed. */
+/*
+ * Chooses the marker rule for a source without filters.  A family's files contain all its columns, so requesting single
+ * columns pays only if other families then need not be read.
+ */
 static HtableMarkerRule
-rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted, AttrNumber *marker_attno)
+rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted,
+					 AttrNumber *marker_attno)
 {
 	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
 
@@ -265,12 +276,12 @@ rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bi
 }
 
 /*
- * A row exists when it has any cell in the declared families, whatever columns
- * the query wants, and HBase returns no row that has none of the columns asked
- * for.  Picks the cheapest exact way.
+ * Returns the cheapest marker rule that finds every row.  A row exists if it has any cell in the declared families,
+ * whichever columns the query needs, but HBase omits a row that has none of the requested columns.
  */
 HtableMarkerRule
-htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted, AttrNumber *marker_attno)
+htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted,
+					AttrNumber *marker_attno)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	const HtableMapping *mapping = info->mapping;
@@ -293,7 +304,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 
 		if (column != NULL && column->kind == HTABLE_COLUMN_MAP)
 		{
-			/* a map takes its family whole, or some cells of a family that may be wide */
+			/* A map column needs either its whole family, or some cells of a family that may be wide. */
 			if (bms_is_member(column->attnum, wanted) && column->nkeys < 0)
 				return HTABLE_MARKER_FAMILIES;
 			if (bms_is_member(column->attnum, wanted))
@@ -317,7 +328,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 
 	*marker_attno = not_null_column(mapping, wanted);
 	has_marker = htable_marker_is_trusted(mapping) || *marker_attno != 0;
-	if (nwanted == 1 || unwanted_bytes > WIDE_ROW_BYTES || nunwanted * info->tests >= IDLE_TESTS)
+	if (nwanted == 1 || unwanted_bytes > WIDE_ROW_BYTES || nunwanted * info->tests >= MIN_WASTED_COMPARISONS)
 	{
 		if (nwanted > 0 && clause_needs_cell(mapping, rel->relid, clauses, wanted))
 			return HTABLE_MARKER_CLAUSE;
@@ -334,16 +345,17 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 
 /* ---- rows that are changed ---- */
 
-/* Is there a sub-select that runs for each row? */
+/* Expression walker: finds a sub-select that runs for each row, that is, one that is not hashed. */
 static bool
 runs_subselect(Node *node, void *unused)
 {
 	if (node == NULL)
 		return false;
-	return (IsA(node, SubPlan) && !((SubPlan *) node)->useHashTable) || expression_tree_walker(node, runs_subselect, unused);
+	return (IsA(node, SubPlan) && !((SubPlan *) node)->useHashTable) ||
+		expression_tree_walker(node, runs_subselect, unused);
 }
 
-/* As htable_columns_rule, but rows are changed also if they lack a NOT NULL column or their marker. */
+/* Like htable_columns_rule, for UPDATE and DELETE, which must also find rows that lack a NOT NULL column or marker. */
 static HtableMarkerRule
 prefilter_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted)
 {
@@ -371,12 +383,12 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 	HtableMarkerRule rule;
 	double		sent;
 
-	/* rows that pass are decoded and checked twice */
+	/* Rows that pass the first read are decoded and checked twice, so that must have no side effects. */
 	if (local == NIL || mapping->row_ttl > 0 || htable_mapping_lets_bad_pass(mapping) ||
 		contain_volatile_functions((Node *) local) || runs_subselect((Node *) local, NULL))
 		return NIL;
 	sent = htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
-	if (sent < PREFILTER_ROWS || rel->rows > ceil(PREFILTER_PART * sent))
+	if (sent < PREFILTER_MIN_ROWS || rel->rows > ceil(PREFILTER_MAX_FRACTION * sent))
 		return NIL;
 	pull_varattnos((Node *) deciding, rel->relid, &offsets);
 	wanted = columns_of(mapping, offsets);

@@ -1,10 +1,10 @@
 /*
  * conflict_plan.c
- *		Gets INSERT … ON CONFLICT (key) past the planner.
+ * Makes the planner accept INSERT … ON CONFLICT (key) on foreign tables.
  *
- * Core looks for a unique index on the columns that the statement names, and foreign
- * tables have none (42P10).  If these columns are a row key that is unique (unique_key.c),
- * they are taken out of the statement, and core then looks for no index.
+ * PostgreSQL looks for a unique index on the conflict target, and foreign tables have none (42P10).  If the target's
+ * columns are a row key that is unique (unique_key.c), the target is removed from the statement, so that PostgreSQL
+ * looks for no index.
  */
 #include "plan.h"
 
@@ -14,7 +14,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-/* The names of the columns in ON CONFLICT (…); NIL if it has more than columns. */
+/* Returns the column names in ON CONFLICT (…), or NIL if the target has anything but plain columns. */
 static List *
 named_columns(const OnConflictExpr *conflict, Oid relid)
 {
@@ -34,7 +34,7 @@ named_columns(const OnConflictExpr *conflict, Oid relid)
 	return names;
 }
 
-/* The message is core's, which would not know the way out. */
+/* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
 static void
 refuse_columns(const HtableUniqueKey *key)
 {
@@ -44,7 +44,7 @@ refuse_columns(const HtableUniqueKey *key)
 			 errhint("In HBase only the row key is unique: ON CONFLICT (%s).", htable_unique_key_show(key))));
 }
 
-/* Core refuses this for an UPDATE, but never learns that an upsert has updated a row. */
+/* PostgreSQL rejects such transition tables for an UPDATE, but never learns that an upsert has updated a row. */
 void
 htable_conflict_refuse_transition_tables(Oid relid)
 {
@@ -62,7 +62,7 @@ htable_conflict_refuse_transition_tables(Oid relid)
 }
 
 static void
-accept_key(PlannerInfo *root, Oid relid)
+accept_conflict_target(PlannerInfo *root, Oid relid)
 {
 	OnConflictExpr *conflict = root->parse->onConflict;
 	const HtableUniqueKey *key = htable_unique_key(relid);
@@ -74,7 +74,8 @@ accept_key(PlannerInfo *root, Oid relid)
 	if (key->obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("ON CONFLICT (%s) is not supported for relation \"%s\"", htable_unique_key_show(key), get_rel_name(relid)),
+				 errmsg("ON CONFLICT (%s) is not supported for relation \"%s\"",
+						htable_unique_key_show(key), get_rel_name(relid)),
 				 errdetail_internal("%s", key->obstacle)));
 	if (conflict->action == ONCONFLICT_UPDATE && compat_returns_old((Node *) root->parse->returningList, NULL))
 		ereport(ERROR,
@@ -85,7 +86,7 @@ accept_key(PlannerInfo *root, Oid relid)
 	if (conflict->action == ONCONFLICT_UPDATE)
 		htable_conflict_refuse_transition_tables(relid);
 	conflict->arbiterElems = NIL;
-	/* The predicate only admits partial indexes; a key of the whole table satisfies any. */
+	/* The target's WHERE only serves to select partial indexes; a key of the whole table satisfies any predicate. */
 	conflict->arbiterWhere = NULL;
 	root->glob->relationOids = list_concat(root->glob->relationOids, key->relids);
 }
@@ -97,5 +98,5 @@ htable_conflict_plan(PlannerInfo *root)
 
 	if (unlikely(conflict != NULL) && conflict->arbiterElems != NIL &&
 		(conflict->action == ONCONFLICT_UPDATE || conflict->action == ONCONFLICT_NOTHING))
-		accept_key(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
+		accept_conflict_target(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
 }

@@ -2,8 +2,8 @@
  * index_plan.c
  *		Chooses the secondary index for a set of clauses, and describes it in the plan.
  *
- * The clauses are classified again, for the index's key.  They all stay on the read of the table, so any superset of
- * the matching entries will do.
+ * The clauses are classified a second time, against the index's key.  All of them are still applied when the table is
+ * read, so the index may return any superset of the matching entries.
  */
 #include "plan.h"
 #include "fdw/statistics/constraints.h"
@@ -16,15 +16,16 @@
 #include "utils/selfuncs.h"
 
 /*
- * Before ANALYZE, PostgreSQL gives each column 200 values, but people index selective ones.  So a value is taken to
- * have at most so many rows.  If that is wrong, work_mem limits the loss.
+ * Maximum rows assumed per value of an indexed column before ANALYZE.  PostgreSQL assumes 200 distinct values, but
+ * indexed columns tend to be selective.  If the guess is wrong, work_mem limits the loss.
  */
-#define ROWS_OF_VALUE	20.0
+#define DEFAULT_ROWS_PER_INDEX_VALUE	20.0
 
 static bool
 narrows_key(const HtableClause *clause)
 {
-	return clause->state != HTABLE_CLAUSE_LOCAL && clause->target == HTABLE_TARGET_KEY && htable_pushdown_parts(list_make1(clause->cond)) != NULL;
+	return clause->state != HTABLE_CLAUSE_LOCAL && clause->target == HTABLE_TARGET_KEY &&
+		htable_pushdown_parts(list_make1(clause->cond)) != NULL;
 }
 
 static bool
@@ -36,7 +37,10 @@ rejects_null(const RelOptInfo *rel, const HtableColumn *column, List *rinfos)
 	return predicate_implied_by(list_make1(test), extract_actual_clauses(rinfos, false), false);
 }
 
-/* Applications omit the entries of NULLs.  Phoenix does not, but a bad or expired cell is NULL only in the table. */
+/*
+ * Returns whether the index may lack matching rows that have a NULL.  Applications omit index entries for NULLs.
+ * Phoenix does not, but an invalid or expired cell reads as NULL only in the table.
+ */
 static bool
 may_miss_nulls(const RelOptInfo *rel, const HtableIndexUse *use)
 {
@@ -52,11 +56,13 @@ may_miss_nulls(const RelOptInfo *rel, const HtableIndexUse *use)
 		if (entries->columns[i] == NULL)
 			continue;
 		if (column->kind == HTABLE_COLUMN_KEY)
-			is_at_risk = table->keys[column->part].nullable && OidIsValid(use->index->relid) && !entries->keys[entries->columns[i]->part].nullable;
+			is_at_risk = table->keys[column->part].nullable && OidIsValid(use->index->relid) &&
+				!entries->keys[entries->columns[i]->part].nullable;
 		else if (OidIsValid(use->index->relid))
 			is_at_risk = !column->not_null || column->on_bad == HTABLE_ON_BAD_NULL;
 		else
-			is_at_risk = bms_is_member(entries->columns[i]->part, used) && (column->on_bad == HTABLE_ON_BAD_NULL || column->may_be_dead);
+			is_at_risk = bms_is_member(entries->columns[i]->part, used) &&
+				(column->on_bad == HTABLE_ON_BAD_NULL || column->may_be_dead);
 		if (is_at_risk && !rejects_null(rel, column, use->classified->rinfos))
 			return true;
 	}
@@ -75,14 +81,14 @@ estimate_entries(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 	/* An open range, a boolean or IS NOT NULL is not selective. */
 	if (((HtableRelInfo *) rel->fdw_private)->analyzed || (part >= DEFAULT_INEQ_SEL && !has_list))
 		return clamp_row_est(part * rel->tuples);
-	return clamp_row_est(part * Min(rel->tuples, ROWS_OF_VALUE * DEFAULT_NUM_DISTINCT));
+	return clamp_row_est(part * Min(rel->tuples, DEFAULT_ROWS_PER_INDEX_VALUE * DEFAULT_NUM_DISTINCT));
 }
 
 HtableIndexUse *
 htable_index_use(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, List *rinfos, List *wanted)
 {
 	HtableIndexUse *use = palloc0(sizeof(HtableIndexUse));
-	bool		gains = false;
+	bool		uses_wanted_clause = false;
 
 	use->index = index;
 	use->classified = htable_clauses_for_index(root, rel, index->entries, rinfos);
@@ -92,14 +98,17 @@ htable_index_use(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, L
 			continue;
 		use->rinfos = lappend(use->rinfos, list_nth(rinfos, i));
 		use->conds = lappend(use->conds, use->classified->clauses[i].cond);
-		gains = gains || list_member_ptr(wanted, list_nth(rinfos, i));
+		uses_wanted_clause = uses_wanted_clause || list_member_ptr(wanted, list_nth(rinfos, i));
 	}
-	return gains && !may_miss_nulls(rel, use) ? use : NULL;
+	return uses_wanted_clause && !may_miss_nulls(rel, use) ? use : NULL;
 }
 
-/* Returns the clauses that the table's own key ranges leave to an index; none if these are single keys, or of the past. */
+/*
+ * Returns the clauses that the table's own key ranges do not fully evaluate, and which an index could serve.  Returns
+ * NIL if the ranges are single keys, or if the scan has an as_of condition.
+ */
 static List *
-clauses_left(const HtableClauses *classified)
+clauses_for_indexes(const HtableClauses *classified)
 {
 	List	   *left = NIL;
 
@@ -127,7 +136,7 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 	if (info->indexes == NIL)
 		return NULL;
 	rinfos = list_concat_copy(join_clauses, rel->baserestrictinfo);
-	wanted = clauses_left(htable_clauses_classify(root, rel, rinfos));
+	wanted = clauses_for_indexes(htable_clauses_classify(root, rel, rinfos));
 	if (join_clauses != NIL)
 		wanted = list_difference_ptr(wanted, rel->baserestrictinfo);
 	foreach(lc, info->indexes)
@@ -137,7 +146,8 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 		if (use == NULL)
 			continue;
 		use->entries = estimate_entries(root, rel, use->rinfos);
-		if (use->entries * HTABLE_CANDIDATE_BYTES <= work_mem * 1024.0 && (best == NULL || use->entries < best->entries))
+		if (use->entries * HTABLE_CANDIDATE_BYTES <= work_mem * 1024.0 &&
+			(best == NULL || use->entries < best->entries))
 			best = use;
 	}
 	return best;
@@ -149,12 +159,14 @@ htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel)
 	HtableRelInfo *info = rel->fdw_private;
 	const HtableIndexUse *use;
 
-	if (!htable_enable_index || info->by_keys || (clauses_left(&info->restrictions) == NIL && rel->joininfo == NIL && !rel->has_eclass_joins))
+	if (!htable_enable_index || info->by_keys ||
+		(clauses_for_indexes(&info->restrictions) == NIL && rel->joininfo == NIL && !rel->has_eclass_joins))
 		return;
-	info->indexes = htable_indexes_find(info->mapping, OidIsValid(rel->userid) ? rel->userid : GetUserId(), &root->glob->relationOids);
+	info->indexes = htable_indexes_find(info->mapping, OidIsValid(rel->userid) ? rel->userid : GetUserId(),
+										&root->glob->relationOids);
 	if (info->indexes != NIL && htable_asof_declared(info->mapping).given)
 		info->indexes = NIL;
-	/* With more rows, a scan would seem to reach a LIMIT at once. */
+	/* Lower the row estimate to the index's; with more rows, a plain scan would seem to satisfy a LIMIT at once. */
 	if (!info->analyzed && (use = htable_index_choose(root, rel, NIL)) != NULL)
 		rel->rows = Min(rel->rows, use->entries);
 }
@@ -178,9 +190,11 @@ List *
 htable_index_plan(const HtableIndexUse *use, const HtableMapping *table, List **exprs)
 {
 	const HtableIndex *index = use->index;
-	List	   *identity = list_make3_int((int) index->relid, (int) (index->fingerprint >> 32), (int) index->fingerprint);
+	List	   *identity = list_make3_int((int) index->relid, (int) (index->fingerprint >> 32),
+										  (int) index->fingerprint);
 	/* These are in the order of HtableIndexPrivate. */
-	List	   *planned = list_make5(makeString(pstrdup(index->name)), identity, index->layout, use->conds, makeInteger(list_length(*exprs)));
+	List	   *planned = list_make5(makeString(pstrdup(index->name)), identity, index->layout, use->conds,
+									 makeInteger(list_length(*exprs)));
 
 	*exprs = list_concat(*exprs, use->classified->exprs);
 	return lappend(planned, makeBoolean(fixes_all_cells(use, table)));

@@ -1,10 +1,10 @@
 /*
  * lookup_plan.c
- *		Scans that read for many rows of a join at a time (fdw/join): their paths, and
- *		what their plans say of it.
+ * Builds paths and plans for the inner scan of a batched lookup join (fdw/join), which reads for many outer rows at a
+ * time.
  *
- * The path is that of a nested loop, whose conditions on the key take values of the
- * outer side.  These values are shown by a node there, for all rows that it has read.
+ * The path is that of a nested loop's inner side, with key conditions on values of the outer side.  A node on the outer
+ * side provides these values for all rows that it has read ahead.
  */
 #include "plan.h"
 #include "fdw/source/lookup.h"
@@ -35,11 +35,11 @@ htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptInfo *rel, con
 }
 
 /*
- * In an expression about the outer side: its columns as that side gives them.  A clause may
- * have them from below an outer join that the planner has put before this one.
+ * Expression walker: adjusts references to the outer side to the form that its target list `tlist` has.  A clause may
+ * reference them from below an outer join that the planner has placed before this join.
  */
 static bool
-as_given(Node *node, void *tlist)
+match_outer_tlist(Node *node, void *tlist)
 {
 	ListCell   *lc;
 
@@ -50,13 +50,13 @@ as_given(Node *node, void *tlist)
 		if (compat_take_nulling(node, (Node *) lfirst_node(TargetEntry, lc)->expr))
 			return false;
 	}
-	return expression_tree_walker(node, as_given, tlist);
+	return expression_tree_walker(node, match_outer_tlist, tlist);
 }
 
 List *
 htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs)
 {
-	List	   *places = NIL;
+	List	   *expr_indexes = NIL;
 	int			first;
 
 	if (lookup == NULL)
@@ -69,10 +69,10 @@ htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs)
 		if (bms_is_empty(pull_varnos(root, expr)))
 			continue;
 		expr = copyObject(expr);
-		as_given(expr, lookup->ahead->custom_scan_tlist);
+		match_outer_tlist(expr, lookup->ahead->custom_scan_tlist);
 		lookup->ahead->custom_exprs = lappend(lookup->ahead->custom_exprs, expr);
-		places = lappend_int(places, i);
+		expr_indexes = lappend_int(expr_indexes, i);
 	}
 	/* in the order of HtableLookupPrivate */
-	return list_make3(makeInteger(lookup->param), makeInteger(first), places);
+	return list_make3(makeInteger(lookup->param), makeInteger(first), expr_indexes);
 }

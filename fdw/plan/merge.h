@@ -19,14 +19,16 @@ typedef struct HtableMerge
 	const HtableUniqueKey *key;
 	const MergeAction *insert;
 	const MergeAction *update;
-	Index		excluded;		/* the place that EXCLUDED will have in the range table */
+	Index		excluded;		/* range table index that EXCLUDED will get */
 	Bitmapset  *needed;			/* columns whose inserted value is needed before the action is known */
-	Bitmapset  *assigned;		/* columns whose inserted value every UPDATE uses, too */
-	List	   *deferred;		/* for each deferred value: the column's name, the expression, and whether it is assigned */
-	List	   *inputs;			/* what these expressions read, as OUTER_VAR, numbered from 1 */
-	List	   *mismatches;		/* conditions that are true if a source row does not join with the key it inserts */
-	List	   *set;			/* the UPDATE's targets and condition, in terms of EXCLUDED */
-	Node	   *where;
+	Bitmapset  *assigned;		/* columns whose inserted value every executed UPDATE uses too */
+	/* per deferred value: a list of column name, expression, and whether it is in `assigned` */
+	List	   *deferred;
+	List	   *inputs;			/* inputs of the deferred expressions, which refer to them as OUTER_VAR 1, 2, ... */
+	/* conditions that are true if a source row's join key differs from the key that it inserts */
+	List	   *mismatches;
+	List	   *set;			/* the UPDATE's SET list, in terms of EXCLUDED */
+	Node	   *where;			/* the UPDATE's condition, in terms of EXCLUDED */
 } HtableMerge;
 
 /* ---- merge_plan.c ---- */
@@ -36,10 +38,16 @@ extern PlannedStmt *htable_merge_plan(planner_hook_type next_planner, COMPAT_PLA
 
 /* ---- merge_values.c: the expressions of the actions ---- */
 
-/* Fills in set and where.  Returns NULL, or the obstacle that the UPDATE reads a value of the source that is not inserted. */
+/*
+ * Fills in merge->set and merge->where.  Returns NULL, or an error detail if the UPDATE uses a source value that is not
+ * inserted.
+ */
 extern const char *htable_merge_translate_update(HtableMerge *merge);
 
-/* After that: takes the values out of the INSERT that must not be computed for all rows.  Returns NULL, or why it cannot. */
+/*
+ * Removes from the INSERT the values that must not be computed for all rows.  Call it after
+ * htable_merge_translate_update.  Returns NULL, or the reason why that is impossible.
+ */
 extern const char *htable_merge_defer_values(HtableMerge *merge);
 
 /* ---- merge_source.c: the plan node between the source and the INSERT ---- */
@@ -52,7 +60,7 @@ extern const char *htable_merge_defer_values(HtableMerge *merge);
 
 extern void htable_merge_source_init(void);
 
-/* Puts the node into the finished plan of the upsert, if it has junk columns or deferred values. */
+/* Inserts the source node into the upsert's finished plan, if the plan has junk columns or deferred values. */
 extern void htable_merge_source_add(PlannedStmt *planned, const HtableMerge *merge);
 
 #endif							/* HTABLE_MERGE_H */

@@ -3,10 +3,9 @@
  *		Runs MERGE into foreign tables as INSERT … ON CONFLICT (key) DO UPDATE, in the forms
  *		for which the two are equal.
  *
- * Core merges nothing into foreign tables.  Its parser refuses them by name, but takes a
- * partitioned table, and from PostgreSQL 17 on a view.  form_obstacle() is the allow-list;
- * every other MERGE is refused, since there is no other way to run it.  A MERGE inside WITH
- * is not rewritten, and core refuses it.
+ * PostgreSQL does not support MERGE into foreign tables.  Its parser rejects a foreign table as the target, but accepts
+ * a partitioned table, and from PostgreSQL 17 on a view.  form_obstacle() is the allow-list; every other MERGE is
+ * rejected, since there is no other way to run it.  A MERGE inside WITH is not rewritten, and PostgreSQL rejects it.
  */
 #include "merge.h"
 
@@ -34,7 +33,7 @@ htable_without_labels(Node *node)
 	return node;
 }
 
-/* Returns the column of the target that the operand is, if the operator is the equality of its type; else NULL. */
+/* Returns the target column that `operand` is, provided that `op` is the equality of its type; otherwise NULL. */
 static Var *
 compared_column(const HtableMerge *merge, const OpExpr *op, Node *operand)
 {
@@ -47,31 +46,31 @@ compared_column(const HtableMerge *merge, const OpExpr *op, Node *operand)
 
 	if (!IsA(column, Var) || column->varno != merge->query->resultRelation || column->varattno <= 0)
 		return NULL;
-	/* Values of char(n) are equal exactly if they are so as text. */
+	/* Two char(n) values are equal if and only if they are equal as text. */
 	family = lookup_type_cache(as_text ? TEXTOID : getBaseType(column->vartype), TYPECACHE_BTREE_OPFAMILY)->btree_opf;
 	if (get_op_opfamily_strategy(op->opno, family) != BTEqualStrategyNumber ||
 		(OidIsValid(op->inputcollid) && !get_collation_isdeterministic(op->inputcollid)))
 		return NULL;
-	/* Across types equality may not be transitive, as with timestamps in an hour that comes twice. */
+	/* Cross-type equality may not be transitive, as with timestamps in the hour that repeats when clocks go back. */
 	op_input_types(op->opno, &left, &right);
 	return left == right || family == INTEGER_BTREE_FAM_OID ? column : NULL;
 }
 
-/* Replaces the columns of the target by the values that are inserted there.  This is a mutator. */
+/* Expression mutator: replaces each target column by the value that the INSERT action gives it. */
 static Node *
-with_inserted(Node *node, void *context)
+substitute_inserted_values(Node *node, void *context)
 {
 	const HtableMerge *merge = context;
 
 	if (node != NULL && IsA(node, Var) && ((Var *) node)->varno == merge->query->resultRelation)
 		return (Node *) copyObject(get_tle_by_resno(merge->insert->targetList, ((Var *) node)->varattno)->expr);
-	return expression_tree_mutator(node, with_inserted, context);
+	return expression_tree_mutator(node, substitute_inserted_values, context);
 }
 
 /*
- * An upsert looks for the key that it inserts, a MERGE for the source's value.  They differ if
- * the assignment rounds or trims the value, or if it is a NULL that a key may have.  Only the
- * data can tell, so merge_source.c tests each row.
+ * Adds a run-time test, which merge_source.c evaluates for each row, that the inserted key equals the join's source
+ * value.  An upsert looks up the former, and a MERGE the latter.  They differ if the assignment rounds or trims the
+ * value, or if it is NULL in a nullable key part.
  */
 static void
 add_mismatch(HtableMerge *merge, const OpExpr *op, int target_side, BoolTestType type)
@@ -80,14 +79,14 @@ add_mismatch(HtableMerge *merge, const OpExpr *op, int target_side, BoolTestType
 	OpExpr	   *copy = (OpExpr *) copyObjectImpl(op);
 	ListCell   *operand = list_nth_cell(copy->args, target_side);
 
-	lfirst(operand) = with_inserted(lfirst(operand), merge);
+	lfirst(operand) = substitute_inserted_values(lfirst(operand), merge);
 	test->arg = (Expr *) copy;
 	test->booltesttype = type;
 	test->location = -1;
 	merge->mismatches = lappend(merge->mismatches, test);
 }
 
-/* If the condition is "column = what is inserted there", returns the name of the column; else NULL. */
+/* If the condition is "target column = the value inserted into it", returns the column's name; otherwise NULL. */
 static String *
 joined_column(HtableMerge *merge, Node *condition)
 {
@@ -99,7 +98,8 @@ joined_column(HtableMerge *merge, Node *condition)
 	{
 		const Var  *column = compared_column(merge, op, list_nth(op->args, side));
 		Node	   *source = list_nth(op->args, 1 - side);
-		const TargetEntry *entry = column != NULL ? get_tle_by_resno(merge->insert->targetList, column->varattno) : NULL;
+		const TargetEntry *entry = column != NULL ?
+			get_tle_by_resno(merge->insert->targetList, column->varattno) : NULL;
 		String	   *name;
 
 		if (entry == NULL || !equal(strip_implicit_coercions((Node *) entry->expr), strip_implicit_coercions(source)))
@@ -107,7 +107,8 @@ joined_column(HtableMerge *merge, Node *condition)
 		name = makeString(get_attname(merge->target->relid, column->varattno, false));
 		if (list_member(merge->key->nullable, name))
 			add_mismatch(merge, op, side, IS_NOT_TRUE);
-		else if (!equal(htable_without_labels((Node *) entry->expr), htable_without_labels(source)) || getBaseType(column->vartype) == BPCHAROID)
+		else if (!equal(htable_without_labels((Node *) entry->expr), htable_without_labels(source)) ||
+				 getBaseType(column->vartype) == BPCHAROID)
 			add_mismatch(merge, op, side, IS_FALSE);
 		merge->needed = bms_add_member(merge->needed, column->varattno);
 		return name;
@@ -134,7 +135,7 @@ joins_by_key(HtableMerge *merge)
 
 /* ---- the allowed form ---- */
 
-/* Are the actions one INSERT of all rows that are not matched, and one UPDATE of matched rows? */
+/* Finds the actions, and returns whether they are just one unconditional INSERT and one UPDATE of matched rows. */
 static bool
 find_actions(HtableMerge *merge)
 {
@@ -152,7 +153,10 @@ find_actions(HtableMerge *merge)
 	return list_length(merge->query->mergeActionList) == 2 && merge->insert != NULL && merge->update != NULL;
 }
 
-/* An INSERT goes to all partitions even with ONLY, and never to the children of plain inheritance. */
+/*
+ * Returns whether the MERGE scans exactly the tables that an INSERT can write.  An INSERT goes to all partitions even
+ * with ONLY, and never to the children of plain inheritance.
+ */
 static bool
 reads_where_it_inserts(const RangeTblEntry *target)
 {
@@ -162,11 +166,11 @@ reads_where_it_inserts(const RangeTblEntry *target)
 }
 
 /*
- * An upsert meets the rows that WITH has written so far, and a MERGE does not.  A part of WITH
- * whose result nobody reads runs after the main statement.
+ * Returns whether a WITH query writes to the target before the main statement ends.  An upsert would see those rows,
+ * and a MERGE does not.  A WITH query whose result is not referenced runs after the main statement.
  */
 static bool
-with_writes_target_first(const HtableMerge *merge)
+cte_writes_target(const HtableMerge *merge)
 {
 	const ListCell *lc;
 
@@ -210,11 +214,11 @@ form_obstacle(HtableMerge *merge)
 		return "It does not join by the row key, and only by it, with what it inserts there.";
 	if (merge->key->has_insert_triggers)
 		return "Triggers may change what it inserts.";
-	if (with_writes_target_first(merge))
+	if (cte_writes_target(merge))
 		return "It reads the result of a WITH query that writes to its target.";
 	if ((obstacle = htable_merge_translate_update(merge)) != NULL)
 		return obstacle;
-	/* RETURNING of an INSERT knows the source and the new row, and nothing else. */
+	/* The RETURNING of an INSERT can reference only the source and the new row. */
 	if (compat_names_action((Node *) query->returningList, NULL))
 		return "It returns merge_action().";
 	if (compat_returns_old((Node *) query->returningList, NULL))
@@ -243,11 +247,12 @@ add_excluded(Query *query, OnConflictExpr *conflict)
 static void
 add_junk(Query *query, Expr *expr, const char *name)
 {
-	query->targetList = lappend(query->targetList, makeTargetEntry(expr, list_length(query->targetList) + 1, pstrdup(name), true));
+	query->targetList = lappend(query->targetList,
+								makeTargetEntry(expr, list_length(query->targetList) + 1, pstrdup(name), true));
 }
 
 static void
-become_insert(const HtableMerge *merge)
+convert_to_upsert(const HtableMerge *merge)
 {
 	Query	   *query = merge->query;
 	OnConflictExpr *conflict = makeNode(OnConflictExpr);
@@ -261,7 +266,8 @@ become_insert(const HtableMerge *merge)
 	query->commandType = CMD_INSERT;
 	query->targetList = merge->insert->targetList;
 	if (merge->mismatches != NIL)
-		add_junk(query, list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) : linitial(merge->mismatches),
+		add_junk(query, list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) :
+				 linitial(merge->mismatches),
 				 HTABLE_MERGE_MISMATCH);
 	foreach(lc, merge->inputs)
 		add_junk(query, lfirst(lc), HTABLE_MERGE_INPUT);
@@ -270,7 +276,10 @@ become_insert(const HtableMerge *merge)
 	merge->target->inh = false;
 }
 
-/* Returns false, and leaves the MERGE to core, unless all rows of its target are in foreign tables of htable_fdw. */
+/*
+ * Rewrites a MERGE as an upsert, or raises an error.  Returns false, leaving the statement to PostgreSQL, unless all
+ * rows of its target are in foreign tables of htable_fdw.
+ */
 static bool
 rewrite(Query *query, HtableMerge *merge)
 {
@@ -288,9 +297,10 @@ rewrite(Query *query, HtableMerge *merge)
 				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(target->relid)),
 				 errdetail_internal("%s", obstacle),
 				 key->obstacle != NULL ? errhint("Write an UPDATE and an INSERT.") :
-				 errhint("Write INSERT ... ON CONFLICT (%s) DO UPDATE, or an UPDATE and an INSERT.", htable_unique_key_show(key))));
+				 errhint("Write INSERT ... ON CONFLICT (%s) DO UPDATE, or an UPDATE and an INSERT.",
+						 htable_unique_key_show(key))));
 	htable_conflict_refuse_transition_tables(target->relid);
-	become_insert(merge);
+	convert_to_upsert(merge);
 	return true;
 }
 
@@ -303,7 +313,7 @@ htable_merge_plan(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS)
 	if (likely(query->commandType != CMD_MERGE) || !rewrite(query, &merge))
 		return next_planner(COMPAT_PLANNER_ARGUMENTS);
 	planned = next_planner(COMPAT_PLANNER_ARGUMENTS);
-	/* The command tag comes from this field, and the executor words its errors by it. */
+	/* The command tag comes from this field, and so does the wording of the executor's errors. */
 	planned->commandType = CMD_MERGE;
 	planned->relationOids = list_concat(planned->relationOids, merge.key->relids);
 	htable_merge_source_add(planned, &merge);

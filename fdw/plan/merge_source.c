@@ -8,7 +8,7 @@
  * (ExecInitInsertProjection).  This is right only if each entry refers to its own position,
  * as the entries of this node do.
  *
- * It also computes the deferred values of merge_values.c, when the upsert asks for them.
+ * The node also computes the deferred values of merge_values.c when the upsert asks for them.
  */
 #include "merge.h"
 
@@ -20,21 +20,21 @@
 
 #define NODE_NAME	"HBase Merge Source"
 
-typedef struct SourceState
+typedef struct MergeSourceState
 {
 	CustomScanState css;
 	Oid			relid;			/* the target, for messages */
 	AttrNumber	mismatch;		/* the junk column HTABLE_MERGE_MISMATCH, or InvalidAttrNumber */
-	List	   *deferred;		/* as in HtableMerge */
-	List	   *values;			/* the ExprStates of their expressions */
-} SourceState;
+	List	   *deferred;		/* list as in HtableMerge.deferred */
+	List	   *values;			/* ExprState of each deferred value */
+} MergeSourceState;
 
 /* ---- running ---- */
 
 static void
 begin_source(CustomScanState *node, EState *estate, int eflags)
 {
-	SourceState *state = (SourceState *) node;
+	MergeSourceState *state = (MergeSourceState *) node;
 	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
 	const ListCell *lc;
 
@@ -47,7 +47,7 @@ begin_source(CustomScanState *node, EState *estate, int eflags)
 }
 
 static void
-check_key(const SourceState *state, TupleTableSlot *row)
+check_key(const MergeSourceState *state, TupleTableSlot *row)
 {
 	bool		is_null;
 
@@ -56,7 +56,8 @@ check_key(const SourceState *state, TupleTableSlot *row)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot execute MERGE on relation \"%s\"", get_rel_name(state->relid)),
 				 errdetail("The key of a source row is NULL, or is rounded or trimmed when it is inserted."),
-				 errhint("Cast the key to the type of its column in the source, and insert rows with a NULL in the key by INSERT.")));
+				 errhint("Cast the key to the type of its column in the source, "
+						 "and insert rows with a NULL in the key by INSERT.")));
 }
 
 static TupleTableSlot *
@@ -67,7 +68,7 @@ next_row(CustomScanState *node)
 
 	if (TupIsNull(row))
 		return NULL;
-	check_key((SourceState *) node, row);
+	check_key((MergeSourceState *) node, row);
 	ResetExprContext(econtext);
 	econtext->ecxt_outertuple = row;
 	return ExecProject(node->ss.ps.ps_ProjInfo);
@@ -96,7 +97,7 @@ static const CustomExecMethods exec_methods = {
 static Node *
 create_state(CustomScan *plan)
 {
-	SourceState *state = palloc0(sizeof(SourceState));
+	MergeSourceState *state = palloc0(sizeof(MergeSourceState));
 
 	NodeSetTag(state, T_CustomScanState);
 	state->css.methods = &exec_methods;
@@ -106,7 +107,7 @@ create_state(CustomScan *plan)
 void
 htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts)
 {
-	const SourceState *state = (const SourceState *) outerPlanState(upsert);
+	const MergeSourceState *state = (const MergeSourceState *) outerPlanState(upsert);
 	TupleDesc	desc = proposed->tts_tupleDescriptor;
 	Oid			relid = proposed->tts_tableOid;
 	Datum	   *values = palloc(sizeof(Datum) * desc->natts);
@@ -120,10 +121,10 @@ htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool in
 	forboth(lc, state->deferred, lc2, state->values)
 	{
 		/* The columns of a partition may have another order. */
-		int			place = get_attnum(relid, strVal(linitial(lfirst(lc)))) - 1;
+		int			column_index = get_attnum(relid, strVal(linitial(lfirst(lc)))) - 1;
 
 		if (inserts || boolVal(lthird(lfirst(lc))))
-			values[place] = ExecEvalExpr(lfirst(lc2), state->css.ss.ps.ps_ExprContext, &nulls[place]);
+			values[column_index] = ExecEvalExpr(lfirst(lc2), state->css.ss.ps.ps_ExprContext, &nulls[column_index]);
 	}
 	ExecForceStoreHeapTuple(heap_form_tuple(desc, values, nulls), proposed, false);
 	ExecMaterializeSlot(proposed);
@@ -137,7 +138,10 @@ static const CustomScanMethods plan_methods = {
 	.CreateCustomScanState = create_state
 };
 
-/* Constants stay, because core demands a constant NULL for dropped and generated columns. */
+/*
+ * Returns a target list that passes each child column through.  Constants are kept, because PostgreSQL demands a
+ * constant NULL for dropped and generated columns.
+ */
 static List *
 pass_through(const List *targets)
 {
@@ -155,13 +159,13 @@ pass_through(const List *targets)
 	return result;
 }
 
-/* Adds the number of the columns before the first input to each Var.  This is a walker. */
+/* Expression walker: adds *context, the number of columns before the first input column, to each Var's varattno. */
 static bool
-place_inputs(Node *node, void *context)
+offset_input_vars(Node *node, void *context)
 {
 	if (node != NULL && IsA(node, Var))
 		((Var *) node)->varattno += *(AttrNumber *) context;
-	return expression_tree_walker(node, place_inputs, context);
+	return expression_tree_walker(node, offset_input_vars, context);
 }
 
 static void
@@ -175,7 +179,7 @@ plan_deferred(PlannedStmt *planned, List *deferred, List *targets)
 		List	   *relations;
 		List	   *items;
 
-		place_inputs(lsecond(lfirst(lc)), &before);
+		offset_input_vars(lsecond(lfirst(lc)), &before);
 		lsecond(lfirst(lc)) = expression_planner_with_deps(lsecond(lfirst(lc)), &relations, &items);
 		planned->relationOids = list_concat(planned->relationOids, relations);
 		planned->invalItems = list_concat(planned->invalItems, items);

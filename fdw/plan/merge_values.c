@@ -2,12 +2,11 @@
  * merge_values.c
  *		The expressions of a MERGE that runs as an upsert.
  *
- * An upsert differs from a MERGE in two ways.  Its UPDATE sees the source only through
- * EXCLUDED, so each source value must be found among the inserted ones.  And it computes
- * the inserted values for all rows, also for those that turn out to be matched.  So an
- * inserted value stays in the upsert only if the UPDATE needs it, or if it is harmless.  Any
- * other value is deferred: merge_source.c computes it when the row is known to be new, which
- * takes a lookup for each row.
+ * An upsert differs from a MERGE in two ways.  Its UPDATE sees the source only through EXCLUDED, so each source value
+ * must be found among the inserted values.  And it computes the inserted values for all rows, even those that turn out
+ * to be matched.  So an inserted value stays in the upsert only if the UPDATE needs it, or if it is harmless.  Any
+ * other value is deferred: merge_source.c computes it once the row is known to be new, which takes a lookup for each
+ * row.
  *
  * Harmless expressions have no effect but drawing a number from a sequence, and fail only if
  * a value does not fit its type.  These two exceptions are documented in docs/loads.md:
@@ -31,7 +30,7 @@ static const char *const harmless_operators[] = {
 	"=", "<>", "<", "<=", ">", ">=", "->", "->>", "#>", "#>>", "@>", "<@", "&&", NULL
 };
 
-/* Likewise functions: those of PostgreSQL, and of its extensions uuid-ossp and pgcrypto. */
+/* Harmless functions of PostgreSQL, and of its extensions uuid-ossp and pgcrypto. */
 static const char *const harmless_functions[] = {
 	"abs", "ceil", "ceiling", "floor", "round", "sign", "trunc",
 	"btrim", "char_length", "concat", "concat_ws", "initcap", "left", "length", "lower", "lpad", "ltrim", "md5",
@@ -51,7 +50,10 @@ is_listed(const char *name, const char *const *list)
 	return *list != NULL;
 }
 
-/* Only superusers create functions in C, so their names can be trusted.  A leakproof function raises no error. */
+/*
+ * Returns whether a function is leakproof and not volatile, and so raises no error, or is in harmless_functions.  Only
+ * superusers create functions in C, so their names can be trusted.
+ */
 static bool
 function_is_harmless(Oid function)
 {
@@ -63,7 +65,8 @@ function_is_harmless(Oid function)
 		elog(ERROR, "cache lookup failed for function %u", function);
 	proc = (Form_pg_proc) GETSTRUCT(tuple);
 	harmless = (proc->proleakproof && proc->provolatile != PROVOLATILE_VOLATILE) ||
-		((function < FirstNormalObjectId || proc->prolang == ClanguageId) && is_listed(NameStr(proc->proname), harmless_functions));
+		((function < FirstNormalObjectId || proc->prolang == ClanguageId) &&
+		 is_listed(NameStr(proc->proname), harmless_functions));
 	ReleaseSysCache(tuple);
 	return harmless;
 }
@@ -98,14 +101,14 @@ operator_is_harmless(Oid operator, List *args)
 	return is_listed(name, harmless_operators) || function_is_harmless(get_opcode(operator));
 }
 
-/* Casts to a string, and among numbers or among times, parse nothing. */
+/* A cast to a string type, or within a type category such as numbers or times, is harmless: it parses no text. */
 static bool
 cast_is_harmless(Oid from, Oid to)
 {
 	return TypeCategory(to) == TYPCATEGORY_STRING || TypeCategory(to) == TypeCategory(from);
 }
 
-/* The allow-list.  It judges the node itself, without its arguments. */
+/* Returns whether a node, regardless of its arguments, is on the allow-list of harmless expressions. */
 static bool
 node_is_harmless(Node *node)
 {
@@ -145,7 +148,8 @@ node_is_harmless(Node *node)
 		case T_FuncExpr:
 			{
 				const FuncExpr *call = (const FuncExpr *) node;
-				bool		is_cast = call->funcformat == COERCE_IMPLICIT_CAST || call->funcformat == COERCE_EXPLICIT_CAST;
+				bool		is_cast = call->funcformat == COERCE_IMPLICIT_CAST ||
+					call->funcformat == COERCE_EXPLICIT_CAST;
 
 				return function_is_harmless(call->funcid) ||
 					(is_cast && call->funcid < FirstNormalObjectId &&
@@ -157,8 +161,8 @@ node_is_harmless(Node *node)
 }
 
 /*
- * An expression that is the same for all rows is harmless, too: PostgreSQL itself may compute
- * it before it is needed.  This is a walker.
+ * Expression walker: returns true if evaluating the expression needlessly could fail or have side effects.  An
+ * expression that is the same for all rows is harmless, since PostgreSQL itself may compute it before it is needed.
  */
 static bool
 may_do_harm(Node *node, void *context)
@@ -177,7 +181,10 @@ computes_all_arguments(const Node *node)
 		IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain) || IsA(node, NullTest);
 }
 
-/* As an input, a sub-select runs for every row.  Is there one that must not?  This is a walker. */
+/*
+ * Expression walker: finds a sub-select that is volatile or only conditionally evaluated.  It cannot become an input of
+ * a deferred value, since inputs are computed for every row.
+ */
 static bool
 has_guarded_subselect(Node *node, void *context)
 {
@@ -185,21 +192,23 @@ has_guarded_subselect(Node *node, void *context)
 		return false;
 	if (IsA(node, SubLink))
 		return contain_volatile_functions(node);
-	return computes_all_arguments(node) ? expression_tree_walker(node, has_guarded_subselect, context) : contain_subplans(node);
+	return computes_all_arguments(node) ? expression_tree_walker(node, has_guarded_subselect, context) :
+		contain_subplans(node);
 }
 
-/* Makes an input of each part that only the planner can resolve.  This is a mutator. */
+/* Expression mutator: moves each Var, Param and sub-select, which only the planner can resolve, to merge->inputs. */
 static Node *
-take_inputs(Node *node, void *context)
+extract_inputs(Node *node, void *context)
 {
 	HtableMerge *merge = context;
 
 	if (node == NULL)
 		return NULL;
 	if (!IsA(node, Var) && !IsA(node, Param) && !IsA(node, SubLink))
-		return expression_tree_mutator(node, take_inputs, context);
+		return expression_tree_mutator(node, extract_inputs, context);
 	merge->inputs = lappend(merge->inputs, node);
-	return (Node *) makeVar(OUTER_VAR, list_length(merge->inputs), exprType(node), exprTypmod(node), exprCollation(node), 0);
+	return (Node *) makeVar(OUTER_VAR, list_length(merge->inputs), exprType(node), exprTypmod(node),
+							exprCollation(node), 0);
 }
 
 const char *
@@ -218,14 +227,16 @@ htable_merge_defer_values(HtableMerge *merge)
 		name = get_attname(merge->target->relid, entry->resno, false);
 		if (list_member(merge->key->early_names, makeString(name)) || has_guarded_subselect(value, NULL))
 		{
-			/* It cannot wait.  Without side effects it can at worst fail the statement. */
+			/*
+			 * The value cannot be deferred.  Without side effects, computing it early can at worst fail the statement.
+			 */
 			if (!contain_volatile_functions(value))
 				continue;
-			return psprintf("The volatile value that it inserts into column \"%s\" would be computed for matched rows, too, "
-							"because it has a sub-select, or a partition key or generated column uses it.", name);
+			return psprintf("The volatile value that it inserts into column \"%s\" would be computed for matched rows, "
+							"too, because it has a sub-select, or a partition key or generated column uses it.", name);
 		}
 		merge->deferred = lappend(merge->deferred,
-								  list_make3(makeString(name), take_inputs(value, merge),
+								  list_make3(makeString(name), extract_inputs(value, merge),
 											 makeBoolean(bms_is_member(entry->resno, merge->assigned))));
 		entry->expr = (Expr *) makeNullConst(exprType(value), exprTypmod(value), exprCollation(value));
 	}
@@ -234,16 +245,16 @@ htable_merge_defer_values(HtableMerge *merge)
 
 /* ---- the UPDATE in terms of EXCLUDED ---- */
 
-typedef struct Translation
+typedef struct UpdateTranslation
 {
 	HtableMerge *merge;
-	bool		assigns;		/* the current expression is computed for every row that is updated, and for no other */
-	bool		lost;			/* a value of the source is not inserted */
-	bool		is_cast;		/* ... or only after a cast that may change it */
-} Translation;
+	bool		assigns;		/* whether the current expression is computed for exactly the updated rows */
+	bool		has_missing_value;			/* whether the UPDATE uses a source value that is not inserted */
+	bool		is_cast;		/* whether such a value is inserted only after a cast that may change it */
+} UpdateTranslation;
 
 static Node *
-excluded_column(Translation *translation, const TargetEntry *inserted)
+excluded_column(UpdateTranslation *translation, const TargetEntry *inserted)
 {
 	HtableMerge *merge = translation->merge;
 	const Node *expr = (const Node *) inserted->expr;
@@ -257,7 +268,7 @@ excluded_column(Translation *translation, const TargetEntry *inserted)
 
 /* Returns the column of EXCLUDED that has the value of the expression, or NULL. */
 static Node *
-find_inserted(Translation *translation, Node *node)
+find_inserted(UpdateTranslation *translation, Node *node)
 {
 	List	   *integers = list_make3_oid(INT2OID, INT4OID, INT8OID);
 	Node	   *found = NULL;
@@ -276,11 +287,12 @@ find_inserted(Translation *translation, Node *node)
 		if (equal(entry->expr, node))
 			column = excluded_column(translation, entry);
 		else if (IsA(entry->expr, RelabelType) && equal(((RelabelType *) entry->expr)->arg, node))
-			column = (Node *) makeRelabelType((Expr *) excluded_column(translation, entry), exprType(node), exprTypmod(node),
-											  exprCollation(node), COERCE_IMPLICIT_CAST);
-		/* These casts keep an integer or fail, so casting back gives the source's value. */
+			column = (Node *) makeRelabelType((Expr *) excluded_column(translation, entry), exprType(node),
+											  exprTypmod(node), exprCollation(node), COERCE_IMPLICIT_CAST);
+		/* These casts preserve an integer or fail, so casting back yields the source's value. */
 		else if (is_cast && list_member_oid(integers, exprType(node)) &&
-				 (list_member_oid(integers, getBaseType(type)) || (type == NUMERICOID && exprTypmod((Node *) entry->expr) < 0)))
+				 (list_member_oid(integers, getBaseType(type)) ||
+				  (type == NUMERICOID && exprTypmod((Node *) entry->expr) < 0)))
 			column = coerce_to_target_type(NULL, excluded_column(translation, entry), type, exprType(node), -1,
 										   COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
 		translation->is_cast |= is_cast && column == NULL;
@@ -290,11 +302,11 @@ find_inserted(Translation *translation, Node *node)
 	return found;
 }
 
-/* This is a mutator. */
+/* Expression mutator: replaces the source's values in an expression of the UPDATE by columns of EXCLUDED. */
 static Node *
 translate(Node *node, void *context)
 {
-	Translation *translation = context;
+	UpdateTranslation *translation = context;
 	int			target = translation->merge->query->resultRelation;
 	bool		assigns = translation->assigns;
 	Node	   *result;
@@ -303,16 +315,16 @@ translate(Node *node, void *context)
 		return copyObject(node);
 	if (IsA(node, Query))
 	{
-		/* Of the outer query, a sub-select may read only the matched row. */
+		/* A sub-select may reference only the target's matched row in the outer query. */
 		if (!bms_is_subset(pull_varnos_of_level(NULL, node, 1), bms_make_singleton(target)))
-			translation->lost = true;
+			translation->has_missing_value = true;
 		return copyObject(node);
 	}
 	result = find_inserted(translation, node);
 	if (result != NULL)
 		return result;
 	if (IsA(node, Var))
-		translation->lost = true;
+		translation->has_missing_value = true;
 	translation->assigns = assigns && computes_all_arguments(node);
 	result = expression_tree_mutator(node, translate, context);
 	translation->assigns = assigns;
@@ -324,7 +336,7 @@ translate(Node *node, void *context)
  * volatile: a row takes only one of the actions, so the value is still used once.
  */
 static TargetEntry *
-translate_target(Translation *translation, TargetEntry *target)
+translate_target(UpdateTranslation *translation, TargetEntry *target)
 {
 	const TargetEntry *inserted = get_tle_by_resno(translation->merge->insert->targetList, target->resno);
 	TargetEntry *result = flatCopyTargetEntry(target);
@@ -339,7 +351,7 @@ translate_target(Translation *translation, TargetEntry *target)
 const char *
 htable_merge_translate_update(HtableMerge *merge)
 {
-	Translation translation = {.merge = merge};
+	UpdateTranslation translation = {.merge = merge};
 	const ListCell *lc;
 
 	merge->where = translate(merge->update->qual, &translation);
@@ -348,6 +360,8 @@ htable_merge_translate_update(HtableMerge *merge)
 		merge->set = lappend(merge->set, translate_target(&translation, lfirst_node(TargetEntry, lc)));
 	if (merge->where == NULL)
 		merge->needed = bms_add_members(merge->needed, merge->assigned);
-	return !translation.lost ? NULL : !translation.is_cast ? "The UPDATE takes something from the source that is not inserted." :
-		"The UPDATE takes something from the source that is not inserted, or only after a cast. Give it its column's type in the source.";
+	return !translation.has_missing_value ? NULL :
+		!translation.is_cast ? "The UPDATE takes something from the source that is not inserted." :
+		"The UPDATE takes something from the source that is not inserted, or only after a cast. "
+		"Give it its column's type in the source.";
 }

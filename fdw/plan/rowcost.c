@@ -1,32 +1,31 @@
 /*
  * rowcost.c
- *		What one row of a scan costs, and which conditions on cells are worth a filter.
+ * Estimates the cost per row of a scan, and decides which conditions on cells are worth a filter.
  *
- * A region server walks over the cells of each row in the ranges, and shows those that are
- * asked for to each comparison of the filter.  It sends these cells of the rows that pass.
- * The source has its prices in source_capabilities.c.
+ * A region server iterates over the cells of each row in the key ranges, and evaluates each comparison of the filter on
+ * each requested cell.  It sends the requested cells of the rows that pass.  Each source's cost constants are in
+ * source_capabilities.c.
  */
 #include "plan.h"
 
 #include "optimizer/restrictinfo.h"
 
-/* One comparison sees one cell.  In an OR it counts as several: HBase remembers a cell for each arm. */
+/* Cost of evaluating one filter comparison on one cell. */
 #define CELL_TEST_COST		0.0005
-#define TESTS_OF_ARM		4
+/* A comparison in an OR counts as this number of comparisons, because HBase remembers a cell for each arm. */
+#define OR_ARM_WEIGHT		4
 
-/* Cells of a map, of which nothing is known. */
-#define MAP_CELLS			10
+/* Number of cells assumed for a map column. */
+#define DEFAULT_MAP_CELLS			10
 
-/*
- * An OR or a list is kept from HBase only in a scan of so many rows, and if no more than so many
- * times the rows are sent for it: the network may be slower than its price.
- */
-#define LEAST_ROWS			10000
-#define MOST_GROWTH			2.5
+/* Minimum number of rows read for an OR or a list to be evaluated locally instead of by HBase's filter. */
+#define LOCAL_FILTER_MIN_ROWS			10000
+/* Maximum factor by which local evaluation may increase the rows sent; the network may be slower than its cost says. */
+#define LOCAL_FILTER_MAX_GROWTH			2.5
 
 /* ---- comparisons ---- */
 
-/* Of a condition on cells, about; each counts so much. */
+/* Estimates the number of filter comparisons in a condition on cells.  A simple comparison counts as `each`. */
 static double
 count_tests(PlannerInfo *root, const List *cond, const List *exprs, double each)
 {
@@ -34,7 +33,7 @@ count_tests(PlannerInfo *root, const List *cond, const List *exprs, double each)
 	double		n = 0;
 
 	if (tag == HTABLE_COND_OR || tag == HTABLE_COND_CELL_ANY)
-		each = TESTS_OF_ARM;
+		each = OR_ARM_WEIGHT;
 	if (tag == HTABLE_COND_CELL_ANY || tag == HTABLE_COND_CELL_NONE)
 		return each * compat_estimate_array_length(root, list_nth(exprs, intVal(llast(cond))));
 	if (tag != HTABLE_COND_AND && tag != HTABLE_COND_OR)
@@ -45,14 +44,14 @@ count_tests(PlannerInfo *root, const List *cond, const List *exprs, double each)
 }
 
 static bool
-is_tested(const HtableClause *clause)
+is_cell_filter(const HtableClause *clause)
 {
 	return clause->state != HTABLE_CLAUSE_LOCAL && clause->target == HTABLE_TARGET_CELLS;
 }
 
 /* ---- cells ---- */
 
-/* Of these columns, or of all: their cells, and the bytes of these. */
+/* Estimates the cells per row of `columns`, or with `all` of all columns, and sets *bytes to their total size. */
 static double
 count_cells(const HtableMapping *mapping, const Bitmapset *columns, bool all, double *bytes)
 {
@@ -64,16 +63,17 @@ count_cells(const HtableMapping *mapping, const Bitmapset *columns, bool all, do
 		const HtableColumn *column = mapping->columns[i];
 
 		if (column == NULL || !(all || bms_is_member(i + 1, columns)) ||
-			(column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP && column->kind != HTABLE_COLUMN_VALUE))
+			(column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP &&
+			 column->kind != HTABLE_COLUMN_VALUE))
 			continue;
-		n += column->kind == HTABLE_COLUMN_MAP ? MAP_CELLS : 1;
+		n += column->kind == HTABLE_COLUMN_MAP ? DEFAULT_MAP_CELLS : 1;
 		*bytes += htable_cost_cell_bytes(mapping, column);
 	}
 	*bytes = Max(*bytes, HTABLE_CELL_OVERHEAD_BYTES);
 	return Max(n, 1);
 }
 
-/* Does HBase send all cells of the rows?  Else *wanted are the columns. */
+/* Returns whether HBase sends all cells of each row.  Sets *wanted to the columns that the query needs. */
 static bool
 sends_all(PlannerInfo *root, RelOptInfo *rel, Bitmapset **wanted)
 {
@@ -83,7 +83,8 @@ sends_all(PlannerInfo *root, RelOptInfo *rel, Bitmapset **wanted)
 
 	*wanted = htable_columns_wanted(root, rel, clauses);
 	rule = htable_columns_rule(root, rel, clauses, *wanted, &ignored);
-	return rule == HTABLE_MARKER_FAMILIES || rule == HTABLE_MARKER_DECLARED || bms_is_member(rel->relid, root->all_result_relids);
+	return rule == HTABLE_MARKER_FAMILIES || rule == HTABLE_MARKER_DECLARED ||
+		bms_is_member(rel->relid, root->all_result_relids);
 }
 
 double
@@ -96,29 +97,29 @@ htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel)
 	return bytes;
 }
 
-/* ---- conditions that are not worth it ---- */
+/* ---- conditions that are cheaper to evaluate locally ---- */
 
 static void
-choose_unsent(PlannerInfo *root, RelOptInfo *rel, Cost of_test)
+choose_local_conditions(PlannerInfo *root, RelOptInfo *rel, Cost comparison_cost)
 {
 	HtableRelInfo *info = rel->fdw_private;
 	double		read = htable_cost_rows_read(root, rel, &info->restrictions);
 	double		least = rel->tuples * htable_cost_part_sent(root, rel, &info->restrictions, NIL);
 	double		sent = least;
 
-	for (int i = 0; i < list_length(rel->baserestrictinfo) && read >= LEAST_ROWS; i++)
+	for (int i = 0; i < list_length(rel->baserestrictinfo) && read >= LOCAL_FILTER_MIN_ROWS; i++)
 	{
 		const HtableClause *clause = &info->restrictions.clauses[i];
 		List	   *unsent;
-		double		tests = is_tested(clause) ? count_tests(root, clause->cond, info->restrictions.exprs, 1) : 0;
-		Cost		saved = tests * of_test;
+		double		tests = is_cell_filter(clause) ? count_tests(root, clause->cond, info->restrictions.exprs, 1) : 0;
+		Cost		saved = tests * comparison_cost;
 		double		more;
 
-		if (tests < TESTS_OF_ARM)
+		if (tests < OR_ARM_WEIGHT)
 			continue;
 		unsent = lappend(list_copy(info->unsent), list_nth(rel->baserestrictinfo, i));
 		more = rel->tuples * htable_cost_part_sent(root, rel, &info->restrictions, unsent);
-		if (more > MOST_GROWTH * least || (more - sent) * info->row.send >= read * saved)
+		if (more > LOCAL_FILTER_MAX_GROWTH * least || (more - sent) * info->row.send >= read * saved)
 			continue;
 		info->unsent = unsent;
 		info->row.read -= saved;
@@ -137,11 +138,11 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
 	{
-		if (is_tested(&info->restrictions.clauses[i]))
+		if (is_cell_filter(&info->restrictions.clauses[i]))
 			info->tests += count_tests(root, info->restrictions.clauses[i].cond, info->restrictions.exprs, 1);
 	}
 	info->row.bytes = info->row.stored_bytes = rel->reltarget->width + HTABLE_CELL_OVERHEAD_BYTES;
-	/* single keys cost their calls, and are planned often */
+	/* Skip this for lookups by row key: their cost is dominated by the RPCs, and they are planned often. */
 	if (!info->by_keys)
 	{
 		bool		all = sends_all(root, rel, &wanted);
@@ -153,5 +154,5 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 	info->row.send = can->cell_send_cost * seen + can->byte_send_cost * info->row.bytes;
 	if (info->tests > 0 && info->analyzed && !info->by_keys && info->mapping->options->shape == HTABLE_SHAPE_ROW &&
 		htable_takes_whole(root))
-		choose_unsent(root, rel, CELL_TEST_COST * seen);
+		choose_local_conditions(root, rel, CELL_TEST_COST * seen);
 }

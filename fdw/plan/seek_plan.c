@@ -1,6 +1,7 @@
 /*
  * seek_plan.c
- *		Plans scans that read their key ranges in pieces (source/seek.c): for the order of signed parts, and for DISTINCT.
+ *		Plans scans that read their key ranges in pieces (source/seek.c): for the order of signed parts,
+ *		and for DISTINCT.
  *
  * A path for DISTINCT returns fewer rows than its relation has.  That is right only if the relation is all that the
  * query reads, and the result depends on no row but the first of each group.
@@ -14,22 +15,25 @@
 #include "utils/selfuncs.h"
 
 /*
- * The first groups, which take a few dozen milliseconds at most, are priced like this many rows each.  Groups grow after
- * ANALYZE while their number stays, and a seek spares the region servers the whole group.
+ * Number of groups of a DISTINCT scan that are costed as a few rows instead of as RPCs.  They take a few dozen
+ * milliseconds at most.  Groups grow after ANALYZE while their number stays, and a seek spares the region servers the
+ * whole group.
  */
 #define CHEAP_GROUPS		DEFAULT_NUM_DISTINCT
+/* Number of rows that each of those groups is costed as. */
 #define CHEAP_GROUP_ROWS	4
 
-/* The budget allows for so many times the expected reads, and for so many more. */
-#define TOLERANCE			2
-#define SPARE_READS			16
+/* A DISTINCT scan's budget of reads allows this multiple of the expected number. */
+#define SEEK_BUDGET_FACTOR			2
+/* Number of reads added to that budget. */
+#define SEEK_BUDGET_EXTRA_READS			16
 
-/* It also allows for reads that cost this share of reading all rows. */
-#define TRIAL_SHARE			0.25
+/* The budget also allows at least as many reads as cost this fraction of reading all rows. */
+#define SEEK_TRIAL_FRACTION			0.25
 
 /* ---- which queries need one row of each group ---- */
 
-/* Returns the expressions that decide the result of a query that ignores duplicates, or NIL. */
+/* Returns the expressions that determine the result if the query ignores duplicate rows, and otherwise NIL. */
 static List *
 deciding_exprs(PlannerInfo *root)
 {
@@ -51,7 +55,9 @@ deciding_exprs(PlannerInfo *root)
 	return all;
 }
 
-/* Returns the key part that a column of the query is in this relation, which may be a partition, or -1. */
+/*
+ * Returns the number of the key part that the query's column `node` maps to in `rel`, which may be a partition, or -1.
+ */
 static int
 key_part_of(PlannerInfo *root, const RelOptInfo *rel, const Node *node)
 {
@@ -82,7 +88,8 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 	bool	   *single;
 	ListCell   *lc;
 
-	if (!htable_enable_skip_scan || nkeys < 2 || info->by_keys || rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
+	if (!htable_enable_skip_scan || nkeys < 2 || info->by_keys || rel->lateral_relids != NULL ||
+		!htable_order_is_usable(info->mapping))
 		return 0;
 	foreach(lc, pull_var_clause((Node *) deciding_exprs(root), PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
 	{
@@ -105,7 +112,7 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 
 /* ---- costs ---- */
 
-/* Estimates the number of distinct values of the first parts among the rows that the scan reads. */
+/* Estimates the number of distinct values of the first `nparts` key parts among the rows that the scan reads. */
 static double
 count_groups(PlannerInfo *root, RelOptInfo *rel, int nparts)
 {
@@ -117,7 +124,8 @@ count_groups(PlannerInfo *root, RelOptInfo *rel, int nparts)
 		const HtableColumn *column = info->mapping->keys[i].column;
 
 		if (!info->restrictions.single[i])
-			vars = lappend(vars, makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0));
+			vars = lappend(vars,
+						   makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0));
 	}
 	if (vars == NIL)
 		return 1;
@@ -135,7 +143,7 @@ read_cost(const Path *path)
 	return options->can->call_cost * Max(options->salt_buckets, 1);
 }
 
-/* Returns the cost of the groups after the first, each of which takes so many reads. */
+/* Returns the cost of seeking to all groups but the first, each of which takes `reads` reads. */
 static Cost
 groups_cost(const Path *path, double groups, int reads)
 {
@@ -146,20 +154,24 @@ groups_cost(const Path *path, double groups, int reads)
 		(groups - 1 - cheap) * reads * read_cost(path);
 }
 
-/* The arguments are in the order of HtableSeekPrivate. */
+/* Stores the seek parameters in the path's fdw_private, in the order of HtableSeekPrivate. */
 static void
 set_seek(ForeignPath *path, List *signed_parts, int promised, int nparts, double budget)
 {
-	lthird(path->fdw_private) = list_make4(signed_parts, makeInteger(promised), makeInteger(nparts), makeInteger((int) Min(budget, PG_INT32_MAX)));
+	lthird(path->fdw_private) = list_make4(signed_parts, makeInteger(promised), makeInteger(nparts),
+										   makeInteger((int) Min(budget, PG_INT32_MAX)));
 }
 
 void
 htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 {
-	/* The second half of a head takes another read.  A LIMIT is worth that, since a sort has no bound if the estimate is low. */
+	/*
+	 * Negative and non-negative values take separate reads.  With a LIMIT the second is not charged, since the cost of
+	 * a sort is unbounded if the row estimate is too low.
+	 */
 	if (root->parse->limitCount == NULL)
 		path->path.total_cost += read_cost(&path->path);
-	/* Probes may read each row a second time. */
+	/* With several key prefixes, probing for them may read each row a second time. */
 	if (count_groups(root, path->path.parent, llast_int(signed_parts)) > 1)
 		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
 	set_seek(path, signed_parts, list_length(signed_parts), 0, 0);
@@ -172,12 +184,15 @@ htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, L
 	const HtableRelInfo *info = rel->fdw_private;
 	double		groups = count_groups(root, rel, nparts);
 	int			reads = 1 + 2 * list_length(within);
-	Cost		startup = read_cost(&path->path) + (info->restrictions.skip != NULL ? info->restrictions.skip->cost : 0);
+	Cost		startup = read_cost(&path->path) + (info->restrictions.skip != NULL ?
+													info->restrictions.skip->cost : 0);
 	Cost		all_rows = path->path.total_cost - startup;
 
 	set_seek(path, list_union_int(promised, within), list_length(promised), nparts,
-			 Max(TOLERANCE * groups * reads + SPARE_READS, TRIAL_SHARE * all_rows / read_cost(&path->path)));
+			 Max(SEEK_BUDGET_FACTOR * groups * reads + SEEK_BUDGET_EXTRA_READS,
+				 SEEK_TRIAL_FRACTION * all_rows / read_cost(&path->path)));
 	path->path.startup_cost = startup;
-	path->path.total_cost = startup + groups_cost(&path->path, groups, reads) + all_rows * Min(groups / path->path.rows, 1);
+	path->path.total_cost = startup + groups_cost(&path->path, groups, reads) +
+		all_rows * Min(groups / path->path.rows, 1);
 	path->path.rows = Min(path->path.rows, groups);
 }

@@ -1,12 +1,11 @@
 /*
  * syscolumns.c
- *		System columns: rows of HBase have a tableoid, and no other.
+ * Rejects system columns other than tableoid, which HBase rows do not have.
  *
- * PostgreSQL gives all rows without a ctid the same one, by which a condition
- * finds all of them or none, and fails on the others when a row has come: for
- * RETURNING that is after it was written.  So they are refused while the
- * statement is planned.  Only a ctid that a query shows, and does nothing else
- * with, is let pass: there are programs that ask for it with every table.
+ * PostgreSQL gives all rows without a ctid the same one, so a condition on it matches all rows or none.  For the other
+ * system columns it fails only when a row arrives, which for RETURNING is after the row was written.  So they are
+ * rejected during planning.  A ctid that a query merely outputs is allowed, because some programs select it from every
+ * table.
  */
 #include "plan.h"
 
@@ -18,7 +17,7 @@
 #include "optimizer/prep.h"
 #include "parser/parsetree.h"
 
-#define PLACE	(SelfItemPointerAttributeNumber - FirstLowInvalidHeapAttributeNumber)
+#define CTID_OFFSET	(SelfItemPointerAttributeNumber - FirstLowInvalidHeapAttributeNumber)
 
 void
 htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping)
@@ -45,11 +44,11 @@ htable_named_relation(PlannerInfo *root, Index rti)
 }
 
 /*
- * Does core itself want places of rows?  For rows that are changed or locked, and for
- * partitions of a table that is read beside them and has local ones, too.
+ * Returns whether PostgreSQL itself requests the relation's ctid: for rows that are changed or locked, and for
+ * partitions of a table that is joined to such rows and also has local partitions.
  */
 static bool
-core_wants_places(PlannerInfo *root, Index rti, Index named)
+core_needs_ctid(PlannerInfo *root, Index rti, Index named)
 {
 	PlanRowMark *mark = get_plan_rowmark(root->rowMarks, named);
 
@@ -58,7 +57,7 @@ core_wants_places(PlannerInfo *root, Index rti, Index named)
 }
 
 static bool
-is_place(Node *expr, Index rti)
+is_ctid(Node *expr, Index rti)
 {
 	while (IsA(expr, CoerceViaIO) || IsA(expr, RelabelType))
 		expr = IsA(expr, CoerceViaIO) ? (Node *) ((CoerceViaIO *) expr)->arg
@@ -67,14 +66,14 @@ is_place(Node *expr, Index rti)
 		((Var *) expr)->varattno == SelfItemPointerAttributeNumber;
 }
 
-/* Are places shown by the query as they are, and used for nothing else? */
+/* Returns whether the query only outputs the relation's ctid, possibly cast, and uses it for nothing else. */
 static bool
-only_shows_places(PlannerInfo *root, Index named)
+only_outputs_ctid(PlannerInfo *root, Index named)
 {
 	RelOptInfo *rel = find_base_rel(root, named);
 	ListCell   *lc;
 
-	/* needed by the query's target list, number 0, alone */
+	/* attr_needed must have only "relation 0", which stands for the query's target list */
 	if (root->query_level != 1 || root->parse->commandType != CMD_SELECT ||
 		rel->rtekind != RTE_RELATION ||
 		!bms_equal(rel->attr_needed[SelfItemPointerAttributeNumber - rel->min_attr],
@@ -86,8 +85,8 @@ only_shows_places(PlannerInfo *root, Index named)
 		Bitmapset  *offsets = NULL;
 
 		pull_varattnos((Node *) tle->expr, named, &offsets);
-		if (bms_is_member(PLACE, offsets) &&
-			(tle->ressortgroupref != 0 || !is_place((Node *) tle->expr, named)))
+		if (bms_is_member(CTID_OFFSET, offsets) &&
+			(tle->ressortgroupref != 0 || !is_ctid((Node *) tle->expr, named)))
 			return false;
 	}
 	return true;
@@ -105,11 +104,11 @@ htable_syscolumns_check(PlannerInfo *root, RelOptInfo *rel, const HtableMapping 
 		pull_varattnos((Node *) lfirst_node(RestrictInfo, lc)->clause, rel->relid, &tested);
 	htable_syscolumns_refuse(tested, mapping);
 	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &wanted);
-	if (bms_is_member(PLACE, wanted) &&
-		(core_wants_places(root, rel->relid, named) || only_shows_places(root, named)))
-		wanted = bms_del_member(wanted, PLACE);
+	if (bms_is_member(CTID_OFFSET, wanted) &&
+		(core_needs_ctid(root, rel->relid, named) || only_outputs_ctid(root, named)))
+		wanted = bms_del_member(wanted, CTID_OFFSET);
 	htable_syscolumns_refuse(wanted, mapping);
-	/* what the statement's own words say of rows that it changes or locks, in RETURNING too */
-	if (core_wants_places(root, rel->relid, named) && !only_shows_places(root, named))
+	/* check the statement's own references to rows that it changes or locks, including those in RETURNING */
+	if (core_needs_ctid(root, rel->relid, named) && !only_outputs_ctid(root, named))
 		htable_syscolumns_refuse(htable_target_words(root, named), mapping);
 }

@@ -2,10 +2,9 @@
  * unique_key.c
  *		Decides whether the row key of a relation is unique, as a primary key would be.
  *
- * HBase stores each string of bytes once in each table.  That makes the row key unique under
- * SQL's equality only if equal keys are written as equal bytes, and are routed to the same
- * partition.  ON CONFLICT and MERGE rely on both, since they look for a row only under the
- * bytes of the proposed key, and only in the partition of the proposed row.
+ * An HBase table has at most one row for each byte string.  That makes the row key unique under SQL's equality only if
+ * equal keys are encoded as equal bytes, and are routed to the same partition.  ON CONFLICT and MERGE rely on both,
+ * since they look for a row only under the bytes of the proposed key, and only in the partition of the proposed row.
  *
  * Every upsert and MERGE of the session is checked here, so the search for partitions stops
  * at the first one that is not a foreign table of htable_fdw.
@@ -26,22 +25,26 @@
 #include "utils/rel.h"
 
 /* The relations of a partition hierarchy, as lists of OIDs. */
-typedef struct Hierarchy
+typedef struct PartitionHierarchy
 {
 	List	   *leaves;
 	List	   *parents;
 	List	   *routers;		/* the parents that have more than one partition */
-} Hierarchy;
+} PartitionHierarchy;
 
 /* ---- partitions ---- */
 
-/* The caller has locked the target.  Its list of partitions is used only if the session has it in its cache. */
+/*
+ * Quick test whether the first partition is a plain local table.  It uses the partition descriptor only if the relcache
+ * already has it.  The caller has locked the relation.
+ */
 static bool
 begins_with_local_partition(Oid relid)
 {
 	Relation	target = table_open(relid, NoLock);
 	const PartitionDescData *partitions = target->rd_partdesc;
-	Oid			first = partitions != NULL && partitions->nparts > 0 && !partitions->detached_exist ? partitions->oids[0] : InvalidOid;
+	Oid			first = partitions != NULL && partitions->nparts > 0 && !partitions->detached_exist ?
+		partitions->oids[0] : InvalidOid;
 
 	table_close(target, NoLock);
 	return OidIsValid(first) && get_rel_relkind(first) == RELKIND_RELATION;
@@ -49,7 +52,7 @@ begins_with_local_partition(Oid relid)
 
 /* Collects the hierarchy.  Returns false, early, if a leaf is not a foreign table of htable_fdw. */
 static bool
-collect(Oid relid, Hierarchy *hierarchy)
+collect_hierarchy(Oid relid, PartitionHierarchy *hierarchy)
 {
 	Relation	catalog;
 	SysScanDesc scan;
@@ -74,7 +77,7 @@ collect(Oid relid, Hierarchy *hierarchy)
 		if (link->inhdetachpending)
 			continue;
 		partitions++;
-		all_ours = collect(link->inhrelid, hierarchy);
+		all_ours = collect_hierarchy(link->inhrelid, hierarchy);
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
@@ -84,7 +87,10 @@ collect(Oid relid, Hierarchy *hierarchy)
 	return all_ours;
 }
 
-/* Adds the partition key of this table.  With several partitions, rows with equal keys must all go to the same one. */
+/*
+ * Records the columns of a parent's partition key.  If it `routes` to several partitions, sets key->obstacle unless
+ * rows with equal row keys always go to the same one.
+ */
 static void
 add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 {
@@ -111,11 +117,13 @@ add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 		if (!routes || key->obstacle != NULL)
 			continue;
 		if (name == NULL || !list_member(key->names, name))
-			key->obstacle = psprintf("Table \"%s\" is partitioned by a column that is not in the row key, so a key may be in several partitions.",
+			key->obstacle = psprintf("Table \"%s\" is partitioned by a column that is not in the row key, "
+									 "so a key may be in several partitions.",
 									 RelationGetRelationName(parent));
 		else if (bms_is_member(offset, in_expressions) &&
 				 !htable_equal_values_are_identical(column->atttypid, column->atttypmod, column->attcollation))
-			key->obstacle = psprintf("Table \"%s\" is partitioned by an expression that may differ for equal values of column \"%s\".",
+			key->obstacle = psprintf("Table \"%s\" is partitioned by an expression that may differ "
+									 "for equal values of column \"%s\".",
 									 RelationGetRelationName(parent), strVal(name));
 	}
 }
@@ -140,7 +148,8 @@ add_early_names(HtableUniqueKey *key, Relation rel, Node *expression)
 		AttrNumber	attnum = offset + FirstLowInvalidHeapAttributeNumber;
 
 		if (attnum > 0)
-			key->early_names = list_append_unique(key->early_names, makeString(get_attname(RelationGetRelid(rel), attnum, false)));
+			key->early_names = list_append_unique(key->early_names,
+												  makeString(get_attname(RelationGetRelid(rel), attnum, false)));
 	}
 }
 
@@ -156,7 +165,7 @@ add_generated(HtableUniqueKey *key, Relation leaf)
 	}
 }
 
-/* Adds what one foreign table declares.  Returns false if it has no row key, or another one than those before. */
+/* Adds one foreign table to `key`.  Returns false if it has no row key, or a different one than the earlier tables. */
 static bool
 add_leaf(HtableUniqueKey *key, Relation leaf)
 {
@@ -175,8 +184,9 @@ add_leaf(HtableUniqueKey *key, Relation leaf)
 			key->nullable = list_append_unique(key->nullable, name);
 		if (key->obstacle == NULL &&
 			!htable_type_gives_unique_keys(column->typid, column->typmod, column->collation, column->codec->encoding))
-			key->obstacle = psprintf("Equal values of column \"%s\" of type %s may be different row keys in foreign table \"%s\".",
-									 column->name, format_type_with_typemod(column->typid, column->typmod), mapping->relname);
+			key->obstacle =
+				psprintf("Equal values of column \"%s\" of type %s may be different row keys in foreign table \"%s\".",
+						 column->name, format_type_with_typemod(column->typid, column->typmod), mapping->relname);
 	}
 	add_generated(key, leaf);
 	if (leaf->trigdesc != NULL && leaf->trigdesc->trig_insert_before_row)
@@ -193,12 +203,12 @@ add_leaf(HtableUniqueKey *key, Relation leaf)
 HtableUniqueKey *
 htable_unique_key(Oid relid)
 {
-	Hierarchy	hierarchy = {0};
+	PartitionHierarchy hierarchy = {0};
 	HtableUniqueKey *key;
 	bool		same_key = true;
 	ListCell   *lc;
 
-	if (begins_with_local_partition(relid) || !collect(relid, &hierarchy))
+	if (begins_with_local_partition(relid) || !collect_hierarchy(relid, &hierarchy))
 		return NULL;
 	key = palloc0(sizeof(HtableUniqueKey));
 	key->relids = list_concat_copy(hierarchy.parents, hierarchy.leaves);
@@ -219,7 +229,7 @@ htable_unique_key(Oid relid)
 
 		if (parent == NULL)
 			continue;
-		/* The target's own bounds are tested before a row is routed. */
+		/* The target's own partition constraint is checked before a row is routed. */
 		if (lfirst_oid(lc) == relid)
 			add_early_names(key, parent, (Node *) RelationGetPartitionQual(parent));
 		add_parent(key, parent, list_member_oid(hierarchy.routers, lfirst_oid(lc)));
