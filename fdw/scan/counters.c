@@ -1,11 +1,10 @@
 /*
  * counters.c
- *		What a scan took in all its processes, for EXPLAIN ANALYZE.
+ * Sums a scan's counters over all parallel workers, for EXPLAIN ANALYZE.
  *
- * PostgreSQL gives memory of the query only to scans that processes share, and takes it
- * away before workers end.  So each worker adds its counters to a small table of the server
- * when it ends, and the leader takes them out.  What nobody takes, as after an error, is
- * overwritten in turn.
+ * PostgreSQL gives the query's shared memory only to parallel-aware scans, and detaches it before the workers end.  So
+ * each worker adds its counters to a small server-wide table when it ends, and the leader removes them from there.
+ * Entries that no leader collects, as after an error, are eventually overwritten.
  */
 #include "scan.h"
 
@@ -13,67 +12,68 @@
 #include "miscadmin.h"
 #include "storage/proc.h"
 
-/* Scans that are explained at a time, each partition by itself. */
-#define ENTRIES		2048
+/* Capacity of the shared table: scans under EXPLAIN ANALYZE at one time, counting each partition. */
+#define MAX_COUNTER_ENTRIES		2048
 
-typedef struct Entry
+typedef struct CounterEntry
 {
-	int			leader;			/* process; 0: the entry is free */
+	int			leader;			/* PID of the leader; 0 if the entry is free */
 	TimestampTz statement;
 	int			node;
 	Oid			relid;
 	HtableCounters sum;
-} Entry;
+} CounterEntry;
 
-typedef struct Table
+typedef struct CounterTable
 {
 	LWLock		lock;
-	uint32		made;			/* entries so far */
-	Entry		entries[ENTRIES];
-} Table;
+	uint32		ncreated;			/* number of entries ever created; selects the next to overwrite */
+	CounterEntry entries[MAX_COUNTER_ENTRIES];
+} CounterTable;
 
 static void
 table_init(void *ptr)
 {
-	memset(ptr, 0, sizeof(Table));
-	compat_lwlock_init(&((Table *) ptr)->lock, "htable_fdw");
+	memset(ptr, 0, sizeof(CounterTable));
+	compat_lwlock_init(&((CounterTable *) ptr)->lock, "htable_fdw");
 }
 
-/* NULL: there is no memory for it. */
-static Table *
+/* Returns the shared table, locked exclusively, or NULL if no shared memory is available for it. */
+static CounterTable *
 lock_table(void)
 {
-	static Table *table = NULL;
+	static CounterTable *table = NULL;
 
-	if (table == NULL && (table = compat_shared_segment("htable_fdw_counters", sizeof(Table), table_init)) != NULL)
+	if (table == NULL &&
+		(table = compat_shared_segment("htable_fdw_counters", sizeof(CounterTable), table_init)) != NULL)
 		compat_lwlock_attach(&table->lock, "htable_fdw");
 	if (table != NULL)
 		LWLockAcquire(&table->lock, LW_EXCLUSIVE);
 	return table;
 }
 
-static Entry *
-entry_of(Table *table, const ForeignScanState *node, int leader, bool make)
+static CounterEntry *
+find_entry(CounterTable *table, const ForeignScanState *node, int leader, bool create)
 {
-	Entry		wanted = {leader, GetCurrentStatementStartTimestamp(), node->ss.ps.plan->plan_node_id,
+	CounterEntry wanted = {leader, GetCurrentStatementStartTimestamp(), node->ss.ps.plan->plan_node_id,
 	RelationGetRelid(node->ss.ss_currentRelation)};
-	Entry	   *entry;
+	CounterEntry *entry;
 
-	for (entry = table->entries; entry < table->entries + ENTRIES; entry++)
+	for (entry = table->entries; entry < table->entries + MAX_COUNTER_ENTRIES; entry++)
 	{
 		if (entry->leader == leader && entry->statement == wanted.statement && entry->node == wanted.node &&
 			entry->relid == wanted.relid)
 			return entry;
 	}
-	if (!make)
+	if (!create)
 		return NULL;
-	entry = &table->entries[table->made++ % ENTRIES];
+	entry = &table->entries[table->ncreated++ % MAX_COUNTER_ENTRIES];
 	*entry = wanted;
 	return entry;
 }
 
 static void
-add(HtableCounters *sum, const HtableCounters *more)
+add_counters(HtableCounters *sum, const HtableCounters *more)
 {
 	htable_stats_add(&sum->stats, &more->stats);
 	sum->spooled_rows += more->spooled_rows;
@@ -81,17 +81,17 @@ add(HtableCounters *sum, const HtableCounters *more)
 }
 
 static void
-take_from_workers(ForeignScanState *node)
+collect_worker_counters(ForeignScanState *node)
 {
-	Table	   *table = node->ss.ps.worker_instrument != NULL ? lock_table() : NULL;
-	Entry	   *entry;
+	CounterTable *table = node->ss.ps.worker_instrument != NULL ? lock_table() : NULL;
+	CounterEntry *entry;
 
 	if (table == NULL)
 		return;
-	entry = entry_of(table, node, MyProcPid, false);
+	entry = find_entry(table, node, MyProcPid, false);
 	if (entry != NULL)
 	{
-		add(&((HtableScan *) node->fdw_state)->desc.counters, &entry->sum);
+		add_counters(&((HtableScan *) node->fdw_state)->desc.counters, &entry->sum);
 		entry->leader = 0;
 	}
 	LWLockRelease(&table->lock);
@@ -103,7 +103,7 @@ htable_counters_get(ForeignScanState *node)
 	const HtableScan *scan = node->fdw_state;
 	HtableCounters sum;
 
-	take_from_workers(node);
+	collect_worker_counters(node);
 	sum = scan->desc.counters;
 	htable_source_each(scan->pipeline, count, &sum.stats);
 	return sum;
@@ -113,10 +113,10 @@ void
 htable_counters_end(ForeignScanState *node)
 {
 	HtableCounters own = htable_counters_get(node);
-	Table	   *table = IsParallelWorker() ? lock_table() : NULL;
+	CounterTable *table = IsParallelWorker() ? lock_table() : NULL;
 
 	if (table == NULL)
 		return;
-	add(&entry_of(table, node, MyProc->lockGroupLeader->pid, true)->sum, &own);
+	add_counters(&find_entry(table, node, MyProc->lockGroupLeader->pid, true)->sum, &own);
 	LWLockRelease(&table->lock);
 }

@@ -4,13 +4,17 @@
  */
 #include "scan.h"
 
-/* Rows that are changed or locked must be read as they are then.  EvalPlanQual changes parameters without a word. */
+/*
+ * Returns whether the scan may cache its rows for rescans.  Rows that are changed or locked must be read afresh, and
+ * EvalPlanQual changes parameters without notifying the scan.
+ */
 static bool
 may_spool(const HtableScanDesc *desc)
 {
-	/* The rows for all runs are read without the index, which must be allowed and priced. */
+	/* The cache is filled by a scan without the index, so a full scan must be allowed and its cost planned. */
 	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL &&
-		(desc->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW || htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NULL))
+		(desc->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW ||
+		 htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NULL))
 		return false;
 	return htable_enable_keep_rows && htable_plan_item(desc, HTABLE_PRIVATE_TARGET) == NULL &&
 		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL && htable_plan_distinct_parts(desc) == 0 &&
@@ -21,7 +25,8 @@ static bool
 may_take_two_steps(const HtableScanDesc *desc)
 {
 	return htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER) != NULL ||
-		(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS) != NULL && desc->mapping->options->shape == HTABLE_SHAPE_ROW);
+		(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS) != NULL &&
+		 desc->mapping->options->shape == HTABLE_SHAPE_ROW);
 }
 
 HtableSource *
@@ -29,7 +34,7 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 {
 	HtableSource *top = htable_source_make(&htable_source_methods(desc->mapping)->scan, desc, NULL);
 
-	/* These stages get a request with its read. */
+	/* The following stages receive a request whose rc_read has been built. */
 	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL)
 		top = htable_source_make(&htable_index_stage, desc, top);
 	else if (may_take_two_steps(desc))
@@ -42,14 +47,14 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 		top = htable_source_make(&htable_row_mark_stage, desc, top);
 	top = htable_source_make(&htable_open_scan_stage, desc, top);
 
-	/* These get a resolved request. */
+	/* The following stages receive a resolved request. */
 	top = htable_source_make(&htable_read_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_SEEK) != NULL)
 		top = htable_source_make(&htable_seek_stage, desc, top);
 	if (may_spool(desc))
 		top = htable_source_make(&htable_spool_stage, desc, top);
 
-	/* These get a request that is not resolved, and give their rows in the node's slot. */
+	/* The following stages receive an unresolved request, and return their rows in the node's slot. */
 	top = htable_source_make(&htable_decode_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) != NULL)
 		top = htable_source_make(&htable_lookup_stage, desc, top);

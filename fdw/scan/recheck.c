@@ -1,12 +1,12 @@
 /*
  * recheck.c
- *		The row of a foreign table in an EvalPlanQual recheck.
+ * Provides a foreign table's row in an EvalPlanQual recheck.
  *
- * A statement that changes or locks rows of another table carries a copy of our row along
- * (ROW_MARK_COPY).  The copy has the row type of the table that the statement names, but
- * EvalPlanQualFetchRowMark reads it with the descriptor of the partition or child, whose columns
- * may be others or in another order.  So the scan takes the row mark away from PostgreSQL, which
- * then asks the scan for its rows as usual, and matches the columns of the copy by name.
+ * A statement that changes or locks rows of another table carries a copy of the foreign row along (ROW_MARK_COPY).  The
+ * copy has the row type of the table that the statement names, but EvalPlanQualFetchRowMark reads it with the
+ * descriptor of the partition or child, whose columns may differ or be in another order.  So the scan removes the row
+ * mark from the EPQState, which makes PostgreSQL ask the scan for its rows as usual, and matches the copy's columns by
+ * name.
  */
 #include "scan.h"
 
@@ -18,20 +18,20 @@ ExecAuxRowMark *
 htable_recheck_take_mark(ForeignScanState *node)
 {
 	EPQState   *recheck = node->ss.ps.state->es_epq_active;
-	Index		place = ((Scan *) node->ss.ps.plan)->scanrelid - 1;
+	Index		rt_offset = ((Scan *) node->ss.ps.plan)->scanrelid - 1;
 	ExecAuxRowMark *mark;
 
 	/* The row marks are set up after the sub-selects, whose scans have none. */
 	if (recheck == NULL || recheck->relsubs_rowmark == NULL)
 		return NULL;
-	mark = recheck->relsubs_rowmark[place];
+	mark = recheck->relsubs_rowmark[rt_offset];
 	if (mark == NULL || mark->rowmark->markType != ROW_MARK_COPY)
 		return NULL;
-	recheck->relsubs_rowmark[place] = NULL;
+	recheck->relsubs_rowmark[rt_offset] = NULL;
 	return mark;
 }
 
-/* Returns NULL if the row is another partition's, or an outer join has found none. */
+/* Returns the row mark's copy of the row; NULL if it belongs to another partition, or an outer join found no match. */
 static HeapTupleHeader
 copied_row(const ExecAuxRowMark *mark, TupleTableSlot *original)
 {
@@ -48,7 +48,10 @@ copied_row(const ExecAuxRowMark *mark, TupleTableSlot *original)
 	return isnull ? NULL : DatumGetHeapTupleHeader(value);
 }
 
-/* Columns that only the child has stay NULL; the statement cannot name them. */
+/*
+ * Stores a row in the slot, matching columns by name.  Columns that only the child table has stay NULL; the statement
+ * cannot reference them.
+ */
 static void
 store_by_name(HeapTupleHeader row, Oid relid, TupleTableSlot *slot)
 {

@@ -2,9 +2,8 @@
  * scan.h
  *		The executor's node of a foreign scan.
  *
- * The node runs a pipeline of row sources (source.h), and connects it to what PostgreSQL offers:
- * rescans, parallel workers, asynchronous Appends, EvalPlanQual and EXPLAIN.  Read scan_node.c first,
- * then pipeline.c.
+ * The node runs a pipeline of row sources (source.h), and connects it to PostgreSQL's rescans, parallel workers,
+ * asynchronous Appends, EvalPlanQual and EXPLAIN.  Read scan_node.c first, then pipeline.c.
  */
 #ifndef HTABLE_SCAN_H
 #define HTABLE_SCAN_H
@@ -19,9 +18,9 @@
 
 typedef enum HtableRunState
 {
-	HTABLE_RUN_NEW,				/* The pipeline is opened when a row is wanted. */
+	HTABLE_RUN_NEW,				/* The pipeline will be opened when the first row is requested. */
 	HTABLE_RUN_OPEN,
-	HTABLE_RUN_DONE				/* No row comes before a rescan. */
+	HTABLE_RUN_DONE				/* The scan returns no more rows until a rescan. */
 } HtableRunState;
 
 typedef struct HtableScan
@@ -29,17 +28,17 @@ typedef struct HtableScan
 	HtableScanDesc desc;
 	HtableSource *pipeline;
 
-	/* These belong to a run, which lasts from one rescan to the next. */
+	/* State of the current run, which lasts from one rescan to the next. */
 	HtableRunState state;
 	MemoryContext run_context;
 	HtableSourceRow row;
-	int			nranges;		/* EXPLAIN shows it unless it is -1. */
+	int			nranges;		/* Number of key ranges, for EXPLAIN; -1 to omit it. */
 
-	/* These are NULL unless the scan has the feature. */
+	/* State of optional features; each pointer is NULL unless the scan uses the feature. */
 	struct HtableParallel *parallel;
 	struct HtableAsync *async;
-	struct HtableDirect *direct;	/* An UPDATE changes the rows without reading them, and has no pipeline. */
-	ExecAuxRowMark *copy_mark;	/* EvalPlanQual wants this copy of a row in place of the pipeline's rows. */
+	struct HtableDirect *direct;	/* UPDATE that changes rows without reading them; it has no pipeline. */
+	ExecAuxRowMark *copy_mark;	/* Row mark whose copied row EvalPlanQual gets instead of the pipeline's rows. */
 } HtableScan;
 
 extern void htableBeginForeignScan(ForeignScanState *node, int eflags);
@@ -47,31 +46,31 @@ extern TupleTableSlot *htableIterateForeignScan(ForeignScanState *node);
 extern void htableReScanForeignScan(ForeignScanState *node);
 extern void htableEndForeignScan(ForeignScanState *node);
 
-/* Ends the current run. */
+/* Closes the scan's pipeline, ending the current run. */
 extern void htable_scan_close(HtableScan *scan, HtableClose how);
 
 /* ---- pipeline.c ---- */
 
-/* Returns the top stage.  Unless the scan runs, it has only those that EXPLAIN asks. */
+/* Builds a scan's pipeline and returns its top stage.  Unless `runs`, it has only the stages that EXPLAIN needs. */
 extern HtableSource *htable_pipeline_build(HtableScanDesc *desc, bool runs);
 
-/* ---- counters.c: what a scan took in all its processes ---- */
+/* ---- counters.c: a scan's counters over all parallel workers ---- */
 
 /* Returns the counters of this process, and of the workers that have ended. */
 extern HtableCounters htable_counters_get(ForeignScanState *node);
 
-/* When an instrumented scan ends, a worker leaves its counters to the leader. */
+/* Call when an instrumented scan ends.  In a parallel worker, it publishes the counters for the leader. */
 extern void htable_counters_end(ForeignScanState *node);
 
 /* ---- recheck.c: the copy of a row that EvalPlanQual checks again ---- */
 
-/* Returns the row mark of a scan that begins, if it is to give such a copy instead of reading, or NULL. */
+/* Takes over the scan's row mark if EvalPlanQual wants a copied row instead of a read; otherwise returns NULL. */
 extern ExecAuxRowMark *htable_recheck_take_mark(ForeignScanState *node);
 extern TupleTableSlot *htable_recheck_next(ForeignScanState *node, const ExecAuxRowMark *mark);
 
 /* ---- parallel.c: one scan by several processes ---- */
 
-/* Leaves the counts of bad values and keys to the leader, as long as it takes them. */
+/* Moves this process's counts of invalid values and keys to shared memory, unless the leader has collected already. */
 extern void htable_parallel_count_bad(HtableScan *scan);
 extern HtableRangeFeed *htable_parallel_feed(struct HtableParallel *parallel);
 
@@ -84,7 +83,7 @@ extern void htableShutdownForeignScan(ForeignScanState *node);
 
 /* ---- async.c: scans below an asynchronous Append ---- */
 
-/* Gives up the place and the descriptor of a scan whose run ends.  It raises nothing. */
+/* Unregisters an asynchronous scan whose run ends, and closes its file descriptor.  Never raises an error. */
 extern void htable_async_leave(struct HtableAsync *async);
 
 extern void htableForeignAsyncRequest(AsyncRequest *areq);
@@ -98,11 +97,12 @@ htable_is_ours(const FdwRoutine *routine)
 	return routine->ForeignAsyncNotify == htableForeignAsyncNotify;
 }
 
-/* Is the relation a foreign table of htable_fdw? */
+/* Returns whether the relation is a foreign table of htable_fdw over HBase, as opposed to files. */
 static inline bool
 htable_has_relation(Oid relid)
 {
-	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && htable_is_ours(GetFdwRoutineByRelId(relid)) && !htable_is_file_table(relid);
+	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && htable_is_ours(GetFdwRoutineByRelId(relid)) &&
+		!htable_is_file_table(relid);
 }
 
 /* ---- explain.c ---- */
