@@ -12,16 +12,19 @@
 #include <snappy-c.h>
 #include <zlib.h>
 
-/* This is HFile.DEFAULT_BYTES_PER_CHECKSUM. */
-#define CHECKSUM_CHUNK	16384
+/* Bytes covered by each checksum: HFile.DEFAULT_BYTES_PER_CHECKSUM. */
+#define BYTES_PER_CHECKSUM	16384
 
-/* Hadoop's decompressors for Snappy and LZ4 have buffers of 256 kB, which must hold a chunk that compression has enlarged. */
-#define CODEC_CHUNK		(128 * 1024)
+/*
+ * Bytes compressed at a time.  Hadoop's Snappy and LZ4 decompressors have 256 kB buffers, which must also fit a chunk
+ * that compression has enlarged.
+ */
+#define CODEC_CHUNK_SIZE		(128 * 1024)
 
-/* BlockCompressorStream puts the plain and the compressed length before a chunk. */
-#define CHUNK_LENGTHS	8
+/* Bytes of the uncompressed and compressed length that BlockCompressorStream puts before a chunk. */
+#define CHUNK_HEADER_SIZE	8
 
-/* This is the default memLevel of zlib.h. */
+/* zlib's default memLevel. */
 #define ZLIB_MEM_LEVEL	8
 
 static const char *const magics[RC_BLOCK_KINDS] = {
@@ -72,7 +75,7 @@ zlib_free(voidpf opaque, voidpf address)
 	host->free(host->ctx, address);
 }
 
-/* Returns NULL if memory is lacking. */
+/* Returns a new gzip compressor, or NULL if out of memory. */
 static z_stream *
 create_deflater(const rc_host *host)
 {
@@ -81,7 +84,8 @@ create_deflater(const rc_host *host)
 	if (z == NULL)
 		return NULL;
 	*z = (z_stream) {.zalloc = zlib_alloc,.zfree = zlib_free,.opaque = (voidpf) host};
-	if (deflateInit2(z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + GZIP_HEADER, ZLIB_MEM_LEVEL, Z_DEFAULT_STRATEGY) == Z_OK)
+	if (deflateInit2(z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + GZIP_HEADER, ZLIB_MEM_LEVEL,
+					 Z_DEFAULT_STRATEGY) == Z_OK)
 		return z;
 	host->free(host->ctx, z);
 	return NULL;
@@ -108,28 +112,30 @@ put_gzip(rc_block_writer *blocks, rc_bytes plain)
 static bool
 put_chunk(rc_block_writer *blocks, const char *plain, size_t len)
 {
-	size_t		size = blocks->codec == CODEC_LZ4 ? (size_t) LZ4_compressBound((int) len) : snappy_max_compressed_length(len);
-	uint8_t    *to = rc_buf_reserve(&blocks->ready, CHUNK_LENGTHS + size);
+	size_t		size = blocks->codec == CODEC_LZ4 ? (size_t) LZ4_compressBound((int) len) :
+		snappy_max_compressed_length(len);
+	uint8_t    *to = rc_buf_reserve(&blocks->ready, CHUNK_HEADER_SIZE + size);
 
 	if (to == NULL)
 		return false;
 	if (blocks->codec == CODEC_LZ4)
-		size = (size_t) LZ4_compress_default(plain, (char *) to + CHUNK_LENGTHS, (int) len, (int) size);
-	else if (snappy_compress(plain, len, (char *) to + CHUNK_LENGTHS, &size) != SNAPPY_OK)
+		size = (size_t) LZ4_compress_default(plain, (char *) to + CHUNK_HEADER_SIZE, (int) len, (int) size);
+	else if (snappy_compress(plain, len, (char *) to + CHUNK_HEADER_SIZE, &size) != SNAPPY_OK)
 		return false;
 	rc_store_u64(to, (uint64_t) len << 32 | size);
-	blocks->ready.len += CHUNK_LENGTHS + size;
+	blocks->ready.len += CHUNK_HEADER_SIZE + size;
 	return size > 0;
 }
 
-/* An empty stream consists of a plain length of 0. */
+/* Compresses a block in BlockCompressorStream format.  An empty stream is just an uncompressed length of 0. */
 static bool
 put_chunks(rc_block_writer *blocks, rc_bytes plain)
 {
 	if (plain.len == 0)
 		rc_buf_put_u32(&blocks->ready, 0);
-	for (size_t at = 0; at < plain.len; at += CODEC_CHUNK)
-		if (!put_chunk(blocks, (const char *) plain.data + at, plain.len - at < CODEC_CHUNK ? plain.len - at : CODEC_CHUNK))
+	for (size_t at = 0; at < plain.len; at += CODEC_CHUNK_SIZE)
+		if (!put_chunk(blocks, (const char *) plain.data + at,
+					   plain.len - at < CODEC_CHUNK_SIZE ? plain.len - at : CODEC_CHUNK_SIZE))
 			return false;
 	return !blocks->ready.failed;
 }
@@ -147,26 +153,28 @@ put_contents(rc_block_writer *blocks, rc_bytes plain)
 
 /* ----- blocks ----- */
 
-/* Fills in the header of the block that begins at `start` of the ready bytes, and appends its checksums. */
+/* Fills in the header of the block at offset `start` of blocks->ready, and appends its checksums. */
 static bool
-seal(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t plain_size)
+finish_block(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t plain_size)
 {
 	size_t		checked = blocks->ready.len - start;
-	size_t		sums_size = (checked + CHECKSUM_CHUNK - 1) / CHECKSUM_CHUNK * sizeof(uint32_t);
+	size_t		sums_size = (checked + BYTES_PER_CHECKSUM - 1) / BYTES_PER_CHECKSUM * sizeof(uint32_t);
 	uint8_t    *sum = rc_buf_reserve(&blocks->ready, sums_size);
 	uint8_t    *header = blocks->ready.data + start;
 
 	if (sum == NULL)
 		return false;
 	memcpy(header, magics[kind], MAGIC_SIZE);
-	rc_store_u32(header + AT_STORED_SIZE, (uint32_t) (checked - BLOCK_HEADER + sums_size));
-	rc_store_u32(header + AT_PLAIN_SIZE, (uint32_t) plain_size);
-	rc_store_u64(header + AT_PREVIOUS, (uint64_t) blocks->previous[kind]);
-	header[AT_CHECKSUM] = CHECKSUM_CRC32;
-	rc_store_u32(header + AT_CHUNK_SIZE, CHECKSUM_CHUNK);
-	rc_store_u32(header + AT_CHECKED_SIZE, (uint32_t) checked);
-	for (size_t at = 0; at < checked; at += CHECKSUM_CHUNK, sum += sizeof(uint32_t))
-		rc_store_u32(sum, (uint32_t) crc32(0, header + at, (uInt) (checked - at < CHECKSUM_CHUNK ? checked - at : CHECKSUM_CHUNK)));
+	rc_store_u32(header + HEADER_STORED_SIZE, (uint32_t) (checked - BLOCK_HEADER_SIZE + sums_size));
+	rc_store_u32(header + HEADER_PLAIN_SIZE, (uint32_t) plain_size);
+	rc_store_u64(header + HEADER_PREVIOUS_BLOCK, (uint64_t) blocks->previous[kind]);
+	header[HEADER_CHECKSUM_TYPE] = CHECKSUM_CRC32;
+	rc_store_u32(header + HEADER_CHUNK_SIZE, BYTES_PER_CHECKSUM);
+	rc_store_u32(header + HEADER_CHECKED_SIZE, (uint32_t) checked);
+	for (size_t at = 0; at < checked; at += BYTES_PER_CHECKSUM, sum += sizeof(uint32_t))
+		rc_store_u32(sum,
+					 (uint32_t) crc32(0, header + at,
+									  (uInt) (checked - at < BYTES_PER_CHECKSUM ? checked - at : BYTES_PER_CHECKSUM)));
 	blocks->ready.len += sums_size;
 	return true;
 }
@@ -174,16 +182,17 @@ seal(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t plain_siz
 rc_block_extent
 rc_block_write(rc_block_writer *blocks, rc_block_kind kind, rc_buf *contents)
 {
-	static const uint8_t blank_header[BLOCK_HEADER];
+	static const uint8_t blank_header[BLOCK_HEADER_SIZE];
 	rc_block_extent block = {.offset = blocks->offset};
 	size_t		start = blocks->ready.len;
 
-	rc_buf_put(&blocks->ready, blank_header, BLOCK_HEADER);
-	blocks->failed = blocks->failed || contents->failed || !put_contents(blocks, rc_buf_bytes(contents)) || !seal(blocks, kind, start, contents->len);
+	rc_buf_put(&blocks->ready, blank_header, BLOCK_HEADER_SIZE);
+	blocks->failed = blocks->failed || contents->failed || !put_contents(blocks, rc_buf_bytes(contents)) ||
+		!finish_block(blocks, kind, start, contents->len);
 	block.size = (uint32_t) (blocks->ready.len - start);
 	blocks->previous[kind] = (int64_t) block.offset;
 	blocks->offset += block.size;
-	blocks->plain_bytes += BLOCK_HEADER + contents->len;
+	blocks->plain_bytes += BLOCK_HEADER_SIZE + contents->len;
 	rc_buf_reset(contents);
 	return block;
 }

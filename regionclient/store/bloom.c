@@ -8,15 +8,15 @@
  */
 #include "hfile_format.h"
 
-/* The index has the number of hashes at this offset. */
-#define AT_HASH_COUNT	12
+/* Offset of the number of hash functions in the Bloom filter's meta block. */
+#define HASH_COUNT_OFFSET	12
 
-/* An error rate of one in a billion needs 30 hashes. */
-#define MOST_HASHES		64
+/* Filters with more hash functions are ignored.  An error rate of one in a billion needs only 30. */
+#define MAX_HASH_COUNT		64
 
 #define MURMUR_FACTOR	0x5BD1E995u
 
-/* Unlike the original, HBase's variant takes the last one to three bytes for signed. */
+/* HBase's MurmurHash.  Unlike the original, it treats the last one to three bytes as signed. */
 uint32_t
 rc_bloom_hash(rc_bytes key, uint32_t seed)
 {
@@ -37,7 +37,7 @@ rc_bloom_hash(rc_bytes key, uint32_t seed)
 	return hash ^ hash >> 15;
 }
 
-/* A filter of another kind gets no entries. */
+/* Parses the Bloom filter's meta block.  An unsupported kind of filter yields no entries. */
 static bool
 parse_index(const rc_hfile *file, rc_part *part)
 {
@@ -54,7 +54,7 @@ parse_index(const rc_hfile *file, rc_part *part)
 	hash = rc_reader_u32(&r);
 	rc_reader_bytes(&r, 16);
 	chunks = rc_reader_u32(&r);
-	if (version != BLOOM_VERSION || hash != HASH_MURMUR || hashes > MOST_HASHES || rc_reader_vlong(&r) != 0)
+	if (version != BLOOM_VERSION || hash != HASH_MURMUR || hashes > MAX_HASH_COUNT || rc_reader_vlong(&r) != 0)
 		return true;
 	for (uint32_t i = 0; i < chunks && !r.failed; i++)
 	{
@@ -80,11 +80,12 @@ rc_bloom_load(rc_hfile *file, rc_error *err)
 {
 	if (file->facts.bloom_offset == 0 || !file->snapshot->config.uses_bloom_filters)
 		return RC_OK;
-	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.bloom_offset}, MAGIC_BLOOM_META, parse_index, &file->bloom_index, err);
+	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.bloom_offset}, MAGIC_BLOOM_META,
+						 parse_index, &file->bloom_index, err);
 }
 
 static bool
-chunk_has(const rc_part *chunk, uint32_t hashes, rc_bytes row)
+chunk_may_contain(const rc_part *chunk, uint32_t hashes, rc_bytes row)
 {
 	uint32_t	hash = rc_bloom_hash(row, 0);
 	uint32_t	step = rc_bloom_hash(row, hash);
@@ -122,6 +123,7 @@ rc_bloom_test(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
 	else if (rc_hfile_part(file, &entries[low], MAGIC_BLOOM_CHUNK, parse_chunk, &file->bloom_chunk, err) != RC_OK)
 		return err->status;
 	else
-		*may_have = chunk_has(file->bloom_chunk, rc_load_u32(file->bloom_index->memory.data + AT_HASH_COUNT), row);
+		*may_have = chunk_may_contain(file->bloom_chunk,
+									  rc_load_u32(file->bloom_index->memory.data + HASH_COUNT_OFFSET), row);
 	return RC_OK;
 }

@@ -7,15 +7,15 @@
 #include "hfile_output.h"
 
 /*
- * This is the default of io.storefile.bloom.block.size.  BloomFilterUtil derives the next two from it and from the default
- * error rate of 1%.
+ * CHUNK_SIZE is the default of io.storefile.bloom.block.size.  BloomFilterUtil derives the rows per chunk and the
+ * number of hash functions from it and from the default error rate of 1%.
  */
 #define CHUNK_SIZE		(128 * 1024)
-#define CHUNK_ROWS		109306
+#define ROWS_PER_CHUNK	109306
 #define HASH_COUNT		7
 
 /* A smaller chunk would save little beside its header, and its hashes would often select the same bits. */
-#define LEAST_CHUNK_SIZE	64
+#define MIN_CHUNK_SIZE	64
 
 void
 rc_bloom_writer_init(rc_bloom_writer *bloom, const rc_host *host)
@@ -34,7 +34,7 @@ rc_bloom_writer_free(rc_bloom_writer *bloom)
 bool
 rc_bloom_writer_is_full(const rc_bloom_writer *bloom)
 {
-	return bloom->chunk_rows == CHUNK_ROWS;
+	return bloom->chunk_rows == ROWS_PER_CHUNK;
 }
 
 static bool
@@ -70,15 +70,15 @@ rc_bloom_writer_add(rc_bloom_writer *bloom, rc_block_writer *blocks, rc_bytes ro
 }
 
 /*
- * Halves a chunk while it has room for twice its rows, and returns how many rows it can then hold.  A bit's number is a
- * remainder by the size, so the upper half can be laid over the lower.
+ * Halves a chunk while its capacity is at least twice its row count, and returns the final capacity in rows.  Bit
+ * numbers are hashes modulo the size, so the upper half can be ORed into the lower.
  */
 static uint32_t
 fold_chunk(rc_buf *bits, uint32_t rows)
 {
-	uint32_t	capacity = CHUNK_ROWS;
+	uint32_t	capacity = ROWS_PER_CHUNK;
 
-	for (; capacity / 2 >= rows && bits->len > LEAST_CHUNK_SIZE; capacity /= 2)
+	for (; capacity / 2 >= rows && bits->len > MIN_CHUNK_SIZE; capacity /= 2)
 	{
 		bits->len /= 2;
 		for (size_t i = 0; i < bits->len; i++)
@@ -95,7 +95,8 @@ rc_bloom_write_chunk(rc_bloom_writer *bloom, rc_block_writer *blocks)
 	bloom->rows += bloom->chunk_rows;
 	bloom->nchunks++;
 	bloom->chunk_rows = 0;
-	rc_index_put_root_entry(&bloom->entries, rc_block_write(blocks, RC_BLOCK_BLOOM_CHUNK, &bloom->bits), rc_buf_bytes(&bloom->first_row));
+	rc_index_put_root_entry(&bloom->entries, rc_block_write(blocks, RC_BLOCK_BLOOM_CHUNK, &bloom->bits),
+							rc_buf_bytes(&bloom->first_row));
 	blocks->failed |= bloom->entries.failed;
 }
 

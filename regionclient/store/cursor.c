@@ -1,9 +1,10 @@
 /*
  * cursor.c
- *		The rows of one store file, one after the other.
+ *		Iterates over the rows of one store file.
  *
- * A cell: key length 4, value length 4, key, value, [length 2 and tags], [sequence number].
- * Cells are views into their blocks.  A row may lie in several, which are held until the next.
+ * A cell consists of key length (4 bytes), value length (4), key, value, optionally tags length (2) and tags, and
+ * optionally a sequence ID.  Returned cells point into their blocks.  A row may span several blocks, which stay in
+ * memory until the next row is read.
  * Upstream: HFileReaderImpl.HFileScannerImpl, TagType, ScanQueryMatcher.isCellTTLExpired.
  */
 #include "store.h"
@@ -18,9 +19,10 @@ enum
 };
 
 static rc_status
-malformed(const rc_hfile *file, rc_error *err)
+malformed_cell_error(const rc_hfile *file, rc_error *err)
 {
-	return rc_store_damaged(err, file->path, "the block at %" PRIu64 " has a cell that is malformed or out of place", file->block.offset);
+	return rc_store_damaged(err, file->path, "the block at %" PRIu64 " has a cell that is malformed or out of place",
+							file->block.offset);
 }
 
 /* ----- blocks ----- */
@@ -37,35 +39,38 @@ rc_cursor_release(rc_hfile *file)
 }
 
 /*
- * WebHDFS does not say which bytes it sends, and a block of another place has a valid checksum, too.  But each
- * data block knows where the one before it lies, which the cursor knows if it comes from there.
+ * Checks that the block came from the requested offset.  WebHDFS does not say which bytes it sends, and a block from
+ * another offset has a valid checksum, too.  But each data block records the offset of its predecessor, which is
+ * compared with `previous` if the cursor knows it (>= 0).
  */
 static bool
-is_in_place(const rc_hfile *file, int64_t previous)
+block_is_at_expected_offset(const rc_hfile *file, int64_t previous)
 {
 	const rc_block *block = &file->block;
 
 	if (!file->snapshot->remote || block->data.len == 0)
 		return true;
-	return previous >= 0 ? block->previous == previous : block->previous < (int64_t) block->offset && (block->previous < 0) == (block->offset == 0);
+	return previous >= 0 ? block->previous == previous :
+		block->previous < (int64_t) block->offset && (block->previous < 0) == (block->offset == 0);
 }
 
-/* The first data block from an offset on; file->rest is empty where there is none. */
+/* Loads the first data block at or after `offset`.  file->rest is empty if there is none. */
 static rc_status
 enter_block(rc_hfile *file, uint64_t offset, int64_t previous, rc_error *err)
 {
 	for (file->rest.len = 0; file->rest.len == 0 && offset < file->stop_offset; offset = file->block.end)
 	{
-		if ((file->block.end == 0 || file->block.offset != offset) && rc_hfile_read(file, offset, NULL, &file->block, err) != RC_OK)
+		if ((file->block.end == 0 || file->block.offset != offset) &&
+			rc_hfile_read(file, offset, NULL, &file->block, err) != RC_OK)
 			return err->status;
-		if (!is_in_place(file, previous))
+		if (!block_is_at_expected_offset(file, previous))
 			return rc_store_damaged(err, file->path, "the block at %" PRIu64 " is out of place", offset);
 		file->rest = file->block.data;
 	}
 	return RC_OK;
 }
 
-/* *held: bytes of the blocks that the row fills. */
+/* Moves to the next block in mid-row, retaining the current one.  *held sums the blocks that the row fills. */
 static rc_status
 next_block(rc_hfile *file, size_t *held, rc_error *err)
 {
@@ -89,39 +94,44 @@ next_block(rc_hfile *file, size_t *held, rc_error *err)
 
 /* ----- cells ----- */
 
-/* The row of the first cell. */
+/* Gets the row key of the first cell in `rest`.  Returns false if the cell is malformed. */
 static inline bool
-peek(rc_bytes rest, rc_bytes *row)
+peek_row_key(rc_bytes rest, rc_bytes *row)
 {
-	if (rest.len < RC_CELL_HEAD + KEY_FIXED)
+	if (rest.len < RC_CELL_HEADER_SIZE + KEY_FIXED)
 		return false;
-	*row = rc_bytes_of(rest.data + RC_CELL_HEAD + 2, rc_load_u16(rest.data + RC_CELL_HEAD));
-	return row->len - 1 < MAX_ROW && row->len <= rest.len - RC_CELL_HEAD - KEY_FIXED;
+	*row = rc_bytes_of(rest.data + RC_CELL_HEADER_SIZE + 2, rc_load_u16(rest.data + RC_CELL_HEADER_SIZE));
+	return row->len - 1 < MAX_ROW && row->len <= rest.len - RC_CELL_HEADER_SIZE - KEY_FIXED;
 }
 
-/* Up to the end of the value, after peek; how many bytes that are.  0: malformed. */
+/*
+ * Parses a cell that peek_row_key has accepted, up to the end of its value.  Returns the bytes used, or 0 if it is
+ * malformed.
+ */
 static inline size_t
 read_cell(rc_bytes rest, rc_bytes row, rc_bytes family, rc_cell *cell)
 {
 	uint64_t	key_len = rc_load_u32(rest.data);
-	uint64_t	size = RC_CELL_HEAD + key_len + rc_load_u32(rest.data + 4);
+	uint64_t	size = RC_CELL_HEADER_SIZE + key_len + rc_load_u32(rest.data + 4);
 	const uint8_t *names = row.data + row.len + 1;
 	const uint8_t *value;
 
-	if (size > rest.len || key_len < KEY_FIXED + row.len + family.len || !rc_bytes_equal(rc_bytes_of(names, names[-1]), family))
+	if (size > rest.len || key_len < KEY_FIXED + row.len + family.len ||
+		!rc_bytes_equal(rc_bytes_of(names, names[-1]), family))
 		return 0;
-	value = rest.data + RC_CELL_HEAD + key_len;
+	value = rest.data + RC_CELL_HEADER_SIZE + key_len;
 	cell->row = row;
 	cell->family = rc_bytes_of(names, family.len);
 	cell->qualifier = rc_bytes_of(names + family.len, key_len - KEY_FIXED - row.len - family.len);
-	cell->value = rc_bytes_of(value, size - RC_CELL_HEAD - key_len);
+	cell->value = rc_bytes_of(value, size - RC_CELL_HEADER_SIZE - key_len);
 	cell->timestamp = rc_load_u64(value - 9);
 	cell->type = value[-1];
 	return rc_cell_type_fits(cell->type, true) ? size : 0;
 }
 
+/* Acts on a cell's tags: applies a TTL, notes a MOB reference, and rejects ACLs and visibility labels. */
 static rc_status
-heed_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
+apply_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
 {
 	bool		has_ttl = false;
 	rc_reader	r;
@@ -132,15 +142,15 @@ heed_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_
 		uint8_t		type = tag.len > 0 ? tag.data[0] : 0;
 
 		if (tag.len == 0 || (type == TAG_TTL && tag.len != 1 + 8))
-			return malformed(file, err);
+			return malformed_cell_error(file, err);
 		if (type == TAG_MOB)
 		{
 			file->has_references = true;
-			file->simple = false;
+			file->is_simple_row = false;
 		}
 		if (type == TAG_ACL || type == TAG_LABELS || type == TAG_LABEL_FORMAT || type == TAG_LABEL_TEXT)
-			return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has cells with %s, which only HBase checks", file->path,
-								type == TAG_ACL ? "permissions" : "visibility labels");
+			return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has cells with %s, which only HBase checks",
+								file->path, type == TAG_ACL ? "permissions" : "visibility labels");
 		if (type == TAG_TTL && !has_ttl)
 			*expired = (int64_t) (cell->timestamp + rc_load_u64(tag.data + 1)) < file->snapshot->config.now;
 		has_ttl |= type == TAG_TTL;
@@ -148,20 +158,20 @@ heed_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_
 	return RC_OK;
 }
 
-/* The length of a cell's tags, and these, at the head of file->rest. */
+/* Consumes a cell's tags, with their length prefix, from the start of file->rest. */
 static rc_status
-take_tags(rc_hfile *file, const rc_cell *cell, bool *expired, rc_error *err)
+read_tags(rc_hfile *file, const rc_cell *cell, bool *expired, rc_error *err)
 {
 	rc_bytes	rest = file->rest;
 	size_t		size = 2 + (rest.len >= 2 ? rc_load_u16(rest.data) : 0);
 
 	if (size > rest.len)
-		return malformed(file, err);
+		return malformed_cell_error(file, err);
 	file->rest = rc_bytes_of(rest.data + size, rest.len - size);
-	return size > 2 ? heed_tags(file, rc_bytes_of(rest.data + 2, size - 2), cell, expired, err) : RC_OK;
+	return size > 2 ? apply_tags(file, rc_bytes_of(rest.data + 2, size - 2), cell, expired, err) : RC_OK;
 }
 
-/* Bytes of the number that rc_reader_vlong would read; most rows never need its value. */
+/* Returns the size of the vlong at the start of `rest`, without decoding it: most rows never need its value. */
 static inline size_t
 vlong_size(rc_bytes rest)
 {
@@ -200,9 +210,9 @@ rc_cursor_is_reference(const rc_cell *cell, rc_bytes *table)
 	return found;
 }
 
-/* Most qualifiers differ in their first byte. */
+/* Returns whether qualifier a sorts before b.  Most qualifiers differ in their first byte. */
 static inline bool
-is_before(rc_bytes a, rc_bytes b)
+qualifier_precedes(rc_bytes a, rc_bytes b)
 {
 	return (a.len > 0 && b.len > 0 && a.data[0] < b.data[0]) || rc_bytes_compare(a, b) < 0;
 }
@@ -210,7 +220,7 @@ is_before(rc_bytes a, rc_bytes b)
 /* ----- rows ----- */
 
 static inline rc_status
-take_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
+append_next_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
 {
 	rc_buf	   *cells = &file->cells;
 	rc_cell    *cell;
@@ -222,21 +232,22 @@ take_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
 	cell = (rc_cell *) (cells->data + cells->len);
 	size = read_cell(file->rest, row, family, cell);
 	if (size == 0)
-		return malformed(file, err);
+		return malformed_cell_error(file, err);
 	file->rest = rc_bytes_of(file->rest.data + size, file->rest.len - size);
-	if (file->facts.form.tags && take_tags(file, cell, &expired, err) != RC_OK)
+	if (file->facts.form.tags && read_tags(file, cell, &expired, err) != RC_OK)
 		return err->status;
 	size = file->facts.form.sequence ? vlong_size(file->rest) : 0;
 	if (size > file->rest.len)
-		return malformed(file, err);
+		return malformed_cell_error(file, err);
 	file->rest = rc_bytes_of(file->rest.data + size, file->rest.len - size);
-	if (cells->len > 0 && !is_before(cell[-1].qualifier, cell->qualifier))
+	if (cells->len > 0 && !qualifier_precedes(cell[-1].qualifier, cell->qualifier))
 	{
-		if (!rc_bytes_equal(cell[-1].qualifier, cell->qualifier) || (int64_t) cell[-1].timestamp < (int64_t) cell->timestamp)
-			return malformed(file, err);
-		file->simple = false;
+		if (!rc_bytes_equal(cell[-1].qualifier, cell->qualifier) ||
+			(int64_t) cell[-1].timestamp < (int64_t) cell->timestamp)
+			return malformed_cell_error(file, err);
+		file->is_simple_row = false;
 	}
-	file->simple &= cell->type == RC_CELL_PUT;
+	file->is_simple_row &= cell->type == RC_CELL_PUT;
 	cells->len += expired ? 0 : sizeof(rc_cell);
 	return RC_OK;
 }
@@ -251,45 +262,49 @@ rc_cursor_take(rc_hfile *file, rc_error *err)
 
 	if (file->held.len > 0)
 		rc_cursor_release(file);
-	file->cells.len = file->key.len = file->passed = 0;
-	file->simple = true;
+	file->cells.len = file->key.len = file->ncells_read = 0;
+	file->is_simple_row = true;
 	file->has_references = false;
 	do
 	{
-		file->passed++;
-		if (take_cell(file, row, family, err) != RC_OK || (file->rest.len == 0 && next_block(file, &held, err) != RC_OK))
+		file->ncells_read++;
+		if (append_next_cell(file, row, family, err) != RC_OK ||
+			(file->rest.len == 0 && next_block(file, &held, err) != RC_OK))
 			return err->status;
 		if (file->rest.len == 0)
 		{
 			file->paused = file->stop_offset < file->facts.data_end;
-			return file->paused || rc_bytes_equal(key, file->facts.last_row) ? RC_OK : rc_store_damaged(err, file->path, "it lacks its last row");
+			return file->paused || rc_bytes_equal(key, file->facts.last_row) ?
+				RC_OK : rc_store_damaged(err, file->path, "it lacks its last row");
 		}
-		if (!peek(file->rest, &row))
-			return malformed(file, err);
+		if (!peek_row_key(file->rest, &row))
+			return malformed_cell_error(file, err);
 	} while (rc_bytes_equal(row, key));
 	file->key = row;
-	return rc_bytes_compare(key, row) < 0 ? RC_OK : malformed(file, err);
+	return rc_bytes_compare(key, row) < 0 ? RC_OK : malformed_cell_error(file, err);
 }
 
 /* ----- seeking ----- */
 
 static bool
-is_short_of(const rc_hfile *file, const rc_range *range)
+is_before_range_start(const rc_hfile *file, const rc_range *range)
 {
 	return file->key.len > 0 && rc_bytes_compare(file->key, range->start) < (range->start_inclusive ? 0 : 1);
 }
 
-/* Finds the block in which the range begins.  The offset is data_end if the file has no row of the range. */
+/* Finds the block in which the range begins.  *offset is data_end if the file has no row of the range. */
 static rc_status
 find_start(rc_hfile *file, const rc_range *range, uint64_t *offset, rc_error *err)
 {
 	bool		may_have = file->facts.last_row.len > 0 && rc_bytes_compare(range->start, file->facts.last_row) <= 0;
 	rc_index_entry entry = {.offset = file->facts.data_end};
 
-	if (may_have && range->start.len > 0 && rc_bytes_equal(range->start, range->stop) && rc_bloom_test(file, range->start, &may_have, err) != RC_OK)
+	if (may_have && range->start.len > 0 && rc_bytes_equal(range->start, range->stop) &&
+		rc_bloom_test(file, range->start, &may_have, err) != RC_OK)
 		return err->status;
 	/* A scan from the beginning needs no leaf of the index. */
-	if (may_have && file->facts.nlevels > 1 && rc_bytes_compare(range->start, RC_ITEMS(file->levels[0]->entries, rc_index_entry)->row) <= 0)
+	if (may_have && file->facts.nlevels > 1 &&
+		rc_bytes_compare(range->start, RC_ITEMS(file->levels[0]->entries, rc_index_entry)->row) <= 0)
 		entry.offset = 0;
 	else if (may_have && rc_index_find(file, range->start, &entry, err) != RC_OK)
 		return err->status;
@@ -306,7 +321,7 @@ rc_cursor_aim(rc_hfile *file, const rc_range *range, bool onward, bool eager, rc
 	file->target = UINT64_MAX;
 	if (onward && file->key.len == 0)
 		return RC_OK;
-	if ((!onward || is_short_of(file, range)) && find_start(file, range, &offset, err) != RC_OK)
+	if ((!onward || is_before_range_start(file, range)) && find_start(file, range, &offset, err) != RC_OK)
 		return err->status;
 	if ((file->paused = offset == file->facts.data_end))
 	{
@@ -322,7 +337,8 @@ rc_cursor_aim(rc_hfile *file, const rc_range *range, bool onward, bool eager, rc
 	file->stop_offset = file->facts.data_end;
 	if (range->stop.len > 0 && rc_index_end(file, range->stop, &file->stop_offset, err) != RC_OK)
 		return err->status;
-	rc_ahead_expect(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset, file->stop_offset, eager);
+	rc_ahead_expect(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset,
+					file->stop_offset, eager);
 	return RC_OK;
 }
 
@@ -337,10 +353,10 @@ rc_cursor_seek(rc_hfile *file, const rc_range *range, rc_error *err)
 		if (enter_block(file, file->target, -1, err) != RC_OK)
 			return err->status;
 		file->paused = file->target >= file->stop_offset;
-		if (!file->paused && !peek(file->rest, &file->key))
-			return malformed(file, err);
+		if (!file->paused && !peek_row_key(file->rest, &file->key))
+			return malformed_cell_error(file, err);
 	}
-	while (status == RC_OK && is_short_of(file, range))
+	while (status == RC_OK && is_before_range_start(file, range))
 		status = rc_cursor_take(file, err);
 	return status;
 }

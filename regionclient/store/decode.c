@@ -1,9 +1,9 @@
 /*
  * decode.c
- *		Encoded blocks -> cells as plain blocks have them, so that one reader serves all.
+ *		Converts encoded data blocks to the unencoded format, so that one cell parser serves all.
  *
- * Three encodings write a cell as what differs from the one before.  Its key is made here
- * of that one's, which lies in the output already.
+ * PREFIX, DIFF and FAST_DIFF store each cell as its difference from the previous cell.  The key is rebuilt from the
+ * previous key, which is already in the output.
  * Upstream: PrefixKeyDeltaEncoder, DiffKeyDeltaEncoder, FastDiffDeltaEncoder, RowIndexCodecV1,
  * TagCompressionContext, LRUDictionary.
  */
@@ -12,11 +12,11 @@
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
 
-/* A compressed tag is this byte, its length and its bytes, or two bytes with its place in the dictionary. */
+/* A compressed tag is either TAG_IS_NEW, a length and the tag's bytes, or a two-byte index into the dictionary. */
 #define TAG_IS_NEW			0xFF
 #define DICTIONARY_SIZE		127
 
-/* It holds the tags of a block.  When it is full, a new tag replaces the one that was used longest ago. */
+/* The tag dictionary of one block.  When it is full, a new tag replaces the least recently used one. */
 typedef struct dictionary
 {
 	rc_bytes	tags[DICTIONARY_SIZE];
@@ -29,15 +29,15 @@ typedef struct decoder
 {
 	rc_reader	in;
 	int			encoding;
-	rc_bytes	family;			/* with its length byte; empty: it is not known yet */
+	rc_bytes	family;			/* family name with its length byte; empty until it is read */
 
-	/* of the cell before, and while one is made of that one */
-	size_t		key_at;			/* in the output */
-	uint64_t	key_len;		/* 0: there is none */
+	/* The previous cell; updated field by field while the next cell is decoded. */
+	size_t		key_at;			/* offset of its key in the output */
+	uint64_t	key_len;		/* 0 before the first cell */
 	rc_bytes	value;
 	uint64_t	timestamp;
 	uint8_t		type;
-	dictionary	known;
+	dictionary	tag_dictionary;
 } decoder;
 
 int64_t
@@ -64,9 +64,9 @@ rc_key_row(rc_bytes key, rc_bytes *row)
 	return !r.failed;
 }
 
-/* Fills a key from *at up to `to` with the next bytes. */
+/* Copies input bytes into key[*at .. to), and advances *at. */
 static inline void
-fill(decoder *d, uint8_t *key, size_t *at, size_t to)
+fill_key(decoder *d, uint8_t *key, size_t *at, size_t to)
 {
 	if (*at >= to)
 		return;
@@ -80,19 +80,19 @@ fill(decoder *d, uint8_t *key, size_t *at, size_t to)
 	*at = to;
 }
 
-/* Row, family and qualifier behind what is common.  The family is written once in a block. */
+/* Completes the row, family and qualifier after the `at` shared bytes.  A block stores the family only once. */
 static bool
 fill_names(decoder *d, uint8_t *key, size_t at)
 {
-	size_t		end = d->key_len - KEY_TAIL;
+	size_t		end = d->key_len - KEY_SUFFIX_SIZE;
 	size_t		row_end;
 
-	fill(d, key, &at, 2);
+	fill_key(d, key, &at, 2);
 	if (d->in.failed || at > end || (row_end = 2 + (size_t) rc_load_u16(key)) > end)
 		return false;
 	if (at < row_end)
 	{
-		fill(d, key, &at, row_end);
+		fill_key(d, key, &at, row_end);
 		if (d->family.len == 0 && rc_reader_left(&d->in) > 0)
 			d->family = rc_reader_bytes(&d->in, 1 + (size_t) *d->in.at);
 		if (d->family.len == 0 || d->family.len > end - at)
@@ -100,12 +100,12 @@ fill_names(decoder *d, uint8_t *key, size_t at)
 		memcpy(key + at, d->family.data, d->family.len);
 		at += d->family.len;
 	}
-	fill(d, key, &at, end);
+	fill_key(d, key, &at, end);
 	return true;
 }
 
 static uint64_t
-read_time(decoder *d, uint8_t flags)
+read_timestamp(decoder *d, uint8_t flags)
 {
 	rc_bytes	bytes = rc_reader_bytes(&d->in, d->encoding == DIFF ? 1 + (flags >> 4 & 7) : 8 - (flags & 7));
 	uint64_t	time = 0;
@@ -124,7 +124,7 @@ read_time(decoder *d, uint8_t flags)
 	return flags & DIFF_TIME_IS_DIFF ? d->timestamp - time : time;
 }
 
-/* Lengths, key and value.  False: malformed, or out->failed. */
+/* Decodes a cell's lengths, key and value into `out`.  Returns false if it is malformed or out->failed. */
 static bool
 put_cell(decoder *d, rc_buf *out)
 {
@@ -138,58 +138,59 @@ put_cell(decoder *d, rc_buf *out)
 	uint8_t    *key;
 
 	key_len += d->encoding == PREFIX ? common : 0;
-	if (common > d->key_len || common > key_len || key_len < KEY_FIXED || key_len > common + left + d->family.len + KEY_TAIL ||
+	if (common > d->key_len || common > key_len || key_len < KEY_FIXED ||
+		key_len > common + left + d->family.len + KEY_SUFFIX_SIZE ||
 		(same_value ? value_len != d->value.len : value_len > left) ||
-		(key = rc_buf_reserve(out, RC_CELL_HEAD + key_len + value_len)) == NULL)
+		(key = rc_buf_reserve(out, RC_CELL_HEADER_SIZE + key_len + value_len)) == NULL)
 		return false;
 	rc_store_u64(key, key_len << 32 | value_len);
-	key += RC_CELL_HEAD;
+	key += RC_CELL_HEADER_SIZE;
 	memcpy(key, out->data + d->key_at, common);
-	d->key_at = out->len + RC_CELL_HEAD;
+	d->key_at = out->len + RC_CELL_HEADER_SIZE;
 	d->key_len = key_len;
 	if (d->encoding == PREFIX)
-		fill(d, key, &common, key_len);
+		fill_key(d, key, &common, key_len);
 	else
 	{
 		if (!fill_names(d, key, common))
 			return false;
-		d->timestamp = read_time(d, flags);
-		rc_store_u64(key + key_len - KEY_TAIL, d->timestamp);
+		d->timestamp = read_timestamp(d, flags);
+		rc_store_u64(key + key_len - KEY_SUFFIX_SIZE, d->timestamp);
 		key[key_len - 1] = d->type = same & SAME_TYPE ? d->type : rc_reader_u8(&d->in);
 	}
 	if (!same_value)
 		d->value = rc_reader_bytes(&d->in, value_len);
 	if (d->value.len > 0)
 		memcpy(key + key_len, d->value.data, d->value.len);
-	out->len += RC_CELL_HEAD + key_len + value_len;
+	out->len += RC_CELL_HEADER_SIZE + key_len + value_len;
 	return !d->in.failed;
 }
 
 static rc_bytes
 read_compressed_tag(decoder *d)
 {
-	dictionary *known = &d->known;
-	size_t		place = rc_reader_u8(&d->in);
+	dictionary *tag_dictionary = &d->tag_dictionary;
+	size_t		slot = rc_reader_u8(&d->in);
 
-	if (place != TAG_IS_NEW)
+	if (slot != TAG_IS_NEW)
 	{
-		place = place << 8 | rc_reader_u8(&d->in);
-		d->in.failed |= place >= known->n;
+		slot = slot << 8 | rc_reader_u8(&d->in);
+		d->in.failed |= slot >= tag_dictionary->n;
 		if (d->in.failed)
 			return rc_bytes_of(NULL, 0);
 	}
 	else
 	{
-		place = known->n < DICTIONARY_SIZE ? known->n++ : 0;
-		for (size_t i = 0; i < known->n; i++)
-			place = known->used[i] < known->used[place] ? i : place;
-		known->tags[place] = rc_reader_delimited(&d->in);
+		slot = tag_dictionary->n < DICTIONARY_SIZE ? tag_dictionary->n++ : 0;
+		for (size_t i = 0; i < tag_dictionary->n; i++)
+			slot = tag_dictionary->used[i] < tag_dictionary->used[slot] ? i : slot;
+		tag_dictionary->tags[slot] = rc_reader_delimited(&d->in);
 	}
-	known->used[place] = ++known->uses;
-	return known->tags[place];
+	tag_dictionary->used[slot] = ++tag_dictionary->uses;
+	return tag_dictionary->tags[slot];
 }
 
-/* The length in front is that of the plain tags. */
+/* Decompresses a cell's tags into `out`.  Their length prefix gives the uncompressed size. */
 static bool
 put_compressed_tags(decoder *d, rc_buf *out)
 {
@@ -210,9 +211,9 @@ put_compressed_tags(decoder *d, rc_buf *out)
 	return !d->in.failed;
 }
 
-/* What follows the value. */
+/* Copies the tags and the sequence ID that follow a cell's value. */
 static bool
-put_rest(decoder *d, rc_cell_form form, rc_buf *out)
+put_tags_and_sequence(decoder *d, rc_cell_form form, rc_buf *out)
 {
 	const uint8_t *from = d->in.at;
 
@@ -238,21 +239,21 @@ put_rest(decoder *d, rc_cell_form form, rc_buf *out)
 }
 
 static bool
-put_differences(decoder *d, rc_cell_form form, size_t limit, rc_buf *out)
+decode_delta_block(decoder *d, rc_cell_form form, size_t limit, rc_buf *out)
 {
-	/* their plain size, which HBase does not heed either */
+	/* Skip the unencoded size of the cells, which HBase ignores, too. */
 	rc_reader_u32(&d->in);
 	if (d->encoding == DIFF && rc_reader_left(&d->in) > 0)
 		d->family = rc_reader_bytes(&d->in, 1 + (size_t) *d->in.at);
 	while (!d->in.failed && d->in.at < d->in.end)
-		if (!put_cell(d, out) || !put_rest(d, form, out) || out->len > limit)
+		if (!put_cell(d, out) || !put_tags_and_sequence(d, form, out) || out->len > limit)
 			return false;
 	return !d->in.failed;
 }
 
-/* Plain cells, the number of rows, an offset for each, and the length of the cells. */
+/* Decodes ROW_INDEX_V1: unencoded cells, the number of rows, an offset for each row, and the size of the cells. */
 static bool
-put_indexed(decoder *d, rc_buf *out)
+decode_row_index_block(decoder *d, rc_buf *out)
 {
 	rc_bytes	cells = rc_reader_bytes(&d->in, rc_reader_left(&d->in) >= 4 ? rc_load_u32(d->in.end - 4) : 4);
 	uint64_t	rows = rc_reader_u32(&d->in);
@@ -270,11 +271,11 @@ rc_block_decode(rc_bytes block, rc_cell_form form, size_t limit, rc_buf *out, rc
 	rc_reader_init(&d.in, block);
 	d.encoding = rc_reader_u16(&d.in);
 	if (d.encoding == ROW_INDEX_V1)
-		good = put_indexed(&d, out);
+		good = decode_row_index_block(&d, out);
 	else if (d.encoding != PREFIX && d.encoding != DIFF && d.encoding != FAST_DIFF)
 		return rc_error_set(err, RC_UNSUPPORTED, "has the unknown data block encoding %d", d.encoding);
 	else
-		good = put_differences(&d, form, limit, out);
+		good = decode_delta_block(&d, form, limit, out);
 	if (out->failed)
 		return rc_no_memory(err);
 	if (out->len > limit)

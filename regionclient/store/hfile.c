@@ -1,9 +1,9 @@
 /*
  * hfile.c
- *		The bytes and blocks of a store file.
+ *		Reads the bytes and blocks of a store file.
  *
- * Every block is checked that is read, also those that are passed over: a data block with a
- * damaged header must not look like one of them.
+ * Every block that is read is verified, even if it is then skipped: otherwise a data block with a damaged header could
+ * pass for an index or Bloom block.
  * Upstream: HFileBlock, ChecksumUtil, BlockType.
  */
 #include "hfile_format.h"
@@ -13,7 +13,10 @@
 
 /* ----- bytes ----- */
 
-/* The host may have closed the descriptor, and then finds the file gone if HBase has moved it since. */
+/*
+ * Reads from a local file.  If the host has closed the descriptor and HBase has moved the file since, reopening fails,
+ * and the search for the file resumes.
+ */
 static rc_status
 read_local(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err)
 {
@@ -25,10 +28,10 @@ read_local(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *e
 		rc_transfer_close(transfer);
 		if (status == RC_OK)
 			break;
-		if (!rc_place_next(&file->search, status) || rc_place_enter(file, err) != RC_OK)
+		if (!rc_search_next(&file->search, status) || rc_search_open(file, err) != RC_OK)
 			return err->status;
 	}
-	rc_place_found(file);
+	rc_search_found(file);
 	return rc_hfile_check_size(file, err);
 }
 
@@ -43,7 +46,8 @@ rc_hfile_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_erro
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if ((to = rc_buf_reserve(out, len)) == NULL)
 		return rc_no_memory(err);
-	if (len > 0 && (file->snapshot->remote ? rc_ahead_read(file, offset, len, to, err) : read_local(file, offset, len, to, err)) != RC_OK)
+	if (len > 0 && (file->snapshot->remote ? rc_ahead_read(file, offset, len, to, err) :
+					read_local(file, offset, len, to, err)) != RC_OK)
 		return err->status;
 	out->len += len;
 	file->stats->bytes += len;
@@ -53,24 +57,26 @@ rc_hfile_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_erro
 /* ----- blocks ----- */
 
 static bool
-is_kind(const rc_block *block, const char *magic)
+has_magic(const rc_block *block, const char *magic)
 {
 	return block->magic == rc_load_u64((const uint8_t *) magic);
 }
 
 static bool
-checksums_hold(const rc_hfile *file, rc_bytes stored)
+checksums_match(const rc_hfile *file, rc_bytes stored)
 {
-	uint8_t		type = stored.data[AT_CHECKSUM];
-	uint64_t	chunk = rc_load_u32(stored.data + AT_CHUNK_SIZE);
-	uint64_t	checked = rc_load_u32(stored.data + AT_CHECKED_SIZE);
+	uint8_t		type = stored.data[HEADER_CHECKSUM_TYPE];
+	uint64_t	chunk = rc_load_u32(stored.data + HEADER_CHUNK_SIZE);
+	uint64_t	checked = rc_load_u32(stored.data + HEADER_CHECKED_SIZE);
 
-	if (type > CHECKSUM_CRC32C || chunk == 0 || checked < BLOCK_HEADER || stored.len != checked + (checked + chunk - 1) / chunk * 4)
+	if (type > CHECKSUM_CRC32C || chunk == 0 || checked < BLOCK_HEADER_SIZE ||
+		stored.len != checked + (checked + chunk - 1) / chunk * 4)
 		return false;
 	for (uint64_t at = 0; at < checked && type != CHECKSUM_NONE; at += chunk)
 	{
 		size_t		len = checked - at < chunk ? checked - at : chunk;
-		uint32_t	sum = type == CHECKSUM_CRC32C ? file->snapshot->config.crc32c(stored.data + at, len) : (uint32_t) crc32(0, stored.data + at, (uInt) len);
+		uint32_t	sum = type == CHECKSUM_CRC32C ? file->snapshot->config.crc32c(stored.data + at, len) :
+			(uint32_t) crc32(0, stored.data + at, (uInt) len);
 
 		if (sum != rc_load_u32(stored.data + checked + at / chunk * 4))
 			return false;
@@ -78,9 +84,9 @@ checksums_hold(const rc_hfile *file, rc_bytes stored)
 	return true;
 }
 
-/* What was made in the file's scratch becomes the block's data. */
+/* Makes the contents of file->scratch the block's data, by swapping the buffers. */
 static void
-take_scratch(rc_hfile *file, rc_block *block)
+swap_in_scratch(rc_hfile *file, rc_block *block)
 {
 	rc_buf		before = block->memory;
 
@@ -91,36 +97,40 @@ take_scratch(rc_hfile *file, rc_block *block)
 }
 
 static rc_status
-unpack(rc_hfile *file, rc_block *block, rc_error *err)
+decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 {
 	const uint8_t *header = block->memory.data;
-	size_t		len = rc_load_u32(header + AT_PLAIN_SIZE);
+	size_t		len = rc_load_u32(header + HEADER_PLAIN_SIZE);
 
-	block->data = rc_bytes_of(header + BLOCK_HEADER, rc_load_u32(header + AT_CHECKED_SIZE) - BLOCK_HEADER);
+	block->data = rc_bytes_of(header + BLOCK_HEADER_SIZE,
+							  rc_load_u32(header + HEADER_CHECKED_SIZE) - BLOCK_HEADER_SIZE);
 	rc_buf_reset(&file->scratch);
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if (file->facts.codec != CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
 		return rc_no_memory(err);
-	if (file->facts.codec == CODEC_NONE ? block->data.len != len : !rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
-		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " does not decompress, or needs a dictionary", block->offset);
+	if (file->facts.codec == CODEC_NONE ? block->data.len != len :
+		!rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
+		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " does not decompress, or needs a dictionary",
+								block->offset);
 	if (file->facts.codec != CODEC_NONE)
 	{
 		file->scratch.len = len;
-		take_scratch(file, block);
+		swap_in_scratch(file, block);
 	}
-	if (!is_kind(block, MAGIC_ENCODED_DATA))
+	if (!has_magic(block, MAGIC_ENCODED_DATA))
 		return RC_OK;
 	if (rc_block_decode(block->data, file->facts.form, file->snapshot->limit, &file->scratch, err) != RC_OK)
 		return rc_error_set(err, err->status, "file \"%s\" %s", file->path, err->message);
-	take_scratch(file, block);
+	swap_in_scratch(file, block);
 	return RC_OK;
 }
 
 static bool
 has_no_cells(const rc_block *block)
 {
-	return is_kind(block, MAGIC_LEAF_INDEX) || is_kind(block, MAGIC_BLOOM_CHUNK) || is_kind(block, MAGIC_INNER_INDEX) || is_kind(block, MAGIC_META);
+	return has_magic(block, MAGIC_LEAF_INDEX) || has_magic(block, MAGIC_BLOOM_CHUNK) ||
+		has_magic(block, MAGIC_INNER_INDEX) || has_magic(block, MAGIC_META);
 }
 
 rc_status
@@ -133,19 +143,20 @@ rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *bloc
 	*block = (rc_block) {.memory = *memory,.offset = offset};
 	rc_buf_reset(memory);
 	file->ahead.reading_cells = magic == NULL;
-	status = rc_hfile_bytes(file, offset, BLOCK_HEADER, memory, err);
+	status = rc_hfile_bytes(file, offset, BLOCK_HEADER_SIZE, memory, err);
 	if (status == RC_OK)
-		status = rc_hfile_bytes(file, offset + BLOCK_HEADER, rc_load_u32(memory->data + AT_STORED_SIZE), memory, err);
+		status = rc_hfile_bytes(file, offset + BLOCK_HEADER_SIZE, rc_load_u32(memory->data + HEADER_STORED_SIZE),
+								memory, err);
 	if (status != RC_OK)
 		return status;
 	file->stats->blocks++;
-	if (!checksums_hold(file, rc_buf_bytes(memory)))
+	if (!checksums_match(file, rc_buf_bytes(memory)))
 		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " has a wrong checksum", offset);
 	end = offset + memory->len;
 	block->magic = rc_load_u64(memory->data);
-	block->previous = (int64_t) rc_load_u64(memory->data + AT_PREVIOUS);
-	if (magic != NULL ? is_kind(block, magic) : is_kind(block, MAGIC_DATA) || is_kind(block, MAGIC_ENCODED_DATA))
-		status = unpack(file, block, err);
+	block->previous = (int64_t) rc_load_u64(memory->data + HEADER_PREVIOUS_BLOCK);
+	if (magic != NULL ? has_magic(block, magic) : has_magic(block, MAGIC_DATA) || has_magic(block, MAGIC_ENCODED_DATA))
+		status = decompress_and_decode(file, block, err);
 	else if (magic != NULL || !has_no_cells(block))
 		status = rc_store_damaged(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);
 	block->end = status == RC_OK ? end : 0;
@@ -168,7 +179,7 @@ make_part(rc_hfile *file, const rc_block *block, rc_part_parser parse, rc_part *
 	good = parse(file, part);
 	if (good && !part->entries.failed)
 	{
-		rc_part_keep(part, file->listed);
+		rc_part_insert(part, file->listed);
 		return RC_OK;
 	}
 	if (part->entries.failed)
@@ -180,7 +191,8 @@ make_part(rc_hfile *file, const rc_block *block, rc_part_parser parse, rc_part *
 }
 
 rc_status
-rc_hfile_part(rc_hfile *file, const rc_index_entry *block, const char *magic, rc_part_parser parse, rc_part **holder, rc_error *err)
+rc_hfile_part(rc_hfile *file, const rc_index_entry *block, const char *magic, rc_part_parser parse,
+			  rc_part **holder, rc_error *err)
 {
 	rc_block	read = {.memory.host = file->snapshot->host};
 	rc_status	status;
@@ -188,7 +200,8 @@ rc_hfile_part(rc_hfile *file, const rc_index_entry *block, const char *magic, rc
 	if (*holder != NULL && (*holder)->offset == block->offset)
 		return RC_OK;
 	rc_part_release(holder);
-	if ((*holder = rc_part_find(file->listed, block->offset)) != NULL && (*holder)->magic == rc_load_u64((const uint8_t *) magic))
+	if ((*holder = rc_part_find(file->listed, block->offset)) != NULL &&
+		(*holder)->magic == rc_load_u64((const uint8_t *) magic))
 		return RC_OK;
 	rc_part_release(holder);
 	rc_ahead_fetch(file, block->offset, block->size);

@@ -11,7 +11,7 @@
 
 #include "store.h"
 
-/* BlockType: a block begins with one of these. */
+/* BlockType: the magic string with which each kind of block begins. */
 #define MAGIC_SIZE			8
 #define MAGIC_DATA			"DATABLK*"
 #define MAGIC_ENCODED_DATA	"DATABLKE"
@@ -24,17 +24,17 @@
 #define MAGIC_META			"METABLKc"
 #define MAGIC_TRAILER		"TRABLK\"$"
 
-/* ProtobufMagic: the file info begins with this. */
+/* ProtobufMagic: the first bytes of the file info. */
 #define MAGIC_PROTOBUF		"PBUF"
 
-/* HFileBlock: these are the size of a block's header and the offsets of its fields. */
-#define BLOCK_HEADER	33
-#define AT_STORED_SIZE	8		/* This size includes the checksums, but not the header. */
-#define AT_PLAIN_SIZE	12
-#define AT_PREVIOUS		16		/* This is the offset of the last block of the same kind, or -1. */
-#define AT_CHECKSUM		24
-#define AT_CHUNK_SIZE	25
-#define AT_CHECKED_SIZE	29		/* This size includes the header, but not the checksums. */
+/* HFileBlock: the size of a block's header, and the byte offsets of its fields. */
+#define BLOCK_HEADER_SIZE		33
+#define HEADER_STORED_SIZE		8		/* size of the block on disk, with checksums but without header */
+#define HEADER_PLAIN_SIZE		12
+#define HEADER_PREVIOUS_BLOCK	16		/* file offset of the previous block of the same kind, or -1 */
+#define HEADER_CHECKSUM_TYPE	24
+#define HEADER_CHUNK_SIZE		25
+#define HEADER_CHECKED_SIZE		29		/* number of bytes that the checksums cover: header and contents */
 
 /* ChecksumType */
 enum
@@ -48,7 +48,7 @@ enum
 	CODEC_GZ = 1, CODEC_NONE = 2, CODEC_SNAPPY = 3, CODEC_LZ4 = 4, CODEC_ZSTD = 6
 };
 
-/* zlib.h: adding this to the window bits selects the gzip format. */
+/* zlib.h: adding this constant to windowBits selects the gzip format. */
 #define GZIP_HEADER		16
 
 /* DataBlockEncoding */
@@ -57,7 +57,10 @@ enum
 	PREFIX = 2, DIFF = 3, FAST_DIFF = 4, ROW_INDEX_V1 = 7
 };
 
-/* DiffKeyDeltaEncoder, FastDiffDeltaEncoder: the first byte of a cell has these flags.  FAST_DIFF shifts the first three. */
+/*
+ * DiffKeyDeltaEncoder, FastDiffDeltaEncoder: flags in the first byte of an encoded cell.  FAST_DIFF shifts the first
+ * three left by FAST_FLAG_SHIFT.
+ */
 #define SAME_KEY_LENGTH		0x01
 #define SAME_VALUE_LENGTH	0x02
 #define SAME_TYPE			0x04
@@ -66,16 +69,16 @@ enum
 #define FAST_SAME_VALUE		0x40
 #define FAST_FLAG_SHIFT		3
 
-/* KeyValue: a key ends with its timestamp and type. */
-#define KEY_TAIL		9
+/* KeyValue: bytes of the timestamp and type at the end of a key. */
+#define KEY_SUFFIX_SIZE		9
 
-/* HFileBlockIndex: an entry has the offset and size of a block before its key. */
-#define ENTRY_FIXED		12
+/* HFileBlockIndex: bytes of the block offset and block size that precede the key of an index entry. */
+#define INDEX_ENTRY_OVERHEAD		12
 
-/* FixedFileTrailer: the trailer of version 3 has this size. */
+/* FixedFileTrailer: bytes of the trailer in HFile version 3. */
 #define TRAILER_SIZE_3	4096
 
-/* FileTrailerProto */
+/* Field numbers of FileTrailerProto */
 #define TRAILER_INFO		1
 #define TRAILER_INDEX		2
 #define TRAILER_INDEX_BYTES	3
@@ -90,19 +93,19 @@ enum
 #define TRAILER_CODEC		12
 #define TRAILER_KEY			13
 
-/* FileInfoProto, BytesBytesPair */
+/* Field numbers of FileInfoProto and BytesBytesPair */
 #define INFO_PAIR		1
 #define PAIR_NAME		1
 #define PAIR_VALUE		2
 
-/* CompoundBloomFilterBase, Hash */
+/* The Bloom filter's format version (CompoundBloomFilterBase) and hash type (Hash) */
 #define BLOOM_VERSION	3
 #define HASH_MURMUR		1
 
 /* Returns HBase's MurmurHash of a key. */
 extern uint32_t rc_bloom_hash(rc_bytes key, uint32_t seed);
 
-/* BloomFilterUtil: returns the number of the bit that a hash selects in a chunk of so many bytes. */
+/* BloomFilterUtil: returns the number of the bit that a hash selects in a chunk of chunk_size bytes. */
 static inline int
 rc_bloom_bit(uint32_t hash, size_t chunk_size)
 {

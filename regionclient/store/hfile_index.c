@@ -1,14 +1,14 @@
 /*
  * hfile_index.c
- *		The index of a store file: which data block has a row, or lies at an offset.
+ *		Searches the block index of a store file, by row key or by offset.
  *
- * Each leaf of it is written behind its data blocks, the levels above at the end of the file.
+ * Each leaf index block follows its data blocks; the upper levels are at the end of the file.
  * Upstream: HFileBlockIndex, NoOpIndexBlockEncoder.
  */
 #include "hfile_format.h"
 
-/* What a root with levels below it ends with: where the middle key is. */
-#define MIDDLE_SIZE		16
+/* Bytes of the mid-key position at the end of a multi-level index's root block. */
+#define MID_KEY_INFO_SIZE		16
 
 static const rc_index_entry *
 entries_of(const rc_hfile *file, uint64_t level, size_t *n)
@@ -17,7 +17,7 @@ entries_of(const rc_hfile *file, uint64_t level, size_t *n)
 	return RC_ITEMS(file->levels[level]->entries, rc_index_entry);
 }
 
-/* key_len: SIZE_MAX where the key has its length in front. */
+/* Parses one index entry.  key_len is SIZE_MAX if the key has a length prefix, as in the root block. */
 static void
 read_entry(const rc_hfile *file, rc_reader *r, size_t key_len, rc_buf *entries)
 {
@@ -26,7 +26,8 @@ read_entry(const rc_hfile *file, rc_reader *r, size_t key_len, rc_buf *entries)
 
 	entry.size = rc_reader_u32(r);
 	if (!rc_key_row(rc_reader_bytes(r, key_len != SIZE_MAX ? key_len : (size_t) rc_reader_vlong(r)), &entry.row) ||
-		entry.offset >= file->facts.data_end || (last != NULL && (entry.offset <= last->offset || rc_bytes_compare(entry.row, last->row) < 0)))
+		entry.offset >= file->facts.data_end ||
+		(last != NULL && (entry.offset <= last->offset || rc_bytes_compare(entry.row, last->row) < 0)))
 		r->failed = true;
 	rc_buf_put(entries, &entry, sizeof(entry));
 }
@@ -40,40 +41,45 @@ parse_root(const rc_hfile *file, rc_part *part)
 	rc_reader_init(&r, rc_buf_bytes(&part->memory));
 	for (uint64_t i = 0; i < count && !r.failed; i++)
 		read_entry(file, &r, SIZE_MAX, &part->entries);
-	return !r.failed && rc_reader_left(&r) == (file->facts.nlevels > 1 ? MIDDLE_SIZE : 0) && (count > 0) == (file->facts.last_row.len > 0);
+	return !r.failed && rc_reader_left(&r) == (file->facts.nlevels > 1 ? MID_KEY_INFO_SIZE : 0) &&
+		(count > 0) == (file->facts.last_row.len > 0);
 }
 
 rc_status
 rc_index_load(rc_hfile *file, rc_error *err)
 {
-	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.data_end}, MAGIC_ROOT_INDEX, parse_root, &file->levels[0], err);
+	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.data_end}, MAGIC_ROOT_INDEX,
+						 parse_root, &file->levels[0], err);
 }
 
-/* Below the root: the number of entries, where each begins and the last ends, and the entries. */
+/* Parses a non-root index block: the number of entries, their start offsets and the final end offset, the entries. */
 static bool
 parse_level(const rc_hfile *file, rc_part *part)
 {
-	rc_bytes	places;
+	rc_bytes	offsets;
 	rc_reader	r;
 	size_t		count;
 
 	rc_reader_init(&r, rc_buf_bytes(&part->memory));
 	count = rc_reader_u32(&r);
-	places = rc_reader_bytes(&r, 4 * (count + 1));
+	offsets = rc_reader_bytes(&r, 4 * (count + 1));
 	for (size_t i = 0; i < count && !r.failed; i++)
-		read_entry(file, &r, rc_load_u32(places.data + 4 * i + 4) - rc_load_u32(places.data + 4 * i) - ENTRY_FIXED, &part->entries);
+		read_entry(file, &r,
+				   rc_load_u32(offsets.data + 4 * i + 4) - rc_load_u32(offsets.data + 4 * i) - INDEX_ENTRY_OVERHEAD,
+				   &part->entries);
 	return !r.failed && count > 0 && rc_reader_left(&r) == 0;
 }
 
 static rc_status
 load_level(rc_hfile *file, uint64_t depth, const rc_index_entry *block, rc_error *err)
 {
-	return rc_hfile_part(file, block, depth + 1 == file->facts.nlevels ? MAGIC_LEAF_INDEX : MAGIC_INNER_INDEX, parse_level, &file->levels[depth], err);
+	return rc_hfile_part(file, block, depth + 1 == file->facts.nlevels ? MAGIC_LEAF_INDEX : MAGIC_INNER_INDEX,
+						 parse_level, &file->levels[depth], err);
 }
 
-/* Goes down to the last leaf that an entry leads to, which ends where all its blocks do. */
+/* Replaces *entry by the entry of the last leaf block below it.  That leaf follows all data blocks of the subtree. */
 static rc_status
-reach_leaf(rc_hfile *file, uint64_t depth, rc_index_entry *entry, rc_error *err)
+find_last_leaf(rc_hfile *file, uint64_t depth, rc_index_entry *entry, rc_error *err)
 {
 	for (size_t n; ++depth + 1 < file->facts.nlevels;)
 	{
@@ -87,9 +93,11 @@ reach_leaf(rc_hfile *file, uint64_t depth, rc_index_entry *entry, rc_error *err)
 	return RC_OK;
 }
 
-/* By a row, or if that is NULL by an offset.  With `last` it finds the block in which the row would end. */
+/*
+ * Finds a data block by row, or by offset if `row` is NULL.  With `last`, finds the block in which the row would end.
+ */
 static rc_status
-descend(rc_hfile *file, const rc_bytes *row, bool last, uint64_t offset, rc_index_entry *found, rc_error *err)
+search_index(rc_hfile *file, const rc_bytes *row, bool last, uint64_t offset, rc_index_entry *found, rc_error *err)
 {
 	*found = (rc_index_entry) {.offset = file->facts.data_end};
 	for (uint64_t depth = 0; depth < file->facts.nlevels && file->facts.last_row.len > 0; depth++)
@@ -105,10 +113,11 @@ descend(rc_hfile *file, const rc_bytes *row, bool last, uint64_t offset, rc_inde
 			size_t		middle = (low + high) / 2;
 			rc_index_entry before = entries[middle - 1];
 
-			if (row == NULL && reach_leaf(file, depth, &before, err) != RC_OK)
+			if (row == NULL && find_last_leaf(file, depth, &before, err) != RC_OK)
 				return err->status;
-			/* a block whose key has the row may follow one with the row's first cells */
-			if (row != NULL ? rc_bytes_compare(entries[middle].row, *row) < (last ? 1 : 0) : before.offset + before.size <= offset)
+			/* A block whose index key equals the row may follow a block with the row's first cells. */
+			if (row != NULL ? rc_bytes_compare(entries[middle].row, *row) < (last ? 1 : 0) :
+				before.offset + before.size <= offset)
 				low = middle;
 			else
 				high = middle;
@@ -121,13 +130,13 @@ descend(rc_hfile *file, const rc_bytes *row, bool last, uint64_t offset, rc_inde
 rc_status
 rc_index_find(rc_hfile *file, rc_bytes row, rc_index_entry *found, rc_error *err)
 {
-	return descend(file, &row, false, 0, found, err);
+	return search_index(file, &row, false, 0, found, err);
 }
 
 rc_status
 rc_index_at(rc_hfile *file, uint64_t offset, rc_index_entry *found, rc_error *err)
 {
-	return descend(file, NULL, false, offset, found, err);
+	return search_index(file, NULL, false, offset, found, err);
 }
 
 rc_status
@@ -138,7 +147,7 @@ rc_index_end(rc_hfile *file, rc_bytes row, uint64_t *end, rc_error *err)
 	*end = file->facts.data_end;
 	if (rc_bytes_compare(row, file->facts.last_row) >= 0)
 		return RC_OK;
-	if (descend(file, &row, true, 0, &found, err) != RC_OK)
+	if (search_index(file, &row, true, 0, &found, err) != RC_OK)
 		return err->status;
 	if (found.size < *end - found.offset)
 		*end = found.offset + (rc_bytes_compare(found.row, row) <= 0 ? found.size : 0);

@@ -1,30 +1,30 @@
 /*
  * hfile_info.c
- *		What a store file says of itself, in its trailer and its block of file info.
+ *		Reads the metadata of a store file from its trailer and its file info block.
  *
- * The trailer has no checksum.  So it says only where blocks are that have one, and which
- * data blocks there are is taken from the index.
+ * The trailer has no checksum, so it is used only to locate blocks that have one.  The data blocks are found through
+ * the index.
  * Upstream: FixedFileTrailer, HFileInfo, HStoreFile.open, TimeRangeTracker; HFile.proto.
  */
 #include "hfile_format.h"
 
 #include "regionclient/wire/field.h"
 
-/* HFile 2 has a shorter trailer and no tags.  Before its minor version 2, of HBase 0.96, the trailer is no message. */
-#define TRAILER_SIZE_2	212
-#define LEAST_MINOR_2	2
+/* HFile version 2 has a shorter trailer and no tags.  Its trailer is protobuf from version 2.2 (HBase 0.96) on. */
+#define TRAILER_SIZE_2		212
+#define MIN_MINOR_VERSION_2	2
 
-/* Bytes of a cell beside key and value: their lengths, and the shortest sequence number. */
-#define CELL_FIXED		9
+/* Bytes of a cell besides key and value: their two lengths, and the shortest sequence ID. */
+#define CELL_OVERHEAD_BYTES		9
 
-/* What stands before the sequence number in the name of a file that was loaded in bulk. */
-#define BULK_MARK		"SeqId_"
+/* Prefix of the sequence ID in the name of a bulk-loaded file. */
+#define SEQ_ID_PREFIX		"SeqId_"
 
 /* ----- file info: pairs of names and values ----- */
 
-/* Without data where there is none. */
+/* Returns the value of a file info entry; its data is NULL if there is no such entry. */
 static rc_bytes
-value_of(rc_bytes pairs, const char *name)
+info_value(rc_bytes pairs, const char *name)
 {
 	rc_bytes	first;
 	rc_bytes	second;
@@ -32,15 +32,16 @@ value_of(rc_bytes pairs, const char *name)
 	rc_field	f;
 
 	for (rc_reader_init(&r, pairs); rc_field_next(&r, &f);)
-		if (rc_field_find_bytes(f.bytes, PAIR_NAME, &first) && rc_bytes_equal(first, rc_bytes_cstr(name)) && rc_field_find_bytes(f.bytes, PAIR_VALUE, &second))
+		if (rc_field_find_bytes(f.bytes, PAIR_NAME, &first) && rc_bytes_equal(first, rc_bytes_cstr(name)) &&
+			rc_field_find_bytes(f.bytes, PAIR_VALUE, &second))
 			return second;
 	return rc_bytes_of(NULL, 0);
 }
 
 static uint64_t
-number_of(rc_bytes pairs, const char *name)
+info_number(rc_bytes pairs, const char *name)
 {
-	rc_bytes	value = value_of(pairs, name);
+	rc_bytes	value = info_value(pairs, name);
 	uint64_t	number = 0;
 
 	for (size_t i = 0; i < value.len; i++)
@@ -49,24 +50,26 @@ number_of(rc_bytes pairs, const char *name)
 }
 
 static bool
-skip(rc_reader *r, const char *magic)
+consume_magic(rc_reader *r, const char *magic)
 {
 	return rc_bytes_equal(rc_reader_bytes(r, strlen(magic)), rc_bytes_cstr(magic));
 }
 
+/* Sets the file's sequence ID and bulk load facts, from its name and file info. */
 static void
-take_sequence(rc_hfile *file, rc_bytes pairs)
+set_sequence_id(rc_hfile *file, rc_bytes pairs)
 {
 	rc_bytes	name = file->listed->name;
-	size_t		at = strlen(BULK_MARK);
-	bool		keeps_own = number_of(pairs, "SKIP_RESET_SEQ_ID") != 0;
+	size_t		at = strlen(SEQ_ID_PREFIX);
+	bool		keeps_own = info_number(pairs, "SKIP_RESET_SEQ_ID") != 0;
 	bool		in_bulk;
 
-	while (at < name.len && memcmp(name.data + at - strlen(BULK_MARK), BULK_MARK, strlen(BULK_MARK)) != 0)
+	while (at < name.len && memcmp(name.data + at - strlen(SEQ_ID_PREFIX), SEQ_ID_PREFIX, strlen(SEQ_ID_PREFIX)) != 0)
 		at++;
-	in_bulk = at < name.len || value_of(pairs, "BULKLOAD_TIMESTAMP").len > 0;
-	file->facts.written_for_bulk = value_of(pairs, "BULKLOAD_TIMESTAMP").len > 0 ? (int64_t) number_of(pairs, "BULKLOAD_TIMESTAMP") : INT64_MAX;
-	file->facts.sequence = at < name.len ? 0 : number_of(pairs, "MAX_SEQ_ID_KEY");
+	in_bulk = at < name.len || info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0;
+	file->facts.written_for_bulk = info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0 ?
+		(int64_t) info_number(pairs, "BULKLOAD_TIMESTAMP") : INT64_MAX;
+	file->facts.sequence = at < name.len ? 0 : info_number(pairs, "MAX_SEQ_ID_KEY");
 	for (; at < name.len && name.data[at] != '_'; at++)
 		file->facts.sequence = file->facts.sequence * 10 + (uint8_t) (name.data[at] - '0');
 	file->facts.sequence += file->listed->top + (in_bulk && keeps_own);
@@ -82,32 +85,39 @@ parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 	bool		has_times;
 
 	rc_reader_init(&r, info->data);
-	r.failed |= !skip(&r, MAGIC_PROTOBUF);
+	r.failed |= !consume_magic(&r, MAGIC_PROTOBUF);
 	pairs = rc_reader_delimited(&r);
 	if (r.failed || !rc_field_find_bytes(pairs, INFO_PAIR, &value))
 		return rc_store_damaged(err, file->path, "its file info is malformed");
-	value = value_of(pairs, "INDEX_BLOCK_ENCODING");
+	value = info_value(pairs, "INDEX_BLOCK_ENCODING");
 	if (value.len > 0 && !rc_bytes_equal(value, rc_bytes_cstr("NONE")))
-		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has an encoded index, which only HBase reads", file->path);
-	file->facts.form.sequence = number_of(pairs, "KEY_VALUE_VERSION") == 1;
-	file->facts.form.tags = value_of(pairs, "hfile.MAX_TAGS_LEN").len > 0;
-	file->facts.form.compressed_tags = number_of(pairs, "hfile.MAX_TAGS_LEN") > 0 && number_of(pairs, "hfile.TAGS_COMPRESSED") != 0;
-	file->facts.cell_bytes = CELL_FIXED + (double) number_of(pairs, "hfile.AVG_KEY_LEN") + (double) number_of(pairs, "hfile.AVG_VALUE_LEN");
-	rc_key_row(value_of(pairs, "hfile.LASTKEY"), &file->facts.last_row);
-	/* HBase 2.0 wrote a message there; a tool may leave the range as it is before the first cell */
-	value = value_of(pairs, "TIMERANGE");
-	has_times = value.len == 16 && memcmp(value.data, MAGIC_PROTOBUF, 4) != 0 && (int64_t) rc_load_u64(value.data) <= (int64_t) rc_load_u64(value.data + 8) &&
+		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has an encoded index, which only HBase reads",
+							file->path);
+	file->facts.form.sequence = info_number(pairs, "KEY_VALUE_VERSION") == 1;
+	file->facts.form.tags = info_value(pairs, "hfile.MAX_TAGS_LEN").len > 0;
+	file->facts.form.compressed_tags = info_number(pairs, "hfile.MAX_TAGS_LEN") > 0 &&
+		info_number(pairs, "hfile.TAGS_COMPRESSED") != 0;
+	file->facts.cell_bytes = CELL_OVERHEAD_BYTES + (double) info_number(pairs, "hfile.AVG_KEY_LEN") +
+		(double) info_number(pairs, "hfile.AVG_VALUE_LEN");
+	rc_key_row(info_value(pairs, "hfile.LASTKEY"), &file->facts.last_row);
+	/* HBase 2.0 wrote TIMERANGE as protobuf, and a tool may leave it at its initial, empty value.  Ignore both. */
+	value = info_value(pairs, "TIMERANGE");
+	has_times = value.len == 16 && memcmp(value.data, MAGIC_PROTOBUF, 4) != 0 &&
+		(int64_t) rc_load_u64(value.data) <= (int64_t) rc_load_u64(value.data + 8) &&
 		(int64_t) rc_load_u64(value.data) >= 0;
 	file->facts.oldest = has_times ? (int64_t) rc_load_u64(value.data) : 0;
 	file->facts.newest = has_times ? (int64_t) rc_load_u64(value.data + 8) : INT64_MAX;
-	take_sequence(file, pairs);
-	file->facts.bloom_offset = rc_bytes_equal(value_of(pairs, "BLOOM_FILTER_TYPE"), rc_bytes_cstr("ROW")) ? info->end : 0;
+	set_sequence_id(file, pairs);
+	file->facts.bloom_offset = rc_bytes_equal(info_value(pairs, "BLOOM_FILTER_TYPE"), rc_bytes_cstr("ROW")) ?
+		info->end : 0;
 	return RC_OK;
 }
 
 /* ----- the trailer ----- */
 
-/* Its message, in the file's scratch.  The last four bytes of a file are its minor version and its major version. */
+/*
+ * Reads the trailer's protobuf message into file->scratch.  A file's last four bytes are its minor and major version.
+ */
 static rc_status
 read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 {
@@ -119,14 +129,16 @@ read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 	if (rc_hfile_bytes(file, file->facts.size - len, len, &file->scratch, err) != RC_OK)
 		return err->status;
 	major = len >= 4 ? rc_load_u32(file->scratch.data + len - 4) & 0xFFFFFF : 0;
-	if (major == 4 || (major == 2 && file->scratch.data[len - 4] < LEAST_MINOR_2))
-		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has version %u.%u of the HFile format, which only HBase reads", file->path,
+	if (major == 4 || (major == 2 && file->scratch.data[len - 4] < MIN_MINOR_VERSION_2))
+		return rc_error_set(err, RC_UNSUPPORTED,
+							"file \"%s\" has version %u.%u of the HFile format, which only HBase reads", file->path,
 							major, file->scratch.data[len - 4]);
 	rc_reader_init(&r, rc_buf_bytes(&file->scratch));
 	rc_reader_bytes(&r, major == 2 ? len - TRAILER_SIZE_2 : 0);
-	r.failed |= !skip(&r, MAGIC_TRAILER);
+	r.failed |= !consume_magic(&r, MAGIC_TRAILER);
 	*message = rc_reader_delimited(&r);
-	return (major == 2 || major == 3) && !r.failed ? RC_OK : rc_store_damaged(err, file->path, "it does not end as a store file does");
+	return (major == 2 || major == 3) && !r.failed ? RC_OK :
+		rc_store_damaged(err, file->path, "it does not end as a store file does");
 }
 
 static rc_status
@@ -138,43 +150,50 @@ parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
 
 	if (read_trailer(file, &trailer, err) != RC_OK)
 		return err->status;
-	if (!rc_field_find_varint(trailer, TRAILER_INFO, info_offset) || !rc_field_find_varint(trailer, TRAILER_INDEX, &facts->data_end) ||
-		!rc_field_find_varint(trailer, TRAILER_ENTRIES, &facts->nroot_entries) || !rc_field_find_varint(trailer, TRAILER_CELLS, &facts->ncells) ||
-		!rc_field_find_varint(trailer, TRAILER_LEVELS, &facts->nlevels) || !rc_field_find_varint(trailer, TRAILER_CODEC, &facts->codec) ||
-		!rc_field_find_bytes(trailer, TRAILER_KEY, &key) || facts->nlevels < 1 || facts->nlevels > RC_INDEX_LEVELS || facts->data_end >= facts->size)
+	if (!rc_field_find_varint(trailer, TRAILER_INFO, info_offset) ||
+		!rc_field_find_varint(trailer, TRAILER_INDEX, &facts->data_end) ||
+		!rc_field_find_varint(trailer, TRAILER_ENTRIES, &facts->nroot_entries) ||
+		!rc_field_find_varint(trailer, TRAILER_CELLS, &facts->ncells) ||
+		!rc_field_find_varint(trailer, TRAILER_LEVELS, &facts->nlevels) ||
+		!rc_field_find_varint(trailer, TRAILER_CODEC, &facts->codec) ||
+		!rc_field_find_bytes(trailer, TRAILER_KEY, &key) || facts->nlevels < 1 ||
+		facts->nlevels > RC_MAX_INDEX_LEVELS || facts->data_end >= facts->size)
 		return rc_store_damaged(err, file->path, "its trailer is malformed");
 	if (key.len > 0)
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is encrypted, and only HBase has the key", file->path);
 	if (rc_inflate_lacks(facts->codec) != NULL)
-		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is compressed by %s, which only HBase reads", file->path, rc_inflate_lacks(facts->codec));
+		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is compressed by %s, which only HBase reads",
+							file->path, rc_inflate_lacks(facts->codec));
 	rc_ahead_fetch(file, facts->data_end, facts->size - facts->data_end);
 	return RC_OK;
 }
 
 /* ----- the facts ----- */
 
-/* A file may name a type of Bloom filter without having one. */
+/* Clears bloom_offset unless a Bloom meta block is there: a file may name a filter type without having a filter. */
 static rc_status
 confirm_bloom_filter(rc_hfile *file, rc_error *err)
 {
 	static const char magic[] = MAGIC_BLOOM_META;
 
 	rc_buf_reset(&file->scratch);
-	if (file->facts.bloom_offset != 0 && rc_hfile_bytes(file, file->facts.bloom_offset, strlen(magic), &file->scratch, err) != RC_OK)
+	if (file->facts.bloom_offset != 0 &&
+		rc_hfile_bytes(file, file->facts.bloom_offset, strlen(magic), &file->scratch, err) != RC_OK)
 		return err->status;
 	if (!rc_bytes_equal(rc_buf_bytes(&file->scratch), rc_bytes_cstr(magic)))
 		file->facts.bloom_offset = 0;
 	return RC_OK;
 }
 
-/* Makes file->info of the facts, with their last row behind them. */
+/* Copies file->facts, followed by the bytes of the last row key, into the new part file->info. */
 static rc_status
 copy_facts(rc_hfile *file, rc_error *err)
 {
 	rc_bytes	last_row = file->facts.last_row;
 	rc_hfile_facts *copy;
 
-	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_PART_FACTS, sizeof(rc_hfile_facts) + last_row.len)) == NULL)
+	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_PART_FACTS,
+									 sizeof(rc_hfile_facts) + last_row.len)) == NULL)
 		return rc_no_memory(err);
 	copy = RC_ITEMS(file->info->memory, rc_hfile_facts);
 	*copy = file->facts;
@@ -190,15 +209,19 @@ read_facts(rc_hfile *file, rc_error *err)
 {
 	rc_block	info = {.memory.host = file->snapshot->host};
 	uint64_t	offset = 0;
-	bool		good = parse_trailer(file, &offset, err) == RC_OK && rc_hfile_read(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK &&
-		parse_info(file, &info, err) == RC_OK && confirm_bloom_filter(file, err) == RC_OK && copy_facts(file, err) == RC_OK;
+	bool		good = parse_trailer(file, &offset, err) == RC_OK &&
+		rc_hfile_read(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK && parse_info(file, &info, err) == RC_OK &&
+		confirm_bloom_filter(file, err) == RC_OK && copy_facts(file, err) == RC_OK;
 
 	rc_buf_free(&info.memory);
 	file->facts.last_row = rc_bytes_of(NULL, 0);
 	return good ? RC_OK : err->status;
 }
 
-/* The trailer has no checksum, so its facts go into the cache only after the index has agreed with them. */
+/*
+ * Loads the file's metadata and index root.  The trailer has no checksum, so the metadata is cached only after the
+ * index has been found consistent with it.
+ */
 rc_status
 rc_hfile_load_info(rc_hfile *file, rc_error *err)
 {
@@ -212,6 +235,6 @@ rc_hfile_load_info(rc_hfile *file, rc_error *err)
 	if (rc_index_load(file, err) != RC_OK || (is_new && file->snapshot->remote && rc_bloom_load(file, err) != RC_OK))
 		return err->status;
 	if (is_new)
-		rc_part_keep(file->info, file->listed);
+		rc_part_insert(file->info, file->listed);
 	return RC_OK;
 }

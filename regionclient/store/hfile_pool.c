@@ -2,18 +2,18 @@
  * hfile_pool.c
  *		Opens the store files of a snapshot, and keeps them before and after their use.
  *
- * A remote file is prepared by requesting what will be read first, so that the files of a region, and those of
- * the next regions, arrive side by side.  Files that are given back keep their block, for the next row of a join.
+ * Preparing a remote file means requesting the bytes that will be read first, so that the files of a region and of the
+ * next regions are fetched concurrently.  A released file keeps its current block, for the next lookup of a join.
  */
 #include "store.h"
 
 #include <inttypes.h>
 
-/* Files that are kept after their use, with some 200 kB each. */
-#define MOST_IDLE		16
+/* Maximum number of files kept open after use.  Each takes about 200 kB. */
+#define MAX_IDLE_FILES		16
 
-/* The end of a file has its trailer and file info, the root of its index of up to 128 kB, and that of its Bloom filter. */
-#define TAIL_SIZE		((uint64_t) 160 * 1024)
+/* Bytes prefetched from the end of a file, for the trailer, file info, index root (up to 128 kB) and Bloom index. */
+#define TAIL_PREFETCH_BYTES		((uint64_t) 160 * 1024)
 
 static void
 free_file(rc_hfile *file)
@@ -21,7 +21,7 @@ free_file(rc_hfile *file)
 	const rc_host *host = file->snapshot->host;
 	rc_buf	   *buffers[] = {&file->scratch, &file->block.memory, &file->held, &file->spare, &file->cells};
 
-	rc_ahead_keep(file, 0, 0);
+	rc_ahead_keep_only(file, 0, 0);
 	rc_transfer_close(file->stat);
 	rc_file_close(file->handle);
 	rc_cursor_release(file);
@@ -30,18 +30,18 @@ free_file(rc_hfile *file)
 	rc_part_release(&file->info);
 	rc_part_release(&file->bloom_index);
 	rc_part_release(&file->bloom_chunk);
-	for (size_t i = 0; i < RC_INDEX_LEVELS; i++)
+	for (size_t i = 0; i < RC_MAX_INDEX_LEVELS; i++)
 		rc_part_release(&file->levels[i]);
 	host->free(host->ctx, file);
 }
 
-/* Makes the file, and requests the end of a remote one unless the cache has its facts. */
+/* Allocates an rc_hfile.  Requests a remote file's status if neither the cache nor the manifest has its size. */
 static rc_hfile *
 make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_error *err)
 {
 	rc_hfile   *file = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_hfile));
 	rc_buf		empty = {.host = snapshot->host};
-	rc_place	place = listed->place != RC_PLACE_UNKNOWN ? listed->place : snapshot->manifest->place;
+	rc_store_dir	directory = listed->directory != RC_DIR_UNKNOWN ? listed->directory : snapshot->manifest->directory;
 
 	if (file == NULL)
 	{
@@ -50,10 +50,10 @@ make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *lis
 	}
 	*file = (rc_hfile) {
 		.snapshot = snapshot,.region = region,.listed = listed,.facts.size = listed->size,
-		.search.place = place == RC_PLACE_ARCHIVE ? place : RC_PLACE_DATA,
+		.search.directory = directory == RC_DIR_ARCHIVE ? directory : RC_DIR_DATA,
 		.scratch = empty,.block.memory = empty,.held = empty,.spare = empty,.cells = empty
 	};
-	if (rc_place_enter(file, err) != RC_OK)
+	if (rc_search_open(file, err) != RC_OK)
 	{
 		free_file(file);
 		return NULL;
@@ -68,7 +68,7 @@ make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *lis
 static void
 fetch_tail(rc_hfile *file)
 {
-	uint64_t	len = file->facts.size < TAIL_SIZE ? file->facts.size : TAIL_SIZE;
+	uint64_t	len = file->facts.size < TAIL_PREFETCH_BYTES ? file->facts.size : TAIL_PREFETCH_BYTES;
 
 	if (file->info == NULL)
 		rc_ahead_fetch(file, file->facts.size - len, len);
@@ -81,10 +81,11 @@ rc_hfile_check_size(const rc_hfile *file, rc_error *err)
 
 	if (size == RC_SIZE_UNKNOWN || size == file->facts.size)
 		return RC_OK;
-	return rc_store_damaged(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, size, file->facts.size);
+	return rc_store_damaged(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, size,
+							file->facts.size);
 }
 
-/* Finds the file, and learns its size unless the manifest tells it. */
+/* Locates the file, and gets its size if the manifest omits it. */
 static rc_status
 stat_file(rc_hfile *file, rc_error *err)
 {
@@ -100,16 +101,16 @@ stat_file(rc_hfile *file, rc_error *err)
 		file->stat = NULL;
 		if (status == RC_OK)
 			break;
-		if (!rc_place_next(&file->search, status) || rc_place_enter(file, err) != RC_OK)
+		if (!rc_search_next(&file->search, status) || rc_search_open(file, err) != RC_OK)
 			return err->status;
 	}
-	rc_place_found(file);
+	rc_search_found(file);
 	if (file->facts.size == 0)
 		file->facts.size = rc_file_about(file->handle)->size;
 	return rc_hfile_check_size(file, err);
 }
 
-/* Opening a local file costs little, and shows whether it is still the one that the cache knows. */
+/* Loads a file's metadata.  A local file is always opened: that is cheap, and shows whether the cache is stale. */
 static rc_status
 load_file(rc_hfile *file, rc_error *err)
 {
@@ -117,18 +118,19 @@ load_file(rc_hfile *file, rc_error *err)
 
 	if ((local || file->facts.size == 0) && stat_file(file, err) != RC_OK)
 		return err->status;
-	if (local && file->info != NULL && strcmp(RC_ITEMS(file->info->memory, rc_hfile_facts)->version, rc_file_about(file->handle)->version) != 0)
+	if (local && file->info != NULL &&
+		strcmp(RC_ITEMS(file->info->memory, rc_hfile_facts)->version, rc_file_about(file->handle)->version) != 0)
 	{
 		rc_part_release(&file->info);
-		rc_parts_forget(file->listed);
+		rc_parts_evict(file->listed);
 	}
 	fetch_tail(file);
 	return rc_hfile_load_info(file, err);
 }
 
-/* Takes a file out of a list, or returns NULL. */
+/* Removes and returns the list's file for a manifest entry, or NULL if there is none. */
 static rc_hfile *
-take_from(rc_hfile **link, const rc_storefile *listed)
+unlink_file(rc_hfile **link, const rc_storefile *listed)
 {
 	rc_hfile   *file;
 
@@ -140,7 +142,7 @@ take_from(rc_hfile **link, const rc_storefile *listed)
 }
 
 static void
-put_into(rc_hfile **list, rc_hfile *file)
+push_file(rc_hfile **list, rc_hfile *file)
 {
 	file->next = *list;
 	*list = file;
@@ -152,43 +154,46 @@ rc_hfile_prepare(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefi
 	rc_hfile   *file;
 	rc_error	ignored;
 
-	/* Until one file has been found, each would be looked for at the wrong place first. */
-	if (!snapshot->remote || snapshot->manifest->place == RC_PLACE_UNKNOWN)
+	/* Until one file has been found, every prefetch might go to the wrong directory. */
+	if (!snapshot->remote || snapshot->manifest->directory == RC_DIR_UNKNOWN)
 		return;
-	if ((file = take_from(&snapshot->idle, listed)) == NULL && (file = take_from(&snapshot->prepared, listed)) == NULL &&
+	if ((file = unlink_file(&snapshot->idle, listed)) == NULL &&
+		(file = unlink_file(&snapshot->prepared, listed)) == NULL &&
 		(file = make_file(snapshot, region, listed, &ignored)) == NULL)
 		return;
-	put_into(&snapshot->prepared, file);
+	push_file(&snapshot->prepared, file);
 	if (head < file->facts.size)
 		fetch_tail(file);
 	rc_ahead_fetch(file, 0, head);
 }
 
 rc_status
-rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_scanner_stats *stats, rc_hfile **taken, rc_error *err)
+rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_scanner_stats *stats,
+			  rc_hfile **taken, rc_error *err)
 {
-	rc_hfile   *file = take_from(&snapshot->idle, listed);
+	rc_hfile   *file = unlink_file(&snapshot->idle, listed);
 	bool		loaded = file != NULL;
 
-	if (file == NULL && (file = take_from(&snapshot->prepared, listed)) == NULL && (file = make_file(snapshot, region, listed, err)) == NULL)
+	if (file == NULL && (file = unlink_file(&snapshot->prepared, listed)) == NULL &&
+		(file = make_file(snapshot, region, listed, err)) == NULL)
 		return err->status;
 	file->stats = stats;
 	if (!loaded && load_file(file, err) != RC_OK)
 	{
 		if (err->status == RC_INTERRUPTED)
-			put_into(&snapshot->prepared, file);
+			push_file(&snapshot->prepared, file);
 		else
 			free_file(file);
 		return err->status;
 	}
 	snapshot->files_in_use++;
-	rc_store_cache_load(snapshot->manifest->cache)->files_in_use++;
+	rc_store_cache_usage(snapshot->manifest->cache)->files_in_use++;
 	*taken = file;
 	return RC_OK;
 }
 
 static void
-trim(rc_hfile **link, int keep)
+truncate_file_list(rc_hfile **link, int keep)
 {
 	for (; *link != NULL && keep > 0; keep--)
 		link = &(*link)->next;
@@ -204,21 +209,21 @@ trim(rc_hfile **link, int keep)
 void
 rc_hfile_trim(rc_snapshot *snapshot, int keep)
 {
-	trim(&snapshot->idle, keep);
+	truncate_file_list(&snapshot->idle, keep);
 }
 
 void
 rc_hfile_drop_prepared(rc_snapshot *snapshot)
 {
-	trim(&snapshot->prepared, 0);
+	truncate_file_list(&snapshot->prepared, 0);
 }
 
 static void
 end_use(rc_hfile *file, rc_hfile **list)
 {
 	file->snapshot->files_in_use--;
-	rc_store_cache_load(file->snapshot->manifest->cache)->files_in_use--;
-	put_into(list, file);
+	rc_store_cache_usage(file->snapshot->manifest->cache)->files_in_use--;
+	push_file(list, file);
 }
 
 void
@@ -230,9 +235,9 @@ rc_hfile_set_aside(rc_hfile *file)
 void
 rc_hfile_give_back(rc_hfile *file)
 {
-	rc_ahead_keep(file, 0, 0);
+	rc_ahead_keep_only(file, 0, 0);
 	file->ahead = (rc_ahead) {0};
 	rc_cursor_release(file);
 	end_use(file, &file->snapshot->idle);
-	rc_hfile_trim(file->snapshot, MOST_IDLE);
+	rc_hfile_trim(file->snapshot, MAX_IDLE_FILES);
 }

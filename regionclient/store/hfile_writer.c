@@ -2,12 +2,12 @@
  * hfile_writer.c
  *		Writes the cells of one column family as an HFile of version 3.
  *
- * The file has data blocks, among which lie leaf index blocks and Bloom chunks.  Then come the intermediate index blocks,
- * the root index, an empty index of meta blocks, the file info, the index of the Bloom filter and the trailer.  Cells have
- * neither tags nor sequence numbers: a bulk load gives all cells of a file one sequence number.
+ * The file has data blocks, among which lie leaf index blocks and Bloom chunks.  Then come the intermediate index
+ * blocks, the root index, an empty index of meta blocks, the file info, the index of the Bloom filter and the trailer.
+ * Cells have neither tags nor sequence numbers: a bulk load gives all cells of a file one sequence number.
  *
- * A region server checks only the first and the last row of a file that it loads, so the order of the cells is checked here.
- * Upstream: HFileWriterImpl, StoreFileWriter, HFileOutputFormat2, FastDiffDeltaEncoder, FixedFileTrailer.
+ * A region server checks only the first and the last row of a file that it loads, so the order of the cells is checked
+ * here.  Upstream: HFileWriterImpl, StoreFileWriter, HFileOutputFormat2, FastDiffDeltaEncoder, FixedFileTrailer.
  */
 #include "hfile_output.h"
 
@@ -16,31 +16,37 @@
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
 
-/* This is HConstants.DEFAULT_BLOCKSIZE. */
+/* HConstants.DEFAULT_BLOCKSIZE, in bytes. */
 #define DEFAULT_BLOCK_SIZE	65536
 
-/* A larger BLOCKSIZE is reduced to this, which bounds the writer's memory. */
-#define MOST_BLOCK_SIZE		(16 * 1024 * 1024)
+/* Upper limit on a family's BLOCKSIZE, which bounds the writer's memory. */
+#define MAX_BLOCK_SIZE		(16 * 1024 * 1024)
 
-/* The sizes in a block's header are Java ints.  This leaves room for the cells before, and for compression that enlarges them. */
-#define MOST_CELL_SIZE		((size_t) 1 << 30)
+/*
+ * Maximum bytes of a cell.  Block sizes are Java ints, and must also fit the block's earlier cells and any growth by
+ * compression.
+ */
+#define MAX_CELL_SIZE		((size_t) 1 << 30)
 
-/* A key begins with the length of its row. */
-#define ROW_AT				2
+/* Offset of the row in a cell's key, after the two-byte row length. */
+#define KEY_ROW_OFFSET				2
 
 /* KeyValue.Type.Maximum sorts before all other types. */
 #define TYPE_MAXIMUM		255
 
-/* BufferedDataBlockEncoder: an encoded block begins with the number of its encoding and the plain size of its cells. */
-#define AT_CELLS_SIZE		2
+/* BufferedDataBlockEncoder: offset of the cells' unencoded size in an encoded block, after the encoding ID. */
+#define CELLS_SIZE_OFFSET		2
 
-/* A cell in FAST_DIFF has at most so many bytes beside its key and value: the flags and three varints. */
-#define FAST_DIFF_HEAD		(1 + 3 * 5)
+/* Maximum bytes of a FAST_DIFF cell besides its key and value: the flags and three varints. */
+#define FAST_DIFF_MAX_OVERHEAD		(1 + 3 * 5)
 
-/* FastDiffDeltaEncoder counts the bytes that two timestamps share in three bits. */
-#define MOST_SHARED_TIME	7
+/* Maximum timestamp bytes shared with the previous cell; FastDiffDeltaEncoder stores the count in three bits. */
+#define MAX_SHARED_TIME_BYTES	7
 
-/* FixedFileTrailer: a file ends with its minor version, which is HFileReaderImpl.MAX_MINOR_VERSION, and its major version. */
+/*
+ * FixedFileTrailer: a file ends with its minor version, which is HFileReaderImpl.MAX_MINOR_VERSION, and its
+ * major version.
+ */
 #define FILE_VERSION		(3 << 24 | 3)
 
 /* FixedFileTrailer writes and accepts this name for the comparator of user tables in every release. */
@@ -54,26 +60,26 @@ struct rc_hfile_writer
 	const rc_host *host;
 	int64_t		now;
 	size_t		block_size;
-	bool		encodes;
+	bool		uses_fast_diff;
 	bool		has_bloom_filter;
 	bool		finished;
-	uint8_t		family[1 + MAX_FAMILY]; /* The name follows its length, as in a key. */
+	uint8_t		family[1 + MAX_FAMILY]; /* length byte and family name, as in a key */
 
 	rc_block_writer blocks;
 	rc_index_writer index;
 	rc_bloom_writer bloom;
 
-	rc_buf		key;			/* This is the key of the cell that is being added. */
+	rc_buf		key;			/* key of the cell being added */
 	rc_buf		last_key;
 
-	/* These describe the current data block. */
+	/* The current data block */
 	rc_buf		block;
-	size_t		block_cells_size;	/* Its cells have this size without encoding; 0 means that it has none. */
+	size_t		block_cells_size;	/* unencoded size of the block's cells; 0 if it is empty */
 	rc_buf		index_key;
-	size_t		last_value_at;	/* FAST_DIFF: the value of the last cell lies here in the block. */
+	size_t		last_value_at;	/* FAST_DIFF: offset of the previous cell's value in the block */
 	size_t		last_value_len;
 
-	/* The file info and the trailer need these. */
+	/* Statistics for the file info and the trailer */
 	uint64_t	last_block_offset;
 	uint64_t	ncells;
 	uint64_t	key_bytes;
@@ -86,7 +92,7 @@ struct rc_hfile_writer
 
 /* ----- the family's settings ----- */
 
-/* Returns an empty value if the family lacks the attribute. */
+/* Returns the value of a family's attribute, or an empty value if it is not set. */
 static rc_bytes
 attribute_of(const rc_family_desc *family, const char *name)
 {
@@ -97,7 +103,7 @@ attribute_of(const rc_family_desc *family, const char *name)
 }
 
 static bool
-is_word(rc_bytes value, const char *word)
+equals_ignoring_case(rc_bytes value, const char *word)
 {
 	return value.len == strlen(word) && strncasecmp((const char *) value.data, word, value.len) == 0;
 }
@@ -105,10 +111,13 @@ is_word(rc_bytes value, const char *word)
 static bool
 is_unset_or_none(rc_bytes value)
 {
-	return value.len == 0 || is_word(value, "NONE");
+	return value.len == 0 || equals_ignoring_case(value, "NONE");
 }
 
-/* Every server reads GZ, so it stands in for the codecs that are lacking here, and for ZSTD, whose framing differs among servers. */
+/*
+ * Chooses the codec for a family.  Every server reads GZ, so GZ replaces the codecs that this writer lacks, and ZSTD,
+ * whose framing differs among servers.
+ */
 static int
 codec_of(const rc_family_desc *family)
 {
@@ -116,9 +125,9 @@ codec_of(const rc_family_desc *family)
 
 	if (is_unset_or_none(name))
 		return CODEC_NONE;
-	if (is_word(name, "SNAPPY"))
+	if (equals_ignoring_case(name, "SNAPPY"))
 		return CODEC_SNAPPY;
-	return is_word(name, "LZ4") ? CODEC_LZ4 : CODEC_GZ;
+	return equals_ignoring_case(name, "LZ4") ? CODEC_LZ4 : CODEC_GZ;
 }
 
 static size_t
@@ -132,14 +141,15 @@ block_size_of(const rc_family_desc *family)
 		if (digits.data[i] < '0' || digits.data[i] > '9')
 			return DEFAULT_BLOCK_SIZE;
 		size = size * 10 + (size_t) (digits.data[i] - '0');
-		if (size > MOST_BLOCK_SIZE)
-			return MOST_BLOCK_SIZE;
+		if (size > MAX_BLOCK_SIZE)
+			return MAX_BLOCK_SIZE;
 	}
 	return size > 0 ? size : DEFAULT_BLOCK_SIZE;
 }
 
 rc_status
-rc_hfile_writer_open(const rc_host *host, const rc_family_desc *family, int64_t now, rc_hfile_writer **writer, rc_error *err)
+rc_hfile_writer_open(const rc_host *host, const rc_family_desc *family, int64_t now,
+					 rc_hfile_writer **writer, rc_error *err)
 {
 	rc_buf		empty = {.host = host};
 	rc_hfile_writer *w;
@@ -151,8 +161,8 @@ rc_hfile_writer_open(const rc_host *host, const rc_family_desc *family, int64_t 
 		return rc_no_memory(err);
 	*w = (rc_hfile_writer) {.host = host,.now = now,.key = empty,.last_key = empty,.block = empty,.index_key = empty};
 	w->block_size = block_size_of(family);
-	w->encodes = !is_unset_or_none(attribute_of(family, "DATA_BLOCK_ENCODING"));
-	w->has_bloom_filter = !is_word(attribute_of(family, "BLOOMFILTER"), "NONE");
+	w->uses_fast_diff = !is_unset_or_none(attribute_of(family, "DATA_BLOCK_ENCODING"));
+	w->has_bloom_filter = !equals_ignoring_case(attribute_of(family, "BLOOMFILTER"), "NONE");
 	w->oldest = w->earliest_put = INT64_MAX;
 	w->family[0] = (uint8_t) family->name.len;
 	memcpy(w->family + 1, family->name.data, family->name.len);
@@ -209,41 +219,42 @@ family_size(const rc_hfile_writer *writer)
 static inline rc_bytes
 row_of(const rc_buf *key)
 {
-	return rc_bytes_of(key->data + ROW_AT, rc_load_u16(key->data));
+	return rc_bytes_of(key->data + KEY_ROW_OFFSET, rc_load_u16(key->data));
 }
 
 static inline uint64_t
 timestamp_of(const rc_buf *key)
 {
-	return rc_load_u64(key->data + key->len - KEY_TAIL);
+	return rc_load_u64(key->data + key->len - KEY_SUFFIX_SIZE);
 }
 
 static bool
 make_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
 {
-	size_t		len = ROW_AT + row.len + family_size(writer) + cell->qualifier.len + KEY_TAIL;
+	size_t		len = KEY_ROW_OFFSET + row.len + family_size(writer) + cell->qualifier.len + KEY_SUFFIX_SIZE;
 	uint8_t    *to;
 
 	writer->key.len = 0;
 	if ((to = rc_buf_reserve(&writer->key, len)) == NULL)
 		return false;
 	rc_store_u16(to, (uint16_t) row.len);
-	to = copy_bytes(to + ROW_AT, row.data, row.len);
+	to = copy_bytes(to + KEY_ROW_OFFSET, row.data, row.len);
 	to = copy_bytes(to, writer->family, family_size(writer));
 	to = copy_bytes(to, cell->qualifier.data, cell->qualifier.len);
 	rc_store_u64(to, cell->timestamp);
-	to[KEY_TAIL - 1] = cell->type;
+	to[KEY_SUFFIX_SIZE - 1] = cell->type;
 	writer->key.len = len;
 	return true;
 }
 
-/* Returns whether a cell of the last row comes after the last cell.  Timestamps and types descend. */
+/* Returns whether a cell sorts after the previous cell of the same row.  Timestamps and types sort descending. */
 static bool
 follows_in_row(const rc_hfile_writer *writer, const rc_cell *cell)
 {
 	const rc_buf *last = &writer->last_key;
-	size_t		at = ROW_AT + row_of(last).len + family_size(writer);
-	int			order = rc_bytes_compare(cell->qualifier, rc_bytes_of(last->data + at, last->len - KEY_TAIL - at));
+	size_t		at = KEY_ROW_OFFSET + row_of(last).len + family_size(writer);
+	int			order = rc_bytes_compare(cell->qualifier,
+										 rc_bytes_of(last->data + at, last->len - KEY_SUFFIX_SIZE - at));
 
 	if (order != 0)
 		return order > 0;
@@ -255,9 +266,9 @@ follows_in_row(const rc_hfile_writer *writer, const rc_cell *cell)
 /* ----- data blocks ----- */
 
 /*
- * Makes the key under which the index lists a block.  If the block begins a row, that is the first possible key of the
- * shortest row that separates it from the block before, so that a Get of the row does not read that block.  The first
- * block has its own key, which HBase takes for the first key of the file.
+ * Makes the index key of a new block.  If the block begins a row, the key is the lowest key of the shortest row prefix
+ * that sorts after the previous block, so that a Get of the row skips that block.  The first block uses its first
+ * cell's key, which HBase takes as the file's first key.
  */
 static void
 make_index_key(rc_hfile_writer *writer, bool begins_row)
@@ -286,7 +297,7 @@ static void
 begin_block(rc_hfile_writer *writer, bool begins_row)
 {
 	make_index_key(writer, begins_row);
-	if (writer->encodes)
+	if (writer->uses_fast_diff)
 	{
 		rc_buf_put_u16(&writer->block, FAST_DIFF);
 		rc_buf_put_u32(&writer->block, 0);
@@ -298,9 +309,10 @@ end_block(rc_hfile_writer *writer)
 {
 	rc_block_extent block;
 
-	if (writer->encodes)
-		rc_store_u32(writer->block.data + AT_CELLS_SIZE, (uint32_t) writer->block_cells_size);
-	block = rc_block_write(&writer->blocks, writer->encodes ? RC_BLOCK_ENCODED_DATA : RC_BLOCK_DATA, &writer->block);
+	if (writer->uses_fast_diff)
+		rc_store_u32(writer->block.data + CELLS_SIZE_OFFSET, (uint32_t) writer->block_cells_size);
+	block = rc_block_write(&writer->blocks, writer->uses_fast_diff ? RC_BLOCK_ENCODED_DATA : RC_BLOCK_DATA,
+						   &writer->block);
 	rc_index_writer_add(&writer->index, &writer->blocks, block, rc_buf_bytes(&writer->index_key));
 	writer->last_block_offset = block.offset;
 	writer->block_cells_size = 0;
@@ -315,12 +327,15 @@ store_varint(uint8_t *to, size_t value)
 	return to + 1;
 }
 
-/* The functions that store a cell take the end of the block in `to`, and return its new end.  The key is the current one. */
+/*
+ * Stores an unencoded cell with the key writer->key.  Like the store functions below, it writes at `to` and returns
+ * the new end of the block.
+ */
 static uint8_t *
 store_plain(const rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
 	rc_store_u64(to, (uint64_t) writer->key.len << 32 | value.len);
-	to = copy_bytes(to + RC_CELL_HEAD, writer->key.data, writer->key.len);
+	to = copy_bytes(to + RC_CELL_HEADER_SIZE, writer->key.data, writer->key.len);
 	return copy_bytes(to, value.data, value.len);
 }
 
@@ -332,7 +347,7 @@ store_encoded_value(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 	return copy_bytes(to, value.data, value.len);
 }
 
-/* The first cell of an encoded block has no flags and shares no prefix. */
+/* Stores the first cell of an encoded block, which has no flags and shares no prefix. */
 static uint8_t *
 store_first_encoded(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
@@ -343,13 +358,14 @@ store_first_encoded(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 	return store_encoded_value(writer, copy_bytes(to, writer->key.data, writer->key.len), value);
 }
 
-/* Stores the row and the qualifier behind the prefix that they share with the last key.  The family is never repeated. */
+/* Stores the row and qualifier, without the prefix shared with the previous key.  The family is never repeated. */
 static uint8_t *
 store_names(const rc_hfile_writer *writer, uint8_t *to)
 {
 	const rc_buf *key = &writer->key;
-	size_t		row_end = ROW_AT + row_of(key).len;
-	size_t		at = shared_prefix(key->data, writer->last_key.data, rc_min(key->len, writer->last_key.len) - KEY_TAIL);
+	size_t		row_end = KEY_ROW_OFFSET + row_of(key).len;
+	size_t		at = shared_prefix(key->data, writer->last_key.data,
+								   rc_min(key->len, writer->last_key.len) - KEY_SUFFIX_SIZE);
 
 	to = store_varint(to, at);
 	if (at < row_end)
@@ -357,19 +373,21 @@ store_names(const rc_hfile_writer *writer, uint8_t *to)
 		to = copy_bytes(to, key->data + at, row_end - at);
 		at = row_end + family_size(writer);
 	}
-	return copy_bytes(to, key->data + at, key->len - KEY_TAIL - at);
+	return copy_bytes(to, key->data + at, key->len - KEY_SUFFIX_SIZE - at);
 }
 
-/* Stores a later cell of an encoded block as its difference from the last one. */
+/* Stores a later cell of an encoded block as its difference from the previous cell. */
 static uint8_t *
 store_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
-	const uint8_t *tail = writer->key.data + writer->key.len - KEY_TAIL;
-	const uint8_t *last_tail = writer->last_key.data + writer->last_key.len - KEY_TAIL;
-	size_t		shared_time = shared_prefix(tail, last_tail, MOST_SHARED_TIME);
-	bool		same_value = rc_bytes_equal(value, rc_bytes_of(writer->block.data + writer->last_value_at, writer->last_value_len));
+	const uint8_t *tail = writer->key.data + writer->key.len - KEY_SUFFIX_SIZE;
+	const uint8_t *last_tail = writer->last_key.data + writer->last_key.len - KEY_SUFFIX_SIZE;
+	size_t		shared_time = shared_prefix(tail, last_tail, MAX_SHARED_TIME_BYTES);
+	bool		same_value =
+		rc_bytes_equal(value, rc_bytes_of(writer->block.data + writer->last_value_at, writer->last_value_len));
 	int			same = (writer->key.len == writer->last_key.len ? SAME_KEY_LENGTH : 0) |
-		(value.len == writer->last_value_len ? SAME_VALUE_LENGTH : 0) | (tail[KEY_TAIL - 1] == last_tail[KEY_TAIL - 1] ? SAME_TYPE : 0);
+		(value.len == writer->last_value_len ? SAME_VALUE_LENGTH : 0) |
+		(tail[KEY_SUFFIX_SIZE - 1] == last_tail[KEY_SUFFIX_SIZE - 1] ? SAME_TYPE : 0);
 
 	*to++ = (uint8_t) ((size_t) same << FAST_FLAG_SHIFT | (same_value ? FAST_SAME_VALUE : 0) | shared_time);
 	if (!(same & SAME_KEY_LENGTH))
@@ -377,25 +395,25 @@ store_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 	if (!(same & SAME_VALUE_LENGTH))
 		to = store_varint(to, value.len);
 	to = store_names(writer, to);
-	to = copy_bytes(to, tail + shared_time, (same & SAME_TYPE ? KEY_TAIL - 1 : KEY_TAIL) - shared_time);
+	to = copy_bytes(to, tail + shared_time, (same & SAME_TYPE ? KEY_SUFFIX_SIZE - 1 : KEY_SUFFIX_SIZE) - shared_time);
 	return same_value ? to : store_encoded_value(writer, to, value);
 }
 
 static bool
 put_cell(rc_hfile_writer *writer, rc_bytes value)
 {
-	uint8_t    *to = rc_buf_reserve(&writer->block, FAST_DIFF_HEAD + writer->key.len + value.len);
+	uint8_t    *to = rc_buf_reserve(&writer->block, FAST_DIFF_MAX_OVERHEAD + writer->key.len + value.len);
 
 	if (to == NULL)
 		return false;
-	if (!writer->encodes)
+	if (!writer->uses_fast_diff)
 		to = store_plain(writer, to, value);
 	else if (writer->block_cells_size == 0)
 		to = store_first_encoded(writer, to, value);
 	else
 		to = store_difference(writer, to, value);
 	writer->block.len = (size_t) (to - writer->block.data);
-	writer->block_cells_size += RC_CELL_HEAD + writer->key.len + value.len;
+	writer->block_cells_size += RC_CELL_HEADER_SIZE + writer->key.len + value.len;
 	return true;
 }
 
@@ -409,7 +427,7 @@ check_writer(const rc_hfile_writer *writer, rc_error *err)
 	return writer->finished ? rc_error_set(err, RC_INVALID, "the HFile is already finished") : RC_OK;
 }
 
-/* Long.MAX_VALUE asks a server for its own time, but a bulk load would keep it. */
+/* Validates a cell.  The timestamp Long.MAX_VALUE ("use the server's time") is refused: a bulk load would keep it. */
 static rc_status
 check_cell(rc_bytes row, const rc_cell *cell, rc_error *err)
 {
@@ -419,16 +437,20 @@ check_cell(rc_bytes row, const rc_cell *cell, rc_error *err)
 		return rc_error_set(err, RC_INVALID, "the timestamp of a cell is out of range");
 	if (!rc_cell_type_fits(cell->type, true))
 		return rc_error_set(err, RC_INVALID, "a cell of type %d is neither a Put nor a delete marker", cell->type);
-	if (cell->qualifier.len > MOST_CELL_SIZE || cell->value.len > MOST_CELL_SIZE - cell->qualifier.len)
-		return rc_error_set(err, RC_TOO_LARGE, "a cell of an HFile can have at most %zu bytes", MOST_CELL_SIZE);
+	if (cell->qualifier.len > MAX_CELL_SIZE || cell->value.len > MAX_CELL_SIZE - cell->qualifier.len)
+		return rc_error_set(err, RC_TOO_LARGE, "a cell of an HFile can have at most %zu bytes", MAX_CELL_SIZE);
 	return RC_OK;
 }
 
-/* A marker for a column or family hides all older cells, so TimeRangeTracker extends the file's time range to 0. */
+/*
+ * Updates the file's statistics.  A column or family delete marker hides all older cells, so it extends the time range
+ * down to 0, as in TimeRangeTracker.
+ */
 static void
 count_cell(rc_hfile_writer *writer, const rc_cell *cell)
 {
-	uint64_t	affects_from = cell->type == RC_CELL_DELETE_COLUMN || cell->type == RC_CELL_DELETE_FAMILY ? 0 : cell->timestamp;
+	uint64_t	affects_from = cell->type == RC_CELL_DELETE_COLUMN || cell->type == RC_CELL_DELETE_FAMILY ?
+		0 : cell->timestamp;
 
 	writer->ncells++;
 	writer->key_bytes += writer->key.len;
@@ -442,7 +464,7 @@ count_cell(rc_hfile_writer *writer, const rc_cell *cell)
 		writer->earliest_put = cell->timestamp;
 }
 
-/* A full Bloom chunk ends the data block too, since it must follow the blocks that have its rows. */
+/* Appends a valid cell.  A full Bloom chunk also ends the data block, since it must follow the blocks of its rows. */
 static bool
 append_cell(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, bool begins_row)
 {
@@ -505,7 +527,7 @@ put_pair(rc_buf *out, const char *name, rc_bytes value)
 	rc_field_end(out, pair);
 }
 
-/* The size is that of the Java type, in bytes. */
+/* Appends a file info entry with an integer.  `size` is the width of its Java type in bytes. */
 static void
 put_number(rc_buf *out, const char *name, uint64_t number, size_t size)
 {
@@ -515,7 +537,7 @@ put_number(rc_buf *out, const char *name, uint64_t number, size_t size)
 	put_pair(out, name, rc_bytes_of(bytes + sizeof(bytes) - size, size));
 }
 
-/* The names are those of HStoreFile, HFileInfo and HFileDataBlockEncoder. */
+/* Builds the file info.  The entry names are those of HStoreFile, HFileInfo and HFileDataBlockEncoder. */
 static void
 put_file_info(const rc_hfile_writer *writer, rc_buf *out)
 {
@@ -531,7 +553,7 @@ put_file_info(const rc_hfile_writer *writer, rc_buf *out)
 		put_pair(out, "BLOOM_FILTER_TYPE", rc_bytes_cstr("ROW"));
 		put_pair(out, "LAST_BLOOM_KEY", row_of(&writer->last_key));
 	}
-	if (writer->encodes)
+	if (writer->uses_fast_diff)
 		put_pair(out, "DATA_BLOCK_ENCODING", rc_bytes_cstr("FAST_DIFF"));
 	put_pair(out, "BULKLOAD_SOURCE_TASK", rc_bytes_cstr("regionclient"));
 	put_number(out, "BULKLOAD_TIMESTAMP", (uint64_t) writer->now, sizeof(int64_t));
@@ -598,7 +620,7 @@ rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err)
 	if (blocks->failed)
 		return rc_no_memory(err);
 	rc_index_writer_finish(&writer->index, blocks);
-	/* The buffer of the data blocks is empty now, as the index of the meta blocks is. */
+	/* Write the empty meta block index, from the data block buffer, which is now empty. */
 	rc_block_write(blocks, RC_BLOCK_ROOT_INDEX, &writer->block);
 	put_file_info(writer, &writer->block);
 	info = rc_block_write(blocks, RC_BLOCK_FILE_INFO, &writer->block);

@@ -8,13 +8,19 @@
  */
 #include "hfile_output.h"
 
-/* This is the default of hfile.index.block.max.size.  An index block ends with the entry that reaches it. */
+/* Default of hfile.index.block.max.size.  An index block ends with the entry that makes it reach this size. */
 #define INDEX_BLOCK_SIZE	(128 * 1024)
 
-/* This is the default of hfile.index.block.min.entries.  It makes each level smaller than the one below, however long the keys are. */
-#define LEAST_ENTRIES		16
+/*
+ * Default of hfile.index.block.min.entries.  The minimum makes each level smaller than the one below, however long the
+ * keys are.
+ */
+#define MIN_ENTRIES_PER_BLOCK		16
 
-/* WritableUtils: a number up to the first limit is one byte.  Others follow a byte that is the second minus their length. */
+/*
+ * WritableUtils: a vint up to VINT_ONE_BYTE is one byte.  A larger one follows a byte that is VINT_LENGTH_BASE minus
+ * its length.
+ */
 #define VINT_ONE_BYTE		127
 #define VINT_LENGTH_BASE	(-112)
 
@@ -26,7 +32,7 @@ chunk_count(const rc_index_chunk *chunk)
 	return RC_COUNT(chunk->ends, size_t);
 }
 
-/* Returns where an entry begins, or for the number of entries where the last one ends. */
+/* Returns the offset of entry i.  If i is the number of entries, returns the end of the last entry. */
 static size_t
 chunk_start(const rc_index_chunk *chunk, size_t i)
 {
@@ -44,7 +50,7 @@ chunk_block(const rc_index_chunk *chunk, size_t i)
 static rc_bytes
 chunk_key(const rc_index_chunk *chunk, size_t i)
 {
-	size_t		start = chunk_start(chunk, i) + ENTRY_FIXED;
+	size_t		start = chunk_start(chunk, i) + INDEX_ENTRY_OVERHEAD;
 
 	return rc_bytes_of(chunk->entries.data + start, chunk_start(chunk, i + 1) - start);
 }
@@ -85,7 +91,7 @@ write_scratch(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kin
 	return rc_block_write(blocks, kind, &index->scratch);
 }
 
-/* Writes the entries from `first` to before `end` as a block below the root, and adds that block to its parent. */
+/* Writes the entries [first, end) as a non-root index block, and adds an entry for that block to `parent`. */
 static void
 write_entries(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kind, const rc_index_chunk *chunk,
 			  size_t first, size_t end, rc_index_chunk *parent)
@@ -110,7 +116,7 @@ write_leaf(rc_index_writer *index, rc_block_writer *blocks)
 	chunk_reset(&index->leaf);
 }
 
-/* Writes the upper entries as intermediate blocks, whose entries take their place.  The list of the leaf must be empty. */
+/* Writes index->upper as intermediate blocks, and replaces it by their entries.  index->leaf must be empty. */
 static void
 write_level(rc_index_writer *index, rc_block_writer *blocks)
 {
@@ -118,7 +124,8 @@ write_level(rc_index_writer *index, rc_block_writer *blocks)
 	size_t		count = chunk_count(level);
 
 	for (size_t first = 0, end = 1; end <= count; end++)
-		if (end == count || (end - first >= LEAST_ENTRIES && chunk_start(level, end) - chunk_start(level, first) >= INDEX_BLOCK_SIZE))
+		if (end == count || (end - first >= MIN_ENTRIES_PER_BLOCK &&
+							 chunk_start(level, end) - chunk_start(level, first) >= INDEX_BLOCK_SIZE))
 		{
 			write_entries(index, blocks, RC_BLOCK_INNER_INDEX, level, first, end, &index->leaf);
 			first = end;
@@ -165,7 +172,9 @@ rc_index_writer_init(rc_index_writer *index, const rc_host *host)
 {
 	rc_buf		empty = {.host = host};
 
-	*index = (rc_index_writer) {.leaf = {empty, empty},.upper = {empty, empty},.leaf_starts = empty,.scratch = empty,.nlevels = 1};
+	*index = (rc_index_writer) {
+		.leaf = {empty, empty},.upper = {empty, empty},.leaf_starts = empty,.scratch = empty,.nlevels = 1
+	};
 }
 
 void
@@ -205,7 +214,7 @@ rc_index_writer_finish(rc_index_writer *index, rc_block_writer *blocks)
 			return;
 		middle_leaf = find_middle(index, &middle_entry);
 		index->nlevels++;
-		while (!blocks->failed && root->entries.len > INDEX_BLOCK_SIZE && chunk_count(root) > LEAST_ENTRIES)
+		while (!blocks->failed && root->entries.len > INDEX_BLOCK_SIZE && chunk_count(root) > MIN_ENTRIES_PER_BLOCK)
 			write_level(index, blocks);
 	}
 	index->nroot_entries = chunk_count(root);

@@ -1,6 +1,6 @@
 /*
  * inflate.c
- *		Compressed blocks -> their bytes.
+ *		Decompresses the blocks of store files.
  *
  * Upstream: Compression.Algorithm, Hadoop's BlockCompressorStream.
  */
@@ -11,8 +11,8 @@
 #include <zlib.h>
 #include <zstd.h>
 
-/* How a frame begins.  As the length of a stream's part it would be 683 MB. */
-#define ZSTD_FRAME		0x28B52FFD
+/* Magic number of a Zstandard frame.  Read as a length in a block stream it would be 683 MB, so the two differ. */
+#define ZSTD_FRAME_MAGIC		0x28B52FFD
 
 const char *
 rc_inflate_lacks(uint64_t codec)
@@ -26,24 +26,26 @@ static bool
 gunzip(rc_bytes in, uint8_t *out, size_t len)
 {
 	z_stream	z = {.next_in = (Bytef *) in.data,.avail_in = (uInt) in.len,.next_out = out,.avail_out = (uInt) len};
-	bool		whole = inflateInit2(&z, MAX_WBITS + GZIP_HEADER) == Z_OK && inflate(&z, Z_FINISH) == Z_STREAM_END && z.avail_out == 0;
+	bool		whole = inflateInit2(&z, MAX_WBITS + GZIP_HEADER) == Z_OK && inflate(&z, Z_FINISH) == Z_STREAM_END &&
+		z.avail_out == 0;
 
 	inflateEnd(&z);
 	return whole;
 }
 
-/* How many bytes it gives; more than there is room for: it is malformed. */
+/* Decompresses one chunk and returns its size.  A result above `capacity` means that the chunk is malformed. */
 static size_t
-inflate_chunk(uint64_t codec, rc_bytes in, uint8_t *out, size_t room)
+inflate_chunk(uint64_t codec, rc_bytes in, uint8_t *out, size_t capacity)
 {
 	if (codec == CODEC_ZSTD)
-		return ZSTD_decompress(out, room, in.data, in.len);
+		return ZSTD_decompress(out, capacity, in.data, in.len);
 	if (codec == CODEC_LZ4)
-		return (size_t) LZ4_decompress_safe((const char *) in.data, (char *) out, (int) in.len, (int) room);
-	return snappy_uncompress((const char *) in.data, in.len, (char *) out, &room) == SNAPPY_OK ? room : SIZE_MAX;
+		return (size_t) LZ4_decompress_safe((const char *) in.data, (char *) out, (int) in.len, (int) capacity);
+	return snappy_uncompress((const char *) in.data, in.len, (char *) out, &capacity) == SNAPPY_OK ?
+		capacity : SIZE_MAX;
 }
 
-/* Parts, each with its plain length and chunks that have theirs in front. */
+/* Decompresses a BlockCompressorStream: parts, each an uncompressed length followed by length-prefixed chunks. */
 static bool
 inflate_stream(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
 {
@@ -75,8 +77,8 @@ rc_inflate(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
 {
 	if (codec == CODEC_GZ)
 		return gunzip(in, out, len);
-	/* Hadoop's codec writes a frame, HBase's own a stream */
-	if (codec == CODEC_ZSTD && in.len >= 4 && rc_load_u32(in.data) == ZSTD_FRAME)
+	/* Hadoop's ZSTD codec writes a bare frame; HBase's own codec writes a block stream. */
+	if (codec == CODEC_ZSTD && in.len >= 4 && rc_load_u32(in.data) == ZSTD_FRAME_MAGIC)
 		return inflate_chunk(codec, in, out, len) == len;
 	return inflate_stream(codec, in, out, len);
 }

@@ -1,11 +1,11 @@
 /*
  * manifest.c
- *		Which regions and files a snapshot has.
+ *		Parses the manifest of a snapshot, which lists its regions and store files.
  *
- * No folder is ever listed: old files lie beside a compacted one for minutes.  The manifest
- * has no checksum, so whatever could hide a file is an error: a field that is not known, a gap
- * between regions.  A reference means the rows of a parent's file that lie in the region, so
- * its split key is not needed: HBase neither splits nor merges a region that has references.
+ * Directories are never listed, because obsolete files stay beside a compacted file for minutes.  The manifest has no
+ * checksum, so anything that could hide a file is an error: an unknown field, or a gap between regions.  A reference
+ * file stands for those rows of the parent's file that lie in the region, so its split key is not needed: HBase
+ * neither splits nor merges a region that has references.
  * Upstream: SnapshotManifest, StoreFileInfo, HFileLink; Snapshot, FS and HBase.proto.
  */
 #include "store.h"
@@ -16,13 +16,13 @@
 #include "regionclient/wire/field.h"
 #include "regionclient/wire/tablename.h"
 
-/* SnapshotDescription */
+/* Field numbers of SnapshotDescription, and the supported value of its layout version */
 #define SNAPSHOT_TABLE		2
 #define SNAPSHOT_TAKEN		3
 #define SNAPSHOT_LAYOUT		5
-#define LAYOUT				2
+#define SUPPORTED_LAYOUT	2
 
-/* SnapshotDataManifest, SnapshotRegionManifest, FamilyFiles, StoreFile, Reference */
+/* Field numbers of SnapshotDataManifest, SnapshotRegionManifest, FamilyFiles, StoreFile and Reference */
 #define MANIFEST_REGION		2
 #define REGION_INFO			2
 #define REGION_FAMILY		3
@@ -33,7 +33,7 @@
 #define FILE_SIZE			3
 #define REFERENCE_BOTTOM	2
 
-/* RegionInfo */
+/* Field numbers of RegionInfo */
 #define INFO_ID				1
 #define INFO_START			3
 #define INFO_END			4
@@ -43,14 +43,15 @@
 /* ----- names ----- */
 
 bool
-rc_name_is_plain(rc_bytes name)
+rc_name_is_path_safe(rc_bytes name)
 {
-	return name.len > 0 && name.data[0] != '.' && memchr(name.data, '/', name.len) == NULL && memchr(name.data, '\0', name.len) == NULL;
+	return name.len > 0 && name.data[0] != '.' && memchr(name.data, '/', name.len) == NULL &&
+		memchr(name.data, '\0', name.len) == NULL;
 }
 
-/* Cuts off what stands before the last such sign; empty where there is none. */
+/* Returns the text before the last `sign`, and leaves the text after it in *rest.  Without one, returns empty. */
 static rc_bytes
-cut_at(rc_bytes *rest, char sign)
+split_at_last(rc_bytes *rest, char sign)
 {
 	rc_bytes	head = *rest;
 
@@ -65,36 +66,37 @@ cut_at(rc_bytes *rest, char sign)
 bool
 rc_name_is_table(rc_bytes table, char sign)
 {
-	bool		plain = rc_name_is_plain(table);
+	bool		plain = rc_name_is_path_safe(table);
 	bool		has_other_sign = plain && memchr(table.data, sign == ':' ? '=' : ':', table.len) != NULL;
-	rc_bytes	name_space = cut_at(&table, sign);
+	rc_bytes	name_space = split_at_last(&table, sign);
 
-	/* places.c parts a name at whichever of the two signs it has. */
-	return plain && rc_name_is_plain(table) && memchr(name_space.data, sign, name_space.len) == NULL && !has_other_sign;
+	/* places.c splits a table name at either ':' or '=', so the name must not contain both. */
+	return plain && rc_name_is_path_safe(table) && memchr(name_space.data, sign, name_space.len) == NULL &&
+		!has_other_sign;
 }
 
-/* [[NAMESPACE=]TABLE=REGION-]HASH, and of a reference .PARENT behind it. */
+/* Parses a store file's name: [[NAMESPACE=]TABLE=REGION-]HASH, followed by .PARENT for a reference file. */
 static bool
 parse_name(rc_bytes name, bool is_reference, rc_storefile *file)
 {
-	file->table = cut_at(&name, '=');
+	file->table = split_at_last(&name, '=');
 	file->name = name;
 	if (is_reference)
 	{
-		file->name = cut_at(&name, '.');
+		file->name = split_at_last(&name, '.');
 		file->region = name;
 	}
 	if (file->table.len > 0)
-		file->region = cut_at(&file->name, '-');
-	return rc_name_is_plain(file->name) && (file->table.len == 0 || rc_name_is_table(file->table, '=')) &&
-		((file->table.len == 0 && !is_reference) || rc_name_is_plain(file->region));
+		file->region = split_at_last(&file->name, '-');
+	return rc_name_is_path_safe(file->name) && (file->table.len == 0 || rc_name_is_table(file->table, '=')) &&
+		((file->table.len == 0 && !is_reference) || rc_name_is_path_safe(file->region));
 }
 
 /* ----- messages ----- */
 
-/* Has it only fields up to this number, those below it just once? */
+/* Returns whether a message's field numbers ascend and do not exceed `last`.  Only field `last` may repeat. */
 static bool
-is_known(rc_bytes message, uint32_t last)
+has_only_known_fields(rc_bytes message, uint32_t last)
 {
 	rc_reader	r;
 	rc_field	f;
@@ -114,8 +116,9 @@ parse_file(rc_manifest *manifest, const rc_family_desc *family, rc_bytes message
 	rc_bytes	reference;
 	uint64_t	bottom;
 
-	if (family == NULL || !is_known(message, FILE_SIZE) || !rc_field_find_bytes(message, FILE_NAME, &name) ||
-		!rc_field_find_bytes(message, FILE_REFERENCE, &reference) || !rc_field_find_varint(message, FILE_SIZE, &file.size) ||
+	if (family == NULL || !has_only_known_fields(message, FILE_SIZE) ||
+		!rc_field_find_bytes(message, FILE_NAME, &name) || !rc_field_find_bytes(message, FILE_REFERENCE, &reference) ||
+		!rc_field_find_varint(message, FILE_SIZE, &file.size) ||
 		!rc_field_find_varint(reference, REFERENCE_BOTTOM, &bottom) || !parse_name(name, reference.len > 0, &file))
 		return false;
 	file.top = reference.len > 0 && bottom == 0;
@@ -131,7 +134,8 @@ parse_family(rc_manifest *manifest, rc_bytes message)
 	rc_reader	r;
 	rc_field	f;
 
-	if (!is_known(message, FAMILY_FILE) || !rc_field_find_bytes(message, FAMILY_NAME, &name) || !rc_name_is_plain(name))
+	if (!has_only_known_fields(message, FAMILY_FILE) || !rc_field_find_bytes(message, FAMILY_NAME, &name) ||
+		!rc_name_is_path_safe(name))
 		return false;
 	for (size_t i = 0; i < manifest->desc->nfamilies; i++)
 		if (rc_bytes_equal(manifest->desc->families[i].name, name))
@@ -152,12 +156,13 @@ parse_region(rc_manifest *manifest, rc_bytes message)
 	rc_reader	r;
 	rc_field	f;
 
-	if (!is_known(message, REGION_FAMILY) || !rc_field_find_bytes(message, REGION_INFO, &info) || !is_known(info, INFO_REPLICA) ||
-		!rc_field_find_varint(info, INFO_ID, &region.id) || !rc_field_find_bytes(info, INFO_START, &region.range.start) ||
+	if (!has_only_known_fields(message, REGION_FAMILY) || !rc_field_find_bytes(message, REGION_INFO, &info) ||
+		!has_only_known_fields(info, INFO_REPLICA) || !rc_field_find_varint(info, INFO_ID, &region.id) ||
+		!rc_field_find_bytes(info, INFO_START, &region.range.start) ||
 		!rc_field_find_bytes(info, INFO_END, &region.range.stop) || !rc_field_find_varint(info, INFO_SPLIT, &split) ||
 		!rc_field_find_varint(info, INFO_REPLICA, &replica))
 		return false;
-	/* a parent stands beside its daughters */
+	/* Skip replicas and split parents; the daughters of a parent are listed, too. */
 	if (split != 0 || replica != 0)
 		return true;
 	for (rc_reader_init(&r, message); rc_field_next(&r, &f);)
@@ -177,9 +182,9 @@ compare_regions(const void *a, const void *b)
 	return rc_bytes_compare(((const rc_storeregion *) a)->range.start, ((const rc_storeregion *) b)->range.start);
 }
 
-/* Sorts them.  Does each key lie in just one? */
+/* Sorts the regions, and returns whether they cover all keys without gap or overlap. */
 static bool
-regions_fit(rc_manifest *manifest)
+sort_and_check_regions(rc_manifest *manifest)
 {
 	rc_storeregion *regions = RC_ITEMS(manifest->regions, rc_storeregion);
 	size_t		n = RC_COUNT(manifest->regions, rc_storeregion);
@@ -189,12 +194,13 @@ regions_fit(rc_manifest *manifest)
 	manifest->info.nregions = n;
 	qsort(regions, n, sizeof(rc_storeregion), compare_regions);
 	for (size_t i = 1; i < n; i++)
-		if (compare_regions(&regions[i - 1], &regions[i]) == 0 || !rc_bytes_equal(regions[i - 1].range.stop, regions[i].range.start))
+		if (compare_regions(&regions[i - 1], &regions[i]) == 0 ||
+			!rc_bytes_equal(regions[i - 1].range.stop, regions[i].range.start))
 			return false;
 	return regions[0].range.start.len == 0 && regions[n - 1].range.stop.len == 0;
 }
 
-/* ----- the two files ----- */
+/* ----- .snapshotinfo and data.manifest ----- */
 
 rc_status
 rc_manifest_parse_description(rc_manifest *manifest, const char *path, rc_error *err)
@@ -204,11 +210,14 @@ rc_manifest_parse_description(rc_manifest *manifest, const char *path, rc_error 
 	rc_field	layout;
 	uint64_t	taken;
 
-	if (!rc_field_find_bytes(message, SNAPSHOT_TABLE, &table) || !rc_field_find_varint(message, SNAPSHOT_TAKEN, &taken) ||
-		!rc_field_find(message, SNAPSHOT_LAYOUT, RC_FIELD_VARINT, &layout) || !rc_name_is_table(table, ':') || taken > INT64_MAX)
+	if (!rc_field_find_bytes(message, SNAPSHOT_TABLE, &table) ||
+		!rc_field_find_varint(message, SNAPSHOT_TAKEN, &taken) ||
+		!rc_field_find(message, SNAPSHOT_LAYOUT, RC_FIELD_VARINT, &layout) || !rc_name_is_table(table, ':') ||
+		taken > INT64_MAX)
 		return rc_store_damaged(err, path, "it describes no snapshot");
-	if (layout.value != LAYOUT)
-		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" does not name the layout that snapshots have since HBase 1.0", path);
+	if (layout.value != SUPPORTED_LAYOUT)
+		return rc_error_set(err, RC_UNSUPPORTED,
+							"file \"%s\" does not name the layout that snapshots have since HBase 1.0", path);
 	manifest->info.table = rc_table_name_bare(table);
 	manifest->info.taken = (int64_t) taken;
 	return RC_OK;
@@ -220,21 +229,23 @@ compare_files(const void *a, const void *b)
 	const rc_storefile *x = a;
 	const rc_storefile *y = b;
 
-	return x->family != y->family ? rc_bytes_compare(x->family->name, y->family->name) : rc_bytes_compare(x->name, y->name);
+	return x->family != y->family ? rc_bytes_compare(x->family->name, y->family->name) :
+		rc_bytes_compare(x->name, y->name);
 }
 
 rc_status
 rc_manifest_parse(rc_manifest *manifest, size_t limit, const char *path, rc_error *err)
 {
 	rc_bytes	message = rc_buf_bytes(&manifest->message);
-	rc_status	status = rc_descriptor_parse(manifest->message.host, limit, manifest->info.table, message, &manifest->desc, err);
+	rc_status	status = rc_descriptor_parse(manifest->message.host, limit, manifest->info.table, message,
+											 &manifest->desc, err);
 	rc_reader	r;
 	rc_field	f;
 
 	manifest->mob_region.range.start = rc_bytes_cstr(".mob");
 	if (status == RC_NO_MEMORY)
 		return status;
-	if (status != RC_OK || !is_known(message, MANIFEST_REGION))
+	if (status != RC_OK || !has_only_known_fields(message, MANIFEST_REGION))
 		return rc_store_damaged(err, path, "it is no whole manifest of the snapshot's table");
 	for (rc_reader_init(&r, message); rc_field_next(&r, &f);)
 		if (f.number == MANIFEST_REGION && !parse_region(manifest, f.bytes))
@@ -242,8 +253,10 @@ rc_manifest_parse(rc_manifest *manifest, size_t limit, const char *path, rc_erro
 	if (manifest->regions.failed || manifest->files.failed)
 		return rc_no_memory(err);
 	if (manifest->mob_region.nfiles > 0)
-		qsort(RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file, manifest->mob_region.nfiles, sizeof(rc_storefile), compare_files);
-	return regions_fit(manifest) ? RC_OK : rc_store_damaged(err, path, "its regions leave a gap, or overlap");
+		qsort(RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file, manifest->mob_region.nfiles,
+			  sizeof(rc_storefile), compare_files);
+	return sort_and_check_regions(manifest) ? RC_OK :
+		rc_store_damaged(err, path, "its regions leave a gap, or overlap");
 }
 
 rc_storefile *
@@ -253,6 +266,6 @@ rc_manifest_find_mob(const rc_manifest *manifest, const rc_family_desc *family, 
 
 	if (manifest->mob_region.nfiles == 0)
 		return NULL;
-	return bsearch(&wanted, RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file, manifest->mob_region.nfiles,
-				   sizeof(rc_storefile), compare_files);
+	return bsearch(&wanted, RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file,
+				   manifest->mob_region.nfiles, sizeof(rc_storefile), compare_files);
 }

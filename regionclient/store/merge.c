@@ -1,9 +1,9 @@
 /*
  * merge.c
- *		What the files of a family have of a row -> the cells that a read sees.
+ *		Merges a row's cells from the files of one family, and selects those that are visible to a read.
  *
- * In HBase's order a marker comes before all that it hides; those of a whole family have an
- * empty qualifier.  Versions are counted after deletes, and inside the time range.
+ * In HBase's sort order a delete marker precedes all cells that it hides; family markers have an empty qualifier.
+ * Versions are counted after applying deletes, and only inside the time range.
  * Upstream: NormalUserScanQueryMatcher, RawScanQueryMatcher, ScanDeleteTracker,
  * ScanWildcardColumnTracker, ExplicitColumnTracker, StoreFileComparators.
  */
@@ -19,30 +19,33 @@ typedef struct stored_cell
 	const rc_hfile *file;
 } stored_cell;
 
-/* How far a row has been gone through. */
-typedef struct sight
+/* State of the pass over the cells of one row and family. */
+typedef struct row_matcher
 {
 	const rc_selection *selection;
-	const rc_selected *selected;
-	const rc_cell *family_deleted;	/* the newest such marker; NULL: none */
-	stored_cell *versions_deleted;	/* of the family, newest first, in place of cells that are passed */
-	size_t		nversions_deleted;
-	size_t		wanted;			/* columns of the selection that are passed */
+	const rc_family_selection *selected;
+	const rc_cell *family_deleted;	/* newest DeleteFamily marker, or NULL */
 
-	/* of the column */
+	/* DeleteFamilyVersion markers, newest first; stored over input cells that have already been processed. */
+	stored_cell *versions_deleted;
+	size_t		nversions_deleted;
+	size_t		next_column;	/* index of the first selected column not yet passed */
+
+	/* State of the current column */
 	bool		done;
 	const rc_cell *version_deleted;
-	const rc_cell *shown;		/* last */
+	const rc_cell *last_version;	/* version counted last */
 	int32_t		count;
-} sight;
+} row_matcher;
 
 static int
 compare_times(const void *a, const void *b)
 {
-	return DESCENDING((int64_t) ((const stored_cell *) a)->cell->timestamp, (int64_t) ((const stored_cell *) b)->cell->timestamp);
+	return DESCENDING((int64_t) ((const stored_cell *) a)->cell->timestamp,
+					  (int64_t) ((const stored_cell *) b)->cell->timestamp);
 }
 
-/* Of cells with the same key the one comes first that was written last. */
+/* Compares cells in HBase's order.  Of cells with equal keys, the one written last comes first. */
 static int
 compare_stored(const void *a, const void *b)
 {
@@ -53,13 +56,14 @@ compare_stored(const void *a, const void *b)
 	if ((cmp = rc_bytes_compare(x->cell->qualifier, y->cell->qualifier)) != 0 || (cmp = compare_times(a, b)) != 0 ||
 		(cmp = DESCENDING(x->cell->type, y->cell->type)) != 0 ||
 		(cmp = DESCENDING(rc_cursor_sequence(x->file, x->cell), rc_cursor_sequence(y->file, y->cell))) != 0 ||
-		(cmp = DESCENDING(x->file->facts.sequence, y->file->facts.sequence)) != 0 || (cmp = DESCENDING(y->file->facts.size, x->file->facts.size)) != 0 ||
+		(cmp = DESCENDING(x->file->facts.sequence, y->file->facts.sequence)) != 0 ||
+		(cmp = DESCENDING(y->file->facts.size, x->file->facts.size)) != 0 ||
 		(cmp = DESCENDING(x->file->facts.written_for_bulk, y->file->facts.written_for_bulk)) != 0)
 		return cmp;
 	return rc_bytes_compare(y->file->listed->name, x->file->listed->name);
 }
 
-/* Both are in order, and are merged from their ends. */
+/* Both arrays are sorted, and are merged in place from their ends. */
 void
 rc_merge_add(rc_buf *stored, const rc_hfile *file)
 {
@@ -82,25 +86,26 @@ rc_merge_add(rc_buf *stored, const rc_hfile *file)
 }
 
 static void
-begin_column(sight *s, rc_bytes qualifier)
+begin_column(row_matcher *s, rc_bytes qualifier)
 {
 	int			cmp = 0;
 
-	while (s->wanted < s->selected->ncolumns && (cmp = rc_bytes_compare(s->selected->columns[s->wanted].qualifier, qualifier)) < 0)
-		s->wanted++;
-	s->done = s->selected->ncolumns > 0 && (s->wanted == s->selected->ncolumns || cmp != 0);
-	s->version_deleted = s->shown = NULL;
+	while (s->next_column < s->selected->ncolumns &&
+		   (cmp = rc_bytes_compare(s->selected->columns[s->next_column].qualifier, qualifier)) < 0)
+		s->next_column++;
+	s->done = s->selected->ncolumns > 0 && (s->next_column == s->selected->ncolumns || cmp != 0);
+	s->version_deleted = s->last_version = NULL;
 	s->count = 0;
 }
 
 static bool
-is_too_new(const sight *s, const rc_cell *cell)
+is_too_new(const row_matcher *s, const rc_cell *cell)
 {
 	return (int64_t) cell->timestamp >= s->selection->time_to && s->selection->time_to != INT64_MAX;
 }
 
 static void
-heed_marker(sight *s, stored_cell marker)
+apply_delete_marker(row_matcher *s, stored_cell marker)
 {
 	if (s->selected->keeps_deleted && is_too_new(s, marker.cell))
 		return;
@@ -115,36 +120,38 @@ heed_marker(sight *s, stored_cell marker)
 }
 
 static bool
-is_deleted(const sight *s, const stored_cell *put)
+is_deleted(const row_matcher *s, const stored_cell *put)
 {
 	return (s->family_deleted != NULL && put->cell->timestamp <= s->family_deleted->timestamp) ||
 		(s->version_deleted != NULL && put->cell->timestamp == s->version_deleted->timestamp) ||
 		bsearch(put, s->versions_deleted, s->nversions_deleted, sizeof(stored_cell), compare_times) != NULL;
 }
 
-/* Is it among the versions that are wanted and alive? */
+/* Counts a version, and returns whether the limits on versions and the TTL let the read see it. */
 static bool
-count_version(sight *s, const rc_cell *cell)
+count_version(row_matcher *s, const rc_cell *cell)
 {
-	int32_t		least = s->selected->family->min_versions;
+	int32_t		min_versions = s->selected->family->min_versions;
 	bool		expired = (int64_t) cell->timestamp < s->selected->alive_from;
 
-	if (s->shown != NULL && s->shown->timestamp == cell->timestamp && s->shown->type == cell->type)
+	if (s->last_version != NULL && s->last_version->timestamp == cell->timestamp && s->last_version->type == cell->type)
 		return false;
 	s->count += cell->type == RC_CELL_PUT;
-	s->shown = cell;
-	s->done = s->count > s->selected->max_versions || (expired && s->count >= least);
-	/* of a column that is asked for by name HBase shows the first version that has expired, too */
-	return s->count <= s->selected->max_versions && (!expired || s->count <= least || (least > 0 && s->selected->ncolumns > 0));
+	s->last_version = cell;
+	s->done = s->count > s->selected->max_versions || (expired && s->count >= min_versions);
+	/* With MIN_VERSIONS, HBase also returns the first expired version of a column that is requested by name. */
+	return s->count <= s->selected->max_versions &&
+		(!expired || s->count <= min_versions || (min_versions > 0 && s->selected->ncolumns > 0));
 }
 
 void
-rc_merge_show(rc_buf *stored, const rc_selection *selection, const rc_selected *selected, rc_buf *cells, rc_buf *references)
+rc_merge_visible_cells(rc_buf *stored, const rc_selection *selection, const rc_family_selection *selected,
+					   rc_buf *cells, rc_buf *references)
 {
 	stored_cell *all = RC_ITEMS(*stored, stored_cell);
 	size_t		n = RC_COUNT(*stored, stored_cell);
 	rc_cell    *out = (rc_cell *) rc_buf_reserve(cells, n * sizeof(rc_cell));
-	sight		s = {.selection = selection,.selected = selected,.versions_deleted = all};
+	row_matcher		s = {.selection = selection,.selected = selected,.versions_deleted = all};
 
 	cells->failed |= stored->failed;
 	for (size_t i = 0; i < n && out != NULL; i++)
@@ -154,7 +161,7 @@ rc_merge_show(rc_buf *stored, const rc_selection *selection, const rc_selected *
 		if (i == 0 || !rc_bytes_equal(cell->qualifier, all[i - 1].cell->qualifier))
 			begin_column(&s, cell->qualifier);
 		if (cell->type != RC_CELL_PUT && !selection->raw)
-			heed_marker(&s, all[i]);
+			apply_delete_marker(&s, all[i]);
 		else if (!s.done && (int64_t) cell->timestamp >= selection->time_from && !is_too_new(&s, cell) &&
 				 !is_deleted(&s, &all[i]) && count_version(&s, cell))
 		{

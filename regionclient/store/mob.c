@@ -1,22 +1,22 @@
 /*
  * mob.c
- *		Reads the long values that a MOB family keeps in files of their own.
+ *		Reads the large values that a MOB family stores in separate files.
  *
- * The cell in the store file has the length of the value and the name of a MOB file, in which a cell with the
- * same key has the value.  The manifest lists these files in a region of their own.  That of a clone may lack
- * those of the original table, which are then found as HBase finds them, by the name of that table in a tag.
+ * The cell in the store file contains the value's length and the name of a MOB file, in which a cell with the same key
+ * has the value.  The manifest lists MOB files under a pseudo-region.  A clone's manifest may omit the files of the
+ * original table, which are then found as HBase finds them: by the table name in a tag of the cell.
  * Upstream: HMobStore.resolve, MobUtils.
  */
 #include "store.h"
 
 #include "regionclient/wire/tablename.h"
 
-/* A scan keeps its place in so many MOB files, as long as their blocks take no more than so many bytes. */
-#define MOST_FILES	256
-#define MOST_BYTES	((size_t) 64 * 1024 * 1024)
+/* Limits on the MOB files that a scan keeps open: their number, and the total bytes of their blocks. */
+#define MAX_OPEN_MOB_FILES	256
+#define MAX_MOB_BLOCK_BYTES	((size_t) 64 * 1024 * 1024)
 
-/* The length of the value stands before the name. */
-#define AT_NAME		4
+/* Offset of the file name in a MOB reference, after the length of the value. */
+#define MOB_NAME_OFFSET		4
 
 typedef struct rc_unlisted_file
 {
@@ -33,12 +33,12 @@ rc_mob_forget_unlisted(rc_snapshot *snapshot)
 		rc_unlisted_file *unlisted = snapshot->unlisted;
 
 		snapshot->unlisted = unlisted->next;
-		rc_parts_forget(&unlisted->file);
+		rc_parts_evict(&unlisted->file);
 		snapshot->host->free(snapshot->host->ctx, unlisted);
 	}
 }
 
-/* Returns NULL if memory is lacking.  The file that was used last is first. */
+/* Finds or creates the entry of an unlisted MOB file, and moves it to the front.  Returns NULL if out of memory. */
 static rc_storefile *
 find_unlisted(rc_snapshot *snapshot, const rc_family_desc *family, rc_bytes table, rc_bytes name)
 {
@@ -49,7 +49,8 @@ find_unlisted(rc_snapshot *snapshot, const rc_family_desc *family, rc_bytes tabl
 		link = &(*link)->next;
 	if ((found = *link) != NULL)
 		*link = found->next;
-	else if ((found = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_unlisted_file) + table.len + name.len)) == NULL)
+	else if ((found = snapshot->host->alloc(snapshot->host->ctx,
+											sizeof(rc_unlisted_file) + table.len + name.len)) == NULL)
 		return NULL;
 	else
 		found->file = (rc_storefile) {
@@ -68,16 +69,17 @@ rc_mob_close(rc_mob_reader *reader)
 	rc_buf_free(&reader->values);
 }
 
-/* Makes the file the first of the reader's. */
+/* Opens a MOB file unless it is open already, and moves it to the front of reader->files. */
 static rc_status
-take_file(rc_mob_reader *reader, rc_storefile *listed, rc_error *err)
+open_mob_file(rc_mob_reader *reader, rc_storefile *listed, rc_error *err)
 {
 	rc_snapshot *snapshot = reader->snapshot;
 	rc_hfile  **link = &reader->files;
 	rc_hfile   *file;
 	size_t		bytes = 0;
 
-	for (int n = 1; *link != NULL && (*link)->listed != listed && n < MOST_FILES && bytes < MOST_BYTES; n++)
+	for (int n = 1; *link != NULL && (*link)->listed != listed && n < MAX_OPEN_MOB_FILES && bytes < MAX_MOB_BLOCK_BYTES;
+		 n++)
 	{
 		bytes += (*link)->block.memory.cap + (*link)->spare.cap + (*link)->scratch.cap;
 		link = &(*link)->next;
@@ -98,9 +100,9 @@ take_file(rc_mob_reader *reader, rc_storefile *listed, rc_error *err)
 	return RC_OK;
 }
 
-/* Leaves the cells of the row in the file, or none. */
+/* Reads a row of a MOB file into file->cells, which is left empty if the file lacks the row. */
 static rc_status
-take_row(rc_hfile *file, rc_bytes row, rc_error *err)
+read_mob_row(rc_hfile *file, rc_bytes row, rc_error *err)
 {
 	rc_range	point = {row, row, true, true};
 	int			cmp = file->cells.len > 0 ? rc_bytes_compare(RC_ITEMS(file->cells, rc_cell)->row, row) : 1;
@@ -120,24 +122,26 @@ take_row(rc_hfile *file, rc_bytes row, rc_error *err)
 }
 
 static rc_status
-resolve(rc_mob_reader *reader, const rc_mob_reference *reference, rc_cell *cell, rc_error *err)
+resolve_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_cell *cell, rc_error *err)
 {
 	const rc_hfile *from = reference->file;
-	rc_bytes	name = rc_bytes_of(cell->value.data + AT_NAME, cell->value.len - AT_NAME);
+	rc_bytes	name = rc_bytes_of(cell->value.data + MOB_NAME_OFFSET, cell->value.len - MOB_NAME_OFFSET);
 	rc_storefile *listed = rc_manifest_find_mob(reader->snapshot->manifest, from->listed->family, name);
 	const rc_hfile *file;
 
-	if (listed == NULL && !(rc_name_is_plain(name) && rc_name_is_table(reference->table, ':')))
+	if (listed == NULL && !(rc_name_is_path_safe(name) && rc_name_is_table(reference->table, ':')))
 		return rc_store_damaged(err, from->path, "a reference to a MOB file is malformed");
-	if (listed == NULL && (listed = find_unlisted(reader->snapshot, from->listed->family, rc_table_name_bare(reference->table), name)) == NULL)
+	if (listed == NULL && (listed = find_unlisted(reader->snapshot, from->listed->family,
+												  rc_table_name_bare(reference->table), name)) == NULL)
 		return rc_no_memory(err);
-	if (take_file(reader, listed, err) != RC_OK || take_row(reader->files, cell->row, err) != RC_OK)
+	if (open_mob_file(reader, listed, err) != RC_OK || read_mob_row(reader->files, cell->row, err) != RC_OK)
 		return err->status;
 	file = reader->files;
-	for (const rc_cell *found = RC_ITEMS(file->cells, rc_cell); found < RC_ITEMS(file->cells, rc_cell) + RC_COUNT(file->cells, rc_cell); found++)
+	for (const rc_cell *found = RC_ITEMS(file->cells, rc_cell);
+		 found < RC_ITEMS(file->cells, rc_cell) + RC_COUNT(file->cells, rc_cell); found++)
 	{
-		if (found->type != RC_CELL_PUT || found->timestamp != cell->timestamp || !rc_bytes_equal(found->qualifier, cell->qualifier) ||
-			found->value.len != rc_load_u32(cell->value.data))
+		if (found->type != RC_CELL_PUT || found->timestamp != cell->timestamp ||
+			!rc_bytes_equal(found->qualifier, cell->qualifier) || found->value.len != rc_load_u32(cell->value.data))
 			continue;
 		cell->value = rc_bytes_of(reader->values.data + reader->values.len, found->value.len);
 		rc_buf_put(&reader->values, found->value.data, found->value.len);
@@ -155,7 +159,7 @@ rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references, rc_cell *cells, 
 
 	for (size_t i = 0; i < n; i++)
 	{
-		if (cells[all[i].cell].value.len <= AT_NAME)
+		if (cells[all[i].cell].value.len <= MOB_NAME_OFFSET)
 			return rc_store_damaged(err, all[i].file->path, "a reference to a MOB file is malformed");
 		if ((bytes += rc_load_u32(cells[all[i].cell].value.data)) > reader->snapshot->limit)
 			return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", all[i].file->path);
@@ -165,7 +169,7 @@ rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references, rc_cell *cells, 
 	if (rc_buf_reserve(&reader->values, bytes) == NULL)
 		return rc_no_memory(err);
 	for (size_t i = 0; i < n; i++)
-		if (resolve(reader, &all[i], &cells[all[i].cell], err) != RC_OK)
+		if (resolve_reference(reader, &all[i], &cells[all[i].cell], err) != RC_OK)
 			return err->status;
 	return RC_OK;
 }

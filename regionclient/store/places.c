@@ -2,8 +2,8 @@
  * places.c
  *		Finds a store file in the directories through which HBase moves it.
  *
- * A search begins where the snapshot's last file was found.  As HBase's does, it goes on behind a directory that
- * may not be entered, and begins again if a file vanishes while it is read.
+ * A search begins in the directory where a file of the snapshot was last found.  Like HBase's search, it continues
+ * after "permission denied", and restarts if a file vanishes while it is read.
  * Upstream: FileLink, HFileLink, RegionInfo.createRegionName, MobUtils.
  */
 #include "store.h"
@@ -13,11 +13,14 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* The names in a path come from the manifest, so they may be of any length. */
+/* Size of the path buffer.  The names in a path come from the manifest, so the length must be checked. */
 #define PATH_SIZE	4096
 
-/* A file moves from `data` through `.tmp` to `archive` at any time, and a restored one may come back. */
-#define SEARCH_STEPS	5
+/*
+ * Maximum steps of a search.  A file may move from `data` through `.tmp` to `archive` at any time, and come back by a
+ * restore.
+ */
+#define MAX_SEARCH_STEPS	5
 
 rc_status
 rc_store_damaged(rc_error *err, const char *path, const char *reason,...)
@@ -31,7 +34,7 @@ rc_store_damaged(rc_error *err, const char *path, const char *reason,...)
 	return rc_error_set(err, RC_FILE_DAMAGED, "file \"%s\" is damaged: %s", path, words);
 }
 
-/* The hash of "table,start,id". */
+/* Returns a region's encoded name, the MD5 of "table,start,id", in the buffer `hash`. */
 static rc_bytes
 encode_region(rc_bytes table, const rc_storeregion *region, char *hash)
 {
@@ -48,7 +51,7 @@ encode_region(rc_bytes table, const rc_storeregion *region, char *hash)
 }
 
 rc_status
-rc_place_enter(rc_hfile *file, rc_error *err)
+rc_search_open(rc_hfile *file, rc_error *err)
 {
 	const rc_manifest *manifest = file->snapshot->manifest;
 	const rc_storefile *listed = file->listed;
@@ -58,14 +61,14 @@ rc_place_enter(rc_hfile *file, rc_error *err)
 	const uint8_t *sign = memchr(table.data, memchr(table.data, '=', table.len) != NULL ? '=' : ':', table.len);
 	rc_bytes	name_space = sign != NULL ? rc_bytes_of(table.data, sign - table.data) : rc_bytes_cstr("default");
 	rc_bytes	encoded = listed->region.len > 0 ? listed->region : encode_region(table, file->region, hash);
-	const char *directory = file->search.place == RC_PLACE_ARCHIVE ? "archive/" : file->search.place == RC_PLACE_TEMPORARY ? ".tmp/" :
-		file->region == &manifest->mob_region ? "mobdir/" : "";
+	const char *directory = file->search.directory == RC_DIR_ARCHIVE ? "archive/" :
+		file->search.directory == RC_DIR_TEMPORARY ? ".tmp/" : file->region == &manifest->mob_region ? "mobdir/" : "";
 	rc_file    *handle;
 
 	if (sign != NULL)
 		table = rc_bytes_of(sign + 1, table.len - name_space.len - 1);
-	if (snprintf(path, sizeof(path), "%sdata/%.*s/%.*s/%.*s/%.*s/%.*s", directory, RC_TEXT(name_space), RC_TEXT(table), RC_TEXT(encoded),
-				 RC_TEXT(listed->family->name), RC_TEXT(listed->name)) >= PATH_SIZE)
+	if (snprintf(path, sizeof(path), "%sdata/%.*s/%.*s/%.*s/%.*s/%.*s", directory, RC_TEXT(name_space),
+				 RC_TEXT(table), RC_TEXT(encoded), RC_TEXT(listed->family->name), RC_TEXT(listed->name)) >= PATH_SIZE)
 		return rc_error_set(err, RC_FILE_UNREADABLE, "could not read file \"%.200s...\": File name too long", path);
 	if ((handle = rc_file_open(file->snapshot->config.storage, path, &file->snapshot->traffic)) == NULL)
 		return rc_no_memory(err);
@@ -75,39 +78,39 @@ rc_place_enter(rc_hfile *file, rc_error *err)
 	return RC_OK;
 }
 
-/* If the file is nowhere, the last attempt is at a place that was closed, so that the error names that. */
+/* If the file is found nowhere, the last attempt goes to a directory that denied access, so that the error names it. */
 bool
-rc_place_next(rc_search *search, rc_status failure)
+rc_search_next(rc_file_search *search, rc_status failure)
 {
-	if ((failure != RC_FILE_MISSING && failure != RC_FILE_FORBIDDEN) || search->steps == SEARCH_STEPS)
+	if ((failure != RC_FILE_MISSING && failure != RC_FILE_FORBIDDEN) || search->steps == MAX_SEARCH_STEPS)
 		return false;
-	if (failure == RC_FILE_FORBIDDEN && (search->closed == RC_PLACE_UNKNOWN || search->place == RC_PLACE_ARCHIVE))
-		search->closed = search->place;
+	if (failure == RC_FILE_FORBIDDEN && (search->denied == RC_DIR_UNKNOWN || search->directory == RC_DIR_ARCHIVE))
+		search->denied = search->directory;
 	switch (++search->steps)
 	{
 		case 1:
-			search->place = search->place == RC_PLACE_ARCHIVE ? RC_PLACE_DATA : RC_PLACE_ARCHIVE;
+			search->directory = search->directory == RC_DIR_ARCHIVE ? RC_DIR_DATA : RC_DIR_ARCHIVE;
 			return true;
 		case 2:
-			search->place = RC_PLACE_TEMPORARY;
+			search->directory = RC_DIR_TEMPORARY;
 			return true;
 		case 3:
-			search->place = RC_PLACE_DATA;
+			search->directory = RC_DIR_DATA;
 			return true;
 		case 4:
-			search->place = RC_PLACE_ARCHIVE;
+			search->directory = RC_DIR_ARCHIVE;
 			return true;
 		default:
-			if (search->closed == RC_PLACE_UNKNOWN || search->closed == RC_PLACE_ARCHIVE)
+			if (search->denied == RC_DIR_UNKNOWN || search->denied == RC_DIR_ARCHIVE)
 				return false;
-			search->place = search->closed;
+			search->directory = search->denied;
 			return true;
 	}
 }
 
 void
-rc_place_found(rc_hfile *file)
+rc_search_found(rc_hfile *file)
 {
-	file->search = (rc_search) {.place = file->search.place};
-	file->listed->place = file->snapshot->manifest->place = file->search.place;
+	file->search = (rc_file_search) {.directory = file->search.directory};
+	file->listed->directory = file->snapshot->manifest->directory = file->search.directory;
 }

@@ -1,6 +1,6 @@
 /*
  * row_queue.c
- *		Holds copies of rows, so that the blocks in which they lay can be freed.
+ *		A queue of copied rows, which lets a scan free the blocks that they came from.
  */
 #include "store.h"
 
@@ -8,7 +8,7 @@ typedef struct rc_queued_row
 {
 	struct rc_queued_row *next;
 	rc_row		row;
-	rc_cell		cells[];		/* The key, the names and the values follow. */
+	rc_cell		cells[];		/* followed by the bytes of the row key, column names and values */
 } rc_queued_row;
 
 bool

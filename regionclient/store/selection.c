@@ -1,14 +1,14 @@
 /*
  * selection.c
- *		What a read wants of each column family of a snapshot, and which files may have that.
+ *		Determines the columns and versions that a read needs of each family of a snapshot, and the files to open.
  */
 #include "store.h"
 
 #include <stdlib.h>
 #include <strings.h>
 
-/* A snapshot that is skimmed looks into so many files of a family in a region. */
-#define SKIMMED_FILES	3
+/* For estimates, only this number of the largest files is opened per family and region. */
+#define MAX_SAMPLED_FILES	3
 
 const char *
 rc_snapshot_obstacle(const rc_family_desc *family)
@@ -17,7 +17,8 @@ rc_snapshot_obstacle(const rc_family_desc *family)
 	{
 		const rc_attribute *a = &family->attributes[i];
 
-		if (rc_bytes_equal(a->name, rc_bytes_cstr("NEW_VERSION_BEHAVIOR")) && a->value.len == 4 && strncasecmp((const char *) a->value.data, "true", 4) == 0)
+		if (rc_bytes_equal(a->name, rc_bytes_cstr("NEW_VERSION_BEHAVIOR")) && a->value.len == 4 &&
+			strncasecmp((const char *) a->value.data, "true", 4) == 0)
 			return "NEW_VERSION_BEHAVIOR";
 		if (rc_bytes_equal(a->name, rc_bytes_cstr("ENCRYPTION")))
 			return "ENCRYPTION";
@@ -26,8 +27,9 @@ rc_snapshot_obstacle(const rc_family_desc *family)
 }
 
 /*
- * From 5.2 on, Apache Phoenix has HBase scan its tables without their TTL and VERSIONS, and with deleted cells,
- * and then lets whole rows expire.  Upstream: BaseScannerRegionObserver.preStoreScannerOpen.
+ * Returns whether to ignore the families' TTL and VERSIONS.  From 5.2 on, Apache Phoenix has HBase scan its tables
+ * without them and with deleted cells, and then expires whole rows itself.  Upstream:
+ * BaseScannerRegionObserver.preStoreScannerOpen.
  */
 static bool
 is_read_by_phoenix(const rc_snapshot *snapshot)
@@ -35,7 +37,8 @@ is_read_by_phoenix(const rc_snapshot *snapshot)
 	const rc_table_desc *desc = snapshot->manifest->desc;
 
 	for (size_t i = 0; i < desc->nattributes && snapshot->config.rows_expire; i++)
-		if (rc_bytes_contain(desc->attributes[i].name, "coprocessor$") && rc_bytes_contain(desc->attributes[i].value, "org.apache.phoenix.coprocessor."))
+		if (rc_bytes_contain(desc->attributes[i].name, "coprocessor$") &&
+			rc_bytes_contain(desc->attributes[i].value, "org.apache.phoenix.coprocessor."))
 			return true;
 	return false;
 }
@@ -53,10 +56,11 @@ compare_columns(const void *a, const void *b)
 static int
 compare_families(const void *a, const void *b)
 {
-	return rc_bytes_compare(((const rc_selected *) a)->family->name, ((const rc_selected *) b)->family->name);
+	return rc_bytes_compare(((const rc_family_selection *) a)->family->name,
+							((const rc_family_selection *) b)->family->name);
 }
 
-/* Sorted, with the bytes of their qualifiers behind them. */
+/* Copies the read's columns into `columns` and sorts them.  The qualifiers' bytes are stored after the array. */
 static rc_status
 copy_columns(const rc_snapshot *snapshot, const rc_read *read, rc_column *columns, rc_error *err)
 {
@@ -70,8 +74,8 @@ copy_columns(const rc_snapshot *snapshot, const rc_read *read, rc_column *column
 
 		while (f < desc->nfamilies && !rc_bytes_equal(desc->families[f].name, c->family))
 			f++;
-		/* in HBase's own words */
-		if (f == desc->nfamilies && !snapshot->skims)
+		/* The message is the same as HBase's. */
+		if (f == desc->nfamilies && !snapshot->estimates_only)
 			return rc_error_set(err, RC_FAMILY_MISSING, "Column family %.*s does not exist", RC_TEXT(c->family));
 		columns[i] = (rc_column) {f < desc->nfamilies ? desc->families[f].name : rc_bytes_cstr(""),
 		rc_bytes_of(bytes, c->qualifier.len), c->any_qualifier};
@@ -84,11 +88,14 @@ copy_columns(const rc_snapshot *snapshot, const rc_read *read, rc_column *column
 }
 
 static rc_status
-select_family(rc_selection *selection, const rc_read *read, const rc_column *columns, const rc_family_desc *family, rc_error *err)
+select_family(rc_selection *selection, const rc_read *read, const rc_column *columns,
+			  const rc_family_desc *family, rc_error *err)
 {
-	rc_selected one = {.family = family,.max_versions = read->max_versions > 0 ? read->max_versions : 1,.alive_from = INT64_MIN};
+	rc_family_selection one = {
+		.family = family,.max_versions = read->max_versions > 0 ? read->max_versions : 1,.alive_from = INT64_MIN
+	};
 	bool		whole = read->ncolumns == 0;
-	bool		lifted = is_read_by_phoenix(selection->snapshot);
+	bool		ignores_limits = is_read_by_phoenix(selection->snapshot);
 
 	for (size_t i = 0; i < read->ncolumns; i++)
 	{
@@ -98,17 +105,19 @@ select_family(rc_selection *selection, const rc_read *read, const rc_column *col
 			one.columns = &columns[i];
 		whole |= columns[i].any_qualifier;
 	}
-	if ((!whole && one.ncolumns == 0) || (selection->snapshot->omits_refused && rc_snapshot_obstacle(family) != NULL))
+	if ((!whole && one.ncolumns == 0) ||
+		(selection->snapshot->omits_unsupported && rc_snapshot_obstacle(family) != NULL))
 		return RC_OK;
 	if (rc_snapshot_obstacle(family) != NULL)
-		return rc_error_set(err, RC_UNSUPPORTED, "column family \"%.*s\" of snapshot \"%s\" has %s, which only HBase reads",
+		return rc_error_set(err, RC_UNSUPPORTED,
+							"column family \"%.*s\" of snapshot \"%s\" has %s, which only HBase reads",
 							RC_TEXT(family->name), selection->snapshot->config.name, rc_snapshot_obstacle(family));
 	if (whole)
 		one.ncolumns = 0;
-	one.keeps_deleted = lifted || family->keep_deleted != RC_KEEP_DELETED_FALSE;
-	if (!read->raw && !lifted && one.max_versions > family->max_versions)
+	one.keeps_deleted = ignores_limits || family->keep_deleted != RC_KEEP_DELETED_FALSE;
+	if (!read->raw && !ignores_limits && one.max_versions > family->max_versions)
 		one.max_versions = family->max_versions;
-	if (!read->raw && !lifted && family->ttl != RC_TTL_FOREVER)
+	if (!read->raw && !ignores_limits && family->ttl != RC_TTL_FOREVER)
 		one.alive_from = selection->snapshot->config.now - (int64_t) family->ttl * 1000;
 	selection->families[selection->nfamilies++] = one;
 	return RC_OK;
@@ -118,7 +127,7 @@ rc_status
 rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **selection, rc_error *err)
 {
 	const rc_table_desc *desc = snapshot->manifest->desc;
-	size_t		size = sizeof(rc_selection) + desc->nfamilies * sizeof(rc_selected);
+	size_t		size = sizeof(rc_selection) + desc->nfamilies * sizeof(rc_family_selection);
 	rc_selection *new;
 	rc_column  *columns;
 	rc_status	status;
@@ -132,14 +141,15 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 		return rc_no_memory(err);
 	*new = (rc_selection) {
 		.snapshot = snapshot,.time_from = read->time_from,.time_to = read->time_to,.raw = read->raw,
-		.references = read->references || snapshot->skims,.whole = read->whole && read->limit == 0 && read->most_cells == 0,
-		.uses_value = read->uses_value,.uses_value_ctx = read->uses_value_ctx,.most_cells = read->most_cells > 0 ? read->most_cells : UINT64_MAX
+		.references = read->references || snapshot->estimates_only,
+		.whole = read->whole && read->limit == 0 && read->most_cells == 0,.uses_value = read->uses_value,
+		.uses_value_ctx = read->uses_value_ctx,.most_cells = read->most_cells > 0 ? read->most_cells : UINT64_MAX
 	};
 	columns = (rc_column *) &new->families[desc->nfamilies];
 	status = copy_columns(snapshot, read, columns, err);
 	for (size_t i = 0; i < desc->nfamilies && status == RC_OK; i++)
 		status = select_family(new, read, columns, &desc->families[i], err);
-	qsort(new->families, new->nfamilies, sizeof(rc_selected), compare_families);
+	qsort(new->families, new->nfamilies, sizeof(rc_family_selection), compare_families);
 	if (status == RC_OK)
 		*selection = new;
 	else
@@ -149,18 +159,23 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 
 /* ----- files ----- */
 
-/* The times of a file with a marker for all older versions begin at 0. */
+/*
+ * Returns whether the file's time range overlaps the read's.  A file with a column or family delete marker has a time
+ * range from 0.
+ */
 static bool
-meets_times(const rc_hfile *file, const rc_selection *selection, const rc_selected *selected)
+overlaps_time_range(const rc_hfile *file, const rc_selection *selection, const rc_family_selection *selected)
 {
-	return file->facts.newest >= selection->time_from && (file->facts.oldest < selection->time_to || selection->time_to == INT64_MAX) &&
+	return file->facts.newest >= selection->time_from &&
+		(file->facts.oldest < selection->time_to || selection->time_to == INT64_MAX) &&
 		(file->facts.newest >= selected->alive_from || selected->family->min_versions > 0);
 }
 
 static bool
-is_all_wanted(const rc_hfile *file, const rc_selection *selection, const rc_selected *selected)
+is_all_wanted(const rc_hfile *file, const rc_selection *selection, const rc_family_selection *selected)
 {
-	return selected->ncolumns == 0 && file->facts.oldest >= selection->time_from && file->facts.oldest >= selected->alive_from &&
+	return selected->ncolumns == 0 && file->facts.oldest >= selection->time_from &&
+		file->facts.oldest >= selected->alive_from &&
 		(file->facts.newest < selection->time_to || selection->time_to == INT64_MAX);
 }
 
@@ -173,21 +188,22 @@ files_of(const rc_selection *selection, size_t region, const rc_storeregion **in
 	return (*in)->nfiles > 0 ? RC_ITEMS(manifest->files, rc_storefile) + (*in)->first_file : NULL;
 }
 
-/* Returns whether the i-th of a region's files is of the family, and is looked into. */
+/* Returns whether files[i] belongs to the selected family and, for estimates, is among its largest files. */
 static bool
-is_chosen(const rc_selection *selection, const rc_selected *selected, const rc_storefile *files, size_t n, size_t i)
+should_open_file(const rc_selection *selection, const rc_family_selection *selected, const rc_storefile *files,
+				 size_t n, size_t i)
 {
 	int			larger = 0;
 
 	if (files[i].family != selected->family)
 		return false;
-	for (size_t j = 0; j < n && selection->snapshot->skims && larger < SKIMMED_FILES; j++)
+	for (size_t j = 0; j < n && selection->snapshot->estimates_only && larger < MAX_SAMPLED_FILES; j++)
 	{
 		bool		wins_ties = j < i;
 
 		larger += files[j].family == selected->family && files[j].size + wins_ties > files[i].size;
 	}
-	return larger < SKIMMED_FILES;
+	return larger < MAX_SAMPLED_FILES;
 }
 
 uint64_t
@@ -197,14 +213,16 @@ rc_selection_prepare(const rc_selection *selection, size_t region, bool from_sta
 	rc_storefile *files = files_of(selection, region, &in);
 	uint64_t	bytes = 0;
 
-	for (const rc_selected *selected = selection->families; selected < selection->families + selection->nfamilies; selected++)
+	for (const rc_family_selection *selected = selection->families;
+		 selected < selection->families + selection->nfamilies; selected++)
 		for (size_t i = 0; i < in->nfiles && selection->snapshot->remote; i++)
 		{
-			/* Only its end tells whether a file meets the times, and where the upper half of it begins. */
-			bool		is_read = from_start && !files[i].top && selection->time_from == 0 && selection->time_to == INT64_MAX && selected->alive_from <= 0;
+			/* Without the file's metadata, a time range may exclude it, and the start of its upper half is unknown. */
+			bool		is_read = from_start && !files[i].top && selection->time_from == 0 &&
+				selection->time_to == INT64_MAX && selected->alive_from <= 0;
 			uint64_t	head = is_read ? RC_PREPARED_BYTES / 2 / in->nfiles : 0;
 
-			if (!is_chosen(selection, selected, files, in->nfiles, i))
+			if (!should_open_file(selection, selected, files, in->nfiles, i))
 				continue;
 			head = head < files[i].size ? head : files[i].size;
 			rc_hfile_prepare(selection->snapshot, in, &files[i], head);
@@ -213,11 +231,11 @@ rc_selection_prepare(const rc_selection *selection, size_t region, bool from_sta
 	return bytes;
 }
 
-/* Adds the file to the list unless its times leave it out. */
+/* Adds the file to the list, or releases it if its time range excludes it. */
 static void
-add_file(const rc_selection *selection, const rc_selected *selected, rc_hfile *file, rc_hfile **files)
+add_file(const rc_selection *selection, const rc_family_selection *selected, rc_hfile *file, rc_hfile **files)
 {
-	if (!meets_times(file, selection, selected))
+	if (!overlaps_time_range(file, selection, selected))
 	{
 		rc_hfile_give_back(file);
 		return;
@@ -230,7 +248,8 @@ add_file(const rc_selection *selection, const rc_selected *selected, rc_hfile *f
 }
 
 rc_status
-rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats, rc_hfile **files, rc_coverage *coverage, rc_error *err)
+rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats, rc_hfile **files,
+				   rc_coverage *coverage, rc_error *err)
 {
 	rc_snapshot *snapshot = selection->snapshot;
 	const rc_storeregion *in;
@@ -242,20 +261,20 @@ rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stat
 	for (size_t f = selection->nfamilies; f > 0; f--)
 		for (size_t i = 0; i < in->nfiles; i++)
 		{
-			const rc_selected *selected = &selection->families[f - 1];
+			const rc_family_selection *selected = &selection->families[f - 1];
 			rc_hfile   *file;
 
 			coverage->all += listed[i].family == selected->family ? (double) listed[i].size + 1 : 0;
-			if (!is_chosen(selection, selected, listed, in->nfiles, i))
+			if (!should_open_file(selection, selected, listed, in->nfiles, i))
 				continue;
-			if (!prepared && (prepared = snapshot->manifest->place != RC_PLACE_UNKNOWN))
+			if (!prepared && (prepared = snapshot->manifest->directory != RC_DIR_UNKNOWN))
 				rc_selection_prepare(selection, region, false);
 			if (rc_hfile_take(snapshot, in, &listed[i], stats, &file, err) == RC_OK)
 			{
 				coverage->seen += (double) listed[i].size + 1;
 				add_file(selection, selected, file, files);
 			}
-			else if (!rc_snapshot_overlooks(snapshot, err->status))
+			else if (!rc_snapshot_ignores_failure(snapshot, err->status))
 				return err->status;
 		}
 	return RC_OK;

@@ -2,29 +2,30 @@
  * snapshot_open.c
  *		Opens a snapshot: reads its description and manifest, or checks that those in the cache are current.
  *
- * A snapshot may be replaced under its name.  So the cache is checked each time: both local files, or a
- * remote manifest.  The status of a file is taken before its content, so a change in between shows next time.
+ * A snapshot may be replaced by another of the same name, so a cached manifest is validated on every open: by the
+ * status of both files if they are local, or of the manifest file if it is remote.  A file's status is fetched before
+ * its contents, so a change in between is detected by the next open.
  */
 #include "store.h"
 
 #include "regionclient/storage/storage_parts.h"
 #include "regionclient/wire/descriptor.h"
 
-/* A description has the permissions of its table besides a few names. */
-#define MOST_DESCRIPTION	((size_t) 4 * 1024 * 1024)
+/* Maximum bytes of .snapshotinfo, which contains the table's permissions besides a few names. */
+#define MAX_DESCRIPTION_BYTES	((size_t) 4 * 1024 * 1024)
 
 enum
 {
 	DESCRIPTION, MANIFEST
 };
 
-/* A load that is interrupted goes on with these. */
+/* State of a load in progress, which resumes after an interrupt.  The arrays are indexed by DESCRIPTION or MANIFEST. */
 typedef struct rc_loading
 {
 	rc_file    *files[2];
 	rc_transfer *stats[2];
 	rc_transfer *reads[2];
-	rc_buf		head;			/* The description is read into this. */
+	rc_buf		head;			/* receive buffer for .snapshotinfo */
 	rc_manifest *manifest;
 } rc_loading;
 
@@ -35,7 +36,8 @@ rc_snapshot_create(const rc_host *host, const rc_snapshot_config *config, size_t
 
 	if (snapshot != NULL)
 		*snapshot = (rc_snapshot) {
-			.host = host,.config = *config,.limit = limit,.remote = config->storage->storage->backend != NULL,.until = INT64_MAX,.place.host = host
+			.host = host,.config = *config,.limit = limit,.remote = config->storage->storage->backend != NULL,
+			.until = INT64_MAX,.sample_key.host = host
 		};
 	return snapshot;
 }
@@ -70,7 +72,7 @@ rc_snapshot_free(rc_snapshot *snapshot)
 	rc_ahead_free_spare(snapshot);
 	rc_mob_forget_unlisted(snapshot);
 	rc_manifest_release(snapshot->manifest);
-	rc_buf_free(&snapshot->place);
+	rc_buf_free(&snapshot->sample_key);
 	snapshot->host->free(snapshot->host->ctx, snapshot);
 }
 
@@ -91,14 +93,15 @@ begin_loading(rc_snapshot *snapshot, rc_error *err)
 	{
 		path.len = 0;
 		rc_text_append(&path, ".hbase-snapshot/%s/%s", snapshot->config.name, names[i]);
-		good = !path.failed && (loading->files[i] = rc_file_open(snapshot->config.storage, (const char *) path.data, &snapshot->traffic)) != NULL &&
+		good = !path.failed && (loading->files[i] = rc_file_open(snapshot->config.storage, (const char *) path.data,
+																 &snapshot->traffic)) != NULL &&
 			((snapshot->remote && i == DESCRIPTION) || (loading->stats[i] = rc_file_stat(loading->files[i])) != NULL);
 	}
 	rc_buf_free(&path);
 	return good ? RC_OK : rc_no_memory(err);
 }
 
-/* Takes a cached manifest if its files are unchanged, and otherwise forgets it. */
+/* Uses a cached manifest if its files are unchanged, and otherwise evicts it. */
 static rc_status
 check_cached(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
 {
@@ -111,7 +114,8 @@ check_cached(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
 
 		if (status != RC_OK && status != RC_FILE_MISSING)
 			return status;
-		same = status == RC_OK && (loading->stats[i] == NULL || strcmp(rc_file_about(loading->files[i])->version, cached->versions[i]) == 0);
+		same = status == RC_OK &&
+			(loading->stats[i] == NULL || strcmp(rc_file_about(loading->files[i])->version, cached->versions[i]) == 0);
 	}
 	if (same)
 	{
@@ -119,28 +123,30 @@ check_cached(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
 		snapshot->manifest = cached;
 	}
 	else
-		rc_manifest_forget(cached);
+		rc_manifest_evict(cached);
 	return RC_OK;
 }
 
 static size_t
-most_description(const rc_snapshot *snapshot)
+description_size_limit(const rc_snapshot *snapshot)
 {
-	return snapshot->limit < MOST_DESCRIPTION ? snapshot->limit : MOST_DESCRIPTION;
+	return snapshot->limit < MAX_DESCRIPTION_BYTES ? snapshot->limit : MAX_DESCRIPTION_BYTES;
 }
 
-/* Requests both files, so that they arrive side by side.  A missing manifest is left for read_message. */
+/* Requests both files, so that they are fetched concurrently.  read_message reports a missing manifest. */
 static rc_status
 request_files(rc_snapshot *snapshot, rc_error *err)
 {
 	rc_loading *loading = snapshot->loading;
 	rc_buf	   *message = &loading->manifest->message;
-	size_t		most = most_description(snapshot);
+	size_t		max_size = description_size_limit(snapshot);
 	rc_status	status;
 	uint64_t	size;
 
-	if (loading->reads[DESCRIPTION] == NULL && (rc_buf_reserve(&loading->head, most) == NULL ||
-												(loading->reads[DESCRIPTION] = rc_file_read_at_most(loading->files[DESCRIPTION], 0, most, loading->head.data)) == NULL))
+	if (loading->reads[DESCRIPTION] == NULL && (rc_buf_reserve(&loading->head, max_size) == NULL ||
+												(loading->reads[DESCRIPTION] =
+												 rc_file_read_at_most(loading->files[DESCRIPTION], 0,
+																	  max_size, loading->head.data)) == NULL))
 		return rc_no_memory(err);
 	status = rc_transfer_await(loading->stats[MANIFEST], err);
 	if (status != RC_OK)
@@ -148,7 +154,8 @@ request_files(rc_snapshot *snapshot, rc_error *err)
 	size = rc_file_about(loading->files[MANIFEST])->size;
 	if (loading->reads[MANIFEST] != NULL || size == 0 || size > snapshot->limit)
 		return RC_OK;
-	if (rc_buf_reserve(message, size) == NULL || (loading->reads[MANIFEST] = rc_file_read(loading->files[MANIFEST], 0, size, message->data)) == NULL)
+	if (rc_buf_reserve(message, size) == NULL ||
+		(loading->reads[MANIFEST] = rc_file_read(loading->files[MANIFEST], 0, size, message->data)) == NULL)
 		return rc_no_memory(err);
 	message->len = size;
 	return RC_OK;
@@ -164,7 +171,7 @@ read_description(rc_snapshot *snapshot, rc_error *err)
 
 	if (status != RC_OK)
 		return err->status = status == RC_FILE_MISSING ? RC_SNAPSHOT_MISSING : status;
-	if (rc_transfer_received(loading->reads[DESCRIPTION]) == most_description(snapshot))
+	if (rc_transfer_received(loading->reads[DESCRIPTION]) == description_size_limit(snapshot))
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", path);
 	description->len = 0;
 	rc_buf_put(description, loading->head.data, rc_transfer_received(loading->reads[DESCRIPTION]));
@@ -183,7 +190,7 @@ read_message(const rc_snapshot *snapshot, rc_error *err)
 	return loading->reads[MANIFEST] != NULL ? rc_transfer_await(loading->reads[MANIFEST], err) : RC_OK;
 }
 
-/* The description comes first, because a snapshot of an older layout has no manifest. */
+/* Reads and parses both files: the description first, because a snapshot of an older layout has no manifest. */
 static rc_status
 read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 {
@@ -191,7 +198,8 @@ read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 
 	if (loading->manifest == NULL && (loading->manifest = rc_manifest_create(cache, snapshot->config.name)) == NULL)
 		return rc_no_memory(err);
-	if (request_files(snapshot, err) != RC_OK || read_description(snapshot, err) != RC_OK || read_message(snapshot, err) != RC_OK ||
+	if (request_files(snapshot, err) != RC_OK || read_description(snapshot, err) != RC_OK ||
+		read_message(snapshot, err) != RC_OK ||
 		rc_manifest_parse(loading->manifest, snapshot->limit, rc_file_name(loading->files[MANIFEST]), err) != RC_OK)
 		return err->status;
 	for (int i = DESCRIPTION; i <= MANIFEST; i++)
@@ -199,7 +207,7 @@ read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 	snapshot->manifest = loading->manifest;
 	loading->manifest = NULL;
 	if (snapshot->config.uses_cache)
-		rc_manifest_keep(snapshot->manifest);
+		rc_manifest_insert(snapshot->manifest);
 	return RC_OK;
 }
 
@@ -212,7 +220,7 @@ rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
 
 	if (cache == NULL)
 		return rc_no_memory(err);
-	if (!rc_name_is_plain(rc_bytes_cstr(snapshot->config.name)))
+	if (!rc_name_is_path_safe(rc_bytes_cstr(snapshot->config.name)))
 		return rc_error_set(err, RC_INVALID, "invalid name of a snapshot");
 	cached = snapshot->config.uses_cache ? rc_manifest_find(cache, snapshot->config.name) : NULL;
 	if (snapshot->loading == NULL)
@@ -226,7 +234,7 @@ rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
 	return status;
 }
 
-/* ----- what a snapshot tells ----- */
+/* ----- properties of a loaded snapshot ----- */
 
 const rc_snapshot_info *
 rc_snapshot_about(const rc_snapshot *snapshot)
@@ -240,17 +248,18 @@ rc_snapshot_traffic(const rc_snapshot *snapshot)
 	return &snapshot->traffic;
 }
 
-/* A manifest begins as the master's answer does. */
+/* A manifest begins with the table's schema, like the master's response, so the same parser applies. */
 rc_status
 rc_snapshot_describe(const rc_snapshot *snapshot, const rc_host *host, rc_table_desc **desc, rc_error *err)
 {
 	const rc_manifest *manifest = snapshot->manifest;
 	size_t		kept = 0;
 
-	if (rc_descriptor_parse(host, snapshot->limit, manifest->info.table, rc_buf_bytes(&manifest->message), desc, err) != RC_OK)
+	if (rc_descriptor_parse(host, snapshot->limit, manifest->info.table, rc_buf_bytes(&manifest->message),
+							desc, err) != RC_OK)
 		return err->status;
 	for (size_t i = 0; i < (*desc)->nfamilies; i++)
-		if (!snapshot->omits_refused || rc_snapshot_obstacle(&(*desc)->families[i]) == NULL)
+		if (!snapshot->omits_unsupported || rc_snapshot_obstacle(&(*desc)->families[i]) == NULL)
 			((rc_family_desc *) (*desc)->families)[kept++] = (*desc)->families[i];
 	(*desc)->nfamilies = kept;
 	return RC_OK;
@@ -259,7 +268,7 @@ rc_snapshot_describe(const rc_snapshot *snapshot, const rc_host *host, rc_table_
 void
 rc_snapshot_omit_refused(rc_snapshot *snapshot)
 {
-	snapshot->omits_refused = true;
+	snapshot->omits_unsupported = true;
 }
 
 const rc_range *
@@ -286,23 +295,24 @@ rc_snapshot_find(const rc_snapshot *snapshot, rc_bytes key)
 }
 
 void
-rc_snapshot_skim(rc_snapshot *snapshot, int patience)
+rc_snapshot_skim(rc_snapshot *snapshot, int timeout_ms)
 {
-	snapshot->skims = snapshot->omits_refused = true;
-	snapshot->until = rc_client_now(snapshot->config.storage) + patience;
+	snapshot->estimates_only = snapshot->omits_unsupported = true;
+	snapshot->until = rc_client_now(snapshot->config.storage) + timeout_ms;
 }
 
 bool
-rc_snapshot_overlooks(rc_snapshot *snapshot, rc_status status)
+rc_snapshot_ignores_failure(rc_snapshot *snapshot, rc_status status)
 {
-	bool		overlooks = snapshot->skims && status != RC_OK && status != RC_INTERRUPTED && status != RC_NO_MEMORY;
+	bool		overlooks = snapshot->estimates_only && status != RC_OK && status != RC_INTERRUPTED &&
+		status != RC_NO_MEMORY;
 
-	snapshot->has_overlooked |= overlooks;
+	snapshot->ignored_failure |= overlooks;
 	return overlooks;
 }
 
 uint64_t
 rc_snapshot_serial(const rc_snapshot *snapshot)
 {
-	return snapshot->config.uses_cache && !snapshot->has_overlooked ? snapshot->manifest->serial : 0;
+	return snapshot->config.uses_cache && !snapshot->ignored_failure ? snapshot->manifest->serial : 0;
 }

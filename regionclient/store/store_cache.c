@@ -1,24 +1,24 @@
 /*
  * store_cache.c
- *		Keeps manifests, and the parts of store files that have no cells, between the statements of a session.
+ *		Caches manifests, and the metadata, index and Bloom blocks of store files, across the statements of a session.
  *
- * A store file never changes under its name, so its parts are valid as long as the manifest that lists it.
- * What nobody uses is dropped when the cache is full: first the parts that were used longest ago, then manifests.
+ * A store file never changes under its name, so its cached parts are valid as long as the manifest that lists it.
+ * When the cache is full, unreferenced entries are evicted, least recently used first.
  */
 #include "store.h"
 
 #include "regionclient/base/core.h"
 
-#define CACHE_SIZE	((size_t) 64 * 1024 * 1024)
+#define MAX_CACHE_BYTES	((size_t) 64 * 1024 * 1024)
 
 struct rc_store_cache
 {
 	const rc_host *host;
-	rc_manifest *manifests;		/* The one that was used last is first. */
-	rc_part    *oldest;			/* Nobody uses the parts in this list. */
+	rc_manifest *manifests;		/* most recently used first */
+	rc_part    *oldest;			/* ends of the LRU list of unreferenced parts */
 	rc_part    *newest;
 	size_t		bytes;
-	rc_store_load load;
+	rc_ahead_usage load;
 };
 
 rc_store_cache *
@@ -35,13 +35,13 @@ rc_store_cache_free(rc_client *client)
 	rc_store_cache *cache = client->store_cache;
 
 	while (cache != NULL && cache->manifests != NULL)
-		rc_manifest_forget(cache->manifests);
+		rc_manifest_evict(cache->manifests);
 	rc_client_free(client, cache);
 	client->store_cache = NULL;
 }
 
-rc_store_load *
-rc_store_cache_load(rc_store_cache *cache)
+rc_ahead_usage *
+rc_store_cache_usage(rc_store_cache *cache)
 {
 	return &cache->load;
 }
@@ -55,7 +55,7 @@ size_of_part(const rc_part *part)
 }
 
 static void
-leave_unused(rc_part *part)
+unlink_from_lru(rc_part *part)
 {
 	*(part->older != NULL ? &part->older->newer : &part->cache->oldest) = part->newer;
 	*(part->newer != NULL ? &part->newer->older : &part->cache->newest) = part->older;
@@ -72,9 +72,9 @@ free_part(rc_part *part)
 	host->free(host->ctx, part);
 }
 
-/* A part that is in use lives on until it is released. */
+/* Removes a part from the cache.  A referenced part is freed only when it is released. */
 static void
-forget_part(rc_part *part)
+evict_part(rc_part *part)
 {
 	rc_part   **link = &part->owner->parts;
 
@@ -85,24 +85,24 @@ forget_part(rc_part *part)
 	part->cache->bytes -= size_of_part(part);
 	if (part->references > 0)
 		return;
-	leave_unused(part);
+	unlink_from_lru(part);
 	free_part(part);
 }
 
-/* The manifest that was used last stays, however large it is. */
+/* Evicts entries until the cache fits its limit.  The most recently used manifest stays, however large it is. */
 static void
-make_room(rc_store_cache *cache)
+evict_to_limit(rc_store_cache *cache)
 {
-	while (cache->bytes > CACHE_SIZE)
+	while (cache->bytes > MAX_CACHE_BYTES)
 	{
 		rc_manifest *last = cache->manifests;
 
 		while (last != NULL && last->next != NULL)
 			last = last->next;
 		if (last != cache->manifests && (cache->oldest == NULL || last->references == 1))
-			rc_manifest_forget(last);
+			rc_manifest_evict(last);
 		else if (cache->oldest != NULL)
-			forget_part(cache->oldest);
+			evict_part(cache->oldest);
 		else
 			break;
 	}
@@ -115,7 +115,9 @@ rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size)
 
 	if (part == NULL)
 		return NULL;
-	*part = (rc_part) {.cache = cache,.references = 1,.offset = offset,.memory.host = cache->host,.entries.host = cache->host};
+	*part = (rc_part) {
+		.cache = cache,.references = 1,.offset = offset,.memory.host = cache->host,.entries.host = cache->host
+	};
 	if ((part->memory.data = cache->host->alloc(cache->host->ctx, size + 1)) != NULL)
 	{
 		part->memory.len = part->memory.cap = size;
@@ -126,13 +128,13 @@ rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size)
 }
 
 void
-rc_part_keep(rc_part *part, rc_storefile *owner)
+rc_part_insert(rc_part *part, rc_storefile *owner)
 {
 	part->owner = owner;
 	part->next = owner->parts;
 	owner->parts = part;
 	part->cache->bytes += size_of_part(part);
-	make_room(part->cache);
+	evict_to_limit(part->cache);
 }
 
 rc_part *
@@ -143,7 +145,7 @@ rc_part_find(const rc_storefile *owner, uint64_t offset)
 	while (part != NULL && part->offset != offset)
 		part = part->next;
 	if (part != NULL && part->references++ == 0)
-		leave_unused(part);
+		unlink_from_lru(part);
 	return part;
 }
 
@@ -166,10 +168,10 @@ rc_part_release(rc_part **holder)
 }
 
 void
-rc_parts_forget(rc_storefile *owner)
+rc_parts_evict(rc_storefile *owner)
 {
 	while (owner->parts != NULL)
-		forget_part(owner->parts);
+		evict_part(owner->parts);
 }
 
 /* ----- manifests ----- */
@@ -177,7 +179,8 @@ rc_parts_forget(rc_storefile *owner)
 static size_t
 size_of_manifest(const rc_manifest *manifest)
 {
-	return sizeof(rc_manifest) + manifest->description.cap + manifest->message.cap + manifest->regions.cap + manifest->files.cap;
+	return sizeof(rc_manifest) + manifest->description.cap + manifest->message.cap + manifest->regions.cap +
+		manifest->files.cap;
 }
 
 rc_manifest *
@@ -191,7 +194,8 @@ rc_manifest_create(rc_store_cache *cache, const char *name)
 		return NULL;
 	serial++;
 	*manifest = (rc_manifest) {
-		.cache = cache,.references = 1,.serial = serial,.description = empty,.message = empty,.regions = empty,.files = empty
+		.cache = cache,.references = 1,.serial = serial,.description = empty,.message = empty,
+		.regions = empty,.files = empty
 	};
 	memcpy(manifest->name, name, strlen(name) + 1);
 	return manifest;
@@ -208,7 +212,7 @@ unlink_manifest(rc_manifest *manifest)
 }
 
 static void
-put_first(rc_manifest *manifest)
+push_manifest(rc_manifest *manifest)
 {
 	manifest->next = manifest->cache->manifests;
 	manifest->cache->manifests = manifest;
@@ -224,26 +228,26 @@ rc_manifest_find(rc_store_cache *cache, const char *name)
 	if (manifest != NULL)
 	{
 		unlink_manifest(manifest);
-		put_first(manifest);
+		push_manifest(manifest);
 	}
 	return manifest;
 }
 
 void
-rc_manifest_keep(rc_manifest *manifest)
+rc_manifest_insert(rc_manifest *manifest)
 {
 	rc_manifest *other = rc_manifest_find(manifest->cache, manifest->name);
 
 	if (other != NULL)
-		rc_manifest_forget(other);
+		rc_manifest_evict(other);
 	manifest->references++;
 	manifest->cache->bytes += size_of_manifest(manifest);
-	put_first(manifest);
-	make_room(manifest->cache);
+	push_manifest(manifest);
+	evict_to_limit(manifest->cache);
 }
 
 void
-rc_manifest_forget(rc_manifest *manifest)
+rc_manifest_evict(rc_manifest *manifest)
 {
 	unlink_manifest(manifest);
 	manifest->cache->bytes -= size_of_manifest(manifest);
@@ -259,7 +263,7 @@ rc_manifest_release(rc_manifest *manifest)
 		return;
 	host = manifest->cache->host;
 	for (size_t i = 0; i < RC_COUNT(manifest->files, rc_storefile); i++)
-		rc_parts_forget(&RC_ITEMS(manifest->files, rc_storefile)[i]);
+		rc_parts_evict(&RC_ITEMS(manifest->files, rc_storefile)[i]);
 	rc_table_desc_free(manifest->desc);
 	rc_buf_free(&manifest->description);
 	rc_buf_free(&manifest->message);

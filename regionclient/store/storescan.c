@@ -1,38 +1,38 @@
 /*
  * storescan.c
- *		The rows of ranges of a snapshot: region by region, with a cursor in each file.
+ *		Scans key ranges of a snapshot, region by region, with a cursor in each file.
  *
- * Most rows lie in one file, with one Put for each column.  These are handed out as the cursor
- * has them.  A range that lies behind the one before goes on from where the cursors are.
+ * Most rows are in a single file and have one Put for each column; they are returned without merging.  A range that
+ * follows the previous one continues from the cursors' current positions.
  *
  * A wait for remote bytes may be interrupted in the middle of a row.  The scan then seeks that row again.
  */
 #include "store.h"
 
-/* Blocks after which the host gets control, also if they gave no row. */
-#define BLOCKS_AT_A_TIME	16
+/* Blocks read before control returns to the host, even if they yielded no row. */
+#define BLOCKS_PER_YIELD	16
 
 /*
- * A merge of salted keys has a scan for each bucket, and each cursor holds a block.  While the other scans have so
- * many files in use, a scan copies its share of so many bytes of rows and gives its files back.
+ * A merge of salted keys has a scan for each bucket, and each cursor pins a block.  While the other scans have
+ * QUEUEING_MIN_FILES files in use, a scan copies rows up to its share of MAX_QUEUED_BYTES, and releases its files.
  */
-#define CROWDED_FILES		256
-#define QUEUED_BYTES		((size_t) 32 * 1024 * 1024)
+#define QUEUEING_MIN_FILES	256
+#define MAX_QUEUED_BYTES	((size_t) 32 * 1024 * 1024)
 
-/* Where the first rows may be enough, the first turn copies only so many bytes. */
+/* Bytes of rows in a scan's first queue, if the caller may need only the first rows. */
 #define FIRST_QUEUED_BYTES	((size_t) 8 * 1024)
 
 struct rc_storescan
 {
 	const rc_selection *selection;
 	rc_scanner_stats *stats;
-	uint64_t	blocks;			/* ... when the host had control last */
-	rc_range	range;			/* what is left of it */
-	rc_range	part;			/* ... in the region */
-	bool		sought;			/* the cursors are in the part */
-	bool		is_last;		/* the range ends with it */
+	uint64_t	blocks;			/* stats->blocks when control last returned to the host */
+	rc_range	range;			/* remainder of the range */
+	rc_range	part;			/* part of `range` in the current region */
+	bool		positioned;		/* the cursors are positioned in `part` */
+	bool		is_last;		/* the range ends in the current region */
 	bool		onward;			/* no cursor has passed the start of the range */
-	size_t		region;			/* of the files; SIZE_MAX: none */
+	size_t		region;			/* index of the region of `files`, or SIZE_MAX */
 	bool		eager;			/* The rest of the range will probably be read. */
 	rc_hfile   *files;
 	size_t		nfiles;
@@ -41,7 +41,7 @@ struct rc_storescan
 	rc_buf		references;
 	rc_mob_reader mob;
 	rc_row		row;
-	rc_buf		resume;			/* The range begins with this key if the scan has lost its place. */
+	rc_buf		resume;			/* storage for range.start when the scan must seek again */
 	rc_row_queue queue;
 	bool		filling;		/* Rows are being added to the queue. */
 	bool		has_queued;
@@ -57,7 +57,8 @@ rc_storescan_create(const rc_selection *selection, rc_scanner_stats *stats)
 	if (scan == NULL)
 		return NULL;
 	*scan = (rc_storescan) {
-		.selection = selection,.stats = stats,.sought = true,.is_last = true,.region = SIZE_MAX,.stored = empty,.cells = empty,
+		.selection = selection,.stats = stats,.positioned = true,.is_last = true,.region = SIZE_MAX,
+		.stored = empty,.cells = empty,
 		.references = empty,.resume = empty,.mob = {selection->snapshot, stats, NULL, empty},.queue.host = host
 	};
 	selection->snapshot->scans++;
@@ -115,7 +116,7 @@ rc_storescan_begin(rc_storescan *scan, const rc_range *range)
 {
 	scan->onward = ends_before(&scan->range, range->start);
 	scan->range = *range;
-	scan->sought = false;
+	scan->positioned = false;
 	scan->eager = scan->selection->whole;
 }
 
@@ -127,11 +128,11 @@ resume_at(rc_storescan *scan, rc_bytes key, bool inclusive, rc_error *err)
 	rc_buf_put(&scan->resume, key.data, key.len);
 	scan->range.start = rc_buf_bytes(&scan->resume);
 	scan->range.start_inclusive = inclusive;
-	scan->sought = scan->onward = false;
+	scan->positioned = scan->onward = false;
 	return scan->resume.failed ? rc_no_memory(err) : RC_OK;
 }
 
-/* Requests the beginnings of the next regions.  A scan that is one of several has no memory for that. */
+/* Prefetches the start of the next regions.  Concurrent scans of one snapshot skip this, to save memory. */
 static void
 prepare_regions(rc_storescan *scan)
 {
@@ -140,11 +141,13 @@ prepare_regions(rc_storescan *scan)
 
 	if (!snapshot->remote || !scan->eager || snapshot->scans > 1)
 		return;
-	for (size_t region = scan->region + 1; region < snapshot->manifest->info.nregions && region <= scan->region + RC_PREPARED_FILES; region++)
+	for (size_t region = scan->region + 1;
+		 region < snapshot->manifest->info.nregions && region <= scan->region + RC_PREPARED_FILES; region++)
 	{
 		const rc_range *bounds = rc_snapshot_region(snapshot, region);
 
-		if (bytes >= RC_PREPARED_BYTES / 2 || !rc_ahead_has_room(snapshot) || ends_before(&scan->range, bounds->start))
+		if (bytes >= RC_PREPARED_BYTES / 2 || !rc_ahead_within_budget(snapshot) ||
+			ends_before(&scan->range, bounds->start))
 			break;
 		bytes += rc_selection_prepare(scan->selection, region, scan->range.stop.len == 0 ||
 									  (bounds->stop.len > 0 && rc_bytes_compare(bounds->stop, scan->range.stop) <= 0));
@@ -166,9 +169,9 @@ enter_region(rc_storescan *scan, size_t region, rc_error *err)
 	return RC_OK;
 }
 
-/* Goes to the start of the range, in the region that has it. */
+/* Positions the cursors at the start of the range, in the region that contains it. */
 static rc_status
-seek(rc_storescan *scan, rc_error *err)
+seek_range_start(rc_storescan *scan, rc_error *err)
 {
 	const rc_snapshot *snapshot = scan->selection->snapshot;
 	size_t		region = rc_snapshot_find(snapshot, scan->range.start);
@@ -189,13 +192,13 @@ seek(rc_storescan *scan, rc_error *err)
 		prepare_regions(scan);
 	for (rc_hfile *file = scan->files; file != NULL && status == RC_OK; file = file->next)
 		status = rc_cursor_seek(file, &scan->part, err);
-	scan->sought = status == RC_OK;
+	scan->positioned = status == RC_OK;
 	return status;
 }
 
-/* The first of the files that have the least key; NULL: none has rows left. */
+/* Returns the first file with the lowest row key, or NULL if none has rows.  *alone: no other file has that key. */
 static inline rc_hfile *
-find_least(rc_hfile *files, bool *alone)
+find_lowest_key(rc_hfile *files, bool *alone)
 {
 	rc_hfile   *least = NULL;
 
@@ -212,15 +215,15 @@ find_least(rc_hfile *files, bool *alone)
 }
 
 static rc_status
-take(rc_storescan *scan, rc_hfile *file, rc_error *err)
+read_file_row(rc_storescan *scan, rc_hfile *file, rc_error *err)
 {
 	rc_status	status = rc_cursor_take(file, err);
 
-	scan->stats->cells += file->passed;
+	scan->stats->cells += file->ncells_read;
 	return status;
 }
 
-/* The row that the first file has taken, with what the others have of it. */
+/* Merges the current row of `first` with the cells that the other files have of the same row. */
 static rc_status
 merge_row(rc_storescan *scan, rc_hfile *first, rc_error *err)
 {
@@ -232,19 +235,20 @@ merge_row(rc_storescan *scan, rc_hfile *first, rc_error *err)
 	{
 		if (rc_bytes_equal(file->key, scan->row.key))
 		{
-			if (take(scan, file, err) != RC_OK)
+			if (read_file_row(scan, file, err) != RC_OK)
 				return err->status;
 			rc_merge_add(&scan->stored, file);
 		}
 		if (file->next == NULL || file->next->selected != file->selected)
-			rc_merge_show(&scan->stored, scan->selection, file->selected, &scan->cells, &scan->references);
+			rc_merge_visible_cells(&scan->stored, scan->selection, file->selected, &scan->cells, &scan->references);
 	}
 	if (scan->cells.failed || scan->references.failed)
 		return rc_no_memory(err);
-	return scan->references.len > 0 ? rc_mob_resolve(&scan->mob, &scan->references, RC_ITEMS(scan->cells, rc_cell), err) : RC_OK;
+	return scan->references.len > 0 ?
+		rc_mob_resolve(&scan->mob, &scan->references, RC_ITEMS(scan->cells, rc_cell), err) : RC_OK;
 }
 
-/* It has no cells where none is seen. */
+/* Reads the next row into scan->row, which has no cells if none is visible. */
 static rc_status
 read_row(rc_storescan *scan, rc_hfile *first, bool alone, rc_error *err)
 {
@@ -252,8 +256,8 @@ read_row(rc_storescan *scan, rc_hfile *first, bool alone, rc_error *err)
 	rc_status	status;
 
 	scan->row.key = first->key;
-	status = take(scan, first, err);
-	if (status == RC_OK && !(alone && first->simple && first->all_wanted))
+	status = read_file_row(scan, first, err);
+	if (status == RC_OK && !(alone && first->is_simple_row && first->all_wanted))
 	{
 		status = merge_row(scan, first, err);
 		cells = &scan->cells;
@@ -274,7 +278,7 @@ next_row(rc_storescan *scan, const rc_row **row, rc_error *err)
 		bool		alone = true;
 		rc_hfile   *first;
 
-		if (scan->stats->blocks - scan->blocks >= BLOCKS_AT_A_TIME)
+		if (scan->stats->blocks - scan->blocks >= BLOCKS_PER_YIELD)
 		{
 			scan->blocks = scan->stats->blocks;
 			rc_storage_poll(scan->selection->snapshot->config.storage);
@@ -282,17 +286,18 @@ next_row(rc_storescan *scan, const rc_row **row, rc_error *err)
 		}
 		if (scan->stats->cells >= scan->selection->most_cells)
 			return RC_OK;
-		if (!scan->sought && seek(scan, err) != RC_OK)
+		if (!scan->positioned && seek_range_start(scan, err) != RC_OK)
 			return err->status;
-		first = find_least(scan->files, &alone);
+		first = find_lowest_key(scan->files, &alone);
 		if (first == NULL || ends_before(&scan->part, first->key))
 		{
 			if (scan->is_last)
 				return RC_OK;
 			scan->range.start = scan->part.stop;
 			scan->range.start_inclusive = true;
-			scan->sought = false;
-			scan->eager = scan->selection->most_cells == UINT64_MAX && (scan->eager || scan->stats->blocks > BLOCKS_AT_A_TIME);
+			scan->positioned = false;
+			scan->eager = scan->selection->most_cells == UINT64_MAX &&
+				(scan->eager || scan->stats->blocks > BLOCKS_PER_YIELD);
 		}
 		else if (read_row(scan, first, alone, err) != RC_OK)
 			return err->status;
@@ -306,10 +311,10 @@ static rc_status
 fill_queue(rc_storescan *scan, rc_error *err)
 {
 	const rc_row *row = NULL;
-	size_t		most = QUEUED_BYTES / scan->selection->snapshot->scans;
+	size_t		max_bytes = MAX_QUEUED_BYTES / scan->selection->snapshot->scans;
 
-	if (!scan->selection->whole && !scan->has_queued && most > FIRST_QUEUED_BYTES)
-		most = FIRST_QUEUED_BYTES;
+	if (!scan->selection->whole && !scan->has_queued && max_bytes > FIRST_QUEUED_BYTES)
+		max_bytes = FIRST_QUEUED_BYTES;
 	scan->filling = true;
 	do
 	{
@@ -317,7 +322,7 @@ fill_queue(rc_storescan *scan, rc_error *err)
 			return err->status;
 		if (row != NULL && !rc_row_queue_add(&scan->queue, row))
 			return rc_no_memory(err);
-	} while (row != NULL && scan->queue.bytes < most);
+	} while (row != NULL && scan->queue.bytes < max_bytes);
 	scan->filling = false;
 	scan->has_queued = true;
 	if (row != NULL && resume_at(scan, row->key, false, err) != RC_OK)
@@ -335,13 +340,13 @@ rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err)
 	*row = NULL;
 	if (scan->queue.given != NULL && (*row = rc_row_queue_next(&scan->queue)) != NULL)
 		return RC_OK;
-	if (!scan->filling && (snapshot->scans == 1 || snapshot->files_in_use - scan->nfiles < CROWDED_FILES))
+	if (!scan->filling && (snapshot->scans == 1 || snapshot->files_in_use - scan->nfiles < QUEUEING_MIN_FILES))
 		status = next_row(scan, row, err);
 	else if ((status = fill_queue(scan, err)) == RC_OK)
 		*row = rc_row_queue_next(&scan->queue);
-	if (status == RC_OK || !rc_snapshot_overlooks(snapshot, status))
+	if (status == RC_OK || !rc_snapshot_ignores_failure(snapshot, status))
 		return status;
 	leave_region(scan);
-	scan->sought = scan->is_last = true;
+	scan->positioned = scan->is_last = true;
 	return RC_OK;
 }

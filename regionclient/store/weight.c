@@ -1,17 +1,17 @@
 /*
  * weight.c
- *		How much the files of a region hold of a range, and where: by their counts and indexes.
+ *		Estimates the size of a key range and the distribution of its keys, from the cell counts and indexes of files.
  *
- * The cells of a file are taken to be spread evenly over its bytes.
+ * The cells of a file are assumed to be spread evenly over its bytes.
  */
 #include "store.h"
 
 #include <math.h>
 
-/* A cell of a file that cannot be read is taken to have so many bytes. */
-#define USUAL_CELL	64
+/* Assumed bytes per cell in a file that cannot be read. */
+#define ASSUMED_CELL_BYTES	64
 
-/* The blocks of a file that a range touches. */
+/* The blocks of one file that overlap a key range. */
 typedef struct extent
 {
 	uint64_t	from;
@@ -29,7 +29,8 @@ find_extent(rc_hfile *file, const rc_range *range, extent *found, rc_error *err)
 	if (file->facts.last_row.len == 0 || rc_bytes_compare(file->facts.last_row, range->start) < 0)
 		return RC_OK;
 	if (rc_index_find(file, range->start, &first, err) != RC_OK ||
-		(range->stop.len > 0 ? rc_index_find(file, range->stop, &last, err) : rc_index_at(file, file->facts.data_end, &last, err)) != RC_OK)
+		(range->stop.len > 0 ? rc_index_find(file, range->stop, &last, err) :
+		 rc_index_at(file, file->facts.data_end, &last, err)) != RC_OK)
 		return err->status;
 	found->from = first.offset;
 	found->bytes = (double) last.offset + last.size - (double) first.offset;
@@ -37,19 +38,22 @@ find_extent(rc_hfile *file, const rc_range *range, extent *found, rc_error *err)
 	return RC_OK;
 }
 
-/* Notes the key in the snapshot unless that has a greater one. */
+/* Stores `key` in the buffer, unless the buffer contains a greater key. */
 static void
-note_place(rc_buf *place, rc_bytes key)
+keep_greater_key(rc_buf *sample_key, rc_bytes key)
 {
-	if (rc_bytes_compare(key, rc_buf_bytes(place)) <= 0)
+	if (rc_bytes_compare(key, rc_buf_bytes(sample_key)) <= 0)
 		return;
-	place->len = 0;
-	rc_buf_put(place, key.data, key.len);
+	sample_key->len = 0;
+	rc_buf_put(sample_key, key.data, key.len);
 }
 
-/* Adds up the files until it comes to a cell, whose place is noted then. */
+/*
+ * Sums the files' cells and bytes in the range.  Stops at cell number `cell`, and stores its block's key in
+ * snapshot->sample_key.
+ */
 static rc_status
-walk(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum, rc_error *err)
+sum_extents(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum, rc_error *err)
 {
 	for (rc_hfile *file = files; file != NULL; file = file->next)
 	{
@@ -64,11 +68,11 @@ walk(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum, rc_err
 			part = (cell - sum->cells) / e.cells;
 			if (rc_index_at(file, e.from + (uint64_t) (part * e.bytes), &entry, err) != RC_OK)
 				return err->status;
-			file->snapshot->place.len = 0;
-			note_place(&file->snapshot->place, entry.row);
+			file->snapshot->sample_key.len = 0;
+			keep_greater_key(&file->snapshot->sample_key, entry.row);
 			break;
 		}
-		note_place(&file->snapshot->place, file->facts.last_row);
+		keep_greater_key(&file->snapshot->sample_key, file->facts.last_row);
 		sum->cells += e.cells;
 		sum->bytes += e.cells * file->facts.cell_bytes;
 	}
@@ -76,7 +80,7 @@ walk(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum, rc_err
 }
 
 static rc_status
-survey(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, rc_error *err)
+estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, rc_error *err)
 {
 	rc_scanner_stats ignored = {0};
 	rc_coverage coverage = {0, 0};
@@ -86,13 +90,14 @@ survey(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, 
 	double		scale;
 
 	*sum = (rc_weight) {0, 0, false};
-	rc_buf_reset(&snapshot->place);
+	rc_buf_reset(&snapshot->sample_key);
 	if (status == RC_OK)
-		status = rc_selection_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored, &files, &coverage, err);
+		status = rc_selection_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored,
+									&files, &coverage, err);
 	scale = coverage.seen > 0 ? coverage.all / coverage.seen : 1;
 	if (status == RC_OK)
-		status = walk(files, read->ranges, cell / scale, sum, err);
-	if (rc_snapshot_overlooks(snapshot, status))
+		status = sum_extents(files, read->ranges, cell / scale, sum, err);
+	if (rc_snapshot_ignores_failure(snapshot, status))
 	{
 		status = RC_OK;
 		coverage.seen = 0;
@@ -100,12 +105,12 @@ survey(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, 
 	if (coverage.seen > 0)
 		*sum = (rc_weight) {sum->cells * scale, sum->bytes * scale, coverage.seen < coverage.all};
 	else
-		*sum = (rc_weight) {coverage.all / USUAL_CELL, coverage.all, coverage.all > 0};
+		*sum = (rc_weight) {coverage.all / ASSUMED_CELL_BYTES, coverage.all, coverage.all > 0};
 	for (rc_hfile *file; status == RC_INTERRUPTED && (file = files) != NULL; rc_hfile_set_aside(file))
 		files = file->next;
 	rc_selection_give_back(&files);
 	snapshot->host->free(snapshot->host->ctx, selection);
-	return status == RC_OK && snapshot->place.failed ? rc_no_memory(err) : status;
+	return status == RC_OK && snapshot->sample_key.failed ? rc_no_memory(err) : status;
 }
 
 void
@@ -123,15 +128,15 @@ rc_snapshot_expect(rc_snapshot *snapshot, const rc_read *read)
 rc_status
 rc_snapshot_weigh(rc_snapshot *snapshot, const rc_read *read, rc_weight *weight, rc_error *err)
 {
-	return survey(snapshot, read, INFINITY, weight, err);
+	return estimate_range(snapshot, read, INFINITY, weight, err);
 }
 
 rc_status
 rc_snapshot_place(rc_snapshot *snapshot, const rc_read *read, double cell, rc_bytes *key, rc_error *err)
 {
 	rc_weight	ignored;
-	rc_status	status = survey(snapshot, read, cell, &ignored, err);
+	rc_status	status = estimate_range(snapshot, read, cell, &ignored, err);
 
-	*key = rc_buf_bytes(&snapshot->place);
+	*key = rc_buf_bytes(&snapshot->sample_key);
 	return status;
 }
